@@ -2,30 +2,9 @@
 bats = find_program('bats', required: false)
 isolated = find_program('isolated')
 if bats.found()
-  foreach t : [
-    'certs',
-    'config',
-    'damage',
-    'devices',
-    'dmg_pools',
-    'engine',
-    'group',
-    'hardware',
-    'health',
-    'helper',
-    'life',
-    'pool_service',
-    'pools',
-    'pools_leader',
-    'quickstart',
-    'replicas',
-    'storage',
-    'storm',
-    'support',
-    'system',
-    'telemetry',
-    'values',
-  ]
+  # Every .bats file of this directory, so that none can be forgotten. A new file needs `meson setup --reconfigure`.
+  foreach file : run_command('sh', '-c', 'cd "$1" && ls *.bats', 'sh', meson.current_source_dir(), check: true).stdout().split()
+    t = import('fs').stem(file)
     test('e2e/' + t, isolated, args: [bats.full_path(), '--tap', files(t + '.bats')], suite: 'e2e', protocol: 'tap', timeout: 600,
       depends: bin_targets + [storm],
       env: {'BUILD_DIR': meson.project_build_root(), 'SOURCE_DIR': meson.project_source_root()})
