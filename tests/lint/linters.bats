@@ -1,0 +1,33 @@
+#!/usr/bin/env bats
+# scripts/lint on a small tree of its own.
+bats_require_minimum_version 1.5.0
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	mkdir -p build src tests/lint
+	cp "$SOURCE_DIR"/.clang-{format,tidy} .
+	printf 'int f(void) { int *p = 0; return *p; }\n' >src/bad.c
+	printf 'def f(x):\n    return x\n' | tee src/untyped.py >tests/untyped.py
+	printf 'import os\n' >tests/unused.py
+	printf '#!/bin/sh\ncd /nowhere\n' >tests/bad
+	jq -n --arg dir "$PWD" '[{directory: $dir, file: "src/bad.c", command: "cc -c src/bad.c"}]' >build/compile_commands.json
+	: >tests/lint/exempt.txt
+}
+
+@test "each linter refuses a bad new file, and tests need no types" {
+	run -1 "$SOURCE_DIR/scripts/lint" --tree .
+	[[ $output == *core.NullDereference* ]]
+	diff <(sed -n 's/^not ok [0-9]* - //p' <<<"$output") - <<-EOF
+		clang-format-19 src/bad.c
+		clang-tidy-19 src/bad.c
+		mypy src/untyped.py
+		shellcheck tests/bad
+		flake8 tests/unused.py
+	EOF
+}
+
+@test "listed files are exempt, also under a new path" {
+	printf '%s\n' 'old/bad.c src/bad.c' src/untyped.py tests/bad tests/unused.py >tests/lint/exempt.txt
+	run -0 "$SOURCE_DIR/scripts/lint" --tree .
+	[ "$output" = $'1..1\nok 1 - flake8 tests/untyped.py' ]
+}
