@@ -13,6 +13,7 @@ room_sources = files(
   'log.c',
   'logmask.c',
   'names.c',
+  'open_files.c',
   'pci.c',
   'pool_prop.c',
   'ranks.c',

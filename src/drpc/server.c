@@ -13,6 +13,7 @@
 #include <sys/socket.h>
 
 #include "common/log.h"
+#include "common/open_files.h"
 #include "common/vec.h"
 #include "drpc/socket_private.h"
 
@@ -398,6 +399,7 @@ listener_ready(struct loop_fd *w, int listen_fd, int events, int error, void *ar
 
 		if (fd < 0 &&
 		    (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS)) {
+			open_files_log_accept_error("dRPC socket", errno);
 			(void)loop_fd_want(w, 0); /* it stays readable: do not spin */
 			loop_timer_start(s->accept_pause, ACCEPT_PAUSE_MS, 0);
 			return;

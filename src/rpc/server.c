@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "common/open_files.h"
 #include "security/tls.h"
 #include "server_private.h"
 
@@ -183,6 +184,7 @@ on_connection(struct loop_fd *w, int fd, int events, int error, void *arg)
 			continue;
 		if (errno !=
 		    EAGAIN) { /* out of descriptors or memory: look again when some may be free */
+			open_files_log_accept_error("control port", errno);
 			(void)loop_fd_want(w, 0);
 			loop_timer_start(s->retry, ACCEPT_RETRY_MS, 0);
 		}

@@ -1,5 +1,6 @@
 /* daos_engine: options, then the engine. */
 #include "common/engine_mark.h"
+#include "common/open_files.h"
 #include "engine/engine.h"
 
 static const char mark[] __attribute__((used)) = ENGINE_MARK;
@@ -12,5 +13,6 @@ main(int argc, char **argv)
 
 	if (r != 0)
 		return r < 0 ? EXIT_FAILURE : EXIT_SUCCESS;
+	open_files_raise_limit();
 	return eng_run(&opts);
 }

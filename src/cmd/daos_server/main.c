@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "common/open_files.h"
 #include "common/str.h"
 #include "daos_server.h"
 #include "generate.h"
@@ -197,5 +198,6 @@ main(int argc, char **argv)
 	    .setup        = set_up,
 	};
 
+	open_files_raise_limit();
 	return cli_main(&app, argc, argv);
 }

@@ -7,6 +7,7 @@
 
 #include "common/hostlist.h"
 #include "common/log.h"
+#include "common/open_files.h"
 #include "common/ranks.h"
 #include "dmg.h"
 #include "wait.h"
@@ -164,7 +165,10 @@ main(int argc, char **argv)
 	    .json_offset  = offsetof(struct dmg_globals, json),
 	    .setup        = setup,
 	};
-	int rc = cli_main(&app, argc, argv);
+	int rc;
+
+	open_files_raise_limit();
+	rc = cli_main(&app, argc, argv);
 
 	/*
 	 * The process ends here: the control context is not taken down, and no exit handler of a
