@@ -52,6 +52,9 @@ set_hosts(struct dae_own *o, struct fault *f)
 	int    r = hostlist_with_port((const char *const *)o->cfg->hostlist.v, o->cfg->hostlist.n,
 				      (unsigned)o->cfg->port, &hosts, &n, f);
 
+	if (r == 0 && n == 0)
+		r = fault_set(f, FAULT_CLIENT_CONFIG_EMPTY_HOST_LIST,
+			      "empty hostlist in client configuration");
 	if (r == 0)
 		r = ctl_client_set_hosts(o->client, (const char *const *)hosts, n, f);
 	hostlist_free_hosts(hosts, n);

@@ -61,6 +61,24 @@ check(struct cfg_control *cfg, struct cfg_problems *problems)
 	return add_problem(cfg, problems, "name", &f);
 }
 
+/* The default host applies only without a hostlist key: a key without a value is an empty list. */
+static int
+decode(const char *text, size_t len, struct cfg_control *cfg, struct cfg_problems *problems)
+{
+	struct cfg_list fallback = cfg->hostlist;
+	unsigned        line, column;
+	int             r;
+
+	cfg->hostlist = (struct cfg_list){0};
+	r             = cfg_decode(text, len, &cfg_control_schema, cfg, cfg->source, problems);
+	cfg_source_find(cfg->source, "hostlist", &line, &column);
+	if (line == 0 && cfg->hostlist.v == NULL)
+		cfg->hostlist = fallback;
+	else
+		cfg_list_fini(&fallback);
+	return r;
+}
+
 int
 cfg_control_load_text(const char *name, const char *text, size_t len, struct cfg_control **ret,
 		      struct cfg_problems *problems)
@@ -79,7 +97,7 @@ cfg_control_load_text(const char *name, const char *text, size_t len, struct cfg
 		r = add_problem(cfg, problems, "", &f);
 	}
 	if (r == 0)
-		r = cfg_decode(text, len, &cfg_control_schema, cfg, cfg->source, problems);
+		r = decode(text, len, cfg, problems);
 	if (r == 0)
 		r = check(cfg, problems);
 	if (r == 0 && problems->n_errors > before)
