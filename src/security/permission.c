@@ -37,6 +37,7 @@ static const struct permission permissions[] = {
     {"/ctl.CtlSvc/StorageNvmeAddDevice", ADMIN},
     {"/ctl.CtlSvc/StorageNvmeRebind", ADMIN},
     {"/ctl.CtlSvc/StorageScan", ADMIN},
+    {"/health.HealthSvc/HostStatus", ADMIN}, /* ours */
     {"/mgmt.MgmtSvc/ClusterEvent", SERVER},
     {"/mgmt.MgmtSvc/ContSetOwner", ADMIN},
     {"/mgmt.MgmtSvc/FaultInjectMgmtPoolFault", ADMIN},

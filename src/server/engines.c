@@ -78,6 +78,7 @@ join_repeats(const struct rpc_status *status, const char *host, uint64_t delay_m
 	char                  text[1200];
 
 	(void)rpc_status_format(status, text, sizeof(text));
+	srv_cause_set(&j->s->health.engines[har_instance_index(j->i)], text);
 	log_debug("engine %u: join at %s: %s; again in %llu ms", har_instance_index(j->i), host,
 		  text, (unsigned long long)delay_ms);
 	if (strncmp(text, j->last, sizeof(j->last) - 1) == 0)
@@ -198,10 +199,12 @@ publish_died(struct srv_server *s, const struct har_instance *i, struct srv_even
 static void
 on_start_failed(struct har_instance *i, const struct fault *f, void *arg)
 {
+	struct srv_server *s = arg;
 	char             text[1400];
 	struct srv_event e = {.rank        = har_instance_rank(i),
 			      .incarnation = har_instance_incarnation(i)};
 
+	srv_cause_set_fault(&s->health.engines[har_instance_index(i)], f);
 	log_error("%s", fault_format(f, text, sizeof(text)));
 	if (fault_has_resolution(f))
 		log_error("%s", f->code == FAULT_UNKNOWN
@@ -241,6 +244,8 @@ on_engine_exit(struct har_instance *i, const struct har_exit *x, void *arg)
 	if (x->expected || s->stopping)
 		return;
 	(void)snprintf(error, sizeof(error), "%.512s exited: %s", x->binary, x->status);
+	if (x->was_ready) /* otherwise on_start_failed() has recorded the cause */
+		srv_cause_set(&s->health.engines[har_instance_index(i)], error);
 	publish_died(s, i, &e);
 }
 
@@ -251,6 +256,10 @@ on_state(struct har_instance *i, enum har_state from, enum har_state to, void *a
 
 	if (har_instance_index(i) == 0 && from == HAR_STATE_AWAIT_FORMAT)
 		s->begin.view.is_fresh = true;
+	if (to == HAR_STATE_CHECKING || from == HAR_STATE_JOINING)
+		srv_cause_set(&s->health.engines[har_instance_index(i)], "");
+	if (to == HAR_STATE_CHECKING && har_instance_index(i) == 0 && !s->db_failed)
+		srv_cause_set(&s->health.database, ""); /* this start opens it again */
 	if (to == HAR_STATE_CHECKING)
 		log_info("Checking DAOS I/O Engine instance %u storage ...", har_instance_index(i));
 	else if (to == HAR_STATE_STARTING)

@@ -394,6 +394,7 @@ on_fatal(const struct fault *f, void *arg)
 	char               text[1200];
 
 	srv_begin_failed(s);
+	srv_cause_set_fault(&s->health.database, f);
 	log_error("the system database has stopped: %s", fault_format(f, text, sizeof(text)));
 	if (fault_has_resolution(f))
 		log_error("%s", fault_format_resolution(f, text, sizeof(text)));
@@ -422,6 +423,7 @@ srv_db_open(struct srv_server *s, bool as_it_is, struct fault *f)
 			      "stop the server, move %s away and start it again: the other replicas have "
 			      "the database and send it",
 			      opts.dir);
+	srv_cause_set_fault(&s->health.database, r < 0 ? f : NULL);
 	return r;
 }
 

@@ -21,6 +21,7 @@ room_sources = files(
   'exporter.c',
   'finding.c',
   'gate.c',
+  'health.c',
   'hold.c',
   'hw_scan.c',
   'leader.c',

@@ -24,6 +24,7 @@
 #include "server/event.h"
 #include "server/exporter.h"
 #include "server/gate.h"
+#include "server/health.h"
 #include "server/link_watch.h"
 #include "server/names.h"
 #include "server/server.h"
@@ -172,6 +173,7 @@ struct srv_server {
 	struct srv_dial     *raft_dials; /* links to other replicas that are coming up */
 
 	struct srv_begin      begin;
+	struct srv_health     health;
 	struct srv_holds      holds;
 	struct srv_joins      joins;
 	struct srv_pools      pools;

@@ -6,6 +6,7 @@
 
 #include "common/log.h"
 #include "ctl/ctl.pb-c.h"
+#include "health/health.pb-c.h"
 #include "plan/plan.pb-c.h"
 #include "server/pool_private.h"
 
@@ -26,6 +27,10 @@ static const struct rpc_method_handler ctl_handlers[] = {
     {"StorageNvmeAddDevice", srv_nvme_add_device},
     {"StorageNvmeRebind", srv_nvme_rebind},
     {"StorageScan", srv_storage_scan},
+};
+
+static const struct rpc_method_handler health_handlers[] = {
+    {"HostStatus", srv_host_status},
 };
 
 static const struct rpc_method_handler plan_handlers[] = {
@@ -214,6 +219,9 @@ srv_services_register(struct srv_server *s)
 
 	r = rpc_server_add_service(s->rpc, &ctl__ctl_svc__descriptor, ctl_handlers,
 				   ARRAY_SIZE(ctl_handlers));
+	if (r == 0)
+		r = rpc_server_add_service(s->rpc, &health__health_svc__descriptor, health_handlers,
+					   ARRAY_SIZE(health_handlers));
 	if (r == 0)
 		r = rpc_server_add_service(s->rpc, &plan__plan_svc__descriptor, plan_handlers,
 					   ARRAY_SIZE(plan_handlers));
