@@ -10,6 +10,7 @@
 #include "common/str.h"
 #include "config/config.h"
 #include "harness/harness_private.h"
+#include "loop/job.h"
 #include "storage/storage.h"
 
 static void
@@ -162,7 +163,7 @@ har_work_start(struct har_instance *i, enum work_kind kind,
 		return -ENOMEM;
 	}
 	i->work = w;
-	r       = loop_work_submit(h->loop, run, finish, w);
+	r       = loop_job_submit(h->loop, run, finish, w);
 	if (r < 0) {
 		i->work = NULL;
 		work_free(w);

@@ -14,4 +14,5 @@ struct loop {
 	pthread_mutex_t	       lock; /* guards the list of posts */
 	struct loop_post_item *posts_head, **posts_tail;
 	bool		       closing;
+	struct loop_job	      *jobs; /* running and waiting, see job.c */
 };

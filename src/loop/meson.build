@@ -1,6 +1,7 @@
 room_sources = files(
   'child.c',
   'handles.c',
+  'job.c',
   'loop.c',
   'resolve.c',
 )

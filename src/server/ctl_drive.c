@@ -7,6 +7,7 @@
 
 #include "common/str.h"
 #include "ctl/storage.pb-c.h"
+#include "loop/job.h"
 #include "server/server_private.h"
 #include "storage/device.h"
 
@@ -80,7 +81,7 @@ start(struct srv_server *s, struct rpc_call *call, const struct drive_op *from,
 		op->call     = call;
 		op->pci_addr = strdup(pci_addr);
 		r            = op->pci_addr == NULL ? -ENOMEM
-						    : loop_work_submit(s->loop, drive_work, drive_done, op);
+						    : loop_job_submit(s->loop, drive_work, drive_done, op);
 	}
 	if (r == 0) {
 		busy = true;

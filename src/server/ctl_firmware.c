@@ -6,6 +6,7 @@
 
 #include "common/str.h"
 #include "ctl/firmware.pb-c.h"
+#include "loop/job.h"
 #include "server/hw_scan.h"
 #include "server/server_private.h"
 #include "storage/device.h"
@@ -186,7 +187,7 @@ start(struct srv_server *s, struct rpc_call *call, const struct firmware_op *fro
 			free(copy);
 	}
 	if (r == 0)
-		r = loop_work_submit(s->loop, firmware_work, firmware_done, op);
+		r = loop_job_submit(s->loop, firmware_work, firmware_done, op);
 	if (r == 0)
 		return;
 	srv_call_fail(call, r, &f);

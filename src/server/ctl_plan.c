@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "loop/job.h"
 #include "plan/plan.pb-c.h"
 #include "server/server_private.h"
 
@@ -58,7 +59,7 @@ srv_storage_format_plan(struct rpc_call *call, const ProtobufCMessage *msg, void
 		for (size_t k = 0; !req->reformat && k < har_harness_count(s->harness); k++)
 			op->req.running[k] = har_state_has_process(
 			    har_instance_state(har_harness_get(s->harness, k)));
-		r = loop_work_submit(s->loop, plan_work, plan_done, op);
+		r = loop_job_submit(s->loop, plan_work, plan_done, op);
 	}
 	if (r == 0)
 		return;

@@ -8,6 +8,7 @@
 #include "common/log.h"
 #include "common/str.h"
 #include "ctl/storage.pb-c.h"
+#include "loop/job.h"
 #include "server/bdev_scan.h"
 #include "server/hw_scan.h"
 #include "server/server_private.h"
@@ -317,7 +318,7 @@ srv_storage_scan(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 			op->req.ready[k] = har_instance_state(i) == HAR_STATE_READY;
 			op->req.rank[k]  = har_instance_rank(i);
 		}
-		r = loop_work_submit(s->loop, scan_work, scan_done, op);
+		r = loop_job_submit(s->loop, scan_work, scan_done, op);
 	}
 	if (r == 0)
 		return;

@@ -7,6 +7,7 @@
 
 #include "common/str.h"
 #include "ctl/smd.pb-c.h"
+#include "loop/job.h"
 #include "server/hw_scan.h"
 #include "server/server_private.h"
 #include "server/smd.h"
@@ -195,7 +196,7 @@ answered(void *arg)
 	struct query_op *op = arg;
 
 	op->hw_req.health = true;
-	if (!find_lacking(op) || loop_work_submit(op->s->loop, ask_drives, reply, op) < 0)
+	if (!find_lacking(op) || loop_job_submit(op->s->loop, ask_drives, reply, op) < 0)
 		reply(op); /* without what only the drives know */
 }
 

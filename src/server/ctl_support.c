@@ -6,6 +6,7 @@
 
 #include "common/str.h"
 #include "ctl/support.pb-c.h"
+#include "loop/job.h"
 #include "server/server_private.h"
 #include "support/support.h"
 
@@ -85,7 +86,7 @@ srv_collect_log(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 		r                     = sup_period_check(&op->req.period, &f);
 	}
 	if (r == 0)
-		r = loop_work_submit(s->loop, collect, collected, op);
+		r = loop_job_submit(s->loop, collect, collected, op);
 	if (r == 0)
 		return;
 	srv_call_fail(call, r, &f);

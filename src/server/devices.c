@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/log.h"
+#include "loop/job.h"
 #include "server/server_private.h"
 #include "storage/device.h"
 
@@ -219,7 +220,7 @@ srv_start_engines(struct srv_server *s)
 	}
 	if (p != NULL) {
 		p->s = s;
-		if (loop_work_submit(s->loop, prepare_work, prepare_done, p) == 0)
+		if (loop_job_submit(s->loop, prepare_work, prepare_done, p) == 0)
 			return;
 		free(p);
 	}

@@ -1,7 +1,7 @@
 /*
  * Real devices of the host: NVMe drives and persistent memory. Everything here asks the privileged
  * helper (room pbin), so nothing of it needs root or a hardware library in this process, and every
- * function is BLOCKING: call it through loop_work_submit().
+ * function is BLOCKING: call it through loop_job_submit().
  *
  * Answers are the helper's own messages and are released with pbin_fini() and their description.
  * Errors carry the helper's fault; without a helper that is fault 4.

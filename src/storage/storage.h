@@ -4,7 +4,7 @@
  * A `stor_host` is made once from the configuration and is immutable afterwards: it may be used
  * from several worker threads at the same time, for as long as it exists. The functions marked
  * BLOCKING mount, format, or wait for disks and children; they are to be called through
- * loop_work_submit(), never on the loop's thread. Two BLOCKING calls that change the same engine
+ * loop_job_submit(), never on the loop's thread. Two BLOCKING calls that change the same engine
  * must not overlap (the caller has one operation per engine at a time); everything else may.
  *
  * Nothing is remembered in memory between calls: each call looks at the disk (mount table,

@@ -1,1 +1,1 @@
-unit_tests = ['child', 'loop', 'resolve']
+unit_tests = ['child', 'job', 'loop', 'resolve']
