@@ -7,6 +7,8 @@ subdir('fuzz')
 subdir('bench')
 subdir('fault')
 subdir('e2e')
+subdir('abi')
+subdir('stored')
 
 # Case tables: build/tests/cases runs any directory of them, the test those kept here. Built from this level, because the
 # program is to lie beside this directory's name, not in it.

@@ -1,0 +1,35 @@
+#!/usr/bin/env bats
+# Systems that earlier versions stored open whole, take new data, and keep the old data across a restart.
+# shellcheck source=system.bash
+. "$BATS_TEST_DIRNAME/system.bash"
+
+setup() { new_stored_hosts; }
+teardown() { end_hosts; }
+
+replicas_agree() {
+	dmg_json system replica list | jq -e '[.response.replicas[].checksum] | length == 3 and (unique | length == 1)'
+}
+
+start_and_compare() {
+	each_host start_server
+	await_ranks 3
+	wait_until 60 replicas_agree
+	wait_until 60 kv list tank box
+	diff "$BATS_TEST_DIRNAME/$1.txt" <(describe_system)
+}
+
+opens_whole() {
+	tar -C "$H" --no-same-owner -xzf "$BATS_TEST_DIRNAME/$1.tar.gz"
+	start_and_compare "$1"
+	dmg pool create --scm-size=64MB --nvme-size=1GiB new
+	kv cont create new box
+	put_values new box
+	each_host stop_server KILL
+	start_and_compare "$1"
+	wait_until 60 kv list new box
+	cmp <(kv get new box key350000) <(yes "new box 350000" | head -c 350000)
+}
+
+@test "a system stored by release ab89080" {
+	opens_whole ab89080
+}
