@@ -17,6 +17,7 @@ room_sources = files(
   'pci.c',
   'pool_prop.c',
   'ranks.c',
+  'safe_path.c',
   'self_heal.c',
   'size.c',
   'str.c',

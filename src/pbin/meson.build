@@ -4,4 +4,5 @@ room_sources = files(
   'envelope.c',
   'messages.c',
   'serve.c',
+  'user.c',
 )

@@ -11,7 +11,8 @@
 #include "pbin/messages.h"
 #include "pbin/pbin.h"
 
-#define CALLER "daos_server"
+#define CALLER  "daos_server"
+#define DELETED " (deleted)" /* the kernel appends this once an upgrade replaced the file */
 
 int
 pbin_caller(char *buf, size_t size)
@@ -25,7 +26,9 @@ pbin_caller(char *buf, size_t size)
 	if (n < 0)
 		return -errno;
 	exe[n] = '\0';
-	base   = strrchr(exe, '/');
+	if (str_ends(exe, DELETED))
+		exe[(size_t)n - strlen(DELETED)] = '\0';
+	base = strrchr(exe, '/');
 	(void)snprintf(buf, size, "%s",
 		       base ? base + 1 : exe); /* a longer name is not the caller's */
 	return 0;

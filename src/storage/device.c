@@ -371,7 +371,10 @@ firmware(const struct stor_host *h, const char *method, const struct pbin_messag
 	 struct fault *f)
 {
 	struct pbin_firmware_req own = *req;
+	/* The helper follows no links. It also reports a path that cannot be resolved. */
+	_cleanup_(freep) char *image = str_empty(req->path) ? NULL : realpath(req->path, NULL);
 
+	own.path      = image ? image : req->path;
 	own.forwarded = true;
 	return h->ops->helper(h->ops, PBIN_FIRMWARE_HELPER, method, req_type, &own, resp_type, resp,
 			      f);

@@ -53,6 +53,8 @@ sys_mount(const struct stor_ops *o, const struct stor_mount_args *args)
 		r = mnt_context_set_fstype(cxt, args->fstype);
 	if (r == 0)
 		r = mnt_context_set_options(cxt, args->options);
+	if (r == 0)
+		r = mnt_context_append_options(cxt, "nosuid,nodev");
 	if (r == 0) {
 		r = mnt_context_mount(cxt);
 		if (r != 0 && mnt_context_syscall_called(cxt))

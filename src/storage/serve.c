@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/fs.h"
 #include "common/pci.h"
 #include "common/str.h"
 #include "storage_private.h"
@@ -202,14 +203,18 @@ static int
 meta_host(const struct stor_ops *ops, const struct pbin_meta_format_req *req, struct stor_host *h,
 	  struct fault *f)
 {
+	_cleanup_(freep) char *given = fs_join("", req->data_path ? req->data_path : "");
+
 	*h = host_of(ops, req->owner_uid, req->owner_gid);
 	if (str_empty(req->root_path))
 		return fault_plain(f, -EINVAL, "no control metadata root path specified");
-	if (req->data_path == NULL || !str_starts(req->data_path, req->root_path) ||
-	    strstr(req->data_path, "/.."))
-		return fault_plain(
-		    f, -EINVAL,
-		    "control metadata data path is not a subdirectory of the metadata root");
+	h->meta_dir = fs_join(req->root_path, "daos_control");
+	if (given == NULL || h->meta_dir == NULL)
+		return -ENOMEM;
+	if (!str_eq(given, h->meta_dir))
+		return fault_plain(f, -EINVAL,
+				   "control metadata data path is not a subdirectory of the "
+				   "metadata root named daos_control");
 	for (size_t i = 0; i < req->engine_idxs.n; i++) {
 		if (req->engine_idxs.v[i] < 0 || req->engine_idxs.v[i] >= STOR_MAX_ENGINES)
 			return fault_plain(f, -EINVAL, "there is no engine %lld",
@@ -218,7 +223,6 @@ meta_host(const struct stor_ops *ops, const struct pbin_meta_format_req *req, st
 	}
 	h->meta_path    = req->root_path;
 	h->meta_device  = str_empty(req->device) ? NULL : req->device;
-	h->meta_dir     = req->data_path;
 	h->meta_staging = str_format("%s.staging", h->meta_dir);
 	h->meta_retired = str_format("%s.old", h->meta_dir);
 	return h->meta_staging && h->meta_retired ? 0 : -ENOMEM;
@@ -227,6 +231,7 @@ meta_host(const struct stor_ops *ops, const struct pbin_meta_format_req *req, st
 static void
 free_paths(struct stor_host *h)
 {
+	free(h->meta_dir);
 	free(h->meta_staging);
 	free(h->meta_retired);
 }

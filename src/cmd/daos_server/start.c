@@ -11,6 +11,7 @@
 #include "common/str.h"
 #include "common/vec.h"
 #include "daos_server.h"
+#include "pbin/user.h"
 #include "server/server.h"
 
 /* A command line longer than this is not ours. */
@@ -158,7 +159,7 @@ set_up_logging(const struct cfg_server *cfg, const struct ds_globals *g, struct 
 	return 0;
 }
 
-/* Where the privileged helpers log is told to them by their environment, which is ours. */
+/* Where the privileged helpers log, and our configuration file: they inherit our environment. */
 static int
 set_up_helpers(const struct cfg_server *cfg, struct cli_error *e)
 {
@@ -166,7 +167,8 @@ set_up_helpers(const struct cfg_server *cfg, struct cli_error *e)
 		const char *name;
 		const char *file;
 	} logs[] = {{"DAOS_HELPER_LOG_FILE", cfg->helper_log_file},
-		    {"DAOS_FIRMWARE_LOG_FILE", cfg->firmware_helper_log_file}};
+		    {"DAOS_FIRMWARE_LOG_FILE", cfg->firmware_helper_log_file},
+		    {PBIN_CONFIG_ENV, cfg->path}};
 
 	for (size_t i = 0; i < ARRAY_SIZE(logs); i++)
 		if (!str_empty(logs[i].file) && setenv(logs[i].name, logs[i].file, 1) != 0)

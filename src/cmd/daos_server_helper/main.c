@@ -8,9 +8,11 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/fs.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "methods.h"
+#include "pbin/user.h"
 
 #define PATH                  "/usr/sbin:/usr/bin:/sbin:/bin"
 #define LOG_FILE_ENV          "DAOS_HELPER_LOG_FILE"
@@ -34,6 +36,17 @@ open_log(const char *path)
 		exit(1); /* cannot happen: it is the saved user id */
 }
 
+/* The caller chooses argv[0], so the firmware name counts only if it is really installed. */
+static bool
+firmware_is_enabled(void)
+{
+	_cleanup_(freep) char *path = fs_beside_us(PBIN_FIRMWARE_HELPER);
+	struct stat            link, self;
+
+	return path != NULL && lstat(path, &link) == 0 && stat("/proc/self/exe", &self) == 0 &&
+	       (link.st_uid == 0 || link.st_uid == self.st_uid);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -41,17 +54,30 @@ main(int argc, char **argv)
 	const char            *name  = slash ? slash + 1 : argc > 0 ? argv[0] : PBIN_HELPER;
 	_cleanup_(freep) char *log   = NULL;
 	const char            *log_file;
+	const char            *config_file = getenv(PBIN_CONFIG_ENV);
+	_cleanup_(freep) char *config      = config_file ? strdup(config_file) : NULL;
+	struct pbin_user       user        = {.uid = getuid(), .gid = getgid(), .config = config};
 	char                   caller[64] = "";
 	struct pbin_serve_opts opts       = {
 		  .name        = name,
 		  .methods     = helper_methods,
 		  .n_methods   = helper_n_methods,
+		  .arg         = &user,
 		  .in          = STDIN_FILENO,
 		  .out         = STDOUT_FILENO,
 		  .caller      = caller,
 		  .kernel_nvme = true,
         };
 
+	if (str_eq(name, PBIN_FIRMWARE_HELPER)) {
+		if (!firmware_is_enabled()) {
+			(void)fprintf(stderr, "ERROR: root has not installed %s beside %s\n", name,
+				      PBIN_HELPER);
+			return 1;
+		}
+		opts.methods   = helper_firmware_methods;
+		opts.n_methods = helper_n_firmware_methods;
+	}
 	log_file =
 	    getenv(str_eq(name, PBIN_FIRMWARE_HELPER) ? FIRMWARE_LOG_FILE_ENV : LOG_FILE_ENV);
 	if (log_file != NULL)

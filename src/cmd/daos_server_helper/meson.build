@@ -1,6 +1,6 @@
 # Root's, with the set-user-id bit, for nobody but the group of daos_server. Where that group does not exist yet only root
 # can run it.
-program = executable('daos_server_helper', files('main.c', 'methods.c'), kwargs: program_kwargs,
+program = executable('daos_server_helper', files('guarded.c', 'main.c', 'methods.c'), kwargs: program_kwargs,
   install_mode: ['rwsr-x---', 'root', get_option('helper_group')])
 # The same program by the name that is asked for firmware: an administrator who wants none of that removes the link.
 install_symlink('daos_firmware_helper', pointing_to: 'daos_server_helper', install_dir: get_option('bindir'))

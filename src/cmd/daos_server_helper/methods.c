@@ -4,9 +4,8 @@
  */
 #include "methods.h"
 
-#include "common/str.h"
 #include "device/device.h"
-#include "storage/serve.h"
+#include "guarded.h"
 
 /* A function of a room in the shape of a method. */
 #define METHOD(name, call)                                                                         \
@@ -15,53 +14,35 @@
 		return call;                                                                       \
 	}
 
-METHOD(scm_mount, stor_serve_scm_mount(NULL, req, resp, f))
-METHOD(scm_unmount, stor_serve_scm_unmount(NULL, req, resp, f))
-METHOD(scm_format, stor_serve_scm_format(NULL, req, resp, f))
-METHOD(scm_check, stor_serve_scm_check(NULL, req, resp, f))
 METHOD(scm_scan, dev_pmem_scan(NULL, req, resp, f))
 METHOD(scm_prepare, dev_pmem_prepare(NULL, req, resp, f))
-METHOD(meta_mount, stor_serve_meta_mount(NULL, req, resp, f))
-METHOD(meta_unmount, stor_serve_meta_unmount(NULL, req, resp, f))
-METHOD(meta_format, stor_serve_meta_format(NULL, req, f))
-METHOD(meta_check, stor_serve_meta_check(NULL, req, resp, f))
-METHOD(bdev_prepare, dev_nvme_prepare(NULL, req, resp, f))
 METHOD(bdev_scan, dev_nvme_scan(NULL, req, resp, f))
-METHOD(write_config, stor_serve_write_config(NULL, req, f))
-METHOD(read_config, stor_serve_read_config(NULL, req, f))
 METHOD(nvme_query, dev_nvme_firmware_query(NULL, req, resp, f))
-METHOD(nvme_update, dev_nvme_firmware_update(NULL, req, resp, f))
 METHOD(scm_query, dev_pmem_firmware_query(NULL, req, resp, f))
-METHOD(scm_update, dev_pmem_firmware_update(NULL, req, resp, f))
-
-static int
-bdev_format(const void *req, void *resp, void *arg, struct fault *f)
-{
-	const struct pbin_bdev_format_req *r = req;
-
-	return str_eq(r->properties.class, "nvme") ? dev_nvme_format(NULL, &r->properties, resp, f)
-						   : stor_serve_bdev_format(NULL, r, resp, f);
-}
 
 const struct pbin_method helper_methods[] = {
-    {PBIN_METADATA_MOUNT, &PBIN_META_MOUNT_REQ, &PBIN_MOUNT_RESP, meta_mount},
-    {PBIN_METADATA_UNMOUNT, &PBIN_META_MOUNT_REQ, &PBIN_MOUNT_RESP, meta_unmount},
-    {PBIN_METADATA_FORMAT, &PBIN_META_FORMAT_REQ, &PBIN_NOTHING, meta_format},
-    {PBIN_METADATA_CHECK, &PBIN_META_FORMAT_REQ, &PBIN_BOOL_RESP, meta_check},
-    {PBIN_SCM_MOUNT, &PBIN_SCM_MOUNT_REQ, &PBIN_MOUNT_RESP, scm_mount},
-    {PBIN_SCM_UNMOUNT, &PBIN_SCM_MOUNT_REQ, &PBIN_MOUNT_RESP, scm_unmount},
-    {PBIN_SCM_FORMAT, &PBIN_SCM_FORMAT_REQ, &PBIN_SCM_FORMAT_RESP, scm_format},
-    {PBIN_SCM_CHECK, &PBIN_SCM_FORMAT_REQ, &PBIN_SCM_FORMAT_RESP, scm_check},
+    {PBIN_METADATA_MOUNT, &PBIN_META_MOUNT_REQ, &PBIN_MOUNT_RESP, helper_meta_mount},
+    {PBIN_METADATA_UNMOUNT, &PBIN_META_MOUNT_REQ, &PBIN_MOUNT_RESP, helper_meta_unmount},
+    {PBIN_METADATA_FORMAT, &PBIN_META_FORMAT_REQ, &PBIN_NOTHING, helper_meta_format},
+    {PBIN_METADATA_CHECK, &PBIN_META_FORMAT_REQ, &PBIN_BOOL_RESP, helper_meta_check},
+    {PBIN_SCM_MOUNT, &PBIN_SCM_MOUNT_REQ, &PBIN_MOUNT_RESP, helper_scm_mount},
+    {PBIN_SCM_UNMOUNT, &PBIN_SCM_MOUNT_REQ, &PBIN_MOUNT_RESP, helper_scm_unmount},
+    {PBIN_SCM_FORMAT, &PBIN_SCM_FORMAT_REQ, &PBIN_SCM_FORMAT_RESP, helper_scm_format},
+    {PBIN_SCM_CHECK, &PBIN_SCM_FORMAT_REQ, &PBIN_SCM_FORMAT_RESP, helper_scm_check},
     {PBIN_SCM_SCAN, &PBIN_SCM_SCAN_REQ, &PBIN_SCM_SCAN_RESP, scm_scan},
     {PBIN_SCM_PREPARE, &PBIN_SCM_PREPARE_REQ, &PBIN_SCM_PREPARE_RESP, scm_prepare},
-    {PBIN_BDEV_PREPARE, &PBIN_BDEV_PREPARE_REQ, &PBIN_BDEV_PREPARE_RESP, bdev_prepare},
+    {PBIN_BDEV_PREPARE, &PBIN_BDEV_PREPARE_REQ, &PBIN_BDEV_PREPARE_RESP, helper_bdev_prepare},
     {PBIN_BDEV_SCAN, &PBIN_BDEV_SCAN_REQ, &PBIN_BDEV_SCAN_RESP, bdev_scan},
-    {PBIN_BDEV_FORMAT, &PBIN_BDEV_FORMAT_REQ, &PBIN_BDEV_FORMAT_RESP, bdev_format},
-    {PBIN_BDEV_WRITE_CONFIG, &PBIN_BDEV_WRITE_CONFIG_REQ, &PBIN_NOTHING, write_config},
-    {PBIN_BDEV_READ_CONFIG, &PBIN_BDEV_READ_CONFIG_REQ, &PBIN_NOTHING, read_config},
-    {PBIN_SCM_FIRMWARE_QUERY, &PBIN_SCM_FIRMWARE_REQ, &PBIN_SCM_FIRMWARE_RESP, scm_query},
-    {PBIN_SCM_FIRMWARE_UPDATE, &PBIN_SCM_FIRMWARE_REQ, &PBIN_SCM_FIRMWARE_RESP, scm_update},
-    {PBIN_NVME_FIRMWARE_QUERY, &PBIN_NVME_FIRMWARE_REQ, &PBIN_NVME_FIRMWARE_RESP, nvme_query},
-    {PBIN_NVME_FIRMWARE_UPDATE, &PBIN_NVME_FIRMWARE_REQ, &PBIN_NVME_FIRMWARE_RESP, nvme_update},
+    {PBIN_BDEV_FORMAT, &PBIN_BDEV_FORMAT_REQ, &PBIN_BDEV_FORMAT_RESP, helper_bdev_format},
+    {PBIN_BDEV_WRITE_CONFIG, &PBIN_BDEV_WRITE_CONFIG_REQ, &PBIN_NOTHING, helper_write_config},
+    {PBIN_BDEV_READ_CONFIG, &PBIN_BDEV_READ_CONFIG_REQ, &PBIN_NOTHING, helper_read_config},
 };
 const size_t helper_n_methods = ARRAY_SIZE(helper_methods);
+
+const struct pbin_method helper_firmware_methods[] = {
+    {PBIN_SCM_FIRMWARE_QUERY, &PBIN_SCM_FIRMWARE_REQ, &PBIN_SCM_FIRMWARE_RESP, scm_query},
+    {PBIN_SCM_FIRMWARE_UPDATE, &PBIN_SCM_FIRMWARE_REQ, &PBIN_SCM_FIRMWARE_RESP, helper_scm_update},
+    {PBIN_NVME_FIRMWARE_QUERY, &PBIN_NVME_FIRMWARE_REQ, &PBIN_NVME_FIRMWARE_RESP, nvme_query},
+    {PBIN_NVME_FIRMWARE_UPDATE, &PBIN_NVME_FIRMWARE_REQ, &PBIN_NVME_FIRMWARE_RESP, helper_nvme_update},
+};
+const size_t helper_n_firmware_methods = ARRAY_SIZE(helper_firmware_methods);

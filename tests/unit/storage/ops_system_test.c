@@ -136,7 +136,7 @@ a_tmpfs_has_the_configured_options(void **state)
 	fix_tier(&x, e, STOR_CLASS_FILE, "aio0", 0);
 	assert_all_well(&x, &plain_req);
 	assert_int_equal(fs_read_file("/proc/self/mountinfo", MIB, &mounts, NULL), 0);
-	line = str_format(" %s rw,noatime", e->scm_mount);
+	line = str_format(" %s rw,nosuid,nodev,noatime", e->scm_mount);
 	assert_non_null(strstr(mounts, line));
 	assert_non_null(strstr(strstr(mounts, line), "size=1048576k"));
 	assert_int_equal(stat(e->scm_mount, &st), 0);
