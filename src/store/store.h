@@ -78,6 +78,7 @@ int store_shard_destroy(struct store *s, const struct uuid *pool, unsigned targe
 struct store_space {
 	uint64_t scm_total_bytes, scm_free_bytes;
 	uint64_t data_total_bytes, data_free_bytes;
+	bool     device_unavailable; /* missing, too small or faulty: values on it give -EIO */
 };
 
 /* space is valid during the callback and NULL when err is not 0. */

@@ -339,6 +339,18 @@ find_space(struct target *t, const uint8_t pool[16], struct store_space *ret)
 	return r;
 }
 
+static int
+query_space(struct target *t, const uint8_t pool[16], struct store_space *ret)
+{
+	struct smd_shard row;
+	int              r = find_space(t, pool, ret);
+
+	if (r == 0 && smd_find(t->smd, pool, t->index, &row) == 0 && row.n_clusters > 0)
+		ret->device_unavailable =
+		    row.device_index < 0 || smd_device_faulty(t->smd, row.device_index);
+	return r;
+}
+
 static int destroy(struct target *t, const uint8_t pool[16]);
 
 static int
@@ -417,7 +429,7 @@ begin_read(struct target *t, struct job *j)
 	int           r;
 
 	if (j->op == JOB_SPACE)
-		return find_space(t, j->pool, &j->space);
+		return query_space(t, j->pool, &j->space);
 	r = find_shard(t, j->pool, &s);
 	if (r < 0)
 		return r;
