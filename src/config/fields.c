@@ -34,6 +34,9 @@
 			.flags = CFG_FIELD_ALWAYS, .help = "certificate of this program"),         \
 		    ROW(cfg_transport, key, "key", STRING, .def = CERTS role ".key",               \
 			.flags = CFG_FIELD_ALWAYS, .help = "private key of that certificate"),     \
+		    ROW(cfg_transport, disable_static_rsa, "disable_static_rsa", BOOL,             \
+			.flags = CFG_FIELD_OURS,                                                   \
+			.help  = "true: require forward secrecy; locks out upstream's programs"),  \
 	}
 
 static const struct cfg_field server_transport_fields[] =

@@ -12,6 +12,7 @@ struct cfg_transport {
 	char *cert;
 	char *key;
 	char *client_cert_dir; /* NULL or empty: not checked */
+	bool  disable_static_rsa; /* our addition: never use the cipher of upstream's programs */
 };
 
 enum cfg_transport_role { CFG_TRANSPORT_SERVER, CFG_TRANSPORT_ADMIN, _CFG_TRANSPORT_ROLE_MAX };

@@ -1,6 +1,6 @@
 /*
- * Certificate files: mode and ownership rules, PEM parsing, and the check of the own certificate
- * against the CA. Each file is opened once, and what is checked is what is read. Builds no TLS
+ * Certificate files: mode and ownership rules, and the checks of the own certificate
+ * and key. Each file is opened once, and what is checked is what is read. Builds no TLS
  * context; context.c does.
  */
 #include <dirent.h>
@@ -9,37 +9,66 @@
 #include <sys/stat.h>
 
 #include <openssl/err.h>
-#include <openssl/pem.h>
-#include <openssl/x509_vfy.h>
+#include <openssl/x509v3.h>
 
 #include "certificate_private.h"
 #include "common/str.h"
 
 #define MAX_PEM_BYTES   (1 * MIB)
-#define MAX_CA_CERTS    256
+#define MAX_CA_CERTS    1024
 #define MAX_CHAIN_CERTS 16
 #define CERT_MODE       0664
 
-static const char *
-ssl_reason(void)
-{
-	const char *text = ERR_reason_error_string(ERR_peek_last_error());
+/* One file of transport_config, and its bytes once read. */
+struct file {
+	const char        *key;
+	const char        *path;
+	struct sec_report *report;
+	char              *data;
+	size_t             len;
+};
 
-	return text != NULL ? text : "not in PEM format";
+static void
+file_fini(struct file *file)
+{
+	OPENSSL_clear_free(file->data, file->len);
 }
 
-static int
-invalid_cert(struct fault *f, const char *path, const char *why)
+void
+sec_report_add(struct sec_report *report, enum sec_problem kind, const char *key, int err,
+	       const struct fault *f)
 {
-	int r = fault_set(f, FAULT_SECURITY_INVALID_CERT, "certificate file %s is not usable: %s",
-			  path, why);
+	if (report->cb != NULL)
+		report->cb(kind, key, f, report->arg);
+	if (kind == SEC_PROBLEM_NOTICE || report->error < 0)
+		return;
+	report->error = err;
+	if (report->first != NULL)
+		*report->first = *f;
+}
 
-	fault_resolve(
-	    f,
-	    "make sure that %s is valid now, was issued by the CA in ca_cert, and belongs to "
-	    "the configured key; make new certificates if it has expired",
-	    path);
-	return r;
+static void
+invalid_cert(const struct file *file, const struct fault *why)
+{
+	struct fault f = FAULT_INIT;
+	int r = fault_set(&f, FAULT_SECURITY_INVALID_CERT, "certificate file %s is not usable: %s",
+			  file->path, why->description);
+
+	if (fault_has_resolution(why))
+		fault_resolve(&f, "%s", why->resolution);
+	else
+		fault_resolve(&f, "correct %s, or name another file in transport_config: %s",
+			      file->path, file->key);
+	sec_report_add(file->report, SEC_PROBLEM_INVALID, file->key, r, &f);
+}
+
+static void
+out_of_memory(const struct file *file)
+{
+	struct fault f = FAULT_INIT;
+	int          r = fault_plain(&f, -ENOMEM, "reading %s: out of memory", file->path);
+
+	sec_report_add(file->report, SEC_PROBLEM_INVALID, file->key, r, &f);
 }
 
 static int
@@ -52,16 +81,24 @@ unreadable(struct fault *f, const char *path, const char *why)
 	return r;
 }
 
-static int
-open_failed(struct fault *f, const char *path, int err)
+static void
+open_failed(const struct file *file, int err)
 {
+	struct fault f = FAULT_INIT;
+	struct stat  st;
+	int          r;
+
 	if (err == EACCES || err == EPERM)
-		return unreadable(f, path, "permission denied");
-	if (err != ENOENT && err != ENOTDIR)
-		return unreadable(f, path, strerror(err));
-	err = fault_set(f, FAULT_SECURITY_MISSING_CERT_FILE,
-			"certificates are enabled, but %s was not found", path);
-	return err;
+		r = unreadable(&f, file->path, "permission denied");
+	else if (err != ENOENT && err != ENOTDIR)
+		r = unreadable(&f, file->path, strerror(err));
+	else
+		r = fault_set(&f, FAULT_SECURITY_MISSING_CERT_FILE,
+			      "certificates are enabled, but %s %s", file->path,
+			      lstat(file->path, &st) < 0 ? "was not found"
+			      : err == ENOTDIR           ? "is not a directory"
+							 : "is a symbolic link to a missing file");
+	sec_report_add(file->report, SEC_PROBLEM_INACCESSIBLE, file->key, r, &f);
 }
 
 static int
@@ -78,241 +115,203 @@ check_mode(struct fault *f, const char *path, const struct stat *st, mode_t allo
 	return unreadable(f, path, why);
 }
 
-/* Opens a PEM file and hands out its bytes as a memory BIO with a private copy. */
-static int
-read_pem(const char *key_name, const char *path, mode_t allowed, BIO **ret, struct fault *f)
+static bool
+read_contents(struct file *file, int fd, size_t size)
+{
+	struct fault why = FAULT_INIT;
+	ssize_t      n;
+
+	if (size > MAX_PEM_BYTES) {
+		(void)fault_plain(&why, -EFBIG, "it is larger than 1 MiB");
+		invalid_cert(file, &why);
+		return false;
+	}
+	file->data = OPENSSL_zalloc(size + 1);
+	if (file->data == NULL) {
+		out_of_memory(file);
+		return false;
+	}
+	while ((n = read(fd, file->data + file->len, size - file->len)) > 0)
+		file->len += (size_t)n;
+	if (n < 0)
+		open_failed(file, errno);
+	return n == 0;
+}
+
+/* A file with a wrong mode is reported and still read, so that its other problems show too. */
+static bool
+read_file(struct file *file, mode_t allowed)
 {
 	_cleanup_(closep) int fd = -EBADF;
+	struct fault          f  = FAULT_INIT;
 	struct stat           st;
-	BIO                  *bio;
-	char                  buf[4096];
-	ssize_t               n;
-	size_t                total = 0;
 	int                   r;
 
-	if (str_empty(path)) {
-		r = fault_set(f, FAULT_SECURITY_MISSING_CERT_FILE,
-			      "certificates are enabled, but %s is not set", key_name);
-		fault_resolve(f, "set transport_config: %s", key_name);
-		return r;
+	if (str_empty(file->path)) {
+		r = fault_set(&f, FAULT_SECURITY_MISSING_CERT_FILE,
+			      "certificates are enabled, but %s is not set", file->key);
+		fault_resolve(&f, "set transport_config: %s", file->key);
+		sec_report_add(file->report, SEC_PROBLEM_INVALID, file->key, r, &f);
+		return false;
 	}
-	fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-	if (fd < 0)
-		return open_failed(f, path, errno);
-	if (fstat(fd, &st) < 0)
-		return open_failed(f, path, errno);
-	r = check_mode(f, path, &st, allowed);
+	fd = open(file->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	if (fd < 0 || fstat(fd, &st) < 0) {
+		open_failed(file, errno);
+		return false;
+	}
+	r = check_mode(&f, file->path, &st, allowed);
 	if (r < 0)
-		return r;
-	bio = BIO_new(BIO_s_secmem());
-	if (bio == NULL)
-		return fault_plain(f, -ENOMEM, "reading %s: out of memory", path);
-	while ((n = read(fd, buf, sizeof(buf))) > 0 && (total += (size_t)n) <= MAX_PEM_BYTES)
-		if (BIO_write(bio, buf, (int)n) != n)
-			break;
-	OPENSSL_cleanse(buf, sizeof(buf));
-	if (n != 0) {
-		BIO_free(bio);
-		return n < 0 ? open_failed(f, path, errno) : invalid_cert(f, path, "too large");
-	}
-	*ret = bio;
-	return 0;
+		sec_report_add(file->report, SEC_PROBLEM_INVALID, file->key, r, &f);
+	return S_ISREG(st.st_mode) && read_contents(file, fd, (size_t)st.st_size);
 }
 
-/* Appends every certificate of a PEM stream; at least one is required. */
-static int
-parse_certs(BIO *bio, const char *path, STACK_OF(X509) * list, int max, struct fault *f)
+/* At least one certificate, or NULL. As in DAOS 2.8, a damaged entry of a CA bundle is skipped. */
+static STACK_OF(X509) * load_certs(struct file *file, bool ca_bundle)
 {
-	X509 *cert;
-
-	ERR_clear_error();
-	while ((cert = PEM_read_bio_X509(bio, NULL, NULL, NULL)) != NULL) {
-		if (sk_X509_num(list) >= max || sk_X509_push(list, cert) == 0) {
-			X509_free(cert);
-			return invalid_cert(f, path, "too many certificates in one file");
-		}
-	}
-	/* the end of the file shows as "no start line" */
-	if (sk_X509_num(list) == 0 ||
-	    ERR_GET_REASON(ERR_peek_last_error()) != PEM_R_NO_START_LINE) {
-		int r = invalid_cert(
-		    f, path, sk_X509_num(list) == 0 ? "holds no certificate" : ssl_reason());
-
-		ERR_clear_error();
-		return r;
-	}
-	ERR_clear_error();
-	return 0;
-}
-
-static int
-load_certs(const char *key_name, const char *path, int max, STACK_OF(X509) * *ret, struct fault *f)
-{
+	struct fault why = FAULT_INIT;
+	int          max = ca_bundle ? MAX_CA_CERTS : MAX_CHAIN_CERTS, r;
 	STACK_OF(X509) * list;
-	BIO *bio;
-	int  r = read_pem(key_name, path, CERT_MODE, &bio, f);
 
-	if (r < 0)
-		return r;
+	if (!read_file(file, CERT_MODE))
+		return NULL;
 	list = sk_X509_new_null();
-	r    = list == NULL ? fault_plain(f, -ENOMEM, "reading %s: out of memory", path)
-			    : parse_certs(bio, path, list, max, f);
-	BIO_free(bio);
-	if (r < 0) {
-		sk_X509_pop_free(list, X509_free);
-		return r;
+	r    = list != NULL ? sec_parse_certs(file->data, file->len, list, &why) : -ENOMEM;
+	if (r == -EBADMSG && ca_bundle) {
+		fault_wrap(&why, "skipping a certificate of %s", file->path);
+		sec_report_add(file->report, SEC_PROBLEM_NOTICE, file->key, r, &why);
+		r = 0;
 	}
-	*ret = list;
-	return 0;
+	if (r == 0 && sk_X509_num(list) > max)
+		r = fault_plain(&why, -E2BIG, "it holds more than %d certificates", max);
+	if (r == 0)
+		return list;
+	if (r == -ENOMEM)
+		out_of_memory(file);
+	else
+		invalid_cert(file, &why);
+	sk_X509_pop_free(list, X509_free);
+	return NULL;
+}
+
+/* Chains come in either order. The leaf is the certificate of `key`, or without a key no CA. */
+static X509 *
+take_leaf(STACK_OF(X509) * list, const EVP_PKEY *key)
+{
+	for (int i = 0; i < sk_X509_num(list); i++) {
+		X509 *cert = sk_X509_value(list, i);
+
+		if (key != NULL ? X509_check_private_key(cert, key) == 1 : X509_check_ca(cert) == 0)
+			return sk_X509_delete(list, i);
+	}
+	return sk_X509_shift(list);
 }
 
 int
 sec_certificate_load(const char *path, X509 **ret, struct fault *f)
 {
-	STACK_OF(X509) * list;
-	int r = load_certs("client_cert_dir", path, 1, &list, f);
+	struct sec_report                report = {.first = f};
+	_cleanup_(file_fini) struct file file   = {"client_cert_dir", path, .report = &report};
+	STACK_OF(X509) *list                    = load_certs(&file, false);
 
-	if (r < 0)
-		return r;
-	*ret = sk_X509_pop(list);
+	if (report.error == 0)
+		*ret = take_leaf(list, NULL);
 	sk_X509_pop_free(list, X509_free);
-	return 0;
-}
-
-/* A key that needs a password is refused: a daemon has nobody to ask. */
-static int
-no_password(char *buf, int size, int rwflag, void *arg)
-{
-	return -1;
-}
-
-static int
-load_key(const char *path, mode_t allowed, EVP_PKEY **ret, struct fault *f)
-{
-	BIO      *bio;
-	EVP_PKEY *key;
-	int       r = read_pem("key", path, allowed, &bio, f);
-
-	if (r < 0)
-		return r;
 	ERR_clear_error();
-	key = PEM_read_bio_PrivateKey(bio, NULL, no_password, NULL);
-	BIO_free(bio);
-	if (key == NULL) {
-		r = invalid_cert(f, path, ssl_reason());
-		ERR_clear_error();
-		return r;
-	}
-	*ret = key;
-	return 0;
+	return report.error;
+}
+
+static EVP_PKEY *
+load_key(struct file *file, mode_t allowed)
+{
+	struct fault why = FAULT_INIT;
+	EVP_PKEY    *key = NULL;
+
+	if (read_file(file, allowed) && sec_parse_key(file->data, file->len, &key, &why) < 0)
+		invalid_cert(file, &why);
+	return key;
 }
 
 static int
-make_store(struct sec_files *files)
+check_name(X509 *leaf, enum sec_role role, struct fault *why)
 {
-	files->ca = X509_STORE_new();
-	if (files->ca == NULL)
-		return -ENOMEM;
-	for (int i = 0; i < sk_X509_num(files->ca_certs); i++)
-		if (X509_STORE_add_cert(files->ca, sk_X509_value(files->ca_certs, i)) != 1)
-			return -ENOMEM;
-	return 0;
-}
+	char cn[260];
 
-/* The own certificate must lead to the CA now; finds expiry and mixed-up files before a peer does.
- */
-static int
-verify_leaf(const struct sec_files *files, const char *path, struct fault *f)
-{
-	X509_STORE_CTX *ctx = X509_STORE_CTX_new();
-	int             err = X509_V_ERR_OUT_OF_MEM;
-
-	if (ctx != NULL && X509_STORE_CTX_init(ctx, files->ca, files->leaf, files->chain) == 1)
-		err = X509_verify_cert(ctx) == 1 ? X509_V_OK : X509_STORE_CTX_get_error(ctx);
-	X509_STORE_CTX_free(ctx);
-	ERR_clear_error();
-	return err == X509_V_OK ? 0 : invalid_cert(f, path, X509_verify_cert_error_string(err));
-}
-
-static int
-check_leaf(const struct cfg_transport *t, enum sec_role role, const struct sec_files *files,
-	   struct fault *f)
-{
-	char cn[64], why[160];
-	int  r = verify_leaf(files, t->cert, f);
-
-	if (r < 0)
-		return r;
-	if (X509_check_private_key(files->leaf, files->key) != 1) {
-		ERR_clear_error();
-		(void)snprintf(why, sizeof(why), "the key in %.100s belongs to another certificate",
-			       t->key);
-		return invalid_cert(f, t->cert, why);
-	}
-	if (sec_common_name(files->leaf, cn, sizeof(cn)) < 0)
-		return invalid_cert(f, t->cert,
-				    "its subject must have exactly one common name (CN)");
+	if (sec_common_name(leaf, cn, sizeof(cn)) < 0)
+		(void)fault_plain(why, -EINVAL, "its subject has no usable common name (CN)");
 	/* every client would refuse such a server; a wrong client certificate is the server's to
 	 * judge */
-	if (role == SEC_ROLE_SERVER && strcmp(cn, sec_component_name(SEC_COMPONENT_SERVER)) != 0) {
-		(void)snprintf(why, sizeof(why),
-			       "its common name is \"%s\", a server needs \"server\"", cn);
-		return invalid_cert(f, t->cert, why);
-	}
-	return 0;
+	else if (role == SEC_ROLE_SERVER && sec_component_parse(cn) != SEC_COMPONENT_SERVER)
+		(void)fault_plain(why, -EINVAL,
+				  "its common name is \"%s\", a server needs \"server\"", cn);
+	else
+		return 0;
+	fault_resolve(why, "have it issued with the role (server, admin or agent) as the last CN; "
+			   "host names and subject alternative names are not used");
+	return -EINVAL;
 }
 
-static int
-check_client_dir(const char *path, struct fault *f)
+/* Runs each check whose files could be read. */
+static void
+check_leaf(const struct cfg_transport *t, enum sec_role role, int level,
+	   const struct sec_files *files, const struct file *cert)
+{
+	struct fault why = FAULT_INIT;
+
+	if (files->ca != NULL && sec_chain_check_own(files, t->ca_cert, role, level, &why) < 0)
+		invalid_cert(cert, &why);
+	if (files->key != NULL && X509_check_private_key(files->leaf, files->key) != 1) {
+		(void)fault_plain(&why, -EINVAL, "the key in %s belongs to another certificate",
+				  t->key);
+		fault_resolve(&why, "install the certificate together with the key of its request");
+		invalid_cert(cert, &why);
+	}
+	if (check_name(files->leaf, role, &why) < 0)
+		invalid_cert(cert, &why);
+}
+
+static void
+check_client_dir(const char *path, struct sec_report *report)
 {
 	DIR *dir;
 
 	if (str_empty(path))
-		return 0;
+		return;
 	dir = opendir(path);
 	if (dir == NULL)
-		return open_failed(f, path, errno);
-	(void)closedir(dir); /* read-only, nothing to lose */
-	return 0;
-}
-
-static int
-load_all(const struct cfg_transport *t, enum sec_role role, struct sec_files *files,
-	 struct fault *f)
-{
-	int r = load_certs("ca_cert", t->ca_cert, MAX_CA_CERTS, &files->ca_certs, f);
-
-	if (r < 0)
-		return r;
-	r = load_certs("cert", t->cert, MAX_CHAIN_CERTS, &files->chain, f);
-	if (r < 0)
-		return r;
-	files->leaf = sk_X509_shift(files->chain);
-	r           = load_key(t->key, role == SEC_ROLE_ADMIN ? 0440 : 0400, &files->key, f);
-	if (r < 0)
-		return r;
-	r = make_store(files);
-	if (r < 0)
-		return fault_plain(f, r, "certificates: out of memory");
-	r = check_leaf(t, role, files, f);
-	if (r < 0)
-		return r;
-	return role == SEC_ROLE_SERVER ? check_client_dir(t->client_cert_dir, f) : 0;
+		open_failed(&(struct file){"client_cert_dir", path, .report = report}, errno);
+	else
+		(void)closedir(dir); /* read-only, nothing to lose */
 }
 
 int
-sec_files_load(const struct cfg_transport *t, enum sec_role role, struct sec_files *ret,
-	       struct fault *f)
+sec_files_load(const struct cfg_transport *t, enum sec_role role, int level, struct sec_files *ret,
+	       struct sec_report *report)
 {
-	struct sec_files files = {0};
-	int              r     = load_all(t, role, &files, f);
+	_cleanup_(file_fini) struct file ca    = {"ca_cert", t->ca_cert, .report = report};
+	_cleanup_(file_fini) struct file cert  = {"cert", t->cert, .report = report};
+	_cleanup_(file_fini) struct file key   = {"key", t->key, .report = report};
+	struct sec_files                 files = {0};
 
-	if (r < 0) {
-		sec_files_fini(&files);
-		return r;
+	files.ca_certs = load_certs(&ca, true);
+	files.chain    = load_certs(&cert, false);
+	files.key      = load_key(&key, role == SEC_ROLE_ADMIN ? 0440 : 0400);
+	if (files.ca_certs != NULL) {
+		files.ca = sec_chain_store_new(files.ca_certs);
+		if (files.ca == NULL)
+			out_of_memory(&ca);
 	}
-	*ret = files;
-	return 0;
+	if (files.chain != NULL) {
+		files.leaf = take_leaf(files.chain, files.key);
+		check_leaf(t, role, level, &files, &cert);
+	}
+	if (role == SEC_ROLE_SERVER)
+		check_client_dir(t->client_cert_dir, report);
+	ERR_clear_error();
+	if (report->error < 0)
+		sec_files_fini(&files);
+	else
+		*ret = files;
+	return report->error;
 }
 
 void
@@ -329,19 +328,21 @@ sec_files_fini(struct sec_files *files)
 int
 sec_common_name(X509 *cert, char *buf, size_t size)
 {
-	const X509_NAME   *subject = X509_get_subject_name(cert);
-	const ASN1_STRING *text;
-	int                i = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-	int                len;
+	const X509_NAME *subject = X509_get_subject_name(cert);
+	unsigned char   *text    = NULL;
+	int              last = -1, next, len, r = -EINVAL;
 
-	if (i < 0 || X509_NAME_get_index_by_NID(subject, NID_commonName, i) >= 0)
+	while ((next = X509_NAME_get_index_by_NID(subject, NID_commonName, last)) >= 0)
+		last = next;
+	if (last < 0)
 		return -EINVAL;
-	text = X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, i));
-	len  = ASN1_STRING_length(text);
-	if (len <= 0 || (size_t)len >= size ||
-	    memchr(ASN1_STRING_get0_data(text), '\0', (size_t)len))
-		return -EINVAL;
-	memcpy(buf, ASN1_STRING_get0_data(text), (size_t)len);
-	buf[len] = '\0';
-	return 0;
+	len = ASN1_STRING_to_UTF8(&text,
+				  X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, last)));
+	if (len > 0 && (size_t)len < size && memchr(text, '\0', (size_t)len) == NULL) {
+		memcpy(buf, text, (size_t)len);
+		buf[len] = '\0';
+		r        = 0;
+	}
+	OPENSSL_free(text);
+	return r;
 }

@@ -1,9 +1,11 @@
 /* Certificate files of one role, checked and parsed. Inside of the security room. */
 #pragma once
 
+#include <openssl/ssl.h>
 #include <openssl/x509.h>
 
 #include "config/transport.h"
+#include "security/check.h"
 #include "security/security.h"
 
 struct sec_files {
@@ -14,13 +16,54 @@ struct sec_files {
 	EVP_PKEY *key;
 };
 
-/* Reads and checks all files of a role; raises SECURITY_* faults. *ret is written only on success.
+/* Where the problems of one load go. */
+struct sec_report {
+	struct fault  *first; /* receives the first error; may be NULL */
+	sec_problem_cb cb;    /* receives every problem; may be NULL */
+	void          *arg;
+	int            error; /* of the first error */
+};
+
+/* ---- certificate.c ---- */
+
+void sec_report_add(struct sec_report *report, enum sec_problem kind, const char *key, int err,
+		    const struct fault *f);
+/*
+ * Reads and checks all files of a role; reports SECURITY_* faults. `level` is the OpenSSL security
+ * level that the chain must meet. *ret is written only on success.
  */
-int  sec_files_load(const struct cfg_transport *t, enum sec_role role, struct sec_files *ret,
-		    struct fault *f);
+int  sec_files_load(const struct cfg_transport *t, enum sec_role role, int level,
+		    struct sec_files *ret, struct sec_report *report);
 void sec_files_fini(struct sec_files *files);
-/* The only certificate of a file; mode and contents are checked, dates and issuer are not. */
+/* The leaf certificate of a file; mode and contents are checked, dates and issuer are not. */
 int sec_certificate_load(const char *path, X509 **ret, struct fault *f);
-/* The single CN of a certificate, or -EINVAL when there is none, several, or one that does not fit
- * or holds a NUL. */
+/* The last CN of a certificate as UTF-8, or -EINVAL when there is none, or it does not fit or holds
+ * a NUL. */
 int sec_common_name(X509 *cert, char *buf, size_t size);
+
+/* ---- pem.c: both may modify `data`, which has a NUL after it; faults are plain ---- */
+
+/*
+ * Appends the certificates of a PEM or DER file. -EINVAL: there is none. -EBADMSG: a block is
+ * damaged, and the others were appended. -ENOMEM.
+ */
+int sec_parse_certs(char *data, size_t len, STACK_OF(X509) * list, struct fault *f);
+/* The first private key of a PEM or DER file. -EINVAL. */
+int sec_parse_key(char *data, size_t len, EVP_PKEY **ret, struct fault *f);
+
+/* ---- chain.c ---- */
+
+/* A store in which every certificate of the list is a trust anchor; NULL when out of memory. */
+X509_STORE *sec_chain_store_new(STACK_OF(X509) * ca_certs);
+/* Makes a context verify its peers by the rules of chain.c. */
+void sec_chain_verify_peers(SSL_CTX *ctx);
+/* Whether peers will accept files->leaf in this role now. -EINVAL with a plain fault, -ENOMEM. */
+int sec_chain_check_own(const struct sec_files *files, const char *ca_path, enum sec_role role,
+			int level, struct fault *f);
+
+/* ---- policy.c ---- */
+
+/* Narrows the versions and ciphers that the OpenSSL configuration gave a new context. */
+int  sec_policy_narrow(SSL_CTX *ctx, bool static_rsa, struct fault *f);
+/* Whether the context can negotiate the one cipher that upstream's programs use. */
+bool sec_policy_allows_static_rsa(SSL_CTX *ctx);

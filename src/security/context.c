@@ -1,24 +1,25 @@
 /*
- * TLS contexts from loaded certificate files, and the judgement of a peer's certificate. TLS 1.3
- * and forward secrecy with whoever offers them; upstream's programs speak only TLS 1.2 with
- * AES256-GCM-SHA384 and static RSA, so that is the last entry of the list. No session is resumed: a
- * reload must be felt by the next connection.
+ * TLS contexts from loaded certificate files, and the judgement of a peer's certificate.
+ * Versions and ciphers are chosen in policy.c. No session is resumed: a reload must be felt by the
+ * next connection.
  */
 #include <string.h>
 
 #include <openssl/err.h>
 
 #include "certificate_private.h"
+#include "common/log.h"
 #include "security/tls.h"
 
-#define CIPHERS "ECDHE+AESGCM:ECDHE+CHACHA20:AES256-GCM-SHA384"
+/* The names of a larger CA bundle may not fit a handshake. Clients need none. */
+#define CA_NAMES_MAX 64
 
 struct sec_tls {
 	struct cfg_transport paths; /* own copies */
 	enum sec_role        role;
 	struct sec_files     files;
 	SSL_CTX             *server; /* of a server */
-	SSL_CTX             *client; /* made at the first connection */
+	SSL_CTX             *client;
 };
 
 static int
@@ -35,7 +36,7 @@ choose_alpn(SSL *ssl, const unsigned char **out, unsigned char *out_len, const u
 	return SSL_TLSEXT_ERR_OK;
 }
 
-/* What both directions share: versions, ciphers, own certificate, trusted CAs. */
+/* What both directions share: options, own certificate, trusted CAs. */
 static int
 set_common(SSL_CTX *ctx, const struct sec_files *files)
 {
@@ -44,10 +45,8 @@ set_common(SSL_CTX *ctx, const struct sec_files *files)
 	SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
 				  SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
 	SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
-	if (SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION) != 1 ||
-	    SSL_CTX_set_max_proto_version(ctx, TLS1_3_VERSION) != 1 ||
-	    SSL_CTX_set_cipher_list(ctx, CIPHERS) != 1)
-		return -EINVAL;
+	SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL); /* the CN is checked after the handshake */
+	sec_chain_verify_peers(ctx);
 	if (SSL_CTX_use_certificate(ctx, files->leaf) != 1 ||
 	    SSL_CTX_use_PrivateKey(ctx, files->key) != 1 ||
 	    (sk_X509_num(files->chain) > 0 && SSL_CTX_set1_chain(ctx, files->chain) != 1))
@@ -59,7 +58,9 @@ set_common(SSL_CTX *ctx, const struct sec_files *files)
 static int
 set_server(SSL_CTX *ctx, const struct sec_files *files)
 {
-	for (int i = 0; i < sk_X509_num(files->ca_certs); i++)
+	int n = sk_X509_num(files->ca_certs);
+
+	for (int i = 0; n <= CA_NAMES_MAX && i < n; i++)
 		if (SSL_CTX_add_client_CA(ctx, sk_X509_value(files->ca_certs, i)) != 1)
 			return -ENOMEM;
 	SSL_CTX_set_options(ctx, SSL_OP_CIPHER_SERVER_PREFERENCE);
@@ -74,20 +75,24 @@ set_server(SSL_CTX *ctx, const struct sec_files *files)
 	return 0;
 }
 
+/* A context without certificates. Making the first one loads the OpenSSL configuration. */
 static int
-new_context(const struct sec_files *files, bool server, SSL_CTX **ret)
+new_context(const struct cfg_transport *t, bool server, SSL_CTX **ret, struct fault *f)
 {
 	SSL_CTX *ctx = SSL_CTX_new(server ? TLS_server_method() : TLS_client_method());
 	int      r;
 
-	if (ctx == NULL)
-		return -ENOMEM;
-	r = set_common(ctx, files);
-	if (r == 0 && server)
-		r = set_server(ctx, files);
-	if (r == 0 && !server)
-		SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER,
-				   NULL); /* the CN is checked after the handshake */
+	if (ctx == NULL) {
+		const char *reason = ERR_reason_error_string(ERR_peek_last_error());
+
+		r = fault_set(f, FAULT_SECURITY_UNKNOWN,
+			      "TLS cannot be set up with the OpenSSL configuration of this host: %s",
+			      reason != NULL ? reason : "out of memory");
+		fault_resolve(f, "check openssl.cnf, or the file that OPENSSL_CONF names");
+		ERR_clear_error();
+		return r;
+	}
+	r = sec_policy_narrow(ctx, !t->disable_static_rsa, f);
 	if (r < 0) {
 		SSL_CTX_free(ctx);
 		return r;
@@ -107,28 +112,82 @@ context_failed(const struct cfg_transport *t, int err, struct fault *f)
 	return err;
 }
 
+static void
+unload(struct sec_tls *tls)
+{
+	sec_files_fini(&tls->files);
+	SSL_CTX_free(tls->server);
+	SSL_CTX_free(tls->client);
+}
+
+/* Fills in files and contexts from paths and role. The caller unloads, also after a failure. */
+static void
+load(struct sec_tls *tls, struct sec_report *report)
+{
+	const struct cfg_transport *t      = &tls->paths;
+	bool                        server = tls->role == SEC_ROLE_SERVER;
+	struct fault                f      = FAULT_INIT;
+	int                         r      = new_context(t, false, &tls->client, &f);
+
+	if (r == 0 && server)
+		r = new_context(t, true, &tls->server, &f);
+	if (r < 0) {
+		sec_report_add(report, SEC_PROBLEM_INVALID, "cert", r, &f);
+		return;
+	}
+	if (sec_files_load(t, tls->role, SSL_CTX_get_security_level(tls->client), &tls->files,
+			   report) < 0)
+		return;
+	r = set_common(tls->client, &tls->files);
+	if (r == 0 && server)
+		r = set_common(tls->server, &tls->files);
+	if (r == 0 && server)
+		r = set_server(tls->server, &tls->files);
+	if (r < 0) {
+		sec_report_add(report, SEC_PROBLEM_INVALID, "cert", context_failed(t, r, &f), &f);
+	} else if (server && !t->disable_static_rsa && EVP_PKEY_is_a(tls->files.key, "RSA") &&
+		   !sec_policy_allows_static_rsa(tls->client)) {
+		r = fault_plain(&f, -EPERM,
+				"the OpenSSL configuration of this host forbids TLS 1.2 with static "
+				"RSA, so upstream's daos_agent and dmg cannot connect; set "
+				"disable_static_rsa: true if that is intended");
+		sec_report_add(report, SEC_PROBLEM_NOTICE, "disable_static_rsa", r, &f);
+	}
+}
+
+void
+sec_tls_check(const struct cfg_transport *t, sec_problem_cb cb, void *arg)
+{
+	struct sec_tls tls = {.paths = *t, .role = SEC_ROLE_SERVER};
+
+	if (t->allow_insecure)
+		return;
+	load(&tls, &(struct sec_report){.cb = cb, .arg = arg});
+	unload(&tls);
+}
+
+static void
+log_notices(enum sec_problem kind, const char *key, const struct fault *f, void *arg)
+{
+	if (kind == SEC_PROBLEM_NOTICE)
+		log_notice("%s", f->description);
+}
+
 /* Loads the files into *tls, replacing what is there only when all of it is good. */
 static int
 load_into(struct sec_tls *tls, struct fault *f)
 {
-	struct sec_files files;
-	SSL_CTX         *server = NULL;
-	int              r      = sec_files_load(&tls->paths, tls->role, &files, f);
+	struct sec_tls    fresh  = {.paths = tls->paths, .role = tls->role};
+	struct sec_report report = {.first = f,
+				    .cb    = tls->role == SEC_ROLE_SERVER ? log_notices : NULL};
 
-	if (r < 0)
-		return r;
-	if (tls->role == SEC_ROLE_SERVER)
-		r = new_context(&files, true, &server);
-	if (r < 0) {
-		sec_files_fini(&files);
-		return context_failed(&tls->paths, r, f);
+	load(&fresh, &report);
+	if (report.error < 0) {
+		unload(&fresh);
+		return report.error;
 	}
-	sec_files_fini(&tls->files);
-	SSL_CTX_free(tls->server);
-	SSL_CTX_free(tls->client);
-	tls->files  = files;
-	tls->server = server;
-	tls->client = NULL;
+	unload(tls);
+	*tls = fresh;
 	return 0;
 }
 
@@ -138,6 +197,7 @@ copy_paths(struct cfg_transport *dst, const struct cfg_transport *src)
 	const char *const from[] = {src->ca_cert, src->cert, src->key, src->client_cert_dir};
 	char **const      to[]   = {&dst->ca_cert, &dst->cert, &dst->key, &dst->client_cert_dir};
 
+	dst->disable_static_rsa = src->disable_static_rsa;
 	for (size_t i = 0; i < ARRAY_SIZE(from); i++) {
 		if (from[i] == NULL)
 			continue;
@@ -159,11 +219,6 @@ sec_tls_load(const struct cfg_transport *t, enum sec_role role, struct sec_tls *
 		*ret = NULL;
 		return 0;
 	}
-	/* a command pays for parsing the site's OpenSSL configuration; a server follows its crypto
-	 * policy */
-	if (role != SEC_ROLE_SERVER)
-		(void)OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG,
-					  NULL); /* failures show below */
 	tls = calloc(1, sizeof(*tls));
 	if (tls == NULL)
 		return fault_plain(f, -ENOMEM, "certificates: out of memory");
@@ -192,9 +247,7 @@ sec_tls_free(struct sec_tls *tls)
 {
 	if (tls == NULL)
 		return NULL;
-	SSL_CTX_free(tls->server);
-	SSL_CTX_free(tls->client);
-	sec_files_fini(&tls->files);
+	unload(tls);
 	free(tls->paths.ca_cert);
 	free(tls->paths.cert);
 	free(tls->paths.key);
@@ -224,8 +277,6 @@ sec_tls_server_ctx(struct sec_tls *tls)
 SSL_CTX *
 sec_tls_client_ctx(struct sec_tls *tls)
 {
-	if (tls->client == NULL)
-		(void)new_context(&tls->files, false, &tls->client); /* NULL tells the caller */
 	return tls->client;
 }
 

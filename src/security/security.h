@@ -64,7 +64,7 @@ int64_t sec_tls_seconds_left(const struct sec_tls *tls);
 
 /* ---- tokens ---- */
 /*
- * Whether the verifier of a packed token is right: an RSA-PSS signature over SHA-512 with the key of
+ * Whether the verifier of a packed token is right: a signature (RSA-PSS, ECDSA, EdDSA) with the key of
  * <cert_dir>/<origin>.crt, or with cert_dir NULL (certificates are off) the plain SHA-512 digest.
  * -EACCES: it is not; -ENOENT: the certificate cannot be used; -ENOMEM. Reads a file.
  */
@@ -72,7 +72,7 @@ int sec_token_verify(const char *cert_dir, const char *origin, const void *token
 		     const void *verifier, size_t verifier_len, struct fault *f);
 /*
  * A verifier for a packed token, in fresh memory: signed with the key of an agent's configuration, or
- * its digest where certificates are off. -EINVAL: the key is no RSA key; faults of sec_tls_load().
+ * its digest where certificates are off. -EINVAL: the key cannot sign; faults of sec_tls_load().
  */
 int sec_token_sign(const struct cfg_transport *agent, const void *token, size_t len, void **ret,
 		   size_t *ret_len, struct fault *f);

@@ -13,6 +13,24 @@
 #include "certificate_private.h"
 #include "common/str.h"
 
+#define ORIGIN_MAX   128
+#define ORIGIN_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+
+/* EdDSA hashes the message itself. */
+static const EVP_MD *
+digest_for(const EVP_PKEY *key)
+{
+	return EVP_PKEY_is_a(key, "ED25519") || EVP_PKEY_is_a(key, "ED448") ? NULL : EVP_sha512();
+}
+
+static bool
+set_padding(const EVP_PKEY *key, EVP_PKEY_CTX *pkey, int salt_len)
+{
+	return !EVP_PKEY_is_a(key, "RSA") ||
+	       (EVP_PKEY_CTX_set_rsa_padding(pkey, RSA_PKCS1_PSS_PADDING) == 1 &&
+		EVP_PKEY_CTX_set_rsa_pss_saltlen(pkey, salt_len) == 1);
+}
+
 static int
 verify_signature(EVP_PKEY *key, const void *token, size_t len, const void *verifier,
 		 size_t verifier_len)
@@ -23,10 +41,8 @@ verify_signature(EVP_PKEY *key, const void *token, size_t len, const void *verif
 
 	if (ctx == NULL)
 		return -ENOMEM;
-	if (EVP_PKEY_is_a(key, "RSA") == 1 &&
-	    EVP_DigestVerifyInit(ctx, &pkey, EVP_sha512(), NULL, key) == 1 &&
-	    EVP_PKEY_CTX_set_rsa_padding(pkey, RSA_PKCS1_PSS_PADDING) == 1 &&
-	    EVP_PKEY_CTX_set_rsa_pss_saltlen(pkey, RSA_PSS_SALTLEN_AUTO) == 1 &&
+	if (key != NULL && EVP_DigestVerifyInit(ctx, &pkey, digest_for(key), NULL, key) == 1 &&
+	    set_padding(key, pkey, RSA_PSS_SALTLEN_AUTO) &&
 	    EVP_DigestVerify(ctx, verifier, verifier_len, token, len) == 1)
 		r = 0;
 	EVP_MD_CTX_free(ctx);
@@ -50,7 +66,8 @@ sec_token_verify(const char *cert_dir, const char *origin, const void *token, si
 			return 0;
 		return fault_plain(f, -EACCES, "the token's digest is wrong");
 	}
-	if (str_empty(origin) || strchr(origin, '/') != NULL)
+	if (str_empty(origin) || strlen(origin) > ORIGIN_MAX ||
+	    origin[strspn(origin, ORIGIN_CHARS)] != '\0')
 		return fault_plain(f, -ENOENT, "the token's origin is no name of a certificate");
 	path = str_format("%s/%s.crt", cert_dir, origin);
 	if (path == NULL)
@@ -77,10 +94,8 @@ sign(EVP_PKEY *key, const void *token, size_t len, void **ret, size_t *ret_len)
 		EVP_MD_CTX_free(ctx);
 		return -ENOMEM;
 	}
-	if (EVP_PKEY_is_a(key, "RSA") == 1 &&
-	    EVP_DigestSignInit(ctx, &pkey, EVP_sha512(), NULL, key) == 1 &&
-	    EVP_PKEY_CTX_set_rsa_padding(pkey, RSA_PKCS1_PSS_PADDING) == 1 &&
-	    EVP_PKEY_CTX_set_rsa_pss_saltlen(pkey, RSA_PSS_SALTLEN_MAX) == 1 &&
+	if (EVP_DigestSignInit(ctx, &pkey, digest_for(key), NULL, key) == 1 &&
+	    set_padding(key, pkey, RSA_PSS_SALTLEN_MAX) &&
 	    EVP_DigestSign(ctx, sig, &n, token, len) == 1) {
 		*ret     = TAKE_PTR(sig);
 		*ret_len = n;
@@ -108,12 +123,12 @@ sec_token_sign(const struct cfg_transport *agent, const void *token, size_t len,
 		*ret_len = SHA512_DIGEST_LENGTH;
 		return 0;
 	}
-	r = sec_files_load(agent, SEC_ROLE_AGENT, &files, f);
+	r = sec_files_load(agent, SEC_ROLE_AGENT, 0, &files, &(struct sec_report){.first = f});
 	if (r < 0)
 		return r;
 	r = sign(files.key, token, len, ret, ret_len);
 	sec_files_fini(&files);
 	return r == -EINVAL
-		   ? fault_plain(f, r, "%s cannot sign: it has to be an RSA key", agent->key)
+		   ? fault_plain(f, r, "%s cannot sign: use an RSA, EC or EdDSA key", agent->key)
 		   : r;
 }

@@ -92,8 +92,12 @@ what_is_signed_is_verified(void **state)
 	free(sig);
 	unlink(key);
 	test_cert_write(&curve, crt, key);
-	assert_int_equal(sec_token_sign(&t, token, LEN, &sig, &n, &f), -EINVAL);
-	assert_non_null(strstr(f.description, key));
+	assert_int_equal(sec_token_sign(&t, token, LEN, &sig, &n, &f), 0);
+	assert_int_equal(sec_token_verify(dir, "agent", token, LEN, sig, n, NULL), 0);
+	assert_int_equal(sec_token_verify(dir, "agent", token, LEN - 1, sig, n, NULL), -EACCES);
+	assert_int_equal(sec_token_verify(dir, "x\nforged", token, LEN, sig, n, &f), -ENOENT);
+	assert_null(strstr(f.description, "forged"));
+	free(sig);
 	unlink(key);
 	assert_true(sec_token_sign(&t, token, LEN, &sig, &n, &f) < 0);
 	t.allow_insecure = true;
