@@ -55,6 +55,10 @@ struct cfg_problems {
 	}
 
 void cfg_problems_fini(struct cfg_problems *p);
+struct cfg_source;
+/* Appends a problem that another module found in the value of `key`. 0 or -ENOMEM. */
+int cfg_problems_add_at(struct cfg_problems *p, const struct cfg_source *source, const char *key,
+			enum cfg_severity severity, const struct fault *f);
 /* The first problem of severity CFG_ERROR, or NULL. */
 const struct cfg_problem *cfg_problems_first_error(const struct cfg_problems *p);
 /*

@@ -6,6 +6,7 @@
 
 #include "common/log.h"
 #include "daos_server.h"
+#include "security/check.h"
 #include "server/server.h"
 
 const struct cli_option ds_config_options[] = {
@@ -130,6 +131,32 @@ check_hardware(const char *path, struct cfg_server *cfg, struct cli_error *e)
 				      n == 1 ? "" : "s");
 }
 
+struct certificate_check {
+	const struct cfg_server *cfg;
+	struct cfg_problems     *problems;
+	bool                     this_host; /* false: the files may be on another host */
+	bool                     incomplete;
+	int                      error;
+};
+
+static void
+add_certificate_problem(enum sec_problem kind, const char *key, const struct fault *f, void *arg)
+{
+	struct certificate_check *c        = arg;
+	enum cfg_severity         severity = CFG_NOTICE;
+	char                      path[64];
+
+	if (kind == SEC_PROBLEM_INACCESSIBLE && !c->this_host) {
+		c->incomplete = true;
+	} else if (kind != SEC_PROBLEM_NOTICE) {
+		severity = CFG_ERROR;
+		c->error = -EINVAL;
+	}
+	(void)snprintf(path, sizeof(path), "transport_config.%s", key);
+	if (cfg_problems_add_at(c->problems, c->cfg->source, path, severity, f) < 0)
+		c->error = -ENOMEM;
+}
+
 /*
  * All problems at once on standard error, the verdict as exit code. Nothing is started and nothing
  * written.
@@ -142,12 +169,18 @@ ds_config_check(struct cli_call *call, void *args, struct cli_error *e)
 	_cleanup_(freep) char             *text     = NULL;
 	struct cfg_problems                problems = CFG_PROBLEMS_INIT;
 	struct cfg_server                 *cfg      = NULL;
-	int                                r;
+	struct certificate_check certs = {.problems = &problems, .this_host = a->with_hardware};
+	int                      r;
 
 	r = find_config(&a->config, &path, e);
 	if (r < 0)
 		return r;
-	r    = cfg_server_check(path, a->with_hardware ? &cfg : NULL, &problems);
+	r = cfg_server_check(path, &cfg, &problems);
+	if (r == 0) {
+		certs.cfg = cfg;
+		sec_tls_check(&cfg->transport_config, add_certificate_problem, &certs);
+		r = certs.error;
+	}
 	text = cfg_problems_print(&problems);
 	if (text == NULL && r != -ENOMEM)
 		r = -ENOMEM;
@@ -156,10 +189,14 @@ ds_config_check(struct cli_call *call, void *args, struct cli_error *e)
 	if (r < 0)
 		(void)cli_error_set(e, r, "%s: %zu problem%s found", path, problems.n_errors,
 				    problems.n_errors == 1 ? "" : "s");
-	else if (a->with_hardware)
-		r = check_hardware(path, cfg, e);
+	if (cfg != NULL && a->with_hardware) {
+		int hardware = check_hardware(path, cfg, e);
+
+		r = hardware < 0 ? hardware : r;
+	}
 	if (r == 0)
-		(void)printf("%s: no problems found\n", path);
+		(void)printf("%s: no problems found%s\n", path,
+			     certs.incomplete ? ", but not all certificate files could be read" : "");
 	(void)cfg_server_free(cfg);
 	cfg_problems_fini(&problems);
 	return r;
