@@ -363,7 +363,7 @@ cli_json_envelope(cli_json_fn write, const void *data, const struct cli_error *e
 		  struct strbuf *out)
 {
 	struct cli_json j;
-	bool            failed = e != NULL && e->set;
+	bool            failed;
 
 	cli_json_init(&j, out);
 	cli_json_object(&j);
@@ -372,6 +372,7 @@ cli_json_envelope(cli_json_fn write, const void *data, const struct cli_error *e
 		write(&j, data);
 	else
 		cli_json_null(&j);
+	failed = e != NULL && e->set; /* write() may have set it */
 	cli_json_set_string(&j, "error", failed ? (e->text ? e->text : "out of memory") : NULL);
 	cli_json_set_i64(&j, "status",
 			 !failed ? 0 : (e->daos_status != 0 ? e->daos_status : -DER_MISC));

@@ -15,8 +15,7 @@
 #include "rpc/rpc.h"
 #include "security/auth.pb-c.h"
 
-#define GROUPS_MAX 256
-#define ORIGIN     "agent" /* the name by which servers find the certificate */
+#define ORIGIN "agent" /* the name by which servers find the certificate */
 
 struct dae_own {
 	struct cfg_control *cfg;
@@ -34,9 +33,9 @@ load(struct dae_own *o, const char *path, struct fault *f)
 	int r = cfg_control_load(path, NULL, &o->cfg, &problems);
 
 	if (r < 0) {
-		_cleanup_(freep) char *text = cfg_problems_summary(&problems, f);
+		_cleanup_(freep) char *text = cfg_problems_summary(&problems, NULL);
 
-		return f->set ? r : fault_plain(f, r, "%s: %s", path, text ? text : strerror(-r));
+		return fault_plain(f, r, "%s", text != NULL ? text : strerror(-r));
 	}
 	if (o->cfg->port <= 0 || o->cfg->port > UINT16_MAX)
 		return fault_plain(f, -EINVAL, "%s: port %lld is none", path,
@@ -163,11 +162,17 @@ group_name(gid_t gid)
 static int
 fill_groups(Auth__Sys *who)
 {
-	gid_t ids[GROUPS_MAX];
-	int   n = getgroups(GROUPS_MAX, ids);
+	int                     n   = getgroups(0, NULL);
+	_cleanup_(freep) gid_t *ids = NULL;
 
+	if (n > 0) {
+		ids = calloc((size_t)n, sizeof(*ids));
+		if (ids == NULL)
+			return -ENOMEM;
+		n = getgroups(n, ids);
+	}
 	if (n <= 0)
-		return 0;
+		return n < 0 ? -errno : 0;
 	who->groups = calloc((size_t)n, sizeof(*who->groups));
 	for (int i = 0; who->groups != NULL && i < n; i++) {
 		who->groups[i] = group_name(ids[i]);

@@ -13,6 +13,8 @@
 #include "cli/json.h"
 #include "common/fs.h"
 #include "common/log.h"
+#include "common/version.h"
+#include "show/show.h"
 
 struct globals {
 	const char *config;
@@ -171,10 +173,16 @@ static int
 read_value(const char *path, char **ret, size_t *ret_len, struct cli_error *e)
 {
 	const char *from = path == NULL || strcmp(path, "-") == 0 ? "/dev/stdin" : path;
-	int         r    = fs_read_file(from, DAOS_KV_VALUE_MAX, ret, ret_len);
+	struct stat st;
+	int         r;
 
+	if (stat(from, &st) == 0 && S_ISREG(st.st_mode) && (uint64_t)st.st_size > DAOS_KV_VALUE_MAX)
+		r = -EFBIG;
+	else
+		r = fs_read_file(from, DAOS_KV_VALUE_MAX, ret, ret_len);
 	return r < 0 ? cli_error_set(e, r, "%s: %s", from,
-				     r == -EFBIG ? "larger than 1 GiB" : strerror(-r))
+				     r == -EFBIG ? "larger than 1 GiB, the limit of a value"
+						 : strerror(-r))
 		     : 0;
 }
 
@@ -265,19 +273,23 @@ add_key(const void *key, size_t key_len, uint64_t value_len, void *arg)
 }
 
 struct listing {
-	struct daos_kv_cont  *cont;
-	struct daos_kv_error *error;
-	int                  *ret;
+	struct daos_kv_cont *cont;
+	struct cli_error    *error;
+	int                 *ret;
 };
 
+/* The envelope reads its error after the response, so a listing that fails midway shows there. */
 static void
 write_keys(struct cli_json *j, const void *data)
 {
 	const struct listing *l = data;
+	struct daos_kv_error  error;
+	int                   r;
 
 	cli_json_array(j);
-	*l->ret = daos_kv_list(l->cont, add_key, j, l->error);
+	r = daos_kv_list(l->cont, add_key, j, &error);
 	cli_json_array_end(j);
+	*l->ret = r < 0 ? fail(l->error, r, &error) : 0;
 }
 
 static int
@@ -289,13 +301,23 @@ list(struct cli_call *call, void *args, struct cli_error *e)
 
 	if (r < 0)
 		return r;
-	if (call->json)
+	if (call->json) {
 		cli_print_envelope(call, write_keys,
-				   &(struct listing){.cont = s.cont, .error = &error, .ret = &r},
-				   NULL);
-	else
-		r = daos_kv_list(s.cont, print_key, NULL, &error);
+				   &(struct listing){.cont = s.cont, .error = e, .ret = &r}, e);
+		return r;
+	}
+	r = daos_kv_list(s.cont, print_key, NULL, &error);
 	return r < 0 ? fail(e, r, &error) : 0;
+}
+
+static int
+version(struct cli_call *call, void *args, struct cli_error *e)
+{
+	if (call->json)
+		cli_print_envelope(call, show_program_json, "daos_kv", NULL);
+	else
+		printf("daos_kv version " DAOS_VERSION "\n");
+	return 0;
 }
 
 /* ---- the table ---- */
@@ -347,6 +369,7 @@ static const struct cli_command commands[] = {
      .args_size = sizeof(struct args), .words = WORDS(POOL, CONT)},
     {"delete", "rm", .help = "Remove a value", .run = delete, .args_size = sizeof(struct args),
      .words = WORDS(POOL, CONT, KEY)},
+    {"version", .help = "Print the version of daos_kv", .run = version},
 };
 
 static int
