@@ -11,6 +11,13 @@
 extern "C" {
 #endif
 
+/*
+ * The embedded engine warns about requests that it accepts, such as a property without effect. fn is called for each
+ * warning before the request returns; text is valid during the call. NULL, the default, discards warnings.
+ */
+typedef void (*daosctl_pool_warning_fn)(const char *text, void *arg);
+void daosctl_pool_on_warning(struct daosctl *c, daosctl_pool_warning_fn fn, void *arg);
+
 /* ---- one pool ---- */
 
 struct daosctl_pool_destroy_req {
@@ -71,7 +78,7 @@ struct daosctl_pool_ranks_req {
 	const char     *ranks;   /* `0-3,7` */
 	const uint32_t *targets; /* of each rank; none: all */
 	size_t          n_targets;
-	bool            force; /* exclusion only: even if data are lost */
+	bool            force; /* exclusion and reintegration: even if data are lost */
 };
 /* One rank after the other; those that fail are in the results and do not stop the rest. */
 int daosctl_pool_ranks(struct daosctl *c, enum daosctl_pool_ranks_op op,
@@ -183,6 +190,23 @@ struct daosctl_pool {
 	void       *memory;
 };
 void daosctl_pool_fini(struct daosctl_pool *p);
+
+/* The values that these containers place on these ranks. */
+struct daosctl_value_set {
+	const char        *ranks;      /* `0-3,7`; empty: no value is affected */
+	const char *const *containers; /* labels or UUIDs */
+	size_t             n_containers;
+	uint32_t           container_count; /* more than n_containers if the list was cut */
+};
+
+struct daosctl_pool_values {
+	uint32_t                 copies;      /* of each value */
+	struct daosctl_value_set unavailable; /* until their rank or device is back */
+	struct daosctl_value_set lost;        /* their rank came back empty */
+	const char              *draining_ranks;
+};
+/* For a pool from a query or a list, and valid as long as it. NULL unless the embedded engine answered. */
+const struct daosctl_pool_values *daosctl_pool_get_values(const struct daosctl_pool *p);
 
 struct daosctl_pool_query_req {
 	const char *pool;

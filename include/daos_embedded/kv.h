@@ -73,7 +73,10 @@ void daos_kv_cont_close(struct daos_kv_cont *c);
 
 int daos_kv_put(struct daos_kv_cont *c, const void *key, size_t key_len, const void *value, size_t len,
 		struct daos_kv_error *e);
-/* free() the value. -ENOENT: there is none; -EBADMSG: it is damaged. */
+/*
+ * free() the value. -ENOENT: there is none; -EBADMSG: it is damaged; -EHOSTUNREACH: its target is out of the pool;
+ * -ENODATA: its rank has lost values, so it may have existed. A list ends with -ENODATA then, after the keys that remain.
+ */
 int daos_kv_get(struct daos_kv_cont *c, const void *key, size_t key_len, void **ret, size_t *ret_len,
 		struct daos_kv_error *e);
 /* -ENOENT: there is none. */

@@ -99,6 +99,7 @@ struct cli_command {
 	bool        hidden;
 	bool        addition; /* not in DAOS 2.8; errors that list commands leave it out */
 	const void *data;     /* the program's own */
+	const char *hint;     /* of a group: shown for an unknown command below it; may be NULL */
 };
 
 struct cli_app {

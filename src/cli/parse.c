@@ -471,6 +471,7 @@ fail_command(struct parser *p)
 	const char               *word = p->call->extra.n > 0 ? p->call->extra.v[0] : NULL;
 	size_t                    n    = 0;
 	unsigned                  far  = 0;
+	const struct cli_command *group = cli_path_last(&p->path);
 	const struct cli_command *near = NULL;
 	_cleanup_(freep) const struct cli_command **children =
 	    cli_command_children(p->app, cli_path_last(&p->path), &n);
@@ -479,6 +480,8 @@ fail_command(struct parser *p)
 		return -ENOMEM;
 	if (word != NULL) {
 		strbuf_addf(&text, "Unknown command `%s'", word);
+		if (group != NULL && group->hint != NULL)
+			return cli_error_set(p->e, -EINVAL, "%s. %s", strbuf_str(&text), group->hint);
 		near = nearest_command(word, children, n, &far);
 	}
 	if (near != NULL && 2 * (size_t)far < strlen(cli_command_word(near)))

@@ -40,7 +40,7 @@ errno_of(int32_t status)
 	    {DER_NOSYS, EOPNOTSUPP},
 	    {DER_CONT_NONEXIST, ENOENT},
 	    {DER_NO_SERVICE, EHOSTUNREACH},
-	    {DER_DATA_LOSS, EHOSTUNREACH},
+	    {DER_DATA_LOSS, ENODATA},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(table); i++)

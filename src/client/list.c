@@ -56,6 +56,19 @@ is_before(const Eng__IoItem *a, const Eng__IoItem *b)
 	return c < 0 || (c == 0 && a->key.len < b->key.len);
 }
 
+/* Called after the last key, so that the keys that remain can still be listed. */
+static int
+check_complete(const struct daos_kv_cont *c, const struct row *rows, size_t n,
+	       struct daos_kv_error *e)
+{
+	for (size_t i = 0; i < n; i++)
+		if (rows[i].page->incomplete)
+			return dae_refused(e, -DER_DATA_LOSS,
+					   "the list is incomplete: rank %u has lost its values",
+					   c->opened->targets[i]->rank);
+	return 0;
+}
+
 static int
 merge(struct daos_kv_cont *c, struct row *rows, size_t n, daos_kv_key_fn fn, void *arg,
       struct daos_kv_error *e)
@@ -73,7 +86,7 @@ merge(struct daos_kv_cont *c, struct row *rows, size_t n, daos_kv_key_fn fn, voi
 				first = &rows[i];
 		}
 		if (first == NULL)
-			return 0;
+			return check_complete(c, rows, n, e);
 		r = fn(head(first)->key.data, head(first)->key.len, head(first)->size, arg);
 		if (r != 0)
 			return r;

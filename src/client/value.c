@@ -67,7 +67,9 @@ dae_ask_target(struct daos_kv_cont *c, size_t place, Eng__IoReq *req, Eng__IoRes
 	int                    r;
 
 	if (t->state != TARGET_UP_IN && t->state != TARGET_DRAIN)
-		return dae_refused(e, -DER_DATA_LOSS, "target %u of rank %u is out of the pool",
+		return dae_refused(e, -DER_UNREACH,
+				   "target %u of rank %u is out of the pool; its values are "
+				   "unavailable (see `dmg pool query`)",
 				   t->index, t->rank);
 	address(c, place, req);
 	while ((now = loop_now_ms(s->loop)) < end) {

@@ -7,6 +7,7 @@
 
 #include "config/config.h"
 #include "control/control_private.h"
+#include "control/pool_notes.h"
 #include "security/security.h"
 
 #define TEXT_NO_CONTACT "unable to contact the DAOS Management Service"
@@ -272,6 +273,7 @@ ms_answered(const struct rpc_status *status, const ProtobufCMessage *resp, void 
 		(void)rpc_status_copy(w->opts->ret_status,
 				      status); /* without memory the code alone must do */
 	if (status->code == RPC_OK) {
+		ctl_report_pool_warnings(w->c, resp);
 		w->r = w->opts->take ? w->opts->take(resp, w->opts->arg) : 0;
 		if (w->r != 0)
 			(void)ctl_error_set(w->e, w->r, "unable to read the answer to %s: %s",

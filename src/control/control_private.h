@@ -73,6 +73,8 @@ struct daosctl {
 	struct ctl_client   *client;
 	uint64_t             timeout_ms;
 	struct ctl_progress *progress; /* NULL: nobody wants to know */
+	void (*pool_warning)(const char *text, void *arg); /* may be NULL */
+	void *pool_warning_arg;
 };
 /* Runs the loop until *done, telling how it goes. */
 void ctl_wait(struct daosctl *c, const bool *done);

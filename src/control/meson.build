@@ -23,6 +23,7 @@ room_sources = files(
   'pool_create.c',
   'pool_list.c',
   'pool_manage.c',
+  'pool_notes.c',
   'pool_query.c',
   'pool_settings.c',
   'pool_size.c',

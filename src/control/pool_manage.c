@@ -7,6 +7,7 @@
 #include "common/der.h"
 #include "common/ranks.h"
 #include "control/control_private.h"
+#include "embedded/pool_ext.h"
 #include "loop/loop.h"
 #include "mgmt/cont.pb-c.h"
 #include "mgmt/pool.pb-c.h"
@@ -206,6 +207,15 @@ fill_rank_req(union rank_req *m, enum daosctl_pool_ranks_op op,
 	return "PoolReintegrate";
 }
 
+static int
+add_consent(union rank_req *m)
+{
+	Embedded__PoolExtension ext = EMBEDDED__POOL_EXTENSION__INIT;
+
+	ext.accept_data_loss = true;
+	return pool_ext_add(&m->base, &ext);
+}
+
 /* One rank, for what is left of the time of all. */
 static void
 do_rank(struct daosctl *c, enum daosctl_pool_ranks_op op, const struct daosctl_pool_ranks_req *req,
@@ -219,6 +229,11 @@ do_rank(struct daosctl *c, enum daosctl_pool_ranks_op op, const struct daosctl_p
 	int32_t              status = 0;
 	int                  r;
 
+	if (op == DAOSCTL_POOL_REINTEGRATE && req->force && add_consent(&m) < 0) {
+		ret->errored = true;
+		ret->msg     = "out of memory";
+		return;
+	}
 	r            = ctl_ms_sync(c,
 				   &(struct ctl_sync_opts){.method   = method,
 							   .req      = &m.base,
@@ -227,6 +242,7 @@ do_rank(struct daosctl *c, enum daosctl_pool_ranks_op op, const struct daosctl_p
 							   .arg      = &status,
 							   .total_ms = end_ms > now ? end_ms - now : 1},
 				   &e);
+	pool_ext_clear(&m.base);
 	ret->errored = r != 0 || status != 0;
 	ret->msg = ctl_arena_text(a, r == 0 && status != 0 ? der_format(status, text, sizeof(text))
 							   : e.text);

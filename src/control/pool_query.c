@@ -7,6 +7,7 @@
 
 #include "common/der.h"
 #include "control/control_private.h"
+#include "control/pool_notes.h"
 #include "control/pool_wire.h"
 
 #define NO_UUID "00000000-0000-0000-0000-000000000000"
@@ -68,8 +69,10 @@ derived_state(int state, int32_t status)
 }
 
 static int
-take_rebuild(struct ctl_arena *a, const Mgmt__PoolRebuildStatus *m, struct daosctl_pool *ret)
+take_rebuild(struct ctl_arena *a, const Mgmt__PoolQueryResp *resp, struct daosctl_pool *ret)
 {
+	const Mgmt__PoolRebuildStatus *m = resp->rebuild;
+	struct ctl_pool_health      *health;
 	static const char *const     names[] = {"busy", "idle", "done"}; /* by number */
 	struct daosctl_pool_rebuild *r;
 	const char                  *derived;
@@ -78,9 +81,10 @@ take_rebuild(struct ctl_arena *a, const Mgmt__PoolRebuildStatus *m, struct daosc
 		return 0;
 	if ((unsigned)m->state >= ARRAY_SIZE(names)) /* further ones are derived on this side */
 		return -EBADMSG;
-	r = ctl_arena_alloc(a, 1, sizeof(*r));
-	if (r == NULL)
+	health = ctl_arena_alloc(a, 1, sizeof(*health));
+	if (health == NULL)
 		return -ENOMEM;
+	r            = &health->rebuild;
 	derived      = derived_state((int)m->state, m->status);
 	*r           = (struct daosctl_pool_rebuild){.status        = m->status,
 						     .state         = names[m->state],
@@ -89,7 +93,7 @@ take_rebuild(struct ctl_arena *a, const Mgmt__PoolRebuildStatus *m, struct daosc
 						     .records       = m->records,
 						     .degraded      = m->degraded};
 	ret->rebuild = r;
-	return 0;
+	return ctl_pool_take_values(a, &resp->base, health);
 }
 
 const char *
@@ -152,7 +156,7 @@ ctl_pool_take(struct ctl_arena *a, const Mgmt__PoolQueryResp *m, struct daosctl_
 	p->md_on_ssd        = m->md_on_ssd_active;
 	p->self_heal        = ctl_arena_text(a, m->self_heal_policy);
 	p->system_self_heal = ctl_arena_text(a, m->sys_self_heal_policy);
-	return take_rebuild(a, m->rebuild, p);
+	return take_rebuild(a, m, p);
 }
 
 static int

@@ -118,6 +118,7 @@ typedef void (*eng_done_cb)(int err, void *arg);
 /* Numbers of wire-drpc.md §4. */
 enum eng_ras_id {
 	ENG_RAS_ENGINE_SELF_TERMINATED = 5,
+	ENG_RAS_POOL_CORRUPTION        = 6,
 	ENG_RAS_SWIM_RANK_ALIVE        = 16,
 	ENG_RAS_SWIM_RANK_DEAD         = 17,
 	ENG_RAS_POOL_REPLICAS_UPDATED  = 10,
@@ -149,6 +150,8 @@ int eng_report_event(struct engine *e, enum eng_ras_id id, enum eng_ras_type typ
 /* The same about another rank. */
 int eng_report_rank(struct engine *e, enum eng_ras_id id, enum eng_ras_type type, const char *msg,
 		    uint32_t rank, uint64_t incarnation);
+/* Raises pool_corruption_detected: a rank has lost its values of a pool. */
+int eng_report_data_loss(struct engine *e, const char *pool, uint32_t rank, const char *msg);
 
 /*
  * Tells the management service who the replicas of a pool's service are. done runs once, unless the loop ends first. 0 or

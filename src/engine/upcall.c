@@ -113,6 +113,8 @@ log_event(const Shared__RASEvent *v)
 		id = "swim_rank_dead";
 	else if (v->id == ENG_RAS_POOL_REPLICAS_UPDATED)
 		id = "pool_replicas_updated";
+	else if (v->id == ENG_RAS_POOL_CORRUPTION)
+		id = "pool_corruption_detected";
 
 	eng_log(server, NOTE,
 		"&&& RAS EVENT id: [%s] ts: [%s] host: [%s] type: [%s] sev: [%s] msg: [%s] pid: "
@@ -180,6 +182,22 @@ eng_report_rank(struct engine *e, enum eng_ras_id id, enum eng_ras_type type, co
 	event.severity    = ENG_RAS_NOTICE;
 	event.rank        = rank;
 	event.incarnation = incarnation;
+	return send_event(e, &event, NULL);
+}
+
+int
+eng_report_data_loss(struct engine *e, const char *pool, uint32_t rank, const char *msg)
+{
+	Shared__RASEvent event = SHARED__RASEVENT__INIT;
+	char             timestamp[64];
+
+	fill_event(e, &event, timestamp, sizeof(timestamp));
+	event.id        = ENG_RAS_POOL_CORRUPTION;
+	event.msg       = (char *)msg;
+	event.type      = ENG_RAS_INFO;
+	event.severity  = ENG_RAS_ERROR;
+	event.rank      = rank;
+	event.pool_uuid = (char *)pool;
 	return send_event(e, &event, NULL);
 }
 

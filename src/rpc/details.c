@@ -94,6 +94,8 @@ info_fill(struct info *i, const struct rpc_status *s)
 		(void)snprintf(i->number, sizeof(i->number), "%" PRId32, s->daos_status);
 		i->msg.reason = (char *)REASON_STATUS;
 		info_add(i, "Status", i->number);
+		if (s->fault.set)
+			info_add(i, "Reason", s->fault.description);
 		return 0;
 	case RPC_DETAIL_NOT_REPLICA:
 	case RPC_DETAIL_NOT_LEADER:
@@ -192,6 +194,8 @@ decode_daos_status(const Google__Rpc__ErrorInfo *info, struct rpc_status *s)
 		return -EINVAL;
 	s->daos_status = (int32_t)v;
 	s->detail      = RPC_DETAIL_DAOS_STATUS;
+	if (!str_empty(find_value(info, "Reason")))
+		(void)fault_plain(&s->fault, -EREMOTEIO, "%s", find_value(info, "Reason"));
 	return 0;
 }
 

@@ -57,7 +57,7 @@ struct rpc_status {
 	enum rpc_detail detail;
 	bool            local;       /* made on this side, not received */
 	char           *message;     /* owned; may be NULL */
-	struct fault    fault;       /* DETAIL_FAULT */
+	struct fault    fault;       /* DETAIL_FAULT; the reason of DETAIL_DAOS_STATUS, if set */
 	int32_t         daos_status; /* DETAIL_DAOS_STATUS, negative */
 	char           *leader_hint; /* DETAIL_NOT_LEADER, may be NULL */
 	char          **replicas;    /* NOT_REPLICA, NOT_LEADER; n_replicas entries */
@@ -78,6 +78,8 @@ void rpc_status_set(struct rpc_status *s, enum rpc_code code, const char *fmt, .
 /* A coded fault becomes Internal with detail, a plain one Unknown with its text. */
 void rpc_status_from_fault(struct rpc_status *s, const struct fault *f);
 void rpc_status_from_daos(struct rpc_status *s, int32_t status);
+/* Appends a reason to the status's text. Clients of DAOS 2.8 show the status alone. */
+void rpc_status_from_daos_reason(struct rpc_status *s, int32_t status, const char *reason);
 void rpc_status_not_replica(struct rpc_status *s, const char *const *replicas, size_t n);
 void rpc_status_not_leader(struct rpc_status *s, const char *hint, const char *const *replicas,
 			   size_t n);

@@ -141,6 +141,26 @@ rpc_status_from_daos(struct rpc_status *s, int32_t status)
 	s->daos_status = status;
 }
 
+static void
+set_daos_message(struct rpc_status *s)
+{
+	char text[256];
+
+	free(s->message);
+	s->message = str_format("%s%s%s", der_format(s->daos_status, text, sizeof(text)),
+				s->fault.set ? ": " : "", s->fault.description);
+}
+
+void
+rpc_status_from_daos_reason(struct rpc_status *s, int32_t status, const char *reason)
+{
+	rpc_status_from_daos(s, status);
+	if (str_empty(reason))
+		return;
+	(void)fault_plain(&s->fault, -EREMOTEIO, "%s", reason);
+	set_daos_message(s);
+}
+
 /* Rewrites the message of a typed error from its parts; a peer's own wording is not shown. */
 static void
 set_replica_message(struct rpc_status *s)
@@ -291,8 +311,7 @@ decode_details(struct rpc_status *s, const char *details)
 		s->message = strdup(fault_format(&s->fault, text, sizeof(text)));
 		break;
 	case RPC_DETAIL_DAOS_STATUS:
-		free(s->message);
-		s->message = strdup(der_format(s->daos_status, text, sizeof(text)));
+		set_daos_message(s);
 		break;
 	case RPC_DETAIL_NOT_REPLICA:
 	case RPC_DETAIL_NOT_LEADER:

@@ -11,6 +11,7 @@
 #include "common/str.h"
 #include "common/sysprop.h"
 #include "common/version.h"
+#include "embedded/pool_ext.h"
 #include "mgmt/system.pb-c.h"
 #include "server/pool_private.h"
 
@@ -71,17 +72,17 @@ struct set_op {
 	struct srv_server    *s;
 	struct rpc_call      *call;
 	Mgmt__PoolSetPropReq *req; /* NULL: nothing */
+	Mgmt__DaosResp        resp; /* collects the warnings of pools */
 };
 
 static void
 set_finish(struct set_op *op, const struct rpc_status *failed)
 {
-	Mgmt__DaosResp resp = MGMT__DAOS_RESP__INIT;
-
 	if (failed != NULL)
 		rpc_call_fail(op->call, failed);
 	else
-		rpc_call_reply(op->call, &resp.base);
+		rpc_call_reply(op->call, &op->resp.base);
+	pool_ext_clear(&op->resp.base);
 	if (op->req != NULL)
 		mgmt__pool_set_prop_req__free_unpacked(op->req, NULL);
 	free(op);
@@ -105,7 +106,9 @@ static int
 pool_set(const struct srv_walk_step *step, const struct rpc_status *failed,
 	 const ProtobufCMessage *resp, void *arg)
 {
-	return failed != NULL ? -EIO : 0;
+	struct set_op *op = arg;
+
+	return failed != NULL ? -EIO : pool_ext_copy(&op->resp.base, resp);
 }
 
 static int
@@ -197,7 +200,7 @@ srv_system_set_prop(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 			n++;
 	}
 	if (r == 0) {
-		*op = (struct set_op){.s = s, .call = call};
+		*op = (struct set_op){.s = s, .call = call, .resp = MGMT__DAOS_RESP__INIT};
 		r   = pool_request(req->sys, attrs, n, &op->req);
 	}
 	if (r == 0)

@@ -382,7 +382,7 @@ const struct cli_command dmg_commands[] = {
     WORDS_COMMAND("pool drain", NULL, "Drain targets of a pool", pool_targets_options, pool_word,
 		  struct dmg_pool_args, dmg_pool_drain),
     WORDS_COMMAND("pool reintegrate", "reint", "Take targets back into a pool",
-		  pool_targets_options, pool_word, struct dmg_pool_args, dmg_pool_reintegrate),
+		  pool_reintegrate_options, pool_word, struct dmg_pool_args, dmg_pool_reintegrate),
     WORDS_COMMAND("pool query", NULL, "Show the state of a pool", pool_query_options,
 		  query_pool_word, struct dmg_pool_query_args, dmg_pool_query),
     WORDS_COMMAND("pool query-targets", NULL, "Show targets of a pool", query_targets_options,
@@ -408,7 +408,11 @@ const struct cli_command dmg_commands[] = {
     WORDS_COMMAND("pool rebuild stop", NULL, "Stop the rebuild", pool_rebuild_stop_options,
 		  pool_word, struct dmg_pool_args, dmg_pool_rebuild_stop),
 
-    GROUP("container", "cont", "Containers"),
+    {.path    = "container",
+     .aliases = "cont",
+     .help    = "Containers",
+     .hint    = "dmg has only `container set-owner'. Use `daos_kv cont list|create|destroy' with the "
+		"embedded engine, or `daos container' with a DAOS engine"},
     WORDS_COMMAND("container set-owner", NULL, "Change the owner of a container", set_owner_options,
 		  cont_words, struct dmg_owner_args, dmg_cont_set_owner),
 

@@ -10,6 +10,7 @@
 #include "common/open_files.h"
 #include "common/ranks.h"
 #include "dmg.h"
+#include "pool_values.h"
 #include "wait.h"
 
 static const struct cli_option globals[] = {
@@ -142,6 +143,7 @@ setup(struct cli_call *call, void *args, struct cli_error *e)
 	if (r != 0)
 		return dmg_error(e, r, &error);
 	call->context = c;
+	dmg_show_pool_warnings(c);
 	dmg_show_progress(call);
 	r = set_hosts(c, call, args, e);
 	if (r == 0)

@@ -45,6 +45,13 @@ static const struct cli_option pool_exclude_options[] = {
 
 static const struct cli_option pool_targets_options[] = {POOL_RANKS, POOL_TARGETS, CLI_OPTIONS_END};
 
+static const struct cli_option pool_reintegrate_options[] = {
+    POOL_RANKS,
+    POOL_TARGETS,
+    POOL_FLAG('f', "force", force, "Accept that an emptied rank has lost its values (embedded engine)"),
+    CLI_OPTIONS_END,
+};
+
 static const struct cli_option pool_rebuild_stop_options[] = {
     POOL_FLAG('f', "force", force, "Stop in any case"),
     CLI_OPTIONS_END,

@@ -8,6 +8,7 @@
 #include "cli/table.h"
 #include "common/vec.h"
 #include "pool.h"
+#include "pool_values.h"
 
 /* The pools that are shown. */
 struct shown {
@@ -241,10 +242,14 @@ print_list(struct cli_call *call, const struct daosctl_pool_list *list, const st
 		strbuf_addf(&message, "%s\n", strbuf_str(&failures));
 		cli_print_error(strbuf_str(&message));
 	}
-	if (s->list.n == 0)
+	if (!s->any)
 		cli_print(call, "No pools in system\n");
-	else
+	else if (s->list.n > 0)
 		r = verbose ? print_long(call, s, e) : print_short(call, s, e);
+	else if (failures.len == 0)
+		cli_print(call, "No pools with rebuild activity\n");
+	for (size_t i = 0; i < s->list.n; i++)
+		dmg_warn_pool_values(s->list.v[i]);
 	if (r == 0 && failures.len > 0)
 		r = cli_error_set(e, -EREMOTEIO, "%s", strbuf_str(&failures));
 	return r;

@@ -8,6 +8,7 @@
 #include "common/ranks.h"
 #include "common/sysprop.h"
 #include "pool.h"
+#include "pool_values.h"
 
 /* ---- JSON ---- */
 
@@ -137,6 +138,7 @@ dmg_json_pool(struct cli_json *j, const struct daosctl_pool *p)
 	cli_json_set_bool(j, "md_on_ssd_active", p->md_on_ssd);
 	cli_json_set_string(j, "self_heal_policy", p->self_heal);
 	write_usage(j, p);
+	dmg_json_pool_values(j, p);
 	cli_json_object_end(j);
 }
 
@@ -180,7 +182,8 @@ add_health(struct strbuf *out, const struct daosctl_pool *p)
 	else
 		strbuf_addf(out, "- Rebuild %s (state=%s, status=%d)\n", r->derived_state, r->state,
 			    r->status);
-	strbuf_addf(out, "- Data redundancy: %s\n", r->degraded ? "degraded" : "normal");
+	if (!dmg_add_pool_values(out, p))
+		strbuf_addf(out, "- Data redundancy: %s\n", r->degraded ? "degraded" : "normal");
 }
 
 static void

@@ -127,6 +127,8 @@ print_rebuild(struct cli_call *call, const char *op, bool verbose,
 	for (size_t i = 0; i < r->n; i++)
 		if (!r->v[i].errored)
 			strbuf_addf(&ids, "%s%s", n++ > 0 ? " " : "", r->v[i].pool);
+	if (n == 0 && r->n > 0) /* it failed on every pool */
+		return;
 	strbuf_addf(&out, "System-rebuild %s request succeeded on ", op);
 	dmg_add_count(&out, n, "pool");
 	if (verbose)

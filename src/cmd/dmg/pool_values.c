@@ -1,0 +1,101 @@
+/*
+ * Prints warnings of the embedded engine, and the unavailable and lost values of its pools.
+ */
+#include "pool_values.h"
+
+#define CONTAINERS_SHOWN 8
+
+static void
+print_warning(const char *text, void *arg)
+{
+	_cleanup_(freep) char *line = str_format("warning: %s", text);
+
+	cli_print_notice(line != NULL ? line : text);
+}
+
+void
+dmg_show_pool_warnings(struct daosctl *c)
+{
+	daosctl_pool_on_warning(c, print_warning, NULL);
+}
+
+static void
+write_set(struct cli_json *j, const char *key, const struct daosctl_value_set *set)
+{
+	cli_json_key(j, key);
+	cli_json_object(j);
+	cli_json_key(j, "ranks");
+	dmg_json_rank_set(j, set->ranks);
+	cli_json_key(j, "containers");
+	cli_json_array(j);
+	for (size_t i = 0; i < set->n_containers; i++)
+		cli_json_string(j, set->containers[i]);
+	cli_json_array_end(j);
+	cli_json_set_u64(j, "container_count", set->container_count);
+	cli_json_object_end(j);
+}
+
+void
+dmg_json_pool_values(struct cli_json *j, const struct daosctl_pool *p)
+{
+	const struct daosctl_pool_values *v = daosctl_pool_get_values(p);
+
+	if (v == NULL)
+		return;
+	cli_json_key(j, "values");
+	cli_json_object(j);
+	cli_json_set_u64(j, "copies", v->copies);
+	write_set(j, "unavailable", &v->unavailable);
+	write_set(j, "lost", &v->lost);
+	cli_json_key(j, "draining_ranks");
+	dmg_json_rank_set(j, v->draining_ranks);
+	cli_json_object_end(j);
+}
+
+static void
+add_set(struct strbuf *out, const char *state, const struct daosctl_value_set *set)
+{
+	size_t shown = MIN(set->n_containers, (size_t)CONTAINERS_SHOWN);
+
+	if (str_empty(set->ranks))
+		return;
+	strbuf_addf(out, "- Values %s: on ranks %s, in containers", state, set->ranks);
+	for (size_t i = 0; i < shown; i++)
+		strbuf_addf(out, "%s %s", i > 0 ? "," : "", set->containers[i]);
+	if (set->container_count > shown)
+		strbuf_addf(out, " and %zu more", set->container_count - shown);
+	strbuf_add_char(out, '\n');
+}
+
+bool
+dmg_add_pool_values(struct strbuf *out, const struct daosctl_pool *p)
+{
+	const struct daosctl_pool_values *v = daosctl_pool_get_values(p);
+
+	if (v == NULL)
+		return false;
+	strbuf_addf(out,
+		    "- Data redundancy: %s (the embedded engine keeps one copy of each value)\n",
+		    p->rebuild->degraded ? "degraded" : "none");
+	add_set(out, "unavailable", &v->unavailable);
+	add_set(out, "lost", &v->lost);
+	if (!str_empty(v->draining_ranks))
+		strbuf_addf(out,
+			    "- Draining ranks: %s (still needed: their values are not moved)\n",
+			    v->draining_ranks);
+	return true;
+}
+
+void
+dmg_warn_pool_values(const struct daosctl_pool *p)
+{
+	const struct daosctl_pool_values    *v    = daosctl_pool_get_values(p);
+	const char                          *name = str_empty(p->label) ? p->uuid : p->label;
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+
+	if (v == NULL || (str_empty(v->lost.ranks) && str_empty(v->unavailable.ranks)))
+		return;
+	strbuf_addf(&text, "pool %s has %s values; see `dmg pool query %s`", name,
+		    str_empty(v->lost.ranks) ? "unavailable" : "lost", name);
+	print_warning(strbuf_str(&text), NULL);
+}
