@@ -120,7 +120,7 @@ int cfg_problems_set_file(struct cfg_problems *p, const char *file);
 
 struct yaml_document_s;
 /*
- * Text → document; refuses what a configuration has no use for: several documents, tags, deep
+ * Text → its first document; refuses what a configuration has no use for: deep
  * nesting, aliases that stand for more than a configuration holds. -EINVAL with a problem added.
  */
 int cfg_document_load(const char *text, size_t len, struct yaml_document_s *ret,

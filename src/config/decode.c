@@ -22,6 +22,7 @@ struct decoder {
 
 static void decode_map(struct decoder *d, const yaml_node_t *node, const struct cfg_schema *schema,
 		       void *obj);
+static bool is_list_type(enum cfg_type type);
 
 /* ---- problems ---- */
 
@@ -66,6 +67,23 @@ is_null(const yaml_node_t *node)
 	return s.kind == SCALAR_NULL;
 }
 
+/* How to correct a scalar of the wrong type; fresh memory, or NULL. */
+static char *
+type_hint(const yaml_node_t *node, enum cfg_type wanted)
+{
+	struct scalar bare;
+
+	if (wanted == CFG_TYPE_MAP || wanted == CFG_TYPE_ENGINES || wanted == CFG_TYPE_TIERS)
+		return strdup("write its keys on indented lines, as key: value");
+	if (is_list_type(wanted))
+		return strdup("write it in brackets, as in ['a', 'b'], with no quotes around them");
+	scalar_resolve(scalar_text(node), true, &bare);
+	if (node->data.scalar.style != YAML_PLAIN_SCALAR_STYLE && bare.kind != SCALAR_STRING &&
+	    (bare.kind == SCALAR_BOOL) == (wanted == CFG_TYPE_BOOL || wanted == CFG_TYPE_OPT_BOOL))
+		return strdup("remove the quotes");
+	return NULL;
+}
+
 /* "targets: "many" is text, a number is wanted". */
 static void
 wrong_type(struct decoder *d, const yaml_node_t *node, const struct cfg_field *field)
@@ -83,7 +101,8 @@ wrong_type(struct decoder *d, const yaml_node_t *node, const struct cfg_field *f
 				  node->type == YAML_MAPPING_NODE ? "a map" : "a list",
 				  cfg_type_name(field->type));
 	}
-	add_problem(d, node, &f, false, NULL);
+	add_problem(d, node, &f, false,
+		    node->type == YAML_SCALAR_NODE ? type_hint(node, field->type) : NULL);
 }
 
 static void

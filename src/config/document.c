@@ -1,14 +1,15 @@
 /*
- * YAML text to a libyaml document. A first pass over the events refuses what a configuration has no
- * use for and what could make decoding expensive, each with its place.
+ * YAML text to a libyaml document. The document is built here from the parser's events, because
+ * libyaml's loader has no limits and refuses an anchor name that is used again.
  */
-#include <stdio.h>
 #include <string.h>
 #include <yaml.h>
 
 #include "common/fs.h"
 #include "common/vec.h"
 #include "config/config_private.h"
+#include "config/diagnose.h"
+#include "config/tag.h"
 
 static int
 report(struct cfg_problems *problems, size_t line, size_t column, const char *text)
@@ -23,18 +24,15 @@ report(struct cfg_problems *problems, size_t line, size_t column, const char *te
 }
 
 static int
-report_parser(struct cfg_problems *problems, const yaml_parser_t *parser)
+notice(struct cfg_problems *problems, yaml_mark_t at, const char *text)
 {
-	char text[512];
+	struct cfg_problem q = {.severity = CFG_NOTICE,
+				.stage    = CFG_STAGE_PARSE,
+				.line     = (unsigned)at.line + 1,
+				.column   = (unsigned)at.column + 1};
 
-	if (parser->error == YAML_MEMORY_ERROR)
-		return -ENOMEM;
-	(void)snprintf(text, sizeof(text), "not YAML: %s%s%s",
-		       parser->problem ? parser->problem : "unreadable",
-		       parser->context ? ", " : "", parser->context ? parser->context : "");
-	if (parser->error == YAML_READER_ERROR) /* no mark: the input is not even text */
-		return report(problems, parser->mark.line, parser->mark.column, text);
-	return report(problems, parser->problem_mark.line, parser->problem_mark.column, text);
+	(void)fault_plain(&q.fault, -EINVAL, "%s", text);
+	return cfg_problems_add(problems, &q);
 }
 
 /* A value that aliases may stand for. */
@@ -44,14 +42,20 @@ struct anchor {
 	    values; /* it is made of, aliases inside written out; the count before it while it is open */
 	unsigned depth;
 	bool     open;
+	int      node;
 };
 
 struct scan {
 	struct cfg_problems *problems;
 	unsigned             depth;
-	unsigned             documents;
 	size_t               values; /* so far, with aliases written out */
 	VEC(struct anchor) anchors;
+	yaml_document_t *doc;
+	struct {
+		int node;
+		int key; /* of a map: the key that waits for its value, or 0 */
+	} parents[CFG_MAX_DEPTH + 1];
+	struct cfg_last_scalar last;
 };
 
 static void
@@ -62,50 +66,50 @@ scan_fini(struct scan *s)
 	vec_fini(&s->anchors);
 }
 
-/* Tags that only spell out what a value is anyway. */
-static bool
-tag_is_harmless(const yaml_char_t *tag)
-{
-	static const char *const names[]  = {"str", "int", "bool", "float", "null", "seq", "map"};
-	static const char        prefix[] = "tag:yaml.org,2002:";
-
-	if (tag == NULL || str_eq((const char *)tag, "!"))
-		return true;
-	if (!str_starts((const char *)tag, prefix))
-		return false;
-	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
-		if (str_eq((const char *)tag + strlen(prefix), names[i]))
-			return true;
-	return false;
-}
-
+/* The latest anchor of a name counts. */
 static struct anchor *
 find_anchor(struct scan *s, const yaml_char_t *name)
 {
-	vec_foreach (&s->anchors, a)
-		if (str_eq(a->name, (const char *)name))
-			return a;
+	for (size_t i = s->anchors.n; i > 0; i--)
+		if (str_eq(s->anchors.v[i - 1].name, (const char *)name))
+			return &s->anchors.v[i - 1];
 	return NULL;
 }
 
 static int
-add_anchor(struct scan *s, const yaml_event_t *e, const yaml_char_t *name)
+add_anchor(struct scan *s, const yaml_event_t *e, const yaml_char_t *name, int node)
 {
 	bool          scalar = e->type == YAML_SCALAR_EVENT;
 	struct anchor a = {.values = scalar ? 1 : s->values, .depth = s->depth, .open = !scalar};
 
-	if (find_anchor(s, name) != NULL)
-		return report(s->problems, e->start_mark.line, e->start_mark.column,
-			      "two anchors (&name) have the same name");
 	if (s->anchors.n == CFG_MAX_ANCHORS)
 		return report(s->problems, e->start_mark.line, e->start_mark.column,
 			      "more anchors (&name) than a configuration needs");
+	a.node = node;
 	a.name = strdup((const char *)name);
 	if (a.name == NULL || vec_push(&s->anchors, a) < 0) {
 		free(a.name);
 		return -ENOMEM;
 	}
 	return 0;
+}
+
+/* Puts a node into the list or map that is open. */
+static int
+attach(struct scan *s, int node)
+{
+	int parent, key;
+
+	if (s->depth == 0)
+		return 0;
+	parent = s->parents[s->depth - 1].node;
+	key    = s->parents[s->depth - 1].key;
+	if (yaml_document_get_node(s->doc, parent)->type == YAML_SEQUENCE_NODE)
+		return yaml_document_append_sequence_item(s->doc, parent, node) ? 0 : -ENOMEM;
+	s->parents[s->depth - 1].key = key == 0 ? node : 0;
+	if (key == 0)
+		return 0;
+	return yaml_document_append_mapping_pair(s->doc, parent, key, node) ? 0 : -ENOMEM;
 }
 
 /* An alias counts as what it stands for, so that a short text cannot mean a huge configuration. */
@@ -118,20 +122,38 @@ use_alias(struct scan *s, const yaml_event_t *e)
 		return report(s->problems, e->start_mark.line, e->start_mark.column,
 			      "no anchor (&name) of this alias (*name) ends before it");
 	s->values += a->values;
-	return 0;
+	return attach(s, a->node);
 }
 
 static int
-check_value(struct scan *s, const yaml_event_t *e, const yaml_char_t *anchor,
-	    const yaml_char_t *tag)
+add_value(struct scan *s, const yaml_event_t *e, const yaml_char_t *anchor, int node)
 {
-	int r = anchor != NULL ? add_anchor(s, e, anchor) : 0;
+	int r;
 
+	if (node <= 0)
+		return -ENOMEM;
+	yaml_document_get_node(s->doc, node)->start_mark = e->start_mark;
+	r = anchor != NULL ? add_anchor(s, e, anchor, node) : 0;
 	s->values++;
-	if (r == 0 && !tag_is_harmless(tag))
-		r = report(s->problems, e->start_mark.line, e->start_mark.column,
-			   "tags (!name) are not supported");
+	if (r == 0)
+		r = attach(s, node);
+	if (e->type != YAML_SCALAR_EVENT)
+		s->parents[s->depth++].node = node;
 	return r;
+}
+
+static int
+add_scalar(struct scan *s, const yaml_event_t *e)
+{
+	struct fault f    = FAULT_INIT;
+	int          node = cfg_tag_add_scalar(s->doc, e, &f);
+
+	if (node == -EINVAL)
+		return report(s->problems, e->start_mark.line, e->start_mark.column, f.description);
+	if (f.set && notice(s->problems, e->start_mark, f.description) < 0)
+		return -ENOMEM;
+	s->last = (struct cfg_last_scalar){e->start_mark, e->end_mark, e->data.scalar.style};
+	return add_value(s, e, e->data.scalar.anchor, node);
 }
 
 static void
@@ -151,26 +173,20 @@ check_event(struct scan *s, const yaml_event_t *e)
 	int r = 0;
 
 	switch (e->type) {
-	case YAML_DOCUMENT_START_EVENT:
-		if (++s->documents > 1)
-			return report(s->problems, e->start_mark.line, e->start_mark.column,
-				      "a second document (---) is not allowed; keep one "
-				      "configuration in a file");
-		break;
 	case YAML_MAPPING_START_EVENT:
-		r = check_value(s, e, e->data.mapping_start.anchor, e->data.mapping_start.tag);
-		s->depth++;
+		r = add_value(s, e, e->data.mapping_start.anchor,
+			      yaml_document_add_mapping(s->doc, NULL, e->data.mapping_start.style));
 		break;
 	case YAML_SEQUENCE_START_EVENT:
-		r = check_value(s, e, e->data.sequence_start.anchor, e->data.sequence_start.tag);
-		s->depth++;
+		r = add_value(s, e, e->data.sequence_start.anchor,
+			      yaml_document_add_sequence(s->doc, NULL, YAML_ANY_SEQUENCE_STYLE));
 		break;
 	case YAML_MAPPING_END_EVENT:
 	case YAML_SEQUENCE_END_EVENT:
 		end_collection(s);
 		break;
 	case YAML_SCALAR_EVENT:
-		r = check_value(s, e, e->data.scalar.anchor, e->data.scalar.tag);
+		r = add_scalar(s, e);
 		break;
 	case YAML_ALIAS_EVENT:
 		r = use_alias(s, e);
@@ -188,9 +204,50 @@ check_event(struct scan *s, const yaml_event_t *e)
 }
 
 static int
-scan_events(const char *text, size_t len, struct cfg_problems *problems)
+report_parser(const struct scan *s, const char *text, size_t len, const yaml_parser_t *parser)
 {
-	struct scan   s = {.problems = problems};
+	struct fault f = FAULT_INIT;
+	yaml_mark_t  at;
+
+	if (parser->error == YAML_MEMORY_ERROR || parser->problem == NULL)
+		return -ENOMEM;
+	at = cfg_diagnose_syntax(text, len, parser, &s->last, &f);
+	fault_wrap(&f, "not YAML");
+	return report(s->problems, at.line, at.column, f.description);
+}
+
+/*
+ * Like DAOS 2.8, ignores whatever follows a document marker; content there gets a notice. Text that
+ * follows without a marker is an error: an indented first line ends the document early.
+ */
+static int
+check_rest(const struct scan *s, const char *text, size_t len, yaml_parser_t *parser, bool marker)
+{
+	static const char ignored[] = "a second document is ignored: only the text up to the first "
+				      "closing --- or ... is used";
+	yaml_event_t      e;
+
+	while (yaml_parser_parse(parser, &e)) {
+		yaml_event_type_t type  = e.type;
+		yaml_mark_t       at    = e.start_mark;
+		bool              empty = type == YAML_SCALAR_EVENT && e.data.scalar.length == 0;
+
+		yaml_event_delete(&e);
+		if (type == YAML_STREAM_END_EVENT || type == YAML_NO_EVENT)
+			return 0;
+		if (type != YAML_DOCUMENT_START_EVENT && type != YAML_DOCUMENT_END_EVENT && !empty)
+			return notice(s->problems, at, ignored);
+		marker = true;
+	}
+	if (!marker || parser->error == YAML_MEMORY_ERROR)
+		return report_parser(s, text, len, parser);
+	return notice(s->problems, parser->problem_mark, ignored);
+}
+
+static int
+scan_events(const char *text, size_t len, yaml_document_t *doc, struct cfg_problems *problems)
+{
+	struct scan   s = {.problems = problems, .doc = doc};
 	yaml_parser_t parser;
 	yaml_event_t  event;
 	bool          end = false;
@@ -201,11 +258,14 @@ scan_events(const char *text, size_t len, struct cfg_problems *problems)
 	yaml_parser_set_input_string(&parser, (const unsigned char *)text, len);
 	while (r == 0 && !end) {
 		if (!yaml_parser_parse(&parser, &event)) {
-			r = report_parser(problems, &parser);
+			r = report_parser(&s, text, len, &parser);
 			break;
 		}
-		end = event.type == YAML_STREAM_END_EVENT;
-		r   = check_event(&s, &event);
+		end = event.type == YAML_STREAM_END_EVENT || event.type == YAML_DOCUMENT_END_EVENT;
+		if (event.type == YAML_DOCUMENT_END_EVENT)
+			r = check_rest(&s, text, len, &parser, !event.data.document_end.implicit);
+		else
+			r = check_event(&s, &event);
 		yaml_event_delete(&event);
 	}
 	yaml_parser_delete(&parser);
@@ -213,24 +273,49 @@ scan_events(const char *text, size_t len, struct cfg_problems *problems)
 	return r;
 }
 
+/* An unquoted {{ name }} is valid YAML: a map whose key is a map. */
+static bool
+is_bare_template(yaml_document_t *doc, const yaml_node_t *node)
+{
+	return node->type == YAML_MAPPING_NODE &&
+	       node->data.mapping.style == YAML_FLOW_MAPPING_STYLE &&
+	       node->data.mapping.pairs.start < node->data.mapping.pairs.top &&
+	       yaml_document_get_node(doc, node->data.mapping.pairs.start->key)->type ==
+		   YAML_MAPPING_NODE;
+}
+
+/* Reports every key and value that an editor or a template engine has spoilt. */
+static int
+check_nodes(yaml_document_t *doc, struct cfg_problems *problems)
+{
+	struct fault f = FAULT_INIT;
+	int          r = 0;
+
+	for (const yaml_node_t *n = doc->nodes.start; n < doc->nodes.top && r != -ENOMEM; n++) {
+		const yaml_mark_t *at = &n->start_mark;
+
+		if (is_bare_template(doc, n))
+			r = report(problems, at->line, at->column, CFG_TEMPLATE_TEXT);
+		else if (n->type == YAML_SCALAR_NODE && cfg_diagnose_scalar(n, &f))
+			r = report(problems, at->line, at->column, f.description);
+	}
+	return r;
+}
+
 int
 cfg_document_load(const char *text, size_t len, yaml_document_t *ret, struct cfg_problems *problems)
 {
-	yaml_parser_t parser;
-	int           r;
+	int r;
 
 	if (len > CFG_MAX_BYTES)
 		return report(problems, 0, 0, "larger than 1 MiB, which no configuration is");
-	r = scan_events(text, len, problems);
-	if (r < 0)
-		return r;
-	if (!yaml_parser_initialize(&parser))
+	if (!yaml_document_initialize(ret, NULL, NULL, NULL, 1, 1))
 		return -ENOMEM;
-	yaml_parser_set_input_string(&parser, (const unsigned char *)text, len);
-	/* The scan has shown that the text is right, so only memory can fail; libyaml does not
-	 * always say so. */
-	r = yaml_parser_load(&parser, ret) ? 0 : -ENOMEM;
-	yaml_parser_delete(&parser);
+	r = scan_events(text, len, ret, problems);
+	if (r == 0)
+		r = check_nodes(ret, problems);
+	if (r < 0)
+		yaml_document_delete(ret);
 	return r;
 }
 

@@ -6,6 +6,7 @@
 
 #include "common/fs.h"
 #include "config/config_private.h"
+#include "config/diagnose.h"
 #include "config/scalar.h"
 
 #define INDENT      2
@@ -70,6 +71,8 @@ add_text(struct strbuf *out, const char *s)
 	struct scalar as;
 	char          quote = '"';
 
+	if (cfg_is_template(s))
+		strbuf_add(out, "!!str ");
 	scalar_resolve(s, true, &as);
 	if (as.kind == SCALAR_STRING && !is_base_60(s) && is_printable_ascii(s)) {
 		if (is_bare(s)) {

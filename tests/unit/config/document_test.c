@@ -17,14 +17,11 @@ test_refused(void **state)
 	} cases[] = {
 	    {"name: a\nprovider: *x\n", 2, "no anchor"},
 	    {"engines: &x [*x]\n", 1, "no anchor"},
-	    {"name: &x a\nprovider: &x b\n", 2, "the same name"},
 	    {"<<: [{port: 1}, 2]\n", 1, "<< merges"},
-	    {"name: a\n---\nname: b\n", 2, "second document"},
-	    {"name: !secret a\n", 1, "tags"},
-	    {"name: [a\nport: 1\n", 2, "not YAML"},
+	    {"name: [a\nport: 1\n", 1, "not YAML"},
 	    {"\tname: a\n", 1, "not YAML"},
 	    {"name: a\n  port: 1\n", 2, "not YAML"},
-	    {"name: \"a\n", 2, "not YAML"},
+	    {"name: \"a\n", 1, "not YAML"},
 	    {"[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[[", 1, "nested too deeply"},
 	    {"name: \xff\xfe\n", 1, "not YAML"},
 	};

@@ -2,6 +2,7 @@ unit_tests = [
   'control',
   'decode',
   'derive',
+  'diagnose',
   'document',
   'engine_env',
   'fault_path',
