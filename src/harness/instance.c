@@ -780,5 +780,5 @@ har_instance_starts_again(const struct har_instance *i)
 bool
 har_instance_replace(const struct har_instance *i)
 {
-	return i->replace;
+	return i->replace && har_instance_rank(i) == DAOS_RANK_NIL; /* not one that kept its rank */
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/str.h"
+#include "leftovers.h"
 #include "storage_private.h"
 
 static void
@@ -119,6 +120,8 @@ stor_engine_check(const struct stor_host *h, unsigned idx, struct stor_need *ret
 		n.doubt = true;
 		add_reason(&n, doubt.description);
 	}
+	if (present) /* restored after an erase; if this fails, the next start tries again */
+		(void)stor_leftovers_forget(h, e, NULL);
 	n.superblock = !present;
 	if (n.superblock && !n.metadata && !n.scm)
 		add_reason(&n, "there is no superblock");
@@ -199,17 +202,6 @@ stor_scm_usage(const struct stor_host *h, unsigned idx, struct stor_mount_usage 
 		return fault_plain(f, r, "cannot examine %s: %s", e->scm_mount, strerror(-r));
 	ret->total_bytes = info.total_bytes;
 	ret->avail_bytes = info.avail_bytes;
-	return 0;
-}
-
-int
-stor_superblock_remove(const struct stor_host *h, unsigned idx, struct fault *f)
-{
-	const char *path = h->engines[idx].superblock;
-	int         r    = h->ops->remove_tree(h->ops, path);
-
-	if (r < 0)
-		return fault_plain(f, r, "cannot remove superblock %s: %s", path, strerror(-r));
 	return 0;
 }
 

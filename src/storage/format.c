@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/str.h"
+#include "leftovers.h"
 #include "storage_private.h"
 
 struct job {
@@ -15,6 +16,8 @@ struct job {
 	struct stor_scm_state     state;
 	struct fault              look_fault; /* set: the SCM could not be examined */
 	bool                      needs;
+	bool                      purge;   /* no superblock, and the old data is to be removed */
+	bool                      at_risk; /* no superblock, and no consent to remove the data */
 	bool                      scm_failed;
 	bool                      skipped;    /* SCM stays as it is and its bdevs too */
 	bool                      fresh_tree; /* a format was begun here, to be sealed at its end */
@@ -140,8 +143,33 @@ format_metadata(const struct stor_exec *x, bool *ret_done, struct fault *f)
 
 /* ---- looking ---- */
 
+/* Decides what happens to the data of an engine without a superblock. */
+static int
+look_for_leftovers(const struct stor_host *h, const struct stor_format_req *req, struct job *j)
+{
+	enum stor_leftovers left;
+	int                 r;
+
+	if (req->reformat || j->state.foreign || req->running[j->e->idx] ||
+	    (h->meta_path == NULL && stor_scm_needs_format(&j->state)))
+		return 0;
+	r = stor_leftovers_find(h, j->e, &left, &j->look_fault);
+	if (r < 0)
+		return r;
+	j->at_risk = left == STOR_LEFTOVERS_AT_RISK && !req->replace;
+	j->purge   = left != STOR_LEFTOVERS_NONE && !j->at_risk;
+	return 0;
+}
+
+/* Whether the engine's SCM gets a plan or a refusal, instead of staying as it is. */
+static bool
+has_work(const struct stor_format_req *req, const struct job *j)
+{
+	return j->needs || req->reformat || j->purge || j->at_risk;
+}
+
 static void
-look(const struct stor_host *h, bool inside, struct job *jobs)
+look(const struct stor_host *h, const struct stor_format_req *req, bool inside, struct job *jobs)
 {
 	for (unsigned i = 0; i < h->n_engines; i++) {
 		struct job                     *j = &jobs[i];
@@ -150,6 +178,8 @@ look(const struct stor_host *h, bool inside, struct job *jobs)
 
 		*j = (struct job){.e = &h->engines[i]};
 		r  = (inside ? stor_scm_look_inside : p->look)(h, j->e, &j->state, &j->look_fault);
+		if (r == 0)
+			r = look_for_leftovers(h, req, j);
 		if (r < 0 && !j->look_fault.set)
 			(void)fault_plain(&j->look_fault, r, "cannot examine SCM at %s: %s",
 					  j->e->scm_mount,
@@ -164,15 +194,19 @@ check_request(const struct stor_host *h, const struct stor_format_req *req, cons
 {
 	uint64_t      ram_bytes = 0;
 	unsigned      n_need    = 0;
+	unsigned      n_blank   = 0; /* engines that can take over a rank */
 	struct hw_mem mem;
 	int           r;
 
 	for (unsigned i = 0; i < h->n_engines; i++) {
 		n_need += jobs[i].needs;
+		/* With control metadata, every stopped engine lacks its ramdisk. */
+		n_blank += (jobs[i].needs && h->meta_path == NULL) ||
+			   (!req->running[i] && stor_lacks_rank(h, jobs[i].e));
 		if (jobs[i].e->scm_class == STOR_CLASS_RAM)
 			ram_bytes += jobs[i].e->scm_size_bytes;
 	}
-	if (req->replace && n_need == 0) {
+	if (req->replace && n_blank == 0) {
 		r = fault_plain(
 		    f, -EINVAL,
 		    "format replace option only valid if at least one engine requires format "
@@ -211,6 +245,37 @@ check_bdevs(const struct stor_host *h, const struct stor_engine *e, struct fault
 	return 0;
 }
 
+/* Control metadata holds the superblocks of all engines, so all are checked before it is removed. */
+static int
+check_before_metadata(const struct stor_host *h, const struct stor_format_req *req, struct fault *f)
+{
+	struct job jobs[STOR_MAX_ENGINES];
+	char       why[256];
+	bool       blank;
+	int        r;
+
+	if (h->meta_path == NULL || !req->reformat ||
+	    (stor_meta_needs_format(h, &blank, why, sizeof(why), NULL) == 0 && blank))
+		return 0;
+	look(h, req, false, jobs);
+	r = check_request(h, req, jobs, f);
+	for (unsigned i = 0; r == 0 && i < h->n_engines; i++) {
+		const struct job *j = &jobs[i];
+
+		if (req->running[i])
+			r = fault_plain(f, -EBUSY,
+					"instance %u: can't format storage of running instance", i);
+		else if (j->look_fault.set || j->state.foreign)
+			r = fault_plain(f, -EBUSY, "cannot use %s for engine %u: %s", j->e->scm_mount,
+					i, j->look_fault.set ? j->look_fault.description : j->state.what);
+		else if (!req->no_hugepages)
+			r = check_bdevs(h, j->e, f);
+	}
+	if (r < 0)
+		fault_wrap(f, "nothing was changed");
+	return r;
+}
+
 /* The plan for an engine's SCM, or the reason why there is none. */
 static int
 plan_scm(const struct stor_host *h, const struct stor_format_req *req, const struct job *j,
@@ -225,14 +290,26 @@ plan_scm(const struct stor_host *h, const struct stor_format_req *req, const str
 	if (req->running[j->e->idx])
 		return fault_plain(
 		    f, -EBUSY, "instance %u: can't format storage of running instance", j->e->idx);
-	if (!j->needs && !req->no_hugepages) { /* data is about to be destroyed: be sure first */
+	if (j->at_risk)
+		return fault_plain(f, -ENOTEMPTY,
+				   "engine %u may still hold pool data, but %s is missing: restore that "
+				   "file to keep the data, or discard the data with --replace (keeps "
+				   "the rank) or --force",
+				   j->e->idx, j->e->superblock);
+	/* data is about to be destroyed: be sure first */
+	if ((!j->needs || j->purge) && !req->no_hugepages) {
 		r = check_bdevs(h, j->e, f);
 		if (r < 0) {
 			fault_wrap(f, "nothing was changed");
 			return r;
 		}
 	}
-	return stor_scm_provider(j->e->scm_class)->plan(h, j->e, &j->state, req->reformat, p, f);
+	r = 0;
+	if (j->needs || req->reformat)
+		r = stor_scm_provider(j->e->scm_class)->plan(h, j->e, &j->state, req->reformat, p, f);
+	if (r == 0 && j->purge)
+		r = stor_plan_add(p, STOR_STEP_SCM_PURGE, j->e, NULL, j->e->scm_mount);
+	return r;
 }
 
 static int
@@ -409,7 +486,7 @@ keep_scm(struct run *run, struct job *j)
 static int
 format_engine(struct run *run, struct job *j)
 {
-	int r = j->needs || run->exec.req->reformat ? format_scm(run, j) : keep_scm(run, j);
+	int r = has_work(run->exec.req, j) ? format_scm(run, j) : keep_scm(run, j);
 
 	if (r == 0)
 		r = format_bdevs(run, j);
@@ -425,14 +502,14 @@ stor_format(const struct stor_host *h, const struct stor_format_req *req,
 {
 	struct run run = {.exec = {.host = h, .req = req}};
 	struct job jobs[STOR_MAX_ENGINES];
-	int        r = 0;
+	int        r = check_before_metadata(h, req, f);
 
-	if (h->n_engines > 0) {
+	if (r == 0 && h->n_engines > 0) {
 		r = format_metadata(&run.exec, &run.resp.metadata_formatted, f);
 		if (r < 0)
 			fault_wrap(f, "formatting control metadata storage");
 		if (r == 0) {
-			look(h, true, jobs);
+			look(h, req, true, jobs);
 			r = check_request(h, req, jobs, f);
 		}
 	}
@@ -519,7 +596,7 @@ dry_run_engine(const struct stor_host *h, const struct stor_format_req *req, con
 	char             text[1400];
 	int              r = say_found(h, j, t);
 
-	if (r == 0 && !j->needs && !req->reformat)
+	if (r == 0 && !has_work(req, j))
 		return say(t, str_format("engine %u: nothing to do", j->e->idx));
 	if (r == 0)
 		r = plan_scm(h, req, j, &p, &f);
@@ -556,7 +633,7 @@ stor_format_dry_run(const struct stor_host *h, const struct stor_format_req *req
 	}
 	stor_plan_fini(&p);
 	if (r == 0)
-		look(h, false, jobs);
+		look(h, req, false, jobs);
 	for (unsigned i = 0; r == 0 && i < h->n_engines; i++)
 		r = dry_run_engine(h, req, &jobs[i], &t);
 	if (r < 0) {

@@ -47,6 +47,19 @@ stor_found_rank(const struct stor_host *h, const struct stor_engine *e)
 			  system ? system : "unknown", uuid ? uuid : "unknown");
 }
 
+bool
+stor_lacks_rank(const struct stor_host *h, const struct stor_engine *e)
+{
+	_cleanup_(freep) char *text  = NULL;
+	_cleanup_(freep) char *valid = NULL;
+	int r = h->ops->read_file(h->ops, e->superblock, SUPERBLOCK_MAX, &text, NULL);
+
+	if (r < 0)
+		return r == -ENOENT;
+	valid = value_of(text, "validrank");
+	return valid != NULL && str_eq(valid, "false");
+}
+
 static char *
 found_on_block(const struct stor_host *h, const char *device)
 {

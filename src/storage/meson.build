@@ -13,6 +13,7 @@ room_sources = files(
   'guard_ops.c',
   'host.c',
   'host_config.c',
+  'leftovers.c',
   'memory.c',
   'metadata.c',
   'mountinfo.c',

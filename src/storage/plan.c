@@ -8,6 +8,7 @@
 #include "by_helper.h"
 #include "common/size.h"
 #include "common/str.h"
+#include "leftovers.h"
 #include "storage_private.h"
 
 static const struct {
@@ -28,6 +29,7 @@ static const struct {
     [STOR_STEP_SCM_MKDIR]    = {"scm-mkdir", "make directory"},
     [STOR_STEP_SCM_MARK]     = {"scm-mark", "note the beginning of a format in"},
     [STOR_STEP_SCM_CLEAR]    = {"scm-clear", "remove everything in"},
+    [STOR_STEP_SCM_PURGE]    = {"scm-purge", "remove the pools and other engine data of"},
     [STOR_STEP_SCM_MKFS]     = {"scm-mkfs", "make an ext4 file system on"},
     [STOR_STEP_SCM_MOUNT]    = {"scm-mount", "mount a tmpfs at"},
     [STOR_STEP_SCM_OWN]      = {"scm-own", "set owner and mode of"},
@@ -119,7 +121,12 @@ exec_engine(const struct stor_host *h, const struct stor_step *s, struct fault *
 		return stor_bdev_provider(s->tier->class)->format(h, s->tier, s->object, f);
 	case STOR_STEP_NVME_CONF:
 		return stor_engine_conf_write(h, e, f);
+	case STOR_STEP_SCM_PURGE:
+		return stor_leftovers_purge(h, e, f);
 	case STOR_STEP_SCM_SEAL:
+		r = stor_leftovers_forget(h, e, f);
+		if (r < 0)
+			return r;
 		return stor_write_mark(
 		    h, e, e->scm_class == STOR_CLASS_DIR ? STOR_MARK_FORMATTED : STOR_MARK_NONE, f);
 	case STOR_STEP_SCM_REMOVE:

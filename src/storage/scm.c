@@ -81,7 +81,7 @@ stor_read_mark(const struct stor_host *h, const struct stor_engine *e, enum stor
 	}
 	if (r < 0)
 		return fault_plain(f, r, "cannot read %s: %s", e->marker, strerror(-r));
-	*ret = STOR_MARK_FORMATTING; /* not understood: a format is known to have begun, no more */
+	*ret = STOR_MARK_FORMATTED; /* a damaged marker must not allow a format without force */
 	for (size_t i = 0; i < ARRAY_SIZE(marks); i++) {
 		if (str_eq(marks[i].text, text))
 			*ret = marks[i].mark;

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "leftovers.h"
 #include "storage_private.h"
 
 static int
@@ -17,10 +18,14 @@ look_existing(const struct stor_host *h, const struct stor_engine *e, struct sto
 	const char    *what = "the directory is empty";
 	int            r;
 
+	enum stor_leftovers left = STOR_LEFTOVERS_NONE;
+
 	s->exists = true;
 	r         = stor_read_mark(h, e, &mark, f);
 	if (r == 0)
 		r = stor_superblock_exists(h, e, &superblock, f);
+	if (r == 0)
+		r = stor_leftovers_find(h, e, &left, f);
 	if (r < 0)
 		return r;
 	r = h->ops->dir_empty(h->ops, e->scm_mount, STOR_MARKER, &s->empty);
@@ -30,7 +35,7 @@ look_existing(const struct stor_host *h, const struct stor_engine *e, struct sto
 	if (mark == STOR_MARK_FORMATTING) {
 		s->interrupted = true;
 		what           = "an earlier format did not end";
-	} else if (mark == STOR_MARK_FORMATTED || superblock) {
+	} else if (mark == STOR_MARK_FORMATTED || superblock || left == STOR_LEFTOVERS_ERASED) {
 		s->mounted = true;
 		what       = "the directory is formatted";
 	} else if (!s->empty) {

@@ -217,7 +217,7 @@ void stor_plan_text_fini(struct stor_plan_text *t);
 
 /*
  * BLOCKING. Removes an engine's superblock, so that it waits for a format (ResetFormatRanks).
- * Missing is success.
+ * Missing is success. Only for an erase: it allows the next format to remove the engine's data.
  */
 int stor_superblock_remove(const struct stor_host *h, unsigned idx, struct fault *f);
 /* BLOCKING. Removes the control_raft directory (SystemErase). Missing is success. */

@@ -162,6 +162,7 @@ enum stor_step_kind {
 	STOR_STEP_SCM_MKDIR,
 	STOR_STEP_SCM_MARK,
 	STOR_STEP_SCM_CLEAR,
+	STOR_STEP_SCM_PURGE,
 	STOR_STEP_SCM_MKFS,
 	STOR_STEP_SCM_MOUNT,
 	STOR_STEP_SCM_OWN,
@@ -196,6 +197,9 @@ char *stor_step_text(const struct stor_host *h, const struct stor_step *s);
  * holds. NULL: no memory. */
 char *stor_found_rank(const struct stor_host *h, const struct stor_engine *e);
 char *stor_found_on(const struct stor_host *h, const struct stor_tier *t, const char *device);
+
+/* Whether the superblock is missing, or says that the engine has not been given a rank. */
+bool stor_lacks_rank(const struct stor_host *h, const struct stor_engine *e);
 
 /* Calls on_step (may be NULL), then does the step. */
 struct stor_exec {

@@ -438,6 +438,7 @@ replace_needs_an_engine_to_format(void **state)
 	fix_init(&x);
 	fix_engine(&x, STOR_CLASS_DIR);
 	assert_formatted(&x, &req);
+	fix_write(&x, "scm0/superblock", "rank: 1\nvalidrank: true\n");
 	assert_true(stor_format(&x.host, &req, &resp, &f) < 0);
 	assert_non_null(strstr(f.description, "no engines need format"));
 	fix_fini(&x);

@@ -5,6 +5,7 @@ unit_tests = [
   'format',
   'format_resume',
   'host_config',
+  'leftovers',
   'mountinfo',
   'nvme_conf',
   'ops_system',

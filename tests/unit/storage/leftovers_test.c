@@ -1,0 +1,124 @@
+/* Formats of storage without a superblock, for every layout: what is removed, and on whose word. */
+#include "format_fixture.h"
+
+#define POOL "11111111-0000-4000-8000-000000000000"
+
+static const struct stor_format_req replace_req = {.replace = true};
+
+/* The path of a file beside the superblock, valid until the next call. */
+static const char *
+beside_superblock(const struct fix *x, const char *name)
+{
+	static char path[128];
+
+	(void)snprintf(path, sizeof(path), "%s/%s",
+		       x->host.meta_path != NULL ? "meta/daos_control/engine0" : "scm0", name);
+	return path;
+}
+
+static void
+make_used(struct fix *x, enum layout layout)
+{
+	make_layout(x, layout);
+	assert_formatted(x, &plain_req);
+	fix_write(x, beside_superblock(x, "superblock"), "rank: 1\nvalidrank: true\n");
+	fix_write(x, beside_superblock(x, "daos_sys"), "pools");
+	fix_write(x, beside_superblock(x, "control_raft"), "database");
+	fix_write(x, "scm0/" POOL, "values");
+	strbuf_fini(&x->log);
+}
+
+static void
+assert_purged(struct fix *x, enum layout layout)
+{
+	assert_false(fix_exists(x, "scm0/" POOL));
+	assert_false(fix_exists(x, beside_superblock(x, "daos_sys")));
+	assert_false(fix_exists(x, beside_superblock(x, "superblock.erased")));
+	assert_true(fix_exists(x, beside_superblock(x, "control_raft")));
+	assert_non_null(strstr(strbuf_str(&x->log), layout == LAYOUT_PMEM ? DRIVE : "aio0"));
+}
+
+static void
+a_format_after_an_erase_removes_the_data(void **state)
+{
+	for (int layout = 0; layout < _LAYOUT_MAX; layout++) {
+		struct stor_format_resp resp = {0};
+		struct fix              x;
+
+		make_used(&x, layout);
+		assert_int_equal(stor_superblock_remove(&x.host, 0, NULL), 0);
+		x.fail_call  = layout == LAYOUT_PMEM ? "erase" : "make";
+		x.fail_errno = EIO;
+		format(&x, &plain_req, &resp);
+		assert_false(resp.ready[0]);
+		stor_format_resp_fini(&resp);
+		x.fail_call = NULL;
+		strbuf_fini(&x.log);
+		assert_formatted(&x, &plain_req);
+		assert_purged(&x, layout);
+		fix_fini(&x);
+	}
+}
+
+static void
+a_lost_superblock_needs_consent(void **state)
+{
+	for (int layout = 0; layout < _LAYOUT_MAX; layout++) {
+		struct stor_format_resp resp = {0};
+		struct fix              x;
+
+		make_used(&x, layout);
+		assert_int_equal(unlink(x.host.engines[0].superblock), 0);
+		format(&x, &plain_req, &resp);
+		assert_row(&resp.scm.v[0], "scm0", STOR_STATUS_ERR_SCM, "--replace", "");
+		assert_false(resp.ready[0]);
+		assert_string_equal(strbuf_str(&x.log), "");
+		stor_format_resp_fini(&resp);
+		assert_formatted(&x, &replace_req);
+		assert_purged(&x, layout);
+		fix_fini(&x);
+	}
+}
+
+static void
+a_damaged_marker_is_no_consent(void **state)
+{
+	struct fix x;
+
+	make_used(&x, LAYOUT_DIR);
+	fix_write(&x, "scm0/" STOR_MARKER, "");
+	assert_formatted(&x, &plain_req);
+	assert_true(fix_exists(&x, "scm0/" POOL));
+	fix_fini(&x);
+}
+
+static void
+devices_are_checked_before_control_metadata_is_removed(void **state)
+{
+	struct stor_format_resp resp = {0};
+	struct fault            f    = FAULT_INIT;
+	struct fix              x;
+	const char             *device;
+
+	make_used(&x, LAYOUT_METADATA);
+	device = x.host.engines[0].bdevs[0].devices[0];
+	assert_int_equal(unlink(device), 0);
+	assert_int_equal(mkdir(device, 0700), 0);
+	assert_true(stor_format(&x.host, &force_req, &resp, &f) < 0);
+	assert_non_null(strstr(f.description, "nothing was changed"));
+	assert_string_equal(strbuf_str(&x.log), "");
+	fix_fini(&x);
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(a_format_after_an_erase_removes_the_data),
+	    cmocka_unit_test(a_lost_superblock_needs_consent),
+	    cmocka_unit_test(a_damaged_marker_is_no_consent),
+	    cmocka_unit_test(devices_are_checked_before_control_metadata_is_removed),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
