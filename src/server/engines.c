@@ -9,6 +9,7 @@
 
 #include "common/log.h"
 #include "control/ms.h"
+#include "server/join_refusal.h"
 #include "server/server_private.h"
 
 /* ---- joining ---- */
@@ -21,12 +22,15 @@ struct srv_join_sent {
 	char                 last[256]; /* failure logged last */
 };
 
+static void send_join(struct srv_server *s, struct har_instance *i, uint32_t rank);
+
 static void
 join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void *arg)
 {
 	struct srv_join_sent *j    = arg;
 	const Mgmt__JoinResp *resp = (const Mgmt__JoinResp *)msg;
 	struct har_instance  *i    = j->i;
+	struct srv_server    *s    = j->s;
 
 	j->s->joins_sent[har_instance_index(i)] = NULL;
 	free(j);
@@ -38,7 +42,12 @@ join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void
 			f = status->fault;
 		else
 			fault_plain(&f, -EIO, "%s", rpc_status_format(status, text, sizeof(text)));
-		har_instance_join_failed(i, &f);
+		if (har_instance_rank(i) == DAOS_RANK_NIL &&
+		    har_instance_state(i) == HAR_STATE_JOINING &&
+		    strstr(f.description, SRV_TEXT_FOREIGN_RANK) != NULL)
+			send_join(s, i, DAOS_RANK_NIL); /* rank 0 is taken */
+		else
+			har_instance_join_failed(i, &f);
 		return;
 	}
 	har_instance_joined(
@@ -88,10 +97,9 @@ join_repeats(const struct rpc_status *status, const char *host, uint64_t delay_m
 }
 
 static void
-on_join(struct har_instance *i, const struct har_notify *n, void *arg)
+send_join(struct srv_server *s, struct har_instance *i, uint32_t rank)
 {
-	struct srv_server    *s    = arg;
-	uint32_t              rank = har_instance_rank(i);
+	const struct har_notify *n = har_instance_notify(i);
 	Mgmt__JoinReq         req  = MGMT__JOIN_REQ__INIT;
 	struct srv_join_sent *j    = calloc(1, sizeof(*j));
 	struct ctl_ms_opts    opts = {
@@ -108,10 +116,6 @@ on_join(struct har_instance *i, const struct har_notify *n, void *arg)
 	int          r = -ENOMEM;
 
 	join_cancel(s, har_instance_index(i));
-	/* The first engine of the bootstrap replica is rank 0. */
-	if (rank == DAOS_RANK_NIL && s->net.is_bootstrap && har_instance_index(i) == 0 &&
-	    !har_instance_replace(i))
-		rank = 0;
 	/* protobuf-c wants `char *` for what it only packs. */
 	req.uuid              = (char *)(uintptr_t)har_instance_uuid(i)->s;
 	req.rank              = rank;
@@ -138,6 +142,19 @@ on_join(struct har_instance *i, const struct har_notify *n, void *arg)
 	free(j);
 	fault_plain(&f, r, "%s", strerror(-r));
 	har_instance_join_failed(i, &f);
+}
+
+static void
+on_join(struct har_instance *i, const struct har_notify *n, void *arg)
+{
+	struct srv_server *s    = arg;
+	uint32_t           rank = har_instance_rank(i);
+
+	/* The first engine of the bootstrap replica is rank 0. */
+	if (rank == DAOS_RANK_NIL && s->net.is_bootstrap && har_instance_index(i) == 0 &&
+	    !har_instance_replace(i))
+		rank = 0;
+	send_join(s, i, rank);
 }
 
 /* ---- other callbacks ---- */
@@ -187,6 +204,8 @@ publish_died(struct srv_server *s, const struct har_instance *i, struct srv_even
 
 	(void)snprintf(msg, sizeof(msg), "DAOS engine %u exited unexpectedly: %s",
 		       har_instance_index(i), e->engine_error);
+	if (strstr(har_instance_last_error(i), SRV_TEXT_FOREIGN_RANK) != NULL)
+		e->rank = DAOS_RANK_NIL; /* the real owner of the rank is not affected */
 	e->id         = SRV_EVENT_ENGINE_DIED;
 	e->type       = SRV_EVENT_STATE_CHANGE;
 	e->severity   = SRV_SEV_ERROR;

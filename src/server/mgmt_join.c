@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "server/join_refusal.h"
 #include "server/pool_private.h"
 #include "system/defect.h"
 
@@ -129,10 +130,24 @@ joined(struct srv_join *j, const struct sys_join_outcome *o, uint32_t map_versio
 	}
 }
 
+/* The member whose rank the request names, if it is on another host and has not merely moved. */
+static const struct sys_member *
+foreign_member(const struct srv_join *j)
+{
+	const struct sys_member *m = j->s->db == NULL ? NULL : sys_db_member(j->s->db, j->req->rank);
+
+	if (m == NULL || str_eq(m->addr, j->addr) ||
+	    (str_eq(m->uuid.s, j->req->uuid) && str_eq(m->fault_domain, j->req->srvfaultdomain)))
+		return NULL;
+	return m;
+}
+
 static void
 refused(struct srv_join *j, const struct sys_join_outcome *o)
 {
-	const char *why = sys_join_event_reason(o);
+	const char              *why   = sys_join_event_reason(o);
+	const struct sys_member *owner = foreign_member(j);
+	struct fault             f     = o->fault;
 
 	if (why != NULL) {
 		struct srv_event e;
@@ -141,7 +156,9 @@ refused(struct srv_join *j, const struct sys_join_outcome *o)
 		srv_event_join_failed(&e, j->req, j->addr, why, msg);
 		srv_publish(j->s, &e);
 	}
-	join_fail(j, -EPERM, &o->fault);
+	if (owner != NULL)
+		fault_wrap(&f, "rank %u " SRV_TEXT_FOREIGN_RANK " (%s)", owner->rank, owner->addr);
+	join_fail(j, -EPERM, &f);
 }
 
 /* ---- batches ---- */
@@ -401,6 +418,10 @@ srv_join(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 				fault_plain(&f, r,
 					    "invalid control address \"%.64s\" in join request",
 					    j->req->addr);
+			else if (MAX(j->req->n_secondary_uris, j->req->n_secondary_nctxs) >
+				 SYS_MAX_SECONDARY) /* it would fail its whole batch */
+				r = fault_plain(&f, -EINVAL, "more than %d secondary fabric URIs",
+						SYS_MAX_SECONDARY);
 			else
 				r = check_replacement(j);
 		}

@@ -708,6 +708,7 @@ providers_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 	struct providers_op *p      = (struct providers_op *)op;
 	const char          *stored = sys_state_attr(&t->scratch, SYS_ATTR_FABRIC_PROVIDERS);
 	size_t               joined = 0;
+	bool changing = str_eq(sys_state_attr(&t->scratch, SYS_ATTR_GROUP_UPDATE_PAUSED), "true");
 	int                  r;
 
 	p->verdict = SYS_PROVIDERS_SAME;
@@ -717,8 +718,10 @@ providers_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 		p->verdict = SYS_PROVIDERS_STORED;
 		return sys_txn_set_attr(t, SYS_ATTR_FABRIC_PROVIDERS, p->providers);
 	}
+	/* A host that began a change by mistake can take it back: its engines were restarted. */
 	vec_foreach (&t->scratch.members, m)
-		joined += (*m)->state == SYS_MEMBER_JOINED;
+		joined += (*m)->state == SYS_MEMBER_JOINED &&
+			  !(changing && str_eq((*m)->addr, op->db->address));
 	if (joined > 0) {
 		(void)fault_plain(
 		    f, -EBUSY,

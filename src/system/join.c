@@ -219,23 +219,77 @@ labels_to_show(const char *stored)
 	return strbuf_error(&b) ? NULL : b.s != NULL ? strbuf_take(&b) : strdup("");
 }
 
+static size_t
+path_levels(const char *path)
+{
+	size_t n = 0;
+
+	for (; *path != '\0'; path++)
+		n += *path == '/';
+	return n;
+}
+
+/* Whether a path of one level has this label; "" stands for none. */
+static bool
+has_label(const char *path, const char *label)
+{
+	const char *eq  = strchr(path, '=');
+	size_t      len = eq == NULL ? 0 : (size_t)(eq - path) - 1;
+
+	return strlen(label) == len && strncmp(path + 1, label, len) == 0;
+}
+
+/* Whether a member of the host at addr (or else, of any other host) has this label. */
+static bool
+label_in_use(const struct sys_members *ms, const char *label, const char *addr, bool same_host)
+{
+	for (size_t i = 0; i < ms->n; i++)
+		if (has_label(ms->v[i]->fault_domain, label) &&
+		    str_eq(ms->v[i]->addr, addr) == same_host)
+			return true;
+	return false;
+}
+
+/*
+ * The labels that a request must have; NULL when it may set them. The attribute cannot hold "one
+ * level without a label", so the members decide that case. An earlier release let one host record
+ * its label there: in such a database, every host keeps the label it was admitted with.
+ */
+static const char *
+expected_labels(const struct sys_join_env *env, const struct parsed *p, const char *labels)
+{
+	const struct sys_members *ms = &env->members;
+
+	if (ms->n == 0 || path_levels(ms->v[0]->fault_domain) != 1 ||
+	    fault_domain_n_levels(p->domain) != 1 ||
+	    (env->labels != NULL && strchr(env->labels, '=') != NULL))
+		return env->labels;
+	if (labels[0] == '\0' && env->labels == NULL)
+		return NULL;
+	if (label_in_use(ms, labels, p->req->addr, true))
+		return labels;
+	return label_in_use(ms, "", p->req->addr, false) ? "" : env->labels;
+}
+
 static int
 check_labels(const struct sys_join_env *env, const struct parsed *p, struct sys_join_outcome *out,
 	     char **ret_labels)
 {
 	_cleanup_(freep) char *labels = labels_of(p->domain, "=");
 	_cleanup_(freep) char *mine = NULL, *theirs = NULL;
+	const char            *expected;
 
 	if (labels == NULL)
 		return -ENOMEM;
-	if (env->labels == NULL) {
+	expected = expected_labels(env, p, labels);
+	if (expected == NULL) {
 		*ret_labels = TAKE_PTR(labels);
 		return 0;
 	}
-	if (strcmp(labels, env->labels) == 0)
+	if (strcmp(labels, expected) == 0)
 		return 0;
 	mine   = fault_domain_has_labels(p->domain) ? labels_of(p->domain, ", ") : strdup("");
-	theirs = labels_to_show(env->labels);
+	theirs = labels_to_show(expected);
 	if (mine == NULL || theirs == NULL)
 		return -ENOMEM;
 	return refuse_coded(out, SYS_JOIN_BAD_LABELS, FAULT_SERVER_BAD_FAULT_DOMAIN_LABELS,
@@ -268,16 +322,6 @@ check_provider(const struct sys_join_env *env, const struct sys_join_req *req,
 }
 
 /* ---- the record ---- */
-
-static size_t
-path_levels(const char *path)
-{
-	size_t n = 0;
-
-	for (; *path != '\0'; path++)
-		n += *path == '/';
-	return n;
-}
 
 /* All members have paths of one depth; rank is left out of the comparison. */
 static int

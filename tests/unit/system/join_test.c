@@ -358,6 +358,45 @@ only_member_may_change_its_depth(void **state)
 }
 
 static void
+one_labelled_host_locks_nobody_out(void **state)
+{
+	/* With two members, an earlier release has admitted /node=b and recorded its label. */
+	static const struct {
+		size_t               members;
+		struct sys_join_req  req;
+		enum sys_join_reason reason;
+	} cases[] = {
+	    {1, REQ(NIL, UUID2, ADDR1, URI(3), "/node=b"), SYS_JOIN_BAD_LABELS},
+	    {1, REQ(0, UUID0, ADDR0, URI(1), "/node=host1"), SYS_JOIN_OK},
+	    {2, REQ(0, UUID0, ADDR0, URI(1), "/host1"), SYS_JOIN_OK},
+	    {2, REPLACE(NIL, UUID9, ADDR0, URI(1), "/host1"), SYS_JOIN_OK},
+	    {2, REQ(2, UUID2, ADDR1, URI(3), "/node=b"), SYS_JOIN_OK},
+	    {2, REQ(2, UUID2, ADDR1, URI(3), "/b"), SYS_JOIN_OK},
+	    {2, REQ(NIL, UUID9, "10.0.0.9:10001", URI(9), "/c"), SYS_JOIN_OK},
+	    {2, REQ(NIL, UUID9, "10.0.0.9:10001", URI(9), "/node=c"), SYS_JOIN_BAD_LABELS},
+	};
+	struct sys_member              labelled = table[2];
+	const struct sys_member *const mixed[]  = {&table[0], &labelled};
+
+	labelled.fault_domain = (char *)"/node=b";
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct sys_join_env     env    = env_of(&usual);
+		struct sys_member       m      = SYS_MEMBER_INIT;
+		char                   *labels = NULL;
+		struct sys_join_outcome out;
+		uint32_t                next;
+
+		env.members = (struct sys_members){.v = mixed, .n = cases[i].members};
+		env.labels  = cases[i].members == 2 ? "node" : NULL;
+		assert_int_equal(sys_join_decide(&env, &cases[i].req, &out, &m, &next, &labels), 0);
+		if (out.reason != cases[i].reason)
+			fail_msg("case %zu: reason %d", i, out.reason);
+		sys_member_fini(&m);
+		free(labels);
+	}
+}
+
+static void
 first_member_sets_the_labels(void **state)
 {
 	static const struct {
@@ -510,6 +549,7 @@ main(void)
 	    cmocka_unit_test(new_member_gets_the_next_free_rank),
 	    cmocka_unit_test(known_member_rejoins),
 	    cmocka_unit_test(only_member_may_change_its_depth),
+	    cmocka_unit_test(one_labelled_host_locks_nobody_out),
 	    cmocka_unit_test(first_member_sets_the_labels),
 	    cmocka_unit_test(primary_provider_counts),
 	    cmocka_unit_test(replaced_member_keeps_rank_and_incarnation),

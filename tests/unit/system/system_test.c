@@ -465,6 +465,11 @@ provider_changes(void **state)
 {
 	struct fixture              *x   = *state;
 	const struct sys_rank_result r[] = {{1, false, SYS_MEMBER_STOPPED, NULL}};
+	const struct sys_join_req    own = {.rank         = DAOS_RANK_NIL,
+					    .uuid         = "99999999-0000-4000-8000-000000000000",
+					    .addr         = ADDRESS,
+					    .uri          = "ofi+verbs://10.0.0.9:31416",
+					    .fault_domain = "/leader"};
 
 	wait_answer(x, sys_db_check_providers(x->db, "ofi+tcp", on_providers, x));
 	assert_int_equal(x->providers, SYS_PROVIDERS_SAME);
@@ -479,6 +484,12 @@ provider_changes(void **state)
 	assert_string_equal(x->before, "ofi+tcp");
 	assert_string_equal(sys_db_attr(x->db, SYS_ATTR_FABRIC_PROVIDERS), "ofi+verbs");
 	assert_string_equal(sys_db_attr(x->db, SYS_ATTR_GROUP_UPDATE_PAUSED), "true");
+	/* Only the leader's own engine follows the change, so the leader can take it back. */
+	wait_answer(x, sys_db_join(x->db, &own, 1, on_join, x));
+	assert_int_equal(x->outcomes[0].result, SYS_JOIN_ADDED);
+	wait_answer(x, sys_db_check_providers(x->db, "ofi+tcp", on_providers, x));
+	assert_int_equal(x->err, 0);
+	assert_string_equal(sys_db_attr(x->db, SYS_ATTR_FABRIC_PROVIDERS), "ofi+tcp");
 }
 
 static void

@@ -1,0 +1,8 @@
+/* Text that the leader adds to a refused join, and that the joining server acts on. */
+#pragma once
+
+/*
+ * The requested rank is another host's. The joining server then reports no failure under that rank,
+ * and an engine that had no rank yet asks again for any rank.
+ */
+#define SRV_TEXT_FOREIGN_RANK "belongs to another host"
