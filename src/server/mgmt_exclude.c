@@ -59,13 +59,16 @@ change(struct exclude_op *op, const struct srv_selection *sel, bool clear)
 	int                        r     = ranks == NULL ? -ENOMEM : 0;
 
 	for (size_t i = 0; r == 0 && i < sel->n; i++) {
+		bool unchanged = clear && sel->v[i]->state != SYS_MEMBER_ADMIN_EXCLUDED;
+
 		ranks[i] = sel->v[i]->rank;
 		r        = srv_rank_results_add(
 			   &op->results,
 			   &(struct ctl_rank_result){.rank   = ranks[i],
 						     .action = clear ? "clear admin-excluded state"
 								     : "set admin-excluded state",
-						     .state  = sys_member_state_name(state),
+						     .state  = sys_member_state_name(
+							 unchanged ? sel->v[i]->state : state),
 						     .addr   = sel->v[i]->addr});
 	}
 	return r < 0 ? r : sys_db_admin_exclude(op->s->db, ranks, sel->n, clear, stored, op);

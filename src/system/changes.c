@@ -374,6 +374,15 @@ struct event_op {
 	void                  *arg;
 };
 
+/* NULL keeps the recorded reason, which says how the engine ended. */
+static const char *
+dead_reason(const struct sys_member *m)
+{
+	if (!str_empty(m->info) && m->state != SYS_MEMBER_JOINED && m->state != SYS_MEMBER_READY)
+		return NULL;
+	return "declared dead: it stopped answering the other ranks";
+}
+
 static int
 event_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 {
@@ -387,7 +396,7 @@ event_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 		return 0;
 	return put_state(t, sys_members_by_rank(&ms, e->rank),
 			 e->died ? SYS_MEMBER_ERRORED : SYS_MEMBER_EXCLUDED,
-			 e->died ? e->msg : NULL);
+			 e->died ? e->msg : dead_reason(sys_members_by_rank(&ms, e->rank)));
 }
 
 static void
@@ -488,8 +497,10 @@ exclude_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 
 		ms = sys_state_members(&t->scratch);
 		m  = sys_members_by_rank(&ms, x->ranks[i]);
-		if (m->state != state)
-			r = put_state(t, m, state, NULL);
+		if ((m->state == SYS_MEMBER_ADMIN_EXCLUDED) == x->clear)
+			r = put_state(t, m, state,
+				      x->clear ? "exclusion cleared; the rank has not joined again"
+					       : "excluded by an administrator");
 	}
 	return r;
 }

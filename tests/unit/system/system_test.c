@@ -424,10 +424,15 @@ results_events_and_exclusion(void **state)
 	assert_int_equal(sys_db_member(x->db, 1)->state, SYS_MEMBER_ADMIN_EXCLUDED);
 	join(x, 0, 1, 1);
 	assert_int_equal(x->outcomes[0].reason, SYS_JOIN_ADMIN_EXCLUDED);
+	assert_string_equal(sys_db_member(x->db, 1)->info, "excluded by an administrator");
 	wait_answer(x, sys_db_admin_exclude(x->db, (uint32_t[]){1}, 1, true, on_done, x));
 	assert_int_equal(sys_db_member(x->db, 1)->state, SYS_MEMBER_EXCLUDED);
 	join(x, 0, 1, 1);
 	assert_int_equal(x->outcomes[0].result, SYS_JOIN_REJOINED);
+	wait_answer(x, sys_db_admin_exclude(x->db, (uint32_t[]){1}, 1, true, on_done, x));
+	assert_int_equal(sys_db_member(x->db, 1)->state, SYS_MEMBER_JOINED);
+	wait_answer(x, sys_db_rank_dead(x->db, 1, 0, on_event, x));
+	assert_non_null(strstr(sys_db_member(x->db, 1)->info, "declared dead"));
 }
 
 static void
