@@ -72,6 +72,8 @@ int loop_work_submit(struct loop *l, loop_fn work, loop_fn done, void *arg);
 struct loop_resolve;
 struct loop_ip {
 	char s[16]; /* numeric IPv4, the lowest of several; "" for a name that has none */
+	uint32_t all[8]; /* its first addresses, in network byte order */
+	size_t   n_all;
 };
 /* One address for each name, in their order; borrowed. The job is gone when the callback returns. */
 typedef void (*loop_resolve_cb)(const struct loop_ip *ips, size_t n, void *arg);

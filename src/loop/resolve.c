@@ -58,6 +58,8 @@ look_up(const char *name, struct loop_ip *ret)
 
 		if (ntohl(ip.s_addr) < ntohl(least.s_addr))
 			least = ip;
+		if (ret->n_all < ARRAY_SIZE(ret->all))
+			ret->all[ret->n_all++] = ip.s_addr;
 	}
 	freeaddrinfo(list);
 	(void)inet_ntop(AF_INET, &least, ret->s, sizeof(ret->s)); /* there is room */

@@ -59,6 +59,7 @@ room_sources = files(
   'raft_links.c',
   'rank_results.c',
   'replica_set.c',
+  'replica_names.c',
   'resolve.c',
   'restart.c',
   'server.c',

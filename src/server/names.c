@@ -105,6 +105,14 @@ srv_names_find(const struct srv_names *n, const char *name)
 	return k == NULL || str_empty(k->ip.s) ? NULL : k->ip.s;
 }
 
+const struct loop_ip *
+srv_names_find_all(const struct srv_names *n, const char *name)
+{
+	const struct known *k = n == NULL ? NULL : find(n, name);
+
+	return k == NULL ? NULL : &k->ip;
+}
+
 /* Without memory the name stays unknown, which reads as one without an address. */
 static void
 remember(struct srv_names *n, const char *name, const struct loop_ip *ip)

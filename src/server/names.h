@@ -15,5 +15,7 @@ struct srv_names *srv_names_free(struct srv_names *n);
  * host list. 0: done(arg) runs later, when they are, whether or not each has an address.
  */
 int srv_names_learn(struct srv_names *n, const char *hosts, loop_fn done, void *arg);
+/* All addresses of a known name; NULL when it is not known. n may be NULL. */
+const struct loop_ip *srv_names_find_all(const struct srv_names *n, const char *name);
 /* The address of a known name; NULL when it has none or is not known. n may be NULL. */
 const char *srv_names_find(const struct srv_names *n, const char *name);

@@ -3,7 +3,6 @@
  * the fault domain and the addresses of this server and its management service.
  */
 #include <arpa/inet.h>
-#include <netdb.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -11,6 +10,7 @@
 #include "common/log.h"
 #include "common/str.h"
 #include "config/fault_path.h"
+#include "server/replica_names.h"
 #include "server/server_private.h"
 
 /* ---- configuration ---- */
@@ -157,45 +157,15 @@ srv_net_is_local(const struct hw_netifs *ifs, const char *ip)
 	return hw_netifs_find_addr(ifs, a) != NULL;
 }
 
-/* The lowest IPv4 address of a name. */
 static int
-resolve(const char *host, char ip[INET_ADDRSTRLEN])
+add_replica(struct srv_net *net, const struct cfg_server *cfg, const struct hw_netifs *ifs,
+	    size_t idx, struct fault *f)
 {
-	struct addrinfo  hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
-	struct addrinfo *list  = NULL;
-	uint32_t         best  = UINT32_MAX;
-	struct in_addr   a;
+	char *addr = NULL;
+	int   r    = srv_replica_resolve(cfg, ifs, idx, &addr, f);
 
-	if (inet_pton(AF_INET, host, &a) == 1) {
-		(void)snprintf(ip, INET_ADDRSTRLEN, "%s", host);
-		return 0;
-	}
-	if (getaddrinfo(host, NULL, &hints, &list) != 0)
-		return -EHOSTUNREACH;
-	for (struct addrinfo *i = list; i != NULL; i = i->ai_next)
-		best = MIN(best, ntohl(((struct sockaddr_in *)i->ai_addr)->sin_addr.s_addr));
-	freeaddrinfo(list);
-	a.s_addr = htonl(best);
-	return inet_ntop(AF_INET, &a, ip, INET_ADDRSTRLEN) == NULL ? -errno : 0;
-}
-
-static int
-add_replica(struct srv_net *net, const char *entry, struct fault *f)
-{
-	const char *colon = strrchr(entry, ':');
-	char        host[256], ip[INET_ADDRSTRLEN];
-	char       *addr;
-	int         r;
-
-	(void)snprintf(host, sizeof(host), "%.*s",
-		       colon == NULL ? (int)strlen(entry) : (int)(colon - entry), entry);
-	r = resolve(host, ip);
 	if (r < 0)
-		return fault_set(f, FAULT_SERVER_CONFIG_BAD_MGMT_SVC_REPLICAS,
-				 "mgmt_svc_replicas: %s does not resolve to an IPv4 address", host);
-	addr = str_format("%s:%s", ip, colon == NULL ? "10001" : colon + 1);
-	if (addr == NULL)
-		return -ENOMEM;
+		return r;
 	r = vec_push(&net->configured, addr);
 	if (r < 0)
 		free(addr);
@@ -253,9 +223,12 @@ is_own_entry(const struct cfg_server *cfg, const struct hw_netifs *ifs, const ch
 
 	(void)snprintf(ip, INET_ADDRSTRLEN, "%.*s", (int)MIN(len, (size_t)INET_ADDRSTRLEN - 1),
 		       entry);
-	if (str_empty(cfg->control_addr))
-		return srv_net_is_local(ifs, ip);
-	return str_eq(ip, cfg->control_addr) && entry[len] == ':' &&
+	if (str_empty(cfg->control_addr) && srv_net_is_local(ifs, ip))
+		return true;
+	/* Debian maps the host's name to 127.0.1.1, which is local but on no interface. */
+	return (str_empty(cfg->control_addr) ? srv_ip_is_loopback(ip) && cfg->mgmt_svc_replicas.n == 1
+					     : str_eq(ip, cfg->control_addr)) &&
+	       entry[len] == ':' &&
 	       str_to_u32(entry + len + 1, 10, &port) == 0 && port == cfg->port;
 }
 
@@ -287,7 +260,9 @@ srv_net_init(struct srv_net *net, const struct cfg_server *cfg, const struct hw_
 	for (size_t i = 0; i < cfg->mgmt_svc_replicas.n; i++) {
 		struct fault own = FAULT_INIT;
 
-		r = add_replica(net, cfg->mgmt_svc_replicas.v[i], &own);
+		r = add_replica(net, cfg, ifs, i, &own);
+		if (r == 0 && i + 1 == cfg->mgmt_svc_replicas.n)
+			r = srv_replicas_check_resolved(cfg, ifs, net->configured.v, &own);
 		if (r < 0)
 			return replicas_failed(&own, r, f);
 	}

@@ -1,6 +1,7 @@
 /*
  * Which members a request means: ranks or hosts or all, and what of it does not exist.
  */
+#include <arpa/inet.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -40,16 +41,42 @@ select_ranks(const struct sys_members *ms, const char *text, struct srv_selectio
 	return r;
 }
 
+/* Of several addresses, the lowest that a member has; NULL when no member has any. */
+static const char *
+member_address(const struct sys_members *ms, const struct loop_ip *ips, const char *port)
+{
+	const char *found  = NULL;
+	uint32_t    lowest = UINT32_MAX;
+
+	for (size_t i = 0; ips != NULL && ips->n_all > 1 && i < ips->n_all; i++) {
+		char ip[INET_ADDRSTRLEN], addr[SYS_ADDR_SIZE];
+
+		(void)inet_ntop(AF_INET, &ips->all[i], ip, sizeof(ip)); /* it fits */
+		(void)snprintf(addr, sizeof(addr), "%s%s", ip, port);
+		for (size_t k = 0; k < ms->n && ntohl(ips->all[i]) < lowest; k++) {
+			if (str_eq(ms->v[k]->addr, addr)) {
+				found  = ms->v[k]->addr;
+				lowest = ntohl(ips->all[i]);
+			}
+		}
+	}
+	return found;
+}
+
 /* "name:port" → "ip:port"; the text itself when the name has no address. */
 static char *
-numeric_address(const struct srv_names *names, const char *host)
+numeric_address(const struct sys_members *ms, const struct srv_names *names, const char *host)
 {
 	size_t                 len  = strcspn(host, ":");
 	_cleanup_(freep) char *name = strndup(host, len);
 	const char            *ip   = name == NULL ? NULL : srv_names_find(names, name);
+	const char            *member;
 
 	if (name == NULL)
 		return NULL;
+	member = member_address(ms, srv_names_find_all(names, name), host + len);
+	if (member != NULL)
+		return strdup(member);
 	return ip == NULL ? strdup(host) : str_format("%s%s", ip, host + len);
 }
 
@@ -100,7 +127,7 @@ select_hosts(const struct sys_members *ms, const struct srv_names *names, const 
 	missing = calloc(n + 1, sizeof(*missing));
 	r       = addrs == NULL || missing == NULL ? -ENOMEM : hostset_parse(text, &named, f);
 	for (size_t i = 0; r == 0 && i < n; i++) {
-		addrs[i] = numeric_address(names, hosts[i]);
+		addrs[i] = numeric_address(ms, names, hosts[i]);
 		r        = addrs[i] == NULL ? -ENOMEM : 0;
 	}
 	if (r == 0) {
