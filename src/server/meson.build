@@ -50,6 +50,7 @@ room_sources = files(
   'pool_leader.c',
   'pool_left.c',
   'pool_lock.c',
+  'pool_name.c',
   'pool_prop.c',
   'pool_ranks.c',
   'pool_size.c',

@@ -11,6 +11,7 @@
 #include "common/pool_prop.h"
 #include "common/ranks.h"
 #include "common/sysprop.h"
+#include "server/pool_name.h"
 #include "server/pool_private.h"
 
 #define PROP_LABEL       1
@@ -28,6 +29,18 @@ struct srv_create {
 
 static void next_create(struct srv_server *s);
 
+static struct srv_pool_name
+name_of(const struct srv_create *c)
+{
+	for (size_t i = 0; i < c->req->n_properties; i++) {
+		const Mgmt__PoolProperty *p = c->req->properties[i];
+
+		if (p->number == PROP_LABEL && p->value_case == MGMT__POOL_PROPERTY__VALUE_STRVAL)
+			return srv_pool_name_of(c->req->uuid, p->strval);
+	}
+	return srv_pool_name_of(c->req->uuid, NULL);
+}
+
 /* ---- the end ---- */
 
 static void
@@ -40,7 +53,7 @@ finish(struct srv_create *c, const struct rpc_status *failed, const Mgmt__PoolCr
 		srv_pool_unlock(s, &c->pool);
 	srv_pool_check_left(s);
 	if (failed != NULL) {
-		log_notice("pool %s was not created: %s", c->req->uuid,
+		log_notice("pool %s was not created: %s", name_of(c).s,
 			   rpc_status_format(failed, text, sizeof(text)));
 		rpc_call_fail(c->call, failed);
 	} else {
@@ -96,7 +109,7 @@ leftover_gone(const struct rpc_status *failed, void *arg)
 	char               text[1200];
 
 	if (failed != NULL)
-		log_notice("what is left of pool %s was not removed: %s", c->pool.s,
+		log_notice("what is left of pool %s was not removed: %s", name_of(c).s,
 			   rpc_status_format(failed, text, sizeof(text)));
 	finish_daos(c, -DER_AGAIN);
 }
@@ -445,7 +458,7 @@ completed(int err, const struct fault *f, void *arg)
 	struct srv_create *c = arg;
 
 	if (err == 0) {
-		log_info("pool %s created", c->pool.s);
+		log_info("pool %s created", name_of(c).s);
 		finish(c, NULL, c->resp);
 		return;
 	}

@@ -7,6 +7,7 @@
 
 #include "common/der.h"
 #include "common/log.h"
+#include "server/pool_name.h"
 #include "server/pool_private.h"
 
 struct destroy {
@@ -16,6 +17,7 @@ struct destroy {
 	uint64_t                deadline_ms; /* loop time */
 	struct rpc_status       evicted;     /* how the eviction failed, if it did */
 	char                   *absent;      /* ranks that cannot be told */
+	struct srv_pool_name    name;        /* outlives the record */
 };
 
 static void
@@ -72,7 +74,7 @@ removed(int err, const struct fault *f, void *arg)
 		finish_db_error(d, err, f);
 		return;
 	}
-	log_info("pool %s destroyed", d->o.pool.s);
+	log_info("pool %s destroyed", d->name.s);
 	finish(d, NULL);
 }
 
@@ -199,7 +201,7 @@ evicted(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
 	if (failed != NULL) {
 		char text[1200];
 
-		log_notice("pool %s: connections were not ended: %s", d->o.pool.s,
+		log_notice("pool %s: connections were not ended: %s", d->name.s,
 			   rpc_status_format(failed, text, sizeof(text)));
 		if (!d->o.force && is_refusal(failed)) {
 			finish(d, failed);
@@ -317,6 +319,7 @@ srv_pool_destroy(struct srv_server *s, const struct srv_destroy_opts *o, struct 
 	if (r == 0) {
 		*d = (struct destroy){
 		    .s = s, .o = *o, .sys = sys, .deadline_ms = loop_now_ms(s->loop) + o->time_ms};
+		d->name = srv_pool_name(s->db, &o->pool);
 		r = loop_post(s->loop, begin_posted, d);
 		if (r < 0 && !o->locked)
 			srv_pool_unlock(s, &o->pool);

@@ -11,6 +11,7 @@
 
 #include "common/log.h"
 #include "common/ranks.h"
+#include "server/pool_name.h"
 #include "server/pool_private.h"
 
 #define CLEAN_AGAIN_MS 30000
@@ -42,7 +43,8 @@ srv_pool_reported(struct srv_server *s, const struct srv_event *e)
 	}
 	r = sys_db_pool_update(s->db, &pool, &c, replicas_stored, s);
 	if (r < 0)
-		log_error("the service ranks of pool %s were not stored: %s", pool.s, strerror(-r));
+		log_error("the service ranks of pool %s were not stored: %s",
+			  srv_pool_name(s->db, &pool).s, strerror(-r));
 }
 
 /* ---- leftovers ---- */
@@ -84,7 +86,7 @@ clean(struct srv_server *s, const struct uuid *pool)
 					  .cb        = cleaned,
 					  .arg       = s};
 
-	log_notice("pool %s was left unfinished and is removed", pool->s);
+	log_notice("pool %s was left unfinished and is removed", srv_pool_name(s->db, pool).s);
 	if (srv_pool_destroy(s, &o, &failed) < 0)
 		cleaned(&failed, s);
 	rpc_status_fini(&failed);
@@ -109,12 +111,13 @@ service_sought(int err, const struct fault *f, ProtobufCMessage *msg, void *arg)
 	if (err == -EAGAIN || s->db == NULL || !s->leader.ready) {
 		log_debug("pool %s is looked for later", o->pool.s);
 	} else if (err == 0 && resp->status == 0 && resp->n_svc_reps > 0) {
-		log_notice("pool %s has been created after all", o->pool.s);
+		log_notice("pool %s has been created after all", srv_pool_name(s->db, &o->pool).s);
 		c.replicas   = resp->svc_reps;
 		c.n_replicas = resp->n_svc_reps;
 		err          = sys_db_pool_update(s->db, &o->pool, &c, replicas_stored, s);
 		if (err < 0)
-			log_error("pool %s was not stored: %s", o->pool.s, strerror(-err));
+			log_error("pool %s was not stored: %s", srv_pool_name(s->db, &o->pool).s,
+				  strerror(-err));
 	} else {
 		clean(s, &o->pool);
 	}
@@ -187,7 +190,8 @@ srv_pools_check(struct srv_server *s, bool all)
 		else if (p->state == SYS_POOL_CREATING)
 			waits = true;
 		if (r < 0)
-			log_error("pool %s cannot be looked for: %s", p->uuid.s, strerror(-r));
+			log_error("pool %s cannot be looked for: %s",
+				  srv_pool_name_of(p->uuid.s, p->label).s, strerror(-r));
 	}
 	s->pools.orphans = waits;
 	if (waits)

@@ -153,8 +153,8 @@ told(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 	if (err == 0 && srv_pool_status(resp) == 0 && l->s->db != NULL && rest != NULL)
 		r = set_left(l->s, &l->pool, rest, noted, l);
 	if (r == 0) {
-		log_info("pool %s: ranks %s are back and have removed their parts", l->pool.s,
-			 ranks != NULL ? ranks : "");
+		log_debug("pool %s: ranks %s hold no parts of it any more", l->pool.s,
+			  ranks != NULL ? ranks : "");
 		return;
 	}
 	log_debug("pool %s: ranks %s are told later to remove their parts", l->pool.s,

@@ -246,7 +246,8 @@ log_event(struct srv_server *s, uint32_t severity, const char *text)
 			r = srv_syslog_send(fd, severity, text);
 	}
 	if (r < 0)
-		log_info("&&& RAS %s", text);
+		log_at(severity == SRV_SEV_ERROR ? LOG_LEVEL_ERROR : LOG_LEVEL_NOTICE, "&&& RAS %s",
+		       text);
 }
 
 void

@@ -39,20 +39,8 @@ srv_syslog_open(const char *path)
 void
 srv_syslog_tell_missing(int err)
 {
-	static const struct {
-		int         priority;
-		const char *severity;
-	} loggers[] = {
-	    {LOG_DAEMON, "NOTICE"},
-	    {LOG_DAEMON | LOG_ERR, "ERROR"},
-	    {LOG_DAEMON | LOG_WARNING, "WARNING"},
-	    {LOG_DAEMON | LOG_NOTICE, "NOTICE"},
-	};
-
-	for (size_t i = 0; i < ARRAY_SIZE(loggers); i++)
-		log_error("failed to create syslogger with priority %d (severity=%s, "
-			  "facility=DAEMON): Unix syslog delivery error: %s",
-			  loggers[i].priority, loggers[i].severity, strerror(err));
+	log_notice("no system log at " DEFAULT_PATH " (%s): events are written to this log",
+		   strerror(err));
 }
 
 int

@@ -9,10 +9,7 @@
 
 /* The socket, of the daemon at `path` (NULL: /dev/log), or a negative errno. Close it with close(). */
 int srv_syslog_open(const char *path);
-/*
- * Logs that events will be in our own log. Upstream opens one logger for each priority, and programs
- * that read its log know these lines: one for each, numbered like the priorities of syslog(3).
- */
+/* Logs that events will be in our own log. */
 void srv_syslog_tell_missing(int err);
 /* LOG_DAEMON with LOG_ERR, LOG_WARNING or LOG_NOTICE; an unknown severity counts as notice. */
 int srv_syslog_priority(uint32_t severity);

@@ -102,11 +102,12 @@ teardown() { end_host; }
 	[ "$(rank_state 0)" = joined ]
 }
 
-@test "without a system log each of its priorities is told once, and the server starts" {
+@test "without a system log there is one notice, and the server starts" {
 	[ ! -e /dev/log ] || skip "this machine has a system log"
 	new_host
 	start_server
-	[ "$(grep -o 'ERROR: failed to create syslogger with priority [0-9]*' "$H/log/server.out" | tr -cd '0-9\n' | xargs)" = "24 27 28 29" ]
+	[ "$(grep -c '^NOTICE: no system log' "$H/log/server.out")" = 1 ]
+	[ "$(grep -c '^ERROR' "$H/log/server.out")" = 0 ]
 }
 
 @test "a start removes the sockets that a killed server left" {

@@ -141,7 +141,7 @@ set_up_logging(const struct cfg_server *cfg, const struct ds_globals *g, struct 
 
 	for (size_t i = 0; i < cfg->n_engines; i++)
 		if (str_empty(cfg->engines[i].log_file))
-			log_error(
+			log_notice(
 			    "engine %zu has no log_file: its messages go to its standard output",
 			    i);
 	/* -b asks for more than any key. INFO and DISABLED leave the level as it is. */
