@@ -43,7 +43,7 @@ static const struct permission permissions[] = {
     {"/mgmt.MgmtSvc/FaultInjectMgmtPoolFault", ADMIN},
     {"/mgmt.MgmtSvc/FaultInjectPoolFault", ADMIN},
     {"/mgmt.MgmtSvc/FaultInjectReport", ADMIN},
-    {"/mgmt.MgmtSvc/GetAttachInfo", AGENT},
+    {"/mgmt.MgmtSvc/GetAttachInfo", ADMIN | AGENT},
     {"/mgmt.MgmtSvc/Join", SERVER},
     {"/mgmt.MgmtSvc/LeaderQuery", ADMIN},
     {"/mgmt.MgmtSvc/ListContainers", ADMIN},

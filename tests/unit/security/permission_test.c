@@ -27,7 +27,7 @@ static const struct allowed exceptions[] = {
     {SERVER, "ctl.CtlSvc",
      " PrepShutdownRanks StopRanks ResetFormatRanks StartRanks CheckEngineRepair "},
     {SERVER, "mgmt.MgmtSvc", " Join ClusterEvent SystemCheckEngineReport "},
-    {AGENT, "mgmt.MgmtSvc", " GetAttachInfo "},
+    {ADMIN | AGENT, "mgmt.MgmtSvc", " GetAttachInfo "},
     {ADMIN | AGENT, "mgmt.MgmtSvc", " PoolEvict SystemCleanup "},
     {ADMIN | SERVER, "mgmt.MgmtSvc",
      " PoolDrain PoolReintegrate PoolRebuildStart PoolRebuildStop PoolSelfHealEval SystemGetProp "
