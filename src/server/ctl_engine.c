@@ -79,6 +79,17 @@ answered(int err, const struct fault *f, const void *body, size_t len, void *arg
 	finish(op);
 }
 
+/* The mask that the engine started with. Both engines log at INFO when none is set. */
+static const char *
+start_mask(const struct cfg_engine *e)
+{
+	const char *mask = cfg_env_get(&e->env_vars, "D_LOG_MASK");
+
+	if (str_empty(mask))
+		mask = str_empty(e->log_mask) ? cfg_engine_env(e, "D_LOG_MASK") : e->log_mask;
+	return str_empty(mask) ? "INFO" : mask;
+}
+
 /* What the engine is sent: values from the request or, when reset, from the configuration, merged
  * into one mask. */
 static int
@@ -86,7 +97,7 @@ call_engine(struct srv_server *s, struct masks_row *row, const Ctl__SetLogMasksR
 	    struct fault *f)
 {
 	const struct cfg_engine *e     = &s->cfg->engines[row->idx];
-	const char              *masks = req->reset_masks ? e->log_mask : req->masks;
+	const char              *masks = req->reset_masks ? start_mask(e) : req->masks;
 	const char              *subsystems =
             req->reset_subsystems ? cfg_engine_env(e, "DD_SUBSYS") : req->subsystems;
 	const char *streams =
@@ -96,8 +107,7 @@ call_engine(struct srv_server *s, struct masks_row *row, const Ctl__SetLogMasksR
 	int                    r;
 
 	if (str_empty(masks))
-		return fault_plain(f, -EINVAL, "empty log masks in %s",
-				   req->reset_masks ? "config" : "request");
+		return fault_plain(f, -EINVAL, "empty log masks in request");
 	r = logmask_check(masks, f);
 	if (r == 0)
 		r = logmask_merge(masks, subsystems, &merged, f);
