@@ -75,6 +75,16 @@ op_reply(struct system_op *op)
 	int                   r;
 
 	if (op->plain) {
+		vec_foreach (&op->results.list, row) {
+			if (!row->errored)
+				continue;
+			r = fault_plain(&f, -EIO,
+					"the checker is %s, but rank %u failed: %s; dmg system query -v "
+					"shows all ranks",
+					op->stop ? "disabled" : "enabled", row->rank, row->msg);
+			op_fail(op, r, &f);
+			return;
+		}
 		rpc_call_reply(op->call, &plain.base);
 		op_free(op);
 		return;

@@ -45,6 +45,8 @@ shutdown_late(struct loop_timer *t, void *arg)
 	struct srv_server *s = arg;
 
 	log_error("the shutdown did not finish within %d s", SRV_SHUTDOWN_MS / 1000);
+	if (s->result == 0 && !s->again)
+		s->result = fault_plain(s->result_fault, -ETIMEDOUT, "the shutdown was not clean");
 	loop_stop(s->loop);
 }
 
