@@ -10,15 +10,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "common/log.h"
+#include "common/open_files.h"
+#include "loop/job.h"
 
 #define LIBRARY         "libmicrohttpd.so.12"
-#define CONNECTIONS_MAX 8
+#define CONNECTIONS_MAX 1024 /* and at most a quarter of the open-file limit */
+#define SCRAPES_MAX     128  /* running or waiting for a thread */
 #define IDLE_S          30
-#define BACKLOG         16
+#define BACKLOG         512
 
 /* ---- the library ---- */
 
@@ -26,6 +30,7 @@
 	X(start_daemon)                                                                            \
 	X(stop_daemon)                                                                             \
 	X(get_daemon_info)                                                                         \
+	X(get_connection_info)                                                                     \
 	X(run)                                                                                     \
 	X(get_timeout)                                                                             \
 	X(create_response_from_buffer)                                                             \
@@ -68,6 +73,12 @@ too_old:
 
 /* ---- types ---- */
 
+struct peer {
+	TAILQ_ENTRY(peer) link;
+	int  fd;
+	bool evicted; /* shut down, and no longer in the list */
+};
+
 struct srv_exporter {
 	struct loop             *loop;
 	struct srv_exporter_opts opts;
@@ -75,7 +86,10 @@ struct srv_exporter {
 	struct MHD_Daemon       *daemon;
 	struct loop_fd          *watch;
 	struct loop_timer       *timer; /* for idle connections */
-	struct scrape           *running[CONNECTIONS_MAX];
+	struct scrape           *running[SCRAPES_MAX];
+	TAILQ_HEAD(, peer) peers; /* the least recently used first */
+	unsigned n_peers;
+	unsigned max_peers;
 };
 
 /* Work of one request; lives until the worker is done. */
@@ -150,7 +164,7 @@ scrape_work(void *arg)
 static void
 scrape_unlist(struct srv_exporter *e, const struct scrape *s)
 {
-	for (size_t i = 0; i < CONNECTIONS_MAX; i++)
+	for (size_t i = 0; i < SCRAPES_MAX; i++)
 		if (e->running[i] == s)
 			e->running[i] = NULL;
 }
@@ -178,14 +192,14 @@ scrape_start(struct srv_exporter *e, struct MHD_Connection *c, struct request *r
 	struct scrape *s;
 	int            r;
 
-	while (slot < CONNECTIONS_MAX && e->running[slot] != NULL)
+	while (slot < SCRAPES_MAX && e->running[slot] != NULL)
 		slot++;
-	s = slot < CONNECTIONS_MAX ? calloc(1, sizeof(*s)) : NULL;
+	s = slot < SCRAPES_MAX ? calloc(1, sizeof(*s)) : NULL;
 	if (s == NULL)
 		return -ENOMEM;
 	*s           = (struct scrape){.e = e, .req = req, .connection = c};
 	s->n_sources = e->opts.sources(s->sources, e->opts.arg);
-	r            = loop_work_submit(e->loop, scrape_work, scrape_done, s);
+	r            = loop_job_submit(e->loop, scrape_work, scrape_done, s);
 	if (r < 0) {
 		scrape_free(s);
 		return r;
@@ -194,6 +208,50 @@ scrape_start(struct srv_exporter *e, struct MHD_Connection *c, struct request *r
 	req->scrape      = s;
 	mhd.suspend_connection(c);
 	return 0;
+}
+
+/* ---- connections ---- */
+
+/* Keeps a place free for the next connection by closing the least recently used one. */
+static void
+on_connection(void *arg, struct MHD_Connection *c, void **context,
+	      enum MHD_ConnectionNotificationCode code)
+{
+	struct srv_exporter *e    = arg;
+	struct peer         *peer = *context;
+
+	if (code == MHD_CONNECTION_NOTIFY_CLOSED) {
+		if (peer != NULL && !peer->evicted) {
+			TAILQ_REMOVE(&e->peers, peer, link);
+			e->n_peers--;
+		}
+		free(peer);
+		return;
+	}
+	*context = peer = calloc(1, sizeof(*peer));
+	if (peer == NULL)
+		return; /* only the idle timeout closes it */
+	peer->fd = mhd.get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+	TAILQ_INSERT_TAIL(&e->peers, peer, link);
+	if (++e->n_peers <= e->max_peers)
+		return;
+	peer = TAILQ_FIRST(&e->peers);
+	TAILQ_REMOVE(&e->peers, peer, link);
+	e->n_peers--;
+	peer->evicted = true;
+	(void)shutdown(peer->fd, SHUT_RDWR); /* the library notices, and closes it */
+}
+
+static void
+mark_used(struct srv_exporter *e, struct MHD_Connection *c)
+{
+	struct peer *peer =
+	    mhd.get_connection_info(c, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context;
+
+	if (peer == NULL || peer->evicted)
+		return;
+	TAILQ_REMOVE(&e->peers, peer, link);
+	TAILQ_INSERT_TAIL(&e->peers, peer, link);
 }
 
 /* ---- requests ---- */
@@ -231,7 +289,7 @@ answer_metrics(struct srv_exporter *e, struct MHD_Connection *c, struct request 
 	if (s == NULL)
 		return scrape_start(e, c, req) == 0
 			   ? MHD_YES
-			   : answer_error(c, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory\n");
+			   : answer_error(c, MHD_HTTP_SERVICE_UNAVAILABLE, "too many scrapes\n");
 	if (!req->done)
 		return MHD_NO; /* resumed by the exporter's end */
 	if (s->err < 0)
@@ -247,6 +305,7 @@ on_request(void *arg, struct MHD_Connection *c, const char *url, const char *met
 	struct request *req = *per_request;
 
 	if (req == NULL) { /* the head; the call that may answer comes next */
+		mark_used(arg, c);
 		*per_request = calloc(1, sizeof(*req));
 		return *per_request != NULL ? MHD_YES : MHD_NO;
 	}
@@ -317,7 +376,8 @@ start_daemon(struct srv_exporter *e, struct fault *f)
 	/* From here on the descriptor is the library's; when it fails it may have closed it. */
 	e->daemon = mhd.start_daemon(MHD_USE_EPOLL | MHD_ALLOW_SUSPEND_RESUME, 0, NULL, NULL,
 				     on_request, e, MHD_OPTION_LISTEN_SOCKET, fd,
-				     MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS_MAX,
+				     MHD_OPTION_CONNECTION_LIMIT, 2 * e->max_peers, /* with evicted ones */
+				     MHD_OPTION_NOTIFY_CONNECTION, on_connection, e,
 				     MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_S,
 				     MHD_OPTION_NOTIFY_COMPLETED, on_completed, e, MHD_OPTION_END);
 	if (e->daemon == NULL)
@@ -343,6 +403,8 @@ srv_exporter_new(struct loop *l, const struct srv_exporter_opts *opts, struct sr
 	e = calloc(1, sizeof(*e));
 	if (e == NULL)
 		return -ENOMEM;
+	TAILQ_INIT(&e->peers);
+	e->max_peers = (unsigned)MIN(open_files_limit() / 4, (uint64_t)CONNECTIONS_MAX);
 	e->loop = l;
 	e->opts = *opts;
 	r       = start_daemon(e, f);
@@ -371,7 +433,7 @@ srv_exporter_free(struct srv_exporter *e)
 	e->watch = loop_fd_free(e->watch);
 	e->timer = loop_timer_free(e->timer);
 	/* The library does not stop while connections are suspended. */
-	for (size_t i = 0; i < CONNECTIONS_MAX; i++) {
+	for (size_t i = 0; i < SCRAPES_MAX; i++) {
 		if (e->running[i] == NULL)
 			continue;
 		e->running[i]->e = NULL;

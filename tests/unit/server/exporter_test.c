@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/open_files.h"
 #include "server/exporter.h"
 #include "telemetry/telemetry.h"
 
@@ -150,6 +151,23 @@ metrics(void **state)
 }
 
 static void
+idle_connections_do_not_stop_scrapes(void **state)
+{
+	struct fixture *t = *state;
+	int             idle[2200];
+	size_t          n = MIN(ARRAY_SIZE(idle), (size_t)open_files_limit() * 6 / 10);
+
+	loop_timer_start(t->limit, 2 * LIMIT_MS, 0); /* less than the idle timeout */
+	for (size_t i = 0; i < n; i++) {
+		idle[i] = connect_to(srv_exporter_port(t->exporter));
+		(void)loop_run_once(t->loop, false);
+	}
+	metrics(state);
+	for (size_t i = 0; i < n; i++)
+		close(idle[i]);
+}
+
+static void
 requests(void **state)
 {
 	static const struct {
@@ -208,6 +226,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test_setup_teardown(metrics, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(idle_connections_do_not_stop_scrapes, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(requests, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(early_end, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(port_in_use, set_up, tear_down),
