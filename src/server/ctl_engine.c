@@ -83,10 +83,8 @@ answered(int err, const struct fault *f, const void *body, size_t len, void *arg
 static const char *
 start_mask(const struct cfg_engine *e)
 {
-	const char *mask = cfg_env_get(&e->env_vars, "D_LOG_MASK");
+	const char *mask = str_empty(e->log_mask) ? cfg_engine_env(e, "D_LOG_MASK") : e->log_mask;
 
-	if (str_empty(mask))
-		mask = str_empty(e->log_mask) ? cfg_engine_env(e, "D_LOG_MASK") : e->log_mask;
 	return str_empty(mask) ? "INFO" : mask;
 }
 
