@@ -4,39 +4,108 @@
 #include <string.h>
 
 #include "cli/table.h"
+#include "common/hostlist.h"
+#include "common/vec.h"
 #include "dmg.h"
+
+/* Errors that differ only in the address of the host they are about. */
+struct row {
+	const struct daosctl_host_error *first;
+	const char                      *address; /* where first->brief names its host, or NULL */
+	struct hostset                  *hosts;
+	char                            *hosts_text;
+};
+
+struct rows {
+	VEC(struct row) list;
+};
+
+static void
+rows_fini(struct rows *rows)
+{
+	vec_foreach (&rows->list, row) {
+		(void)hostset_free(row->hosts);
+		free(row->hosts_text);
+	}
+	vec_fini(&rows->list);
+}
+
+static int
+address_offset(const struct row *row)
+{
+	return (int)(row->address - row->first->brief);
+}
+
+static const char *
+after_address(const struct row *row)
+{
+	return row->address + strlen(row->first->hosts);
+}
+
+static bool
+is_same_error(const struct row *a, const struct row *b)
+{
+	return a->address != NULL && b->address != NULL && address_offset(a) == address_offset(b) &&
+	       strncmp(a->first->brief, b->first->brief, (size_t)address_offset(a)) == 0 &&
+	       str_eq(after_address(a), after_address(b));
+}
+
+static int
+rows_add(struct rows *rows, const struct daosctl_host_error *error)
+{
+	struct row fresh = {.first = error, .address = strstr(error->brief, error->hosts)};
+	int        r;
+
+	vec_foreach (&rows->list, row)
+		if (is_same_error(row, &fresh))
+			return hostset_insert(row->hosts, error->hosts, NULL);
+	r = hostset_parse(error->hosts, &fresh.hosts, NULL);
+	if (r == 0)
+		r = vec_push(&rows->list, fresh);
+	if (r != 0)
+		(void)hostset_free(fresh.hosts);
+	return r;
+}
 
 static int
 by_hosts(const void *a, const void *b)
 {
-	const struct daosctl_host_error *x = *(const struct daosctl_host_error *const *)a;
-	const struct daosctl_host_error *y = *(const struct daosctl_host_error *const *)b;
-	int                              d = strcmp(x->hosts, y->hosts);
+	const struct row *x = a, *y = b;
+	int               d = strcmp(x->hosts_text, y->hosts_text);
 
-	return d != 0 ? d : strcmp(x->text, y->text);
+	return d != 0 ? d : strcmp(x->first->text, y->first->text);
 }
 
 int
 dmg_host_errors_text(const struct daosctl_host_errors *errors, struct strbuf *out)
 {
-	_cleanup_(cli_table_freep) struct cli_table       *table  = NULL;
-	_cleanup_(freep) const struct daosctl_host_error **sorted = NULL;
+	_cleanup_(cli_table_freep) struct cli_table *table = NULL;
+	_cleanup_(rows_fini) struct rows             rows  = {0};
 
 	if (errors->n == 0)
 		return 0;
-	sorted = calloc(errors->n, sizeof(*sorted));
-	table  = cli_table_new((const char *const[]){"Hosts", "Error"}, 2);
-	if (sorted == NULL || table == NULL)
+	table = cli_table_new((const char *const[]){"Hosts", "Error"}, 2);
+	if (table == NULL)
 		return -ENOMEM;
 	for (size_t i = 0; i < errors->n; i++)
-		sorted[i] = &errors->v[i];
-	qsort(sorted, errors->n, sizeof(*sorted), by_hosts);
-	for (size_t i = 0; i < errors->n; i++) {
-		_cleanup_(freep) char *hosts = show_without_ports(sorted[i]->hosts);
+		if (rows_add(&rows, &errors->v[i]) != 0)
+			return -ENOMEM;
+	vec_foreach (&rows.list, row) {
+		row->hosts_text = hostset_text(row->hosts);
+		if (row->hosts_text == NULL)
+			return -ENOMEM;
+	}
+	qsort(rows.list.v, rows.list.n, sizeof(*rows.list.v), by_hosts);
+	vec_foreach (&rows.list, row) {
+		_cleanup_(freep) char *hosts = show_without_ports(row->hosts_text);
 
 		cli_table_row(table);
-		cli_table_cell(table, 0, "%s", hosts ? hosts : sorted[i]->hosts);
-		cli_table_cell(table, 1, "%s", sorted[i]->brief);
+		cli_table_cell(table, 0, "%s", hosts ? hosts : row->hosts_text);
+		if (row->address == NULL)
+			cli_table_cell(table, 1, "%s", row->first->brief);
+		else
+			cli_table_cell(table, 1, "%.*s%s%s", address_offset(row), row->first->brief,
+				       row->hosts_text, after_address(row));
 	}
 	strbuf_add(out, "Errors:\n");
 	(void)cli_table_print(table, 2, out); /* the buffer remembers */
