@@ -10,6 +10,8 @@
 #include <sys/socket.h>
 #include <time.h>
 
+#define ADDRESS_MS 2000 /* for an address of a name that has further ones */
+
 static uint64_t
 now_ms(void)
 {
@@ -77,7 +79,8 @@ open_host(const char *host, uint16_t port, uint64_t end_ms, int *ret, struct fau
 				   gai_strerror(r));
 	r = -EHOSTUNREACH;
 	for (const struct addrinfo *a = list; r != 0 && a != NULL; a = a->ai_next)
-		r = connect_to(a, end_ms, ret);
+		r = connect_to(a, a->ai_next != NULL ? MIN(end_ms, now_ms() + ADDRESS_MS) : end_ms,
+			       ret);
 	freeaddrinfo(list);
 	return r == 0 ? 0
 		      : fault_plain(f, r, "no connection to %s:%u: %s", host, port, strerror(-r));

@@ -12,6 +12,7 @@
 
 struct rpc_connection;
 
+#define RPC_REASON_MAX 320
 #define RPC_PEER_MAX sizeof("255.255.255.255:65535")
 
 /* Host, options and, on the I/O side, the connection in use. */
@@ -98,8 +99,28 @@ struct rpc_connection {
 	bool                draining; /* GOAWAY seen: no new calls */
 	uint64_t            connect_due_ms;
 	struct rpc_dial     dial;
+
+	struct rpc_race       *race;       /* other connections try the addresses for this one */
+	struct rpc_connection *race_owner; /* this is one of those attempts */
 };
+
+/* connection.c. A connection that has yet to dial; NULL without memory. */
+struct rpc_connection *rpc_connection_new(struct rpc_channel *ch, SSL_CTX *ctx);
+void rpc_connection_fail(struct rpc_connection *c, enum rpc_failure failure, const char *text);
 
 int rpc_connection_new_h2(struct rpc_connection *c);
 /* Opens the stream of a call. 0 or -ENOMEM. */
 int rpc_connection_submit(struct rpc_connection *c, struct rpc_request *r);
+
+/* ---- address_race.c ---- */
+
+void rpc_race_start(struct rpc_connection *owner, const struct rpc_addresses *addresses);
+/* Starts the next attempt if it is due. Called from the owner's timer. */
+void rpc_race_advance(struct rpc_connection *owner);
+/* The owner fails with its last attempt. */
+void rpc_race_attempt_failed(struct rpc_connection *attempt, enum rpc_failure failure,
+			     const char *reason);
+/* Detaches an attempt from its race and returns the owner. */
+struct rpc_connection *rpc_race_leave(struct rpc_connection *attempt);
+/* Closes the remaining attempts, if there is a race. */
+void rpc_race_stop(struct rpc_connection *owner);

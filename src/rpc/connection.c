@@ -12,7 +12,7 @@
 #include "common/str.h"
 #include "security/tls.h"
 
-#define MAX_REASON 200
+#define HINT_USE_TLS "do not use dmg -i, and set allow_insecure: false on this side"
 
 /* ---- requests ---- */
 
@@ -61,7 +61,7 @@ note_peer(struct rpc_connection *c, struct rpc_request *r)
 	char               ip[INET_ADDRSTRLEN];
 
 	if (uv_tcp_getpeername(&c->wire.tcp, (struct sockaddr *)&addr, &len) == 0 &&
-	    uv_ip4_name(&addr, ip, sizeof(ip)) == 0)
+	    addr.sin_family == AF_INET && uv_ip4_name(&addr, ip, sizeof(ip)) == 0)
 		(void)snprintf(r->peer, sizeof(r->peer), "%s:%u", ip, ntohs(addr.sin_port));
 	atomic_store(&r->delivered, true);
 }
@@ -81,8 +81,8 @@ submit(struct rpc_connection *c, struct rpc_request *r)
 /* ---- failure ---- */
 
 /* The connection is over: every call on it ends with the same status, unless it already has one. */
-static void
-fail_all(struct rpc_connection *c, enum rpc_failure failure, const char *text)
+void
+rpc_connection_fail(struct rpc_connection *c, enum rpc_failure failure, const char *text)
 {
 	if (c->ch->conn == c)
 		c->ch->conn = NULL;
@@ -94,6 +94,9 @@ fail_all(struct rpc_connection *c, enum rpc_failure failure, const char *text)
 						text);
 		rpc_request_finish(r);
 	}
+	if (c->race_owner != NULL)
+		rpc_race_attempt_failed(c, failure, text);
+	rpc_race_stop(c);
 	rpc_wire_close(&c->wire);
 }
 
@@ -101,8 +104,8 @@ fail_all(struct rpc_connection *c, enum rpc_failure failure, const char *text)
 static void
 session_over(struct rpc_connection *c)
 {
-	if (c->requests != NULL) {
-		fail_all(c, RPC_FAILURE_OTHER,
+	if (c->requests != NULL || c->race_owner != NULL) {
+		rpc_connection_fail(c, RPC_FAILURE_OTHER,
 			 c->greeted ? "error reading from server: protocol error"
 				    : "error reading server preface: protocol error");
 		return;
@@ -126,10 +129,14 @@ on_lost(struct rpc_wire *w, int err, const char *text)
 {
 	struct rpc_connection *c       = container_of(w, struct rpc_connection, wire);
 	enum rpc_failure       failure = RPC_FAILURE_OTHER;
-	char                   reason[MAX_REASON];
+	char                   reason[RPC_REASON_MAX];
 
 	if (err == -EKEYEXPIRED)
 		failure = RPC_FAILURE_EXPIRED;
+	if (err == 0 || err == -ECONNRESET || err == -EPIPE)
+		failure = c->greeted       ? RPC_FAILURE_INTERRUPTED
+			  : w->ssl != NULL ? RPC_FAILURE_CLOSED
+					   : RPC_FAILURE_CLOSED_PLAINTEXT;
 	if (w->state == RPC_WIRE_HANDSHAKE || (w->ssl != NULL && !c->greeted && err == -EPROTO))
 		(void)snprintf(reason, sizeof(reason),
 			       "transport: authentication handshake failed: %s", text);
@@ -138,8 +145,8 @@ on_lost(struct rpc_wire *w, int err, const char *text)
 	else
 		(void)snprintf(reason, sizeof(reason), "error reading from server: %s", text);
 	if (c->greeted && c->draining)
-		failure = RPC_FAILURE_CLOSED;
-	fail_all(c, failure, reason);
+		failure = RPC_FAILURE_INTERRUPTED;
+	rpc_connection_fail(c, failure, reason);
 }
 
 /* ---- life of the wire ---- */
@@ -150,18 +157,37 @@ on_open(struct rpc_wire *w)
 	struct rpc_connection *c = container_of(w, struct rpc_connection, wire);
 
 	if (w->ssl != NULL && sec_tls_peer_component(w->ssl) != SEC_COMPONENT_SERVER) {
-		fail_all(c, RPC_FAILURE_OTHER,
+		rpc_connection_fail(c, RPC_FAILURE_OTHER,
 			 "transport: authentication handshake failed: the peer's certificate is "
 			 "not a server's");
 		return;
 	}
 	if (rpc_connection_new_h2(c) < 0) {
-		fail_all(c, RPC_FAILURE_OTHER, "out of memory");
+		rpc_connection_fail(c, RPC_FAILURE_OTHER, "out of memory");
 		return;
 	}
 	/* the list has the newest first; the order of calls does not matter */
 	for (struct rpc_request *r = c->requests, *next; r != NULL; r = next) {
 		next = r->io_next;
+		submit(c, r);
+	}
+	pump(c);
+}
+
+/* This attempt has won the race between the addresses of a name. */
+static void
+take_over_calls(struct rpc_connection *c)
+{
+	struct rpc_connection *owner = rpc_race_leave(c);
+
+	rpc_race_stop(owner);
+	rpc_wire_close(&owner->wire);
+	c->ch->conn = c;
+	while (owner->requests != NULL) {
+		struct rpc_request *r = owner->requests;
+
+		unlink_request(r);
+		add_request(c, r);
 		submit(c, r);
 	}
 	pump(c);
@@ -175,11 +201,17 @@ on_data(struct rpc_wire *w, const uint8_t *data, size_t len)
 
 	if (c->h2 == NULL)
 		return;
+	if (!c->greeted && len >= 2 && data[0] == SSL3_RT_ALERT && data[1] == SSL3_VERSION_MAJOR) {
+		rpc_connection_fail(c, RPC_FAILURE_OTHER, "the server requires TLS: " HINT_USE_TLS);
+		return;
+	}
 	if (rpc_h2_feed(c->h2, data, len, &text) < 0) {
 		on_lost(w, -EPROTO, text);
 		return;
 	}
 	pump(c);
+	if (c->race_owner != NULL && c->greeted && !c->draining)
+		take_over_calls(c);
 }
 
 static void
@@ -195,10 +227,14 @@ on_timer(struct rpc_wire *w)
 	uint64_t               now  = rpc_now_ms();
 	uint64_t               next = UINT64_MAX;
 
-	if (!c->greeted) {
+	if (c->race != NULL) {
+		rpc_race_advance(c); /* the attempts have the time limit */
+	} else if (!c->greeted) {
 		if (now >= c->connect_due_ms) {
-			if (w->state == RPC_WIRE_NEW)
-				fail_all(c, RPC_FAILURE_TIMED_OUT, "i/o timeout");
+			if (c->dial.lookup != NULL)
+				rpc_connection_fail(c, RPC_FAILURE_LOOKUP_TIMED_OUT, "i/o timeout");
+			else if (w->state == RPC_WIRE_NEW)
+				rpc_connection_fail(c, RPC_FAILURE_TIMED_OUT, "i/o timeout");
 			else /* somebody is there, but does not talk */
 				on_lost(w, -ETIMEDOUT, "context deadline exceeded");
 			return;
@@ -238,8 +274,8 @@ on_closed(struct rpc_wire *w)
 {
 	struct rpc_connection *c = container_of(w, struct rpc_connection, wire);
 
-	if (!c->dial.resolving)
-		free_connection(c);
+	rpc_dial_fini(&c->dial);
+	free_connection(c);
 }
 
 static const struct rpc_wire_ops connection_ops = {
@@ -256,18 +292,18 @@ static const struct rpc_wire_ops connection_ops = {
 static void
 dial_failed(struct rpc_dial *d, enum rpc_failure failure, const char *reason)
 {
-	fail_all(container_of(d, struct rpc_connection, dial), failure, reason);
+	rpc_connection_fail(container_of(d, struct rpc_connection, dial), failure, reason);
 }
 
 static void
-dial_released(struct rpc_dial *d)
+dial_addresses(struct rpc_dial *d, const struct rpc_addresses *addresses)
 {
-	free_connection(container_of(d, struct rpc_connection, dial));
+	rpc_race_start(container_of(d, struct rpc_connection, dial), addresses);
 }
 
 /* A connection that begins to come up; NULL without memory. */
-static struct rpc_connection *
-connection_new(struct rpc_channel *ch, SSL_CTX *ctx)
+struct rpc_connection *
+rpc_connection_new(struct rpc_channel *ch, SSL_CTX *ctx)
 {
 	struct rpc_connection *c   = calloc(1, sizeof(*c));
 	SSL                   *ssl = NULL;
@@ -288,7 +324,7 @@ connection_new(struct rpc_channel *ch, SSL_CTX *ctx)
 		      .host        = ch->host,
 		      .port        = ch->port,
 		      .on_failed   = dial_failed,
-		      .on_released = dial_released,
+		      .on_addresses = dial_addresses,
         };
 	rpc_wire_arm(&c->wire, c->connect_due_ms);
 	return c;
@@ -304,7 +340,7 @@ rpc_connection_start_request(struct rpc_msg *m)
 	struct rpc_connection *c  = ch->conn;
 
 	if (c == NULL) {
-		c = connection_new(ch, r->ctx);
+		c = rpc_connection_new(ch, r->ctx);
 		if (c == NULL) {
 			rpc_status_set(&r->status, RPC_RESOURCE_EXHAUSTED,
 				       "no memory for a connection");
@@ -350,6 +386,7 @@ rpc_connection_close_channel(struct rpc_msg *m)
 	ch->conn = NULL;
 	if (c != NULL) {
 		assert(c->requests == NULL); /* their cancels came first */
+		rpc_race_stop(c);
 		if (c->h2 != NULL)
 			(void)nghttp2_session_terminate_session(c->h2,
 								NGHTTP2_NO_ERROR); /* a courtesy */

@@ -39,23 +39,13 @@ connected(uv_connect_t *req, int status)
 		d->on_connected(d);
 }
 
-static void
-connect_to(struct rpc_dial *d, const struct sockaddr *addr)
+void
+rpc_dial_connect(struct rpc_dial *d, const struct sockaddr *addr)
 {
 	int r = uv_tcp_connect(&d->connect_req, &d->wire->tcp, addr, connected);
 
 	if (r < 0)
 		failed(d, r);
-}
-
-/* Upstream's servers listen on IPv4 only, so that is what a name with both is tried at. */
-static const struct addrinfo *
-choose_address(const struct addrinfo *list)
-{
-	for (const struct addrinfo *a = list; a != NULL; a = a->ai_next)
-		if (a->ai_family == AF_INET)
-			return a;
-	return list;
 }
 
 static void
@@ -65,44 +55,46 @@ not_resolved(struct rpc_dial *d, int err)
 
 	(void)snprintf(reason, sizeof(reason), "transport: error while dialing: lookup %.100s: %s",
 		       d->host,
-		       err == UV_EAI_AGAIN ? "the name servers did not answer" : "no such host");
+		       err == EAI_AGAIN ? "the name servers did not answer" : "no such host");
 	d->on_failed(d, RPC_FAILURE_BAD_HOST, reason);
 }
 
 static void
-resolved(uv_getaddrinfo_t *req, int status, struct addrinfo *list)
+resolved(int error, const struct rpc_addresses *addresses, void *arg)
 {
-	struct rpc_dial *d = container_of(req, struct rpc_dial, resolve_req);
+	struct rpc_dial *d = arg;
 
-	d->resolving = false;
+	d->lookup = NULL;
 	if (d->wire->state == RPC_WIRE_CLOSED)
-		d->on_released(d);
-	else if (status < 0)
-		not_resolved(d, status);
+		return;
+	if (error != 0)
+		not_resolved(d, error);
+	else if (addresses->n > 1 && d->on_addresses != NULL)
+		d->on_addresses(d, addresses);
 	else
-		connect_to(d, choose_address(list)->ai_addr);
-	uv_freeaddrinfo(list);
+		rpc_dial_connect(d, &addresses->v[0].any);
 }
 
 void
 rpc_dial_start(struct rpc_dial *d)
 {
-	const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
-	struct sockaddr_in    v4    = {.sin_family = AF_INET, .sin_port = htons(d->port)};
-	const char           *host  = str_eq(d->host, "localhost") ? "127.0.0.1" : d->host;
-	char                  port[8];
-	int                   r;
+	struct sockaddr_in v4   = {.sin_family = AF_INET, .sin_port = htons(d->port)};
+	const char        *host = str_eq(d->host, "localhost") ? "127.0.0.1" : d->host;
+	int                r;
 
 	if (inet_pton(AF_INET, host, &v4.sin_addr) == 1) {
-		connect_to(d, (const struct sockaddr *)&v4);
+		rpc_dial_connect(d, (const struct sockaddr *)&v4);
 		return;
 	}
-	(void)snprintf(port, sizeof(port), "%u", d->port);
-	r = uv_getaddrinfo(d->wire->loop->uv, &d->resolve_req, resolved, host, port, &hints);
+	r = rpc_lookup_start(d->wire->loop->uv, host, d->port, resolved, d, &d->lookup);
 	if (r < 0)
 		failed(d, r);
-	else
-		d->resolving = true;
+}
+
+void
+rpc_dial_fini(struct rpc_dial *d)
+{
+	d->lookup = rpc_lookup_cancel(d->lookup);
 }
 
 static bool

@@ -1,6 +1,7 @@
 /* Resolving a name and connecting a wire to it; shared by channels and raft links. Inside of the rpc room. */
 #pragma once
 
+#include "lookup_private.h"
 #include "status_private.h"
 #include "wire_private.h"
 
@@ -12,13 +13,16 @@ struct rpc_dial {
 	void (*on_connected)(struct rpc_dial *d);
 	/* No connection; called at most once. */
 	void (*on_failed)(struct rpc_dial *d, enum rpc_failure failure, const char *reason);
-	/* The wire has closed while the name was being resolved, and now that has ended too: free the owner. */
-	void (*on_released)(struct rpc_dial *d);
-	uv_connect_t     connect_req;
-	uv_getaddrinfo_t resolve_req;
-	bool             resolving; /* the memory must stay until on_released */
+	/* The name has several addresses, and the owner connects. NULL: the first one is used. */
+	void (*on_addresses)(struct rpc_dial *d, const struct rpc_addresses *addresses);
+	uv_connect_t       connect_req;
+	struct rpc_lookup *lookup; /* while the name is being resolved */
 };
 
 void rpc_dial_start(struct rpc_dial *d);
+/* Like rpc_dial_start(), for an address that is known already. */
+void rpc_dial_connect(struct rpc_dial *d, const struct sockaddr *addr);
+/* Abandons a running lookup. The owner calls it when the wire has closed. */
+void rpc_dial_fini(struct rpc_dial *d);
 /* An SSL for connecting to host that offers one protocol (in wire form). NULL: no memory. */
 SSL *rpc_dial_new_ssl(SSL_CTX *ctx, const char *host, const char *alpn);

@@ -1,13 +1,20 @@
 /*
  * One call to many hosts: a window of targets is in work at any time, each on the channel it came with or on a
  * connection of its own that is closed when its answer is there. Results are handed on as they come.
+ *
+ * The window grows on a timer, whether or not hosts answer, until it covers all targets or the free file
+ * descriptors. It grows slowly while TLS handshakes wait for the processor: they would time out otherwise.
  */
 #include <assert.h>
+#include <dirent.h>
 #include <string.h>
 
 #include "client_private.h"
+#include "common/open_files.h"
 
-#define DEFAULT_WINDOW 64
+#define GROWTH_STEP 64U
+#define GROWTH_MS   20
+#define SPARE_FILES 8
 
 struct slot {
 	struct rpc_fanout  *fo;
@@ -20,7 +27,9 @@ struct slot {
 struct rpc_fanout {
 	struct rpc_io         *io;
 	struct rpc_fanout_opts opts;
-	uint64_t               end_ms; /* UINT64_MAX: none */
+	struct loop_timer     *growth;
+	unsigned               n_open;              /* slots of the window in use so far */
+	unsigned               handshakes_deferred; /* the I/O counter at the last growth */
 	size_t                 next;   /* target to start next */
 	unsigned               n_active;
 	unsigned               window;
@@ -49,6 +58,7 @@ destroy(struct rpc_fanout *fo)
 {
 	for (unsigned i = 0; i < fo->window; i++)
 		slot_close(&fo->slots[i]);
+	loop_timer_free(fo->growth);
 	free(fo);
 }
 
@@ -64,17 +74,6 @@ report(struct rpc_fanout *fo, size_t index, const struct rpc_status *status,
 }
 
 static void answered(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg);
-
-static uint64_t
-time_left(const struct rpc_fanout *fo)
-{
-	uint64_t now = rpc_now_ms();
-
-	if (fo->end_ms == UINT64_MAX)
-		return 0; /* no deadline */
-	return fo->end_ms > now ? fo->end_ms - now
-				: 1; /* so that the target is reported as timed out */
-}
 
 static int
 slot_start(struct slot *s, size_t index)
@@ -96,8 +95,8 @@ slot_start(struct slot *s, size_t index)
 		return r;
 	s->active = true;
 	fo->n_active++;
-	r = rpc_channel_call(ch, fo->opts.service, fo->opts.method, t->req, time_left(fo), answered,
-			     s, &s->request);
+	r = rpc_channel_call(ch, fo->opts.service, fo->opts.method, t->req, fo->opts.deadline_ms,
+			     answered, s, &s->request);
 	if (r < 0)
 		slot_close(s);
 	return r;
@@ -159,6 +158,25 @@ answered(const struct rpc_status *status, const ProtobufCMessage *resp, void *ar
 }
 
 static void
+grow(struct loop_timer *t, void *arg)
+{
+	struct rpc_fanout *fo       = arg;
+	unsigned           deferred = atomic_load(&fo->io->handshakes_deferred);
+	bool               busy     = fo->n_open > 0 && deferred != fo->handshakes_deferred;
+	unsigned           end      = MIN(fo->window, fo->n_open + (busy ? 1 : GROWTH_STEP));
+
+	fo->handshakes_deferred = deferred;
+	while (fo->n_open < end)
+		if (!fill_slot(&fo->slots[fo->n_open++])) {
+			destroy(fo);
+			return;
+		}
+	if (fo->n_open < fo->window && fo->next < fo->opts.n_targets)
+		loop_timer_start(t, GROWTH_MS, 0);
+	finish_if_done(fo);
+}
+
+static void
 begin(struct rpc_msg *m)
 {
 	struct rpc_fanout *fo = container_of(m, struct rpc_fanout, begin);
@@ -168,18 +186,41 @@ begin(struct rpc_msg *m)
 		destroy(fo);
 		return;
 	}
-	for (unsigned i = 0; i < fo->window; i++)
-		if (!fill_slot(&fo->slots[i])) {
-			destroy(fo);
-			return;
-		}
-	finish_if_done(fo);
+	grow(fo->growth, fo);
+}
+
+static uint64_t
+count_free_files(void)
+{
+	uint64_t limit = open_files_limit();
+	uint64_t used  = SPARE_FILES;
+	DIR     *dir   = opendir("/proc/self/fd");
+
+	if (dir == NULL)
+		return errno == EMFILE ? 0 : limit / 2;
+	for (const struct dirent *d; (d = readdir(dir)) != NULL;)
+		used += d->d_name[0] != '.';
+	(void)closedir(dir); /* only read */
+	return limit > used ? limit - used : 0;
+}
+
+static unsigned
+default_window(const struct rpc_io *io, const struct rpc_fanout_opts *opts)
+{
+	uint64_t files;
+
+	if (opts->n_targets <= SPARE_FILES)
+		return SPARE_FILES;
+	files = count_free_files();
+	if (io->n_threads > 0) /* a server also needs descriptors for its clients and its database */
+		files /= 2;
+	return (unsigned)MIN(MAX(files, 1), opts->n_targets);
 }
 
 int
 rpc_fanout_start(struct rpc_io *io, const struct rpc_fanout_opts *opts, struct rpc_fanout **ret)
 {
-	unsigned           window = opts->window != 0 ? opts->window : DEFAULT_WINDOW;
+	unsigned           window = opts->window != 0 ? opts->window : default_window(io, opts);
 	struct rpc_fanout *fo;
 
 	if (protobuf_c_service_descriptor_get_method_by_name(opts->service, opts->method) == NULL)
@@ -188,10 +229,13 @@ rpc_fanout_start(struct rpc_io *io, const struct rpc_fanout_opts *opts, struct r
 	fo     = calloc(1, sizeof(*fo) + window * sizeof(fo->slots[0]));
 	if (fo == NULL)
 		return -ENOMEM;
+	if (loop_timer_new(io->state, grow, fo, &fo->growth) < 0) {
+		free(fo);
+		return -ENOMEM;
+	}
 	fo->io     = io;
 	fo->opts   = *opts;
 	fo->window = window;
-	fo->end_ms = opts->deadline_ms != 0 ? rpc_now_ms() + opts->deadline_ms : UINT64_MAX;
 	for (unsigned i = 0; i < window; i++)
 		fo->slots[i].fo = fo;
 	rpc_state_post(io, &fo->begin, begin);

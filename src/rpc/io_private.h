@@ -7,6 +7,7 @@
 #pragma once
 
 #include <pthread.h>
+#include <stdatomic.h>
 #include <uv.h>
 
 #include "rpc/rpc.h"
@@ -61,6 +62,7 @@ struct rpc_io {
 	unsigned         n_loops;      /* at least 1 */
 	unsigned         next;         /* round robin */
 	unsigned         open_handles; /* on the state loop; the last one to close frees */
+	atomic_uint      handshakes_deferred; /* grows while handshakes wait for the processor */
 	struct rpc_loop *loops[RPC_IO_THREADS_MAX];
 };
 

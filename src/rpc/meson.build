@@ -1,4 +1,5 @@
 room_sources = files(
+  'address_race.c',
   'call.c',
   'client.c',
   'connection.c',
@@ -8,6 +9,7 @@ room_sources = files(
   'h2.c',
   'io.c',
   'link.c',
+  'lookup.c',
   'raft_accept.c',
   'raft_connect.c',
   'request.c',

@@ -154,8 +154,8 @@ on_closed(struct rpc_wire *w)
 {
 	struct rpc_raft_dial *d = container_of(w, struct rpc_raft_dial, wire);
 
-	if (!d->dial.resolving)
-		unref(d);
+	rpc_dial_fini(&d->dial);
+	unref(d);
 }
 
 static const struct rpc_wire_ops link_ops = {
@@ -171,12 +171,6 @@ static void
 dial_failed(struct rpc_dial *dial, enum rpc_failure failure, const char *reason)
 {
 	give_up(container_of(dial, struct rpc_raft_dial, dial), failure, reason);
-}
-
-static void
-dial_released(struct rpc_dial *dial)
-{
-	unref(container_of(dial, struct rpc_raft_dial, dial));
 }
 
 static void
@@ -201,7 +195,6 @@ begin(struct rpc_msg *m)
 	    .host        = d->host,
 	    .port        = d->port,
 	    .on_failed   = dial_failed,
-	    .on_released = dial_released,
 	};
 	rpc_wire_arm(&d->wire, d->due_ms);
 	rpc_dial_start(&d->dial);

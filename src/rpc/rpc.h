@@ -255,8 +255,8 @@ struct rpc_fanout_opts {
 	const char                       *method;
 	const struct rpc_fanout_target   *targets; /* borrowed until the end */
 	size_t                            n_targets;
-	unsigned                          window;      /* hosts contacted at once; 0: 64 */
-	uint64_t                          deadline_ms; /* for the whole, from now; 0: none */
+	unsigned                          window;      /* calls at once; 0: as open files allow */
+	uint64_t                          deadline_ms; /* from each host's start; 0: none */
 	/* Once per target, as answers come. */
 	void (*on_result)(size_t index, const struct rpc_status *status,
 			  const ProtobufCMessage *resp, void *arg);

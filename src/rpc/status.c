@@ -352,6 +352,11 @@ rpc_failure_from_errno(int err)
 		return RPC_FAILURE_NO_ROUTE;
 	case -ETIMEDOUT:
 		return RPC_FAILURE_TIMED_OUT;
+	case -ECONNRESET:
+		return RPC_FAILURE_CLOSED;
+	case -EMFILE:
+	case -ENFILE:
+		return RPC_FAILURE_NO_FILES;
 	default:
 		return RPC_FAILURE_OTHER;
 	}
@@ -390,6 +395,25 @@ raise_failure(struct fault *f, enum rpc_failure failure, const char *host, unsig
 				"the certificate of the server at %s:%u is not valid: %s", host,
 				port, text);
 		return;
+	case RPC_FAILURE_CLOSED_PLAINTEXT:
+		(void)fault_set(f, FAULT_CLIENT_CONNECTION_CLOSED,
+				"the server at %s:%u closed the connection without accepting a "
+				"request: it stopped, or it requires TLS",
+				host, port);
+		return;
+	case RPC_FAILURE_INTERRUPTED:
+		(void)fault_set(f, FAULT_CLIENT_CONNECTION_CLOSED,
+				"the server at %s:%u closed the connection before it answered: the "
+				"request may have taken effect",
+				host, port);
+		fault_resolve(f, "check that daos_server runs on %s, and read its log", host);
+		return;
+	case RPC_FAILURE_LOOKUP_TIMED_OUT:
+		(void)fault_set(f, FAULT_CLIENT_CONNECTION_TIMED_OUT,
+				"the name lookup for the server at %s:%u timed out", host, port);
+		fault_resolve(f, "check the name service with getent hosts %s", host);
+		return;
+	case RPC_FAILURE_NO_FILES:
 	case RPC_FAILURE_OTHER:
 		return;
 	}

@@ -163,6 +163,11 @@ rpc_tls_error(const struct rpc_wire *w, bool *ret_expired)
 		*ret_expired = verify == X509_V_ERR_CERT_HAS_EXPIRED;
 		return X509_verify_cert_error_string(verify);
 	}
+	if (ERR_GET_REASON(err) == SSL_R_WRONG_VERSION_NUMBER)
+		return SSL_is_server(w->ssl)
+			   ? "the client does not use TLS"
+			   : "the server does not use TLS: use dmg -i, or give allow_insecure the "
+			     "same value on both sides";
 	text = ERR_reason_error_string(err);
 	return text != NULL ? text : "protocol error";
 }

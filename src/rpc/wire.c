@@ -151,6 +151,20 @@ has_hung_up(const struct rpc_wire *w)
 	return uv_fileno((const uv_handle_t *)&w->tcp, &p.fd) == 0 && poll(&p, 1, 0) == 1;
 }
 
+/*
+ * OpenSSL sends no alert in reply to a plaintext HTTP/2 preface. Without one, the client cannot
+ * tell a TLS port from a server that has just died.
+ */
+static void
+alert_plaintext_client(struct rpc_wire *w, const uint8_t *data, size_t len)
+{
+	static const uint8_t alert[] = {SSL3_RT_ALERT, 3, 3, 0, 2, SSL3_AL_FATAL,
+					SSL3_AD_UNEXPECTED_MESSAGE};
+
+	if (rpc_tls_awaits_hello(w) && len >= 10 && memcmp(data, "PRI * HTTP", 10) == 0)
+		(void)rpc_loop_out(w->loop, alert, sizeof(alert)); /* only improves the message */
+}
+
 static void
 received(struct rpc_wire *w, const uint8_t *data, size_t len)
 {
@@ -165,6 +179,7 @@ received(struct rpc_wire *w, const uint8_t *data, size_t len)
 			w->ops->on_data(w, data, len);
 		return;
 	}
+	alert_plaintext_client(w, data, len);
 	w->in     = data;
 	w->in_len = len;
 	if (w->state == RPC_WIRE_HANDSHAKE)
@@ -193,6 +208,7 @@ alloc_read(uv_handle_t *h, size_t suggested, uv_buf_t *buf)
 	struct rpc_wire *w = h->data;
 
 	if (must_wait(w)) { /* nothing is read, and the socket stays readable */
+		atomic_fetch_add(&w->loop->io->handshakes_deferred, 1);
 		*buf = uv_buf_init(NULL, 0);
 		return;
 	}

@@ -125,7 +125,7 @@ test_plaintext_and_tls_do_not_mix(void **state)
 	opts     = fixture_channel_opts(&f);
 	opts.tls = NULL;
 	expect_code(&f, &opts, RPC_UNAVAILABLE, 0,
-		    "connection error: desc = \"error reading server preface: ");
+		    "the server requires TLS");
 	opts.tls = f.client_tls;
 	expect_code(&f, &opts, RPC_OK, 0, NULL);
 	fixture_stop(&f);
@@ -136,7 +136,7 @@ test_plaintext_and_tls_do_not_mix(void **state)
 	assert_int_equal(sec_tls_load(&f.client_files, SEC_ROLE_ADMIN, &f.client_tls, NULL), 0);
 	fixture_start(&f, 1, false, NULL);
 	opts = fixture_channel_opts(&f);
-	expect_code(&f, &opts, RPC_UNAVAILABLE, 0, "authentication handshake failed: ");
+	expect_code(&f, &opts, RPC_UNAVAILABLE, 0, "the server does not use TLS");
 	fixture_stop(&f);
 }
 

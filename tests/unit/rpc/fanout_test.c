@@ -98,7 +98,7 @@ test_no_targets(void **state)
 }
 
 static void
-test_the_deadline_is_for_the_whole(void **state)
+test_a_host_that_misses_the_deadline_is_reported(void **state)
 {
 	Mgmt__SystemEraseReq     req = MGMT__SYSTEM_ERASE_REQ__INIT;
 	struct rpc_fanout_target targets[1];
@@ -152,7 +152,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_every_target_is_reported_once),
 	    cmocka_unit_test(test_no_targets),
-	    cmocka_unit_test(test_the_deadline_is_for_the_whole),
+	    cmocka_unit_test(test_a_host_that_misses_the_deadline_is_reported),
 	    cmocka_unit_test(test_cancelled_in_a_callback_and_outside),
 	};
 

@@ -367,10 +367,10 @@ test_connections_that_end(void **state)
 		uint32_t    fault;
 		const char *text;
 	} ends[] = {
-	    {"closes before it has said anything", false, 0, NULL, 0, true, 0,
-	     "error reading server preface: EOF"},
-	    {"closes after its settings", true, 0, NULL, 0, true, 0,
-	     "error reading from server: EOF"},
+	    {"closes before it has said anything", false, 0, NULL, 0, true,
+	     FAULT_CLIENT_CONNECTION_CLOSED, "it stopped, or it requires TLS"},
+	    {"closes after its settings", true, 0, NULL, 0, true, FAULT_CLIENT_CONNECTION_CLOSED,
+	     "the request may have taken effect"},
 	    {"goes away without taking the call", true, NGHTTP2_GOAWAY, "\0\0\0\0\0\0\0\0", 8,
 	     false, FAULT_CLIENT_CONNECTION_CLOSED,
 	     "closed the connection without accepting a request"},
