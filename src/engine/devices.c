@@ -6,12 +6,15 @@
 
 #include <fcntl.h>
 #include <linux/fs.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 
 #include "common/fs.h"
 #include "common/str.h"
+#include "engine/elog.h"
 #include "engine/json.h"
 #include "hw/hw.h"
 
@@ -77,6 +80,11 @@ open_device(struct eng_device *d, struct fault *f)
 	if (d->fd < 0)
 		return fault_plain(f, -errno, "block device %s (%s): %s", d->path, d->name,
 				   strerror(errno));
+	if (S_ISREG(st.st_mode) && flock(d->fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+		return fault_plain(f, -EBUSY,
+				   "block device %s (%s) is in use by another engine or entry",
+				   d->path, d->name);
+	(void)snprintf(d->fd_path, sizeof(d->fd_path), "/proc/self/fd/%d", d->fd);
 	r = device_size(d->fd, &d->size_bytes);
 	if (r == -ENOTBLK)
 		return fault_plain(f, r,
@@ -113,11 +121,8 @@ add_device(struct eng_devices *list, const char *name, const char *path, struct 
 	r      = d.name != NULL && d.path != NULL ? open_device(&d, f) : -ENOMEM;
 	if (r == 0)
 		r = vec_push(&list->list, d);
-	if (r < 0) {
-		closep(&d.fd);
-		free(d.name);
-		free(d.path);
-	}
+	if (r < 0)
+		eng_device_close(&d);
 	return r;
 }
 
@@ -193,6 +198,27 @@ read_entry(struct eng_devices *list, json_t *entry, const char *conf_path, struc
 	return add_device(list, name, path, f);
 }
 
+static int
+read_entry_if_present(struct eng_devices *list, json_t *entry, const char *conf_path,
+		      struct fault *f)
+{
+	struct fault why = FAULT_INIT;
+	char        *name;
+	int          r = read_entry(list, entry, conf_path, &why);
+
+	if (r != -ENOENT && r != -ENODEV && r != -ENXIO && r != -ENOMEDIUM && r != -ENOSPC) {
+		if (r < 0 && f != NULL)
+			*f = why;
+		return r;
+	}
+	eng_log(bio, CRIT, "%s", why.description);
+	name = strdup(json_string_value(json_object_get(json_object_get(entry, "params"), "name")));
+	r    = name != NULL ? vec_push(&list->absent, name) : -ENOMEM;
+	if (r < 0)
+		free(name);
+	return r;
+}
+
 /* The limit that the server configuration sets by bdev_auto_faulty. */
 static void
 read_limits(struct eng_devices *list, json_t *root)
@@ -212,8 +238,8 @@ read_limits(struct eng_devices *list, json_t *root)
 	}
 }
 
-int
-eng_devices_open(const char *conf_path, struct eng_devices *ret, struct fault *f)
+static int
+open_all(const char *conf_path, bool skip_absent, struct eng_devices *ret, struct fault *f)
 {
 	_cleanup_(freep) char *text = NULL;
 	struct eng_devices     list = {0};
@@ -236,7 +262,7 @@ eng_devices_open(const char *conf_path, struct eng_devices *ret, struct fault *f
 		if (!str_eq(json_string_value(json_object_get(subsystem, "subsystem")), "bdev"))
 			continue;
 		json_array_foreach(json_object_get(subsystem, "config"), j, entry) if (r == 0) r =
-		    read_entry(&list, entry, conf_path, f);
+		    (skip_absent ? read_entry_if_present : read_entry)(&list, entry, conf_path, f);
 	}
 	read_limits(&list, root);
 	json_decref(root);
@@ -248,14 +274,35 @@ eng_devices_open(const char *conf_path, struct eng_devices *ret, struct fault *f
 	return 0;
 }
 
+int
+eng_devices_open(const char *conf_path, struct eng_devices *ret, struct fault *f)
+{
+	return open_all(conf_path, false, ret, f);
+}
+
+int
+eng_devices_open_present(const char *conf_path, struct eng_devices *ret, struct fault *f)
+{
+	return open_all(conf_path, true, ret, f);
+}
+
+void
+eng_device_close(struct eng_device *d)
+{
+	closep(&d->fd);
+	free(d->name);
+	free(d->path);
+}
+
 void
 eng_devices_close(struct eng_devices *list)
 {
-	vec_foreach (&list->list, d) {
-		closep(&d->fd);
-		free(d->name);
-		free(d->path);
-	}
+	vec_foreach (&list->list, d)
+		eng_device_close(d);
+	vec_foreach (&list->absent, name)
+		free(*name);
+	vec_fini(&list->absent);
+	vec_fini(&list->missing);
 	vec_fini(&list->list);
 }
 

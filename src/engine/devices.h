@@ -21,14 +21,24 @@ struct eng_device {
 	char          *path;
 	unsigned       roles; /* of ENG_ROLE_*; 0: none configured, it holds everything */
 	int            fd;
+	char           fd_path[32]; /* opens the same device again, whatever happens to `path` */
 	uint64_t       size_bytes;
 	struct uuid    uuid;         /* set by the caller */
 	struct hw_nvme drive;        /* pci_addr "": no NVMe drive */
 	unsigned       namespace_id; /* of the drive */
 };
 
+/* A device of this engine that none of the configured paths leads to. */
+struct eng_missing_device {
+	struct uuid uuid;
+	unsigned    roles;
+	bool        configured; /* its entry is still in the file, and unusable */
+};
+
 struct eng_devices {
 	VEC(struct eng_device) list;
+	VEC(char *) absent;                     /* names of entries that were skipped */
+	VEC(struct eng_missing_device) missing; /* see eng_devices_identify() */
 	uint32_t max_io_errors; /* after so many a device is faulty */
 };
 
@@ -39,6 +49,9 @@ struct eng_devices {
  */
 int  eng_devices_open(const char *conf_path, struct eng_devices *ret, struct fault *f);
 void eng_devices_close(struct eng_devices *d);
+/* Like eng_devices_open(), but logs and skips an entry whose device does not exist or is empty. */
+int  eng_devices_open_present(const char *conf_path, struct eng_devices *ret, struct fault *f);
+void eng_device_close(struct eng_device *d);
 /*
  * Role bits from the name's last part: "AIO_host1_0_1_7" → 7; a namespace suffix "n1" is skipped.
  * -EINVAL.

@@ -17,6 +17,7 @@
 #include "common/fs.h"
 #include "common/str.h"
 #include "common/version.h"
+#include "engine/device_identity.h"
 #include "engine/elog.h"
 #include "engine/engine_private.h"
 #include "engine/pools.h"
@@ -219,18 +220,15 @@ open_devices(struct engine *e, struct fault *f)
 {
 	int r = 0;
 
-	if (e->opts.nvme_conf != NULL)
+	/* After a format all devices must be there. Later the engine serves what is left. */
+	if (e->opts.nvme_conf != NULL && e->sysdb.existed)
+		r = eng_devices_open_present(e->opts.nvme_conf, &e->devices, f);
+	else if (e->opts.nvme_conf != NULL)
 		r = eng_devices_open(e->opts.nvme_conf, &e->devices, f);
 	if (r < 0)
 		return r;
-	vec_foreach (&e->devices.list, d) {
-		r = eng_sysdb_device_uuid(&e->sysdb, d->name, d->path, &d->uuid);
-		if (r < 0)
-			return fault_plain(f, r, "block device %s: %s", d->path, strerror(-r));
-		eng_log(bio, INFO, "device %s %s, roles %u, %lu bytes", d->uuid.s, d->path,
-			d->roles, d->size_bytes);
-	}
-	return eng_sysdb_save(&e->sysdb, f);
+	return eng_devices_identify(&e->devices, &e->sysdb, e->opts.storage, e->env.cluster_bytes,
+				    f);
 }
 
 /* ---- network ---- */

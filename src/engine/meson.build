@@ -1,5 +1,6 @@
 room_sources = files(
   'credential.c',
+  'device_identity.c',
   'devices.c',
   'dump.c',
   'elog.c',

@@ -43,7 +43,10 @@ eng_storage_open(struct engine *e, struct fault *f)
 	vec_foreach (&e->devices.list, d)
 		if (eng_device_holds_data(d))
 			devices[opts.n_devices++] = (struct store_device){
-			    .uuid = d->uuid, .path = d->path, .size_bytes = d->size_bytes};
+			    .uuid       = d->uuid,
+			    .path       = d->fd_path,
+			    .size_bytes = d->size_bytes,
+			    .labelled   = true};
 	r = store_open(e->loop, &opts, &e->store, f);
 	free(devices);
 	if (r < 0)
@@ -87,11 +90,46 @@ fill_drive(struct eng_device *d, Ctl__NvmeController *c, Ctl__NvmeController__Na
 	c->pci_dev_type = (char *)(uintptr_t) "pci";
 }
 
+struct device_users {
+	Ctl__SmdDevice *device;
+	unsigned        targets;
+};
+
+static void
+add_user(const struct store_shard_info *i, void *arg)
+{
+	const struct device_users *u = arg;
+	Ctl__SmdDevice            *d = u->device;
+
+	if (!str_eq(i->device.s, d->uuid) || i->target >= u->targets)
+		return;
+	for (size_t k = 0; k < d->n_tgt_ids; k++)
+		if (d->tgt_ids[k] == (int32_t)i->target)
+			return;
+	d->tgt_ids[d->n_tgt_ids++] = (int32_t)i->target;
+}
+
+/* Returns whether to list it: a replaced device disappears with the last pool that used it. */
+static bool
+fill_missing(struct engine *e, struct eng_missing_device *m, Ctl__SmdDevice *d,
+	     Ctl__NvmeController *c, int32_t *targets)
+{
+	ctl__nvme_controller__init(c);
+	ctl__smd_device__init(d);
+	c->dev_state = CTL__NVME_DEV_STATE__UNPLUGGED;
+	d->uuid      = m->uuid.s;
+	d->role_bits = m->roles;
+	d->ctrlr     = c;
+	d->tgt_ids   = targets;
+	store_shards(e->store, add_user, &(struct device_users){d, e->opts.targets});
+	return m->configured || d->n_tgt_ids > 0;
+}
+
 void
 eng_handle_smd_devs(struct drpc_call *call, void *arg)
 {
 	struct engine       *e       = arg;
-	size_t               n       = e->devices.list.n;
+	size_t               n       = e->devices.list.n + e->devices.missing.n;
 	Ctl__SmdDevResp      resp    = CTL__SMD_DEV_RESP__INIT;
 	Ctl__SmdDevice      *devices = calloc(MAX(n, 1UL), sizeof(*devices));
 	Ctl__NvmeController *ctrlrs  = calloc(MAX(n, 1UL), sizeof(*ctrlrs));
@@ -105,6 +143,7 @@ eng_handle_smd_devs(struct drpc_call *call, void *arg)
 		resp.status = -DER_NOMEM;
 		n           = 0;
 	}
+	n = MIN(n, e->devices.list.n);
 	for (size_t i = 0; i < n; i++) {
 		struct eng_device *d    = &e->devices.list.v[i];
 		int32_t           *mine = targets + i * e->opts.targets;
@@ -120,6 +159,13 @@ eng_handle_smd_devs(struct drpc_call *call, void *arg)
 		devices[i].ctrlr_namespace_id = d->namespace_id;
 		fill_drive(d, &ctrlrs[i], &ns[i], &ns_list[i]);
 		list[i] = &devices[i];
+	}
+	vec_foreach (&e->devices.missing, m) {
+		if (resp.status != 0 ||
+		    !fill_missing(e, m, &devices[n], &ctrlrs[n], targets + n * e->opts.targets))
+			continue;
+		list[n] = &devices[n];
+		n++;
 	}
 	resp.n_devices = n;
 	resp.devices   = list;

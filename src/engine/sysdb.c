@@ -13,7 +13,7 @@
 #include "engine/json.h"
 
 #define MAGIC     "DAOSCENG"
-#define VERSION   1
+#define VERSION   2 /* 1: devices have no labels */
 #define MAX_BYTES (16 * MIB)
 #define FILE_MODE 0660
 #define DIR_MODE  0775
@@ -44,6 +44,7 @@ load_device(struct eng_sysdb *db, const json_t *entry)
 
 	if (name == NULL || path == NULL || uuid == NULL || uuid_from_text(uuid, &d.uuid) < 0)
 		return -EBADMSG;
+	d.labelled = json_is_true(json_object_get(entry, "labelled"));
 	d.name = strdup(name);
 	d.path = strdup(path);
 	r      = d.name != NULL && d.path != NULL ? vec_push(&db->devices, d) : -ENOMEM;
@@ -74,6 +75,15 @@ load(struct eng_sysdb *db, const char *text, size_t len)
 	return r;
 }
 
+static int
+refuse_foreign(const struct eng_sysdb *db, int err, struct fault *f)
+{
+	return fault_plain(f, err,
+			   "set engine_path to the engine that owns this storage, or format it: %s "
+			   "was not written by this engine",
+			   db->path);
+}
+
 int
 eng_sysdb_decode(struct eng_sysdb *db, const void *data, size_t len, struct fault *f)
 {
@@ -82,9 +92,7 @@ eng_sysdb_decode(struct eng_sysdb *db, const void *data, size_t len, struct faul
 	int           r = -EBADMSG;
 
 	if (len < sizeof(h) || memcmp(data, MAGIC, sizeof(h.magic)) != 0)
-		return fault_plain(
-		    f, r, "%s was not written by this engine; format the storage to use it here",
-		    db->path);
+		return refuse_foreign(db, r, f);
 	memcpy(&h, data, sizeof(h));
 	if (h.version > VERSION)
 		return fault_plain(
@@ -107,9 +115,11 @@ read_file(struct eng_sysdb *db, struct fault *f)
 
 	if (r == -ENOENT)
 		return 0;
+	if (r == -EFBIG)
+		return refuse_foreign(db, r, f);
 	if (r < 0)
-		return fault_plain(f, r, "%s: %s", db->path,
-				   r == -EFBIG ? "not written by this engine" : strerror(-r));
+		return fault_plain(f, r, "%s: %s", db->path, strerror(-r));
+	db->existed = true;
 	return eng_sysdb_decode(db, data, len, f);
 }
 
@@ -147,8 +157,9 @@ to_json(const struct eng_sysdb *db)
 	(void)snprintf(incarnation, sizeof(incarnation), "%lu", db->incarnation);
 	r = json_object_set_new(root, "incarnation", json_string(incarnation));
 	vec_foreach (&db->devices, d)
-		r |= json_array_append_new(devices, json_pack("{s:s, s:s, s:s}", "name", d->name,
-							      "path", d->path, "uuid", d->uuid.s));
+		r |= json_array_append_new(
+		    devices, json_pack("{s:s, s:s, s:s, s:b}", "name", d->name, "path", d->path,
+				       "uuid", d->uuid.s, "labelled", d->labelled));
 	r |= json_object_set_new(root, "devices", devices);
 	if (r != 0) {
 		json_decref(root);
@@ -195,17 +206,11 @@ eng_sysdb_close(struct eng_sysdb *db)
 }
 
 int
-eng_sysdb_device_uuid(struct eng_sysdb *db, const char *name, const char *path, struct uuid *ret)
+eng_sysdb_add_device(struct eng_sysdb *db, const char *name, const char *path, struct uuid *ret)
 {
 	struct eng_sysdb_device d = {0};
 	int                     r;
 
-	vec_foreach (&db->devices, known) {
-		if (str_eq(known->name, name) && str_eq(known->path, path)) {
-			*ret = known->uuid;
-			return 0;
-		}
-	}
 	uuid_new(&d.uuid);
 	d.name = strdup(name);
 	d.path = strdup(path);

@@ -15,11 +15,13 @@ struct eng_sysdb_device {
 	char       *name; /* as daos_nvme.conf calls it */
 	char       *path;
 	struct uuid uuid;
+	bool        labelled; /* false: recorded by format 1, or the label is about to be written */
 };
 
 struct eng_sysdb {
 	char    *path;
 	uint64_t incarnation; /* of the last start; 0: never started */
+	bool     existed;     /* the file, when it was opened */
 	VEC(struct eng_sysdb_device) devices;
 };
 
@@ -31,9 +33,9 @@ struct eng_sysdb {
 int  eng_sysdb_open(const char *dir, struct eng_sysdb *ret, struct fault *f);
 int  eng_sysdb_save(const struct eng_sysdb *db, struct fault *f);
 void eng_sysdb_close(struct eng_sysdb *db);
-/* The device's UUID, a fresh one for a device not seen before. -ENOMEM. */
-int eng_sysdb_device_uuid(struct eng_sysdb *db, const char *name, const char *path,
-			  struct uuid *ret);
+/* Appends the record of a new device, with a fresh UUID. -ENOMEM. */
+int eng_sysdb_add_device(struct eng_sysdb *db, const char *name, const char *path,
+			 struct uuid *ret);
 
 /* Contents of a file into an empty db whose path is set, with the errors of eng_sysdb_open(). */
 int eng_sysdb_decode(struct eng_sysdb *db, const void *data, size_t len, struct fault *f);

@@ -21,6 +21,7 @@ struct slot {
 
 struct bulk {
 	int             fd;
+	int             first_fd; /* of the relocated first block; negative: none */
 	bool            has_ring, dirty;
 	struct io_uring ring;
 	unsigned        in_flight;
@@ -28,8 +29,14 @@ struct bulk {
 	struct slot     slots[SLOTS];
 };
 
+bool
+bulk_is_zero(const uint8_t *data, size_t len)
+{
+	return len == 0 || (data[0] == 0 && memcmp(data, data + 1, len - 1) == 0);
+}
+
 int
-bulk_open(const char *path, struct bulk **ret)
+bulk_open(const char *path, const char *first_block, struct bulk **ret)
 {
 	struct bulk *b = calloc(1, sizeof(*b));
 
@@ -38,9 +45,13 @@ bulk_open(const char *path, struct bulk **ret)
 	b->fd = open(path, O_RDWR | O_CLOEXEC | O_DIRECT);
 	if (b->fd < 0 && errno == EINVAL)
 		b->fd = open(path, O_RDWR | O_CLOEXEC);
-	if (b->fd < 0) {
+	b->first_fd = -EBADF;
+	if (b->fd >= 0 && first_block != NULL)
+		b->first_fd = open(first_block, O_RDWR | O_CLOEXEC | O_DSYNC);
+	if (b->fd < 0 || (first_block != NULL && b->first_fd < 0)) {
 		int r = -errno;
 
+		closep(&b->fd);
 		free(b);
 		return r;
 	}
@@ -59,6 +70,7 @@ bulk_close(struct bulk *b)
 		io_uring_queue_exit(&b->ring);
 	for (unsigned i = 0; i < SLOTS; i++)
 		free(b->slots[i].own);
+	closep(&b->first_fd);
 	closep(&b->fd);
 	free(b);
 	return NULL;
@@ -156,6 +168,22 @@ take_slot(struct bulk *b)
 	}
 }
 
+/* Transfers the relocated block at once. Returns whether that ends the slot's work. */
+static bool
+transfer_first_block(struct bulk *b, struct slot *s)
+{
+	ssize_t n;
+
+	do
+		n = s->writes ? pwrite(b->first_fd, s->buf, BULK_BLOCK, 0)
+			      : pread(b->first_fd, s->buf, BULK_BLOCK, 0);
+	while (n < 0 && errno == EINTR);
+	if (n == (ssize_t)BULK_BLOCK)
+		return advance(b, s, n);
+	finish(b, s, n < 0 ? -errno : -EIO);
+	return true;
+}
+
 static void
 start(struct bulk *b, struct slot *s, uint64_t offset, void *buf, size_t len)
 {
@@ -165,6 +193,8 @@ start(struct bulk *b, struct slot *s, uint64_t offset, void *buf, size_t len)
 	s->done   = 0;
 	s->offset = offset;
 	b->in_flight++;
+	if (offset == 0 && b->first_fd >= 0 && transfer_first_block(b, s))
+		return;
 	if (b->has_ring)
 		submit(b, s);
 	else

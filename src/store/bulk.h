@@ -12,7 +12,10 @@
 
 struct bulk;
 
-int          bulk_open(const char *path, struct bulk **ret);
+bool bulk_is_zero(const uint8_t *data, size_t len);
+
+/* first_block: the file that stands in for the device's first block (label.h), or NULL. */
+int          bulk_open(const char *path, const char *first_block, struct bulk **ret);
 struct bulk *bulk_close(struct bulk *b);
 /*
  * Begins to write len bytes, filled up to whole blocks with zeroes. data is copied unless it lies

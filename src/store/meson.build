@@ -3,10 +3,12 @@ room_sources = files(
   'bulk.c',
   'check.c',
   'extent.c',
+  'label.c',
   'record.c',
   'shard.c',
   'smd.c',
   'store.c',
+  'survey.c',
   'target.c',
   'value.c',
 )

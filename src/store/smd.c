@@ -3,6 +3,7 @@
  * tell what exists; a shard's own file is made after its row and removed before it.
  */
 #include <endian.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -16,6 +17,7 @@
 #define MAP_BYTES (256 * MIB)
 #define FILE_MODE 0660
 #define DIR_MODE  0775
+#define RESERVED  (256 * KIB) /* so that a pool can be destroyed on a full file system */
 #define KEY_LEN   20
 
 /* What table "shards" holds below pool and target; the numbers of the clusters follow. */
@@ -348,6 +350,7 @@ open_file(struct smd *m)
 		return shard_errno(rc);
 	if (flock(fd, LOCK_EX | LOCK_NB) != 0)
 		return errno == EWOULDBLOCK ? -EBUSY : -errno;
+	(void)fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, RESERVED); /* the file also works without it */
 	rc = mdb_txn_begin(m->env, NULL, 0, &txn);
 	if (rc == 0)
 		rc = mdb_dbi_open(txn, "shards", MDB_CREATE, &m->shards);

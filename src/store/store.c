@@ -254,6 +254,8 @@ show_shard(const struct smd_shard *row, void *arg)
 	if (row->state != SMD_READY)
 		return;
 	uuid_unparse_lower(row->pool, i.pool.s);
+	if (row->n_clusters > 0)
+		uuid_unparse_lower(row->device, i.device.s);
 	e->fn(&i, e->arg);
 }
 

@@ -33,6 +33,7 @@ struct store_device {
 	struct uuid uuid;
 	const char *path;
 	uint64_t    size_bytes;
+	bool        labelled; /* its first block is relocated, see label.h */
 };
 
 struct store_opts {
@@ -92,6 +93,7 @@ struct store_shard_info {
 	uint64_t    scm_bytes, data_bytes; /* reserved */
 	uint32_t    maker;
 	uint64_t    data_id; /* of its part of the device, unlike that of others there */
+	struct uuid device;  /* that has this part; empty when there is none */
 	const char *damage;  /* why it cannot be used, with the file's name; else NULL */
 };
 

@@ -285,6 +285,8 @@ struct target {
 	VEC(struct shard *) shards; /* open ones, latest use last */
 	struct bulk *bulk;          /* opened when first needed */
 	int          bulk_index;    /* of its device */
+	size_t       open_max;      /* of shards */
+	time_t       quiet_until;   /* no report about descriptors before this time */
 };
 
 int answers_new(struct loop *l, struct answers **ret);

@@ -4,10 +4,13 @@
  */
 #include <string.h>
 #include <sys/eventfd.h>
+#include <time.h>
 #include <uuid/uuid.h>
 
 #include "common/log.h"
+#include "common/open_files.h"
 #include "common/str.h"
+#include "store/label.h"
 #include "store/store_private.h"
 
 #define GROUP_MAX_WRITES 1024
@@ -16,6 +19,8 @@
 #define ANSWER_BYTES     (2 * MIB)
 #define GROUP_MAX_BYTES  (32 * MIB) /* LMDB keeps what a transaction changes in memory */
 #define OPEN_MAX         64         /* shards kept open by a target; each takes two descriptors */
+#define OTHER_FDS        5          /* of a target: device, first block, ring, a new shard */
+#define REPORT_PAUSE_S   60
 
 /* ---- answers ---- */
 
@@ -210,6 +215,39 @@ report_damage(struct target *t, const struct shard *s, const struct job *j)
 	report(t, str_format("%s: an entry of container %s is damaged", s->path, cont));
 }
 
+/* ---- file descriptors ---- */
+
+/* The targets share half of the limit. Pool services and connections need the other half. */
+static size_t
+shards_per_target(unsigned targets)
+{
+	uint64_t fds = open_files_limit() / 2 / targets;
+
+	return fds < OTHER_FDS + 2 ? 1 : MIN((fds - OTHER_FDS) / 2, (uint64_t)OPEN_MAX);
+}
+
+/* Reports err if it means that no descriptor is left. Returns err. */
+static int
+check_descriptors(struct target *t, int err)
+{
+	struct timespec now;
+
+	if (err != -EMFILE && err != -ENFILE)
+		return err;
+	clock_gettime(CLOCK_MONOTONIC, &now);
+	if (now.tv_sec < t->quiet_until)
+		return err;
+	t->quiet_until = now.tv_sec + REPORT_PAUSE_S;
+	if (err == -ENFILE)
+		report(t, str_format("target %u: %s (ENFILE); raise fs.file-max", t->index,
+				     strerror(ENFILE)));
+	else
+		report(t, str_format("target %u: %s (EMFILE): the limit is %ju; raise LimitNOFILE "
+				     "or `ulimit -n` of daos_server",
+				     t->index, strerror(EMFILE), (uintmax_t)open_files_limit()));
+	return err;
+}
+
 /* ---- shards of this target ---- */
 
 /* Its space stays known: opening it again for nothing else would cost too much. */
@@ -235,6 +273,16 @@ close_shard(struct target *t, const uint8_t pool[16])
 		}
 }
 
+static int
+open_bulk(struct target *t, const struct store_device *d)
+{
+	_cleanup_(freep) char *block = store_label_block_path(t->opts->dir, &d->uuid);
+
+	if (block == NULL)
+		return -ENOMEM;
+	return check_descriptors(t, bulk_open(d->path, d->labelled ? block : NULL, &t->bulk));
+}
+
 /* The device's descriptor when the device can be used, else NULL. */
 static struct bulk *
 find_bulk(struct target *t, int device_index)
@@ -247,7 +295,7 @@ find_bulk(struct target *t, int device_index)
 		return t->bulk;
 	t->bulk       = bulk_close(t->bulk);
 	t->bulk_index = device_index;
-	r             = bulk_open(t->opts->devices[device_index].path, &t->bulk);
+	r             = open_bulk(t, &t->opts->devices[device_index]);
 	if (r < 0)
 		log_debug("%s: %s", t->opts->devices[device_index].path, strerror(-r));
 	return t->bulk;
@@ -300,9 +348,9 @@ find_shard(struct target *t, const uint8_t pool[16], struct shard **ret)
 			vec_remove(&t->shards, i);
 		}
 	if (s == NULL) {
-		if (t->shards.n == OPEN_MAX)
+		if (t->shards.n == t->open_max)
 			forget(t, 0);
-		r = open_shard(t, pool, &s);
+		r = check_descriptors(t, open_shard(t, pool, &s));
 	}
 	if (r < 0)
 		return r;
@@ -331,7 +379,7 @@ find_space(struct target *t, const uint8_t pool[16], struct store_space *ret)
 		*ret = row.space;
 		return 0;
 	}
-	r = shard_look(t->opts->dir, &row, ret, &f);
+	r = check_descriptors(t, shard_look(t->opts->dir, &row, ret, &f));
 	if (r == 0)
 		smd_set_space(t->smd, pool, t->index, ret);
 	if (r == -EBADMSG)
@@ -374,7 +422,7 @@ create(struct target *t, struct job *j)
 		return r;
 	r = smd_find(t->smd, j->pool, t->index, &row);
 	if (r == 0)
-		r = shard_create(t->opts->dir, &row, &f);
+		r = check_descriptors(t, shard_create(t->opts->dir, &row, &f));
 	if (r == 0)
 		r = smd_set_state(t->smd, j->pool, t->index, SMD_READY);
 	if (r < 0) {
@@ -656,6 +704,7 @@ target_start(struct target *t)
 {
 	int r;
 
+	t->open_max = shards_per_target(t->opts->targets);
 	pthread_mutex_init(&t->lock, NULL);
 	pthread_cond_init(&t->wake, NULL);
 	t->tail    = &t->head;

@@ -49,7 +49,7 @@ open_change_save(void)
 
 	if (r == 0) {
 		db.incarnation++;
-		r = eng_sysdb_device_uuid(&db, "AIO_h_0_1_1", "/dev/new", &u);
+		r = eng_sysdb_add_device(&db, "AIO_h_0_1_1", "/dev/new", &u);
 	}
 	if (r == 0)
 		r = eng_sysdb_save(&db, NULL);
@@ -76,7 +76,7 @@ test_state_file(void **state)
 
 	assert_int_equal(eng_sysdb_open(dir, &db, NULL), 0);
 	db.incarnation = 7;
-	assert_int_equal(eng_sysdb_device_uuid(&db, "AIO_h_0_1_0", "/dev/old", &u), 0);
+	assert_int_equal(eng_sysdb_add_device(&db, "AIO_h_0_1_0", "/dev/old", &u), 0);
 	assert_int_equal(eng_sysdb_save(&db, NULL), 0);
 	eng_sysdb_close(&db);
 	sweep(open_change_save, state_is_whole);

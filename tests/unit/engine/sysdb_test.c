@@ -26,7 +26,7 @@ set_up(void **state)
 	assert_int_equal(db.incarnation, 0);
 	assert_false(fs_exists(path)); /* nothing is written before there is something to keep */
 	db.incarnation = UINT64_MAX - 5;
-	assert_int_equal(eng_sysdb_device_uuid(&db, "AIO_h_0_1_0", "/dev/\"odd\" name", &u), 0);
+	assert_int_equal(eng_sysdb_add_device(&db, "AIO_h_0_1_0", "/dev/\"odd\" name", &u), 0);
 	assert_int_equal(eng_sysdb_save(&db, NULL), 0);
 	eng_sysdb_close(&db);
 	return 0;
@@ -42,7 +42,7 @@ static void
 test_kept(void **state)
 {
 	struct eng_sysdb db;
-	struct uuid      first, again, other;
+	struct uuid      other;
 	struct stat      st;
 
 	assert_int_equal(stat(path, &st), 0);
@@ -50,13 +50,10 @@ test_kept(void **state)
 	assert_int_equal(eng_sysdb_open(dir, &db, NULL), 0);
 	assert_true(db.incarnation == UINT64_MAX - 5);
 	assert_int_equal(db.devices.n, 1);
-	assert_int_equal(eng_sysdb_device_uuid(&db, "AIO_h_0_1_0", "/dev/\"odd\" name", &first), 0);
-	assert_int_equal(db.devices.n, 1);
-	assert_int_equal(eng_sysdb_device_uuid(&db, "AIO_h_0_1_0", "/dev/other", &other), 0);
+	assert_string_equal(db.devices.v[0].path, "/dev/\"odd\" name");
+	assert_int_equal(eng_sysdb_add_device(&db, "AIO_h_0_1_0", "/dev/other", &other), 0);
 	assert_int_equal(db.devices.n, 2);
-	assert_string_not_equal(first.s, other.s);
-	assert_int_equal(eng_sysdb_device_uuid(&db, "AIO_h_0_1_0", "/dev/other", &again), 0);
-	assert_string_equal(other.s, again.s);
+	assert_string_not_equal(db.devices.v[0].uuid.s, other.s);
 	eng_sysdb_close(&db);
 }
 
@@ -100,6 +97,7 @@ test_truncated_foreign_and_newer(void **state)
 	}
 	assert_int_equal(truncate(path, 128 * MIB), 0); /* as another DAOS engine leaves it */
 	assert_int_equal(eng_sysdb_open(dir, &db, &f), -EFBIG);
+	assert_non_null(strstr(f.description, "engine_path"));
 	good[8]++;
 	assert_int_equal(fs_write_atomic(path, good, len, 0660), 0);
 	assert_int_equal(eng_sysdb_open(dir, &db, &f), -ENOTSUP);

@@ -1,1 +1,1 @@
-unit_tests = ['damage', 'kill', 'store']
+unit_tests = ['damage', 'descriptors', 'kill', 'store']
