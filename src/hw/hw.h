@@ -69,6 +69,8 @@ struct hw_numa {
 
 int  hw_numa_read(const struct hw_env *env, struct hw_numa *ret);
 void hw_numa_fini(struct hw_numa *n);
+/* The socket that a node's CPUs are in. -ENOENT for a node without CPUs. */
+int hw_numa_socket(const struct hw_env *env, uint32_t node, uint64_t *ret);
 
 /*
  * Lowest and highest PCI bus number of the devices on a NUMA node (devices without a node count as

@@ -92,6 +92,22 @@ count_cores(const struct hw_env *env, const char *cpulist_path, unsigned *ret)
 }
 
 int
+hw_numa_socket(const struct hw_env *env, uint32_t node, uint64_t *ret)
+{
+	_cleanup_(freep) char *cpus = NULL;
+	char                   path[HW_PATH_MAX];
+	int r = hw_path(env, path, sizeof(path), "/sys/devices/system/node/node%u/cpulist", node);
+
+	if (r == 0)
+		r = hw_read_text(path, &cpus);
+	if (r == 0)
+		r = hw_path(env, path, sizeof(path),
+			    "/sys/devices/system/cpu/cpu%.*s/topology/physical_package_id",
+			    (int)strspn(cpus, "0123456789"), cpus);
+	return r < 0 ? r : hw_read_u64(path, 10, ret);
+}
+
+int
 hw_numa_read(const struct hw_env *env, struct hw_numa *ret)
 {
 	_cleanup_(hw_numa_fini) struct hw_numa n = {0};

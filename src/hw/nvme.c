@@ -3,6 +3,8 @@
  * kernel's driver has.
  */
 #include <dirent.h>
+#include <glob.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -52,6 +54,35 @@ each_block(const char *dir_path, hw_nvme_fn fn, void *arg)
 	return r;
 }
 
+/*
+ * The kernel's name of a configured address. The kernel gives each VMD a PCI domain of its own, so
+ * 5d0505:01:00.0 is the device <domain>:01:00.0 below 0000:5d:05.5.
+ */
+static const char *
+kernel_name(const struct hw_env *env, const char *pci_addr, char buf[PCI_ADDR_TEXT_MAX])
+{
+	char            pattern[HW_PATH_MAX], real[PATH_MAX], parent[PCI_ADDR_TEXT_MAX];
+	struct pci_addr a, vmd;
+	glob_t          found = {0};
+
+	if (pci_addr_parse(pci_addr, &a, NULL) < 0)
+		return pci_addr;
+	(void)pci_addr_format(&a, buf);
+	if (!pci_addr_vmd(&a, &vmd) ||
+	    hw_path(env, pattern, sizeof(pattern), "/sys/bus/pci/devices/?????%s",
+		    strchr(buf, ':')) < 0)
+		return buf;
+	(void)snprintf(parent, sizeof(parent), ":%02x:%02x.%x/pci", vmd.bus, vmd.device,
+		       vmd.function);
+	(void)glob(pattern, 0, NULL, &found); /* without a match the caller finds no device */
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		if (realpath(found.gl_pathv[i], real) != NULL && strstr(real, parent) != NULL)
+			(void)snprintf(buf, PCI_ADDR_TEXT_MAX, "%s", basename(real));
+	}
+	globfree(&found);
+	return buf;
+}
+
 /* Directory of the drive's controller in sysfs. */
 static int
 find_ctrl(const struct hw_env *env, const char *pci_addr, char path[HW_PATH_MAX])
@@ -79,8 +110,8 @@ find_ctrl(const struct hw_env *env, const char *pci_addr, char path[HW_PATH_MAX]
 int
 hw_nvme_each_block(const struct hw_env *env, const char *pci_addr, hw_nvme_fn fn, void *arg)
 {
-	char path[HW_PATH_MAX];
-	int  r = find_ctrl(env, pci_addr, path);
+	char path[HW_PATH_MAX], name[PCI_ADDR_TEXT_MAX];
+	int  r = find_ctrl(env, kernel_name(env, pci_addr, name), path);
 
 	return r < 0 ? r : each_block(path, fn, arg);
 }
@@ -100,12 +131,13 @@ read_member(const char *dir, const char *name, char *buf, size_t size)
 int
 hw_nvme_read(const struct hw_env *env, const char *pci_addr, struct hw_nvme *ret)
 {
-	char    path[HW_PATH_MAX], device[HW_PATH_MAX];
-	int64_t node = 0;
-	int     r    = find_ctrl(env, pci_addr, path);
+	char        path[HW_PATH_MAX], device[HW_PATH_MAX], name[PCI_ADDR_TEXT_MAX];
+	const char *kernel = kernel_name(env, pci_addr, name);
+	int64_t     node   = 0;
+	int         r      = find_ctrl(env, kernel, path);
 
 	if (r == 0)
-		r = hw_path(env, device, sizeof(device), "/sys/bus/pci/devices/%s", pci_addr);
+		r = hw_path(env, device, sizeof(device), "/sys/bus/pci/devices/%s", kernel);
 	if (r < 0)
 		return r;
 	*ret = (struct hw_nvme){0};
@@ -114,7 +146,7 @@ hw_nvme_read(const struct hw_env *env, const char *pci_addr, struct hw_nvme *ret
 	read_member(path, "serial", ret->serial, sizeof(ret->serial));
 	read_member(path, "firmware_rev", ret->firmware, sizeof(ret->firmware));
 	read_member(device, "vendor", ret->vendor_id, sizeof(ret->vendor_id));
-	if (hw_path(env, path, sizeof(path), "/sys/bus/pci/devices/%s/numa_node", pci_addr) == 0 &&
+	if (hw_path(env, path, sizeof(path), "/sys/bus/pci/devices/%s/numa_node", kernel) == 0 &&
 	    hw_read_i64(path, &node) == 0)
 		ret->numa_node = (uint32_t)MAX(node, 0);
 	return 0;

@@ -97,15 +97,18 @@ socket_of_engines(const struct cfg_server *cfg)
 		const struct cfg_engine *e   = &cfg->engines[i];
 		const struct cfg_tier   *scm = cfg_engine_scm(e);
 		const struct hw_netif   *nif;
+		uint64_t                 id = 0;
 
 		if (scm == NULL || scm->class != CFG_CLASS_DCPM)
 			continue;
 		nif = str_empty(e->fabric.fabric_iface)
 			  ? NULL
 			  : hw_netifs_find(&ifs, e->fabric.fabric_iface);
-		one = nif != NULL && (!socket.set || socket.value == nif->numa_node);
+		if (nif != NULL && hw_numa_socket(NULL, nif->numa_node, &id) < 0)
+			id = nif->numa_node; /* a kernel without NUMA support */
+		one = nif != NULL && (!socket.set || socket.value == (int64_t)id);
 		if (one)
-			socket = (struct pbin_opt_int){.set = true, .value = nif->numa_node};
+			socket = (struct pbin_opt_int){.set = true, .value = (int64_t)id};
 	}
 	hw_netifs_fini(&ifs);
 	return one ? socket : (struct pbin_opt_int){0};

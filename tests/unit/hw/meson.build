@@ -1,1 +1,1 @@
-unit_tests = ['fabric', 'kernel', 'mem', 'net', 'numa', 'pci_link', 'probe']
+unit_tests = ['fabric', 'kernel', 'mem', 'net', 'numa', 'nvme', 'pci_link', 'probe']

@@ -92,10 +92,27 @@ bus_range_spans_the_devices_of_a_node(void **state)
 	machine_fini(&m);
 }
 
+static void
+a_node_is_on_the_socket_of_its_cpus(void **state)
+{
+	struct machine m;
+	uint64_t       socket;
+
+	machine_init(&m);
+	machine_file(&m, "/sys/devices/system/node/node2/cpulist", "24-35,72-83\n");
+	machine_file(&m, "/sys/devices/system/node/node4/cpulist", "\n");
+	machine_file(&m, "/sys/devices/system/cpu/cpu24/topology/physical_package_id", "1\n");
+	assert_int_equal(hw_numa_socket(&m.env, 2, &socket), 0);
+	assert_int_equal(socket, 1);
+	assert_int_equal(hw_numa_socket(&m.env, 4, &socket), -ENOENT);
+	machine_fini(&m);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(a_node_is_on_the_socket_of_its_cpus),
 	    cmocka_unit_test(threads_of_a_core_count_once),
 	    cmocka_unit_test(without_numa_all_cpus_are_one_node),
 	    cmocka_unit_test(bad_lists_are_refused),
