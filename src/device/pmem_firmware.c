@@ -12,13 +12,22 @@
 #define IMAGE_MAX     (64 * MIB)
 #define STATUS_STAGED 1
 
+/* Bounds for the polling interval and the verification time that a module reports. */
+#define POLL_MIN_US   1000U
+#define POLL_MAX_US   500000U
+#define VERIFY_MAX_US 120000000U
+
 typedef int (*module_fn)(struct ndctl_dimm *d, const char *image, size_t len,
 			 struct pbin_scm_firmware_result *row);
 
+/* Product, revision, security revision and build, in binary-coded decimal: 01.02.00.5395. */
 static char *
 version_text(unsigned long long version)
 {
-	return version == 0 || version == ULLONG_MAX ? strdup("") : str_format("%llx", version);
+	if (version == 0 || version == ULLONG_MAX)
+		return strdup("");
+	return str_format("%02llx.%02llx.%02llx.%04llx", version >> 32, version >> 24 & 0xff,
+			  version >> 16 & 0xff, version & 0xffff);
 }
 
 /* ---- asking ---- */
@@ -73,16 +82,47 @@ submit(struct ndctl_cmd *cmd)
 	return good;
 }
 
+/* A module verifies the image after the transfer has finished. Returns the error, or NULL. */
+static const char *
+await_verification(struct ndctl_cmd *start, unsigned poll_us, unsigned limit_us)
+{
+	struct ndctl_cmd *cmd    = ndctl_dimm_cmd_new_fw_finish_query(start);
+	enum ND_FW_STATUS status = FW_EUNKNOWN;
+	bool              staged;
+
+	poll_us = MIN(MAX(poll_us, POLL_MIN_US), POLL_MAX_US);
+	if (limit_us == 0 || limit_us > VERIFY_MAX_US)
+		limit_us = VERIFY_MAX_US;
+	for (unsigned waited_us = 0; cmd != NULL; waited_us += poll_us) {
+		status = ndctl_cmd_submit(cmd) < 0 ? FW_EUNKNOWN
+						   : ndctl_cmd_fw_xlat_firmware_status(cmd);
+		if (status != FW_EBUSY || waited_us > limit_us)
+			break;
+		(void)usleep(poll_us);
+	}
+	staged = status == FW_SUCCESS && ndctl_cmd_fw_fquery_get_fw_rev(cmd) != 0;
+	if (cmd != NULL)
+		ndctl_cmd_unref(cmd);
+	if (status == FW_EBADFW)
+		return "the module rejected the image: verification failed";
+	if (status == FW_EBUSY || status == FW_ENORES)
+		return "the module did not verify the image in time";
+	return staged ? NULL : "the module did not confirm that the image is staged";
+}
+
 /* What went wrong, or NULL. */
 static const char *
 send_image(struct ndctl_dimm *d, const char *image, size_t len)
 {
 	struct ndctl_cmd *info  = ndctl_dimm_cmd_new_fw_get_info(d), *start;
-	unsigned          piece = 0;
+	unsigned          piece = 0, poll_us = 0, limit_us = 0;
 	const char       *wrong = NULL;
 
-	if (info != NULL && ndctl_cmd_submit(info) >= 0)
-		piece = ndctl_cmd_fw_info_get_max_send_len(info);
+	if (info != NULL && ndctl_cmd_submit(info) >= 0) {
+		piece    = ndctl_cmd_fw_info_get_max_send_len(info);
+		poll_us  = ndctl_cmd_fw_info_get_query_interval(info);
+		limit_us = ndctl_cmd_fw_info_get_max_query_time(info);
+	}
 	if (info != NULL)
 		ndctl_cmd_unref(info);
 	if (piece == 0 || piece == UINT_MAX)
@@ -100,7 +140,9 @@ send_image(struct ndctl_dimm *d, const char *image, size_t len)
 	}
 	if (wrong == NULL && !submit(ndctl_dimm_cmd_new_fw_finish(start)))
 		wrong = "the module refuses the image";
-	else if (wrong != NULL && start != NULL)
+	else if (wrong == NULL)
+		wrong = await_verification(start, poll_us, limit_us);
+	else if (start != NULL)
 		(void)submit(ndctl_dimm_cmd_new_fw_abort(start)); /* the first failure is told */
 	if (start != NULL)
 		ndctl_cmd_unref(start);
