@@ -284,7 +284,9 @@ take_scan(const char *host, const struct rpc_status *status, const ProtobufCMess
 		ctl_fold_status(fold, host, status);
 		return;
 	}
-	if (m->nvme != NULL && ctl_part_is_good(fold, host, m->nvme->state))
+	/* one broken drive does not hide the others */
+	if (m->nvme != NULL &&
+	    (ctl_part_is_good(fold, host, m->nvme->state) || m->nvme->n_ctrlrs > 0))
 		take_nvme(a, m->nvme, &s);
 	if (m->scm != NULL && ctl_part_is_good(fold, host, m->scm->state))
 		take_scm(a, m->scm, &s);

@@ -26,23 +26,23 @@ struct dev_env {
 /* ---- drives ---- */
 
 /*
- * Identity, health, link and namespaces of NVMe drives. Fault 304 when requested ones are missing, or
- * are with a driver that this helper cannot look behind.
+ * Identity, health, link and namespaces of NVMe drives. Fault 304 when requested ones are missing. A
+ * drive that does not answer is listed with its error (pbin_nvme_failed()), unless it is the only one
+ * requested: then its error is the result.
  */
 int dev_nvme_scan(const struct dev_env *env, const struct pbin_bdev_scan_req *req,
 		  struct pbin_bdev_scan_resp *resp, struct fault *f);
 
 /*
- * Erases drives: Format NVM where the drive has it, else discard; then the beginning and the end of
- * each namespace are zeroed. All at the same time. A drive with a mounted, swapped on or otherwise
- * held namespace is refused. What happened to each is in the answer, fault 302 or nothing.
+ * Erases drives, all at the same time: each namespace is discarded and both of its ends are zeroed.
+ * A drive in use (claim.h) is refused. What happened to each is in the answer, fault 302 or nothing.
  */
 int dev_nvme_format(const struct dev_env *env, const struct pbin_bdev_tier *tier,
 		    struct pbin_bdev_format_resp *resp, struct fault *f);
 
 /*
- * Hugepages and drivers: a prepare, a reset or a clean-up (storage.md §6). Drives in use by the
- * kernel are left alone.
+ * Hugepages and drivers: a prepare, a reset or a clean-up (storage.md §6). Drives and VMDs in
+ * use are left alone and listed in the answer.
  */
 int dev_nvme_prepare(const struct dev_env *env, const struct pbin_bdev_prepare_req *req,
 		     struct pbin_bdev_prepare_resp *resp, struct fault *f);
@@ -50,7 +50,10 @@ int dev_nvme_prepare(const struct dev_env *env, const struct pbin_bdev_prepare_r
 /* Selection by address, model and revision: faults 304, 305, 306. */
 int dev_nvme_firmware_query(const struct dev_env *env, const struct pbin_firmware_req *req,
 			    struct pbin_nvme_firmware_resp *resp, struct fault *f);
-/* Downloads the image to each selected drive and activates it; errors are a drive's own. */
+/*
+ * Downloads the image to each selected drive and activates it by a controller reset. Errors are a
+ * drive's own; firmware that is staged but does not run yet is one.
+ */
 int dev_nvme_firmware_update(const struct dev_env *env, const struct pbin_firmware_req *req,
 			     struct pbin_nvme_firmware_resp *resp, struct fault *f);
 

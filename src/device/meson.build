@@ -1,10 +1,12 @@
 room_sources = files(
+  'claim.c',
   'hugepages.c',
   'ipmctl.c',
   'module.c',
   'nvme.c',
   'nvme_firmware.c',
   'nvme_format.c',
+  'owner.c',
   'pci.c',
   'pmem.c',
   'pmem_firmware.c',

@@ -116,7 +116,7 @@ describe_namespaces(const struct dev_session *c, struct pbin_nvme_ctrlr *ret)
 
 		if (dev_identify(c, NVME_IDENTIFY_CNS_NS, (uint32_t)n.id, ns) != 0)
 			return -EIO;
-		n.size = (int64_t)(le64toh(ns->nsze) << ns->lbaf[ns->flbas & 0xf].ds);
+		n.size = (int64_t)dev_namespace_bytes(ns);
 		r      = vec_push(&ret->namespaces, n);
 	}
 	return r;
@@ -172,6 +172,23 @@ dev_drive_describe(const struct dev_env *env, const struct dev_drive *d,
 	return r;
 }
 
+int
+dev_drive_describe_failure(const struct dev_drive *d, const struct fault *why,
+			   struct pbin_nvme_ctrlr *ret)
+{
+	pbin_fini(&PBIN_NVME_CTRLR, ret);
+	ret->socket_id = d->numa_node;
+	ret->pci_addr  = strdup(d->text);
+	ret->pci_type  = strdup(d->addr.behind_vmd ? "vmd" : "pci");
+	ret->dev_state = strdup("UNKNOWN");
+	ret->led_state = strdup("NA");
+	ret->info =
+	    str_format("%s%s%s", why->description, why->resolution[0] ? "; " : "", why->resolution);
+	return ret->pci_addr && ret->pci_type && ret->dev_state && ret->led_state && ret->info
+		   ? 0
+		   : -ENOMEM;
+}
+
 /* ---- selecting ---- */
 
 static int
@@ -194,11 +211,9 @@ add_behind_vmds(const struct dev_env *env, dev_drives *all, struct fault *f)
 	int                        r = dev_vmds_read(env, &vmds);
 
 	for (size_t i = 0; r == 0 && i < vmds.n; i++) {
-		char path[SYSFS_PATH_MAX], text[PCI_ADDR_TEXT_MAX], driver[32];
+		char text[PCI_ADDR_TEXT_MAX], driver[32];
 
-		dev_sysfs_link(dev_sysfs_path(env, path, "/sys/bus/pci/devices/%s/driver",
-					      pci_addr_format(&vmds.v[i], text)),
-			       driver, sizeof(driver));
+		dev_driver_read(env, pci_addr_format(&vmds.v[i], text), driver, sizeof(driver));
 		if (dev_is_user_driver(driver))
 			r = pci_set_add(&ours, &vmds.v[i]);
 	}
@@ -279,6 +294,9 @@ dev_nvme_scan(const struct dev_env *env, const struct pbin_bdev_scan_req *req,
 		r = vec_reserve(&resp->ctrlrs, drives.n);
 	vec_foreach (&drives, d) {
 		struct pbin_nvme_ctrlr *c;
+		struct fault            why = FAULT_INIT;
+		/* a request about one drive, or before a format, fails with that drive */
+		bool strict = req->for_format || (named > 0 && drives.n == 1);
 
 		if (r < 0)
 			break;
@@ -287,12 +305,16 @@ dev_nvme_scan(const struct dev_env *env, const struct pbin_bdev_scan_req *req,
 		c  = &resp->ctrlrs.v[resp->ctrlrs.n++];
 		*c = (struct pbin_nvme_ctrlr){
 		    0}; /* filled in place: what is half there is released */
-		r = dev_drive_describe(env, d, c, f);
+		r = req->for_format ? dev_drive_check_format(env, d, f) : 0;
+		if (r == 0)
+			r = dev_drive_describe(env, d, c, strict ? f : &why);
 		if (r == -EBUSY && named == 0) {
 			log_debug("drive %s is left out: another process has it", d->text);
 			pbin_fini(&PBIN_NVME_CTRLR, c);
 			resp->ctrlrs.n--;
 			r = 0;
+		} else if (r < 0 && why.set) {
+			r = dev_drive_describe_failure(d, &why, c);
 		}
 	}
 	vec_fini(&drives);

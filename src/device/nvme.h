@@ -8,6 +8,11 @@
 /* Identity, link, namespaces, health. */
 int dev_drive_describe(const struct dev_env *env, const struct dev_drive *d,
 		       struct pbin_nvme_ctrlr *ret, struct fault *f);
+/* Replaces a description that failed by the drive's address, state UNKNOWN and the error as info. */
+int dev_drive_describe_failure(const struct dev_drive *d, const struct fault *why,
+			       struct pbin_nvme_ctrlr *ret);
+/* Fault 302 when a format would refuse the drive as in use. Changes nothing. */
+int dev_drive_check_format(const struct dev_env *env, const struct dev_drive *d, struct fault *f);
 /*
  * The drives at the addresses given, all without any. Fault 303 for a text that is no address, 304
  * for a drive that is not there.

@@ -4,13 +4,19 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "claim.h"
 #include "common/fs.h"
 #include "common/str.h"
 #include "nvme.h"
 #include "session.h"
 
 #define IMAGE_MAX (256 * MIB)
-#define CHUNK     4096 /* every drive takes pieces of this size */
+#define FWUG_UNIT 4096
+#define FWUG_ANY  0xff
+
+#define COMMIT_STATUS(code) (NVME_SCT_CMD_SPECIFIC << 8 | (code))
+#define STATUS_MASK         0x7ff
+#define AFI_NEXT_SLOT       0x70 /* the slot that the next reset activates; 0: none */
 
 /* ---- selection ---- */
 
@@ -74,16 +80,19 @@ select_drives(const struct dev_env *env, const struct pbin_firmware_req *req, bo
 		r = vec_reserve(ret, all.n);
 	vec_foreach (&all, d) {
 		struct pbin_nvme_firmware_result *row;
+		struct fault                      why = FAULT_INIT;
 
 		if (r < 0)
 			break;
-		if (!dev_drive_is_reachable(env, d))
+		if (req->devices.n == 0 && !dev_drive_is_reachable(env, d))
 			continue;
 		row  = &resp->results.v[resp->results.n++];
 		*row = (struct pbin_nvme_firmware_result){0};
-		r    = dev_drive_describe(env, d, &row->device, f);
-		if (r == 0 && matches(req->model, row->device.model) &&
-		    matches(req->revision, row->device.fw_rev)) {
+		r    = dev_drive_describe(env, d, &row->device, &why);
+		if (r < 0 && why.set)
+			r = dev_drive_describe_failure(d, &why, &row->device);
+		if (r == 0 && (why.set || (matches(req->model, row->device.model) &&
+					   matches(req->revision, row->device.fw_rev)))) {
 			ret->v[ret->n++] = *d;
 		} else if (r == 0) {
 			pbin_fini(&PBIN_NVME_CTRLR, &row->device);
@@ -108,49 +117,79 @@ dev_nvme_firmware_query(const struct dev_env *env, const struct pbin_firmware_re
 /* ---- update ---- */
 
 static int
-download(const struct dev_session *c, char *image, size_t len)
+download(const struct dev_session *c, uint8_t fwug, char *image, size_t len)
 {
-	int r = 0;
+	size_t piece = (size_t)FWUG_UNIT * (fwug == 0 || fwug == FWUG_ANY ? 1 : fwug);
+	int    r     = 0;
 
-	for (size_t at = 0; r == 0 && at < len; at += CHUNK)
-		r = dev_firmware_download(c, at, image + at, MIN(CHUNK, len - at));
+	for (size_t at = 0; r == 0 && at < len; at += piece)
+		r = dev_firmware_download(c, at, image + at, MIN(piece, len - at));
 	return r;
 }
 
-/* Statuses that say: done, and active after a reset. */
-static bool
-is_staged(int status)
+static char *
+staged(const struct dev_drive *d, const char *why, const char *detail)
 {
-	int code = status & 0x7ff;
+	return str_format("firmware on %s is staged but not active: %s%s; reboot the host", d->text,
+			  why, detail);
+}
 
-	return code == (NVME_SCT_CMD_SPECIFIC << 8 | NVME_SC_FW_NEEDS_CONV_RESET) ||
-	       code == (NVME_SCT_CMD_SPECIFIC << 8 | NVME_SC_FW_NEEDS_SUBSYS_RESET) ||
-	       code == (NVME_SCT_CMD_SPECIFIC << 8 | NVME_SC_FW_NEEDS_RESET);
+/* Resets the controller and checks that the new firmware runs. Returns the error text. */
+static char *
+activate(const struct dev_env *env, const struct dev_drive *d, struct dev_session *c,
+	 const struct nvme_id_ctrl *before)
+{
+	_cleanup_(dev_claim_release) struct dev_claim claim = {0};
+	struct fault                                  why   = FAULT_INIT;
+	struct nvme_firmware_slot                     slots = {0};
+	struct nvme_id_ctrl                           after = {0};
+	int                                           r;
+
+	/* a session through SPDK is exclusive already */
+	if (c->user == NULL && dev_claim_drive(env, d, BLK_PROTECT_NOTHING, &claim, &why) < 0)
+		return staged(d, "it needs a controller reset, but ", why.description);
+	r = dev_controller_reset(d, c);
+	if (r != 0)
+		return staged(d, "the controller reset failed: ", dev_result_text(r));
+	r = dev_identify(c, NVME_IDENTIFY_CNS_CTRL, 0, &after);
+	if (r == 0 && memcmp(before->fr, after.fr, sizeof(after.fr)) == 0)
+		r = dev_firmware_slot_log(c, &slots); /* the image may have the same revision */
+	if (r != 0)
+		return str_format("drive %s does not answer after its firmware update: %s", d->text,
+				  dev_result_text(r));
+	return (slots.afi & AFI_NEXT_SLOT) != 0
+		   ? staged(d, "a controller reset did not activate it", "")
+		   : strdup("");
 }
 
 static char *
 update(const struct dev_env *env, const struct dev_drive *d, char *image, size_t len)
 {
-	struct fault       f = FAULT_INIT;
-	struct dev_session c;
-	char              *error;
-	int                r = dev_session_open(env, d, &c, &f);
+	_cleanup_(dev_session_close) struct dev_session c  = DEV_SESSION_INIT;
+	struct fault                                    f  = FAULT_INIT;
+	struct nvme_id_ctrl                             id = {0};
+	int                                             r  = dev_session_open(env, d, &c, &f);
 
 	if (r < 0)
-		return strdup(f.description);
-	r = download(&c, image, len);
-	if (r != 0) {
-		error =
-		    str_format("firmware download to %s failed: %s", d->text, dev_result_text(r));
-	} else {
-		r     = dev_firmware_commit(&c, NVME_FW_COMMIT_CA_REPLACE_AND_ACTIVATE);
-		error = r != 0 && !(r > 0 && is_staged(r))
-			    ? str_format("firmware commit on %s failed: %s", d->text,
-					 dev_result_text(r))
-			    : strdup("");
+		return strdup(f.set ? f.description : strerror(-r));
+	r = dev_identify(&c, NVME_IDENTIFY_CNS_CTRL, 0, &id);
+	if (r == 0)
+		r = download(&c, id.fwug, image, len);
+	if (r != 0)
+		return str_format("firmware download to %s failed: %s", d->text,
+				  dev_result_text(r));
+	r = dev_firmware_commit(&c, NVME_FW_COMMIT_CA_REPLACE_AND_ACTIVATE);
+	switch (r > 0 ? r & STATUS_MASK : r) {
+	case 0:
+	case COMMIT_STATUS(NVME_SC_FW_NEEDS_RESET):
+		return activate(env, d, &c, &id);
+	case COMMIT_STATUS(NVME_SC_FW_NEEDS_CONV_RESET):
+		return staged(d, "it needs a conventional reset", "");
+	case COMMIT_STATUS(NVME_SC_FW_NEEDS_SUBSYS_RESET):
+		return staged(d, "it needs an NVM subsystem reset or a power cycle", "");
+	default:
+		return str_format("firmware commit on %s failed: %s", d->text, dev_result_text(r));
 	}
-	dev_session_close(&c);
-	return error;
 }
 
 int
@@ -173,8 +212,11 @@ dev_nvme_firmware_update(const struct dev_env *env, const struct pbin_firmware_r
 		r = fault_set(f, FAULT_BDEV_NO_DEVICES_MATCH_FILTER,
 			      "no NVMe device controllers matched the filter criteria");
 	for (size_t i = 0; r == 0 && i < chosen.n; i++) {
-		resp->results.v[i].error = update(env, &chosen.v[i], image, len);
-		r                        = resp->results.v[i].error ? 0 : -ENOMEM;
+		struct pbin_nvme_firmware_result *row = &resp->results.v[i];
+
+		row->error = pbin_nvme_failed(&row->device) ? strdup(row->device.info)
+							    : update(env, &chosen.v[i], image, len);
+		r          = row->error ? 0 : -ENOMEM;
 	}
 	vec_fini(&chosen);
 	return r;

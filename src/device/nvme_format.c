@@ -1,19 +1,18 @@
 /*
  * Erasing drives. Each has a thread, so that the slowest decides how long it takes.
+ *
+ * Format NVM is not used: it can outlast every caller, and on some drives it also erases namespaces
+ * that are attached to other controllers, which no check on this host can see.
  */
-#include <fcntl.h>
-#include <linux/fs.h>
 #include <pthread.h>
-#include <stdio.h>
 #include <string.h>
-#include <sys/ioctl.h>
 
+#include "claim.h"
 #include "common/str.h"
 #include "nvme.h"
 #include "session.h"
-#include "sysfs.h"
 
-#define WIPE_BYTES (1 * MIB) /* at both ends: superblocks, partition tables */
+#define DISCARD_LIMIT_S 30 /* a drive; dmg waits 5 minutes for all tiers of a host */
 
 struct job {
 	const struct dev_env   *env;
@@ -30,132 +29,76 @@ failed(const struct dev_drive *d, const char *why, struct fault *f)
 			 why);
 }
 
-/* ---- one namespace ---- */
-
-static int
-zero_range(int fd, uint64_t at, uint64_t len)
-{
-	_cleanup_(freep) void *zeros = NULL;
-
-	if (posix_memalign(&zeros, 4096, len) != 0)
-		return -ENOMEM;
-	memset(zeros, 0, len);
-	while (len > 0) {
-		ssize_t n = pwrite(fd, zeros, len, (off_t)at);
-
-		if (n < 0 && errno != EINTR)
-			return -errno;
-		if (n > 0) {
-			at += (uint64_t)n;
-			len -= (uint64_t)n;
-		}
-	}
-	return 0;
-}
-
-/* Discards what a drive without Format NVM holds, and zeroes both ends. */
-static int
-wipe_block(const struct dev_env *env, const char *block, void *arg)
-{
-	bool                  discard = *(bool *)arg;
-	char                  path[SYSFS_PATH_MAX];
-	_cleanup_(closep) int fd =
-	    open(dev_sysfs_path(env, path, "/dev/%s", block), O_RDWR | O_EXCL | O_CLOEXEC);
-	uint64_t size, range[2];
-	int      r;
-
-	if (fd < 0)
-		return -errno;
-	if (ioctl(fd, BLKGETSIZE64, &size) != 0)
-		return -errno;
-	range[0] = 0;
-	range[1] = size;
-	if (discard && ioctl(fd, BLKDISCARD, range) != 0 && errno != EOPNOTSUPP)
-		return -errno;
-	r = zero_range(fd, 0, MIN(size, WIPE_BYTES));
-	if (r == 0 && size > 2 * WIPE_BYTES)
-		r = zero_range(fd, size - WIPE_BYTES, WIPE_BYTES);
-	return r == 0 && fsync(fd) != 0 ? -errno : r;
-}
-
 /* ---- one drive ---- */
 
-/*
- * Calls fn for each namespace with its identity until it returns something else than 0.
- */
 static int
-each_namespace(const struct dev_session *c,
-	       int (*fn)(const struct dev_session *c, uint32_t nsid, const struct nvme_id_ns *ns))
+refused(const struct dev_drive *d, const struct fault *why, struct fault *f)
 {
-	_cleanup_(freep) struct nvme_id_ns   *ns   = calloc(1, sizeof(*ns));
-	_cleanup_(freep) struct nvme_ns_list *list = calloc(1, sizeof(*list));
-	int                                   r;
+	int r = failed(d, why->description, f);
 
-	if (ns == NULL || list == NULL)
-		return -ENOMEM;
-	r = dev_identify(c, NVME_IDENTIFY_CNS_NS_ACTIVE_LIST, 0, list);
-	for (size_t i = 0; r == 0 && i < ARRAY_SIZE(list->ns) && list->ns[i] != 0; i++) {
-		uint32_t nsid = le32toh(list->ns[i]);
-
-		r = dev_identify(c, NVME_IDENTIFY_CNS_NS, nsid, ns);
-		if (r == 0)
-			r = fn(c, nsid, ns);
-	}
+	if (fault_has_resolution(why))
+		fault_resolve(f, "%s", why->resolution);
 	return r;
 }
 
 static int
-format_namespace(const struct dev_session *c, uint32_t nsid, const struct nvme_id_ns *ns)
+claim_for_format(const struct dev_env *env, const struct dev_drive *d, struct dev_claim *claim,
+		 struct fault *f)
 {
-	return dev_format_nvm(c, nsid, ns->flbas);
+	struct fault why = FAULT_INIT;
+
+	return dev_claim_drive(env, d, BLK_PROTECT_VOLUMES, claim, &why) < 0 ? refused(d, &why, f)
+									     : 0;
 }
 
-/* *ret_done stays false when the drive has no Format NVM. */
-static int
-format_nvm(const struct dev_session *c, bool *ret_done)
+int
+dev_drive_check_format(const struct dev_env *env, const struct dev_drive *d, struct fault *f)
 {
-	_cleanup_(freep) struct nvme_id_ctrl *id = calloc(1, sizeof(*id));
-	int r = id ? dev_identify(c, NVME_IDENTIFY_CNS_CTRL, 0, id) : -ENOMEM;
+	_cleanup_(dev_claim_release) struct dev_claim claim = {0};
 
-	if (r != 0 || (le16toh(id->oacs) & NVME_CTRL_OACS_FORMAT) == 0)
-		return r;
-	r         = each_namespace(c, format_namespace);
-	*ret_done = r == 0;
-	return r;
+	return claim_for_format(env, d, &claim, f);
 }
 
-/* Both ends, as wipe_block() does it for drives with block devices. */
+/* What blk_zero_ends() does, for a namespace without a block device. */
 static int
-zero_ends(const struct dev_session *c, uint32_t nsid, const struct nvme_id_ns *ns)
+zero_ends(const struct dev_session *c, uint32_t nsid)
 {
-	uint64_t size = le64toh(ns->nsze) << ns->lbaf[ns->flbas & 0xf].ds;
-	int      r    = c->user->zero(c->ctrl, nsid, 0, MIN(size, WIPE_BYTES));
+	struct nvme_id_ns ns   = {0};
+	int               r    = dev_identify(c, NVME_IDENTIFY_CNS_NS, nsid, &ns);
+	uint64_t          size = dev_namespace_bytes(&ns), len = MIN(size, BLK_ZERO_BYTES);
 
-	if (r == 0 && size > 2 * WIPE_BYTES)
-		r = c->user->zero(c->ctrl, nsid, size - WIPE_BYTES, WIPE_BYTES);
-	return r;
+	if (r == 0)
+		r = size > 0 ? c->user->zero(c->ctrl, nsid, 0, len) : -ENOMEDIUM;
+	return r != 0 ? r : c->user->zero(c->ctrl, nsid, size - len, len);
 }
 
 static int
 format_drive(const struct dev_env *env, const struct dev_drive *d, struct fault *f)
 {
-	struct fault       why  = FAULT_INIT;
-	bool               done = false, discard;
-	struct dev_session c;
-	char               use[128];
-	int                r;
+	_cleanup_(dev_claim_release) struct dev_claim   claim = {.writable = true};
+	_cleanup_(dev_session_close) struct dev_session c     = DEV_SESSION_INIT;
+	struct fault                                    why   = FAULT_INIT;
+	struct nvme_ns_list                             list  = {0};
+	size_t                                          n     = 0;
+	int r = claim_for_format(env, d, &claim, f);
 
-	if (dev_drive_in_use(env, d, use, sizeof(use)))
-		return failed(d, use, f);
-	r = dev_session_open(env, d, &c, &why);
 	if (r < 0)
-		return failed(d, why.description, f);
-	r       = format_nvm(&c, &done);
-	discard = !done;
-	if (r == 0)
-		r = c.user ? each_namespace(&c, zero_ends)
-			   : dev_drive_blocks(env, d, wipe_block, &discard);
-	dev_session_close(&c);
+		return r;
+	if (dev_session_open(env, d, &c, &why) < 0)
+		return refused(d, &why, f);
+	r = dev_identify(&c, NVME_IDENTIFY_CNS_NS_ACTIVE_LIST, 0, &list);
+	while (n < ARRAY_SIZE(list.ns) && list.ns[n] != 0)
+		n++;
+	if (r == 0 && n == 0)
+		return failed(d, "it has no namespace", f);
+	if (r == 0 && c.user == NULL && claim.blocks.n < n)
+		return failed(d, "one of its namespaces has no block device", f);
+	for (size_t i = 0; r == 0 && c.user != NULL && i < n; i++)
+		r = zero_ends(&c, le32toh(list.ns[i]));
+	for (size_t i = 0; r == 0 && i < claim.blocks.n; i++) {
+		blk_discard(claim.blocks.v[i].fd, DISCARD_LIMIT_S / (unsigned)claim.blocks.n);
+		r = blk_zero_ends(claim.blocks.v[i].fd);
+	}
 	return r == 0 ? 0 : failed(d, dev_result_text(r), f);
 }
 

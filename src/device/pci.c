@@ -17,7 +17,6 @@
 #define CLASS_NVME   0x010802
 #define VENDOR_INTEL 0x8086
 #define BIND_WAIT_MS 10000
-#define MOUNTS_MAX   (8 * MIB)
 
 static const uint16_t vmd_devices[] = {0x201d, 0x28c0, 0x467f, 0x4c3d, 0x7d0b,
 				       0x9a0b, 0xa77f, 0xad0b, 0xb06f};
@@ -59,8 +58,7 @@ fill_drive(const struct dev_env *env, const char *kernel, struct dev_drive *d)
 		return r;
 	(void)pci_addr_format(&d->addr, d->text);
 	(void)snprintf(d->kernel, sizeof(d->kernel), "%s", kernel);
-	dev_sysfs_link(dev_sysfs_path(env, path, "/sys/bus/pci/devices/%s/driver", kernel),
-		       d->driver, sizeof(d->driver));
+	dev_driver_read(env, kernel, d->driver, sizeof(d->driver));
 	d->numa_node = (int)MAX(
 	    dev_sysfs_read_i64(
 		dev_sysfs_path(env, path, "/sys/bus/pci/devices/%s/numa_node", kernel), 10, 0),
@@ -161,56 +159,25 @@ dev_is_user_driver(const char *driver)
 	return str_eq(driver, DEV_DRIVER_VFIO) || str_eq(driver, DEV_DRIVER_UIO);
 }
 
-/* ---- in use ---- */
-
-static bool
-has_entries(const char *path)
+bool
+dev_set_covers(const struct pci_set *set, const struct pci_addr *a)
 {
-	DIR           *dir = opendir(path);
-	struct dirent *e;
-	bool           found = false;
+	struct pci_addr vmd;
 
-	while (dir != NULL && !found && (e = readdir(dir)) != NULL)
-		found = e->d_name[0] != '.';
-	if (dir != NULL)
-		(void)closedir(dir); /* nothing is left to do when it fails */
-	return found;
+	return pci_set_has(set, a) || (pci_addr_vmd(a, &vmd) && pci_set_has(set, &vmd));
 }
 
-/* Whether a line of the mount table or of /proc/swaps is about a namespace or a partition of it. */
-static bool
-named_in(const struct dev_env *env, const char *file, const char *ns)
+/* ---- device files ---- */
+
+bool
+dev_vfio_file(const struct dev_env *env, const char *kernel, char *buf, size_t size)
 {
-	char                   path[SYSFS_PATH_MAX];
-	_cleanup_(freep) char *text = NULL;
-	_cleanup_(freep) char *dev  = str_format("/dev/%s", ns);
+	char path[SYSFS_PATH_MAX], group[32];
 
-	if (fs_read_file(dev_sysfs_path(env, path, "%s", file), MOUNTS_MAX, &text, NULL) < 0 ||
-	    !dev)
-		return false;
-	for (const char *p = strstr(text, dev); p != NULL; p = strstr(p + 1, dev)) {
-		char after = p[strlen(dev)];
-
-		if (after == ' ' || after == '\t' || after == 'p')
-			return true;
-	}
-	return false;
-}
-
-static bool
-namespace_in_use(const struct dev_env *env, const char *ns, char *why, size_t size)
-{
-	char path[SYSFS_PATH_MAX];
-
-	if (named_in(env, "/proc/self/mountinfo", ns))
-		(void)snprintf(why, size, "%s is mounted", ns);
-	else if (named_in(env, "/proc/swaps", ns))
-		(void)snprintf(why, size, "%s is used for swap", ns);
-	else if (has_entries(dev_sysfs_path(env, path, "/sys/class/block/%s/holders", ns)))
-		(void)snprintf(why, size, "%s is part of another block device", ns);
-	else
-		return false;
-	return true;
+	dev_sysfs_link(dev_sysfs_path(env, path, "/sys/bus/pci/devices/%s/iommu_group", kernel),
+		       group, sizeof(group));
+	(void)snprintf(buf, size, "vfio/%s", group);
+	return group[0] != '\0';
 }
 
 /* "nvme0c1n1", one path of several, is used as "nvme0n1". */
@@ -247,28 +214,16 @@ dev_drive_blocks(const struct dev_env *env, const struct dev_drive *d, dev_block
 	return r;
 }
 
-struct use {
-	char  *why;
-	size_t size;
-};
-
-static int
-check_use(const struct dev_env *env, const char *block, void *arg)
-{
-	const struct use *u = arg;
-
-	return namespace_in_use(env, block, u->why, u->size) ? -EBUSY : 0;
-}
-
-bool
-dev_drive_in_use(const struct dev_env *env, const struct dev_drive *d, char *why, size_t size)
-{
-	struct use u = {why, size};
-
-	return dev_drive_blocks(env, d, check_use, &u) == -EBUSY;
-}
-
 /* ---- drivers ---- */
+
+void
+dev_driver_read(const struct dev_env *env, const char *kernel, char *buf, size_t size)
+{
+	char path[SYSFS_PATH_MAX];
+
+	dev_sysfs_link(dev_sysfs_path(env, path, "/sys/bus/pci/devices/%s/driver", kernel), buf,
+		       size);
+}
 
 struct binding {
 	const struct dev_env *env;
@@ -280,10 +235,9 @@ static bool
 is_bound(void *arg)
 {
 	const struct binding *b = arg;
-	char                  path[SYSFS_PATH_MAX], now[32];
+	char                  now[32];
 
-	dev_sysfs_link(dev_sysfs_path(b->env, path, "/sys/bus/pci/devices/%s/driver", b->kernel),
-		       now, sizeof(now));
+	dev_driver_read(b->env, b->kernel, now, sizeof(now));
 	return str_eq(now, b->driver);
 }
 

@@ -8,6 +8,7 @@
 #include "device/device.h"
 
 #define DEV_DRIVER_NVME "nvme"
+#define DEV_DRIVER_VMD  "vmd"
 #define DEV_DRIVER_VFIO "vfio-pci"
 #define DEV_DRIVER_UIO  "uio_pci_generic"
 
@@ -34,8 +35,12 @@ typedef int (*dev_block_fn)(const struct dev_env *env, const char *block, void *
 int dev_drive_blocks(const struct dev_env *env, const struct dev_drive *d, dev_block_fn fn,
 		     void *arg);
 
-/* Why the kernel uses a drive: a sentence into `why`; false when it does not. */
-bool dev_drive_in_use(const struct dev_env *env, const struct dev_drive *d, char *why, size_t size);
+/* Whether a set holds an address, or the VMD that the address is behind. */
+bool dev_set_covers(const struct pci_set *set, const struct pci_addr *a);
+/* The driver of a PCI device; "" when it has none. */
+void dev_driver_read(const struct dev_env *env, const char *kernel, char *buf, size_t size);
+/* The file of a PCI device's IOMMU group below /dev ("vfio/7"); false when it has no group. */
+bool dev_vfio_file(const struct dev_env *env, const char *kernel, char *buf, size_t size);
 
 /* Gives a drive to a driver by name; "" only takes it from the one it has. Waits for the result. */
 int dev_bind(const struct dev_env *env, const char *kernel, const char *driver, struct fault *f);

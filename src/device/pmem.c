@@ -30,7 +30,11 @@ dev_pmem_is_managed(struct ndctl_dimm *d)
 int
 dev_pmem_region_socket(struct ndctl_region *r)
 {
-	return MAX(ndctl_region_get_numa_node(r), 0);
+	struct ndctl_dimm *d = ndctl_region_get_first_dimm(r);
+
+	/* with sub-NUMA clustering a socket has several nodes, so the modules decide */
+	return d != NULL ? (int)(ndctl_dimm_get_handle(d) >> 12 & 0xf)
+			 : MAX(ndctl_region_get_numa_node(r), 0);
 }
 
 bool
@@ -81,6 +85,8 @@ dev_pmem_region_describe(struct ndctl_region *r, struct pmem_region *ret)
 	    .socket     = dev_pmem_region_socket(r),
 	    .size       = ndctl_region_get_size(r),
 	    .available  = ndctl_region_get_available_size(r),
+	    .align      = ndctl_region_get_align(r) == ULONG_MAX ? 0 : ndctl_region_get_align(r),
+	    .ways       = ways,
 	    .healthy    = true,
 	    .persistent = ndctl_region_get_type(r) == ND_DEVICE_REGION_PMEM,
 	};

@@ -7,14 +7,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "claim.h"
 #include "common/str.h"
 #include "common/uuid.h"
 #include "ipmctl.h"
 #include "pmem.h"
 #include "sysfs.h"
 
-#define ALIGN          (2 * MIB)
-#define MAX_NAMESPACES 4
+#define ALIGN (2 * MIB)
 
 struct work {
 	const struct dev_env              *env;
@@ -24,24 +24,20 @@ struct work {
 	pmem_regions                       regions;
 	bool                               managed; /* modules whose regions ipmctl makes */
 	size_t                             n_modules;
+	struct dev_claim                   claim; /* the namespaces that a reset removes */
 };
 
 /* ---- namespaces ---- */
 
-/* A new namespace shows what was in this memory before: the beginning, where file systems are known by. */
+/* A new namespace shows what was in this memory before. */
 static int
 wipe(struct ndctl_pfn *pfn)
 {
-	static const char     zeros[1 * MIB];
-	char                  path[64];
 	_cleanup_(closep) int fd = -EBADF;
+	int r = blk_claim(NULL, ndctl_pfn_get_block_device(pfn), BLK_PROTECT_NOTHING, O_RDWR, &fd,
+			  NULL);
 
-	(void)snprintf(path, sizeof(path), "/dev/%s", ndctl_pfn_get_block_device(pfn)); /* fits */
-	fd = open(path, O_WRONLY | O_EXCL | O_CLOEXEC);
-	if (fd < 0 || pwrite(fd, zeros, sizeof(zeros), 0) != (ssize_t)sizeof(zeros) ||
-	    fsync(fd) != 0)
-		return -errno;
-	return 0;
+	return r < 0 ? r : blk_zero_ends(fd);
 }
 
 /* The first place when it is free: a namespace made anew has the name that it will have after a boot. */
@@ -178,9 +174,12 @@ each_region(const struct work *w, int (*fn)(struct ndctl_region *, unsigned), st
 static int
 fill_region(struct ndctl_region *region, unsigned count)
 {
-	uint64_t size = dev_pmem_namespace_size(ndctl_region_get_available_size(region), count);
-	int      r    = 0;
+	struct pmem_region about;
+	uint64_t           size;
+	int                r = 0;
 
+	dev_pmem_region_describe(region, &about);
+	size = dev_pmem_namespace_size(&about, count);
 	for (unsigned i = 0; size > 0 && r == 0 && i < count; i++)
 		r = dev_pmem_namespace_create(region, size);
 	return r;
@@ -190,6 +189,74 @@ static int
 clear_region(struct ndctl_region *region, unsigned count)
 {
 	return dev_pmem_namespaces_remove(region);
+}
+
+/* NULL for a namespace that is disabled or in devdax mode. */
+static const char *
+block_device(struct ndctl_namespace *ns)
+{
+	struct ndctl_pfn *pfn  = ndctl_namespace_get_pfn(ns);
+	struct ndctl_btt *btt  = ndctl_namespace_get_btt(ns);
+	const char       *name = pfn   ? ndctl_pfn_get_block_device(pfn)
+				 : btt ? ndctl_btt_get_block_device(btt)
+				       : ndctl_namespace_get_block_device(ns);
+
+	return str_empty(name) ? NULL : name;
+}
+
+static int
+claim_namespace(struct work *w, struct ndctl_namespace *ns, struct fault *f)
+{
+	struct ndctl_dax *dax  = ndctl_namespace_get_dax(ns);
+	const char       *name = dax ? ndctl_dax_get_devname(dax) : block_device(ns);
+	char              path[SYSFS_PATH_MAX];
+
+	if (name == NULL)
+		return blk_use_unknown(ndctl_namespace_get_devname(ns), "its block device", -ENODEV,
+				       f);
+	if (dax == NULL)
+		return dev_claim_block(w->env, name, BLK_PROTECT_NOTHING, &w->claim, f);
+	if (access(dev_sysfs_path(w->env, path, "/sys/bus/dax/drivers/kmem/%s", name), F_OK) == 0)
+		return fault_plain(f, -EBUSY, "%s is in use as system memory", name);
+	return blk_check_writers(dev_root(w->env), name, f);
+}
+
+static int
+disable_namespace(struct work *w, struct ndctl_namespace *ns, struct fault *f)
+{
+	/* libndctl's own check of a block device would collide with our claim */
+	int r = ndctl_namespace_get_dax(ns) ? ndctl_namespace_disable_safe(ns)
+					    : ndctl_namespace_disable_invalidate(ns);
+
+	return r < 0 ? fault_plain(f, r, "cannot disable %s: %s", ndctl_namespace_get_devname(ns),
+				   strerror(-r))
+		     : 0;
+}
+
+static int
+each_active_namespace(struct work *w,
+		      int (*fn)(struct work *, struct ndctl_namespace *, struct fault *),
+		      struct fault *f)
+{
+	struct ndctl_bus       *bus;
+	struct ndctl_region    *region;
+	struct ndctl_namespace *ns;
+	int                     r = 0;
+
+	ndctl_bus_foreach(w->ctx, bus)
+	{
+		ndctl_region_foreach(bus, region)
+		{
+			if (!dev_pmem_region_wanted(region, &w->req->socket_id))
+				continue;
+			ndctl_namespace_foreach(region, ns)
+			{
+				if (r == 0 && ndctl_namespace_is_active(ns))
+					r = fn(w, ns, f);
+			}
+		}
+	}
+	return r;
 }
 
 /* ---- the two requests ---- */
@@ -240,8 +307,15 @@ static int
 reset(struct work *w, struct fault *f)
 {
 	int64_t state = w->resp->socket->state;
-	int     r     = w->managed ? dev_ipmctl_goal(w->env, &w->req->socket_id, false, f) : 0;
+	int     r     = each_active_namespace(w, claim_namespace, f);
 
+	if (r < 0)
+		fault_wrap(f, "nothing was changed");
+	if (r == 0 && w->managed)
+		r = dev_ipmctl_goal(w->env, &w->req->socket_id, false, f);
+	if (r == 0)
+		r = each_active_namespace(w, disable_namespace, f);
+	dev_claim_release(&w->claim);
 	if (r < 0 || state == PBIN_SCM_NO_REGIONS)
 		return r;
 	r = each_region(w, clear_region, f);
@@ -314,9 +388,9 @@ dev_pmem_prepare(const struct dev_env *env, const struct pbin_scm_prepare_req *r
 	int                         r;
 
 	own.namespaces_per_socket = MAX(own.namespaces_per_socket, 1);
-	if (own.namespaces_per_socket > MAX_NAMESPACES)
+	if (own.namespaces_per_socket > PMEM_NAMESPACES_MAX)
 		return fault_plain(f, -EINVAL, "at most %d namespaces per socket can be made",
-				   MAX_NAMESPACES);
+				   PMEM_NAMESPACES_MAX);
 	resp->socket = calloc(1, sizeof(*resp->socket));
 	if (resp->socket == NULL)
 		return -ENOMEM;

@@ -7,6 +7,17 @@
 
 #define ALIGN (2 * MIB)
 
+/* The least common multiple of the region's alignment and one huge page on each module. */
+static uint64_t
+size_unit(const struct pmem_region *r)
+{
+	uint64_t stripe = ALIGN * MAX(r->ways, 1), unit = stripe;
+
+	while (r->align > 0 && unit % r->align != 0)
+		unit += stripe;
+	return unit;
+}
+
 static enum pbin_scm_state
 region_state(const struct pmem_region *r)
 {
@@ -16,11 +27,12 @@ region_state(const struct pmem_region *r)
 		return PBIN_SCM_NOT_INTERLEAVED;
 	if (!r->healthy)
 		return PBIN_SCM_NOT_HEALTHY;
-	if (r->available < ALIGN) /* what is left over when namespaces are aligned */
-		return PBIN_SCM_NO_FREE_CAPACITY;
 	/* labels take a little of a region that is otherwise free */
-	return r->available + r->size / 64 >= r->size ? PBIN_SCM_FREE_CAPACITY
-						      : PBIN_SCM_PARTIAL_FREE_CAPACITY;
+	if (r->available >= size_unit(r) && r->available + r->size / 64 >= r->size)
+		return PBIN_SCM_FREE_CAPACITY;
+	/* rounding leaves less than one unit for each namespace */
+	return r->available < size_unit(r) * PMEM_NAMESPACES_MAX ? PBIN_SCM_NO_FREE_CAPACITY
+								 : PBIN_SCM_PARTIAL_FREE_CAPACITY;
 }
 
 struct pbin_scm_socket
@@ -82,9 +94,11 @@ dev_pmem_state_check(const struct pbin_scm_socket *s, struct fault *f)
 }
 
 uint64_t
-dev_pmem_namespace_size(uint64_t available, unsigned count)
+dev_pmem_namespace_size(const struct pmem_region *r, unsigned count)
 {
-	return available / count / ALIGN * ALIGN;
+	if (region_state(r) != PBIN_SCM_FREE_CAPACITY)
+		return 0;
+	return r->available / count / size_unit(r) * size_unit(r);
 }
 
 int
@@ -119,6 +133,21 @@ fits(const char *filter, const char *value)
 	return str_empty(filter) || str_eq_nocase(filter, value);
 }
 
+/* 01.02.00.5395 may also be given as the bare number, 102005395. */
+static bool
+fits_revision(const char *filter, const char *revision)
+{
+	char   bare[32];
+	size_t n = 0;
+
+	for (const char *p = revision; p != NULL && *p != '\0' && n + 1 < sizeof(bare); p++) {
+		if (*p != '.' && (n > 0 || *p != '0'))
+			bare[n++] = *p;
+	}
+	bare[n] = '\0';
+	return fits(filter, revision) || fits(filter, bare);
+}
+
 int
 dev_pmem_select(const struct pbin_scm_module *modules, size_t n,
 		const struct pbin_firmware_req *req, bool *chosen, struct fault *f)
@@ -135,7 +164,7 @@ dev_pmem_select(const struct pbin_scm_module *modules, size_t n,
 	for (size_t i = 0; i < n; i++) {
 		chosen[i] = is_named(req, modules[i].uid) &&
 			    fits(req->model, modules[i].part_number) &&
-			    fits(req->revision, modules[i].firmware_revision);
+			    fits_revision(req->revision, modules[i].firmware_revision);
 		left += chosen[i];
 	}
 	return left > 0 ? 0

@@ -6,11 +6,15 @@
 #include "common/vec.h"
 #include "device/device.h"
 
+#define PMEM_NAMESPACES_MAX 4 /* in a region */
+
 struct pmem_region {
 	char     name[32]; /* "region0" */
 	int      socket;
 	uint64_t size;
 	uint64_t available;
+	uint64_t align;       /* of namespace sizes; 0 when the kernel does not report it */
+	unsigned ways;        /* number of interleaved modules */
 	bool     interleaved; /* over all of its modules; a single module counts as that */
 	bool     healthy;
 	bool     persistent; /* its memory mode is one we can use */
@@ -25,8 +29,8 @@ typedef VEC(struct pmem_region) pmem_regions;
 struct pbin_scm_socket dev_pmem_state(const struct pmem_region *regions, size_t n);
 /* Fault 212 for the states that a person has to change first; 0 for all others. */
 int dev_pmem_state_check(const struct pbin_scm_socket *s, struct fault *f);
-/* Bytes of each of `count` namespaces in a region; 0 when there is no room. */
-uint64_t dev_pmem_namespace_size(uint64_t available, unsigned count);
+/* Bytes of each of `count` namespaces in a region; 0 unless the region is free. */
+uint64_t dev_pmem_namespace_size(const struct pmem_region *r, unsigned count);
 /* Fault 213 unless, after a prepare, no capacity is free and there are as many namespaces as wanted. */
 int dev_pmem_verify(const struct pbin_scm_socket *s, size_t want, size_t have, struct fault *f);
 

@@ -10,11 +10,12 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "claim.h"
 #include "common/fs.h"
 #include "common/str.h"
+#include "owner.h"
 #include "sysfs.h"
 
-#define DRIVER_VMD     "vmd"
 #define HUGE_DIR       "/dev/hugepages"
 #define LOCK_DIR       "/var/tmp"
 #define LOCK_PREFIX    "spdk_pci_lock_"
@@ -24,6 +25,8 @@
 struct request {
 	const struct dev_env               *env;
 	const struct pbin_bdev_prepare_req *req;
+	struct pbin_bdev_prepare_resp      *resp;
+	struct pci_set                      named; /* the allow list as it was given */
 	struct pci_set                      allow;
 	struct pci_set                      block;
 	bool                                vmd; /* the lists name VMDs */
@@ -41,7 +44,9 @@ read_lists(struct request *q, struct fault *f)
 
 	if (r == 0)
 		r = pci_set_parse(&q->block, block ? block : "", ' ', f);
-	if (r == 0 && q->req->enable_vmd) {
+	if (r == 0)
+		r = pci_set_parse(&q->named, allow ? allow : "", ' ', f);
+	if (r == 0 && q->req->enable_vmd && !q->req->keep_driver) {
 		struct pci_set vmds = PCI_SET_INIT;
 
 		r = dev_vmds_read(q->env, &vmds);
@@ -55,7 +60,7 @@ read_lists(struct request *q, struct fault *f)
 static bool
 is_wanted(const struct request *q, const struct pci_addr *a)
 {
-	return (q->allow.n == 0 || pci_set_has(&q->allow, a)) && !pci_set_has(&q->block, a);
+	return (q->allow.n == 0 || dev_set_covers(&q->allow, a)) && !dev_set_covers(&q->block, a);
 }
 
 /* ---- clean-up ---- */
@@ -89,7 +94,8 @@ clean_lockfiles(const struct request *q, struct pbin_bdev_prepare_resp *resp)
 		char *name;
 
 		if (!str_starts(e->d_name, LOCK_PREFIX) ||
-		    !lock_is_wanted(q, e->d_name + strlen(LOCK_PREFIX)))
+		    !lock_is_wanted(q, e->d_name + strlen(LOCK_PREFIX)) ||
+		    dev_spdk_lock_held(q->env, e->d_name + strlen(LOCK_PREFIX)))
 			continue;
 		if (unlinkat(dirfd(dir), e->d_name, 0) != 0) {
 			r = -errno;
@@ -146,32 +152,79 @@ adopt_orphans(const struct request *q, struct fault *f)
 	return r;
 }
 
-/*
- * VMDs and drives that are not behind one are given to a driver; drives behind a VMD go with it. A
- * drive that the kernel uses is left alone, as it is by SPDK's own script.
- */
+/* Reports a device that is left as it is. The request goes on, as with SPDK's own script. */
 static int
-bind_all(const struct request *q, bool reset, struct fault *f)
+skip(const struct request *q, const char *kind, const char *addr, const char *driver,
+     const struct fault *why)
 {
-	const char *user_driver =
+	char *text = str_format("%s %s stays with %s: %s%s%s", kind, addr,
+				dev_is_user_driver(driver) ? driver : "the kernel",
+				why->description, why->resolution[0] ? "; " : "", why->resolution);
+	int   r    = text ? vec_push(&q->resp->skipped, text) : -ENOMEM;
+
+	if (r < 0)
+		free(text);
+	return r;
+}
+
+static int
+owner_fault(const char *what, int r, struct fault *f)
+{
+	return r < 0 ? fault_plain(f, r, "cannot change the owner of %s: %s", what, strerror(-r))
+		     : 0;
+}
+
+/* Gives a file below /dev to the target user, or back on a reset. */
+static int
+change_owner(const struct dev_env *env, const char *name, void *arg)
+{
+	const struct request *q = arg;
+
+	if (q->req->reset)
+		return dev_owner_restore(env, name);
+	return q->user.pw_uid == 0 ? 0 : dev_owner_set(env, name, q->user.pw_uid, q->user.pw_gid);
+}
+
+/* Changes the driver of a drive, or of a VMD (`d` NULL), and the owner of its VFIO group. */
+static int
+bind_one(struct request *q, const struct pci_addr *addr, const struct dev_drive *d, struct fault *f)
+{
+	_cleanup_(dev_claim_release) struct dev_claim claim = {0};
+	struct fault     why = FAULT_INIT;
+	char             text[PCI_ADDR_TEXT_MAX], now[32], group[64];
+	enum blk_protect protect =
+	    pci_set_has(&q->named, addr) ? BLK_PROTECT_VOLUMES : BLK_PROTECT_ALL;
+	const char *driver =
 	    q->req->disable_vfio || !has_iommu(q->env) ? DEV_DRIVER_UIO : DEV_DRIVER_VFIO;
+	int r;
+
+	if (q->req->reset)
+		driver = d ? DEV_DRIVER_NVME : DEV_DRIVER_VMD;
+	dev_driver_read(q->env, pci_addr_format(addr, text), now, sizeof(now));
+	if (q->req->reset && str_eq(now, driver))
+		return 0;
+	r = d ? dev_claim_drive(q->env, d, protect, &claim, &why)
+	      : dev_claim_vmd(q->env, addr, &q->named, &claim, &why);
+	if (r < 0)
+		return str_eq(now, driver) ? 0 : skip(q, d ? "drive" : "VMD", text, now, &why);
+	r = dev_bind(q->env, text, driver, f);
+	if (r == 0 && !str_eq(driver, DEV_DRIVER_UIO) &&
+	    dev_vfio_file(q->env, text, group, sizeof(group)))
+		r = owner_fault(group, change_owner(q->env, group, q), f);
+	return r;
+}
+
+/* VMDs, or drives that are not behind one, are given to a driver; drives behind a VMD go with it. */
+static int
+bind_all(struct request *q, struct fault *f)
+{
 	int r = 0;
 
-	for (size_t i = 0; q->vmd && r == 0 && i < q->allow.n; i++) {
-		char text[PCI_ADDR_TEXT_MAX];
-
-		r = dev_bind(q->env, pci_addr_format(&q->allow.v[i], text),
-			     reset ? DRIVER_VMD : user_driver, f);
-	}
+	for (size_t i = 0; q->vmd && r == 0 && i < q->allow.n; i++)
+		r = bind_one(q, &q->allow.v[i], NULL, f);
 	vec_foreach (&q->drives, d) {
-		char why[128];
-
-		if (r < 0)
-			break;
-		if (q->vmd || d->addr.behind_vmd || !is_wanted(q, &d->addr) ||
-		    dev_drive_in_use(q->env, d, why, sizeof(why)))
-			continue;
-		r = dev_bind(q->env, d->kernel, reset ? DEV_DRIVER_NVME : user_driver, f);
+		if (r == 0 && !q->vmd && !d->addr.behind_vmd && is_wanted(q, &d->addr))
+			r = bind_one(q, &d->addr, d, f);
 	}
 	return r;
 }
@@ -179,57 +232,66 @@ bind_all(const struct request *q, bool reset, struct fault *f)
 /* ---- rights ---- */
 
 static int
-give(const struct request *q, const char *path)
+change_drive_owner(struct request *q, const struct dev_drive *d, struct fault *f)
 {
-	if (!fs_exists(path) || q->user.pw_uid == 0)
-		return 0;
-	return chown(path, q->user.pw_uid, q->user.pw_gid) == 0 ? 0 : -errno;
+	int r = change_owner(q->env, d->ctrl, q);
+
+	return owner_fault(d->text, r < 0 ? r : dev_drive_blocks(q->env, d, change_owner, q), f);
 }
 
+/* The contents are not checked: a value that an engine has stored can look like any signature. */
 static int
-give_block(const struct dev_env *env, const char *block, void *arg)
+give_drive(struct request *q, const struct dev_drive *d, struct fault *f)
 {
-	char path[SYSFS_PATH_MAX];
+	_cleanup_(dev_claim_release) struct dev_claim claim = {0};
+	struct fault                                  why   = FAULT_INIT;
 
-	return give(arg, dev_sysfs_path(env, path, "/dev/%s", block));
+	if (dev_claim_drive(q->env, d, BLK_PROTECT_NOTHING, &claim, &why) < 0)
+		return skip(q, "drive", d->text, d->driver, &why);
+	return change_drive_owner(q, d, f);
 }
 
-/* The device files of a drive with the kernel's driver, or the group file of one with vfio. */
+/* Drives that keep the kernel's driver go to the user only when they are named. */
 static int
-give_drive(struct request *q, const struct dev_drive *d)
+give_named_drives(struct request *q, struct fault *f)
 {
-	char path[SYSFS_PATH_MAX], group[32];
-	int  r;
+	int r;
 
-	if (d->ctrl[0] != '\0') {
-		r = give(q, dev_sysfs_path(q->env, path, "/dev/%s", d->ctrl));
-		return r < 0 ? r : dev_drive_blocks(q->env, d, give_block, q);
+	vec_fini(&q->drives); /* drivers have changed */
+	r = dev_drives_read(q->env, &q->drives);
+	vec_foreach (&q->drives, d) {
+		if (r == 0 && d->ctrl[0] != '\0' && q->named.n > 0 && is_wanted(q, &d->addr))
+			r = give_drive(q, d, f);
 	}
-	dev_sysfs_link(
-	    dev_sysfs_path(q->env, path, "/sys/bus/pci/devices/%s/iommu_group", d->kernel), group,
-	    sizeof(group));
-	return group[0] ? give(q, dev_sysfs_path(q->env, path, "/dev/vfio/%s", group)) : 0;
+	return r;
 }
 
 static int
 give_all(struct request *q, struct fault *f)
 {
 	char path[SYSFS_PATH_MAX];
-	int  r = give(q, dev_sysfs_path(q->env, path, HUGE_DIR));
 
-	vec_fini(&q->drives); /* drivers have changed */
-	if (r == 0)
-		r = dev_drives_read(q->env, &q->drives);
+	if (chmod(dev_sysfs_path(q->env, path, "/dev/vfio/vfio"), 0666) != 0 && errno != ENOENT)
+		return fault_plain(f, -errno, "cannot change the mode of %s: %s", path,
+				   strerror(errno));
+	if (q->user.pw_uid == 0)
+		return 0;
+	if (lchown(dev_sysfs_path(q->env, path, HUGE_DIR), q->user.pw_uid, q->user.pw_gid) != 0 &&
+	    errno != ENOENT)
+		return owner_fault(HUGE_DIR, -errno, f);
+	return q->req->keep_driver ? give_named_drives(q, f) : 0;
+}
+
+static int
+restore_owners(struct request *q, struct fault *f)
+{
+	int r = 0;
+
 	vec_foreach (&q->drives, d) {
-		if (r == 0 && is_wanted(q, &d->addr))
-			r = give_drive(q, d);
+		if (r == 0 && d->ctrl[0] != '\0' && is_wanted(q, &d->addr))
+			r = change_drive_owner(q, d, f);
 	}
-	(void)dev_sysfs_path(q->env, path, "/dev/vfio/vfio");
-	if (r == 0 && fs_exists(path) && chmod(path, 0666) != 0)
-		r = -errno;
-	return r < 0 ? fault_plain(f, r, "cannot give devices to user %s: %s", q->req->target_user,
-				   strerror(-r))
-		     : 0;
+	return r;
 }
 
 /* ---- the request ---- */
@@ -273,8 +335,10 @@ run(struct request *q, struct pbin_bdev_prepare_resp *resp, struct fault *f)
 	r                  = find_user(q, buf, sizeof(buf), f);
 	if (r == 0)
 		r = dev_drives_read(q->env, &q->drives);
+	if (r == 0 && q->req->reset)
+		r = restore_owners(q, f);
 	if (r == 0)
-		r = q->req->keep_driver ? adopt_orphans(q, f) : bind_all(q, q->req->reset, f);
+		r = q->req->keep_driver ? adopt_orphans(q, f) : bind_all(q, f);
 	if (r < 0)
 		return r;
 	if (q->req->reset)
@@ -287,9 +351,10 @@ int
 dev_nvme_prepare(const struct dev_env *env, const struct pbin_bdev_prepare_req *req,
 		 struct pbin_bdev_prepare_resp *resp, struct fault *f)
 {
-	struct request q = {.env = env, .req = req};
+	struct request q = {.env = env, .req = req, .resp = resp};
 	int            r = run(&q, resp, f);
 
+	pci_set_fini(&q.named);
 	pci_set_fini(&q.allow);
 	pci_set_fini(&q.block);
 	vec_fini(&q.drives);

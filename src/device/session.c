@@ -6,13 +6,13 @@
 #include <endian.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/ioctl.h>
 
 #include "common/str.h"
 #include "module.h"
 #include "sysfs.h"
 
 #define ADMIN_TIMEOUT_MS  120000
-#define FORMAT_TIMEOUT_MS (9 * 60 * 1000) /* below the time a caller waits for the helper */
 
 bool
 dev_has_user(const struct dev_env *env)
@@ -110,28 +110,28 @@ dev_identify(const struct dev_session *s, enum nvme_identify_cns cns, uint32_t n
 	return admin(s, &cmd);
 }
 
-int
-dev_smart_log(const struct dev_session *s, struct nvme_smart_log *ret)
+static int
+get_log(const struct dev_session *s, enum nvme_cmd_get_log_lid id, void *data, uint32_t len)
 {
 	struct nvme_passthru_cmd cmd = {.opcode   = nvme_admin_get_log_page,
 					.nsid     = NVME_NSID_ALL,
-					.addr     = (uint64_t)(uintptr_t)ret,
-					.data_len = sizeof(*ret),
-					.cdw10 = (sizeof(*ret) / 4 - 1) << 16 | NVME_LOG_LID_SMART};
+					.addr     = (uint64_t)(uintptr_t)data,
+					.data_len = len,
+					.cdw10    = (len / 4 - 1) << 16 | id};
 
 	return admin(s, &cmd);
 }
 
 int
-dev_format_nvm(const struct dev_session *s, uint32_t nsid, uint8_t flbas)
+dev_smart_log(const struct dev_session *s, struct nvme_smart_log *ret)
 {
-	/* format in bits 0-3, metadata in bit 4, as in flbas */
-	struct nvme_passthru_cmd cmd = {.opcode     = nvme_admin_format_nvm,
-					.nsid       = nsid,
-					.cdw10      = flbas & 0x1f,
-					.timeout_ms = FORMAT_TIMEOUT_MS};
+	return get_log(s, NVME_LOG_LID_SMART, ret, sizeof(*ret));
+}
 
-	return admin(s, &cmd);
+int
+dev_firmware_slot_log(const struct dev_session *s, struct nvme_firmware_slot *ret)
+{
+	return get_log(s, NVME_LOG_LID_FW_SLOT, ret, sizeof(*ret));
 }
 
 int
@@ -153,6 +153,32 @@ dev_firmware_commit(const struct dev_session *s, enum nvme_fw_commit_ca action)
 					.cdw10  = (uint32_t)action << 3};
 
 	return admin(s, &cmd);
+}
+
+int
+dev_controller_reset(const struct dev_drive *d, struct dev_session *s)
+{
+	const struct dev_user_ops *user = s->user;
+	int                        r;
+
+	if (user == NULL)
+		return ioctl(s->fd, NVME_IOCTL_RESET, NULL) == 0 ? 0 : -errno;
+	dev_session_close(s);
+	r = user->open(d, &s->ctrl, NULL); /* attaching disables and enables the controller */
+	if (r == 0)
+		s->user = user;
+	return r;
+}
+
+uint64_t
+dev_namespace_bytes(const struct nvme_id_ns *ns)
+{
+	uint64_t blocks = le64toh(ns->nsze);
+	uint8_t  format, shift;
+
+	nvme_id_ns_flbas_to_lbaf_inuse(ns->flbas, &format);
+	shift = ns->lbaf[format].ds;
+	return shift < 63 && blocks <= (uint64_t)INT64_MAX >> shift ? blocks << shift : 0;
 }
 
 const char *

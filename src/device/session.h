@@ -54,10 +54,14 @@ void dev_session_close(struct dev_session *s);
 int dev_identify(const struct dev_session *s, enum nvme_identify_cns cns, uint32_t nsid,
 		 void *data);
 int dev_smart_log(const struct dev_session *s, struct nvme_smart_log *ret);
-/* Format NVM in the block format that the namespace has (flbas of its identity), without secure erase. */
-int dev_format_nvm(const struct dev_session *s, uint32_t nsid, uint8_t flbas);
+int dev_firmware_slot_log(const struct dev_session *s, struct nvme_firmware_slot *ret);
 int dev_firmware_download(const struct dev_session *s, size_t at, void *data, size_t len);
 int dev_firmware_commit(const struct dev_session *s, enum nvme_fw_commit_ca action);
+/* Resets the controller. The session may be closed after a failure. */
+int dev_controller_reset(const struct dev_drive *d, struct dev_session *s);
+
+/* The size of a namespace in its current block format; 0 when the drive reports nonsense. */
+uint64_t dev_namespace_bytes(const struct nvme_id_ns *ns);
 
 /* A result as text. */
 const char *dev_result_text(int result);

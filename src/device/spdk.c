@@ -154,7 +154,7 @@ owner(const struct dev_drive *d)
 {
 	struct flock           l    = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
 	_cleanup_(freep) char *path = str_format("/var/tmp/spdk_pci_lock_%s", d->text);
-	_cleanup_(closep) int  fd   = path ? open(path, O_RDWR | O_CLOEXEC) : -EBADF;
+	_cleanup_(closep) int  fd   = path ? open(path, O_RDWR | O_NOFOLLOW | O_CLOEXEC) : -EBADF;
 
 	return fd >= 0 && fcntl(fd, F_GETLK, &l) == 0 && l.l_type != F_UNLCK ? l.l_pid : 0;
 }

@@ -8,6 +8,12 @@
 
 #define SYSFS_PATH_MAX 512
 
+static inline const char *
+dev_root(const struct dev_env *env)
+{
+	return env ? env->root : NULL;
+}
+
 /* printf of a path below the root; a path that is too long is cut, and then does not exist. */
 char *dev_sysfs_path(const struct dev_env *env, char buf[SYSFS_PATH_MAX], const char *fmt, ...)
     _printf_(3, 4);

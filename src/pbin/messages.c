@@ -7,6 +7,8 @@
 
 #include "common/util.h"
 
+#include "common/str.h"
+
 #define FIELD(type_, struct_, member, name_)                                                       \
 	{                                                                                          \
 		.name = name_, .type = type_, .offset = offsetof(struct struct_, member)           \
@@ -198,6 +200,7 @@ static const struct pbin_field bdev_prepare_resp_fields[] = {
     FIELD(PBIN_INT, pbin_bdev_prepare_resp, hugepages_removed, "NrHugepagesRemoved"),
     FIELD(PBIN_TEXTS, pbin_bdev_prepare_resp, lockfiles_removed, "LockfilesRemoved"),
     FIELD(PBIN_BOOL, pbin_bdev_prepare_resp, vmd_prepared, "VMDPrepared"),
+    FIELD(PBIN_TEXTS, pbin_bdev_prepare_resp, skipped, "Skipped"),
 };
 const struct pbin_message PBIN_BDEV_PREPARE_RESP =
     MESSAGE(pbin_bdev_prepare_resp, "answer to an NVMe prepare", bdev_prepare_resp_fields);
@@ -253,6 +256,7 @@ static const struct pbin_field bdev_scan_req_fields[] = {
     FIELD(PBIN_BOOL, pbin_bdev_scan_req, forwarded, "Forwarded"),
     FIELD(PBIN_TEXTS, pbin_bdev_scan_req, devices, "DeviceList"),
     FIELD(PBIN_BOOL, pbin_bdev_scan_req, vmd_enabled, "VMDEnabled"),
+    FIELD(PBIN_BOOL, pbin_bdev_scan_req, for_format, "ForFormat"),
 };
 const struct pbin_message PBIN_BDEV_SCAN_REQ =
     MESSAGE(pbin_bdev_scan_req, "NVMe scan request", bdev_scan_req_fields);
@@ -452,4 +456,10 @@ pbin_fault_get(const struct pbin_fault *e, struct fault *f)
 	fault_import(f, e->domain ? e->domain : "", (uint32_t)e->code,
 		     e->description ? e->description : "", e->reason ? e->reason : "",
 		     e->resolution ? e->resolution : "");
+}
+
+bool
+pbin_nvme_failed(const struct pbin_nvme_ctrlr *c)
+{
+	return str_eq(c->dev_state, "UNKNOWN") && !str_empty(c->info);
 }

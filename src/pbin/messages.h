@@ -206,6 +206,7 @@ struct pbin_bdev_prepare_resp {
 	int64_t hugepages_removed;
 	VEC(char *) lockfiles_removed;
 	bool vmd_prepared;
+	VEC(char *) skipped; /* ours: a sentence for each device that was left alone as in use */
 };
 
 struct pbin_nvme_health {
@@ -251,12 +252,16 @@ struct pbin_nvme_ctrlr {
 	char *led_state; /* "NA" */
 };
 
+/* Whether a drive could not be read. Its `info` then holds the error. */
+bool pbin_nvme_failed(const struct pbin_nvme_ctrlr *c);
+
 typedef VEC(struct pbin_nvme_ctrlr) pbin_nvme_ctrlrs;
 
 struct pbin_bdev_scan_req {
 	bool forwarded;
 	VEC(char *) devices; /* PCI addresses; none: all */
 	bool vmd_enabled;
+	bool for_format; /* ours: fail for a drive that a format would refuse */
 };
 
 struct pbin_bdev_scan_resp {

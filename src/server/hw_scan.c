@@ -303,7 +303,8 @@ fill_drive(struct srv_hw_scan *scan, const struct stor_host *h, const struct srv
 	ctl__nvme_controller__init(c);
 	c->pci_addr     = text(from->pci_addr);
 	c->socket_id    = (int32_t)from->socket_id;
-	c->dev_state    = CTL__NVME_DEV_STATE__NORMAL;
+	c->dev_state    = pbin_nvme_failed(from) ? CTL__NVME_DEV_STATE__UNKNOWN
+						 : CTL__NVME_DEV_STATE__NORMAL;
 	c->pci_dev_type = text(from->pci_type);
 	c->vendor_id    = text(from->vendor_id);
 	if (!req->basic) {
@@ -319,6 +320,31 @@ fill_drive(struct srv_hw_scan *scan, const struct stor_host *h, const struct srv
 	if (r == 0 && !req->basic && stor_drive_roles(h, from->pci_addr, &roles))
 		r = fill_tier(scan, roles, c);
 	return r;
+}
+
+/* A controller has no error field on the wire, so the errors of drives go into the state. */
+static int
+report_failed_drives(struct srv_hw_scan *scan, Ctl__ResponseState *state)
+{
+	_cleanup_(strbuf_fini) struct strbuf errors = STRBUF_INIT;
+	char                                *copy;
+
+	vec_foreach (&scan->drives.ctrlrs, c) {
+		if (pbin_nvme_failed(c))
+			strbuf_addf(&errors, "%s%s", errors.len > 0 ? "; " : "", c->info);
+	}
+	if (errors.len == 0)
+		return strbuf_error(&errors);
+	if (!str_empty(state->error))
+		strbuf_addf(&errors, "; %s", state->error);
+	if (scan->drives_err < 0)
+		strbuf_addf(&errors, "; %s", scan->drives_fault.description);
+	copy = keep(scan, errors.len + 1, 1);
+	if (copy == NULL)
+		return -ENOMEM;
+	state->status = CTL__RESPONSE_STATUS__CTL_ERR_NVME;
+	state->error  = memcpy(copy, errors.s, errors.len);
+	return 0;
 }
 
 int
@@ -344,5 +370,5 @@ srv_hw_scan_fill_nvme(struct srv_hw_scan *scan, const struct stor_host *h,
 		resp->ctrlrs   = list;
 		resp->n_ctrlrs = old + n;
 	}
-	return r;
+	return r < 0 ? r : report_failed_drives(scan, resp->state);
 }

@@ -10,12 +10,13 @@
 #include "pbin/pbin.h"
 #include "storage_private.h"
 
-/* There, and with a driver that lets the helper look at it. */
+/* There, not in use, and with a driver that lets the helper look at it. */
 static int
 nvme_check(const struct stor_host *h, const struct stor_tier *t, const char *device,
 	   struct fault *f)
 {
-	struct pbin_bdev_scan_req  req = {.forwarded = true, .vmd_enabled = h->prep.vmd_prepared};
+	struct pbin_bdev_scan_req  req = {
+	     .forwarded = true, .vmd_enabled = h->prep.vmd_prepared, .for_format = true};
 	struct pbin_bdev_scan_resp resp;
 	int                        r = vec_push(&req.devices, (char *)(uintptr_t)device);
 

@@ -185,8 +185,14 @@ prepare(const struct stor_host *h, const char *allow_list, bool *ret_vmd, struct
 	if (r < 0)
 		return r;
 	*ret_vmd = resp.vmd_prepared;
+	vec_foreach (&resp.skipped, why) {
+		if (r == 0)
+			r = fault_plain(f, -EBUSY, "%s", *why);
+		else
+			fault_wrap(f, "%s", *why);
+	}
 	pbin_fini(&PBIN_BDEV_PREPARE_RESP, &resp);
-	return 0;
+	return r;
 }
 
 void

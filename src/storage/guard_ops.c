@@ -143,11 +143,11 @@ guard_fs_probe(const struct stor_ops *o, const char *device, struct stor_fs_prob
 }
 
 static int
-guard_claim_check(const struct stor_ops *o, const char *device)
+guard_claim_check(const struct stor_ops *o, const char *device, struct fault *f)
 {
 	if (str_eq(device, guard_of(o)->device))
 		pbin_act_as_root();
-	return drop_root(o, sys->claim_check(sys, device));
+	return drop_root(o, sys->claim_check(sys, device, f));
 }
 
 /* The only program that the providers run is mkfs, on the request's device. */

@@ -199,6 +199,16 @@ check_filesystem(const struct stor_host *h, struct fault *f)
 	return 0;
 }
 
+static int
+check_unused(const struct stor_host *h, struct fault *f)
+{
+	int r = h->ops->claim_check(h->ops, h->meta_device, f);
+
+	if (r < 0)
+		fault_wrap(f, "control_metadata.device %s is in use", h->meta_device);
+	return r;
+}
+
 /* What must hold before a device is overwritten. */
 static int
 check_device_free(const struct stor_host *h, bool *ret_mounted, struct fault *f)
@@ -229,11 +239,7 @@ check_device_free(const struct stor_host *h, bool *ret_mounted, struct fault *f)
 	if (r != -ENOENT)
 		return r;
 	*ret_mounted = false;
-	r            = h->ops->claim_check(h->ops, h->meta_device);
-	if (r < 0)
-		return fault_plain(f, r, "control_metadata.device %s is in use: %s", h->meta_device,
-				   strerror(-r));
-	return 0;
+	return check_unused(h, f);
 }
 
 static int
@@ -292,8 +298,10 @@ make_filesystem(const struct stor_host *h, struct fault *f)
 	char                 why[512];
 	char                *argv[10];
 	size_t               n = 0;
-	int                  r;
+	int                  r = check_unused(h, f); /* mkfs takes its own exclusive hold */
 
+	if (r < 0)
+		return r;
 	/* a label somebody gave the device is kept; not being able to read one is no reason to stop
 	 */
 	(void)h->ops->fs_probe(h->ops, h->meta_device, &probe);

@@ -48,9 +48,10 @@ struct stor_ops {
 	int (*fs_info)(const struct stor_ops *o, const char *path, struct stor_fs_info *ret);
 	/* Reads only. */
 	int (*fs_probe)(const struct stor_ops *o, const char *device, struct stor_fs_probe *ret);
-	/* Opens a block device read-only and exclusively, and closes it: -EBUSY when something
-	 * holds it. */
-	int (*claim_check)(const struct stor_ops *o, const char *device);
+	/* The in-use check of blockdev/blockdev.h, without keeping the device open. */
+	int (*claim_check)(const struct stor_ops *o, const char *device, struct fault *f);
+	/* Runs that check and, holding the device, zeroes both of its ends. */
+	int (*erase)(const struct stor_ops *o, const char *device, struct fault *f);
 	/* Takes an exclusive lock on a directory, waiting for it; closing the descriptor gives it
 	 * up. */
 	int (*lock_dir)(const struct stor_ops *o, const char *path, int *ret_fd);

@@ -15,6 +15,7 @@
 #include <sys/statvfs.h>
 #include <sys/wait.h>
 
+#include "blockdev/blockdev.h"
 #include "common/fs.h"
 #include "common/str.h"
 #include "ops.h"
@@ -139,11 +140,23 @@ sys_fs_probe(const struct stor_ops *o, const char *device, struct stor_fs_probe 
 }
 
 static int
-sys_claim_check(const struct stor_ops *o, const char *device)
+sys_claim_check(const struct stor_ops *o, const char *device, struct fault *f)
 {
-	_cleanup_(closep) int fd = open(device, O_RDONLY | O_EXCL | O_CLOEXEC);
+	_cleanup_(closep) int fd = -EBADF;
 
-	return fd < 0 ? -errno : 0;
+	return blk_claim_path(device, BLK_PROTECT_VOLUMES, O_RDONLY, &fd, f);
+}
+
+static int
+sys_erase(const struct stor_ops *o, const char *device, struct fault *f)
+{
+	_cleanup_(closep) int fd = -EBADF;
+	int                   r  = blk_claim_path(device, BLK_PROTECT_VOLUMES, O_RDWR, &fd, f);
+
+	if (r < 0)
+		return r;
+	r = blk_zero_ends(fd);
+	return r < 0 ? fault_plain(f, r, "cannot write to %s: %s", device, strerror(-r)) : 0;
 }
 
 static int
@@ -372,6 +385,7 @@ const struct stor_ops stor_ops_system = {
     .fs_info     = sys_fs_info,
     .fs_probe    = sys_fs_probe,
     .claim_check = sys_claim_check,
+    .erase       = sys_erase,
     .lock_dir    = sys_lock_dir,
     .dir_empty   = sys_dir_empty,
     .mkdir       = sys_mkdir,

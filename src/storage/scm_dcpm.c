@@ -189,6 +189,8 @@ dcpm_plan(const struct stor_host *h, const struct stor_engine *e, const struct s
 		if (r == 0)
 			r = stor_plan_add(p, STOR_STEP_SCM_HELPER, e, NULL, e->scm_mount);
 	} else {
+		if (r == 0 && !s->mounted)
+			r = h->ops->claim_check(h->ops, e->scm_device, f);
 		if (r == 0 && s->mounted)
 			r = stor_plan_add(p, STOR_STEP_SCM_UNMOUNT, e, NULL, e->scm_mount);
 		for (size_t i = 0; r == 0 && i < ARRAY_SIZE(steps); i++)
@@ -225,8 +227,10 @@ stor_dcpm_mkfs(const struct stor_host *h, const struct stor_engine *e, struct fa
 	char  *argv[ARRAY_SIZE(options) + 2] = {0};
 	char   why[512]                      = "";
 	size_t n;
-	int    r;
+	int    r = h->ops->claim_check(h->ops, e->scm_device, f); /* mkfs takes its own hold */
 
+	if (r < 0)
+		return r;
 	for (n = 0; n < ARRAY_SIZE(options); n++)
 		argv[n] = (char *)(uintptr_t)options[n];
 	argv[n] = e->scm_device;

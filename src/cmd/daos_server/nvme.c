@@ -83,6 +83,7 @@ struct params {
 	char                    *block;
 	char                    *user;
 	bool                     disable_vfio;
+	bool                     own_helper; /* false: upstream's */
 	const char              *why_no_vmd; /* NULL: VMDs are used */
 	const struct cfg_server *cfg;
 };
@@ -265,6 +266,8 @@ prepare_request(const struct pbin_bdev_prepare_req *req, bool *ret_vmd, struct c
 		return r;
 	if (ret_vmd != NULL)
 		*ret_vmd = resp.vmd_prepared;
+	vec_foreach (&resp.skipped, why)
+		log_notice("%s", *why);
 	pbin_fini(&PBIN_BDEV_PREPARE_RESP, &resp);
 	return 0;
 }
@@ -343,9 +346,10 @@ do_reset(const struct params *p, struct cli_error *e)
 	clean(p);
 	r = prepare_request(&req, &vmd, e);
 	if (r == 0 && vmd) { /* drives that were behind a VMD may be left without a driver */
-		req.allow_list = req.block_list = TEXT("");
-		req.enable_vmd                  = false;
-		r                               = prepare_request(&req, NULL, e);
+		if (!p->own_helper) /* it finds them only without a list */
+			req.allow_list = TEXT("");
+		req.enable_vmd = false;
+		r              = prepare_request(&req, NULL, e);
 	}
 	if (r < 0)
 		cli_error_wrap(e, "nvme reset backend");
@@ -369,7 +373,7 @@ tell_absent(const struct params *p)
 	pci_set_fini(&set);
 }
 
-/* Named drives that were not taken from the kernel. */
+/* Named drives that were not taken from the kernel; upstream's helper does not report them. */
 static void
 tell_kept(const struct params *p)
 {
@@ -391,17 +395,20 @@ tell_kept(const struct params *p)
 static int
 run(const struct ds_nvme_args *a, bool reset, struct cli_error *e)
 {
-	struct cfg_server *cfg = NULL;
-	struct params      p   = {0};
-	int                r   = ds_storage_begin(&a->storage, NULL, &cfg, e);
+	struct cfg_server    *cfg  = NULL;
+	struct params         p    = {0};
+	struct pbin_ping_resp ping = {0};
+	int                   r    = ds_storage_begin(&a->storage, &ping, &cfg, e);
 
 	if (r == 0)
 		r = params_init(&p, a, cfg, e);
+	p.own_helper = ping.kernel_nvme;
+	pbin_fini(&PBIN_PING_RESP, &ping);
 	if (r == 0)
 		tell_absent(&p);
 	if (r == 0)
 		r = reset ? do_reset(&p, e) : do_prepare(&p, a->hugepages, e);
-	if (r == 0 && !reset)
+	if (r == 0 && !reset && !p.own_helper)
 		tell_kept(&p);
 	params_fini(&p);
 	(void)cfg_server_free(cfg);
@@ -510,8 +517,8 @@ scan(const struct ds_nvme_args *a, const struct cfg_server *cfg, bool kernel,
 	return r;
 }
 
-int
-ds_find_drives(const struct ds_nvme_args *a, struct pbin_bdev_scan_resp *resp, struct cli_error *e)
+static int
+find_drives(const struct ds_nvme_args *a, struct pbin_bdev_scan_resp *resp, struct cli_error *e)
 {
 	struct cfg_server    *cfg  = NULL;
 	struct pbin_ping_resp ping = {0};
@@ -528,13 +535,43 @@ ds_find_drives(const struct ds_nvme_args *a, struct pbin_bdev_scan_resp *resp, s
 }
 
 int
+ds_find_drives(const struct ds_nvme_args *a, struct pbin_bdev_scan_resp *resp, struct cli_error *e)
+{
+	int r = find_drives(a, resp, e);
+
+	for (size_t i = r == 0 ? resp->ctrlrs.n : 0; i-- > 0;) {
+		if (!pbin_nvme_failed(&resp->ctrlrs.v[i]))
+			continue;
+		log_notice("a drive is left out: %s", resp->ctrlrs.v[i].info);
+		pbin_fini(&PBIN_NVME_CTRLR, &resp->ctrlrs.v[i]);
+		vec_remove(&resp->ctrlrs, i);
+	}
+	return r;
+}
+
+static int
+report_failed_drives(const struct pbin_bdev_scan_resp *resp, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf errors = STRBUF_INIT;
+
+	vec_foreach (&resp->ctrlrs, c) {
+		if (pbin_nvme_failed(c))
+			strbuf_addf(&errors, "%s%s", errors.len > 0 ? "; " : "", c->info);
+	}
+	return errors.len > 0 ? cli_error_set(e, -EIO, "%s", errors.s) : strbuf_error(&errors);
+}
+
+int
 ds_nvme_scan(struct cli_call *call, void *args, struct cli_error *e)
 {
 	struct pbin_bdev_scan_resp resp = {0};
-	int                        r    = ds_find_drives(args, &resp, e);
+	int                        r    = find_drives(args, &resp, e);
 
-	if (r == 0)
-		r = ds_print_drives(call, resp.ctrlrs.v, resp.ctrlrs.n);
+	if (r == 0) {
+		int failed = report_failed_drives(&resp, e);
+
+		r = ds_print_drives(call, resp.ctrlrs.v, resp.ctrlrs.n, failed ? e : NULL) ?: failed;
+	}
 	pbin_fini(&PBIN_BDEV_SCAN_RESP, &resp);
 	return r;
 }

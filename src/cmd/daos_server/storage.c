@@ -59,6 +59,7 @@ struct output {
 	void (*json)(struct cli_json *j, const struct daosctl_storage *s);
 	bool null_when_empty;
 	bool empty;
+	const struct cli_error *error;
 };
 
 static void
@@ -83,7 +84,7 @@ print(struct cli_call *call, const struct output *o, const char *after)
 	o->text(&o->s, &text);
 	strbuf_add(&text, after);
 	cli_print(call, strbuf_str(&text));
-	cli_print_envelope(call, write_array, o, NULL);
+	cli_print_envelope(call, write_array, o, o->error);
 	return strbuf_error(&text);
 }
 
@@ -167,7 +168,8 @@ fill_health(const struct pbin_nvme_health *h, struct daosctl_nvme_health *ret)
 }
 
 int
-ds_print_drives(struct cli_call *call, const struct pbin_nvme_ctrlr *v, size_t n)
+ds_print_drives(struct cli_call *call, const struct pbin_nvme_ctrlr *v, size_t n,
+		const struct cli_error *e)
 {
 	_cleanup_(freep) struct daosctl_nvme_device    *d      = calloc(n + 1, sizeof(*d));
 	_cleanup_(freep) struct daosctl_nvme_health    *health = calloc(n + 1, sizeof(*health));
@@ -210,5 +212,6 @@ ds_print_drives(struct cli_call *call, const struct pbin_nvme_ctrlr *v, size_t n
 	}
 	o.s.nvme_devices   = d;
 	o.s.n_nvme_devices = n;
+	o.error            = e;
 	return print(call, &o, "");
 }

@@ -58,4 +58,6 @@ int ds_find_drives(const struct ds_nvme_args *a, struct pbin_bdev_scan_resp *res
 int ds_print_namespaces(struct cli_call *call, const struct pbin_scm_namespace *v, size_t n,
 			const char *after);
 int ds_print_modules(struct cli_call *call, const struct pbin_scm_module *v, size_t n);
-int ds_print_drives(struct cli_call *call, const struct pbin_nvme_ctrlr *v, size_t n);
+/* `e` (may be NULL) goes into the JSON envelope beside the drives. */
+int ds_print_drives(struct cli_call *call, const struct pbin_nvme_ctrlr *v, size_t n,
+		    const struct cli_error *e);

@@ -1,1 +1,1 @@
-unit_tests = ['hugepages', 'ipmctl', 'module', 'nvme', 'pci', 'pmem_state', 'prepare', 'smbios', 'vmd']
+unit_tests = ['hugepages', 'in_use', 'ipmctl', 'module', 'nvme', 'pci', 'pmem', 'pmem_state', 'prepare', 'smbios', 'vmd']

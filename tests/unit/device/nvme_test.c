@@ -12,10 +12,11 @@
 #define TEXT(s) ((char *)(uintptr_t)(s))
 
 static struct {
-	bool            no_format;   /* the drive has no Format NVM */
+	bool            no_discard;  /* the drive refuses a discard */
+	uint8_t         fwug, afi;
 	unsigned        fail_opcode; /* this command ends with status fail_status */
 	unsigned        fail_status;
-	unsigned        formats, downloads, commits, discards;
+	unsigned        resets, downloads, commits, discards;
 	uint32_t        firmware_bytes;
 	pthread_mutex_t lock;
 } drive = {.lock = PTHREAD_MUTEX_INITIALIZER};
@@ -33,7 +34,8 @@ identify(const struct nvme_passthru_cmd *c)
 	switch (c->cdw10 & 0xff) {
 	case NVME_IDENTIFY_CNS_CTRL:
 		ctrl->vid  = htole16(0x8086);
-		ctrl->oacs = drive.no_format ? 0 : htole16(NVME_CTRL_OACS_FORMAT);
+		ctrl->oacs = htole16(NVME_CTRL_OACS_FORMAT);
+		ctrl->fwug = drive.fwug;
 		memcpy(ctrl->mn, "Fast Drive                              ", sizeof(ctrl->mn));
 		memcpy(ctrl->sn, "SN1                 ", sizeof(ctrl->sn));
 		memcpy(ctrl->fr, "1.0     ", sizeof(ctrl->fr));
@@ -44,8 +46,9 @@ identify(const struct nvme_passthru_cmd *c)
 	case NVME_IDENTIFY_CNS_NS:
 		assert_int_equal(c->nsid, 1);
 		ns->nsze       = htole64(NS_SIZE / 4096);
-		ns->flbas      = 2;
-		ns->lbaf[2].ds = 12;
+		ns->flbas      = 0x21; /* block format 17 */
+		ns->lbaf[1].ds = 9;
+		ns->lbaf[17].ds = 12;
 		break;
 	default:
 		fail_msg("identify with cns %u", c->cdw10 & 0xff);
@@ -64,6 +67,10 @@ admin(const struct nvme_passthru_cmd *c)
 	case nvme_admin_get_log_page: {
 		struct nvme_smart_log *log = (void *)(uintptr_t)c->addr;
 
+		if ((c->cdw10 & 0xff) == NVME_LOG_LID_FW_SLOT) {
+			((struct nvme_firmware_slot *)log)->afi = drive.afi;
+			break;
+		}
 		assert_int_equal(c->cdw10 & 0xff, NVME_LOG_LID_SMART);
 		memset(log, 0, sizeof(*log));
 		log->temperature[0]   = 0x2c; /* 300 K */
@@ -72,12 +79,6 @@ admin(const struct nvme_passthru_cmd *c)
 		log->critical_warning = NVME_SMART_CRIT_SPARE;
 		break;
 	}
-	case nvme_admin_format_nvm: /* in the block format it has, without secure erase */
-		assert_int_equal(c->nsid, 1);
-		assert_int_equal(c->cdw10 & 0xf, 2);
-		assert_int_equal(c->cdw10 >> 9 & 7, 0);
-		drive.formats++;
-		break;
 	case nvme_admin_fw_download:
 		assert_int_equal(c->cdw11 * 4, drive.firmware_bytes);
 		drive.firmware_bytes += (c->cdw10 + 1) * 4;
@@ -88,7 +89,7 @@ admin(const struct nvme_passthru_cmd *c)
 		drive.commits++;
 		break;
 	default:
-		fail_msg("command %#x", c->opcode);
+		return NVME_SC_INVALID_OPCODE;
 	}
 	return 0;
 }
@@ -107,13 +108,19 @@ ioctl(int fd, unsigned long request, ...)
 	switch (request) {
 	case NVME_IOCTL_ADMIN_CMD:
 	case NVME_IOCTL_ADMIN64_CMD:
-		r = admin(arg);
+		/* a controller whose file is not empty is broken */
+		r = lseek(fd, 0, SEEK_END) > 0 ? NVME_SC_INTERNAL : admin(arg);
+		break;
+	case NVME_IOCTL_RESET:
+		drive.resets++;
 		break;
 	case BLKGETSIZE64:
 		*(uint64_t *)arg = NS_SIZE;
 		break;
 	case BLKDISCARD:
 		drive.discards++;
+		errno = EIO;
+		r     = drive.no_discard ? -1 : 0;
 		break;
 	default:
 		errno = ENOTTY;
@@ -126,9 +133,10 @@ ioctl(int fd, unsigned long request, ...)
 static void
 reset_drive(void)
 {
-	drive.no_format   = false;
+	drive.no_discard  = false;
+	drive.fwug = drive.afi = 0;
 	drive.fail_opcode = drive.fail_status = 0;
-	drive.formats = drive.downloads = drive.commits = drive.discards = drive.firmware_bytes = 0;
+	drive.resets = drive.downloads = drive.commits = drive.discards = drive.firmware_bytes = 0;
 }
 
 /* ---- scan ---- */
@@ -232,18 +240,16 @@ drives_are_erased_as_they_allow(void **state)
 {
 	static const struct {
 		const char *what;
-		bool        no_format;
+		bool        no_discard;
 		unsigned    fail_opcode, fail_status;
 		const char *mounts;
-		unsigned    formats, discards;
+		unsigned    discards;
 		const char *error; /* NULL: erased */
 	} rows[] = {
-	    {"Format NVM", false, 0, 0, "", 1, 0, NULL},
-	    {"no Format NVM: discard", true, 0, 0, "", 0, 1, NULL},
-	    {"Format NVM fails", false, nvme_admin_format_nvm, NVME_SC_INTERNAL, "", 0, 0,
-	     "nternal"},
-	    {"mounted", false, 0, 0, "1 1 1:1 / /home rw - xfs /dev/nvme0n1 rw\n", 0, 0,
-	     "is mounted"},
+	    {"discard", false, 0, 0, "", 1, NULL},
+	    {"discard is refused", true, 0, 0, "", 1, NULL},
+	    {"broken", false, nvme_admin_identify, NVME_SC_INTERNAL, "", 0, "nternal"},
+	    {"mounted", false, 0, 0, "1 1 1:1 / /home rw - xfs /dev/nvme0n1 rw\n", 0, "is mounted"},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
@@ -253,7 +259,7 @@ drives_are_erased_as_they_allow(void **state)
 		struct machine               m;
 
 		reset_drive();
-		drive.no_format   = rows[i].no_format;
+		drive.no_discard  = rows[i].no_discard;
 		drive.fail_opcode = rows[i].fail_opcode;
 		drive.fail_status = rows[i].fail_status;
 		mac_init(&m);
@@ -271,7 +277,6 @@ drives_are_erased_as_they_allow(void **state)
 		    (resp.devices.v[0].error->code != 302 ||
 		     strstr(resp.devices.v[0].error->description, rows[i].error) == NULL))
 			fail_msg("%s: %s", rows[i].what, resp.devices.v[0].error->description);
-		assert_int_equal(drive.formats, rows[i].formats);
 		assert_int_equal(drive.discards, rows[i].discards);
 		assert_begins(&m, "/dev/nvme0n1",
 			      rows[i].error ? "superblock" : "\0\0\0\0\0\0\0\0\0");
@@ -365,6 +370,85 @@ firmware_goes_to_the_selected_drives(void **state)
 		pbin_fini(&PBIN_NVME_FIRMWARE_RESP, &resp);
 		mac_fini(&m);
 	}
+}
+
+static void
+firmware_is_activated_or_reported_as_staged(void **state)
+{
+	static const struct {
+		unsigned    commit_status;
+		uint8_t     fwug, afi;
+		const char *swaps;
+		unsigned    downloads, resets;
+		const char *error;
+	} rows[] = {
+	    {0, 0, 0x01, "", 64, 1, ""},
+	    {NVME_SC_FW_NEEDS_RESET, 32, 0x01, "", 2, 1, ""},
+	    {NVME_SC_FW_NEEDS_CONV_RESET, 0xff, 0x21, "", 64, 0, "conventional reset"},
+	    {NVME_SC_FW_NEEDS_SUBSYS_RESET, 48, 0x21, "", 2, 0, "subsystem reset"},
+	    {0, 32, 0x21, "", 2, 1, "did not activate"},
+	    {0, 32, 0x21, "/dev/nvme0n1p2 partition\n", 2, 0, "but nvme0n1p2 is used for swap"},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		struct pbin_nvme_firmware_resp resp = {0};
+		struct pbin_firmware_req       req  = {0};
+		struct machine                 m;
+
+		reset_drive();
+		drive.fail_opcode = rows[i].commit_status ? nvme_admin_fw_commit : 0;
+		drive.fail_status = NVME_SCT_CMD_SPECIFIC << 8 | rows[i].commit_status;
+		drive.fwug        = rows[i].fwug;
+		drive.afi         = rows[i].afi;
+		mac_init(&m);
+		mac_drive(&m, ADDR, 0);
+		mac_write(&m, "/proc/swaps", rows[i].swaps);
+		mac_write(&m, "/fw/new", "");
+		req.path = mac_path(&m, "/fw/new");
+		assert_int_equal(truncate(req.path, 256 * KIB), 0);
+		assert_int_equal(dev_nvme_firmware_update(&m.env, &req, &resp, NULL), 0);
+		assert_int_equal(drive.downloads, rows[i].downloads);
+		assert_int_equal(drive.resets, rows[i].resets);
+		assert_int_equal(str_empty(resp.results.v[0].error), str_empty(rows[i].error));
+		assert_non_null(strstr(resp.results.v[0].error, rows[i].error));
+		free(req.path);
+		pbin_fini(&PBIN_NVME_FIRMWARE_RESP, &resp);
+		mac_fini(&m);
+	}
+}
+
+static void
+a_broken_drive_does_not_hide_the_others(void **state)
+{
+	char                          *list[]  = {TEXT(ADDR), TEXT("0000:82:00.0")};
+	struct pbin_firmware_req       update  = {0};
+	struct pbin_nvme_firmware_resp updated = {0};
+	struct machine                 m;
+
+	reset_drive();
+	mac_init(&m);
+	mac_drive(&m, list[0], 0);
+	mac_drive(&m, list[1], 1);
+	mac_write(&m, "/dev/nvme0", "broken");
+	for (size_t named = 0; named <= 2; named += 2) {
+		struct pbin_bdev_scan_req  req  = {.devices = {.v = list, .n = named}};
+		struct pbin_bdev_scan_resp resp = {0};
+
+		assert_int_equal(dev_nvme_scan(&m.env, &req, &resp, NULL), 0);
+		assert_int_equal(resp.ctrlrs.n, 2);
+		assert_string_equal(resp.ctrlrs.v[0].dev_state, "UNKNOWN");
+		assert_non_null(strstr(resp.ctrlrs.v[0].info, ADDR " does not identify itself"));
+		assert_string_equal(resp.ctrlrs.v[1].model, "Fast Drive");
+		pbin_fini(&PBIN_BDEV_SCAN_RESP, &resp);
+	}
+	mac_write(&m, "/fw/new", "a new image!");
+	update.path = mac_path(&m, "/fw/new");
+	assert_int_equal(dev_nvme_firmware_update(&m.env, &update, &updated, NULL), 0);
+	assert_non_null(strstr(updated.results.v[0].error, "does not identify itself"));
+	assert_string_equal(updated.results.v[1].error, "");
+	free(update.path);
+	pbin_fini(&PBIN_NVME_FIRMWARE_RESP, &updated);
+	mac_fini(&m);
 }
 
 static void
@@ -518,11 +602,9 @@ static void
 spdk_erases_drives(void **state)
 {
 	static const struct {
-		bool        no_format;
 		int         open_error;
-		unsigned    formats;
 		const char *error;
-	} rows[] = {{false, 0, 1, NULL}, {true, 0, 0, NULL}, {false, -EBUSY, 0, "process 7"}};
+	} rows[] = {{0, NULL}, {-EBUSY, "process 7"}};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
 		char                        *list[] = {TEXT(USER_ADDR)};
@@ -531,12 +613,10 @@ spdk_erases_drives(void **state)
 		struct machine               m;
 
 		init_played(&m);
-		drive.no_format   = rows[i].no_format;
 		played.open_error = rows[i].open_error;
 		assert_int_equal(dev_nvme_format(&m.env, &tier, &resp, NULL), 0);
 		assert_int_equal(resp.devices.n, 1);
 		assert_int_equal(resp.devices.v[0].formatted, rows[i].error == NULL);
-		assert_int_equal(drive.formats, rows[i].formats);
 		assert_int_equal(played.n_zeroed, rows[i].error ? 0 : 2);
 		assert_int_equal(played.zeroed[1], rows[i].error ? 0 : NS_SIZE - MIB);
 		if (rows[i].error != NULL)
@@ -563,6 +643,8 @@ spdk_updates_firmware(void **state)
 	assert_int_equal(resp.results.n, 1);
 	assert_string_equal(resp.results.v[0].error, "");
 	assert_int_equal(drive.commits, 1);
+	assert_int_equal(played.opened, 3); /* to select it, to update it, to reset it */
+	assert_int_equal(played.closed, 3);
 	free(req.path);
 	pbin_fini(&PBIN_NVME_FIRMWARE_RESP, &resp);
 	mac_fini(&m);
@@ -577,6 +659,8 @@ main(void)
 	    cmocka_unit_test(what_cannot_be_scanned_is_named),
 	    cmocka_unit_test(drives_are_erased_as_they_allow),
 	    cmocka_unit_test(firmware_goes_to_the_selected_drives),
+	    cmocka_unit_test(firmware_is_activated_or_reported_as_staged),
+	    cmocka_unit_test(a_broken_drive_does_not_hide_the_others),
 	    cmocka_unit_test(a_query_leaves_out_what_is_absent),
 	    cmocka_unit_test(spdk_reaches_what_the_kernel_does_not),
 	    cmocka_unit_test(spdk_erases_drives),

@@ -1,4 +1,4 @@
-/* Drives on the bus: their names, and which of them the kernel uses. */
+/* Drives on the bus and their names. */
 #include "device/pci.h"
 #include "fixture.h"
 
@@ -43,44 +43,12 @@ a_drive_behind_a_vmd_has_its_address(void **state)
 	mac_fini(&m);
 }
 
-static void
-use_by_the_kernel_is_seen(void **state)
-{
-	static const struct {
-		const char *file, *text, *why;
-	} rows[] = {
-	    {"/proc/self/mountinfo", "30 1 259:1 / /mnt rw - xfs /dev/nvme0n1 rw\n", "mounted"},
-	    {"/proc/self/mountinfo", "30 1 259:1 / /mnt rw - xfs /dev/nvme0n1p2 rw\n", "mounted"},
-	    {"/proc/self/mountinfo", "30 1 259:1 / /mnt rw - xfs /dev/nvme0n12 rw\n", NULL},
-	    {"/proc/swaps", "Filename\n/dev/nvme0n1\tpartition\n", "swap"},
-	    {"/sys/class/block/nvme0n1/holders/md0/x", "", "part of another"},
-	    {"/proc/swaps", "", NULL},
-	};
-
-	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		struct machine m;
-		dev_drives     d;
-		char           why[128] = "";
-
-		mac_init(&m);
-		mac_drive(&m, "0000:81:00.0", 0);
-		mac_write(&m, rows[i].file, rows[i].text);
-		assert_int_equal(dev_drives_read(&m.env, &d), 0);
-		assert_int_equal(dev_drive_in_use(&m.env, &d.v[0], why, sizeof(why)),
-				 rows[i].why != NULL);
-		assert_non_null(strstr(why, rows[i].why ? rows[i].why : ""));
-		vec_fini(&d);
-		mac_fini(&m);
-	}
-}
-
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(drives_are_found_by_class),
 	    cmocka_unit_test(a_drive_behind_a_vmd_has_its_address),
-	    cmocka_unit_test(use_by_the_kernel_is_seen),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -63,9 +63,25 @@ states_follow_from_regions(void **state)
 static void
 namespaces_share_a_region_in_whole_pages(void **state)
 {
-	assert_int_equal(dev_pmem_namespace_size(100 * MIB, 1), 100 * MIB);
-	assert_int_equal(dev_pmem_namespace_size(100 * MIB + 5, 3), 32 * MIB);
-	assert_int_equal(dev_pmem_namespace_size(MIB, 1), 0);
+	static const struct {
+		uint64_t size, align;
+		unsigned ways, count;
+		uint64_t each;
+	} rows[] = {{100 * MIB, 0, 1, 1, 100 * MIB},
+		    {100 * MIB + 5, 0, 1, 3, 32 * MIB},
+		    {MIB, 0, 1, 1, 0},
+		    {512 * MIB, 16 * MIB, 1, 3, 160 * MIB},
+		    {1000 * MIB, 16 * MIB, 6, 3, 288 * MIB}};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		struct pmem_region r = {GOOD, .size = rows[i].size, .available = rows[i].size,
+					.align = rows[i].align, .ways = rows[i].ways};
+
+		assert_int_equal(dev_pmem_namespace_size(&r, rows[i].count), rows[i].each);
+		r.available -= rows[i].each * rows[i].count; /* the remainder stays unused */
+		assert_int_equal(dev_pmem_state(&r, 1).state, PBIN_SCM_NO_FREE_CAPACITY);
+		assert_int_equal(dev_pmem_namespace_size(&r, 1), 0);
+	}
 }
 
 static void

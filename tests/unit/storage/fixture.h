@@ -186,6 +186,12 @@ fix_fs_probe(const struct stor_ops *o, const char *device, struct stor_fs_probe 
 }
 
 static int
+fix_claim_check(const struct stor_ops *o, const char *device, struct fault *f)
+{
+	return strstr(device, "/pmem") != NULL ? 0 : stor_ops_system.claim_check(o, device, f);
+}
+
+static int
 fix_mkdir(const struct stor_ops *o, const char *path, mode_t mode)
 {
 	int r = fix_call(o, "mkdir", path);
@@ -381,7 +387,8 @@ fix_init(struct fix *x)
 	    .stat        = fix_stat,
 	    .fs_info     = fix_fs_info,
 	    .fs_probe    = fix_fs_probe,
-	    .claim_check = stor_ops_system.claim_check,
+	    .claim_check = fix_claim_check,
+	    .erase       = stor_ops_system.erase,
 	    .lock_dir    = stor_ops_system.lock_dir,
 	    .dir_empty   = stor_ops_system.dir_empty,
 	    .mkdir       = fix_mkdir,

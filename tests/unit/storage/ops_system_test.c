@@ -254,7 +254,15 @@ a_loop_device_serves_as_kdev(void **state)
 	}
 	e = fix_engine(&x, STOR_CLASS_DIR);
 	fix_tier(&x, e, STOR_CLASS_KDEV, dev.path, 0);
-	assert_all_well(&x, &plain_req);
+	{ /* a format clears the label of an engine */
+		_cleanup_(closep) int fd    = open(dev.path, O_RDWR | O_CLOEXEC);
+		char                  first = 'L';
+
+		assert_int_equal(pwrite(fd, &first, 1, 0), 1);
+		assert_all_well(&x, &plain_req);
+		assert_int_equal(pread(fd, &first, 1, 0), 1);
+		assert_int_equal(first, 0);
+	}
 
 	/* the same device with a file system mounted from it is refused */
 	at = fix_path(&x, "elsewhere");

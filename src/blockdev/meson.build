@@ -1,0 +1,6 @@
+room_sources = files(
+  'claim.c',
+  'erase.c',
+  'signature.c',
+  'users.c',
+)

@@ -1,0 +1,37 @@
+/*
+ * The in-use check (blockdev/blockdev.h) for whole NVMe drives and VMDs.
+ *
+ * Each function adds exclusive descriptors to a claim, or fails with a fault that names the user.
+ * The caller releases the claim after its action, and also after a failure.
+ */
+#pragma once
+
+#include "blockdev/blockdev.h"
+#include "pci.h"
+
+struct dev_claimed_block {
+	char name[64];
+	int  fd;
+};
+
+/* Starts zeroed, except for `writable`. */
+struct dev_claim {
+	bool writable;
+	VEC(struct dev_claimed_block) blocks;
+};
+
+int dev_claim_block(const struct dev_env *env, const char *name, enum blk_protect protect,
+		    struct dev_claim *c, struct fault *f);
+
+/* Claims all namespaces. A drive with a user-space driver has none: no process may have it. */
+int dev_claim_drive(const struct dev_env *env, const struct dev_drive *d, enum blk_protect protect,
+		    struct dev_claim *c, struct fault *f);
+
+/* Claims every disk behind a VMD. `named` holds the addresses that the administrator gave. */
+int dev_claim_vmd(const struct dev_env *env, const struct pci_addr *vmd,
+		  const struct pci_set *named, struct dev_claim *c, struct fault *f);
+
+void dev_claim_release(struct dev_claim *c);
+
+/* Whether a process holds SPDK's lock file of a PCI address. */
+bool dev_spdk_lock_held(const struct dev_env *env, const char *addr);
