@@ -235,6 +235,8 @@ op_new(struct srv_server *s, struct rpc_call *call, const Ctl__RanksReq *req, en
 		op->kind     = kind;
 		op->starting = true;
 		r            = find_rows(op, req->ranks, &f);
+		if (r == 0 && s->format != NULL && (kind == START || kind == RESET_FORMAT))
+			r = fault_plain(&f, -EBUSY, "a storage format is running on this host");
 		if (r == 0 && kind != PREP_SHUTDOWN)
 			r = har_watch_add(s->harness, state_changed, op, &op->watch);
 		if (r == 0)

@@ -133,6 +133,7 @@ srv_check_hardware(struct cfg_server *cfg, struct strbuf *out, size_t *ret_n)
 {
 	struct lacks    *l   = calloc(1, sizeof(*l));
 	struct hw_netifs ifs = {0};
+	struct srv_net   net = {0};
 	int              r   = l == NULL ? -ENOMEM : hw_netifs_read(NULL, &ifs);
 	struct fault     f   = FAULT_INIT;
 
@@ -141,6 +142,10 @@ srv_check_hardware(struct cfg_server *cfg, struct strbuf *out, size_t *ret_n)
 	f = (struct fault)FAULT_INIT;
 	if (r == 0 && srv_prepare_config(cfg, &ifs, true, &f) < 0)
 		*next(l) = f;
+	f = (struct fault)FAULT_INIT;
+	if (r == 0 && srv_net_init(&net, cfg, &ifs, &f) < 0)
+		*next(l) = f;
+	srv_net_fini(&net);
 	if (r == 0)
 		find_settings(cfg, l);
 	for (size_t i = 0; r == 0 && i < cfg->n_engines; i++)

@@ -377,7 +377,9 @@ pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found
 	} else if (found->list.n > 0) {
 		refuse_replacement(j, found);
 	} else if (found->unasked[0] != '\0') {
-		fault_plain(&f, -EIO, "query on pool failed: %s does not say its ranks",
+		fault_plain(&f, -EIO,
+			    "query on pool failed: %s does not say its ranks; exclude the old rank "
+			    "from the pool, then repeat the format with --replace",
 			    found->unasked);
 		join_fail(j, -EIO, &f);
 	} else if (take_turn(j) < 0) {

@@ -13,7 +13,8 @@ srv_pool_name_of(const char *uuid, const char *label)
 	if (str_empty(label))
 		(void)snprintf(name.s, sizeof(name.s), "%.36s", uuid);
 	else
-		(void)snprintf(name.s, sizeof(name.s), "%.36s (%.*s)", uuid, SYS_POOL_LABEL_MAX, label);
+		(void)snprintf(name.s, sizeof(name.s), "%.36s (%.*s)", uuid, SYS_POOL_LABEL_MAX,
+			       label);
 	return name;
 }
 

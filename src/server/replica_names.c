@@ -24,7 +24,7 @@ srv_ip_is_loopback(const char *ip)
 static struct in_addr
 address_of(const struct addrinfo *info)
 {
-	return ((const struct sockaddr_in *)(const void *)info->ai_addr)->sin_addr;
+	return ((const struct sockaddr_in *)info->ai_addr)->sin_addr;
 }
 
 /* Whether this server is known by the address. */
@@ -54,10 +54,11 @@ refuse(struct fault *f, const char *host, const char *ip, const char *why, const
 	int r = fault_set(f, FAULT_SERVER_CONFIG_BAD_MGMT_SVC_REPLICAS,
 			  "mgmt_svc_replicas: %s resolves to %s, %s %s", host, ip, why, detail);
 
-	fault_resolve(f,
-		      "in mgmt_svc_replicas of all servers, replace %s with the address at which the "
-		      "other hosts reach that replica, or correct the name in /etc/hosts or DNS",
-		      host);
+	fault_resolve(
+	    f,
+	    "in mgmt_svc_replicas of all servers, replace %s with the address at which the "
+	    "other hosts reach that replica, or correct the name in /etc/hosts or DNS",
+	    host);
 	return r;
 }
 
