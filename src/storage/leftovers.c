@@ -117,7 +117,7 @@ purge_dir(const struct stor_host *h, const char *dir, struct fault *f)
 int
 stor_leftovers_purge(const struct stor_host *h, const struct stor_engine *e, struct fault *f)
 {
-	_cleanup_(freep) char *dir = engine_dir(e);
+	_cleanup_(freep) char *dir    = engine_dir(e);
 	_cleanup_(freep) char *erased = erased_path(e);
 	int                    r;
 
