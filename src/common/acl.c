@@ -6,7 +6,6 @@
 
 #include <string.h>
 
-#include "common/fs.h"
 #include "common/str.h"
 
 #define N_FIELDS 4
@@ -57,25 +56,6 @@ acl_parse(const char *text, struct acl *ret)
 		if (r < 0)
 			return r;
 	}
-	*ret = acl;
-	acl  = (struct acl){0};
-	return 0;
-}
-
-int
-acl_read_file(const char *path, struct acl *ret, struct fault *f)
-{
-	_cleanup_(freep) char         *text = NULL;
-	_cleanup_(acl_fini) struct acl acl  = {0};
-	int                            r    = fs_read_file(path, ACL_FILE_MAX, &text, NULL);
-
-	if (r < 0)
-		return fault_plain(f, r, "opening ACL file: open %s: %s", path, strerror(-r));
-	r = acl_parse(text, &acl);
-	if (r < 0)
-		return r;
-	if (acl.entries.n == 0)
-		return fault_plain(f, -EINVAL, "ACL file '%s' contains no entries", path);
 	*ret = acl;
 	acl  = (struct acl){0};
 	return 0;
@@ -235,6 +215,11 @@ read_letters(const char *field, const char *letters, const char *what, unsigned 
 	for (; *field != '\0'; field++) {
 		const char *letter = strchr(letters, *field);
 
+		if (letter == NULL && strchr(field, '#') != NULL)
+			return fault_plain(f, -EINVAL, "a comment needs a line of its own");
+		if ((unsigned char)*field > 0x7F)
+			return fault_plain(f, -EINVAL, "the %s is no ASCII letter (valid: %s)",
+					   what, letters);
 		if (letter == NULL)
 			return fault_plain(f, -EINVAL, "'%c' is no %s of an ACE (valid: %s)",
 					   *field, what, letters);
@@ -302,7 +287,10 @@ ace_parse(const char *text, struct ace *ret, struct fault *f)
 	if (r == 0)
 		r = read_letters(fields[1], flag_letters, "flag", &ace.flags, f);
 	if (r == 0 && !acl_principal_is_valid(fields[2]))
-		r = fault_plain(f, -EINVAL, "invalid ACL principal \"%s\"", fields[2]);
+		r = fault_plain(f, -EINVAL,
+				"invalid ACL principal \"%s\": write NAME@ or NAME@DOMAIN, "
+				"at most %d bytes",
+				fields[2], ACL_PRINCIPAL_MAX);
 	if (r == 0)
 		r = read_letters(fields[3], perm_letters, "permission", &ace.perms, f);
 	if (r < 0)

@@ -14,6 +14,8 @@
 #define ACL_PRINCIPAL_MAX 255                      /* bytes of a principal */
 #define ACL_ENTRY_MAX     (ACL_PRINCIPAL_MAX + 64) /* bytes of an entry */
 #define ACL_FILE_MAX      (1024U * 1024U)          /* bytes of a file */
+#define ACL_BYTES_MAX     65536 /* of all entries, as ace_bytes() counts them */
+#define ACL_ENTRIES_MAX   1639  /* that fit: three special principals, and the shortest names */
 
 /* ---- lists ---- */
 
@@ -31,7 +33,7 @@ struct acl {
 int acl_parse(const char *text, struct acl *ret);
 /*
  * The list in a file. A file that cannot be read or holds no entry (-EINVAL) is a plain fault that
- * names it. Blocking.
+ * names it. So is a line that is not valid (-EBADMSG) and a list over the limit (-E2BIG). Blocking.
  */
 int  acl_read_file(const char *path, struct acl *ret, struct fault *f);
 void acl_fini(struct acl *acl);
@@ -100,3 +102,15 @@ int ace_parse(const char *text, struct ace *ret, struct fault *f);
 /* The canonical text: letters in a fixed order, each once. */
 char          *ace_format(const struct ace *ace);
 enum ace_class ace_class(const struct ace *ace);
+/* Size of an entry in the binary form that DAOS limits. */
+size_t ace_bytes(const struct ace *ace);
+/* Orders entries by principal; 0 for the same user or the same group. */
+int ace_compare(const struct ace *a, const struct ace *b);
+
+/* -E2BIG with a plain fault that names the limit. */
+int acl_check_size(size_t n, size_t bytes, struct fault *f);
+/*
+ * Checks size (-E2BIG), syntax and duplicates (-EINVAL). The fault names the entry, and its line
+ * unless `lines` is NULL. -ENOMEM.
+ */
+int acl_check(char *const *entries, const size_t *lines, size_t n, struct fault *f);

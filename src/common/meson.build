@@ -1,5 +1,7 @@
 room_sources = files(
   'acl.c',
+  'acl_check.c',
+  'acl_file.c',
   'crc.c',
   'der.c',
   'fault.c',

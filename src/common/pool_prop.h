@@ -59,6 +59,9 @@ int pool_prop_parse(const struct pool_prop *p, const char *text, struct pool_pro
  */
 char *pool_prop_text(const struct pool_prop *p, const struct pool_prop_value *value);
 
+/* -EINVAL with a plain fault when a new pool has too few fault domains for its rd_fac. */
+int pool_prop_check_rd_fac(uint64_t rd_fac, size_t n_domains, struct fault *f);
+
 struct pool_setting {
 	const struct pool_prop *prop;
 	struct pool_prop_value  value;

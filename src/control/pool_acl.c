@@ -1,9 +1,12 @@
 /*
- * Access control lists of pools. Entries travel as they were written: the engine reads them.
+ * Access control lists of pools. Entries are checked, and travel as they were written.
  */
 #include <daos_control/pool.h>
 
+#include "common/acl.h"
+#include "common/der.h"
 #include "control/control_private.h"
+#include "control/pool_wire.h"
 #include "mgmt/acl.pb-c.h"
 
 static int
@@ -61,12 +64,32 @@ daosctl_pool_get_acl(struct daosctl *c, const char *pool, struct daosctl_acl *re
 	return ask(c, "PoolGetACL", &m.base, ret, e);
 }
 
+int
+ctl_pool_check_acl(const char *const *entries, size_t n, struct daosctl_error *e)
+{
+	struct rpc_status status = RPC_STATUS_INIT;
+	struct fault      f      = FAULT_INIT;
+	int               r      = acl_check((char *const *)entries, NULL, n, &f);
+
+	if (r == 0)
+		return 0;
+	if (r == -ENOMEM)
+		return ctl_error_set(e, r, "out of memory");
+	rpc_status_from_daos_reason(&status, -DER_INVAL, f.description);
+	ctl_error_from_status(e, &status);
+	rpc_status_fini(&status);
+	return -EREMOTEIO;
+}
+
 static int
 modify(struct daosctl *c, const char *method, const char *pool, const char *const *entries,
        size_t n, struct daosctl_acl *ret, struct daosctl_error *e)
 {
 	Mgmt__ModifyACLReq m = MGMT__MODIFY_ACLREQ__INIT;
+	int                r = ctl_pool_check_acl(entries, n, e);
 
+	if (r != 0)
+		return r;
 	if (n == 0)
 		return ctl_error_set(e, -EINVAL, "no access control entries to send");
 	m.id        = ctl_readonly(pool);

@@ -265,7 +265,9 @@ fill_request(struct daosctl *c, struct draft *d, const struct daosctl_pool_creat
 		ctl_error_from_fault(e, &f);
 		return r;
 	}
-	r = fill_owner(d, req, e);
+	r = ctl_pool_check_acl(req->acl, req->n_acl, e);
+	if (r == 0)
+		r = fill_owner(d, req, e);
 	if (r == 0)
 		r = fill_properties(d, req, e);
 	if (r == 0)

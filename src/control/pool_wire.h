@@ -14,6 +14,9 @@
 /* A property as it is sent. Borrows the text of the setting. */
 void ctl_pool_setting_fill(const struct pool_setting *s, Mgmt__PoolProperty *m);
 
+/* Refuses an ACL that no engine would accept, as a server does: -EREMOTEIO with DER_INVAL. */
+int ctl_pool_check_acl(const char *const *entries, size_t n, struct daosctl_error *e);
+
 /* A copy of ranks. */
 const uint32_t *ctl_arena_ranks(struct ctl_arena *a, const uint32_t *v, size_t n);
 /* `Ready`, `TargetsExcluded`, `Unknown`: what an answer means. */

@@ -5,6 +5,7 @@
 
 #include <daos_control/pool.h>
 
+#include "common/acl.h"
 #include "common/names.h"
 #include "control/pool_size.h"
 #include "dmg.h"
@@ -72,6 +73,9 @@ struct dmg_acl_args {
 	const char   *file, *entry, *principal;
 	bool          force, verbose;
 };
+
+/* Invalid entries have the status DER_INVAL, as if an engine had refused them. */
+int dmg_read_acl_file(const char *path, struct acl *ret, struct cli_error *e);
 
 struct dmg_prop_args {
 	struct dmg_id pool;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/acl.h"
+#include "common/der.h"
 #include "pool.h"
 
 static void
@@ -119,6 +120,19 @@ dmg_pool_get_acl(struct cli_call *call, void *args, struct cli_error *e)
 
 /* ---- change ---- */
 
+int
+dmg_read_acl_file(const char *path, struct acl *ret, struct cli_error *e)
+{
+	struct fault f = FAULT_INIT;
+	int          r = acl_read_file(path, ret, &f);
+
+	if (r != 0)
+		(void)cli_error_from_fault(e, r, &f);
+	if (r == -EBADMSG || r == -E2BIG)
+		e->daos_status = -DER_INVAL;
+	return r;
+}
+
 /* Sends the entries of a file, or the one of the command line. */
 static int
 send_entries(struct cli_call *call, const struct dmg_acl_args *a,
@@ -127,15 +141,14 @@ send_entries(struct cli_call *call, const struct dmg_acl_args *a,
 	     const char *what, struct cli_error *e)
 {
 	struct acl           from  = {0};
-	struct fault         f     = FAULT_INIT;
 	bool                 one   = str_empty(a->file);
 	const char *const   *v     = &a->entry;
 	struct daosctl_error error = {0};
 	struct daosctl_acl   acl;
-	int                  r = one ? 0 : acl_read_file(a->file, &from, &f);
+	int                  r = one ? 0 : dmg_read_acl_file(a->file, &from, e);
 
 	if (r != 0)
-		return cli_error_from_fault(e, r, &f);
+		return r;
 	if (!one)
 		v = (const char *const *)from.entries.v;
 	r = send(dmg_control(call), a->pool.s, v, one ? 1 : from.entries.n, &acl, &error);

@@ -260,13 +260,12 @@ dmg_pool_create(struct cli_call *call, void *args, struct cli_error *e)
 		r = complete_owner(a->user, &user, &req.user, e);
 	if (r == 0)
 		r = complete_owner(a->group, &group, &req.group, e);
+	if (r == 0 && !str_empty(a->acl_file))
+		r = dmg_read_acl_file(a->acl_file, &acl, e);
 	if (r != 0)
 		return r;
-	if (!str_empty(a->acl_file))
-		r = acl_read_file(a->acl_file, &acl, &f);
 	a->size.ranks_given = !str_empty(a->ranks);
-	if (r == 0)
-		r = pool_size_request_make(&a->size, &size, &f);
+	r                   = pool_size_request_make(&a->size, &size, &f);
 	if (r != 0)
 		return cli_error_from_fault(e, r, &f);
 	announce(call, &size);

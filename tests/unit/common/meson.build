@@ -1,5 +1,6 @@
 unit_tests = [
   'acl',
+  'acl_file',
   'crc',
   'fault',
   'fault_codes',

@@ -1,0 +1,208 @@
+/*
+ * Reads an ACL file as editors save it: UTF-8, UTF-16 or UTF-32, with any line ending and with
+ * blanks around fields. Errors name the line.
+ */
+#include <iconv.h>
+#include <string.h>
+
+#include "common/acl.h"
+#include "common/fs.h"
+#include "common/str.h"
+
+#define UTF8_GROWTH 2 /* UTF-8 takes less than twice the bytes of UTF-16 */
+
+/* Besides ASCII: DOS end of file, no-break spaces, zero-width space, byte order mark. */
+static const char *const blanks[] = {" ",      "\t",     "\f",     "\v",    "\x1a",
+				     "\u00a0", "\u202f", "\u200b", "\ufeff"};
+
+/* A file starts with a byte order mark or an ASCII character. NULL: UTF-8. */
+static const char *
+wide_encoding(const char *data, size_t len)
+{
+	if (len < 4)
+		return NULL;
+	if (data[0] == 0 && data[1] == 0)
+		return "UTF-32BE";
+	if (data[2] == 0 && data[3] == 0)
+		return "UTF-32LE";
+	if (data[1] == 0 || str_starts(data, "\xff\xfe"))
+		return "UTF-16LE";
+	return data[0] == 0 || str_starts(data, "\xfe\xff") ? "UTF-16BE" : NULL;
+}
+
+/* On -EILSEQ, out holds the text before the invalid sequence. */
+static int
+to_utf8(const char *encoding, char *data, size_t len, struct strbuf *out)
+{
+	size_t                 space = len * UTF8_GROWTH + 1;
+	_cleanup_(freep) char *text  = calloc(1, space);
+	char                  *end   = text;
+	iconv_t                converter;
+	int                    r;
+
+	if (text == NULL)
+		return -ENOMEM;
+	converter = iconv_open("UTF-8", encoding);
+	if ((intptr_t)converter == -1)
+		return -EOPNOTSUPP;
+	r = iconv(converter, &data, &len, &end, &space) == (size_t)-1 ? -EILSEQ : 0;
+	iconv_close(converter);
+	strbuf_add_len(out, text, (size_t)(end - text));
+	return strbuf_error(out) < 0 ? -ENOMEM : r;
+}
+
+/* Like strsep() for LF, CRLF and CR. */
+static char *
+next_line(char **rest)
+{
+	char *line = *rest, *end = line != NULL ? strpbrk(line, "\r\n") : NULL;
+
+	*rest = NULL;
+	if (end != NULL) {
+		*rest = end + (str_starts(end, "\r\n") ? 2 : 1);
+		*end  = '\0';
+	}
+	return line;
+}
+
+static int
+decode(char *data, size_t len, struct strbuf *text, struct fault *f)
+{
+	const char *encoding = wide_encoding(data, len);
+	size_t      line     = 0;
+	int         r        = 0;
+
+	if (encoding != NULL)
+		r = to_utf8(encoding, data, len, text);
+	else
+		strbuf_add_len(text, data, len);
+	if (r == -ENOMEM || strbuf_error(text) < 0)
+		return -ENOMEM;
+	if (r == 0 && strlen(strbuf_str(text)) == text->len)
+		return 0;
+	for (char *rest = text->s; next_line(&rest) != NULL;)
+		line++;
+	return fault_plain(f, -EBADMSG,
+			   "line %zu: cannot be read as %s text; save the file as UTF-8",
+			   MAX(line, (size_t)1), encoding != NULL ? encoding : "UTF-8");
+}
+
+static size_t
+blank_len(const char *s)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(blanks); i++)
+		if (str_starts(s, blanks[i]))
+			return strlen(blanks[i]);
+	return 0;
+}
+
+static char *
+trim(char *s)
+{
+	char *end;
+
+	while (blank_len(s) > 0)
+		s += blank_len(s);
+	end = s;
+	for (char *p = s; *p != '\0';) {
+		if (blank_len(p) > 0)
+			p += blank_len(p);
+		else
+			end = ++p;
+	}
+	*end = '\0';
+	return s;
+}
+
+/* A name in another encoding, or with an invisible character, would match no user. */
+static int
+check_characters(char *entry, struct fault *f)
+{
+	_cleanup_(strbuf_fini) struct strbuf copy = STRBUF_INIT;
+	int                                  r    = to_utf8("UTF-8", entry, strlen(entry), &copy);
+
+	if (r == -EILSEQ)
+		return fault_plain(f, -EBADMSG, "the entry is not UTF-8; save the file as UTF-8");
+	for (const char *p = entry; *p != '\0'; p++)
+		if ((unsigned char)*p < ' ' || (*p != ' ' && blank_len(p) > 0))
+			return fault_plain(f, -EBADMSG,
+					   "remove the tab, no-break space or other invisible "
+					   "character after \"%.*s\"",
+					   (int)MIN(p - entry, (ptrdiff_t)ACL_ENTRY_MAX), entry);
+	return r;
+}
+
+static int
+add_line(struct acl *acl, char *line, struct fault *f)
+{
+	_cleanup_(strbuf_fini) struct strbuf entry = STRBUF_INIT;
+	int                                  r;
+
+	while (line != NULL) {
+		strbuf_add(&entry, trim(strsep(&line, ":")));
+		if (line != NULL)
+			strbuf_add_char(&entry, ':');
+	}
+	if (strbuf_error(&entry) < 0 || vec_reserve(&acl->entries, acl->entries.n + 1) < 0)
+		return -ENOMEM;
+	r = check_characters(entry.s, f);
+	if (r == 0)
+		acl->entries.v[acl->entries.n++] = strbuf_take(&entry);
+	return r;
+}
+
+static int
+parse_lines(char *text, struct acl *acl, struct fault *f)
+{
+	size_t lines[ACL_ENTRIES_MAX], n = 0;
+	int    r;
+
+	for (size_t number = 1; text != NULL; number++) {
+		char *line = trim(next_line(&text));
+
+		if (*line == '\0' || *line == '#')
+			continue;
+		if (n++ >= ACL_ENTRIES_MAX) /* the rest is only counted */
+			continue;
+		lines[n - 1] = number;
+		r            = add_line(acl, line, f);
+		if (r < 0) {
+			fault_wrap(f, "line %zu", number);
+			return r;
+		}
+	}
+	r = acl_check_size(n, 0, f);
+	if (r == 0 && n > 0)
+		r = acl_check(acl->entries.v, lines, n, f);
+	return r == -EINVAL ? -EBADMSG : r;
+}
+
+int
+acl_read_file(const char *path, struct acl *ret, struct fault *f)
+{
+	_cleanup_(freep) char               *data = NULL;
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	_cleanup_(acl_fini) struct acl       acl  = {0};
+	size_t                               len  = 0;
+	int r = fs_read_file(path, (size_t)ACL_FILE_MAX, &data, &len);
+
+	if (r == -EFBIG)
+		return fault_plain(f, r,
+				   "ACL file %s exceeds the limit of %u bytes; an ACL holds %d "
+				   "bytes (at most %d entries)",
+				   path, ACL_FILE_MAX, ACL_BYTES_MAX, ACL_ENTRIES_MAX);
+	if (r < 0)
+		return fault_plain(f, r, "opening ACL file: open %s: %s", path, strerror(-r));
+	r = decode(data, len, &text, f);
+	if (r == 0)
+		r = parse_lines(text.s, &acl, f);
+	if (r < 0) {
+		fault_wrap(f, "%s", path);
+		return r;
+	}
+	if (acl.entries.n == 0)
+		return fault_plain(f, -EINVAL, "ACL file '%s' contains no entries", path);
+	*ret = acl;
+	acl  = (struct acl){0};
+	return 0;
+}
