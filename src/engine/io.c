@@ -22,6 +22,7 @@ struct io {
 	struct fab_request *req;
 	Eng__IoReq         *msg; /* holds what the store reads from */
 	struct store_at     at;
+	bool                values_lost; /* see struct eng_grant */
 };
 
 static void
@@ -54,9 +55,24 @@ status_of(int err)
 	}
 }
 
-static void
-finish(struct io *io, const Eng__IoResp *resp)
+/* Whether what the store did not find may have existed. */
+static bool
+may_be_lost(const struct io *io)
 {
+	bool by_key = io->msg->op == ENG__IO_OP__IO_GET || io->msg->op == ENG__IO_OP__IO_DELETE;
+
+	if (by_key && io->values_lost)
+		return true;
+	/* The store may be closing while the engine stops. */
+	return io->e->state < ENG_STATE_STOPPING && !eng_has_shards(io->e, &io->at.pool);
+}
+
+static void
+finish(struct io *io, Eng__IoResp *resp)
+{
+	if (resp->status == -DER_NONEXIST && may_be_lost(io))
+		resp->status = -DER_DATA_LOSS;
+	resp->incomplete = io->values_lost && io->msg->op == ENG__IO_OP__IO_LIST;
 	reply(io->req, resp);
 	eng__io_req__free_unpacked(io->msg, NULL);
 	io->e->io_under_way--;
@@ -179,6 +195,7 @@ checked(int32_t status, const struct eng_grant *g, void *arg)
 		finish_status(io, status);
 		return;
 	}
+	io->values_lost = g->values_lost;
 	io->at.cont = g->cont;
 	r           = start(io);
 	if (r < 0)

@@ -40,6 +40,26 @@ set_props(const struct ps_state *s, struct ps_edit *e, void *arg)
 		   : ps_rule_set_props(s, e, v, m->n_properties);
 }
 
+static void
+props_set(struct eng_pool_call *c)
+{
+	const Mgmt__PoolSetPropReq *m = MSG(c, Mgmt__PoolSetPropReq);
+	struct eng_replica         *r = eng_replica_leading(c->e, c->pool.s);
+	uint32_t                    ranks[PS_REPLICAS_MAX];
+
+	eng_notes_warn_props(&c->notes, m->properties, m->n_properties);
+	for (size_t i = 0; r != NULL && i < m->n_properties; i++) {
+		if (m->properties[i]->number != PS_PROP_SVC_RF)
+			continue;
+		if (ps_replicas_of_factor((uint32_t)m->properties[i]->numval) <
+		    eng_replica_ranks(r, ranks))
+			eng_notes_warn(&c->notes, "lowering property svc_rf has no effect on existing "
+						  "replicas: the embedded engine keeps them");
+		eng_replica_heal(r); /* adds replicas for a higher value */
+	}
+	eng_pool_reply_status(c, 0);
+}
+
 /* `[0-2]`, with brackets also around a single rank. */
 static char *
 replica_list(const struct eng_replica *r)
@@ -112,6 +132,10 @@ get_props(struct eng_pool_call *c)
 			list[resp.n_properties++] = &props[i];
 		resp.status = MIN(got, 0);
 	}
+	/* A stored rd_fac must not read as redundancy. */
+	for (size_t i = 0; i < resp.n_properties; i++)
+		if (list[i]->number == PS_PROP_RD_FAC)
+			eng_notes_warn_props(&c->notes, &list[i], 1);
 	resp.properties = list;
 	if (resp.status < 0)
 		resp.n_properties = 0;
@@ -221,12 +245,17 @@ evicted(struct eng_pool_call *c)
 static int32_t
 exclude(const struct ps_state *s, struct ps_edit *e, void *arg)
 {
-	const struct eng_pool_call *c = arg;
+	struct eng_pool_call       *c = arg;
+	char                        holders[PS_HOLDERS_TEXT_MAX];
 	const Mgmt__PoolExcludeReq *m = MSG(c, Mgmt__PoolExcludeReq);
 	struct ps_selection sel = {.rank = m->rank, .targets = m->target_idx, .n = m->n_target_idx};
 
-	return ps_rule_change_map(s, e, PS_MAP_EXCLUDE, &sel,
-				  m->force ? SIZE_MAX : c->e->env.pool_rf, false);
+	if (ps_holds_values(s, &sel, holders))
+		eng_notes_warn(&c->notes,
+			       "values of %s on rank %u are unavailable until it is reintegrated: "
+			       "the embedded engine keeps one copy of each value",
+			       holders, m->rank);
+	return ps_rule_exclude(s, e, &sel, c->e->env.pool_rf, m->force);
 }
 
 static int32_t
@@ -235,7 +264,23 @@ drain(const struct ps_state *s, struct ps_edit *e, void *arg)
 	const Mgmt__PoolDrainReq *m = MSG(arg, Mgmt__PoolDrainReq);
 	struct ps_selection sel = {.rank = m->rank, .targets = m->target_idx, .n = m->n_target_idx};
 
-	return ps_rule_change_map(s, e, PS_MAP_DRAIN, &sel, 0, false);
+	return ps_rule_drain(s, e, &sel);
+}
+
+/* A drain leaves the service's replicas where they are. */
+static void
+drained(struct eng_pool_call *c)
+{
+	const struct eng_replica *r    = eng_replica_leading(c->e, c->pool.s);
+	uint32_t                  rank = MSG(c, Mgmt__PoolDrainReq)->rank, ranks[PS_REPLICAS_MAX];
+	size_t                    n    = r != NULL ? eng_replica_ranks(r, ranks) : 0;
+
+	if (n > 0 && rank_is_among(rank, ranks, n))
+		eng_notes_warn(&c->notes,
+			       "rank %u keeps its replica of the service of pool %s; the pool "
+			       "needs %zu of its %zu replicas running",
+			       rank, ps_svc_state(r->svc)->pool.props.label, n / 2 + 1, n);
+	eng_pool_reply_status(c, 0);
 }
 
 /* ---- containers ---- */
@@ -295,8 +340,10 @@ upgrade(struct eng_pool_call *c)
 static void
 rebuild(struct eng_pool_call *c)
 {
-	if (eng_pool_leader(c) != NULL)
-		eng_pool_reply_status(c, 0);
+	eng_pool_reply_status(c, fault_plain(&c->notes.why, -DER_NOTSUPPORTED,
+					     "the embedded engine keeps one copy of each value and "
+					     "has no rebuild; `dmg pool reintegrate` brings back the "
+					     "values of an excluded rank"));
 }
 
 /* What the system wants done by itself; -DER_INVAL: a word that is none. */
@@ -336,7 +383,7 @@ self_heal(struct eng_pool_call *c)
 }
 
 const struct eng_pool_method eng_pool_admin_methods[] = {
-    {DRPC_MGMT_POOL_SET_PROP, &mgmt__pool_set_prop_req__descriptor, NULL, set_props, NULL},
+    {DRPC_MGMT_POOL_SET_PROP, &mgmt__pool_set_prop_req__descriptor, NULL, set_props, props_set},
     {DRPC_MGMT_POOL_GET_PROP, &mgmt__pool_get_prop_req__descriptor, get_props, NULL, NULL},
     {DRPC_MGMT_POOL_GET_ACL, &mgmt__get_aclreq__descriptor, reply_acl, NULL, NULL},
     {DRPC_MGMT_POOL_OVERWRITE_ACL, &mgmt__modify_aclreq__descriptor, NULL, overwrite_acl,
@@ -345,7 +392,7 @@ const struct eng_pool_method eng_pool_admin_methods[] = {
     {DRPC_MGMT_POOL_DELETE_ACL, &mgmt__delete_aclreq__descriptor, NULL, delete_acl, reply_acl},
     {DRPC_MGMT_POOL_EVICT, &mgmt__pool_evict_req__descriptor, NULL, evict, evicted},
     {DRPC_MGMT_POOL_EXCLUDE, &mgmt__pool_exclude_req__descriptor, NULL, exclude, NULL},
-    {DRPC_MGMT_POOL_DRAIN, &mgmt__pool_drain_req__descriptor, NULL, drain, NULL},
+    {DRPC_MGMT_POOL_DRAIN, &mgmt__pool_drain_req__descriptor, NULL, drain, drained},
     {DRPC_MGMT_CONT_SET_OWNER, &mgmt__cont_set_owner_req__descriptor, NULL, set_cont_owner, NULL},
     {DRPC_MGMT_LIST_CONTAINERS, &mgmt__list_cont_req__descriptor, list_conts, NULL, NULL},
     {DRPC_MGMT_POOL_UPGRADE, &mgmt__pool_upgrade_req__descriptor, upgrade, NULL, NULL},

@@ -2,9 +2,11 @@
 #pragma once
 
 #include "common/der.h"
+#include "engine/pool_notes.h"
 #include "engine/pools.h"
 #include "engine/ranks.h"
 #include "mgmt/pool.pb-c.h"
+#include "poolsvc/placement.h"
 
 /* How long ranks are waited for; a rank that does not answer costs that. */
 #define ENG_RANKS_MS 3000
@@ -37,6 +39,7 @@ struct eng_pool_call {
 	struct uuid cont;
 	void       *extra; /* with free_extra */
 	void (*free_extra)(void *extra);
+	struct eng_notes notes; /* sent with the response */
 };
 
 /* The request, of a call or of a rule's argument. */
@@ -46,8 +49,8 @@ struct eng_pool_call {
  * The replica when it still leads; NULL: the call has been answered, the asker looks for the new leader. After every wait.
  */
 struct eng_replica *eng_pool_leader(struct eng_pool_call *c);
-/* Each answers and frees the call. */
-void eng_pool_reply(struct eng_pool_call *c, const ProtobufCMessage *resp);
+/* Each answers and frees the call, and any extension of the response. */
+void eng_pool_reply(struct eng_pool_call *c, ProtobufCMessage *resp);
 void eng_pool_reply_status(struct eng_pool_call *c, int32_t status);
 /* This cannot be done yet: the asker repeats it, for ENG_SEARCH_MS at most. */
 void eng_pool_ask_again(struct eng_pool_call *c);
@@ -56,7 +59,7 @@ void eng_pool_change(struct eng_pool_call *c, ps_judge_fn judge,
 		     void (*done)(struct eng_pool_call *c));
 /* Has all ranks of the pool forget which openings are good, as far as they can be reached, and goes on with done(). */
 void eng_pool_revoke(struct eng_pool_call *c, void (*done)(struct eng_pool_call *c));
-/* Has all ranks of the pool remove a container's data; no handle lets anybody write to it afterwards. As eng_ask_ranks(). */
+/* Has the ranks of a container remove its data; no handle lets anybody write to it afterwards. As eng_ask_ranks(). */
 int eng_remove_cont(struct eng_replica *r, const struct uuid *cont, eng_answers_cb cb, void *arg);
 /* With memory beside the storage (mem_ratio), tier 0 is as large as its part in memory. */
 void eng_pool_memory(uint64_t bytes[PS_TIERS], float mem_ratio);

@@ -174,14 +174,20 @@ eng_remove_cont(struct eng_replica *r, const struct uuid *cont, eng_answers_cb c
 	Eng__ShardReq              req   = ENG__SHARD_REQ__INIT;
 	char                      *ids[] = {(char *)cont->s};
 	size_t                     n;
-	_cleanup_(freep) uint32_t *ranks = eng_pool_ranks(ps_svc_state(r->svc), &n);
+	_cleanup_(freep) uint32_t *ranks = NULL;
+	const struct ps_state     *s     = ps_svc_state(r->svc);
+	const struct ps_cont      *found = ps_state_cont(s, cont->s, true);
+	_cleanup_(rank_set_fini) struct rank_set set = RANK_SET_INIT;
 
+	/* Not all ranks of the pool: a drained one may be gone for good. */
+	if ((found != NULL && ps_cont_ranks(&s->pool.map, found, &set) < 0) ||
+	    rank_set_array(&set, &ranks, &n) < 0)
+		return -ENOMEM;
 	req.op    = ENG__SHARD_OP__SHARD_CONT_DESTROY;
 	req.pool  = r->pool.s;
 	req.ids   = ids;
 	req.n_ids = 1;
-	return ranks != NULL ? eng_ask_ranks(r->e, ranks, n, &req, ENG_REMOVE_MS, cb, arg)
-			     : -ENOMEM;
+	return eng_ask_ranks(r->e, ranks, n, &req, ENG_REMOVE_MS, cb, arg);
 }
 
 static void
@@ -374,6 +380,10 @@ check_handle(struct eng_pool_call *c)
 	if (o == NULL) {
 		resp.status = -DER_NO_HDL;
 	} else {
+		const struct ps_cont *cont = ps_state_cont(ps_svc_state(r->svc), o->cont.s, true);
+
+		resp.lost_ranks   = cont->lost_ranks.v;
+		resp.n_lost_ranks = cont->lost_ranks.n;
 		resp.cont      = (char *)o->cont.s;
 		resp.may_write = (o->capabilities & PS_CAN_WRITE) != 0;
 	}

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/str.h"
+#include "embedded/pool_ext.h"
 #include "engine/elog.h"
 #include "engine/pool_call.h"
 
@@ -26,6 +27,7 @@ struct creation {
 	uint32_t             random;
 	int32_t              status;
 	uint64_t             begun_ms;
+	struct eng_notes     notes;
 };
 
 void
@@ -42,6 +44,7 @@ creation_free(struct creation *c)
 		mgmt__pool_create_req__free_unpacked(c->msg, NULL);
 	ps_places_fini(&c->places);
 	ps_pool_fini(&c->pool);
+	eng_notes_fini(&c->notes);
 	free(c->ranks);
 	free(c);
 }
@@ -49,15 +52,17 @@ creation_free(struct creation *c)
 /* ---- the end ---- */
 
 static void
-finish(struct creation *c, const Mgmt__PoolCreateResp *resp)
+finish(struct creation *c, Mgmt__PoolCreateResp *resp)
 {
 	if (resp->status == 0)
-		eng_log(mgmt, INFO, "pool %s: created on %zu ranks", c->pool.uuid.s,
-			c->places.list.n);
+		eng_log(mgmt, INFO, "pool %s: created on %zu ranks with label %s", c->pool.uuid.s,
+			c->places.list.n, c->pool.props.label);
 	else
-		eng_log(mgmt, ERROR, "pool %s: not created: %s", c->msg->uuid,
-			der_name(resp->status));
+		eng_log(mgmt, ERROR, "pool %s: not created: %s %s", c->msg->uuid,
+			der_name(resp->status), c->notes.why.description);
+	eng_notes_attach(&c->notes, &resp->base);
 	drpc_call_reply(c->call, &resp->base);
+	pool_ext_clear(&resp->base);
 	creation_free(c);
 }
 
@@ -151,6 +156,7 @@ looked(int32_t status, const void *body, size_t len, void *arg)
 	resp.n_tier_bytes = PS_TIERS;
 	resp.svc_reps     = c->replicas;
 	resp.n_svc_reps   = c->n_replicas;
+	eng_notes_warn_props(&c->notes, c->msg->properties, c->msg->n_properties);
 	finish(c, &resp);
 	free(resp.tgt_ranks);
 }
@@ -248,7 +254,7 @@ static void
 shards_made(const struct eng_answer *answers, size_t n, void *arg)
 {
 	struct creation           *c         = arg;
-	int32_t                    status    = eng_answers_status(answers, n);
+	int32_t                    status    = eng_notes_from_answers(&c->notes, answers, n);
 	_cleanup_(freep) uint32_t *n_targets = calloc(n + 1, sizeof(*n_targets));
 	bool                       existed   = false;
 
@@ -303,7 +309,8 @@ check_request(struct creation *c)
 							.n_acl       = m->n_acl,
 							.props       = props,
 							.n_props     = m->n_properties,
-							.n_replicas  = m->num_svc_reps};
+							.n_replicas  = m->num_svc_reps,
+							.why         = &c->notes.why};
 	int32_t                                r;
 
 	if (m->n_tier_bytes != PS_TIERS)

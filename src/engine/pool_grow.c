@@ -3,13 +3,16 @@
  * which ranks get shards (poolsvc/rules.h), so that those of a request that was broken off are found and removed, by this leader or
  * the next (pool_settle.c).
  */
+#include <stdio.h>
 #include <string.h>
 
+#include "embedded/pool_ext.h"
 #include "engine/elog.h"
 #include "engine/pool_call.h"
 
 #define MAKE_MS   120000 /* reserving space may have to write it */
-#define ANSWER_MS (MAKE_MS + 10000)
+#define PROBE_MS  20000
+#define ANSWER_MS (PROBE_MS + MAKE_MS + 10000)
 
 /* What a request knows beside its message. */
 struct growth {
@@ -21,6 +24,9 @@ struct growth {
 	size_t           n;
 	uint32_t        *ranks;
 	uint32_t        *n_targets;
+	struct rank_set  empty;       /* ranks that have no shards of the pool */
+	bool             accept_loss; /* of the values that such a rank held */
+	char             lost[PS_HOLDERS_TEXT_MAX]; /* whose values were given up; "": none */
 };
 
 /* However the request ended: what it has left, if anything, can go now. */
@@ -35,6 +41,7 @@ growth_free(void *extra)
 		eng_replica_heal(r);
 	}
 	ps_places_fini(&g->places);
+	rank_set_fini(&g->empty);
 	free(g->ranks);
 	free(g->n_targets);
 	free(g);
@@ -59,11 +66,22 @@ growth_new(struct eng_pool_call *c, size_t n)
 
 /* ---- the map ---- */
 
+/* A loss is recorded before empty shards are created, because they would hide it. */
 static int32_t
 begin(const struct ps_state *s, struct ps_edit *e, void *arg)
 {
-	const struct growth *g = ((struct eng_pool_call *)arg)->extra;
+	struct growth *g = ((struct eng_pool_call *)arg)->extra;
 
+	rank_set_foreach(&g->empty, rank)
+	{
+		struct ps_selection sel    = {.rank = (uint32_t)rank};
+		int32_t             status = ps_rule_record_loss(s, e, sel.rank, g->accept_loss);
+
+		if (status < 0)
+			return status;
+		if (!ps_holds_values(s, &sel, g->lost))
+			g->lost[0] = '\0';
+	}
 	return ps_rule_growth_begin(s, e, g->begun_ms, g->ranks, g->n);
 }
 
@@ -113,7 +131,7 @@ shards_made(const struct eng_answer *answers, size_t n, void *arg)
 {
 	struct eng_pool_call *c      = arg;
 	struct growth        *g      = c->extra;
-	int32_t               status = eng_answers_status(answers, n);
+	int32_t               status = eng_notes_from_answers(&c->notes, answers, n);
 
 	for (size_t i = 0; i < n && status == 0; i++)
 		g->n_targets[i] = answers[i].resp->target_count;
@@ -125,18 +143,90 @@ shards_made(const struct eng_answer *answers, size_t n, void *arg)
 		eng_pool_change(c, reintegrate, reintegrated);
 }
 
+/* Only a reintegration can accept a loss, and it has one rank. */
+static void
+report_loss(struct eng_pool_call *c, const struct growth *g)
+{
+	char text[PS_HOLDERS_TEXT_MAX + 128];
+
+	(void)snprintf(text, sizeof(text), "rank %u is reintegrated empty: its values of %s are lost",
+		       g->ranks[0], g->lost);
+	eng_log(mgmt, ERROR, "pool %s: %s", c->pool.s, text);
+	eng_notes_warn(&c->notes, "%s", text);
+	(void)eng_report_data_loss(c->e, c->pool.s, g->ranks[0], text); /* logged in any case */
+}
+
 static void
 make_shards(struct eng_pool_call *c)
 {
 	struct growth *g   = c->extra;
 	Eng__ShardReq  req = ENG__SHARD_REQ__INIT;
 
+	if (g->lost[0] != '\0')
+		report_loss(c, g);
 	req.op           = ENG__SHARD_OP__SHARD_CREATE;
 	req.begun_ms     = g->begun_ms;
 	req.pool         = c->pool.s;
 	req.tier_bytes   = g->tier_bytes;
 	req.n_tier_bytes = PS_TIERS;
 	if (eng_ask_ranks(c->e, g->ranks, g->n, &req, MAKE_MS, shards_made, c) < 0)
+		eng_pool_reply_status(c, -DER_NOMEM);
+}
+
+/* ---- ranks that return ---- */
+
+static int32_t
+check_returning(struct eng_pool_call *c, const struct ps_rank *rank, const struct eng_answer *a)
+{
+	struct growth *g = c->extra;
+
+	if (a->resp == NULL || (a->status != 0 && a->status != -DER_NONEXIST))
+		return eng_notes_from_answers(&c->notes, a, 1);
+	if (a->resp->target_count != rank->targets.n)
+		return fault_plain(&c->notes.why, -DER_INVAL,
+				   "rank %u has %u targets, but had %zu when it joined the pool; "
+				   "correct `targets` in its configuration",
+				   a->rank, a->resp->target_count, rank->targets.n);
+	return a->status == 0 ? 0 : der_from_errno(rank_set_add(&g->empty, a->rank));
+}
+
+static void
+shards_probed(const struct eng_answer *answers, size_t n, void *arg)
+{
+	struct eng_pool_call *c      = arg;
+	struct eng_replica   *r      = eng_pool_leader(c);
+	int32_t               status = 0;
+
+	if (r == NULL)
+		return;
+	for (size_t i = 0; i < n && status == 0; i++) {
+		const struct ps_rank *rank =
+		    ps_map_rank(&ps_svc_state(r->svc)->pool.map, answers[i].rank);
+
+		if (rank != NULL)
+			status = check_returning(c, rank, &answers[i]);
+	}
+	if (status < 0)
+		eng_pool_reply_status(c, status);
+	else
+		eng_pool_change(c, begin, make_shards);
+}
+
+/* Asks the ranks of the request that the pool already has whether their shards still exist. */
+static void
+probe_shards(struct eng_pool_call *c, const struct ps_map *map)
+{
+	const struct growth       *g     = c->extra;
+	_cleanup_(freep) uint32_t *known = calloc(g->n, sizeof(*known));
+	Eng__ShardReq              req   = ENG__SHARD_REQ__INIT;
+	size_t                     n     = 0;
+
+	for (size_t i = 0; known != NULL && i < g->n; i++)
+		if (ps_map_rank(map, g->ranks[i]) != NULL)
+			known[n++] = g->ranks[i];
+	req.op   = ENG__SHARD_OP__SHARD_QUERY;
+	req.pool = c->pool.s;
+	if (known == NULL || eng_ask_ranks(c->e, known, n, &req, PROBE_MS, shards_probed, c) < 0)
 		eng_pool_reply_status(c, -DER_NOMEM);
 }
 
@@ -182,7 +272,7 @@ grow(struct eng_pool_call *c, const uint64_t *tier_bytes, size_t n_tiers, float 
 		vec_foreach (&ps_svc_state(r->svc)->growing, other)
 			g->begun_ms = MAX(g->begun_ms, other->begun_ms + 1); /* it is a name, too */
 		r->growing_ms = g->begun_ms;
-		eng_pool_change(c, begin, make_shards);
+		probe_shards(c, &ps_svc_state(r->svc)->pool.map);
 	}
 }
 
@@ -214,13 +304,25 @@ static void
 serve_reintegrate(struct eng_pool_call *c)
 {
 	const Mgmt__PoolReintReq *m = MSG(c, Mgmt__PoolReintReq);
-	struct growth            *g = growth_new(c, 1);
+	const struct ps_selection sel = {
+	    .rank = m->rank, .targets = m->target_idx, .n = m->n_target_idx};
+	_cleanup_(pool_ext_freep) Embedded__PoolExtension *ext = NULL;
+	struct eng_replica                                *r   = eng_pool_leader(c);
+	struct growth                                     *g;
+	int32_t                                            status;
 
-	if (g == NULL) {
-		eng_pool_reply_status(c, -DER_NOMEM);
+	if (r == NULL)
+		return;
+	g      = growth_new(c, 1);
+	status = g == NULL ? -DER_NOMEM : der_from_errno(pool_ext_read(&m->base, &ext));
+	if (status == 0)
+		status = ps_selection_check(&ps_svc_state(r->svc)->pool.map, &sel, &c->notes.why);
+	if (status != 0) {
+		eng_pool_reply_status(c, status);
 		return;
 	}
-	g->ranks[0] = m->rank;
+	g->ranks[0]    = m->rank;
+	g->accept_loss = ext != NULL && ext->accept_data_loss;
 	grow(c, m->tier_bytes, m->n_tier_bytes, m->mem_ratio);
 }
 

@@ -29,7 +29,8 @@ static void
 remember(struct engine *e, const struct check *c, const struct eng_grant *g)
 {
 	struct eng_known_handle h = {
-	    .pool = c->pool, .handle = c->handle, .cont = g->cont, .may_write = g->may_write};
+	    .pool = c->pool, .handle = c->handle, .cont = g->cont, .may_write = g->may_write,
+	    .values_lost = g->values_lost};
 
 	/* Not when one was taken back meanwhile: it may have been this one. */
 	if (c->revocations != e->pools->revocations || find(e, h.pool.s, h.handle.s) != NULL)
@@ -55,6 +56,7 @@ checked(int32_t status, const void *body, size_t len, void *arg)
 		status = -DER_PROTO;
 	if (status == 0) {
 		g.may_write = resp->may_write;
+		g.values_lost = rank_is_among(c.e->group.rank, resp->lost_ranks, resp->n_lost_ranks);
 		remember(c.e, &c, &g);
 	}
 	if (resp != NULL)
@@ -91,7 +93,8 @@ eng_handle_check(struct engine *e, const char *pool, const char *handle, const u
 	int                            r = -ENOMEM;
 
 	if (h != NULL) {
-		g = (struct eng_grant){.cont = h->cont, .may_write = h->may_write};
+		g = (struct eng_grant){
+		    .cont = h->cont, .may_write = h->may_write, .values_lost = h->values_lost};
 		cb(0, &g, arg);
 		return;
 	}

@@ -6,6 +6,7 @@
 #include "common/str.h"
 #include "engine/elog.h"
 #include "engine/pool_call.h"
+#include "engine/pool_values.h"
 
 /* Bits of the request (wire-drpc.md §5). */
 enum query_bit {
@@ -126,15 +127,15 @@ reply_query(struct eng_pool_call *c, const struct eng_answer *answers, size_t n)
 	_cleanup_(freep) char   *enabled = NULL, *disabled = NULL, *dead = NULL;
 	const struct ps_map     *m;
 	uint64_t                 mask;
+	int                      affected = -ENOMEM;
 
 	if (r == NULL)
 		return;
 	m    = &ps_svc_state(r->svc)->pool.map;
 	mask = QUERY(c)->query_mask;
-	add_space(m, answers, n, &space);
+	add_space(m, answers, (mask & QUERY_SPACE) != 0 ? n : 0, &space);
 	fill_map(&ps_svc_state(r->svc)->pool, &resp);
 	rebuild.state    = MGMT__POOL_REBUILD_STATUS__STATE__IDLE;
-	rebuild.degraded = (mask & QUERY_REBUILD) != 0 && ps_map_count(m, IN(PS_TARGET_DOWN)) > 0;
 	resp.uuid        = c->pool.s;
 	resp.query_mask  = mask;
 	resp.rebuild     = &rebuild;
@@ -151,7 +152,10 @@ reply_query(struct eng_pool_call *c, const struct eng_answer *answers, size_t n)
 		resp.disabled_ranks = disabled = map_ranks_text(m, false);
 	if ((mask & QUERY_DEAD) != 0)
 		resp.dead_ranks = dead = dead_ranks_text(c->e, m);
-	if (resp.enabled_ranks == NULL || resp.disabled_ranks == NULL || resp.dead_ranks == NULL)
+	if (resp.enabled_ranks != NULL && resp.disabled_ranks != NULL && resp.dead_ranks != NULL)
+		affected = eng_values_attach(ps_svc_state(r->svc), answers, n, &resp);
+	rebuild.degraded = (mask & QUERY_REBUILD) != 0 && affected > 0;
+	if (affected < 0)
 		eng_pool_reply_status(c, -DER_NOMEM);
 	else
 		eng_pool_reply(c, &resp.base);
@@ -249,6 +253,20 @@ take_out_lost(struct eng_pool_call *c, const struct eng_answer *answers, size_t 
 /* ---- the pool ---- */
 
 static void
+warn_about_devices(struct eng_pool_call *c, const struct eng_answer *a)
+{
+	size_t n = 0;
+
+	for (size_t t = 0; a->status == 0 && t < a->resp->n_targets; t++)
+		n += a->resp->targets[t]->device_unavailable;
+	if (n > 0)
+		eng_notes_warn(&c->notes,
+			       "rank %u: the device of %zu of its targets is missing or faulty; "
+			       "see `dmg storage query list-devices`",
+			       a->rank, n);
+}
+
+static void
 space_known(const struct eng_answer *answers, size_t n, void *arg)
 {
 	struct eng_pool_call *c = arg;
@@ -259,10 +277,12 @@ space_known(const struct eng_answer *answers, size_t n, void *arg)
 		if (answers[i].status != 0)
 			eng_log(mgmt, INFO, "pool %s: space of rank %u is not known: %s", c->pool.s,
 				answers[i].rank, der_name(answers[i].status));
+	for (size_t i = 0; i < n; i++)
+		warn_about_devices(c, &answers[i]);
 	reply_query(c, answers, n);
 }
 
-/* Ranks with targets in use, that are not known to be dead. */
+/* Ranks with targets in use or with values, that are not known to be dead. */
 static uint32_t *
 serving_ranks(const struct engine *e, const struct ps_map *m, size_t *ret_n)
 {
@@ -273,7 +293,7 @@ serving_ranks(const struct engine *e, const struct ps_map *m, size_t *ret_n)
 		bool serves = false;
 
 		vec_foreach (&r->targets, t)
-			serves |= (IN(t->state) & SERVING) != 0;
+			serves |= (IN(t->state) & (SERVING | IN(PS_TARGET_DOWN))) != 0;
 		if (v != NULL && serves && !eng_rank_is_dead(e, r->rank))
 			v[(*ret_n)++] = r->rank;
 	}
@@ -300,7 +320,9 @@ query(struct eng_pool_call *c)
 
 	if (r == NULL)
 		return;
-	if ((QUERY(c)->query_mask & QUERY_SPACE) == 0) {
+	/* Health needs the ranks too, if there are values. */
+	if ((QUERY(c)->query_mask & QUERY_SPACE) == 0 &&
+	    ((QUERY(c)->query_mask & QUERY_REBUILD) == 0 || ps_svc_state(r->svc)->conts.n == 0)) {
 		reply_query(c, NULL, 0);
 		return;
 	}
@@ -330,7 +352,7 @@ fill_target(struct target_info *to, const struct ps_target *t, const Eng__Target
 		to->list[i] = &to->usage[i];
 		mgmt__storage_target_usage__init(&to->usage[i]);
 		to->usage[i].media_type = (Mgmt__StorageMediaType)i;
-		if (space == NULL || t->state != PS_TARGET_UP_IN)
+		if (space == NULL || !ps_target_serves(t))
 			continue;
 		to->usage[i].total = space->total[i];
 		to->usage[i].free  = space->free[i];
@@ -359,7 +381,10 @@ reply_targets(struct eng_pool_call *c, const Eng__ShardResp *space)
 		uint32_t t = TARGETS(c)->targets[i];
 
 		if (rank == NULL || t >= rank->targets.n) {
-			resp.status = -DER_NONEXIST;
+			struct ps_selection sel = {.rank = TARGETS(c)->rank, .targets = &t, .n = 1};
+
+			resp.status =
+			    ps_selection_check(&ps_svc_state(r->svc)->pool.map, &sel, &c->notes.why);
 			break;
 		}
 		fill_target(&infos[i], &rank->targets.v[t],
@@ -381,7 +406,7 @@ target_space_known(const struct eng_answer *answers, size_t n, void *arg)
 	if (take_out_lost(c, answers, n))
 		return;
 	if (answers[0].status != 0)
-		eng_pool_reply_status(c, answers[0].status);
+		eng_pool_reply_status(c, eng_notes_from_answers(&c->notes, answers, n));
 	else
 		reply_targets(c, answers[0].resp);
 }
@@ -399,7 +424,7 @@ query_targets(struct eng_pool_call *c)
 	for (size_t i = 0; rank != NULL && i < TARGETS(c)->n_targets; i++) {
 		uint32_t t = TARGETS(c)->targets[i];
 
-		in_use |= t < rank->targets.n && rank->targets.v[t].state == PS_TARGET_UP_IN;
+		in_use |= t < rank->targets.n && ps_target_serves(&rank->targets.v[t]);
 	}
 	if (in_use)
 		ask_space(c, &rank->rank, 1, target_space_known);

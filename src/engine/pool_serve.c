@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/str.h"
+#include "embedded/pool_ext.h"
 #include "engine/elog.h"
 #include "engine/opcodes.h"
 #include "engine/pool_call.h"
@@ -15,18 +16,23 @@ call_free(struct eng_pool_call *c)
 		protobuf_c_message_free_unpacked(c->msg, NULL);
 	if (c->extra != NULL)
 		c->free_extra(c->extra);
+	eng_notes_fini(&c->notes);
 	free(c);
 }
 
 void
-eng_pool_reply(struct eng_pool_call *c, const ProtobufCMessage *resp)
+eng_pool_reply(struct eng_pool_call *c, ProtobufCMessage *resp)
 {
-	size_t                 len = protobuf_c_message_get_packed_size(resp);
-	_cleanup_(freep) void *buf = malloc(len + 1);
+	size_t                 len;
+	_cleanup_(freep) void *buf = NULL;
 	int                    r;
 
+	eng_notes_attach(&c->notes, resp);
+	len = protobuf_c_message_get_packed_size(resp);
+	buf = malloc(len + 1);
 	if (buf != NULL)
 		(void)protobuf_c_message_pack(resp, buf); /* returns len */
+	pool_ext_clear(resp);
 	r = fab_request_reply(c->req, buf != NULL ? 0 : -DER_NOMEM, buf, buf != NULL ? len : 0);
 	if (r < 0)
 		eng_debug(mgmt, MGMT, "pool %s: answer not sent: %s", c->pool.s, strerror(-r));
@@ -102,6 +108,7 @@ judge(const struct ps_state *s, struct ps_edit *e, void *arg)
 {
 	const struct change *ch = arg;
 
+	e->why = &ch->c->notes.why;
 	return ch->judge(s, e, ch->c);
 }
 

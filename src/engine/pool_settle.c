@@ -131,17 +131,23 @@ find_growth(const struct eng_replica *r)
 	return NULL;
 }
 
-/* Its data may be on any rank of the pool. */
+static bool
+ranks_are_alive(const struct eng_replica *r, const struct ps_cont *c)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	bool alive = ps_cont_ranks(&ps_svc_state(r->svc)->pool.map, c, &ranks) == 0;
+
+	rank_set_foreach(&ranks, rank) alive = alive && !eng_rank_is_dead(r->e, (uint32_t)rank);
+	return alive;
+}
+
 static const struct ps_cont *
 find_cont(const struct eng_replica *r)
 {
 	const struct ps_state *state = ps_svc_state(r->svc);
 
-	vec_foreach (&state->pool.map.ranks, rank)
-		if (eng_rank_is_dead(r->e, rank->rank))
-			return NULL;
 	vec_foreach (&state->conts, c)
-		if (c->destroying)
+		if (c->destroying && ranks_are_alive(r, c))
 			return c;
 	return NULL;
 }

@@ -2,8 +2,10 @@
  * A rank's part of pools, as other engines ask for it: shards on every target, and replicas of services.
  */
 #include <string.h>
+#include <sys/statvfs.h>
 
 #include "common/der.h"
+#include "common/size.h"
 #include "common/str.h"
 #include "engine/elog.h"
 #include "engine/opcodes.h"
@@ -63,13 +65,51 @@ op_free(struct shard_op *op)
 	free(op);
 }
 
+static uint64_t
+device_free_bytes(struct engine *e)
+{
+	struct store_device_info info;
+	uint64_t                 bytes = 0;
+
+	vec_foreach (&e->devices.list, d)
+		if (store_device_info(e->store, &d->uuid, &info) == 0 && !info.faulty)
+			bytes += info.free_bytes;
+	return bytes;
+}
+
+/* Why shards could not be created, as far as the status leaves it open. */
+static void
+explain_create(const struct shard_op *op, struct strbuf *why)
+{
+	char           asked[SIZE_TEXT_MAX], left[SIZE_TEXT_MAX];
+	struct statvfs fs;
+
+	if (op->status == -DER_CSUM)
+		strbuf_addf(why, "a file in %s/%s is damaged (see the engine log); restore it, or "
+				 "replace the rank",
+			    op->e->opts.storage, op->pool.s);
+	if (op->status != -DER_NOSPACE || statvfs(op->e->opts.storage, &fs) < 0)
+		return;
+	strbuf_addf(why, "%s of SCM requested, %s free in %s (for all ranks on that file system)",
+		    size_format_si(op->msg->tier_bytes[0], asked),
+		    size_format_si((uint64_t)fs.f_bavail * fs.f_frsize, left), op->e->opts.storage);
+	if (op->msg->tier_bytes[1] > 0)
+		strbuf_addf(why, "; %s of NVMe requested, %s free (each target takes whole clusters)",
+			    size_format_si(op->msg->tier_bytes[1], asked),
+			    size_format_si(device_free_bytes(op->e), left));
+}
+
 static void
 reply_with_space(struct shard_op *op)
 {
 	unsigned           n    = op->e->opts.targets;
 	Eng__ShardResp     resp = ENG__SHARD_RESP__INIT;
 	Eng__TargetSpace **list = calloc(n, sizeof(*list));
+	_cleanup_(strbuf_fini) struct strbuf why = STRBUF_INIT;
 
+	if (op->msg->op == ENG__SHARD_OP__SHARD_CREATE)
+		explain_create(op, &why);
+	resp.reason       = (char *)strbuf_str(&why);
 	resp.status       = op->status;
 	resp.existed      = op->existed;
 	resp.target_count = n;
@@ -120,6 +160,10 @@ part_done(int err, void *arg)
 	struct part p = *(struct part *)arg;
 
 	free(arg);
+	if (err == -ENOENT && p.op->msg->op == ENG__SHARD_OP__SHARD_CONT_DESTROY)
+		err = 0; /* an emptied rank has nothing to remove */
+	if (err == -ENOENT && p.op->msg->op == ENG__SHARD_OP__SHARD_QUERY)
+		p.op->status = -DER_NONEXIST; /* the pool's leader reports it */
 	if (err < 0 && p.op->status == 0 && !p.op->undoing) {
 		p.op->status = der_from_errno(err);
 		eng_log(mgmt, ERROR, "pool %s, target %u: %s", p.op->pool.s, p.target,
@@ -150,6 +194,7 @@ space_known(int err, const struct store_space *space, void *arg)
 		b[0][1] = space->data_total_bytes;
 		b[1][0] = space->scm_free_bytes;
 		b[1][1] = space->data_free_bytes;
+		p->op->space[p->target].device_unavailable = space->device_unavailable;
 	}
 	part_done(err, arg);
 }
@@ -188,6 +233,15 @@ find_shards(struct engine *e, const struct uuid *pool, const Eng__ShardReq *m)
 
 	store_shards(e->store, match_shard, &s);
 	return s;
+}
+
+bool
+eng_has_shards(struct engine *e, const struct uuid *pool)
+{
+	struct search s = {.pool = pool};
+
+	store_shards(e->store, match_shard, &s);
+	return s.found;
 }
 
 /* ---- what is asked of each target ---- */
@@ -393,6 +447,7 @@ serve_op(struct shard_op *op)
 	}
 	switch (op->msg->op) {
 	case ENG__SHARD_OP__SHARD_CREATE:
+		eng_handles_forget(op->e, op->pool.s); /* a loss may have been recorded */
 		create(op);
 		return;
 	case ENG__SHARD_OP__SHARD_DESTROY:

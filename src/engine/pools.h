@@ -29,6 +29,7 @@ struct eng_known_handle {
 	struct uuid handle;
 	struct uuid cont;
 	bool        may_write;
+	bool        values_lost;
 };
 
 /*
@@ -142,6 +143,7 @@ void eng_links_free(struct engine *e);
 /* ---- pool_shards.c ---- */
 
 int eng_shards_serve(struct engine *e);
+bool eng_has_shards(struct engine *e, const struct uuid *pool);
 /* Answers a request about shards. */
 void eng_shard_reply(struct fab_request *req, int32_t status);
 
@@ -181,6 +183,7 @@ void eng_searches_cancel(struct engine *e);
 struct eng_grant {
 	struct uuid cont;
 	bool        may_write;
+	bool        values_lost; /* this rank has lost values of the container */
 };
 typedef void (*eng_grant_cb)(int32_t status, const struct eng_grant *g, void *arg);
 /*

@@ -38,21 +38,11 @@ ps_access_default(bool is_container, struct ps_access *ret)
 	static char *const pool[]      = {(char *)"A::OWNER@:rw", (char *)"A:G:GROUP@:rw"};
 	static char *const container[] = {(char *)"A::OWNER@:rwdtTaAo", (char *)"A:G:GROUP@:rwtT"};
 	struct ps_access   a           = {.owner = "NOBODY@", .owner_group = "NOBODY@"};
-	int32_t            r           = ps_access_replace(&a, is_container ? container : pool, 2);
+	int32_t            r           = ps_access_replace(&a, is_container ? container : pool, 2, NULL);
 
 	if (r == 0)
 		*ret = a;
 	return r;
-}
-
-/* Bytes of an entry in the binary form that DAOS limits. */
-static size_t
-entry_bytes(const struct ace *e)
-{
-	enum ace_class class = ace_class(e);
-	bool named           = class == ACE_CLASS_USER || class == ACE_CLASS_GROUP;
-
-	return 32 + (named ? (strlen(e->principal) + 1 + 7) / 8 * 8 : 0);
 }
 
 static struct ace *
@@ -64,92 +54,87 @@ find(const struct ps_access *a, enum ace_class class, const char *principal)
 	return NULL;
 }
 
-/* Behind the last of its class or a class before it. */
-static int32_t
-insert(struct ps_access *a, const struct ace *ace)
+static int
+compare_entries(const void *a, const void *b)
 {
-	size_t at = a->entries.n;
-
-	if (vec_reserve(&a->entries, a->entries.n + 1) < 0)
-		return -DER_NOMEM;
-	while (at > 0 && ace_class(&a->entries.v[at - 1]) > ace_class(ace))
-		at--;
-	memmove(&a->entries.v[at + 1], &a->entries.v[at], (a->entries.n - at) * sizeof(*ace));
-	a->entries.v[at] = *ace;
-	a->entries.n++;
-	return 0;
+	return ace_compare(*(const struct ace *const *)a, *(const struct ace *const *)b);
 }
 
-static int32_t
-check_size(const struct ps_access *a)
-{
-	size_t bytes = 0;
-
-	vec_foreach (&a->entries, e)
-		bytes += entry_bytes(e);
-	return bytes <= PS_ACL_BYTES_MAX ? 0 : -DER_INVAL;
-}
-
-/* Entries of a request on top of those in a. */
+/* Valid entries of a request: each replaces that of its principal, or is appended. */
 static int32_t
 add_entries(struct ps_access *a, char *const *entries, size_t n)
 {
-	struct ps_access given = {0};
-	int32_t          r     = n > 0 ? 0 : -DER_INVAL;
+	size_t                        had    = a->entries.n;
+	_cleanup_(freep) struct ace **sorted = calloc(had + 1, sizeof(*sorted));
 
-	for (size_t i = 0; i < n && r == 0; i++) {
-		struct ace  ace, *old;
-		struct ace *twice;
-
-		if (ace_parse(entries[i], &ace, NULL) < 0) {
-			r = -DER_INVAL;
-			break;
-		}
-		twice = find(&given, ace_class(&ace), ace.principal);
-		old   = find(a, ace_class(&ace), ace.principal);
-		if (twice != NULL)
-			r = -DER_INVAL;
-		else if (vec_push(&given.entries, ace) < 0)
-			r = -DER_NOMEM;
-		else if (old != NULL)
-			*old = ace;
-		else
-			r = insert(a, &ace);
-	}
-	ps_access_fini(&given);
-	return r == 0 ? check_size(a) : r;
-}
-
-static int32_t
-change(struct ps_access *a, bool keep, char *const *entries, size_t n)
-{
-	struct ps_access c;
-	int32_t          r;
-
-	if (ps_access_copy(a, &c) < 0)
+	if (sorted == NULL || vec_reserve(&a->entries, had + n) < 0)
 		return -DER_NOMEM;
-	if (!keep)
-		c.entries.n = 0;
-	r = add_entries(&c, entries, n);
-	if (r < 0) {
-		ps_access_fini(&c);
-		return r;
+	for (size_t i = 0; i < had; i++)
+		sorted[i] = &a->entries.v[i];
+	qsort(sorted, had, sizeof(*sorted), compare_entries);
+	for (size_t i = 0; i < n; i++) {
+		struct ace *ace = &a->entries.v[a->entries.n], **old;
+
+		(void)ace_parse(entries[i], ace, NULL); /* checked by the caller */
+		old = bsearch(&ace, sorted, had, sizeof(*sorted), compare_entries);
+		if (old != NULL)
+			**old = *ace;
+		else
+			a->entries.n++;
 	}
-	ps_access_fini(a);
-	*a = c;
 	return 0;
 }
 
-int32_t
-ps_access_replace(struct ps_access *a, char *const *entries, size_t n)
+/* Replaces the entries of a by those of `from`, ordered by class, if they fit. */
+static int32_t
+set_entries(struct ps_access *a, const struct ps_access *from, struct fault *why)
 {
-	return change(a, false, entries, n);
+	size_t bytes = 0;
+
+	vec_foreach (&from->entries, e)
+		bytes += ace_bytes(e);
+	if (acl_check_size(from->entries.n, bytes, why) < 0)
+		return -DER_INVAL;
+	if (vec_reserve(&a->entries, from->entries.n) < 0)
+		return -DER_NOMEM;
+	a->entries.n = 0;
+	for (enum ace_class class = 0; class < _ACE_CLASS_MAX; class++)
+		vec_foreach (&from->entries, e)
+			if (ace_class(e) == class)
+				a->entries.v[a->entries.n++] = *e;
+	return 0;
+}
+
+static int32_t
+change(struct ps_access *a, bool keep, char *const *entries, size_t n, struct fault *why)
+{
+	struct ps_access c = {0};
+	int32_t          r;
+
+	if (n == 0)
+		return fault_plain(why, -DER_INVAL, "an ACL needs at least one entry");
+	r = acl_check(entries, NULL, n, why);
+	if (r < 0)
+		return r == -ENOMEM ? -DER_NOMEM : -DER_INVAL;
+	if (keep && ps_access_copy(a, &c) < 0)
+		return -DER_NOMEM;
+	r = add_entries(&c, entries, n);
+	if (r == 0)
+		r = set_entries(a, &c, why);
+	ps_access_fini(&c);
+	return r;
 }
 
 int32_t
-ps_access_merge(struct ps_access *a, char *const *entries, size_t n)
+ps_access_replace(struct ps_access *a, char *const *entries, size_t n, struct fault *why)
 {
-	return change(a, true, entries, n);
+	return change(a, false, entries, n, why);
+}
+
+int32_t
+ps_access_merge(struct ps_access *a, char *const *entries, size_t n, struct fault *why)
+{
+	return change(a, true, entries, n, why);
 }
 
 int32_t

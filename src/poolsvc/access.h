@@ -7,8 +7,6 @@
 #include "common/acl.h"
 #include "common/der.h"
 
-#define PS_ACL_BYTES_MAX 65536 /* as DAOS counts them: 32 an entry, and its name in steps of 8 */
-
 struct ps_access {
 	char owner[ACL_PRINCIPAL_MAX + 1];
 	char owner_group[ACL_PRINCIPAL_MAX + 1];
@@ -22,9 +20,9 @@ int ps_access_copy(const struct ps_access *a, struct ps_access *ret);
 int32_t ps_access_default(bool is_container, struct ps_access *ret);
 
 /* Replaces all entries. -DER_INVAL: none, a wrong one, a principal twice, too many. *a is unchanged then. */
-int32_t ps_access_replace(struct ps_access *a, char *const *entries, size_t n);
+int32_t ps_access_replace(struct ps_access *a, char *const *entries, size_t n, struct fault *why);
 /* Puts entries in, each in place of one of the same principal. Otherwise as above. */
-int32_t ps_access_merge(struct ps_access *a, char *const *entries, size_t n);
+int32_t ps_access_merge(struct ps_access *a, char *const *entries, size_t n, struct fault *why);
 /*
  * Removes the entry of `OWNER@`, `GROUP@`, `EVERYONE@`, `u:NAME` or `g:NAME`. -DER_INVAL: no such form;
  * -DER_NONEXIST: it has none.

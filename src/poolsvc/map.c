@@ -234,13 +234,13 @@ static const struct {
 	unsigned             keeps;
 	enum ps_target_state to;
 } ops[_PS_MAP_OP_MAX] = {
-    [PS_MAP_EXCLUDE]     = {.from  = IN(PS_TARGET_UP) | IN(PS_TARGET_UP_IN),
-			    .keeps = IN(PS_TARGET_DOWN) | IN(PS_TARGET_DOWN_OUT) | IN(PS_TARGET_DRAIN),
+    [PS_MAP_EXCLUDE]     = {.from  = IN(PS_TARGET_UP) | IN(PS_TARGET_UP_IN) | IN(PS_TARGET_DRAIN),
+			    .keeps = IN(PS_TARGET_DOWN) | IN(PS_TARGET_DOWN_OUT),
 			    .to    = PS_TARGET_DOWN},
     [PS_MAP_DRAIN]       = {.from  = IN(PS_TARGET_UP_IN),
 			    .keeps = IN(PS_TARGET_DOWN) | IN(PS_TARGET_DOWN_OUT) | IN(PS_TARGET_DRAIN),
 			    .to    = PS_TARGET_DRAIN},
-    [PS_MAP_REINTEGRATE] = {.from  = IN(PS_TARGET_DOWN) | IN(PS_TARGET_DOWN_OUT),
+    [PS_MAP_REINTEGRATE] = {.from  = IN(PS_TARGET_DOWN) | IN(PS_TARGET_DOWN_OUT) | IN(PS_TARGET_DRAIN),
 			    .keeps = IN(PS_TARGET_UP) | IN(PS_TARGET_UP_IN),
 			    .to    = PS_TARGET_UP_IN},
 };

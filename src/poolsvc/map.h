@@ -19,7 +19,7 @@ enum ps_target_state {
 	PS_TARGET_UP       = 3, /* coming back; passed through within one change */
 	PS_TARGET_UP_IN    = 4, /* in use */
 	PS_TARGET_NEW      = 5, /* being added; passed through within one change */
-	PS_TARGET_DRAIN    = 6, /* serves what it holds and gets nothing new */
+	PS_TARGET_DRAIN    = 6, /* serves what it holds and gets no new containers */
 	_PS_TARGET_STATE_MAX
 };
 
@@ -32,6 +32,13 @@ struct ps_target {
 	uint32_t             in_version;
 	uint32_t             out_version;
 };
+
+/* Whether clients may read and write the target. */
+static inline bool
+ps_target_serves(const struct ps_target *t)
+{
+	return t->state == PS_TARGET_UP_IN || t->state == PS_TARGET_DRAIN;
+}
 
 struct ps_rank {
 	uint32_t rank;

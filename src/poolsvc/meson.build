@@ -4,6 +4,7 @@ room_sources = files(
   'codec.c',
   'growth_rules.c',
   'map.c',
+  'placement.c',
   'props.c',
   'record.c',
   'rules.c',

@@ -3,8 +3,11 @@
  */
 #include "poolsvc/props.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "common/pool_prop.h"
 
 #define SCRUB_FREQ_S     (7 * 24 * 3600)
 #define EC_CELL_MULTIPLE 32
@@ -31,7 +34,7 @@ static const struct row {
     [PS_PROP_OWNER_GROUP]    = {KIND_TEXT},
     [9]                      = {KIND_RANGE, 128 * KIB, 4 * KIB, MIB}, /* ec_cell_sz */
     [10]                     = {KIND_ANY, 4096},                      /* data_thresh */
-    [PS_PROP_RD_FAC]         = {KIND_RANGE, 3, 0, 4},
+    [PS_PROP_RD_FAC]         = {KIND_RANGE, 0, 0, 4},
     [12]                     = {KIND_RANGE, 1, 1, UINT32_MAX},          /* ec_pda */
     [13]                     = {KIND_RANGE, UINT32_MAX, 1, UINT32_MAX}, /* rp_pda */
     [PS_PROP_GLOBAL_VERSION] = {KIND_RANGE, PS_LAYOUT_VERSION, 0, PS_LAYOUT_VERSION, true},
@@ -102,9 +105,30 @@ set_number(struct ps_props *p, const struct ps_prop_value *v)
 	return 0;
 }
 
+/* States the rule that a refused value breaks. */
+static int32_t
+refuse_value(uint32_t number, struct fault *why)
+{
+	const struct row *row  = &rows[number];
+	const char       *name = ps_prop_name(number);
+
+	if (number == PS_PROP_LABEL)
+		return fault_plain(why, -DER_INVAL,
+				   "a label has 1 to %d letters, digits or ._:- and is no UUID",
+				   LABEL_MAX);
+	if (row->kind == KIND_TEXT)
+		return fault_plain(why, -DER_INVAL, "an owner's name has 1 to %d bytes",
+				   ACL_PRINCIPAL_MAX);
+	if (row->kind == KIND_ANY)
+		return fault_plain(why, -DER_INVAL, "property %s takes a number", name);
+	return fault_plain(why, -DER_INVAL, "property %s takes %" PRIu64 " %s %" PRIu64 "%s", name,
+			   row->lo, row->kind == KIND_CHOICE ? "or" : "to", row->hi,
+			   number == 9 ? " bytes, in multiples of 32" : "");
+}
+
 int32_t
 ps_props_set(struct ps_props *p, struct ps_access *access, const struct ps_prop_value *v, size_t n,
-	     bool at_create)
+	     bool at_create, struct fault *why)
 {
 	struct ps_props set  = *p;
 	uint32_t        seen = 0;
@@ -116,13 +140,18 @@ ps_props_set(struct ps_props *p, struct ps_access *access, const struct ps_prop_
 	for (size_t i = 0; i < n && r == 0; i++) {
 		const struct row *row = &rows[MIN(v[i].number, (uint32_t)PS_PROP_MAX)];
 
-		if (v[i].number > PS_PROP_MAX || row->kind == KIND_NONE ||
-		    (seen & (1U << v[i].number)) != 0 || (row->is_version && at_create))
-			r = -DER_INVAL;
-		else if (row->kind == KIND_TEXT)
-			r = set_text(&set, access, &v[i]);
-		else
-			r = set_number(&set, &v[i]);
+		if (v[i].number > PS_PROP_MAX || row->kind == KIND_NONE)
+			r = fault_plain(why, -DER_INVAL, "property %u is unknown or read-only",
+					v[i].number);
+		else if ((seen & (1U << v[i].number)) != 0)
+			r = fault_plain(why, -DER_INVAL, "property %s is given twice",
+					ps_prop_name(v[i].number));
+		else if (row->is_version && at_create)
+			r = fault_plain(why, -DER_INVAL, "property %s cannot be set on a new pool",
+					ps_prop_name(v[i].number));
+		else if ((row->kind == KIND_TEXT ? set_text(&set, access, &v[i])
+						 : set_number(&set, &v[i])) < 0)
+			r = refuse_value(v[i].number, why);
 		seen |= 1U << (v[i].number % 32);
 	}
 	if (r < 0) {
@@ -134,13 +163,33 @@ ps_props_set(struct ps_props *p, struct ps_access *access, const struct ps_prop_
 	return 0;
 }
 
-int32_t
-ps_props_fit_domains(struct ps_props *p, bool is_given, uint32_t n_domains)
+const char *
+ps_prop_name(uint32_t number)
 {
-	if (p->number[PS_PROP_RD_FAC] < n_domains)
-		return 0;
-	if (is_given)
-		return -DER_INVAL;
-	p->number[PS_PROP_RD_FAC] = n_domains > 0 ? n_domains - 1 : 0;
-	return 0;
+	const struct pool_prop *p = pool_prop_by_number(number);
+
+	return p != NULL ? p->name : "(unnamed)";
+}
+
+const char *
+ps_prop_without_effect(uint32_t number, uint64_t value)
+{
+	static const char one_copy[] = "keeps one copy of each value and never rebuilds";
+	static const char no_scrub[] = "does not scrub; it verifies checksums on reads";
+
+	switch (number) {
+	case PS_PROP_SVC_RF:
+		return NULL;
+	case PS_PROP_SELF_HEAL:
+		return (value & ~(uint64_t)PS_HEAL_EXCLUDE) != 0 ? one_copy : NULL;
+	case PS_PROP_RD_FAC:
+		return value != 0 ? one_copy : NULL;
+	case PS_PROP_SCRUB:
+	case PS_PROP_SCRUB_THRESH:
+		return value != 0 ? no_scrub : NULL;
+	case PS_PROP_SCRUB_FREQ:
+		return no_scrub;
+	default:
+		return ps_prop_is_number(number) ? "only stores it" : NULL;
+	}
 }

@@ -18,6 +18,9 @@ enum ps_prop_number {
 	PS_PROP_SVC_LIST       = 8,
 	PS_PROP_RD_FAC         = 11,
 	PS_PROP_GLOBAL_VERSION = 14,
+	PS_PROP_SCRUB          = 16,
+	PS_PROP_SCRUB_FREQ     = 17,
+	PS_PROP_SCRUB_THRESH   = 18,
 	PS_PROP_SVC_RF         = 19,
 	PS_PROP_MAX            = 27,
 };
@@ -52,9 +55,8 @@ struct ps_prop_value {
  * -DER_INVAL: one that is unknown, read-only, given twice, or out of range.
  */
 int32_t ps_props_set(struct ps_props *p, struct ps_access *access, const struct ps_prop_value *v,
-		     size_t n, bool at_create);
-/*
- * The redundancy factor of a new pool on so many fault domains: as given, -DER_INVAL when there are too few for it; or
- * the default, as far as they allow.
- */
-int32_t ps_props_fit_domains(struct ps_props *p, bool is_given, uint32_t n_domains);
+		     size_t n, bool at_create, struct fault *why);
+/* The name for messages. */
+const char *ps_prop_name(uint32_t number);
+/* NULL if the engine behaves as this value says; else the reason, to follow "the embedded engine". */
+const char *ps_prop_without_effect(uint32_t number, uint64_t value);

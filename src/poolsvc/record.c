@@ -214,10 +214,13 @@ ps_cont_to_pb(const struct ps_cont *c)
 	pb->access     = access_to_pb(&c->access);
 	if (pb->access != NULL && put_text(&pb->uuid, c->uuid.s) &&
 	    put_text(&pb->label, c->label) && put_cont_props(pb, c) &&
+	    put_array(&pb->lost_ranks, c->lost_ranks.n, sizeof(uint32_t)) &&
 	    put_array(&pb->targets, c->targets.n, sizeof(uint32_t))) {
 		if (c->targets.n > 0)
 			memcpy(pb->targets, c->targets.v, c->targets.n * sizeof(uint32_t));
 		pb->n_targets = c->targets.n;
+		vec_foreach (&c->lost_ranks, rank)
+			pb->lost_ranks[pb->n_lost_ranks++] = *rank;
 		return pb;
 	}
 	pooldb__container__free_unpacked(pb, NULL);
@@ -452,6 +455,8 @@ ps_cont_from_pb(const Pooldb__Container *pb, struct ps_cont *ret, struct fault *
 		r = cont_props_from_pb(pb, &c);
 	for (size_t i = 0; i < pb->n_targets && r == 0; i++)
 		r = vec_push(&c.targets, pb->targets[i]);
+	for (size_t i = 0; i < pb->n_lost_ranks && r == 0; i++)
+		r = vec_push(&c.lost_ranks, pb->lost_ranks[i]);
 	if (r < 0) {
 		ps_cont_fini(&c);
 		return r;

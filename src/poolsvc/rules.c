@@ -3,6 +3,7 @@
  */
 #include "poolsvc/rules.h"
 
+#include "common/pool_prop.h"
 #include "common/str.h"
 
 #define NO_LABEL "pool_label_not_set" /* what DAOS calls a pool without one */
@@ -17,20 +18,19 @@ set_access(struct ps_pool *p, const struct ps_new_pool *n)
 	int32_t              r       = ps_access_default(false, &p->access);
 
 	if (r == 0 && n->n_acl > 0)
-		r = ps_access_replace(&p->access, n->acl, n->n_acl);
+		r = ps_access_replace(&p->access, n->acl, n->n_acl, n->why);
 	if (n->owner != NULL && n->owner[0] != '\0')
 		v[n_given++] = (struct ps_prop_value){.number = PS_PROP_OWNER, .text = n->owner};
 	if (n->owner_group != NULL && n->owner_group[0] != '\0')
 		v[n_given++] =
 		    (struct ps_prop_value){.number = PS_PROP_OWNER_GROUP, .text = n->owner_group};
-	return r == 0 ? ps_props_set(&p->props, &p->access, v, n_given, true) : r;
+	return r == 0 ? ps_props_set(&p->props, &p->access, v, n_given, true, n->why) : r;
 }
 
 int32_t
 ps_new_pool_check(const struct ps_new_pool *n, const struct ps_places *places, struct ps_pool *ret)
 {
-	struct ps_pool p         = {0};
-	bool           has_rdfac = false;
+	struct ps_pool p = {0};
 	int32_t        r;
 
 	if (uuid_from_text(n->uuid, &p.uuid) < 0 || places->list.n == 0)
@@ -41,13 +41,12 @@ ps_new_pool_check(const struct ps_new_pool *n, const struct ps_places *places, s
 		p.props.number[PS_PROP_SVC_RF] = ps_factor_of_replicas(n->n_replicas);
 	r = set_access(&p, n);
 	if (r == 0)
-		r = ps_props_set(&p.props, &p.access, n->props, n->n_props, true);
-	for (size_t i = 0; i < n->n_props; i++)
-		has_rdfac |= n->props[i].number == PS_PROP_RD_FAC;
-	if (r == 0)
-		r = ps_props_fit_domains(&p.props, has_rdfac, places->n_domains);
-	if (r == 0 && str_eq(p.props.label, NO_LABEL))
+		r = ps_props_set(&p.props, &p.access, n->props, n->n_props, true, n->why);
+	if (r == 0 &&
+	    pool_prop_check_rd_fac(p.props.number[PS_PROP_RD_FAC], places->n_domains, n->why) < 0)
 		r = -DER_INVAL;
+	if (r == 0 && str_eq(p.props.label, NO_LABEL))
+		r = fault_plain(n->why, -DER_INVAL, "the label " NO_LABEL " is reserved");
 	if (r < 0)
 		ps_pool_fini(&p);
 	else
@@ -88,7 +87,20 @@ ps_rule_set_props(const struct ps_state *s, struct ps_edit *e, const struct ps_p
 		return -DER_INVAL;
 	if (ps_pool_copy(&s->pool, &p) < 0)
 		return -DER_NOMEM;
-	return store_pool_take(e, &p, ps_props_set(&p.props, &p.access, v, n, false));
+	return store_pool_take(e, &p, ps_props_set(&p.props, &p.access, v, n, false, e->why));
+}
+
+static int32_t
+remove_entry(struct ps_access *a, const char *principal, struct fault *why)
+{
+	int32_t r = ps_access_remove(a, principal);
+
+	if (r == 0)
+		return 0;
+	return fault_plain(why, r, "principal \"%.*s\" %s", ACL_ENTRY_MAX, principal,
+			   r == -DER_NONEXIST
+			       ? "has no entry in the ACL"
+			       : "must be u:NAME@, g:NAME@, OWNER@, GROUP@ or EVERYONE@");
 }
 
 int32_t
@@ -101,11 +113,11 @@ ps_rule_change_acl(const struct ps_state *s, struct ps_edit *e, enum ps_acl_chan
 	if (ps_pool_copy(&s->pool, &p) < 0)
 		return -DER_NOMEM;
 	if (how == PS_ACL_OVERWRITE)
-		r = ps_access_replace(&p.access, entries, n);
+		r = ps_access_replace(&p.access, entries, n, e->why);
 	else if (how == PS_ACL_UPDATE)
-		r = ps_access_merge(&p.access, entries, n);
+		r = ps_access_merge(&p.access, entries, n, e->why);
 	else
-		r = n == 1 ? ps_access_remove(&p.access, entries[0]) : -DER_INVAL;
+		r = n == 1 ? remove_entry(&p.access, entries[0], e->why) : -DER_INVAL;
 	return store_pool_take(e, &p, r);
 }
 
@@ -128,7 +140,9 @@ ps_rule_change_map(const struct ps_state *s, struct ps_edit *e, enum ps_map_op o
 	rank = ps_map_rank(&p.map, sel->rank);
 	if (rank != NULL && dead)
 		rank->dead = true;
-	if (r == 0 && p.map.version == s->pool.map.version) {
+	/* A rank that dies after it left the pool may still have a service replica to replace. */
+	if (r == 0 && p.map.version == s->pool.map.version &&
+	    (!dead || ps_map_rank(&s->pool.map, sel->rank)->dead)) {
 		ps_pool_fini(&p);
 		return 0;
 	}
@@ -196,7 +210,8 @@ ps_rule_evict(const struct ps_state *s, struct ps_edit *e, const struct ps_evict
 		if (r < 0 || !is_evicted(h, v))
 			continue;
 		if (v->destroy && !v->force)
-			return -DER_BUSY;
+			return fault_plain(e->why, -DER_BUSY,
+					   "clients are connected; --force disconnects them");
 		r = ps_edit_remove_handle(e, h->uuid.s);
 		count++;
 	}
@@ -217,7 +232,8 @@ ps_rule_cont_set_owner(const struct ps_state *s, struct ps_edit *e, const char *
 	struct ps_cont        changed;
 
 	if (c == NULL)
-		return -DER_NONEXIST;
+		return fault_plain(e->why, -DER_NONEXIST, "the pool has no container %.*s",
+				   LABEL_MAX, cont);
 	if ((owner[0] == '\0' && owner_group[0] == '\0') || strlen(owner) > ACL_PRINCIPAL_MAX ||
 	    strlen(owner_group) > ACL_PRINCIPAL_MAX)
 		return -DER_INVAL;

@@ -20,6 +20,7 @@ struct ps_new_pool {
 	size_t                      n_props;
 	uint32_t                    n_replicas; /* wished; 0: by the property svc_rf */
 	uint64_t                    tier_bytes[PS_TIERS];
+	struct fault               *why; /* receives the reason for a refusal; may be NULL */
 };
 
 /*

@@ -46,6 +46,7 @@ ps_cont_fini(struct ps_cont *c)
 		free(p->text);
 	vec_fini(&c->props);
 	vec_fini(&c->targets);
+	vec_fini(&c->lost_ranks);
 	ps_access_fini(&c->access);
 }
 
@@ -315,7 +316,7 @@ ps_edit_begin(struct ps_edit *e, uint64_t now_ns, const char *action)
 		free(cmd);
 		return -ENOMEM;
 	}
-	e->cmd = cmd;
+	*e = (struct ps_edit){.cmd = cmd};
 	return 0;
 }
 

@@ -61,6 +61,7 @@ struct ps_cont {
 	uint64_t created_ns;
 	VEC(uint32_t) targets; /* numbers of ps_map_target(), in the order values are spread over */
 	bool destroying;       /* its data are being removed */
+	VEC(uint32_t) lost_ranks; /* were reintegrated empty: its values there are lost */
 };
 
 struct ps_opening {
@@ -124,6 +125,7 @@ int ps_snapshot_unpack(const void *data, size_t len, struct ps_state *ret, struc
 /* Effects collected by a rule. They show in the state only when the command has been committed. */
 struct ps_edit {
 	Pooldb__Command *cmd;
+	struct fault    *why; /* receives the reason for a refusal; NULL after ps_edit_begin() */
 };
 
 /* action is a literal. -ENOMEM. */

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/der.h"
+#include "embedded/pool_ext.h"
 #include "mgmt/pool.pb-c.h"
 #include "mgmt/system.pb-c.h"
 #include "server/check_store.h"
@@ -64,6 +65,7 @@ struct all_op {
 	uint32_t           op_code;
 	char              *machine;
 	VEC(struct result) results; /* in the order of the steps */
+	ProtobufCMessage warnings;  /* only holds the extensions of the pools' answers */
 	void (*reply)(struct all_op *op);
 };
 
@@ -85,6 +87,7 @@ op_free(struct all_op *op)
 		free(r->msg);
 	}
 	vec_fini(&op->results);
+	pool_ext_clear(&op->warnings);
 	free(op->machine);
 	free(op);
 }
@@ -134,6 +137,8 @@ collect(const struct srv_walk_step *step, const struct rpc_status *failed,
 
 	if (failed != NULL)
 		(void)rpc_status_format(failed, text, sizeof(text));
+	else if (pool_ext_copy(&((struct all_op *)arg)->warnings, resp) < 0)
+		return -ENOMEM;
 	return add_result(arg, step, &r, text);
 }
 
@@ -166,10 +171,11 @@ reply_drained(struct all_op *op)
 	resp.reint       = op->reint;
 	resp.responses   = pools;
 	resp.n_responses = n_pools;
-	if (pools != NULL && ranks != NULL)
+	if (pools != NULL && ranks != NULL && pool_ext_copy(&resp.base, &op->warnings) == 0)
 		rpc_call_reply(op->call, &resp.base);
 	else
 		srv_call_fail(op->call, -ENOMEM, &f);
+	pool_ext_clear(&resp.base);
 	free(pools);
 	free(ranks);
 }
@@ -203,6 +209,21 @@ search_failed(struct all_op *op, const struct rpc_status *failed)
 	rpc_status_fini(&told);
 }
 
+/* A pool that gave no answer may use the ranks, so the request has not succeeded there. */
+static int
+add_unknown_pools(struct all_op *op, const struct srv_found_ranks *found)
+{
+	int r = 0;
+
+	vec_foreach (&found->unknown, p)
+		for (size_t i = 0; r == 0 && i < p->n; i++)
+			r = add_result(op, &(struct srv_walk_step){.pool = p->pool, .rank = p->ranks[i]},
+				       &(struct result){.errored = true},
+				       "the pool cannot be queried, so it was not changed; "
+				       "see `dmg pool query`");
+	return r;
+}
+
 static void
 drain_found(const struct rpc_status *failed, const struct srv_found_ranks *found, void *arg)
 {
@@ -220,7 +241,7 @@ drain_found(const struct rpc_status *failed, const struct srv_found_ranks *found
 		search_failed(op, failed);
 		return;
 	}
-	if (found->list.n == 0) {
+	if (found->list.n == 0 && found->unknown.n == 0) {
 		op_fail(op,
 			fault_plain(&f, -ENOENT,
 				    "no pool-ranks found to operate on with request params"),
@@ -228,8 +249,7 @@ drain_found(const struct rpc_status *failed, const struct srv_found_ranks *found
 		return;
 	}
 	w = srv_walk_new(op->s, &o);
-	if (w == NULL)
-		r = -ENOMEM;
+	r = w == NULL ? -ENOMEM : add_unknown_pools(op, found);
 	for (size_t i = 0; r == 0 && i < found->list.n; i++) {
 		const struct srv_pool_ranks *p = &found->list.v[i];
 
@@ -274,8 +294,8 @@ srv_system_drain(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 		ranks[i] = sel.v[i]->rank;
 	/* What is to be drained is enabled now, what comes back is disabled. */
 	if (r == 0)
-		r = srv_pool_find_ranks(s, ranks, sel.n, !req->reint, srv_call_time_ms(call),
-					drain_found, op);
+		r = srv_pool_find_drain_ranks(s, ranks, sel.n, req->reint, srv_call_time_ms(call),
+					      drain_found, op);
 	srv_selection_fini(&sel);
 	if (r < 0)
 		op_fail(op, r, &f);

@@ -315,7 +315,9 @@ prepare(struct pool_call *c, bool locked, struct rpc_status *ret)
 	if (r < 0) {
 		srv_error_status(r, &f, ret);
 	} else if (c->m->hurries && !can_lead(c->s, p)) {
-		rpc_status_from_daos(ret, -DER_NO_SERVICE);
+		rpc_status_from_daos_reason(ret, -DER_NO_SERVICE,
+					    "the pool and its data are unavailable until a majority "
+					    "of its service ranks run (`dmg pool list -nv` shows them)");
 		r = -EHOSTUNREACH;
 	}
 	return r;
@@ -329,7 +331,7 @@ answered(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 	struct fault      copy   = FAULT_INIT;
 
 	if (err == 0 && srv_pool_status(resp) != 0) {
-		rpc_status_from_daos(&failed, srv_pool_status(resp));
+		srv_pool_failure(resp, &failed);
 	} else {
 		if (err == 0 && c->m->add != NULL)
 			err = c->m->add(c->s, c->req, resp);
@@ -423,6 +425,17 @@ reply(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
 		rpc_call_reply(arg, resp);
 }
 
+/* Before the request is copied or the pool is locked. */
+static int
+check_acl(const ProtobufCMessage *req, struct rpc_status *ret)
+{
+	const Mgmt__ModifyACLReq *m = (const Mgmt__ModifyACLReq *)req;
+
+	if (req->descriptor != &mgmt__modify_aclreq__descriptor)
+		return 0;
+	return srv_pool_check_acl(m->entries, m->n_entries, ret);
+}
+
 void
 srv_pool_forward(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 {
@@ -434,7 +447,7 @@ srv_pool_forward(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 				       .cb      = reply,
 				       .arg     = call};
 
-	if (srv_pool_call(arg, &o, &failed) < 0)
+	if (check_acl(req, &failed) < 0 || srv_pool_call(arg, &o, &failed) < 0)
 		rpc_call_fail(call, &failed);
 	rpc_status_fini(&failed);
 }

@@ -12,9 +12,11 @@
 #include "common/ranks.h"
 #include "common/sysprop.h"
 #include "server/pool_name.h"
+#include "embedded/pool_ext.h"
 #include "server/pool_private.h"
 
 #define PROP_LABEL       1
+#define PROP_RD_FAC      11
 #define SVC_REPLICAS_MAX 9
 #define WAITING_MAX      256
 
@@ -91,11 +93,11 @@ finish_db_error(struct srv_create *c, int err, const struct fault *f)
 }
 
 static void
-finish_daos(struct srv_create *c, int32_t status)
+finish_daos(struct srv_create *c, int32_t status, const char *reason)
 {
 	struct rpc_status failed = RPC_STATUS_INIT;
 
-	rpc_status_from_daos(&failed, status);
+	rpc_status_from_daos_reason(&failed, status, reason);
 	finish(c, &failed, NULL);
 	rpc_status_fini(&failed);
 }
@@ -111,7 +113,7 @@ leftover_gone(const struct rpc_status *failed, void *arg)
 	if (failed != NULL)
 		log_notice("what is left of pool %s was not removed: %s", name_of(c).s,
 			   rpc_status_format(failed, text, sizeof(text)));
-	finish_daos(c, -DER_AGAIN);
+	finish_daos(c, -DER_AGAIN, NULL);
 }
 
 static void
@@ -483,7 +485,7 @@ record_removed(int err, const struct fault *f, void *arg)
 	if (err < 0)
 		finish_db_error(x->c, err, f);
 	else if (x->status != 0)
-		finish_daos(x->c, x->status);
+		finish_daos(x->c, x->status, x->begun ? x->f.description : NULL);
 	else
 		finish_error(x->c, x->err, &x->f);
 	free(x);
@@ -535,6 +537,22 @@ remove_record(struct srv_create *c, const struct refusal *why)
 		left_noted(r, NULL, x);
 }
 
+/* The engine's reason, or the rule behind the bare DER_INVAL of an engine that gives none. */
+static void
+explain_refusal(const Mgmt__PoolCreateReq *req, const Mgmt__PoolCreateResp *resp, struct fault *f)
+{
+	_cleanup_(pool_ext_freep) Embedded__PoolExtension *ext = NULL;
+	const Mgmt__PoolProperty *rd_fac = find_property(req, PROP_RD_FAC);
+	/* The tree is one word of flags, three for the root and for each domain, then the ranks. */
+	size_t n_domains = (req->n_fault_domains - 1 - req->n_ranks) / 3 - 1;
+
+	if (pool_ext_read(&resp->base, &ext) == 0 && ext != NULL)
+		(void)fault_plain(f, -EREMOTEIO, "%s", ext->reason);
+	else if (resp->status == -DER_INVAL && rd_fac != NULL &&
+		 rd_fac->value_case == MGMT__POOL_PROPERTY__VALUE_NUMVAL)
+		(void)pool_prop_check_rd_fac(rd_fac->numval, n_domains, f); /* f tells */
+}
+
 static void
 engine_answered(int err, const struct fault *f, ProtobufCMessage *msg, void *arg)
 {
@@ -555,7 +573,10 @@ engine_answered(int err, const struct fault *f, ProtobufCMessage *msg, void *arg
 		return;
 	}
 	if (resp->status != 0) {
-		remove_record(c, &(struct refusal){.status = resp->status, .begun = true});
+		struct refusal why = {.status = resp->status, .begun = true};
+
+		explain_refusal(c->req, resp, &why.f);
+		remove_record(c, &why);
 		return;
 	}
 	c->resp = (Mgmt__PoolCreateResp *)srv_dup_message(msg);
@@ -620,7 +641,7 @@ begin(struct srv_create *c)
 		return;
 	}
 	if (r == 0 && srv_pool_is_left(c->s, &c->pool)) {
-		finish_daos(c, -DER_AGAIN); /* what an earlier try left is being removed */
+		finish_daos(c, -DER_AGAIN, NULL); /* what an earlier try left is being removed */
 		return;
 	}
 	if (r == 0)
@@ -665,10 +686,18 @@ void
 srv_pool_create_request(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	struct srv_server *s = arg;
-	struct srv_create *c = calloc(1, sizeof(*c));
+	struct srv_create *c;
 	struct fault       f = FAULT_INIT;
 	int                r = -ENOMEM;
+	const Mgmt__PoolCreateReq *req    = (const Mgmt__PoolCreateReq *)msg;
+	struct rpc_status          failed = RPC_STATUS_INIT;
 
+	if (srv_pool_check_acl(req->acl, req->n_acl, &failed) < 0) {
+		rpc_call_fail(call, &failed);
+		rpc_status_fini(&failed);
+		return;
+	}
+	c = calloc(1, sizeof(*c));
 	if (c != NULL) {
 		*c = (struct srv_create){
 		    .s = s, .call = call, .req = (Mgmt__PoolCreateReq *)srv_dup_message(msg)};

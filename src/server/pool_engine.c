@@ -3,7 +3,10 @@
  */
 #include <string.h>
 
+#include "common/acl.h"
+#include "common/der.h"
 #include "common/log.h"
+#include "embedded/pool_ext.h"
 #include "server/pool_private.h"
 
 struct srv_engine_request {
@@ -130,6 +133,27 @@ srv_set_ranks(uint32_t **field, size_t *n_field, const uint32_t *ranks, size_t n
 }
 
 /* ---- errors ---- */
+
+void
+srv_pool_failure(const ProtobufCMessage *resp, struct rpc_status *ret)
+{
+	_cleanup_(pool_ext_freep) Embedded__PoolExtension *ext = NULL;
+
+	(void)pool_ext_read(resp, &ext); /* else the status goes alone */
+	rpc_status_from_daos_reason(ret, srv_pool_status(resp), ext != NULL ? ext->reason : NULL);
+}
+
+int
+srv_pool_check_acl(char *const *entries, size_t n, struct rpc_status *ret)
+{
+	struct fault f = FAULT_INIT;
+	int          r = acl_check(entries, NULL, n, &f);
+
+	if (r < 0)
+		rpc_status_from_daos_reason(ret, r == -ENOMEM ? -DER_NOMEM : -DER_INVAL,
+					    f.description);
+	return r;
+}
 
 void
 srv_error_status(int err, struct fault *f, struct rpc_status *ret)

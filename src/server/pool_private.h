@@ -39,6 +39,10 @@ void srv_engine_cancel(struct srv_engine_request *r);
 void *srv_make_rows(size_t n, size_t size);
 /* Field `status` of an answer; 0 when it has none. */
 int32_t srv_pool_status(const ProtobufCMessage *resp);
+/* The failure that an answer with a status other than 0 stands for, with the engine's reason. */
+void srv_pool_failure(const ProtobufCMessage *resp, struct rpc_status *ret);
+/* Refuses an ACL that no engine would accept, with DER_INVAL and the reason in *ret. */
+int srv_pool_check_acl(char *const *entries, size_t n, struct rpc_status *ret);
 /* A copy that is freed with protobuf_c_message_free_unpacked(); NULL without memory. */
 ProtobufCMessage *srv_dup_message(const ProtobufCMessage *msg);
 /* Replaces a string, or a list of numbers, of a message that was unpacked or made by the above. */
@@ -160,12 +164,17 @@ struct srv_pool_ranks {
 };
 struct srv_found_ranks {
 	VEC(struct srv_pool_ranks) list;
+	VEC(struct srv_pool_ranks) unknown; /* pools that gave no answer, with all ranks asked about */
 	char unasked[SYS_POOL_LABEL_MAX + 1]; /* a pool whose service gave no ranks; "": none */
 };
 typedef void (*srv_ranks_cb)(const struct rpc_status *failed, const struct srv_found_ranks *found,
 			     void *arg);
 int srv_pool_find_ranks(struct srv_server *s, const uint32_t *ranks, size_t n, bool enabled,
 			uint64_t time_ms, srv_ranks_cb cb, void *arg);
+
+/* The same for a drain or a reintegration: also ranks that hold values, or that are draining. */
+int srv_pool_find_drain_ranks(struct srv_server *s, const uint32_t *ranks, size_t n, bool reint,
+			      uint64_t time_ms, srv_ranks_cb cb, void *arg);
 
 /* ---- pool_leader.c ---- */
 

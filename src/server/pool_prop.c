@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "embedded/pool_ext.h"
 #include "server/pool_private.h"
 
 #define PROP_LABEL 1
@@ -43,6 +44,7 @@ struct set_prop {
 	Mgmt__PoolSetPropReq *req;
 	struct uuid           pool;
 	size_t                at; /* properties before it are done, or no labels */
+	Mgmt__PoolSetPropResp resp; /* with the engine's warnings */
 };
 
 static void next_label(struct set_prop *x);
@@ -50,13 +52,12 @@ static void next_label(struct set_prop *x);
 static void
 finish(struct set_prop *x, const struct rpc_status *failed)
 {
-	Mgmt__PoolSetPropResp resp = MGMT__POOL_SET_PROP_RESP__INIT;
-
 	srv_pool_unlock(x->s, &x->pool);
 	if (failed != NULL)
 		rpc_call_fail(x->call, failed);
 	else
-		rpc_call_reply(x->call, &resp.base);
+		rpc_call_reply(x->call, &x->resp.base);
+	pool_ext_clear(&x->resp.base);
 	mgmt__pool_set_prop_req__free_unpacked(x->req, NULL);
 	free(x);
 }
@@ -82,7 +83,12 @@ time_left(const struct set_prop *x)
 static void
 others_set(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
 {
-	finish(arg, failed);
+	struct set_prop *x = arg;
+
+	if (failed == NULL && pool_ext_copy(&x->resp.base, resp) < 0)
+		finish_error(x, -ENOMEM, NULL);
+	else
+		finish(x, failed);
 }
 
 /* Takes the labels out of the request. */
@@ -239,6 +245,7 @@ srv_pool_set_prop(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 		srv_call_fail(call, -ENOMEM, &f);
 		return;
 	}
+	mgmt__pool_set_prop_resp__init(&x->resp);
 	if (begin(x, &failed) == 0) {
 		next_label(x);
 		return;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/ranks.h"
+#include "embedded/pool_ext.h"
 #include "server/pool_private.h"
 
 #define QUERY_ENABLED  0x4
@@ -13,6 +14,7 @@
 struct search {
 	struct rank_set        wanted;
 	bool                   enabled;
+	bool                   for_drain;
 	struct srv_found_ranks found;
 	srv_ranks_cb           cb;
 	void                  *arg;
@@ -26,6 +28,11 @@ search_free(struct search *x)
 		free(p->ranks);
 	}
 	vec_fini(&x->found.list);
+	vec_foreach (&x->found.unknown, p) {
+		free(p->pool);
+		free(p->ranks);
+	}
+	vec_fini(&x->found.unknown);
 	rank_set_fini(&x->wanted);
 	free(x);
 }
@@ -37,6 +44,33 @@ done(const struct rpc_status *failed, void *arg)
 
 	x->cb(failed, failed == NULL ? &x->found : NULL, x->arg);
 	search_free(x);
+}
+
+static int
+add_unknown(struct search *x, const char *pool)
+{
+	struct srv_pool_ranks *row;
+
+	if (vec_push(&x->found.unknown, (struct srv_pool_ranks){0}) < 0)
+		return -ENOMEM;
+	row       = &x->found.unknown.v[x->found.unknown.n - 1];
+	row->pool = strdup(pool);
+	return row->pool == NULL ? -ENOMEM : rank_set_array(&x->wanted, &row->ranks, &row->n);
+}
+
+/* On the embedded engine a disabled rank may hold values, and an enabled one may be draining. */
+static int
+add_embedded_ranks(const struct search *x, const ProtobufCMessage *resp, struct rank_set *ranks)
+{
+	_cleanup_(pool_ext_freep) Embedded__PoolExtension *ext  = NULL;
+	_cleanup_(rank_set_fini) struct rank_set           more = RANK_SET_INIT;
+	int                                                r    = pool_ext_read(resp, &ext);
+
+	if (ext == NULL || ext->values == NULL)
+		return r;
+	r = rank_set_parse(&more, x->enabled ? ext->values->used_ranks : ext->values->draining_ranks,
+			   NULL);
+	return r < 0 ? r : rank_set_merge(ranks, &more);
 }
 
 static int
@@ -53,9 +87,11 @@ queried(const struct srv_walk_step *step, const struct rpc_status *failed,
 		return -EIO;
 	if (failed != NULL) { /* the others are asked all the same */
 		(void)snprintf(x->found.unasked, sizeof(x->found.unasked), "%s", step->pool);
-		return 0;
+		return add_unknown(x, step->pool);
 	}
 	r = rank_set_parse(&has, x->enabled ? resp->enabled_ranks : resp->disabled_ranks, NULL);
+	if (r == 0 && x->for_drain)
+		r = add_embedded_ranks(x, msg, &has);
 	if (r == 0) {
 		rank_set_foreach(&has, rank)
 		{
@@ -98,9 +134,9 @@ add_queries(struct srv_server *s, struct srv_walk *w, bool enabled)
 	return r;
 }
 
-int
-srv_pool_find_ranks(struct srv_server *s, const uint32_t *ranks, size_t n, bool enabled,
-		    uint64_t time_ms, srv_ranks_cb cb, void *arg)
+static int
+find_ranks(struct srv_server *s, const uint32_t *ranks, size_t n, bool enabled, bool for_drain,
+	   uint64_t time_ms, srv_ranks_cb cb, void *arg)
 {
 	struct search       *x = calloc(1, sizeof(*x));
 	struct srv_walk_opts o = {.time_ms = time_ms, .each = queried, .done = done, .arg = x};
@@ -109,6 +145,7 @@ srv_pool_find_ranks(struct srv_server *s, const uint32_t *ranks, size_t n, bool 
 
 	if (x == NULL)
 		return -ENOMEM;
+	x->for_drain = for_drain;
 	x->enabled = enabled;
 	x->cb      = cb;
 	x->arg     = arg;
@@ -126,4 +163,18 @@ srv_pool_find_ranks(struct srv_server *s, const uint32_t *ranks, size_t n, bool 
 	if (r < 0)
 		search_free(x);
 	return r;
+}
+
+int
+srv_pool_find_ranks(struct srv_server *s, const uint32_t *ranks, size_t n, bool enabled,
+		    uint64_t time_ms, srv_ranks_cb cb, void *arg)
+{
+	return find_ranks(s, ranks, n, enabled, false, time_ms, cb, arg);
+}
+
+int
+srv_pool_find_drain_ranks(struct srv_server *s, const uint32_t *ranks, size_t n, bool reint,
+			  uint64_t time_ms, srv_ranks_cb cb, void *arg)
+{
+	return find_ranks(s, ranks, n, !reint, true, time_ms, cb, arg);
 }

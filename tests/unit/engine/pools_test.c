@@ -224,8 +224,8 @@ check_others(struct cluster *c)
 	owner.cont_id     = (char *)"none";
 	owner.owner_user  = (char *)"al@";
 	assert_int_equal(cluster_status(c, 0, DRPC_MGMT_POOL_UPGRADE, &up.base), 0);
-	assert_int_equal(cluster_status(c, 0, DRPC_MGMT_POOL_REBUILD_START, &begin.base), 0);
-	assert_int_equal(cluster_status(c, 0, DRPC_MGMT_POOL_REBUILD_STOP, &stop.base), 0);
+	assert_int_equal(cluster_status(c, 0, DRPC_MGMT_POOL_REBUILD_START, &begin.base), -2037);
+	assert_int_equal(cluster_status(c, 0, DRPC_MGMT_POOL_REBUILD_STOP, &stop.base), -2037);
 	heal.sys_prop_val = (char *)"exclude;pool_exclude;pool_rebuild";
 	assert_int_equal(cluster_status(c, 0, DRPC_MGMT_POOL_SELF_HEAL_EVAL, &heal.base), 0);
 	heal.sys_prop_val = (char *)"exclude;junk";

@@ -39,12 +39,12 @@ lists_are_kept_in_order(void **state)
 	assert_int_equal(ps_access_default(false, &a), 0);
 	assert_string_equal(a.owner, "NOBODY@");
 	check(&a, "A::OWNER@:rw A:G:GROUP@:rw");
-	assert_int_equal(ps_access_merge(&a, LIST("A::bob@:wr")), 0);
+	assert_int_equal(ps_access_merge(&a, LIST("A::bob@:wr"), NULL), 0);
 	check(&a, "A::OWNER@:rw A::bob@:rw A:G:GROUP@:rw");
 	assert_int_equal(
-	    ps_access_merge(&a, LIST("A::EVERYONE@:r", "A::bob@:r", "A:G:dev@:r", "A::al@:r")), 0);
+	    ps_access_merge(&a, LIST("A::EVERYONE@:r", "A::bob@:r", "A:G:dev@:r", "A::al@:r"), NULL), 0);
 	check(&a, "A::OWNER@:rw A::bob@:r A::al@:r A:G:GROUP@:rw A:G:dev@:r A::EVERYONE@:r");
-	assert_int_equal(ps_access_replace(&a, LIST("A:G:GROUP@:r", "A::OWNER@:r")), 0);
+	assert_int_equal(ps_access_replace(&a, LIST("A:G:GROUP@:r", "A::OWNER@:r"), NULL), 0);
 	check(&a, "A::OWNER@:r A:G:GROUP@:r");
 	ps_access_fini(&a);
 }
@@ -56,12 +56,12 @@ bad_lists_change_nothing(void **state)
 	struct ps_access a;
 
 	assert_int_equal(ps_access_default(false, &a), 0);
-	assert_int_equal(ps_access_replace(&a, NULL, 0), -DER_INVAL);
-	assert_int_equal(ps_access_merge(&a, LIST("A::bob@:rw", "A::bob@:r")), -DER_INVAL);
-	assert_int_equal(ps_access_merge(&a, LIST("A::bob@:rw", "nonsense")), -DER_INVAL);
+	assert_int_equal(ps_access_replace(&a, NULL, 0, NULL), -DER_INVAL);
+	assert_int_equal(ps_access_merge(&a, LIST("A::bob@:rw", "A::bob@:r"), NULL), -DER_INVAL);
+	assert_int_equal(ps_access_merge(&a, LIST("A::bob@:rw", "nonsense"), NULL), -DER_INVAL);
 	for (size_t i = 0; i < ARRAY_SIZE(many); i++)
 		many[i] = str_format("A::user%zu@:r", i);
-	assert_int_equal(ps_access_merge(&a, many, ARRAY_SIZE(many)), -DER_INVAL);
+	assert_int_equal(ps_access_merge(&a, many, ARRAY_SIZE(many), NULL), -DER_INVAL);
 	for (size_t i = 0; i < ARRAY_SIZE(many); i++)
 		free(many[i]);
 	check(&a, "A::OWNER@:rw A:G:GROUP@:rw");
@@ -74,7 +74,7 @@ entries_are_removed_by_principal(void **state)
 	struct ps_access a;
 
 	assert_int_equal(ps_access_default(false, &a), 0);
-	assert_int_equal(ps_access_merge(&a, LIST("A::x@:rw", "A:G:x@:r")), 0);
+	assert_int_equal(ps_access_merge(&a, LIST("A::x@:rw", "A:G:x@:r"), NULL), 0);
 	assert_int_equal(ps_access_remove(&a, "x@"), -DER_INVAL);
 	assert_int_equal(ps_access_remove(&a, "u:x"), -DER_INVAL);
 	assert_int_equal(ps_access_remove(&a, "U:x@"), -DER_INVAL);
@@ -121,7 +121,7 @@ the_nearest_entry_counts(void **state)
 
 		while (n < 4 && rows[i].acl[n] != NULL)
 			n++;
-		assert_int_equal(ps_access_replace(&a, (char *const *)rows[i].acl, n), 0);
+		assert_int_equal(ps_access_replace(&a, (char *const *)rows[i].acl, n, NULL), 0);
 		if (ps_access_permissions(&a, &who) != rows[i].want)
 			fail_msg("row %zu: %x", i, ps_access_permissions(&a, &who));
 		ps_access_fini(&a);

@@ -1,1 +1,1 @@
-unit_tests = ['access', 'map', 'props', 'rules', 'service', 'state', 'sweep']
+unit_tests = ['access', 'map', 'placement', 'props', 'rules', 'service', 'state', 'sweep']

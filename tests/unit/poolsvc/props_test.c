@@ -77,7 +77,7 @@ each_has_its_range(void **state)
 		int64_t              r;
 
 		begin(&x);
-		r = ps_props_set(&x.props, &x.access, &v, 1, false);
+		r = ps_props_set(&x.props, &x.access, &v, 1, false, NULL);
 		if (r == 0)
 			r = (int64_t)x.props.number[v.number];
 		if (r != rows[i].want)
@@ -98,11 +98,11 @@ all_or_none(void **state)
 	struct fixture       x;
 
 	begin(&x);
-	assert_int_equal(ps_props_set(&x.props, &x.access, good, 4, true), 0);
-	assert_int_equal(ps_props_set(&x.props, &x.access, bad, 3, false), -DER_INVAL);
-	assert_int_equal(ps_props_set(&x.props, &x.access, twice, 2, false), -DER_INVAL);
-	assert_int_equal(ps_props_set(&x.props, &x.access, texts, 1, false), -DER_INVAL);
-	assert_int_equal(ps_props_set(&x.props, &x.access, label, 1, false), -DER_INVAL);
+	assert_int_equal(ps_props_set(&x.props, &x.access, good, 4, true, NULL), 0);
+	assert_int_equal(ps_props_set(&x.props, &x.access, bad, 3, false, NULL), -DER_INVAL);
+	assert_int_equal(ps_props_set(&x.props, &x.access, twice, 2, false, NULL), -DER_INVAL);
+	assert_int_equal(ps_props_set(&x.props, &x.access, texts, 1, false, NULL), -DER_INVAL);
+	assert_int_equal(ps_props_set(&x.props, &x.access, label, 1, false, NULL), -DER_INVAL);
 	assert_string_equal(x.props.label, "tank");
 	assert_string_equal(x.access.owner, "bob@");
 	assert_string_equal(x.access.owner_group, "dev@");
@@ -120,25 +120,25 @@ versions_are_not_given_at_create(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(versions); i++) {
 		struct ps_prop_value v = {.number = versions[i], .value = 1};
 
-		assert_int_equal(ps_props_set(&x.props, &x.access, &v, 1, true), -DER_INVAL);
-		assert_int_equal(ps_props_set(&x.props, &x.access, &v, 1, false), 0);
+		assert_int_equal(ps_props_set(&x.props, &x.access, &v, 1, true, NULL), -DER_INVAL);
+		assert_int_equal(ps_props_set(&x.props, &x.access, &v, 1, false, NULL), 0);
 	}
 	ps_access_fini(&x.access);
 }
 
 static void
-redundancy_fits_the_domains(void **state)
+properties_without_effect_are_known(void **state)
 {
 	struct ps_props p;
 
 	ps_props_default(&p);
-	assert_int_equal(ps_props_fit_domains(&p, false, 8), 0);
-	assert_int_equal(p.number[PS_PROP_RD_FAC], 3);
-	assert_int_equal(ps_props_fit_domains(&p, true, 3), -DER_INVAL);
-	assert_int_equal(ps_props_fit_domains(&p, false, 3), 0);
-	assert_int_equal(p.number[PS_PROP_RD_FAC], 2);
-	assert_int_equal(ps_props_fit_domains(&p, false, 1), 0);
 	assert_int_equal(p.number[PS_PROP_RD_FAC], 0);
+	for (uint32_t i = 0; i <= PS_PROP_MAX; i++)
+		assert_int_equal(ps_prop_without_effect(i, 2) != NULL,
+				 ps_prop_is_number(i) && i != PS_PROP_SVC_RF);
+	assert_null(ps_prop_without_effect(PS_PROP_RD_FAC, 0));
+	assert_null(ps_prop_without_effect(PS_PROP_SCRUB, 0));
+	assert_null(ps_prop_without_effect(PS_PROP_SELF_HEAL, PS_HEAL_EXCLUDE));
 }
 
 int
@@ -148,7 +148,7 @@ main(void)
 	    cmocka_unit_test(each_has_its_range),
 	    cmocka_unit_test(all_or_none),
 	    cmocka_unit_test(versions_are_not_given_at_create),
-	    cmocka_unit_test(redundancy_fits_the_domains),
+	    cmocka_unit_test(properties_without_effect_are_known),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

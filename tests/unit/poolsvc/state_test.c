@@ -17,6 +17,7 @@ static void
 build(struct ps_state *s)
 {
 	assert_int_equal(pool_found(s), 0);
+	s->pool.props.number[PS_PROP_RD_FAC] = 2; /* as in the golden file */
 	assert_int_equal(pool_connect(s, UUID(1), "h1", "bob@", PS_ACCESS_READ_WRITE), 0);
 	assert_int_equal(pool_add_cont(s, UUID(1), UUID(5), "c"), 0);
 	assert_int_equal(pool_open_cont(s, UUID(1), UUID(8), "c", PS_ACCESS_READ), 0);
