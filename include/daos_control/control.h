@@ -45,6 +45,8 @@ struct daosctl_options {
 int daosctl_new(const struct daosctl_options *opts, struct daosctl **ret, struct daosctl_error *e);
 /* NULL is allowed; returns NULL. */
 struct daosctl *daosctl_free(struct daosctl *c);
+/* Lines about parts of the configuration file that were ignored; empty when there are none. Borrowed. */
+const char *daosctl_config_notices(const struct daosctl *c);
 /* Replaces the configured hosts by a host list expression such as `node[1-3],other:10002`. */
 int daosctl_set_hosts(struct daosctl *c, const char *hostlist, struct daosctl_error *e);
 /* Number of hosts a request to all of them would go to. */

@@ -130,6 +130,8 @@ diagnose_line(struct cursor text, size_t number, yaml_mark_t *ret, struct fault 
 		(void)fault_plain(f, -EINVAL, CFG_TEMPLATE_TEXT);
 	} else if (str_starts(line.text, "<<<<<<<") || str_starts(line.text, ">>>>>>>")) {
 		(void)fault_plain(f, -EINVAL, "a merge conflict marker; resolve the conflict");
+	} else if (str_starts(line.text + column, "```")) {
+		(void)fault_plain(f, -EINVAL, "a Markdown code fence; remove the line");
 	} else if (line.lookalike != 0) {
 		column = line.lookalike_column;
 		(void)fault_plain(f, -EINVAL, "%s (U+%04X); retype it in ASCII",

@@ -132,9 +132,8 @@ cfg_problems_summary(const struct cfg_problems *p, struct fault *f)
 			    fault_format(&q->fault, text, sizeof(text)));
 		break;
 	case CFG_STAGE_PARSE:
-		strbuf_addf(&out,
-			    "failed to load config from %s: parse of \"%s\" failed; %s: ", file,
-			    file, PARSE_HINT);
+		strbuf_addf(&out, "failed to load config from %s: parse of \"%s\" failed%s: ", file,
+			    file, q->key[0] != '\0' ? "; " PARSE_HINT : "");
 		if (q->fault.code != FAULT_UNKNOWN)
 			strbuf_add(&out, fault_format(&q->fault, text, sizeof(text)));
 		else

@@ -45,6 +45,9 @@ load_config(struct daosctl *c, const struct daosctl_options *opts, struct daosct
 	r = cfg_control_load(opts->config_path, getenv("HOME"), &c->cfg, &problems);
 	if (r != 0)
 		return config_error(e, r, &problems);
+	c->cfg_notices = cfg_problems_print(&problems);
+	if (c->cfg_notices == NULL)
+		return ctl_error_set(e, -ENOMEM, "out of memory");
 	if (opts->insecure)
 		c->cfg->transport_config.allow_insecure = true;
 	return 0;
@@ -111,6 +114,7 @@ daosctl_free(struct daosctl *c)
 	(void)rpc_io_free(c->io);
 	(void)sec_tls_free(c->tls);
 	(void)loop_free(c->loop);
+	free(c->cfg_notices);
 	(void)cfg_control_free(c->cfg);
 	free(c);
 	return NULL;
@@ -164,6 +168,12 @@ daosctl_new(const struct daosctl_options *opts, struct daosctl **ret, struct dao
 	}
 	*ret = c;
 	return 0;
+}
+
+const char *
+daosctl_config_notices(const struct daosctl *c)
+{
+	return c->cfg_notices;
 }
 
 int

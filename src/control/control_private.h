@@ -70,6 +70,7 @@ struct daosctl {
 	struct rpc_io       *io;
 	struct sec_tls      *tls;
 	struct cfg_control  *cfg;
+	char                *cfg_notices;
 	struct ctl_client   *client;
 	uint64_t             timeout_ms;
 	struct ctl_progress *progress; /* NULL: nobody wants to know */

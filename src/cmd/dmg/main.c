@@ -143,6 +143,7 @@ setup(struct cli_call *call, void *args, struct cli_error *e)
 	if (r != 0)
 		return dmg_error(e, r, &error);
 	call->context = c;
+	(void)fputs(daosctl_config_notices(c), stderr);
 	dmg_show_pool_warnings(c);
 	dmg_show_progress(call);
 	r = set_hosts(c, call, args, e);

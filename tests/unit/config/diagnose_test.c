@@ -89,6 +89,7 @@ test_cause_and_line(void **state)
 	    {"port: 5\n\ufeffname: a\n", 2, "byte order mark"},
 	    {"name: a\nport:5\n\nprovider: b\n", 2, "colon and a space"},
 	    {"engines:\n- targets:4\n  log_file: a\n", 2, "colon and a space"},
+	    {"```yaml\nport: 5\n```\n", 1, "code fence"},
 	    {" name: a\nport: 5\n", 2, "indentation"},
 	    {"name: a\n<<<<<<< HEAD\nport: 5\n", 2, "conflict"},
 	    {"name: a\nport: {{ port }}\n", 2, "template"},
