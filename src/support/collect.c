@@ -11,6 +11,8 @@
 #include "config/config.h"
 #include "support_private.h"
 
+#define TRANSFER_ARGS_MAX 64
+
 const char *const sup_server_logs[] = {"EngineLog", "ControlLog", "HelperLog", NULL};
 
 /* FOLDER/HOSTNAME/part, made when missing. */
@@ -18,19 +20,24 @@ static int
 make_part(const struct sup_request *req, const char *part, char **ret, struct fault *f)
 {
 	char host[256] = "";
-	int  r;
 
 	if (str_empty(req->folder) || req->folder[0] != '/')
 		return fault_plain(f, -EINVAL, "the target folder must be an absolute path");
 	if (gethostname(host, sizeof(host) - 1) < 0)
 		return -errno;
 	*ret = str_format("%s/%s/%s", req->folder, host, part);
-	r    = *ret == NULL ? -ENOMEM : fs_mkdir_all(*ret, 0700);
-	return r < 0 ? fault_plain(f, r, "cannot make %s: %s", *ret ? *ret : part, strerror(-r))
-		     : 0;
+	return *ret ? sup_make_dir(req->folder, *ret + strlen(req->folder) + 1, f) : -ENOMEM;
 }
 
 /* ---- steps ---- */
+
+static int
+write_text(const char *file, const char *text)
+{
+	_cleanup_(closep) int fd = sup_create_file(file, NULL);
+
+	return fd < 0 ? fd : dprintf(fd, "%s", text) < 0 ? -errno : 0;
+}
 
 static int
 write_config(const struct sup_request *req, struct fault *f)
@@ -49,7 +56,7 @@ write_config(const struct sup_request *req, struct fault *f)
 	}
 	file = str_format("%s/%s", dir, name);
 	if (r == 0)
-		r = file == NULL ? -ENOMEM : fs_write_atomic(file, text, strlen(text), 0600);
+		r = file == NULL ? -ENOMEM : write_text(file, text);
 	return r < 0 ? fault_plain(f, r, "cannot write %s: %s", file ? file : "", strerror(-r)) : 0;
 }
 
@@ -205,20 +212,25 @@ extra_logs(const struct sup_request *req, struct fault *f)
 {
 	_cleanup_(freep) char *dir = NULL, *log = NULL, *from = NULL;
 	int                    r = make_part(req, "ExtraLogs", &dir, f);
-	char *argv[]             = {(char *)"cp", (char *)"-r", (char *)"--", NULL, NULL, NULL};
+	_cleanup_(freep) char *source = NULL;
+	_cleanup_(closep) int  to     = -EBADF;
+	/* Links are copied as links, and those of an earlier collection are not written through. */
+	char *argv[] = {(char *)"cp", (char *)"-rP", (char *)"--remove-destination", NULL,
+			(char *)".",  NULL};
 
 	if (r < 0)
 		return r;
-	if (!fs_is_dir(req->extra_dir))
+	source = realpath(req->extra_dir, NULL);
+	if (source == NULL || !fs_is_dir(source))
 		return fault_plain(f, -ENOTDIR, "%s is no directory",
 				   req->extra_dir ? req->extra_dir : "");
-	from = str_format("%s/.", req->extra_dir);
+	from = str_format("%s/.", source);
 	log  = str_format("%s.errors", dir);
 	if (from == NULL || log == NULL)
 		return -ENOMEM;
 	argv[3] = from;
-	argv[4] = dir;
-	r       = sup_run(argv, log, f);
+	to      = sup_open_dir(dir, SUP_DIR_PRIVATE, f);
+	r = to < 0 ? to : sup_run_with(argv[0], argv, (struct sup_run_fds){-EBADF, to}, log, f);
 	if (r == 0)
 		(void)unlink(log); /* it is empty */
 	return r;
@@ -231,39 +243,55 @@ transfer(const struct sup_request *req, struct fault *f)
 	const char *program         = req->cfg ? req->cfg->support_config.file_transfer_exec : NULL;
 	_cleanup_(freep) char *args = strdup(req->transfer_args ? req->transfer_args : "");
 	_cleanup_(freep) char *log  = str_format("%s.transfer", req->folder);
-	char                  *argv[16] = {NULL};
+	char                  *argv[TRANSFER_ARGS_MAX + 3] = {NULL};
 	char                  *save     = args;
 	size_t                 n        = 0;
+	int                    r;
 
+	if (str_empty(program) && !str_empty(req->transfer_args))
+		return fault_plain(f, -ENOENT,
+				   "nothing was transferred: the server's configuration has no "
+				   "support_config.file_transfer_exec");
 	if (str_empty(program))
 		return 0;
 	if (args == NULL || log == NULL)
 		return -ENOMEM;
 	argv[n++] = (char *)(uintptr_t)program;
 	argv[n++] = (char *)(uintptr_t)req->folder;
-	for (char *word; n < ARRAY_SIZE(argv) - 1 && (word = strsep(&save, " ")) != NULL;)
-		if (*word != '\0')
-			argv[n++] = word;
-	return sup_run(argv, log, f);
+	for (char *word; (word = strsep(&save, " ")) != NULL;) {
+		if (*word == '\0')
+			continue;
+		if (n == ARRAY_SIZE(argv) - 1)
+			return fault_plain(f, -E2BIG, "a transfer takes at most %d arguments",
+					   TRANSFER_ARGS_MAX);
+		argv[n++] = word;
+	}
+	r = sup_make_dir(req->folder, "", f);
+	return r < 0 ? r : sup_run(argv, log, f);
 }
 
 int
 sup_archive(const char *folder, struct fault *f)
 {
-	_cleanup_(freep) char *file = NULL, *parent = NULL, *log = NULL;
-	const char            *name = folder ? strrchr(folder, '/') : NULL;
+	_cleanup_(freep) char *path = fs_join("", folder ? folder : ""), *file = NULL, *log = NULL;
+	_cleanup_(closep) int  dir = -EBADF, out = -EBADF;
+	char                  *name = path ? strrchr(path, '/') : NULL;
 	int                    r;
 
-	if (name == NULL || name[1] == '\0' || !fs_is_dir(folder))
+	if (name == NULL || name[1] == '\0' || !fs_is_dir(path))
 		return fault_plain(f, -ENOTDIR, "%s is no directory", folder ? folder : "");
-	parent = str_format("%.*s/", (int)(name - folder), folder);
-	file   = str_format("%s.tar.gz", folder);
-	log    = str_format("%s.archive", folder);
-	if (parent == NULL || file == NULL || log == NULL)
+	file = str_format("%s.tar.gz", path);
+	log  = str_format("%s.archive", path);
+	if (file == NULL || log == NULL)
 		return -ENOMEM;
-	r = sup_run((char *[]){(char *)"tar", (char *)"-C", parent, (char *)"-czf", file,
-			       (char *)"--", (char *)(uintptr_t)(name + 1), NULL},
-		    log, f);
+	dir = sup_open_dir(path, SUP_DIR_EXISTING_FOLDER, f);
+	out = dir < 0 ? dir : sup_create_file(file, f);
+	if (out < 0)
+		return out;
+	r = sup_run_with("tar",
+			 (char *[]){(char *)"tar", (char *)"--directory=..", (char *)"--mode=go=",
+				    (char *)"-czf", (char *)"-", (char *)"--", name + 1, NULL},
+			 (struct sup_run_fds){out, dir}, log, f);
 	if (r == 0)
 		(void)unlink(log); /* it is empty */
 	return r;

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/safe_path.h"
 #include "support_private.h"
 
 #define STAMP "dddd/dd/dd dd:dd:dd" /* d: a digit; in JSON logs - and T stand for / and blank */
@@ -70,6 +71,19 @@ copy_lines(FILE *in, FILE *out, const struct sup_period *p)
 	return ferror(in) ? -EIO : 0;
 }
 
+/* Takes over a descriptor or a negative errno. NULL with errno set on failure. */
+static FILE *
+stream_of(int fd, const char *mode)
+{
+	FILE *stream = fd < 0 ? NULL : fdopen(fd, mode);
+
+	if (stream == NULL) {
+		closep(&fd);
+		errno = fd < 0 ? -fd : ENOMEM;
+	}
+	return stream;
+}
+
 int
 sup_copy_log(const char *from, const char *dir, const struct sup_period *period, struct fault *f)
 {
@@ -80,10 +94,10 @@ sup_copy_log(const char *from, const char *dir, const struct sup_period *period,
 
 	if (to == NULL)
 		return -ENOMEM;
-	in = fopen(from, "re");
+	in = stream_of(path_open_regular(from, PATH_OWN_LINKS), "r");
 	if (in == NULL)
-		return fault_plain(f, -errno, "cannot read %s: %s", from, strerror(errno));
-	out = fopen(to, "we");
+		return fault_plain(f, -errno, "cannot read %s: %s", from, path_strerror(-errno));
+	out = stream_of(sup_create_file(to, NULL), "w");
 	r   = out == NULL ? -errno : copy_lines(in, out, period);
 	(void)fclose(in); /* it was only read */
 	if (out != NULL && fclose(out) != 0 && r == 0)

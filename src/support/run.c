@@ -47,16 +47,15 @@ wait_for(pid_t pid, int *ret_status)
 
 /* The end of what the program said, on one line. */
 static void
-last_words(const char *file, char buf[LAST_WORDS + 1])
+last_words(int fd, char buf[LAST_WORDS + 1])
 {
-	_cleanup_(freep) char *text = NULL;
-	size_t                 len  = 0;
+	char  text[LAST_WORDS + 1] = "";
+	off_t len                  = lseek(fd, 0, SEEK_END);
 
 	buf[0] = '\0';
-	if (fs_read_file(file, 1 << 20, &text, &len) < 0)
+	if (pread(fd, text, LAST_WORDS, len > LAST_WORDS ? len - LAST_WORDS : 0) < 0)
 		return;
-	(void)snprintf(buf, LAST_WORDS + 1, "%s",
-		       str_trim(text + (len > LAST_WORDS ? len - LAST_WORDS : 0)));
+	(void)snprintf(buf, LAST_WORDS + 1, "%s", str_trim(text));
 	for (char *c = buf; *c != '\0'; c++)
 		*c = *c == '\n' ? ' ' : *c;
 }
@@ -64,23 +63,32 @@ last_words(const char *file, char buf[LAST_WORDS + 1])
 int
 sup_run(char *const *argv, const char *file, struct fault *f)
 {
+	return sup_run_with(argv[0], argv, (struct sup_run_fds){-EBADF, -EBADF}, file, f);
+}
+
+int
+sup_run_with(const char *program, char *const *argv, struct sup_run_fds fds, const char *file,
+	     struct fault *f)
+{
+	_cleanup_(closep) int      log = sup_create_file(file, f);
 	posix_spawn_file_actions_t fa;
 	char                       words[LAST_WORDS + 1];
 	const char                *slash;
 	pid_t                      pid;
 	int                        status = 0;
-	int                        r      = -posix_spawn_file_actions_init(&fa);
+	int                        r      = log < 0 ? log : -posix_spawn_file_actions_init(&fa);
 
 	if (r < 0)
 		return r;
 	r = -posix_spawn_file_actions_addopen(&fa, 0, "/dev/null", O_RDONLY, 0);
 	if (r == 0)
-		r = -posix_spawn_file_actions_addopen(&fa, 1, file, O_WRONLY | O_CREAT | O_TRUNC,
-						      0600);
+		r = -posix_spawn_file_actions_adddup2(&fa, fds.out >= 0 ? fds.out : log, 1);
 	if (r == 0)
-		r = -posix_spawn_file_actions_adddup2(&fa, 1, 2);
+		r = -posix_spawn_file_actions_adddup2(&fa, log, 2);
+	if (r == 0 && fds.dir >= 0)
+		r = -posix_spawn_file_actions_addfchdir_np(&fa, fds.dir);
 	if (r == 0)
-		r = -posix_spawnp(&pid, argv[0], &fa, NULL, argv, environ);
+		r = -posix_spawnp(&pid, program, &fa, NULL, argv, environ);
 	(void)posix_spawn_file_actions_destroy(&fa); /* cannot fail after a successful init */
 	if (r == 0)
 		r = wait_for(pid, &status);
@@ -88,7 +96,7 @@ sup_run(char *const *argv, const char *file, struct fault *f)
 		return fault_plain(f, r, "%s: %s", argv[0], strerror(-r));
 	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
 		return 0;
-	last_words(file, words);
+	last_words(log, words);
 	slash = strrchr(argv[0], '/');
 	return fault_plain(f, -EREMOTEIO, "%s failed: %s", slash ? slash + 1 : argv[0], words);
 }
@@ -165,18 +173,16 @@ sup_run_self(char *const *options, const char *command, const char *dir, struct 
 	_cleanup_(freep) char *name = sup_file_name(command);
 	_cleanup_(freep) char *file = name ? str_format("%s/%s", dir, name) : NULL;
 	_cleanup_(freep) char *copy = strdup(command);
-	char                   exe[PATH_MAX];
-	ssize_t                len = readlink("/proc/self/exe", exe, sizeof(exe) - 1);
-	char                  *argv[ARGS_MAX + 1] = {exe};
+	char                  *argv[ARGS_MAX + 1] = {program_invocation_name};
 	char                  *save               = copy;
 	size_t                 n                  = 1;
 
-	if (file == NULL || copy == NULL || len < 0)
-		return len < 0 ? -errno : -ENOMEM;
-	exe[len] = '\0';
+	if (file == NULL || copy == NULL)
+		return -ENOMEM;
 	for (; options != NULL && *options != NULL && n < ARGS_MAX; options++)
 		argv[n++] = *options;
 	(void)next_word(&save);
 	add_words(argv, n, save);
-	return sup_run(argv, file, f);
+	/* Not the link's target, which an upgrade may have replaced. */
+	return sup_run_with("/proc/self/exe", argv, (struct sup_run_fds){-EBADF, -EBADF}, file, f);
 }

@@ -78,7 +78,12 @@ bool sup_step_ends(const struct sup_plan *p, size_t item);
 
 /* Runs this program with options and the words of command after its first; output goes to a file in dir. */
 int sup_run_self(char *const *options, const char *command, const char *dir, struct fault *f);
-/* Packs a folder into FOLDER.tar.gz. */
+/*
+ * Creates the folder and the private directories `below` it ("" for none). Refuses links and
+ * directories of another user.
+ */
+int sup_make_dir(const char *folder, const char *below, struct fault *f);
+/* Packs a folder into FOLDER.tar.gz, mode 0600. */
 int sup_archive(const char *folder, struct fault *f);
 
 /* Shown on stdout: `\r[====…] N/M`. Called after each step, and once more at the end. */

@@ -14,3 +14,21 @@ char *sup_file_name(const char *command);
 /* Copies a log, or the lines of the period. A missing log is an error. */
 int sup_copy_log(const char *from, const char *dir, const struct sup_period *period,
 		 struct fault *f);
+
+/* Descriptors for sup_run_with(); -EBADF where none is wanted. */
+struct sup_run_fds {
+	int out; /* standard output; the file then gets only standard error */
+	int dir; /* working directory */
+};
+int sup_run_with(const char *program, char *const *argv, struct sup_run_fds fds, const char *file,
+		 struct fault *f);
+
+enum sup_dir_kind {
+	SUP_DIR_FOLDER,          /* ours or root's; created when missing */
+	SUP_DIR_EXISTING_FOLDER, /* the same, but not created */
+	SUP_DIR_PRIVATE,         /* ours; created when missing; gets mode 0700 */
+};
+/* These return a descriptor or a negative errno. The directory must not be a link. */
+int sup_open_dir(const char *path, enum sup_dir_kind kind, struct fault *f);
+/* A new file of mode 0600. It replaces an existing file or link and never writes through it. */
+int sup_create_file(const char *path, struct fault *f);

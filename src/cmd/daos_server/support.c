@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/fs.h"
+#include "common/log.h"
 
 const struct cli_option ds_collect_options[] = {
     DS_OPTION_CONFIG,
@@ -31,7 +32,8 @@ collect(const struct sup_options *o, const struct sup_plan *plan, const struct c
 		f       = (struct fault)FAULT_INIT;
 		r       = sup_collect(&req, &f);
 		if (r < 0) {
-			(void)printf("%s\n", f.set ? f.description : strerror(-r));
+			(void)fflush(stdout); /* the log does not use the stream */
+			log_info("%s", f.set ? f.description : strerror(-r));
 			if (o->stop_on_error)
 				return ds_error_from_fault(e, r, &f);
 		}
@@ -61,6 +63,8 @@ ds_support_collect_log(struct cli_call *call, void *args, struct cli_error *e)
 	if (r < 0)
 		return r;
 	r = sup_plan(&a->support, &plan, &f);
+	if (r == 0)
+		r = sup_make_dir(plan.folder, "", &f);
 	if (r < 0) {
 		r = ds_error_from_fault(e, r, &f);
 	} else {

@@ -6,7 +6,6 @@
 
 #include <daos_control/support.h>
 #include <string.h>
-#include <sys/stat.h>
 
 static const char *const system_commands[] = {
     "dmg system get-prop",     "dmg system query",    "dmg system list-pools",
@@ -191,15 +190,14 @@ collect(struct collection *c, struct cli_error *e)
 static int
 make_folder(struct collection *c, struct cli_error *e)
 {
-	int r = 0;
+	struct fault f = FAULT_INIT;
+	int          r;
 
 	c->dir = str_format("%s/DmgSystemLogs", c->plan.folder);
 	if (c->dir == NULL)
 		return cli_error_set(e, -ENOMEM, "out of memory");
-	if ((mkdir(c->plan.folder, 0700) < 0 && errno != EEXIST) ||
-	    (mkdir(c->dir, 0700) < 0 && errno != EEXIST))
-		r = -errno;
-	return r < 0 ? cli_error_set(e, r, "mkdir %s: %s", c->plan.folder, strerror(-r)) : 0;
+	r = sup_make_dir(c->plan.folder, "DmgSystemLogs", &f);
+	return r < 0 ? cli_error_set(e, r, "%s", f.set ? f.description : strerror(-r)) : 0;
 }
 
 int

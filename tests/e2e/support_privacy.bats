@@ -1,0 +1,63 @@
+#!/usr/bin/env bats
+# Collected logs are private, and what another user planted in their way is not followed.
+load lib
+
+setup() {
+	new_host
+	echo "a log line" | tee "$H/log/server.log" >"$H/log/engine0.log"
+	echo precious >"$H/victim"
+}
+teardown() { end_host; }
+
+collect() { timeout 20 "$BIN/daos_server" support collect-log -o "$H/conf/server.yml" --log-type control,server "$@"; }
+
+@test "files and archive are private and replace links" {
+	local host
+	host=$H/out/$(hostname)
+	umask 0
+	mkdir -p "$host"/{ControlLogs,ExtraLogs}
+	for file in "$host"/{ControlLogs/server.log,ExtraLogs/server.yml,ExtraLogs.errors} "$H"/out.{tar.gz,archive}; do
+		ln -s "$H/victim" "$file"
+	done
+	collect -t "$H/out" -c "$H/conf" --stop-on-error
+	[ "$(stat -c %a "$host" "$host/ControlLogs/server.log" | xargs)" = "700 600" ]
+	collect -t "$H/out" -z
+	[ "$(stat -c %a "$H/out.tar.gz")" = 600 ]
+	[ "$(tar xzOf "$H/out.tar.gz" --wildcards '*/server.log')" = "a log line" ]
+	[ "$(cat "$H/victim")" = precious ]
+}
+
+@test "another user's folders, links and FIFOs are refused" {
+	[ "$(id -u)" = 0 ] || skip "needs root to make another user's files"
+	mkdir -p "$H"/{theirs,elsewhere,out}
+	ln -s "$H/elsewhere" "$H/link"
+	ln -s "$H/elsewhere" "$H/out/$(hostname)"
+	ln -s "$H/victim" "$H/log/engine0.log.link"
+	chown -h nobody "$H"/{theirs,link,log/engine0.log.link}
+	for folder in theirs link link/below out; do
+		run collect -t "$H/$folder" --stop-on-error
+		[ "$status" = 1 ]
+		[[ $output == *"another user"* || $output == *"symbolic link"* ]]
+	done
+	run dmg support collect-log -t "$H/theirs"
+	[[ $output == *"another user"* ]]
+	[ -z "$(find "$H"/{theirs,elsewhere} -mindepth 1)" ]
+
+	mkfifo "$H/log/engine0.log.fifo"
+	collect -t "$H/new"
+	[ "$(ls "$H"/new/*/EngineLogs)" = engine0.log ]
+}
+
+@test "a transfer without a configured program is an error" {
+	run collect -t "$H/out" -T somewhere --stop-on-error
+	[ "$status" = 1 ]
+	[[ $output == *file_transfer_exec* ]]
+}
+
+@test "a program that was replaced on disk still runs itself" {
+	cp "$BIN/daos_server" "$H/"
+	exec {program}<"$H/daos_server"
+	rm "$H/daos_server"
+	PATH=/nonexistent "/proc/self/fd/$program" support collect-log -o "$H/conf/server.yml" -t "$H/out"
+	grep -q version "$H"/out/*/DmgNodeLogs/daos_server_version
+}
