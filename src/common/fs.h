@@ -9,7 +9,7 @@
 
 /*
  * Reads a whole file of at most max_bytes into fresh memory with a NUL after it. -EFBIG when it is larger.
- * ret_len may be NULL.
+ * -ENODATA for a FIFO that has no writer within 2 seconds. ret_len may be NULL.
  */
 int  fs_read_file(const char *path, size_t max_bytes, char **ret, size_t *ret_len);
 /*

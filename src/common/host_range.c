@@ -178,6 +178,19 @@ split_ipv4(const char *host, struct host_parts *parts)
 	return parts->number > 0 && (*s == '\0' || str_to_u64(s + 1, 10, &port) == 0);
 }
 
+int
+hostlist_refuse_count(struct fault *f)
+{
+	return fault_plain(f, -ERANGE, "a host list may name at most %d hosts", HOSTLIST_MAX_HOSTS);
+}
+
+static int
+refuse_long_name(const char *name, struct fault *f)
+{
+	return fault_plain(f, -EINVAL, "host name \"%.40s...\" is too long: at most %d bytes", name,
+			   HOSTLIST_MAX_NAME);
+}
+
 static int
 parse_host(struct host_ranges *ranges, const char *host, struct fault *f)
 {
@@ -186,6 +199,8 @@ parse_host(struct host_ranges *ranges, const char *host, struct fault *f)
 	struct host_parts parts   = {0};
 	char              digits[24];
 
+	if (strlen(host) > HOSTLIST_MAX_NAME)
+		return refuse_long_name(host, f);
 	if (!(hyphens ? split_hyphenated(host, &parts) : split_letters(host, &parts)) &&
 	    !split_ipv4(host, &parts))
 		return fault_plain(f, -EINVAL, "invalid hostname \"%.200s\"", host);
@@ -257,6 +272,7 @@ parse_bracketed(struct host_ranges *ranges, char *token, struct fault *f)
 	char *close = strchr(token, ']');
 	char *item, *rest;
 	int   r;
+	size_t before = ranges->n;
 
 	if (close == NULL || close < open)
 		return fault_plain(f, -EINVAL, "unbalanced brackets in \"%.200s\"", token);
@@ -271,6 +287,11 @@ parse_bracketed(struct host_ranges *ranges, char *token, struct fault *f)
 		if (rest != NULL)
 			*rest++ = '\0';
 		r = parse_item(item, &range, f);
+		if (r == 0 &&
+		    (size_t)(open - token) + range.width + strlen(close + 1) > HOSTLIST_MAX_NAME)
+			r = refuse_long_name(token, f);
+		if (r == 0 && ranges->n - before >= HOSTLIST_MAX_HOSTS)
+			r = hostlist_refuse_count(f);
 		if (r == 0)
 			r = add_range(ranges, range, token, (size_t)(open - token), close + 1);
 		if (r < 0)
@@ -300,7 +321,7 @@ token_len(const char *s)
 int
 host_ranges_parse(struct host_ranges *ranges, const char *text, struct fault *f)
 {
-	size_t before = ranges->n;
+	size_t before = ranges->n, counted = before, hosts = 0;
 
 	if (strlen(text) > HOSTLIST_MAX_TEXT)
 		return fault_plain(f, -EINVAL, "a host list longer than %u bytes is not accepted",
@@ -314,6 +335,10 @@ host_ranges_parse(struct host_ranges *ranges, const char *text, struct fault *f)
 		if (token != NULL)
 			r = strchr(token, '[') ? parse_bracketed(ranges, token, f)
 					       : parse_host(ranges, token, f);
+		for (; counted < ranges->n; counted++)
+			hosts += ranges->v[counted].hi - ranges->v[counted].lo + 1;
+		if (r == 0 && hosts > HOSTLIST_MAX_HOSTS)
+			r = hostlist_refuse_count(f);
 		if (r < 0) {
 			host_ranges_cut(ranges, before);
 			return r;

@@ -14,6 +14,8 @@
 
 #define HOSTLIST_MAX_RANGE 16385           /* hosts of one bracket range */
 #define HOSTLIST_MAX_TEXT  (1024U * 1024U) /* longest text that is parsed */
+#define HOSTLIST_MAX_HOSTS 131072          /* hosts that one text may name */
+#define HOSTLIST_MAX_NAME  1024            /* bytes of one host, with its port */
 
 struct hostlist;
 struct hostset;

@@ -47,3 +47,5 @@ uint32_t host_number_len(uint64_t n, uint32_t width);
 void host_range_name(const struct host_range *r, uint64_t n, struct strbuf *out);
 /* Appends "1-3" or "7". */
 void host_range_numbers(const struct host_range *r, struct strbuf *out);
+/* Raises the fault for more than HOSTLIST_MAX_HOSTS hosts. */
+int hostlist_refuse_count(struct fault *f);

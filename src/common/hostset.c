@@ -566,6 +566,8 @@ hostlist_with_port(const char *const *exprs, size_t n, unsigned port, char ***re
 
 	for (size_t i = 0; r == 0 && i < n; i++)
 		r = hostset_insert(set, exprs[i], f);
+	if (r == 0 && hostset_count(set) > HOSTLIST_MAX_HOSTS)
+		r = hostlist_refuse_count(f);
 	l.hosts = set;
 	if (r == 0)
 		r = hostset_each(set, add_with_port, &l);

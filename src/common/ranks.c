@@ -12,6 +12,10 @@
 #include "common/str.h"
 #include "common/vec.h"
 
+/* Limits of one text. Callers walk every rank, and an insertion moves the ranges behind it. */
+#define TEXT_MAX_RANKS  131072
+#define TEXT_MAX_RANGES 16385
+
 int
 rank_parse(const char *text, uint32_t *ret, struct fault *f)
 {
@@ -329,6 +333,9 @@ parse_item(const char *item, size_t n, struct rank_set *set, struct fault *f)
 	if (hi - lo >= RANK_SET_MAX_RANGE)
 		return fault_plain(f, -ERANGE, "range of ranks \"%.*s\" is longer than %d", (int)n,
 				   item, RANK_SET_MAX_RANGE);
+	if (set->n >= TEXT_MAX_RANGES)
+		return fault_plain(f, -ERANGE, "a rank list may have at most %d separate ranges",
+				   TEXT_MAX_RANGES);
 	r.lo    = (uint32_t)lo;
 	r.hi    = (uint32_t)hi;
 	r.width = (uint8_t)strlen(text);
@@ -388,6 +395,8 @@ rank_set_parse(struct rank_set *set, const char *text, struct fault *f)
 		text += len;
 		n -= len;
 	}
+	if (r == 0 && rank_set_count(&parsed) > TEXT_MAX_RANKS)
+		r = fault_plain(f, -ERANGE, "a rank list may name at most %d ranks", TEXT_MAX_RANKS);
 	if (r < 0) {
 		rank_set_fini(&parsed);
 		return r;

@@ -13,10 +13,55 @@
 
 /* Attributes of one request may take this much, keys and values together. */
 #define ATTRS_MAX_BYTES (256 * KIB)
+/* All attributes together, counted by entry_bytes(). get-attr must fit in one 4 MiB message. */
+#define TOTAL_MAX_BYTES (4000 * KIB)
+#define ENTRY_OVERHEAD  16
+
+/* Growth of the requests that are not committed yet. State loop only. */
+static size_t pending_bytes;
+
+/* An empty value deletes the attribute. */
+static size_t
+entry_bytes(const char *stored_key, const char *value)
+{
+	if (str_empty(value))
+		return 0;
+	return strlen(stored_key) - strlen(SYS_ATTR_USER) + strlen(value) + ENTRY_OVERHEAD;
+}
+
+static void
+count_entry(const char *key, const char *value, void *arg)
+{
+	*(size_t *)arg += entry_bytes(key, value);
+}
+
+/* A database that is already over the limit still accepts every change that does not grow it. */
+static int
+check_total(const struct sys_db *db, const struct sys_attr *attrs, size_t n, size_t *ret_growth,
+	    struct fault *f)
+{
+	size_t growth = 0, total = pending_bytes;
+
+	for (size_t i = 0; i < n; i++) {
+		size_t before = entry_bytes(attrs[i].key, sys_db_attr(db, attrs[i].key));
+
+		growth += MAX(entry_bytes(attrs[i].key, attrs[i].value), before) - before;
+	}
+	if (growth > 0)
+		sys_db_attrs(db, SYS_ATTR_USER, count_entry, &total);
+	if (growth > 0 && total + growth > TOTAL_MAX_BYTES)
+		return fault_plain(f, -E2BIG,
+				   "the system's attributes would take %zu bytes, at most %llu are "
+				   "allowed: remove some with dmg system del-attr",
+				   total + growth, TOTAL_MAX_BYTES);
+	*ret_growth = growth;
+	return 0;
+}
 
 struct set_op {
 	struct srv_server *s;
 	struct rpc_call   *call;
+	size_t             growth;
 };
 
 static void
@@ -25,6 +70,7 @@ stored(int err, const struct fault *f, void *arg)
 	struct set_op *op   = arg;
 	Mgmt__DaosResp resp = MGMT__DAOS_RESP__INIT;
 
+	pending_bytes -= op->growth;
 	if (err == 0)
 		rpc_call_reply(op->call, &resp.base);
 	else
@@ -38,7 +84,7 @@ store_attrs(struct srv_server *s, struct rpc_call *call, const struct sys_attr *
 {
 	struct set_op *op    = malloc(sizeof(*op));
 	struct fault   f     = FAULT_INIT;
-	size_t         bytes = 0;
+	size_t         bytes = 0, growth = 0;
 	int            r     = op == NULL ? -ENOMEM : 0;
 
 	for (size_t i = 0; i < n; i++)
@@ -47,11 +93,15 @@ store_attrs(struct srv_server *s, struct rpc_call *call, const struct sys_attr *
 		r = fault_plain(&f, -E2BIG,
 				"the attributes take %zu bytes, a request may carry %llu", bytes,
 				ATTRS_MAX_BYTES);
+	if (r == 0)
+		r = check_total(s->db, attrs, n, &growth, &f);
+	pending_bytes += growth;
 	if (r == 0) {
-		*op = (struct set_op){.s = s, .call = call};
+		*op = (struct set_op){.s = s, .call = call, .growth = growth};
 		r   = sys_db_set_attrs(s->db, attrs, n, stored, op);
 	}
 	if (r < 0) {
+		pending_bytes -= growth;
 		free(op);
 		srv_call_fail_db(s, call, r, &f);
 	}
@@ -122,6 +172,8 @@ add_row(const char *key, const char *value, void *arg)
 static int
 add_asked(const struct sys_db *db, char *const *keys, size_t n, struct rows *rows, struct fault *f)
 {
+	size_t bytes = 0;
+
 	for (size_t i = 0; i < n; i++) {
 		_cleanup_(freep) char *full  = str_format(SYS_ATTR_USER "%s", keys[i]);
 		const char            *value = full == NULL ? NULL : sys_db_attr(db, full);
@@ -133,6 +185,11 @@ add_asked(const struct sys_db *db, char *const *keys, size_t n, struct rows *row
 		if (value == NULL)
 			return fault_plain(
 			    f, -ENOENT, "unable to find system attribute with key \"%s\"", keys[i]);
+		bytes += entry_bytes(full, value);
+		if (bytes > TOTAL_MAX_BYTES)
+			return fault_plain(f, -E2BIG,
+					   "one request may read at most %llu bytes of attributes",
+					   TOTAL_MAX_BYTES);
 		row.key   = keys[i];
 		row.value = (char *)(uintptr_t)value;
 		if (vec_push(&rows->list, row) < 0)
