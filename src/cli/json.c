@@ -11,8 +11,7 @@
 #include <string.h>
 
 #include "common/der.h"
-
-#define REPLACEMENT "\\ufffd"
+#include "common/escape.h"
 
 void
 cli_json_init(struct cli_json *j, struct strbuf *out)
@@ -92,83 +91,10 @@ cli_json_array_end(struct cli_json *j)
 	close_level(j, ']');
 }
 
-/* Length of the well-formed UTF-8 sequence at s, or 0. */
-static size_t
-utf8_length(const unsigned char *s)
-{
-	static const struct {
-		unsigned char lo, hi, second_lo, second_hi, length;
-	} rows[] = {
-	    {0xc2, 0xdf, 0x80, 0xbf, 2}, {0xe0, 0xe0, 0xa0, 0xbf, 3}, {0xe1, 0xec, 0x80, 0xbf, 3},
-	    {0xed, 0xed, 0x80, 0x9f, 3}, {0xee, 0xef, 0x80, 0xbf, 3}, {0xf0, 0xf0, 0x90, 0xbf, 4},
-	    {0xf1, 0xf3, 0x80, 0xbf, 4}, {0xf4, 0xf4, 0x80, 0x8f, 4},
-	};
-
-	if (s[0] < 0x80)
-		return 1;
-	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		if (s[0] < rows[i].lo || s[0] > rows[i].hi)
-			continue;
-		if (s[1] < rows[i].second_lo || s[1] > rows[i].second_hi)
-			return 0;
-		for (size_t k = 2; k < rows[i].length; k++)
-			if ((s[k] & 0xc0) != 0x80)
-				return 0;
-		return rows[i].length;
-	}
-	return 0;
-}
-
-static void
-add_ascii(struct strbuf *out, unsigned char c)
-{
-	switch (c) {
-	case '"':
-	case '\\':
-		strbuf_addf(out, "\\%c", c);
-		break;
-	case '\n':
-		strbuf_add(out, "\\n");
-		break;
-	case '\r':
-		strbuf_add(out, "\\r");
-		break;
-	case '\t':
-		strbuf_add(out, "\\t");
-		break;
-	case '<':
-	case '>':
-	case '&':
-		strbuf_addf(out, "\\u%04x", c);
-		break;
-	default:
-		if (c < 0x20)
-			strbuf_addf(out, "\\u%04x", c);
-		else
-			strbuf_add_char(out, (char)c);
-	}
-}
-
 static void
 add_quoted(struct strbuf *out, const char *text)
 {
-	const unsigned char *s = (const unsigned char *)text;
-
-	strbuf_add_char(out, '"');
-	while (*s != '\0') {
-		size_t n = utf8_length(s);
-
-		if (n == 1)
-			add_ascii(out, *s);
-		else if (n == 0)
-			strbuf_add(out, REPLACEMENT);
-		else if (n == 3 && s[0] == 0xe2 && s[1] == 0x80 && (s[2] == 0xa8 || s[2] == 0xa9))
-			strbuf_addf(out, "\\u20%02x", s[2] - 0x80); /* line separators */
-		else
-			strbuf_add_len(out, s, n);
-		s += n ? n : 1;
-	}
-	strbuf_add_char(out, '"');
+	escape_add_json(out, text, "<>&");
 }
 
 void

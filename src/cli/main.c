@@ -8,6 +8,7 @@
 
 #include "cli/cli_private.h"
 #include "cli/json.h"
+#include "common/escape.h"
 #include "common/log.h"
 
 #define DEFAULT_WIDTH 80
@@ -27,10 +28,14 @@ terminal_width(void)
 static void
 put_line(FILE *f, const char *prefix, const char *text)
 {
-	size_t len = strlen(text);
+	_cleanup_(strbuf_fini) struct strbuf safe = STRBUF_INIT;
+	size_t                               len  = strlen(text);
 
+	escape_add_lines(&safe, text);
+	if (strbuf_error(&safe) != 0)
+		cli_print_error("out of memory: the output is incomplete");
 	(void)fputs(prefix, f);
-	(void)fputs(text, f);
+	(void)fputs(strbuf_str(&safe), f);
 	if (len == 0 || text[len - 1] != '\n')
 		(void)fputc('\n', f);
 }
@@ -50,7 +55,7 @@ static void
 put_stderr(enum log_level level, const char *text)
 {
 	(void)fflush(stdout);
-	log_at(level, "%s", text);
+	log_lines(level, text);
 }
 
 void
@@ -84,15 +89,10 @@ cli_print_envelope(struct cli_call *call, cli_json_fn write, const void *data,
 static void
 report(const struct cli_app *app, const struct cli_error *e)
 {
-	_cleanup_(strbuf_fini) struct strbuf line = STRBUF_INIT;
-
-	strbuf_addf(&line, "%s%s", app->error_prefix, e->text ? e->text : "out of memory");
-	cli_print_error(strbuf_str(&line));
-	if (e->resolution != NULL) {
-		strbuf_reset(&line);
-		strbuf_addf(&line, "%s%s", app->error_prefix, e->resolution);
-		cli_print_error(strbuf_str(&line));
-	}
+	(void)fflush(stdout);
+	log_error("%s%s", app->error_prefix, e->text ? e->text : "out of memory");
+	if (e->resolution != NULL)
+		log_error("%s%s", app->error_prefix, e->resolution);
 }
 
 static int

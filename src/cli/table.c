@@ -6,6 +6,7 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "common/escape.h"
 #include "common/vec.h"
 
 #define MISSING_CELL "None"
@@ -78,7 +79,7 @@ cli_table_cell(struct cli_table *t, size_t column, const char *fmt, ...)
 	if (t->error != 0 || t->cells.n < t->n_columns || column >= t->n_columns)
 		return;
 	va_start(ap, fmt);
-	strbuf_vaddf(&text, fmt, ap);
+	escape_vaddf(&text, fmt, ap);
 	va_end(ap);
 	strbuf_add(&text, ""); /* an empty format still gives a text */
 	cell = &t->cells.v[t->cells.n - t->n_columns + column];
@@ -177,13 +178,13 @@ cli_facts(const char *title, const struct cli_fact *v, size_t n, struct strbuf *
 
 	for (size_t i = 0; i < n; i++)
 		values = MAX(values, text_width(v[i].value));
-	strbuf_addf(out, "%s\n", title);
+	escape_addf(out, "%s\n", title);
 	strbuf_pad(out, '-', text_width(title));
 	strbuf_add_char(out, '\n');
 	for (size_t i = 0; i < n; i++) {
-		strbuf_addf(out, "  %s", v[i].key);
+		escape_addf(out, "  %s", v[i].key);
 		strbuf_pad(out, ' ', keys - text_width(v[i].key));
-		strbuf_addf(out, ": %s", v[i].value);
+		escape_addf(out, ": %s", v[i].value);
 		strbuf_pad(out, ' ', values - text_width(v[i].value));
 		strbuf_add_char(out, '\n');
 	}
@@ -195,7 +196,7 @@ cli_banner(const char *text, struct strbuf *out)
 	size_t dashes = strlen(text);
 
 	strbuf_pad(out, '-', dashes);
-	strbuf_addf(out, "\n%s\n", text);
+	escape_addf(out, "\n%s\n", text);
 	strbuf_pad(out, '-', dashes);
 	strbuf_add_char(out, '\n');
 }

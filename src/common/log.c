@@ -13,6 +13,7 @@
 #include <syslog.h>
 #include <time.h>
 
+#include "common/escape.h"
 #include "common/str.h"
 
 static struct {
@@ -175,7 +176,7 @@ base_name(const char *path)
 static void
 add_text(struct strbuf *b, const char *text)
 {
-	strbuf_add(b, text);
+	escape_add_lines(b, text);
 	if (!str_ends(text, "\n"))
 		strbuf_add_char(b, '\n');
 }
@@ -289,22 +290,42 @@ log_result(const char *text)
 	return json;
 }
 
+/* JSON lines get `exact`, which they escape in their own way; text lines get `shown`. */
+static void
+emit(enum log_level level, const char *file, int line, const char *exact, const char *shown)
+{
+	_cleanup_(strbuf_fini) struct strbuf record = STRBUF_INIT;
+	const char			    *text;
+
+	pthread_mutex_lock(&sink.lock);
+	text = sink.opts.json ? exact : shown;
+	if (sink.opts.terminal && !(level == LOG_LEVEL_INFO && sink.opts.quiet_info))
+		to_terminal(level, file, line, text);
+	if (sink.fd >= 0)
+		to_file(level, file, line, text);
+	if (sink.opts.syslog && level <= LOG_LEVEL_INFO) {
+		escape_add(&record, shown);
+		syslog(LOG_DAEMON | syslog_priority(level), "%s", strbuf_str(&record));
+	}
+	pthread_mutex_unlock(&sink.lock);
+}
+
+void
+log_lines(enum log_level level, const char *text)
+{
+	if (level <= log_get_level())
+		emit(level, "", 0, text, text);
+}
+
 void
 log_write(enum log_level level, const char *file, int line, const char *fmt, ...)
 {
-	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT, shown = STRBUF_INIT;
 	va_list				     ap;
 
 	va_start(ap, fmt);
 	strbuf_vaddf(&text, fmt, ap);
 	va_end(ap);
-
-	pthread_mutex_lock(&sink.lock);
-	if (sink.opts.terminal && !(level == LOG_LEVEL_INFO && sink.opts.quiet_info))
-		to_terminal(level, file, line, strbuf_str(&text));
-	if (sink.fd >= 0)
-		to_file(level, file, line, strbuf_str(&text));
-	if (sink.opts.syslog && level <= LOG_LEVEL_INFO)
-		syslog(LOG_DAEMON | syslog_priority(level), "%s", strbuf_str(&text));
-	pthread_mutex_unlock(&sink.lock);
+	escape_add_len(&shown, strbuf_str(&text), text.len - str_ends(strbuf_str(&text), "\n"));
+	emit(level, file, line, strbuf_str(&text), strbuf_str(&shown));
 }

@@ -58,6 +58,10 @@ const char    *log_level_name(enum log_level level);
  */
 bool	       log_result(const char *text);
 
+/* Several lines that the caller laid out from escaped fields, such as a table. */
+void	       log_lines(enum log_level level, const char *text);
+
+/* Always one line: control characters, newlines included, are escaped (escape.h). */
 void	       log_write(enum log_level level, const char *file, int line, const char *fmt, ...)
     _printf_(4, 5);
 

@@ -4,6 +4,7 @@ room_sources = files(
   'acl_file.c',
   'crc.c',
   'der.c',
+  'escape.c',
   'fault.c',
   'fault_domain.c',
   'fault_tree.c',

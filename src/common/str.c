@@ -9,6 +9,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/escape.h"
+
 static bool
 strbuf_grow(struct strbuf *b, size_t extra)
 {
@@ -58,20 +60,7 @@ strbuf_add_char(struct strbuf *b, char c)
 void
 strbuf_add_json(struct strbuf *b, const char *s)
 {
-	strbuf_add_char(b, '"');
-	for (; *s != '\0'; s++) {
-		unsigned char c = (unsigned char)*s;
-
-		if (c == '"' || c == '\\')
-			strbuf_addf(b, "\\%c", c);
-		else if (c == '\n' || c == '\t')
-			strbuf_add(b, c == '\n' ? "\\n" : "\\t");
-		else if (c < 0x20)
-			strbuf_addf(b, "\\u%04x", c);
-		else
-			strbuf_add_char(b, (char)c);
-	}
-	strbuf_add_char(b, '"');
+	escape_add_json(b, s, "");
 }
 
 void

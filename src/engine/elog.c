@@ -11,6 +11,8 @@
 #include <sys/syscall.h>
 #include <time.h>
 
+#include "common/escape.h"
+
 #define GROUP_DEFAULT                                                                              \
 	(ENG_STREAM_IO | ENG_STREAM_MD | ENG_STREAM_PL | ENG_STREAM_REBUILD | ENG_STREAM_SEC |     \
 	 ENG_STREAM_CSUM)
@@ -278,7 +280,7 @@ eng_log_write(enum eng_log_subsystem sub, enum eng_log_level level, const char *
 	add_header(&b, sub, level);
 	strbuf_addf(&b, "%s:%d %s() ", short_path(file), line, func);
 	va_start(ap, fmt);
-	strbuf_vaddf(&b, fmt, ap);
+	escape_vaddf(&b, fmt, ap);
 	va_end(ap);
 	strbuf_add_char(&b, '\n');
 	if (strbuf_error(&b) < 0)

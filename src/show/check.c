@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/escape.h"
 #include "show/show_private.h"
 
 /* ---- parts ---- */
@@ -57,7 +58,7 @@ count_checked(const struct daosctl_check_state *s)
 static void
 add_pool(struct strbuf *out, const struct daosctl_check_pool *p)
 {
-	strbuf_addf(out, "  Pool %s: %u ranks, status: %s, phase: %s, started: ", p->uuid,
+	escape_addf(out, "  Pool %s: %u ranks, status: %s, phase: %s, started: ", p->uuid,
 		    p->n_ranks, p->status, p->phase);
 	show_time(out, p->start_time);
 	if (p->elapsed_s > 0) {
@@ -145,7 +146,7 @@ add_table(struct strbuf *out, const struct daosctl_check_state *s, bool interact
 	for (size_t i = 0; t != NULL && i < s->n_reports; i++)
 		if (s->reports[i].interactive == interactive)
 			add_row(t, last, &s->reports[i]);
-	strbuf_addf(out, "- %s:\n", interactive ? "Action Required" : "Resolved");
+	escape_addf(out, "- %s:\n", interactive ? "Action Required" : "Resolved");
 	show_table(t, 0, out);
 	strbuf_add_char(out, '\n');
 }
@@ -159,17 +160,17 @@ add_report(struct strbuf *out, const struct daosctl_check_report *r)
 	_cleanup_(freep) char *cont = name_of(r->cont_label, r->cont_uuid, true);
 	_cleanup_(freep) char *how  = show_resolution(r);
 
-	strbuf_addf(out, "  ID:         0x%" PRIx64 "\n  Class:      %s\n  Message:    %s\n",
+	escape_addf(out, "  ID:         0x%" PRIx64 "\n  Class:      %s\n  Message:    %s\n",
 		    r->seq, r->kind_name, r->msg);
-	strbuf_addf(out, "  Pool:       %s\n", pool != NULL ? pool : "?");
+	escape_addf(out, "  Pool:       %s\n", pool != NULL ? pool : "?");
 	if (!str_empty(r->cont_uuid))
-		strbuf_addf(out, "  Container:  %s\n", cont != NULL ? cont : "?");
+		escape_addf(out, "  Container:  %s\n", cont != NULL ? cont : "?");
 	if (r->interactive) {
 		strbuf_add(out, "  Potential resolution actions:\n");
 		for (size_t i = 0; i < r->n_choices; i++)
-			strbuf_addf(out, "    %zu: %s\n", i, choice_text(&r->choices[i]));
+			escape_addf(out, "    %zu: %s\n", i, choice_text(&r->choices[i]));
 	} else {
-		strbuf_addf(out, "  Resolution: %s%s\n", how != NULL ? how : "?",
+		escape_addf(out, "  Resolution: %s%s\n", how != NULL ? how : "?",
 			    r->dry_run ? " (dry run - not applied)" : "");
 	}
 	strbuf_add_char(out, '\n');
@@ -182,13 +183,13 @@ show_check(const struct daosctl_check_state *s, bool verbose, struct strbuf *out
 {
 	size_t n = count_checked(s);
 
-	strbuf_addf(out, "DAOS System Checker Info\n  Current status: %s", s->status);
+	escape_addf(out, "DAOS System Checker Info\n  Current status: %s", s->status);
 	if (s->running) {
 		strbuf_add(out, " (started at: ");
 		show_time(out, s->start_time);
 		strbuf_add_char(out, ')');
 	}
-	strbuf_addf(out, "\n  Current phase: %s (%s)\n", s->phase, s->phase_text);
+	escape_addf(out, "\n  Current phase: %s (%s)\n", s->phase, s->phase_text);
 	if (n > 0) {
 		strbuf_add(out, s->completed ? "  Checked " : "  Checking ");
 		show_count(out, n, "pool");
@@ -348,7 +349,7 @@ add_flags(struct strbuf *out, uint32_t flags)
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
 		if (flags & rows[i].flag)
-			strbuf_addf(out, "%s%s", n++ > 0 ? "," : "", rows[i].name);
+			escape_addf(out, "%s%s", n++ > 0 ? "," : "", rows[i].name);
 	if (n == 0)
 		strbuf_add(out, "none");
 }

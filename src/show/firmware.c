@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/escape.h"
 #include "common/hostlist.h"
 #include "common/size.h"
 #include "common/vec.h"
@@ -47,13 +48,13 @@ add_outcome(const struct daosctl_firmware *d, const struct kind *k, bool update,
 	if (update) {
 		strbuf_add(out, k->updated);
 	} else if (k == &nvme) {
-		strbuf_addf(out, "Revision: %s", d->drive.fw_rev);
+		escape_addf(out, "Revision: %s", d->drive.fw_rev);
 	} else {
-		strbuf_addf(out, "Active Version: %s\n", str_empty(d->active) ? "N/A" : d->active);
-		strbuf_addf(out, "Staged Version: %s\n", str_empty(d->staged) ? "N/A" : d->staged);
-		strbuf_addf(out, "Maximum Firmware Image Size: %s\n",
+		escape_addf(out, "Active Version: %s\n", str_empty(d->active) ? "N/A" : d->active);
+		escape_addf(out, "Staged Version: %s\n", str_empty(d->staged) ? "N/A" : d->staged);
+		escape_addf(out, "Maximum Firmware Image Size: %s\n",
 			    size_format_iec(d->image_max_bytes, size));
-		strbuf_addf(out, "Last Update Status: %s",
+		escape_addf(out, "Last Update Status: %s",
 			    states[d->update_status < ARRAY_SIZE(states) ? d->update_status : 0]);
 	}
 }
@@ -189,15 +190,15 @@ show_outcome(const struct daosctl_firmware_resp *r, const struct kind *k, const 
 	strbuf_pad(out, ' ', INDENT);
 	if (r->update) {
 		if (k == &scm)
-			strbuf_addf(out,
+			escape_addf(out,
 				    "Firmware staged on %s. A power cycle is required to apply the "
 				    "update.\n",
 				    strbuf_str(&count));
 		else
-			strbuf_addf(out, "Firmware updated on %s.\n", strbuf_str(&count));
+			escape_addf(out, "Firmware updated on %s.\n", strbuf_str(&count));
 		return;
 	}
-	strbuf_addf(out, "Firmware status for %s:\n", strbuf_str(&count));
+	escape_addf(out, "Firmware status for %s:\n", strbuf_str(&count));
 	cli_indent(o->text, 2 * INDENT, out);
 	strbuf_add_char(out, '\n');
 }
@@ -229,15 +230,15 @@ add_device_line(const struct daosctl_firmware *d, const struct kind *k, struct s
 	char                             size[SIZE_TEXT_MAX];
 
 	if (k == &nvme) {
-		strbuf_addf(out, "Device PCI Address: %s\n", d->drive.pci_addr);
+		escape_addf(out, "Device PCI Address: %s\n", d->drive.pci_addr);
 		return;
 	}
-	strbuf_addf(
+	escape_addf(
 	    out, "UID:%s PhysicalID:%u Capacity:%s Location:(socket:%u memctrlr:%u chan:%u pos:%u)",
 	    m->uid, m->physical_id, size_format_iec(m->capacity_bytes, size), m->socket,
 	    m->controller, m->channel, m->channel_slot);
 	if (!str_empty(m->health))
-		strbuf_addf(out, " Health:%s", m->health);
+		escape_addf(out, " Health:%s", m->health);
 	strbuf_add_char(out, '\n');
 }
 
@@ -253,7 +254,7 @@ show_devices(const struct daosctl_firmware_resp *r, const struct kind *k, struct
 			continue;
 		cli_banner(r->hosts[i].host, &text);
 		if (n == 0)
-			strbuf_addf(&text, "  %s\n", k->none);
+			escape_addf(&text, "  %s\n", k->none);
 		for (size_t d = 0; d < n; d++) {
 			_cleanup_(strbuf_fini) struct strbuf outcome = STRBUF_INIT;
 
@@ -262,7 +263,7 @@ show_devices(const struct daosctl_firmware_resp *r, const struct kind *k, struct
 			if (str_empty(v[d].error))
 				add_outcome(&v[d], k, r->update, &outcome);
 			else
-				strbuf_addf(&outcome, "Error: %s", v[d].error);
+				escape_addf(&outcome, "Error: %s", v[d].error);
 			strbuf_add_char(&outcome, '\n');
 			cli_indent(strbuf_str(&outcome), 2 * INDENT, &text);
 		}
@@ -280,7 +281,7 @@ show_kind(const struct daosctl_firmware_resp *r, const struct kind *k, bool verb
 		size_t n = strlen(k->title);
 
 		strbuf_pad(out, '=', n);
-		strbuf_addf(out, "\n%s\n", k->title);
+		escape_addf(out, "\n%s\n", k->title);
 		strbuf_pad(out, '=', n);
 		strbuf_add_char(out, '\n');
 	}

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/escape.h"
 #include "show/show_private.h"
 
 static const char *
@@ -27,7 +28,7 @@ add_labels(struct strbuf *out, const struct daosctl_metric *m)
 		return;
 	}
 	for (size_t i = 0; i < m->n_labels; i++)
-		strbuf_addf(out, "%s%s=%s", i == 0 ? "(" : ", ", m->labels[i].name,
+		escape_addf(out, "%s%s=%s", i == 0 ? "(" : ", ", m->labels[i].name,
 			    m->labels[i].value);
 	strbuf_add_char(out, ')');
 }
@@ -109,7 +110,7 @@ add_set(const struct daosctl_metric_set *s, struct strbuf *out)
 			put_row(t, strbuf_str(&labels), type_name(s->type), s->metrics[i].value,
 				false);
 	}
-	strbuf_addf(out, "- Metric Set: %s (Type: %s)\n  %s\n", s->name, type_name(s->type),
+	escape_addf(out, "- Metric Set: %s (Type: %s)\n  %s\n", s->name, type_name(s->type),
 		    s->description);
 	show_table(t, 4, out);
 	strbuf_add_char(out, '\n');

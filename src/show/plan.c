@@ -2,6 +2,7 @@
  * The plan of a storage format.
  */
 #include "show/show_private.h"
+#include "common/escape.h"
 
 void
 show_plan(const struct daosctl_plan_resp *r, struct strbuf *out)
@@ -9,7 +10,7 @@ show_plan(const struct daosctl_plan_resp *r, struct strbuf *out)
 	for (size_t i = 0; i < r->n_hosts; i++) {
 		show_hosts_banner(r->hosts[i].hosts, out);
 		for (size_t k = 0; k < r->hosts[i].n_lines; k++)
-			strbuf_addf(out, "%s\n", r->hosts[i].lines[k]);
+			escape_addf(out, "%s\n", r->hosts[i].lines[k]);
 		if (r->hosts[i].n_lines == 0)
 			strbuf_add(out, "No engines are configured\n");
 	}

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/escape.h"
 #include "show/show_private.h"
 
 static void
@@ -11,7 +12,7 @@ add_targets(struct strbuf *out, const int32_t *v, size_t n)
 {
 	strbuf_add_char(out, '[');
 	for (size_t i = 0; i < n; i++)
-		strbuf_addf(out, "%s%d", i > 0 ? " " : "", v[i]);
+		escape_addf(out, "%s%d", i > 0 ? " " : "", v[i]);
 	strbuf_add_char(out, ']');
 }
 
@@ -31,12 +32,12 @@ add_health(const struct daosctl_smd_device *d, struct strbuf *out)
 static void
 add_led(const struct daosctl_smd_device *d, struct strbuf *out)
 {
-	strbuf_addf(out, "    TrAddr:%s", d->ctrlr ? d->ctrlr->pci_addr : "");
+	escape_addf(out, "    TrAddr:%s", d->ctrlr ? d->ctrlr->pci_addr : "");
 	if (d->namespace_id > 0)
 		strbuf_addf(out, " NSID:%u", d->namespace_id);
 	if (!str_empty(d->uuid))
-		strbuf_addf(out, " [UUID:%s]", d->uuid);
-	strbuf_addf(out, " LED:%s\n", d->ctrlr ? d->ctrlr->led_state : "NA");
+		escape_addf(out, " [UUID:%s]", d->uuid);
+	escape_addf(out, " LED:%s\n", d->ctrlr ? d->ctrlr->led_state : "NA");
 	add_health(d, out);
 }
 
@@ -46,12 +47,12 @@ add_device(const struct daosctl_smd_device *d, struct strbuf *out)
 	char roles[24];
 
 	show_roles(d->roles, roles, sizeof(roles));
-	strbuf_addf(out, "    UUID:%s [TrAddr:%s", d->uuid, d->ctrlr ? d->ctrlr->pci_addr : "");
+	escape_addf(out, "    UUID:%s [TrAddr:%s", d->uuid, d->ctrlr ? d->ctrlr->pci_addr : "");
 	if (d->namespace_id > 0)
 		strbuf_addf(out, " NSID:%u", d->namespace_id);
-	strbuf_addf(out, "]\n      Roles:%s %sTargets:", roles, d->has_sys_xs ? "SysXS " : "");
+	escape_addf(out, "]\n      Roles:%s %sTargets:", roles, d->has_sys_xs ? "SysXS " : "");
 	add_targets(out, d->targets, d->n_targets);
-	strbuf_addf(out, " Rank:%u State:%s LED:%s\n", d->rank,
+	escape_addf(out, " Rank:%u State:%s LED:%s\n", d->rank,
 		    d->ctrlr ? d->ctrlr->dev_state : "UNKNOWN",
 		    d->ctrlr ? d->ctrlr->led_state : "NA");
 	add_health(d, out);
@@ -64,13 +65,13 @@ add_pools(const struct daosctl_smd_info *info, bool verbose, struct strbuf *out)
 		const struct daosctl_smd_pool *p = &info->pools[i];
 
 		if (i == 0 || !str_eq(p->uuid, p[-1].uuid))
-			strbuf_addf(out, "    UUID:%s\n", p->uuid);
+			escape_addf(out, "    UUID:%s\n", p->uuid);
 		strbuf_addf(out, "      Rank:%u Targets:", p->rank);
 		add_targets(out, p->targets, p->n_targets);
 		if (verbose) {
 			strbuf_add(out, " Blobs:[");
 			for (size_t k = 0; k < p->n_blobs; k++)
-				strbuf_addf(out, "%s%" PRIu64, k > 0 ? " " : "", p->blobs[k]);
+				escape_addf(out, "%s%" PRIu64, k > 0 ? " " : "", p->blobs[k]);
 			strbuf_add_char(out, ']');
 		}
 		strbuf_add_char(out, '\n');

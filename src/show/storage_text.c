@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "cli/table.h"
+#include "common/escape.h"
 #include "common/size.h"
 #include "common/version.h"
 #include "show/show_private.h"
@@ -59,12 +60,12 @@ scm_summary(const struct daosctl_storage *s, struct strbuf *out)
 	if (s->n_scm_namespaces == 0) {
 		for (size_t i = 0; i < s->n_scm_modules; i++)
 			sum += s->scm_modules[i].capacity_bytes;
-		strbuf_addf(out, "%s (", size_format_iec(sum, size));
+		escape_addf(out, "%s (", size_format_iec(sum, size));
 		show_count(out, s->n_scm_modules, "module");
 	} else {
 		for (size_t i = 0; i < s->n_scm_namespaces; i++)
 			sum += s->scm_namespaces[i].size_bytes;
-		strbuf_addf(out, "%s (", size_format_si(sum, size));
+		escape_addf(out, "%s (", size_format_si(sum, size));
 		show_count(out, s->n_scm_namespaces, "namespace");
 	}
 	strbuf_add_char(out, ')');
@@ -78,7 +79,7 @@ nvme_summary(const struct daosctl_storage *s, struct strbuf *out)
 
 	for (size_t i = 0; i < s->n_nvme_devices; i++)
 		sum += nvme_capacity(&s->nvme_devices[i]);
-	strbuf_addf(out, "%s (", size_format_si(sum, size));
+	escape_addf(out, "%s (", size_format_si(sum, size));
 	show_count(out, s->n_nvme_devices, "controller");
 	strbuf_add_char(out, ')');
 }
@@ -270,7 +271,7 @@ show_scan_verbose(const struct daosctl_storage_resp *r, struct strbuf *out)
 static void
 add_minutes(struct strbuf *out, const char *label, uint64_t minutes)
 {
-	strbuf_addf(out, "    %s:", label);
+	escape_addf(out, "    %s:", label);
 	show_duration(out, minutes * 60);
 	strbuf_add_char(out, '\n');
 }
@@ -278,13 +279,13 @@ add_minutes(struct strbuf *out, const char *label, uint64_t minutes)
 static void
 add_figure(struct strbuf *out, const char *label, uint64_t v, const char *unit)
 {
-	strbuf_addf(out, "    %s:%" PRIu64 "%s\n", label, v, unit);
+	escape_addf(out, "    %s:%" PRIu64 "%s\n", label, v, unit);
 }
 
 static void
 add_warning(struct strbuf *out, const char *label, bool on)
 {
-	strbuf_addf(out, "    %s: %s\n", label, on ? "WARNING" : "OK");
+	escape_addf(out, "    %s: %s\n", label, on ? "WARNING" : "OK");
 }
 
 static void
@@ -356,9 +357,9 @@ show_health_stats(const struct daosctl_nvme_health *h, struct strbuf *out)
 	if (h->program_fail_norm > 0)
 		add_vendor_figures(h, out);
 	strbuf_addf(out, "  PCIe Link Info:\n    Port: #%u\n", h->link_port);
-	strbuf_addf(out, "    Max Speed: %s\n",
+	escape_addf(out, "    Max Speed: %s\n",
 		    size_format_link_speed((double)h->link_max_speed, speed));
-	strbuf_addf(out, "    Negotiated Speed: %s\n",
+	escape_addf(out, "    Negotiated Speed: %s\n",
 		    size_format_link_speed((double)h->link_neg_speed, speed));
 	strbuf_addf(out, "    Max Width: x%u\n    Negotiated Width: x%u\n", h->link_max_width,
 		    h->link_neg_width);
@@ -377,7 +378,7 @@ show_health(const struct daosctl_storage_resp *r, struct strbuf *out)
 			const struct daosctl_nvme_device *d = &s->nvme_devices[k];
 			char                              size[SIZE_TEXT_MAX];
 
-			strbuf_addf(out, "PCI:%s Model:%s FW:%s Socket:%d Capacity:%s\n",
+			escape_addf(out, "PCI:%s Model:%s FW:%s Socket:%d Capacity:%s\n",
 				    d->pci_addr, d->model, d->fw_rev, d->socket,
 				    size_format_si(nvme_capacity(d), size));
 			show_health_stats(d->health, out);

@@ -2,6 +2,7 @@ unit_tests = [
   'acl',
   'acl_file',
   'crc',
+  'escape',
   'fault',
   'fault_codes',
   'fault_domain',
