@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "common/crc.h"
 #include "common/fs.h"
@@ -16,6 +17,7 @@
 #define DIR_MODE     0770
 #define MAX_BYTES    (256 * MIB)
 #define GROWTH_BYTES (32 * KIB) /* zeros written ahead: writing into them changes no metadata */
+#define RESERVE      (512 * KIB) /* allocated behind the records; renewed when half is used */
 #define SECTOR       512        /* reaches the storage whole or not at all */
 
 /* Before each record. Its size divides a sector, and records are padded to a multiple of it. */
@@ -301,16 +303,48 @@ write_at(int fd, const void *data, size_t len, size_t offset)
 	return 0;
 }
 
+static int
+write_zeros(int fd, size_t from, size_t to)
+{
+	static const uint8_t zeros[GROWTH_BYTES];
+	int                  r = 0;
+
+	for (; r == 0 && from < to; from += sizeof(zeros))
+		r = write_at(fd, zeros, MIN(to - from, sizeof(zeros)), from);
+	return r;
+}
+
+/*
+ * Allocates space for the entries up to the next snapshot, in the journal and in its spare. The two
+ * files change places at each snapshot, so a state that does not grow needs no free space.
+ */
+static void
+reserve(struct jrn_file *j, size_t end)
+{
+	_cleanup_(freep) char *path  = NULL;
+	_cleanup_(closep) int  spare = -EBADF;
+	off_t                  size  = (off_t)(end + RESERVE);
+
+	if (j->reserved >= end + RESERVE / 2)
+		return;
+	path = str_format("%s/" FILE_NAME ".new", j->dir);
+	if (path != NULL)
+		spare = open(path, O_RDWR | O_CREAT | O_CLOEXEC, FILE_MODE);
+	if (spare >= 0 && fallocate(spare, FALLOC_FL_KEEP_SIZE, 0, size) == 0 &&
+	    fallocate(j->fd, FALLOC_FL_KEEP_SIZE, 0, size) == 0)
+		j->reserved = (size_t)size;
+}
+
 /* Keeps some zeros ahead, so that what a full disk comes to is known before something is lost by it. */
 static int
 grow(struct jrn_file *j, size_t end)
 {
-	static const uint8_t zeros[GROWTH_BYTES];
-	size_t               from = MAX(j->size, end);
-	int                  r    = 0;
+	size_t from = MAX(j->size, end);
+	int    r    = 0;
 
+	reserve(j, end);
 	if (j->size < end + GROWTH_BYTES / 2) {
-		r = write_at(j->fd, zeros, end + GROWTH_BYTES - from, from);
+		r = write_zeros(j->fd, from, end + GROWTH_BYTES);
 		if (r == 0)
 			from = end + GROWTH_BYTES;
 	}
@@ -376,12 +410,16 @@ copy_rest(const struct jrn_file *j, uint16_t batch, uint64_t keep, struct jrn_by
 	return r;
 }
 
+/* Overwrites the spare. Truncating it would give its space away. */
 static int
 write_new(const char *path, const struct jrn_bytes *image)
 {
-	_cleanup_(closep) int fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, FILE_MODE);
+	_cleanup_(closep) int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, FILE_MODE);
 	int                   r  = fd < 0 ? -errno : write_at(fd, image->v, image->n, 0);
+	struct stat           st;
 
+	if (r == 0)
+		r = fstat(fd, &st) == 0 ? write_zeros(fd, image->n, (size_t)st.st_size) : -errno;
 	if (r == 0 && fsync(fd) != 0)
 		r = -errno;
 	return r;
@@ -401,7 +439,8 @@ put_in_place(struct jrn_file *j, const struct jrn_bytes *image, size_t end)
 	r = is_new ? fs_mkdir_all(j->dir, DIR_MODE) : 0;
 	if (r == 0)
 		r = write_new(fresh, image);
-	if (r == 0 && rename(fresh, path) != 0)
+	if (r == 0 && renameat2(AT_FDCWD, fresh, AT_FDCWD, path, RENAME_EXCHANGE) != 0 &&
+	    rename(fresh, path) != 0) /* the first journal, or a file system without exchange */
 		r = -errno;
 	if (r == 0)
 		r = fs_fsync_dir(j->dir);
@@ -416,6 +455,8 @@ put_in_place(struct jrn_file *j, const struct jrn_bytes *image, size_t end)
 	j->fd   = fd;
 	j->end  = end;
 	j->size = image->n;
+	j->reserved = 0;
+	reserve(j, end);
 	return 0;
 }
 

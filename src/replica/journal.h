@@ -54,6 +54,7 @@ struct jrn_file {
 	int    fd;      /* -EBADF: there is none yet */
 	size_t end;     /* of the records */
 	size_t size;    /* with the zeros behind them */
+	size_t reserved; /* allocated for this file and for the one that will replace it */
 	bool   is_full; /* the last write fitted, but no zeros for the next ones could be added */
 };
 

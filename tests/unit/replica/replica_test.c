@@ -511,25 +511,61 @@ fill_disk_on_a_host(struct fixture *x)
 	assert_int_equal(x->node.c.n, r + 1);
 }
 
+/* More commands than the reserve holds, while another writer takes each block that becomes free. */
 static void
-a_full_disk_is_waited_for(void **state)
+run_on_the_reserve(struct fixture *x)
 {
-	struct fixture *x   = *state;
-	pid_t           pid = fork();
-	int             status;
+	static const char cmd[1000];
+	char              filler[128];
+
+	bootstrap(x);
+	for (unsigned i = 0; i < 2000; i++) {
+		unsigned before;
+
+		if (i % 500 == 0)
+			open_node(x);
+		before = x->node.ok;
+		(void)snprintf(filler, sizeof(filler), "%s/filler%u", x->tmp, i);
+		fill(filler);
+		assert_int_equal(
+		    rep_node_apply(x->node.n, cmd, sizeof(cmd), rep_test_on_answer, &x->node), 0);
+		run_until(x->node.l, x->node.ok == before + 1);
+		assert_int_equal(x->node.c.n, i + 1);
+		if (i % 500 == 499)
+			close_node(x);
+	}
+}
+
+static void
+on_a_small_disk(struct fixture *x, unsigned mib, void (*test)(struct fixture *x))
+{
+	pid_t pid = fork();
+	int   status;
 
 	assert_true(pid >= 0);
 	if (pid == 0) { /* with a file system, a loop and a host of its own */
-		if (!mount_small(x->tmp, 1) || loop_new(&x->node.l) < 0 ||
+		if (!mount_small(x->tmp, mib) || loop_new(&x->node.l) < 0 ||
 		    rep_host_new(x->node.l, &x->node.host) < 0)
 			_exit(77);
-		fill_disk_on_a_host(x);
+		test(x);
 		_exit(0);
 	}
 	assert_int_equal(waitpid(pid, &status, 0), pid);
 	if (WIFEXITED(status) && WEXITSTATUS(status) == 77)
 		skip(); /* no mount namespaces here */
 	assert_true(WIFEXITED(status) && WEXITSTATUS(status) == 0);
+}
+
+static void
+a_full_disk_is_waited_for(void **state)
+{
+	on_a_small_disk(*state, 1, fill_disk_on_a_host); /* too small for the reserve */
+}
+
+static void
+a_journal_goes_on_with_a_full_disk(void **state)
+{
+	on_a_small_disk(*state, 4, run_on_the_reserve);
 }
 
 /* Killed before it hears anything, it is found again by its directory. */
@@ -615,6 +651,7 @@ main(void)
 	    ON_HOST(refused_write_stops_the_replica),
 	    ON_HOST(a_replica_that_waits_has_a_directory),
 	    ON_HOST(a_full_disk_is_waited_for),
+	    ON_HOST(a_journal_goes_on_with_a_full_disk),
 	    ON_HOST(many_replicas_share_a_host),
 	};
 
