@@ -126,6 +126,7 @@ refused() {
 	[ "${#lost[@]}" -gt 0 ]
 	run -1 kv list tank box
 	[[ $output == *incomplete* && ${#lines[@]} = $((${#KEYS[@]} - ${#lost[@]} + 1)) ]]
+	[[ $(kv -j list tank box | jq -r .error) == *incomplete* ]]
 	kv put -v again tank box "${lost[0]}"
 	[ "$(kv get tank box "${lost[0]}")" = again ]
 	kv cont destroy tank box

@@ -62,15 +62,14 @@ golden_certs(const char *dir, const char *fault, struct sec_tls **ret)
 	struct cfg_transport   files   = {.ca_cert = own_ca, .cert = cert, .key = key};
 	struct fault           f       = FAULT_INIT;
 	bool                   strange = str_eq(fault, "not-ours");
-	long                   expiry  = str_eq(fault, "expired") ? -60 : 86400;
+	const char            *expiry  = str_eq(fault, "expired") ? "20200101000000Z" : NULL;
 	int                    r;
 
 	test_cert_write(&ca, ca_path, NULL);
 	test_cert_write(strange ? &other : &ca, own_ca, NULL);
 	golden_cert(dir, "server", &(struct test_cert_opts){.cn = "server"},
 		    strange ? &other : &ca);
-	golden_cert(dir, "admin",
-		    &(struct test_cert_opts){.cn = "admin", .from_s = -3600, .to_s = expiry},
+	golden_cert(dir, "admin", &(struct test_cert_opts){.cn = "admin", .until = expiry},
 		    str_eq(fault, "other-ca") ? &other : &ca);
 	if (fault != NULL)
 		golden_spoil(dir, fault);

@@ -27,6 +27,7 @@ struct test_cert_opts {
 	bool        rsa;          /* static RSA of TLS 1.2 needs it */
 	unsigned    rsa_bits;     /* 0: 2048 */
 	long        from_s, to_s; /* from now; both 0: an hour back, a day ahead */
+	const char *until;        /* a fixed end instead, as YYYYMMDDHHMMSSZ */
 };
 
 static inline X509_NAME *
@@ -72,6 +73,8 @@ test_cert_new(const struct test_cert_opts *o, const struct test_cert *issuer)
 	ASN1_INTEGER_set(X509_get_serialNumber(c.cert), ++serial);
 	X509_gmtime_adj(X509_getm_notBefore(c.cert), span ? o->from_s : -3600);
 	X509_gmtime_adj(X509_getm_notAfter(c.cert), span ? o->to_s : 86400);
+	if (o->until != NULL)
+		ASN1_TIME_set_string_X509(X509_getm_notAfter(c.cert), o->until);
 	X509_set_subject_name(c.cert, name);
 	X509_set_issuer_name(c.cert, issuer != NULL ? X509_get_subject_name(issuer->cert) : name);
 	X509_NAME_free(name);
