@@ -111,9 +111,9 @@ def client(port, stubs, directory):
     e = error_of(echo, say("x" * 2000), timeout=20, compression=grpc.Compression.Gzip)
     tap.ok(e and e.code() == grpc.StatusCode.UNIMPLEMENTED, "a compressed message is refused", e)
     if directory:
-        join = channel.unary_unary("/mgmt.MgmtSvc/GetAttachInfo", lambda x: x, lambda x: x)
+        join = channel.unary_unary("/mgmt.MgmtSvc/Join", lambda x: x, lambda x: x)
         e = error_of(join, b"", timeout=20)
-        tap.ok(e.code() == grpc.StatusCode.PERMISSION_DENIED, "the agent's method is not the administrator's", e)
+        tap.ok(e.code() == grpc.StatusCode.PERMISSION_DENIED, "a server's method is not the administrator's", e)
         ca, _, _ = credentials_of(directory, "admin")
         bare = grpc.secure_channel(f"127.0.0.1:{port}", grpc.ssl_channel_credentials(ca),
                                    [("grpc.ssl_target_name_override", "server")])
