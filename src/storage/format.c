@@ -156,8 +156,9 @@ look_for_leftovers(const struct stor_host *h, const struct stor_format_req *req,
 	r = stor_leftovers_find(h, j->e, &left, &j->look_fault);
 	if (r < 0)
 		return r;
-	j->at_risk = left == STOR_LEFTOVERS_AT_RISK && !req->replace;
-	j->purge   = left != STOR_LEFTOVERS_NONE && !j->at_risk;
+	/* --replace is no consent: the leader can still refuse it after the format. */
+	j->at_risk = left == STOR_LEFTOVERS_AT_RISK;
+	j->purge   = left == STOR_LEFTOVERS_ERASED;
 	return 0;
 }
 
@@ -293,9 +294,9 @@ plan_scm(const struct stor_host *h, const struct stor_format_req *req, const str
 	if (j->at_risk)
 		return fault_plain(f, -ENOTEMPTY,
 				   "engine %u may still hold pool data, but %s is missing: restore that "
-				   "file to keep the data, or discard the data with --replace (keeps "
-				   "the rank) or --force",
-				   j->e->idx, j->e->superblock);
+				   "file to keep the data. To discard the data, create the empty file "
+				   "%s.erased and format again (--replace keeps the rank), or use --force",
+				   j->e->idx, j->e->superblock, j->e->superblock);
 	/* data is about to be destroyed: be sure first */
 	if ((!j->needs || j->purge) && !req->no_hugepages) {
 		r = check_bdevs(h, j->e, f);

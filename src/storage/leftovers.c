@@ -117,14 +117,11 @@ purge_dir(const struct stor_host *h, const char *dir, struct fault *f)
 int
 stor_leftovers_purge(const struct stor_host *h, const struct stor_engine *e, struct fault *f)
 {
-	_cleanup_(freep) char *dir    = engine_dir(e);
-	_cleanup_(freep) char *erased = erased_path(e);
+	_cleanup_(freep) char *dir = engine_dir(e);
 	int                    r;
 
-	if (dir == NULL || erased == NULL)
+	if (dir == NULL)
 		return -ENOMEM;
-	/* Lets the next format finish an interrupted --replace. A full disk must not stop the purge. */
-	(void)h->ops->write_file(h->ops, erased, "", 0, STOR_CONF_MODE, h->uid, h->gid);
 	r = purge_dir(h, e->scm_mount, f);
 	return r < 0 || h->meta_path == NULL ? r : purge_dir(h, dir, f);
 }

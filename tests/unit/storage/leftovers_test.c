@@ -69,11 +69,14 @@ a_lost_superblock_needs_consent(void **state)
 
 		make_used(&x, layout);
 		assert_int_equal(unlink(x.host.engines[0].superblock), 0);
-		format(&x, &plain_req, &resp);
-		assert_row(&resp.scm.v[0], "scm0", STOR_STATUS_ERR_SCM, "--replace", "");
-		assert_false(resp.ready[0]);
-		assert_string_equal(strbuf_str(&x.log), "");
-		stor_format_resp_fini(&resp);
+		for (int replace = 0; replace <= 1; replace++) {
+			format(&x, replace ? &replace_req : &plain_req, &resp);
+			assert_row(&resp.scm.v[0], "scm0", STOR_STATUS_ERR_SCM, ".erased", "");
+			assert_false(resp.ready[0]);
+			assert_string_equal(strbuf_str(&x.log), "");
+			stor_format_resp_fini(&resp);
+		}
+		fix_write(&x, beside_superblock(&x, "superblock.erased"), "");
 		assert_formatted(&x, &replace_req);
 		assert_purged(&x, layout);
 		fix_fini(&x);
