@@ -189,7 +189,7 @@ check_process(const struct search *s, const char *proc, const char *entry)
 	char                 path[PATH_MAX];
 	uint32_t             pid;
 	DIR                 *dir;
-	int                  r = 0;
+	int                  fd, r = 0;
 
 	if (str_to_u32(entry, 10, &pid) < 0 || (pid_t)pid == getpid())
 		return 0;
@@ -197,14 +197,15 @@ check_process(const struct search *s, const char *proc, const char *entry)
 	dir = opendir(path);
 	if (dir == NULL)
 		return 0; /* it has exited, or belongs to another user */
-	while (r == 0 && (e = readdir(dir)) != NULL) {
-		ssize_t     n = readlinkat(dirfd(dir), e->d_name, path, sizeof(path) - 1);
+	fd = dirfd(dir);
+	while (r == 0 && fd >= 0 && (e = readdir(dir)) != NULL) {
+		ssize_t     n = readlinkat(fd, e->d_name, path, sizeof(path) - 1);
 		struct stat st;
 
 		path[MAX(n, 0)] = '\0';
 		/* The link's own mode is the access mode of the descriptor. */
 		if (covers_path(s->name, path) &&
-		    fstatat(dirfd(dir), e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+		    fstatat(fd, e->d_name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
 		    (st.st_mode & S_IWUSR) != 0)
 			r = in_use(s, path + strlen("/dev/"), "in use by process ", entry);
 	}

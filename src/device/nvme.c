@@ -4,6 +4,7 @@
  */
 #include "nvme.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
@@ -12,6 +13,8 @@
 #include "common/str.h"
 #include "session.h"
 #include "sysfs.h"
+
+#define BLOCKS_WAIT_MS 10000
 
 /* ---- describing one ---- */
 
@@ -187,6 +190,49 @@ dev_drive_describe_failure(const struct dev_drive *d, const struct fault *why,
 	return ret->pci_addr && ret->pci_type && ret->dev_state && ret->led_state && ret->info
 		   ? 0
 		   : -ENOMEM;
+}
+
+/* ---- waiting for block devices ---- */
+
+struct awaited {
+	const struct dev_env   *env;
+	const struct dev_drive *drive;
+};
+
+static int
+count_block(const struct dev_env *env, const char *block, void *count)
+{
+	char path[SYSFS_PATH_MAX];
+
+	/* the device file exists before it can be opened */
+	_cleanup_(closep) int fd =
+	    open(dev_sysfs_path(env, path, "/dev/%s", block), O_RDONLY | O_CLOEXEC);
+
+	*(size_t *)count += fd >= 0;
+	return 0;
+}
+
+/* Also true for a broken drive, for which no block devices will come. */
+static bool
+has_all_blocks(void *arg)
+{
+	_cleanup_(dev_session_close) struct dev_session c    = DEV_SESSION_INIT;
+	const struct awaited                           *a    = arg;
+	struct nvme_ns_list                             list = {0};
+	size_t                                          n    = 0;
+	int r = dev_session_open(a->env, a->drive, &c, NULL);
+
+	if (r == 0)
+		r = dev_identify(&c, NVME_IDENTIFY_CNS_NS_ACTIVE_LIST, 0, &list);
+	if (r == 0)
+		r = dev_drive_blocks(a->env, a->drive, count_block, &n);
+	return r != 0 ? r != -EAGAIN : n >= ARRAY_SIZE(list.ns) || list.ns[n] == 0;
+}
+
+void
+dev_drive_await_blocks(const struct dev_env *env, const struct dev_drive *d)
+{
+	(void)dev_sysfs_wait(has_all_blocks, &(struct awaited){env, d}, BLOCKS_WAIT_MS);
 }
 
 /* ---- selecting ---- */

@@ -11,6 +11,8 @@ int dev_drive_describe(const struct dev_env *env, const struct dev_drive *d,
 /* Replaces a description that failed by the drive's address, state UNKNOWN and the error as info. */
 int dev_drive_describe_failure(const struct dev_drive *d, const struct fault *why,
 			       struct pbin_nvme_ctrlr *ret);
+/* After a bind the kernel adds block devices in the background. Waits at most 10 s for them. */
+void dev_drive_await_blocks(const struct dev_env *env, const struct dev_drive *d);
 /* Fault 302 when a format would refuse the drive as in use. Changes nothing. */
 int dev_drive_check_format(const struct dev_env *env, const struct dev_drive *d, struct fault *f);
 /*

@@ -13,6 +13,7 @@
 #include "claim.h"
 #include "common/fs.h"
 #include "common/str.h"
+#include "nvme.h"
 #include "owner.h"
 #include "sysfs.h"
 
@@ -229,6 +230,28 @@ bind_all(struct request *q, struct fault *f)
 	return r;
 }
 
+/* Reads the drives again, and waits for those that the kernel's driver has just taken. */
+static int
+settle(struct request *q)
+{
+	dev_drives now;
+	int        r = dev_drives_read(q->env, &now);
+
+	if (r < 0)
+		return r;
+	vec_foreach (&now, d) {
+		bool is_new = d->ctrl[0] != '\0';
+
+		vec_foreach (&q->drives, old)
+			is_new = is_new && !str_eq(old->ctrl, d->ctrl);
+		if (is_new)
+			dev_drive_await_blocks(q->env, d);
+	}
+	vec_fini(&q->drives);
+	q->drives = now;
+	return 0;
+}
+
 /* ---- rights ---- */
 
 static int
@@ -255,10 +278,8 @@ give_drive(struct request *q, const struct dev_drive *d, struct fault *f)
 static int
 give_named_drives(struct request *q, struct fault *f)
 {
-	int r;
+	int r = 0;
 
-	vec_fini(&q->drives); /* drivers have changed */
-	r = dev_drives_read(q->env, &q->drives);
 	vec_foreach (&q->drives, d) {
 		if (r == 0 && d->ctrl[0] != '\0' && q->named.n > 0 && is_wanted(q, &d->addr))
 			r = give_drive(q, d, f);
@@ -339,6 +360,8 @@ run(struct request *q, struct pbin_bdev_prepare_resp *resp, struct fault *f)
 		r = restore_owners(q, f);
 	if (r == 0)
 		r = q->req->keep_driver ? adopt_orphans(q, f) : bind_all(q, f);
+	if (r == 0)
+		r = settle(q);
 	if (r < 0)
 		return r;
 	if (q->req->reset)

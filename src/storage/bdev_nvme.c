@@ -8,6 +8,7 @@
 #include "common/str.h"
 #include "pbin/messages.h"
 #include "pbin/pbin.h"
+#include "storage/device.h"
 #include "storage_private.h"
 
 /* There, not in use, and with a driver that lets the helper look at it. */
@@ -84,6 +85,8 @@ nvme_format_tier(const struct stor_host *h, const struct stor_tier *t, struct fa
 		for (size_t i = 0; r == 0 && i < n; i++) {
 			if (!results[i].set)
 				take_result(&resp, t->devices[i], &results[i]);
+			if (!results[i].set && h->prep.skipped) /* a failure is the drive's result */
+				(void)stor_nvme_rebind(h, t->devices[i], &results[i]);
 		}
 		if (r == 0)
 			pbin_fini(&PBIN_BDEV_FORMAT_RESP, &resp);

@@ -223,6 +223,7 @@ stor_nvme_prepare(struct stor_host *h, struct fault *f)
 	else if (r == 0 && h->prep.spdk && has_bdevs(h))
 		r = prepare(h, NO_DRIVE, &vmd, f);
 	h->prep.vmd_prepared = h->prep.spdk && vmd;
+	h->prep.skipped      = r == -EBUSY;
 	return r;
 }
 

@@ -86,6 +86,7 @@ struct stor_prep {
 	bool      spdk; /* an engine works with SPDK */
 	/* VMDs were given to it; written once, by stor_nvme_prepare(), while others may read */
 	_Atomic bool vmd_prepared;
+	bool     skipped;      /* a drive was in use at the start, and is not prepared */
 };
 
 struct stor_host {
