@@ -41,6 +41,11 @@ struct daosctl_replica_list_resp {
 int  daosctl_replica_list(struct daosctl *c, struct daosctl_replica_list_resp *ret,
 			  struct daosctl_error *e);
 void daosctl_replica_list_resp_fini(struct daosctl_replica_list_resp *r);
+/*
+ * The generation of the database of r->replicas[index], valid as long as r. Data versions and checksums can
+ * be compared only within a generation. "": the replica does not answer or has no database.
+ */
+const char *daosctl_replica_generation(const struct daosctl_replica_list_resp *r, size_t index);
 
 struct daosctl_replica_change_resp {
 	const char *const *voters; /* afterwards */

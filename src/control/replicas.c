@@ -34,7 +34,14 @@ state_name(Replicas__State s)
 
 /* ---- list ---- */
 
+/* The public array, after what its fixed layout has no field for. */
+struct rows {
+	const char           **generations;
+	struct daosctl_replica v[];
+};
+
 struct listing {
+	struct rows            *rows;
 	struct ctl_arena       *arena;
 	struct daosctl_replica *v;
 	const char            **addresses;
@@ -53,7 +60,7 @@ add_replica(struct listing *l, const char *address, enum daosctl_replica_role ro
 						      .state   = "no answer",
 						      .age_ms  = DAOSCTL_AGE_NEVER,
 						      .checksum = ""};
-	l->n++;
+	l->rows->generations[l->n++] = "";
 }
 
 static int
@@ -63,9 +70,13 @@ take_group(const ProtobufCMessage *message, void *arg)
 	struct listing                    *l = arg;
 	size_t                             n = m->n_group + m->n_replicas + 1;
 
-	l->v         = ctl_arena_alloc(l->arena, n, sizeof(*l->v));
+	l->rows = ctl_arena_alloc(l->arena, 1, sizeof(*l->rows) + n * sizeof(*l->v));
+	if (l->rows == NULL)
+		return -ENOMEM;
+	l->rows->generations = ctl_arena_alloc(l->arena, n, sizeof(*l->rows->generations));
+	l->v         = l->rows->v;
 	l->addresses = ctl_arena_alloc(l->arena, n, sizeof(*l->addresses));
-	if (l->v == NULL || l->addresses == NULL)
+	if (l->rows->generations == NULL || l->addresses == NULL)
 		return -ENOMEM;
 	for (size_t i = 0; i < m->n_group; i++)
 		add_replica(l, m->group[i]->address,
@@ -73,6 +84,21 @@ take_group(const ProtobufCMessage *message, void *arg)
 	for (size_t i = 0; i < m->n_replicas; i++)
 		add_replica(l, m->replicas[i], DAOSCTL_REPLICA_ABSENT);
 	return ctl_arena_error(l->arena);
+}
+
+/* The first answer may have come from a host that has no database, or an old one. */
+static void
+take_roles(struct listing *l, const Replicas__ReplicaStatusResp *leader)
+{
+	for (size_t i = 0; i < l->n; i++) {
+		if (l->v[i].role == DAOSCTL_REPLICA_LEADER)
+			continue;
+		l->v[i].role = DAOSCTL_REPLICA_ABSENT;
+		for (size_t k = 0; k < leader->n_group; k++)
+			if (str_eq(leader->group[k]->address, l->addresses[i]))
+				l->v[i].role = leader->group[k]->voter ? DAOSCTL_REPLICA_VOTER
+								       : DAOSCTL_REPLICA_JOINING;
+	}
 }
 
 static void
@@ -89,8 +115,13 @@ take_status(const char *host, const struct rpc_status *status, const ProtobufCMe
 		l->v[i].data_version = m->data_version;
 		l->v[i].age_ms       = m->age_ms;
 		l->v[i].checksum     = ctl_arena_text(l->arena, m->checksum);
-		if (m->is_leader)
+		if (m->state == REPLICAS__STATE__RUNNING)
+			l->rows->generations[i] =
+			    str_empty(m->generation) ? "0" : ctl_arena_text(l->arena, m->generation);
+		if (m->is_leader) {
 			l->v[i].role = DAOSCTL_REPLICA_LEADER;
+			take_roles(l, m);
+		}
 	}
 }
 
@@ -133,6 +164,14 @@ daosctl_replica_list_resp_fini(struct daosctl_replica_list_resp *r)
 {
 	(void)ctl_arena_free(r->memory);
 	*r = (struct daosctl_replica_list_resp){0};
+}
+
+const char *
+daosctl_replica_generation(const struct daosctl_replica_list_resp *r, size_t index)
+{
+	if (index >= r->n_replicas)
+		return "";
+	return container_of(r->replicas, struct rows, v)->generations[index];
 }
 
 /* ---- changes ---- */

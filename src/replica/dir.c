@@ -334,6 +334,7 @@ write_group(const char *dir, uint64_t id, const char *address, offline_fn fn, co
 	raft_configuration_close(&conf);
 	raft_close(&o->raft, NULL);
 	drain(o);
+	rep_modes_set(dir);
 	if (r == 0)
 		r = rep_guard_ensure(dir);
 	return r;
@@ -355,23 +356,31 @@ dir_is_empty(const char *dir)
 }
 
 static int
-move_into_place(const char *fresh, const char *dir, struct fault *f)
+sync_parent(const char *dir, struct fault *f)
 {
 	_cleanup_(freep) char *parent = strdup(dir);
 	char                  *slash;
-	int                    r = fs_fsync_dir(fresh);
+	int                    r;
 
 	if (parent == NULL)
 		return -ENOMEM;
-	if (r < 0)
-		return dir_fault(f, r, fresh, "cannot be made durable");
-	if (rename(fresh, dir) != 0)
-		return dir_fault(f, -errno, dir, "cannot be put in place");
 	slash = strrchr(parent, '/');
 	if (slash != NULL && slash != parent)
 		*slash = '\0';
 	r = fs_fsync_dir(slash == NULL ? "." : slash == parent ? "/" : parent);
 	return r < 0 ? dir_fault(f, r, dir, "cannot be made durable") : 0;
+}
+
+static int
+move_into_place(const char *fresh, const char *dir, struct fault *f)
+{
+	int r = fs_fsync_dir(fresh);
+
+	if (r < 0)
+		return dir_fault(f, r, fresh, "cannot be made durable");
+	if (rename(fresh, dir) != 0)
+		return dir_fault(f, -errno, dir, "cannot be put in place");
+	return sync_parent(dir, f);
 }
 
 static int
@@ -424,42 +433,116 @@ rep_dir_bootstrap(const char *dir, uint64_t id, const char *address, struct faul
 	return r;
 }
 
-int
-rep_dir_set_aside(const char *dir, struct fault *f)
+static bool
+holds_only_leftovers(const char *dir, const char *own_file)
 {
-	_cleanup_(freep) char *old = str_format("%s.old", dir);
-	int                    r   = old == NULL ? -ENOMEM : 0;
+	DIR           *d = opendir(dir);
+	struct dirent *e;
+	bool           only = true;
 
-	if (r < 0 || !fs_exists(dir))
-		return r;
-	r = fs_remove_tree(old);
-	return r < 0 ? dir_fault(f, r, old, "cannot be removed") : move_into_place(dir, old, f);
+	if (d == NULL)
+		return false;
+	while (only && (e = readdir(d)) != NULL)
+		only = str_eq(e->d_name, ".") || str_eq(e->d_name, "..") ||
+		       str_starts(e->d_name, ".probe") || str_starts(e->d_name, "open-") ||
+		       str_starts(e->d_name, "metadata") || str_starts(e->d_name, "waiting") ||
+		       str_starts(e->d_name, "snapshot-") || str_starts(e->d_name, own_file);
+	(void)closedir(d); /* opened for reading, cannot lose anything */
+	return only && rep_dir_verify(dir, NULL, NULL, NULL, NULL) == -ENOENT;
 }
 
 int
-rep_dir_recover(const char *dir, uint64_t id, const char *address, struct fault *f)
+rep_dir_reset(const char *dir, const char *own_file, struct fault *f)
 {
-	_cleanup_(closep) int lock = -EBADF;
-	int                   r;
+	_cleanup_(freep) char *unused = str_format("%s.unused", dir);
+	_cleanup_(closep) int  lock   = -EBADF;
+	int                    r      = unused == NULL ? -ENOMEM : rep_dir_prepare(dir, f);
 
-	if (!fs_exists(dir))
-		return fault_plain(f, -ENOENT, "there is no system database in %s", dir);
-	r = rep_dir_prepare(dir, f);
 	if (r == 0)
 		r = rep_dir_lock(dir, &lock, f);
+	if (r < 0 || dir_is_empty(dir))
+		return r;
+	if (!holds_only_leftovers(dir, own_file))
+		return refuse_filled(dir, f);
+	/* Renamed first: with half of its files the directory would count as damaged. */
+	(void)fs_remove_tree(unused); /* the rename reports what is left */
+	r = move_into_place(dir, unused, f);
+	(void)fs_remove_tree(unused); /* the next reset tries again */
+	return r < 0 ? r : rep_dir_prepare(dir, f);
+}
+
+/* The first of `<dir>.<suffix>`, `<dir>.<suffix>.2`, ... that does not exist. */
+static int
+find_free_name(const char *dir, const char *suffix, char *name, size_t size, struct fault *f)
+{
+	int len = snprintf(name, size, "%s.%s", dir, suffix);
+
+	for (unsigned n = 2; (size_t)len < size && fs_exists(name); n++)
+		len = snprintf(name, size, "%s.%s.%u", dir, suffix, n);
+	return (size_t)len < size ? 0 : dir_fault(f, -ENAMETOOLONG, dir, "cannot be renamed");
+}
+
+int
+rep_dir_set_aside(const char *dir, char *kept, size_t kept_size, struct fault *f)
+{
+	_cleanup_(closep) int lock = -EBADF;
+	int                   r    = rep_dir_lock(dir, &lock, f);
+
 	if (r == 0)
-		r = rep_dir_verify(dir, NULL, NULL, NULL, f);
-	if (r == -ENOENT)
-		return fault_plain(f, r, "there is no system database in %s", dir);
+		r = find_free_name(dir, "old", kept, kept_size, f);
+	return r < 0 ? r : move_into_place(dir, kept, f);
+}
+
+bool
+rep_dir_was_set_aside(const char *dir)
+{
+	_cleanup_(freep) char *old = str_format("%s.old", dir);
+
+	return old == NULL || fs_exists(old);
+}
+
+int
+rep_dir_remove_set_aside(const char *dir, struct fault *f)
+{
+	char name[PATH_MAX];
+
+	(void)snprintf(name, sizeof(name), "%s.old", dir);
+	for (unsigned n = 2; fs_exists(name); n++) {
+		int r = fs_remove_tree(name);
+
+		if (r < 0)
+			return dir_fault(f, r, name, "cannot be removed");
+		(void)snprintf(name, sizeof(name), "%s.old.%u", dir, n);
+	}
+	return 0;
+}
+
+int
+rep_dir_replace(const char *dir, const char *fresh, const char *suffix, char *kept, size_t kept_size,
+		struct fault *f)
+{
+	int r;
+
+	kept[0] = '\0';
+	if (dir_is_empty(dir))
+		return move_into_place(fresh, dir, f);
+	r = find_free_name(dir, suffix, kept, kept_size, f);
+	if (r == 0)
+		r = move_into_place(fresh, kept, f);
 	if (r < 0)
 		return r;
-	return write_group(dir, id, address, raft_recover, "taking over the group", f);
+	if (renameat2(AT_FDCWD, kept, AT_FDCWD, dir, RENAME_EXCHANGE) == 0)
+		return sync_parent(dir, f);
+	r = move_into_place(kept, fresh, f);
+	if (r == 0)
+		r = move_into_place(dir, kept, f);
+	return r < 0 ? r : move_into_place(fresh, dir, f);
 }
 
 /* ---- reading ---- */
 
-int
-rep_dir_read(const char *dir, struct rep_dir_content *ret, struct fault *f)
+static int
+read_locked(const char *dir, rep_check_fn fn, void *arg, struct rep_dir_content *ret, struct fault *f)
 {
 	_cleanup_(closep) int lock = -EBADF;
 	int                   r;
@@ -468,10 +551,22 @@ rep_dir_read(const char *dir, struct rep_dir_content *ret, struct fault *f)
 		return fault_plain(f, -ENOENT, "there is no system database in %s", dir);
 	r = rep_dir_lock(dir, &lock, f);
 	if (r == 0)
-		r = rep_dir_verify(dir, NULL, NULL, ret, f);
+		r = rep_dir_verify(dir, fn, arg, ret, f);
 	if (r == -ENOENT)
 		return fault_plain(f, r, "there is no system database in %s", dir);
 	return r;
+}
+
+int
+rep_dir_read(const char *dir, struct rep_dir_content *ret, struct fault *f)
+{
+	return read_locked(dir, NULL, NULL, ret, f);
+}
+
+int
+rep_dir_replay(const char *dir, rep_check_fn fn, void *arg, struct fault *f)
+{
+	return read_locked(dir, fn, arg, NULL, f);
 }
 
 void

@@ -96,7 +96,7 @@ write_guard(const char *dir, const uint64_t *next_term, const uint64_t *next_vot
 	memcpy(buf, MAGIC, 8);
 	put32(buf + 8, n);
 	put32(buf + 12 + 4 * n, crc32c(0, buf, 12 + 4 * n));
-	r = fs_write_atomic(path, buf, 16 + 4 * n, 0600);
+	r = fs_write_atomic(path, buf, 16 + 4 * n, REP_FILE_MODE);
 	if (r == 0)
 		return 0;
 	log_debug("%s cannot be written: %s", path, strerror(-r));
@@ -126,7 +126,7 @@ note_waiting(const char *dir)
 {
 	_cleanup_(freep) char *path = str_format("%s/" WAITS_FILE, dir);
 
-	return path == NULL ? -ENOMEM : fs_write_atomic(path, "", 0, 0600);
+	return path == NULL ? -ENOMEM : fs_write_atomic(path, "", 0, REP_FILE_MODE);
 }
 
 int

@@ -40,6 +40,7 @@ struct rep_node {
 	int                 lock;
 	struct rep_links   *links;
 	struct rep_io       rio;
+	struct rep_modes    modes;
 	struct raft_fsm     fsm;
 	struct raft         raft;
 	uv_prepare_t        watch;

@@ -302,6 +302,8 @@ look(void *arg)
 		return;
 	if (n->opts.host != NULL)
 		rep_seat_finish_requests(&n->raft);
+	else
+		rep_modes_check(&n->modes, n->dir, rep_clock_ms());
 	if (n->rio.waits && raft_last_applied(&n->raft) > 0) {
 		rep_guard_waits_no_more(n->dir);
 		n->rio.waits = false;
@@ -381,6 +383,8 @@ on_raft_closed(struct raft *r)
 	struct rep_node *n = container_of(r, struct rep_node, raft);
 
 	close_io(n);
+	if (n->opts.host == NULL)
+		rep_modes_set(n->dir);
 	while (n->requests != NULL) /* libraft has answered all it will answer */
 		rep_request_finish(n->requests, -ECANCELED, NULL);
 	n->raft_closed = true;
@@ -462,6 +466,7 @@ open_files(struct rep_node *n, struct fault *f)
 	if (rv != 0)
 		return rep_raft_fault(f, rv, n->dir, "opening", n->rio.io.errmsg);
 	rep_guard_attach(&n->rio, n->dir);
+	rep_io_errors_attach(&n->rio);
 	raft_uv_set_auto_recovery(&n->rio.io, false);
 	raft_uv_set_segment_size(&n->rio.io, REP_SEGMENT_BYTES);
 	raft_uv_set_disk_retry(&n->rio.io, DISK_RETRY_MS);

@@ -15,6 +15,7 @@
 struct rep_node;
 
 #define REP_COMMAND_MAX (512 * 1024) /* bytes of one command */
+#define REP_FILE_MODE   0660         /* of the files of a replica that is not on a host */
 
 /*
  * The state machine. Commands reach apply() in log order, each exactly once since the last
@@ -198,14 +199,34 @@ bool rep_dir_is_initialized(const char *dir);
  * point, it has or has not happened. -EEXIST when the directory is not empty.
  */
 int rep_dir_bootstrap(const char *dir, uint64_t id, const char *address, struct fault *f);
-/* Makes (id, address) the only voter of the group stored there, whoever was in it. */
-int rep_dir_recover(const char *dir, uint64_t id, const char *address, struct fault *f);
-
+/* As rep_dir_bootstrap(), with a snapshot as the first state. Not atomic: use rep_dir_replace(). */
+int rep_dir_seed(const char *dir, uint64_t id, const char *address, const void *snapshot, size_t len,
+		 struct fault *f);
 /*
- * Moves the directory beside its place, as `<dir>.old`, where it replaces what was set aside before. Missing
- * is success.
+ * Makes dir an empty directory, if all it holds is left from waiting for a log: a term, a vote, unused
+ * segments, and the caller's file own_file. -EEXIST: it holds a log or other files.
  */
-int rep_dir_set_aside(const char *dir, struct fault *f);
+int rep_dir_reset(const char *dir, const char *own_file, struct fault *f);
+/*
+ * Renames the directory to `<dir>.old`, or to `<dir>.old.2` and so on when that exists. The new path is
+ * written to kept. -EBUSY: a replica has it open.
+ */
+int rep_dir_set_aside(const char *dir, char *kept, size_t kept_size, struct fault *f);
+/* Whether a copy that was set aside lies beside dir. */
+bool rep_dir_was_set_aside(const char *dir);
+/* Removes those copies. */
+int rep_dir_remove_set_aside(const char *dir, struct fault *f);
+/*
+ * Puts the directory fresh in the place of dir, in one step where the file system can exchange names. What
+ * dir held is kept as `<dir>.<suffix>`, numbered as above; kept is "" when it held nothing.
+ */
+int rep_dir_replace(const char *dir, const char *fresh, const char *suffix, char *kept, size_t kept_size,
+		    struct fault *f);
+
+typedef int (*rep_check_fn)(void *arg, bool is_snapshot, const void *data, size_t len,
+			    struct fault *f);
+/* Calls fn for the newest snapshot, then for each command after it. Errors as for rep_dir_read(). */
+int rep_dir_replay(const char *dir, rep_check_fn fn, void *arg, struct fault *f);
 
 enum rep_entry_type { REP_ENTRY_NONE, REP_ENTRY_COMMAND, REP_ENTRY_BARRIER, REP_ENTRY_GROUP };
 

@@ -29,10 +29,6 @@ void rep_command_pack(void *dst, const void *cmd, size_t len);
 /* -EPROTO when the frame does not hold together. */
 int rep_command_unpack(const void *entry, size_t entry_len, const void **ret, size_t *ret_len);
 
-/* Called for every command and for the newest snapshot found; file is its name in the directory. */
-typedef int (*rep_check_fn)(void *arg, bool is_snapshot, const void *data, size_t len,
-			    struct fault *f);
-
 /*
  * Reads and verifies everything in dir. Damage is -EPROTO with f naming the file. ret may be NULL
  * (verify only), and so may check. -ENOENT: nothing there.
@@ -106,7 +102,14 @@ struct rep_io {
 	int (*send)(struct raft_io *io, struct raft_io_send *req, const struct raft_message *message,
 		    raft_io_send_cb cb);
 	raft_term loaded_term; /* of the snapshot that is being sent; 0: none is */
+	/* of io_errors.c */
+	struct raft_io    files; /* the functions that it wraps */
+	raft_io_close_cb  files_closed;
+	struct rep_write *writes;
 };
+
+/* After rep_guard_attach(): from now on an I/O error sets rio->refused and never reaches libraft. */
+void rep_io_errors_attach(struct rep_io *rio);
 
 /* After raft_uv_init(): from now on metadata files are written with a guard. dir is borrowed. */
 void rep_guard_attach(struct rep_io *rio, const char *dir);
@@ -121,6 +124,19 @@ int rep_guard_ensure(const char *dir);
  * itself is damaged.
  */
 int rep_guard_check(const char *dir, const uint8_t content[REP_METADATA_BYTES]);
+
+/* ---- file modes ---- */
+
+struct rep_modes {
+	uint64_t        due_ms;
+	struct timespec mtime; /* of the directory at the last check */
+	bool            changed;
+};
+
+/* Gives REP_FILE_MODE to the files that libraft has created in dir. */
+void rep_modes_set(const char *dir);
+/* The same if dir has changed; cheap enough for every round of the loop. */
+void rep_modes_check(struct rep_modes *m, const char *dir, uint64_t now_ms);
 
 /* ---- links ---- */
 struct rep_links;

@@ -10,6 +10,7 @@ room_sources = files(
   'io.c',
   'link.c',
   'lookup.c',
+  'listener.c',
   'raft_accept.c',
   'raft_connect.c',
   'request.c',

@@ -10,6 +10,7 @@
 
 #include "common/open_files.h"
 #include "security/tls.h"
+#include "rpc/listener.h"
 #include "server_private.h"
 
 #define ACCEPT_BATCH    64
@@ -217,6 +218,10 @@ open_listener(struct rpc_server *s, const struct rpc_server_opts *o, struct faul
 
 	if (inet_pton(AF_INET, o->address, &a.sin_addr) != 1)
 		return listen_failed(f, o, -EADDRNOTAVAIL);
+	s->port      = o->port;
+	s->listen_fd = rpc_listener_claim(&a);
+	if (s->listen_fd >= 0)
+		return 0;
 	s->listen_fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (s->listen_fd < 0)
 		return listen_failed(f, o, -errno);

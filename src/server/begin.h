@@ -12,9 +12,11 @@ struct srv_begin_view {
 	enum sys_db_found found;
 	bool              is_bootstrap; /* this replica begins the database of a new system */
 	bool     is_fresh; /* its storage was formatted since the server's start */
-	bool     is_removed; /* the leader says: taken out by command */
+	bool     is_replacement; /* that format replaces a rank of an existing system */
+	bool     had_database;   /* since the server's start, or one lies set aside */
 	unsigned rounds;     /* how often the others were asked before */
-	size_t   n_running;  /* others that have a database */
+	size_t   n_running;  /* others that have a database, or had one when they last answered */
+	size_t   n_blank;    /* others that have none */
 	size_t   n_starting; /* others that cannot tell yet */
 	size_t   n_away;     /* others that gave no answer */
 };
@@ -22,8 +24,9 @@ struct srv_begin_view {
 enum srv_begin_verdict {
 	SRV_BEGIN_AS_IT_IS, /* open what is there; nothing there: wait for the leader to add this one */
 	SRV_BEGIN_ANEW,     /* begin a database, or take over one that is left alone */
-	SRV_BEGIN_NEVER,    /* no replica any more */
 	SRV_BEGIN_ASK,      /* ask again */
 	_SRV_BEGIN_VERDICT_MAX
 };
 enum srv_begin_verdict srv_begin_decide(const struct srv_begin_view *v);
+/* Whether a majority of the replicas may have a database that this one knows nothing of. */
+bool srv_begin_is_provisional(const struct srv_begin_view *v);

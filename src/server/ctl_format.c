@@ -6,9 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/fs.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "ctl/storage.pb-c.h"
+#include "loop/job.h"
 #include "server/server_private.h"
 
 struct srv_format {
@@ -20,6 +22,7 @@ struct srv_format {
 	struct fault            f;
 	struct har_watch       *watch;
 	bool                    running;
+	bool                    db_closed; /* for this format */
 };
 
 static void
@@ -33,6 +36,17 @@ format_free(struct srv_format *op)
 }
 
 static void
+resume_database(struct srv_format *op, bool formatted)
+{
+	enum srv_db_format format = op->req.reformat ? SRV_DB_FORMAT_FORCED : SRV_DB_FORMAT_PLAIN;
+
+	if (op->req.replace)
+		format = SRV_DB_FORMAT_REPLACE;
+	if (op->db_closed)
+		srv_db_resume(op->s, formatted ? format : SRV_DB_FORMAT_NONE);
+}
+
+static void
 format_fail(struct srv_format *op, int err)
 {
 	struct srv_server *s           = op->s;
@@ -43,6 +57,7 @@ format_fail(struct srv_format *op, int err)
 	if (!f.set)
 		fault_plain(&f, err, "%s", strerror(-err));
 	log_error("storage format failed: %s", fault_format(&f, text, sizeof(text)));
+	resume_database(op, false);
 	if (!auto_format)
 		rpc_call_fail_fault(op->call, &f);
 	format_free(op);
@@ -142,6 +157,7 @@ format_done(void *arg)
 	}
 	log_rows(op->resp.scm.v, op->resp.scm.n);
 	log_rows(op->resp.bdev.v, op->resp.bdev.n);
+	resume_database(op, op->resp.ready[0]);
 	if (op->call != NULL)
 		format_reply(op);
 	for (size_t k = 0; k < har_harness_count(s->harness); k++) {
@@ -177,10 +193,30 @@ all_at_rest(const struct srv_format *op)
 }
 
 static void
+submit(void *arg)
+{
+	struct srv_format *op = arg;
+	int                r  = loop_job_submit(op->s->loop, format_work, format_done, op);
+
+	if (r < 0)
+		format_fail(op, r);
+}
+
+/* The database shares its storage with the superblock of engine 0. --auto-format runs before it is opened. */
+static bool
+may_touch_database(const struct srv_format *op)
+{
+	const struct srv_server *s = op->s;
+
+	return s->net.is_replica && op->call != NULL &&
+	       (op->req.reformat ||
+		har_instance_state(har_harness_get(s->harness, 0)) == HAR_STATE_AWAIT_FORMAT ||
+		!fs_exists(stor_superblock_path(s->storage, 0)));
+}
+
+static void
 try_format(struct srv_format *op)
 {
-	int r;
-
 	if (op->running || !all_at_rest(op))
 		return;
 	op->running = true;
@@ -188,9 +224,11 @@ try_format(struct srv_format *op)
 	for (size_t k = 0; k < har_harness_count(op->s->harness); k++)
 		op->req.running[k] =
 		    har_state_has_process(har_instance_state(har_harness_get(op->s->harness, k)));
-	r = loop_work_submit(op->s->loop, format_work, format_done, op);
-	if (r < 0)
-		format_fail(op, r);
+	op->db_closed = may_touch_database(op);
+	if (op->db_closed)
+		srv_db_close(op->s, submit, op);
+	else
+		submit(op);
 }
 
 static void

@@ -258,6 +258,16 @@ srv_gate_checker_fault(struct fault *f)
 }
 
 static bool
+is_erase_by_server(const struct srv_gate_request *q)
+{
+	if (!str_eq(q->path, MGMT_PREFIX "SystemErase"))
+		return false;
+	if (q->secure)
+		return q->cert == SEC_COMPONENT_SERVER;
+	return q->header_component != NULL && str_eq(q->header_component, "server");
+}
+
+static bool
 check_mgmt(const struct srv_gate_request *q, const struct srv_gate_self *self,
 	   struct rpc_status *ret)
 {
@@ -275,8 +285,18 @@ check_mgmt(const struct srv_gate_request *q, const struct srv_gate_self *self,
 		return false;
 	if (access == ACCESS_SYSTEM)
 		return true;
+	/* The leader erases the other replicas in whatever state they are. */
+	if (self->is_replica && self->db != SRV_DB_NONE && is_erase_by_server(q))
+		return true;
+	if (self->is_replica && self->db == SRV_DB_NOT_RUNNING && access == ACCESS_LEADER &&
+	    !self->is_leader && !str_empty(self->leader_hint))
+		return check_leader(self, ret);
 	if (!check_replica(self, ret))
 		return false;
+	if (access == ACCESS_REPLICA && self->db_behind) {
+		rpc_status_set(ret, RPC_UNKNOWN, "%s", SRV_TEXT_RAFT_UNAVAILABLE);
+		return false;
+	}
 	return access == ACCESS_REPLICA || check_leader(self, ret);
 }
 

@@ -41,6 +41,7 @@ struct srv_gate_self {
 	size_t             n_replicas;
 	const char        *address; /* our own entry among the replicas */
 	enum srv_db_state  db;
+	bool               db_behind; /* open, but too far behind to answer reads */
 	bool               is_leader;
 	bool               leader_ready; /* step-up complete */
 	const char        *leader_hint;

@@ -54,7 +54,8 @@ engine_state(const struct srv_server *s, unsigned index)
 static void
 describe_closed_database(struct srv_server *s, Health__Database *db)
 {
-	if (srv_db_state(s) == SRV_DB_NONE) {
+	if (srv_db_state(s) == SRV_DB_NONE ||
+	    (srv_db_is_blank(s) && str_empty(s->health.database.text))) {
 		db->state = HEALTH__DATABASE__STATE__EMPTY;
 	} else if (!str_empty(s->health.database.text)) {
 		db->cause = s->health.database.text;

@@ -401,7 +401,7 @@ on_fatal(const struct fault *f, void *arg)
 }
 
 int
-srv_db_open(struct srv_server *s, bool as_it_is, struct fault *f)
+srv_db_open(struct srv_server *s, bool as_it_is, bool provisional, struct fault *f)
 {
 	struct sys_db_opts opts = {
 	    .dir           = stor_raft_dir(s->storage),
@@ -409,6 +409,7 @@ srv_db_open(struct srv_server *s, bool as_it_is, struct fault *f)
 	    .replicas      = (const char *const *)s->net.replicas.v,
 	    .n_replicas    = s->net.replicas.n,
 	    .as_it_is      = as_it_is,
+	    .provisional   = provisional,
 	    .transport     = srv_raft_transport(s),
 	    .on_leadership = on_leadership,
 	    .on_fatal      = on_fatal,

@@ -3,10 +3,12 @@
  * other replicas, removes its own database and, having answered, starts over as a new process. A replica
  * that does not lead erases only itself, and only when the leader says so.
  */
+#include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/fs.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "control/retry.h"
@@ -20,6 +22,10 @@ struct erase_op {
 	uint64_t                deadline_ms; /* loop time */
 	struct srv_rank_results results;
 	bool                    failed; /* some rank */
+	bool                    all_ranks; /* are being reset, not only those that seem to run */
+	struct fault            missed;    /* a voter that was not reached */
+	struct rep_info         group;
+	struct har_watch       *watch;
 	Mgmt__SystemEraseReq    to_peers;
 	struct fault            fault; /* of a peer or of the removal */
 };
@@ -63,9 +69,18 @@ op_reply(struct erase_op *op)
 static void
 remove_database(void *arg)
 {
-	struct erase_op *op = arg;
+	struct erase_op *op  = arg;
+	const char      *dir = stor_raft_dir(op->s->storage);
+	char             kept[PATH_MAX];
 
-	(void)stor_raft_dir_remove(op->s->storage, &op->fault); /* the fault tells */
+	/* Engines that never became members have superblocks too. */
+	for (unsigned i = 0; i < op->s->cfg->n_engines; i++)
+		if (stor_superblock_remove(op->s->storage, i, &op->fault) < 0)
+			return;
+	/* Renamed first, so that a crash cannot leave half a database. */
+	if (dir == NULL || (fs_exists(dir) && rep_dir_set_aside(dir, kept, sizeof(kept), &op->fault) < 0))
+		return;
+	(void)rep_dir_remove_set_aside(dir, &op->fault); /* the fault tells */
 }
 
 static void
@@ -82,8 +97,12 @@ database_removed(void *arg)
 		return;
 	}
 	log_notice("the system is erased");
-	op_reply(op);
-	s->again = true;
+	op->fault = op->missed;
+	if (op->fault.set)
+		op_fail(op, -EHOSTUNREACH);
+	else
+		op_reply(op);
+	s->again = !s->stopping;
 	srv_shutdown(s, 0, NULL);
 }
 
@@ -98,21 +117,54 @@ database_closed(void *arg)
 		op_fail(op, r);
 }
 
+static bool
+engines_at_rest(const struct srv_server *s)
+{
+	for (size_t i = 0; i < har_harness_count(s->harness); i++) {
+		enum har_state state = har_instance_state(har_harness_get(s->harness, i));
+
+		if (state != HAR_STATE_STOPPED && state != HAR_STATE_AWAIT_FORMAT)
+			return false;
+	}
+	return true;
+}
+
+/* An engine that is still starting would write its superblock again. */
+static void
+engine_changed(struct har_instance *i, enum har_state from, enum har_state to, void *arg)
+{
+	struct erase_op *op = arg;
+
+	if (!engines_at_rest(op->s))
+		return;
+	op->watch = har_watch_remove(op->watch);
+	srv_db_close(op->s, database_closed, op);
+}
+
 /* From here on no request is taken. */
 static void
 erase_database(struct erase_op *op)
 {
-	struct srv_server *s  = op->s;
-	struct sys_db     *db = TAKE_PTR(s->db);
+	struct srv_server *s = op->s;
 
-	s->erasing        = true;
-	s->leader.elected = s->leader.ready = false;
-	sys_db_close(db, database_closed, op);
+	if (s->erasing || s->format != NULL) {
+		op_fail(op, fault_plain(&op->fault, -EALREADY, "%s is being erased or formatted already",
+					s->net.replica_addr));
+		return;
+	}
+	for (size_t i = 0; i < har_harness_count(s->harness); i++)
+		(void)har_instance_stop(har_harness_get(s->harness, i), SIGKILL); /* it may have exited */
+	if (har_watch_add(s->harness, engine_changed, op, &op->watch) < 0) {
+		op_fail(op, -ENOMEM);
+		return;
+	}
+	s->erasing = true;
+	engine_changed(NULL, HAR_STATE_STOPPED, HAR_STATE_STOPPED, op);
 }
 
 /* ---- the other replicas ---- */
 
-/* A peer that cannot be reached, or has nothing, needs no erasing now. */
+/* The erase goes on without a peer that fails: the others are erased, and no leader could repeat it. */
 static void
 peer_answered(size_t index, const char *host, const struct rpc_status *status,
 	      const ProtobufCMessage *resp, void *arg)
@@ -123,21 +175,19 @@ peer_answered(size_t index, const char *host, const struct rpc_status *status,
 	if (status->code == RPC_OK || ctl_status_is_uninitialized(status))
 		return;
 	(void)rpc_status_format(status, text, sizeof(text));
-	if (ctl_status_is_connection(status))
-		log_notice("replica %s was not told of the erasure: %s", host, text);
-	else if (!op->fault.set)
-		fault_plain(&op->fault, -EREMOTEIO, "replica %s is not erased: %s", host, text);
+	log_notice("replica %s was not erased: %s", host, text);
+	if (ctl_status_is_connection(status) && !srv_is_voter(&op->group, host))
+		return;
+	(void)fault_plain(&op->missed, -EHOSTUNREACH, "the system is erased, except for replica %s: %s",
+			  host, text);
+	fault_resolve(&op->missed, "with daos_server stopped on %s, remove its control_raft directory; "
+				   "then use dmg storage format --force", host);
 }
 
 static void
 peers_done(void *arg)
 {
-	struct erase_op *op = arg;
-
-	if (op->fault.set || op->s->db == NULL)
-		op_fail(op, -ECANCELED);
-	else
-		erase_database(op);
+	erase_database(arg);
 }
 
 static int
@@ -166,12 +216,15 @@ tell_peers(struct erase_op *op)
 		erase_database(op);
 		return 0;
 	}
+	sys_db_info(op->s->db, &op->group);
 	op->to_peers     = (Mgmt__SystemEraseReq)MGMT__SYSTEM_ERASE_REQ__INIT;
 	op->to_peers.sys = op->s->cfg->name;
 	return ctl_fanout_start(op->s->client, &opts, NULL, &op->fault);
 }
 
 /* ---- the engines ---- */
+
+static int reset_ranks(struct erase_op *op);
 
 static void
 recorded(int err, const struct fault *f, void *arg)
@@ -187,7 +240,12 @@ recorded(int err, const struct fault *f, void *arg)
 		op_reply(op);
 		return;
 	}
-	err = tell_peers(op);
+	if (op->all_ranks) {
+		err = tell_peers(op);
+	} else {
+		op->all_ranks = true;
+		err           = reset_ranks(op);
+	}
 	if (err < 0)
 		op_fail(op, err);
 }
@@ -216,6 +274,13 @@ ranks_reset(const struct ctl_rank_result *results, size_t n, void *arg)
 		op_fail(op, r);
 }
 
+static bool
+seems_to_run(const struct sys_member *m)
+{
+	return m->state == SYS_MEMBER_JOINED || m->state == SYS_MEMBER_READY;
+}
+
+/* Ranks that seem to run come first: when their hosts refuse, the stopped ranks have lost nothing. */
 static int
 reset_ranks(struct erase_op *op)
 {
@@ -232,8 +297,13 @@ reset_ranks(struct erase_op *op)
 
 	if (targets == NULL)
 		return -ENOMEM;
+	for (size_t i = 0; !op->all_ranks && i < ms.n; i++)
+		if (seems_to_run(ms.v[i]))
+			targets[opts.n_targets++] =
+			    (struct ctl_rank_target){ms.v[i]->rank, ms.v[i]->addr};
+	op->all_ranks = opts.n_targets == 0;
 	/* What an erasure before this one has reset is not known to its host as a rank any more. */
-	for (size_t i = 0; i < ms.n; i++)
+	for (size_t i = 0; op->all_ranks && i < ms.n; i++)
 		if (ms.v[i]->state != SYS_MEMBER_AWAIT_FORMAT)
 			targets[opts.n_targets++] =
 			    (struct ctl_rank_target){ms.v[i]->rank, ms.v[i]->addr};
@@ -243,17 +313,6 @@ reset_ranks(struct erase_op *op)
 }
 
 /* ---- handler ---- */
-
-static void
-erase_replica(struct srv_server *s, struct rpc_call *call)
-{
-	Mgmt__SystemEraseResp resp = MGMT__SYSTEM_ERASE_RESP__INIT;
-
-	log_notice("this replica is erased");
-	rpc_call_reply(call, &resp.base);
-	s->erasing = s->erase_all = s->again = true;
-	srv_shutdown(s, 0, NULL);
-}
 
 /* The leader tells the replicas; everybody else has to ask the leader. */
 static bool
@@ -286,14 +345,11 @@ srv_system_erase(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	struct erase_op   *op;
 	int                r;
 
-	if (!s->leader.elected) {
-		if (asked_by_server(call))
-			erase_replica(s, call);
-		else
-			redirect(s, call);
+	if (!s->leader.elected && !asked_by_server(call)) {
+		redirect(s, call);
 		return;
 	}
-	if (!s->leader.ready) {
+	if (s->leader.elected && !s->leader.ready) {
 		fault_plain(&f, -EAGAIN, "%s", SRV_TEXT_STEP_UP);
 		srv_call_fail(call, -EAGAIN, &f);
 		return;
@@ -305,6 +361,10 @@ srv_system_erase(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	}
 	*op = (struct erase_op){
 	    .s = s, .call = call, .deadline_ms = loop_now_ms(s->loop) + srv_call_time_ms(call)};
+	if (!s->leader.elected) {
+		erase_database(op);
+		return;
+	}
 	r = reset_ranks(op);
 	if (r < 0)
 		op_fail(op, r);

@@ -11,6 +11,7 @@
 #include "common/hostlist.h"
 #include "common/log.h"
 #include "control/fanout.h"
+#include "server/peer_poll.h"
 #include "server/server_private.h"
 
 #define STEP_MS  100  /* between looks at the group */
@@ -37,8 +38,7 @@ state_of(const struct srv_server *s)
 		return info.n_servers > 0 ? REPLICAS__STATE__RUNNING : REPLICAS__STATE__EMPTY;
 	}
 	/* Asking the others itself, because it has none; or waiting for a format, for certain; or without engines to format. */
-	if (((s->begin.asking != NULL || s->begin.view.rounds > 0) &&
-	     s->begin.view.found == SYS_DB_NOTHING) ||
+	if (srv_db_is_blank(s) ||
 	    (srv_db_state(s) == SRV_DB_NONE && (first == NULL || har_instance_is_unformatted(first))))
 		return REPLICAS__STATE__EMPTY;
 	return REPLICAS__STATE__STARTING;
@@ -70,7 +70,9 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	Replicas__Replica                 group[ARRAY_SIZE(info.servers)];
 	Replicas__Replica                *list[ARRAY_SIZE(info.servers)];
 	char                              checksum[16];
-	uint32_t                          crc;
+	char                              generation[SYS_GENERATION_TEXT_SIZE];
+	struct srv_copy                   own;
+	Replicas__History                 history;
 
 	resp.state    = state_of(s);
 	resp.age_ms   = UINT64_MAX;
@@ -81,8 +83,13 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 		resp.leader       = (char *)(uintptr_t)sys_db_leader(s->db); /* only packed */
 		resp.data_version = sys_db_data_version(s->db);
 		resp.age_ms       = sys_db_age_ms(s->db);
-		if (req->with_checksum && sys_db_checksum(s->db, &crc) == 0) {
-			(void)snprintf(checksum, sizeof(checksum), "%08x", crc);
+		srv_copy_of_server(s, &own);
+		srv_copy_to_wire(&own, &history);
+		(void)sys_generation_text(&own.generation, generation);
+		resp.history    = &history;
+		resp.generation = generation;
+		if (req->with_checksum && own.checksum_kind != 0) {
+			(void)snprintf(checksum, sizeof(checksum), "%08x", own.checksum);
 			resp.checksum = checksum;
 		}
 	}
@@ -96,8 +103,8 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	resp.group      = list;
 	resp.n_replicas = s->net.replicas.n;
 	resp.replicas   = s->net.replicas.v;
+	srv_db_status_asked(s, req);
 	rpc_call_reply(call, &resp.base);
-	srv_begin_ask(s); /* whoever asks may know that this one was taken back */
 }
 
 /* ---- changes ---- */
@@ -290,7 +297,8 @@ host_answered(size_t index, const char *host, const struct rpc_status *status,
 			      "name %s in mgmt_svc_replicas of its own configuration, restart daos_server "
 			      "there, then repeat the command",
 			      c->address);
-	} else if (m->state == REPLICAS__STATE__RUNNING && m->is_leader) {
+	} else if (m->state == REPLICAS__STATE__RUNNING && m->is_leader &&
+		   !str_eq(c->address, c->s->net.replica_addr)) {
 		fault_plain(&c->fault, -EEXIST, "%s leads a system of its own", c->address);
 		fault_resolve(&c->fault,
 			      "erase that system (dmg system erase), then repeat the command");

@@ -1,6 +1,9 @@
 /*
  * Links between replicas: raft's transport on the control port (rpc/rpc.h). Who may open one: a peer
  * with a server's certificate (the rpc room checks that) that is a configured replica.
+ *
+ * A link joins only databases of one generation: the id in its greeting is the raft id XOR the id of
+ * the generation. In generation 0 that is the greeting of releases without generations.
  */
 #include <stdio.h>
 #include <string.h>
@@ -60,14 +63,14 @@ dial(void *arg, uint64_t id, const char *address, rep_connected_cb cb, void *cb_
 	struct rpc_raft_opts opts = {
 	    .host         = host,
 	    .tls          = s->tls,
-	    .raft_id      = rep_id(s->net.replica_addr),
 	    .raft_address = s->net.replica_addr,
 	    .connect_ms   = CONNECT_MS,
 	};
 	int r;
 
-	if (s->stopping)
+	if (s->stopping || s->db == NULL)
 		return -ESHUTDOWN;
+	opts.raft_id = rep_id(s->net.replica_addr) ^ sys_db_generation(s->db)->id;
 	if (colon == NULL || str_to_u32(colon + 1, 10, &port) < 0 || port > UINT16_MAX)
 		return -EINVAL;
 	(void)snprintf(host, sizeof(host), "%.*s", (int)(colon - address), address);
@@ -128,6 +131,13 @@ srv_raft_accept(int fd, uint64_t id, const char *address, const char *peer_ip, v
 	struct srv_server *s = arg;
 	int                r = -EACCES;
 
+	if (s->db != NULL)
+		id ^= sys_db_generation(s->db)->id;
+	if (s->db == NULL || s->db_failed || id != rep_id(address)) {
+		(void)close(fd); /* nothing was written to it */
+		srv_db_link_refused(s);
+		return;
+	}
 	if (!srv_raft_peer_ok(&s->net, &s->ifs, id, address, peer_ip)) {
 		(void)close(fd); /* nothing was written to it */
 		if (s->db != NULL && srv_list_has(sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED), address))
@@ -135,10 +145,6 @@ srv_raft_accept(int fd, uint64_t id, const char *address, const char *peer_ip, v
 		log_error("%s (%.64s) wanted to take part in the system database, but is no "
 			  "replica of mgmt_svc_replicas",
 			  peer_ip, address);
-		return;
-	}
-	if (s->db == NULL || s->db_failed) {
-		(void)close(fd); /* nothing was written to it */
 		return;
 	}
 	r = sys_db_accept_take(s->db, address, fd);

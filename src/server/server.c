@@ -13,6 +13,7 @@
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/str.h"
+#include "rpc/listener.h"
 #include "server/pool_private.h"
 #include "server/syslog.h"
 
@@ -55,6 +56,8 @@ srv_shutdown(struct srv_server *s, int err, const struct fault *f)
 {
 	if (s->stopping)
 		return;
+	if (s->again)
+		s->listen_fd = rpc_listener_dup(s->rpc);
 	s->stopping = true;
 	s->result   = err;
 	if (err < 0 && f != NULL && s->result_fault != NULL)
@@ -74,8 +77,11 @@ srv_shutdown(struct srv_server *s, int err, const struct fault *f)
 static void
 on_end_signal(int signum, void *arg)
 {
+	struct srv_server *s = arg;
+
 	log_debug("caught signal %d", signum);
-	srv_shutdown(arg, 0, NULL);
+	s->again = false; /* also right after an erase */
+	srv_shutdown(s, 0, NULL);
 }
 
 static void
@@ -324,29 +330,18 @@ take_down(struct srv_server *s)
 	free(s->fault_domain);
 }
 
-/* What a replica that was told to erase itself leaves behind is nothing; its loop has ended. */
-static void
-erase_all(struct srv_server *s)
-{
-	struct fault f = FAULT_INIT;
-
-	for (unsigned i = 0; i < s->cfg->n_engines; i++)
-		if (stor_superblock_remove(s->storage, i, &f) < 0)
-			log_error("engine %u is not erased: %s", i, f.description);
-	if (stor_raft_dir_remove(s->storage, &f) < 0)
-		log_error("the system database is not erased: %s", f.description);
-}
-
 int
 srv_run(const struct srv_opts *opts, bool *ret_again, struct fault *f)
 {
 	struct srv_server s = {.cfg          = opts->cfg,
 			       .opts         = *opts,
 			       .lock_fd      = -EBADF,
+			       .listen_fd    = -EBADF,
 			       .syslog_fd    = -EBADF,
 			       .result_fault = f};
 	int               r;
 
+	rpc_listener_inherit();
 	r = bring_up(&s, f);
 	if (r < 0) {
 		if (f != NULL && !f->set)
@@ -364,9 +359,9 @@ srv_run(const struct srv_opts *opts, bool *ret_again, struct fault *f)
 	srv_start_engines(&s);
 	loop_run(s.loop);
 	r = s.result;
-	if (s.erase_all)
-		erase_all(&s);
 	*ret_again = s.again;
 	take_down(&s);
+	if (s.listen_fd >= 0)
+		rpc_listener_pass_take(s.listen_fd);
 	return r;
 }

@@ -21,6 +21,7 @@
 #include "replicas/replicas.pb-c.h"
 #include "rpc/rpc.h"
 #include "server/begin.h"
+#include "server/db_lifecycle.h"
 #include "server/event.h"
 #include "server/exporter.h"
 #include "server/gate.h"
@@ -83,21 +84,12 @@ struct srv_leader {
 	struct loop_timer *group_retry;
 };
 
-/* How the database of this replica begins, begin.c. */
+/* What other files see of db_lifecycle.c. */
 struct srv_begin {
-	struct srv_begin_view      view;
-	struct rep_info            stored; /* the group in the directory */
-	struct ctl_fanout         *asking; /* the other replicas */
-	Replicas__ReplicaStatusReq req;
-	struct loop_timer         *timer;
-	struct strbuf              news; /* what they say */
-	char                       told[512]; /* what was logged of it last */
-	bool                       led; /* one of them leads; standing is what it said */
-	Replicas__Standing         standing;
-	bool                       retired; /* removed by command */
-	bool                       closing; /* to be set aside */
-	loop_fn                    then;    /* when that is done */
-	void                      *then_arg;
+	struct srv_db_lifecycle *life;
+	struct srv_begin_view    view;
+	bool                     retired; /* removed by command */
+	bool                     closing;
 	char leader[SYS_ADDR_SIZE]; /* as the others last told; "": nobody did */
 };
 
@@ -190,8 +182,8 @@ struct srv_server {
 	bool                stopping;
 	unsigned            stop_waits; /* parts of the shutdown under way */
 	bool                erasing;    /* the database is being removed: no request is taken */
-	bool                erase_all;  /* at the end: superblocks and the database's directory */
 	bool                again;      /* at the end: start over as a new process */
+	int                 listen_fd;  /* kept for that process */
 	int                 result;
 	struct fault       *result_fault;
 };
@@ -272,18 +264,6 @@ int srv_upcalls_register(struct srv_server *s);
 /* ---- upcall_security.c ---- */
 void srv_validate_credentials(struct drpc_call *call, void *arg);
 
-/* ---- begin.c ---- */
-int  srv_begin_init(struct srv_server *s);
-void srv_begin_fini(struct srv_server *s);
-/* The storage for the database is there: opens it, now or when the other replicas have been asked. */
-int srv_begin(struct srv_server *s, struct fault *f);
-/* A replica that was removed asks now whether it was taken back. */
-void srv_begin_ask(struct srv_server *s);
-/* The database stopped by itself: it is opened again after a while, and again until that succeeds. */
-void srv_begin_failed(struct srv_server *s);
-/* Closes the database; done(arg) runs when nothing is written any more. */
-void srv_db_close(struct srv_server *s, loop_fn done, void *arg);
-
 /* ---- replica_set.c ---- */
 bool srv_replicas_have(const struct srv_net *net, const char *address);
 /* Replaces the replicas this server goes by, also for its own requests. On failure the old ones stay. */
@@ -300,8 +280,8 @@ int srv_replicas_record(struct srv_server *s, const char *address, bool add, sys
 bool srv_list_has(const char *list, const char *address);
 
 /* ---- leader.c ---- */
-/* as_it_is: see struct sys_db_opts. */
-int  srv_db_open(struct srv_server *s, bool as_it_is, struct fault *f);
+/* as_it_is, provisional: see struct sys_db_opts. */
+int  srv_db_open(struct srv_server *s, bool as_it_is, bool provisional, struct fault *f);
 int  srv_leader_init(struct srv_server *s);
 void srv_leader_fini(struct srv_server *s);
 /* Wants the engines told of the members; forced raises the map version first. */

@@ -124,6 +124,13 @@ get_text(const ProtobufCMessage *req, const char *name, const char **ret)
 	return true;
 }
 
+static bool
+asks_for_standing(const ProtobufCMessage *req)
+{
+	return req->descriptor == &replicas__replica_status_req__descriptor &&
+	       !((const Replicas__ReplicaStatusReq *)req)->routine;
+}
+
 bool
 srv_gate(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 {
@@ -151,6 +158,7 @@ srv_gate(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 	};
 
 	q.has_sys = get_text(req, "sys", &q.sys);
+	srv_db_restrict(s, &self);
 	if (self.db == SRV_DB_RUNNING) {
 		const char *checker = sys_db_attr(s->db, SYS_ATTR_CHECKER_ENABLED);
 
@@ -164,7 +172,7 @@ srv_gate(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 		/* What a leader says of itself counts, so it must be one. */
 		return !srv_hold(s, call, hosts,
 				 srv_gate_needs_leader(q.path) ||
-				     (s->leader.ready && str_ends(q.path, "/ReplicaStatus")));
+				     (s->leader.ready && asks_for_standing(req)));
 	}
 	log_debug("%s from %s refused: %s", q.path, rpc_call_peer_ip(call),
 		  status.message == NULL ? rpc_code_name(status.code) : status.message);

@@ -1,6 +1,7 @@
 /*
  * The group of replicas grows as they join: the leader makes a replica a voter when it has a member at its
- * address (ms-membership.md §2) or was added by command. One change at a time; a replica that cannot be
+ * address (ms-membership.md §2), was added by command, or waits for the database.
+ * One change at a time; a replica that cannot be
  * reached is tried again after the others had their turn.
  */
 #include <string.h>
@@ -117,7 +118,8 @@ find_missing(struct srv_server *s)
 		const char *address = s->net.replicas.v[s->leader.group_next++ % s->net.replicas.n];
 
 		if (!srv_is_voter(&info, address) &&
-		    (has_member(&ms, address) || srv_list_has(added, address)))
+		    (has_member(&ms, address) || srv_list_has(added, address) ||
+		     srv_db_peer_waits(s, address)))
 			return address;
 	}
 	return NULL;

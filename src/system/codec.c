@@ -367,6 +367,7 @@ sys_snapshot_pack(const struct sys_state *s, void **ret, size_t *ret_len)
 	snap->data_version = s->data_version;
 	snap->map_version  = s->map_version;
 	snap->next_rank    = s->next_rank;
+	snap->admin_ns     = s->admin_ns;
 	r                  = add_members(snap, s);
 	if (r == 0)
 		r = add_domains(snap, s->domains, 0);
@@ -554,6 +555,7 @@ sys_snapshot_unpack(const void *data, size_t len, struct sys_state *ret, struct 
 		s.data_version = snap->data_version;
 		s.map_version  = snap->map_version;
 		s.next_rank    = snap->next_rank;
+		s.admin_ns     = snap->admin_ns;
 		r              = load_members(snap, &s, f);
 		if (r == 0)
 			r = load_domains(snap, &s, f);

@@ -1,8 +1,10 @@
 room_sources = files(
   'changes.c',
   'codec.c',
+  'db_prepare.c',
   'defect.c',
   'domain.c',
+  'generation.c',
   'join.c',
   'member.c',
   'membership.c',
@@ -12,6 +14,7 @@ room_sources = files(
   'pool.c',
   'pool_changes.c',
   'pool_table.c',
+  'seed.c',
   'state.c',
   'system.c',
   'txn.c',

@@ -13,7 +13,7 @@ struct sys_ms_backup {
 
 /*
  * Takes the database in dir over for the replica at address ("ip:port"): what its log holds counts as decided.
- * A copy of dir is made first. -ENOENT: no database there; -EBUSY: a server is using it; f says more.
+ * The old directory is kept. -ENOENT: no database there; -EBUSY: a server is using it; f says more.
  */
 int sys_ms_recover(const char *dir, const char *address, struct sys_ms_backup *ret, struct fault *f);
 /*

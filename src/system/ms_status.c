@@ -12,7 +12,7 @@
 #include "common/str.h"
 
 #include "replica/replica.h"
-#include "system/state_private.h"
+#include "system/seed_private.h"
 
 #define SNAPSHOT_MAX (256 * MIB)
 
@@ -139,6 +139,19 @@ sys_ms_status_fini(struct sys_ms_status *s)
 	s->last_entry.data = NULL;
 }
 
+static int
+read_version(const char *dir, struct sys_ms_status *status, struct fault *f)
+{
+	struct sys_state s;
+	int              r = sys_state_load(dir, &s, f);
+
+	if (r < 0)
+		return r;
+	status->data_version = s.data_version;
+	sys_state_fini(&s);
+	return sys_generation_read(dir, &status->generation, f);
+}
+
 int
 sys_ms_status_read(const char *dir, struct sys_ms_status *ret, struct fault *f)
 {
@@ -162,6 +175,8 @@ sys_ms_status_read(const char *dir, struct sys_ms_status *ret, struct fault *f)
 	if (r < 0)
 		fault_wrap(f, "system database in %s", dir);
 	rep_dir_content_fini(&c);
+	if (r == 0)
+		r = read_version(dir, &status, f);
 	if (r == 0)
 		*ret = status;
 	else

@@ -6,6 +6,7 @@
 
 #include "common/fault.h"
 #include "common/util.h"
+#include "system/generation.h"
 
 struct sys_ms_server {
 	uint64_t id;
@@ -34,6 +35,8 @@ struct sys_ms_snapshot {
 };
 
 struct sys_ms_status {
+	struct sys_generation  generation;
+	uint64_t               data_version; /* with the whole log applied */
 	uint64_t               term;
 	size_t                 n_servers;
 	struct sys_ms_server   servers[16];

@@ -28,6 +28,7 @@ struct sys_state {
 	uint64_t data_version;
 	uint32_t map_version;
 	uint32_t next_rank;
+	uint64_t admin_ns; /* see sys_db_admin_ns(); whoever applies a command keeps it */
 };
 
 int  sys_state_init(struct sys_state *s);

@@ -15,9 +15,11 @@
 #include "common/crc.h"
 #include "common/log.h"
 #include "common/str.h"
+#include "common/version.h"
 
 #include "system/db_private.h"
 #include "system/defect.h"
+#include "system/seed_private.h"
 
 #define STALL_MS    10000 /* a log that takes no entry for so long has a problem to tell of */
 #define MAX_WAITING 4096
@@ -52,6 +54,8 @@ fsm_apply(void *arg, const void *data, size_t len, uint64_t index, void **result
 		return r;
 	if (!SYS_HAS_DEFECT(ENTRY_SKIPPED) || db->leader || index % 64 != 0)
 		r = sys_state_apply(&db->state, cmd, NULL, f);
+	db->state.admin_ns = MAX(db->state.admin_ns, sys_command_admin_ns(cmd));
+	db->checksum_valid = false;
 	sysdb__command__free_unpacked(cmd, NULL);
 	if (r < 0)
 		return r;
@@ -79,8 +83,9 @@ fsm_restore(void *arg, const void *buf, size_t len, struct fault *f)
 	if (r < 0)
 		return r;
 	sys_state_fini(&db->state);
-	db->state   = s;
-	db->changed = true;
+	db->state          = s;
+	db->changed        = true;
+	db->checksum_valid = false;
 	(void)post_turn(db); /* without memory the next change tells */
 	return 0;
 }
@@ -88,11 +93,11 @@ fsm_restore(void *arg, const void *buf, size_t len, struct fault *f)
 static int
 fsm_check(void *arg, bool is_snapshot, const void *data, size_t len, struct fault *f)
 {
+	struct sys_db   *db = arg;
 	struct sys_state s;
 	Sysdb__Command  *cmd;
 	int              r;
 
-	(void)arg;
 	if (is_snapshot) {
 		r = sys_snapshot_unpack(data, len, &s, f);
 		if (r == 0)
@@ -100,9 +105,11 @@ fsm_check(void *arg, bool is_snapshot, const void *data, size_t len, struct faul
 		return r;
 	}
 	r = sys_command_unpack(data, len, &cmd, f);
-	if (r == 0)
-		sysdb__command__free_unpacked(cmd, NULL);
-	return r;
+	if (r < 0)
+		return r;
+	db->stored_admin_ns = MAX(db->stored_admin_ns, sys_command_admin_ns(cmd));
+	sysdb__command__free_unpacked(cmd, NULL);
+	return 0;
 }
 
 /* ---- the queue ---- */
@@ -410,65 +417,6 @@ sys_db_exists(const char *dir)
 	return rep_dir_is_initialized(dir);
 }
 
-static bool
-is_configured(const struct sys_db_opts *opts, const char *address)
-{
-	for (size_t i = 0; i < opts->n_replicas; i++) {
-		if (strcmp(opts->replicas[i], address) == 0)
-			return true;
-	}
-	return false;
-}
-
-int
-sys_db_look(const struct sys_db_opts *opts, enum sys_db_found *ret, struct rep_info *ret_stored,
-	    struct fault *f)
-{
-	size_t strangers = 0, others = 0;
-	int    r;
-
-	*ret        = SYS_DB_NOTHING;
-	*ret_stored = (struct rep_info){0};
-	if (!rep_dir_is_initialized(opts->dir))
-		return 0;
-	r = rep_dir_info(opts->dir, ret_stored, f);
-	if (r == -ENOENT) { /* it waited to be added, and got nothing yet */
-		if (f != NULL)
-			*f = (struct fault)FAULT_INIT;
-		return 0;
-	}
-	if (r < 0)
-		return r;
-	for (size_t i = 0; i < ret_stored->n_servers; i++) {
-		const char *address = ret_stored->servers[i].address;
-
-		if (!is_configured(opts, address))
-			strangers++;
-		else
-			others += strcmp(address, opts->address) != 0;
-	}
-	*ret = strangers > 0 && others == 0 ? SYS_DB_STRANGERS : SYS_DB_GROUP;
-	return 0;
-}
-
-/* Makes the directory what this configuration says: begun, or taken over from replicas that are no more. */
-static int
-prepare_dir(const struct sys_db_opts *opts, struct fault *f)
-{
-	uint64_t          id = rep_id(opts->address);
-	enum sys_db_found found;
-	struct rep_info   stored;
-	int               r = sys_db_look(opts, &found, &stored, f);
-
-	if (r < 0 || found == SYS_DB_GROUP)
-		return r;
-	if (found == SYS_DB_STRANGERS)
-		return rep_dir_recover(opts->dir, id, opts->address, f);
-	if (opts->n_replicas == 0 || strcmp(opts->replicas[0], opts->address) != 0)
-		return 0; /* the leader will add it */
-	return rep_dir_bootstrap(opts->dir, id, opts->address, f);
-}
-
 static int
 db_new(struct loop *l, const struct sys_db_opts *opts, struct sys_db **ret)
 {
@@ -503,7 +451,7 @@ sys_db_open(struct loop *l, const struct sys_db_opts *opts, struct sys_db **ret,
 	if (strlen(opts->address) >= SYS_ADDR_SIZE)
 		return fault_plain(f, -EINVAL, "replica address \"%.128s\" is too long",
 				   opts->address);
-	r = opts->as_it_is ? 0 : prepare_dir(opts, f);
+	r = opts->as_it_is ? 0 : sys_db_prepare(opts, f);
 	if (r < 0)
 		return r;
 	r = db_new(l, opts, &db);
@@ -525,7 +473,9 @@ sys_db_open(struct loop *l, const struct sys_db_opts *opts, struct sys_db **ret,
 	    .on_lost_log   = on_lost_log,
 	    .arg           = db,
 	};
-	r = rep_node_open(l, &ro, &db->node, f);
+	r = sys_generation_read(db->dir, &db->generation, f);
+	if (r == 0)
+		r = rep_node_open(l, &ro, &db->node, f);
 	if (r < 0) {
 		/* A replayed change may have posted a turn: then that frees it. */
 		db->closing     = true;
@@ -708,13 +658,39 @@ sys_db_info(const struct sys_db *db, struct rep_info *ret)
 }
 
 int
-sys_db_checksum(const struct sys_db *db, uint32_t *ret)
+sys_db_checksum(struct sys_db *db, uint32_t *ret)
 {
-	_cleanup_(freep) void *buf = NULL;
+	_cleanup_(freep) void *buf   = NULL;
+	struct sys_state       state = db->state;
 	size_t                 len;
-	int                    r = sys_snapshot_pack(&db->state, &buf, &len);
+	int                    r;
 
-	if (r == 0)
-		*ret = crc32c(0, buf, len);
-	return r;
+	if (!db->checksum_valid) {
+		state.admin_ns = 0; /* snapshots of earlier releases do not have it */
+		r              = sys_snapshot_pack(&state, &buf, &len);
+		if (r < 0)
+			return r;
+		db->checksum       = crc32c(0, buf, len);
+		db->checksum_valid = true;
+	}
+	*ret = db->checksum;
+	return 0;
+}
+
+uint32_t
+sys_db_checksum_kind(void)
+{
+	return crc32c(SYS_FORMAT, DAOS_VERSION, strlen(DAOS_VERSION));
+}
+
+const struct sys_generation *
+sys_db_generation(const struct sys_db *db)
+{
+	return &db->generation;
+}
+
+uint64_t
+sys_db_admin_ns(const struct sys_db *db)
+{
+	return MAX(db->state.admin_ns, db->stored_admin_ns);
 }

@@ -21,6 +21,7 @@
 #include "common/fault.h"
 #include "loop/loop.h"
 #include "system/domain.h"
+#include "system/generation.h"
 #include "system/member.h"
 #include "system/membership.h"
 #include "system/pool.h"
@@ -39,6 +40,7 @@ struct sys_db_opts {
 	 * for the leader to add this replica.
 	 */
 	bool as_it_is;
+	bool provisional; /* of the generation, when one is started */
 	unsigned snapshot_threshold; /* log entries between snapshots; 0: the usual */
 	/* How to reach other replicas (replica/replica.h); NULL for a single one. */
 	const struct rep_transport *transport;
@@ -125,7 +127,15 @@ typedef void (*sys_attr_fn)(const char *key, const char *value, void *arg);
 void sys_db_attrs(const struct sys_db *db, const char *prefix, sys_attr_fn fn, void *arg);
 void sys_db_info(const struct sys_db *db, struct rep_info *ret);
 /* Checksum (CRC32C) of all that is replicated, byte for byte as a snapshot stores it. */
-int sys_db_checksum(const struct sys_db *db, uint32_t *ret);
+int sys_db_checksum(struct sys_db *db, uint32_t *ret);
+/* Checksums cover the release and the format: only those of the same kind can be compared. */
+uint32_t sys_db_checksum_kind(void);
+const struct sys_generation *sys_db_generation(const struct sys_db *db);
+/*
+ * When an administrator last changed the database: attributes, properties, pools created or destroyed,
+ * exclusions, replicas. 0: never. Joins and other changes that servers make by themselves do not count.
+ */
+uint64_t sys_db_admin_ns(const struct sys_db *db);
 /*
  * A replica that connected to us (rpc's on_raft_link): fd is taken, also on failure. -EACCES: no
  * such replica.

@@ -106,7 +106,7 @@ ms() { "$BIN/daos_server" ms "$@" -o "$H/conf/server.yml"; }
 	kill_host 1
 	kill_host 2
 	run on 3 ms recover <<<no
-	[ "$status" = 0 ]
+	[ "$status" = 1 ]
 	run on 3 ms status
 	[[ $output == *"127.0.0.1:$PORT: peer"* ]]
 	run on 3 ms recover -f

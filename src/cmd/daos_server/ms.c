@@ -98,6 +98,8 @@ ds_ms_add_snapshot(const struct sys_ms_snapshot *s, const char *dir, unsigned in
 static void
 format_status(const struct sys_ms_status *st, const struct ds_ms *ms, struct strbuf *b)
 {
+	char generation[SYS_GENERATION_TEXT_SIZE];
+
 	strbuf_add(b, "DAOS Management Service DB status:\n  Control configuration:\n");
 	strbuf_addf(b, "    Local replica address: %s\n", ms->local);
 	if (!str_empty(ms->peers))
@@ -106,6 +108,8 @@ format_status(const struct sys_ms_status *st, const struct ds_ms *ms, struct str
 	for (size_t i = 0; i < st->n_servers; i++)
 		strbuf_addf(b, "    %s: %s\n", st->servers[i].address,
 			    str_eq(st->servers[i].address, ms->local) ? "local" : "peer");
+	strbuf_addf(b, "  Database:\n    Generation: %s\n    DB Version: %" PRIu64 "\n",
+		    sys_generation_text(&st->generation, generation), st->data_version);
 	if (st->last_entry.index == 0) {
 		strbuf_add(b, "  No log entries found\n");
 	} else {

@@ -72,17 +72,16 @@ check_others(const struct ds_ms *ms, struct fault *f)
 	return r;
 }
 
-/* 0: go on; 1: declined. */
 static int
-ask_user(const char *text)
+ask_user(const char *text, struct cli_error *e)
 {
-	struct cli_error e = {0};
-	int              r;
+	int r;
 
 	(void)fputs(text, stdout);
-	r = cli_confirm("Are you sure you want to continue?", &e);
-	cli_error_fini(&e);
-	return r == 0 ? 0 : 1;
+	r = cli_confirm("Are you sure you want to continue?", e);
+	if (r < 0)
+		cli_error_wrap(e, "the database was not changed (answer yes, or use --force)");
+	return r;
 }
 
 static int
@@ -90,6 +89,7 @@ report(const struct ds_ms *ms, const char *what, const struct sys_ms_backup *bac
 {
 	struct sys_ms_status st = {0};
 	struct strbuf        b  = STRBUF_INIT;
+	char                 generation[SYS_GENERATION_TEXT_SIZE];
 	int                  r  = sys_ms_status_read(ms->dir, &st, f);
 
 	if (r < 0)
@@ -98,6 +98,13 @@ report(const struct ds_ms *ms, const char *what, const struct sys_ms_backup *bac
 	ds_ms_add_snapshot(&st.snapshot, ms->dir, 2, &b);
 	if (!str_empty(backup->path))
 		strbuf_addf(&b, "The database as it was is in %s\n", backup->path);
+	strbuf_addf(&b,
+		    "New generation: %s\n"
+		    "Start daos_server here first, then on the other hosts. Their databases are set aside.\n"
+		    "If they run without this server and accept a later change by an administrator, this\n"
+		    "database is set aside instead. Then check dmg system query and dmg pool list; ranks\n"
+		    "that were excluded from pools need dmg system reintegrate.\n",
+		    sys_generation_text(&st.generation, generation));
 	(void)fputs(strbuf_str(&b), stdout);
 	strbuf_fini(&b);
 	sys_ms_status_fini(&st);
@@ -118,9 +125,9 @@ ds_ms_recover(struct cli_call *call, void *args, struct cli_error *e)
 	if (!a->force &&
 	    ask_user("\nThe management service is recovered with the database of this server. What other "
 		     "replicas know and this\none does not is lost. They must be stopped.\n\n" AFTERWARDS
-		     "\n") != 0) {
+		     "\n", e) != 0) {
 		ds_ms_close(&ms);
-		return 0;
+		return -ECANCELED;
 	}
 	r = check_others(&ms, &f);
 	if (r == 0)
@@ -172,7 +179,9 @@ ds_ms_restore(struct cli_call *call, void *args, struct cli_error *e)
 			  "stopped.\n\n" AFTERWARDS "\n");
 	r = show_snapshot(a, e, &text);
 	strbuf_add_char(&text, '\n');
-	if (r < 0 || (!a->force && ask_user(strbuf_str(&text)) != 0)) {
+	if (r == 0 && !a->force)
+		r = ask_user(strbuf_str(&text), e);
+	if (r < 0) {
 		ds_ms_close(&ms);
 		return r;
 	}

@@ -36,6 +36,10 @@ write_replicas(struct cli_json *j, const void *data)
 			cli_json_set_null(j, "checksum");
 		else
 			cli_json_set_string(j, "checksum", one->checksum);
+		if (str_empty(daosctl_replica_generation(r, i)))
+			cli_json_set_null(j, "generation");
+		else
+			cli_json_set_string(j, "generation", daosctl_replica_generation(r, i));
 		cli_json_object_end(j);
 	}
 	dmg_json_list_end(j, r->n_replicas);
@@ -59,7 +63,8 @@ add_age(struct cli_table *t, uint64_t ms)
 int
 dmg_system_replica_list(struct cli_call *call, void *args, struct cli_error *e)
 {
-	static const char *const titles[] = {"Replica", "Role", "State", "Data Version", "Leader Heard"};
+	static const char *const titles[] = {"Replica", "Role", "State", "Data Version", "Leader Heard",
+					     "Generation"};
 	_cleanup_(cli_table_freep) struct cli_table *t = cli_table_new(titles, ARRAY_SIZE(titles));
 	struct daosctl_replica_list_resp             resp;
 	struct daosctl_error                         error;
@@ -72,6 +77,7 @@ dmg_system_replica_list(struct cli_call *call, void *args, struct cli_error *e)
 	}
 	for (size_t i = 0; t != NULL && i < resp.n_replicas; i++) {
 		const struct daosctl_replica *one = &resp.replicas[i];
+		const char                   *generation = daosctl_replica_generation(&resp, i);
 
 		cli_table_row(t);
 		cli_table_cell(t, 0, "%s", one->address);
@@ -79,6 +85,7 @@ dmg_system_replica_list(struct cli_call *call, void *args, struct cli_error *e)
 		cli_table_cell(t, 2, "%s", one->state);
 		cli_table_cell(t, 3, "-");
 		cli_table_cell(t, 4, "-");
+		cli_table_cell(t, 5, "%s", str_empty(generation) ? "-" : generation);
 		if (one->answers)
 			cli_table_cell(t, 3, "%" PRIu64, one->data_version);
 		if (one->answers && one->role != DAOSCTL_REPLICA_LEADER)

@@ -338,21 +338,18 @@ second_process_is_refused(void **state)
 }
 
 static void
-recover_takes_over_a_group(void **state)
+a_log_is_never_reset_or_overwritten(void **state)
 {
 	struct fixture *x = *state;
-	struct rep_info info;
-	struct fault    f = FAULT_INIT;
+	char            kept[2][128];
 
-	assert_int_equal(rep_dir_recover(x->node.dir, rep_id(ADDRESS), ADDRESS, &f), -ENOENT);
-	assert_false(fs_exists(x->node.dir));
-	assert_int_equal(rep_dir_bootstrap(x->node.dir, rep_id("10.0.0.9:1"), "10.0.0.9:1", &f), 0);
-	assert_int_equal(rep_dir_recover(x->node.dir, rep_id(ADDRESS), ADDRESS, &f), 0);
-	assert_int_equal(rep_dir_info(x->node.dir, &info, &f), 0);
-	assert_int_equal(info.n_servers, 1);
-	assert_string_equal(info.servers[0].address, ADDRESS);
-	open_node(x);
-	apply_n(x, 3);
+	for (size_t i = 0; i < 2; i++) {
+		assert_int_equal(rep_dir_bootstrap(x->node.dir, rep_id(ADDRESS), ADDRESS, NULL), 0);
+		assert_int_equal(rep_dir_reset(x->node.dir, "own", NULL), -EEXIST);
+		assert_int_equal(rep_dir_set_aside(x->node.dir, kept[i], sizeof(kept[i]), NULL), 0);
+	}
+	assert_string_not_equal(kept[0], kept[1]);
+	assert_true(rep_dir_is_initialized(kept[0]) && rep_dir_is_initialized(kept[1]));
 }
 
 static void
@@ -637,7 +634,7 @@ main(void)
 	    CASE(refused_command_stops_the_replica),
 	    CASE(refused_write_stops_the_replica),
 	    CASE(second_process_is_refused),
-	    CASE(recover_takes_over_a_group),
+	    CASE(a_log_is_never_reset_or_overwritten),
 	    CASE(bad_directories_are_named),
 	    CASE(full_file_systems_are_named),
 	    ON_HOST(bootstrap_refuses_what_is_there),

@@ -4,6 +4,7 @@ unit_tests = [
   'exporter',
   'finding',
   'gate',
+  'history',
   'hw_scan',
   'link_watch',
   'mgmt_prop',

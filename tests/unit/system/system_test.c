@@ -595,9 +595,15 @@ recover_and_restore(void **state)
 	(void)snprintf(other, sizeof(other), "%s/other", x->tmp);
 	(void)snprintf(file, sizeof(file), "%s/renamed", x->tmp);
 	assert_int_equal(rename(path, file), 0);
-	for (unsigned i = 0; i < 2; i++) {
+	for (unsigned i = 0; i < 3; i++) {
+		struct sys_generation before, after;
+
+		assert_int_equal(sys_generation_read(other, &before, &f), 0);
 		assert_int_equal(sys_ms_restore(other, ADDRESS, file, &backup, &f), 0);
-		assert_int_equal(backup.path[0] != '\0', i == 1);
+		assert_int_equal(backup.path[0] != '\0', i > 0);
+		assert_int_equal(sys_generation_read(other, &after, &f), 0);
+		assert_true(after.id != before.id && after.started_ns > before.started_ns);
+		assert_int_equal(after.lineage, i > 0 ? before.lineage : after.id);
 	}
 	assert_int_equal(sys_ms_restore(other, ADDRESS, x->tmp, &backup, &f), -EISDIR);
 	(void)snprintf(x->dir, sizeof(x->dir), "%s", other);

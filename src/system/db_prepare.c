@@ -1,0 +1,98 @@
+/*
+ * The database directory before it is opened: what it holds, and bootstrapping or taking it over as
+ * the configuration demands.
+ */
+#include <string.h>
+
+#include "common/str.h"
+#include "system/db_private.h"
+#include "system/seed_private.h"
+
+static bool
+is_configured(const struct sys_db_opts *opts, const char *address)
+{
+	for (size_t i = 0; i < opts->n_replicas; i++) {
+		if (strcmp(opts->replicas[i], address) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Whether a command has added one of the group's other replicas, which no configuration need name. */
+static bool
+has_added_replica(const struct sys_db_opts *opts, const struct rep_info *group)
+{
+	struct sys_state s;
+	const char      *added;
+	bool             found = false;
+
+	if (sys_state_load(opts->dir, &s, NULL) < 0)
+		return true; /* opening reports the error */
+	added = sys_state_attr(&s, SYS_ATTR_REPLICAS_ADDED);
+	for (size_t i = 0; added != NULL && !found && i < group->n_servers; i++)
+		found = !str_eq(group->servers[i].address, opts->address) &&
+			strstr(added, group->servers[i].address) != NULL;
+	sys_state_fini(&s);
+	return found;
+}
+
+int
+sys_db_look(const struct sys_db_opts *opts, enum sys_db_found *ret, struct rep_info *ret_stored,
+	    struct fault *f)
+{
+	size_t strangers = 0, others = 0;
+	int    r;
+
+	*ret        = SYS_DB_NOTHING;
+	*ret_stored = (struct rep_info){0};
+	if (!rep_dir_is_initialized(opts->dir))
+		return 0;
+	r = rep_dir_info(opts->dir, ret_stored, f);
+	if (r == -ENOENT) { /* it waited to be added, and got nothing yet */
+		if (f != NULL)
+			*f = (struct fault)FAULT_INIT;
+		return 0;
+	}
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < ret_stored->n_servers; i++) {
+		const char *address = ret_stored->servers[i].address;
+
+		if (!is_configured(opts, address))
+			strangers++;
+		else
+			others += strcmp(address, opts->address) != 0;
+	}
+	*ret = strangers > 0 && others == 0 && !has_added_replica(opts, ret_stored)
+		   ? SYS_DB_STRANGERS
+		   : SYS_DB_GROUP;
+	return 0;
+}
+
+int
+sys_db_prepare(const struct sys_db_opts *opts, struct fault *f)
+{
+	struct sys_seed seed = {
+	    .dir = opts->dir, .address = opts->address, .provisional = opts->provisional};
+	struct sys_ms_backup backup;
+	enum sys_db_found    found;
+	struct rep_info      stored;
+	struct sys_state     state;
+	int                  r = sys_db_look(opts, &found, &stored, f);
+
+	if (r < 0 || found == SYS_DB_GROUP)
+		return r;
+	if (found == SYS_DB_NOTHING) {
+		if (opts->n_replicas == 0 || !str_eq(opts->replicas[0], opts->address))
+			return 0; /* the leader will add it */
+		return sys_db_seed(&seed, &backup, f);
+	}
+	r = sys_state_load(opts->dir, &state, f);
+	if (r < 0)
+		return r;
+	seed.state  = &state;
+	seed.origin = SYS_ORIGIN_RECOVER;
+	r           = sys_db_seed(&seed, &backup, f);
+	sys_state_fini(&state);
+	return r;
+}

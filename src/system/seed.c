@@ -1,0 +1,183 @@
+/*
+ * Starts a new generation of the system database. The new directory is built beside its place and
+ * then exchanged with the old one.
+ */
+#include <string.h>
+#include <time.h>
+
+#include "common/fs.h"
+#include "common/str.h"
+#include "replica/replica.h"
+#include "system/seed_private.h"
+#include "system/system.h"
+
+/* ---- the stored state ---- */
+
+static bool
+is_admin_attr(const char *key)
+{
+	return str_starts(key, SYS_ATTR_USER) || str_starts(key, SYS_ATTR_PROP) ||
+	       str_eq(key, SYS_ATTR_REPLICAS_ADDED) || str_eq(key, SYS_ATTR_REPLICAS_REMOVED);
+}
+
+uint64_t
+sys_command_admin_ns(const Sysdb__Command *cmd)
+{
+	static const char *const actions[] = {"add pool", "remove pool", "exclude ranks",
+					      "clear exclusion"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(actions); i++)
+		if (str_eq(cmd->action, actions[i]))
+			return cmd->time_ns;
+	for (size_t i = 0; i < cmd->n_ops; i++)
+		if (cmd->ops[i]->op_case == SYSDB__OP__OP_SET_ATTR &&
+		    is_admin_attr(cmd->ops[i]->set_attr->key))
+			return cmd->time_ns;
+	return 0;
+}
+
+static int
+replay(void *arg, bool is_snapshot, const void *data, size_t len, struct fault *f)
+{
+	struct sys_state *s = arg;
+	struct sys_state  loaded;
+	Sysdb__Command   *cmd;
+	int               r;
+
+	if (is_snapshot) {
+		r = sys_snapshot_unpack(data, len, &loaded, f);
+		if (r < 0)
+			return r;
+		sys_state_fini(s);
+		*s = loaded;
+		return 0;
+	}
+	r = sys_command_unpack(data, len, &cmd, f);
+	if (r < 0)
+		return r;
+	r           = sys_state_apply(s, cmd, NULL, f);
+	s->admin_ns = MAX(s->admin_ns, sys_command_admin_ns(cmd));
+	sysdb__command__free_unpacked(cmd, NULL);
+	return r;
+}
+
+int
+sys_state_load(const char *dir, struct sys_state *ret, struct fault *f)
+{
+	struct sys_state s;
+	int              r = sys_state_init(&s);
+
+	if (r == 0)
+		r = rep_dir_replay(dir, replay, &s, f);
+	if (r < 0)
+		sys_state_fini(&s);
+	else
+		*ret = s;
+	return r;
+}
+
+/* ---- a new generation ---- */
+
+/* What a new generation takes over from the database that it replaces, as far as that is readable. */
+struct parent {
+	bool                  known;
+	struct sys_generation generation;
+	uint64_t              admin_ns;
+	uint32_t              map_version;
+	uint32_t              next_rank;
+};
+
+static void
+read_parent(const char *dir, struct parent *p)
+{
+	struct sys_state s;
+
+	p->known = sys_db_exists(dir) && sys_generation_read(dir, &p->generation, NULL) == 0;
+	if (sys_state_load(dir, &s, NULL) < 0)
+		return;
+	p->admin_ns    = s.admin_ns;
+	p->map_version = s.map_version;
+	p->next_rank   = s.next_rank;
+	sys_state_fini(&s);
+}
+
+/*
+ * The group starts again from the configured replicas. The map version and the rank counter never go
+ * back: engines have seen them.
+ */
+static int
+pack_first_snapshot(const struct sys_state *state, const struct parent *p, void **ret,
+		    size_t *ret_len)
+{
+	struct sys_txn t;
+	int            r = sys_txn_begin(&t, state, 0, "seed");
+
+	if (r < 0)
+		return r;
+	r = sys_txn_set_attr(&t, SYS_ATTR_REPLICAS_ADDED, "");
+	if (r == 0)
+		r = sys_txn_set_attr(&t, SYS_ATTR_REPLICAS_REMOVED, "");
+	t.scratch.data_version = state->data_version + 1;
+	t.scratch.map_version  = MAX(state->map_version, p->map_version) + 1;
+	t.scratch.next_rank    = MAX(state->next_rank, p->next_rank);
+	if (r == 0)
+		r = sys_snapshot_pack(&t.scratch, ret, ret_len);
+	sys_txn_end(&t);
+	return r;
+}
+
+static int
+build(const struct sys_seed *seed, const struct parent *p, const char *fresh, struct fault *f)
+{
+	_cleanup_(freep) void *snapshot = NULL;
+	uint64_t               id       = rep_id(seed->address);
+	struct sys_generation  g;
+	size_t                 len;
+	int r = sys_generation_new(seed->origin, p->known ? &p->generation : NULL, p->admin_ns, &g);
+
+	if (r == 0)
+		r = fs_remove_tree(fresh); /* of an attempt that was interrupted */
+	if (r < 0)
+		return fault_plain(f, r, "cannot prepare %s: %s", fresh, strerror(-r));
+	g.provisional = seed->provisional;
+	if (seed->state == NULL) {
+		r = rep_dir_bootstrap(fresh, id, seed->address, f);
+	} else {
+		r = pack_first_snapshot(seed->state, p, &snapshot, &len);
+		if (r == 0)
+			r = rep_dir_seed(fresh, id, seed->address, snapshot, len, f);
+	}
+	return r < 0 ? r : sys_generation_write(fresh, &g, f);
+}
+
+int
+sys_db_seed(const struct sys_seed *seed, struct sys_ms_backup *ret, struct fault *f)
+{
+	_cleanup_(freep) char *fresh      = str_format("%s.seed", seed->dir);
+	_cleanup_(closep) int  lock       = -EBADF;
+	struct parent          parent     = {0};
+	char                   suffix[40] = "backup";
+	struct timespec        now;
+	struct tm              tm;
+	int                    r = 0;
+
+	if (fresh == NULL)
+		return -ENOMEM;
+	if (seed->state == NULL)
+		r = rep_dir_reset(seed->dir, SYS_GENERATION_FILE, f);
+	else
+		read_parent(seed->dir, &parent);
+	if (r == 0 && fs_exists(seed->dir))
+		r = rep_dir_lock(seed->dir, &lock, f);
+	if (r < 0)
+		return r;
+	(void)clock_gettime(CLOCK_REALTIME, &now); /* cannot fail */
+	if (localtime_r(&now.tv_sec, &tm) != NULL)
+		(void)strftime(suffix, sizeof(suffix), "backup-%Y%m%d-%H%M%S", &tm);
+	r = build(seed, &parent, fresh, f);
+	if (r == 0)
+		r = rep_dir_replace(seed->dir, fresh, suffix, ret->path, sizeof(ret->path), f);
+	if (r < 0)
+		(void)fs_remove_tree(fresh); /* the first error is the one to report */
+	return r;
+}

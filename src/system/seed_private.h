@@ -1,0 +1,30 @@
+/*
+ * A database that no server runs: reading its state, and starting a new generation from a state.
+ * All functions block.
+ */
+#pragma once
+
+#include "system/generation.h"
+#include "system/ms_recover.h"
+#include "system/state_private.h"
+
+/* The time of a command that an administrator caused; 0 for one that servers issue by themselves. */
+uint64_t sys_command_admin_ns(const Sysdb__Command *cmd);
+/*
+ * The snapshot in dir with the whole log applied, committed or not, into uninitialised *ret. Errors
+ * as for rep_dir_read().
+ */
+int sys_state_load(const char *dir, struct sys_state *ret, struct fault *f);
+
+struct sys_seed {
+	const char             *dir;
+	const char             *address; /* of the only voter */
+	const struct sys_state *state;   /* NULL: an empty database; dir must not hold one then */
+	enum sys_origin         origin;
+	bool                    provisional;
+};
+/*
+ * Starts a new generation; nothing else does. A database in dir is kept beside it, at ret->path.
+ * After a crash dir holds either the old database or the new one. -EBUSY: a server uses dir.
+ */
+int sys_db_seed(const struct sys_seed *seed, struct sys_ms_backup *ret, struct fault *f);
