@@ -1,0 +1,93 @@
+#!/usr/bin/env bats
+# Joins that must not affect other ranks, and the names by which servers know each other.
+load lib
+
+teardown() {
+	if [ "${N_HOSTS:-0}" -gt 0 ]; then end_hosts; else end_host; fi
+}
+
+logged() { grep -q -- "$1" "$H/log/server.out"; }
+
+format_host() {
+	on "$1" start_server
+	on "$1" wait_until 20 await_format
+	dmg storage format -l "$NET.$1"
+}
+
+# private_hosts_file LINE...: servers started afterwards see these lines as /etc/hosts.
+private_hosts_file() {
+	unshare --mount true || skip "needs a mount namespace"
+	printf '%s\n' "$@" >"$H/hosts"
+	# shellcheck disable=SC2016 # the inner shell expands $1
+	unshare --mount sh -c 'mount --bind "$1" /etc/hosts && touch "$1.ready" && exec sleep infinity' sh "$H/hosts" 3>&- &
+	export HOST_NS=$! EXTRA_PIDS=$! RESOLV_MULTI=on
+	wait_until 20 test -e "$H/hosts.ready"
+}
+
+# start_refused REPLICAS TEXT
+start_refused() {
+	local out status=0
+	config_set "s/^mgmt_svc_replicas:.*/mgmt_svc_replicas: [$1]/"
+	out=$(timeout 10 nsenter --target "$HOST_NS" --mount "$BIN/daos_server" start -o "$H/conf/server.yml" 2>&1) || status=$?
+	echo "$out"
+	[ "$status" = 1 ] && [[ $out == *"$2"* ]]
+}
+
+@test "a host with a fault domain label is refused by a system without labels" {
+	new_hosts 2 1
+	on 2 config_set 's|^fault_path:.*|fault_path: /node=b|'
+	format_host 1
+	await_ranks 1
+	format_host 2
+	on 2 wait_until 10 logged 'code = 620'
+	on 2 wait_until 10 logged '^ERROR: &&& RAS id: .engine_died' || [ -e /dev/log ]
+	dmg system stop
+	dmg system start
+	rank_is 0 joined
+}
+
+@test "a host that claims another host's rank affects neither that rank nor the first replica" {
+	new_hosts 2 1
+	on 1 config_line "engine_path: /bin/false"
+	format_host 1
+	# A superblock left over from another system.
+	printf '%s\n' 'version: 1' 'uuid: 11111111-0000-4000-8000-000000000000' 'system: daos_server' 'rank: 0' \
+		'uri: ""' 'validrank: true' 'hostfaultdomain: /host2' >"$H/2/scm0/superblock"
+	on 2 start_server
+	await_ranks 1
+	on 1 stop_server
+	on 1 config_set /engine_path/d
+	on 1 start_server
+	wait_until 15 rank_is 1 joined
+	on 1 wait_until 20 logged 'is ready'
+	# A copy of host 1's superblock, as on a cloned machine.
+	on 2 stop_server
+	rm -r "$H"/2/scm0/*
+	cp "$H/1/scm0/superblock" "$H/2/scm0"
+	on 2 start_server
+	on 2 wait_until 20 logged 'exited with status'
+	on 2 logged 'rank 1 belongs to another host'
+	dmg system set-attr a:b
+	rank_is 1 joined
+}
+
+@test "a sole replica whose name is 127.0.1.1 serves, and host lists match any address of a name" {
+	new_host
+	private_hosts_file '127.0.1.1 debian' '127.0.0.9 several' '127.0.1.1 several'
+	config_set 's/^mgmt_svc_replicas:.*/mgmt_svc_replicas: [debian]/'
+	start_server --auto-format
+	wait_until 15 engines_ready 1
+	[ "$(dmg_json system query --rank-hosts "several:$PORT" | jq '.response.members[0].rank')" = 0 ]
+}
+
+@test "a server does not start when it would disagree with the others on a replica's address" {
+	new_host
+	private_hosts_file '127.0.0.3 c' '127.0.0.33 c' '127.0.0.3 alias' '127.0.1.1 debian'
+	start_refused 'c, alias, 127.0.0.4' 'and so does c'
+	start_refused 'debian, 192.0.2.1, 192.0.2.2' 'a loopback address'
+	config_line 'control_addr: 127.0.0.33'
+	start_refused c 'this server has 127.0.0.33'
+	run nsenter --target "$HOST_NS" --mount "$BIN/daos_server" config check --with-hardware -o "$H/conf/server.yml"
+	[ "$status" = 1 ]
+	[[ $output == *'this server has 127.0.0.33'* ]]
+}

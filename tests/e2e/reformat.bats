@@ -1,0 +1,50 @@
+#!/usr/bin/env bats
+# Formats of storage that an engine has used before.
+load lib
+
+teardown() {
+	if [ "${N_HOSTS:-0}" -gt 0 ]; then end_hosts; else end_host; fi
+}
+
+logged() { [ "$(grep -c -- "$1" "$H/log/server.out")" -ge "${2:-1}" ]; }
+create_pool() { dmg_json pool create --scm-size 64M "$@" tank | jq -er .response.uuid; }
+
+@test "a format after an erase removes the old pools" {
+	new_system
+	pool=$(create_pool)
+	[ -d "$H/scm0/$pool" ]
+	dmg system stop
+	dmg system erase
+	wait_until 20 dmg storage format
+	wait_until 20 engines_ready 2
+	[ -z "$(find "$H/scm0" -name "*$pool*" -o -name superblock.erased)" ]
+	create_pool
+}
+
+lose_superblock() {
+	stop_server
+	rm "$H/scm0/superblock"
+	start_server
+	wait_until 20 await_format
+}
+
+@test "a rank that lost its superblock is replaced, but its pool data is not removed without consent" {
+	new_hosts 2 1
+	each_host start_server --auto-format
+	await_ranks 2
+	on 2 lose_superblock
+	dmg system exclude --ranks 1
+	run dmg storage format --replace -l "$NET.2"
+	on 2 wait_until 10 logged 'join failed: .*administratively excluded'
+	on 2 wait_until 20 logged 'exited with status'
+	dmg system clear-exclude --ranks 1
+	dmg storage format --replace -l "$NET.2"
+	await_ranks 2
+
+	pool=$(create_pool)
+	on 2 lose_superblock
+	run dmg storage format --replace -l "$NET.2"
+	[ "$status" = 1 ]
+	[[ $output == *"superblock is missing"*superblock.erased* ]]
+	[ -d "$H/2/scm0/$pool" ]
+}
