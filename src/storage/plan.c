@@ -79,7 +79,7 @@ stor_step_text(const struct stor_host *h, const struct stor_step *s)
 	if (s->kind == STOR_STEP_BDEV_FORMAT && s->tier->class == STOR_CLASS_FILE)
 		strbuf_addf(&b, " as a file of %s", size_format_iec(s->tier->size_bytes, size));
 	if (s->kind == STOR_STEP_BDEV_FORMAT && s->tier->class == STOR_CLASS_KDEV)
-		strbuf_add(&b, " (nothing is written to it)");
+		strbuf_add(&b, " (both of its ends are zeroed)");
 	return strbuf_take(&b);
 }
 
