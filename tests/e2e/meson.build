@@ -1,12 +1,14 @@
 # Real programs end to end, driven by bats, each file in a network of its own. Each file is one test; its cases are counted one by one.
 bats = find_program('bats', required: false)
 isolated = find_program('isolated')
+api_example = executable('api_example', '../../docs/examples/example.c', include_directories: public_include,
+  link_with: [libdaos_control, libdaos_embedded])
 if bats.found()
   # Every .bats file of this directory, so that none can be forgotten. A new file needs `meson setup --reconfigure`.
   foreach file : run_command('sh', '-c', 'cd "$1" && ls *.bats', 'sh', meson.current_source_dir(), check: true).stdout().split()
     t = import('fs').stem(file)
     test('e2e/' + t, isolated, args: [bats.full_path(), '--tap', files(t + '.bats')], suite: 'e2e', protocol: 'tap', timeout: 600,
-      depends: bin_targets + [storm],
+      depends: bin_targets + [api_example, storm],
       env: {'BUILD_DIR': meson.project_build_root(), 'SOURCE_DIR': meson.project_source_root()})
   endforeach
 endif
