@@ -5,6 +5,7 @@ install_headers(
   'config.h',
   'control.h',
   'firmware.h',
+  'health.h',
   'network.h',
   'pool.h',
   'replicas.h',

@@ -7,6 +7,7 @@
 
 #include "config/config.h"
 #include "control/control_private.h"
+#include "control/monitor.h"
 #include "control/pool_notes.h"
 #include "security/security.h"
 
@@ -179,7 +180,7 @@ daosctl_config_notices(const struct daosctl *c)
 int
 daosctl_set_hosts(struct daosctl *c, const char *hostlist, struct daosctl_error *e)
 {
-	return expand_hosts(c, &hostlist, 1, "host list", e);
+	return expand_hosts(c, &hostlist, hostlist != NULL, "host list", e);
 }
 
 /* Hosts of the configuration are looked at when a request needs them. */
@@ -223,6 +224,7 @@ struct ms_wait {
 	int                         r;
 	unsigned                    repeats;
 	bool                        done;
+	struct ctl_monitor          monitor;
 };
 
 /* The error of a request that found nobody to answer it. */
@@ -270,7 +272,7 @@ ms_repeats(const struct rpc_status *status, const char *host, uint64_t delay_ms,
 	/* Who was only told where to go has done nothing. */
 	w->repeats += weight != CTL_WEIGHT_LEADER && weight != CTL_WEIGHT_REPLICAS &&
 		      weight != CTL_WEIGHT_LOST;
-	ctl_progress_trouble(w->c, status);
+	ctl_monitor_retry(&w->monitor, status, host);
 }
 
 static void
@@ -292,13 +294,18 @@ ms_answered(const struct rpc_status *status, const ProtobufCMessage *resp, void 
 	}
 	w->r = -EREMOTEIO;
 	ctl_error_from_ms(w->e, status, w->opts);
+	if (w->e != NULL && w->e->fault_code == FAULT_CLIENT_RPC_TIMEOUT &&
+	    w->monitor.diagnosis.outlook != CTL_OUTLOOK_HEALTHY)
+		ctl_error_append(w->e, w->monitor.diagnosis.text);
 }
 
 int
 ctl_ms_sync(struct daosctl *c, const struct ctl_sync_opts *opts, struct daosctl_error *e)
 {
-	struct ms_wait w = {.c = c, .opts = opts, .e = e};
-	int            r = daosctl_load_hosts(c, e);
+	struct ms_wait w = {
+	    .c = c, .opts = opts, .e = e, .monitor = {.context = c, .method = opts->method}};
+	struct rpc_status cause = RPC_STATUS_INIT;
+	int               r     = daosctl_load_hosts(c, e);
 
 	if (r != 0)
 		return r;
@@ -317,10 +324,16 @@ ctl_ms_sync(struct daosctl *c, const struct ctl_sync_opts *opts, struct daosctl_
 			    .on_retry = ms_repeats,
 			    .arg      = &w,
 			},
-			NULL);
+			&w.monitor.call);
 	if (r != 0)
 		return ctl_error_set(e, r, "unable to send %s: %s", opts->method, strerror(-r));
-	ctl_wait(c, &w.done);
+	if (!ctl_monitor_wait(&w.monitor, &w.done, &cause))
+		ctl_ms_abort(w.monitor.call, &cause);
+	rpc_status_fini(&cause);
+	if (w.r == 0)
+		ctl_check_stale(c, opts);
+	else if (e != NULL)
+		ctl_explain_refusal(c, e);
 	if (opts->ret_repeats != NULL)
 		*opts->ret_repeats = w.repeats;
 	return w.r;

@@ -22,6 +22,8 @@
 
 struct cfg_control;
 
+#define CTL_TEXT_NO_RESULT "the host gave no result for this rank"
+
 /* protobuf-c messages hold char * also for what is only read. */
 static inline char *
 ctl_readonly(const char *s)
@@ -74,17 +76,27 @@ struct daosctl {
 	struct ctl_client   *client;
 	uint64_t             timeout_ms;
 	struct ctl_progress *progress; /* NULL: nobody wants to know */
+	void (*on_stale)(const char *text, void *arg); /* may be NULL */
+	void *on_stale_arg;
 	void (*pool_warning)(const char *text, void *arg); /* may be NULL */
 	void *pool_warning_arg;
 };
 /* Runs the loop until *done, telling how it goes. */
 void ctl_wait(struct daosctl *c, const bool *done);
+/* Runs the loop for at most ms, or until *done, and returns *done. */
+bool ctl_run_for(struct daosctl *c, uint64_t ms, const bool *done);
+/* Progress is reported between these two calls. Pairs may nest. */
+void ctl_progress_begin(struct daosctl *c);
+void ctl_progress_end(struct daosctl *c);
+/* Sets the reported cause of the delay; NULL clears it. */
+void ctl_progress_set(struct daosctl *c, const char *trouble);
 /* A failure that is waited out. */
 void                 ctl_progress_trouble(struct daosctl *c, const struct rpc_status *status);
 struct ctl_progress *ctl_progress_free(struct ctl_progress *p);
 
 void ctl_error_from_fault(struct daosctl_error *e, const struct fault *f);
 void ctl_error_from_status(struct daosctl_error *e, const struct rpc_status *s);
+void ctl_error_append(struct daosctl_error *e, const char *cause);
 /* A plain error; returns err. */
 int ctl_error_set(struct daosctl_error *e, int err, const char *fmt, ...) _printf_(3, 4);
 

@@ -3,6 +3,7 @@
  */
 #include <stdarg.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "control/control_private.h"
 
@@ -47,4 +48,12 @@ ctl_error_set(struct daosctl_error *e, int err, const char *fmt, ...)
 	va_end(ap);
 	(void)snprintf(e->brief, sizeof(e->brief), "%.*s", (int)sizeof(e->brief) - 1, e->text);
 	return err;
+}
+
+void
+ctl_error_append(struct daosctl_error *e, const char *cause)
+{
+	size_t len = strlen(e->text);
+
+	(void)snprintf(e->text + len, sizeof(e->text) - len, ": %s", cause);
 }

@@ -6,9 +6,36 @@
 
 #include "control/control_private.h"
 #include "ctl/ctl.pb-c.h"
+#include "mgmt/mgmt.pb-c.h"
 #include "mgmt/system.pb-c.h"
 
 #define RESULT_GOOD "CTL_SUCCESS"
+
+static int
+running_error(struct daosctl_error *e)
+{
+	struct fault f = FAULT_INIT;
+	int          r = fault_set(&f, FAULT_CLIENT_FORMAT_RUNNING_SYSTEM,
+				   "storage format invoked on a running system");
+
+	fault_resolve(&f, "stop and erase the system, then retry the format operation");
+	ctl_error_from_fault(e, &f);
+	return r;
+}
+
+/* Whether the outcome of a SystemQuery allows a format. */
+static bool
+shows_no_system(const struct rpc_status *s)
+{
+	enum ctl_weight weight = ctl_status_weight(s);
+
+	/* A name that does not resolve, a network without a route and a dropped connection say
+	 * nothing about the system, which may well be running. */
+	if (weight <= CTL_WEIGHT_SLOW)
+		return ctl_status_is_retryable_connection(s) &&
+		       s->fault.code != FAULT_CLIENT_CONNECTION_CLOSED;
+	return weight < CTL_WEIGHT_REFUSED;
+}
 
 /*
  * Asks whether a system answers: 0 when none does and formatting may go on. With hosts, only these
@@ -21,7 +48,6 @@ refuse_running(struct daosctl *c, const char *const *hosts, size_t n, bool follo
 {
 	Mgmt__SystemQueryReq m       = MGMT__SYSTEM_QUERY_REQ__INIT;
 	struct rpc_status    outcome = RPC_STATUS_INIT;
-	struct fault         running = FAULT_INIT;
 	int                  r;
 
 	m.state_mask = DAOSCTL_STATE_ALL;
@@ -36,52 +62,67 @@ refuse_running(struct daosctl *c, const char *const *hosts, size_t n, bool follo
                         },
 				   e);
 	if (r == 0) {
-		r = fault_set(&running, FAULT_CLIENT_FORMAT_RUNNING_SYSTEM,
-			      "storage format invoked on a running system");
-		fault_resolve(&running,
-			      "stop and erase the system, then retry the format operation");
-		ctl_error_from_fault(e, &running);
+		r = running_error(e);
 	} else if (outcome.code != RPC_OK && follow && outcome.n_replicas > 0) {
 		r = refuse_running(c, (const char *const *)outcome.replicas, outcome.n_replicas,
 				   false, e);
-	} else if (outcome.code != RPC_OK) {
-		switch (ctl_status_weight(&outcome)) {
-		case CTL_WEIGHT_UNINITIALIZED:
-		case CTL_WEIGHT_UNAVAILABLE:
-		case CTL_WEIGHT_LOST:
-		case CTL_WEIGHT_REPLICAS:
-		case CTL_WEIGHT_LEADER:
-			r = 0;
-			break;
-		case CTL_WEIGHT_CONNECTION:
-		case CTL_WEIGHT_SLOW:
-			/* A name that does not resolve and a network without a route say
-			 * nothing about the system, which may well be running. */
-			if (ctl_status_is_retryable_connection(&outcome))
-				r = 0;
-			break;
-		case CTL_WEIGHT_REFUSED:
-		case CTL_WEIGHT_DONE:
-			break;
-		}
+	} else if (shows_no_system(&outcome)) {
+		r = 0;
 	}
 	rpc_status_fini(&outcome);
 	return r;
 }
 
-static int
-check_not_running(struct daosctl *c, bool check_hosts, struct daosctl_error *e)
+/* The check of explicitly named hosts, which are all asked at once. */
+struct host_check {
+	bool                  reformat;
+	struct ctl_fold      *fold;
+	const char          **passed;
+	size_t                n_passed;
+	int                   r;
+	struct daosctl_error *e;
+};
+
+static void
+take_check(const char *host, const struct rpc_status *status, const ProtobufCMessage *resp,
+	   void *arg)
 {
-	int r = 0;
+	struct host_check *check    = arg;
+	bool               answered = ctl_status_weight(status) > CTL_WEIGHT_SLOW;
+	bool               bad_address =
+	    ctl_status_is_connection(status) && !ctl_status_is_retryable_connection(status);
 
-	if (!check_hosts)
-		return refuse_running(c, NULL, 0, true, e);
-	for (size_t i = 0; r == 0 && i < ctl_client_host_count(c->client); i++) {
-		const char *host = ctl_client_host(c->client, i);
-
-		r = refuse_running(c, &host, 1, false, e);
+	if (check->r != 0)
+		return;
+	if (status->code == RPC_OK) {
+		check->r = running_error(check->e);
+	} else if (!shows_no_system(status) && (answered || bad_address || check->reformat)) {
+		check->r = -EREMOTEIO;
+		ctl_error_from_ms(check->e, status, &(struct ctl_sync_opts){0});
+	} else if (answered) {
+		check->passed[check->n_passed++] = ctl_arena_text(ctl_fold_memory(check->fold), host);
+	} else { /* it is left out, and does not hold up the others a second time */
+		ctl_fold_status(check->fold, host, status);
 	}
-	return r;
+}
+
+static int
+check_named_hosts(struct daosctl *c, struct host_check *check)
+{
+	Mgmt__SystemQueryReq m = MGMT__SYSTEM_QUERY_REQ__INIT;
+	int                  r = daosctl_load_hosts(c, check->e);
+
+	if (r != 0)
+		return r;
+	check->passed = ctl_arena_alloc(ctl_fold_memory(check->fold), daosctl_host_count(c),
+					sizeof(*check->passed));
+	if (check->passed == NULL)
+		return ctl_error_set(check->e, -ENOMEM, "out of memory");
+	m.sys        = ctl_readonly(ctl_client_sys(c->client));
+	m.state_mask = DAOSCTL_STATE_ALL;
+	r = ctl_hosts_sync(c, "SystemQuery", &mgmt__mgmt_svc__descriptor, &m.base, NULL, 0,
+			   take_check, check, check->e);
+	return r != 0 ? r : check->r;
 }
 
 /* ---- results ---- */
@@ -181,18 +222,19 @@ daosctl_storage_format(struct daosctl *c, const struct daosctl_storage_format_re
 {
 	Ctl__StorageFormatReq m    = CTL__STORAGE_FORMAT_REQ__INIT;
 	struct ctl_fold      *fold = NULL;
+	struct host_check     check = {.reformat = req->reformat, .e = e};
 	int                   r;
 
-	r = check_not_running(c, req->check_hosts, e);
-	if (r != 0)
-		return r;
 	m.reformat = req->reformat;
 	m.replace  = req->replace;
 	r          = ctl_fold_new(&fold);
 	if (r != 0)
 		return ctl_error_set(e, r, "out of memory");
-	r = ctl_hosts_sync(c, "StorageFormat", &ctl__ctl_svc__descriptor, &m.base, NULL, 0,
-			   take_format, fold, e);
+	check.fold = fold;
+	r = req->check_hosts ? check_named_hosts(c, &check) : refuse_running(c, NULL, 0, true, e);
+	if (r == 0 && (!req->check_hosts || check.n_passed > 0))
+		r = ctl_hosts_sync(c, "StorageFormat", &ctl__ctl_svc__descriptor, &m.base,
+				   check.passed, check.n_passed, take_format, fold, e);
 	if (r == 0) {
 		r = ctl_fold_finish(fold, ret);
 		if (r != 0)

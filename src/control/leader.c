@@ -4,6 +4,7 @@
 #include <daos_control/system.h>
 
 #include "control/control_private.h"
+#include "control/monitor.h"
 #include "mgmt/mgmt.pb-c.h"
 #include "mgmt/svc.pb-c.h"
 
@@ -85,7 +86,10 @@ daosctl_leader_query(struct daosctl *c, struct daosctl_leader_query_resp *ret,
 	    e);
 	if (r != 0)
 		return r;
-	r = find_down(c, &resp, e);
+	if (str_empty(resp.leader))
+		r = ctl_check_database(c, e);
+	if (r == 0)
+		r = find_down(c, &resp, e);
 	if (r != 0)
 		daosctl_leader_query_resp_fini(&resp);
 	else

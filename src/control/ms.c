@@ -136,6 +136,12 @@ call_finish(struct ctl_ms_call *call, const struct rpc_status *status)
 	call_free(call);
 }
 
+void
+ctl_ms_abort(struct ctl_ms_call *call, const struct rpc_status *status)
+{
+	call_finish(call, status);
+}
+
 static void
 call_finish_error(struct ctl_ms_call *call, int err)
 {
@@ -179,6 +185,19 @@ on_pause(struct loop_timer *t, void *arg)
 	r = try_start(call);
 	if (r != 0)
 		call_finish_error(call, r);
+}
+
+bool
+ctl_ms_is_paused(const struct ctl_ms_call *call)
+{
+	return loop_timer_active(call->pause);
+}
+
+void
+ctl_ms_redirect(struct ctl_ms_call *call, const char *const *hosts, size_t n)
+{
+	ctl_plan_redirect(&call->plan, hosts, n);
+	loop_timer_start(call->pause, 0, 0);
 }
 
 static void

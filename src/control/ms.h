@@ -58,3 +58,9 @@ struct ctl_ms_call;
 int ctl_ms_call(struct ctl_client *c, const struct ctl_ms_opts *opts, struct ctl_ms_call **ret);
 /* Ends it without the callback. NULL is allowed; returns NULL. */
 struct ctl_ms_call *ctl_ms_cancel(struct ctl_ms_call *call);
+/* Ends it with a failure; the callback runs before this returns. */
+void ctl_ms_abort(struct ctl_ms_call *call, const struct rpc_status *status);
+/* Whether it is between two tries. */
+bool ctl_ms_is_paused(const struct ctl_ms_call *call);
+/* Ends the pause of a paused request and sends the next try to these hosts. */
+void ctl_ms_redirect(struct ctl_ms_call *call, const char *const *hosts, size_t n);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "control/control_private.h"
+#include "control/monitor.h"
 #include "control/pool_wire.h"
 
 #define WINDOW 32 /* pools asked at the same time */
@@ -69,11 +70,16 @@ struct queries {
 	size_t               n, next; /* pools; the next one to ask */
 	size_t               active;
 	bool                 done;
+	struct query        *started; /* latest first */
+	struct ctl_monitor   monitor;
+	struct rpc_status    cause; /* a permanent one, which ends all queries */
 };
 
 struct query {
 	struct queries      *all;
 	struct daosctl_pool *pool;
+	struct ctl_ms_call  *call; /* NULL once it has ended */
+	struct query        *next;
 };
 
 static void ask_next(struct queries *q);
@@ -106,8 +112,17 @@ answered(const struct rpc_status *status, const ProtobufCMessage *resp, void *ar
 		p->error = ctl_arena_text(q->arena, "the answer is about another pool");
 	else
 		*p = full;
+	query->call = NULL;
 	q->active--;
 	ask_next(q);
+}
+
+static void
+retried(const struct rpc_status *status, const char *host, uint64_t delay_ms, void *arg)
+{
+	struct query *query = arg;
+
+	ctl_monitor_retry(&query->all->monitor, status, host);
 }
 
 static void
@@ -117,8 +132,13 @@ ask(struct queries *q, struct daosctl_pool *p)
 	struct query      *query = ctl_arena_alloc(q->arena, 1, sizeof(*query));
 	int                r     = -ENOMEM;
 
+	if (q->cause.code != RPC_OK) {
+		p->error = error_text(q->arena, &q->cause);
+		return;
+	}
 	if (query != NULL) {
-		*query = (struct query){.all = q, .pool = p};
+		*query = (struct query){.all = q, .pool = p, .next = q->started};
+		q->started = query;
 		m.id   = ctl_readonly(p->uuid);
 		r      = ctl_ms_call(q->c->client,
 				     &(struct ctl_ms_opts){.method   = "PoolQuery",
@@ -126,8 +146,9 @@ ask(struct queries *q, struct daosctl_pool *p)
 							   .retry    = CTL_RETRY_POOL,
 							   .total_ms = DAOSCTL_POOL_LIST_MS,
 							   .cb       = answered,
+							   .on_retry = retried,
 							   .arg      = query},
-				     NULL);
+				     &query->call);
 	}
 	if (r != 0)
 		p->error = ctl_arena_text(q->arena, strerror(-r));
@@ -145,6 +166,22 @@ ask_next(struct queries *q)
 			ask(q, p);
 	}
 	q->done = q->active == 0;
+}
+
+/* Adds the cause to the first error; it would be the same for all pools. */
+static void
+explain_first_error(struct queries *q)
+{
+	struct daosctl_error e;
+
+	for (size_t i = 0; i < q->n; i++) {
+		if (q->v[i].error == NULL)
+			continue;
+		(void)ctl_error_set(&e, -EREMOTEIO, "%s", q->v[i].error);
+		ctl_explain_refusal(q->c, &e);
+		q->v[i].error = ctl_arena_text(q->arena, e.text);
+		return;
+	}
 }
 
 int
@@ -168,8 +205,14 @@ daosctl_pool_list(struct daosctl *c, bool query, struct daosctl_pool_list *ret,
 			     .n     = query ? list.n : 0};
 	if (q.n > 1)
 		qsort(q.v, q.n, sizeof(*q.v), by_label);
+	q.monitor = (struct ctl_monitor){.context = c, .method = "PoolQuery"};
 	ask_next(&q);
-	ctl_wait(c, &q.done);
+	if (!ctl_monitor_wait(&q.monitor, &q.done, &q.cause))
+		for (struct query *x = q.started; x != NULL; x = x->next)
+			if (x->call != NULL)
+				ctl_ms_abort(x->call, &q.cause);
+	rpc_status_fini(&q.cause);
+	explain_first_error(&q);
 	if (ctl_arena_error(list.memory) != 0) {
 		daosctl_pool_list_fini(&list);
 		return ctl_error_set(e, -ENOMEM, "out of memory");

@@ -143,7 +143,7 @@ host_answered(struct ctl_ranks_call *call, const struct rank_host *h, const Ctl_
 	}
 	for (size_t i = h->first; i < h->first + h->n; i++)
 		if (call->results[i].action == NULL)
-			set_failed(call, i, STATE_UNKNOWN, "the host gave no result for this rank");
+			set_failed(call, i, STATE_UNKNOWN, CTL_TEXT_NO_RESULT);
 }
 
 static void

@@ -230,6 +230,12 @@ ctl_plan_point(struct ctl_plan *p, const char *host)
 }
 
 void
+ctl_plan_redirect(struct ctl_plan *p, const char *const *hosts, size_t n)
+{
+	go_to(p, hosts, n);
+}
+
+void
 ctl_plan_fini(struct ctl_plan *p)
 {
 	free_hosts(p->start, p->n_start);

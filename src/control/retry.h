@@ -46,6 +46,8 @@ int  ctl_plan_init(struct ctl_plan *p, const char *const *hosts, size_t n, unsig
 void ctl_plan_fini(struct ctl_plan *p);
 /* The first try goes to one host alone; when that is gone, the others are asked. */
 void ctl_plan_point(struct ctl_plan *p, const char *host);
+/* The next try goes to these hosts. */
+void ctl_plan_redirect(struct ctl_plan *p, const char *const *hosts, size_t n);
 
 /* No contact with a host in this try: the next one goes elsewhere, when there is anywhere else to go. */
 void ctl_plan_dead(struct ctl_plan *p, const char *host);

@@ -6,6 +6,7 @@
 
 #include "common/ranks.h"
 #include "control/control_private.h"
+#include "control/monitor.h"
 #include "mgmt/system.pb-c.h"
 
 static const struct {
@@ -289,9 +290,11 @@ daosctl_system_start(struct daosctl *c, const struct daosctl_system_start_req *r
 				  &(struct ctl_sync_opts){
 				      .method = "SystemStart", .req = &m.base, .take = take_start, .arg = &resp},
 				  e);
-	if (r == 0)
-		*ret = resp;
-	return r;
+	if (r != 0)
+		return r;
+	ctl_explain_missing_ranks(c, &resp);
+	*ret = resp;
+	return 0;
 }
 
 void

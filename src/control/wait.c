@@ -13,6 +13,7 @@ struct ctl_progress {
 	uint64_t            since_ms;
 	struct loop_timer  *timer;
 	char               *trouble; /* the latest failure that is waited out */
+	unsigned            depth;   /* of nested waits */
 };
 
 static void
@@ -55,30 +56,72 @@ daosctl_set_progress(struct daosctl *c, daosctl_progress_fn fn, void *arg)
 }
 
 void
+ctl_progress_set(struct daosctl *c, const char *trouble)
+{
+	if (c->progress == NULL)
+		return;
+	free(c->progress->trouble);
+	/* without memory nothing is told */
+	c->progress->trouble = trouble != NULL ? strdup(trouble) : NULL;
+}
+
+void
 ctl_progress_trouble(struct daosctl *c, const struct rpc_status *status)
 {
 	struct daosctl_error e;
 
-	if (c->progress == NULL)
-		return;
 	ctl_error_from_status(&e, status);
-	free(c->progress->trouble);
-	c->progress->trouble = strdup(e.brief); /* without memory nothing is told */
+	ctl_progress_set(c, e.brief);
+}
+
+void
+ctl_progress_begin(struct daosctl *c)
+{
+	if (c->progress != NULL && c->progress->depth++ == 0)
+		loop_timer_start(c->progress->timer, TICK_MS, TICK_MS);
+}
+
+void
+ctl_progress_end(struct daosctl *c)
+{
+	struct ctl_progress *p = c->progress;
+
+	if (p == NULL || --p->depth > 0)
+		return;
+	loop_timer_stop(p->timer);
+	ctl_progress_set(c, NULL);
+	p->fn(0, NULL, p->arg);
 }
 
 void
 ctl_wait(struct daosctl *c, const bool *done)
 {
-	struct ctl_progress *p = c->progress;
-
-	if (p != NULL)
-		loop_timer_start(p->timer, TICK_MS, TICK_MS);
+	ctl_progress_begin(c);
 	while (!*done)
 		(void)loop_run_once(c->loop, true);
-	if (p == NULL)
-		return;
-	loop_timer_stop(p->timer);
-	free(p->trouble);
-	p->trouble = NULL;
-	p->fn(0, NULL, p->arg);
+	ctl_progress_end(c);
+}
+
+static void
+on_expired(struct loop_timer *t, void *arg)
+{
+	*(bool *)arg = true;
+}
+
+bool
+ctl_run_for(struct daosctl *c, uint64_t ms, const bool *done)
+{
+	struct loop_timer *timer   = NULL;
+	bool               expired = false;
+
+	if (loop_timer_new(c->loop, on_expired, &expired, &timer) < 0) {
+		(void)loop_run_once(c->loop, false);
+		return *done;
+	}
+	/* It repeats because a turn of the loop may run the timer first and block afterwards. */
+	loop_timer_start(timer, ms, 1);
+	while (!*done && !expired)
+		(void)loop_run_once(c->loop, true);
+	(void)loop_timer_free(timer);
+	return *done;
 }

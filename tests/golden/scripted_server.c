@@ -271,11 +271,11 @@ handle(struct rpc_call *c, const ProtobufCMessage *req, void *arg)
 	ProtobufCMessage                *m;
 
 	check_request(h, method->name, req);
-	if (l == NULL) {
+	if (l != NULL) {
+		l->used = true;
+	} else if (!str_eq(method->name, "LeaderQuery")) { /* dmg's diagnosis may ask at any time */
 		(void)fprintf(stderr, "%s was not expected\n", rpc_call_path(c));
 		h->script->broken = true;
-	} else {
-		l->used = true;
 	}
 	if (l != NULL && l->kind == KIND_FAIL) {
 		fail_call(c, l->json);

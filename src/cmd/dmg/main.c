@@ -114,12 +114,12 @@ set_hosts(struct daosctl *c, const struct cli_call *call, void *args, struct cli
 	struct daosctl_error      error;
 	int                       r = 0;
 
-	if (!str_empty(g->hosts)) {
+	if (g->hosts != NULL) {
 		if (!takes || traits->one_host)
 			return cli_error_set(e, -EINVAL, "unknown flag `l'/`host-list'");
 		*hosts = g->hosts;
 	}
-	if (takes && !str_empty(*hosts))
+	if (takes && *hosts != NULL) /* an empty list is refused: it never selects other hosts */
 		r = daosctl_set_hosts(c, *hosts, &error);
 	return r != 0 ? dmg_error(e, r, &error) : 0;
 }

@@ -1,8 +1,9 @@
 /*
  * dmg storage: scan and format.
  */
+#include <daos_control/health.h>
+
 #include "dmg.h"
-#include "wait.h"
 
 typedef void (*print_fn)(const struct daosctl_storage_resp *r, struct strbuf *out);
 
@@ -75,17 +76,6 @@ show_format_plan(struct cli_call *call, const struct dmg_format_args *a, struct 
 	return r;
 }
 
-/* Engines whose storage was formatted: each has one SCM mount. */
-static size_t
-count_engines(const struct daosctl_storage_resp *r)
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < r->n_hosts; i++)
-		n += r->hosts[i].n_hosts * r->hosts[i].storage.n_scm_mounts;
-	return n;
-}
-
 int
 dmg_storage_format(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -94,6 +84,8 @@ dmg_storage_format(struct cli_call *call, void *args, struct cli_error *e)
 	struct daosctl_storage_resp   resp;
 	struct daosctl_error          error;
 	int                           r, late = 0;
+	const struct daosctl_storage_format_req req = {
+	    .reformat = a->force, .replace = a->replace, .check_hosts = named};
 
 	if (a->replace && a->force)
 		return dmg_incompatible(e, "replace", "force");
@@ -102,15 +94,13 @@ dmg_storage_format(struct cli_call *call, void *args, struct cli_error *e)
 		    e, -EINVAL, "command expects a single host in hostlist if replace option used");
 	if (a->dry_run)
 		return show_format_plan(call, a, e);
-	r = daosctl_storage_format(dmg_control(call),
-				   &(struct daosctl_storage_format_req){.reformat    = a->force,
-									.replace     = a->replace,
-									.check_hosts = named},
-				   &resp, &error);
+	r = daosctl_storage_format(dmg_control(call), &req, &resp, &error);
 	if (r != 0)
 		return dmg_error(e, r, &error);
 	if (a->wait && resp.errors.n == 0)
-		late = dmg_wait_members(call, &(struct dmg_members){.n = count_engines(&resp)}, e);
+		late = daosctl_storage_format_wait(dmg_control(call), &req, &resp, &error);
+	if (late != 0)
+		(void)dmg_error(e, late, &error);
 	r = show(call, &resp, a->verbose ? show_format_verbose : show_format, e);
 	daosctl_storage_resp_fini(&resp);
 	return r != 0 ? r : late;

@@ -1,6 +1,7 @@
 /*
  * dmg system: query, leader-query, stop, start.
  */
+#include <daos_control/health.h>
 #include <daos_control/system.h>
 #include <ctype.h>
 #include <string.h>
@@ -11,7 +12,6 @@
 #include "common/self_heal.h"
 #include "common/vec.h"
 #include "dmg.h"
-#include "wait.h"
 
 /* ---- options ---- */
 
@@ -536,19 +536,20 @@ dmg_system_start(struct cli_call *call, void *args, struct cli_error *e)
 	int                           r = dmg_check_filter(a, e);
 
 	if (r == 0) {
-		r = daosctl_system_start(
-		    dmg_control(call),
-		    &(struct daosctl_system_start_req){
-			.filter = dmg_filter(a), .ignore_admin_excluded = a->ignore_admin_excluded},
-		    &resp, &error);
+		const struct daosctl_system_start_req req = {
+		    .filter = dmg_filter(a), .ignore_admin_excluded = a->ignore_admin_excluded};
+
+		r = daosctl_system_start(dmg_control(call), &req, &resp, &error);
 		if (r != 0) {
 			(void)dmg_error(e, r, &error);
 		} else {
 			int late = 0;
 
 			if (a->wait && str_empty(resp.failed_ranks))
-				late = dmg_wait_members(
-				    call, &(struct dmg_members){.filter = dmg_filter(a)}, e);
+				late = daosctl_system_start_wait(dmg_control(call), &req, &resp,
+								 &error);
+			if (late != 0)
+				(void)dmg_error(e, late, &error);
 			r = show_results(call, &resp, e);
 			r = r != 0 ? r : late;
 			daosctl_rank_results_fini(&resp);

@@ -1,26 +1,24 @@
 /*
- * What is shown while a command waits, and what --wait waits for.
+ * What is shown while a command waits.
  */
 #include "wait.h"
 
+#include <daos_control/health.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <time.h>
 #include <unistd.h>
 
-#include "common/ranks.h"
-
-#define QUIET_MS 2000 /* shorter commands show nothing */
-#define POLL_MS  500
-#define LIMIT_MS (10 * 60 * 1000ULL)
-
-/* ---- the line ---- */
+#define QUIET_MS  2000 /* shorter commands show nothing */
+#define NOTICE_MS 3000 /* before the first notice, and between two */
 
 /* One line on the terminal that is written over. */
 struct line {
 	const char *what;
 	bool        shown;
+	bool        on_terminal;  /* otherwise only notices are printed */
+	char        notice[1600]; /* the latest */
+	uint64_t    notice_ms;
 };
 
 static void
@@ -49,13 +47,39 @@ show_line(struct line *l, uint64_t elapsed_ms, const char *trouble)
 	l->shown = true;
 }
 
+/* Prints a notice unless it repeats the previous one, and returns whether it did. */
+static bool
+print_notice(struct line *l, const char *prefix, const char *text)
+{
+	char notice[sizeof(l->notice)];
+
+	(void)snprintf(notice, sizeof(notice), "%s%s", prefix, text);
+	if (str_eq(notice, l->notice))
+		return false;
+	memcpy(l->notice, notice, sizeof(notice));
+	erase_line(l);
+	cli_print_notice(notice);
+	return true;
+}
+
 static void
 on_progress(uint64_t elapsed_ms, const char *trouble, void *arg)
 {
+	struct line *l = arg;
+
+	if (trouble != NULL && elapsed_ms >= l->notice_ms + NOTICE_MS &&
+	    print_notice(l, "still trying: ", trouble))
+		l->notice_ms = elapsed_ms;
 	if (elapsed_ms == 0)
-		erase_line(arg);
-	else if (elapsed_ms >= QUIET_MS)
-		show_line(arg, elapsed_ms, trouble);
+		erase_line(l);
+	else if (l->on_terminal && elapsed_ms >= QUIET_MS)
+		show_line(l, elapsed_ms, trouble);
+}
+
+static void
+on_stale_answer(const char *text, void *arg)
+{
+	(void)print_notice(arg, "", text);
 }
 
 void
@@ -64,96 +88,10 @@ dmg_show_progress(const struct cli_call *call)
 	static struct line        line; /* as long as the process */
 	const struct dmg_globals *g = call->globals;
 
+	line.what = call->command->path;
 	/* Debug output would run into it. */
-	if (call->json || g->debug || !isatty(STDERR_FILENO))
-		return;
-	line = (struct line){.what = call->command->path};
+	line.on_terminal = !call->json && !g->debug && isatty(STDERR_FILENO);
+	daosctl_on_stale_answer(dmg_control(call), on_stale_answer, &line);
 	(void)daosctl_set_progress(dmg_control(call), on_progress,
 				   &line); /* a command works without */
-}
-
-/* ---- waiting ---- */
-
-static uint64_t
-now_ms(void)
-{
-	struct timespec t;
-
-	(void)clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
-
-int
-dmg_wait(const struct cli_call *call, dmg_ready_fn ready, void *arg, struct cli_error *e)
-{
-	static const struct timespec pause = {.tv_nsec = POLL_MS * 1000000L};
-	const struct dmg_globals    *g     = call->globals;
-	bool                         tty   = !call->json && !g->debug && isatty(STDERR_FILENO);
-	uint64_t                     start = now_ms();
-	struct line                  line  = {.what = call->command->path};
-
-	for (;;) {
-		_cleanup_(strbuf_fini) struct strbuf missing = STRBUF_INIT;
-		uint64_t                             elapsed;
-		int                                  r = ready(call, arg, &missing, e);
-
-		elapsed = now_ms() - start;
-		if (r != -EAGAIN || elapsed > LIMIT_MS) {
-			erase_line(&line);
-			return r != -EAGAIN
-				   ? r
-				   : cli_error_set(e, -ETIMEDOUT, "gave up after %llu minutes: %s",
-						   LIMIT_MS / 60000, strbuf_str(&missing));
-		}
-		if (tty)
-			show_line(&line, elapsed, strbuf_str(&missing));
-		(void)nanosleep(&pause, NULL);
-	}
-}
-
-/* Whether every member that is meant has joined. -EAGAIN while some are on their way. */
-static int
-members_joined(const struct cli_call *call, void *arg, struct strbuf *missing, struct cli_error *e)
-{
-	const struct dmg_members                *m      = arg;
-	_cleanup_(rank_set_fini) struct rank_set coming = RANK_SET_INIT;
-	_cleanup_(freep) char                   *text   = NULL;
-	struct daosctl_system_query_resp         resp;
-	struct daosctl_error                     error;
-	int                                      r;
-
-	r = daosctl_system_query(
-	    dmg_control(call),
-	    &(struct daosctl_system_query_req){.filter = m->filter, .await_format = true}, &resp,
-	    &error);
-	if (r != 0)
-		return dmg_error(e, r, &error);
-	for (size_t i = 0; r == 0 && i < resp.n_members; i++) {
-		const struct daosctl_member *x = &resp.members[i];
-
-		if (x->state &
-		    (DAOSCTL_STATE_AWAIT_FORMAT | DAOSCTL_STATE_STARTING | DAOSCTL_STATE_READY |
-		     DAOSCTL_STATE_STOPPED | DAOSCTL_STATE_UNRESPONSIVE))
-			r = rank_set_add(&coming, x->rank);
-		else if (x->state == DAOSCTL_STATE_ERRORED)
-			r = cli_error_set(e, -EREMOTEIO, "rank %u is %s%s%s", x->rank,
-					  daosctl_member_state_name(x->state),
-					  str_empty(x->info) ? "" : ": ", x->info);
-	}
-	if (r == 0 && !rank_set_empty(&coming)) {
-		text = rank_set_ranged(&coming);
-		strbuf_addf(missing, "waiting for ranks %s", text != NULL ? text : "?");
-		r = -EAGAIN;
-	} else if (r == 0 && resp.n_members < m->n) {
-		strbuf_addf(missing, "%zu of %zu engines have joined", resp.n_members, m->n);
-		r = -EAGAIN;
-	}
-	daosctl_system_query_resp_fini(&resp);
-	return r;
-}
-
-int
-dmg_wait_members(const struct cli_call *call, const struct dmg_members *m, struct cli_error *e)
-{
-	return dmg_wait(call, members_joined, (void *)(uintptr_t)m, e);
 }

@@ -1,0 +1,180 @@
+/*
+ * A cause is permanent only if failures that servers have reported rule out success. A replica that
+ * does not answer, or that cannot report its state, may be healthy.
+ */
+#include "control/diagnosis.h"
+
+#include <stdio.h>
+
+#include "common/str.h"
+
+#define LEADER_CONTACT_MS 1000 /* the election timeout */
+
+struct tally {
+	size_t                        count[CTL_DB_FAILED + 1]; /* replicas by state */
+	const struct ctl_host_health *led; /* the leader, or else a replica that follows one */
+	const struct ctl_host_health
+		     *broken; /* the first with a cause; failed ones take precedence */
+	struct strbuf unreachable;
+};
+
+bool
+ctl_host_has_leader(const struct ctl_host_health *h)
+{
+	return (h->db == CTL_DB_RUNNING || h->db == CTL_DB_UNKNOWN) &&
+	       h->leader_age_ms < LEADER_CONTACT_MS;
+}
+
+const struct ctl_host_health *
+ctl_survey_find(const struct ctl_survey *s, const char *address)
+{
+	const struct ctl_host_health *found = NULL;
+
+	for (size_t i = 0; i < s->n_hosts; i++) {
+		const struct ctl_host_health *h = &s->hosts[i];
+		bool                          matches =
+		    str_eq(h->host, address) || (h->address != NULL && str_eq(h->address, address));
+
+		if (matches && (found == NULL || found->db == CTL_DB_UNREACHABLE))
+			found = h;
+	}
+	return found;
+}
+
+static void
+count_replicas(const struct ctl_survey *s, struct tally *t)
+{
+	for (size_t i = 0; i < s->n_replicas; i++) {
+		const struct ctl_host_health *h = ctl_survey_find(s, s->replicas[i]);
+
+		if (h == NULL || h->db == CTL_DB_UNREACHABLE) {
+			t->count[CTL_DB_UNREACHABLE]++;
+			strbuf_addf(&t->unreachable, "%s%s", t->unreachable.len > 0 ? ", " : "",
+				    s->replicas[i]);
+			continue;
+		}
+		t->count[h->db]++;
+		if (h->is_leader || (t->led == NULL && ctl_host_has_leader(h)))
+			t->led = h;
+		if (!str_empty(h->db_cause) &&
+		    (t->broken == NULL ||
+		     (h->db == CTL_DB_FAILED && t->broken->db != CTL_DB_FAILED)))
+			t->broken = h;
+	}
+}
+
+static enum ctl_outlook
+explain_engines(const struct ctl_survey *s, enum ctl_need need, struct strbuf *text)
+{
+	const struct ctl_host_health *first = NULL;
+
+	for (size_t i = 0; i < s->n_hosts; i++) {
+		const struct ctl_host_health *h = &s->hosts[i];
+
+		if (h->db == CTL_DB_UNREACHABLE ||
+		    (need == CTL_NEED_ENGINE && h->db == CTL_DB_NO_REPLICA))
+			continue;
+		if (h->engine_cause == NULL &&
+		    (need == CTL_NEED_MEMBER || h->db != CTL_DB_FAILED)) {
+			if (need == CTL_NEED_ENGINE)
+				return CTL_OUTLOOK_HEALTHY;
+			strbuf_add(text, "no engine has joined the system yet");
+			return CTL_OUTLOOK_TRANSIENT;
+		}
+		if (h->engine_cause != NULL && (first == NULL || h->is_leader))
+			first = h;
+	}
+	if (first == NULL)
+		return CTL_OUTLOOK_HEALTHY;
+	strbuf_addf(text, "%s: %s: %s",
+		    need == CTL_NEED_MEMBER
+			? "no engine has joined the system"
+			: "no replica of the management service has a running engine",
+		    first->host, first->engine_cause);
+	return CTL_OUTLOOK_PERMANENT;
+}
+
+static void
+explain_no_quorum(const struct tally *t, size_t n, struct strbuf *text)
+{
+	size_t answers = n - t->count[CTL_DB_UNREACHABLE];
+	size_t lacking =
+	    t->count[CTL_DB_EMPTY] + t->count[CTL_DB_NO_REPLICA] + t->count[CTL_DB_FAILED];
+
+	strbuf_addf(text, "the management service has no quorum: %zu of %zu replicas %s", answers,
+		    n, answers == 1 ? "answers" : "answer");
+	if (lacking > 0)
+		strbuf_addf(text, ", %zu of them without a usable database", lacking);
+	strbuf_addf(text, ", and a majority of %zu is needed", n / 2 + 1);
+	if (answers < n)
+		strbuf_addf(text, "; start daos_server on %s", strbuf_str(&t->unreachable));
+	if (answers > lacking)
+		strbuf_add(text, "; if the majority is lost for good, stop a surviving replica and "
+				 "run daos_server ms recover there");
+}
+
+static enum ctl_outlook
+explain_no_leader(const struct tally *t, size_t n, struct strbuf *text)
+{
+	const size_t *count    = t->count;
+	size_t        majority = n / 2 + 1;
+	size_t usable   = count[CTL_DB_RUNNING] + count[CTL_DB_UNKNOWN] + count[CTL_DB_STARTING];
+	size_t possible = usable + count[CTL_DB_UNREACHABLE];
+
+	/* A starting replica may bootstrap the database, and is then its only voter. */
+	if (count[CTL_DB_FAILED] > 0 && count[CTL_DB_STARTING] == 0 &&
+	    (n - count[CTL_DB_FAILED] < majority || possible == 0)) {
+		strbuf_addf(text, "the system database cannot be opened on %zu of %zu replicas",
+			    count[CTL_DB_FAILED], n);
+		return CTL_OUTLOOK_PERMANENT;
+	}
+	if (possible == 0) {
+		strbuf_add(text, "no replica of the management service has a database yet");
+	} else if (count[CTL_DB_STARTING] > 0 && n - count[CTL_DB_UNREACHABLE] >= majority) {
+		strbuf_add(text, "the management service is starting");
+	} else if (usable >= majority) {
+		strbuf_addf(text,
+			    "the management service has no leader: waiting for an election among "
+			    "%zu of %zu replicas",
+			    usable, n);
+	} else {
+		explain_no_quorum(t, n, text);
+		return CTL_OUTLOOK_NO_QUORUM;
+	}
+	return CTL_OUTLOOK_TRANSIENT;
+}
+
+static enum ctl_outlook
+explain_silence(const struct ctl_survey *s, struct strbuf *text)
+{
+	for (size_t i = 0; i < s->n_hosts; i++)
+		if (s->hosts[i].db != CTL_DB_UNREACHABLE)
+			return CTL_OUTLOOK_HEALTHY;
+	for (size_t i = 0; i < s->n_hosts; i++)
+		strbuf_addf(text, "%s%s", i == 0 ? "no answer from " : ", ", s->hosts[i].host);
+	return s->n_hosts > 0 ? CTL_OUTLOOK_TRANSIENT : CTL_OUTLOOK_HEALTHY;
+}
+
+void
+ctl_diagnose(const struct ctl_survey *s, enum ctl_need need, struct ctl_diagnosis *ret)
+{
+	struct strbuf text = STRBUF_INIT;
+	struct tally  t    = {0};
+
+	count_replicas(s, &t);
+	if (s->n_replicas == 0) {
+		ret->outlook = explain_silence(s, &text);
+	} else if (t.led == NULL) {
+		ret->outlook = explain_no_leader(&t, s->n_replicas, &text);
+		if (t.broken != NULL)
+			strbuf_addf(&text, "; %s: %s", t.broken->host, t.broken->db_cause);
+	} else if (t.led->is_leader &&
+		   (need == CTL_NEED_ENGINE || (need == CTL_NEED_MEMBER && t.led->members == 0))) {
+		ret->outlook = explain_engines(s, need, &text);
+	} else {
+		ret->outlook = CTL_OUTLOOK_HEALTHY;
+	}
+	(void)snprintf(ret->text, sizeof(ret->text), "%s", strbuf_str(&text));
+	strbuf_fini(&text);
+	strbuf_fini(&t.unreachable);
+}

@@ -1,0 +1,34 @@
+/* Watches a synchronous request to the management service, and finds out why it is delayed. */
+#pragma once
+
+#include "control/control_private.h"
+#include "control/diagnosis.h"
+
+struct ctl_monitor {
+	/* Set by the caller; the rest starts as zero. */
+	struct daosctl     *context;
+	const char         *method;
+	struct ctl_ms_call *call; /* is redirected to working replicas; may be NULL */
+
+	bool                 retried;
+	bool                 reached_service; /* the service itself asked for the latest retry */
+	enum ctl_need        need;
+	char                 host[272]; /* the latest that answered */
+	struct ctl_diagnosis diagnosis;
+};
+
+/* To be called from the request's retry callback. */
+void ctl_monitor_retry(struct ctl_monitor *m, const struct rpc_status *status, const char *host);
+/*
+ * Runs the loop until *done and returns true. On a permanent cause it returns false and sets
+ * *ret_cause, with which the caller aborts the request.
+ */
+bool ctl_monitor_wait(struct ctl_monitor *m, const bool *done, struct rpc_status *ret_cause);
+/* After a successful request: calls the stale-answer callback if that applies. */
+void ctl_check_stale(struct daosctl *c, const struct ctl_sync_opts *request);
+/* For requests that servers answer without a database: fails if it cannot be opened. */
+int ctl_check_database(struct daosctl *c, struct daosctl_error *e);
+/* After a refusal: names the dead engine, if the request failed for lack of ranks. */
+void ctl_explain_refusal(struct daosctl *c, struct daosctl_error *e);
+/* An engine with an unreadable superblock does not know its rank; its host is asked why. */
+void ctl_explain_missing_ranks(struct daosctl *c, struct daosctl_rank_results *results);

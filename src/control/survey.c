@@ -1,0 +1,224 @@
+/*
+ * Each host is probed independently, as soon as an answer names it. A server without HealthSvc is
+ * asked LeaderQuery instead, which gives the replicas and the leader but no cause.
+ */
+#include "control/survey.h"
+
+#include "control/control_private.h"
+#include "mgmt/mgmt.pb-c.h"
+
+#define PROBE_MS 1800 /* a diagnosis that starts after 1 s is ready after 3 s */
+
+struct probe {
+	struct run             *run;
+	struct ctl_host_health *health;
+	struct ctl_fanout      *fanout;
+	bool                    needs_fallback;
+};
+
+/* Whose replica list counts most. */
+enum authority { AUTHORITY_NONE, AUTHORITY_CONFIG, AUTHORITY_DATABASE, AUTHORITY_LEADER };
+
+struct run {
+	struct ctl_client            *client;
+	const struct ctl_survey_opts *opts;
+	struct ctl_survey            *survey;
+	struct probe                  probes[CTL_SURVEY_HOSTS_MAX];
+	size_t                        n_active;
+	enum authority                authority;
+	Health__HostStatusReq         status_req;
+	Mgmt__LeaderQueryReq          leader_req;
+};
+
+const char *
+ctl_engine_down_cause(const Health__Engine *engine)
+{
+	switch (engine->state) {
+	case HEALTH__ENGINE__STATE__FAILED:
+		return engine->cause;
+	case HEALTH__ENGINE__STATE__STOPPED:
+		return "the engine is stopped (start it with dmg system start)";
+	case HEALTH__ENGINE__STATE__UNFORMATTED:
+		return "the engine's storage is not formatted";
+	default:
+		return NULL;
+	}
+}
+
+static void
+take_replicas(struct run *run, enum authority authority, char *const *replicas, size_t n)
+{
+	struct ctl_survey *s = run->survey;
+
+	if (n == 0 || authority <= run->authority)
+		return;
+	n              = MIN(n, (size_t)CTL_SURVEY_HOSTS_MAX);
+	run->authority = authority;
+	s->replicas    = ctl_arena_texts(s->memory, replicas, n);
+	s->n_replicas  = s->replicas != NULL ? n : 0;
+}
+
+static const char *
+all_engines_down_cause(const Health__HostStatusResp *m)
+{
+	const char *result = "no engine is configured";
+
+	for (size_t i = m->n_engines; i > 0; i--) {
+		result = ctl_engine_down_cause(m->engines[i - 1]);
+		if (result == NULL)
+			break;
+	}
+	return result;
+}
+
+static void
+take_status(struct probe *p, const Health__HostStatusResp *m)
+{
+	static const enum ctl_db_state states[] = {
+	    [HEALTH__DATABASE__STATE__STARTING]   = CTL_DB_STARTING,
+	    [HEALTH__DATABASE__STATE__NO_REPLICA] = CTL_DB_NO_REPLICA,
+	    [HEALTH__DATABASE__STATE__EMPTY]      = CTL_DB_EMPTY,
+	    [HEALTH__DATABASE__STATE__RUNNING]    = CTL_DB_RUNNING,
+	    [HEALTH__DATABASE__STATE__FAILED]     = CTL_DB_FAILED,
+	};
+	struct ctl_arena       *memory       = p->run->survey->memory;
+	struct ctl_host_health *h            = p->health;
+	const Health__Database *db           = m->database;
+	const char             *engine_cause = all_engines_down_cause(m);
+	enum authority          authority    = AUTHORITY_CONFIG;
+
+	if (db == NULL || (unsigned)db->state >= ARRAY_SIZE(states))
+		return;
+	h->address       = ctl_arena_text(memory, m->address);
+	h->db            = states[db->state];
+	h->db_cause      = ctl_arena_text(memory, db->cause);
+	h->is_leader     = db->is_leader;
+	h->leader_age_ms = db->leader_age_ms;
+	h->members       = db->members;
+	h->engine_cause  = engine_cause != NULL ? ctl_arena_text(memory, engine_cause) : NULL;
+	if (h->db == CTL_DB_RUNNING)
+		authority = h->is_leader ? AUTHORITY_LEADER : AUTHORITY_DATABASE;
+	take_replicas(p->run, authority, m->replicas, m->n_replicas);
+}
+
+static void
+on_host_status(size_t index, const char *host, const struct rpc_status *status,
+	       const ProtobufCMessage *resp, void *arg)
+{
+	struct probe *p = arg;
+
+	if (ctl_status_weight(status) <= CTL_WEIGHT_SLOW)
+		return;
+	p->health->db     = CTL_DB_UNKNOWN;
+	p->needs_fallback = resp == NULL;
+	if (resp != NULL)
+		take_status(p, (const Health__HostStatusResp *)resp);
+}
+
+static void
+on_leader_query(size_t index, const char *host, const struct rpc_status *status,
+		const ProtobufCMessage *resp, void *arg)
+{
+	const Mgmt__LeaderQueryResp *m = (const Mgmt__LeaderQueryResp *)resp;
+	struct probe                *p = arg;
+
+	p->needs_fallback = false;
+	if (m == NULL) {
+		take_replicas(p->run, AUTHORITY_CONFIG, status->replicas, status->n_replicas);
+		return;
+	}
+	if (!str_empty(m->current_leader))
+		p->health->leader_age_ms = 0;
+	take_replicas(p->run, AUTHORITY_CONFIG, m->replicas, m->n_replicas);
+}
+
+static void on_probe_done(void *arg);
+
+static void
+start_probe(struct probe *p)
+{
+	struct run            *run  = p->run;
+	struct ctl_fanout_opts opts = {
+	    .service     = &health__health_svc__descriptor,
+	    .method      = "HostStatus",
+	    .req         = &run->status_req.base,
+	    .hosts       = &p->health->host,
+	    .n_hosts     = 1,
+	    .deadline_ms = PROBE_MS,
+	    .keep_ms     = ctl_client_keep_ms(run->client),
+	    .on_result   = on_host_status,
+	    .on_done     = on_probe_done,
+	    .arg         = p,
+	};
+
+	if (p->needs_fallback) {
+		opts.service   = &mgmt__mgmt_svc__descriptor;
+		opts.method    = "LeaderQuery";
+		opts.req       = &run->leader_req.base;
+		opts.on_result = on_leader_query;
+	}
+	if (ctl_fanout_start(run->client, &opts, &p->fanout, NULL) == 0)
+		run->n_active++;
+}
+
+static void
+add_host(struct run *run, const char *host)
+{
+	struct ctl_survey *s = run->survey;
+	size_t             i = s->n_hosts;
+
+	if (str_empty(host) || i == CTL_SURVEY_HOSTS_MAX || ctl_survey_find(s, host) != NULL)
+		return;
+	s->hosts[i]    = (struct ctl_host_health){.host          = ctl_arena_text(s->memory, host),
+						  .leader_age_ms = UINT64_MAX};
+	run->probes[i] = (struct probe){.run = run, .health = &s->hosts[i]};
+	s->n_hosts++;
+	start_probe(&run->probes[i]);
+}
+
+static void
+on_probe_done(void *arg)
+{
+	struct probe *p   = arg;
+	struct run   *run = p->run;
+
+	p->fanout = NULL;
+	run->n_active--;
+	if (p->needs_fallback)
+		start_probe(p);
+	if (run->opts->only_if_leaderless && ctl_host_has_leader(&run->survey->hosts[0]))
+		return;
+	for (size_t i = 0; i < run->survey->n_replicas; i++)
+		add_host(run, run->survey->replicas[i]);
+}
+
+void
+ctl_survey_run(struct ctl_client *c, const struct ctl_survey_opts *opts, struct ctl_survey *ret)
+{
+	struct run run = {.client     = c,
+			  .opts       = opts,
+			  .survey     = ret,
+			  .status_req = HEALTH__HOST_STATUS_REQ__INIT,
+			  .leader_req = MGMT__LEADER_QUERY_REQ__INIT};
+
+	*ret = (struct ctl_survey){0};
+	if (ctl_arena_new(&ret->memory) != 0)
+		return;
+	run.leader_req.sys = ctl_readonly(ctl_client_sys(c));
+	add_host(&run, opts->first);
+	for (size_t i = 0; !opts->only_if_leaderless && i < CTL_MS_CANDIDATES; i++)
+		add_host(&run, ctl_client_host(c, i));
+	while (run.n_active > 0 && (opts->stop == NULL || !*opts->stop))
+		(void)loop_run_once(ctl_client_loop(c), true);
+	for (size_t i = 0; i < ret->n_hosts; i++)
+		ctl_fanout_cancel(run.probes[i].fanout);
+	if (ctl_arena_error(ret->memory) != 0)
+		ctl_survey_fini(ret);
+}
+
+void
+ctl_survey_fini(struct ctl_survey *s)
+{
+	ctl_arena_free(s->memory);
+	*s = (struct ctl_survey){0};
+}
