@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "common/escape.h"
 #include "common/str.h"
 
 #define N_FIELDS 4
@@ -70,9 +71,9 @@ acl_format(const struct acl *acl, bool verbose)
 	if (acl == NULL)
 		acl = &nothing;
 	if (!str_empty(acl->owner))
-		strbuf_addf(&out, "# Owner: %s\n", acl->owner);
+		escape_addf(&out, "# Owner: %s\n", acl->owner);
 	if (!str_empty(acl->owner_group))
-		strbuf_addf(&out, "# Owner Group: %s\n", acl->owner_group);
+		escape_addf(&out, "# Owner Group: %s\n", acl->owner_group);
 	strbuf_add(&out, "# Entries:\n");
 	if (acl->entries.n == 0)
 		strbuf_add(&out, "#   None\n");
@@ -84,8 +85,12 @@ acl_format(const struct acl *acl, bool verbose)
 			return NULL;
 		}
 		if (verbose)
-			strbuf_addf(&out, "# %s\n", words);
-		strbuf_addf(&out, "%s\n", *e);
+			escape_addf(&out, "# %s\n", words);
+		/* A saved ACL must read back the same, so only what would split the line is escaped. */
+		if (strpbrk(*e, "\r\n") != NULL)
+			escape_addf(&out, "%s\n", *e);
+		else
+			strbuf_addf(&out, "%s\n", *e);
 	}
 	return strbuf_take(&out);
 }

@@ -159,3 +159,16 @@ escape_add_json(struct strbuf *b, const char *text, const char *also)
 	}
 	strbuf_add_char(b, '"');
 }
+
+bool
+escape_fits_json(const void *text, size_t len)
+{
+	uint32_t c;
+
+	for (size_t at = 0; at < len;) {
+		at += decode((const unsigned char *)text + at, len - at, &c);
+		if (c == 0 || c == NOT_UTF8)
+			return false;
+	}
+	return true;
+}

@@ -21,3 +21,5 @@ void escape_vaddf(struct strbuf *b, const char *fmt, va_list ap) _printf_(2, 0);
  * becomes U+FFFD. The ASCII characters in `also` are written as \uNNNN too.
  */
 void escape_add_json(struct strbuf *b, const char *text, const char *also);
+/* Whether escape_add_json() can represent these bytes exactly: UTF-8 without NUL. */
+bool escape_fits_json(const void *text, size_t len);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/escape.h"
 #include "config/config_private.h"
 
 #define PARSE_HINT      "a key may be misspelt or of another release"
@@ -160,20 +161,20 @@ cfg_problems_summary(const struct cfg_problems *p, struct fault *f)
 static void
 print_problem(const char *file, const struct cfg_problem *q, struct strbuf *out)
 {
-	strbuf_add(out, file);
+	escape_add(out, file);
 	if (q->line > 0)
 		strbuf_addf(out, ":%u:%u", q->line, q->column);
-	strbuf_addf(out, ": %s: ", q->severity == CFG_ERROR ? "error" : "notice");
+	escape_addf(out, ": %s: ", q->severity == CFG_ERROR ? "error" : "notice");
 	if (q->key[0] != '\0')
-		strbuf_addf(out, "%s: ", q->key);
-	strbuf_add(out, q->fault.description);
+		escape_addf(out, "%s: ", q->key);
+	escape_add(out, q->fault.description);
 	if (q->fault.code != FAULT_UNKNOWN)
-		strbuf_addf(out, " (%s: code = %u)", q->fault.domain, q->fault.code);
+		escape_addf(out, " (%s: code = %u)", q->fault.domain, q->fault.code);
 	strbuf_add_char(out, '\n');
 	if (q->suggestion != NULL)
-		strbuf_addf(out, "        %s\n", q->suggestion);
+		escape_addf(out, "        %s\n", q->suggestion);
 	if (q->severity == CFG_ERROR && fault_has_resolution(&q->fault))
-		strbuf_addf(out, "        %s\n", q->fault.resolution);
+		escape_addf(out, "        %s\n", q->fault.resolution);
 }
 
 char *

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/escape.h"
 #include "common/log.h"
 #include "loop/job.h"
 #include "server/server_private.h"
@@ -152,9 +153,9 @@ srv_check_hardware(struct cfg_server *cfg, struct strbuf *out, size_t *ret_n)
 		for (size_t t = 0; t < cfg->engines[i].n_storage; t++)
 			find_missing(&cfg->engines[i].storage[t], i, l);
 	for (size_t i = 0; r == 0 && i < l->n; i++) {
-		strbuf_addf(out, "ERROR: %s\n", l->v[i].description);
+		escape_addf(out, "ERROR: %s\n", l->v[i].description);
 		if (fault_has_resolution(&l->v[i]))
-			strbuf_addf(out, "  %s\n", l->v[i].resolution);
+			escape_addf(out, "  %s\n", l->v[i].resolution);
 	}
 	*ret_n = r == 0 ? l->n : 0;
 	hw_netifs_fini(&ifs);

@@ -64,6 +64,7 @@ room_sources = files(
   'rank_results.c',
   'replica_set.c',
   'replica_names.c',
+  'request_limits.c',
   'resolve.c',
   'restart.c',
   'server.c',

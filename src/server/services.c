@@ -9,6 +9,7 @@
 #include "health/health.pb-c.h"
 #include "plan/plan.pb-c.h"
 #include "server/pool_private.h"
+#include "server/request_limits.h"
 
 static const struct rpc_method_handler ctl_handlers[] = {
     {"CheckEngineRepair", srv_check_engine_repair},
@@ -168,6 +169,12 @@ srv_gate(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 		self.is_leader = self.is_leader || str_eq(self.leader_hint, self.address);
 	}
 	if (srv_gate_check(&q, &self, &status)) {
+		struct fault f = FAULT_INIT;
+
+		if (srv_request_check_limits(req, &f) < 0) {
+			srv_call_fail(call, -E2BIG, &f);
+			return false;
+		}
 		(void)get_text(req, "hosts", &hosts); /* most have none */
 		/* What a leader says of itself counts, so it must be one. */
 		return !srv_hold(s, call, hosts,

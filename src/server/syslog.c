@@ -11,6 +11,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/escape.h"
 #include "common/log.h"
 
 #define DEFAULT_PATH "/dev/log"
@@ -63,7 +64,7 @@ srv_syslog_send(int fd, uint32_t severity, const char *text)
 
 	(void)localtime_r(&now, &tm);
 	/* The names of months are fixed here, whatever the locale. */
-	strbuf_addf(&b, "<%d>%s %2d %02d:%02d:%02d daos_server[%d]: %s",
+	escape_addf(&b, "<%d>%s %2d %02d:%02d:%02d daos_server[%d]: %s",
 		    srv_syslog_priority(severity), months[tm.tm_mon], tm.tm_mday, tm.tm_hour,
 		    tm.tm_min, tm.tm_sec, (int)getpid(), text);
 	r = strbuf_error(&b);

@@ -11,6 +11,7 @@
 
 #include "cli/cli.h"
 #include "cli/json.h"
+#include "common/escape.h"
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/version.h"
@@ -255,7 +256,12 @@ static int delete (struct cli_call *call, void *args, struct cli_error *e)
 static int
 print_key(const void *key, size_t key_len, uint64_t value_len, void *arg)
 {
-	printf("%.*s %llu\n", (int)key_len, (const char *)key, (unsigned long long)value_len);
+	_cleanup_(strbuf_fini) struct strbuf shown = STRBUF_INIT;
+
+	escape_add_len(&shown, key, key_len);
+	if (strbuf_error(&shown) != 0)
+		return strbuf_error(&shown);
+	printf("%s %llu\n", strbuf_str(&shown), (unsigned long long)value_len);
 	return 0;
 }
 
@@ -267,6 +273,13 @@ add_key(const void *key, size_t key_len, uint64_t value_len, void *arg)
 
 	cli_json_object(j);
 	cli_json_set_string(j, "key", text);
+	if (!escape_fits_json(key, key_len)) {
+		char hex[2 * DAOS_KV_KEY_MAX + 1] = "";
+
+		for (size_t i = 0; i < MIN(key_len, DAOS_KV_KEY_MAX); i++)
+			(void)snprintf(hex + 2 * i, 3, "%02x", ((const unsigned char *)key)[i]);
+		cli_json_set_string(j, "key_hex", hex);
+	}
 	cli_json_set_u64(j, "size", value_len);
 	cli_json_object_end(j);
 	return 0;

@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "cli/table.h"
+#include "common/escape.h"
 #include "common/str.h"
 #include "daos_server.h"
 #include "server/server.h"
@@ -79,7 +80,7 @@ add_time(struct strbuf *b, uint64_t ns)
 	(void)snprintf(fraction, sizeof(fraction), ".%09" PRIu64, (uint64_t)(ns % 1000000000ULL));
 	while (n > 0 && (fraction[n - 1] == '0' || fraction[n - 1] == '.'))
 		fraction[--n] = '\0';
-	strbuf_addf(b, "    Time: %s%s +0000 UTC\n", text, fraction);
+	escape_addf(b, "    Time: %s%s +0000 UTC\n", text, fraction);
 }
 
 void
@@ -87,10 +88,10 @@ ds_ms_add_snapshot(const struct sys_ms_snapshot *s, const char *dir, unsigned in
 {
 	struct strbuf lines = STRBUF_INIT;
 
-	strbuf_addf(&lines,
+	escape_addf(&lines,
 		    "Path: %s/%s\nIndex: %" PRIu64 "\nTerm: %" PRIu64 "\nDB Version: %" PRIu64 "\n", dir,
 		    s->file, s->index, s->term, s->data_version);
-	strbuf_addf(&lines, "System Ranks: %s\nSystem Pools: %s\n", s->ranks, s->pools);
+	escape_addf(&lines, "System Ranks: %s\nSystem Pools: %s\n", s->ranks, s->pools);
 	cli_indent(strbuf_str(&lines), indent, b);
 	strbuf_fini(&lines);
 }
@@ -101,14 +102,14 @@ format_status(const struct sys_ms_status *st, const struct ds_ms *ms, struct str
 	char generation[SYS_GENERATION_TEXT_SIZE];
 
 	strbuf_add(b, "DAOS Management Service DB status:\n  Control configuration:\n");
-	strbuf_addf(b, "    Local replica address: %s\n", ms->local);
+	escape_addf(b, "    Local replica address: %s\n", ms->local);
 	if (!str_empty(ms->peers))
-		strbuf_addf(b, "    Peer replica addresses: %s\n", ms->peers);
+		escape_addf(b, "    Peer replica addresses: %s\n", ms->peers);
 	strbuf_add(b, "  Raft configuration (servers):\n");
 	for (size_t i = 0; i < st->n_servers; i++)
-		strbuf_addf(b, "    %s: %s\n", st->servers[i].address,
+		escape_addf(b, "    %s: %s\n", st->servers[i].address,
 			    str_eq(st->servers[i].address, ms->local) ? "local" : "peer");
-	strbuf_addf(b, "  Database:\n    Generation: %s\n    DB Version: %" PRIu64 "\n",
+	escape_addf(b, "  Database:\n    Generation: %s\n    DB Version: %" PRIu64 "\n",
 		    sys_generation_text(&st->generation, generation), st->data_version);
 	if (st->last_entry.index == 0) {
 		strbuf_add(b, "  No log entries found\n");
@@ -119,9 +120,9 @@ format_status(const struct sys_ms_status *st, const struct ds_ms *ms, struct str
 			    st->last_entry.index, st->last_entry.term);
 		if (st->last_entry.time_ns != 0)
 			add_time(b, st->last_entry.time_ns);
-		strbuf_addf(b, "    Op: %s\n", st->last_entry.op);
+		escape_addf(b, "    Op: %s\n", st->last_entry.op);
 		if (st->last_entry.data != NULL)
-			strbuf_addf(b, "    Data: %s\n", st->last_entry.data);
+			escape_addf(b, "    Data: %s\n", st->last_entry.data);
 	}
 	if (st->snapshot.index == 0) {
 		strbuf_add(b, "  No snapshot info found\n");

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/escape.h"
 #include "common/str.h"
 #include "daos_server.h"
 #include "ms.h"
@@ -94,11 +95,11 @@ report(const struct ds_ms *ms, const char *what, const struct sys_ms_backup *bac
 
 	if (r < 0)
 		return r;
-	strbuf_addf(&b, "Successfully %s management service\nLatest snapshot info:\n", what);
+	escape_addf(&b, "Successfully %s management service\nLatest snapshot info:\n", what);
 	ds_ms_add_snapshot(&st.snapshot, ms->dir, 2, &b);
 	if (!str_empty(backup->path))
-		strbuf_addf(&b, "The database as it was is in %s\n", backup->path);
-	strbuf_addf(&b,
+		escape_addf(&b, "The database as it was is in %s\n", backup->path);
+	escape_addf(&b,
 		    "New generation: %s\n"
 		    "Start daos_server here first, then on the other hosts. Their databases are set aside.\n"
 		    "If they run without this server and accept a later change by an administrator, this\n"
@@ -156,7 +157,7 @@ show_snapshot(const struct ds_ms_recover_args *a, struct cli_error *e, struct st
 	slash = dir == NULL ? NULL : strrchr(dir, '/');
 	if (slash != NULL)
 		*slash = '\0';
-	strbuf_addf(b, "Snapshot info read from %s:\n", a->path);
+	escape_addf(b, "Snapshot info read from %s:\n", a->path);
 	ds_ms_add_snapshot(&snap, slash == NULL ? "." : dir, 2, b);
 	sys_ms_snapshot_fini(&snap);
 	return 0;

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "common/escape.h"
 #include "common/hostlist.h"
 #include "common/ranks.h"
 #include "control/pool_size.h"
@@ -178,13 +179,13 @@ print_change(struct cli_call *call, const char *what, const struct daosctl_stora
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 
 	for (size_t i = 0; i < resp->errors.n; i++) {
-		strbuf_addf(&out, "%s operation failed on %s: %s\n", what, resp->errors.v[i].hosts,
+		escape_addf(&out, "%s operation failed on %s: %s\n", what, resp->errors.v[i].hosts,
 			    resp->errors.v[i].text);
 		cli_print_error(strbuf_str(&out));
 		return 0;
 	}
 	for (size_t i = 0; i < resp->n_hosts; i++)
-		strbuf_addf(&out,
+		escape_addf(&out,
 			    "%s operation performed successfully on the following host%s: %s\n",
 			    what, resp->hosts[i].n_hosts == 1 ? "" : "s", resp->hosts[i].hosts);
 	if (out.len > 0)

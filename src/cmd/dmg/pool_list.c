@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cli/table.h"
+#include "common/escape.h"
 #include "common/vec.h"
 #include "pool.h"
 #include "pool_values.h"
@@ -207,7 +208,10 @@ add_quoted(struct strbuf *out, const char *text)
 	for (; *text != '\0'; text++) {
 		if (*text == '"' || *text == '\\')
 			strbuf_add_char(out, '\\');
-		strbuf_add_char(out, *text);
+		if (*text == '\n') /* other control characters are escaped when this is printed */
+			escape_add_len(out, text, 1);
+		else
+			strbuf_add_char(out, *text);
 	}
 	strbuf_add_char(out, '"');
 }

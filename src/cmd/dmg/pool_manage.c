@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/acl.h"
+#include "common/escape.h"
 #include "common/vec.h"
 #include "pool.h"
 
@@ -17,9 +18,9 @@ report(struct cli_call *call, const char *what, const char *good, const char *ba
 	_cleanup_(strbuf_fini) struct strbuf line = STRBUF_INIT;
 
 	if (r == 0)
-		strbuf_addf(&line, "%s command %s\n", what, good);
+		escape_addf(&line, "%s command %s\n", what, good);
 	else
-		strbuf_addf(&line, "%s command %s: %s\n", what, bad, error->text);
+		escape_addf(&line, "%s command %s: %s\n", what, bad, error->text);
 	cli_print(call, strbuf_str(&line));
 	return r == 0 ? 0 : dmg_error(e, r, error);
 }

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/escape.h"
 #include "common/ranks.h"
 #include "common/sysprop.h"
 #include "pool.h"
@@ -31,7 +32,7 @@ write_mask(struct cli_json *j, uint64_t mask)
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
 		if (mask & rows[i].part)
-			strbuf_addf(&text, "%s%s", text.len > 0 ? "," : "", rows[i].name);
+			escape_addf(&text, "%s%s", text.len > 0 ? "," : "", rows[i].name);
 	cli_json_set_string(j, "query_mask", strbuf_str(&text));
 }
 
@@ -159,7 +160,7 @@ add_ranks(struct strbuf *out, const char *what, const char *ranks)
 	if (ranks == NULL || rank_set_parse(&set, ranks, NULL) != 0 || rank_set_empty(&set))
 		return;
 	text = rank_set_text(&set);
-	strbuf_addf(out, "- %s ranks: %s\n", what, text != NULL ? text : ranks);
+	escape_addf(out, "- %s ranks: %s\n", what, text != NULL ? text : ranks);
 }
 
 static void
@@ -177,13 +178,13 @@ add_health(struct strbuf *out, const struct daosctl_pool *p)
 		return;
 	}
 	if (r->status == 0)
-		strbuf_addf(out, "- Rebuild %s, %" PRIu64 " objs, %" PRIu64 " recs\n", r->state,
+		escape_addf(out, "- Rebuild %s, %" PRIu64 " objs, %" PRIu64 " recs\n", r->state,
 			    r->objects, r->records);
 	else
-		strbuf_addf(out, "- Rebuild %s (state=%s, status=%d)\n", r->derived_state, r->state,
+		escape_addf(out, "- Rebuild %s (state=%s, status=%d)\n", r->derived_state, r->state,
 			    r->status);
 	if (!dmg_add_pool_values(out, p))
-		strbuf_addf(out, "- Data redundancy: %s\n", r->degraded ? "degraded" : "normal");
+		escape_addf(out, "- Data redundancy: %s\n", r->degraded ? "degraded" : "normal");
 }
 
 static void
@@ -199,13 +200,13 @@ add_space(struct strbuf *out, const struct daosctl_pool *p)
 
 		dmg_tier_name(t, name);
 		if (p->md_on_ssd && i == 0)
-			strbuf_addf(out, "- Total memory-file size: %s\n- Metadata storage:\n",
+			escape_addf(out, "- Total memory-file size: %s\n- Metadata storage:\n",
 				    dmg_size(p->mem_file_bytes));
 		else if (p->md_on_ssd)
 			strbuf_add(out, "- Data storage:\n");
 		else
-			strbuf_addf(out, "- Storage tier %zu (%s):\n", i, name);
-		strbuf_addf(out, "  Total size: %s\n  Free: %s, min:%s, max:%s, mean:%s\n",
+			escape_addf(out, "- Storage tier %zu (%s):\n", i, name);
+		escape_addf(out, "  Total size: %s\n  Free: %s, min:%s, max:%s, mean:%s\n",
 			    dmg_size(t->total), dmg_size(t->free), dmg_size(t->min),
 			    dmg_size(t->max), dmg_size(t->mean));
 	}
@@ -223,7 +224,7 @@ add_self_heal(struct strbuf *out, const struct daosctl_pool *p)
 		bool by_system = !sysprop_policy_has(p->system_self_heal, flags[i][1]);
 
 		if (by_pool || by_system)
-			strbuf_addf(out, "%s disabled on pool due to [%s%s%s] polic%s\n",
+			escape_addf(out, "%s disabled on pool due to [%s%s%s] polic%s\n",
 				    flags[i][0], by_pool ? "pool" : "",
 				    by_pool && by_system ? " " : "", by_system ? "system" : "",
 				    by_pool && by_system ? "ies" : "y");
@@ -235,7 +236,7 @@ print_query(struct cli_call *call, const struct daosctl_pool *p, struct cli_erro
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 
-	strbuf_addf(&out, "Pool %s, ntarget=%u, disabled=%u, leader=%u, version=%u, state=%s\n",
+	escape_addf(&out, "Pool %s, ntarget=%u, disabled=%u, leader=%u, version=%u, state=%s\n",
 		    p->uuid, p->total_targets, p->disabled_targets, p->svc_leader, p->version,
 		    p->state);
 	if (p->layout != p->newest_layout)
@@ -304,10 +305,10 @@ print_targets(struct cli_call *call, const struct daosctl_pool_targets *t, struc
 	char                                 name[16];
 
 	for (size_t i = 0; i < t->n; i++) {
-		strbuf_addf(&out, "Target: state %s\n", t->v[i].state);
+		escape_addf(&out, "Target: state %s\n", t->v[i].state);
 		for (size_t k = 0; k < t->v[i].n_tiers; k++) {
 			dmg_tier_name(&t->v[i].tiers[k], name);
-			strbuf_addf(&out,
+			escape_addf(&out,
 				    "- Storage tier %zu (%s):\n  Total size: %s\n  Free: %s\n", k,
 				    name, dmg_size(t->v[i].tiers[k].total),
 				    dmg_size(t->v[i].tiers[k].free));

@@ -2,6 +2,7 @@
  * Prints warnings of the embedded engine, and the unavailable and lost values of its pools.
  */
 #include "pool_values.h"
+#include "common/escape.h"
 
 #define CONTAINERS_SHOWN 8
 
@@ -59,9 +60,9 @@ add_set(struct strbuf *out, const char *state, const struct daosctl_value_set *s
 
 	if (str_empty(set->ranks))
 		return;
-	strbuf_addf(out, "- Values %s: on ranks %s, in containers", state, set->ranks);
+	escape_addf(out, "- Values %s: on ranks %s, in containers", state, set->ranks);
 	for (size_t i = 0; i < shown; i++)
-		strbuf_addf(out, "%s %s", i > 0 ? "," : "", set->containers[i]);
+		escape_addf(out, "%s %s", i > 0 ? "," : "", set->containers[i]);
 	if (set->container_count > shown)
 		strbuf_addf(out, " and %zu more", set->container_count - shown);
 	strbuf_add_char(out, '\n');
@@ -74,13 +75,13 @@ dmg_add_pool_values(struct strbuf *out, const struct daosctl_pool *p)
 
 	if (v == NULL)
 		return false;
-	strbuf_addf(out,
+	escape_addf(out,
 		    "- Data redundancy: %s (the embedded engine keeps one copy of each value)\n",
 		    p->rebuild->degraded ? "degraded" : "none");
 	add_set(out, "unavailable", &v->unavailable);
 	add_set(out, "lost", &v->lost);
 	if (!str_empty(v->draining_ranks))
-		strbuf_addf(out,
+		escape_addf(out,
 			    "- Draining ranks: %s (still needed: their values are not moved)\n",
 			    v->draining_ranks);
 	return true;
@@ -95,7 +96,7 @@ dmg_warn_pool_values(const struct daosctl_pool *p)
 
 	if (v == NULL || (str_empty(v->lost.ranks) && str_empty(v->unavailable.ranks)))
 		return;
-	strbuf_addf(&text, "pool %s has %s values; see `dmg pool query %s`", name,
+	escape_addf(&text, "pool %s has %s values; see `dmg pool query %s`", name,
 		    str_empty(v->lost.ranks) ? "unavailable" : "lost", name);
 	print_warning(strbuf_str(&text), NULL);
 }

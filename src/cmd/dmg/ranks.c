@@ -2,6 +2,7 @@
  * dmg system: exclude, clear-exclude, erase.
  */
 #include "common/ranks.h"
+#include "common/escape.h"
 #include "dmg.h"
 
 /* `failed ranks 1-2`, or 0 when none failed. */
@@ -36,11 +37,11 @@ show_excluded(struct cli_call *call, const struct daosctl_rank_results *resp, st
 			return cli_error_set(e, -ENOMEM, "out of memory");
 	text = rank_set_text(&set);
 	if (r != 0) {
-		strbuf_addf(&line, "Errors: %s\n", e->text);
+		escape_addf(&line, "Errors: %s\n", e->text);
 		cli_print_error(strbuf_str(&line));
 		strbuf_reset(&line);
 	}
-	strbuf_addf(&line, "updated ranks: %s\n", text == NULL ? "?" : text);
+	escape_addf(&line, "updated ranks: %s\n", text == NULL ? "?" : text);
 	cli_print(call, strbuf_str(&line));
 	return r;
 }

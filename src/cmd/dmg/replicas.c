@@ -4,6 +4,7 @@
 #include <daos_control/replicas.h>
 #include <inttypes.h>
 
+#include "common/escape.h"
 #include "dmg.h"
 
 static void
@@ -122,7 +123,7 @@ finish(struct cli_call *call, int r, struct daosctl_replica_change_resp *resp,
 	}
 	strbuf_add(&out, "Replicas: ");
 	for (size_t i = 0; i < resp->n_voters; i++)
-		strbuf_addf(&out, "%s%s", i == 0 ? "" : ", ", resp->voters[i]);
+		escape_addf(&out, "%s%s", i == 0 ? "" : ", ", resp->voters[i]);
 	strbuf_add_char(&out, '\n');
 	if (resp->n_voters % 2 == 0)
 		strbuf_addf(&out,
