@@ -49,7 +49,7 @@ rooms = [
   ['security', ['common', 'config'], ['ssl']],
   ['rpc', ['proto', 'common', 'loop', 'security'], ['jansson', 'nghttp2', 'ssl', 'threads', 'uv']],
   ['drpc', ['proto', 'common', 'loop'], []],
-  ['fabric', ['common', 'loop'], ['fabric']],
+  ['fabric', ['common', 'loop'], ['crypto', 'fabric']],
   ['swim', ['common'], []],
   ['replica', ['common', 'loop'], ['raft', 'uv']],
   ['telemetry', ['common'], ['m']],

@@ -75,8 +75,10 @@ wait_on(struct fab_call *c, uint64_t now)
 static void
 ask(struct fab_call *c)
 {
-	struct fab_message m = {
-	    .kind = FAB_KIND_ASK, .sequence = c->sequence, .instance = c->node->instance};
+	struct fab_message m = {.kind      = FAB_KIND_ASK,
+				.sequence  = c->sequence,
+				.instance  = c->node->instance,
+				.is_signed = c->request->is_signed};
 	struct fab_packet *k = fab_packet_new(c->request->peer, &m, c->end_ms);
 
 	if (k != NULL) /* without memory: next time */
@@ -109,6 +111,7 @@ fab_call(struct fab_node *n, const char *uri, uint16_t opcode, const void *data,
 				  .sequence     = n->last_sequence + 1,
 				  .instance     = n->instance,
 				  .remaining_ms = (uint32_t)MIN(timeout_ms, (uint64_t)UINT32_MAX),
+				  .is_signed    = n->auth.key_len > 0,
 				  .data         = data,
 				  .len          = len};
 	struct fab_peer   *p;
@@ -145,13 +148,23 @@ fab_call(struct fab_node *n, const char *uri, uint16_t opcode, const void *data,
 	return 0;
 }
 
+/* Only the peer that was called can answer a signed request. */
+static bool
+may_answer(const struct fab_packet *request, const struct fab_message *m)
+{
+	const char *uri = request->peer->uri;
+
+	return !request->is_signed || (m->is_signed && m->from_len == strlen(uri) &&
+				       memcmp(m->from, uri, m->from_len) == 0);
+}
+
 /* The call that a message is about. */
 static struct fab_call *
 called(struct fab_node *n, const struct fab_message *m)
 {
 	struct fab_call **c = m->instance == n->instance ? find(n, m->sequence) : NULL;
 
-	return c != NULL ? *c : NULL;
+	return c != NULL && may_answer((*c)->request, m) ? *c : NULL;
 }
 
 void
@@ -168,8 +181,16 @@ fab_call_repeat(struct fab_node *n, const struct fab_message *m)
 {
 	struct fab_call *c = called(n, m);
 
-	if (c != NULL)
-		fab_packet_send(c->request);
+	if (c == NULL)
+		return;
+	if (c->request->is_signed) {
+		struct fab_session *s = &c->request->peer->session;
+
+		s->send_nonce      = m->nonce;
+		s->send_counter    = MAX(s->send_counter, m->counter);
+		c->request->resend = true;
+	}
+	fab_packet_send(c->request);
 }
 
 void

@@ -49,6 +49,30 @@ uint16_t    fab_node_port(const struct fab_node *n);
 /* Travels in each request from now on. */
 void fab_node_set_group_version(struct fab_node *n, uint32_t version);
 
+/* ---- authentication ---- */
+
+#define FAB_KEY_MAX 64
+
+/* Until fab_node_set_key(), no caller is a member, and messages that only members may send wait. */
+void fab_node_await_key(struct fab_node *n);
+/*
+ * Sets the group's key, once. From now on the node signs its calls, accepts only signed replies to
+ * them, and counts a caller as a member only if it signs. With len 0 every caller is a member.
+ * Handlers of waiting requests run inside this function.
+ */
+void fab_node_set_key(struct fab_node *n, const void *key, size_t len);
+
+enum fab_rejection {
+	FAB_REJECT_FOREIGN,   /* not this protocol */
+	FAB_REJECT_UNSIGNED,  /* a request that only members may send */
+	FAB_REJECT_WRONG_KEY, /* or the message was altered */
+	FAB_REJECTIONS
+};
+
+/* `from` is the URI that the sender claims, in printable ASCII, or "". Once a minute per reason. */
+typedef void (*fab_rejection_cb)(enum fab_rejection why, const char *from, void *arg);
+void fab_node_on_rejection(struct fab_node *n, fab_rejection_cb cb, void *arg);
+
 /* ---- serving ---- */
 
 /*
@@ -60,6 +84,7 @@ typedef void (*fab_serve_fn)(struct fab_request *req, const void *data, size_t l
 enum fab_serve_flags {
 	FAB_SERVE_ANY_VERSION  = 0,
 	FAB_SERVE_SAME_VERSION = 1, /* callers with another group version get -ESTALE */
+	FAB_SERVE_MEMBERS      = 2, /* callers that are not members get -EACCES */
 };
 
 /* -EEXIST: the opcode has a handler; -ENOMEM. A request nobody serves is answered -EOPNOTSUPP. */
@@ -69,6 +94,8 @@ int fab_node_serve(struct fab_node *n, uint16_t opcode, enum fab_serve_flags fla
 /* Valid until the reply. */
 const char *fab_request_from(const struct fab_request *req); /* URI of the caller */
 uint32_t    fab_request_group_version(const struct fab_request *req);
+/* Whether the caller is a member, see fab_node_set_key(). If not, a rejection is reported. */
+bool fab_request_check_member(const struct fab_request *req);
 /* How long the caller will still wait. */
 uint64_t fab_request_remaining_ms(const struct fab_request *req);
 
@@ -89,6 +116,7 @@ int fab_request_reply(struct fab_request *req, int32_t status, const void *data,
  *	-ECANCELED	the node was closed
  *	-EXDEV		the peer belongs to another group
  *	-ESTALE		the peer has another group version and wants the same
+ *	-EACCES		the peer serves this opcode to members only
  *	-EOPNOTSUPP	the peer does not serve this opcode
  *	-EMSGSIZE, -ENOMEM	the peer could not send its answer
  */

@@ -1,4 +1,5 @@
 room_sources = files(
+  'auth.c',
   'call.c',
   'endpoint.c',
   'message.c',

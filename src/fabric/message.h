@@ -2,8 +2,9 @@
  * What nodes send each other: a header, the sender's URI, data. Pure.
  *
  * Little-endian: magic u32, version u8, kind u8, opcode u16, sequence u64, instance u64, group version
- * u32, error i32, status i32, remaining time u32, data length u32, URI length u16, 2 bytes zero, name
+ * u32, error i32, status i32, remaining time u32, data length u32, URI length u16, flags u16, name
  * of the group (16 bytes, padded with zeros).
+ * With flag 1 the message is signed (auth.h) and ends with: nonce u64, counter u64, MAC.
  */
 #pragma once
 
@@ -11,7 +12,9 @@
 #include "fabric/fabric.h"
 
 #define FAB_HEADER_BYTES 64
-#define FAB_PACKET_MAX   (FAB_HEADER_BYTES + FAB_URI_MAX + FAB_MAX_MESSAGE)
+#define FAB_MAC_BYTES    32
+#define FAB_SIGNED_BYTES (16 + FAB_MAC_BYTES)
+#define FAB_PACKET_MAX   (FAB_HEADER_BYTES + FAB_URI_MAX + FAB_MAX_MESSAGE + FAB_SIGNED_BYTES)
 
 enum fab_kind {
 	FAB_KIND_REQUEST = 1, /* do this */
@@ -35,10 +38,15 @@ struct fab_message {
 	const char   *group; /* terminated */
 	const void   *data;
 	size_t        len;
+	bool          is_signed;
+	uint64_t      nonce, counter; /* of a signed message */
+	const void   *mac;            /* likewise; NULL: not computed yet */
 };
 
 /* Bytes that fab_message_pack() writes. */
 size_t fab_message_size(const struct fab_message *m);
 void   fab_message_pack(const struct fab_message *m, char *buf);
+/* Replaces nonce and counter of a packed, signed message. */
+void fab_message_stamp(char *buf, size_t len, uint64_t nonce, uint64_t counter);
 /* Texts and data point into buf. -EBADMSG for anything that fab_message_pack() does not write. */
 int fab_message_unpack(const char *buf, size_t len, struct fab_message *ret);

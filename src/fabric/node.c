@@ -7,17 +7,42 @@
 #include "fabric/node_private.h"
 
 #define EVENTS_AT_ONCE 64 /* then others on the loop have their turn */
+#define QUIET_MS       60000
 
 /* ---- events ---- */
 
-static void
-message_received(const void *data, size_t len, void *arg)
+void
+fab_node_on_rejection(struct fab_node *n, fab_rejection_cb cb, void *arg)
 {
-	struct fab_node   *n = arg;
+	n->on_rejection  = cb;
+	n->rejection_arg = arg;
+}
+
+void
+fab_node_reject(struct fab_node *n, enum fab_rejection why, const struct fab_message *m)
+{
+	char     from[FAB_URI_MAX] = "";
+	uint64_t now               = loop_now_ms(n->loop);
+
+	if (n->on_rejection == NULL || now < n->quiet_until_ms[why])
+		return;
+	n->quiet_until_ms[why] = now + QUIET_MS;
+	for (size_t i = 0; m != NULL && i < m->from_len; i++)
+		from[i] = m->from[i] > ' ' && m->from[i] <= '~' ? m->from[i] : '?';
+	n->on_rejection(why, from, n->rejection_arg);
+}
+
+void
+fab_node_receive(struct fab_node *n, const void *data, size_t len)
+{
 	struct fab_message m;
 
-	if (fab_message_unpack(data, len, &m) < 0)
-		return; /* whoever sent it does not speak this language */
+	if (fab_message_unpack(data, len, &m) < 0) {
+		fab_node_reject(n, FAB_REJECT_FOREIGN, NULL);
+		return;
+	}
+	if (!fab_auth_admit(n, &m, data, len))
+		return;
 	switch (m.kind) {
 	case FAB_KIND_REQUEST:
 		fab_serve_take_request(n, &m);
@@ -32,6 +57,12 @@ message_received(const void *data, size_t len, void *arg)
 		fab_call_repeat(n, &m);
 		break;
 	}
+}
+
+static void
+message_received(const void *data, size_t len, void *arg)
+{
+	fab_node_receive(arg, data, len);
 }
 
 static void
@@ -136,8 +167,9 @@ fab_node_open(struct loop *l, const struct fab_opts *o, struct fab_node **ret, s
 	if (r == 0)
 		r = watch_endpoint(n);
 	if (r < 0) {
+		(void)fault_plain(f, r, "fabric endpoint %s: %s", n->uri, strerror(-r));
 		fab_node_close(n);
-		return fault_plain(f, r, "fabric endpoint %s: %s", n->uri, strerror(-r));
+		return r;
 	}
 	*ret = n;
 	return 0;
@@ -155,6 +187,7 @@ fab_node_close(struct fab_node *n)
 	loop_timer_free(n->retry);
 	fab_ep_close(n->ep);
 	fab_peers_free(n);
+	fab_auth_fini(&n->auth);
 	free(n);
 	return NULL;
 }

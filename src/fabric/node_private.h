@@ -4,6 +4,7 @@
 #include <sys/queue.h>
 
 #include "common/vec.h"
+#include "fabric/auth.h"
 #include "fabric/endpoint.h"
 #include "fabric/message.h"
 #include "fabric/probe.h"
@@ -21,6 +22,9 @@ struct fab_packet {
 	unsigned         refs;
 	bool             travelling; /* in one of these two lists */
 	bool             was_sent;
+	bool             is_signed;
+	bool             resend; /* as soon as the endpoint is done with it */
+	enum fab_kind    kind;
 	uint64_t         expires_ms;
 	size_t           len;
 	char             bytes[];
@@ -40,6 +44,7 @@ struct fab_peer {
 	uint64_t           probe_ms;   /* no other before */
 	uint64_t           refused_ms; /* the first time */
 	unsigned           refusals;   /* in a row */
+	struct fab_session session;
 	struct fab_packets queue;
 	bool               is_waiting; /* the queue is not empty: it is in the node's list */
 	TAILQ_ENTRY(fab_peer) entry;
@@ -86,7 +91,18 @@ struct fab_node {
 	VEC(struct fab_request *) requests; /* being worked on */
 	struct fab_answer answers[FAB_ANSWERS];
 	unsigned          next_answer;
+
+	struct fab_auth  auth;
+	fab_rejection_cb on_rejection;
+	void            *rejection_arg;
+	uint64_t         quiet_until_ms[FAB_REJECTIONS];
 };
+
+/* ---- node.c ---- */
+
+void fab_node_receive(struct fab_node *n, const void *data, size_t len);
+/* Reports a rejected message to the owner. m is NULL when it could not be decoded. */
+void fab_node_reject(struct fab_node *n, enum fab_rejection why, const struct fab_message *m);
 
 /* ---- peers.c: who is there, and packets on their way ---- */
 
@@ -121,6 +137,7 @@ void fab_calls_cancel(struct fab_node *n);
 
 /* ---- serve.c ---- */
 
+bool fab_serve_is_for_members(const struct fab_node *n, const struct fab_message *m);
 void fab_serve_take_request(struct fab_node *n, const struct fab_message *m);
 void fab_serve_take_ask(struct fab_node *n, const struct fab_message *m);
 void fab_serve_stop(struct fab_node *n);

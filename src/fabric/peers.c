@@ -174,6 +174,8 @@ fab_packet_new(struct fab_peer *p, struct fab_message *m, uint64_t expires_ms)
 		return NULL;
 	*k = (struct fab_packet){
 	    .peer = p, .refs = 1, .expires_ms = expires_ms, .len = fab_message_size(m)};
+	k->kind      = m->kind;
+	k->is_signed = m->is_signed;
 	fab_message_pack(m, k->bytes);
 	p->users++;
 	return k;
@@ -352,6 +354,9 @@ fab_packet_send(struct fab_packet *k)
 {
 	if (k->travelling)
 		return;
+	k->resend = false;
+	if (k->is_signed && fab_auth_sign(k) < 0)
+		return; /* like a lost message */
 	queue(k, false);
 	fab_peers_flush(k->peer->node, false);
 }
@@ -366,6 +371,8 @@ fab_packet_sent(struct fab_packet *k, int err)
 	leave(&p->node->sending, k);
 	if (err == 0) {
 		k->was_sent = true;
+		if (k->resend)
+			fab_packet_send(k);
 	} else if (now < k->expires_ms) { /* the connection broke */
 		put_off(p, now);
 		queue(k, true);

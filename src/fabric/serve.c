@@ -15,6 +15,7 @@ struct fab_request {
 	uint64_t         sequence, instance;
 	uint32_t         group_version;
 	uint64_t         end_ms;
+	bool             is_signed, is_member;
 	char             from[FAB_URI_MAX];
 };
 
@@ -48,7 +49,8 @@ find_answer(const struct fab_node *n, const struct fab_message *m)
 	for (size_t i = 0; i < FAB_ANSWERS; i++) {
 		const struct fab_answer *a = &n->answers[i];
 
-		if (a->packet != NULL && a->instance == m->instance && a->sequence == m->sequence)
+		if (a->packet != NULL && a->instance == m->instance && a->sequence == m->sequence &&
+		    a->packet->is_signed == m->is_signed)
 			return a;
 	}
 	return NULL;
@@ -78,6 +80,7 @@ refuse(struct fab_node *n, const struct fab_message *request, enum fab_kind kind
 				.error    = error};
 	struct fab_peer   *p;
 
+	m.is_signed = request->is_signed;
 	/* without a way or the memory to answer, the caller's time runs out */
 	if (fab_peer_get(n, request->from, request->from_len, &p) == 0)
 		(void)send_answer(p, &m);
@@ -89,7 +92,8 @@ static bool
 is_worked_on(const struct fab_node *n, const struct fab_message *m)
 {
 	vec_foreach (&n->requests, r)
-		if ((*r)->instance == m->instance && (*r)->sequence == m->sequence)
+		if ((*r)->instance == m->instance && (*r)->sequence == m->sequence &&
+		    (*r)->is_signed == m->is_signed)
 			return true;
 	return false;
 }
@@ -107,6 +111,8 @@ request_new(struct fab_node *n, const struct fab_message *m, struct fab_request 
 	req->instance      = m->instance;
 	req->group_version = m->group_version;
 	req->end_ms        = loop_now_ms(n->loop) + m->remaining_ms;
+	req->is_signed     = m->is_signed;
+	req->is_member     = fab_auth_is_member(n, m);
 	memcpy(req->from, m->from, m->from_len);
 	r = fab_peer_get(n, m->from, m->from_len, &req->peer);
 	if (r == 0)
@@ -129,6 +135,14 @@ find_service(const struct fab_node *n, uint16_t opcode)
 	return NULL;
 }
 
+bool
+fab_serve_is_for_members(const struct fab_node *n, const struct fab_message *m)
+{
+	const struct fab_service *s = find_service(n, m->opcode);
+
+	return m->kind == FAB_KIND_REQUEST && s != NULL && (s->flags & FAB_SERVE_MEMBERS) != 0;
+}
+
 void
 fab_serve_take_request(struct fab_node *n, const struct fab_message *m)
 {
@@ -137,11 +151,21 @@ fab_serve_take_request(struct fab_node *n, const struct fab_message *m)
 	struct fab_request       *req;
 	int                       r;
 
+	/* The counter of a repetition is recorded too, or it could be replayed later. */
+	bool replayed = m->is_signed && !fab_auth_is_fresh(n, m);
+
+	if (fab_serve_is_for_members(n, m) && !fab_auth_is_member(n, m)) {
+		fab_node_reject(n, FAB_REJECT_UNSIGNED, m);
+		refuse(n, m, FAB_KIND_REPLY, -EACCES);
+		return;
+	}
 	if (is_worked_on(n, m))
 		return;
 	a = find_answer(n, m);
 	if (a != NULL)
 		fab_packet_send(a->packet);
+	else if (replayed)
+		refuse(n, m, FAB_KIND_UNKNOWN, 0);
 	else if (strcmp(m->group, n->group) != 0)
 		refuse(n, m, FAB_KIND_REPLY, -EXDEV);
 	else if (s == NULL)
@@ -169,6 +193,16 @@ const char *
 fab_request_from(const struct fab_request *req)
 {
 	return req->from;
+}
+
+bool
+fab_request_check_member(const struct fab_request *req)
+{
+	if (!req->is_member && req->node != NULL && !req->node->auth.awaits_key)
+		fab_node_reject(
+		    req->node, FAB_REJECT_UNSIGNED,
+		    &(struct fab_message){.from = req->from, .from_len = strlen(req->from)});
+	return req->is_member;
 }
 
 uint32_t
@@ -209,6 +243,7 @@ fab_request_reply(struct fab_request *req, int32_t status, const void *data, siz
 				.len      = len};
 	int                r = len > FAB_MAX_MESSAGE ? -EMSGSIZE : 0;
 
+	m.is_signed = req->is_signed;
 	if (req->node == NULL) {
 		free(req);
 		return -ECANCELED;

@@ -1,1 +1,1 @@
-unit_tests = ['node', 'peer', 'sweep']
+unit_tests = ['auth', 'node', 'peer', 'sweep']
