@@ -5,3 +5,6 @@
 #pragma once
 
 #define ENGINE_MARK "daos_engine: block devices of the kernel"
+
+/* The first bytes of daos_sys/sys_db when the embedded engine wrote it. */
+#define ENGINE_SYSDB_MAGIC "DAOSCENG"

@@ -20,6 +20,7 @@ room_sources = files(
   'pci.c',
   'pool_prop.c',
   'ranks.c',
+  'reserve.c',
   'safe_path.c',
   'self_heal.c',
   'size.c',
