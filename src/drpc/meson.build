@@ -1,6 +1,7 @@
 room_sources = files(
   'client.c',
   'frame.c',
+  'rank_key.c',
   'server.c',
   'socket.c',
 )

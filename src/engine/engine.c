@@ -15,12 +15,15 @@
 #include <time.h>
 
 #include "common/fs.h"
+#include "common/reserve.h"
 #include "common/str.h"
 #include "common/version.h"
 #include "engine/device_identity.h"
 #include "engine/elog.h"
 #include "engine/engine_private.h"
 #include "engine/pools.h"
+#include "engine/rank_auth.h"
+#include "engine/space_watch.h"
 
 /*
  * Time as DAOS counts it: sixteenths of nanoseconds since 2021, the lowest 18 bits left for logical
@@ -32,6 +35,7 @@
 #define NS_PER_S         1000000000ULL
 
 #define SYSTEM_CONTEXTS 2
+#define START_BYTES     (256 * KIB) /* for the files that each start replaces */
 
 static int bus_event_fd = -EBADF;
 
@@ -203,6 +207,10 @@ open_state(struct engine *e, struct fault *f)
 			return fault_plain(f, -ENOMEM, "out of memory");
 		dir = dirname(conf);
 	}
+	e->state_dir = strdup(dir);
+	if (e->state_dir == NULL)
+		return fault_plain(f, -ENOMEM, "out of memory");
+	(void)reserve_release(dir, START_BYTES); /* if that is too little, a write will say so */
 	r = eng_sysdb_open(dir, &e->sysdb, f);
 	if (r < 0)
 		return r;
@@ -240,6 +248,7 @@ open_fabric(struct engine *e, struct fault *f)
 
 	if (r < 0)
 		return r;
+	eng_auth_open(e);
 	r = eng_spread_open(e);
 	if (r == 0)
 		r = eng_health_open(e);
@@ -297,6 +306,8 @@ make_loop(struct engine *e, struct fault *f)
 
 	if (r == 0)
 		r = watch_signals(e);
+	if (r == 0)
+		r = eng_space_watch_new(e->loop, e->opts.storage, e->state_dir, &e->space_watch);
 	return r < 0 ? fault_plain(f, r, "event loop: %s", strerror(-r)) : 0;
 }
 
@@ -335,6 +346,7 @@ take_apart(struct engine *e)
 	eng_pools_free(e);
 	e->store = store_close(e->store);
 	eng_health_close(e);
+	eng_space_watch_free(e->space_watch);
 	for (size_t i = 0; i < ARRAY_SIZE(e->signals); i++)
 		loop_signal_free(e->signals[i]);
 	loop_fd_free(e->bus_watch);
@@ -343,6 +355,7 @@ take_apart(struct engine *e)
 	eng_group_fini(&e->group);
 	eng_devices_close(&e->devices);
 	eng_sysdb_close(&e->sysdb);
+	free(e->state_dir);
 }
 
 /*

@@ -55,6 +55,9 @@ struct engine {
 	struct drpc_request *notify; /* NotifyReady under way */
 	struct eng_metrics  *metrics;
 	struct eng_pools    *pools;
+
+	char                   *state_dir; /* holds daos_sys/sys_db */
+	struct eng_space_watch *space_watch;
 };
 
 /* ---- engine.c ---- */

@@ -16,6 +16,7 @@
 #include "engine/elog.h"
 #include "engine/engine_private.h"
 #include "engine/pools.h"
+#include "engine/rank_auth.h"
 #include "mgmt/svc.pb-c.h"
 
 #define STORAGE_DIR_MODE 0770
@@ -36,12 +37,16 @@ handle_set_rank(struct drpc_call *call, void *arg)
 {
 	struct engine    *e = arg;
 	Mgmt__SetRankReq *req;
+	struct rank_key   key   = {0};
+	bool              first = e->group.rank == DAOS_RANK_NIL;
 	int               r;
 
 	req = (Mgmt__SetRankReq *)drpc_call_unpack(call, &mgmt__set_rank_req__descriptor);
 	if (req == NULL)
 		return;
-	r = eng_group_set_rank(&e->group, req->rank, req->map_version);
+	r = rank_key_extract(&req->base, &key);
+	if (r == 0 || r == -ENOENT)
+		r = eng_group_set_rank(&e->group, req->rank, req->map_version);
 	if (r == 0)
 		eng_health_group_changed(e);
 	if (r < 0)
@@ -50,6 +55,8 @@ handle_set_rank(struct drpc_call *call, void *arg)
 	else
 		eng_log(mgmt, INFO, "own rank is %u, group version at least %u", req->rank,
 			req->map_version);
+	if (r == 0 && first)
+		eng_auth_set_key(e, &key);
 	mgmt__set_rank_req__free_unpacked(req, NULL);
 	reply_status(call, der_from_errno(r));
 }

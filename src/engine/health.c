@@ -150,8 +150,7 @@ eng_health_open(struct engine *e)
 	if (r == 0)
 		r = loop_timer_new(e->loop, step, e, &e->swim_timer);
 	if (r == 0)
-		r = fab_node_serve(e->fabric, ENG_OP_SWIM, FAB_SERVE_ANY_VERSION, handle_message,
-				   e);
+		r = fab_node_serve(e->fabric, ENG_OP_SWIM, FAB_SERVE_MEMBERS, handle_message, e);
 	return r;
 }
 

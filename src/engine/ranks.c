@@ -7,6 +7,7 @@
 
 #include "common/der.h"
 #include "common/str.h"
+#include "common/version.h"
 #include "engine/elog.h"
 #include "engine/opcodes.h"
 #include "engine/pools.h"
@@ -57,6 +58,8 @@ eng_check_asker(const struct engine *e, const struct fab_request *req)
 {
 	const char *from = fab_request_from(req);
 
+	if (!fab_request_check_member(req)) /* the key comes with the rank */
+		return e->group.rank == DAOS_RANK_NIL ? -DER_GRPVER : -DER_NO_PERM;
 	if (eng_group_has_uri(&e->group, from) || str_eq(from, fab_node_uri(e->fabric)))
 		return 0;
 	if (fab_request_group_version(req) > e->group.version)

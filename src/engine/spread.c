@@ -318,5 +318,5 @@ eng_group_push(struct engine *e, const char *uri)
 int
 eng_spread_open(struct engine *e)
 {
-	return fab_node_serve(e->fabric, ENG_OP_GROUP_UPDATE, FAB_SERVE_ANY_VERSION, handle_map, e);
+	return fab_node_serve(e->fabric, ENG_OP_GROUP_UPDATE, FAB_SERVE_MEMBERS, handle_map, e);
 }

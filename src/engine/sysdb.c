@@ -8,11 +8,12 @@
 #include <string.h>
 
 #include "common/crc.h"
+#include "common/engine_mark.h"
 #include "common/fs.h"
 #include "common/str.h"
 #include "engine/json.h"
 
-#define MAGIC     "DAOSCENG"
+#define MAGIC     ENGINE_SYSDB_MAGIC
 #define VERSION   2 /* 1: devices have no labels */
 #define MAX_BYTES (16 * MIB)
 #define FILE_MODE 0660

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "common/vec.h"
+#include "harness/embedded.h"
 #include "harness/harness.h"
 #include "harness/superblock.h"
 
@@ -56,6 +57,7 @@ struct har_instance {
 	struct notify          notify;
 	struct output_ring     output;
 	struct har_set_up     *set_up; /* of this process, set_up.c */
+	struct rank_key        rank_key; /* see har_embedded_set_key() */
 	struct har_join_result joined;
 	char                   last_error[1024];
 

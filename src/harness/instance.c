@@ -356,6 +356,8 @@ launch(struct har_instance *i, struct fault *f)
 	free(i->binary);
 	i->binary = NULL;
 	r = har_launch_find_binary(cfg, e, i->h->server_path, getenv("PATH"), &i->binary, f);
+	if (r == 0)
+		r = har_embedded_check_program(i, f);
 	if (r < 0)
 		return r;
 	l.binary = i->binary;
@@ -397,6 +399,7 @@ prepare_done(struct har_instance *i, struct har_work *w)
 	}
 	if (!still_starting(i, w))
 		return;
+	har_embedded_make_room(i);
 	if (cb->on_storage_ready != NULL)
 		r = cb->on_storage_ready(i, &f, cb->arg);
 	if (r == 0)

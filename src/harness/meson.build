@@ -1,5 +1,6 @@
 room_sources = files(
   'call.c',
+  'embedded.c',
   'harness.c',
   'instance.c',
   'instance_work.c',

@@ -134,10 +134,13 @@ begin(struct har_instance *i, uint32_t rank, uint32_t map_version, const struct 
 {
 	Mgmt__SetRankReq   req = MGMT__SET_RANK_REQ__INIT;
 	struct har_set_up *s   = calloc(1, sizeof(*s));
+	struct rank_key_field key;
 	int                r;
 
 	if (s == NULL)
 		return -ENOMEM;
+	if (i->rank_key.s[0] != '\0')
+		rank_key_attach(&req.base, &i->rank_key, &key);
 	*s       = (struct har_set_up){.i = i, .idx = i->idx, .rank = rank, .step = "SetRank"};
 	req.rank = rank;
 	req.map_version = map_version;

@@ -9,6 +9,7 @@
 
 #include "common/log.h"
 #include "control/ms.h"
+#include "harness/embedded.h"
 #include "server/join_refusal.h"
 #include "server/server_private.h"
 
@@ -31,6 +32,7 @@ join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void
 	const Mgmt__JoinResp *resp = (const Mgmt__JoinResp *)msg;
 	struct har_instance  *i    = j->i;
 	struct srv_server    *s    = j->s;
+	struct rank_key       key  = {0};
 
 	j->s->joins_sent[har_instance_index(i)] = NULL;
 	free(j);
@@ -50,6 +52,8 @@ join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void
 			har_instance_join_failed(i, &f);
 		return;
 	}
+	(void)rank_key_extract(msg, &key); /* the engine logs it when it gets none */
+	har_embedded_set_key(i, &key);
 	har_instance_joined(
 	    i, &(struct har_join_result){
 		   .state       = resp->state == MGMT__JOIN_RESP__STATE__CHECK ? HAR_JOIN_CHECK
@@ -100,6 +104,7 @@ static void
 send_join(struct srv_server *s, struct har_instance *i, uint32_t rank)
 {
 	const struct har_notify *n = har_instance_notify(i);
+	struct rank_key_field wants_key;
 	Mgmt__JoinReq         req  = MGMT__JOIN_REQ__INIT;
 	struct srv_join_sent *j    = calloc(1, sizeof(*j));
 	struct ctl_ms_opts    opts = {
@@ -131,6 +136,8 @@ send_join(struct srv_server *s, struct har_instance *i, uint32_t rank)
 	req.secondary_nctxs   = (uint32_t *)(uintptr_t)n->secondary_nctxs;
 	req.check_mode        = n->check_mode;
 	req.replace           = har_instance_replace(i);
+	if (har_embedded_owns_storage(i))
+		rank_key_attach(&req.base, &(struct rank_key){0}, &wants_key);
 	if (j != NULL) {
 		*j = (struct srv_join_sent){.s = s, .i = i};
 		r  = ctl_ms_call(s->client, &opts, &j->call);

@@ -26,6 +26,7 @@ room_sources = files(
   'history.c',
   'hold.c',
   'hw_scan.c',
+  'join_key.c',
   'leader.c',
   'link_watch.c',
   'live.c',

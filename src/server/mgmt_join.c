@@ -10,6 +10,8 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "harness/embedded.h"
+#include "server/join_key.h"
 #include "server/join_refusal.h"
 #include "server/pool_private.h"
 #include "system/defect.h"
@@ -30,6 +32,7 @@ struct srv_join {
 	/* the outcome */
 	uint32_t rank;
 	uint32_t map_version;
+	struct rank_key key;
 };
 
 struct batch {
@@ -68,7 +71,10 @@ join_reply(struct srv_join *j, bool local)
 {
 	Mgmt__JoinResp resp    = MGMT__JOIN_RESP__INIT;
 	const char    *checker = sys_db_attr(j->s->db, SYS_ATTR_CHECKER_ENABLED);
+	struct rank_key_field key;
 
+	if (j->key.s[0] != '\0')
+		rank_key_attach(&resp.base, &j->key, &key);
 	resp.rank        = j->rank;
 	resp.map_version = j->map_version;
 	resp.localjoin   = local;
@@ -115,6 +121,12 @@ joined(struct srv_join *j, const struct sys_join_outcome *o, uint32_t map_versio
 	struct fault         f = FAULT_INIT;
 	int                  r;
 
+	r = srv_join_key_get(j->s, j->req, &j->key);
+	if (r < 0) {
+		fault_plain(&f, r, "the rank key is not stored yet");
+		join_fail(j, r, &f);
+		return;
+	}
 	j->rank        = o->rank;
 	j->map_version = map_version;
 	log_info("rank %u joined: addr=%s uuid=%s uri=%s", o->rank, j->addr, j->req->uuid,
@@ -123,6 +135,7 @@ joined(struct srv_join *j, const struct sys_join_outcome *o, uint32_t map_versio
 		join_reply(j, false);
 		return;
 	}
+	har_embedded_set_key(i, &j->key);
 	r = har_instance_set_up(i, j->rank, j->map_version, local_set_up, j);
 	if (r < 0) {
 		fault_plain(&f, r, "set-up of rank %u: %s", j->rank, strerror(-r));
@@ -340,8 +353,10 @@ static int
 take_turn(struct srv_join *j)
 {
 	struct srv_server *s = j->s;
-	int                r = vec_push(&s->joins.waiting, j);
+	int                r = srv_join_key_ensure(s, j->req);
 
+	if (r == 0)
+		r = vec_push(&s->joins.waiting, j);
 	if (r == 0)
 		next_batch(s);
 	return r;

@@ -15,3 +15,7 @@ srv_upcall = executable('srv_upcall', 'srv_upcall.c', 'message_text.c', '../gold
   include_directories: '../golden',
   dependencies: [room_headers['proto'], room_headers['common'], room_headers['loop'], room_headers['drpc'], room_link['drpc'],
     ext['protobuf-c'], ext['jansson']])
+
+# fabric_client: a process on the fabric that is no rank.
+executable('fabric_client', 'fabric_client.c',
+  dependencies: [room_headers['common'], room_headers['loop'], room_headers['fabric'], room_link['fabric']])

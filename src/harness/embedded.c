@@ -1,0 +1,92 @@
+/* Looks at the files in an engine's daos_sys directory. */
+#include "harness/embedded.h"
+
+#include <fcntl.h>
+#include <string.h>
+
+#include "common/engine_mark.h"
+#include "common/fs.h"
+#include "common/log.h"
+#include "common/reserve.h"
+#include "common/str.h"
+#include "config/config.h"
+#include "harness/harness_private.h"
+#include "harness/launch.h"
+#include "storage/storage.h"
+
+/* The directory above daos_sys: that of daos_nvme.conf, or else the SCM mount. */
+static char *
+state_dir(const struct har_instance *i)
+{
+	const char            *conf = stor_nvme_conf_path(i->h->opts.storage, i->idx);
+	const struct cfg_tier *scm  = cfg_engine_scm(&i->h->opts.cfg->engines[i->idx]);
+
+	if (conf != NULL)
+		return fs_join(conf, "..");
+	return scm != NULL ? strdup(scm->scm_mount) : NULL;
+}
+
+static bool
+file_starts_with(const char *path, const char *prefix)
+{
+	_cleanup_(closep) int fd        = open(path, O_RDONLY | O_CLOEXEC);
+	char                  start[16] = "";
+
+	return fd >= 0 && read(fd, start, sizeof(start) - 1) > 0 && str_starts(start, prefix);
+}
+
+bool
+har_embedded_owns_storage(const struct har_instance *i)
+{
+	_cleanup_(freep) char *dir  = state_dir(i);
+	_cleanup_(freep) char *path = dir != NULL ? fs_join(dir, "daos_sys/sys_db") : NULL;
+
+	return path != NULL && file_starts_with(path, ENGINE_SYSDB_MAGIC);
+}
+
+int
+har_embedded_check_program(const struct har_instance *i, struct fault *f)
+{
+	if (!har_embedded_owns_storage(i) || !har_launch_uses_spdk(i->binary))
+		return 0;
+	if (file_starts_with(i->binary, "#!")) {
+		log_notice("engine %u: the embedded engine wrote this storage; engine_path %s is a "
+			   "script and must start that engine",
+			   i->idx, i->binary);
+		return 0;
+	}
+	(void)fault_plain(
+	    f, -EINVAL,
+	    "the embedded engine wrote this storage, but engine_path selects another program: %s",
+	    i->binary);
+	fault_resolve(f, "set engine_path to the embedded daos_engine, or format the storage, "
+			 "which destroys its pools");
+	return -EINVAL;
+}
+
+void
+har_embedded_make_room(const struct har_instance *i)
+{
+	_cleanup_(freep) char *dir   = state_dir(i);
+	_cleanup_(freep) char *mount = NULL;
+
+	if (dir == NULL || reserve_release(dir, RESERVE_START_BYTES) == 0)
+		return;
+	mount = reserve_mount_point(dir);
+	log_error("file system %s is full: engine %u starts on its reserve; free some space",
+		  mount != NULL ? mount : dir, i->idx);
+}
+
+int
+har_embedded_stored_key(const struct har_instance *i, struct rank_key *ret)
+{
+	_cleanup_(freep) char *dir = state_dir(i);
+
+	return dir != NULL ? rank_key_load(dir, ret) : -ENOMEM;
+}
+
+void
+har_embedded_set_key(struct har_instance *i, const struct rank_key *key)
+{
+	i->rank_key = *key;
+}

@@ -1,0 +1,22 @@
+/*
+ * What the harness does for the embedded engine only. It recognises that engine by its
+ * daos_sys/sys_db, which the engine writes before it reports ready; engine_path may be a wrapper
+ * script.
+ */
+#pragma once
+
+#include "common/fault.h"
+#include "drpc/rank_key.h"
+
+struct har_instance;
+
+/* Whether the embedded engine wrote the instance's storage. Reads a few bytes of a file. */
+bool har_embedded_owns_storage(const struct har_instance *i);
+/* -EINVAL when the program about to start is another engine and the storage is the embedded one's. */
+int har_embedded_check_program(const struct har_instance *i, struct fault *f);
+/* On a full file system, frees enough of the engine's reserve for a start. */
+void har_embedded_make_room(const struct har_instance *i);
+/* The key that the engine had last. -ENOENT when it never had one. */
+int har_embedded_stored_key(const struct har_instance *i, struct rank_key *ret);
+/* The key to pass with the next SetRank. An empty one is left out. */
+void har_embedded_set_key(struct har_instance *i, const struct rank_key *key);

@@ -1,0 +1,62 @@
+/* The database applies changes in order, so a key submitted before a join is stored before it. */
+#include "server/join_key.h"
+
+#include <string.h>
+
+#include "common/log.h"
+#include "harness/embedded.h"
+#include "server/server_private.h"
+
+#define ATTR_RANK_KEY SYS_ATTR_MGMT "rank_key"
+
+/* Every attempt submits the same key: one that timed out may still be committed. */
+static struct rank_key proposed;
+static bool            storing;
+
+int
+srv_join_key_get(const struct srv_server *s, const Mgmt__JoinReq *req, struct rank_key *ret)
+{
+	const char *text = s->db != NULL ? sys_db_attr(s->db, ATTR_RANK_KEY) : NULL;
+
+	if (rank_key_extract(&req->base, ret) == -ENOENT) {
+		*ret = (struct rank_key){0};
+		return 0;
+	}
+	return text != NULL && rank_key_parse(text, strlen(text), ret) == 0 ? 0 : -EAGAIN;
+}
+
+/* After a restore from a snapshot that is older than the key, engines may still run with the key. */
+static int
+choose_key(const struct srv_server *s, struct rank_key *ret)
+{
+	for (size_t i = 0; i < har_harness_count(s->harness); i++)
+		if (har_embedded_stored_key(har_harness_get(s->harness, i), ret) == 0)
+			return 0;
+	return rank_key_generate(ret);
+}
+
+static void
+stored(int err, const struct fault *f, void *arg)
+{
+	storing = false;
+	if (err < 0)
+		log_debug("the rank key was not stored: %s", strerror(-err));
+	else
+		proposed = (struct rank_key){0};
+}
+
+int
+srv_join_key_ensure(struct srv_server *s, const Mgmt__JoinReq *req)
+{
+	struct rank_key key;
+	int             r;
+
+	if (storing || s->db == NULL || srv_join_key_get(s, req, &key) == 0)
+		return 0;
+	r = proposed.s[0] != '\0' ? 0 : choose_key(s, &proposed);
+	if (r == 0)
+		r = sys_db_set_attrs(s->db, &(struct sys_attr){ATTR_RANK_KEY, proposed.s}, 1,
+				     stored, NULL);
+	storing = r == 0;
+	return r;
+}
