@@ -7,7 +7,7 @@ teardown() {
 }
 
 logged() { [ "$(grep -c -- "$1" "$H/log/server.out")" -ge "${2:-1}" ]; }
-create_pool() { dmg_json pool create --scm-size 64M "$@" tank | jq -er .response.uuid; }
+create_pool() { dmg_json pool create --scm-size 64M tank | jq -er .response.uuid; }
 
 @test "a format after an erase removes the old pools" {
 	new_system
