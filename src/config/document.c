@@ -284,6 +284,13 @@ is_bare_template(yaml_document_t *doc, const yaml_node_t *node)
 		   YAML_MAPPING_NODE;
 }
 
+/* Paths and environment variables work with any character, so existing systems may rely on them. */
+static bool
+is_free_text(const char *text)
+{
+	return text[0] == '/' || (text[0] >= 'A' && text[0] <= 'Z' && strchr(text, '=') != NULL);
+}
+
 /* Reports every key and value that an editor or a template engine has spoilt. */
 static int
 check_nodes(yaml_document_t *doc, struct cfg_problems *problems)
@@ -296,8 +303,12 @@ check_nodes(yaml_document_t *doc, struct cfg_problems *problems)
 
 		if (is_bare_template(doc, n))
 			r = report(problems, at->line, at->column, CFG_TEMPLATE_TEXT);
-		else if (n->type == YAML_SCALAR_NODE && cfg_diagnose_scalar(n, &f))
+		else if (n->type != YAML_SCALAR_NODE || !cfg_diagnose_scalar(n, &f))
+			continue;
+		else if (!is_free_text((const char *)n->data.scalar.value))
 			r = report(problems, at->line, at->column, f.description);
+		else if (notice(problems, *at, f.description) < 0)
+			r = -ENOMEM;
 	}
 	return r;
 }
