@@ -23,6 +23,7 @@ room_sources = files(
   'reserve.c',
   'safe_path.c',
   'self_heal.c',
+  'service_notify.c',
   'size.c',
   'str.c',
   'sysprop.c',

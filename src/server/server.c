@@ -12,6 +12,7 @@
 
 #include "common/fs.h"
 #include "common/log.h"
+#include "common/service_notify.h"
 #include "common/str.h"
 #include "rpc/listener.h"
 #include "server/pool_private.h"
@@ -58,6 +59,8 @@ srv_shutdown(struct srv_server *s, int err, const struct fault *f)
 		return;
 	if (s->again)
 		s->listen_fd = rpc_listener_dup(s->rpc);
+	else
+		service_notify("STOPPING=1");
 	s->stopping = true;
 	s->result   = err;
 	if (err < 0 && f != NULL && s->result_fault != NULL)
@@ -354,6 +357,7 @@ srv_run(const struct srv_opts *opts, bool *ret_again, struct fault *f)
 		srv_syslog_tell_missing(-s.syslog_fd);
 	log_info("DAOS Control Server v" DAOS_VERSION " (pid %d) listening on %s", (int)getpid(),
 		 s.net.control_addr);
+	service_notify("READY=1");
 	if (loop_work_submit(s.loop, save_active, active_saved, &s) < 0)
 		log_debug("active configuration not saved");
 	srv_start_engines(&s);

@@ -1,0 +1,57 @@
+/*
+ * The notification is one datagram, and systemd documents it as a stable interface. Linking
+ * libsystemd for it would load its compression and cryptography libraries into every server.
+ * NOTIFY_SOCKET stays set, because the server executes itself again after a system erase.
+ */
+#include "common/service_notify.h"
+
+#include <errno.h>
+#include <stddef.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <sys/un.h>
+
+#include "common/fs.h"
+#include "common/log.h"
+
+/* The manager's queue can be full while the host boots. */
+#define SEND_TIMEOUT_S 5
+
+static int
+send_datagram(const char *path, const char *text)
+{
+	const struct timeval  timeout = {.tv_sec = SEND_TIMEOUT_S};
+	struct sockaddr_un    address = {.sun_family = AF_UNIX};
+	size_t                length  = strlen(path);
+	_cleanup_(closep) int fd      = -EBADF;
+
+	if (path[0] != '/' && path[0] != '@')
+		return -EAFNOSUPPORT;
+	if (length >= sizeof(address.sun_path))
+		return -ENAMETOOLONG;
+	memcpy(address.sun_path, path, length + 1);
+	if (path[0] == '@')
+		address.sun_path[0] = '\0'; /* abstract namespace */
+	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout)) < 0)
+		return -errno;
+	if (sendto(fd, text, strlen(text), MSG_NOSIGNAL, (struct sockaddr *)&address,
+		   (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length)) < 0)
+		return -errno;
+	return 0;
+}
+
+void
+service_notify(const char *state)
+{
+	const char *path = getenv("NOTIFY_SOCKET");
+	int         r;
+
+	if (path == NULL || path[0] == '\0')
+		return;
+	r = send_datagram(path, state);
+	if (r < 0)
+		log_error("cannot notify the service manager at %s: %s", path, strerror(-r));
+}

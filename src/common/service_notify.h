@@ -1,0 +1,8 @@
+/* State notifications for the service manager, in the protocol of sd_notify(3). */
+#pragma once
+
+/*
+ * Sends state, such as "READY=1", to the socket that NOTIFY_SOCKET names. Does nothing if the
+ * variable is not set. A failure is logged: the service runs on without the notification.
+ */
+void service_notify(const char *state);
