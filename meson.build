@@ -103,4 +103,7 @@ endforeach
 subdir('include/daos_control')
 subdir('include/daos_embedded')
 subdir('src/cmd')
-subdir('tests')
+subdir('packaging')
+if get_option('tests')
+  subdir('tests')
+endif

@@ -1,0 +1,1 @@
+# Installed files other than programs, libraries and headers.
