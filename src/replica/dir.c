@@ -16,6 +16,7 @@
 
 #include "common/fs.h"
 #include "common/log.h"
+#include "common/reserve.h"
 #include "common/str.h"
 
 #include "replica/replica_private.h"
@@ -128,7 +129,7 @@ check_room(const char *dir, struct fault *f)
 	if ((vfs.f_flag & ST_RDONLY) != 0)
 		return dir_fault(f, -EROFS, dir, "cannot write there");
 	room = (uint64_t)vfs.f_bavail * vfs.f_frsize;
-	if (room >= ROOM_NEEDED)
+	if (room >= ROOM_NEEDED || reserve_can_allocate(dir, ROOM_NEEDED))
 		return 0;
 	(void)fault_plain(f, -ENOSPC,
 			  "system database directory %s: %" PRIu64
