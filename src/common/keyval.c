@@ -67,8 +67,8 @@ check_key(const char *key, struct fault *f)
 	if (key[0] == '\0')
 		return fault_plain(f, -EINVAL, "key must not be empty");
 	if (strlen(key) > KEYVAL_KEY_MAX)
-		return fault_plain(f, -EINVAL, "\"%s\": key too long (%zu > %d)", key, strlen(key),
-				   KEYVAL_KEY_MAX);
+		return fault_plain(f, -EINVAL, "\"%.600s\": key too long (%zu > %d)", key,
+				   strlen(key), KEYVAL_KEY_MAX);
 	return 0;
 }
 

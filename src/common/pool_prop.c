@@ -160,7 +160,7 @@ refuse(const struct pool_prop *p, const char *text, struct fault *f)
 	if (r->step > 0)
 		strbuf_addf(&valid, ", a multiple of %" PRIu32, r->step);
 	if (p->kind == POOL_PROP_CHOICE)
-		return fault_plain(f, -EINVAL, "invalid value \"%s\" for %s (valid: %s)", text,
+		return fault_plain(f, -EINVAL, "invalid value \"%.200s\" for %s (valid: %s)", text,
 				   p->name, strbuf_str(&valid));
 	return fault_plain(f, -EINVAL, "invalid %s%s %s%s%s (valid: %s)", called,
 			   r->called != NULL ? "" : " value", quote, text, quote,

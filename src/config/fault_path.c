@@ -19,6 +19,7 @@
 #include "config/config_private.h"
 
 #define MAX_OUTPUT 4096
+#define MAX_BYTES  512 /* a join with a longer one is refused */
 #define MAX_LEVELS 2
 
 extern char **environ;
@@ -42,6 +43,10 @@ cfg_fault_path_parse(const char *text, struct fault_domain **ret, struct fault *
 		r = fault_set(f, FAULT_SERVER_CONFIG_FAULT_DOMAIN_TOO_MANY_LAYERS,
 			      "fault domain \"%.100s\" has %zu levels, at most %d are possible",
 			      text, fault_domain_n_levels(d), MAX_LEVELS);
+	else if (strlen(text) > MAX_BYTES)
+		r = fault_set(f, FAULT_SERVER_CONFIG_FAULT_DOMAIN_INVALID,
+			      "fault domain \"%.40s...\" is too long: at most %d bytes", text,
+			      MAX_BYTES);
 	if (r < 0)
 		(void)fault_domain_free(d);
 	else

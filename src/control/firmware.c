@@ -157,10 +157,14 @@ daosctl_firmware(struct daosctl *c, const struct daosctl_firmware_req *req,
 
 	if (r != 0)
 		return ctl_error_set(e, r, "out of memory");
-	for (char *word; (word = strsep(&save, ",")) != NULL && n < DEVICES_MAX;)
-		if (*word != '\0')
-			devices[n++] = word;
-	r = ask(c, req, devices, n, fold, e);
+	for (char *word; (word = strsep(&save, ",")) != NULL;) {
+		if (*word != '\0' && n < DEVICES_MAX)
+			devices[n] = word;
+		n += *word != '\0';
+	}
+	r = n > DEVICES_MAX
+		? ctl_error_set(e, -E2BIG, "at most %d devices may be named", DEVICES_MAX)
+		: ask(c, req, devices, n, fold, e);
 	if (r == 0) {
 		*ret = (struct daosctl_firmware_resp){
 		    .scm = req->scm, .nvme = req->nvme, .update = req->path != NULL};

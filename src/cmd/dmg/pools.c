@@ -3,6 +3,7 @@
  * self-heal.
  */
 #include "pool.h"
+#include "common/log.h"
 
 /* Ends a command whose request failed. */
 static int
@@ -234,7 +235,7 @@ dmg_system_cleanup(struct cli_call *call, void *args, struct cli_error *e)
 	r = cleanup_error(e, &resp);
 	cli_print_envelope(call, write_cleanup, &resp, e);
 	if (r != 0)
-		cli_print_error(e->text);
+		log_error("%s", e->text);
 	if (!call->json &&
 	    (r == 0 || a->verbose)) /* what was revoked is told even if the rest failed */
 		r = MIN(print_cleanup(call, a->verbose, &resp, e), r);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "cli/table.h"
+#include "common/escape.h"
 #include "common/hostlist.h"
 #include "common/ranks.h"
 #include "common/self_heal.h"
@@ -163,7 +164,7 @@ print_absent(const char *what, const char *text, size_t n)
 		return;
 	strbuf_add(&line, "Unknown ");
 	dmg_add_count(&line, n, what);
-	strbuf_addf(&line, ": %s\n", text);
+	escape_addf(&line, ": %s\n", text);
 	cli_print_error(strbuf_str(&line));
 }
 
@@ -301,7 +302,7 @@ add_self_heal(const char *policy, struct strbuf *out)
 	_cleanup_(freep) char *off = self_heal_off(SELF_HEAL_SYSTEM, policy, ", ", &n);
 
 	if (n > 0)
-		strbuf_addf(out, "System property self_heal flag%s disabled: %s\n",
+		escape_addf(out, "System property self_heal flag%s disabled: %s\n",
 			    n == 1 ? "" : "s", off != NULL ? off : "");
 }
 
@@ -383,7 +384,7 @@ add_joined(struct strbuf *out, const char *label, const char *const *v, size_t n
 {
 	strbuf_add(out, label);
 	for (size_t i = 0; i < n; i++)
-		strbuf_addf(out, "%s%s", i == 0 ? "" : ", ", v[i]);
+		escape_addf(out, "%s%s", i == 0 ? "" : ", ", v[i]);
 	strbuf_add_char(out, '\n');
 }
 
@@ -405,7 +406,7 @@ dmg_system_leader_query(struct cli_call *call, void *args, struct cli_error *e)
 	if (a->down) {
 		add_joined(&out, "Unresponsive Replicas: ", resp.down, resp.n_down);
 	} else {
-		strbuf_addf(&out, "Current Leader: %s\n", resp.leader);
+		escape_addf(&out, "Current Leader: %s\n", resp.leader);
 		add_joined(&out, "   Replica Set: ", resp.replicas, resp.n_replicas);
 		add_joined(&out, "  Unresponsive Replicas: ", resp.down, resp.n_down);
 	}

@@ -9,6 +9,9 @@
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include "common/escape.h"
+#include "common/log.h"
+
 #define QUIET_MS  2000 /* shorter commands show nothing */
 #define NOTICE_MS 3000 /* before the first notice, and between two */
 
@@ -33,16 +36,14 @@ static void
 show_line(struct line *l, uint64_t elapsed_ms, const char *trouble)
 {
 	struct winsize size = {0};
-	char           text[512];
+	size_t         width = 511;
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
 
-	(void)snprintf(text, sizeof(text), "%s: %u s%s%s", l->what, (unsigned)(elapsed_ms / 1000),
-		       trouble != NULL ? ", " : "", trouble != NULL ? trouble : "");
-	if (ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 1 &&
-	    size.ws_col < sizeof(text))
-		text[size.ws_col - 1] = '\0';
-	for (char *c = text; *c != '\0'; c++) /* what servers say is only text here */
-		*c = (unsigned char)*c < ' ' || *c == 0x7f ? ' ' : *c;
-	(void)fprintf(stderr, "\r\033[K%s", text);
+	escape_addf(&text, "%s: %u s%s%s", l->what, (unsigned)(elapsed_ms / 1000),
+		    trouble != NULL ? ", " : "", trouble != NULL ? trouble : "");
+	if (ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 1)
+		width = size.ws_col - 1U;
+	(void)fprintf(stderr, "\r\033[K%.*s", (int)width, strbuf_str(&text));
 	(void)fflush(stderr);
 	l->shown = true;
 }
@@ -58,7 +59,7 @@ print_notice(struct line *l, const char *prefix, const char *text)
 		return false;
 	memcpy(l->notice, notice, sizeof(notice));
 	erase_line(l);
-	cli_print_notice(notice);
+	log_notice("%s", notice);
 	return true;
 }
 

@@ -103,6 +103,17 @@ test_changes_are_all_or_nothing(void **state)
 }
 
 static void
+test_control_characters(void **state)
+{
+	_cleanup_(freep) char *log = NULL;
+
+	open_log("INFO", NULL, 0);
+	eng_log_write(ENG_SUB_mgmt, ENG_LOG_INFO, "x.c", 1, "f", "key %s", "a\nb\033");
+	assert_int_equal(fs_read_file(path, MIB, &log, NULL), 0);
+	assert_non_null(strstr(log, "key a\\nb\\x1b\n"));
+}
+
+static void
 test_line(void **state)
 {
 	_cleanup_(freep) char *log = NULL;
@@ -160,6 +171,7 @@ main(void)
 	    cmocka_unit_test_setup_teardown(test_masks, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(test_changes_are_all_or_nothing, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(test_line, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(test_control_characters, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(test_rotation, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(test_unusable_file, set_up, tear_down),
 	};

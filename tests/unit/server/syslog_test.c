@@ -40,12 +40,12 @@ messages(void **state)
 	fd = srv_syslog_open(at.sun_path);
 	assert_true(fd >= 0);
 
-	assert_int_equal(srv_syslog_send(fd, SRV_SEV_ERROR, "id: [engine_died] 100%s"), 0);
+	assert_int_equal(srv_syslog_send(fd, SRV_SEV_ERROR, "id: [engine_died] 100%s\n\033"), 0);
 	assert_true(recv(daemon, got, sizeof(got) - 1, 0) > 0);
 	assert_true(strncmp(got, "<27>", 4) == 0);
 	(void)snprintf(pid, sizeof(pid), " daos_server[%d]: ", (int)getpid());
 	assert_non_null(strstr(got, pid));
-	assert_string_equal(strstr(got, "id: "), "id: [engine_died] 100%s");
+	assert_string_equal(strstr(got, "id: "), "id: [engine_died] 100%s\\n\\x1b");
 
 	/* One that does not read is not waited for. */
 	do {
