@@ -84,7 +84,7 @@ test_cause_and_line(void **state)
 	    {"name: a\nprovider:\u00a0b\nport: 5\n", 2, "no-break space"},
 	    {"provider:\u00a0b\nport: 5\n", 1, "no-break space"},
 	    {"transport_config:\n\u00a0\u00a0key: a\n", 2, "no-break space"},
-	    {"port: 5\nsocket_dir: /run\u200b\n", 2, "zero-width"},
+	    {"port: 5\nname: a\u200b\n", 2, "zero-width"},
 	    {"port: 5\nname: \u201ca\u201d\n", 2, "typographic quote"},
 	    {"engines:\n\u2013 targets: 1\n  log_file: a\n", 2, "typographic dash"},
 	    {"port: 5\n\ufeffname: a\n", 2, "byte order mark"},
