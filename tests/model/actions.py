@@ -1,7 +1,7 @@
 """The administrator's actions. Each draws from the seeded generator only, so that a seed repeats its steps."""
 import shutil
 
-from cluster import NotYet, Violation
+from cluster import Violation
 from model import LOST, Registers, must, ready
 
 # How long a command that may be unable to finish is given. Both outcomes are allowed.
@@ -263,15 +263,14 @@ class Administrator:
         def snapshots():
             return {path for path in host.database.glob("snapshot-*") if not path.suffix}
 
-        def saved():
-            if not snapshots() - before:
-                for _ in range(130):
-                    self.dmg("system", "set-attr", f"filler:{self.model.fresh_value()}")
-                raise NotYet("no new snapshot")
-            shutil.copy((snapshots() - before).pop(), self.cluster.dir / "backup")
-
         before = snapshots()
-        self.cluster.eventually(saved)
+        for _ in range(3000):  # a replica takes a snapshot every 1,024 log entries
+            if snapshots() - before:
+                break
+            self.dmg("system", "set-attr", f"filler:{self.model.fresh_value()}")
+        else:
+            raise Violation(f"{host} takes no snapshot")
+        shutil.copy((snapshots() - before).pop(), self.cluster.dir / "backup")
         self.model.backup = Registers(self.model.attributes)
 
     def restart_from(self, *ms_args):
