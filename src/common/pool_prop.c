@@ -162,7 +162,7 @@ refuse(const struct pool_prop *p, const char *text, struct fault *f)
 	if (p->kind == POOL_PROP_CHOICE)
 		return fault_plain(f, -EINVAL, "invalid value \"%.200s\" for %s (valid: %s)", text,
 				   p->name, strbuf_str(&valid));
-	return fault_plain(f, -EINVAL, "invalid %s%s %s%s%s (valid: %s)", called,
+	return fault_plain(f, -EINVAL, "invalid %s%s %s%.200s%s (valid: %s)", called,
 			   r->called != NULL ? "" : " value", quote, text, quote,
 			   strbuf_str(&valid));
 }

@@ -12,6 +12,7 @@
 #include "common/names.h"
 #include "common/version.h"
 #include "config/config_private.h"
+#include "config/fault_path.h"
 
 #define FILE_NAME "daos_server.yml"
 
@@ -332,6 +333,18 @@ drop_consequences(struct cfg_problems *problems, size_t n_decoded)
 	}
 }
 
+/* A start parses fault_path only after validation. */
+static int
+check_fault_path(const struct cfg_server *cfg, struct cfg_problems *problems)
+{
+	struct fault_domain *domain = NULL;
+	struct fault         f      = FAULT_INIT;
+	int r = str_empty(cfg->fault_path) ? 0 : cfg_server_fault_domain(cfg, "", &domain, &f);
+
+	(void)fault_domain_free(domain);
+	return f.set ? cfg_problems_add_at(problems, cfg->source, "fault_path", CFG_ERROR, &f) : r;
+}
+
 int
 cfg_server_check(const char *path, struct cfg_server **ret, struct cfg_problems *problems)
 {
@@ -344,6 +357,8 @@ cfg_server_check(const char *path, struct cfg_server **ret, struct cfg_problems 
 		r = cfg_server_validate(cfg, problems);
 	if (r == -EINVAL && cfg != NULL)
 		r = 0; /* counted below, after consequences are dropped */
+	if (r == 0)
+		r = check_fault_path(cfg, problems);
 	if (r == 0 && decoded > 0)
 		drop_consequences(problems, decoded);
 	return finish(r, before, problems, cfg, ret);

@@ -75,7 +75,7 @@ refused() {
 	refused "at most 1024 are" call PoolEvict "{\"id\":\"$(letters 1025)\"}"
 	refused "at most 1024 devices" dmg firmware query -t scm --devices "$(seq -s, 1025)"
 	sed "1i fault_path: /$(letters 512)" "$H/conf/server.yml" >"$H/other.yml"
-	refused "at most 512 bytes" timeout 20 "$BIN/daos_server" start -o "$H/other.yml"
+	refused "at most 512 bytes" "$BIN/daos_server" config check -o "$H/other.yml"
 	refused "key too long" dmg system set-attr "$(letters 5000):1"
 	refused "at most 64 are" call PoolEvict "{\"id\":\"tank\",\"svc_ranks\":[$(seq -s, 65)]}"
 }
