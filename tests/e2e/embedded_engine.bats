@@ -63,7 +63,7 @@ fill_disk() { cat /dev/zero >>"$H/scm0/filler" 2>/dev/null || true; }
 	kv cont create tank box
 	kv put -v x tank box key
 	fill_disk
-	for _ in {1..20}; do
+	for _ in {1..40}; do # enough to make the pool service extend its log
 		[ "$(kv get tank box key)" = x ]
 	done
 	wait_until 20 logged "file system $H/scm0 is full"
