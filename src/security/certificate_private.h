@@ -61,6 +61,12 @@ void sec_chain_verify_peers(SSL_CTX *ctx);
 int sec_chain_check_own(const struct sec_files *files, const char *ca_path, enum sec_role role,
 			int level, struct fault *f);
 
+/* ---- inspect.c ---- */
+
+/* Reports a notice for each certificate of a server that expires soon. */
+void sec_warn_of_expiry(const struct cfg_transport *t, const struct sec_files *files,
+			struct sec_report *report);
+
 /* ---- policy.c ---- */
 
 /* Narrows the versions and ciphers that the OpenSSL configuration gave a new context. */

@@ -138,6 +138,8 @@ load(struct sec_tls *tls, struct sec_report *report)
 	if (sec_files_load(t, tls->role, SSL_CTX_get_security_level(tls->client), &tls->files,
 			   report) < 0)
 		return;
+	if (server)
+		sec_warn_of_expiry(t, &tls->files, report);
 	r = set_common(tls->client, &tls->files);
 	if (r == 0 && server)
 		r = set_common(tls->server, &tls->files);

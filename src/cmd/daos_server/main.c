@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cert.h"
 #include "common/log.h"
 #include "common/open_files.h"
 #include "common/str.h"
@@ -48,6 +49,28 @@ static const struct cli_command commands[] = {
      .options   = ds_start_options,
      .args_size = sizeof(struct ds_start_args),
      .run       = ds_start},
+    {.path = "cert", .help = "work with certificates", .addition = true},
+    {.path      = "cert create",
+     .help      = "create a CA and the certificates of server, admin and agent",
+     .options   = ds_cert_create_options,
+     .args_size = sizeof(struct ds_cert_args),
+     .run       = ds_cert_create,
+     .words     = ds_cert_dir_words,
+     .data      = &with_json},
+    {.path      = "cert renew",
+     .help      = "extend the certificates of a CA, keeping their keys",
+     .options   = ds_cert_renew_options,
+     .args_size = sizeof(struct ds_cert_args),
+     .run       = ds_cert_renew,
+     .words     = ds_cert_dir_words,
+     .data      = &with_json},
+    {.path      = "cert show",
+     .help      = "show certificates and when they expire",
+     .options   = ds_config_options,
+     .args_size = sizeof(struct ds_cert_args),
+     .run       = ds_cert_show,
+     .words     = ds_cert_show_words,
+     .data      = &with_json},
     {.path = "config", .aliases = "cfg", .help = "work with configuration files"},
     {.path      = "config check",
      .help      = "report every problem of a configuration file",

@@ -1,4 +1,5 @@
 program = executable('daos_server',
+  'cert.c',
   'config.c',
   'generate.c',
   'hardware.c',

@@ -1,0 +1,297 @@
+/*
+ * `daos_server cert create|renew|show`: options and output. All three print the same listing, read
+ * from the files, also after a failure. The security module does the work.
+ */
+#include "cert.h"
+
+#include <dirent.h>
+#include <string.h>
+
+#include "cli/json.h"
+#include "cli/table.h"
+#include "common/fs.h"
+#include "common/vec.h"
+#include "security/authority.h"
+#include "security/inspect.h"
+
+static int
+parse_days(const char *value, void *target, struct strbuf *why)
+{
+	uint32_t *days = target;
+
+	if (str_to_u32(value, 10, days) == 0 && *days >= 1 && *days <= SEC_AUTHORITY_MAX_DAYS)
+		return 0;
+	strbuf_addf(why, "expected a number from 1 to %d", SEC_AUTHORITY_MAX_DAYS);
+	return -EINVAL;
+}
+
+#define OPTION_DAYS                                                                                \
+	{.long_name  = "days",                                                                     \
+	 .type       = CLI_CUSTOM,                                                                 \
+	 .offset     = offsetof(struct ds_cert_args, days),                                        \
+	 .help       = "days of validity from now (default: 1095)",                                \
+	 .kind       = "number",                                                                   \
+	 .value_name = "N",                                                                        \
+	 .parse      = parse_days}
+
+const struct cli_option ds_cert_create_options[] = {
+    {.long_name  = "key",
+     .type       = CLI_STRING,
+     .offset     = offsetof(struct ds_cert_args, key_type),
+     .help       = "rsa:BITS or ec:CURVE (default: " SEC_AUTHORITY_DEFAULT_KEY ")",
+     .value_name = "TYPE"},
+    OPTION_DAYS,
+    CLI_OPTIONS_END,
+};
+const struct cli_option ds_cert_renew_options[] = {OPTION_DAYS, CLI_OPTIONS_END};
+
+const struct cli_word ds_cert_dir_words[] = {
+    {.name     = "DIR",
+     .offset   = offsetof(struct ds_cert_args, path),
+     .required = true,
+     .help     = "directory of the CA"},
+    {0},
+};
+const struct cli_word ds_cert_show_words[] = {
+    {.name   = "PATH",
+     .offset = offsetof(struct ds_cert_args, path),
+     .help   = "file or directory (default: the files in transport_config)"},
+    {0},
+};
+
+struct row {
+	char                *path;
+	const char          *action;
+	struct sec_cert_info info;
+};
+
+struct listing {
+	VEC(struct row) rows;
+	const char       *action; /* of the file being added; NULL for `cert show` */
+	struct cli_error *error;
+	int               status;
+};
+
+static void
+listing_fini(struct listing *l)
+{
+	for (size_t i = 0; i < l->rows.n; i++)
+		free(l->rows.v[i].path);
+	vec_fini(&l->rows);
+}
+
+/* The first failure becomes the error of the command. Later ones are printed at once. */
+static void
+fail(struct listing *l, int err, const struct fault *f)
+{
+	if (l->status == 0)
+		l->status = ds_error_from_fault(l->error, err, f);
+	else
+		cli_print_error(f->description);
+}
+
+static void
+fail_path(struct listing *l, int err, const char *path)
+{
+	struct fault f = FAULT_INIT;
+
+	fail(l, fault_plain(&f, err, "cannot list %s: %s", path, strerror(-err)), &f);
+}
+
+static void
+add_row(const char *path, const struct sec_cert_info *info, void *arg)
+{
+	struct listing *l   = arg;
+	struct row      row = {strdup(path), l->action, *info};
+	struct fault    f   = FAULT_INIT;
+	char            text[sizeof(f.description)];
+
+	if (row.path == NULL || vec_push(&l->rows, row) < 0) {
+		free(row.path);
+		fail_path(l, -ENOMEM, path);
+	}
+	if (info->validity == SEC_VALIDITY_VALID)
+		return;
+	sec_inspect_warning(path, info, text, sizeof(text));
+	/* An expired neighbour in a bundle does not make a creation or renewal fail. */
+	if (info->validity == SEC_VALIDITY_EXPIRING || l->action != NULL)
+		cli_print_notice(text);
+	else
+		fail(l, fault_plain(&f, -EKEYEXPIRED, "%s", text), &f);
+}
+
+static void
+add_file(const char *path, const char *action, void *arg)
+{
+	struct listing *l = arg;
+	struct fault    f = FAULT_INIT;
+	int             r;
+
+	l->action = action;
+	r         = sec_inspect_file(path, add_row, l, &f);
+	if (r < 0)
+		fail(l, r, &f);
+}
+
+static int
+is_certificate(const struct dirent *entry)
+{
+	return str_ends(entry->d_name, ".crt");
+}
+
+/* Adds the .crt files of `base` followed by `subdir`. A subdirectory may be missing. */
+static void
+add_dir(struct listing *l, const char *base, const char *subdir)
+{
+	_cleanup_(freep) char           *dir     = str_format("%s%s", base, subdir);
+	_cleanup_(freep) struct dirent **entries = NULL;
+	int n = dir != NULL ? scandir(dir, &entries, is_certificate, alphasort) : -1;
+
+	if (n < 0 && (errno != ENOENT || str_empty(subdir)))
+		fail_path(l, -errno, dir != NULL ? dir : base);
+	for (int i = 0; i < n; i++) {
+		_cleanup_(freep) char *path = str_format("%s/%s", dir, entries[i]->d_name);
+
+		if (path != NULL)
+			add_file(path, NULL, l);
+		else
+			fail_path(l, -ENOMEM, dir);
+		free(entries[i]);
+	}
+}
+
+static void
+add_configured(struct listing *l, const struct ds_config_args *args)
+{
+	struct cfg_server          *cfg = NULL;
+	const struct cfg_transport *t;
+
+	l->status = ds_load_config(args, &cfg, l->error);
+	if (l->status < 0)
+		return;
+	t = &cfg->transport_config;
+	if (t->allow_insecure || str_empty(t->ca_cert) || str_empty(t->cert)) {
+		l->status =
+		    cli_error_set(l->error, -ENOENT,
+				  "%s uses no certificates; name a file or directory", cfg->path);
+	} else {
+		add_file(t->ca_cert, NULL, l);
+		add_file(t->cert, NULL, l);
+		if (!str_empty(t->client_cert_dir))
+			add_dir(l, t->client_cert_dir, "");
+	}
+	cfg_server_free(cfg);
+}
+
+static void
+write_json(struct cli_json *j, const void *data)
+{
+	const struct listing *l = data;
+
+	cli_json_object(j);
+	cli_json_key(j, "certificates");
+	cli_json_array(j);
+	for (size_t i = 0; i < l->rows.n; i++) {
+		const struct row *row = &l->rows.v[i];
+
+		cli_json_object(j);
+		cli_json_set_string(j, "path", row->path);
+		cli_json_set_string(j, "subject", row->info.subject);
+		cli_json_set_string(j, "issuer", row->info.issuer);
+		cli_json_set_bool(j, "is_ca", row->info.is_ca);
+		cli_json_set_string(j, "key_type", row->info.key_type);
+		cli_json_set_string(j, "sha256", row->info.sha256);
+		cli_json_set_string(j, "not_before", row->info.not_before);
+		cli_json_set_string(j, "not_after", row->info.not_after);
+		cli_json_set_i64(j, "days_left", row->info.days_left);
+		cli_json_set_string(j, "state", sec_validity_name(row->info.validity));
+		if (row->action != NULL)
+			cli_json_set_string(j, "action", row->action);
+		cli_json_object_end(j);
+	}
+	cli_json_array_end(j);
+	cli_json_object_end(j);
+}
+
+static int
+print_listing(struct cli_call *call, const struct listing *l)
+{
+	const char *titles[]                           = {"File", "Subject", "Key", "Valid Until",
+                                l->action != NULL ? "Action" : "State"};
+	_cleanup_(cli_table_freep) struct cli_table *t = cli_table_new(titles, ARRAY_SIZE(titles));
+	_cleanup_(strbuf_fini) struct strbuf         out = STRBUF_INIT;
+
+	if (l->rows.n == 0)
+		return l->status;
+	for (size_t i = 0; t != NULL && i < l->rows.n; i++) {
+		const struct row *row = &l->rows.v[i];
+
+		cli_table_row(t);
+		cli_table_cell(t, 0, "%s", row->path);
+		cli_table_cell(t, 1, "%s", row->info.subject);
+		cli_table_cell(t, 2, "%s", row->info.key_type);
+		cli_table_cell(t, 3, "%s", row->info.not_after);
+		cli_table_cell(t, 4, "%s",
+			       row->action != NULL ? row->action
+						   : sec_validity_name(row->info.validity));
+	}
+	if (t == NULL || cli_table_print(t, 0, &out) < 0)
+		return cli_error_set(l->error, -ENOMEM, "out of memory");
+	cli_print(call, strbuf_str(&out));
+	cli_print_envelope(call, write_json, l, l->status < 0 ? l->error : NULL);
+	return l->status;
+}
+
+typedef int (*change_fn)(const struct sec_authority_opts *opts, struct fault *f);
+
+static int
+run_change(change_fn change, struct cli_call *call, const struct ds_cert_args *a,
+	   struct cli_error *e)
+{
+	_cleanup_(listing_fini) struct listing l = {.error = e};
+
+	struct sec_authority_opts opts = {
+	    .dir      = a->path,
+	    .key_type = a->key_type != NULL ? a->key_type : SEC_AUTHORITY_DEFAULT_KEY,
+	    .days     = a->days != 0 ? a->days : SEC_AUTHORITY_DEFAULT_DAYS,
+	    .cb       = add_file,
+	    .arg      = &l,
+	};
+	struct fault f = FAULT_INIT;
+	int          r = change(&opts, &f);
+
+	if (r < 0)
+		fail(&l, r, &f);
+	return print_listing(call, &l);
+}
+
+int
+ds_cert_create(struct cli_call *call, void *args, struct cli_error *e)
+{
+	return run_change(sec_authority_create, call, args, e);
+}
+
+int
+ds_cert_renew(struct cli_call *call, void *args, struct cli_error *e)
+{
+	return run_change(sec_authority_renew, call, args, e);
+}
+
+int
+ds_cert_show(struct cli_call *call, void *args, struct cli_error *e)
+{
+	static const char *const   subdirs[]     = {"", "/clients", "/certs", "/certs/clients"};
+	const struct ds_cert_args *a             = args;
+	_cleanup_(listing_fini) struct listing l = {.error = e};
+
+	if (a->path == NULL)
+		add_configured(&l, &a->config);
+	else if (!fs_is_dir(a->path))
+		add_file(a->path, NULL, &l);
+	else
+		for (size_t i = 0; i < ARRAY_SIZE(subdirs); i++)
+			add_dir(&l, a->path, subdirs[i]);
+	if (a->path != NULL && l.status == 0 && l.rows.n == 0)
+		return cli_error_set(e, -ENOENT, "%s has no .crt file", a->path);
+	return print_listing(call, &l);
+}

@@ -1,0 +1,18 @@
+/* `daos_server cert create|renew|show`. */
+#pragma once
+
+#include "daos_server.h"
+
+struct ds_cert_args {
+	struct ds_config_args config;
+	const char           *path;
+	const char           *key_type;
+	uint32_t              days; /* 0: the default */
+};
+
+extern const struct cli_option ds_cert_create_options[], ds_cert_renew_options[];
+extern const struct cli_word   ds_cert_dir_words[], ds_cert_show_words[];
+
+int ds_cert_create(struct cli_call *call, void *args, struct cli_error *e);
+int ds_cert_renew(struct cli_call *call, void *args, struct cli_error *e);
+int ds_cert_show(struct cli_call *call, void *args, struct cli_error *e);

@@ -1,0 +1,359 @@
+/*
+ * The directory of a private CA. Both operations load it, change it in memory and then store the
+ * changes: the CA first, and each key before its certificate. Every prefix of those writes leaves
+ * a directory that a second run completes.
+ */
+#include "security/authority.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+
+#include <openssl/err.h>
+#include <openssl/x509v3.h>
+
+#include "authority_private.h"
+#include "common/fs.h"
+#include "common/str.h"
+
+enum { CA, SERVER, ADMIN, AGENT, N_ENTRIES };
+
+static const struct {
+	const char *file;
+	const char *common_name;
+	const char *extended_usage;
+} profiles[N_ENTRIES] = {
+    [CA]     = {"daosCA", "DAOS CA", NULL},
+    [SERVER] = {"server", "server", "serverAuth,clientAuth"},
+    [ADMIN]  = {"admin", "admin", "clientAuth"},
+    [AGENT]  = {"agent", "agent", "clientAuth"},
+};
+
+struct entry {
+	char *cert_path;
+	char *key_path;
+	STACK_OF(X509) * certs; /* the whole file; NULL when it is missing */
+	X509     *cert;         /* the one of `certs` that the entry stands for */
+	EVP_PKEY *key;          /* loaded only when needed */
+	bool      cert_file_has_key;
+	bool      key_is_new;
+	bool      cert_is_new;
+};
+
+struct authority {
+	const struct sec_authority_opts *opts;
+	int                              lock_fd;
+	char                            *cert_dir;
+	ASN1_TIME                       *end;
+	struct entry                     entries[N_ENTRIES];
+};
+
+static void
+authority_fini(struct authority *a)
+{
+	for (struct entry *e = a->entries; e < a->entries + N_ENTRIES; e++) {
+		free(e->cert_path);
+		free(e->key_path);
+		sk_X509_pop_free(e->certs, X509_free);
+		EVP_PKEY_free(e->key);
+	}
+	free(a->cert_dir);
+	ASN1_TIME_free(a->end);
+	closep(&a->lock_fd);
+	ERR_clear_error();
+}
+
+static int
+no_memory(struct fault *f)
+{
+	return fault_plain(f, -ENOMEM, "out of memory");
+}
+
+/* A new directory gets its mode whatever the umask. An existing one is left as it is. */
+static int
+make_dir(const char *parent, const char *name, mode_t mode, struct fault *f)
+{
+	_cleanup_(freep) char *path  = str_format("%s/%s", parent, name);
+	_cleanup_(freep) char *above = str_format("%s/%s/..", parent, name);
+	int                    r;
+
+	if (path == NULL || above == NULL)
+		return no_memory(f);
+	if (fs_is_dir(path))
+		return 0;
+	r = fs_mkdir_all(path, mode);
+	if (r == 0)
+		r = chmod(path, mode) < 0 ? -errno : fs_fsync_dir(above);
+	return r < 0 ? fault_plain(f, r, "cannot create %s: %s", path, strerror(-r)) : 0;
+}
+
+static bool
+contains(const struct authority *a, const char *name)
+{
+	return faccessat(a->lock_fd, name, F_OK, 0) == 0;
+}
+
+static int
+load_entry(struct authority *a, int i, struct fault *f)
+{
+	struct entry *e = &a->entries[i];
+	int           r;
+
+	e->cert_path = str_format("%s/%s.crt", a->cert_dir, profiles[i].file);
+	e->key_path  = i == CA ? str_format("%s/private/%s.key", a->opts->dir, profiles[i].file)
+			       : str_format("%s/%s.key", a->cert_dir, profiles[i].file);
+	if (e->cert_path == NULL || e->key_path == NULL)
+		return no_memory(f);
+	if (!fs_exists(e->cert_path))
+		return 0;
+	r       = sec_pem_read_certs(e->cert_path, &e->certs, &e->cert_file_has_key, f);
+	e->cert = sk_X509_value(e->certs, 0);
+	/* A chain may come in either order. */
+	if (r == 0 && i != CA && X509_check_ca(e->cert) != 0)
+		e->cert = sk_X509_value(e->certs, sk_X509_num(e->certs) - 1);
+	return r;
+}
+
+static int
+load(struct authority *a, struct fault *f)
+{
+	const char *dir = a->opts->dir;
+	bool        nested;
+	int         r = 0;
+
+	a->lock_fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (a->lock_fd < 0)
+		return fault_plain(f, -errno, "cannot open %s: %s", dir, strerror(errno));
+	/* Some network file systems have no locks. Keys are safe without one. */
+	if (flock(a->lock_fd, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK)
+		return fault_plain(f, -EBUSY, "another command is changing %s", dir);
+	/* Upstream's gen_certificates.sh puts certs/ beside private/. */
+	nested =
+	    !contains(a, "daosCA.crt") && contains(a, "certs/daosCA.crt") && contains(a, "private");
+	a->cert_dir = str_format("%s%s", dir, nested ? "/certs" : "");
+	a->end      = X509_time_adj_ex(NULL, (int)a->opts->days, 0, NULL);
+	if (a->cert_dir == NULL || a->end == NULL)
+		return no_memory(f);
+	for (int i = 0; r == 0 && i < N_ENTRIES; i++)
+		r = load_entry(a, i, f);
+	return r;
+}
+
+/* Also selects the certificate of that key, since daosCA.crt may be a bundle. */
+static int
+load_ca_key(struct entry *ca, struct fault *f)
+{
+	int r = sec_pem_read_key(ca->key_path, &ca->key, f);
+
+	if (r == -ENOENT) {
+		r = fault_plain(f, r, "cannot sign: the key of the CA, %s, does not exist",
+				ca->key_path);
+		fault_resolve(f,
+			      "name the directory in which the CA was created; certificates of a "
+			      "company CA must be issued and renewed by that CA");
+	}
+	if (r < 0)
+		return r;
+	for (int i = 0; i < sk_X509_num(ca->certs); i++) {
+		ca->cert = sk_X509_value(ca->certs, i);
+		if (X509_check_private_key(ca->cert, ca->key) == 1 && X509_check_ca(ca->cert) != 0)
+			return 0;
+	}
+	return fault_plain(f, -EINVAL, "%s is not the key of a CA in %s", ca->key_path,
+			   ca->cert_path);
+}
+
+static bool
+is_signed_by(X509 *cert, X509 *issuer)
+{
+	return X509_check_issued(issuer, cert) == X509_V_OK &&
+	       X509_verify(cert, X509_get0_pubkey(issuer)) == 1;
+}
+
+/* Whether any certificate of the entry's chain was signed by any CA of the bundle. */
+static bool
+belongs_to(const struct entry *e, const struct entry *ca)
+{
+	for (int i = 0; i < sk_X509_num(e->certs); i++)
+		for (int j = 0; j < sk_X509_num(ca->certs); j++)
+			if (is_signed_by(sk_X509_value(e->certs, i), sk_X509_value(ca->certs, j)))
+				return true;
+	return false;
+}
+
+static int
+foreign(const struct entry *e, const struct entry *ca, struct fault *f)
+{
+	int r = fault_plain(f, -EINVAL, "%s was not issued by %s", e->cert_path, ca->cert_path);
+
+	fault_resolve(
+	    f, "restore the CA that issued it, or move it away and run daos_server cert create");
+	return r;
+}
+
+static int
+check_dates(const struct entry *e, bool may_be_expired, struct fault *f)
+{
+	struct sec_cert_info info;
+	char                 text[sizeof(f->description)];
+	const char          *resolution;
+	int                  r;
+
+	sec_inspect_cert(e->cert, &info);
+	if (info.validity == SEC_VALIDITY_NOT_YET_VALID)
+		resolution = "check the clock of this host";
+	else if (info.validity == SEC_VALIDITY_EXPIRED && !may_be_expired)
+		resolution = "renew it with daos_server cert renew, or at your CA";
+	else
+		return 0;
+	r = fault_plain(f, -EINVAL, "%s",
+			sec_inspect_warning(e->cert_path, &info, text, sizeof(text)));
+	fault_resolve(f, "%s", resolution);
+	return r;
+}
+
+/* Servers verify credentials with these copies. */
+static int
+store_client_copy(const struct authority *a, int i, struct fault *f)
+{
+	_cleanup_(freep) char *path =
+	    str_format("%s/clients/%s.crt", a->cert_dir, profiles[i].file);
+	int r = path != NULL ? make_dir(a->cert_dir, "clients", 0755, f) : no_memory(f);
+
+	return r < 0 ? r : sec_pem_write_certs(path, a->entries[i].certs, f);
+}
+
+static int
+store(const struct authority *a, const char *action, struct fault *f)
+{
+	int r = make_dir(a->opts->dir, "private", 0700, f);
+
+	for (int i = 0; r == 0 && i < N_ENTRIES; i++) {
+		const struct entry *e = &a->entries[i];
+
+		if (e->cert == NULL)
+			continue;
+		if (e->key_is_new)
+			r = sec_pem_write_key(e->key_path, e->key, f);
+		if (r == 0 && e->cert_is_new)
+			r = sec_pem_write_certs(e->cert_path, e->certs, f);
+		if (r == 0)
+			a->opts->cb(e->cert_path, e->cert_is_new ? action : "kept", a->opts->arg);
+		if (r == 0 && (i == ADMIN || i == AGENT))
+			r = store_client_copy(a, i, f);
+	}
+	return r;
+}
+
+static int
+keep_entry(const struct authority *a, int i, struct fault *f)
+{
+	const struct entry *ca = &a->entries[CA], *e = &a->entries[i];
+
+	return i == CA || belongs_to(e, ca) ? check_dates(e, false, f) : foreign(e, ca, f);
+}
+
+static int
+create_entry(struct authority *a, int i, struct fault *f)
+{
+	struct entry *ca = &a->entries[CA], *e = &a->entries[i];
+	int           r = i != CA && ca->key == NULL ? load_ca_key(ca, f) : 0;
+
+	if (r < 0)
+		return r;
+	e->key_is_new = !fs_exists(e->key_path);
+	r             = e->key_is_new ? sec_issue_key(a->opts->key_type, &e->key, f)
+				      : sec_pem_read_key(e->key_path, &e->key, f);
+	if (r == 0)
+		r = sec_issue_new(profiles[i].common_name, profiles[i].extended_usage, e->key,
+				  ca->cert, &e->cert, f);
+	if (r < 0)
+		return r;
+	e->certs = sk_X509_new_null();
+	if (e->certs == NULL || sk_X509_push(e->certs, e->cert) <= 0) {
+		X509_free(TAKE_PTR(e->cert));
+		return no_memory(f);
+	}
+	e->cert_is_new = true;
+	return sec_issue_sign(e->cert, a->end, false, ca->key, f);
+}
+
+int
+sec_authority_create(const struct sec_authority_opts *opts, struct fault *f)
+{
+	_cleanup_(authority_fini) struct authority a = {.opts = opts, .lock_fd = -EBADF};
+	int                                        r = make_dir(opts->dir, "", 0755, f);
+
+	if (r == 0)
+		r = load(&a, f);
+	for (int i = 0; r == 0 && i < N_ENTRIES; i++)
+		if (a.entries[i].cert != NULL)
+			r = keep_entry(&a, i, f);
+	for (int i = 0; r == 0 && i < N_ENTRIES; i++)
+		if (a.entries[i].cert == NULL)
+			r = create_entry(&a, i, f);
+	return r < 0 ? r : store(&a, "created", f);
+}
+
+/* The start date stays, so a host that accepts the old certificate accepts the new one. */
+static int
+renew_entry(const struct authority *a, struct entry *e, bool keep_serial, struct fault *f)
+{
+	int r = check_dates(e, true, f);
+
+	if (r < 0)
+		return r;
+	if (e->cert_file_has_key)
+		return fault_plain(f, -EINVAL,
+				   "%s also holds a private key; move the key to its own file",
+				   e->cert_path);
+	e->cert_is_new = true;
+	return sec_issue_sign(e->cert, a->end, keep_serial, a->entries[CA].key, f);
+}
+
+static int
+renew_ca(struct authority *a, struct fault *f)
+{
+	struct entry        *ca          = &a->entries[CA];
+	bool                 keep_serial = false;
+	struct sec_cert_info info;
+	int                  r;
+
+	if (ASN1_TIME_compare(X509_get0_notAfter(ca->cert), a->end) >= 0)
+		return 0;
+	if (!is_signed_by(ca->cert, ca->cert)) {
+		sec_inspect_cert(ca->cert, &info);
+		r = fault_plain(f, -EINVAL, "%s is an intermediate CA that is valid only until %s",
+				ca->cert_path, info.not_after);
+		fault_resolve(f, "have %s renew it, or give fewer --days", info.issuer);
+		return r;
+	}
+	/* An authority key identifier may name the CA by its serial number. */
+	for (const struct entry *e = a->entries; e < a->entries + N_ENTRIES; e++)
+		if (e->cert != NULL && X509_get0_authority_serial(e->cert) != NULL)
+			keep_serial = true;
+	return renew_entry(a, ca, keep_serial, f);
+}
+
+int
+sec_authority_renew(const struct sec_authority_opts *opts, struct fault *f)
+{
+	_cleanup_(authority_fini) struct authority a  = {.opts = opts, .lock_fd = -EBADF};
+	struct entry                              *ca = &a.entries[CA];
+	int                                        r  = load(&a, f);
+
+	if (r < 0)
+		return r;
+	if (ca->cert == NULL)
+		return fault_plain(f, -ENOENT, "nothing to renew: %s does not exist",
+				   ca->cert_path);
+	r = load_ca_key(ca, f);
+	for (struct entry *e = &a.entries[SERVER]; r == 0 && e < a.entries + N_ENTRIES; e++)
+		if (e->cert != NULL)
+			r = is_signed_by(e->cert, ca->cert) ? renew_entry(&a, e, false, f)
+							    : foreign(e, ca, f);
+	if (r == 0)
+		r = renew_ca(&a, f);
+	return r < 0 ? r : store(&a, "renewed", f);
+}
