@@ -11,8 +11,8 @@
 #include <spawn.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 
@@ -185,7 +185,7 @@ read_output(int fd, int64_t deadline, char buf[MAX_OUTPUT])
 static int
 wait_for_end(pid_t pid, int64_t deadline)
 {
-	_cleanup_(closep) int fd = pidfd_open(pid, 0);
+	_cleanup_(closep) int fd = (int)syscall(SYS_pidfd_open, pid, 0);
 	struct pollfd         p  = {.fd = fd, .events = POLLIN};
 	int64_t               left;
 	int                   n;

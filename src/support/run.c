@@ -8,7 +8,7 @@
 #include <spawn.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/pidfd.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include "common/fs.h"
@@ -32,7 +32,7 @@ const char *const sup_server_commands[] = {"daos_server version", "daos_metrics"
 static int
 wait_for(pid_t pid, int *ret_status)
 {
-	_cleanup_(closep) int fd   = pidfd_open(pid, 0);
+	_cleanup_(closep) int fd   = (int)syscall(SYS_pidfd_open, pid, 0);
 	struct pollfd         p    = {.fd = fd, .events = POLLIN};
 	int                   r    = fd < 0 ? -errno : poll(&p, 1, TIMEOUT_MS);
 	bool                  late = r == 0;
