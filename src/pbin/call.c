@@ -9,8 +9,8 @@
 #include <spawn.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/pidfd.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
 
@@ -62,11 +62,26 @@ not_available(const char *name, struct fault *f)
 	return r;
 }
 
+/* The RPM keeps its helper here, so that upstream's, which has SPDK, is found first. */
+static char *
+find_in_libexec(const char *name)
+{
+	_cleanup_(freep) char *dir  = fs_beside_us("../libexec");
+	char                  *path = dir ? str_format("%s/%s", dir, name) : NULL;
+
+	if (path != NULL && access(path, X_OK) == 0)
+		return path;
+	free(path);
+	return NULL;
+}
+
 int
 pbin_find(const char *name, char **ret, struct fault *f)
 {
 	char *path = fs_find_program(name);
 
+	if (path == NULL)
+		path = find_in_libexec(name);
 	if (path == NULL)
 		return not_available(name, f);
 	*ret = path;
@@ -126,7 +141,7 @@ start(struct run *run)
 	run->err  = err[0];
 	if (r < 0)
 		return r;
-	run->pidfd = pidfd_open(run->pid, 0);
+	run->pidfd = (int)syscall(SYS_pidfd_open, run->pid, 0);
 	return run->pidfd < 0 ? -errno : 0;
 }
 
@@ -314,6 +329,16 @@ pbin_call(const struct pbin_opts *o, const char *method, const struct pbin_messa
 	return r;
 }
 
+/* Upstream's helper comes from another package, so its patch level can differ from ours. */
+static bool
+is_our_release(const char *version)
+{
+	char release[16];
+
+	(void)snprintf(release, sizeof(release), "%d.%d.", DAOS_VERSION_MAJOR, DAOS_VERSION_MINOR);
+	return version != NULL && str_starts(version, release);
+}
+
 int
 pbin_check(const struct pbin_opts *o, struct pbin_ping_resp *ret, struct fault *f)
 {
@@ -323,7 +348,7 @@ pbin_check(const struct pbin_opts *o, struct pbin_ping_resp *ret, struct fault *
 
 	if (r < 0)
 		return r;
-	if (!str_eq(resp.version, DAOS_VERSION)) {
+	if (!is_our_release(resp.version)) {
 		r = fault_plain(f, -EPROTONOSUPPORT, "version mismatch (server: %s; %s: %s)",
 				DAOS_VERSION, o && o->name ? o->name : PBIN_HELPER,
 				resp.version ? resp.version : "");

@@ -129,6 +129,11 @@ the_helper_has_our_version(void **state)
 	assert_int_equal(pbin_check(&opts, NULL, &f), -EPROTONOSUPPORT);
 	assert_string_equal(f.description, "version mismatch (server: " DAOS_VERSION
 					   "; daos_server_helper: 1.0.0)");
+
+	free(old);
+	old          = script("echo '{\"Error\":null,\"Payload\":{\"Version\":\"2.8.3\"}}'");
+	opts.program = old;
+	assert_int_equal(pbin_check(&opts, NULL, &f), 0);
 }
 
 static int
