@@ -12,6 +12,7 @@ room_sources = files(
   'text.c',
   'version.c',
 )
-room_sources += vcs_tag(command: ['git', 'log', '-1', '--format=%H %ct'], input: 'source.h.in', output: 'source.h',
-  fallback: '')
+# --git-dir: an unpacked archive must not take the commit of a repository around it.
+room_sources += vcs_tag(command: ['git', '--git-dir', meson.project_source_root() / '.git', 'log', '-1', '--format=%H %ct'],
+  input: 'source.h.in', output: 'source.h', fallback: '')
 room_args += '-I' + meson.current_build_dir()

@@ -4,11 +4,15 @@
  */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include <time.h>
 
 #include "common/version.h"
+#include "show/program.h"
 #include "show_private.h"
 #include "source.h"
+
+#define IMPLEMENTATION "daos-control-plane"
 
 void
 show_program_json(struct cli_json *j, const void *name)
@@ -34,4 +38,38 @@ show_program_json(struct cli_json *j, const void *name)
 	cli_json_set_string(j, "build_time", when);
 	cli_json_set_string(j, "build_info", DAOS_VERSION_TAG);
 	cli_json_object_end(j);
+}
+
+const struct cli_option show_version_options[] = {
+    {.long_name = "build",
+     .type      = CLI_BOOL,
+     .offset    = offsetof(struct show_version_args, build),
+     .help      = "Print the implementation and the commit it was built from"},
+    CLI_OPTIONS_END,
+};
+
+int
+show_build(struct cli_call *call)
+{
+	char    commit[48], line[128];
+	int64_t seconds;
+	bool    known = sscanf(SOURCE_COMMIT, "%47s %" SCNd64, commit, &seconds) == 2;
+
+	(void)snprintf(line, sizeof(line), IMPLEMENTATION " " DAOS_VERSION " commit %s\n",
+		       known ? commit : "unknown");
+	cli_print(call, line);
+	cli_print_envelope(call, show_program_json, IMPLEMENTATION, NULL);
+	return 0;
+}
+
+int
+show_manpage(struct cli_call *call, void *args, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	int                                  r   = cli_manual(call->app, 8, DAOS_VERSION, &out);
+
+	if (r < 0)
+		return cli_error_set(e, r, "manual page: %s", strerror(-r));
+	cli_print(call, strbuf_str(&out));
+	return 0;
 }

@@ -15,6 +15,7 @@
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/version.h"
+#include "show/program.h"
 #include "show/show.h"
 
 struct globals {
@@ -326,6 +327,10 @@ list(struct cli_call *call, void *args, struct cli_error *e)
 static int
 version(struct cli_call *call, void *args, struct cli_error *e)
 {
+	const struct show_version_args *a = args;
+
+	if (a->build)
+		return show_build(call);
 	if (call->json)
 		cli_print_envelope(call, show_program_json, "daos_kv", NULL);
 	else
@@ -382,7 +387,9 @@ static const struct cli_command commands[] = {
      .args_size = sizeof(struct args), .words = WORDS(POOL, CONT)},
     {"delete", "rm", .help = "Remove a value", .run = delete, .args_size = sizeof(struct args),
      .words = WORDS(POOL, CONT, KEY)},
-    {"version", .help = "Print the version of daos_kv", .run = version},
+    {"version", .help = "Print the version of daos_kv", .run = version,
+     .args_size = sizeof(struct show_version_args), .options = show_version_options},
+    {"manpage", .help = "Print the manual page", .run = show_manpage, .hidden = true},
 };
 
 static int

@@ -11,6 +11,7 @@
 #include "common/str.h"
 #include "daos_server.h"
 #include "generate.h"
+#include "show/program.h"
 #include "storage.h"
 #include "support.h"
 
@@ -159,7 +160,13 @@ static const struct cli_command commands[] = {
      .options   = ds_collect_options,
      .args_size = sizeof(struct ds_collect_args),
      .run       = ds_support_collect_log},
-    {.path = "version", .help = "print the version", .run = ds_version, .data = &with_json},
+    {.path      = "version",
+     .help      = "print the version",
+     .options   = show_version_options,
+     .args_size = sizeof(struct show_version_args),
+     .run       = ds_version,
+     .data      = &with_json},
+    {.path = "manpage", .help = "print the manual page", .run = show_manpage, .hidden = true},
 };
 
 static void
@@ -213,6 +220,8 @@ main(int argc, char **argv)
 	static const struct cli_app app = {
 	    .name         = "daos_server",
 	    .error_prefix = "",
+	    .summary      = "daos_server is the DAOS control server of one host. It prepares storage, "
+			    "runs the engines and answers dmg.",
 	    .globals      = globals,
 	    .globals_size = sizeof(struct ds_globals),
 	    .commands     = commands,

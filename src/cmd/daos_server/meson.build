@@ -15,3 +15,5 @@ program = executable('daos_server',
   kwargs: program_kwargs)
 install_data(meson.project_source_root() / 'packaging' / 'bash-completion' / 'daos_server',
   install_dir: get_option('datadir') / 'bash-completion' / 'completions')
+custom_target('daos_server.8', output: 'daos_server.8', command: [program, 'manpage'], capture: true, install: true,
+  install_dir: get_option('mandir') / 'man8')

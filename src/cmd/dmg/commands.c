@@ -9,6 +9,7 @@
 
 #include "config.h"
 #include "device_commands.h"
+#include "show/program.h"
 #include "support.h"
 
 static const struct dmg_traits local_only = {.local = true};
@@ -416,7 +417,8 @@ const struct cli_command dmg_commands[] = {
     WORDS_COMMAND("container set-owner", NULL, "Change the owner of a container", set_owner_options,
 		  cont_words, struct dmg_owner_args, dmg_cont_set_owner),
 
-    COMMAND("version", NULL, "Print the version of dmg", NULL, char, dmg_version, &local_only),
+    COMMAND("version", NULL, "Print the version of dmg", show_version_options,
+	    struct show_version_args, dmg_version, &local_only),
     COMMAND("server-version", NULL, "Print the version of the servers", NULL, char,
 	    dmg_server_version, NULL),
 

@@ -8,6 +8,7 @@
 #include "common/fs.h"
 #include "common/version.h"
 #include "dmg.h"
+#include "show/program.h"
 #include "show/show.h"
 
 #define TOOL_NAME   "DAOS Admin Tool"
@@ -33,6 +34,10 @@ write_server(struct cli_json *j, const void *data)
 int
 dmg_version(struct cli_call *call, void *args, struct cli_error *e)
 {
+	const struct show_version_args *a = args;
+
+	if (a->build)
+		return show_build(call);
 	cli_print(call, TOOL_NAME " version " DAOS_VERSION "\n");
 	cli_print_envelope(call, show_program_json, TOOL_NAME, NULL);
 	return 0;
