@@ -1,0 +1,82 @@
+#!/usr/bin/env bats
+# What `meson install` provides, and the server's side of its systemd unit. tests/install has the full installations.
+load lib
+
+setup_file() {
+	meson install -C "$BUILD_DIR" --no-rebuild --quiet --destdir "$BATS_FILE_TMPDIR/root"
+	PREFIX=$(meson introspect --buildoptions "$BUILD_DIR" | jq -r '.[] | select(.name == "prefix") | .value')
+	export PREFIX INSTALLED=$BATS_FILE_TMPDIR/root$PREFIX
+}
+
+teardown() { [ -z "${H:-}" ] || end_host; }
+
+@test "the unit runs the installed server, as a user that the installation defines" {
+	grep -qx "ExecStart=$PREFIX/bin/daos_server start" "$INSTALLED/lib/systemd/system/daos_server.service"
+	user=$(sed -n 's/^User=//p' "$INSTALLED/lib/systemd/system/daos_server.service")
+	grep -q "^u $user " "$INSTALLED"/lib/sysusers.d/*.conf
+	grep -q "^d /run/daos_server .* $user " "$INSTALLED"/lib/tmpfiles.d/*.conf
+}
+
+@test "the documentation and a valid sample configuration are installed" {
+	[ -s "$INSTALLED/share/doc/daos/install.md" ]
+	sed '1i transport_config: {allow_insecure: true}' "$INSTALLED/share/doc/daos/examples/daos_server.yml" >"$BATS_TEST_TMPDIR/server.yml"
+	"$BIN/daos_server" config check -o "$BATS_TEST_TMPDIR/server.yml"
+}
+
+@test "every program has a manual page with all options of its help" {
+	for program in "$INSTALLED"/bin/*; do
+		name=${program##*/}
+		page=$(sed 's/\\-/-/g' "$INSTALLED/share/man/man8/$name.8")
+		[[ $page == ".TH ${name^^} 8 "* ]]
+		[[ $name != *_helper ]] || continue
+		options=$("$program" --help | grep -oE -- '--[a-z][a-z_-]+' | grep -vx -- --help)
+		for option in $options; do
+			echo "$name $option"
+			[[ $page == *"$option"* ]]
+		done
+	done
+}
+
+@test "the commands have completions and name their build" {
+	for name in dmg daos_server daos_kv; do
+		run bash -c ". '$INSTALLED/share/bash-completion/completions/$name'
+			COMP_WORDS=($name vers) COMP_CWORD=1; _$name; echo \$COMPREPLY"
+		[ "$output" = version ]
+		commit=$("$BIN/$name" -j version | jq -r '.response.revision // "unknown"')
+		[ "$("$BIN/$name" version --build)" = "daos-control-plane 2.8.0 commit $commit" ]
+	done
+}
+
+@test "a helper on the search path is preferred to the one in libexec" {
+	cd "$BATS_TEST_TMPDIR"
+	install -D "$BIN/daos_server" bin/daos_server
+	for dir in libexec upstream; do
+		install -D /dev/stdin $dir/daos_server_helper <<-END
+			#!/bin/sh
+			echo '{"Error":null,"Payload":{"Version":"from-$dir"}}'
+		END
+		run env PATH="$PWD/upstream" bin/daos_server nvme scan --ignore-config
+		[[ $output == *"from-$dir"* ]]
+	done
+}
+
+@test "the server notifies the service manager when it listens and when it stops" {
+	new_host
+	for address in "$H/notify" "@$H/notify"; do
+		NOTIFY_SOCKET=$address python3 - "$PORT" "$BIN/daos_server" start -o "$H/conf/server.yml" <<'END'
+import os, re, socket, subprocess, sys
+manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+manager.bind(re.sub("^@", "\0", os.environ["NOTIFY_SOCKET"]))
+manager.settimeout(60)
+server = subprocess.Popen(sys.argv[2:])
+try:
+    assert manager.recv(100) == b"READY=1"
+    socket.create_connection(("127.0.0.1", int(sys.argv[1]))).close()
+    server.terminate()
+    assert manager.recv(100) == b"STOPPING=1"
+    assert server.wait(60) == 0
+finally:
+    server.kill()
+END
+	done
+}
