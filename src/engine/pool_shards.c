@@ -23,6 +23,7 @@ struct shard_op {
 	struct uuid         pool;
 	size_t              waiting;
 	int32_t             status;
+	int                 err; /* of the store, behind the status */
 	bool                existed;
 	bool                undoing;
 	Eng__TargetSpace   *space; /* of each target, when asked for */
@@ -84,6 +85,10 @@ explain_create(const struct shard_op *op, struct strbuf *why)
 	char           asked[SIZE_TEXT_MAX], left[SIZE_TEXT_MAX];
 	struct statvfs fs;
 
+	if (op->err == -EMFILE)
+		strbuf_add(why, "the engine has too many open files (EMFILE); raise LimitNOFILE");
+	else if (op->err < 0 && op->status == -DER_MISC)
+		strbuf_add(why, strerror(-op->err));
 	if (op->status == -DER_CSUM)
 		strbuf_addf(why, "a file in %s/%s is damaged (see the engine log); restore it, or "
 				 "replace the rank",
@@ -166,6 +171,7 @@ part_done(int err, void *arg)
 		p.op->status = -DER_NONEXIST; /* the pool's leader reports it */
 	if (err < 0 && p.op->status == 0 && !p.op->undoing) {
 		p.op->status = der_from_errno(err);
+		p.op->err    = err;
 		eng_log(mgmt, ERROR, "pool %s, target %u: %s", p.op->pool.s, p.target,
 			strerror(-err));
 	}
