@@ -593,6 +593,14 @@ srv_db_peer_waits(const struct srv_server *s, const char *address)
 	       peer->status->history->id == sys_db_generation(s->db)->id;
 }
 
+bool
+srv_db_peer_is_down(const struct srv_server *s, const char *address)
+{
+	const struct srv_peer *peer = srv_poll_find(&s->begin.life->poll, address);
+
+	return peer != NULL && peer->status == NULL;
+}
+
 void
 srv_db_restrict(const struct srv_server *s, struct srv_gate_self *self)
 {

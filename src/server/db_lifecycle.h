@@ -42,5 +42,7 @@ void srv_db_link_refused(struct srv_server *s);
 bool srv_db_is_blank(const struct srv_server *s);
 /* Whether a replica has adopted the generation of the open database. */
 bool srv_db_peer_waits(const struct srv_server *s, const char *address);
+/* Whether a replica gave no answer in the last round. Adding it would hold up the others. */
+bool srv_db_peer_is_down(const struct srv_server *s, const char *address);
 /* Corrects what the gate knows of the database by what the other replicas have reported. */
 void srv_db_restrict(const struct srv_server *s, struct srv_gate_self *self);

@@ -117,7 +117,7 @@ find_missing(struct srv_server *s)
 	for (size_t i = 0; i < s->net.replicas.n; i++) {
 		const char *address = s->net.replicas.v[s->leader.group_next++ % s->net.replicas.n];
 
-		if (!srv_is_voter(&info, address) &&
+		if (!srv_is_voter(&info, address) && !srv_db_peer_is_down(s, address) &&
 		    (has_member(&ms, address) || srv_list_has(added, address) ||
 		     srv_db_peer_waits(s, address)))
 			return address;

@@ -204,13 +204,3 @@ stor_scm_usage(const struct stor_host *h, unsigned idx, struct stor_mount_usage 
 	ret->avail_bytes = info.avail_bytes;
 	return 0;
 }
-
-int
-stor_raft_dir_remove(const struct stor_host *h, struct fault *f)
-{
-	int r = h->raft_dir ? h->ops->remove_tree(h->ops, h->raft_dir) : 0;
-
-	if (r < 0)
-		return fault_plain(f, r, "cannot remove %s: %s", h->raft_dir, strerror(-r));
-	return 0;
-}

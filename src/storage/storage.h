@@ -220,8 +220,6 @@ void stor_plan_text_fini(struct stor_plan_text *t);
  * Missing is success. Only for an erase: it allows the next format to remove the engine's data.
  */
 int stor_superblock_remove(const struct stor_host *h, unsigned idx, struct fault *f);
-/* BLOCKING. Removes the control_raft directory (SystemErase). Missing is success. */
-int stor_raft_dir_remove(const struct stor_host *h, struct fault *f);
 
 /* ---- scan (StorageScan) ---- */
 

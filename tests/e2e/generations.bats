@@ -45,6 +45,12 @@ converged() {
 	kill_host 3
 	[ "$(on 1 attr v) $(on 2 attr after)" = "old 1" ]
 	[ -d "$H/2/scm0/control_raft.old.2" ]
+
+	# the same generation and log on top of another valid snapshot
+	cp "$H/snapshot" "$(on 3 ms status | sed -n 's/^    Path: //p')"
+	on 3 start_server
+	on 3 wait_until 30 logged 'differs from that of the majority'
+	wait_until 30 converged 3
 }
 
 @test "forced format of a partly formatted system, then erase and format without a pause" {

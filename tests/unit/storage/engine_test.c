@@ -139,10 +139,8 @@ erase_removes_superblock_and_database_only(void **state)
 	fix_write(&x, "scm0/data", "x");
 	assert_int_equal(stor_superblock_remove(&x.host, 0, NULL), 0);
 	assert_int_equal(stor_superblock_remove(&x.host, 0, NULL), 0);
-	assert_int_equal(stor_raft_dir_remove(&x.host, NULL), 0);
-	assert_int_equal(stor_raft_dir_remove(&x.host, NULL), 0);
 	assert_true(fix_exists(&x, "scm0/data"));
-	assert_false(fix_exists(&x, "scm0/control_raft"));
+	assert_true(fix_exists(&x, "scm0/control_raft"));
 	assert_int_equal(stor_engine_check(&x.host, 0, &need, NULL), 0);
 	assert_true(!need.scm && need.superblock);
 	assert_non_null(strstr(need.reason, "no superblock"));
