@@ -7,6 +7,7 @@
 
 #include "common/ranks.h"
 #include "control/control_private.h"
+#include "control/monitor.h"
 #include "mgmt/system.pb-c.h"
 
 /* Collects the ranks that are up. */
@@ -88,6 +89,7 @@ daosctl_system_erase(struct daosctl *c, struct daosctl_rank_results *ret, struct
 {
 	Mgmt__SystemEraseReq        m = MGMT__SYSTEM_ERASE_REQ__INIT;
 	struct daosctl_rank_results resp;
+	struct rpc_status           outcome = RPC_STATUS_INIT;
 	int                         r = refuse_running(c, e);
 
 	if (r == 0)
@@ -96,8 +98,12 @@ daosctl_system_erase(struct daosctl *c, struct daosctl_rank_results *ret, struct
 							.req    = &m.base,
 							.retry  = CTL_RETRY_NOT_UNAVAILABLE,
 							.take   = take_erase,
-							.arg    = &resp},
+							.arg    = &resp,
+							.ret_status = &outcome},
 				e);
+	if (e != NULL && is_down(&outcome))
+		ctl_explain_unavailable(c, e);
+	rpc_status_fini(&outcome);
 	if (r == 0)
 		*ret = resp;
 	return r;

@@ -170,6 +170,26 @@ ctl_check_database(struct daosctl *c, struct daosctl_error *e)
 	return 0;
 }
 
+static void
+diagnose(struct daosctl *c, enum ctl_need need, struct ctl_diagnosis *ret)
+{
+	struct ctl_survey survey;
+
+	ctl_survey_run(c->client, &(struct ctl_survey_opts){0}, &survey);
+	ctl_diagnose(&survey, need, ret);
+	ctl_survey_fini(&survey);
+}
+
+void
+ctl_explain_unavailable(struct daosctl *c, struct daosctl_error *e)
+{
+	struct ctl_diagnosis diagnosis;
+
+	diagnose(c, CTL_NEED_LEADER, &diagnosis);
+	if (diagnosis.outlook != CTL_OUTLOOK_HEALTHY)
+		ctl_error_append(e, diagnosis.text);
+}
+
 void
 ctl_explain_refusal(struct daosctl *c, struct daosctl_error *e)
 {
@@ -178,13 +198,10 @@ ctl_explain_refusal(struct daosctl *c, struct daosctl_error *e)
 			    strstr(e->text, "any available service ranks") != NULL;
 	bool                 needs_member = strstr(e->text, "all requested ranks are") != NULL;
 	struct ctl_diagnosis diagnosis;
-	struct ctl_survey    survey;
 
 	if (!needs_engine && !needs_member)
 		return;
-	ctl_survey_run(c->client, &(struct ctl_survey_opts){0}, &survey);
-	ctl_diagnose(&survey, needs_engine ? CTL_NEED_ENGINE : CTL_NEED_MEMBER, &diagnosis);
-	ctl_survey_fini(&survey);
+	diagnose(c, needs_engine ? CTL_NEED_ENGINE : CTL_NEED_MEMBER, &diagnosis);
 	if (diagnosis.outlook != CTL_OUTLOOK_PERMANENT)
 		return;
 	if (needs_member) /* the server reports an empty system as "all ranks are excluded" */

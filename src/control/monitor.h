@@ -30,5 +30,7 @@ void ctl_check_stale(struct daosctl *c, const struct ctl_sync_opts *request);
 int ctl_check_database(struct daosctl *c, struct daosctl_error *e);
 /* After a refusal: names the dead engine, if the request failed for lack of ranks. */
 void ctl_explain_refusal(struct daosctl *c, struct daosctl_error *e);
+/* After a request that is not retried: adds why the service has no leader, if it has none. */
+void ctl_explain_unavailable(struct daosctl *c, struct daosctl_error *e);
 /* An engine with an unreadable superblock does not know its rank; its host is asked why. */
 void ctl_explain_missing_ranks(struct daosctl *c, struct daosctl_rank_results *results);
