@@ -7,8 +7,6 @@
 #include "harness/embedded.h"
 #include "server/server_private.h"
 
-#define ATTR_RANK_KEY SYS_ATTR_MGMT "rank_key"
-
 /* Every attempt submits the same key: one that timed out may still be committed. */
 static struct rank_key proposed;
 static bool            storing;
@@ -16,7 +14,7 @@ static bool            storing;
 int
 srv_join_key_get(const struct srv_server *s, const Mgmt__JoinReq *req, struct rank_key *ret)
 {
-	const char *text = s->db != NULL ? sys_db_attr(s->db, ATTR_RANK_KEY) : NULL;
+	const char *text = s->db != NULL ? sys_db_attr(s->db, SYS_ATTR_RANK_KEY) : NULL;
 
 	if (rank_key_extract(&req->base, ret) == -ENOENT) {
 		*ret = (struct rank_key){0};
@@ -55,7 +53,7 @@ srv_join_key_ensure(struct srv_server *s, const Mgmt__JoinReq *req)
 		return 0;
 	r = proposed.s[0] != '\0' ? 0 : choose_key(s, &proposed);
 	if (r == 0)
-		r = sys_db_set_attrs(s->db, &(struct sys_attr){ATTR_RANK_KEY, proposed.s}, 1,
+		r = sys_db_set_attrs(s->db, &(struct sys_attr){SYS_ATTR_RANK_KEY, proposed.s}, 1,
 				     stored, NULL);
 	storing = r == 0;
 	return r;

@@ -13,8 +13,20 @@
 
 #include "replica/replica.h"
 #include "system/seed_private.h"
+#include "system/system.h"
 
 #define SNAPSHOT_MAX (256 * MIB)
+
+static void
+mask_secrets(Sysdb__Command *cmd)
+{
+	for (size_t i = 0; i < cmd->n_ops; i++) {
+		Sysdb__Op *op = cmd->ops[i];
+
+		if (op->op_case == SYSDB__OP__OP_SET_ATTR && str_eq(op->set_attr->key, SYS_ATTR_RANK_KEY))
+			memset(op->set_attr->value, '*', strlen(op->set_attr->value));
+	}
+}
 
 static int
 read_entry(const struct rep_dir_content *c, struct sys_ms_entry *ret, struct fault *f)
@@ -36,6 +48,7 @@ read_entry(const struct rep_dir_content *c, struct sys_ms_entry *ret, struct fau
 			return r;
 		ret->time_ns = cmd->time_ns;
 		(void)snprintf(ret->op, sizeof(ret->op), "%s", cmd->action);
+		mask_secrets(cmd);
 		ret->data = sys_command_json(cmd);
 		sysdb__command__free_unpacked(cmd, NULL);
 		return ret->data == NULL ? -ENOMEM : 0;

@@ -564,6 +564,24 @@ snapshots_are_taken_and_shown(void **state)
 	assert_int_equal(sys_db_map_version(x->db), n + 1);
 }
 
+static void
+status_hides_the_rank_key(void **state)
+{
+	struct fixture      *x      = *state;
+	struct sys_attr      key    = {SYS_ATTR_RANK_KEY, "secret"};
+	unsigned             before = x->answers;
+	struct sys_ms_status st;
+
+	assert_int_equal(sys_db_set_attrs(x->db, &key, 1, on_done, x), 0);
+	run_until(x->l, x->answers > before);
+	close_db(x);
+	assert_int_equal(sys_ms_status_read(x->dir, &st, NULL), 0);
+	assert_non_null(strstr(st.last_entry.data, SYS_ATTR_RANK_KEY));
+	assert_null(strstr(st.last_entry.data, key.value));
+	sys_ms_status_fini(&st);
+	open_db(x);
+}
+
 /* A database of three replicas, two of them lost, and what a snapshot of it brings back elsewhere. */
 static void
 recover_and_restore(void **state)
@@ -887,6 +905,7 @@ main(void)
 	    CASE(restart_brings_everything_back),
 	    CASE(snapshots_are_taken_and_shown),
 	    CASE(recover_and_restore),
+	    CASE(status_hides_the_rank_key),
 	    CASE(closing_answers_what_waits),
 	    CASE(changed_address_takes_over),
 	    CASE(other_replica_waits_to_be_added),
