@@ -26,6 +26,7 @@ ext = {
   'lmdb': dependency('lmdb'),
   'm': cc.find_library('m'),
   'microhttpd': dependency('libmicrohttpd'),
+  'msgpack': dependency('msgpack-c', 'msgpack'), # renamed in release 6
   'mount': dependency('mount'),
   'blkid': dependency('blkid'),
   'ndctl': dependency('libndctl'),
@@ -57,6 +58,7 @@ rooms = [
   ['blockdev', ['common'], ['blkid']],
   ['device', ['common', 'pbin', 'blockdev'], ['ndctl', 'nvme', 'threads', 'uuid']],
   ['system', ['proto', 'common', 'loop', 'replica'], []],
+  ['migrate', ['proto', 'common', 'loop', 'replica', 'system'], ['crypto', 'jansson', 'msgpack']],
   ['poolsvc', ['proto', 'common', 'loop', 'replica'], []],
   ['storage', ['common', 'loop', 'hw', 'config', 'pbin', 'blockdev'], ['mount', 'blkid', 'jansson']],
   ['harness', ['proto', 'common', 'loop', 'config', 'drpc', 'storage'], ['yaml']],

@@ -27,6 +27,12 @@ build_packages=(
 	libfabric-dev libmicrohttpd-dev libcmocka-dev libraft-dev liblmdb-dev liburing-dev
 	libndctl-dev libnvme-dev libjson-c-dev openssl
 )
+# The package of msgpack-c was renamed after Debian 12.
+if grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release; then
+	build_packages+=(libmsgpack-dev)
+else
+	build_packages+=(libmsgpack-c-dev)
+fi
 test_packages=(
 	bats jq python3 python3-grpcio python3-protobuf protobuf-compiler nodejs npm iproute2 e2fsprogs
 	util-linux procps clang-format-19 clang-tidy-19 shellcheck flake8 mypy abigail-tools

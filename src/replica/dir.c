@@ -20,8 +20,8 @@
 #include "common/str.h"
 
 #include "replica/replica_private.h"
+#include "replica/upstream_files.h"
 
-#define FOREIGN_DB  "daos_system.db"        /* what the control plane in Go keeps its log in */
 #define ROOM_NEEDED (4 * REP_SEGMENT_BYTES) /* two prepared, one in use, one being closed */
 
 uint64_t
@@ -118,8 +118,8 @@ dir_fault(struct fault *f, int err, const char *dir, const char *what)
 	return err;
 }
 
-static int
-check_room(const char *dir, struct fault *f)
+int
+rep_dir_check_space(const char *dir, struct fault *f)
 {
 	struct statvfs vfs;
 	uint64_t       room;
@@ -173,7 +173,7 @@ rep_dir_prepare(const char *dir, struct fault *f)
 	if (r < 0)
 		return dir_fault(f, r, dir, "cannot be made");
 	r = check_owner(dir, f);
-	return r < 0 ? r : check_room(dir, f);
+	return r < 0 ? r : rep_dir_check_space(dir, f);
 }
 
 int
@@ -387,20 +387,12 @@ move_into_place(const char *fresh, const char *dir, struct fault *f)
 static int
 refuse_filled(const char *dir, struct fault *f)
 {
-	_cleanup_(freep) char *foreign = str_format("%s/" FOREIGN_DB, dir);
-
-	if (foreign == NULL)
-		return -ENOMEM;
-	if (fs_exists(foreign)) {
+	if (rep_dir_has_upstream_files(dir)) {
 		(void)fault_plain(f, -EEXIST,
-				  "system database directory %s holds a database that this server "
-				  "cannot read: " FOREIGN_DB " of the DAOS control plane in Go",
+				  "system database directory %s holds a database of upstream's "
+				  "daos_server",
 				  dir);
-		fault_resolve(
-		    f,
-		    "start the daos_server that wrote it; or, to give up the pools it knows, "
-		    "move the contents of %s away",
-		    dir);
+		fault_resolve(f, "restart daos_server, which then takes that database over");
 		return -EEXIST;
 	}
 	(void)fault_plain(f, -EEXIST, "system database directory %s is not empty", dir);
@@ -447,7 +439,8 @@ holds_only_leftovers(const char *dir, const char *own_file)
 		only = str_eq(e->d_name, ".") || str_eq(e->d_name, "..") ||
 		       str_starts(e->d_name, ".probe") || str_starts(e->d_name, "open-") ||
 		       str_starts(e->d_name, "metadata") || str_starts(e->d_name, "waiting") ||
-		       str_starts(e->d_name, "snapshot-") || str_starts(e->d_name, own_file);
+		       str_starts(e->d_name, "snapshot-") || str_starts(e->d_name, own_file) ||
+		       str_starts(e->d_name, REP_UPSTREAM_LOG) || str_eq(e->d_name, REP_UPSTREAM_SNAPSHOTS);
 	(void)closedir(d); /* opened for reading, cannot lose anything */
 	return only && rep_dir_verify(dir, NULL, NULL, NULL, NULL) == -ENOENT;
 }
@@ -463,7 +456,7 @@ rep_dir_reset(const char *dir, const char *own_file, struct fault *f)
 		r = rep_dir_lock(dir, &lock, f);
 	if (r < 0 || dir_is_empty(dir))
 		return r;
-	if (!holds_only_leftovers(dir, own_file))
+	if (rep_dir_has_upstream_files(dir) || !holds_only_leftovers(dir, own_file))
 		return refuse_filled(dir, f);
 	/* Renamed first: with half of its files the directory would count as damaged. */
 	(void)fs_remove_tree(unused); /* the rename reports what is left */

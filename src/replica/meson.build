@@ -14,5 +14,6 @@ room_sources = files(
   'replica.c',
   'seat.c',
   'snapshots.c',
+  'upstream_files.c',
   'wire.c',
 )

@@ -15,6 +15,7 @@
 struct rep_node;
 
 #define REP_COMMAND_MAX (512 * 1024) /* bytes of one command */
+#define REP_DIR_MODE    0770
 #define REP_FILE_MODE   0660         /* of the files of a replica that is not on a host */
 
 /*
@@ -190,6 +191,10 @@ void rep_node_info(const struct rep_node *n, struct rep_info *ret);
 
 /* ---- a directory nobody runs ---- */
 
+/* Directory exists (made when missing), is ours to write, and has room for the log. */
+int rep_dir_prepare(const char *dir, struct fault *f);
+/* Only the check for a writable file system with free space. */
+int rep_dir_check_space(const char *dir, struct fault *f);
 /* Locks a directory for this process by its descriptor; -EBUSY when another one holds it. */
 int rep_dir_lock(const char *dir, int *ret_fd, struct fault *f);
 /* Whether the directory holds a replica that has been bootstrapped or added to a group. */

@@ -11,7 +11,6 @@
 #define REP_SEGMENT_BYTES MIB /* prepared ahead; two of them, and the one in use */
 #define REP_SERVERS_MAX   16
 #define REP_DISK_FORMAT   1 /* of libraft's files */
-#define REP_DIR_MODE      0770
 
 /*
  * libraft wants entries in multiples of 8 bytes: a command is stored as its length (u32, little
@@ -45,8 +44,6 @@ int rep_raft_fault(struct fault *f, int rv, const char *dir, const char *doing, 
 /* What to do about damage in dir, unless f says something better already. f may be NULL. */
 void rep_advise(struct fault *f, const char *dir);
 
-/* Directory exists (made when missing), is ours to write, and has room for the log. */
-int rep_dir_prepare(const char *dir, struct fault *f);
 
 /* ---- batches of entries in a log file ---- */
 

@@ -17,6 +17,7 @@ enum sys_origin {
 	SYS_ORIGIN_FORMAT,
 	SYS_ORIGIN_RECOVER,
 	SYS_ORIGIN_RESTORE,
+	SYS_ORIGIN_TAKEOVER, /* from upstream's server */
 };
 
 struct sys_generation {

@@ -1,10 +1,12 @@
 room_sources = files(
+  'attr_message.c',
   'changes.c',
   'codec.c',
   'db_prepare.c',
   'defect.c',
   'domain.c',
   'generation.c',
+  'image.c',
   'join.c',
   'member.c',
   'membership.c',

@@ -8,6 +8,7 @@
 #include "common/fs.h"
 #include "common/str.h"
 #include "replica/replica.h"
+#include "replica/upstream_files.h"
 #include "system/seed_private.h"
 #include "system/system.h"
 
@@ -92,7 +93,8 @@ read_parent(const char *dir, struct parent *p)
 {
 	struct sys_state s;
 
-	p->known = sys_db_exists(dir) && sys_generation_read(dir, &p->generation, NULL) == 0;
+	p->known =
+	    rep_dir_is_initialized(dir) && sys_generation_read(dir, &p->generation, NULL) == 0;
 	if (sys_state_load(dir, &s, NULL) < 0)
 		return;
 	p->admin_ns    = s.admin_ns;
@@ -133,7 +135,8 @@ build(const struct sys_seed *seed, const struct parent *p, const char *fresh, st
 	uint64_t               id       = rep_id(seed->address);
 	struct sys_generation  g;
 	size_t                 len;
-	int r = sys_generation_new(seed->origin, p->known ? &p->generation : NULL, p->admin_ns, &g);
+	int r = sys_generation_new(seed->origin, p->known ? &p->generation : NULL,
+				   MAX(p->admin_ns, seed->after_ns), &g);
 
 	if (r == 0)
 		r = fs_remove_tree(fresh); /* of an attempt that was interrupted */
@@ -147,6 +150,8 @@ build(const struct sys_seed *seed, const struct parent *p, const char *fresh, st
 		if (r == 0)
 			r = rep_dir_seed(fresh, id, seed->address, snapshot, len, f);
 	}
+	if (r == 0)
+		r = rep_dir_write_stop_file(fresh, f);
 	return r < 0 ? r : sys_generation_write(fresh, &g, f);
 }
 
@@ -176,7 +181,10 @@ sys_db_seed(const struct sys_seed *seed, struct sys_ms_backup *ret, struct fault
 		(void)strftime(suffix, sizeof(suffix), "backup-%Y%m%d-%H%M%S", &tm);
 	r = build(seed, &parent, fresh, f);
 	if (r == 0)
-		r = rep_dir_replace(seed->dir, fresh, suffix, ret->path, sizeof(ret->path), f);
+		r = rep_dir_replace(seed->dir, fresh,
+				    seed->origin == SYS_ORIGIN_TAKEOVER ? REP_UPSTREAM_BACKUP
+									: suffix,
+				    ret->path, sizeof(ret->path), f);
 	if (r < 0)
 		(void)fs_remove_tree(fresh); /* the first error is the one to report */
 	return r;

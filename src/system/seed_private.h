@@ -22,6 +22,7 @@ struct sys_seed {
 	const struct sys_state *state;   /* NULL: an empty database; dir must not hold one then */
 	enum sys_origin         origin;
 	bool                    provisional;
+	uint64_t                after_ns; /* the generation is dated later than this */
 };
 /*
  * Starts a new generation; nothing else does. A database in dir is kept beside it, at ret->path.

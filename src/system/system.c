@@ -17,6 +17,7 @@
 #include "common/str.h"
 #include "common/version.h"
 
+#include "replica/upstream_files.h"
 #include "system/db_private.h"
 #include "system/defect.h"
 #include "system/seed_private.h"
@@ -414,7 +415,7 @@ on_node_closed(void *arg)
 bool
 sys_db_exists(const char *dir)
 {
-	return rep_dir_is_initialized(dir);
+	return rep_dir_is_initialized(dir) || rep_dir_has_upstream_files(dir);
 }
 
 static int
@@ -476,6 +477,8 @@ sys_db_open(struct loop *l, const struct sys_db_opts *opts, struct sys_db **ret,
 	r = sys_generation_read(db->dir, &db->generation, f);
 	if (r == 0)
 		r = rep_node_open(l, &ro, &db->node, f);
+	if (r == 0 && rep_dir_ensure_stop_file(db->dir, NULL) < 0)
+		log_error("cannot write %s/" REP_UPSTREAM_LOG ", which keeps upstream's daos_server out", db->dir);
 	if (r < 0) {
 		/* A replayed change may have posted a turn: then that frees it. */
 		db->closing     = true;

@@ -34,6 +34,7 @@ foreach p : [
   ['superblock', ['harness', 'common'], ['yaml']],
   ['swim', ['swim', 'common'], []],
   ['telemetry', ['telemetry', 'common'], ['m']],
+  ['upstream_db', ['migrate', 'system', 'common'], ['jansson']],
 ]
   deps = []
   foreach used : p[1]

@@ -6,6 +6,7 @@
 
 #include "common/log.h"
 #include "daos_server.h"
+#include "ms_upstream.h"
 #include "security/check.h"
 #include "server/server.h"
 
@@ -191,8 +192,10 @@ ds_config_check(struct cli_call *call, void *args, struct cli_error *e)
 				    problems.n_errors == 1 ? "" : "s");
 	if (cfg != NULL && a->with_hardware) {
 		int hardware = check_hardware(path, cfg, e);
+		int takeover = ds_preview_takeover(cfg, e);
 
 		r = hardware < 0 ? hardware : r;
+		r = takeover < 0 ? takeover : r;
 	}
 	if (r == 0)
 		(void)printf("%s: no problems found%s\n", path,

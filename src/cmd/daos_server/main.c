@@ -11,6 +11,7 @@
 #include "common/str.h"
 #include "daos_server.h"
 #include "generate.h"
+#include "ms_upstream.h"
 #include "show/program.h"
 #include "storage.h"
 #include "support.h"
@@ -91,6 +92,12 @@ static const struct cli_command commands[] = {
      .options   = ds_config_options,
      .args_size = sizeof(struct ds_ms_status_args),
      .run       = ds_ms_status},
+    {.path      = "ms export",
+     .help      = "convert the database for upstream's daos_server",
+     .options   = ds_ms_export_options,
+     .args_size = sizeof(struct ds_ms_export_args),
+     .run       = ds_ms_export,
+     .addition  = true},
     {.path      = "ms recover",
      .help      = "go on with the database of this replica when most others are lost",
      .options   = ds_ms_recover_options,

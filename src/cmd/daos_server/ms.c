@@ -13,6 +13,7 @@
 #include "daos_server.h"
 #include "server/server.h"
 #include "ms.h"
+#include "ms_upstream.h"
 
 void
 ds_ms_close(struct ds_ms *ms)
@@ -97,7 +98,8 @@ ds_ms_add_snapshot(const struct sys_ms_snapshot *s, const char *dir, unsigned in
 }
 
 static void
-format_status(const struct sys_ms_status *st, const struct ds_ms *ms, struct strbuf *b)
+format_status(const struct sys_ms_status *st, const struct mig_db *upstream, const struct ds_ms *ms,
+	      struct strbuf *b)
 {
 	char generation[SYS_GENERATION_TEXT_SIZE];
 
@@ -109,8 +111,11 @@ format_status(const struct sys_ms_status *st, const struct ds_ms *ms, struct str
 	for (size_t i = 0; i < st->n_servers; i++)
 		escape_addf(b, "    %s: %s\n", st->servers[i].address,
 			    str_eq(st->servers[i].address, ms->local) ? "local" : "peer");
-	escape_addf(b, "  Database:\n    Generation: %s\n    DB Version: %" PRIu64 "\n",
-		    sys_generation_text(&st->generation, generation), st->data_version);
+	if (upstream != NULL)
+		ds_ms_add_upstream(upstream, b);
+	else
+		escape_addf(b, "  Database:\n    Generation: %s\n    DB Version: %" PRIu64 "\n",
+			    sys_generation_text(&st->generation, generation), st->data_version);
 	if (st->last_entry.index == 0) {
 		strbuf_add(b, "  No log entries found\n");
 	} else {
@@ -140,22 +145,25 @@ ds_ms_status(struct cli_call *call, void *args, struct cli_error *e)
 	struct strbuf                   b  = STRBUF_INIT;
 	struct fault                    f  = FAULT_INIT;
 	struct ds_ms                    ms;
+	struct mig_db                  *upstream = NULL;
 	int                             r = ds_ms_open(&a->config, &ms, e);
 
 	if (r < 0)
 		return r;
-	r = sys_ms_status_read(ms.dir, &st, &f);
+	r = mig_dir_kind(ms.dir) == MIG_DIR_UPSTREAM ? mig_db_read(ms.dir, &upstream, &f)
+						     : sys_ms_status_read(ms.dir, &st, &f);
 	if (r < 0) {
 		if (!f.set)
 			fault_plain(&f, r, "%s: %s", ms.dir, strerror(-r));
 		(void)ds_error_from_fault(e, r, &f);
 		cli_error_wrap(e, "failed to get raft configuration");
 	} else {
-		format_status(&st, &ms, &b);
+		format_status(upstream != NULL ? &upstream->status : &st, upstream, &ms, &b);
 		(void)fputs(strbuf_str(&b), stdout);
 	}
 	strbuf_fini(&b);
 	sys_ms_status_fini(&st);
+	mig_db_freep(&upstream);
 	ds_ms_close(&ms);
 	return r;
 }

@@ -9,6 +9,7 @@
 #include "common/str.h"
 #include "daos_server.h"
 #include "ms.h"
+#include "ms_upstream.h"
 #include "server/server.h"
 #include "system/ms_recover.h"
 
@@ -68,7 +69,9 @@ check_others(const struct ds_ms *ms, struct fault *f)
 		if (!str_eq(st.servers[i].address, ms->local) &&
 		    strstr(ms->peers, st.servers[i].address) == NULL)
 			others[n++] = st.servers[i].address;
-	r = srv_check_no_majority(ms->cfg, others, n, f);
+	r = mig_check_idle(ms->dir, f);
+	if (r == 0)
+		r = srv_check_no_majority(ms->cfg, others, n, f);
 	sys_ms_status_fini(&st);
 	return r;
 }
@@ -132,7 +135,8 @@ ds_ms_recover(struct cli_call *call, void *args, struct cli_error *e)
 	}
 	r = check_others(&ms, &f);
 	if (r == 0)
-		r = sys_ms_recover(ms.dir, ms.local, &backup, &f);
+		r = mig_dir_kind(ms.dir) == MIG_DIR_UPSTREAM ? ds_ms_recover_upstream(&ms, &backup, &f)
+							     : sys_ms_recover(ms.dir, ms.local, &backup, &f);
 	if (r == 0)
 		r = report(&ms, "recovered", &backup, &f);
 	ds_ms_close(&ms);
@@ -171,6 +175,7 @@ ds_ms_restore(struct cli_call *call, void *args, struct cli_error *e)
 	_cleanup_(strbuf_fini) struct strbuf text   = STRBUF_INIT;
 	struct fault                         f      = FAULT_INIT;
 	struct ds_ms                         ms;
+	_cleanup_(mig_db_freep) struct mig_db *upstream = NULL;
 	int                                  r = ds_ms_open(&a->config, &ms, e);
 
 	if (r < 0)
@@ -178,7 +183,7 @@ ds_ms_restore(struct cli_call *call, void *args, struct cli_error *e)
 	strbuf_add(&text, "\nThe database of this server is replaced by that of a snapshot. All that "
 			  "happened since it was taken is\nforgotten, on all replicas. They must be "
 			  "stopped.\n\n" AFTERWARDS "\n");
-	r = show_snapshot(a, e, &text);
+	r = mig_is_backup(a->path) ? ds_ms_read_upstream(a->path, &upstream, &text, e) : show_snapshot(a, e, &text);
 	strbuf_add_char(&text, '\n');
 	if (r == 0 && !a->force)
 		r = ask_user(strbuf_str(&text), e);
@@ -188,7 +193,9 @@ ds_ms_restore(struct cli_call *call, void *args, struct cli_error *e)
 	}
 	r = check_others(&ms, &f);
 	if (r == 0)
-		r = sys_ms_restore(ms.dir, ms.local, a->path, &backup, &f);
+		r = upstream != NULL
+			? sys_image_seed(&upstream->image, ms.dir, ms.local, SYS_ORIGIN_RESTORE, &backup, &f)
+			: sys_ms_restore(ms.dir, ms.local, a->path, &backup, &f);
 	if (r == 0)
 		r = report(&ms, "restored", &backup, &f);
 	ds_ms_close(&ms);

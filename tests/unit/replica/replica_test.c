@@ -133,8 +133,8 @@ bootstrap_refuses_a_foreign_database(void **state)
 	assert_int_equal(fs_mkdir_all(x->node.dir, 0700), 0);
 	assert_int_equal(fs_write_atomic(path, "x", 1, 0600), 0);
 	assert_int_equal(rep_dir_bootstrap(x->node.dir, rep_id(ADDRESS), ADDRESS, &f), -EEXIST);
-	assert_non_null(strstr(f.description, "holds a database that this server cannot read"));
-	assert_non_null(strstr(f.resolution, "start the daos_server that wrote it"));
+	assert_non_null(strstr(f.description, "holds a database of upstream's"));
+	assert_non_null(strstr(f.resolution, "takes that database over"));
 	assert_true(fs_exists(path));
 }
 

@@ -796,7 +796,8 @@ damage_is_refused_with_the_file_named(void **state)
 
 		(void)snprintf(path, sizeof(path), "%s/%s", x->dir, list[i]->d_name);
 		assert_int_equal(stat(path, &st), 0);
-		if (S_ISREG(st.st_mode) && !str_starts(list[i]->d_name, "metadata")) {
+		if (S_ISREG(st.st_mode) && !str_starts(list[i]->d_name, "metadata") &&
+		    !str_eq(list[i]->d_name, "daos_system.db")) { /* the stop file holds no data */
 			/* A directory that was opened again is not the same any more: only what is
 			 * refused counts. */
 			flip(path, (size_t)st.st_size / 2);

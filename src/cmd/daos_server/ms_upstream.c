@@ -1,0 +1,131 @@
+/* Options and output of the commands that handle upstream's database. src/migrate does the work. */
+#include "ms_upstream.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "common/escape.h"
+#include "server/server.h"
+
+const struct cli_option ds_ms_export_options[] = {
+    DS_OPTION_CONFIG,
+    DS_OPTION_IGNORE_CONFIG,
+    {.short_name = 'p',
+     .long_name  = "path",
+     .type       = CLI_STRING,
+     .offset     = offsetof(struct ds_ms_export_args, path),
+     .value_name = "DIR",
+     .help       = "write to this new directory and leave the database in place"},
+    CLI_OPTIONS_END,
+};
+
+static int
+export_database(const struct ds_ms *ms, const char *to, struct fault *f)
+{
+	_cleanup_(strbuf_fini) struct strbuf out    = STRBUF_INIT;
+	_cleanup_(freep) char               *voters = str_format("%s,%s", ms->local, ms->peers);
+	struct mig_export                    req    = {.dir = ms->dir, .to = to, .voters = voters};
+	struct mig_exported                  done;
+	int r = voters != NULL ? mig_export(&req, &done, f) : -ENOMEM;
+
+	if (r < 0)
+		return r;
+	escape_addf(&out, "Exported the system database for upstream's daos_server to %s\n",
+		    to != NULL ? to : ms->dir);
+	escape_addf(&out, "  Content: %s\n  Checksum: %016" PRIx64 "\n", done.summary,
+		    done.checksum);
+	if (!str_empty(done.backup.path))
+		escape_addf(&out, "The previous database is kept in %s\n", done.backup.path);
+	if (!str_empty(ms->peers))
+		escape_addf(
+		    &out,
+		    "Export on the other replicas too before you start upstream's server: %s\n"
+		    "If the checksums differ, copy the export with the highest DB version to all "
+		    "replicas.\n",
+		    ms->peers);
+	(void)fputs(strbuf_str(&out), stdout);
+	return 0;
+}
+
+int
+ds_ms_export(struct cli_call *call, void *args, struct cli_error *e)
+{
+	const struct ds_ms_export_args *a = args;
+	struct fault                    f = FAULT_INIT;
+	struct ds_ms                    ms;
+	int                             r = ds_ms_open(&a->config, &ms, e);
+
+	if (r < 0)
+		return r;
+	r = export_database(&ms, a->path, &f);
+	ds_ms_close(&ms);
+	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
+}
+
+void
+ds_ms_add_upstream(const struct mig_db *db, struct strbuf *b)
+{
+	char summary[MIG_SUMMARY_SIZE];
+
+	strbuf_add(b, "  Database:\n    Format: upstream's daos_server\n");
+	escape_addf(b, "    DB Version: %" PRIu64 "\n    Content: %s\n", db->image.data_version,
+		    mig_summary(&db->image, summary));
+	vec_foreach (&db->image.pools, p)
+		escape_addf(b, "    Pool: %s %s\n", (*p)->uuid.s, (*p)->label);
+	if (db->warnings.len > 0)
+		escape_addf(b, "    Warning: %s\n", strbuf_str(&db->warnings));
+}
+
+int
+ds_ms_read_upstream(const char *path, struct mig_db **ret, struct strbuf *b, struct cli_error *e)
+{
+	struct fault f = FAULT_INIT;
+	int          r = mig_backup_read(path, ret, &f);
+
+	if (r < 0)
+		return ds_error_from_fault(e, r, &f);
+	escape_addf(b, "Snapshot info read from %s:\n", path);
+	ds_ms_add_upstream(*ret, b);
+	return 0;
+}
+
+int
+ds_ms_recover_upstream(const struct ds_ms *ms, struct sys_ms_backup *ret, struct fault *f)
+{
+	_cleanup_(mig_db_freep) struct mig_db *db = NULL;
+	int                                    r  = mig_db_read(ms->dir, &db, f);
+
+	if (r == 0 && db->position.index == 0)
+		return fault_plain(
+		    f, -ENOENT, "the database in %s is empty; recover on another replica", ms->dir);
+	return r < 0 ? r : mig_take_over(db, ms->dir, ms->local, ret, f);
+}
+
+int
+ds_preview_takeover(const struct cfg_server *cfg, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf text  = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf out   = STRBUF_INIT;
+	_cleanup_(freep) char               *dir   = NULL;
+	_cleanup_(freep) char               *local = NULL;
+	_cleanup_(freep) char               *peers = NULL;
+	struct fault                         f     = FAULT_INIT;
+	size_t                               n_replicas;
+	int                                  r;
+
+	/* The hardware check reports a missing engine and names that do not resolve. */
+	if (cfg_server_database_dir(cfg, &dir) < 0 || mig_dir_kind(dir) == MIG_DIR_OWN ||
+	    srv_replica_addresses(cfg, &local, &peers, NULL) < 0 || str_empty(local))
+		return 0;
+	n_replicas = str_empty(peers) ? 1 : 2;
+	for (const char *c = peers; !str_empty(c); c++)
+		n_replicas += *c == ',';
+	r = mig_preview(dir, n_replicas, &text, &f);
+	escape_add_lines(&out, strbuf_str(&text));
+	(void)fputs(strbuf_str(&out), stdout);
+	if (r == 0)
+		return 0;
+	r = ds_error_from_fault(e, r, &f);
+	cli_error_wrap(e, "a takeover would fail");
+	return r;
+}

@@ -1,0 +1,67 @@
+/*
+ * Every acknowledged entry is in the logs of a majority, so the newest log of any majority has it.
+ * A blank replica may have lost such an entry. It counts only when no replica is left to wait for.
+ */
+#include "migrate/election.h"
+
+#include <string.h>
+
+bool
+mig_is_newer(const struct mig_replica *a, const struct mig_replica *b)
+{
+	if (a->position.term != b->position.term)
+		return a->position.term > b->position.term;
+	if (a->position.index != b->position.index)
+		return a->position.index > b->position.index;
+	return strcmp(a->address, b->address) < 0;
+}
+
+/*
+ * A database in this server's format is not always the result of this takeover. Its replica may have
+ * missed an export, or may have been formatted while the others were down.
+ */
+static bool
+supersedes(const struct mig_replica *r, const struct mig_position *own, size_t n)
+{
+	if (r->holds != MIG_HOLDS_OWN)
+		return false;
+	if (r->is_leader && r->n_voters > n / 2)
+		return true;
+	return r->generation.origin != SYS_ORIGIN_FORMAT &&
+	       r->generation.started_ns > own->written_ns;
+}
+
+struct mig_decision
+mig_decide(const struct mig_replica *replicas, size_t n)
+{
+	const struct mig_replica *newest    = &replicas[0];
+	const struct mig_replica *converted = NULL;
+	struct mig_decision       d         = {.step = MIG_CAMPAIGN};
+	size_t                    holders   = 0;
+	size_t                    votes     = 0;
+
+	for (const struct mig_replica *r = replicas; r < replicas + n; r++) {
+		if (supersedes(r, &replicas[0].position, n) && (converted == NULL || r->is_leader))
+			converted = r;
+		d.n_unknown += r->holds == MIG_HOLDS_UNKNOWN;
+		if (r->holds != MIG_HOLDS_UPSTREAM)
+			continue;
+		holders++;
+		votes += r->votes_for_us;
+		d.n_logs += r->position.index > 0;
+		if (mig_is_newer(r, newest))
+			newest = r;
+	}
+	if (converted != NULL) {
+		d.step = converted->is_leader ? MIG_FOLLOW : MIG_WAIT_PEER;
+		d.peer = converted->address;
+	} else if (d.n_logs <= n / 2 && d.n_unknown > 0) {
+		d.step = MIG_WAIT_MAJORITY;
+	} else if (newest != &replicas[0]) {
+		d.step = MIG_WAIT_PEER;
+		d.peer = newest->address;
+	} else if (votes == holders) {
+		d.step = MIG_CONVERT;
+	}
+	return d;
+}
