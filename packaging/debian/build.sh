@@ -1,0 +1,68 @@
+# Builds the Debian packages. Sourced by scripts/package, which defines the variables.
+# shellcheck shell=bash disable=SC2154
+
+# deb_depends COMPONENT: prints the packages of the libraries that its binaries link, if any.
+deb_depends() (
+	mapfile -t binaries < <(elf_files "$stage/$1")
+	[ ${#binaries[@]} != 0 ] || exit 0
+	cd "$stage" || exit
+	install -D /dev/null debian/control # dpkg-shlibdeps expects a source package
+	dpkg-shlibdeps -O "${binaries[@]}" | sed 's/^shlibs:Depends=//'
+)
+
+# deb_control COMPONENT REQUIRED SUMMARY
+deb_control() {
+	local depends required
+	depends=$(deb_depends "$1")
+	for required in $2; do
+		depends+=", $name-$required (= $version-$release)"
+	done
+	echo "Package: $name-$1"
+	case $1 in
+	server)
+		# libmicrohttpd is loaded at run time.
+		depends+=", e2fsprogs, libmicrohttpd12, systemd | systemd-sysusers, systemd | systemd-tmpfiles"
+		echo "Recommends: $name-admin, kmod, pciutils, procps"
+		echo "Suggests: $name-engine, ipmctl"
+		echo "Conflicts: daos-server, daos-firmware"
+		;;
+	admin) echo "Conflicts: daos-admin" ;;
+	esac
+	cat <<-END
+		Source: $name
+		Version: $version-$release
+		Architecture: $(dpkg --print-architecture)
+		Maintainer: $maintainer
+		Installed-Size: $(du -sk "$stage/$1/usr" | cut -f 1)
+		Depends: ${depends#, }
+		Section: admin
+		Priority: optional
+		Description: DAOS control plane: $3
+		 $description
+	END
+}
+
+build_deb() {
+	local component required summary root script
+	stage_install /usr "lib/$(dpkg-architecture -q DEB_HOST_MULTIARCH)"
+	split_components /usr
+	while IFS='|' read -r component required summary _; do
+		root=$stage/$component
+		mkdir "$root/DEBIAN"
+		deb_control "$component" "$required" "$summary" >"$root/DEBIAN/control"
+		(cd "$root" && find usr -type f -exec md5sum {} + | sort -k 2 >DEBIAN/md5sums)
+		case $component in
+		libs)
+			echo "activate-noawait ldconfig" >"$root/DEBIAN/triggers"
+			find "$root" -type l -name '*.so.*' -printf "%f $name-libs (>= $version)\n" |
+				sed 's/\.so\./ /' | sort >"$root/DEBIAN/shlibs"
+			;;
+		server)
+			for script in postinst prerm postrm; do
+				install "$top/packaging/debian/server.$script" "$root/DEBIAN/$script"
+			done
+			;;
+		esac
+		dpkg-deb --root-owner-group -Zxz -z1 --build "$root" "$output" >/dev/null
+	done < <(components)
+}

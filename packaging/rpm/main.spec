@@ -1,0 +1,24 @@
+# The start of the spec file. build.sh defines the macros and appends one subpackage per component.
+%global __os_install_post %{nil}
+%global debug_package %{nil}
+%global _build_id_links none
+%global _binary_payload w6.gzdio
+%global _binary_filedigest_algorithm 8
+%global _rpmfilename %%{NAME}-%%{VERSION}-%%{RELEASE}.%%{ARCH}.rpm
+# Bundled libraries are private: no other package may depend on them.
+%global __provides_exclude ^(%{bundled})
+%global __requires_exclude ^(%{bundled}|pkgconfig|/usr/bin/pkg-config)
+
+Name: daos-control-plane
+Version: %{package_version}
+Release: %{package_release}
+Summary: DAOS control plane
+# rpmbuild requires this tag. The project has no licence.
+License: NOASSERTION
+
+%description
+DAOS control plane.
+
+%install
+mkdir -p "%{buildroot}"
+cp -a "%{staged}/." "%{buildroot}"
