@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/mount.h>
+#include <sys/syscall.h>
 
 #include "common/str.h"
 #include "guard_private.h"
@@ -57,15 +58,15 @@ is_blank(int fd)
 static bool
 holds_only_daos(const struct stor_guard *g)
 {
-	_cleanup_(closep) int fs   = fsopen("ext4", FSOPEN_CLOEXEC);
+	_cleanup_(closep) int fs   = (int)syscall(SYS_fsopen, "ext4", FSOPEN_CLOEXEC);
 	_cleanup_(closep) int root = -EBADF;
 	struct stat           st;
 
-	if (fs < 0 || fsconfig(fs, FSCONFIG_SET_STRING, "source", g->device, 0) != 0 ||
-	    fsconfig(fs, FSCONFIG_SET_FLAG, "ro", NULL, 0) != 0 ||
-	    fsconfig(fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0) != 0)
+	if (fs < 0 || syscall(SYS_fsconfig, fs, FSCONFIG_SET_STRING, "source", g->device, 0) != 0 ||
+	    syscall(SYS_fsconfig, fs, FSCONFIG_SET_FLAG, "ro", NULL, 0) != 0 ||
+	    syscall(SYS_fsconfig, fs, FSCONFIG_CMD_CREATE, NULL, NULL, 0) != 0)
 		return false;
-	root = fsmount(fs, FSMOUNT_CLOEXEC, MOUNT_ATTR_RDONLY);
+	root = (int)syscall(SYS_fsmount, fs, FSMOUNT_CLOEXEC, MOUNT_ATTR_RDONLY);
 	if (root < 0 || fstat(root, &st) != 0)
 		return false;
 	return (st.st_uid != 0 && st.st_uid == g->user->uid) || !stor_guard_list(root).other;
