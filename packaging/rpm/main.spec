@@ -4,7 +4,7 @@
 %global _build_id_links none
 %global _binary_payload w6.gzdio
 %global _binary_filedigest_algorithm 8
-%global _rpmfilename %%{NAME}-%%{VERSION}-%%{RELEASE}.%%{ARCH}.rpm
+%define _rpmfilename %%{NAME}-%%{VERSION}-%%{RELEASE}.%%{ARCH}.rpm
 # Bundled libraries are private: no other package may depend on them.
 %global __provides_exclude ^(%{bundled})
 %global __requires_exclude ^(%{bundled}|pkgconfig|/usr/bin/pkg-config)
