@@ -40,7 +40,7 @@ test_decisions(void **state)
 static void
 on_stopped(void *arg)
 {
-	*(bool *)arg = true;
+	loop_stop(arg);
 }
 
 /* Restarts begin when all engines have been ready once: one that ended itself before is not forgotten. */
@@ -58,7 +58,6 @@ test_an_early_end_waits_for_the_other_engines(void **state)
 	struct har_opts       har      = {.fault_domain = "/host1"};
 	struct srv_server     s        = {0};
 	struct har_instance  *first;
-	bool                  stopped = false;
 
 	assert_int_equal(cfg_server_load_text("test", text, strlen(text), &s.cfg, &problems), 0);
 	assert_int_equal(loop_new(&s.loop), 0);
@@ -75,9 +74,8 @@ test_an_early_end_waits_for_the_other_engines(void **state)
 	srv_restart_engine_ready(&s, 1);
 	assert_int_equal(har_instance_state(first), HAR_STATE_CHECKING); /* it is being started */
 
-	har_harness_stop(s.harness, on_stopped, &stopped);
-	while (!stopped)
-		(void)loop_run_once(s.loop, true);
+	har_harness_stop(s.harness, on_stopped, s.loop);
+	loop_run(s.loop);
 	srv_restart_fini(&s);
 	s.harness = har_harness_free(s.harness);
 	s.storage = stor_host_free(s.storage);
