@@ -78,12 +78,15 @@ subdir('proto')
 
 # One include directory a room, holding a single link named after the room, makes `#include "room/x.h"` work for the
 # rooms that declare the dependency and for no other: headers are not transitive, linking is.
-run_command('scripts/room-links', meson.current_source_dir(), meson.current_build_dir(), check: true)
+room_dir = {} # below src/ and tests/unit/
 room_headers = {'proto': proto_headers_dep}
 room_link = {'proto': proto_link_dep}
 foreach r : rooms
   room = r[0]
-  room_headers += {room: declare_dependency(compile_args: '-I' + meson.current_build_dir() / 'rooms' / room)}
+  room_dir += {room: import('fs').is_dir('src/embedded' / room) ? 'embedded' / room : room}
+  room_include = meson.current_build_dir() / 'rooms' / room.underscorify()
+  run_command('scripts/room-links', meson.current_source_dir() / 'src' / room_dir[room], room_include / room, check: true)
+  room_headers += {room: declare_dependency(compile_args: '-I' + room_include)}
   headers = [room_headers[room]]
   links = []
   foreach used : r[1]
@@ -96,8 +99,8 @@ foreach r : rooms
   endforeach
   room_sources = []
   room_args = [] # compiler arguments of this room alone, e.g. installation paths
-  subdir('src' / room)
-  lib = static_library(room, room_sources, dependencies: headers, include_directories: public_include,
+  subdir('src' / room_dir[room])
+  lib = static_library(room.underscorify(), room_sources, dependencies: headers, include_directories: public_include,
     c_args: room_args, implicit_include_directories: false)
   room_link += {room: declare_dependency(link_with: lib, dependencies: links)}
 endforeach

@@ -1,6 +1,6 @@
 # libdaos_embedded: the installed API with the rooms behind it, exporting nothing else.
 install_headers('kv.h', subdir: 'daos_embedded')
-embedded_map = meson.project_source_root() / 'src' / 'client' / 'libdaos_embedded.map'
+embedded_map = meson.project_source_root() / 'src' / room_dir['client'] / 'libdaos_embedded.map'
 embedded_deps = [room_link['client'].as_link_whole()]
 foreach r : rooms
   if r[0] == 'client'

@@ -19,7 +19,7 @@ foreach room : ['proto', 'common', 'loop', 'drpc']
   pool_faults_deps += [room_headers[room], room_link[room]]
 endforeach
 pool_faults = executable('pool_faults', 'pool_faults.c', dependencies: pool_faults_deps,
-  include_directories: include_directories('../unit/engine'))
+  include_directories: include_directories('../unit/embedded/engine'))
 foreach name, pool_faults_args : {'pool_faults': [], 'pool_faults_long': ['long']}
   test('e2e/' + name, isolated, args: [tap.full_path(), pool_faults] + pool_faults_args, suite: 'e2e', protocol: 'tap', timeout: 600,
     depends: bin_targets, env: {'BIN_DIR': bin_dir})

@@ -6,8 +6,8 @@ foreach r : rooms
   unit_tests = [] # names without _test.c
   unit_extra = [] # further external libraries, by name
   unit_rooms = [] # further rooms used
-  if import('fs').is_dir(room)
-    subdir(room)
+  if import('fs').is_dir(room_dir[room])
+    subdir(room_dir[room])
   endif
   deps = [cmocka, room_headers[room], room_link[room]]
   foreach used : r[1] + unit_rooms
@@ -17,7 +17,7 @@ foreach r : rooms
     deps += ext[lib]
   endforeach
   foreach t : unit_tests
-    driver = executable('unit_' + room + '_' + t, room / t + '_test.c', dependencies: deps,
+    driver = executable('unit_' + room.underscorify() + '_' + t, room_dir[room] / t + '_test.c', dependencies: deps,
       include_directories: [public_include, include_directories('../lib')])
     test(room + '/' + t, tap, args: [driver],
       suite: 'unit', protocol: 'tap', timeout: 240, depends: bin_targets,
