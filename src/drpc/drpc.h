@@ -141,6 +141,9 @@ int drpc_server_new(struct loop *l, const struct drpc_server_opts *opts, struct 
  */
 int drpc_server_add_module(struct drpc_server *s, int32_t module, const struct drpc_method *methods,
 			   size_t n, void *arg);
+/* The same for one of several owners of a module. -EEXIST when a method is there already. */
+int drpc_server_add_methods(struct drpc_server *s, int32_t module,
+			    const struct drpc_method *methods, size_t n, void *arg);
 void drpc_server_get_counters(const struct drpc_server *s, struct drpc_counters *ret);
 /*
  * Closes sessions; removes the socket file when `unlink_path`. Calls in flight may still be

@@ -270,22 +270,33 @@ find_module(struct drpc_server *s, int32_t id)
 	return NULL;
 }
 
+/* A module has one entry for each owner of its methods. */
+static const struct drpc_method *
+find_method(struct drpc_server *s, int32_t module, int32_t method, void **ret_arg)
+{
+	vec_foreach (&s->modules, m) {
+		for (size_t i = 0; m->id == module && i < m->n_methods; i++) {
+			if (m->methods[i].method == method) {
+				*ret_arg = m->arg;
+				return &m->methods[i];
+			}
+		}
+	}
+	return NULL;
+}
+
 static void
 dispatch(struct drpc_server *s, struct drpc_call *c)
 {
-	const struct module *m = find_module(s, c->msg->module);
+	void                     *arg = NULL;
+	const struct drpc_method *m   = find_method(s, c->msg->module, c->msg->method, &arg);
 
-	if (m == NULL) {
+	if (m != NULL)
+		m->fn(c, arg);
+	else if (find_module(s, c->msg->module) != NULL)
+		drpc_call_fail(c, DRPC__STATUS__UNKNOWN_METHOD);
+	else
 		drpc_call_fail(c, DRPC__STATUS__UNKNOWN_MODULE);
-		return;
-	}
-	for (size_t i = 0; i < m->n_methods; i++) {
-		if (m->methods[i].method == c->msg->method) {
-			m->methods[i].fn(c, m->arg);
-			return;
-		}
-	}
-	drpc_call_fail(c, DRPC__STATUS__UNKNOWN_METHOD);
 }
 
 /* Makes the call that arrived and serves it. On error the session is still there. */
@@ -458,6 +469,18 @@ drpc_server_add_module(struct drpc_server *s, int32_t module, const struct drpc_
 {
 	if (find_module(s, module) != NULL)
 		return -EEXIST;
+	return drpc_server_add_methods(s, module, methods, n, arg);
+}
+
+int
+drpc_server_add_methods(struct drpc_server *s, int32_t module, const struct drpc_method *methods,
+			size_t n, void *arg)
+{
+	void *owner;
+
+	for (size_t i = 0; i < n; i++)
+		if (find_method(s, module, methods[i].method, &owner) != NULL)
+			return -EEXIST;
 	return vec_push(
 	    &s->modules,
 	    (struct module){.id = module, .methods = methods, .n_methods = n, .arg = arg});

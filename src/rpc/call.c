@@ -81,7 +81,7 @@ run_call(struct rpc_msg *m)
 		rpc_call_fail(c, &status);
 	} else if (s->gate == NULL || s->gate(c, req, s->arg)) {
 		if (c->method->fn != NULL) {
-			c->method->fn(c, req, s->arg);
+			c->method->fn(c, req, c->method->arg);
 		} else {
 			rpc_status_set(&status, RPC_UNIMPLEMENTED, "method %s not implemented",
 				       c->method->desc->name);

@@ -162,6 +162,12 @@ int rpc_server_new(struct rpc_io *io, const struct rpc_server_opts *opts, struct
  */
 int rpc_server_add_service(struct rpc_server *s, const ProtobufCServiceDescriptor *service,
 			   const struct rpc_method_handler *handlers, size_t n);
+/*
+ * Binds handlers that get their own arg, so that several owners can share a service. Registers the
+ * service if it is new. -EINVAL: it has no such method; -EEXIST: the method has a handler.
+ */
+int rpc_server_add_handlers(struct rpc_server *s, const ProtobufCServiceDescriptor *service,
+			    const struct rpc_method_handler *handlers, size_t n, void *arg);
 /* Starts accepting, after the services are there. */
 int      rpc_server_start(struct rpc_server *s);
 uint16_t rpc_server_port(const struct rpc_server *s);

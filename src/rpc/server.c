@@ -100,6 +100,7 @@ add_method(struct rpc_server *s, const ProtobufCServiceDescriptor *service, unsi
 	    .service       = service,
 	    .desc          = desc,
 	    .fn            = find_handler(handlers, n, desc->name),
+	    .arg           = s->arg,
 	    .status_offset = status_offset(desc->output),
 	};
 	if (m->path == NULL)
@@ -126,6 +127,37 @@ rpc_server_add_service(struct rpc_server *s, const ProtobufCServiceDescriptor *s
 	for (unsigned i = 0; i < service->n_methods && r == 0; i++)
 		r = add_method(s, service, i, handlers, n);
 	qsort(s->methods, s->n_methods, sizeof(s->methods[0]), compare_methods);
+	return r;
+}
+
+static struct rpc_method *
+method_of(struct rpc_server *s, const ProtobufCMethodDescriptor *desc)
+{
+	for (size_t i = 0; i < s->n_methods; i++)
+		if (s->methods[i].desc == desc)
+			return &s->methods[i];
+	return NULL;
+}
+
+int
+rpc_server_add_handlers(struct rpc_server *s, const ProtobufCServiceDescriptor *service,
+			const struct rpc_method_handler *handlers, size_t n, void *arg)
+{
+	int r = 0;
+
+	if (method_of(s, service->methods) == NULL)
+		r = rpc_server_add_service(s, service, NULL, 0);
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		struct rpc_method *m = method_of(
+		    s, protobuf_c_service_descriptor_get_method_by_name(service, handlers[i].name));
+
+		if (m == NULL)
+			return -EINVAL;
+		if (m->fn != NULL)
+			return -EEXIST;
+		m->fn  = handlers[i].fn;
+		m->arg = arg;
+	}
 	return r;
 }
 

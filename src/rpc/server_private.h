@@ -21,6 +21,7 @@ struct rpc_method {
 	const ProtobufCServiceDescriptor *service;
 	const ProtobufCMethodDescriptor  *desc;
 	rpc_handler_fn                    fn; /* NULL: not implemented */
+	void                             *arg;
 	size_t status_offset;                 /* of an int32 `status` in the response; 0: none */
 };
 

@@ -480,6 +480,9 @@ test_socket_file(void **state)
 	assert_int_equal(drpc_server_new(s->x.loop, &opts, &fresh, &f), 0);
 	assert_int_equal(drpc_server_add_module(fresh, 1, NULL, 0, NULL), 0);
 	assert_int_equal(drpc_server_add_module(fresh, 1, NULL, 0, NULL), -EEXIST);
+	assert_int_equal(drpc_server_add_methods(fresh, 1, srv_methods, 1, NULL), 0);
+	assert_int_equal(drpc_server_add_methods(fresh, 1, srv_methods + 1, 2, NULL), 0);
+	assert_int_equal(drpc_server_add_methods(fresh, 1, srv_methods + 2, 1, NULL), -EEXIST);
 	drpc_server_free(fresh, false);
 	assert_true(fs_exists(other));
 

@@ -115,6 +115,39 @@ test_a_method_without_handler_is_unimplemented(void **state)
 }
 
 static void
+count_join(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+{
+	struct fault fault = FAULT_INIT;
+
+	++*(unsigned *)arg;
+	fault_plain(&fault, -EPERM, "counted");
+	rpc_call_fail_fault(call, &fault);
+}
+
+static void
+test_a_second_owner_of_a_service_gets_its_own_argument(void **state)
+{
+	static const struct rpc_method_handler join = {"Join", count_join};
+	static const struct rpc_method_handler typo = {"Jion", count_join};
+	const ProtobufCServiceDescriptor      *svc  = &mgmt__mgmt_svc__descriptor;
+	struct fixture                         f    = {0};
+	struct fixture_reply                   r    = {0};
+	Mgmt__JoinReq                          req  = MGMT__JOIN_REQ__INIT;
+	unsigned                               n    = 0;
+
+	fixture_start(&f, 0, false, NULL);
+	assert_int_equal(rpc_server_add_handlers(f.server, svc, &join, 1, &n), 0);
+	assert_int_equal(rpc_server_add_handlers(f.server, svc, &join, 1, NULL), -EEXIST);
+	assert_int_equal(rpc_server_add_handlers(f.server, svc, &typo, 1, NULL), -EINVAL);
+	fixture_connect(&f);
+	fixture_start_call(&f, f.ch, "Join", &req.base, 60000, &r, NULL);
+	fixture_wait(&f, &r.n, 1);
+	assert_int_equal(n, 1);
+	fixture_reply_fini(&r);
+	fixture_stop(&f);
+}
+
+static void
 test_large_messages_pass_and_larger_ones_are_refused(void **state)
 {
 	for (size_t i = 0; i < ARRAY_SIZE(variants); i++) {
@@ -296,6 +329,7 @@ main(void)
 	    cmocka_unit_test(test_a_call_is_answered_and_the_connection_is_reused),
 	    cmocka_unit_test(test_typed_errors_arrive_as_they_left),
 	    cmocka_unit_test(test_a_method_without_handler_is_unimplemented),
+	    cmocka_unit_test(test_a_second_owner_of_a_service_gets_its_own_argument),
 	    cmocka_unit_test(test_large_messages_pass_and_larger_ones_are_refused),
 	    cmocka_unit_test(test_a_hundred_calls_at_once),
 	    cmocka_unit_test(test_a_deadline_ends_the_call_on_both_sides),
