@@ -6,7 +6,8 @@ foreach p : [
   ['dmg', ['common', 'cli', 'show', 'control', 'support'], []],
   ['daos_engine', ['common', 'engine'], []],
   ['daos_kv', ['common', 'cli', 'show', 'client'], []],
-  ['daos_server', ['common', 'cli', 'show', 'hw', 'config', 'security', 'pbin', 'loop', 'system', 'migrate', 'support', 'server'], []],
+  ['daos_server', ['common', 'cli', 'show', 'hw', 'config', 'security', 'pbin', 'loop', 'system', 'migrate', 'support', 'server/host',
+    'server/daemon'], []],
   ['daos_hwprobe', ['common', 'hw'], ['fabric', 'hwloc', 'jansson']],
   ['daos_server_helper', ['common', 'pbin', 'device', 'storage'], []],
 ]

@@ -8,7 +8,7 @@
 #include "daos_server.h"
 #include "ms_upstream.h"
 #include "security/check.h"
-#include "server/server.h"
+#include "server/host/preflight.h"
 
 const struct cli_option ds_config_options[] = {
     DS_OPTION_CONFIG,

@@ -11,7 +11,7 @@
 #include "common/escape.h"
 #include "common/str.h"
 #include "daos_server.h"
-#include "server/server.h"
+#include "server/host/preflight.h"
 #include "ms.h"
 #include "ms_upstream.h"
 

@@ -10,7 +10,7 @@
 #include "daos_server.h"
 #include "ms.h"
 #include "ms_upstream.h"
-#include "server/server.h"
+#include "server/daemon/server.h"
 #include "system/ms_recover.h"
 
 const struct cli_option ds_ms_recover_options[] = {

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "common/escape.h"
-#include "server/server.h"
+#include "server/host/preflight.h"
 
 const struct cli_option ds_ms_export_options[] = {
     DS_OPTION_CONFIG,

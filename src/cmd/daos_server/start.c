@@ -12,7 +12,7 @@
 #include "common/vec.h"
 #include "daos_server.h"
 #include "pbin/user.h"
-#include "server/server.h"
+#include "server/daemon/server.h"
 
 /* A command line longer than this is not ours. */
 #define ARGS_MAX_BYTES (1024 * 1024)

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "common/str.h"
-#include "server/server.h"
+#include "server/host/preflight.h"
 #include "show/show.h"
 
 #define HELPER_LOG_ENV "DAOS_HELPER_LOG_FILE"

@@ -8,7 +8,8 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "server/server_private.h"
+#include "common/str.h"
+#include "server/admission/admission_private.h"
 
 /* A log that takes no entry for so long: the calls are answered. */
 #define CONFIRM_MS 10000
@@ -22,7 +23,7 @@ resume(void *arg)
 static void
 confirmed(int err, void *result, void *arg)
 {
-	struct srv_server *s     = arg;
+	struct srv_admission *s     = arg;
 	struct srv_holds   holds = s->holds;
 	struct fault       f     = FAULT_INIT;
 
@@ -47,7 +48,7 @@ confirmed(int err, void *result, void *arg)
 static void
 confirm_late(struct loop_timer *t, void *arg)
 {
-	struct srv_server *s = arg;
+	struct srv_admission *s = arg;
 	struct fault       f = FAULT_INIT;
 
 	fault_plain(
@@ -62,12 +63,12 @@ confirm_late(struct loop_timer *t, void *arg)
 }
 
 static bool
-hold_for_leadership(struct srv_server *s, struct rpc_call *call)
+hold_for_leadership(struct srv_admission *s, struct rpc_call *call)
 {
-	if (sys_db_is_confirmed(s->db) || vec_push(&s->holds.waiting, call) < 0)
+	if (sys_db_is_confirmed(srv_db_get(s->database)) || vec_push(&s->holds.waiting, call) < 0)
 		return false; /* without memory the change itself will tell */
 	if (!s->holds.confirming) {
-		if (sys_db_confirm(s->db, confirmed, s) < 0) {
+		if (sys_db_confirm(srv_db_get(s->database), confirmed, s) < 0) {
 			s->holds.waiting.n--;
 			return false;
 		}
@@ -79,9 +80,9 @@ hold_for_leadership(struct srv_server *s, struct rpc_call *call)
 }
 
 bool
-srv_hold(struct srv_server *s, struct rpc_call *call, const char *hosts, bool needs_leader)
+srv_hold(struct srv_admission *s, struct rpc_call *call, const char *hosts, bool needs_leader)
 {
-	bool held = !str_empty(hosts) && srv_names_learn(s->holds.names, hosts, resume, call) == 0;
+	bool held = !str_empty(hosts) && srv_names_learn(s->names, hosts, resume, call) == 0;
 
 	held = held || (needs_leader && hold_for_leadership(s, call));
 	if (held)
@@ -90,17 +91,14 @@ srv_hold(struct srv_server *s, struct rpc_call *call, const char *hosts, bool ne
 }
 
 int
-srv_holds_init(struct srv_server *s)
+srv_holds_init(struct srv_admission *s)
 {
-	int r = srv_names_new(s->loop, &s->holds.names);
-
-	return r < 0 ? r : loop_timer_new(s->loop, confirm_late, s, &s->holds.limit);
+	return loop_timer_new(s->loop, confirm_late, s, &s->holds.limit);
 }
 
 void
-srv_holds_fini(struct srv_server *s)
+srv_holds_fini(struct srv_admission *s)
 {
-	s->holds.names = srv_names_free(s->holds.names);
 	s->holds.limit = loop_timer_free(s->holds.limit);
 	vec_foreach (&s->holds.waiting, call)
 		rpc_call_resume(*call);

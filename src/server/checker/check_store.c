@@ -1,4 +1,4 @@
-#include "server/check_store.h"
+#include "server/checker/check_store.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "common/vec.h"
-#include "server/finding.h"
+#include "server/checker/finding.h"
 #include "system/system.h"
 
 /* Larger reports of engines are refused (-E2BIG). */
@@ -31,15 +31,3 @@ void srv_check_change_fini(struct srv_check_change *c);
 
 /* Those stored under that key over the defaults; false when none are. */
 bool srv_policies_load(const struct sys_db *db, const char *key, struct srv_policies *p);
-
-/* ---- mgmt_check.c ---- */
-
-struct srv_server;
-struct rpc_call;
-/* Whether the system is in the checker's mode. The database must be open. */
-bool srv_check_is_enabled(const struct srv_server *s);
-/* Fault 1102 unless the checker is enabled, 1101 unless all members run in its mode or are set aside. */
-int srv_check_ready(const struct srv_server *s, struct fault *f);
-/* Writes c, then ends the call with resp, which is copied. c stays the caller's. */
-void srv_check_commit(struct srv_server *s, struct rpc_call *call, const struct srv_check_change *c,
-		      const ProtobufCMessage *resp);

@@ -8,7 +8,7 @@
 #include "common/log.h"
 #include "control/ms.h"
 #include "ctl/ctl.pb-c.h"
-#include "server/server_private.h"
+#include "server/checker/checker_private.h"
 #include "shared/check_engine.pb-c.h"
 
 /* ---- repair ---- */
@@ -46,7 +46,7 @@ acted(int err, const struct fault *f, const void *body, size_t len, void *arg)
 }
 
 static struct har_instance *
-find_rank(const struct srv_server *s, uint32_t rank)
+find_rank(const struct srv_checker *s, uint32_t rank)
 {
 	for (size_t i = 0; rank != DAOS_RANK_NIL && i < har_harness_count(s->harness); i++)
 		if (har_instance_rank(har_harness_get(s->harness, i)) == rank)
@@ -130,7 +130,7 @@ reported(const struct rpc_status *status, const ProtobufCMessage *msg, void *arg
 void
 srv_upcall_check_report(struct drpc_call *call, void *arg)
 {
-	struct srv_server      *s = arg;
+	struct srv_checker     *s = arg;
 	Shared__CheckReportReq *req =
 	    (void *)drpc_call_unpack(call, &shared__check_report_req__descriptor);
 	struct ctl_ms_opts o = {.method   = "SystemCheckEngineReport",

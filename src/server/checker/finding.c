@@ -1,4 +1,4 @@
-#include "server/finding.h"
+#include "server/checker/finding.h"
 
 #include <inttypes.h>
 #include <stdlib.h>

@@ -7,21 +7,17 @@
 #include "common/der.h"
 #include "common/log.h"
 #include "common/ranks.h"
-#include "server/check_store.h"
-#include "server/pool_private.h"
+#include "server/checker/check_store.h"
+#include "server/checker/checker_private.h"
+#include "server/mgmt/mgmt.h"
+#include "server/pools/pools.h"
 #include "shared/check_engine.pb-c.h"
-
-bool
-srv_check_is_enabled(const struct srv_server *s)
-{
-	return str_eq(sys_db_attr(s->db, SYS_ATTR_CHECKER_ENABLED), "true");
-}
 
 /* Fault 1101 unless every member is in one of the states; `names` is how the error has them. */
 static int
-check_states(const struct srv_server *s, uint32_t mask, const char *names, struct fault *f)
+check_states(const struct srv_checker *s, uint32_t mask, const char *names, struct fault *f)
 {
-	struct sys_members     ms    = sys_db_members(s->db);
+	struct sys_members     ms    = sys_db_members(srv_db_get(s->database));
 	struct rank_set        wrong = RANK_SET_INIT;
 	_cleanup_(freep) char *text  = NULL;
 	int                    r     = 0;
@@ -40,11 +36,11 @@ check_states(const struct srv_server *s, uint32_t mask, const char *names, struc
 }
 
 int
-srv_check_ready(const struct srv_server *s, struct fault *f)
+srv_check_ready(const struct srv_checker *s, struct fault *f)
 {
 	int r;
 
-	if (!srv_check_is_enabled(s))
+	if (!srv_check_is_enabled(s->database))
 		return fault_set(f, FAULT_SYSTEM_CHECKER_NOT_ENABLED,
 				 "system checker is not enabled");
 	r = check_states(s, SYS_MEMBER_ADMIN_EXCLUDED | SYS_MEMBER_CHECKER_STARTED,
@@ -59,7 +55,7 @@ srv_check_ready(const struct srv_server *s, struct fault *f)
 /* ---- answers that wait for the database ---- */
 
 struct commit {
-	struct srv_server *s;
+	struct srv_checker *s;
 	struct rpc_call   *call;
 	ProtobufCMessage  *resp;
 };
@@ -72,14 +68,14 @@ committed(int err, const struct fault *f, void *arg)
 	if (err == 0)
 		rpc_call_reply(c->call, c->resp);
 	else
-		srv_call_fail_db(c->s, c->call, err, f);
+		srv_call_fail_db(c->s->database, c->call, err, f);
 	protobuf_c_message_free_unpacked(c->resp, NULL);
 	free(c);
 }
 
 void
-srv_check_commit(struct srv_server *s, struct rpc_call *call, const struct srv_check_change *change,
-		 const ProtobufCMessage *resp)
+srv_check_commit(struct srv_checker *s, struct rpc_call *call,
+		 const struct srv_check_change *change, const ProtobufCMessage *resp)
 {
 	struct commit *c = malloc(sizeof(*c));
 	struct fault   f = FAULT_INIT;
@@ -93,7 +89,8 @@ srv_check_commit(struct srv_server *s, struct rpc_call *call, const struct srv_c
 	if (c != NULL)
 		*c = (struct commit){.s = s, .call = call, .resp = srv_dup_message(resp)};
 	if (c != NULL && c->resp != NULL)
-		r = sys_db_set_attrs(s->db, change->attrs.v, change->attrs.n, committed, c);
+		r = sys_db_set_attrs(srv_db_get(s->database), change->attrs.v, change->attrs.n,
+				     committed, c);
 	if (r == 0)
 		return;
 	if (c != NULL && c->resp != NULL)
@@ -114,16 +111,16 @@ reply_status(struct rpc_call *call, int32_t status)
 /* ---- on and off ---- */
 
 struct toggle {
-	struct srv_server *s;
+	struct srv_checker *s;
 	struct rpc_call   *call;
 	bool               on;
 };
 
 /* Who is started: the group. Who is stopped: those the checker runs on. */
 static int
-pick_ranks(const struct srv_server *s, bool on, struct rank_set *ret)
+pick_ranks(const struct srv_checker *s, bool on, struct rank_set *ret)
 {
-	struct sys_members       ms    = sys_db_members(s->db);
+	struct sys_members       ms    = sys_db_members(srv_db_get(s->database));
 	struct sys_group_member *group = calloc(ms.n + 1, sizeof(*group));
 	size_t                   n     = 0;
 	int                      r     = group == NULL ? -ENOMEM : 0;
@@ -147,10 +144,10 @@ toggled(int err, const struct fault *f, void *arg)
 	struct fault           told  = FAULT_INIT;
 	_cleanup_(freep) char *text  = NULL;
 
-	if (err == 0 && t->s->db == NULL)
+	if (err == 0 && srv_db_get(t->s->database) == NULL)
 		err = -ECANCELED;
 	if (err < 0) {
-		srv_call_fail_db(t->s, t->call, err, f);
+		srv_call_fail_db(t->s->database, t->call, err, f);
 		free(t);
 		return;
 	}
@@ -160,7 +157,7 @@ toggled(int err, const struct fault *f, void *arg)
 	if (err < 0 || text == NULL)
 		srv_call_fail(t->call, -ENOMEM, &told);
 	else if (!rank_set_empty(&ranks))
-		srv_system_check_ranks(t->s, t->call, text, !t->on);
+		srv_system_check_ranks(t->s->mgmt, t->call, text, !t->on);
 	else if (!t->on)
 		reply_status(t->call, 0); /* nothing runs */
 	else
@@ -173,7 +170,7 @@ toggled(int err, const struct fault *f, void *arg)
 }
 
 static void
-toggle(struct srv_server *s, struct rpc_call *call, bool on)
+toggle(struct srv_checker *s, struct rpc_call *call, bool on)
 {
 	struct sys_attr a = {.key = SYS_ATTR_CHECKER_ENABLED, .value = on ? "true" : "false"};
 	struct toggle  *t = malloc(sizeof(*t));
@@ -182,7 +179,7 @@ toggle(struct srv_server *s, struct rpc_call *call, bool on)
 
 	if (t != NULL) {
 		*t = (struct toggle){.s = s, .call = call, .on = on};
-		r  = sys_db_set_attrs(s->db, &a, 1, toggled, t);
+		r  = sys_db_set_attrs(srv_db_get(s->database), &a, 1, toggled, t);
 	}
 	if (r == 0)
 		return;
@@ -193,11 +190,11 @@ toggle(struct srv_server *s, struct rpc_call *call, bool on)
 void
 srv_check_enable(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_server *s = arg;
+	struct srv_checker *s = arg;
 	struct fault       f = FAULT_INIT;
 	int                r;
 
-	if (srv_check_is_enabled(s)) {
+	if (srv_check_is_enabled(s->database)) {
 		reply_status(call, -DER_ALREADY);
 		return;
 	}
@@ -212,9 +209,9 @@ srv_check_enable(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 void
 srv_check_disable(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_server *s = arg;
+	struct srv_checker *s = arg;
 
-	if (srv_check_is_enabled(s))
+	if (srv_check_is_enabled(s->database))
 		toggle(s, call, false);
 	else
 		reply_status(call, -DER_ALREADY);
@@ -227,7 +224,7 @@ srv_check_get_policy(struct rpc_call *call, const ProtobufCMessage *msg, void *a
 {
 	const Mgmt__CheckGetPolicyReq *req  = (const Mgmt__CheckGetPolicyReq *)msg;
 	Mgmt__CheckGetPolicyResp       resp = MGMT__CHECK_GET_POLICY_RESP__INIT;
-	struct srv_server             *s    = arg;
+	struct srv_checker            *s    = arg;
 	struct srv_policies            p;
 	struct fault                   f = FAULT_INIT;
 	int                            r = srv_check_ready(s, &f);
@@ -236,8 +233,10 @@ srv_check_get_policy(struct rpc_call *call, const ProtobufCMessage *msg, void *a
 		srv_call_fail(call, r, &f);
 		return;
 	}
-	if (!req->last_used || !srv_policies_load(s->db, SYS_ATTR_CHECKER_LATEST, &p))
-		(void)srv_policies_load(s->db, SYS_ATTR_CHECKER_POLICIES, &p); /* else defaults */
+	if (!req->last_used ||
+	    !srv_policies_load(srv_db_get(s->database), SYS_ATTR_CHECKER_LATEST, &p))
+		(void)srv_policies_load(srv_db_get(s->database), SYS_ATTR_CHECKER_POLICIES,
+					&p); /* else defaults */
 	srv_policies_keep(&p, req->classes, req->n_classes);
 	resp.policies   = p.list;
 	resp.n_policies = p.n;
@@ -246,7 +245,7 @@ srv_check_get_policy(struct rpc_call *call, const ProtobufCMessage *msg, void *a
 
 /* A request that waits for the engine; the request is a copy. */
 struct set_policy {
-	struct srv_server       *s;
+	struct srv_checker      *s;
 	struct rpc_call         *call;
 	Mgmt__CheckSetPolicyReq *req;
 };
@@ -259,7 +258,8 @@ store_policies(struct set_policy *sp)
 	struct srv_policies     p;
 	int                     r;
 
-	(void)srv_policies_load(sp->s->db, SYS_ATTR_CHECKER_POLICIES, &p); /* else defaults */
+	(void)srv_policies_load(srv_db_get(sp->s->database), SYS_ATTR_CHECKER_POLICIES,
+				&p); /* else defaults */
 	srv_policies_merge(&p, sp->req->policies, sp->req->n_policies);
 	r = srv_check_put_policies(&change, SYS_ATTR_CHECKER_POLICIES, &p);
 	if (r == 0)
@@ -279,7 +279,7 @@ policy_set(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 	if (err == 0 && srv_pool_status(resp) != 0)
 		reply_status(sp->call, srv_pool_status(resp));
 	else if (err == 0)
-		err = sp->s->db == NULL ? -ECANCELED : store_policies(sp);
+		err = srv_db_get(sp->s->database) == NULL ? -ECANCELED : store_policies(sp);
 	if (err < 0)
 		srv_call_fail(sp->call, err, &told);
 	protobuf_c_message_free_unpacked(&sp->req->base, NULL);
@@ -289,7 +289,7 @@ policy_set(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 void
 srv_check_set_policy(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_server *s  = arg;
+	struct srv_checker *s  = arg;
 	struct fault       f  = FAULT_INIT;
 	int                r  = srv_check_ready(s, &f);
 	struct set_policy *sp = r == 0 ? calloc(1, sizeof(*sp)) : NULL;
@@ -300,7 +300,7 @@ srv_check_set_policy(struct rpc_call *call, const ProtobufCMessage *msg, void *a
 		*sp =
 		    (struct set_policy){.s = s, .call = call, .req = (void *)srv_dup_message(msg)};
 		r = sp->req == NULL ? -ENOMEM
-				    : srv_engine_call(s, DRPC_MGMT_CHECKER_SET_POLICY, msg,
+				    : srv_engine_call(s->pools, DRPC_MGMT_CHECKER_SET_POLICY, msg,
 						      &mgmt__daos_resp__descriptor,
 						      srv_call_time_ms(call), policy_set, sp, NULL);
 	}
@@ -316,7 +316,7 @@ srv_check_set_policy(struct rpc_call *call, const ProtobufCMessage *msg, void *a
 
 /* A label for people, where the engine knew none. -EINVAL: the pool's UUID is none. */
 static int
-add_label(const struct srv_server *s, Chk__CheckReport *r)
+add_label(const struct srv_checker *s, Chk__CheckReport *r)
 {
 	const struct sys_pool *p;
 	struct uuid            uuid;
@@ -325,12 +325,12 @@ add_label(const struct srv_server *s, Chk__CheckReport *r)
 		return 0;
 	if (uuid_from_text(r->pool_uuid, &uuid) < 0)
 		return -EINVAL;
-	p = sys_db_pool(s->db, &uuid);
+	p = sys_db_pool(srv_db_get(s->database), &uuid);
 	return p == NULL || p->label == NULL ? 0 : srv_set_text(&r->pool_label, p->label);
 }
 
 static int
-put_finding(const struct srv_server *s, Chk__CheckReport *r, struct srv_check_change *change)
+put_finding(const struct srv_checker *s, Chk__CheckReport *r, struct srv_check_change *change)
 {
 	int err = r == NULL ? -EINVAL : add_label(s, r);
 
@@ -342,7 +342,7 @@ put_finding(const struct srv_server *s, Chk__CheckReport *r, struct srv_check_ch
 void
 srv_check_engine_report(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_server      *s      = arg;
+	struct srv_checker     *s      = arg;
 	Shared__CheckReportReq *req    = (void *)srv_dup_message(msg);
 	Shared__CheckReportResp resp   = SHARED__CHECK_REPORT_RESP__INIT;
 	struct srv_check_change change = {0};

@@ -8,12 +8,13 @@
 #include "common/log.h"
 #include "control/fanout.h"
 #include "ctl/ctl.pb-c.h"
-#include "server/check_store.h"
-#include "server/pool_private.h"
+#include "server/checker/check_store.h"
+#include "server/checker/checker_private.h"
+#include "server/pools/pools.h"
 
 /* A request that waits for an engine. */
 struct check_op {
-	struct srv_server *s;
+	struct srv_checker *s;
 	struct rpc_call   *call;
 	ProtobufCMessage  *req; /* a copy, with pools by UUID */
 };
@@ -38,7 +39,7 @@ op_fail(struct check_op *op, int err, const struct fault *f)
 }
 
 static struct check_op *
-op_new(struct srv_server *s, struct rpc_call *call, const ProtobufCMessage *msg)
+op_new(struct srv_checker *s, struct rpc_call *call, const ProtobufCMessage *msg)
 {
 	struct check_op *op = calloc(1, sizeof(*op));
 	struct fault     f  = FAULT_INIT;
@@ -62,7 +63,7 @@ resolve(struct check_op *op, char **ids, size_t n)
 	int               r = 0;
 
 	for (size_t i = 0; r == 0 && i < n; i++) {
-		r = srv_pool_resolve(op->s, ids[i], &uuid, &status);
+		r = srv_pool_resolve(op->s->pools, ids[i], &uuid, &status);
 		if (r == 0)
 			r = srv_set_text(&ids[i], uuid.s);
 	}
@@ -87,8 +88,8 @@ ask_engine(struct check_op *op, enum drpc_mgmt_method method, const ProtobufCMes
 	int          r = srv_check_ready(op->s, &f);
 
 	if (r == 0)
-		r = srv_engine_call(op->s, method, req, resp, srv_call_time_ms(op->call), cb, op,
-				    NULL);
+		r = srv_engine_call(op->s->pools, method, req, resp, srv_call_time_ms(op->call), cb,
+				    op, NULL);
 	if (r < 0)
 		op_fail(op, r, &f);
 }
@@ -141,11 +142,12 @@ started(int err, const struct fault *f, ProtobufCMessage *msg, void *arg)
 	Mgmt__CheckStartResp      *resp   = (Mgmt__CheckStartResp *)msg;
 	struct srv_check_change    change = {0};
 
-	if (err == 0 && op->s->db == NULL)
+	if (err == 0 && srv_db_get(op->s->database) == NULL)
 		err = -ECANCELED;
 	/* A positive status: the engines forgot earlier runs. */
 	if (err == 0 && resp->status >= 0)
-		err = settle(op->s->db, req->uuids, req->n_uuids, resp->status > 0, &change);
+		err = settle(srv_db_get(op->s->database), req->uuids, req->n_uuids,
+			     resp->status > 0, &change);
 	if (err < 0) {
 		op_fail(op, err, f);
 	} else {
@@ -165,13 +167,14 @@ policies_kept(int err, const struct fault *f, void *arg)
 }
 
 static void
-keep_policies(const struct srv_server *s, const struct srv_policies *p)
+keep_policies(const struct srv_checker *s, const struct srv_policies *p)
 {
 	struct srv_check_change change = {0};
 	int                     r = srv_check_put_policies(&change, SYS_ATTR_CHECKER_LATEST, p);
 
 	if (r == 0)
-		r = sys_db_set_attrs(s->db, change.attrs.v, change.attrs.n, policies_kept, NULL);
+		r = sys_db_set_attrs(srv_db_get(s->database), change.attrs.v, change.attrs.n,
+				     policies_kept, NULL);
 	if (r < 0)
 		policies_kept(r, NULL, NULL);
 	srv_check_change_fini(&change);
@@ -188,12 +191,13 @@ srv_check_start(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	if (op == NULL)
 		return;
 	req = (Mgmt__CheckStartReq *)op->req;
-	(void)srv_policies_load(op->s->db, SYS_ATTR_CHECKER_POLICIES, &p); /* else defaults */
+	(void)srv_policies_load(srv_db_get(op->s->database), SYS_ATTR_CHECKER_POLICIES,
+				&p); /* else defaults */
 	srv_policies_merge(&p, req->policies, req->n_policies);
 	keep_policies(op->s, &p);
 	if (resolve(op, req->uuids, req->n_uuids) < 0)
 		return;
-	ms              = sys_db_members(op->s->db);
+	ms              = sys_db_members(srv_db_get(op->s->database));
 	send            = *req;
 	send.policies   = p.list;
 	send.n_policies = p.n;
@@ -244,12 +248,12 @@ srv_check_stop(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 
 /* The engine of this host that leads runs. */
 static uint32_t
-check_leader(const struct srv_server *s)
+check_leader(const struct srv_checker *s)
 {
 	for (size_t i = 0; i < har_harness_count(s->harness); i++) {
 		uint32_t                 rank = har_instance_rank(har_harness_get(s->harness, i));
 		const struct sys_member *m =
-		    rank == DAOS_RANK_NIL ? NULL : sys_db_member(s->db, rank);
+		    rank == DAOS_RANK_NIL ? NULL : sys_db_member(srv_db_get(s->database), rank);
 
 		if (m != NULL && m->state == SYS_MEMBER_CHECKER_STARTED)
 			return rank;
@@ -275,7 +279,7 @@ answer_query(struct check_op *op, const Mgmt__CheckQueryResp *said, struct fault
 	struct srv_findings        found;
 	Chk__CheckReport         **list = NULL;
 	size_t                     n    = 0;
-	int r = srv_findings_load(op->s->db, req->seqs, req->n_seqs, &found, f);
+	int r = srv_findings_load(srv_db_get(op->s->database), req->seqs, req->n_seqs, &found, f);
 
 	if (r == 0) {
 		list = calloc(said->n_reports + found.list.n + 1, sizeof(*list));
@@ -308,7 +312,7 @@ queried(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 
 	if (err == 0) {
 		f   = &told;
-		err = op->s->db == NULL
+		err = srv_db_get(op->s->database) == NULL
 			  ? -ECANCELED
 			  : answer_query(op, (const Mgmt__CheckQueryResp *)resp, &told);
 	}
@@ -340,7 +344,7 @@ srv_check_query(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 /* ---- repair ---- */
 
 struct repair {
-	struct srv_server     *s;
+	struct srv_checker    *s;
 	struct rpc_call       *call;
 	uint32_t               rank;
 	char                  *sys;
@@ -394,7 +398,8 @@ repair_done(void *arg)
 	} else {
 		if (r->resp.status == 0) {
 			srv_finding_resolve(found, r->act.act);
-			err = r->s->db == NULL ? -ECANCELED : srv_check_put(&change, found);
+			err = srv_db_get(r->s->database) == NULL ? -ECANCELED
+								 : srv_check_put(&change, found);
 		}
 		if (err == 0)
 			srv_check_commit(r->s, r->call, &change, &r->resp.base);
@@ -408,7 +413,7 @@ repair_done(void *arg)
 static int
 repair_send(struct repair *r, struct fault *f)
 {
-	const struct sys_member *m    = sys_db_member(r->s->db, r->rank);
+	const struct sys_member *m    = sys_db_member(srv_db_get(r->s->database), r->rank);
 	const char              *host = m == NULL ? NULL : m->addr;
 	struct ctl_fanout_opts   o    = {.method      = "CheckEngineRepair",
 					 .req         = &r->req.base,
@@ -429,13 +434,13 @@ void
 srv_check_repair(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Mgmt__CheckActReq *req = (const Mgmt__CheckActReq *)msg;
-	struct srv_server       *s   = arg;
+	struct srv_checker      *s   = arg;
 	struct repair           *r   = calloc(1, sizeof(*r));
 	struct fault             f   = FAULT_INIT;
 	int                      err = r == NULL ? -ENOMEM : srv_check_ready(s, &f);
 
 	if (err == 0)
-		err = srv_findings_load(s->db, &req->seq, 1, &r->finding, &f);
+		err = srv_findings_load(srv_db_get(s->database), &req->seq, 1, &r->finding, &f);
 	if (err == 0)
 		err = srv_finding_has_choice(r->finding.list.v[0], req->act, &f);
 	if (err == 0) {

@@ -2,15 +2,15 @@
  * The device tables of the engines turned inside out: SMD devices hang on their controllers. What is reported of a
  * device depends on the request; capacity and what of it is usable is computed over all devices of the host.
  */
-#include "server/bdev_scan.h"
+#include "server/ctl/bdev_scan.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/str.h"
-#include "server/server_private.h"
-#include "server/smd.h"
+#include "server/ctl/ctl_private.h"
+#include "server/ctl/smd.h"
 
 #define SYS_TARGET 1024 /* in device tables: the system's own stream, no target */
 
@@ -29,7 +29,7 @@ struct controller {
 };
 
 struct srv_bdev_scan {
-	struct srv_server       *s;
+	struct srv_ctl          *s;
 	struct srv_bdev_scan_req req;
 	struct srv_smd          *smd;
 	struct device           *devices;
@@ -43,7 +43,7 @@ struct srv_bdev_scan {
 };
 
 int
-srv_bdev_scan_start(struct srv_server *s, const struct srv_bdev_scan_req *req, srv_bdev_scan_cb cb,
+srv_bdev_scan_start(struct srv_ctl *s, const struct srv_bdev_scan_req *req, srv_bdev_scan_cb cb,
 		    void *arg, struct srv_bdev_scan **ret)
 {
 	struct srv_bdev_scan *scan = calloc(1, sizeof(*scan));

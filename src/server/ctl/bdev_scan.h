@@ -7,7 +7,7 @@
 #include "harness/harness.h"
 #include "storage/storage.h"
 
-struct srv_server;
+struct srv_ctl;
 struct srv_bdev_scan;
 
 struct srv_bdev_scan_req {
@@ -24,7 +24,7 @@ struct srv_bdev_scan_req {
 typedef void (*srv_bdev_scan_cb)(void *arg);
 
 /* Asks every ready engine that has block devices. cb runs later, once; 0 or -ENOMEM. */
-int srv_bdev_scan_start(struct srv_server *s, const struct srv_bdev_scan_req *req,
+int srv_bdev_scan_start(struct srv_ctl *s, const struct srv_bdev_scan_req *req,
 			srv_bdev_scan_cb cb, void *arg, struct srv_bdev_scan **ret);
 /*
  * After cb: puts the controllers into resp, borrowed from the scan. An error of one engine of

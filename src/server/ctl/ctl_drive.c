@@ -8,11 +8,11 @@
 #include "common/str.h"
 #include "ctl/storage.pb-c.h"
 #include "loop/job.h"
-#include "server/server_private.h"
+#include "server/ctl/ctl_private.h"
 #include "storage/device.h"
 
 struct drive_op {
-	struct srv_server *s;
+	struct srv_ctl *s;
 	struct rpc_call   *call;
 	bool               add; /* else: rebind */
 	char              *pci_addr;
@@ -62,7 +62,7 @@ drive_done(void *arg)
 }
 
 static void
-start(struct srv_server *s, struct rpc_call *call, const struct drive_op *from,
+start(struct srv_ctl *s, struct rpc_call *call, const struct drive_op *from,
       const char *pci_addr)
 {
 	struct drive_op *op = calloc(1, sizeof(*op));

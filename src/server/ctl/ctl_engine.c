@@ -9,7 +9,7 @@
 #include "common/log.h"
 #include "common/logmask.h"
 #include "ctl/server.pb-c.h"
-#include "server/server_private.h"
+#include "server/ctl/ctl_private.h"
 
 struct masks_op;
 
@@ -91,7 +91,7 @@ start_mask(const struct cfg_engine *e)
 /* What the engine is sent: values from the request or, when reset, from the configuration, merged
  * into one mask. */
 static int
-call_engine(struct srv_server *s, struct masks_row *row, const Ctl__SetLogMasksReq *req,
+call_engine(struct srv_ctl *s, struct masks_row *row, const Ctl__SetLogMasksReq *req,
 	    struct fault *f)
 {
 	const struct cfg_engine *e     = &s->cfg->engines[row->idx];
@@ -126,7 +126,7 @@ void
 srv_set_engine_log_masks(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Ctl__SetLogMasksReq *req = (const Ctl__SetLogMasksReq *)msg;
-	struct srv_server         *s   = arg;
+	struct srv_ctl            *s   = arg;
 	struct masks_op           *op  = calloc(1, sizeof(*op));
 	struct fault               f   = FAULT_INIT;
 

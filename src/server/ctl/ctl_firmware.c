@@ -7,12 +7,12 @@
 #include "common/str.h"
 #include "ctl/firmware.pb-c.h"
 #include "loop/job.h"
-#include "server/hw_scan.h"
-#include "server/server_private.h"
+#include "server/ctl/ctl_private.h"
+#include "server/ctl/hw_scan.h"
 #include "storage/device.h"
 
 struct firmware_op {
-	struct srv_server             *s;
+	struct srv_ctl                *s;
 	struct rpc_call               *call;
 	bool                           update, nvme, scm;
 	struct pbin_firmware_req       req;
@@ -161,7 +161,7 @@ firmware_done(void *arg)
 /* ---- requests ---- */
 
 static void
-start(struct srv_server *s, struct rpc_call *call, const struct firmware_op *from,
+start(struct srv_ctl *s, struct rpc_call *call, const struct firmware_op *from,
       char *const *devices, size_t n_devices, const char *path, const char *model,
       const char *revision)
 {
@@ -207,7 +207,7 @@ void
 srv_firmware_update(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Ctl__FirmwareUpdateReq *req = (const Ctl__FirmwareUpdateReq *)msg;
-	struct srv_server            *s   = arg;
+	struct srv_ctl               *s   = arg;
 	struct fault                  f   = FAULT_INIT;
 	bool nvme = req->type == CTL__FIRMWARE_UPDATE_REQ__DEVICE_TYPE__NVMe;
 

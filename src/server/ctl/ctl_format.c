@@ -11,10 +11,11 @@
 #include "common/str.h"
 #include "ctl/storage.pb-c.h"
 #include "loop/job.h"
-#include "server/server_private.h"
+#include "server/ctl/ctl_private.h"
+#include "server/db/db.h"
 
 struct srv_format {
-	struct srv_server      *s;
+	struct srv_ctl         *s;
 	struct rpc_call        *call; /* NULL: --auto-format */
 	struct stor_format_req  req;
 	struct stor_format_resp resp;
@@ -43,13 +44,13 @@ resume_database(struct srv_format *op, bool formatted)
 	if (op->req.replace)
 		format = SRV_DB_FORMAT_REPLACE;
 	if (op->db_closed)
-		srv_db_resume(op->s, formatted ? format : SRV_DB_FORMAT_NONE);
+		srv_db_resume(op->s->database, formatted ? format : SRV_DB_FORMAT_NONE);
 }
 
 static void
 format_fail(struct srv_format *op, int err)
 {
-	struct srv_server *s           = op->s;
+	struct srv_ctl *s           = op->s;
 	struct fault       f           = op->f;
 	bool               auto_format = op->call == NULL;
 	char               text[1200];
@@ -62,7 +63,7 @@ format_fail(struct srv_format *op, int err)
 		rpc_call_fail_fault(op->call, &f);
 	format_free(op);
 	if (auto_format)
-		srv_shutdown(s, err, &f);
+		s->on_fatal(err, &f, s->arg);
 }
 
 static void
@@ -149,7 +150,7 @@ static void
 format_done(void *arg)
 {
 	struct srv_format *op = arg;
-	struct srv_server *s  = op->s;
+	struct srv_ctl *s  = op->s;
 
 	if (op->err < 0) {
 		format_fail(op, op->err);
@@ -170,7 +171,7 @@ format_done(void *arg)
 		 * replica without its database. A rank that was stopped stays so. */
 		if (har_harness_is_started(s->harness) &&
 		    (op->req.reformat || har_instance_rank(i) == DAOS_RANK_NIL ||
-		     (s->net.is_replica && s->db == NULL)))
+		     (s->host->net.is_replica && srv_db_get(s->database) == NULL)))
 			har_instance_request_start(i, false);
 	}
 	if (op->call == NULL)
@@ -206,9 +207,9 @@ submit(void *arg)
 static bool
 may_touch_database(const struct srv_format *op)
 {
-	const struct srv_server *s = op->s;
+	const struct srv_ctl *s = op->s;
 
-	return s->net.is_replica && op->call != NULL &&
+	return s->host->net.is_replica && op->call != NULL &&
 	       (op->req.reformat ||
 		har_instance_state(har_harness_get(s->harness, 0)) == HAR_STATE_AWAIT_FORMAT ||
 		!fs_exists(stor_superblock_path(s->storage, 0)));
@@ -226,7 +227,7 @@ try_format(struct srv_format *op)
 		    har_state_has_process(har_instance_state(har_harness_get(op->s->harness, k)));
 	op->db_closed = may_touch_database(op);
 	if (op->db_closed)
-		srv_db_close(op->s, submit, op);
+		srv_db_close(op->s->database, submit, op);
 	else
 		submit(op);
 }
@@ -238,7 +239,7 @@ state_changed(struct har_instance *i, enum har_state from, enum har_state to, vo
 }
 
 static int
-format_start(struct srv_server *s, struct rpc_call *call, bool reformat, bool replace,
+format_start(struct srv_ctl *s, struct rpc_call *call, bool reformat, bool replace,
 	     struct fault *f)
 {
 	struct srv_format *op;
@@ -273,7 +274,7 @@ srv_storage_format(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 {
 	const Ctl__StorageFormatReq *req  = (const Ctl__StorageFormatReq *)msg;
 	Ctl__StorageFormatResp       none = CTL__STORAGE_FORMAT_RESP__INIT;
-	struct srv_server           *s    = arg;
+	struct srv_ctl              *s    = arg;
 	struct fault                 f    = FAULT_INIT;
 	int                          r;
 
@@ -292,7 +293,7 @@ srv_storage_format(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 }
 
 void
-srv_auto_format(struct srv_server *s)
+srv_auto_format(struct srv_ctl *s)
 {
 	struct fault f = FAULT_INIT;
 	int          r = format_start(s, NULL, false, false, &f);
@@ -300,6 +301,6 @@ srv_auto_format(struct srv_server *s)
 	if (r < 0) {
 		if (!f.set)
 			fault_plain(&f, r, "%s", strerror(-r));
-		srv_shutdown(s, r, &f);
+		s->on_fatal(r, &f, s->arg);
 	}
 }

@@ -6,7 +6,7 @@
 
 #include "common/str.h"
 #include "ctl/network.pb-c.h"
-#include "server/server_private.h"
+#include "server/ctl/ctl_private.h"
 
 static int
 by_device(const void *a, const void *b)
@@ -68,7 +68,7 @@ void
 srv_network_scan(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Ctl__NetworkScanReq *req = (const Ctl__NetworkScanReq *)msg;
-	struct srv_server         *s   = arg;
+	struct srv_ctl            *s   = arg;
 	struct fault               f   = FAULT_INIT;
 	const char *provider = str_empty(req->provider) ? s->cfg->fabric.provider : req->provider;
 	struct hw_probe *probe;

@@ -5,10 +5,10 @@
 
 #include "loop/job.h"
 #include "plan/plan.pb-c.h"
-#include "server/server_private.h"
+#include "server/ctl/ctl_private.h"
 
 struct plan_op {
-	struct srv_server     *s;
+	struct srv_ctl        *s;
 	struct rpc_call       *call;
 	struct stor_format_req req;
 	struct stor_plan_text  text;
@@ -44,7 +44,7 @@ void
 srv_storage_format_plan(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Plan__FormatPlanReq *req = (const Plan__FormatPlanReq *)msg;
-	struct srv_server         *s   = arg;
+	struct srv_ctl            *s   = arg;
 	struct plan_op            *op  = calloc(1, sizeof(*op));
 	struct fault               f   = FAULT_INIT;
 	int                        r   = -ENOMEM;

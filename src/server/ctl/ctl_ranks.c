@@ -14,7 +14,8 @@
 #include "common/str.h"
 #include "ctl/ranks.pb-c.h"
 #include "mgmt/svc.pb-c.h"
-#include "server/server_private.h"
+#include "server/ctl/ctl_private.h"
+#include "server/engines/engines.h"
 
 enum kind { PREP_SHUTDOWN, STOP, START, RESET_FORMAT };
 
@@ -45,7 +46,7 @@ struct rank_row {
 };
 
 struct ranks_op {
-	struct srv_server *s;
+	struct srv_ctl *s;
 	struct rpc_call   *call;
 	enum kind          kind;
 	struct rank_row    rows[HAR_INSTANCES_MAX];
@@ -223,7 +224,7 @@ find_rows(struct ranks_op *op, const char *ranks, struct fault *f)
 }
 
 static struct ranks_op *
-op_new(struct srv_server *s, struct rpc_call *call, const Ctl__RanksReq *req, enum kind kind)
+op_new(struct srv_ctl *s, struct rpc_call *call, const Ctl__RanksReq *req, enum kind kind)
 {
 	struct ranks_op *op = calloc(1, sizeof(*op));
 	struct fault     f  = FAULT_INIT;
@@ -343,7 +344,7 @@ srv_stop_ranks(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	for (size_t k = 0; k < op->n; k++) {
 		int r;
 
-		srv_restart_forget(op->s, har_instance_index(op->rows[k].i));
+		srv_restart_forget(op->s->engines, har_instance_index(op->rows[k].i));
 		r = har_instance_stop(op->rows[k].i, req->force ? SIGKILL : SIGINT);
 
 		if (r < 0 && r != -ESRCH) /* gone already is what is wanted */
@@ -364,7 +365,7 @@ srv_start_ranks(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	if (op == NULL)
 		return;
 	for (size_t k = 0; k < op->n; k++) {
-		srv_restart_forget(op->s, har_instance_index(op->rows[k].i));
+		srv_restart_forget(op->s->engines, har_instance_index(op->rows[k].i));
 		har_instance_request_start(op->rows[k].i, req->check_mode);
 	}
 	op_begun(op);

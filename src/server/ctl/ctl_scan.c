@@ -9,15 +9,15 @@
 #include "common/str.h"
 #include "ctl/storage.pb-c.h"
 #include "loop/job.h"
-#include "server/bdev_scan.h"
-#include "server/hw_scan.h"
-#include "server/server_private.h"
-#include "server/smd.h"
+#include "server/ctl/bdev_scan.h"
+#include "server/ctl/ctl_private.h"
+#include "server/ctl/hw_scan.h"
+#include "server/ctl/smd.h"
 
 #define TEXT(s) ((char *)(uintptr_t)(s))
 
 struct scan_op {
-	struct srv_server       *s;
+	struct srv_ctl          *s;
 	struct rpc_call         *call;
 	struct stor_scan_req     req;
 	struct stor_scan_resp    scm;
@@ -241,7 +241,7 @@ scan_done(void *arg)
  * any, are looked for.
  */
 static void
-choose_drives(const struct srv_server *s, struct srv_hw_scan_req *req)
+choose_drives(const struct srv_ctl *s, struct srv_hw_scan_req *req)
 {
 	bool     any = false, some_ready = false;
 	unsigned bdevs = 0; /* engines with such */
@@ -262,7 +262,7 @@ choose_drives(const struct srv_server *s, struct srv_hw_scan_req *req)
 
 /* How much of block devices is used, only their engines know: 0 bytes would be a wrong answer. */
 static int
-check_usage(const struct srv_server *s, struct fault *f)
+check_usage(const struct srv_ctl *s, struct fault *f)
 {
 	bool bdevs = false, started = false;
 
@@ -284,7 +284,7 @@ void
 srv_storage_scan(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Ctl__StorageScanReq *req = (const Ctl__StorageScanReq *)msg;
-	struct srv_server         *s   = arg;
+	struct srv_ctl            *s   = arg;
 	struct scan_op            *op;
 	struct fault               f = FAULT_INIT;
 	int                        r = -ENOMEM;

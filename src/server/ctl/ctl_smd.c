@@ -8,12 +8,12 @@
 #include "common/str.h"
 #include "ctl/smd.pb-c.h"
 #include "loop/job.h"
-#include "server/hw_scan.h"
-#include "server/server_private.h"
-#include "server/smd.h"
+#include "server/ctl/ctl_private.h"
+#include "server/ctl/hw_scan.h"
+#include "server/ctl/smd.h"
 
 struct query_op {
-	struct srv_server     *s;
+	struct srv_ctl        *s;
 	struct rpc_call       *call;
 	struct srv_smd        *smd;
 	bool                   devices, pools;
@@ -24,7 +24,7 @@ struct query_op {
 };
 
 int
-srv_smd_ready_engines(struct srv_server *s, uint32_t rank, bool engines[HAR_INSTANCES_MAX],
+srv_smd_ready_engines(struct srv_ctl *s, uint32_t rank, bool engines[HAR_INSTANCES_MAX],
 		      struct fault *f)
 {
 	bool any = false;
@@ -204,7 +204,7 @@ void
 srv_smd_query(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Ctl__SmdQueryReq *req  = (const Ctl__SmdQueryReq *)msg;
-	struct srv_server      *s    = arg;
+	struct srv_ctl         *s    = arg;
 	struct query_op        *op   = NULL;
 	struct fault            f    = FAULT_INIT;
 	struct srv_smd_req      want = {

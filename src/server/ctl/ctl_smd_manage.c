@@ -12,8 +12,8 @@
 #include "common/vec.h"
 #include "control/retry.h"
 #include "ctl/smd.pb-c.h"
-#include "server/server_private.h"
-#include "server/smd.h"
+#include "server/ctl/ctl_private.h"
+#include "server/ctl/smd.h"
 
 /* An engine that is still busy with a device is asked this often in all. */
 #define REPLACE_TRIES 20
@@ -37,7 +37,7 @@ struct target {
 };
 
 struct manage_op {
-	struct srv_server *s;
+	struct srv_ctl *s;
 	struct rpc_call   *call;
 	Ctl__SmdManageReq *req; /* own copy */
 	char              *ids; /* what was named, borrowed from req */
@@ -376,7 +376,7 @@ copy_request(const ProtobufCMessage *msg)
 void
 srv_smd_manage(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_server *s    = arg;
+	struct srv_ctl *s    = arg;
 	struct manage_op  *op   = calloc(1, sizeof(*op));
 	struct srv_smd_req want = {.devices = true, .deadline_ms = srv_call_time_ms(call)};
 	struct fault       f    = FAULT_INIT;

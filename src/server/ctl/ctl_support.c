@@ -7,7 +7,7 @@
 #include "common/str.h"
 #include "ctl/support.pb-c.h"
 #include "loop/job.h"
-#include "server/server_private.h"
+#include "server/ctl/ctl_private.h"
 #include "support/support.h"
 
 struct collect_op {
@@ -73,7 +73,7 @@ void
 srv_collect_log(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Ctl__CollectLogReq *req = (const Ctl__CollectLogReq *)msg;
-	struct srv_server        *s   = arg;
+	struct srv_ctl           *s   = arg;
 	struct fault              f   = FAULT_INIT;
 	struct collect_op        *op  = calloc(1, sizeof(*op));
 	int                       r   = op == NULL ? -ENOMEM : copy_request(op, req);

@@ -2,31 +2,13 @@
  * HealthSvc.HostStatus. The management service answers "unavailable" whatever the reason, because
  * DAOS clients match that text. This method gives the reason; the caller decides whether to wait.
  */
-#include "server/health.h"
-
-#include <stdio.h>
-
 #include "health/health.pb-c.h"
-#include "server/server_private.h"
-
-void
-srv_cause_set(struct srv_cause *cause, const char *text)
-{
-	(void)snprintf(cause->text, sizeof(cause->text), "%s", text);
-}
-
-void
-srv_cause_set_fault(struct srv_cause *cause, const struct fault *f)
-{
-	if (f != NULL && fault_has_resolution(f))
-		(void)snprintf(cause->text, sizeof(cause->text), "%s (%s)", f->description,
-			       f->resolution);
-	else
-		srv_cause_set(cause, f != NULL ? f->description : "");
-}
+#include "server/ctl/ctl_private.h"
+#include "server/db/db.h"
+#include "server/engines/engines.h"
 
 static Health__Engine__State
-engine_state(const struct srv_server *s, unsigned index)
+engine_state(const struct srv_ctl *s, unsigned index)
 {
 	const struct har_instance *instance = har_harness_get(s->harness, index);
 
@@ -42,56 +24,57 @@ engine_state(const struct srv_server *s, unsigned index)
 	case HAR_STATE_STOPPED:
 		if (!har_harness_is_started(s->harness) || s->format != NULL ||
 		    har_instance_starts_again(instance) ||
-		    loop_timer_active(s->restarts[index].timer))
+		    srv_engines_restart_pending(s->engines, index))
 			return HEALTH__ENGINE__STATE__STARTING;
-		return str_empty(s->health.engines[index].text) ? HEALTH__ENGINE__STATE__STOPPED
-								: HEALTH__ENGINE__STATE__FAILED;
+		return str_empty(srv_engines_cause(s->engines, index))
+			   ? HEALTH__ENGINE__STATE__STOPPED
+			   : HEALTH__ENGINE__STATE__FAILED;
 	default:
 		return HEALTH__ENGINE__STATE__STARTING;
 	}
 }
 
 static void
-describe_closed_database(struct srv_server *s, Health__Database *db)
+describe_closed_database(struct srv_ctl *s, Health__Database *db)
 {
-	if (srv_db_state(s) == SRV_DB_NONE ||
-	    (srv_db_is_blank(s) && str_empty(s->health.database.text))) {
+	if (srv_db_state(s->database) == SRV_DB_NONE ||
+	    (srv_db_is_blank(s->database) && str_empty(srv_db_cause(s->database)))) {
 		db->state = HEALTH__DATABASE__STATE__EMPTY;
-	} else if (!str_empty(s->health.database.text)) {
-		db->cause = s->health.database.text;
+	} else if (!str_empty(srv_db_cause(s->database))) {
+		db->cause = (char *)(uintptr_t)srv_db_cause(s->database);
 		/* A database that stopped is reopened first; it has failed if that fails too. */
-		if (s->db == NULL && !s->begin.closing)
+		if (srv_db_get(s->database) == NULL && !srv_db_is_closing(s->database))
 			db->state = HEALTH__DATABASE__STATE__FAILED;
 	} else if (har_harness_count(s->harness) > 0 &&
 		   engine_state(s, 0) == HEALTH__ENGINE__STATE__FAILED) {
 		/* The database is on the storage of engine 0. */
 		db->state = HEALTH__DATABASE__STATE__FAILED;
-		db->cause = s->health.engines[0].text;
+		db->cause = (char *)(uintptr_t)srv_engines_cause(s->engines, 0);
 	}
 }
 
 static void
-describe_database(struct srv_server *s, Health__Database *db, struct rep_info *group)
+describe_database(struct srv_ctl *s, Health__Database *db, struct rep_info *group)
 {
 	db->leader_age_ms = UINT64_MAX;
-	if (!s->net.is_replica || s->begin.retired) {
+	if (!srv_db_is_replica(s->database)) {
 		db->state = HEALTH__DATABASE__STATE__NO_REPLICA;
-	} else if (srv_db_state(s) != SRV_DB_RUNNING) {
+	} else if (srv_db_state(s->database) != SRV_DB_RUNNING) {
 		describe_closed_database(s, db);
 	} else {
-		sys_db_info(s->db, group);
+		sys_db_info(srv_db_get(s->database), group);
 		db->state         = group->n_servers > 0 ? HEALTH__DATABASE__STATE__RUNNING
 							 : HEALTH__DATABASE__STATE__EMPTY;
-		db->is_leader     = sys_db_is_leader(s->db);
-		db->leader_age_ms = sys_db_age_ms(s->db);
-		db->members       = sys_db_members(s->db).n;
+		db->is_leader     = sys_db_is_leader(srv_db_get(s->database));
+		db->leader_age_ms = sys_db_age_ms(srv_db_get(s->database));
+		db->members       = sys_db_members(srv_db_get(s->database)).n;
 	}
 }
 
 void
 srv_host_status(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 {
-	struct srv_server     *s    = arg;
+	struct srv_ctl        *s    = arg;
 	Health__HostStatusResp resp = HEALTH__HOST_STATUS_RESP__INIT;
 	Health__Database       db   = HEALTH__DATABASE__INIT;
 	Health__Engine         engines[HAR_INSTANCES_MAX];
@@ -105,16 +88,16 @@ srv_host_status(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 		engines[i].index              = i;
 		engines[i].rank               = har_instance_rank(har_harness_get(s->harness, i));
 		engines[i].state              = engine_state(s, i);
-		engines[i].cause              = s->health.engines[i].text;
+		engines[i].cause              = (char *)(uintptr_t)srv_engines_cause(s->engines, i);
 		engine_list[resp.n_engines++] = &engines[i];
 	}
 	describe_database(s, &db, &group);
 	for (size_t i = 0; i < group.n_servers; i++)
 		if (group.servers[i].voter)
 			voters[n_voters++] = group.servers[i].address;
-	resp.address    = s->net.replica_addr;
-	resp.replicas   = n_voters > 0 ? voters : s->net.replicas.v;
-	resp.n_replicas = n_voters > 0 ? n_voters : s->net.replicas.n;
+	resp.address    = (char *)(uintptr_t)s->host->net.replica_addr;
+	resp.replicas   = n_voters > 0 ? voters : s->host->net.replicas.v;
+	resp.n_replicas = n_voters > 0 ? n_voters : s->host->net.replicas.n;
 	resp.database   = &db;
 	resp.engines    = engine_list;
 	rpc_call_reply(call, &resp.base);

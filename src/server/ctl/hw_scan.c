@@ -2,7 +2,7 @@
  * From the helper's answers to messages of the wire. What is allocated for these is kept in a list
  * and freed with the scan.
  */
-#include "server/hw_scan.h"
+#include "server/ctl/hw_scan.h"
 
 #include <string.h>
 

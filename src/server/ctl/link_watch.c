@@ -1,7 +1,7 @@
 /*
  * Speed and width are compared in the same way, as numbers; what differs is how they are printed.
  */
-#include "server/link_watch.h"
+#include "server/ctl/link_watch.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 
 #include "common/vec.h"
 #include "hw/hw.h"
-#include "server/event.h"
+#include "server/events/event.h"
 
 struct srv_link_seen {
 	char               pci_addr[24];

@@ -2,7 +2,7 @@
  * One call for each table of each engine, then one for the health of each device. `pending` counts the calls that are
  * out; the last one to end tells the caller.
  */
-#include "server/smd.h"
+#include "server/ctl/smd.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +10,8 @@
 #include "common/der.h"
 #include "common/log.h"
 #include "common/str.h"
-#include "server/server_private.h"
+#include "server/ctl/ctl_private.h"
+#include "server/events/events.h"
 
 struct engine_call {
 	struct srv_smd *q;
@@ -19,7 +20,7 @@ struct engine_call {
 };
 
 struct srv_smd {
-	struct srv_server    *s;
+	struct srv_ctl       *s;
 	struct srv_smd_req    req;
 	srv_smd_cb            cb;
 	void                 *arg;
@@ -91,7 +92,7 @@ link_changed(struct srv_event *e, void *arg)
 }
 
 static void
-add_link(struct srv_server *s, Ctl__NvmeController *ctrlr, Ctl__BioHealthResp *health)
+add_link(struct srv_ctl *s, Ctl__NvmeController *ctrlr, Ctl__BioHealthResp *health)
 {
 	struct hw_pci_link link;
 
@@ -102,7 +103,7 @@ add_link(struct srv_server *s, Ctl__NvmeController *ctrlr, Ctl__BioHealthResp *h
 	health->link_max_width = link.max_width;
 	health->link_neg_speed = link.speed;
 	health->link_neg_width = link.width;
-	srv_links_see(&s->links, ctrlr->pci_addr, &link, link_changed, s);
+	srv_links_see(&s->links, ctrlr->pci_addr, &link, link_changed, s->events);
 }
 
 static void
@@ -192,7 +193,7 @@ begun(void *arg)
 }
 
 int
-srv_smd_start(struct srv_server *s, const struct srv_smd_req *req, srv_smd_cb cb, void *arg,
+srv_smd_start(struct srv_ctl *s, const struct srv_smd_req *req, srv_smd_cb cb, void *arg,
 	      struct srv_smd **ret)
 {
 	struct srv_smd *q = calloc(1, sizeof(*q));

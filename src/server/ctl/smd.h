@@ -8,7 +8,7 @@
 #include "harness/harness.h"
 
 struct rpc_call;
-struct srv_server;
+struct srv_ctl;
 struct srv_smd;
 
 struct srv_smd_req {
@@ -34,7 +34,7 @@ struct srv_smd_engine {
 typedef void (*srv_smd_cb)(void *arg);
 
 /* cb runs later, once; 0 or -ENOMEM. */
-int srv_smd_start(struct srv_server *s, const struct srv_smd_req *req, srv_smd_cb cb, void *arg,
+int srv_smd_start(struct srv_ctl *s, const struct srv_smd_req *req, srv_smd_cb cb, void *arg,
 		  struct srv_smd **ret);
 /* After cb. Borrowed; what it points to may be moved out by setting it NULL. */
 struct srv_smd_engine *srv_smd_engine(struct srv_smd *q, unsigned idx);
@@ -46,5 +46,5 @@ void srv_smd_fail(struct rpc_call *call, int32_t status, int err, struct fault *
  * The engines a request about block devices goes to: ready ones, only that of `rank` unless it is DAOS_RANK_NIL. Fault
  * 610 before the engines are started, 611 when none is ready.
  */
-int srv_smd_ready_engines(struct srv_server *s, uint32_t rank, bool engines[HAR_INSTANCES_MAX],
+int srv_smd_ready_engines(struct srv_ctl *s, uint32_t rank, bool engines[HAR_INSTANCES_MAX],
 			  struct fault *f);

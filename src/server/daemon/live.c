@@ -6,7 +6,9 @@
 #include <string.h>
 
 #include "control/fanout.h"
-#include "server/server_private.h"
+#include "replicas/replicas.pb-c.h"
+#include "server/daemon/server.h"
+#include "system/member.h"
 
 #define ASK_MS 3000
 

@@ -14,9 +14,41 @@
 #include "common/log.h"
 #include "common/service_notify.h"
 #include "common/str.h"
+#include "common/version.h"
+#include "control/client.h"
+#include "harness/harness.h"
 #include "rpc/listener.h"
-#include "server/pool_private.h"
-#include "server/syslog.h"
+#include "server/daemon/modules.h"
+#include "server/host/preflight.h"
+#include "storage/storage.h"
+
+/* Calls in flight at shutdown get this long. */
+#define SRV_GRACE_MS 500
+/* A shutdown that takes longer is given up. */
+#define SRV_SHUTDOWN_MS 30000
+
+/* The process: its sockets, signals and shutdown. No module sees this. */
+struct srv_server {
+	struct srv_opts    opts;
+	struct srv_host    host;
+	struct srv_modules modules;
+	int                lock_fd;
+
+	struct sec_tls     *tls; /* NULL: plaintext */
+	struct rpc_io      *io;
+	struct rpc_server  *rpc;
+	struct drpc_server *drpc;
+	struct ctl_client  *client; /* to the management service and to other hosts */
+	struct stor_host   *storage;
+
+	struct loop_signal *signals[4];
+	struct loop_timer  *shutdown_limit;
+	unsigned            stop_waits; /* parts of the shutdown under way */
+	bool                again;      /* at the end: start over as a new process */
+	int                 listen_fd;  /* kept for that process */
+	int                 result;
+	struct fault       *result_fault;
+};
 
 /* ---- end ---- */
 
@@ -25,7 +57,7 @@ all_ended(struct srv_server *s)
 {
 	if (--s->stop_waits > 0)
 		return;
-	loop_stop(s->loop);
+	loop_stop(s->host.loop);
 }
 
 static void
@@ -38,7 +70,9 @@ part_ended(void *arg)
 static void
 engines_ended(void *arg)
 {
-	srv_db_close(arg, part_ended, arg);
+	struct srv_server *s = arg;
+
+	srv_db_close(s->modules.database, part_ended, s);
 }
 
 static void
@@ -49,32 +83,48 @@ shutdown_late(struct loop_timer *t, void *arg)
 	log_error("the shutdown did not finish within %d s", SRV_SHUTDOWN_MS / 1000);
 	if (s->result == 0 && !s->again)
 		s->result = fault_plain(s->result_fault, -ETIMEDOUT, "the shutdown was not clean");
-	loop_stop(s->loop);
+	loop_stop(s->host.loop);
 }
 
-void
+/* Begins an orderly end. err 0: asked for by a signal; otherwise srv_run() returns it with f. */
+static void
 srv_shutdown(struct srv_server *s, int err, const struct fault *f)
 {
-	if (s->stopping)
+	if (s->host.stopping)
 		return;
 	if (s->again)
 		s->listen_fd = rpc_listener_dup(s->rpc);
 	else
 		service_notify("STOPPING=1");
-	s->stopping = true;
+	s->host.stopping = true;
 	s->result   = err;
 	if (err < 0 && f != NULL && s->result_fault != NULL)
 		*s->result_fault = *f;
 	loop_timer_start(s->shutdown_limit, SRV_SHUTDOWN_MS, 0);
-	srv_joins_cancel(s);
+	srv_joins_cancel(s->modules.engines);
 	/* Taken back when each part calls; the extra one keeps a quick part from ending the loop
 	 * too early. */
 	s->stop_waits = 3;
 	s->drpc       = drpc_server_free(s->drpc, true);
 	rpc_server_stop(s->rpc, SRV_GRACE_MS, part_ended, s);
-	har_harness_stop(s->harness, engines_ended, s);
-	if (loop_post(s->loop, part_ended, s) < 0)
+	har_harness_stop(srv_engines_harness(s->modules.engines), engines_ended, s);
+	if (loop_post(s->host.loop, part_ended, s) < 0)
 		all_ended(s);
+}
+
+static void
+on_fatal(int err, const struct fault *f, void *arg)
+{
+	srv_shutdown(arg, err, f);
+}
+
+static void
+on_erased(void *arg)
+{
+	struct srv_server *s = arg;
+
+	s->again = !s->host.stopping;
+	srv_shutdown(s, 0, NULL);
 }
 
 static void
@@ -114,10 +164,10 @@ watch_signals(struct srv_server *s)
 	int              r      = 0;
 
 	for (size_t i = 0; r == 0 && i < ARRAY_SIZE(ends); i++)
-		r = loop_signal_new(s->loop, ends[i], on_end_signal, s, &s->signals[i]);
-	return r < 0
-		   ? r
-		   : loop_signal_new(s->loop, SIGHUP, on_hangup, s, &s->signals[ARRAY_SIZE(ends)]);
+		r = loop_signal_new(s->host.loop, ends[i], on_end_signal, s, &s->signals[i]);
+	return r < 0 ? r
+		     : loop_signal_new(s->host.loop, SIGHUP, on_hangup, s,
+				       &s->signals[ARRAY_SIZE(ends)]);
 }
 
 static void
@@ -139,17 +189,33 @@ static int
 open_client(struct srv_server *s, struct fault *f)
 {
 	struct ctl_client_opts opts = {
-	    .loop         = s->loop,
+	    .loop         = s->host.loop,
 	    .io           = s->io,
 	    .tls          = s->tls,
 	    .component    = SEC_COMPONENT_SERVER,
-	    .system       = s->cfg->name,
-	    .hosts        = (const char *const *)s->net.replicas.v,
-	    .n_hosts      = s->net.replicas.n,
-	    .default_port = (uint16_t)s->cfg->port,
+	    .system       = s->host.cfg->name,
+	    .hosts        = (const char *const *)s->host.net.replicas.v,
+	    .n_hosts      = s->host.net.replicas.n,
+	    .default_port = (uint16_t)s->host.cfg->port,
 	};
 
 	return ctl_client_new(&opts, &s->client, f);
+}
+
+static bool
+on_call(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+{
+	struct srv_server *s = arg;
+
+	return srv_admit(s->modules.admission, call, req);
+}
+
+static void
+on_raft_link(int fd, uint64_t id, const char *address, const char *peer_ip, void *arg)
+{
+	struct srv_server *s = arg;
+
+	srv_db_accept_link(s->modules.database, fd, id, address, peer_ip);
 }
 
 static int
@@ -157,62 +223,66 @@ open_network(struct srv_server *s, struct fault *f)
 {
 	long                   cores = sysconf(_SC_NPROCESSORS_ONLN);
 	struct rpc_server_opts opts  = {
-	     .address      = s->net.bind_ip,
-	     .port         = (uint16_t)s->cfg->port,
-	     .gate         = srv_gate,
+	     .address      = s->host.net.bind_ip,
+	     .port         = (uint16_t)s->host.cfg->port,
+	     .gate         = on_call,
 	     .arg          = s,
-	     .on_raft_link = s->net.is_replica ? srv_raft_accept : NULL,
+	     .on_raft_link = s->host.net.is_replica ? on_raft_link : NULL,
         };
 	int r;
 
-	r = sec_tls_load(&s->cfg->transport_config, SEC_ROLE_SERVER, &s->tls, f);
+	r = sec_tls_load(&s->host.cfg->transport_config, SEC_ROLE_SERVER, &s->tls, f);
 	if (r < 0)
 		return r;
-	if (s->cfg->port > UINT16_MAX)
+	if (s->host.cfg->port > UINT16_MAX)
 		return fault_plain(f, -EINVAL,
 				   "unable to listen on %s:%lld: the port is above 65535",
-				   s->net.bind_ip, (long long)s->cfg->port);
+				   s->host.net.bind_ip, (long long)s->host.cfg->port);
 	opts.tls = s->tls;
-	r        = rpc_io_new(s->loop, (unsigned)MIN(MAX(cores, 1), RPC_IO_THREADS_MAX), &s->io);
+	r = rpc_io_new(s->host.loop, (unsigned)MIN(MAX(cores, 1), RPC_IO_THREADS_MAX), &s->io);
 	if (r == 0)
 		r = rpc_server_new(s->io, &opts, &s->rpc, f);
-	if (r == 0)
-		r = srv_services_register(s);
 	return r;
 }
 
 static int
-open_engines(struct srv_server *s, struct fault *f)
+open_local(struct srv_server *s, struct fault *f)
 {
-	_cleanup_(freep) char  *socket = str_format("%s/" SRV_SOCKET_NAME, s->cfg->socket_dir);
+	_cleanup_(freep) char  *socket = str_format("%s/" SRV_SOCKET_NAME, s->host.cfg->socket_dir);
 	struct drpc_server_opts drpc   = {.path = socket};
 	struct stor_host_opts   stor   = {
-		.cfg      = s->cfg,
-		.hostname = s->hostname,
+		.cfg      = s->host.cfg,
+		.hostname = s->host.hostname,
 		.uid      = geteuid(),
 		.gid      = getegid(),
         };
-	struct har_opts har = {
-	    .cfg            = s->cfg,
-	    .server_path    = s->opts.executable,
-	    .fault_domain   = s->fault_domain,
-	    .ready_limit_ms = (uint64_t)MAX(s->cfg->engine_ready_timeout, 0) * 1000,
-	};
 	int r;
 
 	if (socket == NULL)
 		return -ENOMEM;
-	r = drpc_server_new(s->loop, &drpc, &s->drpc, f);
-	if (r == 0)
-		r = srv_upcalls_register(s);
+	r = drpc_server_new(s->host.loop, &drpc, &s->drpc, f);
 	if (r == 0)
 		r = stor_host_new(&stor, &s->storage, f);
-	if (r < 0)
-		return r;
-	har.storage = s->storage;
-	srv_engines_callbacks(s, &har.cb);
-	r = har_harness_new(s->loop, &har, &s->harness, f);
-	return r < 0 ? r : srv_engines_watch(s);
+	return r;
+}
+
+static int
+open_modules(struct srv_server *s, struct fault *f)
+{
+	struct srv_modules_opts opts = {
+	    .host      = &s->host,
+	    .server    = &s->opts,
+	    .storage   = s->storage,
+	    .client    = s->client,
+	    .tls       = s->tls,
+	    .io        = s->io,
+	    .on_fatal  = on_fatal,
+	    .on_erased = on_erased,
+	    .arg       = s,
+	};
+	int r = srv_modules_init(&s->modules, &opts, f);
+
+	return r < 0 ? r : srv_modules_register(&s->modules, s->rpc, s->drpc);
 }
 
 static int
@@ -220,28 +290,28 @@ prepare(struct srv_server *s, struct fault *f)
 {
 	int r;
 
-	if (gethostname(s->hostname, sizeof(s->hostname) - 1) < 0)
+	if (gethostname(s->host.hostname, sizeof(s->host.hostname) - 1) < 0)
 		return fault_plain(f, -errno, "cannot get the host's name: %s", strerror(errno));
-	r = cfg_server_fix_provider(s->cfg);
+	r = cfg_server_fix_provider(s->host.cfg);
 	if (r == -EINVAL)
 		return fault_plain(f, r, "provider not set");
 	if (r == 0)
-		r = srv_wait_fabric(s->cfg, &s->ifs, f);
+		r = srv_wait_fabric(s->host.cfg, &s->host.ifs, f);
 	if (r == 0)
-		r = srv_prepare_config(s->cfg, &s->ifs, false, f);
+		r = srv_prepare_config(s->host.cfg, &s->host.ifs, false, f);
 	if (r == 0)
-		r = srv_check_devices(s->cfg, f);
+		r = srv_check_devices(s->host.cfg, f);
 	if (r == 0)
-		r = srv_lock_socket_dir(s->cfg->socket_dir, &s->lock_fd, f);
+		r = srv_lock_socket_dir(s->host.cfg->socket_dir, &s->lock_fd, f);
 	if (r < 0)
 		return r;
-	srv_remove_sockets(s->cfg->socket_dir); /* of a server that was killed */
-	r = srv_prepare_fault_domain(s->cfg, s->hostname, &s->fault_domain, f);
+	srv_remove_sockets(s->host.cfg->socket_dir); /* of a server that was killed */
+	r = srv_prepare_fault_domain(s->host.cfg, s->host.hostname, &s->host.fault_domain, f);
 	if (r < 0)
 		return r;
-	set_core_dump_filter(s->cfg->core_dump_filter);
-	r = srv_check_net_class(s->cfg, &s->ifs, f);
-	return r < 0 ? r : srv_net_init(&s->net, s->cfg, &s->ifs, f);
+	set_core_dump_filter(s->host.cfg->core_dump_filter);
+	r = srv_check_net_class(s->host.cfg, &s->host.ifs, f);
+	return r < 0 ? r : srv_net_init(&s->host.net, s->host.cfg, &s->host.ifs, f);
 }
 
 /* ---- beside the start ---- */
@@ -253,7 +323,7 @@ save_active(void *arg)
 	struct srv_server *s = arg;
 	struct fault       f = FAULT_INIT;
 
-	if (cfg_server_save_active(s->cfg, &f) < 0)
+	if (cfg_server_save_active(s->host.cfg, &f) < 0)
 		log_debug("active configuration not saved: %s", f.description);
 }
 
@@ -267,32 +337,22 @@ bring_up(struct srv_server *s, struct fault *f)
 {
 	int r;
 
-	r = loop_new(&s->loop);
+	r = loop_new(&s->host.loop);
 	if (r < 0)
 		return r;
 	r = prepare(s, f);
 	if (r == 0)
-		r = loop_timer_new(s->loop, shutdown_late, s, &s->shutdown_limit);
-	if (r == 0)
-		r = srv_leader_init(s);
-	if (r == 0)
-		r = srv_voters_init(s);
-	if (r == 0)
-		r = srv_begin_init(s);
-	if (r == 0)
-		r = srv_holds_init(s);
-	if (r == 0)
-		r = srv_restart_init(s);
-	if (r == 0)
-		r = srv_pools_init(s);
+		r = loop_timer_new(s->host.loop, shutdown_late, s, &s->shutdown_limit);
 	if (r == 0)
 		r = watch_signals(s);
 	if (r == 0)
 		r = open_network(s, f);
 	if (r == 0)
-		r = open_engines(s, f);
+		r = open_local(s, f);
 	if (r == 0)
 		r = open_client(s, f);
+	if (r == 0)
+		r = open_modules(s, f);
 	return r < 0 ? r : rpc_server_start(s->rpc);
 }
 
@@ -300,47 +360,34 @@ bring_up(struct srv_server *s, struct fault *f)
 static void
 take_down(struct srv_server *s)
 {
-	s->exporter = srv_exporter_free(s->exporter);
-	s->harness  = har_harness_free(s->harness);
-	srv_begin_fini(s);
-	srv_events_fini(s);
+	srv_modules_detach(&s->modules);
 	s->client   = ctl_client_free(s->client);
 	s->drpc     = drpc_server_free(s->drpc, true);
-	srv_holds_fini(s);
 	s->rpc = rpc_server_free(s->rpc);
-	srv_raft_links_fini(s);
 	s->io      = rpc_io_free(s->io);
-	s->storage = stor_host_free(s->storage);
 	for (size_t i = 0; i < ARRAY_SIZE(s->signals); i++)
 		s->signals[i] = loop_signal_free(s->signals[i]);
-	srv_leader_fini(s);
-	srv_voters_fini(s);
-	srv_restart_fini(s);
-	srv_links_fini(&s->links);
 	s->shutdown_limit = loop_timer_free(s->shutdown_limit);
-	s->joins.pause    = loop_timer_free(s->joins.pause);
-	vec_fini(&s->joins.waiting);
-	srv_pools_fini(s);
-	if (s->loop != NULL)
-		s->loop = loop_free(s->loop);
+	if (s->host.loop != NULL)
+		s->host.loop = loop_free(s->host.loop);
+	srv_modules_fini(&s->modules);
+	s->storage = stor_host_free(s->storage);
 	s->tls = sec_tls_free(s->tls);
 	if (s->lock_fd >= 0)
-		srv_remove_sockets(s->cfg->socket_dir);
+		srv_remove_sockets(s->host.cfg->socket_dir);
 	closep(&s->lock_fd);
-	closep(&s->syslog_fd);
-	srv_net_fini(&s->net);
-	hw_netifs_fini(&s->ifs);
-	free(s->fault_domain);
+	srv_net_fini(&s->host.net);
+	hw_netifs_fini(&s->host.ifs);
+	free(s->host.fault_domain);
 }
 
 int
 srv_run(const struct srv_opts *opts, bool *ret_again, struct fault *f)
 {
-	struct srv_server s = {.cfg          = opts->cfg,
+	struct srv_server s = {.host.cfg     = opts->cfg,
 			       .opts         = *opts,
 			       .lock_fd      = -EBADF,
 			       .listen_fd    = -EBADF,
-			       .syslog_fd    = -EBADF,
 			       .result_fault = f};
 	int               r;
 
@@ -352,16 +399,14 @@ srv_run(const struct srv_opts *opts, bool *ret_again, struct fault *f)
 		take_down(&s);
 		return r;
 	}
-	s.syslog_fd = srv_syslog_open(NULL);
-	if (s.syslog_fd < 0)
-		srv_syslog_tell_missing(-s.syslog_fd);
+	srv_events_start(s.modules.events);
 	log_info("DAOS Control Server v" DAOS_VERSION " (pid %d) listening on %s", (int)getpid(),
-		 s.net.control_addr);
+		 s.host.net.control_addr);
 	service_notify("READY=1");
-	if (loop_work_submit(s.loop, save_active, active_saved, &s) < 0)
+	if (loop_work_submit(s.host.loop, save_active, active_saved, &s) < 0)
 		log_debug("active configuration not saved");
-	srv_start_engines(&s);
-	loop_run(s.loop);
+	srv_start_engines(s.modules.ctl);
+	loop_run(s.host.loop);
 	r = s.result;
 	*ret_again = s.again;
 	take_down(&s);

@@ -1,7 +1,7 @@
 /*
  * Whether a replica without a usable database starts a new generation.
  */
-#include "server/begin.h"
+#include "server/db/begin.h"
 
 /* So often a replica that is no longer configured may be silent until it counts as gone. */
 #define GONE_ROUNDS 5

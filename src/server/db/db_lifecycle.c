@@ -4,7 +4,7 @@
  *
  * The directory is changed only while the database is closed, and is examined again after each close.
  */
-#include "server/db_lifecycle.h"
+#include "server/db/db_lifecycle.h"
 
 #include <assert.h>
 #include <signal.h>
@@ -12,8 +12,8 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "server/peer_poll.h"
-#include "server/server_private.h"
+#include "server/db/db_private.h"
+#include "server/db/peer_poll.h"
 
 #define QUICK_MS     200  /* between rounds while something is about to change */
 #define QUICK_ROUNDS 150  /* of a blank replica */
@@ -47,14 +47,14 @@ struct srv_db_lifecycle {
 };
 
 static bool
-is_active(const struct srv_server *s)
+is_active(const struct srv_db *s)
 {
-	return s->net.is_replica && !s->stopping && !s->erasing && !s->begin.closing &&
+	return s->host->net.is_replica && !s->host->stopping && !s->erasing && !s->begin.closing &&
 	       !s->begin.life->suspended;
 }
 
 static void
-poll_in(struct srv_server *s, uint64_t ms)
+poll_in(struct srv_db *s, uint64_t ms)
 {
 	loop_timer_start(s->begin.life->timer, ms, 0);
 }
@@ -70,7 +70,7 @@ is_news(struct srv_db_lifecycle *l, const char *text)
 }
 
 static bool
-has_data(const struct srv_server *s)
+has_data(const struct srv_db *s)
 {
 	struct rep_info info;
 
@@ -82,16 +82,76 @@ has_data(const struct srv_server *s)
 
 /* ---- opening ---- */
 
+static void
+on_change(uint32_t map_version, void *arg)
+{
+	struct srv_db *s = arg;
+
+	srv_replicas_update(s);
+	srv_voters_update(s);
+	srv_subscribers_notify(&s->subscribers[SRV_DB_CHANGED]);
+}
+
+static void
+on_lost_replica(const char *address, void *arg)
+{
+	srv_voters_lost(arg, address);
+}
+
+static void
+on_fatal(const struct fault *f, void *arg)
+{
+	struct srv_db *s = arg;
+	char           text[1200];
+
+	s->db_failed = true;
+	srv_poll_cancel(&s->begin.life->poll);
+	poll_in(s, ROUTINE_MS); /* then it is reopened */
+	srv_cause_set_fault(&s->cause, f);
+	log_error("the system database has stopped: %s", fault_format(f, text, sizeof(text)));
+	if (fault_has_resolution(f))
+		log_error("%s", fault_format_resolution(f, text, sizeof(text)));
+}
+
 static int
-open_db(struct srv_server *s, bool as_it_is, struct fault *f)
+open_files(struct srv_db *s, bool as_it_is, bool provisional, struct fault *f)
+{
+	struct sys_db_opts opts = {
+	    .dir             = stor_raft_dir(s->storage),
+	    .address         = s->host->net.replica_addr,
+	    .replicas        = (const char *const *)s->host->net.replicas.v,
+	    .n_replicas      = s->host->net.replicas.n,
+	    .as_it_is        = as_it_is,
+	    .provisional     = provisional,
+	    .transport       = srv_raft_transport(s),
+	    .on_leadership   = srv_leadership_changed,
+	    .on_fatal        = on_fatal,
+	    .on_change       = on_change,
+	    .on_lost_replica = on_lost_replica,
+	    .arg             = s,
+	};
+	int r = sys_db_open(s->loop, &opts, &s->db, f);
+
+	if (r == -EPROTO && s->host->net.replicas.n > 1 && f != NULL)
+		fault_resolve(
+		    f,
+		    "stop the server, move %s away and start it again: the other replicas have "
+		    "the database and send it",
+		    opts.dir);
+	srv_cause_set_fault(&s->cause, r < 0 ? f : NULL);
+	return r;
+}
+
+static int
+open_db(struct srv_db *s, bool as_it_is, struct fault *f)
 {
 	struct srv_db_lifecycle *l = s->begin.life;
-	int r = srv_db_open(s, as_it_is, srv_begin_is_provisional(&s->begin.view), f);
+	int r = open_files(s, as_it_is, srv_begin_is_provisional(&s->begin.view), f);
 
 	if (r < 0)
 		return r;
 	srv_poll_cancel(&l->poll);
-	l->compared       = !as_it_is || (s->net.replicas.n == 1 && l->stored.n_servers == 1);
+	l->compared       = !as_it_is || (s->host->net.replicas.n == 1 && l->stored.n_servers == 1);
 	l->served         = l->compared;
 	l->catch_up_index = 0;
 	l->mismatches     = 0;
@@ -101,41 +161,41 @@ open_db(struct srv_server *s, bool as_it_is, struct fault *f)
 
 /* Examines the directory, and opens the database unless the other replicas must be asked first. */
 static int
-examine(struct srv_server *s, struct fault *f)
+examine(struct srv_db *s, struct fault *f)
 {
 	struct srv_db_lifecycle *l    = s->begin.life;
 	struct srv_begin_view   *v    = &s->begin.view;
 	struct sys_db_opts       opts = {.dir        = stor_raft_dir(s->storage),
-					 .address    = s->net.replica_addr,
-					 .replicas   = (const char *const *)s->net.replicas.v,
-					 .n_replicas = s->net.replicas.n};
+					 .address    = s->host->net.replica_addr,
+					 .replicas   = (const char *const *)s->host->net.replicas.v,
+					 .n_replicas = s->host->net.replicas.n};
 	int                      r    = sys_db_look(&opts, &v->found, &l->stored, f);
 
-	v->is_bootstrap = s->net.is_bootstrap;
+	v->is_bootstrap = s->host->net.is_bootstrap;
 	v->had_database = v->had_database || rep_dir_was_set_aside(opts.dir);
 	v->rounds       = 0;
 	if (r == 0 && v->found == SYS_DB_GROUP)
 		r = open_db(s, true, f);
-	else if (r == 0 && v->found == SYS_DB_NOTHING && s->net.replicas.n == 1 && l->poll.n == 0 &&
-		 srv_begin_decide(v) == SRV_BEGIN_ANEW)
+	else if (r == 0 && v->found == SYS_DB_NOTHING && s->host->net.replicas.n == 1 &&
+		 l->poll.n == 0 && srv_begin_decide(v) == SRV_BEGIN_ANEW)
 		r = open_db(s, false, f);
 	l->mounted = r == 0;
 	if (r < 0)
 		return r;
-	srv_cause_set_fault(&s->health.database, NULL);
+	srv_cause_set_fault(&s->cause, NULL);
 	srv_poll_cancel(&l->poll);
 	poll_in(s, 0);
 	return 0;
 }
 
 static void
-open_failed(struct srv_server *s, int err, struct fault *f)
+open_failed(struct srv_db *s, int err, struct fault *f)
 {
 	char text[1200];
 
 	if (!f->set)
 		(void)fault_plain(f, err, "%s", strerror(-err));
-	srv_cause_set_fault(&s->health.database, f);
+	srv_cause_set_fault(&s->cause, f);
 	if (is_news(s->begin.life, fault_format(f, text, sizeof(text)))) {
 		log_error("the system database cannot be opened, retrying: %s", text);
 		if (fault_has_resolution(f))
@@ -145,7 +205,7 @@ open_failed(struct srv_server *s, int err, struct fault *f)
 }
 
 static void
-reopen(struct srv_server *s)
+reopen(struct srv_db *s)
 {
 	struct fault f = FAULT_INIT;
 	char         kept[512];
@@ -172,7 +232,7 @@ reopen(struct srv_server *s)
 static void
 closed(void *arg)
 {
-	struct srv_server       *s = arg;
+	struct srv_db           *s = arg;
 	struct srv_db_lifecycle *l = s->begin.life;
 
 	s->begin.closing = false;
@@ -187,7 +247,7 @@ closed(void *arg)
 
 /* Closes the database. Unless it is suspended, the directory is then examined again. */
 static void
-close_db(struct srv_server *s)
+close_db(struct srv_db *s)
 {
 	if (s->begin.closing)
 		return;
@@ -203,14 +263,14 @@ close_db(struct srv_server *s)
 }
 
 static void
-set_aside(struct srv_server *s)
+set_aside(struct srv_db *s)
 {
 	s->begin.life->discard = true;
 	close_db(s);
 }
 
 void
-srv_db_close(struct srv_server *s, loop_fn done, void *arg)
+srv_db_close(struct srv_db *s, loop_fn done, void *arg)
 {
 	struct srv_db_lifecycle *l = s->begin.life;
 
@@ -222,14 +282,15 @@ srv_db_close(struct srv_server *s, loop_fn done, void *arg)
 
 /* Replicas that were added or removed by command are recorded in the database and end with it. */
 static void
-use_configured_replicas(struct srv_server *s)
+use_configured_replicas(struct srv_db *s)
 {
-	(void)srv_replicas_set(s, (const char *const *)s->net.configured.v,
-			       s->net.configured.n); /* on failure the next leader corrects them */
+	(void)srv_replicas_set(
+	    s, (const char *const *)s->host->net.configured.v,
+	    s->host->net.configured.n); /* on failure the next leader corrects them */
 }
 
 void
-srv_db_resume(struct srv_server *s, enum srv_db_format format)
+srv_db_resume(struct srv_db *s, enum srv_db_format format)
 {
 	struct srv_db_lifecycle *l = s->begin.life;
 	struct srv_begin_view   *v = &s->begin.view;
@@ -246,7 +307,7 @@ srv_db_resume(struct srv_server *s, enum srv_db_format format)
 		v->is_fresh       = true;
 		v->is_replacement = format == SRV_DB_FORMAT_REPLACE;
 		s->begin.retired  = false;
-		srv_cause_set_fault(&s->health.database, NULL);
+		srv_cause_set_fault(&s->cause, NULL);
 		use_configured_replicas(s);
 		l->stored = (struct rep_info){0};
 		if (format == SRV_DB_FORMAT_FORCED)
@@ -255,14 +316,6 @@ srv_db_resume(struct srv_server *s, enum srv_db_format format)
 	l->mounted   = false; /* until engine 0 starts */
 	s->db_failed = false;
 	poll_in(s, QUICK_MS);
-}
-
-void
-srv_begin_failed(struct srv_server *s)
-{
-	s->db_failed = true;
-	srv_poll_cancel(&s->begin.life->poll);
-	poll_in(s, ROUTINE_MS);
 }
 
 /* ---- after a round ---- */
@@ -276,7 +329,7 @@ struct round {
 };
 
 static void
-count_peers(struct srv_server *s)
+count_peers(struct srv_db *s)
 {
 	struct srv_db_lifecycle *l = s->begin.life;
 	struct srv_begin_view   *v = &s->begin.view;
@@ -294,14 +347,15 @@ count_peers(struct srv_server *s)
 			v->n_starting++;
 		else
 			v->n_blank++;
-		if (m != NULL && !str_empty(m->leader) && !str_eq(m->leader, s->net.replica_addr))
+		if (m != NULL && !str_empty(m->leader) &&
+		    !str_eq(m->leader, s->host->net.replica_addr))
 			(void)snprintf(s->begin.leader, sizeof(s->begin.leader), "%s", m->leader);
 	}
 	l->all_blank = v->n_blank == l->poll.n && !l->outdated;
 }
 
 static void
-collect(const struct srv_server *s, struct round *r)
+collect(const struct srv_db *s, struct round *r)
 {
 	const struct srv_poll *p     = &s->begin.life->poll;
 	size_t                 first = has_data(s) ? 1 : 0;
@@ -309,7 +363,7 @@ collect(const struct srv_server *s, struct round *r)
 	if (first > 0)
 		srv_copy_of_server(s, &r->copies[r->n++]);
 	for (size_t i = 0; i < p->n; i++)
-		r->n += srv_copy_of_peer(&p->peers[i], s->net.replica_addr, &r->copies[r->n]);
+		r->n += srv_copy_of_peer(&p->peers[i], s->host->net.replica_addr, &r->copies[r->n]);
 	for (size_t i = first; i < r->n; i++) {
 		const struct srv_copy *c    = &r->copies[i];
 		const struct srv_peer *peer = srv_poll_find(p, c->address);
@@ -324,7 +378,7 @@ collect(const struct srv_server *s, struct round *r)
 }
 
 static void
-judge_blank(struct srv_server *s, const struct round *round)
+judge_blank(struct srv_db *s, const struct round *round)
 {
 	struct srv_db_lifecycle *l       = s->begin.life;
 	struct srv_begin_view   *v       = &s->begin.view;
@@ -363,7 +417,7 @@ judge_blank(struct srv_server *s, const struct round *round)
 
 /* Engines that joined a database that no longer counts must join the one that does. */
 static void
-restart_joined_engines(struct srv_server *s)
+restart_joined_engines(struct srv_db *s)
 {
 	for (size_t i = 0; i < har_harness_count(s->harness); i++) {
 		struct har_instance *engine = har_harness_get(s->harness, i);
@@ -377,7 +431,7 @@ restart_joined_engines(struct srv_server *s)
 }
 
 static void
-yield_to(struct srv_server *s, const struct srv_copy *winner)
+yield_to(struct srv_db *s, const struct srv_copy *winner)
 {
 	char own[SYS_GENERATION_TEXT_SIZE];
 	char other[SYS_GENERATION_TEXT_SIZE];
@@ -396,7 +450,7 @@ yield_to(struct srv_server *s, const struct srv_copy *winner)
 }
 
 static void
-judge_copy(struct srv_server *s, const struct round *round)
+judge_copy(struct srv_db *s, const struct round *round)
 {
 	struct srv_db_lifecycle *l       = s->begin.life;
 	const struct srv_copy   *winner  = srv_history_winner(round->copies, round->n, 0);
@@ -446,7 +500,7 @@ judge_copy(struct srv_server *s, const struct round *round)
 
 /* Follows the leader's list of replicas. */
 static void
-follow_leader(struct srv_server *s, const Replicas__ReplicaStatusResp *leader)
+follow_leader(struct srv_db *s, const Replicas__ReplicaStatusResp *leader)
 {
 	bool removed = leader->standing == REPLICAS__STANDING__REMOVED;
 
@@ -459,7 +513,7 @@ follow_leader(struct srv_server *s, const Replicas__ReplicaStatusResp *leader)
 		log_notice(
 		    "this host is no longer a replica of the management service: it was removed "
 		    "by command (dmg system replica add %s takes it back)",
-		    s->net.replica_addr);
+		    s->host->net.replica_addr);
 		set_aside(s);
 	} else {
 		log_notice("this host is a replica of the management service again");
@@ -469,7 +523,7 @@ follow_leader(struct srv_server *s, const Replicas__ReplicaStatusResp *leader)
 static void
 round_done(void *arg)
 {
-	struct srv_server       *s     = arg;
+	struct srv_db           *s     = arg;
 	struct srv_db_lifecycle *l     = s->begin.life;
 	struct round             round = {0};
 
@@ -501,7 +555,7 @@ round_done(void *arg)
 static void
 on_timer(struct loop_timer *t, void *arg)
 {
-	struct srv_server       *s = arg;
+	struct srv_db           *s = arg;
 	struct srv_db_lifecycle *l = s->begin.life;
 	bool                     routine;
 	int                      r;
@@ -527,7 +581,7 @@ on_timer(struct loop_timer *t, void *arg)
 /* ---- news between rounds ---- */
 
 static void
-poll_soon(struct srv_server *s)
+poll_soon(struct srv_db *s)
 {
 	uint64_t due = s->begin.life->polled_ms + QUICK_MS;
 	uint64_t now = loop_now_ms(s->loop);
@@ -537,13 +591,13 @@ poll_soon(struct srv_server *s)
 }
 
 void
-srv_db_link_refused(struct srv_server *s)
+srv_db_link_refused(struct srv_db *s)
 {
 	poll_soon(s);
 }
 
 void
-srv_db_status_asked(struct srv_server *s, const Replicas__ReplicaStatusReq *req)
+srv_db_status_asked(struct srv_db *s, const Replicas__ReplicaStatusReq *req)
 {
 	struct srv_db_lifecycle *l    = s->begin.life;
 	const struct srv_peer   *peer = srv_poll_find(&l->poll, req->address);
@@ -565,7 +619,8 @@ srv_db_status_asked(struct srv_server *s, const Replicas__ReplicaStatusReq *req)
 	l->all_blank = false;
 	if (has_data(s)) {
 		srv_copy_of_server(s, &copies[0]);
-		copies[1] = (struct srv_copy){.n_replicas = s->net.replicas.n, .names_us = true};
+		copies[1] =
+		    (struct srv_copy){.n_replicas = s->host->net.replicas.n, .names_us = true};
 		srv_copy_from_wire(now, &copies[1]);
 		if (srv_history_winner(copies, ARRAY_SIZE(copies), 0) == NULL)
 			return;
@@ -578,31 +633,14 @@ srv_db_status_asked(struct srv_server *s, const Replicas__ReplicaStatusReq *req)
 /* ---- questions ---- */
 
 bool
-srv_db_is_blank(const struct srv_server *s)
+srv_db_is_blank(const struct srv_db *s)
 {
 	return s->begin.life->mounted && is_active(s) && !s->db_failed &&
 	       s->begin.view.found == SYS_DB_NOTHING && !has_data(s);
 }
 
-bool
-srv_db_peer_waits(const struct srv_server *s, const char *address)
-{
-	const struct srv_peer *peer = srv_poll_find(&s->begin.life->poll, address);
-
-	return peer != NULL && peer->status != NULL && peer->status->history != NULL &&
-	       peer->status->history->id == sys_db_generation(s->db)->id;
-}
-
-bool
-srv_db_peer_is_down(const struct srv_server *s, const char *address)
-{
-	const struct srv_peer *peer = srv_poll_find(&s->begin.life->poll, address);
-
-	return peer != NULL && peer->status == NULL;
-}
-
 void
-srv_db_restrict(const struct srv_server *s, struct srv_gate_self *self)
+srv_db_restrict(const struct srv_db *s, struct srv_gate_self *self)
 {
 	const struct srv_db_lifecycle *l = s->begin.life;
 	struct rep_info                info;
@@ -623,7 +661,7 @@ srv_db_restrict(const struct srv_server *s, struct srv_gate_self *self)
 /* ---- life ---- */
 
 int
-srv_begin(struct srv_server *s, struct fault *f)
+srv_begin(struct srv_db *s, struct fault *f)
 {
 	if (s->erasing)
 		return fault_plain(f, -ESHUTDOWN, "the system is being erased");
@@ -631,24 +669,25 @@ srv_begin(struct srv_server *s, struct fault *f)
 }
 
 int
-srv_begin_init(struct srv_server *s)
+srv_begin_init(struct srv_db *s)
 {
 	struct srv_db_lifecycle *l = calloc(1, sizeof(*l));
 	int                      r;
 
 	if (l == NULL)
 		return -ENOMEM;
-	s->begin.life = l;
-	l->poll.done  = round_done;
-	l->poll.arg   = s;
-	r             = loop_timer_new(s->loop, on_timer, s, &l->timer);
+	s->begin.life  = l;
+	s->begin.peers = &l->poll;
+	l->poll.done   = round_done;
+	l->poll.arg    = s;
+	r              = loop_timer_new(s->loop, on_timer, s, &l->timer);
 	if (r == 0)
 		poll_in(s, 0);
 	return r;
 }
 
 void
-srv_begin_fini(struct srv_server *s)
+srv_begin_fini(struct srv_db *s)
 {
 	struct srv_db_lifecycle *l = TAKE_PTR(s->begin.life);
 

@@ -2,7 +2,7 @@
  * The order of generations, and the vote on checksums. Two replicas that see the same reports reach
  * opposite conclusions, so they never both give up their copies.
  */
-#include "server/history.h"
+#include "server/db/history.h"
 
 /* One generation, summed up over the replicas that report it. */
 struct tally {

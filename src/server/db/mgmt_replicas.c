@@ -11,8 +11,11 @@
 #include "common/hostlist.h"
 #include "common/log.h"
 #include "control/fanout.h"
-#include "server/peer_poll.h"
-#include "server/server_private.h"
+#include "server/db/db_lifecycle.h"
+#include "server/db/db_private.h"
+#include "server/db/peer_poll.h"
+#include "server/request/call.h"
+#include "server/request/names.h"
 
 #define STEP_MS  100  /* between looks at the group */
 #define ASK_MS   5000 /* for the host that is to be a replica */
@@ -22,14 +25,14 @@
 /* ---- status ---- */
 
 static Replicas__State
-state_of(const struct srv_server *s)
+state_of(const struct srv_db *s)
 {
 	const struct har_instance *first = har_harness_get(s->harness, 0);
 	struct rep_info            info;
 
 	if (s->begin.retired)
 		return REPLICAS__STATE__RETIRED;
-	if (!s->net.is_replica)
+	if (!s->host->net.is_replica)
 		return REPLICAS__STATE__NO_REPLICA;
 	if (s->db_failed)
 		return REPLICAS__STATE__FAILED;
@@ -45,7 +48,7 @@ state_of(const struct srv_server *s)
 }
 
 static Replicas__Standing
-standing_of(const struct srv_server *s, const char *address)
+standing_of(const struct srv_db *s, const char *address)
 {
 	struct rep_info info;
 
@@ -64,7 +67,7 @@ void
 srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Replicas__ReplicaStatusReq *req  = (const Replicas__ReplicaStatusReq *)msg;
-	struct srv_server                *s    = arg;
+	struct srv_db                    *s    = arg;
 	Replicas__ReplicaStatusResp       resp = REPLICAS__REPLICA_STATUS_RESP__INIT;
 	struct rep_info                   info = {0};
 	Replicas__Replica                 group[ARRAY_SIZE(info.servers)];
@@ -101,8 +104,8 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	}
 	resp.n_group    = info.n_servers;
 	resp.group      = list;
-	resp.n_replicas = s->net.replicas.n;
-	resp.replicas   = s->net.replicas.v;
+	resp.n_replicas = s->host->net.replicas.n;
+	resp.replicas   = s->host->net.replicas.v;
 	srv_db_status_asked(s, req);
 	rpc_call_reply(call, &resp.base);
 }
@@ -110,7 +113,7 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 /* ---- changes ---- */
 
 struct change {
-	struct srv_server         *s;
+	struct srv_db             *s;
 	struct rpc_call           *call;
 	bool                       add;
 	char                       address[SYS_ADDR_SIZE];
@@ -158,12 +161,13 @@ change_done(struct change *c)
 static void
 change_redirect(struct change *c)
 {
-	struct srv_server *s  = c->s;
+	struct srv_db *s  = c->s;
 	struct rpc_status  st = RPC_STATUS_INIT;
 
 	/* removed already, it knows of the leader what the others told */
 	rpc_status_not_leader(&st, s->db == NULL ? s->begin.leader : sys_db_leader(s->db),
-			      (const char *const *)s->net.replicas.v, s->net.replicas.n);
+			      (const char *const *)s->host->net.replicas.v,
+			      s->host->net.replicas.n);
 	rpc_call_fail(c->call, &st);
 	rpc_status_fini(&st);
 	(void)change_free(c); /* always NULL */
@@ -186,7 +190,7 @@ change_late(struct change *c)
 static void
 taken_out(int err, void *result, void *arg)
 {
-	struct srv_server *s = arg;
+	struct srv_db *s = arg;
 
 	s->leader.group_changing = false;
 	if (err < 0)
@@ -213,13 +217,13 @@ static void
 step(struct loop_timer *t, void *arg)
 {
 	struct change     *c = arg;
-	struct srv_server *s = c->s;
+	struct srv_db *s = c->s;
 	struct rep_info    info;
 	struct fault       f = FAULT_INIT;
 	bool               voter;
 	int                r;
 
-	if (s->stopping || s->db == NULL || !s->leader.ready) {
+	if (s->host->stopping || s->db == NULL || !s->leader.ready) {
 		change_redirect(c);
 		return;
 	}
@@ -256,7 +260,7 @@ static void
 hand_over(struct loop_timer *t, void *arg)
 {
 	struct change     *c      = arg;
-	struct srv_server *s      = c->s;
+	struct srv_db *s      = c->s;
 	const char        *leader = s->db == NULL ? "" : sys_db_leader(s->db);
 	struct fault       f      = FAULT_INIT;
 	int                r;
@@ -265,7 +269,7 @@ hand_over(struct loop_timer *t, void *arg)
 		change_redirect(c);
 		return;
 	}
-	if (s->stopping || loop_now_ms(s->loop) >= c->end_ms) {
+	if (s->host->stopping || loop_now_ms(s->loop) >= c->end_ms) {
 		fault_plain(&f, -ETIMEDOUT, "no other replica took over from %s, which leads", c->address);
 		fault_resolve(&f, "see which replicas answer with dmg system replica list");
 		change_fail(c, -ETIMEDOUT, &f);
@@ -298,7 +302,7 @@ host_answered(size_t index, const char *host, const struct rpc_status *status,
 			      "there, then repeat the command",
 			      c->address);
 	} else if (m->state == REPLICAS__STATE__RUNNING && m->is_leader &&
-		   !str_eq(c->address, c->s->net.replica_addr)) {
+		   !str_eq(c->address, c->s->host->net.replica_addr)) {
 		fault_plain(&c->fault, -EEXIST, "%s leads a system of its own", c->address);
 		fault_resolve(&c->fault,
 			      "erase that system (dmg system erase), then repeat the command");
@@ -334,7 +338,7 @@ ask_host(struct change *c)
 
 	c->req         = (Replicas__ReplicaStatusReq)REPLICAS__REPLICA_STATUS_REQ__INIT;
 	c->req.sys     = c->s->cfg->name;
-	c->req.address = c->s->net.replica_addr;
+	c->req.address = c->s->host->net.replica_addr;
 	return ctl_fanout_start(c->s->client, &opts, NULL, &c->fault);
 }
 
@@ -342,7 +346,7 @@ ask_host(struct change *c)
 
 /* The one host of a request as "ip:port". */
 static int
-parse_address(const struct srv_server *s, const char *hosts, char ret[SYS_ADDR_SIZE], struct fault *f)
+parse_address(const struct srv_db *s, const char *hosts, char ret[SYS_ADDR_SIZE], struct fault *f)
 {
 	char      **list = NULL;
 	size_t      n    = 0;
@@ -357,7 +361,7 @@ parse_address(const struct srv_server *s, const char *hosts, char ret[SYS_ADDR_S
 	} else {
 		len          = strcspn(list[0], ":");
 		list[0][len] = '\0';
-		ip           = srv_names_find(s->holds.names, list[0]);
+		ip           = srv_names_find(s->names, list[0]);
 		r = snprintf(ret, SYS_ADDR_SIZE, "%s:%s", ip == NULL ? list[0] : ip, list[0] + len + 1);
 		r = r >= SYS_ADDR_SIZE || sys_join_addr(ret, "", ret) < 0
 			? fault_plain(f, -EINVAL, "%.200s has no IPv4 address", list[0])
@@ -368,7 +372,7 @@ parse_address(const struct srv_server *s, const char *hosts, char ret[SYS_ADDR_S
 }
 
 static int
-check_change(const struct srv_server *s, const struct change *c, struct fault *f)
+check_change(const struct srv_db *s, const struct change *c, struct fault *f)
 {
 	struct rep_info info;
 	size_t          voters = 0;
@@ -381,14 +385,15 @@ check_change(const struct srv_server *s, const struct change *c, struct fault *f
 	if (!c->add && voters == 1 && srv_is_voter(&info, c->address))
 		return fault_plain(f, -EINVAL, "%s is the only replica of the management service",
 				   c->address);
-	if (!c->add && !srv_replicas_have(&s->net, c->address) && !srv_is_voter(&info, c->address) &&
+	if (!c->add && !srv_replicas_have(&s->host->net, c->address) &&
+	    !srv_is_voter(&info, c->address) &&
 	    !srv_list_has(sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED), c->address))
 		return fault_plain(f, -ENOENT, "%s is no replica of the management service", c->address);
 	return 0;
 }
 
 static void
-start_change(struct srv_server *s, struct rpc_call *call, const char *hosts, bool add)
+start_change(struct srv_db *s, struct rpc_call *call, const char *hosts, bool add)
 {
 	struct change *c    = calloc(1, sizeof(*c));
 	struct fault   f    = FAULT_INIT;
@@ -403,7 +408,7 @@ start_change(struct srv_server *s, struct rpc_call *call, const char *hosts, boo
 	}
 	if (r == 0)
 		r = check_change(s, c, &f);
-	self = r == 0 && !add && str_eq(c->address, s->net.replica_addr);
+	self = r == 0 && !add && str_eq(c->address, s->host->net.replica_addr);
 	if (r == 0)
 		r = loop_timer_new(s->loop, self ? hand_over : step, c, &c->timer);
 	if (r == 0 && add)

@@ -2,13 +2,13 @@
  * Rounds of ReplicaStatus calls to the other replicas. What follows from the answers is decided in
  * history.c and begin.c.
  */
-#include "server/peer_poll.h"
+#include "server/db/peer_poll.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "control/fanout.h"
-#include "server/server_private.h"
+#include "server/db/db_private.h"
 
 #define ROUND_MS 2000
 /* A replica that heard from a leader within this time has one. */
@@ -17,7 +17,7 @@
 /* ---- copies ---- */
 
 void
-srv_copy_of_server(const struct srv_server *s, struct srv_copy *ret)
+srv_copy_of_server(const struct srv_db *s, struct srv_copy *ret)
 {
 	struct rep_info info;
 
@@ -26,7 +26,7 @@ srv_copy_of_server(const struct srv_server *s, struct srv_copy *ret)
 				 .admin_ns      = sys_db_admin_ns(s->db),
 				 .applied_index = info.last_applied,
 				 .data_version  = sys_db_data_version(s->db),
-				 .n_replicas    = s->net.replicas.n,
+				 .n_replicas    = s->host->net.replicas.n,
 				 .has_leader    = sys_db_age_ms(s->db) < LEADER_MS,
 				 .names_us      = true};
 	for (size_t i = 0; i < info.n_servers; i++)
@@ -189,7 +189,7 @@ want(struct srv_poll *p, size_t *n_wanted, const char *address)
 }
 
 int
-srv_poll_start(struct srv_poll *p, struct srv_server *s, const struct rep_info *group, bool routine)
+srv_poll_start(struct srv_poll *p, struct srv_db *s, const struct rep_info *group, bool routine)
 {
 	const char            *hosts[SRV_PEERS_MAX];
 	struct srv_copy        own;
@@ -206,10 +206,10 @@ srv_poll_start(struct srv_poll *p, struct srv_server *s, const struct rep_info *
 
 	replicas__replica_status_req__init(&p->req);
 	p->req.sys     = s->cfg->name;
-	p->req.address = s->net.replica_addr;
+	p->req.address = s->host->net.replica_addr;
 	p->req.routine = routine;
-	for (size_t i = 0; i < s->net.replicas.n; i++)
-		want(p, &opts.n_hosts, s->net.replicas.v[i]);
+	for (size_t i = 0; i < s->host->net.replicas.n; i++)
+		want(p, &opts.n_hosts, s->host->net.replicas.v[i]);
 	for (size_t i = 0; i < group->n_servers; i++)
 		want(p, &opts.n_hosts, group->servers[i].address);
 	want(p, &opts.n_hosts,

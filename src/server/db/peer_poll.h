@@ -6,12 +6,12 @@
 #include "common/str.h"
 #include "loop/loop.h"
 #include "replicas/replicas.pb-c.h"
-#include "server/history.h"
+#include "server/db/history.h"
 
 #define SRV_PEERS_MAX 32
 
 struct rep_info;
-struct srv_server;
+struct srv_db;
 
 struct srv_peer {
 	char                         address[SYS_ADDR_SIZE];
@@ -35,7 +35,7 @@ struct srv_poll {
  * Starts a round with the replicas that s knows of and those of group. p->done runs at its end.
  * Returns 1 without a callback when there is nobody to ask. routine: see ReplicaStatusReq.
  */
-int srv_poll_start(struct srv_poll *p, struct srv_server *s, const struct rep_info *group,
+int srv_poll_start(struct srv_poll *p, struct srv_db *s, const struct rep_info *group,
 		   bool routine);
 /* Cancels the running round without its callback. */
 void srv_poll_cancel(struct srv_poll *p);
@@ -45,7 +45,7 @@ void srv_poll_reset(struct srv_poll *p);
 const struct srv_peer *srv_poll_find(const struct srv_poll *p, const char *address);
 
 /* The copy of this server, whose database must be open. */
-void srv_copy_of_server(const struct srv_server *s, struct srv_copy *ret);
+void srv_copy_of_server(const struct srv_db *s, struct srv_copy *ret);
 /* Returns false when the peer has no running database. */
 bool srv_copy_of_peer(const struct srv_peer *peer, const char *own_address, struct srv_copy *ret);
 void srv_copy_to_wire(const struct srv_copy *c, Replicas__History *ret);

@@ -11,13 +11,13 @@
 
 #include "common/log.h"
 #include "common/str.h"
-#include "server/server_private.h"
+#include "server/db/db_private.h"
 
 /* A replica that does not answer for so long is dialled anew. */
 #define CONNECT_MS 2000
 
 struct srv_dial {
-	struct srv_server    *s;
+	struct srv_db        *s;
 	struct rpc_raft_dial *dial;
 	char                  address[SYS_ADDR_SIZE];
 	rep_connected_cb      cb;
@@ -55,7 +55,7 @@ dialled(int fd, const struct rpc_status *status, void *arg)
 static int
 dial(void *arg, uint64_t id, const char *address, rep_connected_cb cb, void *cb_arg)
 {
-	struct srv_server   *s     = arg;
+	struct srv_db       *s     = arg;
 	const char          *colon = strrchr(address, ':');
 	char                 host[INET_ADDRSTRLEN];
 	uint32_t             port;
@@ -63,14 +63,14 @@ dial(void *arg, uint64_t id, const char *address, rep_connected_cb cb, void *cb_
 	struct rpc_raft_opts opts = {
 	    .host         = host,
 	    .tls          = s->tls,
-	    .raft_address = s->net.replica_addr,
+	    .raft_address = s->host->net.replica_addr,
 	    .connect_ms   = CONNECT_MS,
 	};
 	int r;
 
-	if (s->stopping || s->db == NULL)
+	if (s->host->stopping || s->db == NULL)
 		return -ESHUTDOWN;
-	opts.raft_id = rep_id(s->net.replica_addr) ^ sys_db_generation(s->db)->id;
+	opts.raft_id = rep_id(s->host->net.replica_addr) ^ sys_db_generation(s->db)->id;
 	if (colon == NULL || str_to_u32(colon + 1, 10, &port) < 0 || port > UINT16_MAX)
 		return -EINVAL;
 	(void)snprintf(host, sizeof(host), "%.*s", (int)(colon - address), address);
@@ -90,14 +90,14 @@ dial(void *arg, uint64_t id, const char *address, rep_connected_cb cb, void *cb_
 }
 
 const struct rep_transport *
-srv_raft_transport(struct srv_server *s)
+srv_raft_transport(struct srv_db *s)
 {
 	s->raft_transport = (struct rep_transport){.connect = dial, .arg = s};
 	return &s->raft_transport;
 }
 
 void
-srv_raft_links_fini(struct srv_server *s)
+srv_raft_links_fini(struct srv_db *s)
 {
 	while (s->raft_dials != NULL) {
 		struct srv_dial *d = s->raft_dials;
@@ -125,29 +125,28 @@ srv_raft_peer_ok(const struct srv_net *net, const struct hw_netifs *ifs, uint64_
 	       id == rep_id(address);
 }
 
-void
-srv_raft_accept(int fd, uint64_t id, const char *address, const char *peer_ip, void *arg)
+bool
+srv_raft_accept(struct srv_db *s, int fd, uint64_t id, const char *address, const char *peer_ip)
 {
-	struct srv_server *s = arg;
-	int                r = -EACCES;
+	int r = -EACCES;
 
 	if (s->db != NULL)
 		id ^= sys_db_generation(s->db)->id;
 	if (s->db == NULL || s->db_failed || id != rep_id(address)) {
 		(void)close(fd); /* nothing was written to it */
-		srv_db_link_refused(s);
-		return;
+		return false;
 	}
-	if (!srv_raft_peer_ok(&s->net, &s->ifs, id, address, peer_ip)) {
+	if (!srv_raft_peer_ok(&s->host->net, &s->host->ifs, id, address, peer_ip)) {
 		(void)close(fd); /* nothing was written to it */
 		if (s->db != NULL && srv_list_has(sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED), address))
-			return; /* it will learn that it was removed */
+			return true; /* it will learn that it was removed */
 		log_error("%s (%.64s) wanted to take part in the system database, but is no "
 			  "replica of mgmt_svc_replicas",
 			  peer_ip, address);
-		return;
+		return true;
 	}
 	r = sys_db_accept_take(s->db, address, fd);
 	if (r < 0)
 		log_debug("link from replica %s not taken: %s", address, strerror(-r));
+	return true;
 }

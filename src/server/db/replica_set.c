@@ -6,7 +6,8 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "server/server_private.h"
+#include "common/str.h"
+#include "server/db/db_private.h"
 
 bool
 srv_list_has(const char *list, const char *address)
@@ -61,12 +62,12 @@ is_same(const struct srv_net *net, const char *const *replicas, size_t n)
 }
 
 int
-srv_replicas_set(struct srv_server *s, const char *const *replicas, size_t n)
+srv_replicas_set(struct srv_db *s, const char *const *replicas, size_t n)
 {
-	__typeof__(s->net.replicas) fresh = {0};
+	__typeof__(s->host->net.replicas) fresh = {0};
 	int                         r     = 0;
 
-	if (n == 0 || is_same(&s->net, replicas, n))
+	if (n == 0 || is_same(&s->host->net, replicas, n))
 		return 0;
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		char *copy = strdup(replicas[i]);
@@ -78,9 +79,9 @@ srv_replicas_set(struct srv_server *s, const char *const *replicas, size_t n)
 	if (r == 0)
 		r = ctl_client_set_hosts(s->client, replicas, n, NULL);
 	if (r == 0) {
-		__typeof__(fresh) old = s->net.replicas;
+		__typeof__(fresh) old = s->host->net.replicas;
 
-		s->net.replicas = fresh;
+		s->host->net.replicas = fresh;
 		fresh           = old;
 	}
 	vec_foreach (&fresh, a)
@@ -90,7 +91,7 @@ srv_replicas_set(struct srv_server *s, const char *const *replicas, size_t n)
 }
 
 void
-srv_replicas_update(struct srv_server *s)
+srv_replicas_update(struct srv_db *s)
 {
 	const char *added   = sys_db_attr(s->db, SYS_ATTR_REPLICAS_ADDED);
 	const char *removed = sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED);
@@ -99,9 +100,9 @@ srv_replicas_update(struct srv_server *s)
 	int                    r    = text == NULL ? -ENOMEM : 0;
 	char                  *rest = NULL;
 
-	for (size_t i = 0; r == 0 && i < s->net.configured.n; i++)
-		if (!srv_list_has(removed, s->net.configured.v[i]))
-			r = vec_push(&all, s->net.configured.v[i]);
+	for (size_t i = 0; r == 0 && i < s->host->net.configured.n; i++)
+		if (!srv_list_has(removed, s->host->net.configured.v[i]))
+			r = vec_push(&all, s->host->net.configured.v[i]);
 	for (char *a = r == 0 ? strtok_r(text, ",", &rest) : NULL; r == 0 && a != NULL;
 	     a       = strtok_r(NULL, ",", &rest))
 		r = vec_push(&all, a);
@@ -113,7 +114,7 @@ srv_replicas_update(struct srv_server *s)
 }
 
 static int
-store_lists(struct srv_server *s, char *added, char *removed, sys_done_cb done, void *arg)
+store_lists(struct srv_db *s, char *added, char *removed, sys_done_cb done, void *arg)
 {
 	const struct sys_attr attrs[] = {{SYS_ATTR_REPLICAS_ADDED, added},
 					 {SYS_ATTR_REPLICAS_REMOVED, removed}};
@@ -126,13 +127,13 @@ store_lists(struct srv_server *s, char *added, char *removed, sys_done_cb done, 
 }
 
 int
-srv_replicas_record(struct srv_server *s, const char *address, bool add, sys_done_cb done, void *arg)
+srv_replicas_record(struct srv_db *s, const char *address, bool add, sys_done_cb done, void *arg)
 {
 	const char *added      = sys_db_attr(s->db, SYS_ATTR_REPLICAS_ADDED);
 	const char *removed    = sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED);
 	bool        configured = false;
 
-	vec_foreach (&s->net.configured, a)
+	vec_foreach (&s->host->net.configured, a)
 		configured = configured || str_eq(*a, address);
 	if (srv_list_has(added, address) == (add && !configured) &&
 	    srv_list_has(removed, address) == !add)

@@ -8,7 +8,8 @@
 
 #include "common/log.h"
 #include "common/str.h"
-#include "server/server_private.h"
+#include "server/db/db_private.h"
+#include "server/db/peer_poll.h"
 
 #define RETRY_MS 1000
 
@@ -30,20 +31,39 @@ has_member(const struct sys_members *ms, const char *address)
 	return false;
 }
 
-static void
-try_later(struct srv_server *s)
+/* Whether a replica has adopted the generation of the open database. */
+static bool
+peer_waits(const struct srv_db *s, const char *address)
 {
-	if (s->leader.ready && !s->stopping)
+	const struct srv_peer *peer = srv_poll_find(s->begin.peers, address);
+
+	return peer != NULL && peer->status != NULL && peer->status->history != NULL &&
+	       peer->status->history->id == sys_db_generation(s->db)->id;
+}
+
+/* Whether a replica gave no answer in the last round. Adding it would hold up the others. */
+static bool
+peer_is_down(const struct srv_db *s, const char *address)
+{
+	const struct srv_peer *peer = srv_poll_find(s->begin.peers, address);
+
+	return peer != NULL && peer->status == NULL;
+}
+
+static void
+try_later(struct srv_db *s)
+{
+	if (s->leader.ready && !s->host->stopping)
 		loop_timer_start(s->leader.group_retry, RETRY_MS, 0);
 }
 
 static void
 changed(int err, void *result, void *arg)
 {
-	struct srv_server *s = arg;
+	struct srv_db *s = arg;
 
 	s->leader.group_changing = false;
-	if (s->stopping)
+	if (s->host->stopping)
 		return;
 	if (err == 0) {
 		log_info("a replica of the management service was added");
@@ -57,7 +77,7 @@ changed(int err, void *result, void *arg)
 /* ---- replicas that lost their log ---- */
 
 static void
-forget_lost(struct srv_server *s)
+forget_lost(struct srv_db *s)
 {
 	free(s->leader.lost.v[0]);
 	vec_remove(&s->leader.lost, 0);
@@ -66,10 +86,10 @@ forget_lost(struct srv_server *s)
 static void
 taken_out(int err, void *result, void *arg)
 {
-	struct srv_server *s = arg;
+	struct srv_db *s = arg;
 
 	s->leader.group_changing = false;
-	if (s->stopping)
+	if (s->host->stopping)
 		return;
 	if (err == 0 && s->leader.lost.n > 0)
 		forget_lost(s);
@@ -80,7 +100,7 @@ taken_out(int err, void *result, void *arg)
 }
 
 static void
-take_out_lost(struct srv_server *s)
+take_out_lost(struct srv_db *s)
 {
 	int r = sys_db_remove_replica(s->db, s->leader.lost.v[0], taken_out, s);
 
@@ -92,7 +112,7 @@ take_out_lost(struct srv_server *s)
 }
 
 void
-srv_voters_lost(struct srv_server *s, const char *address)
+srv_voters_lost(struct srv_db *s, const char *address)
 {
 	char *copy = strdup(address);
 
@@ -107,31 +127,32 @@ srv_voters_lost(struct srv_server *s, const char *address)
 
 /* The next replica after the last one tried that should vote and does not; NULL when there is none. */
 static const char *
-find_missing(struct srv_server *s)
+find_missing(struct srv_db *s)
 {
 	const char        *added = sys_db_attr(s->db, SYS_ATTR_REPLICAS_ADDED);
 	struct sys_members ms    = sys_db_members(s->db);
 	struct rep_info    info;
 
 	sys_db_info(s->db, &info);
-	for (size_t i = 0; i < s->net.replicas.n; i++) {
-		const char *address = s->net.replicas.v[s->leader.group_next++ % s->net.replicas.n];
+	for (size_t i = 0; i < s->host->net.replicas.n; i++) {
+		const char *address =
+		    s->host->net.replicas.v[s->leader.group_next++ % s->host->net.replicas.n];
 
-		if (!srv_is_voter(&info, address) && !srv_db_peer_is_down(s, address) &&
+		if (!srv_is_voter(&info, address) && !peer_is_down(s, address) &&
 		    (has_member(&ms, address) || srv_list_has(added, address) ||
-		     srv_db_peer_waits(s, address)))
+		     peer_waits(s, address)))
 			return address;
 	}
 	return NULL;
 }
 
 void
-srv_voters_update(struct srv_server *s)
+srv_voters_update(struct srv_db *s)
 {
 	const char *address;
 	int         r;
 
-	if (!s->leader.ready || s->leader.group_changing || s->stopping)
+	if (!s->leader.ready || s->leader.group_changing || s->host->stopping)
 		return;
 	if (s->leader.lost.n > 0) {
 		take_out_lost(s);
@@ -156,13 +177,13 @@ again(struct loop_timer *t, void *arg)
 }
 
 int
-srv_voters_init(struct srv_server *s)
+srv_voters_init(struct srv_db *s)
 {
 	return loop_timer_new(s->loop, again, s, &s->leader.group_retry);
 }
 
 void
-srv_voters_fini(struct srv_server *s)
+srv_voters_fini(struct srv_db *s)
 {
 	s->leader.group_retry = loop_timer_free(s->leader.group_retry);
 	while (s->leader.lost.n > 0)

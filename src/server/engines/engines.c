@@ -1,5 +1,5 @@
 /*
- * What this server does for its engines: opens the system database when the storage of the first
+ * What this server does for its engines: reports when the storage of the first
  * one is there, joins them to the system, reports their ends, and writes their output to the log.
  */
 #include <stdio.h>
@@ -10,20 +10,20 @@
 #include "common/log.h"
 #include "control/ms.h"
 #include "harness/embedded.h"
-#include "server/join_refusal.h"
-#include "server/server_private.h"
+#include "server/engines/engines_private.h"
+#include "server/request/join_refusal.h"
 
 /* ---- joining ---- */
 
 /* One join on its way to the management service; an engine has at most one. */
 struct srv_join_sent {
 	struct ctl_ms_call  *call;
-	struct srv_server   *s;
+	struct srv_engines  *s;
 	struct har_instance *i;
 	char                 last[256]; /* failure logged last */
 };
 
-static void send_join(struct srv_server *s, struct har_instance *i, uint32_t rank);
+static void send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank);
 
 static void
 join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void *arg)
@@ -31,7 +31,7 @@ join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void
 	struct srv_join_sent *j    = arg;
 	const Mgmt__JoinResp *resp = (const Mgmt__JoinResp *)msg;
 	struct har_instance  *i    = j->i;
-	struct srv_server    *s    = j->s;
+	struct srv_engines   *s    = j->s;
 	struct rank_key       key  = {0};
 
 	j->s->joins_sent[har_instance_index(i)] = NULL;
@@ -67,7 +67,7 @@ join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void
 
 /* Gives up a join nobody waits for any more. */
 static void
-join_cancel(struct srv_server *s, unsigned idx)
+join_cancel(struct srv_engines *s, unsigned idx)
 {
 	struct srv_join_sent *j = TAKE_PTR(s->joins_sent[idx]);
 
@@ -78,7 +78,7 @@ join_cancel(struct srv_server *s, unsigned idx)
 }
 
 void
-srv_joins_cancel(struct srv_server *s)
+srv_joins_cancel(struct srv_engines *s)
 {
 	for (unsigned i = 0; i < HAR_INSTANCES_MAX; i++)
 		join_cancel(s, i);
@@ -91,7 +91,7 @@ join_repeats(const struct rpc_status *status, const char *host, uint64_t delay_m
 	char                  text[1200];
 
 	(void)rpc_status_format(status, text, sizeof(text));
-	srv_cause_set(&j->s->health.engines[har_instance_index(j->i)], text);
+	srv_cause_set(&j->s->causes[har_instance_index(j->i)], text);
 	log_debug("engine %u: join at %s: %s; again in %llu ms", har_instance_index(j->i), host,
 		  text, (unsigned long long)delay_ms);
 	if (strncmp(text, j->last, sizeof(j->last) - 1) == 0)
@@ -101,7 +101,7 @@ join_repeats(const struct rpc_status *status, const char *host, uint64_t delay_m
 }
 
 static void
-send_join(struct srv_server *s, struct har_instance *i, uint32_t rank)
+send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank)
 {
 	const struct har_notify *n = har_instance_notify(i);
 	struct rank_key_field wants_key;
@@ -126,8 +126,8 @@ send_join(struct srv_server *s, struct har_instance *i, uint32_t rank)
 	req.rank              = rank;
 	req.uri               = (char *)(uintptr_t)n->uri;
 	req.nctxs             = n->nctxs;
-	req.addr              = s->net.control_addr;
-	req.srvfaultdomain    = s->fault_domain;
+	req.addr              = (char *)(uintptr_t)s->host->net.control_addr;
+	req.srvfaultdomain    = s->host->fault_domain;
 	req.idx               = har_instance_index(i);
 	req.incarnation       = n->incarnation;
 	req.n_secondary_uris  = n->n_secondary_uris;
@@ -154,11 +154,11 @@ send_join(struct srv_server *s, struct har_instance *i, uint32_t rank)
 static void
 on_join(struct har_instance *i, const struct har_notify *n, void *arg)
 {
-	struct srv_server *s    = arg;
+	struct srv_engines *s    = arg;
 	uint32_t           rank = har_instance_rank(i);
 
 	/* The first engine of the bootstrap replica is rank 0. */
-	if (rank == DAOS_RANK_NIL && s->net.is_bootstrap && har_instance_index(i) == 0 &&
+	if (rank == DAOS_RANK_NIL && s->host->net.is_bootstrap && har_instance_index(i) == 0 &&
 	    !har_instance_replace(i))
 		rank = 0;
 	send_join(s, i, rank);
@@ -169,7 +169,7 @@ on_join(struct har_instance *i, const struct har_notify *n, void *arg)
 static void
 on_await_format(struct har_instance *i, const char *type, void *arg)
 {
-	struct srv_server *s = arg;
+	struct srv_engines *s = arg;
 	char               msg[128];
 	struct srv_event   e = {.id       = SRV_EVENT_ENGINE_FORMAT_REQUIRED,
 				.type     = SRV_EVENT_INFO,
@@ -180,32 +180,33 @@ on_await_format(struct har_instance *i, const char *type, void *arg)
 	log_info("%s format required on instance %u", type, har_instance_index(i));
 	(void)snprintf(msg, sizeof(msg), "DAOS engine %u requires a %s format",
 		       har_instance_index(i), type);
-	srv_publish(s, &e);
+	srv_publish(s->events, &e);
 }
 
 static int
 on_storage_ready(struct har_instance *i, struct fault *f, void *arg)
 {
-	struct srv_server *s = arg;
+	struct srv_engines *s = arg;
 
-	return har_instance_index(i) == 0 ? srv_begin(s, f) : 0;
+	return har_instance_index(i) == 0 && s->on_storage != NULL
+		   ? s->on_storage(f, s->storage_arg)
+		   : 0;
 }
 
 static void
 on_ready(struct har_instance *i, void *arg)
 {
-	struct srv_server *s = arg;
+	struct srv_engines *s = arg;
 
 	log_info("DAOS I/O Engine instance %u is ready: rank=%u pid=%d", har_instance_index(i),
 		 har_instance_rank(i), (int)har_instance_pid(i));
 	srv_restart_engine_ready(s, har_instance_index(i));
-	srv_leader_engine_ready(s);
-	srv_export_engine_ready(s);
+	srv_subscribers_notify(&s->on_ready);
 }
 
 /* Completes the event from its engine_error. */
 static void
-publish_died(struct srv_server *s, const struct har_instance *i, struct srv_event *e)
+publish_died(struct srv_engines *s, const struct har_instance *i, struct srv_event *e)
 {
 	char msg[1500];
 
@@ -219,18 +220,18 @@ publish_died(struct srv_server *s, const struct har_instance *i, struct srv_even
 	e->msg        = msg;
 	e->has_engine = true;
 	e->engine_idx = har_instance_index(i);
-	srv_publish(s, e);
+	srv_publish(s->events, e);
 }
 
 static void
 on_start_failed(struct har_instance *i, const struct fault *f, void *arg)
 {
-	struct srv_server *s = arg;
+	struct srv_engines *s = arg;
 	char             text[1400];
 	struct srv_event e = {.rank        = har_instance_rank(i),
 			      .incarnation = har_instance_incarnation(i)};
 
-	srv_cause_set_fault(&s->health.engines[har_instance_index(i)], f);
+	srv_cause_set_fault(&s->causes[har_instance_index(i)], f);
 	log_error("%s", fault_format(f, text, sizeof(text)));
 	if (fault_has_resolution(f))
 		log_error("%s", f->code == FAULT_UNKNOWN
@@ -254,7 +255,7 @@ on_output(struct har_instance *i, bool is_stderr, const char *line, void *arg)
 static void
 on_engine_exit(struct har_instance *i, const struct har_exit *x, void *arg)
 {
-	struct srv_server *s        = arg;
+	struct srv_engines *s        = arg;
 	char               rank[16] = "none";
 	char               error[640];
 	struct srv_event   e = {.rank         = x->rank,
@@ -267,25 +268,21 @@ on_engine_exit(struct har_instance *i, const struct har_exit *x, void *arg)
 		(void)snprintf(rank, sizeof(rank), "%u", x->rank);
 	log_info("instance %u, pid %d, rank %s exited with status: %s", har_instance_index(i),
 		 (int)x->pid, rank, x->status);
-	if (x->expected || s->stopping)
+	if (x->expected || s->host->stopping)
 		return;
 	(void)snprintf(error, sizeof(error), "%.512s exited: %s", x->binary, x->status);
 	if (x->was_ready) /* otherwise on_start_failed() has recorded the cause */
-		srv_cause_set(&s->health.engines[har_instance_index(i)], error);
+		srv_cause_set(&s->causes[har_instance_index(i)], error);
 	publish_died(s, i, &e);
 }
 
 static void
 on_state(struct har_instance *i, enum har_state from, enum har_state to, void *arg)
 {
-	struct srv_server *s = arg;
+	struct srv_engines *s = arg;
 
-	if (har_instance_index(i) == 0 && from == HAR_STATE_AWAIT_FORMAT)
-		s->begin.view.is_fresh = true;
 	if (to == HAR_STATE_CHECKING || from == HAR_STATE_JOINING)
-		srv_cause_set(&s->health.engines[har_instance_index(i)], "");
-	if (to == HAR_STATE_CHECKING && har_instance_index(i) == 0 && !s->db_failed)
-		srv_cause_set(&s->health.database, ""); /* this start opens it again */
+		srv_cause_set(&s->causes[har_instance_index(i)], "");
 	if (to == HAR_STATE_CHECKING)
 		log_info("Checking DAOS I/O Engine instance %u storage ...", har_instance_index(i));
 	else if (to == HAR_STATE_STARTING)
@@ -294,7 +291,7 @@ on_state(struct har_instance *i, enum har_state from, enum har_state to, void *a
 }
 
 int
-srv_engines_watch(struct srv_server *s)
+srv_engines_watch(struct srv_engines *s)
 {
 	struct har_watch *w; /* goes with the harness */
 
@@ -302,7 +299,7 @@ srv_engines_watch(struct srv_server *s)
 }
 
 void
-srv_engines_callbacks(struct srv_server *s, struct har_callbacks *cb)
+srv_engines_callbacks(struct srv_engines *s, struct har_callbacks *cb)
 {
 	*cb = (struct har_callbacks){
 	    .on_await_format  = on_await_format,

@@ -4,10 +4,10 @@
  * somebody to look at.
  */
 #include "common/log.h"
-#include "server/server_private.h"
+#include "server/engines/engines_private.h"
 
 static uint64_t
-delay_ms(const struct srv_server *s)
+delay_ms(const struct srv_engines *s)
 {
 	int64_t seconds = s->cfg->engine_auto_restart_min_delay;
 
@@ -30,8 +30,8 @@ window_over(struct loop_timer *t, void *arg)
 }
 
 /* Restarts begin when every engine has been ready once; those that ended themselves before wait. */
-static bool
-is_active(const struct srv_server *s)
+bool
+srv_engines_all_were_ready(const struct srv_engines *s)
 {
 	for (size_t i = 0; i < har_harness_count(s->harness); i++)
 		if (!s->restarts[i].was_ready)
@@ -54,7 +54,7 @@ srv_restart_decide(bool restarted, uint64_t since_ms, uint64_t window_ms, bool w
 static void
 restart_or_wait(struct srv_restart *r)
 {
-	struct srv_server *s       = r->s;
+	struct srv_engines *s       = r->s;
 	uint64_t           wait_ms = 0;
 
 	switch (srv_restart_decide(r->restarted, loop_now_ms(s->loop) - r->last_ms, delay_ms(s),
@@ -73,18 +73,18 @@ restart_or_wait(struct srv_restart *r)
 }
 
 void
-srv_restart_engine_ended(struct srv_server *s, unsigned idx)
+srv_restart_engine_ended(struct srv_engines *s, unsigned idx)
 {
 	if (s->cfg->disable_engine_auto_restart)
 		return;
-	if (is_active(s))
+	if (srv_engines_all_were_ready(s))
 		restart_or_wait(&s->restarts[idx]);
 	else
 		s->restarts[idx].early = true;
 }
 
 void
-srv_restart_self_terminated(struct srv_server *s, uint32_t rank)
+srv_restart_self_terminated(struct srv_engines *s, uint32_t rank)
 {
 	const struct har_instance *i = har_harness_find_rank(s->harness, rank);
 
@@ -95,7 +95,7 @@ srv_restart_self_terminated(struct srv_server *s, uint32_t rank)
 }
 
 void
-srv_restart_forget(struct srv_server *s, unsigned idx)
+srv_restart_forget(struct srv_engines *s, unsigned idx)
 {
 	s->restarts[idx].restarted = false;
 	s->restarts[idx].early     = false;
@@ -103,11 +103,11 @@ srv_restart_forget(struct srv_server *s, unsigned idx)
 }
 
 void
-srv_restart_engine_ready(struct srv_server *s, unsigned idx)
+srv_restart_engine_ready(struct srv_engines *s, unsigned idx)
 {
 	s->restarts[idx].was_ready = true;
 	s->restarts[idx].early     = false;
-	for (size_t i = 0; is_active(s) && i < har_harness_count(s->harness); i++)
+	for (size_t i = 0; srv_engines_all_were_ready(s) && i < har_harness_count(s->harness); i++)
 		if (s->restarts[i].early) {
 			s->restarts[i].early = false;
 			restart_or_wait(&s->restarts[i]);
@@ -115,7 +115,7 @@ srv_restart_engine_ready(struct srv_server *s, unsigned idx)
 }
 
 int
-srv_restart_init(struct srv_server *s)
+srv_restart_init(struct srv_engines *s)
 {
 	int r = 0;
 
@@ -127,7 +127,7 @@ srv_restart_init(struct srv_server *s)
 }
 
 void
-srv_restart_fini(struct srv_server *s)
+srv_restart_fini(struct srv_engines *s)
 {
 	for (unsigned i = 0; i < HAR_INSTANCES_MAX; i++)
 		s->restarts[i].timer = loop_timer_free(s->restarts[i].timer);

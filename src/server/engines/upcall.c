@@ -4,16 +4,16 @@
  */
 #include <string.h>
 
-#include "common/log.h"
 #include "common/der.h"
+#include "common/log.h"
 #include "common/uuid.h"
-#include "server/pool_private.h"
+#include "server/engines/engines_private.h"
 #include "srv/srv.pb-c.h"
 
 static void
 notify_ready(struct drpc_call *call, void *arg)
 {
-	struct srv_server   *s = arg;
+	struct srv_engines  *s = arg;
 	size_t               len;
 	const void          *body = drpc_call_body(call, &len);
 	Srv__NotifyReadyReq *req  = srv__notify_ready_req__unpack(NULL, len, body);
@@ -56,7 +56,7 @@ notify_ready(struct drpc_call *call, void *arg)
 static void
 cluster_event(struct drpc_call *call, void *arg)
 {
-	struct srv_server       *s = arg;
+	struct srv_engines      *s = arg;
 	size_t                   len;
 	const void              *body = drpc_call_body(call, &len);
 	Shared__ClusterEventReq *req  = shared__cluster_event_req__unpack(NULL, len, body);
@@ -67,7 +67,7 @@ cluster_event(struct drpc_call *call, void *arg)
 		drpc_call_fail(call, DRPC__STATUS__FAILED_UNMARSHAL_PAYLOAD);
 	} else {
 		srv_event_from_pb(req->event, &e);
-		srv_publish(s, &e);
+		srv_publish(s->events, &e);
 		if (e.id == SRV_EVENT_ENGINE_SELF_TERMINATED)
 			srv_restart_self_terminated(s, e.rank);
 		resp.sequence = req->sequence;
@@ -79,15 +79,7 @@ cluster_event(struct drpc_call *call, void *arg)
 
 static const struct drpc_method srv_methods[] = {
     {DRPC_SRV_NOTIFY_READY, notify_ready},
-    {DRPC_SRV_GET_POOL_SVC, srv_upcall_get_pool_svc},
     {DRPC_SRV_CLUSTER_EVENT, cluster_event},
-    {DRPC_SRV_POOL_FIND_BY_LABEL, srv_upcall_find_label},
-    {DRPC_SRV_CHECKER_LIST_POOLS, srv_upcall_check_list},
-    {DRPC_SRV_CHECKER_REGISTER_POOL, srv_upcall_check_register},
-    {DRPC_SRV_CHECKER_DEREGISTER_POOL, srv_upcall_check_deregister},
-    {DRPC_SRV_CHECKER_REPORT, srv_upcall_check_report},
-    {DRPC_SRV_LIST_POOLS, srv_upcall_list_pools},
-    {DRPC_SRV_GET_SYS_PROPS, srv_upcall_get_props},
 };
 
 static const struct drpc_method security_methods[] = {
@@ -95,16 +87,16 @@ static const struct drpc_method security_methods[] = {
 };
 
 int
-srv_upcalls_register(struct srv_server *s)
+srv_engines_register(struct srv_engines *s, struct drpc_server *drpc)
 {
 	int r;
 
-	r = drpc_server_add_module(s->drpc, DRPC_MODULE_SRV, srv_methods, ARRAY_SIZE(srv_methods),
+	r = drpc_server_add_methods(drpc, DRPC_MODULE_SRV, srv_methods, ARRAY_SIZE(srv_methods),
 				   s);
 	if (r == 0)
-		r = drpc_server_add_module(s->drpc, DRPC_MODULE_MGMT, NULL, 0, s);
+		r = drpc_server_add_methods(drpc, DRPC_MODULE_MGMT, NULL, 0, s);
 	if (r == 0)
-		r = drpc_server_add_module(s->drpc, DRPC_MODULE_SECURITY_SERVER,
+		r = drpc_server_add_methods(drpc, DRPC_MODULE_SECURITY_SERVER,
 					   security_methods, ARRAY_SIZE(security_methods), s);
 	return r;
 }

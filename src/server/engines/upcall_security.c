@@ -9,7 +9,7 @@
 #include "common/log.h"
 #include "security/auth.pb-c.h"
 #include "security/security.h"
-#include "server/server_private.h"
+#include "server/engines/engines_private.h"
 
 struct validation {
 	struct drpc_call      *call;
@@ -62,7 +62,7 @@ verified(void *arg)
 void
 srv_validate_credentials(struct drpc_call *call, void *arg)
 {
-	const struct srv_server *s = arg;
+	const struct srv_engines *s = arg;
 	struct validation       *v = calloc(1, sizeof(*v));
 
 	if (v == NULL) {

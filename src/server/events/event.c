@@ -1,7 +1,7 @@
 /*
  * The value side of events: names, text, wire. What happens with an event is in publish.c.
  */
-#include "server/event.h"
+#include "server/events/event.h"
 
 #include <inttypes.h>
 #include <stdio.h>

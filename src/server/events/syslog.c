@@ -1,7 +1,7 @@
 /*
  * The sender's side of the local system log: `<priority>time program[pid]: text`.
  */
-#include "server/syslog.h"
+#include "server/events/syslog.h"
 
 #include <stdio.h>
 #include <string.h>

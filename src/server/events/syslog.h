@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "server/event.h"
+#include "server/events/event.h"
 
 /* The socket, of the daemon at `path` (NULL: /dev/log), or a negative errno. Close it with close(). */
 int srv_syslog_open(const char *path);

@@ -2,7 +2,7 @@
  * HTTP side of the exporter: libmicrohttpd without threads of its own, driven through its epoll
  * descriptor. A connection that asks for metrics is suspended while a worker makes the text.
  */
-#include "server/exporter.h"
+#include "server/exporter/exporter.h"
 
 #include <arpa/inet.h>
 #include <dlfcn.h>

@@ -9,7 +9,7 @@
 
 #include "common/fault.h"
 #include "loop/loop.h"
-#include "server/metrics.h"
+#include "server/exporter/metrics.h"
 
 #define SRV_EXPORTER_SOURCES_MAX 8
 

@@ -2,7 +2,7 @@
  * Text of one scrape. Segments are opened anew for each: an engine that started again has a new one,
  * and attaching costs less than keeping track of them would.
  */
-#include "server/metrics.h"
+#include "server/exporter/metrics.h"
 
 #include <dirent.h>
 #include <inttypes.h>

@@ -1,6 +1,5 @@
 /*
- * Block devices before the engines start: what must hold on the host, then hugepages, drivers and rights,
- * which the privileged helper sees to. Emulated devices need hugepages when an engine works with SPDK.
+ * What the host must offer for the configured devices.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,15 +9,9 @@
 
 #include "common/escape.h"
 #include "common/log.h"
-#include "loop/job.h"
-#include "server/server_private.h"
-#include "storage/device.h"
-
-struct preparation {
-	struct srv_server *s;
-	int                err;
-	struct fault       f;
-};
+#include "common/pci.h"
+#include "server/host/host.h"
+#include "server/host/preflight.h"
 
 static bool
 has_drives(const struct cfg_server *cfg)
@@ -28,16 +21,6 @@ has_drives(const struct cfg_server *cfg)
 			if (cfg->engines[i].storage[t].class == CFG_CLASS_NVME)
 				return true;
 		}
-	}
-	return false;
-}
-
-static bool
-has_bdevs(const struct cfg_server *cfg)
-{
-	for (size_t i = 0; i < cfg->n_engines; i++) {
-		if (cfg_engine_has_bdevs(&cfg->engines[i]))
-			return true;
 	}
 	return false;
 }
@@ -161,74 +144,4 @@ srv_check_hardware(struct cfg_server *cfg, struct strbuf *out, size_t *ret_n)
 	hw_netifs_fini(&ifs);
 	free(l);
 	return r;
-}
-
-/* ---- start ---- */
-
-static void
-begin(struct srv_server *s)
-{
-	if (s->stopping)
-		return;
-	if (s->opts.auto_format && s->cfg->n_engines > 0)
-		srv_auto_format(s);
-	else
-		har_harness_start(s->harness);
-}
-
-/* Before anything needs the hugepages that killed engines still hold. */
-static void
-clean_up(const struct stor_host *h)
-{
-	struct fault f = FAULT_INIT;
-	char         text[1200];
-	int          r = 0;
-
-	for (unsigned i = 0; r == 0 && i < stor_host_n_engines(h); i++)
-		r = stor_engine_clean(h, i, &f);
-	if (r < 0)
-		log_error("what killed engines left is not cleaned up: %s",
-			  f.set ? fault_format(&f, text, sizeof(text)) : strerror(-r));
-}
-
-static void
-prepare_work(void *arg)
-{
-	struct preparation *p = arg;
-
-	clean_up(p->s->storage);
-	p->err = stor_nvme_prepare(p->s->storage, &p->f);
-}
-
-/* The start goes on without it: an engine, or a scan, says what it cannot do. */
-static void
-prepare_done(void *arg)
-{
-	struct preparation *p = arg;
-	char                text[1200];
-
-	if (p->err < 0)
-		log_error("NVMe drives are not prepared: %s",
-			  p->f.set ? fault_format(&p->f, text, sizeof(text)) : strerror(-p->err));
-	begin(p->s);
-	free(p);
-}
-
-void
-srv_start_engines(struct srv_server *s)
-{
-	struct preparation *p = NULL;
-
-	if (!s->cfg->disable_hugepages && has_bdevs(s->cfg)) {
-		if (har_harness_uses_spdk(s->harness))
-			stor_host_set_spdk(s->storage);
-		p = calloc(1, sizeof(*p));
-	}
-	if (p != NULL) {
-		p->s = s;
-		if (loop_job_submit(s->loop, prepare_work, prepare_done, p) == 0)
-			return;
-		free(p);
-	}
-	begin(s);
 }

@@ -10,8 +10,9 @@
 #include "common/log.h"
 #include "common/str.h"
 #include "config/fault_path.h"
-#include "server/replica_names.h"
-#include "server/server_private.h"
+#include "server/host/host.h"
+#include "server/host/preflight.h"
+#include "server/host/replica_names.h"
 
 /* ---- configuration ---- */
 

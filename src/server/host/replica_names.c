@@ -3,7 +3,7 @@
  * addresses come last, because other hosts do not see them. A server refuses to start where this
  * rule would make it disagree with the others.
  */
-#include "server/replica_names.h"
+#include "server/host/replica_names.h"
 
 #include <arpa/inet.h>
 #include <netdb.h>

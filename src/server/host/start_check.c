@@ -14,7 +14,7 @@
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/str.h"
-#include "server/server_private.h"
+#include "server/host/preflight.h"
 
 #define LOCK_NAME ".daos_server.lock"
 /* How long the lock of a server that is being killed is waited for, and how often it is tried. */

@@ -1,20 +1,18 @@
 /* The database applies changes in order, so a key submitted before a join is stored before it. */
-#include "server/join_key.h"
+#include "server/mgmt/join_key.h"
 
 #include <string.h>
 
 #include "common/log.h"
 #include "harness/embedded.h"
-#include "server/server_private.h"
-
-/* Every attempt submits the same key: one that timed out may still be committed. */
-static struct rank_key proposed;
-static bool            storing;
+#include "server/mgmt/mgmt_private.h"
 
 int
-srv_join_key_get(const struct srv_server *s, const Mgmt__JoinReq *req, struct rank_key *ret)
+srv_join_key_get(const struct srv_mgmt *s, const Mgmt__JoinReq *req, struct rank_key *ret)
 {
-	const char *text = s->db != NULL ? sys_db_attr(s->db, SYS_ATTR_RANK_KEY) : NULL;
+	const char *text = srv_db_get(s->database) != NULL
+			       ? sys_db_attr(srv_db_get(s->database), SYS_ATTR_RANK_KEY)
+			       : NULL;
 
 	if (rank_key_extract(&req->base, ret) == -ENOENT) {
 		*ret = (struct rank_key){0};
@@ -25,7 +23,7 @@ srv_join_key_get(const struct srv_server *s, const Mgmt__JoinReq *req, struct ra
 
 /* After a restore from a snapshot that is older than the key, engines may still run with the key. */
 static int
-choose_key(const struct srv_server *s, struct rank_key *ret)
+choose_key(const struct srv_mgmt *s, struct rank_key *ret)
 {
 	for (size_t i = 0; i < har_harness_count(s->harness); i++)
 		if (har_embedded_stored_key(har_harness_get(s->harness, i), ret) == 0)
@@ -36,25 +34,29 @@ choose_key(const struct srv_server *s, struct rank_key *ret)
 static void
 stored(int err, const struct fault *f, void *arg)
 {
-	storing = false;
+	struct srv_mgmt *s = arg;
+
+	s->storing_key = false;
 	if (err < 0)
 		log_debug("the rank key was not stored: %s", strerror(-err));
 	else
-		proposed = (struct rank_key){0};
+		s->proposed_key = (struct rank_key){0};
 }
 
 int
-srv_join_key_ensure(struct srv_server *s, const Mgmt__JoinReq *req)
+srv_join_key_ensure(struct srv_mgmt *s, const Mgmt__JoinReq *req)
 {
 	struct rank_key key;
 	int             r;
 
-	if (storing || s->db == NULL || srv_join_key_get(s, req, &key) == 0)
+	if (s->storing_key || srv_db_get(s->database) == NULL ||
+	    srv_join_key_get(s, req, &key) == 0)
 		return 0;
-	r = proposed.s[0] != '\0' ? 0 : choose_key(s, &proposed);
+	r = s->proposed_key.s[0] != '\0' ? 0 : choose_key(s, &s->proposed_key);
 	if (r == 0)
-		r = sys_db_set_attrs(s->db, &(struct sys_attr){SYS_ATTR_RANK_KEY, proposed.s}, 1,
-				     stored, NULL);
-	storing = r == 0;
+		r = sys_db_set_attrs(srv_db_get(s->database),
+				     &(struct sys_attr){SYS_ATTR_RANK_KEY, s->proposed_key.s}, 1,
+				     stored, s);
+	s->storing_key = r == 0;
 	return r;
 }

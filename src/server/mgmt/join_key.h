@@ -7,9 +7,9 @@
 #include "drpc/rank_key.h"
 #include "mgmt/svc.pb-c.h"
 
-struct srv_server;
+struct srv_mgmt;
 
 /* Called before a join is submitted. Submits a key if the join asks for one and there is none. */
-int srv_join_key_ensure(struct srv_server *s, const Mgmt__JoinReq *req);
+int srv_join_key_ensure(struct srv_mgmt *s, const Mgmt__JoinReq *req);
 /* The key for an accepted join; empty if it did not ask. -EAGAIN: storing the key has failed. */
-int srv_join_key_get(const struct srv_server *s, const Mgmt__JoinReq *req, struct rank_key *ret);
+int srv_join_key_get(const struct srv_mgmt *s, const Mgmt__JoinReq *req, struct rank_key *ret);

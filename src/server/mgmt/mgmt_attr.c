@@ -9,7 +9,7 @@
 #include "common/str.h"
 #include "mgmt/svc.pb-c.h"
 #include "mgmt/system.pb-c.h"
-#include "server/server_private.h"
+#include "server/mgmt/mgmt_private.h"
 
 /* Attributes of one request may take this much, keys and values together. */
 #define ATTRS_MAX_BYTES (256 * KIB)
@@ -59,7 +59,7 @@ check_total(const struct sys_db *db, const struct sys_attr *attrs, size_t n, siz
 }
 
 struct set_op {
-	struct srv_server *s;
+	struct srv_mgmt *s;
 	struct rpc_call   *call;
 	size_t             growth;
 };
@@ -74,13 +74,13 @@ stored(int err, const struct fault *f, void *arg)
 	if (err == 0)
 		rpc_call_reply(op->call, &resp.base);
 	else
-		srv_call_fail_db(op->s, op->call, err, f);
+		srv_call_fail_db(op->s->database, op->call, err, f);
 	free(op);
 }
 
 /* Stores them as one log entry, then ends the call. */
 static void
-store_attrs(struct srv_server *s, struct rpc_call *call, const struct sys_attr *attrs, size_t n)
+store_attrs(struct srv_mgmt *s, struct rpc_call *call, const struct sys_attr *attrs, size_t n)
 {
 	struct set_op *op    = malloc(sizeof(*op));
 	struct fault   f     = FAULT_INIT;
@@ -94,16 +94,16 @@ store_attrs(struct srv_server *s, struct rpc_call *call, const struct sys_attr *
 				"the attributes take %zu bytes, a request may carry %llu", bytes,
 				ATTRS_MAX_BYTES);
 	if (r == 0)
-		r = check_total(s->db, attrs, n, &growth, &f);
+		r = check_total(srv_db_get(s->database), attrs, n, &growth, &f);
 	pending_bytes += growth;
 	if (r == 0) {
 		*op = (struct set_op){.s = s, .call = call, .growth = growth};
-		r   = sys_db_set_attrs(s->db, attrs, n, stored, op);
+		r   = sys_db_set_attrs(srv_db_get(s->database), attrs, n, stored, op);
 	}
 	if (r < 0) {
 		pending_bytes -= growth;
 		free(op);
-		srv_call_fail_db(s, call, r, &f);
+		srv_call_fail_db(s->database, call, r, &f);
 	}
 }
 
@@ -202,7 +202,7 @@ void
 srv_system_get_attr(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Mgmt__SystemGetAttrReq              *req  = (const Mgmt__SystemGetAttrReq *)msg;
-	struct srv_server                         *s    = arg;
+	struct srv_mgmt                           *s    = arg;
 	Mgmt__SystemGetAttrResp                    resp = MGMT__SYSTEM_GET_ATTR_RESP__INIT;
 	Mgmt__SystemGetAttrResp__AttributesEntry **list = NULL;
 	struct rows                                rows = {0};
@@ -210,10 +210,10 @@ srv_system_get_attr(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 	int                                        r;
 
 	if (req->n_keys == 0)
-		sys_db_attrs(s->db, SYS_ATTR_USER, add_row, &rows);
+		sys_db_attrs(srv_db_get(s->database), SYS_ATTR_USER, add_row, &rows);
 	r = rows.error;
 	if (r == 0)
-		r = add_asked(s->db, req->keys, req->n_keys, &rows, &f);
+		r = add_asked(srv_db_get(s->database), req->keys, req->n_keys, &rows, &f);
 	if (r == 0) {
 		list = calloc(rows.list.n + 1, sizeof(*list));
 		r    = list == NULL ? -ENOMEM : 0;

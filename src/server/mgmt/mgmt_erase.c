@@ -13,11 +13,13 @@
 #include "common/str.h"
 #include "control/retry.h"
 #include "mgmt/mgmt.pb-c.h"
-#include "server/rank_results.h"
-#include "server/server_private.h"
+#include "server/ctl/ctl.h"
+#include "server/mgmt/mgmt_private.h"
+#include "server/mgmt/rank_results.h"
+#include "storage/storage.h"
 
 struct erase_op {
-	struct srv_server      *s;
+	struct srv_mgmt        *s;
 	struct rpc_call        *call;
 	uint64_t                deadline_ms; /* loop time */
 	struct srv_rank_results results;
@@ -87,7 +89,7 @@ static void
 database_removed(void *arg)
 {
 	struct erase_op   *op = arg;
-	struct srv_server *s  = op->s;
+	struct srv_mgmt *s  = op->s;
 
 	if (op->fault.set) {
 		log_error("the system is erased but for the database: %s; remove it and start the "
@@ -102,8 +104,7 @@ database_removed(void *arg)
 		op_fail(op, -EHOSTUNREACH);
 	else
 		op_reply(op);
-	s->again = !s->stopping;
-	srv_shutdown(s, 0, NULL);
+	s->on_erased(s->arg);
 }
 
 static void
@@ -118,7 +119,7 @@ database_closed(void *arg)
 }
 
 static bool
-engines_at_rest(const struct srv_server *s)
+engines_at_rest(const struct srv_mgmt *s)
 {
 	for (size_t i = 0; i < har_harness_count(s->harness); i++) {
 		enum har_state state = har_instance_state(har_harness_get(s->harness, i));
@@ -138,18 +139,18 @@ engine_changed(struct har_instance *i, enum har_state from, enum har_state to, v
 	if (!engines_at_rest(op->s))
 		return;
 	op->watch = har_watch_remove(op->watch);
-	srv_db_close(op->s, database_closed, op);
+	srv_db_close(op->s->database, database_closed, op);
 }
 
 /* From here on no request is taken. */
 static void
 erase_database(struct erase_op *op)
 {
-	struct srv_server *s = op->s;
+	struct srv_mgmt *s = op->s;
 
-	if (s->erasing || s->format != NULL) {
+	if (srv_db_is_erasing(s->database) || srv_ctl_is_formatting(s->ctl)) {
 		op_fail(op, fault_plain(&op->fault, -EALREADY, "%s is being erased or formatted already",
-					s->net.replica_addr));
+					s->host->net.replica_addr));
 		return;
 	}
 	for (size_t i = 0; i < har_harness_count(s->harness); i++)
@@ -158,7 +159,7 @@ erase_database(struct erase_op *op)
 		op_fail(op, -ENOMEM);
 		return;
 	}
-	s->erasing = true;
+	srv_db_begin_erase(s->database);
 	engine_changed(NULL, HAR_STATE_STOPPED, HAR_STATE_STOPPED, op);
 }
 
@@ -193,7 +194,7 @@ peers_done(void *arg)
 static int
 tell_peers(struct erase_op *op)
 {
-	const struct srv_net         *net   = &op->s->net;
+	const struct srv_net         *net   = &op->s->host->net;
 	_cleanup_(freep) const char **hosts = calloc(net->replicas.n + 1, sizeof(*hosts));
 	uint64_t                      now   = loop_now_ms(op->s->loop);
 	struct ctl_fanout_opts        opts  = {
@@ -216,7 +217,7 @@ tell_peers(struct erase_op *op)
 		erase_database(op);
 		return 0;
 	}
-	sys_db_info(op->s->db, &op->group);
+	sys_db_info(srv_db_get(op->s->database), &op->group);
 	op->to_peers     = (Mgmt__SystemEraseReq)MGMT__SYSTEM_ERASE_REQ__INIT;
 	op->to_peers.sys = op->s->cfg->name;
 	return ctl_fanout_start(op->s->client, &opts, NULL, &op->fault);
@@ -232,7 +233,7 @@ recorded(int err, const struct fault *f, void *arg)
 	struct erase_op *op = arg;
 
 	if (err < 0) {
-		srv_call_fail_db(op->s, op->call, err, f);
+		srv_call_fail_db(op->s->database, op->call, err, f);
 		op_free(op);
 		return;
 	}
@@ -255,7 +256,7 @@ static void
 ranks_reset(const struct ctl_rank_result *results, size_t n, void *arg)
 {
 	struct erase_op *op = arg;
-	int              r  = op->s->db == NULL ? -ECANCELED : 0;
+	int              r  = srv_db_get(op->s->database) == NULL ? -ECANCELED : 0;
 
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		struct ctl_rank_result row = results[i];
@@ -269,7 +270,8 @@ ranks_reset(const struct ctl_rank_result *results, size_t n, void *arg)
 		r          = srv_rank_results_add(&op->results, &row);
 	}
 	if (r == 0)
-		r = srv_rank_results_store(&op->results, op->s->db, false, recorded, op);
+		r = srv_rank_results_store(&op->results, srv_db_get(op->s->database), false,
+					   recorded, op);
 	if (r < 0)
 		op_fail(op, r);
 }
@@ -284,7 +286,7 @@ seems_to_run(const struct sys_member *m)
 static int
 reset_ranks(struct erase_op *op)
 {
-	struct sys_members                       ms      = sys_db_members(op->s->db);
+	struct sys_members                       ms = sys_db_members(srv_db_get(op->s->database));
 	_cleanup_(freep) struct ctl_rank_target *targets = calloc(ms.n + 1, sizeof(*targets));
 	uint64_t                                 now     = loop_now_ms(op->s->loop);
 	struct ctl_ranks_opts                    opts    = {
@@ -327,12 +329,13 @@ asked_by_server(const struct rpc_call *call)
 
 /* A replica that erased itself for an administrator would leave the leader with its database. */
 static void
-redirect(struct srv_server *s, struct rpc_call *call)
+redirect(struct srv_mgmt *s, struct rpc_call *call)
 {
 	struct rpc_status st = RPC_STATUS_INIT;
 
-	rpc_status_not_leader(&st, s->db == NULL ? "" : sys_db_leader(s->db),
-			      (const char *const *)s->net.replicas.v, s->net.replicas.n);
+	rpc_status_not_leader(
+	    &st, srv_db_get(s->database) == NULL ? "" : sys_db_leader(srv_db_get(s->database)),
+	    (const char *const *)s->host->net.replicas.v, s->host->net.replicas.n);
 	rpc_call_fail(call, &st);
 	rpc_status_fini(&st);
 }
@@ -340,16 +343,16 @@ redirect(struct srv_server *s, struct rpc_call *call)
 void
 srv_system_erase(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_server *s = arg;
+	struct srv_mgmt *s = arg;
 	struct fault       f = FAULT_INIT;
 	struct erase_op   *op;
 	int                r;
 
-	if (!s->leader.elected && !asked_by_server(call)) {
+	if (!srv_db_is_elected(s->database) && !asked_by_server(call)) {
 		redirect(s, call);
 		return;
 	}
-	if (s->leader.elected && !s->leader.ready) {
+	if (srv_db_is_elected(s->database) && !srv_db_is_leading(s->database)) {
 		fault_plain(&f, -EAGAIN, "%s", SRV_TEXT_STEP_UP);
 		srv_call_fail(call, -EAGAIN, &f);
 		return;
@@ -361,7 +364,7 @@ srv_system_erase(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	}
 	*op = (struct erase_op){
 	    .s = s, .call = call, .deadline_ms = loop_now_ms(s->loop) + srv_call_time_ms(call)};
-	if (!s->leader.elected) {
+	if (!srv_db_is_elected(s->database)) {
 		erase_database(op);
 		return;
 	}

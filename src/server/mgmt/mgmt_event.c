@@ -2,7 +2,7 @@
  * MgmtSvc.ClusterEvent: an event another server forwards to the leader.
  */
 #include "mgmt/mgmt.pb-c.h"
-#include "server/server_private.h"
+#include "server/mgmt/mgmt_private.h"
 
 void
 srv_cluster_event(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)

@@ -9,10 +9,12 @@
 #include "common/log.h"
 #include "common/sysprop.h"
 #include "mgmt/svc.pb-c.h"
-#include "server/pool_private.h"
+#include "server/group/group.h"
+#include "server/mgmt/mgmt_private.h"
+#include "server/pools/pools.h"
 
 struct heal_op {
-	struct srv_server *s;
+	struct srv_mgmt *s;
 	struct rpc_call   *call;
 	size_t             pending; /* ranks being written */
 	bool               changed;
@@ -33,7 +35,7 @@ op_end(struct heal_op *op)
 	if (op->err == 0 || op->status != 0)
 		rpc_call_reply(op->call, &resp.base);
 	else if (op->by_db)
-		srv_call_fail_db(op->s, op->call, op->err, &op->fault);
+		srv_call_fail_db(op->s->database, op->call, op->err, &op->fault);
 	else
 		srv_call_fail(op->call, op->err, &op->fault);
 	strbuf_fini(&op->failures);
@@ -73,7 +75,9 @@ pools_told(const struct rpc_status *failed, void *arg)
 		    op->n_failures, op->n_failures == 1 ? "" : "s", strbuf_str(&op->failures));
 	if (op->err < 0)
 		fault_wrap(&op->fault, "notify pool services of self_heal=\"%s\"",
-			   op->s->db == NULL ? "" : srv_self_heal_policy(op->s));
+			   srv_db_get(op->s->database) == NULL
+			       ? ""
+			       : srv_self_heal_policy(op->s->database));
 	op_end(op);
 }
 
@@ -86,12 +90,12 @@ tell_pools(struct heal_op *op)
 					   .each    = pool_told,
 					   .done    = pools_told,
 					   .arg     = op};
-	struct srv_walk          *w     = srv_walk_new(op->s, &o);
+	struct srv_walk          *w     = srv_walk_new(op->s->pools, &o);
 	const char              **names = NULL;
 	size_t                    n     = 0;
-	int                       r     = w == NULL ? -ENOMEM : srv_pool_names(op->s, &names, &n);
+	int r = w == NULL ? -ENOMEM : srv_pool_names(op->s->pools, &names, &n);
 
-	req.sys_prop_val = (char *)(uintptr_t)srv_self_heal_policy(op->s);
+	req.sys_prop_val = (char *)(uintptr_t)srv_self_heal_policy(op->s->database);
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		req.id = (char *)(uintptr_t)names[i];
 		r      = srv_walk_add(w, "PoolSelfHealEval", names[i], DAOS_RANK_NIL, &req.base);
@@ -110,15 +114,15 @@ op_finish(struct heal_op *op)
 	const char *policy;
 
 	if (op->changed)
-		srv_group_update(op->s, false);
+		srv_group_update(op->s->group, false);
 	if (op->err < 0 && op->fault.set && !fault_is_coded(&op->fault))
 		fault_wrap(&op->fault, "excluding ranks based on self_heal.exclude");
-	if (op->err == 0 && op->s->db == NULL) {
+	if (op->err == 0 && srv_db_get(op->s->database) == NULL) {
 		op->err   = -ECANCELED;
 		op->by_db = true;
 	}
 	if (op->err == 0) {
-		policy = srv_self_heal_policy(op->s);
+		policy = srv_self_heal_policy(op->s->database);
 		if (sysprop_policy_has(policy, "pool_exclude") ||
 		    sysprop_policy_has(policy, "pool_rebuild")) {
 			op->err = tell_pools(op);
@@ -166,7 +170,7 @@ static void
 exclude_dead(struct heal_op *op, const uint32_t *ranks, size_t n)
 {
 	for (size_t i = 0; i < n && op->err == 0; i++) {
-		int r = sys_db_rank_dead(op->s->db, ranks[i], 0, excluded, op);
+		int r = sys_db_rank_dead(srv_db_get(op->s->database), ranks[i], 0, excluded, op);
 
 		if (r == 0)
 			op->pending++;
@@ -185,7 +189,7 @@ status_known(int err, const struct fault *f, const void *body, size_t len, void 
 	struct fault              told = FAULT_INIT;
 	char                      text[256];
 
-	if (err == 0 && op->s->db == NULL)
+	if (err == 0 && srv_db_get(op->s->database) == NULL)
 		err = -ECANCELED;
 	if (err == 0) {
 		resp = mgmt__get_group_status_resp__unpack(NULL, len, body);
@@ -213,7 +217,7 @@ status_known(int err, const struct fault *f, const void *body, size_t len, void 
 void
 srv_system_self_heal_eval(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_server      *s   = arg;
+	struct srv_mgmt        *s   = arg;
 	Mgmt__GetGroupStatusReq req = MGMT__GET_GROUP_STATUS_REQ__INIT;
 	struct heal_op         *op  = calloc(1, sizeof(*op));
 	struct fault            f   = FAULT_INIT;
@@ -224,7 +228,7 @@ srv_system_self_heal_eval(struct rpc_call *call, const ProtobufCMessage *msg, vo
 		return;
 	}
 	*op = (struct heal_op){.s = s, .call = call};
-	if (!sysprop_policy_has(srv_self_heal_policy(s), "exclude")) {
+	if (!sysprop_policy_has(srv_self_heal_policy(s->database), "exclude")) {
 		op_finish(op);
 		return;
 	}

@@ -11,9 +11,11 @@
 
 #include "common/log.h"
 #include "harness/embedded.h"
-#include "server/join_key.h"
-#include "server/join_refusal.h"
-#include "server/pool_private.h"
+#include "server/group/group.h"
+#include "server/mgmt/join_key.h"
+#include "server/mgmt/mgmt_private.h"
+#include "server/pools/pools.h"
+#include "server/request/join_refusal.h"
 #include "system/defect.h"
 
 /* Between batches that follow each other: grows by a step each, and this many joins end it. */
@@ -25,7 +27,7 @@
 #define WAITING_MAX 16384
 
 struct srv_join {
-	struct srv_server *s;
+	struct srv_mgmt *s;
 	struct rpc_call   *call;
 	Mgmt__JoinReq     *req; /* a copy of our own */
 	char               addr[SYS_ADDR_SIZE];
@@ -36,12 +38,12 @@ struct srv_join {
 };
 
 struct batch {
-	struct srv_server *s;
+	struct srv_mgmt *s;
 	size_t             n;
 	struct srv_join  **joins;
 };
 
-static void next_batch(struct srv_server *s);
+static void next_batch(struct srv_mgmt *s);
 
 static void
 join_free(struct srv_join *j)
@@ -70,7 +72,7 @@ static void
 join_reply(struct srv_join *j, bool local)
 {
 	Mgmt__JoinResp resp    = MGMT__JOIN_RESP__INIT;
-	const char    *checker = sys_db_attr(j->s->db, SYS_ATTR_CHECKER_ENABLED);
+	const char    *checker = sys_db_attr(srv_db_get(j->s->database), SYS_ATTR_CHECKER_ENABLED);
 	struct rank_key_field key;
 
 	if (j->key.s[0] != '\0')
@@ -105,7 +107,7 @@ local_instance(const struct srv_join *j)
 	char                 ip[INET_ADDRSTRLEN];
 
 	(void)snprintf(ip, sizeof(ip), "%.*s", (int)strcspn(j->addr, ":"), j->addr);
-	if (j->req->idx != 0 || i == NULL || !srv_net_is_local(&j->s->ifs, ip))
+	if (j->req->idx != 0 || i == NULL || !srv_net_is_local(&j->s->host->ifs, ip))
 		return NULL;
 	/* Another server on the same machine has another engine. */
 	if (har_instance_state(i) != HAR_STATE_JOINING ||
@@ -147,7 +149,9 @@ joined(struct srv_join *j, const struct sys_join_outcome *o, uint32_t map_versio
 static const struct sys_member *
 foreign_member(const struct srv_join *j)
 {
-	const struct sys_member *m = j->s->db == NULL ? NULL : sys_db_member(j->s->db, j->req->rank);
+	const struct sys_member *m = srv_db_get(j->s->database) == NULL
+					 ? NULL
+					 : sys_db_member(srv_db_get(j->s->database), j->req->rank);
 
 	if (m == NULL || str_eq(m->addr, j->addr) ||
 	    (str_eq(m->uuid.s, j->req->uuid) && str_eq(m->fault_domain, j->req->srvfaultdomain)))
@@ -167,7 +171,7 @@ refused(struct srv_join *j, const struct sys_join_outcome *o)
 		char             msg[SRV_EVENT_MSG_SIZE];
 
 		srv_event_join_failed(&e, j->req, j->addr, why, msg);
-		srv_publish(j->s, &e);
+		srv_publish(j->s->events, &e);
 	}
 	if (owner != NULL)
 		fault_wrap(&f, "rank %u " SRV_TEXT_FOREIGN_RANK " (%s)", owner->rank, owner->addr);
@@ -179,25 +183,25 @@ refused(struct srv_join *j, const struct sys_join_outcome *o)
 static void
 resumed(int err, const struct fault *f, void *arg)
 {
-	struct srv_server *s = arg;
+	struct srv_mgmt *s = arg;
 	char               text[1200];
 
 	if (err < 0)
 		log_error("group updates could not be resumed: %s",
 			  fault_format(f, text, sizeof(text)));
 	else
-		srv_group_update(s, true);
+		srv_group_update(s->group, true);
 }
 
 /* After a change of the fabric provider, updates go on when everybody is back. */
 static void
-resume_if_settled(struct srv_server *s)
+resume_if_settled(struct srv_mgmt *s)
 {
 	const struct sys_attr attr = {SYS_ATTR_GROUP_UPDATE_PAUSED, ""};
-	struct sys_members    ms   = sys_db_members(s->db);
+	struct sys_members    ms   = sys_db_members(srv_db_get(s->database));
 
-	if (srv_group_update_paused(s) && sys_members_all_settled(&ms) &&
-	    sys_db_set_attrs(s->db, &attr, 1, resumed, s) < 0)
+	if (srv_group_update_paused(s->group) && sys_members_all_settled(&ms) &&
+	    sys_db_set_attrs(srv_db_get(s->database), &attr, 1, resumed, s) < 0)
 		log_error("group updates could not be resumed");
 }
 
@@ -206,7 +210,7 @@ batch_done(int err, const struct fault *f, const struct sys_join_outcome *outcom
 	   uint32_t map_version, void *arg)
 {
 	struct batch      *b   = arg;
-	struct srv_server *s   = b->s;
+	struct srv_mgmt *s   = b->s;
 	bool               any = false;
 
 	for (size_t k = 0; k < b->n; k++) {
@@ -225,7 +229,7 @@ batch_done(int err, const struct fault *f, const struct sys_join_outcome *outcom
 	s->joins.busy = false;
 	if (any) {
 		resume_if_settled(s);
-		srv_leader_engines_joined(s);
+		srv_leader_engines_joined(s->group);
 	}
 	next_batch(s);
 }
@@ -264,7 +268,7 @@ pause_over(struct loop_timer *t, void *arg)
  * before, as every batch costs a log entry and a group update.
  */
 static bool
-collects(struct srv_server *s)
+collects(struct srv_mgmt *s)
 {
 	uint64_t now  = loop_now_ms(s->loop);
 	uint64_t next = s->joins.begun_ms +
@@ -272,7 +276,7 @@ collects(struct srv_server *s)
 
 	if (now - s->joins.begun_ms >= IDLE_MS)
 		s->joins.in_a_row = 0;
-	else if (now < next && s->joins.waiting.n < PAUSE_ENDS && !s->stopping &&
+	else if (now < next && s->joins.waiting.n < PAUSE_ENDS && !s->host->stopping &&
 		 (s->joins.pause != NULL ||
 		  loop_timer_new(s->loop, pause_over, s, &s->joins.pause) == 0)) {
 		loop_timer_start(s->joins.pause, next - now, 0);
@@ -283,7 +287,7 @@ collects(struct srv_server *s)
 
 /* Their callers repeat them, or have gone; one that still listens for a moment must not take it for a refusal. */
 static void
-drop_abandoned(struct srv_server *s)
+drop_abandoned(struct srv_mgmt *s)
 {
 	struct rpc_status expired = RPC_STATUS_INIT;
 	size_t            kept    = 0;
@@ -304,7 +308,7 @@ drop_abandoned(struct srv_server *s)
 }
 
 static void
-next_batch(struct srv_server *s)
+next_batch(struct srv_mgmt *s)
 {
 	size_t               n;
 	struct batch        *b;
@@ -329,7 +333,9 @@ next_batch(struct srv_server *s)
 			b->joins[k] = s->joins.waiting.v[k];
 			fill_request(b->joins[k], &reqs[k]);
 		}
-		r = s->db == NULL ? -ECANCELED : sys_db_join(s->db, reqs, n, batch_done, b);
+		r = srv_db_get(s->database) == NULL
+			? -ECANCELED
+			: sys_db_join(srv_db_get(s->database), reqs, n, batch_done, b);
 	}
 	free(reqs);
 	if (r < 0) {
@@ -352,7 +358,7 @@ next_batch(struct srv_server *s)
 static int
 take_turn(struct srv_join *j)
 {
-	struct srv_server *s = j->s;
+	struct srv_mgmt *s = j->s;
 	int                r = srv_join_key_ensure(s, j->req);
 
 	if (r == 0)
@@ -407,20 +413,21 @@ pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found
 static int
 check_replacement(struct srv_join *j)
 {
-	struct sys_members  ms = sys_db_members(j->s->db);
+	struct sys_members  ms = sys_db_members(srv_db_get(j->s->database));
 	struct sys_join_req req;
 	uint32_t            rank;
 
 	fill_request(j, &req);
 	if (!req.replace || sys_join_find_replaced(&ms, &req, &rank, NULL) < 0)
 		return take_turn(j);
-	return srv_pool_find_ranks(j->s, &rank, 1, true, srv_call_time_ms(j->call), pools_asked, j);
+	return srv_pool_find_ranks(j->s->pools, &rank, 1, true, srv_call_time_ms(j->call),
+				   pools_asked, j);
 }
 
 void
 srv_join(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_server *s = arg;
+	struct srv_mgmt *s = arg;
 	struct srv_join   *j = calloc(1, sizeof(*j));
 	struct fault       f = FAULT_INIT;
 	int                r = -ENOMEM;

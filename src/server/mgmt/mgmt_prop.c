@@ -13,34 +13,8 @@
 #include "common/version.h"
 #include "embedded/pool_ext.h"
 #include "mgmt/system.pb-c.h"
-#include "server/pool_private.h"
-
-/* NULL: never set. */
-static const char *
-stored_value(const struct srv_server *s, const struct sysprop *p)
-{
-	char key[64];
-
-	(void)snprintf(key, sizeof(key), SYS_ATTR_PROP "%s", p->key);
-	return sys_db_attr(s->db, key);
-}
-
-const char *
-srv_system_property(const struct srv_server *s, const struct sysprop *p)
-{
-	const char *stored;
-
-	if (p->preset == NULL)
-		return str_eq(p->key, "daos_version") ? DAOS_VERSION : s->cfg->name;
-	stored = stored_value(s, p);
-	return stored == NULL ? p->preset : stored;
-}
-
-const char *
-srv_self_heal_policy(const struct srv_server *s)
-{
-	return srv_system_property(s, sysprop_find(SYSPROP_SELF_HEAL));
-}
+#include "server/mgmt/mgmt_private.h"
+#include "server/pools/pools.h"
 
 /* ---- set ---- */
 
@@ -69,7 +43,7 @@ make_attr(const char *key, const char *value, struct sys_attr *ret, struct fault
 
 /* What pools are to have as well, once the system has it. */
 struct set_op {
-	struct srv_server    *s;
+	struct srv_mgmt      *s;
 	struct rpc_call      *call;
 	Mgmt__PoolSetPropReq *req; /* NULL: nothing */
 	Mgmt__DaosResp        resp; /* collects the warnings of pools */
@@ -116,11 +90,11 @@ set_pools(struct set_op *op)
 {
 	struct srv_walk_opts o = {
 	    .time_ms = srv_call_time_ms(op->call), .each = pool_set, .done = pools_set, .arg = op};
-	struct srv_walk *w = srv_walk_new(op->s, &o);
+	struct srv_walk *w = srv_walk_new(op->s->pools, &o);
 	struct sys_pools all;
 	int              r = w == NULL ? -ENOMEM : 0;
 
-	all = sys_db_pools(op->s->db);
+	all = sys_db_pools(srv_db_get(op->s->database));
 	for (size_t i = 0; r == 0 && i < all.n; i++) {
 		const struct sys_pool *p = all.v[i];
 
@@ -146,13 +120,13 @@ props_stored(int err, const struct fault *f, void *arg)
 	struct set_op    *op     = arg;
 	struct rpc_status failed = RPC_STATUS_INIT;
 
-	if (err == 0 && op->req != NULL && op->s->db != NULL) {
+	if (err == 0 && op->req != NULL && srv_db_get(op->s->database) != NULL) {
 		err = set_pools(op);
 		if (err == 0)
 			return;
 	}
 	if (err < 0)
-		srv_db_status(op->s, err, f, &failed);
+		srv_db_status(op->s->database, err, f, &failed);
 	set_finish(op, err < 0 ? &failed : NULL);
 	rpc_status_fini(&failed);
 }
@@ -187,7 +161,7 @@ void
 srv_system_set_prop(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Mgmt__SystemSetPropReq *req   = (const Mgmt__SystemSetPropReq *)msg;
-	struct srv_server            *s     = arg;
+	struct srv_mgmt              *s     = arg;
 	struct sys_attr              *attrs = calloc(req->n_properties + 1, sizeof(*attrs));
 	struct set_op                *op    = calloc(1, sizeof(*op));
 	struct fault                  f     = FAULT_INIT;
@@ -204,7 +178,7 @@ srv_system_set_prop(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 		r   = pool_request(req->sys, attrs, n, &op->req);
 	}
 	if (r == 0)
-		r = sys_db_set_attrs(s->db, attrs, n, props_stored, op);
+		r = sys_db_set_attrs(srv_db_get(s->database), attrs, n, props_stored, op);
 	if (r < 0) {
 		if (op != NULL && op->req != NULL)
 			mgmt__pool_set_prop_req__free_unpacked(op->req, NULL);
@@ -234,7 +208,7 @@ is_named(const Mgmt__SystemGetPropReq *req, const struct sysprop *p)
  * server has it.
  */
 static int
-choose(const struct srv_server *s, const Mgmt__SystemGetPropReq *req, const struct sysprop **ret,
+choose(const struct srv_mgmt *s, const Mgmt__SystemGetPropReq *req, const struct sysprop **ret,
        size_t *ret_n, struct fault *f)
 {
 	const struct sysprop *p;
@@ -244,7 +218,8 @@ choose(const struct srv_server *s, const Mgmt__SystemGetPropReq *req, const stru
 		if (sysprop_find(req->keys[i]) == NULL)
 			return fault_plain(f, -EINVAL, "unknown property \"%.64s\"", req->keys[i]);
 	for (size_t i = 0; (p = sysprop_at(i)) != NULL; i++)
-		if (req->n_keys == 0 || is_named(req, p) || stored_value(s, p) != NULL)
+		if (req->n_keys == 0 || is_named(req, p) ||
+		    srv_stored_property(s->database, p) != NULL)
 			ret[n++] = p;
 	*ret_n = n;
 	return 0;
@@ -256,6 +231,7 @@ void
 srv_system_get_prop(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Mgmt__SystemGetPropReq             *req  = (const Mgmt__SystemGetPropReq *)msg;
+	const struct srv_mgmt        *s    = arg;
 	Mgmt__SystemGetPropResp                   resp = MGMT__SYSTEM_GET_PROP_RESP__INIT;
 	Mgmt__SystemGetPropResp__PropertiesEntry  rows[PROPS_MAX];
 	Mgmt__SystemGetPropResp__PropertiesEntry *list[PROPS_MAX];
@@ -266,7 +242,7 @@ srv_system_get_prop(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 
 	/* The table has fewer. */
 	assert(sysprop_at(PROPS_MAX) == NULL);
-	r = choose(arg, req, props, &n, &f);
+	r = choose(s, req, props, &n, &f);
 	if (r < 0) {
 		srv_call_fail(call, r, &f);
 		return;
@@ -274,7 +250,7 @@ srv_system_get_prop(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 	for (size_t i = 0; i < n; i++) {
 		mgmt__system_get_prop_resp__properties_entry__init(&rows[i]);
 		rows[i].key   = (char *)(uintptr_t)props[i]->key;
-		rows[i].value = (char *)(uintptr_t)srv_system_property(arg, props[i]);
+		rows[i].value = (char *)(uintptr_t)srv_system_property(s->database, props[i]);
 		list[i]       = &rows[i];
 	}
 	resp.n_properties = n;

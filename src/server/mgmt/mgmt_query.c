@@ -9,7 +9,8 @@
 #include "common/timestamp.h"
 #include "mgmt/svc.pb-c.h"
 #include "mgmt/system.pb-c.h"
-#include "server/server_private.h"
+#include "server/mgmt/mgmt_private.h"
+#include "server/request/resolve.h"
 
 /* protobuf-c has `char *` for strings it only reads when packing. */
 #define TEXT(s) ((char *)(uintptr_t)(s))
@@ -19,22 +20,22 @@
 void
 srv_leader_query(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_server    *s    = arg;
+	struct srv_mgmt      *s    = arg;
 	Mgmt__LeaderQueryResp resp = MGMT__LEADER_QUERY_RESP__INIT;
 
-	if (!s->net.is_replica || s->begin.retired) {
+	if (!srv_db_is_replica(s->database)) {
 		struct rpc_status st = RPC_STATUS_INIT;
 
-		rpc_status_not_replica(&st, (const char *const *)s->net.replicas.v,
-				       s->net.replicas.n);
+		rpc_status_not_replica(&st, (const char *const *)s->host->net.replicas.v,
+				       s->host->net.replicas.n);
 		rpc_call_fail(call, &st);
 		rpc_status_fini(&st);
 		return;
 	}
-	if (s->db != NULL && !s->db_failed)
-		resp.current_leader = TEXT(sys_db_leader(s->db));
-	resp.n_replicas = s->net.replicas.n;
-	resp.replicas   = s->net.replicas.v;
+	if (srv_db_get(s->database) != NULL && !srv_db_has_failed(s->database))
+		resp.current_leader = TEXT(sys_db_leader(srv_db_get(s->database)));
+	resp.n_replicas = s->host->net.replicas.n;
+	resp.replicas   = s->host->net.replicas.v;
 	rpc_call_reply(call, &resp.base);
 }
 
@@ -65,7 +66,7 @@ fill_row(const struct sys_member *m, struct query_row *row)
 }
 
 static int
-reply_members(struct srv_server *s, struct rpc_call *call, const struct srv_selection *sel,
+reply_members(struct srv_mgmt *s, struct rpc_call *call, const struct srv_selection *sel,
 	      uint32_t mask)
 {
 	Mgmt__SystemQueryResp                 resp     = MGMT__SYSTEM_QUERY_RESP__INIT;
@@ -77,7 +78,7 @@ reply_members(struct srv_server *s, struct rpc_call *call, const struct srv_sele
 		return -ENOMEM;
 	resp.absentranks          = sel->absent_ranks;
 	resp.absenthosts          = sel->absent_hosts;
-	resp.sys_self_heal_policy = TEXT(srv_self_heal_policy(s));
+	resp.sys_self_heal_policy = TEXT(srv_self_heal_policy(s->database));
 	if (sel->n > 0) {
 		for (size_t i = 0; i < sel->n; i++) {
 			if (mask != 0 && mask != SYS_MEMBERS_ALL && (sel->v[i]->state & mask) == 0)
@@ -86,7 +87,7 @@ reply_members(struct srv_server *s, struct rpc_call *call, const struct srv_sele
 			list[resp.n_members++] = &rows[i].pb;
 		}
 		resp.members      = list;
-		resp.data_version = sys_db_data_version(s->db);
+		resp.data_version = sys_db_data_version(srv_db_get(s->database));
 		if (!str_empty(provider)) {
 			resp.n_providers = 1;
 			resp.providers   = &provider;
@@ -100,12 +101,12 @@ void
 srv_system_query(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Mgmt__SystemQueryReq *req = (const Mgmt__SystemQueryReq *)msg;
-	struct srv_server          *s   = arg;
+	struct srv_mgmt            *s   = arg;
 	struct srv_selection        sel = {0};
 	struct fault                f   = FAULT_INIT;
 	int                         r;
 
-	r = srv_select(s->db, s->holds.names, req->ranks, req->hosts, &sel, &f);
+	r = srv_select(srv_db_get(s->database), s->names, req->ranks, req->hosts, &sel, &f);
 	if (r == 0 && sel.n == 0 && str_empty(req->ranks) && str_empty(req->hosts))
 		r = fault_plain(&f, -EAGAIN, "%s", SRV_TEXT_RAFT_UNAVAILABLE);
 	if (r == 0)
@@ -119,7 +120,7 @@ srv_system_query(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 
 /* What clients need to use the same network as the engines. */
 static void
-fill_hint(const struct srv_server *s, Mgmt__ClientNetHint *hint)
+fill_hint(const struct srv_mgmt *s, Mgmt__ClientNetHint *hint)
 {
 	const struct cfg_server *cfg = s->cfg;
 	const struct cfg_engine *e   = &cfg->engines[0];
@@ -127,7 +128,7 @@ fill_hint(const struct srv_server *s, Mgmt__ClientNetHint *hint)
 	const char              *srx = cfg_env_get(&e->env_vars, "FI_OFI_RXM_USE_SRX");
 
 	if (!str_empty(e->fabric.fabric_iface))
-		nif = hw_netifs_find(&s->ifs, e->fabric.fabric_iface);
+		nif = hw_netifs_find(&s->host->ifs, e->fabric.fabric_iface);
 	hint->provider      = cfg->fabric.provider;
 	hint->crt_timeout   = cfg->fabric.crt_timeout; /* engines may have others */
 	hint->net_dev_class = nif == NULL ? 0 : nif->type;
@@ -140,10 +141,10 @@ fill_hint(const struct srv_server *s, Mgmt__ClientNetHint *hint)
 }
 
 static bool
-at_replica(const struct srv_server *s, const char *addr)
+at_replica(const struct srv_mgmt *s, const char *addr)
 {
-	for (size_t i = 0; i < s->net.replicas.n; i++)
-		if (str_eq(s->net.replicas.v[i], addr))
+	for (size_t i = 0; i < s->host->net.replicas.n; i++)
+		if (str_eq(s->host->net.replicas.v[i], addr))
 			return true;
 	return false;
 }
@@ -162,7 +163,7 @@ struct attach {
 };
 
 static void
-fill_ranks(const struct srv_server *s, bool all, const struct sys_members *ms, struct attach *a,
+fill_ranks(const struct srv_mgmt *s, bool all, const struct sys_members *ms, struct attach *a,
 	   Mgmt__GetAttachInfoResp *resp)
 {
 	for (size_t i = 0; i < ms->n; i++) {
@@ -189,11 +190,11 @@ void
 srv_get_attach_info(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Mgmt__GetAttachInfoReq *req   = (const Mgmt__GetAttachInfoReq *)msg;
-	struct srv_server            *s     = arg;
+	struct srv_mgmt              *s     = arg;
 	Mgmt__GetAttachInfoResp       resp  = MGMT__GET_ATTACH_INFO_RESP__INIT;
 	Mgmt__ClientNetHint           hint  = MGMT__CLIENT_NET_HINT__INIT;
 	Mgmt__BuildInfo               build = MGMT__BUILD_INFO__INIT;
-	struct sys_members            ms    = sys_db_members(s->db);
+	struct sys_members            ms    = sys_db_members(srv_db_get(s->database));
 	struct attach                 a     = {
 				.uris     = calloc(ms.n + 1, sizeof(*a.uris)),
 				.list     = calloc(ms.n + 1, sizeof(*a.list)),
@@ -222,7 +223,7 @@ srv_get_attach_info(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 		build.tag            = (char *)DAOS_VERSION_TAG;
 		resp.client_net_hint = &hint;
 		resp.build_info      = &build;
-		resp.data_version    = sys_db_data_version(s->db);
+		resp.data_version    = sys_db_data_version(srv_db_get(s->database));
 		resp.sys             = s->cfg->name;
 		rpc_call_reply(call, &resp.base);
 	} else {

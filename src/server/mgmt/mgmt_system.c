@@ -12,11 +12,12 @@
 #include "common/str.h"
 #include "control/fanout.h"
 #include "mgmt/system.pb-c.h"
-#include "server/rank_results.h"
-#include "server/server_private.h"
+#include "server/mgmt/mgmt_private.h"
+#include "server/mgmt/rank_results.h"
+#include "server/request/resolve.h"
 
 struct system_op {
-	struct srv_server      *s;
+	struct srv_mgmt        *s;
 	struct rpc_call        *call;
 	bool                    stop;
 	bool                    check_mode;
@@ -59,7 +60,7 @@ op_fail(struct system_op *op, int err, struct fault *f)
 		fault_wrap(f, "failed to %s all ranks", op->stop ? "stop" : "start");
 		srv_call_fail(op->call, err, f);
 	} else { /* ranks that are stopped or started already can be asked to again */
-		srv_call_fail_db(op->s, op->call, err, f);
+		srv_call_fail_db(op->s->database, op->call, err, f);
 	}
 	op_free(op);
 }
@@ -129,7 +130,7 @@ publish_failure(const struct system_op *op)
 		       op->stop ? "shutdown" : "startup", during,
 		       rank_set_count(&ranks) == 1 ? "" : "s", text == NULL ? "" : text);
 	rank_set_fini(&ranks);
-	srv_publish(op->s, &e);
+	srv_publish(op->s->events, &e);
 }
 
 /* ---- steps ---- */
@@ -175,10 +176,11 @@ step_done(const struct ctl_rank_result *results, size_t n, void *arg)
 		op->failed = op->failed || row.errored;
 		r          = srv_rank_results_add(&op->results, &row);
 	}
-	if (r == 0 && op->s->db == NULL)
+	if (r == 0 && srv_db_get(op->s->database) == NULL)
 		r = -ECANCELED;
 	if (r == 0)
-		r = srv_rank_results_store(&op->results, op->s->db, true, recorded, op);
+		r = srv_rank_results_store(&op->results, srv_db_get(op->s->database), true,
+					   recorded, op);
 	if (r < 0)
 		op_fail(op, r, &f);
 }
@@ -233,7 +235,7 @@ begin(struct system_op *op, const char *ranks, const char *hosts, bool ignore_ex
 	int  r;
 
 	op->deadline_ms = loop_now_ms(op->s->loop) + srv_call_time_ms(op->call);
-	r               = srv_select(op->s->db, op->s->holds.names, ranks, hosts, &sel, &f);
+	r = srv_select(srv_db_get(op->s->database), op->s->names, ranks, hosts, &sel, &f);
 	if (r == 0)
 		r = srv_selection_drop_excluded(&sel, explicitly, &f);
 	if (r == 0)
@@ -252,7 +254,7 @@ begin(struct system_op *op, const char *ranks, const char *hosts, bool ignore_ex
 }
 
 static struct system_op *
-op_new(struct srv_server *s, struct rpc_call *call, bool stop)
+op_new(struct srv_mgmt *s, struct rpc_call *call, bool stop)
 {
 	struct system_op *op = calloc(1, sizeof(*op));
 
@@ -294,7 +296,7 @@ srv_system_start(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 }
 
 void
-srv_system_check_ranks(struct srv_server *s, struct rpc_call *call, const char *ranks, bool stop)
+srv_system_check_ranks(struct srv_mgmt *s, struct rpc_call *call, const char *ranks, bool stop)
 {
 	struct system_op *op = op_new(s, call, stop);
 

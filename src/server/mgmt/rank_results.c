@@ -1,7 +1,7 @@
 /*
  * Owned results for ranks, see the header.
  */
-#include "server/rank_results.h"
+#include "server/mgmt/rank_results.h"
 
 #include <stdlib.h>
 

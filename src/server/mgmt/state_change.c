@@ -1,5 +1,5 @@
 /*
- * What happens with an event: it is logged where it arose; then the leader acts on it, other
+ * What happens with a published event: the leader acts on it, other
  * servers forward state changes to the leader (server-lifecycle.md §9, ms-membership.md §5).
  */
 #include <string.h>
@@ -7,8 +7,9 @@
 #include "common/log.h"
 #include "common/sysprop.h"
 #include "control/ms.h"
-#include "server/pool_private.h"
-#include "server/syslog.h"
+#include "server/group/group.h"
+#include "server/mgmt/mgmt_private.h"
+#include "server/pools/pools.h"
 
 /* So many state changes may wait for a leader; more are dropped. */
 #define WAITING_MAX 256
@@ -19,7 +20,7 @@
  * leadership goes to the next leader; for one that was forwarded, the sender does that.
  */
 struct srv_state_change {
-	struct srv_server        *s;
+	struct srv_mgmt          *s;
 	struct rpc_call          *call; /* of the sender; NULL: it arose here */
 	Shared__ClusterEventReq  *req;
 	struct ctl_ms_call       *sent; /* to the leader */
@@ -33,7 +34,7 @@ change_free(struct srv_state_change *c)
 	*c->link = c->next;
 	if (c->next != NULL)
 		c->next->link = c->link;
-	c->s->events_waiting--;
+	c->s->changes_waiting--;
 	if (c->req != NULL)
 		shared__cluster_event_req__free_unpacked(c->req, NULL);
 	free(c);
@@ -74,7 +75,7 @@ forward(struct srv_state_change *c)
 	    .cb       = forwarded,
 	    .arg      = c,
 	};
-	int r = c->s->stopping ? -ESHUTDOWN : ctl_ms_call(c->s->client, &opts, &c->sent);
+	int r = c->s->host->stopping ? -ESHUTDOWN : ctl_ms_call(c->s->client, &opts, &c->sent);
 
 	if (r == 0)
 		return;
@@ -108,7 +109,7 @@ change_failed(struct srv_state_change *c, int err, const struct fault *f)
 
 /* One of this host may hang: whoever waits for it should not do so to the end. */
 static void
-give_up_engine(struct srv_server *s, const Shared__RASEvent *e)
+give_up_engine(struct srv_mgmt *s, const Shared__RASEvent *e)
 {
 	struct har_instance *i = har_harness_find_rank(s->harness, e->rank);
 
@@ -129,32 +130,34 @@ verdict_done(int err, const struct fault *f, enum sys_event_verdict verdict, voi
 	 * on to all that are in it, and wait for each. */
 	if (verdict == SYS_EVENT_APPLY && c->req->event->id == SRV_EVENT_SWIM_RANK_DEAD) {
 		give_up_engine(c->s, c->req->event);
-		srv_group_update(c->s, false);
+		srv_group_update(c->s->group, false);
 	}
 	change_done(c);
 }
 
 static bool
-self_heal_excludes(const struct srv_server *s)
+self_heal_excludes(const struct srv_mgmt *s)
 {
-	return sysprop_policy_has(srv_self_heal_policy(s), "exclude");
+	return sysprop_policy_has(srv_self_heal_policy(s->database), "exclude");
 }
 
 static void
 act_as_leader(struct srv_state_change *c)
 {
-	struct srv_server *s = c->s;
+	struct srv_mgmt *s = c->s;
 	struct srv_event   e;
 	int                r = 1;
 
 	srv_event_from_pb(c->req->event, &e);
 	if (e.id == SRV_EVENT_ENGINE_DIED && e.rank != DAOS_RANK_NIL)
-		r = sys_db_engine_died(s->db, e.rank, e.incarnation, e.msg, verdict_done, c);
+		r = sys_db_engine_died(srv_db_get(s->database), e.rank, e.incarnation, e.msg,
+				       verdict_done, c);
 	else if (e.id == SRV_EVENT_SWIM_RANK_DEAD && e.rank != DAOS_RANK_NIL &&
 		 self_heal_excludes(s))
-		r = sys_db_rank_dead(s->db, e.rank, e.incarnation, verdict_done, c);
+		r = sys_db_rank_dead(srv_db_get(s->database), e.rank, e.incarnation, verdict_done,
+				     c);
 	else if (e.id == SRV_EVENT_POOL_REPLICAS_UPDATED)
-		srv_pool_reported(s, &e);
+		srv_pool_reported(s->pools, &e);
 	if (r > 0)
 		change_done(c); /* it changes no member */
 	else if (r < 0)
@@ -162,22 +165,23 @@ act_as_leader(struct srv_state_change *c)
 }
 
 static struct srv_state_change *
-change_new(struct srv_server *s, struct rpc_call *call, const Shared__ClusterEventReq *req)
+change_new(struct srv_mgmt *s, struct rpc_call *call, const Shared__ClusterEventReq *req)
 {
-	struct srv_state_change *c = s->events_waiting < WAITING_MAX ? calloc(1, sizeof(*c)) : NULL;
+	struct srv_state_change *c =
+	    s->changes_waiting < WAITING_MAX ? calloc(1, sizeof(*c)) : NULL;
 
 	if (c == NULL)
 		return NULL;
-	s->events_waiting++;
+	s->changes_waiting++;
 	*c =
 	    (struct srv_state_change){.s    = s,
 				      .call = call,
 				      .req = (Shared__ClusterEventReq *)srv_dup_message(&req->base),
-				      .next = s->events,
-				      .link = &s->events};
+				      .next = s->changes,
+				      .link = &s->changes};
 	if (c->next != NULL)
 		c->next->link = &c->next;
-	s->events = c;
+	s->changes = c;
 	if (c->req != NULL)
 		return c;
 	change_free(c);
@@ -185,22 +189,21 @@ change_new(struct srv_server *s, struct rpc_call *call, const Shared__ClusterEve
 }
 
 void
-srv_events_fini(struct srv_server *s)
+srv_state_changes_fini(struct srv_mgmt *s)
 {
-	while (s->events != NULL) {
-		(void)ctl_ms_cancel(s->events->sent); /* always NULL */
-		change_free(s->events);
+	while (s->changes != NULL) {
+		(void)ctl_ms_cancel(s->changes->sent); /* always NULL */
+		change_free(s->changes);
 	}
 }
 
-/* An event of this host: to the database when this is the leader, else to who is. */
-static void
-pass_on(struct srv_server *s, const struct srv_event *e)
+void
+srv_submit_event(struct srv_mgmt *s, const struct srv_event *e)
 {
 	struct srv_event_info    info;
 	Shared__RASEvent         pb;
 	Shared__ClusterEventReq  req    = SHARED__CLUSTER_EVENT_REQ__INIT;
-	bool                     leader = s->db != NULL && s->leader.ready;
+	bool leader = srv_db_get(s->database) != NULL && srv_db_is_leading(s->database);
 	struct srv_state_change *c;
 
 	if ((e->type != SRV_EVENT_STATE_CHANGE && !leader) ||
@@ -220,7 +223,7 @@ pass_on(struct srv_server *s, const struct srv_event *e)
 }
 
 void
-srv_receive_event(struct srv_server *s, struct rpc_call *call, const Shared__ClusterEventReq *req)
+srv_receive_event(struct srv_mgmt *s, struct rpc_call *call, const Shared__ClusterEventReq *req)
 {
 	struct srv_state_change *c = change_new(s, call, req);
 	struct fault             f = FAULT_INIT;
@@ -229,42 +232,4 @@ srv_receive_event(struct srv_server *s, struct rpc_call *call, const Shared__Clu
 		srv_call_fail(call, -EBUSY, &f);
 	else
 		act_as_leader(c);
-}
-
-/* To the system log, or to ours where that is not possible. */
-static void
-log_event(struct srv_server *s, uint32_t severity, const char *text)
-{
-	int r = s->syslog_fd >= 0 ? srv_syslog_send(s->syslog_fd, severity, text) : -ENOTCONN;
-
-	if (r < 0 && r != -EAGAIN) { /* its daemon may have been restarted */
-		int fd = srv_syslog_open(NULL);
-
-		closep(&s->syslog_fd);
-		s->syslog_fd = fd;
-		if (fd >= 0)
-			r = srv_syslog_send(fd, severity, text);
-	}
-	if (r < 0)
-		log_at(severity == SRV_SEV_ERROR ? LOG_LEVEL_ERROR : LOG_LEVEL_NOTICE, "&&& RAS %s",
-		       text);
-}
-
-void
-srv_publish(struct srv_server *s, struct srv_event *e)
-{
-	struct strbuf b = STRBUF_INIT;
-	char          time[64];
-
-	if (str_empty(e->hostname))
-		e->hostname = s->hostname;
-	if (str_empty(e->timestamp))
-		e->timestamp = srv_event_timestamp(loop_wall_ms(s->loop), time, sizeof(time));
-	if (e->proc_id == 0)
-		e->proc_id = (uint64_t)getpid();
-	srv_event_format(e, &b);
-	log_event(s, e->severity, strbuf_str(&b));
-	strbuf_fini(&b);
-	if (!s->stopping)
-		pass_on(s, e);
 }

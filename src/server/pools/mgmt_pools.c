@@ -9,9 +9,9 @@
 #include "embedded/pool_ext.h"
 #include "mgmt/pool.pb-c.h"
 #include "mgmt/system.pb-c.h"
-#include "server/check_store.h"
-#include "server/gate.h"
-#include "server/pool_private.h"
+#include "server/pools/pool_private.h"
+#include "server/request/gate.h"
+#include "server/request/resolve.h"
 
 /* Operations of SystemRebuildManage on the wire. */
 #define REBUILD_START 1
@@ -20,8 +20,8 @@
 void
 srv_list_pools(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	const struct srv_server    *s     = arg;
-	struct sys_pools            pools = sys_db_pools(s->db);
+	const struct srv_pools     *s     = arg;
+	struct sys_pools            pools = sys_db_pools(srv_db_get(s->database));
 	Mgmt__ListPoolsResp         resp  = MGMT__LIST_POOLS_RESP__INIT;
 	Mgmt__ListPoolsResp__Pool **list  = srv_make_rows(pools.n, sizeof(**list));
 	struct fault                f     = FAULT_INIT;
@@ -42,7 +42,7 @@ srv_list_pools(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	}
 	resp.pools        = list;
 	resp.n_pools      = pools.n;
-	resp.data_version = sys_db_data_version(s->db);
+	resp.data_version = sys_db_data_version(srv_db_get(s->database));
 	rpc_call_reply(call, &resp.base);
 	free(list);
 }
@@ -59,7 +59,7 @@ struct result {
 };
 
 struct all_op {
-	struct srv_server *s;
+	struct srv_pools *s;
 	struct rpc_call   *call;
 	bool               reint;
 	uint32_t           op_code;
@@ -70,7 +70,7 @@ struct all_op {
 };
 
 static struct all_op *
-op_new(struct srv_server *s, struct rpc_call *call, void (*reply)(struct all_op *op))
+op_new(struct srv_pools *s, struct rpc_call *call, void (*reply)(struct all_op *op))
 {
 	struct all_op *op = calloc(1, sizeof(*op));
 
@@ -268,7 +268,7 @@ void
 srv_system_drain(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Mgmt__SystemDrainReq *req   = (const Mgmt__SystemDrainReq *)msg;
-	struct srv_server          *s     = arg;
+	struct srv_pools           *s     = arg;
 	struct srv_selection        sel   = {0};
 	_cleanup_(freep) uint32_t  *ranks = NULL;
 	struct all_op              *op    = op_new(s, call, reply_drained);
@@ -280,11 +280,12 @@ srv_system_drain(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 		return;
 	}
 	op->reint = req->reint;
-	r         = srv_select_named(s->db, s->holds.names, req->ranks, req->hosts, &sel, &f);
+	r = srv_select_named(srv_db_get(s->database), s->names, req->ranks, req->hosts, &sel, &f);
 	if (r == 0)
 		r = srv_selection_drop_excluded(&sel, true, &f);
 	/* The method itself is allowed then, but pools are not asked. */
-	if (r == 0 && srv_check_is_enabled(s) && sys_db_pools(s->db).n > 0)
+	if (r == 0 && srv_check_is_enabled(s->database) &&
+	    sys_db_pools(srv_db_get(s->database)).n > 0)
 		r = srv_gate_checker_fault(&f);
 	if (r == 0) {
 		ranks = calloc(sel.n + 1, sizeof(*ranks));
@@ -379,7 +380,7 @@ void
 srv_system_rebuild_manage(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Mgmt__SystemRebuildManageReq *req   = (const Mgmt__SystemRebuildManageReq *)msg;
-	struct srv_server                  *s     = arg;
+	struct srv_pools                   *s     = arg;
 	struct all_op                      *op    = op_new(s, call, reply_rebuild);
 	struct srv_walk_opts                o     = {.relayed = true,
 						     .time_ms = srv_call_time_ms(call),
@@ -460,7 +461,7 @@ static int
 add_cleanups(const struct all_op *op, struct srv_walk *w, char *sys)
 {
 	Mgmt__PoolEvictReq req = MGMT__POOL_EVICT_REQ__INIT;
-	struct sys_pools   all = sys_db_pools(op->s->db);
+	struct sys_pools   all = sys_db_pools(srv_db_get(op->s->database));
 	int                r   = 0;
 
 	req.sys     = sys;
@@ -477,7 +478,7 @@ void
 srv_system_cleanup(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Mgmt__SystemCleanupReq *req = (const Mgmt__SystemCleanupReq *)msg;
-	struct srv_server            *s   = arg;
+	struct srv_pools             *s   = arg;
 	struct all_op                *op  = op_new(s, call, reply_cleaned);
 	struct srv_walk_opts          o   = {
 		       .time_ms = srv_call_time_ms(call), .each = cleaned, .done = walked, .arg = op};

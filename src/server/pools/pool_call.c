@@ -8,7 +8,7 @@
 #include "common/der.h"
 #include "common/log.h"
 #include "common/sysprop.h"
-#include "server/pool_private.h"
+#include "server/pools/pool_private.h"
 
 /* Bits of query_mask. */
 #define QUERY_ENABLED     0x04U
@@ -24,45 +24,45 @@ struct method {
 	bool                  grows;   /* not with ranks that have parts of an earlier pool */
 	bool                  reads;   /* nothing else: without the caller it need not end */
 	/* Before the pool is looked up. */
-	int (*check)(const struct srv_server *s, ProtobufCMessage *req, struct fault *f);
+	int (*check)(const struct srv_pools *s, ProtobufCMessage *req, struct fault *f);
 	/* What the engine needs and the client does not know. */
-	int (*fill)(const struct srv_server *s, const struct sys_pool *p, ProtobufCMessage *req,
+	int (*fill)(const struct srv_pools *s, const struct sys_pool *p, ProtobufCMessage *req,
 		    struct fault *f);
 	/* What the client is told and the engine does not know. */
-	int (*add)(const struct srv_server *s, const ProtobufCMessage *req, ProtobufCMessage *resp);
+	int (*add)(const struct srv_pools *s, const ProtobufCMessage *req, ProtobufCMessage *resp);
 };
 
 /* ---- what is special ---- */
 
 static int
-check_rank(const struct srv_server *s, uint32_t rank, struct fault *f)
+check_rank(const struct srv_pools *s, uint32_t rank, struct fault *f)
 {
-	if (sys_db_member(s->db, rank) != NULL)
+	if (sys_db_member(srv_db_get(s->database), rank) != NULL)
 		return 0;
 	return fault_set(f, FAULT_SERVER_POOL_INVALID_RANKS,
 			 "pool request contains invalid rank: %u", rank);
 }
 
 static int
-check_exclude(const struct srv_server *s, ProtobufCMessage *req, struct fault *f)
+check_exclude(const struct srv_pools *s, ProtobufCMessage *req, struct fault *f)
 {
 	return check_rank(s, ((Mgmt__PoolExcludeReq *)req)->rank, f);
 }
 
 static int
-check_drain(const struct srv_server *s, ProtobufCMessage *req, struct fault *f)
+check_drain(const struct srv_pools *s, ProtobufCMessage *req, struct fault *f)
 {
 	return check_rank(s, ((Mgmt__PoolDrainReq *)req)->rank, f);
 }
 
 static int
-check_reintegrate(const struct srv_server *s, ProtobufCMessage *req, struct fault *f)
+check_reintegrate(const struct srv_pools *s, ProtobufCMessage *req, struct fault *f)
 {
 	return check_rank(s, ((Mgmt__PoolReintReq *)req)->rank, f);
 }
 
 static int
-check_get_prop(const struct srv_server *s, ProtobufCMessage *req, struct fault *f)
+check_get_prop(const struct srv_pools *s, ProtobufCMessage *req, struct fault *f)
 {
 	if (((Mgmt__PoolGetPropReq *)req)->n_properties > 0)
 		return 0;
@@ -70,7 +70,7 @@ check_get_prop(const struct srv_server *s, ProtobufCMessage *req, struct fault *
 }
 
 static int
-check_query(const struct srv_server *s, ProtobufCMessage *req, struct fault *f)
+check_query(const struct srv_pools *s, ProtobufCMessage *req, struct fault *f)
 {
 	Mgmt__PoolQueryReq *q = (Mgmt__PoolQueryReq *)req;
 
@@ -95,7 +95,7 @@ set_tiers(const struct sys_pool *p, uint64_t **field, size_t *n_field)
 }
 
 static int
-fill_reintegrate(const struct srv_server *s, const struct sys_pool *p, ProtobufCMessage *req,
+fill_reintegrate(const struct srv_pools *s, const struct sys_pool *p, ProtobufCMessage *req,
 		 struct fault *f)
 {
 	Mgmt__PoolReintReq *q = (Mgmt__PoolReintReq *)req;
@@ -105,19 +105,19 @@ fill_reintegrate(const struct srv_server *s, const struct sys_pool *p, ProtobufC
 }
 
 static int
-check_extend(const struct srv_server *s, ProtobufCMessage *req, struct fault *f)
+check_extend(const struct srv_pools *s, ProtobufCMessage *req, struct fault *f)
 {
 	Mgmt__PoolExtendReq *q = (Mgmt__PoolExtendReq *)req;
 
 	free(q->fault_domains);
 	q->fault_domains   = NULL;
 	q->n_fault_domains = 0;
-	return sys_domain_compress(sys_db_domains(s->db), q->ranks, q->n_ranks, &q->fault_domains,
-				   &q->n_fault_domains, f);
+	return sys_domain_compress(sys_db_domains(srv_db_get(s->database)), q->ranks, q->n_ranks,
+				   &q->fault_domains, &q->n_fault_domains, f);
 }
 
 static int
-fill_extend(const struct srv_server *s, const struct sys_pool *p, ProtobufCMessage *req,
+fill_extend(const struct srv_pools *s, const struct sys_pool *p, ProtobufCMessage *req,
 	    struct fault *f)
 {
 	Mgmt__PoolExtendReq *q = (Mgmt__PoolExtendReq *)req;
@@ -127,15 +127,16 @@ fill_extend(const struct srv_server *s, const struct sys_pool *p, ProtobufCMessa
 }
 
 static int
-add_query(const struct srv_server *s, const ProtobufCMessage *req, ProtobufCMessage *resp)
+add_query(const struct srv_pools *s, const ProtobufCMessage *req, ProtobufCMessage *resp)
 {
 	const Mgmt__PoolQueryReq *q = (const Mgmt__PoolQueryReq *)req;
 	Mgmt__PoolQueryResp      *a = (Mgmt__PoolQueryResp *)resp;
 
 	a->leader = a->svc_ldr; /* where clients before 2.6 look */
 	return srv_set_text(&a->sys_self_heal_policy,
-			    (q->query_mask & QUERY_SELF_HEAL) != 0 && s->db != NULL
-				? srv_self_heal_policy(s)
+			    (q->query_mask & QUERY_SELF_HEAL) != 0 &&
+				    srv_db_get(s->database) != NULL
+				? srv_self_heal_policy(s->database)
 				: sysprop_find(SYSPROP_SELF_HEAL)->preset);
 }
 
@@ -167,7 +168,7 @@ static const struct method methods[] = {
 /* ---- the way of all of them ---- */
 
 struct pool_call {
-	struct srv_server         *s;
+	struct srv_pools          *s;
 	const struct method       *m;
 	ProtobufCMessage          *req;
 	struct uuid                pool;
@@ -188,7 +189,7 @@ call_free(struct pool_call *c)
 }
 
 int
-srv_pool_resolve(const struct srv_server *s, const char *id, struct uuid *uuid,
+srv_pool_resolve(const struct srv_pools *s, const char *id, struct uuid *uuid,
 		 struct rpc_status *ret)
 {
 	const struct sys_pool *p;
@@ -199,7 +200,7 @@ srv_pool_resolve(const struct srv_server *s, const char *id, struct uuid *uuid,
 	}
 	if (uuid_read(id, uuid) == 0)
 		return 0;
-	p = sys_db_pool_by_label(s->db, id);
+	p = sys_db_pool_by_label(srv_db_get(s->database), id);
 	if (p == NULL) {
 		rpc_status_pool_not_found(ret, NULL, id, NULL);
 		return -ENOENT;
@@ -238,12 +239,12 @@ is_up(const struct sys_member *m)
 
 /* Without most of its replicas a service has no leader, which an engine notices only after a while. */
 static bool
-can_lead(const struct srv_server *s, const struct sys_pool *p)
+can_lead(const struct srv_pools *s, const struct sys_pool *p)
 {
 	size_t up = 0;
 
 	for (size_t i = 0; i < p->n_replicas; i++) {
-		const struct sys_member *m = sys_db_member(s->db, p->replicas[i]);
+		const struct sys_member *m = sys_db_member(srv_db_get(s->database), p->replicas[i]);
 
 		up += m != NULL && is_up(m);
 	}
@@ -252,7 +253,7 @@ can_lead(const struct srv_server *s, const struct sys_pool *p)
 
 /* The ranks of the pool's service that can be asked, unless the request names some. */
 static int
-fill_svc_ranks(const struct srv_server *s, const struct sys_pool *p, ProtobufCMessage *req,
+fill_svc_ranks(const struct srv_pools *s, const struct sys_pool *p, ProtobufCMessage *req,
 	       struct fault *f)
 {
 	_cleanup_(freep) uint32_t *ranks   = calloc(p->n_replicas + 1, sizeof(*ranks));
@@ -264,7 +265,7 @@ fill_svc_ranks(const struct srv_server *s, const struct sys_pool *p, ProtobufCMe
 	if (*n_field > 0)
 		return 0;
 	for (size_t i = 0; i < p->n_replicas; i++) {
-		const struct sys_member *m = sys_db_member(s->db, p->replicas[i]);
+		const struct sys_member *m = sys_db_member(srv_db_get(s->database), p->replicas[i]);
 
 		if (m == NULL)
 			return fault_plain(f, -ENOENT, "unable to find member with rank %u",
@@ -293,7 +294,7 @@ prepare(struct pool_call *c, bool locked, struct rpc_status *ret)
 	r = srv_pool_resolve(c->s, *id_of(c->req), &c->pool, ret);
 	if (r < 0)
 		return r;
-	p = sys_db_pool(c->s->db, &c->pool);
+	p = sys_db_pool(srv_db_get(c->s->database), &c->pool);
 	if (p == NULL) {
 		rpc_status_pool_not_found(ret, c->pool.s, NULL, NULL);
 		return -ENOENT;
@@ -377,7 +378,7 @@ find_method(const char *name)
 }
 
 int
-srv_pool_call(struct srv_server *s, const struct srv_pool_opts *o, struct rpc_status *ret)
+srv_pool_call(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret)
 {
 	struct pool_call *c = calloc(1, sizeof(*c));
 	int               r = -ENOMEM;

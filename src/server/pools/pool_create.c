@@ -11,9 +11,9 @@
 #include "common/pool_prop.h"
 #include "common/ranks.h"
 #include "common/sysprop.h"
-#include "server/pool_name.h"
 #include "embedded/pool_ext.h"
-#include "server/pool_private.h"
+#include "server/pools/pool_name.h"
+#include "server/pools/pool_private.h"
 
 #define PROP_LABEL       1
 #define PROP_RD_FAC      11
@@ -21,7 +21,7 @@
 #define WAITING_MAX      256
 
 struct srv_create {
-	struct srv_server    *s;
+	struct srv_pools     *s;
 	struct rpc_call      *call;
 	Mgmt__PoolCreateReq  *req;
 	struct uuid           pool;
@@ -29,7 +29,7 @@ struct srv_create {
 	Mgmt__PoolCreateResp *resp; /* while its record is being completed */
 };
 
-static void next_create(struct srv_server *s);
+static void next_create(struct srv_pools *s);
 
 static struct srv_pool_name
 name_of(const struct srv_create *c)
@@ -48,7 +48,7 @@ name_of(const struct srv_create *c)
 static void
 finish(struct srv_create *c, const struct rpc_status *failed, const Mgmt__PoolCreateResp *resp)
 {
-	struct srv_server *s = c->s;
+	struct srv_pools *s = c->s;
 	char               text[1200];
 
 	if (c->locked)
@@ -65,7 +65,7 @@ finish(struct srv_create *c, const struct rpc_status *failed, const Mgmt__PoolCr
 		mgmt__pool_create_resp__free_unpacked(c->resp, NULL);
 	mgmt__pool_create_req__free_unpacked(c->req, NULL);
 	free(c);
-	s->pools.creating = false;
+	s->creating = false;
 	next_create(s);
 }
 
@@ -87,7 +87,7 @@ finish_db_error(struct srv_create *c, int err, const struct fault *f)
 {
 	struct rpc_status failed = RPC_STATUS_INIT;
 
-	srv_db_status(c->s, err, f, &failed);
+	srv_db_status(c->s->database, err, f, &failed);
 	finish(c, &failed, NULL);
 	rpc_status_fini(&failed);
 }
@@ -122,7 +122,9 @@ existing_known(const struct rpc_status *failed, ProtobufCMessage *msg, void *arg
 	struct srv_create         *c    = arg;
 	const Mgmt__PoolQueryResp *q    = (const Mgmt__PoolQueryResp *)msg;
 	Mgmt__PoolCreateResp       resp = MGMT__POOL_CREATE_RESP__INIT;
-	const struct sys_pool     *p    = c->s->db == NULL ? NULL : sys_db_pool(c->s->db, &c->pool);
+	const struct sys_pool     *p     = srv_db_get(c->s->database) == NULL
+					       ? NULL
+					       : sys_db_pool(srv_db_get(c->s->database), &c->pool);
 	struct rank_set            ranks = RANK_SET_INIT;
 	_cleanup_(freep) uint32_t *list  = NULL;
 	int                        r;
@@ -216,7 +218,7 @@ add_system_properties(struct srv_create *c)
 			req->properties = list;
 		r = p == NULL || list == NULL
 			? -ENOMEM
-			: srv_pool_prop_make(prop, srv_system_property(c->s, sys), p);
+			: srv_pool_prop_make(prop, srv_system_property(c->s->database, sys), p);
 		if (r == 0)
 			list[req->n_properties++] = p;
 		else
@@ -226,7 +228,7 @@ add_system_properties(struct srv_create *c)
 }
 
 static int
-check_label(const struct srv_server *s, const Mgmt__PoolCreateReq *req, const char **ret,
+check_label(const struct srv_pools *s, const Mgmt__PoolCreateReq *req, const char **ret,
 	    struct fault *f)
 {
 	const Mgmt__PoolProperty *p = find_property(req, PROP_LABEL);
@@ -236,7 +238,7 @@ check_label(const struct srv_server *s, const Mgmt__PoolCreateReq *req, const ch
 	if (str_empty(label))
 		return fault_set(f, FAULT_SERVER_POOL_NO_LABEL,
 				 "cannot create a pool without a pool label");
-	if (sys_db_pool_by_label(s->db, label) != NULL)
+	if (sys_db_pool_by_label(srv_db_get(s->database), label) != NULL)
 		return fault_set(f, FAULT_SERVER_POOL_DUPLICATE_LABEL,
 				 "pool label \"%s\" already exists in the system", label);
 	*ret = label;
@@ -347,9 +349,9 @@ take_any(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f)
 }
 
 static int
-choose_ranks(const struct srv_server *s, Mgmt__PoolCreateReq *req, struct fault *f)
+choose_ranks(const struct srv_pools *s, Mgmt__PoolCreateReq *req, struct fault *f)
 {
-	struct sys_members ms = sys_db_members(s->db);
+	struct sys_members ms = sys_db_members(srv_db_get(s->database));
 	struct rank_set    up = RANK_SET_INIT;
 	int                r  = 0;
 
@@ -393,8 +395,8 @@ complete_request(struct srv_create *c, const char **label, struct fault *f)
 	free(req->fault_domains);
 	req->fault_domains   = NULL;
 	req->n_fault_domains = 0;
-	r = sys_domain_compress(sys_db_domains(c->s->db), req->ranks, req->n_ranks,
-				&req->fault_domains, &req->n_fault_domains, f);
+	r = sys_domain_compress(sys_db_domains(srv_db_get(c->s->database)), req->ranks,
+				req->n_ranks, &req->fault_domains, &req->n_fault_domains, f);
 	return r < 0 ? r : srv_pool_size(&env, req, f);
 }
 
@@ -445,7 +447,7 @@ undo(struct srv_create *c)
 					  .time_ms   = SRV_POOL_TIME_MS,
 					  .cb        = undone};
 
-	if (c->s->db == NULL || !c->s->leader.elected)
+	if (srv_db_get(c->s->database) == NULL || !srv_db_is_elected(c->s->database))
 		return;                  /* the next leader does it */
 	srv_pool_unlock(c->s, &c->pool); /* the clean-up has it from here on */
 	c->locked = false;
@@ -498,8 +500,10 @@ left_noted(int err, const struct fault *f, void *arg)
 	struct srv_create *c = x->c;
 
 	if (err == 0)
-		err = c->s->db == NULL ? -ECANCELED
-				       : sys_db_pool_remove(c->s->db, &c->pool, record_removed, x);
+		err = srv_db_get(c->s->database) == NULL
+			  ? -ECANCELED
+			  : sys_db_pool_remove(srv_db_get(c->s->database), &c->pool, record_removed,
+					       x);
 	if (err < 0) {
 		free(x);
 		finish_db_error(c, err, f);
@@ -513,7 +517,9 @@ left_noted(int err, const struct fault *f, void *arg)
 static int
 note_left(const struct srv_create *c, struct refusal *x)
 {
-	const struct sys_pool *p = c->s->db == NULL ? NULL : sys_db_pool(c->s->db, &c->pool);
+	const struct sys_pool *p = srv_db_get(c->s->database) == NULL
+				       ? NULL
+				       : sys_db_pool(srv_db_get(c->s->database), &c->pool);
 
 	return p == NULL || !x->begun || x->status == -DER_EXIST
 		   ? 0
@@ -584,9 +590,10 @@ engine_answered(int err, const struct fault *f, ProtobufCMessage *msg, void *arg
 					   .state      = SYS_POOL_READY,
 					   .replicas   = resp->svc_reps,
 					   .n_replicas = resp->n_svc_reps};
-	err     = c->resp == NULL    ? -ENOMEM
-		  : c->s->db == NULL ? -ECANCELED
-				     : sys_db_pool_update(c->s->db, &c->pool, &ready, completed, c);
+	err     = c->resp == NULL ? -ENOMEM
+		  : srv_db_get(c->s->database) == NULL
+		      ? -ECANCELED
+		      : sys_db_pool_update(srv_db_get(c->s->database), &c->pool, &ready, completed, c);
 	if (err < 0)
 		completed(err, NULL, c);
 }
@@ -618,7 +625,7 @@ begin(struct srv_create *c)
 	struct fault           f     = FAULT_INIT;
 	int                    r;
 
-	if (c->s->db == NULL || !c->s->leader.ready) {
+	if (srv_db_get(c->s->database) == NULL || !srv_db_is_leading(c->s->database)) {
 		finish_db_error(c, -EAGAIN, NULL);
 		return;
 	}
@@ -635,7 +642,7 @@ begin(struct srv_create *c)
 	if (r == 0)
 		r = srv_pool_lock(c->s, &c->pool, &f);
 	c->locked = r == 0;
-	old       = r == 0 ? sys_db_pool(c->s->db, &c->pool) : NULL;
+	old       = r == 0 ? sys_db_pool(srv_db_get(c->s->database), &c->pool) : NULL;
 	if (old != NULL) {
 		meet_existing(c, old);
 		return;
@@ -651,7 +658,7 @@ begin(struct srv_create *c)
 	if (r == 0)
 		r = make_record(c, label, &p);
 	if (r == 0)
-		r = sys_db_pool_add(c->s->db, &p, recorded, c);
+		r = sys_db_pool_add(srv_db_get(c->s->database), &p, recorded, c);
 	sys_pool_fini(&p);
 	if (r == -EAGAIN || r == -ESHUTDOWN)
 		finish_db_error(c, r, NULL);
@@ -667,14 +674,14 @@ begin_posted(void *arg)
 
 /* Starts the next one that somebody still waits for. */
 static void
-next_create(struct srv_server *s)
+next_create(struct srv_pools *s)
 {
-	while (!s->pools.creating && s->pools.creates.n > 0) {
-		struct srv_create *c = s->pools.creates.v[0];
+	while (!s->creating && s->creates.n > 0) {
+		struct srv_create *c = s->creates.v[0];
 		struct fault       f = FAULT_INIT;
 
-		vec_remove(&s->pools.creates, 0);
-		s->pools.creating = true;
+		vec_remove(&s->creates, 0);
+		s->creating = true;
 		if (rpc_call_is_cancelled(c->call))
 			finish_error(c, fault_plain(&f, -ECANCELED, "the caller has given up"), &f);
 		else if (loop_post(s->loop, begin_posted, c) < 0)
@@ -685,7 +692,7 @@ next_create(struct srv_server *s)
 void
 srv_pool_create_request(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_server *s = arg;
+	struct srv_pools *s = arg;
 	struct srv_create *c;
 	struct fault       f = FAULT_INIT;
 	int                r = -ENOMEM;
@@ -701,11 +708,11 @@ srv_pool_create_request(struct rpc_call *call, const ProtobufCMessage *msg, void
 	if (c != NULL) {
 		*c = (struct srv_create){
 		    .s = s, .call = call, .req = (Mgmt__PoolCreateReq *)srv_dup_message(msg)};
-		if (s->pools.creates.n >= WAITING_MAX)
+		if (s->creates.n >= WAITING_MAX)
 			r = fault_plain(&f, -EBUSY, "%d pool creations are waiting already",
 					WAITING_MAX);
 		else if (c->req != NULL)
-			r = vec_push(&s->pools.creates, c);
+			r = vec_push(&s->creates, c);
 	}
 	if (r < 0) {
 		if (c != NULL && c->req != NULL)

@@ -7,11 +7,11 @@
 
 #include "common/der.h"
 #include "common/log.h"
-#include "server/pool_name.h"
-#include "server/pool_private.h"
+#include "server/pools/pool_name.h"
+#include "server/pools/pool_private.h"
 
 struct destroy {
-	struct srv_server      *s;
+	struct srv_pools       *s;
 	struct srv_destroy_opts o;
 	char                   *sys;
 	uint64_t                deadline_ms; /* loop time */
@@ -50,7 +50,7 @@ finish_db_error(struct destroy *d, int err, const struct fault *f)
 {
 	struct rpc_status failed = RPC_STATUS_INIT;
 
-	srv_db_status(d->s, err, f, &failed);
+	srv_db_status(d->s->database, err, f, &failed);
 	finish(d, &failed);
 	rpc_status_fini(&failed);
 }
@@ -84,8 +84,9 @@ absent_noted(int err, const struct fault *f, void *arg)
 	struct destroy *d = arg;
 
 	if (err == 0)
-		err = d->s->db == NULL ? -ECANCELED
-				       : sys_db_pool_remove(d->s->db, &d->o.pool, removed, d);
+		err = srv_db_get(d->s->database) == NULL
+			  ? -ECANCELED
+			  : sys_db_pool_remove(srv_db_get(d->s->database), &d->o.pool, removed, d);
 	if (err < 0)
 		finish_db_error(d, err, f);
 }
@@ -94,7 +95,7 @@ absent_noted(int err, const struct fault *f, void *arg)
 static void
 remove_record(struct destroy *d)
 {
-	int r = d->s->db == NULL ? -ECANCELED
+	int r = srv_db_get(d->s->database) == NULL ? -ECANCELED
 				 : srv_pool_note_left(d->s, &d->o.pool, d->absent, absent_noted, d);
 
 	if (r <= 0)
@@ -125,7 +126,7 @@ storage_freed(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 static void
 free_storage(struct destroy *d)
 {
-	struct sys_members         ms    = sys_db_members(d->s->db);
+	struct sys_members         ms    = sys_db_members(srv_db_get(d->s->database));
 	struct sys_group_member   *group = calloc(ms.n + 1, sizeof(*group));
 	_cleanup_(freep) uint32_t *ranks = calloc(ms.n + 1, sizeof(*ranks));
 	Mgmt__PoolDestroyReq       req   = MGMT__POOL_DESTROY_REQ__INIT;
@@ -164,7 +165,7 @@ marked(int err, const struct fault *f, void *arg)
 {
 	struct destroy *d = arg;
 
-	if (err < 0 || d->s->db == NULL)
+	if (err < 0 || srv_db_get(d->s->database) == NULL)
 		finish_db_error(d, err < 0 ? err : -ECANCELED, f);
 	else if (d->evicted.code != RPC_OK && !d->o.force)
 		finish(d, &d->evicted);
@@ -176,8 +177,9 @@ static void
 mark(struct destroy *d)
 {
 	struct sys_pool_change c = {.set_state = true, .state = SYS_POOL_DESTROYING};
-	int                    r =
-            d->s->db == NULL ? -ECANCELED : sys_db_pool_update(d->s->db, &d->o.pool, &c, marked, d);
+	int                    r = srv_db_get(d->s->database) == NULL
+				       ? -ECANCELED
+				       : sys_db_pool_update(srv_db_get(d->s->database), &d->o.pool, &c, marked, d);
 
 	if (r < 0)
 		finish_db_error(d, r, NULL);
@@ -216,7 +218,7 @@ evicted(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
 static void
 name_service(const struct destroy *d, uint32_t **ranks, size_t *n)
 {
-	const struct sys_pool *p = sys_db_pool(d->s->db, &d->o.pool);
+	const struct sys_pool *p = sys_db_pool(srv_db_get(d->s->database), &d->o.pool);
 
 	*ranks = p != NULL ? p->replicas : NULL;
 	*n     = p != NULL ? p->n_replicas : 0;
@@ -261,7 +263,7 @@ containers_known(const struct rpc_status *failed, ProtobufCMessage *resp, void *
 			     fault_set(&f, FAULT_SERVER_POOL_HAS_CONTAINERS,
 				       "cannot destroy a pool with existing containers"),
 			     &f);
-	else if (d->s->db == NULL)
+	else if (srv_db_get(d->s->database) == NULL)
 		finish_db_error(d, -ECANCELED, NULL);
 	else
 		evict(d);
@@ -290,7 +292,9 @@ static void
 begin_posted(void *arg)
 {
 	struct destroy        *d      = arg;
-	const struct sys_pool *p      = d->s->db == NULL ? NULL : sys_db_pool(d->s->db, &d->o.pool);
+	const struct sys_pool *p      = srv_db_get(d->s->database) == NULL
+					    ? NULL
+					    : sys_db_pool(srv_db_get(d->s->database), &d->o.pool);
 	struct rpc_status      failed = RPC_STATUS_INIT;
 
 	if (p == NULL) {
@@ -307,7 +311,7 @@ begin_posted(void *arg)
 }
 
 int
-srv_pool_destroy(struct srv_server *s, const struct srv_destroy_opts *o, struct rpc_status *ret)
+srv_pool_destroy(struct srv_pools *s, const struct srv_destroy_opts *o, struct rpc_status *ret)
 {
 	struct destroy *d   = calloc(1, sizeof(*d));
 	char           *sys = strdup(o->sys != NULL ? o->sys : s->cfg->name);
@@ -319,7 +323,7 @@ srv_pool_destroy(struct srv_server *s, const struct srv_destroy_opts *o, struct 
 	if (r == 0) {
 		*d = (struct destroy){
 		    .s = s, .o = *o, .sys = sys, .deadline_ms = loop_now_ms(s->loop) + o->time_ms};
-		d->name = srv_pool_name(s->db, &o->pool);
+		d->name = srv_pool_name(srv_db_get(s->database), &o->pool);
 		r = loop_post(s->loop, begin_posted, d);
 		if (r < 0 && !o->locked)
 			srv_pool_unlock(s, &o->pool);
@@ -349,7 +353,7 @@ void
 srv_pool_destroy_request(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Mgmt__PoolDestroyReq *req    = (const Mgmt__PoolDestroyReq *)msg;
-	struct srv_server          *s      = arg;
+	struct srv_pools           *s      = arg;
 	struct rpc_status           failed = RPC_STATUS_INIT;
 	struct srv_destroy_opts     o      = {.sys       = req->sys,
 					      .force     = req->force,

@@ -7,10 +7,10 @@
 #include "common/der.h"
 #include "common/log.h"
 #include "embedded/pool_ext.h"
-#include "server/pool_private.h"
+#include "server/pools/pool_private.h"
 
 struct srv_engine_request {
-	struct srv_server                *s;
+	struct srv_pools                 *s;
 	const ProtobufCMessageDescriptor *type;
 	srv_engine_cb                     cb;
 	void                             *arg;
@@ -25,7 +25,7 @@ answered(int err, const struct fault *f, const void *body, size_t len, void *arg
 	struct fault               told = FAULT_INIT;
 
 	if (err < 0)
-		srv_leader_engine_failed(c->s, f);
+		srv_leader_engine_failed(c->s->group, f);
 	if (err == 0)
 		resp = protobuf_c_message_unpack(c->type, NULL, len, body);
 	if (err == 0 && resp == NULL) {
@@ -39,7 +39,7 @@ answered(int err, const struct fault *f, const void *body, size_t len, void *arg
 }
 
 int
-srv_engine_call(struct srv_server *s, enum drpc_mgmt_method method, const ProtobufCMessage *req,
+srv_engine_call(struct srv_pools *s, enum drpc_mgmt_method method, const ProtobufCMessage *req,
 		const ProtobufCMessageDescriptor *resp, uint64_t time_ms, srv_engine_cb cb,
 		void *arg, struct srv_engine_request **ret)
 {
@@ -64,6 +64,18 @@ srv_engine_cancel(struct srv_engine_request *r)
 	free(r);
 }
 
+struct har_instance *
+srv_ready_engine(const struct srv_pools *s)
+{
+	for (size_t i = 0; i < har_harness_count(s->harness); i++) {
+		struct har_instance *e = har_harness_get(s->harness, i);
+
+		if (har_instance_state(e) == HAR_STATE_READY)
+			return e;
+	}
+	return NULL;
+}
+
 /* ---- messages ---- */
 
 int32_t
@@ -76,60 +88,6 @@ srv_pool_status(const ProtobufCMessage *resp)
 	if (field != NULL && field->type == PROTOBUF_C_TYPE_INT32)
 		memcpy(&status, (const char *)resp + field->offset, sizeof(status));
 	return status;
-}
-
-void *
-srv_make_rows(size_t n, size_t size)
-{
-	void **list = calloc(n + 1, sizeof(*list) + size);
-	char  *rows = (char *)(list + n + 1);
-
-	for (size_t i = 0; list != NULL && i < n; i++)
-		list[i] = rows + i * size;
-	return list;
-}
-
-ProtobufCMessage *
-srv_dup_message(const ProtobufCMessage *msg)
-{
-	size_t            len  = protobuf_c_message_get_packed_size(msg);
-	uint8_t          *buf  = malloc(len + 1);
-	ProtobufCMessage *copy = NULL;
-
-	if (buf != NULL) {
-		(void)protobuf_c_message_pack(msg, buf); /* returns len */
-		copy = protobuf_c_message_unpack(msg->descriptor, NULL, len, buf);
-	}
-	free(buf);
-	return copy;
-}
-
-int
-srv_set_text(char **field, const char *value)
-{
-	char *copy = strdup(value);
-
-	if (copy == NULL)
-		return -ENOMEM;
-	if (*field != (const char *)protobuf_c_empty_string)
-		free(*field);
-	*field = copy;
-	return 0;
-}
-
-int
-srv_set_ranks(uint32_t **field, size_t *n_field, const uint32_t *ranks, size_t n)
-{
-	uint32_t *copy = calloc(n + 1, sizeof(*copy));
-
-	if (copy == NULL)
-		return -ENOMEM;
-	if (n > 0)
-		memcpy(copy, ranks, n * sizeof(*copy));
-	free(*field);
-	*field   = copy;
-	*n_field = n;
-	return 0;
 }
 
 /* ---- errors ---- */
@@ -153,32 +111,4 @@ srv_pool_check_acl(char *const *entries, size_t n, struct rpc_status *ret)
 		rpc_status_from_daos_reason(ret, r == -ENOMEM ? -DER_NOMEM : -DER_INVAL,
 					    f.description);
 	return r;
-}
-
-void
-srv_error_status(int err, struct fault *f, struct rpc_status *ret)
-{
-	if (!f->set && err == -EBUSY)
-		(void)fault_plain(f, err, "the server has too much to do: %s", SRV_TEXT_STEP_UP);
-	if (!f->set)
-		(void)fault_plain(f, err, "%s", strerror(-err));
-	rpc_status_from_fault(ret, f);
-}
-
-void
-srv_db_status(const struct srv_server *s, int err, const struct fault *f, struct rpc_status *ret)
-{
-	struct fault copy = FAULT_INIT;
-
-	if (err == -EAGAIN || err == -ECANCELED || err == -ESHUTDOWN) {
-		/* Whoever leads now can be asked the same again. */
-		const char *hint = s->db != NULL ? sys_db_leader(s->db) : "";
-
-		rpc_status_not_leader(ret, str_eq(hint, s->net.replica_addr) ? "" : hint,
-				      (const char *const *)s->net.replicas.v, s->net.replicas.n);
-		return;
-	}
-	if (f != NULL)
-		copy = *f;
-	srv_error_status(err, &copy, ret);
 }

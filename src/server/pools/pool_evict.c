@@ -6,22 +6,22 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "server/pool_private.h"
+#include "server/pools/pool_private.h"
 
 #define COLLECT_MS 250
 
 /* Requests for one pool. */
 struct srv_eviction {
-	struct srv_server  *s;
+	struct srv_pools   *s;
 	Mgmt__PoolEvictReq *req; /* of the first, with the handles of all */
 	VEC(struct rpc_call *) calls;
 	bool running;
 };
 
 static struct srv_eviction *
-find(const struct srv_server *s, const char *id, bool running)
+find(const struct srv_pools *s, const char *id, bool running)
 {
-	vec_foreach (&s->pools.evictions, e) {
+	vec_foreach (&s->evictions, e) {
 		if ((*e)->running == running && str_eq((*e)->req->id, id))
 			return *e;
 	}
@@ -29,17 +29,17 @@ find(const struct srv_server *s, const char *id, bool running)
 }
 
 static void
-wake(struct srv_server *s, uint64_t ms)
+wake(struct srv_pools *s, uint64_t ms)
 {
-	s->pools.evict_soon = true;
-	loop_timer_start(s->pools.evict_timer, ms, 0);
+	s->evict_soon = true;
+	loop_timer_start(s->evict_timer, ms, 0);
 }
 
 /* Out of the list, and gone. */
 static void
 eviction_free(struct srv_eviction *e)
 {
-	struct srv_pools *p = &e->s->pools;
+	struct srv_pools *p = e->s;
 	size_t            i = 0;
 
 	while (i < p->evictions.n && p->evictions.v[i] != e)
@@ -56,7 +56,7 @@ static void
 evicted(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
 {
 	struct srv_eviction *e = arg;
-	struct srv_server   *s = e->s;
+	struct srv_pools    *s = e->s;
 
 	vec_foreach (&e->calls, call) {
 		if (failed != NULL)
@@ -65,7 +65,7 @@ evicted(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
 			rpc_call_reply(*call, resp);
 	}
 	eviction_free(e);
-	if (s->pools.evictions.n > 0) /* some may have waited for this one */
+	if (s->evictions.n > 0) /* some may have waited for this one */
 		wake(s, 0);
 }
 
@@ -80,8 +80,8 @@ start(struct srv_eviction *e)
 				       .arg     = e};
 
 	e->running = true;
-	if (e->s->db == NULL || !e->s->leader.ready)
-		srv_db_status(e->s, -EAGAIN, NULL, &failed);
+	if (srv_db_get(e->s->database) == NULL || !srv_db_is_leading(e->s->database))
+		srv_db_status(e->s->database, -EAGAIN, NULL, &failed);
 	else
 		(void)srv_pool_call(e->s, &o, &failed); /* failed tells */
 	if (failed.code != RPC_OK)
@@ -92,11 +92,11 @@ start(struct srv_eviction *e)
 static void
 collected(struct loop_timer *t, void *arg)
 {
-	struct srv_server *s = arg;
+	struct srv_pools *s = arg;
 
-	s->pools.evict_soon = false;
-	for (size_t i = s->pools.evictions.n; i > 0; i--) { /* start() may remove the one it gets */
-		struct srv_eviction *e = s->pools.evictions.v[i - 1];
+	s->evict_soon = false;
+	for (size_t i = s->evictions.n; i > 0; i--) { /* start() may remove the one it gets */
+		struct srv_eviction *e = s->evictions.v[i - 1];
 
 		if (!e->running && find(s, e->req->id, true) == NULL)
 			start(e);
@@ -119,13 +119,13 @@ merge(Mgmt__PoolEvictReq *to, Mgmt__PoolEvictReq *from)
 }
 
 static int
-collect(struct srv_server *s, struct rpc_call *call, Mgmt__PoolEvictReq *req)
+collect(struct srv_pools *s, struct rpc_call *call, Mgmt__PoolEvictReq *req)
 {
 	struct srv_eviction *e = find(s, req->id, false);
 	int                  r = 0;
 
-	if (s->pools.evict_timer == NULL)
-		r = loop_timer_new(s->loop, collected, s, &s->pools.evict_timer);
+	if (s->evict_timer == NULL)
+		r = loop_timer_new(s->loop, collected, s, &s->evict_timer);
 	if (r < 0)
 		return r;
 	if (e != NULL) {
@@ -146,14 +146,14 @@ collect(struct srv_server *s, struct rpc_call *call, Mgmt__PoolEvictReq *req)
 	e->s = s;
 	r    = vec_push(&e->calls, call);
 	if (r == 0)
-		r = vec_push(&s->pools.evictions, e);
+		r = vec_push(&s->evictions, e);
 	if (r < 0) {
 		vec_fini(&e->calls);
 		free(e);
 		return r;
 	}
 	e->req = req;
-	if (!s->pools.evict_soon)
+	if (!s->evict_soon)
 		wake(s, COLLECT_MS);
 	return 0;
 }

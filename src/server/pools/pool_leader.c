@@ -11,8 +11,8 @@
 
 #include "common/log.h"
 #include "common/ranks.h"
-#include "server/pool_name.h"
-#include "server/pool_private.h"
+#include "server/pools/pool_name.h"
+#include "server/pools/pool_private.h"
 
 #define CLEAN_AGAIN_MS 30000
 
@@ -29,7 +29,7 @@ replicas_stored(int err, const struct fault *f, void *arg)
 }
 
 void
-srv_pool_reported(struct srv_server *s, const struct srv_event *e)
+srv_pool_reported(struct srv_pools *s, const struct srv_event *e)
 {
 	struct sys_pool_change c = {
 	    .by_service = true, .replicas = e->svc_reps, .n_replicas = e->n_svc_reps};
@@ -41,42 +41,30 @@ srv_pool_reported(struct srv_server *s, const struct srv_event *e)
 		log_notice("an event of a pool service says neither pool nor ranks");
 		return;
 	}
-	r = sys_db_pool_update(s->db, &pool, &c, replicas_stored, s);
+	r = sys_db_pool_update(srv_db_get(s->database), &pool, &c, replicas_stored, s);
 	if (r < 0)
 		log_error("the service ranks of pool %s were not stored: %s",
-			  srv_pool_name(s->db, &pool).s, strerror(-r));
+			  srv_pool_name(srv_db_get(s->database), &pool).s, strerror(-r));
 }
 
 /* ---- leftovers ---- */
 
-struct har_instance *
-srv_ready_engine(const struct srv_server *s)
-{
-	for (size_t i = 0; i < har_harness_count(s->harness); i++) {
-		struct har_instance *e = har_harness_get(s->harness, i);
-
-		if (har_instance_state(e) == HAR_STATE_READY)
-			return e;
-	}
-	return NULL;
-}
-
 static void
 cleaned(const struct rpc_status *failed, void *arg)
 {
-	struct srv_server *s = arg;
+	struct srv_pools *s = arg;
 	char               text[1200];
 
-	if (failed == NULL || s->stopping)
+	if (failed == NULL || s->host->stopping)
 		return;
 	log_error("a leftover pool is not cleaned up yet: %s",
 		  rpc_status_format(failed, text, sizeof(text)));
-	if (!loop_timer_active(s->pools.left_timer))
-		loop_timer_start(s->pools.left_timer, CLEAN_AGAIN_MS, 0);
+	if (!loop_timer_active(s->left_timer))
+		loop_timer_start(s->left_timer, CLEAN_AGAIN_MS, 0);
 }
 
 static void
-clean(struct srv_server *s, const struct uuid *pool)
+clean(struct srv_pools *s, const struct uuid *pool)
 {
 	struct rpc_status       failed = RPC_STATUS_INIT;
 	struct srv_destroy_opts o      = {.pool      = *pool,
@@ -86,7 +74,8 @@ clean(struct srv_server *s, const struct uuid *pool)
 					  .cb        = cleaned,
 					  .arg       = s};
 
-	log_notice("pool %s was left unfinished and is removed", srv_pool_name(s->db, pool).s);
+	log_notice("pool %s was left unfinished and is removed",
+		   srv_pool_name(srv_db_get(s->database), pool).s);
 	if (srv_pool_destroy(s, &o, &failed) < 0)
 		cleaned(&failed, s);
 	rpc_status_fini(&failed);
@@ -95,7 +84,7 @@ clean(struct srv_server *s, const struct uuid *pool)
 /* ---- creations without an owner ---- */
 
 struct orphan {
-	struct srv_server *s;
+	struct srv_pools *s;
 	struct uuid        pool;
 };
 
@@ -103,20 +92,22 @@ static void
 service_sought(int err, const struct fault *f, ProtobufCMessage *msg, void *arg)
 {
 	struct orphan             *o    = arg;
-	struct srv_server         *s    = o->s;
+	struct srv_pools          *s    = o->s;
 	const Mgmt__PoolQueryResp *resp = (const Mgmt__PoolQueryResp *)msg;
 	struct sys_pool_change     c    = {.by_service = true};
 
 	srv_pool_unlock(s, &o->pool);
-	if (err == -EAGAIN || s->db == NULL || !s->leader.ready) {
+	if (err == -EAGAIN || srv_db_get(s->database) == NULL || !srv_db_is_leading(s->database)) {
 		log_debug("pool %s is looked for later", o->pool.s);
 	} else if (err == 0 && resp->status == 0 && resp->n_svc_reps > 0) {
-		log_notice("pool %s has been created after all", srv_pool_name(s->db, &o->pool).s);
+		log_notice("pool %s has been created after all",
+			   srv_pool_name(srv_db_get(s->database), &o->pool).s);
 		c.replicas   = resp->svc_reps;
 		c.n_replicas = resp->n_svc_reps;
-		err          = sys_db_pool_update(s->db, &o->pool, &c, replicas_stored, s);
+		err = sys_db_pool_update(srv_db_get(s->database), &o->pool, &c, replicas_stored, s);
 		if (err < 0)
-			log_error("pool %s was not stored: %s", srv_pool_name(s->db, &o->pool).s,
+			log_error("pool %s was not stored: %s",
+				  srv_pool_name(srv_db_get(s->database), &o->pool).s,
 				  strerror(-err));
 	} else {
 		clean(s, &o->pool);
@@ -126,7 +117,7 @@ service_sought(int err, const struct fault *f, ProtobufCMessage *msg, void *arg)
 
 /* Asks all ranks of a pool whether they are its service. */
 static int
-seek_service(struct srv_server *s, const struct sys_pool *p)
+seek_service(struct srv_pools *s, const struct sys_pool *p)
 {
 	Mgmt__PoolQueryReq         req   = MGMT__POOL_QUERY_REQ__INIT;
 	struct rank_set            ranks = RANK_SET_INIT;
@@ -157,9 +148,9 @@ seek_service(struct srv_server *s, const struct sys_pool *p)
 
 /* Whether the engine that was told to create the pool can no longer be at it. */
 static bool
-creation_is_over(const struct srv_server *s, const struct sys_pool *p)
+creation_is_over(const struct srv_pools *s, const struct sys_pool *p)
 {
-	const struct sys_member *m = sys_db_member(s->db, p->creator);
+	const struct sys_member *m = sys_db_member(srv_db_get(s->database), p->creator);
 
 	return p->creator_incarnation == 0 || m == NULL ||
 	       m->incarnation != p->creator_incarnation ||
@@ -168,15 +159,15 @@ creation_is_over(const struct srv_server *s, const struct sys_pool *p)
 }
 
 void
-srv_pools_check(struct srv_server *s, bool all)
+srv_pools_check(struct srv_pools *s, bool all)
 {
 	struct sys_pools pools;
 	bool             waits = false;
 
-	if (!s->leader.ready || s->stopping || s->db == NULL || (!all && !s->pools.orphans) ||
-	    srv_ready_engine(s) == NULL)
+	if (!srv_db_is_leading(s->database) || s->host->stopping ||
+	    srv_db_get(s->database) == NULL || (!all && !s->orphans) || srv_ready_engine(s) == NULL)
 		return;
-	pools = sys_db_pools(s->db);
+	pools = sys_db_pools(srv_db_get(s->database));
 	for (size_t i = 0; i < pools.n; i++) {
 		const struct sys_pool *p = pools.v[i];
 		int                    r = 0;
@@ -193,9 +184,9 @@ srv_pools_check(struct srv_server *s, bool all)
 			log_error("pool %s cannot be looked for: %s",
 				  srv_pool_name_of(p->uuid.s, p->label).s, strerror(-r));
 	}
-	s->pools.orphans = waits;
+	s->orphans = waits;
 	if (waits)
-		loop_timer_start(s->pools.check_timer, SRV_CREATE_TIME_MS, 0);
+		loop_timer_start(s->check_timer, SRV_CREATE_TIME_MS, 0);
 }
 
 static void
@@ -212,20 +203,20 @@ check_left_again(struct loop_timer *t, void *arg)
 }
 
 int
-srv_pools_init(struct srv_server *s)
+srv_pools_init(struct srv_pools *s)
 {
-	int r = loop_timer_new(s->loop, check_again, s, &s->pools.check_timer);
+	int r = loop_timer_new(s->loop, check_again, s, &s->check_timer);
 
-	return r < 0 ? r : loop_timer_new(s->loop, check_left_again, s, &s->pools.left_timer);
+	return r < 0 ? r : loop_timer_new(s->loop, check_left_again, s, &s->left_timer);
 }
 
 void
-srv_pools_fini(struct srv_server *s)
+srv_pools_fini(struct srv_pools *s)
 {
-	vec_fini(&s->pools.locks);
-	vec_fini(&s->pools.creates);
-	vec_fini(&s->pools.evictions);
-	s->pools.evict_timer = loop_timer_free(s->pools.evict_timer);
-	s->pools.check_timer = loop_timer_free(s->pools.check_timer);
-	s->pools.left_timer  = loop_timer_free(s->pools.left_timer);
+	vec_fini(&s->locks);
+	vec_fini(&s->creates);
+	vec_fini(&s->evictions);
+	s->evict_timer = loop_timer_free(s->evict_timer);
+	s->check_timer = loop_timer_free(s->check_timer);
+	s->left_timer  = loop_timer_free(s->left_timer);
 }

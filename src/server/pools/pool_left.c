@@ -9,7 +9,7 @@
 
 #include "common/log.h"
 #include "common/ranks.h"
-#include "server/pool_private.h"
+#include "server/pools/pool_private.h"
 
 #define AGAIN_MS 5000
 #define LEFT_MAX 4096 /* pools; beyond, an administrator has to look */
@@ -29,10 +29,10 @@ find_absent(const struct sys_db *db, const uint32_t *ranks, size_t n, struct ran
 }
 
 int
-srv_pool_absent(const struct srv_server *s, const uint32_t *ranks, size_t n, char **ret)
+srv_pool_absent(const struct srv_pools *s, const uint32_t *ranks, size_t n, char **ret)
 {
 	struct rank_set absent = RANK_SET_INIT;
-	int             r      = find_absent(s->db, ranks, n, &absent);
+	int             r      = find_absent(srv_db_get(s->database), ranks, n, &absent);
 
 	*ret = r == 0 ? rank_set_text(&absent) : NULL;
 	rank_set_fini(&absent);
@@ -46,27 +46,28 @@ count(const char *key, const char *value, void *arg)
 }
 
 static int
-set_left(struct srv_server *s, const struct uuid *pool, const char *ranks, sys_done_cb cb,
+set_left(struct srv_pools *s, const struct uuid *pool, const char *ranks, sys_done_cb cb,
 	 void *arg)
 {
 	_cleanup_(freep) char *key = str_format(SYS_ATTR_POOL_LEFT "%s", pool->s);
 
 	if (key == NULL)
 		return -ENOMEM;
-	return sys_db_set_attrs(s->db, &(struct sys_attr){.key = key, .value = ranks}, 1, cb, arg);
+	return sys_db_set_attrs(srv_db_get(s->database),
+				&(struct sys_attr){.key = key, .value = ranks}, 1, cb, arg);
 }
 
 static const char *
-get_left(const struct srv_server *s, const struct uuid *pool)
+get_left(const struct srv_pools *s, const struct uuid *pool)
 {
 	_cleanup_(freep) char *key = str_format(SYS_ATTR_POOL_LEFT "%s", pool->s);
 
-	return key != NULL ? sys_db_attr(s->db, key) : NULL;
+	return key != NULL ? sys_db_attr(srv_db_get(s->database), key) : NULL;
 }
 
 /* Adds to those that are written down already. */
 static int
-add_left(struct srv_server *s, const struct uuid *pool, const char *ranks, sys_done_cb cb,
+add_left(struct srv_pools *s, const struct uuid *pool, const char *ranks, sys_done_cb cb,
 	 void *arg)
 {
 	const char            *before = get_left(s, pool);
@@ -86,7 +87,7 @@ add_left(struct srv_server *s, const struct uuid *pool, const char *ranks, sys_d
 }
 
 int
-srv_pool_note_left(struct srv_server *s, const struct uuid *pool, const char *ranks, sys_done_cb cb,
+srv_pool_note_left(struct srv_pools *s, const struct uuid *pool, const char *ranks, sys_done_cb cb,
 		   void *arg)
 {
 	size_t n = 0;
@@ -94,7 +95,7 @@ srv_pool_note_left(struct srv_server *s, const struct uuid *pool, const char *ra
 
 	if (str_empty(ranks))
 		return 0;
-	sys_db_attrs(s->db, SYS_ATTR_POOL_LEFT, count, &n);
+	sys_db_attrs(srv_db_get(s->database), SYS_ATTR_POOL_LEFT, count, &n);
 	if (n >= LEFT_MAX) {
 		log_error(
 		    "pool %s: ranks %s were away when it was destroyed and may keep parts of it: "
@@ -109,7 +110,7 @@ srv_pool_note_left(struct srv_server *s, const struct uuid *pool, const char *ra
 /* ---- telling them ---- */
 
 struct srv_left {
-	struct srv_server *s;
+	struct srv_pools *s;
 	struct uuid        pool;
 	struct rank_set    told;
 	struct rank_set    others; /* still away */
@@ -126,15 +127,15 @@ left_free(struct srv_left *l)
 static void
 finish(struct srv_left *l, int err)
 {
-	struct srv_server *s = l->s;
+	struct srv_pools *s = l->s;
 
 	srv_pool_unlock(s, &l->pool);
-	s->pools.left = NULL;
+	s->left = NULL;
 	left_free(l);
 	if (err == 0)
 		srv_pool_check_left(s);
-	else if (!s->stopping)
-		loop_timer_start(s->pools.left_timer, AGAIN_MS, 0);
+	else if (!s->host->stopping)
+		loop_timer_start(s->left_timer, AGAIN_MS, 0);
 }
 
 static void
@@ -150,7 +151,8 @@ told(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 	_cleanup_(freep) char *ranks = rank_set_text(&l->told), *rest = rank_set_text(&l->others);
 	int                    r = -EIO;
 
-	if (err == 0 && srv_pool_status(resp) == 0 && l->s->db != NULL && rest != NULL)
+	if (err == 0 && srv_pool_status(resp) == 0 && srv_db_get(l->s->database) != NULL &&
+	    rest != NULL)
 		r = set_left(l->s, &l->pool, rest, noted, l);
 	if (r == 0) {
 		log_debug("pool %s: ranks %s hold no parts of it any more", l->pool.s,
@@ -164,9 +166,9 @@ told(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 
 /* Splits the ranks of an entry; those that are no members any more are forgotten. */
 static int
-sort_ranks(const struct srv_server *s, const char *ranks, struct srv_left *l)
+sort_ranks(const struct srv_pools *s, const char *ranks, struct srv_left *l)
 {
-	struct sys_members       ms    = sys_db_members(s->db);
+	struct sys_members       ms    = sys_db_members(srv_db_get(s->database));
 	struct sys_group_member *group = calloc(ms.n + 1, sizeof(*group));
 	size_t                   n     = group != NULL ? sys_group_map(&ms, group) : 0;
 	struct rank_set          all   = RANK_SET_INIT;
@@ -188,7 +190,7 @@ sort_ranks(const struct srv_server *s, const char *ranks, struct srv_left *l)
 }
 
 bool
-srv_pool_is_left(const struct srv_server *s, const struct uuid *pool)
+srv_pool_is_left(const struct srv_pools *s, const struct uuid *pool)
 {
 	const char     *ranks = get_left(s, pool);
 	struct srv_left l     = {0};
@@ -244,27 +246,28 @@ tell(struct srv_left *l)
 }
 
 void
-srv_pool_check_left(struct srv_server *s)
+srv_pool_check_left(struct srv_pools *s)
 {
 	struct srv_left *l;
 
 	/* Engines have to know the ranks first: the end of a group update asks again. */
-	if (!s->leader.ready || s->stopping || s->db == NULL || s->pools.left != NULL ||
-	    s->leader.update_running || s->leader.update_wanted || srv_ready_engine(s) == NULL)
+	if (!srv_db_is_leading(s->database) || s->host->stopping ||
+	    srv_db_get(s->database) == NULL || s->left != NULL ||
+	    srv_group_update_pending(s->group) || srv_ready_engine(s) == NULL)
 		return;
 	l = calloc(1, sizeof(*l));
 	if (l == NULL)
 		return;
 	l->s = s;
-	sys_db_attrs(s->db, SYS_ATTR_POOL_LEFT, pick, l);
+	sys_db_attrs(srv_db_get(s->database), SYS_ATTR_POOL_LEFT, pick, l);
 	if (rank_set_empty(&l->told)) {
 		left_free(l);
 		return;
 	}
-	s->pools.left = l;
+	s->left = l;
 	if (tell(l) < 0) {
-		s->pools.left = NULL;
+		s->left = NULL;
 		left_free(l);
-		loop_timer_start(s->pools.left_timer, AGAIN_MS, 0);
+		loop_timer_start(s->left_timer, AGAIN_MS, 0);
 	}
 }

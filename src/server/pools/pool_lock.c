@@ -1,26 +1,26 @@
 /*
  * Locks of pools: one operation a pool at a time. In memory, on the leader.
  */
-#include "server/pool_private.h"
+#include "server/pools/pool_private.h"
 
 static struct srv_pool_lock *
-find(const struct srv_server *s, const struct uuid *pool)
+find(const struct srv_pools *s, const struct uuid *pool)
 {
-	for (size_t i = 0; i < s->pools.locks.n; i++) {
-		if (str_eq(s->pools.locks.v[i].pool.s, pool->s))
-			return &s->pools.locks.v[i];
+	for (size_t i = 0; i < s->locks.n; i++) {
+		if (str_eq(s->locks.v[i].pool.s, pool->s))
+			return &s->locks.v[i];
 	}
 	return NULL;
 }
 
 bool
-srv_pool_is_locked(const struct srv_server *s, const struct uuid *pool)
+srv_pool_is_locked(const struct srv_pools *s, const struct uuid *pool)
 {
 	return find(s, pool) != NULL;
 }
 
 int
-srv_pool_lock(struct srv_server *s, const struct uuid *pool, struct fault *f)
+srv_pool_lock(struct srv_pools *s, const struct uuid *pool, struct fault *f)
 {
 	const struct srv_pool_lock *held = find(s, pool);
 	struct srv_pool_lock        lock = {.pool = *pool, .taken_ms = loop_wall_ms(s->loop)};
@@ -31,14 +31,14 @@ srv_pool_lock(struct srv_server *s, const struct uuid *pool, struct fault *f)
 				 "pool %s is locked (id: %s, time: %s)", pool->s, held->id.s,
 				 srv_event_timestamp(held->taken_ms, time, sizeof(time)));
 	uuid_new(&lock.id);
-	return vec_push(&s->pools.locks, lock);
+	return vec_push(&s->locks, lock);
 }
 
 void
-srv_pool_unlock(struct srv_server *s, const struct uuid *pool)
+srv_pool_unlock(struct srv_pools *s, const struct uuid *pool)
 {
 	const struct srv_pool_lock *held = find(s, pool);
 
 	if (held != NULL)
-		vec_remove(&s->pools.locks, (size_t)(held - s->pools.locks.v));
+		vec_remove(&s->locks, (size_t)(held - s->locks.v));
 }

@@ -7,7 +7,7 @@
 
 #include "common/log.h"
 #include "embedded/pool_ext.h"
-#include "server/pool_private.h"
+#include "server/pools/pool_private.h"
 
 #define PROP_LABEL 1
 
@@ -39,7 +39,7 @@ srv_pool_prop_make(const struct pool_prop *prop, const char *value, Mgmt__PoolPr
 /* ---- PoolSetProp ---- */
 
 struct set_prop {
-	struct srv_server    *s;
+	struct srv_pools     *s;
 	struct rpc_call      *call;
 	Mgmt__PoolSetPropReq *req;
 	struct uuid           pool;
@@ -67,7 +67,7 @@ finish_error(struct set_prop *x, int err, const struct fault *f)
 {
 	struct rpc_status failed = RPC_STATUS_INIT;
 
-	srv_db_status(x->s, err, f, &failed);
+	srv_db_status(x->s->database, err, f, &failed);
 	finish(x, &failed);
 	rpc_status_fini(&failed);
 }
@@ -132,7 +132,7 @@ label_stored(int err, const struct fault *f, void *arg)
 {
 	struct set_prop *x = arg;
 
-	if (err < 0 || x->s->db == NULL) {
+	if (err < 0 || srv_db_get(x->s->database) == NULL) {
 		finish_error(x, err < 0 ? err : -ECANCELED, f);
 		return;
 	}
@@ -155,8 +155,10 @@ label_set(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
 	} else if (failed != NULL) {
 		finish(x, failed);
 	} else {
-		r = x->s->db == NULL ? -ECANCELED
-				     : sys_db_pool_update(x->s->db, &x->pool, &c, label_stored, x);
+		r = srv_db_get(x->s->database) == NULL
+			? -ECANCELED
+			: sys_db_pool_update(srv_db_get(x->s->database), &x->pool, &c, label_stored,
+					     x);
 		if (r < 0)
 			finish_error(x, r, NULL);
 	}
@@ -168,7 +170,7 @@ set_label(struct set_prop *x, Mgmt__PoolProperty *prop, struct rpc_status *ret)
 	Mgmt__PoolSetPropReq req = MGMT__POOL_SET_PROP_REQ__INIT;
 	const char          *label =
             prop->value_case == MGMT__POOL_PROPERTY__VALUE_STRVAL ? prop->strval : "";
-	const struct sys_pool *other = sys_db_pool_by_label(x->s->db, label);
+	const struct sys_pool *other = sys_db_pool_by_label(srv_db_get(x->s->database), label);
 	struct srv_pool_opts   o     = {.method  = "PoolSetProp",
 					.req     = &req.base,
 					.locked  = true,
@@ -216,7 +218,7 @@ begin(struct set_prop *x, struct rpc_status *ret)
 
 	if (r < 0)
 		return r;
-	if (x->req->n_properties > 0 && sys_db_pool(x->s->db, &x->pool) == NULL) {
+	if (x->req->n_properties > 0 && sys_db_pool(srv_db_get(x->s->database), &x->pool) == NULL) {
 		rpc_status_pool_not_found(ret, x->pool.s, NULL, NULL);
 		return -ENOENT;
 	}

@@ -6,7 +6,7 @@
 
 #include "common/ranks.h"
 #include "embedded/pool_ext.h"
-#include "server/pool_private.h"
+#include "server/pools/pool_private.h"
 
 #define QUERY_ENABLED  0x4
 #define QUERY_DISABLED 0x8
@@ -115,7 +115,7 @@ queried(const struct srv_walk_step *step, const struct rpc_status *failed,
 }
 
 static int
-add_queries(struct srv_server *s, struct srv_walk *w, bool enabled)
+add_queries(struct srv_pools *s, struct srv_walk *w, bool enabled)
 {
 	Mgmt__PoolQueryReq req = MGMT__POOL_QUERY_REQ__INIT;
 	const char       **names;
@@ -135,7 +135,7 @@ add_queries(struct srv_server *s, struct srv_walk *w, bool enabled)
 }
 
 static int
-find_ranks(struct srv_server *s, const uint32_t *ranks, size_t n, bool enabled, bool for_drain,
+find_ranks(struct srv_pools *s, const uint32_t *ranks, size_t n, bool enabled, bool for_drain,
 	   uint64_t time_ms, srv_ranks_cb cb, void *arg)
 {
 	struct search       *x = calloc(1, sizeof(*x));
@@ -166,14 +166,14 @@ find_ranks(struct srv_server *s, const uint32_t *ranks, size_t n, bool enabled, 
 }
 
 int
-srv_pool_find_ranks(struct srv_server *s, const uint32_t *ranks, size_t n, bool enabled,
+srv_pool_find_ranks(struct srv_pools *s, const uint32_t *ranks, size_t n, bool enabled,
 		    uint64_t time_ms, srv_ranks_cb cb, void *arg)
 {
 	return find_ranks(s, ranks, n, enabled, false, time_ms, cb, arg);
 }
 
 int
-srv_pool_find_drain_ranks(struct srv_server *s, const uint32_t *ranks, size_t n, bool reint,
+srv_pool_find_drain_ranks(struct srv_pools *s, const uint32_t *ranks, size_t n, bool reint,
 			  uint64_t time_ms, srv_ranks_cb cb, void *arg)
 {
 	return find_ranks(s, ranks, n, !reint, true, time_ms, cb, arg);

@@ -2,7 +2,7 @@
  * How much a new pool takes of each rank (ms-pools.md §4). Pure.
  */
 #include "common/size.h"
-#include "server/pool_private.h"
+#include "server/pools/pool_private.h"
 
 /* What a target needs to work. */
 #define SCM_MIN_BYTES  (16 * MIB)

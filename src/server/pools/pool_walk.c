@@ -5,10 +5,10 @@
 
 #include "common/der.h"
 #include "control/ms.h"
-#include "server/pool_private.h"
+#include "server/pools/pool_private.h"
 
 struct srv_walk {
-	struct srv_server   *s;
+	struct srv_pools    *s;
 	struct srv_walk_opts o;
 	uint64_t             deadline_ms; /* loop time */
 	VEC(struct srv_walk_step) steps;
@@ -18,7 +18,7 @@ struct srv_walk {
 static void next_step(void *arg);
 
 struct srv_walk *
-srv_walk_new(struct srv_server *s, const struct srv_walk_opts *o)
+srv_walk_new(struct srv_pools *s, const struct srv_walk_opts *o)
 {
 	struct srv_walk *w = calloc(1, sizeof(*w));
 
@@ -128,7 +128,7 @@ next_step(void *arg)
 		return;
 	}
 	step = &w->steps.v[w->at];
-	if (w->s->stopping || w->s->db == NULL) {
+	if (w->s->host->stopping || srv_db_get(w->s->database) == NULL) {
 		r = fault_plain(&f, -ECANCELED, "the server is shutting down");
 	} else if (left == 0) {
 		r = fault_plain(&f, -ETIMEDOUT, "no time was left for pool %s", step->pool);
@@ -176,9 +176,9 @@ compare_names(const void *a, const void *b)
 }
 
 int
-srv_pool_names(const struct srv_server *s, const char ***ret, size_t *ret_n)
+srv_pool_names(const struct srv_pools *s, const char ***ret, size_t *ret_n)
 {
-	struct sys_pools all   = sys_db_pools(s->db);
+	struct sys_pools all   = sys_db_pools(srv_db_get(s->database));
 	const char     **names = calloc(all.n + 1, sizeof(*names));
 	size_t           n     = 0;
 

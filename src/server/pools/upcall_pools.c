@@ -9,16 +9,17 @@
 #include "common/names.h"
 #include "control/ms.h"
 #include "mgmt/system.pb-c.h"
-#include "server/pool_private.h"
+#include "server/pools/pool_private.h"
 #include "shared/check_engine.pb-c.h"
 #include "srv/srv.pb-c.h"
 
 #define PROPS_TIME_MS (60 * 1000ULL)
 
 static struct sys_pools
-all_pools(const struct srv_server *s)
+all_pools(const struct srv_pools *s)
 {
-	return s->db != NULL ? sys_db_pools(s->db) : (struct sys_pools){0};
+	return srv_db_get(s->database) != NULL ? sys_db_pools(srv_db_get(s->database))
+					       : (struct sys_pools){0};
 }
 
 /* ---- where a pool's service is ---- */
@@ -78,7 +79,7 @@ srv_upcall_find_label(struct drpc_call *call, void *arg)
 void
 srv_upcall_list_pools(struct drpc_call *call, void *arg)
 {
-	const struct srv_server *s    = arg;
+	const struct srv_pools *s    = arg;
 	struct sys_pools         all  = all_pools(s);
 	Srv__ListPoolsResp       resp = SRV__LIST_POOLS_RESP__INIT;
 	Srv__ListPoolsReq *req = (void *)drpc_call_unpack(call, &srv__list_pools_req__descriptor);
@@ -100,7 +101,7 @@ srv_upcall_list_pools(struct drpc_call *call, void *arg)
 		resp.n_pools++;
 	}
 	resp.pools = list;
-	if (list == NULL || s->db == NULL)
+	if (list == NULL || srv_db_get(s->database) == NULL)
 		drpc_call_fail(call, DRPC__STATUS__FAILURE);
 	else
 		drpc_call_reply(call, &resp.base);
@@ -111,12 +112,12 @@ srv_upcall_list_pools(struct drpc_call *call, void *arg)
 void
 srv_upcall_check_list(struct drpc_call *call, void *arg)
 {
-	const struct srv_server             *s    = arg;
+	const struct srv_pools              *s    = arg;
 	struct sys_pools                     all  = all_pools(s);
 	Shared__CheckListPoolResp            resp = SHARED__CHECK_LIST_POOL_RESP__INIT;
 	Shared__CheckListPoolResp__OnePool **list = srv_make_rows(all.n, sizeof(**list));
 
-	if (list == NULL || s->db == NULL)
+	if (list == NULL || srv_db_get(s->database) == NULL)
 		resp.status = -DER_MISC;
 	for (size_t i = 0; resp.status == 0 && i < all.n; i++) {
 		shared__check_list_pool_resp__one_pool__init(list[i]);
@@ -134,7 +135,7 @@ srv_upcall_check_list(struct drpc_call *call, void *arg)
 /* ---- the checker changes the table ---- */
 
 struct registration {
-	struct srv_server *s;
+	struct srv_pools *s;
 	struct drpc_call  *call;
 	struct uuid        pool;
 	bool               removes;
@@ -171,7 +172,7 @@ changed(int err, const struct fault *f, void *arg)
 static int32_t
 register_pool(struct registration *x, const Shared__CheckRegPoolReq *req)
 {
-	const struct sys_pool *other = sys_db_pool_by_label(x->s->db, req->label);
+	const struct sys_pool *other = sys_db_pool_by_label(srv_db_get(x->s->database), req->label);
 	struct sys_pool_change c     = {
 		.label = req->label, .replicas = req->svcreps, .n_replicas = req->n_svcreps};
 	struct sys_pool p = {.uuid       = x->pool,
@@ -183,9 +184,9 @@ register_pool(struct registration *x, const Shared__CheckRegPoolReq *req)
 
 	if (other != NULL && !str_eq(other->uuid.s, x->pool.s))
 		return -DER_EXIST;
-	r = sys_db_pool(x->s->db, &x->pool) != NULL
-		? sys_db_pool_update(x->s->db, &x->pool, &c, changed, x)
-		: sys_db_pool_add(x->s->db, &p, changed, x);
+	r = sys_db_pool(srv_db_get(x->s->database), &x->pool) != NULL
+		? sys_db_pool_update(srv_db_get(x->s->database), &x->pool, &c, changed, x)
+		: sys_db_pool_add(srv_db_get(x->s->database), &p, changed, x);
 	return r < 0 ? -DER_MISC : 0;
 }
 
@@ -195,7 +196,8 @@ begin(struct registration *x, const char *uuid)
 {
 	if (uuid_from_text(uuid, &x->pool) < 0)
 		return -DER_INVAL;
-	if (x->s->db == NULL || !x->s->leader.ready || srv_pool_lock(x->s, &x->pool, NULL) < 0)
+	if (srv_db_get(x->s->database) == NULL || !srv_db_is_leading(x->s->database) ||
+	    srv_pool_lock(x->s, &x->pool, NULL) < 0)
 		return -DER_MISC;
 	x->locked = true;
 	return 0;
@@ -241,9 +243,10 @@ srv_upcall_check_deregister(struct drpc_call *call, void *arg)
 	} else {
 		*x     = (struct registration){.s = arg, .call = call, .removes = true};
 		status = begin(x, req->uuid);
-		if (status == 0 && sys_db_pool(x->s->db, &x->pool) == NULL)
+		if (status == 0 && sys_db_pool(srv_db_get(x->s->database), &x->pool) == NULL)
 			status = -DER_NONEXIST;
-		if (status == 0 && sys_db_pool_remove(x->s->db, &x->pool, changed, x) < 0)
+		if (status == 0 &&
+		    sys_db_pool_remove(srv_db_get(x->s->database), &x->pool, changed, x) < 0)
 			status = -DER_MISC;
 		if (status != 0)
 			answer(x, status);
@@ -271,7 +274,7 @@ props_known(const struct rpc_status *status, const ProtobufCMessage *resp, void 
 void
 srv_upcall_get_props(struct drpc_call *call, void *arg)
 {
-	struct srv_server      *s = arg;
+	struct srv_pools       *s = arg;
 	Mgmt__SystemGetPropReq *req =
 	    (void *)drpc_call_unpack(call, &mgmt__system_get_prop_req__descriptor);
 	struct ctl_ms_opts o = {

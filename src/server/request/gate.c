@@ -2,7 +2,7 @@
  * The gates as a chain of small checks. Access by method is one table; a method of the management
  * service that is not in it is a leader's, which is the strictest.
  */
-#include "server/gate.h"
+#include "server/request/gate.h"
 
 #include <errno.h>
 #include <string.h>

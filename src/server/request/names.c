@@ -1,7 +1,7 @@
 /*
  * Names that were looked up, sorted, and the jobs that look up more.
  */
-#include "server/names.h"
+#include "server/request/names.h"
 
 #include <arpa/inet.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /*
  * Walks a request by its descriptor, so that a new method or field is limited without new code.
  */
-#include "server/request_limits.h"
+#include "server/request/request_limits.h"
 
 #include <string.h>
 

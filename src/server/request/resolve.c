@@ -9,7 +9,7 @@
 #include "common/hostlist.h"
 #include "common/ranks.h"
 #include "common/str.h"
-#include "server/server_private.h"
+#include "server/request/resolve.h"
 
 static int
 select_ranks(const struct sys_members *ms, const char *text, struct srv_selection *sel,

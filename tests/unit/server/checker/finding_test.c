@@ -1,4 +1,4 @@
-#include "server/finding.h"
+#include "server/checker/finding.h"
 
 #include <stdarg.h>
 #include <stddef.h>

@@ -10,7 +10,7 @@
 #include "common/str.h"
 #include "config/config.h"
 #include "pbin/pbin.h"
-#include "server/hw_scan.h"
+#include "server/ctl/hw_scan.h"
 #include "storage/ops.h"
 
 #define ENGINE(n)                                                                                  \

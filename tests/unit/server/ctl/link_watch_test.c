@@ -1,5 +1,5 @@
 /* What is told of the PCIe links of drives, scan after scan. */
-#include "server/link_watch.h"
+#include "server/ctl/link_watch.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

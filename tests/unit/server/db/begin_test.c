@@ -1,5 +1,5 @@
 /* Whether a replica begins a database: the table of what the others may say. */
-#include "server/begin.h"
+#include "server/db/begin.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

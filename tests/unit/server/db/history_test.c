@@ -1,5 +1,5 @@
 /* Which copy of the system database counts: tables of what three replicas may report. */
-#include "server/history.h"
+#include "server/db/history.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

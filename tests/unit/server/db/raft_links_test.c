@@ -7,7 +7,7 @@
 
 #include <arpa/inet.h>
 
-#include "server/server_private.h"
+#include "server/db/db_private.h"
 
 static void
 who_may_open_a_link(void **state)

@@ -7,7 +7,8 @@
 
 #include <cmocka.h>
 
-#include "server/server_private.h"
+#include "server/engines/engines_private.h"
+#include "storage/storage.h"
 
 static void
 test_decisions(void **state)
@@ -56,14 +57,16 @@ test_an_early_end_waits_for_the_other_engines(void **state)
 	struct cfg_problems   problems = CFG_PROBLEMS_INIT;
 	struct stor_host_opts stor     = {.hostname = "host1"};
 	struct har_opts       har      = {.fault_domain = "/host1"};
-	struct srv_server     s        = {0};
+	struct srv_engines    s        = {0};
+	struct cfg_server    *cfg;
+	struct stor_host     *storage;
 	struct har_instance  *first;
 
-	assert_int_equal(cfg_server_load_text("test", text, strlen(text), &s.cfg, &problems), 0);
+	assert_int_equal(cfg_server_load_text("test", text, strlen(text), &cfg, &problems), 0);
 	assert_int_equal(loop_new(&s.loop), 0);
-	stor.cfg = har.cfg = s.cfg;
-	assert_int_equal(stor_host_new(&stor, &s.storage, NULL), 0);
-	har.storage = s.storage;
+	stor.cfg = har.cfg = s.cfg = cfg;
+	assert_int_equal(stor_host_new(&stor, &storage, NULL), 0);
+	har.storage = storage;
 	assert_int_equal(har_harness_new(s.loop, &har, &s.harness, NULL), 0);
 	assert_int_equal(srv_restart_init(&s), 0);
 	first = har_harness_get(s.harness, 0);
@@ -78,9 +81,9 @@ test_an_early_end_waits_for_the_other_engines(void **state)
 	loop_run(s.loop);
 	srv_restart_fini(&s);
 	s.harness = har_harness_free(s.harness);
-	s.storage = stor_host_free(s.storage);
+	storage   = stor_host_free(storage);
 	s.loop    = loop_free(s.loop);
-	s.cfg     = cfg_server_free(s.cfg);
+	cfg       = cfg_server_free(cfg);
 	cfg_problems_fini(&problems);
 }
 

@@ -1,5 +1,5 @@
 /* RAS events: the printed form and the way over the wire. */
-#include "server/event.h"
+#include "server/events/event.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -12,7 +12,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "server/syslog.h"
+#include "server/events/syslog.h"
 
 static void
 priorities(void **state)

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "common/open_files.h"
-#include "server/exporter.h"
+#include "server/exporter/exporter.h"
 #include "telemetry/telemetry.h"
 
 #define LIMIT_MS 10000

@@ -8,7 +8,8 @@
 #include <cmocka.h>
 
 #include "common/str.h"
-#include "server/server_private.h"
+#include "server/host/host.h"
+#include "server/host/preflight.h"
 
 static struct hw_netif interfaces[] = {
     {.name = "eth0", .net_class = HW_NET_CLASS_ETHERNET, .up = true, .n_addrs = 2},

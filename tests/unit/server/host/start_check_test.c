@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "common/fs.h"
-#include "server/server_private.h"
+#include "server/host/preflight.h"
 
 static char dir[] = "/tmp/start_check_test.XXXXXX";
 

@@ -7,7 +7,7 @@
 
 #include <string.h>
 
-#include "server/pool_private.h"
+#include "server/pools/pool_private.h"
 
 struct row {
 	const char         *what;

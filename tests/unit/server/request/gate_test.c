@@ -1,5 +1,5 @@
 /* The gates: one row a situation, what the caller is told. */
-#include "server/gate.h"
+#include "server/request/gate.h"
 
 #include <errno.h>
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* Names of requests: asked for once, known for a while. */
-#include "server/names.h"
+#include "server/request/names.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -7,7 +7,7 @@
 #include <cmocka.h>
 
 #include "common/fs.h"
-#include "server/server_private.h"
+#include "server/request/resolve.h"
 
 #define WAIT_MS 20000
 #define ADDRESS "127.0.0.1:10001"

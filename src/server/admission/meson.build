@@ -1,0 +1,4 @@
+room_sources = files(
+  'admission.c',
+  'hold.c',
+)

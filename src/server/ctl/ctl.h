@@ -1,0 +1,38 @@
+/* The control service: requests about the storage, network and engines of this host. */
+#pragma once
+
+#include "common/fault.h"
+
+struct har_harness;
+struct rpc_server;
+struct srv_ctl;
+struct srv_db;
+struct srv_engines;
+struct srv_events;
+struct srv_host;
+struct stor_host;
+
+typedef void (*srv_fatal_cb)(int err, const struct fault *f, void *arg);
+
+/* All borrowed. */
+struct srv_ctl_deps {
+	const struct srv_host *host;
+	struct stor_host      *storage;
+	struct srv_events     *events;
+	struct srv_engines    *engines;
+	struct har_harness    *harness;
+	struct srv_db         *database;
+	bool                   auto_format;
+	srv_fatal_cb           on_fatal; /* --auto-format failed: the server must exit */
+	void                  *arg;
+};
+
+int srv_ctl_new(const struct srv_ctl_deps *deps, struct srv_ctl **ret);
+int srv_ctl_register(struct srv_ctl *s, struct rpc_server *rpc);
+/* Call it before the loop is freed, and srv_ctl_free() after. Both accept NULL. */
+void            srv_ctl_detach(struct srv_ctl *s);
+struct srv_ctl *srv_ctl_free(struct srv_ctl *s);
+
+/* Prepares drives, then starts the engines, or formats first with --auto-format. */
+void srv_start_engines(struct srv_ctl *s);
+bool srv_ctl_is_formatting(const struct srv_ctl *s);

@@ -1,0 +1,49 @@
+/* State of the ctl module. */
+#pragma once
+
+#include "harness/harness.h"
+#include "server/ctl/ctl.h"
+#include "server/ctl/link_watch.h"
+#include "server/host/host.h"
+#include "server/request/call.h"
+#include "storage/storage.h"
+
+struct srv_ctl {
+	/* Borrowed. */
+	struct loop             *loop;
+	const struct cfg_server *cfg;
+	const struct srv_host   *host;
+	struct stor_host        *storage;
+	struct srv_events       *events;
+	struct srv_engines      *engines;
+	struct har_harness      *harness;
+	struct srv_db           *database;
+	bool                     auto_format;
+	srv_fatal_cb             on_fatal;
+	void                    *arg;
+
+	struct srv_format *format; /* the running one, or NULL */
+	struct srv_links   links;  /* of the drives, as last seen */
+};
+
+/* Formats what needs it, without a caller (--auto-format); then starts the engines. */
+void srv_auto_format(struct srv_ctl *s);
+
+/* ---- handlers ---- */
+void srv_collect_log(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_firmware_query(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_firmware_update(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_network_scan(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_prep_shutdown_ranks(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_reset_format_ranks(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_set_engine_log_masks(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_smd_manage(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_smd_query(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_start_ranks(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_stop_ranks(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_storage_format(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_nvme_add_device(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_nvme_rebind(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_storage_scan(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_host_status(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_storage_format_plan(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

@@ -1,0 +1,5 @@
+room_sources = files(
+  'live.c',
+  'modules.c',
+  'server.c',
+)

@@ -1,0 +1,219 @@
+/*
+ * A module is created after those that it uses. Modules subscribe when they are created, so this
+ * order is also the order of their callbacks.
+ */
+#include "server/daemon/modules.h"
+
+static int
+new_engines(struct srv_modules *m, const struct srv_modules_opts *o, struct fault *f)
+{
+	struct srv_engines_deps deps = {
+	    .host       = o->host,
+	    .storage    = o->storage,
+	    .client     = o->client,
+	    .tls        = o->tls,
+	    .events     = m->events,
+	    .executable = o->server->executable,
+	};
+
+	return srv_engines_new(&deps, &m->engines, f);
+}
+
+static int
+new_database(struct srv_modules *m, const struct srv_modules_opts *o)
+{
+	struct srv_db_deps deps = {
+	    .host    = o->host,
+	    .storage = o->storage,
+	    .client  = o->client,
+	    .tls     = o->tls,
+	    .io      = o->io,
+	    .names   = m->names,
+	    .events  = m->events,
+	    .engines = m->engines,
+	    .harness = srv_engines_harness(m->engines),
+	};
+
+	return srv_db_new(&deps, &m->database);
+}
+
+static int
+new_group(struct srv_modules *m, const struct srv_modules_opts *o)
+{
+	struct srv_group_deps deps = {
+	    .host     = o->host,
+	    .engines  = m->engines,
+	    .harness  = srv_engines_harness(m->engines),
+	    .database = m->database,
+	};
+
+	return srv_group_new(&deps, &m->group);
+}
+
+static int
+new_admission(struct srv_modules *m, const struct srv_modules_opts *o)
+{
+	struct srv_admission_deps deps = {
+	    .host     = o->host,
+	    .names    = m->names,
+	    .database = m->database,
+	};
+
+	return srv_admission_new(&deps, &m->admission);
+}
+
+static int
+new_pools(struct srv_modules *m, const struct srv_modules_opts *o)
+{
+	struct srv_pools_deps deps = {
+	    .host     = o->host,
+	    .client   = o->client,
+	    .names    = m->names,
+	    .engines  = m->engines,
+	    .harness  = srv_engines_harness(m->engines),
+	    .database = m->database,
+	    .group    = m->group,
+	};
+
+	return srv_pools_new(&deps, &m->pools);
+}
+
+static int
+new_ctl(struct srv_modules *m, const struct srv_modules_opts *o)
+{
+	struct srv_ctl_deps deps = {
+	    .host        = o->host,
+	    .storage     = o->storage,
+	    .events      = m->events,
+	    .engines     = m->engines,
+	    .harness     = srv_engines_harness(m->engines),
+	    .database    = m->database,
+	    .auto_format = o->server->auto_format,
+	    .on_fatal    = o->on_fatal,
+	    .arg         = o->arg,
+	};
+
+	return srv_ctl_new(&deps, &m->ctl);
+}
+
+static int
+new_mgmt(struct srv_modules *m, const struct srv_modules_opts *o)
+{
+	struct srv_mgmt_deps deps = {
+	    .host      = o->host,
+	    .storage   = o->storage,
+	    .client    = o->client,
+	    .names     = m->names,
+	    .events    = m->events,
+	    .harness   = srv_engines_harness(m->engines),
+	    .database  = m->database,
+	    .group     = m->group,
+	    .pools     = m->pools,
+	    .ctl       = m->ctl,
+	    .on_erased = o->on_erased,
+	    .arg       = o->arg,
+	};
+
+	return srv_mgmt_new(&deps, &m->mgmt);
+}
+
+static int
+new_checker(struct srv_modules *m, const struct srv_modules_opts *o)
+{
+	struct srv_checker_deps deps = {
+	    .client   = o->client,
+	    .harness  = srv_engines_harness(m->engines),
+	    .database = m->database,
+	    .pools    = m->pools,
+	    .mgmt     = m->mgmt,
+	};
+
+	return srv_checker_new(&deps, &m->checker);
+}
+
+static int
+new_exporter(struct srv_modules *m, const struct srv_modules_opts *o)
+{
+	struct srv_export_deps deps = {
+	    .host    = o->host,
+	    .engines = m->engines,
+	    .harness = srv_engines_harness(m->engines),
+	};
+
+	return srv_export_new(&deps, &m->exporter);
+}
+
+int
+srv_modules_init(struct srv_modules *m, const struct srv_modules_opts *o, struct fault *f)
+{
+	int r = srv_names_new(o->host->loop, &m->names);
+
+	if (r == 0)
+		r = srv_events_new(o->host, &m->events);
+	if (r == 0)
+		r = new_engines(m, o, f);
+	if (r == 0)
+		r = new_database(m, o);
+	if (r == 0)
+		r = new_group(m, o);
+	if (r == 0)
+		r = new_admission(m, o);
+	if (r == 0)
+		r = new_pools(m, o);
+	if (r == 0)
+		r = new_ctl(m, o);
+	if (r == 0)
+		r = new_mgmt(m, o);
+	if (r == 0)
+		r = new_checker(m, o);
+	if (r == 0)
+		r = new_exporter(m, o);
+	return r;
+}
+
+int
+srv_modules_register(struct srv_modules *m, struct rpc_server *rpc, struct drpc_server *drpc)
+{
+	int r = srv_engines_register(m->engines, drpc);
+
+	if (r == 0)
+		r = srv_db_register(m->database, rpc);
+	if (r == 0)
+		r = srv_pools_register(m->pools, rpc, drpc);
+	if (r == 0)
+		r = srv_ctl_register(m->ctl, rpc);
+	if (r == 0)
+		r = srv_mgmt_register(m->mgmt, rpc);
+	if (r == 0)
+		r = srv_checker_register(m->checker, rpc, drpc);
+	return r;
+}
+
+void
+srv_modules_detach(struct srv_modules *m)
+{
+	srv_export_detach(m->exporter);
+	srv_engines_detach(m->engines);
+	srv_ctl_detach(m->ctl);
+	srv_db_detach(m->database);
+	srv_mgmt_detach(m->mgmt);
+	m->names = srv_names_free(m->names);
+	srv_admission_detach(m->admission);
+	srv_group_detach(m->group);
+	srv_pools_detach(m->pools);
+}
+
+void
+srv_modules_fini(struct srv_modules *m)
+{
+	m->exporter  = srv_export_free(m->exporter);
+	m->checker   = srv_checker_free(m->checker);
+	m->mgmt      = srv_mgmt_free(m->mgmt);
+	m->ctl       = srv_ctl_free(m->ctl);
+	m->pools     = srv_pools_free(m->pools);
+	m->admission = srv_admission_free(m->admission);
+	m->group     = srv_group_free(m->group);
+	m->database  = srv_db_free(m->database);
+	m->engines   = srv_engines_free(m->engines);
+	m->events    = srv_events_free(m->events);
+}

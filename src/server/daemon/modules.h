@@ -1,0 +1,51 @@
+/* Creates and connects the modules of the server. Only server.c sees this list. */
+#pragma once
+
+#include "server/admission/admission.h"
+#include "server/checker/checker.h"
+#include "server/ctl/ctl.h"
+#include "server/daemon/server.h"
+#include "server/db/db.h"
+#include "server/engines/engines.h"
+#include "server/events/events.h"
+#include "server/exporter/export.h"
+#include "server/group/group.h"
+#include "server/host/host.h"
+#include "server/mgmt/mgmt.h"
+#include "server/pools/pools.h"
+#include "server/request/names.h"
+
+/* What the daemon has opened for the modules. All borrowed. */
+struct srv_modules_opts {
+	struct srv_host       *host;
+	const struct srv_opts *server;
+	struct stor_host      *storage;
+	struct ctl_client     *client;
+	struct sec_tls        *tls;
+	struct rpc_io         *io;
+	srv_fatal_cb           on_fatal;
+	loop_fn                on_erased;
+	void                  *arg;
+};
+
+struct srv_modules {
+	struct srv_names     *names;
+	struct srv_events    *events;
+	struct srv_engines   *engines;
+	struct srv_db        *database;
+	struct srv_group     *group;
+	struct srv_admission *admission;
+	struct srv_pools     *pools;
+	struct srv_ctl       *ctl;
+	struct srv_mgmt      *mgmt;
+	struct srv_checker   *checker;
+	struct srv_export    *exporter;
+};
+
+/* m must be zeroed. Call srv_modules_detach() and srv_modules_fini() also when this fails. */
+int srv_modules_init(struct srv_modules *m, const struct srv_modules_opts *o, struct fault *f);
+int srv_modules_register(struct srv_modules *m, struct rpc_server *rpc, struct drpc_server *drpc);
+/* Releases what the modules hold of the loop and the network. */
+void srv_modules_detach(struct srv_modules *m);
+/* Call it after loop_free(), which still runs callbacks that read the modules' state. */
+void srv_modules_fini(struct srv_modules *m);

@@ -1,0 +1,119 @@
+/*
+ * This host's replica of the system database: opening and closing it, leadership and the replica
+ * set. Other modules read and change the content through srv_db_get().
+ */
+#pragma once
+
+#include "common/sysprop.h"
+#include "replica/replica.h"
+#include "server/request/gate.h"
+#include "system/system.h"
+
+struct ctl_client;
+struct har_harness;
+struct rpc_io;
+struct rpc_server;
+struct sec_tls;
+struct srv_db;
+struct srv_engines;
+struct srv_events;
+struct srv_host;
+struct srv_names;
+struct stor_host;
+
+/* All borrowed. */
+struct srv_db_deps {
+	struct srv_host    *host; /* this module maintains its list of replicas */
+	struct stor_host   *storage;
+	struct ctl_client  *client;
+	struct sec_tls     *tls; /* NULL: plaintext */
+	struct rpc_io      *io;
+	struct srv_names   *names;
+	struct srv_events  *events;
+	struct srv_engines *engines;
+	struct har_harness *harness;
+};
+
+int srv_db_new(const struct srv_db_deps *deps, struct srv_db **ret);
+int srv_db_register(struct srv_db *s, struct rpc_server *rpc);
+/* Call it before the loop is freed, and srv_db_free() after. Both accept NULL. */
+void           srv_db_detach(struct srv_db *s);
+struct srv_db *srv_db_free(struct srv_db *s);
+
+enum srv_db_topic {
+	SRV_DB_CHANGED,      /* a change was applied, on the leader or a follower */
+	SRV_DB_STEPPED_UP,   /* this replica now leads; for work that must come first */
+	SRV_DB_LEADING,      /* follows STEPPED_UP, once the update of the voters has started */
+	SRV_DB_STEPPED_DOWN, /* it lost leadership; not sent when the database is closed */
+	_SRV_DB_TOPIC_MAX
+};
+
+int srv_db_subscribe(struct srv_db *s, enum srv_db_topic topic, loop_fn fn, void *arg);
+/* Takes a raft link that another replica has opened, and its fd. */
+void srv_db_accept_link(struct srv_db *s, int fd, uint64_t id, const char *address,
+			const char *peer_ip);
+/* From now on all requests are refused and the database is not reopened. */
+void srv_db_begin_erase(struct srv_db *s);
+
+/* ---- closing ---- */
+
+/*
+ * Closes the database and keeps it closed until srv_db_resume(). done(arg) runs when no file is open
+ * any more, which may be inside this call.
+ */
+void srv_db_close(struct srv_db *s, loop_fn done, void *arg);
+
+enum srv_db_format {
+	SRV_DB_FORMAT_NONE, /* the format failed */
+	SRV_DB_FORMAT_PLAIN,
+	SRV_DB_FORMAT_FORCED,
+	SRV_DB_FORMAT_REPLACE,
+};
+
+/* After a format: reopens the database if it is still there. */
+void srv_db_resume(struct srv_db *s, enum srv_db_format format);
+
+/* ---- state ---- */
+
+/* What has become of the database of a host that is a replica. */
+enum srv_db_state srv_db_state(const struct srv_db *s);
+/* NULL while the database is closed. Do not keep the pointer across a callback. */
+struct sys_db *srv_db_get(const struct srv_db *s);
+/* Whether raft has elected this replica. The step-up may still be running. */
+bool srv_db_is_elected(const struct srv_db *s);
+/* Whether this replica is the leader and has completed its step-up. */
+bool srv_db_is_leading(const struct srv_db *s);
+/* Whether this host is configured as a replica and was not removed by command. */
+bool srv_db_is_replica(const struct srv_db *s);
+bool srv_db_is_closing(const struct srv_db *s);
+bool srv_db_is_erasing(const struct srv_db *s);
+/* Whether it has stopped by itself, or could not be reopened. */
+bool srv_db_has_failed(const struct srv_db *s);
+/* The latest failure; empty when there is none. */
+const char *srv_db_cause(const struct srv_db *s);
+/* What the gate needs to know about this server. Its strings are borrowed. */
+struct srv_gate_self srv_db_describe(const struct srv_db *s);
+/* Whether the storage is mounted and holds no database. */
+bool srv_db_is_blank(const struct srv_db *s);
+bool srv_is_voter(const struct rep_info *info, const char *address);
+
+/* ---- failed changes ---- */
+
+/* The error of a database change that did not happen, as a client is told. */
+void srv_db_status(const struct srv_db *s, int err, const struct fault *f, struct rpc_status *ret);
+/*
+ * Ends a call whose change the system database did not make. One that lost its leader is sent to the next: the
+ * caller asks it the same again, so that must do no harm.
+ */
+void srv_call_fail_db(const struct srv_db *s, struct rpc_call *call, int err,
+		      const struct fault *f);
+
+/* ---- settings; the database must be open ---- */
+
+/* The value of a property in force, borrowed. */
+const char *srv_system_property(const struct srv_db *s, const struct sysprop *p);
+/* The self_heal property in force, borrowed. */
+const char *srv_self_heal_policy(const struct srv_db *s);
+/* NULL when the property was never set. */
+const char *srv_stored_property(const struct srv_db *s, const struct sysprop *p);
+bool        srv_check_is_enabled(const struct srv_db *s);

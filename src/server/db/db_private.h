@@ -1,0 +1,107 @@
+/* State of the db module. */
+#pragma once
+
+#include "control/client.h"
+#include "harness/harness.h"
+#include "server/db/begin.h"
+#include "server/db/db.h"
+#include "server/host/cause.h"
+#include "server/host/host.h"
+#include "server/host/subscribers.h"
+#include "storage/storage.h"
+
+/* What only the leader does. */
+struct srv_leader {
+	bool               elected;
+	bool               ready;        /* step-up is complete */
+	bool               stepping_up;  /* its change is under way */
+	bool               step_up_told; /* why it fails, since the election */
+	struct loop_timer *retry;
+	bool               group_changing; /* a replica is being made a voter, or taken out */
+	size_t             group_next;     /* where the search for replicas to add goes on */
+	VEC(char *) lost;                  /* replicas to take out because they lost their log */
+	struct loop_timer *group_retry;
+};
+
+/* What other files see of db_lifecycle.c. */
+struct srv_begin {
+	struct srv_db_lifecycle *life;
+	const struct srv_poll   *peers; /* what the other replicas last reported */
+	struct srv_begin_view    view;
+	bool                     retired; /* removed by command */
+	bool                     closing;
+	char leader[SYS_ADDR_SIZE]; /* as the others last told; "": nobody did */
+};
+
+struct srv_db {
+	/* Borrowed. */
+	struct loop             *loop;
+	const struct cfg_server *cfg;
+	struct srv_host         *host;
+	struct stor_host        *storage;
+	struct ctl_client       *client;
+	struct sec_tls          *tls;
+	struct rpc_io           *io;
+	struct srv_names        *names;
+	struct srv_events       *events;
+	struct har_harness      *harness;
+
+	struct sys_db         *db; /* NULL while it is closed */
+	bool                   db_failed;
+	bool                   erasing; /* it is being removed: no request is accepted */
+	struct srv_cause       cause;
+	struct srv_begin       begin;
+	struct srv_leader      leader;
+	struct rep_transport   raft_transport;
+	struct srv_dial       *raft_dials; /* links to other replicas that are coming up */
+	struct srv_subscribers subscribers[_SRV_DB_TOPIC_MAX];
+};
+
+/* ---- replica_set.c ---- */
+bool srv_replicas_have(const struct srv_net *net, const char *address);
+/* Replaces the replicas this server goes by, also for its own requests. On failure the old ones stay. */
+int srv_replicas_set(struct srv_db *s, const char *const *replicas, size_t n);
+/* The database changed: replicas may have been added or removed by command. */
+void srv_replicas_update(struct srv_db *s);
+/*
+ * Records that a replica was added or removed by command, as one change; done runs later unless nothing had
+ * to be recorded, which is 1.
+ */
+int srv_replicas_record(struct srv_db *s, const char *address, bool add, sys_done_cb done,
+			void *arg);
+/* Whether a list in an attribute, "a,b", has an address. */
+bool srv_list_has(const char *list, const char *address);
+
+/* ---- leadership.c ---- */
+int  srv_leader_init(struct srv_db *s);
+void srv_leader_fini(struct srv_db *s);
+/* The on_leadership callback of struct sys_db_opts. */
+void srv_leadership_changed(bool is_leader, void *arg);
+
+/* ---- voters.c ---- */
+int  srv_voters_init(struct srv_db *s);
+void srv_voters_fini(struct srv_db *s);
+/* Members or leadership changed: replicas that have joined become voters. */
+void srv_voters_update(struct srv_db *s);
+/* A replica came back without the log it had: it is taken out and added again. */
+void srv_voters_lost(struct srv_db *s, const char *address);
+
+/* ---- raft_links.c ---- */
+/* How the database reaches the other replicas. Lives as long as the server. */
+const struct rep_transport *srv_raft_transport(struct srv_db *s);
+/* Takes fd. Returns false when no database of the same generation is open. */
+bool srv_raft_accept(struct srv_db *s, int fd, uint64_t id, const char *address,
+		     const char *peer_ip);
+/* Gives up links that are coming up; before the I/O is freed. */
+void srv_raft_links_fini(struct srv_db *s);
+/*
+ * Whether a peer that names itself (id, address) and calls from peer_ip may be a replica of ours: a
+ * configured one that is not this server, calling from a replica's address or from this machine.
+ */
+bool srv_raft_peer_ok(const struct srv_net *net, const struct hw_netifs *ifs, uint64_t id,
+		      const char *address, const char *peer_ip);
+
+/* ---- handlers ---- */
+void srv_replica_add(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_replica_remove(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_replica_status(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

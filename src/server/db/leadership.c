@@ -1,0 +1,108 @@
+/* The step-up of an elected replica: it checks the fabric provider, then notifies the subscribers. */
+#include <string.h>
+
+#include "common/log.h"
+#include "server/db/db_private.h"
+#include "server/events/events.h"
+#include "system/defect.h"
+
+#define RETRY_MS 500 /* after a failed step-up */
+
+/* Another replica may be able to lead. When none takes over this one stays elected, and tries again. */
+static void
+step_up_failed(struct srv_db *s, const char *why)
+{
+	int r = sys_db_resign(s->db, NULL);
+
+	if (!s->leader.step_up_told)
+		log_error("this replica cannot lead the management service, trying on: %s", why);
+	s->leader.step_up_told = true;
+	if (r < 0)
+		log_debug("leadership is not given to another replica: %s", strerror(-r));
+	loop_timer_start(s->leader.retry, RETRY_MS, 0);
+}
+
+static void
+step_up_done(int err, const struct fault *f, enum sys_providers_verdict verdict, const char *before,
+	     void *arg)
+{
+	struct srv_db *s = arg;
+	char           text[1200];
+
+	s->leader.stepping_up = false;
+	if (!s->leader.elected || !sys_db_is_leader(s->db) || s->host->stopping)
+		return;
+	if (err < 0) {
+		step_up_failed(s, fault_format(f, text, sizeof(text)));
+		return;
+	}
+	if (verdict == SYS_PROVIDERS_CHANGED) {
+		struct srv_event e;
+		char             msg[SRV_EVENT_MSG_SIZE];
+
+		srv_event_provider_changed(&e, before,
+					   sys_db_attr(s->db, SYS_ATTR_FABRIC_PROVIDERS), msg);
+		srv_publish(s->events, &e);
+	}
+	s->leader.ready = true;
+	log_info("this replica leads the management service of system %s", s->cfg->name);
+	sys_step("ready", "leader");
+	srv_subscribers_notify(&s->subscribers[SRV_DB_STEPPED_UP]);
+	srv_voters_update(s);
+	srv_subscribers_notify(&s->subscribers[SRV_DB_LEADING]);
+}
+
+static void
+step_up(struct srv_db *s)
+{
+	const char *provider = s->cfg->fabric.provider;
+	int         r;
+
+	if (s->leader.stepping_up)
+		return;
+	r = sys_db_check_providers(s->db, provider == NULL ? "" : provider, step_up_done, s);
+	if (r < 0)
+		step_up_failed(s, strerror(-r));
+	s->leader.stepping_up = r == 0;
+}
+
+static void
+retry(struct loop_timer *t, void *arg)
+{
+	struct srv_db *s = arg;
+
+	if (s->leader.elected && !s->leader.ready && !s->host->stopping)
+		step_up(s);
+}
+
+void
+srv_leadership_changed(bool is_leader, void *arg)
+{
+	struct srv_db *s = arg;
+
+	if (s->leader.elected == is_leader)
+		return;
+	s->leader.elected      = is_leader;
+	s->leader.ready        = false;
+	s->leader.step_up_told = false;
+	if (!is_leader) {
+		srv_subscribers_notify(&s->subscribers[SRV_DB_STEPPED_DOWN]);
+		loop_timer_stop(s->leader.retry);
+		log_info("this replica no longer leads the management service");
+		return;
+	}
+	sys_step("elected", "leader");
+	step_up(s);
+}
+
+int
+srv_leader_init(struct srv_db *s)
+{
+	return loop_timer_new(s->loop, retry, s, &s->leader.retry);
+}
+
+void
+srv_leader_fini(struct srv_db *s)
+{
+	s->leader.retry = loop_timer_free(s->leader.retry);
+}

@@ -1,0 +1,123 @@
+/* Creates the db module and connects it to engine 0, whose storage holds the database. */
+#include <stdlib.h>
+
+#include "server/db/db_lifecycle.h"
+#include "server/db/db_private.h"
+#include "server/engines/engines.h"
+
+static const struct rpc_method_handler replica_handlers[] = {
+    {"ReplicaAdd", srv_replica_add},
+    {"ReplicaRemove", srv_replica_remove},
+    {"ReplicaStatus", srv_replica_status},
+};
+
+static int
+on_storage(struct fault *f, void *arg)
+{
+	return srv_begin(arg, f);
+}
+
+static void
+on_engine_state(struct har_instance *i, enum har_state from, enum har_state to, void *arg)
+{
+	struct srv_db *s = arg;
+
+	if (har_instance_index(i) == 0 && from == HAR_STATE_AWAIT_FORMAT)
+		s->begin.view.is_fresh = true;
+	if (to == HAR_STATE_CHECKING && har_instance_index(i) == 0 && !s->db_failed)
+		srv_cause_set(&s->cause, ""); /* this start opens it again */
+}
+
+static int
+watch_engines(struct srv_db *s, struct srv_engines *engines)
+{
+	struct har_watch *w; /* freed with the harness */
+	int               r = har_watch_add(s->harness, on_engine_state, s, &w);
+
+	if (r == 0)
+		srv_engines_on_storage(engines, on_storage, s);
+	return r;
+}
+
+int
+srv_db_new(const struct srv_db_deps *deps, struct srv_db **ret)
+{
+	struct srv_db *s = calloc(1, sizeof(*s));
+	int            r;
+
+	if (s == NULL)
+		return -ENOMEM;
+	s->loop    = deps->host->loop;
+	s->cfg     = deps->host->cfg;
+	s->host    = deps->host;
+	s->storage = deps->storage;
+	s->client  = deps->client;
+	s->tls     = deps->tls;
+	s->io      = deps->io;
+	s->names   = deps->names;
+	s->events  = deps->events;
+	s->harness = deps->harness;
+
+	r = srv_leader_init(s);
+	if (r == 0)
+		r = srv_voters_init(s);
+	if (r == 0)
+		r = srv_begin_init(s);
+	if (r == 0)
+		r = watch_engines(s, deps->engines);
+	if (r < 0) {
+		srv_db_detach(s);
+		free(s);
+		return r;
+	}
+	*ret = s;
+	return 0;
+}
+
+int
+srv_db_register(struct srv_db *s, struct rpc_server *rpc)
+{
+	return rpc_server_add_handlers(rpc, &replicas__replica_svc__descriptor, replica_handlers,
+				       ARRAY_SIZE(replica_handlers), s);
+}
+
+void
+srv_db_detach(struct srv_db *s)
+{
+	if (s == NULL)
+		return;
+	srv_begin_fini(s);
+	srv_raft_links_fini(s);
+	srv_leader_fini(s);
+	srv_voters_fini(s);
+}
+
+struct srv_db *
+srv_db_free(struct srv_db *s)
+{
+	if (s == NULL)
+		return NULL;
+	for (size_t i = 0; i < ARRAY_SIZE(s->subscribers); i++)
+		srv_subscribers_fini(&s->subscribers[i]);
+	free(s);
+	return NULL;
+}
+
+int
+srv_db_subscribe(struct srv_db *s, enum srv_db_topic topic, loop_fn fn, void *arg)
+{
+	return srv_subscribers_add(&s->subscribers[topic], fn, arg);
+}
+
+void
+srv_db_accept_link(struct srv_db *s, int fd, uint64_t id, const char *address, const char *peer_ip)
+{
+	if (!srv_raft_accept(s, fd, id, address, peer_ip))
+		srv_db_link_refused(s);
+}
+
+void
+srv_db_begin_erase(struct srv_db *s)
+{
+	s->erasing = true;
+}

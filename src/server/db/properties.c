@@ -1,0 +1,38 @@
+/* System settings that several modules read. A property that was never set has its default. */
+#include <stdio.h>
+
+#include "common/str.h"
+#include "common/version.h"
+#include "server/db/db_private.h"
+
+const char *
+srv_stored_property(const struct srv_db *s, const struct sysprop *p)
+{
+	char key[64];
+
+	(void)snprintf(key, sizeof(key), SYS_ATTR_PROP "%s", p->key);
+	return sys_db_attr(s->db, key);
+}
+
+const char *
+srv_system_property(const struct srv_db *s, const struct sysprop *p)
+{
+	const char *stored;
+
+	if (p->preset == NULL)
+		return str_eq(p->key, "daos_version") ? DAOS_VERSION : s->cfg->name;
+	stored = srv_stored_property(s, p);
+	return stored == NULL ? p->preset : stored;
+}
+
+const char *
+srv_self_heal_policy(const struct srv_db *s)
+{
+	return srv_system_property(s, sysprop_find(SYSPROP_SELF_HEAL));
+}
+
+bool
+srv_check_is_enabled(const struct srv_db *s)
+{
+	return str_eq(sys_db_attr(s->db, SYS_ATTR_CHECKER_ENABLED), "true");
+}

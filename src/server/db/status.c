@@ -1,0 +1,125 @@
+/* The state of the database and of its leadership, as other modules and clients see it. */
+#include "common/str.h"
+#include "server/db/db_lifecycle.h"
+#include "server/db/db_private.h"
+#include "server/request/call.h"
+
+enum srv_db_state
+srv_db_state(const struct srv_db *s)
+{
+	const struct har_instance *first;
+	const char                *dir;
+
+	if (s->db != NULL && !s->db_failed)
+		return SRV_DB_RUNNING;
+	/* Only a host that waits for its format has none for certain; storage may not be mounted yet. */
+	first = har_harness_get(s->harness, 0);
+	if (first != NULL && har_instance_state(first) != HAR_STATE_AWAIT_FORMAT)
+		return SRV_DB_NOT_RUNNING;
+	dir = s->storage == NULL ? NULL : stor_raft_dir(s->storage);
+	return dir != NULL && sys_db_exists(dir) ? SRV_DB_NOT_RUNNING : SRV_DB_NONE;
+}
+
+struct sys_db *
+srv_db_get(const struct srv_db *s)
+{
+	return s->db;
+}
+
+bool
+srv_db_is_elected(const struct srv_db *s)
+{
+	return s->leader.elected;
+}
+
+bool
+srv_db_is_leading(const struct srv_db *s)
+{
+	return s->leader.ready;
+}
+
+bool
+srv_db_is_replica(const struct srv_db *s)
+{
+	return s->host->net.is_replica && !s->begin.retired;
+}
+
+bool
+srv_db_is_closing(const struct srv_db *s)
+{
+	return s->begin.closing;
+}
+
+bool
+srv_db_is_erasing(const struct srv_db *s)
+{
+	return s->erasing;
+}
+
+bool
+srv_db_has_failed(const struct srv_db *s)
+{
+	return s->db_failed;
+}
+
+const char *
+srv_db_cause(const struct srv_db *s)
+{
+	return s->cause.text;
+}
+
+struct srv_gate_self
+srv_db_describe(const struct srv_db *s)
+{
+	struct srv_gate_self self = {
+	    .ending       = s->host->stopping || s->erasing,
+	    .system       = s->cfg->name,
+	    .is_replica   = srv_db_is_replica(s),
+	    .replicas     = (const char *const *)s->host->net.replicas.v,
+	    .n_replicas   = s->host->net.replicas.n,
+	    .address      = s->host->net.replica_addr,
+	    .db           = s->host->net.is_replica ? srv_db_state(s) : SRV_DB_NONE,
+	    .is_leader    = s->leader.elected,
+	    .leader_ready = s->leader.ready,
+	};
+
+	srv_db_restrict(s, &self);
+	if (self.db == SRV_DB_RUNNING) {
+		const char *checker = sys_db_attr(s->db, SYS_ATTR_CHECKER_ENABLED);
+
+		self.checker_enabled = str_eq(checker == NULL ? "" : checker, "true");
+		self.leader_hint     = sys_db_leader(s->db);
+		/* Elected, and what was committed before is being applied. */
+		self.is_leader = self.is_leader || str_eq(self.leader_hint, self.address);
+	}
+	return self;
+}
+
+void
+srv_db_status(const struct srv_db *s, int err, const struct fault *f, struct rpc_status *ret)
+{
+	struct fault copy = FAULT_INIT;
+
+	if (err == -EAGAIN || err == -ECANCELED || err == -ESHUTDOWN) {
+		/* Whoever leads now can be asked the same again. */
+		const char *hint = s->db != NULL ? sys_db_leader(s->db) : "";
+
+		rpc_status_not_leader(ret, str_eq(hint, s->host->net.replica_addr) ? "" : hint,
+				      (const char *const *)s->host->net.replicas.v,
+				      s->host->net.replicas.n);
+		return;
+	}
+	if (f != NULL)
+		copy = *f;
+	srv_error_status(err, &copy, ret);
+}
+
+void
+srv_call_fail_db(const struct srv_db *s, struct rpc_call *call, int err, const struct fault *f)
+{
+	struct rpc_status status = RPC_STATUS_INIT;
+
+	srv_db_status(s, err, f, &status);
+	rpc_call_fail(call, &status);
+	rpc_status_fini(&status);
+}

@@ -1,0 +1,62 @@
+/* State of the engines module. */
+#pragma once
+
+#include "drpc/drpc.h"
+#include "harness/harness.h"
+#include "server/engines/engines.h"
+#include "server/events/events.h"
+#include "server/host/cause.h"
+#include "server/host/host.h"
+#include "server/host/subscribers.h"
+
+/* Restarts of one engine that ended itself, restart.c. */
+struct srv_restart {
+	struct srv_engines *s;
+	unsigned            idx;
+	bool                was_ready; /* since the start of the server */
+	bool                early;     /* it ended itself before all engines had been ready */
+	bool                restarted;
+	uint64_t            last_ms;
+	struct loop_timer  *timer; /* of a restart that waits */
+};
+
+struct srv_engines {
+	/* Borrowed. */
+	struct loop             *loop;
+	const struct cfg_server *cfg;
+	const struct srv_host   *host;
+	struct ctl_client       *client;
+	struct sec_tls          *tls;
+	struct srv_events       *events;
+
+	struct har_harness    *harness;
+	struct srv_join_sent  *joins_sent[HAR_INSTANCES_MAX];
+	struct srv_restart     restarts[HAR_INSTANCES_MAX];
+	struct srv_cause       causes[HAR_INSTANCES_MAX];
+	struct srv_subscribers on_ready;
+	srv_storage_cb         on_storage;
+	void                  *storage_arg;
+};
+
+/* ---- engines.c: what the harness asks of us ---- */
+void srv_engines_callbacks(struct srv_engines *s, struct har_callbacks *cb);
+/* Logs what the engines go through. */
+int srv_engines_watch(struct srv_engines *s);
+
+/* ---- upcall_security.c ---- */
+void srv_validate_credentials(struct drpc_call *call, void *arg);
+
+/* ---- restart.c ---- */
+enum srv_restart_verdict { SRV_RESTART_NOW, SRV_RESTART_LATER, SRV_RESTART_DROP };
+/*
+ * What to do about an engine that ended itself: at once when it was not restarted within the window,
+ * else at the window's end (in *ret_wait_ms), unless one waits for that already.
+ */
+enum srv_restart_verdict srv_restart_decide(bool restarted, uint64_t since_ms, uint64_t window_ms,
+					    bool waiting, uint64_t *ret_wait_ms);
+int                      srv_restart_init(struct srv_engines *s);
+void                     srv_restart_fini(struct srv_engines *s);
+void                     srv_restart_engine_ready(struct srv_engines *s, unsigned idx);
+/* An engine of this host said it ends itself; by its index, or by its rank. */
+void srv_restart_engine_ended(struct srv_engines *s, unsigned idx);
+void srv_restart_self_terminated(struct srv_engines *s, uint32_t rank);

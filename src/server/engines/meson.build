@@ -1,0 +1,7 @@
+room_sources = files(
+  'engines.c',
+  'module.c',
+  'restart.c',
+  'upcall.c',
+  'upcall_security.c',
+)

@@ -1,0 +1,5 @@
+room_sources = files(
+  'event.c',
+  'events.c',
+  'syslog.c',
+)

@@ -1,0 +1,5 @@
+room_sources = files(
+  'export.c',
+  'exporter.c',
+  'metrics.c',
+)

@@ -1,0 +1,40 @@
+/*
+ * Facts about this host that every module may read. After the start only two of them change: the
+ * daemon sets `stopping`, and the db module maintains `net.replicas`.
+ */
+#pragma once
+
+#include <netinet/in.h>
+
+#include "common/vec.h"
+#include "config/config.h"
+#include "hw/hw.h"
+#include "loop/loop.h"
+#include "system/member.h"
+
+/* Who we are on the network. */
+struct srv_net {
+	char bind_ip[INET_ADDRSTRLEN];
+	char control_addr[SYS_ADDR_SIZE]; /* advertised, "ip:port" */
+	char replica_addr[SYS_ADDR_SIZE]; /* as the replica list has it, resolved */
+	bool is_replica;
+	bool is_bootstrap;
+	VEC(char *)
+	configured;           /* replicas, resolved "ip:port", in the order of the configuration */
+	VEC(char *) replicas; /* the same with what was added and removed by command */
+};
+
+struct srv_host {
+	struct loop       *loop;
+	struct cfg_server *cfg;
+	char               hostname[256];
+	char              *fault_domain;
+	struct hw_netifs   ifs; /* as of the start */
+	struct srv_net     net;
+	bool               stopping;
+};
+
+int  srv_net_init(struct srv_net *net, const struct cfg_server *cfg, const struct hw_netifs *ifs,
+		  struct fault *f);
+void srv_net_fini(struct srv_net *net);
+bool srv_net_is_local(const struct hw_netifs *ifs, const char *ip);

@@ -1,0 +1,48 @@
+/* Checks and preparations before the server starts. They block and need no running server. */
+#pragma once
+
+#include "common/fault.h"
+#include "common/str.h"
+#include "config/config.h"
+#include "hw/hw.h"
+
+#define SRV_SOCKET_NAME "daos_server.sock"
+
+/* ---- start_check.c ---- */
+int srv_lock_socket_dir(const char *dir, int *ret_fd, struct fault *f);
+/* Removes what servers and engines left in the socket directory. */
+void srv_remove_sockets(const char *dir);
+/* -EAGAIN: nothing is wrong, but an interface that f names is not ready yet. */
+int srv_check_fabric(const struct cfg_server *cfg, const struct hw_netifs *ifs, struct fault *f);
+/* Fault 613 when the engines' interfaces, which exist, are not of one device class. */
+int srv_check_net_class(const struct cfg_server *cfg, const struct hw_netifs *ifs, struct fault *f);
+/* Reads the interfaces into *ifs until those of the engines are ready, or one cannot be used. */
+int srv_wait_fabric(const struct cfg_server *cfg, struct hw_netifs *ifs, struct fault *f);
+/*
+ * Raises SOCKET_FILE_IN_USE (-EADDRINUSE) when a server runs on the socket directory, naming its pid;
+ * for commands that work on the files of a stopped server.
+ */
+int srv_check_idle(const char *socket_dir, struct fault *f);
+
+/* ---- prepare.c ---- */
+/* Completes the configuration and logs what is worth telling; checked: not what cfg_server_check() told already. */
+int srv_prepare_config(struct cfg_server *cfg, const struct hw_netifs *ifs, bool checked,
+		       struct fault *f);
+int srv_prepare_fault_domain(const struct cfg_server *cfg, const char *hostname, char **ret,
+			     struct fault *f);
+/*
+ * Addresses of the management service as the configuration has them, resolved: our own ("" when
+ * this host is no replica) and the others, comma separated. Fresh memory.
+ */
+int srv_replica_addresses(const struct cfg_server *cfg, char **ret_local, char **ret_peers,
+			  struct fault *f);
+
+/* ---- devices.c ---- */
+/* Faults 602, 614, 623 when NVMe drives are configured and the host does not allow their use. */
+int srv_check_devices(const struct cfg_server *cfg, struct fault *f);
+/*
+ * What this host lacks for a configuration: interfaces, memory, settings of the kernel, devices. A line or two each in out, and how
+ * many. The configuration is completed as for a start; it was
+ * checked before, and what that noticed is not told again.
+ */
+int srv_check_hardware(struct cfg_server *cfg, struct strbuf *out, size_t *ret_n);

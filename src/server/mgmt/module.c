@@ -1,0 +1,84 @@
+/* Creates the mgmt module, registers its handlers and subscribes to events. */
+#include <stdlib.h>
+
+#include "server/mgmt/mgmt_private.h"
+
+static const struct rpc_method_handler mgmt_handlers[] = {
+    {"ClusterEvent", srv_cluster_event},
+    {"GetAttachInfo", srv_get_attach_info},
+    {"Join", srv_join},
+    {"LeaderQuery", srv_leader_query},
+    {"SystemErase", srv_system_erase},
+    {"SystemExclude", srv_system_exclude},
+    {"SystemGetAttr", srv_system_get_attr},
+    {"SystemGetProp", srv_system_get_prop},
+    {"SystemQuery", srv_system_query},
+    {"SystemSelfHealEval", srv_system_self_heal_eval},
+    {"SystemSetAttr", srv_system_set_attr},
+    {"SystemSetProp", srv_system_set_prop},
+    {"SystemStart", srv_system_start},
+    {"SystemStop", srv_system_stop},
+};
+
+static void
+on_event(const struct srv_event *e, void *arg)
+{
+	srv_submit_event(arg, e);
+}
+
+int
+srv_mgmt_new(const struct srv_mgmt_deps *deps, struct srv_mgmt **ret)
+{
+	struct srv_mgmt *s = calloc(1, sizeof(*s));
+	int              r;
+
+	if (s == NULL)
+		return -ENOMEM;
+	s->loop      = deps->host->loop;
+	s->cfg       = deps->host->cfg;
+	s->host      = deps->host;
+	s->storage   = deps->storage;
+	s->client    = deps->client;
+	s->names     = deps->names;
+	s->events    = deps->events;
+	s->harness   = deps->harness;
+	s->database  = deps->database;
+	s->group     = deps->group;
+	s->pools     = deps->pools;
+	s->ctl       = deps->ctl;
+	s->on_erased = deps->on_erased;
+	s->arg       = deps->arg;
+
+	r = srv_events_subscribe(s->events, on_event, s);
+	if (r < 0) {
+		srv_mgmt_detach(s);
+		free(s);
+		return r;
+	}
+	*ret = s;
+	return 0;
+}
+
+int
+srv_mgmt_register(struct srv_mgmt *s, struct rpc_server *rpc)
+{
+	return rpc_server_add_handlers(rpc, &mgmt__mgmt_svc__descriptor, mgmt_handlers,
+				       ARRAY_SIZE(mgmt_handlers), s);
+}
+
+void
+srv_mgmt_detach(struct srv_mgmt *s)
+{
+	if (s == NULL)
+		return;
+	srv_state_changes_fini(s);
+	s->joins.pause = loop_timer_free(s->joins.pause);
+	vec_fini(&s->joins.waiting);
+}
+
+struct srv_mgmt *
+srv_mgmt_free(struct srv_mgmt *s)
+{
+	free(s);
+	return NULL;
+}

@@ -1,0 +1,18 @@
+room_sources = files(
+  'mgmt_pools.c',
+  'module.c',
+  'pool_call.c',
+  'pool_create.c',
+  'pool_destroy.c',
+  'pool_engine.c',
+  'pool_evict.c',
+  'pool_leader.c',
+  'pool_left.c',
+  'pool_lock.c',
+  'pool_name.c',
+  'pool_prop.c',
+  'pool_ranks.c',
+  'pool_size.c',
+  'pool_walk.c',
+  'upcall_pools.c',
+)

@@ -1,0 +1,129 @@
+/* Pool requests (ms-pools.md), and what system commands and the checker need of pools. */
+#pragma once
+
+#include "common/pool_prop.h"
+#include "common/uuid.h"
+#include "common/vec.h"
+#include "drpc/drpc.h"
+#include "mgmt/mgmt.pb-c.h"
+#include "rpc/rpc.h"
+#include "server/events/event.h"
+#include "system/system.h"
+
+struct ctl_client;
+struct drpc_server;
+struct har_harness;
+struct rpc_server;
+struct srv_db;
+struct srv_engines;
+struct srv_group;
+struct srv_host;
+struct srv_names;
+struct srv_pools;
+
+/* All borrowed. */
+struct srv_pools_deps {
+	const struct srv_host *host;
+	struct ctl_client     *client;
+	struct srv_names      *names;
+	struct srv_engines    *engines;
+	struct har_harness    *harness;
+	struct srv_db         *database;
+	struct srv_group      *group;
+};
+
+int srv_pools_new(const struct srv_pools_deps *deps, struct srv_pools **ret);
+int srv_pools_register(struct srv_pools *s, struct rpc_server *rpc, struct drpc_server *drpc);
+/* Call it before the loop is freed, and srv_pools_free() after. Both accept NULL. */
+void              srv_pools_detach(struct srv_pools *s);
+struct srv_pools *srv_pools_free(struct srv_pools *s);
+
+/*
+ * The UUID an id stands for, a UUID or a label. A UUID need not be a pool's. If this fails *ret says
+ * why.
+ */
+int srv_pool_resolve(const struct srv_pools *s, const char *id, struct uuid *uuid,
+		     struct rpc_status *ret);
+/* A pool's service tells its ranks. */
+void srv_pool_reported(struct srv_pools *s, const struct srv_event *e);
+/* The pool property that a system property sets for all pools, or NULL. */
+const struct pool_prop *srv_pool_prop_of(const char *sysprop);
+/* A property with a number, from the text of the system property. */
+int srv_pool_prop_make(const struct pool_prop *prop, const char *value, Mgmt__PoolProperty *ret);
+
+/* ---- pool_engine.c ---- */
+
+/*
+ * err 0: resp is the engine's answer, borrowed and writable; its status may be a failure all the same.
+ * Otherwise f says why; -EAGAIN: no engine of this host could take it, so nothing was begun.
+ */
+typedef void (*srv_engine_cb)(int err, const struct fault *f, ProtobufCMessage *resp, void *arg);
+struct srv_engine_request;
+/*
+ * Calls an engine of this host for a pool. A leader without an engine that could be asked gives its
+ * leadership to another replica. If this fails cb never runs. *ret (may be NULL) is valid until cb has run.
+ */
+int srv_engine_call(struct srv_pools *s, enum drpc_mgmt_method method, const ProtobufCMessage *req,
+		    const ProtobufCMessageDescriptor *resp, uint64_t time_ms, srv_engine_cb cb,
+		    void *arg, struct srv_engine_request **ret);
+/* Ends it without the callback. What the engine has begun it may go on with. */
+void srv_engine_cancel(struct srv_engine_request *r);
+/* Field `status` of an answer; 0 when it has none. */
+int32_t srv_pool_status(const ProtobufCMessage *resp);
+
+/* ---- pool_walk.c: requests on several pools, one after the other ---- */
+
+struct srv_walk_step {
+	const char       *method;
+	char             *pool;
+	uint32_t          rank; /* for the owner */
+	ProtobufCMessage *req;
+};
+
+struct srv_walk_opts {
+	/* Through the management service, as a client: it repeats what is busy. Else at the engine. */
+	bool     relayed;
+	uint64_t time_ms;
+	/* A step's outcome, as of srv_pool_call(); a negative errno ends the walk with failed. */
+	int (*each)(const struct srv_walk_step *step, const struct rpc_status *failed,
+		    const ProtobufCMessage *resp, void *arg);
+	/* Once. failed is NULL when all steps were taken. The walk is gone afterwards. */
+	void (*done)(const struct rpc_status *failed, void *arg);
+	void *arg;
+};
+
+struct srv_walk;
+/* NULL without memory. */
+struct srv_walk *srv_walk_new(struct srv_pools *s, const struct srv_walk_opts *o);
+/* Of one that was not started. */
+struct srv_walk *srv_walk_free(struct srv_walk *w);
+int srv_walk_add(struct srv_walk *w, const char *method, const char *pool, uint32_t rank,
+		 const ProtobufCMessage *req);
+/* If this fails w is freed and no callback runs. */
+int srv_walk_start_take(struct srv_walk *w);
+/* Labels, or UUIDs, of the pools that are ready, sorted; borrowed texts in an array to free. */
+int srv_pool_names(const struct srv_pools *s, const char ***ret, size_t *ret_n);
+
+/*
+ * Which of `ranks` pools have enabled, or disabled: a query to each pool. found has one entry a pool that has
+ * any, sorted by name.
+ */
+struct srv_pool_ranks {
+	char     *pool;
+	uint32_t *ranks;
+	size_t    n;
+};
+struct srv_found_ranks {
+	VEC(struct srv_pool_ranks) list;
+	/* pools that gave no answer, with all ranks asked about */
+	VEC(struct srv_pool_ranks) unknown;
+	char unasked[SYS_POOL_LABEL_MAX + 1]; /* a pool whose service gave no ranks; "": none */
+};
+typedef void (*srv_ranks_cb)(const struct rpc_status *failed, const struct srv_found_ranks *found,
+			     void *arg);
+int srv_pool_find_ranks(struct srv_pools *s, const uint32_t *ranks, size_t n, bool enabled,
+			uint64_t time_ms, srv_ranks_cb cb, void *arg);
+
+/* The same for a drain or a reintegration: also ranks that hold values, or that are draining. */
+int srv_pool_find_drain_ranks(struct srv_pools *s, const uint32_t *ranks, size_t n, bool reint,
+			      uint64_t time_ms, srv_ranks_cb cb, void *arg);

@@ -1,0 +1,45 @@
+/* Clients retry on certain error texts, so the texts come from gate.h. */
+#include "server/request/call.h"
+
+#include <string.h>
+
+#include "server/request/gate.h"
+
+uint64_t
+srv_call_time_ms(const struct rpc_call *call)
+{
+	uint64_t left = call == NULL ? UINT64_MAX : rpc_call_time_left_ms(call);
+
+	return left == UINT64_MAX ? SRV_DEFAULT_DEADLINE_MS : MAX(left, 1ULL);
+}
+
+bool
+srv_call_is_abandoned(const struct rpc_call *call)
+{
+	return rpc_call_is_cancelled(call) || rpc_call_time_left_ms(call) == 0;
+}
+
+void
+srv_error_status(int err, struct fault *f, struct rpc_status *ret)
+{
+	if (!f->set && err == -EBUSY)
+		(void)fault_plain(f, err, "the server has too much to do: %s", SRV_TEXT_STEP_UP);
+	if (!f->set)
+		(void)fault_plain(f, err, "%s", strerror(-err));
+	rpc_status_from_fault(ret, f);
+}
+
+void
+srv_call_fail(struct rpc_call *call, int err, struct fault *f)
+{
+	struct fault      again  = FAULT_INIT;
+	struct rpc_status status = RPC_STATUS_INIT;
+
+	if (srv_gate_is_repeated(rpc_call_path(call), err)) {
+		fault_plain(&again, err, "%s", SRV_TEXT_RAFT_UNAVAILABLE);
+		f = &again;
+	}
+	srv_error_status(err, f, &status);
+	rpc_call_fail(call, &status);
+	rpc_status_fini(&status);
+}

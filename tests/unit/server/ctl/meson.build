@@ -1,0 +1,4 @@
+unit_tests = [
+  'hw_scan',
+  'link_watch',
+]

@@ -1,0 +1,6 @@
+unit_tests = [
+  'begin',
+  'history',
+  'properties',
+  'raft_links',
+]

@@ -1,0 +1,4 @@
+unit_tests = [
+  'restart',
+]
+unit_rooms = ['storage']
