@@ -9,6 +9,7 @@ subdir('fault')
 subdir('e2e')
 subdir('abi')
 subdir('stored')
+subdir('model')
 
 # Case tables: build/tests/cases runs any directory of them, the test those kept here. Built from this level, because the
 # program is to lie beside this directory's name, not in it.

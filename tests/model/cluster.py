@@ -9,7 +9,8 @@ import time
 from dataclasses import dataclass
 from pathlib import Path
 
-PORT = 10517
+# Below the ephemeral ports, and different for runs that share a network namespace.
+PORT = 11000 + os.getpid() % 2000 * 10
 # Only bounds a hang: no check depends on how long something took.
 DEADLINE_S = int(os.environ.get("MODEL_DEADLINE_S", 120))
 CRASH = re.compile(r"Sanitizer|runtime error:|Assertion .* failed|double free|signal: (aborted|segmentation|bus error)")
@@ -77,7 +78,7 @@ class Host:
                                  "client_cert_dir": str(self.cluster.certs / "clients")},
             "engines": [{
                 "targets": 1, "nr_xs_helpers": 0, "first_core": 0, "fabric_iface": "lo",
-                "fabric_iface_port": 21000 + 100 * self.number,
+                "fabric_iface_port": PORT + self.number,
                 "log_file": str(self.dir / "engine.log"), "log_mask": "INFO",
                 "env_pass_through": ["ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"],
                 "storage": [{"class": "dir", "scm_mount": str(self.scm)}]}]}, indent=1))
