@@ -69,7 +69,7 @@ rooms = [
   ['server/events', ['proto', 'common', 'loop', 'hw', 'config', 'system', 'server/host'], []],
   ['server/engines', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'drpc', 'system', 'harness',
     'control', 'server/host', 'server/request', 'server/events'], []],
-  ['server/db', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'drpc', 'replica', 'system', 'storage',
+  ['server/db', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'drpc', 'replica', 'system', 'migrate', 'storage',
     'harness', 'control', 'server/host', 'server/request', 'server/events', 'server/engines'], []],
   ['server/group', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'drpc', 'replica', 'system',
     'harness', 'server/host', 'server/request', 'server/engines', 'server/db'], []],

@@ -27,6 +27,7 @@ state_name(Replicas__State s)
 	    [REPLICAS__STATE__RUNNING]    = "running",
 	    [REPLICAS__STATE__FAILED]     = "database stopped",
 	    [REPLICAS__STATE__RETIRED]    = "removed",
+	    [REPLICAS__STATE__TAKING_OVER] = "waiting for takeover",
 	};
 
 	return (unsigned)s < ARRAY_SIZE(names) ? names[s] : "unknown";

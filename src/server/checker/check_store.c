@@ -4,61 +4,7 @@
 #include <string.h>
 
 #include "common/str.h"
-
-/* ---- messages as text ---- */
-
-static char *
-message_to_text(const ProtobufCMessage *msg)
-{
-	static const char digits[] = "0123456789abcdef";
-	size_t            len      = protobuf_c_message_get_packed_size(msg);
-	uint8_t          *buf      = malloc(len + 1);
-	char             *text     = malloc(2 * len + 1);
-
-	if (buf != NULL && text != NULL) {
-		(void)protobuf_c_message_pack(msg, buf); /* returns len */
-		for (size_t i = 0; i < len; i++) {
-			text[2 * i]     = digits[buf[i] >> 4];
-			text[2 * i + 1] = digits[buf[i] & 15];
-		}
-		text[2 * len] = '\0';
-	} else {
-		free(text);
-		text = NULL;
-	}
-	free(buf);
-	return text;
-}
-
-static int
-digit(char c)
-{
-	if (c >= '0' && c <= '9')
-		return c - '0';
-	return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
-/* NULL: not such a message, or no memory. */
-static ProtobufCMessage *
-message_from_text(const ProtobufCMessageDescriptor *type, const char *text)
-{
-	size_t            len = strlen(text) / 2;
-	uint8_t          *buf = malloc(len + 1);
-	ProtobufCMessage *msg = NULL;
-	bool              ok  = buf != NULL && strlen(text) % 2 == 0;
-
-	for (size_t i = 0; ok && i < len; i++) {
-		int hi = digit(text[2 * i]), lo = digit(text[2 * i + 1]);
-
-		ok = hi >= 0 && lo >= 0;
-		if (ok)
-			buf[i] = (uint8_t)(hi << 4 | lo);
-	}
-	if (ok)
-		msg = protobuf_c_message_unpack(type, NULL, len, buf);
-	free(buf);
-	return msg;
-}
+#include "system/attr_message.h"
 
 /* ---- changes ---- */
 
@@ -75,24 +21,18 @@ add_take(struct srv_check_change *c, char *key, char *value)
 	return -ENOMEM;
 }
 
-static char *
-finding_key(uint64_t seq)
-{
-	return str_format(SYS_ATTR_FINDING "%016" PRIx64, seq);
-}
-
 int
 srv_check_put(struct srv_check_change *c, const Chk__CheckReport *r)
 {
 	if (protobuf_c_message_get_packed_size(&r->base) > SRV_FINDING_MAX)
 		return -E2BIG;
-	return add_take(c, finding_key(r->seq), message_to_text(&r->base));
+	return add_take(c, sys_attr_finding_key(r->seq), sys_attr_from_message(&r->base));
 }
 
 int
 srv_check_remove(struct srv_check_change *c, uint64_t seq)
 {
-	return add_take(c, finding_key(seq), strdup(""));
+	return add_take(c, sys_attr_finding_key(seq), strdup(""));
 }
 
 int
@@ -102,7 +42,7 @@ srv_check_put_policies(struct srv_check_change *c, const char *key, const struct
 
 	msg.policies   = (Mgmt__CheckInconsistPolicy **)(uintptr_t)p->list;
 	msg.n_policies = p->n;
-	return add_take(c, strdup(key), message_to_text(&msg.base));
+	return add_take(c, strdup(key), sys_attr_from_message(&msg.base));
 }
 
 void
@@ -130,7 +70,7 @@ load_one(const char *key, const char *value, void *arg)
 
 	if (l->err < 0)
 		return;
-	r = (void *)message_from_text(&chk__check_report__descriptor, value);
+	r = (void *)sys_attr_to_message(&chk__check_report__descriptor, value);
 	if (r == NULL || vec_push(&l->to->list, r) < 0) {
 		if (r != NULL)
 			chk__check_report__free_unpacked(r, NULL);
@@ -148,7 +88,7 @@ srv_findings_load(const struct sys_db *db, const uint64_t *seqs, size_t n, struc
 	if (n == 0)
 		sys_db_attrs(db, SYS_ATTR_FINDING, load_one, &l);
 	for (size_t i = 0; i < n && l.err == 0; i++) {
-		_cleanup_(freep) char *key   = finding_key(seqs[i]);
+		_cleanup_(freep) char *key   = sys_attr_finding_key(seqs[i]);
 		const char            *value = key == NULL ? NULL : sys_db_attr(db, key);
 
 		if (key == NULL)
@@ -177,7 +117,7 @@ srv_policies_load(const struct sys_db *db, const char *key, struct srv_policies 
 	srv_policies_init(p);
 	msg = text == NULL
 		  ? NULL
-		  : (void *)message_from_text(&mgmt__check_set_policy_req__descriptor, text);
+		  : (void *)sys_attr_to_message(&mgmt__check_set_policy_req__descriptor, text);
 	if (msg == NULL)
 		return false;
 	srv_policies_merge(p, msg->policies, msg->n_policies);

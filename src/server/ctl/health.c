@@ -37,8 +37,10 @@ engine_state(const struct srv_ctl *s, unsigned index)
 static void
 describe_closed_database(struct srv_ctl *s, Health__Database *db)
 {
-	if (srv_db_state(s->database) == SRV_DB_NONE ||
-	    (srv_db_is_blank(s->database) && str_empty(srv_db_cause(s->database)))) {
+	if (srv_db_takeover_status(s->database) != NULL) {
+		db->cause = (char *)(uintptr_t)srv_db_takeover_status(s->database);
+	} else if (srv_db_state(s->database) == SRV_DB_NONE ||
+		   (srv_db_is_blank(s->database) && str_empty(srv_db_cause(s->database)))) {
 		db->state = HEALTH__DATABASE__STATE__EMPTY;
 	} else if (!str_empty(srv_db_cause(s->database))) {
 		db->cause = (char *)(uintptr_t)srv_db_cause(s->database);

@@ -91,6 +91,8 @@ bool srv_db_is_erasing(const struct srv_db *s);
 bool srv_db_has_failed(const struct srv_db *s);
 /* The latest failure; empty when there is none. */
 const char *srv_db_cause(const struct srv_db *s);
+/* What the takeover of upstream's database waits for; NULL when none is pending. */
+const char *srv_db_takeover_status(const struct srv_db *s);
 /* What the gate needs to know about this server. Its strings are borrowed. */
 struct srv_gate_self srv_db_describe(const struct srv_db *s);
 /* Whether the storage is mounted and holds no database. */

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "migrate/migrate.h"
 #include "server/db/db_private.h"
 #include "server/db/peer_poll.h"
 
@@ -159,6 +160,19 @@ open_db(struct srv_db *s, bool as_it_is, struct fault *f)
 	return 0;
 }
 
+/* Returns as srv_takeover_step(). */
+static int
+step_takeover(struct srv_db *s, struct fault *f)
+{
+	struct srv_db_lifecycle *l = s->begin.life;
+	int r = srv_takeover_step(s->takeover, &l->poll, s->host->net.replicas.v,
+				  s->host->net.replicas.n, loop_now_ms(s->loop), f);
+
+	if (r <= 0)
+		s->takeover = srv_takeover_free(s->takeover);
+	return r;
+}
+
 /* Examines the directory, and opens the database unless the other replicas must be asked first. */
 static int
 examine(struct srv_db *s, struct fault *f)
@@ -169,11 +183,18 @@ examine(struct srv_db *s, struct fault *f)
 					 .address    = s->host->net.replica_addr,
 					 .replicas   = (const char *const *)s->host->net.replicas.v,
 					 .n_replicas = s->host->net.replicas.n};
-	int                      r    = sys_db_look(&opts, &v->found, &l->stored, f);
+	int                      r;
 
+	s->takeover = srv_takeover_free(s->takeover);
+	r           = srv_takeover_new(opts.dir, opts.address, &s->takeover, f);
+	if (s->takeover != NULL && opts.n_replicas == 1)
+		r = step_takeover(s, f);
+	if (r >= 0)
+		r = sys_db_look(&opts, &v->found, &l->stored, f);
 	v->is_bootstrap = s->host->net.is_bootstrap;
-	v->had_database = v->had_database || rep_dir_was_set_aside(opts.dir);
-	v->rounds       = 0;
+	v->had_database =
+	    v->had_database || rep_dir_was_set_aside(opts.dir) || mig_dir_has_backup(opts.dir);
+	v->rounds = 0;
 	if (r == 0 && v->found == SYS_DB_GROUP)
 		r = open_db(s, true, f);
 	else if (r == 0 && v->found == SYS_DB_NOTHING && s->host->net.replicas.n == 1 &&
@@ -251,11 +272,12 @@ close_db(struct srv_db *s)
 {
 	if (s->begin.closing)
 		return;
-	if (has_data(s)) {
+	if (has_data(s) || s->takeover != NULL) {
 		s->begin.view.had_database = true;
 		s->begin.view.is_fresh     = false;
 	}
 	srv_poll_cancel(&s->begin.life->poll);
+	s->takeover       = srv_takeover_free(s->takeover);
 	s->begin.closing  = true;
 	s->leader.elected = false;
 	s->leader.ready   = false;
@@ -521,6 +543,22 @@ follow_leader(struct srv_db *s, const Replicas__ReplicaStatusResp *leader)
 }
 
 static void
+continue_takeover(struct srv_db *s)
+{
+	struct fault f = FAULT_INIT;
+	int          r = step_takeover(s, &f);
+
+	if (r > 0) {
+		poll_in(s, (uint64_t)r);
+	} else if (r == 0) {
+		reopen(s);
+	} else {
+		s->db_failed = true;
+		open_failed(s, r, &f);
+	}
+}
+
+static void
 round_done(void *arg)
 {
 	struct srv_db           *s     = arg;
@@ -537,6 +575,10 @@ round_done(void *arg)
 					   ++s->begin.view.rounds <= QUICK_ROUNDS
 				       ? QUICK_MS
 				       : WAITING_MS);
+		return;
+	}
+	if (s->takeover != NULL) {
+		continue_takeover(s);
 		return;
 	}
 	collect(s, &round);
@@ -636,7 +678,7 @@ bool
 srv_db_is_blank(const struct srv_db *s)
 {
 	return s->begin.life->mounted && is_active(s) && !s->db_failed &&
-	       s->begin.view.found == SYS_DB_NOTHING && !has_data(s);
+	       s->begin.view.found == SYS_DB_NOTHING && !has_data(s) && s->takeover == NULL;
 }
 
 void
@@ -694,6 +736,7 @@ srv_begin_fini(struct srv_db *s)
 	if (l == NULL)
 		return;
 	srv_poll_reset(&l->poll);
+	s->takeover = srv_takeover_free(s->takeover);
 	(void)loop_timer_free(l->timer); /* always NULL */
 	free(l);
 }

@@ -5,6 +5,7 @@
 #include "harness/harness.h"
 #include "server/db/begin.h"
 #include "server/db/db.h"
+#include "server/db/db_takeover.h"
 #include "server/host/cause.h"
 #include "server/host/host.h"
 #include "server/host/subscribers.h"
@@ -48,7 +49,8 @@ struct srv_db {
 
 	struct sys_db         *db; /* NULL while it is closed */
 	bool                   db_failed;
-	bool                   erasing; /* it is being removed: no request is accepted */
+	struct srv_takeover   *takeover; /* while the directory holds upstream's database */
+	bool                   erasing;  /* it is being removed: no request is accepted */
 	struct srv_cause       cause;
 	struct srv_begin       begin;
 	struct srv_leader      leader;

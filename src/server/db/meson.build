@@ -1,6 +1,7 @@
 room_sources = files(
   'begin.c',
   'db_lifecycle.c',
+  'db_takeover.c',
   'history.c',
   'leadership.c',
   'mgmt_replicas.c',

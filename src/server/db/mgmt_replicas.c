@@ -36,6 +36,8 @@ state_of(const struct srv_db *s)
 		return REPLICAS__STATE__NO_REPLICA;
 	if (s->db_failed)
 		return REPLICAS__STATE__FAILED;
+	if (s->takeover != NULL)
+		return REPLICAS__STATE__TAKING_OVER;
 	if (s->db != NULL) {
 		sys_db_info(s->db, &info);
 		return info.n_servers > 0 ? REPLICAS__STATE__RUNNING : REPLICAS__STATE__EMPTY;
@@ -76,10 +78,15 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	char                              generation[SYS_GENERATION_TEXT_SIZE];
 	struct srv_copy                   own;
 	Replicas__History                 history;
+	Replicas__Takeover                takeover;
 
 	resp.state    = state_of(s);
 	resp.age_ms   = UINT64_MAX;
 	resp.standing = standing_of(s, req->address);
+	if (resp.state == REPLICAS__STATE__TAKING_OVER) {
+		srv_takeover_report(s->takeover, &takeover);
+		resp.takeover = &takeover;
+	}
 	if (s->db != NULL && !s->db_failed) {
 		sys_db_info(s->db, &info);
 		resp.is_leader    = s->leader.ready;

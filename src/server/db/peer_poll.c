@@ -112,6 +112,8 @@ describe(const Replicas__ReplicaStatusResp *m)
 		return "is starting";
 	case REPLICAS__STATE__FAILED:
 		return "has a database that stopped";
+	case REPLICAS__STATE__TAKING_OVER:
+		return "has upstream's database";
 	default:
 		return "has no database";
 	}
@@ -130,7 +132,8 @@ answered(size_t index, const char *host, const struct rpc_status *status,
 		(void)rpc_status_format(status, peer->error, sizeof(peer->error));
 	else if (peer->status->state != REPLICAS__STATE__STARTING)
 		peer->had_data = peer->status->state == REPLICAS__STATE__RUNNING ||
-				 peer->status->state == REPLICAS__STATE__FAILED;
+				 peer->status->state == REPLICAS__STATE__FAILED ||
+				 peer->status->state == REPLICAS__STATE__TAKING_OVER;
 }
 
 static void

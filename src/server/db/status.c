@@ -123,3 +123,9 @@ srv_call_fail_db(const struct srv_db *s, struct rpc_call *call, int err, const s
 	rpc_call_fail(call, &status);
 	rpc_status_fini(&status);
 }
+
+const char *
+srv_db_takeover_status(const struct srv_db *s)
+{
+	return s->takeover != NULL ? srv_takeover_status(s->takeover) : NULL;
+}
