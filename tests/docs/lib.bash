@@ -1,0 +1,121 @@
+# shellcheck shell=bash
+# Functions for the scenarios in pages/. A scenario runs as root on host1 and fails at its first failed command.
+set -Eeuo pipefail
+BLOCKS=/usr/local/blocks
+declare -A ran=()
+output=
+
+report_failure() {
+	local frame=0
+	[ "$BASH_SUBSHELL" = 0 ] || return 0
+	tail -n 12 "$HOSTS"/host?/var/log/service.log || true
+	echo "failed: $1"
+	while caller $((frame++)); do :; done
+}
+trap 'report_failure "$BASH_COMMAND" >&2' ERR
+
+# block ANCHOR [N [HOST]]: runs sh block N below that heading. Every command must succeed. Sets $output.
+block() {
+	local name=$1.${2:-1} status=0
+	echo "--- $name (at $SECONDS s)"
+	output=$(timeout 120 ssh "${3:-host1}" "BASH_XTRACEFD=9 bash -euxo pipefail $BLOCKS/$name" 9>&2 2>&1) || status=$?
+	echo "$output"
+	ran[$name]=1
+	return $status
+}
+
+all_blocks_ran() {
+	local path
+	for path in "$BLOCKS"/*; do
+		[ -n "${ran[${path##*/}]:-}" ] || { echo "block ${path##*/} is neither run nor marked"; return 1; }
+	done
+}
+
+# printed REGEX: the last block printed such a line.
+printed() { grep -qE -- "$1" <<<"$output"; }
+
+fails() { ! "$@"; }
+
+# eventually COMMAND...: repeats the command until it succeeds.
+eventually() {
+	local deadline=$((SECONDS + 60))
+	until "$@"; do
+		[ $SECONDS -lt $deadline ] || return 1
+		sleep 0.2
+	done
+}
+
+# holds FILTER DMG_ARGUMENTS...: the jq filter is true for dmg's response.
+holds() { dmg -j "${@:2}" | jq -e ".response | $1" >/dev/null; }
+
+joined() { holds "[.members[].state] == [range($1) | \"joined\"]" system query; }
+
+# replicas_agree N: there are N voters, with the same database.
+replicas_agree() {
+	holds ".replicas | length == $1 and all(.role == \"leader\" or .role == \"voter\")
+		and (map([.generation, .checksum]) | unique | length == 1)" system replica list
+}
+
+kv() { daos_kv -o /etc/daos/daos_kv.yml "$@"; }
+
+# configure N: certificates and configurations for all hosts. The first N are the replicas and the host list.
+configure() {
+	local hosts i root
+	hosts=$(seq -s, -f host%g "$1")
+	daos_server cert create --key ec:P-256 /var/lib/daos-ca >/dev/null
+	rm /var/lib/daos-ca/agent.* # credentials are signed with RSA
+	daos_server cert create --key rsa:2048 /var/lib/daos-ca >/dev/null
+	for i in 1 2 3 4; do
+		root=$HOSTS/host$i
+		mkdir "$root/etc/daos/certs" "$root/mnt/daos0"
+		cp -a /var/lib/daos-ca/{*.crt,*.key,clients} "$root/etc/daos/certs"
+		chown daos_server: "$root/etc/daos/certs/server.key" "$root/mnt/daos0"
+		echo "hostlist: [$hosts]" >"$root/etc/daos/daos_control.yml"
+		sed "s/'host1'/$hosts/" /usr/local/share/doc/daos/examples/daos_kv.yml >"$root/etc/daos/daos_kv.yml"
+		cat >"$root/etc/daos/daos_server.yml" <<-END
+			mgmt_svc_replicas: [$hosts]
+			control_addr: 127.0.0.$i
+			control_log_file: /var/log/daos/daos_server.log
+			provider: ofi+tcp
+			disable_hugepages: true
+			engines:
+			- targets: 1
+			  nr_xs_helpers: 0
+			  fabric_iface: lo
+			  fabric_iface_port: 31${i}16
+			  log_file: /var/log/daos/daos_engine.0.log
+			  storage:
+			  - class: dir
+			    scm_mount: /mnt/daos0
+		END
+	done
+}
+
+# start_system N: starts and formats the first N configured hosts. host1 gets rank 0, host2 rank 1, and so on.
+start_system() {
+	local i
+	for i in $(seq "$1"); do
+		ssh "host$i" systemctl start daos_server
+	done
+	for i in $(seq "$1"); do
+		dmg storage format -l "host$i" --wait >/dev/null
+	done
+	eventually replicas_agree "$1"
+}
+
+new_system() {
+	configure "$1"
+	start_system "$1"
+}
+
+# Creates pool tank with container box and one value, which value_is_intact reads.
+new_value() {
+	dmg pool create --scm-size 64MB tank >/dev/null
+	kv cont create tank box
+	kv put -v hello tank box greeting
+}
+
+value_is_intact() { [ "$(kv get tank box greeting)" = hello ]; }
+
+# lose_storage HOST: stops the server and empties its storage.
+lose_storage() { ssh "$1" 'systemctl stop daos_server && find /mnt/daos0 -mindepth 1 -delete'; }
