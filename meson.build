@@ -93,7 +93,7 @@ rooms = [
     'server/group', 'server/admission', 'server/pools', 'server/ctl', 'server/mgmt', 'server/checker',
     'server/exporter'], []],
   ['store', ['common', 'loop'], ['lmdb', 'liburing', 'threads', 'uuid']],
-  ['engine', ['proto', 'common', 'loop', 'hw', 'drpc', 'fabric', 'swim', 'replica', 'poolsvc', 'telemetry', 'store'], ['jansson']],
+  ['engine', ['proto', 'common', 'loop', 'hw', 'drpc', 'fabric', 'swim', 'replica', 'poolsvc', 'telemetry', 'store', 'blockdev'], ['jansson']],
   ['client', ['proto', 'common', 'loop', 'config', 'security', 'rpc', 'drpc', 'fabric', 'control'], []],
   ['cli', ['common'], []],
   ['show', ['common', 'cli'], []],

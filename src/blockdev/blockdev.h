@@ -36,6 +36,12 @@ int blk_claim_path(const char *path, enum blk_protect protect, int access, int *
 		   struct fault *f);
 
 /*
+ * The same check for a device that the caller has already opened exclusively. A regular file is
+ * checked only for its contents. `path` is for messages.
+ */
+int blk_check_open(int fd, const char *path, enum blk_protect protect, struct fault *f);
+
+/*
  * The part of the check that also applies to character devices: -EBUSY when another process has
  * /dev/<name> open for writing. Only processes that the caller may inspect are seen.
  */

@@ -64,11 +64,37 @@ blk_claim(const char *root, const char *name, enum blk_protect protect, int acce
 	return claim(root, name, path, protect, access, ret_fd, f);
 }
 
+static int
+find_in_sysfs(const char *path, dev_t device, char ret[PATH_MAX], struct fault *f)
+{
+	char link[64];
+
+	(void)snprintf(link, sizeof(link), "/sys/dev/block/%u:%u", major(device), minor(device));
+	return realpath(link, ret) == NULL ? blk_use_unknown(path, link, -errno, f) : 0;
+}
+
+int
+blk_check_open(int fd, const char *path, enum blk_protect protect, struct fault *f)
+{
+	char        sysfs[PATH_MAX];
+	struct stat st;
+	int         r = 0;
+
+	if (fstat(fd, &st) != 0)
+		return blk_use_unknown(path, path, -errno, f);
+	if (S_ISBLK(st.st_mode)) {
+		r = find_in_sysfs(path, st.st_rdev, sysfs, f);
+		if (r == 0)
+			r = blk_check_users(NULL, strrchr(sysfs, '/') + 1, f);
+	}
+	return r < 0 ? r : blk_check_signatures(fd, path, protect, f);
+}
+
 int
 blk_claim_path(const char *path, enum blk_protect protect, int access, int *ret_fd, struct fault *f)
 {
 	_cleanup_(closep) int fd = -EBADF;
-	char                  link[64], sysfs[PATH_MAX];
+	char                  sysfs[PATH_MAX];
 	struct stat           checked, opened;
 	int                   r;
 
@@ -76,11 +102,9 @@ blk_claim_path(const char *path, enum blk_protect protect, int access, int *ret_
 		return blk_use_unknown(path, path, -errno, f);
 	if (!S_ISBLK(checked.st_mode))
 		return fault_plain(f, -ENOTBLK, "%s is not a block device", path);
-	(void)snprintf(link, sizeof(link), "/sys/dev/block/%u:%u", major(checked.st_rdev),
-		       minor(checked.st_rdev));
-	if (realpath(link, sysfs) == NULL)
-		return blk_use_unknown(path, link, -errno, f);
-	r = claim(NULL, strrchr(sysfs, '/') + 1, path, protect, access, &fd, f);
+	r = find_in_sysfs(path, checked.st_rdev, sysfs, f);
+	if (r == 0)
+		r = claim(NULL, strrchr(sysfs, '/') + 1, path, protect, access, &fd, f);
 	if (r < 0)
 		return r;
 	if (fstat(fd, &opened) != 0 || !S_ISBLK(opened.st_mode) ||

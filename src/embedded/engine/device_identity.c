@@ -1,12 +1,14 @@
 /*
  * Matches the configured paths (candidates) with the devices in sys_db (records), strongest proof
  * first: the label, then the values on the device, then the path. The path counts only for a device
- * that never had a label and holds no value. Nothing is written until all are matched.
+ * that never had a label and holds no value, and only if nobody else uses it or has left a
+ * signature on it. Nothing is written until all are matched.
  */
 #include "engine/device_identity.h"
 
 #include <string.h>
 
+#include "blockdev/blockdev.h"
 #include "common/str.h"
 #include "engine/elog.h"
 #include "store/label.h"
@@ -19,6 +21,7 @@ struct candidate {
 	int                label_err; /* of store_label_read() */
 	struct uuid        label;
 	bool               blank;
+	struct fault       foreign; /* set: it has no label, but a signature or another user */
 	size_t             record; /* index in sys_db, or NONE */
 };
 
@@ -82,6 +85,20 @@ match_label(struct matching *m, struct candidate *c, struct fault *f)
 }
 
 static int
+examine_unlabelled(const struct matching *m, struct candidate *c, struct fault *f)
+{
+	const struct eng_device *d = c->device;
+	int r = blk_check_open(d->fd, d->path, BLK_PROTECT_ALL, &c->foreign);
+
+	if (r < 0 && m->formatted)
+		return fault_plain(f, r, "%s is not used: %s; %s", d->path, c->foreign.description,
+				   c->foreign.resolution);
+	if (r == 0 && !m->formatted)
+		c->blank = store_device_is_blank(d->fd, d->size_bytes, m->cluster_bytes) == 1;
+	return 0;
+}
+
+static int
 match_by_label(struct matching *m, struct fault *f)
 {
 	vec_foreach (&m->devices->list, d) {
@@ -93,9 +110,8 @@ match_by_label(struct matching *m, struct fault *f)
 			r = match_label(m, &c, f);
 		else if (c.label_err == -ENOTSUP)
 			r = fault_plain(f, -ENOTSUP, "%s was labelled by a newer release", d->path);
-		else if (c.label_err == -ENODATA && !m->formatted)
-			c.blank =
-			    store_device_is_blank(d->fd, d->size_bytes, m->cluster_bytes) == 1;
+		else if (c.label_err == -ENODATA)
+			r = examine_unlabelled(m, &c, f);
 		if (r == 0)
 			r = vec_push(&m->candidates, c);
 		if (r < 0)
@@ -160,7 +176,8 @@ holds_the_values(const struct matching *m, const struct pair *p)
 static bool
 is_possible(const struct matching *m, const struct pair *p)
 {
-	return !m->db->devices.v[p->record].labelled && p->evidence.mismatches == 0;
+	return !m->db->devices.v[p->record].labelled && p->evidence.mismatches == 0 &&
+	       !p->candidate->foreign.set;
 }
 
 static bool
@@ -327,6 +344,9 @@ reject(const struct candidate *c)
 		eng_log(bio, CRIT,
 			"%s is not used: it has the label of another engine's device (%s)", path,
 			c->label.s);
+	else if (c->foreign.set)
+		eng_log(bio, CRIT, "%s is not used: %s; %s", path, c->foreign.description,
+			c->foreign.resolution);
 	else if (c->label_err == -ENODATA)
 		eng_log(bio, CRIT,
 			"%s is not used: it holds unknown data; correct the path in "

@@ -276,6 +276,38 @@ foreign_devices_are_not_written(void **state)
 }
 
 static void
+write_swap_signature(const char *name)
+{
+	_cleanup_(closep) int fd       = open(name, O_RDWR | O_CLOEXEC);
+	const uint32_t        header[] = {1, 511}; /* version, last page */
+
+	assert_int_equal(pwrite(fd, header, sizeof(header), 1024), sizeof(header));
+	assert_int_equal(pwrite(fd, "SWAPSPACE2", 10, 4086), 10);
+}
+
+static void
+a_signature_outweighs_the_path(void **state)
+{
+	_cleanup_(freep) char *before = NULL, *after = NULL;
+
+	delete_values(0, 0);
+	make_blank("a");
+	write_swap_signature("a");
+	before = contents("a");
+	assert_int_equal(start("ab"), 0);
+	assert_int_equal(devices.missing.n, 1);
+	after = contents("a");
+	assert_memory_equal(before, after, DEVICE_BYTES);
+}
+
+static void
+values_outweigh_a_signature(void **state)
+{
+	write_swap_signature("a");
+	expect_whole("ab", 2 * VALUES - 1);
+}
+
+static void
 a_copy_serves_only_alone(void **state)
 {
 	_cleanup_(freep) char *data = contents("a");
@@ -333,6 +365,8 @@ main(void)
 	    T(missing_replaced_and_back, unlabelled),
 	    T(foreign_devices_are_not_written, labelled),
 	    T(foreign_devices_are_not_written, unlabelled),
+	    T(a_signature_outweighs_the_path, unlabelled),
+	    T(values_outweigh_a_signature, unlabelled),
 	    T(a_copy_serves_only_alone, labelled),
 	    T(a_damaged_label_is_restored, labelled),
 	    T(paths_change_while_running, labelled),
