@@ -120,7 +120,7 @@ without_iommu() {
 	# with a /run of its own it has no hugepages to give back
 	run unshare --mount -- sh -c 'mount -t tmpfs none /run; exec "$@"' sh \
 		"$BIN/daos_server" nvme reset 0000:ff:1f.7 --ignore-config
-	[ "$status" = 0 ]
+	[ "$status" = 1 ]
 	[[ $output == *"NOTICE: there is no drive at 0000:ff:1f.7"* ]]
 }
 

@@ -84,6 +84,7 @@ struct params {
 	char                    *user;
 	bool                     disable_vfio;
 	bool                     own_helper; /* false: upstream's */
+	bool                     skipped;    /* a named drive was left as it is */
 	const char              *why_no_vmd; /* NULL: VMDs are used */
 	const struct cfg_server *cfg;
 };
@@ -256,7 +257,8 @@ params_init(struct params *p, const struct ds_nvme_args *a, const struct cfg_ser
 /* ---- requests ---- */
 
 static int
-prepare_request(const struct pbin_bdev_prepare_req *req, bool *ret_vmd, struct cli_error *e)
+prepare_request(struct params *p, const struct pbin_bdev_prepare_req *req, bool *ret_vmd,
+		struct cli_error *e)
 {
 	struct pbin_bdev_prepare_resp resp;
 	int r = ds_helper(PBIN_BDEV_PREPARE, &PBIN_BDEV_PREPARE_REQ, req, &PBIN_BDEV_PREPARE_RESP,
@@ -268,13 +270,14 @@ prepare_request(const struct pbin_bdev_prepare_req *req, bool *ret_vmd, struct c
 		*ret_vmd = resp.vmd_prepared;
 	vec_foreach (&resp.skipped, why)
 		log_notice("%s", *why);
+	p->skipped |= resp.skipped.n > 0 && !str_empty(req->allow_list);
 	pbin_fini(&PBIN_BDEV_PREPARE_RESP, &resp);
 	return 0;
 }
 
 /* What dead processes left behind; a failure is only told. */
 static void
-clean(const struct params *p)
+clean(struct params *p)
 {
 	bool                         all = p->allow[0] == '\0' && p->block[0] == '\0';
 	struct pbin_bdev_prepare_req req = {
@@ -287,13 +290,13 @@ clean(const struct params *p)
 	};
 	struct cli_error e = {0};
 
-	if (prepare_request(&req, NULL, &e) < 0)
+	if (prepare_request(p, &req, NULL, &e) < 0)
 		log_error("cleanup spdk resources: %s", e.text ? e.text : "out of memory");
 	cli_error_fini(&e);
 }
 
 static int
-do_prepare(const struct params *p, uint32_t hugepages, struct cli_error *e)
+do_prepare(struct params *p, uint32_t hugepages, struct cli_error *e)
 {
 	uint64_t                     pages = MAX(hugepages, CFG_SCAN_MIN_HUGEPAGES);
 	uint64_t                     have  = 0;
@@ -322,14 +325,14 @@ do_prepare(const struct params *p, uint32_t hugepages, struct cli_error *e)
 	pages = MAX(pages, have);
 	(void)snprintf(nodes, sizeof(nodes), "nodes_hp[0]=%llu",
 		       (unsigned long long)pages); /* fits */
-	r = prepare_request(&req, NULL, e);
+	r = prepare_request(p, &req, NULL, e);
 	if (r < 0)
 		cli_error_wrap(e, "nvme prepare backend");
 	return r;
 }
 
 static int
-do_reset(const struct params *p, struct cli_error *e)
+do_reset(struct params *p, struct cli_error *e)
 {
 	bool                         vmd = false;
 	struct pbin_bdev_prepare_req req = {
@@ -344,12 +347,12 @@ do_reset(const struct params *p, struct cli_error *e)
 	int r;
 
 	clean(p);
-	r = prepare_request(&req, &vmd, e);
+	r = prepare_request(p, &req, &vmd, e);
 	if (r == 0 && vmd) { /* drives that were behind a VMD may be left without a driver */
 		if (!p->own_helper) /* it finds them only without a list */
 			req.allow_list = TEXT("");
 		req.enable_vmd = false;
-		r              = prepare_request(&req, NULL, e);
+		r              = prepare_request(p, &req, NULL, e);
 	}
 	if (r < 0)
 		cli_error_wrap(e, "nvme reset backend");
@@ -358,7 +361,7 @@ do_reset(const struct params *p, struct cli_error *e)
 
 /* Addresses without a drive: 2.8 passes over them too, but in silence. */
 static void
-tell_absent(const struct params *p)
+tell_absent(struct params *p, bool is_error)
 {
 	struct pci_set set = PCI_SET_INIT;
 	char           text[PCI_ADDR_TEXT_MAX];
@@ -366,16 +369,17 @@ tell_absent(const struct params *p)
 	if (pci_set_parse(&set, p->allow, ' ', NULL) < 0)
 		return; /* the helper says what is wrong */
 	vec_foreach (&set, a) {
-		if (!hw_has_drive_at(NULL, a))
-			log_notice("there is no drive at %s: nothing is done there",
-				   pci_addr_format(a, text));
+		if (hw_has_drive_at(NULL, a))
+			continue;
+		log_notice("there is no drive at %s: nothing is done there", pci_addr_format(a, text));
+		p->skipped |= is_error;
 	}
 	pci_set_fini(&set);
 }
 
 /* Named drives that were not taken from the kernel; upstream's helper does not report them. */
 static void
-tell_kept(const struct params *p)
+tell_kept(struct params *p)
 {
 	struct pci_set set = PCI_SET_INIT;
 	struct hw_nvme drive;
@@ -384,8 +388,10 @@ tell_kept(const struct params *p)
 	if (pci_set_parse(&set, p->allow, ' ', NULL) < 0)
 		return; /* the helper took it, so it cannot be */
 	vec_foreach (&set, a) {
-		if (hw_nvme_read(NULL, pci_addr_format(a, text), &drive) == 0)
-			log_notice("drive %s stays with the kernel: it is in use, or blocked", text);
+		if (hw_nvme_read(NULL, pci_addr_format(a, text), &drive) != 0)
+			continue;
+		log_notice("drive %s stays with the kernel: it is in use, or blocked", text);
+		p->skipped |= strcasestr(p->block, text) == NULL;
 	}
 	pci_set_fini(&set);
 }
@@ -405,11 +411,14 @@ run(const struct ds_nvme_args *a, bool reset, struct cli_error *e)
 	p.own_helper = ping.kernel_nvme;
 	pbin_fini(&PBIN_PING_RESP, &ping);
 	if (r == 0)
-		tell_absent(&p);
+		tell_absent(&p, !str_empty(a->allow_list));
 	if (r == 0)
 		r = reset ? do_reset(&p, e) : do_prepare(&p, a->hugepages, e);
 	if (r == 0 && !reset && !p.own_helper)
 		tell_kept(&p);
+	if (r == 0 && p.skipped)
+		r = cli_error_set(e, -EBUSY, "not all named drives were %s: see the notices",
+				  reset ? "reset" : "prepared");
 	params_fini(&p);
 	(void)cfg_server_free(cfg);
 	return r;
@@ -472,7 +481,7 @@ scan_request(const struct ds_nvme_args *a, const struct cfg_server *cfg,
 
 /* A drive that was prepared is given back; a failure of that counts when the scan itself went well. */
 static int
-give_back(const struct params *p, int r, struct pbin_bdev_scan_resp *resp, struct cli_error *e)
+give_back(struct params *p, int r, struct pbin_bdev_scan_resp *resp, struct cli_error *e)
 {
 	struct cli_error late = {0};
 	int              after = do_reset(p, &late);

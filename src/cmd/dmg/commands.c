@@ -120,18 +120,20 @@ static const struct cli_option format_options[] = {
     CLI_OPTIONS_END,
 };
 
-#define RANKS_OPTION                                                                               \
+#define RANKS_WITH(parse_)                                                                         \
 	{                                                                                          \
 		'r', "ranks", CLI_CUSTOM, offsetof(struct dmg_system_args, ranks),                 \
-		    .kind = "rank set", .parse = dmg_parse_ranks,                                  \
+		    .kind = "rank set", .parse = parse_,                                           \
 		    .help = "Ranks to work on, as in 0-3,7"                                        \
 	}
-#define RANK_HOSTS_OPTION                                                                          \
+#define RANK_HOSTS_WITH(parse_)                                                                    \
 	{                                                                                          \
 		0, "rank-hosts", CLI_CUSTOM, offsetof(struct dmg_system_args, rank_hosts),         \
-		    .kind = "host set", .parse = dmg_parse_hosts,                                  \
+		    .kind = "host set", .parse = parse_,                                           \
 		    .help = "Hosts whose ranks to work on"                                         \
 	}
+#define RANKS_OPTION      RANKS_WITH(dmg_parse_nonempty_ranks)
+#define RANK_HOSTS_OPTION RANK_HOSTS_WITH(dmg_parse_nonempty_hosts)
 #define IGNORE_OPTION                                                                              \
 	{                                                                                          \
 		0, "ignore-admin-excluded", CLI_BOOL,                                              \
@@ -141,8 +143,8 @@ static const struct cli_option format_options[] = {
 	}
 
 static const struct cli_option query_options[] = {
-    RANKS_OPTION,
-    RANK_HOSTS_OPTION,
+    RANKS_WITH(dmg_parse_ranks),
+    RANK_HOSTS_WITH(dmg_parse_hosts),
     {'v', "verbose", CLI_BOOL, offsetof(struct dmg_system_args, verbose),
      .help = "Show each member"},
     {0, "not-ok", CLI_BOOL, offsetof(struct dmg_system_args, not_ok),

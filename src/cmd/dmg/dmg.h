@@ -39,6 +39,10 @@ int dmg_incompatible(struct cli_error *e, const char *key, const char *other);
 /* ---- option values, for CLI_CUSTOM: checked and kept as text ---- */
 int dmg_parse_ranks(const char *value, void *target, struct strbuf *why);
 int dmg_parse_hosts(const char *value, void *target, struct strbuf *why);
+/* For commands that change something: these refuse an empty value, which would select everything. */
+int dmg_parse_nonempty(const char *value, void *target, struct strbuf *why);
+int dmg_parse_nonempty_ranks(const char *value, void *target, struct strbuf *why);
+int dmg_parse_nonempty_hosts(const char *value, void *target, struct strbuf *why);
 
 /* ---- output ---- */
 /* Prints a table and what stands behind it; the error of one that ran out of memory, or NULL. */

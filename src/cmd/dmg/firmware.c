@@ -5,19 +5,42 @@
 
 #include "support.h"
 
+/* Fails when a host, or a device that was to be updated, reported an error. */
+static int
+outcome(const struct daosctl_firmware_resp *resp, struct cli_error *e)
+{
+	size_t failed = 0;
+	int    r      = dmg_host_errors(e, &resp->errors);
+
+	for (size_t i = 0; resp->update && i < resp->n_hosts; i++) {
+		const struct daosctl_host_firmware *h = &resp->hosts[i];
+
+		for (size_t k = 0; k < h->n_modules; k++)
+			failed += !str_empty(h->modules[k].error);
+		for (size_t k = 0; k < h->n_drives; k++)
+			failed += !str_empty(h->drives[k].error);
+	}
+	if (r != 0 || failed == 0)
+		return r;
+	return cli_error_set(e, -EIO, "the firmware update failed on %zu device%s", failed,
+			     failed == 1 ? "" : "s");
+}
+
 static int
 show(struct cli_call *call, const struct daosctl_firmware_resp *resp, bool verbose,
      struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 
-	if (call->json) { /* errors of hosts are told there and nowhere else */
-		cli_print_envelope(call, show_firmware_json, resp, NULL);
-		return 0;
+	if (call->json) { /* a query reports errors of hosts only in the response */
+		int r = resp->update ? outcome(resp, e) : 0;
+
+		cli_print_envelope(call, show_firmware_json, resp, r != 0 ? e : NULL);
+		return r;
 	}
 	(void)dmg_host_errors_text(&resp->errors, &out); /* out keeps the error */
 	show_firmware(resp, verbose, &out);
-	return dmg_print_text(call, &out, e) ?: dmg_host_errors(e, &resp->errors);
+	return dmg_print_text(call, &out, e) ?: outcome(resp, e);
 }
 
 static int

@@ -69,6 +69,29 @@ dmg_parse_ranks(const char *value, void *target, struct strbuf *why)
 }
 
 int
+dmg_parse_nonempty(const char *value, void *target, struct strbuf *why)
+{
+	if (value[strspn(value, " \t\r\n,[]")] == '\0') {
+		strbuf_add(why, "the list is empty");
+		return -EINVAL;
+	}
+	*(const char **)target = value;
+	return 0;
+}
+
+int
+dmg_parse_nonempty_ranks(const char *value, void *target, struct strbuf *why)
+{
+	return dmg_parse_ranks(value, target, why) ?: dmg_parse_nonempty(value, target, why);
+}
+
+int
+dmg_parse_nonempty_hosts(const char *value, void *target, struct strbuf *why)
+{
+	return dmg_parse_hosts(value, target, why) ?: dmg_parse_nonempty(value, target, why);
+}
+
+int
 dmg_parse_hosts(const char *value, void *target, struct strbuf *why)
 {
 	struct hostset *set = NULL;

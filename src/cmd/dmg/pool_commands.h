@@ -17,12 +17,13 @@
 #define POOL_RANKS                                                                                 \
 	{                                                                                          \
 		0, "ranks", CLI_CUSTOM, offsetof(struct dmg_pool_args, ranks),                     \
-		    .required = true, .kind = "rank set", .parse = dmg_parse_ranks,                \
+		    .required = true, .kind = "rank set", .parse = dmg_parse_nonempty_ranks,       \
 		    .help = "Ranks to work on, as in 0-3,7"                                        \
 	}
 #define POOL_TARGETS                                                                               \
 	{                                                                                          \
-		0, "target-idx", CLI_STRING, offsetof(struct dmg_pool_args, targets),              \
+		0, "target-idx", CLI_CUSTOM, offsetof(struct dmg_pool_args, targets),              \
+		    .kind = "target list", .parse = dmg_parse_nonempty,                            \
 		    .help = "Targets of each rank, separated by commas; all when not given"        \
 	}
 
@@ -113,7 +114,8 @@ static const struct cli_option pool_create_options[] = {
 		"Per cents of the storage tiers with --size; 6,94 when not given"),
     {'k', "nranks", CLI_U32, offsetof(struct dmg_pool_create_args, size.n_ranks), .kind = "number",
      .help = "Number of ranks, with --size"},
-    CREATE_TEXT('r', "ranks", ranks, "rank set", dmg_parse_ranks, "Ranks of the pool, as in 0-3,7"),
+    CREATE_TEXT('r', "ranks", ranks, "rank set", dmg_parse_nonempty_ranks,
+		"Ranks of the pool, as in 0-3,7"),
     CREATE_TEXT('s', "scm-size", size.scm_size, "size", dmg_parse_size, "SCM on each engine"),
     CREATE_TEXT('n', "nvme-size", size.nvme_size, "size", dmg_parse_size, "NVMe on each engine"),
     CREATE_TEXT(0, "meta-size", size.meta_size, "size", dmg_parse_size,
