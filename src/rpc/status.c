@@ -13,6 +13,8 @@
 
 /* Keeps a whole error below the 8 KiB of headers that some stacks accept. */
 #define MAX_MESSAGE_BYTES 4096
+/* nghttp2 does not send headers above 64 KiB. Larger details are left out; the message remains. */
+#define MAX_DETAILS_BYTES (32 * KIB)
 
 const char *
 rpc_code_name(enum rpc_code code)
@@ -257,6 +259,20 @@ rpc_status_format(const struct rpc_status *s, char *buf, size_t size)
 
 /* ---- wire ---- */
 
+/* Returns text if it fits into buf, or else its first whole UTF-8 characters in buf. */
+static char *
+shorten(char *text, char *buf, size_t size)
+{
+	size_t len = size - 1;
+
+	if (text == NULL || strlen(text) <= len)
+		return text;
+	while (len > 0 && ((unsigned char)text[len] & 0xc0) == 0x80)
+		len--;
+	buf[len] = '\0';
+	return memcpy(buf, text, len);
+}
+
 static char *
 encode_details(const struct rpc_status *s)
 {
@@ -264,8 +280,13 @@ encode_details(const struct rpc_status *s)
 	struct strbuf             text = STRBUF_INIT;
 	size_t                    len;
 	char                     *ret;
+	char                      message[MAX_MESSAGE_BYTES], label[MAX_MESSAGE_BYTES];
+	struct rpc_status         bounded = *s;
 
-	if (s->detail == RPC_DETAIL_NONE || rpc_details_encode(s, &data, &len) < 0)
+	bounded.message    = shorten(s->message, message, sizeof(message));
+	bounded.pool_label = shorten(s->pool_label, label, sizeof(label));
+	if (s->detail == RPC_DETAIL_NONE || rpc_details_encode(&bounded, &data, &len) < 0 ||
+	    len > MAX_DETAILS_BYTES)
 		return NULL;
 	rpc_base64_encode(&text, data, len);
 	ret = strbuf_take(&text);

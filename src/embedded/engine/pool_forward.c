@@ -88,6 +88,10 @@ request_answered(int err, int32_t status, const void *data, size_t len, void *ar
 		release(s);
 		return;
 	}
+	if (err == -EMSGSIZE) { /* the answer: it would be as large the next time */
+		finish(s, -DER_OVERFLOW, NULL, 0);
+		return;
+	}
 	/* Leadership moves. What may have been done already can be asked for again. */
 	if (err < 0 || status == -DER_NOTLEADER || status == -DER_NOTREPLICA ||
 	    status == -DER_GRPVER) {
@@ -106,8 +110,10 @@ send_request(struct search *s, uint32_t rank)
 	const char *uri = eng_group_uri(&s->e->group, rank);
 
 	s->found = true;
-	if (uri != NULL && fab_call(s->e->fabric, uri, ENG_OP_POOL_SERVICE, s->call, s->call_len,
-				    s->time_ms, request_answered, s) == 0)
+	if (s->call_len > FAB_MAX_MESSAGE)
+		finish(s, -DER_OVERFLOW, NULL, 0);
+	else if (uri != NULL && fab_call(s->e->fabric, uri, ENG_OP_POOL_SERVICE, s->call,
+					 s->call_len, s->time_ms, request_answered, s) == 0)
 		s->under_way++;
 	else
 		search_again(s);

@@ -227,6 +227,34 @@ test_a_message_is_cut_before_it_fills_the_headers(void **state)
 	free(long_text);
 }
 
+static void
+test_large_details_fit_into_the_headers(void **state)
+{
+	static char               text[100001];
+	struct rpc_status         got = RPC_STATUS_INIT;
+	struct rpc_status_headers h;
+	struct rpc_status         s = {.code        = RPC_INTERNAL,
+				       .detail      = RPC_DETAIL_POOL_NOT_FOUND,
+				       .message     = text,
+				       .pool_label  = text,
+				       .leader_hint = text};
+
+	for (size_t i = 0; i + 1 < sizeof(text); i += 2)
+		memcpy(text + i, "\xc3\xa4", 2);
+	rpc_status_encode(&s, &h);
+	assert_true(strlen(h.details) < 16 * KIB);
+	rpc_status_decode(&got, RPC_INTERNAL, h.message, h.details);
+	assert_int_equal(got.detail, RPC_DETAIL_POOL_NOT_FOUND);
+	rpc_status_fini(&got);
+	rpc_status_headers_fini(&h);
+
+	s.detail = RPC_DETAIL_NOT_LEADER;
+	rpc_status_encode(&s, &h);
+	assert_null(h.details);
+	assert_non_null(h.message);
+	rpc_status_headers_fini(&h);
+}
+
 int
 main(void)
 {
@@ -236,6 +264,7 @@ main(void)
 	    cmocka_unit_test(test_a_plain_fault_is_unknown_with_its_text),
 	    cmocka_unit_test(test_details_that_make_no_sense_are_left_out),
 	    cmocka_unit_test(test_failures_of_a_connection),
+	    cmocka_unit_test(test_large_details_fit_into_the_headers),
 	    cmocka_unit_test(test_copies_are_deep),
 	    cmocka_unit_test(test_a_message_is_cut_before_it_fills_the_headers),
 	};

@@ -1,6 +1,7 @@
 /* Pools over three ranks, by the calls a server makes. */
 #include "cluster_fixture.h"
 
+#include "common/der.h"
 #include "mgmt/acl.pb-c.h"
 #include "mgmt/cont.pb-c.h"
 
@@ -140,6 +141,9 @@ check_acl(struct cluster *c)
 	assert_int_equal(cluster_status(c, 0, DRPC_MGMT_POOL_DELETE_ACL, &del.base), -1005);
 	entries[0] = (char *)"junk";
 	assert_int_equal(cluster_status(c, 0, DRPC_MGMT_POOL_OVERWRITE_ACL, &add.base), -1003);
+	entries[0] = memset(test_calloc(2 * MIB + 1, 1), 'x', 2 * MIB); /* exceeds a fabric message */
+	assert_int_equal(cluster_status(c, 0, DRPC_MGMT_POOL_OVERWRITE_ACL, &add.base), -DER_OVERFLOW);
+	test_free(entries[0]);
 }
 
 static void
