@@ -105,3 +105,16 @@ loop_job_submit(struct loop *l, loop_fn work, loop_fn done, void *arg)
 		start(job);
 	return 0;
 }
+
+bool
+loop_has_jobs(const struct loop *l)
+{
+	return l->jobs != NULL;
+}
+
+void
+loop_drain(struct loop *l)
+{
+	while (l->jobs != NULL || l->n_work > 0)
+		(void)loop_run_once(l, true);
+}

@@ -15,3 +15,12 @@
  * Returns 0, or a negative errno when neither function will run. loop_free() waits for all jobs.
  */
 int loop_job_submit(struct loop *l, loop_fn work, loop_fn done, void *arg);
+
+/* Whether a job is running or waiting. */
+bool loop_has_jobs(const struct loop *l);
+
+/*
+ * Runs the loop until all jobs and all work of loop_work_submit() have completed, including what
+ * their callbacks submit. Call it outside loop_run(), before freeing what those callbacks use.
+ */
+void loop_drain(struct loop *l);

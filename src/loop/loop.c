@@ -170,6 +170,7 @@ work_done(uv_work_t *req, int status)
 {
 	struct work *w = container_of(req, struct work, req);
 
+	container_of(req->loop, struct loop, uv)->n_work--;
 	w->done(w->arg);
 	free(w);
 }
@@ -186,5 +187,7 @@ loop_work_submit(struct loop *l, loop_fn work, loop_fn done, void *arg)
 	r  = uv_queue_work(&l->uv, &w->req, work_run, work_done);
 	if (r < 0)
 		free(w);
+	else
+		l->n_work++;
 	return r;
 }

@@ -15,4 +15,5 @@ struct loop {
 	struct loop_post_item *posts_head, **posts_tail;
 	bool		       closing;
 	struct loop_job	      *jobs; /* running and waiting, see job.c */
+	size_t		       n_work; /* of loop_work_submit(), not completed yet */
 };

@@ -17,6 +17,7 @@
 #include "common/version.h"
 #include "control/client.h"
 #include "harness/harness.h"
+#include "loop/job.h"
 #include "rpc/listener.h"
 #include "server/daemon/modules.h"
 #include "server/host/preflight.h"
@@ -356,6 +357,17 @@ bring_up(struct srv_server *s, struct fault *f)
 	return r < 0 ? r : rpc_server_start(s->rpc);
 }
 
+/* A job cannot be interrupted, and its callback needs the modules. */
+static void
+finish_jobs(struct srv_server *s)
+{
+	loop_timer_stop(s->shutdown_limit);
+	srv_export_detach(s->modules.exporter); /* each scrape would be a new job */
+	if (loop_has_jobs(s->host.loop))
+		log_notice("waiting for running operations, such as a format, before the exit");
+	loop_drain(s->host.loop);
+}
+
 /* Everything in reverse; each part may be missing. */
 static void
 take_down(struct srv_server *s)
@@ -407,6 +419,7 @@ srv_run(const struct srv_opts *opts, bool *ret_again, struct fault *f)
 		log_debug("active configuration not saved");
 	srv_start_engines(s.modules.ctl);
 	loop_run(s.host.loop);
+	finish_jobs(&s);
 	r = s.result;
 	*ret_again = s.again;
 	take_down(&s);
