@@ -121,6 +121,8 @@ srv_raft_peer_ok(const struct srv_net *net, const struct hw_netifs *ifs, uint64_
 		from_replica =
 		    from_replica || (strlen(peer_ip) == len && strncmp(r, peer_ip, len) == 0);
 	}
+	vec_foreach (&net->aliases, a)
+		from_replica = from_replica || (str_eq(a->replica, address) && str_eq(a->ip, peer_ip));
 	return named && from_replica && !str_eq(address, net->replica_addr) &&
 	       id == rep_id(address);
 }

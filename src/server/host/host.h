@@ -13,6 +13,12 @@
 #include "system/member.h"
 
 /* Who we are on the network. */
+/* A further address of a replica's name. The replica's connections may come from it. */
+struct srv_alias {
+	char replica[SYS_ADDR_SIZE];
+	char ip[INET_ADDRSTRLEN];
+};
+
 struct srv_net {
 	char bind_ip[INET_ADDRSTRLEN];
 	char control_addr[SYS_ADDR_SIZE]; /* advertised, "ip:port" */
@@ -22,6 +28,7 @@ struct srv_net {
 	VEC(char *)
 	configured;           /* replicas, resolved "ip:port", in the order of the configuration */
 	VEC(char *) replicas; /* the same with what was added and removed by command */
+	VEC(struct srv_alias) aliases;
 };
 
 struct srv_host {

@@ -163,7 +163,7 @@ add_replica(struct srv_net *net, const struct cfg_server *cfg, const struct hw_n
 	    size_t idx, struct fault *f)
 {
 	char *addr = NULL;
-	int   r    = srv_replica_resolve(cfg, ifs, idx, &addr, f);
+	int   r    = srv_replica_resolve(cfg, ifs, idx, net, &addr, f);
 
 	if (r < 0)
 		return r;
@@ -303,6 +303,7 @@ srv_net_fini(struct srv_net *net)
 	vec_foreach (&net->replicas, a)
 		free(*a);
 	vec_fini(&net->replicas);
+	vec_fini(&net->aliases);
 }
 
 int

@@ -85,9 +85,19 @@ check_other_host(const struct cfg_server *cfg, const struct hw_netifs *ifs, cons
 	return 0;
 }
 
+static int
+add_alias(struct srv_net *net, const char *ip, uint32_t port, struct in_addr other)
+{
+	struct srv_alias alias;
+
+	(void)snprintf(alias.replica, sizeof(alias.replica), "%s:%u", ip, port);
+	(void)inet_ntop(AF_INET, &other, alias.ip, sizeof(alias.ip)); /* it fits */
+	return vec_push(&net->aliases, alias);
+}
+
 int
 srv_replica_resolve(const struct cfg_server *cfg, const struct hw_netifs *ifs, size_t idx,
-		    char **ret, struct fault *f)
+		    struct srv_net *net, char **ret, struct fault *f)
 {
 	const char            *entry = cfg->mgmt_svc_replicas.v[idx];
 	size_t                 len   = strcspn(entry, ":");
@@ -112,6 +122,9 @@ srv_replica_resolve(const struct cfg_server *cfg, const struct hw_netifs *ifs, s
 	(void)inet_ntop(AF_INET, &best, ip, sizeof(ip)); /* it fits */
 	if (port == cfg->port && !is_own(cfg, ifs, best))
 		r = check_other_host(cfg, ifs, host, list, ip, f);
+	for (const struct addrinfo *i = list; r == 0 && i != NULL; i = i->ai_next)
+		if (address_of(i).s_addr != best.s_addr)
+			r = add_alias(net, ip, port, address_of(i));
 	freeaddrinfo(list);
 	if (r < 0)
 		return r;

@@ -20,6 +20,8 @@ who_may_open_a_link(void **state)
 	    {"from another replica's address", "10.0.0.2:10001", "10.0.0.2:10001", "10.0.0.3",
 	     true},
 	    {"from this machine", "10.0.0.2:10001", "10.0.0.2:10001", "10.0.0.1", true},
+	    {"from its other address", "10.0.0.2:10001", "10.0.0.2:10001", "10.1.0.2", true},
+	    {"from another's other address", "10.0.0.3:10001", "10.0.0.3:10001", "10.1.0.2", false},
 	    {"from elsewhere", "10.0.0.2:10001", "10.0.0.2:10001", "10.0.0.20", false},
 	    {"from part of an address", "10.0.0.2:10001", "10.0.0.2:10001", "10.0.0.", false},
 	    {"no replica", "10.0.0.4:10001", "10.0.0.4:10001", "10.0.0.2", false},
@@ -37,6 +39,8 @@ who_may_open_a_link(void **state)
 	eth.addrs[0].s_addr = inet_addr("10.0.0.1");
 	net.replicas.v      = list;
 	net.replicas.n      = 3;
+	net.aliases.v       = &(struct srv_alias){"10.0.0.2:10001", "10.1.0.2"};
+	net.aliases.n       = 1;
 	for (size_t k = 0; k < sizeof(rows) / sizeof(rows[0]); k++)
 		if (srv_raft_peer_ok(&net, &ifs, rep_id(rows[k].id_of), rows[k].address,
 				     rows[k].peer_ip) != rows[k].ok)
