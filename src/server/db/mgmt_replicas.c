@@ -49,6 +49,19 @@ state_of(const struct srv_db *s)
 	return REPLICAS__STATE__STARTING;
 }
 
+/* The database is opened when engine 0 starts. Other replicas still treat it as starting. */
+static bool
+failed_to_open(const struct srv_db *s)
+{
+	const struct har_instance *first = har_harness_get(s->harness, 0);
+
+	return state_of(s) == REPLICAS__STATE__STARTING && !srv_db_is_closing(s) &&
+	       srv_db_takeover_status(s) == NULL &&
+	       (!str_empty(srv_db_cause(s)) ||
+		(first != NULL && har_instance_state(first) == HAR_STATE_STOPPED &&
+		 !str_empty(har_instance_last_error(first))));
+}
+
 static Replicas__Standing
 standing_of(const struct srv_db *s, const char *address)
 {
@@ -81,6 +94,8 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	Replicas__Takeover                takeover;
 
 	resp.state    = state_of(s);
+	if (str_empty(req->address) && failed_to_open(s))
+		resp.state = REPLICAS__STATE__FAILED;
 	resp.age_ms   = UINT64_MAX;
 	resp.standing = standing_of(s, req->address);
 	if (resp.state == REPLICAS__STATE__TAKING_OVER) {
