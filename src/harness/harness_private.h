@@ -123,6 +123,7 @@ struct har_work {
 	bool                    need_scm;
 	bool                    doubt; /* see struct stor_need */
 	bool                    conf_regenerated;
+	bool                    replace; /* a format with --replace is pending */
 	int                     err;
 	struct fault            f;
 	void (*done)(struct har_instance *i, struct har_work *w);

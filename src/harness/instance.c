@@ -399,6 +399,7 @@ prepare_done(struct har_instance *i, struct har_work *w)
 	}
 	if (!still_starting(i, w))
 		return;
+	i->replace = i->replace || w->replace;
 	har_embedded_make_room(i);
 	if (cb->on_storage_ready != NULL)
 		r = cb->on_storage_ready(i, &f, cb->arg);

@@ -11,6 +11,7 @@
 #include "config/config.h"
 #include "harness/harness_private.h"
 #include "loop/job.h"
+#include "storage/replacement.h"
 #include "storage/storage.h"
 
 static void
@@ -89,6 +90,7 @@ run_prepare(struct har_work *w)
 		r = stor_engine_check_nvme_conf(w->storage, w->idx, &w->conf_regenerated, &w->f);
 	if (r == 0)
 		r = stor_engine_check_memory(w->storage, w->idx, &w->f);
+	w->replace = stor_replacement_is_pending(w->storage, w->idx);
 	if (r < 0 || w->has_superblock)
 		return r;
 	har_superblock_init(&w->sb, w->system, w->fault_domain);
@@ -111,6 +113,8 @@ run(void *arg)
 		break;
 	case WORK_SUPERBLOCK:
 		w->err = har_superblock_write(w->superblock_path, &w->sb, &w->f);
+		if (w->err == 0 && w->sb.valid_rank) /* beside a rank, a leftover record is ignored */
+			(void)stor_replacement_set(w->storage, w->idx, false, NULL);
 		break;
 	case WORK_RESET:
 		w->err = stor_superblock_remove(w->storage, w->idx, &w->f);

@@ -7,6 +7,7 @@
 
 #include "common/str.h"
 #include "leftovers.h"
+#include "ramdisk.h"
 #include "storage_private.h"
 
 static void
@@ -52,6 +53,21 @@ recreate_ramdisk(const struct stor_host *h, const struct stor_engine *e, struct 
 }
 
 static int
+prepare_ramdisk(const struct stor_host *h, const struct stor_engine *e, struct fault *f)
+{
+	struct stor_scm_state s = {0};
+	int                   r;
+
+	if (!stor_ramdisk_is_only_copy(e))
+		return recreate_ramdisk(h, e, f);
+	r = stor_scm_provider(e->scm_class)->look(h, e, &s, f);
+	if (r < 0 || (s.mounted && !s.foreign && !s.interrupted))
+		return r;
+	stor_ramdisk_report_loss(h, e, &s);
+	return recreate_ramdisk(h, e, f);
+}
+
+static int
 check_metadata(const struct stor_host *h, const struct stor_engine *e, struct stor_need *n,
 	       struct fault *f)
 {
@@ -74,7 +90,7 @@ check_metadata(const struct stor_host *h, const struct stor_engine *e, struct st
 	/* an engine that was added to the configuration after the format has no directory yet */
 	dir = str_format("%s/engine%u", h->meta_dir, e->idx);
 	r   = dir ? stor_mkdir_owned(h, dir, f) : -ENOMEM;
-	return r < 0 ? r : recreate_ramdisk(h, e, f);
+	return r < 0 ? r : prepare_ramdisk(h, e, f);
 }
 
 static int
@@ -184,8 +200,9 @@ stor_engine_unmount(const struct stor_host *h, unsigned idx, struct fault *f)
 int
 stor_engine_after_exit(const struct stor_host *h, unsigned idx, struct fault *f)
 {
-	int cleaned   = stor_engine_clean(h, idx, f);
-	int unmounted = h->meta_path ? stor_engine_unmount(h, idx, f) : 0;
+	bool is_cache  = h->meta_path != NULL && !stor_ramdisk_is_only_copy(&h->engines[idx]);
+	int  cleaned   = stor_engine_clean(h, idx, f);
+	int  unmounted = is_cache ? stor_engine_unmount(h, idx, f) : 0;
 
 	return unmounted < 0 ? unmounted : cleaned;
 }

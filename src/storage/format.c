@@ -9,6 +9,7 @@
 
 #include "common/str.h"
 #include "leftovers.h"
+#include "ramdisk.h"
 #include "storage_private.h"
 
 struct job {
@@ -201,7 +202,7 @@ check_request(const struct stor_host *h, const struct stor_format_req *req, cons
 
 	for (unsigned i = 0; i < h->n_engines; i++) {
 		n_need += jobs[i].needs;
-		/* With control metadata, every stopped engine lacks its ramdisk. */
+		/* With control metadata, a stopped engine may lack its ramdisk. */
 		n_blank += (jobs[i].needs && h->meta_path == NULL) ||
 			   (!req->running[i] && stor_lacks_rank(h, jobs[i].e));
 		if (jobs[i].e->scm_class == STOR_CLASS_RAM)
@@ -321,6 +322,8 @@ format_scm(struct run *run, struct job *j)
 	struct fault                  f   = FAULT_INIT;
 	int                           r   = plan_scm(run->exec.host, req, j, &p, &f);
 
+	if (r == 0 && !j->purge)
+		stor_ramdisk_report_loss(run->exec.host, j->e, &j->state);
 	if (r == 0)
 		r = stor_exec_plan(&run->exec, &p, &f);
 	stor_plan_fini(&p);
@@ -522,6 +525,52 @@ stor_format(const struct stor_host *h, const struct stor_format_req *req,
 	}
 	*ret = run.resp;
 	return 0;
+}
+
+/* ---- before engines are stopped ---- */
+
+/* The engine itself keeps its devices busy, and its NVMe drives may be out of reach. */
+static int
+check_bdevs_in_use(const struct stor_host *h, const struct stor_engine *e, struct fault *f)
+{
+	for (size_t t = 0; t < e->n_bdevs; t++) {
+		const struct stor_tier *tier = &e->bdevs[t];
+
+		for (size_t i = 0; tier->class != STOR_CLASS_NVME && i < tier->n_devices; i++) {
+			struct fault why = FAULT_INIT;
+			int r = stor_bdev_provider(tier->class)->check(h, tier, tier->devices[i], &why);
+
+			if (r < 0 && r != -EBUSY) {
+				*f = why;
+				return r;
+			}
+		}
+	}
+	return 0;
+}
+
+int
+stor_format_precheck(const struct stor_host *h, const struct stor_format_req *req, struct fault *f)
+{
+	struct stor_format_req scm_only = {
+	    .reformat = true, .replace = req->replace, .no_hugepages = true};
+	struct stor_plan p = {0};
+	struct job       jobs[STOR_MAX_ENGINES];
+	int              r;
+
+	look(h, &scm_only, false, jobs);
+	r = check_request(h, &scm_only, jobs, f);
+	if (r == 0 && h->meta_path != NULL)
+		r = stor_meta_plan(h, &p, f);
+	for (unsigned i = 0; r == 0 && i < h->n_engines; i++) {
+		r = plan_scm(h, &scm_only, &jobs[i], &p, f);
+		if (r == 0 && !req->no_hugepages)
+			r = (req->running[i] ? check_bdevs_in_use : check_bdevs)(h, jobs[i].e, f);
+	}
+	stor_plan_fini(&p);
+	if (r < 0)
+		fault_wrap(f, "nothing was changed");
+	return r;
 }
 
 /* ---- dry run ---- */

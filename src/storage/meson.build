@@ -21,6 +21,8 @@ room_sources = files(
   'nvme_conf_read.c',
   'ops_system.c',
   'plan.c',
+  'ramdisk.c',
+  'replacement.c',
   'scan.c',
   'scm.c',
   'scm_dcpm.c',

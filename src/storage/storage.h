@@ -202,6 +202,12 @@ struct stor_format_resp {
 int  stor_format(const struct stor_host *h, const struct stor_format_req *req,
 		 struct stor_format_resp *ret, struct fault *f);
 void stor_format_resp_fini(struct stor_format_resp *r);
+/*
+ * BLOCKING (reads only). The checks of a forced format that are possible while the engines in
+ * req->running still hold their devices. Returns the first refusal.
+ */
+int stor_format_precheck(const struct stor_host *h, const struct stor_format_req *req,
+			 struct fault *f);
 
 /*
  * BLOCKING (reads only). What is there now and what stor_format() would do, in lines for a person

@@ -41,6 +41,18 @@ lose_superblock() {
 	dmg storage format --replace -l "$NET.2"
 	await_ranks 2
 
+	# a refused replacement is repeated after a restart
+	on 2 lose_superblock
+	dmg system exclude --ranks 1
+	run dmg storage format --replace -l "$NET.2"
+	on 2 wait_until 10 logged 'join failed: .*administratively excluded'
+	on 2 stop_server
+	dmg system clear-exclude --ranks 1
+	on 2 start_server --auto-format
+	await_ranks 2
+	rank_is 1 joined
+	[ ! -e "$H/2/scm0/superblock.replace" ]
+
 	pool=$(create_pool)
 	on 2 lose_superblock
 	run dmg storage format --replace -l "$NET.2"

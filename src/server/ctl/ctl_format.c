@@ -13,6 +13,7 @@
 #include "loop/job.h"
 #include "server/ctl/ctl_private.h"
 #include "server/db/db.h"
+#include "storage/replacement.h"
 
 struct srv_format {
 	struct srv_ctl         *s;
@@ -144,6 +145,13 @@ format_work(void *arg)
 	struct srv_format *op = arg;
 
 	op->err = stor_format(op->s->storage, &op->req, &op->resp, &op->f);
+	for (unsigned k = 0; op->err == 0 && k < stor_host_n_engines(op->s->storage); k++) {
+		/* --auto-format runs at every start, and must not cancel a replacement. */
+		bool keep = op->call == NULL && fs_exists(stor_superblock_path(op->s->storage, k));
+
+		if (op->resp.ready[k] && !op->req.running[k] && !keep)
+			op->err = stor_replacement_set(op->s->storage, k, op->req.replace, &op->f);
+	}
 }
 
 static void
@@ -215,6 +223,20 @@ may_touch_database(const struct srv_format *op)
 		!fs_exists(stor_superblock_path(s->storage, 0)));
 }
 
+/* Returns whether any engine runs. */
+static bool
+note_running(struct srv_format *op)
+{
+	bool any = false;
+
+	for (size_t k = 0; k < har_harness_count(op->s->harness); k++) {
+		op->req.running[k] =
+		    har_state_has_process(har_instance_state(har_harness_get(op->s->harness, k)));
+		any = any || op->req.running[k];
+	}
+	return any;
+}
+
 static void
 try_format(struct srv_format *op)
 {
@@ -222,9 +244,7 @@ try_format(struct srv_format *op)
 		return;
 	op->running = true;
 	op->watch   = har_watch_remove(op->watch);
-	for (size_t k = 0; k < har_harness_count(op->s->harness); k++)
-		op->req.running[k] =
-		    har_state_has_process(har_instance_state(har_harness_get(op->s->harness, k)));
+	(void)note_running(op);
 	op->db_closed = may_touch_database(op);
 	if (op->db_closed)
 		srv_db_close(op->s->database, submit, op);
@@ -236,6 +256,36 @@ static void
 state_changed(struct har_instance *i, enum har_state from, enum har_state to, void *arg)
 {
 	try_format(arg);
+}
+
+static void
+precheck_work(void *arg)
+{
+	struct srv_format *op = arg;
+
+	op->err = stor_format_precheck(op->s->storage, &op->req, &op->f);
+}
+
+/* Stops the engines of a forced format, and formats when all are at rest. */
+static void
+proceed(void *arg)
+{
+	struct srv_format *op = arg;
+	struct srv_ctl    *s  = op->s;
+	int                r  = op->err;
+
+	if (r == 0 && s->host->stopping)
+		r = fault_plain(&op->f, -ESHUTDOWN, "nothing was changed: the server is stopping");
+	if (r == 0)
+		r = har_watch_add(s->harness, state_changed, op, &op->watch);
+	if (r < 0) {
+		format_fail(op, r);
+		return;
+	}
+	for (size_t k = 0, n = op->req.reformat ? har_harness_count(s->harness) : 0; k < n; k++)
+		(void)har_instance_stop(har_harness_get(s->harness, k), SIGKILL); /* it may have exited */
+	if (s->format == op) /* the last stop may have started it */
+		try_format(op);
 }
 
 static int
@@ -254,19 +304,16 @@ format_start(struct srv_ctl *s, struct rpc_call *call, bool reformat, bool repla
 	op->req.reformat     = reformat;
 	op->req.replace      = replace;
 	op->req.no_hugepages = s->cfg->disable_hugepages;
-	r                    = har_watch_add(s->harness, state_changed, op, &op->watch);
-	if (r < 0) {
-		free(op);
-		return r;
+	op->call             = call;
+	s->format            = op;
+	if (!reformat || !note_running(op)) {
+		proceed(op);
+		return 0;
 	}
-	op->call  = call;
-	s->format = op;
-	for (size_t k = 0; reformat && k < har_harness_count(s->harness); k++)
-		(void)har_instance_stop(har_harness_get(s->harness, k),
-					SIGKILL); /* gone already is fine */
-	if (s->format == op)                      /* the last stop may have started it */
-		try_format(op);
-	return 0;
+	r = loop_job_submit(s->loop, precheck_work, proceed, op);
+	if (r < 0)
+		format_free(op);
+	return r;
 }
 
 void
