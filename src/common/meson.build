@@ -17,6 +17,7 @@ room_sources = files(
   'logmask.c',
   'names.c',
   'open_files.c',
+  'owner.c',
   'pci.c',
   'pool_prop.c',
   'ranks.c',

@@ -3,37 +3,15 @@
  * read back before it replaces anything.
  */
 #include <fcntl.h>
-#include <fts.h>
 #include <sys/stat.h>
 
 #include "common/fs.h"
+#include "common/owner.h"
 #include "migrate/migrate_private.h"
 #include "replica/replica.h"
 #include "replica/upstream_files.h"
 
 #define COPY_ADVICE "copy the exported control_raft directory of another replica to this host"
-
-/* Root may export for a server that runs as another user. */
-static int
-copy_owner(const char *model, char *tree)
-{
-	char *const roots[] = {tree, NULL};
-	struct stat st;
-	FTSENT     *e;
-	FTS        *walk;
-	int         r = 0;
-
-	if (geteuid() != 0)
-		return 0;
-	if (stat(model, &st) != 0 ||
-	    (walk = fts_open(roots, FTS_PHYSICAL | FTS_NOCHDIR, NULL)) == NULL)
-		return -errno;
-	while (r == 0 && (e = fts_read(walk)) != NULL)
-		if (e->fts_info != FTS_D && lchown(e->fts_accpath, st.st_uid, st.st_gid) != 0)
-			r = -errno;
-	(void)fts_close(walk); /* opened for reading */
-	return r;
-}
 
 static int
 load(const char *dir, struct sys_image *img, struct fault *f)
@@ -83,7 +61,7 @@ build(const struct mig_export *req, const struct sys_image *img, char *fresh,
 	if (r < 0)
 		return r;
 	(void)mig_summary(&written->image, ret->summary); /* returns the buffer */
-	r = copy_owner(req->dir, fresh);
+	r = owner_copy_to_tree(req->dir, fresh);
 	return r < 0 ? fault_plain(f, r, "cannot set the owner of %s: %s", fresh, strerror(-r)) : 0;
 }
 

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "common/fs.h"
+#include "common/owner.h"
 #include "common/str.h"
 #include "replica/replica.h"
 #include "replica/upstream_files.h"
@@ -155,6 +156,16 @@ build(const struct sys_seed *seed, const struct parent *p, const char *fresh, st
 	return r < 0 ? r : sys_generation_write(fresh, &g, f);
 }
 
+/* Root may recover or restore for a server that runs as another user. */
+static int
+keep_owner(const char *dir, char *fresh, struct fault *f)
+{
+	_cleanup_(freep) char *model = fs_exists(dir) ? strdup(dir) : str_format("%s/..", fresh);
+	int                    r     = model != NULL ? owner_copy_to_tree(model, fresh) : -ENOMEM;
+
+	return r < 0 ? fault_plain(f, r, "cannot set the owner of %s: %s", fresh, strerror(-r)) : 0;
+}
+
 int
 sys_db_seed(const struct sys_seed *seed, struct sys_ms_backup *ret, struct fault *f)
 {
@@ -180,6 +191,8 @@ sys_db_seed(const struct sys_seed *seed, struct sys_ms_backup *ret, struct fault
 	if (localtime_r(&now.tv_sec, &tm) != NULL)
 		(void)strftime(suffix, sizeof(suffix), "backup-%Y%m%d-%H%M%S", &tm);
 	r = build(seed, &parent, fresh, f);
+	if (r == 0 && (seed->origin == SYS_ORIGIN_RECOVER || seed->origin == SYS_ORIGIN_RESTORE))
+		r = keep_owner(seed->dir, fresh, f);
 	if (r == 0)
 		r = rep_dir_replace(seed->dir, fresh,
 				    seed->origin == SYS_ORIGIN_TAKEOVER ? REP_UPSTREAM_BACKUP
