@@ -34,6 +34,11 @@ all_blocks_ran() {
 # printed REGEX: the last block printed such a line.
 printed() { grep -qE -- "$1" <<<"$output"; }
 
+skip() {
+	echo "$1"
+	exit 77
+}
+
 fails() { ! "$@"; }
 
 # eventually COMMAND...: repeats the command until it succeeds.
@@ -60,8 +65,8 @@ kv() { daos_kv -o /etc/daos/daos_kv.yml "$@"; }
 
 # configure N: certificates and configurations for all hosts. The first N are the replicas and the host list.
 configure() {
-	local hosts i root
-	hosts=$(seq -s, -f host%g "$1")
+	local replicas i root
+	replicas=$(seq -s, -f host%g "$1")
 	daos_server cert create --key ec:P-256 /var/lib/daos-ca >/dev/null
 	rm /var/lib/daos-ca/agent.* # credentials are signed with RSA
 	daos_server cert create --key rsa:2048 /var/lib/daos-ca >/dev/null
@@ -70,10 +75,10 @@ configure() {
 		mkdir "$root/etc/daos/certs" "$root/mnt/daos0"
 		cp -a /var/lib/daos-ca/{*.crt,*.key,clients} "$root/etc/daos/certs"
 		chown daos_server: "$root/etc/daos/certs/server.key" "$root/mnt/daos0"
-		echo "hostlist: [$hosts]" >"$root/etc/daos/daos_control.yml"
-		sed "s/'host1'/$hosts/" /usr/local/share/doc/daos/examples/daos_kv.yml >"$root/etc/daos/daos_kv.yml"
+		echo "hostlist: [$replicas]" >"$root/etc/daos/daos_control.yml"
+		sed "s/'host1'/$replicas/" /usr/local/share/doc/daos/examples/daos_kv.yml >"$root/etc/daos/daos_kv.yml"
 		cat >"$root/etc/daos/daos_server.yml" <<-END
-			mgmt_svc_replicas: [$hosts]
+			mgmt_svc_replicas: [$replicas]
 			control_addr: 127.0.0.$i
 			control_log_file: /var/log/daos/daos_server.log
 			provider: ofi+tcp
