@@ -125,7 +125,7 @@ check_rights(const struct stor_host *h, const struct stor_engine *e, struct faul
 	r = fault_plain(f, -EPERM, "engine %u: class ram needs root to mount a tmpfs at %s, and %s",
 			e->idx, e->scm_mount, why.description);
 	fault_resolve(
-	    f, "run daos_server as root, install the helper as docs/admin.md says, or use an "
+	    f, "run daos_server as root, install the helper (docs/provisioning.md), or use an "
 	       "SCM tier of class dir");
 	return r;
 }
