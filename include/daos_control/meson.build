@@ -1,6 +1,7 @@
 # libdaos_control: the installed API with the rooms behind it, exporting nothing else.
 install_headers(
   'attr.h',
+  'backup.h',
   'check.h',
   'config.h',
   'control.h',

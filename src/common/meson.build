@@ -20,6 +20,7 @@ room_sources = files(
   'owner.c',
   'pci.c',
   'pool_prop.c',
+  'private_file.c',
   'ranks.c',
   'reserve.c',
   'safe_path.c',

@@ -214,6 +214,11 @@ struct cfg_server {
 	int64_t
 	    engine_ready_timeout; /* our addition: seconds; 0 stands for the harness's own limit */
 
+	/* Our additions: periodic backups of the system database. 0 stands for the default. */
+	char   *ms_backup_dir;
+	int64_t ms_backup_interval; /* seconds */
+	int64_t ms_backup_keep;
+
 	/* Deprecated keys as read; loading (access_points) and validating (enable_hotplug) move
 	 * them. */
 	struct cfg_list   access_points;

@@ -192,6 +192,33 @@ rule_restart_delay(struct cfg_check *c)
 }
 
 static void
+check_backup_number(struct cfg_check *c, const char *key, int64_t value)
+{
+	struct fault f = FAULT_INIT;
+
+	if (value < 0 || value > INT32_MAX)
+		(void)fault_plain(&f, -EINVAL, "%s must be 0 to %d (got %" PRId64 ")", key,
+				  INT32_MAX, value);
+	else if (value > 0 && str_empty(c->cfg->ms_backup_dir))
+		(void)fault_plain(&f, -EINVAL, "%s needs ms_backup_dir", key);
+	if (f.set)
+		cfg_check_report(c, key, NULL, &f);
+}
+
+static void
+rule_backups(struct cfg_check *c)
+{
+	struct fault f = FAULT_INIT;
+
+	check_backup_number(c, "ms_backup_interval", c->cfg->ms_backup_interval);
+	check_backup_number(c, "ms_backup_keep", c->cfg->ms_backup_keep);
+	if (str_empty(c->cfg->ms_backup_dir) || c->cfg->ms_backup_dir[0] == '/')
+		return;
+	(void)fault_plain(&f, -EINVAL, "ms_backup_dir must be an absolute path");
+	cfg_check_report(c, "ms_backup_dir", NULL, &f);
+}
+
+static void
 rule_ready_timeout(struct cfg_check *c)
 {
 	struct fault f = FAULT_INIT;
@@ -349,6 +376,7 @@ static const struct {
     {"memory is left to the system", RULE_ALWAYS, rule_reserved_ram},
     {"restart delay", RULE_ALWAYS, rule_restart_delay},
     {"ready timeout", RULE_ALWAYS, rule_ready_timeout},
+    {"periodic backups", RULE_ALWAYS, rule_backups},
     {"control address", RULE_ALWAYS, rule_control_addr},
     {"odd number of replicas", RULE_WITH_ENGINES, rule_replica_count},
     {"provider is set", RULE_WITH_ENGINES, rule_provider},

@@ -1,6 +1,7 @@
 room_sources = files(
   'arena.c',
   'attr.c',
+  'backup.c',
   'check.c',
   'client.c',
   'context.c',

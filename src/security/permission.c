@@ -21,6 +21,7 @@ static const struct permission permissions[] = {
     {"/RaftTransport/InstallSnapshot", SERVER},
     {"/RaftTransport/RequestVote", SERVER},
     {"/RaftTransport/TimeoutNow", SERVER},
+    {"/admin.BackupSvc/BackupRead", ADMIN}, /* ours */
     {"/ctl.CtlSvc/CheckEngineRepair", SERVER},
     {"/ctl.CtlSvc/CollectLog", ADMIN},
     {"/ctl.CtlSvc/FirmwareQuery", ADMIN},

@@ -1,5 +1,6 @@
 room_sources = files(
   'attr_message.c',
+  'backup.c',
   'changes.c',
   'codec.c',
   'db_prepare.c',

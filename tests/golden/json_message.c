@@ -75,7 +75,11 @@ put_value(const ProtobufCFieldDescriptor *f, const json_t *v, void *at)
 		*(double *)at = json_number_value(v);
 		return json_is_number(v) ? 0 : -1;
 	case PROTOBUF_C_TYPE_BYTES:
-		return -1;
+		if (!json_is_string(v))
+			return -1;
+		*(ProtobufCBinaryData *)at = (ProtobufCBinaryData){
+		    .len = json_string_length(v), .data = (uint8_t *)strdup(json_string_value(v))};
+		return 0;
 	default:
 		if (!json_is_integer(v))
 			return -1;

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/backup.pb-c.h"
 #include "common/str.h"
 #include "common/vec.h"
 #include "ctl/ctl.pb-c.h"
@@ -330,6 +331,8 @@ start_host(struct script *s, const char *address)
 		r = add_service(h->server, &plan__plan_svc__descriptor);
 	if (r == 0)
 		r = add_service(h->server, &replicas__replica_svc__descriptor);
+	if (r == 0)
+		r = add_service(h->server, &admin__backup_svc__descriptor);
 	if (r == 0)
 		r = rpc_server_start(h->server);
 	if (r == 0)

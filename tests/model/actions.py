@@ -258,6 +258,15 @@ class Administrator:
             self.restart_all()  # with the new list
 
     def save_backup(self):
+        result = self.cluster.dmg("system", "backup", self.cluster.dir / "backup")
+        if "unknown command" in (result.out + result.err).lower():
+            self.copy_snapshot()
+        else:
+            must(result, "dmg system backup")
+        self.model.backup = Registers(self.model.attributes)
+
+    def copy_snapshot(self):
+        """The backup of a release without `dmg system backup`."""
         host = self.model.replicas[0]
 
         def snapshots():
@@ -271,7 +280,6 @@ class Administrator:
         else:
             raise Violation(f"{host} takes no snapshot")
         shutil.copy((snapshots() - before).pop(), self.cluster.dir / "backup")
-        self.model.backup = Registers(self.model.attributes)
 
     def restart_from(self, *ms_args):
         """Runs `daos_server ms` on one replica and starts the others around writes that must survive."""

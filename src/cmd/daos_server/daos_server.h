@@ -86,6 +86,7 @@ struct ds_ms_recover_args {
 	struct ds_config_args config;
 	bool                  force;
 	const char           *path; /* of a snapshot */
+	bool                  other_system;
 };
 
 struct ds_network_args {

@@ -9,6 +9,7 @@
 #include "common/str.h"
 #include "daos_server.h"
 #include "ms.h"
+#include "ms_backup.h"
 #include "ms_upstream.h"
 #include "server/daemon/server.h"
 #include "system/ms_recover.h"
@@ -38,7 +39,11 @@ const struct cli_option ds_ms_restore_options[] = {
      .offset     = offsetof(struct ds_ms_recover_args, path),
      .required   = true,
      .value_name = "FILE",
-     .help       = "snapshot to restore, as `ms status` names it"},
+     .help       = "file of `dmg system backup`, or a snapshot"},
+    {.long_name = "other-system",
+     .type      = CLI_BOOL,
+     .offset    = offsetof(struct ds_ms_recover_args, other_system),
+     .help      = "accept the backup of another system"},
     CLI_OPTIONS_END,
 };
 
@@ -176,6 +181,7 @@ ds_ms_restore(struct cli_call *call, void *args, struct cli_error *e)
 	struct fault                         f      = FAULT_INIT;
 	struct ds_ms                         ms;
 	_cleanup_(mig_db_freep) struct mig_db *upstream = NULL;
+	_cleanup_(sys_backup_freep) struct sys_backup *saved = NULL;
 	int                                  r = ds_ms_open(&a->config, &ms, e);
 
 	if (r < 0)
@@ -183,7 +189,12 @@ ds_ms_restore(struct cli_call *call, void *args, struct cli_error *e)
 	strbuf_add(&text, "\nThe database of this server is replaced by that of a snapshot. All that "
 			  "happened since it was taken is\nforgotten, on all replicas. They must be "
 			  "stopped.\n\n" AFTERWARDS "\n");
-	r = mig_is_backup(a->path) ? ds_ms_read_upstream(a->path, &upstream, &text, e) : show_snapshot(a, e, &text);
+	if (sys_backup_detect(a->path))
+		r = ds_ms_read_backup(&ms, a, &saved, &text, e);
+	else if (mig_is_backup(a->path))
+		r = ds_ms_read_upstream(a->path, &upstream, &text, e);
+	else
+		r = show_snapshot(a, e, &text);
 	strbuf_add_char(&text, '\n');
 	if (r == 0 && !a->force)
 		r = ask_user(strbuf_str(&text), e);
@@ -192,7 +203,9 @@ ds_ms_restore(struct cli_call *call, void *args, struct cli_error *e)
 		return r;
 	}
 	r = check_others(&ms, &f);
-	if (r == 0)
+	if (r == 0 && saved != NULL)
+		r = sys_backup_restore(saved, ms.dir, ms.local, &backup, &f);
+	else if (r == 0)
 		r = upstream != NULL
 			? sys_image_seed(&upstream->image, ms.dir, ms.local, SYS_ORIGIN_RESTORE, &backup, &f)
 			: sys_ms_restore(ms.dir, ms.local, a->path, &backup, &f);

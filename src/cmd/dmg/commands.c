@@ -3,6 +3,7 @@
  */
 #include "dmg.h"
 
+#include "backup.h"
 #include "check_commands.h"
 #include "pool_commands.h"
 #include "telemetry_commands.h"
@@ -321,6 +322,12 @@ const struct cli_command dmg_commands[] = {
      .words     = replica_word,
      .args_size = sizeof(struct dmg_replica_args),
      .run       = dmg_system_replica_remove},
+    {.path      = "system backup",
+     .help      = "Save the system database to a file",
+     .addition  = true,
+     .words     = dmg_backup_words,
+     .args_size = sizeof(struct dmg_backup_args),
+     .run       = dmg_system_backup},
     COMMAND("system query", NULL, "Show members and their states", query_options,
 	    struct dmg_system_args, dmg_system_query, NULL),
     COMMAND("system stop", NULL, "Stop engines", stop_options, struct dmg_system_args,

@@ -1,5 +1,6 @@
 program = executable('dmg',
   'attr.c',
+  'backup.c',
   'check.c',
   'commands.c',
   'config.c',

@@ -167,6 +167,8 @@ srv_modules_init(struct srv_modules *m, const struct srv_modules_opts *o, struct
 	if (r == 0)
 		r = new_checker(m, o);
 	if (r == 0)
+		r = srv_backup_new(o->host, m->database, &m->backup);
+	if (r == 0)
 		r = new_exporter(m, o);
 	return r;
 }
@@ -186,6 +188,8 @@ srv_modules_register(struct srv_modules *m, struct rpc_server *rpc, struct drpc_
 		r = srv_mgmt_register(m->mgmt, rpc);
 	if (r == 0)
 		r = srv_checker_register(m->checker, rpc, drpc);
+	if (r == 0)
+		r = srv_backup_register(m->backup, rpc);
 	return r;
 }
 
@@ -193,6 +197,7 @@ void
 srv_modules_detach(struct srv_modules *m)
 {
 	srv_export_detach(m->exporter);
+	srv_backup_detach(m->backup);
 	srv_engines_detach(m->engines);
 	srv_ctl_detach(m->ctl);
 	srv_db_detach(m->database);
@@ -207,6 +212,7 @@ void
 srv_modules_fini(struct srv_modules *m)
 {
 	m->exporter  = srv_export_free(m->exporter);
+	m->backup    = srv_backup_free(m->backup);
 	m->checker   = srv_checker_free(m->checker);
 	m->mgmt      = srv_mgmt_free(m->mgmt);
 	m->ctl       = srv_ctl_free(m->ctl);

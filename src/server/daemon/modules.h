@@ -2,6 +2,7 @@
 #pragma once
 
 #include "server/admission/admission.h"
+#include "server/backup/backup.h"
 #include "server/checker/checker.h"
 #include "server/ctl/ctl.h"
 #include "server/daemon/server.h"
@@ -39,6 +40,7 @@ struct srv_modules {
 	struct srv_ctl       *ctl;
 	struct srv_mgmt      *mgmt;
 	struct srv_checker   *checker;
+	struct srv_backup    *backup;
 	struct srv_export    *exporter;
 };
 

@@ -12,9 +12,10 @@
 #include "common/vec.h"
 #include "common/version.h"
 
-/* Methods of both are in one table: their names differ. */
+/* Methods of these services are in one table: their names differ. */
 #define MGMT_PREFIX    "/mgmt.MgmtSvc/"
 #define REPLICA_PREFIX "/replicas.ReplicaSvc/"
+#define ADMIN_PREFIX   "/admin."
 
 enum access {
 	ACCESS_LEADER,
@@ -27,6 +28,7 @@ static const struct {
 	enum access access;
 	bool        in_checker_mode;
 } methods[] = {
+    {"BackupRead", ACCESS_LEADER, true},
     {"ClusterEvent", ACCESS_LEADER, true},
     {"ContSetOwner", ACCESS_REPLICA, false},
     /* These three have no handler, which is the answer in any state of the system. */
@@ -211,7 +213,8 @@ check_leader(const struct srv_gate_self *self, struct rpc_status *ret)
 static bool
 is_gated(const char *path)
 {
-	return str_starts(path, MGMT_PREFIX) || str_starts(path, REPLICA_PREFIX);
+	return str_starts(path, MGMT_PREFIX) || str_starts(path, REPLICA_PREFIX) ||
+	       str_starts(path, ADMIN_PREFIX);
 }
 
 static enum access

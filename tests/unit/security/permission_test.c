@@ -95,6 +95,8 @@ test_replicas_are_changed_by_the_administrator(void **state)
 	assert_false(sec_may_call(SEC_COMPONENT_SERVER, "/replicas.ReplicaSvc/ReplicaRemove"));
 	assert_true(sec_may_call(SEC_COMPONENT_SERVER, "/replicas.ReplicaSvc/ReplicaStatus"));
 	assert_false(sec_may_call(SEC_COMPONENT_AGENT, "/replicas.ReplicaSvc/ReplicaStatus"));
+	assert_false(sec_may_call(SEC_COMPONENT_AGENT, "/admin.BackupSvc/BackupRead"));
+	assert_false(sec_may_call(SEC_COMPONENT_SERVER, "/admin.BackupSvc/BackupRead"));
 }
 
 static void

@@ -1,0 +1,5 @@
+room_sources = files(
+  'module.c',
+  'periodic.c',
+  'transfer.c',
+)

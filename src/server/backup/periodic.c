@@ -1,0 +1,181 @@
+/*
+ * Periodic backups. Every replica that has ms_backup_dir saves its own copy, so the files do not
+ * move with leadership. A file is named SYSTEM-HOST-LINEAGE-TIME.backup.
+ */
+#include <dirent.h>
+#include <fnmatch.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/fs.h"
+#include "common/log.h"
+#include "common/private_file.h"
+#include "server/backup/backup_private.h"
+#include "system/backup.h"
+
+#define DEFAULT_INTERVAL_S 3600
+#define DEFAULT_KEEP       24
+#define RETRY_MS           60000U /* also the delay of the first backup */
+#define LEADER_AGE_MAX_MS  5000
+#define SUFFIX_FORMAT      "%Y%m%dT%H%M%SZ.backup"
+#define SUFFIX_PATTERN     "????????T??????Z.backup"
+
+/* One backup. A worker thread owns it until on_saved(). */
+struct job {
+	struct srv_backup *s;
+	const char        *dir;
+	int64_t            keep;
+	char               prefix[320];
+	char               suffix[32];
+	uint8_t           *data;
+	size_t             len;
+	bool               saved;
+	int                result;
+	struct fault       fault;
+};
+
+static void
+schedule(struct srv_backup *s, bool soon)
+{
+	int64_t  seconds = s->host->cfg->ms_backup_interval;
+	uint64_t ms      = (uint64_t)(seconds > 0 ? seconds : DEFAULT_INTERVAL_S) * 1000;
+
+	if (s->periodic != NULL)
+		loop_timer_start(s->periodic, soon ? MIN(ms, RETRY_MS) : ms, 0);
+}
+
+/* The file that was just written never matches, even if the clock has gone back. */
+static bool
+is_previous_backup(const struct job *j, const char *name)
+{
+	size_t len = strlen(j->prefix);
+
+	return str_starts(name, j->prefix) && fnmatch(SUFFIX_PATTERN, name + len, 0) == 0 &&
+	       !str_eq(name + len, j->suffix);
+}
+
+static int
+remove_backup(struct job *j, const char *name)
+{
+	_cleanup_(freep) char *path = str_format("%s/%s", j->dir, name);
+
+	if (path == NULL)
+		return -ENOMEM;
+	if (unlink(path) != 0 && errno != ENOENT)
+		return fault_plain(&j->fault, -errno, "cannot remove %s: %s", path,
+				   strerror(errno));
+	return 0;
+}
+
+static int
+prune(struct job *j)
+{
+	struct dirent **entries;
+	int             n     = scandir(j->dir, &entries, NULL, alphasort);
+	int64_t         found = 1;
+	int             r     = 0;
+
+	if (n < 0)
+		return -errno;
+	while (n-- > 0) {
+		if (r == 0 && is_previous_backup(j, entries[n]->d_name) && ++found > j->keep)
+			r = remove_backup(j, entries[n]->d_name);
+		free(entries[n]);
+	}
+	free(entries);
+	return r;
+}
+
+static void
+save(void *arg)
+{
+	struct job            *j    = arg;
+	_cleanup_(freep) char *path = str_format("%s/%s%s", j->dir, j->prefix, j->suffix);
+	int                    r    = path != NULL ? fs_mkdir_all(j->dir, 0700) : -ENOMEM;
+
+	if (r == 0)
+		r = private_file_write(path, j->data, j->len, &j->fault);
+	j->saved  = r == 0;
+	j->result = r < 0 ? r : prune(j);
+}
+
+static void
+on_saved(void *arg)
+{
+	struct job *j = arg;
+
+	if (j->saved)
+		log_info("saved the system database as %s/%s%s", j->dir, j->prefix, j->suffix);
+	if (j->result < 0)
+		log_error("periodic backup in %s: %s", j->dir,
+			  j->fault.set ? j->fault.description : strerror(-j->result));
+	schedule(j->s, !j->saved);
+	free(j->data);
+	free(j);
+}
+
+static int
+start_job(struct job *j, struct srv_backup *s)
+{
+	const struct cfg_server *cfg = s->host->cfg;
+	const struct sys_db     *db  = srv_db_get(s->database);
+	time_t                   now = time(NULL);
+	struct tm                tm;
+	int                      r;
+
+	j->s    = s;
+	j->dir  = cfg->ms_backup_dir;
+	j->keep = cfg->ms_backup_keep > 0 ? cfg->ms_backup_keep : DEFAULT_KEEP;
+	(void)snprintf(j->prefix, sizeof(j->prefix), "%s-%s-%08" PRIx32 "-", cfg->name,
+		       s->host->hostname, (uint32_t)sys_db_generation(db)->lineage);
+	if (gmtime_r(&now, &tm) == NULL ||
+	    strftime(j->suffix, sizeof(j->suffix), SUFFIX_FORMAT, &tm) == 0)
+		return -ERANGE;
+	r = sys_backup_pack(db, cfg->name, &j->data, &j->len);
+	return r < 0 ? r : loop_work_submit(s->host->loop, save, on_saved, j);
+}
+
+/* A stale or empty copy must not displace good backups. */
+static bool
+is_current(const struct srv_db *database)
+{
+	struct srv_gate_self self = srv_db_describe(database);
+	const struct sys_db *db   = srv_db_get(database);
+
+	return !self.ending && self.db == SRV_DB_RUNNING && !self.db_behind &&
+	       sys_db_age_ms(db) < LEADER_AGE_MAX_MS && sys_db_members(db).n > 0;
+}
+
+static void
+on_timer(struct loop_timer *timer, void *arg)
+{
+	struct srv_backup *s = arg;
+	struct job        *j = is_current(s->database) ? calloc(1, sizeof(*j)) : NULL;
+	int                r;
+
+	if (j == NULL) {
+		schedule(s, true);
+		return;
+	}
+	r = start_job(j, s);
+	if (r < 0) {
+		j->result = r;
+		on_saved(j);
+	}
+}
+
+int
+srv_backup_start_periodic(struct srv_backup *s)
+{
+	int r;
+
+	if (str_empty(s->host->cfg->ms_backup_dir) || !s->host->net.is_replica)
+		return 0;
+	r = loop_timer_new(s->host->loop, on_timer, s, &s->periodic);
+	if (r == 0)
+		schedule(s, true);
+	return r;
+}

@@ -1,0 +1,119 @@
+#!/usr/bin/env bats
+# Backups of the system database: on request, periodic, and restored.
+# shellcheck source=lib.bash
+. "$BATS_TEST_DIRNAME/lib.bash"
+
+setup_file() { export AGENT_KEY=rsa:2048; }
+teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
+
+restore() { "$BIN/daos_server" ms restore -o "$H/conf/server.yml" -f -p "$@"; }
+attr() { dmg_json system get-attr "$1" | jq -r ".response.attributes.$1"; }
+kv() { "$BIN/daos_kv" -o "$H/conf/kv.yml" "$@"; }
+storage_digest() { find "$H"/scm0/control_raft* -type f -exec cksum {} + | sort; }
+# fails TEXT COMMAND...
+fails() {
+	run "${@:2}"
+	echo "$output"
+	[[ $status == 1 && $output == *"$1"* ]]
+}
+
+@test "a backup is private, outlives failed attempts, and restores only its own system" {
+	new_system
+	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
+	dmg pool create --scm-size 32M tank
+	kv cont create tank box
+	kv put -v value tank box key
+	dmg system set-attr "v:old,filler:$(printf %02000d 0)"
+	[ "$(dmg_json system backup "$H/good" | jq -c '.response | [.ranks, .pools]')" = '[1,1]' ]
+	[ "$(stat -c %a "$H/good")" = 600 ]
+	fails '' grep -aFf "$H/scm0/daos_sys/rank_key" "$H/good"
+
+	dmg system set-attr v:new
+	with_small_files() (trap '' XFSZ && ulimit -f 1 && "$@")
+	fails 'File too large' with_small_files dmg system backup "$H/good"
+	fails PermissionDenied "$DMG" -o "$H/conf/kv.yml" system backup "$H/good"
+	fails 'not a regular file' dmg system backup "$H/log"
+	[ "$(echo "$H"/good*)" = "$H/good" ]
+
+	stop_server
+	before=$(storage_digest)
+	head -c -1 "$H/good" >"$H/short"
+	fails 'wrong checksum' restore "$H/short"
+	LC_ALL=C sed s/tank/tonk/ "$H/good" >"$H/changed"
+	fails 'wrong checksum' restore "$H/changed"
+	config_set 's/^name: .*/name: other/'
+	fails 'its name is daos_server' restore "$H/good"
+	config_set 's/^name: .*/name: daos_server/'
+	[ "$(storage_digest)" = "$before" ]
+
+	rm -r "$H/scm0/control_raft"
+	restore "$H/good"
+	start_server
+	await_ranks 1
+	[ "$(attr v) $(kv get tank box key)" = 'old value' ]
+
+	stop_server
+	find "$H/scm0" -mindepth 1 -delete
+	start_server --auto-format
+	await_ranks 1
+	stop_server
+	before=$(storage_digest)
+	fails 'another system' restore "$H/good"
+	[ "$(storage_digest)" = "$before" ]
+	rm -r "$H/scm0/control_raft"
+	fails 'another system' restore "$H/good"
+	restore "$H/good" --other-system
+}
+
+@test "a periodic backup brings the system back after the only replica lost its storage" {
+	new_hosts 2 1
+	on 1 config_line 'ms_backup_keep: 2'
+	fails 'needs ms_backup_dir' "$BIN/daos_server" config check -o "$H/1/conf/server.yml"
+	on 1 config_line "ms_backup_dir: $H/saved"
+	on 1 config_line 'ms_backup_interval: 1'
+	mkdir "$H/saved"
+	foreign=$H/saved/daos_server-$HOSTNAME-00000000-20000101T000000Z.backup
+	touch "$foreign"
+	each_host start_server --auto-format
+	await_ranks 2
+	dmg pool create --scm-size 32M --ranks 1 tank
+	saved() { sed -n 's/.*saved the system database as //p' "$H/1/log/server.out"; }
+	has_saved() { [ "$(saved | sort -u | wc -l)" -ge "$1" ]; }
+	wait_until 20 has_saved $(($(saved | wc -l) + 2))
+	wait_until 20 has_saved 3
+	each_host stop_server
+	rm "$foreign"
+	[ "$(echo "$H"/saved/*)" = "$(saved | sort -u | tail -n 2 | xargs)" ]
+
+	find "$H/1/scm0" -mindepth 1 -delete
+	fails 'not formatted' on 1 restore "$(saved | tail -n 1)"
+	each_host config_set "/^mgmt_svc_replicas/s/$NET.1/$NET.2/"
+	on 2 restore "$(saved | tail -n 1)"
+	each_host start_server
+	on 1 wait_until 20 await_format
+	on 2 wait_until 20 engines_ready 1
+	dmg pool query tank
+	dmg storage format --replace -l "$NET.1"
+	await_ranks 2
+}
+
+@test "a backup above the message limit has the last write of a leader that was killed" {
+	new_hosts_system 3
+	dmg system stop --force
+	"$BUILD_DIR/tests/bench/storm" --server "$(leader)" --state "$H/storm" --host-port "$(free_port)" \
+		--ca "$H/certs/daosCA.crt" --cert "$H/certs/server.crt" --key "$H/certs/server.key" \
+		--hosts 128 --engines 8 join
+	value=$(printf %0127000d 0)
+	for i in {1..32}; do
+		dmg system set-attr "k$i:$value" >/dev/null
+	done
+	kill_host "$(leader_host)"
+	dmg system backup "$H/large"
+	[ "$(stat -c %s "$H/large")" -gt $((4 << 20)) ]
+
+	each_host stop_server KILL
+	rm -r "$H"/?/scm0/control_raft
+	on 2 restore "$H/large"
+	on 2 start_server
+	[ "$(on 2 attr k32)" = "$value" ]
+}
