@@ -16,9 +16,9 @@ static int
 has_data(const char *name, const char *place, const char *type, const char *kind, struct fault *f)
 {
 	(void)fault_plain(f, -EBUSY, "%s%s holds a %s of type %s", place, name, kind, type);
-	fault_resolve(
-	    f, "choose another device or, if the data is not needed, run wipefs --all %s%s",
-	    name[0] == '/' ? "" : "/dev/", name);
+	fault_resolve(f,
+		      "choose another device or, if the data is not needed, run wipefs --all %s%s",
+		      name[0] == '/' ? "" : "/dev/", name);
 	return -EBUSY;
 }
 

@@ -22,7 +22,7 @@ struct candidate {
 	struct uuid        label;
 	bool               blank;
 	struct fault       foreign; /* set: it has no label, but a signature or another user */
-	size_t             record; /* index in sys_db, or NONE */
+	size_t             record;  /* index in sys_db, or NONE */
 };
 
 /* A record and a candidate that may be the same device. */
@@ -88,7 +88,7 @@ static int
 examine_unlabelled(const struct matching *m, struct candidate *c, struct fault *f)
 {
 	const struct eng_device *d = c->device;
-	int r = blk_check_open(d->fd, d->path, BLK_PROTECT_ALL, &c->foreign);
+	int                      r = blk_check_open(d->fd, d->path, BLK_PROTECT_ALL, &c->foreign);
 
 	if (r < 0 && m->formatted)
 		return fault_plain(f, r, "%s is not used: %s; %s", d->path, c->foreign.description,
