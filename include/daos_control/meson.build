@@ -1,5 +1,6 @@
 # libdaos_control: the installed API with the rooms behind it, exporting nothing else.
 install_headers(
+  'address.h',
   'attr.h',
   'backup.h',
   'check.h',

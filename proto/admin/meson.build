@@ -1,4 +1,5 @@
 proto_dir_files = [
+  'address',
   'backup',
 ]
 foreach f : proto_dir_files

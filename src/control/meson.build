@@ -1,4 +1,5 @@
 room_sources = files(
+  'address.c',
   'arena.c',
   'attr.c',
   'backup.c',

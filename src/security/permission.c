@@ -21,6 +21,7 @@ static const struct permission permissions[] = {
     {"/RaftTransport/InstallSnapshot", SERVER},
     {"/RaftTransport/RequestVote", SERVER},
     {"/RaftTransport/TimeoutNow", SERVER},
+    {"/admin.AddressSvc/SetAddress", ADMIN}, /* ours */
     {"/admin.BackupSvc/BackupRead", ADMIN}, /* ours */
     {"/ctl.CtlSvc/CheckEngineRepair", SERVER},
     {"/ctl.CtlSvc/CollectLog", ADMIN},
@@ -38,7 +39,7 @@ static const struct permission permissions[] = {
     {"/ctl.CtlSvc/StorageNvmeAddDevice", ADMIN},
     {"/ctl.CtlSvc/StorageNvmeRebind", ADMIN},
     {"/ctl.CtlSvc/StorageScan", ADMIN},
-    {"/health.HealthSvc/HostStatus", ADMIN}, /* ours */
+    {"/health.HealthSvc/HostStatus", ADMIN | SERVER}, /* ours */
     {"/mgmt.MgmtSvc/ClusterEvent", SERVER},
     {"/mgmt.MgmtSvc/ContSetOwner", ADMIN},
     {"/mgmt.MgmtSvc/FaultInjectMgmtPoolFault", ADMIN},

@@ -404,8 +404,9 @@ rejoin(const struct sys_join_env *env, const struct parsed *p, const struct sys_
 	if (strcmp(req->addr, cur->addr) != 0 && !SYS_HAS_DEFECT(UUID_TWICE))
 		return refuse(out, SYS_JOIN_ADDR_CHANGED,
 			      PREFIX "can't rejoin member %s (rank %" PRIu32
-				     "): control address changed from %s -> %s",
-			      cur->uuid.s, cur->rank, cur->addr, req->addr);
+				     "): control address changed from %s -> %s; if the host has "
+				     "moved, run: dmg system set-address %s %s",
+			      cur->uuid.s, cur->rank, cur->addr, req->addr, cur->addr, req->addr);
 	r = fill_record(p, cur->rank,
 			req->check_mode ? SYS_MEMBER_CHECKER_STARTED : SYS_MEMBER_JOINED, ret);
 	if (r == 0)

@@ -1,4 +1,5 @@
 room_sources = files(
+  'address.c',
   'attr_message.c',
   'backup.c',
   'changes.c',

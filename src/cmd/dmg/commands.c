@@ -3,6 +3,7 @@
  */
 #include "dmg.h"
 
+#include "address.h"
 #include "backup.h"
 #include "check_commands.h"
 #include "pool_commands.h"
@@ -328,6 +329,13 @@ const struct cli_command dmg_commands[] = {
      .words     = dmg_backup_words,
      .args_size = sizeof(struct dmg_backup_args),
      .run       = dmg_system_backup},
+    {.path      = "system set-address",
+     .help      = "Move the ranks of a host to its new control address",
+     .addition  = true,
+     .options   = dmg_address_options,
+     .words     = dmg_address_words,
+     .args_size = sizeof(struct daosctl_set_address_req),
+     .run       = dmg_system_set_address},
     COMMAND("system query", NULL, "Show members and their states", query_options,
 	    struct dmg_system_args, dmg_system_query, NULL),
     COMMAND("system stop", NULL, "Stop engines", stop_options, struct dmg_system_args,

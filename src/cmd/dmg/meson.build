@@ -1,4 +1,5 @@
 program = executable('dmg',
+  'address.c',
   'attr.c',
   'backup.c',
   'check.c',

@@ -90,6 +90,16 @@ srv_replicas_set(struct srv_db *s, const char *const *replicas, size_t n)
 	return r;
 }
 
+static bool
+is_configured(const struct srv_net *net, const char *address)
+{
+	vec_foreach (&net->configured, a) {
+		if (str_eq(*a, address))
+			return true;
+	}
+	return false;
+}
+
 void
 srv_replicas_update(struct srv_db *s)
 {
@@ -105,7 +115,8 @@ srv_replicas_update(struct srv_db *s)
 			r = vec_push(&all, s->host->net.configured.v[i]);
 	for (char *a = r == 0 ? strtok_r(text, ",", &rest) : NULL; r == 0 && a != NULL;
 	     a       = strtok_r(NULL, ",", &rest))
-		r = vec_push(&all, a);
+		if (!is_configured(&s->host->net, a))
+			r = vec_push(&all, a);
 	if (r == 0)
 		r = srv_replicas_set(s, all.v, all.n);
 	if (r < 0)
@@ -131,10 +142,8 @@ srv_replicas_record(struct srv_db *s, const char *address, bool add, sys_done_cb
 {
 	const char *added      = sys_db_attr(s->db, SYS_ATTR_REPLICAS_ADDED);
 	const char *removed    = sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED);
-	bool        configured = false;
+	bool        configured = is_configured(&s->host->net, address);
 
-	vec_foreach (&s->host->net.configured, a)
-		configured = configured || str_eq(*a, address);
 	if (srv_list_has(added, address) == (add && !configured) &&
 	    srv_list_has(removed, address) == !add)
 		return 1;

@@ -1,5 +1,6 @@
 room_sources = files(
   'join_key.c',
+  'mgmt_address.c',
   'mgmt_attr.c',
   'mgmt_erase.c',
   'mgmt_event.c',

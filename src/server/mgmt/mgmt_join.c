@@ -153,10 +153,14 @@ foreign_member(const struct srv_join *j)
 					 ? NULL
 					 : sys_db_member(srv_db_get(j->s->database), j->req->rank);
 
-	if (m == NULL || str_eq(m->addr, j->addr) ||
-	    (str_eq(m->uuid.s, j->req->uuid) && str_eq(m->fault_domain, j->req->srvfaultdomain)))
+	if (m == NULL || str_eq(m->addr, j->addr))
 		return NULL;
-	return m;
+	if (!str_eq(m->uuid.s, j->req->uuid) || !str_eq(m->fault_domain, j->req->srvfaultdomain))
+		return m;
+	/* An exact clone must not get a running rank marked as errored. The leader is no clone. */
+	if ((m->state & SYS_MEMBERS_AVAILABLE) != 0 && !str_eq(j->addr, j->s->host->net.control_addr))
+		return m;
+	return NULL;
 }
 
 static void

@@ -1,6 +1,7 @@
 /* Creates the mgmt module, registers its handlers and subscribes to events. */
 #include <stdlib.h>
 
+#include "admin/address.pb-c.h"
 #include "server/mgmt/mgmt_private.h"
 
 static const struct rpc_method_handler mgmt_handlers[] = {
@@ -18,6 +19,10 @@ static const struct rpc_method_handler mgmt_handlers[] = {
     {"SystemSetProp", srv_system_set_prop},
     {"SystemStart", srv_system_start},
     {"SystemStop", srv_system_stop},
+};
+
+static const struct rpc_method_handler address_handlers[] = {
+    {"SetAddress", srv_set_address},
 };
 
 static void
@@ -62,6 +67,11 @@ srv_mgmt_new(const struct srv_mgmt_deps *deps, struct srv_mgmt **ret)
 int
 srv_mgmt_register(struct srv_mgmt *s, struct rpc_server *rpc)
 {
+	int r = rpc_server_add_handlers(rpc, &admin__address_svc__descriptor, address_handlers,
+					ARRAY_SIZE(address_handlers), s);
+
+	if (r < 0)
+		return r;
 	return rpc_server_add_handlers(rpc, &mgmt__mgmt_svc__descriptor, mgmt_handlers,
 				       ARRAY_SIZE(mgmt_handlers), s);
 }

@@ -188,7 +188,8 @@ static const struct refusal refusals[] = {
      SYS_JOIN_ADDR_CHANGED,
      0,
      "failed to join system: can't rejoin member " UUID0
-     " (rank 0): control address changed from " ADDR0 " -> " ADDR1},
+     " (rank 0): control address changed from " ADDR0 " -> " ADDR1
+     "; if the host has moved, run: dmg system set-address " ADDR0 " " ADDR1},
     {"known uuid, other rank",
      {3, 2, "ofi+tcp", NULL},
      REQ(7, UUID0, ADDR0, URI(1), "/host1"),

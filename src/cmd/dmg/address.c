@@ -1,0 +1,54 @@
+/* dmg system set-address: a host keeps its ranks under a new control address. */
+#include "address.h"
+
+#include "common/escape.h"
+
+#define AT(member) offsetof(struct daosctl_set_address_req, member)
+
+const struct cli_option dmg_address_options[] = {
+    {'f', "force", CLI_BOOL, AT(force),
+     .help = "Move joined ranks although the old address does not answer"},
+    CLI_OPTIONS_END,
+};
+
+const struct cli_word dmg_address_words[] = {
+    {.name = "old-address", .offset = AT(old_address), .required = true},
+    {.name = "new-address", .offset = AT(new_address), .required = true},
+    {0},
+};
+
+static void
+write_result(struct cli_json *j, const void *data)
+{
+	const struct daosctl_set_address_resp *resp = data;
+
+	cli_json_object(j);
+	cli_json_set_string(j, "address", resp->address);
+	cli_json_set_string(j, "ranks", resp->ranks);
+	cli_json_set_bool(j, "replica_changed", resp->replica_changed);
+	cli_json_object_end(j);
+}
+
+int
+dmg_system_set_address(struct cli_call *call, void *args, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	struct daosctl_set_address_resp      resp;
+	struct daosctl_error                 error;
+	int r = daosctl_system_set_address(dmg_control(call), args, &resp, &error);
+
+	if (r != 0) {
+		(void)dmg_error(e, r, &error);
+		cli_error_wrap(e, "system set-address failed");
+		return r;
+	}
+	escape_addf(&out, "Ranks now at %s: %s\n", resp.address, resp.ranks);
+	if (resp.replica_changed)
+		strbuf_add(&out,
+			   "The replica has moved too: update mgmt_svc_replicas on all hosts.\n");
+	escape_addf(&out, "If pools have excluded them, run: dmg system reintegrate --ranks %s\n",
+		    resp.ranks);
+	r = dmg_print_text(call, &out, e);
+	cli_print_envelope(call, write_result, &resp, NULL);
+	return r;
+}

@@ -1,0 +1,11 @@
+/* dmg system set-address. Its arguments are a struct daosctl_set_address_req. */
+#pragma once
+
+#include <daos_control/address.h>
+
+#include "dmg.h"
+
+extern const struct cli_option dmg_address_options[];
+extern const struct cli_word   dmg_address_words[];
+
+int dmg_system_set_address(struct cli_call *call, void *args, struct cli_error *e);
