@@ -55,6 +55,9 @@ teardown() { end_host; }
 	# what was ever set is in every answer
 	[ "$(dmg_json system get-prop daos_version | jq -c '[.response[].key] | sort')" = \
 		'["daos_version","pool_scrub_mode","self_heal"]' ]
+	# except in that to an engine: upstream's rejects it
+	run "$LIB/srv_upcall" "$H/run/daos_server.sock" 311 '{"sys": "blue", "keys": ["self_heal"]}'
+	[[ $output == *'exclude;pool_rebuild'* && $output != *pool_scrub_mode* ]]
 	run dmg system query
 	[[ $output == *"System property self_heal flag disabled: pool_exclude"* ]]
 	for bad in self_heal:wat daos_version:9 nosuch:1 pool_scrub_thresh:x pool_scrub_mode:off,self_heal:wat; do
