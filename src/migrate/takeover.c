@@ -138,7 +138,7 @@ int
 mig_take_over(const struct mig_db *db, const char *dir, const char *address,
 	      struct sys_ms_backup *ret, struct fault *f)
 {
-	int r = rep_dir_prepare(dir, f);
+	int r = rep_dir_check_space(dir, f);
 
 	if (r == 0)
 		r = free_backup_name(dir, ret, f);

@@ -123,3 +123,27 @@ as_upstream() { diff <(jq -S ".response | $2" "$DATA/$1") <(dmg_json "${@:3}" | 
 	run timeout 60 "$DMG" -o "$H/conf/control.yml" system query
 	[[ $status == 1 && $output == *"$H/$DB/daos_system.db"* ]]
 }
+
+@test "upstream's control metadata and device file count as formatted, also after a reboot" {
+	[ "$(id -u)" = 0 ] || skip "needs root"
+	new_host
+	config_set 's/class: dir/class: ram\n    scm_size: 4/'
+	config_line "control_metadata: {path: $H/meta}"
+	echo "  - {class: file, bdev_list: [$H/bdev], bdev_size: 1, bdev_roles: [wal, meta, data]}" >>"$H/conf/server.yml"
+	truncate -s 1G "$H/bdev"
+	sample log-only 1
+	config_line "$(sed -n s/^hostfaultdomain/fault_path/p "$H/scm0/superblock")"
+	meta=$H/meta/daos_control
+	mkdir -p "$meta/engine0"
+	mv "$H/$DB" "$meta"
+	mv "$H/scm0/superblock" "$meta/engine0"
+	sed "s|/opt/demo/aio1|$H/bdev|; s/_0_1_0/_0_1_7/" "$DATA/daos_nvme.conf" | tee "$H/nvme.conf" >"$meta/engine0/daos_nvme.conf"
+	start_server
+	wait_until 30 engines_ready 1
+	as_upstream log-only/system-query.json '.members | map([.rank, .uuid, .fault_domain]) | sort' system query
+	as_upstream log-only/pool-list.json '.pools | map([.uuid, .label]) | sort' pool list -n
+	as_upstream log-only/get-attr.json . system get-attr
+	as_upstream log-only/get-prop.json 'sort_by(.key)' system get-prop
+	cmp "$H/nvme.conf" "$meta/engine0/daos_nvme.conf"
+	diff -r "$H/original" "$meta/control_raft.upstream"
+}

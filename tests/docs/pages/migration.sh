@@ -1,0 +1,19 @@
+# shellcheck shell=bash
+# An export stands in for upstream's database. tests/upstream runs upstream's server itself.
+new_system 1
+new_value
+dmg system stop
+systemctl stop daos_server
+block go-back
+printed '1 ranks, 1 pools'
+
+block take-over 3
+printed tank
+eventually value_is_intact
+
+# Root recovers from a directory of the service user.
+systemctl stop daos_server
+daos_server ms export
+daos_server ms recover -f
+systemctl start daos_server
+eventually value_is_intact
