@@ -18,7 +18,7 @@ fails() {
 }
 
 @test "a backup is private, outlives failed attempts, and restores only its own system" {
-	new_system
+	new_system 1
 	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
 	dmg pool create --scm-size 32M tank
 	kv cont create tank box

@@ -35,3 +35,7 @@ value_is_intact
 block erase-a-system
 joined 4
 holds '.pools | length == 0' pool list
+
+block change-the-address-of-a-host
+joined 4
+holds 'any(.members[]; .addr == "127.0.0.9:10001")' system query

@@ -25,11 +25,6 @@ block recover-from-the-loss-of-quorum 2
 printed '^tank '
 healthy first
 
-cp "$(find /mnt/daos0/control_raft -name 'snapshot-*[0-9]' | sort -V | tail -n 1)" /var/tmp/snapshot
-dmg system set-attr note:second
-block restore-a-snapshot
-healthy first
-
 sed -i s/host3/host4/ "$HOSTS/host4/etc/daos/daos_server.yml"
 block replace-a-replica
 eventually replicas_agree 3

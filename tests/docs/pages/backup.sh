@@ -1,0 +1,13 @@
+# shellcheck shell=bash
+new_system 3
+new_value
+dmg system set-attr note:first
+block take-a-backup
+printed 'Pools: 1'
+
+dmg system set-attr note:second
+block restore-a-backup
+eventually replicas_agree 3
+eventually joined 3
+holds '.attributes.note == "first"' system get-attr
+eventually value_is_intact
