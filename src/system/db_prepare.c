@@ -45,6 +45,9 @@ sys_db_look(const struct sys_db_opts *opts, enum sys_db_found *ret, struct rep_i
 
 	*ret        = SYS_DB_NOTHING;
 	*ret_stored = (struct rep_info){0};
+	/* A directory that cannot be read must not pass for a blank one. */
+	if (eaccess(opts->dir, R_OK | X_OK) != 0 && errno == EACCES)
+		return rep_dir_prepare(opts->dir, f);
 	if (!rep_dir_is_initialized(opts->dir))
 		return 0;
 	r = rep_dir_info(opts->dir, ret_stored, f);

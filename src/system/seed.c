@@ -191,7 +191,7 @@ sys_db_seed(const struct sys_seed *seed, struct sys_ms_backup *ret, struct fault
 	if (localtime_r(&now.tv_sec, &tm) != NULL)
 		(void)strftime(suffix, sizeof(suffix), "backup-%Y%m%d-%H%M%S", &tm);
 	r = build(seed, &parent, fresh, f);
-	if (r == 0 && (seed->origin == SYS_ORIGIN_RECOVER || seed->origin == SYS_ORIGIN_RESTORE))
+	if (r == 0 && seed->origin != SYS_ORIGIN_FORMAT)
 		r = keep_owner(seed->dir, fresh, f);
 	if (r == 0)
 		r = rep_dir_replace(seed->dir, fresh,

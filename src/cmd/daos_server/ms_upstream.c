@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "common/escape.h"
+#include "common/log.h"
 #include "server/host/preflight.h"
 
 const struct cli_option ds_ms_export_options[] = {
@@ -114,7 +115,11 @@ ds_preview_takeover(const struct cfg_server *cfg, struct cli_error *e)
 	int                                  r;
 
 	/* The hardware check reports a missing engine and names that do not resolve. */
-	if (cfg_server_database_dir(cfg, &dir) < 0 || mig_dir_kind(dir) == MIG_DIR_OWN ||
+	if (cfg_server_database_dir(cfg, &dir) < 0)
+		return 0;
+	if (eaccess(dir, R_OK | X_OK) != 0 && errno == EACCES)
+		log_notice("%s was not checked for a takeover: permission denied", dir);
+	if (mig_dir_kind(dir) == MIG_DIR_OWN ||
 	    srv_replica_addresses(cfg, &local, &peers, NULL) < 0 || str_empty(local))
 		return 0;
 	n_replicas = str_empty(peers) ? 1 : 2;

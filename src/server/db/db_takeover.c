@@ -11,6 +11,7 @@
 
 #include "common/log.h"
 #include "migrate/migrate.h"
+#include "replica/replica.h"
 #include "server/db/peer_poll.h"
 
 #define GRACE_MS   3000 /* a majority waits this long for the other replicas */
@@ -68,7 +69,9 @@ srv_takeover_new(const char *dir, const char *address, struct srv_takeover **ret
 		return -ENOMEM;
 	t->dir     = dir;
 	t->address = address;
-	r          = mig_db_read(dir, &t->db, f);
+	r = rep_dir_prepare(dir, f); /* a replica that cannot convert must not be elected */
+	if (r == 0)
+		r = mig_db_read(dir, &t->db, f);
 	if (r < 0)
 		return r;
 	log_info("%s holds a database of upstream's daos_server; its log ends at term %" PRIu64
