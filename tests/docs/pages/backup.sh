@@ -6,6 +6,8 @@ block take-a-backup
 printed 'Pools: 1'
 
 dmg system set-attr note:second
+systemctl stop daos_server
+rm -r /mnt/daos0/control_raft # the new directory must still get the service user as its owner
 block restore-a-backup
 eventually replicas_agree 3
 eventually joined 3
