@@ -103,8 +103,9 @@ blk_claim_path(const char *path, enum blk_protect protect, int access, int *ret_
 	if (!S_ISBLK(checked.st_mode))
 		return fault_plain(f, -ENOTBLK, "%s is not a block device", path);
 	r = find_in_sysfs(path, checked.st_rdev, sysfs, f);
-	if (r == 0)
-		r = claim(NULL, strrchr(sysfs, '/') + 1, path, protect, access, &fd, f);
+	if (r < 0)
+		return r;
+	r = claim(NULL, strrchr(sysfs, '/') + 1, path, protect, access, &fd, f);
 	if (r < 0)
 		return r;
 	if (fstat(fd, &opened) != 0 || !S_ISBLK(opened.st_mode) ||

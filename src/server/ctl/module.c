@@ -70,14 +70,6 @@ srv_ctl_register(struct srv_ctl *s, struct rpc_server *rpc)
 	return r;
 }
 
-void
-srv_ctl_detach(struct srv_ctl *s)
-{
-	if (s == NULL)
-		return;
-	s->harness = NULL; /* jobs still complete after it is freed */
-}
-
 struct srv_ctl *
 srv_ctl_free(struct srv_ctl *s)
 {

@@ -199,7 +199,6 @@ srv_modules_detach(struct srv_modules *m)
 	srv_export_detach(m->exporter);
 	srv_backup_detach(m->backup);
 	srv_engines_detach(m->engines);
-	srv_ctl_detach(m->ctl);
 	srv_db_detach(m->database);
 	srv_mgmt_detach(m->mgmt);
 	m->names = srv_names_free(m->names);
