@@ -39,7 +39,7 @@ static const struct permission permissions[] = {
     {"/ctl.CtlSvc/StorageNvmeAddDevice", ADMIN},
     {"/ctl.CtlSvc/StorageNvmeRebind", ADMIN},
     {"/ctl.CtlSvc/StorageScan", ADMIN},
-    {"/health.HealthSvc/HostStatus", ADMIN | SERVER}, /* ours */
+    {"/health.HealthSvc/HostStatus", ADMIN | SERVER | SERVER}, /* ours */
     {"/mgmt.MgmtSvc/ClusterEvent", SERVER},
     {"/mgmt.MgmtSvc/ContSetOwner", ADMIN},
     {"/mgmt.MgmtSvc/FaultInjectMgmtPoolFault", ADMIN},

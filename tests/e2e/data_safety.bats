@@ -73,6 +73,20 @@ add_file_device() {
 	run ! kill -0 "$engine"
 }
 
+@test "an erase resets no rank while another still runs" {
+	new_hosts 2 1
+	each_host start_server --auto-format
+	await_ranks 2
+	dmg system stop --ranks 0
+	engine=$(on 2 engine_pids)
+	kill -STOP "$engine" # it must not notice its exclusion
+	dmg system exclude --ranks 1
+	run dmg system erase
+	kill -CONT "$engine"
+	[[ $status = 1 && $output == *"rank 1: nothing was erased"* ]]
+	[ -e "$H/1/scm0/superblock" ]
+}
+
 @test "a shutdown waits for a running format" {
 	new_host
 	add_file_device

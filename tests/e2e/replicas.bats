@@ -235,14 +235,14 @@ erased() { [ ! -e "$H/$1/scm0/control_raft" ] && [ ! -e "$H/$1/scm0/superblock" 
 	grep -qF 'msg: [System shutdown failed during "stop" action, failed rank 1]' "$H/1/log/server.log"
 	run dmg system erase
 	[ "$status" = 1 ]
-	[ "$(rank_state 0)" = awaitformat ]
+	[[ $output == *"rank 1: nothing was erased"* ]]
+	[ "$(rank_state 0)" = stopped ]
+	[ -e "$H/1/scm0/superblock" ]
 
-	# the rest is erased when the host is back
+	# the system is erased when the host is back
 	on 2 start_server
 	wait_until 20 rank_is 1 joined
-	run dmg system stop
-	[[ $output == *"the host gave no result for this rank"* ]]
-	[ "$(rank_state 0)" = awaitformat ]
+	dmg system stop
 	run dmg system erase
 	[ "$status" = 0 ]
 	wait_until 20 erased 1

@@ -92,6 +92,12 @@ dmg_system_erase(struct cli_call *call, void *args, struct cli_error *e)
 	r = daosctl_system_erase(dmg_control(call), &resp, &error);
 	if (r != 0)
 		return dmg_error(e, r, &error);
+	for (size_t i = 0; i < resp.n; i++) {
+		_cleanup_(freep) char *why = str_format("rank %u: %s", resp.v[i].rank, resp.v[i].msg);
+
+		if (resp.v[i].errored && why != NULL)
+			cli_print_notice(why);
+	}
 	r = failed_error(e, &resp);
 	if (r == 0)
 		cli_print_envelope(call, NULL, NULL, NULL);

@@ -1,4 +1,5 @@
 room_sources = files(
+  'erase_check.c',
   'join_key.c',
   'mgmt_address.c',
   'mgmt_attr.c',

@@ -14,6 +14,7 @@
 #include "control/retry.h"
 #include "mgmt/mgmt.pb-c.h"
 #include "server/ctl/ctl.h"
+#include "server/mgmt/erase_check.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/mgmt/rank_results.h"
 #include "storage/storage.h"
@@ -314,6 +315,25 @@ reset_ranks(struct erase_op *op)
 	return ctl_ranks_start(op->s->client, &opts, NULL);
 }
 
+static void
+hosts_checked(int err, void *arg)
+{
+	struct erase_op *op = arg;
+
+	if (err == 0 && op->results.list.n > 0) {
+		op_reply(op);
+		return;
+	}
+	if (err == 0 && (srv_db_get(op->s->database) == NULL || !srv_db_is_leading(op->s->database)))
+		err = -ECANCELED;
+	if (err == 0)
+		err = reset_ranks(op);
+	if (err < 0) {
+		srv_call_fail_db(op->s->database, op->call, err, &op->fault);
+		op_free(op);
+	}
+}
+
 /* ---- handler ---- */
 
 /* The leader tells the replicas; everybody else has to ask the leader. */
@@ -368,7 +388,9 @@ srv_system_erase(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 		erase_database(op);
 		return;
 	}
-	r = reset_ranks(op);
+	r = srv_erase_check(s, srv_call_time_ms(call), &op->results, hosts_checked, op);
+	if (r == -ENOENT)
+		r = tell_peers(op);
 	if (r < 0)
 		op_fail(op, r);
 }
