@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Servers start on the storage of upstream's server. tests/upstream does this with its real programs.
+# shellcheck disable=SC2119 # the arguments of new_system and start_server are optional
 # shellcheck source=lib.bash
 . "$BATS_TEST_DIRNAME/lib.bash"
 

@@ -10,20 +10,20 @@ logged() { grep -qs "$1" "$H"/log/*; }
 
 # new_site N ENGINE: N replicas with the engine `embedded` or `upstream`.
 new_site() {
-	local i replicas=
+	local i addresses=
 	"$TOP/scripts/make-certificates" --key rsa:2048 "$BATS_FILE_TMPDIR/certs"
 	new_hosts "$1" "$1"
 	for ((i = 1; i <= $1; i++)); do
-		replicas+="${replicas:+,}'$(address $i)'"
+		addresses+="${addresses:+,}'$(address $i)'"
 	done
 	for ((i = 1; i <= $1; i++)); do
-		on $i config_set "/^control_addr/d; s/^port:.*/port: 1000$i/; s/^mgmt_svc_replicas:.*/mgmt_svc_replicas: [$replicas]/"
+		on $i config_set "/^control_addr/d; s/^port:.*/port: 1000$i/; s/^mgmt_svc_replicas:.*/mgmt_svc_replicas: [$addresses]/"
 		on $i config_set 's/class: dir/class: ram\n    scm_size: 4/; s/^  log_mask.*/&\n  env_pass_through: [LD_LIBRARY_PATH]/'
 		on $i config_set 's/^  log_mask.*/&\n  env_vars: [DAOS_TARGET_OVERSUBSCRIBE=1, DAOS_MD_CAP=128]/'
 		on $i config_line 'disable_vmd: true'
 		on $i config_set 's/^provider:.*/provider: ofi+tcp;ofi_rxm/' # upstream's ofi+tcp needs libfabric 1.18
 	done
-	write_control "$replicas"
+	write_control "$addresses"
 	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
 	sed 's/^hostlist/access_points/' "$H/conf/kv.yml" >"$H/conf/agent.yml"
 	echo 'fabric_ifaces: [{numa_node: 0, devices: [{iface: lo, domain: lo}]}]' >>"$H/conf/agent.yml"
@@ -37,7 +37,7 @@ new_site() {
 }
 
 use_engine() {
-	ENGINE=$1
+	export ENGINE=$1
 	ln -sf "$([ "$1" = embedded ] && echo "$BIN" || echo "$UPSTREAM_BIN")/daos_engine" "$PROGRAMS"
 }
 

@@ -70,8 +70,9 @@ srv_takeover_new(const char *dir, const char *address, struct srv_takeover **ret
 	t->dir     = dir;
 	t->address = address;
 	r = rep_dir_prepare(dir, f); /* a replica that cannot convert must not be elected */
-	if (r == 0)
-		r = mig_db_read(dir, &t->db, f);
+	if (r < 0)
+		return r;
+	r = mig_db_read(dir, &t->db, f);
 	if (r < 0)
 		return r;
 	log_info("%s holds a database of upstream's daos_server; its log ends at term %" PRIu64
