@@ -33,3 +33,11 @@ opens_whole() {
 @test "a system stored by release ab89080" {
 	opens_whole ab89080
 }
+
+@test "a system with generations and device labels, and its backup" {
+	opens_whole labels
+	dmg system set-attr after_backup:yes
+	each_host stop_server
+	"$BIN/daos_server" ms restore -o "$H/1/conf/server.yml" --force -p "$H/backup"
+	start_and_compare labels
+}
