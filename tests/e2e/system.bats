@@ -153,13 +153,15 @@ teardown() { end_host; }
 }
 
 @test "a pool whose service is away does not keep others from being drained" {
-	new_system 2
-	dmg pool create --scm-size=100M both
-	dmg pool create --scm-size=100M --ranks=0 single
+	new_system 3
+	dmg pool create --scm-size=100M --ranks=0,1 away
+	dmg pool create --scm-size=100M --ranks=0,2 here
 	dmg system stop --ranks 1
-	run dmg_json system drain --ranks 0
-	[ "$status" = 0 ]
-	[ "$(jq -c '[.response.responses[].id]' <<<"$output")" = '["single"]' ]
+	status=0
+	dmg_json system drain --ranks 0 >"$H/drained" || status=$?
+	cat "$H/drained"
+	[ "$status" = 1 ]
+	[ "$(jq -c '[.response.responses[] | [.id, .results[0].errored]] | sort' "$H/drained")" = '[["away",true],["here",false]]' ]
 }
 
 @test "self-healing asks an engine for dead ranks unless the policy says no" {
@@ -169,9 +171,9 @@ teardown() { end_host; }
 	[ "$output" = "System self-heal eval request succeeded" ]
 	[ "$(rank_state 0)" = joined ]
 	dmg system stop
-	# without an engine dmg asks again until its own deadline, as upstream's does: it is cut short here
-	run timeout 3 "$DMG" -o "$H/conf/control.yml" system self-heal eval
-	[ "$status" = 124 ]
+	run dmg system self-heal eval
+	[ "$status" = 1 ]
+	[[ $output == *"no replica of the management service has a running engine"* ]]
 	dmg system set-prop self_heal:none
 	dmg system self-heal eval
 }
