@@ -6,6 +6,7 @@
 
 #include "control/control_private.h"
 #include "ctl/ctl.pb-c.h"
+#include "health/health.pb-c.h"
 #include "mgmt/mgmt.pb-c.h"
 #include "mgmt/system.pb-c.h"
 
@@ -75,7 +76,8 @@ refuse_running(struct daosctl *c, const char *const *hosts, size_t n, bool follo
 
 /* The check of explicitly named hosts, which are all asked at once. */
 struct host_check {
-	bool                  reformat;
+	bool                  reformat, replace;
+	bool                  running; /* a named host is a replica of a running system */
 	struct ctl_fold      *fold;
 	const char          **passed;
 	size_t                n_passed;
@@ -95,7 +97,8 @@ take_check(const char *host, const struct rpc_status *status, const ProtobufCMes
 	if (check->r != 0)
 		return;
 	if (status->code == RPC_OK) {
-		check->r = running_error(check->e);
+		check->running = true;
+		check->r       = running_error(check->e);
 	} else if (!shows_no_system(status) && (answered || bad_address || check->reformat)) {
 		check->r = -EREMOTEIO;
 		ctl_error_from_ms(check->e, status, &(struct ctl_sync_opts){0});
@@ -103,6 +106,24 @@ take_check(const char *host, const struct rpc_status *status, const ProtobufCMes
 		check->passed[check->n_passed++] = ctl_arena_text(ctl_fold_memory(check->fold), host);
 	} else { /* it is left out, and does not hold up the others a second time */
 		ctl_fold_status(check->fold, host, status);
+	}
+}
+
+/* A replica gets the database even if its engine's join is refused. That format may be repeated. */
+static void
+allow_rankless_engine(const char *host, const struct rpc_status *status,
+		      const ProtobufCMessage *resp, void *arg)
+{
+	const Health__HostStatusResp *m     = (const Health__HostStatusResp *)resp;
+	struct host_check            *check = arg;
+
+	for (size_t i = 0; m != NULL && i < m->n_engines; i++) {
+		if (m->engines[i]->rank != DAOSCTL_RANK_NIL ||
+		    (!check->replace && m->engines[i]->state != HEALTH__ENGINE__STATE__FAILED))
+			continue;
+		check->passed[check->n_passed++] = ctl_arena_text(ctl_fold_memory(check->fold), host);
+		check->r                         = 0;
+		return;
 	}
 }
 
@@ -122,6 +143,20 @@ check_named_hosts(struct daosctl *c, struct host_check *check)
 	m.state_mask = DAOSCTL_STATE_ALL;
 	r = ctl_hosts_sync(c, "SystemQuery", &mgmt__mgmt_svc__descriptor, &m.base, NULL, 0,
 			   take_check, check, check->e);
+	if (r == 0 && check->running && !check->reformat && daosctl_host_count(c) == 1) {
+		Health__HostStatusReq req = HEALTH__HOST_STATUS_REQ__INIT;
+
+		(void)ctl_hosts_sync(c, "HostStatus", &health__health_svc__descriptor, &req.base, NULL,
+				     0, allow_rankless_engine, check, NULL); /* the refusal stays */
+		if (check->r != 0 && check->replace) {
+			struct fault f = FAULT_INIT;
+
+			(void)fault_set(&f, FAULT_CLIENT_FORMAT_RUNNING_SYSTEM,
+					"storage format invoked on a running system");
+			fault_resolve(&f, "name a host with an engine that has lost its rank");
+			ctl_error_from_fault(check->e, &f);
+		}
+	}
 	return r != 0 ? r : check->r;
 }
 
@@ -222,7 +257,7 @@ daosctl_storage_format(struct daosctl *c, const struct daosctl_storage_format_re
 {
 	Ctl__StorageFormatReq m    = CTL__STORAGE_FORMAT_REQ__INIT;
 	struct ctl_fold      *fold = NULL;
-	struct host_check     check = {.reformat = req->reformat, .e = e};
+	struct host_check     check = {.reformat = req->reformat, .replace = req->replace, .e = e};
 	int                   r;
 
 	m.reformat = req->reformat;

@@ -132,9 +132,11 @@ notify(int wait)
 	Drpc__Call          call = DRPC__CALL__INIT;
 	struct sockaddr_un  a    = address("daos_server.sock");
 	uint8_t             body[512], message[768];
+	char                uri[64];
 	int                 fd = seqpacket();
 
-	req.uri              = (char *)"ofi+tcp://127.0.0.1:31416";
+	(void)snprintf(uri, sizeof(uri), "ofi+tcp://127.0.0.1:%u", 31416U + instance);
+	req.uri              = uri;
 	req.nctxs            = 2 + targets;
 	req.drpclistenersock = listener_path;
 	req.instanceidx      = instance;

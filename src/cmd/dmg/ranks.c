@@ -1,8 +1,11 @@
 /*
  * dmg system: exclude, clear-exclude, erase.
  */
+#include <string.h>
+
 #include "common/ranks.h"
 #include "common/escape.h"
+#include "common/result_text.h"
 #include "dmg.h"
 
 /* `failed ranks 1-2`, or 0 when none failed. */
@@ -16,6 +19,15 @@ failed_error(struct cli_error *e, const struct daosctl_rank_results *resp)
 	(void)rank_set_parse(&set, resp->failed_ranks, NULL); /* only for the plural */
 	return cli_error_set(e, -EREMOTEIO, "failed rank%s %s",
 			     rank_set_count(&set) == 1 ? "" : "s", resp->failed_ranks);
+}
+
+static void
+print_message(const struct daosctl_rank_result *result)
+{
+	_cleanup_(freep) char *text = str_format("rank %u: %s", result->rank, result->msg);
+
+	if (text != NULL)
+		cli_print_notice(text);
 }
 
 /* ---- exclude ---- */
@@ -33,9 +45,11 @@ show_excluded(struct cli_call *call, const struct daosctl_rank_results *resp, st
 		return r;
 	}
 	for (size_t i = 0; i < resp->n; i++)
-		if (rank_set_add(&set, resp->v[i].rank) != 0)
+		if (str_eq(resp->v[i].msg, RESULT_TEXT_UNCHANGED))
+			print_message(&resp->v[i]);
+		else if (rank_set_add(&set, resp->v[i].rank) != 0)
 			return cli_error_set(e, -ENOMEM, "out of memory");
-	text = rank_set_text(&set);
+	text = rank_set_empty(&set) ? strdup("none") : rank_set_text(&set);
 	if (r != 0) {
 		escape_addf(&line, "Errors: %s\n", e->text);
 		cli_print_error(strbuf_str(&line));
@@ -82,6 +96,26 @@ dmg_system_clear_exclude(struct cli_call *call, void *args, struct cli_error *e)
 
 /* ---- erase ---- */
 
+static void
+print_partial_erase(const struct daosctl_rank_results *resp)
+{
+	_cleanup_(rank_set_fini) struct rank_set set   = RANK_SET_INIT;
+	_cleanup_(freep) char                   *ranks = NULL;
+	_cleanup_(freep) char                   *text  = NULL;
+
+	for (size_t i = 0; i < resp->n; i++)
+		if (!resp->v[i].errored && resp->v[i].state == DAOSCTL_STATE_AWAIT_FORMAT &&
+		    rank_set_add(&set, resp->v[i].rank) != 0)
+			return;
+	if (rank_set_empty(&set))
+		return;
+	ranks = rank_set_text(&set);
+	text  = str_format("erased ranks: %s; fix the failed ranks and repeat the erase",
+			   ranks == NULL ? "?" : ranks);
+	if (text != NULL)
+		cli_print_notice(text);
+}
+
 int
 dmg_system_erase(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -92,13 +126,12 @@ dmg_system_erase(struct cli_call *call, void *args, struct cli_error *e)
 	r = daosctl_system_erase(dmg_control(call), &resp, &error);
 	if (r != 0)
 		return dmg_error(e, r, &error);
-	for (size_t i = 0; i < resp.n; i++) {
-		_cleanup_(freep) char *why = str_format("rank %u: %s", resp.v[i].rank, resp.v[i].msg);
-
-		if (resp.v[i].errored && why != NULL)
-			cli_print_notice(why);
-	}
+	for (size_t i = 0; i < resp.n; i++)
+		if (resp.v[i].errored || resp.v[i].state == DAOSCTL_STATE_ADMIN_EXCLUDED)
+			print_message(&resp.v[i]);
 	r = failed_error(e, &resp);
+	if (r != 0)
+		print_partial_erase(&resp);
 	if (r == 0)
 		cli_print_envelope(call, NULL, NULL, NULL);
 	daosctl_rank_results_fini(&resp);

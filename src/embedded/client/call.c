@@ -10,6 +10,7 @@
 #include "common/str.h"
 
 #define DEFAULT_MS 60000
+#define SEARCH_MS  15000
 
 /* ---- answers ---- */
 
@@ -165,6 +166,7 @@ daos_kv_system_open(const struct daos_kv_options *o, struct daos_kv_system **ret
 		return dae_error(e, r, "%s", strerror(-r));
 	}
 	s->timeout_ms = o->timeout_ms != 0 ? o->timeout_ms : DEFAULT_MS;
+	s->search_ms  = o->timeout_ms != 0 ? UINT64_MAX : SEARCH_MS;
 	r             = dae_source_open(s->loop, o, &s->source, e);
 	if (r == 0)
 		r = dae_source_attach(s->source, s->timeout_ms, &s->attach, e);

@@ -76,6 +76,7 @@ struct daos_kv_system {
 	struct dae_attach  attach;
 	struct fab_node   *node;
 	uint64_t           timeout_ms;
+	uint64_t           search_ms; /* how long a pool service may have no leader */
 };
 
 /* An answer that is waited for, or no more. */

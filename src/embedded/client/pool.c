@@ -119,6 +119,7 @@ dae_ask_pool(struct daos_kv_pool *p, Eng__PoolMethod method, const ProtobufCMess
 	uint64_t               end  = now_ms(s) + s->timeout_ms;
 	Eng__PoolCall          call = ENG__POOL_CALL__INIT;
 	_cleanup_(freep) void *body = malloc(protobuf_c_message_get_packed_size(msg) + 1);
+	uint64_t               search_start = now_ms(s);
 	struct dae_answer     *a;
 
 	if (body == NULL)
@@ -129,6 +130,10 @@ dae_ask_pool(struct daos_kv_pool *p, Eng__PoolMethod method, const ProtobufCMess
 	call.body.data = body;
 	while (now_ms(s) < end) {
 		if (!p->leader_known && !find_leader(p)) {
+			if (now_ms(s) - search_start >= s->search_ms)
+				return dae_refused(e, -DER_NO_SERVICE,
+						   "pool %s: its service has no leader; most of its "
+						   "replicas must run", p->uuid.s);
 			dae_pause(s, PAUSE_MS);
 			continue;
 		}
@@ -138,6 +143,7 @@ dae_ask_pool(struct daos_kv_pool *p, Eng__PoolMethod method, const ProtobufCMess
 		dae_wait(s, a);
 		if (is_elsewhere(a)) {
 			p->leader_known = false;
+			search_start    = now_ms(s);
 			dae_answer_free(a);
 			dae_pause(s, PAUSE_MS);
 			continue;

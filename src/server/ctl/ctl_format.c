@@ -8,6 +8,7 @@
 
 #include "common/fs.h"
 #include "common/log.h"
+#include "common/result_text.h"
 #include "common/str.h"
 #include "ctl/storage.pb-c.h"
 #include "loop/job.h"
@@ -154,6 +155,24 @@ format_work(void *arg)
 	}
 }
 
+/* An instance keeps its old rank until it starts again. */
+static void
+note_destroyed_ranks(struct srv_format *op)
+{
+	vec_foreach (&op->resp.scm, row) {
+		uint32_t rank = har_instance_rank(har_harness_get(op->s->harness, row->engine_idx));
+		char    *info;
+
+		if (rank == DAOS_RANK_NIL || row->status != STOR_STATUS_SUCCESS)
+			continue;
+		info = str_format(RESULT_TEXT_DESTROYED "%u", rank);
+		if (info == NULL)
+			continue;
+		free(row->info);
+		row->info = info;
+	}
+}
+
 static void
 format_done(void *arg)
 {
@@ -164,6 +183,8 @@ format_done(void *arg)
 		format_fail(op, op->err);
 		return;
 	}
+	if (op->req.reformat)
+		note_destroyed_ranks(op);
 	log_rows(op->resp.scm.v, op->resp.scm.n);
 	log_rows(op->resp.bdev.v, op->resp.bdev.n);
 	resume_database(op, op->resp.ready[0]);

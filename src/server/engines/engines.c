@@ -9,6 +9,7 @@
 
 #include "common/log.h"
 #include "control/ms.h"
+#include "control/retry.h"
 #include "harness/embedded.h"
 #include "server/engines/engines_private.h"
 #include "server/request/join_refusal.h"
@@ -91,7 +92,10 @@ join_repeats(const struct rpc_status *status, const char *host, uint64_t delay_m
 	char                  text[1200];
 
 	(void)rpc_status_format(status, text, sizeof(text));
-	srv_cause_set(&j->s->causes[har_instance_index(j->i)], text);
+	/* A redirection is no cause: the join now waits for the leader. */
+	srv_cause_set(&j->s->causes[har_instance_index(j->i)],
+		      ctl_status_weight(status) == CTL_WEIGHT_LEADER ||
+			      ctl_status_weight(status) == CTL_WEIGHT_REPLICAS ? "" : text);
 	log_debug("engine %u: join at %s: %s; again in %llu ms", har_instance_index(j->i), host,
 		  text, (unsigned long long)delay_ms);
 	if (strncmp(text, j->last, sizeof(j->last) - 1) == 0)

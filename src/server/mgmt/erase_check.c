@@ -1,4 +1,4 @@
-/* One HostStatus call for each rank. It changes nothing on the host. */
+/* One HostStatus call for each rank and each voter. It changes nothing on the host. */
 #include "server/mgmt/erase_check.h"
 
 #include <stdio.h>
@@ -7,13 +7,15 @@
 #include "health/health.pb-c.h"
 
 struct target {
-	uint32_t rank;
+	uint32_t rank; /* DAOS_RANK_NIL: a voter */
+	bool     admin_excluded;
 	char     addr[SYS_ADDR_SIZE];
 };
 
 struct check {
 	Health__HostStatusReq    req;
-	struct srv_rank_results *obstacles;
+	struct srv_rank_results *results;
+	struct fault            *fault;
 	srv_erase_check_cb       cb;
 	void                    *arg;
 	int                      err;
@@ -35,31 +37,62 @@ rank_runs(const Health__HostStatusResp *resp, uint32_t rank)
 }
 
 static void
+add_result(struct check *c, const struct target *t, bool errored, const char *state,
+	   const char *msg)
+{
+	struct ctl_rank_result row = {.rank    = t->rank,
+				      .addr    = t->addr,
+				      .action  = ctl_rank_op_action(CTL_RANKS_RESET_FORMAT),
+				      .errored = errored,
+				      .state   = state,
+				      .msg     = msg};
+
+	if (c->err == 0)
+		c->err = srv_rank_results_add(c->results, &row);
+}
+
+static void
+host_is_down(struct check *c, const struct target *t, const struct rpc_status *status)
+{
+	char why[1200], msg[1500];
+
+	(void)rpc_status_format(status, why, sizeof(why));
+	if (t->rank == DAOS_RANK_NIL) {
+		(void)fault_plain(
+		    c->fault, -EHOSTUNREACH,
+		    "nothing was erased: replica %s does not answer; start its server or, if it is "
+		    "gone for good, run dmg system replica remove %s",
+		    t->addr, t->addr);
+	} else if (t->admin_excluded) {
+		(void)snprintf(
+		    msg, sizeof(msg),
+		    "skipped: %s does not answer; wipe its storage before you use it again",
+		    t->addr);
+		add_result(c, t, false, "adminexcluded", msg);
+	} else {
+		(void)snprintf(msg, sizeof(msg),
+			       "nothing was erased: %s; start its server or, if the host is gone "
+			       "for good, run dmg system exclude --ranks %u",
+			       why, t->rank);
+		add_result(c, t, true, "unresponsive", msg);
+	}
+}
+
+static void
 answered(size_t index, const char *host, const struct rpc_status *status,
 	 const ProtobufCMessage *resp, void *arg)
 {
-	struct check          *c = arg;
-	char                   why[1200], msg[1300];
-	struct ctl_rank_result row = {.rank    = c->targets[index].rank,
-				      .addr    = c->targets[index].addr,
-				      .action  = ctl_rank_op_action(CTL_RANKS_RESET_FORMAT),
-				      .errored = true};
+	struct check        *c = arg;
+	const struct target *t = &c->targets[index];
 
-	if (status->code == RPC_OK) {
-		if (!rank_runs((const Health__HostStatusResp *)resp, row.rank))
-			return;
-		row.state = "errored";
-		row.msg   = "nothing was erased: the rank is running or starting; stop it first";
-	} else {
-		if (status->code == RPC_UNIMPLEMENTED || status->code == RPC_PERMISSION_DENIED)
-			return;
-		(void)snprintf(msg, sizeof(msg), "nothing was erased: %s",
-			       rpc_status_format(status, why, sizeof(why)));
-		row.state = "unresponsive";
-		row.msg   = msg;
-	}
-	if (c->err == 0)
-		c->err = srv_rank_results_add(c->obstacles, &row);
+	if (status->code == RPC_UNIMPLEMENTED || status->code == RPC_PERMISSION_DENIED)
+		return;
+	if (status->code != RPC_OK)
+		host_is_down(c, t, status);
+	else if (t->rank != DAOS_RANK_NIL &&
+		 rank_runs((const Health__HostStatusResp *)resp, t->rank))
+		add_result(c, t, true, "errored",
+			   "nothing was erased: the rank is running or starting; stop it first");
 }
 
 static void
@@ -72,12 +105,14 @@ all_answered(void *arg)
 }
 
 int
-srv_erase_check(struct srv_mgmt *s, uint64_t time_ms, struct srv_rank_results *obstacles,
-		srv_erase_check_cb cb, void *arg)
+srv_erase_check(struct srv_mgmt *s, uint64_t time_ms, struct srv_rank_results *results,
+		struct fault *f, srv_erase_check_cb cb, void *arg)
 {
-	struct sys_members            ms    = sys_db_members(srv_db_get(s->database));
-	_cleanup_(freep) const char **hosts = calloc(ms.n + 1, sizeof(*hosts));
-	struct check                 *c     = calloc(1, sizeof(*c) + ms.n * sizeof(*c->targets));
+	struct sys_members            ms = sys_db_members(srv_db_get(s->database));
+	struct rep_info               group;
+	size_t                        max   = ms.n + ARRAY_SIZE(group.servers);
+	_cleanup_(freep) const char **hosts = calloc(max, sizeof(*hosts));
+	struct check                 *c     = calloc(1, sizeof(*c) + max * sizeof(*c->targets));
 	struct ctl_fanout_opts        opts  = {.service     = &health__health_svc__descriptor,
 					       .method      = "HostStatus",
 					       .hosts       = hosts,
@@ -91,16 +126,32 @@ srv_erase_check(struct srv_mgmt *s, uint64_t time_ms, struct srv_rank_results *o
 		free(c);
 		return -ENOMEM;
 	}
-	*c = (struct check){
-	    .req = HEALTH__HOST_STATUS_REQ__INIT, .obstacles = obstacles, .cb = cb, .arg = arg};
+	*c       = (struct check){.req     = HEALTH__HOST_STATUS_REQ__INIT,
+				  .results = results,
+				  .fault   = f,
+				  .cb      = cb,
+				  .arg     = arg};
 	opts.req = &c->req.base;
 	for (size_t i = 0; i < ms.n; i++) {
 		struct target *t = &c->targets[opts.n_hosts];
 
 		if (ms.v[i]->state == SYS_MEMBER_AWAIT_FORMAT)
 			continue;
-		t->rank = ms.v[i]->rank;
+		t->rank           = ms.v[i]->rank;
+		t->admin_excluded = ms.v[i]->state == SYS_MEMBER_ADMIN_EXCLUDED;
 		(void)snprintf(t->addr, sizeof(t->addr), "%s", ms.v[i]->addr);
+		hosts[opts.n_hosts++] = t->addr;
+	}
+	sys_db_info(srv_db_get(s->database), &group);
+	for (size_t i = 0; i < group.n_servers; i++) {
+		struct target *t = &c->targets[opts.n_hosts];
+
+		if (!group.servers[i].voter ||
+		    str_eq(group.servers[i].address, s->host->net.replica_addr))
+			continue;
+		t->rank = DAOS_RANK_NIL;
+		(void)snprintf(t->addr, sizeof(t->addr), "%.*s", (int)sizeof(t->addr) - 1,
+			       group.servers[i].address);
 		hosts[opts.n_hosts++] = t->addr;
 	}
 	r = opts.n_hosts > 0 ? ctl_fanout_start(s->client, &opts, NULL, NULL) : -ENOENT;

@@ -7,10 +7,12 @@
 typedef void (*srv_erase_check_cb)(int err, void *arg);
 
 /*
- * Adds an error to `obstacles` for each rank that runs or whose host does not answer, then calls
+ * Adds an error to `results` for each rank that runs or whose host does not answer, then calls
  * cb. A host that refuses the question, as older servers do, is no obstacle.
+ * An AdminExcluded rank whose host does not answer gets a result without an error: it is skipped.
+ * A voter that does not answer sets `f`.
  *
- * Returns a negative errno when cb will not be called: -ENOENT if there is no rank to reset.
+ * Returns a negative errno when cb will not be called: -ENOENT if there is no host to ask.
  */
-int srv_erase_check(struct srv_mgmt *s, uint64_t time_ms, struct srv_rank_results *obstacles,
-		    srv_erase_check_cb cb, void *arg);
+int srv_erase_check(struct srv_mgmt *s, uint64_t time_ms, struct srv_rank_results *results,
+		    struct fault *f, srv_erase_check_cb cb, void *arg);

@@ -14,5 +14,6 @@ room_sources = files(
   'module.c',
   'rank_results.c',
   'state_change.c',
+  'superseded.c',
 )
 room_args = get_option('faults') ? ['-DSYS_FAULTS=1'] : []

@@ -283,6 +283,16 @@ seems_to_run(const struct sys_member *m)
 	return m->state == SYS_MEMBER_JOINED || m->state == SYS_MEMBER_READY;
 }
 
+/* Whether the rank was skipped by the check, or reset in the first round. */
+static bool
+has_result(const struct erase_op *op, uint32_t rank)
+{
+	for (size_t i = 0; i < op->results.list.n; i++)
+		if (op->results.list.v[i].rank == rank)
+			return true;
+	return false;
+}
+
 /* Ranks that seem to run come first: when their hosts refuse, the stopped ranks have lost nothing. */
 static int
 reset_ranks(struct erase_op *op)
@@ -307,7 +317,7 @@ reset_ranks(struct erase_op *op)
 	op->all_ranks = opts.n_targets == 0;
 	/* What an erasure before this one has reset is not known to its host as a rank any more. */
 	for (size_t i = 0; op->all_ranks && i < ms.n; i++)
-		if (ms.v[i]->state != SYS_MEMBER_AWAIT_FORMAT)
+		if (ms.v[i]->state != SYS_MEMBER_AWAIT_FORMAT && !has_result(op, ms.v[i]->rank))
 			targets[opts.n_targets++] =
 			    (struct ctl_rank_target){ms.v[i]->rank, ms.v[i]->addr};
 	if (opts.n_targets == 0)
@@ -320,8 +330,14 @@ hosts_checked(int err, void *arg)
 {
 	struct erase_op *op = arg;
 
-	if (err == 0 && op->results.list.n > 0) {
+	vec_foreach (&op->results.list, row)
+		op->failed = op->failed || row->errored;
+	if (err == 0 && op->failed) {
 		op_reply(op);
+		return;
+	}
+	if (err == 0 && op->fault.set) {
+		op_fail(op, -EHOSTUNREACH);
 		return;
 	}
 	if (err == 0 && (srv_db_get(op->s->database) == NULL || !srv_db_is_leading(op->s->database)))
@@ -388,7 +404,9 @@ srv_system_erase(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 		erase_database(op);
 		return;
 	}
-	r = srv_erase_check(s, srv_call_time_ms(call), &op->results, hosts_checked, op);
+	/* A silent host that is then skipped must leave time for the erase. */
+	r = srv_erase_check(s, srv_call_time_ms(call) / 2 + 1, &op->results, &op->fault,
+			    hosts_checked, op);
 	if (r == -ENOENT)
 		r = tell_peers(op);
 	if (r < 0)

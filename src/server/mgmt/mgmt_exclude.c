@@ -4,6 +4,7 @@
  */
 #include <stdlib.h>
 
+#include "common/result_text.h"
 #include "mgmt/system.pb-c.h"
 #include "server/group/group.h"
 #include "server/mgmt/mgmt_private.h"
@@ -71,6 +72,7 @@ change(struct exclude_op *op, const struct srv_selection *sel, bool clear)
 								     : "set admin-excluded state",
 						     .state  = sys_member_state_name(
 							 unchanged ? sel->v[i]->state : state),
+						     .msg    = unchanged ? RESULT_TEXT_UNCHANGED : "",
 						     .addr   = sel->v[i]->addr});
 	}
 	return r < 0 ? r

@@ -14,6 +14,7 @@
 #include "server/group/group.h"
 #include "server/mgmt/join_key.h"
 #include "server/mgmt/mgmt_private.h"
+#include "server/mgmt/superseded.h"
 #include "server/pools/pools.h"
 #include "server/request/join_refusal.h"
 #include "system/defect.h"
@@ -25,6 +26,10 @@
 #define IDLE_MS       500
 /* More than these do not wait; they are told to try again, which they do after a pause that grows. */
 #define WAITING_MAX 16384
+
+#define NO_SERVICE_ADVICE                                                                          \
+	"; start its service ranks or, if most of them lost their storage, give up the pool and "  \
+	"its data with dmg pool destroy --force --recursive; then repeat the format"
 
 struct srv_join {
 	struct srv_mgmt *s;
@@ -229,6 +234,8 @@ batch_done(int err, const struct fault *f, const struct sys_join_outcome *outcom
 			refused(b->joins[k], &outcomes[k]);
 		} else {
 			any = true;
+			if (outcomes[k].result != SYS_JOIN_REJOINED)
+				srv_exclude_superseded(s, outcomes[k].rank);
 			joined(b->joins[k], &outcomes[k], map_version);
 		}
 	}
@@ -401,15 +408,15 @@ pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found
 	char             text[1200];
 
 	if (failed != NULL) {
-		fault_plain(&f, -EIO, "query on pool failed: %s",
-			    rpc_status_format(failed, text, sizeof(text)));
+		(void)rpc_status_format(failed, text, sizeof(text));
+		fault_plain(&f, -EIO, "query on pool failed: %s%s", text,
+			    strstr(text, "any available service ranks") != NULL ? NO_SERVICE_ADVICE : "");
 		join_fail(j, -EIO, &f);
 	} else if (found->list.n > 0) {
 		refuse_replacement(j, found);
 	} else if (found->unasked[0] != '\0') {
 		fault_plain(&f, -EIO,
-			    "query on pool failed: %s does not say its ranks; exclude the old rank "
-			    "from the pool, then repeat the format with --replace",
+			    "query on pool failed: the service of pool %s does not answer" NO_SERVICE_ADVICE,
 			    found->unasked);
 		join_fail(j, -EIO, &f);
 	} else if (take_turn(j) < 0) {

@@ -162,6 +162,23 @@ recorded(int err, const struct fault *f, void *arg)
 	op_reply(op);
 }
 
+/*
+ * The host has no engine with this rank, so there is nothing to stop. A rank that is recorded as
+ * running stays an error: its server may not have read the superblock yet.
+ */
+static void
+resolve_unknown_rank(const struct system_op *op, struct ctl_rank_result *row)
+{
+	struct sys_db           *db = srv_db_get(op->s->database);
+	const struct sys_member *m  = db == NULL ? NULL : sys_db_member(db, row->rank);
+
+	if (m == NULL || (m->state & SYS_MEMBERS_AVAILABLE) != 0)
+		return;
+	row->errored = false;
+	row->state   = sys_member_state_name(m->state);
+	row->msg     = "its host no longer has this rank";
+}
+
 static void
 step_done(const struct ctl_rank_result *results, size_t n, void *arg)
 {
@@ -173,6 +190,8 @@ step_done(const struct ctl_rank_result *results, size_t n, void *arg)
 		struct ctl_rank_result row = results[i];
 
 		row.action = ctl_rank_op_action(op->step);
+		if (op->stop && row.errored && str_eq(row.state, "unknown"))
+			resolve_unknown_rank(op, &row);
 		op->failed = op->failed || row.errored;
 		r          = srv_rank_results_add(&op->results, &row);
 	}

@@ -1,0 +1,10 @@
+/* Ranks whose storage was formatted again, and whose engine has joined under another rank. */
+#pragma once
+
+#include "server/mgmt/mgmt_private.h"
+
+/*
+ * Excludes the other members that have the control address and fabric URI of `rank`. The engines
+ * would never declare them dead, because the new engine answers their probes.
+ */
+void srv_exclude_superseded(struct srv_mgmt *s, uint32_t rank);

@@ -1,0 +1,97 @@
+#!/usr/bin/env bats
+# Hosts that lost their storage, were formatted again, or are gone for good.
+load lib
+
+setup_file() { export AGENT_KEY=rsa:2048; }
+teardown() { end_hosts; }
+
+wipe() {
+	stop_server
+	find "$H/scm0" -mindepth 1 -delete
+}
+rank_of() { dmg_json system query | jq -er ".response.members[] | select(.addr == \"$NET.$1:$PORT\") | .rank"; }
+replace() { dmg storage format --replace -l "$NET.$1" --wait; }
+
+@test "a refused replacement of a replica is repeated, and an erase skips a retired host" {
+	new_hosts_system 3
+	dmg system set-prop self_heal:none
+	rank=$(rank_of 2)
+	dmg pool create --scm-size 64M --properties svc_rf:0 --ranks 0 tank
+	dmg pool extend tank --ranks "$rank"
+	dmg system stop --ranks "$rank"
+	dmg system exclude --ranks "$rank" # instead of waiting until it is declared dead
+	dmg system clear-exclude --ranks "$rank"
+	on 2 wipe
+	on 2 start_server
+	on 2 wait_until 20 await_format
+	run replace 2
+	[[ $status = 1 && $output == *"dmg pool exclude"* ]]
+	dmg pool exclude tank --ranks "$rank" --force
+	replace 2
+	rank_is "$rank" joined
+
+	rank=$(rank_of 3)
+	dmg system stop
+	wait_until 20 replicas_added 3
+	kill_host 3
+	run dmg system erase
+	[[ $status = 1 && $output == *"nothing was erased"*"dmg system exclude --ranks $rank"* ]]
+	dmg system exclude --ranks "$rank"
+	run dmg system erase
+	[[ $status = 1 && $output == *"nothing was erased"*"replica remove $NET.3"* ]]
+	[ -e "$H/1/scm0/superblock" ]
+	dmg system replica remove "$NET.3:$PORT"
+	run dmg system erase
+	[[ $status = 0 && $output == *"rank $rank: skipped"* ]]
+	write_control "'$NET.[1-2]'"
+	dmg storage format --wait
+	all_joined 2
+}
+
+@test "a forced format names the destroyed rank, which blocks neither stop nor erase" {
+	new_hosts_system 2 1
+	run dmg system clear-exclude --ranks 1
+	[[ $status = 0 && $output == *"rank 1: unchanged"*"updated ranks: none" ]]
+	run dmg storage format --force -l "$NET.2" --wait
+	[[ $status = 0 && $output == *"destroyed rank 1 "* ]]
+	wait_until 10 rank_is 1 excluded
+	dmg system stop --force
+	rank_is 1 excluded
+	run dmg system start --ranks 1
+	[[ $status = 1 && $output == *"dmg system exclude"* ]]
+	dmg system erase
+}
+
+@test "a replacement that a lost pool service blocks says how to go on" {
+	new_hosts_system 2 1
+	dmg pool create --scm-size 64M --ranks 1 tank
+	dmg system stop --ranks 1
+	on 2 wipe
+	on 2 start_server
+	on 2 wait_until 20 await_format
+	run replace 2
+	[[ $status = 1 && $output == *"dmg pool destroy --force --recursive"* ]]
+}
+
+@test "a pool that lost its quorum fails clients, and is destroyed after a recovery" {
+	[ -n "${SLOW_TESTS:-}" ] || skip "waits a minute for timeouts; set SLOW_TESTS=1"
+	new_hosts_system 3
+	dmg pool create --scm-size 64M tank
+	on 3 wipe
+	on 2 wipe
+	on 1 stop_server
+	daos_server ms recover --force -o "$H/1/conf/server.yml"
+	each_host start_server
+	wait_until 20 engines_ready 1
+	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
+	daos_kv -o "$H/conf/kv.yml" get tank box key >"$H/kv.out" 2>&1 3>&- &
+	run replace 2
+	[[ $status = 1 && $output == *"pool destroy"* && $output != *"Service leader"* ]]
+	dmg pool destroy --force --recursive tank
+	replace 2
+	replace 3
+	all_joined 3
+	dmg pool create --scm-size 64M tank
+	cat "$H/kv.out"
+	grep -q DER_NO_SERVICE "$H/kv.out"
+}
