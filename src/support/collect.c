@@ -274,6 +274,7 @@ int
 sup_archive(const char *folder, struct fault *f)
 {
 	_cleanup_(freep) char *path = fs_join("", folder ? folder : ""), *file = NULL, *log = NULL;
+	_cleanup_(freep) char *server = NULL;
 	_cleanup_(closep) int  dir = -EBADF, out = -EBADF;
 	char                  *name = path ? strrchr(path, '/') : NULL;
 	int                    r;
@@ -288,9 +289,12 @@ sup_archive(const char *folder, struct fault *f)
 	out = dir < 0 ? dir : sup_create_file(file, f);
 	if (out < 0)
 		return out;
+	if (geteuid() == 0)
+		server = sup_find_server_folder(path);
 	r = sup_run_with("tar",
 			 (char *[]){(char *)"tar", (char *)"--directory=..", (char *)"--mode=go=",
-				    (char *)"-czf", (char *)"-", (char *)"--", name + 1, NULL},
+				    (char *)"-czf", (char *)"-", (char *)"--", name + 1,
+				    server != NULL ? basename(server) : NULL, NULL},
 			 (struct sup_run_fds){out, dir}, log, f);
 	if (r == 0)
 		(void)unlink(log); /* it is empty */

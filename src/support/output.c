@@ -13,7 +13,8 @@
 #include "common/safe_path.h"
 #include "support_private.h"
 
-#define DIR_MODE 0700
+#define DIR_MODE      0700
+#define SERVER_SUFFIX ".server"
 
 static int
 open_dir(const char *path, bool create)
@@ -96,4 +97,36 @@ sup_create_file(const char *path, struct fault *f)
 			(void)unlink(temporary); /* r is the error that matters */
 	}
 	return fault_plain(f, r, "cannot create %s: %s", path, path_strerror(r));
+}
+
+static bool
+is_foreign_dir(const char *path)
+{
+	struct stat st;
+
+	return lstat(path, &st) == 0 && S_ISDIR(st.st_mode) && st.st_uid != geteuid();
+}
+
+char *
+sup_server_folder(const char *folder)
+{
+	_cleanup_(freep) char *top    = fs_join("", folder);
+	_cleanup_(freep) char *parent = fs_join(folder, "..");
+	_cleanup_(freep) char *of_dmg = fs_join(folder, "DmgSystemLogs");
+	bool                   taken;
+
+	if (top == NULL || parent == NULL || of_dmg == NULL)
+		return NULL;
+	taken = is_foreign_dir(of_dmg) || (is_foreign_dir(top) && eaccess(top, X_OK) != 0);
+	return taken && eaccess(parent, W_OK) == 0 ? str_format("%s" SERVER_SUFFIX, top)
+						   : strdup(folder);
+}
+
+char *
+sup_find_server_folder(const char *folder)
+{
+	_cleanup_(freep) char *top  = fs_join("", folder);
+	_cleanup_(freep) char *path = top != NULL ? str_format("%s" SERVER_SUFFIX, top) : NULL;
+
+	return path != NULL && is_foreign_dir(path) ? TAKE_PTR(path) : NULL;
 }

@@ -83,7 +83,14 @@ int sup_run_self(char *const *options, const char *command, const char *dir, str
  * directories of another user.
  */
 int sup_make_dir(const char *folder, const char *below, struct fault *f);
-/* Packs a folder into FOLDER.tar.gz, mode 0600. */
+/*
+ * Where a server collects: the folder, or FOLDER.server if another user's dmg on this host has the
+ * folder. The caller frees it; NULL without memory.
+ */
+char *sup_server_folder(const char *folder);
+/* FOLDER.server if another user has created it, else NULL. The caller frees it. */
+char *sup_find_server_folder(const char *folder);
+/* Packs a folder into FOLDER.tar.gz, mode 0600. Root also packs sup_find_server_folder(). */
 int sup_archive(const char *folder, struct fault *f);
 
 /* Shown on stdout: `\r[====…] N/M`. Called after each step, and once more at the end. */

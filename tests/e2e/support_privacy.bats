@@ -61,3 +61,18 @@ collect() { timeout 20 "$BIN/daos_server" support collect-log -o "$H/conf/server
 	PATH=/nonexistent "/proc/self/fd/$program" support collect-log -o "$H/conf/server.yml" -t "$H/out"
 	grep -q version "$H"/out/*/DmgNodeLogs/daos_server_version
 }
+
+@test "a server collects beside the folder of another user's dmg" {
+	[ "$(id -u)" = 0 ] || skip "needs root to run dmg as another user"
+	start_server
+	dmg storage format --wait
+	cp "$BIN/dmg" "$H/"
+	chmod 1777 "$H"
+	chown -R nobody "$H/certs"
+	run runuser -u nobody -- "$H/dmg" -o "$H/conf/control.yml" support collect-log -t "$H/out" -e control -z -s
+	echo "$output"
+	[ "$status" = 0 ]
+	[[ $output == *"$H/out.server"* ]]
+	[ "$(stat -c %U:%a "$H"/out{,.server}.tar.gz | xargs)" = "nobody:600 root:600" ]
+	tar tzf "$H/out.server.tar.gz" | grep ControlLogs/server.log
+}

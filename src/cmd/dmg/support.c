@@ -156,6 +156,12 @@ archive(struct collection *c, struct cli_error *e)
 static int
 print_summary(struct collection *c, struct cli_error *e)
 {
+	_cleanup_(freep) char *server = sup_find_server_folder(c->plan.folder);
+	_cleanup_(freep) char *line =
+	    server ? str_format("The server on this host collects in %s", server) : NULL;
+
+	if (line != NULL)
+		cli_print(c->call, line);
 	if (c->failed.len == 0 && strbuf_error(&c->failed) == 0) {
 		cli_print(c->call, "Summary : All Commands Successfully Executed");
 		return 0;

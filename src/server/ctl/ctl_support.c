@@ -31,9 +31,12 @@ op_free(struct collect_op *op)
 static void
 collect(void *arg)
 {
-	struct collect_op *op = arg;
+	struct collect_op     *op     = arg;
+	struct sup_request     req    = op->req;
+	_cleanup_(freep) char *folder = sup_server_folder(req.folder);
 
-	op->err = sup_collect(&op->req, &op->f);
+	req.folder = folder;
+	op->err    = folder == NULL ? -ENOMEM : sup_collect(&req, &op->f);
 }
 
 static void
