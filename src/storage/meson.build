@@ -18,6 +18,7 @@ room_sources = files(
   'metadata.c',
   'mountinfo.c',
   'nvme_conf.c',
+  'nvme_conf_compare.c',
   'nvme_conf_read.c',
   'ops_system.c',
   'plan.c',

@@ -75,3 +75,18 @@ host_folder() { echo "$1/$(hostname)"; }
 	run "$BIN/daos_server" config check --with-hardware -o "$H/conf/lacks.yml"
 	[[ $output == *"this host has no block device /etc/passwd"* ]]
 }
+
+@test "config check --with-hardware: the engine's program and its recorded devices" {
+	new_host
+	config_set '/^disable_hugepages/d'
+	echo "  - {class: file, bdev_size: 1, bdev_list: [$H/first]}" >>"$H/conf/server.yml"
+	start_server
+	dmg storage format --wait
+	stop_server
+	"$BIN/daos_server" config check --with-hardware -o "$H/conf/server.yml"
+	config_set 's,/first,/second,'
+	config_line "engine_path: $H/missing"
+	run "$BIN/daos_server" config check --with-hardware -o "$H/conf/server.yml"
+	[ "$status" = 1 ]
+	[[ $output == *"$H/missing"*"bdev_list differs"*"$H/second"* ]]
+}

@@ -4,11 +4,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/escape.h"
 #include "common/log.h"
 #include "daos_server.h"
+#include "harness/launch.h"
 #include "ms_upstream.h"
 #include "security/check.h"
 #include "server/host/preflight.h"
+#include "storage/nvme_conf_compare.h"
+#include "storage/storage.h"
 
 const struct cli_option ds_config_options[] = {
     DS_OPTION_CONFIG,
@@ -117,6 +121,41 @@ ds_load_config_if_any(const struct ds_config_args *args, struct cfg_server **ret
 	return ds_load_config(args, ret, e);
 }
 
+static void
+add_engine_problem(unsigned engine, const struct fault *f, struct strbuf *out, size_t *n)
+{
+	escape_addf(out, "ERROR: engine %u: %s\n", engine, f->description);
+	if (fault_has_resolution(f))
+		escape_addf(out, "  %s\n", f->resolution);
+	(*n)++;
+}
+
+/* Adds the problems with each engine's program and recorded devices to out and *n. */
+static int
+check_engines(const struct cfg_server *cfg, struct strbuf *out, size_t *n)
+{
+	struct stor_host_opts  opts    = {.cfg = cfg, .uid = geteuid(), .gid = getegid()};
+	_cleanup_(freep) char *self    = realpath("/proc/self/exe", NULL);
+	struct stor_host      *storage = NULL;
+	int                    r       = self == NULL ? -errno : stor_host_new(&opts, &storage, NULL);
+
+	if (r < 0)
+		return *n > 0 ? 0 : r; /* the problems found so far are the likely cause */
+	for (unsigned i = 0; i < cfg->n_engines; i++) {
+		const struct cfg_engine *engine  = &cfg->engines[i];
+		_cleanup_(freep) char   *program = NULL;
+		struct fault             f       = FAULT_INIT;
+
+		if (har_launch_find_binary(cfg, engine, self, getenv("PATH"), &program, &f) < 0)
+			add_engine_problem(i, &f, out, n);
+		f = (struct fault)FAULT_INIT;
+		if (stor_nvme_conf_compare(storage, i, engine, &f) < 0)
+			add_engine_problem(i, &f, out, n);
+	}
+	(void)stor_host_free(storage); /* always NULL */
+	return 0;
+}
+
 static int
 check_hardware(const char *path, struct cfg_server *cfg, struct cli_error *e)
 {
@@ -124,6 +163,8 @@ check_hardware(const char *path, struct cfg_server *cfg, struct cli_error *e)
 	size_t                               n   = 0;
 	int                                  r   = srv_check_hardware(cfg, &out, &n);
 
+	if (r == 0)
+		r = check_engines(cfg, &out, &n);
 	if (r < 0)
 		return cli_error_set(e, r, "cannot look at this host: %s", strerror(-r));
 	(void)fputs(strbuf_str(&out), stderr);
