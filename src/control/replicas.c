@@ -8,6 +8,7 @@
 
 #define SILENT_MS 5000 /* a replica that does not answer within this is told as silent */
 #define CHANGE_MS (2 * 60 * 1000ULL)
+#define LIST_ROUNDS 3
 
 const char *
 daosctl_replica_role_name(enum daosctl_replica_role r)
@@ -47,6 +48,8 @@ struct listing {
 	struct daosctl_replica *v;
 	const char            **addresses;
 	size_t                  n;
+	struct listing         *newest; /* the set in the most current answer */
+	uint64_t                newest_version;
 };
 
 static void
@@ -108,6 +111,12 @@ take_status(const char *host, const struct rpc_status *status, const ProtobufCMe
 	const Replicas__ReplicaStatusResp *m = (const Replicas__ReplicaStatusResp *)resp;
 	struct listing                    *l = arg;
 
+	if (status->code == RPC_OK && m->n_group > 0 &&
+	    (m->is_leader || m->data_version > l->newest_version)) {
+		l->newest_version = m->is_leader ? UINT64_MAX : m->data_version;
+		l->newest->n      = 0;
+		(void)take_group(resp, l->newest); /* the arena keeps the error */
+	}
 	for (size_t i = 0; i < l->n && status->code == RPC_OK; i++) {
 		if (!str_eq(l->addresses[i], host))
 			continue;
@@ -123,6 +132,38 @@ take_status(const char *host, const struct rpc_status *status, const ProtobufCMe
 			l->v[i].role = DAOSCTL_REPLICA_LEADER;
 			take_roles(l, m);
 		}
+	}
+}
+
+static bool
+is_same_set(const struct listing *a, const struct listing *b)
+{
+	size_t common = 0;
+
+	for (size_t i = 0; i < a->n; i++)
+		for (size_t k = 0; k < b->n; k++)
+			common += str_eq(a->addresses[i], b->addresses[k]);
+	return common == a->n && common == b->n;
+}
+
+/* Asks the listed replicas, and starts over if their answers show that the list is outdated. */
+static int
+ask_replicas(struct daosctl *c, const ProtobufCMessage *req, struct listing *l,
+	     struct daosctl_error *e)
+{
+	for (unsigned round = 1;; round++) {
+		struct listing newest = {.arena = l->arena};
+		int            r;
+
+		l->newest = &newest;
+		r = ctl_hosts_sync_within(c, SILENT_MS, "ReplicaStatus",
+					  &replicas__replica_svc__descriptor, req, l->addresses, l->n,
+					  take_status, l, e);
+		l->newest = NULL;
+		if (r != 0 || ctl_arena_error(l->arena) != 0 || round == LIST_ROUNDS ||
+		    newest.n == 0 || is_same_set(l, &newest))
+			return r;
+		*l = newest;
 	}
 }
 
@@ -147,9 +188,7 @@ daosctl_replica_list(struct daosctl *c, struct daosctl_replica_list_resp *ret, s
 	if (r == 0 && l.n > 0) {
 		m.sys = (char *)(uintptr_t)ctl_client_sys(c->client); /* only read */
 		m.with_checksum = true;
-		r     = ctl_hosts_sync_within(c, SILENT_MS, "ReplicaStatus",
-					      &replicas__replica_svc__descriptor, &m.base, l.addresses,
-					      l.n, take_status, &l, e);
+		r               = ask_replicas(c, &m.base, &l, e);
 	}
 	if (r == 0 && ctl_arena_error(arena) != 0)
 		r = ctl_error_set(e, ctl_arena_error(arena), "out of memory");

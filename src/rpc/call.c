@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "rpc/deferred.h"
 #include "server_private.h"
 #include "session_private.h"
 
@@ -99,6 +100,13 @@ rpc_call_defer(struct rpc_call *c)
 {
 	assert(!c->replied);
 	c->server->deferred = c;
+	c->was_deferred     = true;
+}
+
+bool
+rpc_call_was_deferred(const struct rpc_call *c)
+{
+	return c->was_deferred;
 }
 
 void

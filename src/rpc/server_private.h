@@ -120,6 +120,7 @@ struct rpc_call {
 	/* state loop */
 	bool    cancelled;
 	bool    replied;
+	bool    was_deferred;
 	loop_fn on_cancel;
 	void   *on_cancel_arg;
 };

@@ -6,6 +6,7 @@
 
 #include "common/log.h"
 #include "replicas/replicas.pb-c.h"
+#include "rpc/deferred.h"
 #include "server/admission/admission_private.h"
 #include "server/request/request_limits.h"
 
@@ -51,6 +52,11 @@ srv_admit(struct srv_admission *s, struct rpc_call *call, const ProtobufCMessage
 
 		if (srv_request_check_limits(req, &f) < 0) {
 			srv_call_fail(call, -E2BIG, &f);
+			return false;
+		}
+		if (srv_gate_needs_current_data(q.path) && !rpc_call_was_deferred(call) &&
+		    srv_db_hold_read(s->database, call)) {
+			rpc_call_defer(call);
 			return false;
 		}
 		(void)get_text(req, "hosts", &hosts); /* most have none */

@@ -98,6 +98,13 @@ struct srv_gate_self srv_db_describe(const struct srv_db *s);
 /* Whether the storage is mounted and holds no database. */
 bool srv_db_is_blank(const struct srv_db *s);
 bool srv_is_voter(const struct rep_info *info, const char *address);
+/* Whether the raft group, *ret, was changed by command or has a host that is not configured. */
+bool srv_db_group_overrides_config(const struct srv_db *s, struct rep_info *ret);
+/*
+ * On a follower, holds a read until the leader's completed writes are applied here. Returns true if
+ * the caller must defer the call. It is later resumed, or redirected to the leader.
+ */
+bool srv_db_hold_read(struct srv_db *s, struct rpc_call *call);
 
 /* ---- failed changes ---- */
 

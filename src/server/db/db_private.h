@@ -57,7 +57,13 @@ struct srv_db {
 	struct rep_transport   raft_transport;
 	struct srv_dial       *raft_dials; /* links to other replicas that are coming up */
 	struct srv_subscribers subscribers[_SRV_DB_TOPIC_MAX];
+
+	struct srv_read_barrier *reads;
 };
+
+/* ---- read_barrier.c ---- */
+int  srv_read_barrier_init(struct srv_db *s);
+void srv_read_barrier_fini(struct srv_db *s);
 
 /* ---- replica_set.c ---- */
 bool srv_replicas_have(const struct srv_net *net, const char *address);

@@ -9,6 +9,7 @@ room_sources = files(
   'peer_poll.c',
   'properties.c',
   'raft_links.c',
+  'read_barrier.c',
   'replica_set.c',
   'status.c',
   'voters.c',

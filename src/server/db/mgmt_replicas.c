@@ -19,6 +19,7 @@
 
 #define STEP_MS  100  /* between looks at the group */
 #define ASK_MS   5000 /* for the host that is to be a replica */
+#define PROBE_MS 2000 /* for the voters that remain after a removal */
 #define KEEP_MS  1000 /* of the caller's time, for the answer */
 #define MOST     7    /* voters: more make every change slower and nothing safer */
 
@@ -144,13 +145,18 @@ struct change {
 	bool                       recorded;
 	bool                       removing; /* its removal is in the log */
 	uint64_t                   end_ms;
+	uint64_t                   index; /* the change is committed once this is applied */
 	struct fault               fault; /* of asking the host */
+	size_t                     n_remaining; /* voters after a removal */
+	size_t                     n_down;      /* of those */
+	struct strbuf              down;        /* their addresses */
 };
 
 static struct change *
 change_free(struct change *c)
 {
 	(void)loop_timer_free(c->timer); /* always NULL */
+	strbuf_fini(&c->down);
 	free(c);
 	return NULL;
 }
@@ -259,7 +265,9 @@ step(struct loop_timer *t, void *arg)
 	}
 	sys_db_info(s->db, &info);
 	voter = srv_is_voter(&info, c->address);
-	if (voter == c->add) {
+	if (voter == c->add && c->index == 0)
+		c->index = info.last_index;
+	if (voter == c->add && info.last_applied >= c->index) {
 		change_done(c);
 		return;
 	}
@@ -269,7 +277,7 @@ step(struct loop_timer *t, void *arg)
 	}
 	if (c->add)
 		srv_voters_update(s);
-	else if (!s->leader.group_changing)
+	else if (voter && !s->leader.group_changing)
 		s->leader.group_changing =
 		    sys_db_remove_replica(s->db, c->address, taken_out, s) == 0;
 	loop_timer_start(t, STEP_MS, 0);
@@ -364,6 +372,70 @@ ask_host(struct change *c)
 	return ctl_fanout_start(c->s->client, &opts, NULL, &c->fault);
 }
 
+/* ---- the quorum after a removal ---- */
+
+static void
+voter_answered(size_t index, const char *host, const struct rpc_status *status,
+	       const ProtobufCMessage *resp, void *arg)
+{
+	struct change                     *c = arg;
+	const Replicas__ReplicaStatusResp *m = (const Replicas__ReplicaStatusResp *)resp;
+
+	if (status->code != RPC_OK || m->state != REPLICAS__STATE__RUNNING)
+		strbuf_addf(&c->down, "%s%s", c->n_down++ == 0 ? "" : ", ", host);
+}
+
+static void
+voters_asked(void *arg)
+{
+	struct change *c      = arg;
+	size_t         quorum = c->n_remaining / 2 + 1;
+
+	if (c->n_remaining - c->n_down < quorum) {
+		fault_plain(&c->fault, -EINVAL,
+			    "removing %s would lose the quorum: %zu of the %zu remaining replicas "
+			    "must be available; unavailable: %s",
+			    c->address, quorum, c->n_remaining, strbuf_str(&c->down));
+		fault_resolve(&c->fault, "start or remove the unavailable replicas first");
+	}
+	host_asked(c);
+}
+
+static int
+ask_remaining_voters(struct change *c)
+{
+	struct rep_info        info;
+	const char            *hosts[ARRAY_SIZE(info.servers)];
+	struct ctl_fanout_opts opts = {
+	    .service     = &replicas__replica_svc__descriptor,
+	    .method      = "ReplicaStatus",
+	    .req         = &c->req.base,
+	    .hosts       = hosts,
+	    .deadline_ms = PROBE_MS,
+	    .on_result   = voter_answered,
+	    .on_done     = voters_asked,
+	    .arg         = c,
+	};
+
+	sys_db_info(c->s->db, &info);
+	for (size_t i = 0; i < info.n_servers; i++) {
+		const char *address = info.servers[i].address;
+
+		if (!info.servers[i].voter || str_eq(address, c->address))
+			continue;
+		c->n_remaining++;
+		if (!str_eq(address, c->s->host->net.replica_addr))
+			hosts[opts.n_hosts++] = address;
+	}
+	if (opts.n_hosts == 0 || !srv_is_voter(&info, c->address)) {
+		loop_timer_start(c->timer, 0, 0);
+		return 0;
+	}
+	replicas__replica_status_req__init(&c->req);
+	c->req.sys = c->s->cfg->name;
+	return ctl_fanout_start(c->s->client, &opts, NULL, NULL);
+}
+
 /* ---- handlers ---- */
 
 /* The one host of a request as "ip:port". */
@@ -436,7 +508,7 @@ start_change(struct srv_db *s, struct rpc_call *call, const char *hosts, bool ad
 	if (r == 0 && add)
 		r = ask_host(c);
 	else if (r == 0)
-		loop_timer_start(c->timer, 0, 0);
+		r = ask_remaining_voters(c);
 	if (r == 0)
 		return;
 	srv_call_fail(call, r, &f);

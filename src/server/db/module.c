@@ -64,6 +64,8 @@ srv_db_new(const struct srv_db_deps *deps, struct srv_db **ret)
 	if (r == 0)
 		r = srv_begin_init(s);
 	if (r == 0)
+		r = srv_read_barrier_init(s);
+	if (r == 0)
 		r = watch_engines(s, deps->engines);
 	if (r < 0) {
 		srv_db_detach(s);
@@ -86,6 +88,7 @@ srv_db_detach(struct srv_db *s)
 {
 	if (s == NULL)
 		return;
+	srv_read_barrier_fini(s);
 	srv_begin_fini(s);
 	srv_raft_links_fini(s);
 	srv_leader_fini(s);

@@ -1,6 +1,6 @@
 /*
  * Links between replicas: raft's transport on the control port (rpc/rpc.h). Who may open one: a peer
- * with a server's certificate (the rpc room checks that) that is a configured replica.
+ * with a server's certificate (the rpc room checks that) that is a configured replica or in the raft group.
  *
  * A link joins only databases of one generation: the id in its greeting is the raft id XOR the id of
  * the generation. In generation 0 that is the greeting of releases without generations.
@@ -127,6 +127,22 @@ srv_raft_peer_ok(const struct srv_net *net, const struct hw_netifs *ifs, uint64_
 	       id == rep_id(address);
 }
 
+/* The stored group is known before any log entry is applied, so also before the first election. */
+static bool
+is_group_peer(const struct srv_db *s, uint64_t id, const char *address, const char *peer_ip)
+{
+	struct srv_net  net = s->host->net;
+	struct rep_info group;
+	char           *members[ARRAY_SIZE(group.servers)];
+
+	sys_db_info(s->db, &group);
+	for (size_t i = 0; i < group.n_servers; i++)
+		members[i] = group.servers[i].address;
+	net.replicas.v = members;
+	net.replicas.n = group.n_servers;
+	return srv_raft_peer_ok(&net, &s->host->ifs, id, address, peer_ip);
+}
+
 bool
 srv_raft_accept(struct srv_db *s, int fd, uint64_t id, const char *address, const char *peer_ip)
 {
@@ -138,7 +154,8 @@ srv_raft_accept(struct srv_db *s, int fd, uint64_t id, const char *address, cons
 		(void)close(fd); /* nothing was written to it */
 		return false;
 	}
-	if (!srv_raft_peer_ok(&s->host->net, &s->host->ifs, id, address, peer_ip)) {
+	if (!srv_raft_peer_ok(&s->host->net, &s->host->ifs, id, address, peer_ip) &&
+	    !is_group_peer(s, id, address, peer_ip)) {
 		(void)close(fd); /* nothing was written to it */
 		if (s->db != NULL && srv_list_has(sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED), address))
 			return true; /* it will learn that it was removed */

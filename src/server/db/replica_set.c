@@ -1,6 +1,7 @@
 /*
  * Which servers are replicas: those of mgmt_svc_replicas, with what was added and removed by command. The
  * commands are recorded as attributes, so every replica knows, also after a restart with the old configuration.
+ * Members of the raft group count too, whatever the configuration says.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -109,6 +110,7 @@ srv_replicas_update(struct srv_db *s)
 	_cleanup_(freep) char *text = strdup(added == NULL ? "" : added);
 	int                    r    = text == NULL ? -ENOMEM : 0;
 	char                  *rest = NULL;
+	struct rep_info        group;
 
 	for (size_t i = 0; r == 0 && i < s->host->net.configured.n; i++)
 		if (!srv_list_has(removed, s->host->net.configured.v[i]))
@@ -117,6 +119,14 @@ srv_replicas_update(struct srv_db *s)
 	     a       = strtok_r(NULL, ",", &rest))
 		if (!is_configured(&s->host->net, a))
 			r = vec_push(&all, a);
+	sys_db_info(s->db, &group);
+	for (size_t i = 0; r == 0 && i < group.n_servers; i++) {
+		const char *a = group.servers[i].address;
+
+		if (!is_configured(&s->host->net, a) && !srv_list_has(added, a) &&
+		    !srv_list_has(removed, a))
+			r = vec_push(&all, a);
+	}
 	if (r == 0)
 		r = srv_replicas_set(s, all.v, all.n);
 	if (r < 0)
@@ -142,11 +152,35 @@ srv_replicas_record(struct srv_db *s, const char *address, bool add, sys_done_cb
 {
 	const char *added      = sys_db_attr(s->db, SYS_ATTR_REPLICAS_ADDED);
 	const char *removed    = sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED);
-	bool        configured = is_configured(&s->host->net, address);
+	struct rep_info group;
+	char           *list;
 
-	if (srv_list_has(added, address) == (add && !configured) &&
-	    srv_list_has(removed, address) == !add)
+	if (srv_list_has(added, address) == add && srv_list_has(removed, address) == !add)
 		return 1;
-	return store_lists(s, edit_list(added, address, add && !configured),
-			   edit_list(removed, address, !add), done, arg);
+	/* All voters are recorded, because the next leader's configuration may lack any of them. */
+	list = edit_list(added, address, add);
+	sys_db_info(s->db, &group);
+	for (size_t i = 0; list != NULL && i < group.n_servers; i++) {
+		const char *a   = group.servers[i].address;
+		char       *old = list;
+
+		if (!group.servers[i].voter || str_eq(a, address) || srv_list_has(removed, a))
+			continue;
+		list = edit_list(old, a, true);
+		free(old);
+	}
+	return store_lists(s, list, edit_list(removed, address, !add), done, arg);
+}
+
+bool
+srv_db_group_overrides_config(const struct srv_db *s, struct rep_info *ret)
+{
+	if (s->db == NULL)
+		return false;
+	sys_db_info(s->db, ret);
+	for (size_t i = 0; i < ret->n_servers; i++)
+		if (!is_configured(&s->host->net, ret->servers[i].address))
+			return true;
+	return !str_empty(sys_db_attr(s->db, SYS_ATTR_REPLICAS_ADDED)) ||
+	       !str_empty(sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED));
 }

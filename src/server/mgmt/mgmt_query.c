@@ -22,6 +22,8 @@ srv_leader_query(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	struct srv_mgmt      *s    = arg;
 	Mgmt__LeaderQueryResp resp = MGMT__LEADER_QUERY_RESP__INIT;
+	struct rep_info       group;
+	char                 *voters[ARRAY_SIZE(group.servers)];
 
 	if (!srv_db_is_replica(s->database)) {
 		struct rpc_status st = RPC_STATUS_INIT;
@@ -36,6 +38,13 @@ srv_leader_query(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 		resp.current_leader = TEXT(sys_db_leader(srv_db_get(s->database)));
 	resp.n_replicas = s->host->net.replicas.n;
 	resp.replicas   = s->host->net.replicas.v;
+	if (srv_db_group_overrides_config(s->database, &group)) {
+		resp.replicas   = voters;
+		resp.n_replicas = 0;
+		for (size_t i = 0; i < group.n_servers; i++)
+			if (group.servers[i].voter)
+				voters[resp.n_replicas++] = group.servers[i].address;
+	}
 	rpc_call_reply(call, &resp.base);
 }
 

@@ -253,6 +253,19 @@ srv_gate_needs_leader(const char *path)
 	return is_gated(path) && find_access(path, &checker) == ACCESS_LEADER;
 }
 
+bool
+srv_gate_needs_current_data(const char *path)
+{
+	bool checker;
+
+	/* Agents ask in large numbers and cache the answer. An erase must not wait for a leader. */
+	if (!is_gated(path) || str_eq(path, MGMT_PREFIX "GetAttachInfo") ||
+	    str_eq(path, MGMT_PREFIX "SystemErase"))
+		return false;
+	return find_access(path, &checker) == ACCESS_REPLICA ||
+	       str_eq(path, MGMT_PREFIX "LeaderQuery");
+}
+
 int
 srv_gate_checker_fault(struct fault *f)
 {

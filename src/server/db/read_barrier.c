@@ -1,0 +1,190 @@
+/*
+ * Lets a follower's reads show all completed writes. The follower asks the leader for its applied
+ * index and holds the reads until it has applied that index too. No log entry is written.
+ */
+#include <stdio.h>
+
+#include "common/str.h"
+#include "control/fanout.h"
+#include "server/db/db_private.h"
+#include "server/db/peer_poll.h"
+
+#define LEADER_MS   1000 /* the election timeout */
+#define SEARCH_MS   300  /* for the other replicas, when no leader is known */
+#define CATCH_UP_MS 1000
+#define CHECK_MS    5
+#define KEEP_MS     30000
+
+struct srv_read_barrier {
+	struct srv_db *s;
+	VEC(struct rpc_call *) calls;
+	/* The round covers the first calls. Later ones may follow a later write. */
+	size_t                     n_covered;
+	struct loop_timer         *timer;
+	struct ctl_fanout         *fanout;
+	Replicas__ReplicaStatusReq req;
+	bool                       asked_all;
+	char                       leader[SYS_ADDR_SIZE]; /* "": none has answered */
+	uint64_t                   index;
+	uint64_t                   data_version; /* an older release reports no index */
+	uint64_t                   end_ms;
+};
+
+static void
+on_answer(size_t index, const char *host, const struct rpc_status *status,
+	  const ProtobufCMessage *resp, void *arg)
+{
+	struct srv_read_barrier           *b = arg;
+	const Replicas__ReplicaStatusResp *m = (const Replicas__ReplicaStatusResp *)resp;
+
+	if (status->code != RPC_OK || !m->is_leader || b->s->db == NULL ||
+	    (m->history != NULL ? m->history->id : 0) != sys_db_generation(b->s->db)->id)
+		return;
+	(void)snprintf(b->leader, sizeof(b->leader), "%s", host);
+	b->index        = m->history != NULL ? m->history->applied_index : 0;
+	b->data_version = m->data_version;
+	b->end_ms       = loop_now_ms(b->s->loop);
+	if (m->standing == REPLICAS__STANDING__MEMBER) /* others get no log entries */
+		b->end_ms += CATCH_UP_MS;
+	loop_timer_start(b->timer, 0, 0);
+}
+
+static void
+on_done(void *arg)
+{
+	struct srv_read_barrier *b = arg;
+
+	b->fanout = NULL;
+	loop_timer_start(b->timer, 0, 0);
+}
+
+/* Asks the leader, or all other replicas if it is "". Returns whether a request was started. */
+static bool
+ask(struct srv_read_barrier *b, const char *leader)
+{
+	struct rep_info        group;
+	const char            *hosts[ARRAY_SIZE(group.servers)];
+	struct ctl_fanout_opts opts = {
+	    .service     = &replicas__replica_svc__descriptor,
+	    .method      = "ReplicaStatus",
+	    .req         = &b->req.base,
+	    .hosts       = hosts,
+	    .deadline_ms = str_empty(leader) ? SEARCH_MS : LEADER_MS,
+	    .keep_ms     = KEEP_MS,
+	    .on_result   = on_answer,
+	    .on_done     = on_done,
+	    .arg         = b,
+	};
+
+	replicas__replica_status_req__init(&b->req);
+	b->req.sys     = b->s->cfg->name;
+	b->req.address = b->s->host->net.replica_addr;
+	b->req.routine = true;
+	b->asked_all   = str_empty(leader);
+	sys_db_info(b->s->db, &group);
+	if (!b->asked_all)
+		hosts[opts.n_hosts++] = leader;
+	for (size_t i = 0; b->asked_all && i < group.n_servers; i++)
+		if (!str_eq(group.servers[i].address, b->req.address))
+			hosts[opts.n_hosts++] = group.servers[i].address;
+	return opts.n_hosts > 0 && ctl_fanout_start(b->s->client, &opts, &b->fanout, NULL) == 0;
+}
+
+static void
+finish_round(struct srv_read_barrier *b, bool redirect)
+{
+	struct rpc_status status = RPC_STATUS_INIT;
+	const char       *leader = b->leader;
+
+	if (redirect)
+		rpc_status_not_leader(&status, leader, &leader, 1);
+	for (; b->n_covered > 0; b->n_covered--) {
+		if (redirect)
+			rpc_call_fail(b->calls.v[0], &status);
+		else
+			rpc_call_resume(b->calls.v[0]);
+		vec_remove(&b->calls, 0);
+	}
+	rpc_status_fini(&status);
+	b->leader[0] = '\0';
+	if (b->calls.n > 0)
+		loop_timer_start(b->timer, 0, 0);
+}
+
+static bool
+is_follower(const struct srv_db *s)
+{
+	return s->db != NULL && !s->db_failed && !s->leader.elected && !s->host->stopping;
+}
+
+static void
+await_index(struct srv_read_barrier *b)
+{
+	struct rep_info info;
+
+	sys_db_info(b->s->db, &info);
+	if (info.last_applied >= b->index && sys_db_data_version(b->s->db) >= b->data_version)
+		finish_round(b, false);
+	else if (loop_now_ms(b->s->loop) >= b->end_ms)
+		finish_round(b, true);
+	else
+		loop_timer_start(b->timer, CHECK_MS, 0);
+}
+
+static void
+step(struct loop_timer *t, void *arg)
+{
+	struct srv_read_barrier *b  = arg;
+	const struct sys_db     *db = b->s->db;
+
+	b->fanout = ctl_fanout_cancel(b->fanout);
+	if (!is_follower(b->s)) {
+		b->n_covered = b->calls.n;
+		finish_round(b, false);
+	} else if (b->n_covered == 0) {
+		b->n_covered = b->calls.n;
+		if (!ask(b, sys_db_age_ms(db) < LEADER_MS ? sys_db_leader(db) : ""))
+			finish_round(b, false);
+	} else if (!str_empty(b->leader)) {
+		await_index(b);
+	} else if (b->asked_all || !ask(b, "")) {
+		finish_round(b, false); /* no leader: the local copy is the best answer */
+	}
+}
+
+bool
+srv_db_hold_read(struct srv_db *s, struct rpc_call *call)
+{
+	struct srv_read_barrier *b = s->reads;
+
+	if (b == NULL || !is_follower(s) || vec_push(&b->calls, call) < 0)
+		return false;
+	if (b->calls.n == 1)
+		loop_timer_start(b->timer, 0, 0);
+	return true;
+}
+
+int
+srv_read_barrier_init(struct srv_db *s)
+{
+	s->reads = calloc(1, sizeof(*s->reads));
+	if (s->reads == NULL)
+		return -ENOMEM;
+	s->reads->s = s;
+	return loop_timer_new(s->loop, step, s->reads, &s->reads->timer);
+}
+
+void
+srv_read_barrier_fini(struct srv_db *s)
+{
+	struct srv_read_barrier *b = TAKE_PTR(s->reads);
+
+	if (b == NULL)
+		return;
+	b->fanout    = ctl_fanout_cancel(b->fanout);
+	b->n_covered = b->calls.n;
+	finish_round(b, false);
+	b->timer = loop_timer_free(b->timer);
+	vec_fini(&b->calls);
+	free(b);
+}

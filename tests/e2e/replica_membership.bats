@@ -1,0 +1,50 @@
+#!/usr/bin/env bats
+# The recorded replica set overrides the configurations, and all replicas give current answers.
+load lib
+
+teardown() { end_hosts; }
+
+# The host numbers in leader-query.
+replica_set() { dmg_json system leader-query | jq -r '[.response.replicas[] | split(":")[0][-1:]] | sort | add'; }
+
+@test "replicas with different configurations give current answers and keep their quorum" {
+	local i
+	new_hosts 4 3
+	on 4 config_set "/^mgmt_svc_replicas:/s/$NET.3/$NET.4/"
+	each_host start_server
+	each_host wait_until 20 await_format
+	dmg storage format
+	await_ranks 4
+	wait_until 20 replicas_added 2
+	for i in 1 2 3 4 5 6; do
+		dmg system set-attr "e:value$i"
+		[[ $(on $((i % 2 + 2)) dmg system get-attr e) == *"value$i"* ]]
+	done
+
+	dmg system replica add "$NET.4"
+	[ "$(on 4 replica_set)" = 1234 ]
+	dmg system replica remove "$NET.1"
+	for i in 1 2 3 4; do
+		[ "$(on "$i" replica_set)" = 234 ]
+		[ "$(on "$i" dmg_json system replica list | jq '.response.replicas | length')" = 3 ]
+	done
+
+	# Neither of these two has the other in its configuration.
+	each_host stop_server KILL
+	on 3 start_server
+	on 4 start_server
+	wait_until 20 has_leader
+	for i in 3 4; do
+		run dmg system replica remove "$NET.$i"
+		[ "$status" = 1 ]
+		[[ $output == *"would lose the quorum"*"$NET.2:$PORT"* ]]
+	done
+	dmg system replica remove "$NET.2"
+	[ "$(replica_set)" = 34 ]
+
+	i=$(leader_host)
+	kill -STOP "${HOSTS[i]}"
+	run on $((7 - i)) dmg system get-attr e
+	kill -CONT "${HOSTS[i]}"
+	[[ $output == *value6* ]]
+}
