@@ -26,7 +26,7 @@ ext = {
   'lmdb': dependency('lmdb'),
   'm': cc.find_library('m'),
   'microhttpd': dependency('libmicrohttpd'),
-  'msgpack': dependency('msgpack-c', 'msgpack'), # renamed in release 6
+  'msgpack': dependency('msgpack-c', 'msgpack', method: 'pkg-config'), # renamed in release 6
   'mount': dependency('mount'),
   'blkid': dependency('blkid'),
   'ndctl': dependency('libndctl'),
