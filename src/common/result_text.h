@@ -3,6 +3,3 @@
 
 /* SystemExclude: the message of a rank that had no exclusion to clear. */
 #define RESULT_TEXT_UNCHANGED "unchanged: it is not administratively excluded"
-
-/* StorageFormat: the start of a mount's info. The rank follows. */
-#define RESULT_TEXT_DESTROYED "destroyed rank "

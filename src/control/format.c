@@ -76,6 +76,7 @@ refuse_running(struct daosctl *c, const char *const *hosts, size_t n, bool follo
 
 /* The check of explicitly named hosts, which are all asked at once. */
 struct host_check {
+	struct daosctl       *c;
 	bool                  reformat, replace;
 	bool                  running; /* a named host is a replica of a running system */
 	struct ctl_fold      *fold;
@@ -191,12 +192,25 @@ result_text(struct ctl_arena *a, const Ctl__ResponseState *state)
 						       : ctl_arena_text(a, state->info);
 }
 
+/* The error text of a successful result is a warning. */
+static void
+report_warning(const struct daosctl *c, const char *host, const Ctl__ResponseState *state)
+{
+	_cleanup_(freep) char *text = NULL;
+
+	if (c->pool_warning == NULL || state == NULL || str_empty(state->error))
+		return;
+	text = str_format("%s: %s", host, state->error);
+	c->pool_warning(text != NULL ? text : state->error, c->pool_warning_arg);
+}
+
 static void
 take_format(const char *host, const struct rpc_status *status, const ProtobufCMessage *message,
 	    void *arg)
 {
 	const Ctl__StorageFormatResp *m    = (const Ctl__StorageFormatResp *)message;
-	struct ctl_fold              *fold = arg;
+	const struct host_check      *check = arg;
+	struct ctl_fold              *fold = check->fold;
 	struct ctl_arena             *a    = ctl_fold_memory(fold);
 	struct daosctl_storage        s    = {0};
 	struct daosctl_nvme_device   *nvme;
@@ -241,6 +255,7 @@ take_format(const char *host, const struct rpc_status *status, const ProtobufCMe
 			add_failure(fold, host, x->state);
 			continue;
 		}
+		report_warning(check->c, host, x->state);
 		scm[s.n_scm_mounts++] =
 		    (struct daosctl_scm_mount){.path      = ctl_arena_text(a, x->mntpoint),
 					       .scm_class = "",
@@ -265,11 +280,12 @@ daosctl_storage_format(struct daosctl *c, const struct daosctl_storage_format_re
 	r          = ctl_fold_new(&fold);
 	if (r != 0)
 		return ctl_error_set(e, r, "out of memory");
+	check.c    = c;
 	check.fold = fold;
 	r = req->check_hosts ? check_named_hosts(c, &check) : refuse_running(c, NULL, 0, true, e);
 	if (r == 0 && (!req->check_hosts || check.n_passed > 0))
 		r = ctl_hosts_sync(c, "StorageFormat", &ctl__ctl_svc__descriptor, &m.base,
-				   check.passed, check.n_passed, take_format, fold, e);
+				   check.passed, check.n_passed, take_format, &check, e);
 	if (r == 0) {
 		r = ctl_fold_finish(fold, ret);
 		if (r != 0)

@@ -52,8 +52,8 @@ replace() { dmg storage format --replace -l "$NET.$1" --wait; }
 	new_hosts_system 2 1
 	run dmg system clear-exclude --ranks 1
 	[[ $status = 0 && $output == *"rank 1: unchanged"*"updated ranks: none" ]]
-	run dmg storage format --force -l "$NET.2" --wait
-	[[ $status = 0 && $output == *"destroyed rank 1 "* ]]
+	run dmg storage format --force -l "$NET.2" --wait --verbose
+	[[ $status = 0 && $output == *"destroyed rank 1 "*CTL_SUCCESS* ]]
 	wait_until 10 rank_is 1 excluded
 	dmg system stop --force
 	rank_is 1 excluded

@@ -4,7 +4,6 @@
 #include <daos_control/health.h>
 #include <string.h>
 
-#include "common/result_text.h"
 #include "dmg.h"
 
 typedef void (*print_fn)(const struct daosctl_storage_resp *r, struct strbuf *out);
@@ -78,20 +77,6 @@ show_format_plan(struct cli_call *call, const struct dmg_format_args *a, struct 
 	return r;
 }
 
-static void
-print_destroyed_ranks(const struct daosctl_host_storage *group)
-{
-	for (size_t i = 0; i < group->storage.n_scm_mounts; i++) {
-		const char            *info = group->storage.scm_mounts[i].info;
-		_cleanup_(freep) char *text = NULL;
-
-		if (strncmp(info, RESULT_TEXT_DESTROYED, strlen(RESULT_TEXT_DESTROYED)) == 0)
-			text = str_format("%s: %s and all pool data on it", group->hosts, info);
-		if (text != NULL)
-			cli_print_notice(text);
-	}
-}
-
 int
 dmg_storage_format(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -113,8 +98,6 @@ dmg_storage_format(struct cli_call *call, void *args, struct cli_error *e)
 	r = daosctl_storage_format(dmg_control(call), &req, &resp, &error);
 	if (r != 0)
 		return dmg_error(e, r, &error);
-	for (size_t i = 0; i < resp.n_hosts; i++)
-		print_destroyed_ranks(&resp.hosts[i]);
 	if (a->wait && resp.errors.n == 0)
 		late = daosctl_storage_format_wait(dmg_control(call), &req, &resp, &error);
 	if (late != 0)

@@ -8,7 +8,6 @@
 
 #include "common/fs.h"
 #include "common/log.h"
-#include "common/result_text.h"
 #include "common/str.h"
 #include "ctl/storage.pb-c.h"
 #include "loop/job.h"
@@ -161,15 +160,12 @@ note_destroyed_ranks(struct srv_format *op)
 {
 	vec_foreach (&op->resp.scm, row) {
 		uint32_t rank = har_instance_rank(har_harness_get(op->s->harness, row->engine_idx));
-		char    *info;
 
 		if (rank == DAOS_RANK_NIL || row->status != STOR_STATUS_SUCCESS)
 			continue;
-		info = str_format(RESULT_TEXT_DESTROYED "%u", rank);
-		if (info == NULL)
-			continue;
-		free(row->info);
-		row->info = info;
+		/* Scripts compare the info. Older clients ignore the error of a successful row. */
+		free(row->error);
+		row->error = str_format("destroyed rank %u and all pool data on it", rank);
 	}
 }
 
