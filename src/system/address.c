@@ -39,7 +39,9 @@ check_down(const struct sys_move *move, const struct sys_member *m, struct fault
 
 	if (engine != NULL && engine->running)
 		return fault_plain(
-		    f, -EPERM, "rank %u is running at %s; if %s is a clone, format it with --force",
+		    f, -EPERM,
+		    "rank %u is running at %s; stop that server first, or, if %s is a clone, "
+		    "format the clone with --force",
 		    m->rank, m->addr, move->to.address);
 	if (!counts_as_running(m))
 		return 0;

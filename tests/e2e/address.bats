@@ -49,6 +49,8 @@ refused() {
 	dmg system set-address "$NET.1:$PORT" "$NET.9:$PORT"
 	all_joined 2
 	values_are_intact
+	refused 'nothing to move' "$NET.77" "$NET.9"
+	dmg system stop --force # as if the command had been interrupted
 	[ "$(dmg_json system set-address "$NET.1" "$NET.9" | jq -r .response.ranks)" = 0-1 ]
 }
 
@@ -65,6 +67,7 @@ refused() {
 	on 4 config_set 's,/host4,/host1,'
 	on 4 start_server
 	on 4 wait_until 20 logged 'exited with status'
+	refused 'nothing to move' "$NET.3" "$NET.2"
 	refused 'rank 0 is running' --force "$NET.1" "$NET.4"
 	all_joined 3
 	on 1 stop_server

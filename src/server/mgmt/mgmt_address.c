@@ -106,6 +106,23 @@ on_stored(int err, const struct fault *f, void *arg)
 	free(op);
 }
 
+/* With no rank to move, the request is valid only as the rest of an interrupted move. */
+static int
+check_work_left(struct address_op *op)
+{
+	_cleanup_(freep) char *down = ranks_except(op, SYS_MEMBER_JOINED);
+
+	if (down == NULL)
+		return -ENOMEM;
+	if (!str_empty(down) || must_remove_replica(op) ||
+	    (op->configured_replica[NEW] && !is_voter(op->s, op->move.to.address)))
+		return 0;
+	return fault_plain(&op->fault, -ENOENT,
+			   "nothing to move from %s: the ranks of the server at %s have already "
+			   "joined with that address; see dmg system query -v",
+			   op->move.from.address, op->move.to.address);
+}
+
 static int
 submit(struct address_op *op)
 {
@@ -121,6 +138,8 @@ submit(struct address_op *op)
 		return -EBUSY; /* the client retries */
 	ms = sys_db_members(db);
 	r  = sys_move_check(&ms, &op->move, &op->fault);
+	if (r == 0)
+		r = check_work_left(op);
 	if (r < 0)
 		return r;
 	if (must_remove_replica(op) && !op->configured_replica[NEW])
