@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
@@ -92,6 +93,22 @@ static bool
 contains(const struct authority *a, const char *name)
 {
 	return faccessat(a->lock_fd, name, F_OK, 0) == 0;
+}
+
+/* A key may have been moved to its host, or be readable by its user only. */
+static int
+check_key(const struct entry *e, struct fault *f)
+{
+	EVP_PKEY *key = NULL;
+	int       r   = access(e->key_path, R_OK) == 0 ? sec_pem_read_key(e->key_path, &key, f) : 0;
+
+	if (key != NULL && X509_check_private_key(e->cert, key) != 1) {
+		r = fault_plain(f, -EINVAL, "%s is not the key of %s", e->key_path, e->cert_path);
+		fault_resolve(f, "restore the key, or move the certificate away and run "
+				 "daos_server cert create");
+	}
+	EVP_PKEY_free(key);
+	return r;
 }
 
 static int
@@ -185,7 +202,10 @@ belongs_to(const struct entry *e, const struct entry *ca)
 static int
 foreign(const struct entry *e, const struct entry *ca, struct fault *f)
 {
-	int r = fault_plain(f, -EINVAL, "%s was not issued by %s", e->cert_path, ca->cert_path);
+	int r = ca->cert == NULL ? fault_plain(f, -EINVAL, "%s exists, but its CA %s is missing",
+					       e->cert_path, ca->cert_path)
+				 : fault_plain(f, -EINVAL, "%s was not issued by %s", e->cert_path,
+					       ca->cert_path);
 
 	fault_resolve(
 	    f, "restore the CA that issued it, or move it away and run daos_server cert create");
@@ -229,8 +249,12 @@ store(const struct authority *a, const char *action, struct fault *f)
 {
 	int r = make_dir(a->opts->dir, "private", 0700, f);
 
+	for (int i = SERVER; r == 0 && i < N_ENTRIES; i++)
+		if (a->entries[i].cert != NULL)
+			r = check_key(&a->entries[i], f);
 	for (int i = 0; r == 0 && i < N_ENTRIES; i++) {
-		const struct entry *e = &a->entries[i];
+		const struct entry *e    = &a->entries[i];
+		const char         *kept = fs_exists(e->key_path) ? "kept" : "key missing";
 
 		if (e->cert == NULL)
 			continue;
@@ -239,7 +263,7 @@ store(const struct authority *a, const char *action, struct fault *f)
 		if (r == 0 && e->cert_is_new)
 			r = sec_pem_write_certs(e->cert_path, e->certs, f);
 		if (r == 0)
-			a->opts->cb(e->cert_path, e->cert_is_new ? action : "kept", a->opts->arg);
+			a->opts->cb(e->cert_path, e->cert_is_new ? action : kept, a->opts->arg);
 		if (r == 0 && (i == ADMIN || i == AGENT))
 			r = store_client_copy(a, i, f);
 	}

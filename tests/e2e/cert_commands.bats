@@ -50,6 +50,14 @@ reissue() {
 	create ca
 	create other
 	refused "another command" flock ca daos_server cert renew ca
+	mv ca/server.key ca/daosCA.crt .
+	refused "daosCA.crt is missing" create ca
+	mv daosCA.crt ca
+	[ "$(create --json ca | field action)" = "kept key missing kept kept" ]
+	cp other/server.key ca
+	refused "server.key is not the key of" create ca
+	refused "server.key is not the key of" daos_server cert renew ca
+	mv -f server.key ca
 	cat ca/agent.key >>ca/agent.crt
 	refused "also holds a private key" daos_server cert renew ca
 	cp other/agent.crt ca
