@@ -83,6 +83,8 @@ bool srv_list_has(const char *list, const char *address);
 /* ---- leadership.c ---- */
 int  srv_leader_init(struct srv_db *s);
 void srv_leader_fini(struct srv_db *s);
+/* Whether this replica sends the database to other replicas and makes them voters. */
+bool srv_leader_adds_replicas(const struct srv_db *s);
 /* The on_leadership callback of struct sys_db_opts. */
 void srv_leadership_changed(bool is_leader, void *arg);
 

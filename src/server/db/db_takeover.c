@@ -215,12 +215,15 @@ report_wait(struct srv_takeover *t, const struct srv_poll *poll, const struct mi
 }
 
 static int
-convert(struct srv_takeover *t, struct fault *f)
+convert(struct srv_takeover *t, bool needs_majority, struct fault *f)
 {
 	char                 summary[MIG_SUMMARY_SIZE];
 	struct sys_ms_backup kept;
-	int                  r = mig_take_over(t->db, t->dir, t->address, &kept, f);
+	int                  r = sys_image_set_attr(&t->db->image, SRV_ATTR_TAKEOVER_PENDING,
+                                   needs_majority ? "true" : "");
 
+	if (r == 0)
+		r = mig_take_over(t->db, t->dir, t->address, &kept, f);
 	if (r == 0)
 		log_notice("took over the database of upstream's daos_server (%s); its files are "
 			   "kept in %s",
@@ -259,8 +262,9 @@ srv_takeover_step(struct srv_takeover *t, const struct srv_poll *poll, char *con
 	for (size_t i = 0; i < count; i++)
 		t->db->image.admin_ns = MAX(t->db->image.admin_ns, view[i].position.written_ns);
 	d = mig_decide(view, count);
+	/* A minority of logs cannot elect again, and the blank rest may be waiting for a format. */
 	if (d.step == MIG_CONVERT)
-		return convert(t, f);
+		return convert(t, count > 1 && d.n_logs > count / 2, f);
 	if (d.step == MIG_FOLLOW)
 		return follow(t, d.peer, f);
 	vote(t, poll, &d, now_ms);

@@ -10,6 +10,9 @@
 struct srv_poll;
 struct srv_takeover;
 
+/* Set in a converted database until a majority of the replicas holds it. */
+#define SRV_ATTR_TAKEOVER_PENDING "mgmt.takeover_pending"
+
 /* Reads upstream's database. *ret is NULL when there is none to take over. The texts are borrowed. */
 int srv_takeover_new(const char *dir, const char *address, struct srv_takeover **ret,
 		     struct fault *f);

@@ -2,11 +2,13 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "common/str.h"
 #include "server/db/db_private.h"
 #include "server/events/events.h"
 #include "system/defect.h"
 
-#define RETRY_MS 500 /* after a failed step-up */
+#define RETRY_MS    500 /* after a failed step-up */
+#define MAJORITY_MS 50  /* between checks whether a takeover has reached a majority */
 
 /* Another replica may be able to lead. When none takes over this one stays elected, and tries again. */
 static void
@@ -52,6 +54,48 @@ step_up_done(int err, const struct fault *f, enum sys_providers_verdict verdict,
 	srv_subscribers_notify(&s->subscribers[SRV_DB_LEADING]);
 }
 
+static bool
+awaits_majority(const struct srv_db *s)
+{
+	return s->leader.elected && s->db != NULL &&
+	       sys_db_generation(s->db)->origin == SYS_ORIGIN_TAKEOVER &&
+	       !str_empty(sys_db_attr(s->db, SRV_ATTR_TAKEOVER_PENDING));
+}
+
+bool
+srv_leader_adds_replicas(const struct srv_db *s)
+{
+	return s->leader.ready || awaits_majority(s);
+}
+
+static void
+takeover_confirmed(int err, const struct fault *f, void *arg)
+{
+	struct srv_db *s = arg;
+
+	s->leader.stepping_up = false;
+	if (s->leader.elected && !s->host->stopping)
+		loop_timer_start(s->leader.retry, err < 0 ? RETRY_MS : 0, 0);
+}
+
+/* Until a majority has left upstream's database, the others could convert it a second time. */
+static void
+confirm_takeover(struct srv_db *s)
+{
+	const struct sys_attr clear  = {SRV_ATTR_TAKEOVER_PENDING, ""};
+	size_t                voters = 0;
+	struct rep_info       group;
+
+	sys_db_info(s->db, &group);
+	for (size_t i = 0; i < group.n_servers; i++)
+		voters += group.servers[i].voter;
+	if (voters > s->host->net.replicas.n / 2)
+		s->leader.stepping_up =
+		    sys_db_set_attrs(s->db, &clear, 1, takeover_confirmed, s) == 0;
+	if (!s->leader.stepping_up)
+		loop_timer_start(s->leader.retry, MAJORITY_MS, 0);
+}
+
 static void
 step_up(struct srv_db *s)
 {
@@ -60,6 +104,10 @@ step_up(struct srv_db *s)
 
 	if (s->leader.stepping_up)
 		return;
+	if (awaits_majority(s)) {
+		confirm_takeover(s);
+		return;
+	}
 	r = sys_db_check_providers(s->db, provider == NULL ? "" : provider, step_up_done, s);
 	if (r < 0)
 		step_up_failed(s, strerror(-r));
@@ -92,6 +140,9 @@ srv_leadership_changed(bool is_leader, void *arg)
 		return;
 	}
 	sys_step("elected", "leader");
+	if (awaits_majority(s))
+		log_notice("the takeover accepts no changes until a majority of the replicas has "
+			   "the database; if the others are lost, run daos_server ms recover");
 	step_up(s);
 }
 

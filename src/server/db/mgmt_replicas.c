@@ -105,7 +105,7 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	}
 	if (s->db != NULL && !s->db_failed) {
 		sys_db_info(s->db, &info);
-		resp.is_leader    = s->leader.ready;
+		resp.is_leader    = srv_leader_adds_replicas(s);
 		resp.leader       = (char *)(uintptr_t)sys_db_leader(s->db); /* only packed */
 		resp.data_version = sys_db_data_version(s->db);
 		resp.age_ms       = sys_db_age_ms(s->db);

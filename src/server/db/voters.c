@@ -53,7 +53,7 @@ peer_is_down(const struct srv_db *s, const char *address)
 static void
 try_later(struct srv_db *s)
 {
-	if (s->leader.ready && !s->host->stopping)
+	if (srv_leader_adds_replicas(s) && !s->host->stopping)
 		loop_timer_start(s->leader.group_retry, RETRY_MS, 0);
 }
 
@@ -152,7 +152,7 @@ srv_voters_update(struct srv_db *s)
 	const char *address;
 	int         r;
 
-	if (!s->leader.ready || s->leader.group_changing || s->host->stopping)
+	if (!srv_leader_adds_replicas(s) || s->leader.group_changing || s->host->stopping)
 		return;
 	if (s->leader.lost.n > 0) {
 		take_out_lost(s);
