@@ -153,28 +153,82 @@ sys_backup_describe(const struct sys_backup *b, struct strbuf *out)
 
 /* Most systems have the default name, so the UUIDs of their engines tell them apart. */
 static bool
-has_only_other_engines(const struct sys_backup *b, const struct sys_backup_target *t)
+has_only_other_engines(const struct sys_members *saved, const struct sys_backup_target *t)
 {
-	struct sys_members saved  = sys_state_members(&b->state);
-	size_t             known  = t->n_engines;
-	size_t             shared = 0;
-	struct sys_state   local;
+	size_t           known  = t->n_engines;
+	size_t           shared = 0;
+	struct sys_state local;
 
 	for (size_t i = 0; i < t->n_engines; i++)
-		shared += sys_members_by_uuid(&saved, &t->engines[i]) != NULL;
+		shared += sys_members_by_uuid(saved, &t->engines[i]) != NULL;
 	if (sys_state_load(t->dir, &local, NULL) == 0) {
 		known += local.members.n;
 		vec_foreach (&local.members, m)
-			shared += sys_members_by_uuid(&saved, &(*m)->uuid) != NULL;
+			shared += sys_members_by_uuid(saved, &(*m)->uuid) != NULL;
 		sys_state_fini(&local);
 	}
 	return known > 0 && shared == 0;
 }
 
 int
+sys_backup_check_members(const struct sys_members *saved, const struct sys_backup_target *t,
+			 struct fault *f)
+{
+	if (!has_only_other_engines(saved, t))
+		return 0;
+	return fault_plain(f, -EXDEV,
+			   "the backup is of another system, or from before a reformat: "
+			   "it has none of the engines that this host knows");
+}
+
+static bool
+has_pools(const char *dir)
+{
+	_cleanup_(sys_state_fini) struct sys_state local = {0};
+
+	return sys_state_load(dir, &local, NULL) == 0 && local.pools.n > 0;
+}
+
+static bool
+has_member_at(const struct sys_members *saved, const char *addresses)
+{
+	_cleanup_(freep) char *copy = strdup(addresses);
+
+	for (char *rest = copy; rest != NULL;) {
+		const char *address = strsep(&rest, ",");
+
+		for (size_t i = 0; i < saved->n; i++)
+			if (str_eq(saved->v[i]->addr, address))
+				return true;
+	}
+	return false;
+}
+
+int
+sys_backup_check_snapshot(const char *path, const struct sys_backup_target *t, struct fault *f)
+{
+	_cleanup_(sys_state_fini) struct sys_state state = {0};
+	_cleanup_(freep) char                     *data  = NULL;
+	struct sys_members                         saved;
+	size_t                                     len;
+	int                                        r = fs_read_file(path, FILE_MAX, &data, &len);
+
+	if (r < 0)
+		return fault_plain(f, r, "snapshot %s: %s", path, strerror(-r));
+	r = sys_snapshot_unpack(data, len, &state, f);
+	if (r < 0)
+		return r;
+	saved = sys_state_members(&state);
+	if (saved.n == 0 || (has_member_at(&saved, t->replicas) && !has_pools(t->dir)))
+		return 0;
+	return sys_backup_check_members(&saved, t, f);
+}
+
+int
 sys_backup_check_identity(const struct sys_backup *b, const struct sys_backup_target *t,
 			  struct fault *f)
 {
+	struct sys_members    saved = sys_state_members(&b->state);
 	struct sys_generation local;
 
 	if (!str_eq(b->file->system, t->system))
@@ -184,11 +238,7 @@ sys_backup_check_identity(const struct sys_backup *b, const struct sys_backup_ta
 	if (sys_generation_read(t->dir, &local, NULL) == 0 && local.lineage != 0 &&
 	    local.lineage == b->file->lineage)
 		return 0;
-	if (has_only_other_engines(b, t))
-		return fault_plain(f, -EXDEV,
-				   "the backup is of another system, or from before a reformat: "
-				   "it has none of the engines that this host knows");
-	return 0;
+	return sys_backup_check_members(&saved, t, f);
 }
 
 int

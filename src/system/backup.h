@@ -27,13 +27,22 @@ void sys_backup_describe(const struct sys_backup *b, struct strbuf *out);
 struct sys_backup_target {
 	const char        *system;
 	const char        *dir;     /* its database may be missing or damaged */
-	const struct uuid *engines; /* from the superblocks that have a rank */
+	const struct uuid *engines; /* from superblocks and upstream's database */
 	size_t             n_engines;
+	const char        *replicas; /* configured addresses, separated by commas */
 };
 
 /* -EXDEV: the backup is of another system. Without any known engine only the name counts. */
 int sys_backup_check_identity(const struct sys_backup *b, const struct sys_backup_target *t,
 			      struct fault *f);
+/* The same for a database that carries only its members as identity. */
+int sys_backup_check_members(const struct sys_members *saved, const struct sys_backup_target *t,
+			     struct fault *f);
+/*
+ * The same for a snapshot file. A host that was formatted again or lost its database may know none of
+ * its engines. While that host knows no pool, a member at the address of a replica is enough.
+ */
+int sys_backup_check_snapshot(const char *path, const struct sys_backup_target *t, struct fault *f);
 /* As sys_ms_restore(). */
 int sys_backup_restore(const struct sys_backup *b, const char *dir, const char *address,
 		       struct sys_ms_backup *ret, struct fault *f);

@@ -93,7 +93,9 @@ sys_record_unpack(const void *data, size_t len, Sysdb__Record **ret, struct faul
 		return fault_plain(f, r, "a record of %zu bytes cannot be decoded", len);
 	if (r < 0)
 		return r;
-	if (rec->crc32c != record_crc(rec->format, rec->writer, rec->body.data, rec->body.len)) {
+	if (len == 0) {
+		r = fault_plain(f, -EPROTO, "it is empty");
+	} else if (rec->crc32c != record_crc(rec->format, rec->writer, rec->body.data, rec->body.len)) {
 		r = fault_plain(f, -EPROTO, "the checksum of a record is wrong");
 	} else if (rec->format == 0) {
 		r = fault_plain(f, -EPROTO, "a record has no format");

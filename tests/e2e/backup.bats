@@ -47,7 +47,7 @@ fails() {
 	[ "$(storage_digest)" = "$before" ]
 
 	rm -r "$H/scm0/control_raft"
-	restore "$H/good"
+	cp "$(restore "$H/good" | sed -n 's/^  Path: //p')" "$H/snapshot"
 	start_server
 	await_ranks 1
 	[ "$(attr v) $(kv get tank box key)" = 'old value' ]
@@ -62,6 +62,8 @@ fails() {
 	[ "$(storage_digest)" = "$before" ]
 	rm -r "$H/scm0/control_raft"
 	fails 'another system' restore "$H/good"
+	restore "$H/snapshot" # a member has this address, and no pool is at stake
+	rm -r "$H/scm0/control_raft"
 	restore "$H/good" --other-system
 }
 

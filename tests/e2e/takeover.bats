@@ -67,6 +67,39 @@ as_upstream() { diff <(jq -S ".response | $2" "$DATA/$1") <(dmg_json "${@:3}" | 
 	[ "$(on 1 attr later)" = changed ]
 }
 
+@test "the converting replica accepts no change alone; ms recover lifts that" {
+	new_hosts 3
+	for i in 1 2; do on $i sample snapshot-and-tail $i; done
+	on 1 upstream_log 9 newest
+	# Host 2 can vote, but cannot store anything.
+	trap '' XFSZ
+	on 2 start_server
+	on 2 wait_until 20 logged 'its log ends'
+	refuse_writes() { prlimit --pid "$SERVER_PID" --fsize=0; }
+	on 2 refuse_writes
+	on 1 start_server
+	on 1 wait_until 30 logged 'took over'
+	each_host stop_server KILL
+
+	on 1 start_server
+	on 1 wait_until 20 logged 'accepts no changes\|this replica leads'
+	run timeout 1 "$DMG" -o "$H/1/conf/control.yml" system set-attr from:alone
+	[ "$status" != 0 ]
+	on 1 stop_server KILL
+	on 1 ms recover -f
+	on 1 start_server
+	on 1 dmg system set-attr recovered:yes
+	[ "$(on 1 attr from)" = newest ]
+}
+
+@test "a log beside two unformatted replicas is taken over and accepts changes" {
+	new_hosts 3
+	on 1 sample log-only 1
+	each_host start_server
+	on 1 wait_until 30 logged 'this replica leads'
+	on 1 dmg system set-attr later:yes
+}
+
 @test "of five replicas the newest log wins over stale, blank and damaged ones" {
 	new_hosts 5 5
 	for i in 1 2 3 4 5; do
@@ -94,7 +127,7 @@ as_upstream() { diff <(jq -S ".response | $2" "$DATA/$1") <(dmg_json "${@:3}" | 
 	echo value | kv put tank box key
 	dmg system set-attr from:us
 	run ms export
-	[ "$status" = 1 ]
+	[[ $status == 1 && $output == *"stop daos_server"* && $output != *socket_dir* ]]
 	stop_server
 
 	# Without a stop file, upstream's server started a database of its own.

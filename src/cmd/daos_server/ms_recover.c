@@ -195,6 +195,8 @@ ds_ms_restore(struct cli_call *call, void *args, struct cli_error *e)
 		r = ds_ms_read_upstream(a->path, &upstream, &text, e);
 	else
 		r = show_snapshot(a, e, &text);
+	if (r == 0 && saved == NULL)
+		r = ds_ms_check_snapshot(&ms, a, upstream, e);
 	strbuf_add_char(&text, '\n');
 	if (r == 0 && !a->force)
 		r = ask_user(strbuf_str(&text), e);

@@ -130,7 +130,11 @@ srv_check_idle(const char *socket_dir, struct fault *f)
 		return errno == ENOENT
 			   ? 0
 			   : fault_plain(f, -errno, "cannot open %s: %s", path, strerror(errno));
-	return try_lock(fd) == -EWOULDBLOCK ? in_use(socket_dir, read_holder(fd), f) : 0;
+	if (try_lock(fd) != -EWOULDBLOCK)
+		return 0;
+	(void)in_use(socket_dir, read_holder(fd), f);
+	fault_resolve(f, "stop daos_server on this host, then repeat the command");
+	return -EADDRINUSE;
 }
 
 void
