@@ -1,9 +1,11 @@
 /*
  * Walks the B+tree of a bbolt file. Only the meta pages have a checksum, so every other number is
  * checked against the page that holds it. Free pages keep old content and are never read.
+ * Also builds the file of an empty raft log.
  */
 #include "migrate/bolt_private.h"
 
+#include <endian.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -15,17 +17,19 @@
 #define PAGE_BYTES_MAX (16 * MIB)
 #define DEPTH_MAX      32
 
-enum { KIND_BRANCH = 1, KIND_LEAF = 2 };
+enum { KIND_BRANCH = 1, KIND_LEAF = 2, KIND_META = 4, KIND_FREE_LIST = 16 };
+enum { FLAG_BUCKET = 1 };
 
 /* Offsets of fields. */
 enum { PAGE_ID = 0, PAGE_KIND = 8, PAGE_COUNT = 10, PAGE_OVERFLOW = 12 };
 enum { BRANCH_POS = 0, BRANCH_CHILD = 8 };
-enum { LEAF_POS = 4, LEAF_KEY_BYTES = 8, LEAF_VALUE_BYTES = 12 };
+enum { LEAF_FLAGS = 0, LEAF_POS = 4, LEAF_KEY_BYTES = 8, LEAF_VALUE_BYTES = 12 };
 enum {
 	META_MAGIC      = 0,
 	META_FORMAT     = 4,
 	META_PAGE_BYTES = 8,
 	META_ROOT       = 16,
+	META_FREE_LIST  = 32,
 	META_PAGES      = 40,
 	META_TXN        = 48,
 	META_CHECKSUM   = 56,
@@ -48,20 +52,29 @@ mig_bytes_equal(struct mig_bytes bytes, const char *text)
 	return bytes.len == strlen(text) && memcmp(bytes.p, text, bytes.len) == 0;
 }
 
+/* FNV-1a */
+static uint64_t
+meta_checksum(const uint8_t *meta)
+{
+	uint64_t hash = 0xCBF29CE484222325ULL;
+
+	for (size_t i = 0; i < META_CHECKSUM; i++)
+		hash = (hash ^ meta[i]) * 0x100000001B3ULL;
+	return hash;
+}
+
 /* The fields of the meta page at an offset; NULL when there is no valid one. */
 static const uint8_t *
 meta_at(struct mig_bytes file, size_t offset)
 {
-	uint64_t       hash = 0xCBF29CE484222325ULL; /* FNV-1a */
 	const uint8_t *meta;
 
 	if (file.len < offset + HEADER_BYTES + META_BYTES)
 		return NULL;
 	meta = file.p + offset + HEADER_BYTES;
-	for (size_t i = 0; i < META_CHECKSUM; i++)
-		hash = (hash ^ meta[i]) * 0x100000001B3ULL;
-	return get(meta + META_MAGIC, 4) == MAGIC && get(meta + META_CHECKSUM, 8) == hash ? meta
-											  : NULL;
+	if (get(meta + META_MAGIC, 4) != MAGIC)
+		return NULL;
+	return get(meta + META_CHECKSUM, 8) == meta_checksum(meta) ? meta : NULL;
 }
 
 int
@@ -212,4 +225,82 @@ mig_bolt_walk(const struct mig_bolt *db, const char *bucket, mig_bolt_fn fn, voi
 	if (inline_page.len < HEADER_BYTES)
 		return damaged(&w, l.value, "an inline bucket is truncated");
 	return walk_elements(&w, inline_page, 0);
+}
+
+/* ---- writing ---- */
+
+enum { NEW_FREE_LIST = 2, NEW_ROOT = 3, NEW_PAGES = 4 };
+#define NEW_PAGE_BYTES ((size_t)MIG_BOLT_EMPTY_BYTES / NEW_PAGES)
+
+struct pair {
+	const char *key;
+	const void *value;
+	size_t      len;
+	uint32_t    flags;
+};
+
+static void
+put(uint8_t *p, size_t bytes, uint64_t value)
+{
+	for (size_t i = 0; i < bytes; i++)
+		p[i] = (uint8_t)(value >> (8 * i));
+}
+
+/* Returns the bytes used. */
+static size_t
+put_leaf(uint8_t *page, const struct pair *pairs, size_t n)
+{
+	uint8_t *data = page + HEADER_BYTES + n * ELEMENT_BYTES;
+
+	put(page + PAGE_KIND, 2, KIND_LEAF);
+	put(page + PAGE_COUNT, 2, n);
+	for (size_t i = 0; i < n; i++) {
+		uint8_t *e = page + HEADER_BYTES + i * ELEMENT_BYTES;
+
+		put(e + LEAF_FLAGS, 4, pairs[i].flags);
+		put(e + LEAF_POS, 4, (uint64_t)(data - e));
+		put(e + LEAF_KEY_BYTES, 4, strlen(pairs[i].key));
+		put(e + LEAF_VALUE_BYTES, 4, pairs[i].len);
+		data = mempcpy(data, pairs[i].key, strlen(pairs[i].key));
+		data = mempcpy(data, pairs[i].value, pairs[i].len);
+	}
+	return (size_t)(data - page);
+}
+
+static void
+put_meta(uint8_t *page, uint64_t txn)
+{
+	uint8_t *meta = page + HEADER_BYTES;
+
+	put(page + PAGE_KIND, 2, KIND_META);
+	put(meta + META_MAGIC, 4, MAGIC);
+	put(meta + META_FORMAT, 4, FORMAT);
+	put(meta + META_PAGE_BYTES, 4, NEW_PAGE_BYTES);
+	put(meta + META_ROOT, 8, NEW_ROOT);
+	put(meta + META_FREE_LIST, 8, NEW_FREE_LIST);
+	put(meta + META_PAGES, 8, NEW_PAGES);
+	put(meta + META_TXN, 8, txn);
+	put(meta + META_CHECKSUM, 8, meta_checksum(meta));
+}
+
+void
+mig_bolt_empty_log(uint64_t term, uint8_t file[MIG_BOLT_EMPTY_BYTES])
+{
+	uint64_t          term_be                = htobe64(term);
+	const struct pair setting                = {"CurrentTerm", &term_be, sizeof(term_be), 0};
+	uint8_t           conf[128]              = {0};
+	uint8_t           logs[2 * HEADER_BYTES] = {0};
+
+	const struct pair buckets[] = {
+	    {"conf", conf, HEADER_BYTES + put_leaf(conf + HEADER_BYTES, &setting, 1), FLAG_BUCKET},
+	    {"logs", logs, HEADER_BYTES + put_leaf(logs + HEADER_BYTES, NULL, 0), FLAG_BUCKET},
+	};
+
+	memset(file, 0, MIG_BOLT_EMPTY_BYTES);
+	for (size_t id = 0; id < NEW_PAGES; id++)
+		put(file + id * NEW_PAGE_BYTES + PAGE_ID, 8, id);
+	put_meta(file, 0);
+	put_meta(file + NEW_PAGE_BYTES, 1);
+	put(file + NEW_FREE_LIST * NEW_PAGE_BYTES + PAGE_KIND, 2, KIND_FREE_LIST);
+	(void)put_leaf(file + NEW_ROOT * NEW_PAGE_BYTES, buckets, ARRAY_SIZE(buckets)); /* fits */
 }

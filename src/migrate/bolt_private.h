@@ -25,3 +25,7 @@ int mig_bolt_open(struct mig_bytes file, struct mig_bolt *ret, struct fault *f);
 int  mig_bolt_walk(const struct mig_bolt *db, const char *bucket, mig_bolt_fn fn, void *arg,
 		   struct fault *f);
 bool mig_bytes_equal(struct mig_bytes bytes, const char *text);
+
+#define MIG_BOLT_EMPTY_BYTES 16384
+/* Builds a raft log that has a current term and no entries. */
+void mig_bolt_empty_log(uint64_t term, uint8_t file[MIG_BOLT_EMPTY_BYTES]);

@@ -191,7 +191,7 @@ read_log(const char *dir, struct mig_db *db, struct fault *f)
 	r = fs_read_file(path, MIG_FILE_MAX, &file, &len);
 	if (r == 0 && len > 0)
 		r = mig_log_replay(mig_bytes_of(file, len), db, f);
-	else if (r == 0 && db->position.term != 1) /* only an export has an empty file */
+	else if (r == 0 && db->position.term != 1) /* a seed without a stored term */
 		r = fault_plain(f, -EPROTO, "the file is empty");
 	if (r == 0)
 		r = mig_state_finish(&db->image, f);

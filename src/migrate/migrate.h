@@ -60,9 +60,11 @@ struct mig_export {
 };
 
 struct mig_exported {
-	struct sys_ms_backup backup;
-	char                 summary[MIG_SUMMARY_SIZE];
-	uint64_t             checksum; /* equal on replicas with the same content */
+	struct sys_ms_backup  backup;
+	struct sys_generation generation;
+	struct mig_position   position; /* the export with the highest term and index counts */
+	char                  summary[MIG_SUMMARY_SIZE];
+	uint64_t              checksum; /* equal on replicas with the same content */
 };
 /* Writes this server's database in upstream's format. -EALREADY: dir is in that format. */
 int mig_export(const struct mig_export *req, struct mig_exported *ret, struct fault *f);

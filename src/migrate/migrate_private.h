@@ -54,7 +54,7 @@ uint64_t mig_crc64(struct mig_bytes data);
 int mig_snapshot_read(const char *path, bool needs_crc, struct mig_db *db, struct fault *f);
 /* Writes a snapshot below dir. *ret_crc is that of its state. */
 int mig_snapshot_write(const char *dir, const struct sys_image *img, const char *voters,
-		       uint64_t *ret_crc, struct fault *f);
+		       const struct mig_position *at, uint64_t *ret_crc, struct fault *f);
 
 /* ---- log.c ---- */
 

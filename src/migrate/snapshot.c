@@ -159,17 +159,12 @@ write_file(const char *dir, const char *name, const struct strbuf *content)
 	return fs_write_atomic(path, content->s, content->len, REP_FILE_MODE);
 }
 
-/*
- * The term is 1 because upstream's first election on an empty log has that term. The index follows
- * the data version, so a replica that exported a stale copy cannot win that election.
- */
 int
 mig_snapshot_write(const char *dir, const struct sys_image *img, const char *voters,
-		   uint64_t *ret_crc, struct fault *f)
+		   const struct mig_position *at, uint64_t *ret_crc, struct fault *f)
 {
 	_cleanup_(strbuf_fini) struct strbuf state = STRBUF_INIT;
 	_cleanup_(strbuf_fini) struct strbuf meta  = STRBUF_INIT;
-	uint64_t                             index = img->data_version + 1;
 	char                                 id[64];
 	char                                 crc[CRC_TEXT_SIZE];
 	char                                 parent[PATH_MAX];
@@ -179,10 +174,11 @@ mig_snapshot_write(const char *dir, const struct sys_image *img, const char *vot
 	if (r < 0)
 		return r;
 	*ret_crc = mig_crc64(mig_bytes_of(state.s, state.len));
-	(void)snprintf(id, sizeof(id), "1-%" PRIu64 "-%llu", index,
-		       img->admin_ns / MIG_NS_PER_MS + 1);
-	strbuf_addf(&meta, "{\"Version\":%d,\"ID\":\"%s\",\"Index\":%" PRIu64 ",\"Term\":1,",
-		    META_VERSION, id, index);
+	(void)snprintf(id, sizeof(id), "%" PRIu64 "-%" PRIu64 "-%llu", at->term, at->index,
+		       at->written_ns / MIG_NS_PER_MS);
+	strbuf_addf(&meta,
+		    "{\"Version\":%d,\"ID\":\"%s\",\"Index\":%" PRIu64 ",\"Term\":%" PRIu64 ",",
+		    META_VERSION, id, at->index, at->term);
 	strbuf_add(&meta, "\"Configuration\":{\"Servers\":[");
 	write_servers(&meta, voters);
 	strbuf_addf(&meta, "]},\"ConfigurationIndex\":1,\"Size\":%zu,\"CRC\":\"%s\"}\n", state.len,

@@ -64,6 +64,56 @@ refused() {
 	converted "$H/whole" | cmp - "$H/expected"
 }
 
+@test "exports outrank upstream's log and the generation that a restore replaced" {
+	field() { sed -n "s/^ *$1: //p" "$H/$2.out" | head -n 1; }
+	sample snapshot-and-tail
+	cp -a "$SNAPSHOT" "$H/snapshot"
+	ms status >"$H/upstream.out"
+	ms recover -f
+	ms export -p "$H/replaced" >"$H/replaced.out"
+	ms restore -f -p "$H/snapshot" >"$H/restore.out"
+	ms export >"$H/current.out"
+	[ "$(field Generation current)" = "$(field 'New generation' restore)" ]
+	[ "$(jq .Version "$H"/replaced/snapshots/*/state.bin)" -gt "$(jq .Version "$DB"/snapshots/*/state.bin)" ]
+	for name in Term Index; do
+		[ "$(field $name replaced)" -gt "$(field $name upstream)" ]
+		[ "$(field $name current)" -gt "$(field $name replaced)" ]
+		grep -q "\"$name\":$(field $name current)," "$DB"/snapshots/*/meta.json
+	done
+	hex() { od -An -v -tx1 | tr -d ' \n'; }
+	[[ $(hex <"$DB/daos_system.db") == *"$(printf CurrentTerm | hex)$(printf %016x "$(field Term current)")"* ]]
+	run ms export
+	[[ $status == 1 && $output == *"already exported (term $(field Term current)"* && $output != *away* ]]
+}
+
+@test "export refuses a configuration that lacks a replica of the database" {
+	sample log-only
+	ms recover -f
+	config_set "s/\b$PORT\b/$((PORT + 1))/"
+	run ms export
+	[[ $status == 1 && $output == *"mgmt_svc_replicas"*"it lacks "*":$PORT"* ]]
+	[ ! -e "$DB.exported" ]
+}
+
+@test "restore refuses another system's database in every format, and an empty file" {
+	sample snapshot-and-tail
+	cp -a "$DB" "$H/other"
+	cp "$(ms recover -f | sed -n 's/^  Path: //p')" "$H/raw"
+	for path in "$H/other" "$H"/other/snapshots/* "$H/raw"; do
+		sample log-only
+		for lost in "$H/scm0/superblock" "$DB"; do
+			mv "$lost" "$H/aside"
+			run ms restore -f -p "$path"
+			[[ $status == 1 && $output == *"another system"* ]]
+			mv -T "$H/aside" "$lost"
+		done
+		ms restore -f -p "$path" --other-system
+	done
+	: >"$H/raw"
+	run ms restore -f -p "$H/raw"
+	[[ $status == 1 && $output == *"is empty"* ]]
+}
+
 @test "every operation is applied, with small and large pages" {
 	for size in 512 65536; do
 		rm -rf "$DB"

@@ -63,12 +63,17 @@ start_host() {
 	ip address del "127.0.1.$2/32" dev lo
 }
 
+# ms_on I ARGUMENT...
+ms_on() {
+	ip address add "127.0.1.$1/32" dev lo
+	"$PROGRAMS/daos_server" ms "${@:2}" -o "$H/$1/conf/server.yml"
+	ip address del "127.0.1.$1/32" dev lo
+}
+
 export_site() {
 	local i
 	for ((i = 1; i <= N_HOSTS; i++)); do
-		ip address add "127.0.1.$i/32" dev lo
-		"$PROGRAMS/daos_server" ms export -o "$H/$i/conf/server.yml"
-		ip address del "127.0.1.$i/32" dev lo
+		ms_on $i export
 	done
 }
 

@@ -11,9 +11,9 @@ our_dmg() { DMG=$BIN/dmg dmg "$@"; }
 # Succeeds and prints no warning.
 quietly() { "$@" >"$H/output" 2>&1 && run ! grep -iE 'warning|embedded|one copy' "$H/output"; }
 
-# add_pool LABEL: a pool with a container and a random value.
+# add_pool LABEL [OPTION...]: a pool with a container and a random value.
 add_pool() {
-	dmg pool create --scm-size 512M "$1"
+	dmg pool create --scm-size 512M "$@"
 	dmg system set-attr "made_$1:yes"
 	mkdir -p "$H/values"
 	head -c 300000 /dev/urandom >"$H/values/$1"
@@ -74,6 +74,51 @@ round_trip() {
 @test "three replicas with the embedded engine" {
 	new_site 3 embedded
 	round_trip
+}
+
+# add_pool_without_host3 LABEL: under this server; all hosts are stopped before and after.
+add_pool_without_host3() {
+	start_host ours 1
+	start_host ours 2
+	on 1 wait_until 60 engine_is_up
+	on 2 wait_until 60 engine_is_up
+	add_pool "$1" --ranks 0
+	sed -i 's/"stopped"/"joined"/' "$H/expected"
+	each_host stop_server
+}
+
+# Hosts 3 and 2 elect the leader, and host 3 campaigns first.
+stale_host3_is_overwritten() {
+	start_host upstream 3 'entering candidate state'
+	start_host upstream 2
+	on 3 wait_until 60 logged 'Installed remote snapshot'
+	start_host upstream 1
+	each_host wait_until 60 engine_is_up
+	wait_until 60 all_joined 3
+	everything_reads_back
+	stop_site
+	[[ $(ms_on 3 status) == *" $(find "$H/values" -type f | wc -l) pools"* ]]
+}
+
+@test "upstream overwrites a stale replica that missed the takeover, twice, or a restore" {
+	new_site 3 embedded
+	start_site upstream
+	stop_site
+	for pool in first second; do
+		add_pool_without_host3 $pool
+		ms_on 1 export
+		ms_on 2 export
+		stale_host3_is_overwritten
+	done
+
+	start_site ours
+	our_dmg system backup "$H/backup"
+	for n in {1..30}; do our_dmg system set-attr "discarded:$n"; done
+	stop_site
+	ms_on 1 restore -f -p "$H/backup"
+	add_pool_without_host3 third
+	export_site
+	stale_host3_is_overwritten
 }
 
 @test "three replicas with upstream's engine and libdaos" {

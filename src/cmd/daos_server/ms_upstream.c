@@ -27,6 +27,7 @@ export_database(const struct ds_ms *ms, const char *to, struct fault *f)
 	_cleanup_(freep) char               *voters = str_format("%s,%s", ms->local, ms->peers);
 	struct mig_export                    req    = {.dir = ms->dir, .to = to, .voters = voters};
 	struct mig_exported                  done;
+	char                                 generation[SYS_GENERATION_TEXT_SIZE];
 	int r = voters != NULL ? mig_export(&req, &done, f) : -ENOMEM;
 
 	if (r < 0)
@@ -35,14 +36,18 @@ export_database(const struct ds_ms *ms, const char *to, struct fault *f)
 		    to != NULL ? to : ms->dir);
 	escape_addf(&out, "  Content: %s\n  Checksum: %016" PRIx64 "\n", done.summary,
 		    done.checksum);
+	escape_addf(&out, "  Generation: %s\n  Term: %" PRIu64 "\n  Index: %" PRIu64 "\n",
+		    sys_generation_text(&done.generation, generation), done.position.term,
+		    done.position.index);
 	if (!str_empty(done.backup.path))
 		escape_addf(&out, "The previous database is kept in %s\n", done.backup.path);
 	if (!str_empty(ms->peers))
 		escape_addf(
 		    &out,
 		    "Export on the other replicas too before you start upstream's server: %s\n"
-		    "If the checksums differ, copy the export with the highest DB version to all "
-		    "replicas.\n",
+		    "If the exports differ, the one with the highest term, then index, is "
+		    "current.\n"
+		    "Copy it to the other replicas. Do not go by the DB version.\n",
 		    ms->peers);
 	(void)fputs(strbuf_str(&out), stdout);
 	return 0;
