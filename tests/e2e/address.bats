@@ -83,4 +83,10 @@ refused() {
 		"$NET.2:$PORT $NET.3:$PORT $NET.9:$PORT" ]
 	kill_host 2
 	dmg system set-attr quorum:yes
+
+	kill_host 3
+	run "$BIN/daos_server" ms export -o "$H/3/conf/server.yml"
+	[[ $status == 1 && $output == *"lacks $NET.9:$PORT; $NET.1:$PORT is no longer a replica"* ]]
+	on 3 config_set "/^mgmt_svc_replicas/s/$NET.1/$NET.9/"
+	"$BIN/daos_server" ms export -o "$H/3/conf/server.yml"
 }
