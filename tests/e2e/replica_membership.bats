@@ -48,3 +48,13 @@ replica_set() { dmg_json system leader-query | jq -r '[.response.replicas[] | sp
 	kill -CONT "${HOSTS[i]}"
 	[[ $output == *value6* ]]
 }
+
+@test "a follower finds a pool as soon as it has been created" {
+	local i
+	new_hosts_system 3
+	for i in 1 2 3 4 5 6; do
+		dmg pool create --scm-size=32MB --ranks=0 "pool$i"
+		[[ $("$LIB/srv_upcall" "$H/$((i % 2 + 2))/run/daos_server.sock" 305 "{\"label\": \"pool$i\"}") == *uuid=* ]]
+	done
+	[ "$("$LIB/srv_upcall" "$H/2/run/daos_server.sock" 305 '{"label": "absent"}')" = ' status=-1005' ]
+}

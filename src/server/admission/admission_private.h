@@ -24,7 +24,6 @@ struct srv_admission {
 };
 
 /* ---- hold.c ---- */
-/* ---- hold.c ---- */
 int  srv_holds_init(struct srv_admission *s);
 void srv_holds_fini(struct srv_admission *s);
 /*

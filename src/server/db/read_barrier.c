@@ -15,9 +15,16 @@
 #define CHECK_MS    5
 #define KEEP_MS     30000
 
+/* A gRPC call, or else a callback. */
+struct held_read {
+	struct rpc_call *call;
+	loop_fn          fn;
+	void            *arg;
+};
+
 struct srv_read_barrier {
 	struct srv_db *s;
-	VEC(struct rpc_call *) calls;
+	VEC(struct held_read) calls;
 	/* The round covers the first calls. Later ones may follow a later write. */
 	size_t                     n_covered;
 	struct loop_timer         *timer;
@@ -99,10 +106,14 @@ finish_round(struct srv_read_barrier *b, bool redirect)
 	if (redirect)
 		rpc_status_not_leader(&status, leader, &leader, 1);
 	for (; b->n_covered > 0; b->n_covered--) {
-		if (redirect)
-			rpc_call_fail(b->calls.v[0], &status);
+		struct held_read held = b->calls.v[0];
+
+		if (held.call == NULL)
+			held.fn(held.arg);
+		else if (redirect)
+			rpc_call_fail(held.call, &status);
 		else
-			rpc_call_resume(b->calls.v[0]);
+			rpc_call_resume(held.call);
 		vec_remove(&b->calls, 0);
 	}
 	rpc_status_fini(&status);
@@ -152,16 +163,28 @@ step(struct loop_timer *t, void *arg)
 	}
 }
 
-bool
-srv_db_hold_read(struct srv_db *s, struct rpc_call *call)
+static bool
+hold(struct srv_db *s, struct held_read held)
 {
 	struct srv_read_barrier *b = s->reads;
 
-	if (b == NULL || !is_follower(s) || vec_push(&b->calls, call) < 0)
+	if (b == NULL || !is_follower(s) || vec_push(&b->calls, held) < 0)
 		return false;
 	if (b->calls.n == 1)
 		loop_timer_start(b->timer, 0, 0);
 	return true;
+}
+
+bool
+srv_db_hold_read(struct srv_db *s, struct rpc_call *call)
+{
+	return hold(s, (struct held_read){.call = call});
+}
+
+bool
+srv_db_catch_up(struct srv_db *s, loop_fn fn, void *arg)
+{
+	return hold(s, (struct held_read){.fn = fn, .arg = arg});
 }
 
 int

@@ -24,10 +24,42 @@ all_pools(const struct srv_pools *s)
 
 /* ---- where a pool's service is ---- */
 
-void
-srv_upcall_get_pool_svc(struct drpc_call *call, void *arg)
+typedef void (*lookup_fn)(struct srv_pools *s, struct drpc_call *call, bool final);
+
+struct lookup {
+	struct srv_pools *s;
+	struct drpc_call *call;
+	lookup_fn         fn;
+};
+
+static void
+repeat_lookup(void *arg)
 {
-	struct sys_pools    all  = all_pools(arg);
+	struct lookup *l = arg;
+
+	l->fn(l->s, l->call, true);
+	free(l);
+}
+
+/* A follower may not have applied the pool's creation yet. Returns whether fn runs again later. */
+static bool
+defer_lookup(struct srv_pools *s, struct drpc_call *call, lookup_fn fn)
+{
+	struct lookup *l = malloc(sizeof(*l));
+
+	if (l == NULL)
+		return false;
+	*l = (struct lookup){s, call, fn};
+	if (srv_db_catch_up(s->database, repeat_lookup, l))
+		return true;
+	free(l);
+	return false;
+}
+
+static void
+find_by_uuid(struct srv_pools *s, struct drpc_call *call, bool final)
+{
+	struct sys_pools    all  = all_pools(s);
 	Srv__GetPoolSvcResp resp = SRV__GET_POOL_SVC_RESP__INIT;
 	Srv__GetPoolSvcReq *req =
 	    (void *)drpc_call_unpack(call, &srv__get_pool_svc_req__descriptor);
@@ -46,15 +78,16 @@ srv_upcall_get_pool_svc(struct drpc_call *call, void *arg)
 			resp.svcreps   = p->replicas;
 			resp.n_svcreps = p->n_replicas;
 		}
-		drpc_call_reply(call, &resp.base);
+		if (resp.status == 0 || final || !defer_lookup(s, call, find_by_uuid))
+			drpc_call_reply(call, &resp.base);
 	}
 	srv__get_pool_svc_req__free_unpacked(req, NULL);
 }
 
-void
-srv_upcall_find_label(struct drpc_call *call, void *arg)
+static void
+find_by_label(struct srv_pools *s, struct drpc_call *call, bool final)
 {
-	struct sys_pools         all  = all_pools(arg);
+	struct sys_pools         all  = all_pools(s);
 	Srv__PoolFindByLabelResp resp = SRV__POOL_FIND_BY_LABEL_RESP__INIT;
 	Srv__PoolFindByLabelReq *req =
 	    (void *)drpc_call_unpack(call, &srv__pool_find_by_label_req__descriptor);
@@ -70,8 +103,21 @@ srv_upcall_find_label(struct drpc_call *call, void *arg)
 		resp.svcreps   = p->replicas;
 		resp.n_svcreps = p->n_replicas;
 	}
-	drpc_call_reply(call, &resp.base);
+	if (resp.status == 0 || final || !defer_lookup(s, call, find_by_label))
+		drpc_call_reply(call, &resp.base);
 	srv__pool_find_by_label_req__free_unpacked(req, NULL);
+}
+
+void
+srv_upcall_get_pool_svc(struct drpc_call *call, void *arg)
+{
+	find_by_uuid(arg, call, false);
+}
+
+void
+srv_upcall_find_label(struct drpc_call *call, void *arg)
+{
+	find_by_label(arg, call, false);
 }
 
 /* ---- lists ---- */
