@@ -18,8 +18,10 @@ refused() {
 }
 # reissue NAME DAYS EXTENSION
 reissue() {
+	local dates
+	mapfile -t dates < <(validity "$2")
 	openssl req -new -key "ca/$1.key" -subj "/CN=$1" |
-		openssl x509 -req -CA ca/daosCA.crt -CAkey ca/private/daosCA.key -days "$2" -out "ca/$1.crt" -extfile <(echo "$3")
+		openssl x509 -req -CA ca/daosCA.crt -CAkey ca/private/daosCA.key "${dates[@]}" -out "ca/$1.crt" -extfile <(echo "$3")
 }
 
 @test "create makes upstream's files and modes, adds what is missing and replaces no key" {

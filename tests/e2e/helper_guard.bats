@@ -22,7 +22,7 @@ teardown() {
 	[ -z "${LOOP:-}" ] || losetup -d "$LOOP"
 }
 
-inside() { nsenter --target "$HOLDER" --mount "$@"; }
+inside() { nsenter --target "$HOLDER" --mount --root --wd "$@"; }
 
 # ask METHOD MEMBERS: as user $AS (nobody), with $NAME as argv[0], after the command $FIRST.
 ask() {

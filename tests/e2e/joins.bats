@@ -28,7 +28,7 @@ private_hosts_file() {
 start_refused() {
 	local out status=0
 	config_set "s/^mgmt_svc_replicas:.*/mgmt_svc_replicas: [$1]/"
-	out=$(timeout 10 nsenter --target "$HOST_NS" --mount "$BIN/daos_server" start -o "$H/conf/server.yml" 2>&1) || status=$?
+	out=$(timeout 10 nsenter --target "$HOST_NS" --mount --root --wd "$BIN/daos_server" start -o "$H/conf/server.yml" 2>&1) || status=$?
 	echo "$out"
 	[ "$status" = 1 ] && [[ $out == *"$2"* ]]
 }
@@ -87,7 +87,7 @@ start_refused() {
 	start_refused 'debian, 192.0.2.1, 192.0.2.2' 'a loopback address'
 	config_line 'control_addr: 127.0.0.33'
 	start_refused c 'this server has 127.0.0.33'
-	run nsenter --target "$HOST_NS" --mount "$BIN/daos_server" config check --with-hardware -o "$H/conf/server.yml"
+	run nsenter --target "$HOST_NS" --mount --root --wd "$BIN/daos_server" config check --with-hardware -o "$H/conf/server.yml"
 	[ "$status" = 1 ]
 	[[ $output == *'this server has 127.0.0.33'* ]]
 }

@@ -71,6 +71,14 @@ make_certs() {
 		[ -z "${AGENT_KEY:-}" ] || change_agent_key "$AGENT_KEY" "$to"
 	fi
 }
+# validity DAYS: options for openssl x509. Newer versions of OpenSSL refuse negative days, but take dates.
+validity() {
+	if [ "$1" -lt 0 ] && [[ $(openssl x509 -help 2>&1) == *-not_after* ]]; then
+		printf '%s\n' -not_before 20200101000000Z -not_after "$(date -u -d "$1 days" +%Y%m%d%H%M%SZ)"
+	else
+		printf '%s\n' -days "$1"
+	fi
+}
 change_agent_key() {
 	rm "$2"/agent.*
 	"$TOP/scripts/make-certificates" --key "$1" "$2" # of what is missing
@@ -153,7 +161,7 @@ server_listening() { ! server_alive || grep -q 'listening on' "$H/log/server.out
 start_server() {
 	: >"$H/log/server.out"
 	# the namespaces of a host that has its own (tests/fault)
-	${HOST_NS:+nsenter --target "$HOST_NS" --net --mount} \
+	${HOST_NS:+nsenter --target "$HOST_NS" --net --mount --root --wd} \
 		"$BIN/daos_server" start -o "$H/conf/server.yml" "$@" >"$H/log/server.out" 2>&1 3>&- &
 	SERVER_PID=$!
 	wait_until 20 server_listening

@@ -16,10 +16,12 @@ teardown() { end_host; }
 
 # issue NAME ISSUER SUBJECT EXTENSION...: makes NAME.crt, and NAME.key if there is none.
 issue() {
+	local dates
+	mapfile -t dates < <(validity "${DAYS:-9}")
 	[ -e "$1.key" ] || openssl ecparam -genkey -name prime256v1 -out "$1.key"
 	chmod 0400 "$1.key"
 	openssl req -new -key "$1.key" -subj "$3" ${REQUEST:+-config "$REQUEST"} |
-		openssl x509 -req -CA "$2.crt" -CAkey "$2.key" -days "${DAYS:-9}" -out "$1.crt" \
+		openssl x509 -req -CA "$2.crt" -CAkey "$2.key" "${dates[@]}" -out "$1.crt" \
 			-extfile <(printf '%s\n' "${@:4}") 2>/dev/null
 }
 # replace FILE COMMAND...: the command's output becomes the file.
@@ -156,7 +158,7 @@ policy() { printf '%s\n' 'openssl_conf=a' '[a]' 'ssl_conf=b' '[b]' 'system_defau
 	"$TOP/scripts/make-certificates" --key ec:P-256 .
 	rm daosCA.crt
 	run "$TOP/scripts/make-certificates" --key ec:P-256 .
-	says "server.crt was not issued by"
+	says "daosCA.crt is missing"
 	cmp root.key private/daosCA.key
 }
 

@@ -200,12 +200,12 @@ noise_from() {
 }
 
 # Room for a replica, an engine and little else. Only the host sees it.
-small_disk() { nsenter --target "$HOST_NS" --mount mount -t tmpfs -o size=64m tmpfs "$H/scm0"; }
+small_disk() { nsenter --target "$HOST_NS" --mount --root --wd mount -t tmpfs -o size=64m tmpfs "$H/scm0"; }
 fill_disk() {
-	nsenter --target "$HOST_NS" --mount dd if=/dev/zero of="$H/scm0/filler" bs=64k 2>/dev/null || true
-	[ "$(nsenter --target "$HOST_NS" --mount stat --file-system --format %a "$H/scm0")" = 0 ]
+	nsenter --target "$HOST_NS" --mount --root --wd dd if=/dev/zero of="$H/scm0/filler" bs=64k 2>/dev/null || true
+	[ "$(nsenter --target "$HOST_NS" --mount --root --wd stat --file-system --format %a "$H/scm0")" = 0 ]
 }
-empty_disk() { nsenter --target "$HOST_NS" --mount rm "$H/scm0/filler"; }
+empty_disk() { nsenter --target "$HOST_NS" --mount --root --wd rm "$H/scm0/filler"; }
 
 @test "service: disk of a follower full" {
 	NOTE_BYTES=8000 begin small_disk
@@ -408,7 +408,7 @@ own_device() {
 mount_device() {
 	local device
 	device=$(losetup --find --show "$H/disk")
-	nsenter --target "$HOST_NS" --mount mount "$device" "$H/scm0"
+	nsenter --target "$HOST_NS" --mount --root --wd mount "$device" "$H/scm0"
 	losetup --detach "$device" # when it is unmounted
 	echo "$device" >"$H/device"
 }
@@ -424,7 +424,7 @@ break_device() {
 		    fcntl.ioctl(device, SET_STATUS64, bytes(info))
 	PYTHON
 }
-unmount_device() { nsenter --target "$HOST_NS" --mount umount "$H/scm0"; }
+unmount_device() { nsenter --target "$HOST_NS" --mount --root --wd umount "$H/scm0"; }
 
 # device_fails I: it does, the system goes on; repaired, with its server started anew, the host is back.
 device_fails() {
