@@ -74,7 +74,6 @@ replace() { dmg storage format --replace -l "$NET.$1" --wait; }
 }
 
 @test "a pool that lost its quorum fails clients, and is destroyed after a recovery" {
-	[ -n "${SLOW_TESTS:-}" ] || skip "waits a minute for timeouts; set SLOW_TESTS=1"
 	new_hosts_system 3
 	dmg pool create --scm-size 64M tank
 	on 3 wipe
