@@ -400,6 +400,14 @@ refuse_replacement(struct srv_join *j, const struct srv_found_ranks *found)
 	join_fail(j, -EPERM, &f);
 }
 
+/* A query of a pool without a quorum is refused, or waits until its deadline. */
+static bool
+is_service_silent(const char *failure)
+{
+	return strstr(failure, "any available service ranks") != NULL ||
+	       strstr(failure, "gave no answer") != NULL;
+}
+
 static void
 pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found, void *arg)
 {
@@ -410,7 +418,7 @@ pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found
 	if (failed != NULL) {
 		(void)rpc_status_format(failed, text, sizeof(text));
 		fault_plain(&f, -EIO, "query on pool failed: %s%s", text,
-			    strstr(text, "any available service ranks") != NULL ? NO_SERVICE_ADVICE : "");
+			    is_service_silent(text) ? NO_SERVICE_ADVICE : "");
 		join_fail(j, -EIO, &f);
 	} else if (found->list.n > 0) {
 		refuse_replacement(j, found);
