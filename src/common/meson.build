@@ -12,6 +12,7 @@ room_sources = files(
   'host_range.c',
   'hostlist.c',
   'hostset.c',
+  'inherit.c',
   'keyval.c',
   'log.c',
   'logmask.c',

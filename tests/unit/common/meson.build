@@ -9,7 +9,7 @@ unit_tests = [
   'fs',
   'hostlist',
   'hostset',
-  'keyval',
+  'inherit', 'keyval',
   'log',
   'logmask',
   'memory',
