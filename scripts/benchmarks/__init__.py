@@ -1,0 +1,1 @@
+"""The measurements of scripts/bench. Every module that uses @measures is a subject."""

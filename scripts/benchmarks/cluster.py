@@ -1,0 +1,233 @@
+"""Systems on loopback, of our servers or upstream's. Every host is a replica and has one embedded engine."""
+import json
+import os
+import shutil
+import signal
+import socket
+import subprocess
+import tempfile
+import time
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+from typing import Any, Iterator, Optional
+
+from .bench import OURS, UPSTREAM, Bench, Side
+from .process import Argv, BenchError, figures, free_port, output, wait_until
+
+RSA = "rsa:3072"
+PLAINTEXT = None
+
+
+class Host:
+    def __init__(self, cluster: "Cluster", number: int) -> None:
+        self.cluster = cluster
+        self.number = number
+        self.ip = f"127.0.1.{number}"
+        self.port = free_port()  # upstream's server binds all addresses
+        self.address = f"{self.ip}:{self.port}"
+        self.dir = cluster.dir / f"host{number}"
+        self.config = self.dir / "server.yml"
+        self.log = self.dir / "server.log"
+        self.engine_log = self.dir / "engine.log"
+        self.storage = self.dir / "scm"
+        self.child: Optional[subprocess.Popen[bytes]] = None
+        self.pid = 0
+
+    def configure(self, extra: str) -> None:
+        cluster = self.cluster
+        (self.dir / "run").mkdir(parents=True)
+        self.storage.mkdir()
+        own_keys = f"control_addr: {self.ip}\n" if cluster.side.name == OURS else ""
+        self.config.write_text(f"""\
+name: daos_server
+port: {self.port}
+mgmt_svc_replicas: {[host.address for host in cluster.hosts]}
+fault_path: /replica{self.number}
+control_log_file: {self.log}
+control_log_mask: {cluster.log_mask}
+socket_dir: {self.dir}/run
+provider: ofi+tcp;ofi_rxm
+system_ram_reserved: 1
+disable_hugepages: true
+disable_vmd: true
+{own_keys}{extra}{cluster.transport("server")}\
+engines:
+- targets: 1
+  nr_xs_helpers: 0
+  first_core: 0
+  fabric_iface: lo
+  fabric_iface_port: {free_port()}
+  log_file: {self.engine_log}
+  log_mask: INFO
+  storage:
+  - scm_mount: {self.storage}
+""" + ("    class: ram\n    scm_size: 4\n" if cluster.ramdisk else "    class: dir\n"))
+
+    def logged(self, text: str) -> int:
+        return self.log.read_text(errors="replace").count(text) if self.log.exists() else 0
+
+    def listens(self) -> bool:
+        if self.child is None or self.child.poll() is not None:
+            raise BenchError(f"daos_server exited: {(self.dir / 'output').read_text(errors='replace')[-2000:]}")
+        with socket.socket() as sock:
+            return sock.connect_ex((self.ip, self.port)) == 0
+
+    def spawn(self, wrapper: Argv) -> float:
+        side = self.cluster.side
+        path = f"{self.cluster.dir}/bin:{side.bin}:{os.environ['PATH']}"
+        with open(self.dir / "output", "wb") as out:
+            begin = time.perf_counter()
+            self.child = subprocess.Popen([*wrapper, self.cluster.server, "start", "--auto-format", "-o", self.config],
+                                          stdout=out, stderr=out, env={**os.environ, "PATH": path})
+        self.pid = self.child.pid
+        wait_until(60, "daos_server listens", self.listens, 0.0002)
+        return time.perf_counter() - begin
+
+    def start(self) -> float:
+        """Returns the seconds until the port accepts. Blank storage is formatted."""
+        self.log.write_text("")
+        if self.cluster.side.name == OURS:
+            return self.spawn([])
+        # Upstream's server refuses to run beside a process of its name, and takes the first replica address
+        # that is on an interface for its own.
+        output(["ip", "address", "add", f"{self.ip}/32", "dev", "lo"])
+        try:
+            seconds = self.spawn(["unshare", "--ipc", "--pid", "--fork", "--mount-proc", "--propagation", "unchanged"])
+            self.pid = int(Path(f"/proc/{self.pid}/task/{self.pid}/children").read_text())
+            wait_until(60, "upstream's server opens its database", lambda: self.logged("entering follower state"))
+        finally:
+            output(["ip", "address", "del", f"{self.ip}/32", "dev", "lo"])
+        return seconds
+
+    def stop(self, how: signal.Signals = signal.SIGTERM) -> None:
+        if self.child is not None and self.child.poll() is None:
+            os.kill(self.pid, how)
+            self.child.wait()
+        self.child = None
+
+    @contextmanager
+    def hung(self) -> Iterator[None]:
+        os.kill(self.pid, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            os.kill(self.pid, signal.SIGCONT)
+
+    def engine_pid(self) -> int:
+        """Sockets of earlier engines may have stayed."""
+        pids = (int(path.stem.rsplit("_", 1)[1]) for path in (self.dir / "run").glob("daos_engine_*.sock"))
+        return next(pid for pid in pids if Path(f"/proc/{pid}").exists())
+
+
+class Cluster:
+    """Use it in a `with` statement, which starts and formats it and waits for all ranks."""
+
+    def __init__(self, bench: Bench, hosts: int = 1, key: Optional[str] = RSA, *, side: Optional[Side] = None,
+                 log_mask: str = "INFO", extra_config: str = "") -> None:
+        """With `side`, the system is compared with the other side's: both then use a ramdisk, as upstream must."""
+        self.bench = bench
+        self.side = side or bench.ours
+        self.ramdisk = side is not None and bench.peer is not None
+        self.log_mask = log_mask
+        self.certs = None if key is None else bench.certificates(key)
+        self.dir = Path(tempfile.mkdtemp(prefix="c", dir=bench.scratch))
+        self.hosts = [Host(self, number + 1) for number in range(hosts)]
+        self.control = self.dir / "control.yml"
+        self.kv_config = self.dir / "kv.yml"
+        self.server = self.side.bin / "daos_server"
+        (self.dir / "bin").mkdir()
+        (self.dir / "bin/daos_engine").symlink_to(bench.ours.bin / "daos_engine")
+        if self.side.name == UPSTREAM:  # it prefers the engine beside itself
+            self.server = Path(shutil.copy(self.server, self.dir / "bin"))
+        for host in self.hosts:
+            host.configure(extra_config)
+        hostlist = f"hostlist: {[host.address for host in self.hosts]}\n"
+        self.control.write_text(hostlist + self.transport("admin"))
+        self.kv_config.write_text(hostlist + self.transport("agent"))
+
+    def transport(self, role: str) -> str:
+        if self.certs is None:
+            return "transport_config:\n  allow_insecure: true\n"
+        clients = f"  client_cert_dir: {self.certs}/clients\n" if role == "server" else ""
+        return (f"transport_config:\n  ca_cert: {self.certs}/daosCA.crt\n  cert: {self.certs}/{role}.crt\n"
+                f"  key: {self.certs}/{role}.key\n{clients}")
+
+    def __enter__(self) -> "Cluster":
+        with ExitStack() as on_failure:
+            on_failure.callback(self.close)
+            for host in self.hosts:
+                host.start()
+            self.settle()
+            on_failure.pop_all()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        for host in self.hosts:
+            host.stop(signal.SIGKILL)
+            if self.ramdisk:
+                subprocess.run(["umount", "--lazy", host.storage], capture_output=True, check=False)
+        shutil.rmtree(self.dir, ignore_errors=True)
+
+    def dmg_argv(self, *args: str) -> Argv:
+        return [self.side.bin / "dmg", "-o", self.control, *args]
+
+    def dmg(self, *args: str) -> str:
+        return output(self.dmg_argv(*args))
+
+    def response(self, *args: str) -> Any:
+        """The response of a dmg command, or {} if it failed."""
+        done = subprocess.run(self.dmg_argv("-j", *args), capture_output=True, text=True, check=False)
+        return (json.loads(done.stdout)["response"] or {}) if done.returncode == 0 else {}
+
+    def settle(self) -> None:
+        """Waits until the rank of each host has joined and every replica votes."""
+        def joined() -> bool:
+            members = self.response("system", "query", f"--ranks=0-{len(self.hosts) - 1}").get("members") or []
+            return [member["state"] for member in members] == ["joined"] * len(self.hosts)
+
+        def voting() -> bool:
+            replicas = self.response("system", "replica", "list").get("replicas") or []
+            return sum(replica["role"] in ("leader", "voter") for replica in replicas) == len(self.hosts)
+
+        wait_until(90, "all ranks have joined", joined, 0.05)
+        if self.side.name == OURS:  # upstream's replicas vote from their join on
+            wait_until(60, "all replicas vote", voting, 0.05)
+
+    def leader(self) -> Host:
+        def find() -> Optional[Host]:
+            address = self.response("system", "leader-query").get("current_leader")
+            return next((host for host in self.hosts if host.address == address), None)
+
+        return wait_until(60, "a replica leads", find, 0.1)
+
+    def leaderships_lost(self) -> int:
+        text = "no longer leads" if self.side.name == OURS else "MS leader no longer running"
+        return sum(host.logged(text) for host in self.hosts)
+
+    def storm_argv(self, mode: str, *args: str, to: Optional[Host] = None) -> Argv:
+        """The load generator, aimed at one host or at all. It reports the CPU time of that host, or of the first."""
+        role = {"query": "admin", "attach": "agent"}.get(mode, "server")
+        tls = [] if self.certs is None else ["--ca", f"{self.certs}/daosCA.crt", "--cert", f"{self.certs}/{role}.crt",
+                                             "--key", f"{self.certs}/{role}.key"]
+        hosts = self.hosts if to is None else [to]
+        servers = [word for host in hosts for word in ("--server", host.address)]
+        return [self.bench.tool("storm"), *servers, "--server-pid", str(hosts[0].pid), "--provider", "ofi+tcp;ofi_rxm",
+                "--state", self.dir / "storm", *tls, *args, mode]
+
+    def storm(self, mode: str, *args: str, to: Optional[Host] = None) -> dict[str, float]:
+        """The figures of one run. It fails if an answer was wrong."""
+        return figures(output(self.storm_argv(mode, *args, to=to)))
+
+    def add_ranks(self, count: int, *args: str) -> dict[str, float]:
+        """Joins simulated ranks, two a host, at the leader."""
+        return self.storm("join", "--hosts", str(count // 2), *args, to=self.leader())
+
+
+@contextmanager
+def on_all_sides(bench: Bench, hosts: int = 1, key: Optional[str] = RSA) -> Iterator[list[Cluster]]:
+    """Our system and, with a peer, an equal one of upstream's."""
+    with ExitStack() as stack:
+        yield [stack.enter_context(Cluster(bench, hosts, key, side=side)) for side in bench.sides]
