@@ -25,7 +25,7 @@ ext = {
   'liburing': dependency('liburing'),
   'lmdb': dependency('lmdb'),
   'm': cc.find_library('m'),
-  'microhttpd': dependency('libmicrohttpd'),
+  'microhttpd': dependency('libmicrohttpd').partial_dependency(compile_args: true, includes: true), # loaded at run time
   'msgpack': dependency('msgpack-c', 'msgpack', method: 'pkg-config'), # renamed in release 6
   'mount': dependency('mount'),
   'blkid': dependency('blkid'),
@@ -50,6 +50,7 @@ rooms = [
   ['security', ['common', 'config'], ['ssl']],
   ['rpc', ['proto', 'common', 'loop', 'security'], ['jansson', 'nghttp2', 'ssl', 'threads', 'uv']],
   ['drpc', ['proto', 'common', 'loop'], []],
+  ['http', ['common', 'loop'], ['microhttpd']],
   ['fabric', ['common', 'loop'], ['crypto', 'fabric']],
   ['swim', ['common'], []],
   ['replica', ['common', 'loop'], ['raft', 'uv']],

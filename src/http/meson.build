@@ -1,0 +1,5 @@
+room_sources = files(
+  'library.c',
+  'listen.c',
+  'server.c',
+)
