@@ -63,6 +63,7 @@ rooms = [
   ['poolsvc', ['proto', 'common', 'loop', 'replica'], []],
   ['storage', ['common', 'loop', 'hw', 'config', 'pbin', 'blockdev'], ['mount', 'blkid', 'jansson']],
   ['harness', ['proto', 'common', 'loop', 'config', 'drpc', 'storage'], ['yaml']],
+  ['health', ['proto', 'common'], []],
   ['control', ['proto', 'common', 'loop', 'config', 'security', 'rpc'], []],
   ['support', ['common', 'config'], []],
   ['server/host', ['common', 'loop', 'hw', 'config', 'system'], []],

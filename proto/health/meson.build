@@ -1,4 +1,5 @@
 proto_dir_files = [
+  'facts',
   'health',
 ]
 foreach f : proto_dir_files

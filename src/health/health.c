@@ -1,0 +1,47 @@
+/* The table of checks, and the order in which they run. */
+#include "health/health_private.h"
+
+static const struct {
+	const char        *id;
+	enum health_status severity;
+} checks[] = {
+#define X(id, severity) {#id, HEALTH_##severity},
+    HEALTH_CHECKS(X)
+#undef X
+};
+
+const char *
+health_status_name(enum health_status status)
+{
+	static const char *const names[_HEALTH_STATUS_MAX] = {"OK", "WARN", "ERROR"};
+
+	return names[status];
+}
+
+const char *
+health_check_id(enum health_check check)
+{
+	return checks[check].id;
+}
+
+enum health_status
+health_check_severity(enum health_check check)
+{
+	return checks[check].severity;
+}
+
+int
+health_evaluate(const Health__SystemFacts *facts, struct health_report *ret)
+{
+	struct health_run run;
+	int               r = health_run_init(&run, facts);
+
+	if (r < 0)
+		return r;
+	health_check_replicas(&run);
+	health_check_hosts(&run);
+	health_check_certificates(&run);
+	health_check_ranks(&run);
+	health_check_pools(&run);
+	return health_run_finish(&run, ret);
+}

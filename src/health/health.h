@@ -1,0 +1,99 @@
+/*
+ * Judges a system: facts in, report out. No I/O and no clock; the time is one of the facts.
+ * dmg system health, the metrics and the console all use this evaluator.
+ */
+#pragma once
+
+#include "common/ranks.h"
+#include "common/vec.h"
+#include "health/facts.pb-c.h"
+
+#define HEALTH_CERT_WARN_DAYS      30
+#define HEALTH_CLOCK_SKEW_MS       500 /* engines refuse each other's messages from 1 s on */
+#define HEALTH_NEARLY_FULL_PERCENT 85
+#define HEALTH_FULL_PERCENT        97
+/* Further problems with the same id are merged into one more line. */
+#define HEALTH_LINES_PER_CHECK     32
+
+enum health_status {
+	HEALTH_OK,
+	HEALTH_WARN,
+	HEALTH_ERROR,
+	_HEALTH_STATUS_MAX
+};
+
+/* The ids are a public interface: add new ones, never rename one. docs/health.md lists them. */
+#define HEALTH_CHECKS(X)                                                                           \
+	X(SYSTEM_UNREACHABLE, ERROR)                                                               \
+	X(SYSTEM_UNFORMATTED, ERROR)                                                               \
+	X(MS_NO_QUORUM, ERROR)                                                                     \
+	X(MS_NO_LEADER, ERROR)                                                                     \
+	X(REPLICA_DIVERGED, ERROR)                                                                 \
+	X(SYSTEM_STOPPED, ERROR)                                                                   \
+	X(POOL_UNAVAILABLE, ERROR)                                                                 \
+	X(POOL_REBUILD_FAILED, ERROR)                                                              \
+	X(POOL_FULL, ERROR)                                                                        \
+	X(CERT_EXPIRED, ERROR)                                                                     \
+	X(SERVER_UNREACHABLE, WARN)                                                                \
+	X(REPLICA_DOWN, WARN)                                                                      \
+	X(REPLICA_LAGGING, WARN)                                                                   \
+	X(CHECKER_ENABLED, WARN)                                                                   \
+	X(RANK_NOT_JOINED, WARN)                                                                   \
+	X(RANK_UNRESPONSIVE, WARN)                                                                 \
+	X(RANK_ADMIN_EXCLUDED, WARN)                                                               \
+	X(ENGINE_WITHOUT_RANK, WARN)                                                               \
+	X(DEVICE_FAULTY, WARN)                                                                     \
+	X(POOL_DEGRADED, WARN)                                                                     \
+	X(POOL_REBUILDING, WARN)                                                                   \
+	X(POOL_NEARLY_FULL, WARN)                                                                  \
+	X(POOL_NOT_READY, WARN)                                                                    \
+	X(CERT_EXPIRING, WARN)                                                                     \
+	X(CLOCK_SKEW, WARN)                                                                        \
+	X(VERSION_MIXED, WARN)                                                                     \
+	X(SERVER_UNSUPPORTED, WARN)                                                                \
+	X(SERVER_UNCHECKED, WARN)                                                                  \
+	X(SYSTEM_UNCHECKED, WARN)                                                                  \
+	X(POOL_UNCHECKED, WARN)                                                                    \
+	X(DEVICE_UNCHECKED, WARN)                                                                  \
+	X(CERT_UNCHECKED, WARN)
+
+enum health_check {
+#define X(id, severity) HEALTH_##id,
+	HEALTH_CHECKS(X)
+#undef X
+	    _HEALTH_CHECK_MAX
+};
+
+/* "OK", "WARN" or "ERROR". */
+const char *health_status_name(enum health_status status);
+/* "MS_NO_QUORUM" */
+const char        *health_check_id(enum health_check check);
+enum health_status health_check_severity(enum health_check check);
+
+/* No text is NULL. Texts may contain anything that a server sent: escape them for output. */
+struct health_problem {
+	const char        *id; /* static */
+	enum health_status severity;
+	char              *summary;
+	char              *hosts; /* folded, with ports */
+	char              *ranks; /* "0-3,7" */
+	char              *pool;  /* its label, or else its UUID */
+	char              *fix;
+};
+
+struct health_report {
+	enum health_status status;
+	VEC(struct health_problem) problems; /* errors first */
+	unsigned counts[_HEALTH_CHECK_MAX];  /* problems by check; unused for ok-to-stop */
+};
+
+/* 0, -ENOMEM, or -EBADMSG for facts that contradict themselves. */
+int  health_evaluate(const Health__SystemFacts *facts, struct health_report *ret);
+void health_report_fini(struct health_report *report);
+
+/*
+ * Whether the system survives stopping the hosts with stop[i] set; i is the index in facts->hosts.
+ * The report is OK, or ERROR with the reasons. Errors as above.
+ */
+int health_ok_to_stop(const Health__SystemFacts *facts, const bool *stop,
+		      struct health_report *ret);

@@ -1,0 +1,93 @@
+/* What the checks share: conclusions about hosts and ranks, and the report being built. */
+#pragma once
+
+#include "common/str.h"
+#include "health/health.h"
+
+/* One line of the report. It collects the hosts and ranks of findings with equal texts. */
+struct health_line {
+	const char        *id;
+	enum health_status severity;
+	unsigned           order;
+	char              *summary, *pool, *fix;
+	bool               fix_takes_ranks;
+	struct strbuf      hosts; /* separated by commas */
+	struct rank_set    ranks;
+};
+
+struct health_run {
+	const Health__SystemFacts *facts;
+	const Health__Host        *leader; /* NULL: no host claims to be one */
+	size_t                     n_voters;
+	VEC(struct health_line) lines;
+	int error; /* the first failure; checks do not test for it */
+};
+
+/* Only the summary and the fix are required. */
+struct health_finding {
+	const char            *summary;
+	const char            *fix;
+	bool                   fix_takes_ranks; /* the line's ranks are appended to the fix */
+	const Health__Host    *host;
+	const uint32_t        *rank;
+	const struct rank_set *ranks;
+	const Health__Pool    *pool;
+};
+
+/* Room for a summary or a fix. Longer texts are cut. */
+#define HEALTH_TEXT_SIZE 768
+
+/* ---- report.c ---- */
+
+void health_add(struct health_run *run, enum health_check check, struct health_finding finding);
+/* For reasons of ok-to-stop, which have their own ids. */
+void health_add_reason(struct health_run *run, const char *id, struct health_finding finding);
+void health_note_error(struct health_run *run, int r);
+/* Ends the run. On success *ret has its lines. */
+int health_run_finish(struct health_run *run, struct health_report *ret);
+
+/* ---- view.c ---- */
+
+int health_run_init(struct health_run *run, const Health__SystemFacts *facts);
+/* NULL unless the host answered in full. */
+const Health__HostFacts *health_host_facts(const Health__Host *host);
+/* NULL unless the host answered and described its database. */
+const Health__Database *health_host_database(const Health__Host *host);
+bool                    health_replica_runs(const Health__Host *host);
+/* Whether a running replica has no contact with the leader or is behind it. */
+bool health_replica_lags(const struct health_run *run, const Health__Host *host);
+/* NULL: not a member. */
+const Health__Rank *health_find_rank(const struct health_run *run, uint32_t rank);
+const Health__Host *health_rank_host(const struct health_run *run, const Health__Rank *rank);
+/* NULL when its host did not report it. */
+const Health__Engine *health_rank_engine(const struct health_run *run, const Health__Rank *rank);
+/* Whether the rank is joined and nothing that its host says, or its silence, contradicts that. */
+bool        health_rank_is_up(const struct health_run *run, const Health__Rank *rank);
+const char *health_pool_name(const Health__Pool *pool);
+
+/* ---- redundancy.c ---- */
+
+/* What a pool has lost, or would lose. */
+struct health_pool_loss {
+	struct rank_set service_down; /* service replicas */
+	bool            service_has_quorum;
+	/* The rest needs the pool's status. */
+	struct rank_set down;     /* ranks that hold data and do not run */
+	struct rank_set disabled; /* ranks with excluded targets */
+	size_t          failed_domains;
+	size_t          tolerated_domains;
+	bool            stop_affects_service, stop_affects_data;
+};
+
+/* stop is indexed like the hosts and may be NULL. */
+void health_pool_loss_init(struct health_pool_loss *loss, struct health_run *run,
+			   const Health__Pool *pool, const bool *stop);
+void health_pool_loss_fini(struct health_pool_loss *loss);
+
+/* ---- the checks ---- */
+
+void health_check_replicas(struct health_run *run);
+void health_check_hosts(struct health_run *run);
+void health_check_certificates(struct health_run *run);
+void health_check_ranks(struct health_run *run);
+void health_check_pools(struct health_run *run);

@@ -1,0 +1,225 @@
+/* Checks of each host: contact, engines without a rank, devices, clock and version. */
+#include <stdio.h>
+
+#include "health/health_private.h"
+
+#define FIX_UPGRADE "install the same release on all hosts and restart or reexec daos_server"
+
+static void
+report_unreachable(struct health_run *run, const Health__Host *host)
+{
+	struct health_finding finding = {.host = host, .summary = host->error};
+
+	switch (host->failure) {
+	case HEALTH__HOST__FAILURE__REFUSED:
+		finding.summary = "nothing listens on the control port";
+		finding.fix     = "on these hosts: systemctl start daos_server";
+		break;
+	case HEALTH__HOST__FAILURE__TIMED_OUT:
+		finding.summary = "the server does not answer in time";
+		finding.fix = "check the hosts and their network; then on them: systemctl restart "
+			      "daos_server";
+		break;
+	case HEALTH__HOST__FAILURE__TLS:
+		finding.fix = "on these hosts: daos_server cert show; check their clocks and "
+			      "allow_insecure";
+		break;
+	default:
+		finding.fix = "on these hosts: systemctl status daos_server";
+	}
+	health_add(run, HEALTH_SERVER_UNREACHABLE, finding);
+}
+
+static void
+check_engine_without_rank(struct health_run *run, const Health__Host *host,
+			  const Health__Engine *engine)
+{
+	char summary[HEALTH_TEXT_SIZE];
+	bool unformatted = engine->state == HEALTH__ENGINE__STATE__UNFORMATTED;
+
+	if (engine->rank != DAOS_RANK_NIL || !run->facts->has_database)
+		return;
+	(void)snprintf(summary, sizeof(summary), "engine %u %s%s%s", engine->index,
+		       unformatted ? "is not formatted" : "has not joined",
+		       str_empty(engine->cause) ? "" : ": ", engine->cause);
+	health_add(run, HEALTH_ENGINE_WITHOUT_RANK,
+		   (struct health_finding){
+		       .summary = summary,
+		       .host    = host,
+		       .fix     = unformatted ? "dmg storage format -l HOST; add --replace if the "
+						"engine had a rank"
+					      : "remove the cause; then on these hosts: systemctl "
+						"restart daos_server"});
+}
+
+static void
+check_devices(struct health_run *run, const Health__Host *host, const Health__HostFacts *facts)
+{
+	char summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
+
+	for (size_t i = 0; i < facts->n_faulty_devices; i++) {
+		const Health__FaultyDevice *device = facts->faulty_devices[i];
+
+		(void)snprintf(summary, sizeof(summary), "device %s is %s", device->uuid,
+			       device->unplugged ? "unplugged" : "faulty");
+		(void)snprintf(fix, sizeof(fix),
+			       "dmg storage replace nvme -l %s --old-uuid %s --new-uuid NEW_UUID",
+			       host->address, device->uuid);
+		health_add(run, HEALTH_DEVICE_FAULTY,
+			   (struct health_finding){
+			       .summary = summary, .fix = fix, .host = host, .rank = &device->rank});
+	}
+	for (size_t i = 0; i < facts->n_engine_errors; i++) {
+		const Health__EngineError *error = facts->engine_errors[i];
+
+		if (error->timed_out)
+			continue; /* RANK_UNRESPONSIVE */
+		(void)snprintf(summary, sizeof(summary), "the engine did not list its devices: %s",
+			       error->cause);
+		health_add(run, HEALTH_DEVICE_UNCHECKED,
+			   (struct health_finding){.summary = summary,
+						   .fix     = "dmg storage query list-devices",
+						   .host    = host,
+						   .rank    = &error->rank});
+	}
+}
+
+static void
+check_host(struct health_run *run, const Health__Host *host)
+{
+	const Health__HostFacts *facts   = health_host_facts(host);
+	struct health_finding    finding = {.host = host};
+
+	if (facts != NULL) {
+		for (size_t i = 0; i < facts->n_engines; i++)
+			check_engine_without_rank(run, host, facts->engines[i]);
+		check_devices(run, host, facts);
+	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {
+		report_unreachable(run, host);
+	} else if (host->contact == HEALTH__HOST__CONTACT__UNSUPPORTED) {
+		finding.summary = "the server is DAOS's own or an older release; its certificates, "
+				  "clock and devices were not checked";
+		finding.fix     = FIX_UPGRADE;
+		health_add(run, HEALTH_SERVER_UNSUPPORTED, finding);
+	} else {
+		finding.summary = "there are no recent facts about these hosts";
+		finding.fix     = "dmg system health --refresh";
+		health_add(run, HEALTH_SERVER_UNCHECKED, finding);
+	}
+}
+
+/* A host whose ranks were all excluded by an administrator is expected to be away. */
+static void
+check_hosts_in_use(struct health_run *run)
+{
+	const Health__SystemFacts *facts  = run->facts;
+	_cleanup_(freep) bool     *in_use = calloc(facts->n_hosts + 1, sizeof(*in_use));
+
+	if (in_use == NULL) {
+		health_note_error(run, -ENOMEM);
+		return;
+	}
+	for (size_t i = 0; i < facts->n_ranks; i++)
+		if (!str_eq(facts->ranks[i]->state, "adminexcluded"))
+			in_use[facts->ranks[i]->host] = true;
+	for (size_t i = 0; i < facts->n_hosts; i++)
+		if (in_use[i] || facts->no_answer ||
+		    facts->hosts[i]->role != HEALTH__HOST__ROLE__MEMBER)
+			check_host(run, facts->hosts[i]);
+}
+
+/* ---- clocks ---- */
+
+static int
+compare_offsets(const void *a, const void *b)
+{
+	int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
+
+	return (x > y) - (x < y);
+}
+
+/* The median is the reference, so a collector with a wrong clock is blamed and not all others. */
+static void
+check_clocks(struct health_run *run)
+{
+	const Health__SystemFacts *facts   = run->facts;
+	_cleanup_(freep) int64_t  *offsets = calloc(facts->n_hosts + 1, sizeof(*offsets));
+	size_t                     n       = 0;
+
+	if (offsets == NULL) {
+		health_note_error(run, -ENOMEM);
+		return;
+	}
+	for (size_t i = 0; i < facts->n_hosts; i++)
+		if (health_host_facts(facts->hosts[i]) != NULL)
+			offsets[n++] = facts->hosts[i]->clock_offset_ms;
+	qsort(offsets, n, sizeof(*offsets), compare_offsets);
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		const Health__Host *host = facts->hosts[i];
+		int64_t median           = offsets[n / 2];
+		double  skew_ms;
+		char    summary[HEALTH_TEXT_SIZE];
+
+		/* Of two middle values, trust the one nearer to the collector's clock. */
+		if (n > 0 && n % 2 == 0 && (double)offsets[n / 2 - 1] + (double)median > 0)
+			median = offsets[n / 2 - 1];
+		skew_ms = (double)host->clock_offset_ms - (double)median;
+		if (health_host_facts(host) == NULL ||
+		    (skew_ms <= HEALTH_CLOCK_SKEW_MS && skew_ms >= -HEALTH_CLOCK_SKEW_MS))
+			continue;
+		(void)snprintf(summary, sizeof(summary), "the clock is about %.0f s %s the others'",
+			       (skew_ms < 0 ? -skew_ms : skew_ms) / 1000,
+			       skew_ms < 0 ? "behind" : "ahead of");
+		health_add(run, HEALTH_CLOCK_SKEW,
+			   (struct health_finding){
+			       .summary = summary,
+			       .host    = host,
+			       .fix = "on these hosts: timedatectl set-ntp true, or chronyc makestep"});
+	}
+}
+
+/* ---- versions ---- */
+
+/* Returns false when the host's version is not known. */
+static bool
+describe_version(const Health__Host *host, char text[HEALTH_TEXT_SIZE])
+{
+	const Health__HostFacts *facts = health_host_facts(host);
+
+	if (facts != NULL)
+		(void)snprintf(text, HEALTH_TEXT_SIZE, "these hosts run DAOS %s, build %.12s",
+			       facts->version, str_empty(facts->build) ? "unknown" : facts->build);
+	else
+		(void)snprintf(text, HEALTH_TEXT_SIZE,
+			       "these hosts run DAOS's own server or an older release");
+	return facts != NULL || host->contact == HEALTH__HOST__CONTACT__UNSUPPORTED;
+}
+
+static void
+check_versions(struct health_run *run)
+{
+	const Health__SystemFacts *facts = run->facts;
+	char                       first[HEALTH_TEXT_SIZE] = "", text[HEALTH_TEXT_SIZE];
+	bool                       mixed                   = false;
+
+	for (size_t i = 0; i < facts->n_hosts && !mixed; i++) {
+		if (!describe_version(facts->hosts[i], text))
+			continue;
+		if (str_empty(first))
+			memcpy(first, text, sizeof(first));
+		mixed = !str_eq(first, text);
+	}
+	for (size_t i = 0; i < facts->n_hosts && mixed; i++)
+		if (describe_version(facts->hosts[i], text))
+			health_add(run, HEALTH_VERSION_MIXED,
+				   (struct health_finding){
+				       .summary = text, .host = facts->hosts[i], .fix = FIX_UPGRADE});
+}
+
+void
+health_check_hosts(struct health_run *run)
+{
+	check_hosts_in_use(run);
+	check_clocks(run);
+	check_versions(run);
+}

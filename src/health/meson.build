@@ -1,0 +1,12 @@
+room_sources = files(
+  'certificates.c',
+  'health.c',
+  'hosts.c',
+  'ok_to_stop.c',
+  'pools.c',
+  'ranks.c',
+  'redundancy.c',
+  'replicas.c',
+  'report.c',
+  'view.c',
+)

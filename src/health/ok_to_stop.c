@@ -1,0 +1,173 @@
+/* Whether the management service and every pool survive the stop of some hosts. */
+#include <stdio.h>
+
+#include "health/health_private.h"
+
+#define FIX_HEALTH "dmg system health"
+
+/* Without a leader and a quorum, the recorded states of ranks cannot be trusted. */
+static bool
+check_known(struct health_run *run)
+{
+	const char *why = NULL;
+
+	if (run->facts->no_answer)
+		why = "no server reported on the system";
+	else if (!run->facts->has_database)
+		why = "no system database could be read";
+	else if (run->leader == NULL)
+		why = "the management service has no leader, so the states of ranks are stale";
+	else if (run->facts->checker_enabled)
+		why = "the system checker is enabled";
+	if (why != NULL)
+		health_add_reason(run, "STOP_UNKNOWN",
+				  (struct health_finding){.summary = why, .fix = FIX_HEALTH});
+	return why == NULL;
+}
+
+static bool
+can_vote(const struct health_run *run, const Health__Host *host)
+{
+	return health_replica_runs(host) && !health_replica_lags(run, host);
+}
+
+static void
+check_management_service(struct health_run *run, const bool *stop)
+{
+	const Health__SystemFacts *facts = run->facts;
+	size_t                     left = 0, down = 0;
+	char                       summary[HEALTH_TEXT_SIZE];
+
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		if (facts->hosts[i]->role != HEALTH__HOST__ROLE__VOTER)
+			continue;
+		if (!can_vote(run, facts->hosts[i]))
+			down++;
+		else if (!stop[i])
+			left++;
+	}
+	if (left > run->n_voters / 2)
+		return;
+	(void)snprintf(summary, sizeof(summary),
+		       "the management service would have %zu of %zu replicas and needs %zu; "
+		       "already down or lagging: %zu",
+		       left, run->n_voters, run->n_voters / 2 + 1, down);
+	for (size_t i = 0; i < facts->n_hosts; i++)
+		if (facts->hosts[i]->role == HEALTH__HOST__ROLE__VOTER &&
+		    (stop[i] || !can_vote(run, facts->hosts[i])))
+			health_add_reason(
+			    run, "STOP_MS_QUORUM",
+			    (struct health_finding){
+				.summary = summary,
+				.host    = facts->hosts[i],
+				.fix = down > 0 ? "bring the other replicas back first; see " FIX_HEALTH
+						: "stop fewer replicas at once, or first: dmg system "
+						  "replica add HOST"});
+}
+
+static void
+report_redundancy(struct health_run *run, const Health__Pool *pool,
+		  const struct health_pool_loss *loss)
+{
+	const Health__PoolStatus *status = pool->status;
+	char                      summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
+	bool rebuilding = status->degraded || status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE;
+
+	if (status->single_copy) {
+		(void)snprintf(summary, sizeof(summary),
+			       "the embedded engine keeps one copy, so values on these ranks would "
+			       "be unavailable");
+		(void)snprintf(fix, sizeof(fix), "stop the pool's clients first");
+	} else {
+		(void)snprintf(summary, sizeof(summary),
+			       "%zu fault domain%s would be down%s and the pool tolerates %zu "
+			       "(rd_fac %u)",
+			       loss->failed_domains, loss->failed_domains == 1 ? "" : "s",
+			       rebuilding ? " or not yet rebuilt" : "", loss->tolerated_domains,
+			       status->rd_fac);
+		(void)snprintf(fix, sizeof(fix), "%s, or first: dmg pool drain %s --ranks RANKS",
+			       rebuilding ? "wait for the rebuild" : "stop fewer hosts at once",
+			       health_pool_name(pool));
+	}
+	health_add_reason(run, "STOP_POOL_REDUNDANCY",
+			  (struct health_finding){
+			      .summary = summary, .fix = fix, .pool = pool, .ranks = &loss->down});
+}
+
+static void
+check_pool(struct health_run *run, const Health__Pool *pool, const bool *stop)
+{
+	const Health__PoolStatus *status = pool->status;
+	char                      summary[HEALTH_TEXT_SIZE];
+	struct health_finding     finding = {.summary = summary, .fix = FIX_HEALTH, .pool = pool};
+	struct health_pool_loss   loss;
+
+	health_pool_loss_init(&loss, run, pool, stop);
+	if (loss.stop_affects_service && !loss.service_has_quorum) {
+		(void)snprintf(summary, sizeof(summary),
+			       "%zu of %zu pool service replicas would be down, and it needs %zu",
+			       rank_set_count(&loss.service_down), pool->n_service_ranks,
+			       pool->n_service_ranks / 2 + 1);
+		health_add_reason(run, "STOP_POOL_SERVICE",
+				  (struct health_finding){
+				      .summary = summary,
+				      .fix     = "keep a majority of the service ranks running; dmg "
+						 "pool list -nv shows them",
+				      .pool    = pool,
+				      .ranks   = &loss.service_down});
+	}
+	if (status == NULL ||
+	    (loss.stop_affects_data && !status->has_rd_fac && !status->single_copy)) {
+		(void)snprintf(summary, sizeof(summary), "its redundancy is not known: %s",
+			       !str_eq(pool->state, "Ready") ? "it is being created"
+			       : str_empty(pool->error)      ? "no recent answer"
+							     : pool->error);
+		health_add_reason(run, "STOP_UNKNOWN", finding);
+	} else if (loss.stop_affects_data && loss.failed_domains > loss.tolerated_domains) {
+		report_redundancy(run, pool, &loss);
+	}
+	health_pool_loss_fini(&loss);
+}
+
+static void
+check_pools(struct health_run *run, const bool *stop)
+{
+	const Health__SystemFacts *facts       = run->facts;
+	bool                       stops_ranks = false;
+
+	for (size_t i = 0; i < facts->n_ranks; i++)
+		stops_ranks |= stop[facts->ranks[i]->host] && str_eq(facts->ranks[i]->state, "joined");
+	if (!stops_ranks || facts->n_pools == 0)
+		return;
+	for (size_t i = 0; i < facts->n_ranks; i++) {
+		const Health__Rank *rank = facts->ranks[i];
+		const Health__Host *host = health_rank_host(run, rank);
+
+		if (!stop[rank->host] && str_eq(rank->state, "joined") &&
+		    host->contact == HEALTH__HOST__CONTACT__UNCHECKED)
+			health_add_reason(run, "STOP_UNKNOWN",
+					  (struct health_finding){
+					      .summary = "it is not known whether these ranks run",
+					      .fix     = FIX_HEALTH " --refresh",
+					      .host    = host,
+					      .rank    = &rank->rank});
+	}
+	for (size_t i = 0; i < facts->n_pools; i++)
+		if (!str_eq(facts->pools[i]->state, "Destroying"))
+			check_pool(run, facts->pools[i], stop);
+}
+
+int
+health_ok_to_stop(const Health__SystemFacts *facts, const bool *stop, struct health_report *ret)
+{
+	struct health_run run;
+	int               r = health_run_init(&run, facts);
+
+	if (r < 0)
+		return r;
+	if (check_known(&run))
+		check_pools(&run, stop);
+	if (facts->has_database)
+		check_management_service(&run, stop);
+	return health_run_finish(&run, ret);
+}

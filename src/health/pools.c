@@ -1,0 +1,194 @@
+/* Checks each pool: its service, its targets, its rebuild and its space. */
+#include <stdio.h>
+
+#include "health/health_private.h"
+
+#define FIX_START "once their servers run: dmg system start --ranks "
+
+struct pool_check {
+	struct health_run      *run;
+	const Health__Pool     *pool;
+	struct health_pool_loss loss;
+};
+
+/* The fix is `before`, the pool's name, `after`, and the ranks if there are any. */
+static void
+report(const struct pool_check *c, enum health_check check, const char *summary,
+       const struct rank_set *ranks, const char *before, const char *after)
+{
+	char fix[HEALTH_TEXT_SIZE];
+
+	(void)snprintf(fix, sizeof(fix), "%s%s%s", before,
+		       after != NULL ? health_pool_name(c->pool) : "", after != NULL ? after : "");
+	health_add(c->run, check,
+		   (struct health_finding){.summary         = summary,
+					   .fix             = fix,
+					   .fix_takes_ranks = ranks != NULL,
+					   .ranks           = ranks,
+					   .pool            = c->pool});
+}
+
+static void
+report_values(const struct pool_check *c, const char *ranks_text, const char *summary,
+	      const char *before, const char *after)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+	if (rank_set_parse(&ranks, ranks_text, NULL) < 0)
+		health_note_error(c->run, -EBADMSG);
+	else if (!rank_set_empty(&ranks))
+		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, before, after);
+}
+
+static void
+check_availability(const struct pool_check *c)
+{
+	const Health__PoolStatus *status = c->pool->status;
+	char                      summary[HEALTH_TEXT_SIZE];
+
+	if (status->single_copy) {
+		report_values(c, status->unavailable_ranks, "values on these ranks cannot be read",
+			      "start the ranks; if they were excluded: dmg pool reintegrate ",
+			      " --ranks ");
+		report_values(c, status->lost_ranks, "values on these ranks are lost",
+			      "restore the storage, or accept the loss: dmg pool reintegrate ",
+			      " --force --ranks ");
+	} else if (status->has_rd_fac && c->loss.failed_domains > c->loss.tolerated_domains) {
+		(void)snprintf(summary, sizeof(summary),
+			       "%zu fault domain%s failed and the pool tolerates %zu (rd_fac %u)",
+			       c->loss.failed_domains, c->loss.failed_domains == 1 ? " has" : "s have",
+			       c->loss.tolerated_domains, status->rd_fac);
+		if (!rank_set_empty(&c->loss.down))
+			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.down, FIX_START, NULL);
+		else
+			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.disabled,
+			       "dmg pool reintegrate ", " --ranks ");
+	}
+}
+
+static void
+check_targets(const struct pool_check *c)
+{
+	const Health__PoolStatus *status = c->pool->status;
+	char                      summary[HEALTH_TEXT_SIZE];
+
+	if (!rank_set_empty(&c->loss.down))
+		report(c, HEALTH_POOL_DEGRADED, "ranks of the pool are not running", &c->loss.down,
+		       FIX_START, NULL);
+	(void)snprintf(summary, sizeof(summary), "%u of %u targets are excluded",
+		       status->disabled_targets, status->total_targets);
+	if (!rank_set_empty(&c->loss.disabled))
+		report(c, HEALTH_POOL_DEGRADED, summary, &c->loss.disabled,
+		       "once the ranks are joined: dmg pool reintegrate ", " --ranks ");
+	else if (status->disabled_targets > 0)
+		report(c, HEALTH_POOL_DEGRADED, summary, NULL, "dmg pool reintegrate ",
+		       " --ranks RANKS");
+	else if (status->degraded && !status->single_copy && rank_set_empty(&c->loss.down))
+		report(c, HEALTH_POOL_DEGRADED, "the data redundancy is reduced", NULL,
+		       "dmg pool query ", "");
+}
+
+static void
+check_rebuild(const struct pool_check *c)
+{
+	Health__PoolStatus__Rebuild state = c->pool->status->rebuild;
+
+	if (state == HEALTH__POOL_STATUS__REBUILD__BUSY)
+		report(c, HEALTH_POOL_REBUILDING, "a rebuild is running", NULL,
+		       "wait; follow it with dmg pool query ", "");
+	else if (state == HEALTH__POOL_STATUS__REBUILD__STOPPED)
+		report(c, HEALTH_POOL_REBUILDING, "the rebuild was stopped", NULL,
+		       "dmg pool rebuild start ", "");
+	else if (state != HEALTH__POOL_STATUS__REBUILD__IDLE)
+		report(c, HEALTH_POOL_REBUILD_FAILED, "the rebuild has failed", NULL,
+		       "remove the cause that the engine logs name; then dmg pool rebuild start ", "");
+}
+
+/* Writes fail when one target is full, so the fullest target counts. */
+static void
+check_tier(const struct pool_check *c, const Health__PoolTier *tier)
+{
+	double   free_share;
+	unsigned percent;
+	char     summary[HEALTH_TEXT_SIZE];
+
+	if (tier->total_bytes == 0)
+		return;
+	free_share = (double)MIN(tier->free_bytes, tier->total_bytes) / (double)tier->total_bytes;
+	if (tier->min_target_free_bytes < tier->mean_target_free_bytes)
+		free_share *=
+		    (double)tier->min_target_free_bytes / (double)tier->mean_target_free_bytes;
+	percent = (unsigned)((1 - free_share) * 100 + 1e-9);
+	if (percent < HEALTH_NEARLY_FULL_PERCENT)
+		return;
+	(void)snprintf(summary, sizeof(summary), "the fullest target uses %u%% of its %s", percent,
+		       tier->nvme ? "NVMe space" : "SCM or metadata space");
+	report(c, percent >= HEALTH_FULL_PERCENT ? HEALTH_POOL_FULL : HEALTH_POOL_NEARLY_FULL,
+	       summary, NULL, "delete data, or add ranks: dmg pool extend ", " --ranks RANKS");
+}
+
+static void
+report_unchecked(const struct pool_check *c, const char *what)
+{
+	char summary[HEALTH_TEXT_SIZE];
+
+	(void)snprintf(summary, sizeof(summary), "%s not checked: %s", what,
+		       str_empty(c->pool->error) ? "no recent answer" : c->pool->error);
+	report(c, HEALTH_POOL_UNCHECKED, summary, NULL, "dmg pool query ", "");
+}
+
+/* Returns whether the pool can be expected to answer. */
+static bool
+check_service(const struct pool_check *c)
+{
+	char summary[HEALTH_TEXT_SIZE];
+
+	if (rank_set_empty(&c->loss.service_down))
+		return true;
+	(void)snprintf(summary, sizeof(summary), "%zu of %zu pool service replicas are down%s",
+		       rank_set_count(&c->loss.service_down), c->pool->n_service_ranks,
+		       c->loss.service_has_quorum ? "" : ", so the service has no quorum");
+	report(c, c->loss.service_has_quorum ? HEALTH_POOL_DEGRADED : HEALTH_POOL_UNAVAILABLE,
+	       summary, &c->loss.service_down, FIX_START, NULL);
+	return c->loss.service_has_quorum;
+}
+
+static void
+check_pool(struct pool_check *c)
+{
+	const Health__PoolStatus *status = c->pool->status;
+
+	if (str_eq(c->pool->state, "Destroying"))
+		report(c, HEALTH_POOL_NOT_READY, "its destruction has not finished", NULL,
+		       "if it lasts: dmg pool destroy --force --recursive ", "");
+	else if (!str_eq(c->pool->state, "Ready"))
+		report(c, HEALTH_POOL_NOT_READY, "its creation has not finished", NULL,
+		       "wait; follow it with dmg pool list --no-query", NULL);
+	if (!str_eq(c->pool->state, "Ready") || !check_service(c))
+		return;
+	if (status == NULL) {
+		report_unchecked(c, "targets and space were");
+		return;
+	}
+	check_availability(c);
+	check_targets(c);
+	check_rebuild(c);
+	for (size_t i = 0; i < status->n_tiers; i++)
+		check_tier(c, status->tiers[i]);
+	if (status->n_tiers == 0)
+		report_unchecked(c, "the space was");
+	else if (!status->has_rd_fac && !status->single_copy)
+		report_unchecked(c, "the redundancy was");
+}
+
+void
+health_check_pools(struct health_run *run)
+{
+	for (size_t i = 0; !run->facts->checker_enabled && i < run->facts->n_pools; i++) {
+		struct pool_check c = {.run = run, .pool = run->facts->pools[i]};
+
+		health_pool_loss_init(&c.loss, run, c.pool, NULL);
+		check_pool(&c);
+		health_pool_loss_fini(&c.loss);
+	}
+}

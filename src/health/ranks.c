@@ -1,0 +1,76 @@
+/* Checks each rank's state in the system database against what its host reports. */
+#include <stdio.h>
+
+#include "health/health_private.h"
+
+#define FIX_START "dmg system start --ranks "
+
+static void
+report_down(struct health_run *run, const Health__Rank *rank)
+{
+	const Health__Host   *host   = health_rank_host(run, rank);
+	const Health__Engine *engine = health_rank_engine(run, rank);
+	bool                  joined = str_eq(rank->state, "joined");
+	enum health_check     check  = HEALTH_RANK_NOT_JOINED;
+	const char           *detail = engine != NULL ? engine->cause : "";
+	char                  summary[HEALTH_TEXT_SIZE];
+	struct health_finding finding = {.summary         = summary,
+					 .fix             = FIX_START,
+					 .fix_takes_ranks = true,
+					 .host            = host,
+					 .rank            = &rank->rank};
+
+	if (str_eq(rank->state, "adminexcluded")) {
+		check       = HEALTH_RANK_ADMIN_EXCLUDED;
+		detail      = "";
+		finding.fix = "dmg system clear-exclude --ranks ";
+	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {
+		check                   = joined ? HEALTH_RANK_UNRESPONSIVE : check;
+		detail                  = "the server does not answer";
+		finding.fix             = "on these hosts: systemctl restart daos_server";
+		finding.fix_takes_ranks = false;
+	} else if (engine == NULL && health_host_facts(host) != NULL) {
+		detail      = "no engine of the host has this rank";
+		finding.fix = "dmg storage format --replace -l HOST, or to retire it: dmg system "
+			      "exclude --ranks ";
+	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__READY) {
+		check       = joined ? HEALTH_RANK_UNRESPONSIVE : check;
+		detail      = joined ? "the engine does not answer its server" : "the engine still runs";
+		finding.fix = "stop it with dmg system stop --force --ranks RANKS; then " FIX_START;
+	} else if (joined && str_empty(detail)) {
+		detail = "the engine is not ready";
+	}
+	(void)snprintf(summary, sizeof(summary), "%s %s%s%s", joined ? "recorded as" : "in state",
+		       rank->state,
+		       str_empty(detail) ? ""
+		       : joined          ? ", but "
+					 : ": ",
+		       detail);
+	finding.summary = summary;
+	health_add(run, check, finding);
+}
+
+void
+health_check_ranks(struct health_run *run)
+{
+	const Health__SystemFacts *facts = run->facts;
+	size_t                     up    = 0;
+
+	if (facts->checker_enabled) {
+		health_add(run, HEALTH_CHECKER_ENABLED,
+			   (struct health_finding){
+			       .summary = "the system checker is enabled; ranks serve no pools",
+			       .fix     = "dmg check disable; dmg system start"});
+		return;
+	}
+	for (size_t i = 0; i < facts->n_ranks; i++) {
+		if (health_rank_is_up(run, facts->ranks[i]))
+			up++;
+		else
+			report_down(run, facts->ranks[i]);
+	}
+	if (facts->has_database && up == 0)
+		health_add(run, HEALTH_SYSTEM_STOPPED,
+			   (struct health_finding){.summary = "no rank is running",
+						   .fix     = "dmg system start --wait"});
+}

@@ -1,0 +1,129 @@
+/*
+ * Counts what a pool has lost. A fault domain is the whole path of a rank's host, which is the
+ * level at which containers place their copies by default.
+ */
+#include "health/health_private.h"
+
+struct domains {
+	VEC(const char *) names;
+};
+
+static int
+compare_names(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* A rank that is not a member counts as a domain of its own. */
+static size_t
+count_domains(struct health_run *run, const struct rank_set *ranks)
+{
+	struct domains domains = {0};
+	size_t         count   = rank_set_count(ranks);
+
+	for (size_t i = 0; i < run->facts->n_ranks; i++)
+		if (rank_set_has(ranks, run->facts->ranks[i]->rank))
+			health_note_error(run,
+					  vec_push(&domains.names, run->facts->ranks[i]->fault_domain));
+	if (domains.names.n > 1)
+		qsort(domains.names.v, domains.names.n, sizeof(const char *), compare_names);
+	for (size_t i = 1; i < domains.names.n; i++)
+		count -= str_eq(domains.names.v[i], domains.names.v[i - 1]);
+	vec_fini(&domains.names);
+	return count;
+}
+
+/* Whether a rank is down or would be. Sets *affected if only the stop takes it down. */
+static bool
+is_lost(const struct health_run *run, uint32_t number, const bool *stop, bool *affected)
+{
+	const Health__Rank *rank = health_find_rank(run, number);
+
+	if (rank == NULL)
+		return true;
+	/* A joined rank that cannot be reached may still serve, so stopping it may do harm. */
+	if (stop != NULL && stop[rank->host] && str_eq(rank->state, "joined")) {
+		*affected = true;
+		return true;
+	}
+	return !health_rank_is_up(run, rank);
+}
+
+static void
+parse_ranks(struct health_run *run, struct rank_set *set, const char *text)
+{
+	int r = rank_set_parse(set, text, NULL);
+
+	health_note_error(run, r == 0 || r == -ENOMEM ? r : -EBADMSG);
+}
+
+/* Whether some disabled rank still has targets in use. */
+static bool
+has_partly_disabled_ranks(const Health__PoolStatus *status, size_t n_enabled, size_t n_disabled)
+{
+	return (uint64_t)status->disabled_targets * (n_enabled + n_disabled) <
+	       (uint64_t)status->total_targets * n_disabled;
+}
+
+static void
+count_data_loss(struct health_pool_loss *loss, struct health_run *run,
+		const Health__PoolStatus *status, const bool *stop)
+{
+	_cleanup_(rank_set_fini) struct rank_set in_use = RANK_SET_INIT, dead = RANK_SET_INIT,
+						 failed = RANK_SET_INIT;
+	bool not_rebuilt = status->degraded || status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE;
+	size_t n_domains;
+
+	parse_ranks(run, &in_use, status->enabled_ranks);
+	parse_ranks(run, &loss->disabled, status->disabled_ranks);
+	parse_ranks(run, &dead, status->dead_ranks);
+	if (has_partly_disabled_ranks(status, rank_set_count(&in_use),
+				      rank_set_count(&loss->disabled)))
+		health_note_error(run, rank_set_merge(&in_use, &loss->disabled));
+	rank_set_foreach (&in_use, rank)
+		if (is_lost(run, (uint32_t)rank, stop, &loss->stop_affects_data) ||
+		    rank_set_has(&dead, (uint32_t)rank))
+			health_note_error(run, rank_set_add(&loss->down, (uint32_t)rank));
+
+	health_note_error(run, rank_set_copy(&failed, &loss->down));
+	if (not_rebuilt) {
+		health_note_error(run, rank_set_merge(&failed, &loss->disabled));
+		health_note_error(run, rank_set_merge(&in_use, &loss->disabled));
+	}
+	loss->failed_domains = count_domains(run, &failed);
+	/* The pool does not say where it rebuilds, so assume that it is another domain. */
+	if (stop != NULL && not_rebuilt && rank_set_empty(&loss->disabled))
+		loss->failed_domains++;
+	/* A pool that has shrunk to n domains holds at most n copies. */
+	n_domains = count_domains(run, &in_use);
+	if (!status->single_copy && n_domains > 0)
+		loss->tolerated_domains = MIN((size_t)status->rd_fac, n_domains - 1);
+}
+
+void
+health_pool_loss_init(struct health_pool_loss *loss, struct health_run *run,
+		      const Health__Pool *pool, const bool *stop)
+{
+	size_t up = 0;
+
+	*loss = (struct health_pool_loss){0};
+	for (size_t i = 0; i < pool->n_service_ranks; i++) {
+		uint32_t rank = pool->service_ranks[i];
+
+		if (is_lost(run, rank, stop, &loss->stop_affects_service))
+			health_note_error(run, rank_set_add(&loss->service_down, rank));
+		else
+			up++;
+	}
+	loss->service_has_quorum = up > pool->n_service_ranks / 2;
+	if (pool->status != NULL)
+		count_data_loss(loss, run, pool->status, stop);
+}
+
+void
+health_pool_loss_fini(struct health_pool_loss *loss)
+{
+	rank_set_fini(&loss->service_down);
+	rank_set_fini(&loss->down);
+	rank_set_fini(&loss->disabled);
+}

@@ -1,0 +1,182 @@
+/* Checks of the management service: quorum, leader, and the state of each replica. */
+#include <stdio.h>
+
+#include "health/health_private.h"
+
+static bool
+is_unformatted(const Health__Host *host)
+{
+	const Health__Database *db = health_host_database(host);
+
+	return db != NULL && db->state == HEALTH__DATABASE__STATE__EMPTY;
+}
+
+/* One replica without a database proves nothing: the others may have it. */
+static bool
+check_unformatted(struct health_run *run)
+{
+	const Health__SystemFacts *facts = run->facts;
+
+	if (facts->has_database || run->n_voters == 0)
+		return false;
+	for (size_t i = 0; i < facts->n_hosts; i++)
+		if (facts->hosts[i]->role == HEALTH__HOST__ROLE__VOTER &&
+		    !is_unformatted(facts->hosts[i]))
+			return false;
+	health_add(run, HEALTH_SYSTEM_UNFORMATTED,
+		   (struct health_finding){.summary = "no replica has a system database",
+					   .fix     = "dmg storage format --wait"});
+	return true;
+}
+
+static void
+check_quorum(struct health_run *run)
+{
+	const Health__SystemFacts *facts = run->facts;
+	char                       summary[HEALTH_TEXT_SIZE];
+	size_t                     running = 0, unchecked = 0;
+
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		if (facts->hosts[i]->role != HEALTH__HOST__ROLE__VOTER)
+			continue;
+		running += health_replica_runs(facts->hosts[i]);
+		unchecked += facts->hosts[i]->contact == HEALTH__HOST__CONTACT__UNCHECKED;
+	}
+	if (running + unchecked > run->n_voters / 2) {
+		if (run->leader == NULL && unchecked == 0)
+			health_add(run, HEALTH_MS_NO_LEADER,
+				   (struct health_finding){
+				       .summary = "a majority of the replicas runs, but none leads",
+				       .fix = "wait for the election; if it lasts, let the replicas "
+					      "reach each other's control port"});
+		return;
+	}
+	(void)snprintf(summary, sizeof(summary),
+		       "the management service has %zu of %zu replicas and needs %zu; nothing can "
+		       "be changed, and rank states are stale",
+		       running, run->n_voters, run->n_voters / 2 + 1);
+	for (size_t i = 0; i < facts->n_hosts; i++)
+		if (facts->hosts[i]->role == HEALTH__HOST__ROLE__VOTER &&
+		    !health_replica_runs(facts->hosts[i]))
+			health_add(run, HEALTH_MS_NO_QUORUM,
+				   (struct health_finding){
+				       .summary = summary,
+				       .host    = facts->hosts[i],
+				       .fix = "on these hosts: systemctl restart daos_server; if they "
+					      "are lost for good, on a remaining replica: daos_server "
+					      "ms recover"});
+}
+
+static void
+report_stopped_database(struct health_run *run, const Health__Host *host,
+			const Health__Database *db)
+{
+	struct health_finding finding = {.host = host};
+	char                  summary[HEALTH_TEXT_SIZE];
+	const char           *state = "is starting";
+
+	finding.fix = "wait; if it lasts, on these hosts: systemctl restart daos_server";
+	if (db->state == HEALTH__DATABASE__STATE__EMPTY) {
+		state       = "has no database";
+		finding.fix = "if the host is not formatted: dmg storage format -l HOST; the "
+			      "leader then sends the database";
+	} else if (db->state == HEALTH__DATABASE__STATE__FAILED) {
+		state       = "cannot open its database";
+		finding.fix = "remove the cause; then on these hosts: systemctl restart daos_server";
+	} else if (db->state == HEALTH__DATABASE__STATE__NO_REPLICA) {
+		state       = "is not configured as one";
+		finding.fix = "dmg system replica add HOST, or dmg system replica remove HOST";
+	}
+	(void)snprintf(summary, sizeof(summary), "the replica %s%s%s", state,
+		       str_empty(db->cause) ? "" : ": ", db->cause);
+	finding.summary = summary;
+	health_add(run, HEALTH_REPLICA_DOWN, finding);
+}
+
+static bool
+copies_differ(const Health__DatabaseCopy *a, const Health__DatabaseCopy *b)
+{
+	if (a == NULL || b == NULL)
+		return false;
+	if (!str_empty(a->generation) && !str_empty(b->generation) &&
+	    !str_eq(a->generation, b->generation))
+		return true;
+	return a->checksum_kind != 0 && a->checksum_kind == b->checksum_kind &&
+	       a->applied_index == b->applied_index && a->checksum != b->checksum;
+}
+
+/* A replica has diverged if another contradicts it and it is not part of a majority. */
+static bool
+has_diverged(const struct health_run *run, const Health__Host *host)
+{
+	size_t agree = 0, differ = 0;
+
+	for (size_t i = 0; i < run->facts->n_hosts; i++) {
+		const Health__Host *other = run->facts->hosts[i];
+
+		if (!health_replica_runs(other))
+			continue;
+		if (copies_differ(host->facts->copy, other->facts->copy))
+			differ++;
+		else
+			agree++;
+	}
+	return differ > 0 && agree <= differ;
+}
+
+static void
+check_replica(struct health_run *run, const Health__Host *host)
+{
+	const Health__Database *db      = health_host_database(host);
+	struct health_finding   finding = {.host = host};
+
+	if (db == NULL && host->contact == HEALTH__HOST__CONTACT__UNCHECKED)
+		return;
+	if (db == NULL) {
+		finding.summary = "the replica does not answer";
+		finding.fix     = "on these hosts: systemctl restart daos_server; if one is lost for "
+				  "good: dmg system replica remove HOST";
+		health_add(run, HEALTH_REPLICA_DOWN, finding);
+	} else if (!health_replica_runs(host)) {
+		report_stopped_database(run, host, db);
+	} else if (has_diverged(run, host)) {
+		finding.summary = "the replica's database differs from the others'";
+		finding.fix = "a majority repairs it within seconds; otherwise stop the replicas and, "
+			      "on the one to keep: daos_server ms recover";
+		health_add(run, HEALTH_REPLICA_DIVERGED, finding);
+	} else if (health_replica_lags(run, host) || host->role == HEALTH__HOST__ROLE__NON_VOTER) {
+		finding.summary = host->role == HEALTH__HOST__ROLE__NON_VOTER
+				      ? "the replica does not vote yet"
+				      : "the replica is behind the leader or does not hear from it";
+		finding.fix     = "if it lasts, check the disk and network of these hosts; then on "
+				  "them: systemctl restart daos_server";
+		health_add(run, HEALTH_REPLICA_LAGGING, finding);
+	}
+}
+
+void
+health_check_replicas(struct health_run *run)
+{
+	const Health__SystemFacts *facts = run->facts;
+
+	if (facts->no_answer) {
+		health_add(run, HEALTH_SYSTEM_UNREACHABLE,
+			   (struct health_finding){
+			       .summary = "no server reported on the system, so nothing was checked",
+			       .fix     = "on the servers: systemctl start daos_server; check "
+					  "hostlist in daos_control.yml"});
+		return;
+	}
+	if (check_unformatted(run))
+		return;
+	check_quorum(run);
+	for (size_t i = 0; i < facts->n_hosts; i++)
+		if (facts->hosts[i]->role != HEALTH__HOST__ROLE__MEMBER)
+			check_replica(run, facts->hosts[i]);
+	if (!facts->has_database)
+		health_add(run, HEALTH_SYSTEM_UNCHECKED,
+			   (struct health_finding){
+			       .summary = "ranks and pools were not checked: no system database "
+					  "could be read",
+			       .fix     = "dmg system replica list"});
+}

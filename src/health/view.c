@@ -1,0 +1,132 @@
+/* Conclusions about single hosts and ranks that several checks need. */
+#include "health/health_private.h"
+
+#define LEADER_SILENT_MS 3000 /* three election timeouts */
+#define CATCH_UP_MS      2000 /* a follower applies a change within a heartbeat */
+#define BEHIND_CHANGES   1000
+
+static uint64_t
+data_version(const Health__Host *host)
+{
+	return host->facts->copy != NULL ? host->facts->copy->data_version : 0;
+}
+
+int
+health_run_init(struct health_run *run, const Health__SystemFacts *facts)
+{
+	*run = (struct health_run){.facts = facts};
+	for (size_t i = 0; i < facts->n_ranks; i++)
+		if (facts->ranks[i]->host >= facts->n_hosts ||
+		    (i > 0 && facts->ranks[i]->rank <= facts->ranks[i - 1]->rank))
+			return -EBADMSG;
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		const Health__Host *host = facts->hosts[i];
+
+		run->n_voters += host->role == HEALTH__HOST__ROLE__VOTER;
+		/* A deposed leader may not have noticed yet. */
+		if (health_replica_runs(host) && host->facts->database->is_leader &&
+		    (run->leader == NULL || data_version(host) > data_version(run->leader)))
+			run->leader = host;
+	}
+	return 0;
+}
+
+const Health__HostFacts *
+health_host_facts(const Health__Host *host)
+{
+	return host->contact == HEALTH__HOST__CONTACT__ANSWERED ? host->facts : NULL;
+}
+
+const Health__Database *
+health_host_database(const Health__Host *host)
+{
+	bool answered = host->contact == HEALTH__HOST__CONTACT__ANSWERED ||
+			host->contact == HEALTH__HOST__CONTACT__UNSUPPORTED;
+
+	return answered && host->facts != NULL ? host->facts->database : NULL;
+}
+
+bool
+health_replica_runs(const Health__Host *host)
+{
+	const Health__Database *db = health_host_database(host);
+
+	return host->role != HEALTH__HOST__ROLE__MEMBER && db != NULL &&
+	       db->state == HEALTH__DATABASE__STATE__RUNNING;
+}
+
+bool
+health_replica_lags(const struct health_run *run, const Health__Host *host)
+{
+	const Health__DatabaseCopy *own = host->facts->copy, *newest;
+
+	if (run->leader == NULL || host == run->leader)
+		return false;
+	if (host->facts->database->leader_age_ms > LEADER_SILENT_MS)
+		return true;
+	newest = run->leader->facts->copy;
+	if (own == NULL || newest == NULL || own->data_version >= newest->data_version)
+		return false;
+	return newest->unchanged_ms > CATCH_UP_MS ||
+	       newest->data_version - own->data_version > BEHIND_CHANGES;
+}
+
+static int
+compare_rank(const void *key, const void *element)
+{
+	uint32_t a = *(const uint32_t *)key, b = (*(Health__Rank *const *)element)->rank;
+
+	return (a > b) - (a < b);
+}
+
+const Health__Rank *
+health_find_rank(const struct health_run *run, uint32_t rank)
+{
+	Health__Rank *const *found;
+
+	if (run->facts->n_ranks == 0)
+		return NULL;
+	found = bsearch(&rank, run->facts->ranks, run->facts->n_ranks, sizeof(Health__Rank *),
+			compare_rank);
+	return found != NULL ? *found : NULL;
+}
+
+const Health__Host *
+health_rank_host(const struct health_run *run, const Health__Rank *rank)
+{
+	return run->facts->hosts[rank->host];
+}
+
+const Health__Engine *
+health_rank_engine(const struct health_run *run, const Health__Rank *rank)
+{
+	const Health__HostFacts *facts = health_host_facts(health_rank_host(run, rank));
+
+	for (size_t i = 0; facts != NULL && i < facts->n_engines; i++)
+		if (facts->engines[i]->rank == rank->rank)
+			return facts->engines[i];
+	return NULL;
+}
+
+bool
+health_rank_is_up(const struct health_run *run, const Health__Rank *rank)
+{
+	const Health__Host      *host   = health_rank_host(run, rank);
+	const Health__HostFacts *facts  = health_host_facts(host);
+	const Health__Engine    *engine = health_rank_engine(run, rank);
+
+	if (!str_eq(rank->state, "joined") || host->contact == HEALTH__HOST__CONTACT__UNREACHABLE)
+		return false;
+	if (facts == NULL)
+		return true;
+	for (size_t i = 0; i < facts->n_engine_errors; i++)
+		if (facts->engine_errors[i]->rank == rank->rank && facts->engine_errors[i]->timed_out)
+			return false;
+	return engine != NULL && engine->state == HEALTH__ENGINE__STATE__READY;
+}
+
+const char *
+health_pool_name(const Health__Pool *pool)
+{
+	return str_empty(pool->label) ? pool->uuid : pool->label;
+}
