@@ -9,6 +9,7 @@ room_sources = files(
   'fault_domain.c',
   'fault_tree.c',
   'fs.c',
+  'histogram.c',
   'host_range.c',
   'hostlist.c',
   'hostset.c',

@@ -1,4 +1,5 @@
 room_sources = files(
+  'page.c',
   'prometheus.c',
   'reader.c',
   'region.c',

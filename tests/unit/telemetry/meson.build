@@ -1,1 +1,1 @@
-unit_tests = ['prometheus', 'reader', 'sweep', 'writer']
+unit_tests = ['page', 'prometheus', 'reader', 'sweep', 'writer']
