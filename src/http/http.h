@@ -46,12 +46,15 @@ int http_server_new(struct loop *l, const struct http_server_opts *opts, struct 
 /* Closes all connections. Unanswered requests stay valid and still need their http_respond(). */
 struct http_server *http_server_free(struct http_server *s);
 
-/* The next four may be called only in the request callback. The strings are valid during it. */
+/* The next five may be called only in the request callback. The strings are valid during it. */
 const char *http_request_method(const struct http_request *req);
 /* Percent-decoded, without the query. */
 const char *http_request_path(const struct http_request *req);
 /* The decoded value of a query parameter: "" if it has no value, NULL if it is absent. */
 const char *http_request_query(const struct http_request *req, const char *name);
+/* The first `max` values of a query parameter that may be repeated. Returns how many. */
+size_t http_request_query_all(const struct http_request *req, const char *name, const char **values,
+			      size_t max);
 /* The value of a header, or NULL. The name is case-insensitive. */
 const char *http_request_header(const struct http_request *req, const char *name);
 

@@ -14,6 +14,7 @@
 	X(get_connection_info)                                                                     \
 	X(run)                                                                                     \
 	X(get_timeout)                                                                             \
+	X(get_connection_values)                                                                   \
 	X(lookup_connection_value_n)                                                               \
 	X(create_response_from_buffer)                                                             \
 	X(add_response_header)                                                                     \

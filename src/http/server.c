@@ -219,6 +219,34 @@ http_request_query(const struct http_request *req, const char *name)
 	return lookup(req, MHD_GET_ARGUMENT_KIND, name);
 }
 
+struct value_list {
+	const char  *name;
+	const char **values;
+	size_t       n, max;
+};
+
+static enum MHD_Result
+collect_value(void *arg, enum MHD_ValueKind kind, const char *name, const char *value)
+{
+	struct value_list *list = arg;
+
+	if (list->n < list->max && str_eq_nocase(name, list->name))
+		list->values[list->n++] = value != NULL ? value : "";
+	return MHD_YES;
+}
+
+size_t
+http_request_query_all(const struct http_request *req, const char *name, const char **values,
+		       size_t max)
+{
+	struct value_list list = {.name = name, .values = values, .max = max};
+
+	assert(req->state == REQUEST_IN_CALLBACK);
+	(void)http_mhd.get_connection_values(req->connection, MHD_GET_ARGUMENT_KIND, collect_value,
+					     &list);
+	return list.n;
+}
+
 const char *
 http_request_header(const struct http_request *req, const char *name)
 {

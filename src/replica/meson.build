@@ -11,6 +11,7 @@ room_sources = files(
   'journal.c',
   'links.c',
   'messages.c',
+  'progress.c',
   'replica.c',
   'seat.c',
   'snapshots.c',

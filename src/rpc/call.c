@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "common/histogram.h"
 #include "rpc/deferred.h"
 #include "server_private.h"
 #include "session_private.h"
@@ -46,9 +47,56 @@ rpc_call_unref(struct rpc_call *c)
 
 /* ---- state loop ---- */
 
-static void
-send_back(struct rpc_call *c)
+void
+rpc_server_observe(struct rpc_server *s, rpc_observer_fn fn, void *arg)
 {
+	s->observer     = fn;
+	s->observer_arg = arg;
+}
+
+/* status is NULL for a response. */
+static const char *
+result_name(const struct rpc_call *c, const struct rpc_status *status)
+{
+	if (rpc_call_time_left_ms(c) == 0)
+		return rpc_code_name(RPC_DEADLINE_EXCEEDED);
+	if (c->cancelled)
+		return rpc_code_name(RPC_CANCELLED);
+	if (status == NULL)
+		return rpc_code_name(RPC_OK);
+	switch (status->detail) {
+	case RPC_DETAIL_FAULT:
+		return "Fault";
+	case RPC_DETAIL_DAOS_STATUS:
+		return "DaosError";
+	case RPC_DETAIL_NOT_REPLICA:
+		return "NotReplica";
+	case RPC_DETAIL_NOT_LEADER:
+		return "NotLeader";
+	case RPC_DETAIL_POOL_NOT_FOUND:
+		return "PoolNotFound";
+	case RPC_DETAIL_NONE:
+		break;
+	}
+	return rpc_code_name(status->code);
+}
+
+static void
+report_answer(const struct rpc_call *c, const struct rpc_status *status)
+{
+	struct rpc_answered answered = {.service     = c->method->service,
+					.method      = c->method->desc,
+					.result      = result_name(c, status),
+					.duration_ns = histogram_clock_ns() - c->dispatched_ns};
+
+	c->server->observer(&answered, c->server->observer_arg);
+}
+
+static void
+send_back(struct rpc_call *c, const struct rpc_status *status)
+{
+	if (c->server->observer != NULL)
+		report_answer(c, status);
 	c->replied = true;
 	atomic_fetch_sub(&c->server->calls_in_flight, 1);
 	rpc_loop_post(c->loop, &c->msg, rpc_session_answer);
@@ -119,7 +167,8 @@ rpc_call_resume(struct rpc_call *c)
 void
 rpc_call_dispatch(struct rpc_call *c)
 {
-	c->dispatched = true;
+	c->dispatched    = true;
+	c->dispatched_ns = histogram_clock_ns();
 	atomic_fetch_add(&c->server->calls_total, 1);
 	atomic_fetch_add(&c->server->calls_in_flight, 1);
 	rpc_state_post(c->server->io, &c->msg, run_call);
@@ -249,7 +298,7 @@ rpc_call_reply(struct rpc_call *c, const ProtobufCMessage *resp)
 		rpc_status_fini(&status);
 		return;
 	}
-	send_back(c);
+	send_back(c, NULL);
 }
 
 void
@@ -258,7 +307,7 @@ rpc_call_fail(struct rpc_call *c, const struct rpc_status *s)
 	assert(!c->replied);
 	assert(s->code != RPC_OK);
 	rpc_status_encode(s, &c->status);
-	send_back(c);
+	send_back(c, s);
 }
 
 void

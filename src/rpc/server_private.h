@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "common/str.h"
 #include "h2_private.h"
+#include "rpc/observer.h"
 #include "status_private.h"
 
 struct rpc_session;
@@ -59,6 +60,8 @@ struct rpc_server {
 	void (*on_raft_link)(int fd, uint64_t raft_id, const char *raft_address,
 			     const char *peer_ip, void *arg);
 	nghttp2_option *options;
+	rpc_observer_fn observer; /* may be NULL */
+	void           *observer_arg;
 	/* counted by all threads */
 	atomic_size_t        buffered_bytes;
 	atomic_uint_fast64_t connections_open, connections_total, handshakes_failed, calls_total,
@@ -116,6 +119,7 @@ struct rpc_call {
 	uint8_t                  *resp; /* with prefix; NULL: status only */
 	size_t                    resp_len;
 	struct rpc_status_headers status;
+	uint64_t                  dispatched_ns;
 
 	/* state loop */
 	bool    cancelled;

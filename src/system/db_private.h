@@ -5,6 +5,7 @@
 
 #include "replica/replica.h"
 #include "system/state_private.h"
+#include "system/stats.h"
 #include "system/system.h"
 
 struct sys_op;
@@ -58,6 +59,9 @@ struct sys_db {
 	uint64_t              stored_admin_ns; /* of the log as it was opened, applied or not */
 	uint32_t              checksum;
 	bool                  checksum_valid;
+
+	struct sys_commit_stats commits;
+	uint64_t                running_since_ns;
 };
 
 /*

@@ -20,6 +20,7 @@ room_sources = files(
   'pool_table.c',
   'seed.c',
   'state.c',
+  'stats.c',
   'system.c',
   'txn.c',
   'uuid_index.c',

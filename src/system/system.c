@@ -207,6 +207,10 @@ on_committed(int err, void *result, void *arg)
 		err = 0;
 	if (err == 0)
 		sys_step("committed", op->type->action);
+	if (err == 0)
+		histogram_add(&db->commits.duration, histogram_clock_ns() - db->running_since_ns);
+	else
+		db->commits.failures++;
 	db->running = NULL;
 	loop_timer_stop(db->stall);
 	if (err == 0 && !db->closing && op->type->has_more != NULL && op->type->has_more(op)) {
@@ -241,8 +245,11 @@ start_op(struct sys_db *db, struct sys_op *op, struct fault *f)
 	if (r == 0)
 		r = sys_command_pack(t.cmd, &buf, &len);
 	sys_txn_end(&t);
-	if (r == 0)
-		r = rep_node_apply(db->node, buf, len, on_committed, op);
+	if (r == 0) {
+		db->running_since_ns = histogram_clock_ns();
+		r                    = rep_node_apply(db->node, buf, len, on_committed, op);
+		db->commits.failures += r < 0;
+	}
 	if (r < 0 && f != NULL && !f->set)
 		(void)why(db, r, f);
 	return r;

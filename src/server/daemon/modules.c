@@ -135,9 +135,10 @@ static int
 new_exporter(struct srv_modules *m, const struct srv_modules_opts *o)
 {
 	struct srv_export_deps deps = {
-	    .host    = o->host,
-	    .engines = m->engines,
-	    .harness = srv_engines_harness(m->engines),
+	    .host     = o->host,
+	    .engines  = m->engines,
+	    .harness  = srv_engines_harness(m->engines),
+	    .database = m->database,
 	};
 
 	return srv_export_new(&deps, &m->exporter);
@@ -178,6 +179,7 @@ srv_modules_register(struct srv_modules *m, struct rpc_server *rpc, struct drpc_
 {
 	int r = srv_engines_register(m->engines, drpc);
 
+	srv_export_register(m->exporter, rpc);
 	if (r == 0)
 		r = srv_db_register(m->database, rpc);
 	if (r == 0)

@@ -1,15 +1,14 @@
 /*
- * The Prometheus exporter (server-lifecycle.md §10): GET /metrics over plain HTTP, a page with a link
- * to it at `/`. Connections are served on the loop; the text of a scrape is made on a worker.
- *
- * libmicrohttpd is loaded when the first exporter is made, so that a server without one pays nothing
- * for it or for the libraries it brings along.
+ * The endpoint on telemetry_port (server-lifecycle.md §10): /metrics, /healthz, /readyz, and a page
+ * with links at every other path. Connections are served on the loop; the engines' shared memory is
+ * read on a worker.
  */
 #pragma once
 
 #include "common/fault.h"
 #include "loop/loop.h"
 #include "server/exporter/metrics.h"
+#include "server/exporter/status.h"
 
 #define SRV_EXPORTER_SOURCES_MAX 8
 
@@ -19,19 +18,17 @@ struct srv_exporter;
 typedef size_t (*srv_sources_fn)(struct srv_source v[SRV_EXPORTER_SOURCES_MAX], void *arg);
 
 struct srv_exporter_opts {
-	const char    *ip;   /* numeric IPv4 */
-	uint16_t       port; /* 0: any that is free */
+	int            fd; /* a listening socket; borrowed */
 	srv_sources_fn sources;
-	void          *arg;
+	/* Appends the metrics of the control plane. On the loop, at each scrape. */
+	void (*print)(struct strbuf *out, void *arg);
+	/* On the loop, for /healthz and /readyz. */
+	void (*status)(struct srv_export_status *ret, void *arg);
+	void *arg;
 };
 
-/*
- * Listens. -EADDRINUSE, -EADDRNOTAVAIL, -EACCES …; -ELIBACC when the library cannot be used. Plain
- * faults say what and where.
- */
+/* Starts to serve. Errors are those of http_server_new(). */
 int srv_exporter_new(struct loop *l, const struct srv_exporter_opts *opts,
 		     struct srv_exporter **ret, struct fault *f);
-/* Where it listens. */
-uint16_t srv_exporter_port(const struct srv_exporter *e);
 /* Closes all connections; a scrape that runs ends by itself, before loop_free() returns. */
 struct srv_exporter *srv_exporter_free(struct srv_exporter *e);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/open_files.h"
+#include "http/http.h"
 #include "server/exporter/exporter.h"
 #include "telemetry/telemetry.h"
 
@@ -19,6 +20,7 @@
 
 struct fixture {
 	struct loop         *loop;
+	int                  fd;
 	struct srv_exporter *exporter;
 	struct tm_writer    *writer;
 	unsigned             instance;
@@ -43,6 +45,18 @@ sources(struct srv_source v[SRV_EXPORTER_SOURCES_MAX], void *arg)
 }
 
 static void
+print(struct strbuf *out, void *arg)
+{
+	strbuf_add(out, "daos_test 1\n");
+}
+
+static void
+status(struct srv_export_status *ret, void *arg)
+{
+	*ret = (struct srv_export_status){.is_replica = true, .db_open = true, .n_engines = 1};
+}
+
+static void
 too_late(struct loop_timer *timer, void *arg)
 {
 	fail_msg("no answer within %d ms", LIMIT_MS);
@@ -54,15 +68,16 @@ set_up(void **state)
 	struct fixture          *t = calloc(1, sizeof(*t));
 	struct tm_metric        *m;
 	struct fault             f    = FAULT_INIT;
-	struct srv_exporter_opts opts = {.ip = "127.0.0.1", .sources = sources, .arg = t};
+	struct srv_exporter_opts opts = {.sources = sources, .print = print, .status = status, .arg = t};
 
 	t->instance = 3000000 + (unsigned)getpid() % 1000000;
 	assert_int_equal(tm_writer_new(t->instance, 64 * KIB, &t->writer, &f), 0);
 	assert_int_equal(tm_add(t->writer, TM_COUNTER, "things", "", &m, "test/tgt_1"), 0);
 	tm_count(m, 42);
 	assert_int_equal(loop_new(&t->loop), 0);
+	assert_int_equal(http_listen("127.0.0.1", 0, &t->fd, &f), 0);
+	opts.fd = t->fd;
 	assert_int_equal(srv_exporter_new(t->loop, &opts, &t->exporter, &f), 0);
-	assert_int_not_equal(srv_exporter_port(t->exporter), 0);
 	assert_int_equal(loop_timer_new(t->loop, too_late, t, &t->limit), 0);
 	loop_timer_start(t->limit, LIMIT_MS, 0);
 	*state = t;
@@ -75,6 +90,7 @@ tear_down(void **state)
 	struct fixture *t = *state;
 
 	srv_exporter_free(t->exporter);
+	close(t->fd);
 	loop_timer_free(t->limit);
 	loop_free(t->loop);
 	tm_writer_free(t->writer);
@@ -111,7 +127,7 @@ connect_to(uint16_t port)
 static void
 ask(struct fixture *t, const char *request)
 {
-	int fd = connect_to(srv_exporter_port(t->exporter));
+	int fd = connect_to(http_socket_port(t->fd));
 
 	t->len    = 0;
 	t->closed = false;
@@ -147,6 +163,7 @@ metrics(void **state)
 	expect(t, "\nprocess_resident_memory_bytes ");
 	expect(t, "\nprocess_open_fds ");
 	expect(t, "\nprocess_start_time_seconds ");
+	expect(t, "\ndaos_test 1\n");
 	assert_null(strstr(t->got, "rank=\"8\""));
 }
 
@@ -159,7 +176,7 @@ idle_connections_do_not_stop_scrapes(void **state)
 
 	loop_timer_start(t->limit, 2 * LIMIT_MS, 0); /* less than the idle timeout */
 	for (size_t i = 0; i < n; i++) {
-		idle[i] = connect_to(srv_exporter_port(t->exporter));
+		idle[i] = connect_to(http_socket_port(t->fd));
 		(void)loop_run_once(t->loop, false);
 	}
 	metrics(state);
@@ -177,6 +194,9 @@ requests(void **state)
 	     "<a href=\"/metrics\">"},
 	    {"HEAD /metrics HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n", "HTTP/1.1 200 ",
 	     "Content-Length: "},
+	    {"GET /readyz?exclude=leader HTTP/1.0\r\n\r\n", "HTTP/1.1 503 ", "[-]engines failed"},
+	    {"GET /readyz?exclude=leader&verbose&exclude=engines HTTP/1.0\r\n\r\n", "HTTP/1.1 200 ",
+	     "\r\n\r\n[+]running ok\n[+]database ok\nok\n"},
 	    {"POST /metrics HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: "
 	     "3\r\n\r\nabc",
 	     "HTTP/1.1 405 ", "Allow: GET, HEAD"},
@@ -203,24 +223,6 @@ early_end(void **state)
 	assert_null(t->exporter);
 }
 
-static void
-port_in_use(void **state)
-{
-	struct fixture          *t     = *state;
-	struct srv_exporter     *other = NULL;
-	struct fault             f     = FAULT_INIT;
-	struct srv_exporter_opts opts  = {
-	     .ip = "127.0.0.1", .port = srv_exporter_port(t->exporter), .sources = sources};
-
-	assert_int_equal(srv_exporter_new(t->loop, &opts, &other, &f), -EADDRINUSE);
-	assert_null(other);
-	assert_non_null(strstr(f.description, "127.0.0.1:"));
-	opts.ip = "192.0.2.1";
-	assert_int_equal(srv_exporter_new(t->loop, &opts, &other, &f), -EADDRNOTAVAIL);
-	opts.ip = "nonsense";
-	assert_int_equal(srv_exporter_new(t->loop, &opts, &other, &f), -EINVAL);
-}
-
 int
 main(void)
 {
@@ -229,7 +231,6 @@ main(void)
 	    cmocka_unit_test_setup_teardown(idle_connections_do_not_stop_scrapes, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(requests, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(early_end, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(port_in_use, set_up, tear_down),
 	};
 
 	return cmocka_run_group_tests_name("exporter", tests, NULL, NULL);

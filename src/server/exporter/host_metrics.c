@@ -1,0 +1,39 @@
+#include "server/exporter/host_metrics.h"
+
+#include "common/version.h"
+#include "harness/harness.h"
+#include "server/exporter/probes.h"
+#include "server/host/host.h"
+
+static void
+print_engines(const struct har_harness *harness, struct tm_page *p)
+{
+	static const char *const states[] = {"awaitformat", "starting", "ready", "stopped"};
+
+	tm_page_family(p, "daos_server_engines", "gauge", "Engines of this host by state.");
+	for (size_t s = 0; s < ARRAY_SIZE(states); s++) {
+		size_t n = 0;
+
+		for (size_t i = 0; i < har_harness_count(harness); i++) {
+			enum har_state state = har_instance_state(har_harness_get(harness, i));
+
+			n += str_eq(state == HAR_STATE_STOPPING ? "stopped"
+								: har_state_member_name(state),
+				    states[s]);
+		}
+		tm_page_sample(p, TM_LABELS("state", states[s]), (double)n);
+	}
+}
+
+void
+srv_host_metrics_print(const struct srv_export_deps *deps, const struct srv_export_status *status,
+		       struct tm_page *p)
+{
+	tm_page_family(p, "daos_server_info", "gauge", "Identity of this server; always 1.");
+	tm_page_sample(p,
+		       TM_LABELS("system", deps->host->cfg->name, "address",
+				 deps->host->net.control_addr, "version", DAOS_VERSION),
+		       1);
+	tm_page_gauge(p, "daos_server_ready", "1 if /readyz succeeds.", srv_probe_is_ready(status));
+	print_engines(deps->harness, p);
+}
