@@ -23,8 +23,7 @@ http_listen(const char *ip, uint16_t port, int *ret_fd, struct fault *f)
 
 		return fault_plain(f, -err, "cannot listen on %s:%u: %s", ip, port, strerror(err));
 	}
-	*ret_fd = fd;
-	fd      = -EBADF;
+	*ret_fd = TAKE_FD(fd);
 	return 0;
 }
 
