@@ -73,24 +73,24 @@ telemetry_host() {
 	answers /healthz 200?ok
 	answers /readyz '503*-?database failed*-?leader failed*-?engines failed*'
 	metric_is 'daos_server_engines{state="awaitformat"}' 1
-	metric_is daos_ms_is_leader 0
+	metric_is daos_mgmt_is_leader 0
 	metric_is 'daos_system_ranks{state="joined"}' ''
 
 	dmg storage format
 	wait_until 30 answers /readyz 200?ok
 	metric_is 'daos_system_ranks{state="joined"}' 1
-	commits=$(metric daos_ms_commit_duration_seconds_count)
+	commits=$(metric daos_mgmt_commit_duration_seconds_count)
 	dmg system set-attr a:b
-	[ "$(metric daos_ms_commit_duration_seconds_count)" -gt "$commits" ]
+	[ "$(metric daos_mgmt_commit_duration_seconds_count)" -gt "$commits" ]
 	run dmg pool query nothing
 	metric_is 'daos_rpc_requests_total{service="mgmt.MgmtSvc",method="PoolQuery",result="PoolNotFound"}' 1
 	metric_is 'daos_rpc_duration_seconds_count{service="mgmt.MgmtSvc",method="SystemSetAttr",result="OK"}' 1
-	dmg_json telemetry metrics query -l 127.0.0.1 -p "$TELEMETRY_PORT" -m daos_ms_commit_duration_seconds |
+	dmg_json telemetry metrics query -l 127.0.0.1 -p "$TELEMETRY_PORT" -m daos_mgmt_commit_duration_seconds |
 		jq -e '.response.metric_sets[0].metrics[0].sample_count > 0'
 
 	EXTRA_PIDS=$(engine_pids)
 	kill -STOP "$EXTRA_PIDS"
-	metric_is daos_ms_is_leader 1
+	metric_is daos_mgmt_is_leader 1
 	kill -KILL "$EXTRA_PIDS"
 	EXTRA_PIDS=
 	wait_until 20 metric_is "daos_system_rank_not_joined{rank=\"0\",address=\"127.0.0.1:$PORT\",state=\"errored\"}" 1

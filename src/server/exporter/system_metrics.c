@@ -14,35 +14,35 @@ srv_replica_metrics_print(const struct srv_export_status *status, const struct s
 	struct rep_info                info;
 	size_t                         voters = 0;
 
-	tm_page_gauge(p, "daos_ms_is_leader", "1 if this replica is the leader and has a quorum.",
+	tm_page_gauge(p, "daos_mgmt_is_leader", "1 if this replica is the leader and has a quorum.",
 		      status->is_leader);
-	tm_page_gauge(p, "daos_ms_has_leader", "1 if this replica is in contact with a leader.",
+	tm_page_gauge(p, "daos_mgmt_has_leader", "1 if this replica is in contact with a leader.",
 		      status->has_leader);
-	tm_page_gauge(p, "daos_ms_database_open", "1 if this replica's system database is open.",
+	tm_page_gauge(p, "daos_mgmt_database_open", "1 if this replica's system database is open.",
 		      status->db_open);
 	if (db == NULL)
 		return;
 	sys_db_info(db, &info);
 	for (size_t i = 0; i < info.n_servers; i++)
 		voters += info.servers[i].voter;
-	tm_page_gauge(p, "daos_ms_term", "Raft term; it rises with each election.",
+	tm_page_gauge(p, "daos_mgmt_term", "Raft term; it rises with each election.",
 		      (double)info.term);
-	tm_page_gauge(p, "daos_ms_last_index", "Index of the last entry of the raft log.",
+	tm_page_gauge(p, "daos_mgmt_last_index", "Index of the last entry of the raft log.",
 		      (double)info.last_index);
-	tm_page_gauge(p, "daos_ms_applied_index", "Index of the last applied entry.",
+	tm_page_gauge(p, "daos_mgmt_applied_index", "Index of the last applied entry.",
 		      (double)info.last_applied);
 	if (voters > 0) { /* a replica that waits to be added knows no group */
 		size_t quorum = voters / 2 + 1;
 
-		tm_page_gauge(p, "daos_ms_voters", "Replicas that vote.", (double)voters);
-		tm_page_gauge(p, "daos_ms_quorum_size", "Voters that a quorum needs.",
+		tm_page_gauge(p, "daos_mgmt_voters", "Replicas that vote.", (double)voters);
+		tm_page_gauge(p, "daos_mgmt_quorum_size", "Voters that a quorum needs.",
 			      (double)quorum);
 	}
 	commits = sys_db_commit_stats(db);
-	tm_page_family(p, "daos_ms_commit_duration_seconds", "histogram",
+	tm_page_family(p, "daos_mgmt_commit_duration_seconds", "histogram",
 		       "Time in which this replica, as the leader, committed a change.");
 	tm_page_histogram(p, NULL, &commits->duration);
-	tm_page_counter(p, "daos_ms_commit_failures_total",
+	tm_page_counter(p, "daos_mgmt_commit_failures_total",
 			"Changes that the log refused, or whose outcome is unknown.",
 			(double)commits->failures);
 }
@@ -52,14 +52,15 @@ print_replicas(const struct srv_export_status *status, struct tm_page *p)
 {
 	const struct rep_progress *g = &status->progress;
 
-	tm_page_gauge(p, "daos_ms_voters_active", "Voters that answer the leader, itself included.",
+	tm_page_gauge(p, "daos_mgmt_voters_active",
+		      "Voters that answer the leader, itself included.",
 		      (double)status->n_voters_active);
-	tm_page_family(p, "daos_ms_replica_active", "gauge",
+	tm_page_family(p, "daos_mgmt_replica_active", "gauge",
 		       "1 if the replica answers the leader.");
 	for (size_t i = 0; i < g->n_replicas; i++)
 		tm_page_sample(p, TM_LABELS("replica", g->replicas[i].address),
 			       g->replicas[i].active);
-	tm_page_family(p, "daos_ms_replica_lag_entries", "gauge",
+	tm_page_family(p, "daos_mgmt_replica_lag_entries", "gauge",
 		       "Log entries that an active replica has not acknowledged.");
 	for (size_t i = 0; i < g->n_replicas; i++)
 		if (g->replicas[i].active)

@@ -6,7 +6,7 @@
 
 struct sys_db;
 
-/* The daos_ms_ series of a replica. db is NULL unless status->db_open. */
+/* The daos_mgmt_ series of a replica. db is NULL unless status->db_open. */
 void srv_replica_metrics_print(const struct srv_export_status *status, const struct sys_db *db,
 			       struct tm_page *p);
 /* The series of the whole system: replicas, ranks and pool records. For the leader only. */
