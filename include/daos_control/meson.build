@@ -6,6 +6,7 @@ install_headers(
   'check.h',
   'config.h',
   'control.h',
+  'events.h',
   'firmware.h',
   'health.h',
   'network.h',

@@ -9,6 +9,8 @@ room_sources = files(
   'diagnosis.c',
   'erase.c',
   'error.c',
+  'event_filter.c',
+  'events.c',
   'exclude.c',
   'fanout.c',
   'firmware.c',

@@ -38,6 +38,7 @@ rpc_call_unref(struct rpc_call *c)
 	rpc_body_fini(&c->body);
 	rpc_arena_free(c->arena);
 	free(c->path);
+	free(c->note);
 	free(c->resp);
 	rpc_status_headers_fini(&c->status);
 	rpc_server_unref(c->server);
@@ -52,6 +53,12 @@ rpc_server_observe(struct rpc_server *s, rpc_observer_fn fn, void *arg)
 {
 	s->observer     = fn;
 	s->observer_arg = arg;
+}
+
+void
+rpc_server_audit(struct rpc_server *s, const struct rpc_auditor *auditor)
+{
+	s->auditor = *auditor;
 }
 
 /* status is NULL for a response. */
@@ -125,6 +132,8 @@ run_call(struct rpc_msg *m)
 	struct rpc_server *s      = c->server;
 	struct rpc_status  status = RPC_STATUS_INIT;
 
+	if (s->auditor.on_request != NULL && !c->was_deferred)
+		c->note = s->auditor.on_request(c, req, s->auditor.arg);
 	if (rpc_call_time_left_ms(c) == 0) {
 		rpc_status_set(&status, RPC_DEADLINE_EXCEEDED, "context deadline exceeded");
 		rpc_call_fail(c, &status);
@@ -298,6 +307,8 @@ rpc_call_reply(struct rpc_call *c, const ProtobufCMessage *resp)
 		rpc_status_fini(&status);
 		return;
 	}
+	if (c->note != NULL)
+		c->server->auditor.on_answer(c->note, NULL, resp, c->server->auditor.arg);
 	send_back(c, NULL);
 }
 
@@ -307,6 +318,8 @@ rpc_call_fail(struct rpc_call *c, const struct rpc_status *s)
 	assert(!c->replied);
 	assert(s->code != RPC_OK);
 	rpc_status_encode(s, &c->status);
+	if (c->note != NULL)
+		c->server->auditor.on_answer(c->note, s, NULL, c->server->auditor.arg);
 	send_back(c, s);
 }
 

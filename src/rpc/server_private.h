@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "common/str.h"
 #include "h2_private.h"
+#include "rpc/auditor.h"
 #include "rpc/observer.h"
 #include "status_private.h"
 
@@ -62,6 +63,7 @@ struct rpc_server {
 	nghttp2_option *options;
 	rpc_observer_fn observer; /* may be NULL */
 	void           *observer_arg;
+	struct rpc_auditor auditor; /* its functions may be NULL */
 	/* counted by all threads */
 	atomic_size_t        buffered_bytes;
 	atomic_uint_fast64_t connections_open, connections_total, handshakes_failed, calls_total,
@@ -127,6 +129,7 @@ struct rpc_call {
 	bool    was_deferred;
 	loop_fn on_cancel;
 	void   *on_cancel_arg;
+	void   *note; /* of the auditor */
 };
 
 struct rpc_call *rpc_call_new(struct rpc_session *session, int32_t stream_id);

@@ -23,6 +23,10 @@ static const struct permission permissions[] = {
     {"/RaftTransport/TimeoutNow", SERVER},
     {"/admin.AddressSvc/SetAddress", ADMIN}, /* ours */
     {"/admin.BackupSvc/BackupRead", ADMIN}, /* ours */
+    {"/admin.EventSvc/EventsAppend", SERVER}, /* ours */
+    {"/admin.EventSvc/EventsFetch", SERVER}, /* ours */
+    {"/admin.EventSvc/EventsRead", ADMIN}, /* ours */
+    {"/admin.EventSvc/EventsReport", SERVER}, /* ours */
     {"/ctl.CtlSvc/CheckEngineRepair", SERVER},
     {"/ctl.CtlSvc/CollectLog", ADMIN},
     {"/ctl.CtlSvc/FirmwareQuery", ADMIN},

@@ -11,6 +11,7 @@
 
 #include "config.h"
 #include "device_commands.h"
+#include "events.h"
 #include "show/program.h"
 #include "support.h"
 
@@ -329,6 +330,12 @@ const struct cli_command dmg_commands[] = {
      .words     = dmg_backup_words,
      .args_size = sizeof(struct dmg_backup_args),
      .run       = dmg_system_backup},
+    {.path      = "system events",
+     .help      = "Show the history of events and administrative changes",
+     .addition  = true,
+     .options   = dmg_events_options,
+     .args_size = sizeof(struct dmg_events_args),
+     .run       = dmg_system_events},
     {.path      = "system set-address",
      .help      = "Move the ranks of a host to its new control address",
      .addition  = true,

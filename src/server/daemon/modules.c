@@ -38,6 +38,21 @@ new_database(struct srv_modules *m, const struct srv_modules_opts *o)
 }
 
 static int
+new_eventlog(struct srv_modules *m, const struct srv_modules_opts *o)
+{
+	struct srv_eventlog_deps deps = {
+	    .host     = o->host,
+	    .storage  = o->storage,
+	    .client   = o->client,
+	    .events   = m->events,
+	    .engines  = m->engines,
+	    .database = m->database,
+	};
+
+	return srv_eventlog_new(&deps, &m->eventlog);
+}
+
+static int
 new_group(struct srv_modules *m, const struct srv_modules_opts *o)
 {
 	struct srv_group_deps deps = {
@@ -156,6 +171,8 @@ srv_modules_init(struct srv_modules *m, const struct srv_modules_opts *o, struct
 	if (r == 0)
 		r = new_database(m, o);
 	if (r == 0)
+		r = new_eventlog(m, o);
+	if (r == 0)
 		r = new_group(m, o);
 	if (r == 0)
 		r = new_admission(m, o);
@@ -183,6 +200,8 @@ srv_modules_register(struct srv_modules *m, struct rpc_server *rpc, struct drpc_
 	if (r == 0)
 		r = srv_db_register(m->database, rpc);
 	if (r == 0)
+		r = srv_eventlog_register(m->eventlog, rpc);
+	if (r == 0)
 		r = srv_pools_register(m->pools, rpc, drpc);
 	if (r == 0)
 		r = srv_ctl_register(m->ctl, rpc);
@@ -200,6 +219,7 @@ srv_modules_detach(struct srv_modules *m)
 {
 	srv_export_detach(m->exporter);
 	srv_backup_detach(m->backup);
+	srv_eventlog_detach(m->eventlog);
 	srv_engines_detach(m->engines);
 	srv_db_detach(m->database);
 	srv_mgmt_detach(m->mgmt);
@@ -220,6 +240,7 @@ srv_modules_fini(struct srv_modules *m)
 	m->pools     = srv_pools_free(m->pools);
 	m->admission = srv_admission_free(m->admission);
 	m->group     = srv_group_free(m->group);
+	m->eventlog  = srv_eventlog_free(m->eventlog);
 	m->database  = srv_db_free(m->database);
 	m->engines   = srv_engines_free(m->engines);
 	m->events    = srv_events_free(m->events);

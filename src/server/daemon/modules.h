@@ -8,6 +8,7 @@
 #include "server/daemon/server.h"
 #include "server/db/db.h"
 #include "server/engines/engines.h"
+#include "server/eventlog/eventlog.h"
 #include "server/events/events.h"
 #include "server/exporter/export.h"
 #include "server/group/group.h"
@@ -34,6 +35,7 @@ struct srv_modules {
 	struct srv_events    *events;
 	struct srv_engines   *engines;
 	struct srv_db        *database;
+	struct srv_eventlog  *eventlog;
 	struct srv_group     *group;
 	struct srv_admission *admission;
 	struct srv_pools     *pools;

@@ -23,6 +23,9 @@ enum srv_event_id {
 	SRV_EVENT_LINK_WIDTH_CHANGED      = 28,
 	_SRV_EVENT_MAX                    = 30
 };
+/* In the sequence of a forwarded event: its sender also reports it to the event history. */
+#define SRV_EVENT_SEQUENCE_REPORTED (1ULL << 63)
+
 /* "engine_died"; "unknown_ras_event" for a number without a name. */
 const char *srv_event_name(uint32_t id);
 

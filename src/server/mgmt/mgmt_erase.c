@@ -14,6 +14,7 @@
 #include "control/retry.h"
 #include "mgmt/mgmt.pb-c.h"
 #include "server/ctl/ctl.h"
+#include "server/eventlog/eventlog.h"
 #include "server/mgmt/erase_check.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/mgmt/rank_results.h"
@@ -80,6 +81,8 @@ remove_database(void *arg)
 	for (unsigned i = 0; i < op->s->cfg->n_engines; i++)
 		if (stor_superblock_remove(op->s->storage, i, &op->fault) < 0)
 			return;
+	if (dir != NULL && srv_eventlog_remove(dir) < 0)
+		log_error("the event history beside %s could not be removed", dir);
 	/* Renamed first, so that a crash cannot leave half a database. */
 	if (dir == NULL || (fs_exists(dir) && rep_dir_set_aside(dir, kept, sizeof(kept), &op->fault) < 0))
 		return;

@@ -210,7 +210,7 @@ srv_submit_event(struct srv_mgmt *s, const struct srv_event *e)
 	    (e->id == SRV_EVENT_ENGINE_DIED && e->rank == DAOS_RANK_NIL))
 		return;
 	srv_event_to_pb(e, &pb, &info);
-	req.sequence = ++s->event_sequence;
+	req.sequence = ++s->event_sequence | SRV_EVENT_SEQUENCE_REPORTED;
 	req.event    = &pb;
 	c            = change_new(s, NULL, &req);
 	if (c == NULL)

@@ -31,6 +31,10 @@ static const struct {
     {"BackupRead", ACCESS_LEADER, true},
     {"ClusterEvent", ACCESS_LEADER, true},
     {"ContSetOwner", ACCESS_REPLICA, false},
+    {"EventsAppend", ACCESS_SYSTEM, true},
+    {"EventsFetch", ACCESS_SYSTEM, true},
+    {"EventsRead", ACCESS_SYSTEM, true},
+    {"EventsReport", ACCESS_SYSTEM, true},
     /* These three have no handler, which is the answer in any state of the system. */
     {"FaultInjectMgmtPoolFault", ACCESS_SYSTEM, true},
     {"FaultInjectPoolFault", ACCESS_SYSTEM, true},

@@ -1,0 +1,15 @@
+room_sources = files(
+  'audit.c',
+  'change.c',
+  'disk.c',
+  'follower.c',
+  'leader.c',
+  'limiter.c',
+  'module.c',
+  'outbox.c',
+  'peers.c',
+  'rank_watch.c',
+  'reads.c',
+  'record.c',
+  'store.c',
+)

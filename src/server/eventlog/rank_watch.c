@@ -1,0 +1,178 @@
+/*
+ * The leader compares the members with what it saw last, and records one event for all ranks that
+ * entered a state. A large system is compared less often, so a short-lived state may be skipped.
+ */
+#include <stdio.h>
+
+#include "common/crc.h"
+#include "common/ranks.h"
+#include "server/eventlog/eventlog_private.h"
+
+#define RANKS_PER_MS 128 /* the delay before a comparison */
+#define STATE_BITS   12
+
+struct group {
+	struct rank_set          ranks;
+	const struct sys_member *first;
+	bool                     many_hosts;
+};
+
+static enum srv_event_severity
+severity_of(enum sys_member_state state)
+{
+	if (state & (SYS_MEMBER_ERRORED | SYS_MEMBER_EXCLUDED))
+		return SRV_SEV_ERROR;
+	return state == SYS_MEMBER_UNRESPONSIVE ? SRV_SEV_WARNING : SRV_SEV_NOTICE;
+}
+
+static void
+record_group(struct srv_eventlog *s, const struct group *g)
+{
+	const struct sys_member *m     = g->first;
+	const char              *state = sys_member_state_name(m->state) ?: "unknown";
+	size_t                   n     = rank_set_count(&g->ranks);
+	_cleanup_(freep) char   *ranks = rank_set_text(&g->ranks);
+	char                     id[48];
+	char                     message[600];
+	Admin__Event             e = srv_outbox_template(s, SRV_KIND_SYSTEM, id);
+
+	(void)snprintf(id, sizeof(id), "rank_%s", state);
+	if (n == 1)
+		(void)snprintf(message, sizeof(message), "rank %u is %s%s%s", m->rank, state,
+			       str_empty(m->info) ? "" : ": ", srv_record_text(m->info));
+	else
+		(void)snprintf(message, sizeof(message), "%zu ranks are %s", n, state);
+	e.message  = message;
+	e.severity = severity_of(m->state);
+	e.ranks    = ranks;
+	e.host     = NULL; /* members have no host name */
+	e.address  = srv_record_text(g->many_hosts ? NULL : m->addr);
+	srv_outbox_offer_take(s, srv_record_new(&e));
+}
+
+static void
+add_member(struct group groups[STATE_BITS], const struct sys_member *m)
+{
+	struct group *g = &groups[(unsigned)__builtin_ffs((int)m->state) % STATE_BITS];
+
+	if (g->first == NULL)
+		g->first = m;
+	g->many_hosts = g->many_hosts || !str_eq(g->first->addr, m->addr);
+	(void)rank_set_add(&g->ranks, m->rank); /* without memory the event lacks it */
+}
+
+/* With `record` false it only notes the present states. */
+static void
+compare(struct srv_eventlog *s, const struct sys_db *db, bool record)
+{
+	struct srv_rank_watch *w                  = &s->ranks;
+	struct sys_members     members            = sys_db_members(db);
+	__typeof__(w->seen)    now                = {0};
+	struct group           groups[STATE_BITS] = {0};
+	size_t                 old                = 0;
+
+	if (vec_reserve(&now, members.n) < 0)
+		return;
+	for (size_t i = 0; i < members.n; i++) {
+		const struct sys_member *m    = members.v[i];
+		struct srv_seen_rank     seen = {m->rank, (uint16_t)m->state};
+
+		/* A rank can restart and join again without leaving the state. */
+		if (m->state == SYS_MEMBER_JOINED)
+			seen.incarnation = (uint16_t)crc32c(0, &m->incarnation, sizeof(m->incarnation));
+		while (old < w->seen.n && w->seen.v[old].rank < m->rank)
+			old++;
+		if (record && (old == w->seen.n || memcmp(&w->seen.v[old], &seen, sizeof(seen)) != 0))
+			add_member(groups, m);
+		now.v[now.n++] = seen;
+	}
+	vec_fini(&w->seen);
+	w->seen        = now;
+	w->map_version = sys_db_map_version(db);
+	w->active      = true;
+	for (size_t i = 0; i < STATE_BITS; i++) {
+		if (groups[i].first != NULL)
+			record_group(s, &groups[i]);
+		rank_set_fini(&groups[i].ranks);
+	}
+}
+
+/* NULL unless members have changed under this leader. */
+static const struct sys_db *
+changed_database(const struct srv_eventlog *s)
+{
+	const struct sys_db *db = s->detached ? NULL : srv_db_get(s->database);
+
+	return db != NULL && s->ranks.active && srv_db_is_leading(s->database) &&
+		       sys_db_map_version(db) != s->ranks.map_version
+		   ? db
+		   : NULL;
+}
+
+void
+srv_rank_watch_flush(struct srv_eventlog *s)
+{
+	const struct sys_db *db = changed_database(s);
+
+	if (db != NULL)
+		compare(s, db, true);
+}
+
+static void
+on_timer(struct loop_timer *t, void *arg)
+{
+	srv_rank_watch_flush(arg);
+}
+
+static void
+on_change(void *arg)
+{
+	struct srv_eventlog *s  = arg;
+	const struct sys_db *db = changed_database(s);
+	uint64_t             delay;
+
+	if (db == NULL || loop_timer_active(s->ranks.timer))
+		return;
+	delay = sys_db_members(db).n / RANKS_PER_MS;
+	if (delay == 0)
+		compare(s, db, true);
+	else
+		loop_timer_start(s->ranks.timer, delay, 0);
+}
+
+static void
+on_step_up(void *arg)
+{
+	struct srv_eventlog *s = arg;
+
+	if (!s->detached)
+		compare(s, srv_db_get(s->database), false);
+}
+
+static void
+on_step_down(void *arg)
+{
+	struct srv_eventlog *s  = arg;
+	const struct sys_db *db = s->detached ? NULL : srv_db_get(s->database);
+
+	if (db != NULL && s->ranks.active)
+		compare(s, db, true);
+	s->ranks.active = false;
+	vec_fini(&s->ranks.seen);
+}
+
+int
+srv_rank_watch_init(struct srv_eventlog *s)
+{
+	return loop_timer_new(s->loop, on_timer, s, &s->ranks.timer)
+		   ?: srv_db_subscribe(s->database, SRV_DB_STEPPED_UP, on_step_up, s)
+		   ?: srv_db_subscribe(s->database, SRV_DB_STEPPED_DOWN, on_step_down, s)
+		   ?: srv_db_subscribe(s->database, SRV_DB_CHANGED, on_change, s);
+}
+
+void
+srv_rank_watch_fini(struct srv_eventlog *s)
+{
+	s->ranks.timer = loop_timer_free(s->ranks.timer);
+	vec_fini(&s->ranks.seen);
+}

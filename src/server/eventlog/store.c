@@ -1,0 +1,578 @@
+/*
+ * The history file. Memory holds only the seq and uid of each slot; searches scan that index, and
+ * events are read from the file when they are needed.
+ */
+#include "server/eventlog/store.h"
+
+#include <endian.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#include "common/crc.h"
+#include "common/reserve.h"
+
+#define SLOTS      (1 + SRV_PROTECTED_SLOTS + SRV_OTHER_SLOTS)
+#define NO_SLOT    0 /* it holds the header */
+#define LOAD_SLOTS 16
+#define FILE_MODE  0660
+#define SEQ_MAX    (UINT64_MAX / 2)
+/* The file does not grow into the space that the system database needs. */
+#define SPARE_BYTES (RESERVE_START_BYTES + MIB)
+
+struct slot {
+	uint32_t crc;
+	uint32_t len;
+	uint8_t  data[SRV_RECORD_MAX_BYTES];
+};
+_Static_assert(sizeof(struct slot) == SRV_SLOT_BYTES, "the size of a slot is part of the format");
+
+/* Indexed by is_protected. */
+static const struct {
+	size_t first;
+	size_t n;
+} rings[] = {{1 + SRV_PROTECTED_SLOTS, SRV_OTHER_SLOTS}, {1, SRV_PROTECTED_SLOTS}};
+
+struct srv_store {
+	char                  *path;
+	ino_t                  inode;
+	off_t                  size;
+	uint64_t               lineage;
+	struct srv_store_state state;
+	uint64_t               next_ordinal[ARRAY_SIZE(rings)];
+	struct srv_position    index[SLOTS];
+};
+
+/* ---- slots ---- */
+
+static uint32_t
+checksum(const struct srv_store *st, size_t i, const struct slot *slot)
+{
+	uint64_t lineage = htole64(st->lineage);
+	uint32_t seed    = i == NO_SLOT ? 0 : crc32c(0, &lineage, sizeof(lineage));
+
+	return crc32c(seed, &slot->len, sizeof(slot->len) + le32toh(slot->len));
+}
+
+static bool
+is_intact(const struct srv_store *st, size_t i, const struct slot *slot)
+{
+	return slot->len != 0 && le32toh(slot->len) <= sizeof(slot->data) &&
+	       le32toh(slot->crc) == checksum(st, i, slot);
+}
+
+static size_t
+slot_of(const Admin__Event *e)
+{
+	size_t ring = e->is_protected != 0;
+
+	return rings[ring].first + e->ordinal % rings[ring].n;
+}
+
+static bool
+is_storable(const Admin__Event *e)
+{
+	return e->seq > 0 && e->seq < SEQ_MAX && e->ordinal < e->seq &&
+	       admin__event__get_packed_size(e) <= SRV_RECORD_MAX_BYTES;
+}
+
+/* NULL if the slot is empty or damaged. */
+static Admin__Event *
+decode(const struct srv_store *st, size_t i, const struct slot *slot)
+{
+	Admin__Event *e =
+	    is_intact(st, i, slot) ? admin__event__unpack(NULL, le32toh(slot->len), slot->data) : NULL;
+
+	return e != NULL && is_storable(e) && slot_of(e) == i ? e : srv_record_free(e);
+}
+
+/* A slot that is no longer readable is dropped from the index. */
+static Admin__Event *
+read_event(struct srv_store *st, int fd, size_t i)
+{
+	struct slot   slot;
+	Admin__Event *e = NULL;
+
+	if (pread(fd, &slot, sizeof(slot), (off_t)(i * sizeof(slot))) == sizeof(slot))
+		e = decode(st, i, &slot);
+	if (e != NULL && e->seq == st->index[i].seq)
+		return e;
+	st->index[i]        = (struct srv_position){0};
+	st->state.has_holes = true;
+	return srv_record_free(e);
+}
+
+/* m NULL: empties the slot. */
+static int
+write_slot(struct srv_store *st, int fd, size_t i, const ProtobufCMessage *m)
+{
+	struct slot slot   = {0};
+	off_t       offset = (off_t)(i * sizeof(slot));
+	ssize_t     n;
+
+	if (m != NULL) {
+		slot.len = htole32((uint32_t)protobuf_c_message_pack(m, slot.data));
+		slot.crc = htole32(checksum(st, i, &slot));
+	}
+	st->index[i] = (struct srv_position){0};
+	n            = pwrite(fd, &slot, sizeof(slot), offset);
+	if (n != sizeof(slot))
+		return n < 0 ? -errno : -ENOSPC;
+	st->size = MAX(st->size, offset + n);
+	return 0;
+}
+
+static int
+write_event(struct srv_store *st, int fd, const Admin__Event *e)
+{
+	size_t         i = slot_of(e);
+	struct statvfs fs;
+	int            r;
+
+	if (st->index[i].seq == 0 && fstatvfs(fd, &fs) == 0 && fs.f_blocks > 0 &&
+	    (uint64_t)fs.f_bavail * fs.f_frsize < SPARE_BYTES)
+		return -ENOSPC;
+	r = write_slot(st, fd, i, &e->base);
+	if (r == 0)
+		st->index[i] = (struct srv_position){e->seq, e->uid};
+	return r;
+}
+
+static int
+write_header(struct srv_store *st, int fd)
+{
+	Admin__EventFileHeader h = ADMIN__EVENT_FILE_HEADER__INIT;
+
+	h.version = SRV_STORE_VERSION;
+	h.lineage = st->lineage;
+	h.commit  = st->state.commit;
+	return write_slot(st, fd, NO_SLOT, &h.base);
+}
+
+/* ---- index ---- */
+
+/* The slot of the lowest or the highest seq in [first, last]. */
+static size_t
+find_in(const struct srv_store *st, uint64_t first, uint64_t last, bool lowest)
+{
+	size_t found = NO_SLOT;
+
+	first = MAX(first, 1);
+	for (size_t i = 1; i < SLOTS; i++) {
+		uint64_t seq = st->index[i].seq;
+
+		if (seq < first || seq > last)
+			continue;
+		found = i;
+		if (lowest)
+			last = seq - 1;
+		else
+			first = seq + 1;
+	}
+	return found;
+}
+
+static bool
+has_position(const struct srv_store *st, struct srv_position p)
+{
+	size_t i = find_in(st, p.seq, p.seq, true);
+
+	return p.seq == 0 || (i != NO_SLOT && st->index[i].uid == p.uid);
+}
+
+bool
+srv_store_contradicts(const struct srv_store *st, struct srv_position p)
+{
+	size_t i = find_in(st, p.seq, p.seq, true);
+
+	return i != NO_SLOT && st->index[i].uid != p.uid;
+}
+
+static bool
+has_uid(const struct srv_store *st, uint64_t uid)
+{
+	for (size_t i = 1; i < SLOTS; i++)
+		if (st->index[i].uid == uid && st->index[i].seq != 0)
+			return true;
+	return false;
+}
+
+/* NULL if the ring is empty. *ret_count is the number of its events. */
+static Admin__Event *
+read_newest(struct srv_store *st, int fd, size_t ring, size_t *ret_count)
+{
+	Admin__Event *e = NULL;
+
+	do {
+		size_t newest = rings[ring].first;
+
+		*ret_count = 0;
+		for (size_t i = rings[ring].first; i < rings[ring].first + rings[ring].n; i++) {
+			*ret_count += st->index[i].seq != 0;
+			if (st->index[i].seq > st->index[newest].seq)
+				newest = i;
+		}
+		if (*ret_count > 0)
+			e = read_event(st, fd, newest);
+	} while (e == NULL && *ret_count > 0);
+	return e;
+}
+
+static void
+note_newest(struct srv_store *st, const Admin__Event *e)
+{
+	st->next_ordinal[e->is_protected != 0] = e->ordinal + 1;
+	if (e->seq > st->state.last.seq) {
+		st->state.last  = (struct srv_position){e->seq, e->uid};
+		st->state.epoch = (struct srv_epoch){e->generation_ns, e->term};
+	}
+}
+
+/* Derives the state from the index and the newest event of each ring. */
+static void
+refresh(struct srv_store *st, int fd)
+{
+	bool has_holes = false;
+
+	st->state = (struct srv_store_state){.commit = st->state.commit};
+	for (size_t ring = 0; ring < ARRAY_SIZE(rings); ring++) {
+		size_t        count;
+		Admin__Event *e = read_newest(st, fd, ring, &count);
+
+		st->next_ordinal[ring] = 0;
+		if (e != NULL)
+			note_newest(st, e);
+		has_holes = has_holes || count < MIN(st->next_ordinal[ring], rings[ring].n);
+		(void)srv_record_free(e);
+	}
+	st->state.has_holes =
+	    has_holes || st->next_ordinal[0] + st->next_ordinal[1] != st->state.last.seq;
+	st->state.commit = MIN(st->state.commit, st->state.last.seq);
+}
+
+/* ---- opening ---- */
+
+/* Returns the descriptor. */
+static int
+open_file(struct srv_store *st, bool create)
+{
+	int flags = O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK | (create ? O_CREAT : 0);
+	_cleanup_(closep) int fd = open(st->path, flags, FILE_MODE);
+	struct stat           info;
+
+	if (fd < 0)
+		return errno == ENOENT && !create ? -ESTALE : -errno;
+	if (fstat(fd, &info) != 0)
+		return -errno;
+	if (!S_ISREG(info.st_mode))
+		return -EINVAL;
+	if (!create && (info.st_ino != st->inode || info.st_size < st->size))
+		return -ESTALE;
+	st->inode = info.st_ino;
+	st->size  = info.st_size;
+	return TAKE_FD(fd);
+}
+
+/* Returns false if the file belongs to another system or release. */
+static bool
+load_header(struct srv_store *st, int fd)
+{
+	struct slot             slot;
+	Admin__EventFileHeader *h = NULL;
+	bool                    ours;
+
+	if (pread(fd, &slot, sizeof(slot), 0) == sizeof(slot) && is_intact(st, NO_SLOT, &slot))
+		h = admin__event_file_header__unpack(NULL, le32toh(slot.len), slot.data);
+	if (h == NULL)
+		return true; /* the checksums of the events decide */
+	ours             = h->version == SRV_STORE_VERSION && h->lineage == st->lineage;
+	st->state.commit = ours ? h->commit : 0;
+	admin__event_file_header__free_unpacked(h, NULL);
+	return ours;
+}
+
+/* Returns the number of damaged slots. */
+static unsigned
+load_events(struct srv_store *st, int fd)
+{
+	struct slot slots[LOAD_SLOTS];
+	unsigned    damaged = 0;
+
+	for (size_t first = 1; first < SLOTS && (off_t)(first * SRV_SLOT_BYTES) < st->size;
+	     first += LOAD_SLOTS) {
+		ssize_t n = pread(fd, slots, sizeof(slots), (off_t)(first * SRV_SLOT_BYTES));
+
+		damaged += n < 0 ? LOAD_SLOTS : n % SRV_SLOT_BYTES != 0;
+		for (size_t i = 0; (ssize_t)i < n / SRV_SLOT_BYTES && first + i < SLOTS; i++) {
+			Admin__Event *e = decode(st, first + i, &slots[i]);
+
+			if (e != NULL)
+				st->index[first + i] = (struct srv_position){e->seq, e->uid};
+			else
+				damaged += slots[i].len != 0 || slots[i].crc != 0;
+			(void)srv_record_free(e);
+		}
+	}
+	return damaged;
+}
+
+static int
+load(struct srv_store *st, struct srv_store_report *report)
+{
+	_cleanup_(closep) int fd = open_file(st, true);
+
+	if (fd >= 0 && !load_header(st, fd)) {
+		_cleanup_(freep) char *aside = str_format("%s" SRV_STORE_ASIDE, st->path);
+
+		if (aside == NULL || rename(st->path, aside) != 0)
+			return aside == NULL ? -ENOMEM : -errno;
+		report->set_aside = true;
+		closep(&fd);
+		fd = open_file(st, true);
+	}
+	if (fd < 0)
+		return fd;
+	report->damaged = load_events(st, fd);
+	refresh(st, fd);
+	return write_header(st, fd);
+}
+
+int
+srv_store_open(const char *path, uint64_t lineage, struct srv_store **ret,
+	       struct srv_store_report *ret_report)
+{
+	struct srv_store *st = calloc(1, sizeof(*st));
+	int               r;
+
+	*ret_report = (struct srv_store_report){0};
+	if (st == NULL)
+		return -ENOMEM;
+	st->path    = strdup(path);
+	st->lineage = lineage;
+	r           = st->path != NULL ? load(st, ret_report) : -ENOMEM;
+	if (r < 0)
+		(void)srv_store_free(st);
+	else
+		*ret = st;
+	return r;
+}
+
+struct srv_store *
+srv_store_free(struct srv_store *st)
+{
+	if (st != NULL)
+		free(st->path);
+	free(st);
+	return NULL;
+}
+
+struct srv_store_state
+srv_store_state(const struct srv_store *st)
+{
+	return st->state;
+}
+
+static int
+compare_numbers(uint64_t a, uint64_t b)
+{
+	return (a > b) - (a < b);
+}
+
+static int
+compare_epochs(struct srv_epoch a, struct srv_epoch b)
+{
+	return compare_numbers(a.generation_ns, b.generation_ns) ?: compare_numbers(a.term, b.term);
+}
+
+int
+srv_store_compare(const struct srv_store_state *a, const struct srv_store_state *b)
+{
+	return compare_epochs(a->epoch, b->epoch) ?: compare_numbers(a->last.seq, b->last.seq);
+}
+
+/* ---- writing ---- */
+
+int
+srv_store_append(struct srv_store *st, const Admin__EventBatch *events, struct srv_epoch epoch)
+{
+	_cleanup_(closep) int fd = open_file(st, false);
+	int                   r  = MIN(fd, 0);
+
+	for (size_t i = 0; r == 0 && i < events->n_events; i++) {
+		Admin__Event e = *events->events[i];
+
+		if (has_uid(st, e.uid))
+			continue;
+		e.seq           = st->state.last.seq + 1;
+		e.ordinal       = MIN(st->next_ordinal[e.is_protected != 0], e.seq - 1);
+		e.generation_ns = epoch.generation_ns;
+		e.term          = epoch.term;
+		r               = is_storable(&e) ? write_event(st, fd, &e) : -E2BIG;
+		if (r == 0)
+			note_newest(st, &e);
+	}
+	return r;
+}
+
+int
+srv_store_commit(struct srv_store *st, uint64_t seq)
+{
+	_cleanup_(closep) int fd = -EBADF;
+
+	seq = MIN(seq, st->state.last.seq);
+	if (seq <= st->state.commit)
+		return 0;
+	st->state.commit = seq;
+	fd               = open_file(st, false);
+	return fd < 0 ? fd : write_header(st, fd);
+}
+
+int
+srv_store_sync(struct srv_store *st)
+{
+	_cleanup_(closep) int fd = open_file(st, false);
+
+	if (fd < 0)
+		return fd;
+	return fsync(fd) == 0 ? 0 : -errno;
+}
+
+int
+srv_store_refresh(struct srv_store *st)
+{
+	_cleanup_(closep) int fd = open_file(st, false);
+
+	if (fd >= 0)
+		refresh(st, fd);
+	return MIN(fd, 0);
+}
+
+static const Admin__Event *
+find_in_batch(const Admin__EventBatch *b, uint64_t seq)
+{
+	for (size_t i = 0; i < b->n_events; i++)
+		if (b->events[i]->seq == seq)
+			return b->events[i];
+	return NULL;
+}
+
+/* The lowest seq that the sender's history does not share; UINT64_MAX if there is none. */
+static uint64_t
+find_conflict(const struct srv_store *st, const Admin__EventBatch *b, struct srv_epoch leader)
+{
+	uint64_t end      = b->n_events > 0 ? b->events[b->n_events - 1]->seq : b->after;
+	uint64_t conflict = UINT64_MAX;
+	/* Then all events came from this leader, and a late batch must not undo a newer one. */
+	bool follows = compare_epochs(st->state.epoch, leader) == 0;
+
+	for (size_t i = 1; i < SLOTS; i++) {
+		struct srv_position own = st->index[i];
+		const Admin__Event *theirs;
+		bool                differs;
+
+		if (own.seq <= b->after || own.seq >= conflict)
+			continue;
+		if (own.seq > end) {
+			differs = b->complete && !follows;
+		} else {
+			/* The sender may have evicted or lost a committed event. */
+			theirs  = find_in_batch(b, own.seq);
+			differs = theirs != NULL ? theirs->uid != own.uid
+						 : !follows && own.seq > st->state.commit;
+		}
+		if (differs)
+			conflict = own.seq;
+	}
+	return conflict;
+}
+
+static int
+truncate_from(struct srv_store *st, int fd, uint64_t seq)
+{
+	int r;
+
+	st->state.commit = MIN(st->state.commit, seq - 1);
+	r                = write_header(st, fd);
+	for (size_t i = 1; r == 0 && i < SLOTS; i++)
+		if (st->index[i].seq >= seq)
+			r = write_slot(st, fd, i, NULL);
+	return r;
+}
+
+static bool
+is_well_formed(const Admin__EventBatch *b)
+{
+	uint64_t previous = b->after;
+
+	for (size_t i = 0; i < b->n_events; i++) {
+		if (!is_storable(b->events[i]) || b->events[i]->seq <= previous)
+			return false;
+		previous = b->events[i]->seq;
+	}
+	return b->n_events <= SRV_BATCH_MAX;
+}
+
+int
+srv_store_merge(struct srv_store *st, const Admin__EventBatch *batch, struct srv_epoch leader)
+{
+	_cleanup_(closep) int fd = open_file(st, false);
+	uint64_t              conflict;
+	int                   r = 0;
+
+	if (fd < 0)
+		return fd;
+	if (!is_well_formed(batch))
+		return -EPROTO;
+	if (!has_position(st, (struct srv_position){batch->after, batch->after_uid}))
+		return -ESRCH;
+	conflict = find_conflict(st, batch, leader);
+	if (conflict != UINT64_MAX)
+		r = truncate_from(st, fd, conflict);
+	for (size_t i = 0; r == 0 && i < batch->n_events; i++) {
+		const Admin__Event *e = batch->events[i];
+
+		if (st->index[slot_of(e)].seq != e->seq)
+			r = write_event(st, fd, e);
+	}
+	refresh(st, fd);
+	return r;
+}
+
+/* ---- reading ---- */
+
+int
+srv_store_page(struct srv_store *st, uint64_t first, uint64_t last, bool forward, size_t limit,
+	       Admin__EventBatch *batch)
+{
+	_cleanup_(closep) int fd = open_file(st, false);
+	size_t                i;
+
+	if (fd < 0)
+		return fd;
+	while ((i = find_in(st, first, last, forward)) != NO_SLOT &&
+	       batch->n_events < MIN(limit, SRV_BATCH_MAX)) {
+		Admin__Event *e;
+
+		if (forward)
+			first = st->index[i].seq + 1;
+		else
+			last = st->index[i].seq - 1;
+		e = read_event(st, fd, i);
+		if (e != NULL)
+			batch->events[batch->n_events++] = e;
+	}
+	batch->complete = i == NO_SLOT;
+	return 0;
+}
+
+int
+srv_store_export(struct srv_store *st, struct srv_position after, Admin__EventBatch *batch)
+{
+	if (!has_position(st, after))
+		after = (struct srv_position){0};
+	batch->after     = after.seq;
+	batch->after_uid = after.uid;
+	return srv_store_page(st, after.seq + 1, UINT64_MAX, true, SRV_BATCH_MAX, batch);
+}
