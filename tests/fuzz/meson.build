@@ -6,6 +6,7 @@ foreach p : [
   ['drpc_frame', ['proto', 'drpc', 'common', 'loop'], []],
   ['engine_conf', ['engine', 'hw', 'common'], ['jansson']],
   ['engine_sysdb', ['engine', 'common'], ['jansson']],
+  ['event_file', ['proto', 'server/eventlog', 'server/events', 'common'], ['protobuf-c']],
   ['fabric', ['fabric', 'loop', 'common'], []],
   ['fault_domain', ['common'], []],
   ['hostlist', ['common'], []],

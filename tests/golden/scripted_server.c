@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "admin/backup.pb-c.h"
+#include "admin/events.pb-c.h"
 #include "common/str.h"
 #include "common/vec.h"
 #include "ctl/ctl.pb-c.h"
@@ -333,6 +334,8 @@ start_host(struct script *s, const char *address)
 		r = add_service(h->server, &replicas__replica_svc__descriptor);
 	if (r == 0)
 		r = add_service(h->server, &admin__backup_svc__descriptor);
+	if (r == 0)
+		r = add_service(h->server, &admin__event_svc__descriptor);
 	if (r == 0)
 		r = rpc_server_start(h->server);
 	if (r == 0)

@@ -21,6 +21,7 @@ unit_tests = [
   'size',
   'str',
   'sysprop',
+  'time_parse',
   'timestamp',
   'uuid',
 ]

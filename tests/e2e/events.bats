@@ -1,0 +1,135 @@
+#!/usr/bin/env bats
+# The event history. Host 4 is not a replica.
+# shellcheck source=lib.bash
+. "$BATS_TEST_DIRNAME/lib.bash"
+
+teardown() {
+	[ -z "${FOLLOWER:-}" ] || kill "$FOLLOWER" 2>/dev/null || true
+	if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi
+}
+
+events() { dmg_json system events --count all "$@" | jq -c .response.events; }
+# holds JQ_CONDITION OPTION...
+holds() { events "${@:2}" | jq -e "$1" >/dev/null; }
+# raise JSON_FIELDS: a RAS event, as an engine of this host sends it.
+raise() { "$LIB/srv_upcall" "$H/run/daos_server.sock" 304 "{\"event\": {$1}}" >/dev/null; }
+followed() { jq -c '.response.events[]' "$H/followed"; }
+followed_all() { [ "$(followed)" = "$(events | jq -c '.[]')" ]; }
+history_file() { echo "$H/$1/scm0/control_raft.events"; }
+has_same_file() { cmp -s -i 1024 "$(history_file "$1")" "$(history_file "$2")"; }
+# fails TEXT COMMAND...
+fails() {
+	run "${@:2}"
+	echo "$output"
+	[[ $status == 1 && $output == *"$1"* ]]
+}
+
+check_changes() {
+	local before
+	before=$(dmg_json system query | jq .response.data_version)
+	dmg server set-logmasks -m INFO
+	wait_until 30 holds '[.[].address] | length == 4 and (unique | length == 4)' --id server_set_logmasks
+	[ "$(dmg_json system query | jq .response.data_version)" = "$before" ]
+	wait_until 30 holds 'length == 4' --id storage_format
+
+	dmg pool create --scm-size 32M -r 0 tank
+	dmg system set-attr password:hunter2
+	dmg system get-attr
+	fails 'unable to find' dmg pool destroy absent
+	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/agent.yml"
+	fails PermissionDenied "$DMG" -o "$H/conf/agent.yml" pool destroy tank
+	wait_until 30 holds '[.[] | [.id, .pool_label, .role, .result, .caller]] == [
+		["pool_create", "tank", "admin", "ok", "127.0.0.1"], ["system_set_attr", "", "admin", "ok", "127.0.0.1"],
+		["pool_destroy", "absent", "admin", "failed", "127.0.0.1"], ["pool_destroy", "tank", "agent", "failed", "127.0.0.1"]]' \
+		--kind admin --id 'pool_*,system_*'
+	[ "$(cat "$H"/?/scm0/control_raft.events | grep -ac hunter2)" = 0 ]
+}
+
+check_ras_events() {
+	local uuid rank
+	uuid=$(dmg_json pool list -n | jq -r '.response.pools[0].uuid')
+	on 4 raise "\"id\": 7, \"type\": 2, \"severity\": 2, \"pool_uuid\": \"$uuid\", \"msg\": \"a\\u001b[2J\\nb$(printf %05000d 0)\""
+	wait_until 30 holds 'length == 1 and (.[0].message | startswith("a\u001b[2J\nb0") and length == 512)' \
+		--pool tank --severity warning --kind ras
+	[[ $(dmg system events --id pool_rebuild_started) == *'address=127.0.0.4:'*': a\x1b[2J\nb0'*'0...' ]]
+
+	rank=$(dmg_json system query | jq '.response.members[] | select(.addr | startswith("127.0.0.4")) | .rank')
+	kill -KILL "$(on 4 engine_pids)"
+	wait_until 30 holds 'any(.id == "rank_errored" or .id == "rank_excluded")' --hosts 127.0.0.4
+	wait_until 30 holds 'length == 1' --id engine_died --ranks "$rank" --since 1h
+	holds 'length == 0' --id engine_died --hosts 127.0.0.1
+	holds 'length == 0' --until 1h
+}
+
+@test "the history of all hosts survives leader changes, a loss of quorum, damage and restarts" {
+	new_hosts_system 4
+	"$DMG" -o "$H/conf/control.yml" -j system events --follow --count all >"$H/followed" 2>"$H/follow.err" 3>&- &
+	FOLLOWER=$!
+	check_changes
+	check_ras_events
+
+	first=$(leader_host)
+	kill_host "$first"
+	wait_until 30 has_leader "$first"
+	dmg system set-attr second:leader
+	wait_until 30 holds 'length == 1' --id leader_elected --hosts "$NET.$(leader_host)" --count 1
+	wait_until 30 followed_all
+
+	kill_host "$(leader_host)"
+	run dmg system events --kind admin --count 1
+	[[ $status == 0 && $output == *'no leader answered'*set=second ]]
+
+	# The first leader lacks the newest events, and now loses two old ones and its header.
+	each_host stop_server
+	head -c 3072 /dev/urandom | dd of="$(history_file "$first")" conv=notrunc status=none
+	each_host start_server
+	wait_until 30 has_leader
+	dmg system set-attr third:start
+	wait_until 30 followed_all
+	followed | jq -es '[.[].seq] == [range(1; length + 1)] and any(.message == "set=third")'
+	wait_until 30 has_same_file 1 2
+	wait_until 30 has_same_file 1 3
+	grep -q '2 entries of the event history .* are damaged' "$H/$first/log/server.out"
+
+	rm "$(history_file "$(leader_host)")"
+	dmg system set-attr fourth:deleted
+	wait_until 30 holds 'any(.message == "set=fourth")'
+	wait_until 30 followed_all
+	jq -es 'all(.response | .missed == 0 and (.reset | not))' "$H/followed"
+}
+
+@test "a storm is summarized; a restore keeps the history and an erase deletes it" {
+	new_system 1
+	dmg system backup "$H/backup"
+	dmg system set-attr after:backup
+	for i in {1..100}; do
+		raise "\"id\": 21, \"type\": 2, \"severity\": 1, \"rank\": $i, \"msg\": \"media error\""
+	done
+	wait_until 30 holds 'length < 100 and (map(.count) | add == 100)' --id device_media_error
+	holds 'length == 1' --ranks 100
+	cursor=$(dmg_json system events | jq -r .response.cursor)
+
+	stop_server
+	"$BIN/daos_server" ms restore -o "$H/conf/server.yml" -f -p "$H/backup"
+	start_server
+	await_ranks 1
+	holds 'any(.message == "set=after")'
+	dmg_json system events --after "$cursor" --count 1 |
+		jq -e '.response | (.reset | not) and .missed == 0 and [.events[].id] == ["leader_elected"]'
+
+	dmg system stop
+	dmg system erase
+	wait_until 30 await_format_again
+	[ ! -e "$H/scm0/control_raft.events" ]
+	dmg storage format
+	wait_until 30 holds 'any(.id == "rank_joined") and all(.message != "set=after")'
+	dmg_json system events --after "$cursor" | jq -e '.response | .reset and .events[0].seq == 1'
+
+	fails 'not a cursor' dmg system events --after 12
+	fails 'use error, warning or notice' dmg system events --severity loud
+	fails 'use ras, admin or system' dmg system events --kind ras,other
+	fails 'an age such as' dmg system events --since 2026-02-30
+	fails 'may not be mixed' dmg system events --follow --until 1h
+}
+
+await_format_again() { [ "$(grep -c 'listening on' "$H/log/server.out")" = 2 ] && await_format; }

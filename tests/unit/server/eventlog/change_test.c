@@ -1,0 +1,168 @@
+/* Which requests are changes, and what is said about them. */
+#include "server/eventlog/change.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "admin/address.pb-c.h"
+#include "ctl/ctl.pb-c.h"
+#include "mgmt/mgmt.pb-c.h"
+#include "replicas/replicas.pb-c.h"
+#include "security/security.h"
+#include "server/eventlog/record.h"
+
+#define TEXT srv_record_text
+
+static void
+test_every_method_of_an_administrator_is_classified(void **state)
+{
+	static const ProtobufCServiceDescriptor *const services[] = {
+	    &mgmt__mgmt_svc__descriptor, &ctl__ctl_svc__descriptor,
+	    &replicas__replica_svc__descriptor, &admin__address_svc__descriptor};
+	static const char *const others[] = {"Query", "Get",        "List",       "Scan",
+					     "Status", "CollectLog", "FaultInject"};
+
+	for (size_t s = 0; s < ARRAY_SIZE(services); s++) {
+		for (unsigned m = 0; m < services[s]->n_methods; m++) {
+			const char *name  = services[s]->methods[m].name;
+			bool        reads = false;
+			char        path[128];
+
+			(void)snprintf(path, sizeof(path), "/%s/%s", services[s]->name, name);
+			for (size_t i = 0; i < ARRAY_SIZE(others); i++)
+				reads = reads || strstr(name, others[i]) != NULL;
+			if (srv_change_has_method(name) !=
+			    (sec_may_call(SEC_COMPONENT_ADMIN, path) && !reads))
+				fail_msg("%s", path);
+		}
+	}
+}
+
+static void
+assert_change(const char *method, const ProtobufCMessage *req, const char *expected)
+{
+	struct srv_change c;
+	char             *ranks;
+	char              text[256];
+
+	assert_true(srv_change_describe(method, req, &c));
+	ranks = rank_set_text(&c.ranks);
+	(void)snprintf(text, sizeof(text), "%s|%s|%s|%s", c.id, TEXT(c.pool), ranks,
+		       strbuf_str(&c.arguments));
+	assert_string_equal(text, expected);
+	free(ranks);
+	srv_change_fini(&c);
+}
+
+static void
+test_arguments(void **state)
+{
+	uint32_t               targets[] = {0, 2};
+	Mgmt__PoolExcludeReq   pool      = MGMT__POOL_EXCLUDE_REQ__INIT;
+	Mgmt__SystemExcludeReq system    = MGMT__SYSTEM_EXCLUDE_REQ__INIT;
+
+	pool.sys          = TEXT("daos_server");
+	pool.id           = TEXT("tank");
+	pool.target_idx   = targets;
+	pool.n_target_idx = ARRAY_SIZE(targets);
+	pool.force        = true;
+	assert_change("PoolExclude", &pool.base, "pool_exclude|tank|0|target_idx=0,2 force");
+	system.ranks = TEXT("0-65535");
+	system.clear = true;
+	assert_change("SystemExclude", &system.base, "system_clear_exclude||0-65535|clear");
+}
+
+static void
+test_values_of_attributes_are_left_out(void **state)
+{
+	Mgmt__SystemSetAttrReq                   req = MGMT__SYSTEM_SET_ATTR_REQ__INIT;
+	Mgmt__SystemSetAttrReq__AttributesEntry  set = MGMT__SYSTEM_SET_ATTR_REQ__ATTRIBUTES_ENTRY__INIT;
+	Mgmt__SystemSetAttrReq__AttributesEntry  del = set;
+	Mgmt__SystemSetAttrReq__AttributesEntry *list[] = {&set, &del};
+
+	set.key          = TEXT("password");
+	set.value        = TEXT("secret");
+	del.key          = TEXT("old");
+	req.attributes   = list;
+	req.n_attributes = ARRAY_SIZE(list);
+	assert_change("SystemSetAttr", &req.base, "system_set_attr|||set=password delete=old");
+}
+
+static void
+test_reading_an_led_is_no_change(void **state)
+{
+	Ctl__SmdManageReq req    = CTL__SMD_MANAGE_REQ__INIT;
+	Ctl__LedManageReq led    = CTL__LED_MANAGE_REQ__INIT;
+	Ctl__SetFaultyReq faulty = CTL__SET_FAULTY_REQ__INIT;
+	struct srv_change c;
+
+	req.op_case = CTL__SMD_MANAGE_REQ__OP_LED;
+	req.led     = &led;
+	assert_false(srv_change_describe("SmdManage", &req.base, &c));
+	led.led_action = CTL__LED_ACTION__RESET;
+	assert_change("SmdManage", &req.base, "storage_led|||led_action=RESET led_state=NA");
+	req.op_case = CTL__SMD_MANAGE_REQ__OP_FAULTY;
+	req.faulty  = &faulty;
+	faulty.uuid = TEXT("1234");
+	assert_change("SmdManage", &req.base, "storage_set_faulty|||uuid=1234");
+}
+
+static void
+assert_result(const ProtobufCMessage *resp, size_t failed, size_t n_ranks, const char *cause)
+{
+	struct rank_set ranks = RANK_SET_INIT;
+	struct strbuf   error = STRBUF_INIT;
+
+	assert_int_equal(srv_change_check_response(resp, &ranks, &error), failed);
+	assert_int_equal(rank_set_count(&ranks), n_ranks);
+	assert_string_equal(strbuf_str(&error), cause);
+	rank_set_fini(&ranks);
+	strbuf_fini(&error);
+}
+
+static void
+test_a_failed_part_is_found(void **state)
+{
+	Mgmt__SystemStopResp   stop      = MGMT__SYSTEM_STOP_RESP__INIT;
+	Shared__RankResult     good      = SHARED__RANK_RESULT__INIT;
+	Shared__RankResult     bad       = good;
+	Shared__RankResult    *results[] = {&good, &bad};
+	Ctl__StorageFormatResp format    = CTL__STORAGE_FORMAT_RESP__INIT;
+	Ctl__ScmMountResult    mount     = CTL__SCM_MOUNT_RESULT__INIT;
+	Ctl__ScmMountResult   *mounts    = &mount;
+	Ctl__ResponseState     outcome   = CTL__RESPONSE_STATE__INIT;
+
+	bad.rank       = 5;
+	bad.msg        = TEXT("no answer");
+	stop.results   = results;
+	stop.n_results = ARRAY_SIZE(results);
+	assert_result(&stop.base, 0, 2, "");
+	bad.errored = true;
+	assert_result(&stop.base, 1, 2, "rank 5: no answer");
+
+	mount.state    = &outcome;
+	format.mrets   = &mounts;
+	format.n_mrets = 1;
+	assert_result(&format.base, 0, 0, "");
+	outcome.status = CTL__RESPONSE_STATUS__CTL_ERR_SCM;
+	outcome.error  = TEXT("in use");
+	assert_result(&format.base, 1, 0, "in use");
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_every_method_of_an_administrator_is_classified),
+	    cmocka_unit_test(test_arguments),
+	    cmocka_unit_test(test_values_of_attributes_are_left_out),
+	    cmocka_unit_test(test_reading_an_led_is_no_change),
+	    cmocka_unit_test(test_a_failed_part_is_found),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,6 @@
+unit_tests = [
+  'change',
+  'limiter',
+  'record',
+  'store',
+]

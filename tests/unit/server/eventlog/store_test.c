@@ -1,0 +1,252 @@
+/* The history file: eviction, damage, and how one replica follows another. */
+#include "server/eventlog/store.h"
+
+#include <fcntl.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "common/fs.h"
+
+#define LINEAGE 7
+
+static char               dir[256];
+static char               paths[2][300];
+static struct srv_store  *stores[2];
+static uint64_t           next_uid;
+static struct srv_store_report report;
+
+static void
+reopen(size_t i, uint64_t lineage)
+{
+	stores[i] = srv_store_free(stores[i]);
+	assert_int_equal(srv_store_open(paths[i], lineage, &stores[i], &report), 0);
+}
+
+static int
+setup(void **state)
+{
+	(void)snprintf(dir, sizeof(dir), "%s/eventlog.XXXXXX", getenv("TMPDIR") ?: "/tmp");
+	assert_non_null(mkdtemp(dir));
+	for (size_t i = 0; i < ARRAY_SIZE(stores); i++) {
+		(void)snprintf(paths[i], sizeof(paths[i]), "%s/%zu", dir, i);
+		reopen(i, LINEAGE);
+	}
+	next_uid = 1;
+	return 0;
+}
+
+static int
+teardown(void **state)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(stores); i++)
+		stores[i] = srv_store_free(stores[i]);
+	return fs_remove_tree(dir);
+}
+
+static int
+try_append(size_t i, bool is_protected, uint64_t term)
+{
+	Admin__Event      e     = ADMIN__EVENT__INIT;
+	Admin__Event     *list  = &e;
+	Admin__EventBatch batch = ADMIN__EVENT_BATCH__INIT;
+
+	e.uid          = next_uid++;
+	e.is_protected = is_protected;
+	batch.events   = &list;
+	batch.n_events = 1;
+	return srv_store_append(stores[i], &batch, (struct srv_epoch){.term = term});
+}
+
+static void
+append(size_t i, size_t n, bool is_protected, uint64_t term)
+{
+	while (n-- > 0)
+		assert_int_equal(try_append(i, is_protected, term), 0);
+}
+
+/* The uids of a store, as ranges. */
+static void
+assert_uids(size_t i, const char *expected)
+{
+	struct strbuf text     = STRBUF_INIT;
+	uint64_t      first    = 1;
+	uint64_t      previous = UINT64_MAX - 1;
+	bool          complete = false;
+
+	while (!complete) {
+		Admin__EventBatch *b = srv_batch_new();
+
+		assert_int_equal(srv_store_page(stores[i], first, UINT64_MAX, true, SIZE_MAX, b), 0);
+		for (size_t k = 0; k < b->n_events; k++) {
+			if (b->events[k]->uid != previous + 1 && text.len > 0)
+				strbuf_addf(&text, "%zu,", (size_t)previous);
+			if (b->events[k]->uid != previous + 1)
+				strbuf_addf(&text, "%zu-", (size_t)b->events[k]->uid);
+			previous = b->events[k]->uid;
+			first    = b->events[k]->seq + 1;
+		}
+		complete = b->complete;
+		(void)srv_batch_free(b);
+	}
+	if (text.len > 0)
+		strbuf_addf(&text, "%zu", (size_t)previous);
+	assert_string_equal(strbuf_str(&text), expected);
+	strbuf_fini(&text);
+}
+
+/* Store 1 follows store 0, as a follower follows the leader of that term. */
+static void
+replicate(uint64_t term)
+{
+	struct srv_store_state state = srv_store_state(stores[1]);
+	struct srv_position    next  = state.has_holes ? (struct srv_position){0} : state.last;
+	bool                   complete = false;
+
+	while (!complete) {
+		Admin__EventBatch *b = srv_batch_new();
+
+		assert_int_equal(srv_store_export(stores[0], next, b), 0);
+		assert_int_equal(srv_store_merge(stores[1], b, (struct srv_epoch){.term = term}), 0);
+		if (b->n_events > 0)
+			next = (struct srv_position){b->events[b->n_events - 1]->seq,
+						     b->events[b->n_events - 1]->uid};
+		complete = b->complete;
+		(void)srv_batch_free(b);
+	}
+}
+
+static void
+damage(size_t i, size_t slot)
+{
+	_cleanup_(closep) int fd = open(paths[i], O_WRONLY | O_CLOEXEC);
+
+	assert_int_equal(pwrite(fd, "\xff", 1, (off_t)(slot * SRV_SLOT_BYTES + 9)), 1);
+}
+
+static void
+test_other_events_never_evict_protected_ones(void **state)
+{
+	append(0, 3, true, 1);
+	append(0, SRV_OTHER_SLOTS + 10, false, 1);
+	assert_uids(0, "1-3,14-4109");
+	append(0, SRV_PROTECTED_SLOTS - 1, true, 1);
+	reopen(0, LINEAGE);
+	assert_false(srv_store_state(stores[0]).has_holes);
+	replicate(1);
+	assert_uids(1, "3-3,14-6156");
+	assert_false(srv_store_state(stores[1]).has_holes);
+}
+
+static void
+test_a_repeated_event_is_stored_once(void **state)
+{
+	append(0, 2, true, 1);
+	reopen(0, LINEAGE);
+	next_uid = 2;
+	append(0, 2, true, 2);
+	assert_uids(0, "1-3");
+	assert_int_equal(srv_store_state(stores[0]).last.seq, 3);
+}
+
+static void
+test_the_tail_of_a_deposed_leader_is_replaced(void **state)
+{
+	struct srv_store_state old;
+	struct srv_store_state new;
+
+	append(0, 70, false, 1);
+	replicate(1);
+	assert_int_equal(srv_store_commit(stores[1], 70), 0);
+	append(1, 5, true, 1);
+	append(0, 2, false, 2);
+	old = srv_store_state(stores[1]);
+	new = srv_store_state(stores[0]);
+	assert_true(srv_store_compare(&new, &old) > 0);
+	replicate(2);
+	reopen(1, LINEAGE);
+	assert_uids(1, "1-70,76-77");
+	assert_int_equal(srv_store_state(stores[1]).commit, 70);
+	assert_true(srv_store_contradicts(stores[1], (struct srv_position){71, 71}));
+}
+
+static void
+test_a_late_batch_undoes_nothing(void **state)
+{
+	Admin__EventBatch *late = srv_batch_new();
+
+	append(0, 2, true, 1);
+	assert_int_equal(srv_store_export(stores[0], (struct srv_position){0}, late), 0);
+	append(0, 2, true, 1);
+	replicate(1);
+	assert_int_equal(srv_store_merge(stores[1], late, (struct srv_epoch){.term = 1}), 0);
+	assert_uids(1, "1-4");
+
+	late->after = 1;
+	assert_int_equal(srv_store_merge(stores[1], late, (struct srv_epoch){0}), -EPROTO);
+	assert_int_equal(truncate(paths[1], SRV_SLOT_BYTES), 0);
+	assert_int_equal(try_append(1, true, 1), -ESTALE);
+	reopen(1, LINEAGE);
+	late = srv_batch_free(late);
+	late = srv_batch_new();
+	assert_int_equal(srv_store_export(stores[0], (struct srv_position){2, 2}, late), 0);
+	assert_int_equal(srv_store_merge(stores[1], late, (struct srv_epoch){0}), -ESRCH);
+	(void)srv_batch_free(late);
+}
+
+static void
+test_damage_costs_one_event_until_it_is_sent_again(void **state)
+{
+	append(0, 5, true, 1);
+	replicate(1);
+	damage(1, 0);
+	damage(1, 3);
+	reopen(1, LINEAGE);
+	assert_int_equal(report.damaged, 1);
+	assert_uids(1, "1-2,4-5");
+	replicate(2);
+	assert_uids(1, "1-5");
+
+	assert_int_equal(srv_store_commit(stores[1], 5), 0);
+	damage(0, 2);
+	damage(1, 4);
+	reopen(1, LINEAGE);
+	replicate(3);
+	assert_uids(0, "1-1,3-5");
+	assert_uids(1, "1-5");
+}
+
+static void
+test_the_history_of_another_system_is_set_aside(void **state)
+{
+	char aside[320];
+
+	append(0, 2, true, 1);
+	append(1, 2, true, 1);
+	reopen(0, LINEAGE + 1);
+	(void)snprintf(aside, sizeof(aside), "%s" SRV_STORE_ASIDE, paths[0]);
+	assert_true(report.set_aside && fs_exists(aside));
+	assert_uids(0, "");
+	damage(1, 0);
+	reopen(1, LINEAGE + 1);
+	assert_uids(1, "");
+}
+
+int
+main(void)
+{
+#define TEST(fn) cmocka_unit_test_setup_teardown(fn, setup, teardown)
+	const struct CMUnitTest tests[] = {
+	    TEST(test_other_events_never_evict_protected_ones),
+	    TEST(test_a_repeated_event_is_stored_once),
+	    TEST(test_the_tail_of_a_deposed_leader_is_replaced),
+	    TEST(test_a_late_batch_undoes_nothing),
+	    TEST(test_damage_costs_one_event_until_it_is_sent_again),
+	    TEST(test_the_history_of_another_system_is_set_aside),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
