@@ -16,6 +16,7 @@ install_headers(
   'storage.h',
   'support.h',
   'system.h',
+  'system_health.h',
   'telemetry.h',
   subdir: 'daos_control')
 control_map = meson.project_source_root() / 'src' / 'control' / 'libdaos_control.map'

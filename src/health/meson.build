@@ -3,6 +3,7 @@ room_sources = files(
   'health.c',
   'hosts.c',
   'ok_to_stop.c',
+  'pool_probe.c',
   'pools.c',
   'ranks.c',
   'redundancy.c',

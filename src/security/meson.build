@@ -4,6 +4,7 @@ room_sources = files(
   'chain.c',
   'component.c',
   'context.c',
+  'expiry.c',
   'inspect.c',
   'issue.c',
   'pem.c',

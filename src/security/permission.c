@@ -43,6 +43,8 @@ static const struct permission permissions[] = {
     {"/ctl.CtlSvc/StorageNvmeAddDevice", ADMIN},
     {"/ctl.CtlSvc/StorageNvmeRebind", ADMIN},
     {"/ctl.CtlSvc/StorageScan", ADMIN},
+    {"/health.FactsSvc/GetHostFacts", ADMIN | SERVER}, /* ours */
+    {"/health.FactsSvc/GetSystemFacts", ADMIN}, /* ours */
     {"/health.HealthSvc/HostStatus", ADMIN | SERVER | SERVER}, /* ours */
     {"/mgmt.MgmtSvc/ClusterEvent", SERVER},
     {"/mgmt.MgmtSvc/ContSetOwner", ADMIN},

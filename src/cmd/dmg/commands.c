@@ -2,6 +2,7 @@
  * The command tree of dmg 2.8.
  */
 #include "dmg.h"
+#include "health.h"
 
 #include "address.h"
 #include "backup.h"
@@ -324,6 +325,18 @@ const struct cli_command dmg_commands[] = {
      .words     = replica_word,
      .args_size = sizeof(struct dmg_replica_args),
      .run       = dmg_system_replica_remove},
+    {.path      = "system health",
+     .help      = "Show what is wrong with the system, and how to fix it",
+     .addition  = true,
+     .options   = dmg_health_options,
+     .args_size = sizeof(struct dmg_health_args),
+     .run       = dmg_system_health},
+    {.path      = "system ok-to-stop",
+     .help      = "Check that the system survives the stop of some hosts",
+     .addition  = true,
+     .words     = dmg_ok_to_stop_words,
+     .args_size = sizeof(struct dmg_ok_to_stop_args),
+     .run       = dmg_system_ok_to_stop},
     {.path      = "system backup",
      .help      = "Save the system database to a file",
      .addition  = true,

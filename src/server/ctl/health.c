@@ -4,6 +4,7 @@
  */
 #include "health/health.pb-c.h"
 #include "server/ctl/ctl_private.h"
+#include "server/ctl/host_status.h"
 #include "server/db/db.h"
 #include "server/engines/engines.h"
 
@@ -74,9 +75,8 @@ describe_database(struct srv_ctl *s, Health__Database *db, struct rep_info *grou
 }
 
 void
-srv_host_status(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+srv_ctl_describe_host(struct srv_ctl *s, srv_host_status_fn fn, void *arg)
 {
-	struct srv_ctl        *s    = arg;
 	Health__HostStatusResp resp = HEALTH__HOST_STATUS_RESP__INIT;
 	Health__Database       db   = HEALTH__DATABASE__INIT;
 	Health__Engine         engines[HAR_INSTANCES_MAX];
@@ -102,5 +102,17 @@ srv_host_status(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 	resp.n_replicas = n_voters > 0 ? n_voters : s->host->net.replicas.n;
 	resp.database   = &db;
 	resp.engines    = engine_list;
-	rpc_call_reply(call, &resp.base);
+	fn(&resp, arg);
+}
+
+static void
+reply_with_status(const Health__HostStatusResp *status, void *arg)
+{
+	rpc_call_reply(arg, &status->base);
+}
+
+void
+srv_host_status(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+{
+	srv_ctl_describe_host(arg, reply_with_status, call);
 }

@@ -147,6 +147,21 @@ new_checker(struct srv_modules *m, const struct srv_modules_opts *o)
 }
 
 static int
+new_health(struct srv_modules *m, const struct srv_modules_opts *o)
+{
+	struct srv_health_deps deps = {
+	    .host     = o->host,
+	    .client   = o->client,
+	    .tls      = o->tls,
+	    .harness  = srv_engines_harness(m->engines),
+	    .database = m->database,
+	    .ctl      = m->ctl,
+	};
+
+	return srv_health_new(&deps, &m->health);
+}
+
+static int
 new_exporter(struct srv_modules *m, const struct srv_modules_opts *o)
 {
 	struct srv_export_deps deps = {
@@ -187,6 +202,8 @@ srv_modules_init(struct srv_modules *m, const struct srv_modules_opts *o, struct
 	if (r == 0)
 		r = srv_backup_new(o->host, m->database, &m->backup);
 	if (r == 0)
+		r = new_health(m, o);
+	if (r == 0)
 		r = new_exporter(m, o);
 	return r;
 }
@@ -211,6 +228,8 @@ srv_modules_register(struct srv_modules *m, struct rpc_server *rpc, struct drpc_
 		r = srv_checker_register(m->checker, rpc, drpc);
 	if (r == 0)
 		r = srv_backup_register(m->backup, rpc);
+	if (r == 0)
+		r = srv_health_register(m->health, rpc);
 	return r;
 }
 
@@ -218,6 +237,7 @@ void
 srv_modules_detach(struct srv_modules *m)
 {
 	srv_export_detach(m->exporter);
+	srv_health_detach(m->health);
 	srv_backup_detach(m->backup);
 	srv_eventlog_detach(m->eventlog);
 	srv_engines_detach(m->engines);
@@ -233,6 +253,7 @@ void
 srv_modules_fini(struct srv_modules *m)
 {
 	m->exporter  = srv_export_free(m->exporter);
+	m->health    = srv_health_free(m->health);
 	m->backup    = srv_backup_free(m->backup);
 	m->checker   = srv_checker_free(m->checker);
 	m->mgmt      = srv_mgmt_free(m->mgmt);

@@ -12,6 +12,7 @@
 #include "server/events/events.h"
 #include "server/exporter/export.h"
 #include "server/group/group.h"
+#include "server/health/health.h"
 #include "server/host/host.h"
 #include "server/mgmt/mgmt.h"
 #include "server/pools/pools.h"
@@ -43,6 +44,7 @@ struct srv_modules {
 	struct srv_mgmt      *mgmt;
 	struct srv_checker   *checker;
 	struct srv_backup    *backup;
+	struct srv_health    *health;
 	struct srv_export    *exporter;
 };
 

@@ -1,0 +1,60 @@
+/* The health of a system, and whether it survives the stop of some hosts. */
+#pragma once
+
+#include <daos_control/control.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+enum daosctl_health_status {
+	DAOSCTL_HEALTH_OK,
+	DAOSCTL_HEALTH_WARN,
+	DAOSCTL_HEALTH_ERROR,
+};
+/* "OK", "WARN" or "ERROR". */
+const char *daosctl_health_status_name(enum daosctl_health_status status);
+
+/* Texts that do not apply are empty. They may contain anything that a server sent. */
+struct daosctl_health_problem {
+	const char                *id; /* stable, such as "MS_NO_QUORUM" */
+	enum daosctl_health_status severity;
+	const char                *summary;
+	const char                *hosts; /* folded, with ports */
+	const char                *ranks; /* "0-3,7" */
+	const char                *pool;  /* its label, or else its UUID */
+	const char                *fix;
+};
+
+struct daosctl_health_report {
+	enum daosctl_health_status           status;
+	const struct daosctl_health_problem *problems; /* errors first */
+	size_t                               n_problems;
+	void                                *memory;
+};
+void daosctl_health_report_fini(struct daosctl_health_report *report);
+
+struct daosctl_health_req {
+	/* Ask every host and pool now, also in a large system. This may take 30 seconds. */
+	bool refresh;
+	/* Ids to leave out of the report and its status, separated by commas. May be NULL. */
+	const char *ignore;
+};
+
+/*
+ * Returns within 3 seconds unless req->refresh is set. A system that cannot be reached is a report
+ * with status ERROR, not a failure. req may be NULL. -EINVAL: an unknown id in req->ignore.
+ */
+int daosctl_system_health(struct daosctl *c, const struct daosctl_health_req *req,
+			  struct daosctl_health_report *ret, struct daosctl_error *e);
+
+/*
+ * hosts is a host list expression. The status is OK for yes; otherwise it is ERROR and the problems
+ * are the reasons. -ENOENT: a host is not part of the system. -EINVAL: a bad or empty list.
+ */
+int daosctl_system_ok_to_stop(struct daosctl *c, const char *hosts,
+			      struct daosctl_health_report *ret, struct daosctl_error *e);
+
+#ifdef __cplusplus
+}
+#endif

@@ -1,0 +1,209 @@
+/* Prints the reports of dmg system health and dmg system ok-to-stop. */
+#include "health.h"
+
+#include <daos_control/system_health.h>
+#include <stdio.h>
+#include <string.h>
+#include <time.h>
+
+#include "common/escape.h"
+
+#define WATCH_INTERVAL_S 2
+
+const struct cli_option dmg_health_options[] = {
+    {'w', "watch", CLI_BOOL, offsetof(struct dmg_health_args, watch),
+     .help = "Keep checking, and print the report whenever it changes"},
+    {0, "refresh", CLI_BOOL, offsetof(struct dmg_health_args, refresh),
+     .help = "Ask every host and pool now, also in a large system (up to 30 s)"},
+    {0, "ignore", CLI_STRING, offsetof(struct dmg_health_args, ignore),
+     .help = "Leave out these checks (ids, separated by commas)"},
+    CLI_OPTIONS_END,
+};
+
+const struct cli_word dmg_ok_to_stop_words[] = {
+    {.name     = "hosts",
+     .offset   = offsetof(struct dmg_ok_to_stop_args, hosts),
+     .required = true,
+     .help     = "A host list such as node[1-3],other"},
+    {0},
+};
+
+static void
+write_problems(struct cli_json *j, const char *key, const struct daosctl_health_report *report)
+{
+	cli_json_key(j, key);
+	cli_json_array(j);
+	for (size_t i = 0; i < report->n_problems; i++) {
+		const struct daosctl_health_problem *p = &report->problems[i];
+
+		cli_json_object(j);
+		cli_json_set_string(j, "id", p->id);
+		cli_json_set_string(j, "severity", daosctl_health_status_name(p->severity));
+		cli_json_set_string(j, "summary", p->summary);
+		cli_json_set_string(j, "hosts", p->hosts);
+		cli_json_set_string(j, "ranks", p->ranks);
+		cli_json_set_string(j, "pool", p->pool);
+		cli_json_set_string(j, "fix", p->fix);
+		cli_json_object_end(j);
+	}
+	cli_json_array_end(j);
+}
+
+void
+dmg_json_health(struct cli_json *j, const void *data)
+{
+	const struct daosctl_health_report *report = data;
+
+	cli_json_object(j);
+	cli_json_set_string(j, "status", daosctl_health_status_name(report->status));
+	write_problems(j, "problems", report);
+	cli_json_object_end(j);
+}
+
+static void
+write_verdict(struct cli_json *j, const void *data)
+{
+	const struct daosctl_health_report *report = data;
+
+	cli_json_object(j);
+	cli_json_set_bool(j, "ok_to_stop", report->status == DAOSCTL_HEALTH_OK);
+	write_problems(j, "reasons", report);
+	cli_json_object_end(j);
+}
+
+/* `ID (pool tank, ranks 1-2): summary. Fix: command` */
+static void
+add_problem(struct strbuf *out, const struct daosctl_health_problem *p)
+{
+	const char *const subjects[][2] = {{"pool", p->pool}, {"ranks", p->ranks}, {"hosts", p->hosts}};
+	bool              any           = false;
+
+	strbuf_add(out, p->id);
+	for (size_t i = 0; i < ARRAY_SIZE(subjects); i++) {
+		if (str_empty(subjects[i][1]))
+			continue;
+		escape_addf(out, "%s%s %s", any ? ", " : " (", subjects[i][0], subjects[i][1]);
+		any = true;
+	}
+	escape_addf(out, "%s: %s. Fix: %s\n", any ? ")" : "", p->summary, p->fix);
+}
+
+static void
+add_report(struct strbuf *out, const struct daosctl_health_report *report)
+{
+	strbuf_addf(out, "%s\n", daosctl_health_status_name(report->status));
+	for (size_t i = 0; i < report->n_problems; i++) {
+		strbuf_addf(out, "[%s] ", daosctl_health_status_name(report->problems[i].severity));
+		add_problem(out, &report->problems[i]);
+	}
+}
+
+static int
+request_failed(const struct cli_call *call, int r, const struct daosctl_error *error,
+	       struct cli_error *e)
+{
+	(void)dmg_error(e, r, error);
+	cli_error_wrap(e, "%s failed", call->command->path);
+	return r;
+}
+
+static int
+print_change(struct cli_call *call, const struct daosctl_health_report *report, const char *text,
+	     struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	char                                 stamp[32] = "";
+	time_t                               now       = time(NULL);
+	struct tm                            utc;
+	int                                  r;
+
+	if (gmtime_r(&now, &utc) != NULL)
+		(void)strftime(stamp, sizeof(stamp), "%FT%TZ", &utc);
+	strbuf_addf(&out, "%s %s", stamp, text);
+	r                = dmg_print_text(call, &out, e);
+	call->wrote_json = false; /* one envelope for each change */
+	cli_print_envelope(call, dmg_json_health, report, NULL);
+	if (r == 0 && fflush(stdout) != 0)
+		r = cli_error_set(e, -EIO, "unable to write the output: %s", strerror(errno));
+	return r;
+}
+
+/* Runs until the process is interrupted or its output is closed. */
+static int
+watch(struct cli_call *call, const struct daosctl_health_req *req, struct cli_error *e)
+{
+	_cleanup_(freep) char *last = NULL;
+
+	for (;;) {
+		_cleanup_(daosctl_health_report_fini) struct daosctl_health_report report = {0};
+		_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+		struct daosctl_error                 error;
+		int r = daosctl_system_health(dmg_control(call), req, &report, &error);
+
+		if (r < 0)
+			return request_failed(call, r, &error, e);
+		add_report(&text, &report);
+		if (last == NULL || !str_eq(last, strbuf_str(&text)))
+			r = print_change(call, &report, strbuf_str(&text), e);
+		if (r < 0)
+			return r;
+		free(last);
+		last = strbuf_take(&text);
+		sleep(WATCH_INTERVAL_S);
+	}
+}
+
+int
+dmg_system_health(struct cli_call *call, void *args, struct cli_error *e)
+{
+	const struct dmg_health_args *a   = args;
+	struct daosctl_health_req     req = {.refresh = a->refresh, .ignore = a->ignore};
+	_cleanup_(daosctl_health_report_fini) struct daosctl_health_report report = {0};
+	_cleanup_(strbuf_fini) struct strbuf                               out    = STRBUF_INIT;
+	struct daosctl_error                                               error;
+	int r = cli_refuse_extra(call, e);
+
+	if (r < 0)
+		return r;
+	if (a->watch)
+		return watch(call, &req, e);
+	r = daosctl_system_health(dmg_control(call), &req, &report, &error);
+	if (r < 0)
+		return request_failed(call, r, &error, e);
+	add_report(&out, &report);
+	r = dmg_print_text(call, &out, e);
+	if (r == 0 && report.status != DAOSCTL_HEALTH_OK)
+		r = cli_error_set(e, -EREMOTEIO, "system health is %s",
+				  daosctl_health_status_name(report.status));
+	cli_print_envelope(call, dmg_json_health, &report, e);
+	return r;
+}
+
+int
+dmg_system_ok_to_stop(struct cli_call *call, void *args, struct cli_error *e)
+{
+	const struct dmg_ok_to_stop_args                                  *a      = args;
+	_cleanup_(daosctl_health_report_fini) struct daosctl_health_report report = {0};
+	_cleanup_(strbuf_fini) struct strbuf                               out    = STRBUF_INIT;
+	struct daosctl_error                                               error;
+	/* A second word would be a host that was not judged. */
+	int r = cli_refuse_extra(call, e);
+
+	if (r < 0)
+		return r;
+	r = daosctl_system_ok_to_stop(dmg_control(call), a->hosts, &report, &error);
+	if (r < 0)
+		return request_failed(call, r, &error, e);
+	if (report.status == DAOSCTL_HEALTH_OK)
+		escape_addf(&out, "Yes: the management service and all pools survive the stop of %s\n",
+			    a->hosts);
+	else
+		strbuf_add(&out, "No\n");
+	for (size_t i = 0; i < report.n_problems; i++)
+		add_problem(&out, &report.problems[i]);
+	r = dmg_print_text(call, &out, e);
+	if (r == 0 && report.status != DAOSCTL_HEALTH_OK)
+		r = cli_error_set(e, -EBUSY, "it is not safe to stop %s", a->hosts);
+	cli_print_envelope(call, write_verdict, &report, e);
+	return r;
+}

@@ -1,0 +1,29 @@
+/* Gets the health facts of a system for a synchronous context. Private to this module. */
+#pragma once
+
+#include "control/control_private.h"
+#include "health/facts.pb-c.h"
+
+struct ctl_collection {
+	struct daosctl   *context;
+	struct ctl_arena *memory;  /* holds the facts */
+	bool              refresh; /* see SystemFactsReq */
+	uint64_t          end_ms;  /* on the loop's clock */
+};
+
+/*
+ * Runs the loop until it has facts or the time is up; then the facts say no_answer. Fails only for
+ * lack of memory. Sets x->end_ms.
+ */
+int ctl_collect_facts(struct ctl_collection *x, Health__SystemFacts **ret);
+/* At least 1. */
+uint64_t ctl_collection_left_ms(const struct ctl_collection *x);
+/* A copy in x->memory; NULL without memory. */
+void *ctl_collection_copy(struct ctl_collection *x, const ProtobufCMessage *message);
+
+/* ---- health_fallback.c ---- */
+
+/* Collects the facts with the requests of DAOS 2.8. source is the server to read the database from. */
+int ctl_collect_without_service(struct ctl_collection *x, const char *source,
+				const char *const *voters, size_t n_voters,
+				Health__SystemFacts **ret);

@@ -1,0 +1,47 @@
+/* Collects the facts from which src/health judges the system, and serves them. */
+#pragma once
+
+#include "health/health.h"
+
+struct ctl_client;
+struct har_harness;
+struct rpc_server;
+struct sec_tls;
+struct srv_ctl;
+struct srv_db;
+struct srv_health;
+struct srv_host;
+
+/* All borrowed. */
+struct srv_health_deps {
+	const struct srv_host *host;
+	struct ctl_client     *client;
+	struct sec_tls        *tls; /* NULL: plaintext */
+	struct har_harness    *harness;
+	struct srv_db         *database;
+	struct srv_ctl        *ctl;
+};
+
+int srv_health_new(const struct srv_health_deps *deps, struct srv_health **ret);
+int srv_health_register(struct srv_health *s, struct rpc_server *rpc);
+/* Call it before the loop is freed, and srv_health_free() after. Both accept NULL. */
+void               srv_health_detach(struct srv_health *s);
+struct srv_health *srv_health_free(struct srv_health *s);
+
+/*
+ * From now on the facts are kept current in the background. Without this call, a small system is
+ * examined only when a client asks.
+ */
+void srv_health_keep_current(struct srv_health *s);
+
+/*
+ * Calls fn with the facts as they are known now and their report, before it returns. It never waits.
+ * Both are valid only during the call. 0, -ENOMEM, or -EAGAIN when this server does not lead.
+ */
+typedef void (*srv_health_fn)(const Health__SystemFacts *facts, const struct health_report *report,
+			      void *arg);
+int srv_health_read(struct srv_health *s, srv_health_fn fn, void *arg);
+
+/* Calls fn for the server, CA and client certificate of this host that expire first. No I/O. */
+typedef void (*srv_health_cert_fn)(const Health__Certificate *cert, void *arg);
+void srv_health_certificates(struct srv_health *s, srv_health_cert_fn fn, void *arg);

@@ -1,0 +1,128 @@
+/* The state of the health module, and what its files offer each other. */
+#pragma once
+
+#include "control/host_probe.h"
+#include "harness/harness.h"
+#include "health/pool_probe.h"
+#include "server/db/db.h"
+#include "server/health/health.h"
+#include "server/host/host.h"
+
+#define SRV_HEALTH_CERT_KINDS 3
+
+/* When a host or a pool was examined. Times are the loop's. */
+struct srv_check_state {
+	uint64_t started_ms;  /* of the latest probe */
+	uint64_t finished_ms; /* 0: never */
+	bool     running;
+	bool     awaited; /* by a request; a probe that already runs serves it */
+	bool     listed; /* still in the database; used while the tables are updated */
+	/* Of the database's records that the result depends on: now, and when the probe started. */
+	uint64_t version, probed_version;
+};
+
+struct srv_health_host {
+	struct srv_health     *owner;
+	char                   address[SYS_ADDR_SIZE];
+	Health__Host__Role     role;
+	bool                   in_use; /* a replica, or it has a rank that is not AdminExcluded */
+	struct srv_check_state check;
+	struct ctl_host_probe *probe;
+	Health__Host          *result; /* NULL: none */
+};
+
+struct srv_health_pool {
+	struct srv_health        *owner;
+	struct uuid               uuid;
+	bool                      ready;
+	struct srv_check_state    check;
+	struct health_pool_probe *probe, *result;
+	struct har_call          *call;
+};
+
+/* The earliest expiry in client_cert_dir. */
+struct srv_client_certs {
+	uint64_t signature; /* of the files' names, sizes and times */
+	int64_t  not_after; /* 0: no certificate */
+	char    *path;
+	char    *error; /* NULL: all files were read */
+};
+
+struct srv_facts_request {
+	struct rpc_call *call;
+	uint64_t         start_ms, end_ms;
+};
+
+struct srv_health {
+	struct srv_health_deps deps;
+	struct loop           *loop;
+	bool                   detached;
+	uint64_t               changed_ms; /* when the database last changed */
+
+	/* local.c, client_certs.c */
+	struct srv_local_round *round; /* NULL: none is running */
+	struct srv_client_certs client_certs;
+	bool                    scanning;
+
+	/* hosts.c, pools.c */
+	VEC(struct srv_health_host *) hosts; /* by address */
+	VEC(struct srv_health_pool *) pools; /* by UUID, like the database's */
+
+	/* schedule.c */
+	VEC(struct srv_facts_request) requests;
+	struct loop_timer *tick, *dispatch;
+	bool               keep_current;
+};
+
+/* NULL unless the database runs and has been received. */
+struct sys_db *srv_health_db(const struct srv_health *s);
+
+/* ---- client_certs.c ---- */
+
+/* Rereads the directory on a worker, then calls srv_local_progress(). */
+void srv_client_certs_scan(struct srv_health *s);
+void srv_client_certs_fini(struct srv_client_certs *certs);
+
+/* ---- local.c ---- */
+
+typedef void (*srv_local_cb)(const Health__HostFacts *facts, void *arg);
+/* Examines this host. On success cb runs once, later and within a second. */
+int  srv_local_examine(struct srv_health *s, srv_local_cb cb, void *arg);
+void srv_local_progress(struct srv_health *s);
+/* Answers those who wait with what is known. */
+void srv_local_finish(struct srv_health *s);
+
+/* ---- hosts.c and pools.c; a probe that ends calls srv_schedule_soon() ---- */
+
+/* Brings the table in line with the database and the replica list. */
+int srv_hosts_update(struct srv_health *s);
+/* The position of an address in the table, or where it belongs. */
+size_t srv_hosts_position(const struct srv_health *s, const char *address);
+void   srv_host_probe(struct srv_health_host *host);
+void   srv_hosts_clear(struct srv_health *s);
+
+int  srv_health_pools_update(struct srv_health *s);
+void srv_pool_probe(struct srv_health_pool *pool);
+void srv_health_pools_clear(struct srv_health *s);
+
+/* ---- schedule.c ---- */
+
+int  srv_schedule_init(struct srv_health *s);
+void srv_schedule_fini(struct srv_health *s);
+void srv_schedule_soon(struct srv_health *s);
+/* Starts the background refresh if this server needs one. */
+void srv_schedule_background(struct srv_health *s);
+void srv_check_begin(struct srv_health *s, struct srv_check_state *check);
+void srv_check_end(struct srv_health *s, struct srv_check_state *check);
+/* Whether a result may be reported. */
+bool srv_check_is_current(const struct srv_health *s, const struct srv_check_state *check);
+void srv_get_system_facts(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+
+/* ---- system_facts.c ---- */
+
+typedef int (*srv_facts_fn)(const Health__SystemFacts *facts, void *arg);
+/*
+ * Calls fn with the tables as one message and returns its result. The tables must be up to date.
+ * Results from before since_ms are left out where a request has asked for newer ones.
+ */
+int srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, void *arg);

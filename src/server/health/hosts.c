@@ -1,0 +1,198 @@
+/* The table of replicas and members' hosts, with the latest answer of each. */
+#include <stdio.h>
+
+#include "common/str.h"
+#include "server/health/health_private.h"
+#include "server/request/message.h"
+
+#define PROBE_MS        3000
+#define REPLICA_KEEP_MS 15000 /* longer than the background interval */
+
+size_t
+srv_hosts_position(const struct srv_health *s, const char *address)
+{
+	size_t low = 0, high = s->hosts.n;
+
+	while (low < high) {
+		size_t middle = (low + high) / 2;
+
+		if (strcmp(s->hosts.v[middle]->address, address) < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+static struct srv_health_host *
+find_host(const struct srv_health *s, const char *address)
+{
+	size_t at = srv_hosts_position(s, address);
+
+	return at < s->hosts.n && str_eq(s->hosts.v[at]->address, address) ? s->hosts.v[at] : NULL;
+}
+
+/* Marks the host as listed, and adds it if it is new. NULL without memory. */
+static struct srv_health_host *
+list_host(struct srv_health *s, const char *address)
+{
+	struct srv_health_host *host = find_host(s, address);
+
+	if (host == NULL) {
+		size_t at = srv_hosts_position(s, address);
+
+		host = calloc(1, sizeof(*host));
+		if (host == NULL || vec_push(&s->hosts, host) < 0) {
+			free(host);
+			return NULL;
+		}
+		host->owner = s;
+		(void)snprintf(host->address, sizeof(host->address), "%s", address);
+		memmove(&s->hosts.v[at + 1], &s->hosts.v[at],
+			(s->hosts.n - 1 - at) * sizeof(struct srv_health_host *));
+		s->hosts.v[at] = host;
+	}
+	host->check.listed = true;
+	return host;
+}
+
+static void
+host_free(struct srv_health_host *host)
+{
+	ctl_host_probe_cancel(host->probe);
+	health__host__free_unpacked(host->result, NULL);
+	free(host);
+}
+
+static int
+list_replica(struct srv_health *s, const char *address, bool votes)
+{
+	struct srv_health_host *host = list_host(s, address);
+
+	if (host == NULL)
+		return -ENOMEM;
+	host->role   = votes ? HEALTH__HOST__ROLE__VOTER : HEALTH__HOST__ROLE__NON_VOTER;
+	host->in_use = true;
+	return 0;
+}
+
+static int
+list_all(struct srv_health *s)
+{
+	struct sys_db     *db      = srv_health_db(s);
+	struct sys_members members = db != NULL ? sys_db_members(db) : (struct sys_members){0};
+	struct rep_info    group   = {0};
+	int                r       = 0;
+
+	if (db != NULL)
+		sys_db_info(db, &group);
+	for (size_t i = 0; r == 0 && i < s->deps.host->net.replicas.n; i++)
+		r = list_replica(s, s->deps.host->net.replicas.v[i], db == NULL);
+	for (size_t i = 0; r == 0 && i < group.n_servers; i++)
+		r = list_replica(s, group.servers[i].address, group.servers[i].voter);
+	for (size_t i = 0; r == 0 && i < members.n; i++) {
+		const struct sys_member *member = members.v[i];
+		struct srv_health_host  *host   = list_host(s, member->addr);
+
+		if (host == NULL)
+			return -ENOMEM;
+		host->in_use |= member->state != SYS_MEMBER_ADMIN_EXCLUDED;
+		host->check.version += member->last_update_ns + member->state;
+	}
+	return r;
+}
+
+int
+srv_hosts_update(struct srv_health *s)
+{
+	size_t kept = 0;
+	int    r;
+
+	vec_foreach (&s->hosts, host) {
+		(*host)->role          = HEALTH__HOST__ROLE__MEMBER;
+		(*host)->in_use        = false;
+		(*host)->check.listed  = false;
+		(*host)->check.version = 0;
+	}
+	r = list_all(s);
+	if (r < 0)
+		return r;
+	vec_foreach (&s->hosts, host) {
+		if ((*host)->check.listed)
+			s->hosts.v[kept++] = *host;
+		else
+			host_free(*host);
+	}
+	s->hosts.n = kept;
+	return 0;
+}
+
+static void
+store_result(struct srv_health_host *host, const Health__Host *result)
+{
+	health__host__free_unpacked(host->result, NULL);
+	host->result = result != NULL ? (Health__Host *)srv_dup_message(&result->base) : NULL;
+	host->probe  = NULL;
+	srv_check_end(host->owner, &host->check);
+}
+
+static void
+on_reply(const struct ctl_host_reply *reply, void *arg)
+{
+	store_result(arg, reply->host);
+}
+
+static bool
+is_this_host(const struct srv_health_host *host)
+{
+	const struct srv_net *net = &host->owner->deps.host->net;
+
+	return str_eq(host->address, net->replica_addr) || str_eq(host->address, net->control_addr);
+}
+
+/* It looks the entries up because the table may have changed during the round. */
+static void
+on_local_facts(const Health__HostFacts *facts, void *arg)
+{
+	struct srv_health *s      = arg;
+	Health__Host       result = HEALTH__HOST__INIT;
+
+	result.contact = HEALTH__HOST__CONTACT__ANSWERED;
+	result.facts   = (Health__HostFacts *)(uintptr_t)facts;
+	vec_foreach (&s->hosts, host)
+		if ((*host)->check.running && (*host)->probe == NULL)
+			store_result(*host, &result);
+}
+
+void
+srv_host_probe(struct srv_health_host *host)
+{
+	struct srv_health *s       = host->owner;
+	bool               replica = host->role != HEALTH__HOST__ROLE__MEMBER;
+	int                r;
+
+	srv_check_begin(s, &host->check);
+	if (is_this_host(host))
+		r = srv_local_examine(s, on_local_facts, s);
+	else
+		r = ctl_host_probe_start(
+		    s->deps.client,
+		    &(struct ctl_host_probe_opts){
+			.address  = host->address,
+			.question = replica ? CTL_ASK_FACTS_OR_DATABASE : CTL_ASK_FACTS,
+			.limit_ms = PROBE_MS,
+			.keep_ms  = replica ? REPLICA_KEEP_MS : 0,
+			.cb       = on_reply,
+			.arg      = host},
+		    &host->probe);
+	if (r < 0)
+		store_result(host, NULL);
+}
+
+void
+srv_hosts_clear(struct srv_health *s)
+{
+	vec_foreach (&s->hosts, host)
+		host_free(*host);
+	vec_fini(&s->hosts);
+}

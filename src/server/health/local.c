@@ -1,0 +1,284 @@
+/*
+ * Examines this host: its engines and their devices, its database and its certificates. Callers that
+ * arrive during a round share it.
+ */
+#include <stdio.h>
+
+#include "build_id.h"
+#include "common/der.h"
+#include "common/str.h"
+#include "ctl/smd.pb-c.h"
+#include "mgmt/svc.pb-c.h"
+#include "security/expiry.h"
+#include "server/ctl/host_status.h"
+#include "server/health/health_private.h"
+
+#define ROUND_MS     1000
+#define WAITERS_MAX  256
+#define BUILD_PREFIX "build:"
+#define TEXT(s)      ((char *)(uintptr_t)(s)) /* protobuf-c has no const fields */
+
+struct engine_query {
+	struct srv_health *owner;
+	struct har_call   *call;
+	uint32_t           rank;
+	bool               for_devices;
+	Ctl__SmdDevResp   *devices;
+	char               error[160];
+};
+
+struct waiter {
+	srv_local_cb cb;
+	void        *arg;
+};
+
+struct srv_local_round {
+	struct srv_health  *owner;
+	struct loop_timer  *timer;
+	struct engine_query engines[HAR_INSTANCES_MAX];
+	VEC(struct waiter) waiters;
+};
+
+/* The message and what it points to. */
+struct host_message {
+	Health__HostFacts    facts;
+	Health__DatabaseCopy copy;
+	char                 generation[SYS_GENERATION_TEXT_SIZE];
+	Health__Certificate  certs[SRV_HEALTH_CERT_KINDS + 1], *cert_list[SRV_HEALTH_CERT_KINDS + 1];
+	Health__EngineError  errors[HAR_INSTANCES_MAX], *error_list[HAR_INSTANCES_MAX];
+	Health__FaultyDevice devices[64], *device_list[64];
+};
+
+static void
+report_certificate(Health__Certificate__Kind kind, const char *path, int64_t not_after,
+		   const char *error, srv_health_cert_fn fn, void *arg)
+{
+	Health__Certificate cert = HEALTH__CERTIFICATE__INIT;
+
+	cert.kind      = kind;
+	cert.path      = TEXT(path);
+	cert.not_after = not_after;
+	cert.error     = TEXT(error);
+	if (not_after != 0 || !str_empty(error))
+		fn(&cert, arg);
+}
+
+static void
+report_certificates(struct srv_health *s, srv_health_cert_fn fn, void *arg)
+{
+	const struct cfg_transport    *paths   = &s->deps.host->cfg->transport_config;
+	const struct srv_client_certs *clients = &s->client_certs;
+	struct sec_expiry              expiry  = {0};
+	const char                    *error   = clients->error != NULL ? clients->error : "";
+	bool                           failed;
+
+	if (s->deps.tls == NULL)
+		return;
+	failed = sec_tls_expiry(s->deps.tls, &expiry) < 0;
+	report_certificate(HEALTH__CERTIFICATE__KIND__SERVER, paths->cert, expiry.own,
+			   failed ? "the certificate was not checked: out of memory" : "", fn, arg);
+	report_certificate(HEALTH__CERTIFICATE__KIND__CA, paths->ca_cert, expiry.ca, "", fn, arg);
+	report_certificate(HEALTH__CERTIFICATE__KIND__CLIENT, clients->path, clients->not_after, "",
+			   fn, arg);
+	if (s->scanning && s->round == NULL && clients->signature == 0)
+		error = "client_cert_dir was not read in time";
+	report_certificate(HEALTH__CERTIFICATE__KIND__CLIENT, paths->client_cert_dir, 0, error, fn,
+			   arg);
+}
+
+void
+srv_health_certificates(struct srv_health *s, srv_health_cert_fn fn, void *arg)
+{
+	report_certificates(s, fn, arg);
+	if (!s->detached)
+		srv_client_certs_scan(s); /* for the next call */
+}
+
+static void
+add_certificate(const Health__Certificate *cert, void *arg)
+{
+	struct host_message *m = arg;
+	size_t               i = m->facts.n_certificates++;
+
+	m->certs[i]     = *cert;
+	m->cert_list[i] = &m->certs[i];
+}
+
+static void
+add_copy(const struct srv_health *s, struct sys_db *db, struct host_message *m)
+{
+	struct rep_info info;
+
+	sys_db_info(db, &info);
+	health__database_copy__init(&m->copy);
+	m->copy.data_version  = sys_db_data_version(db);
+	m->copy.unchanged_ms  = loop_now_ms(s->loop) - s->changed_ms;
+	m->copy.generation    = TEXT(sys_generation_text(sys_db_generation(db), m->generation));
+	m->copy.applied_index = info.last_applied;
+	if (sys_db_checksum(db, &m->copy.checksum) == 0)
+		m->copy.checksum_kind = sys_db_checksum_kind();
+	m->facts.copy = &m->copy;
+}
+
+static void
+add_engine(struct engine_query *q, struct host_message *m)
+{
+	if (q->call != NULL || !str_empty(q->error)) {
+		Health__EngineError *error = &m->errors[m->facts.n_engine_errors];
+
+		health__engine_error__init(error);
+		error->rank                               = q->rank;
+		error->timed_out                          = q->call != NULL || !q->for_devices;
+		error->cause                              = q->error;
+		m->error_list[m->facts.n_engine_errors++] = error;
+	}
+	for (size_t i = 0; q->devices != NULL && i < q->devices->n_devices; i++) {
+		const Ctl__SmdDevice *device = q->devices->devices[i];
+		size_t                n      = m->facts.n_faulty_devices;
+		Ctl__NvmeDevState     state =
+                    device->ctrlr != NULL ? device->ctrlr->dev_state : CTL__NVME_DEV_STATE__UNKNOWN;
+
+		if (n == ARRAY_SIZE(m->devices) ||
+		    (state != CTL__NVME_DEV_STATE__EVICTED && state != CTL__NVME_DEV_STATE__UNPLUGGED))
+			continue;
+		health__faulty_device__init(&m->devices[n]);
+		m->devices[n].rank                          = q->rank;
+		m->devices[n].uuid                          = device->uuid;
+		m->devices[n].unplugged                     = state == CTL__NVME_DEV_STATE__UNPLUGGED;
+		m->device_list[m->facts.n_faulty_devices++] = &m->devices[n];
+	}
+}
+
+static void
+answer_waiters(const Health__HostStatusResp *status, void *arg)
+{
+	static const char       tag[] = BUILD_TAG;
+	struct srv_local_round *round = arg;
+	struct srv_health      *s     = round->owner;
+	struct sys_db          *db    = srv_health_db(s);
+	struct host_message     m     = {.facts = HEALTH__HOST_FACTS__INIT};
+
+	m.facts.hostname        = TEXT(s->deps.host->hostname);
+	m.facts.control_address = TEXT(s->deps.host->net.control_addr);
+	m.facts.version         = TEXT(DAOS_VERSION);
+	m.facts.build           = TEXT(str_starts(tag, BUILD_PREFIX) ? strchr(tag, ':') + 1 : "");
+	m.facts.database        = status->database;
+	m.facts.engines         = status->engines;
+	m.facts.n_engines       = status->n_engines;
+	m.facts.certificates    = m.cert_list;
+	m.facts.engine_errors   = m.error_list;
+	m.facts.faulty_devices  = m.device_list;
+	if (db != NULL)
+		add_copy(s, db, &m);
+	report_certificates(s, add_certificate, &m);
+	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)
+		add_engine(&round->engines[i], &m);
+	m.facts.time_ms = loop_wall_ms(s->loop);
+	vec_foreach (&round->waiters, waiter)
+		waiter->cb(&m.facts, waiter->arg);
+}
+
+void
+srv_local_finish(struct srv_health *s)
+{
+	struct srv_local_round *round = TAKE_PTR(s->round);
+
+	if (round == NULL)
+		return;
+	srv_ctl_describe_host(s->deps.ctl, answer_waiters, round);
+	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++) {
+		if (round->engines[i].call != NULL)
+			har_call_cancel(round->engines[i].call);
+		ctl__smd_dev_resp__free_unpacked(round->engines[i].devices, NULL);
+	}
+	loop_timer_free(round->timer);
+	vec_fini(&round->waiters);
+	free(round);
+}
+
+static void
+on_round_over(struct loop_timer *timer, void *arg)
+{
+	srv_local_finish(arg);
+}
+
+void
+srv_local_progress(struct srv_health *s)
+{
+	if (s->round == NULL || s->scanning)
+		return;
+	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)
+		if (s->round->engines[i].call != NULL)
+			return;
+	loop_timer_start(s->round->timer, 0, 0);
+}
+
+static void
+on_engine_reply(int err, const struct fault *f, const void *body, size_t len, void *arg)
+{
+	struct engine_query *q = arg;
+
+	q->call = NULL;
+	if (err < 0) {
+		(void)snprintf(q->error, sizeof(q->error), "%s", f->description);
+	} else if (q->for_devices) {
+		q->devices = ctl__smd_dev_resp__unpack(NULL, len, body);
+		if (q->devices == NULL || q->devices->status != 0)
+			(void)snprintf(q->error, sizeof(q->error), "%s",
+				       q->devices != NULL ? der_name(q->devices->status)
+							  : "its answer cannot be read");
+	}
+	srv_local_progress(q->owner);
+}
+
+/* An engine without devices is pinged, so that one that hangs is noticed all the same. */
+static void
+query_engine(struct srv_health *s, size_t index)
+{
+	struct har_instance *instance = har_harness_get(s->deps.harness, index);
+	struct engine_query *q        = &s->round->engines[index];
+	Mgmt__PingRankReq    ping     = MGMT__PING_RANK_REQ__INIT;
+	int                  r;
+
+	if (har_instance_state(instance) != HAR_STATE_READY)
+		return;
+	q->owner       = s;
+	q->rank        = ping.rank = har_instance_rank(instance);
+	q->for_devices = cfg_engine_has_bdevs(&s->deps.host->cfg->engines[index]);
+	r = har_instance_call(instance, q->for_devices ? DRPC_MGMT_SMD_DEVS : DRPC_MGMT_PING_RANK,
+			      q->for_devices ? NULL : &ping.base, 2ULL * ROUND_MS, on_engine_reply, q,
+			      &q->call);
+	if (r < 0)
+		(void)snprintf(q->error, sizeof(q->error), "%s", strerror(-r));
+}
+
+static int
+start_round(struct srv_health *s)
+{
+	struct srv_local_round *round = calloc(1, sizeof(*round));
+
+	if (round == NULL || loop_timer_new(s->loop, on_round_over, s, &round->timer) < 0) {
+		free(round);
+		return -ENOMEM;
+	}
+	round->owner = s;
+	s->round     = round;
+	loop_timer_start(round->timer, ROUND_MS, 0);
+	for (size_t i = 0; i < har_harness_count(s->deps.harness); i++)
+		query_engine(s, i);
+	srv_client_certs_scan(s);
+	srv_local_progress(s);
+	return 0;
+}
+
+int
+srv_local_examine(struct srv_health *s, srv_local_cb cb, void *arg)
+{
+	int r = s->detached ? -ESHUTDOWN : s->round == NULL ? start_round(s) : 0;
+
+	if (r < 0)
+		return r;
+	if (s->round->waiters.n == WAITERS_MAX)
+		return -EBUSY;
+	return vec_push(&s->round->waiters, (struct waiter){cb, arg});
+}

@@ -1,0 +1,138 @@
+/*
+ * The table of pools, with the latest answer of each. Requests go straight to an engine of this host
+ * and not through server/pools, where a failed request makes the leader transfer leadership.
+ */
+#include "common/str.h"
+#include "control/client.h"
+#include "server/health/health_private.h"
+
+#define REQUEST_MS 8000
+
+static void
+pool_free(struct srv_health_pool *pool)
+{
+	if (pool->call != NULL)
+		har_call_cancel(pool->call);
+	health_pool_probe_free(pool->probe);
+	health_pool_probe_free(pool->result);
+	free(pool);
+}
+
+static int
+list_pool(struct srv_health *s, size_t at, const struct sys_pool *record, uint32_t map_version)
+{
+	struct srv_health_pool *pool;
+
+	/* Both tables have the same order, so an entry that sorts earlier is a pool that is gone. */
+	while (at < s->pools.n && strcmp(s->pools.v[at]->uuid.s, record->uuid.s) < 0) {
+		pool_free(s->pools.v[at]);
+		vec_remove(&s->pools, at);
+	}
+	if (at == s->pools.n || !str_eq(s->pools.v[at]->uuid.s, record->uuid.s)) {
+		pool = calloc(1, sizeof(*pool));
+		if (pool == NULL || vec_push(&s->pools, pool) < 0) {
+			free(pool);
+			return -ENOMEM;
+		}
+		pool->owner = s;
+		pool->uuid  = record->uuid;
+		memmove(&s->pools.v[at + 1], &s->pools.v[at],
+			(s->pools.n - 1 - at) * sizeof(struct srv_health_pool *));
+		s->pools.v[at] = pool;
+	}
+	s->pools.v[at]->ready         = record->state == SYS_POOL_READY;
+	s->pools.v[at]->check.version = record->last_update_ns + map_version;
+	return 0;
+}
+
+int
+srv_health_pools_update(struct srv_health *s)
+{
+	struct sys_db   *db      = srv_health_db(s);
+	struct sys_pools records = db != NULL ? sys_db_pools(db) : (struct sys_pools){0};
+
+	for (size_t i = 0; i < records.n; i++) {
+		int r = list_pool(s, i, records.v[i], sys_db_map_version(db));
+
+		if (r < 0)
+			return r;
+	}
+	while (s->pools.n > records.n)
+		pool_free(s->pools.v[--s->pools.n]);
+	return 0;
+}
+
+static void send_next(struct srv_health_pool *pool);
+
+static void
+on_reply(int err, const struct fault *f, const void *body, size_t len, void *arg)
+{
+	struct srv_health_pool    *pool = arg;
+	struct health_pool_request request;
+	ProtobufCMessage          *resp = NULL;
+
+	pool->call = NULL;
+	if (err == 0 && health_pool_probe_next(pool->probe, &request))
+		resp = protobuf_c_message_unpack(request.response, NULL, len, body);
+	if (resp != NULL)
+		health_pool_probe_answer(pool->probe, resp);
+	else if (err == -EAGAIN)
+		health_pool_probe_fail(pool->probe, "no engine runs on the server that was asked");
+	else
+		health_pool_probe_fail(pool->probe,
+				       err < 0 ? f->description : "the engine's answer cannot be read");
+	protobuf_c_message_free_unpacked(resp, NULL);
+	send_next(pool);
+}
+
+static void
+send_next(struct srv_health_pool *pool)
+{
+	struct health_pool_request request;
+
+	if (pool->probe != NULL && health_pool_probe_next(pool->probe, &request)) {
+		int r = har_harness_call(pool->owner->deps.harness,
+					 request.is_query ? DRPC_MGMT_POOL_QUERY
+							  : DRPC_MGMT_POOL_GET_PROP,
+					 request.message, REQUEST_MS, on_reply, pool, &pool->call);
+
+		if (r == 0)
+			return;
+		health_pool_probe_fail(pool->probe, strerror(-r));
+	}
+	health_pool_probe_free(pool->result);
+	pool->result = TAKE_PTR(pool->probe);
+	srv_check_end(pool->owner, &pool->check);
+}
+
+void
+srv_pool_probe(struct srv_health_pool *pool)
+{
+	struct srv_health     *s      = pool->owner;
+	struct sys_db         *db     = srv_health_db(s);
+	const struct sys_pool *record = db != NULL ? sys_db_pool(db, &pool->uuid) : NULL;
+	uint32_t               joined[SYS_POOL_REPLICAS_MAX];
+	size_t                 n = 0;
+
+	srv_check_begin(s, &pool->check);
+	for (size_t i = 0; record != NULL && i < MIN(record->n_replicas, ARRAY_SIZE(joined)); i++) {
+		const struct sys_member *member = sys_db_member(db, record->replicas[i]);
+
+		if (member != NULL && (member->state & SYS_MEMBERS_AVAILABLE) != 0)
+			joined[n++] = member->rank;
+	}
+	if (record != NULL &&
+	    health_pool_probe_new(ctl_client_sys(s->deps.client), pool->uuid.s, joined, n,
+				  &pool->probe) == 0 &&
+	    n <= record->n_replicas / 2)
+		health_pool_probe_fail(pool->probe, "its service has no quorum");
+	send_next(pool);
+}
+
+void
+srv_health_pools_clear(struct srv_health *s)
+{
+	vec_foreach (&s->pools, pool)
+		pool_free(*pool);
+	vec_fini(&s->pools);
+}

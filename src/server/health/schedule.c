@@ -1,0 +1,341 @@
+/*
+ * Decides when hosts and pools are examined. A request examines a small system completely. In a large
+ * one the leader works through them in the background, and a request repeats only the replicas and
+ * what is missing, outdated or failing.
+ */
+#include "common/str.h"
+#include "server/health/health_private.h"
+#include "server/request/call.h"
+
+#define SMALL_HOSTS     32
+#define SMALL_POOLS     16
+#define HOSTS_AT_ONCE   64
+#define POOLS_AT_ONCE   16
+#define TICK_MS         1000
+#define HOSTS_PER_TICK  10
+#define POOLS_PER_TICK  4
+#define INTERVAL_MS     10000
+#define STALE_INTERVALS 3
+#define RETRY_MS        2000 /* a request to a large system repeats older failures */
+#define WAIT_MS         1800
+#define REFRESH_WAIT_MS 25000
+#define REPLY_MS        300 /* of the caller's time, kept for the reply */
+#define REQUESTS_MAX    64
+
+/* The time in which the background refresh visits everything. */
+static uint64_t
+interval_ms(const struct srv_health *s)
+{
+	uint64_t ticks = MAX(s->hosts.n / HOSTS_PER_TICK, s->pools.n / POOLS_PER_TICK);
+
+	return MAX(ticks * TICK_MS, (uint64_t)INTERVAL_MS);
+}
+
+static uint64_t
+age_ms(const struct srv_health *s, const struct srv_check_state *check)
+{
+	if (check->finished_ms == 0 || check->version != check->probed_version)
+		return UINT64_MAX;
+	return loop_now_ms(s->loop) - check->finished_ms;
+}
+
+bool
+srv_check_is_current(const struct srv_health *s, const struct srv_check_state *check)
+{
+	return age_ms(s, check) < STALE_INTERVALS * interval_ms(s);
+}
+
+void
+srv_check_begin(struct srv_health *s, struct srv_check_state *check)
+{
+	if (check->probed_version != check->version)
+		check->finished_ms = 0; /* the old result must not pass for this version */
+	check->probed_version = check->version;
+	check->started_ms     = loop_now_ms(s->loop);
+	check->running        = true;
+}
+
+void
+srv_check_end(struct srv_health *s, struct srv_check_state *check)
+{
+	check->running     = false;
+	check->awaited     = false;
+	check->finished_ms = loop_now_ms(s->loop);
+	srv_schedule_soon(s);
+}
+
+static int
+update_tables(struct srv_health *s)
+{
+	int r = srv_hosts_update(s);
+
+	return r < 0 ? r : srv_health_pools_update(s);
+}
+
+/* ---- requests ---- */
+
+static bool
+host_has_problem(const struct srv_health_host *host)
+{
+	const Health__HostFacts *facts = host->result != NULL ? host->result->facts : NULL;
+
+	if (facts == NULL)
+		return host->result == NULL ||
+		       host->result->contact != HEALTH__HOST__CONTACT__UNSUPPORTED;
+	for (size_t i = 0; i < facts->n_engines; i++)
+		if (facts->engines[i]->state != HEALTH__ENGINE__STATE__READY)
+			return true;
+	return facts->n_engine_errors > 0 || facts->n_faulty_devices > 0;
+}
+
+static bool
+pool_has_problem(const struct srv_health_pool *pool)
+{
+	Health__Pool facts = HEALTH__POOL__INIT;
+
+	if (pool->result != NULL)
+		health_pool_probe_result(pool->result, &facts);
+	return facts.status == NULL || facts.status->n_tiers == 0 ||
+	       facts.status->disabled_targets > 0 ||
+	       facts.status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE;
+}
+
+static void
+queue_for_request(struct srv_health *s, bool all)
+{
+	size_t retries = 0;
+
+	vec_foreach (&s->hosts, entry) {
+		struct srv_health_host *host = *entry;
+
+		if (host->in_use &&
+		    (all || s->hosts.n <= SMALL_HOSTS || host->role != HEALTH__HOST__ROLE__MEMBER ||
+		     !srv_check_is_current(s, &host->check) ||
+		     (host_has_problem(host) && age_ms(s, &host->check) > RETRY_MS &&
+		      retries++ < SMALL_HOSTS)))
+			host->check.awaited = true;
+	}
+	retries = 0;
+	vec_foreach (&s->pools, entry) {
+		struct srv_health_pool *pool = *entry;
+
+		if (pool->ready &&
+		    (all || (s->pools.n <= SMALL_POOLS && s->hosts.n <= SMALL_HOSTS) ||
+		     !srv_check_is_current(s, &pool->check) ||
+		     (pool_has_problem(pool) && age_ms(s, &pool->check) > RETRY_MS &&
+		      retries++ < SMALL_POOLS)))
+			pool->check.awaited = true;
+	}
+}
+
+/* Starts awaited probes within the limits. Returns the time of the oldest result among them. */
+static uint64_t
+run_queue(struct srv_health *s)
+{
+	size_t   hosts = 0, pools = 0;
+	uint64_t oldest_ms = UINT64_MAX;
+
+	vec_foreach (&s->hosts, host)
+		hosts += (*host)->check.running;
+	vec_foreach (&s->pools, pool)
+		pools += (*pool)->check.running;
+	vec_foreach (&s->hosts, entry) {
+		struct srv_health_host *host = *entry;
+
+		/* The replicas never wait for their turn: the quorum is the first thing to know. */
+		if (host->check.awaited && !host->check.running &&
+		    (host->role != HEALTH__HOST__ROLE__MEMBER || hosts++ < HOSTS_AT_ONCE))
+			srv_host_probe(host);
+		if (host->check.awaited)
+			oldest_ms = MIN(oldest_ms, host->check.finished_ms);
+	}
+	vec_foreach (&s->pools, entry) {
+		struct srv_health_pool *pool = *entry;
+
+		if (pool->check.awaited && !pool->check.running && pools++ < POOLS_AT_ONCE)
+			srv_pool_probe(pool);
+		if (pool->check.awaited)
+			oldest_ms = MIN(oldest_ms, pool->check.finished_ms);
+	}
+	return oldest_ms;
+}
+
+static int
+reply(const Health__SystemFacts *facts, void *arg)
+{
+	rpc_call_reply(arg, &facts->base);
+	return 0;
+}
+
+static void
+finish_request(struct srv_health *s, struct srv_facts_request request)
+{
+	struct fault f = FAULT_INIT;
+	int          r = s->detached ? -ESHUTDOWN : update_tables(s);
+
+	if (r == 0)
+		r = srv_with_system_facts(s, request.start_ms, reply, request.call);
+	if (r < 0)
+		srv_call_fail(request.call, r, &f);
+}
+
+static void
+on_dispatch(struct loop_timer *timer, void *arg)
+{
+	struct srv_health *s    = arg;
+	uint64_t           now  = loop_now_ms(s->loop);
+	uint64_t           next = UINT64_MAX;
+	uint64_t           oldest_ms = run_queue(s);
+
+	for (size_t i = s->requests.n; i-- > 0;) {
+		struct srv_facts_request request = s->requests.v[i];
+
+		if (oldest_ms < request.start_ms && request.end_ms > now) {
+			next = MIN(next, request.end_ms);
+			continue;
+		}
+		vec_remove(&s->requests, i);
+		finish_request(s, request);
+	}
+	if (next != UINT64_MAX && !loop_timer_active(timer))
+		loop_timer_start(timer, next - now, 0);
+}
+
+void
+srv_schedule_soon(struct srv_health *s)
+{
+	if (s->dispatch != NULL)
+		loop_timer_start(s->dispatch, 0, 0);
+}
+
+void
+srv_get_system_facts(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+{
+	struct srv_health *s       = arg;
+	bool               all     = ((const Health__SystemFactsReq *)req)->refresh_all;
+	uint64_t           now_ms  = loop_now_ms(s->loop);
+	uint64_t           left_ms = rpc_call_time_left_ms(call);
+	uint64_t           wait_ms = MIN(left_ms - MIN(left_ms, (uint64_t)REPLY_MS),
+					 (uint64_t)(all ? REFRESH_WAIT_MS : WAIT_MS));
+	struct fault       f       = FAULT_INIT;
+	int                r       = s->requests.n == REQUESTS_MAX ? -EBUSY : update_tables(s);
+
+	if (r == 0)
+		r = vec_push(&s->requests,
+			     (struct srv_facts_request){call, now_ms, now_ms + wait_ms});
+	if (r < 0) {
+		srv_call_fail(call, r, &f);
+		return;
+	}
+	queue_for_request(s, all);
+	srv_schedule_soon(s);
+}
+
+/* ---- the background ---- */
+
+static bool
+is_due(const struct srv_health *s, const struct srv_check_state *check, uint64_t interval)
+{
+	return !check->running && age_ms(s, check) >= interval;
+}
+
+/* The replicas' copies are compared with each other, so they are examined together. */
+static void
+refresh_replicas(struct srv_health *s)
+{
+	bool due = false;
+
+	vec_foreach (&s->hosts, host)
+		due |= (*host)->role != HEALTH__HOST__ROLE__MEMBER &&
+		       is_due(s, &(*host)->check, INTERVAL_MS);
+	vec_foreach (&s->hosts, host)
+		if (due && (*host)->role != HEALTH__HOST__ROLE__MEMBER && !(*host)->check.running)
+			srv_host_probe(*host);
+}
+
+static void
+refresh_oldest_host(struct srv_health *s)
+{
+	struct srv_health_host *oldest   = NULL;
+	uint64_t                interval = interval_ms(s);
+
+	vec_foreach (&s->hosts, host)
+		if ((*host)->in_use && (*host)->role == HEALTH__HOST__ROLE__MEMBER &&
+		    is_due(s, &(*host)->check, interval) &&
+		    (oldest == NULL || age_ms(s, &(*host)->check) > age_ms(s, &oldest->check)))
+			oldest = *host;
+	if (oldest != NULL)
+		srv_host_probe(oldest);
+}
+
+static void
+refresh_oldest_pool(struct srv_health *s)
+{
+	struct srv_health_pool *oldest   = NULL;
+	uint64_t                interval = interval_ms(s);
+	size_t                  running  = 0;
+
+	vec_foreach (&s->pools, pool) {
+		running += (*pool)->check.running;
+		if ((*pool)->ready && is_due(s, &(*pool)->check, interval) &&
+		    (oldest == NULL || age_ms(s, &(*pool)->check) > age_ms(s, &oldest->check)))
+			oldest = *pool;
+	}
+	if (oldest != NULL && running < POOLS_PER_TICK)
+		srv_pool_probe(oldest);
+}
+
+/* Counting ranks is a cheap upper bound of the hosts. */
+static bool
+may_need_background(const struct srv_health *s)
+{
+	struct sys_db *db = srv_db_is_leading(s->deps.database) ? srv_db_get(s->deps.database) : NULL;
+
+	return db != NULL && !s->deps.host->stopping &&
+	       (s->keep_current || sys_db_members(db).n > SMALL_HOSTS ||
+		sys_db_pools(db).n > SMALL_POOLS);
+}
+
+static void
+on_tick(struct loop_timer *timer, void *arg)
+{
+	struct srv_health *s = arg;
+
+	if (may_need_background(s) && update_tables(s) < 0)
+		return;
+	if (!may_need_background(s) ||
+	    (!s->keep_current && s->hosts.n <= SMALL_HOSTS && s->pools.n <= SMALL_POOLS)) {
+		loop_timer_stop(timer); /* until the next change or election */
+		return;
+	}
+	refresh_replicas(s);
+	for (unsigned i = 0; i < HOSTS_PER_TICK; i++)
+		refresh_oldest_host(s);
+	for (unsigned i = 0; i < POOLS_PER_TICK; i++)
+		refresh_oldest_pool(s);
+}
+
+void
+srv_schedule_background(struct srv_health *s)
+{
+	if (s->tick != NULL && !loop_timer_active(s->tick) && may_need_background(s))
+		loop_timer_start(s->tick, TICK_MS, TICK_MS);
+}
+
+int
+srv_schedule_init(struct srv_health *s)
+{
+	int r = loop_timer_new(s->loop, on_tick, s, &s->tick);
+
+	return r < 0 ? r : loop_timer_new(s->loop, on_dispatch, s, &s->dispatch);
+}
+
+void
+srv_schedule_fini(struct srv_health *s)
+{
+	vec_foreach (&s->requests, request)
+		finish_request(s, *request);
+	vec_fini(&s->requests);
+	s->tick     = loop_timer_free(s->tick);
+	s->dispatch = loop_timer_free(s->dispatch);
+}

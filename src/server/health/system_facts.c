@@ -1,0 +1,88 @@
+/* Assembles the database's records and the tables of hosts and pools into one message. */
+#include "server/health/health_private.h"
+#include "server/request/message.h"
+
+#define SILENT_MS 1200 /* a host answers within a second, also when its engines hang */
+#define TEXT(s)   ((char *)(uintptr_t)(s)) /* protobuf-c has no const fields */
+
+static void
+describe_host(const struct srv_health *s, struct srv_health_host *host, uint64_t since_ms,
+	      Health__Host *ret)
+{
+	const struct srv_check_state *check = &host->check;
+
+	health__host__init(ret);
+	if (check->awaited && check->finished_ms < since_ms) {
+		if (check->running && loop_now_ms(s->loop) - check->started_ms >= SILENT_MS) {
+			ret->contact = HEALTH__HOST__CONTACT__UNREACHABLE;
+			ret->failure = HEALTH__HOST__FAILURE__TIMED_OUT;
+		}
+	} else if (host->in_use && host->result != NULL && srv_check_is_current(s, check)) {
+		*ret = *host->result;
+	}
+	ret->address = host->address;
+	ret->role    = host->role;
+}
+
+static void
+describe_rank(const struct srv_health *s, const struct sys_member *member, Health__Rank *ret)
+{
+	const char *state = sys_member_state_name(member->state);
+
+	health__rank__init(ret);
+	ret->rank         = member->rank;
+	ret->host         = (uint32_t)srv_hosts_position(s, member->addr);
+	ret->state        = TEXT(state != NULL ? state : "unknown");
+	ret->fault_domain = member->fault_domain;
+}
+
+static void
+describe_pool(const struct srv_health *s, const struct sys_pool *record,
+	      const struct srv_health_pool *pool, uint64_t since_ms, Health__Pool *ret)
+{
+	health__pool__init(ret);
+	ret->uuid            = TEXT(record->uuid.s);
+	ret->label           = TEXT(record->label != NULL ? record->label : "");
+	ret->state           = TEXT(sys_pool_state_name(record->state));
+	ret->service_ranks   = record->replicas;
+	ret->n_service_ranks = record->n_replicas;
+	if (pool->check.awaited && pool->check.finished_ms < since_ms) {
+		ret->error = TEXT("no answer in time");
+		if (pool->probe != NULL)
+			health_pool_probe_result(pool->probe, ret);
+	} else if (pool->result != NULL && srv_check_is_current(s, &pool->check)) {
+		health_pool_probe_result(pool->result, ret);
+	}
+}
+
+int
+srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, void *arg)
+{
+	struct sys_db      *db      = srv_health_db(s);
+	struct sys_members  members = db != NULL ? sys_db_members(db) : (struct sys_members){0};
+	struct sys_pools    records = db != NULL ? sys_db_pools(db) : (struct sys_pools){0};
+	Health__SystemFacts facts   = HEALTH__SYSTEM_FACTS__INIT;
+	_cleanup_(freep) Health__Host **hosts = srv_make_rows(s->hosts.n, sizeof(Health__Host));
+	_cleanup_(freep) Health__Rank **ranks = srv_make_rows(members.n, sizeof(Health__Rank));
+	_cleanup_(freep) Health__Pool **pools = srv_make_rows(records.n, sizeof(Health__Pool));
+
+	if (hosts == NULL || ranks == NULL || pools == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < s->hosts.n; i++)
+		describe_host(s, s->hosts.v[i], since_ms, hosts[i]);
+	for (size_t i = 0; i < members.n; i++)
+		describe_rank(s, members.v[i], ranks[i]);
+	for (size_t i = 0; i < records.n; i++)
+		describe_pool(s, records.v[i], s->pools.v[i], since_ms, pools[i]);
+	facts.time_ms         = loop_wall_ms(s->loop);
+	facts.source          = TEXT(s->deps.host->net.control_addr);
+	facts.has_database    = db != NULL;
+	facts.checker_enabled = db != NULL && srv_check_is_enabled(s->deps.database);
+	facts.hosts           = hosts;
+	facts.n_hosts         = s->hosts.n;
+	facts.ranks           = ranks;
+	facts.n_ranks         = members.n;
+	facts.pools           = pools;
+	facts.n_pools         = records.n;
+	return fn(&facts, arg);
+}
