@@ -125,10 +125,11 @@ add_contact(struct search *s, const char *address)
 	    client,
 	    &(struct ctl_host_probe_opts){.address  = address,
 					  .question = CTL_ASK_DATABASE,
-					  .limit_ms = MIN(ctl_collection_left_ms(s->x), 2ULL * LIMIT_MS),
-					  .keep_ms  = ctl_client_keep_ms(client),
-					  .cb       = on_probed,
-					  .arg      = c},
+					  .limit_ms =
+					      MIN(ctl_collection_left_ms(s->x), 2ULL * LIMIT_MS),
+					  .keep_ms = ctl_client_keep_ms(client),
+					  .cb      = on_probed,
+					  .arg     = c},
 	    &c->probe);
 }
 
@@ -145,7 +146,8 @@ widen(struct search *s)
 		size_t i = s->n_listed;
 
 		if (i >= FIRST_HOSTS)
-			i = FIRST_HOSTS + (i - FIRST_HOSTS) * (n - FIRST_HOSTS) / (most - FIRST_HOSTS);
+			i = FIRST_HOSTS +
+			    (i - FIRST_HOSTS) * (n - FIRST_HOSTS) / (most - FIRST_HOSTS);
 		add_contact(s, ctl_client_host(client, i));
 	}
 	s->widened_ms = now_ms(s->x);

@@ -232,8 +232,8 @@ continue_pool(struct task *task)
 	struct health_pool_request request;
 
 	if (health_pool_probe_next(task->pool_probe, &request) &&
-	    call_source(task->owner, request.is_query ? "PoolQuery" : "PoolGetProp", request.message,
-			POOL_REQUEST_MS, on_pool, task) == 0)
+	    call_source(task->owner, request.is_query ? "PoolQuery" : "PoolGetProp",
+			request.message, POOL_REQUEST_MS, on_pool, task) == 0)
 		task->owner->n_pools_running++;
 }
 
@@ -270,8 +270,8 @@ probe_all(struct fallback *f)
 {
 	size_t n_hosts =
 	    f->x->refresh ? f->facts->n_hosts : MIN(f->facts->n_hosts, (size_t)HOSTS_AT_ONCE);
-	size_t       n_pools   = f->facts->n_pools;
-	struct task *tasks     = ctl_arena_alloc(f->x->memory, n_hosts + n_pools + 1, sizeof(*tasks));
+	size_t       n_pools = f->facts->n_pools;
+	struct task *tasks   = ctl_arena_alloc(f->x->memory, n_hosts + n_pools + 1, sizeof(*tasks));
 	size_t       next_host = 0, next_pool = 0;
 
 	if (tasks == NULL)

@@ -13,8 +13,9 @@
 const char *
 daosctl_health_status_name(enum daosctl_health_status status)
 {
-	return (unsigned)status < _HEALTH_STATUS_MAX ? health_status_name((enum health_status)status)
-						     : "unknown";
+	return (unsigned)status < _HEALTH_STATUS_MAX
+		   ? health_status_name((enum health_status)status)
+		   : "unknown";
 }
 
 void
@@ -27,8 +28,8 @@ daosctl_health_report_fini(struct daosctl_health_report *report)
 static int
 evaluation_error(struct daosctl_error *e, int r)
 {
-	return ctl_error_set(e, r, "%s",
-			     r == -EBADMSG ? "the server's health facts are malformed" : strerror(-r));
+	return ctl_error_set(
+	    e, r, "%s", r == -EBADMSG ? "the server's health facts are malformed" : strerror(-r));
 }
 
 /* Whether a list with commas has the item. */
@@ -172,7 +173,8 @@ add_name(const char *host, void *arg)
 	const char       *colon = strrchr(host, ':');
 	uint32_t          port  = 0;
 
-	if (colon != NULL && (str_to_u32(colon + 1, 10, &port) < 0 || port == 0 || port > UINT16_MAX))
+	if (colon != NULL &&
+	    (str_to_u32(colon + 1, 10, &port) < 0 || port == 0 || port > UINT16_MAX))
 		return -EINVAL;
 	s->ports[s->n]   = (uint16_t)port;
 	s->names[s->n++] = ctl_arena_take(
@@ -220,7 +222,7 @@ static int
 resolve_selection(struct daosctl *c, struct selection *s)
 {
 	struct loop_resolve *job = NULL;
-	int                  r   = loop_resolve_start(c->loop, s->names, s->n, on_resolved, s, &job);
+	int                  r = loop_resolve_start(c->loop, s->names, s->n, on_resolved, s, &job);
 
 	if (r == 0 && !ctl_run_for(c, RESOLVE_MS, &s->resolved))
 		loop_resolve_free(job);
@@ -271,10 +273,11 @@ select_hosts(const struct selection *s, const Health__SystemFacts *facts, bool *
 				stop[k] = found = true;
 		/* Without the database the members are not known, and the answer is no anyway. */
 		if (!found && facts->has_database)
-			return ctl_error_set(e, -ENOENT,
-					     "%s%s%.0u is neither a replica nor the host of a rank; "
-					     "dmg system query -v lists the hosts",
-					     s->names[i], s->ports[i] != 0 ? ":" : "", s->ports[i]);
+			return ctl_error_set(
+			    e, -ENOENT,
+			    "%s%s%.0u is neither a replica nor the host of a rank; "
+			    "dmg system query -v lists the hosts",
+			    s->names[i], s->ports[i] != 0 ? ":" : "", s->ports[i]);
 	}
 	select_aliases(facts, stop);
 	return 0;
@@ -284,9 +287,9 @@ int
 daosctl_system_ok_to_stop(struct daosctl *c, const char *hosts, struct daosctl_health_report *ret,
 			  struct daosctl_error *e)
 {
-	_cleanup_(ctl_arena_freep) struct ctl_arena       *memory    = NULL;
-	_cleanup_(health_report_fini) struct health_report report    = {0};
-	struct ctl_collection                              x         = {.context = c, .refresh = true};
+	_cleanup_(ctl_arena_freep) struct ctl_arena       *memory = NULL;
+	_cleanup_(health_report_fini) struct health_report report = {0};
+	struct ctl_collection                              x      = {.context = c, .refresh = true};
 	struct selection                                   selection = {0};
 	Health__SystemFacts                               *facts     = NULL;
 	bool                                              *stop;

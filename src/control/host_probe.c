@@ -57,10 +57,12 @@ ctl_host_set_failure(Health__Host *host, const struct rpc_status *status, char *
 		ctl_error_from_status(&e, status);
 		/* These faults name the host, which would keep equal problems from being folded. */
 		(void)snprintf(text, size, "%s",
-			       code == FAULT_CLIENT_CONNECTION_NO_ROUTE ? "there is no route to the host"
-									: e.brief);
+			       code == FAULT_CLIENT_CONNECTION_NO_ROUTE
+				   ? "there is no route to the host"
+				   : e.brief);
 		host->error   = text;
-		host->failure = code == FAULT_SECURITY_INVALID_CERT || strstr(text, "TLS") != NULL ||
+		host->failure = code == FAULT_SECURITY_INVALID_CERT ||
+					strstr(text, "TLS") != NULL ||
 					strstr(text, "handshake") != NULL
 				    ? HEALTH__HOST__FAILURE__TLS
 				    : HEALTH__HOST__FAILURE__OTHER;
@@ -76,7 +78,8 @@ take_facts(const struct ctl_host_probe *p, const Health__HostFacts *facts, struc
 	a->host.contact = HEALTH__HOST__CONTACT__ANSWERED;
 	a->host.facts   = (Health__HostFacts *)(uintptr_t)facts;
 	if (facts->time_ms > now_ms)
-		a->host.clock_offset_ms = (int64_t)MIN(facts->time_ms - now_ms, (uint64_t)INT64_MAX);
+		a->host.clock_offset_ms =
+		    (int64_t)MIN(facts->time_ms - now_ms, (uint64_t)INT64_MAX);
 	else if (facts->time_ms < p->sent_wall_ms)
 		a->host.clock_offset_ms = -(int64_t)(p->sent_wall_ms - facts->time_ms);
 }

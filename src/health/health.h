@@ -13,14 +13,9 @@
 #define HEALTH_NEARLY_FULL_PERCENT 85
 #define HEALTH_FULL_PERCENT        97
 /* Further problems with the same id are merged into one more line. */
-#define HEALTH_LINES_PER_CHECK     32
+#define HEALTH_LINES_PER_CHECK 32
 
-enum health_status {
-	HEALTH_OK,
-	HEALTH_WARN,
-	HEALTH_ERROR,
-	_HEALTH_STATUS_MAX
-};
+enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 
 /* The ids are a public interface: add new ones, never rename one. docs/health.md lists them. */
 #define HEALTH_CHECKS(X)                                                                           \

@@ -10,7 +10,6 @@ struct health_line {
 	enum health_status severity;
 	unsigned           order;
 	char              *summary, *pool, *fix;
-	bool               fix_takes_ranks;
 	struct strbuf      hosts; /* separated by commas */
 	struct rank_set    ranks;
 };
@@ -26,8 +25,7 @@ struct health_run {
 /* Only the summary and the fix are required. */
 struct health_finding {
 	const char            *summary;
-	const char            *fix;
-	bool                   fix_takes_ranks; /* the line's ranks are appended to the fix */
+	const char            *fix; /* {hosts} and {ranks} stand for those of the whole line */
 	const Health__Host    *host;
 	const uint32_t        *rank;
 	const struct rank_set *ranks;

@@ -46,10 +46,10 @@ check_engine_without_rank(struct health_run *run, const Health__Host *host,
 		   (struct health_finding){
 		       .summary = summary,
 		       .host    = host,
-		       .fix     = unformatted ? "dmg storage format -l HOST; add --replace if the "
-						"engine had a rank"
-					      : "remove the cause; then on these hosts: systemctl "
-						"restart daos_server"});
+		       .fix = unformatted ? "dmg storage format -l {hosts}; add --replace if the "
+					    "engine had a rank"
+					  : "remove the cause; then on these hosts: systemctl "
+					    "restart daos_server"});
 }
 
 static void
@@ -65,9 +65,10 @@ check_devices(struct health_run *run, const Health__Host *host, const Health__Ho
 		(void)snprintf(fix, sizeof(fix),
 			       "dmg storage replace nvme -l %s --old-uuid %s --new-uuid NEW_UUID",
 			       host->address, device->uuid);
-		health_add(run, HEALTH_DEVICE_FAULTY,
-			   (struct health_finding){
-			       .summary = summary, .fix = fix, .host = host, .rank = &device->rank});
+		health_add(
+		    run, HEALTH_DEVICE_FAULTY,
+		    (struct health_finding){
+			.summary = summary, .fix = fix, .host = host, .rank = &device->rank});
 	}
 	for (size_t i = 0; i < facts->n_engine_errors; i++) {
 		const Health__EngineError *error = facts->engine_errors[i];
@@ -155,10 +156,10 @@ check_clocks(struct health_run *run)
 			offsets[n++] = facts->hosts[i]->clock_offset_ms;
 	qsort(offsets, n, sizeof(*offsets), compare_offsets);
 	for (size_t i = 0; i < facts->n_hosts; i++) {
-		const Health__Host *host = facts->hosts[i];
-		int64_t median           = offsets[n / 2];
-		double  skew_ms;
-		char    summary[HEALTH_TEXT_SIZE];
+		const Health__Host *host   = facts->hosts[i];
+		int64_t             median = offsets[n / 2];
+		double              skew_ms;
+		char                summary[HEALTH_TEXT_SIZE];
 
 		/* Of two middle values, trust the one nearer to the collector's clock. */
 		if (n > 0 && n % 2 == 0 && (double)offsets[n / 2 - 1] + (double)median > 0)
@@ -170,11 +171,12 @@ check_clocks(struct health_run *run)
 		(void)snprintf(summary, sizeof(summary), "the clock is about %.0f s %s the others'",
 			       (skew_ms < 0 ? -skew_ms : skew_ms) / 1000,
 			       skew_ms < 0 ? "behind" : "ahead of");
-		health_add(run, HEALTH_CLOCK_SKEW,
-			   (struct health_finding){
-			       .summary = summary,
-			       .host    = host,
-			       .fix = "on these hosts: timedatectl set-ntp true, or chronyc makestep"});
+		health_add(
+		    run, HEALTH_CLOCK_SKEW,
+		    (struct health_finding){
+			.summary = summary,
+			.host    = host,
+			.fix = "on these hosts: timedatectl set-ntp true, or chronyc makestep"});
 	}
 }
 
@@ -198,7 +200,7 @@ describe_version(const Health__Host *host, char text[HEALTH_TEXT_SIZE])
 static void
 check_versions(struct health_run *run)
 {
-	const Health__SystemFacts *facts = run->facts;
+	const Health__SystemFacts *facts                   = run->facts;
 	char                       first[HEALTH_TEXT_SIZE] = "", text[HEALTH_TEXT_SIZE];
 	bool                       mixed                   = false;
 
@@ -212,8 +214,9 @@ check_versions(struct health_run *run)
 	for (size_t i = 0; i < facts->n_hosts && mixed; i++)
 		if (describe_version(facts->hosts[i], text))
 			health_add(run, HEALTH_VERSION_MIXED,
-				   (struct health_finding){
-				       .summary = text, .host = facts->hosts[i], .fix = FIX_UPGRADE});
+				   (struct health_finding){.summary = text,
+							   .host    = facts->hosts[i],
+							   .fix     = FIX_UPGRADE});
 }
 
 void

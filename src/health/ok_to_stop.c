@@ -60,9 +60,10 @@ check_management_service(struct health_run *run, const bool *stop)
 			    (struct health_finding){
 				.summary = summary,
 				.host    = facts->hosts[i],
-				.fix = down > 0 ? "bring the other replicas back first; see " FIX_HEALTH
-						: "stop fewer replicas at once, or first: dmg system "
-						  "replica add HOST"});
+				.fix     = down > 0
+					       ? "bring the other replicas back first; see " FIX_HEALTH
+					       : "stop fewer replicas at once, or first: dmg system "
+						 "replica add HOST"});
 }
 
 static void
@@ -111,10 +112,10 @@ check_pool(struct health_run *run, const Health__Pool *pool, const bool *stop)
 		health_add_reason(run, "STOP_POOL_SERVICE",
 				  (struct health_finding){
 				      .summary = summary,
-				      .fix     = "keep a majority of the service ranks running; dmg "
-						 "pool list -nv shows them",
-				      .pool    = pool,
-				      .ranks   = &loss.service_down});
+				      .fix   = "keep a majority of the service ranks running; dmg "
+					       "pool list -nv shows them",
+				      .pool  = pool,
+				      .ranks = &loss.service_down});
 	}
 	if (status == NULL ||
 	    (loss.stop_affects_data && !status->has_rd_fac && !status->single_copy)) {
@@ -136,7 +137,8 @@ check_pools(struct health_run *run, const bool *stop)
 	bool                       stops_ranks = false;
 
 	for (size_t i = 0; i < facts->n_ranks; i++)
-		stops_ranks |= stop[facts->ranks[i]->host] && str_eq(facts->ranks[i]->state, "joined");
+		stops_ranks |=
+		    stop[facts->ranks[i]->host] && str_eq(facts->ranks[i]->state, "joined");
 	if (!stops_ranks || facts->n_pools == 0)
 		return;
 	for (size_t i = 0; i < facts->n_ranks; i++) {

@@ -195,9 +195,9 @@ take_space(struct health_pool_probe *p, const Mgmt__PoolQueryResp *resp)
 void
 health_pool_probe_answer(struct health_pool_probe *p, const ProtobufCMessage *response)
 {
-	const Mgmt__PoolGetPropResp *props  = (const Mgmt__PoolGetPropResp *)response;
-	const Mgmt__PoolQueryResp   *query  = (const Mgmt__PoolQueryResp *)response;
-	int32_t                      status = p->step == STEP_RD_FAC ? props->status : query->status;
+	const Mgmt__PoolGetPropResp *props = (const Mgmt__PoolGetPropResp *)response;
+	const Mgmt__PoolQueryResp   *query = (const Mgmt__PoolQueryResp *)response;
+	int32_t status                     = p->step == STEP_RD_FAC ? props->status : query->status;
 
 	if (status != 0)
 		health_pool_probe_fail(p, der_name(status));

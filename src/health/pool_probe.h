@@ -19,8 +19,8 @@ struct health_pool_request {
 };
 
 /* Copies its arguments. Without service ranks, the receiver of the requests must fill them in. */
-int health_pool_probe_new(const char *sys, const char *uuid, const uint32_t *service_ranks, size_t n,
-			  struct health_pool_probe **ret);
+int health_pool_probe_new(const char *sys, const char *uuid, const uint32_t *service_ranks,
+			  size_t n, struct health_pool_probe **ret);
 struct health_pool_probe *health_pool_probe_free(struct health_pool_probe *p);
 /* Returns false when no request is left. */
 bool health_pool_probe_next(struct health_pool_probe *p, struct health_pool_request *ret);

@@ -3,7 +3,7 @@
 
 #include "health/health_private.h"
 
-#define FIX_START "once their servers run: dmg system start --ranks "
+#define FIX_START "once their servers run: dmg system start --ranks {ranks}"
 
 struct pool_check {
 	struct health_run      *run;
@@ -11,7 +11,7 @@ struct pool_check {
 	struct health_pool_loss loss;
 };
 
-/* The fix is `before`, the pool's name, `after`, and the ranks if there are any. */
+/* The fix is `before`, the pool's name, and `after`; or `before` alone if `after` is NULL. */
 static void
 report(const struct pool_check *c, enum health_check check, const char *summary,
        const struct rank_set *ranks, const char *before, const char *after)
@@ -21,11 +21,8 @@ report(const struct pool_check *c, enum health_check check, const char *summary,
 	(void)snprintf(fix, sizeof(fix), "%s%s%s", before,
 		       after != NULL ? health_pool_name(c->pool) : "", after != NULL ? after : "");
 	health_add(c->run, check,
-		   (struct health_finding){.summary         = summary,
-					   .fix             = fix,
-					   .fix_takes_ranks = ranks != NULL,
-					   .ranks           = ranks,
-					   .pool            = c->pool});
+		   (struct health_finding){
+		       .summary = summary, .fix = fix, .ranks = ranks, .pool = c->pool});
 }
 
 static void
@@ -49,20 +46,21 @@ check_availability(const struct pool_check *c)
 	if (status->single_copy) {
 		report_values(c, status->unavailable_ranks, "values on these ranks cannot be read",
 			      "start the ranks; if they were excluded: dmg pool reintegrate ",
-			      " --ranks ");
+			      " --ranks {ranks}");
 		report_values(c, status->lost_ranks, "values on these ranks are lost",
 			      "restore the storage, or accept the loss: dmg pool reintegrate ",
-			      " --force --ranks ");
+			      " --force --ranks {ranks}");
 	} else if (status->has_rd_fac && c->loss.failed_domains > c->loss.tolerated_domains) {
 		(void)snprintf(summary, sizeof(summary),
 			       "%zu fault domain%s failed and the pool tolerates %zu (rd_fac %u)",
-			       c->loss.failed_domains, c->loss.failed_domains == 1 ? " has" : "s have",
+			       c->loss.failed_domains,
+			       c->loss.failed_domains == 1 ? " has" : "s have",
 			       c->loss.tolerated_domains, status->rd_fac);
 		if (!rank_set_empty(&c->loss.down))
 			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.down, FIX_START, NULL);
 		else
 			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.disabled,
-			       "dmg pool reintegrate ", " --ranks ");
+			       "dmg pool reintegrate ", " --ranks {ranks}");
 	}
 }
 
@@ -79,7 +77,7 @@ check_targets(const struct pool_check *c)
 		       status->disabled_targets, status->total_targets);
 	if (!rank_set_empty(&c->loss.disabled))
 		report(c, HEALTH_POOL_DEGRADED, summary, &c->loss.disabled,
-		       "once the ranks are joined: dmg pool reintegrate ", " --ranks ");
+		       "once the ranks are joined: dmg pool reintegrate ", " --ranks {ranks}");
 	else if (status->disabled_targets > 0)
 		report(c, HEALTH_POOL_DEGRADED, summary, NULL, "dmg pool reintegrate ",
 		       " --ranks RANKS");
@@ -101,7 +99,8 @@ check_rebuild(const struct pool_check *c)
 		       "dmg pool rebuild start ", "");
 	else if (state != HEALTH__POOL_STATUS__REBUILD__IDLE)
 		report(c, HEALTH_POOL_REBUILD_FAILED, "the rebuild has failed", NULL,
-		       "remove the cause that the engine logs name; then dmg pool rebuild start ", "");
+		       "remove the cause that the engine logs name; then dmg pool rebuild start ",
+		       "");
 }
 
 /* Writes fail when one target is full, so the fullest target counts. */

@@ -3,7 +3,7 @@
 
 #include "health/health_private.h"
 
-#define FIX_START "dmg system start --ranks "
+#define FIX_START "dmg system start --ranks {ranks}"
 
 static void
 report_down(struct health_run *run, const Health__Rank *rank)
@@ -14,29 +14,26 @@ report_down(struct health_run *run, const Health__Rank *rank)
 	enum health_check     check  = HEALTH_RANK_NOT_JOINED;
 	const char           *detail = engine != NULL ? engine->cause : "";
 	char                  summary[HEALTH_TEXT_SIZE];
-	struct health_finding finding = {.summary         = summary,
-					 .fix             = FIX_START,
-					 .fix_takes_ranks = true,
-					 .host            = host,
-					 .rank            = &rank->rank};
+	struct health_finding finding = {
+	    .summary = summary, .fix = FIX_START, .host = host, .rank = &rank->rank};
 
 	if (str_eq(rank->state, "adminexcluded")) {
 		check       = HEALTH_RANK_ADMIN_EXCLUDED;
 		detail      = "";
-		finding.fix = "dmg system clear-exclude --ranks ";
+		finding.fix = "dmg system clear-exclude --ranks {ranks}";
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {
-		check                   = joined ? HEALTH_RANK_UNRESPONSIVE : check;
-		detail                  = "the server does not answer";
-		finding.fix             = "on these hosts: systemctl restart daos_server";
-		finding.fix_takes_ranks = false;
-	} else if (engine == NULL && health_host_facts(host) != NULL) {
-		detail      = "no engine of the host has this rank";
-		finding.fix = "dmg storage format --replace -l HOST, or to retire it: dmg system "
-			      "exclude --ranks ";
-	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__READY) {
 		check       = joined ? HEALTH_RANK_UNRESPONSIVE : check;
-		detail      = joined ? "the engine does not answer its server" : "the engine still runs";
-		finding.fix = "stop it with dmg system stop --force --ranks RANKS; then " FIX_START;
+		detail      = "the server does not answer";
+		finding.fix = "on these hosts: systemctl restart daos_server";
+	} else if (engine == NULL && health_host_facts(host) != NULL) {
+		detail = "no engine of the host has this rank";
+		finding.fix =
+		    "dmg storage format --replace -l {hosts}, or to retire it: dmg system "
+		    "exclude --ranks {ranks}";
+	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__READY) {
+		check  = joined ? HEALTH_RANK_UNRESPONSIVE : check;
+		detail = joined ? "the engine does not answer its server" : "the engine still runs";
+		finding.fix = "dmg system stop --force --ranks {ranks}; " FIX_START;
 	} else if (joined && str_empty(detail)) {
 		detail = "the engine is not ready";
 	}

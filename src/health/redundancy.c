@@ -23,8 +23,8 @@ count_domains(struct health_run *run, const struct rank_set *ranks)
 
 	for (size_t i = 0; i < run->facts->n_ranks; i++)
 		if (rank_set_has(ranks, run->facts->ranks[i]->rank))
-			health_note_error(run,
-					  vec_push(&domains.names, run->facts->ranks[i]->fault_domain));
+			health_note_error(
+			    run, vec_push(&domains.names, run->facts->ranks[i]->fault_domain));
 	if (domains.names.n > 1)
 		qsort(domains.names.v, domains.names.n, sizeof(const char *), compare_names);
 	for (size_t i = 1; i < domains.names.n; i++)
@@ -71,7 +71,8 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run,
 {
 	_cleanup_(rank_set_fini) struct rank_set in_use = RANK_SET_INIT, dead = RANK_SET_INIT,
 						 failed = RANK_SET_INIT;
-	bool not_rebuilt = status->degraded || status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE;
+	bool not_rebuilt =
+	    status->degraded || status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE;
 	size_t n_domains;
 
 	parse_ranks(run, &in_use, status->enabled_ranks);
@@ -80,10 +81,10 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run,
 	if (has_partly_disabled_ranks(status, rank_set_count(&in_use),
 				      rank_set_count(&loss->disabled)))
 		health_note_error(run, rank_set_merge(&in_use, &loss->disabled));
-	rank_set_foreach (&in_use, rank)
-		if (is_lost(run, (uint32_t)rank, stop, &loss->stop_affects_data) ||
-		    rank_set_has(&dead, (uint32_t)rank))
-			health_note_error(run, rank_set_add(&loss->down, (uint32_t)rank));
+	rank_set_foreach(&in_use,
+			 rank) if (is_lost(run, (uint32_t)rank, stop, &loss->stop_affects_data) ||
+				   rank_set_has(&dead, (uint32_t)rank))
+	    health_note_error(run, rank_set_add(&loss->down, (uint32_t)rank));
 
 	health_note_error(run, rank_set_copy(&failed, &loss->down));
 	if (not_rebuilt) {

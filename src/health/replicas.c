@@ -47,8 +47,9 @@ check_quorum(struct health_run *run)
 			health_add(run, HEALTH_MS_NO_LEADER,
 				   (struct health_finding){
 				       .summary = "a majority of the replicas runs, but none leads",
-				       .fix = "wait for the election; if it lasts, let the replicas "
-					      "reach each other's control port"});
+				       .fix =
+					   "wait for the election; if it lasts, let the replicas "
+					   "reach each other's control port"});
 		return;
 	}
 	(void)snprintf(summary, sizeof(summary),
@@ -62,9 +63,10 @@ check_quorum(struct health_run *run)
 				   (struct health_finding){
 				       .summary = summary,
 				       .host    = facts->hosts[i],
-				       .fix = "on these hosts: systemctl restart daos_server; if they "
-					      "are lost for good, on a remaining replica: daos_server "
-					      "ms recover"});
+				       .fix =
+					   "on these hosts: systemctl restart daos_server; if they "
+					   "are lost for good, on a remaining replica: daos_server "
+					   "ms recover"});
 }
 
 static void
@@ -78,11 +80,12 @@ report_stopped_database(struct health_run *run, const Health__Host *host,
 	finding.fix = "wait; if it lasts, on these hosts: systemctl restart daos_server";
 	if (db->state == HEALTH__DATABASE__STATE__EMPTY) {
 		state       = "has no database";
-		finding.fix = "if the host is not formatted: dmg storage format -l HOST; the "
+		finding.fix = "if the host is not formatted: dmg storage format -l {hosts}; the "
 			      "leader then sends the database";
 	} else if (db->state == HEALTH__DATABASE__STATE__FAILED) {
-		state       = "cannot open its database";
-		finding.fix = "remove the cause; then on these hosts: systemctl restart daos_server";
+		state = "cannot open its database";
+		finding.fix =
+		    "remove the cause; then on these hosts: systemctl restart daos_server";
 	} else if (db->state == HEALTH__DATABASE__STATE__NO_REPLICA) {
 		state       = "is not configured as one";
 		finding.fix = "dmg system replica add HOST, or dmg system replica remove HOST";
@@ -134,15 +137,16 @@ check_replica(struct health_run *run, const Health__Host *host)
 		return;
 	if (db == NULL) {
 		finding.summary = "the replica does not answer";
-		finding.fix     = "on these hosts: systemctl restart daos_server; if one is lost for "
-				  "good: dmg system replica remove HOST";
+		finding.fix = "on these hosts: systemctl restart daos_server; if one is lost for "
+			      "good: dmg system replica remove HOST";
 		health_add(run, HEALTH_REPLICA_DOWN, finding);
 	} else if (!health_replica_runs(host)) {
 		report_stopped_database(run, host, db);
 	} else if (has_diverged(run, host)) {
 		finding.summary = "the replica's database differs from the others'";
-		finding.fix = "a majority repairs it within seconds; otherwise stop the replicas and, "
-			      "on the one to keep: daos_server ms recover";
+		finding.fix =
+		    "a majority repairs it within seconds; otherwise stop the replicas and, "
+		    "on the one to keep: daos_server ms recover";
 		health_add(run, HEALTH_REPLICA_DIVERGED, finding);
 	} else if (health_replica_lags(run, host) || host->role == HEALTH__HOST__ROLE__NON_VOTER) {
 		finding.summary = host->role == HEALTH__HOST__ROLE__NON_VOTER
@@ -160,11 +164,12 @@ health_check_replicas(struct health_run *run)
 	const Health__SystemFacts *facts = run->facts;
 
 	if (facts->no_answer) {
-		health_add(run, HEALTH_SYSTEM_UNREACHABLE,
-			   (struct health_finding){
-			       .summary = "no server reported on the system, so nothing was checked",
-			       .fix     = "on the servers: systemctl start daos_server; check "
-					  "hostlist in daos_control.yml"});
+		health_add(
+		    run, HEALTH_SYSTEM_UNREACHABLE,
+		    (struct health_finding){
+			.summary = "no server reported on the system, so nothing was checked",
+			.fix     = "on the servers: systemctl start daos_server; check "
+				   "hostlist in daos_control.yml"});
 		return;
 	}
 	if (check_unformatted(run))

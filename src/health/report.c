@@ -41,10 +41,9 @@ find_line(struct health_run *run, const char *id, const struct health_finding *f
 static struct health_line *
 new_line(struct health_run *run, struct health_line line, const struct health_finding *finding)
 {
-	line.summary         = strdup(finding->summary);
-	line.pool            = strdup(finding->pool != NULL ? health_pool_name(finding->pool) : "");
-	line.fix             = strdup(finding->fix);
-	line.fix_takes_ranks = finding->fix_takes_ranks;
+	line.summary = strdup(finding->summary);
+	line.pool    = strdup(finding->pool != NULL ? health_pool_name(finding->pool) : "");
+	line.fix     = strdup(finding->fix);
 	if (line.summary == NULL || line.pool == NULL || line.fix == NULL ||
 	    vec_push(&run->lines, line) < 0) {
 		line_fini(&line);
@@ -62,10 +61,9 @@ add(struct health_run *run, struct health_line kind, struct health_finding findi
 
 	/* Lines about pools are not limited: merging them would lose the pools' names. */
 	if (line == NULL && count >= HEALTH_LINES_PER_CHECK && finding.pool == NULL) {
-		finding.summary         = "further problems of this kind";
-		finding.fix             = "fix those above, then run dmg system health again";
-		finding.fix_takes_ranks = false;
-		line                    = find_line(run, kind.id, &finding, &count);
+		finding.summary = "further problems of this kind";
+		finding.fix     = "fix those above, then run dmg system health again";
+		line            = find_line(run, kind.id, &finding, &count);
 	}
 	if (line == NULL)
 		line = new_line(run, kind, &finding);
@@ -93,7 +91,8 @@ health_add(struct health_run *run, enum health_check check, struct health_findin
 void
 health_add_reason(struct health_run *run, const char *id, struct health_finding finding)
 {
-	add(run, (struct health_line){.id = id, .severity = HEALTH_ERROR, .order = _HEALTH_CHECK_MAX},
+	add(run,
+	    (struct health_line){.id = id, .severity = HEALTH_ERROR, .order = _HEALTH_CHECK_MAX},
 	    finding);
 }
 
@@ -123,6 +122,27 @@ problem_fini(struct health_problem *problem)
 	free(problem->fix);
 }
 
+/* A host list with ranges is quoted for the shell. NULL without memory. */
+static char *
+expand_fix(const char *fix, const struct health_problem *problem)
+{
+	struct strbuf out   = STRBUF_INIT;
+	const char   *quote = strchr(problem->hosts, '[') != NULL ? "'" : "";
+
+	while (*fix != '\0') {
+		if (str_starts(fix, "{hosts}")) {
+			strbuf_addf(&out, "%s%s%s", quote, problem->hosts, quote);
+			fix += strlen("{hosts}");
+		} else if (str_starts(fix, "{ranks}")) {
+			strbuf_add(&out, problem->ranks);
+			fix += strlen("{ranks}");
+		} else {
+			strbuf_add_char(&out, *fix++);
+		}
+	}
+	return strbuf_take(&out);
+}
+
 static int
 add_problem(struct health_report *report, struct health_line *line)
 {
@@ -133,11 +153,9 @@ add_problem(struct health_report *report, struct health_line *line)
 					 .ranks    = rank_set_text(&line->ranks),
 					 .pool     = TAKE_PTR(line->pool)};
 
-	if (problem.ranks != NULL)
-		problem.fix =
-		    str_format("%s%s", line->fix, line->fix_takes_ranks ? problem.ranks : "");
-	if (problem.hosts == NULL || problem.fix == NULL ||
-	    vec_push(&report->problems, problem) < 0) {
+	if (problem.hosts != NULL && problem.ranks != NULL)
+		problem.fix = expand_fix(line->fix, &problem);
+	if (problem.fix == NULL || vec_push(&report->problems, problem) < 0) {
 		problem_fini(&problem);
 		return -ENOMEM;
 	}

@@ -120,7 +120,8 @@ health_rank_is_up(const struct health_run *run, const Health__Rank *rank)
 	if (facts == NULL)
 		return true;
 	for (size_t i = 0; i < facts->n_engine_errors; i++)
-		if (facts->engine_errors[i]->rank == rank->rank && facts->engine_errors[i]->timed_out)
+		if (facts->engine_errors[i]->rank == rank->rank &&
+		    facts->engine_errors[i]->timed_out)
 			return false;
 	return engine != NULL && engine->state == HEALTH__ENGINE__STATE__READY;
 }

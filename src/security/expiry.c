@@ -36,8 +36,9 @@ sec_tls_expiry(struct sec_tls *tls, struct sec_expiry *ret)
 	chain = X509_STORE_CTX_get0_chain(ctx);
 	*ret  = (struct sec_expiry){.own = end_of(leaf)};
 	for (int i = 1; i < sk_X509_num(chain); i++) {
-		int64_t *earliest = i < X509_STORE_CTX_get_num_untrusted(ctx) ? &ret->own : &ret->ca;
-		int64_t  end      = end_of(sk_X509_value(chain, i));
+		int64_t *earliest =
+		    i < X509_STORE_CTX_get_num_untrusted(ctx) ? &ret->own : &ret->ca;
+		int64_t end = end_of(sk_X509_value(chain, i));
 
 		if (*earliest == 0 || end < *earliest)
 			*earliest = end;

@@ -75,8 +75,9 @@ write_verdict(struct cli_json *j, const void *data)
 static void
 add_problem(struct strbuf *out, const struct daosctl_health_problem *p)
 {
-	const char *const subjects[][2] = {{"pool", p->pool}, {"ranks", p->ranks}, {"hosts", p->hosts}};
-	bool              any           = false;
+	const char *const subjects[][2] = {
+	    {"pool", p->pool}, {"ranks", p->ranks}, {"hosts", p->hosts}};
+	bool any = false;
 
 	strbuf_add(out, p->id);
 	for (size_t i = 0; i < ARRAY_SIZE(subjects); i++) {
@@ -111,7 +112,7 @@ static int
 print_change(struct cli_call *call, const struct daosctl_health_report *report, const char *text,
 	     struct cli_error *e)
 {
-	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf out       = STRBUF_INIT;
 	char                                 stamp[32] = "";
 	time_t                               now       = time(NULL);
 	struct tm                            utc;
@@ -195,7 +196,8 @@ dmg_system_ok_to_stop(struct cli_call *call, void *args, struct cli_error *e)
 	if (r < 0)
 		return request_failed(call, r, &error, e);
 	if (report.status == DAOSCTL_HEALTH_OK)
-		escape_addf(&out, "Yes: the management service and all pools survive the stop of %s\n",
+		escape_addf(&out,
+			    "Yes: the management service and all pools survive the stop of %s\n",
 			    a->hosts);
 	else
 		strbuf_add(&out, "No\n");

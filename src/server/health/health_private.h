@@ -16,7 +16,7 @@ struct srv_check_state {
 	uint64_t finished_ms; /* 0: never */
 	bool     running;
 	bool     awaited; /* by a request; a probe that already runs serves it */
-	bool     listed; /* still in the database; used while the tables are updated */
+	bool     listed;  /* still in the database; used while the tables are updated */
 	/* Of the database's records that the result depends on: now, and when the probe started. */
 	uint64_t version, probed_version;
 };

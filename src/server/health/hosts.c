@@ -177,13 +177,13 @@ srv_host_probe(struct srv_health_host *host)
 	else
 		r = ctl_host_probe_start(
 		    s->deps.client,
-		    &(struct ctl_host_probe_opts){
-			.address  = host->address,
-			.question = replica ? CTL_ASK_FACTS_OR_DATABASE : CTL_ASK_FACTS,
-			.limit_ms = PROBE_MS,
-			.keep_ms  = replica ? REPLICA_KEEP_MS : 0,
-			.cb       = on_reply,
-			.arg      = host},
+		    &(struct ctl_host_probe_opts){.address  = host->address,
+						  .question = replica ? CTL_ASK_FACTS_OR_DATABASE
+								      : CTL_ASK_FACTS,
+						  .limit_ms = PROBE_MS,
+						  .keep_ms  = replica ? REPLICA_KEEP_MS : 0,
+						  .cb       = on_reply,
+						  .arg      = host},
 		    &host->probe);
 	if (r < 0)
 		store_result(host, NULL);

@@ -44,8 +44,8 @@ struct host_message {
 	Health__HostFacts    facts;
 	Health__DatabaseCopy copy;
 	char                 generation[SYS_GENERATION_TEXT_SIZE];
-	Health__Certificate  certs[SRV_HEALTH_CERT_KINDS + 1], *cert_list[SRV_HEALTH_CERT_KINDS + 1];
-	Health__EngineError  errors[HAR_INSTANCES_MAX], *error_list[HAR_INSTANCES_MAX];
+	Health__Certificate certs[SRV_HEALTH_CERT_KINDS + 1], *cert_list[SRV_HEALTH_CERT_KINDS + 1];
+	Health__EngineError errors[HAR_INSTANCES_MAX], *error_list[HAR_INSTANCES_MAX];
 	Health__FaultyDevice devices[64], *device_list[64];
 };
 
@@ -138,13 +138,13 @@ add_engine(struct engine_query *q, struct host_message *m)
 		Ctl__NvmeDevState     state =
                     device->ctrlr != NULL ? device->ctrlr->dev_state : CTL__NVME_DEV_STATE__UNKNOWN;
 
-		if (n == ARRAY_SIZE(m->devices) ||
-		    (state != CTL__NVME_DEV_STATE__EVICTED && state != CTL__NVME_DEV_STATE__UNPLUGGED))
+		if (n == ARRAY_SIZE(m->devices) || (state != CTL__NVME_DEV_STATE__EVICTED &&
+						    state != CTL__NVME_DEV_STATE__UNPLUGGED))
 			continue;
 		health__faulty_device__init(&m->devices[n]);
-		m->devices[n].rank                          = q->rank;
-		m->devices[n].uuid                          = device->uuid;
-		m->devices[n].unplugged                     = state == CTL__NVME_DEV_STATE__UNPLUGGED;
+		m->devices[n].rank      = q->rank;
+		m->devices[n].uuid      = device->uuid;
+		m->devices[n].unplugged = state == CTL__NVME_DEV_STATE__UNPLUGGED;
 		m->device_list[m->facts.n_faulty_devices++] = &m->devices[n];
 	}
 }
@@ -242,12 +242,12 @@ query_engine(struct srv_health *s, size_t index)
 
 	if (har_instance_state(instance) != HAR_STATE_READY)
 		return;
-	q->owner       = s;
-	q->rank        = ping.rank = har_instance_rank(instance);
-	q->for_devices = cfg_engine_has_bdevs(&s->deps.host->cfg->engines[index]);
+	q->owner = s;
+	q->rank = ping.rank = har_instance_rank(instance);
+	q->for_devices      = cfg_engine_has_bdevs(&s->deps.host->cfg->engines[index]);
 	r = har_instance_call(instance, q->for_devices ? DRPC_MGMT_SMD_DEVS : DRPC_MGMT_PING_RANK,
-			      q->for_devices ? NULL : &ping.base, 2ULL * ROUND_MS, on_engine_reply, q,
-			      &q->call);
+			      q->for_devices ? NULL : &ping.base, 2ULL * ROUND_MS, on_engine_reply,
+			      q, &q->call);
 	if (r < 0)
 		(void)snprintf(q->error, sizeof(q->error), "%s", strerror(-r));
 }

@@ -23,7 +23,8 @@ srv_health_db(const struct srv_health *s)
 {
 	struct rep_info group;
 
-	if (!srv_db_is_replica(s->deps.database) || srv_db_state(s->deps.database) != SRV_DB_RUNNING)
+	if (!srv_db_is_replica(s->deps.database) ||
+	    srv_db_state(s->deps.database) != SRV_DB_RUNNING)
 		return NULL;
 	sys_db_info(srv_db_get(s->deps.database), &group);
 	return group.n_servers > 0 ? srv_db_get(s->deps.database) : NULL;

@@ -79,8 +79,8 @@ on_reply(int err, const struct fault *f, const void *body, size_t len, void *arg
 	else if (err == -EAGAIN)
 		health_pool_probe_fail(pool->probe, "no engine runs on the server that was asked");
 	else
-		health_pool_probe_fail(pool->probe,
-				       err < 0 ? f->description : "the engine's answer cannot be read");
+		health_pool_probe_fail(pool->probe, err < 0 ? f->description
+							    : "the engine's answer cannot be read");
 	protobuf_c_message_free_unpacked(resp, NULL);
 	send_next(pool);
 }

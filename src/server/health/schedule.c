@@ -182,9 +182,9 @@ finish_request(struct srv_health *s, struct srv_facts_request request)
 static void
 on_dispatch(struct loop_timer *timer, void *arg)
 {
-	struct srv_health *s    = arg;
-	uint64_t           now  = loop_now_ms(s->loop);
-	uint64_t           next = UINT64_MAX;
+	struct srv_health *s         = arg;
+	uint64_t           now       = loop_now_ms(s->loop);
+	uint64_t           next      = UINT64_MAX;
 	uint64_t           oldest_ms = run_queue(s);
 
 	for (size_t i = s->requests.n; i-- > 0;) {
@@ -289,7 +289,8 @@ refresh_oldest_pool(struct srv_health *s)
 static bool
 may_need_background(const struct srv_health *s)
 {
-	struct sys_db *db = srv_db_is_leading(s->deps.database) ? srv_db_get(s->deps.database) : NULL;
+	struct sys_db *db =
+	    srv_db_is_leading(s->deps.database) ? srv_db_get(s->deps.database) : NULL;
 
 	return db != NULL && !s->deps.host->stopping &&
 	       (s->keep_current || sys_db_members(db).n > SMALL_HOSTS ||

@@ -1,0 +1,228 @@
+#!/usr/bin/env bats
+# dmg system health and ok-to-stop, with each problem brought about by its real cause.
+# shellcheck source=lib.bash
+. "$BATS_TEST_DIRNAME/lib.bash"
+
+teardown() {
+	local pid
+	for pid in ${FROZEN:-}; do
+		kill -CONT "$pid" 2>/dev/null || true
+	done
+	[ -n "${BATS_TEST_COMPLETED:-}" ] || cat "$BATS_TEST_TMPDIR/report" >&2
+	if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi
+}
+
+# report ARGUMENT...: keeps the JSON of `dmg system ARGUMENT...`.
+report() { dmg_json system "$@" >"$BATS_TEST_TMPDIR/report" 2>/dev/null; }
+# field ID KEY: of the problems or reasons with that id in the last report.
+field() { jq -r ".response | (.problems // .reasons)[] | select(.id == \"$1\") | .$2" "$BATS_TEST_TMPDIR/report"; }
+ids() { jq -r '.response | [(.problems // .reasons)[].id] | unique | join(" ")' "$BATS_TEST_TMPDIR/report"; }
+# shows ID...: the command fails and reports at least these.
+shows() {
+	local id found
+	! report health || return 1
+	found=" $(ids) "
+	for id; do
+		[[ $found == *" $id "* ]] || return 1
+	done
+}
+shows_only() { ! report health && [ "$(ids)" = "$*" ]; }
+healthy() { report health; }
+# refuses HOSTS ID...: ok-to-stop says no for exactly these reasons.
+refuses() { ! report ok-to-stop "$1" && [ "$(ids)" = "${*:2}" ]; }
+# apply_fix ID: runs the dmg command that ends the problem's fix.
+apply_fix() {
+	local fix words
+	fix=$(field "$1" fix | head -n 1)
+	read -ra words <<<"${fix##*dmg }"
+	dmg "${words[@]}"
+}
+freeze() {
+	FROZEN+=" $1"
+	kill -STOP "$1"
+}
+restart() {
+	stop_server
+	start_server
+}
+
+@test "servers, replicas and ranks, from an unformatted system to a dead one" {
+	new_hosts 3
+	shows_only SERVER_UNREACHABLE SYSTEM_UNREACHABLE
+	[ "$(field SERVER_UNREACHABLE hosts)" = "$NET.[1-3]:$PORT" ]
+	refuses "$NET.1" STOP_UNKNOWN
+	each_host start_server
+	wait_until 20 shows_only SYSTEM_UNFORMATTED
+	apply_fix SYSTEM_UNFORMATTED
+	wait_until 30 healthy
+	[ "$(dmg system health)" = OK ]
+
+	"$DMG" -o "$H/conf/control.yml" system health --watch >"$H/watch" 3>&- &
+	watcher=$!
+	FROZEN=$watcher
+	wait_until 20 grep -q 'Z OK$' "$H/watch"
+	dmg system stop --ranks 1
+	wait_until 20 grep -q '^\[WARN\] RANK_NOT_JOINED (ranks 1, hosts .*Fix: dmg system start --ranks 1$' "$H/watch"
+	kill "$watcher"
+
+	dmg system exclude --ranks 1
+	wait_until 20 shows_only RANK_ADMIN_EXCLUDED
+	dmg system health --ignore CLOCK_SKEW,RANK_ADMIN_EXCLUDED
+	run dmg system health --ignore RANK_ADMIN_EXCLUDE
+	[[ $status = 1 && $output == *"did you mean RANK_ADMIN_EXCLUDED"* ]]
+	apply_fix RANK_ADMIN_EXCLUDED
+	wait_until 20 shows_only RANK_NOT_JOINED
+	apply_fix RANK_NOT_JOINED
+	wait_until 30 healthy
+
+	wait_until 20 report ok-to-stop "$NET.3"
+	wait_until 20 refuses "$NET.[2-3]" STOP_MS_QUORUM
+	run dmg system ok-to-stop "$NET.[3-4]"
+	[[ $status = 1 && $output == *"$NET.4 is neither a replica nor the host of a rank"* ]]
+	run dmg system ok-to-stop "$NET.2" "$NET.3"
+	[[ $status = 1 && $output == *"unexpected arguments"* ]]
+
+	# The first host of the list, which began as the leader.
+	freeze "${HOSTS[1]}"
+	wait_until 20 shows SERVER_UNREACHABLE REPLICA_DOWN RANK_UNRESPONSIVE
+	[ "$(field REPLICA_DOWN hosts)" = "$NET.1:$PORT" ]
+	kill_host 1
+	wait_until 20 refuses "$NET.2" STOP_MS_QUORUM
+	[[ $(field STOP_MS_QUORUM summary) == *"already down or lagging: 1" ]]
+	report ok-to-stop "$NET.1"
+
+	kill_host 2
+	shows MS_NO_QUORUM
+	[ "$(field MS_NO_QUORUM hosts)" = "$NET.[1-2]:$PORT" ]
+	[ "$(jq -r .response.status "$BATS_TEST_TMPDIR/report")" = ERROR ]
+	freeze "${HOSTS[3]}"
+	shows SYSTEM_UNREACHABLE
+	kill_host 3
+}
+
+@test "a wrong clock, another build, and an engine that was never formatted" {
+	faketime=$(compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1') || skip "libfaketime is not installed"
+	commit=$(daos_server -j version | jq -r '.response.revision // empty')
+	[ -n "$commit" ] || skip "not built from a repository"
+	new_hosts 3 1
+	mkdir "$H/other"
+	LC_ALL=C sed "s/build:$commit/build:${commit//?/0}/" "$BIN/daos_server" >"$H/other/daos_server"
+	chmod +x "$H/other/daos_server"
+	ln -s "$BIN"/{daos_engine,daos_hwprobe} "$H/other"
+	on 1 start_server
+	BIN=$H/other on 2 start_server
+	# A wrapper keeps the library away from everything but the server.
+	mkdir "$H/slow"
+	cat >"$H/slow/daos_server" <<-SH
+		#!/bin/sh
+		ASAN_OPTIONS=\$ASAN_OPTIONS:verify_asan_link_order=0 LD_PRELOAD=$faketime FAKETIME=+90 \\
+		DONT_FAKE_MONOTONIC=1 exec $BIN/daos_server "\$@"
+	SH
+	chmod +x "$H/slow/daos_server"
+	BIN=$H/slow on 3 start_server
+	each_host wait_until 20 await_format
+	dmg storage format --wait
+	wait_until 20 shows_only CLOCK_SKEW VERSION_MIXED
+	[ "$(field CLOCK_SKEW hosts)" = "$NET.3:$PORT" ]
+	[[ $(field CLOCK_SKEW summary) == *"ahead of"* ]]
+	[[ $(field VERSION_MIXED 'hosts + .summary') == *"$NET.2:$PORT"*"build 000000000000"* ]]
+
+	on 3 stop_server
+	rm -r "$H/3/scm0/"*
+	on 3 start_server
+	wait_until 20 shows ENGINE_WITHOUT_RANK RANK_NOT_JOINED
+	[[ $(field RANK_NOT_JOINED fix) == "dmg storage format --replace -l $NET.3:$PORT"* ]]
+
+	# Only a host without the database is left.
+	kill_host 1
+	shows MS_NO_QUORUM SYSTEM_UNCHECKED
+}
+
+@test "certificates count as loaded, not as they are on disk" {
+	new_system
+	wait_until 20 healthy
+	cp -rp "$H/certs" "$H/long"
+	daos_server cert renew --days 10 "$H/certs"
+	cp -f "$H/long/clients/"* "$H/certs/clients"
+	wait_until 20 shows_only CERT_EXPIRING
+	[[ $(field CERT_EXPIRING summary) == "your certificate $H/certs/admin.crt expires on"* ]]
+	[[ $(field CERT_EXPIRING summary) != *server.crt* ]]
+	kill -HUP "$SERVER_PID"
+	server_expires() { shows CERT_EXPIRING && [[ $(field CERT_EXPIRING summary) == *"the server certificate"* ]]; }
+	wait_until 20 server_expires
+
+	mapfile -t past < <(validity -1)
+	openssl x509 -in "$H/certs/agent.crt" -signkey "$H/certs/agent.key" "${past[@]}" -out "$H/certs/clients/old.crt"
+	echo garbage >"$H/certs/clients/broken.crt"
+	wait_until 20 shows CERT_EXPIRED CERT_UNCHECKED
+	[[ $(field CERT_EXPIRED summary) == *clients/old.crt* && $(field CERT_UNCHECKED summary) == *clients/broken.crt* ]]
+
+	rm "$H"/certs/clients/{old,broken}.crt
+	daos_server cert renew "$H/certs"
+	kill -HUP "$SERVER_PID"
+	wait_until 20 healthy
+
+	daos_server cert create --key ec:P-256 --days 5 "$H/short"
+	stop_server
+	rm -rf "$H/certs"
+	mv "$H/short" "$H/certs"
+	start_server
+	wait_until 20 shows CERT_EXPIRING
+	[[ $(field CERT_EXPIRING summary) == *"the CA certificate $H/certs/daosCA.crt"* ]]
+}
+
+@test "pools, devices and engines" {
+	new_host 2
+	printf '  - class: file\n    bdev_list: [%s]\n    bdev_size: 2\n' "$H/aio1" >>"$H/conf/server.yml"
+	config_set "s|^    scm_mount: $H/scm0|&\n  - class: file\n    bdev_list: [$H/aio0]\n    bdev_size: 2|; /disable_hugepages/d"
+	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
+	kv() { daos_kv -o "$H/conf/kv.yml" "$@"; }
+	start_server
+	wait_until 20 await_format
+	dmg storage format --wait
+	dmg pool create --scm-size 16MiB --nvme-size 0 --nsvc 1 tank
+	wait_until 20 healthy
+	wait_until 20 refuses localhost STOP_MS_QUORUM STOP_POOL_REDUNDANCY STOP_POOL_SERVICE
+	service=$(field STOP_POOL_SERVICE ranks)
+	other=$((1 - service))
+
+	dmg pool exclude tank --ranks $other
+	wait_until 20 shows_only POOL_DEGRADED
+	apply_fix POOL_DEGRADED
+	wait_until 20 healthy
+
+	dmg pool create --scm-size 16MiB --nvme-size 0 --ranks "$service" small
+	kv cont create small box
+	head -c 1M /dev/urandom >"$H/value"
+	for ((i = 0; i < 14; i++)); do
+		kv put small box "key$i" "$H/value"
+	done
+	wait_until 20 shows_only POOL_NEARLY_FULL
+	[ "$(field POOL_NEARLY_FULL pool)" = small ]
+	for size in 1M 512K 256K 128K 64K; do
+		head -c $size /dev/urandom >"$H/value"
+		while kv put small box "key$((i++))" "$H/value"; do :; done
+	done
+	wait_until 20 shows_only POOL_FULL
+	dmg pool destroy --recursive small
+
+	engine=$(engine_pids | head -n 1)
+	freeze "$engine"
+	wait_until 20 shows RANK_UNRESPONSIVE
+	kill -CONT "$engine"
+	dmg system stop --force
+	wait_until 20 shows SYSTEM_STOPPED POOL_UNAVAILABLE RANK_NOT_JOINED
+	dmg check enable
+	wait_until 20 shows_only CHECKER_ENABLED
+	dmg check disable
+
+	stop_server
+	mv "$H/aio1" "$H/aio1.away"
+	start_server
+	wait_until 30 shows DEVICE_FAULTY
+	[[ $(field DEVICE_FAULTY summary) == "device "*" is unplugged" ]]
+	uuid=$(dmg_json storage query list-devices | jq -r 'first(.. | objects | select(.ctrlr?.dev_state == "NORMAL") | .uuid)')
+	dmg storage set nvme-faulty -l 127.0.0.1 -u "$uuid" --force
+	shows DEVICE_FAULTY
+	[[ $(field DEVICE_FAULTY summary) == *"device $uuid is faulty"* ]]
+}
