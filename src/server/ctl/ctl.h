@@ -2,6 +2,7 @@
 #pragma once
 
 #include "common/fault.h"
+#include "health/health.pb-c.h"
 
 struct har_harness;
 struct rpc_server;
@@ -35,3 +36,7 @@ struct srv_ctl *srv_ctl_free(struct srv_ctl *s);
 /* Prepares drives, then starts the engines, or formats first with --auto-format. */
 void srv_start_engines(struct srv_ctl *s);
 bool srv_ctl_is_formatting(const struct srv_ctl *s);
+
+typedef void (*srv_host_status_fn)(const Health__HostStatusResp *status, void *arg);
+/* Calls fn with the state of the engines and the database, which is valid during that call. */
+void srv_ctl_describe_host(struct srv_ctl *s, srv_host_status_fn fn, void *arg);

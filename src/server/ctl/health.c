@@ -4,7 +4,6 @@
  */
 #include "health/health.pb-c.h"
 #include "server/ctl/ctl_private.h"
-#include "server/ctl/host_status.h"
 #include "server/db/db.h"
 #include "server/engines/engines.h"
 

@@ -10,7 +10,7 @@
 #include "ctl/smd.pb-c.h"
 #include "mgmt/svc.pb-c.h"
 #include "security/expiry.h"
-#include "server/ctl/host_status.h"
+#include "server/ctl/ctl.h"
 #include "server/health/health_private.h"
 
 #define ROUND_MS     1000
