@@ -239,25 +239,41 @@ rank_set_next(const struct rank_set *set, uint64_t *rank)
 }
 
 static void
-add_text(const struct rank_set *set, struct strbuf *out)
+add_text(const struct rank_set *set, uint64_t longest, struct strbuf *out)
 {
 	vec_foreach (set, r) {
-		if (r > set->v)
-			strbuf_add_char(out, ',');
-		strbuf_addf(out, "%0*u", r->width, r->lo);
-		if (r->hi > r->lo)
-			strbuf_addf(out, "-%0*u", r->width, r->hi);
+		for (uint64_t lo = r->lo; lo <= r->hi; lo += longest) {
+			uint64_t hi = MIN(lo + longest - 1, (uint64_t)r->hi);
+
+			if (r > set->v || lo > r->lo)
+				strbuf_add_char(out, ',');
+			strbuf_addf(out, "%0*" PRIu64, r->width, lo);
+			if (hi > lo)
+				strbuf_addf(out, "-%0*" PRIu64, r->width, hi);
+		}
 	}
+}
+
+static char *
+plain_text(const struct rank_set *set, uint64_t longest)
+{
+	struct strbuf out = STRBUF_INIT;
+
+	strbuf_add(&out, "");
+	add_text(set, longest, &out);
+	return strbuf_take(&out);
 }
 
 char *
 rank_set_text(const struct rank_set *set)
 {
-	struct strbuf out = STRBUF_INIT;
+	return plain_text(set, UINT32_MAX);
+}
 
-	strbuf_add(&out, "");
-	add_text(set, &out);
-	return strbuf_take(&out);
+char *
+rank_set_wire_text(const struct rank_set *set)
+{
+	return plain_text(set, RANK_SET_MAX_RANGE);
 }
 
 char *
@@ -267,7 +283,7 @@ rank_set_ranged(const struct rank_set *set)
 	bool          many = set->n > 1 || (set->n == 1 && set->v[0].hi > set->v[0].lo);
 
 	strbuf_add(&out, many ? "[" : "");
-	add_text(set, &out);
+	add_text(set, UINT32_MAX, &out);
 	strbuf_add(&out, many ? "]" : "");
 	return strbuf_take(&out);
 }

@@ -67,6 +67,8 @@ bool rank_set_next(const struct rank_set *set, uint64_t *rank);
 #define rank_set_foreach(set, r) for (uint64_t r = 0; rank_set_next((set), &r); r++)
 /* `0-3,5` */
 char *rank_set_text(const struct rank_set *set);
+/* The same for rank_set_parse(): a range longer than RANK_SET_MAX_RANGE is written as several. */
+char *rank_set_wire_text(const struct rank_set *set);
 /* `[0-3,5]`, a single member bare: `7`, nothing for the empty set */
 char *rank_set_ranged(const struct rank_set *set);
 /* `[0,1,2,3,5]` */

@@ -66,7 +66,7 @@ ctl_wire_filter_make(const struct daosctl_rank_filter *filter, struct ctl_wire_f
 	if (r == 0)
 		r = hostset_parse(filter->hosts ? filter->hosts : "", &hosts, &f);
 	if (r == 0) {
-		w->ranks = rank_set_text(&ranks);
+		w->ranks = rank_set_wire_text(&ranks);
 		w->hosts = hostset_text(hosts);
 		if (w->ranks == NULL || w->hosts == NULL)
 			r = -ENOMEM;

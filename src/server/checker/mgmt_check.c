@@ -153,7 +153,7 @@ toggled(int err, const struct fault *f, void *arg)
 	}
 	log_notice("system checker is %s", t->on ? "enabled" : "disabled");
 	err  = pick_ranks(t->s, t->on, &ranks);
-	text = err == 0 ? rank_set_text(&ranks) : NULL;
+	text = err == 0 ? rank_set_wire_text(&ranks) : NULL;
 	if (err < 0 || text == NULL)
 		srv_call_fail(t->call, -ENOMEM, &told);
 	else if (!rank_set_empty(&ranks))
