@@ -460,6 +460,7 @@ struct ranks_op {
 	struct sys_op op;
 	uint32_t     *ranks;
 	size_t        n;
+	size_t        judged; /* the first so many */
 	bool          clear;
 	sys_done_cb   cb;
 	void         *arg;
@@ -492,17 +493,25 @@ exclude_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 	enum sys_member_state state = x->clear ? SYS_MEMBER_EXCLUDED : SYS_MEMBER_ADMIN_EXCLUDED;
 	int                   r     = refuse_absent(&ms, x, f);
 
-	for (size_t i = 0; i < x->n && r == 0; i++) {
+	for (; x->judged < x->n && r == 0 && !sys_txn_is_full(t); x->judged++) {
 		const struct sys_member *m;
 
 		ms = sys_state_members(&t->scratch);
-		m  = sys_members_by_rank(&ms, x->ranks[i]);
+		m  = sys_members_by_rank(&ms, x->ranks[x->judged]);
 		if ((m->state == SYS_MEMBER_ADMIN_EXCLUDED) == x->clear)
 			r = put_state(t, m, state,
 				      x->clear ? "exclusion cleared; the rank has not joined again"
 					       : "excluded by an administrator");
 	}
 	return r;
+}
+
+static bool
+exclude_has_more(const struct sys_op *op)
+{
+	const struct ranks_op *x = (const struct ranks_op *)op;
+
+	return x->judged < x->n;
 }
 
 static int
@@ -533,10 +542,12 @@ ranks_release(struct sys_op *op)
 
 static const struct sys_op_type exclude_type = {.action   = "exclude ranks",
 						.evaluate = exclude_evaluate,
+						.has_more = exclude_has_more,
 						.finish   = ranks_finish,
 						.release  = ranks_release};
 static const struct sys_op_type clear_type   = {.action   = "clear exclusion",
 						.evaluate = exclude_evaluate,
+						.has_more = exclude_has_more,
 						.finish   = ranks_finish,
 						.release  = ranks_release};
 static const struct sys_op_type remove_type  = {.action   = "remove member",

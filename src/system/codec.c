@@ -5,6 +5,7 @@
  * release and not a flipped bit. Messages are checked field by field before anything of them is
  * used.
  */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -363,6 +364,7 @@ sys_snapshot_pack(const struct sys_state *s, void **ret, size_t *ret_len)
 	size_t                 len;
 	int                    r;
 
+	assert(s->new_leaves == NULL); /* they are not in s->domains */
 	if (snap == NULL)
 		return -ENOMEM;
 	sysdb__snapshot__init(snap);

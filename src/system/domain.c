@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/ranks.h"
 #include "common/str.h"
 #include "common/version.h"
 
@@ -193,6 +194,20 @@ sys_domain_add_rank(struct sys_domain *root, const char *path, uint32_t rank)
 	return 0;
 }
 
+int
+sys_domain_check_rank(const struct sys_domain *root, const char *path, uint32_t rank)
+{
+	_cleanup_(freep) char *copy = NULL;
+	char                   leaf[24];
+	const char            *names[MAX_PATH_LEVELS + 1];
+	size_t                 n;
+	int                    r = split_path(path, rank, &copy, leaf, names, &n);
+
+	for (size_t i = 0; r == 0 && i < n && root != NULL; i++)
+		root = find_child(root, names[i]);
+	return r == 0 && root != NULL ? -EEXIST : r;
+}
+
 void
 sys_domain_remove_rank(struct sys_domain *root, const char *path, uint32_t rank)
 {
@@ -233,22 +248,17 @@ struct queued {
 };
 
 struct selection {
-	const uint32_t *ranks;
-	size_t          n;
+	struct rank_set ranks;
+	bool            all;
 };
 
 static bool
 is_selected(const struct selection *sel, const struct sys_domain *d)
 {
-	if (sel->n == 0)
+	if (sel->all)
 		return true;
-	if (d->rank != DAOS_RANK_NIL) {
-		for (size_t i = 0; i < sel->n; i++) {
-			if (sel->ranks[i] == d->rank)
-				return true;
-		}
-		return false;
-	}
+	if (d->rank != DAOS_RANK_NIL)
+		return rank_set_has(&sel->ranks, d->rank);
 	for (size_t i = 0; i < d->n_children; i++) {
 		if (is_selected(sel, d->children[i]))
 			return true;
@@ -278,31 +288,54 @@ count_nodes(const struct sys_domain *d)
 	return n;
 }
 
-static bool
-has_rank(const struct sys_domain *d, uint32_t rank)
+static int
+collect_ranks(const struct sys_domain *d, struct rank_set *set)
 {
-	struct selection sel = {.ranks = &rank, .n = 1};
+	int r = d->rank != DAOS_RANK_NIL ? rank_set_add(set, d->rank) : 0;
 
-	return is_selected(&sel, d);
+	for (size_t i = 0; r == 0 && i < d->n_children; i++)
+		r = collect_ranks(d->children[i], set);
+	return r;
+}
+
+static int
+select_ranks(const struct sys_domain *root, const uint32_t *ranks, size_t n, struct selection *sel,
+	     struct fault *f)
+{
+	_cleanup_(rank_set_fini) struct rank_set known = RANK_SET_INIT;
+	int                                      r     = n > 0 ? collect_ranks(root, &known) : 0;
+
+	sel->all = n == 0;
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		if (!rank_set_has(&known, ranks[i]))
+			return fault_plain(f, -ENOENT,
+					   "rank %" PRIu32 " not found in fault domain tree",
+					   ranks[i]);
+		r = rank_set_add(&sel->ranks, ranks[i]);
+	}
+	return r;
+}
+
+static void
+selection_fini(struct selection *sel)
+{
+	rank_set_fini(&sel->ranks);
 }
 
 int
 sys_domain_compress(const struct sys_domain *root, const uint32_t *ranks, size_t n_ranks,
 		    uint32_t **ret, size_t *ret_n, struct fault *f)
 {
-	struct selection                sel   = {.ranks = ranks, .n = n_ranks};
+	_cleanup_(selection_fini) struct selection sel = {0};
 	size_t                          total = count_nodes(root), head = 0, tail = 0, len = 0;
 	_cleanup_(freep) struct queued *queue = calloc(total, sizeof(*queue));
 	_cleanup_(freep) uint32_t      *out   = calloc(1 + 3 * total, sizeof(*out));
+	int                             r     = select_ranks(root, ranks, n_ranks, &sel, f);
 
+	if (r < 0)
+		return r;
 	if (queue == NULL || out == NULL)
 		return -ENOMEM;
-	for (size_t i = 0; i < n_ranks; i++) {
-		if (!has_rank(root, ranks[i]))
-			return fault_plain(f, -ENOENT,
-					   "rank %" PRIu32 " not found in fault domain tree",
-					   ranks[i]);
-	}
 	/*
 	 * Two levels below the root are a domain and its ranks; more than that is taken for a
 	 * performance domain.

@@ -32,6 +32,8 @@ struct sys_domain *sys_domain_free(struct sys_domain *root);
  * unchanged on failure.
  */
 int sys_domain_add_rank(struct sys_domain *root, const char *path, uint32_t rank);
+/* The error that sys_domain_add_rank() would return; changes nothing. */
+int sys_domain_check_rank(const struct sys_domain *root, const char *path, uint32_t rank);
 /* Removes the leaf of a rank; absent is fine. */
 void sys_domain_remove_rank(struct sys_domain *root, const char *path, uint32_t rank);
 /* Levels below the root, leaves included; 0 for an empty tree. */

@@ -83,14 +83,31 @@ sys_group_map(const struct sys_members *ms, struct sys_group_member *ret)
 	return n;
 }
 
-static bool
-has_addr(const char *const *addrs, size_t n, const char *addr)
+static int
+compare_texts(const void *a, const void *b)
 {
-	for (size_t i = 0; i < n; i++) {
-		if (strcmp(addrs[i], addr) == 0)
-			return true;
-	}
-	return false;
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+static int
+compare_ranks(const void *a, const void *b)
+{
+	uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
+
+	return (x > y) - (x < y);
+}
+
+static bool
+has_addr(const char *const *sorted, size_t n, const char *addr)
+{
+	return n > 0 && bsearch(&addr, sorted, n, sizeof(*sorted), compare_texts) != NULL;
+}
+
+void
+sys_addrs_sort(const char **addrs, size_t n)
+{
+	if (n > 0)
+		qsort(addrs, n, sizeof(*addrs), compare_texts);
 }
 
 size_t
@@ -106,7 +123,8 @@ sys_members_filter(const struct sys_members *ms, uint32_t mask, const uint32_t *
 
 		if (!any_state && (m->state & mask) == 0)
 			continue;
-		if ((n_ranks > 0 && !rank_is_among(m->rank, ranks, n_ranks)) ||
+		if ((n_ranks > 0 &&
+		     bsearch(&m->rank, ranks, n_ranks, sizeof(*ranks), compare_ranks) == NULL) ||
 		    (n_addrs > 0 && !has_addr(addrs, n_addrs, m->addr)))
 			continue;
 		ret[n++] = m;
@@ -127,25 +145,16 @@ sys_ranks_absent(const struct sys_members *ms, const uint32_t *ranks, size_t n, 
 }
 
 size_t
-sys_addrs_absent(const struct sys_members *ms, const char *const *addrs, size_t n, size_t *ret)
+sys_addrs_absent(const char *const *known, size_t n_known, const char *const *addrs, size_t n,
+		 size_t *ret)
 {
 	size_t absent = 0;
 
 	for (size_t i = 0; i < n; i++) {
-		bool found = false;
-
-		for (size_t j = 0; j < ms->n && !found; j++)
-			found = strcmp(ms->v[j]->addr, addrs[i]) == 0;
-		if (!found)
+		if (!has_addr(known, n_known, addrs[i]))
 			ret[absent++] = i;
 	}
 	return absent;
-}
-
-static int
-compare_texts(const void *a, const void *b)
-{
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
 size_t
@@ -155,8 +164,7 @@ sys_members_addrs(const struct sys_members *ms, const char **ret)
 
 	for (size_t i = 0; i < ms->n; i++)
 		ret[i] = ms->v[i]->addr;
-	if (ms->n > 0)
-		qsort(ret, ms->n, sizeof(*ret), compare_texts);
+	sys_addrs_sort(ret, ms->n);
 	for (size_t i = 0; i < ms->n; i++) {
 		if (n == 0 || strcmp(ret[n - 1], ret[i]) != 0)
 			ret[n++] = ret[i];

@@ -145,7 +145,7 @@ size_t sys_group_map(const struct sys_members *ms, struct sys_group_member *ret)
 /*
  * Members whose state is in the mask (0 or SYS_MEMBERS_ALL: every state), and whose rank is one of
  * `ranks` when n_ranks is not 0, and whose address is one of `addrs` when n_addrs is not 0. ret has
- * room for ms->n; sorted by rank.
+ * room for ms->n; sorted by rank. ranks must ascend, and addrs be sorted by sys_addrs_sort().
  */
 size_t sys_members_filter(const struct sys_members *ms, uint32_t mask, const uint32_t *ranks,
 			  size_t n_ranks, const char *const *addrs, size_t n_addrs,
@@ -153,8 +153,9 @@ size_t sys_members_filter(const struct sys_members *ms, uint32_t mask, const uin
 /* Those of `ranks` that are no member, in their order. ret has room for n. */
 size_t sys_ranks_absent(const struct sys_members *ms, const uint32_t *ranks, size_t n,
 			uint32_t *ret);
-/* Indexes of those of `addrs` ("ip:port") that no member has. ret has room for n. */
-size_t sys_addrs_absent(const struct sys_members *ms, const char *const *addrs, size_t n,
+void   sys_addrs_sort(const char **addrs, size_t n);
+/* Indexes of those of `addrs` ("ip:port") that are not among the sorted `known`. ret has room for n. */
+size_t sys_addrs_absent(const char *const *known, size_t n_known, const char *const *addrs, size_t n,
 			size_t *ret);
 /* Sorted, unique control addresses of the members; ret has room for ms->n borrowed strings. */
 size_t sys_members_addrs(const struct sys_members *ms, const char **ret);

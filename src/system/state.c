@@ -71,6 +71,7 @@ sys_state_fini(struct sys_state *s)
 	sys_uuid_index_fini(&s->by_uuid);
 	vec_fini(&s->attrs);
 	s->domains = s->domains_borrowed ? NULL : sys_domain_free(s->domains);
+	s->new_leaves = sys_domain_free(s->new_leaves);
 }
 
 struct sys_members
@@ -172,7 +173,7 @@ dup_domain(const struct sys_domain *d)
 	return copy;
 }
 
-/* A fork has the tree of the state it came from until it changes it. */
+/* A fork has the tree of the state it came from until it moves or removes a leaf. */
 static int
 own_domains(struct sys_state *s)
 {
@@ -181,11 +182,31 @@ own_domains(struct sys_state *s)
 	if (!s->domains_borrowed)
 		return 0;
 	copy = dup_domain(s->domains);
+	for (size_t i = 0; copy != NULL && s->new_leaves != NULL && i < s->members.n; i++)
+		if (sys_domain_add_rank(copy, s->members.v[i]->fault_domain, s->members.v[i]->rank) ==
+		    -ENOMEM)
+			copy = sys_domain_free(copy);
 	if (copy == NULL)
 		return -ENOMEM;
 	s->domains          = copy;
 	s->domains_borrowed = false;
+	s->new_leaves       = sys_domain_free(s->new_leaves);
 	return 0;
+}
+
+/* A fork only has to show that the leaf can be added. That needs no copy of the whole tree. */
+static int
+add_leaf_aside(struct sys_state *s, const struct sys_member *m)
+{
+	int r = sys_domain_check_rank(s->domains, m->fault_domain, m->rank);
+
+	if (r < 0)
+		return r;
+	if (s->new_leaves == NULL)
+		s->new_leaves = sys_domain_new();
+	if (s->new_leaves == NULL)
+		return -ENOMEM;
+	return sys_domain_add_rank(s->new_leaves, m->fault_domain, m->rank);
 }
 
 /* The new place is made before the old one goes, so that a failure leaves the state as it was. */
@@ -196,6 +217,8 @@ move_leaf(struct sys_state *s, const struct sys_member *old, const struct sys_me
 
 	if (old != NULL && strcmp(old->fault_domain, m->fault_domain) == 0)
 		return 0;
+	if (old == NULL && s->domains_borrowed)
+		return add_leaf_aside(s, m);
 	r = own_domains(s);
 	if (r == 0)
 		r = sys_domain_add_rank(s->domains, m->fault_domain, m->rank);

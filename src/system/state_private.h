@@ -25,6 +25,8 @@ struct sys_state {
 	VEC(struct sys_pool *) pools;     /* by UUID */
 	struct sys_domain *domains;
 	bool     domains_borrowed; /* they are those of the state this one was forked from */
+	/* Leaves that a fork has added while it borrows the tree; NULL: none. */
+	struct sys_domain *new_leaves;
 	uint64_t data_version;
 	uint32_t map_version;
 	uint32_t next_rank;

@@ -36,7 +36,7 @@ select_ranks(const struct sys_members *ms, const char *text, struct srv_selectio
 	for (size_t i = 0; r == 0 && i < n_miss; i++)
 		r = rank_set_add(&absent, miss[i]);
 	if (r == 0)
-		sel->absent_ranks = rank_set_text(&absent);
+		sel->absent_ranks = rank_set_wire_text(&absent);
 	rank_set_fini(&absent);
 	return r;
 }
@@ -110,6 +110,24 @@ absent_hosts(const struct hostset *named, char *const *hosts, const size_t *miss
 	return r;
 }
 
+/* Fills sel with the members at addrs, and missing with the indexes of the addresses without one. */
+static int
+select_addrs(const struct sys_members *ms, const char *const *addrs, size_t n,
+	     struct srv_selection *sel, size_t *missing, size_t *ret_n_missing)
+{
+	_cleanup_(freep) const char **sorted = calloc(MAX(n, ms->n) + 1, sizeof(*sorted));
+	size_t                        n_found;
+
+	if (sorted == NULL)
+		return -ENOMEM;
+	memcpy(sorted, addrs, n * sizeof(*sorted));
+	sys_addrs_sort(sorted, n);
+	sel->n         = sys_members_filter(ms, 0, NULL, 0, sorted, n, sel->v);
+	n_found        = sys_members_addrs(&(struct sys_members){.v = sel->v, .n = sel->n}, sorted);
+	*ret_n_missing = sys_addrs_absent(sorted, n_found, addrs, n, missing);
+	return 0;
+}
+
 static int
 select_hosts(const struct sys_members *ms, const struct srv_names *names, const char *text,
 	     struct srv_selection *sel, struct fault *f)
@@ -130,11 +148,10 @@ select_hosts(const struct sys_members *ms, const struct srv_names *names, const 
 		addrs[i] = numeric_address(ms, names, hosts[i]);
 		r        = addrs[i] == NULL ? -ENOMEM : 0;
 	}
-	if (r == 0) {
-		sel->n = sys_members_filter(ms, 0, NULL, 0, (const char *const *)addrs, n, sel->v);
-		n_miss = sys_addrs_absent(ms, (const char *const *)addrs, n, missing);
-		r      = absent_hosts(named, hosts, missing, n_miss, &sel->absent_hosts);
-	}
+	if (r == 0)
+		r = select_addrs(ms, (const char *const *)addrs, n, sel, missing, &n_miss);
+	if (r == 0)
+		r = absent_hosts(named, hosts, missing, n_miss, &sel->absent_hosts);
 	for (size_t i = 0; addrs != NULL && i < n; i++)
 		free(addrs[i]);
 	free(addrs);

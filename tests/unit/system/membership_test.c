@@ -142,7 +142,7 @@ filters(void **state)
 	assert_int_equal(sys_members_filter(&ms, 0xFFFF, NULL, 0, NULL, 0, got), 6);
 	assert_int_equal(sys_members_filter(&ms, J | S, NULL, 0, NULL, 0, got), 2);
 	assert_int_equal(got[1]->rank, 4);
-	assert_int_equal(sys_members_filter(&ms, 0, (uint32_t[]){9, 1, 7}, 3, NULL, 0, got), 2);
+	assert_int_equal(sys_members_filter(&ms, 0, (uint32_t[]){1, 7, 9}, 3, NULL, 0, got), 2);
 	assert_int_equal(got[0]->rank, 1);
 	assert_int_equal(got[1]->rank, 9);
 	assert_int_equal(sys_members_filter(&ms, 0, NULL, 0,
@@ -153,11 +153,11 @@ filters(void **state)
 	assert_int_equal(sys_ranks_absent(&ms, (uint32_t[]){9, 2, 7}, 3, absent), 2);
 	assert_int_equal(absent[0], 2);
 	assert_int_equal(absent[1], 7);
+	assert_int_equal(sys_members_addrs(&ms, addrs), 3);
 	assert_int_equal(
-	    sys_addrs_absent(&ms, (const char *[]){"10.0.0.2:10001", "10.0.0.9:10001"}, 2, which),
+	    sys_addrs_absent(addrs, 3, (const char *[]){"10.0.0.2:10001", "10.0.0.9:10001"}, 2, which),
 	    1);
 	assert_int_equal(which[0], 1);
-	assert_int_equal(sys_members_addrs(&ms, addrs), 3);
 	assert_string_equal(addrs[0], "10.0.0.1:10001");
 	assert_string_equal(addrs[2], "10.0.0.3:10001");
 	assert_false(sys_members_all_settled(&ms));

@@ -189,6 +189,42 @@ snapshots(void **state)
 	sys_state_fini(&s);
 }
 
+static int
+put(struct sys_txn *t, uint32_t rank, const char *domain)
+{
+	char              uri[] = "ofi+tcp://10.0.0.1:1";
+	struct sys_member m     = {.rank         = rank,
+				   .state        = SYS_MEMBER_JOINED,
+				   .addr         = "10.0.0.1:10001",
+				   .uri          = uri,
+				   .fault_domain = (char *)(uintptr_t)domain};
+
+	(void)snprintf(m.uuid.s, sizeof(m.uuid.s), "22222222-0000-4000-8000-%012u", rank);
+	return sys_txn_put_member(t, &m);
+}
+
+/* A command that the state would refuse must not reach the log: it would stop every replica. */
+static void
+a_fork_judges_leaves_without_a_copy_of_the_tree(void **state)
+{
+	struct sys_state s;
+	struct sys_txn   t;
+
+	assert_int_equal(sys_state_init(&s), 0);
+	assert_int_equal(sys_domain_add_rank(s.domains, "/a/rank5", 1), 0);
+	assert_int_equal(sys_txn_begin(&t, &s, 1, "join"), 0);
+	assert_int_equal(put(&t, 5, "/a"), -EPROTO);
+	assert_int_equal(put(&t, 2, "/b/rank6"), 0);
+	assert_int_equal(put(&t, 6, "/b"), -EPROTO);
+	assert_ptr_equal(t.scratch.domains, s.domains);
+	/* A move copies the tree, with the leaves that were added. */
+	assert_int_equal(put(&t, 2, "/x=b/y=rank6"), -EPROTO);
+	assert_int_equal(put(&t, 2, "/c/d"), 0);
+	assert_int_equal(s.domains->n_children, 1);
+	sys_txn_end(&t);
+	sys_state_fini(&s);
+}
+
 int
 main(void)
 {
@@ -196,6 +232,7 @@ main(void)
 	    cmocka_unit_test(joining),
 	    cmocka_unit_test(applying),
 	    cmocka_unit_test(snapshots),
+	    cmocka_unit_test(a_fork_judges_leaves_without_a_copy_of_the_tree),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
