@@ -172,9 +172,10 @@ pack_call(const struct drpc_call_opts *opts, struct drpc_output *out)
 	call.module   = opts->module;
 	call.method   = opts->method;
 	call.sequence = opts->sequence;
+	call.body     = opts->packed;
 	if (opts->body != NULL)
 		call.body.len = protobuf_c_message_get_packed_size(opts->body);
-	if (call.body.len > 0) {
+	if (opts->body != NULL && call.body.len > 0) {
 		body = malloc(call.body.len);
 		if (body == NULL)
 			return -ENOMEM;

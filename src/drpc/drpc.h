@@ -194,6 +194,7 @@ struct drpc_call_opts {
 	int32_t                 method;
 	int64_t                 sequence; /* server: 1; engine: 0 */
 	const ProtobufCMessage *body;     /* NULL: none; packed before drpc_call_start() returns */
+	ProtobufCBinaryData     packed;   /* the body, when it is packed already */
 	uint64_t                timeout_ms; /* 0: none */
 	bool no_reply; /* close right after sending; cb runs with err of the sending */
 };

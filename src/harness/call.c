@@ -21,7 +21,6 @@ struct har_call {
 	struct har_instance              *i; /* NULL for a harness call, which owns `inner` */
 	struct har_harness               *h;
 	enum drpc_mgmt_method             method;
-	const ProtobufCMessageDescriptor *type; /* of the body; NULL without one */
 	void                             *body;
 	size_t                            body_len;
 	uint64_t                          deadline_ms; /* loop time; 0: none */
@@ -67,7 +66,6 @@ call_new(struct har_harness *h, enum drpc_mgmt_method method, const ProtobufCMes
 	if (timeout_ms != 0 && timeout_ms != UINT64_MAX)
 		c->deadline_ms = loop_now_ms(h->loop) + timeout_ms;
 	if (body != NULL) {
-		c->type     = body->descriptor;
 		c->body_len = protobuf_c_message_get_packed_size(body);
 		c->body     = malloc(c->body_len + 1);
 		if (c->body == NULL) {
@@ -177,7 +175,6 @@ start(struct har_call *c)
 {
 	struct har_instance  *i    = c->i;
 	uint64_t              left = time_left(c);
-	ProtobufCMessage     *body = NULL;
 	struct drpc_call_opts opts;
 	int                   r;
 
@@ -195,24 +192,15 @@ start(struct har_call *c)
 		fail_later(c, fault_plain(&c->f, -EAGAIN, "engine not ready yet"));
 		return;
 	}
-	if (c->type != NULL) {
-		body = protobuf_c_message_unpack(c->type, NULL, c->body_len, c->body);
-		if (body == NULL) {
-			fail_later(c, fault_plain(&c->f, -ENOMEM, "out of memory"));
-			return;
-		}
-	}
 	opts = (struct drpc_call_opts){
 	    .path       = i->notify.drpc_path,
 	    .module     = DRPC_MODULE_MGMT,
 	    .method     = c->method,
 	    .sequence   = 1,
-	    .body       = body,
+	    .packed     = {.len = c->body_len, .data = c->body},
 	    .timeout_ms = left == UINT64_MAX ? 0 : left,
 	};
 	r = drpc_call_start(c->h->loop, &opts, replied, c, &c->request);
-	if (body != NULL)
-		protobuf_c_message_free_unpacked(body, NULL);
 	if (r == -ECONNREFUSED || r == -ENOENT)
 		fail_later(c, not_started(&c->f));
 	else if (r < 0)
@@ -227,27 +215,20 @@ pump(struct har_instance *i)
 		struct har_call *c = i->calls.v[0];
 
 		vec_remove(&i->calls, 0);
-		i->running.v[i->running.n++] = c; /* instance_call() made room */
+		i->running.v[i->running.n++] = c; /* enqueue_take() made room */
 		start(c);
 	}
 }
 
+/* Frees the call on failure. */
 static int
-instance_call(struct har_instance *i, enum purpose purpose, enum drpc_mgmt_method method,
-	      const ProtobufCMessage *body, uint64_t timeout_ms, har_reply_cb cb, void *arg,
-	      struct har_call **ret)
+enqueue_take(struct har_instance *i, enum purpose purpose, struct har_call *c, struct har_call **ret)
 {
-	struct har_call *c;
-	int              r;
+	int r = i->calls.n >= HAR_CALL_QUEUE_MAX ? -ENOBUFS
+						 : vec_reserve(&i->running, HAR_CALLS_AT_ONCE);
 
-	if (i->calls.n >= HAR_CALL_QUEUE_MAX)
-		return -ENOBUFS;
-	r = call_new(i->h, method, body, timeout_ms, cb, arg, &c);
-	if (r < 0)
-		return r;
 	c->i       = i;
 	c->purpose = purpose;
-	r          = vec_reserve(&i->running, HAR_CALLS_AT_ONCE);
 	if (r == 0)
 		r = vec_push(&i->calls, c);
 	if (r < 0) {
@@ -258,6 +239,17 @@ instance_call(struct har_instance *i, enum purpose purpose, enum drpc_mgmt_metho
 		*ret = c;
 	pump(i);
 	return 0;
+}
+
+static int
+instance_call(struct har_instance *i, enum purpose purpose, enum drpc_mgmt_method method,
+	      const ProtobufCMessage *body, uint64_t timeout_ms, har_reply_cb cb, void *arg,
+	      struct har_call **ret)
+{
+	struct har_call *c;
+	int              r = call_new(i->h, method, body, timeout_ms, cb, arg, &c);
+
+	return r < 0 ? r : enqueue_take(i, purpose, c, ret);
 }
 
 int
@@ -374,17 +366,22 @@ static void
 try_next(struct har_call *c)
 {
 	struct har_instance *i    = &c->h->instances[c->next++];
-	ProtobufCMessage    *body = NULL;
 	uint64_t             left = time_left(c);
-	int                  r    = -ENOMEM;
+	struct har_call     *inner;
+	int r = call_new(c->h, c->method, NULL, MAX(left, 1ULL), tried, c, &inner);
 
-	if (c->type != NULL)
-		body = protobuf_c_message_unpack(c->type, NULL, c->body_len, c->body);
-	if (c->type == NULL || body != NULL)
-		r = instance_call(i, TO_ANY, c->method, body,
-				  left == UINT64_MAX ? 0 : MAX(left, 1ULL), tried, c, &c->inner);
-	if (body != NULL)
-		protobuf_c_message_free_unpacked(body, NULL);
+	if (r == 0 && c->body_len > 0) {
+		inner->body     = malloc(c->body_len);
+		inner->body_len = c->body_len;
+		if (inner->body != NULL) {
+			memcpy(inner->body, c->body, c->body_len);
+		} else {
+			call_free(inner);
+			r = -ENOMEM;
+		}
+	}
+	if (r == 0)
+		r = enqueue_take(i, TO_ANY, inner, &c->inner);
 	if (r < 0 && harness_fail_later(c, fault_plain(&c->f, r, "dRPC method %d: %s",
 						       (int)c->method, strerror(-r))) < 0)
 		call_free(c);
