@@ -39,7 +39,7 @@ rpc_call_unref(struct rpc_call *c)
 	rpc_arena_free(c->arena);
 	free(c->path);
 	free(c->note);
-	free(c->resp);
+	rpc_encoded_unref(c->resp);
 	rpc_status_headers_fini(&c->status);
 	rpc_server_unref(c->server);
 	free(c);
@@ -297,7 +297,7 @@ rpc_call_reply(struct rpc_call *c, const ProtobufCMessage *resp)
 	if (code != 0) {
 		rpc_status_from_daos(&status, code);
 	} else {
-		c->resp = rpc_message_pack(resp, &c->resp_len);
+		c->resp = rpc_encoded_new(resp);
 		if (c->resp == NULL)
 			rpc_status_set(&status, RPC_RESOURCE_EXHAUSTED,
 				       "no memory for the response");
@@ -309,6 +309,15 @@ rpc_call_reply(struct rpc_call *c, const ProtobufCMessage *resp)
 	}
 	if (c->note != NULL)
 		c->server->auditor.on_answer(c->note, NULL, resp, c->server->auditor.arg);
+	send_back(c, NULL);
+}
+
+void
+rpc_call_reply_encoded(struct rpc_call *c, struct rpc_encoded *resp)
+{
+	assert(!c->replied);
+	assert(resp->type == c->method->desc->output);
+	c->resp = rpc_encoded_ref(resp);
 	send_back(c, NULL);
 }
 

@@ -11,6 +11,8 @@
 #include "security/tls.h"
 
 #define DEFAULT_CONNECT_MS 20000
+/* 65,536 members take 10 MiB with short names. Memory is taken only as bytes arrive. */
+#define RESPONSE_MAX (256 * MIB)
 
 void
 rpc_channel_unref(struct rpc_channel *ch)
@@ -58,7 +60,7 @@ rpc_channel_new(struct rpc_io *io, const struct rpc_channel_opts *opts, struct r
 	ch->port              = opts->port;
 	ch->component         = opts->component;
 	ch->connect_ms        = opts->connect_ms != 0 ? opts->connect_ms : DEFAULT_CONNECT_MS;
-	ch->max_message_bytes = opts->max_message_bytes != 0 ? opts->max_message_bytes : 4 * MIB;
+	ch->max_message_bytes = opts->max_message_bytes != 0 ? opts->max_message_bytes : RESPONSE_MAX;
 	*ret                  = ch;
 	return 0;
 }

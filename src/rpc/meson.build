@@ -5,6 +5,7 @@ room_sources = files(
   'connection.c',
   'details.c',
   'dial.c',
+  'encoded.c',
   'fanout.c',
   'h2.c',
   'io.c',

@@ -91,12 +91,12 @@ read_response(nghttp2_session *h2, int32_t stream_id, uint8_t *buf, size_t size,
 	     NGHTTP2_NV_FLAG_NO_COPY_NAME | NGHTTP2_NV_FLAG_NO_COPY_VALUE},
 	};
 	struct rpc_call *c = source->ptr;
-	size_t           n = MIN(size, c->resp_len - c->sent);
+	size_t           n = MIN(size, c->resp->len - c->sent);
 
-	memcpy(buf, c->resp + c->sent, n);
+	memcpy(buf, c->resp->data + c->sent, n);
 	c->sent += n;
 	c->progress_ms = rpc_now_ms();
-	if (c->sent == c->resp_len) {
+	if (c->sent == c->resp->len) {
 		*flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
 		if (nghttp2_submit_trailer(h2, stream_id, trailer, 1) < 0)
 			return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;

@@ -222,7 +222,7 @@ struct rpc_channel_opts {
 	struct sec_tls    *tls;               /* NULL: plaintext; borrowed */
 	enum sec_component component;         /* sent as x-daos-component with x-daos-version */
 	uint64_t           connect_ms;        /* 0: 20 s */
-	size_t             max_message_bytes; /* 0: 4 MiB */
+	size_t             max_message_bytes; /* of a response; 0: 256 MiB */
 };
 
 /* resp is NULL when status->code is not RPC_OK. Both borrowed. Runs exactly once unless the request

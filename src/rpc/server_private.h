@@ -9,6 +9,7 @@
 
 #include "common/log.h"
 #include "common/str.h"
+#include "encoded_private.h"
 #include "h2_private.h"
 #include "rpc/auditor.h"
 #include "rpc/observer.h"
@@ -118,8 +119,7 @@ struct rpc_call {
 	bool                      has_component, has_version;
 	ProtobufCMessage         *req;
 	struct rpc_arena         *arena;
-	uint8_t                  *resp; /* with prefix; NULL: status only */
-	size_t                    resp_len;
+	struct rpc_encoded       *resp; /* NULL: status only */
 	struct rpc_status_headers status;
 	uint64_t                  dispatched_ns;
 

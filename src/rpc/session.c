@@ -80,6 +80,8 @@ begin_h2(struct rpc_session *s)
 		rpc_session_close(s);
 		return;
 	}
+	if (s->transient)
+		rpc_session_watch(s);
 	rpc_session_pump(s);
 }
 
@@ -202,6 +204,9 @@ session_new(struct rpc_shard *shard, SSL_CTX *ctx, const char *peer_ip)
 	}
 	s->shard       = shard;
 	s->accepted_ms = rpc_now_ms();
+	/* Idle connections may fill three quarters of the slots, so that new clients find one. */
+	s->transient = 4 * atomic_load(&shard->server->connections_open) >
+		       3 * (uint64_t)shard->server->limits.max_connections;
 	(void)snprintf(s->peer_ip, sizeof(s->peer_ip), "%s", peer_ip);
 	s->next = shard->sessions;
 	if (s->next != NULL)

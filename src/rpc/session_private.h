@@ -23,6 +23,7 @@ struct rpc_session {
 	uint64_t         ping_due_ms;   /* our ping must be answered by then; 0: none sent */
 	uint64_t         goaway_due_ms; /* second step of the shutdown; 0: not begun */
 	uint64_t         force_due_ms;  /* end of the grace; 0: none */
+	bool             transient;     /* accepted by a crowded server: closed as soon as it is idle */
 	bool             ending;        /* closes once everything has been said */
 	/* a raft link instead of HTTP/2 */
 	bool             is_link;

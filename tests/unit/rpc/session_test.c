@@ -517,6 +517,27 @@ test_connections_are_limited(void **state)
 }
 
 static void
+test_crowded_server_closes_idle_connections(void **state)
+{
+	struct rpc_server_opts opts = {.limits.max_connections = 4};
+	struct fixture         f;
+	struct raw             r[4];
+
+	start(&f, &opts);
+	for (int i = 0; i < 4; i++) {
+		raw_open(&r[i], &f, 0);
+		raw_preface(&r[i]);
+		raw_wait(&r[i], &r[i].settings, 1);
+	}
+	raw_wait(&r[3], &r[3].closed, 1);
+	wait_connections(&f, 3);
+	for (int i = 0; i < 3; i++)
+		raw_close(&r[i]);
+	wait_connections(&f, 0);
+	finish(&f, &r[3]);
+}
+
+static void
 test_unfinished_requests_share_a_limit(void **state)
 {
 	struct rpc_server_opts opts         = {.limits.max_buffered_bytes = 20000};
@@ -557,6 +578,7 @@ main(void)
 	    cmocka_unit_test(test_other_protocols),
 	    cmocka_unit_test(test_resets_do_not_buy_more_work),
 	    cmocka_unit_test(test_connections_are_limited),
+	    cmocka_unit_test(test_crowded_server_closes_idle_connections),
 	    cmocka_unit_test(test_unfinished_requests_share_a_limit),
 	};
 
