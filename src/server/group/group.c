@@ -19,6 +19,8 @@
 /* An update that failed is tried again after this, and when an engine becomes ready. */
 #define RETRY_MS          500
 #define UPDATE_TIMEOUT_MS 60000
+/* An update lists every member. While ranks join, updates are a millisecond apart for so many members. */
+#define MEMBERS_PER_PAUSE_MS 64
 /*
  * When updates find no engine on this host, the leader waits this long before it gives the lead away: a `system stop` under way can then
  * still record what it has done. Afterwards it keeps the lead, should it get it back, for the pause: all engines may be down while their
@@ -41,10 +43,22 @@ struct srv_group {
 	int32_t  update_status; /* the engine's last refusal, so that it is logged once */
 	uint64_t
 	    keep_until_ms; /* the lead, though no engine can be told of updates; 0: none was missing */
+	uint64_t               pause_until_ms; /* of updates that joins ask for */
 	struct loop_timer     *retry;
 	struct srv_subscribers on_updated;
 };
 static void run_update(struct srv_group *s);
+
+static void
+run_update_paced(struct srv_group *s)
+{
+	uint64_t now = loop_now_ms(s->loop);
+
+	if (now >= s->pause_until_ms)
+		run_update(s);
+	else if (s->update_wanted)
+		loop_timer_start(s->retry, s->pause_until_ms - now, 0);
+}
 
 /* ---- group update ---- */
 
@@ -174,7 +188,7 @@ update_done(int err, const struct fault *f, const void *body, size_t len, void *
 	} else {
 		s->update_status = 0;
 		s->keep_until_ms = 0;
-		run_update(s);
+		run_update_paced(s);
 		srv_subscribers_notify(&s->on_updated);
 	}
 	if (resp != NULL)
@@ -228,6 +242,7 @@ tell_group(struct srv_group *s)
 		if (r == 0) {
 			s->update_running = true;
 			s->update_sent    = version;
+			s->pause_until_ms = loop_now_ms(s->loop) + n / MEMBERS_PER_PAUSE_MS;
 		} else {
 			log_error("group update failed: %s", strerror(-r));
 			update_failed(s);
@@ -281,8 +296,9 @@ run_update(struct srv_group *s)
 void
 srv_group_update(struct srv_group *s, bool forced)
 {
-	s->update_wanted = true;
-	s->update_forced = s->update_forced || forced;
+	s->update_wanted  = true;
+	s->update_forced  = s->update_forced || forced;
+	s->pause_until_ms = 0;
 	run_update(s);
 }
 
@@ -290,7 +306,8 @@ void
 srv_leader_engines_joined(struct srv_group *s)
 {
 	s->keep_until_ms = 0;
-	srv_group_update(s, false); /* their batch has raised the map version */
+	s->update_wanted = true; /* their batch has raised the map version */
+	run_update_paced(s);
 }
 
 bool

@@ -13,6 +13,7 @@ room_sources = files(
   'mgmt_system.c',
   'module.c',
   'rank_results.c',
+  'reply_cache.c',
   'state_change.c',
   'superseded.c',
 )

@@ -227,6 +227,8 @@ batch_done(int err, const struct fault *f, const struct sys_join_outcome *outcom
 	struct srv_mgmt *s   = b->s;
 	bool               any = false;
 
+	if (err == 0)
+		srv_exclude_superseded(s, outcomes, n);
 	for (size_t k = 0; k < b->n; k++) {
 		if (err < 0) {
 			join_fail(b->joins[k], err, f);
@@ -234,8 +236,6 @@ batch_done(int err, const struct fault *f, const struct sys_join_outcome *outcom
 			refused(b->joins[k], &outcomes[k]);
 		} else {
 			any = true;
-			if (outcomes[k].result != SYS_JOIN_REJOINED)
-				srv_exclude_superseded(s, outcomes[k].rank);
 			joined(b->joins[k], &outcomes[k], map_version);
 		}
 	}
@@ -278,6 +278,16 @@ pause_over(struct loop_timer *t, void *arg)
 	next_batch(arg);
 }
 
+/* A batch has a cost for each member of the system, so a large system collects more joins. */
+static size_t
+enough_joins(const struct srv_mgmt *s)
+{
+	const struct sys_db *db      = srv_db_get(s->database);
+	size_t               members = db == NULL ? 0 : sys_db_members(db).n;
+
+	return MIN(MAX(members / 16, (size_t)PAUSE_ENDS), (size_t)SYS_JOIN_BATCH_MAX);
+}
+
 /*
  * Whether the next batch waits for more joins. One that comes after an idle time does not; when
  * batches follow each other, because joins trickle in, each begins a little later after the one
@@ -292,7 +302,7 @@ collects(struct srv_mgmt *s)
 
 	if (now - s->joins.begun_ms >= IDLE_MS)
 		s->joins.in_a_row = 0;
-	else if (now < next && s->joins.waiting.n < PAUSE_ENDS && !s->host->stopping &&
+	else if (now < next && s->joins.waiting.n < enough_joins(s) && !s->host->stopping &&
 		 (s->joins.pause != NULL ||
 		  loop_timer_new(s->loop, pause_over, s, &s->joins.pause) == 0)) {
 		loop_timer_start(s->joins.pause, next - now, 0);

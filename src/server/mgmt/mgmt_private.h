@@ -38,6 +38,7 @@ struct srv_mgmt {
 	void                    *arg;
 
 	struct srv_joins         joins;
+	struct srv_reply_cache  *replies;
 	struct srv_state_change *changes; /* events that are not recorded yet */
 	size_t                   changes_waiting;
 	uint64_t                 event_sequence;

@@ -10,6 +10,7 @@
 #include "mgmt/svc.pb-c.h"
 #include "mgmt/system.pb-c.h"
 #include "server/mgmt/mgmt_private.h"
+#include "server/mgmt/reply_cache.h"
 #include "server/request/resolve.h"
 
 /* protobuf-c has `char *` for strings it only reads when packing. */
@@ -48,6 +49,13 @@ srv_leader_query(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	rpc_call_reply(call, &resp.base);
 }
 
+static struct srv_reply_version
+reply_version(const struct srv_mgmt *s)
+{
+	return srv_reply_version(srv_db_get(s->database), s->host->net.replicas.v,
+				 s->host->net.replicas.n);
+}
+
 /* ---- SystemQuery ---- */
 
 struct query_row {
@@ -74,9 +82,10 @@ fill_row(const struct sys_member *m, struct query_row *row)
 	row->pb.secondary_fabric_uris   = m->secondary_uris;
 }
 
+/* With a version, the answer is cached. */
 static int
 reply_members(struct srv_mgmt *s, struct rpc_call *call, const struct srv_selection *sel,
-	      uint32_t mask)
+	      uint32_t mask, const struct srv_reply_version *version)
 {
 	Mgmt__SystemQueryResp                 resp     = MGMT__SYSTEM_QUERY_RESP__INIT;
 	_cleanup_(freep) struct query_row    *rows     = calloc(sel->n + 1, sizeof(*rows));
@@ -102,6 +111,8 @@ reply_members(struct srv_mgmt *s, struct rpc_call *call, const struct srv_select
 			resp.providers   = &provider;
 		}
 	}
+	if (version != NULL)
+		return srv_reply_and_cache(s->replies, SRV_REPLY_MEMBERS, version, call, &resp.base);
 	rpc_call_reply(call, &resp.base);
 	return 0;
 }
@@ -113,13 +124,18 @@ srv_system_query(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	struct srv_mgmt            *s   = arg;
 	struct srv_selection        sel = {0};
 	struct fault                f   = FAULT_INIT;
+	struct srv_reply_version    version = reply_version(s);
+	bool                        unfiltered = str_empty(req->ranks) && str_empty(req->hosts) &&
+			  (req->state_mask == 0 || req->state_mask == SYS_MEMBERS_ALL);
 	int                         r;
 
+	if (unfiltered && srv_reply_from_cache(s->replies, SRV_REPLY_MEMBERS, &version, call))
+		return;
 	r = srv_select(srv_db_get(s->database), s->names, req->ranks, req->hosts, &sel, &f);
 	if (r == 0 && sel.n == 0 && str_empty(req->ranks) && str_empty(req->hosts))
 		r = fault_plain(&f, -EAGAIN, "%s", SRV_TEXT_RAFT_UNAVAILABLE);
 	if (r == 0)
-		r = reply_members(s, call, &sel, req->state_mask);
+		r = reply_members(s, call, &sel, req->state_mask, unfiltered ? &version : NULL);
 	if (r < 0)
 		srv_call_fail(call, r, &f);
 	srv_selection_fini(&sel);
@@ -195,11 +211,10 @@ fill_ranks(const struct srv_mgmt *s, bool all, const struct sys_members *ms, str
 	resp->ms_ranks  = a->ms_ranks;
 }
 
-void
-srv_get_attach_info(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+static void
+build_attach_info(struct srv_mgmt *s, struct rpc_call *call, enum srv_reply_kind kind,
+		  const struct srv_reply_version *version)
 {
-	const Mgmt__GetAttachInfoReq *req   = (const Mgmt__GetAttachInfoReq *)msg;
-	struct srv_mgmt              *s     = arg;
 	Mgmt__GetAttachInfoResp       resp  = MGMT__GET_ATTACH_INFO_RESP__INIT;
 	Mgmt__ClientNetHint           hint  = MGMT__CLIENT_NET_HINT__INIT;
 	Mgmt__BuildInfo               build = MGMT__BUILD_INFO__INIT;
@@ -224,7 +239,7 @@ srv_get_attach_info(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 	else if (!members)
 		r = fault_plain(&f, -EAGAIN, "%s", SRV_TEXT_EMPTY_GROUP);
 	if (r == 0) {
-		fill_ranks(s, req->all_ranks, &ms, &a, &resp);
+		fill_ranks(s, kind == SRV_REPLY_ATTACH_ALL, &ms, &a, &resp);
 		fill_hint(s, &hint);
 		build.major          = DAOS_VERSION_MAJOR;
 		build.minor          = DAOS_VERSION_MINOR;
@@ -234,11 +249,23 @@ srv_get_attach_info(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 		resp.build_info      = &build;
 		resp.data_version    = sys_db_data_version(srv_db_get(s->database));
 		resp.sys             = s->cfg->name;
-		rpc_call_reply(call, &resp.base);
-	} else {
-		srv_call_fail(call, r, &f);
+		r = srv_reply_and_cache(s->replies, kind, version, call, &resp.base);
 	}
+	if (r < 0)
+		srv_call_fail(call, r, &f);
 	free(a.uris);
 	free(a.list);
 	free(a.ms_ranks);
+}
+
+void
+srv_get_attach_info(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+{
+	const Mgmt__GetAttachInfoReq *req     = (const Mgmt__GetAttachInfoReq *)msg;
+	struct srv_mgmt              *s       = arg;
+	struct srv_reply_version      version = reply_version(s);
+	enum srv_reply_kind kind = req->all_ranks ? SRV_REPLY_ATTACH_ALL : SRV_REPLY_ATTACH_MS;
+
+	if (!srv_reply_from_cache(s->replies, kind, &version, call))
+		build_attach_info(s, call, kind, &version);
 }

@@ -3,6 +3,7 @@
 
 #include "admin/address.pb-c.h"
 #include "server/mgmt/mgmt_private.h"
+#include "server/mgmt/reply_cache.h"
 
 static const struct rpc_method_handler mgmt_handlers[] = {
     {"ClusterEvent", srv_cluster_event},
@@ -54,7 +55,9 @@ srv_mgmt_new(const struct srv_mgmt_deps *deps, struct srv_mgmt **ret)
 	s->on_erased = deps->on_erased;
 	s->arg       = deps->arg;
 
-	r = srv_events_subscribe(s->events, on_event, s);
+	r = srv_reply_cache_new(s->loop, &s->replies);
+	if (r == 0)
+		r = srv_events_subscribe(s->events, on_event, s);
 	if (r < 0) {
 		srv_mgmt_detach(s);
 		free(s);
@@ -82,6 +85,7 @@ srv_mgmt_detach(struct srv_mgmt *s)
 	if (s == NULL)
 		return;
 	srv_state_changes_fini(s);
+	s->replies     = srv_reply_cache_free(s->replies);
 	s->joins.pause = loop_timer_free(s->joins.pause);
 	vec_fini(&s->joins.waiting);
 }

@@ -4,7 +4,7 @@
 #include "server/mgmt/mgmt_private.h"
 
 /*
- * Excludes the other members that have the control address and fabric URI of `rank`. The engines
- * would never declare them dead, because the new engine answers their probes.
+ * Excludes the members that have the control address and fabric URI of a new rank of this batch. The
+ * engines would never declare them dead, because the new engine answers their probes.
  */
-void srv_exclude_superseded(struct srv_mgmt *s, uint32_t rank);
+void srv_exclude_superseded(struct srv_mgmt *s, const struct sys_join_outcome *outcomes, size_t n);
