@@ -26,7 +26,7 @@ storm_deps = []
 foreach used : ['proto', 'rpc', 'security', 'config', 'loop', 'common']
   storm_deps += [room_headers[used], room_link[used]]
 endforeach
-storm = executable('storm', files('storm/check.c', 'storm/hosts.c', 'storm/join.c', 'storm/main.c', 'storm/query.c'),
+storm = executable('storm', files('storm/attach.c', 'storm/check.c', 'storm/hosts.c', 'storm/join.c', 'storm/main.c', 'storm/query.c'),
   dependencies: storm_deps, include_directories: [public_include, include_directories('storm')])
 test('bench/storm_check', tap, suite: 'unit', protocol: 'tap', timeout: 60,
   args: [executable('storm_check_test', files('storm/check.c', 'storm/check_test.c'),

@@ -256,13 +256,14 @@ start_try(struct engine *e)
 	const struct storm_engine *own = &s->check.engines[e->index];
 	Mgmt__JoinReq              req = MGMT__JOIN_REQ__INIT;
 	uint32_t                   idx = e->index % s->opts.engines;
-	char                       ip[16], uri[128], addr[32], domain[256];
+	char                       ip[16], uri[128], addr[32], domain[512];
 	int                        r = open_conn(h);
 
 	storm_host_ip(s, h->index, ip);
 	(void)snprintf(addr, sizeof(addr), "%s:%u", ip, s->opts.host_port);
 	(void)snprintf(uri, sizeof(uri), "%s://%s:%u", s->opts.provider, ip, FABRIC_PORT + idx);
-	(void)snprintf(domain, sizeof(domain), "%s/storm%u", s->opts.fault_domain, h->index);
+	(void)snprintf(domain, sizeof(domain), "%s/%s%u", s->opts.fault_domain, s->opts.host_prefix,
+		       h->index);
 	req.sys            = s->opts.sys;
 	req.uuid           = (char *)(uintptr_t)own->uuid.s;
 	req.rank           = own->rank;

@@ -18,12 +18,13 @@
 #define FDS_KEPT 64 /* not for connections */
 
 static const char usage[] =
-    "usage: storm [OPTION…] join|rejoin|query|hosts\n"
+    "usage: storm [OPTION…] join|rejoin|query|attach|hosts\n"
     "\n"
     "  join    every engine of every host joins with a fresh UUID and without a rank\n"
     "  rejoin  the engines of the state file join again: same UUID and rank, higher incarnation\n"
     "  query   SystemQuery, each client with one call in flight; answers are held against the "
     "state file\n"
+    "  attach  GetAttachInfo for all ranks: --clients agents share --calls\n"
     "  hosts   control services of the hosts of the state file; they answer rank operations as if "
     "engines ran\n"
     "          there, until SIGTERM or the end of --seconds\n"
@@ -35,7 +36,7 @@ static const char usage[] =
     "\n"
     "  --server HOST[:PORT]    a replica; repeat for more (127.0.0.1:10001)\n"
     "  --system NAME           system name (daos_server)\n"
-    "  --ca, --cert, --key F   certificates: those of a server, for query of an administrator; "
+    "  --ca, --cert, --key F   certificates: those of a server, for query of an administrator, for attach of an agent; "
     "without: plaintext\n"
     "  --hosts N               (16)        --engines M   of each host (2)\n"
     "  --state FILE            UUIDs, ranks and incarnations between runs\n"
@@ -43,6 +44,7 @@ static const char usage[] =
     "  --host-port PORT        port of the hosts' control services (10001)\n"
     "  --provider NAME         fabric provider (ofi+tcp)\n"
     "  --fault-domain PATH     above the hosts, e.g. /rack1 (none)\n"
+    "  --host-prefix TEXT      of the hosts' fault domains (storm)\n"
     "  --window N              hosts that join at once (all)\n"
     "  --try-ms T              deadline of one try (10000)\n"
     "  --pause-ms T            longest pause before the next (4000)\n"
@@ -170,13 +172,14 @@ parse_options(int argc, char **argv, struct storm_opts *o, struct cfg_transport 
 				  &o->system,
 				  &o->state,
 				  &o->provider,
-				  &o->fault_domain};
+				  &o->fault_domain,
+				  &o->host_prefix};
 	uint32_t    *numbers[] = {&o->hosts,     &o->engines,  &o->host_port,   &o->window,
 				  &o->try_ms,    &o->pause_ms, &o->deadline_ms, &o->clients,
 				  &o->calls,     &o->seconds,  &o->delay_ms,    &o->io_threads,
 				  &o->server_pid};
 	static const char *const text_names[]   = {"ca",    "cert",     "key",         "system",
-						   "state", "provider", "fault-domain"};
+						   "state", "provider", "fault-domain", "host-prefix"};
 	static const char *const number_names[] = {
 	    "hosts",   "engines", "host-port", "window",   "try-ms",     "pause-ms",  "deadline-ms",
 	    "clients", "calls",   "seconds",   "delay-ms", "io-threads", "server-pid"};
@@ -226,7 +229,7 @@ static void
 raise_limit(struct storm_opts *o)
 {
 	struct rlimit l;
-	rlim_t        want = o->hosts + FDS_KEPT;
+	rlim_t        want = MAX(o->hosts, o->clients) + FDS_KEPT;
 
 	if (getrlimit(RLIMIT_NOFILE, &l) < 0)
 		return;
@@ -258,7 +261,7 @@ run_mode(struct storm *s, const char *mode)
 	else if (s->opts.state != NULL)
 		r = storm_check_load(&s->check, s->opts.state);
 	else
-		r = str_eq(mode, "query") ? storm_check_init(&s->check, 0) : -ENOENT;
+		r = str_eq(mode, "query") || str_eq(mode, "attach") ? storm_check_init(&s->check, 0) : -ENOENT;
 	if (r < 0) {
 		fprintf(stderr, "storm: state file %s: %s\n",
 			s->opts.state == NULL ? "is not named" : s->opts.state, strerror(-r));
@@ -274,6 +277,8 @@ run_mode(struct storm *s, const char *mode)
 		return r;
 	if (str_eq(mode, "query"))
 		r = storm_query(s);
+	else if (str_eq(mode, "attach"))
+		r = storm_attach(s);
 	else if (str_eq(mode, "hosts"))
 		r = storm_hosts(s);
 	else
@@ -295,6 +300,14 @@ report(const struct storm *s, int r)
 	return r < 0 || s->check.n_problems > 0 ? 1 : 0;
 }
 
+static enum sec_role
+role_of(const char *mode)
+{
+	if (str_eq(mode, "query"))
+		return SEC_ROLE_ADMIN;
+	return str_eq(mode, "attach") ? SEC_ROLE_AGENT : SEC_ROLE_SERVER;
+}
+
 int
 main(int argc, char **argv)
 {
@@ -302,6 +315,7 @@ main(int argc, char **argv)
 	struct storm         s = {.opts = {.system       = DAOS_DEFAULT_SYSTEM,
 					   .provider     = "ofi+tcp",
 					   .fault_domain = "",
+					   .host_prefix  = "storm",
 					   .hosts        = 16,
 					   .engines      = 2,
 					   .base         = 0x7f010001,
@@ -317,7 +331,7 @@ main(int argc, char **argv)
 
 	mode = r == 0 && optind == argc - 1 ? argv[optind] : "";
 	if (!str_eq(mode, "join") && !str_eq(mode, "rejoin") && !str_eq(mode, "query") &&
-	    !str_eq(mode, "hosts"))
+	    !str_eq(mode, "attach") && !str_eq(mode, "hosts"))
 		r = -EINVAL;
 	if (r < 0 || s.opts.hosts == 0 || s.opts.engines == 0 || s.opts.clients == 0 ||
 	    s.opts.host_port == 0 || s.opts.host_port > UINT16_MAX) {
@@ -329,8 +343,7 @@ main(int argc, char **argv)
 		r = add_server(&s.opts, "127.0.0.1");
 	s.opts.sys = str_format("%s-%s", s.opts.system, DAOS_VERSION);
 	if (r == 0 && s.opts.sys != NULL && t.cert != NULL)
-		r = sec_tls_load(&t, str_eq(mode, "query") ? SEC_ROLE_ADMIN : SEC_ROLE_SERVER,
-				 &s.tls, &f);
+		r = sec_tls_load(&t, role_of(mode), &s.tls, &f);
 	if (r < 0)
 		fprintf(stderr, "storm: %s\n", fault_format(&f, text, sizeof(text)));
 	if (r == 0)

@@ -17,6 +17,7 @@ struct storm_opts {
 	char       *sys; /* as requests carry it */
 	const char *provider;
 	const char *fault_domain; /* path of the domain above the hosts, may be empty */
+	const char *host_prefix;
 	const char *state;        /* file, may be NULL */
 	uint32_t    hosts, engines;
 	uint32_t    base; /* first host's address, host order */
@@ -52,4 +53,5 @@ double storm_server_rss_mib(const struct storm *s, bool peak);
 /* The modes: each runs to its end and returns 0, or a negative errno after it has said why. */
 int storm_join(struct storm *s, bool again);
 int storm_query(struct storm *s);
+int storm_attach(struct storm *s);
 int storm_hosts(struct storm *s);

@@ -1,0 +1,71 @@
+"""The start of a large job, and a system of 65,536 ranks."""
+import re
+import statistics
+
+from .bench import OURS, UPSTREAM, Bench, measures
+from .cluster import PLAINTEXT, Cluster
+from .process import BenchError, accounted, wait_until
+from .table import Floor, samples
+
+CALLS = 10000
+LARGEST = 65536
+HOSTS_AT_ONCE = ("--window", "1024")
+
+
+def attach(bench: Bench, clients: int, runs: int, label: str, floor: Floor, lead: float) -> None:
+    name = f"10,000 GetAttachInfo calls, {label}"
+    if not bench.table.wants(name):
+        return
+    cpu, peak, lost = samples(), samples(), samples()
+    for _ in range(runs):
+        for side in bench.sides:
+            with Cluster(bench, 3, side=side) as cluster:
+                cluster.add_ranks(2048, "--window", "64")
+                run = cluster.storm("attach", "--clients", str(clients), "--calls", str(CALLS), "--try-ms", "60000",
+                                    to=cluster.leader())
+                if run["attach_answers"] != CALLS or run["attach_ranks"] < 2000:
+                    raise BenchError(f"{side.name}: incomplete attach information: {run}")
+                cpu[side.name].append(run["server_cpu"])
+                peak[side.name].append(run["server_peak"])
+                lost[side.name].append(cluster.leaderships_lost())
+    bench.table.time(f"{name}, server CPU", cpu[OURS], "s", "2,051 ranks, TLS, all to the leader", floor,
+                     upstream=cpu[UPSTREAM], lead=lead)
+    bench.table.value(f"{name}, peak memory", peak[OURS], "MiB", "VmHWM of the leader", upstream=peak[UPSTREAM])
+    bench.table.value(f"{name}, leadership lost", [max(lost[OURS])], "times", "servers' logs", at_most=0)
+
+
+@measures("10,000 GetAttachInfo calls")
+def job_start(bench: Bench) -> None:
+    attach(bench, 100, bench.few_runs, "100 connections", bench.floors.round_trip.times(CALLS), 20)
+    attach(bench, CALLS, 1, "a new connection each", bench.floors.signature.times(CALLS), 20)
+
+
+def ranks_in_engine(cluster: Cluster) -> int:
+    counts = re.findall(r"group version is \d+, (\d+) ranks", cluster.hosts[0].engine_log.read_text(errors="replace"))
+    return int(counts[-1]) if counts else 0
+
+
+@measures("65,536 ranks")
+def largest_system(bench: Bench) -> None:
+    small, table = [], bench.table
+    for _ in range(bench.few_runs):
+        with Cluster(bench, 1, PLAINTEXT) as cluster:
+            small.append(cluster.add_ranks(2048, *HOSTS_AT_ONCE)["server_cpu_per_join"])
+    with Cluster(bench, 1, PLAINTEXT) as cluster:
+        # Nothing answers for the simulated ranks. They must stay in the group when the engine notices that.
+        cluster.dmg("system", "set-prop", "self_heal:none")
+        cluster.storm("join", "--hosts", "1", "--engines", "1", "--base", "127.2.0.1", "--host-prefix", "odd")
+        join = cluster.add_ranks(LARGEST - 2, *HOSTS_AT_ONCE)
+        wait_until(60, "the engine has all ranks", lambda: ranks_in_engine(cluster) == LARGEST, 0.2)
+        query = accounted(bench.build, 2 * bench.runs, cluster.dmg_argv("system", "query"))
+        info = cluster.storm("attach", "--calls", "10")
+        if info["attach_ranks"] != LARGEST:
+            raise BenchError(f"attach information has {info['attach_ranks']:.0f} ranks")
+    table.time("server CPU per join, 65,536 ranks", [join["server_cpu_per_join"]], "ms",
+               "1,024 hosts at a time, plain; the engine has the whole group",
+               Floor("at 2,048 ranks", statistics.median(small) / 1e3), at_most=1.5)
+    table.value("server memory at 65,536 ranks, peak", [info["server_peak"]], "MiB", "VmHWM")
+    table.time("dmg system query, 65,536 ranks", [run.wall_ms for run in query], "ms", "whole process, plain",
+               bench.floors.process)
+    table.time("GetAttachInfo, 65,536 ranks", [info["attach_seconds"] / 10 * 1e3], "ms", "one call, decoded",
+               bench.floors.process)

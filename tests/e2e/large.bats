@@ -1,0 +1,35 @@
+#!/usr/bin/env bats
+# A system whose answers exceed gRPC's usual 4 MiB. Long fault domains get there with few ranks.
+load lib
+
+RANKS=8192
+
+setup() { new_system; }
+teardown() { end_host; }
+
+# storm ROLE ARGUMENT...
+storm() {
+	"$BUILD_DIR/tests/bench/storm" --server "127.0.0.1:$PORT" --host-port "$PORT" --base 127.1.0.1 \
+		--ca "$H/certs/daosCA.crt" --cert "$H/certs/$1.crt" --key "$H/certs/$1.key" "${@:2}"
+}
+attach_ranks() { storm agent --calls 2 attach | awk '$1 == "attach_ranks" { print $2 }'; }
+engine_has() { grep -q "group version is [0-9]*, $1 ranks" "$H/log/engine0.log"; }
+
+@test "query, attach information and group update follow the changes of a large system" {
+	dmg system set-prop self_heal:none
+	storm server --hosts $((RANKS / 64)) --engines 64 --try-ms 100000 --host-prefix "$(printf 'n%.0s' {1..400})" join
+	wait_until 60 engine_has $((RANKS + 1))
+	[[ $(dmg system query) == *"[0-$RANKS] Joined"* ]]
+	[ "$(attach_ranks)" = $((RANKS + 1)) ]
+
+	# More than one log entry holds.
+	dmg system exclude --ranks "193-$RANKS"
+	[[ $(dmg system query) == *"[193-$RANKS] AdminExcluded"* ]]
+	[ "$(attach_ranks)" = 193 ]
+	wait_until 60 engine_has 193
+
+	# Neighbouring ranges that are too long as one.
+	run dmg system query --ranks 0-16000,16001-32000
+	[[ $output == *"[0-192] "*Joined* ]]
+	[[ $output == *"non-existent ranks $((RANKS + 1))-32000"* ]]
+}
