@@ -59,6 +59,7 @@ struct sys_db {
 	uint64_t              stored_admin_ns; /* of the log as it was opened, applied or not */
 	uint32_t              checksum;
 	bool                  checksum_valid;
+	uint64_t              checksum_ms; /* when it was last computed */
 
 	struct sys_commit_stats commits;
 	uint64_t                running_since_ns;

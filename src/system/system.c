@@ -24,6 +24,7 @@
 
 #define STALL_MS    10000 /* a log that takes no entry for so long has a problem to tell of */
 #define MAX_WAITING 4096
+#define CHEAP_CHECKSUM_MEMBERS 4096
 
 static void turn(void *arg);
 
@@ -682,9 +683,19 @@ sys_db_checksum(struct sys_db *db, uint32_t *ret)
 			return r;
 		db->checksum       = crc32c(0, buf, len);
 		db->checksum_valid = true;
+		db->checksum_ms    = loop_now_ms(db->l);
 	}
 	*ret = db->checksum;
 	return 0;
+}
+
+bool
+sys_db_checksum_is_costly(const struct sys_db *db)
+{
+	size_t members = db->state.members.n;
+
+	return !db->checksum_valid && members > CHEAP_CHECKSUM_MEMBERS &&
+	       loop_now_ms(db->l) - db->checksum_ms < members; /* a pause of 1 ms for each */
 }
 
 uint32_t

@@ -128,6 +128,8 @@ void sys_db_attrs(const struct sys_db *db, const char *prefix, sys_attr_fn fn, v
 void sys_db_info(const struct sys_db *db, struct rep_info *ret);
 /* Checksum (CRC32C) of all that is replicated, byte for byte as a snapshot stores it. */
 int sys_db_checksum(struct sys_db *db, uint32_t *ret);
+/* Whether the database is large and has changed since a recent checksum. Routine callers then do without. */
+bool sys_db_checksum_is_costly(const struct sys_db *db);
 /* Checksums cover the release and the format: only those of the same kind can be compared. */
 uint32_t sys_db_checksum_kind(void);
 const struct sys_generation *sys_db_generation(const struct sys_db *db);

@@ -109,6 +109,8 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 		resp.leader       = (char *)(uintptr_t)sys_db_leader(s->db); /* only packed */
 		resp.data_version = sys_db_data_version(s->db);
 		resp.age_ms       = sys_db_age_ms(s->db);
+		if (req->with_checksum)
+			(void)sys_db_checksum(s->db, &own.checksum); /* now the copy gets it */
 		srv_copy_of_server(s, &own);
 		srv_copy_to_wire(&own, &history);
 		(void)sys_generation_text(&own.generation, generation);

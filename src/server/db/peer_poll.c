@@ -31,6 +31,8 @@ srv_copy_of_server(const struct srv_db *s, struct srv_copy *ret)
 				 .names_us      = true};
 	for (size_t i = 0; i < info.n_servers; i++)
 		ret->n_voters += info.servers[i].voter;
+	if (ret->has_leader && sys_db_checksum_is_costly(s->db))
+		return;
 	if (sys_db_checksum(s->db, &ret->checksum) == 0)
 		ret->checksum_kind = sys_db_checksum_kind();
 }

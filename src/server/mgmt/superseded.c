@@ -4,8 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/crc.h"
 #include "common/log.h"
 #include "server/group/group.h"
+
+#define HOST_HASHES 16384
 
 /* A member that has just got its rank. */
 struct successor {
@@ -72,6 +75,12 @@ find_successors(const struct sys_db *db, const struct sys_join_outcome *outcomes
 	return keep_newest(ret, found);
 }
 
+static size_t
+host_hash(const struct sys_member *m)
+{
+	return crc32c(0, m->addr, strlen(m->addr)) % HOST_HASHES;
+}
+
 /* One pass over the members serves the whole batch. */
 static int
 exclude_predecessors(struct srv_mgmt *s, struct sys_db *db, const struct successor *successors,
@@ -79,14 +88,19 @@ exclude_predecessors(struct srv_mgmt *s, struct sys_db *db, const struct success
 {
 	struct sys_members members       = sys_db_members(db);
 	VEC(struct sys_rank_result) rows = {0};
-	int r                            = 0;
+	bool may_match[HOST_HASHES]      = {0};
+	int  r                           = 0;
 
+	for (size_t i = 0; i < n; i++)
+		may_match[host_hash(successors[i].member)] = true;
 	for (size_t i = 0; r == 0 && n > 0 && i < members.n; i++) {
 		const struct sys_member *m   = members.v[i];
 		struct sys_rank_result   row = {.rank = m->rank, .state = SYS_MEMBER_EXCLUDED};
 		struct successor         key;
 		const struct successor  *x;
 
+		if (!may_match[host_hash(m)])
+			continue;
 		key.member = m;
 		x          = bsearch(&key, successors, n, sizeof(*successors), by_address);
 		if (x == NULL || x->member == m || (m->state & SYS_MEMBERS_EXCLUDED) != 0)
