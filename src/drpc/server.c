@@ -15,6 +15,7 @@
 #include "common/log.h"
 #include "common/open_files.h"
 #include "common/vec.h"
+#include "drpc/listener.h"
 #include "drpc/socket_private.h"
 
 #define DEFAULT_MAX_SESSIONS     256
@@ -427,20 +428,58 @@ listener_ready(struct loop_fd *w, int listen_fd, int events, int error, void *ar
 }
 
 int
+drpc_listen(const char *path, int *ret_fd, struct fault *f)
+{
+	return drpc_socket_listen(path, ret_fd, f);
+}
+
+int
+drpc_connect(const char *path, int *ret_fd)
+{
+	return drpc_socket_connect(path, ret_fd);
+}
+
+int
+drpc_server_listen_fd(const struct drpc_server *s)
+{
+	return s->fd;
+}
+
+void
+drpc_server_pause(struct drpc_server *s, bool paused)
+{
+	loop_timer_stop(s->accept_pause);
+	(void)loop_fd_want(s->watch, paused ? 0 : LOOP_READABLE); /* as in accept_again() */
+}
+
+bool
+drpc_server_is_idle(const struct drpc_server *s)
+{
+	return LIST_EMPTY(&s->sessions) && LIST_EMPTY(&s->calls);
+}
+
+int
 drpc_server_new(struct loop *l, const struct drpc_server_opts *opts, struct drpc_server **ret,
 		struct fault *f)
+{
+	int fd;
+	int r = drpc_socket_listen(opts->path, &fd, f);
+
+	return r < 0 ? r : drpc_server_new_take(l, opts, fd, ret, f);
+}
+
+int
+drpc_server_new_take(struct loop *l, const struct drpc_server_opts *opts, int fd,
+		     struct drpc_server **ret, struct fault *f)
 {
 	struct drpc_server *s = calloc(1, sizeof(*s));
 	int                 r;
 
-	if (s == NULL)
+	if (s == NULL) {
+		closep(&fd);
 		return fault_plain(f, -ENOMEM, "socket %s: out of memory", opts->path);
-	*s = (struct drpc_server){.loop = l, .fd = -EBADF, .opts = *opts};
-	r  = drpc_socket_listen(opts->path, &s->fd, f);
-	if (r < 0) {
-		free(s);
-		return r;
 	}
+	*s = (struct drpc_server){.loop = l, .fd = fd, .opts = *opts};
 	memcpy(s->path, opts->path,
 	       strlen(opts->path) + 1); /* listening on it proves that it fits */
 	s->opts.path = s->path;
@@ -456,7 +495,7 @@ drpc_server_new(struct loop *l, const struct drpc_server_opts *opts, struct drpc
 	if (r == 0)
 		r = loop_fd_want(s->watch, LOOP_READABLE);
 	if (r < 0) {
-		drpc_server_free(s, true);
+		drpc_server_free(s, false); /* it may be inherited, and still in use */
 		return fault_plain(f, r, "socket %s: %s", opts->path, strerror(-r));
 	}
 	*ret = s;

@@ -11,6 +11,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
+#include "loop/adopt.h"
 #include "loop/loop_private.h"
 
 #define LINE_MAX_BYTES 8192
@@ -316,6 +317,52 @@ loop_child_start(struct loop *l, const struct loop_child_opts *opts, struct loop
 	if (r < 0) {
 		loop_child_free(c);
 		return r;
+	}
+	*ret = c;
+	return 0;
+}
+
+int
+loop_child_describe(const struct loop_child *c, struct loop_child_state *ret)
+{
+	if (c->reaped)
+		return -ESRCH;
+	ret->pid = c->pid;
+	for (int i = 0; i < 2; i++) {
+		const struct output *o = c->out[i];
+
+		ret->streams[i] = o != NULL ? (struct loop_child_stream){o->fd, o->line, o->len}
+					    : (struct loop_child_stream){.fd = -EBADF};
+	}
+	return 0;
+}
+
+int
+loop_child_adopt_take(struct loop *l, const struct loop_child_opts *opts,
+		      const struct loop_child_state *state, struct loop_child **ret)
+{
+	_cleanup_(closep) int out_fd = state->streams[0].fd, err_fd = state->streams[1].fd;
+	struct loop_child    *c;
+	siginfo_t	      info;
+	int		      r;
+
+	if (waitid(P_PID, (id_t)state->pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0)
+		return -errno;
+	c = calloc(1, sizeof(*c));
+	if (c == NULL)
+		return -ENOMEM;
+	*c = (struct loop_child){.loop = l, .opts = *opts, .pid = state->pid, .pidfd = -EBADF};
+	r  = start_watching(c, &out_fd, &err_fd);
+	if (r < 0) {
+		c->reaped = true; /* so that it is not killed */
+		loop_child_free(c);
+		return r;
+	}
+	for (int i = 0; i < 2; i++) {
+		if (c->out[i] == NULL || state->streams[i].partial_len == 0)
+			continue;
+		c->out[i]->len = MIN(state->streams[i].partial_len, (size_t)LINE_MAX_BYTES - 1);
+		memcpy(c->out[i]->line, state->streams[i].partial, c->out[i]->len);
 	}
 	*ret = c;
 	return 0;

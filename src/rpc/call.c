@@ -153,11 +153,17 @@ run_call(struct rpc_msg *m)
 }
 
 void
-rpc_call_defer(struct rpc_call *c)
+rpc_call_postpone(struct rpc_call *c)
 {
 	assert(!c->replied);
 	c->server->deferred = c;
-	c->was_deferred     = true;
+}
+
+void
+rpc_call_defer(struct rpc_call *c)
+{
+	rpc_call_postpone(c);
+	c->was_deferred = true;
 }
 
 bool

@@ -7,3 +7,5 @@ struct rpc_call;
 
 /* Whether rpc_call_defer() has been called for it. */
 bool rpc_call_was_deferred(const struct rpc_call *c);
+/* Like rpc_call_defer(), but rpc_call_was_deferred() does not count it. */
+void rpc_call_postpone(struct rpc_call *c);

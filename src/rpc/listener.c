@@ -50,6 +50,13 @@ rpc_listener_inherit(void)
 	(void)unsetenv(VARIABLE); /* the name is valid */
 }
 
+void
+rpc_listener_adopt_take(int fd)
+{
+	closep(&inherited);
+	inherited = fd;
+}
+
 int
 rpc_listener_claim(const struct sockaddr_in *address)
 {

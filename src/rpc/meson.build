@@ -12,6 +12,7 @@ room_sources = files(
   'link.c',
   'lookup.c',
   'listener.c',
+  'pause.c',
   'raft_accept.c',
   'raft_connect.c',
   'request.c',

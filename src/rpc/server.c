@@ -194,6 +194,7 @@ hand_over(struct rpc_server *s, int fd, const struct sockaddr_in *peer)
 	}
 	(void)inet_ntop(AF_INET, &peer->sin_addr, a->peer_ip, sizeof(a->peer_ip)); /* it fits */
 	atomic_fetch_add(&s->connections_open, 1);
+	atomic_fetch_add(&s->clients_open, 1);
 	atomic_fetch_add(&s->connections_total, 1);
 	rpc_server_ref(s);
 	rpc_loop_post(a->shard->loop, &a->msg, start_accepted);

@@ -66,6 +66,8 @@ struct rpc_server {
 	void           *observer_arg;
 	struct rpc_auditor auditor; /* its functions may be NULL */
 	/* counted by all threads */
+	atomic_bool          paused;
+	atomic_size_t        clients_open; /* connections that are not known to be raft links */
 	atomic_size_t        buffered_bytes;
 	atomic_uint_fast64_t connections_open, connections_total, handshakes_failed, calls_total,
 	    calls_in_flight;
@@ -146,5 +148,7 @@ void rpc_session_answer(struct rpc_msg *m);
 void rpc_session_start(struct rpc_shard *shard, int fd, SSL_CTX *ctx, const char *peer_ip);
 /* Begins to end all sessions of a shard. */
 void rpc_session_stop_all(struct rpc_shard *shard);
+/* Asks the clients of a paused server to close their sessions. */
+void rpc_session_drain_all(struct rpc_shard *shard);
 /* server.c: a session of a shard has gone. */
 void rpc_shard_session_gone(struct rpc_shard *shard);

@@ -10,6 +10,8 @@
 #include "session_private.h"
 
 #define MAX_IDLE_BYTES (128 * KIB)
+/* How long a paused server still accepts calls from a client that it has asked to close. */
+#define DRAIN_NOTICE_MS 200
 
 /* Leaves the calls that a handler still has to themselves; they are freed when they come back. */
 static void
@@ -86,6 +88,34 @@ begin_h2(struct rpc_session *s)
 }
 
 static void
+become_link(struct rpc_session *s)
+{
+	s->is_link = true;
+	atomic_fetch_sub(&s->shard->server->clients_open, 1);
+}
+
+/* Like a shutdown without a time limit. A session that is not greeted yet comes here again. */
+static void
+drain_if_paused(struct rpc_session *s)
+{
+	if (!atomic_load(&s->shard->server->paused) || !s->greeted || s->h2 == NULL ||
+	    s->force_due_ms != 0 || !rpc_wire_is_live(&s->wire))
+		return;
+	(void)nghttp2_submit_shutdown_notice(s->h2); /* the final GOAWAY follows anyway */
+	s->goaway_due_ms = rpc_now_ms() + DRAIN_NOTICE_MS;
+	s->force_due_ms  = UINT64_MAX;
+	rpc_wire_arm(&s->wire, s->goaway_due_ms);
+	rpc_wire_want_pump(&s->wire);
+}
+
+void
+rpc_session_drain_all(struct rpc_shard *shard)
+{
+	for (struct rpc_session *s = shard->sessions; s != NULL; s = s->next)
+		drain_if_paused(s);
+}
+
+static void
 on_open(struct rpc_wire *w)
 {
 	struct rpc_session  *s = container_of(w, struct rpc_session, wire);
@@ -96,7 +126,8 @@ on_open(struct rpc_wire *w)
 		return; /* the first byte decides */
 	s->component = sec_tls_peer_component(w->ssl);
 	SSL_get0_alpn_selected(w->ssl, &alpn, &len);
-	s->is_link = len == strlen(SEC_ALPN_RAFT); /* of the two names that were offered */
+	if (len == strlen(SEC_ALPN_RAFT)) /* of the two names that were offered */
+		become_link(s);
 	if (!s->is_link) {
 		begin_h2(s);
 	} else if (!rpc_session_may_link(s)) {
@@ -111,9 +142,9 @@ on_data(struct rpc_wire *w, const uint8_t *data, size_t len)
 	struct rpc_session *s = container_of(w, struct rpc_session, wire);
 	const char         *text;
 
-	if (s->h2 == NULL && w->ssl == NULL && data[0] == RPC_HELLO_MAGIC[0] &&
+	if (!s->is_link && s->h2 == NULL && w->ssl == NULL && data[0] == RPC_HELLO_MAGIC[0] &&
 	    rpc_session_may_link(s))
-		s->is_link = true;
+		become_link(s);
 	if (s->is_link) {
 		rpc_session_link_data(s, data, len);
 		return;
@@ -129,6 +160,7 @@ on_data(struct rpc_wire *w, const uint8_t *data, size_t len)
 	} else if (s->idle_bytes > MAX_IDLE_BYTES) {
 		rpc_session_end(s, NGHTTP2_ENHANCE_YOUR_CALM, "too_many_frames");
 	}
+	drain_if_paused(s);
 	rpc_session_pump(s);
 }
 
@@ -173,6 +205,8 @@ on_closed(struct rpc_wire *w)
 	if (s->next != NULL)
 		s->next->prev = s->prev;
 	nghttp2_session_del(s->h2);
+	if (!s->is_link)
+		atomic_fetch_sub(&shard->server->clients_open, 1);
 	free(s);
 	atomic_fetch_sub(&shard->server->connections_open, 1);
 	rpc_shard_session_gone(shard);
@@ -224,6 +258,7 @@ rpc_session_start(struct rpc_shard *shard, int fd, SSL_CTX *ctx, const char *pee
 	if (s == NULL) {
 		(void)close(fd); /* nothing was said on it */
 		atomic_fetch_sub(&shard->server->connections_open, 1);
+		atomic_fetch_sub(&shard->server->clients_open, 1);
 		return;
 	}
 	if (rpc_wire_adopt(&s->wire, fd) < 0 || rpc_wire_start(&s->wire, true) < 0) {
