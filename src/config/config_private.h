@@ -88,8 +88,13 @@ extern const struct cfg_flag_name cfg_accel_names[2];
 
 enum cfg_class cfg_class_parse(const char *text);
 
+/* print.c: appends one key and its value as YAML. */
+void cfg_field_print(const struct cfg_field *f, const void *obj, struct strbuf *out);
+
 /* ---- places (source.c) ---- */
 
+/* Keeps a copy for cfg_server_text(). 0 or -ENOMEM. */
+int cfg_source_set_text(struct cfg_source *s, const char *text, size_t len);
 int                cfg_source_new(struct cfg_source **ret);
 struct cfg_source *cfg_source_free(struct cfg_source *s);
 /* Remembers where a key stands; lines and columns from 1. 0 or -ENOMEM. */

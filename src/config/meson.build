@@ -4,6 +4,7 @@ config_examples = get_option('prefix') / get_option('datadir') / 'doc' / 'daos' 
 room_args = ['-DCFG_CONF_DIR="@0@"'.format(config_dir), '-DCFG_EXAMPLES_DIR="@0@"'.format(config_examples)]
 room_sources = files(
   'bdev_list.c',
+  'compare.c',
   'control.c',
   'decode.c',
   'derive.c',

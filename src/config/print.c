@@ -304,6 +304,12 @@ print_map(struct printer *p, const struct cfg_schema *schema, const void *obj)
 	}
 }
 
+void
+cfg_field_print(const struct cfg_field *f, const void *obj, struct strbuf *out)
+{
+	print_field(&(struct printer){.out = out}, f, obj);
+}
+
 int
 cfg_server_print(const struct cfg_server *cfg, char **ret)
 {

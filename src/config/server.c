@@ -228,6 +228,8 @@ decode(const char *name, const char *text, size_t len, struct cfg_server **ret,
 	if (r == 0)
 		r = cfg_source_new(&cfg->source);
 	if (r == 0)
+		r = cfg_source_set_text(cfg->source, text, len);
+	if (r == 0)
 		r = cfg_decode(text, len, &cfg_server_schema, cfg, cfg->source, problems);
 	if (r == 0)
 		r = cfg_server_finish_load(cfg, problems);

@@ -1,6 +1,7 @@
 /* Where each key of a file stands, so that rules applied later can point at it. */
 #include <string.h>
 
+#include "config/compare.h"
 #include "config/config_private.h"
 
 struct place {
@@ -15,6 +16,7 @@ struct cfg_source {
 		size_t        n;
 		size_t        cap;
 	} places;
+	struct strbuf text;
 };
 
 int
@@ -35,9 +37,25 @@ cfg_source_free(struct cfg_source *s)
 		vec_foreach (&s->places, p)
 			free(p->key);
 		vec_fini(&s->places);
+		strbuf_fini(&s->text);
 		free(s);
 	}
 	return NULL;
+}
+
+int
+cfg_source_set_text(struct cfg_source *s, const char *text, size_t len)
+{
+	if (len > 0)
+		strbuf_add_len(&s->text, text, len);
+	return strbuf_error(&s->text);
+}
+
+const char *
+cfg_server_text(const struct cfg_server *cfg, size_t *ret_len)
+{
+	*ret_len = cfg->source != NULL ? cfg->source->text.len : 0;
+	return cfg->source != NULL ? strbuf_str(&cfg->source->text) : "";
 }
 
 int
