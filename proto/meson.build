@@ -13,7 +13,7 @@ foreach f : ['drpc']
   proto_generated += t
   proto_headers += t[1]
 endforeach
-foreach dir : ['chk', 'google', 'shared', 'ctl', 'mgmt', 'security', 'srv', 'sysdb', 'admin', 'embedded', 'engine', 'health', 'plan', 'pooldb', 'replicas']
+foreach dir : ['chk', 'google', 'shared', 'ctl', 'mgmt', 'security', 'srv', 'sysdb', 'admin', 'embedded', 'engine', 'handover', 'health', 'plan', 'pooldb', 'replicas']
   subdir(dir)
 endforeach
 

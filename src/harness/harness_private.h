@@ -7,6 +7,7 @@
 #include "harness/embedded.h"
 #include "harness/harness.h"
 #include "harness/superblock.h"
+#include "loop/adopt.h"
 
 struct har_work;
 
@@ -97,6 +98,9 @@ int  har_instance_init(struct har_harness *h, unsigned idx, struct har_instance 
 void har_instance_fini(struct har_instance *i);
 /* Kills the process, gives up waits; a worker that is busy ends later. */
 void har_instance_shut(struct har_instance *i);
+/* Watches a process that the previous program started. Takes its pipes, also on failure. */
+int har_instance_adopt_take(struct har_instance *i, const struct loop_child_state *child,
+			    const struct har_notify *n);
 /* No process, no worker. */
 bool har_instance_is_idle(const struct har_instance *i);
 

@@ -386,6 +386,16 @@ launch(struct har_instance *i, struct fault *f)
 	return r;
 }
 
+int
+har_instance_adopt_take(struct har_instance *i, const struct loop_child_state *child,
+			const struct har_notify *n)
+{
+	struct loop_child_opts opts = {.on_line = on_line, .on_exit = child_exited, .arg = i};
+	int                    r    = loop_child_adopt_take(i->h->loop, &opts, child, &i->child);
+
+	return r < 0 ? r : notify_copy(n, &i->notify);
+}
+
 static void
 prepare_done(struct har_instance *i, struct har_work *w)
 {

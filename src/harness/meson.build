@@ -1,6 +1,7 @@
 room_sources = files(
   'call.c',
   'embedded.c',
+  'handover.c',
   'harness.c',
   'instance.c',
   'instance_work.c',

@@ -31,3 +31,7 @@ storm = executable('storm', files('storm/attach.c', 'storm/check.c', 'storm/host
 test('bench/storm_check', tap, suite: 'unit', protocol: 'tap', timeout: 60,
   args: [executable('storm_check_test', files('storm/check.c', 'storm/check_test.c'),
     dependencies: [cmocka, room_headers['common'], room_link['common']], include_directories: include_directories('storm'))])
+
+# steady_load: I/O and control requests until it is stopped; also used by tests/e2e/reexec.bats.
+steady_load = executable('steady_load', 'steady_load.c', include_directories: public_include,
+  link_with: [libdaos_control, libdaos_embedded], dependencies: ext['threads'])

@@ -59,6 +59,9 @@ struct ds_opt_u16 {
 	uint16_t value;
 };
 
+/* The parse function of such an option. */
+int ds_parse_u16(const char *value, void *target, struct strbuf *why);
+
 struct ds_start_args {
 	struct ds_config_args config;
 	struct ds_opt_u16     port;
@@ -71,6 +74,7 @@ struct ds_start_args {
 	const char           *socket_dir;
 	bool                  insecure;
 	bool                  auto_format;
+	uint32_t              check_fd; /* not 0: check this state of a running server, then exit */
 };
 
 struct ds_config_check_args {

@@ -12,6 +12,7 @@
 #include "daos_server.h"
 #include "generate.h"
 #include "ms_upstream.h"
+#include "reexec.h"
 #include "show/program.h"
 #include "storage.h"
 #include "support.h"
@@ -51,6 +52,12 @@ static const struct cli_command commands[] = {
      .options   = ds_start_options,
      .args_size = sizeof(struct ds_start_args),
      .run       = ds_start},
+    {.path      = "reexec",
+     .help      = "replace the running server by the installed program; its engines keep running",
+     .options   = ds_reexec_options,
+     .args_size = sizeof(struct ds_reexec_args),
+     .run       = ds_reexec,
+     .addition  = true},
     {.path = "cert", .help = "work with certificates", .addition = true},
     {.path      = "cert create",
      .help      = "create a CA and the certificates of server, admin and agent",

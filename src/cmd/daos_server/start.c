@@ -4,21 +4,20 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 
-#include "common/fs.h"
 #include "common/log.h"
 #include "common/names.h"
 #include "common/str.h"
-#include "common/vec.h"
+#include "config/compare.h"
 #include "daos_server.h"
+#include "image.h"
 #include "pbin/user.h"
+#include "server/daemon/resume.h"
 #include "server/daemon/server.h"
 
-/* A command line longer than this is not ours. */
-#define ARGS_MAX_BYTES (1024 * 1024)
-
-static int
-parse_u16(const char *value, void *target, struct strbuf *why)
+int
+ds_parse_u16(const char *value, void *target, struct strbuf *why)
 {
 	struct ds_opt_u16 *out = target;
 	uint64_t           n;
@@ -35,7 +34,7 @@ parse_u16(const char *value, void *target, struct strbuf *why)
 	{                                                                                          \
 		.short_name = letter, .long_name = name, .type = CLI_CUSTOM,                       \
 		.offset = offsetof(struct ds_start_args, member), .help = text, .kind = "number",  \
-		.parse = parse_u16                                                                 \
+		.parse = ds_parse_u16                                                              \
 	}
 #define STRING(letter, name, member, text)                                                         \
 	{                                                                                          \
@@ -63,6 +62,11 @@ const struct cli_option ds_start_options[] = {
      .type      = CLI_BOOL,
      .offset    = offsetof(struct ds_start_args, auto_format),
      .help      = "format unformatted storage without waiting for dmg"},
+    {.long_name = SRV_CHECK_OPTION,
+     .type      = CLI_U32,
+     .offset    = offsetof(struct ds_start_args, check_fd),
+     .help      = "used by reexec",
+     .hidden    = true},
     CLI_OPTIONS_END,
 };
 
@@ -182,64 +186,157 @@ set_up_helpers(const struct cfg_server *cfg, struct cli_error *e)
  * Returns only when that fails.
  */
 static int
-start_over(const char *executable, struct cli_error *e)
+start_over(const struct srv_opts *opts, struct cli_error *e)
 {
-	_cleanup_(freep) char *text = NULL;
-	VEC(char *) argv            = {0};
-	size_t len                  = 0;
-	int    r = fs_read_file("/proc/self/cmdline", ARGS_MAX_BYTES, &text, &len);
+	log_info("starting over as %s", opts->program);
+	(void)execv(opts->program, opts->argv);
+	return cli_error_set(e, -errno, "cannot start %s again: %s", opts->program, strerror(errno));
+}
 
-	for (size_t at = 0; r == 0 && at < len; at += strlen(text + at) + 1)
-		r = vec_push(&argv, text + at);
-	if (r == 0)
-		r = vec_push(&argv, NULL);
-	if (r == 0) {
-		argv.v[0] = (char *)(uintptr_t)executable;
-		log_info("starting over as %s", executable);
-		(void)execv(executable, argv.v);
-		r = -errno;
-	}
-	vec_fini(&argv);
-	return cli_error_set(e, r, "cannot start %s again: %s", executable, strerror(-r));
+/* The configuration that the engines were started with. */
+static int
+load_previous(const struct ds_start_args *a, const struct srv_resume *resume,
+	      struct cfg_server **ret, struct cli_error *e)
+{
+	struct fault f = FAULT_INIT;
+	int          r = srv_resume_load_config(resume, ret, &f);
+
+	return r < 0 ? ds_error_from_fault(e, r, &f) : override(*ret, a, e);
 }
 
 static int
-run(const struct ds_start_args *a, const struct ds_globals *g, struct cfg_server *cfg,
+refuse_restart_keys(const struct ds_start_args *a, const struct srv_resume *resume,
+		    const struct cfg_server *cfg, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf keys     = STRBUF_INIT;
+	struct cfg_server                   *previous = NULL;
+	int                                  r        = load_previous(a, resume, &previous, e);
+
+	if (r == 0)
+		r = cfg_server_restart_keys(previous, cfg, &keys);
+	(void)cfg_server_free(previous);
+	if (r < 0 || keys.len == 0)
+		return r;
+	return cli_error_set(e, -EINVAL,
+			     "%s changes keys that need a restart: %s; undo that, or restart "
+			     "daos_server, which stops its engines",
+			     cfg->path, strbuf_str(&keys));
+}
+
+/* With the command line applied. *ret is to be freed also on failure. */
+static int
+load_config(const struct ds_start_args *a, const struct srv_resume *resume,
+	    struct cfg_server **ret, struct cli_error *e)
+{
+	int r;
+
+	if (resume != NULL && srv_resume_failure(resume) != NULL)
+		return load_previous(a, resume, ret, e);
+	r = ds_load_config(&a->config, ret, e);
+	if (r == 0)
+		r = override(*ret, a, e);
+	return r < 0 || resume == NULL ? r : refuse_restart_keys(a, resume, *ret, e);
+}
+
+static int
+check_log_file(const struct cfg_server *cfg, struct fault *f)
+{
+	struct log_opts opts = {.level = log_get_level(), .terminal = true};
+	int             r    = 0;
+
+	opts.file = cfg->control_log_file;
+	if (!str_empty(opts.file))
+		r = log_configure(&opts);
+	return r < 0 ? fault_plain(f, r, "cannot open control_log_file %s: %s", opts.file,
+				   strerror(-r))
+		     : 0;
+}
+
+/* A running server asks whether this program could take over from it. */
+static int
+check(const struct ds_start_args *a, struct cli_error *e)
+{
+	struct srv_resume *resume = NULL;
+	struct cfg_server *cfg    = NULL;
+	struct fault       f      = FAULT_INIT;
+	int                r      = srv_resume_open((int)a->check_fd, &resume, &f);
+
+	if (r == 0)
+		r = load_config(a, resume, &cfg, e);
+	if (r == 0)
+		r = srv_resume_check(resume, cfg, &f);
+	if (r == 0)
+		r = check_log_file(cfg, &f);
+	if (r == 0)
+		(void)puts(SRV_CHECK_PASSED);
+	(void)cfg_server_free(cfg);
+	(void)srv_resume_free(resume);
+	return r < 0 && !e->set ? ds_error_from_fault(e, r, &f) : r;
+}
+
+static int
+run(const struct ds_start_args *a, const struct ds_globals *g, struct srv_opts *opts,
     struct cli_error *e)
 {
-	_cleanup_(freep) char *self = realpath("/proc/self/exe", NULL);
-	struct srv_opts opts  = {.cfg = cfg, .executable = self, .auto_format = a->auto_format};
-	struct fault    f     = FAULT_INIT;
-	bool            again = false;
-	int             r;
+	_cleanup_(freep) char *config_path = NULL;
+	struct fault           f           = FAULT_INIT;
+	bool                   again       = false;
+	int                    r           = load_config(a, opts->resume, &opts->cfg, e);
 
-	r = override(cfg, a, e);
 	if (r == 0)
-		r = set_up_logging(cfg, g, e);
+		r = set_up_logging(opts->cfg, g, e);
 	if (r == 0)
-		r = set_up_helpers(cfg, e);
+		r = set_up_helpers(opts->cfg, e);
 	if (r < 0)
 		return r;
-	r = srv_run(&opts, &again, &f);
+	opts->config_path =
+	    cfg_server_find(a->config.config, &config_path, NULL) == 0 ? config_path : opts->cfg->path;
+	r = srv_run(opts, &again, &f);
 	if (r < 0)
 		return ds_error_from_fault(e, r, &f);
 	log_info("DAOS Control Server (pid %d) shutting down", (int)getpid());
-	if (again)
-		return start_over(self == NULL ? "/proc/self/exe" : self, e);
-	return 0;
+	return again ? start_over(opts, e) : 0;
+}
+
+static void
+set_program(struct srv_opts *opts, const struct ds_image *image)
+{
+	opts->argv       = image->argv.v;
+	opts->executable = image->executable;
+	opts->program    = opts->resume != NULL ? srv_resume_program(opts->resume) : image->program;
+	if (opts->resume == NULL || srv_resume_failure(opts->resume) == NULL)
+		return;
+	/* It was executed through a descriptor, so the kernel knows neither its path nor its name. */
+	opts->executable = srv_resume_executable(opts->resume);
+	(void)prctl(PR_SET_NAME, basename(opts->program)); /* only for ps */
 }
 
 int
 ds_start(struct cli_call *call, void *args, struct cli_error *e)
 {
-	const struct ds_start_args *a   = args;
-	struct cfg_server          *cfg = NULL;
+	const struct ds_start_args *a      = args;
+	struct srv_opts             opts   = {.auto_format = a->auto_format};
+	struct ds_image             image  = {0};
+	struct srv_resume          *resume = NULL;
+	struct fault                f      = FAULT_INIT;
 	int                         r;
 
-	r = ds_load_config(&a->config, &cfg, e);
+	if (a->check_fd != 0)
+		return check(a, e);
+	r = ds_image_init(&image);
+	if (r == 0)
+		r = srv_resume_begin(image.argv.v, &resume, &f);
+	if (r == 0) {
+		opts.resume = resume;
+		set_program(&opts, &image);
+		r = run(a, call->globals, &opts, e);
+	}
+	if (r < 0 && !e->set)
+		(void)ds_error_from_fault(e, r, &f);
 	if (r < 0)
-		return r;
-	r = run(a, call->globals, cfg, e);
-	(void)cfg_server_free(cfg);
+		srv_resume_fall_back(e->text != NULL ? e->text : strerror(-r));
+	(void)cfg_server_free(opts.cfg);
+	(void)srv_resume_free(resume);
+	ds_image_fini(&image);
 	return r;
 }

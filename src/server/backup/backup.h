@@ -1,6 +1,8 @@
 /* Backups of the system database, on request and periodically. */
 #pragma once
 
+#include <stdbool.h>
+
 struct rpc_server;
 struct srv_backup;
 struct srv_db;
@@ -12,3 +14,5 @@ int srv_backup_register(struct srv_backup *s, struct rpc_server *rpc);
 /* Call it before the loop is freed, and srv_backup_free() after. Both accept NULL. */
 void               srv_backup_detach(struct srv_backup *s);
 struct srv_backup *srv_backup_free(struct srv_backup *s);
+/* Whether a client has read part of a backup and may ask for the rest. */
+bool srv_backup_is_being_read(const struct srv_backup *s);

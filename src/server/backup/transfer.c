@@ -108,3 +108,12 @@ srv_backup_read(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	else
 		send_chunk(call, t, offset);
 }
+
+bool
+srv_backup_is_being_read(const struct srv_backup *s)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(s->transfers); i++)
+		if (s->transfers[i].data != NULL)
+			return true;
+	return false;
+}

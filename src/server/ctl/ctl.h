@@ -35,6 +35,8 @@ struct srv_ctl *srv_ctl_free(struct srv_ctl *s);
 
 /* Prepares drives, then starts the engines, or formats first with --auto-format. */
 void srv_start_engines(struct srv_ctl *s);
+/* In place of srv_start_engines() after a reexec. The drives are prepared and may be in use. */
+void srv_ctl_resume(struct srv_ctl *s);
 bool srv_ctl_is_formatting(const struct srv_ctl *s);
 
 typedef void (*srv_host_status_fn)(const Health__HostStatusResp *status, void *arg);

@@ -75,16 +75,28 @@ prepare_done(void *arg)
 	free(p);
 }
 
+/* Returns whether drives need preparation. */
+static bool
+select_driver(struct srv_ctl *s)
+{
+	if (s->cfg->disable_hugepages || !has_bdevs(s->cfg))
+		return false;
+	if (har_harness_uses_spdk(s->harness))
+		stor_host_set_spdk(s->storage);
+	return true;
+}
+
+void
+srv_ctl_resume(struct srv_ctl *s)
+{
+	(void)select_driver(s); /* they were prepared at the start */
+}
+
 void
 srv_start_engines(struct srv_ctl *s)
 {
-	struct preparation *p = NULL;
+	struct preparation *p = select_driver(s) ? calloc(1, sizeof(*p)) : NULL;
 
-	if (!s->cfg->disable_hugepages && has_bdevs(s->cfg)) {
-		if (har_harness_uses_spdk(s->harness))
-			stor_host_set_spdk(s->storage);
-		p = calloc(1, sizeof(*p));
-	}
 	if (p != NULL) {
 		p->s = s;
 		if (loop_job_submit(s->loop, prepare_work, prepare_done, p) == 0)

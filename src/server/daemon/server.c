@@ -11,15 +11,20 @@
 #include <unistd.h>
 
 #include "common/fs.h"
+#include "common/inherit.h"
 #include "common/log.h"
 #include "common/service_notify.h"
 #include "common/str.h"
 #include "common/version.h"
 #include "control/client.h"
+#include "drpc/listener.h"
 #include "harness/harness.h"
 #include "loop/job.h"
 #include "rpc/listener.h"
 #include "server/daemon/modules.h"
+#include "server/daemon/reexec.h"
+#include "server/daemon/resume_private.h"
+#include "server/engines/handover.h"
 #include "server/host/preflight.h"
 #include "storage/storage.h"
 
@@ -41,6 +46,7 @@ struct srv_server {
 	struct drpc_server *drpc;
 	struct ctl_client  *client; /* to the management service and to other hosts */
 	struct stor_host   *storage;
+	struct srv_reexec  *reexec;
 
 	struct loop_signal *signals[4];
 	struct loop_timer  *shutdown_limit;
@@ -93,6 +99,7 @@ srv_shutdown(struct srv_server *s, int err, const struct fault *f)
 {
 	if (s->host.stopping)
 		return;
+	srv_reexec_stop(s->reexec);
 	if (s->again)
 		s->listen_fd = rpc_listener_dup(s->rpc);
 	else
@@ -208,7 +215,7 @@ on_call(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 {
 	struct srv_server *s = arg;
 
-	return srv_admit(s->modules.admission, call, req);
+	return !srv_reexec_hold(s->reexec, call) && srv_admit(s->modules.admission, call, req);
 }
 
 static void
@@ -257,11 +264,13 @@ open_local(struct srv_server *s, struct fault *f)
 		.uid      = geteuid(),
 		.gid      = getegid(),
         };
-	int r;
+	int fd, r;
 
 	if (socket == NULL)
 		return -ENOMEM;
-	r = drpc_server_new(s->host.loop, &drpc, &s->drpc, f);
+	fd = inherit_claim(SRV_FD_DRPC);
+	r  = fd >= 0 ? drpc_server_new_take(s->host.loop, &drpc, fd, &s->drpc, f)
+		     : drpc_server_new(s->host.loop, &drpc, &s->drpc, f);
 	if (r == 0)
 		r = stor_host_new(&stor, &s->storage, f);
 	return r;
@@ -315,6 +324,34 @@ prepare(struct srv_server *s, struct fault *f)
 	return r < 0 ? r : srv_net_init(&s->host.net, s->host.cfg, &s->host.ifs, f);
 }
 
+/* The lock is held and the sockets listen already. */
+static int
+prepare_resumed(struct srv_server *s, struct fault *f)
+{
+	s->lock_fd = inherit_claim(SRV_FD_LOCK);
+	if (s->lock_fd < 0)
+		return s->lock_fd;
+	rpc_listener_adopt_take(inherit_claim(SRV_FD_GRPC));
+	set_core_dump_filter(s->host.cfg->core_dump_filter);
+	return srv_resume_prepare_host(s->opts.resume, &s->host, f);
+}
+
+static int
+open_reexec(struct srv_server *s, struct fault *f)
+{
+	struct srv_reexec_deps deps = {
+	    .opts    = &s->opts,
+	    .host    = &s->host,
+	    .modules = &s->modules,
+	    .rpc     = s->rpc,
+	    .drpc    = s->drpc,
+	    .lock_fd = s->lock_fd,
+	};
+	int r = s->opts.resume != NULL ? srv_resume_modules(s->opts.resume, &s->modules, f) : 0;
+
+	return r < 0 ? r : srv_reexec_new(&deps, &s->reexec);
+}
+
 /* ---- beside the start ---- */
 
 /* The configuration does not change any more; writing it waits for the disk. */
@@ -341,7 +378,7 @@ bring_up(struct srv_server *s, struct fault *f)
 	r = loop_new(&s->host.loop);
 	if (r < 0)
 		return r;
-	r = prepare(s, f);
+	r = s->opts.resume != NULL ? prepare_resumed(s, f) : prepare(s, f);
 	if (r == 0)
 		r = loop_timer_new(s->host.loop, shutdown_late, s, &s->shutdown_limit);
 	if (r == 0)
@@ -354,6 +391,8 @@ bring_up(struct srv_server *s, struct fault *f)
 		r = open_client(s, f);
 	if (r == 0)
 		r = open_modules(s, f);
+	if (r == 0)
+		r = open_reexec(s, f);
 	return r < 0 ? r : rpc_server_start(s->rpc);
 }
 
@@ -372,6 +411,7 @@ finish_jobs(struct srv_server *s)
 static void
 take_down(struct srv_server *s)
 {
+	srv_reexec_stop(s->reexec);
 	srv_modules_detach(&s->modules);
 	s->client   = ctl_client_free(s->client);
 	s->drpc     = drpc_server_free(s->drpc, true);
@@ -382,6 +422,7 @@ take_down(struct srv_server *s)
 	s->shutdown_limit = loop_timer_free(s->shutdown_limit);
 	if (s->host.loop != NULL)
 		s->host.loop = loop_free(s->host.loop);
+	s->reexec = srv_reexec_free(s->reexec);
 	srv_modules_fini(&s->modules);
 	s->storage = stor_host_free(s->storage);
 	s->tls = sec_tls_free(s->tls);
@@ -408,16 +449,22 @@ srv_run(const struct srv_opts *opts, bool *ret_again, struct fault *f)
 	if (r < 0) {
 		if (f != NULL && !f->set)
 			fault_plain(f, r, "the server could not start: %s", strerror(-r));
+		srv_resume_fall_back(f != NULL ? f->description : strerror(-r));
 		take_down(&s);
 		return r;
 	}
+	if (opts->resume != NULL)
+		srv_resume_commit();
 	srv_events_start(s.modules.events);
 	log_info("DAOS Control Server v" DAOS_VERSION " (pid %d) listening on %s", (int)getpid(),
 		 s.host.net.control_addr);
 	service_notify("READY=1");
 	if (loop_work_submit(s.host.loop, save_active, active_saved, &s) < 0)
 		log_debug("active configuration not saved");
-	srv_start_engines(s.modules.ctl);
+	if (opts->resume != NULL)
+		srv_engines_announce(s.modules.engines);
+	else
+		srv_start_engines(s.modules.ctl);
 	loop_run(s.host.loop);
 	finish_jobs(&s);
 	r = s.result;

@@ -8,10 +8,18 @@
 #include "common/str.h"
 #include "config/config.h"
 
+struct srv_resume;
+
 struct srv_opts {
 	struct cfg_server *cfg;        /* loaded, command line applied; completed here; borrowed */
 	const char        *executable; /* this program's file, absolute */
 	bool               auto_format;
+
+	/* For daos_server reexec. All borrowed. */
+	const char              *program;     /* the path to execute */
+	char *const             *argv;        /* this program's */
+	const char              *config_path; /* the file that the next program will read */
+	const struct srv_resume *resume;      /* NULL: an ordinary start */
 };
 
 /*

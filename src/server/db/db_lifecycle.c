@@ -14,6 +14,7 @@
 #include "common/log.h"
 #include "migrate/migrate.h"
 #include "server/db/db_private.h"
+#include "server/db/handover.h"
 #include "server/db/peer_poll.h"
 
 #define QUICK_MS     200  /* between rounds while something is about to change */
@@ -708,6 +709,40 @@ srv_begin(struct srv_db *s, struct fault *f)
 	if (s->erasing)
 		return fault_plain(f, -ESHUTDOWN, "the system is being erased");
 	return !is_active(s) || s->begin.life->mounted || s->db_failed ? 0 : examine(s, f);
+}
+
+int
+srv_begin_resume(struct srv_db *s, bool served, uint64_t applied_index, struct fault *f)
+{
+	struct srv_db_lifecycle *l = s->begin.life;
+	int                      r = examine(s, f);
+
+	s->db_failed = r < 0;
+	if (r < 0) {
+		open_failed(s, r, f);
+	} else if (served && has_data(s)) {
+		l->compared       = true;
+		l->served         = true;
+		l->catch_up_index = applied_index;
+	}
+	return r;
+}
+
+void
+srv_db_reopen(struct srv_db *s, const Handover__Database *saved)
+{
+	struct fault f = FAULT_INIT;
+
+	s->begin.life->suspended = false;
+	poll_in(s, 0);
+	if (saved->mounted && is_active(s))
+		(void)srv_begin_resume(s, saved->serving, saved->applied_index, &f); /* logged */
+}
+
+bool
+srv_begin_is_mounted(const struct srv_db *s)
+{
+	return s->begin.life->mounted || s->db_failed;
 }
 
 int

@@ -2,6 +2,7 @@ room_sources = files(
   'begin.c',
   'db_lifecycle.c',
   'db_takeover.c',
+  'handover.c',
   'history.c',
   'leadership.c',
   'mgmt_replicas.c',

@@ -60,3 +60,5 @@ void                     srv_restart_engine_ready(struct srv_engines *s, unsigne
 /* An engine of this host said it ends itself; by its index, or by its rank. */
 void srv_restart_engine_ended(struct srv_engines *s, unsigned idx);
 void srv_restart_self_terminated(struct srv_engines *s, uint32_t rank);
+/* Starts the timer of a restart that was pending before a reexec. */
+void srv_restart_resume(struct srv_restart *r);

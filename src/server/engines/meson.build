@@ -1,5 +1,6 @@
 room_sources = files(
   'engines.c',
+  'handover.c',
   'module.c',
   'restart.c',
   'upcall.c',

@@ -73,6 +73,16 @@ restart_or_wait(struct srv_restart *r)
 }
 
 void
+srv_restart_resume(struct srv_restart *r)
+{
+	uint64_t due_ms = r->last_ms + delay_ms(r->s);
+	uint64_t now_ms = loop_now_ms(r->s->loop);
+
+	if (!r->s->cfg->disable_engine_auto_restart)
+		loop_timer_start(r->timer, due_ms > now_ms ? due_ms - now_ms : 0, 0);
+}
+
+void
 srv_restart_engine_ended(struct srv_engines *s, unsigned idx)
 {
 	if (s->cfg->disable_engine_auto_restart)

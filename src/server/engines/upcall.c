@@ -7,6 +7,7 @@
 #include "common/der.h"
 #include "common/log.h"
 #include "common/uuid.h"
+#include "harness/handover.h"
 #include "server/engines/engines_private.h"
 #include "srv/srv.pb-c.h"
 
@@ -26,18 +27,7 @@ notify_ready(struct drpc_call *call, void *arg)
 		drpc_call_fail(call, DRPC__STATUS__FAILED_UNMARSHAL_PAYLOAD);
 		return;
 	}
-	n = (struct har_notify){
-	    .uri               = req->uri,
-	    .secondary_uris    = (const char *const *)req->secondaryuris,
-	    .n_secondary_uris  = req->n_secondaryuris,
-	    .nctxs             = req->nctxs,
-	    .secondary_nctxs   = req->secondarynctxs,
-	    .n_secondary_nctxs = req->n_secondarynctxs,
-	    .ntgts             = req->ntgts,
-	    .incarnation       = req->incarnation,
-	    .drpc_path         = req->drpclistenersock,
-	    .check_mode        = req->check_mode,
-	};
+	n = har_notify_from_request(req);
 	i = har_harness_get(s->harness, req->instanceidx);
 	if (i == NULL)
 		r = fault_plain(&f, -ENOENT, "there is no engine %u", req->instanceidx);

@@ -7,6 +7,7 @@
 #include "hw/hw.h"
 
 #define SRV_SOCKET_NAME "daos_server.sock"
+#define SRV_REEXEC_SOCKET_NAME "reexec.sock"
 
 /* ---- start_check.c ---- */
 int srv_lock_socket_dir(const char *dir, int *ret_fd, struct fault *f);

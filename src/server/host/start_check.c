@@ -146,7 +146,7 @@ srv_remove_sockets(const char *dir)
 	if (d == NULL)
 		return;
 	while ((e = readdir(d)) != NULL) {
-		if (!str_eq(e->d_name, SRV_SOCKET_NAME) &&
+		if (!str_eq(e->d_name, SRV_SOCKET_NAME) && !str_eq(e->d_name, SRV_REEXEC_SOCKET_NAME) &&
 		    !(str_starts(e->d_name, "daos_engine") && str_ends(e->d_name, ".sock")))
 			continue;
 		if (unlinkat(dirfd(d), e->d_name, 0) < 0 && errno != ENOENT)

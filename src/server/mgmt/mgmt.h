@@ -45,3 +45,5 @@ struct srv_mgmt *srv_mgmt_free(struct srv_mgmt *s);
  */
 void srv_system_check_ranks(struct srv_mgmt *s, struct rpc_call *call, const char *ranks,
 			    bool stop);
+/* Whether an event of a rank or a pool still waits to be recorded by the leader. */
+bool srv_mgmt_has_unrecorded_events(const struct srv_mgmt *s);

@@ -188,6 +188,12 @@ change_new(struct srv_mgmt *s, struct rpc_call *call, const Shared__ClusterEvent
 	return NULL;
 }
 
+bool
+srv_mgmt_has_unrecorded_events(const struct srv_mgmt *s)
+{
+	return s->changes != NULL;
+}
+
 void
 srv_state_changes_fini(struct srv_mgmt *s)
 {

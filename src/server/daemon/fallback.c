@@ -1,0 +1,160 @@
+/*
+ * The engines die with this process, so a program that cannot take over must not exit. It writes
+ * its reason to an inherited file and executes the previous program, through a descriptor because
+ * an upgrade has removed that file. The previous program finds the reason and takes over itself.
+ */
+#include "server/daemon/fallback.h"
+
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/inherit.h"
+#include "common/log.h"
+#include "server/daemon/reexec_socket.h"
+#include "server/daemon/resume_private.h"
+
+/* A start that takes longer counts as hung. */
+#define START_LIMIT_S 30
+/* Between attempts when the previous program cannot start either. */
+#define RETRY_S       2
+
+static const int fatal_signals[] = {SIGABRT, SIGALRM, SIGBUS, SIGFPE, SIGILL, SIGSEGV};
+
+static struct {
+	char *const     *argv; /* NULL: not armed */
+	int              previous_fd;
+	int              failure_fd;
+	bool             is_previous;
+	struct sigaction actions[ARRAY_SIZE(fatal_signals)];
+} fallback;
+
+static void
+stop_signals(sigset_t *set)
+{
+	sigemptyset(set);
+	sigaddset(set, SIGINT);
+	sigaddset(set, SIGQUIT);
+	sigaddset(set, SIGTERM);
+}
+
+static void
+handled_signals(sigset_t *set)
+{
+	stop_signals(set);
+	sigaddset(set, SIGHUP);
+}
+
+void
+srv_resume_block_signals(sigset_t *ret_before)
+{
+	sigset_t set;
+
+	handled_signals(&set);
+	(void)sigprocmask(SIG_SETMASK, &set, ret_before); /* the arguments are valid */
+}
+
+/* Async-signal-safe. Returns only on failure. */
+static int
+execute_previous(const char *reason)
+{
+	(void)alarm(0);
+	if (!fallback.is_previous && write(fallback.failure_fd, reason, strlen(reason)) <= 0)
+		return -EIO;
+	srv_resume_block_signals(NULL);
+	return inherit_exec_again(fallback.previous_fd, fallback.argv);
+}
+
+static void
+on_fatal_signal(int signum)
+{
+	/* An exec() by another thread would end the main thread, and with it the engines. */
+	if (gettid() != getpid()) {
+		(void)tgkill(getpid(), getpid(), signum); /* the main thread exists */
+		for (;;)
+			(void)pause();
+	}
+	(void)execute_previous(signum == SIGALRM ? "it hung while it started"
+						 : "it crashed while it started");
+	_exit(1);
+}
+
+void
+srv_fallback_arm(char *const *argv)
+{
+	const struct sigaction action = {.sa_handler = on_fatal_signal};
+	struct stat            st;
+
+	fallback.argv        = argv;
+	fallback.previous_fd = inherit_claim(SRV_FD_PREVIOUS);
+	fallback.failure_fd  = inherit_claim(SRV_FD_FAILURE);
+	fallback.is_previous = fstat(fallback.failure_fd, &st) == 0 && st.st_size > 0;
+	if (fallback.is_previous)
+		return;
+	for (size_t i = 0; i < ARRAY_SIZE(fatal_signals); i++)
+		(void)sigaction(fatal_signals[i], &action, &fallback.actions[i]); /* valid */
+	(void)alarm(START_LIMIT_S);
+}
+
+void
+srv_fallback_reason(char *buf, size_t size)
+{
+	ssize_t n = pread(fallback.failure_fd, buf, size - 1, 0);
+
+	buf[n > 0 ? n : 0] = '\0';
+}
+
+static void
+disarm(void)
+{
+	(void)alarm(0);
+	for (size_t i = 0; !fallback.is_previous && i < ARRAY_SIZE(fatal_signals); i++)
+		(void)sigaction(fatal_signals[i], &fallback.actions[i], NULL); /* valid */
+	closep(&fallback.previous_fd);
+	closep(&fallback.failure_fd);
+	fallback.argv = NULL;
+}
+
+void
+srv_resume_commit(void)
+{
+	sigset_t set;
+
+	disarm();
+	inherit_release();
+	handled_signals(&set);
+	(void)sigprocmask(SIG_UNBLOCK, &set, NULL); /* the arguments are valid */
+}
+
+/* Tells the command and the log, then pauses. Returns false if the server is to stop. */
+static bool
+wait_for_retry(const char *reason)
+{
+	const struct timespec delay     = {.tv_sec = RETRY_S};
+	_cleanup_(closep) int requester = inherit_claim(SRV_FD_REQUESTER);
+	struct fault          f         = FAULT_INIT;
+	sigset_t              stop;
+
+	(void)fault_plain(&f, -EIO, "neither the new nor the previous program can start: %s", reason);
+	fault_resolve(&f, "fix the cause; the engines keep running and the server tries again");
+	log_error("%s; %s", f.description, f.resolution);
+	srv_reexec_reply_failure(requester, &f);
+	stop_signals(&stop);
+	return sigtimedwait(&stop, NULL, &delay) < 0;
+}
+
+void
+srv_resume_fall_back(const char *reason)
+{
+	if (fallback.argv == NULL)
+		return;
+	if (!fallback.is_previous)
+		log_error("this program cannot take over and returns to the previous one: %s",
+			  reason);
+	if (!fallback.is_previous || wait_for_retry(reason)) {
+		int r = execute_previous(reason);
+
+		log_error("the previous program cannot be executed: %s", strerror(-r));
+	}
+	disarm();
+}

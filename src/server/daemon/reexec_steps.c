@@ -1,0 +1,297 @@
+/*
+ * From the check to the exec. Nothing in progress is interrupted: an attempt pauses the listeners
+ * briefly, and if the server does not become idle in that time, it accepts again and tries later.
+ * Every step can be undone, because the exec happens in the running loop without a shutdown.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "common/log.h"
+#include "drpc/listener.h"
+#include "harness/handover.h"
+#include "loop/job.h"
+#include "rpc/listener.h"
+#include "server/daemon/reexec_private.h"
+#include "server/daemon/reexec_socket.h"
+#include "server/db/handover.h"
+
+#define CHECK_MS       30000
+#define CHECK_VALID_MS 3000 /* files may change, so an older check is repeated */
+#define DRAIN_MS       400  /* leaves most of an election timeout for the rest */
+#define TRANSFER_MS    1000
+#define CLOSE_MS       2000
+#define REOPEN_MS      10000
+#define RETRY_MS       1000 /* between attempts */
+#define BUSY_RETRY_MS  3000 /* the same while calls are in flight all the time */
+
+static uint64_t
+elapsed_ms(const struct srv_reexec *x, uint64_t since_ms)
+{
+	return loop_now_ms(x->loop) - since_ms;
+}
+
+/* ---- what a reexec would interrupt ---- */
+
+static const char *
+engine_activity(const struct srv_reexec *x, char *buf, size_t size)
+{
+	const struct har_harness *harness = srv_engines_harness(x->deps.modules->engines);
+
+	for (size_t i = 0; i < har_harness_count(harness); i++) {
+		const char *activity = har_instance_activity(har_harness_get(harness, i));
+
+		if (activity != NULL) {
+			(void)snprintf(buf, size, "engine %zu is %s", i, activity);
+			return buf;
+		}
+	}
+	return NULL;
+}
+
+/* Work other than calls and upcalls, as a clause; NULL when there is none. */
+static const char *
+find_obstacle(const struct srv_reexec *x)
+{
+	const struct srv_modules *m = x->deps.modules;
+	static char               buf[64];
+	const char               *activity;
+
+	if (srv_ctl_is_formatting(m->ctl))
+		return "storage is being formatted";
+	activity = engine_activity(x, buf, sizeof(buf));
+	if (activity == NULL)
+		activity = srv_db_activity(m->database);
+	if (activity != NULL)
+		return activity;
+	if (srv_mgmt_has_unrecorded_events(m->mgmt))
+		return "an event has not reached the management service";
+	if (srv_backup_is_being_read(m->backup))
+		return "a backup is being downloaded";
+	return loop_has_jobs(x->loop) ? "a storage or device operation is running" : NULL;
+}
+
+static bool
+has_calls(const struct srv_reexec *x)
+{
+	struct rpc_server_stats stats;
+
+	rpc_server_get_stats(x->deps.rpc, &stats);
+	return stats.calls_in_flight > 0;
+}
+
+static void
+note_obstacle(struct srv_reexec *x, const char *obstacle)
+{
+	char text[sizeof(x->obstacle) + 16];
+
+	if (str_eq(x->obstacle, obstacle))
+		return;
+	(void)snprintf(x->obstacle, sizeof(x->obstacle), "%s", obstacle);
+	(void)snprintf(text, sizeof(text), "Waiting: %s", obstacle);
+	srv_reexec_reply_progress(x->requester_fd, text);
+}
+
+/* ---- while the server works as usual ---- */
+
+void
+srv_reexec_start_check(struct srv_reexec *x)
+{
+	const struct srv_opts *opts = x->deps.opts;
+	_cleanup_(closep) int  fd   = -EBADF;
+	struct fault           f    = FAULT_INIT;
+
+	srv_db_save(x->deps.modules->database, &x->database);
+	fd = srv_handover_write(opts, x->deps.host, x->deps.modules->engines, &x->database);
+	if (fd < 0)
+		(void)fault_plain(&f, fd, "its state cannot be saved: %s", strerror(-fd));
+	else
+		(void)srv_check_run_start(&x->check, x->loop, opts->program, opts->argv, fd, &f);
+	if (f.set)
+		srv_reexec_refuse(x, &f);
+	else
+		srv_reexec_set_phase(x, SRV_REEXEC_CHECKING);
+}
+
+static void
+await_check(struct srv_reexec *x)
+{
+	if (x->check.child != NULL && elapsed_ms(x, x->phase_ms) >= CHECK_MS)
+		(void)fault_plain(&x->check.fault, -ETIMEDOUT,
+				  "the new program did not finish its check within %d s",
+				  CHECK_MS / 1000);
+	if (x->check.fault.set) {
+		srv_reexec_refuse(x, &x->check.fault);
+	} else if (x->check.child == NULL) {
+		x->checked_ms = loop_now_ms(x->loop);
+		if (x->deadline_ms == 0)
+			x->deadline_ms = x->checked_ms + x->timeout_s * 1000ULL;
+		srv_reexec_set_phase(x, SRV_REEXEC_WAITING);
+	}
+}
+
+static void
+await_idle(struct srv_reexec *x)
+{
+	const char  *obstacle = find_obstacle(x);
+	uint64_t     now      = loop_now_ms(x->loop);
+	struct fault f        = FAULT_INIT;
+
+	if (obstacle != NULL)
+		note_obstacle(x, obstacle);
+	if (now >= x->deadline_ms && x->obstacle[0] != '\0') {
+		(void)fault_plain(&f, -EBUSY, "it did not become idle within %u s: %s", x->timeout_s,
+				  x->obstacle);
+		fault_resolve(&f, "repeat the command later, or with a longer --timeout");
+		srv_reexec_refuse(x, &f);
+		return;
+	}
+	if (obstacle != NULL ||
+	    (x->paused_ms != 0 &&
+	     elapsed_ms(x, x->paused_ms) < (has_calls(x) ? BUSY_RETRY_MS : RETRY_MS)))
+		return;
+	if (elapsed_ms(x, x->checked_ms) > CHECK_VALID_MS ||
+	    !srv_check_run_is_current(&x->check, x->deps.opts->program)) {
+		srv_reexec_start_check(x);
+		return;
+	}
+	x->paused_ms = now;
+	rpc_server_pause(x->deps.rpc, true);
+	srv_reexec_set_phase(x, SRV_REEXEC_DRAINING);
+}
+
+/* ---- while the listeners are paused ---- */
+
+static void
+try_later(struct srv_reexec *x, const char *obstacle)
+{
+	note_obstacle(x, obstacle);
+	rpc_server_pause(x->deps.rpc, false);
+	drpc_server_pause(x->deps.drpc, false);
+	srv_reexec_set_phase(x, SRV_REEXEC_WAITING);
+}
+
+/* Upcalls are still served: a call in flight may depend on one. */
+static void
+drain(struct srv_reexec *x)
+{
+	if (rpc_server_is_drained(x->deps.rpc)) {
+		drpc_server_pause(x->deps.drpc, true);
+		srv_reexec_set_phase(x, SRV_REEXEC_QUIESCING);
+	} else if (elapsed_ms(x, x->paused_ms) >= DRAIN_MS) {
+		try_later(x, has_calls(x) ? "requests are in progress"
+					  : "a client has not finished connecting");
+	}
+}
+
+static void
+on_closed(void *arg)
+{
+	struct srv_reexec *x = arg;
+
+	x->database_closed = true;
+}
+
+static void
+close_database(struct srv_reexec *x)
+{
+	srv_db_save(x->deps.modules->database, &x->database);
+	x->database_closed = false;
+	srv_db_close(x->deps.modules->database, on_closed, x);
+	srv_reexec_set_phase(x, SRV_REEXEC_CLOSING);
+}
+
+static void
+quiesce(struct srv_reexec *x)
+{
+	const char *obstacle =
+	    drpc_server_is_idle(x->deps.drpc) ? find_obstacle(x) : "an engine waits for an answer";
+
+	if (obstacle == NULL && srv_db_transfer_leadership(x->deps.modules->database))
+		srv_reexec_set_phase(x, SRV_REEXEC_TRANSFERRING);
+	else if (obstacle == NULL)
+		close_database(x);
+	else if (elapsed_ms(x, x->paused_ms) >= DRAIN_MS)
+		try_later(x, obstacle);
+}
+
+/* Without a leader there is an obstacle, so this also waits for the new one: it may need our vote. */
+static void
+await_transfer(struct srv_reexec *x)
+{
+	const char *obstacle = srv_db_is_elected(x->deps.modules->database)
+				   ? "no other replica has taken over leadership"
+				   : find_obstacle(x);
+
+	if (obstacle == NULL)
+		close_database(x);
+	else if (elapsed_ms(x, x->phase_ms) >= TRANSFER_MS)
+		try_later(x, obstacle);
+}
+
+static void
+reopen_database(struct srv_reexec *x)
+{
+	rpc_server_pause(x->deps.rpc, false);
+	srv_warmup_start(&x->warmup, x->deps.drpc, loop_now_ms(x->loop));
+	srv_reexec_set_phase(x, SRV_REEXEC_REOPENING);
+}
+
+static void
+await_close(struct srv_reexec *x)
+{
+	const char *obstacle = "the system database is slow to close";
+
+	x->exec_fault = (struct fault)FAULT_INIT;
+	if (x->database_closed)
+		obstacle = find_obstacle(x); /* an engine may have exited meanwhile */
+	else if (elapsed_ms(x, x->phase_ms) < CLOSE_MS)
+		return;
+	if (obstacle == NULL && !srv_check_run_is_current(&x->check, x->deps.opts->program))
+		obstacle = "the program changed after it was checked";
+	if (obstacle != NULL)
+		note_obstacle(x, obstacle);
+	else if (!srv_reexec_is_abandoned(x))
+		(void)srv_reexec_exec(x, &x->exec_fault); /* the fault is reported later */
+	reopen_database(x);
+}
+
+static void
+await_reopen(struct srv_reexec *x)
+{
+	struct srv_db *database = x->deps.modules->database;
+
+	srv_warmup_advance(&x->warmup, loop_now_ms(x->loop));
+	if (srv_db_is_closing(database))
+		return;
+	if (x->database_closed) {
+		x->database_closed = false;
+		srv_db_reopen(database, &x->database);
+	}
+	if (x->database.serving && !srv_db_is_serving(database) &&
+	    elapsed_ms(x, x->phase_ms) < REOPEN_MS)
+		return;
+	srv_warmup_end(&x->warmup);
+	if (x->exec_fault.set)
+		srv_reexec_refuse(x, &x->exec_fault);
+	else
+		srv_reexec_set_phase(x, SRV_REEXEC_WAITING);
+}
+
+void
+srv_reexec_step(struct srv_reexec *x)
+{
+	static void (*const steps[])(struct srv_reexec *x) = {
+	    [SRV_REEXEC_CHECKING] = await_check,        [SRV_REEXEC_WAITING] = await_idle,
+	    [SRV_REEXEC_DRAINING] = drain,              [SRV_REEXEC_QUIESCING] = quiesce,
+	    [SRV_REEXEC_TRANSFERRING] = await_transfer, [SRV_REEXEC_CLOSING] = await_close,
+	    [SRV_REEXEC_REOPENING] = await_reopen,
+	};
+	struct fault f = FAULT_INIT;
+
+	if (x->phase <= SRV_REEXEC_WAITING && srv_reexec_is_abandoned(x)) {
+		(void)fault_plain(&f, -ECANCELED, "the reexec command was interrupted");
+		srv_reexec_refuse(x, &f);
+	} else {
+		steps[x->phase](x);
+	}
+}

@@ -1,0 +1,147 @@
+/* Takes over from the state that the previous program left. The way back is in fallback.c. */
+#include "server/daemon/resume_private.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "common/inherit.h"
+#include "security/security.h"
+#include "server/daemon/fallback.h"
+#include "server/db/handover.h"
+#include "server/engines/handover.h"
+#include "server/host/preflight.h"
+
+int
+srv_resume_open(int state_fd, struct srv_resume **ret, struct fault *f)
+{
+	struct srv_resume *r   = calloc(1, sizeof(*r));
+	int                err = r == NULL ? -ENOMEM : srv_handover_read(state_fd, &r->state, f);
+
+	if (err < 0)
+		free(r);
+	else
+		*ret = r;
+	return err;
+}
+
+int
+srv_resume_begin(char *const *argv, struct srv_resume **ret, struct fault *f)
+{
+	_cleanup_(closep) int fd = -EBADF;
+	int                   err;
+
+	inherit_init();
+	fd = inherit_claim(SRV_FD_STATE);
+	if (fd == -ENOENT) {
+		*ret = NULL;
+		return 0;
+	}
+	srv_fallback_arm(argv);
+	err = srv_resume_open(fd, ret, f);
+	if (err == 0)
+		srv_fallback_reason((*ret)->failure, sizeof((*ret)->failure));
+	return err;
+}
+
+struct srv_resume *
+srv_resume_free(struct srv_resume *r)
+{
+	if (r != NULL)
+		handover__state__free_unpacked(r->state, NULL);
+	free(r);
+	return NULL;
+}
+
+const char *
+srv_resume_program(const struct srv_resume *r)
+{
+	return r->state->program;
+}
+
+const char *
+srv_resume_executable(const struct srv_resume *r)
+{
+	return r->state->executable;
+}
+
+const char *
+srv_resume_failure(const struct srv_resume *r)
+{
+	return str_empty(r->failure) ? NULL : r->failure;
+}
+
+int
+srv_resume_load_config(const struct srv_resume *r, struct cfg_server **ret, struct fault *f)
+{
+	const Handover__State *state    = r->state;
+	const char            *text     = (const char *)state->config_text.data;
+	struct cfg_problems    problems = CFG_PROBLEMS_INIT;
+	int err = cfg_server_load_text(state->config_path, text != NULL ? text : "",
+				       state->config_text.len, ret, &problems);
+
+	if (err < 0) {
+		struct fault           first   = FAULT_INIT;
+		_cleanup_(freep) char *summary = cfg_problems_summary(&problems, &first);
+
+		(void)fault_plain(f, err, "the configuration of the running server cannot be read: %s",
+				  summary != NULL ? summary : strerror(-err));
+	} else {
+		(*ret)->path = strdup(state->config_path); /* without it, helpers use the default */
+	}
+	cfg_problems_fini(&problems);
+	return err;
+}
+
+/* The checks of fabric and devices are left out: they concern the start of engines. */
+int
+srv_resume_prepare_host(const struct srv_resume *r, struct srv_host *host, struct fault *f)
+{
+	int err = hw_netifs_read(NULL, &host->ifs);
+
+	if (err == 0 && gethostname(host->hostname, sizeof(host->hostname) - 1) < 0)
+		err = -errno;
+	if (err == 0)
+		err = srv_prepare_config(host->cfg, &host->ifs, false, f);
+	if (err == 0 && srv_resume_failure(r) != NULL) {
+		host->fault_domain = strdup(r->state->identity->fault_domain);
+		err                = host->fault_domain == NULL ? -ENOMEM : 0;
+	} else if (err == 0) {
+		err = srv_prepare_fault_domain(host->cfg, host->hostname, &host->fault_domain, f);
+	}
+	if (err == 0)
+		err = srv_net_init(&host->net, host->cfg, &host->ifs, f);
+	return err < 0 ? err : srv_handover_check_identity(r->state, host, f);
+}
+
+int
+srv_resume_check(const struct srv_resume *r, struct cfg_server *cfg, struct fault *f)
+{
+	struct srv_host host = {.cfg = cfg};
+	struct sec_tls *tls  = NULL;
+	int             err  = srv_resume_prepare_host(r, &host, f);
+
+	if (err == 0)
+		err = sec_tls_load(&cfg->transport_config, SEC_ROLE_SERVER, &tls, f);
+	(void)sec_tls_free(tls); /* always NULL */
+	srv_net_fini(&host.net);
+	hw_netifs_fini(&host.ifs);
+	free(host.fault_domain);
+	return err;
+}
+
+int
+srv_resume_modules(const struct srv_resume *r, struct srv_modules *m, struct fault *f)
+{
+	int err = srv_engines_restore(m->engines, r->state, f);
+
+	if (err < 0)
+		return err;
+	srv_ctl_resume(m->ctl);
+	err = srv_db_restore(m->database, r->state->database, f);
+	/* Going back helps only if the previous program could use the database. */
+	if (err < 0 && (!r->state->database->serving || srv_resume_failure(r) != NULL)) {
+		*f  = (struct fault)FAULT_INIT;
+		err = 0;
+	}
+	return err;
+}

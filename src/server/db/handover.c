@@ -1,0 +1,94 @@
+/* When the database can be handed over, and what the next program must know of its past. */
+#include "server/db/handover.h"
+
+#include "common/str.h"
+#include "server/db/db_lifecycle.h"
+#include "server/db/db_private.h"
+
+bool
+srv_db_is_serving(const struct srv_db *s)
+{
+	struct srv_gate_self self = srv_db_describe(s);
+
+	return self.db == SRV_DB_RUNNING && !self.db_behind &&
+	       (self.is_leader ? self.leader_ready : !str_empty(self.leader_hint));
+}
+
+const char *
+srv_db_activity(const struct srv_db *s)
+{
+	if (s->erasing)
+		return "the system is being erased";
+	if (s->takeover != NULL)
+		return "the database of upstream's server is being taken over";
+	if (s->begin.closing || s->leader.group_changing)
+		return "the replicas of the management service are changing";
+	/* A replica that opens its log applies it only when a leader says what is committed. */
+	if (s->db != NULL && !s->db_failed && !srv_db_is_serving(s))
+		return "this replica has no leader, or has not caught up with it";
+	return NULL;
+}
+
+static bool
+has_joined_engine(const struct srv_db *s, const char *address)
+{
+	struct sys_members members = sys_db_members(s->db);
+
+	for (size_t i = 0; i < members.n; i++)
+		if (members.v[i]->state == SYS_MEMBER_JOINED && str_eq(members.v[i]->addr, address))
+			return true;
+	return false;
+}
+
+static bool
+transfer(struct srv_db *s, bool needs_engine)
+{
+	struct rep_info group;
+
+	sys_db_info(s->db, &group);
+	for (size_t i = 0; i < group.n_servers; i++) {
+		const char *address = group.servers[i].address;
+		int         r;
+
+		if (str_eq(address, s->host->net.replica_addr) ||
+		    (needs_engine && !has_joined_engine(s, address)))
+			continue;
+		r = sys_db_resign(s->db, address);
+		if (r == 0 || r == -EBUSY)
+			return true;
+	}
+	return false;
+}
+
+bool
+srv_db_transfer_leadership(struct srv_db *s)
+{
+	return s->db != NULL && s->leader.elected && (transfer(s, true) || transfer(s, false));
+}
+
+void
+srv_db_save(const struct srv_db *s, Handover__Database *ret)
+{
+	struct rep_info info = {0};
+
+	if (s->db != NULL)
+		sys_db_info(s->db, &info);
+	handover__database__init(ret);
+	ret->mounted        = srv_begin_is_mounted(s);
+	ret->serving        = srv_db_is_serving(s);
+	ret->applied_index  = info.last_applied;
+	ret->is_fresh       = s->begin.view.is_fresh && info.n_servers == 0;
+	ret->is_replacement = s->begin.view.is_replacement;
+	ret->had_database   = s->begin.view.had_database || info.n_servers > 0;
+	ret->retired        = s->begin.retired;
+}
+
+int
+srv_db_restore(struct srv_db *s, const Handover__Database *saved, struct fault *f)
+{
+	s->begin.view.is_fresh       = saved->is_fresh;
+	s->begin.view.is_replacement = saved->is_replacement;
+	s->begin.view.had_database   = saved->had_database;
+	s->begin.retired             = saved->retired;
+	return saved->mounted ? srv_begin_resume(s, saved->serving, saved->applied_index, f) : 0;
+}
