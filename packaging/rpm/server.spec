@@ -1,4 +1,5 @@
-# Dependencies and scriptlets of the server subpackage. An upgrade does not restart the service.
+# Dependencies and scriptlets of the server subpackage. An upgrade does not restart the service:
+# a running server replaces itself. If it refuses, it keeps running the old program.
 Requires: e2fsprogs
 Requires(pre,post,preun): systemd >= 252
 Provides: user(daos_server) group(daos_server)
@@ -13,6 +14,13 @@ END
 systemd-tmpfiles --create %{name}.conf || :
 if [ "$(/usr/sbin/daos_switch status)" = control-plane ]; then
 	/usr/sbin/daos_switch control-plane || :
+fi
+
+%posttrans server
+# Not in %%post: the libraries of the new release are complete only at the end of the transaction.
+if [ "$(/usr/sbin/daos_switch status)" = control-plane ] && [ -S /run/daos_server/daos_server.sock ]; then
+	/opt/%{name}/bin/daos_server reexec --if-running --socket_dir /run/daos_server ||
+		echo "WARNING: fix the cause and run 'daos_server reexec', or restart the service" >&2
 fi
 
 %preun server
