@@ -1,7 +1,8 @@
 """The administrator's actions. Each draws from the seeded generator only, so that a seed repeats its steps."""
 import shutil
+from concurrent.futures import ThreadPoolExecutor
 
-from cluster import Violation
+from cluster import DEADLINE_S, Violation
 from model import LOST, Registers, must, ready
 
 # How long a command that may be unable to finish is given. Both outcomes are allowed.
@@ -309,3 +310,35 @@ class Administrator:
             self.set_attribute()
         self.model.attributes = Registers(self.model.backup)
         self.restart_from("restore", "-p", self.cluster.dir / "backup")
+
+    # ---- upgrades ----
+
+    @action(0)
+    def reexec(self):
+        """Runs beside a write. `run` puts it between the other actions, so it meets the faults that they leave."""
+        settled = self.rng.random() < 0.3
+        if settled:
+            self.model.settle()
+        running = [host for host in self.hosts if host.up]
+        if not running:
+            return
+        host = self.pick(running)
+        starts, engines, incarnations = host.starts(), host.children(), settled and self.incarnations()
+        with ThreadPoolExecutor(1) as thread:
+            command = thread.submit(host.reexec, DEADLINE_S // 2 if settled else SHORT_S)
+            if self.all_up():
+                self.rng.choice([self.set_attribute, self.put])()
+            result = command.result()
+        if "unknown command" in result.text.lower():  # an older release
+            return
+        refused = "did not become idle" in result.text
+        if settled or not refused:
+            must(result, "reexec")
+        if host.starts() != starts + result.ok:
+            raise Violation(f"{host} was executed {host.starts() - starts} times, but reexec said: {result.text}")
+        if settled and (host.children() != engines or self.incarnations() != incarnations):
+            raise Violation(f"the reexec of {host} disturbed an engine")
+
+    def incarnations(self):
+        members = self.cluster.eventually(self.model.members)
+        return {host: (member["state"], member["incarnation"]) for host, member in members.items()}

@@ -96,10 +96,20 @@ class Host:
                 raise NotYet(f"{self} has not printed '{text}'")
         self.cluster.eventually(printed)
 
+    def children(self):
+        path = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children")
+        return path.read_text().split() if path.exists() else []
+
+    def starts(self):
+        """How often a server began to listen."""
+        return self.output.read_bytes().count(b"listening on")
+
+    def reexec(self, timeout_s):
+        return self.cluster.run("daos_server", "reexec", "-o", self.config, "--timeout", timeout_s)
+
     def stop(self, kill=False):
+        engines = self.children()
         process, self.process, self.frozen = self.process, None, False
-        children = Path(f"/proc/{process.pid}/task/{process.pid}/children")
-        engines = children.read_text().split() if children.exists() else []
         process.send_signal(signal.SIGKILL if kill else signal.SIGTERM)
         try:
             status = process.wait(DEADLINE_S)
