@@ -185,7 +185,8 @@ inherit_exec_again(int program_fd, char *const *argv)
 	int r = inherited_environment == NULL ? -ENOENT : set_flags(&inherited, 0);
 
 	if (r == 0) {
-		(void)fexecve(program_fd, argv, inherited_environment); /* returns only on failure */
+		(void)fexecve(program_fd, argv,
+			      inherited_environment); /* returns only on failure */
 		r = -errno;
 	}
 	(void)set_flags(&inherited, FD_CLOEXEC); /* fails only for what is not open */

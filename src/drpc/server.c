@@ -15,7 +15,7 @@
 #include "common/log.h"
 #include "common/open_files.h"
 #include "common/vec.h"
-#include "drpc/listener.h"
+#include "drpc/server_socket.h"
 #include "drpc/socket_private.h"
 
 #define DEFAULT_MAX_SESSIONS     256

@@ -36,7 +36,8 @@ har_instance_activity(const struct har_instance *i)
 static ProtobufCBinaryData
 partial_line(const struct loop_child_stream *stream)
 {
-	return (ProtobufCBinaryData){.len = stream->partial_len, .data = (uint8_t *)stream->partial};
+	return (ProtobufCBinaryData){.len  = stream->partial_len,
+				     .data = (uint8_t *)stream->partial};
 }
 
 static void

@@ -67,7 +67,7 @@ put_and_get(struct client *c, struct daos_kv_cont *container, unsigned key, unsi
 	struct daos_kv_error e   = {.text = "a get returned another value than was put"};
 	void                *got = NULL;
 	size_t               len = 0;
-	int                  r = daos_kv_put(container, &key, sizeof(key), &value, sizeof(value), &e);
+	int r = daos_kv_put(container, &key, sizeof(key), &value, sizeof(value), &e);
 
 	if (!count(c, r == 0, e.text))
 		return;
@@ -139,10 +139,10 @@ report(const char *name, const struct client *c)
 int
 main(int argc, char **argv)
 {
-	struct client          io      = {.round = io_round};
-	struct client          control = {.round = control_round};
-	struct daos_kv_system *system  = NULL;
-	struct daosctl        *admin   = NULL;
+	struct client          io          = {.round = io_round};
+	struct client          control     = {.round = control_round};
+	struct daos_kv_system *system      = NULL;
+	struct daosctl        *admin       = NULL;
 	struct daos_kv_error   kv_error    = {0};
 	struct daosctl_error   admin_error = {0};
 	sigset_t               term;
@@ -156,7 +156,8 @@ main(int argc, char **argv)
 	(void)pthread_sigmask(SIG_BLOCK, &term, NULL);
 	if (daos_kv_system_open(&(struct daos_kv_options){.config_path = argv[1]}, &system,
 				&kv_error) != 0 ||
-	    daosctl_new(&(struct daosctl_options){.config_path = argv[4]}, &admin, &admin_error) != 0) {
+	    daosctl_new(&(struct daosctl_options){.config_path = argv[4]}, &admin, &admin_error) !=
+		0) {
 		(void)fprintf(stderr, "%s%s\n", kv_error.text, admin_error.text);
 		return 1;
 	}

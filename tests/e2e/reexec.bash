@@ -43,7 +43,7 @@ install_with_gap() {
 reexec() { "$BIN/daos_server" reexec -o "$H/conf/server.yml" "$@"; }
 
 start_reexec() {
-	"$BIN/daos_server" reexec -o "$H/conf/server.yml" "$@" >"$H/reexec.out" 2>&1 3>&- &
+	"$BIN/daos_server" reexec -o "$H/conf/server.yml" >"$H/reexec.out" 2>&1 3>&- &
 	REEXEC_PID=$!
 }
 reexec_printed() { grep -q "$1" "$H/reexec.out"; }

@@ -279,6 +279,7 @@ manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
 manager.bind(sys.argv[1])
 while True:
     print(manager.recv(100).decode(), flush=True)' "$H/notify" >"$H/states" 3>&- &
+	# shellcheck disable=SC2034 # end_host reads it
 	EXTRA_PIDS=$!
 	wait_until 20 test -S "$H/notify"
 	NOTIFY_SOCKET=$H/notify start_server

@@ -1,6 +1,7 @@
 /* Read at the start: after an upgrade, /proc/self/exe names a deleted file. */
 #include "image.h"
 
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/auxv.h>
@@ -19,15 +20,15 @@ executed_path(const char *executable)
 	/* NOLINTNEXTLINE(performance-no-int-to-ptr): the kernel passes the address as a number */
 	const char            *name     = (const char *)getauxval(AT_EXECFN);
 	_cleanup_(freep) char *resolved = name != NULL ? realpath(name, NULL) : NULL;
-	_cleanup_(freep) char *cwd      = NULL;
+	char                   cwd[PATH_MAX];
 
 	if (resolved == NULL || !str_eq(resolved, executable) || str_starts(name, "/proc/") ||
 	    str_starts(name, "/dev/fd/"))
 		return strdup(executable);
 	if (name[0] == '/')
 		return strdup(name);
-	cwd = getcwd(NULL, 0);
-	return cwd != NULL ? str_format("%s/%s", cwd, name) : strdup(executable);
+	return getcwd(cwd, sizeof(cwd)) != NULL ? str_format("%s/%s", cwd, name)
+						: strdup(executable);
 }
 
 int

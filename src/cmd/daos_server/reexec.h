@@ -11,4 +11,4 @@ struct ds_reexec_args {
 };
 
 extern const struct cli_option ds_reexec_options[];
-int ds_reexec(struct cli_call *call, void *args, struct cli_error *e);
+int                            ds_reexec(struct cli_call *call, void *args, struct cli_error *e);

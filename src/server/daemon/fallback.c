@@ -17,7 +17,7 @@
 /* A start that takes longer counts as hung. */
 #define START_LIMIT_S 30
 /* Between attempts when the previous program cannot start either. */
-#define RETRY_S       2
+#define RETRY_S 2
 
 static const int fatal_signals[] = {SIGABRT, SIGALRM, SIGBUS, SIGFPE, SIGILL, SIGSEGV};
 
@@ -135,7 +135,8 @@ wait_for_retry(const char *reason)
 	struct fault          f         = FAULT_INIT;
 	sigset_t              stop;
 
-	(void)fault_plain(&f, -EIO, "neither the new nor the previous program can start: %s", reason);
+	(void)fault_plain(&f, -EIO, "neither the new nor the previous program can start: %s",
+			  reason);
 	fault_resolve(&f, "fix the cause; the engines keep running and the server tries again");
 	log_error("%s; %s", f.description, f.resolution);
 	srv_reexec_reply_failure(requester, &f);

@@ -120,9 +120,11 @@ srv_handover_check_identity(const Handover__State *state, const struct srv_host 
 	for (size_t i = 0; i < ARRAY_SIZE(facts); i++) {
 		if (str_eq(facts[i].before, facts[i].now))
 			continue;
-		(void)fault_plain(f, -EINVAL, "the %s of this host would change from \"%s\" to \"%s\"",
+		(void)fault_plain(f, -EINVAL,
+				  "the %s of this host would change from \"%s\" to \"%s\"",
 				  facts[i].what, facts[i].before, facts[i].now);
-		fault_resolve(f, "undo the change, or restart daos_server, which stops its engines");
+		fault_resolve(f,
+			      "undo the change, or restart daos_server, which stops its engines");
 		return -EINVAL;
 	}
 	return 0;

@@ -139,7 +139,8 @@ on_connection(struct loop_fd *w, int listen_fd, int events, int error, void *arg
 		if (x->phase == SRV_REEXEC_IDLE)
 			loop_timer_start(x->tick, ACCEPT_RETRY_MS, 0);
 	} else if (!srv_reexec_peer_is_allowed(fd)) {
-		(void)fault_plain(&f, -EACCES, "only root and the server's user may ask for a reexec");
+		(void)fault_plain(&f, -EACCES,
+				  "only root and the server's user may ask for a reexec");
 		srv_reexec_reply_failure(fd, &f);
 	} else if (x->phase != SRV_REEXEC_IDLE) {
 		(void)fault_plain(&f, -EBUSY, "another reexec of this server is in progress");

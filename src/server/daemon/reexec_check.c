@@ -25,7 +25,8 @@ on_line(struct loop_child *c, bool is_stderr, const char *line, void *arg)
 		return;
 	if (str_starts(line, "ERROR: "))
 		line += strlen("ERROR: ");
-	strbuf_addf(&run->errors, "%s%.*s", run->errors.len == 0 ? "" : "; ", ERRORS_MAX_BYTES, line);
+	strbuf_addf(&run->errors, "%s%.*s", run->errors.len == 0 ? "" : "; ", ERRORS_MAX_BYTES,
+		    line);
 }
 
 static void

@@ -9,7 +9,7 @@
 #include "common/inherit.h"
 #include "common/log.h"
 #include "common/service_notify.h"
-#include "drpc/listener.h"
+#include "drpc/server_socket.h"
 #include "harness/handover.h"
 #include "rpc/listener.h"
 #include "server/daemon/reexec_private.h"
@@ -44,8 +44,9 @@ srv_reexec_exec(struct srv_reexec *x, struct fault *f)
 	_cleanup_(closep) int         state =
 	    srv_handover_write(d->opts, d->host, d->modules->engines, &x->database);
 	_cleanup_(closep) int previous = fd_or_errno(open("/proc/self/exe", O_PATH | O_CLOEXEC));
-	_cleanup_(closep) int failure = fd_or_errno(memfd_create("daos_server-failure", MFD_CLOEXEC));
-	_cleanup_(closep) int grpc    = rpc_listener_dup(d->rpc);
+	_cleanup_(closep) int failure =
+	    fd_or_errno(memfd_create("daos_server-failure", MFD_CLOEXEC));
+	_cleanup_(closep) int grpc = rpc_listener_dup(d->rpc);
 	const struct {
 		const char *name;
 		int         fd;

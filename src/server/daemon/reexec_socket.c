@@ -9,7 +9,7 @@
 #include "common/fs.h"
 #include "common/inherit.h"
 #include "common/log.h"
-#include "drpc/listener.h"
+#include "drpc/server_socket.h"
 #include "server/daemon/handover.h"
 #include "server/host/preflight.h"
 
@@ -103,10 +103,11 @@ explain_no_contact(const char *dir, int err, struct fault *f)
 			err = srv_check_idle(dir, &in_use) == -EADDRINUSE ? 0 : -ESRCH;
 	}
 	if (err == 0) {
-		err = fault_plain(f, -ENOTSUP,
-				  "the daos_server on socket directory %s does not offer reexec: it is "
-				  "of an older release, or is starting or stopping",
-				  dir);
+		err = fault_plain(
+		    f, -ENOTSUP,
+		    "the daos_server on socket directory %s does not offer reexec: it is "
+		    "of an older release, or is starting or stopping",
+		    dir);
 		fault_resolve(f, "to upgrade an older release, restart daos_server, which stops "
 				 "its engines");
 	} else if (err == -ESRCH) {

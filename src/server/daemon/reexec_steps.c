@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "drpc/listener.h"
+#include "drpc/server_socket.h"
 #include "harness/handover.h"
 #include "loop/job.h"
 #include "rpc/listener.h"
@@ -139,8 +139,8 @@ await_idle(struct srv_reexec *x)
 	if (obstacle != NULL)
 		note_obstacle(x, obstacle);
 	if (now >= x->deadline_ms && x->obstacle[0] != '\0') {
-		(void)fault_plain(&f, -EBUSY, "it did not become idle within %u s: %s", x->timeout_s,
-				  x->obstacle);
+		(void)fault_plain(&f, -EBUSY, "it did not become idle within %u s: %s",
+				  x->timeout_s, x->obstacle);
 		fault_resolve(&f, "repeat the command later, or with a longer --timeout");
 		srv_reexec_refuse(x, &f);
 		return;
@@ -281,10 +281,13 @@ void
 srv_reexec_step(struct srv_reexec *x)
 {
 	static void (*const steps[])(struct srv_reexec *x) = {
-	    [SRV_REEXEC_CHECKING] = await_check,        [SRV_REEXEC_WAITING] = await_idle,
-	    [SRV_REEXEC_DRAINING] = drain,              [SRV_REEXEC_QUIESCING] = quiesce,
-	    [SRV_REEXEC_TRANSFERRING] = await_transfer, [SRV_REEXEC_CLOSING] = await_close,
-	    [SRV_REEXEC_REOPENING] = await_reopen,
+	    [SRV_REEXEC_CHECKING]     = await_check,
+	    [SRV_REEXEC_WAITING]      = await_idle,
+	    [SRV_REEXEC_DRAINING]     = drain,
+	    [SRV_REEXEC_QUIESCING]    = quiesce,
+	    [SRV_REEXEC_TRANSFERRING] = await_transfer,
+	    [SRV_REEXEC_CLOSING]      = await_close,
+	    [SRV_REEXEC_REOPENING]    = await_reopen,
 	};
 	struct fault f = FAULT_INIT;
 

@@ -83,7 +83,8 @@ srv_resume_load_config(const struct srv_resume *r, struct cfg_server **ret, stru
 		struct fault           first   = FAULT_INIT;
 		_cleanup_(freep) char *summary = cfg_problems_summary(&problems, &first);
 
-		(void)fault_plain(f, err, "the configuration of the running server cannot be read: %s",
+		(void)fault_plain(f, err,
+				  "the configuration of the running server cannot be read: %s",
 				  summary != NULL ? summary : strerror(-err));
 	} else {
 		(*ret)->path = strdup(state->config_path); /* without it, helpers use the default */

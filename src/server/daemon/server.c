@@ -17,7 +17,7 @@
 #include "common/str.h"
 #include "common/version.h"
 #include "control/client.h"
-#include "drpc/listener.h"
+#include "drpc/server_socket.h"
 #include "harness/harness.h"
 #include "loop/job.h"
 #include "rpc/listener.h"

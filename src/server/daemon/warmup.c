@@ -2,7 +2,7 @@
 #include "server/daemon/warmup.h"
 
 #include "common/str.h"
-#include "drpc/listener.h"
+#include "drpc/server_socket.h"
 #include "rpc/deferred.h"
 
 #define CALLS_MS   1000 /* the election timeout */

@@ -9,7 +9,7 @@
 #include "rpc/rpc.h"
 
 struct srv_warmup {
-	struct drpc_server *drpc;   /* paused; NULL: upcalls do not wait */
+	struct drpc_server *drpc;    /* paused; NULL: upcalls do not wait */
 	bool                holding; /* gRPC calls wait */
 	uint64_t            started_ms;
 	VEC(struct rpc_call *) calls;

@@ -39,12 +39,13 @@ int
 srv_engines_restore(struct srv_engines *s, const Handover__State *state, struct fault *f)
 {
 	if (state->n_engines != har_harness_count(s->harness))
-		return fault_plain(f, -EINVAL, "%zu engines were handed over, but %zu are configured",
+		return fault_plain(f, -EINVAL,
+				   "%zu engines were handed over, but %zu are configured",
 				   state->n_engines, har_harness_count(s->harness));
 	for (size_t i = 0; i < state->n_engines; i++) {
 		const Handover__Engine *e  = state->engines[i];
 		struct srv_restart     *to = &s->restarts[i];
-		int                     r = har_instance_restore(har_harness_get(s->harness, i), e, f);
+		int r = har_instance_restore(har_harness_get(s->harness, i), e, f);
 
 		if (r < 0)
 			return r;

@@ -15,9 +15,9 @@
 
 #include "common/str.h"
 
-static char  program[] = "/proc/self/exe";
-static char  first[]   = "first";
-static char  second[]  = "second";
+static char  program[]   = "/proc/self/exe";
+static char  first[]     = "first";
+static char  second[]    = "second";
 static char *as_first[]  = {program, first, NULL};
 static char *as_second[] = {program, second, NULL};
 
@@ -55,6 +55,7 @@ descriptors_survive_two_execs(void **state)
 	char               byte;
 	pid_t              pid;
 
+	assert_true(listener >= 0);
 	assert_int_equal(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
 	assert_int_equal(pipe2(ends, O_CLOEXEC), 0);
 	assert_int_equal(inherit_offer("withdrawn", ends[0]), 0);

@@ -1,4 +1,5 @@
 unit_tests = [
+  'compare',
   'control',
   'decode',
   'derive',
