@@ -25,7 +25,8 @@ struct scrape {
 	struct http_request *req;
 	struct srv_source    sources[SRV_EXPORTER_SOURCES_MAX];
 	size_t               n_sources;
-	struct strbuf        control_plane;
+	uint64_t             started_ms;
+	struct strbuf        control_plane; /* constant once the scrape has started */
 	struct strbuf        text;
 	int                  err;
 };
@@ -81,6 +82,19 @@ scrape_done(void *arg)
 	scrape_free(s);
 }
 
+/* Scrapes of one round of the loop share the work, so that a burst of them cannot delay raft. */
+static void
+print_control_plane(const struct srv_exporter *e, struct scrape *s)
+{
+	const struct scrape *latest = LIST_FIRST(&e->scrapes);
+
+	if (latest != NULL && latest->started_ms == s->started_ms &&
+	    strbuf_error(&latest->control_plane) == 0)
+		strbuf_add(&s->control_plane, strbuf_str(&latest->control_plane));
+	else
+		e->opts.print(&s->control_plane, e->opts.arg);
+}
+
 static int
 scrape_start(struct srv_exporter *e, struct http_request *req)
 {
@@ -89,9 +103,9 @@ scrape_start(struct srv_exporter *e, struct http_request *req)
 
 	if (s == NULL)
 		return -ENOMEM;
-	*s           = (struct scrape){.e = e, .req = req};
+	*s           = (struct scrape){.e = e, .req = req, .started_ms = loop_now_ms(e->loop)};
 	s->n_sources = e->opts.sources(s->sources, e->opts.arg);
-	e->opts.print(&s->control_plane, e->opts.arg);
+	print_control_plane(e, s);
 	r = loop_job_submit(e->loop, scrape_work, scrape_done, s);
 	if (r < 0) {
 		scrape_free(s);

@@ -25,6 +25,7 @@ struct fixture {
 	struct tm_writer    *writer;
 	unsigned             instance;
 	unsigned             asked; /* how often the sources were asked for */
+	unsigned             printed;
 	struct loop_timer   *limit;
 	struct loop_fd      *watch;
 	char                 got[64 * 1024];
@@ -47,6 +48,7 @@ sources(struct srv_source v[SRV_EXPORTER_SOURCES_MAX], void *arg)
 static void
 print(struct strbuf *out, void *arg)
 {
+	((struct fixture *)arg)->printed++;
 	strbuf_add(out, "daos_test 1\n");
 }
 
@@ -123,15 +125,21 @@ connect_to(uint16_t port)
 	return fd;
 }
 
-/* Sends a request and runs the loop until the exporter has closed the connection. */
-static void
-ask(struct fixture *t, const char *request)
+static int
+send_request(const struct fixture *t, const char *request)
 {
 	int fd = connect_to(http_socket_port(t->fd));
 
+	assert_int_equal(write(fd, request, strlen(request)), strlen(request));
+	return fd;
+}
+
+/* Runs the loop until the exporter has closed the connection. */
+static void
+receive(struct fixture *t, int fd)
+{
 	t->len    = 0;
 	t->closed = false;
-	assert_int_equal(write(fd, request, strlen(request)), strlen(request));
 	assert_int_equal(loop_fd_new(t->loop, fd, on_answer, t, &t->watch), 0);
 	assert_int_equal(loop_fd_want(t->watch, LOOP_READABLE), 0);
 	while (!t->closed) {
@@ -141,6 +149,12 @@ ask(struct fixture *t, const char *request)
 	}
 	t->watch = loop_fd_free(t->watch);
 	close(fd);
+}
+
+static void
+ask(struct fixture *t, const char *request)
+{
+	receive(t, send_request(t, request));
 }
 
 static void
@@ -165,6 +179,25 @@ metrics(void **state)
 	expect(t, "\nprocess_start_time_seconds ");
 	expect(t, "\ndaos_test 1\n");
 	assert_null(strstr(t->got, "rank=\"8\""));
+}
+
+static void
+a_burst_of_scrapes_shares_its_work(void **state)
+{
+	struct fixture *t = *state;
+	int             fds[8];
+	unsigned        printed;
+
+	for (size_t i = 0; i < ARRAY_SIZE(fds); i++)
+		fds[i] = send_request(t, "GET /metrics HTTP/1.0\r\n\r\n");
+	for (size_t i = 0; i < ARRAY_SIZE(fds); i++) {
+		receive(t, fds[i]);
+		expect(t, "\ndaos_test 1\n");
+	}
+	printed = t->printed;
+	assert_true(printed < ARRAY_SIZE(fds));
+	metrics(state);
+	assert_int_equal(t->printed, printed + 1);
 }
 
 static void
@@ -229,6 +262,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test_setup_teardown(metrics, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(idle_connections_do_not_stop_scrapes, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(a_burst_of_scrapes_shares_its_work, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(requests, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(early_end, set_up, tear_down),
 	};
