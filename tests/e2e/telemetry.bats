@@ -97,3 +97,25 @@ telemetry_host() {
 	answers /readyz '503*-?engines failed*'
 	answers '/readyz?exclude=engines' 200?ok
 }
+
+expiry_is() { metric_is "daos_certificate_expiry_timestamp_seconds{certificate=\"$1\"}" "$2"; }
+not_after() { date +%s -d "$(openssl x509 -noout -enddate -in "$H/certs/$1" | cut -d = -f 2)"; }
+
+@test "certificate expiry is that of the loaded files, and follows a reload" {
+	daos_server cert create --key ec:P-256 --days 5 "$BATS_TEST_TMPDIR/ca"
+	new_host
+	cp -rfp "$BATS_TEST_TMPDIR/ca/." "$H/certs"
+	TELEMETRY_PORT=$(free_port)
+	config_line "telemetry_port: $TELEMETRY_PORT"
+	start_server
+	old=$(not_after server.crt)
+	expiry_is server "$old"
+
+	daos_server cert renew --days 90 "$H/certs"
+	[ "$(not_after server.crt)" -gt "$old" ]
+	expiry_is server "$old"
+	kill -HUP "$SERVER_PID"
+	wait_until 20 expiry_is server "$(not_after server.crt)"
+	wait_until 20 expiry_is ca "$(not_after daosCA.crt)"
+	wait_until 20 expiry_is client "$(not_after clients/agent.crt)"
+}

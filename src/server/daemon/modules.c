@@ -169,6 +169,7 @@ new_exporter(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .engines  = m->engines,
 	    .harness  = srv_engines_harness(m->engines),
 	    .database = m->database,
+	    .health   = m->health,
 	};
 
 	return srv_export_new(&deps, &m->exporter);

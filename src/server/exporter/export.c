@@ -15,6 +15,7 @@
 #include "server/engines/engines.h"
 #include "server/exporter/export.h"
 #include "server/exporter/exporter.h"
+#include "server/exporter/health_metrics.h"
 #include "server/exporter/host_metrics.h"
 #include "server/exporter/rpc_metrics.h"
 #include "server/exporter/system_metrics.h"
@@ -70,14 +71,20 @@ print_control_plane(struct strbuf *out, void *arg)
 	const struct sys_db     *db   = srv_db_get(s->deps.database);
 	struct tm_page           page = {.out = out};
 	struct srv_export_status status;
+	int                      r;
 
 	get_status(&status, s);
 	srv_host_metrics_print(&s->deps, &status, &page);
+	srv_certificate_metrics_print(s->deps.health, &page);
 	srv_rpc_metrics_print(&s->calls, s->rpc, &page);
 	if (status.is_replica)
 		srv_replica_metrics_print(&status, status.db_open ? db : NULL, &page);
-	if (status.is_leader)
-		srv_system_metrics_print(&status, db, &page);
+	if (!status.is_leader)
+		return;
+	srv_system_metrics_print(&status, db, &page);
+	r = srv_health_read(s->deps.health, srv_health_metrics_print, &page);
+	if (r < 0) /* the other metrics are still good, and an alert reports the gap */
+		log_debug("health checks are not exported: %s", strerror(-r));
 }
 
 /* ---- the socket ---- */
@@ -141,8 +148,10 @@ open_socket(struct srv_export *s, struct fault *f)
 	if (r < 0) {
 		s->first_connection = loop_fd_free(s->first_connection);
 		close_socket(s);
+		return r;
 	}
-	return r;
+	srv_health_keep_current(s->deps.health);
+	return 0;
 }
 
 static void

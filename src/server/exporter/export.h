@@ -6,6 +6,7 @@ struct rpc_server;
 struct srv_db;
 struct srv_engines;
 struct srv_export;
+struct srv_health;
 struct srv_host;
 
 /* All borrowed. */
@@ -14,6 +15,7 @@ struct srv_export_deps {
 	struct srv_engines    *engines;
 	struct har_harness    *harness;
 	struct srv_db         *database;
+	struct srv_health     *health;
 };
 
 /* A port that cannot be used is logged and is no error. */

@@ -1,6 +1,7 @@
 room_sources = files(
   'export.c',
   'exporter.c',
+  'health_metrics.c',
   'host_metrics.c',
   'metrics.c',
   'probes.c',

@@ -1,0 +1,156 @@
+#include "server/exporter/health_metrics.h"
+
+static void
+print_checks(const struct health_report *report, struct tm_page *p)
+{
+	tm_page_gauge(p, "daos_health_status", "Health of the system: 0 OK, 1 WARN, 2 ERROR.",
+		      report->status);
+	tm_page_family(p, "daos_health_problems", "gauge", "Problems that a health check reports.");
+	for (enum health_check c = 0; c < _HEALTH_CHECK_MAX; c++)
+		tm_page_sample(p,
+			       TM_LABELS("check", health_check_id(c), "severity",
+					 health_status_name(health_check_severity(c))),
+			       report->counts[c]);
+}
+
+/* ---- pools ---- */
+
+/* The engines' metrics also have the UUID in the label `pool`. */
+#define POOL_LABELS(pool)                                                                          \
+	"pool", (pool)->uuid, "label", str_empty((pool)->label) ? (pool)->uuid : (pool)->label
+
+static void
+print_state(const Health__Pool *pool, struct tm_page *p)
+{
+	tm_page_sample(p, TM_LABELS(POOL_LABELS(pool), "state", pool->state), 1);
+}
+
+static void
+print_up(const Health__Pool *pool, struct tm_page *p)
+{
+	tm_page_sample(p, TM_LABELS(POOL_LABELS(pool)), pool->status != NULL);
+}
+
+static void
+print_targets(const Health__Pool *pool, struct tm_page *p)
+{
+	tm_page_sample(p, TM_LABELS(POOL_LABELS(pool)), pool->status->total_targets);
+}
+
+static void
+print_disabled_targets(const Health__Pool *pool, struct tm_page *p)
+{
+	tm_page_sample(p, TM_LABELS(POOL_LABELS(pool)), pool->status->disabled_targets);
+}
+
+static void
+print_degraded(const Health__Pool *pool, struct tm_page *p)
+{
+	tm_page_sample(p, TM_LABELS(POOL_LABELS(pool)), pool->status->degraded != 0);
+}
+
+static void
+print_rebuild(const Health__Pool *pool, struct tm_page *p)
+{
+	static const char *const names[] = {
+	    [HEALTH__POOL_STATUS__REBUILD__IDLE]    = "idle",
+	    [HEALTH__POOL_STATUS__REBUILD__BUSY]    = "busy",
+	    [HEALTH__POOL_STATUS__REBUILD__STOPPED] = "stopped",
+	    [HEALTH__POOL_STATUS__REBUILD__FAILED]  = "failed",
+	};
+	size_t state = (size_t)pool->status->rebuild;
+
+	if (state < ARRAY_SIZE(names))
+		tm_page_sample(p, TM_LABELS(POOL_LABELS(pool), "state", names[state]), 1);
+}
+
+static void
+print_space(const Health__Pool *pool, bool free_only, struct tm_page *p)
+{
+	for (int nvme = 0; nvme <= 1; nvme++) {
+		uint64_t total = 0, free_bytes = 0;
+
+		for (size_t i = 0; i < pool->status->n_tiers; i++) {
+			const Health__PoolTier *tier = pool->status->tiers[i];
+
+			if ((tier->nvme != 0) != nvme)
+				continue;
+			total += tier->total_bytes;
+			free_bytes += tier->free_bytes;
+		}
+		if (total > 0)
+			tm_page_sample(p,
+				       TM_LABELS(POOL_LABELS(pool), "tier", nvme ? "nvme" : "scm"),
+				       (double)(free_only ? free_bytes : total));
+	}
+}
+
+static void
+print_size(const Health__Pool *pool, struct tm_page *p)
+{
+	print_space(pool, false, p);
+}
+
+static void
+print_free(const Health__Pool *pool, struct tm_page *p)
+{
+	print_space(pool, true, p);
+}
+
+static const struct pool_family {
+	const char *name, *help;
+	void (*print)(const Health__Pool *pool, struct tm_page *p);
+	bool needs_status;
+} pool_families[] = {
+    {"daos_pool_state", "1 for the state of the pool's record.", print_state, false},
+    {"daos_pool_up", "1 if the pool's service has answered recently.", print_up, false},
+    {"daos_pool_targets", "Targets of the pool.", print_targets, true},
+    {"daos_pool_disabled_targets", "Disabled targets of the pool.", print_disabled_targets, true},
+    {"daos_pool_degraded", "1 if data of failed targets has not been rebuilt.", print_degraded,
+     true},
+    {"daos_pool_rebuild_state", "1 for the state of the pool's rebuild.", print_rebuild, true},
+    {"daos_pool_size_bytes", "Size of a storage tier of the pool.", print_size, true},
+    {"daos_pool_free_bytes", "Free space in a storage tier of the pool.", print_free, true},
+};
+
+void
+srv_health_metrics_print(const Health__SystemFacts *facts, const struct health_report *report,
+			 void *arg)
+{
+	struct tm_page *p = arg;
+
+	print_checks(report, p);
+	for (size_t f = 0; f < ARRAY_SIZE(pool_families); f++) {
+		const struct pool_family *family = &pool_families[f];
+
+		tm_page_family(p, family->name, "gauge", family->help);
+		for (size_t i = 0; i < facts->n_pools; i++)
+			if (facts->pools[i]->status != NULL || !family->needs_status)
+				family->print(facts->pools[i], p);
+	}
+}
+
+/* ---- certificates ---- */
+
+static void
+print_certificate(const Health__Certificate *cert, void *arg)
+{
+	static const char *const kinds[] = {
+	    [HEALTH__CERTIFICATE__KIND__SERVER] = "server",
+	    [HEALTH__CERTIFICATE__KIND__CA]     = "ca",
+	    [HEALTH__CERTIFICATE__KIND__CLIENT] = "client",
+	};
+
+	if (str_empty(cert->error) && (size_t)cert->kind < ARRAY_SIZE(kinds))
+		tm_page_sample(arg, TM_LABELS("certificate", kinds[cert->kind]),
+			       (double)cert->not_after);
+}
+
+void
+srv_certificate_metrics_print(struct srv_health *health, struct tm_page *p)
+{
+	tm_page_family(
+	    p, "daos_certificate_expiry_timestamp_seconds", "gauge",
+	    "End of validity, since 1970, of the first certificate of a kind to expire.");
+	srv_health_certificates(health, print_certificate, p);
+}
