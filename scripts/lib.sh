@@ -111,6 +111,30 @@ install_packages() {
 	rm -f "${TMPDIR:-/tmp}/daos-apt.$$.log"
 }
 
+# unpack_prometheus: puts the programs of Debian's package into build-tools/bin, unless they are on the PATH. Installing the
+# package would enable and start a service.
+unpack_prometheus() (
+	local bin=$top/build-tools/bin scratch
+	PATH=$PATH:$bin
+	command -v prometheus >/dev/null && command -v promtool >/dev/null && exit 0
+	command -v apt-get >/dev/null || die "this is not a Debian machine; install by hand: prometheus promtool"
+	scratch=$(mktemp -d)
+	trap 'rm -rf "$scratch"' EXIT
+	cd "$scratch" || exit
+	# Missing or outdated package lists make the download fail.
+	if ! apt-get download -q prometheus >/dev/null 2>&1; then
+		as_root apt-get update -q >/dev/null || die "apt-get update failed: is a Debian mirror configured and reachable?"
+		apt-get download -q prometheus >/dev/null || die "apt-get could not download: prometheus"
+	fi
+	dpkg-deb -x prometheus_*.deb root
+	# promtool is a package of its own after Debian 12.
+	if [ ! -e root/usr/bin/promtool ]; then
+		apt-get download -q promtool >/dev/null || die "apt-get could not download: promtool"
+		dpkg-deb -x promtool_*.deb root
+	fi
+	install -D -t "$bin" root/usr/bin/{prometheus,promtool}
+)
+
 # build_tree [DIR [MESON OPTION…]]: configures once, compiles; the programs are in DIR/bin.
 build_tree() {
 	local dir=${1:-$top/build} log

@@ -23,6 +23,10 @@ teardown() { [ -z "${H:-}" ] || end_host; }
 	"$BIN/daos_server" config check -o "$BATS_TEST_TMPDIR/server.yml"
 }
 
+@test "the alert rules and the dashboard are installed" {
+	diff -r "$TOP/packaging/monitoring" "$INSTALLED/share/daos-control-plane/monitoring"
+}
+
 @test "every program has a manual page with all options of its help" {
 	for program in "$INSTALLED"/bin/*; do
 		name=${program##*/}

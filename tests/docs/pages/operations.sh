@@ -1,6 +1,5 @@
 # shellcheck shell=bash
 configure 3
-echo 'telemetry_port: 9191' >>/etc/daos/daos_server.yml
 block start-and-format
 block start-and-format 2
 joined 3
@@ -12,8 +11,6 @@ joined 4
 echo "hostlist: ['host[1-4]']" >/etc/daos/daos_control.yml
 
 block logs
-block metrics
-printed engine_
 
 block stop-and-start-engines
 joined 4

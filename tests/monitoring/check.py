@@ -1,0 +1,82 @@
+#!/usr/bin/env python3
+"""Checks against a running Prometheus; the first two wait for their condition.
+
+usage: check.py query URL EXPR...      each expression returns data
+       check.py dashboard URL FILE     each query of a Grafana dashboard returns data
+       check.py names URL FILE...      each metric that the files name exists, and the first file names all
+"""
+import json
+import re
+import sys
+import time
+import urllib.error
+import urllib.parse
+import urllib.request
+
+DEADLINE_S = 90
+VARIABLES = {"$job": "daos", "$__rate_interval": "5m"}
+opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def api(url, path, **params):
+    """Returns None while Prometheus is starting. An invalid query ends the check."""
+    try:
+        with opener.open(f"{url}/api/v1/{path}?{urllib.parse.urlencode(params)}", timeout=DEADLINE_S) as reply:
+            return json.load(reply)["data"]
+    except urllib.error.HTTPError as error:
+        if error.code != 503:
+            sys.exit(f"{params}: {error.read().decode()}")
+    except urllib.error.URLError:
+        pass
+    return None
+
+
+def has_data(url, expr):
+    data = api(url, "query", query=expr)
+    return data is not None and any(series["value"][1] != "NaN" for series in data["result"])
+
+
+def wait_for_data(url, exprs):
+    deadline = time.monotonic() + DEADLINE_S
+    while exprs := [expr for expr in exprs if not has_data(url, expr)]:
+        if time.monotonic() > deadline:
+            sys.exit("no data:\n" + "\n".join(exprs))
+        time.sleep(0.25)
+
+
+def dashboard_queries(path):
+    with open(path) as file:
+        dashboard = json.load(file)
+    for variable in dashboard["templating"]["list"]:
+        if variable["type"] == "query":
+            metric, label = re.fullmatch(r"label_values\((\w+), (\w+)\)", variable["query"]).groups()
+            yield f'{metric}{{{label}="{VARIABLES["$" + variable["name"]]}"}}'
+    for panel in dashboard["panels"]:
+        assert bool(panel.get("targets")) == (panel["type"] != "row"), panel["title"]
+        assert not panel.get("panels"), "the panels of a collapsed row are not checked"
+        for target in panel.get("targets", []):
+            yield re.sub(r"\$\w+", lambda match: VARIABLES[match[0]], target["expr"])
+
+
+def metric_names(path):
+    with open(path) as file:
+        names = re.findall(r"\bdaos_(?:certificate|health|mgmt|pool|rpc|server|system)_\w+", file.read())
+    return {re.sub(r"_(bucket|count)$", "", name) for name in names}
+
+
+def check_names(url, manual, *others):
+    exported = {name for name in api(url, "metadata") if name.startswith("daos_")}
+    for path in (manual, *others):
+        assert not metric_names(path) - exported, f"{path}: not exported: {metric_names(path) - exported}"
+    assert not exported - metric_names(manual), f"{manual}: missing: {exported - metric_names(manual)}"
+
+
+def main(command, url, *args):
+    if command == "names":
+        check_names(url, *args)
+    else:
+        wait_for_data(url, {"query": lambda: args, "dashboard": lambda: list(dashboard_queries(*args))}[command]())
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
