@@ -89,17 +89,40 @@ drpc_output_begin_take(struct drpc_output *o, uint8_t *data, size_t len)
 	o->count = len == 0 ? 1 : (uint32_t)((len + DRPC_MAX_CHUNK_DATA - 1) / DRPC_MAX_CHUNK_DATA);
 }
 
-const uint8_t *
-drpc_output_chunk(const struct drpc_output *o, struct drpc_chunk_header *ret_header,
-		  size_t *ret_len)
+void
+drpc_output_begin_with_tail(struct drpc_output *o, uint8_t *data, size_t len,
+			    struct drpc_blob *tail)
 {
-	size_t n = MIN(o->len - o->sent, (size_t)DRPC_MAX_CHUNK_DATA);
+	drpc_output_begin_take(o, data, len + tail->len);
+	o->tail = drpc_blob_ref(tail);
+}
+
+void
+drpc_output_parts(const struct drpc_output *o, struct drpc_chunk_header *ret_header,
+		  struct iovec ret_parts[2])
+{
+	size_t n    = MIN(o->len - o->sent, (size_t)DRPC_MAX_CHUNK_DATA);
+	size_t own  = o->len - (o->tail != NULL ? o->tail->len : 0);
+	size_t head = o->sent < own ? MIN(own - o->sent, n) : 0;
 
 	assert(o->active && o->index < o->count);
 	*ret_header = (struct drpc_chunk_header){
 	    .total_bytes = o->len, .chunk_bytes = n, .index = o->index, .count = o->count};
-	*ret_len = n;
-	return o->data + o->sent;
+	ret_parts[0] = (struct iovec){head > 0 ? o->data + o->sent : NULL, head};
+	ret_parts[1] =
+	    (struct iovec){n > head ? o->tail->data + (o->sent + head - own) : NULL, n - head};
+}
+
+const uint8_t *
+drpc_output_chunk(const struct drpc_output *o, struct drpc_chunk_header *ret_header,
+		  size_t *ret_len)
+{
+	struct iovec parts[2];
+
+	assert(o->tail == NULL);
+	drpc_output_parts(o, ret_header, parts);
+	*ret_len = parts[0].iov_len;
+	return parts[0].iov_base;
 }
 
 void
@@ -115,5 +138,6 @@ void
 drpc_output_reset(struct drpc_output *o)
 {
 	free(o->data);
+	(void)drpc_blob_unref(o->tail);
 	*o = (struct drpc_output){0};
 }

@@ -4,7 +4,10 @@
  */
 #pragma once
 
+#include <sys/uio.h>
+
 #include "common/util.h"
+#include "drpc/blob.h"
 
 #define DRPC_HEADER_BYTES 24
 
@@ -46,10 +49,18 @@ struct drpc_output {
 	size_t   sent;
 	uint32_t index;
 	uint32_t count;
+
+	struct drpc_blob *tail; /* the last bytes of the message, counted in len; may be NULL */
 };
 
 /* Begins a message; takes data (may be NULL when len is 0, which goes out as a header alone). */
 void drpc_output_begin_take(struct drpc_output *o, uint8_t *data, size_t len);
+/* The same for a message that continues with a shared tail, of which it takes a reference. */
+void drpc_output_begin_with_tail(struct drpc_output *o, uint8_t *data, size_t len,
+				 struct drpc_blob *tail);
+/* The next chunk of any message: its header, and its bytes from `data` and from the tail. */
+void drpc_output_parts(const struct drpc_output *o, struct drpc_chunk_header *ret_header,
+		       struct iovec ret_parts[2]);
 /* Header and data (borrowed, *ret_len bytes) of the next chunk. */
 const uint8_t *drpc_output_chunk(const struct drpc_output *o, struct drpc_chunk_header *ret_header,
 				 size_t *ret_len);

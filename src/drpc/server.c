@@ -11,22 +11,37 @@
 #include <string.h>
 #include <sys/queue.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 #include "common/log.h"
 #include "common/open_files.h"
 #include "common/vec.h"
 #include "drpc/server_socket.h"
+#include "drpc/peer_private.h"
+#include "drpc/public.h"
 #include "drpc/socket_private.h"
 
 #define DEFAULT_MAX_SESSIONS     256
 #define DEFAULT_WRITE_TIMEOUT_MS 30000
 #define READS_PER_EVENT          16  /* then other descriptors of the loop have their turn */
 #define ACCEPT_PAUSE_MS          100 /* after running out of descriptors */
+/* A public server empties the queue of its listener quickly: one user may have filled it. */
+#define PUBLIC_ACCEPTS_PER_EVENT 1024
+#define BODY_TAG                 0x1a /* field 3 of drpc.Response, length-delimited */
+#define VARINT_MAX_BYTES         10
 
 enum session_state {
 	SESSION_READING,
 	SESSION_SERVING,
 	SESSION_SENDING,
+};
+
+/* The sessions of one uid on a public server, oldest first. */
+struct user {
+	uid_t  uid;
+	size_t n_sessions;
+	TAILQ_HEAD(, drpc_session) sessions;
+	LIST_ENTRY(user) link;
 };
 
 struct drpc_session {
@@ -38,7 +53,10 @@ struct drpc_session {
 	struct drpc_assembler in;
 	struct drpc_output    out;
 	struct drpc_call     *call; /* while serving */
+	struct ucred          peer;
+	struct user          *user; /* NULL unless the server is public */
 	LIST_ENTRY(drpc_session) link;
+	TAILQ_ENTRY(drpc_session) user_link;
 };
 
 struct drpc_call {
@@ -46,6 +64,7 @@ struct drpc_call {
 	struct drpc_session *session;     /* NULL when the peer is gone */
 	bool                 dispatching; /* its handler has not returned yet */
 	Drpc__Call          *msg;
+	struct ucred         peer;
 	LIST_ENTRY(drpc_call) link;
 };
 
@@ -65,18 +84,72 @@ struct drpc_server {
 	struct drpc_server_opts opts;
 	struct drpc_counters    counters;
 	size_t                  n_sessions;
+	bool                    is_public;
+	struct drpc_public_opts public_opts;
+	LIST_HEAD(, user) users;
 	VEC(struct module) modules;
 	LIST_HEAD(, drpc_session) sessions;
 	LIST_HEAD(, drpc_call) calls;
 };
 
+/* ---- users of a public server ---- */
+
+static struct user *
+find_user(struct drpc_server *server, uid_t uid)
+{
+	struct user *u;
+
+	LIST_FOREACH(u, &server->users, link)
+		if (u->uid == uid)
+			return u;
+	return NULL;
+}
+
+static int
+user_add_session(struct drpc_session *s)
+{
+	struct user *u = find_user(s->server, s->peer.uid);
+
+	if (u == NULL) {
+		u = calloc(1, sizeof(*u));
+		if (u == NULL)
+			return -ENOMEM;
+		u->uid = s->peer.uid;
+		TAILQ_INIT(&u->sessions);
+		LIST_INSERT_HEAD(&s->server->users, u, link);
+	}
+	TAILQ_INSERT_TAIL(&u->sessions, s, user_link);
+	u->n_sessions++;
+	s->user = u;
+	return 0;
+}
+
+static void
+user_remove_session(struct drpc_session *s)
+{
+	TAILQ_REMOVE(&s->user->sessions, s, user_link);
+	if (--s->user->n_sessions == 0) {
+		LIST_REMOVE(s->user, link);
+		free(s->user);
+	}
+}
+
 /* ---- sessions ---- */
+
+static void
+session_await_call(struct drpc_session *s)
+{
+	if (s->server->is_public)
+		loop_timer_start(s->stalled, s->server->public_opts.idle_timeout_ms, 0);
+}
 
 static void
 session_free(struct drpc_session *s)
 {
 	if (s->call != NULL)
 		s->call->session = NULL;
+	if (s->user != NULL)
+		user_remove_session(s);
 	LIST_REMOVE(s, link);
 	s->server->n_sessions--;
 	loop_fd_free(s->watch);
@@ -131,8 +204,10 @@ session_flush(struct drpc_session *s)
 		session_set_state(s, SESSION_SENDING);
 		return 0;
 	}
-	if (r == 0)
+	if (r == 0) {
 		session_set_state(s, SESSION_READING);
+		session_await_call(s);
+	}
 	return r == -EPIPE || r == -ECONNRESET ? -ENOTCONN : r;
 }
 
@@ -181,8 +256,33 @@ session_answer(struct drpc_session *s, int64_t sequence, Drpc__Status status, co
 	return 0;
 }
 
+/* Queues a successful answer whose body is `body` and then `tail`. */
+static int
+session_answer_with_tail(struct drpc_session *s, int64_t sequence, const uint8_t *body, size_t len,
+			 struct drpc_blob *tail)
+{
+	Drpc__Response resp = DRPC__RESPONSE__INIT;
+	uint8_t       *packed;
+	size_t         size, rest;
+
+	resp.sequence = sequence;
+	packed = malloc(drpc__response__get_packed_size(&resp) + 1 + VARINT_MAX_BYTES + len);
+	if (packed == NULL)
+		return -ENOMEM;
+	size           = drpc__response__pack(&resp, packed);
+	packed[size++] = BODY_TAG;
+	for (rest = len + tail->len; rest >= 0x80; rest >>= 7)
+		packed[size++] = (uint8_t)(rest | 0x80);
+	packed[size++] = (uint8_t)rest;
+	if (len > 0)
+		memcpy(packed + size, body, len);
+	drpc_output_begin_with_tail(&s->out, packed, size + len, tail);
+	return 0;
+}
+
 static void
-call_finish(struct drpc_call *c, Drpc__Status status, const uint8_t *body, size_t len)
+call_finish(struct drpc_call *c, Drpc__Status status, const uint8_t *body, size_t len,
+	    struct drpc_blob *tail)
 {
 	struct drpc_session *s           = c->session;
 	bool                 dispatching = c->dispatching;
@@ -192,7 +292,8 @@ call_finish(struct drpc_call *c, Drpc__Status status, const uint8_t *body, size_
 		call_free(c);
 		return;
 	}
-	r = session_answer(s, c->msg->sequence, status, body, len);
+	r = tail != NULL ? session_answer_with_tail(s, c->msg->sequence, body, len, tail)
+			 : session_answer(s, c->msg->sequence, status, body, len);
 	call_free(c);
 	if (r == 0 && !dispatching)
 		r = session_flush(s);
@@ -204,11 +305,17 @@ void
 drpc_call_fail(struct drpc_call *c, Drpc__Status status)
 {
 	assert(status != DRPC__STATUS__SUCCESS);
-	call_finish(c, status, NULL, 0);
+	call_finish(c, status, NULL, 0, NULL);
 }
 
 void
 drpc_call_reply(struct drpc_call *c, const ProtobufCMessage *resp)
+{
+	drpc_call_reply_with_tail(c, resp, NULL);
+}
+
+void
+drpc_call_reply_with_tail(struct drpc_call *c, const ProtobufCMessage *resp, struct drpc_blob *tail)
 {
 	size_t                    len = resp != NULL ? protobuf_c_message_get_packed_size(resp) : 0;
 	_cleanup_(freep) uint8_t *body = NULL;
@@ -221,13 +328,33 @@ drpc_call_reply(struct drpc_call *c, const ProtobufCMessage *resp)
 		}
 		(void)protobuf_c_message_pack(resp, body);
 	}
-	call_finish(c, DRPC__STATUS__SUCCESS, body, len);
+	call_finish(c, DRPC__STATUS__SUCCESS, body, len, tail);
 }
 
 void
 drpc_call_reply_packed(struct drpc_call *c, const void *body, size_t len)
 {
-	call_finish(c, DRPC__STATUS__SUCCESS, body, len);
+	call_finish(c, DRPC__STATUS__SUCCESS, body, len, NULL);
+}
+
+const struct ucred *
+drpc_call_peer(const struct drpc_call *c)
+{
+	return &c->peer;
+}
+
+int
+drpc_call_open_pidfd(const struct drpc_call *c)
+{
+	assert(c->dispatching && c->session != NULL);
+	return drpc_peer_open_pidfd(c->session->fd, c->peer.pid);
+}
+
+int
+drpc_call_security_context(const struct drpc_call *c, char *buf, size_t size)
+{
+	assert(c->dispatching && c->session != NULL);
+	return drpc_peer_security_context(c->session->fd, buf, size);
 }
 
 int32_t
@@ -311,7 +438,7 @@ serve_message(struct drpc_session *s)
 	if (c == NULL)
 		return -ENOMEM;
 	server->counters.calls++;
-	*c = (struct drpc_call){.server = server, .session = s, .dispatching = true};
+	*c = (struct drpc_call){.server = server, .session = s, .dispatching = true, .peer = s->peer};
 	LIST_INSERT_HEAD(&server->calls, c, link);
 	c->msg = drpc__call__unpack(NULL, s->in.len, s->in.data);
 	drpc_assembler_reset(&s->in);
@@ -333,7 +460,9 @@ serve_message(struct drpc_session *s)
 static void
 session_read(struct drpc_session *s)
 {
-	for (int i = 0; i < READS_PER_EVENT && s->state == SESSION_READING; i++) {
+	int reads = s->server->is_public ? 1 : READS_PER_EVENT;
+
+	for (int i = 0; i < reads && s->state == SESSION_READING; i++) {
 		bool complete = false;
 		int  r        = drpc_socket_read(s->fd, &s->in, &complete);
 
@@ -366,20 +495,22 @@ session_ready(struct loop_fd *w, int fd, int events, int error, void *arg)
 /* ---- listener ---- */
 
 static int
-session_new(struct drpc_server *server, int fd)
+session_new(struct drpc_server *server, int fd, const struct ucred *peer)
 {
 	struct drpc_session *s = calloc(1, sizeof(*s));
 	int                  r;
 
 	if (s == NULL)
 		return -ENOMEM;
-	*s = (struct drpc_session){.server = server, .fd = fd, .state = SESSION_READING};
+	*s = (struct drpc_session){.server = server, .fd = fd, .state = SESSION_READING, .peer = *peer};
 	s->in.max_bytes = server->opts.max_message_bytes;
 	r               = loop_timer_new(server->loop, session_stalled, s, &s->stalled);
 	if (r == 0)
 		r = loop_fd_new(server->loop, fd, session_ready, s, &s->watch);
 	if (r == 0)
 		r = loop_fd_want(s->watch, LOOP_READABLE);
+	if (r == 0 && server->is_public)
+		r = user_add_session(s);
 	if (r < 0) {
 		loop_fd_free(s->watch);
 		loop_timer_free(s->stalled);
@@ -389,7 +520,40 @@ session_new(struct drpc_server *server, int fd)
 	LIST_INSERT_HEAD(&server->sessions, s, link);
 	server->n_sessions++;
 	server->counters.sessions++;
+	session_await_call(s);
 	return 0;
+}
+
+/* Whether a public server can take a session of this user, if need be in place of another. */
+static bool
+make_room(struct drpc_server *server, uid_t uid)
+{
+	struct user         *loser = find_user(server, uid), *u;
+	struct drpc_session *s;
+
+	if (loser == NULL || loser->n_sessions < server->public_opts.max_user_sessions) {
+		if (server->n_sessions < server->opts.max_sessions)
+			return true;
+		LIST_FOREACH(u, &server->users, link)
+			if (loser == NULL || u->n_sessions > loser->n_sessions)
+				loser = u;
+	}
+	TAILQ_FOREACH(s, &loser->sessions, user_link) {
+		if (s->state != SESSION_SERVING) {
+			server->counters.broken++;
+			session_free(s);
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool
+admit(struct drpc_server *server, int fd, struct ucred *ret_peer)
+{
+	if (!server->is_public)
+		return server->n_sessions < server->opts.max_sessions;
+	return drpc_peer_credentials(fd, ret_peer) == 0 && make_room(server, ret_peer->uid);
 }
 
 static void
@@ -406,8 +570,9 @@ listener_ready(struct loop_fd *w, int listen_fd, int events, int error, void *ar
 {
 	struct drpc_server *s = arg;
 
-	for (int i = 0; i < READS_PER_EVENT; i++) {
-		int fd = accept4(listen_fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+	for (int i = 0; i < (s->is_public ? PUBLIC_ACCEPTS_PER_EVENT : READS_PER_EVENT); i++) {
+		struct ucred peer = {.uid = (uid_t)-1, .gid = (gid_t)-1};
+		int          fd   = accept4(listen_fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
 		if (fd < 0 &&
 		    (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS)) {
@@ -418,10 +583,10 @@ listener_ready(struct loop_fd *w, int listen_fd, int events, int error, void *ar
 		}
 		if (fd < 0)
 			return;
-		if (s->n_sessions >= s->opts.max_sessions) {
+		if (!admit(s, fd, &peer)) {
 			s->counters.refused++;
 			close(fd);
-		} else if (session_new(s, fd) < 0) {
+		} else if (session_new(s, fd, &peer) < 0) {
 			close(fd);
 		}
 	}
@@ -499,6 +664,17 @@ drpc_server_new_take(struct loop *l, const struct drpc_server_opts *opts, int fd
 		return fault_plain(f, r, "socket %s: %s", opts->path, strerror(-r));
 	}
 	*ret = s;
+	return 0;
+}
+
+int
+drpc_server_make_public(struct drpc_server *s, const struct drpc_public_opts *opts, struct fault *f)
+{
+	assert(s->n_sessions == 0 && opts->max_user_sessions > 0);
+	if (fchmodat(AT_FDCWD, s->path, 0666, AT_SYMLINK_NOFOLLOW) != 0)
+		return fault_plain(f, -errno, "socket %s: %s", s->path, strerror(errno));
+	s->is_public   = true;
+	s->public_opts = *opts;
 	return 0;
 }
 

@@ -155,13 +155,12 @@ drpc_socket_flush(int fd, struct drpc_output *o)
 {
 	while (o->active) {
 		struct drpc_chunk_header h;
-		size_t                   len;
-		const uint8_t           *data   = drpc_output_chunk(o, &h, &len);
-		struct iovec             iov[2] = {{.iov_base = &h, .iov_len = sizeof(h)},
-						   {.iov_base = (void *)data, .iov_len = len}};
-		struct msghdr            msg    = {.msg_iov = iov, .msg_iovlen = len > 0 ? 2 : 1};
-		ssize_t                  n      = sendmsg(fd, &msg, MSG_NOSIGNAL | MSG_DONTWAIT);
+		struct iovec             iov[3] = {{.iov_base = &h, .iov_len = sizeof(h)}};
+		struct msghdr            msg    = {.msg_iov = iov, .msg_iovlen = ARRAY_SIZE(iov)};
+		ssize_t                  n;
 
+		drpc_output_parts(o, &h, &iov[1]);
+		n = sendmsg(fd, &msg, MSG_NOSIGNAL | MSG_DONTWAIT);
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0)

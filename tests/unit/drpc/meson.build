@@ -1,1 +1,1 @@
-unit_tests = ['client', 'frame', 'server', 'sweep']
+unit_tests = ['client', 'frame', 'public', 'server', 'sweep']
