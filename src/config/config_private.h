@@ -21,6 +21,8 @@ enum cfg_type {
 	CFG_TYPE_MAP,
 	CFG_TYPE_ENGINES, /* list of maps; null is an empty engine */
 	CFG_TYPE_TIERS,   /* list of maps; null is dropped */
+	CFG_TYPE_RECORDS, /* struct cfg_records, from a list of maps; null is dropped */
+	CFG_TYPE_KEYED_RECORDS, /* the same from a map of maps; a record begins with its key */
 	/* texts with a meaning */
 	CFG_TYPE_CLASS,
 	CFG_TYPE_LOG_LEVEL,
@@ -38,6 +40,13 @@ enum cfg_field_flag {
 };
 
 struct cfg_schema;
+
+/* A VEC of the structs that the field's schema describes. */
+struct cfg_records {
+	void  *v;
+	size_t n;
+	size_t cap;
+};
 
 struct cfg_field {
 	const char   *name;
@@ -62,6 +71,7 @@ struct cfg_schema {
 
 extern const struct cfg_schema cfg_server_schema;
 extern const struct cfg_schema cfg_control_schema;
+extern const struct cfg_schema cfg_agent_schema;
 extern const struct cfg_schema cfg_engine_schema;
 extern const struct cfg_schema cfg_tier_schema;
 
@@ -142,6 +152,8 @@ int cfg_decode(const char *text, size_t len, const struct cfg_schema *schema, vo
 int cfg_read_file(const char *path, char **ret, size_t *ret_len, struct cfg_problems *problems);
 
 /* ---- loading (server.c) ---- */
+/* Finds a file in the build's configuration directory or /etc/daos; `option` would name another. */
+int cfg_find_in_config_dirs(const char *name, const char *option, char **ret_path, struct fault *f);
 /* Steps after decoding that upstream does while loading. */
 int cfg_server_finish_load(struct cfg_server *cfg, struct cfg_problems *problems);
 /* Hands the top level's fabric keys and hotplug down to the engines. 0 or -ENOMEM. */

@@ -73,7 +73,8 @@ type_hint(const yaml_node_t *node, enum cfg_type wanted)
 {
 	struct scalar bare;
 
-	if (wanted == CFG_TYPE_MAP || wanted == CFG_TYPE_ENGINES || wanted == CFG_TYPE_TIERS)
+	if (wanted == CFG_TYPE_MAP || wanted == CFG_TYPE_ENGINES || wanted == CFG_TYPE_TIERS ||
+	    wanted == CFG_TYPE_RECORDS || wanted == CFG_TYPE_KEYED_RECORDS)
 		return strdup("write its keys on indented lines, as key: value");
 	if (is_list_type(wanted))
 		return strdup("write it in brackets, as in ['a', 'b'], with no quotes around them");
@@ -545,6 +546,64 @@ decode_tiers(struct decoder *d, const yaml_node_t *node, struct cfg_engine *e)
 	}
 }
 
+/* Appends a zeroed record and decodes a map into it. NULL without memory. */
+static void *
+decode_record(struct decoder *d, const yaml_node_t *node, const struct cfg_schema *schema,
+	      struct cfg_records *records)
+{
+	void *record;
+
+	if (vec_reserve_raw(&records->v, &records->cap, records->n + 1, schema->size) < 0) {
+		d->error = -ENOMEM;
+		return NULL;
+	}
+	record = memset((char *)records->v + records->n++ * schema->size, 0, schema->size);
+	if (!is_null(node))
+		decode_map(d, node, schema, record);
+	return record;
+}
+
+static void
+decode_records(struct decoder *d, const yaml_node_t *node, const struct cfg_field *field,
+	       struct cfg_records *records)
+{
+	for (size_t i = 0; i < n_items(node); i++) {
+		const yaml_node_t *it     = item(d, node, i);
+		size_t             before = push_index(d, records->n);
+
+		if (!is_null(it)) {
+			remember_place(d, it);
+			(void)decode_record(d, it, field->schema, records);
+		}
+		pop(d, before);
+	}
+}
+
+static void
+decode_keyed_records(struct decoder *d, const yaml_node_t *node, const struct cfg_field *field,
+		     struct cfg_records *records)
+{
+	const yaml_node_pair_t *end = node->data.mapping.pairs.top;
+
+	for (const yaml_node_pair_t *p = node->data.mapping.pairs.start; p < end; p++) {
+		const yaml_node_t *key = yaml_document_get_node(d->doc, p->key);
+		size_t             before;
+		char             **record;
+
+		if (key->type != YAML_SCALAR_NODE) {
+			wrong_type(d, key, field);
+			continue;
+		}
+		before = push_key(d, scalar_text(key));
+		remember_place(d, key);
+		record = decode_record(d, yaml_document_get_node(d->doc, p->value), field->schema,
+				       records);
+		if (record != NULL && cfg_set_string(record, scalar_text(key)) < 0)
+			d->error = -ENOMEM;
+		pop(d, before);
+	}
+}
+
 static void
 decode_list(struct decoder *d, const yaml_node_t *node, const struct cfg_field *field, void *obj)
 {
@@ -565,6 +624,9 @@ decode_list(struct decoder *d, const yaml_node_t *node, const struct cfg_field *
 	case CFG_TYPE_BDEV_LIST:
 		decode_bdev_list(d, node, field, p);
 		break;
+	case CFG_TYPE_RECORDS:
+		decode_records(d, node, field, p);
+		break;
 	case CFG_TYPE_ENGINES:
 		decode_engines(d, node, obj);
 		break;
@@ -581,7 +643,7 @@ is_list_type(enum cfg_type type)
 {
 	return type == CFG_TYPE_LIST || type == CFG_TYPE_INT_LIST || type == CFG_TYPE_ROLES ||
 	       type == CFG_TYPE_ACCEL_OPTIONS || type == CFG_TYPE_BDEV_LIST ||
-	       type == CFG_TYPE_ENGINES || type == CFG_TYPE_TIERS;
+	       type == CFG_TYPE_ENGINES || type == CFG_TYPE_TIERS || type == CFG_TYPE_RECORDS;
 }
 
 /* Fills in what a present `acceleration` map implies, and checks its engine: "none" when it isn't named, which
@@ -627,6 +689,11 @@ decode_value(struct decoder *d, const yaml_node_t *node, const struct cfg_field 
 			finish_acceleration(d, node, p);
 		else if (str_eq(field->name, "bdev_auto_faulty"))
 			((struct cfg_engine *)obj)->bdev_auto_faulty.set = true;
+	} else if (field->type == CFG_TYPE_KEYED_RECORDS) {
+		if (node->type == YAML_MAPPING_NODE)
+			decode_keyed_records(d, node, field, p);
+		else if (!is_null(node))
+			wrong_type(d, node, field);
 	} else if (is_list_type(field->type)) {
 		if (node->type == YAML_SEQUENCE_NODE)
 			decode_list(d, node, field, obj);

@@ -1,12 +1,13 @@
 /*
- * The field table: every key of daos_server.yml and daos_control.yml, in the order in which
- * upstream writes them. Decoder, defaults, printer, sample and suggestions are all driven by it.
+ * The field table: every key of daos_server.yml, daos_control.yml and daos_agent.yml, in the order
+ * in which upstream writes them. Decoder, defaults, printer, sample and suggestions are all driven by it.
  */
 #include "config/config_private.h"
 
 #include <string.h>
 
 #include "common/version.h"
+#include "config/agent.h"
 
 #define STRINGIFY(x) #x
 #define TO_STRING(x) STRINGIFY(x)
@@ -292,6 +293,71 @@ static const struct cfg_field control_fields[] = {
 const struct cfg_schema cfg_control_schema = {"daos_control.yml", sizeof(struct cfg_control),
 					      control_fields, ARRAY_SIZE(control_fields)};
 
+/* ---- daos_agent.yml; packaging/examples has its commented sample ---- */
+
+#define SCHEMA(what, type_, fields) {what, sizeof(struct type_), fields, ARRAY_SIZE(fields)}
+#define AGENT_ROW(key, kind, ...)   ROW(cfg_agent, key, #key, kind, __VA_ARGS__)
+
+static const struct cfg_field  agent_transport_fields[] = TRANSPORT_ROWS("agent", .def = NULL);
+static const struct cfg_schema agent_transport_schema =
+    SCHEMA("transport_config", cfg_transport, agent_transport_fields);
+
+static const struct cfg_field mapped_user_fields[] = {
+    ROW(cfg_mapped_user, user, "user", STRING),
+    ROW(cfg_mapped_user, group, "group", STRING),
+    ROW(cfg_mapped_user, groups, "groups", LIST),
+};
+static const struct cfg_schema mapped_user_schema =
+    SCHEMA("an entry of client_user_map", cfg_mapped_user, mapped_user_fields);
+
+static const struct cfg_field credential_fields[] = {
+    ROW(cfg_credentials, cache_expiration, "cache_expiration", STRING),
+    ROW(cfg_credentials, client_user_map, "client_user_map", KEYED_RECORDS,
+	.schema = &mapped_user_schema),
+};
+static const struct cfg_schema credential_schema =
+    SCHEMA("credential_config", cfg_credentials, credential_fields);
+
+static const struct cfg_field fabric_device_fields[] = {
+    ROW(cfg_fabric_device, iface, "iface", STRING),
+    ROW(cfg_fabric_device, domain, "domain", STRING),
+};
+static const struct cfg_schema fabric_device_schema =
+    SCHEMA("an entry of devices", cfg_fabric_device, fabric_device_fields);
+
+static const struct cfg_field numa_fabric_fields[] = {
+    ROW(cfg_numa_fabric, numa_node, "numa_node", INT),
+    ROW(cfg_numa_fabric, devices, "devices", RECORDS, .schema = &fabric_device_schema),
+};
+static const struct cfg_schema numa_fabric_schema =
+    SCHEMA("an entry of fabric_ifaces", cfg_numa_fabric, numa_fabric_fields);
+
+static const struct cfg_field agent_fields[] = {
+    AGENT_ROW(name, STRING, .def = DAOS_DEFAULT_SYSTEM),
+    AGENT_ROW(access_points, LIST),
+    AGENT_ROW(port, INT, .def = PORT_TEXT),
+    AGENT_ROW(runtime_dir, STRING, .def = "/var/run/daos_agent"),
+    AGENT_ROW(log_file, STRING),
+    AGENT_ROW(control_log_mask, LOG_LEVEL, .def = "INFO",
+	      .range = "DISABLED, ERROR, NOTICE, INFO, DEBUG or TRACE"),
+    AGENT_ROW(credential_config, MAP, .schema = &credential_schema),
+    AGENT_ROW(transport_config, MAP, .schema = &agent_transport_schema),
+    AGENT_ROW(disable_caching, BOOL),
+    AGENT_ROW(cache_expiration, U32),
+    AGENT_ROW(disable_auto_evict, BOOL),
+    AGENT_ROW(enable_evict_on_start, BOOL),
+    AGENT_ROW(exclude_fabric_ifaces, LIST),
+    AGENT_ROW(include_fabric_ifaces, LIST),
+    AGENT_ROW(fabric_ifaces, RECORDS, .schema = &numa_fabric_schema),
+    AGENT_ROW(provideridx, U32),
+    AGENT_ROW(telemetry_port, INT),
+    AGENT_ROW(telemetry_enabled, BOOL),
+    AGENT_ROW(telemetry_retain, STRING),
+    AGENT_ROW(telemetry_enabled_procs, STRING),
+    AGENT_ROW(telemetry_disabled_procs, STRING),
+};
+const struct cfg_schema cfg_agent_schema = SCHEMA("daos_agent.yml", cfg_agent, agent_fields);
+
 const struct cfg_flag_name cfg_role_names[3] = {
     {"data", CFG_ROLE_DATA}, {"meta", CFG_ROLE_META}, {"wal", CFG_ROLE_WAL}};
 const struct cfg_flag_name cfg_accel_names[2] = {{"crc", CFG_ACCEL_CRC}, {"move", CFG_ACCEL_MOVE}};
@@ -346,6 +412,8 @@ cfg_type_name(enum cfg_type type)
 	    [CFG_TYPE_MAP]           = "a map",
 	    [CFG_TYPE_ENGINES]       = "a list of maps",
 	    [CFG_TYPE_TIERS]         = "a list of maps",
+	    [CFG_TYPE_RECORDS]       = "a list of maps",
+	    [CFG_TYPE_KEYED_RECORDS] = "a map of maps",
 	    [CFG_TYPE_CLASS]         = "a storage class",
 	    [CFG_TYPE_LOG_LEVEL]     = "a log level",
 	    [CFG_TYPE_ROLES]         = "a list of roles",
@@ -423,6 +491,19 @@ fini_tiers(struct cfg_engine *e)
 	e->n_storage = 0;
 }
 
+static void
+fini_records(const struct cfg_field *f, struct cfg_records *records)
+{
+	for (size_t i = 0; i < records->n; i++) {
+		void *record = (char *)records->v + i * f->schema->size;
+
+		if (f->type == CFG_TYPE_KEYED_RECORDS)
+			free(*(char **)record);
+		cfg_schema_fini(f->schema, record);
+	}
+	vec_fini(records);
+}
+
 void
 cfg_schema_fini(const struct cfg_schema *schema, void *obj)
 {
@@ -450,6 +531,10 @@ cfg_schema_fini(const struct cfg_schema *schema, void *obj)
 			break;
 		case CFG_TYPE_TIERS:
 			fini_tiers(obj);
+			break;
+		case CFG_TYPE_RECORDS:
+		case CFG_TYPE_KEYED_RECORDS:
+			fini_records(f, p);
 			break;
 		default:
 			break;

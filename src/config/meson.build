@@ -3,6 +3,7 @@ config_dir = get_option('prefix') / get_option('sysconfdir') / 'daos'
 config_examples = get_option('prefix') / get_option('datadir') / 'doc' / 'daos' / 'examples'
 room_args = ['-DCFG_CONF_DIR="@0@"'.format(config_dir), '-DCFG_EXAMPLES_DIR="@0@"'.format(config_examples)]
 room_sources = files(
+  'agent.c',
   'bdev_list.c',
   'compare.c',
   'control.c',
@@ -10,6 +11,7 @@ room_sources = files(
   'derive.c',
   'diagnose.c',
   'document.c',
+  'duration.c',
   'engine_env.c',
   'fault_path.c',
   'generate.c',

@@ -17,12 +17,33 @@
 #define FILE_NAME "daos_server.yml"
 
 int
-cfg_server_find(const char *option, char **ret_path, struct fault *f)
+cfg_find_in_config_dirs(const char *name, const char *option, char **ret_path, struct fault *f)
 {
 	static const char *const             dirs[] = {CFG_CONF_DIR, "/etc/daos"};
 	_cleanup_(strbuf_fini) struct strbuf tried  = STRBUF_INIT;
 	char                                *path;
-	struct stat                          st;
+
+	for (size_t i = 0; i < ARRAY_SIZE(dirs); i++) {
+		path = str_format("%s/%s", dirs[i], name);
+		if (path == NULL)
+			return -ENOMEM;
+		if (fs_exists(path)) {
+			*ret_path = path;
+			return 0;
+		}
+		free(path);
+		if (i == 0 || !str_eq(dirs[i], dirs[0]))
+			strbuf_addf(&tried, "%s%s", i > 0 ? ", " : "", dirs[i]);
+	}
+	return fault_plain(f, -ENOENT, "no %s in %s; name one with %s", name,
+			   strbuf_str(&tried), option);
+}
+
+int
+cfg_server_find(const char *option, char **ret_path, struct fault *f)
+{
+	char       *path;
+	struct stat st;
 
 	if (option != NULL) {
 		/* An absolute path is named as it was given, links and all. */
@@ -37,20 +58,7 @@ cfg_server_find(const char *option, char **ret_path, struct fault *f)
 		*ret_path = path;
 		return 0;
 	}
-	for (size_t i = 0; i < ARRAY_SIZE(dirs); i++) {
-		path = str_format("%s/%s", dirs[i], FILE_NAME);
-		if (path == NULL)
-			return -ENOMEM;
-		if (fs_exists(path)) {
-			*ret_path = path;
-			return 0;
-		}
-		free(path);
-		if (i == 0 || !str_eq(dirs[i], dirs[0]))
-			strbuf_addf(&tried, "%s%s", i > 0 ? ", " : "", dirs[i]);
-	}
-	return fault_plain(f, -ENOENT, "no %s in %s; name one with --config", FILE_NAME,
-			   strbuf_str(&tried));
+	return cfg_find_in_config_dirs(FILE_NAME, "--config", ret_path, f);
 }
 
 int

@@ -55,6 +55,13 @@ cfg_suggest_key(const struct cfg_schema *schema, const char *name)
 	if (schema == &cfg_control_schema &&
 	    (str_eq(name, "access_points") || str_eq(name, "mgmt_svc_replicas")))
 		return strdup("this file names the servers in hostlist");
+	if (schema == &cfg_agent_schema &&
+	    (str_eq(name, "hostlist") || str_eq(name, "mgmt_svc_replicas")))
+		return strdup("this file names the servers in access_points");
+	if (schema == &cfg_agent_schema && str_eq(name, "control_log_file"))
+		return strdup("did you mean log_file?");
+	if (schema == &cfg_agent_schema && str_eq(name, "socket_dir"))
+		return strdup("did you mean runtime_dir?");
 	for (size_t i = 0; i < ARRAY_SIZE(homes); i++)
 		if (homes[i].schema != schema && cfg_field_find(homes[i].schema, name) != NULL)
 			return str_format("%s belongs in %s", name, homes[i].where);
