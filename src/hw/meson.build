@@ -1,4 +1,5 @@
 room_sources = files(
+  'affinity.c',
   'fabric.c',
   'kernel.c',
   'mem.c',

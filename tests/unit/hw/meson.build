@@ -1,1 +1,1 @@
-unit_tests = ['fabric', 'kernel', 'mem', 'net', 'numa', 'nvme', 'pci_link', 'probe']
+unit_tests = ['affinity', 'fabric', 'kernel', 'mem', 'net', 'numa', 'nvme', 'pci_link', 'probe']
