@@ -41,6 +41,11 @@ int sec_certificate_load(const char *path, X509 **ret, struct fault *f);
  * a NUL. */
 int sec_common_name(X509 *cert, char *buf, size_t size);
 
+/* ---- context.c ---- */
+
+/* The private key as of the last load; borrowed. */
+EVP_PKEY *sec_tls_key(const struct sec_tls *tls);
+
 /* ---- pem.c: both may modify `data`, which has a NUL after it; faults are plain ---- */
 
 /*

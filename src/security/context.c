@@ -8,6 +8,7 @@
 #include <openssl/err.h>
 
 #include "certificate_private.h"
+#include "security/signer.h"
 #include "common/log.h"
 #include "security/tls.h"
 
@@ -157,15 +158,33 @@ load(struct sec_tls *tls, struct sec_report *report)
 	}
 }
 
-void
-sec_tls_check(const struct cfg_transport *t, sec_problem_cb cb, void *arg)
+static void
+check_role(const struct cfg_transport *t, enum sec_role role, sec_problem_cb cb, void *arg)
 {
-	struct sec_tls tls = {.paths = *t, .role = SEC_ROLE_SERVER};
+	struct sec_tls tls = {.paths = *t, .role = role};
 
 	if (t->allow_insecure)
 		return;
 	load(&tls, &(struct sec_report){.cb = cb, .arg = arg});
 	unload(&tls);
+}
+
+void
+sec_tls_check(const struct cfg_transport *t, sec_problem_cb cb, void *arg)
+{
+	check_role(t, SEC_ROLE_SERVER, cb, arg);
+}
+
+void
+sec_tls_check_agent(const struct cfg_transport *t, sec_problem_cb cb, void *arg)
+{
+	check_role(t, SEC_ROLE_AGENT, cb, arg);
+}
+
+EVP_PKEY *
+sec_tls_key(const struct sec_tls *tls)
+{
+	return tls->files.key;
 }
 
 static void

@@ -12,6 +12,7 @@
 
 #include "certificate_private.h"
 #include "common/str.h"
+#include "security/signer.h"
 
 #define ORIGIN_MAX   128
 #define ORIGIN_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
@@ -106,6 +107,55 @@ sign(EVP_PKEY *key, const void *token, size_t len, void **ret, size_t *ret_len)
 	return r;
 }
 
+static int
+make_digest(const void *token, size_t len, void **ret, size_t *ret_len)
+{
+	unsigned char *digest = malloc(SHA512_DIGEST_LENGTH);
+
+	if (digest == NULL)
+		return -ENOMEM;
+	(void)SHA512(token, len, digest);
+	*ret     = digest;
+	*ret_len = SHA512_DIGEST_LENGTH;
+	return 0;
+}
+
+struct sec_signer {
+	EVP_PKEY *key; /* NULL: certificates are off */
+};
+
+int
+sec_signer_new(const struct sec_tls *tls, struct sec_signer **ret)
+{
+	struct sec_signer *signer = calloc(1, sizeof(*signer));
+
+	if (signer == NULL)
+		return -ENOMEM;
+	if (tls != NULL) {
+		signer->key = sec_tls_key(tls);
+		(void)EVP_PKEY_up_ref(signer->key); /* an atomic increment */
+	}
+	*ret = signer;
+	return 0;
+}
+
+struct sec_signer *
+sec_signer_free(struct sec_signer *signer)
+{
+	if (signer != NULL)
+		EVP_PKEY_free(signer->key);
+	free(signer);
+	return NULL;
+}
+
+int
+sec_signer_sign(const struct sec_signer *signer, const void *token, size_t len, void **ret,
+		size_t *ret_len)
+{
+	return signer->key == NULL ? make_digest(token, len, ret, ret_len)
+				   : sign(signer->key, token, len, ret, ret_len);
+}
+
 int
 sec_token_sign(const struct cfg_transport *agent, const void *token, size_t len, void **ret,
 	       size_t *ret_len, struct fault *f)
@@ -113,16 +163,8 @@ sec_token_sign(const struct cfg_transport *agent, const void *token, size_t len,
 	struct sec_files files = {0};
 	int              r;
 
-	if (agent->allow_insecure) {
-		unsigned char *digest = malloc(SHA512_DIGEST_LENGTH);
-
-		if (digest == NULL)
-			return -ENOMEM;
-		(void)SHA512(token, len, digest);
-		*ret     = digest;
-		*ret_len = SHA512_DIGEST_LENGTH;
-		return 0;
-	}
+	if (agent->allow_insecure)
+		return make_digest(token, len, ret, ret_len);
 	r = sec_files_load(agent, SEC_ROLE_AGENT, 0, &files, &(struct sec_report){.first = f});
 	if (r < 0)
 		return r;
