@@ -6,11 +6,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/escape.h"
 #include "common/vec.h"
+#include "telemetry/client.h"
 #include "telemetry/telemetry.h"
 
 #define COMPONENTS_MAX 34
-#define LABELS_MAX     6
+#define LABELS_MAX     9
 
 /* ---- names ---- */
 
@@ -146,13 +148,20 @@ by_name(const void *a, const void *b)
 	return strcmp(((const struct label *)a)->name, ((const struct label *)b)->name);
 }
 
-void
-tm_prometheus_name(const char *path, uint32_t rank, struct strbuf *name, struct strbuf *labels)
+/* The metrics of an engine, or of a client if that is set. */
+struct origin {
+	uint32_t                rank;
+	const struct tm_client *client;
+};
+
+static void
+name_metric(const char *path, const struct origin *origin, struct strbuf *name,
+	    struct strbuf *labels)
 {
 	_cleanup_(freep) char *copy = strdup(path);
-	char                  *c[COMPONENTS_MAX], *save = NULL, rank_text[16];
+	char                  *c[COMPONENTS_MAX], *save = NULL, number[16];
 	struct parsed          p = {.name = STRBUF_INIT};
-	size_t                 n = 0;
+	size_t                 n = 0, first = 0;
 
 	if (copy == NULL) {
 		name->error = -ENOMEM;
@@ -161,13 +170,19 @@ tm_prometheus_name(const char *path, uint32_t rank, struct strbuf *name, struct 
 	for (char *s = strtok_r(copy, "/", &save); s != NULL && n < COMPONENTS_MAX;
 	     s       = strtok_r(NULL, "/", &save))
                 c[n++] = s;
-	(void)snprintf(rank_text, sizeof(rank_text), "%u", rank);
-	for (size_t i = parse_head(c, n, &p); i < n; i++)
+	(void)snprintf(number, sizeof(number), "%u",
+		       origin->client != NULL ? (uint32_t)origin->client->pid : origin->rank);
+	add_label(&p, origin->client != NULL ? "pid" : "rank", number);
+	if (origin->client != NULL) {
+		add_label(&p, "jobid", origin->client->jobid);
+		if (n > 1 && c[0][strspn(c[0], "0123456789")] == '\0')
+			add_label(&p, "tid", c[first++]);
+	}
+	for (size_t i = first + parse_head(c + first, n - first, &p); i < n; i++)
 		parse_rest(c[i], &p);
-	add_label(&p, "rank", rank_text);
 	qsort(p.labels, p.n_labels, sizeof(p.labels[0]), by_name);
 	sanitize(&p.name);
-	strbuf_add(name, "engine_");
+	strbuf_add(name, origin->client != NULL ? "client_" : "engine_");
 	strbuf_add(name, strbuf_str(&p.name));
 	for (size_t i = 0; i < p.n_labels; i++) {
 		strbuf_addf(labels, "%s%s=\"", i > 0 ? "," : "", p.labels[i].name);
@@ -177,6 +192,12 @@ tm_prometheus_name(const char *path, uint32_t rank, struct strbuf *name, struct 
 	if (p.name.error < 0)
 		name->error = p.name.error;
 	strbuf_fini(&p.name);
+}
+
+void
+tm_prometheus_name(const char *path, uint32_t rank, struct strbuf *name, struct strbuf *labels)
+{
+	name_metric(path, &(struct origin){.rank = rank}, name, labels);
 }
 
 /* ---- scrape ---- */
@@ -197,7 +218,7 @@ struct tm_scrape {
 
 struct add_arg {
 	struct tm_scrape *scrape;
-	uint32_t          rank;
+	struct origin     origin;
 };
 
 int
@@ -299,7 +320,7 @@ add_sample(const struct tm_sample *m, void *arg)
 	if (m->type ==
 	    TM_MEMINFO) /* has no place in the exposition; mem/total_mem says what matters */
 		return;
-	tm_prometheus_name(m->path, a->rank, &name, &labels);
+	name_metric(m->path, &a->origin, &name, &labels);
 	if (strbuf_error(&name) < 0 || strbuf_error(&labels) < 0) {
 		a->scrape->error = -ENOMEM;
 		return;
@@ -317,11 +338,31 @@ add_sample(const struct tm_sample *m, void *arg)
 int
 tm_scrape_add(struct tm_scrape *s, struct tm_reader *r, uint32_t rank)
 {
-	struct add_arg a = {.scrape = s, .rank = rank};
+	struct add_arg a = {.scrape = s, .origin.rank = rank};
 	int            rc;
 
 	s->error = 0;
 	rc       = tm_reader_walk(r, add_sample, &a);
+	return s->error < 0 ? s->error : rc;
+}
+
+/* Prometheus refuses a whole scrape for one text that is not UTF-8. */
+static void
+add_client_sample(const struct tm_sample *m, void *arg)
+{
+	if (escape_fits_json(m->path, strlen(m->path)) &&
+	    escape_fits_json(m->description, strlen(m->description)))
+		add_sample(m, arg);
+}
+
+int
+tm_scrape_add_client(struct tm_scrape *s, const struct tm_client *client, size_t *budget)
+{
+	struct add_arg a = {.scrape = s, .origin.client = client};
+	int            rc;
+
+	s->error = 0;
+	rc       = tm_client_walk(client, budget, add_client_sample, &a);
 	return s->error < 0 ? s->error : rc;
 }
 

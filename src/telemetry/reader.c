@@ -8,6 +8,7 @@
 #include <sys/ipc.h>
 #include <sys/shm.h>
 
+#include "telemetry/client.h"
 #include "telemetry/region_private.h"
 #include "telemetry/telemetry.h"
 
@@ -25,6 +26,8 @@ struct walk {
 	unsigned                links;     /* followed to get here */
 	size_t                  nodes;     /* seen */
 	size_t                  nodes_max; /* as many as fit into the segments visited */
+	uid_t                   creator;   /* of the segments that may be visited */
+	size_t                  budget;    /* nodes that the caller allows */
 	tm_sample_cb            cb;
 	void                   *arg;
 	char                    path[TM_PATH_MAX + 1];
@@ -180,7 +183,7 @@ walk_link(struct walk *w, const struct tm_node *n, size_t path_len, unsigned dep
 	if (r < 0 || m.value == 0 || w->links == LINKS_MAX)
 		return r;
 	/* a negative key was extended to the width of a value */
-	if (tm_region_attach((key_t)(uint32_t)m.value, &shmid, &inner) < 0)
+	if (tm_region_attach_of(w->creator, (key_t)(uint32_t)m.value, &shmid, &inner) < 0)
 		return 0;
 	memcpy(&h, inner.p, sizeof(h));
 	if ((h.flags & TM_HEADER_DELETED) == 0) {
@@ -237,6 +240,8 @@ walk_list(struct walk *w, tm_address first, size_t path_len, unsigned depth)
 		struct tm_node n;
 		int            r;
 
+		if (w->nodes == w->budget)
+			return -E2BIG;
 		if (++w->nodes > w->nodes_max)
 			return -EBADMSG;
 		r = tm_fetch(w->region, at, &n, sizeof(n));
@@ -315,10 +320,32 @@ tm_reader_walk(struct tm_reader *r, tm_sample_cb cb, void *arg)
 {
 	struct walk      w = {.region    = &r->region,
 			      .nodes_max = r->region.bytes / sizeof(struct tm_node),
+			      .creator   = TM_ANY_CREATOR,
+			      .budget    = SIZE_MAX,
 			      .cb        = cb,
 			      .arg       = arg};
 	struct tm_header h;
 
 	memcpy(&h, r->region.p, sizeof(h));
 	return walk_list(&w, h.root, 0, 0);
+}
+
+int
+tm_client_walk(const struct tm_client *client, size_t *budget, tm_sample_cb cb, void *arg)
+{
+	struct tm_region region;
+	struct tm_header h;
+	struct walk      w = {
+		 .region = &region, .creator = client->uid, .budget = *budget, .cb = cb, .arg = arg};
+	int shmid;
+	int r = tm_region_attach_of(client->uid, client->key, &shmid, &region);
+
+	if (r < 0)
+		return r;
+	w.nodes_max = region.bytes / sizeof(struct tm_node);
+	memcpy(&h, region.p, sizeof(h));
+	r = walk_list(&w, h.root, 0, 0);
+	*budget -= w.nodes;
+	(void)shmdt(region.p); /* fails only for an address that is none */
+	return r;
 }

@@ -5,8 +5,12 @@
 #include <sys/ipc.h>
 #include <sys/shm.h>
 
+#include "telemetry/client.h"
+
 #define CHILDREN_MAX 65536
 #define DEPTH_MAX    4
+
+#define CLIENT_CHILDREN_MAX 1024
 
 int
 tm_region_init(const void *p, size_t bytes, struct tm_region *ret)
@@ -24,7 +28,7 @@ tm_region_init(const void *p, size_t bytes, struct tm_region *ret)
 }
 
 static int
-attach(key_t key, int flags, int *ret_shmid, void **ret_p, size_t *ret_bytes)
+attach(uid_t creator, key_t key, int flags, int *ret_shmid, void **ret_p, size_t *ret_bytes)
 {
 	int             shmid = shmget(key, 0, 0);
 	struct shmid_ds ds;
@@ -32,6 +36,8 @@ attach(key_t key, int flags, int *ret_shmid, void **ret_p, size_t *ret_bytes)
 
 	if (shmid < 0 || shmctl(shmid, IPC_STAT, &ds) != 0)
 		return -errno;
+	if (creator != TM_ANY_CREATOR && ds.shm_perm.cuid != creator)
+		return -EACCES;
 	p = shmat(shmid, NULL, flags);
 	if (p == (void *)-1)
 		return -errno;
@@ -44,9 +50,15 @@ attach(key_t key, int flags, int *ret_shmid, void **ret_p, size_t *ret_bytes)
 int
 tm_region_attach(key_t key, int *ret_shmid, struct tm_region *ret)
 {
+	return tm_region_attach_of(TM_ANY_CREATOR, key, ret_shmid, ret);
+}
+
+int
+tm_region_attach_of(uid_t creator, key_t key, int *ret_shmid, struct tm_region *ret)
+{
 	size_t bytes = 0;
 	void  *p     = NULL;
-	int    r     = attach(key, SHM_RDONLY, ret_shmid, &p, &bytes);
+	int    r     = attach(creator, key, SHM_RDONLY, ret_shmid, &p, &bytes);
 
 	if (r < 0)
 		return r;
@@ -85,11 +97,16 @@ tm_fetch_text(const struct tm_region *r, tm_address at, char *to, size_t size)
 	return -EBADMSG;
 }
 
-static int remove_at_depth(key_t key, unsigned depth);
+struct removal {
+	uid_t  creator;
+	size_t budget; /* list entries that may still be followed, at all depths together */
+};
+
+static int remove_at_depth(struct removal *rm, key_t key, unsigned depth);
 
 /* The list ends at its own head; damage ends it too: what cannot be found cannot be removed. */
 static void
-remove_children(const struct tm_region *region, unsigned depth)
+remove_children(struct removal *rm, const struct tm_region *region, unsigned depth)
 {
 	struct tm_region_data child;
 	struct tm_header      h;
@@ -97,17 +114,18 @@ remove_children(const struct tm_region *region, unsigned depth)
 
 	memcpy(&h, region->p, sizeof(h));
 	at = h.regions_next;
-	for (unsigned n = 0; n < CHILDREN_MAX && at != 0 && at != head; n++) {
+	while (rm->budget > 0 && at != 0 && at != head) {
+		rm->budget--;
 		if (tm_fetch(region, at - offsetof(struct tm_region_data, next), &child,
 			     sizeof(child)) < 0)
 			return;
-		(void)remove_at_depth(child.key, depth + 1); /* the parent goes in any case */
+		(void)remove_at_depth(rm, child.key, depth + 1); /* the parent goes in any case */
 		at = child.next;
 	}
 }
 
 static int
-remove_at_depth(key_t key, unsigned depth)
+remove_at_depth(struct removal *rm, key_t key, unsigned depth)
 {
 	struct tm_region region;
 	size_t           bytes = 0;
@@ -116,12 +134,12 @@ remove_at_depth(key_t key, unsigned depth)
 
 	if (depth > DEPTH_MAX)
 		return 0;
-	r = attach(key, 0, &shmid, &p, &bytes);
+	r = attach(rm->creator, key, 0, &shmid, &p, &bytes);
 	if (r < 0)
 		return r == -ENOENT ? 0 : r;
 	if (tm_region_init(p, bytes, &region) == 0) {
 		((struct tm_header *)p)->flags |= TM_HEADER_DELETED;
-		remove_children(&region, depth);
+		remove_children(rm, &region, depth);
 	}
 	r = shmctl(shmid, IPC_RMID, NULL) == 0 || errno == EINVAL || errno == EIDRM ? 0 : -errno;
 	(void)shmdt(p); /* fails only for an address that is none */
@@ -131,5 +149,11 @@ remove_at_depth(key_t key, unsigned depth)
 int
 tm_region_remove(key_t key)
 {
-	return remove_at_depth(key, 0);
+	return remove_at_depth(&(struct removal){TM_ANY_CREATOR, CHILDREN_MAX}, key, 0);
+}
+
+int
+tm_client_remove(const struct tm_client *client)
+{
+	return remove_at_depth(&(struct removal){client->uid, CLIENT_CHILDREN_MAX}, client->key, 0);
 }

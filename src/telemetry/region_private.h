@@ -15,6 +15,10 @@ struct tm_region {
 int tm_region_init(const void *p, size_t bytes, struct tm_region *ret);
 /* Attaches for reading; the caller detaches p with shmdt(). -ENOENT, -EACCES, -EBADMSG … */
 int tm_region_attach(key_t key, int *ret_shmid, struct tm_region *ret);
+/* Stands for the creator of a segment when any will do. */
+#define TM_ANY_CREATOR ((uid_t)-1)
+/* tm_region_attach(), but -EACCES unless that user created the segment. */
+int tm_region_attach_of(uid_t creator, key_t key, int *ret_shmid, struct tm_region *ret);
 /* Copies a struct from a producer's address. -EBADMSG: not inside, or not aligned. */
 int tm_fetch(const struct tm_region *r, tm_address at, void *to, size_t bytes);
 /*
