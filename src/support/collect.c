@@ -15,9 +15,8 @@
 
 const char *const sup_server_logs[] = {"EngineLog", "ControlLog", "HelperLog", NULL};
 
-/* FOLDER/HOSTNAME/part, made when missing. */
-static int
-make_part(const struct sup_request *req, const char *part, char **ret, struct fault *f)
+int
+sup_make_part(const struct sup_request *req, const char *part, char **ret, struct fault *f)
 {
 	char host[256] = "";
 
@@ -39,12 +38,12 @@ write_text(const char *file, const char *text)
 	return fd < 0 ? fd : dprintf(fd, "%s", text) < 0 ? -errno : 0;
 }
 
-static int
-write_config(const struct sup_request *req, struct fault *f)
+int
+sup_write_config(const struct sup_request *req, const char *part, struct fault *f)
 {
 	_cleanup_(freep) char *dir = NULL, *text = NULL, *file = NULL;
 	const char            *name = "daos_server.active.yml";
-	int                    r    = make_part(req, "DaosServerConfig", &dir, f);
+	int                    r    = sup_make_part(req, part, &dir, f);
 
 	if (r < 0)
 		return r;
@@ -79,7 +78,7 @@ system_command(const struct sup_request *req, struct fault *f)
 		return fault_plain(f, -EPERM,
 				   "\"%s\" is none of the commands that are run for support",
 				   req->command ? req->command : "");
-	r = make_part(req, "GenSystemInfo", &dir, f);
+	r = sup_make_part(req, "GenSystemInfo", &dir, f);
 	return r < 0 ? r : sup_run_command(req->command, dir, f);
 }
 
@@ -129,7 +128,7 @@ server_command(const struct sup_request *req, struct fault *f)
 		return fault_plain(f, -EPERM,
 				   "\"%s\" is none of the commands that are run for support",
 				   req->command ? req->command : "");
-	r = make_part(req, "DmgNodeLogs", &dir, f);
+	r = sup_make_part(req, "DmgNodeLogs", &dir, f);
 	if (r < 0)
 		return r;
 	if (str_eq(req->command, "daos_metrics"))
@@ -195,7 +194,7 @@ server_log(const struct sup_request *req, struct fault *f)
 	if (sup_server_logs[kind] == NULL)
 		return fault_plain(f, -EINVAL, "there is no log \"%s\"",
 				   req->command ? req->command : "");
-	r = make_part(req, parts[kind], &dir, f);
+	r = sup_make_part(req, parts[kind], &dir, f);
 	if (r < 0)
 		return r;
 	if (kind == 0)
@@ -211,7 +210,7 @@ static int
 extra_logs(const struct sup_request *req, struct fault *f)
 {
 	_cleanup_(freep) char *dir = NULL, *log = NULL, *from = NULL;
-	int                    r = make_part(req, "ExtraLogs", &dir, f);
+	int                    r = sup_make_part(req, "ExtraLogs", &dir, f);
 	_cleanup_(freep) char *source = NULL;
 	_cleanup_(closep) int  to     = -EBADF;
 	/* Links are copied as links, and those of an earlier collection are not written through. */
@@ -306,7 +305,7 @@ sup_collect(const struct sup_request *req, struct fault *f)
 {
 	switch (req->step) {
 	case SUP_SERVER_CONFIG:
-		return write_config(req, f);
+		return sup_write_config(req, "DaosServerConfig", f);
 	case SUP_SYSTEM_COMMAND:
 		return system_command(req, f);
 	case SUP_SERVER_LOG:

@@ -1,4 +1,5 @@
 room_sources = files(
+  'agent.c',
   'collect.c',
   'logs.c',
   'output.c',

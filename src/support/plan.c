@@ -10,8 +10,8 @@
 
 #define BAR 100
 
-static char *
-default_folder(void)
+char *
+sup_default_folder(const char *kind)
 {
 	const char *tmp = getenv("TMPDIR");
 	time_t      now = time(NULL);
@@ -23,10 +23,10 @@ default_folder(void)
 	    strftime(zone, sizeof(zone), "%z", &tm) == 0)
 		return NULL;
 	if (str_eq(zone, "+0000"))
-		return str_format("%s/daos_support_server_logs_%sZ", str_empty(tmp) ? "/tmp" : tmp,
-				  text);
-	return str_format("%s/daos_support_server_logs_%s%.3s:%s", str_empty(tmp) ? "/tmp" : tmp,
-			  text, zone, zone + 3);
+		return str_format("%s/daos_support_%s_logs_%sZ", str_empty(tmp) ? "/tmp" : tmp,
+				  kind, text);
+	return str_format("%s/daos_support_%s_logs_%s%.3s:%s", str_empty(tmp) ? "/tmp" : tmp,
+			  kind, text, zone, zone + 3);
 }
 
 static void
@@ -92,7 +92,7 @@ sup_plan(const struct sup_options *o, struct sup_plan *ret, struct fault *f)
 		add(&p, SUP_EXTRA_LOGS, "");
 	if (!str_empty(o->transfer_args))
 		add(&p, SUP_TRANSFER, "");
-	p.folder = str_empty(o->folder) ? default_folder() : strdup(o->folder);
+	p.folder = str_empty(o->folder) ? sup_default_folder("server") : strdup(o->folder);
 	if (p.folder == NULL)
 		return -ENOMEM;
 	*ret = p;

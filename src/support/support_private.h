@@ -32,3 +32,10 @@ enum sup_dir_kind {
 int sup_open_dir(const char *path, enum sup_dir_kind kind, struct fault *f);
 /* A new file of mode 0600. It replaces an existing file or link and never writes through it. */
 int sup_create_file(const char *path, struct fault *f);
+
+/* FOLDER/HOSTNAME/part, made when missing; fresh memory. */
+int sup_make_part(const struct sup_request *req, const char *part, char **ret, struct fault *f);
+/* Copies the configuration of the request into a part. */
+int sup_write_config(const struct sup_request *req, const char *part, struct fault *f);
+/* TMPDIR/daos_support_KIND_logs_NOW in fresh memory, or NULL. */
+char *sup_default_folder(const char *kind);
