@@ -11,7 +11,8 @@
 	{                                                                                          \
 		letter_, name_, kind_, offsetof(type_, member_.field_), .help = help_              \
 	}
-#define SUPPORT_OPTIONS(type_, member_)                                                            \
+/* Those that daos_agent has too. */
+#define SUPPORT_LOCAL_OPTIONS(type_, member_)                                                      \
 	SUPPORT_OPTION(type_, member_, 's', "stop-on-error", CLI_BOOL, stop_on_error,              \
 		       "Stop at the first error"),                                                 \
 	    SUPPORT_OPTION(type_, member_, 't', "target-folder", CLI_STRING, folder,               \
@@ -27,7 +28,9 @@
 	    SUPPORT_OPTION(type_, member_, 'S', "log-start-time", CLI_STRING, period.start_time,   \
 			   "Time on the first day, HH:MM:SS"),                                     \
 	    SUPPORT_OPTION(type_, member_, 'E', "log-end-time", CLI_STRING, period.end_time,       \
-			   "Time on the last day, HH:MM:SS"),                                      \
+			   "Time on the last day, HH:MM:SS")
+#define SUPPORT_OPTIONS(type_, member_)                                                            \
+	SUPPORT_LOCAL_OPTIONS(type_, member_),                                                     \
 	    SUPPORT_OPTION(type_, member_, 'T', "transfer-args", CLI_STRING, transfer_args,        \
 			   "Run the file_transfer_exec of each server's configuration on what "    \
 			   "is collected, with these arguments"),                                  \

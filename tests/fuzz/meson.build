@@ -2,6 +2,8 @@
 fuzz_engine = get_option('fuzz')
 foreach p : [
   ['ace', ['common'], []],
+  ['agent_call', ['agent', 'proto', 'control', 'rpc', 'security', 'config', 'drpc', 'common', 'loop'], ['protobuf-c']],
+  ['agent_yml', ['agent', 'proto', 'security', 'config', 'hw', 'common'], []],
   ['drpc_call', ['proto', 'drpc', 'common', 'loop'], ['protobuf-c']],
   ['drpc_frame', ['proto', 'drpc', 'common', 'loop'], []],
   ['engine_conf', ['engine', 'hw', 'common'], ['jansson']],

@@ -1,4 +1,5 @@
 program = executable('daos_server',
+  '../local_hardware.c',
   'cert.c',
   'config.c',
   'generate.c',

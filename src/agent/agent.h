@@ -1,0 +1,28 @@
+/* The daemon of a client host, and the one request that its other commands make. */
+#pragma once
+
+#include "common/str.h"
+#include "config/agent.h"
+#include "mgmt/svc.pb-c.h"
+#include "security/security.h"
+
+#define AGENT_NAME "DAOS Agent"
+
+/*
+ * Serves local clients until SIGTERM or SIGINT. `tls` is NULL when certificates are off. Returns 0,
+ * or a negative errno with a fault if the agent cannot start.
+ */
+int agent_run(const struct cfg_agent *cfg, struct sec_tls *tls, struct fault *f);
+
+/* Adds the problems that the config module cannot see: patterns and the socket path. 0 or -ENOMEM. */
+int agent_check_config(const struct cfg_agent *cfg, struct cfg_problems *problems);
+
+/* Asks the management service and waits. Free the result with protobuf-c. */
+int agent_read_attach_info(const struct cfg_agent *cfg, struct sec_tls *tls,
+			   Mgmt__GetAttachInfoResp **ret, struct fault *f);
+/*
+ * Puts the hint and the ranks of a secondary provider in place of the primary ones. *ret borrows
+ * from `resp`, except for the array ret->rank_uris, which the caller frees. Index 0 changes nothing.
+ */
+int agent_select_provider(const Mgmt__GetAttachInfoResp *resp, uint32_t index,
+			  Mgmt__GetAttachInfoResp *ret, struct fault *f);

@@ -1,0 +1,15 @@
+/* GetAttachInfo: the system's ranks, and the fabric interface that the caller should use. */
+#pragma once
+
+#include "agent/connection_private.h"
+#include "drpc/drpc.h"
+
+struct agent_attach;
+
+int agent_attach_new(const struct cfg_agent *cfg, struct ctl_client *client,
+		     struct agent_attach **ret, struct fault *f);
+/* Fails the calls that still wait. Call loop_drain() first. */
+struct agent_attach *agent_attach_free(struct agent_attach *a);
+void                 agent_attach_serve(struct agent_attach *a, struct drpc_call *call);
+/* Fetches and scans again whatever is cached. */
+void agent_attach_refresh(struct agent_attach *a);

@@ -1,0 +1,17 @@
+/* The open pool handles of local processes. Those that a process leaves behind are evicted. */
+#pragma once
+
+#include "agent/evictor_private.h"
+#include "drpc/drpc.h"
+
+struct agent_handles;
+
+int agent_handles_new(struct loop *loop, struct agent_evictor *evictor, struct agent_handles **ret);
+/* Forgets all handles without evicting them. */
+struct agent_handles *agent_handles_free(struct agent_handles *h);
+/* NotifyPoolConnect, NotifyPoolDisconnect and NotifyExit. None waits for an eviction. */
+void agent_handles_serve_connect(struct agent_handles *h, struct drpc_call *call);
+void agent_handles_serve_disconnect(struct agent_handles *h, struct drpc_call *call);
+void agent_handles_serve_exit(struct agent_handles *h, struct drpc_call *call);
+/* Evicts and forgets all handles, also those of running processes. */
+void agent_handles_evict_all(struct agent_handles *h);

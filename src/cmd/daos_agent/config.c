@@ -1,0 +1,182 @@
+/* Loading the configuration for a command, and `config check`. */
+#include <stdio.h>
+#include <string.h>
+
+#include "common/escape.h"
+#include "common/log.h"
+#include "daos_agent.h"
+#include "security/signer.h"
+
+int
+da_fail(struct cli_error *e, int err, const struct fault *f)
+{
+	return f->set ? cli_error_from_fault(e, err, f)
+		      : cli_error_set(e, err, "%s", strerror(-err));
+}
+
+int
+da_configure_log(const struct da_globals *g, const struct cfg_agent *cfg, struct cli_error *e)
+{
+	struct log_opts opts = {.level      = LOG_LEVEL_INFO,
+				.terminal   = true,
+				.quiet_info = g->json,
+				.json       = g->json_logging};
+	int             r;
+
+	if (cfg != NULL && !str_empty(cfg->log_file))
+		opts.file = cfg->log_file;
+	if (cfg != NULL && cfg->control_log_mask != LOG_LEVEL_DISABLED)
+		opts.level = cfg->control_log_mask;
+	if (g->debug)
+		opts.level = LOG_LEVEL_TRACE;
+	r = log_configure(&opts);
+	if (r < 0)
+		return cli_error_set(e, r, "cannot open log_file %s: %s",
+				     opts.file != NULL ? opts.file : "", strerror(-r));
+	if (opts.file != NULL)
+		log_info("daos_agent logging to file %s", opts.file);
+	else if (cfg != NULL)
+		log_info("no control log file specified; logging to stdout");
+	return 0;
+}
+
+static int
+override(char **key, const char *option)
+{
+	if (str_empty(option))
+		return 0;
+	free(*key);
+	*key = strdup(option);
+	return *key == NULL ? -ENOMEM : 0;
+}
+
+/* Returns -EINVAL and the like without setting `e` if the list says why. */
+static int
+load(struct da_setup *s, const struct da_globals *g, struct cfg_problems *problems,
+     struct cli_error *e)
+{
+	struct fault f = FAULT_INIT;
+	int          r = cfg_agent_find(g->config_path, &s->path, &f);
+
+	if (r < 0)
+		return da_fail(e, r, &f);
+	r = cfg_agent_load(s->path, &s->cfg, problems);
+	if (r == 0)
+		r = override(&s->cfg->runtime_dir, g->runtime_dir);
+	if (r == 0)
+		r = override(&s->cfg->log_file, g->log_file);
+	if (r < 0)
+		return r;
+	s->cfg->transport_config.allow_insecure |= g->insecure;
+	r = agent_check_config(s->cfg, problems);
+	return r == 0 && problems->n_errors > 0 ? -EINVAL : r;
+}
+
+static int
+report_first_error(const struct cfg_problems *problems, int err, struct cli_error *e)
+{
+	const struct cfg_problem *first = cfg_problems_first_error(problems);
+	_cleanup_(freep) char    *text  = cfg_problems_summary(problems, NULL);
+
+	if (e->set)
+		return err;
+	if (first != NULL && first->stage == CFG_STAGE_DERIVE)
+		(void)cli_error_set(e, err, "%s:%u: agent config validation failed: %s",
+				    problems->file, first->line, first->fault.description);
+	else
+		(void)cli_error_set(e, err, "%s", text != NULL ? text : strerror(-err));
+	cli_error_wrap(e, "failed to load agent configuration");
+	return err;
+}
+
+static int
+set_up(struct da_setup *s, const struct da_globals *g, struct cli_error *e)
+{
+	_cleanup_(cfg_problems_fini) struct cfg_problems problems = CFG_PROBLEMS_INIT;
+	struct fault                                     f        = FAULT_INIT;
+	int                                              r        = load(s, g, &problems, e);
+
+	if (r < 0)
+		return report_first_error(&problems, r, e);
+	r = da_configure_log(g, s->cfg, e);
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < problems.n; i++)
+		log_notice("%s:%u: %s", s->path, problems.v[i].line,
+			   problems.v[i].fault.description);
+	r = sec_tls_load(&s->cfg->transport_config, SEC_ROLE_AGENT, &s->tls, &f);
+	if (r < 0) {
+		(void)da_fail(e, r, &f);
+		cli_error_wrap(e, "Unable to load Certificate Data");
+		return r;
+	}
+	log_info("loaded agent config from path: %s", s->path);
+	return 0;
+}
+
+int
+da_setup_init(struct da_setup *s, struct cli_call *call, struct cli_error *e)
+{
+	int r = set_up(s, call->globals, e);
+
+	call->wrote_json = r < 0; /* as in DAOS 2.8, these errors have no envelope */
+	return r;
+}
+
+void
+da_setup_fini(struct da_setup *s)
+{
+	s->tls = sec_tls_free(s->tls);
+	s->cfg = cfg_agent_free(s->cfg);
+	free(s->path);
+}
+
+struct check {
+	const struct cfg_agent *cfg;
+	struct cfg_problems    *problems;
+	bool                    incomplete;
+	int                     error;
+};
+
+/* A file that is missing or unreadable may be fine on the host, and for the user, of the agent. */
+static void
+add_certificate_problem(enum sec_problem kind, const char *key, const struct fault *f, void *arg)
+{
+	struct check *c = arg;
+	char          path[64];
+
+	c->incomplete = c->incomplete || kind == SEC_PROBLEM_INACCESSIBLE;
+	(void)snprintf(path, sizeof(path), "transport_config.%s", key);
+	if (cfg_problems_add_at(c->problems, c->cfg->source, path,
+				kind == SEC_PROBLEM_INVALID ? CFG_ERROR : CFG_NOTICE, f) < 0)
+		c->error = -ENOMEM;
+}
+
+int
+da_config_check(struct cli_call *call, void *args, struct cli_error *e)
+{
+	_cleanup_(cfg_problems_fini) struct cfg_problems problems = CFG_PROBLEMS_INIT;
+	_cleanup_(da_setup_fini) struct da_setup         s        = {0};
+	_cleanup_(strbuf_fini) struct strbuf             verdict  = STRBUF_INIT;
+	_cleanup_(freep) char                           *text     = NULL;
+	struct check                                     check    = {.problems = &problems};
+	int                                              r = load(&s, call->globals, &problems, e);
+
+	if (e->set)
+		return r;
+	if (s.cfg != NULL) {
+		check.cfg = s.cfg;
+		sec_tls_check_agent(&s.cfg->transport_config, add_certificate_problem, &check);
+	}
+	text = cfg_problems_print(&problems);
+	if (text == NULL || check.error < 0 || r == -ENOMEM)
+		return -ENOMEM;
+	(void)fputs(text, stderr);
+	if (problems.n_errors > 0)
+		return cli_error_set(e, -EINVAL, "%s: %zu problem%s found", s.path,
+				     problems.n_errors, problems.n_errors == 1 ? "" : "s");
+	escape_addf(&verdict, "%s: no problems found%s", s.path,
+		    check.incomplete ? ", but not all certificate files could be read" : "");
+	cli_print(call, strbuf_str(&verdict));
+	return r;
+}

@@ -1,0 +1,102 @@
+"""Eviction of the pool handles that clients leave behind."""
+import os
+import signal
+import socket
+import subprocess
+from pathlib import Path
+
+import wire
+from fixtures import LOOPBACK, AgentTest, needs_root, wait_until
+from wire import CONNECT, DISCONNECT, EXIT, pack
+
+
+def uuid(n):
+    return f"00000000-0000-4000-8000-{n:012}"
+
+
+def handle(pool, number):
+    return pack((2, uuid(pool)), (3, uuid(number)))
+
+
+class Handles(AgentTest):
+    def expect(self, *pools):
+        """Each pool is its number and those of its handles. No other eviction may have been sent."""
+        wait_until(lambda: len(self.service.evictions) >= len(pools))
+        self.assertEqual(sorted(self.service.evictions), [(uuid(p), list(map(uuid, h))) for p, *h in pools])
+        self.service.evictions.clear()
+
+    def test_a_killed_client_loses_its_open_handles_before_it_is_reaped(self):
+        self.start()
+        self.client((CONNECT, handle(1, 10)))
+        victim = self.client(*[(CONNECT, handle(*h)) for h in ((1, 11), (2, 21), (1, 12), (1, 13))],
+                             (DISCONNECT, handle(1, 13)))
+        os.kill(victim.pid, signal.SIGKILL)
+        self.expect((1, 11, 12), (2, 21))
+        self.assertIn(f"pool {uuid(1)}: cleaning up 2 leaked handles from pid:{victim.pid} ", self.log())
+
+    def test_exit_sigusr1_and_sigterm_evict(self):
+        self.start()
+        self.client((CONNECT, handle(1, 10)))
+        self.client((CONNECT, handle(1, 11)), (EXIT, b""))
+        self.expect((1, 11))
+        self.agent.send_signal(signal.SIGUSR1)
+        self.expect((1, 10))
+        self.ask(CONNECT, handle(1, 12))
+        self.stop()
+        self.expect((1, 12))
+        self.assertFalse(self.socket.exists())
+
+    def test_eviction_at_start_and_none_at_stop(self):
+        config = LOOPBACK + "enable_evict_on_start: true\ndisable_auto_evict: true"
+        self.start(config)
+        second = subprocess.run(self.configure(config), capture_output=True, text=True)
+        self.assertIn("already in use", second.stderr)
+        self.assertEqual(self.service.cleanups, [socket.gethostname().split(".")[0]])
+        self.ask(CONNECT, handle(1, 10))
+        self.stop()
+        self.expect()
+
+    def test_a_bad_notification_never_becomes_an_eviction_of_all_handles(self):
+        self.start()
+        for body in (b"", pack((2, uuid(1))), pack((2, "tank"), (3, uuid(2))), pack((2, uuid(1)), (3, "\n"))):
+            self.assertEqual(wire.call(self.socket, CONNECT, body)[0], wire.FAILURE)
+        self.stop()
+        self.expect()
+
+    def test_a_process_cannot_claim_or_drop_the_handle_of_another(self):
+        self.start()
+        owner = self.client((CONNECT, handle(1, 10)))
+        self.client((DISCONNECT, handle(1, 10)), (CONNECT, handle(1, 10)), (CONNECT, handle(2, 20)), (EXIT, b""))
+        self.expect((2, 20))
+        owner.kill()
+        self.expect((1, 10))
+
+    @needs_root
+    def test_a_connection_of_a_dead_process_does_not_speak_for_the_heir_of_its_pid(self):
+        self.start()
+        with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as inherited:
+            code = f"import socket; socket.socket(fileno={inherited.fileno()}).connect('{self.socket}')"
+            with subprocess.Popen(["/usr/bin/python3", "-Sc", code], pass_fds=[inherited.fileno()]) as dead:
+                pass
+            if tuple(map(int, os.uname().release.split(".")[:2])) < (6, 5):
+                self.skipTest("needs SO_PEERPIDFD")
+            Path("/proc/sys/kernel/ns_last_pid").write_text(str(dead.pid - 1))
+            heir = self.client((CONNECT, handle(1, 10)))
+            if heir.pid != dead.pid:
+                self.skipTest("a thread took the pid")
+            wire.receive(wire.send(inherited, EXIT))
+            wire.receive(wire.send(inherited, CONNECT, handle(2, 20)))
+        self.expect((2, 20))
+        heir.kill()
+        self.expect((1, 10))
+
+    @needs_root
+    def test_slow_evictions_of_one_user_do_not_delay_another(self):
+        self.start()
+        self.service.answering.clear()
+        for pool in range(50):
+            self.ask(CONNECT, handle(pool, 100 + pool), uid=7001)
+            self.ask(EXIT, uid=7001)
+        self.ask(CONNECT, handle(99, 10), uid=7002)
+        self.ask(EXIT, uid=7002)
+        self.expect((0, 100), (1, 101), (2, 102), (3, 103), (99, 10))

@@ -1,0 +1,1 @@
+unit_tests = ['attach_cache', 'fabric_table']
