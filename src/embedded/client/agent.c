@@ -8,6 +8,8 @@
 #include "mgmt/svc.pb-c.h"
 #include "security/auth.pb-c.h"
 
+#define NOTIFY_MS 5000
+
 struct wait {
 	bool         done;
 	int          err;
@@ -123,4 +125,24 @@ dae_agent_credential(struct loop *l, const char *socket, uint64_t timeout_ms, vo
 	}
 	auth__get_cred_resp__free_unpacked(resp, NULL);
 	return r;
+}
+
+void
+dae_agent_notify(struct loop *l, const char *socket, const struct uuid *pool,
+		 const struct uuid *handle, bool connected)
+{
+	Mgmt__PoolMonitorReq   req  = MGMT__POOL_MONITOR_REQ__INIT;
+	struct drpc_call_opts  opts = {.path       = socket,
+				       .module     = DRPC_MODULE_MGMT,
+				       .method     = connected ? DRPC_MGMT_NOTIFY_POOL_CONNECT
+							       : DRPC_MGMT_NOTIFY_POOL_DISCONNECT,
+				       .sequence   = 1,
+				       .body       = &req.base,
+				       .timeout_ms = NOTIFY_MS};
+	_cleanup_(freep) void *body = NULL;
+	size_t                 len  = 0;
+
+	req.pooluuid       = (char *)pool->s;
+	req.poolhandleuuid = (char *)handle->s;
+	(void)ask(l, &opts, &body, &len, NULL); /* the handle works without the agent */
 }

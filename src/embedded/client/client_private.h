@@ -47,6 +47,9 @@ int dae_source_attach(struct dae_source *s, uint64_t timeout_ms, struct dae_atta
 /* A packed auth.Credential of this process's user, in fresh memory. */
 int dae_source_credential(struct dae_source *s, uint64_t timeout_ms, void **ret, size_t *ret_len,
 			  struct daos_kv_error *e);
+/* Tells the agent, if there is one, of a pool handle: it evicts the handle if this process dies. */
+void dae_source_notify(struct dae_source *s, const struct uuid *pool, const struct uuid *handle,
+		       bool connected);
 
 /* ---- agent.c and own.c: the two kinds ---- */
 
@@ -54,6 +57,8 @@ int dae_agent_attach(struct loop *l, const char *socket, uint64_t timeout_ms,
 		     struct dae_attach *ret, struct daos_kv_error *e);
 int dae_agent_credential(struct loop *l, const char *socket, uint64_t timeout_ms, void **ret,
 			 size_t *ret_len, struct daos_kv_error *e);
+void dae_agent_notify(struct loop *l, const char *socket, const struct uuid *pool,
+		      const struct uuid *handle, bool connected);
 
 struct dae_own; /* a configuration with an agent's certificate */
 

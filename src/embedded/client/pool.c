@@ -211,6 +211,7 @@ daos_kv_pool_connect(struct daos_kv_system *s, const char *pool, bool writes,
 		pool_free(p);
 		return r;
 	}
+	dae_source_notify(s->source, &p->uuid, &p->handle, true);
 	*ret = p;
 	return 0;
 }
@@ -224,9 +225,11 @@ daos_kv_pool_disconnect(struct daos_kv_pool *p)
 	if (p == NULL)
 		return;
 	req.handle = p->handle.s;
-	/* What is not closed is evicted by an administrator. */
+	/* What is not closed is evicted by the agent or an administrator. */
 	if (dae_ask_pool(p, ENG__POOL_METHOD__POOL_DISCONNECT, &req.base,
-			 &eng__status_resp__descriptor, &m, NULL) == 0)
+			 &eng__status_resp__descriptor, &m, NULL) == 0) {
 		protobuf_c_message_free_unpacked(m, NULL);
+		dae_source_notify(p->system->source, &p->uuid, &p->handle, false);
+	}
 	pool_free(p);
 }

@@ -70,6 +70,14 @@ dae_source_credential(struct dae_source *s, uint64_t timeout_ms, void **ret, siz
 		   : dae_agent_credential(s->loop, s->socket, timeout_ms, ret, ret_len, e);
 }
 
+void
+dae_source_notify(struct dae_source *s, const struct uuid *pool, const struct uuid *handle,
+		  bool connected)
+{
+	if (s->own == NULL)
+		dae_agent_notify(s->loop, s->socket, pool, handle, connected);
+}
+
 /* ---- what a system tells ---- */
 
 void

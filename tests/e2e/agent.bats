@@ -1,0 +1,119 @@
+#!/usr/bin/env bats
+# daos_agent with a real server and TLS. tests/agent has the details of its protocol.
+load lib
+
+setup() {
+	H=
+	FILE=$BATS_TEST_TMPDIR/agent.yml
+}
+teardown() { end_host; }
+
+agent() { "$BIN/daos_agent" -o "$H/conf/agent.yml" "$@"; }
+kv() { "$H/daos_kv" -a "$H/agent" "$@"; }
+kv_as() { setpriv --reuid "$1" --regid "$1" --clear-groups "$H/daos_kv" -a "$H/agent" "${@:2}"; }
+
+# start_agent [COMMAND PREFIX...]
+start_agent() {
+	mkdir "$H/agent"
+	chmod 0755 "$H" "$H/agent"
+	install "$BIN/daos_kv" "$H" # other users may not reach the build directory
+	sed 's/admin\./agent./; s/^hostlist/access_points/' "$H/conf/control.yml" >"$H/conf/agent.yml"
+	echo 'fabric_ifaces: [{numa_node: 0, devices: [{iface: lo}]}]' >>"$H/conf/agent.yml"
+	"$@" "$BIN/daos_agent" -o "$H/conf/agent.yml" -s "$H/agent" >"$H/log/agent.out" 2>&1 3>&- &
+	EXTRA_PIDS=$!
+	wait_until 20 grep -q 'listening on' "$H/log/agent.out"
+}
+
+@test "a pool's ACL admits one ordinary user and refuses another, and neither can read the key" {
+	unshare --mount setpriv --reuid 7001 true || skip "needs root"
+	new_system
+	# The users exist only for the agent.
+	printf '%s\n' root:x:0:0::/: ana:x:7001:7001::/: bob:x:7002:7002::/: >"$H/passwd"
+	printf '%s\n' root:x:0: ana:x:7001: bob:x:7002: >"$H/group"
+	# shellcheck disable=SC2016
+	start_agent unshare --mount sh -c 'mount --bind "$0/passwd" /etc/passwd && mount --bind "$0/group" /etc/group && exec "$@"' "$H"
+	echo 'A::ana@:rw' >"$H/acl"
+	dmg pool create --scm-size=64MB --acl-file "$H/acl" tank
+	run setpriv --reuid 7001 --regid 7001 --clear-groups cat "$H/certs/agent.key"
+	[ "$status" = 1 ]
+
+	kv_as 7001 cont create tank box
+	kv_as 7001 put -v hello tank box key
+	[ "$(kv_as 7001 get tank box key)" = hello ]
+	run kv_as 7002 get tank box key
+	[ "$status" = 1 ]
+	[[ $output == *DER_NO_PERM* ]]
+}
+
+uri() { python3 -SB -c 'import sys; sys.path.insert(0, sys.argv[1]); from wire import *
+print(unpack(unpack(call(sys.argv[2], ATTACH)[1])[2][0])[2][0].decode())' "$TOP/tests/agent" "$H/agent/daos_agent.sock"; }
+uri_ends_with() { [[ $(uri) == *":$1" ]]; }
+
+@test "commands, a killed client and a reformat" {
+	new_system
+	start_agent
+	[ "$(agent server-version | tail -n 1)" = "DAOS Control Server version 2.8.0" ]
+	[ "$(agent -j dump-attachinfo | jq -r '.response.rank_uris[0].uri')" = "$(uri)" ]
+	dmg pool create --scm-size=64MB tank
+	kv cont create tank box
+
+	# The client holds its pool handle while it waits for a reader of the value.
+	head -c 1000000 /dev/zero | kv put tank box key
+	mkfifo "$H/pipe"
+	"$H/daos_kv" -a "$H/agent" get tank box key >"$H/pipe" 3>&- &
+	{ head -c 1 >/dev/null && kill -KILL $!; } <"$H/pipe"
+	wait_until 20 grep -q 'cleaning up 1 leaked handles from pid:[0-9]* (daos_kv)' "$H/log/agent.out"
+	[ "$(grep -c 'cleaning up' "$H/log/agent.out")" = 1 ]
+	wait_until 20 dmg pool destroy --recursive tank # refused while a handle is open
+
+	port=$(free_port)
+	stop_server
+	rm -rf "$H"/scm0/*
+	config_set "s/fabric_iface_port: .*/fabric_iface_port: $port/"
+	start_server
+	wait_until 20 await_format
+	dmg storage format
+	await_ranks 1
+	wait_until 40 uri_ends_with "$port"
+	dmg pool create --scm-size=64MB tank
+	kv cont create tank box
+}
+
+@test "config check reports every problem with its line, and start the first" {
+	printf '%s\n' 'acces_points: [a]' 'telemetry_enabled: true' 'credential_config: {cache_expiration: soon}' >"$FILE"
+	run daos_agent config check -o "$FILE"
+	[ "$status" = 1 ]
+	[[ $output == *agent.yml:1:*"did you mean access_points?"*agent.yml:2:*agent.yml:3:*"3 problems found"* ]]
+	run daos_agent -o "$FILE"
+	[ "$status" = 1 ]
+	[[ $output == "ERROR: daos_agent: failed to load agent configuration: "*"line 1"* ]]
+
+	printf '%s\n' 'telemetry_port: 9192' 'telemetry_enabled: true' 'telemetry_enabled_procs: "(a"' >"$FILE"
+	run daos_agent config check -i -o "$FILE"
+	[[ $output == *agent.yml:3:*"invalid regular expression"* ]]
+}
+
+@test "bad certificates, a missing directory and an unknown command stop the start" {
+	make_certs
+	sed "s|DIR|$BATS_FILE_TMPDIR/certs|g" >"$FILE" <<<'transport_config: {ca_cert: DIR/daosCA.crt, cert: DIR/agent.crt, key: DIR/server.key}'
+	run daos_agent config check -o "$FILE"
+	[ "$status" = 1 ]
+	run daos_agent -o "$FILE"
+	[[ $output == *"Unable to load Certificate Data"*server.key* ]]
+	run daos_agent -i -o "$FILE" -s "$BATS_TEST_TMPDIR/none"
+	[[ $output == *"socket directory $BATS_TEST_TMPDIR/none"* ]]
+	run daos_agent frobnicate
+	[ "$status" = 1 ]
+	[ "$output" = 'ERROR: daos_agent: unknown command "frobnicate"' ]
+}
+
+@test "version, net-scan, dump-topology and support collect-log" {
+	[ "$(daos_agent version)" = "DAOS Agent version 2.8.0" ]
+	daos_agent -j net-scan | jq -e '.response[].HostSet == "localhost"'
+	cd "$BATS_TEST_TMPDIR"
+	echo "log_file: $PWD/agent.log" >"$FILE"
+	echo line >client.log.12
+	D_LOG_FILE=$PWD/client.log daos_agent -i -o "$FILE" support collect-log -t "$PWD/out"
+	ls out/*/{AgentConfig/agent.yml,AgentLogs/agent.log,ClientLogs/client.log.12,GenSystemInfo/df_h}
+	grep -q 'NUMA Node' out/*/DaosAgentCmdInfo/daos_agent_dump-topology
+}
