@@ -27,6 +27,11 @@ deb_control() {
 		echo "Conflicts: daos-server, daos-firmware"
 		;;
 	admin) echo "Conflicts: daos-admin" ;;
+	agent)
+		depends+=", libmicrohttpd12, systemd | systemd-sysusers"
+		echo "Conflicts: daos-client"
+		;;
+	hwprobe) echo "Replaces: $name-server (<< $version-$release)" ;; # which used to contain it
 	esac
 	cat <<-END
 		Source: $name
@@ -57,9 +62,9 @@ build_deb() {
 			find "$root" -type l -name '*.so.*' -printf "%f $name-libs (>= $version)\n" |
 				sed 's/\.so\./ /' | sort >"$root/DEBIAN/shlibs"
 			;;
-		server)
+		server | agent)
 			for script in postinst prerm postrm; do
-				install "$top/packaging/debian/server.$script" "$root/DEBIAN/$script"
+				install "$top/packaging/debian/$component.$script" "$root/DEBIAN/$script"
 			done
 			;;
 		esac

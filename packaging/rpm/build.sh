@@ -64,7 +64,7 @@ rpm_subpackage() {
 	for required in $2; do
 		echo "Requires: $name-$required = $version-$release"
 	done
-	[ "$1" != server ] || cat "$top/packaging/rpm/server.spec"
+	[ ! -e "$top/packaging/rpm/$1.spec" ] || cat "$top/packaging/rpm/$1.spec"
 	printf '%%description %s\n%s\n%%files %s\n%%defattr(-,root,root)\n' "$package" "$description" "$package"
 	find "$stage/$1" -type d -path "$stage/$1$rpm_prefix*" -printf '%%dir /%P\n' -o \
 		-path '*/libexec/daos_server_helper' -printf '%%attr(4750,root,daos_server) /%P\n' -o \
@@ -79,6 +79,8 @@ build_rpm() {
 	split_components "$rpm_prefix"
 	mkdir -p "$server"/usr/{lib,sbin} "$stage/buildroot"
 	mv "$server$rpm_prefix"/lib/{sysusers,tmpfiles}.d "$server/usr/lib/"
+	mkdir -p "$stage/agent/usr/lib"
+	mv "$stage/agent$rpm_prefix/lib/sysusers.d" "$stage/agent/usr/lib/"
 	ln -sr "$server$rpm_prefix/bin/daos_switch" "$server/usr/sbin/"
 	install -D -m 0644 "$top/packaging/rpm/profile.sh" "$stage/libs/etc/profile.d/$name.sh"
 	cp "$top/packaging/rpm/main.spec" "$stage/$name.spec"

@@ -17,6 +17,14 @@ teardown() { [ -z "${H:-}" ] || end_host; }
 	grep -q "^d /run/daos_server .* $user " "$INSTALLED"/lib/tmpfiles.d/*.conf
 }
 
+@test "the agent has a unit, a user and a sample that is valid with every key uncommented" {
+	grep -qx "ExecStart=$PREFIX/bin/daos_agent start" "$INSTALLED/lib/systemd/system/daos_agent.service"
+	grep -q "^u daos_agent " "$INSTALLED"/lib/sysusers.d/*-agent.conf
+	sed -E 's/^#([^ ]|  )/\1/' "$INSTALLED/share/doc/daos/examples/daos_agent.yml" >"$BATS_TEST_TMPDIR/agent.yml"
+	grep -q '^telemetry_port' "$BATS_TEST_TMPDIR/agent.yml"
+	"$BIN/daos_agent" -i -o "$BATS_TEST_TMPDIR/agent.yml" config check
+}
+
 @test "the documentation and a valid sample configuration are installed" {
 	[ -s "$INSTALLED/share/doc/daos/install.md" ]
 	sed '1i transport_config: {allow_insecure: true}' "$INSTALLED/share/doc/daos/examples/daos_server.yml" >"$BATS_TEST_TMPDIR/server.yml"
@@ -42,7 +50,7 @@ teardown() { [ -z "${H:-}" ] || end_host; }
 }
 
 @test "the commands have completions and name their build" {
-	for name in dmg daos_server daos_kv; do
+	for name in dmg daos_server daos_agent daos_kv; do
 		run bash -c ". '$INSTALLED/share/bash-completion/completions/$name'
 			COMP_WORDS=($name vers) COMP_CWORD=1; _$name; echo \$COMPREPLY"
 		[ "$output" = version ]

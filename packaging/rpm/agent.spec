@@ -1,0 +1,16 @@
+# Dependencies and scriptlets of the agent subpackage. An upgrade does not restart the service.
+Requires(post,preun): systemd >= 252
+Provides: user(daos_agent) group(daos_agent)
+
+%post agent
+systemd-sysusers %{name}-agent.conf || :
+
+%preun agent
+unit=/etc/systemd/system/daos_agent.service
+if [ "$1" = 0 ] && grep -qs '^ExecStart=/opt/%{name}/' $unit; then
+	systemctl disable daos_agent.service || :
+	[ ! -d /run/systemd/system ] || systemctl stop daos_agent.service
+	rm -f $unit
+	[ ! -d /run/systemd/system ] || systemctl daemon-reload || :
+fi
+
