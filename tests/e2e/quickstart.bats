@@ -18,8 +18,10 @@ quickstart() { "$TOP/scripts/quickstart" --build "$BUILD_DIR" --dir "$Q" "$@" 3>
 	run quickstart
 	[ "$status" = 0 ]
 	[[ $output == *"running already"*"formatted already"*"Joined"* ]]
+	[ "$(daos_kv -a "$Q/run/agent" get demo box greeting)" = "stored by quickstart" ]
 	run quickstart --stop
 	[ "$status" = 0 ]
+	[ ! -e "$Q/run/agent/daos_agent.sock" ]
 	[[ $output == *"stopped"* ]]
 	run quickstart
 	[ "$status" = 0 ]
