@@ -98,7 +98,7 @@ start_agent() {
 	[ -z "${AGENT_PID:-}" ] || return 0
 	export DAOS_AGENT_DRPC_DIR=$H D_LOG_FILE=$H/client.log
 	rm -f "$H/daos_agent.sock"
-	"$UPSTREAM_BIN/daos_agent" -o "$H/conf/agent.yml" -s "$H" -l "$H/agent.log" >/dev/null 2>&1 3>&- &
+	"${AGENT:-$UPSTREAM_BIN/daos_agent}" -o "$H/conf/agent.yml" -s "$H" -l "$H/agent.log" >/dev/null 2>&1 3>&- &
 	AGENT_PID=$!
 	wait_until 20 test -S "$H/daos_agent.sock"
 }
