@@ -3,7 +3,6 @@
  * place; what is right is decoded all the same, so that one pass shows all problems.
  */
 #include <inttypes.h>
-#include <math.h>
 #include <string.h>
 #include <yaml.h>
 
@@ -158,52 +157,6 @@ remember_place(struct decoder *d, const yaml_node_t *node)
 
 /* ---- scalars ---- */
 
-/* A whole number; fractions are cut as upstream does. 0, -EINVAL (no number), -ERANGE. */
-static int
-to_i64(const yaml_node_t *node, int64_t *ret)
-{
-	struct scalar s;
-
-	resolve(node, &s);
-	switch (s.kind) {
-	case SCALAR_NULL:
-		*ret = 0;
-		return 0;
-	case SCALAR_INT:
-		*ret = s.integer;
-		return 0;
-	case SCALAR_UINT:
-		return -ERANGE;
-	case SCALAR_FLOAT:
-		if (!(s.real > -9.2e18 && s.real < 9.2e18))
-			return -ERANGE;
-		*ret = (int64_t)s.real;
-		return 0;
-	default:
-		return -EINVAL;
-	}
-}
-
-static int
-to_u64(const yaml_node_t *node, uint64_t max, uint64_t *ret)
-{
-	struct scalar s;
-	int64_t       n;
-	int           r;
-
-	resolve(node, &s);
-	if (s.kind == SCALAR_UINT && s.natural <= max) {
-		*ret = s.natural;
-		return 0;
-	}
-	r = to_i64(node, &n);
-	if (r == 0 && (n < 0 || (uint64_t)n > max))
-		r = -ERANGE;
-	if (r == 0)
-		*ret = (uint64_t)n;
-	return r;
-}
-
 static void
 check_number(struct decoder *d, const yaml_node_t *node, const struct cfg_field *field, int r)
 {
@@ -222,13 +175,15 @@ decode_number(struct decoder *d, const yaml_node_t *node, const struct cfg_field
 	uint64_t u   = 0;
 	int64_t  i   = 0;
 	int      r;
+	struct scalar s;
 
+	resolve(node, &s);
 	if (field->type == CFG_TYPE_INT || field->type == CFG_TYPE_OPT_INT) {
-		r = to_i64(node, &i);
+		r = scalar_to_i64(&s, &i);
 		if (r == 0 && field->type == CFG_TYPE_OPT_INT && i < field->min)
 			r = -ERANGE;
 	} else {
-		r = to_u64(node, max, &u);
+		r = scalar_to_u64(&s, max, &u);
 	}
 	check_number(d, node, field, r);
 	if (r < 0)
@@ -421,8 +376,12 @@ decode_int_list(struct decoder *d, const yaml_node_t *node, const struct cfg_fie
 		const yaml_node_t *it     = item(d, node, i);
 		size_t             before = push_index(d, i);
 		int64_t            n      = 0;
-		int                r      = it->type == YAML_SCALAR_NODE ? to_i64(it, &n) : -EINVAL;
+		struct scalar      s      = {.kind = SCALAR_STRING};
+		int                r;
 
+		if (it->type == YAML_SCALAR_NODE)
+			resolve(it, &s);
+		r = scalar_to_i64(&s, &n);
 		remember_place(d, it);
 		check_number(d, it, &named, r);
 		if (r == 0 && vec_push(list, n) < 0)

@@ -160,3 +160,43 @@ scalar_kind_name(enum scalar_kind kind)
 
 	return names[kind];
 }
+
+int
+scalar_to_i64(const struct scalar *s, int64_t *ret)
+{
+	switch (s->kind) {
+	case SCALAR_NULL:
+		*ret = 0;
+		return 0;
+	case SCALAR_INT:
+		*ret = s->integer;
+		return 0;
+	case SCALAR_UINT:
+		return -ERANGE;
+	case SCALAR_FLOAT:
+		if (!(s->real > -9.2e18 && s->real < 9.2e18))
+			return -ERANGE;
+		*ret = (int64_t)s->real;
+		return 0;
+	default:
+		return -EINVAL;
+	}
+}
+
+int
+scalar_to_u64(const struct scalar *s, uint64_t max, uint64_t *ret)
+{
+	int64_t n;
+	int     r;
+
+	if (s->kind == SCALAR_UINT && s->natural <= max) {
+		*ret = s->natural;
+		return 0;
+	}
+	r = scalar_to_i64(s, &n);
+	if (r == 0 && (n < 0 || (uint64_t)n > max))
+		r = -ERANGE;
+	if (r == 0)
+		*ret = (uint64_t)n;
+	return r;
+}

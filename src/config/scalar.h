@@ -27,3 +27,6 @@ struct scalar {
 void scalar_resolve(const char *text, bool plain, struct scalar *ret);
 /* "!!int" and the like, for messages. */
 const char *scalar_kind_name(enum scalar_kind kind);
+/* A whole number; fractions are cut as upstream does. 0, -EINVAL (no number), -ERANGE. */
+int scalar_to_i64(const struct scalar *s, int64_t *ret);
+int scalar_to_u64(const struct scalar *s, uint64_t max, uint64_t *ret);
