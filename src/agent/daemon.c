@@ -16,6 +16,7 @@
 #include "common/service_notify.h"
 #include "common/version.h"
 #include "drpc/public.h"
+#include "drpc/server_socket.h"
 #include "loop/job.h"
 #include "mgmt/system.pb-c.h"
 
@@ -207,9 +208,9 @@ start(struct agent *a, const char *path, struct fault *f)
 		r = listen_on(a, path, f);
 	if (r == 0 && a->cfg->enable_evict_on_start) {
 		/* No other agent has clients here. Ours must not connect to pools before the eviction. */
-		a->server = drpc_server_free(a->server, true);
+		drpc_server_pause(a->server, true);
 		evict_handles_of_host(a);
-		r = listen_on(a, path, f);
+		drpc_server_pause(a->server, false);
 	}
 	return r < 0 ? r : agent_metrics_new(a->connection.loop, a->cfg, &a->metrics, f);
 }
