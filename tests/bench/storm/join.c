@@ -262,8 +262,13 @@ start_try(struct engine *e)
 	storm_host_ip(s, h->index, ip);
 	(void)snprintf(addr, sizeof(addr), "%s:%u", ip, s->opts.host_port);
 	(void)snprintf(uri, sizeof(uri), "%s://%s:%u", s->opts.provider, ip, FABRIC_PORT + idx);
-	(void)snprintf(domain, sizeof(domain), "%s/%s%u", s->opts.fault_domain, s->opts.host_prefix,
-		       h->index);
+	if (s->opts.domains > 0)
+		(void)snprintf(domain, sizeof(domain), "%s%u/%s%u", s->opts.fault_domain,
+			       (unsigned)((uint64_t)h->index * s->opts.domains / s->opts.hosts),
+			       s->opts.host_prefix, h->index);
+	else
+		(void)snprintf(domain, sizeof(domain), "%s/%s%u", s->opts.fault_domain,
+			       s->opts.host_prefix, h->index);
 	req.sys            = s->opts.sys;
 	req.uuid           = (char *)(uintptr_t)own->uuid.s;
 	req.rank           = own->rank;

@@ -45,6 +45,7 @@ static const char usage[] =
     "  --provider NAME         fabric provider (ofi+tcp)\n"
     "  --fault-domain PATH     above the hosts, e.g. /rack1 (none)\n"
     "  --host-prefix TEXT      of the hosts' fault domains (storm)\n"
+    "  --domains N             split the hosts evenly over PATH0, PATH1 and so on (no number)\n"
     "  --window N              hosts that join at once (all)\n"
     "  --try-ms T              deadline of one try (10000)\n"
     "  --pause-ms T            longest pause before the next (4000)\n"
@@ -177,12 +178,13 @@ parse_options(int argc, char **argv, struct storm_opts *o, struct cfg_transport 
 	uint32_t    *numbers[] = {&o->hosts,     &o->engines,  &o->host_port,   &o->window,
 				  &o->try_ms,    &o->pause_ms, &o->deadline_ms, &o->clients,
 				  &o->calls,     &o->seconds,  &o->delay_ms,    &o->io_threads,
-				  &o->server_pid};
+				  &o->server_pid, &o->domains};
 	static const char *const text_names[]   = {"ca",    "cert",     "key",         "system",
 						   "state", "provider", "fault-domain", "host-prefix"};
 	static const char *const number_names[] = {
 	    "hosts",   "engines", "host-port", "window",   "try-ms",     "pause-ms",  "deadline-ms",
-	    "clients", "calls",   "seconds",   "delay-ms", "io-threads", "server-pid"};
+	    "clients", "calls",   "seconds",   "delay-ms", "io-threads", "server-pid",
+	    "domains"};
 	struct option longs[ARRAY_SIZE(texts) + ARRAY_SIZE(numbers) + 5] = {
 	    {"server", required_argument, NULL, OPT_SERVER},
 	    {"base", required_argument, NULL, OPT_BASE},

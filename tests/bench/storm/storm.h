@@ -20,6 +20,7 @@ struct storm_opts {
 	const char *host_prefix;
 	const char *state;        /* file, may be NULL */
 	uint32_t    hosts, engines;
+	uint32_t    domains; /* numbered fault domains; 0: fault_domain as it is */
 	uint32_t    base; /* first host's address, host order */
 	uint32_t    host_port;
 	uint32_t    window; /* hosts at once; 0: all */
