@@ -108,6 +108,7 @@ rooms = [
   ['client', ['proto', 'common', 'loop', 'config', 'security', 'rpc', 'drpc', 'fabric', 'control'], []],
   ['cli', ['common'], []],
   ['show', ['common', 'cli'], []],
+  ['console', ['common', 'loop', 'http', 'cli'], []],
 ]
 
 public_include = include_directories('include')

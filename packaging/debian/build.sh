@@ -26,12 +26,15 @@ deb_control() {
 		echo "Suggests: $name-engine, ipmctl"
 		echo "Conflicts: daos-server, daos-firmware"
 		;;
-	admin) echo "Conflicts: daos-admin" ;;
 	agent)
 		depends+=", libmicrohttpd12, systemd | systemd-sysusers"
 		echo "Conflicts: daos-client"
 		;;
 	hwprobe) echo "Replaces: $name-server (<< $version-$release)" ;; # which used to contain it
+	admin)
+		depends+=", libmicrohttpd12" # dmg console loads it at run time
+		echo "Conflicts: daos-admin"
+		;;
 	esac
 	cat <<-END
 		Source: $name

@@ -11,6 +11,7 @@
 #include "telemetry_commands.h"
 
 #include "config.h"
+#include "console.h"
 #include "device_commands.h"
 #include "events.h"
 #include "show/program.h"
@@ -453,6 +454,13 @@ const struct cli_command dmg_commands[] = {
 		"embedded engine, or `daos container' with a DAOS engine"},
     WORDS_COMMAND("container set-owner", NULL, "Change the owner of a container", set_owner_options,
 		  cont_words, struct dmg_owner_args, dmg_cont_set_owner),
+
+    {.path      = "console",
+     .help      = "Serve a read-only web page about the system on this machine",
+     .addition  = true,
+     .options   = dmg_console_options,
+     .args_size = sizeof(struct dmg_console_args),
+     .run       = dmg_console},
 
     COMMAND("version", NULL, "Print the version of dmg", show_version_options,
 	    struct show_version_args, dmg_version, &local_only),

@@ -13,6 +13,7 @@
 #include "common/self_heal.h"
 #include "common/vec.h"
 #include "dmg.h"
+#include "members.h"
 
 /* ---- options ---- */
 
@@ -237,8 +238,8 @@ write_member(struct cli_json *j, const struct daosctl_member *m)
 	cli_json_object_end(j);
 }
 
-static void
-write_query(struct cli_json *j, const void *data)
+void
+dmg_json_members(struct cli_json *j, const void *data)
 {
 	const struct daosctl_system_query_resp *r = data;
 
@@ -315,7 +316,7 @@ show_query(struct cli_call *call, const struct daosctl_system_query_resp *resp, 
 
 	if (call->json) {
 		r = results_error(e, resp->absent_hosts, resp->absent_ranks, NULL);
-		cli_print_envelope(call, write_query, resp, e);
+		cli_print_envelope(call, dmg_json_members, resp, e);
 		return r;
 	}
 	if (resp->n_members == 0)

@@ -1,0 +1,109 @@
+// The devices section. dmg reads the devices of a large system only when the user asks.
+
+import { badge, button, el, fill } from './dom.js';
+import { count, number, plainError, size } from './format.js';
+import { List } from './list.js';
+
+const STATES = {
+  NORMAL: ['Normal', 'ok'],
+  NEW: ['New', 'busy'],
+  EVICTED: ['Evicted', 'bad'],
+  UNPLUGGED: ['Unplugged', 'bad'],
+};
+const WARNINGS = {
+  temp_warn: 'temperature',
+  avail_spare_warn: 'spare capacity',
+  dev_reliability_warn: 'reliability',
+  read_only_warn: 'read-only',
+  volatile_mem_warn: 'memory backup',
+};
+const ERROR_COUNTERS = ['media_errs', 'bio_read_errs', 'bio_write_errs', 'bio_unmap_errs', 'checksum_errs'];
+
+function describe(host, device) {
+  const { ctrlr } = device;
+  const health = ctrlr.health_stats;
+  const [state, tone] = STATES[ctrlr.dev_state] ?? ['Unknown', 'warn'];
+  const namespace = ctrlr.namespaces?.find((n) => n.id === device.ctrlr_namespace_id);
+  return {
+    host,
+    state,
+    tone,
+    rank: device.rank,
+    uuid: device.uuid,
+    name: [ctrlr.pci_addr, ctrlr.model].filter(Boolean).join(' '),
+    roles: device.role_bits ? device.roles : '',
+    targets: device.tgt_ids?.length ?? 0,
+    bytes: device.total_bytes || namespace?.size,
+    celsius: health?.temperature ? Math.round(health.temperature - 273.15) : null,
+    errors: health && ERROR_COUNTERS.reduce((sum, key) => sum + health[key], 0),
+    warnings: Object.keys(WARNINGS).filter((key) => health?.[key]).map((key) => WARNINGS[key]),
+  };
+}
+
+// A column that is empty in every row is left out.
+const COLUMNS = [
+  ['State', 'state', (d) => [badge(d.tone, d.state), d.warnings.map((warning) => badge('warn', warning))]],
+  ['Host', 'address', (d) => d.host],
+  ['Rank', 'number', (d) => String(d.rank)],
+  ['Device', 'device', (d) => [d.name, el('code', d.uuid)]],
+  ['Roles', 'roles', (d) => d.roles],
+  ['Targets', 'number', (d) => number(d.targets)],
+  ['Size', 'number', (d) => (d.bytes ? size(d.bytes) : '')],
+  ['Temperature', 'number', (d) => (d.celsius === null ? '' : `${d.celsius} °C`)],
+  ['Errors', 'number', (d) => (d.errors === null ? '' : number(d.errors))],
+];
+
+function renderTable(devices) {
+  const columns = COLUMNS.filter(([, , value]) => devices.some(value));
+  return el('table',
+    el('thead', el('tr', columns.map(([title, style]) => el(`th.${style}`, { scope: 'col' }, title)))),
+    el('tbody', devices.map((device) => el('tr',
+      columns.map(([title, style, value]) => el(`td.${style}`, { 'data-title': title }, value(device)))))));
+}
+
+const HOST_ERRORS_SHOWN = 5;
+
+function renderHostErrors(hostErrors) {
+  const errors = Object.entries(hostErrors);
+  return [
+    errors.slice(0, HOST_ERRORS_SHOWN)
+      .map(([text, hosts]) => el('li', badge('warn', 'Not read'), el('strong', hosts), plainError(text))),
+    errors.length > HOST_ERRORS_SHOWN && el('li', `${count(errors.length - HOST_ERRORS_SHOWN, 'more error')}; `,
+      el('code', 'dmg storage query list-devices'), ' shows all.'),
+  ];
+}
+
+/** `request(text)` asks dmg for a read: of "all" hosts, or of the host of one rank. */
+export function createDevices(root, request) {
+  let onDemand = false;
+  const list = new List(root, {
+    rows: 8,
+    text: (d) => `${d.state} ${d.warnings} ${d.host} ${d.name} ${d.uuid} ${d.roles}`,
+    render: renderTable,
+  });
+
+  function show(data) {
+    const hostErrors = data.result?.host_errors ?? {};
+    const devices = Object.values(data.result?.host_storage_map ?? {})
+      .flatMap(({ hosts, storage }) => (storage.smd_info?.devices ?? []).map((device) => describe(hosts, device)));
+    const normal = (d) => Number(d.tone === 'ok' && d.warnings.length === 0);
+    devices.sort((a, b) => normal(a) - normal(b) || a.rank - b.rank);
+    onDemand = data.on_demand;
+
+    fill(root.querySelector('.summary'), data.result && `${number(devices.length)} on ${count(data.hosts_read, 'host')}`);
+    fill(root.querySelector('#device-scope'), onDemand && [
+      el('p', 'To spare a large system, devices are read only on request. Select a rank to read one host.'),
+      button('all', `Read all ${count(data.hosts, 'host')}`, () => request('all')),
+    ]);
+    fill(root.querySelector('#device-errors'), renderHostErrors(hostErrors));
+    list.show(devices, data.result && Object.keys(hostErrors).length === 0 && 'No engine here uses NVMe devices.');
+  }
+
+  function showHost(member) {
+    request(String(member.rank));
+    list.setFilter(onDemand ? '' : member.addr);
+    root.focus();
+  }
+
+  return { show, showHost };
+}

@@ -1,0 +1,172 @@
+// Signs in, polls dmg for the state of the sections, and shows the state of the page as a whole.
+
+import { getStatus, hasSession, signIn, Unauthorized } from './api.js';
+import { createDevices } from './devices.js';
+import { badge, el, fill } from './dom.js';
+import { createEvents } from './events.js';
+import { plainError } from './format.js';
+import { createHealth } from './health.js';
+import { createPools } from './pools.js';
+import { createRanks } from './ranks.js';
+import { Section } from './section.js';
+
+const POLL_MS = 1000;
+const POLL_WHILE_READING_MS = 250;
+
+const SIGN_IN_TEXTS = {
+  none: ['Open the link from dmg', 'This tab has no session. Each tab needs a link of its own.'],
+  refused: ['This link is not valid', 'A link works once, for 15 minutes. This one was used, has expired, '
+    + 'was replaced by a newer one, or was not copied completely.'],
+  ended: ['The session has ended', 'The console was restarted, or has had too many newer sessions.'],
+  gone: ['dmg does not answer', 'Check that dmg console and any SSH tunnel to it are running.'],
+};
+
+const byId = (id) => document.getElementById(id);
+
+let requests = {}; // reads to ask for with the next poll
+let signedIn = false;
+let disconnected = false;
+let polling = false;
+let pollTimer;
+let outageTime = 0; // since when the ranks cannot be read
+let report = { status: '', problems: [] };
+
+function request(section, text = '') {
+  requests[section] = text;
+  poll();
+}
+
+const deviceView = createDevices(byId('devices'), (text) => request('devices', text));
+const showHealth = createHealth(byId('health'));
+const poolView = createPools(byId('pools'));
+const health = new Section('health', (data) => {
+  report = data;
+  showHealth(report);
+  poolView.showProblems(report.problems);
+});
+const ranks = new Section('ranks', createRanks(byId('ranks'), deviceView.showHost));
+const pools = new Section('pools', poolView.show);
+const devices = new Section('devices', deviceView.show);
+const sections = [health, ranks, pools, devices, new Section('events', createEvents(byId('events')))];
+
+// News in one section probably means news in these, so they are read early.
+const followers = new Map([[ranks, [health, pools]], [health, [ranks, pools, devices]]]);
+const outdated = new Set();
+
+function pageState() {
+  if (disconnected) {
+    return {
+      tone: 'bad',
+      name: 'Disconnected',
+      title: 'dmg has exited, or the tunnel to it is closed',
+      text: 'The data below is no longer updated. After a restart of dmg console, open its new link.',
+    };
+  }
+  if (ranks.status.error) {
+    const text = plainError(ranks.status.error);
+    return report.problems.some(({ id }) => id === 'SYSTEM_UNFORMATTED')
+      ? { tone: 'warn', name: 'Not formatted', title: 'The system is not formatted', text }
+      : { tone: 'bad', name: 'Unreachable', title: 'The system is unreachable', text };
+  }
+  if (document.hidden) return { tone: 'none', name: 'Paused' };
+  if (ranks.status.notice) return { tone: 'warn', name: 'No leader' };
+  if (ranks.root.dataset.state !== 'current') return { tone: 'busy', name: 'Waiting' };
+  return { tone: 'ok', name: 'Live' };
+}
+
+function drawState() {
+  outageTime = ranks.status.error ? outageTime || Date.now() : 0;
+  for (const section of sections) section.drawState({ disconnected, outageTime });
+  const { tone, name, title, text } = pageState();
+  fill(byId('connection'), badge(tone, name));
+  fill(byId('banner'), title && [el('strong', title), el('p', text)]);
+  const known = !document.hidden && !title && health.root.dataset.state === 'current';
+  document.title = `${known ? report.status : name} · DAOS console`;
+}
+
+/** Shows the dashboard, or with a key of SIGN_IN_TEXTS why it cannot be shown. */
+function showPage(reason) {
+  signedIn = !reason;
+  byId('sign-in').hidden = signedIn;
+  byId('dashboard').hidden = !signedIn;
+  document.querySelector('nav').hidden = !signedIn;
+  if (signedIn) return;
+  const [title, text] = SIGN_IN_TEXTS[reason];
+  fill(byId('sign-in-title'), title);
+  fill(byId('sign-in-reason'), text);
+  fill(byId('connection'));
+  fill(byId('system'));
+  document.title = `${title} · DAOS console`;
+}
+
+async function updateSection(section, status) {
+  if (section === ranks && Boolean(status.error) !== Boolean(ranks.status.error)) outdated.add(health);
+  if (!await section.update(status) || !signedIn) return;
+  if (status.version > 1) followers.get(section)?.forEach((follower) => outdated.add(follower));
+  drawState();
+}
+
+/** Early reads at most quadruple a section's usual rate, and never replace a user's request. */
+function requestOutdated() {
+  for (const section of outdated) {
+    const { interval_ms: intervalMs, reading } = section.status;
+    if (reading || section.ageMs < intervalMs / 4) continue;
+    if (intervalMs > 0) requests[section.name] ??= '';
+    outdated.delete(section);
+  }
+}
+
+/** A hidden tab does not poll, and so causes no requests to the system. */
+async function poll() {
+  if (!signedIn || polling) return;
+  clearTimeout(pollTimer);
+  if (document.hidden) {
+    drawState();
+    return;
+  }
+  requestOutdated();
+  const sent = requests;
+  let soon = false;
+  requests = {};
+  polling = true;
+  try {
+    const { system, sections: status } = await getStatus(sent);
+    fill(byId('system'), system);
+    disconnected = false;
+    for (const section of sections) updateSection(section, status[section.name]); // each at its own pace
+    soon = Object.keys(requests).length > 0 || Object.values(status).some((s) => s.reading && s.reading_ms < POLL_MS);
+  } catch (error) {
+    if (error instanceof Unauthorized) showPage('ended');
+    else disconnected = true;
+  }
+  polling = false;
+  if (!signedIn) return;
+  drawState();
+  pollTimer = setTimeout(poll, soon ? POLL_WHILE_READING_MS : POLL_MS);
+}
+
+/** Exchanges the token for a session. Returns a key of SIGN_IN_TEXTS if the tab then has none. */
+async function useToken(token) {
+  history.replaceState(null, '', location.pathname);
+  const failure = (error) => (error instanceof Unauthorized ? 'refused' : 'gone');
+  try {
+    await signIn(token);
+    for (const section of sections) section.reset();
+    return null;
+  } catch (error) {
+    // Opening a used link again does not end the session that it began.
+    return hasSession() ? getStatus({}).then(() => null, failure) : failure(error);
+  }
+}
+
+async function start() {
+  const token = new URLSearchParams(location.hash.slice(1)).get('token');
+  if (token !== null) showPage(await useToken(token));
+  else showPage(hasSession() ? null : 'none');
+  poll();
+}
+
+// A link pasted into this tab changes only the fragment, which loads nothing.
+window.addEventListener('hashchange', () => location.hash.startsWith('#token=') && start());
+document.addEventListener('visibilitychange', poll);
+start();

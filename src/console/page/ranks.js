@@ -1,0 +1,62 @@
+// The ranks section: counts by state, the map, the search and the details of the selected rank.
+
+import { badge, button, el, facts, fill } from './dom.js';
+import { count, matcher, number, time } from './format.js';
+import { groupBy, RankMap, stateOf } from './rank-map.js';
+
+/** A number finds that rank; other text searches hosts, fault domains, states and reasons. */
+function searchTest(query) {
+  if (/^\s*\d+\s*$/.test(query)) return (member) => member.rank === Number(query);
+  const matches = matcher(query);
+  return (member) => matches(`${member.addr} ${member.fault_domain} ${member.state} ${member.info}`);
+}
+
+/** `showDevices(member)` is called when the user asks for the devices of a rank's host. */
+export function createRanks(root, showDevices) {
+  const search = root.querySelector('input');
+  let members = [];
+
+  const map = new RankMap(root.querySelector('#map'), (member) => {
+    const state = member && stateOf(member);
+    fill(root.querySelector('#rank-detail'), member && [
+      el('p.detail-title', el('strong', `Rank ${member.rank}`), badge(state.tone, state.name),
+        button(`devices-${member.rank}`, 'Devices of this host', () => showDevices(member))),
+      member.info && el('p.reason', member.info),
+      facts({
+        Address: member.addr,
+        'Fault domain': member.fault_domain,
+        'Last change': time(member.last_update),
+        Fabric: member.fabric_uri,
+        UUID: member.uuid,
+      }),
+    ]);
+  });
+
+  function highlight() {
+    const test = searchTest(search.value);
+    const hosts = new Set(members.map((member) => member.addr)).size;
+    map.highlight(test);
+    fill(root.querySelector('.summary'), search.value.trim()
+      ? `${number(members.filter(test).length)} of ${count(members.length, 'rank')} found`
+      : `${number(members.length)} on ${count(hosts, 'host')}`);
+  }
+
+  search.addEventListener('input', () => {
+    highlight();
+    if (search.value.trim()) map.find(searchTest(search.value));
+  });
+  search.addEventListener('keydown', (event) => {
+    if (event.key === 'Enter') map.find(searchTest(search.value), { next: true });
+  });
+
+  return (data) => {
+    members = data.members ?? [];
+    const byState = [...groupBy(members, (member) => member.state).values()].sort((a, b) => b.length - a.length);
+    fill(root.querySelector('#legend'), byState.map((group) => {
+      const { name, tone } = stateOf(group[0]);
+      return el('li', el(`span.swatch.${tone}`), el('strong', number(group.length)), ` ${name}`);
+    }), members.length === 0 && el('li.empty', 'No rank has joined yet.'));
+    map.show(members);
+    highlight();
+  };
+}
