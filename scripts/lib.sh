@@ -36,6 +36,7 @@ fi
 test_packages=(
 	bats jq python3 python3-grpcio python3-protobuf protobuf-compiler nodejs npm iproute2 e2fsprogs
 	util-linux procps clang-format-19 clang-tidy-19 shellcheck flake8 mypy abigail-tools libfaketime
+	chromium fonts-dejavu-core
 )
 # Newest libraft that the code is written for; Debian 12 has it in backports only.
 raft_version=0.22

@@ -1,0 +1,126 @@
+// The page against three real servers, from sign-in to the loss of the system and of dmg.
+
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { checkLayout, dmg, see, startConsole, step, until, withBrowser } from './lib.js';
+
+const MARKUP = '<img src=x onerror=alert(1)><b>bold</b>';
+const servers = process.env.SERVER_PIDS.split(' ').map(Number);
+const engines = () => execFileSync('pgrep', ['-P', servers.join(), '-x', 'daos_engine'], { encoding: 'utf8' })
+  .trim().split('\n').map(Number);
+
+await dmg('pool', 'create', '--scm-size=64MiB', '--nvme-size=1GiB', 'tank');
+await dmg('pool', 'create', '--scm-size=64MiB', '--nvme-size=0', '--ranks=0', 'scratch');
+const server = startConsole();
+const link = await server.nextLink();
+const { origin } = new URL(link);
+
+await withBrowser(origin, async (context) => {
+  const page = await context.newPage();
+
+  await step('a tab without a link says how to get one', async () => {
+    await page.goto(origin);
+    await see(page, '#sign-in', 'Open the link from dmg');
+  });
+
+  await step('the link shows all sections and leaves the address bar', async () => {
+    await page.goto(link);
+    await see(page, '#verdict strong', /^OK$/);
+    await see(page, '#legend', '3 Joined');
+    assert.deepEqual(await page.locator('.host-name').allInnerTexts(), ['node1', 'node2', 'node3']);
+    await see(page, '.pools li:has(progress)', 'tank');
+    await see(page, '#devices .summary', '3 on 3 hosts');
+    await see(page, '.events li', /pool_create.*tank/);
+    assert.equal(page.url(), `${origin}/`);
+    assert.deepEqual(await context.cookies(), []);
+    await checkLayout(page, 'healthy');
+  });
+
+  await step('the used link fails in another tab', async () => {
+    const other = await context.newPage();
+    await other.goto(link);
+    await see(other, '#sign-in', 'This link is not valid');
+    await checkLayout(other, 'used-link');
+    await other.close();
+  });
+
+  await step('after a reload, markup in any text of any section stays text', async () => {
+    // Servers refuse markup in labels, so it is added to dmg's answers.
+    const keep = ['state', 'status', 'severity', 'dev_state', 'derived_state', 'time', 'last_update'];
+    const taint = (name, value) => (typeof value === 'string' && !keep.includes(name) ? `${value}${MARKUP}\u202e` : value);
+    const problem = { id: '', severity: 'WARN', summary: '', hosts: '', ranks: '', pool: '', fix: '' };
+    await page.route(/api\/(health|ranks|pools|devices|events)/, async (route) => {
+      const data = await (await route.fetch()).json();
+      data.problems?.push(problem);
+      await route.fulfill({ body: JSON.stringify(data, taint) });
+    });
+    await page.reload();
+    await page.click('#rank-0');
+    for (const selector of ['.problems', '.reason', '.pool-title', 'td.device', '.events']) {
+      await see(page, selector, `${MARKUP}\\u202e`);
+    }
+    assert.equal(await page.locator('main :is(img, b)').count(), 0);
+    await checkLayout(page, 'markup');
+    await page.unrouteAll({ behavior: 'wait' });
+    await page.reload();
+  });
+
+  await step('a faulty device and a stopped rank appear without a reload', async () => {
+    await see(page, '#verdict strong', /^OK$/);
+    const { response } = JSON.parse((await dmg('-j', 'storage', 'query', 'list-devices', '--rank=1')).stdout);
+    const { hosts, storage } = Object.values(response.host_storage_map).find((host) => host.storage.smd_info.devices);
+    await dmg('storage', 'set', 'nvme-faulty', '--force', '--host', hosts, '--uuid', storage.smd_info.devices[0].uuid);
+    await dmg('system', 'stop', '--ranks=2');
+    await see(page, '.problems li', 'RANK_NOT_JOINED');
+    await context.grantPermissions(['clipboard-read', 'clipboard-write']);
+    await page.locator('.problems li', { hasText: 'RANK_NOT_JOINED' }).getByRole('button').press('Enter');
+    await until(async () => /^dmg system start .*2$/.test(await page.evaluate(() => navigator.clipboard.readText())));
+    await page.locator('#rank-2:not(.ok)').click();
+    await page.getByRole('button', { name: 'Devices of this host' }).click();
+    await page.getByLabel('Filter devices').fill('');
+    await see(page, '#devices tbody tr:first-child', 'Evicted');
+    await checkLayout(page, 'problems');
+  });
+
+  await step('events go on while hung engines hold up the pools', async () => {
+    const hung = engines();
+    for (const pid of hung) process.kill(pid, 'SIGSTOP');
+    try {
+      await page.waitForResponse(async (r) => r.url().includes('api/status') && (await r.json()).sections.pools.reading_ms > 500);
+      await dmg('system', 'set-attr', `${MARKUP}:1`);
+      await see(page, '.events li', MARKUP);
+      await see(page, '#connection', 'Live');
+    } finally {
+      for (const pid of hung) process.kill(pid, 'SIGKILL');
+    }
+  });
+
+  await step('without quorum, the ranks are not shown as current', async () => {
+    for (const pid of servers.slice(1)) process.kill(pid, 'SIGKILL');
+    await see(page, '.problems li', 'MS_NO_QUORUM');
+    await see(page, '#connection', 'No leader');
+    await see(page, '#ranks[data-state=old] .note', /\w/);
+    await checkLayout(page, 'no-quorum');
+  });
+
+  await step('when the system is unreachable, old data stays and shows its age', async () => {
+    process.kill(servers[0], 'SIGKILL');
+    await see(page, '#banner', 'The system is unreachable');
+    await see(page, '#ranks .note', /Old data, from \d+ (s|min) ago/);
+    await see(page, '.problems li', 'SYSTEM_UNREACHABLE');
+    assert.equal(await page.getByRole('option').count(), 3);
+    await checkLayout(page, 'unreachable');
+  });
+
+  await step('the page says when dmg has exited, and recovers with a link of the next one', async () => {
+    await server.stop();
+    await see(page, '#banner', 'dmg has exited');
+    await until(async () => await page.locator('section[data-state=old]').count() === 5);
+    await checkLayout(page, 'exited');
+    const next = startConsole('--port', new URL(link).port);
+    await see(page, '#sign-in', 'The session has ended');
+    await page.goto(await next.nextLink());
+    await see(page, '#ranks .note', 'No data.');
+    await next.stop();
+  });
+});

@@ -1,0 +1,62 @@
+#!/usr/bin/env bats
+# dmg console. Each case prepares a system and runs one scenario of tests/console against it.
+load lib
+
+setup() {
+	H=
+	[ -d "$TOP/tests/console/node_modules" ] || skip "npm ci has not run in tests/console"
+}
+teardown() {
+	if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi
+}
+
+need_chromium() { command -v "${CHROMIUM:-chromium}" >/dev/null || skip "chromium is not installed"; }
+scenario() { DMG=$DMG SCRATCH=$H node "$TOP/tests/console/$1.js" 3>&-; }
+
+add_device() {
+	printf '  - class: file\n    bdev_list: [%s]\n    bdev_size: 2\n' "$H/device" >>"$H/conf/server.yml"
+	config_set /disable_hugepages/d
+}
+
+@test "the command and its HTTP interface" {
+	new_host
+	scenario http
+}
+
+@test "three hosts in Chromium" {
+	local i
+	need_chromium
+	new_hosts 3
+	for i in 1 2 3; do
+		on "$i" add_device
+		on "$i" config_set "s|^fault_path: .*|fault_path: /rack$((i / 3))/node$i|"
+	done
+	each_host start_server
+	each_host wait_until 20 await_format
+	dmg storage format
+	await_ranks 3
+	wait_until 20 replicas_added 2
+	SERVER_PIDS=${HOSTS[*]} scenario three-hosts
+}
+
+@test "2,048 simulated ranks in Chromium" {
+	need_chromium
+	new_host
+	# No TLS and no real engine: they would only spend time on hosts that are not real.
+	sed -i 's/^transport_config:/&\n  allow_insecure: true/' "$H"/conf/{server,control}.yml
+	config_set 's/^  log_mask: INFO/&\n  env_vars: ["FAKE_ENGINE=listen;notify;pools"]/; s/mask: DEBUG/mask: INFO/'
+	config_line "engine_path: $LIB/fake_engine"
+	config_line "fault_path: /service/leader"
+	start_server
+	wait_until 20 await_format
+	dmg storage format
+	await_ranks 1
+	HOST_PORT=$(free_port)
+	local storm=("$BUILD_DIR/tests/bench/storm" --server "127.0.0.1:$PORT" --state "$H/storm" --host-port "$HOST_PORT" --engines 2)
+	"${storm[@]}" --hosts 1024 --fault-domain /rack --domains 16 --window 64 join
+	"${storm[@]}" hosts >"$H/hosts.out" 3>&- &
+	# shellcheck disable=SC2034 # end_host kills them
+	EXTRA_PIDS=$!
+	wait_until 60 grep -q '^hosts_listening 1024 ' "$H/hosts.out"
+	HOST_PORT=$HOST_PORT scenario large-system
+}
