@@ -8,6 +8,7 @@ setup() {
 	cp "$SOURCE_DIR"/.clang-{format,tidy} .
 	printf 'int f(void) { int *p = 0; return *p; }\n' >src/bad.c
 	printf 'def f(x):\n    return x\n' | tee src/untyped.py >tests/untyped.py
+	printf 'document.body.innerHTML = location.hash;\n' >src/markup.js
 	printf 'import os\n' >tests/unused.py
 	printf '#!/bin/sh\ncd /nowhere\n' >tests/bad
 	jq -n --arg dir "$PWD" '[{directory: $dir, file: "src/bad.c", command: "cc -c src/bad.c"}]' >build/compile_commands.json
@@ -20,6 +21,7 @@ setup() {
 	diff <(sed -n 's/^not ok [0-9]* - //p' <<<"$output") - <<-EOF
 		clang-format-19 src/bad.c
 		clang-tidy-19 src/bad.c
+		eslint src/markup.js
 		mypy src/untyped.py
 		shellcheck tests/bad
 		flake8 tests/unused.py
@@ -27,7 +29,7 @@ setup() {
 }
 
 @test "listed files are exempt, also under a new path" {
-	printf '%s\n' 'old/bad.c src/bad.c' src/untyped.py tests/bad tests/unused.py >tests/lint/exempt.txt
+	printf '%s\n' 'old/bad.c src/bad.c' src/markup.js src/untyped.py tests/bad tests/unused.py >tests/lint/exempt.txt
 	run -0 "$SOURCE_DIR/scripts/lint" --tree .
 	[ "$output" = $'1..1\nok 1 - flake8 tests/untyped.py' ]
 }
