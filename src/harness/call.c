@@ -299,6 +299,26 @@ drop(struct har_call *c)
 		call_free(c);
 }
 
+static bool
+is_query(const struct har_call *c)
+{
+	return c->method == DRPC_MGMT_PING_RANK || c->method == DRPC_MGMT_SMD_DEVS ||
+	       c->method == DRPC_MGMT_BIO_HEALTH || c->method == DRPC_MGMT_POOL_QUERY ||
+	       c->method == DRPC_MGMT_POOL_GET_PROP;
+}
+
+bool
+har_calls_have_change(const struct har_instance *i)
+{
+	vec_foreach (&i->running, c)
+		if (!is_query(*c))
+			return true;
+	vec_foreach (&i->calls, c)
+		if (!is_query(*c))
+			return true;
+	return false;
+}
+
 void
 har_calls_drop(struct har_instance *i)
 {

@@ -1,4 +1,4 @@
-/* Only an instance at rest is handed over: stopped, awaiting a format, or ready without calls. */
+/* Only an instance at rest is handed over: stopped, awaiting a format, or ready. */
 #include "harness/handover.h"
 
 #include <stdio.h>
@@ -30,7 +30,8 @@ har_instance_activity(const struct har_instance *i)
 		return "stopping";
 	if (i->work != NULL)
 		return "changing its storage";
-	return i->calls.n > 0 || i->running.n > 0 ? "working on a request" : NULL;
+	/* A health probe of a broken pool may run most of the time, and can be dropped. */
+	return har_calls_have_change(i) ? "working on a request" : NULL;
 }
 
 static ProtobufCBinaryData

@@ -35,6 +35,7 @@ refused_config() {
 }
 
 upcall() { "$LIB/srv_upcall" "$H/run/daos_server.sock" "$@"; }
+has_events() { [ "$(dmg system events | grep -cw "$2")" = "$1" ]; }
 is_zombie() { grep -q '^State:.Z' "/proc/$1/status"; }
 has_ended() { [ ! -e "/proc/$1/exe" ]; }
 # Without the files of the database, whose number depends on the moment.
@@ -71,6 +72,7 @@ has_descriptors() { [ "$(descriptors)" -le "$1" ]; }
 	[ "$(each_host engine_pids)" = "$engines" ]
 	[ "$(members)" = "$before" ]
 	dmg_json pool query tank | jq -e '.response.disabled_targets == 0'
+	wait_until 60 has_events 3 server_reexec
 	# The leader stepped down before its exec.
 	sed '/executing /q' "$H/$first/log/server.log" | grep -q 'no longer leads'
 
@@ -140,6 +142,7 @@ has_descriptors() { [ "$(descriptors)" -le "$1" ]; }
 	reexec
 	runs_installed_file
 	is_unharmed
+	dmg system events | grep -q 'server_reexec_failed.*it crashed'
 }
 
 @test "what happens between the two programs is not lost" {

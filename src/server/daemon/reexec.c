@@ -48,6 +48,8 @@ static void
 fail(struct srv_reexec *x, const struct fault *f)
 {
 	log_error("%s", f->description);
+	srv_eventlog_note(x->deps.modules->eventlog, "server_reexec_failed", SRV_SEV_WARNING, "%s",
+			  f->description);
 	srv_reexec_reply_failure(x->requester_fd, f);
 	finish(x);
 }
@@ -173,6 +175,8 @@ report_success(struct srv_reexec *x)
 			strbuf_addf(&text, "; engine %zu exited meanwhile", i);
 	}
 	log_notice("%s", strbuf_str(&text));
+	srv_eventlog_note(x->deps.modules->eventlog, "server_reexec", SRV_SEV_NOTICE, "%s",
+			  strbuf_str(&text));
 	srv_reexec_reply_done(x->requester_fd, strbuf_str(&text));
 	strbuf_fini(&text);
 	finish(x);

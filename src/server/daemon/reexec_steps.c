@@ -18,6 +18,7 @@
 #define CHECK_MS       30000
 #define CHECK_VALID_MS 3000 /* files may change, so an older check is repeated */
 #define DRAIN_MS       400  /* leaves most of an election timeout for the rest */
+#define HISTORY_MS     150
 #define TRANSFER_MS    1000
 #define CLOSE_MS       2000
 #define REOPEN_MS      10000
@@ -200,12 +201,24 @@ close_database(struct srv_reexec *x)
 	srv_reexec_set_phase(x, SRV_REEXEC_CLOSING);
 }
 
+/* Entries for the event history are worth a short wait, but not a refusal. */
+static bool
+awaits_event_history(const struct srv_reexec *x)
+{
+	const struct srv_modules *m = x->deps.modules;
+
+	return !srv_eventlog_is_idle(m->eventlog) && elapsed_ms(x, x->phase_ms) < HISTORY_MS &&
+	       (!srv_db_is_replica(m->database) || srv_db_is_serving(m->database));
+}
+
 static void
 quiesce(struct srv_reexec *x)
 {
 	const char *obstacle =
 	    drpc_server_is_idle(x->deps.drpc) ? find_obstacle(x) : "an engine waits for an answer";
 
+	if (obstacle == NULL && awaits_event_history(x))
+		return;
 	if (obstacle == NULL && srv_db_transfer_leadership(x->deps.modules->database))
 		srv_reexec_set_phase(x, SRV_REEXEC_TRANSFERRING);
 	else if (obstacle == NULL)
@@ -261,7 +274,7 @@ await_reopen(struct srv_reexec *x)
 	struct srv_db *database = x->deps.modules->database;
 
 	srv_warmup_advance(&x->warmup, loop_now_ms(x->loop));
-	if (srv_db_is_closing(database))
+	if (srv_db_is_closing(database) || srv_ctl_is_formatting(x->deps.modules->ctl))
 		return;
 	if (x->database_closed) {
 		x->database_closed = false;

@@ -22,7 +22,7 @@
 #define WAITING_MS   1000 /* between its later rounds */
 #define ROUTINE_MS   5000
 #define NOTICE_ROUND 10 /* a blank replica logs what it waits for from this round on */
-#define MAX_WAITERS  3  /* for a close: a format, an erase and the shutdown */
+#define MAX_WAITERS  4  /* for a close: a format, an erase, a reexec and the shutdown */
 
 struct close_waiter {
 	loop_fn done;
@@ -733,6 +733,8 @@ srv_db_reopen(struct srv_db *s, const Handover__Database *saved)
 {
 	struct fault f = FAULT_INIT;
 
+	if (!s->begin.life->suspended)
+		return; /* a format has resumed it */
 	s->begin.life->suspended = false;
 	poll_in(s, 0);
 	if (saved->mounted && is_active(s))

@@ -8,6 +8,6 @@ printed '1 of 1 engines are running'
 [ "$(incarnations)" = "$before" ]
 value_is_intact
 
-block upgrade-the-engines
+block upgrade-the-engines 2
 [ "$(incarnations)" != "$before" ]
 eventually value_is_intact
