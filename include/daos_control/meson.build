@@ -29,6 +29,7 @@ foreach r : rooms
   endif
 endforeach
 libdaos_control = shared_library('daos_control', version: '0.1.0', dependencies: control_api_deps,
-  link_args: '-Wl,--version-script=' + control_map, link_depends: control_map, install: true)
+  link_args: ['-Wl,--version-script=' + control_map, '-Wl,-z,nodelete'], # OpenSSL keeps callbacks into it
+  link_depends: control_map, install: true)
 import('pkgconfig').generate(libdaos_control, name: 'daos_control', libraries_private: [],
   description: 'Requests to the control plane of a DAOS system')

@@ -10,6 +10,7 @@ foreach r : rooms
   endif
 endforeach
 libdaos_embedded = shared_library('daos_embedded', version: '0.1.0', dependencies: embedded_deps,
-  link_args: '-Wl,--version-script=' + embedded_map, link_depends: embedded_map, install: true)
+  link_args: ['-Wl,--version-script=' + embedded_map, '-Wl,-z,nodelete'], # OpenSSL keeps callbacks into it
+  link_depends: embedded_map, install: true)
 import('pkgconfig').generate(libdaos_embedded, name: 'daos_embedded', libraries_private: [],
   description: 'Containers and values of a DAOS system with embedded engines')

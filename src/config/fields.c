@@ -38,6 +38,9 @@
 		    ROW(cfg_transport, disable_static_rsa, "disable_static_rsa", BOOL,             \
 			.flags = CFG_FIELD_OURS,                                                   \
 			.help  = "true: require forward secrecy; locks out upstream's programs"),  \
+		    ROW(cfg_transport, disable_session_resumption, "disable_session_resumption",   \
+			BOOL, .flags = CFG_FIELD_OURS,                                             \
+			.help = "true: never resume or store TLS sessions"),                       \
 	}
 
 static const struct cfg_field server_transport_fields[] =

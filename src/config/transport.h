@@ -13,6 +13,7 @@ struct cfg_transport {
 	char *key;
 	char *client_cert_dir; /* NULL or empty: not checked */
 	bool  disable_static_rsa; /* our addition: never use the cipher of upstream's programs */
+	bool  disable_session_resumption; /* our addition: every handshake is a full one */
 };
 
 enum cfg_transport_role { CFG_TRANSPORT_SERVER, CFG_TRANSPORT_ADMIN, _CFG_TRANSPORT_ROLE_MAX };

@@ -147,6 +147,8 @@ read_file(struct file *file, mode_t allowed)
 	struct stat           st;
 	int                   r;
 
+	if (file->data != NULL)
+		return true;
 	if (str_empty(file->path)) {
 		r = fault_set(&f, FAULT_SECURITY_MISSING_CERT_FILE,
 			      "certificates are enabled, but %s is not set", file->key);
@@ -253,7 +255,7 @@ check_name(X509 *leaf, enum sec_role role, struct fault *why)
 /* Runs each check whose files could be read. */
 static void
 check_leaf(const struct cfg_transport *t, enum sec_role role, int level,
-	   const struct sec_files *files, const struct file *cert)
+	   struct sec_files *files, const struct file *cert)
 {
 	struct fault why = FAULT_INIT;
 
@@ -283,18 +285,64 @@ check_client_dir(const char *path, struct sec_report *report)
 		(void)closedir(dir); /* read-only, nothing to lose */
 }
 
+static mode_t
+key_mode(enum sec_role role)
+{
+	return role == SEC_ROLE_ADMIN ? 0440 : 0400;
+}
+
+static bool
+read_bytes(const char *path, mode_t allowed, struct sec_bytes *ret)
+{
+	struct sec_report report = {0};
+	struct file       file   = {"", path, .report = &report};
+	bool              ok     = read_file(&file, allowed) && report.error == 0;
+
+	*ret = (struct sec_bytes){file.data, file.len};
+	return ok;
+}
+
+bool
+sec_file_bytes_read(const struct cfg_transport *t, enum sec_role role, struct sec_file_bytes *ret)
+{
+	*ret = (struct sec_file_bytes){0};
+	if (read_bytes(t->ca_cert, CERT_MODE, &ret->ca) && read_bytes(t->cert, CERT_MODE, &ret->cert) &&
+	    read_bytes(t->key, key_mode(role), &ret->key))
+		return true;
+	sec_file_bytes_fini(ret);
+	return false;
+}
+
+void
+sec_file_bytes_fini(struct sec_file_bytes *bytes)
+{
+	OPENSSL_free(bytes->ca.data);
+	OPENSSL_free(bytes->cert.data);
+	OPENSSL_clear_free(bytes->key.data, bytes->key.len);
+	*bytes = (struct sec_file_bytes){0};
+}
+
 int
 sec_files_load(const struct cfg_transport *t, enum sec_role role, int level, struct sec_files *ret,
 	       struct sec_report *report)
 {
-	_cleanup_(file_fini) struct file ca    = {"ca_cert", t->ca_cert, .report = report};
-	_cleanup_(file_fini) struct file cert  = {"cert", t->cert, .report = report};
-	_cleanup_(file_fini) struct file key   = {"key", t->key, .report = report};
+	return sec_files_parse(t, role, level, &(struct sec_file_bytes){0}, ret, report);
+}
+
+int
+sec_files_parse(const struct cfg_transport *t, enum sec_role role, int level,
+	       struct sec_file_bytes *bytes, struct sec_files *ret, struct sec_report *report)
+{
+	struct sec_file_bytes            b     = *bytes;
+	_cleanup_(file_fini) struct file ca    = {"ca_cert", t->ca_cert, report, b.ca.data, b.ca.len};
+	_cleanup_(file_fini) struct file cert  = {"cert", t->cert, report, b.cert.data, b.cert.len};
+	_cleanup_(file_fini) struct file key   = {"key", t->key, report, b.key.data, b.key.len};
 	struct sec_files                 files = {0};
 
+	*bytes         = (struct sec_file_bytes){0};
 	files.ca_certs = load_certs(&ca, true);
 	files.chain    = load_certs(&cert, false);
-	files.key      = load_key(&key, role == SEC_ROLE_ADMIN ? 0440 : 0400);
+	files.key      = load_key(&key, key_mode(role));
 	if (files.ca_certs != NULL) {
 		files.ca = sec_chain_store_new(files.ca_certs);
 		if (files.ca == NULL)

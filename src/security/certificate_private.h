@@ -14,6 +14,15 @@ struct sec_files {
 	X509 *leaf;
 	STACK_OF(X509) * chain; /* intermediates behind the leaf, may be empty */
 	EVP_PKEY *key;
+	int64_t   expires; /* Unix time of the first expiry from the leaf to its trust anchor */
+};
+
+/* The contents of the three files, before they are parsed. */
+struct sec_file_bytes {
+	struct sec_bytes {
+		char  *data;
+		size_t len;
+	} ca, cert, key;
 };
 
 /* Where the problems of one load go. */
@@ -34,6 +43,13 @@ void sec_report_add(struct sec_report *report, enum sec_problem kind, const char
  */
 int  sec_files_load(const struct cfg_transport *t, enum sec_role role, int level,
 		    struct sec_files *ret, struct sec_report *report);
+/* The same, but files whose contents are in *bytes are not read again. Empties *bytes. */
+int  sec_files_parse(const struct cfg_transport *t, enum sec_role role, int level,
+		     struct sec_file_bytes *bytes, struct sec_files *ret, struct sec_report *report);
+/* Reads the files and checks their modes. False on any problem, which sec_files_load() reports. */
+bool sec_file_bytes_read(const struct cfg_transport *t, enum sec_role role,
+			 struct sec_file_bytes *ret);
+void sec_file_bytes_fini(struct sec_file_bytes *bytes);
 void sec_files_fini(struct sec_files *files);
 /* The leaf certificate of a file; mode and contents are checked, dates and issuer are not. */
 int sec_certificate_load(const char *path, X509 **ret, struct fault *f);
@@ -62,8 +78,13 @@ int sec_parse_key(char *data, size_t len, EVP_PKEY **ret, struct fault *f);
 X509_STORE *sec_chain_store_new(STACK_OF(X509) * ca_certs);
 /* Makes a context verify its peers by the rules of chain.c. */
 void sec_chain_verify_peers(SSL_CTX *ctx);
-/* Whether peers will accept files->leaf in this role now. -EINVAL with a plain fault, -ENOMEM. */
-int sec_chain_check_own(const struct sec_files *files, const char *ca_path, enum sec_role role,
+/* The Unix time at which the first certificate of a chain expires; 0 without a chain. */
+int64_t sec_chain_expiry(STACK_OF(X509) * chain);
+/*
+ * Whether peers will accept files->leaf in this role now. Sets files->expires, and fills an empty
+ * files->chain with the issuers from the CA file. -EINVAL with a plain fault, -ENOMEM.
+ */
+int sec_chain_check_own(struct sec_files *files, const char *ca_path, enum sec_role role,
 			int level, struct fault *f);
 
 /* ---- inspect.c ---- */
@@ -71,6 +92,8 @@ int sec_chain_check_own(const struct sec_files *files, const char *ca_path, enum
 /* Reports a notice for each certificate of a server that expires soon. */
 void sec_warn_of_expiry(const struct cfg_transport *t, const struct sec_files *files,
 			struct sec_report *report);
+/* The same for the clients' certificates in client_cert_dir. */
+void sec_warn_of_client_expiry(const struct cfg_transport *t, struct sec_report *report);
 
 /* ---- policy.c ---- */
 

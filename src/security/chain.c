@@ -8,7 +8,7 @@
 #include <openssl/err.h>
 #include <openssl/x509v3.h>
 
-#include "certificate_private.h"
+#include "session_private.h"
 
 #define NAME_BYTES 200
 
@@ -77,9 +77,12 @@ verify(X509_STORE_CTX *ctx, uint32_t usages)
 static int
 verify_peer(X509_STORE_CTX *ctx, void *arg)
 {
-	const SSL *ssl = X509_STORE_CTX_get_ex_data(ctx, SSL_get_ex_data_X509_STORE_CTX_idx());
+	SSL *ssl = X509_STORE_CTX_get_ex_data(ctx, SSL_get_ex_data_X509_STORE_CTX_idx());
 
-	return verify(ctx, SSL_is_server(ssl) ? XKU_SSL_CLIENT : XKU_SSL_SERVER);
+	if (!verify(ctx, SSL_is_server(ssl) ? XKU_SSL_CLIENT : XKU_SSL_SERVER))
+		return 0;
+	sec_session_peer_verified(ssl);
+	return 1;
 }
 
 void
@@ -164,9 +167,38 @@ explain(X509_STORE_CTX *ctx, const char *ca_path, uint32_t usages, struct fault 
 	return -EINVAL;
 }
 
+int64_t
+sec_chain_expiry(STACK_OF(X509) * chain)
+{
+	int64_t first = sk_X509_num(chain) > 0 ? INT64_MAX : 0;
+
+	for (int i = 0; i < sk_X509_num(chain); i++) {
+		struct tm tm;
+
+		if (ASN1_TIME_to_tm(X509_get0_notAfter(sk_X509_value(chain, i)), &tm) != 1)
+			return 0;
+		first = MIN(first, (int64_t)timegm(&tm));
+	}
+	return first;
+}
+
+/* OpenSSL would otherwise build this chain anew for each handshake. */
+static int
+adopt_chain(struct sec_files *files, STACK_OF(X509) * verified, struct fault *f)
+{
+	files->expires = sec_chain_expiry(verified);
+	if (sk_X509_num(files->chain) > 0)
+		return 0;
+	for (int i = 1; i < sk_X509_num(verified); i++)
+		if (X509_add_cert(files->chain, sk_X509_value(verified, i), X509_ADD_FLAG_UP_REF) !=
+		    1)
+			return fault_plain(f, -ENOMEM, "out of memory");
+	return 0;
+}
+
 int
-sec_chain_check_own(const struct sec_files *files, const char *ca_path, enum sec_role role,
-		    int level, struct fault *f)
+sec_chain_check_own(struct sec_files *files, const char *ca_path, enum sec_role role, int level,
+		    struct fault *f)
 {
 	uint32_t        usages = XKU_SSL_CLIENT | (role == SEC_ROLE_SERVER ? XKU_SSL_SERVER : 0);
 	X509_STORE_CTX *ctx    = X509_STORE_CTX_new();
@@ -176,7 +208,8 @@ sec_chain_check_own(const struct sec_files *files, const char *ca_path, enum sec
 		r = fault_plain(f, -ENOMEM, "out of memory");
 	} else {
 		X509_VERIFY_PARAM_set_auth_level(X509_STORE_CTX_get0_param(ctx), level);
-		r = verify(ctx, usages) ? 0 : explain(ctx, ca_path, usages, f);
+		r = verify(ctx, usages) ? adopt_chain(files, X509_STORE_CTX_get0_chain(ctx), f)
+					: explain(ctx, ca_path, usages, f);
 	}
 	X509_STORE_CTX_free(ctx);
 	return r;

@@ -17,3 +17,5 @@ typedef void (*sec_problem_cb)(enum sec_problem kind, const char *key, const str
 
 /* Runs the checks of sec_tls_load() for a server and reports every problem, not only the first. */
 void sec_tls_check(const struct cfg_transport *t, sec_problem_cb cb, void *arg);
+/* Logs a notice for each certificate in client_cert_dir that expires soon. Any thread. */
+void sec_log_client_expiry(const struct cfg_transport *t);

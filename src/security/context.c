@@ -1,19 +1,20 @@
 /*
- * TLS contexts from loaded certificate files, and the judgement of a peer's certificate.
- * Versions and ciphers are chosen in policy.c. No session is resumed: a reload must be felt by the
- * next connection.
+ * TLS contexts from certificate files. Versions and ciphers are chosen in policy.c. Sessions
+ * (session.c) belong to a context, so a reload ends them.
  */
 #include <string.h>
 
 #include <openssl/err.h>
 
-#include "certificate_private.h"
-#include "security/signer.h"
 #include "common/log.h"
+#include "security/signer.h"
 #include "security/tls.h"
+#include "session_private.h"
 
 /* The names of a larger CA bundle may not fit a handshake. Clients need none. */
 #define CA_NAMES_MAX 64
+/* An entry of the session file: the credentials that open the file have passed all checks. */
+#define CHECKED "credentials checked"
 
 struct sec_tls {
 	struct cfg_transport paths; /* own copies */
@@ -21,6 +22,9 @@ struct sec_tls {
 	struct sec_files     files;
 	SSL_CTX             *server; /* of a server */
 	SSL_CTX             *client;
+
+	struct sec_session_file *session_file; /* may be NULL */
+	struct sec_file_bytes    unparsed;     /* with a session file, until a handshake needs them */
 };
 
 static int
@@ -37,22 +41,33 @@ choose_alpn(SSL *ssl, const unsigned char **out, unsigned char *out_len, const u
 	return SSL_TLSEXT_ERR_OK;
 }
 
-/* What both directions share: options, own certificate, trusted CAs. */
-static int
-set_common(SSL_CTX *ctx, const struct sec_files *files)
+static void
+set_options(SSL_CTX *ctx)
 {
-	SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET |
-				     SSL_OP_IGNORE_UNEXPECTED_EOF | SSL_OP_NO_COMPRESSION);
+	SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_IGNORE_UNEXPECTED_EOF |
+				     SSL_OP_NO_COMPRESSION);
 	SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_ENABLE_PARTIAL_WRITE |
-				  SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-	SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
+				  SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_NO_AUTO_CHAIN);
 	SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER, NULL); /* the CN is checked after the handshake */
 	sec_chain_verify_peers(ctx);
+}
+
+/* What both directions share: own certificate, trusted CAs. */
+static int
+set_common(SSL_CTX *ctx, const struct sec_files *files, bool server)
+{
 	if (SSL_CTX_use_certificate(ctx, files->leaf) != 1 ||
-	    SSL_CTX_use_PrivateKey(ctx, files->key) != 1 ||
-	    (sk_X509_num(files->chain) > 0 && SSL_CTX_set1_chain(ctx, files->chain) != 1))
+	    SSL_CTX_use_PrivateKey(ctx, files->key) != 1)
 		return -EINVAL;
+	for (int i = 0; i < sk_X509_num(files->chain); i++) {
+		X509 *cert = sk_X509_value(files->chain, i);
+
+		/* A server has its own copy of the root, and would decode a client's for nothing. */
+		if ((server || X509_self_signed(cert, 0) != 1) && SSL_CTX_add1_chain_cert(ctx, cert) != 1)
+			return -EINVAL;
+	}
 	SSL_CTX_set1_cert_store(ctx, files->ca);
+	sec_session_set_own_expiry(ctx, files->expires);
 	return 0;
 }
 
@@ -66,8 +81,6 @@ set_server(SSL_CTX *ctx, const struct sec_files *files)
 			return -ENOMEM;
 	SSL_CTX_set_options(ctx, SSL_OP_CIPHER_SERVER_PREFERENCE);
 	SSL_CTX_set_verify(ctx, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
-	if (SSL_CTX_set_num_tickets(ctx, 0) != 1)
-		return -EINVAL;
 	/* without an id, a client that offers a ticket would get a fatal alert instead of a full
 	 * handshake */
 	if (SSL_CTX_set_session_id_context(ctx, (const unsigned char *)"daos", 4) != 1)
@@ -78,7 +91,7 @@ set_server(SSL_CTX *ctx, const struct sec_files *files)
 
 /* A context without certificates. Making the first one loads the OpenSSL configuration. */
 static int
-new_context(const struct cfg_transport *t, bool server, SSL_CTX **ret, struct fault *f)
+new_context(const struct sec_tls *tls, bool server, SSL_CTX **ret, struct fault *f)
 {
 	SSL_CTX *ctx = SSL_CTX_new(server ? TLS_server_method() : TLS_client_method());
 	int      r;
@@ -93,7 +106,11 @@ new_context(const struct cfg_transport *t, bool server, SSL_CTX **ret, struct fa
 		ERR_clear_error();
 		return r;
 	}
-	r = sec_policy_narrow(ctx, !t->disable_static_rsa, f);
+	set_options(ctx);
+	r = sec_policy_narrow(ctx, !tls->paths.disable_static_rsa, f);
+	if (r == 0 &&
+	    sec_session_setup(ctx, tls->role, server, !tls->paths.disable_session_resumption) < 0)
+		r = fault_plain(f, -ENOMEM, "certificates: out of memory");
 	if (r < 0) {
 		SSL_CTX_free(ctx);
 		return r;
@@ -119,31 +136,39 @@ unload(struct sec_tls *tls)
 	sec_files_fini(&tls->files);
 	SSL_CTX_free(tls->server);
 	SSL_CTX_free(tls->client);
+	sec_session_file_free(tls->session_file);
+	sec_file_bytes_fini(&tls->unparsed);
 }
 
-/* Fills in files and contexts from paths and role. The caller unloads, also after a failure. */
+static bool
+make_contexts(struct sec_tls *tls, struct sec_report *report)
+{
+	struct fault f = FAULT_INIT;
+	int          r = new_context(tls, false, &tls->client, &f);
+
+	if (r == 0 && tls->role == SEC_ROLE_SERVER)
+		r = new_context(tls, true, &tls->server, &f);
+	if (r < 0)
+		sec_report_add(report, SEC_PROBLEM_INVALID, "cert", r, &f);
+	return r == 0;
+}
+
 static void
-load(struct sec_tls *tls, struct sec_report *report)
+load_credentials(struct sec_tls *tls, struct sec_report *report)
 {
 	const struct cfg_transport *t      = &tls->paths;
 	bool                        server = tls->role == SEC_ROLE_SERVER;
 	struct fault                f      = FAULT_INIT;
-	int                         r      = new_context(t, false, &tls->client, &f);
+	int                         r;
 
-	if (r == 0 && server)
-		r = new_context(t, true, &tls->server, &f);
-	if (r < 0) {
-		sec_report_add(report, SEC_PROBLEM_INVALID, "cert", r, &f);
-		return;
-	}
-	if (sec_files_load(t, tls->role, SSL_CTX_get_security_level(tls->client), &tls->files,
-			   report) < 0)
+	if (sec_files_parse(t, tls->role, SSL_CTX_get_security_level(tls->client), &tls->unparsed,
+			   &tls->files, report) < 0)
 		return;
 	if (server)
 		sec_warn_of_expiry(t, &tls->files, report);
-	r = set_common(tls->client, &tls->files);
+	r = set_common(tls->client, &tls->files, false);
 	if (r == 0 && server)
-		r = set_common(tls->server, &tls->files);
+		r = set_common(tls->server, &tls->files, true);
 	if (r == 0 && server)
 		r = set_server(tls->server, &tls->files);
 	if (r < 0) {
@@ -158,6 +183,66 @@ load(struct sec_tls *tls, struct sec_report *report)
 	}
 }
 
+/* Fills in files and contexts from paths and role. The caller unloads, also after a failure. */
+static void
+load(struct sec_tls *tls, struct sec_report *report)
+{
+	if (make_contexts(tls, report))
+		load_credentials(tls, report);
+}
+
+static void
+load_and_mark(struct sec_tls *tls, struct sec_report *report)
+{
+	load_credentials(tls, report);
+	if (report->error == 0 && tls->session_file != NULL)
+		sec_cache_put(sec_session_cache(tls->client), CHECKED, "", 0, tls->files.expires);
+}
+
+/*
+ * Gives the credentials to a handshake once it turns out to be a full one. If that fails, the
+ * connection trusts no CA and the handshake fails.
+ */
+static void
+supply_credentials(const SSL *const_ssl, int where, int ret)
+{
+	SSL                    *ssl   = (SSL *)(uintptr_t)const_ssl;
+	struct sec_tls         *tls   = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl));
+	const struct sec_files *files = &tls->files;
+	struct fault            f     = FAULT_INIT;
+	OSSL_HANDSHAKE_STATE    decided =
+	    SSL_version(ssl) == TLS1_3_VERSION ? TLS_ST_CR_ENCRYPTED_EXTENSIONS : TLS_ST_CR_SRVR_HELLO;
+
+	if (where != SSL_CB_CONNECT_LOOP || SSL_get_state(ssl) != decided || SSL_session_reused(ssl))
+		return;
+	if (tls->unparsed.key.data != NULL)
+		load_and_mark(tls, &(struct sec_report){.first = &f});
+	if (f.set)
+		log_error("%s", f.description);
+	if (files->leaf != NULL && SSL_use_cert_and_key(ssl, files->leaf, files->key, files->chain, 1) == 1)
+		(void)SSL_set1_verify_cert_store(ssl, files->ca);
+}
+
+/* A resumed handshake needs neither key nor certificates, and parsing them costs more than it. */
+static void
+load_with_sessions(struct sec_tls *tls, const char *dir, struct sec_report *report)
+{
+	_cleanup_(freep) char *checked = NULL;
+
+	if (!make_contexts(tls, report))
+		return;
+	if (sec_file_bytes_read(&tls->paths, tls->role, &tls->unparsed))
+		tls->session_file =
+		    sec_session_file_new(dir, &tls->unparsed, SSL_CTX_get_security_level(tls->client));
+	if (tls->session_file != NULL)
+		sec_session_file_read(tls->session_file, sec_session_cache(tls->client));
+	checked = sec_tls_recall(tls, CHECKED);
+	if (checked != NULL && SSL_CTX_set_app_data(tls->client, tls) == 1)
+		SSL_CTX_set_info_callback(tls->client, supply_credentials);
+	else
+		load_and_mark(tls, report);
+}
+
 static void
 check_role(const struct cfg_transport *t, enum sec_role role, sec_problem_cb cb, void *arg)
 {
@@ -166,6 +251,8 @@ check_role(const struct cfg_transport *t, enum sec_role role, sec_problem_cb cb,
 	if (t->allow_insecure)
 		return;
 	load(&tls, &(struct sec_report){.cb = cb, .arg = arg});
+	if (role == SEC_ROLE_SERVER && tls.files.leaf != NULL)
+		sec_warn_of_client_expiry(t, &(struct sec_report){.cb = cb, .arg = arg});
 	unload(&tls);
 }
 
@@ -194,6 +281,13 @@ log_notices(enum sec_problem kind, const char *key, const struct fault *f, void 
 		log_notice("%s", f->description);
 }
 
+void
+sec_log_client_expiry(const struct cfg_transport *t)
+{
+	if (!t->allow_insecure)
+		sec_warn_of_client_expiry(t, &(struct sec_report){.cb = log_notices});
+}
+
 /* Loads the files into *tls, replacing what is there only when all of it is good. */
 static int
 load_into(struct sec_tls *tls, struct fault *f)
@@ -218,7 +312,8 @@ copy_paths(struct cfg_transport *dst, const struct cfg_transport *src)
 	const char *const from[] = {src->ca_cert, src->cert, src->key, src->client_cert_dir};
 	char **const      to[]   = {&dst->ca_cert, &dst->cert, &dst->key, &dst->client_cert_dir};
 
-	dst->disable_static_rsa = src->disable_static_rsa;
+	dst->disable_static_rsa         = src->disable_static_rsa;
+	dst->disable_session_resumption = src->disable_session_resumption;
 	for (size_t i = 0; i < ARRAY_SIZE(from); i++) {
 		if (from[i] == NULL)
 			continue;
@@ -233,8 +328,16 @@ int
 sec_tls_load(const struct cfg_transport *t, enum sec_role role, struct sec_tls **ret,
 	     struct fault *f)
 {
-	struct sec_tls *tls;
-	int             r;
+	return sec_tls_load_cached(t, role, NULL, ret, f);
+}
+
+int
+sec_tls_load_cached(const struct cfg_transport *t, enum sec_role role, const char *dir,
+		    struct sec_tls **ret, struct fault *f)
+{
+	struct sec_report report = {.first = f};
+	struct sec_tls   *tls;
+	int               r;
 
 	if (t->allow_insecure) {
 		*ret = NULL;
@@ -245,10 +348,14 @@ sec_tls_load(const struct cfg_transport *t, enum sec_role role, struct sec_tls *
 		return fault_plain(f, -ENOMEM, "certificates: out of memory");
 	tls->role = role;
 	r         = copy_paths(&tls->paths, t);
-	if (r < 0)
+	if (r < 0) {
 		(void)fault_plain(f, r, "certificates: out of memory");
-	else
+	} else if (dir != NULL && role != SEC_ROLE_SERVER && !t->disable_session_resumption) {
+		load_with_sessions(tls, dir, &report);
+		r = report.error;
+	} else {
 		r = load_into(tls, f);
+	}
 	if (r < 0) {
 		sec_tls_free(tls);
 		return r;
@@ -284,7 +391,8 @@ sec_tls_seconds_left(const struct sec_tls *tls)
 
 	/* NULL stands for now; fails only on a date that cannot be parsed, and such a certificate
 	 * is not loaded */
-	if (ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(tls->files.leaf)) != 1)
+	if (tls->files.leaf == NULL ||
+	    ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(tls->files.leaf)) != 1)
 		return 0;
 	return (int64_t)days * 86400 + seconds;
 }
@@ -301,17 +409,28 @@ sec_tls_client_ctx(struct sec_tls *tls)
 	return tls->client;
 }
 
-enum sec_component
-sec_tls_peer_component(const SSL *ssl)
+void
+sec_tls_remember(struct sec_tls *tls, const char *name, const char *value)
 {
-	X509              *cert = SSL_get0_peer_certificate(ssl);
-	char               cn[64];
-	enum sec_component c;
+	_cleanup_(freep) char *old = sec_tls_recall(tls, name);
 
-	if (cert == NULL || SSL_get_verify_result(ssl) != X509_V_OK ||
-	    sec_common_name(cert, cn, sizeof(cn)) < 0)
-		return SEC_COMPONENT_UNDEFINED;
-	c = sec_component_parse(cn);
-	return c == SEC_COMPONENT_CLIENT ? SEC_COMPONENT_UNDEFINED
-					 : c; /* no certificate names it */
+	if (tls != NULL && tls->session_file != NULL && !str_eq(old, value))
+		sec_cache_put(sec_session_cache(tls->client), name, value, strlen(value), INT64_MAX);
+}
+
+char *
+sec_tls_recall(struct sec_tls *tls, const char *name)
+{
+	size_t len;
+
+	if (tls == NULL || tls->session_file == NULL)
+		return NULL;
+	return sec_cache_get(sec_session_cache(tls->client), name, &len);
+}
+
+void
+sec_tls_save(struct sec_tls *tls)
+{
+	if (tls != NULL && tls->session_file != NULL)
+		sec_session_file_write(tls->session_file, sec_session_cache(tls->client));
 }

@@ -134,9 +134,9 @@ warn_of(X509 *cert, const char *key, const char *path, struct sec_report *report
 }
 
 /* Only the verified chain counts: a CA bundle may hold many certificates that nothing uses. */
-static void
-warn_of_chain(const struct cfg_transport *t, const struct sec_files *files,
-	      struct sec_report *report)
+void
+sec_warn_of_expiry(const struct cfg_transport *t, const struct sec_files *files,
+		   struct sec_report *report)
 {
 	X509_STORE_CTX *ctx = X509_STORE_CTX_new();
 
@@ -152,15 +152,14 @@ warn_of_chain(const struct cfg_transport *t, const struct sec_files *files,
 		}
 	}
 	X509_STORE_CTX_free(ctx);
+	ERR_clear_error();
 }
 
 void
-sec_warn_of_expiry(const struct cfg_transport *t, const struct sec_files *files,
-		   struct sec_report *report)
+sec_warn_of_client_expiry(const struct cfg_transport *t, struct sec_report *report)
 {
 	static const char *const clients[] = {"admin.crt", "agent.crt"};
 
-	warn_of_chain(t, files, report);
 	for (size_t i = 0; !str_empty(t->client_cert_dir) && i < ARRAY_SIZE(clients); i++) {
 		_cleanup_(freep) char *path = fs_join(t->client_cert_dir, clients[i]);
 		X509                  *cert = NULL;

@@ -11,5 +11,8 @@ room_sources = files(
   'pem_file.c',
   'permission.c',
   'policy.c',
+  'session.c',
+  'session_cache.c',
+  'session_file.c',
   'token.c',
 )

@@ -225,12 +225,32 @@ sec_parse_certs(char *data, size_t len, STACK_OF(X509) * list, struct fault *f)
 	return r < 0 ? fault_plain(f, r, "certificate %d is damaged", sk_X509_num(list) + 1) : 0;
 }
 
+/* Without a type, OpenSSL sets up the decoders of all types, which takes three times as long. */
+static int
+likely_key_type(const unsigned char *der, long len)
+{
+	PKCS8_PRIV_KEY_INFO *info = d2i_PKCS8_PRIV_KEY_INFO(NULL, &der, len);
+	const ASN1_OBJECT   *algorithm;
+	int                  type = EVP_PKEY_RSA;
+
+	if (info != NULL && PKCS8_pkey_get0(&algorithm, NULL, NULL, NULL, info) == 1)
+		type = OBJ_obj2nid(algorithm);
+	PKCS8_PRIV_KEY_INFO_free(info);
+	return type;
+}
+
 static bool
 decode_key(const void *der, long len, EVP_PKEY **ret)
 {
-	const unsigned char *p   = der;
-	EVP_PKEY            *key = der != NULL ? d2i_AutoPrivateKey(NULL, &p, len) : NULL;
+	const unsigned char *p = der;
+	EVP_PKEY            *key;
 
+	if (der == NULL)
+		return false;
+	key = d2i_PrivateKey(likely_key_type(der, len), NULL, &p, len);
+	p   = der;
+	if (key == NULL)
+		key = d2i_AutoPrivateKey(NULL, &p, len);
 	if (key != NULL)
 		*ret = key;
 	return key != NULL;

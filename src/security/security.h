@@ -55,6 +55,19 @@ enum sec_role {
  */
 int sec_tls_load(const struct cfg_transport *t, enum sec_role role, struct sec_tls **ret,
 		 struct fault *f);
+/*
+ * The same for a short-lived client without threads, which keeps its TLS sessions in a private file
+ * in `dir` (NULL: nowhere). Files that passed all checks minutes ago are parsed only for a full
+ * handshake. The result must outlive its connections, and sec_tls_seconds_left() is not for it.
+ */
+int sec_tls_load_cached(const struct cfg_transport *t, enum sec_role role, const char *dir,
+			struct sec_tls **ret, struct fault *f);
+/* Writes that file if there is anything new. These three do nothing without a file, or for NULL. */
+void sec_tls_save(struct sec_tls *tls);
+/* Keeps a text with the sessions, for as long as a session. `name` must contain a space. */
+void sec_tls_remember(struct sec_tls *tls, const char *name, const char *value);
+/* A copy of that text, or NULL. */
+char *sec_tls_recall(struct sec_tls *tls, const char *name);
 /* Loads the files again; connections made from now on use them. The old ones stay in use when
  * anything is wrong. */
 int             sec_tls_reload(struct sec_tls *tls, struct fault *f);

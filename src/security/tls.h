@@ -23,3 +23,7 @@ SSL_CTX *sec_tls_client_ctx(struct sec_tls *tls);
  * the chain was not verified or the name is no component. Any thread.
  */
 enum sec_component sec_tls_peer_component(const SSL *ssl);
+/* Milliseconds until a certificate in the chain of either side expires. After the handshake. */
+uint64_t sec_tls_valid_ms(const SSL *ssl);
+/* Lets a new client connection resume the last session with this address, and keep a new one. */
+void sec_tls_offer_session(SSL *ssl, const char *host, uint16_t port);

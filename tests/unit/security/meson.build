@@ -1,1 +1,1 @@
-unit_tests = ['certificate', 'component', 'permission', 'token']
+unit_tests = ['certificate', 'component', 'permission', 'session', 'token']
