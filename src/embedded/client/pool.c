@@ -5,9 +5,11 @@
 
 #include "client/client_private.h"
 #include "common/str.h"
+#include "embedded/pool_ext.h"
 
 #define PROBE_MS 1000
 #define PAUSE_MS 50
+#define HEDGE_MS 100
 #define TRY_MS   30000
 
 static uint64_t
@@ -38,31 +40,87 @@ take_place(struct daos_kv_pool *p, const struct dae_answer *a, const char *id,
 	return r == -ENOMEM ? dae_error(e, r, "out of memory") : r;
 }
 
+/* Whether the answer of one rank leaves room for a better one from another. */
+static bool
+is_inconclusive(int r)
+{
+	return r == -EHOSTUNREACH || r == -EAGAIN || r == -ETIMEDOUT;
+}
+
+/* Consumes the answers that have come, and counts the others. */
+static int
+take_places(struct daos_kv_pool *p, struct dae_answer **answers, size_t n, size_t *ret_waiting,
+	    const char *id, struct daos_kv_error *e)
+{
+	int r = -EHOSTUNREACH;
+
+	*ret_waiting = 0;
+	for (size_t i = 0; i < n && is_inconclusive(r); i++) {
+		const struct dae_answer *a = answers[i];
+
+		*ret_waiting += a != NULL && !a->done;
+		if (a == NULL || !a->done)
+			continue;
+		if (a->err == 0 && a->status == 0)
+			r = take_place(p, a, id, e);
+		answers[i] = dae_answer_free(answers[i]);
+	}
+	return r;
+}
+
+static void
+hedge_due(struct loop_timer *t, void *arg)
+{
+	*(bool *)arg = true;
+}
+
+/* Asks one rank after the other, without waiting long for one: its server may hang. */
+static int
+ask_for_place(struct daos_kv_pool *p, const char *id, struct daos_kv_error *e)
+{
+	struct daos_kv_system               *s = p->system;
+	size_t                               n = s->attach.ms_ranks.n, asked = 0, waiting = 0;
+	_cleanup_(freep) struct dae_answer **answers = calloc(n + 1, sizeof(*answers));
+	Eng__PoolFindReq                     req     = ENG__POOL_FIND_REQ__INIT;
+	struct loop_timer                   *hedge;
+	bool                                 due = false;
+	int                                  r   = -EHOSTUNREACH;
+
+	if (answers == NULL || loop_timer_new(s->loop, hedge_due, &due, &hedge) < 0)
+		return dae_error(e, -ENOMEM, "out of memory");
+	req.id = (char *)id; /* only read */
+	while (is_inconclusive(r) && (asked < n || waiting > 0)) {
+		if (asked < n && (waiting == 0 || due)) {
+			(void)dae_start(s, s->attach.ms_ranks.v[asked],
+					ENG__CLIENT_OPCODE__OPCODE_FIND, &req.base,
+					10ULL * PROBE_MS, &answers[asked]); /* or NULL */
+			asked++;
+			due = false;
+			loop_timer_start(hedge, HEDGE_MS, HEDGE_MS);
+		} else {
+			loop_run_once(s->loop, true);
+		}
+		r = take_places(p, answers, asked, &waiting, id, e);
+	}
+	for (size_t i = 0; i < asked; i++)
+		dae_answer_free(answers[i]);
+	loop_timer_free(hedge);
+	return is_inconclusive(r) ? -EHOSTUNREACH : r;
+}
+
 /* Asks the ranks on hosts of the management service, until one knows. */
 static int
 find_service(struct daos_kv_pool *p, const char *id, struct daos_kv_error *e)
 {
 	struct daos_kv_system *s   = p->system;
 	uint64_t               end = now_ms(s) + s->timeout_ms;
-	Eng__PoolFindReq       req = ENG__POOL_FIND_REQ__INIT;
 	int                    r   = -EHOSTUNREACH;
 
-	req.id = (char *)id; /* only read */
 	(void)dae_error(e, r, "pool %s: no rank that knows it answers", id);
 	do {
-		vec_foreach (&s->attach.ms_ranks, rank) {
-			struct dae_answer *a;
-
-			if (dae_start(s, *rank, ENG__CLIENT_OPCODE__OPCODE_FIND, &req.base,
-				      10 * PROBE_MS, &a) < 0)
-				continue;
-			dae_wait(s, a);
-			if (a->err == 0 && a->status == 0)
-				r = take_place(p, a, id, e);
-			dae_answer_free(a);
-			if (r != -EHOSTUNREACH && r != -EAGAIN)
-				return r;
-		}
+		r = ask_for_place(p, id, e);
+		if (r != -EHOSTUNREACH)
+			return r;
 		dae_pause(s, PAUSE_MS);
 	} while (now_ms(s) < end);
 	return r;
@@ -115,10 +173,10 @@ int
 dae_ask_pool(struct daos_kv_pool *p, Eng__PoolMethod method, const ProtobufCMessage *msg,
 	     const ProtobufCMessageDescriptor *d, ProtobufCMessage **ret, struct daos_kv_error *e)
 {
-	struct daos_kv_system *s    = p->system;
-	uint64_t               end  = now_ms(s) + s->timeout_ms;
-	Eng__PoolCall          call = ENG__POOL_CALL__INIT;
-	_cleanup_(freep) void *body = malloc(protobuf_c_message_get_packed_size(msg) + 1);
+	struct daos_kv_system *s            = p->system;
+	uint64_t               end          = now_ms(s) + s->timeout_ms;
+	Eng__PoolCall          call         = ENG__POOL_CALL__INIT;
+	_cleanup_(freep) void *body         = malloc(protobuf_c_message_get_packed_size(msg) + 1);
 	uint64_t               search_start = now_ms(s);
 	struct dae_answer     *a;
 
@@ -131,9 +189,11 @@ dae_ask_pool(struct daos_kv_pool *p, Eng__PoolMethod method, const ProtobufCMess
 	while (now_ms(s) < end) {
 		if (!p->leader_known && !find_leader(p)) {
 			if (now_ms(s) - search_start >= s->search_ms)
-				return dae_refused(e, -DER_NO_SERVICE,
-						   "pool %s: its service has no leader; most of its "
-						   "replicas must run", p->uuid.s);
+				return dae_refused(
+				    e, -DER_NO_SERVICE,
+				    "pool %s: its service has no leader; most of its "
+				    "replicas must run",
+				    p->uuid.s);
 			dae_pause(s, PAUSE_MS);
 			continue;
 		}
@@ -170,6 +230,8 @@ join(struct daos_kv_pool *p, const char *id, bool writes, struct daos_kv_error *
 	int32_t                status;
 	int                    r;
 
+	_cleanup_(pool_ext_freep) Embedded__PoolExtension *ext = NULL;
+
 	r = dae_source_credential(p->system->source, p->system->timeout_ms, &credential,
 				  &req.credential.len, e);
 	if (r < 0)
@@ -183,7 +245,10 @@ join(struct daos_kv_pool *p, const char *id, bool writes, struct daos_kv_error *
 	if (r < 0)
 		return r;
 	status = ((const Eng__PoolConnectResp *)m)->status;
+	(void)pool_ext_read(m, &ext); /* it only explains the status */
 	protobuf_c_message_free_unpacked(m, NULL);
+	if (status != 0 && ext != NULL && !str_empty(ext->reason))
+		return dae_refused(e, status, "pool %s: %s", id, ext->reason);
 	return status != 0 ? dae_refused(e, status, "pool %s", id) : 0;
 }
 

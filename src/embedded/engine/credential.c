@@ -7,7 +7,7 @@
 #include "engine/elog.h"
 #include "engine/pools.h"
 
-#define VALIDATE_MS 10000
+#define VALIDATE_MS 5000
 
 struct validation {
 	eng_identity_cb cb;
@@ -64,13 +64,13 @@ eng_validate_credential(struct engine *e, const void *credential, size_t len, en
 		*v       = (struct validation){.cb = cb, .arg = arg};
 		req.cred = cred;
 		r        = drpc_call_start(
-			   e->loop,
-			   &(struct drpc_call_opts){.path   = e->server_path,
+                    e->loop,
+                    &(struct drpc_call_opts){.path   = e->server_path,
 						    .module = DRPC_MODULE_SECURITY_SERVER,
 						    .method = DRPC_SECURITY_SERVER_VALIDATE_CREDENTIALS,
 						    .body   = &req.base,
 						    .timeout_ms = VALIDATE_MS},
-			   validated, v, NULL);
+                    validated, v, NULL);
 	}
 	if (cred != NULL)
 		auth__credential__free_unpacked(cred, NULL);

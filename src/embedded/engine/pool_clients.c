@@ -1,6 +1,7 @@
 /*
  * Requests of clients: connections, whose credentials the server vouches for, and containers.
  */
+#include <limits.h>
 #include <string.h>
 
 #include "common/str.h"
@@ -88,6 +89,16 @@ credential_checked(int32_t status, Auth__Sys *who, void *arg)
 {
 	struct eng_pool_call *c = arg;
 
+	if (status == -DER_TIMEDOUT) {
+		char host[HOST_NAME_MAX + 1] = "";
+
+		(void)gethostname(host, sizeof(host) - 1); /* the rank names it too */
+		(void)fault_plain(
+		    &c->notes.why, -ETIMEDOUT,
+		    "daos_server of rank %u on host %s did not check the credential; it "
+		    "may hang",
+		    c->e->group.rank, host);
+	}
 	if (status < 0) {
 		eng_pool_reply_status(c, status);
 		return;
@@ -171,13 +182,13 @@ data_removed(const struct eng_answer *answers, size_t n, void *arg)
 int
 eng_remove_cont(struct eng_replica *r, const struct uuid *cont, eng_answers_cb cb, void *arg)
 {
-	Eng__ShardReq              req   = ENG__SHARD_REQ__INIT;
-	char                      *ids[] = {(char *)cont->s};
-	size_t                     n;
-	_cleanup_(freep) uint32_t *ranks = NULL;
-	const struct ps_state     *s     = ps_svc_state(r->svc);
-	const struct ps_cont      *found = ps_state_cont(s, cont->s, true);
-	_cleanup_(rank_set_fini) struct rank_set set = RANK_SET_INIT;
+	Eng__ShardReq                            req   = ENG__SHARD_REQ__INIT;
+	char                                    *ids[] = {(char *)cont->s};
+	size_t                                   n;
+	_cleanup_(freep) uint32_t               *ranks = NULL;
+	const struct ps_state                   *s     = ps_svc_state(r->svc);
+	const struct ps_cont                    *found = ps_state_cont(s, cont->s, true);
+	_cleanup_(rank_set_fini) struct rank_set set   = RANK_SET_INIT;
 
 	/* Not all ranks of the pool: a drained one may be gone for good. */
 	if ((found != NULL && ps_cont_ranks(&s->pool.map, found, &set) < 0) ||
@@ -384,8 +395,8 @@ check_handle(struct eng_pool_call *c)
 
 		resp.lost_ranks   = cont->lost_ranks.v;
 		resp.n_lost_ranks = cont->lost_ranks.n;
-		resp.cont      = (char *)o->cont.s;
-		resp.may_write = (o->capabilities & PS_CAN_WRITE) != 0;
+		resp.cont         = (char *)o->cont.s;
+		resp.may_write    = (o->capabilities & PS_CAN_WRITE) != 0;
 	}
 	eng_pool_reply(c, &resp.base);
 }
