@@ -43,6 +43,13 @@ struct daosctl_options {
 
 /* Loads configuration and certificates; opens no connection. */
 int daosctl_new(const struct daosctl_options *opts, struct daosctl **ret, struct daosctl_error *e);
+/*
+ * The same, for a program that is run again and again: TLS sessions and the last leader are kept
+ * for ten minutes in an encrypted file in cache_dir, whose last component is created with mode 0700.
+ * A directory that is not private or not writable is ignored. With NULL, no file is used.
+ */
+int daosctl_new_cached(const struct daosctl_options *opts, const char *cache_dir,
+		       struct daosctl **ret, struct daosctl_error *e);
 /* NULL is allowed; returns NULL. */
 struct daosctl *daosctl_free(struct daosctl *c);
 /* Lines about parts of the configuration file that were ignored; empty when there are none. Borrowed. */

@@ -7,8 +7,13 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "common/crc.h"
 #include "common/version.h"
 #include "control/control_private.h"
+#include "rpc/reuse.h"
+
+/* Plus up to as much again at random, so that a restarted replica gets its handshakes spread out. */
+#define STANDBY_MS 20000
 
 struct ctl_client {
 	struct ctl_client_opts opts;
@@ -18,6 +23,8 @@ struct ctl_client {
 	size_t                 n_hosts;
 	struct ctl_kept_list  *kept;
 	char                  *preferred;
+	char                   memo_name[32]; /* of the preferred host in the session file */
+	struct loop_timer     *standby;
 };
 
 static uint32_t
@@ -44,6 +51,7 @@ ctl_client_free(struct ctl_client *c)
 {
 	if (c == NULL)
 		return NULL;
+	(void)loop_timer_free(c->standby);
 	(void)ctl_kept_list_free(c->kept);
 	free(c->preferred);
 	free_list(c->hosts, c->n_hosts);
@@ -83,6 +91,19 @@ ctl_client_new(const struct ctl_client_opts *opts, struct ctl_client **ret, stru
 	return 0;
 }
 
+/* A list of one host means that host, whoever answered last time. */
+static void
+recall_preferred(struct ctl_client *c)
+{
+	uint32_t id = crc32c(0, c->system, strlen(c->system) + 1);
+
+	for (size_t i = 0; i < c->n_hosts; i++)
+		id = crc32c(id, c->hosts[i], strlen(c->hosts[i]) + 1);
+	(void)snprintf(c->memo_name, sizeof(c->memo_name), "first host %08x", id);
+	free(c->preferred); /* of another system, maybe */
+	c->preferred = c->n_hosts > 1 ? sec_tls_recall(c->opts.tls, c->memo_name) : NULL;
+}
+
 int
 ctl_client_set_hosts(struct ctl_client *c, const char *const *hosts, size_t n, struct fault *f)
 {
@@ -111,8 +132,7 @@ ctl_client_set_hosts(struct ctl_client *c, const char *const *hosts, size_t n, s
 	free_list(c->hosts, c->n_hosts);
 	c->hosts   = v;
 	c->n_hosts = n;
-	free(c->preferred); /* of another system, maybe */
-	c->preferred = NULL;
+	recall_preferred(c);
 	return 0;
 }
 
@@ -134,6 +154,31 @@ ctl_client_preferred(const struct ctl_client *c)
 	return c->preferred;
 }
 
+static void
+schedule_standby(struct ctl_client *c)
+{
+	loop_timer_start(c->standby, STANDBY_MS + ctl_client_random(c, STANDBY_MS), 0);
+}
+
+static void
+connect_standby(struct loop_timer *t, void *arg)
+{
+	struct ctl_client *c = arg;
+
+	for (size_t i = 0; i < c->n_hosts; i++) {
+		_cleanup_(freep) char *name = NULL;
+		struct ctl_kept       *kept = NULL;
+		uint16_t               port;
+
+		if (ctl_client_split(c, c->hosts[i], &name, &port) == 0)
+			kept = ctl_kept_take(c, name, port);
+		if (kept != NULL)
+			rpc_channel_connect(ctl_kept_channel(kept));
+		ctl_kept_return(c, kept, CTL_KEEP_ALWAYS);
+	}
+	schedule_standby(c);
+}
+
 void
 ctl_client_prefer(struct ctl_client *c, const char *host)
 {
@@ -141,6 +186,17 @@ ctl_client_prefer(struct ctl_client *c, const char *host)
 		return;
 	free(c->preferred);
 	c->preferred = host != NULL ? strdup(host) : NULL; /* without memory any host will do */
+}
+
+void
+ctl_client_answered(struct ctl_client *c, const char *host, bool remember)
+{
+	ctl_client_prefer(c, host);
+	if (remember && c->n_hosts > 1)
+		sec_tls_remember(c->opts.tls, c->memo_name, host);
+	if (c->opts.standby && c->standby == NULL &&
+	    loop_timer_new(c->opts.loop, connect_standby, c, &c->standby) == 0)
+		schedule_standby(c);
 }
 
 size_t
@@ -243,5 +299,20 @@ ctl_status_timeout(struct rpc_status *s, const char *what, const char *hosts, ui
 	fault_resolve(&f, "look into the log of the server at %s, or repeat the command", hosts);
 	rpc_status_from_fault(s, &f);
 	s->code  = RPC_DEADLINE_EXCEEDED;
+	s->local = true;
+}
+
+void
+ctl_status_abandoned(struct rpc_status *s, const char *host, const char *leader)
+{
+	struct fault f = FAULT_INIT;
+
+	(void)fault_set(&f, FAULT_CLIENT_CONNECTION_TIMED_OUT,
+			"the server at %s stopped answering after it got the request, and %s leads "
+			"now: the request may have taken effect",
+			host, leader);
+	fault_resolve(&f, "check whether it has, and only then repeat the command");
+	rpc_status_from_fault(s, &f);
+	s->code  = RPC_UNAVAILABLE;
 	s->local = true;
 }

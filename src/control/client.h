@@ -25,9 +25,14 @@ struct ctl_client_opts {
 	uint16_t           default_port; /* for hosts without one; 0: DAOS_DEFAULT_PORT */
 	/*
 	 * Connections to the management service stay open between requests, and the next request goes first to the host
-	 * that answered the last one. For programs that ask a lot in a short time and then end.
+	 * that answered the last one.
 	 */
 	bool keep_open;
+	/*
+	 * With keep_open, for a server: after the first answer, the client also keeps connections to the
+	 * other default hosts, and restores lost ones. A new leader then needs no handshake.
+	 */
+	bool standby;
 	/* A random number below `bound`; NULL uses the system's generator. */
 	uint32_t (*draw)(uint32_t bound, void *arg);
 	void *draw_arg;

@@ -7,11 +7,16 @@
 
 #include "config/config.h"
 #include "control/control_private.h"
+#include "control/hung_replicas.h"
+#include "control/method.h"
 #include "control/monitor.h"
 #include "control/pool_notes.h"
 #include "security/security.h"
 
 #define TEXT_NO_CONTACT "unable to contact the DAOS Management Service"
+#define SCAN_CONNECT_MS 5000 /* a scan reports a hung host after this */
+#define REPLICA_PAUSE_MS 30  /* before the replicas are probed, and between probes */
+#define REPLICA_PROBE_MS 120
 
 /* The summary without its own `failed to load config from FILE: `, which the caller says in other words. */
 static const char *
@@ -55,11 +60,11 @@ load_config(struct daosctl *c, const struct daosctl_options *opts, struct daosct
 }
 
 static int
-load_certificates(struct daosctl *c, struct daosctl_error *e)
+load_certificates(struct daosctl *c, const char *cache_dir, struct daosctl_error *e)
 {
 	struct fault         f = FAULT_INIT;
 	struct daosctl_error inner;
-	int r = sec_tls_load(&c->cfg->transport_config, SEC_ROLE_ADMIN, &c->tls, &f);
+	int r = sec_tls_load_cached(&c->cfg->transport_config, SEC_ROLE_ADMIN, cache_dir, &c->tls, &f);
 
 	if (r == 0)
 		return 0;
@@ -153,6 +158,13 @@ start_client(struct daosctl *c, struct daosctl_error *e)
 int
 daosctl_new(const struct daosctl_options *opts, struct daosctl **ret, struct daosctl_error *e)
 {
+	return daosctl_new_cached(opts, NULL, ret, e);
+}
+
+int
+daosctl_new_cached(const struct daosctl_options *opts, const char *cache_dir, struct daosctl **ret,
+		   struct daosctl_error *e)
+{
 	struct daosctl *c = calloc(1, sizeof(*c));
 	int             r;
 
@@ -160,7 +172,7 @@ daosctl_new(const struct daosctl_options *opts, struct daosctl **ret, struct dao
 		return ctl_error_set(e, -ENOMEM, "out of memory");
 	r = load_config(c, opts, e);
 	if (r == 0)
-		r = load_certificates(c, e);
+		r = load_certificates(c, cache_dir, e);
 	if (r == 0)
 		r = start_client(c, e);
 	if (r != 0) {
@@ -281,6 +293,7 @@ ms_answered(const struct rpc_status *status, const ProtobufCMessage *resp, void 
 	struct ms_wait *w = arg;
 
 	w->done = true;
+	w->repeats += ctl_ms_lost_count(w->monitor.call);
 	if (w->opts->ret_status != NULL)
 		(void)rpc_status_copy(w->opts->ret_status,
 				      status); /* without memory the code alone must do */
@@ -334,6 +347,7 @@ ctl_ms_sync(struct daosctl *c, const struct ctl_sync_opts *opts, struct daosctl_
 		ctl_check_stale(c, opts);
 	else if (e != NULL)
 		ctl_explain_refusal(c, e);
+	sec_tls_save(c->tls);
 	if (opts->ret_repeats != NULL)
 		*opts->ret_repeats = w.repeats;
 	return w.r;
@@ -354,6 +368,9 @@ struct host_answer {
 struct hosts_wait {
 	struct ctl_arena   *arena;
 	struct host_answer *answers;
+	bool               *answered;
+	struct loop        *loop;
+	uint64_t            begin_ms, slowest_ms;
 	bool                done;
 };
 
@@ -364,6 +381,8 @@ host_answered(size_t index, const char *host, const struct rpc_status *status,
 	struct hosts_wait  *w = arg;
 	struct host_answer *a = &w->answers[index];
 
+	w->answered[index] = true;
+	w->slowest_ms      = loop_now_ms(w->loop) - w->begin_ms;
 	a->host = ctl_arena_text(w->arena, host);
 	if (rpc_status_copy(&a->status, status) != 0)
 		rpc_status_set(&a->status, RPC_RESOURCE_EXHAUSTED, "out of memory");
@@ -413,14 +432,44 @@ ctl_hosts_sync(struct daosctl *c, const char *method, const ProtobufCServiceDesc
 	return ctl_hosts_sync_within(c, 0, method, service, req, hosts, n_hosts, take, arg, e);
 }
 
-int
-ctl_hosts_sync_within(struct daosctl *c, uint64_t limit_ms, const char *method,
+/* Returns false if it gave up on hung replicas. A slow machine or network makes it more patient. */
+static bool
+wait_for_replicas(struct daosctl *c, struct hosts_wait *w, const char *const *hosts, size_t n)
+{
+	ctl_progress_begin(c);
+	while (!ctl_run_for(c, REPLICA_PAUSE_MS, &w->done)) {
+		uint64_t slowest_ms = w->slowest_ms;
+
+		if (ctl_replicas_are_hung(c, hosts, w->answered, n, REPLICA_PROBE_MS + 4 * slowest_ms,
+					  &w->done) &&
+		    w->slowest_ms == slowest_ms)
+			break;
+	}
+	ctl_progress_end(c);
+	return w->done;
+}
+
+static void
+time_out_unanswered(struct hosts_wait *w, const char *method, const char *const *hosts, size_t n)
+{
+	for (size_t i = 0; i < n; i++) {
+		if (w->answered[i])
+			continue;
+		w->answers[i].host = hosts[i];
+		ctl_status_timeout(&w->answers[i].status, method, hosts[i],
+				   loop_now_ms(w->loop) - w->begin_ms, NULL);
+	}
+}
+
+static int
+ask_hosts(struct daosctl *c, uint64_t limit_ms, bool replicas, const char *method,
 		      const ProtobufCServiceDescriptor *service, const ProtobufCMessage *req,
 		      const char *const *hosts, size_t n_hosts, ctl_take_host_fn take, void *arg,
 		      struct daosctl_error *e)
 {
 	_cleanup_(ctl_arena_freep) struct ctl_arena *arena = NULL;
-	struct hosts_wait                            w     = {0};
+	struct hosts_wait                            w     = {.loop = c->loop};
+	struct ctl_fanout                           *fanout = NULL;
 	struct fault                                 f     = FAULT_INIT;
 	size_t                                       n;
 	int                                          r = n_hosts > 0 ? 0 : daosctl_load_hosts(c, e);
@@ -434,10 +483,12 @@ ctl_hosts_sync_within(struct daosctl *c, uint64_t limit_ms, const char *method,
 	if (r == 0) {
 		w.arena   = arena;
 		w.answers = ctl_arena_alloc(arena, n, sizeof(*w.answers));
+		w.answered = ctl_arena_alloc(arena, n, sizeof(*w.answered));
 	}
-	if (w.answers == NULL)
+	if (w.answers == NULL || w.answered == NULL)
 		return ctl_error_set(e, -ENOMEM, "out of memory");
 	(void)loop_run_once(c->loop, false); /* as above */
+	w.begin_ms = loop_now_ms(c->loop);
 	r = ctl_fanout_start(c->client,
 			     &(struct ctl_fanout_opts){
 				 .service     = service,
@@ -446,19 +497,45 @@ ctl_hosts_sync_within(struct daosctl *c, uint64_t limit_ms, const char *method,
 				 .hosts       = hosts,
 				 .n_hosts     = n_hosts,
 				 .deadline_ms = limit_ms,
+				 .connect_ms  = ctl_method_is_scan(method) ? SCAN_CONNECT_MS : 0,
+				 .keep_ms     = replicas ? ctl_client_keep_ms(c->client) : 0,
 				 .on_result   = host_answered,
 				 .on_done     = hosts_done,
 				 .arg         = &w,
 			     },
-			     NULL, &f);
+			     &fanout, &f);
 	if (r != 0) {
 		ctl_error_from_fault(e, &f);
 		return r;
 	}
-	ctl_wait(c, &w.done);
+	if (!replicas) {
+		ctl_wait(c, &w.done);
+	} else if (!wait_for_replicas(c, &w, hosts, n)) {
+		ctl_fanout_cancel(fanout);
+		time_out_unanswered(&w, method, hosts, n);
+	}
+	sec_tls_save(c->tls);
 	for (size_t i = 0; i < n; i++) {
 		hand_on(&w.answers[i], take, arg);
 		rpc_status_fini(&w.answers[i].status);
 	}
 	return 0;
+}
+
+int
+ctl_hosts_sync_within(struct daosctl *c, uint64_t limit_ms, const char *method,
+		      const ProtobufCServiceDescriptor *service, const ProtobufCMessage *req,
+		      const char *const *hosts, size_t n_hosts, ctl_take_host_fn take, void *arg,
+		      struct daosctl_error *e)
+{
+	return ask_hosts(c, limit_ms, false, method, service, req, hosts, n_hosts, take, arg, e);
+}
+
+int
+ctl_replicas_sync(struct daosctl *c, uint64_t limit_ms, const char *method,
+		  const ProtobufCServiceDescriptor *service, const ProtobufCMessage *req,
+		  const char *const *replicas, size_t n, ctl_take_host_fn take, void *arg,
+		  struct daosctl_error *e)
+{
+	return ask_hosts(c, limit_ms, n > 0, method, service, req, replicas, n, take, arg, e);
 }

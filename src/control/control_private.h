@@ -42,6 +42,8 @@ uint64_t ctl_client_keep_ms(const struct ctl_client *c);
 /* The host that answered the last request to the service, or NULL; with keep_open alone. */
 const char *ctl_client_preferred(const struct ctl_client *c);
 void        ctl_client_prefer(struct ctl_client *c, const char *host);
+/* Prefers a host that answered. With `remember`, later runs with the same session file do too. */
+void ctl_client_answered(struct ctl_client *c, const char *host, bool remember);
 /* `host:port` in two; the client's port when there is none. -EINVAL for a port that is no number
  * in 1..65535. */
 int ctl_client_split(const struct ctl_client *c, const char *address, char **ret_host,
@@ -49,6 +51,8 @@ int ctl_client_split(const struct ctl_client *c, const char *address, char **ret
 /* Fault CLIENT_RPC_TIMEOUT as a status. */
 void ctl_status_timeout(struct rpc_status *s, const char *what, const char *hosts,
 			uint64_t limit_ms, const char *last);
+/* Fault CLIENT_CONNECTION_TIMED_OUT for a change whose host hangs and has been replaced. */
+void ctl_status_abandoned(struct rpc_status *s, const char *host, const char *leader);
 /* "5m0s" */
 char *ctl_duration(uint64_t ms, char *buf, size_t size);
 
@@ -139,6 +143,11 @@ int ctl_hosts_sync_within(struct daosctl *c, uint64_t limit_ms, const char *meth
 			  const ProtobufCServiceDescriptor *service, const ProtobufCMessage *req,
 			  const char *const *hosts, size_t n_hosts, ctl_take_host_fn take, void *arg,
 			  struct daosctl_error *e);
+/* The same for replicas. One that does not answer the leader either is given up much sooner. */
+int ctl_replicas_sync(struct daosctl *c, uint64_t limit_ms, const char *method,
+		      const ProtobufCServiceDescriptor *service, const ProtobufCMessage *req,
+		      const char *const *replicas, size_t n, ctl_take_host_fn take, void *arg,
+		      struct daosctl_error *e);
 
 /* ---- ranks of a request and of its answer, system.c ---- */
 /* What the two lists of a filter become on the wire: sorted and folded. */

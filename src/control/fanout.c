@@ -47,12 +47,6 @@ ctl_fanout_cancel(struct ctl_fanout *fo)
 	return NULL;
 }
 
-bool
-ctl_fanout_is_at_work(const struct ctl_fanout *fo, const char *address)
-{
-	return rpc_fanout_is_at_work(fo->rpc, address);
-}
-
 static void
 on_result(size_t index, const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
 {
@@ -113,7 +107,9 @@ ctl_fanout_start(struct ctl_client *c, const struct ctl_fanout_opts *opts, struc
 	size_t             n     = named ? opts->n_hosts : ctl_client_host_count(c);
 	struct ctl_fanout *fo;
 	int                r = 0;
+	struct rpc_channel_opts channel = ctl_client_channel(c);
 
+	channel.connect_ms = opts->connect_ms;
 	if (n == 0) {
 		(void)fault_set(f, FAULT_CLIENT_CONFIG_EMPTY_HOST_LIST, "no hosts to send %s to",
 				opts->method);
@@ -138,7 +134,7 @@ ctl_fanout_start(struct ctl_client *c, const struct ctl_fanout_opts *opts, struc
 		r = rpc_fanout_start(
 		    ctl_client_io(c),
 		    &(struct rpc_fanout_opts){
-			.channel     = ctl_client_channel(c),
+			.channel     = channel,
 			.service     = opts->service ? opts->service : &ctl__ctl_svc__descriptor,
 			.method      = opts->method,
 			.targets     = fo->targets,

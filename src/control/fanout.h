@@ -21,6 +21,7 @@ struct ctl_fanout_opts {
 	const char *const             *hosts; /* `host:port`, copied; none: the client's */
 	size_t                         n_hosts;
 	uint64_t                       deadline_ms; /* from now; 0: 5 minutes */
+	uint64_t                       connect_ms;  /* for a new connection; 0: 20 s */
 	/* Connections stay open so long for the next request to the same host, as far as there are not too many; 0: they don't. */
 	uint64_t keep_ms;
 	/* Once per host, as answers come; index as in hosts. A missed deadline is fault
@@ -37,8 +38,6 @@ int ctl_fanout_start(struct ctl_client *c, const struct ctl_fanout_opts *opts,
 		     struct ctl_fanout **ret, struct fault *f);
 /* Ends it without callbacks. NULL is allowed; returns NULL. */
 struct ctl_fanout *ctl_fanout_cancel(struct ctl_fanout *fo);
-/* Whether the host at a numeric address, `ip:port`, has its request and has not answered yet. */
-bool ctl_fanout_is_at_work(const struct ctl_fanout *fo, const char *address);
 
 /* ---- rank operations ---- */
 

@@ -141,12 +141,12 @@ ctl_kept_return(struct ctl_client *c, struct ctl_kept *k, uint64_t keep_ms)
 {
 	struct ctl_kept_list *l = ctl_client_kept(c);
 
-	if (k == NULL || --k->users > 0)
+	if (k == NULL)
 		return;
-	if (keep_ms == CTL_KEEP_ALWAYS) {
+	if (keep_ms == CTL_KEEP_ALWAYS)
 		k->until_ms = UINT64_MAX;
+	if (--k->users > 0 || k->until_ms == UINT64_MAX)
 		return;
-	}
 	k->until_ms = loop_now_ms(ctl_client_loop(c)) + keep_ms;
 	if (l->timer == NULL && loop_timer_new(ctl_client_loop(c), close_due, c, &l->timer) < 0)
 		return; /* it stays until the client goes */

@@ -62,7 +62,7 @@ find_down(struct daosctl *c, struct daosctl_leader_query_resp *resp, struct daos
 	if (down.v == NULL)
 		return ctl_error_set(e, -ENOMEM, "out of memory");
 	m.sys = (char *)(uintptr_t)ctl_client_sys(c->client); /* only read */
-	r = ctl_hosts_sync_within(c, SILENT_MS, "LeaderQuery", &mgmt__mgmt_svc__descriptor, &m.base, resp->replicas,
+	r = ctl_replicas_sync(c, SILENT_MS, "LeaderQuery", &mgmt__mgmt_svc__descriptor, &m.base, resp->replicas,
 			   resp->n_replicas, take_replica, &down, e);
 	if (r == 0)
 		r = ctl_arena_error(down.arena);

@@ -1,12 +1,14 @@
 /*
- * A request to the management service as an operation: tries, each a fan-out, with pauses in
+ * A request to the management service as an operation: tries (attempt.c) with pauses in
  * between, under one deadline. What to do after a failure is decided in retry.c.
  */
 #include "control/ms.h"
 
 #include <string.h>
 
+#include "control/attempt.h"
 #include "control/control_private.h"
+#include "control/message.h"
 #include "mgmt/mgmt.pb-c.h"
 
 struct ctl_ms_call {
@@ -18,102 +20,24 @@ struct ctl_ms_call {
 	uint64_t           deadline_ms; /* on the loop's clock */
 	struct loop_timer *deadline;
 	struct loop_timer *pause;
-	struct loop_timer *grace;
-	struct ctl_fanout *fanout;
-
-	/* The best answer of the current try. */
-	bool              any;
-	struct rpc_status best;
-	ProtobufCMessage *best_resp;
-	uint64_t          best_version;
-	char             *best_host;
-	size_t            answers;
+	struct ctl_attempt *attempt;
+	bool               own_hosts; /* the request named its hosts */
+	unsigned           n_lost;
+	struct rpc_status  last; /* the failure of the previous try */
 };
 
 static int try_start(struct ctl_ms_call *call);
 
-/* ---- messages ---- */
-
-static ProtobufCMessage *
-message_copy(const ProtobufCMessage *m)
-{
-	size_t                    n   = protobuf_c_message_get_packed_size(m);
-	_cleanup_(freep) uint8_t *buf = malloc(MAX(n, 1));
-
-	if (buf == NULL)
-		return NULL;
-	(void)protobuf_c_message_pack(m, buf);
-	return protobuf_c_message_unpack(m->descriptor, NULL, n, buf);
-}
-
-static void
-message_free(ProtobufCMessage *m)
-{
-	if (m != NULL)
-		protobuf_c_message_free_unpacked(m, NULL);
-}
-
-static void *
-message_field(const ProtobufCMessage *m, const char *name, ProtobufCType type)
-{
-	const ProtobufCFieldDescriptor *f =
-	    protobuf_c_message_descriptor_get_field_by_name(m->descriptor, name);
-
-	return f != NULL && f->type == type && f->label != PROTOBUF_C_LABEL_REPEATED
-		   ? (char *)(uintptr_t)m + f->offset
-		   : NULL;
-}
-
-/* Fills an empty `sys` field. */
-static int
-message_set_sys(ProtobufCMessage *m, const char *sys)
-{
-	char **field = message_field(m, "sys", PROTOBUF_C_TYPE_STRING);
-	char  *copy;
-
-	if (field == NULL || !str_empty(*field))
-		return 0;
-	copy = strdup(sys);
-	if (copy == NULL)
-		return -ENOMEM;
-	if (*field != NULL && *field != protobuf_c_empty_string)
-		free(*field);
-	*field = copy;
-	return 0;
-}
-
-static uint64_t
-message_data_version(const ProtobufCMessage *m)
-{
-	const uint64_t *v = message_field(m, "data_version", PROTOBUF_C_TYPE_UINT64);
-
-	return v ? *v : 0;
-}
-
 /* ---- end ---- */
-
-static void
-best_reset(struct ctl_ms_call *call)
-{
-	rpc_status_fini(&call->best);
-	call->best = (struct rpc_status)RPC_STATUS_INIT;
-	message_free(call->best_resp);
-	call->best_resp = NULL;
-	free(call->best_host);
-	call->best_host = NULL;
-	call->any       = false;
-	call->answers   = 0;
-}
 
 static void
 call_free(struct ctl_ms_call *call)
 {
-	(void)ctl_fanout_cancel(call->fanout);
+	(void)ctl_attempt_cancel(call->attempt);
 	(void)loop_timer_free(call->deadline);
 	(void)loop_timer_free(call->pause);
-	(void)loop_timer_free(call->grace);
-	best_reset(call);
-	message_free(call->req);
+	rpc_status_fini(&call->last);
+	ctl_message_free(call->req);
 	ctl_plan_fini(&call->plan);
 	free(call->method);
 	free(call);
@@ -128,18 +52,23 @@ ctl_ms_cancel(struct ctl_ms_call *call)
 }
 
 static void
-call_finish(struct ctl_ms_call *call, const struct rpc_status *status)
+call_finish(struct ctl_ms_call *call, const struct rpc_status *status, const ProtobufCMessage *resp)
 {
-	(void)ctl_fanout_cancel(call->fanout);
-	call->fanout = NULL;
-	call->opts.cb(status, status->code == RPC_OK ? call->best_resp : NULL, call->opts.arg);
+	call->attempt = ctl_attempt_cancel(call->attempt);
+	call->opts.cb(status, resp, call->opts.arg);
 	call_free(call);
+}
+
+unsigned
+ctl_ms_lost_count(const struct ctl_ms_call *call)
+{
+	return call->n_lost;
 }
 
 void
 ctl_ms_abort(struct ctl_ms_call *call, const struct rpc_status *status)
 {
-	call_finish(call, status);
+	call_finish(call, status, NULL);
 }
 
 static void
@@ -148,7 +77,7 @@ call_finish_error(struct ctl_ms_call *call, int err)
 	struct rpc_status s = RPC_STATUS_INIT;
 
 	rpc_status_set(&s, RPC_UNKNOWN, "%s: %s", call->method, strerror(-err));
-	call_finish(call, &s);
+	call_finish(call, &s, NULL);
 	rpc_status_fini(&s);
 }
 
@@ -158,13 +87,14 @@ call_finish_timeout(struct ctl_ms_call *call)
 	struct rpc_status                    s     = RPC_STATUS_INIT;
 	_cleanup_(strbuf_fini) struct strbuf hosts = STRBUF_INIT;
 	char                                 text[1024];
-	bool told = call->any && call->best.code != RPC_DEADLINE_EXCEEDED;
+	const struct rpc_status *last = call->attempt != NULL ? ctl_attempt_best(call->attempt) : &call->last;
+	bool told = last != NULL && last->code != RPC_OK && last->code != RPC_DEADLINE_EXCEEDED;
 
 	for (size_t i = 0; i < call->plan.n_hosts; i++)
 		strbuf_addf(&hosts, "%s%s", i == 0 ? "" : ",", call->plan.hosts[i]);
 	ctl_status_timeout(&s, call->method, strbuf_str(&hosts), call->opts.total_ms,
-			   told ? rpc_status_format(&call->best, text, sizeof(text)) : NULL);
-	call_finish(call, &s);
+			   told ? rpc_status_format(last, text, sizeof(text)) : NULL);
+	call_finish(call, &s, NULL);
 	rpc_status_fini(&s);
 }
 
@@ -201,144 +131,73 @@ ctl_ms_redirect(struct ctl_ms_call *call, const char *const *hosts, size_t n)
 }
 
 static void
-try_end(struct ctl_ms_call *call)
+try_end(const struct ctl_attempt_result *result, void *arg)
 {
-	uint64_t now = loop_now_ms(ctl_client_loop(call->client));
-	uint64_t delay;
+	struct ctl_ms_call *call = arg;
+	uint64_t            now  = loop_now_ms(ctl_client_loop(call->client));
+	uint64_t            delay;
 
-	loop_timer_stop(call->grace);
-	(void)ctl_fanout_cancel(call->fanout);
-	call->fanout = NULL;
-	if (call->any && call->best.code == RPC_OK) {
-		ctl_client_prefer(call->client, call->best_host);
-		call_finish(call, &call->best);
+	call->attempt = NULL; /* gone after this */
+	call->n_lost += result->n_lost;
+	if (result->status->code == RPC_OK) {
+		ctl_client_answered(call->client, result->host, !call->own_hosts);
+		call_finish(call, result->status, result->resp);
 		return;
 	}
+	(void)rpc_status_copy(&call->last, result->status); /* only improves a message */
 	if (now >= call->deadline_ms) {
 		call_finish_timeout(call);
 		return;
 	}
-	if (ctl_plan_react(&call->plan, &call->best) == CTL_VERDICT_STOP) {
-		call_finish(call, &call->best);
+	for (size_t i = 0; i < result->n_unreachable; i++)
+		ctl_plan_dead(&call->plan, result->unreachable[i]);
+	if (result->must_stop || ctl_plan_react(&call->plan, result->status) == CTL_VERDICT_STOP) {
+		call_finish(call, result->status, NULL);
 		return;
 	}
 	/* A pause beyond the deadline ends there. */
 	delay =
 	    ctl_retry_delay_ms(call->plan.tries - 1, ctl_client_random(call->client, UINT32_MAX));
 	if (call->opts.on_retry != NULL)
-		call->opts.on_retry(&call->best, call->best_host ? call->best_host : "", delay,
-				    call->opts.arg);
+		call->opts.on_retry(result->status, result->host, delay, call->opts.arg);
 	loop_timer_start(call->pause, delay, 0);
 }
 
-/*
- * Whether a host that the best answer points to has the request already. It may be what takes the time; ended and sent
- * again, a request that changes something would find it half done.
- */
-static bool
-is_at_work(const struct ctl_ms_call *call)
-{
-	const struct rpc_status *s = &call->best;
-
-	switch (ctl_status_weight(s)) {
-	case CTL_WEIGHT_LEADER:
-		return ctl_fanout_is_at_work(call->fanout, s->leader_hint);
-	case CTL_WEIGHT_REPLICAS:
-		for (size_t i = 0; i < s->n_replicas; i++)
-			if (ctl_fanout_is_at_work(call->fanout, s->replicas[i]))
-				return true;
-		return false;
-	default:
-		return false;
-	}
-}
-
 static void
-on_grace(struct loop_timer *t, void *arg)
+try_repeats(const struct rpc_status *best, const char *host, void *arg)
 {
 	struct ctl_ms_call *call = arg;
 
-	if (is_at_work(call))
-		loop_timer_start(call->grace, CTL_MS_GRACE_MS, 0);
-	else
-		try_end(call);
-}
-
-static void
-on_done(void *arg)
-{
-	struct ctl_ms_call *call = arg;
-
-	call->fanout = NULL; /* gone by now */
-	try_end(call);
-}
-
-/* Whether an answer beats the best so far. */
-static bool
-is_better(const struct ctl_ms_call *call, const struct rpc_status *status, uint64_t version)
-{
-	enum ctl_weight mine, best;
-
-	if (!call->any)
-		return true;
-	mine = ctl_status_weight(status);
-	best = ctl_status_weight(&call->best);
-	return mine > best ||
-	       (mine == CTL_WEIGHT_DONE && best == mine && version > call->best_version);
-}
-
-static void
-on_result(size_t index, const char *host, const struct rpc_status *status,
-	  const ProtobufCMessage *resp, void *arg)
-{
-	struct ctl_ms_call *call    = arg;
-	uint64_t            version = resp ? message_data_version(resp) : 0;
-	size_t              answers = call->answers + 1;
-
-	if (ctl_status_weight(status) <= CTL_WEIGHT_SLOW)
-		ctl_plan_dead(&call->plan, host);
-	if (is_better(call, status, version)) {
-		best_reset(call);
-		call->any = rpc_status_copy(&call->best, status) == 0;
-		if (call->any && resp != NULL) {
-			call->best_resp    = message_copy(resp);
-			call->best_version = version;
-			if (call->best_resp == NULL)
-				rpc_status_set(&call->best, RPC_RESOURCE_EXHAUSTED,
-					       "out of memory");
-		}
-		call->best_host = strdup(host);
-	}
-	call->answers = answers;
-	if (call->any && answers < call->plan.n_hosts &&
-	    ctl_status_weight(&call->best) >= CTL_WEIGHT_REPLICAS &&
-	    !loop_timer_active(call->grace))
-		loop_timer_start(call->grace, CTL_MS_GRACE_MS, 0);
+	if (call->opts.on_retry != NULL)
+		call->opts.on_retry(best, host, 0, call->opts.arg);
 }
 
 static int
 try_start(struct ctl_ms_call *call)
 {
-	uint64_t now  = loop_now_ms(ctl_client_loop(call->client));
-	uint64_t left = call->deadline_ms > now ? call->deadline_ms - now : 1;
+	uint64_t now   = loop_now_ms(ctl_client_loop(call->client));
+	uint64_t left  = call->deadline_ms > now ? call->deadline_ms - now : 1;
+	bool     plain = !call->own_hosts && !call->plan.pointed;
 
-	best_reset(call);
-	return ctl_fanout_start(
+	return ctl_attempt_start(
 	    call->client,
-	    &(struct ctl_fanout_opts){
+	    &(struct ctl_attempt_opts){
 		.service =
 		    call->opts.service != NULL ? call->opts.service : &mgmt__mgmt_svc__descriptor,
-		.method      = call->method,
-		.req         = call->req,
-		.hosts       = (const char *const *)call->plan.hosts,
-		.n_hosts     = call->plan.n_hosts,
-		.keep_ms     = ctl_client_keep_ms(call->client),
-		.deadline_ms = call->opts.try_ms ? MIN(call->opts.try_ms, left) : left,
-		.on_result   = on_result,
-		.on_done     = on_done,
-		.arg         = call,
+		.method    = call->method,
+		.req       = call->req,
+		.first     = plain ? ctl_client_preferred(call->client) : NULL,
+		.hosts     = (const char *const *)call->plan.hosts,
+		.n_hosts   = call->plan.n_hosts,
+		.spares    = (const char *const *)call->plan.start,
+		.n_spares  = call->plan.n_start,
+		.limit_ms  = call->opts.try_ms ? MIN(call->opts.try_ms, left) : left,
+		.impatient = (call->opts.retry & CTL_RETRY_NOT_UNAVAILABLE) != 0,
+		.on_repeat = try_repeats,
+		.on_done   = try_end,
+		.arg       = call,
 	    },
-	    &call->fanout, NULL);
+	    &call->attempt);
 }
 
 /* ---- start ---- */
@@ -378,27 +237,24 @@ ctl_ms_call(struct ctl_client *c, const struct ctl_ms_opts *opts, struct ctl_ms_
 		return -ENOMEM;
 	call->client = c;
 	call->opts   = *opts;
+	call->own_hosts = opts->n_hosts > 0;
 	if (call->opts.total_ms == 0)
 		call->opts.total_ms = CTL_MS_TOTAL_MS;
 	call->deadline_ms = loop_now_ms(loop) + call->opts.total_ms;
 	call->method      = strdup(opts->method);
-	call->req         = message_copy(opts->req);
+	call->req         = ctl_message_copy(opts->req);
 	if (call->method == NULL || call->req == NULL)
 		r = -ENOMEM;
 	if (r == 0)
-		r = message_set_sys(call->req, ctl_client_sys(c));
+		r = ctl_message_set_sys(call->req, ctl_client_sys(c));
 	if (r == 0 && opts->n_hosts > 0)
 		r = ctl_plan_init(&call->plan, opts->hosts, opts->n_hosts, opts->retry);
 	else if (r == 0)
 		r = plan_candidates(c, &call->plan, opts->retry);
-	if (r == 0 && opts->n_hosts == 0 && ctl_client_preferred(c) != NULL)
-		ctl_plan_point(&call->plan, ctl_client_preferred(c));
 	if (r == 0)
 		r = loop_timer_new(loop, on_deadline, call, &call->deadline);
 	if (r == 0)
 		r = loop_timer_new(loop, on_pause, call, &call->pause);
-	if (r == 0)
-		r = loop_timer_new(loop, on_grace, call, &call->grace);
 	if (r == 0)
 		r = try_start(call);
 	if (r != 0) {

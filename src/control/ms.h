@@ -1,8 +1,8 @@
 /*
  * One request to the management service (wire-grpc.md §7, ms-membership.md §8).
  *
- * A try goes to several hosts at once: up to five random ones of the client, then wherever the
- * answers point (leader hint, replica list). Tries are repeated with back-off while the failure is
+ * A try starts with the host that answered last, or one of five random hosts of the client. It goes
+ * on to the others, and wherever the answers point (leader hint, replica list). Tries are repeated with back-off while the failure is
  * of a class that can pass.
  */
 #pragma once
@@ -24,8 +24,7 @@ enum ctl_ms_retry {
 #define CTL_JOIN_TOTAL_MS (60 * 60 * 1000ULL)
 #define CTL_JOIN_RETRY    (CTL_RETRY_CONNECTION | CTL_RETRY_UNINITIALIZED)
 #define CTL_MS_CANDIDATES 5
-/* Once one host gave a usable answer the others of the same try get this long to give a better one;
- * those that it points to and that have the request get all the time there is. */
+/* After a refusal, the other hosts that work on the same read get this long to do better. */
 #define CTL_MS_GRACE_MS 1000
 
 /* resp is NULL unless status->code is RPC_OK. Both borrowed. */
@@ -60,6 +59,8 @@ int ctl_ms_call(struct ctl_client *c, const struct ctl_ms_opts *opts, struct ctl
 struct ctl_ms_call *ctl_ms_cancel(struct ctl_ms_call *call);
 /* Ends it with a failure; the callback runs before this returns. */
 void ctl_ms_abort(struct ctl_ms_call *call, const struct rpc_status *status);
+/* How many hosts got the change and never answered. Also from inside the callback. */
+unsigned ctl_ms_lost_count(const struct ctl_ms_call *call);
 /* Whether it is between two tries. */
 bool ctl_ms_is_paused(const struct ctl_ms_call *call);
 /* Ends the pause of a paused request and sends the next try to these hosts. */

@@ -156,7 +156,7 @@ ask_replicas(struct daosctl *c, const ProtobufCMessage *req, struct listing *l,
 		int            r;
 
 		l->newest = &newest;
-		r = ctl_hosts_sync_within(c, SILENT_MS, "ReplicaStatus",
+		r = ctl_replicas_sync(c, SILENT_MS, "ReplicaStatus",
 					  &replicas__replica_svc__descriptor, req, l->addresses, l->n,
 					  take_status, l, e);
 		l->newest = NULL;

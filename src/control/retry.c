@@ -61,6 +61,15 @@ ctl_status_is_connection(const struct rpc_status *s)
 	       is_fault(s, FAULT_CLIENT_CONNECTION_NO_ROUTE);
 }
 
+bool
+ctl_status_is_mismatch(const struct rpc_status *s)
+{
+	return s->code == RPC_UNIMPLEMENTED || s->code == RPC_PERMISSION_DENIED ||
+	       is_fault(s, FAULT_SERVER_WRONG_SYSTEM) ||
+	       is_fault(s, FAULT_SERVER_INCOMPATIBLE_COMPONENTS) ||
+	       is_fault(s, FAULT_SERVER_NO_COMPATIBILITY_INSECURE);
+}
+
 static bool
 is_silent(const struct rpc_status *s)
 {
@@ -221,12 +230,6 @@ ctl_plan_init(struct ctl_plan *p, const char *const *hosts, size_t n, unsigned r
 	free_hosts(p->hosts, p->hosts ? n : 0);
 	*p = (struct ctl_plan){0};
 	return -ENOMEM;
-}
-
-void
-ctl_plan_point(struct ctl_plan *p, const char *host)
-{
-	go_to(p, &host, 1);
 }
 
 void

@@ -27,6 +27,8 @@ bool ctl_status_is_connection(const struct rpc_status *s);
 /* The texts and the fault that say: ask again later. */
 bool ctl_status_is_unavailable(const struct rpc_status *s);
 bool ctl_status_is_uninitialized(const struct rpc_status *s);
+/* A refusal before any handler ran: wrong system, version, permission or method. */
+bool ctl_status_is_mismatch(const struct rpc_status *s);
 
 /* Which hosts the next try goes to. */
 struct ctl_plan {
@@ -44,8 +46,6 @@ struct ctl_plan {
 
 int  ctl_plan_init(struct ctl_plan *p, const char *const *hosts, size_t n, unsigned retry);
 void ctl_plan_fini(struct ctl_plan *p);
-/* The first try goes to one host alone; when that is gone, the others are asked. */
-void ctl_plan_point(struct ctl_plan *p, const char *host);
 /* The next try goes to these hosts. */
 void ctl_plan_redirect(struct ctl_plan *p, const char *const *hosts, size_t n);
 

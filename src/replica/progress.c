@@ -14,6 +14,15 @@ acknowledged_index(const struct rep_node *n, uint64_t id)
 	return 0;
 }
 
+static uint64_t
+silent_ms(const struct rep_node *n, uint64_t id)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(n->acked); i++)
+		if (n->acked[i].id == id && n->acked[i].heard_ms != 0)
+			return rep_clock_ms() - n->acked[i].heard_ms;
+	return UINT64_MAX;
+}
+
 void
 rep_node_progress(struct rep_node *n, struct rep_progress *ret)
 {
@@ -31,8 +40,9 @@ rep_node_progress(struct rep_node *n, struct rep_progress *ret)
 
 		memcpy(ret->replicas[i].address, info.servers[i].address,
 		       sizeof(ret->replicas[i].address));
-		ret->replicas[i].voter  = info.servers[i].voter;
-		ret->replicas[i].active = self || rep_answers(n, id);
+		ret->replicas[i].voter     = info.servers[i].voter;
+		ret->replicas[i].active    = self || rep_answers(n, id);
+		ret->replicas[i].silent_ms = self ? 0 : silent_ms(n, id);
 		if (!self && ret->replicas[i].active)
 			ret->replicas[i].lag_entries =
 			    info.last_index - MIN(acknowledged_index(n, id), info.last_index);

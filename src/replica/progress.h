@@ -10,6 +10,7 @@ struct rep_progress {
 		bool     voter;
 		bool     active;      /* it answered within three election timeouts */
 		uint64_t lag_entries; /* log entries that it has not acknowledged; only if active */
+		uint64_t silent_ms;   /* since its last answer; UINT64_MAX: it gave none */
 	} replicas[16];
 };
 

@@ -7,7 +7,7 @@
 
 #include "client_private.h"
 #include "common/str.h"
-#include "rpc/rpc.h"
+#include "rpc/reuse.h"
 #include "security/tls.h"
 
 #define DEFAULT_CONNECT_MS 20000
@@ -87,12 +87,6 @@ rpc_request_cancel(struct rpc_request *r)
 	rpc_loop_post(r->ch->loop, &r->cancel_msg, rpc_connection_cancel_request);
 }
 
-bool
-rpc_request_is_at(const struct rpc_request *r, const char *address)
-{
-	return atomic_load(&r->delivered) && strcmp(r->peer, address) == 0;
-}
-
 struct rpc_channel *
 rpc_channel_free(struct rpc_channel *ch)
 {
@@ -109,10 +103,12 @@ static int
 fill_request(struct rpc_request *r, struct rpc_channel *ch,
 	     const ProtobufCServiceDescriptor *service, const ProtobufCMessage *req)
 {
-	r->path = str_format("/%s/%s", service->name, r->method->name);
-	r->out  = rpc_message_pack(req, &r->out_len);
-	if (r->path == NULL || r->out == NULL)
-		return -ENOMEM;
+	if (req != NULL) {
+		r->path = str_format("/%s/%s", service->name, r->method->name);
+		r->out  = rpc_message_pack(req, &r->out_len);
+		if (r->path == NULL || r->out == NULL)
+			return -ENOMEM;
+	}
 	if (ch->tls == NULL)
 		return 0;
 	r->ctx = sec_tls_client_ctx(ch->tls);
@@ -122,25 +118,28 @@ fill_request(struct rpc_request *r, struct rpc_channel *ch,
 	return 0;
 }
 
-int
-rpc_channel_call(struct rpc_channel *ch, const ProtobufCServiceDescriptor *service,
-		 const char *method, const ProtobufCMessage *req, uint64_t deadline_ms,
-		 rpc_reply_cb cb, void *arg, struct rpc_request **ret)
+/* What to send; all zero for a check. */
+struct content {
+	const ProtobufCServiceDescriptor *service;
+	const ProtobufCMethodDescriptor  *method;
+	const ProtobufCMessage           *req;
+	bool                              connect_only;
+};
+
+static int
+start_request(struct rpc_channel *ch, struct content what, uint64_t deadline_ms, rpc_reply_cb cb,
+	      void *arg, struct rpc_request **ret)
 {
-	const ProtobufCMethodDescriptor *desc =
-	    protobuf_c_service_descriptor_get_method_by_name(service, method);
 	struct rpc_request *r;
 	int                 e;
 
-	if (desc == NULL)
-		return -EINVAL;
-	assert(req->descriptor == desc->input);
 	r = calloc(1, sizeof(*r));
 	if (r == NULL)
 		return -ENOMEM;
 	atomic_init(&r->refs, 1);
-	r->method = desc;
-	e         = fill_request(r, ch, service, req);
+	r->method       = what.method;
+	r->connect_only = what.connect_only;
+	e               = fill_request(r, ch, what.service, what.req);
 	if (e < 0) {
 		rpc_request_unref(r);
 		return e;
@@ -160,6 +159,63 @@ rpc_channel_call(struct rpc_channel *ch, const ProtobufCServiceDescriptor *servi
 	if (ret != NULL)
 		*ret = r;
 	return 0;
+}
+
+int
+rpc_channel_call(struct rpc_channel *ch, const ProtobufCServiceDescriptor *service,
+		 const char *method, const ProtobufCMessage *req, uint64_t deadline_ms,
+		 rpc_reply_cb cb, void *arg, struct rpc_request **ret)
+{
+	const ProtobufCMethodDescriptor *desc =
+	    protobuf_c_service_descriptor_get_method_by_name(service, method);
+
+	if (desc == NULL)
+		return -EINVAL;
+	assert(req->descriptor == desc->input);
+	return start_request(ch, (struct content){service, desc, req}, deadline_ms, cb, arg, ret);
+}
+
+int
+rpc_channel_check(struct rpc_channel *ch, rpc_reply_cb cb, void *arg, struct rpc_request **ret)
+{
+	return start_request(ch, (struct content){0}, 0, cb, arg, ret);
+}
+
+static void
+ignore_outcome(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
+{
+}
+
+void
+rpc_channel_connect(struct rpc_channel *ch)
+{
+	if (!atomic_load(&ch->unwelcome)) /* after a failure, the next call connects */
+		(void)start_request(ch, (struct content){.connect_only = true}, 0, ignore_outcome,
+				    NULL, NULL);
+}
+
+bool
+rpc_request_reused_connection(const struct rpc_request *r)
+{
+	return r->reused;
+}
+
+bool
+rpc_request_server_is_current(const struct rpc_request *r)
+{
+	return r->reads_current;
+}
+
+bool
+rpc_request_may_have_run(const struct rpc_request *r)
+{
+	return r->sent > 0;
+}
+
+const char *
+rpc_request_peer(const struct rpc_request *r)
+{
+	return r->peer;
 }
 
 void

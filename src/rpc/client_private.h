@@ -29,6 +29,7 @@ struct rpc_channel {
 	struct rpc_request    *open; /* state loop: not answered yet */
 	struct rpc_msg         closed;
 	struct rpc_connection *conn; /* I/O loop: takes new calls; NULL: connect first */
+	atomic_bool            unwelcome; /* the server had no room for the last connection */
 };
 
 void rpc_channel_unref(struct rpc_channel *ch);
@@ -42,7 +43,7 @@ struct rpc_request {
 	struct rpc_msg                   msg;
 	struct rpc_msg                   cancel_msg;
 	struct rpc_channel              *ch;
-	const ProtobufCMethodDescriptor *method;
+	const ProtobufCMethodDescriptor *method; /* NULL: a check of the connection */
 	char                            *path;
 	SSL_CTX                         *ctx; /* for a connection that has to be made; owned */
 	uint64_t                         deadline_ms; /* UINT64_MAX: none */
@@ -58,7 +59,6 @@ struct rpc_request {
 	struct rpc_request    *io_prev, *io_next;
 	int32_t                stream_id;          /* -1: not submitted */
 	char                   peer[RPC_PEER_MAX]; /* `ip:port` */
-	atomic_bool            delivered;          /* to a connection; peer is there from then on */
 	uint8_t               *out;
 	size_t                 out_len, sent;
 	struct rpc_body        body;
@@ -68,6 +68,9 @@ struct rpc_request {
 	char                  *grpc_message;
 	char                  *grpc_details;
 	bool                   grpc_content;
+	bool                   connect_only; /* a check that an open connection satisfies */
+	bool                   reused;
+	bool                   reads_current; /* of the connection, for a check */
 
 	/* outcome */
 	struct rpc_status status;
@@ -76,8 +79,6 @@ struct rpc_request {
 };
 
 void rpc_request_unref(struct rpc_request *r);
-/* Whether the call has gone to the host at `ip:port`. */
-bool rpc_request_is_at(const struct rpc_request *r, const char *address);
 /* client.c, on the state loop: the outcome has come back. */
 void rpc_request_done(struct rpc_msg *m);
 
@@ -97,7 +98,10 @@ struct rpc_connection {
 	struct rpc_request *requests;
 	bool                greeted;  /* the server's SETTINGS have come */
 	bool                draining; /* GOAWAY seen: no new calls */
+	bool                reads_current;
+	bool                checking; /* the server has yet to acknowledge our SETTINGS */
 	uint64_t            connect_due_ms;
+	uint64_t            expires_ms; /* of the certificates, with TLS */
 	struct rpc_dial     dial;
 
 	struct rpc_race       *race;       /* other connections try the addresses for this one */
@@ -107,6 +111,9 @@ struct rpc_connection {
 /* connection.c. A connection that has yet to dial; NULL without memory. */
 struct rpc_connection *rpc_connection_new(struct rpc_channel *ch, SSL_CTX *ctx);
 void rpc_connection_fail(struct rpc_connection *c, enum rpc_failure failure, const char *text);
+
+/* The server has shown a sign of life: completes the checks that wait for one. */
+void rpc_connection_confirm(struct rpc_connection *c);
 
 int rpc_connection_new_h2(struct rpc_connection *c);
 /* Opens the stream of a call. 0 or -ENOMEM. */

@@ -13,6 +13,8 @@
 #include "security/tls.h"
 
 #define HINT_USE_TLS "do not use dmg -i, and set allow_insecure: false on this side"
+/* Daemons keep idle connections. One to a host that lost power must not wait for the next call. */
+#define KEEPALIVE_S 10
 
 /* ---- requests ---- */
 
@@ -63,13 +65,38 @@ note_peer(struct rpc_connection *c, struct rpc_request *r)
 	if (uv_tcp_getpeername(&c->wire.tcp, (struct sockaddr *)&addr, &len) == 0 &&
 	    addr.sin_family == AF_INET && uv_ip4_name(&addr, ip, sizeof(ip)) == 0)
 		(void)snprintf(r->peer, sizeof(r->peer), "%s:%u", ip, ntohs(addr.sin_port));
-	atomic_store(&r->delivered, true);
+}
+
+/* SETTINGS serve as the probe: every server acknowledges them, whereas gRPC servers punish PINGs. */
+static int
+submit_check(struct rpc_connection *c)
+{
+	if (!c->checking && nghttp2_submit_settings(c->h2, NGHTTP2_FLAG_NONE, NULL, 0) < 0)
+		return -ENOMEM;
+	c->checking = true;
+	return 0;
+}
+
+void
+rpc_connection_confirm(struct rpc_connection *c)
+{
+	for (struct rpc_request *r = c->requests, *next; r != NULL; r = next) {
+		next = r->io_next;
+		if (r->method != NULL)
+			continue;
+		r->reads_current = c->reads_current;
+		rpc_request_finish(r);
+	}
 }
 
 static void
 submit(struct rpc_connection *c, struct rpc_request *r)
 {
-	if (rpc_connection_submit(c, r) == 0) {
+	if (r->connect_only && c->greeted) {
+		rpc_request_finish(r);
+		return;
+	}
+	if ((r->method != NULL ? rpc_connection_submit(c, r) : submit_check(c)) == 0) {
 		note_peer(c, r);
 		return;
 	}
@@ -166,6 +193,11 @@ on_open(struct rpc_wire *w)
 		rpc_connection_fail(c, RPC_FAILURE_OTHER, "out of memory");
 		return;
 	}
+	c->checking = true;
+	if (w->ssl != NULL)
+		c->expires_ms = rpc_now_ms() + sec_tls_valid_ms(w->ssl);
+	if (c->ch->component == SEC_COMPONENT_SERVER || c->ch->component == SEC_COMPONENT_AGENT)
+		(void)uv_tcp_keepalive(&w->tcp, 1, KEEPALIVE_S); /* calls have deadlines, too */
 	/* the list has the newest first; the order of calls does not matter */
 	for (struct rpc_request *r = c->requests, *next; r != NULL; r = next) {
 		next = r->io_next;
@@ -236,7 +268,9 @@ on_timer(struct rpc_wire *w)
 			else if (w->state == RPC_WIRE_NEW)
 				rpc_connection_fail(c, RPC_FAILURE_TIMED_OUT, "i/o timeout");
 			else /* somebody is there, but does not talk */
-				on_lost(w, -ETIMEDOUT, "context deadline exceeded");
+				on_lost(w, -ETIMEDOUT,
+					"context deadline exceeded: the server accepted the "
+					"connection but does not answer; daos_server may hang");
 			return;
 		}
 		next = c->connect_due_ms;
@@ -310,6 +344,8 @@ rpc_connection_new(struct rpc_channel *ch, SSL_CTX *ctx)
 
 	if (c != NULL && ctx != NULL)
 		ssl = rpc_dial_new_ssl(ctx, ch->host, "\x02h2");
+	if (ssl != NULL)
+		sec_tls_offer_session(ssl, ch->host, ch->port);
 	if (c == NULL || (ctx != NULL && ssl == NULL) ||
 	    rpc_wire_init(&c->wire, ch->loop, ssl, &connection_ops) < 0) {
 		SSL_free(ssl);
@@ -332,14 +368,32 @@ rpc_connection_new(struct rpc_channel *ch, SSL_CTX *ctx)
 
 /* ---- messages from the state loop ---- */
 
+/* A connection takes no new calls after our certificates were reloaded, or one has expired. */
+static void
+retire_if_outdated(struct rpc_connection *c, const SSL_CTX *ctx)
+{
+	if (c == NULL || !c->greeted || c->wire.ssl == NULL ||
+	    (SSL_get_SSL_CTX(c->wire.ssl) == ctx && rpc_now_ms() < c->expires_ms))
+		return;
+	c->ch->conn = NULL;
+	pump(c);
+	if (nghttp2_submit_goaway(c->h2, NGHTTP2_FLAG_NONE, 0, NGHTTP2_NO_ERROR, NULL, 0) < 0)
+		rpc_connection_fail(c, RPC_FAILURE_OTHER, "out of memory");
+	pump(c);
+}
+
 void
 rpc_connection_start_request(struct rpc_msg *m)
 {
 	struct rpc_request    *r  = container_of(m, struct rpc_request, msg);
 	struct rpc_channel    *ch = r->ch;
-	struct rpc_connection *c  = ch->conn;
+	struct rpc_connection *c;
 
+	retire_if_outdated(ch->conn, r->ctx);
+	c         = ch->conn;
+	r->reused = c != NULL && c->greeted;
 	if (c == NULL) {
+		atomic_store(&ch->unwelcome, false);
 		c = rpc_connection_new(ch, r->ctx);
 		if (c == NULL) {
 			rpc_status_set(&r->status, RPC_RESOURCE_EXHAUSTED,

@@ -253,13 +253,3 @@ rpc_fanout_cancel(struct rpc_fanout *fo)
 		destroy(fo);
 	return NULL;
 }
-
-bool
-rpc_fanout_is_at_work(const struct rpc_fanout *fo, const char *address)
-{
-	for (unsigned i = 0; i < fo->window; i++)
-		if (fo->slots[i].request != NULL &&
-		    rpc_request_is_at(fo->slots[i].request, address))
-			return true;
-	return false;
-}

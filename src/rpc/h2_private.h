@@ -6,6 +6,11 @@
 
 #include "wire_private.h"
 
+/* A private HTTP/2 setting, which other implementations ignore: see rpc_server_promise_current(). */
+#define RPC_SETTING_CURRENT_READS 0xda05
+/* Debug data of a GOAWAY: the client should not reconnect until it has a call. */
+#define RPC_GOAWAY_CROWDED "too_many_connections"
+
 #define RPC_FRAME_PREFIX 5 /* compression flag and length in front of a message */
 
 #define RPC_NV(name_, value_, len_)                                                                \

@@ -528,6 +528,7 @@ rpc_session_new_h2(struct rpc_session *s)
 	nghttp2_settings_entry     settings[] = {
 		{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, server->limits.max_streams},
 		{NGHTTP2_SETTINGS_MAX_HEADER_LIST_SIZE, (uint32_t)server->limits.max_header_bytes},
+		{RPC_SETTING_CURRENT_READS, 1},
         };
 	int r = nghttp2_session_callbacks_new(&cbs);
 
@@ -544,7 +545,7 @@ rpc_session_new_h2(struct rpc_session *s)
 	nghttp2_session_callbacks_del(cbs);
 	if (r == 0)
 		r = nghttp2_submit_settings(s->h2, NGHTTP2_FLAG_NONE, settings,
-					    ARRAY_SIZE(settings));
+					    ARRAY_SIZE(settings) - !server->reads_current);
 	if (r == 0)
 		r = nghttp2_session_set_local_window_size(s->h2, NGHTTP2_FLAG_NONE, 0, 1 << 20);
 	return r < 0 ? -ENOMEM : 0;

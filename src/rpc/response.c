@@ -264,6 +264,7 @@ on_stream_close(nghttp2_session *h2, int32_t stream_id, uint32_t error, void *ar
 	/* a server that goes away refuses what it has not looked at, and what was not sent yet never will be */
 	if (c->draining && r->grpc_status < 0 &&
 	    (error == NGHTTP2_REFUSED_STREAM || r->sent == 0)) {
+		r->sent = 0;
 		(void)snprintf(text, sizeof(text),
 			       "the server closed the connection before it took the call");
 		rpc_status_from_failure(&r->status, RPC_FAILURE_CLOSED, c->ch->host, c->ch->port,
@@ -278,9 +279,19 @@ on_frame_recv(nghttp2_session *h2, const nghttp2_frame *frame, void *arg)
 {
 	struct rpc_connection *c = arg;
 
-	if (frame->hd.type == NGHTTP2_SETTINGS)
+	if (frame->hd.type == NGHTTP2_SETTINGS) {
 		c->greeted = true;
+		if (frame->hd.flags & NGHTTP2_FLAG_ACK)
+			c->checking = false;
+		for (size_t i = 0; i < frame->settings.niv; i++)
+			if (frame->settings.iv[i].settings_id == RPC_SETTING_CURRENT_READS)
+				c->reads_current = frame->settings.iv[i].value == 1;
+		rpc_connection_confirm(c);
+	}
 	if (frame->hd.type == NGHTTP2_GOAWAY) {
+		if (is_name(frame->goaway.opaque_data, frame->goaway.opaque_data_len,
+			    RPC_GOAWAY_CROWDED))
+			atomic_store(&c->ch->unwelcome, true);
 		c->draining = true;
 		if (c->ch->conn == c)
 			c->ch->conn = NULL; /* the next call connects again */

@@ -275,8 +275,6 @@ int rpc_fanout_start(struct rpc_io *io, const struct rpc_fanout_opts *opts,
 		     struct rpc_fanout **ret);
 /* Ends it without further callbacks. */
 struct rpc_fanout *rpc_fanout_cancel(struct rpc_fanout *fo);
-/* Whether the host at a numeric address, `ip:port`, has its request and has not answered yet. */
-bool rpc_fanout_is_at_work(const struct rpc_fanout *fo, const char *address);
 
 /* ---- raft links ---- */
 

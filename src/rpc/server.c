@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 
 #include "common/open_files.h"
+#include "rpc/reuse.h"
 #include "security/tls.h"
 #include "rpc/listener.h"
 #include "server_private.h"
@@ -406,6 +407,49 @@ rpc_shard_session_gone(struct rpc_shard *shard)
 {
 	report_if_empty(shard);
 	rpc_server_unref(shard->server);
+}
+
+struct retirement {
+	struct rpc_msg    msg;
+	struct rpc_shard *shard;
+};
+
+static void
+retire_on_shard(struct rpc_msg *m)
+{
+	struct retirement *r = container_of(m, struct retirement, msg);
+
+	rpc_session_retire_peers(r->shard);
+	rpc_server_unref(r->shard->server);
+	free(r);
+}
+
+void
+rpc_server_retire_peers(struct rpc_server *s)
+{
+	for (unsigned i = 0; i < s->io->n_loops; i++) {
+		struct retirement *r = calloc(1, sizeof(*r));
+
+		if (r == NULL) {
+			log_error("out of memory: some connections keep the old certificates");
+			continue;
+		}
+		r->shard = &s->shards[i];
+		rpc_server_ref(s);
+		rpc_loop_post(r->shard->loop, &r->msg, retire_on_shard);
+	}
+}
+
+void
+rpc_server_promise_current(struct rpc_server *s)
+{
+	s->reads_current = true;
+}
+
+uint64_t
+rpc_server_resumed_count(const struct rpc_server *s)
+{
+	return atomic_load(&s->handshakes_resumed);
 }
 
 /* On the I/O loop. */

@@ -62,6 +62,7 @@ struct rpc_server {
 	void (*on_raft_link)(int fd, uint64_t raft_id, const char *raft_address,
 			     const char *peer_ip, void *arg);
 	nghttp2_option *options;
+	bool            reads_current;
 	rpc_observer_fn observer; /* may be NULL */
 	void           *observer_arg;
 	struct rpc_auditor auditor; /* its functions may be NULL */
@@ -71,6 +72,7 @@ struct rpc_server {
 	atomic_size_t        buffered_bytes;
 	atomic_uint_fast64_t connections_open, connections_total, handshakes_failed, calls_total,
 	    calls_in_flight;
+	atomic_uint_fast64_t handshakes_resumed;
 };
 
 struct rpc_server       *rpc_server_ref(struct rpc_server *s);
@@ -147,6 +149,7 @@ void rpc_session_answer(struct rpc_msg *m);
  * borrowed. */
 void rpc_session_start(struct rpc_shard *shard, int fd, SSL_CTX *ctx, const char *peer_ip);
 /* Begins to end all sessions of a shard. */
+void rpc_session_retire_peers(struct rpc_shard *shard);
 void rpc_session_stop_all(struct rpc_shard *shard);
 /* Asks the clients of a paused server to close their sessions. */
 void rpc_session_drain_all(struct rpc_shard *shard);

@@ -76,6 +76,32 @@ rpc_session_end(struct rpc_session *s, uint32_t h2_error, const char *text)
 }
 
 static void
+retire_within(struct rpc_session *s, uint64_t ms)
+{
+	uint64_t due_ms = rpc_now_ms() + ms;
+
+	if (s->retire_ms == 0 || due_ms < s->retire_ms)
+		s->retire_ms = due_ms;
+	rpc_wire_arm(&s->wire, s->retire_ms);
+}
+
+static void
+retire_if_outdated(struct rpc_session *s)
+{
+	if (s->outdated && s->h2 != NULL && s->component == SEC_COMPONENT_SERVER)
+		retire_within(s, 0);
+}
+
+void
+rpc_session_retire_peers(struct rpc_shard *shard)
+{
+	for (struct rpc_session *s = shard->sessions; s != NULL; s = s->next) {
+		s->outdated = true;
+		retire_if_outdated(s);
+	}
+}
+
+static void
 begin_h2(struct rpc_session *s)
 {
 	if (rpc_session_new_h2(s) < 0) {
@@ -84,6 +110,9 @@ begin_h2(struct rpc_session *s)
 	}
 	if (s->transient)
 		rpc_session_watch(s);
+	if (s->wire.ssl != NULL)
+		retire_within(s, sec_tls_valid_ms(s->wire.ssl));
+	retire_if_outdated(s);
 	rpc_session_pump(s);
 }
 
@@ -125,6 +154,8 @@ on_open(struct rpc_wire *w)
 	if (w->ssl == NULL)
 		return; /* the first byte decides */
 	s->component = sec_tls_peer_component(w->ssl);
+	if (SSL_session_reused(w->ssl))
+		atomic_fetch_add(&s->shard->server->handshakes_resumed, 1);
 	SSL_get0_alpn_selected(w->ssl, &alpn, &len);
 	if (len == strlen(SEC_ALPN_RAFT)) /* of the two names that were offered */
 		become_link(s);
@@ -280,7 +311,7 @@ begin_shutdown(struct rpc_session *s, uint64_t grace_ms)
 	/* a client's calls that are on their way still count as accepted; the real goodbye follows
 	 */
 	(void)nghttp2_submit_shutdown_notice(s->h2); /* a courtesy */
-	s->goaway_due_ms = now + 100;
+	s->goaway_due_ms = now + RPC_GOAWAY_DELAY_MS;
 	s->force_due_ms  = now + grace_ms;
 	rpc_session_pump(s);
 	rpc_wire_arm(&s->wire, MIN(s->goaway_due_ms, s->force_due_ms));

@@ -4,6 +4,8 @@
 #include "link_private.h"
 #include "server_private.h"
 
+#define RPC_GOAWAY_DELAY_MS 100 /* from the notice to the final GOAWAY */
+
 struct rpc_session {
 	struct rpc_wire     wire;
 	struct rpc_shard   *shard;
@@ -24,6 +26,8 @@ struct rpc_session {
 	uint64_t         goaway_due_ms; /* second step of the shutdown; 0: not begun */
 	uint64_t         force_due_ms;  /* end of the grace; 0: none */
 	bool             transient;     /* accepted by a crowded server: closed as soon as it is idle */
+	uint64_t         retire_ms;     /* takes no new calls from then on; 0: no such time */
+	bool             outdated;      /* accepted before the last reload of certificates */
 	bool             ending;        /* closes once everything has been said */
 	/* a raft link instead of HTTP/2 */
 	bool             is_link;

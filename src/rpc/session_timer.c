@@ -56,6 +56,21 @@ check_call(struct rpc_session *s, struct rpc_call *c, uint64_t now, uint64_t *ne
 	note_due(next, due);
 }
 
+/* Retirement is a graceful shutdown of one connection, in which calls get all the time they need. */
+static void
+check_retirement(struct rpc_session *s, uint64_t now, uint64_t *next)
+{
+	if (s->retire_ms == 0 || s->force_due_ms != 0)
+		return;
+	if (now < s->retire_ms) {
+		note_due(next, s->retire_ms);
+		return;
+	}
+	(void)nghttp2_submit_shutdown_notice(s->h2); /* a courtesy */
+	s->goaway_due_ms = now + RPC_GOAWAY_DELAY_MS;
+	s->force_due_ms  = UINT64_MAX;
+}
+
 /* Steps of a graceful shutdown; false when the grace is over. */
 static bool
 check_shutdown(struct rpc_session *s, uint64_t now, uint64_t *next)
@@ -131,6 +146,7 @@ check_all(struct rpc_session *s, uint64_t now, uint64_t *next)
 		check_call(s, c, now, next);
 	if (s->transient)
 		check_transient(s, now, next);
+	check_retirement(s, now, next);
 	return check_shutdown(s, now, next) && (!s->greeted || check_idle(s, now, next));
 }
 

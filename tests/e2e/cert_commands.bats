@@ -121,6 +121,7 @@ serves_renewed() {
 	each_host start_server
 	daos_server config check -o "$H/1/conf/server.yml" 2>check.out
 	daos_server cert show -o "$H/1/conf/server.yml" 2>show.out
+	wait_until 20 grep -q 'agent.crt expires within' "$H/1/log/server.log"
 	for log in check.out show.out "$H/1/log/server.log"; do
 		[ "$(grep -cE '(daosCA|server|admin|agent).crt expires within' "$log")" = 4 ]
 	done

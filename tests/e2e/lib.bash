@@ -13,6 +13,7 @@ LIB=$BUILD_DIR/tests/lib
 PATH=$BIN:$PATH # this engine, whatever else is installed
 # Another dmg may take ours' place: DMG=/usr/bin/dmg runs the same cases with it.
 DMG=${DMG:-$BIN/dmg}
+[ -z "${BATS_FILE_TMPDIR:-}" ] || export DMG_SESSION_CACHE=$BATS_FILE_TMPDIR/sessions
 
 # wait_until SECONDS COMMAND… Each turn counts a second at most: a machine that is busy with something else makes all of this slow, and
 # shall fail nothing. bats follows every command, which takes longer than most of these: not while we wait.

@@ -256,9 +256,9 @@ spawn(struct golden *g, const char *dmg)
 	_cleanup_(freep) char *program = NULL;
 	_cleanup_(freep) char *paged   = with_page(g, g->command);
 	_cleanup_(freep) char *line    = replace_all(paged, "@DIR@", g->dir);
-	char                   config[96], out[96], err[96], home[96];
+	char                   config[96], out[96], err[96], home[96], cache[96];
 	char                  *argv[WORDS_MAX + 1] = {0};
-	char  *envp[] = {home, (char *)"TZ=UTC", (char *)"PATH=/usr/bin:/bin", NULL};
+	char  *envp[] = {home, (char *)"TZ=UTC", (char *)"PATH=/usr/bin:/bin", cache, NULL};
 	size_t n      = 0;
 	posix_spawn_file_actions_t actions;
 	int                        r;
@@ -266,6 +266,7 @@ spawn(struct golden *g, const char *dmg)
 	(void)snprintf(config, sizeof(config), "%s/control.yml", g->dir);
 	(void)snprintf(out, sizeof(out), "%s/stdout", g->dir);
 	(void)snprintf(err, sizeof(err), "%s/stderr", g->dir);
+	(void)snprintf(cache, sizeof(cache), "DMG_SESSION_CACHE=%s/sessions", g->dir);
 	(void)snprintf(home, sizeof(home), "HOME=%s", g->dir);
 	for (char *save = line, *word; n < WORDS_MAX && (word = strsep(&save, " ")) != NULL;)
 		if (word[0] != '\0')

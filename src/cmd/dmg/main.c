@@ -2,8 +2,10 @@
  * dmg: administrator's command of a DAOS system. Global options, the way from a command line to a
  * control context, and main(). Commands are in commands.c.
  */
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "common/hostlist.h"
 #include "common/log.h"
@@ -147,6 +149,24 @@ set_hosts(struct daosctl *c, const struct cli_call *call, void *args, struct cli
 	return r != 0 ? dmg_error(e, r, &error) : 0;
 }
 
+/* Never below the home directory, which may be shared between hosts and is backed up. */
+static const char *
+session_cache_dir(void)
+{
+	static char dir[PATH_MAX];
+	const char *chosen  = getenv("DMG_SESSION_CACHE");
+	const char *runtime = getenv("XDG_RUNTIME_DIR");
+	struct stat st;
+
+	if (chosen != NULL)
+		return chosen[0] == '/' ? chosen : NULL;
+	if (runtime != NULL && runtime[0] == '/' && stat(runtime, &st) == 0 && st.st_uid == geteuid())
+		(void)snprintf(dir, sizeof(dir), "%s/dmg", runtime);
+	else
+		(void)snprintf(dir, sizeof(dir), "/tmp/dmg-%u", (unsigned)geteuid());
+	return dir;
+}
+
 static int
 setup(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -160,9 +180,9 @@ setup(struct cli_call *call, void *args, struct cli_error *e)
 		r = set_up_log(call, e);
 	if (r != 0 || (traits != NULL && traits->local))
 		return r;
-	r = daosctl_new(
-	    &(struct daosctl_options){.config_path = g->config_path, .insecure = g->insecure}, &c,
-	    &error);
+	r = daosctl_new_cached(
+	    &(struct daosctl_options){.config_path = g->config_path, .insecure = g->insecure},
+	    session_cache_dir(), &c, &error);
 	if (r != 0)
 		return dmg_error(e, r, &error);
 	call->context = c;

@@ -21,6 +21,8 @@
 #include "harness/harness.h"
 #include "loop/job.h"
 #include "rpc/listener.h"
+#include "rpc/reuse.h"
+#include "security/check.h"
 #include "server/daemon/modules.h"
 #include "server/daemon/reexec.h"
 #include "server/daemon/resume_private.h"
@@ -105,7 +107,7 @@ srv_shutdown(struct srv_server *s, int err, const struct fault *f)
 	else
 		service_notify("STOPPING=1");
 	s->host.stopping = true;
-	s->result   = err;
+	s->result        = err;
 	if (err < 0 && f != NULL && s->result_fault != NULL)
 		*s->result_fault = *f;
 	loop_timer_start(s->shutdown_limit, SRV_SHUTDOWN_MS, 0);
@@ -156,11 +158,14 @@ on_hangup(int signum, void *arg)
 		log_error("the log file could not be opened again");
 	if (s->tls == NULL)
 		return;
-	if (sec_tls_reload(s->tls, &f) < 0)
+	if (sec_tls_reload(s->tls, &f) < 0) {
 		log_error("certificates were not reloaded, the old ones stay in use: %s",
 			  fault_format(&f, text, sizeof(text)));
-	else
-		log_info("certificates reloaded");
+		return;
+	}
+	rpc_server_retire_peers(s->rpc);
+	sec_log_client_expiry(&s->host.cfg->transport_config);
+	log_info("certificates reloaded");
 }
 
 /* ---- start ---- */
@@ -205,6 +210,8 @@ open_client(struct srv_server *s, struct fault *f)
 	    .hosts        = (const char *const *)s->host.net.replicas.v,
 	    .n_hosts      = s->host.net.replicas.n,
 	    .default_port = (uint16_t)s->host.cfg->port,
+	    .keep_open    = true,
+	    .standby      = true,
 	};
 
 	return ctl_client_new(&opts, &s->client, f);
@@ -250,6 +257,8 @@ open_network(struct srv_server *s, struct fault *f)
 	r = rpc_io_new(s->host.loop, (unsigned)MIN(MAX(cores, 1), RPC_IO_THREADS_MAX), &s->io);
 	if (r == 0)
 		r = rpc_server_new(s->io, &opts, &s->rpc, f);
+	if (r == 0)
+		rpc_server_promise_current(s->rpc); /* kept by db/read_barrier.c */
 	return r;
 }
 
@@ -354,13 +363,14 @@ open_reexec(struct srv_server *s, struct fault *f)
 
 /* ---- beside the start ---- */
 
-/* The configuration does not change any more; writing it waits for the disk. */
+/* The configuration does not change any more; writing it waits for the disk. Nor need the start wait for warnings. */
 static void
 save_active(void *arg)
 {
 	struct srv_server *s = arg;
 	struct fault       f = FAULT_INIT;
 
+	sec_log_client_expiry(&s->host.cfg->transport_config);
 	if (cfg_server_save_active(s->host.cfg, &f) < 0)
 		log_debug("active configuration not saved: %s", f.description);
 }
@@ -413,10 +423,10 @@ take_down(struct srv_server *s)
 {
 	srv_reexec_stop(s->reexec);
 	srv_modules_detach(&s->modules);
-	s->client   = ctl_client_free(s->client);
-	s->drpc     = drpc_server_free(s->drpc, true);
-	s->rpc = rpc_server_free(s->rpc);
-	s->io      = rpc_io_free(s->io);
+	s->client = ctl_client_free(s->client);
+	s->drpc   = drpc_server_free(s->drpc, true);
+	s->rpc    = rpc_server_free(s->rpc);
+	s->io     = rpc_io_free(s->io);
 	for (size_t i = 0; i < ARRAY_SIZE(s->signals); i++)
 		s->signals[i] = loop_signal_free(s->signals[i]);
 	s->shutdown_limit = loop_timer_free(s->shutdown_limit);
@@ -425,7 +435,7 @@ take_down(struct srv_server *s)
 	s->reexec = srv_reexec_free(s->reexec);
 	srv_modules_fini(&s->modules);
 	s->storage = stor_host_free(s->storage);
-	s->tls = sec_tls_free(s->tls);
+	s->tls     = sec_tls_free(s->tls);
 	if (s->lock_fd >= 0)
 		srv_remove_sockets(s->host.cfg->socket_dir);
 	closep(&s->lock_fd);
@@ -467,7 +477,7 @@ srv_run(const struct srv_opts *opts, bool *ret_again, struct fault *f)
 		srv_start_engines(s.modules.ctl);
 	loop_run(s.host.loop);
 	finish_jobs(&s);
-	r = s.result;
+	r          = s.result;
 	*ret_again = s.again;
 	take_down(&s);
 	if (s.listen_fd >= 0)

@@ -11,6 +11,8 @@
 #include "common/hostlist.h"
 #include "common/log.h"
 #include "control/fanout.h"
+#include "replica/progress.h"
+#include "system/stats.h"
 #include "server/db/db_lifecycle.h"
 #include "server/db/db_private.h"
 #include "server/db/peer_poll.h"
@@ -44,8 +46,8 @@ state_of(const struct srv_db *s)
 		return info.n_servers > 0 ? REPLICAS__STATE__RUNNING : REPLICAS__STATE__EMPTY;
 	}
 	/* Asking the others itself, because it has none; or waiting for a format, for certain; or without engines to format. */
-	if (srv_db_is_blank(s) ||
-	    (srv_db_state(s) == SRV_DB_NONE && (first == NULL || har_instance_is_unformatted(first))))
+	if (srv_db_is_blank(s) || (srv_db_state(s) == SRV_DB_NONE &&
+				   (first == NULL || har_instance_is_unformatted(first))))
 		return REPLICAS__STATE__EMPTY;
 	return REPLICAS__STATE__STARTING;
 }
@@ -93,8 +95,9 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	struct srv_copy                   own;
 	Replicas__History                 history;
 	Replicas__Takeover                takeover;
+	struct rep_progress               progress = {0};
 
-	resp.state    = state_of(s);
+	resp.state = state_of(s);
 	if (str_empty(req->address) && failed_to_open(s))
 		resp.state = REPLICAS__STATE__FAILED;
 	resp.age_ms   = UINT64_MAX;
@@ -105,6 +108,7 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	}
 	if (s->db != NULL && !s->db_failed) {
 		sys_db_info(s->db, &info);
+		sys_db_progress(s->db, &progress);
 		resp.is_leader    = srv_leader_adds_replicas(s);
 		resp.leader       = (char *)(uintptr_t)sys_db_leader(s->db); /* only packed */
 		resp.data_version = sys_db_data_version(s->db);
@@ -126,6 +130,8 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 		group[i].address = info.servers[i].address;
 		group[i].voter   = info.servers[i].voter;
 		list[i]          = &group[i];
+		if (i < progress.n_replicas) /* in the same order */
+			group[i].silent_ms = progress.replicas[i].silent_ms;
 	}
 	resp.n_group    = info.n_servers;
 	resp.group      = list;
@@ -147,8 +153,8 @@ struct change {
 	bool                       recorded;
 	bool                       removing; /* its removal is in the log */
 	uint64_t                   end_ms;
-	uint64_t                   index; /* the change is committed once this is applied */
-	struct fault               fault; /* of asking the host */
+	uint64_t                   index;       /* the change is committed once this is applied */
+	struct fault               fault;       /* of asking the host */
 	size_t                     n_remaining; /* voters after a removal */
 	size_t                     n_down;      /* of those */
 	struct strbuf              down;        /* their addresses */
@@ -191,8 +197,8 @@ change_done(struct change *c)
 static void
 change_redirect(struct change *c)
 {
-	struct srv_db *s  = c->s;
-	struct rpc_status  st = RPC_STATUS_INIT;
+	struct srv_db    *s  = c->s;
+	struct rpc_status st = RPC_STATUS_INIT;
 
 	/* removed already, it knows of the leader what the others told */
 	rpc_status_not_leader(&st, s->db == NULL ? s->begin.leader : sys_db_leader(s->db),
@@ -208,11 +214,13 @@ change_late(struct change *c)
 {
 	struct fault f = FAULT_INIT;
 
-	fault_plain(&f, -ETIMEDOUT,
-		    c->add ? "replica %s has not caught up with the others yet; the leader goes on adding it"
-			   : "replica %s is still in the group: too few of the others answer to confirm "
-			     "its removal, which is repeated until they do",
-		    c->address);
+	fault_plain(
+	    &f, -ETIMEDOUT,
+	    c->add
+		? "replica %s has not caught up with the others yet; the leader goes on adding it"
+		: "replica %s is still in the group: too few of the others answer to confirm "
+		  "its removal, which is repeated until they do",
+	    c->address);
 	fault_resolve(&f, "see which replicas answer with dmg system replica list");
 	change_fail(c, -ETIMEDOUT, &f);
 }
@@ -246,12 +254,12 @@ recorded(int err, const struct fault *f, void *arg)
 static void
 step(struct loop_timer *t, void *arg)
 {
-	struct change     *c = arg;
-	struct srv_db *s = c->s;
-	struct rep_info    info;
-	struct fault       f = FAULT_INIT;
-	bool               voter;
-	int                r;
+	struct change  *c = arg;
+	struct srv_db  *s = c->s;
+	struct rep_info info;
+	struct fault    f = FAULT_INIT;
+	bool            voter;
+	int             r;
 
 	if (s->host->stopping || s->db == NULL || !s->leader.ready) {
 		change_redirect(c);
@@ -291,18 +299,19 @@ step(struct loop_timer *t, void *arg)
 static void
 hand_over(struct loop_timer *t, void *arg)
 {
-	struct change     *c      = arg;
+	struct change *c      = arg;
 	struct srv_db *s      = c->s;
-	const char        *leader = s->db == NULL ? "" : sys_db_leader(s->db);
-	struct fault       f      = FAULT_INIT;
-	int                r;
+	const char    *leader = s->db == NULL ? "" : sys_db_leader(s->db);
+	struct fault   f      = FAULT_INIT;
+	int            r;
 
 	if (s->db == NULL || (!str_empty(leader) && !str_eq(leader, c->address))) {
 		change_redirect(c);
 		return;
 	}
 	if (s->host->stopping || loop_now_ms(s->loop) >= c->end_ms) {
-		fault_plain(&f, -ETIMEDOUT, "no other replica took over from %s, which leads", c->address);
+		fault_plain(&f, -ETIMEDOUT, "no other replica took over from %s, which leads",
+			    c->address);
 		fault_resolve(&f, "see which replicas answer with dmg system replica list");
 		change_fail(c, -ETIMEDOUT, &f);
 		return;
@@ -326,13 +335,15 @@ host_answered(size_t index, const char *host, const struct rpc_status *status,
 	if (status->code != RPC_OK) {
 		fault_plain(&c->fault, -EHOSTUNREACH, "%s cannot be a replica: %s", c->address,
 			    rpc_status_format(status, text, sizeof(text)));
-		fault_resolve(&c->fault, "start daos_server at %s, then repeat the command", c->address);
+		fault_resolve(&c->fault, "start daos_server at %s, then repeat the command",
+			      c->address);
 	} else if (m->state == REPLICAS__STATE__NO_REPLICA) {
 		fault_plain(&c->fault, -EINVAL, "%s is not configured as a replica", c->address);
-		fault_resolve(&c->fault,
-			      "name %s in mgmt_svc_replicas of its own configuration, restart daos_server "
-			      "there, then repeat the command",
-			      c->address);
+		fault_resolve(
+		    &c->fault,
+		    "name %s in mgmt_svc_replicas of its own configuration, restart daos_server "
+		    "there, then repeat the command",
+		    c->address);
 	} else if (m->state == REPLICAS__STATE__RUNNING && m->is_leader &&
 		   !str_eq(c->address, c->s->host->net.replica_addr)) {
 		fault_plain(&c->fault, -EEXIST, "%s leads a system of its own", c->address);
@@ -453,15 +464,17 @@ parse_address(const struct srv_db *s, const char *hosts, char ret[SYS_ADDR_SIZE]
 	if (r < 0)
 		return r;
 	if (n != 1) {
-		r = fault_plain(f, -EINVAL, "one replica at a time: \"%.200s\" names %zu hosts", hosts, n);
+		r = fault_plain(f, -EINVAL, "one replica at a time: \"%.200s\" names %zu hosts",
+				hosts, n);
 	} else {
 		len          = strcspn(list[0], ":");
 		list[0][len] = '\0';
 		ip           = srv_names_find(s->names, list[0]);
-		r = snprintf(ret, SYS_ADDR_SIZE, "%s:%s", ip == NULL ? list[0] : ip, list[0] + len + 1);
-		r = r >= SYS_ADDR_SIZE || sys_join_addr(ret, "", ret) < 0
-			? fault_plain(f, -EINVAL, "%.200s has no IPv4 address", list[0])
-			: 0;
+		r            = snprintf(ret, SYS_ADDR_SIZE, "%s:%s", ip == NULL ? list[0] : ip,
+					list[0] + len + 1);
+		r            = r >= SYS_ADDR_SIZE || sys_join_addr(ret, "", ret) < 0
+				   ? fault_plain(f, -EINVAL, "%.200s has no IPv4 address", list[0])
+				   : 0;
 	}
 	hostlist_free_hosts(list, n);
 	return r;
@@ -477,14 +490,16 @@ check_change(const struct srv_db *s, const struct change *c, struct fault *f)
 	for (size_t i = 0; i < info.n_servers; i++)
 		voters += info.servers[i].voter;
 	if (c->add && voters >= MOST && !srv_is_voter(&info, c->address))
-		return fault_plain(f, -E2BIG, "the management service has %zu replicas already", voters);
+		return fault_plain(f, -E2BIG, "the management service has %zu replicas already",
+				   voters);
 	if (!c->add && voters == 1 && srv_is_voter(&info, c->address))
 		return fault_plain(f, -EINVAL, "%s is the only replica of the management service",
 				   c->address);
 	if (!c->add && !srv_replicas_have(&s->host->net, c->address) &&
 	    !srv_is_voter(&info, c->address) &&
 	    !srv_list_has(sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED), c->address))
-		return fault_plain(f, -ENOENT, "%s is no replica of the management service", c->address);
+		return fault_plain(f, -ENOENT, "%s is no replica of the management service",
+				   c->address);
 	return 0;
 }
 
@@ -498,7 +513,7 @@ start_change(struct srv_db *s, struct rpc_call *call, const char *hosts, bool ad
 	int            r = -ENOMEM;
 
 	if (c != NULL) {
-		*c = (struct change){.s = s, .call = call, .add = add};
+		*c        = (struct change){.s = s, .call = call, .add = add};
 		c->end_ms = loop_now_ms(s->loop) + (time > 2 * KEEP_MS ? time - KEEP_MS : time / 2);
 		r         = parse_address(s, hosts, c->address, &f);
 	}

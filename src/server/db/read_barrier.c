@@ -35,6 +35,7 @@ struct srv_read_barrier {
 	uint64_t                   index;
 	uint64_t                   data_version; /* an older release reports no index */
 	uint64_t                   end_ms;
+	uint64_t                   search_end_ms;
 };
 
 static void
@@ -142,6 +143,21 @@ await_index(struct srv_read_barrier *b)
 		loop_timer_start(b->timer, CHECK_MS, 0);
 }
 
+/*
+ * The local copy is the best answer. It comes late enough for the client to ask other replicas too,
+ * which may have a leader that this one cannot reach.
+ */
+static void
+answer_without_leader(struct srv_read_barrier *b)
+{
+	uint64_t now = loop_now_ms(b->s->loop);
+
+	if (now < b->search_end_ms)
+		loop_timer_start(b->timer, b->search_end_ms - now, 0);
+	else
+		finish_round(b, false);
+}
+
 static void
 step(struct loop_timer *t, void *arg)
 {
@@ -153,13 +169,14 @@ step(struct loop_timer *t, void *arg)
 		b->n_covered = b->calls.n;
 		finish_round(b, false);
 	} else if (b->n_covered == 0) {
-		b->n_covered = b->calls.n;
+		b->n_covered     = b->calls.n;
+		b->search_end_ms = loop_now_ms(b->s->loop) + SEARCH_MS;
 		if (!ask(b, sys_db_age_ms(db) < LEADER_MS ? sys_db_leader(db) : ""))
 			finish_round(b, false);
 	} else if (!str_empty(b->leader)) {
 		await_index(b);
 	} else if (b->asked_all || !ask(b, "")) {
-		finish_round(b, false); /* no leader: the local copy is the best answer */
+		answer_without_leader(b);
 	}
 }
 

@@ -1,0 +1,59 @@
+/* Copies of messages, and fields that several message types have. */
+#include "control/message.h"
+
+#include <string.h>
+
+#include "common/str.h"
+
+ProtobufCMessage *
+ctl_message_copy(const ProtobufCMessage *m)
+{
+	size_t                    n   = protobuf_c_message_get_packed_size(m);
+	_cleanup_(freep) uint8_t *buf = malloc(MAX(n, 1));
+
+	if (buf == NULL)
+		return NULL;
+	(void)protobuf_c_message_pack(m, buf);
+	return protobuf_c_message_unpack(m->descriptor, NULL, n, buf);
+}
+
+void
+ctl_message_free(ProtobufCMessage *m)
+{
+	if (m != NULL)
+		protobuf_c_message_free_unpacked(m, NULL);
+}
+
+static void *
+message_field(const ProtobufCMessage *m, const char *name, ProtobufCType type)
+{
+	const ProtobufCFieldDescriptor *f =
+	    protobuf_c_message_descriptor_get_field_by_name(m->descriptor, name);
+
+	return f != NULL && f->type == type && f->label != PROTOBUF_C_LABEL_REPEATED
+		   ? (char *)(uintptr_t)m + f->offset
+		   : NULL;
+}
+
+int
+ctl_message_set_sys(ProtobufCMessage *m, const char *sys)
+{
+	char **field = message_field(m, "sys", PROTOBUF_C_TYPE_STRING);
+	char  *copy;
+
+	if (field == NULL || !str_empty(*field))
+		return 0;
+	copy = strdup(sys);
+	if (copy == NULL)
+		return -ENOMEM;
+	if (*field != NULL && *field != protobuf_c_empty_string)
+		free(*field);
+	*field = copy;
+	return 0;
+}
+
+const uint64_t *
+ctl_message_data_version(const ProtobufCMessage *m)
+{
+	return message_field(m, "data_version", PROTOBUF_C_TYPE_UINT64);
+}

@@ -1,0 +1,13 @@
+/* Operations on protobuf-c messages of any type. */
+#pragma once
+
+#include <protobuf-c/protobuf-c.h>
+
+/* NULL when out of memory. */
+ProtobufCMessage *ctl_message_copy(const ProtobufCMessage *m);
+/* Frees a copy. NULL is allowed. */
+void ctl_message_free(ProtobufCMessage *m);
+/* Fills an empty `sys` field of a copy. 0 or -ENOMEM. */
+int ctl_message_set_sys(ProtobufCMessage *m, const char *sys);
+/* The `data_version` field, or NULL if the type has none. */
+const uint64_t *ctl_message_data_version(const ProtobufCMessage *m);
