@@ -34,6 +34,11 @@ figure() { awk -v name="$1" '$1 == name { print $2 }' <<<"$output"; }
 	[ "$status" = 0 ]
 	[ "$(figure rejoin_answers)" = 32 ]
 	[ "$(figure refused)" = 0 ]
+	for kind in kept resumed; do
+		storm rejoin --engines 2 --connections $kind
+		[ "$status" = 0 ]
+		[ "$(figure rejoin_answers)" = 32 ]
+	done
 	storm query --calls 1
 	[ "$status" = 0 ]
 	# the members survive the server, with their ranks and incarnations

@@ -2,6 +2,9 @@
  * Modes join and rejoin: all hosts at once (or a window of them), one connection a host, its
  * engines' requests together on it. A failed try is repeated the way a server does it: at once to a
  * leader it was told of, else after a growing pause to the next replica.
+ *
+ * With --connections kept, the hosts are running servers whose engines restart: each has a
+ * connection to every replica before the measurement, and checks it before each request.
  */
 #include <stdio.h>
 #include <string.h>
@@ -9,11 +12,14 @@
 
 #include "common/str.h"
 #include "mgmt/mgmt.pb-c.h"
+#include "rpc/reuse.h"
 #include "storm.h"
 
 #define PAUSE_MS     250 /* doubles with each try */
 #define PAUSE_SHIFTS 16
 #define FABRIC_PORT  31416
+#define SERVERS_MAX  16
+#define CONNECT_WINDOW 64
 
 struct run;
 
@@ -30,6 +36,7 @@ struct host {
 	uint32_t     server; /* of opts.servers, while hint is NULL */
 	char        *hint;   /* address of a leader */
 	struct conn *conn;
+	struct conn *kept[SERVERS_MAX]; /* as opts.servers */
 };
 
 struct engine {
@@ -59,6 +66,7 @@ struct run {
 };
 
 static void start_try(struct engine *e);
+static void send_join(struct engine *e);
 
 /* ---- connections ---- */
 
@@ -98,6 +106,15 @@ open_conn(struct host *h)
 
 		o.host = a->host;
 		o.port = a->port;
+	}
+	for (size_t i = 0; i < MIN(s->opts.servers.n, (size_t)SERVERS_MAX); i++) {
+		const struct storm_addr *a = &s->opts.servers.v[i];
+
+		if (h->kept[i] != NULL && str_eq(a->host, o.host) && a->port == o.port) {
+			h->conn = h->kept[i];
+			h->conn->users++;
+			return 0;
+		}
 	}
 	h->conn = calloc(1, sizeof(*h->conn));
 	if (h->conn == NULL)
@@ -249,7 +266,36 @@ answered(const struct rpc_status *st, const ProtobufCMessage *msg, void *arg)
 }
 
 static void
+checked(const struct rpc_status *st, const ProtobufCMessage *msg, void *arg)
+{
+	struct engine *e    = arg;
+	struct conn   *conn = TAKE_PTR(e->conn);
+
+	if (st->code == RPC_OK) {
+		send_join(e);
+	} else {
+		e->tries++;
+		failed(e, st);
+	}
+	(void)conn_leave(conn); /* always NULL */
+}
+
+static void
 start_try(struct engine *e)
+{
+	struct host *h = e->host;
+
+	if (h->run->s->opts.connections == STORM_NEW || open_conn(h) < 0 ||
+	    rpc_channel_check(h->conn->ch, checked, e, NULL) < 0) {
+		send_join(e); /* which reports what is wrong */
+		return;
+	}
+	e->conn = h->conn;
+	e->conn->users++;
+}
+
+static void
+send_join(struct engine *e)
 {
 	struct host               *h   = e->host;
 	struct storm              *s   = h->run->s;
@@ -291,6 +337,51 @@ start_try(struct engine *e)
 		storm_check_problem(&s->check, "a request could not be made: %s", strerror(-r));
 		engine_ended(e);
 	}
+}
+
+/* ---- before the measurement ---- */
+
+struct connecting {
+	struct run *run;
+	uint32_t    open;
+};
+
+static void
+connected(const struct rpc_status *st, const ProtobufCMessage *msg, void *arg)
+{
+	struct connecting *c = arg;
+
+	c->open--;
+	if (st->code != RPC_OK)
+		storm_check_problem(&c->run->s->check, "a host could not connect: %s", st->message);
+}
+
+/* The hosts share one TLS session with each replica, so one of them is enough to get it. */
+static int
+connect_hosts(struct run *run)
+{
+	const struct storm_opts *o = &run->s->opts;
+	struct connecting        c = {.run = run};
+	bool                     keep = o->connections == STORM_KEPT;
+	int                      r = o->servers.n > SERVERS_MAX ? -E2BIG : 0;
+
+	for (uint32_t i = 0; i < o->hosts; i++) {
+		struct host *h = &run->hosts[i];
+
+		for (h->server = 0; r == 0 && (keep || i == 0) && h->server < o->servers.n; h->server++) {
+			r = open_conn(h);
+			if (r == 0)
+				r = rpc_channel_check(h->conn->ch, connected, &c, NULL);
+			c.open += r == 0;
+			h->kept[h->server] = TAKE_PTR(h->conn);
+		}
+		h->server = 0; /* the last known leader */
+		while (c.open > (i == 0 || i + 1 == o->hosts ? 0 : CONNECT_WINDOW))
+			loop_run_once(run->s->loop, true);
+		for (size_t k = 0; !keep && k < SERVERS_MAX; k++)
+			h->kept[k] = conn_leave(h->kept[k]);
+	}
+	return r;
 }
 
 /* ---- the whole ---- */
@@ -337,6 +428,8 @@ run_fini(struct run *run)
 {
 	for (uint32_t i = 0; run->hosts != NULL && i < run->s->opts.hosts; i++) {
 		(void)conn_leave(run->hosts[i].conn); /* always NULL */
+		for (size_t k = 0; k < SERVERS_MAX; k++)
+			(void)conn_leave(run->hosts[i].kept[k]); /* always NULL */
 		free(run->hosts[i].hint);
 	}
 	for (uint32_t i = 0; run->engines != NULL && i < run->s->check.n; i++) {
@@ -385,8 +478,12 @@ storm_join(struct storm *s, bool again)
 	double     begin, cpu;
 	int        r = run_new(s, again, &run);
 
+	if (r == 0 && s->opts.connections != STORM_NEW)
+		r = connect_hosts(&run);
 	if (r == 0) {
 		begin = storm_now_s();
+		for (uint32_t i = 0; i < s->check.n; i++)
+			run.engines[i].begin = begin;
 		cpu   = storm_server_cpu_s(s);
 		loop_timer_start(run.deadline, s->opts.deadline_ms, 0);
 		start_hosts(&run);

@@ -47,6 +47,8 @@ static const char usage[] =
     "  --host-prefix TEXT      of the hosts' fault domains (storm)\n"
     "  --domains N             split the hosts evenly over PATH0, PATH1 and so on (no number)\n"
     "  --window N              hosts that join at once (all)\n"
+    "  --connections KIND      of join and rejoin: new (a full handshake a host; the default), resumed (a TLS\n"
+    "                          session a host), kept (open to every --server, as running servers have them)\n"
     "  --try-ms T              deadline of one try (10000)\n"
     "  --pause-ms T            longest pause before the next (4000)\n"
     "  --deadline-ms T         of the whole (300000)\n"
@@ -159,6 +161,7 @@ enum {
 	OPT_SERVER = 1000, /* above every character */
 	OPT_BASE,
 	OPT_ANY_STATE,
+	OPT_CONNECTIONS,
 	OPT_HELP,
 	OPT_TEXT   = 2000, /* and above: into texts[] */
 	OPT_NUMBER = 3000, /* and above: into numbers[] */
@@ -185,13 +188,14 @@ parse_options(int argc, char **argv, struct storm_opts *o, struct cfg_transport 
 	    "hosts",   "engines", "host-port", "window",   "try-ms",     "pause-ms",  "deadline-ms",
 	    "clients", "calls",   "seconds",   "delay-ms", "io-threads", "server-pid",
 	    "domains"};
-	struct option longs[ARRAY_SIZE(texts) + ARRAY_SIZE(numbers) + 5] = {
+	struct option longs[ARRAY_SIZE(texts) + ARRAY_SIZE(numbers) + 6] = {
 	    {"server", required_argument, NULL, OPT_SERVER},
 	    {"base", required_argument, NULL, OPT_BASE},
 	    {"any-state", no_argument, NULL, OPT_ANY_STATE},
+	    {"connections", required_argument, NULL, OPT_CONNECTIONS},
 	    {"help", no_argument, NULL, OPT_HELP},
 	};
-	size_t         n = 4;
+	size_t         n = 5;
 	struct in_addr a;
 	int            opt;
 
@@ -208,6 +212,11 @@ parse_options(int argc, char **argv, struct storm_opts *o, struct cfg_transport 
 			return -EINVAL;
 		if (opt == OPT_ANY_STATE) {
 			o->any_state = true;
+		} else if (opt == OPT_CONNECTIONS) {
+			o->connections = str_eq(optarg, "kept")      ? STORM_KEPT
+					 : str_eq(optarg, "resumed") ? STORM_RESUMED
+								     : STORM_NEW;
+			r = o->connections == STORM_NEW && !str_eq(optarg, "new") ? -EINVAL : 0;
 		} else if (opt == OPT_SERVER) {
 			r = add_server(o, optarg);
 		} else if (opt == OPT_BASE) {
@@ -233,6 +242,8 @@ raise_limit(struct storm_opts *o)
 	struct rlimit l;
 	rlim_t        want = MAX(o->hosts, o->clients) + FDS_KEPT;
 
+	if (o->connections == STORM_KEPT)
+		want += o->hosts * o->servers.n;
 	if (getrlimit(RLIMIT_NOFILE, &l) < 0)
 		return;
 	if (l.rlim_cur < want) {
@@ -341,6 +352,8 @@ main(int argc, char **argv)
 		return 2;
 	}
 	(void)signal(SIGPIPE, SIG_IGN);
+	/* Otherwise one simulated host would resume the session of another. */
+	t.disable_session_resumption = s.opts.connections == STORM_NEW;
 	if (s.opts.servers.n == 0)
 		r = add_server(&s.opts, "127.0.0.1");
 	s.opts.sys = str_format("%s-%s", s.opts.system, DAOS_VERSION);

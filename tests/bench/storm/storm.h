@@ -11,6 +11,9 @@ struct storm_addr {
 	uint16_t port;
 };
 
+/* What a joining host has when the measurement begins. */
+enum storm_connections { STORM_NEW, STORM_RESUMED, STORM_KEPT };
+
 struct storm_opts {
 	VEC(struct storm_addr) servers;
 	const char *system;
@@ -30,6 +33,8 @@ struct storm_opts {
 	uint32_t    io_threads;
 	uint32_t    server_pid; /* 0: is not watched */
 	bool        any_state;
+
+	enum storm_connections connections;
 };
 
 struct storm {
