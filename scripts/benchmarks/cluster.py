@@ -16,6 +16,7 @@ from .process import Argv, BenchError, figures, free_port, output, wait_until
 
 RSA = "rsa:3072"
 PLAINTEXT = None
+QUICK_JOINS = ("--window", "64")  # for a set-up: upstream slows down when all hosts join at once
 
 
 class Host:
@@ -94,7 +95,7 @@ engines:
         try:
             seconds = self.spawn(["unshare", "--ipc", "--pid", "--fork", "--mount-proc", "--propagation", "unchanged"])
             self.pid = int(Path(f"/proc/{self.pid}/task/{self.pid}/children").read_text())
-            wait_until(60, "upstream's server opens its database", lambda: self.logged("entering follower state"))
+            wait_until(60, "upstream has opened its database", lambda: self.logged("Starting I/O Engine"))
         finally:
             output(["ip", "address", "del", f"{self.ip}/32", "dev", "lo"])
         return seconds
@@ -215,14 +216,15 @@ class Cluster:
         hosts = self.hosts if to is None else [to]
         servers = [word for host in hosts for word in ("--server", host.address)]
         return [self.bench.tool("storm"), *servers, "--server-pid", str(hosts[0].pid), "--provider", "ofi+tcp;ofi_rxm",
-                "--state", self.dir / "storm", *tls, *args, mode]
+                "--try-ms", "60000", "--state", self.dir / "storm", *tls, *args, mode]
 
     def storm(self, mode: str, *args: str, to: Optional[Host] = None) -> dict[str, float]:
         """The figures of one run. It fails if an answer was wrong."""
         return figures(output(self.storm_argv(mode, *args, to=to)))
 
     def add_ranks(self, count: int, *args: str) -> dict[str, float]:
-        """Joins simulated ranks, two a host, at the leader."""
+        """Joins simulated ranks, two a host, at the leader. They stay members although no engine answers for them."""
+        self.dmg("system", "set-prop", "self_heal:none")
         return self.storm("join", "--hosts", str(count // 2), *args, to=self.leader())
 
 

@@ -4,7 +4,7 @@ import tempfile
 from typing import Optional, Sequence
 
 from .bench import OURS, UPSTREAM, Bench, measures
-from .cluster import PLAINTEXT, Cluster, on_all_sides
+from .cluster import PLAINTEXT, QUICK_JOINS, Cluster, on_all_sides
 from .process import accounted
 from .table import Floor, samples
 
@@ -54,7 +54,7 @@ def with_rsa(bench: Bench) -> None:
         compare(bench, "dmg storage scan, TLS, repeated", clusters, ["storage", "scan"], floor, lead=5)
         if bench.table.wants("dmg system query, TLS, 2,051 ranks"):
             for cluster in clusters:
-                cluster.add_ranks(2048)
+                cluster.add_ranks(2048, *QUICK_JOINS)
             compare(bench, "dmg system query, TLS, 2,051 ranks, repeated", clusters, query, floor, lead=10)
 
 
@@ -70,7 +70,7 @@ def with_ecdsa(bench: Bench) -> None:
 def output_formats(bench: Bench) -> None:
     with on_all_sides(bench, 1, PLAINTEXT) as clusters:
         for cluster in clusters:
-            cluster.add_ranks(2048)
+            cluster.add_ranks(2048, *QUICK_JOINS)
         for options in map(str.split, ("", "-v", "-j")):
             compare(bench, " ".join(["dmg system query", *options]) + ", 2,049 members", clusters,
                     ["system", "query", *options], bench.floors.process, peak_mib=12)

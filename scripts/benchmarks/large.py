@@ -3,7 +3,7 @@ import re
 import statistics
 
 from .bench import OURS, UPSTREAM, Bench, measures
-from .cluster import PLAINTEXT, Cluster
+from .cluster import PLAINTEXT, QUICK_JOINS, Cluster
 from .process import BenchError, accounted, wait_until
 from .table import Floor, samples
 
@@ -20,10 +20,9 @@ def attach(bench: Bench, clients: int, runs: int, label: str, floor: Floor, lead
     for _ in range(runs):
         for side in bench.sides:
             with Cluster(bench, 3, side=side) as cluster:
-                cluster.add_ranks(2048, "--window", "64")
-                run = cluster.storm("attach", "--clients", str(clients), "--calls", str(CALLS), "--try-ms", "60000",
-                                    to=cluster.leader())
-                if run["attach_answers"] != CALLS or run["attach_ranks"] < 2000:
+                cluster.add_ranks(2048, *QUICK_JOINS)
+                run = cluster.storm("attach", "--clients", str(clients), "--calls", str(CALLS), to=cluster.leader())
+                if run["attach_answers"] != CALLS or run["attach_ranks"] != 2051:
                     raise BenchError(f"{side.name}: incomplete attach information: {run}")
                 cpu[side.name].append(run["server_cpu"])
                 peak[side.name].append(run["server_peak"])
@@ -52,8 +51,6 @@ def largest_system(bench: Bench) -> None:
         with Cluster(bench, 1, PLAINTEXT) as cluster:
             small.append(cluster.add_ranks(2048, *HOSTS_AT_ONCE)["server_cpu_per_join"])
     with Cluster(bench, 1, PLAINTEXT) as cluster:
-        # Nothing answers for the simulated ranks. They must stay in the group when the engine notices that.
-        cluster.dmg("system", "set-prop", "self_heal:none")
         cluster.storm("join", "--hosts", "1", "--engines", "1", "--base", "127.2.0.1", "--host-prefix", "odd")
         join = cluster.add_ranks(LARGEST - 2, *HOSTS_AT_ONCE)
         wait_until(60, "the engine has all ranks", lambda: ranks_in_engine(cluster) == LARGEST, 0.2)
