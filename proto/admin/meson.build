@@ -8,3 +8,4 @@ foreach f : proto_dir_files
   proto_generated += t
   proto_headers += t[1]
 endforeach
+proto_generated += files('states_only.c')

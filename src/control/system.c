@@ -4,6 +4,7 @@
 #include <daos_control/system.h>
 #include <string.h>
 
+#include "admin/states_only.h"
 #include "common/ranks.h"
 #include "control/control_private.h"
 #include "control/monitor.h"
@@ -151,9 +152,9 @@ take_query(const ProtobufCMessage *message, void *arg)
 	return r;
 }
 
-int
-daosctl_system_query(struct daosctl *c, const struct daosctl_system_query_req *req,
-		     struct daosctl_system_query_resp *ret, struct daosctl_error *e)
+static int
+query(struct daosctl *c, const struct daosctl_system_query_req *req, bool states_only,
+      struct daosctl_system_query_resp *ret, struct daosctl_error *e)
 {
 	_cleanup_(ctl_wire_filter_fini) struct ctl_wire_filter filter = {0};
 	Mgmt__SystemQueryReq                                   m = MGMT__SYSTEM_QUERY_REQ__INIT;
@@ -163,6 +164,8 @@ daosctl_system_query(struct daosctl *c, const struct daosctl_system_query_req *r
 	r = ctl_wire_filter_make(&req->filter, &filter, e);
 	if (r != 0)
 		return r;
+	if (states_only)
+		states_only_set(&m);
 	m.ranks      = filter.ranks;
 	m.hosts      = filter.hosts;
 	m.state_mask = req->state_mask ? req->state_mask : DAOSCTL_STATE_ALL;
@@ -177,6 +180,20 @@ daosctl_system_query(struct daosctl *c, const struct daosctl_system_query_req *r
 	if (r == 0)
 		*ret = resp;
 	return r;
+}
+
+int
+daosctl_system_query(struct daosctl *c, const struct daosctl_system_query_req *req,
+		     struct daosctl_system_query_resp *ret, struct daosctl_error *e)
+{
+	return query(c, req, false, ret, e);
+}
+
+int
+daosctl_system_query_states(struct daosctl *c, const struct daosctl_system_query_req *req,
+			    struct daosctl_system_query_resp *ret, struct daosctl_error *e)
+{
+	return query(c, req, true, ret, e);
 }
 
 void

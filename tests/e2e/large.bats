@@ -20,6 +20,7 @@ engine_has() { grep -q "group version is [0-9]*, $1 ranks" "$H/log/engine0.log";
 	storm server --hosts $((RANKS / 64)) --engines 64 --try-ms 100000 --host-prefix "$(printf 'n%.0s' {1..400})" join
 	wait_until 60 engine_has $((RANKS + 1))
 	[[ $(dmg system query) == *"[0-$RANKS] Joined"* ]]
+	[ "$(dmg system query -v | grep -c ' /nnn.* Joined')" = $RANKS ]
 	[ "$(attach_ranks)" = $((RANKS + 1)) ]
 
 	# More than one log entry holds.

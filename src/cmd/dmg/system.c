@@ -354,7 +354,10 @@ dmg_system_query(struct cli_call *call, void *args, struct cli_error *e)
 
 		if (a->not_ok)
 			req.state_mask = DAOSCTL_STATE_ALL & ~(uint32_t)DAOSCTL_STATE_JOINED;
-		r = daosctl_system_query(dmg_control(call), &req, &resp, &error);
+		if (a->verbose || call->json)
+			r = daosctl_system_query(dmg_control(call), &req, &resp, &error);
+		else
+			r = daosctl_system_query_states(dmg_control(call), &req, &resp, &error);
 		if (r != 0) {
 			(void)dmg_error(e, r, &error);
 		} else {

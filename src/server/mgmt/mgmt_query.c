@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/states_only.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "common/timestamp.h"
@@ -64,15 +65,17 @@ struct query_row {
 };
 
 static void
-fill_row(const struct sys_member *m, struct query_row *row)
+fill_row(const struct sys_member *m, bool states_only, struct query_row *row)
 {
 	mgmt__system_member__init(&row->pb);
+	row->pb.rank  = m->rank;
+	row->pb.state = TEXT(sys_member_state_name(m->state));
+	if (states_only)
+		return;
 	timestamp_utc(m->last_update_ns, row->last_update);
 	row->pb.addr                    = TEXT(m->addr);
 	row->pb.uuid                    = TEXT(m->uuid.s);
-	row->pb.rank                    = m->rank;
 	row->pb.incarnation             = m->incarnation;
-	row->pb.state                   = TEXT(sys_member_state_name(m->state));
 	row->pb.fabric_uri              = m->uri;
 	row->pb.fabric_contexts         = m->nctxs;
 	row->pb.info                    = m->info == NULL ? TEXT("") : m->info;
@@ -85,7 +88,7 @@ fill_row(const struct sys_member *m, struct query_row *row)
 /* With a version, the answer is cached. */
 static int
 reply_members(struct srv_mgmt *s, struct rpc_call *call, const struct srv_selection *sel,
-	      uint32_t mask, const struct srv_reply_version *version)
+	      uint32_t mask, enum srv_reply_kind kind, const struct srv_reply_version *version)
 {
 	Mgmt__SystemQueryResp                 resp     = MGMT__SYSTEM_QUERY_RESP__INIT;
 	_cleanup_(freep) struct query_row    *rows     = calloc(sel->n + 1, sizeof(*rows));
@@ -101,7 +104,7 @@ reply_members(struct srv_mgmt *s, struct rpc_call *call, const struct srv_select
 		for (size_t i = 0; i < sel->n; i++) {
 			if (mask != 0 && mask != SYS_MEMBERS_ALL && (sel->v[i]->state & mask) == 0)
 				continue;
-			fill_row(sel->v[i], &rows[i]);
+			fill_row(sel->v[i], kind == SRV_REPLY_STATES, &rows[i]);
 			list[resp.n_members++] = &rows[i].pb;
 		}
 		resp.members      = list;
@@ -112,7 +115,7 @@ reply_members(struct srv_mgmt *s, struct rpc_call *call, const struct srv_select
 		}
 	}
 	if (version != NULL)
-		return srv_reply_and_cache(s->replies, SRV_REPLY_MEMBERS, version, call, &resp.base);
+		return srv_reply_and_cache(s->replies, kind, version, call, &resp.base);
 	rpc_call_reply(call, &resp.base);
 	return 0;
 }
@@ -127,15 +130,16 @@ srv_system_query(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	struct srv_reply_version    version = reply_version(s);
 	bool                        unfiltered = str_empty(req->ranks) && str_empty(req->hosts) &&
 			  (req->state_mask == 0 || req->state_mask == SYS_MEMBERS_ALL);
+	enum srv_reply_kind kind = states_only_is_set(req) ? SRV_REPLY_STATES : SRV_REPLY_MEMBERS;
 	int                         r;
 
-	if (unfiltered && srv_reply_from_cache(s->replies, SRV_REPLY_MEMBERS, &version, call))
+	if (unfiltered && srv_reply_from_cache(s->replies, kind, &version, call))
 		return;
 	r = srv_select(srv_db_get(s->database), s->names, req->ranks, req->hosts, &sel, &f);
 	if (r == 0 && sel.n == 0 && str_empty(req->ranks) && str_empty(req->hosts))
 		r = fault_plain(&f, -EAGAIN, "%s", SRV_TEXT_RAFT_UNAVAILABLE);
 	if (r == 0)
-		r = reply_members(s, call, &sel, req->state_mask, unfiltered ? &version : NULL);
+		r = reply_members(s, call, &sel, req->state_mask, kind, unfiltered ? &version : NULL);
 	if (r < 0)
 		srv_call_fail(call, r, &f);
 	srv_selection_fini(&sel);

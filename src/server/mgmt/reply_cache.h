@@ -11,6 +11,7 @@ struct sys_db;
 
 enum srv_reply_kind {
 	SRV_REPLY_MEMBERS,    /* SystemQuery without a filter */
+	SRV_REPLY_STATES,     /* the same, with ranks and states only */
 	SRV_REPLY_ATTACH_ALL, /* GetAttachInfo with all ranks */
 	SRV_REPLY_ATTACH_MS,  /* GetAttachInfo with the ranks of the replicas */
 	_SRV_REPLY_KIND_MAX
