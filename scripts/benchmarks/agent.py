@@ -114,7 +114,7 @@ def measure_burst(bench: Bench, agents: list[Agent]) -> None:
             agent.restart()
             name = agent.side.name
             took[name].append(seconds_of(lambda: served[name].append(served_at_once(agent))) * 1e3)
-    bench.table.value("agent, 256 clients at once: served", [min(served[OURS])], "clients", "the worst run; cold caches",
+    bench.table.value("agent, 256 clients at once: served", [min(served[OURS])], "clients", "worst run; cold caches",
                       at_least=CLIENTS, upstream=served[UPSTREAM])
     bench.table.time("agent, 256 clients at once: time", took[OURS], "ms", "attach info, then credentials",
                      bench.floors.process, upstream=took[UPSTREAM])

@@ -76,8 +76,8 @@ numa_list_fill(struct numa_list *list, const struct agent_fabric_table *table, c
 {
 	size_t n = 0;
 
-	vec_foreach (&table->nodes, node)
-		n += node->ifaces.n;
+	for (size_t id = 0; id < table->nodes.n; id++)
+		n += table->nodes.v[id].ifaces.n;
 	list->nodes          = calloc(table->nodes.n + 1, sizeof(*list->nodes));
 	list->node_pointers  = calloc(table->nodes.n + 1, sizeof(*list->node_pointers));
 	list->ifaces         = calloc(n + 1, sizeof(*list->ifaces));

@@ -1,7 +1,7 @@
 /* The event loop and the client of the management service. No connection stays open. */
 #pragma once
 
-#include "agent/agent.h"
+#include "agent/daemon.h"
 #include "control/ms.h"
 
 /* The longest that a client or a command waits for the management service. */

@@ -1,7 +1,7 @@
 /* RequestCredentials: a signed statement of who is at the other end of the socket. */
 #pragma once
 
-#include "agent/agent.h"
+#include "agent/daemon.h"
 #include "drpc/drpc.h"
 
 struct agent_credentials;

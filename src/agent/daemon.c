@@ -1,5 +1,5 @@
 /* Starts and stops the parts of the agent, and routes calls and signals to them. */
-#include "agent/agent.h"
+#include "agent/daemon.h"
 
 #include <limits.h>
 #include <malloc.h>

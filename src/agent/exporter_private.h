@@ -3,7 +3,7 @@
 
 #include "common/vec.h"
 #include "loop/loop.h"
-#include "telemetry/client.h"
+#include "telemetry/registered.h"
 
 /* The clients of one scrape; each jobid is a copy that the exporter frees. */
 struct agent_scrape_list {

@@ -8,7 +8,7 @@
 
 #include "common/escape.h"
 #include "common/vec.h"
-#include "telemetry/client.h"
+#include "telemetry/registered.h"
 #include "telemetry/telemetry.h"
 
 #define COMPONENTS_MAX 34

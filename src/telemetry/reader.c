@@ -8,7 +8,7 @@
 #include <sys/ipc.h>
 #include <sys/shm.h>
 
-#include "telemetry/client.h"
+#include "telemetry/registered.h"
 #include "telemetry/region_private.h"
 #include "telemetry/telemetry.h"
 

@@ -5,7 +5,7 @@
 #include <sys/ipc.h>
 #include <sys/shm.h>
 
-#include "telemetry/client.h"
+#include "telemetry/registered.h"
 
 #define CHILDREN_MAX 65536
 #define DEPTH_MAX    4

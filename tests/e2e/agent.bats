@@ -20,7 +20,7 @@ start_agent() {
 	sed 's/admin\./agent./; s/^hostlist/access_points/' "$H/conf/control.yml" >"$H/conf/agent.yml"
 	echo 'fabric_ifaces: [{numa_node: 0, devices: [{iface: lo}]}]' >>"$H/conf/agent.yml"
 	"$@" "$BIN/daos_agent" -o "$H/conf/agent.yml" -s "$H/agent" >"$H/log/agent.out" 2>&1 3>&- &
-	EXTRA_PIDS=$!
+	export EXTRA_PIDS=$!
 	wait_until 20 grep -q 'listening on' "$H/log/agent.out"
 }
 
@@ -95,7 +95,8 @@ uri_ends_with() { [[ $(uri) == *":$1" ]]; }
 
 @test "bad certificates, a missing directory and an unknown command stop the start" {
 	make_certs
-	sed "s|DIR|$BATS_FILE_TMPDIR/certs|g" >"$FILE" <<<'transport_config: {ca_cert: DIR/daosCA.crt, cert: DIR/agent.crt, key: DIR/server.key}'
+	certs=$BATS_FILE_TMPDIR/certs
+	echo "transport_config: {ca_cert: $certs/daosCA.crt, cert: $certs/agent.crt, key: $certs/server.key}" >"$FILE"
 	run daos_agent config check -o "$FILE"
 	[ "$status" = 1 ]
 	run daos_agent -o "$FILE"

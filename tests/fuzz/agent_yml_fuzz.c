@@ -1,7 +1,7 @@
 /* daos_agent.yml: any text is refused with a problem, or gives a usable configuration. */
 #include <assert.h>
 
-#include "agent/agent.h"
+#include "agent/daemon.h"
 #include "agent/fabric_table_private.h"
 
 int

@@ -1,7 +1,7 @@
 /* What the files of the daos_agent program share. */
 #pragma once
 
-#include "agent/agent.h"
+#include "agent/daemon.h"
 #include "cli/cli.h"
 
 struct da_globals {
