@@ -35,6 +35,17 @@ class Socket(AgentTest):
             self.assertIsNone(wire.receive(flood[0]))
             self.assertEqual(wire.receive(wire.send(patient, ATTACH))[0], wire.SUCCESS)
 
+    @needs_root
+    def test_a_user_who_sends_without_reading_stops_no_other(self):
+        self.start()
+        for _ in range(100):
+            sock = wire.connect(self.socket, 7002)
+            self.addCleanup(sock.close)
+            for _ in range(25):
+                wire.send(wire.send(sock, ATTACH), wire.CREDENTIALS)
+        self.assertEqual(len(self.ask(ATTACH, uid=7001)[2]), 2)
+        self.assertEqual(wire.status(self.ask(wire.CREDENTIALS)), 0)
+
     def test_a_flood_of_calls_does_not_flood_the_log(self):
         self.start()
         with wire.connect(self.socket) as sock:

@@ -15,6 +15,7 @@ kv_as() { setpriv --reuid "$1" --regid "$1" --clear-groups "$H/daos_kv" -a "$H/a
 # start_agent [COMMAND PREFIX...]
 start_agent() {
 	mkdir "$H/agent"
+	: >"$H/log/agent.out"
 	chmod 0755 "$H" "$H/agent"
 	install "$BIN/daos_kv" "$H" # other users may not reach the build directory
 	sed 's/admin\./agent./; s/^hostlist/access_points/' "$H/conf/control.yml" >"$H/conf/agent.yml"
@@ -76,7 +77,17 @@ uri_ends_with() { [[ $(uri) == *":$1" ]]; }
 	await_ranks 1
 	wait_until 40 uri_ends_with "$port"
 	dmg pool create --scm-size=64MB tank
+	kill -HUP "$EXTRA_PIDS"
+	wait_until 20 grep -q 'reloaded the certificates' "$H/log/agent.out"
 	kv cont create tank box
+
+	kill -TERM "$EXTRA_PIDS"
+	wait "$EXTRA_PIDS"
+	sed -i 's/^name:.*/name: other/' "$H/conf/control.yml"
+	rmdir "$H/agent"
+	start_agent
+	run kv cont list tank
+	[[ $output == *DER_CONTROL_INCOMPAT* ]]
 }
 
 @test "config check reports every problem with its line, and start the first" {
