@@ -68,7 +68,8 @@ parse_sets(struct ctl_event_filter *f, struct daosctl_error *e)
 	if (!str_empty(f->req->ranks))
 		r = rank_set_parse(&f->ranks, f->req->ranks, &fault);
 	if (r == 0 && !str_empty(f->req->hosts))
-		r = hostset_parse(f->req->hosts, &hosts, &fault) ?: hostset_each(hosts, add_host, f);
+		r = hostset_parse(f->req->hosts, &hosts, &fault)
+			?: hostset_each(hosts, add_host, f);
 	(void)hostset_free(hosts);
 	if (r < 0)
 		return ctl_error_set(e, fault.set ? -EINVAL : r, "%s",
@@ -94,8 +95,8 @@ ctl_event_filter_init(struct ctl_event_filter *f, const struct daosctl_events_re
 	while (next_item(&kinds, kind))
 		if (!str_eq_nocase(kind, "ras") && !str_eq_nocase(kind, "admin") &&
 		    !str_eq_nocase(kind, "system"))
-			return ctl_error_set(e, -EINVAL, "unknown kind \"%s\": use ras, admin or system",
-					     kind);
+			return ctl_error_set(e, -EINVAL,
+					     "unknown kind \"%s\": use ras, admin or system", kind);
 	if (req->until_ms != 0 && req->until_ms < req->since_ms)
 		return ctl_error_set(e, -EINVAL, "the time range ends before it starts");
 	return parse_sets(f, e);

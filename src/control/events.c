@@ -54,8 +54,8 @@ parse_cursor(const char *text, struct cursor *ret, struct daosctl_error *e)
 		(void)snprintf(digits, sizeof(digits), "%.*s", (int)MIN(len, 16), rest);
 		if (len > 16 || str_to_u64(digits, 16, parts[i]) < 0 ||
 		    rest[len] != (i + 1 < ARRAY_SIZE(parts) ? '-' : '\0'))
-			return ctl_error_set(e, -EINVAL, "\"%s\" is not a cursor of the event history",
-					     text);
+			return ctl_error_set(e, -EINVAL,
+					     "\"%s\" is not a cursor of the event history", text);
 		rest += len + 1;
 	}
 	return 0;
@@ -194,9 +194,10 @@ read_page(struct reader *r, struct daosctl_error *e)
 		return ctl_error_set(e, r->error, "unable to read the event history: %s",
 				     strerror(-r->error));
 	if (r->status.code == RPC_UNIMPLEMENTED)
-		return ctl_error_set(e, -EOPNOTSUPP,
-				     "the servers keep no event history: they run upstream's DAOS or "
-				     "an older release; upgrade them, or read their system logs");
+		return ctl_error_set(
+		    e, -EOPNOTSUPP,
+		    "the servers keep no event history: they run upstream's DAOS or "
+		    "an older release; upgrade them, or read their system logs");
 	if (r->status.code == RPC_OK)
 		return 0;
 	ctl_error_from_ms(e, &r->status, &(struct ctl_sync_opts){0});

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The event history. Host 4 is not a replica.
+# shellcheck disable=SC2119
 # shellcheck source=lib.bash
 . "$BATS_TEST_DIRNAME/lib.bash"
 

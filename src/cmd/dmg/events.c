@@ -26,9 +26,11 @@ parse_time(const char *value, void *target, struct strbuf *why)
 	uint64_t       *ms = target;
 
 	(void)clock_gettime(CLOCK_REALTIME, &now); /* cannot fail */
-	if (time_parse(value, (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / NS_PER_MS, ms) < 0) {
-		strbuf_add(why, "use a time such as \"2026-01-31 14:00\" or 2026-01-31T13:00:00Z, or "
-				"an age such as 90s, 1h30m or 2d");
+	if (time_parse(value, (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / NS_PER_MS, ms) <
+	    0) {
+		strbuf_add(why,
+			   "use a time such as \"2026-01-31 14:00\" or 2026-01-31T13:00:00Z, or "
+			   "an age such as 90s, 1h30m or 2d");
 		return -EINVAL;
 	}
 	*ms = MAX(*ms, 1); /* 0 means no condition */
@@ -181,14 +183,16 @@ static void
 print_notices(const struct daosctl_events *events, bool was_stale)
 {
 	if (events->stale && !was_stale)
-		log_notice("no leader answered with the event history; these events are from replica "
-			   "%s and may lack the newest",
-			   events->replica);
+		log_notice(
+		    "no leader answered with the event history; these events are from replica "
+		    "%s and may lack the newest",
+		    events->replica);
 	if (!events->stale && was_stale)
 		log_notice("the leader answers again");
 	if (events->reset)
-		log_notice("the event history was replaced by an erase or a recovery; events may be "
-			   "missing here");
+		log_notice(
+		    "the event history was replaced by an erase or a recovery; events may be "
+		    "missing here");
 	if (events->missed > 0)
 		log_notice("%" PRIu64 " events are missing here: they left the history before they "
 			   "were read",

@@ -77,8 +77,8 @@ note_change(const struct srv_eventlog *s, const struct rpc_call *call, const str
 	e.message = srv_record_text(strbuf_str(&c->arguments));
 	e.ranks   = ranks;
 	e.caller  = srv_record_text(rpc_call_peer_ip(call));
-	e.role    = srv_record_text(rpc_call_is_secure(call) ? sec_component_name(component_of(call))
-							     : "insecure");
+	e.role = srv_record_text(rpc_call_is_secure(call) ? sec_component_name(component_of(call))
+							  : "insecure");
 	/* Agents evict handles whenever a client process dies. */
 	e.is_protected = component_of(call) == SEC_COMPONENT_ADMIN;
 	name_pool(s, c, &e);
@@ -190,8 +190,8 @@ is_redirect(const struct srv_eventlog *s, enum srv_change_scope scope,
 {
 	if (status == NULL || scope == SRV_CHANGE_HOST)
 		return false;
-	return status->detail == RPC_DETAIL_NOT_LEADER || status->detail == RPC_DETAIL_NOT_REPLICA ||
-	       !srv_db_is_leading(s->database);
+	return status->detail == RPC_DETAIL_NOT_LEADER ||
+	       status->detail == RPC_DETAIL_NOT_REPLICA || !srv_db_is_leading(s->database);
 }
 
 static uint64_t
@@ -226,8 +226,10 @@ add_result(const Admin__Event *request, enum srv_change_scope scope,
 		strbuf_add(&error, rpc_status_format(status, text, sizeof(text)));
 	if (failed > 1)
 		strbuf_addf(&error, " (and %zu more)", failed - 1);
-	if (str_empty(e.ranks))
-		e.ranks = named = rank_set_text(&ranks);
+	if (str_empty(e.ranks)) {
+		named   = rank_set_text(&ranks);
+		e.ranks = named;
+	}
 	e.failed   = failed > 0;
 	e.severity = e.failed ? SRV_SEV_WARNING : SRV_SEV_NOTICE;
 	e.error    = srv_record_text(strbuf_str(&error));
@@ -237,7 +239,8 @@ add_result(const Admin__Event *request, enum srv_change_scope scope,
 }
 
 static void
-on_answer(const void *note, const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
+on_answer(const void *note, const struct rpc_status *status, const ProtobufCMessage *resp,
+	  void *arg)
 {
 	const struct note   *n = note;
 	struct srv_eventlog *s = arg;

@@ -17,7 +17,7 @@ struct srv_change {
 	enum srv_change_scope scope;
 	struct strbuf         arguments; /* "name=value name"; never the value of an attribute */
 	struct rank_set       ranks;
-	const char           *pool;       /* label or UUID, borrowed from the request; may be NULL */
+	const char           *pool; /* label or UUID, borrowed from the request; may be NULL */
 	const char           *pool_label; /* likewise: the label that the request gives it */
 };
 

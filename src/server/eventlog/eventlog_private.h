@@ -80,7 +80,7 @@ struct srv_event_peer {
 	struct ctl_fanout     *call;
 	Admin__EventsFetchReq  fetch;
 	Admin__EventsAppendReq append; /* owns its batch */
-	Admin__EventBatch *fetched;
+	Admin__EventBatch     *fetched;
 };
 
 enum srv_leader_phase {
@@ -109,7 +109,7 @@ struct srv_event_leader {
 	uint64_t              retry_ms; /* of a failed start */
 	bool                  adopting; /* a peer's events are being fetched */
 	bool                  adopted;
-	bool step_again;
+	bool                  step_again;
 	struct srv_position   adopted_to;
 	struct srv_event_peer peers[SRV_EVENT_PEERS_MAX];
 	size_t                n_peers;

@@ -96,8 +96,8 @@ srv_events_fetch(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 
 	if (o == NULL)
 		return;
-	o->op    = (struct srv_disk_op){read_state, state_read,
-					req->with_events ? srv_batch_new() : NULL};
+	o->op =
+	    (struct srv_disk_op){read_state, state_read, req->with_events ? srv_batch_new() : NULL};
 	o->after = (struct srv_position){req->after, req->after_uid};
 	submit(arg, o);
 }

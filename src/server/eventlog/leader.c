@@ -104,7 +104,8 @@ opened(struct srv_eventlog *s, struct srv_disk_op *op)
 static bool
 is_peer(const struct srv_eventlog *s, const struct rep_info *info, size_t i)
 {
-	return info->servers[i].voter && !str_eq(info->servers[i].address, s->host->net.replica_addr);
+	return info->servers[i].voter &&
+	       !str_eq(info->servers[i].address, s->host->net.replica_addr);
 }
 
 /* Whether the run still has the term and the voters that it started with. */
@@ -388,8 +389,8 @@ srv_event_leader_step(struct srv_eventlog *s)
 	if (s->detached)
 		return;
 	l->step_again = false;
-	now   = loop_now_ms(s->loop);
-	leads = db != NULL && srv_db_is_leading(s->database) && sys_db_is_leader(db);
+	now           = loop_now_ms(s->loop);
+	leads         = db != NULL && srv_db_is_leading(s->database) && sys_db_is_leader(db);
 	if (l->phase != SRV_PHASE_FOLLOWER && (!leads || !is_unchanged(s, db, &info)))
 		stop(s);
 	if (leads && l->phase == SRV_PHASE_FOLLOWER && now >= l->retry_ms)
@@ -458,7 +459,7 @@ srv_event_leader_init(struct srv_eventlog *s)
 {
 	static const enum srv_db_topic topics[] = {SRV_DB_CHANGED, SRV_DB_LEADING,
 						   SRV_DB_STEPPED_DOWN};
-	int r = loop_timer_new(s->loop, on_timer, s, &s->leader.timer);
+	int                            r = loop_timer_new(s->loop, on_timer, s, &s->leader.timer);
 
 	s->leader.limiter = (struct srv_limiter){LIMIT_BURST, LIMIT_INTERVAL};
 	for (size_t i = 0; r == 0 && i < ARRAY_SIZE(topics); i++)

@@ -55,7 +55,8 @@ report_dropped(struct srv_eventlog *s)
 	char               message[128];
 
 	(void)snprintf(message, sizeof(message),
-		       "%" PRIu64 " events of this host were dropped while they waited for the leader",
+		       "%" PRIu64
+		       " events of this host were dropped while they waited for the leader",
 		       o->n_dropped);
 	e.message  = message;
 	e.severity = SRV_SEV_WARNING;

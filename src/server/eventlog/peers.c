@@ -30,7 +30,7 @@ void
 srv_peer_cancel(struct srv_event_peer *p)
 {
 	p->call         = ctl_fanout_cancel(p->call);
-	p->fetched = srv_batch_free(p->fetched);
+	p->fetched      = srv_batch_free(p->fetched);
 	p->append.batch = srv_batch_free(p->append.batch);
 }
 

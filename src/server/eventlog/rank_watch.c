@@ -79,10 +79,12 @@ compare(struct srv_eventlog *s, const struct sys_db *db, bool record)
 
 		/* A rank can restart and join again without leaving the state. */
 		if (m->state == SYS_MEMBER_JOINED)
-			seen.incarnation = (uint16_t)crc32c(0, &m->incarnation, sizeof(m->incarnation));
+			seen.incarnation =
+			    (uint16_t)crc32c(0, &m->incarnation, sizeof(m->incarnation));
 		while (old < w->seen.n && w->seen.v[old].rank < m->rank)
 			old++;
-		if (record && (old == w->seen.n || memcmp(&w->seen.v[old], &seen, sizeof(seen)) != 0))
+		if (record &&
+		    (old == w->seen.n || memcmp(&w->seen.v[old], &seen, sizeof(seen)) != 0))
 			add_member(groups, m);
 		now.v[now.n++] = seen;
 	}

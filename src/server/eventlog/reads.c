@@ -56,8 +56,8 @@ read_page(struct srv_store *st, struct srv_disk_op *op)
 	if (!r->forward)
 		return srv_store_page(st, 1, seq != 0 ? MIN(seq - 1, r->end) : r->end, false,
 				      r->limit, op->batch);
-	r->diverged = r->from_leader &&
-		      (seq > state.last.seq || srv_store_contradicts(st, r->position));
+	r->diverged =
+	    r->from_leader && (seq > state.last.seq || srv_store_contradicts(st, r->position));
 	/* Only the leader knows which history counts, and whether a missing event is gone. */
 	if (seq >= r->end || srv_store_contradicts(st, r->position) ||
 	    (!r->from_leader && state.has_holes)) {

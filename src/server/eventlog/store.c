@@ -82,8 +82,9 @@ is_storable(const Admin__Event *e)
 static Admin__Event *
 decode(const struct srv_store *st, size_t i, const struct slot *slot)
 {
-	Admin__Event *e =
-	    is_intact(st, i, slot) ? admin__event__unpack(NULL, le32toh(slot->len), slot->data) : NULL;
+	Admin__Event *e = is_intact(st, i, slot)
+			      ? admin__event__unpack(NULL, le32toh(slot->len), slot->data)
+			      : NULL;
 
 	return e != NULL && is_storable(e) && slot_of(e) == i ? e : srv_record_free(e);
 }

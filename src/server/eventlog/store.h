@@ -42,13 +42,13 @@ struct srv_store_state {
 
 /* What srv_store_open() found. */
 struct srv_store_report {
-	unsigned damaged; /* slots */
+	unsigned damaged;   /* slots */
 	bool     set_aside; /* the file had another lineage or version */
 };
 
 /* Creates the file if there is none. Damage is not an error. */
-int srv_store_open(const char *path, uint64_t lineage, struct srv_store **ret,
-		   struct srv_store_report *ret_report);
+int                    srv_store_open(const char *path, uint64_t lineage, struct srv_store **ret,
+				      struct srv_store_report *ret_report);
 struct srv_store      *srv_store_free(struct srv_store *st);
 struct srv_store_state srv_store_state(const struct srv_store *st);
 /* Negative, zero or positive: a has an older, the same or a newer history than b. */

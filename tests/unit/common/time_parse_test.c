@@ -40,11 +40,12 @@ test_accepted(void **state)
 static void
 test_refused(void **state)
 {
-	static const char *const texts[] = {"",           "5",           "h",
-					    "-1h",        "1y",          "1h5",
-					    "2026-02-30", "2026-01-31T", "2026-01-31 25:00",
-					    "01/02/2026", "26-01-31",    "2026-01-31 10:00 tomorrow"};
-	uint64_t                 ms;
+	static const char *const texts[] = {
+	    "",           "5",           "h",
+	    "-1h",        "1y",          "1h5",
+	    "2026-02-30", "2026-01-31T", "2026-01-31 25:00",
+	    "01/02/2026", "26-01-31",    "2026-01-31 10:00 tomorrow"};
+	uint64_t ms;
 
 	for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
 		if (time_parse(texts[i], NOW_MS, &ms) != -EINVAL)

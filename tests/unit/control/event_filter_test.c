@@ -37,7 +37,7 @@ test_conditions(void **state)
 	    {{.hosts = "10.0.0.1"}, false},
 	    {{.hosts = "10.0.0.11:10002"}, false},
 	};
-	char         texts[][32] = {"ras",  "engine_died", "3-30000,40000,...",   "tank",
+	char         texts[][32] = {"ras",  "engine_died",     "3-30000,40000,...", "tank",
 				    "abcd", "10.0.0.11:10001", "node[3,10].example"};
 	Admin__Event e           = ADMIN__EVENT__INIT;
 

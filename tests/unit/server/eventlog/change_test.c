@@ -23,7 +23,7 @@ test_every_method_of_an_administrator_is_classified(void **state)
 	static const ProtobufCServiceDescriptor *const services[] = {
 	    &mgmt__mgmt_svc__descriptor, &ctl__ctl_svc__descriptor,
 	    &replicas__replica_svc__descriptor, &admin__address_svc__descriptor};
-	static const char *const others[] = {"Query", "Get",        "List",       "Scan",
+	static const char *const others[] = {"Query",  "Get",        "List",       "Scan",
 					     "Status", "CollectLog", "FaultInject"};
 
 	for (size_t s = 0; s < ARRAY_SIZE(services); s++) {
@@ -79,9 +79,10 @@ test_arguments(void **state)
 static void
 test_values_of_attributes_are_left_out(void **state)
 {
-	Mgmt__SystemSetAttrReq                   req = MGMT__SYSTEM_SET_ATTR_REQ__INIT;
-	Mgmt__SystemSetAttrReq__AttributesEntry  set = MGMT__SYSTEM_SET_ATTR_REQ__ATTRIBUTES_ENTRY__INIT;
-	Mgmt__SystemSetAttrReq__AttributesEntry  del = set;
+	Mgmt__SystemSetAttrReq                  req = MGMT__SYSTEM_SET_ATTR_REQ__INIT;
+	Mgmt__SystemSetAttrReq__AttributesEntry set =
+	    MGMT__SYSTEM_SET_ATTR_REQ__ATTRIBUTES_ENTRY__INIT;
+	Mgmt__SystemSetAttrReq__AttributesEntry  del    = set;
 	Mgmt__SystemSetAttrReq__AttributesEntry *list[] = {&set, &del};
 
 	set.key          = TEXT("password");

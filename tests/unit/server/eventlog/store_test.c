@@ -13,10 +13,10 @@
 
 #define LINEAGE 7
 
-static char               dir[256];
-static char               paths[2][300];
-static struct srv_store  *stores[2];
-static uint64_t           next_uid;
+static char                    dir[256];
+static char                    paths[2][300];
+static struct srv_store       *stores[2];
+static uint64_t                next_uid;
 static struct srv_store_report report;
 
 static void
@@ -80,7 +80,8 @@ assert_uids(size_t i, const char *expected)
 	while (!complete) {
 		Admin__EventBatch *b = srv_batch_new();
 
-		assert_int_equal(srv_store_page(stores[i], first, UINT64_MAX, true, SIZE_MAX, b), 0);
+		assert_int_equal(srv_store_page(stores[i], first, UINT64_MAX, true, SIZE_MAX, b),
+				 0);
 		for (size_t k = 0; k < b->n_events; k++) {
 			if (b->events[k]->uid != previous + 1 && text.len > 0)
 				strbuf_addf(&text, "%zu,", (size_t)previous);
@@ -102,15 +103,16 @@ assert_uids(size_t i, const char *expected)
 static void
 replicate(uint64_t term)
 {
-	struct srv_store_state state = srv_store_state(stores[1]);
-	struct srv_position    next  = state.has_holes ? (struct srv_position){0} : state.last;
+	struct srv_store_state state    = srv_store_state(stores[1]);
+	struct srv_position    next     = state.has_holes ? (struct srv_position){0} : state.last;
 	bool                   complete = false;
 
 	while (!complete) {
 		Admin__EventBatch *b = srv_batch_new();
 
 		assert_int_equal(srv_store_export(stores[0], next, b), 0);
-		assert_int_equal(srv_store_merge(stores[1], b, (struct srv_epoch){.term = term}), 0);
+		assert_int_equal(srv_store_merge(stores[1], b, (struct srv_epoch){.term = term}),
+				 0);
 		if (b->n_events > 0)
 			next = (struct srv_position){b->events[b->n_events - 1]->seq,
 						     b->events[b->n_events - 1]->uid};
@@ -190,7 +192,7 @@ test_a_late_batch_undoes_nothing(void **state)
 	assert_int_equal(truncate(paths[1], SRV_SLOT_BYTES), 0);
 	assert_int_equal(try_append(1, true, 1), -ESTALE);
 	reopen(1, LINEAGE);
-	late = srv_batch_free(late);
+	(void)srv_batch_free(late);
 	late = srv_batch_new();
 	assert_int_equal(srv_store_export(stores[0], (struct srv_position){2, 2}, late), 0);
 	assert_int_equal(srv_store_merge(stores[1], late, (struct srv_epoch){0}), -ESRCH);
