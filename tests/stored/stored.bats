@@ -41,3 +41,10 @@ opens_whole() {
 	"$BIN/daos_server" ms restore -o "$H/1/conf/server.yml" --force -p "$H/backup"
 	start_and_compare labels
 }
+
+@test "a system with an event history" {
+	tar -C "$H" --no-same-owner -xzf "$BATS_TEST_DIRNAME/events.tar.gz"
+	start_and_compare events
+	stored=$BATS_TEST_DIRNAME/events.events.txt
+	diff "$stored" <(describe_events | sed -n "1,$(wc -l <"$stored")p")
+}

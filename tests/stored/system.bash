@@ -48,3 +48,9 @@ describe_system() {
 		echo "$key $(kv get tank box "$key" | sha256sum)"
 	done
 }
+
+# The event history, one event a line.
+describe_events() {
+	dmg_json system events --count all | jq -r '.response.events[] | [.seq, .time, .kind, .id, .severity, .count, .host,
+		.address, .ranks, .pool_uuid, .pool_label, .caller, .role, .result, .message, .error] | @tsv'
+}
