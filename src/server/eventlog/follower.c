@@ -99,6 +99,7 @@ srv_events_fetch(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	o->op =
 	    (struct srv_disk_op){read_state, state_read, req->with_events ? srv_batch_new() : NULL};
 	o->after = (struct srv_position){req->after, req->after_uid};
+	srv_outbox_retry(arg); /* a new leader starts with this call */
 	submit(arg, o);
 }
 

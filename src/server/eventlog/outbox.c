@@ -13,6 +13,7 @@
 #define TRY_MS         3000
 #define RETRY_MIN_MS   250
 #define RETRY_DOUBLES  6
+#define QUIET_TRIES    4 /* before a replica asks the others for the leader */
 #define SUMMARY_POLL   1000
 #define LIMIT_BURST    64
 #define LIMIT_INTERVAL 10000
@@ -111,13 +112,16 @@ on_reply(const struct rpc_status *status, const ProtobufCMessage *resp, void *ar
 static int
 send_to_leader(struct srv_eventlog *s)
 {
+	const struct sys_db *db = srv_db_get(s->database);
+	const char          *leader =
+            db != NULL && !srv_db_has_failed(s->database) ? sys_db_leader(db) : NULL;
 	Admin__EventsReportReq req  = ADMIN__EVENTS_REPORT_REQ__INIT;
 	struct ctl_ms_opts     opts = {
 		.service  = &admin__event_svc__descriptor,
 		.method   = "EventsReport",
 		.req      = &req.base,
 		.try_ms   = TRY_MS,
-		.total_ms = CALL_MS,
+		.total_ms = str_empty(leader) ? CALL_MS : TRY_MS,
 		.cb       = on_reply,
 		.arg      = s,
         };
@@ -126,6 +130,13 @@ send_to_leader(struct srv_eventlog *s)
 	req.n_events = s->outbox.n_sending;
 	if (srv_db_is_elected(s->database))
 		return srv_event_leader_submit(s, req.events, req.n_events, sent, NULL);
+	if (!str_empty(leader)) {
+		opts.hosts   = &leader;
+		opts.n_hosts = 1;
+		opts.retry   = CTL_RETRY_NOT_UNAVAILABLE;
+	} else if (srv_db_is_replica(s->database) && s->outbox.failures < QUIET_TRIES) {
+		return -EAGAIN;
+	}
 	return ctl_ms_call(s->client, &opts, &s->outbox.call);
 }
 

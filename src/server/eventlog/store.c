@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
@@ -16,7 +17,7 @@
 
 #define SLOTS      (1 + SRV_PROTECTED_SLOTS + SRV_OTHER_SLOTS)
 #define NO_SLOT    0 /* it holds the header */
-#define LOAD_SLOTS 16
+#define LOAD_SLOTS 8
 #define FILE_MODE  0660
 #define SEQ_MAX    (UINT64_MAX / 2)
 /* The file does not grow into the space that the system database needs. */
@@ -36,7 +37,7 @@ static const struct {
 } rings[] = {{1 + SRV_PROTECTED_SLOTS, SRV_OTHER_SLOTS}, {1, SRV_PROTECTED_SLOTS}};
 
 struct srv_store {
-	char                  *path;
+	const char            *path;
 	ino_t                  inode;
 	off_t                  size;
 	uint64_t               lineage;
@@ -344,15 +345,17 @@ int
 srv_store_open(const char *path, uint64_t lineage, struct srv_store **ret,
 	       struct srv_store_report *ret_report)
 {
-	struct srv_store *st = calloc(1, sizeof(*st));
-	int               r;
+	/* Unlike with calloc(), the index of unused slots takes no memory. */
+	struct srv_store *st =
+	    mmap(NULL, sizeof(*st), PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+	int r;
 
 	*ret_report = (struct srv_store_report){0};
-	if (st == NULL)
+	if (st == MAP_FAILED)
 		return -ENOMEM;
-	st->path    = strdup(path);
+	st->path    = path;
 	st->lineage = lineage;
-	r           = st->path != NULL ? load(st, ret_report) : -ENOMEM;
+	r           = load(st, ret_report);
 	if (r < 0)
 		(void)srv_store_free(st);
 	else
@@ -364,8 +367,7 @@ struct srv_store *
 srv_store_free(struct srv_store *st)
 {
 	if (st != NULL)
-		free(st->path);
-	free(st);
+		(void)munmap(st, sizeof(*st)); /* cannot fail */
 	return NULL;
 }
 

@@ -46,7 +46,7 @@ struct srv_store_report {
 	bool     set_aside; /* the file had another lineage or version */
 };
 
-/* Creates the file if there is none. Damage is not an error. */
+/* Creates the file if there is none. Damage is not an error. path must outlive the store. */
 int                    srv_store_open(const char *path, uint64_t lineage, struct srv_store **ret,
 				      struct srv_store_report *ret_report);
 struct srv_store      *srv_store_free(struct srv_store *st);
