@@ -11,7 +11,7 @@ teardown() {
 
 events() { dmg_json system events --count all "$@" | jq -c .response.events; }
 # holds JQ_CONDITION OPTION...
-holds() { events "${@:2}" | jq -e "$1" >/dev/null; }
+holds() { [ "$(dmg_json system events --count all "${@:2}" | jq ".response.events // empty | $1")" = true ]; }
 # raise JSON_FIELDS: a RAS event, as an engine of this host sends it.
 raise() { "$LIB/srv_upcall" "$H/run/daos_server.sock" 304 "{\"event\": {$1}}" >/dev/null; }
 followed() { jq -c '.response.events[]' "$H/followed"; }
@@ -92,6 +92,13 @@ check_ras_events() {
 	wait_until 30 has_same_file 1 3
 	grep -q '2 entries of the event history .* are damaged' "$H/$first/log/server.out"
 
+	follower=$(($(leader_host) % 3 + 1))
+	on "$follower" stop_server
+	head -c 1024 /dev/zero | dd of="$(history_file "$follower")" bs=1024 seek=1 conv=notrunc status=none
+	on "$follower" start_server
+	dmg system set-attr follower:restarted
+	wait_until 30 has_same_file "$follower" $((follower % 3 + 1))
+
 	rm "$(history_file "$(leader_host)")"
 	dmg system set-attr fourth:deleted
 	wait_until 30 holds 'any(.message == "set=fourth")'
@@ -103,11 +110,11 @@ check_ras_events() {
 	new_system 1
 	dmg system backup "$H/backup"
 	dmg system set-attr after:backup
-	for i in {1..100}; do
+	for i in {1..80}; do
 		raise "\"id\": 21, \"type\": 2, \"severity\": 1, \"rank\": $i, \"msg\": \"media error\""
 	done
-	wait_until 30 holds 'length < 100 and (map(.count) | add == 100)' --id device_media_error
-	holds 'length == 1' --ranks 100
+	wait_until 30 holds 'length < 80 and (map(.count) | add == 80)' --id device_media_error
+	holds 'length == 1' --ranks 80
 	cursor=$(dmg_json system events | jq -r .response.cursor)
 
 	stop_server

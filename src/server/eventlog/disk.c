@@ -96,8 +96,9 @@ finish_first(void *arg)
 	struct srv_disk     *d = &s->disk;
 
 	log_outcome(d, d->first);
-	d->state  = d->store != NULL ? srv_store_state(d->store) : (struct srv_store_state){0};
-	d->opened = false;
+	d->state     = d->store != NULL ? srv_store_state(d->store) : (struct srv_store_state){0};
+	d->announced = d->announced && !d->opened;
+	d->opened    = false;
 	if (d->first->error == -ESTALE)
 		srv_event_leader_reset(s);
 	while (d->first != NULL) {

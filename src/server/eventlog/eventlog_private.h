@@ -39,8 +39,9 @@ struct srv_disk {
 	struct srv_disk_op    *last;
 	size_t                 n_ops;
 	struct srv_store_state state; /* after the last operation */
-	int                    logged_error;
-	struct loop_timer     *sync;
+	bool announced; /* a leader has fetched that state since the file was opened */
+	int  logged_error;
+	struct loop_timer *sync;
 };
 
 int  srv_disk_init(struct srv_eventlog *s, const char *raft_dir);

@@ -82,6 +82,7 @@ state_read(struct srv_eventlog *s, struct srv_disk_op *op)
 	resp.term          = state->epoch.term;
 	resp.has_holes     = state->has_holes;
 	resp.batch         = op->batch;
+	s->disk.announced  = op->error == 0;
 	if (op->error < 0)
 		refuse(call, op->error);
 	else
@@ -123,8 +124,9 @@ merged(struct srv_eventlog *s, struct srv_disk_op *op)
 	struct rpc_call        *call = ((struct follower_op *)op)->call;
 	Admin__EventsAppendResp resp = ADMIN__EVENTS_APPEND_RESP__INIT;
 
-	if (op->error < 0) {
-		refuse(call, op->error);
+	/* After a restart the leader must ask again what this replica lacks. */
+	if (op->error < 0 || !s->disk.announced) {
+		refuse(call, op->error ?: -EAGAIN);
 		return;
 	}
 	if (op->batch->n_events > 0)
