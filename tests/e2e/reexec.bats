@@ -76,11 +76,11 @@ has_descriptors() { [ "$(descriptors)" -le "$1" ]; }
 	# The leader stepped down before its exec.
 	sed '/executing /q' "$H/$first/log/server.log" | grep -q 'no longer leads'
 
-	# Without quorum, a replica could not apply its log again.
-	kill_host 2
-	kill_host 3
-	on 1 wait_until 60 logged 'management service has no leader'
-	on 1 refused 'has no leader' --timeout 0
+	# Without quorum, a replica could not apply its log again. This follower has not noticed the loss yet.
+	first=$(leader_host)
+	kill_host $((first % 3 + 1))
+	kill_host "$first"
+	on $(((first + 1) % 3 + 1)) refused 'did not become idle' --timeout 0
 }
 
 @test "a bad program, configuration or certificate is refused, and a failed start falls back" {

@@ -332,9 +332,10 @@ class Administrator:
         if "unknown command" in result.text.lower():  # an older release
             return
         refused = "did not become idle" in result.text
-        if settled or not refused:
+        lost_quorum = "has found no leader" in result.text
+        if settled or not (refused or lost_quorum):
             must(result, "reexec")
-        if host.starts() != starts + result.ok:
+        if host.starts() != starts + (result.ok or lost_quorum):
             raise Violation(f"{host} was executed {host.starts() - starts} times, but reexec said: {result.text}")
         if settled and (host.children() != engines or self.incarnations() != incarnations):
             raise Violation(f"the reexec of {host} disturbed an engine")

@@ -155,6 +155,9 @@ await_idle(struct srv_reexec *x)
 		srv_reexec_start_check(x);
 		return;
 	}
+	/* A leader that has just died is still known for a while. Its next heartbeat rules that out. */
+	if (srv_db_leader_is_silent(x->deps.modules->database, elapsed_ms(x, x->phase_ms)))
+		return;
 	x->paused_ms = now;
 	rpc_server_pause(x->deps.rpc, true);
 	srv_reexec_set_phase(x, SRV_REEXEC_DRAINING);

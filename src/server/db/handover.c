@@ -29,6 +29,12 @@ srv_db_activity(const struct srv_db *s)
 	return NULL;
 }
 
+bool
+srv_db_leader_is_silent(const struct srv_db *s, uint64_t ms)
+{
+	return srv_db_is_serving(s) && sys_db_age_ms(s->db) > ms;
+}
+
 static bool
 has_joined_engine(const struct srv_db *s, const char *address)
 {

@@ -8,6 +8,8 @@
 bool srv_db_is_serving(const struct srv_db *s);
 /* Why the database cannot be closed and opened again now, as a clause; NULL when it can. */
 const char *srv_db_activity(const struct srv_db *s);
+/* Whether this replica follows a leader that it has not heard from in the last `ms`. */
+bool srv_db_leader_is_silent(const struct srv_db *s, uint64_t ms);
 /*
  * Starts to transfer leadership, if possible to a host with a joined engine. Returns false if this
  * replica does not lead, or no other voter answers.
