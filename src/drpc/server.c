@@ -630,7 +630,12 @@ drpc_server_new(struct loop *l, const struct drpc_server_opts *opts, struct drpc
 	int fd;
 	int r = drpc_socket_listen(opts->path, &fd, f);
 
-	return r < 0 ? r : drpc_server_new_take(l, opts, fd, ret, f);
+	if (r < 0)
+		return r;
+	r = drpc_server_new_take(l, opts, fd, ret, f);
+	if (r < 0)
+		(void)unlink(opts->path); /* a stale one is removed at the next start */
+	return r;
 }
 
 int
