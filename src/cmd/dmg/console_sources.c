@@ -253,27 +253,42 @@ disconnect(void *state)
 	free(TAKE_PTR(reader->cursor));
 }
 
+static int
+try_read(struct dmg_console_reader *reader, struct console_read *read, struct daosctl_error *e)
+{
+	int r = 0;
+
+	if (reader->control == NULL) {
+		r                    = daosctl_new(&reader->all->options, &reader->control, e);
+		reader->connected_at = time(NULL);
+	}
+	if (r == 0) {
+		daosctl_set_timeout(reader->control, TIMEOUT_MS);
+		r = reader->read(reader, read, e);
+	}
+	if (r != 0)
+		disconnect(reader);
+	return r;
+}
+
 static void
 read_source(void *state, struct console_read *read)
 {
 	struct dmg_console_reader *reader = state;
 	struct daosctl_error       e;
-	int                        r = 0;
+	bool                       was_connected;
+	int                        r;
 
 	if (time(NULL) - reader->connected_at > RECONNECT_S)
 		disconnect(reader);
-	if (reader->control == NULL) {
-		r                    = daosctl_new(&reader->all->options, &reader->control, &e);
-		reader->connected_at = time(NULL);
-	}
-	if (r == 0) {
-		daosctl_set_timeout(reader->control, TIMEOUT_MS);
-		r = reader->read(reader, read, &e);
-	}
+	was_connected = reader->control != NULL;
+	r             = try_read(reader, read, &e);
+	/* A used context asks the host that answered last. If that one hangs, others may not. */
+	if (r != 0 && was_connected && read->json.out->len == 0)
+		r = try_read(reader, read, &e);
 	if (r != 0) {
 		strbuf_add(&read->error, e.text[0] != '\0' ? e.text : strerror(-r));
 		read->interval_ms = MIN(read->interval_ms, RETRY_MS);
-		disconnect(reader);
 	}
 }
 
