@@ -31,7 +31,7 @@ function describe(host, device) {
     rank: device.rank,
     uuid: device.uuid,
     name: [ctrlr.pci_addr, ctrlr.model].filter(Boolean).join(' '),
-    roles: device.role_bits ? device.roles : '',
+    roles: device.role_bits ? device.roles.replaceAll(',', ', ') : '',
     targets: device.tgt_ids?.length ?? 0,
     bytes: device.total_bytes || namespace?.size,
     celsius: health?.temperature ? Math.round(health.temperature - 273.15) : null,
@@ -49,7 +49,7 @@ const COLUMNS = [
   ['Roles', 'roles', (d) => d.roles],
   ['Targets', 'number', (d) => number(d.targets)],
   ['Size', 'number', (d) => (d.bytes ? size(d.bytes) : '')],
-  ['Temperature', 'number', (d) => (d.celsius === null ? '' : `${d.celsius} °C`)],
+  ['Temp.', 'number', (d) => (d.celsius === null ? '' : `${d.celsius} °C`)],
   ['Errors', 'number', (d) => (d.errors === null ? '' : number(d.errors))],
 ];
 
@@ -86,8 +86,8 @@ export function createDevices(root, request) {
     const hostErrors = data.result?.host_errors ?? {};
     const devices = Object.values(data.result?.host_storage_map ?? {})
       .flatMap(({ hosts, storage }) => (storage.smd_info?.devices ?? []).map((device) => describe(hosts, device)));
-    const normal = (d) => Number(d.tone === 'ok' && d.warnings.length === 0);
-    devices.sort((a, b) => normal(a) - normal(b) || a.rank - b.rank);
+    const urgency = (d) => (d.tone === 'bad' ? 2 : Number(d.tone !== 'ok' || d.warnings.length > 0));
+    devices.sort((a, b) => urgency(b) - urgency(a) || a.rank - b.rank);
     onDemand = data.on_demand;
 
     fill(root.querySelector('.summary'), data.result && `${number(devices.length)} on ${count(data.hosts_read, 'host')}`);

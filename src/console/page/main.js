@@ -64,7 +64,7 @@ function pageState() {
   }
   if (ranks.status.error) {
     const text = plainError(ranks.status.error);
-    return report.problems.some(({ id }) => id === 'SYSTEM_UNFORMATTED')
+    return text.includes('system is uninitialized') || report.problems.some(({ id }) => id === 'SYSTEM_UNFORMATTED')
       ? { tone: 'warn', name: 'Not formatted', title: 'The system is not formatted', text }
       : { tone: 'bad', name: 'Unreachable', title: 'The system is unreachable', text };
   }

@@ -65,16 +65,17 @@ export class Section {
     const waiting = !disconnected && reading && readingMs >= 2000 && `Waiting for an answer for ${duration(readingMs)}.`;
     const explainedByBanner = disconnected || outageTime > 0;
     const cause = !explainedByBanner && (failure || (overdue && waiting));
+    const explain = (state) => [el('strong', state, cause ? ': ' : '.'), cause];
 
     if (hasData) {
       this.root.dataset.state = old || notice ? 'old' : 'current';
       const prefix = reading && intervalMs === 0 ? 'Reading… last read' : 'Updated';
       fill(this.age, !old && `${prefix} ${duration(this.ageMs)} ago`);
-      fill(this.note, old ? [el('strong', `Old data, from ${duration(this.ageMs)} ago.`), ' ', cause] : plainError(notice));
+      fill(this.note, old ? explain(`Old data, from ${duration(this.ageMs)} ago`) : plainError(notice));
     } else {
       this.root.dataset.state = failure || disconnected ? 'failed' : 'loading';
       fill(this.age);
-      fill(this.note, failure || disconnected ? [el('strong', 'No data.'), ' ', cause] : waiting || 'Loading…');
+      fill(this.note, failure || disconnected ? explain('No data') : waiting || 'Loading…');
     }
   }
 }
