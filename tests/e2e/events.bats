@@ -9,7 +9,7 @@ teardown() {
 	if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi
 }
 
-events() { dmg_json system events --count all "$@" | jq -c .response.events; }
+events() { dmg_json system events --count all | jq -c .response.events; }
 # holds JQ_CONDITION OPTION...
 holds() { [ "$(dmg_json system events --count all "${@:2}" | jq ".response.events // empty | $1")" = true ]; }
 # raise JSON_FIELDS: a RAS event, as an engine of this host sends it.
