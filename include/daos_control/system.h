@@ -74,7 +74,7 @@ struct daosctl_system_query_resp {
 };
 int  daosctl_system_query(struct daosctl *c, const struct daosctl_system_query_req *req,
 			  struct daosctl_system_query_resp *ret, struct daosctl_error *e);
-/* The same, but only rank and state of the members are sure to be set. Faster in a large system. */
+/* The same, but only rank and state of the members are sure to be set. Faster for all ranks of a large system. */
 int  daosctl_system_query_states(struct daosctl *c, const struct daosctl_system_query_req *req,
 				 struct daosctl_system_query_resp *ret, struct daosctl_error *e);
 void daosctl_system_query_resp_fini(struct daosctl_system_query_resp *r);

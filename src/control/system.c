@@ -164,7 +164,7 @@ query(struct daosctl *c, const struct daosctl_system_query_req *req, bool states
 	r = ctl_wire_filter_make(&req->filter, &filter, e);
 	if (r != 0)
 		return r;
-	if (states_only)
+	if (states_only && req->state_mask == 0 && filter.ranks[0] == '\0' && filter.hosts[0] == '\0')
 		states_only_set(&m);
 	m.ranks      = filter.ranks;
 	m.hosts      = filter.hosts;
