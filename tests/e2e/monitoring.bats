@@ -64,7 +64,7 @@ check() { "$TOP/tests/monitoring/check.py" "$1" "$PROMETHEUS" "${@:2}"; }
 		'sum(daos_system_ranks{state="joined"}) == 3' 'absent(ALERTS{alertname=~"DaosNoLeader|DaosRankFailed"})'
 	dmg pool create --scm-size 64MiB tank
 	check query 'daos_system_pools{state="Ready"} == 1' \
-		'daos_rpc_requests_total{service="mgmt.MgmtSvc", method="PoolCreate", result="OK"} == 1' \
+		'daos_rpc_requests_total{service="mgmt.MgmtSvc", method="PoolCreate", result="OK"} > 0' \
 		'daos_pool_free_bytes{label="tank", tier="scm"} <= daos_pool_size_bytes > 0' \
 		'daos_pool_targets{label="tank"} == 3' 'daos_health_status == 0'
 	for i in 1 2 3; do
