@@ -1,5 +1,5 @@
 /*
- * Collects the facts without GetSystemFacts, for a management service that runs DAOS's own server or
+ * Collects the facts without GetSystemFacts, for a management service that runs upstream's server or
  * an older release: members and pools from one replica, then each host and each pool.
  */
 #include <ctype.h>

@@ -306,7 +306,7 @@ daosctl_system_ok_to_stop(struct daosctl *c, const char *hosts, struct daosctl_h
 	r = resolve_selection(c, &selection);
 	if (r == 0)
 		r = ctl_collect_facts(&x, &facts);
-	if (r < 0)
+	if (r != 0)
 		return evaluation_error(e, r);
 	stop = ctl_arena_alloc(memory, facts->n_hosts + 1, sizeof(*stop));
 	if (stop == NULL)

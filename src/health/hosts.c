@@ -98,7 +98,7 @@ check_host(struct health_run *run, const Health__Host *host)
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {
 		report_unreachable(run, host);
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNSUPPORTED) {
-		finding.summary = "the server is DAOS's own or an older release; its certificates, "
+		finding.summary = "the server is upstream's or an older release; its certificates, "
 				  "clock and devices were not checked";
 		finding.fix     = FIX_UPGRADE;
 		health_add(run, HEALTH_SERVER_UNSUPPORTED, finding);
@@ -139,6 +139,20 @@ compare_offsets(const void *a, const void *b)
 	return (x > y) - (x < y);
 }
 
+/* Of two middle values, the one nearer to the collector's clock. */
+static int64_t
+median_of(int64_t *offsets, size_t n)
+{
+	int64_t low, high;
+
+	if (n == 0)
+		return 0;
+	qsort(offsets, n, sizeof(*offsets), compare_offsets);
+	low  = offsets[(n - 1) / 2];
+	high = offsets[n / 2];
+	return (double)low + (double)high > 0 ? low : high;
+}
+
 /* The median is the reference, so a collector with a wrong clock is blamed and not all others. */
 static void
 check_clocks(struct health_run *run)
@@ -146,6 +160,7 @@ check_clocks(struct health_run *run)
 	const Health__SystemFacts *facts   = run->facts;
 	_cleanup_(freep) int64_t  *offsets = calloc(facts->n_hosts + 1, sizeof(*offsets));
 	size_t                     n       = 0;
+	int64_t                    median;
 
 	if (offsets == NULL) {
 		health_note_error(run, -ENOMEM);
@@ -154,16 +169,12 @@ check_clocks(struct health_run *run)
 	for (size_t i = 0; i < facts->n_hosts; i++)
 		if (health_host_facts(facts->hosts[i]) != NULL)
 			offsets[n++] = facts->hosts[i]->clock_offset_ms;
-	qsort(offsets, n, sizeof(*offsets), compare_offsets);
+	median = median_of(offsets, n);
 	for (size_t i = 0; i < facts->n_hosts; i++) {
-		const Health__Host *host   = facts->hosts[i];
-		int64_t             median = offsets[n / 2];
+		const Health__Host *host = facts->hosts[i];
 		double              skew_ms;
 		char                summary[HEALTH_TEXT_SIZE];
 
-		/* Of two middle values, trust the one nearer to the collector's clock. */
-		if (n > 0 && n % 2 == 0 && (double)offsets[n / 2 - 1] + (double)median > 0)
-			median = offsets[n / 2 - 1];
 		skew_ms = (double)host->clock_offset_ms - (double)median;
 		if (health_host_facts(host) == NULL ||
 		    (skew_ms <= HEALTH_CLOCK_SKEW_MS && skew_ms >= -HEALTH_CLOCK_SKEW_MS))
@@ -193,7 +204,7 @@ describe_version(const Health__Host *host, char text[HEALTH_TEXT_SIZE])
 			       facts->version, str_empty(facts->build) ? "unknown" : facts->build);
 	else
 		(void)snprintf(text, HEALTH_TEXT_SIZE,
-			       "these hosts run DAOS's own server or an older release");
+			       "these hosts run upstream's server or an older release");
 	return facts != NULL || host->contact == HEALTH__HOST__CONTACT__UNSUPPORTED;
 }
 

@@ -42,6 +42,8 @@ check_quorum(struct health_run *run)
 		running += health_replica_runs(facts->hosts[i]);
 		unchecked += facts->hosts[i]->contact == HEALTH__HOST__CONTACT__UNCHECKED;
 	}
+	if (run->n_voters == 0)
+		health_note_error(run, -EBADMSG);
 	if (running + unchecked > run->n_voters / 2) {
 		if (run->leader == NULL && unchecked == 0)
 			health_add(run, HEALTH_MS_NO_LEADER,

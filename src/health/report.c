@@ -102,11 +102,13 @@ fold_hosts(const struct strbuf *hosts)
 {
 	struct hostset *set = NULL;
 	char           *text;
+	int             r;
 
 	if (strbuf_error(hosts) != 0)
 		return NULL;
-	if (hostset_parse(strbuf_str(hosts), &set, NULL) < 0)
-		return strdup(strbuf_str(hosts));
+	r = hostset_parse(strbuf_str(hosts), &set, NULL);
+	if (r < 0)
+		return r == -ENOMEM ? NULL : strdup(strbuf_str(hosts));
 	text = hostset_text(set);
 	hostset_free(set);
 	return text;

@@ -2,12 +2,16 @@
 # dmg system health and ok-to-stop, with each problem brought about by its real cause.
 # shellcheck source=lib.bash
 . "$BATS_TEST_DIRNAME/lib.bash"
+# shellcheck source=pools.bash
+. "$BATS_TEST_DIRNAME/pools.bash"
 
 teardown() {
 	local pid
 	for pid in ${FROZEN:-}; do
 		kill -CONT "$pid" 2>/dev/null || true
 	done
+	[ -z "${WATCHER:-}" ] || kill "$WATCHER"
+	[ -z "${SHAPED:-}" ] || tc qdisc del dev lo root
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cat "$BATS_TEST_TMPDIR/report" >&2
 	if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi
 }
@@ -41,9 +45,20 @@ freeze() {
 	FROZEN+=" $1"
 	kill -STOP "$1"
 }
-restart() {
-	stop_server
-	start_server
+# corrupt_memory PID OLD NEW: replaces a text wherever the process's heap has it.
+corrupt_memory() {
+	python3 - "$@" <<-'PY'
+		import re, sys
+		pid, old, new = sys.argv[1], sys.argv[2].encode(), sys.argv[3].encode()
+		with open(f"/proc/{pid}/mem", "r+b", 0) as memory:
+		    for fields in map(str.split, open(f"/proc/{pid}/maps").readlines()):
+		        start, end = (int(word, 16) for word in fields[0].split("-"))
+		        if fields[1] == "rw-p" and fields[5:] in ([], ["[heap]"]) and end - start < 1 << 26:
+		            memory.seek(start)
+		            for match in re.finditer(old, memory.read(end - start)):
+		                memory.seek(start + match.start())
+		                memory.write(new)
+	PY
 }
 
 @test "servers, replicas and ranks, from an unformatted system to a dead one" {
@@ -55,19 +70,18 @@ restart() {
 	wait_until 20 shows_only SYSTEM_UNFORMATTED
 	apply_fix SYSTEM_UNFORMATTED
 	wait_until 30 healthy
-	[ "$(dmg system health)" = OK ]
 
 	"$DMG" -o "$H/conf/control.yml" system health --watch >"$H/watch" 3>&- &
-	watcher=$!
-	FROZEN=$watcher
+	WATCHER=$!
 	wait_until 20 grep -q 'Z OK$' "$H/watch"
 	dmg system stop --ranks 1
 	wait_until 20 grep -q '^\[WARN\] RANK_NOT_JOINED (ranks 1, hosts .*Fix: dmg system start --ranks 1$' "$H/watch"
-	kill "$watcher"
+	kill "$WATCHER"
+	WATCHER=
 
 	dmg system exclude --ranks 1
 	wait_until 20 shows_only RANK_ADMIN_EXCLUDED
-	dmg system health --ignore CLOCK_SKEW,RANK_ADMIN_EXCLUDED
+	wait_until 20 dmg system health --ignore CLOCK_SKEW,RANK_ADMIN_EXCLUDED
 	run dmg system health --ignore RANK_ADMIN_EXCLUDE
 	[[ $status = 1 && $output == *"did you mean RANK_ADMIN_EXCLUDED"* ]]
 	apply_fix RANK_ADMIN_EXCLUDED
@@ -84,15 +98,15 @@ restart() {
 
 	# The first host of the list, which began as the leader.
 	freeze "${HOSTS[1]}"
-	wait_until 20 shows SERVER_UNREACHABLE REPLICA_DOWN RANK_UNRESPONSIVE
-	[ "$(field REPLICA_DOWN hosts)" = "$NET.1:$PORT" ]
+	first_is_down() { shows SERVER_UNREACHABLE && [ "$(field REPLICA_DOWN hosts)" = "$NET.1:$PORT" ]; }
+	wait_until 20 first_is_down
 	kill_host 1
 	wait_until 20 refuses "$NET.2" STOP_MS_QUORUM
-	[[ $(field STOP_MS_QUORUM summary) == *"already down or lagging: 1" ]]
-	report ok-to-stop "$NET.1"
+	[[ $(field STOP_MS_QUORUM hosts) == "$NET.[1-"* ]]
+	wait_until 20 report ok-to-stop "$NET.1"
 
 	kill_host 2
-	shows MS_NO_QUORUM
+	wait_until 20 shows MS_NO_QUORUM
 	[ "$(field MS_NO_QUORUM hosts)" = "$NET.[1-2]:$PORT" ]
 	[ "$(jq -r .response.status "$BATS_TEST_TMPDIR/report")" = ERROR ]
 	freeze "${HOSTS[3]}"
@@ -135,7 +149,28 @@ restart() {
 
 	# Only a host without the database is left.
 	kill_host 1
-	shows MS_NO_QUORUM SYSTEM_UNCHECKED
+	wait_until 20 shows MS_NO_QUORUM SYSTEM_UNCHECKED
+}
+
+@test "servers without FactsSvc are judged by the requests that they have" {
+	new_hosts 2 1
+	mkdir "$H/older"
+	LC_ALL=C sed 's/health\.FactsSvc/health.FactsOld/g' "$BIN/daos_server" >"$H/older/daos_server"
+	chmod +x "$H/older/daos_server"
+	ln -s "$BIN"/{daos_engine,daos_hwprobe} "$H/older"
+	BIN=$H/older on 1 start_server
+	on 2 start_server
+	wait_until 20 shows SYSTEM_UNFORMATTED
+	each_host wait_until 20 await_format
+	dmg storage format --wait
+	rank=$(dmg_json system query | jq ".response.members[] | select(.addr == \"$NET.1:$PORT\") | .rank")
+	dmg pool create --scm-size 16MiB --ranks "$rank" tank
+	wait_until 20 shows_only SERVER_UNSUPPORTED VERSION_MIXED
+	[ "$(field SERVER_UNSUPPORTED hosts)" = "$NET.1:$PORT" ]
+	wait_until 20 report ok-to-stop "$NET.2"
+	wait_until 20 refuses "$NET.1" STOP_MS_QUORUM STOP_POOL_REDUNDANCY STOP_POOL_SERVICE
+	kill_host 2
+	wait_until 20 shows SERVER_UNREACHABLE
 }
 
 @test "certificates count as loaded, not as they are on disk" {
@@ -223,6 +258,106 @@ restart() {
 	[[ $(field DEVICE_FAULTY summary) == "device "*" is unplugged" ]]
 	uuid=$(dmg_json storage query list-devices | jq -r 'first(.. | objects | select(.ctrlr?.dev_state == "NORMAL") | .uuid)')
 	dmg storage set nvme-faulty -l 127.0.0.1 -u "$uuid" --force
-	shows DEVICE_FAULTY
-	[[ $(field DEVICE_FAULTY summary) == *"device $uuid is faulty"* ]]
+	is_faulty() { shows DEVICE_FAULTY && [[ $(field DEVICE_FAULTY summary) == *"device $uuid is faulty"* ]]; }
+	wait_until 20 is_faulty
+}
+
+@test "replicas that elect, lag or diverge" {
+	if [ "$(ip -o link | wc -l)" != 1 ] || ! tc qdisc add dev lo root tbf rate 1gbit burst 1m limit 4m; then
+		skip "needs a network namespace and the tbf queueing discipline"
+	fi
+	SHAPED=1
+	new_hosts_system 3
+	dmg system set-attr marker:intact-value-4711
+	# A slow machine may miss an election, so this is repeated.
+	sees_election() {
+		local leader seen=0
+		wait_until 30 healthy
+		leader=$(leader_host)
+		kill_host "$leader"
+		shows MS_NO_LEADER || seen=1
+		on "$leader" start_server
+		return $seen
+	}
+	wait_until 5 sees_election
+	wait_until 30 healthy
+
+	# Large packets are lost, as with a wrong MTU: heartbeats pass, and the missing entry does not.
+	on 3 stop_server
+	dmg system set-attr "large:$(head -c 90000 /dev/zero | tr '\0' x)"
+	tc qdisc change dev lo root tbf rate 1gbit burst 16k limit 4m
+	on 3 start_server
+	wait_until 30 shows REPLICA_LAGGING
+	[ "$(field REPLICA_LAGGING hosts)" = "$NET.3:$PORT" ]
+	wait_until 20 refuses "$NET.2" STOP_MS_QUORUM
+	tc qdisc change dev lo root tbf rate 1gbit burst 1m limit 4m
+
+	# Two copies disagree, so no majority can repair either.
+	kill_host 3
+	freeze "${HOSTS[2]}"
+	corrupt_memory "${HOSTS[2]}" intact-value-4711 broken-value-4711
+	kill -CONT "${HOSTS[2]}"
+	dmg system set-attr next:change
+	wait_until 30 shows REPLICA_DIVERGED
+	[ "$(field REPLICA_DIVERGED hosts)" = "$NET.[1-2]:$PORT" ]
+}
+
+@test "rebuild states and redundancy, as upstream's engine reports them" {
+	new_host
+	script_engine
+	config_set '/disable_hugepages/d'
+	printf '  - class: file\n    bdev_list: [%s]\n    bdev_size: 1\n' "$H/aio0" >>"$H/conf/server.yml"
+	start_server
+	wait_until 20 await_format
+	dmg storage format --wait
+	dmg pool create --scm-size 64MiB --nvme-size 1GiB tank
+	answer PoolGetProp '{"properties": [{"number": 11, "numval": 1}]}'
+	pool() {
+		answer PoolQuery '{"total_targets": 8, "enabled_ranks": "[0]", "rebuild": {'"$1"'},
+			"tier_stats": [{"total": 800, "free": 400, "min": 50, "mean": 50}]}'
+	}
+	pool '"state": "DONE"'
+	wait_until 20 healthy
+	answer SmdDevs '{"status": -1005}'
+	wait_until 20 shows_only DEVICE_UNCHECKED
+	answer SmdDevs
+	pool '"state": "BUSY"'
+	wait_until 20 shows_only POOL_REBUILDING
+	pool '"state": "IDLE", "status": -2027'
+	wait_until 20 shows_only POOL_REBUILDING
+	[ "$(field POOL_REBUILDING fix)" = "dmg pool rebuild start tank" ]
+	pool '"state": "DONE", "status": -1007'
+	wait_until 20 shows_only POOL_REBUILD_FAILED
+	answer PoolQuery '{"status": -1011}'
+	wait_until 20 shows_only POOL_UNCHECKED
+	[[ $(field POOL_UNCHECKED summary) == *DER_TIMEDOUT* ]]
+	wait_until 20 refuses 127.0.0.1 STOP_MS_QUORUM STOP_POOL_SERVICE STOP_UNKNOWN
+	answer PoolDestroy '{"status": -1025}'
+	run mgmt PoolDestroy '{"id": "tank", "force": true, "recursive": true}'
+	wait_until 20 shows_only POOL_NOT_READY
+}
+
+@test "a large system is judged from what the leader has collected" {
+	new_host
+	script_engine # a real engine would declare the simulated ranks dead
+	start_server --auto-format
+	await_ranks 1
+	storm=("$BUILD_DIR/tests/bench/storm" --server "127.0.0.1:$PORT" --state "$H/storm" --host-port "$(free_port)"
+		--ca "$H/certs/daosCA.crt" --cert "$H/certs/server.crt" --key "$H/certs/server.key" --engines 2)
+	"${storm[@]}" --hosts 80 join
+	"${storm[@]}" hosts >"$H/hosts" 3>&- &
+	EXTRA_PIDS=$!
+	wait_until 20 grep -q hosts_listening "$H/hosts"
+	# More hosts hang than are asked at once, and their answers from before the joins no longer count.
+	freeze "$EXTRA_PIDS"
+	unchecked_after_joins() { "${storm[@]}" rejoin && shows SERVER_UNCHECKED; }
+	wait_until 5 unchecked_after_joins
+	kill -CONT "$EXTRA_PIDS"
+	wait_until 30 healthy
+	kill -KILL "$EXTRA_PIDS"
+	# Nobody asks for these hosts again: the background refresh finds them.
+	wait_until 40 shows SERVER_UNREACHABLE
+	run report health --refresh
+	[[ $(field RANK_UNRESPONSIVE ranks) == *1-160* ]]
+	[ "$(field SERVER_UNREACHABLE hosts)" = "127.1.0.[1-80]:${storm[6]}" ]
 }

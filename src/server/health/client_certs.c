@@ -34,13 +34,14 @@ static uint64_t
 signature_of(DIR *dir)
 {
 	uint64_t sum = 1;
+	int      fd  = dirfd(dir);
 
-	for (const struct dirent *entry; (entry = readdir(dir)) != NULL;) {
+	for (const struct dirent *entry; fd >= 0 && (entry = readdir(dir)) != NULL;) {
 		struct stat st = {0};
 
 		if (!is_certificate(entry))
 			continue;
-		(void)fstatat(dirfd(dir), entry->d_name, &st, 0); /* reading it reports the error */
+		(void)fstatat(fd, entry->d_name, &st, 0); /* reading it reports the error */
 		sum += crc32c(crc32c((uint32_t)(st.st_ino + (ino_t)st.st_size), &st.st_ctim,
 				     sizeof(st.st_ctim)),
 			      entry->d_name, strlen(entry->d_name));

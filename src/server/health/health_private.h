@@ -66,6 +66,8 @@ struct srv_health {
 
 	/* hosts.c, pools.c */
 	VEC(struct srv_health_host *) hosts; /* by address */
+	uint64_t listed_version;             /* of the database that the hosts are from; 0: none */
+	uint32_t listed_replicas;
 	VEC(struct srv_health_pool *) pools; /* by UUID, like the database's */
 
 	/* schedule.c */

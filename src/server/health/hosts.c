@@ -1,6 +1,7 @@
 /* The table of replicas and members' hosts, with the latest answer of each. */
 #include <stdio.h>
 
+#include "common/crc.h"
 #include "common/str.h"
 #include "server/health/health_private.h"
 #include "server/request/message.h"
@@ -102,12 +103,34 @@ list_all(struct srv_health *s)
 	return r;
 }
 
+/* What the table depends on besides the members. */
+static uint32_t
+replicas_checksum(const struct srv_health *s, const struct sys_db *db)
+{
+	struct rep_info group;
+	uint32_t        crc = crc32c(0, &sys_db_generation(db)->id, sizeof(uint64_t));
+
+	sys_db_info(db, &group);
+	for (size_t i = 0; i < group.n_servers; i++)
+		crc = crc32c(crc + group.servers[i].voter, group.servers[i].address,
+			     strlen(group.servers[i].address));
+	vec_foreach (&s->deps.host->net.replicas, address)
+		crc = crc32c(crc, *address, strlen(*address));
+	return crc;
+}
+
 int
 srv_hosts_update(struct srv_health *s)
 {
-	size_t kept = 0;
-	int    r;
+	struct sys_db *db       = srv_health_db(s);
+	uint64_t       version  = db != NULL ? sys_db_data_version(db) : 0;
+	uint32_t       checksum = db != NULL ? replicas_checksum(s, db) : 0;
+	size_t         kept     = 0;
+	int            r;
 
+	if (version != 0 && version == s->listed_version && checksum == s->listed_replicas)
+		return 0;
+	s->listed_version = 0;
 	vec_foreach (&s->hosts, host) {
 		(*host)->role          = HEALTH__HOST__ROLE__MEMBER;
 		(*host)->in_use        = false;
@@ -123,7 +146,9 @@ srv_hosts_update(struct srv_health *s)
 		else
 			host_free(*host);
 	}
-	s->hosts.n = kept;
+	s->hosts.n         = kept;
+	s->listed_version  = version;
+	s->listed_replicas = checksum;
 	return 0;
 }
 
@@ -195,4 +220,5 @@ srv_hosts_clear(struct srv_health *s)
 	vec_foreach (&s->hosts, host)
 		host_free(*host);
 	vec_fini(&s->hosts);
+	s->listed_version = 0;
 }

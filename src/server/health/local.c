@@ -13,10 +13,11 @@
 #include "server/ctl/ctl.h"
 #include "server/health/health_private.h"
 
-#define ROUND_MS     1000
-#define WAITERS_MAX  256
-#define BUILD_PREFIX "build:"
-#define TEXT(s)      ((char *)(uintptr_t)(s)) /* protobuf-c has no const fields */
+#define ROUND_MS       1000
+#define CERT_HORIZON_S (2LL * HEALTH_CERT_WARN_DAYS * 24 * 60 * 60)
+#define WAITERS_MAX    256
+#define BUILD_PREFIX   "build:"
+#define TEXT(s)        ((char *)(uintptr_t)(s)) /* protobuf-c has no const fields */
 
 struct engine_query {
 	struct srv_health *owner;
@@ -98,8 +99,12 @@ static void
 add_certificate(const Health__Certificate *cert, void *arg)
 {
 	struct host_message *m = arg;
-	size_t               i = m->facts.n_certificates++;
+	size_t               i = m->facts.n_certificates;
 
+	/* The leader keeps and sends this for every host, so distant dates are left out. */
+	if (cert->not_after > (int64_t)(m->facts.time_ms / 1000) + CERT_HORIZON_S)
+		return;
+	m->facts.n_certificates++;
 	m->certs[i]     = *cert;
 	m->cert_list[i] = &m->certs[i];
 }
@@ -170,10 +175,10 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	m.facts.faulty_devices  = m.device_list;
 	if (db != NULL)
 		add_copy(s, db, &m);
+	m.facts.time_ms = loop_wall_ms(s->loop);
 	report_certificates(s, add_certificate, &m);
 	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)
 		add_engine(&round->engines[i], &m);
-	m.facts.time_ms = loop_wall_ms(s->loop);
 	vec_foreach (&round->waiters, waiter)
 		waiter->cb(&m.facts, waiter->arg);
 }

@@ -37,7 +37,8 @@ on_changed(void *arg)
 
 	if (s->detached)
 		return;
-	s->changed_ms = loop_now_ms(s->loop);
+	s->changed_ms     = loop_now_ms(s->loop);
+	s->listed_version = 0; /* a repaired copy may differ at the same version */
 	srv_schedule_background(s);
 }
 

@@ -9,6 +9,7 @@
 #include "common/ranks.h"
 #include "common/str.h"
 #include "ctl/ctl.pb-c.h"
+#include "health/facts.pb-c.h"
 #include "storm.h"
 
 #define STOP_MS 1000
@@ -37,6 +38,7 @@ struct stage {
 	uint64_t            calls, ranks;
 	struct loop_signal *term, *intr;
 	struct loop_timer  *end;
+	Health__HostFacts  *model; /* of a real server; NULL: it gave none */
 };
 
 /* ---- operations ---- */
@@ -133,6 +135,69 @@ reset_format(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	begin(call, msg, arg, "awaitformat");
 }
 
+/* ---- health facts: those of a real server, with the ranks of the stand-in ---- */
+
+static void
+model_received(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
+{
+	struct stage *st     = arg;
+	size_t        size   = resp != NULL ? protobuf_c_message_get_packed_size(resp) : 0;
+	uint8_t      *packed = resp != NULL ? malloc(size + 1) : NULL;
+
+	if (packed != NULL)
+		st->model = health__host_facts__unpack(NULL, protobuf_c_message_pack(resp, packed), packed);
+	free(packed);
+	loop_stop(st->s->loop);
+}
+
+static void
+fetch_model(struct stage *st)
+{
+	const struct storm  *s   = st->s;
+	Health__HostFactsReq req = HEALTH__HOST_FACTS_REQ__INIT;
+	struct rpc_channel  *ch  = NULL;
+
+	if (s->opts.servers.n > 0 &&
+	    rpc_channel_new(s->io,
+			    &(struct rpc_channel_opts){.host      = s->opts.servers.v[0].host,
+						       .port      = s->opts.servers.v[0].port,
+						       .tls       = s->tls,
+						       .component = SEC_COMPONENT_SERVER},
+			    &ch) == 0 &&
+	    rpc_channel_call(ch, &health__facts_svc__descriptor, "GetHostFacts", &req.base, 10000,
+			     model_received, st, NULL) == 0)
+		loop_run(s->loop);
+	(void)rpc_channel_free(ch); /* always NULL */
+}
+
+static void
+host_facts(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+{
+	struct stand_in    *h     = arg;
+	const struct storm *s     = h->stage->s;
+	Health__HostFacts   model = *h->stage->model, facts = HEALTH__HOST_FACTS__INIT;
+	Health__Database    db    = HEALTH__DATABASE__INIT;
+	Health__Engine      engines[8], *list[8];
+
+	for (uint32_t i = 0; i < s->opts.engines && i < ARRAY_SIZE(engines); i++) {
+		health__engine__init(&engines[i]);
+		engines[i].index        = i;
+		engines[i].rank         = s->check.engines[h->index * s->opts.engines + i].rank;
+		engines[i].state        = HEALTH__ENGINE__STATE__READY;
+		list[facts.n_engines++] = &engines[i];
+	}
+	db.state             = HEALTH__DATABASE__STATE__NO_REPLICA;
+	facts.database       = &db;
+	facts.engines        = list;
+	facts.hostname       = model.hostname;
+	facts.version        = model.version;
+	facts.build          = model.build;
+	facts.certificates   = model.certificates;
+	facts.n_certificates = model.n_certificates;
+	facts.time_ms        = loop_wall_ms(s->loop);
+	rpc_call_reply(call, &facts.base);
+}
+
 /* ---- servers ---- */
 
 static int
@@ -160,6 +225,9 @@ open_host(struct stage *st, uint32_t i)
 	st->stopping++;
 	r = rpc_server_add_service(h->server, &ctl__ctl_svc__descriptor, handlers,
 				   ARRAY_SIZE(handlers));
+	if (r == 0 && st->model != NULL)
+		r = rpc_server_add_service(h->server, &health__facts_svc__descriptor,
+					   &(struct rpc_method_handler){"GetHostFacts", host_facts}, 1);
 	return r < 0 ? r : rpc_server_start(h->server);
 }
 
@@ -202,8 +270,10 @@ int
 storm_hosts(struct storm *s)
 {
 	struct stage st = {.s = s};
-	int          r  = loop_signal_new(s->loop, SIGTERM, on_signal, &st, &st.term);
+	int          r;
 
+	fetch_model(&st);
+	r = loop_signal_new(s->loop, SIGTERM, on_signal, &st, &st.term);
 	st.hosts = calloc(s->opts.hosts + 1, sizeof(*st.hosts));
 	if (r == 0 && st.hosts == NULL)
 		r = -ENOMEM;
@@ -231,6 +301,7 @@ storm_hosts(struct storm *s)
 	storm_figure("hosts_ranks", (double)st.ranks, "ranks");
 	fprintf(stderr, "%u hosts answered %zu calls for %zu ranks\n", s->opts.hosts,
 		(size_t)st.calls, (size_t)st.ranks);
+	health__host_facts__free_unpacked(st.model, NULL);
 	free(st.hosts);
 	return r;
 }

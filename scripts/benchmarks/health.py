@@ -1,0 +1,50 @@
+"""dmg system health in a large system, and while servers hang."""
+import statistics
+import subprocess
+
+from .bench import Bench, measures
+from .cluster import Cluster
+from .process import BenchError, accounted, idle_percent, seconds_of, wait_until
+from .table import Floor, samples
+
+# The real engines declare the simulated ranks dead, one after the other.
+HEALTH = ["system", "health", "--ignore", "RANK_NOT_JOINED,SERVER_UNCHECKED"]
+
+
+@measures("dmg system health, TLS, 2,051 ranks", "leader CPU, background health checks")
+def large_system(bench: Bench) -> None:
+    wall = samples()
+    with Cluster(bench, 3) as cluster:
+        cluster.add_ranks(2048)
+        with subprocess.Popen(cluster.storm_argv("hosts"), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
+                              text=True) as mocks:
+            try:
+                if mocks.stdout is None or not mocks.stdout.readline().startswith("hosts_listening 1024 "):
+                    raise BenchError("the mock hosts do not listen")
+                idle = idle_percent(cluster.leader().pid, 5)
+                refresh = ["system", "health", "--refresh", "--ignore", "RANK_NOT_JOINED"]
+                wait_until(120, "facts about all hosts", lambda: bool(cluster.response(*refresh)))
+                for _ in range(6 * bench.runs):
+                    for args in (["system", "query"], HEALTH):
+                        wall[args[1]].append(accounted(bench.build, 1, cluster.dmg_argv(*args))[0].wall_ms)
+            finally:
+                mocks.terminate()
+    bench.table.time("dmg system health, TLS, 2,051 ranks", wall["health"], "ms", "whole process; 1,024 mock hosts",
+                     Floor("dmg system query", statistics.median(wall["query"]) / 1000), at_most=3)
+    bench.table.value("leader CPU, background health checks", [idle], "%", "1,024 mock hosts, RSA-3072")
+
+
+@measures("dmg system health, leader hangs", "dmg system health, all servers hang")
+def hung_servers(bench: Bench) -> None:
+    def check() -> None:
+        if cluster.response("system", "health").get("status") == "OK":
+            raise BenchError("the system was reported as healthy")
+
+    with Cluster(bench, 3) as cluster:
+        with cluster.leader().hung():
+            leader = seconds_of(check)
+        with cluster.hosts[0].hung(), cluster.hosts[1].hung(), cluster.hosts[2].hung():
+            everything = seconds_of(check)
+    for name, seconds in (("leader hangs", leader), ("all servers hang", everything)):
+        bench.table.time(f"dmg system health, {name}", [seconds], "s", "SIGSTOP", Floor("election timeout", 1),
+                         at_most=3)

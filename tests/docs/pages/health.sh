@@ -1,0 +1,12 @@
+# shellcheck shell=bash
+new_system 3
+eventually dmg system health
+block check-the-system
+printed '^OK$'
+block before-you-stop-hosts
+printed '^Yes'
+
+checks=$(sed -n 's/^\tX(\([A-Z_]*\), \([A-Z]*\)).*/\1 \2/p' "$SOURCE_DIR/src/health/health.h")
+while read -r id severity; do
+	grep -qF "| \`$id\` | $severity |" "$SOURCE_DIR/docs/health.md"
+done <<<"$checks"

@@ -1,0 +1,417 @@
+/* The evaluator and ok-to-stop on a made-up system, changed in one way for each case. */
+#include "health/health.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "alloc_fault.h"
+#include "common/str.h"
+
+#define HOSTS   40
+#define RANKS   (2 * HOSTS)
+#define NOW_S   1800000000
+#define DAY_S   86400
+#define TEXT(s) ((char *)(uintptr_t)(s))
+#define HOST(i) (1ULL << (i))
+
+/* Hosts 0 to 2 are the replicas. Host i has ranks 2i and 2i+1. The pool is on hosts 3 to 7. */
+static struct system {
+	Health__SystemFacts  facts;
+	Health__Host         hosts[HOSTS], *host_list[HOSTS];
+	Health__HostFacts    host_facts[HOSTS];
+	Health__Database     databases[HOSTS];
+	Health__DatabaseCopy copies[HOSTS];
+	Health__Engine       engines[RANKS], *engine_list[RANKS];
+	Health__Rank         ranks[RANKS], *rank_list[RANKS];
+	char                 addresses[HOSTS][32], domains[HOSTS][16];
+	Health__Pool         pool, *pool_list[1];
+	Health__PoolStatus   status;
+	Health__PoolTier     tier, *tier_list[1];
+	uint32_t             service_ranks[3];
+} s;
+
+static struct health_report report;
+
+static void
+add_host(unsigned i)
+{
+	(void)snprintf(s.addresses[i], sizeof(s.addresses[i]), "node%u:10001", i);
+	(void)snprintf(s.domains[i], sizeof(s.domains[i]), "/node%u", i);
+	health__host__init(&s.hosts[i]);
+	health__host_facts__init(&s.host_facts[i]);
+	health__database__init(&s.databases[i]);
+	health__database_copy__init(&s.copies[i]);
+	s.host_list[i]            = &s.hosts[i];
+	s.hosts[i].address        = s.addresses[i];
+	s.hosts[i].role           = i < 3 ? HEALTH__HOST__ROLE__VOTER : HEALTH__HOST__ROLE__MEMBER;
+	s.hosts[i].contact        = HEALTH__HOST__CONTACT__ANSWERED;
+	s.hosts[i].facts          = &s.host_facts[i];
+	s.host_facts[i].database  = &s.databases[i];
+	s.host_facts[i].copy      = &s.copies[i];
+	s.host_facts[i].engines   = &s.engine_list[2 * (size_t)i];
+	s.host_facts[i].n_engines = 2;
+	s.databases[i].state =
+	    i < 3 ? HEALTH__DATABASE__STATE__RUNNING : HEALTH__DATABASE__STATE__NO_REPLICA;
+	s.databases[i].is_leader  = i == 0;
+	s.copies[i].data_version  = 5000;
+	s.copies[i].checksum_kind = 1;
+	for (unsigned rank = 2 * i; rank < 2 * i + 2; rank++) {
+		health__engine__init(&s.engines[rank]);
+		health__rank__init(&s.ranks[rank]);
+		s.engines[rank].rank = s.ranks[rank].rank = rank;
+		s.engines[rank].state                     = HEALTH__ENGINE__STATE__READY;
+		s.ranks[rank].host                        = i;
+		s.ranks[rank].state                       = TEXT("joined");
+		s.ranks[rank].fault_domain                = s.domains[i];
+		s.engine_list[rank]                       = &s.engines[rank];
+		s.rank_list[rank]                         = &s.ranks[rank];
+	}
+}
+
+static int
+setup(void **state)
+{
+	s = (struct system){.facts         = HEALTH__SYSTEM_FACTS__INIT,
+			    .pool          = HEALTH__POOL__INIT,
+			    .status        = HEALTH__POOL_STATUS__INIT,
+			    .tier          = HEALTH__POOL_TIER__INIT,
+			    .pool_list     = {&s.pool},
+			    .tier_list     = {&s.tier},
+			    .service_ranks = {6, 8, 10}};
+	for (unsigned i = 0; i < HOSTS; i++)
+		add_host(i);
+	s.facts.time_ms        = NOW_S * 1000ULL;
+	s.facts.has_database   = true;
+	s.facts.hosts          = s.host_list;
+	s.facts.n_hosts        = HOSTS;
+	s.facts.ranks          = s.rank_list;
+	s.facts.n_ranks        = ARRAY_SIZE(s.ranks);
+	s.facts.pools          = s.pool_list;
+	s.facts.n_pools        = 1;
+	s.pool.label           = TEXT("tank");
+	s.pool.state           = TEXT("Ready");
+	s.pool.service_ranks   = s.service_ranks;
+	s.pool.n_service_ranks = 3;
+	s.pool.status          = &s.status;
+	s.status.total_targets = 40;
+	s.status.enabled_ranks = TEXT("[6-15]");
+	s.status.has_rd_fac    = true;
+	s.status.rd_fac        = 1;
+	s.status.tiers         = s.tier_list;
+	s.status.n_tiers       = 1;
+	s.tier.total_bytes = s.tier.free_bytes = 1000;
+	return 0;
+}
+
+static int
+teardown(void **state)
+{
+	health_report_fini(&report);
+	return 0;
+}
+
+/* The ids of the report, separated by blanks. */
+static const char *
+ids(void)
+{
+	static char text[2048];
+	size_t      len = 0;
+
+	text[0] = '\0';
+	vec_foreach (&report.problems, p)
+		len += (size_t)snprintf(text + len, sizeof(text) - len, "%s%s", len > 0 ? " " : "",
+					p->id);
+	assert_int_equal(report.status == HEALTH_OK, len == 0);
+	return text;
+}
+
+static const char *
+problems(void)
+{
+	health_report_fini(&report);
+	assert_int_equal(health_evaluate(&s.facts, &report), 0);
+	return ids();
+}
+
+static const char *
+reasons(uint64_t hosts)
+{
+	bool stop[HOSTS];
+
+	for (unsigned i = 0; i < HOSTS; i++)
+		stop[i] = (hosts & HOST(i)) != 0;
+	health_report_fini(&report);
+	assert_int_equal(health_ok_to_stop(&s.facts, stop, &report), 0);
+	return ids();
+}
+
+static void
+kill_host(unsigned i)
+{
+	s.hosts[i].contact = HEALTH__HOST__CONTACT__UNREACHABLE;
+	s.hosts[i].failure = HEALTH__HOST__FAILURE__REFUSED;
+	s.hosts[i].facts   = NULL;
+}
+
+/* Host 7's ranks leave the pool. */
+static void
+exclude_last_host(void)
+{
+	s.status.enabled_ranks    = TEXT("[6-13]");
+	s.status.disabled_ranks   = TEXT("[14-15]");
+	s.status.disabled_targets = 8;
+}
+
+static void
+equal_problems_are_folded(void **state)
+{
+	assert_string_equal(problems(), "");
+	for (unsigned rank = 20; rank < 26; rank++) {
+		s.ranks[rank].state   = TEXT("stopped");
+		s.engines[rank].state = HEALTH__ENGINE__STATE__STOPPED;
+	}
+	assert_string_equal(problems(), "RANK_NOT_JOINED");
+	assert_int_equal(report.status, HEALTH_WARN);
+	assert_string_equal(report.problems.v[0].hosts, "node[10-12]:10001");
+	assert_string_equal(report.problems.v[0].fix, "dmg system start --ranks 20-25");
+}
+
+static void
+many_different_problems_are_limited_and_no_host_is_dropped(void **state)
+{
+	for (unsigned i = 3; i < HOSTS; i++) {
+		kill_host(i);
+		s.hosts[i].failure = HEALTH__HOST__FAILURE__OTHER;
+		s.hosts[i].error   = s.addresses[i];
+	}
+	s.facts.n_pools = 0;
+	(void)problems();
+	assert_int_equal(report.counts[HEALTH_SERVER_UNREACHABLE], HEALTH_LINES_PER_CHECK + 1);
+	assert_string_equal(report.problems.v[HEALTH_LINES_PER_CHECK].hosts, "node[35-39]:10001");
+}
+
+static void
+missing_facts_are_problems(void **state)
+{
+	s.status.n_tiers = 0;
+	assert_string_equal(problems(), "POOL_UNCHECKED");
+	s.pool.status       = NULL;
+	s.hosts[20].contact = HEALTH__HOST__CONTACT__UNCHECKED;
+	assert_string_equal(problems(), "SERVER_UNCHECKED POOL_UNCHECKED");
+	assert_string_equal(reasons(HOST(30)), "STOP_UNKNOWN STOP_UNKNOWN");
+	s.hosts[20].contact = (Health__Host__Contact)99; /* of a later release */
+	assert_string_equal(problems(), "SERVER_UNCHECKED POOL_UNCHECKED");
+}
+
+static void
+a_retired_host_may_be_away(void **state)
+{
+	kill_host(20);
+	s.ranks[40].state = s.ranks[41].state = TEXT("adminexcluded");
+	assert_string_equal(problems(), "RANK_ADMIN_EXCLUDED");
+}
+
+static void
+a_follower_gets_time_to_catch_up(void **state)
+{
+	s.copies[1].data_version--;
+	s.copies[1].applied_index--;
+	s.copies[1].checksum++;
+	assert_string_equal(problems(), "");
+	s.copies[0].unchanged_ms = 5000;
+	assert_string_equal(problems(), "REPLICA_LAGGING");
+	assert_string_equal(reasons(HOST(2)), "STOP_MS_QUORUM");
+	assert_string_equal(reasons(HOST(1)), "");
+}
+
+static void
+the_minority_has_diverged_even_if_it_leads(void **state)
+{
+	s.copies[0].checksum++;
+	assert_string_equal(problems(), "REPLICA_DIVERGED");
+	assert_string_equal(report.problems.v[0].hosts, "node0:10001");
+	s.copies[0].checksum_kind++;
+	assert_string_equal(problems(), "");
+}
+
+static void
+a_leader_without_followers_has_no_quorum(void **state)
+{
+	kill_host(1);
+	kill_host(2);
+	assert_true(str_starts(problems(), "MS_NO_QUORUM "));
+	assert_int_equal(report.status, HEALTH_ERROR);
+	assert_string_equal(reasons(HOST(30)), "STOP_MS_QUORUM");
+}
+
+static void
+a_collector_with_a_wrong_clock_is_blamed(void **state)
+{
+	for (unsigned i = 1; i < HOSTS; i++)
+		s.hosts[i].clock_offset_ms = 7000 + i;
+	assert_string_equal(problems(), "CLOCK_SKEW");
+	assert_string_equal(report.problems.v[0].hosts, "node0:10001");
+	assert_non_null(strstr(report.problems.v[0].summary, "7 s behind"));
+}
+
+static void
+certificates_warn_for_thirty_days(void **state)
+{
+	Health__Certificate cert = HEALTH__CERTIFICATE__INIT, *list[] = {&cert};
+
+	s.host_facts[9].certificates   = list;
+	s.host_facts[9].n_certificates = 1;
+	cert.not_after                 = NOW_S + 30 * DAY_S;
+	assert_string_equal(problems(), "");
+	cert.not_after--;
+	assert_string_equal(problems(), "CERT_EXPIRING");
+	cert.not_after = NOW_S;
+	assert_string_equal(problems(), "CERT_EXPIRED");
+}
+
+static void
+the_fullest_target_decides(void **state)
+{
+	s.tier.free_bytes = 151;
+	assert_string_equal(problems(), "");
+	s.tier.free_bytes = 150;
+	assert_string_equal(problems(), "POOL_NEARLY_FULL");
+	s.tier.free_bytes             = 800;
+	s.tier.mean_target_free_bytes = 20;
+	assert_string_equal(problems(), "POOL_FULL");
+}
+
+static void
+a_pool_is_unavailable_beyond_its_redundancy(void **state)
+{
+	s.status.dead_ranks = TEXT("[14-15]");
+	assert_string_equal(problems(), "POOL_DEGRADED");
+	s.status.dead_ranks = TEXT("[13-15]");
+	assert_string_equal(problems(), "POOL_UNAVAILABLE POOL_DEGRADED");
+}
+
+static void
+stops_are_counted_in_fault_domains(void **state)
+{
+	assert_string_equal(reasons(HOST(6) | HOST(20) | HOST(21)), "");
+	assert_string_equal(reasons(HOST(6) | HOST(7)), "STOP_POOL_REDUNDANCY");
+	assert_string_equal(report.problems.v[0].ranks, "12-15");
+	s.ranks[14].fault_domain = s.ranks[15].fault_domain = s.domains[6];
+	assert_string_equal(reasons(HOST(6) | HOST(7)), "");
+}
+
+static void
+what_is_already_down_counts(void **state)
+{
+	kill_host(3);
+	assert_string_equal(reasons(HOST(4)), "STOP_POOL_SERVICE STOP_POOL_REDUNDANCY");
+	assert_string_equal(reasons(HOST(3)), "");
+	assert_string_equal(reasons(HOST(20)), "");
+	s.status.rd_fac = 2;
+	assert_string_equal(reasons(HOST(4)), "STOP_POOL_SERVICE");
+}
+
+static void
+excluded_ranks_count_until_they_are_rebuilt(void **state)
+{
+	exclude_last_host();
+	assert_string_equal(reasons(HOST(6)), "");
+	s.status.degraded = true;
+	assert_string_equal(reasons(HOST(6)), "STOP_POOL_REDUNDANCY");
+	assert_string_equal(reasons(HOST(7)), "");
+}
+
+static void
+a_rebuild_without_excluded_ranks_counts(void **state)
+{
+	s.status.rebuild = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	assert_string_equal(problems(), "POOL_REBUILDING");
+	assert_string_equal(reasons(HOST(6)), "STOP_POOL_REDUNDANCY");
+}
+
+static void
+a_partly_excluded_rank_still_holds_data(void **state)
+{
+	exclude_last_host();
+	assert_string_equal(reasons(HOST(6) | HOST(7)), "");
+	s.status.disabled_targets = 2;
+	assert_string_equal(reasons(HOST(6) | HOST(7)), "STOP_POOL_REDUNDANCY");
+}
+
+static void
+the_last_domain_and_the_only_copy_must_stay(void **state)
+{
+	s.status.single_copy = true;
+	assert_string_equal(reasons(HOST(6)), "STOP_POOL_REDUNDANCY");
+	s.status.single_copy   = false;
+	s.status.enabled_ranks = TEXT("[12-13]");
+	assert_string_equal(reasons(HOST(6)), "STOP_POOL_REDUNDANCY");
+	s.status.has_rd_fac = false;
+	assert_string_equal(reasons(HOST(6)), "STOP_UNKNOWN");
+}
+
+static void
+malformed_facts_are_refused(void **state)
+{
+	s.ranks[5].host = HOSTS;
+	assert_int_equal(health_evaluate(&s.facts, &report), -EBADMSG);
+	s.ranks[5].host        = 2;
+	s.status.enabled_ranks = TEXT("[6-");
+	assert_int_equal(health_evaluate(&s.facts, &report), -EBADMSG);
+	s.facts.n_hosts = s.facts.n_ranks = s.facts.n_pools = 0;
+	assert_int_equal(health_evaluate(&s.facts, &report), -EBADMSG);
+}
+
+static void
+lack_of_memory_is_an_error_and_leaks_nothing(void **state)
+{
+	long n = 0;
+
+	if (!alloc_fault_works())
+		skip();
+	kill_host(1);
+	kill_host(4);
+	exclude_last_host();
+	do {
+		int r;
+
+		alloc_fault_begin(++n);
+		r = health_evaluate(&s.facts, &report);
+		assert_true(r == -ENOMEM || (r == 0 && report.problems.n == 6));
+		health_report_fini(&report);
+		assert_int_equal(alloc_fault_end(), 0);
+	} while (alloc_fault_happened());
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    CASE(equal_problems_are_folded),
+	    CASE(many_different_problems_are_limited_and_no_host_is_dropped),
+	    CASE(missing_facts_are_problems),
+	    CASE(a_retired_host_may_be_away),
+	    CASE(a_follower_gets_time_to_catch_up),
+	    CASE(the_minority_has_diverged_even_if_it_leads),
+	    CASE(a_leader_without_followers_has_no_quorum),
+	    CASE(a_collector_with_a_wrong_clock_is_blamed),
+	    CASE(certificates_warn_for_thirty_days),
+	    CASE(the_fullest_target_decides),
+	    CASE(a_pool_is_unavailable_beyond_its_redundancy),
+	    CASE(stops_are_counted_in_fault_domains),
+	    CASE(what_is_already_down_counts),
+	    CASE(excluded_ranks_count_until_they_are_rebuilt),
+	    CASE(a_rebuild_without_excluded_ranks_counts),
+	    CASE(a_partly_excluded_rank_still_holds_data),
+	    CASE(the_last_domain_and_the_only_copy_must_stay),
+	    CASE(malformed_facts_are_refused),
+	    CASE(lack_of_memory_is_an_error_and_leaks_nothing),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

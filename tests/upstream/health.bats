@@ -1,0 +1,50 @@
+#!/usr/bin/env bats
+# Our dmg judges systems that run upstream's engine or upstream's server.
+# shellcheck source=hosts.bash
+. "$BATS_TEST_DIRNAME/hosts.bash"
+
+# says PATTERN ARGUMENT...: the output of `dmg system ARGUMENT...` matches.
+says() {
+	dmg system "${@:2}" >"$H/report" 2>&1 || true
+	grep -q "$1" "$H/report"
+}
+expect() {
+	local rc=0
+	wait_until 120 says "$@" || rc=1
+	printf '$ dmg system %s\n%s\n' "${*:2}" "$(cat "$H/report")"
+	return $rc
+}
+rank_of() { dmg_json system query | jq ".response.members[] | select(.addr == \"$(address "$1")\") | .rank"; }
+
+@test "health and ok-to-stop with upstream's engine" {
+	new_site 3 upstream
+	start_site ours
+	dmg pool create --scm-size 256M -P rd_fac:1,svc_rf:1 mirrored
+	expect '^OK$' health
+	expect '^Yes' ok-to-stop 127.0.1.3
+	expect 'STOP_POOL_REDUNDANCY.*2 fault domains would be down and the pool tolerates 1' ok-to-stop '127.0.1.[2-3]'
+
+	rank=$(rank_of 3)
+	dmg pool exclude mirrored --ranks "$rank"
+	expect "POOL_DEGRADED.*1 of 3 targets are excluded.*dmg pool reintegrate mirrored --ranks $rank" health
+	dmg pool reintegrate mirrored --ranks "$rank"
+	expect POOL_REBUILDING health
+	expect '^OK$' health
+
+	dmg system stop --force --ranks "$rank"
+	expect "RANK_NOT_JOINED (ranks $rank," health
+	expect '^STOP_POOL' ok-to-stop 127.0.1.2
+}
+
+@test "health and ok-to-stop with upstream's server" {
+	new_site 3 embedded
+	start_site upstream
+	dmg pool create --scm-size 64M --ranks "$(rank_of 1)" tank
+	expect '^\[WARN\] SERVER_UNSUPPORTED' health
+	dmg system health --ignore SERVER_UNSUPPORTED
+	expect '^Yes' ok-to-stop 127.0.1.3
+	expect '^STOP_POOL_REDUNDANCY' ok-to-stop 127.0.1.1
+	on 2 stop_server KILL
+	on 3 stop_server KILL
+	expect MS_NO_QUORUM health
+}
