@@ -17,6 +17,9 @@ struct sec_files {
 	int64_t   expires; /* Unix time of the first expiry from the leaf to its trust anchor */
 };
 
+/* Parses the files now if that was put off. NULL when they cannot be loaded. */
+const struct sec_files *sec_tls_files(struct sec_tls *tls);
+
 /* The contents of the three files, before they are parsed. */
 struct sec_file_bytes {
 	struct sec_bytes {

@@ -268,6 +268,14 @@ sec_tls_check_agent(const struct cfg_transport *t, sec_problem_cb cb, void *arg)
 	check_role(t, SEC_ROLE_AGENT, cb, arg);
 }
 
+const struct sec_files *
+sec_tls_files(struct sec_tls *tls)
+{
+	if (tls->files.leaf == NULL && tls->unparsed.key.data != NULL)
+		load_and_mark(tls, &(struct sec_report){0});
+	return tls->files.leaf != NULL ? &tls->files : NULL;
+}
+
 EVP_PKEY *
 sec_tls_key(const struct sec_tls *tls)
 {

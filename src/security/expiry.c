@@ -1,12 +1,18 @@
 /* Reads the end of validity from loaded chains and from files. */
 #include "security/expiry.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
 #include <time.h>
 
 #include <openssl/err.h>
 
 #include "certificate_private.h"
+#include "common/str.h"
 #include "security/tls.h"
+
+#define MEMO "expiry" /* in the session file, which belongs to these very files */
 
 /* A date that cannot be read counts as long past. */
 static int64_t
@@ -17,24 +23,20 @@ end_of(const X509 *cert)
 	return ASN1_TIME_to_tm(X509_get0_notAfter(cert), &tm) == 1 ? MAX(timegm(&tm), 1) : 1;
 }
 
-int
-sec_tls_expiry(struct sec_tls *tls, struct sec_expiry *ret)
+static int
+expiry_of_files(const struct sec_files *files, struct sec_expiry *ret)
 {
-	SSL_CTX        *ssl           = sec_tls_client_ctx(tls);
-	X509           *leaf          = SSL_CTX_get0_certificate(ssl);
-	X509_STORE_CTX *ctx           = X509_STORE_CTX_new();
-	STACK_OF(X509) *intermediates = NULL, *chain;
+	X509_STORE_CTX *ctx = X509_STORE_CTX_new();
+	STACK_OF(X509) * chain;
 
-	(void)SSL_CTX_get0_chain_certs(ssl, &intermediates); /* there may be none */
-	if (ctx == NULL ||
-	    X509_STORE_CTX_init(ctx, SSL_CTX_get_cert_store(ssl), leaf, intermediates) != 1) {
+	if (ctx == NULL || X509_STORE_CTX_init(ctx, files->ca, files->leaf, files->chain) != 1) {
 		X509_STORE_CTX_free(ctx);
 		return -ENOMEM;
 	}
 	/* Only the chain counts: a CA bundle may hold certificates that nothing uses. */
 	(void)X509_verify_cert(ctx); /* an expired chain is built all the same */
 	chain = X509_STORE_CTX_get0_chain(ctx);
-	*ret  = (struct sec_expiry){.own = end_of(leaf)};
+	*ret  = (struct sec_expiry){.own = end_of(files->leaf)};
 	for (int i = 1; i < sk_X509_num(chain); i++) {
 		int64_t *earliest =
 		    i < X509_STORE_CTX_get_num_untrusted(ctx) ? &ret->own : &ret->ca;
@@ -45,6 +47,38 @@ sec_tls_expiry(struct sec_tls *tls, struct sec_expiry *ret)
 	}
 	X509_STORE_CTX_free(ctx);
 	ERR_clear_error();
+	return 0;
+}
+
+static bool
+recall_expiry(struct sec_tls *tls, struct sec_expiry *ret)
+{
+	_cleanup_(freep) char *text = sec_tls_recall(tls, MEMO);
+	char                  *ca   = text != NULL ? strchr(text, ' ') : NULL;
+
+	if (ca == NULL)
+		return false;
+	*ca++ = '\0';
+	return str_to_i64(text, 10, &ret->own) == 0 && str_to_i64(ca, 10, &ret->ca) == 0;
+}
+
+int
+sec_tls_expiry(struct sec_tls *tls, struct sec_expiry *ret)
+{
+	/* A program that resumes sessions has not parsed its files, which would double its time. */
+	bool unparsed = SSL_CTX_get0_certificate(sec_tls_client_ctx(tls)) == NULL;
+	const struct sec_files *files;
+	char                    text[48];
+
+	if (unparsed && recall_expiry(tls, ret))
+		return 0;
+	files = sec_tls_files(tls);
+	if (files == NULL || expiry_of_files(files, ret) < 0)
+		return -ENOMEM;
+	if (unparsed) {
+		(void)snprintf(text, sizeof(text), "%" PRId64 " %" PRId64, ret->own, ret->ca);
+		sec_tls_remember(tls, MEMO, text);
+	}
 	return 0;
 }
 

@@ -11,7 +11,7 @@ struct sec_expiry {
 	int64_t ca;  /* 0: the chain leads to no CA */
 };
 
-/* No I/O. 0 or -ENOMEM. */
+/* No I/O in a server. 0 or -ENOMEM. */
 int sec_tls_expiry(struct sec_tls *tls, struct sec_expiry *ret);
 /* Of the first certificate in a file. The fault names the file. */
 int sec_file_expiry(const char *path, int64_t *ret, struct fault *f);
