@@ -199,7 +199,7 @@ on_facts(const struct rpc_status *status, const ProtobufCMessage *resp, void *ar
 		s->facts       = ctl_collection_copy(s->x, resp);
 		s->from_leader = is_leader(c);
 		if (s->from_leader)
-			ctl_client_prefer(s->x->context->client, c->address);
+			ctl_client_answered(s->x->context->client, c->address, true);
 	} else if (status->code == RPC_UNIMPLEMENTED) {
 		s->unsupported = c;
 	} else if (resp == NULL) {

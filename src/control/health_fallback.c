@@ -125,7 +125,7 @@ add_hosts_and_ranks(struct fallback *f, const char *const *voters, size_t n_vote
 		return -ENOMEM;
 	for (size_t i = 0; i < n_voters; i++)
 		hosts[find_host(facts, hosts, voters[i])].role = HEALTH__HOST__ROLE__VOTER;
-	/* An unformatted server of DAOS 2.8 does not name the replicas. */
+	/* A server that is starting may not name the replicas. */
 	if (n_voters == 0)
 		hosts[find_host(facts, hosts, facts->source)].role = HEALTH__HOST__ROLE__VOTER;
 	if (n > 1)

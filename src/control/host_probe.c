@@ -14,6 +14,7 @@
 enum step {
 	STEP_FACTS,
 	STEP_REPLICA_STATUS,
+	STEP_SYSTEM_QUERY, /* upstream's LeaderQuery also succeeds without a database */
 	STEP_LEADER_QUERY,
 };
 
@@ -26,6 +27,8 @@ struct ctl_host_probe {
 	Health__HostFactsReq       facts_req;
 	Replicas__ReplicaStatusReq status_req;
 	Mgmt__LeaderQueryReq       leader_req;
+	Mgmt__SystemQueryReq       query_req;
+	Health__Database__State    database; /* according to SystemQuery */
 	char                       address[];
 };
 
@@ -136,7 +139,7 @@ take_leader_query(const struct ctl_host_probe *p, const struct rpc_status *statu
 	a->reply.voters           = m != NULL ? m->replicas : status->replicas;
 	a->reply.n_voters         = m != NULL ? m->n_replicas : status->n_replicas;
 	if (m != NULL) {
-		a->database.state     = HEALTH__DATABASE__STATE__RUNNING;
+		a->database.state     = p->database;
 		a->database.is_leader = str_eq(m->current_leader, p->address);
 		a->reply.leader       = m->current_leader;
 	} else if (status->detail == RPC_DETAIL_NOT_REPLICA) {
@@ -166,13 +169,22 @@ describe(const struct ctl_host_probe *p, const struct rpc_status *status,
 		answered = take_leader_query(p, status, (const Mgmt__LeaderQueryResp *)resp, a);
 	else if (answered && p->step == STEP_REPLICA_STATUS)
 		take_replica_status((const Replicas__ReplicaStatusResp *)resp, a);
-	else if (answered)
+	else if (answered && p->step == STEP_FACTS)
 		take_facts(p, (const Health__HostFacts *)resp, a);
 	if (!answered)
 		ctl_host_set_failure(&a->host, status, a->error, sizeof(a->error));
 }
 
 static int send_request(struct ctl_host_probe *p);
+
+static bool
+needs_next_step(const struct ctl_host_probe *p, const struct rpc_status *status)
+{
+	if (p->step == STEP_SYSTEM_QUERY)
+		return status->code == RPC_OK || !status->local;
+	return status->code == RPC_UNIMPLEMENTED && p->opts.question != CTL_ASK_FACTS &&
+	       p->step != STEP_LEADER_QUERY;
+}
 
 static void
 on_reply(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
@@ -184,8 +196,12 @@ on_reply(const struct rpc_status *status, const ProtobufCMessage *resp, void *ar
 				    .copy     = HEALTH__DATABASE_COPY__INIT};
 
 	p->request = NULL;
-	if (status->code == RPC_UNIMPLEMENTED && p->opts.question != CTL_ASK_FACTS &&
-	    p->step != STEP_LEADER_QUERY) {
+	if (p->step == STEP_SYSTEM_QUERY)
+		p->database = ctl_status_is_uninitialized(status) ? HEALTH__DATABASE__STATE__EMPTY
+			      : ctl_status_is_unavailable(status)
+				  ? HEALTH__DATABASE__STATE__STARTING
+				  : HEALTH__DATABASE__STATE__RUNNING;
+	if (needs_next_step(p, status)) {
 		p->step++;
 		if (send_request(p) == 0)
 			return;
@@ -211,6 +227,10 @@ send_request(struct ctl_host_probe *p)
 		opts.service = &replicas__replica_svc__descriptor;
 		opts.method  = "ReplicaStatus";
 		opts.req     = &p->status_req.base;
+	} else if (p->step == STEP_SYSTEM_QUERY) {
+		opts.service = &mgmt__mgmt_svc__descriptor;
+		opts.method  = "SystemQuery";
+		opts.req     = &p->query_req.base;
 	} else if (p->step == STEP_LEADER_QUERY) {
 		opts.service = &mgmt__mgmt_svc__descriptor;
 		opts.method  = "LeaderQuery";
@@ -237,6 +257,9 @@ ctl_host_probe_start(struct ctl_client *c, const struct ctl_host_probe_opts *opt
 	health__host_facts_req__init(&p->facts_req);
 	replicas__replica_status_req__init(&p->status_req);
 	mgmt__leader_query_req__init(&p->leader_req);
+	mgmt__system_query_req__init(&p->query_req);
+	p->query_req.sys   = ctl_readonly(ctl_client_sys(c));
+	p->query_req.ranks = ctl_readonly("0");
 	p->status_req.sys = p->leader_req.sys = ctl_readonly(ctl_client_sys(c));
 	p->status_req.routine                 = true;
 

@@ -36,6 +36,15 @@ rank_of() { dmg_json system query | jq ".response.members[] | select(.addr == \"
 	expect '^STOP_POOL' ok-to-stop 127.0.1.2
 }
 
+@test "health of upstream's server before the format" {
+	new_site 1 embedded
+	ip address add 127.0.1.1/32 dev lo
+	PATH=$PROGRAMS:$UPSTREAM_BIN:$PATH unshare --ipc --pid --fork --mount-proc --propagation unchanged \
+		"$UPSTREAM_BIN/daos_server" start -o "$H/1/conf/server.yml" >"$H/1/log/server.out" 2>&1 3>&- &
+	HOSTS[1]=$(wait_until 10 pgrep -P $!)
+	expect SYSTEM_UNFORMATTED health
+}
+
 @test "health and ok-to-stop with upstream's server" {
 	new_site 3 embedded
 	start_site upstream
