@@ -20,7 +20,7 @@ def compare(bench: Bench, name: str, clusters: Sequence[Cluster], args: Sequence
     for _ in range(6 * bench.runs):
         for cluster in clusters:
             with tempfile.TemporaryDirectory(dir=bench.scratch) as empty:
-                env = {"XDG_RUNTIME_DIR": empty, "XDG_CACHE_HOME": empty} if first else {}
+                env = {"DMG_SESSION_CACHE": f"{empty}/dmg"} if first else {}
                 usage = accounted(bench.build, 1, cluster.dmg_argv(*args), env)[0]
             wall[cluster.side.name].append(usage.wall_ms)
             cpu[cluster.side.name].append(usage.cpu_ms)

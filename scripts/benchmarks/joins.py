@@ -4,7 +4,7 @@ import subprocess
 import time
 
 from .bench import OURS, UPSTREAM, Bench, measures
-from .cluster import PLAINTEXT, RSA, Cluster
+from .cluster import PLAINTEXT, QUICK_JOINS, RSA, Cluster
 from .process import BenchError, memory_mib, seconds_of
 from .table import samples
 
@@ -58,6 +58,23 @@ def three_replicas(bench: Bench) -> None:
                        "one new connection a host", floor, upstream=values[UPSTREAM])
         table.value(f"leadership lost, {ranks:,} ranks, {label}", [max(lost[OURS])], "times", "servers' logs",
                     at_most=0)
+
+
+@measures("leader's CPU, 2,048 ranks rejoin")
+def rejoin_cpu(bench: Bench) -> None:
+    """Upstream's servers make a full handshake for every join. Ours keep their connection, or resume its session."""
+    cpu = samples()
+    for _ in range(bench.few_runs):
+        for side in bench.sides:
+            with Cluster(bench, 3, side=side) as cluster:
+                cluster.add_ranks(2048, *QUICK_JOINS)
+                for kind in ("kept", "resumed", "new") if side.name == OURS else ("new",):
+                    run = cluster.storm("rejoin", "--connections", kind, to=cluster.leader())
+                    cpu[kind if side.name == OURS else UPSTREAM].append(run["server_cpu"])
+    for kind in ("kept", "resumed", "new"):
+        bench.table.time(f"leader's CPU, 2,048 ranks rejoin, TLS, {kind} connections", cpu[kind], "s", "3 replicas",
+                         bench.floors.signature.times(1024), upstream=cpu[UPSTREAM],
+                         lead=20 if kind == "kept" else None)
 
 
 @measures("leader memory", "TLS storm", "system start on 1,024 hosts")
