@@ -9,54 +9,13 @@
 #include "common/str.h"
 #include "common/version.h"
 
-#include "system/db_private.h"
+#include "system/changes_private.h"
 #include "system/defect.h"
-
-static void *
-op_new(const struct sys_op_type *type, size_t size)
-{
-	struct sys_op *op = calloc(1, size);
-
-	if (op != NULL)
-		op->type = type;
-	return op;
-}
-
-/* An operation that could not be filled. */
-static int
-no_memory(struct sys_op *op)
-{
-	op->type->release(op);
-	free(op);
-	return -ENOMEM;
-}
 
 static void
 release_nothing(struct sys_op *op)
 {
 	(void)op;
-}
-
-/* Stores a member with another state and info; info NULL keeps it. */
-static int
-put_state(struct sys_txn *t, const struct sys_member *m, enum sys_member_state state,
-	  const char *info)
-{
-	struct sys_member changed;
-	int               r = sys_member_dup(m, &changed);
-
-	if (r < 0)
-		return r;
-	changed.state = state;
-	if (info != NULL) {
-		free(changed.info);
-		changed.info = strdup(info);
-		r            = changed.info != NULL ? 0 : -ENOMEM;
-	}
-	if (r == 0)
-		r = sys_txn_put_member(t, &changed);
-	sys_member_fini(&changed);
-	return r;
 }
 
 /* ---- joins ---- */
@@ -452,140 +411,6 @@ int
 sys_db_rank_dead(struct sys_db *db, uint32_t rank, uint64_t incarnation, sys_event_cb cb, void *arg)
 {
 	return submit_event(db, false, rank, incarnation, NULL, cb, arg);
-}
-
-/* ---- exclusion and removal by the administrator ---- */
-
-struct ranks_op {
-	struct sys_op op;
-	uint32_t     *ranks;
-	size_t        n;
-	size_t        judged; /* the first so many */
-	bool          clear;
-	sys_done_cb   cb;
-	void         *arg;
-};
-
-static int
-refuse_absent(const struct sys_members *ms, const struct ranks_op *x, struct fault *f)
-{
-	struct rank_set        absent = RANK_SET_INIT;
-	_cleanup_(freep) char *text   = NULL;
-	int                    r      = 0;
-
-	for (size_t i = 0; i < x->n && r == 0; i++) {
-		if (sys_members_by_rank(ms, x->ranks[i]) == NULL)
-			r = rank_set_add(&absent, x->ranks[i]);
-	}
-	if (r == 0 && !rank_set_empty(&absent)) {
-		text = rank_set_text(&absent);
-		r = text == NULL ? -ENOMEM : fault_plain(f, -ENOENT, "invalid rank(s): %s", text);
-	}
-	rank_set_fini(&absent);
-	return r;
-}
-
-static int
-exclude_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
-{
-	struct ranks_op      *x     = (struct ranks_op *)op;
-	struct sys_members    ms    = sys_state_members(&t->scratch);
-	enum sys_member_state state = x->clear ? SYS_MEMBER_EXCLUDED : SYS_MEMBER_ADMIN_EXCLUDED;
-	int                   r     = refuse_absent(&ms, x, f);
-
-	for (; x->judged < x->n && r == 0 && !sys_txn_is_full(t); x->judged++) {
-		const struct sys_member *m;
-
-		ms = sys_state_members(&t->scratch);
-		m  = sys_members_by_rank(&ms, x->ranks[x->judged]);
-		if ((m->state == SYS_MEMBER_ADMIN_EXCLUDED) == x->clear)
-			r = put_state(t, m, state,
-				      x->clear ? "exclusion cleared; the rank has not joined again"
-					       : "excluded by an administrator");
-	}
-	return r;
-}
-
-static bool
-exclude_has_more(const struct sys_op *op)
-{
-	const struct ranks_op *x = (const struct ranks_op *)op;
-
-	return x->judged < x->n;
-}
-
-static int
-remove_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
-{
-	struct ranks_op   *x  = (struct ranks_op *)op;
-	struct sys_members ms = sys_state_members(&t->scratch);
-	int                r  = refuse_absent(&ms, x, f);
-
-	for (size_t i = 0; i < x->n && r == 0; i++)
-		r = sys_txn_remove_member(t, x->ranks[i]);
-	return r;
-}
-
-static void
-ranks_finish(struct sys_op *op, int err, const struct fault *f)
-{
-	struct ranks_op *x = (struct ranks_op *)op;
-
-	x->cb(err, f, x->arg);
-}
-
-static void
-ranks_release(struct sys_op *op)
-{
-	free(((struct ranks_op *)op)->ranks);
-}
-
-static const struct sys_op_type exclude_type = {.action   = "exclude ranks",
-						.evaluate = exclude_evaluate,
-						.has_more = exclude_has_more,
-						.finish   = ranks_finish,
-						.release  = ranks_release};
-static const struct sys_op_type clear_type   = {.action   = "clear exclusion",
-						.evaluate = exclude_evaluate,
-						.has_more = exclude_has_more,
-						.finish   = ranks_finish,
-						.release  = ranks_release};
-static const struct sys_op_type remove_type  = {.action   = "remove member",
-						.evaluate = remove_evaluate,
-						.finish   = ranks_finish,
-						.release  = ranks_release};
-
-static int
-submit_ranks(struct sys_db *db, const struct sys_op_type *type, const uint32_t *ranks, size_t n,
-	     sys_done_cb cb, void *arg)
-{
-	struct ranks_op *x = op_new(type, sizeof(*x));
-
-	if (x == NULL)
-		return -ENOMEM;
-	x->clear = type == &clear_type;
-	x->cb    = cb;
-	x->arg   = arg;
-	x->n     = n;
-	x->ranks = calloc(n + 1, sizeof(*x->ranks));
-	if (x->ranks == NULL)
-		return no_memory(&x->op);
-	if (n > 0)
-		memcpy(x->ranks, ranks, n * sizeof(*ranks));
-	return sys_db_submit_take(db, &x->op);
-}
-
-int
-sys_db_admin_exclude(struct sys_db *db, const uint32_t *ranks, size_t n, bool clear, sys_done_cb cb,
-		     void *arg)
-{
-	return submit_ranks(db, clear ? &clear_type : &exclude_type, ranks, n, cb, arg);
-}
-
-int
-sys_db_remove_member(struct sys_db *db, uint32_t rank, sys_done_cb cb, void *arg)
-{
-	return submit_ranks(db, &remove_type, &rank, 1, cb, arg);
 }
 
 /* ---- attributes ---- */
