@@ -6,6 +6,7 @@
 
 #include <stdbool.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -106,6 +107,8 @@ test_cert_write(const struct test_cert *c, const char *cert_path, const char *ke
 	if (cert_path != NULL) {
 		FILE *f = fopen(cert_path, "w");
 
+		if (f == NULL)
+			abort();
 		PEM_write_X509(f, c->cert);
 		fclose(f);
 		chmod(cert_path, 0644);
@@ -115,6 +118,8 @@ test_cert_write(const struct test_cert *c, const char *cert_path, const char *ke
 
 		unlink(key_path);
 		f = fopen(key_path, "w");
+		if (f == NULL)
+			abort();
 		PEM_write_PrivateKey(f, c->key, NULL, NULL, 0, NULL, NULL);
 		fclose(f);
 		chmod(key_path, 0400);

@@ -287,6 +287,7 @@ test_a_session_ends_with_any_certificate(void **state)
 		issue("server", &ca, str_eq(which, "server") ? 300 : 1 << 24);
 		issue("admin", &issuer, str_eq(which, "admin") ? 300 : 1 << 24);
 		chain = fopen("admin.crt", "a");
+		assert_non_null(chain);
 		PEM_write_X509(chain, issuer.cert);
 		assert_int_equal(fclose(chain), 0);
 		start_server();
