@@ -141,8 +141,11 @@ widen(struct search *s)
 	size_t             n      = ctl_client_host_count(client);
 	size_t             most   = MIN(n, (size_t)LISTED_HOSTS_MAX);
 	size_t             goal   = MIN(most, MAX(s->n_listed * 4, (size_t)1));
+	size_t             known  = s->n_contacts;
 
-	for (; s->n_listed < goal; s->n_listed++) {
+	/* A pick may have been tried already, as the host that answered last time. */
+	for (; s->n_listed < goal || (s->n_listed < most && s->n_contacts == known);
+	     s->n_listed++) {
 		size_t i = s->n_listed;
 
 		if (i >= FIRST_HOSTS)
