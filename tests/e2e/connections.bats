@@ -93,3 +93,15 @@ check_reads_with_each_server_hung() {
 	check_hung_follower $(($(leader_host) % 3 + 1))
 	check_reads_with_each_server_hung
 }
+
+@test "the port stays open while a server restarts after an erase" {
+	local before
+	new_hosts_system 1 1
+	listener() { ss -Hltne "sport = :$PORT" 2>/dev/null | grep -o 'ino:[0-9]*'; }
+	restarted() { [ "$(grep -c 'listening on' "$H/1/log/server.out")" = 2 ]; }
+	before=$(listener)
+	dmg system stop
+	dmg system erase
+	wait_until 20 restarted
+	[ "$(listener)" = "$before" ]
+}

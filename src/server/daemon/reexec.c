@@ -296,6 +296,7 @@ srv_reexec_stop(struct srv_reexec *x)
 	x->tick         = loop_timer_free(x->tick);
 	x->listen_watch = loop_fd_free(x->listen_watch);
 	closep(&x->listen_fd);
+	x->listen_fd = -EBADF; /* this function runs again at the exit */
 }
 
 struct srv_reexec *

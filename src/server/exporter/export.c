@@ -95,6 +95,7 @@ close_socket(struct srv_export *s)
 	if (s->fd >= 0)
 		inherit_withdraw(SOCKET_NAME);
 	closep(&s->fd);
+	s->fd = -EBADF;
 }
 
 static void
