@@ -15,7 +15,7 @@ HEALTH = ["system", "health", "--ignore", "RANK_NOT_JOINED,SERVER_UNCHECKED"]
 def large_system(bench: Bench) -> None:
     wall = samples()
     with Cluster(bench, 3) as cluster:
-        cluster.add_ranks(2048)
+        cluster.add_ranks(2048, "--window", "32")
         with subprocess.Popen(cluster.storm_argv("hosts"), stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
                               text=True) as mocks:
             try:
