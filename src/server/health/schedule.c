@@ -9,7 +9,7 @@
 
 #define SMALL_HOSTS     32
 #define SMALL_POOLS     16
-#define HOSTS_AT_ONCE   64
+#define HOSTS_AT_ONCE   32
 #define POOLS_AT_ONCE   16
 #define TICK_MS         1000
 #define HOSTS_PER_TICK  10
