@@ -243,6 +243,21 @@ load_with_sessions(struct sec_tls *tls, const char *dir, struct sec_report *repo
 		load_and_mark(tls, report);
 }
 
+/* Servers would refuse every request of the agent, and every credential that it signs. */
+static void
+check_agent_name(const struct cfg_transport *t, X509 *leaf, sec_problem_cb cb, void *arg)
+{
+	struct fault f = FAULT_INIT;
+	char         cn[260];
+
+	if (sec_common_name(leaf, cn, sizeof(cn)) < 0 || sec_component_parse(cn) == SEC_COMPONENT_AGENT)
+		return;
+	(void)fault_plain(&f, -EINVAL, "the common name of %s is \"%s\", an agent needs \"agent\"",
+			  t->cert, cn);
+	fault_resolve(&f, "use agent.crt and agent.key");
+	cb(SEC_PROBLEM_INVALID, "cert", &f, arg);
+}
+
 static void
 check_role(const struct cfg_transport *t, enum sec_role role, sec_problem_cb cb, void *arg)
 {
@@ -253,6 +268,8 @@ check_role(const struct cfg_transport *t, enum sec_role role, sec_problem_cb cb,
 	load(&tls, &(struct sec_report){.cb = cb, .arg = arg});
 	if (role == SEC_ROLE_SERVER && tls.files.leaf != NULL)
 		sec_warn_of_client_expiry(t, &(struct sec_report){.cb = cb, .arg = arg});
+	if (role == SEC_ROLE_AGENT && tls.files.leaf != NULL)
+		check_agent_name(t, tls.files.leaf, cb, arg);
 	unload(&tls);
 }
 

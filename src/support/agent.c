@@ -32,7 +32,8 @@ copy_config(struct collection *c)
 {
 	struct fault f = FAULT_INIT;
 
-	note_result(c, sup_write_config(&c->req, "AgentConfig", &f), &f);
+	if (c->req.config_file != NULL) /* else the agent uses its defaults */
+		note_result(c, sup_write_config(&c->req, "AgentConfig", &f), &f);
 }
 
 static void

@@ -104,6 +104,34 @@ uri_ends_with() { [[ $(uri) == *":$1" ]]; }
 	[[ $output == *agent.yml:3:*"invalid regular expression"* ]]
 }
 
+@test "config check finds the certificate of another role, and what this host lacks" {
+	make_certs
+	certs=$BATS_FILE_TMPDIR/certs
+	echo "transport_config: {ca_cert: $certs/daosCA.crt, cert: $certs/admin.crt, key: $certs/admin.key}" >"$FILE"
+	run daos_agent config check -o "$FILE"
+	[ "$status" = 1 ]
+	[[ $output == *agent.yml:1:*'is "admin", an agent needs "agent"'* ]]
+
+	printf '%s\n' "log_file: $BATS_TEST_TMPDIR/none/log" "runtime_dir: $BATS_TEST_TMPDIR/none" \
+		'fabric_ifaces: [{numa_node: 0, devices: [{iface: lo}, {iface: missing0}]}]' >"$FILE"
+	run daos_agent config check -i -o "$FILE"
+	[ "$status" = 0 ]
+	[[ $output == *agent.yml:1:*notice:*agent.yml:2:*notice:*agent.yml:3:*"missing0 is not an interface"* ]]
+	[ "${#lines[@]}" = 4 ]
+}
+
+@test "without a configuration file the defaults apply" {
+	[ ! -e /etc/daos/daos_agent.yml ] || skip "this host has a configuration"
+	run daos_agent config check
+	[ "$status" = 1 ]
+	cd "$BATS_TEST_TMPDIR"
+	"$BIN/daos_agent" -i -s . >out 2>&1 3>&- &
+	wait_until 20 grep -q 'listening on' out
+	kill -TERM $!
+	wait $!
+	grep -q 'the defaults apply' out
+}
+
 @test "bad certificates, a missing directory and an unknown command stop the start" {
 	make_certs
 	certs=$BATS_FILE_TMPDIR/certs

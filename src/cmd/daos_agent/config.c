@@ -50,17 +50,23 @@ override(char **key, const char *option)
 	return *key == NULL ? -ENOMEM : 0;
 }
 
-/* Returns -EINVAL and the like without setting `e` if the list says why. */
+/*
+ * Without a file, s->path stays NULL and the defaults apply, unless `needs_file`. Returns -EINVAL and
+ * the like without setting `e` if the list says why.
+ */
 static int
-load(struct da_setup *s, const struct da_globals *g, struct cfg_problems *problems,
+load(struct da_setup *s, const struct da_globals *g, bool needs_file, struct cfg_problems *problems,
      struct cli_error *e)
 {
 	struct fault f = FAULT_INIT;
 	int          r = cfg_agent_find(g->config_path, &s->path, &f);
 
-	if (r < 0)
+	if (r == -ENOENT && !needs_file)
+		r = cfg_agent_load_text("defaults", "", 0, &s->cfg, problems);
+	else if (r == 0)
+		r = cfg_agent_load(s->path, &s->cfg, problems);
+	else
 		return da_fail(e, r, &f);
-	r = cfg_agent_load(s->path, &s->cfg, problems);
 	if (r == 0)
 		r = override(&s->cfg->runtime_dir, g->runtime_dir);
 	if (r == 0)
@@ -94,7 +100,7 @@ set_up(struct da_setup *s, const struct da_globals *g, struct cli_error *e)
 {
 	_cleanup_(cfg_problems_fini) struct cfg_problems problems = CFG_PROBLEMS_INIT;
 	struct fault                                     f        = FAULT_INIT;
-	int                                              r        = load(s, g, &problems, e);
+	int                                              r        = load(s, g, false, &problems, e);
 
 	if (r < 0)
 		return report_first_error(&problems, r, e);
@@ -104,13 +110,17 @@ set_up(struct da_setup *s, const struct da_globals *g, struct cli_error *e)
 	for (size_t i = 0; i < problems.n; i++)
 		log_notice("%s:%u: %s", s->path, problems.v[i].line,
 			   problems.v[i].fault.description);
+	if (s->path == NULL)
+		log_notice(
+		    "found no daos_agent.yml, so the defaults apply; name one with --config-path");
 	r = sec_tls_load(&s->cfg->transport_config, SEC_ROLE_AGENT, &s->tls, &f);
 	if (r < 0) {
 		(void)da_fail(e, r, &f);
 		cli_error_wrap(e, "Unable to load Certificate Data");
 		return r;
 	}
-	log_info("loaded agent config from path: %s", s->path);
+	if (s->path != NULL)
+		log_info("loaded agent config from path: %s", s->path);
 	return 0;
 }
 
@@ -160,13 +170,15 @@ da_config_check(struct cli_call *call, void *args, struct cli_error *e)
 	_cleanup_(strbuf_fini) struct strbuf             verdict  = STRBUF_INIT;
 	_cleanup_(freep) char                           *text     = NULL;
 	struct check                                     check    = {.problems = &problems};
-	int                                              r = load(&s, call->globals, &problems, e);
+	int r = load(&s, call->globals, true, &problems, e);
 
 	if (e->set)
 		return r;
 	if (s.cfg != NULL) {
 		check.cfg = s.cfg;
 		sec_tls_check_agent(&s.cfg->transport_config, add_certificate_problem, &check);
+		if (da_check_host(s.cfg, &problems) < 0)
+			return -ENOMEM;
 	}
 	text = cfg_problems_print(&problems);
 	if (text == NULL || check.error < 0 || r == -ENOMEM)

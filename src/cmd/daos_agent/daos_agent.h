@@ -41,3 +41,6 @@ int da_fail(struct cli_error *e, int err, const struct fault *f);
 
 int da_server_version(struct cli_call *call, void *args, struct cli_error *e);
 int da_dump_attach_info(struct cli_call *call, void *args, struct cli_error *e);
+
+/* Adds a notice for each path or interface that this host lacks. 0 or -ENOMEM. */
+int da_check_host(const struct cfg_agent *cfg, struct cfg_problems *problems);
