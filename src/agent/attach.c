@@ -125,14 +125,14 @@ use_requested_interface(struct request *req, Mgmt__ClientNetHint *hint)
 	hint->domain    = str_empty(req->message->domain) ? hint->interface : req->message->domain;
 	if (agent_fabric_lacks_provider(fabric, hint->interface)) {
 		agent_client_log(
-		    LOG_LEVEL_ERROR,
+		    req->caller.uid, LOG_LEVEL_ERROR,
 		    "pid:%d (%s): provider %s is not supported by requested interface \"%s\"",
 		    req->caller.pid, req->caller.name, hint->provider, hint->interface);
 		return -EPROTONOSUPPORT;
 	}
 	if (!table_has(agent_fabric_table(fabric), hint->interface))
 		agent_client_log(
-		    LOG_LEVEL_ERROR,
+		    req->caller.uid, LOG_LEVEL_ERROR,
 		    "pid:%d (%s): requested fabric interface \"%.64s\" is unknown and may not work",
 		    req->caller.pid, req->caller.name, hint->interface);
 	return 0;
@@ -148,7 +148,7 @@ choose_interface(struct request *req, Mgmt__ClientNetHint *hint)
 	iface = agent_fabric_pick(req->attach->fabric, req->numa_node);
 	if (iface == NULL) {
 		agent_client_log(
-		    LOG_LEVEL_ERROR,
+		    req->caller.uid, LOG_LEVEL_ERROR,
 		    "pid:%d (%s): no %s interface for provider %s has an IP address; check the "
 		    "network, fabric_ifaces, include_fabric_ifaces and exclude_fabric_ifaces",
 		    req->caller.pid, req->caller.name, hw_net_class_name(hint->net_dev_class),
@@ -201,7 +201,7 @@ reply(struct agent_waiter *w, int32_t status)
 	resp.numa_fabric_interfaces   = list.node_pointers;
 	resp.n_numa_fabric_interfaces = table->nodes.n;
 	drpc_call_reply_with_tail(req->call, &resp.base, req->info->rest);
-	agent_client_log(LOG_LEVEL_INFO,
+	agent_client_log(req->caller.uid, LOG_LEVEL_INFO,
 			 "pid:%d (%s): numa:%u iface:%.64s dom:%.64s prov:%s srx:%d",
 			 req->caller.pid, req->caller.name, req->numa_node, hint.interface,
 			 hint.domain, hint.provider, hint.srv_srx_set);
@@ -255,7 +255,7 @@ agent_attach_serve(struct agent_attach *a, struct drpc_call *call)
 	}
 	agent_process_short_name(peer->pid, req->caller.name);
 	if (!str_empty(req->message->sys) && !str_eq(req->message->sys, a->cfg->name)) {
-		agent_client_log(LOG_LEVEL_ERROR,
+		agent_client_log(peer->uid, LOG_LEVEL_ERROR,
 				 "pid:%d (%s): %.64s: unknown system name; this agent serves %s",
 				 peer->pid, req->caller.name, req->message->sys, a->cfg->name);
 		refuse(req, -DER_INVAL);

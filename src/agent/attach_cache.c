@@ -26,6 +26,7 @@ struct agent_attach_cache {
 	struct agent_attach_info      *info; /* may be NULL */
 	uint64_t                       fetched_ms;
 	uint64_t                       trusted_until_ms;
+	bool                           unconfirmed; /* the log says so */
 	int32_t                        failure;
 	uint64_t                       failed_until_ms;
 
@@ -147,11 +148,13 @@ static void
 fail(struct agent_attach_cache *c, int32_t status, const char *reason)
 {
 	if (c->info != NULL) {
-		log_debug("cached attach information is used unconfirmed: %s", reason);
+		agent_client_log(AGENT_NO_USER, c->unconfirmed ? LOG_LEVEL_DEBUG : LOG_LEVEL_NOTICE,
+				 "cached attach information is used unconfirmed: %s", reason);
+		c->unconfirmed = true;
 		serve_entry(c, 0);
 		return;
 	}
-	agent_client_log(LOG_LEVEL_ERROR, "failed to fetch AttachInfo: %s", reason);
+	agent_client_log(AGENT_NO_USER, LOG_LEVEL_ERROR, "failed to fetch AttachInfo: %s", reason);
 	c->failure         = status;
 	c->failed_until_ms = c->opts.now_ms(c->loop) + FAILURE_HOLD_MS;
 	agent_waiters_wake(&c->waiters, status);
@@ -216,6 +219,11 @@ answered(const struct rpc_status *status, const ProtobufCMessage *message, void 
 	char                           text[1400];
 
 	c->call = NULL;
+	if (status->code == RPC_OK && c->unconfirmed) {
+		agent_client_log(AGENT_NO_USER, LOG_LEVEL_NOTICE,
+				 "the management service answers again");
+		c->unconfirmed = false;
+	}
 	if (status->code == RPC_OK && c->call_wants_all) {
 		store(c, resp, latency_ms);
 	} else if (status->code == RPC_OK && c->info != NULL &&

@@ -1,6 +1,6 @@
 /*
  * One entry for each uid, gid and security context. Lookup and signature run on a thread, one for
- * an entry at a time, and concurrent calls share the result. A token has no timestamp, so an
+ * a user at a time, and concurrent calls share the result. A token has no timestamp, so an
  * expired entry keeps its signature if the lookup gives the same identity again.
  */
 #include "agent/credentials_private.h"
@@ -18,6 +18,7 @@
 #include "security/signer.h"
 
 #define ENTRIES_MAX       1024
+#define USER_JOBS_MAX     128 /* entries of one uid that wait for a lookup */
 #define CONTEXT_MAX_BYTES 4096
 #define LOOKUP_MS         20000 /* then callers get an error, although the lookup goes on */
 
@@ -41,6 +42,7 @@ struct entry {
 	uint64_t                  valid_until_ms;
 
 	struct job        *job;
+	bool               submitted; /* else the job waits for another of this uid */
 	bool               forgotten; /* the job uses a key that was replaced */
 	struct loop_timer *deadline;  /* while there is a job */
 	VEC(struct drpc_call *) calls;
@@ -54,6 +56,8 @@ struct agent_credentials {
 	TAILQ_HEAD(entry_list, entry) entries; /* most recently used first */
 	size_t n_entries;
 };
+
+static void submit_next_job(struct agent_credentials *c, uid_t uid);
 
 static void
 refuse(struct drpc_call *call, int32_t status)
@@ -137,8 +141,10 @@ make_credential(void *arg)
 static void
 credential_made(void *arg)
 {
-	struct job   *job = arg;
-	struct entry *e   = job->entry;
+	struct job               *job = arg;
+	struct entry             *e   = job->entry;
+	struct agent_credentials *c   = e->owner;
+	uid_t                     uid = e->uid;
 
 	if (job->reply != NULL) {
 		(void)drpc_blob_unref(e->identity);
@@ -147,10 +153,11 @@ credential_made(void *arg)
 		e->reply    = job->reply;
 	}
 	if (job->status != 0)
-		agent_client_log(LOG_LEVEL_ERROR,
+		agent_client_log(e->uid, LOG_LEVEL_ERROR,
 				 "uid:%u gid:%u: failed to get user credential: %s", e->uid, e->gid,
 				 job->fault.set ? job->fault.description : "out of memory");
 	e->job            = NULL;
+	e->submitted      = false;
 	e->deadline       = loop_timer_free(e->deadline);
 	e->valid_until_ms = loop_now_ms(e->owner->loop) + e->owner->cfg->credential_lifetime_ms;
 	answer_calls(e, job->status);
@@ -159,6 +166,31 @@ credential_made(void *arg)
 	(void)drpc_blob_unref(job->identity);
 	(void)sec_signer_free(job->signer);
 	free(job);
+	submit_next_job(c, uid);
+}
+
+/* A user with many groups or contexts must not take all threads. SIGHUP gets past a hung lookup. */
+static void
+submit_next_job(struct agent_credentials *c, uid_t uid)
+{
+	struct entry *e, *oldest = NULL;
+
+	TAILQ_FOREACH(e, &c->entries, link)
+	{
+		if (e->uid != uid || e->job == NULL)
+			continue;
+		if (!e->submitted)
+			oldest = e;
+		else if (!e->forgotten)
+			return;
+	}
+	if (oldest == NULL)
+		return;
+	oldest->submitted = true;
+	if (loop_job_submit(c->loop, make_credential, credential_made, oldest->job) < 0) {
+		oldest->job->status = -DER_MISC;
+		credential_made(oldest->job);
+	}
 }
 
 static void
@@ -166,7 +198,7 @@ lookup_is_late(struct loop_timer *timer, void *arg)
 {
 	struct entry *e = arg;
 
-	agent_client_log(LOG_LEVEL_ERROR,
+	agent_client_log(e->uid, LOG_LEVEL_ERROR,
 			 "uid:%u gid:%u: the user database gave no answer within %d s; check the "
 			 "sources in /etc/nsswitch.conf",
 			 e->uid, e->gid, LOOKUP_MS / 1000);
@@ -174,7 +206,7 @@ lookup_is_late(struct loop_timer *timer, void *arg)
 }
 
 static int
-start_job(struct entry *e)
+add_job(struct entry *e)
 {
 	struct job *job = calloc(1, sizeof(*job));
 	int         r;
@@ -185,10 +217,7 @@ start_job(struct entry *e)
 	r          = sec_signer_new(e->owner->tls, &job->signer);
 	if (r == 0)
 		r = loop_timer_new(e->owner->loop, lookup_is_late, e, &e->deadline);
-	if (r == 0)
-		r = loop_job_submit(e->owner->loop, make_credential, credential_made, job);
 	if (r < 0) {
-		e->deadline = loop_timer_free(e->deadline);
 		(void)sec_signer_free(job->signer);
 		free(job);
 		return r;
@@ -229,6 +258,7 @@ entry_for(struct agent_credentials *c, const struct drpc_call *call)
 	const struct ucred *peer = drpc_call_peer(call);
 	char                context[CONTEXT_MAX_BYTES];
 	struct entry       *e;
+	size_t              n_jobs = 0;
 
 	if (drpc_call_security_context(call, context, sizeof(context)) < 0)
 		return NULL;
@@ -240,21 +270,31 @@ entry_for(struct agent_credentials *c, const struct drpc_call *call)
 			TAILQ_INSERT_HEAD(&c->entries, e, link);
 			return e;
 		}
+		n_jobs += e->uid == peer->uid && e->job != NULL;
 	}
-	return entry_new(c, peer, context);
+	return n_jobs < USER_JOBS_MAX ? entry_new(c, peer, context) : NULL;
 }
 
 void
 agent_credentials_serve(struct agent_credentials *c, struct drpc_call *call)
 {
-	struct entry *e = entry_for(c, call);
+	struct entry *e   = entry_for(c, call);
+	uid_t         uid = drpc_call_peer(call)->uid;
 
-	if (e != NULL && loop_now_ms(c->loop) < e->valid_until_ms)
+	if (e != NULL && loop_now_ms(c->loop) < e->valid_until_ms) {
 		drpc_call_reply_with_tail(call, NULL, e->reply);
-	else if (e == NULL || (e->job == NULL && start_job(e) < 0) || vec_push(&e->calls, call) < 0)
+		return;
+	}
+	if (e == NULL || (e->job == NULL && add_job(e) < 0) || vec_push(&e->calls, call) < 0) {
+		agent_client_log(uid, LOG_LEVEL_ERROR,
+				 "uid:%u: failed to get user credential: too many lookups wait, or "
+				 "memory ran out",
+				 uid);
 		refuse(call, -DER_MISC);
-	else if (!loop_timer_active(e->deadline))
+	} else if (!loop_timer_active(e->deadline)) {
 		loop_timer_start(e->deadline, LOOKUP_MS, 0);
+	}
+	submit_next_job(c, uid);
 }
 
 void

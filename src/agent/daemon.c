@@ -206,13 +206,15 @@ start(struct agent *a, const char *path, struct fault *f)
 		r = create_parts(a, f);
 	if (r == 0)
 		r = listen_on(a, path, f);
+	if (r == 0)
+		r = agent_metrics_new(a->connection.loop, a->cfg, &a->metrics, f);
 	if (r == 0 && a->cfg->enable_evict_on_start) {
 		/* No other agent has clients here. Ours must not connect to pools before the eviction. */
 		drpc_server_pause(a->server, true);
 		evict_handles_of_host(a);
 		drpc_server_pause(a->server, false);
 	}
-	return r < 0 ? r : agent_metrics_new(a->connection.loop, a->cfg, &a->metrics, f);
+	return r;
 }
 
 /* Waits a bounded time for evictions and threads. */

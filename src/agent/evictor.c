@@ -40,7 +40,7 @@ static void
 batch_finish(struct batch *b, const char *failure)
 {
 	if (failure != NULL)
-		agent_client_log(LOG_LEVEL_ERROR,
+		agent_client_log(b->user->uid, LOG_LEVEL_ERROR,
 				 "pool %s: failed to evict %zu handles: %s; run dmg system cleanup "
 				 "for this host when no job uses it",
 				 b->pool.s, b->handles.n, failure);
@@ -166,7 +166,7 @@ agent_evictor_add(struct agent_evictor *ev, uid_t uid, const struct uuid *pool,
 
 	loop_timer_start(ev->soon, 0, 0);
 	if (b == NULL) {
-		agent_client_log(LOG_LEVEL_ERROR,
+		agent_client_log(uid, LOG_LEVEL_ERROR,
 				 "pool %s: failed to evict a handle: out of memory", pool->s);
 		return;
 	}

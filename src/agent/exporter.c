@@ -3,10 +3,12 @@
 
 #include <inttypes.h>
 
+#include "agent/client_log_private.h"
 #include "http/http.h"
 #include "loop/job.h"
 
 #define USER_NODES_MAX  262144
+#define USER_TEXT_MAX   (64 * MIB)
 #define CONNECTIONS_MAX 64
 #define WAITING_MAX     256
 #define SUMMARY         "client_exporter_scrape_duration_seconds"
@@ -25,6 +27,7 @@ struct agent_exporter {
 	/* These belong to the thread during a scrape. */
 	struct agent_scrape_list list;
 	struct strbuf            text;
+	uid_t                    over_budget; /* a user whose metrics were cut, or AGENT_NO_USER */
 	int                      error;
 };
 
@@ -42,17 +45,23 @@ scrape(void *arg)
 	struct agent_exporter *x       = arg;
 	struct tm_client      *clients = x->list.clients.v;
 	struct tm_scrape      *samples = NULL;
-	size_t                 budget  = 0;
+	struct tm_budget       budget  = {0};
 
 	x->error = tm_scrape_new(&samples);
 	if (x->list.clients.n > 1)
 		qsort(clients, x->list.clients.n, sizeof(*clients), by_user);
 	for (size_t i = 0; x->error == 0 && i < x->list.clients.n; i++) {
+		int r;
+
 		if (i == 0 || clients[i].uid != clients[i - 1].uid)
-			budget = USER_NODES_MAX;
+			budget =
+			    (struct tm_budget){.nodes = USER_NODES_MAX, .bytes = USER_TEXT_MAX};
 		/* A segment that is gone, damaged or not this user's spoils no other. */
-		if (tm_scrape_add_client(samples, &clients[i], &budget) == -ENOMEM)
+		r = tm_scrape_add_client(samples, &clients[i], &budget);
+		if (r == -ENOMEM)
 			x->error = -ENOMEM;
+		else if (r == -E2BIG)
+			x->over_budget = clients[i].uid;
 	}
 	if (x->error == 0)
 		tm_scrape_print(samples, &x->text);
@@ -66,6 +75,10 @@ respond(void *arg)
 	struct http_response   response = {
 	      .status = 200, .content_type = "text/plain; version=0.0.4; charset=utf-8"};
 
+	if (x->over_budget != AGENT_NO_USER)
+		agent_client_log(x->over_budget, LOG_LEVEL_NOTICE,
+				 "uid:%u: too many metrics; the scrape leaves some out",
+				 x->over_budget);
 	x->total_ms += loop_now_ms(x->loop) - x->started_ms;
 	strbuf_addf(&x->text,
 		    "# HELP " SUMMARY " Duration of a scrape.\n# TYPE " SUMMARY " summary\n" SUMMARY
@@ -101,8 +114,9 @@ serve(struct http_request *req, void *arg)
 	} else if (x->waiting.n == WAITING_MAX || vec_push(&x->waiting, req) < 0) {
 		http_respond_text(req, 503, "too many requests\n");
 	} else if (x->waiting.n == 1) {
-		x->started_ms = loop_now_ms(x->loop);
-		x->error      = x->list_clients(&x->list, x->arg);
+		x->over_budget = AGENT_NO_USER;
+		x->started_ms  = loop_now_ms(x->loop);
+		x->error       = x->list_clients(&x->list, x->arg);
 		if (x->error < 0 || loop_job_submit(x->loop, scrape, respond, x) < 0) {
 			x->error = -ENOMEM;
 			respond(x);

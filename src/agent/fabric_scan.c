@@ -71,7 +71,7 @@ finish(struct agent_fabric *f, const struct hw_fabric *found, const char *failur
 	     agent_fabric_table_from_scan(&table, f->cfg, found, f->provider, f->net_class) < 0))
 		failure = "out of memory";
 	if (failure != NULL)
-		agent_client_log(LOG_LEVEL_ERROR,
+		agent_client_log(AGENT_NO_USER, LOG_LEVEL_ERROR,
 				 "cannot scan the fabric: %s; repair that, or list the interfaces "
 				 "in fabric_ifaces",
 				 failure);

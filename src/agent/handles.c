@@ -60,9 +60,10 @@ holder_evict(struct holder *holder)
 				  &handles[i].id);
 		if (i + 1 < n && by_pool(&handles[i], &handles[i + 1]) == 0)
 			continue;
-		agent_client_log(
-		    LOG_LEVEL_INFO, "pool %s: cleaning up %zu leaked handles from pid:%d (%s)",
-		    handles[i].pool.s, i + 1 - first, holder->process.pid, holder->name);
+		agent_client_log(holder->process.uid, LOG_LEVEL_INFO,
+				 "pool %s: cleaning up %zu leaked handles from pid:%d (%s)",
+				 handles[i].pool.s, i + 1 - first, holder->process.pid,
+				 holder->name);
 		first = i + 1;
 	}
 	holder_free(holder);
@@ -159,7 +160,7 @@ read_handle(struct drpc_call *call, struct handle *ret)
 		uuid_from_text(req->poolhandleuuid, &ret->id) == 0;
 	mgmt__pool_monitor_req__free_unpacked(req, NULL);
 	if (!valid) {
-		agent_client_log(LOG_LEVEL_ERROR,
+		agent_client_log(drpc_call_peer(call)->uid, LOG_LEVEL_ERROR,
 				 "pid:%d: a pool notification lacks a valid pool or handle UUID",
 				 drpc_call_peer(call)->pid);
 		drpc_call_fail(call, DRPC__STATUS__FAILURE);
@@ -190,7 +191,7 @@ agent_handles_serve_connect(struct agent_handles *h, struct drpc_call *call)
 	}
 	if (r < 0)
 		agent_client_log(
-		    LOG_LEVEL_ERROR,
+		    caller.uid, LOG_LEVEL_ERROR,
 		    "pid:%d uid:%u: handle of pool %s will not be evicted if the process dies: %s",
 		    caller.pid, caller.uid, handle.pool.s,
 		    r == -EDQUOT ? "this user has too many" : strerror(-r));

@@ -149,7 +149,8 @@ agent_metrics_serve(struct agent_metrics *m, struct drpc_call *call)
 		resp.status =
 		    m == NULL ? -DER_UNINIT : der_from_errno(register_client(m, call, req));
 		if (m != NULL && resp.status != 0)
-			agent_client_log(LOG_LEVEL_ERROR, "pid:%d: cannot register its metrics: %s",
+			agent_client_log(drpc_call_peer(call)->uid, LOG_LEVEL_ERROR,
+					 "pid:%d: cannot register its metrics: %s",
 					 drpc_call_peer(call)->pid, der_name(resp.status));
 		drpc_call_reply(call, &resp.base);
 	}

@@ -11,6 +11,9 @@
 
 #define USER_PROCESSES_MAX 4096
 
+/* Descriptors belong to the whole process, and so does this count. */
+static size_t n_watched;
+
 static int
 take_pidfd(struct agent_process *p, pid_t pid, uid_t uid, int pidfd)
 {
@@ -39,9 +42,16 @@ agent_process_open_pid(struct agent_process *p, pid_t pid, uid_t uid)
 int
 agent_process_watch(struct agent_process *p, struct loop *loop, loop_fd_cb on_exit, void *arg)
 {
-	int r = loop_fd_new(loop, p->pidfd, on_exit, arg, &p->watch);
+	int r;
 
-	return r < 0 ? r : loop_fd_want(p->watch, LOOP_READABLE);
+	/* Connections take up to half of the descriptors. An eighth stays for everything else. */
+	if (n_watched >= open_files_limit() / 8 * 3)
+		return -EMFILE;
+	r = loop_fd_new(loop, p->pidfd, on_exit, arg, &p->watch);
+	if (r < 0)
+		return r;
+	n_watched++;
+	return loop_fd_want(p->watch, LOOP_READABLE);
 }
 
 bool
@@ -55,6 +65,7 @@ agent_process_has_ended(const struct agent_process *p)
 void
 agent_process_close(struct agent_process *p)
 {
+	n_watched -= p->watch != NULL;
 	p->watch = loop_fd_free(p->watch);
 	closep(&p->pidfd);
 	p->pidfd = -EBADF;

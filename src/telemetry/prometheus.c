@@ -213,12 +213,14 @@ struct entry {
 
 struct tm_scrape {
 	VEC(struct entry) entries;
-	int error;
+	size_t bytes; /* of the entries and their texts */
+	int    error;
 };
 
 struct add_arg {
 	struct tm_scrape *scrape;
 	struct origin     origin;
+	size_t            max_bytes; /* of the scrape, for a client */
 };
 
 int
@@ -263,7 +265,9 @@ add_entry(struct tm_scrape *s, const char *type, const char *help, const char *h
 		free(e.help);
 		free(e.lines);
 		s->error = -ENOMEM;
+		return;
 	}
+	s->bytes += sizeof(e) + strlen(e.family) + strlen(e.help) + strlen(e.lines);
 }
 
 static void
@@ -350,19 +354,25 @@ tm_scrape_add(struct tm_scrape *s, struct tm_reader *r, uint32_t rank)
 static void
 add_client_sample(const struct tm_sample *m, void *arg)
 {
-	if (escape_fits_json(m->path, strlen(m->path)) &&
+	const struct add_arg *a = arg;
+
+	if (a->scrape->bytes < a->max_bytes && escape_fits_json(m->path, strlen(m->path)) &&
 	    escape_fits_json(m->description, strlen(m->description)))
 		add_sample(m, arg);
 }
 
 int
-tm_scrape_add_client(struct tm_scrape *s, const struct tm_client *client, size_t *budget)
+tm_scrape_add_client(struct tm_scrape *s, const struct tm_client *client, struct tm_budget *budget)
 {
-	struct add_arg a = {.scrape = s, .origin.client = client};
+	struct add_arg a = {.scrape = s, .origin.client = client, .max_bytes = s->bytes + budget->bytes};
 	int            rc;
 
 	s->error = 0;
-	rc       = tm_client_walk(client, budget, add_client_sample, &a);
+	rc       = tm_client_walk(client, &budget->nodes, add_client_sample, &a);
+
+	budget->bytes = a.max_bytes - MIN(s->bytes, a.max_bytes);
+	if (budget->bytes == 0)
+		rc = -E2BIG;
 	return s->error < 0 ? s->error : rc;
 }
 

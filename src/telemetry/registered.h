@@ -15,12 +15,18 @@ struct tm_client {
 	const char *jobid; /* UTF-8 */
 };
 
+struct tm_budget {
+	size_t nodes; /* to read */
+	size_t bytes; /* of text to keep; the last metric may exceed it */
+};
+
 /*
- * Adds a client's metrics as `client_*` with the labels jobid, pid and tid. Every node read is taken
- * from *budget; at 0 the walk ends with -E2BIG. Other errors: -ENOENT, -EACCES, -EBADMSG, -ENOMEM.
+ * Adds a client's metrics as `client_*` with the labels jobid, pid and tid, and takes their cost from
+ * *budget. -E2BIG: it is used up. Other errors: -ENOENT, -EACCES, -EBADMSG, -ENOMEM.
  */
-int tm_scrape_add_client(struct tm_scrape *s, const struct tm_client *client, size_t *budget);
-/* Walks a client's segment, with the budget and the errors of tm_scrape_add_client(). */
+int tm_scrape_add_client(struct tm_scrape *s, const struct tm_client *client,
+			 struct tm_budget *budget);
+/* Walks a client's segment, with a budget of nodes and the errors of tm_scrape_add_client(). */
 int tm_client_walk(const struct tm_client *client, size_t *budget, tm_sample_cb cb, void *arg);
 /* Removes a client's segment and its children. A missing segment is success. */
 int tm_client_remove(const struct tm_client *client);

@@ -94,6 +94,15 @@ class Attach(AgentTest):
         self.assertEqual(wire.status(self.ask(ATTACH)), -1006)
         self.assertRegex(self.log(), rf"failed to fetch AttachInfo: .*127.0.0.1:{self.service.port}")
 
+    def test_the_log_has_the_begin_and_the_end_of_an_outage_that_the_cache_hides(self):
+        self.start()
+        self.uris()
+        self.service.error = "out of order"
+        wait_until(lambda: self.uris() and len(self.service.fetches) > 2)
+        self.assertEqual(self.log().count("is used unconfirmed"), 1)
+        self.service.error = None
+        wait_until(lambda: self.uris() and "answers again" in self.log())
+
     def test_a_service_that_hangs_gives_an_error_and_holds_up_no_other_call(self):
         self.start()
         self.service.answering.clear()

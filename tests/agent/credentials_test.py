@@ -1,5 +1,6 @@
 """Whom a credential names. The agent sees a user database of the test's own."""
 import hashlib
+import os
 import signal
 import socket
 
@@ -9,13 +10,14 @@ from wire import unpack
 
 PASSWD = "root:x:0:0::/:\nana:x:7001:7001::/:\nbob:x:7002:7002::/:\n"
 GROUP = "root:x:0:\nana:x:7001:\nbob:x:7002:\nstaff:x:7100:ana\n"
+NSSWITCH = "passwd: files\ngroup: files\n"
 MAP = "client_user_map: {7001: {user: no, group: no}, 7500: {user: eve, group: guests, groups: [a, b]}"
 
 
 @needs_root
 class Credentials(AgentTest):
     def start_with_users(self, config="", group=GROUP):
-        files = {"/etc/passwd": PASSWD, "/etc/group": group, "/etc/nsswitch.conf": "passwd: files\ngroup: files\n"}
+        files = {"/etc/passwd": PASSWD, "/etc/group": group, "/etc/nsswitch.conf": NSSWITCH}
         self.start(config, self.replace_files(files))
 
     def identity(self, uid, gid=None):
@@ -66,3 +68,16 @@ class Credentials(AgentTest):
         self.identity(7001)
         (self.dir / "mount1").write_text(GROUP.replace(":ana\n", ":\n"))
         wait_until(lambda: self.identity(7001) == "ana@ ana@ ana@")
+
+    def test_hung_lookups_of_one_user_do_not_delay_another(self):
+        prefix = self.replace_files({"/etc/passwd": PASSWD, "/etc/group": "", "/etc/nsswitch.conf": NSSWITCH})
+        groups = self.dir / "mount1"
+        groups.unlink()
+        os.mkfifo(groups)  # a lookup of a group hangs until this has a writer; a mapped user needs none
+        self.start("credential_config: {" + MAP + "}}", prefix)
+        calls = [wire.send(wire.connect(self.socket, 7001, 8000 + i), wire.CREDENTIALS) for i in range(200)]
+        self.assertEqual(self.identity(7500), "eve@ guests@ a@ b@")
+        with open(groups, "r+b", buffering=0):
+            for call in calls:
+                with call:
+                    self.assertEqual(wire.status(unpack(wire.receive(call)[1])), -1025)

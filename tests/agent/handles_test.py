@@ -100,3 +100,25 @@ class Handles(AgentTest):
         self.ask(CONNECT, handle(99, 10), uid=7002)
         self.ask(EXIT, uid=7002)
         self.expect((0, 100), (1, 101), (2, 102), (3, 103), (99, 10))
+
+    @needs_root
+    def test_the_processes_of_many_users_leave_descriptors_for_connections(self):
+        self.start(prefix=["prlimit", "--nofile=256"])
+        for number in range(300):
+            self.ask(CONNECT, handle(1, number), uid=7000 + number)
+        idle = [wire.connect(self.socket) for _ in range(20)]
+        for sock in idle:
+            self.addCleanup(sock.close)
+        self.assertEqual(len(self.uris()), 2)
+        self.assertIsNotNone(wire.receive(wire.send(idle[0], wire.ATTACH)))
+        self.assertIn("will not be evicted", self.log())
+        self.agent.send_signal(signal.SIGUSR1)
+        wait_until(lambda: self.service.evictions)
+        self.client((CONNECT, handle(2, 1000))).kill()
+        wait_until(lambda: (uuid(2), [uuid(1000)]) in self.service.evictions)
+
+    def test_a_start_that_fails_evicts_nothing(self):
+        with socket.create_server(("127.0.0.1", 0)) as taken:
+            config = f"enable_evict_on_start: true\ntelemetry_port: {taken.getsockname()[1]}"
+            self.assertEqual(subprocess.run(self.configure(config), capture_output=True).returncode, 1)
+        self.assertEqual(self.service.cleanups, [])

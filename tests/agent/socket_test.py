@@ -54,6 +54,19 @@ class Socket(AgentTest):
         self.assertIn("more are dropped", self.log())
         self.assertLess(self.log().count("\n"), 4100)
 
+    @needs_root
+    def test_the_errors_of_one_user_do_not_hide_those_of_others(self):
+        self.start()
+        with wire.connect(self.socket, 7001) as sock:
+            for _ in range(2001):
+                wire.receive(wire.send(sock, wire.CONNECT))
+        self.assertIn("more are dropped", self.log())
+        self.ask(ATTACH, wire.pack((1, "elsewhere")), uid=7002)
+        self.assertIn("elsewhere: unknown system name", self.log())
+        self.service.error = "out of order"
+        wire.call(self.socket, ATTACH, uid=7001)
+        self.assertIn("out of order", self.log())
+
     def test_an_idle_agent_sleeps_without_a_timer(self):
         def sleeps_for_good():
             arguments = Path(f"/proc/{self.agent.pid}/syscall").read_text().split()

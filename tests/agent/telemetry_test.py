@@ -15,16 +15,19 @@ libc.shmat.restype = ctypes.c_void_p
 BASE, SIZE = 0x10000, 4096
 
 
-def create_segment(key, path, value):
-    """One counter, below directories. The first directory is the root."""
-    data = bytearray(SIZE)
-    struct.pack_into("QiiQQQQ", data, 0, BASE, key, 0, SIZE, 0, 0, BASE + 256)
-    for depth, name in enumerate(path, 1):
-        at, last = 256 * depth, depth == len(path)
-        struct.pack_into("QQQi", data, at, 0 if last else BASE + at + 256, 0, BASE + at + 96, 2 if last else 1)
+def create_segment(key, path, value, copies=0):
+    """One counter and its copies, below directories. The first directory is the root."""
+    size = SIZE + 256 * copies
+    data = bytearray(size)
+    struct.pack_into("QiiQQQQ", data, 0, BASE, key, 0, size, 0, 0, BASE + 256)
+    for number, name in enumerate(path + path[-1:] * copies, 1):
+        at = 256 * number
+        following = BASE + at + 256 if number < len(path) + copies else 0
+        child, sibling, kind = (following, 0, 1) if number < len(path) else (0, following, 2)
+        struct.pack_into("QQQi", data, at, child, sibling, BASE + at + 96, kind)
         struct.pack_into("Q??14x64sQ", data, at + 72, BASE + at + 160, False, True, name.encode(), value)
-    address = ctypes.c_void_p(libc.shmat(libc.shmget(key, SIZE, 0o3660), None, 0))
-    ctypes.memmove(address, bytes(data), SIZE)
+    address = ctypes.c_void_p(libc.shmat(libc.shmget(key, size, 0o3660), None, 0))
+    ctypes.memmove(address, bytes(data), size)
     libc.shmdt(address)
 
 
@@ -82,3 +85,12 @@ class Telemetry(AgentTest):
         self.assertNotIn("secret", self.scrape())
         self.ask(TELEMETRY, pack((2, "job"), (3, 503)), uid=7001)  # replaces the first registration
         self.assertTrue(exists(502))
+
+    @needs_root
+    @unittest.skipUnless(platform.machine() == "x86_64", "writes the layout of x86_64")
+    def test_long_names_cannot_make_a_scrape_take_unbounded_memory(self):
+        self.start_exporter("")
+        create_segment(504, ["1", "many"], 1, copies=60000)
+        self.ask(TELEMETRY, pack((2, "\x01" * 255), (3, 504)))
+        self.assertIn(len(self.scrape()) >> 20, range(32, 65))
+        self.assertIn("uid:0: too many metrics", self.log())
