@@ -14,7 +14,8 @@ struct drpc_public_opts {
 /*
  * Gives the socket mode 0666. From now on a connection that exceeds its user's limit replaces that
  * user's oldest session. One that exceeds the server's limit replaces the oldest session of the
- * user who has the most. A session whose call is being served is never replaced.
+ * user who has the most. A session whose call is being served is never replaced, so the last eighth
+ * of the server's limit is kept for users with few sessions.
  */
 int drpc_server_make_public(struct drpc_server *s, const struct drpc_public_opts *opts,
 			    struct fault *f);

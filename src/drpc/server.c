@@ -27,6 +27,8 @@
 #define ACCEPT_PAUSE_MS          100 /* after running out of descriptors */
 /* A public server empties the queue of its listener quickly: one user may have filled it. */
 #define PUBLIC_ACCEPTS_PER_EVENT 1024
+/* Sessions that wait for an answer cannot be displaced, so an eighth is kept for users with few. */
+#define FEW_SESSIONS             4
 #define BODY_TAG                 0x1a /* field 3 of drpc.Response, length-delimited */
 #define VARINT_MAX_BYTES         10
 
@@ -529,10 +531,13 @@ static bool
 make_room(struct drpc_server *server, uid_t uid)
 {
 	struct user         *loser = find_user(server, uid), *u;
+	size_t               limit = server->opts.max_sessions;
 	struct drpc_session *s;
 
+	if (loser != NULL && loser->n_sessions >= FEW_SESSIONS)
+		limit -= limit / 8;
 	if (loser == NULL || loser->n_sessions < server->public_opts.max_user_sessions) {
-		if (server->n_sessions < server->opts.max_sessions)
+		if (server->n_sessions < limit)
 			return true;
 		LIST_FOREACH(u, &server->users, link)
 			if (loser == NULL || u->n_sessions > loser->n_sessions)

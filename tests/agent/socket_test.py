@@ -1,4 +1,5 @@
 """The socket is open to every local user."""
+import contextlib
 import stat
 from pathlib import Path
 
@@ -34,6 +35,18 @@ class Socket(AgentTest):
             self.assertEqual(len(self.ask(ATTACH, uid=7004)[2]), 2)
             self.assertIsNone(wire.receive(flood[0]))
             self.assertEqual(wire.receive(wire.send(patient, ATTACH))[0], wire.SUCCESS)
+
+    @needs_root
+    def test_calls_that_wait_for_a_hung_service_leave_room_for_another_user(self):
+        self.start(prefix=["prlimit", "--nofile=128"])
+        self.service.answering.clear()
+        for uid in (7002, 7003) * 40:
+            sock = wire.connect(self.socket, uid)
+            self.addCleanup(sock.close)
+            with contextlib.suppress(ConnectionError):
+                wire.send(sock, ATTACH)
+            self.ask(wire.EXIT, uid=7001)
+        self.assertEqual(wire.status(self.ask(wire.CREDENTIALS)), 0)
 
     @needs_root
     def test_a_user_who_sends_without_reading_stops_no_other(self):
