@@ -16,17 +16,25 @@
 #define LINEAGE   1
 #define SLOTS_MAX 16
 
+static size_t
+record_length(const uint8_t *data, size_t size)
+{
+	for (size_t i = 0; i + 1 < size; i++)
+		if (data[i] == 0xfe && data[i + 1] == 0xfe)
+			return i;
+	return size;
+}
+
 static void
 write_slots(int fd, const uint8_t *data, size_t size)
 {
 	uint64_t lineage = htole64(LINEAGE);
 
 	for (size_t i = 0; i < SLOTS_MAX && size > 0; i++) {
-		const uint8_t *end = memmem(data, size, "\xfe\xfe", 2);
-		size_t         len = end != NULL ? (size_t)(end - data) : size;
-		size_t         n   = MIN(len, SRV_RECORD_MAX_BYTES);
-		uint32_t       slot[SRV_SLOT_BYTES / sizeof(uint32_t)] = {0, htole32((uint32_t)n)};
-		ssize_t        written;
+		size_t   len                                     = record_length(data, size);
+		size_t   n                                       = MIN(len, SRV_RECORD_MAX_BYTES);
+		uint32_t slot[SRV_SLOT_BYTES / sizeof(uint32_t)] = {0, htole32((uint32_t)n)};
+		ssize_t  written;
 
 		memcpy(&slot[2], data, n);
 		slot[0] = htole32(
