@@ -57,7 +57,9 @@ struct daosctl_events {
 	/* With `after`: an erase or a recovery replaced the history; events may be missing. */
 	bool reset;
 	/* No leader answered. The events are from one replica, which may lack the newest. */
-	bool        stale;
+	bool stale;
+	/* The leader cannot write its history, for example on a full disk. The newest events wait. */
+	bool        stalled;
 	const char *replica; /* that answered */
 	void       *memory;
 };

@@ -119,6 +119,7 @@ take_page(struct reader *r, const Admin__EventsReadResp *m)
 	bool forward = r->req.forward;
 
 	r->result.stale   = r->result.stale || m->stale;
+	r->result.stalled = m->leader_cannot_store;
 	r->result.replica = ctl_arena_text(r->arena, m->replica);
 	if (forward && !check_history(r, m))
 		return;

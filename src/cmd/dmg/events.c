@@ -123,6 +123,7 @@ dmg_json_events(struct cli_json *j, const void *data)
 	cli_json_set_u64(j, "missed", events->missed);
 	cli_json_set_bool(j, "reset", events->reset);
 	cli_json_set_bool(j, "stale", events->stale);
+	cli_json_set_bool(j, "stalled", events->stalled);
 	cli_json_set_string(j, "replica", events->replica);
 	cli_json_object_end(j);
 }
@@ -180,7 +181,7 @@ add_line(const struct daosctl_event *e, struct strbuf *out)
 }
 
 static void
-print_notices(const struct daosctl_events *events, bool was_stale)
+print_notices(const struct daosctl_events *events, bool was_stale, bool was_stalled)
 {
 	if (events->stale && !was_stale)
 		log_notice(
@@ -189,6 +190,10 @@ print_notices(const struct daosctl_events *events, bool was_stale)
 		    events->replica);
 	if (!events->stale && was_stale)
 		log_notice("the leader answers again");
+	if (events->stalled && !was_stalled)
+		log_notice("the leader %s cannot store events, so the newest are missing; check "
+			   "its free space and its log",
+			   events->replica);
 	if (events->reset)
 		log_notice(
 		    "the event history was replaced by an erase or a recovery; events may be "
@@ -246,9 +251,10 @@ follow(struct cli_call *call, struct daosctl_events_req req, struct daosctl_even
        struct cli_error *e)
 {
 	char cursor[DAOSCTL_EVENTS_CURSOR_SIZE];
-	bool stale = events->stale;
-	bool lost  = false;
-	int  r     = 0;
+	bool stale   = events->stale;
+	bool stalled = events->stalled;
+	bool lost    = false;
+	int  r       = 0;
 
 	memcpy(cursor, events->cursor, sizeof(cursor));
 	req.after   = cursor;
@@ -270,12 +276,14 @@ follow(struct cli_call *call, struct daosctl_events_req req, struct daosctl_even
 		}
 		if (r < 0)
 			return fail(e, r, &error);
-		print_notices(events, stale);
-		if (events->n > 0 || events->missed > 0 || events->reset || events->stale != stale)
+		print_notices(events, stale, stalled);
+		if (events->n > 0 || events->missed > 0 || events->reset ||
+		    events->stale != stale || events->stalled != stalled)
 			r = print_events(call, events, true, e);
 		memcpy(cursor, events->cursor, sizeof(cursor));
-		stale = events->stale;
-		lost  = false;
+		stale   = events->stale;
+		stalled = events->stalled;
+		lost    = false;
 	}
 	return r;
 }
@@ -300,7 +308,7 @@ dmg_system_events(struct cli_call *call, void *args, struct cli_error *e)
 	r = daosctl_system_events(dmg_control(call), &req, &events, &error);
 	if (r < 0)
 		return fail(e, r, &error);
-	print_notices(&events, false);
+	print_notices(&events, false, false);
 	if (!a->has_count && !a->follow && !call->json && req.count != 0 && events.n == req.count)
 		log_notice("showing the newest %u events; use --count all for the rest", req.count);
 	r = print_events(call, &events, a->follow, e);

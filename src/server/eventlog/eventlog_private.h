@@ -41,6 +41,7 @@ struct srv_disk {
 	struct srv_store_state state; /* after the last operation */
 	bool announced; /* a leader has fetched that state since the file was opened */
 	int  logged_error;
+	bool cannot_store; /* the last write of this replica as the leader failed */
 	struct loop_timer *sync;
 };
 
@@ -183,6 +184,8 @@ void srv_outbox_add_take(struct srv_eventlog *s, Admin__Event *e);
 void srv_outbox_offer_take(struct srv_eventlog *s, Admin__Event *e);
 /* A leader may be there now: ends the pause after a failure. */
 void srv_outbox_retry(void *eventlog);
+/* Queues the summaries that are due at that time. */
+void srv_outbox_release_summaries(struct srv_eventlog *s, uint64_t now_ms);
 /* An event of this host without texts of its own; it borrows the rest. */
 Admin__Event srv_outbox_template(const struct srv_eventlog *s, const char *kind, const char *id);
 
@@ -201,6 +204,8 @@ struct srv_audit {
 int  srv_audit_init(struct srv_eventlog *s);
 void srv_audit_fini(struct srv_eventlog *s);
 void srv_audit_register(struct srv_eventlog *s, struct rpc_server *rpc);
+/* Queues the failures whose wait for a retry is over at that time. */
+void srv_audit_release(struct srv_eventlog *s, uint64_t now_ms);
 
 /* ---- rank_watch.c: on the leader, changes of rank states ---- */
 

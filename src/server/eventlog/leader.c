@@ -171,6 +171,7 @@ appended(struct srv_eventlog *s, struct srv_disk_op *op)
 	int                      r = a->run == l->run ? op->error : -EAGAIN;
 
 	srv_disk_changed(s);
+	s->disk.cannot_store = r < 0 && r != -EAGAIN && r != -ESTALE;
 	if (a->is_first && r == 0) {
 		l->first_seq = MAX(s->disk.state.last.seq, 1);
 	} else if (a->is_first && a->run == l->run) {

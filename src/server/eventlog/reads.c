@@ -100,6 +100,8 @@ page_read(struct srv_eventlog *s, struct srv_disk_op *op)
 	resp.stale        = !r->from_leader;
 	resp.replica      = srv_record_text(s->host->net.replica_addr);
 	resp.data_version = r->from_leader ? UINT64_MAX : r->end;
+
+	resp.leader_cannot_store = r->from_leader && s->disk.cannot_store;
 	rpc_call_reply(r->call, &resp.base);
 }
 
