@@ -103,6 +103,14 @@ check_ras_events() {
 	dmg system set-attr fourth:deleted
 	wait_until 30 holds 'any(.message == "set=fourth")'
 	wait_until 30 followed_all
+
+	each_host stop_server
+	"$BIN/daos_server" ms recover -o "$H/2/conf/server.yml" --force
+	each_host start_server
+	wait_until 60 has_leader
+	dmg system set-attr fifth:recovered
+	wait_until 30 holds 'any(.message == "set=fourth") and any(.message == "set=fifth")'
+	wait_until 60 followed_all
 	jq -es 'all(.response | .missed == 0 and (.reset | not))' "$H/followed"
 }
 
@@ -138,6 +146,47 @@ check_ras_events() {
 	fails 'use ras, admin or system' dmg system events --kind ras,other
 	fails 'an age such as' dmg system events --since 2026-02-30
 	fails 'may not be mixed' dmg system events --follow --until 1h
+}
+
+@test "events wait on a full disk, through a reexec and for a retry, and the dropped ones are counted" {
+	new_host
+	mount -t tmpfs -o size=64m tmpfs "$H/scm0" || skip "cannot mount a file system"
+	start_server --auto-format
+	await_ranks 1
+	dmg system stop
+	wait_until 30 holds 'length == 1' --id rank_stopped
+
+	# Less than the history leaves free, and more than the system database needs.
+	fallocate -l $(($(df -k --output=avail "$H/scm0" | tail -n 1) - 5120))K "$H/scm0/filler"
+	for i in {1..260}; do
+		"$DMG" -o "$H/conf/control.yml" system exclude --ranks $((i + 10)) 2>/dev/null || true
+	done
+	run dmg system events --id system_exclude
+	[[ $status == 0 && $output == *'cannot store events'*'No events match'* ]]
+	dmg_json system events | jq -e .response.stalled
+	for i in {1..70}; do
+		raise '"id": 21, "type": 2, "severity": 1, "msg": "media error"'
+	done
+	"$BIN/daos_server" reexec -o "$H/conf/server.yml"
+	rm "$H/scm0/filler"
+	wait_until 60 holds 'length == 1 and (.[0].message | startswith("4 events"))' --id events_dropped
+	holds 'map(.count) | add == 256' --id system_exclude
+	holds 'map(.count) | add == 70' --id device_media_error
+	dmg_json system events | jq -e '.response.stalled | not'
+
+	# A client gives up on a locked pool, which is an error that it retries.
+	dmg system start --wait
+	kill -STOP "$(engine_pids)"
+	dmg pool create --scm-size 17M tank 3>&- &
+	create=$!
+	wait_until 60 eval 'dmg_json pool list -n | grep -q Creating'
+	"$DMG" -o "$H/conf/control.yml" -d pool destroy tank >"$H/destroy" 2>&1 3>&- &
+	FOLLOWER=$!
+	wait_until 30 grep -q 'locked' "$H/destroy"
+	kill "$FOLLOWER"
+	kill -CONT "$(engine_pids)"
+	wait "$create"
+	wait_until 60 holds 'length == 1 and (.[0].error | contains("locked"))' --id pool_destroy
 }
 
 await_format_again() { [ "$(grep -c 'listening on' "$H/log/server.out")" = 2 ] && await_format; }

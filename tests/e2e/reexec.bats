@@ -42,6 +42,16 @@ has_ended() { [ ! -e "/proc/$1/exe" ]; }
 descriptors() { find "/proc/$SERVER_PID/fd" -type l ! -lname "$H/scm0/*" ! -lname 'anon_inode:*' | wc -l; }
 has_descriptors() { [ "$(descriptors)" -le "$1" ]; }
 
+go_astray_and_back() {
+	local i # bats' run changes it
+	"$TOP/scripts/make-certificates" --key ec:P-256 "$H/other"
+	config_set "s|$H/certs/|$H/other/|"
+	run -1 reexec
+	[[ $output == *'has found no leader'* ]]
+	config_set "s|$H/other/|$H/certs/|"
+	reexec --timeout 10
+}
+
 @test "three hosts are upgraded in turn under load, and no request fails" {
 	AGENT_KEY=rsa:2048 new_hosts 3
 	use_installed_programs
@@ -76,6 +86,10 @@ has_descriptors() { [ "$(descriptors)" -le "$1" ]; }
 	# The leader stepped down before its exec.
 	sed '/executing /q' "$H/$first/log/server.log" | grep -q 'no longer leads'
 
+	# A replica that a reexec has cut off from the others can go back, and must then have a leader.
+	on 1 go_astray_and_back
+	[ "$(each_host engine_pids)" = "$engines" ]
+
 	# Without quorum, a replica could not apply its log again. This follower has not noticed the loss yet.
 	first=$(leader_host)
 	kill_host $((first % 3 + 1))
@@ -102,6 +116,7 @@ has_descriptors() { [ "$(descriptors)" -le "$1" ]; }
 	refused_config 's/^mgmt_svc_replicas:.*/mgmt_svc_replicas: [192.0.2.1]/' 'replica address of this host would change'
 	refused_config 's/server\.key/missing.key/' missing.key
 	refused_config 's/^control_log_file: /&\/missing/' 'cannot open control_log_file'
+	refused_config "1i telemetry_port: $PORT" 'the new telemetry_port cannot be used'
 	cp "$H/conf/server.yml" "$H/copy.yml"
 	refused "its configuration file is $H/conf/server.yml" -o "$H/copy.yml"
 
@@ -127,6 +142,16 @@ has_descriptors() { [ "$(descriptors)" -le "$1" ]; }
 	mkfifo "$H/conf/server.yml"
 	leave_gap
 	{ kill -ABRT "$SERVER_PID" && finish_reexec 1 'it crashed while it started'; } 9>"$H/conf/server.yml"
+	mv "$H/copy.yml" "$H/conf/server.yml"
+	is_unharmed
+
+	# It hangs there. The signal is the one that the watchdog sends after 30 s.
+	cp "$H/conf/server.yml" "$H/copy.yml"
+	enter_gap
+	rm "$H/conf/server.yml"
+	mkfifo "$H/conf/server.yml"
+	leave_gap
+	{ kill -ALRM "$SERVER_PID" && finish_reexec 1 'it hung while it started'; } 9>"$H/conf/server.yml"
 	mv "$H/copy.yml" "$H/conf/server.yml"
 	is_unharmed
 
@@ -195,6 +220,7 @@ has_descriptors() { [ "$(descriptors)" -le "$1" ]; }
 	reexec
 	dmg storage format
 	await_ranks 2
+	wait_until 60 has_events 2 engine_format_required # they waited for a leader during the reexec
 
 	# The first self-termination restarts the engine at once, the second after the delay.
 	local event='{"event": {"id": 5, "type": 2, "severity": 3, "rank": 1}}' count
@@ -269,6 +295,43 @@ has_descriptors() { [ "$(descriptors)" -le "$1" ]; }
 	wait "$create"
 	finish_reexec 0 '1 of 1 engines are running'
 	dmg pool query tank
+}
+
+@test "a reexec meets a format, a full disk and an erase" {
+	new_host
+	mount -t tmpfs -o size=64m tmpfs "$H/scm0" || skip "cannot mount a file system"
+	use_installed_programs
+	start_installed
+	wait_until 20 await_format
+	local change
+
+	# Both requests arrive before the server runs again.
+	kill -STOP "$SERVER_PID"
+	dmg storage format 3>&- &
+	change=$!
+	start_reexec
+	wait_until 20 eval "ss -Htn 'dport = $PORT' | grep -q ."
+	kill -CONT "$SERVER_PID"
+	wait "$change"
+	finish_reexec 0 'now runs'
+	await_ranks 1
+
+	fallocate -l $(($(df -k --output=avail "$H/scm0" | tail -n 1) - 512))K "$H/scm0/filler"
+	refused 'KiB are needed'
+	rm "$H/scm0/filler"
+	dmg system stop
+
+	# The erase comes while the new program is checked.
+	mkfifo "$H/check"
+	printf '#!/bin/sh\n: >%s\nread -r _ <%s\n' "$H/checking" "$H/check" | install_script
+	start_reexec
+	wait_until 60 test -e "$H/checking"
+	upgrade
+	dmg system erase
+	finish_reexec 1 'starts over after an erase'
+	dmg storage format
+	wait_until 60 all_joined 1
+	reexec
 }
 
 @test "the command leaves alone what it cannot replace, and the service manager is told" {

@@ -8,6 +8,7 @@
 
 #include "config/compare.h"
 #include "server/engines/handover.h"
+#include "server/eventlog/handover.h"
 
 #define STATE_MAX_BYTES (8 * MIB)
 
@@ -28,12 +29,12 @@ write_message(const Handover__State *state)
 
 int
 srv_handover_write(const struct srv_opts *opts, const struct srv_host *host,
-		   const struct srv_engines *engines, const Handover__Database *database)
+		   const struct srv_modules *modules, const Handover__Database *database)
 {
 	Handover__State          state    = HANDOVER__STATE__INIT;
 	Handover__Identity       identity = HANDOVER__IDENTITY__INIT;
 	struct srv_engines_saved saved    = {0};
-	int                      r        = srv_engines_save(engines, &saved);
+	int                      r        = srv_engines_save(modules->engines, &saved);
 
 	identity.control_address = (char *)host->net.control_addr;
 	identity.replica_address = (char *)host->net.replica_addr;
@@ -47,6 +48,7 @@ srv_handover_write(const struct srv_opts *opts, const struct srv_host *host,
 	state.engines            = saved.list;
 	state.n_engines          = saved.n;
 	state.database           = (Handover__Database *)database;
+	srv_eventlog_save(modules->eventlog, &state);
 	if (r == 0)
 		r = write_message(&state);
 	srv_engines_saved_fini(&saved);

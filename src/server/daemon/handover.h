@@ -22,7 +22,7 @@
 
 /* Writes the state to a new anonymous file. Returns its descriptor or a negative errno. */
 int srv_handover_write(const struct srv_opts *opts, const struct srv_host *host,
-		       const struct srv_engines *engines, const Handover__Database *database);
+		       const struct srv_modules *modules, const Handover__Database *database);
 /* Reads and validates a state. Free it with handover__state__free_unpacked(). */
 int srv_handover_read(int fd, Handover__State **ret, struct fault *f);
 /* -EINVAL if the system would know this host by other addresses or another fault domain. */

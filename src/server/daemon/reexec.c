@@ -191,6 +191,8 @@ await_service(struct srv_reexec *x)
 	    !resume->state->database->serving || srv_db_is_serving(x->deps.modules->database);
 	struct fault f = FAULT_INIT;
 
+	x->found_no_leader = !serves;
+	x->resumed_index   = resume->state->database->applied_index;
 	/* In the first round the loop has not yet seen the engines that exited meanwhile. */
 	if (now < x->phase_ms + QUICK_TICK_MS || (!serves && now < x->phase_ms + SERVING_MS)) {
 		srv_warmup_advance(&x->warmup, now);
@@ -205,7 +207,10 @@ await_service(struct srv_reexec *x)
 				  "daos_server was replaced, but its replica has found no leader "
 				  "within %d s",
 				  SERVING_MS / 1000);
-		fault_resolve(&f, "check the replicas with dmg system health before you continue");
+		fault_resolve(&f,
+			      "check the replicas with dmg system health; if the new program or "
+			      "configuration is the cause, restore the previous one and repeat "
+			      "the command");
 		fail(x, &f);
 	} else {
 		report_success(x);
@@ -279,6 +284,19 @@ bool
 srv_reexec_hold(struct srv_reexec *x, struct rpc_call *call)
 {
 	return srv_warmup_hold(&x->warmup, call);
+}
+
+void
+srv_reexec_note_restart(struct srv_reexec *x)
+{
+	struct fault f = FAULT_INIT;
+
+	if (x == NULL || x->phase == SRV_REEXEC_IDLE)
+		return;
+	(void)fault_plain(
+	    &f, -EAGAIN, "the reexec was abandoned because daos_server starts over after an erase");
+	fault_resolve(&f, "repeat the command");
+	fail(x, &f);
 }
 
 void

@@ -21,5 +21,7 @@ int srv_reexec_new(const struct srv_reexec_deps *deps, struct srv_reexec **ret);
 bool srv_reexec_hold(struct srv_reexec *x, struct rpc_call *call);
 /* Gives up a request and accepts no more. Call it before the listeners stop. Accepts NULL. */
 void srv_reexec_stop(struct srv_reexec *x);
+/* Tells a waiting command that the server starts over. Call it before srv_reexec_stop(). */
+void srv_reexec_note_restart(struct srv_reexec *x);
 /* Call it after loop_free(). Accepts NULL. */
 struct srv_reexec *srv_reexec_free(struct srv_reexec *x);

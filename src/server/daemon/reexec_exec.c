@@ -42,7 +42,7 @@ srv_reexec_exec(struct srv_reexec *x, struct fault *f)
 	const struct srv_reexec_deps *d       = &x->deps;
 	const struct har_harness     *harness = srv_engines_harness(d->modules->engines);
 	_cleanup_(closep) int         state =
-	    srv_handover_write(d->opts, d->host, d->modules->engines, &x->database);
+	    srv_handover_write(d->opts, d->host, d->modules, &x->database);
 	_cleanup_(closep) int previous = fd_or_errno(open("/proc/self/exe", O_PATH | O_CLOEXEC));
 	_cleanup_(closep) int failure =
 	    fd_or_errno(memfd_create("daos_server-failure", MFD_CLOEXEC));

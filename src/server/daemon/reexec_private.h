@@ -41,6 +41,9 @@ struct srv_reexec {
 	bool                 database_closed;
 	struct fault         exec_fault;
 	struct srv_warmup    warmup;
+
+	bool     found_no_leader; /* after the exec that started this program */
+	uint64_t resumed_index;   /* what the previous program had applied */
 };
 
 /* ---- reexec.c ---- */

@@ -14,6 +14,7 @@
 #include "server/daemon/reexec_private.h"
 #include "server/daemon/reexec_socket.h"
 #include "server/db/handover.h"
+#include "server/eventlog/handover.h"
 
 #define CHECK_MS       30000
 #define CHECK_VALID_MS 3000 /* files may change, so an older check is repeated */
@@ -49,6 +50,31 @@ engine_activity(const struct srv_reexec *x, char *buf, size_t size)
 	return NULL;
 }
 
+/*
+ * Whether this replica has had no leader since the last reexec. Another one then loses nothing,
+ * and is the only way back from a program that cannot reach the other replicas.
+ */
+static bool
+is_cut_off(const struct srv_reexec *x)
+{
+	Handover__Database now;
+
+	if (!x->found_no_leader)
+		return false;
+	srv_db_save(x->deps.modules->database, &now);
+	return !now.serving && now.applied_index <= x->resumed_index;
+}
+
+static void
+save_database(struct srv_reexec *x)
+{
+	srv_db_save(x->deps.modules->database, &x->database);
+	if (is_cut_off(x)) { /* the next program must find a leader in its turn */
+		x->database.serving       = true;
+		x->database.applied_index = x->resumed_index;
+	}
+}
+
 /* Work other than calls and upcalls, as a clause; NULL when there is none. */
 static const char *
 find_obstacle(const struct srv_reexec *x)
@@ -61,7 +87,7 @@ find_obstacle(const struct srv_reexec *x)
 		return "storage is being formatted";
 	activity = engine_activity(x, buf, sizeof(buf));
 	if (activity == NULL)
-		activity = srv_db_activity(m->database);
+		activity = srv_db_activity(m->database, !is_cut_off(x));
 	if (activity != NULL)
 		return activity;
 	if (srv_mgmt_has_unrecorded_events(m->mgmt))
@@ -101,11 +127,11 @@ srv_reexec_start_check(struct srv_reexec *x)
 	_cleanup_(closep) int  fd   = -EBADF;
 	struct fault           f    = FAULT_INIT;
 
-	srv_db_save(x->deps.modules->database, &x->database);
-	fd = srv_handover_write(opts, x->deps.host, x->deps.modules->engines, &x->database);
+	save_database(x);
+	fd = srv_handover_write(opts, x->deps.host, x->deps.modules, &x->database);
 	if (fd < 0)
 		(void)fault_plain(&f, fd, "its state cannot be saved: %s", strerror(-fd));
-	else
+	else if (srv_db_check_reopen(x->deps.modules->database, &f) == 0)
 		(void)srv_check_run_start(&x->check, x->loop, opts->program, opts->argv, fd, &f);
 	if (f.set)
 		srv_reexec_refuse(x, &f);
@@ -198,7 +224,7 @@ on_closed(void *arg)
 static void
 close_database(struct srv_reexec *x)
 {
-	srv_db_save(x->deps.modules->database, &x->database);
+	save_database(x);
 	x->database_closed = false;
 	srv_db_close(x->deps.modules->database, on_closed, x);
 	srv_reexec_set_phase(x, SRV_REEXEC_CLOSING);
@@ -264,10 +290,12 @@ await_close(struct srv_reexec *x)
 		return;
 	if (obstacle == NULL && !srv_check_run_is_current(&x->check, x->deps.opts->program))
 		obstacle = "the program changed after it was checked";
-	if (obstacle != NULL)
+	if (obstacle != NULL) {
 		note_obstacle(x, obstacle);
-	else if (!srv_reexec_is_abandoned(x))
+	} else if (!srv_reexec_is_abandoned(x)) {
+		srv_eventlog_release_held(x->deps.modules->eventlog);
 		(void)srv_reexec_exec(x, &x->exec_fault); /* the fault is reported later */
+	}
 	reopen_database(x);
 }
 

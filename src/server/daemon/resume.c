@@ -9,6 +9,8 @@
 #include "server/daemon/fallback.h"
 #include "server/db/handover.h"
 #include "server/engines/handover.h"
+#include "server/eventlog/handover.h"
+#include "server/exporter/export.h"
 #include "server/host/preflight.h"
 
 int
@@ -114,6 +116,19 @@ srv_resume_prepare_host(const struct srv_resume *r, struct srv_host *host, struc
 	return err < 0 ? err : srv_handover_check_identity(r->state, host, f);
 }
 
+/* A start only logs a port that is in use, but a reexec would give up the working one for it. */
+static int
+check_telemetry_port(const struct srv_resume *r, const struct srv_host *host, struct fault *f)
+{
+	struct cfg_server *before = NULL;
+	int                err    = srv_resume_load_config(r, &before, f);
+
+	if (err == 0 && before->telemetry_port != host->cfg->telemetry_port)
+		err = srv_export_check_port(host, f);
+	(void)cfg_server_free(before); /* always NULL */
+	return err;
+}
+
 int
 srv_resume_check(const struct srv_resume *r, struct cfg_server *cfg, struct fault *f)
 {
@@ -123,6 +138,8 @@ srv_resume_check(const struct srv_resume *r, struct cfg_server *cfg, struct faul
 
 	if (err == 0)
 		err = sec_tls_load(&cfg->transport_config, SEC_ROLE_SERVER, &tls, f);
+	if (err == 0)
+		err = check_telemetry_port(r, &host, f);
 	(void)sec_tls_free(tls); /* always NULL */
 	srv_net_fini(&host.net);
 	hw_netifs_fini(&host.ifs);
@@ -138,6 +155,7 @@ srv_resume_modules(const struct srv_resume *r, struct srv_modules *m, struct fau
 	if (err < 0)
 		return err;
 	srv_ctl_resume(m->ctl);
+	srv_eventlog_restore(m->eventlog, r->state);
 	err = srv_db_restore(m->database, r->state->database, f);
 	/* Going back helps only if the previous program could use the database. */
 	if (err < 0 && (!r->state->database->serving || srv_resume_failure(r) != NULL)) {

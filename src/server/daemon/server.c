@@ -101,6 +101,8 @@ srv_shutdown(struct srv_server *s, int err, const struct fault *f)
 {
 	if (s->host.stopping)
 		return;
+	if (s->again)
+		srv_reexec_note_restart(s->reexec);
 	srv_reexec_stop(s->reexec);
 	if (s->again)
 		s->listen_fd = rpc_listener_dup(s->rpc);

@@ -2,8 +2,10 @@
 #include "server/db/handover.h"
 
 #include "common/str.h"
+#include "replica/replica.h"
 #include "server/db/db_lifecycle.h"
 #include "server/db/db_private.h"
+#include "storage/storage.h"
 
 bool
 srv_db_is_serving(const struct srv_db *s)
@@ -15,7 +17,7 @@ srv_db_is_serving(const struct srv_db *s)
 }
 
 const char *
-srv_db_activity(const struct srv_db *s)
+srv_db_activity(const struct srv_db *s, bool needs_leader)
 {
 	if (s->erasing)
 		return "the system is being erased";
@@ -24,9 +26,17 @@ srv_db_activity(const struct srv_db *s)
 	if (s->begin.closing || s->leader.group_changing)
 		return "the replicas of the management service are changing";
 	/* A replica that opens its log applies it only when a leader says what is committed. */
-	if (s->db != NULL && !s->db_failed && !srv_db_is_serving(s))
+	if (needs_leader && s->db != NULL && !s->db_failed && !srv_db_is_serving(s))
 		return "this replica has no leader, or has not caught up with it";
 	return NULL;
+}
+
+int
+srv_db_check_reopen(const struct srv_db *s, struct fault *f)
+{
+	if (s->db == NULL || s->db_failed || s->erasing)
+		return 0;
+	return rep_dir_check_space(stor_raft_dir(s->storage), f);
 }
 
 bool

@@ -138,6 +138,17 @@ forget_attempt(struct srv_audit *a, const Admin__Event *e)
 	}
 }
 
+void
+srv_audit_release(struct srv_eventlog *s, uint64_t now_ms)
+{
+	struct srv_audit *a = &s->audit;
+
+	while (a->attempts.n > 0 && a->attempts.v[0].due_ms <= now_ms) {
+		srv_outbox_add_take(s, a->attempts.v[0].event);
+		vec_remove(&a->attempts, 0);
+	}
+}
+
 static void
 on_timer(struct loop_timer *t, void *arg)
 {
@@ -145,10 +156,7 @@ on_timer(struct loop_timer *t, void *arg)
 	struct srv_audit    *a   = &s->audit;
 	uint64_t             now = loop_now_ms(s->loop);
 
-	while (a->attempts.n > 0 && a->attempts.v[0].due_ms <= now) {
-		srv_outbox_add_take(s, a->attempts.v[0].event);
-		vec_remove(&a->attempts, 0);
-	}
+	srv_audit_release(s, now);
 	if (a->attempts.n > 0)
 		loop_timer_start(t, a->attempts.v[0].due_ms - now, 0);
 }

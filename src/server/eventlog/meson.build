@@ -3,6 +3,7 @@ room_sources = files(
   'change.c',
   'disk.c',
   'follower.c',
+  'handover.c',
   'leader.c',
   'limiter.c',
   'module.c',

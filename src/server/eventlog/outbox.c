@@ -205,14 +205,21 @@ srv_outbox_offer_take(struct srv_eventlog *s, Admin__Event *e)
 	(void)srv_record_free(e);
 }
 
+void
+srv_outbox_release_summaries(struct srv_eventlog *s, uint64_t now_ms)
+{
+	Admin__Event *e;
+
+	while ((e = srv_limiter_take(&s->outbox.limiter, now_ms)) != NULL)
+		srv_outbox_add_take(s, e);
+}
+
 static void
 on_summaries(struct loop_timer *t, void *arg)
 {
 	struct srv_eventlog *s = arg;
-	Admin__Event        *e;
 
-	while ((e = srv_limiter_take(&s->outbox.limiter, loop_now_ms(s->loop))) != NULL)
-		srv_outbox_add_take(s, e);
+	srv_outbox_release_summaries(s, loop_now_ms(s->loop));
 	if (!srv_limiter_has_summary(&s->outbox.limiter))
 		loop_timer_stop(t);
 }

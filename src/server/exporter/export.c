@@ -175,6 +175,30 @@ on_engine_ready(void *arg)
 	log_info("telemetry is exported at http://%s:%u/metrics", s->ip, s->port);
 }
 
+static void
+copy_ip(const struct srv_host *host, char *ip, size_t size)
+{
+	(void)snprintf(ip, size, "%.*s", (int)strcspn(host->net.control_addr, ":"),
+		       host->net.control_addr);
+}
+
+int
+srv_export_check_port(const struct srv_host *host, struct fault *f)
+{
+	long long             port = host->cfg->telemetry_port;
+	_cleanup_(closep) int fd   = -EBADF;
+	char                  ip[INET6_ADDRSTRLEN];
+	int                   r;
+
+	if (port < 0 || port > UINT16_MAX)
+		return fault_plain(f, -EINVAL, "telemetry_port %lld is not a port", port);
+	copy_ip(host, ip, sizeof(ip));
+	r = port == 0 ? 0 : http_listen(ip, (uint16_t)port, &fd, f);
+	if (r < 0)
+		fault_wrap(f, "the new telemetry_port cannot be used");
+	return r;
+}
+
 static int
 start(struct srv_export *s)
 {
@@ -187,8 +211,7 @@ start(struct srv_export *s)
 			  (long long)host->cfg->telemetry_port);
 		return 0;
 	}
-	(void)snprintf(s->ip, sizeof(s->ip), "%.*s", (int)strcspn(host->net.control_addr, ":"),
-		       host->net.control_addr);
+	copy_ip(host, s->ip, sizeof(s->ip));
 	s->port = (uint16_t)host->cfg->telemetry_port;
 	r       = open_socket(s, &f);
 	if (r < 0)

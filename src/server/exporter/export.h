@@ -1,6 +1,7 @@
 /* Serves metrics and health endpoints from the start of the server, if telemetry_port is set. */
 #pragma once
 
+struct fault;
 struct har_harness;
 struct rpc_server;
 struct srv_db;
@@ -18,6 +19,8 @@ struct srv_export_deps {
 	struct srv_health     *health;
 };
 
+/* Whether telemetry_port, if it is set, could be opened now. */
+int srv_export_check_port(const struct srv_host *host, struct fault *f);
 /* A port that cannot be used is logged and is no error. */
 int srv_export_new(const struct srv_export_deps *deps, struct srv_export **ret);
 /* Counts the calls of that server. Call it before the loop runs. */
