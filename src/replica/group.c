@@ -8,8 +8,8 @@
 #include "replica/host.h"
 #include "replica/node_private.h"
 
-static const struct raft_server *
-find_server(const struct rep_node *n, uint64_t id)
+const struct raft_server *
+rep_find_server(const struct rep_node *n, uint64_t id)
 {
 	for (unsigned i = 0; i < n->raft.configuration.n; i++) {
 		if (n->raft.configuration.servers[i].id == id)
@@ -21,7 +21,7 @@ find_server(const struct rep_node *n, uint64_t id)
 static bool
 is_voter(const struct rep_node *n, uint64_t id)
 {
-	const struct raft_server *s = find_server(n, id);
+	const struct raft_server *s = rep_find_server(n, id);
 
 	return s != NULL && s->role == RAFT_VOTER;
 }
@@ -151,7 +151,7 @@ rep_node_add_voter(struct rep_node *n, uint64_t id, const char *address, rep_app
 
 	if (n->failed)
 		return -ESHUTDOWN;
-	server = find_server(n, id);
+	server = rep_find_server(n, id);
 	if (is_voter(n, id))
 		return -EALREADY;
 	if (server == NULL && n->raft.configuration.n >= REP_SERVERS_MAX)
@@ -200,7 +200,7 @@ rep_node_remove(struct rep_node *n, uint64_t id, rep_apply_cb cb, void *arg)
 
 	if (n->failed)
 		return -ESHUTDOWN;
-	if (find_server(n, id) == NULL)
+	if (rep_find_server(n, id) == NULL)
 		return -ENOENT;
 	r = rep_may_submit(n);
 	if (r < 0)
@@ -232,7 +232,7 @@ check_sender(struct rep_node *n, uint64_t id, const char *address)
 
 	if (n->closing || n->failed)
 		return -ESHUTDOWN;
-	server = find_server(n, id);
+	server = rep_find_server(n, id);
 	if (n->raft.configuration.n == 0 || (server != NULL && strcmp(server->address, address) == 0))
 		return 0;
 	rep_forget_silent_leader(&n->raft);

@@ -73,6 +73,8 @@ int rep_errno(const struct rep_node *n, int status);
 /* Monotonic and never that of an earlier round of the loop: the process may have been stopped since. */
 uint64_t rep_clock_ms(void);
 unsigned rep_election_ms(const struct rep_node *n);
+/* NULL: not in the current group. */
+const struct raft_server *rep_find_server(const struct rep_node *n, uint64_t id);
 /* 0 when this replica leads and takes commands. */
 int rep_may_submit(const struct rep_node *n);
 

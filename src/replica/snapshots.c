@@ -49,6 +49,15 @@ send_message(struct raft_io *io, struct raft_io_send *req, const struct raft_mes
 
 	if (message->type == RAFT_INSTALL_SNAPSHOT && rio->loaded_term != 0)
 		copy.install_snapshot.last_term = rio->loaded_term;
+	if (message->type == RAFT_INSTALL_SNAPSHOT) {
+		/* A change of the group during the load has freed the address in the message. */
+		const struct raft_server *to =
+		    rep_find_server(container_of(rio, struct rep_node, rio), message->server_id);
+
+		if (to == NULL)
+			return RAFT_NOCONNECTION;
+		copy.server_address = to->address;
+	}
 	return rio->send(io, req, &copy, cb);
 }
 

@@ -95,7 +95,7 @@ static void
 send_loaded(struct raft_io_snapshot_get *req, struct raft_snapshot *snapshot, int status)
 {
 	struct raft_io     *io = req->data;
-	struct raft_message m  = {.type = RAFT_INSTALL_SNAPSHOT};
+	struct raft_message m  = {.type = RAFT_INSTALL_SNAPSHOT, .server_id = 2};
 
 	m.install_snapshot =
 	    (struct raft_install_snapshot){.last_index = snapshot->index, .last_term = 2};
@@ -105,11 +105,13 @@ send_loaded(struct raft_io_snapshot_get *req, struct raft_snapshot *snapshot, in
 static void
 a_snapshot_is_sent_with_its_own_term(void **state)
 {
-	struct rep_io               rio = {.io = {.snapshot_get = get_newest, .send = note_sent}};
-	struct raft_io_snapshot_get req = {.data = &rio.io};
+	struct rep_node n = {.rio.io = {.snapshot_get = get_newest, .send = note_sent}};
+	struct raft_io_snapshot_get req = {.data = &n.rio.io};
 
-	rep_snapshots_attach(&rio);
-	assert_int_equal(rio.io.snapshot_get(&rio.io, &req, send_loaded), 0);
+	rep_snapshots_attach(&n.rio);
+	assert_int_equal(raft_configuration_add(&n.raft.configuration, 2, "b", RAFT_VOTER), 0);
+	assert_int_equal(n.rio.io.snapshot_get(&n.rio.io, &req, send_loaded), 0);
+	raft_configuration_close(&n.raft.configuration);
 	assert_int_equal(sent.last_index, 9);
 	assert_int_equal(sent.last_term, 4);
 }
