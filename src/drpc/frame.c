@@ -122,7 +122,7 @@ drpc_output_chunk(const struct drpc_output *o, struct drpc_chunk_header *ret_hea
 	assert(o->tail == NULL);
 	drpc_output_parts(o, ret_header, parts);
 	*ret_len = parts[0].iov_len;
-	return parts[0].iov_base;
+	return o->data + o->sent;
 }
 
 void
