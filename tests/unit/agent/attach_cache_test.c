@@ -101,9 +101,20 @@ start(struct fixture *x, uint64_t lifetime_ms)
 }
 
 static void
+server_stopped(void *arg)
+{
+	*(bool *)arg = true;
+}
+
+static void
 stop(struct fixture *x)
 {
+	bool stopped = false;
+
 	(void)agent_attach_cache_free(x->cache);
+	rpc_server_stop(x->server, 0, server_stopped, &stopped);
+	while (!stopped)
+		(void)loop_run_once(x->connection.loop, true);
 	(void)rpc_server_free(x->server);
 	agent_connection_fini(&x->connection);
 }
