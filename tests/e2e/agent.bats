@@ -126,9 +126,10 @@ uri_ends_with() { [[ $(uri) == *":$1" ]]; }
 	[ "$status" = 1 ]
 	cd "$BATS_TEST_TMPDIR"
 	"$BIN/daos_agent" -i -s . >out 2>&1 3>&- &
+	pid=$!
 	wait_until 20 grep -q 'listening on' out
-	kill -TERM $!
-	wait $!
+	kill -TERM $pid
+	wait $pid
 	grep -q 'the defaults apply' out
 }
 
