@@ -4,6 +4,8 @@
 #include "health/health_private.h"
 
 #define FIX_START "once their servers run: dmg system start --ranks {ranks}"
+#define FIX_RANKS                                                                                  \
+	"bring the ranks back as their own lines say; see dmg system query -v --ranks {ranks}"
 
 struct pool_check {
 	struct health_run      *run;
@@ -23,6 +25,21 @@ report(const struct pool_check *c, enum health_check check, const char *summary,
 	health_add(c->run, check,
 		   (struct health_finding){
 		       .summary = summary, .fix = fix, .ranks = ranks, .pool = c->pool});
+}
+
+/* A start does nothing for a rank that is recorded as joined, and fails for an excluded one. */
+static const char *
+fix_for_down(const struct pool_check *c, const struct rank_set *down)
+{
+	rank_set_foreach(down, number)
+	{
+		const Health__Rank *rank = health_find_rank(c->run, (uint32_t)number);
+
+		if (rank == NULL || str_eq(rank->state, "joined") ||
+		    str_eq(rank->state, "adminexcluded"))
+			return FIX_RANKS;
+	}
+	return FIX_START;
 }
 
 static void
@@ -57,7 +74,8 @@ check_availability(const struct pool_check *c)
 			       c->loss.failed_domains == 1 ? " has" : "s have",
 			       c->loss.tolerated_domains, status->rd_fac);
 		if (!rank_set_empty(&c->loss.down))
-			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.down, FIX_START, NULL);
+			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.down,
+			       fix_for_down(c, &c->loss.down), NULL);
 		else
 			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.disabled,
 			       "dmg pool reintegrate ", " --ranks {ranks}");
@@ -72,7 +90,7 @@ check_targets(const struct pool_check *c)
 
 	if (!rank_set_empty(&c->loss.down))
 		report(c, HEALTH_POOL_DEGRADED, "ranks of the pool are not running", &c->loss.down,
-		       FIX_START, NULL);
+		       fix_for_down(c, &c->loss.down), NULL);
 	(void)snprintf(summary, sizeof(summary), "%u of %u targets are excluded",
 		       status->disabled_targets, status->total_targets);
 	if (!rank_set_empty(&c->loss.disabled))
@@ -123,7 +141,11 @@ check_tier(const struct pool_check *c, const Health__PoolTier *tier)
 	(void)snprintf(summary, sizeof(summary), "the fullest target uses %u%% of its %s", percent,
 		       tier->nvme ? "NVMe space" : "SCM or metadata space");
 	report(c, percent >= HEALTH_FULL_PERCENT ? HEALTH_POOL_FULL : HEALTH_POOL_NEARLY_FULL,
-	       summary, NULL, "delete data, or add ranks: dmg pool extend ", " --ranks RANKS");
+	       summary, NULL,
+	       c->pool->status->single_copy
+		   ? "delete data; added ranks take only new containers: dmg pool extend "
+		   : "delete data, or add ranks: dmg pool extend ",
+	       " --ranks RANKS");
 }
 
 static void
@@ -148,7 +170,7 @@ check_service(const struct pool_check *c)
 		       rank_set_count(&c->loss.service_down), c->pool->n_service_ranks,
 		       c->loss.service_has_quorum ? "" : ", so the service has no quorum");
 	report(c, c->loss.service_has_quorum ? HEALTH_POOL_DEGRADED : HEALTH_POOL_UNAVAILABLE,
-	       summary, &c->loss.service_down, FIX_START, NULL);
+	       summary, &c->loss.service_down, fix_for_down(c, &c->loss.service_down), NULL);
 	return c->loss.service_has_quorum;
 }
 

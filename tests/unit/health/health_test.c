@@ -293,6 +293,30 @@ a_pool_is_unavailable_beyond_its_redundancy(void **state)
 	assert_string_equal(problems(), "POOL_UNAVAILABLE POOL_DEGRADED");
 }
 
+static const char *
+last_fix(void)
+{
+	assert_string_not_equal(problems(), "");
+	return report.problems.v[report.problems.n - 1].fix;
+}
+
+static void
+a_pool_names_only_fixes_that_work(void **state)
+{
+	s.engines[14].state = HEALTH__ENGINE__STATE__STOPPED;
+	s.ranks[14].state   = TEXT("stopped");
+	assert_non_null(strstr(last_fix(), "dmg system start --ranks 14"));
+	s.ranks[14].state = TEXT("adminexcluded");
+	assert_null(strstr(last_fix(), "dmg system start"));
+	s.ranks[14].state = TEXT("joined");
+	assert_null(strstr(last_fix(), "dmg system start"));
+
+	s.tier.free_bytes    = 0;
+	s.engines[14].state  = HEALTH__ENGINE__STATE__READY;
+	s.status.single_copy = true;
+	assert_non_null(strstr(last_fix(), "only new containers"));
+}
+
 static void
 stops_are_counted_in_fault_domains(void **state)
 {
@@ -403,6 +427,7 @@ main(void)
 	    CASE(certificates_warn_for_thirty_days),
 	    CASE(the_fullest_target_decides),
 	    CASE(a_pool_is_unavailable_beyond_its_redundancy),
+	    CASE(a_pool_names_only_fixes_that_work),
 	    CASE(stops_are_counted_in_fault_domains),
 	    CASE(what_is_already_down_counts),
 	    CASE(excluded_ranks_count_until_they_are_rebuilt),
