@@ -88,7 +88,7 @@ retire_within(struct rpc_session *s, uint64_t ms)
 static void
 retire_if_outdated(struct rpc_session *s)
 {
-	if (s->outdated && s->h2 != NULL && s->component == SEC_COMPONENT_SERVER)
+	if (s->outdated && s->h2 != NULL)
 		retire_within(s, 0);
 }
 

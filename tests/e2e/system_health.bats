@@ -197,11 +197,19 @@ corrupt_memory() {
 	kill -HUP "$SERVER_PID"
 	wait_until 20 healthy
 
+	# A client that is connected outlives a reload, but not the replacement of its CA.
+	"$DMG" -o "$H/conf/control.yml" system health --watch >"$H/watch" 3>&- &
+	WATCHER=$!
+	wait_until 20 grep -q 'Z OK$' "$H/watch"
+	kill -HUP "$SERVER_PID"
+	echo garbage >"$H/certs/clients/broken.crt"
+	wait_until 20 grep -q CERT_UNCHECKED "$H/watch"
+	[[ $(<"$H/watch") != *SYSTEM_UNREACHABLE* ]]
 	daos_server cert create --key ec:P-256 --days 5 "$H/short"
-	stop_server
 	rm -rf "$H/certs"
 	mv "$H/short" "$H/certs"
-	start_server
+	kill -HUP "$SERVER_PID"
+	wait_until 20 grep -q 'SERVER_UNREACHABLE.*handshake failed' "$H/watch"
 	wait_until 20 shows CERT_EXPIRING
 	[[ $(field CERT_EXPIRING summary) == *"the CA certificate $H/certs/daosCA.crt"* ]]
 }
