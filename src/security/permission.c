@@ -45,6 +45,8 @@ static const struct permission permissions[] = {
     {"/ctl.CtlSvc/StorageScan", ADMIN},
     {"/health.FactsSvc/GetHostFacts", ADMIN | SERVER}, /* ours */
     {"/health.FactsSvc/GetSystemFacts", ADMIN}, /* ours */
+    {"/health.FactsSvc/RelayPoolGetProp", SERVER}, /* ours */
+    {"/health.FactsSvc/RelayPoolQuery", SERVER}, /* ours */
     {"/health.HealthSvc/HostStatus", ADMIN | SERVER | SERVER}, /* ours */
     {"/mgmt.MgmtSvc/ClusterEvent", SERVER},
     {"/mgmt.MgmtSvc/ContSetOwner", ADMIN},

@@ -114,6 +114,43 @@ corrupt_memory() {
 	kill_host 3
 }
 
+@test "a leader without an engine checks the pools, and the successor of a hung one is seen" {
+	new_hosts_system 3
+	uuid=$(dmg_json pool create --scm-size 16MiB --nsvc 3 tank | jq -r .response.uuid)
+	wait_until 20 healthy
+	leader=$(leader_host)
+	rank=$(dmg_json system query | jq ".response.members[] | select(.addr == \"$NET.$leader:$PORT\") | .rank")
+	dmg system stop --ranks "$rank"
+	knows_pool_map() { shows POOL_DEGRADED && [[ $(field POOL_DEGRADED summary) == *"ranks of the pool are not"* ]]; }
+	wait_until 20 knows_pool_map
+	apply_fix RANK_NOT_JOINED
+
+	# The election ends during the wait for the hung host. A slow machine may take longer, so this is repeated.
+	sees_successor() {
+		local pid seen=0
+		wait_until 30 dmg system health --ignore POOL_DEGRADED
+		pid=${HOSTS[$(leader_host)]}
+		freeze "$pid"
+		shows REPLICA_DOWN && [[ $(ids) != *MS_NO_LEADER* ]] || seen=1
+		kill -CONT "$pid"
+		return $seen
+	}
+	wait_until 10 sees_successor
+
+	# A pool that changes during that wait is asked again.
+	wait_until 30 dmg system health --ignore POOL_DEGRADED
+	freeze "${HOSTS[$(($(leader_host) % 3 + 1))]}"
+	follows_change() {
+		local asker
+		report health &
+		asker=$!
+		dmg system leader-query # waits for the hung host too, but less
+		dmg pool set-prop "$uuid" "label:tank$RANDOM"
+		! wait "$asker" && [[ $(ids) == *REPLICA_DOWN* && $(ids) != *POOL_UNCHECKED* ]]
+	}
+	wait_until 10 follows_change
+}
+
 @test "a wrong clock, another build, and an engine that was never formatted" {
 	faketime=$(compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1') || skip "libfaketime is not installed"
 	commit=$(daos_server -j version | jq -r '.response.revision // empty')

@@ -8,7 +8,8 @@
 #include "server/health/health.h"
 #include "server/host/host.h"
 
-#define SRV_HEALTH_CERT_KINDS 3
+#define SRV_HEALTH_CERT_KINDS      3
+#define SRV_HEALTH_POOL_REQUEST_MS 8000
 
 /* When a host or a pool was examined. Times are the loop's. */
 struct srv_check_state {
@@ -38,6 +39,10 @@ struct srv_health_pool {
 	struct srv_check_state    check;
 	struct health_pool_probe *probe, *result;
 	struct har_call          *call;
+	/* While no engine runs here, the requests go through the hosts of the service ranks. */
+	struct ctl_call *relay;
+	size_t           relay_index;    /* in the service ranks; stays with a host that answers */
+	size_t           relay_failures; /* of the running probe */
 };
 
 /* The earliest expiry in client_cert_dir. */
@@ -70,9 +75,13 @@ struct srv_health {
 	uint32_t listed_replicas;
 	VEC(struct srv_health_pool *) pools; /* by UUID, like the database's */
 
+	/* relay.c */
+	VEC(struct srv_relay *) relays;
+
 	/* schedule.c */
 	VEC(struct srv_facts_request) requests;
 	struct loop_timer *tick, *dispatch;
+	uint64_t           recheck_ms;
 	bool               keep_current;
 };
 
@@ -106,6 +115,13 @@ void   srv_hosts_clear(struct srv_health *s);
 int  srv_health_pools_update(struct srv_health *s);
 void srv_pool_probe(struct srv_health_pool *pool);
 void srv_health_pools_clear(struct srv_health *s);
+
+/* ---- relay.c ---- */
+
+/* The handler of RelayPoolQuery and RelayPoolGetProp. */
+void srv_relay_pool_request(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+/* Fails the requests that wait for an engine. */
+void srv_relays_clear(struct srv_health *s);
 
 /* ---- schedule.c ---- */
 

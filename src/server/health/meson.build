@@ -4,6 +4,7 @@ room_sources = files(
   'local.c',
   'module.c',
   'pools.c',
+  'relay.c',
   'schedule.c',
   'system_facts.c',
 )

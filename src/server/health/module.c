@@ -70,6 +70,8 @@ srv_health_register(struct srv_health *s, struct rpc_server *rpc)
 	static const struct rpc_method_handler handlers[] = {
 	    {"GetHostFacts", get_host_facts},
 	    {"GetSystemFacts", srv_get_system_facts},
+	    {"RelayPoolQuery", srv_relay_pool_request},
+	    {"RelayPoolGetProp", srv_relay_pool_request},
 	};
 
 	return rpc_server_add_handlers(rpc, &health__facts_svc__descriptor, handlers,
@@ -86,6 +88,7 @@ srv_health_detach(struct srv_health *s)
 	srv_schedule_fini(s);
 	srv_hosts_clear(s);
 	srv_health_pools_clear(s);
+	srv_relays_clear(s);
 }
 
 struct srv_health *

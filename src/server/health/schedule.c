@@ -20,6 +20,7 @@
 #define WAIT_MS         1800
 #define REFRESH_WAIT_MS 25000
 #define REPLY_MS        300 /* of the caller's time, kept for the reply */
+#define RECHECK_MS      250 /* while a request waits, outdated results are repeated so often */
 #define REQUESTS_MAX    64
 
 /* The time in which the background refresh visits everything. */
@@ -128,6 +129,47 @@ queue_for_request(struct srv_health *s, bool all)
 	}
 }
 
+static bool
+is_outdated(const struct srv_check_state *check)
+{
+	return check->version != check->probed_version;
+}
+
+static bool
+knows_leader(const struct srv_health *s)
+{
+	vec_foreach (&s->hosts, host) {
+		const Health__Host *result = (*host)->result;
+
+		if (result != NULL && result->facts != NULL && result->facts->database != NULL &&
+		    result->facts->database->is_leader && !(*host)->check.running)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * The system changes while a request waits, above all for a host that hangs. This repeats the probes
+ * whose records have changed and, if an election may have ended meanwhile, those of the replicas.
+ */
+static void
+queue_outdated(struct srv_health *s, bool is_waiting)
+{
+	bool electing = is_waiting && !knows_leader(s);
+
+	vec_foreach (&s->hosts, entry) {
+		struct srv_health_host *host = *entry;
+
+		if (host->in_use && (is_outdated(&host->check) ||
+				     (electing && host->role != HEALTH__HOST__ROLE__MEMBER &&
+				      host->result != NULL && host->result->facts != NULL)))
+			host->check.awaited = true;
+	}
+	vec_foreach (&s->pools, pool)
+		if ((*pool)->ready && is_outdated(&(*pool)->check))
+			(*pool)->check.awaited = true;
+}
+
 /* Starts awaited probes within the limits. Returns the time of the oldest result among them. */
 static uint64_t
 run_queue(struct srv_health *s)
@@ -187,6 +229,13 @@ on_dispatch(struct loop_timer *timer, void *arg)
 	uint64_t           next      = UINT64_MAX;
 	uint64_t           oldest_ms = run_queue(s);
 
+	if (s->requests.n > 0 && (oldest_ms == UINT64_MAX || now >= s->recheck_ms)) {
+		s->recheck_ms = now + RECHECK_MS;
+		/* A failure is reported when the request ends. */
+		if (update_tables(s) == 0)
+			queue_outdated(s, oldest_ms < s->requests.v[s->requests.n - 1].start_ms);
+		oldest_ms = run_queue(s);
+	}
 	for (size_t i = s->requests.n; i-- > 0;) {
 		struct srv_facts_request request = s->requests.v[i];
 
@@ -198,7 +247,7 @@ on_dispatch(struct loop_timer *timer, void *arg)
 		finish_request(s, request);
 	}
 	if (next != UINT64_MAX && !loop_timer_active(timer))
-		loop_timer_start(timer, next - now, 0);
+		loop_timer_start(timer, MIN(next - now, (uint64_t)RECHECK_MS), 0);
 }
 
 void
@@ -227,6 +276,8 @@ srv_get_system_facts(struct rpc_call *call, const ProtobufCMessage *req, void *a
 		srv_call_fail(call, r, &f);
 		return;
 	}
+	if (s->requests.n == 1)
+		s->recheck_ms = now_ms + RECHECK_MS;
 	queue_for_request(s, all);
 	srv_schedule_soon(s);
 }

@@ -1,0 +1,81 @@
+/* Passes the pool requests of a server that has no running engine to an engine of this host. */
+#include "server/health/health_private.h"
+#include "server/request/call.h"
+
+#define RELAYS_MAX 64
+
+struct srv_relay {
+	struct srv_health                *owner;
+	struct rpc_call                  *call;
+	struct har_call                  *engine_call;
+	const ProtobufCMessageDescriptor *response;
+};
+
+static void
+on_reply(int err, const struct fault *f, const void *body, size_t len, void *arg)
+{
+	_cleanup_(freep) struct srv_relay *relay = arg;
+	struct srv_health                 *s     = relay->owner;
+	struct fault                       cause = err < 0 ? *f : (struct fault)FAULT_INIT;
+	ProtobufCMessage                  *resp =
+            err == 0 ? protobuf_c_message_unpack(relay->response, NULL, len, body) : NULL;
+
+	for (size_t i = s->relays.n; i-- > 0;)
+		if (s->relays.v[i] == relay)
+			vec_remove(&s->relays, i);
+	if (resp != NULL)
+		rpc_call_reply(relay->call, resp);
+	else
+		srv_call_fail(relay->call, err < 0 ? err : -EBADMSG, &cause);
+	protobuf_c_message_free_unpacked(resp, NULL);
+}
+
+static int
+start(struct srv_health *s, struct rpc_call *call, const ProtobufCMessage *req)
+{
+	bool is_query = req->descriptor == &mgmt__pool_query_req__descriptor;
+	_cleanup_(freep) struct srv_relay *relay = NULL;
+	int                                r;
+
+	if (s->detached || s->relays.n == RELAYS_MAX)
+		return s->detached ? -ESHUTDOWN : -EBUSY;
+	relay = malloc(sizeof(*relay));
+	if (relay == NULL || vec_push(&s->relays, relay) < 0)
+		return -ENOMEM;
+	*relay = (struct srv_relay){.owner    = s,
+				    .call     = call,
+				    .response = is_query ? &mgmt__pool_query_resp__descriptor
+							 : &mgmt__pool_get_prop_resp__descriptor};
+
+	r = har_harness_call(s->deps.harness,
+			     is_query ? DRPC_MGMT_POOL_QUERY : DRPC_MGMT_POOL_GET_PROP, req,
+			     SRV_HEALTH_POOL_REQUEST_MS, on_reply, relay, &relay->engine_call);
+	if (r < 0)
+		s->relays.n--;
+	else
+		relay = NULL; /* the list has it */
+	return r;
+}
+
+void
+srv_relay_pool_request(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+{
+	struct fault f = FAULT_INIT;
+	int          r = start(arg, call, req);
+
+	if (r < 0)
+		srv_call_fail(call, r, &f);
+}
+
+void
+srv_relays_clear(struct srv_health *s)
+{
+	vec_foreach (&s->relays, relay) {
+		struct fault f = FAULT_INIT;
+
+		har_call_cancel((*relay)->engine_call);
+		srv_call_fail((*relay)->call, -ESHUTDOWN, &f);
+		free(*relay);
+	}
+	vec_fini(&s->relays);
+}
