@@ -81,16 +81,26 @@ start_client(const char *role, const char *cache)
 				   cache, &world.client, NULL);
 }
 
+/* SSL_get_peer_tmp_key() misses a key encapsulation, the default of OpenSSL 3.5. */
+static void
+on_server_extension(SSL *ssl, int from_server, int type, const unsigned char *data, int len,
+		    void *arg)
+{
+	if (type == TLSEXT_TYPE_key_share)
+		seen.key_exchange = true;
+}
+
 /* Returns whether both sides completed the handshake. */
 static bool
 handshake_of(SSL *client)
 {
-	SSL      *server = SSL_new(sec_tls_server_ctx(world.server));
-	BIO      *a, *b;
-	EVP_PKEY *share = NULL;
-	char      byte;
-	bool      ok;
+	SSL *server = SSL_new(sec_tls_server_ctx(world.server));
+	BIO *a, *b;
+	char byte;
+	bool ok;
 
+	seen.key_exchange = false;
+	SSL_set_tlsext_debug_callback(client, on_server_extension);
 	assert_int_equal(BIO_new_bio_pair(&a, 0, &b, 0), 1);
 	SSL_set_bio(client, a, a);
 	SSL_set_bio(server, b, b);
@@ -100,13 +110,11 @@ handshake_of(SSL *client)
 		(void)SSL_read(client, &byte, 1);
 		(void)SSL_read(server, &byte, 1);
 	}
-	ok                = SSL_is_init_finished(client) && SSL_is_init_finished(server);
-	seen.resumed      = ok && SSL_session_reused(server);
-	seen.key_exchange = SSL_get_peer_tmp_key(client, &share) == 1;
-	seen.client_is    = ok ? sec_tls_peer_component(server) : SEC_COMPONENT_UNDEFINED;
-	seen.server_is    = ok ? sec_tls_peer_component(client) : SEC_COMPONENT_UNDEFINED;
-	seen.early_data   = ok ? SSL_SESSION_get_max_early_data(SSL_get_session(client)) : 0;
-	EVP_PKEY_free(share);
+	ok              = SSL_is_init_finished(client) && SSL_is_init_finished(server);
+	seen.resumed    = ok && SSL_session_reused(server);
+	seen.client_is  = ok ? sec_tls_peer_component(server) : SEC_COMPONENT_UNDEFINED;
+	seen.server_is  = ok ? sec_tls_peer_component(client) : SEC_COMPONENT_UNDEFINED;
+	seen.early_data = ok ? SSL_SESSION_get_max_early_data(SSL_get_session(client)) : 0;
 	SSL_free(server);
 	return ok;
 }
