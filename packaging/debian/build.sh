@@ -30,7 +30,12 @@ deb_control() {
 		depends+=", libmicrohttpd12, systemd | systemd-sysusers"
 		echo "Conflicts: daos-client"
 		;;
-	hwprobe) echo "Replaces: $name-server (<< $version-$release)" ;; # which used to contain it
+	hwprobe)
+		# Server packages before this version contain the program. With Replaces, a downgrade would lose it.
+		local split=2.8.0+git20261225185836
+		dpkg --compare-versions "$version" ge $split || split=$version-$release # built without git history
+		echo "Conflicts: $name-server (<< $split)"
+		;;
 	admin)
 		depends+=", libmicrohttpd12" # dmg console loads it at run time
 		echo "Conflicts: daos-admin"
