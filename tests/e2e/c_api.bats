@@ -13,7 +13,6 @@ page_block() { awk -v kind="$1" '/^```/ { on = (substr($0, 4) == kind); next } o
 	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
 	dmg pool create -s 64M tank
 	"$BIN/daos_kv" -o "$H/conf/kv.yml" cont create tank box
-	echo leak:libfabric.so >"$H/leaks" # the shared library does not export its own suppression
-	LSAN_OPTIONS=${LSAN_OPTIONS:-}:suppressions=$H/leaks "$BUILD_DIR/tests/e2e/api_example" "$H/conf/control.yml" "$H/conf/kv.yml" >"$H/stdout"
+	LSAN_OPTIONS=$CLIENT_LSAN_OPTIONS "$BUILD_DIR/tests/e2e/api_example" "$H/conf/control.yml" "$H/conf/kv.yml" >"$H/stdout"
 	page_block text | diff - "$H/stdout"
 }

@@ -18,8 +18,7 @@ check_session_cache() {
 	mkdir "$XDG_RUNTIME_DIR" "$HOME"
 	DMG_SESSION_CACHE=off dmg system query
 	(cd "$HOME" && DMG_SESSION_CACHE='' dmg system query)
-	echo leak:libfabric.so >"$H/leaks"
-	LSAN_OPTIONS=${LSAN_OPTIONS:-}:suppressions=$H/leaks "$BUILD_DIR/tests/e2e/api_example" "$H/conf/control.yml" "$H/conf/kv.yml"
+	LSAN_OPTIONS=$CLIENT_LSAN_OPTIONS "$BUILD_DIR/tests/e2e/api_example" "$H/conf/control.yml" "$H/conf/kv.yml"
 	[ "$(cache_files "$XDG_RUNTIME_DIR")" = 0 ]
 
 	for ((i = 0; i < 8; i++)); do

@@ -13,6 +13,8 @@ LIB=$BUILD_DIR/tests/lib
 PATH=$BIN:$PATH # this engine, whatever else is installed
 # Another dmg may take ours' place: DMG=/usr/bin/dmg runs the same cases with it.
 DMG=${DMG:-$BIN/dmg}
+# For programs that link libdaos_embedded.so.
+export CLIENT_LSAN_OPTIONS=${LSAN_OPTIONS:-}:suppressions=$TOP/tests/e2e/leaks.supp
 [ -z "${BATS_FILE_TMPDIR:-}" ] || export DMG_SESSION_CACHE=$BATS_FILE_TMPDIR/sessions
 
 # wait_until SECONDS COMMAND… Each turn counts a second at most: a machine that is busy with something else makes all of this slow, and

@@ -64,7 +64,7 @@ go_astray_and_back() {
 	local engines before first load i
 	engines=$(each_host engine_pids)
 	before=$(members)
-	"$BUILD_DIR/tests/bench/steady_load" "$H/conf/kv.yml" tank box "$H/conf/control.yml" >"$H/load" 3>&- &
+	LSAN_OPTIONS=$CLIENT_LSAN_OPTIONS "$BUILD_DIR/tests/bench/steady_load" "$H/conf/kv.yml" tank box "$H/conf/control.yml" >"$H/load" 3>&- &
 	load=$!
 	wait_until 60 grep -q running "$H/load"
 
