@@ -97,7 +97,7 @@ def measure_start(bench: Bench, agents: list[Agent]) -> None:
             time.sleep(0.1)  # upstream's agent still sets up its signals
             resident[agent.side.name].append(memory_mib(agent.pid))
             agent.call(GET_ATTACH_INFO)
-            latency[agent.side.name] += [seconds_of(lambda: agent.call(GET_ATTACH_INFO)) * 1e6 for _ in range(100)]
+            latency[agent.side.name] += [seconds_of(lambda: agent.call(GET_ATTACH_INFO)) * 1e6 for _ in range(1000)]
     half = min(resident[UPSTREAM]) / 2 if resident[UPSTREAM] else 8.5
     bench.table.value("agent memory, idle", resident[OURS], "MiB", "Rss with certificates loaded",
                       at_most=round(half, 1), upstream=resident[UPSTREAM])
