@@ -91,7 +91,7 @@ def served_at_once(agent: Agent) -> int:
 
 def measure_start(bench: Bench, agents: list[Agent]) -> None:
     starts, resident, latency = samples(), samples(), samples()
-    for _ in range(bench.runs):
+    for _ in range(4 * bench.runs):
         for agent in agents:
             starts[agent.side.name].append(agent.restart() * 1e3)
             time.sleep(0.1)  # upstream's agent still sets up its signals

@@ -14,7 +14,7 @@ foreach p : [
   ['daos_server_helper', ['common', 'pbin', 'device', 'storage'], []],
 ]
   # libcrypto binds thousands of its own symbols at start-up. As the first library it finds them at once.
-  program_deps = p[0] in ['dmg', 'daos_server'] ? [ext['crypto'].partial_dependency(link_args: true)] : []
+  program_deps = p[0] in ['dmg', 'daos_server', 'daos_agent'] ? [ext['crypto'].partial_dependency(link_args: true)] : []
   foreach used : p[1]
     program_deps += [room_headers[used], room_link[used]]
   endforeach

@@ -5,3 +5,5 @@ room_sources = files(
   'region.c',
   'writer.c',
 )
+# sqrt() becomes an instruction, so that the programs need not load libm.
+room_args = ['-fno-math-errno']
