@@ -2,7 +2,7 @@
 import re
 import statistics
 
-from .bench import OURS, UPSTREAM, Bench, measures
+from .bench import OURS, UPSTREAM, Bench, Side, measures
 from .cluster import PLAINTEXT, QUICK_JOINS, Cluster
 from .process import BenchError, accounted, wait_until
 from .table import Floor, samples
@@ -12,13 +12,13 @@ LARGEST = 65536
 HOSTS_AT_ONCE = ("--window", "1024")
 
 
-def attach(bench: Bench, clients: int, runs: int, label: str, floor: Floor, lead: float) -> None:
+def attach(bench: Bench, clients: int, runs: int, label: str, floor: Floor, sides: list[Side]) -> None:
     name = f"10,000 GetAttachInfo calls, {label}"
     if not bench.table.wants(name):
         return
     cpu, peak, lost = samples(), samples(), samples()
     for _ in range(runs):
-        for side in bench.sides:
+        for side in sides:
             with Cluster(bench, 3, side=side) as cluster:
                 cluster.add_ranks(2048, *QUICK_JOINS)
                 run = cluster.storm("attach", "--clients", str(clients), "--calls", str(CALLS), to=cluster.leader())
@@ -28,15 +28,16 @@ def attach(bench: Bench, clients: int, runs: int, label: str, floor: Floor, lead
                 peak[side.name].append(run["server_peak"])
                 lost[side.name].append(cluster.leaderships_lost())
     bench.table.time(f"{name}, server CPU", cpu[OURS], "s", "2,051 ranks, TLS, all to the leader", floor,
-                     upstream=cpu[UPSTREAM], lead=lead)
+                     upstream=cpu[UPSTREAM], lead=20)
     bench.table.value(f"{name}, peak memory", peak[OURS], "MiB", "VmHWM of the leader", upstream=peak[UPSTREAM])
     bench.table.value(f"{name}, leadership lost", [max(lost[OURS])], "times", "servers' logs", at_most=0)
 
 
 @measures("10,000 GetAttachInfo calls")
 def job_start(bench: Bench) -> None:
-    attach(bench, 100, bench.few_runs, "100 connections", bench.floors.round_trip.times(CALLS), 20)
-    attach(bench, CALLS, 1, "a new connection each", bench.floors.signature.times(CALLS), 20)
+    attach(bench, 100, bench.few_runs, "100 connections", bench.floors.round_trip.times(CALLS), bench.sides)
+    # Upstream needs minutes for so many connections at once.
+    attach(bench, CALLS, 1, "a new connection each", bench.floors.signature.times(CALLS), [bench.ours])
 
 
 def ranks_in_engine(cluster: Cluster) -> int:
