@@ -211,7 +211,7 @@ corrupt_memory() {
 }
 
 @test "certificates count as loaded, not as they are on disk" {
-	new_system
+	new_system 1
 	wait_until 20 healthy
 	cp -rp "$H/certs" "$H/long"
 	daos_server cert renew --days 10 "$H/certs"

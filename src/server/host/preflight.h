@@ -6,7 +6,7 @@
 #include "config/config.h"
 #include "hw/hw.h"
 
-#define SRV_SOCKET_NAME "daos_server.sock"
+#define SRV_SOCKET_NAME        "daos_server.sock"
 #define SRV_REEXEC_SOCKET_NAME "reexec.sock"
 
 /* ---- start_check.c ---- */

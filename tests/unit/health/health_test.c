@@ -202,6 +202,7 @@ missing_facts_are_problems(void **state)
 	s.hosts[20].contact = HEALTH__HOST__CONTACT__UNCHECKED;
 	assert_string_equal(problems(), "SERVER_UNCHECKED POOL_UNCHECKED");
 	assert_string_equal(reasons(HOST(30)), "STOP_UNKNOWN STOP_UNKNOWN");
+	/* NOLINTNEXTLINE(clang-analyzer-optin.core.EnumCastOutOfRange) */
 	s.hosts[20].contact = (Health__Host__Contact)99; /* of a later release */
 	assert_string_equal(problems(), "SERVER_UNCHECKED POOL_UNCHECKED");
 }

@@ -20,8 +20,9 @@ static void
 the_address_comes_from_the_current_group(void **state)
 {
 	static struct rep_node n = {.rio.io.send = check_address};
-	struct raft_message    m = {
-	       .type = RAFT_INSTALL_SNAPSHOT, .server_id = 2, .server_address = "freed with its group"};
+	struct raft_message    m = {.type           = RAFT_INSTALL_SNAPSHOT,
+				    .server_id      = 2,
+				    .server_address = "freed with its group"};
 
 	rep_snapshots_attach(&n.rio);
 	raft_configuration_init(&n.raft.configuration);
