@@ -8,7 +8,7 @@ foreach t : ['faults', 'graph', 'headers', 'includes', 'links', 'modules', 'reco
 endforeach
 test('lint/linters', find_program('../../scripts/lint'), args: ['--build', meson.project_build_root()], suite: 'lint',
   protocol: 'tap', timeout: 1200, priority: 10)
-foreach t : ['links', 'linters']
+foreach t : ['count', 'links', 'linters']
   test('lint/' + t + '_self', find_program('env'), args: ['bats', '--tap', files(t + '.bats')], suite: 'lint',
     protocol: 'tap', timeout: 240, env: {'SOURCE_DIR': meson.project_source_root()})
 endforeach

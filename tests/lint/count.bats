@@ -1,0 +1,16 @@
+#!/usr/bin/env bats
+# scripts/count-results decides whether a run is green.
+
+@test "a test that is killed after passing cases counts as a failure" {
+	cd "$BATS_TEST_TMPDIR"
+	cat >meson.build <<-'MESON'
+		project('p')
+		sh = find_program('sh')
+		test('good', sh, args: ['-c', 'echo 1..1; echo ok 1'], protocol: 'tap')
+		test('failing', sh, args: ['-c', 'echo 1..1; echo not ok 1; exit 1'], protocol: 'tap')
+		test('killed', sh, args: ['-c', 'echo 1..2; echo ok 1; kill $$'], protocol: 'tap')
+	MESON
+	meson setup build
+	meson test -C build || true
+	[ "$("$SOURCE_DIR/scripts/count-results" build/meson-logs/testlog.junit.xml)" = "2 2 0" ]
+}
