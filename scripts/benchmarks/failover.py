@@ -63,7 +63,8 @@ def hung_follower(bench: Bench) -> None:
     with on_all_sides(bench, 3) as clusters:
         for args in WITHOUT_FOLLOWER:
             added = samples()
-            for cluster in clusters if "replica" not in args else clusters[:1]:
+            # Upstream's dmg can fail a write while a follower hangs, and takes 20 s for a query.
+            for cluster in clusters if args == WITHOUT_FOLLOWER[0] else clusters[:1]:
                 def run() -> float:
                     return seconds_of(lambda: cluster.dmg(*args))
 
