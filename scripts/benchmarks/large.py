@@ -2,7 +2,7 @@
 import re
 import statistics
 
-from .bench import OURS, UPSTREAM, Bench, Side, measures
+from .bench import OURS, UPSTREAM, Bench, measures
 from .cluster import PLAINTEXT, QUICK_JOINS, Cluster
 from .process import BenchError, accounted, wait_until
 from .table import Floor, samples
@@ -12,13 +12,13 @@ LARGEST = 65536
 HOSTS_AT_ONCE = ("--window", "1024")
 
 
-def attach(bench: Bench, clients: int, runs: int, label: str, floor: Floor, sides: list[Side]) -> None:
+def attach(bench: Bench, clients: int, runs: int, label: str, floor: Floor) -> None:
     name = f"10,000 GetAttachInfo calls, {label}"
     if not bench.table.wants(name):
         return
     cpu, peak, lost = samples(), samples(), samples()
     for _ in range(runs):
-        for side in sides:
+        for side in bench.sides:
             with Cluster(bench, 3, side=side) as cluster:
                 cluster.add_ranks(2048, *QUICK_JOINS)
                 run = cluster.storm("attach", "--clients", str(clients), "--calls", str(CALLS), to=cluster.leader())
@@ -35,9 +35,8 @@ def attach(bench: Bench, clients: int, runs: int, label: str, floor: Floor, side
 
 @measures("10,000 GetAttachInfo calls")
 def job_start(bench: Bench) -> None:
-    attach(bench, 100, bench.few_runs, "100 connections", bench.floors.round_trip.times(CALLS), bench.sides)
-    # Upstream needs minutes for so many connections at once.
-    attach(bench, CALLS, 1, "a new connection each", bench.floors.signature.times(CALLS), [bench.ours])
+    attach(bench, 100, bench.few_runs, "100 connections", bench.floors.round_trip.times(CALLS))
+    attach(bench, CALLS, 1, "a new connection each", bench.floors.signature.times(CALLS))
 
 
 def ranks_in_engine(cluster: Cluster) -> int:
