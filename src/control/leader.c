@@ -36,6 +36,8 @@ struct down_list {
 	struct ctl_arena *arena;
 	const char      **v;
 	size_t            n;
+	/* The first answer that names a leader; NULL if none is wanted. */
+	struct daosctl_leader_query_resp *informed;
 };
 
 static void
@@ -46,14 +48,18 @@ take_replica(const char *host, const struct rpc_status *status, const ProtobufCM
 
 	if (status->code != RPC_OK)
 		down->v[down->n++] = ctl_arena_text(down->arena, host);
+	else if (down->informed != NULL && down->informed->memory == NULL &&
+		 !str_empty(((const Mgmt__LeaderQueryResp *)resp)->current_leader))
+		(void)take_leader(resp, down->informed); /* the first answer then stands */
 }
 
 /* A replica that answers with an error is down too: it cannot serve. */
 static int
-find_down(struct daosctl *c, struct daosctl_leader_query_resp *resp, struct daosctl_error *e)
+find_down(struct daosctl *c, struct daosctl_leader_query_resp *resp,
+	  struct daosctl_leader_query_resp *informed, struct daosctl_error *e)
 {
 	Mgmt__LeaderQueryReq m    = MGMT__LEADER_QUERY_REQ__INIT;
-	struct down_list     down = {.arena = resp->memory};
+	struct down_list     down = {.arena = resp->memory, .informed = informed};
 	int                  r;
 
 	if (resp->n_replicas == 0)
@@ -71,6 +77,24 @@ find_down(struct daosctl *c, struct daosctl_leader_query_resp *resp, struct daos
 	return r;
 }
 
+/*
+ * A replica that is cut off, or not yet added to the group, knows no leader although there is one.
+ * The answer of a replica that knows it replaces *resp.
+ */
+static int
+ask_other_replicas(struct daosctl *c, struct daosctl_leader_query_resp *resp,
+		   struct daosctl_error *e)
+{
+	struct daosctl_leader_query_resp informed = {0};
+	int                              r        = find_down(c, resp, &informed, e);
+
+	if (informed.memory == NULL)
+		return r != 0 ? r : ctl_check_database(c, e);
+	daosctl_leader_query_resp_fini(resp);
+	*resp = informed;
+	return r != 0 ? r : find_down(c, resp, NULL, e);
+}
+
 int
 daosctl_leader_query(struct daosctl *c, struct daosctl_leader_query_resp *ret,
 		     struct daosctl_error *e)
@@ -86,10 +110,7 @@ daosctl_leader_query(struct daosctl *c, struct daosctl_leader_query_resp *ret,
 	    e);
 	if (r != 0)
 		return r;
-	if (str_empty(resp.leader))
-		r = ctl_check_database(c, e);
-	if (r == 0)
-		r = find_down(c, &resp, e);
+	r = str_empty(resp.leader) ? ask_other_replicas(c, &resp, e) : find_down(c, &resp, NULL, e);
 	if (r != 0)
 		daosctl_leader_query_resp_fini(&resp);
 	else

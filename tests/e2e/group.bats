@@ -56,6 +56,7 @@ said() { grep -q "$2" "$H/$1/log/server.log"; }
 	wait_until 20 replicas_added 2
 	kill_host 3
 	wait_until 20 has_leader 3
+	wait_until 20 on 4 has_leader 3 # it takes itself for a replica, but hears from no leader yet
 	run dmg system replica add 127.0.0.4
 	echo "$output"
 	[ "$status" = 0 ]
