@@ -136,6 +136,15 @@ unpack_prometheus() (
 	install -D -t "$bin" root/usr/bin/{prometheus,promtool}
 )
 
+# use_system_python: makes python3 the interpreter that install_packages installed. The wrapper of a version manager on the
+# PATH can take eight times as long to start, and the tests start thousands.
+use_system_python() {
+	[ -x /usr/bin/python3 ] || return 0
+	mkdir -p "$top/build-tools/python"
+	ln -sf /usr/bin/python3 "$top/build-tools/python/python3"
+	PATH=$top/build-tools/python:$PATH
+}
+
 # build_tree [DIR [MESON OPTION…]]: configures once, compiles; the programs are in DIR/bin.
 build_tree() {
 	local dir=${1:-$top/build} log
