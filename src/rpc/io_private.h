@@ -8,6 +8,7 @@
 
 #include <pthread.h>
 #include <stdatomic.h>
+#include <sys/queue.h>
 #include <uv.h>
 
 #include "rpc/rpc.h"
@@ -46,6 +47,11 @@ struct rpc_loop {
 	struct rpc_wire
 		*dirty; /* have something to say once the batch of messages has been handled */
 	unsigned n_wires, peak_wires;
+	/* handshake_queue.c */
+	LIST_HEAD(, rpc_wire) handshakes; /* waiting, newest first */
+	uint64_t       handshakes_ns;     /* spent since the last renewal */
+	struct rpc_msg renewal;
+	bool           renewal_posted;
 	/* Buffers shared by all connections of the loop: each is empty again when a callback
 	 * returns. */
 	uint8_t  read_buf[RPC_READ_BYTES];

@@ -8,6 +8,7 @@ room_sources = files(
   'encoded.c',
   'fanout.c',
   'h2.c',
+  'handshake_queue.c',
   'io.c',
   'link.c',
   'lookup.c',

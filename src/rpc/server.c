@@ -16,7 +16,9 @@
 
 #define ACCEPT_BATCH    64
 #define ACCEPT_RETRY_MS 100
-#define LISTEN_BACKLOG  1024
+#define FULL_RETRY_MS   10
+#define FULL_LOG_MS     60000
+#define LISTEN_BACKLOG  65535 /* the kernel lowers it to net.core.somaxconn */
 
 /* An accepted descriptor on its way to an I/O loop. */
 struct accepted {
@@ -181,9 +183,8 @@ hand_over(struct rpc_server *s, int fd, const struct sockaddr_in *peer)
 {
 	struct accepted *a = calloc(1, sizeof(*a));
 
-	if (a == NULL || atomic_load(&s->connections_open) >= s->limits.max_connections) {
+	if (a == NULL) {
 		(void)close(fd); /* nothing was said on it */
-		free(a);
 		return;
 	}
 	a->fd    = fd;
@@ -201,12 +202,30 @@ hand_over(struct rpc_server *s, int fd, const struct sockaddr_in *peer)
 	rpc_loop_post(a->shard->loop, &a->msg, start_accepted);
 }
 
+/* Further clients wait in the kernel's backlog. A full server closes idle connections within a second. */
+static bool
+pause_if_full(struct rpc_server *s)
+{
+	uint64_t now_ms = loop_now_ms(s->io->state);
+
+	if (atomic_load(&s->connections_open) < s->limits.max_connections)
+		return false;
+	if (now_ms >= s->full_log_due_ms) {
+		log_notice("the control port has its limit of %u connections; new clients wait",
+			   s->limits.max_connections);
+		s->full_log_due_ms = now_ms + FULL_LOG_MS;
+	}
+	(void)loop_fd_want(s->listen_watch, 0);
+	loop_timer_start(s->retry, FULL_RETRY_MS, 0);
+	return true;
+}
+
 static void
 on_connection(struct loop_fd *w, int fd, int events, int error, void *arg)
 {
 	struct rpc_server *s = arg;
 
-	for (int i = 0; i < ACCEPT_BATCH; i++) {
+	for (int i = 0; i < ACCEPT_BATCH && !pause_if_full(s); i++) {
 		struct sockaddr_in peer;
 		socklen_t          len = sizeof(peer);
 		int c = accept4(fd, (struct sockaddr *)&peer, &len, SOCK_CLOEXEC | SOCK_NONBLOCK);

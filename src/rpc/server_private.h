@@ -50,7 +50,8 @@ struct rpc_server {
 	uint16_t           port;
 	int                listen_fd;
 	struct loop_fd    *listen_watch;
-	struct loop_timer *retry; /* accepts again after descriptors ran out */
+	struct loop_timer *retry; /* accepts again after descriptors or slots ran out */
+	uint64_t           full_log_due_ms;
 	struct rpc_method *methods;
 	size_t             n_methods;
 	struct rpc_shard   shards[RPC_IO_THREADS_MAX];

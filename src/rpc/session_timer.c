@@ -124,8 +124,11 @@ check_all(struct rpc_session *s, uint64_t now, uint64_t *next)
 	const struct rpc_limits *l = &s->shard->server->limits;
 
 	if (!s->greeted) {
-		note_due(next, s->accepted_ms + l->handshake_ms);
-		if (now >= s->accepted_ms + l->handshake_ms) {
+		/* The time that the client waits for us does not count. */
+		uint64_t due = (s->wire.queued ? now : s->accepted_ms + s->wire.waited_ms) + l->handshake_ms;
+
+		note_due(next, due);
+		if (now >= due) {
 			atomic_fetch_add(&s->shard->server->handshakes_failed, 1);
 			return false;
 		}

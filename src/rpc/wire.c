@@ -17,8 +17,6 @@
 #define TRIM_PEAK_WIRES 256
 /* A server that takes nothing for so long has vanished; the kernel would try for a quarter of an hour. */
 #define VANISHED_MS 20000
-/* A round of the loop may spend so long on handshakes; the others come in the next one. */
-#define HANDSHAKES_MS 10
 
 struct late_write {
 	uv_write_t       req;
@@ -126,7 +124,7 @@ static void
 go_on_with_handshake(struct rpc_wire *w)
 {
 	bool expired = false;
-	int  r       = rpc_tls_handshake(w);
+	int  r       = rpc_handshake_step(w);
 
 	if (r < 0) {
 		const char *text = rpc_tls_error(w, &expired);
@@ -190,25 +188,12 @@ received(struct rpc_wire *w, const uint8_t *data, size_t len)
 	w->in_len = 0;
 }
 
-/*
- * A thousand hosts that connect at once are seconds of RSA, and links between replicas share the loop: a
- * leader whose followers hear nothing for so long is replaced. What has been begun is ended first, or all
- * would be served at the end, when many have given up.
- */
-static bool
-must_wait(const struct rpc_wire *w)
-{
-	return w->state == RPC_WIRE_HANDSHAKE && rpc_tls_next_is_costly(w) &&
-	       rpc_now_ms() >= uv_now(w->loop->uv) + HANDSHAKES_MS;
-}
-
 static void
 alloc_read(uv_handle_t *h, size_t suggested, uv_buf_t *buf)
 {
 	struct rpc_wire *w = h->data;
 
-	if (must_wait(w)) { /* nothing is read, and the socket stays readable */
-		atomic_fetch_add(&w->loop->io->handshakes_deferred, 1);
+	if (rpc_handshake_must_wait(w)) { /* on_read() gets UV_ENOBUFS */
 		*buf = uv_buf_init(NULL, 0);
 		return;
 	}
@@ -221,8 +206,8 @@ on_read(uv_stream_t *s, ssize_t n, const uv_buf_t *buf)
 	struct rpc_wire *w = s->data;
 
 	if (n == UV_ENOBUFS)
-		return;
-	if (n < 0 && w->state == RPC_WIRE_ENDED)
+		rpc_handshake_enqueue(w);
+	else if (n < 0 && w->state == RPC_WIRE_ENDED)
 		rpc_wire_close(w);
 	else if (n > 0)
 		received(w, (const uint8_t *)buf->base, (size_t)n);
@@ -460,6 +445,7 @@ rpc_wire_close(struct rpc_wire *w)
 {
 	if (w->state == RPC_WIRE_CLOSED)
 		return;
+	rpc_handshake_dequeue(w);
 	w->state         = RPC_WIRE_CLOSED;
 	w->loop->out_len = 0; /* whatever is there was this wire's */
 	uv_close((uv_handle_t *)&w->timer, handle_closed);

@@ -55,6 +55,10 @@ struct rpc_wire {
 	bool                       dirty;
 	struct rpc_wire           *dirty_next;
 	bool                       out_of_memory;
+	bool                       queued;    /* its handshake waits for the processor */
+	uint64_t                   queued_ms; /* since when */
+	uint64_t                   waited_ms; /* total of the finished waits */
+	LIST_ENTRY(rpc_wire)       queue_link;
 };
 
 /* ssl (may be NULL) belongs to the wire. After 0, only rpc_wire_close() and then ops->on_closed end
@@ -91,6 +95,16 @@ rpc_wire_is_live(const struct rpc_wire *w)
 {
 	return w->state == RPC_WIRE_HANDSHAKE || w->state == RPC_WIRE_OPEN;
 }
+
+/* ---- handshake_queue.c ---- */
+
+/* rpc_tls_handshake(), charged to the loop's budget. */
+int  rpc_handshake_step(struct rpc_wire *w);
+bool rpc_handshake_must_wait(const struct rpc_wire *w);
+/* Stops reading until the wire has its turn. */
+void rpc_handshake_enqueue(struct rpc_wire *w);
+/* Accepts a wire that is not queued. */
+void rpc_handshake_dequeue(struct rpc_wire *w);
 
 /* ---- tls.c ---- */
 

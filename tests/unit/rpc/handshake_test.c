@@ -7,9 +7,11 @@
 
 #include <openssl/ssl.h>
 
+#include "rpc/session_private.h"
 #include "rpc_fixture.h"
 
 #define CROWD 60 /* handshakes of RSA-2048: several rounds of the server's loop */
+#define LARGE_CROWD 400
 
 struct peer {
 	SSL *ssl;
@@ -138,6 +140,81 @@ test_what_was_begun_is_ended_first(void **state)
 	fixture_stop(&f);
 }
 
+/* The timers are fired by hand, after the clock of each connection was set back beyond the limit. */
+static void
+test_waiting_for_the_server_is_no_timeout(void **state)
+{
+	struct rpc_server_opts opts = {.limits.handshake_ms = 60000};
+	struct fixture         f    = {0};
+	SSL_CTX               *ctx;
+	struct peer            crowd[LARGE_CROWD];
+	unsigned               queued = 0;
+
+	fixture_make_certs(&f, true);
+	fixture_start(&f, 0, true, &opts);
+	ctx = client_ctx(&f);
+	for (size_t i = 0; i < LARGE_CROWD; i++)
+		crowd[i] = peer_connect(&f, ctx);
+	wait_accepted(&f, LARGE_CROWD);
+	for (size_t i = 0; i < LARGE_CROWD; i++)
+		assert_int_equal(SSL_connect(crowd[i].ssl), -1);
+	loop_run_once(f.loop, false);
+	for (struct rpc_session *s = f.server->shards[0].sessions; s != NULL; s = s->next) {
+		if (!s->wire.queued)
+			continue;
+		s->accepted_ms -= opts.limits.handshake_ms;
+		s->wire.queued_ms -= opts.limits.handshake_ms;
+		rpc_session_on_timer(&s->wire);
+		queued++;
+	}
+	assert_true(queued > 0);
+
+	for (size_t i = 0; i < LARGE_CROWD; i++) {
+		wait_readable(&f, &crowd[i]);
+		assert_true(has_answer(&crowd[i]));
+	}
+	for (struct rpc_session *s = f.server->shards[0].sessions; s != NULL; s = s->next) {
+		rpc_session_on_timer(&s->wire);
+		assert_true(rpc_wire_is_live(&s->wire));
+	}
+	for (size_t i = 0; i < LARGE_CROWD; i++)
+		peer_close(&crowd[i]);
+	SSL_CTX_free(ctx);
+	fixture_stop(&f);
+}
+
+static void
+test_newest_client_is_served_before_the_queue(void **state)
+{
+	struct fixture f = {0};
+	SSL_CTX       *ctx;
+	struct peer    late, crowd[LARGE_CROWD];
+	unsigned       answered = 0;
+
+	fixture_make_certs(&f, true);
+	fixture_start(&f, 0, true, NULL);
+	ctx  = client_ctx(&f);
+	late = peer_connect(&f, ctx);
+	for (size_t i = 0; i < LARGE_CROWD; i++)
+		crowd[i] = peer_connect(&f, ctx);
+	wait_accepted(&f, 1 + LARGE_CROWD);
+	for (size_t i = 0; i < LARGE_CROWD; i++)
+		assert_int_equal(SSL_connect(crowd[i].ssl), -1);
+	loop_run_once(f.loop, false);
+
+	assert_int_equal(SSL_connect(late.ssl), -1);
+	wait_readable(&f, &late);
+	for (size_t i = 0; i < LARGE_CROWD; i++)
+		answered += has_answer(&crowd[i]);
+	assert_in_range(answered, 0, LARGE_CROWD - 1);
+
+	for (size_t i = 0; i < LARGE_CROWD; i++)
+		peer_close(&crowd[i]);
+	peer_close(&late);
+	SSL_CTX_free(ctx);
+	fixture_stop(&f);
+}
+
 /* What a server says last comes together with its end. */
 static void *
 refuse_client(void *arg)
@@ -188,6 +265,8 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_who_has_hung_up_gets_no_answer),
 	    cmocka_unit_test(test_what_was_begun_is_ended_first),
+	    cmocka_unit_test(test_waiting_for_the_server_is_no_timeout),
+	    cmocka_unit_test(test_newest_client_is_served_before_the_queue),
 	    cmocka_unit_test(test_a_server_that_refuses_is_heard),
 	};
 

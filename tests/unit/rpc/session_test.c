@@ -507,12 +507,13 @@ test_connections_are_limited(void **state)
 		raw_preface(&r[i]);
 		if (i < 2)
 			raw_wait(&r[i], &r[i].settings, 1);
-		else
-			raw_wait(&r[i], &r[i].closed, 1);
 	}
+	/* the third waits until the second has been closed for idling */
+	raw_wait(&r[2], &r[2].settings, 1);
+	assert_int_equal(r[1].goaways, 1);
+	assert_int_equal(r[0].closed, 0);
 	raw_close(&r[0]);
 	raw_close(&r[1]);
-	wait_connections(&f, 0);
 	finish(&f, &r[2]);
 }
 
