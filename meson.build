@@ -40,6 +40,7 @@ ext = {
   'uuid': dependency('uuid'),
   'uv': dependency('libuv'),
   'yaml': dependency('yaml-0.1'),
+  'zlib': dependency('zlib'),
 }
 
 # room, rooms it may include, external libraries. Order: a room comes after everything it uses.
@@ -49,7 +50,7 @@ rooms = [
   ['hw', ['common', 'loop'], ['jansson']],
   ['config', ['common', 'hw'], ['yaml', 'jansson']],
   ['security', ['common', 'config'], ['ssl']],
-  ['rpc', ['proto', 'common', 'loop', 'security'], ['jansson', 'nghttp2', 'ssl', 'threads', 'uv']],
+  ['rpc', ['proto', 'common', 'loop', 'security'], ['jansson', 'nghttp2', 'ssl', 'threads', 'uv', 'zlib']],
   ['drpc', ['proto', 'common', 'loop'], []],
   ['http', ['common', 'loop'], ['microhttpd']],
   ['fabric', ['common', 'loop'], ['crypto', 'fabric']],

@@ -323,7 +323,7 @@ rpc_call_reply_encoded(struct rpc_call *c, struct rpc_encoded *resp)
 {
 	assert(!c->replied);
 	assert(resp->type == c->method->desc->output);
-	c->resp = rpc_encoded_ref(resp);
+	c->resp = rpc_encoded_ref(c->accepts_gzip ? rpc_encoded_compressed(resp) : resp);
 	send_back(c, NULL);
 }
 

@@ -11,5 +11,8 @@ struct rpc_encoded *rpc_encoded_ref(struct rpc_encoded *e);
 /* Accepts NULL and returns NULL. */
 struct rpc_encoded *rpc_encoded_unref(struct rpc_encoded *e);
 
-/* Like rpc_call_reply(), for a successful response. The call takes its own reference. */
+/*
+ * Like rpc_call_reply(), for a successful response. The call takes its own reference. A large
+ * response is compressed, once, for the clients that accept gzip.
+ */
 void rpc_call_reply_encoded(struct rpc_call *c, struct rpc_encoded *resp);

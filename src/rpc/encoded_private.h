@@ -1,4 +1,4 @@
-/* The content of an encoded response. It never changes. */
+/* The content of an encoded response. Its data never changes. */
 #pragma once
 
 #include <stdatomic.h>
@@ -10,4 +10,9 @@ struct rpc_encoded {
 	const ProtobufCMessageDescriptor *type;
 	uint8_t                          *data; /* with gRPC's prefix */
 	size_t                            len;
+	bool                              gzip_tried; /* state loop */
+	struct rpc_encoded               *gzip;       /* may be NULL */
 };
+
+/* The gzip form of e, made at the first call, or e if that does not pay. Borrowed. State loop. */
+struct rpc_encoded *rpc_encoded_compressed(struct rpc_encoded *e);

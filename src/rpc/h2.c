@@ -56,7 +56,7 @@ check_prefix(struct rpc_body *b, size_t max_bytes)
 {
 	b->expected = (size_t)b->prefix[1] << 24 | (size_t)b->prefix[2] << 16 |
 		      (size_t)b->prefix[3] << 8 | b->prefix[4];
-	if (b->prefix[0] != 0)
+	if (b->prefix[0] > (b->gzip ? 1 : 0))
 		return RPC_BODY_COMPRESSED;
 	return b->expected > max_bytes ? RPC_BODY_TOO_LARGE : RPC_BODY_OK;
 }
@@ -112,6 +112,16 @@ rpc_body_fini(struct rpc_body *b)
 	b->len = b->cap = 0;
 }
 
+void
+rpc_message_set_prefix(uint8_t *buf, bool compressed, size_t len)
+{
+	buf[0] = compressed;
+	buf[1] = (uint8_t)(len >> 24);
+	buf[2] = (uint8_t)(len >> 16);
+	buf[3] = (uint8_t)(len >> 8);
+	buf[4] = (uint8_t)len;
+}
+
 uint8_t *
 rpc_message_pack(const ProtobufCMessage *msg, size_t *ret_len)
 {
@@ -123,11 +133,7 @@ rpc_message_pack(const ProtobufCMessage *msg, size_t *ret_len)
 	buf = malloc(RPC_FRAME_PREFIX + len);
 	if (buf == NULL)
 		return NULL;
-	buf[0] = 0;
-	buf[1] = (uint8_t)(len >> 24);
-	buf[2] = (uint8_t)(len >> 16);
-	buf[3] = (uint8_t)(len >> 8);
-	buf[4] = (uint8_t)len;
+	rpc_message_set_prefix(buf, false, len);
 	(void)protobuf_c_message_pack(msg, buf + RPC_FRAME_PREFIX); /* as long as the size above */
 	*ret_len = RPC_FRAME_PREFIX + len;
 	return buf;

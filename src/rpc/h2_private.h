@@ -40,6 +40,7 @@ struct rpc_body {
 	uint8_t *data;
 	size_t   len, cap;
 	size_t   expected; /* valid with a whole prefix */
+	bool     gzip;     /* the message may be compressed */
 };
 
 enum rpc_body_result {
@@ -59,6 +60,7 @@ rpc_body_is_complete(const struct rpc_body *b)
 }
 void rpc_body_fini(struct rpc_body *b);
 
+void rpc_message_set_prefix(uint8_t *buf, bool compressed, size_t len);
 /* A message with its prefix in fresh memory. NULL: out of memory. */
 uint8_t *rpc_message_pack(const ProtobufCMessage *msg, size_t *ret_len);
 

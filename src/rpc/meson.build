@@ -7,6 +7,7 @@ room_sources = files(
   'dial.c',
   'encoded.c',
   'fanout.c',
+  'gzip.c',
   'h2.c',
   'handshake_queue.c',
   'io.c',

@@ -112,12 +112,15 @@ submit_message(struct rpc_session *s, struct rpc_call *c)
 	     NGHTTP2_NV_FLAG_NO_COPY_NAME | NGHTTP2_NV_FLAG_NO_COPY_VALUE},
 	    {(uint8_t *)"content-type", (uint8_t *)"application/grpc", 12, 16,
 	     NGHTTP2_NV_FLAG_NO_COPY_NAME | NGHTTP2_NV_FLAG_NO_COPY_VALUE},
+	    {(uint8_t *)"grpc-encoding", (uint8_t *)"gzip", 13, 4,
+	     NGHTTP2_NV_FLAG_NO_COPY_NAME | NGHTTP2_NV_FLAG_NO_COPY_VALUE},
 	};
 	nghttp2_data_provider provider = {.source.ptr = c, .read_callback = read_response};
+	size_t                n        = ARRAY_SIZE(nv) - (c->resp->data[0] == 0 ? 1 : 0);
 
 	c->answered    = true;
 	c->progress_ms = rpc_now_ms();
-	if (nghttp2_submit_response(s->h2, c->stream_id, nv, ARRAY_SIZE(nv), &provider) < 0)
+	if (nghttp2_submit_response(s->h2, c->stream_id, nv, n, &provider) < 0)
 		(void)nghttp2_submit_rst_stream(s->h2, NGHTTP2_FLAG_NONE, c->stream_id,
 						NGHTTP2_INTERNAL_ERROR); /* the last thing to try */
 }
@@ -213,6 +216,19 @@ keep_timeout(struct rpc_call *c, const uint8_t *value, size_t len)
 		c->deadline_ms = rpc_now_ms() + ms;
 }
 
+static bool
+lists_gzip(const uint8_t *value, size_t len)
+{
+	for (size_t begin = 0, i = 0; i <= len; i++) {
+		if (i < len && value[i] != ',' && value[i] != ' ')
+			continue;
+		if (is_name(value + begin, i - begin, "gzip"))
+			return true;
+		begin = i + 1;
+	}
+	return false;
+}
+
 static void
 keep_header(struct rpc_call *c, const uint8_t *name, size_t name_len, const uint8_t *value,
 	    size_t len)
@@ -227,6 +243,8 @@ keep_header(struct rpc_call *c, const uint8_t *name, size_t name_len, const uint
 		keep_timeout(c, value, len);
 	} else if (is_name(name, name_len, "grpc-encoding")) {
 		keep(c->encoding, sizeof(c->encoding), value, len);
+	} else if (is_name(name, name_len, "grpc-accept-encoding")) {
+		c->accepts_gzip |= lists_gzip(value, len);
 	} else if (is_name(name, name_len, "x-daos-component")) {
 		keep(c->component, sizeof(c->component), value, len);
 		c->has_component = true;

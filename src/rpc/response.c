@@ -9,6 +9,7 @@
 #include "client_private.h"
 #include "common/str.h"
 #include "common/version.h"
+#include "gzip_private.h"
 #include "text_private.h"
 
 #define MAX_HEADER_BYTES (256 * KIB)
@@ -37,6 +38,13 @@ read_request(nghttp2_session *h2, int32_t stream_id, uint8_t *buf, size_t size, 
 	return (ssize_t)n;
 }
 
+/* Thousands of agents ask for the same large answer when a job starts. */
+static bool
+accepts_gzip(const struct rpc_channel *ch)
+{
+	return ch->component == SEC_COMPONENT_AGENT;
+}
+
 int
 rpc_connection_submit(struct rpc_connection *c, struct rpc_request *r)
 {
@@ -60,6 +68,8 @@ rpc_connection_submit(struct rpc_connection *c, struct rpc_request *r)
 		nv[n++] = RPC_NV("x-daos-component", role, strlen(role));
 		nv[n++] = RPC_NV_LITERAL("x-daos-version", DAOS_VERSION);
 	}
+	if (accepts_gzip(c->ch))
+		nv[n++] = RPC_NV_LITERAL("grpc-accept-encoding", "gzip");
 	if (r->deadline_ms != UINT64_MAX) {
 		rpc_timeout_encode(r->deadline_ms > now ? r->deadline_ms - now : 1, timeout);
 		nv[n++] = RPC_NV("grpc-timeout", timeout, strlen(timeout));
@@ -131,6 +141,8 @@ on_header(nghttp2_session *h2, const nghttp2_frame *frame, const uint8_t *name, 
 		r->http_status = parse_small(value, len);
 	else if (is_name(name, name_len, "content-type"))
 		r->grpc_content = len >= 16 && memcmp(value, "application/grpc", 16) == 0;
+	else if (is_name(name, name_len, "grpc-encoding"))
+		r->body.gzip = accepts_gzip(r->ch) && is_name(value, len, "gzip");
 	else if (is_name(name, name_len, "grpc-status"))
 		r->grpc_status = parse_small(value, len);
 	else if (is_name(name, name_len, "grpc-message"))
@@ -211,6 +223,20 @@ code_from_h2(uint32_t error)
 	}
 }
 
+static bool
+decompress(struct rpc_request *r)
+{
+	int err = rpc_gunzip_body(&r->body, r->ch->max_message_bytes);
+
+	if (err == -EMSGSIZE)
+		fail(r, RPC_RESOURCE_EXHAUSTED, "received message larger than max after decompression");
+	else if (err == -ENOMEM)
+		fail(r, RPC_RESOURCE_EXHAUSTED, "no memory for the response");
+	else if (err < 0)
+		fail(r, RPC_INTERNAL, "the server sent a damaged compressed message");
+	return err == 0;
+}
+
 static void
 decode_message(struct rpc_request *r)
 {
@@ -218,6 +244,8 @@ decode_message(struct rpc_request *r)
 		fail(r, RPC_INTERNAL, "the server ended the call without a whole message");
 		return;
 	}
+	if (r->body.prefix[0] != 0 && !decompress(r))
+		return;
 	r->resp = rpc_message_unpack(r->method->output, r->body.data, r->body.len, &r->arena);
 	if (r->resp == NULL)
 		fail(r, RPC_INTERNAL, "error unmarshalling response");

@@ -36,7 +36,8 @@ class Service:
         self.fetches, self.evictions, self.cleanups = [], [], []
         handlers = {"GetAttachInfo": self.attach_info, "PoolEvict": self.evict, "SystemCleanup": self.cleanup}
         self.server = grpc.server(ThreadPoolExecutor(8), [grpc.method_handlers_generic_handler(
-            "mgmt.MgmtSvc", {name: grpc.unary_unary_rpc_method_handler(f) for name, f in handlers.items()})])
+            "mgmt.MgmtSvc", {name: grpc.unary_unary_rpc_method_handler(f) for name, f in handlers.items()})],
+            compression=grpc.Compression.Gzip)
         self.port = self.server.add_insecure_port("127.0.0.1:0")
         self.server.start()
 

@@ -69,7 +69,7 @@ stdin_ready(struct loop_fd *w, int fd, int events, int error, void *arg)
 }
 
 static const struct rpc_method_handler handlers[] = {
-    {"LeaderQuery", handler_echo},
+    {"LeaderQuery", handler_echo_shared},
     {"PoolDestroy", handler_fail},
     {"SystemErase", handle_hold},
 };

@@ -6,6 +6,7 @@
 
 #include "common/str.h"
 #include "mgmt/mgmt.pb-c.h"
+#include "rpc/encoded.h"
 #include "rpc/rpc.h"
 
 /* LeaderQuery: answers with its own `hosts`. */
@@ -17,6 +18,19 @@ handler_echo(struct rpc_call *c, const ProtobufCMessage *m, void *arg)
 
 	resp.current_leader = req->hosts;
 	rpc_call_reply(c, &resp.base);
+}
+
+/* The same as a shared response, which is compressed for clients that accept that. */
+static inline void
+handler_echo_shared(struct rpc_call *c, const ProtobufCMessage *m, void *arg)
+{
+	Mgmt__LeaderQueryResp resp = MGMT__LEADER_QUERY_RESP__INIT;
+	struct rpc_encoded   *encoded;
+
+	resp.current_leader = ((const Mgmt__LeaderQueryReq *)m)->hosts;
+	encoded             = rpc_encoded_new(&resp.base);
+	rpc_call_reply_encoded(c, encoded);
+	(void)rpc_encoded_unref(encoded);
 }
 
 /* PoolDestroy: fails in the way `id` names. */
