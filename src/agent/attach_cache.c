@@ -1,13 +1,12 @@
 /*
- * The cache has at most one entry and one request in flight. An entry is trusted for less time than
- * a reformat takes. Both grow with the system, so a large system gets few requests per agent.
+ * The cache has at most one entry and one request in flight. The connection that brought the entry
+ * stays open while the entry is trusted. A reformat restarts the servers, which ends both.
  */
 #include "agent/attach_cache_private.h"
 
 #include <string.h>
 
 #include "agent/client_log_private.h"
-#include "common/crc.h"
 #include "common/der.h"
 #include "control/retry.h"
 
@@ -17,8 +16,6 @@
 #define TRUST_PER_LATENCY 20   /* a busy service is asked less often */
 #define CONFIRM_MS        2000 /* then clients get the entry unconfirmed */
 #define FAILURE_HOLD_MS   500  /* a failure is repeated to clients without a new request */
-/* Up to here a confirmation fetches all ranks. Above, it asks for the service's ranks only. */
-#define SMALL_SYSTEM_RANKS 1024
 
 struct agent_attach_cache {
 	struct agent_attach_cache_opts opts;
@@ -26,17 +23,18 @@ struct agent_attach_cache {
 	struct agent_attach_info      *info; /* may be NULL */
 	uint64_t                       fetched_ms;
 	uint64_t                       trusted_until_ms;
+	unsigned                       connections_lost; /* when the last request began */
 	bool                           unconfirmed; /* the log says so */
 	int32_t                        failure;
 	uint64_t                       failed_until_ms;
 
 	struct ctl_ms_call  *call;
-	bool                 call_wants_all;
+	uint64_t             begin_ms;
 	uint64_t             attempt_ms; /* when the call's latest attempt began */
 	struct agent_waiters waiters;
 };
 
-static void fetch(struct agent_attach_cache *c, bool all_ranks, uint64_t total_ms);
+static void fetch(struct agent_attach_cache *c, uint64_t total_ms);
 
 uint64_t
 agent_attach_trust_ms(size_t n_ranks, uint64_t latency_ms)
@@ -76,22 +74,6 @@ agent_select_provider(const Mgmt__GetAttachInfoResp *resp, uint32_t index,
 	return 0;
 }
 
-/* Covers what both a full and a short answer contain, in any order. */
-static uint64_t
-fingerprint(const Mgmt__GetAttachInfoResp *resp)
-{
-	uint64_t sum = resp->data_version << 40;
-
-	for (size_t i = 0; i < resp->n_rank_uris; i++) {
-		const Mgmt__GetAttachInfoResp__RankUri *rank = resp->rank_uris[i];
-
-		for (size_t k = 0; k < resp->n_ms_ranks; k++)
-			if (resp->ms_ranks[k] == rank->rank)
-				sum += crc32c(rank->rank, rank->uri, strlen(rank->uri));
-	}
-	return sum;
-}
-
 struct agent_attach_info *
 agent_attach_info_unref(struct agent_attach_info *info)
 {
@@ -118,7 +100,6 @@ info_new(const Mgmt__GetAttachInfoResp *resp, uint32_t provider_index,
 	if (info != NULL) {
 		info->refs        = 1;
 		info->n_ranks     = rest.n_rank_uris;
-		info->fingerprint = fingerprint(resp);
 		info->hint        = (Mgmt__ClientNetHint *)agent_message_copy(
                     (const ProtobufCMessage *)rest.client_net_hint);
 		rest.client_net_hint          = NULL;
@@ -137,21 +118,21 @@ info_new(const Mgmt__GetAttachInfoResp *resp, uint32_t provider_index,
 }
 
 static void
-serve_entry(struct agent_attach_cache *c, uint64_t latency_ms)
+serve_entry(struct agent_attach_cache *c, uint64_t trust_ms)
 {
-	c->trusted_until_ms =
-	    c->opts.now_ms(c->loop) + agent_attach_trust_ms(c->info->n_ranks, latency_ms);
+	c->trusted_until_ms = c->opts.now_ms(c->loop) + trust_ms;
 	agent_waiters_wake(&c->waiters, 0);
 }
 
 static void
-fail(struct agent_attach_cache *c, int32_t status, const char *reason)
+fail(struct agent_attach_cache *c, int32_t status, uint64_t latency_ms, const char *reason)
 {
 	if (c->info != NULL) {
 		agent_client_log(AGENT_NO_USER, c->unconfirmed ? LOG_LEVEL_DEBUG : LOG_LEVEL_NOTICE,
 				 "cached attach information is used unconfirmed: %s", reason);
 		c->unconfirmed = true;
-		serve_entry(c, 0);
+		/* Servers that refuse connections may be about to be formatted; asking costs little. */
+		serve_entry(c, MIN(latency_ms * TRUST_PER_LATENCY, TRUST_MAX_MS));
 		return;
 	}
 	agent_client_log(AGENT_NO_USER, LOG_LEVEL_ERROR, "failed to fetch AttachInfo: %s", reason);
@@ -165,10 +146,11 @@ store(struct agent_attach_cache *c, const Mgmt__GetAttachInfoResp *resp, uint64_
 {
 	struct agent_attach_info *info = NULL;
 	struct fault              f    = FAULT_INIT;
+	uint64_t                  trust_ms;
 
 	if (info_new(resp, c->opts.provider_index, &info, &f) < 0 || info == NULL) {
 		c->info = agent_attach_info_unref(c->info);
-		fail(c, AGENT_FAILURE, f.description);
+		fail(c, AGENT_FAILURE, 0, f.description);
 		return;
 	}
 	if (c->info != NULL && drpc_blob_equal(c->info->rest, info->rest)) {
@@ -178,7 +160,9 @@ store(struct agent_attach_cache *c, const Mgmt__GetAttachInfoResp *resp, uint64_
 	(void)agent_attach_info_unref(c->info);
 	c->info       = info;
 	c->fetched_ms = c->opts.now_ms(c->loop);
-	serve_entry(c, latency_ms);
+	trust_ms = agent_attach_trust_ms(info->n_ranks, latency_ms);
+	ctl_client_set_linger(c->opts.client, trust_ms);
+	serve_entry(c, trust_ms);
 }
 
 static bool
@@ -224,16 +208,14 @@ answered(const struct rpc_status *status, const ProtobufCMessage *message, void 
 				 "the management service answers again");
 		c->unconfirmed = false;
 	}
-	if (status->code == RPC_OK && c->call_wants_all) {
+	if (status->code == RPC_OK) {
 		store(c, resp, latency_ms);
-	} else if (status->code == RPC_OK && c->info != NULL &&
-		   c->info->fingerprint == fingerprint(resp)) {
-		serve_entry(c, latency_ms);
-	} else if (status->code == RPC_OK || (c->info != NULL && system_is_gone(status))) {
+	} else if (c->info != NULL && system_is_gone(status)) {
 		c->info = agent_attach_info_unref(c->info);
-		fetch(c, true, AGENT_REQUEST_MS);
+		fetch(c, AGENT_REQUEST_MS);
 	} else {
-		fail(c, client_status(status), rpc_status_format(status, text, sizeof(text)));
+		fail(c, client_status(status), now_ms - c->begin_ms,
+		     rpc_status_format(status, text, sizeof(text)));
 	}
 	if (c->opts.disabled)
 		c->info = agent_attach_info_unref(c->info);
@@ -248,7 +230,7 @@ retrying(const struct rpc_status *status, const char *host, uint64_t delay_ms, v
 }
 
 static void
-fetch(struct agent_attach_cache *c, bool all_ranks, uint64_t total_ms)
+fetch(struct agent_attach_cache *c, uint64_t total_ms)
 {
 	Mgmt__GetAttachInfoReq req  = MGMT__GET_ATTACH_INFO_REQ__INIT;
 	struct ctl_ms_opts     opts = {.method   = "GetAttachInfo",
@@ -260,13 +242,14 @@ fetch(struct agent_attach_cache *c, bool all_ranks, uint64_t total_ms)
 				       .arg      = c};
 	int                    r;
 
-	req.all_ranks     = all_ranks;
-	c->call_wants_all = all_ranks;
-	c->attempt_ms     = c->opts.now_ms(c->loop);
+	req.all_ranks = true;
+	c->begin_ms = c->attempt_ms = c->opts.now_ms(c->loop);
+	c->trusted_until_ms = 0;
+	c->connections_lost = ctl_client_connections_lost(c->opts.client);
 	log_debug("asking the management service for attach information");
 	r = ctl_ms_call(c->opts.client, &opts, &c->call);
 	if (r < 0)
-		fail(c, AGENT_FAILURE, strerror(-r));
+		fail(c, AGENT_FAILURE, 0, strerror(-r));
 }
 
 void
@@ -276,7 +259,8 @@ agent_attach_cache_get(struct agent_attach_cache *c, struct agent_waiter *w)
 
 	if (c->opts.lifetime_ms > 0 && now_ms - c->fetched_ms >= c->opts.lifetime_ms)
 		c->info = agent_attach_info_unref(c->info);
-	if (c->info != NULL && now_ms < c->trusted_until_ms) {
+	if (c->info != NULL && now_ms < c->trusted_until_ms &&
+ c->connections_lost == ctl_client_connections_lost(c->opts.client)) {
 		w->wake(w, 0);
 		return;
 	}
@@ -285,12 +269,8 @@ agent_attach_cache_get(struct agent_attach_cache *c, struct agent_waiter *w)
 		return;
 	}
 	TAILQ_INSERT_TAIL(&c->waiters, w, link);
-	if (c->call != NULL)
-		return;
-	if (c->info == NULL)
-		fetch(c, true, AGENT_REQUEST_MS);
-	else
-		fetch(c, c->info->n_ranks <= SMALL_SYSTEM_RANKS, CONFIRM_MS);
+	if (c->call == NULL)
+		fetch(c, c->info == NULL ? AGENT_REQUEST_MS : CONFIRM_MS);
 }
 
 struct agent_attach_info *
@@ -306,8 +286,7 @@ agent_attach_cache_refresh(struct agent_attach_cache *c)
 	if (c->info == NULL)
 		return;
 	c->call             = ctl_ms_cancel(c->call);
-	c->trusted_until_ms = 0;
-	fetch(c, true, AGENT_REQUEST_MS);
+	fetch(c, AGENT_REQUEST_MS);
 }
 
 int
@@ -322,6 +301,7 @@ agent_attach_cache_new(const struct agent_attach_cache_opts *opts, struct agent_
 	if (opts->now_ms == NULL)
 		c->opts.now_ms = loop_now_ms;
 	TAILQ_INIT(&c->waiters);
+	ctl_client_set_linger(opts->client, TRUST_MIN_MS);
 	*ret = c;
 	return 0;
 }

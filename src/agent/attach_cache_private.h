@@ -14,7 +14,6 @@ struct agent_attach_info {
 	Mgmt__ClientNetHint *hint;
 	struct drpc_blob    *rest; /* all other fields, packed */
 	size_t               n_ranks;
-	uint64_t             fingerprint;
 };
 
 struct agent_attach_cache_opts {

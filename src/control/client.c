@@ -22,6 +22,7 @@ struct ctl_client {
 	char                 **hosts;
 	size_t                 n_hosts;
 	struct ctl_kept_list  *kept;
+	uint64_t               linger_ms;
 	char                  *preferred;
 	char                   memo_name[32]; /* of the preferred host in the session file */
 	struct loop_timer     *standby;
@@ -145,7 +146,19 @@ ctl_client_kept(struct ctl_client *c)
 uint64_t
 ctl_client_keep_ms(const struct ctl_client *c)
 {
-	return c->opts.keep_open ? CTL_KEEP_ALWAYS : 0;
+	return c->opts.keep_open ? CTL_KEEP_ALWAYS : c->linger_ms;
+}
+
+void
+ctl_client_set_linger(struct ctl_client *c, uint64_t ms)
+{
+	c->linger_ms = ms;
+}
+
+unsigned
+ctl_client_connections_lost(const struct ctl_client *c)
+{
+	return rpc_io_connections_lost(c->opts.io);
 }
 
 const char *

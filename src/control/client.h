@@ -42,6 +42,10 @@ int ctl_client_new(const struct ctl_client_opts *opts, struct ctl_client **ret, 
 struct ctl_client *ctl_client_free(struct ctl_client *c);
 /* Replaces the default hosts. On failure the old ones stay. */
 int ctl_client_set_hosts(struct ctl_client *c, const char *const *hosts, size_t n, struct fault *f);
+/* Without keep_open: how long a connection to the management service stays open after a request. */
+void ctl_client_set_linger(struct ctl_client *c, uint64_t ms);
+/* See rpc_io_connections_lost(). */
+unsigned    ctl_client_connections_lost(const struct ctl_client *c);
 size_t      ctl_client_host_count(const struct ctl_client *c);
 const char *ctl_client_host(const struct ctl_client *c, size_t i);
 /* `<system name>-<version>`, what goes into `sys` fields. */

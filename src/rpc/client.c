@@ -194,6 +194,12 @@ rpc_channel_connect(struct rpc_channel *ch)
 				    NULL, NULL);
 }
 
+unsigned
+rpc_io_connections_lost(const struct rpc_io *io)
+{
+	return atomic_load(&io->connections_lost);
+}
+
 bool
 rpc_request_reused_connection(const struct rpc_request *r)
 {

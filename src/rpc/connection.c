@@ -173,6 +173,8 @@ on_lost(struct rpc_wire *w, int err, const char *text)
 		(void)snprintf(reason, sizeof(reason), "error reading from server: %s", text);
 	if (c->greeted && c->draining)
 		failure = RPC_FAILURE_INTERRUPTED;
+	else if (c->greeted)
+		atomic_fetch_add(&c->ch->io->connections_lost, 1);
 	rpc_connection_fail(c, failure, reason);
 }
 

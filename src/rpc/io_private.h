@@ -69,6 +69,7 @@ struct rpc_io {
 	unsigned         next;         /* round robin */
 	unsigned         open_handles; /* on the state loop; the last one to close frees */
 	atomic_uint      handshakes_deferred; /* grows while handshakes wait for the processor */
+	atomic_uint      connections_lost;    /* see rpc_io_connections_lost() */
 	struct rpc_loop *loops[RPC_IO_THREADS_MAX];
 };
 

@@ -320,6 +320,8 @@ on_frame_recv(nghttp2_session *h2, const nghttp2_frame *frame, void *arg)
 		if (is_name(frame->goaway.opaque_data, frame->goaway.opaque_data_len,
 			    RPC_GOAWAY_CROWDED))
 			atomic_store(&c->ch->unwelcome, true);
+		else if (!c->draining)
+			atomic_fetch_add(&c->ch->io->connections_lost, 1);
 		c->draining = true;
 		if (c->ch->conn == c)
 			c->ch->conn = NULL; /* the next call connects again */

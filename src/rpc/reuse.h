@@ -10,6 +10,11 @@
 int rpc_channel_check(struct rpc_channel *ch, rpc_reply_cb cb, void *arg, struct rpc_request **ret);
 /* Connects in the background, unless the server closed the last connection for lack of room. */
 void rpc_channel_connect(struct rpc_channel *ch);
+/*
+ * Counts the established connections of all channels that broke or that the server ended. A server
+ * that only makes room for other clients is not counted.
+ */
+unsigned rpc_io_connections_lost(const struct rpc_io *io);
 /* In a request's callback: whether its connection was up before the request began. */
 bool rpc_request_reused_connection(const struct rpc_request *r);
 /* In a call's callback: false if the server certainly did not take the call. */

@@ -75,7 +75,7 @@ uri_ends_with() { [[ $(uri) == *":$1" ]]; }
 	wait_until 20 await_format
 	dmg storage format
 	await_ranks 1
-	wait_until 40 uri_ends_with "$port"
+	uri_ends_with "$port"
 	dmg pool create --scm-size=64MB tank
 	kill -HUP "$EXTRA_PIDS"
 	wait_until 20 grep -q 'reloaded the certificates' "$H/log/agent.out"

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include <stdio.h>
+#include <string.h>
 
 #include "agent/attach_cache_private.h"
 #include "mgmt/mgmt.pb-c.h"
@@ -19,9 +20,9 @@ struct fixture {
 	struct agent_attach_cache *cache;
 	struct agent_waiter        waiter;
 	bool                       woken;
-	uint64_t                   data_version;
+	uint16_t                   port;
 	char                       uri[16];
-	unsigned                   full_requests, short_requests;
+	unsigned                   requests;
 };
 
 static void
@@ -29,12 +30,11 @@ serve(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 {
 	static Mgmt__GetAttachInfoResp__RankUri ranks[RANKS], *list[RANKS];
 	struct fixture                         *x = arg;
-	bool                    all          = ((const Mgmt__GetAttachInfoReq *)req)->all_ranks;
 	Mgmt__GetAttachInfoResp resp         = MGMT__GET_ATTACH_INFO_RESP__INIT;
 	Mgmt__ClientNetHint     hint         = MGMT__CLIENT_NET_HINT__INIT;
 	uint32_t                service_rank = 0;
 
-	++*(all ? &x->full_requests : &x->short_requests);
+	x->requests++;
 	for (uint32_t i = 0; i < RANKS; i++) {
 		mgmt__get_attach_info_resp__rank_uri__init(list[i] = &ranks[i]);
 		ranks[i].rank = i;
@@ -43,10 +43,9 @@ serve(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 	hint.provider        = (char *)"ofi+tcp";
 	resp.client_net_hint = &hint;
 	resp.rank_uris       = list;
-	resp.n_rank_uris     = all ? RANKS : 1;
+	resp.n_rank_uris     = RANKS;
 	resp.ms_ranks        = &service_rank;
 	resp.n_ms_ranks      = 1;
-	resp.data_version    = x->data_version;
 	rpc_call_reply(call, &resp.base);
 }
 
@@ -59,14 +58,13 @@ woken(struct agent_waiter *w, int32_t status)
 
 /* Asks the cache once, and checks the requests that the service has had so far. */
 static void
-get(struct fixture *x, unsigned full_requests, unsigned short_requests)
+get(struct fixture *x, unsigned requests)
 {
 	x->woken = false;
 	agent_attach_cache_get(x->cache, &x->waiter);
 	while (!x->woken)
 		(void)loop_run_once(x->connection.loop, true);
-	assert_int_equal(x->full_requests, full_requests);
-	assert_int_equal(x->short_requests, short_requests);
+	assert_int_equal(x->requests, requests);
 }
 
 static uint64_t now_ms;
@@ -78,23 +76,29 @@ read_clock(const struct loop *loop)
 }
 
 static void
-start(struct fixture *x, uint64_t lifetime_ms)
+start_server(struct fixture *x)
 {
 	static const struct rpc_method_handler handler = {"GetAttachInfo", serve};
+	struct rpc_server_opts opts = {.address = "127.0.0.1", .port = x->port, .arg = x};
+
+	assert_int_equal(rpc_server_new(x->connection.io, &opts, &x->server, NULL), 0);
+	assert_int_equal(
+	    rpc_server_add_service(x->server, &mgmt__mgmt_svc__descriptor, &handler, 1), 0);
+	assert_int_equal(rpc_server_start(x->server), 0);
+	x->port = rpc_server_port(x->server);
+}
+
+static void
+start(struct fixture *x, uint64_t lifetime_ms)
+{
 	struct agent_attach_cache_opts opts = {.lifetime_ms = lifetime_ms, .now_ms = read_clock};
 	char                           address[32];
 
 	*x = (struct fixture){.waiter.wake = woken, .uri = "tcp://old"};
 	assert_int_equal(agent_connection_init(&x->connection, &(struct cfg_agent){0}, NULL, NULL),
 			 0);
-	assert_int_equal(rpc_server_new(x->connection.io,
-					&(struct rpc_server_opts){.address = "127.0.0.1", .arg = x},
-					&x->server, NULL),
-			 0);
-	assert_int_equal(
-	    rpc_server_add_service(x->server, &mgmt__mgmt_svc__descriptor, &handler, 1), 0);
-	assert_int_equal(rpc_server_start(x->server), 0);
-	(void)snprintf(address, sizeof(address), "127.0.0.1:%u", rpc_server_port(x->server));
+	start_server(x);
+	(void)snprintf(address, sizeof(address), "127.0.0.1:%u", x->port);
 	opts.client = x->connection.client;
 	assert_int_equal(ctl_client_set_hosts(opts.client, (const char *[]){address}, 1, NULL), 0);
 	assert_int_equal(agent_attach_cache_new(&opts, &x->cache), 0);
@@ -107,51 +111,83 @@ server_stopped(void *arg)
 }
 
 static void
-stop(struct fixture *x)
+stop_server(struct fixture *x)
 {
 	bool stopped = false;
 
-	(void)agent_attach_cache_free(x->cache);
 	rpc_server_stop(x->server, 0, server_stopped, &stopped);
 	while (!stopped)
 		(void)loop_run_once(x->connection.loop, true);
-	(void)rpc_server_free(x->server);
+	x->server = rpc_server_free(x->server);
+}
+
+static void
+stop(struct fixture *x)
+{
+	(void)agent_attach_cache_free(x->cache);
+	stop_server(x);
 	agent_connection_fini(&x->connection);
 }
 
 static void
-all_ranks_are_fetched_again_only_after_a_change(void **state)
+the_ranks_are_fetched_again_after_the_trust_period(void **state)
 {
 	struct fixture x;
 
 	start(&x, 0);
-	get(&x, 1, 0);
+	get(&x, 1);
 	now_ms += 29999;
-	get(&x, 1, 0);
+	get(&x, 1);
 	now_ms += 1;
-	get(&x, 1, 1);
-	get(&x, 1, 1);
-	now_ms += 30000;
-	x.data_version++;
-	get(&x, 2, 2);
-	now_ms += 30000;
-	(void)snprintf(x.uri, sizeof(x.uri), "tcp://new");
-	get(&x, 3, 3);
+	get(&x, 2);
+	get(&x, 2);
 	stop(&x);
 }
 
 static void
-a_confirmation_does_not_extend_cache_expiration(void **state)
+cache_expiration_ends_the_trust_period(void **state)
 {
 	struct fixture x;
 
-	start(&x, 60000);
-	get(&x, 1, 0);
-	now_ms += 59000;
-	get(&x, 1, 1);
-	now_ms += 1000;
-	get(&x, 2, 1);
+	start(&x, 10000);
+	get(&x, 1);
+	now_ms += 10000;
+	get(&x, 2);
 	stop(&x);
+}
+
+static void
+assert_cached(struct fixture *x, const char *uri)
+{
+	struct agent_attach_info *info = agent_attach_cache_ref(x->cache);
+
+	assert_non_null(memmem(info->rest->data, info->rest->len, uri, strlen(uri)));
+	(void)agent_attach_info_unref(info);
+}
+
+/* The clock stands still. */
+static void
+a_reformat_is_noticed_at_once(void **state)
+{
+	for (int ask_meanwhile = 0; ask_meanwhile < 2; ask_meanwhile++) {
+		struct fixture x;
+
+		start(&x, 0);
+		get(&x, 1);
+		stop_server(&x);
+		while (ctl_client_connections_lost(x.connection.client) == 0)
+			(void)loop_run_once(x.connection.loop, true);
+		if (ask_meanwhile) {
+			get(&x, 1);
+			assert_cached(&x, "tcp://old");
+		}
+		(void)snprintf(x.uri, sizeof(x.uri), "tcp://new");
+		start_server(&x);
+		get(&x, 2);
+		assert_cached(&x, "tcp://new");
+		get(&x, 2);
+		stop(&x);
+	}
 }
 
 static void
@@ -187,8 +223,9 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(all_ranks_are_fetched_again_only_after_a_change),
-	    cmocka_unit_test(a_confirmation_does_not_extend_cache_expiration),
+	    cmocka_unit_test(the_ranks_are_fetched_again_after_the_trust_period),
+	    cmocka_unit_test(cache_expiration_ends_the_trust_period),
+	    cmocka_unit_test(a_reformat_is_noticed_at_once),
 	    cmocka_unit_test(trust_grows_with_the_system_and_its_latency),
 	    cmocka_unit_test(a_secondary_provider_replaces_hint_and_ranks),
 	};
