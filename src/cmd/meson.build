@@ -3,7 +3,7 @@
 bin_dir = meson.project_build_root() / 'bin'
 bin_targets = []
 foreach p : [
-  ['dmg', ['common', 'loop', 'cli', 'show', 'console', 'control', 'support'], []],
+  ['dmg', ['common', 'loop', 'security', 'cli', 'show', 'console', 'control', 'support'], []],
   ['daos_engine', ['common', 'engine'], []],
   ['daos_kv', ['common', 'cli', 'show', 'client'], []],
   ['daos_server', ['common', 'cli', 'show', 'hw', 'config', 'security', 'pbin', 'loop', 'system', 'migrate', 'storage', 'harness',

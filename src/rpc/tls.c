@@ -9,6 +9,7 @@
 #include <openssl/err.h>
 #include <openssl/x509_vfy.h>
 
+#include "security/openssl_init.h"
 #include "wire_private.h"
 
 static BIO_METHOD    *wire_bio;
@@ -168,6 +169,6 @@ rpc_tls_error(const struct rpc_wire *w, bool *ret_expired)
 			   ? "the client does not use TLS"
 			   : "the server does not use TLS: use dmg -i, or give allow_insecure the "
 			     "same value on both sides";
-	text = ERR_reason_error_string(err);
+	text = sec_openssl_reason(err);
 	return text != NULL ? text : "protocol error";
 }

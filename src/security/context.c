@@ -7,6 +7,7 @@
 #include <openssl/err.h>
 
 #include "common/log.h"
+#include "security/openssl_init.h"
 #include "security/signer.h"
 #include "security/tls.h"
 #include "session_private.h"
@@ -97,7 +98,7 @@ new_context(const struct sec_tls *tls, bool server, SSL_CTX **ret, struct fault 
 	int      r;
 
 	if (ctx == NULL) {
-		const char *reason = ERR_reason_error_string(ERR_peek_last_error());
+		const char *reason = sec_openssl_reason(ERR_peek_last_error());
 
 		r = fault_set(f, FAULT_SECURITY_UNKNOWN,
 			      "TLS cannot be set up with the OpenSSL configuration of this host: %s",
@@ -122,7 +123,7 @@ new_context(const struct sec_tls *tls, bool server, SSL_CTX **ret, struct fault 
 static int
 context_failed(const struct cfg_transport *t, int err, struct fault *f)
 {
-	const char *reason = ERR_reason_error_string(ERR_peek_last_error());
+	const char *reason = sec_openssl_reason(ERR_peek_last_error());
 
 	(void)fault_set(f, FAULT_SECURITY_INVALID_CERT, "certificate file %s is not usable: %s",
 			t->cert, reason != NULL ? reason : strerror(-err));

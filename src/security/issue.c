@@ -11,6 +11,7 @@
 
 #include "authority_private.h"
 #include "common/str.h"
+#include "security/openssl_init.h"
 
 #define RSA_MIN_BITS 1024
 #define SERIAL_BITS  159 /* positive and within the 20 bytes of RFC 5280 */
@@ -20,7 +21,7 @@
 static int
 crypto_failed(const char *action, struct fault *f)
 {
-	const char *reason = ERR_reason_error_string(ERR_peek_last_error());
+	const char *reason = sec_openssl_reason(ERR_peek_last_error());
 
 	return fault_plain(f, -EINVAL, "cannot %s: %s", action,
 			   reason != NULL ? reason : "out of memory");

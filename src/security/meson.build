@@ -7,6 +7,7 @@ room_sources = files(
   'expiry.c',
   'inspect.c',
   'issue.c',
+  'openssl_init.c',
   'pem.c',
   'pem_file.c',
   'permission.c',

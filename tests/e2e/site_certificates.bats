@@ -52,6 +52,19 @@ works() {
 handshake() { openssl s_client -connect "127.0.0.1:$PORT" -alpn h2 -tls1_2 -cert "$1.crt" -key "$1.key" "${@:2}" </dev/null; }
 policy() { printf '%s\n' 'openssl_conf=a' '[a]' 'ssl_conf=b' '[b]' 'system_default=c' '[c]' "$@" >"$H/policy.cnf"; }
 
+@test "certificates signed with any SHA-2 or SHA-3 digest, or with PSS, are accepted" {
+	openssl req -x509 -key "$BATS_FILE_TMPDIR/rsa.key" -subj /CN=root -days 9 -addext $CA -out root.crt
+	replace daosCA.crt cat root.crt
+	for how in -sha224 -sha384 -sha512 -sha3-224 -sha3-256 -sha3-384 -sha3-512 "-sha512-256 -sigopt rsa_padding_mode:pss"; do
+		for role in server admin; do
+			openssl req -new -key $role.key -subj /CN=$role -out request
+			# shellcheck disable=SC2086
+			replace $role.crt openssl x509 -req -in request -CA root.crt -CAkey "$BATS_FILE_TMPDIR/rsa.key" -days 9 $how
+		done
+		works
+	done
+}
+
 @test "an intermediate CA is trusted without its root, and its sister CA is not" {
 	issue issuing root /CN=issuing $CA
 	issue sister root /CN=sister $CA

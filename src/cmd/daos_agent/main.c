@@ -7,6 +7,7 @@
 #include "common/open_files.h"
 #include "common/version.h"
 #include "daos_agent.h"
+#include "security/openssl_init.h"
 #include "show/program.h"
 #include "show/show.h"
 #include "support/agent.h"
@@ -200,6 +201,7 @@ main(int argc, char **argv)
 	static char             default_command[] = "start";
 	_cleanup_(freep) char **with_start        = NULL;
 
+	sec_openssl_init();
 	if (argc < 1 || !str_empty(getenv("GO_FLAGS_COMPLETION")) || !lacks_command(argc, argv))
 		return cli_main(&app, argc, argv);
 	with_start = calloc((size_t)argc + 2, sizeof(*with_start));

@@ -13,6 +13,7 @@
 #include "generate.h"
 #include "ms_upstream.h"
 #include "reexec.h"
+#include "security/openssl_init.h"
 #include "show/program.h"
 #include "storage.h"
 #include "support.h"
@@ -244,6 +245,7 @@ main(int argc, char **argv)
 	    .setup        = set_up,
 	};
 
+	sec_openssl_init();
 	open_files_raise_limit();
 	return cli_main(&app, argc, argv);
 }

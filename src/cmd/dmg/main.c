@@ -13,6 +13,7 @@
 #include "common/ranks.h"
 #include "dmg.h"
 #include "pool_values.h"
+#include "security/openssl_init.h"
 #include "wait.h"
 
 static const struct cli_option globals[] = {
@@ -213,6 +214,7 @@ main(int argc, char **argv)
 	};
 	int rc;
 
+	sec_openssl_init();
 	open_files_raise_limit();
 	rc = cli_main(&app, argc, argv);
 
