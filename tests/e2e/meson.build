@@ -22,5 +22,5 @@ pool_faults = executable('pool_faults', 'pool_faults.c', dependencies: pool_faul
   include_directories: include_directories('../unit/embedded/engine'))
 foreach name, pool_faults_args : {'pool_faults': [], 'pool_faults_long': ['long']}
   test('e2e/' + name, isolated, args: [tap.full_path(), pool_faults] + pool_faults_args, suite: 'e2e', protocol: 'tap', timeout: 600,
-    depends: bin_targets, env: {'BIN_DIR': bin_dir})
+    depends: bin_targets, env: {'BIN_DIR': bin_dir}, priority: 5)
 endforeach
