@@ -24,7 +24,7 @@ struct agent_attach_cache {
 	uint64_t                       fetched_ms;
 	uint64_t                       trusted_until_ms;
 	unsigned                       connections_lost; /* when the last request began */
-	bool                           unconfirmed; /* the log says so */
+	bool                           unconfirmed;      /* the log says so */
 	int32_t                        failure;
 	uint64_t                       failed_until_ms;
 
@@ -98,9 +98,9 @@ info_new(const Mgmt__GetAttachInfoResp *resp, uint32_t provider_index,
 		return r;
 	info = calloc(1, sizeof(*info));
 	if (info != NULL) {
-		info->refs        = 1;
-		info->n_ranks     = rest.n_rank_uris;
-		info->hint        = (Mgmt__ClientNetHint *)agent_message_copy(
+		info->refs    = 1;
+		info->n_ranks = rest.n_rank_uris;
+		info->hint    = (Mgmt__ClientNetHint *)agent_message_copy(
                     (const ProtobufCMessage *)rest.client_net_hint);
 		rest.client_net_hint          = NULL;
 		rest.data_version             = 0;
@@ -160,7 +160,7 @@ store(struct agent_attach_cache *c, const Mgmt__GetAttachInfoResp *resp, uint64_
 	(void)agent_attach_info_unref(c->info);
 	c->info       = info;
 	c->fetched_ms = c->opts.now_ms(c->loop);
-	trust_ms = agent_attach_trust_ms(info->n_ranks, latency_ms);
+	trust_ms      = agent_attach_trust_ms(info->n_ranks, latency_ms);
 	ctl_client_set_linger(c->opts.client, trust_ms);
 	serve_entry(c, trust_ms);
 }
@@ -244,8 +244,8 @@ fetch(struct agent_attach_cache *c, uint64_t total_ms)
 
 	req.all_ranks = true;
 	c->begin_ms = c->attempt_ms = c->opts.now_ms(c->loop);
-	c->trusted_until_ms = 0;
-	c->connections_lost = ctl_client_connections_lost(c->opts.client);
+	c->trusted_until_ms         = 0;
+	c->connections_lost         = ctl_client_connections_lost(c->opts.client);
 	log_debug("asking the management service for attach information");
 	r = ctl_ms_call(c->opts.client, &opts, &c->call);
 	if (r < 0)
@@ -260,7 +260,7 @@ agent_attach_cache_get(struct agent_attach_cache *c, struct agent_waiter *w)
 	if (c->opts.lifetime_ms > 0 && now_ms - c->fetched_ms >= c->opts.lifetime_ms)
 		c->info = agent_attach_info_unref(c->info);
 	if (c->info != NULL && now_ms < c->trusted_until_ms &&
- c->connections_lost == ctl_client_connections_lost(c->opts.client)) {
+	    c->connections_lost == ctl_client_connections_lost(c->opts.client)) {
 		w->wake(w, 0);
 		return;
 	}
@@ -285,7 +285,7 @@ agent_attach_cache_refresh(struct agent_attach_cache *c)
 {
 	if (c->info == NULL)
 		return;
-	c->call             = ctl_ms_cancel(c->call);
+	c->call = ctl_ms_cancel(c->call);
 	fetch(c, AGENT_REQUEST_MS);
 }
 

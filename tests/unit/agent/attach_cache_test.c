@@ -29,10 +29,10 @@ static void
 serve(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 {
 	static Mgmt__GetAttachInfoResp__RankUri ranks[RANKS], *list[RANKS];
-	struct fixture                         *x = arg;
-	Mgmt__GetAttachInfoResp resp         = MGMT__GET_ATTACH_INFO_RESP__INIT;
-	Mgmt__ClientNetHint     hint         = MGMT__CLIENT_NET_HINT__INIT;
-	uint32_t                service_rank = 0;
+	struct fixture                         *x            = arg;
+	Mgmt__GetAttachInfoResp                 resp         = MGMT__GET_ATTACH_INFO_RESP__INIT;
+	Mgmt__ClientNetHint                     hint         = MGMT__CLIENT_NET_HINT__INIT;
+	uint32_t                                service_rank = 0;
 
 	x->requests++;
 	for (uint32_t i = 0; i < RANKS; i++) {

@@ -15,8 +15,9 @@ an_error_has_its_text(void **state)
 {
 	sec_openssl_init();
 	assert_null(sec_openssl_reason(0));
-	assert_string_equal(sec_openssl_reason(ERR_PACK(ERR_LIB_X509, 0, X509_R_KEY_VALUES_MISMATCH)),
-			    "key values mismatch");
+	assert_string_equal(
+	    sec_openssl_reason(ERR_PACK(ERR_LIB_X509, 0, X509_R_KEY_VALUES_MISMATCH)),
+	    "key values mismatch");
 	assert_string_equal(sec_openssl_reason(ERR_PACK(ERR_LIB_EVP, 0, ERR_R_MALLOC_FAILURE)),
 			    "malloc failure");
 }
