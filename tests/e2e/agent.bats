@@ -46,6 +46,20 @@ start_agent() {
 	[[ $output == *DER_NO_PERM* ]]
 }
 
+@test "a client finds a rank that joins after the client has started" {
+	new_system 2
+	dmg pool create --scm-size=64MB --ranks 1 tank
+	dmg system stop --force --ranks 1
+	dmg system exclude --ranks 1 # and so missing from the attach information
+	start_agent
+	kv cont create tank box 3>&- &
+	client=$!
+	wait_until 20 grep -q 'daos_kv' "$H/log/agent.out"
+	dmg system clear-exclude --ranks 1
+	dmg system start --ranks 1
+	wait $client
+}
+
 uri() { python3 -SB -c 'import sys; sys.path.insert(0, sys.argv[1]); from wire import *
 print(unpack(unpack(call(sys.argv[2], ATTACH)[1])[2][0])[2][0].decode())' "$TOP/tests/agent" "$H/agent/daos_agent.sock"; }
 uri_ends_with() { [[ $(uri) == *":$1" ]]; }

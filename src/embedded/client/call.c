@@ -11,6 +11,8 @@
 
 #define DEFAULT_MS 60000
 #define SEARCH_MS  15000
+#define REFRESH_INTERVAL_MS 1000
+#define REFRESH_TIMEOUT_MS  3000
 
 /* ---- answers ---- */
 
@@ -43,6 +45,24 @@ uri_of(const struct daos_kv_system *s, uint32_t rank)
 		if (r->rank == rank)
 			return r->uri;
 	return NULL;
+}
+
+void
+dae_look_up_rank(struct daos_kv_system *s, uint32_t rank)
+{
+	struct daos_kv_error ignored;
+	struct dae_attach    fresh;
+
+	if (uri_of(s, rank) != NULL || loop_now_ms(s->loop) < s->refresh_due_ms)
+		return;
+	if (dae_source_attach(s->source, MIN(s->timeout_ms, REFRESH_TIMEOUT_MS), &fresh, &ignored) == 0) {
+		typeof(fresh.ranks) old = s->attach.ranks;
+
+		s->attach.ranks = fresh.ranks;
+		fresh.ranks     = old;
+		dae_attach_fini(&fresh);
+	}
+	s->refresh_due_ms = loop_now_ms(s->loop) + REFRESH_INTERVAL_MS;
 }
 
 int

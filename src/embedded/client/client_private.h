@@ -82,6 +82,7 @@ struct daos_kv_system {
 	struct fab_node   *node;
 	uint64_t           timeout_ms;
 	uint64_t           search_ms; /* how long a pool service may have no leader */
+	uint64_t           refresh_due_ms; /* the earliest next fetch of the ranks */
 };
 
 /* An answer that is waited for, or no more. */
@@ -100,6 +101,8 @@ int dae_start(struct daos_kv_system *s, uint32_t rank, uint16_t opcode, const Pr
 void dae_wait(struct daos_kv_system *s, const struct dae_answer *a);
 /* Done or not. NULL is fine; returns NULL. */
 struct dae_answer *dae_answer_free(struct dae_answer *a);
+/* Fetches the addresses again if this rank has none: it may have joined since. Runs the loop. */
+void               dae_look_up_rank(struct daos_kv_system *s, uint32_t rank);
 void               dae_pause(struct daos_kv_system *s, uint64_t ms);
 
 /* ---- pool.c ---- */

@@ -194,6 +194,8 @@ dae_ask_pool(struct daos_kv_pool *p, Eng__PoolMethod method, const ProtobufCMess
 				    "pool %s: its service has no leader; most of its "
 				    "replicas must run",
 				    p->uuid.s);
+			vec_foreach (&p->svc_ranks, rank)
+				dae_look_up_rank(s, *rank);
 			dae_pause(s, PAUSE_MS);
 			continue;
 		}

@@ -38,6 +38,7 @@ static int
 start(struct daos_kv_cont *c, size_t place, const Eng__IoReq *req, uint64_t timeout_ms,
       struct dae_answer **ret)
 {
+	dae_look_up_rank(c->pool->system, c->opened->targets[place]->rank);
 	return dae_start(c->pool->system, c->opened->targets[place]->rank,
 			 ENG__CLIENT_OPCODE__OPCODE_IO, &req->base, timeout_ms, ret);
 }
