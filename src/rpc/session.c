@@ -297,6 +297,8 @@ rpc_session_start(struct rpc_shard *shard, int fd, SSL_CTX *ctx, const char *pee
 		return;
 	}
 	rpc_wire_arm(&s->wire, s->accepted_ms + shard->server->limits.handshake_ms);
+	if (s->transient)
+		rpc_session_watch(s);
 }
 
 static void

@@ -118,14 +118,23 @@ check_transient(struct rpc_session *s, uint64_t now, uint64_t *next)
 		note_due(next, now < due ? due : now + TRANSIENT_IDLE_MS);
 }
 
+/* Whether the client has sent nothing that the server could answer. */
+static bool
+is_mute(const struct rpc_session *s)
+{
+	return s->wire.ssl != NULL ? rpc_tls_awaits_hello(&s->wire) : s->h2 == NULL && !s->is_link;
+}
+
 static bool
 check_all(struct rpc_session *s, uint64_t now, uint64_t *next)
 {
 	const struct rpc_limits *l = &s->shard->server->limits;
 
 	if (!s->greeted) {
+		uint64_t limit = s->transient && is_mute(s) ? MIN(l->handshake_ms, TRANSIENT_IDLE_MS)
+							    : l->handshake_ms;
 		/* The time that the client waits for us does not count. */
-		uint64_t due = (s->wire.queued ? now : s->accepted_ms + s->wire.waited_ms) + l->handshake_ms;
+		uint64_t due = (s->wire.queued ? now : s->accepted_ms + s->wire.waited_ms) + limit;
 
 		note_due(next, due);
 		if (now >= due) {

@@ -39,8 +39,8 @@ handle_closed(uv_handle_t *h)
 	l->n_wires--;
 	w->ops->on_closed(w);
 	/* after a mass of connections has gone the allocator would keep their memory for good */
-	if (l->n_wires == 0 && l->peak_wires >= TRIM_PEAK_WIRES) {
-		l->peak_wires = 0;
+	if (l->n_wires <= l->peak_wires / 16 && l->peak_wires >= TRIM_PEAK_WIRES) {
+		l->peak_wires = l->n_wires;
 		(void)malloc_trim(0); /* whether anything was returned does not matter */
 	}
 	rpc_loop_release(l);

@@ -539,6 +539,29 @@ test_crowded_server_closes_idle_connections(void **state)
 }
 
 static void
+test_crowded_server_closes_mute_connections(void **state)
+{
+	struct rpc_server_opts opts = {.limits = {.max_connections = 2, .handshake_ms = 3600000}};
+
+	for (int tls = 0; tls < 2; tls++) {
+		struct fixture       f     = {0};
+		struct fixture_reply reply = {0};
+		struct raw           r[2];
+
+		fixture_start(&f, 1, tls, &opts);
+		for (unsigned i = 0; i < 2; i++)
+			raw_open(&r[i], &f, 0);
+		fixture_connect(&f);
+		fixture_echo_call(&f, f.ch, "x", &reply);
+		assert_int_equal(reply.status.code, RPC_OK);
+		fixture_reply_fini(&reply);
+		raw_close(&r[0]);
+		raw_close(&r[1]);
+		fixture_stop(&f);
+	}
+}
+
+static void
 test_unfinished_requests_share_a_limit(void **state)
 {
 	struct rpc_server_opts opts         = {.limits.max_buffered_bytes = 20000};
@@ -580,6 +603,7 @@ main(void)
 	    cmocka_unit_test(test_resets_do_not_buy_more_work),
 	    cmocka_unit_test(test_connections_are_limited),
 	    cmocka_unit_test(test_crowded_server_closes_idle_connections),
+	    cmocka_unit_test(test_crowded_server_closes_mute_connections),
 	    cmocka_unit_test(test_unfinished_requests_share_a_limit),
 	};
 
