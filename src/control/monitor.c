@@ -138,24 +138,31 @@ diagnose_last_replica(struct daosctl *c, struct ctl_diagnosis *ret, uint64_t *re
 	return leaderless;
 }
 
+static void
+warn_if_stale(struct daosctl *c, const struct ctl_diagnosis *diagnosis, uint64_t age_ms)
+{
+	char text[sizeof(diagnosis->text) + 320];
+
+	if (c->on_stale == NULL ||
+	    (diagnosis->outlook < CTL_OUTLOOK_NO_QUORUM && age_ms < STALE_MS))
+		return;
+	(void)snprintf(text, sizeof(text), "the answer from %s may be stale: %s",
+		       ctl_client_preferred(c->client),
+		       diagnosis->outlook == CTL_OUTLOOK_HEALTHY
+			   ? "this replica has no contact with the leader"
+			   : diagnosis->text);
+	c->on_stale(text, c->on_stale_arg);
+}
+
 void
 ctl_check_stale(struct daosctl *c, const struct ctl_sync_opts *request)
 {
 	struct ctl_diagnosis diagnosis;
 	uint64_t             age_ms;
-	char                 text[sizeof(diagnosis.text) + 320];
 
-	if (c->on_stale == NULL || !may_be_stale(request) ||
-	    !diagnose_last_replica(c, &diagnosis, &age_ms))
-		return;
-	if (diagnosis.outlook < CTL_OUTLOOK_NO_QUORUM && age_ms < STALE_MS)
-		return;
-	(void)snprintf(text, sizeof(text), "the answer from %s may be stale: %s",
-		       ctl_client_preferred(c->client),
-		       diagnosis.outlook == CTL_OUTLOOK_HEALTHY
-			   ? "this replica has no contact with the leader"
-			   : diagnosis.text);
-	c->on_stale(text, c->on_stale_arg);
+	if (c->on_stale != NULL && may_be_stale(request) &&
+	    diagnose_last_replica(c, &diagnosis, &age_ms))
+		warn_if_stale(c, &diagnosis, age_ms);
 }
 
 int
@@ -164,9 +171,11 @@ ctl_check_database(struct daosctl *c, struct daosctl_error *e)
 	struct ctl_diagnosis diagnosis;
 	uint64_t             age_ms;
 
-	if (diagnose_last_replica(c, &diagnosis, &age_ms) &&
-	    diagnosis.outlook == CTL_OUTLOOK_PERMANENT)
+	if (!diagnose_last_replica(c, &diagnosis, &age_ms))
+		return 0;
+	if (diagnosis.outlook == CTL_OUTLOOK_PERMANENT)
 		return ctl_error_set(e, -EREMOTEIO, "%s", diagnosis.text);
+	warn_if_stale(c, &diagnosis, 0); /* an election alone is no news here */
 	return 0;
 }
 

@@ -26,7 +26,7 @@ void ctl_monitor_retry(struct ctl_monitor *m, const struct rpc_status *status, c
 bool ctl_monitor_wait(struct ctl_monitor *m, const bool *done, struct rpc_status *ret_cause);
 /* After a successful request: calls the stale-answer callback if that applies. */
 void ctl_check_stale(struct daosctl *c, const struct ctl_sync_opts *request);
-/* For requests that servers answer without a database: fails if it cannot be opened. */
+/* For requests that servers answer without a database: fails if it cannot be opened, warns without a quorum. */
 int ctl_check_database(struct daosctl *c, struct daosctl_error *e);
 /* After a refusal: names the dead engine, if the request failed for lack of ranks. */
 void ctl_explain_refusal(struct daosctl *c, struct daosctl_error *e);

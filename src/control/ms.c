@@ -130,6 +130,23 @@ ctl_ms_redirect(struct ctl_ms_call *call, const char *const *hosts, size_t n)
 	loop_timer_start(call->pause, 0, 0);
 }
 
+/* A connection error without a fault, such as a failed handshake, does not say where it happened. */
+static void
+call_finish_refused(struct ctl_ms_call *call, const struct rpc_status *status, const char *host)
+{
+	struct rpc_status s = RPC_STATUS_INIT;
+
+	if (!status->local || status->code != RPC_UNAVAILABLE || status->detail != RPC_DETAIL_NONE ||
+	    status->message == NULL || host == NULL) {
+		call_finish(call, status, NULL);
+		return;
+	}
+	rpc_status_set(&s, status->code, "%s (server %.*s)", status->message, (int)strcspn(host, ":"), host);
+	s.local = true;
+	call_finish(call, &s, NULL);
+	rpc_status_fini(&s);
+}
+
 static void
 try_end(const struct ctl_attempt_result *result, void *arg)
 {
@@ -152,7 +169,7 @@ try_end(const struct ctl_attempt_result *result, void *arg)
 	for (size_t i = 0; i < result->n_unreachable; i++)
 		ctl_plan_dead(&call->plan, result->unreachable[i]);
 	if (result->must_stop || ctl_plan_react(&call->plan, result->status) == CTL_VERDICT_STOP) {
-		call_finish(call, result->status, NULL);
+		call_finish_refused(call, result->status, result->host);
 		return;
 	}
 	/* A pause beyond the deadline ends there. */

@@ -74,6 +74,7 @@ damage_superblock() { echo '{[' >"$H/scm0/superblock"; }
 	kill_host 2
 	kill_host 3
 	wait_until 20 query_is_flagged
+	dmg system leader-query 2>&1 >/dev/null | grep 'stale.*1 of 3 replicas answers'
 	on 3 damage_superblock
 	start_dmg -j system set-attr a:b
 	wait_until 20 grep -q '1 of 3 replicas answers.*ms recover' "$H/stderr"
