@@ -6,7 +6,10 @@ setup() {
 	H=
 	FILE=$BATS_TEST_TMPDIR/agent.yml
 }
-teardown() { end_host; }
+teardown() {
+	[ -z "${N_HOSTS:-}" ] || end_hosts
+	end_host
+}
 
 agent() { "$BIN/daos_agent" -o "$H/conf/agent.yml" "$@"; }
 kv() { "$H/daos_kv" -a "$H/agent" "$@"; }
@@ -14,7 +17,7 @@ kv_as() { setpriv --reuid "$1" --regid "$1" --clear-groups "$H/daos_kv" -a "$H/a
 
 # start_agent [COMMAND PREFIX...]
 start_agent() {
-	mkdir "$H/agent"
+	mkdir -p "$H/agent" "$H/log"
 	: >"$H/log/agent.out"
 	chmod 0755 "$H" "$H/agent"
 	install "$BIN/daos_kv" "$H" # other users may not reach the build directory
@@ -58,6 +61,24 @@ start_agent() {
 	dmg system clear-exclude --ranks 1
 	dmg system start --ranks 1
 	wait $client
+}
+
+lacks_quorum() { dmg system leader-query 2>&1 | grep -q '1 of 3 replicas answers'; }
+
+@test "a pool is not reported as absent while the system starts again" {
+	new_hosts_system 3
+	dmg pool create --scm-size=64MB tank
+	start_agent
+	kv cont create tank box
+	for i in 1 2 3; do kill_host $i; done
+	kv put -v hello tank box key 3>&- & # with the cached addresses
+	client=$!
+	wait_until 20 grep -q 'used unconfirmed' "$H/log/agent.out"
+	on 1 start_server # it has no quorum, and so has not replayed its log
+	wait_until 20 lacks_quorum
+	for i in 2 3; do on $i start_server; done
+	wait $client
+	[ "$(kv get tank box key)" = hello ]
 }
 
 uri() { python3 -SB -c 'import sys; sys.path.insert(0, sys.argv[1]); from wire import *

@@ -118,6 +118,9 @@ find_request(struct fab_request *req, const void *data, size_t len, void *arg)
 	struct find      *f = calloc(1, sizeof(*f));
 	int               r = f == NULL ? -ENOMEM : m == NULL ? -EINVAL : 0;
 
+	/* Before the rank has joined, the server may not have replayed its database. */
+	if (r == 0 && ((const struct engine *)arg)->state < ENG_STATE_SERVING)
+		r = -EAGAIN;
 	if (r == 0) {
 		f->req = req;
 		r      = ask_server(arg, m->id, f);
