@@ -55,8 +55,9 @@ class Table:
               at_least: Optional[float] = None, upstream: Sequence[float] = ()) -> None:
         """A figure that does not depend on the machine's speed: memory, a count or a ratio."""
         median = statistics.median(values)
-        reference = f"{statistics.median(upstream):.4g} upstream" if upstream else "-"
-        ratio = f"{statistics.median(upstream) / median:.1f} × less" if upstream and median > 0 else "-"
+        theirs = statistics.median(upstream) if upstream else 0
+        reference = f"{theirs:.4g} upstream" if upstream else "-"
+        ratio = f"{theirs / median:.1f} × less" if theirs > 0 and median > 0 else "-"
         self.add(name, unit, median, reference, ratio, median, at_most, at_least, how)
 
     def time(self, name: str, values: Sequence[float], unit: str, how: str, floor: Floor, *,
