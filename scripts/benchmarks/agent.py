@@ -1,4 +1,5 @@
 """daos_agent, beside upstream's. Both use TLS and the same server; the client is this script."""
+import os
 import select
 import socket
 import struct
@@ -18,6 +19,7 @@ CALLS = 100_000
 IDLE_SECONDS = 10
 GET_ATTACH_INFO = b"\x08\x02\x10\xce\x01"  # a packed drpc.Call of module 2, method 206
 REQUEST_CREDENTIALS = b"\x08\x01\x10\x65"  # module 1, method 101
+CRYPTO_POLICY = "openssl_conf=init\n[init]\nssl_conf=ssl\n[ssl]\nsystem_default=tls\n[tls]\nMinProtocol=TLSv1.2\n"
 
 
 class Agent:
@@ -39,13 +41,13 @@ class Agent:
         with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as sock:
             return sock.connect_ex(self.path) == 0
 
-    def restart(self) -> float:
+    def restart(self, env: Optional[dict[str, str]] = None) -> float:
         """Returns the seconds until the socket accepts."""
         self.stop()
         with open(self.dir / "output", "wb") as out:
             begin = time.perf_counter()
             self.child = subprocess.Popen([self.side.bin / "daos_agent", "-o", self.dir / "agent.yml"],
-                                          stdout=out, stderr=out)
+                                          stdout=out, stderr=out, env=env)
         self.pid = self.child.pid
         wait_until(60, "daos_agent listens", self.accepts, 0.0002)
         return time.perf_counter() - begin
@@ -107,6 +109,22 @@ def measure_start(bench: Bench, agents: list[Agent]) -> None:
                      bench.floors.process, upstream=latency[UPSTREAM], lead=5)
 
 
+def measure_first_answer(bench: Bench, agents: list[Agent]) -> None:
+    """The start leaves the TLS context to the first request, unless the host has a crypto policy."""
+    answered, checked = samples(), samples()
+    policy = agents[0].dir / "openssl.cnf"
+    policy.write_text(CRYPTO_POLICY)
+    for _ in range(4 * bench.runs):
+        for agent in agents:
+            name = agent.side.name
+            checked[name].append(agent.restart({**os.environ, "OPENSSL_CONF": str(policy)}) * 1e3)
+            answered[name].append((agent.restart() + seconds_of(lambda: agent.call(GET_ATTACH_INFO))) * 1e3)
+    bench.table.time("agent start with a crypto policy", checked[OURS], "ms", "exec until the socket accepts",
+                     bench.floors.process, upstream=checked[UPSTREAM])
+    bench.table.time("agent start and first attach info", answered[OURS], "ms", "with the handshake",
+                     bench.floors.process, upstream=answered[UPSTREAM])
+
+
 def measure_burst(bench: Bench, agents: list[Agent]) -> None:
     served, took = samples(), samples()
     for _ in range(bench.few_runs):
@@ -154,6 +172,7 @@ def measure_wakeups(bench: Bench, agents: list[Agent]) -> None:
 
 PARTS = {
     measure_start: ("agent memory, idle", "agent start", "agent, cached attach info"),
+    measure_first_answer: ("agent start with a crypto policy", "agent start and first attach info"),
     measure_burst: ("agent, 256 clients at once",),
     measure_growth: ("agent memory after 100,000 calls", "agent memory growth over 100,000 calls"),
     measure_wakeups: ("agent wake-ups, idle",),

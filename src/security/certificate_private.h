@@ -102,5 +102,7 @@ void sec_warn_of_client_expiry(const struct cfg_transport *t, struct sec_report 
 
 /* Narrows the versions and ciphers that the OpenSSL configuration gave a new context. */
 int  sec_policy_narrow(SSL_CTX *ctx, bool static_rsa, struct fault *f);
+/* Whether the host's OpenSSL configuration leaves TLS at the library's defaults. False in doubt. */
+bool sec_policy_is_default(void);
 /* Whether the context can negotiate the one cipher that upstream's programs use. */
 bool sec_policy_allows_static_rsa(SSL_CTX *ctx);

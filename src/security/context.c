@@ -16,13 +16,15 @@
 #define CA_NAMES_MAX 64
 /* An entry of the session file: the credentials that open the file have passed all checks. */
 #define CHECKED "credentials checked"
+/* The highest security level that a build of OpenSSL applies without a configuration. */
+#define DEFAULT_LEVEL 2
 
 struct sec_tls {
 	struct cfg_transport paths; /* own copies */
 	enum sec_role        role;
 	struct sec_files     files;
 	SSL_CTX             *server; /* of a server */
-	SSL_CTX             *client;
+	SSL_CTX             *client; /* of an agent: may be NULL until the first connection */
 
 	struct sec_session_file *session_file; /* may be NULL */
 	struct sec_file_bytes    unparsed;     /* with a session file, until a handshake needs them */
@@ -350,11 +352,38 @@ copy_paths(struct cfg_transport *dst, const struct cfg_transport *src)
 	return 0;
 }
 
+static struct sec_tls *
+tls_new(const struct cfg_transport *t, enum sec_role role)
+{
+	struct sec_tls *tls = calloc(1, sizeof(*tls));
+
+	if (tls == NULL)
+		return NULL;
+	tls->role = role;
+	return copy_paths(&tls->paths, t) < 0 ? sec_tls_free(tls) : tls;
+}
+
 int
 sec_tls_load(const struct cfg_transport *t, enum sec_role role, struct sec_tls **ret,
 	     struct fault *f)
 {
 	return sec_tls_load_cached(t, role, NULL, ret, f);
+}
+
+int
+sec_tls_load_agent(const struct cfg_transport *t, struct sec_tls **ret, struct fault *f)
+{
+	struct sec_tls *tls =
+	    !t->allow_insecure && sec_policy_is_default() ? tls_new(t, SEC_ROLE_AGENT) : NULL;
+
+	if (tls != NULL &&
+	    sec_files_load(t, tls->role, DEFAULT_LEVEL, &tls->files, &(struct sec_report){0}) == 0) {
+		*ret = tls;
+		return 0;
+	}
+	/* Only a context knows the real level, and whether the files or the host are at fault. */
+	sec_tls_free(tls);
+	return sec_tls_load(t, SEC_ROLE_AGENT, ret, f);
 }
 
 int
@@ -369,14 +398,10 @@ sec_tls_load_cached(const struct cfg_transport *t, enum sec_role role, const cha
 		*ret = NULL;
 		return 0;
 	}
-	tls = calloc(1, sizeof(*tls));
+	tls = tls_new(t, role);
 	if (tls == NULL)
 		return fault_plain(f, -ENOMEM, "certificates: out of memory");
-	tls->role = role;
-	r         = copy_paths(&tls->paths, t);
-	if (r < 0) {
-		(void)fault_plain(f, r, "certificates: out of memory");
-	} else if (dir != NULL && role != SEC_ROLE_SERVER && !t->disable_session_resumption) {
+	if (dir != NULL && role != SEC_ROLE_SERVER && !t->disable_session_resumption) {
 		load_with_sessions(tls, dir, &report);
 		r = report.error;
 	} else {
@@ -429,9 +454,28 @@ sec_tls_server_ctx(struct sec_tls *tls)
 	return tls->server;
 }
 
+static void
+make_deferred_context(struct sec_tls *tls)
+{
+	struct fault f   = FAULT_INIT;
+	SSL_CTX     *ctx = NULL;
+	int          r   = new_context(tls, false, &ctx, &f);
+
+	if (r == 0 && set_common(ctx, &tls->files, false) < 0)
+		r = context_failed(&tls->paths, -EINVAL, &f);
+	if (r < 0) {
+		log_error("%s", f.description);
+		SSL_CTX_free(ctx);
+		return;
+	}
+	tls->client = ctx;
+}
+
 SSL_CTX *
 sec_tls_client_ctx(struct sec_tls *tls)
 {
+	if (tls->client == NULL)
+		make_deferred_context(tls);
 	return tls->client;
 }
 

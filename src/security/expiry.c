@@ -66,7 +66,8 @@ int
 sec_tls_expiry(struct sec_tls *tls, struct sec_expiry *ret)
 {
 	/* A program that resumes sessions has not parsed its files, which would double its time. */
-	bool unparsed = SSL_CTX_get0_certificate(sec_tls_client_ctx(tls)) == NULL;
+	const SSL_CTX          *ctx      = sec_tls_client_ctx(tls);
+	bool                    unparsed = ctx != NULL && SSL_CTX_get0_certificate(ctx) == NULL;
 	const struct sec_files *files;
 	char                    text[48];
 

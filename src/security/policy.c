@@ -3,6 +3,7 @@
  * and this file only removes from that. TLS 1.3 suites, groups and signature algorithms stay as
  * configured.
  */
+#include <openssl/conf.h>
 #include <openssl/err.h>
 
 #include "certificate_private.h"
@@ -82,4 +83,30 @@ bool
 sec_policy_allows_static_rsa(SSL_CTX *ctx)
 {
 	return can_negotiate(ctx, STATIC_RSA);
+}
+
+static bool
+configures_only_providers(const CONF *conf)
+{
+	const char *name              = NCONF_get_string(conf, NULL, "openssl_conf");
+	STACK_OF(CONF_VALUE) *modules = name != NULL ? NCONF_get_section(conf, name) : NULL;
+
+	for (int i = 0; i < sk_CONF_VALUE_num(modules); i++)
+		if (!str_eq(sk_CONF_VALUE_value(modules, i)->name, "providers"))
+			return false;
+	return name == NULL || modules != NULL;
+}
+
+bool
+sec_policy_is_default(void)
+{
+	char *path       = CONF_get1_default_config_file();
+	CONF *conf       = NCONF_new(NULL);
+	bool  is_default = path != NULL && conf != NULL && NCONF_load(conf, path, NULL) == 1 &&
+			  configures_only_providers(conf);
+
+	NCONF_free(conf);
+	OPENSSL_free(path);
+	ERR_clear_error();
+	return is_default;
 }

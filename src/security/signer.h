@@ -14,5 +14,10 @@ struct sec_signer *sec_signer_free(struct sec_signer *signer);
 int sec_signer_sign(const struct sec_signer *signer, const void *token, size_t len, void **ret,
 		    size_t *ret_len);
 
+/*
+ * sec_tls_load() for an agent, with the same checks. Unless the host has a crypto policy to check,
+ * the TLS context is made for the first connection, so an agent without clients does without it.
+ */
+int sec_tls_load_agent(const struct cfg_transport *t, struct sec_tls **ret, struct fault *f);
 /* sec_tls_check() for the files of an agent. */
 void sec_tls_check_agent(const struct cfg_transport *t, sec_problem_cb cb, void *arg);

@@ -14,7 +14,7 @@
 /*
  * The context for accepting or connecting, as of the last load. Borrowed until the next call on
  * `tls`; whoever keeps it longer (another thread) takes a reference with SSL_CTX_up_ref(). NULL:
- * accepting, and not a server.
+ * accepting, and not a server; or connecting, and an agent's first context could not be made.
  */
 SSL_CTX *sec_tls_server_ctx(struct sec_tls *tls);
 SSL_CTX *sec_tls_client_ctx(struct sec_tls *tls);

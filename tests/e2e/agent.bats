@@ -183,6 +183,40 @@ uri_ends_with() { [[ $(uri) == *":$1" ]]; }
 	[ "$output" = 'ERROR: daos_agent: unknown command "frobnicate"' ]
 }
 
+@test "a crypto policy that the agent cannot meet stops the start" {
+	make_certs
+	certs=$BATS_FILE_TMPDIR/certs
+	echo "transport_config: {ca_cert: $certs/daosCA.crt, cert: $certs/agent.crt, key: $certs/agent.key}" >"$FILE"
+	# refused MESSAGE LINE...: without a socket directory, an agent that accepts the policy ends too
+	refused() {
+		printf '%s\n' openssl_conf=a '[a]' "${@:2}" >"$FILE.cnf"
+		OPENSSL_CONF=$FILE.cnf run daos_agent -o "$FILE" -s "$BATS_TEST_TMPDIR/none"
+		[ "$status" = 1 ]
+		[[ $output == *"$1"* ]]
+	}
+	refused "socket directory"
+	for module in ssl_conf ssl_conf.site; do
+		refused "too weak" $module=b '[b]' system_default=c '[c]' CipherString=DEFAULT@SECLEVEL=4
+	done
+	refused "allows no cipher" ssl_conf=b '[b]' system_default=c '[c]' MaxProtocol=TLSv1.2 CipherString=AES128-SHA
+	refused "TLS cannot be set up" providers=b '[b]' base=c '[c]' activate=1
+	refused "TLS cannot be set up" random=b '[b]' random=none
+}
+
+@test "the agent connects with the certificates of its start, with and without a crypto policy" {
+	new_system
+	dmg pool create --scm-size=64MB tank
+	printf '%s\n' openssl_conf=a '[a]' ssl_conf=b '[b]' system_default=c '[c]' MinProtocol=TLSv1.3 >"$H/policy.cnf"
+	for conf in /dev/null "$H/policy.cnf"; do
+		start_agent env OPENSSL_CONF="$conf"
+		mv "$H/certs/agent.key" "$H/moved.key"
+		kv cont create tank "box-${conf##*/}"
+		mv "$H/moved.key" "$H/certs/agent.key"
+		kill "$EXTRA_PIDS"
+		wait "$EXTRA_PIDS"
+	done
+}
+
 @test "version, net-scan, dump-topology and support collect-log" {
 	[ "$(daos_agent version)" = "DAOS Agent version 2.8.0" ]
 	daos_agent -j net-scan | jq -e '.response[].HostSet == "localhost"'

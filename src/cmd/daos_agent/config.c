@@ -113,7 +113,7 @@ set_up(struct da_setup *s, const struct da_globals *g, struct cli_error *e)
 	if (s->path == NULL)
 		log_notice(
 		    "found no daos_agent.yml, so the defaults apply; name one with --config-path");
-	r = sec_tls_load(&s->cfg->transport_config, SEC_ROLE_AGENT, &s->tls, &f);
+	r = sec_tls_load_agent(&s->cfg->transport_config, &s->tls, &f);
 	if (r < 0) {
 		(void)da_fail(e, r, &f);
 		cli_error_wrap(e, "Unable to load Certificate Data");
