@@ -5,11 +5,20 @@
  *
  * The newest one continues first. In arrival order, an overloaded server would spend its time on
  * clients that are about to time out, and an administrator would wait behind all of them.
+ *
+ * Outgoing connections have a budget and a queue of their own. A leader must reach its followers
+ * however many clients arrive, and must accept clients while it dials every host.
  */
 #include "wire_private.h"
 
 #define BUDGET_NS    (UINT64_C(10) * 1000 * 1000)
 #define RESUME_BATCH 16 /* those that exceed the budget return to the queue */
+
+static struct rpc_handshakes *
+queue_of(const struct rpc_wire *w)
+{
+	return SSL_is_server(w->ssl) ? &w->loop->incoming : &w->loop->outgoing;
+}
 
 void
 rpc_handshake_dequeue(struct rpc_wire *w)
@@ -33,19 +42,26 @@ schedule_renewal(struct rpc_loop *l)
 }
 
 static void
+resume_batch(struct rpc_handshakes *queue)
+{
+	queue->spent_ns = 0;
+	for (int i = 0; i < RESUME_BATCH && !LIST_EMPTY(&queue->waiting); i++) {
+		struct rpc_wire *w = LIST_FIRST(&queue->waiting);
+
+		rpc_handshake_dequeue(w);
+		rpc_wire_resume(w);
+	}
+}
+
+static void
 renew_budget(struct rpc_msg *m)
 {
 	struct rpc_loop *l = container_of(m, struct rpc_loop, renewal);
 
 	l->renewal_posted = false;
-	l->handshakes_ns  = 0;
-	for (int i = 0; i < RESUME_BATCH && !LIST_EMPTY(&l->handshakes); i++) {
-		struct rpc_wire *w = LIST_FIRST(&l->handshakes);
-
-		rpc_handshake_dequeue(w);
-		rpc_wire_resume(w);
-	}
-	if (LIST_EMPTY(&l->handshakes))
+	resume_batch(&l->outgoing);
+	resume_batch(&l->incoming);
+	if (LIST_EMPTY(&l->outgoing.waiting) && LIST_EMPTY(&l->incoming.waiting))
 		return;
 	atomic_fetch_add(&l->io->handshakes_deferred, 1);
 	schedule_renewal(l);
@@ -55,7 +71,7 @@ bool
 rpc_handshake_must_wait(const struct rpc_wire *w)
 {
 	return w->state == RPC_WIRE_HANDSHAKE && rpc_tls_next_is_costly(w) &&
-	       w->loop->handshakes_ns >= BUDGET_NS;
+	       queue_of(w)->spent_ns >= BUDGET_NS;
 }
 
 void
@@ -64,7 +80,7 @@ rpc_handshake_enqueue(struct rpc_wire *w)
 	rpc_wire_pause(w);
 	w->queued    = true;
 	w->queued_ms = rpc_now_ms();
-	LIST_INSERT_HEAD(&w->loop->handshakes, w, queue_link);
+	LIST_INSERT_HEAD(&queue_of(w)->waiting, w, queue_link);
 	atomic_fetch_add(&w->loop->io->handshakes_deferred, 1);
 	schedule_renewal(w->loop);
 }
@@ -75,7 +91,7 @@ rpc_handshake_step(struct rpc_wire *w)
 	uint64_t begin_ns = uv_hrtime();
 	int      r        = rpc_tls_handshake(w);
 
-	w->loop->handshakes_ns += uv_hrtime() - begin_ns;
+	queue_of(w)->spent_ns += uv_hrtime() - begin_ns;
 	schedule_renewal(w->loop);
 	return r;
 }

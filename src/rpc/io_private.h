@@ -36,6 +36,11 @@ struct rpc_queue {
 	void (*after)(struct rpc_queue *q); /* behind each batch; may be NULL */
 };
 
+struct rpc_handshakes {
+	LIST_HEAD(, rpc_wire) waiting; /* newest first */
+	uint64_t spent_ns;             /* since the last renewal */
+};
+
 struct rpc_loop {
 	struct rpc_io   *io;
 	unsigned         index;
@@ -48,10 +53,9 @@ struct rpc_loop {
 		*dirty; /* have something to say once the batch of messages has been handled */
 	unsigned n_wires, peak_wires;
 	/* handshake_queue.c */
-	LIST_HEAD(, rpc_wire) handshakes; /* waiting, newest first */
-	uint64_t       handshakes_ns;     /* spent since the last renewal */
-	struct rpc_msg renewal;
-	bool           renewal_posted;
+	struct rpc_handshakes incoming, outgoing;
+	struct rpc_msg        renewal;
+	bool                  renewal_posted;
 	/* Buffers shared by all connections of the loop: each is empty again when a callback
 	 * returns. */
 	uint8_t  read_buf[RPC_READ_BYTES];

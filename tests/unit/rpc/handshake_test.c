@@ -7,8 +7,10 @@
 
 #include <openssl/ssl.h>
 
+#include "rpc/reuse.h"
 #include "rpc/session_private.h"
 #include "rpc_fixture.h"
+#include "security/tls.h"
 
 #define CROWD 60 /* handshakes of RSA-2048: several rounds of the server's loop */
 #define LARGE_CROWD 400
@@ -215,6 +217,67 @@ test_newest_client_is_served_before_the_queue(void **state)
 	fixture_stop(&f);
 }
 
+static int
+listen_on_loopback(uint16_t *ret_port)
+{
+	struct sockaddr_in a   = {.sin_family = AF_INET};
+	socklen_t          len = sizeof(a);
+	int                fd  = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+	a.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+	assert_int_equal(bind(fd, (struct sockaddr *)&a, len), 0);
+	assert_int_equal(listen(fd, 1), 0);
+	assert_int_equal(getsockname(fd, (struct sockaddr *)&a, &len), 0);
+	*ret_port = ntohs(a.sin_port);
+	return fd;
+}
+
+/* A leader dials a follower while clients keep arriving, before and after the follower's answer. */
+static void
+test_own_connection_does_not_wait_behind_clients(void **state)
+{
+	struct fixture          f = {0};
+	struct rpc_channel_opts opts;
+	SSL_CTX                *ctx;
+	struct peer             listener, follower, crowd[LARGE_CROWD];
+	unsigned                answered = 0;
+
+	fixture_make_certs(&f, true);
+	fixture_start(&f, 0, true, NULL);
+	ctx = client_ctx(&f);
+	for (size_t i = 0; i < LARGE_CROWD; i++)
+		crowd[i] = peer_connect(&f, ctx);
+	wait_accepted(&f, LARGE_CROWD);
+	opts        = fixture_channel_opts(&f);
+	listener.fd = listen_on_loopback(&opts.port);
+	assert_int_equal(rpc_channel_new(f.io, &opts, &f.ch), 0);
+	rpc_channel_connect(f.ch);
+	wait_readable(&f, &listener);
+	follower.fd  = accept4(listener.fd, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+	follower.ssl = SSL_new(sec_tls_server_ctx(f.server_tls));
+	SSL_set_fd(follower.ssl, follower.fd);
+	wait_readable(&f, &follower);
+	loop_run_once(f.loop, false);
+
+	for (size_t i = 0; i < LARGE_CROWD; i++) {
+		if (i == LARGE_CROWD / 2)
+			assert_int_equal(SSL_accept(follower.ssl), -1);
+		assert_int_equal(SSL_connect(crowd[i].ssl), -1);
+	}
+	wait_readable(&f, &follower);
+	assert_int_equal(SSL_accept(follower.ssl), 1);
+	for (size_t i = 0; i < LARGE_CROWD; i++)
+		answered += has_answer(&crowd[i]);
+	assert_in_range(answered, 0, LARGE_CROWD / 4);
+
+	for (size_t i = 0; i < LARGE_CROWD; i++)
+		peer_close(&crowd[i]);
+	peer_close(&follower);
+	close(listener.fd);
+	SSL_CTX_free(ctx);
+	fixture_stop(&f);
+}
+
 /* What a server says last comes together with its end. */
 static void *
 refuse_client(void *arg)
@@ -234,21 +297,16 @@ test_a_server_that_refuses_is_heard(void **state)
 {
 	struct fixture          f        = {0};
 	struct fixture_reply    r        = {0};
-	struct sockaddr_in      a        = {.sin_family = AF_INET};
-	socklen_t               len      = sizeof(a);
-	int                     listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	uint16_t                port;
+	int                     listener = listen_on_loopback(&port);
 	struct rpc_channel_opts opts;
 	pthread_t               t;
 	char                    text[512];
 
-	a.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-	assert_int_equal(bind(listener, (struct sockaddr *)&a, len), 0);
-	assert_int_equal(listen(listener, 1), 0);
-	getsockname(listener, (struct sockaddr *)&a, &len);
 	fixture_start(&f, 0, true, NULL);
 	pthread_create(&t, NULL, refuse_client, &listener);
 	opts      = fixture_channel_opts(&f);
-	opts.port = ntohs(a.sin_port);
+	opts.port = port;
 	assert_int_equal(rpc_channel_new(f.io, &opts, &f.ch), 0);
 	fixture_echo_call(&f, f.ch, "x", &r);
 	pthread_join(t, NULL);
@@ -267,6 +325,7 @@ main(void)
 	    cmocka_unit_test(test_what_was_begun_is_ended_first),
 	    cmocka_unit_test(test_waiting_for_the_server_is_no_timeout),
 	    cmocka_unit_test(test_newest_client_is_served_before_the_queue),
+	    cmocka_unit_test(test_own_connection_does_not_wait_behind_clients),
 	    cmocka_unit_test(test_a_server_that_refuses_is_heard),
 	};
 
