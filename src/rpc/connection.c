@@ -12,7 +12,7 @@
 #include "common/str.h"
 #include "security/tls.h"
 
-#define HINT_USE_TLS "do not use dmg -i, and set allow_insecure: false on this side"
+#define HINT_USE_TLS "do not use -i, and set allow_insecure: false on this side"
 /* Daemons keep idle connections. One to a host that lost power must not wait for the next call. */
 #define KEEPALIVE_S 10
 

@@ -152,8 +152,29 @@ rpc_tls_shutdown(struct rpc_wire *w)
 	ERR_clear_error();
 }
 
+/* OpenSSL's text of a received alert does not say whose certificate or settings it is about. */
+static const char *
+meaning_of_alert(unsigned long err)
+{
+	switch (ERR_GET_LIB(err) == ERR_LIB_SSL ? ERR_GET_REASON(err) - SSL_AD_REASON_OFFSET : -1) {
+	case SSL_AD_BAD_CERTIFICATE:
+	case SSL_AD_UNSUPPORTED_CERTIFICATE:
+	case SSL_AD_CERTIFICATE_EXPIRED:
+	case SSL_AD_CERTIFICATE_UNKNOWN:
+	case SSL_AD_UNKNOWN_CA:
+		return "; the peer refuses this program's certificate";
+	case SSL_AD_CERTIFICATE_REQUIRED:
+	case SSL_AD_HANDSHAKE_FAILURE:
+	case SSL_AD_PROTOCOL_VERSION:
+	case SSL_AD_INSUFFICIENT_SECURITY:
+		return "; compare the key types and crypto policies of both sides";
+	default:
+		return "";
+	}
+}
+
 const char *
-rpc_tls_error(const struct rpc_wire *w, bool *ret_expired)
+rpc_tls_error(const struct rpc_wire *w, char buf[RPC_TLS_ERROR_MAX], bool *ret_expired)
 {
 	unsigned long err    = ERR_peek_last_error();
 	long          verify = SSL_get_verify_result(w->ssl);
@@ -167,8 +188,10 @@ rpc_tls_error(const struct rpc_wire *w, bool *ret_expired)
 	if (ERR_GET_REASON(err) == SSL_R_WRONG_VERSION_NUMBER)
 		return SSL_is_server(w->ssl)
 			   ? "the client does not use TLS"
-			   : "the server does not use TLS: use dmg -i, or give allow_insecure the "
+			   : "the server does not use TLS: use -i, or give allow_insecure the "
 			     "same value on both sides";
 	text = sec_openssl_reason(err);
-	return text != NULL ? text : "protocol error";
+	(void)snprintf(buf, RPC_TLS_ERROR_MAX, "%s%s", text != NULL ? text : "protocol error",
+		       meaning_of_alert(err));
+	return buf;
 }

@@ -102,6 +102,7 @@ lost(struct rpc_wire *w, int err, const char *text)
 static void
 read_tls(struct rpc_wire *w)
 {
+	char    buf[RPC_TLS_ERROR_MAX];
 	bool    expired;
 	ssize_t n;
 
@@ -114,7 +115,7 @@ read_tls(struct rpc_wire *w)
 		if (n == -ECONNRESET)
 			lost(w, 0, "EOF");
 		else if (n < 0)
-			lost(w, (int)n, rpc_tls_error(w, &expired));
+			lost(w, (int)n, rpc_tls_error(w, buf, &expired));
 		break;
 	}
 	rpc_wire_flush(w); /* answers of TLS itself, alerts among them */
@@ -127,7 +128,8 @@ go_on_with_handshake(struct rpc_wire *w)
 	int  r       = rpc_handshake_step(w);
 
 	if (r < 0) {
-		const char *text = rpc_tls_error(w, &expired);
+		char        buf[RPC_TLS_ERROR_MAX];
+		const char *text = rpc_tls_error(w, buf, &expired);
 
 		rpc_wire_flush(w); /* or the peer would never see the alert */
 		lost(w, expired ? -EKEYEXPIRED : r, text);

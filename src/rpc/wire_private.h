@@ -122,6 +122,7 @@ ssize_t rpc_tls_read(struct rpc_wire *w, uint8_t *buf, size_t size);
 /* Encrypts; 0, -EPROTO or -ENOMEM. */
 int  rpc_tls_write(struct rpc_wire *w, const uint8_t *data, size_t len);
 void rpc_tls_shutdown(struct rpc_wire *w);
+#define RPC_TLS_ERROR_MAX 160
 /* Why the last TLS operation of this thread failed, and whether an expired certificate was the
- * cause. */
-const char *rpc_tls_error(const struct rpc_wire *w, bool *ret_expired);
+ * cause. The text may be in `buf`. */
+const char *rpc_tls_error(const struct rpc_wire *w, char buf[RPC_TLS_ERROR_MAX], bool *ret_expired);

@@ -312,6 +312,7 @@ test_a_server_that_refuses_is_heard(void **state)
 	pthread_join(t, NULL);
 	assert_non_null(
 	    strstr(rpc_status_format(&r.status, text, sizeof(text)), "alert handshake failure"));
+	assert_non_null(strstr(text, "compare the key types and crypto policies"));
 	fixture_reply_fini(&r);
 	close(listener);
 	fixture_stop(&f);
