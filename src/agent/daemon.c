@@ -14,6 +14,7 @@
 #include "common/log.h"
 #include "common/open_files.h"
 #include "common/service_notify.h"
+#include "common/signal_mask.h"
 #include "common/version.h"
 #include "drpc/public.h"
 #include "drpc/server_socket.h"
@@ -252,6 +253,14 @@ agent_fini(struct agent *a)
 	agent_connection_fini(&a->connection);
 }
 
+void
+agent_hold_signals(bool hold)
+{
+	signal_set_blocked(SIGHUP, hold);
+	signal_set_blocked(SIGUSR1, hold);
+	signal_set_blocked(SIGUSR2, hold);
+}
+
 int
 agent_run(const struct cfg_agent *cfg, struct sec_tls *tls, struct fault *f)
 {
@@ -266,6 +275,7 @@ agent_run(const struct cfg_agent *cfg, struct sec_tls *tls, struct fault *f)
 		return r;
 	log_info(AGENT_NAME " version " DAOS_VERSION " (pid %d) listening on %s", getpid(), path);
 	service_notify("READY=1");
+	agent_hold_signals(false);
 	while (!a.stopping)
 		(void)loop_run_once(a.connection.loop, true);
 	stop(&a);

@@ -8,6 +8,8 @@
 
 #define AGENT_NAME "DAOS Agent"
 
+/* Keeps the signals that must not end the agent pending. agent_run() releases them once it serves. */
+void agent_hold_signals(bool hold);
 /*
  * Serves local clients until SIGTERM or SIGINT. `tls` is NULL when certificates are off. Returns 0,
  * or a negative errno with a fault if the agent cannot start.

@@ -20,6 +20,17 @@ struct check {
 	int                  error; /* -ENOMEM once memory ran out */
 };
 
+/* A value of the wrong type is left empty, which would be reported as a second problem. */
+static bool
+failed_to_parse(const struct cfg_problems *problems, const char *key)
+{
+	for (size_t i = 0; i < problems->n; i++)
+		if (problems->v[i].stage == CFG_STAGE_PARSE &&
+		    problems->v[i].severity == CFG_ERROR && str_eq(problems->v[i].key, key))
+			return true;
+	return false;
+}
+
 static void _printf_(4, 5)
     report(struct check *c, enum cfg_severity severity, const char *key, const char *format, ...)
 {
@@ -27,6 +38,8 @@ static void _printf_(4, 5)
 	struct fault                         f    = FAULT_INIT;
 	va_list                              ap;
 
+	if (failed_to_parse(c->problems, key))
+		return;
 	va_start(ap, format);
 	strbuf_vaddf(&text, format, ap);
 	va_end(ap);
@@ -110,6 +123,9 @@ check_fabric(struct check *c)
 		if (entry->numa_node < 0 || entry->numa_node > CFG_AGENT_MAX_NUMA_NODE)
 			report(c, CFG_ERROR, key, "numa_node %" PRId64 " is not between 0 and %d",
 			       entry->numa_node, CFG_AGENT_MAX_NUMA_NODE);
+		(void)snprintf(key, sizeof(key), "fabric_ifaces[%zu].devices", i);
+		if (entry->devices.n == 0)
+			report(c, CFG_NOTICE, key, "this entry of fabric_ifaces has no devices");
 		for (size_t k = 0; k < entry->devices.n; k++)
 			check_device(c, i, k);
 	}

@@ -106,8 +106,12 @@ check_mode(struct fault *f, const char *path, const struct stat *st, mode_t allo
 {
 	char why[96];
 
-	if (!S_ISREG(st->st_mode))
-		return unreadable(f, path, "not a regular file");
+	if (!S_ISREG(st->st_mode)) {
+		int r = unreadable(f, path, "not a regular file");
+
+		fault_resolve(f, "name the file itself in transport_config");
+		return r;
+	}
 	if ((st->st_mode & 07777 & ~allowed) == 0)
 		return 0;
 	(void)snprintf(why, sizeof(why), "its mode is %04o, bits outside %04o are not allowed",
@@ -252,6 +256,23 @@ check_name(X509 *leaf, enum sec_role role, struct fault *why)
 	return -EINVAL;
 }
 
+/* OpenSSL loads a key on any curve into a context, and then never uses it in a handshake. */
+static int
+check_curve(const EVP_PKEY *key, const char *path, struct fault *why)
+{
+	char curve[64] = "explicit parameters";
+
+	if (!EVP_PKEY_is_a(key, "EC"))
+		return 0;
+	(void)EVP_PKEY_get_group_name(key, curve, sizeof(curve), NULL);
+	if (str_eq(curve, "prime256v1") || str_eq(curve, "secp384r1") || str_eq(curve, "secp521r1") ||
+	    str_starts(curve, "brainpool"))
+		return 0;
+	(void)fault_plain(why, -EINVAL, "TLS cannot use the curve of the key in %s (%s)", path, curve);
+	fault_resolve(why, "have it issued for an RSA key, or for a key on P-256, P-384 or P-521");
+	return -EINVAL;
+}
+
 /* Runs each check whose files could be read. */
 static void
 check_leaf(const struct cfg_transport *t, enum sec_role role, int level,
@@ -267,6 +288,8 @@ check_leaf(const struct cfg_transport *t, enum sec_role role, int level,
 		fault_resolve(&why, "install the certificate together with the key of its request");
 		invalid_cert(cert, &why);
 	}
+	if (files->key != NULL && check_curve(files->key, t->key, &why) < 0)
+		invalid_cert(cert, &why);
 	if (check_name(files->leaf, role, &why) < 0)
 		invalid_cert(cert, &why);
 }

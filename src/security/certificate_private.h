@@ -60,6 +60,12 @@ int sec_certificate_load(const char *path, X509 **ret, struct fault *f);
  * a NUL. */
 int sec_common_name(X509 *cert, char *buf, size_t size);
 
+/* ---- agent_check.c ---- */
+
+/* Reports a certificate of another role, a ca_cert without a CA, and an expiry that is near. */
+void sec_agent_check(const struct cfg_transport *t, const struct sec_files *files,
+		     struct sec_report *report);
+
 /* ---- context.c ---- */
 
 /* The private key as of the last load; borrowed. */
@@ -92,7 +98,7 @@ int sec_chain_check_own(struct sec_files *files, const char *ca_path, enum sec_r
 
 /* ---- inspect.c ---- */
 
-/* Reports a notice for each certificate of a server that expires soon. */
+/* Reports a notice for each certificate of the own chain that expires soon. */
 void sec_warn_of_expiry(const struct cfg_transport *t, const struct sec_files *files,
 			struct sec_report *report);
 /* The same for the clients' certificates in client_cert_dir. */
@@ -104,5 +110,7 @@ void sec_warn_of_client_expiry(const struct cfg_transport *t, struct sec_report 
 int  sec_policy_narrow(SSL_CTX *ctx, bool static_rsa, struct fault *f);
 /* Whether the host's OpenSSL configuration leaves TLS at the library's defaults. False in doubt. */
 bool sec_policy_is_default(void);
+/* Reports a notice if OpenSSL ignores that configuration, which it does without a word. */
+void sec_policy_warn_if_ignored(struct sec_report *report);
 /* Whether the context can negotiate the one cipher that upstream's programs use. */
 bool sec_policy_allows_static_rsa(SSL_CTX *ctx);

@@ -22,6 +22,7 @@
 struct sec_tls {
 	struct cfg_transport paths; /* own copies */
 	enum sec_role        role;
+	bool                 is_daos_agent; /* not a client that borrows the agent's files */
 	struct sec_files     files;
 	SSL_CTX             *server; /* of a server */
 	SSL_CTX             *client; /* of an agent: may be NULL until the first connection */
@@ -169,6 +170,8 @@ load_credentials(struct sec_tls *tls, struct sec_report *report)
 		return;
 	if (server)
 		sec_warn_of_expiry(t, &tls->files, report);
+	if (tls->is_daos_agent)
+		sec_agent_check(t, &tls->files, report);
 	r = set_common(tls->client, &tls->files, false);
 	if (r == 0 && server)
 		r = set_common(tls->server, &tls->files, true);
@@ -190,6 +193,8 @@ load_credentials(struct sec_tls *tls, struct sec_report *report)
 static void
 load(struct sec_tls *tls, struct sec_report *report)
 {
+	if (report->cb != NULL)
+		sec_policy_warn_if_ignored(report);
 	if (make_contexts(tls, report))
 		load_credentials(tls, report);
 }
@@ -246,33 +251,16 @@ load_with_sessions(struct sec_tls *tls, const char *dir, struct sec_report *repo
 		load_and_mark(tls, report);
 }
 
-/* Servers would refuse every request of the agent, and every credential that it signs. */
-static void
-check_agent_name(const struct cfg_transport *t, X509 *leaf, sec_problem_cb cb, void *arg)
-{
-	struct fault f = FAULT_INIT;
-	char         cn[260];
-
-	if (sec_common_name(leaf, cn, sizeof(cn)) < 0 || sec_component_parse(cn) == SEC_COMPONENT_AGENT)
-		return;
-	(void)fault_plain(&f, -EINVAL, "the common name of %s is \"%s\", an agent needs \"agent\"",
-			  t->cert, cn);
-	fault_resolve(&f, "use agent.crt and agent.key");
-	cb(SEC_PROBLEM_INVALID, "cert", &f, arg);
-}
-
 static void
 check_role(const struct cfg_transport *t, enum sec_role role, sec_problem_cb cb, void *arg)
 {
-	struct sec_tls tls = {.paths = *t, .role = role};
+	struct sec_tls tls = {.paths = *t, .role = role, .is_daos_agent = role == SEC_ROLE_AGENT};
 
 	if (t->allow_insecure)
 		return;
 	load(&tls, &(struct sec_report){.cb = cb, .arg = arg});
 	if (role == SEC_ROLE_SERVER && tls.files.leaf != NULL)
 		sec_warn_of_client_expiry(t, &(struct sec_report){.cb = cb, .arg = arg});
-	if (role == SEC_ROLE_AGENT && tls.files.leaf != NULL)
-		check_agent_name(t, tls.files.leaf, cb, arg);
 	unload(&tls);
 }
 
@@ -320,9 +308,10 @@ sec_log_client_expiry(const struct cfg_transport *t)
 static int
 load_into(struct sec_tls *tls, struct fault *f)
 {
-	struct sec_tls    fresh  = {.paths = tls->paths, .role = tls->role};
-	struct sec_report report = {.first = f,
-				    .cb    = tls->role == SEC_ROLE_SERVER ? log_notices : NULL};
+	struct sec_tls fresh = {
+	    .paths = tls->paths, .role = tls->role, .is_daos_agent = tls->is_daos_agent};
+	bool              daemon = tls->role == SEC_ROLE_SERVER || tls->is_daos_agent;
+	struct sec_report report = {.first = f, .cb = daemon ? log_notices : NULL};
 
 	load(&fresh, &report);
 	if (report.error < 0) {
@@ -370,20 +359,48 @@ sec_tls_load(const struct cfg_transport *t, enum sec_role role, struct sec_tls *
 	return sec_tls_load_cached(t, role, NULL, ret, f);
 }
 
+/* A context also judges the key's type and each certificate that it would send. */
+static bool
+is_common_case(const struct sec_files *files)
+{
+	return (EVP_PKEY_is_a(files->key, "RSA") || EVP_PKEY_is_a(files->key, "EC")) &&
+	       sk_X509_num(files->chain) == 1 &&
+	       X509_self_signed(sk_X509_value(files->chain, 0), 0) == 1;
+}
+
+/* False if only a context can tell whether the files are good, or whether they or the host are bad. */
+static bool
+load_without_context(struct sec_tls *tls)
+{
+	return sec_policy_is_default() &&
+	       sec_files_load(&tls->paths, tls->role, DEFAULT_LEVEL, &tls->files,
+			      &(struct sec_report){0}) == 0 &&
+	       is_common_case(&tls->files);
+}
+
 int
 sec_tls_load_agent(const struct cfg_transport *t, struct sec_tls **ret, struct fault *f)
 {
-	struct sec_tls *tls =
-	    !t->allow_insecure && sec_policy_is_default() ? tls_new(t, SEC_ROLE_AGENT) : NULL;
+	struct sec_report report = {.first = f, .cb = log_notices};
+	struct sec_tls   *tls;
 
-	if (tls != NULL &&
-	    sec_files_load(t, tls->role, DEFAULT_LEVEL, &tls->files, &(struct sec_report){0}) == 0) {
-		*ret = tls;
+	if (t->allow_insecure) {
+		*ret = NULL;
 		return 0;
 	}
-	/* Only a context knows the real level, and whether the files or the host are at fault. */
-	sec_tls_free(tls);
-	return sec_tls_load(t, SEC_ROLE_AGENT, ret, f);
+	tls = tls_new(t, SEC_ROLE_AGENT);
+	if (tls == NULL)
+		return fault_plain(f, -ENOMEM, "certificates: out of memory");
+	tls->is_daos_agent = true;
+	if (load_without_context(tls))
+		sec_agent_check(t, &tls->files, &report);
+	else
+		report.error = load_into(tls, f);
+	if (report.error < 0)
+		sec_tls_free(tls);
+	else
+		*ret = tls;
+	return report.error;
 }
 
 int

@@ -1,4 +1,5 @@
 room_sources = files(
+  'agent_check.c',
   'authority.c',
   'certificate.c',
   'chain.c',

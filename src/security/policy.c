@@ -3,6 +3,9 @@
  * and this file only removes from that. TLS 1.3 suites, groups and signature algorithms stay as
  * configured.
  */
+#include <stdlib.h>
+#include <unistd.h>
+
 #include <openssl/conf.h>
 #include <openssl/err.h>
 
@@ -97,16 +100,52 @@ configures_only_providers(const CONF *conf)
 	return name == NULL || modules != NULL;
 }
 
+/* NULL if the file cannot be read, or has an error in *ret_line. */
+static CONF *
+read_configuration(const char *path, long *ret_line)
+{
+	CONF *conf = path != NULL ? NCONF_new(NULL) : NULL;
+
+	*ret_line = 0;
+	if (conf != NULL && NCONF_load(conf, path, ret_line) != 1) {
+		NCONF_free(conf);
+		conf = NULL;
+	}
+	ERR_clear_error();
+	return conf;
+}
+
 bool
 sec_policy_is_default(void)
 {
-	char *path       = CONF_get1_default_config_file();
-	CONF *conf       = NCONF_new(NULL);
-	bool  is_default = path != NULL && conf != NULL && NCONF_load(conf, path, NULL) == 1 &&
-			  configures_only_providers(conf);
+	char *path = CONF_get1_default_config_file();
+	long  line;
+	CONF *conf       = read_configuration(path, &line);
+	bool  is_default = conf != NULL && configures_only_providers(conf);
 
 	NCONF_free(conf);
 	OPENSSL_free(path);
 	ERR_clear_error();
 	return is_default;
+}
+
+void
+sec_policy_warn_if_ignored(struct sec_report *report)
+{
+	struct fault f    = FAULT_INIT;
+	char        *path = CONF_get1_default_config_file();
+	long         line;
+	CONF        *conf = read_configuration(path, &line);
+
+	if (conf == NULL && line > 0)
+		(void)fault_plain(&f, -EINVAL, "%s has an error in line %ld", path, line);
+	else if (conf == NULL && !str_empty(path) &&
+		 (getenv("OPENSSL_CONF") != NULL || access(path, F_OK) == 0))
+		(void)fault_plain(&f, -EINVAL, "%s cannot be read", path);
+	if (f.set) {
+		fault_wrap(&f, "OpenSSL ignores its configuration, with any crypto policy in it");
+		sec_report_add(report, SEC_PROBLEM_NOTICE, "cert", -EINVAL, &f);
+	}
+	NCONF_free(conf);
+	OPENSSL_free(path);
 }

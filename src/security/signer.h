@@ -15,8 +15,8 @@ int sec_signer_sign(const struct sec_signer *signer, const void *token, size_t l
 		    size_t *ret_len);
 
 /*
- * sec_tls_load() for an agent, with the same checks. Unless the host has a crypto policy to check,
- * the TLS context is made for the first connection, so an agent without clients does without it.
+ * sec_tls_load() with the checks of sec_tls_check_agent(), which a reload repeats. Where no check
+ * needs the TLS context, it is made for the first connection: an agent without clients has none.
  */
 int sec_tls_load_agent(const struct cfg_transport *t, struct sec_tls **ret, struct fault *f);
 /* sec_tls_check() for the files of an agent. */

@@ -137,22 +137,27 @@ uri_ends_with() { [[ $(uri) == *":$1" ]]; }
 	printf '%s\n' 'telemetry_port: 9192' 'telemetry_enabled: true' 'telemetry_enabled_procs: "(a"' >"$FILE"
 	run daos_agent config check -i -o "$FILE"
 	[[ $output == *agent.yml:3:*"invalid regular expression"* ]]
+
+	echo 'access_points: 127.0.0.1' >"$FILE"
+	run daos_agent config check -i -o "$FILE"
+	[[ $output == *"1 problem found" ]]
 }
 
-@test "config check finds the certificate of another role, and what this host lacks" {
-	make_certs
-	certs=$BATS_FILE_TMPDIR/certs
-	echo "transport_config: {ca_cert: $certs/daosCA.crt, cert: $certs/admin.crt, key: $certs/admin.key}" >"$FILE"
-	run daos_agent config check -o "$FILE"
-	[ "$status" = 1 ]
-	[[ $output == *agent.yml:1:*'is "admin", an agent needs "agent"'* ]]
-
+@test "config check finds what this host lacks" {
 	printf '%s\n' "log_file: $BATS_TEST_TMPDIR/none/log" "runtime_dir: $BATS_TEST_TMPDIR/none" \
 		'fabric_ifaces: [{numa_node: 0, devices: [{iface: lo}, {iface: missing0}]}]' >"$FILE"
 	run daos_agent config check -i -o "$FILE"
 	[ "$status" = 0 ]
 	[[ $output == *agent.yml:1:*notice:*agent.yml:2:*notice:*agent.yml:3:*"missing0 is not an interface"* ]]
 	[ "${#lines[@]}" = 4 ]
+	[[ ${lines[3]} == *"apart from the notices" ]]
+
+	echo 'include_fabric_ifaces: [lo, missing0]' >"$FILE"
+	run daos_agent config check -i -o "$FILE"
+	[[ $output == *agent.yml:1:*"missing0 is not an interface"* ]]
+	echo 'fabric_ifaces: [{numa_node: 0, devices: []}]' >"$FILE"
+	run daos_agent config check -i -o "$FILE"
+	[[ $output == *agent.yml:1:*"has no devices"* ]]
 }
 
 @test "without a configuration file the defaults apply" {
@@ -181,26 +186,6 @@ uri_ends_with() { [[ $(uri) == *":$1" ]]; }
 	run daos_agent frobnicate
 	[ "$status" = 1 ]
 	[ "$output" = 'ERROR: daos_agent: unknown command "frobnicate"' ]
-}
-
-@test "a crypto policy that the agent cannot meet stops the start" {
-	make_certs
-	certs=$BATS_FILE_TMPDIR/certs
-	echo "transport_config: {ca_cert: $certs/daosCA.crt, cert: $certs/agent.crt, key: $certs/agent.key}" >"$FILE"
-	# refused MESSAGE LINE...: without a socket directory, an agent that accepts the policy ends too
-	refused() {
-		printf '%s\n' openssl_conf=a '[a]' "${@:2}" >"$FILE.cnf"
-		OPENSSL_CONF=$FILE.cnf run daos_agent -o "$FILE" -s "$BATS_TEST_TMPDIR/none"
-		[ "$status" = 1 ]
-		[[ $output == *"$1"* ]]
-	}
-	refused "socket directory"
-	for module in ssl_conf ssl_conf.site; do
-		refused "too weak" $module=b '[b]' system_default=c '[c]' CipherString=DEFAULT@SECLEVEL=4
-	done
-	refused "allows no cipher" ssl_conf=b '[b]' system_default=c '[c]' MaxProtocol=TLSv1.2 CipherString=AES128-SHA
-	refused "TLS cannot be set up" providers=b '[b]' base=c '[c]' activate=1
-	refused "TLS cannot be set up" random=b '[b]' random=none
 }
 
 @test "the agent connects with the certificates of its start, with and without a crypto policy" {

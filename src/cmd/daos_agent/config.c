@@ -188,7 +188,9 @@ da_config_check(struct cli_call *call, void *args, struct cli_error *e)
 		return cli_error_set(e, -EINVAL, "%s: %zu problem%s found", s.path,
 				     problems.n_errors, problems.n_errors == 1 ? "" : "s");
 	escape_addf(&verdict, "%s: no problems found%s", s.path,
-		    check.incomplete ? ", but not all certificate files could be read" : "");
+		    check.incomplete ? ", but not all certificate files could be read"
+		    : problems.n > 0 ? " apart from the notices"
+				     : "");
 	cli_print(call, strbuf_str(&verdict));
 	return r;
 }

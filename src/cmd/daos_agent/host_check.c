@@ -43,10 +43,23 @@ check_log_file(const struct cfg_agent *cfg, struct cfg_problems *problems)
 }
 
 static int
+check_interface(const struct cfg_agent *cfg, struct cfg_problems *problems, const char *key,
+		const char *name)
+{
+	if (str_empty(name) || if_nametoindex(name) != 0)
+		return 0;
+	return notice(cfg, problems, key, name,
+		      "is not an interface of this host, so no client would get it");
+}
+
+static int
 check_interfaces(const struct cfg_agent *cfg, struct cfg_problems *problems)
 {
 	int r = 0;
 
+	for (size_t i = 0; r == 0 && i < cfg->include_fabric_ifaces.n; i++)
+		r = check_interface(cfg, problems, "include_fabric_ifaces",
+				    cfg->include_fabric_ifaces.v[i]);
 	for (size_t i = 0; i < cfg->fabric_ifaces.n; i++) {
 		const struct cfg_numa_fabric *entry = &cfg->fabric_ifaces.v[i];
 
@@ -55,10 +68,7 @@ check_interfaces(const struct cfg_agent *cfg, struct cfg_problems *problems)
 
 			(void)snprintf(key, sizeof(key), "fabric_ifaces[%zu].devices[%zu].iface", i,
 				       k);
-			if (if_nametoindex(entry->devices.v[k].iface) == 0)
-				r = notice(
-				    cfg, problems, key, entry->devices.v[k].iface,
-				    "is not an interface of this host, so no client would get it");
+			r = check_interface(cfg, problems, key, entry->devices.v[k].iface);
 		}
 	}
 	return r;

@@ -62,8 +62,10 @@ start(struct cli_call *call, void *args, struct cli_error *e)
 {
 	_cleanup_(da_setup_fini) struct da_setup s = {0};
 	struct fault                             f = FAULT_INIT;
-	int                                      r = da_setup_init(&s, call, e);
+	int                                      r;
 
+	agent_hold_signals(true);
+	r = da_setup_init(&s, call, e);
 	if (r < 0)
 		return r;
 	open_files_raise_limit();

@@ -8,6 +8,7 @@
 
 #include "common/log.h"
 #include "common/names.h"
+#include "common/signal_mask.h"
 #include "common/str.h"
 #include "config/compare.h"
 #include "daos_server.h"
@@ -323,6 +324,7 @@ ds_start(struct cli_call *call, void *args, struct cli_error *e)
 
 	if (a->check_fd != 0)
 		return check(a, e);
+	signal_set_blocked(SIGHUP, true); /* a reload must not end a server that is starting */
 	r = ds_image_init(&image);
 	if (r == 0)
 		r = srv_resume_begin(image.argv.v, &resume, &f);

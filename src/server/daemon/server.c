@@ -14,6 +14,7 @@
 #include "common/inherit.h"
 #include "common/log.h"
 #include "common/service_notify.h"
+#include "common/signal_mask.h"
 #include "common/str.h"
 #include "common/version.h"
 #include "control/client.h"
@@ -405,6 +406,8 @@ bring_up(struct srv_server *s, struct fault *f)
 		r = open_modules(s, f);
 	if (r == 0)
 		r = open_reexec(s, f);
+	if (r == 0 && s->opts.resume == NULL)
+		signal_set_blocked(SIGHUP, false); /* otherwise srv_resume_commit() does it */
 	return r < 0 ? r : rpc_server_start(s->rpc);
 }
 
