@@ -5,6 +5,9 @@
  * libraft owns every stream it is given, and frees it with raft_free(). A connection that is still
  * being made when the transport closes is answered to libraft at once and its descriptor closed
  * when it arrives.
+ *
+ * libraft waits a second after a failed dial, but not after a link has ended. A replica that awaits
+ * a format closes each link at once, and would cost both sides a TLS handshake at every heartbeat.
  */
 #include <string.h>
 
@@ -12,7 +15,19 @@
 
 #include "replica/replica_private.h"
 
+#define PEERS_MAX        32
+#define SHORT_LINK_MS    3000
+#define FREE_SHORT_LINKS 20 /* replicas that are formatted together find each other without a pause */
+#define REDIAL_MS        1000
+
+struct peer {
+	raft_id  id;
+	uint64_t linked_ms;   /* when the last link was made */
+	unsigned short_links; /* in a row */
+};
+
 struct connecting {
+	raft_id                 id;
 	struct rep_links       *ls;
 	struct raft_uv_connect *req; /* NULL: libraft no longer waits for it */
 	raft_uv_connect_cb      cb;
@@ -26,6 +41,7 @@ struct rep_links {
 	raft_uv_accept_cb           accept;
 	struct connecting          *connecting;
 	bool                        released;
+	struct peer                 peers[PEERS_MAX];
 };
 
 static void
@@ -78,6 +94,29 @@ forget(struct connecting *c)
 	free_when_unused(ls);
 }
 
+/* An unknown peer replaces the one that has had no new link for longest. */
+static struct peer *
+find_peer(struct rep_links *ls, raft_id id)
+{
+	struct peer *oldest = ls->peers;
+
+	for (struct peer *p = ls->peers; p < ls->peers + PEERS_MAX; p++) {
+		if (p->id == id)
+			return p;
+		if (p->linked_ms < oldest->linked_ms)
+			oldest = p;
+	}
+	*oldest = (struct peer){.id = id};
+	return oldest;
+}
+
+static void
+count_link(struct peer *p, uint64_t now_ms)
+{
+	p->short_links = now_ms - p->linked_ms < SHORT_LINK_MS ? p->short_links + 1 : 1;
+	p->linked_ms   = now_ms;
+}
+
 static void
 connected(int err, int fd, void *arg)
 {
@@ -90,6 +129,8 @@ connected(int err, int fd, void *arg)
 		(void)close(fd); /* nobody wants it any more */
 	else if (err == 0)
 		stream = new_stream_take(c->ls, fd);
+	if (stream != NULL)
+		count_link(find_peer(c->ls, c->id), uv_now(c->ls->uv));
 	forget(c);
 	if (req != NULL)
 		cb(req, stream, stream != NULL ? 0 : RAFT_NOCONNECTION);
@@ -117,15 +158,18 @@ static int
 links_connect(struct raft_uv_transport *t, struct raft_uv_connect *req, raft_id id,
 	      const char *address, raft_uv_connect_cb cb)
 {
-	struct rep_links  *ls = t->impl;
+	struct rep_links  *ls   = t->impl;
+	const struct peer *peer = find_peer(ls, id);
 	struct connecting *c;
 
 	if (ls->transport == NULL)
 		return RAFT_NOCONNECTION;
+	if (peer->short_links >= FREE_SHORT_LINKS && uv_now(ls->uv) - peer->linked_ms < REDIAL_MS)
+		return RAFT_NOCONNECTION;
 	c = calloc(1, sizeof(*c));
 	if (c == NULL)
 		return RAFT_NOMEM;
-	*c = (struct connecting){.ls = ls, .req = req, .cb = cb, .next = ls->connecting};
+	*c = (struct connecting){.id = id, .ls = ls, .req = req, .cb = cb, .next = ls->connecting};
 	ls->connecting = c;
 	if (ls->transport->connect(ls->transport->arg, id, address, connected, c) < 0) {
 		forget(c);
