@@ -23,6 +23,10 @@ foreach p : [
   endforeach
   program_kwargs = {'dependencies': program_deps, 'include_directories': public_include,
     'implicit_include_directories': false, 'install': true}
+  # Relocating the sanitizers' tables is a fifth of the start of a program, and the tests start thousands.
+  if get_option('b_sanitize').contains('address')
+    program_kwargs += {'link_args': ['-no-pie']}
+  endif
   subdir(p[0])
   bin_targets += custom_target(p[0] + '_bin', output: p[0] + '.linked', build_by_default: true,
     command: ['sh', '-c', 'mkdir -p "$1" && ln -f "$2" "$1/" && touch "$3"', 'sh', bin_dir, program, '@OUTPUT@'])
