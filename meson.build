@@ -1,9 +1,11 @@
 # The whole product. The table `rooms` is the dependency graph: a room may include only the headers of the rooms named
 # beside it, because its include path holds nothing else. docs/ARCHITECTURE.md repeats the graph.
 project('daos-control-plane', 'c',
-  version: '2.8.0',
+  version: '0.3.0',
   meson_version: '>=1.0.0',
   default_options: ['c_std=gnu11', 'warning_level=2', 'buildtype=debugoptimized', 'werror=true', 'b_ndebug=false'])
+
+daos_version = '2.8.0' # DAOS_VERSION of src/common/version.h
 
 cc = meson.get_compiler('c')
 add_project_arguments(cc.get_supported_arguments(

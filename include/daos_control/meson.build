@@ -31,5 +31,5 @@ endforeach
 libdaos_control = shared_library('daos_control', version: '0.1.0', dependencies: control_api_deps,
   link_args: ['-Wl,--version-script=' + control_map, '-Wl,-z,nodelete'], # OpenSSL keeps callbacks into it
   link_depends: control_map, install: true)
-import('pkgconfig').generate(libdaos_control, name: 'daos_control', libraries_private: [],
+import('pkgconfig').generate(libdaos_control, name: 'daos_control', version: daos_version, libraries_private: [],
   description: 'Requests to the control plane of a DAOS system')

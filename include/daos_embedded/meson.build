@@ -12,5 +12,5 @@ endforeach
 libdaos_embedded = shared_library('daos_embedded', version: '0.1.0', dependencies: embedded_deps,
   link_args: ['-Wl,--version-script=' + embedded_map, '-Wl,-z,nodelete'], # OpenSSL keeps callbacks into it
   link_depends: embedded_map, install: true)
-import('pkgconfig').generate(libdaos_embedded, name: 'daos_embedded', libraries_private: [],
+import('pkgconfig').generate(libdaos_embedded, name: 'daos_embedded', version: daos_version, libraries_private: [],
   description: 'Containers and values of a DAOS system with embedded engines')

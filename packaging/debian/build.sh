@@ -15,7 +15,7 @@ deb_control() {
 	local depends required
 	depends=$(deb_depends "$1")
 	for required in $2; do
-		depends+=", $name-$required (= $version-$release)"
+		depends+=", $name-$required (= $epoch:$version-$release)"
 	done
 	echo "Package: $name-$1"
 	case $1 in
@@ -32,9 +32,7 @@ deb_control() {
 		;;
 	hwprobe)
 		# Server packages before this version contain the program. With Replaces, a downgrade would lose it.
-		local split=2.8.0+git20261225185836
-		dpkg --compare-versions "$version" ge $split || split=$version-$release # built without git history
-		echo "Conflicts: $name-server (<< $split)"
+		echo "Conflicts: $name-server (<< 2.8.0+git20261225185836)"
 		;;
 	admin)
 		depends+=", libmicrohttpd12" # dmg console loads it at run time
@@ -43,7 +41,7 @@ deb_control() {
 	esac
 	cat <<-END
 		Source: $name
-		Version: $version-$release
+		Version: $epoch:$version-$release
 		Architecture: $(dpkg --print-architecture)
 		Maintainer: $maintainer
 		Installed-Size: $(du -sk "$stage/$1/usr" | cut -f 1)
@@ -67,7 +65,7 @@ build_deb() {
 		case $component in
 		libs)
 			echo "activate-noawait ldconfig" >"$root/DEBIAN/triggers"
-			find "$root" -type l -name '*.so.*' -printf "%f $name-libs (>= $version)\n" |
+			find "$root" -type l -name '*.so.*' -printf "%f $name-libs (>= $epoch:$version)\n" |
 				sed 's/\.so\./ /' | sort >"$root/DEBIAN/shlibs"
 			;;
 		server | agent)

@@ -62,7 +62,7 @@ rpm_subpackage() {
 	local package=${1/%dev/devel} required
 	printf '\n%%package %s\nSummary: DAOS control plane: %s\n' "$package" "$3"
 	for required in $2; do
-		echo "Requires: $name-$required = $version-$release"
+		echo "Requires: $name-$required = $epoch:$version-$release"
 	done
 	[ ! -e "$top/packaging/rpm/$1.spec" ] || cat "$top/packaging/rpm/$1.spec"
 	printf '%%description %s\n%s\n%%files %s\n%%defattr(-,root,root)\n' "$package" "$description" "$package"
@@ -90,5 +90,5 @@ build_rpm() {
 	done < <(components)
 	logged rpmbuild -bb "$stage/$name.spec" -D "_topdir $stage/rpmbuild" -D "_rpmdir $output" \
 		-D "staged $stage/buildroot" -D "package_version $version" -D "package_release $release" \
-		-D "packager $maintainer" -D "bundled $bundled"
+		-D "package_epoch $epoch" -D "packager $maintainer" -D "bundled $bundled"
 }

@@ -10,6 +10,7 @@
 %global __requires_exclude ^(%{bundled}|pkgconfig|/usr/bin/pkg-config)
 
 Name: daos-control-plane
+Epoch: %{package_epoch}
 Version: %{package_version}
 Release: %{package_release}
 Summary: DAOS control plane

@@ -15,4 +15,4 @@ room_sources = files(
 # --git-dir: an unpacked archive must not take the commit of a repository around it.
 room_sources += vcs_tag(command: ['git', '--git-dir', meson.project_source_root() / '.git', 'log', '-1', '--format=%H %ct'],
   input: 'source.h.in', output: 'source.h', fallback: '')
-room_args += '-I' + meson.current_build_dir()
+room_args += ['-I' + meson.current_build_dir(), '-DPROJECT_VERSION="@0@"'.format(meson.project_version())]

@@ -14,8 +14,8 @@
 
 #define IMPLEMENTATION "daos-control-plane"
 
-void
-show_program_json(struct cli_json *j, const void *name)
+static void
+program_fields(struct cli_json *j, const char *name)
 {
 	char      commit[48] = "", when[32] = "0001-01-01T00:00:00Z";
 	int64_t   seconds;
@@ -29,7 +29,6 @@ show_program_json(struct cli_json *j, const void *name)
 	} else {
 		commit[0] = '\0'; /* what meson puts there without git */
 	}
-	cli_json_object(j);
 	cli_json_set_string(j, "name", name);
 	cli_json_set_string(j, "version", DAOS_VERSION);
 	if (commit[0] != '\0')
@@ -37,6 +36,22 @@ show_program_json(struct cli_json *j, const void *name)
 	cli_json_set_bool(j, "release", true);
 	cli_json_set_string(j, "build_time", when);
 	cli_json_set_string(j, "build_info", DAOS_VERSION_TAG);
+}
+
+void
+show_program_json(struct cli_json *j, const void *name)
+{
+	cli_json_object(j);
+	program_fields(j, name);
+	cli_json_object_end(j);
+}
+
+static void
+build_json(struct cli_json *j, const void *name)
+{
+	cli_json_object(j);
+	program_fields(j, name);
+	cli_json_set_string(j, "project_version", PROJECT_VERSION);
 	cli_json_object_end(j);
 }
 
@@ -44,7 +59,7 @@ const struct cli_option show_version_options[] = {
     {.long_name = "build",
      .type      = CLI_BOOL,
      .offset    = offsetof(struct show_version_args, build),
-     .help      = "Print the implementation and the commit it was built from"},
+     .help      = "Print the implementation, its own version and its commit"},
     CLI_OPTIONS_END,
 };
 
@@ -55,10 +70,10 @@ show_build(struct cli_call *call)
 	int64_t seconds;
 	bool    known = sscanf(SOURCE_COMMIT, "%47s %" SCNd64, commit, &seconds) == 2;
 
-	(void)snprintf(line, sizeof(line), IMPLEMENTATION " " DAOS_VERSION " commit %s\n",
+	(void)snprintf(line, sizeof(line), IMPLEMENTATION " " PROJECT_VERSION " commit %s\n",
 		       known ? commit : "unknown");
 	cli_print(call, line);
-	cli_print_envelope(call, show_program_json, IMPLEMENTATION, NULL);
+	cli_print_envelope(call, build_json, IMPLEMENTATION, NULL);
 	return 0;
 }
 

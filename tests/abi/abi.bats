@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# The installed libraries against the ABI of release ab89080: symbols may be added, nothing else may change.
+# The installed libraries against the ABI of release 0.1.0: symbols may be added, nothing else may change.
 # The .abi files were written from that release's libraries and are never updated:
 #
 #	abidw --no-corpus-path --no-comp-dir-path --short-locs --no-architecture --no-elf-needed \

@@ -50,13 +50,16 @@ teardown() { [ -z "${H:-}" ] || end_host; }
 }
 
 @test "the commands have completions and name their build" {
+	version=$(meson introspect --projectinfo "$BUILD_DIR" | jq -r .version)
 	for name in dmg daos_server daos_agent daos_kv; do
 		run bash -c ". '$INSTALLED/share/bash-completion/completions/$name'
 			COMP_WORDS=($name vers) COMP_CWORD=1; _$name; echo \$COMPREPLY"
 		[ "$output" = version ]
 		commit=$("$BIN/$name" -j version | jq -r '.response.revision // "unknown"')
-		[ "$("$BIN/$name" version --build)" = "daos-control-plane 2.8.0 commit $commit" ]
+		[ "$("$BIN/$name" version --build)" = "daos-control-plane $version commit $commit" ]
+		[ "$("$BIN/$name" -j version --build | jq -r '.response | "\(.project_version) \(.version)"')" = "$version 2.8.0" ]
 	done
+	grep -q "^| $version |" "$TOP/docs/compatibility.md"
 }
 
 @test "a helper on the search path is preferred to the one in libexec" {

@@ -30,7 +30,7 @@ opens_whole() {
 	cmp <(kv get new box key350000) <(yes "new box 350000" | head -c 350000)
 }
 
-@test "a system stored by release ab89080" {
+@test "a system stored by release 0.1.0" {
 	opens_whole ab89080
 }
 

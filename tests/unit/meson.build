@@ -26,6 +26,6 @@ foreach r : rooms
   endforeach
 endforeach
 # Beside the programs, where device/module looks for the module with SPDK.
-shared_module('daos_helper_spdk-' + meson.project_version(), 'device/played_spdk.c', name_prefix: '',
+shared_module('daos_helper_spdk-' + daos_version, 'device/played_spdk.c', name_prefix: '',
   dependencies: [room_headers['common'], room_headers['pbin'], room_headers['device']],
   include_directories: public_include)

@@ -19,7 +19,7 @@ foreach name : ['spdk_nvme', 'spdk_vmd', 'spdk_env_dpdk', 'spdk_syslibs']
   spdk += lib
 endforeach
 if have_spdk
-  module = shared_module('daos_helper_spdk-' + meson.project_version(), '../../device/spdk.c', name_prefix: '',
+  module = shared_module('daos_helper_spdk-' + daos_version, '../../device/spdk.c', name_prefix: '',
     dependencies: [room_headers['common'], room_headers['pbin'], room_headers['device'], room_link['device'], spdk],
     include_directories: public_include, implicit_include_directories: false,
     link_args: ['-Wl,--no-as-needed', '-Wl,--no-allow-shlib-undefined', '-Wl,--exclude-libs,ALL'],
