@@ -156,6 +156,24 @@ har_harness_find_rank(const struct har_harness *h, uint32_t rank)
 	return NULL;
 }
 
+uint64_t
+har_harness_system_id(const struct har_harness *h)
+{
+	for (size_t i = 0; i < h->n; i++)
+		if (har_instance_system_id(&h->instances[i]) != 0)
+			return har_instance_system_id(&h->instances[i]);
+	return 0;
+}
+
+bool
+har_harness_has_rank(const struct har_harness *h)
+{
+	for (size_t i = 0; i < h->n; i++)
+		if (har_instance_rank(&h->instances[i]) != DAOS_RANK_NIL)
+			return true;
+	return false;
+}
+
 /* ---- watches ---- */
 
 int

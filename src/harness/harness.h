@@ -83,6 +83,7 @@ struct har_join_result {
 	uint32_t            rank;
 	uint32_t            map_version;
 	bool local_join; /* har_instance_set_up() has been done by the join handler */
+	uint64_t system_id; /* stored with the rank; 0: the leader named none */
 };
 
 /* How a process ended. */
@@ -154,6 +155,13 @@ bool har_harness_uses_spdk(const struct har_harness *h);
 struct har_instance *har_harness_get(const struct har_harness *h, size_t idx);
 /* The instance that holds the rank in its superblock, or NULL. */
 struct har_instance *har_harness_find_rank(const struct har_harness *h, uint32_t rank);
+/*
+ * The identity of this host's system: that of the first superblock that records one, or 0. Only
+ * superblocks read so far count; an engine's is read before on_storage_ready.
+ */
+uint64_t har_harness_system_id(const struct har_harness *h);
+/* Whether a superblock read so far has a valid rank. */
+bool har_harness_has_rank(const struct har_harness *h);
 
 /*
  * Tells of every state change of every instance, after it happened. Watches are called in the order
@@ -174,6 +182,13 @@ struct har_harness *har_instance_harness(const struct har_instance *i);
 bool har_instance_is_unformatted(const struct har_instance *i);
 /* From the superblock; DAOS_RANK_NIL when there is none or it holds no rank. */
 uint32_t har_instance_rank(const struct har_instance *i);
+/* From the superblock; 0 when there is none or it records no identity. */
+uint64_t har_instance_system_id(const struct har_instance *i);
+/*
+ * Records the identity in the superblock of a ready engine that has none. It counts once it is on disk.
+ * -EBUSY in any other state, or while the superblock is written; -EEXIST when it has one.
+ */
+int har_instance_set_system_id(struct har_instance *i, uint64_t system_id);
 /* Empty string without superblock. */
 const struct uuid *har_instance_uuid(const struct har_instance *i);
 pid_t              har_instance_pid(const struct har_instance *i);

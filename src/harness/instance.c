@@ -571,10 +571,13 @@ har_instance_joined(struct har_instance *i, const struct har_join_result *res)
 		return;
 	}
 	i->joined = *res;
-	if (i->sb.valid_rank && i->sb.rank == res->rank && str_eq(i->sb.uri, i->notify.uri)) {
+	if (i->sb.valid_rank && i->sb.rank == res->rank && str_eq(i->sb.uri, i->notify.uri) &&
+	    (res->system_id == 0 || res->system_id == i->sb.system_id)) {
 		go_on_joined(i);
 		return;
 	}
+	if (res->system_id != 0)
+		i->sb.system_id = res->system_id;
 	i->sb.has_rank = i->sb.valid_rank = true;
 	i->sb.rank                        = res->rank;
 	(void)snprintf(i->sb.uri, sizeof(i->sb.uri), "%s", i->notify.uri);
@@ -678,6 +681,34 @@ har_instance_reset(struct har_instance *i, har_done_cb cb, void *arg)
 	return 0;
 }
 
+static void
+system_id_written(struct har_instance *i, struct har_work *w)
+{
+	char text[1200];
+
+	if (w->err == 0)
+		i->sb.system_id = w->sb.system_id;
+	else
+		log_error("engine %u: %s", i->idx, fault_format(&w->f, text, sizeof(text)));
+	end_stopping(i); /* the process may have ended meanwhile */
+}
+
+int
+har_instance_set_system_id(struct har_instance *i, uint64_t system_id)
+{
+	int r;
+
+	assert(system_id != 0);
+	if (i->state != HAR_STATE_READY)
+		return -EBUSY;
+	if (i->sb.system_id != 0)
+		return -EEXIST;
+	i->sb.system_id = system_id; /* only for the worker's copy */
+	r               = har_work_start(i, WORK_SUPERBLOCK, system_id_written);
+	i->sb.system_id = 0;
+	return r;
+}
+
 /* ---- life of the object, getters ---- */
 
 int
@@ -753,6 +784,12 @@ uint32_t
 har_instance_rank(const struct har_instance *i)
 {
 	return i->has_superblock && i->sb.valid_rank ? i->sb.rank : DAOS_RANK_NIL;
+}
+
+uint64_t
+har_instance_system_id(const struct har_instance *i)
+{
+	return i->has_superblock ? i->sb.system_id : 0;
 }
 
 const struct uuid *

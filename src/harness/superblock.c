@@ -20,6 +20,8 @@
 #include "common/version.h"
 
 #define SUPERBLOCK_MAX_BYTES 8192
+#define SYSTEM_ID_PREFIX     "# system_id: "
+#define SYSTEM_ID_DIGITS     16
 
 static const char *const checksum_attrs[] = {"user.daos.crc32", "trusted.daos.crc32"};
 
@@ -90,6 +92,8 @@ har_superblock_format(const struct har_superblock *sb, struct strbuf *b)
 	strbuf_addf(b, "validrank: %s\n", sb->valid_rank ? "true" : "false");
 	add_scalar(b, "hostfaultdomain", sb->fault_domain);
 	strbuf_addf(b, "incarnation: %" PRIu64 "\n", sb->incarnation);
+	if (sb->system_id != 0)
+		strbuf_addf(b, SYSTEM_ID_PREFIX "%016" PRIx64 "\n", sb->system_id);
 }
 
 /* ---- parsing ---- */
@@ -282,6 +286,32 @@ parse_document(struct parse *p, yaml_document_t *doc)
 	return 0;
 }
 
+/* libyaml skips comments, so the line is looked for in the text, which ends in a newline. */
+static int
+parse_system_id(struct parse *p, const char *text, size_t len)
+{
+	const size_t prefix_len = strlen(SYSTEM_ID_PREFIX);
+	const char  *end;
+
+	for (size_t at = 0, line = 1; at < len; at = (size_t)(end - text) + 1, line++) {
+		char   digits[SYSTEM_ID_DIGITS + 1] = "";
+		size_t line_len;
+
+		end      = memchr(text + at, '\n', len - at);
+		line_len = (size_t)(end - text) - at;
+		if (line_len < prefix_len || memcmp(text + at, SYSTEM_ID_PREFIX, prefix_len) != 0)
+			continue;
+		if (p->sb->system_id != 0)
+			return damaged(p, line, "a key stands twice");
+		if (line_len == prefix_len + SYSTEM_ID_DIGITS)
+			memcpy(digits, text + at + prefix_len, SYSTEM_ID_DIGITS);
+		if (strspn(digits, "0123456789abcdef") != SYSTEM_ID_DIGITS ||
+		    str_to_u64(digits, 16, &p->sb->system_id) < 0 || p->sb->system_id == 0)
+			return damaged(p, line, "system_id is not 16 hexadecimal digits above 0");
+	}
+	return 0;
+}
+
 int
 har_superblock_parse(const char *path, const char *text, size_t len, struct har_superblock *ret,
 		     struct fault *f)
@@ -308,6 +338,8 @@ har_superblock_parse(const char *path, const char *text, size_t len, struct har_
 	r = parse_document(&p, &doc);
 	yaml_document_delete(&doc);
 	yaml_parser_delete(&parser);
+	if (r == 0)
+		r = parse_system_id(&p, text, len);
 	if (r < 0)
 		return r;
 	*ret = sb;

@@ -5,6 +5,9 @@
  * attributes the file carries a checksum of its text in `user.daos.crc32` (or
  * `trusted.daos.crc32`): a file written by another control plane has none and is accepted by its
  * form alone. One written by DAOS 2.6 has no incarnation; it reads as 0.
+ *
+ * The identity of the system is an added last line, `# system_id: HEX`. It is a YAML comment because
+ * earlier releases refuse unknown keys. They and upstream drop it when they rewrite the file.
  */
 #pragma once
 
@@ -24,6 +27,7 @@ struct har_superblock {
 	bool        valid_rank;
 	char        fault_domain[512];
 	uint64_t    incarnation;
+	uint64_t    system_id; /* 0: none recorded */
 };
 
 /* A fresh one with a new random UUID and no rank. An empty system name becomes `daos_engine`. */

@@ -25,7 +25,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (strcmp(sb.uuid.s, back.uuid.s) != 0 || strcmp(sb.system, back.system) != 0 ||
 	    strcmp(sb.uri, back.uri) != 0 || strcmp(sb.fault_domain, back.fault_domain) != 0 ||
 	    sb.has_rank != back.has_rank || sb.rank != back.rank ||
-	    sb.valid_rank != back.valid_rank || sb.incarnation != back.incarnation)
+	    sb.valid_rank != back.valid_rank || sb.incarnation != back.incarnation ||
+	    sb.system_id != back.system_id)
 		abort();
 	return 0;
 }

@@ -38,6 +38,7 @@ struct fixture {
 	bool                metadata; /* control metadata apart from the SCM */
 	struct hw_env       hw;
 	enum har_join_state join_state;
+	uint64_t            join_system_id;
 	bool leader_began; /* a leader on this host sets the engine up before the join ends */
 	/* what happened */
 	unsigned n_await, n_ready, n_failed, n_exit, n_join, n_set_up;
@@ -82,7 +83,8 @@ static void
 on_join(struct har_instance *i, const struct har_notify *n, void *arg)
 {
 	struct fixture              *fx  = arg;
-	const struct har_join_result res = {.state = fx->join_state, .rank = 0, .map_version = 1};
+	const struct har_join_result res = {
+	    .state = fx->join_state, .rank = 0, .map_version = 1, .system_id = fx->join_system_id};
 
 	fx->n_join++;
 	assert_int_equal(har_instance_state(i), HAR_STATE_JOINING);
@@ -815,6 +817,57 @@ test_calls_that_are_given_up_leave_their_places(void **state)
 	tear_down(&fx);
 }
 
+static uint64_t
+stored_system_id(struct fixture *fx)
+{
+	struct har_superblock sb;
+
+	assert_int_equal(har_superblock_read(stor_superblock_path(fx->storage, 0), &sb, NULL), 0);
+	return sb.system_id;
+}
+
+static void
+test_join_records_the_system_id(void **state)
+{
+	struct fixture fx;
+
+	set_up(&fx, fake_engine(), "listen; notify; serve 2; mute", 0, 0);
+	fx.join_system_id = 7;
+	assert_false(har_harness_has_rank(fx.h));
+	har_harness_start(fx.h);
+	run_until_count(&fx, &fx.n_ready, 1);
+	assert_true(har_harness_has_rank(fx.h));
+	assert_int_equal(har_harness_system_id(fx.h), 7);
+	assert_int_equal(har_instance_set_system_id(har_harness_get(fx.h, 0), 8), -EEXIST);
+
+	fx.join_system_id = 0; /* a leader of an earlier release */
+	assert_int_equal(har_instance_stop(har_harness_get(fx.h, 0), SIGKILL), 0);
+	har_instance_request_start(har_harness_get(fx.h, 0), false);
+	run_until_count(&fx, &fx.n_ready, 2);
+	assert_int_equal(stored_system_id(&fx), 7);
+	tear_down(&fx);
+}
+
+static void
+test_running_engine_gets_a_system_id_while_it_is_stopped(void **state)
+{
+	struct fixture       fx;
+	struct har_instance *i;
+
+	set_up(&fx, fake_engine(), "listen; notify; serve 2; mute", 0, 0);
+	i = har_harness_get(fx.h, 0);
+	assert_int_equal(har_instance_set_system_id(i, 7), -EBUSY);
+	har_harness_start(fx.h);
+	run_until_count(&fx, &fx.n_ready, 1);
+	assert_int_equal(har_instance_set_system_id(i, 7), 0);
+	assert_int_equal(har_harness_system_id(fx.h), 0);
+	assert_int_equal(har_instance_stop(i, SIGKILL), 0);
+	run_until_state(&fx, HAR_STATE_STOPPED);
+	assert_int_equal(har_harness_system_id(fx.h), 7);
+	assert_int_equal(stored_system_id(&fx), 7);
+	tear_down(&fx);
+}
+
 int
 main(void)
 {
@@ -833,6 +886,8 @@ main(void)
 	    cmocka_unit_test(test_a_call_that_is_not_answered_times_out),
 	    cmocka_unit_test(test_calls_do_not_wait_for_an_engine_taken_for_dead),
 	    cmocka_unit_test(test_calls_that_are_given_up_leave_their_places),
+	    cmocka_unit_test(test_join_records_the_system_id),
+	    cmocka_unit_test(test_running_engine_gets_a_system_id_while_it_is_stopped),
 	};
 
 	log_set_level(LOG_LEVEL_ERROR);

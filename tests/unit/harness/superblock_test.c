@@ -98,6 +98,43 @@ test_parse_returns_what_was_written(void **state)
 	assert_true(sb.incarnation == 2973966946272280576ULL);
 }
 
+static void
+test_stored_superblock_with_a_system_id(void **state)
+{
+	char                 *path = fs_join(getenv("TEST_DATA_DIR"), "../stored/superblock-system-id");
+	struct har_superblock sb;
+	struct strbuf         b = STRBUF_INIT;
+
+	assert_int_equal(har_superblock_read(path, &sb, NULL), 0);
+	assert_true(sb.system_id == 0x0f3a5c7e9b1d2468ULL);
+	har_superblock_format(&sb, &b);
+	assert_string_equal(strbuf_str(&b), GOOD "# system_id: 0f3a5c7e9b1d2468\n");
+	assert_int_equal(har_superblock_parse("p", GOOD, strlen(GOOD), &sb, NULL), 0);
+	assert_true(sb.system_id == 0);
+	strbuf_fini(&b);
+	free(path);
+}
+
+static void
+test_bad_system_id_is_refused(void **state)
+{
+	static const char *const texts[] = {
+	    GOOD "# system_id: \n",
+	    GOOD "# system_id: 0f3a5c7e9b1d246\n",
+	    GOOD "# system_id: 0f3a5c7e9b1d24680\n",
+	    GOOD "# system_id: 0x3a5c7e9b1d2468\n",
+	    GOOD "# system_id: 0000000000000000\n",
+	    GOOD "# system_id: 0f3a5c7e9b1d2468\n# system_id: 0f3a5c7e9b1d2468\n",
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
+		struct har_superblock sb;
+
+		assert_int_equal(har_superblock_parse("p", texts[i], strlen(texts[i]), &sb, NULL),
+				 -EINVAL);
+	}
+}
+
 /* After an upgrade the first start finds the file that the older release left. */
 static void
 test_superblock_of_daos_2_6_has_no_incarnation(void **state)
@@ -255,6 +292,8 @@ main(void)
 	    cmocka_unit_test(test_the_three_writes_have_upstreams_sizes),
 	    cmocka_unit_test(test_values_that_yaml_would_misread_are_quoted),
 	    cmocka_unit_test(test_parse_returns_what_was_written),
+	    cmocka_unit_test(test_stored_superblock_with_a_system_id),
+	    cmocka_unit_test(test_bad_system_id_is_refused),
 	    cmocka_unit_test(test_superblock_of_daos_2_6_has_no_incarnation),
 	    cmocka_unit_test(test_every_truncation_is_refused),
 	    cmocka_unit_test(test_bad_values_are_named),
