@@ -13,7 +13,7 @@
 #include "control/control_private.h"
 #include "control/leader_watch.h"
 #include "control/message.h"
-#include "control/method.h"
+#include "rpc/policy.h"
 #include "rpc/reuse.h"
 
 #define TARGETS_MAX   32
@@ -47,7 +47,7 @@ struct target {
 struct ctl_attempt {
 	struct ctl_client       *client;
 	struct ctl_attempt_opts  opts;
-	enum ctl_method_kind     kind;
+	enum rpc_retry           retry;
 	struct target           *targets[TARGETS_MAX];
 	size_t                   n_targets;
 	struct loop_timer       *timer;
@@ -73,7 +73,7 @@ now_ms(const struct ctl_attempt *a)
 static bool
 is_change(const struct ctl_attempt *a)
 {
-	return a->kind != CTL_METHOD_READ;
+	return a->retry != RPC_RETRY_PARALLEL;
 }
 
 static bool
@@ -200,7 +200,7 @@ note_lost_change(struct target *t)
 	struct ctl_attempt *a = t->attempt;
 
 	a->n_lost++;
-	a->must_stop = a->kind == CTL_METHOD_CHANGE_ONCE;
+	a->must_stop = a->retry == RPC_RETRY_ONCE;
 	if (a->must_stop)
 		a->final = t;
 }
@@ -574,15 +574,16 @@ int
 ctl_attempt_start(struct ctl_client *c, const struct ctl_attempt_opts *opts,
 		  struct ctl_attempt **ret)
 {
-	struct ctl_attempt *a;
+	const struct rpc_policy *policy = rpc_policy_by_name(opts->method);
+	struct ctl_attempt      *a;
 
-	if (protobuf_c_service_descriptor_get_method_by_name(opts->service, opts->method) == NULL)
+	if (policy == NULL || policy->retry == RPC_RETRY_DIRECT ||
+	    protobuf_c_service_descriptor_get_method_by_name(opts->service, opts->method) == NULL)
 		return -EINVAL;
 	a = malloc(sizeof(*a));
 	if (a == NULL)
 		return -ENOMEM;
-	*a =
-	    (struct ctl_attempt){.client = c, .opts = *opts, .kind = ctl_method_kind(opts->method)};
+	*a           = (struct ctl_attempt){.client = c, .opts = *opts, .retry = policy->retry};
 	a->begin_ms  = now_ms(a);
 	a->hedge_ms  = a->begin_ms + CTL_HEDGE_MS;
 	a->repeat_ms = a->hedge_ms + REPEAT_MIN_MS;
@@ -597,7 +598,7 @@ ctl_attempt_start(struct ctl_client *c, const struct ctl_attempt_opts *opts,
 		return -ENOMEM;
 	}
 	start_target(a->targets[0]);
-	if (opts->first == NULL && ctl_method_may_be_outdated(opts->method))
+	if (opts->first == NULL && rpc_policy_has(policy, RPC_POLICY_COMPARE))
 		start_all(a, TARGET_NEW);
 	loop_timer_start(a->timer,
 			 is_pending(a->targets[0]) ? MIN(CTL_HEDGE_MS, opts->limit_ms) : 0, 0);

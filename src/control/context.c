@@ -8,9 +8,9 @@
 #include "config/config.h"
 #include "control/control_private.h"
 #include "control/hung_replicas.h"
-#include "control/method.h"
 #include "control/monitor.h"
 #include "control/pool_notes.h"
+#include "rpc/policy.h"
 #include "security/security.h"
 
 #define TEXT_NO_CONTACT "unable to contact the DAOS Management Service"
@@ -497,7 +497,9 @@ ask_hosts(struct daosctl *c, uint64_t limit_ms, bool replicas, const char *metho
 				 .hosts       = hosts,
 				 .n_hosts     = n_hosts,
 				 .deadline_ms = limit_ms,
-				 .connect_ms  = ctl_method_is_scan(method) ? SCAN_CONNECT_MS : 0,
+				 .connect_ms  = rpc_policy_has(rpc_policy_by_name(method), RPC_POLICY_SCAN)
+						    ? SCAN_CONNECT_MS
+						    : 0,
 				 .keep_ms     = replicas ? ctl_client_keep_ms(c->client) : 0,
 				 .on_result   = host_answered,
 				 .on_done     = hosts_done,

@@ -30,7 +30,6 @@ room_sources = files(
   'leader.c',
   'leader_watch.c',
   'message.c',
-  'method.c',
   'metrics_text.c',
   'monitor.c',
   'ms.c',

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "control/survey.h"
+#include "rpc/policy.h"
 
 #define SURVEY_INTERVAL_MS 1000
 /* A survey is not atomic, and a restart passes through states that look permanent. */
@@ -30,7 +31,7 @@ ctl_monitor_retry(struct ctl_monitor *m, const struct rpc_status *status, const 
 	if (status->detail == RPC_DETAIL_FAULT &&
 	    status->fault.code == FAULT_SERVER_DATA_PLANE_NOT_STARTED)
 		m->need = CTL_NEED_ENGINE;
-	else if (str_eq(m->method, "SystemQuery") || str_eq(m->method, "GetAttachInfo"))
+	else if (rpc_policy_has(rpc_policy_by_name(m->method), RPC_POLICY_NEEDS_RANK))
 		m->need = CTL_NEED_MEMBER;
 	else
 		m->need = CTL_NEED_LEADER;
@@ -108,15 +109,9 @@ daosctl_on_stale_answer(struct daosctl *c, daosctl_stale_fn fn, void *arg)
 static bool
 may_be_stale(const struct ctl_sync_opts *request)
 {
-	static const char *const methods[] = {"ListPools", "SystemGetAttr", "SystemGetProp",
-					      "SystemQuery"};
-
 	if (request->retry & (CTL_RETRY_NOT_UNAVAILABLE | CTL_RETRY_UNINITIALIZED))
 		return false; /* a preliminary check or a poll: nobody sees the answer */
-	for (size_t i = 0; i < ARRAY_SIZE(methods); i++)
-		if (str_eq(request->method, methods[i]))
-			return true;
-	return false;
+	return rpc_policy_has(rpc_policy_by_name(request->method), RPC_POLICY_WARN_STALE);
 }
 
 /* Returns false if the replica that answered last has a leader, or cannot say. */

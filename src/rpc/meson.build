@@ -15,6 +15,8 @@ room_sources = files(
   'lookup.c',
   'listener.c',
   'pause.c',
+  'policy.c',
+  'policy_table.c',
   'raft_accept.c',
   'raft_connect.c',
   'request.c',

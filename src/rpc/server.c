@@ -8,7 +8,9 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "common/log.h"
 #include "common/open_files.h"
+#include "rpc/policy.h"
 #include "rpc/reuse.h"
 #include "security/tls.h"
 #include "rpc/listener.h"
@@ -108,6 +110,11 @@ add_method(struct rpc_server *s, const ProtobufCServiceDescriptor *service, unsi
 	};
 	if (m->path == NULL)
 		return -ENOMEM;
+	if (rpc_policy_by_path(m->path) == NULL) {
+		log_error("%s has no row in src/rpc/policy_table.c", m->path);
+		free(m->path);
+		return -EINVAL;
+	}
 	s->n_methods++;
 	return 0;
 }

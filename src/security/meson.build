@@ -11,7 +11,6 @@ room_sources = files(
   'openssl_init.c',
   'pem.c',
   'pem_file.c',
-  'permission.c',
   'policy.c',
   'session.c',
   'session_cache.c',

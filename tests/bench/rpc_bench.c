@@ -20,6 +20,7 @@
 #include "common/str.h"
 #include "common/version.h"
 #include "config/transport.h"
+#include "rpc/policy.h"
 #include "rpc_handlers.h"
 
 #define CALLS       100000
@@ -91,7 +92,7 @@ gate(struct rpc_call *c, const ProtobufCMessage *req, void *arg)
 	else if (sec_version_check(SEC_COMPONENT_SERVER, &own, sec_component_parse(name), &peer,
 				   &f) == 0 &&
 		 rpc_call_is_secure(c) &&
-		 !sec_may_call(rpc_call_cert_component(c), rpc_call_path(c)))
+		 !rpc_policy_allows(rpc_policy_by_path(rpc_call_path(c)), rpc_call_cert_component(c)))
 		(void)fault_plain(&f, -EPERM, "not permitted");
 	if (!f.set)
 		return true;

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "config/transport.h"
+#include "rpc/policy.h"
 #include "rpc_handlers.h"
 #include "security/tls.h"
 
@@ -41,7 +42,8 @@ gate(struct rpc_call *c, const ProtobufCMessage *req, void *arg)
 {
 	struct rpc_status s = RPC_STATUS_INIT;
 
-	if (!rpc_call_is_secure(c) || sec_may_call(rpc_call_cert_component(c), rpc_call_path(c)))
+	if (!rpc_call_is_secure(c) ||
+	    rpc_policy_allows(rpc_policy_by_path(rpc_call_path(c)), rpc_call_cert_component(c)))
 		return true;
 	rpc_status_set(&s, RPC_PERMISSION_DENIED, "%s does not have permission to call %s",
 		       sec_component_name(rpc_call_cert_component(c)), rpc_call_path(c));

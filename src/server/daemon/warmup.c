@@ -1,9 +1,9 @@
 /* Clients can ask another replica, so they wait less than engines do. */
 #include "server/daemon/warmup.h"
 
-#include "common/str.h"
 #include "drpc/server_socket.h"
 #include "rpc/deferred.h"
+#include "rpc/policy.h"
 
 #define CALLS_MS   1000 /* the election timeout */
 #define UPCALLS_MS 10000
@@ -20,8 +20,8 @@ srv_warmup_start(struct srv_warmup *w, struct drpc_server *drpc, uint64_t now_ms
 bool
 srv_warmup_hold(struct srv_warmup *w, struct rpc_call *call)
 {
-	/* The other replicas need this answer, and it does not depend on a leader. */
-	if (!w->holding || str_ends(rpc_call_path(call), "/ReplicaStatus") ||
+	if (!w->holding ||
+	    rpc_policy_has(rpc_policy_by_path(rpc_call_path(call)), RPC_POLICY_NO_WARMUP) ||
 	    vec_push(&w->calls, call) < 0)
 		return false;
 	rpc_call_postpone(call);

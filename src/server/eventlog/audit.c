@@ -15,13 +15,13 @@
 #define SHARED_MS    5000  /* replicas that get the same request within this time record it once */
 
 struct note {
-	enum srv_change_scope scope;
-	size_t                len;
-	uint8_t               event[]; /* packed */
+	enum rpc_audit_scope scope;
+	size_t               len;
+	uint8_t              event[]; /* packed */
 };
 
 static struct note *
-note_new_take(Admin__Event *e, enum srv_change_scope scope)
+note_new_take(Admin__Event *e, enum rpc_audit_scope scope)
 {
 	struct note *n = e != NULL ? malloc(sizeof(*n) + admin__event__get_packed_size(e)) : NULL;
 
@@ -93,7 +93,7 @@ note_forwarded(const Shared__ClusterEventReq *req)
 	if (req->event == NULL || (req->sequence & SRV_EVENT_SEQUENCE_REPORTED) != 0)
 		return NULL;
 	srv_event_from_pb(req->event, &ras);
-	return note_new_take(srv_record_from_ras(&ras, NULL), SRV_CHANGE_LEADER);
+	return note_new_take(srv_record_from_ras(&ras, NULL), RPC_AUDIT_LEADER);
 }
 
 static void *
@@ -193,10 +193,10 @@ may_be_retried(const struct rpc_status *status)
 
 /* Whether the client will get its answer from another server. */
 static bool
-is_redirect(const struct srv_eventlog *s, enum srv_change_scope scope,
+is_redirect(const struct srv_eventlog *s, enum rpc_audit_scope scope,
 	    const struct rpc_status *status)
 {
-	if (status == NULL || scope == SRV_CHANGE_HOST)
+	if (status == NULL || scope == RPC_AUDIT_HOST)
 		return false;
 	return status->detail == RPC_DETAIL_NOT_LEADER ||
 	       status->detail == RPC_DETAIL_NOT_REPLICA || !srv_db_is_leading(s->database);
@@ -214,8 +214,8 @@ shared_uid(const Admin__Event *e)
 }
 
 static Admin__Event *
-add_result(const Admin__Event *request, enum srv_change_scope scope,
-	   const struct rpc_status *status, const ProtobufCMessage *resp)
+add_result(const Admin__Event *request, enum rpc_audit_scope scope, const struct rpc_status *status,
+	   const ProtobufCMessage *resp)
 {
 	_cleanup_(strbuf_fini) struct strbuf     error = STRBUF_INIT;
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
@@ -241,7 +241,7 @@ add_result(const Admin__Event *request, enum srv_change_scope scope,
 	e.failed   = failed > 0;
 	e.severity = e.failed ? SRV_SEV_WARNING : SRV_SEV_NOTICE;
 	e.error    = srv_record_text(strbuf_str(&error));
-	if (scope == SRV_CHANGE_REPLICAS)
+	if (scope == RPC_AUDIT_REPLICAS)
 		e.uid = shared_uid(&e);
 	return srv_record_new(&e);
 }
@@ -269,7 +269,7 @@ on_answer(const void *note, const struct rpc_status *status, const ProtobufCMess
 	forget_attempt(&s->audit, request);
 	e = add_result(request, n->scope, status, resp);
 	(void)srv_record_free(request);
-	if (e == NULL || (status != NULL && n->scope != SRV_CHANGE_HOST && may_be_retried(status) &&
+	if (e == NULL || (status != NULL && n->scope != RPC_AUDIT_HOST && may_be_retried(status) &&
 			  keep_attempt(s, e)))
 		return;
 	if (e->is_protected)

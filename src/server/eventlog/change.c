@@ -1,6 +1,6 @@
 /*
- * Requests and responses are read through their protobuf descriptors, so a method needs only a row
- * in the table.
+ * Requests and responses are read through their protobuf descriptors, so a method needs only its
+ * audit id in rpc/policy_table.c.
  */
 #include "server/eventlog/change.h"
 
@@ -16,56 +16,6 @@
 
 #define ARGUMENTS_MAX 600 /* more than an event holds */
 #define DEPTH_MAX     4
-
-static const struct method {
-	const char           *name;
-	const char           *id;
-	enum srv_change_scope scope;
-	const char           *flag; /* a field that selects the other id */
-	const char           *flag_id;
-} methods[] = {
-    {"ContSetOwner", "container_set_owner", SRV_CHANGE_REPLICAS},
-    {"FirmwareUpdate", "firmware_update", SRV_CHANGE_HOST},
-    {"PoolCreate", "pool_create"},
-    {"PoolDeleteACL", "pool_delete_acl"},
-    {"PoolDestroy", "pool_destroy"},
-    {"PoolDrain", "pool_drain"},
-    {"PoolEvict", "pool_evict"},
-    {"PoolExclude", "pool_exclude"},
-    {"PoolExtend", "pool_extend"},
-    {"PoolOverwriteACL", "pool_overwrite_acl"},
-    {"PoolRebuildStart", "pool_rebuild_start"},
-    {"PoolRebuildStop", "pool_rebuild_stop"},
-    {"PoolReintegrate", "pool_reintegrate"},
-    {"PoolSelfHealEval", "pool_self_heal_eval"},
-    {"PoolSetProp", "pool_set_prop"},
-    {"PoolUpdateACL", "pool_update_acl"},
-    {"PoolUpgrade", "pool_upgrade"},
-    {"ReplicaAdd", "replica_add"},
-    {"ReplicaRemove", "replica_remove"},
-    {"SetAddress", "system_set_address"},
-    {"SetEngineLogMasks", "server_set_logmasks", SRV_CHANGE_HOST},
-    {"SmdManage", "storage_led", SRV_CHANGE_HOST},
-    {"StorageFormat", "storage_format", SRV_CHANGE_HOST},
-    {"StorageNvmeAddDevice", "storage_nvme_add_device", SRV_CHANGE_HOST},
-    {"StorageNvmeRebind", "storage_nvme_rebind", SRV_CHANGE_HOST},
-    {"SystemCheckDisable", "check_disable"},
-    {"SystemCheckEnable", "check_enable"},
-    {"SystemCheckRepair", "check_repair"},
-    {"SystemCheckSetPolicy", "check_set_policy"},
-    {"SystemCheckStart", "check_start"},
-    {"SystemCheckStop", "check_stop"},
-    {"SystemCleanup", "system_cleanup"},
-    {"SystemDrain", "system_drain", SRV_CHANGE_LEADER, "reint", "system_reintegrate"},
-    {"SystemErase", "system_erase"},
-    {"SystemExclude", "system_exclude", SRV_CHANGE_LEADER, "clear", "system_clear_exclude"},
-    {"SystemRebuildManage", "system_rebuild"},
-    {"SystemSelfHealEval", "system_self_heal_eval"},
-    {"SystemSetAttr", "system_set_attr"},
-    {"SystemSetProp", "system_set_prop"},
-    {"SystemStart", "system_start"},
-    {"SystemStop", "system_stop"},
-};
 
 /* ---- fields ---- */
 
@@ -277,24 +227,9 @@ add_fields(struct srv_change *c, const ProtobufCMessage *m, unsigned depth)
 }
 // NOLINTEND(misc-no-recursion)
 
-static const struct method *
-find_method(const char *name)
-{
-	for (size_t i = 0; i < ARRAY_SIZE(methods); i++)
-		if (str_eq(methods[i].name, name))
-			return &methods[i];
-	return NULL;
-}
-
-bool
-srv_change_has_method(const char *method)
-{
-	return find_method(method) != NULL;
-}
-
 /* NULL if this request only reads. */
 static const char *
-choose_id(const struct method *method, const ProtobufCMessage *req)
+choose_id(const struct rpc_audit *audit, const ProtobufCMessage *req)
 {
 	const Ctl__SmdManageReq        *smd = (const Ctl__SmdManageReq *)req;
 	const ProtobufCFieldDescriptor *flag;
@@ -308,21 +243,21 @@ choose_id(const struct method *method, const ProtobufCMessage *req)
 		    smd->led->led_action == CTL__LED_ACTION__GET)
 			return NULL;
 	}
-	if (method->flag == NULL)
-		return method->id;
-	flag = protobuf_c_message_descriptor_get_field_by_name(req->descriptor, method->flag);
-	return is_default(flag, value_at(req, flag, 0)) ? method->id : method->flag_id;
+	if (audit->flag == NULL)
+		return audit->id;
+	flag = protobuf_c_message_descriptor_get_field_by_name(req->descriptor, audit->flag);
+	return is_default(flag, value_at(req, flag, 0)) ? audit->id : audit->flag_id;
 }
 
 bool
 srv_change_describe(const char *method, const ProtobufCMessage *req, struct srv_change *ret)
 {
-	const struct method *row = find_method(method);
-	const char          *id  = row != NULL ? choose_id(row, req) : NULL;
+	const struct rpc_policy *row = rpc_policy_by_name(method);
+	const char              *id  = row != NULL ? choose_id(&row->audit, req) : NULL;
 
 	if (id == NULL)
 		return false;
-	*ret = (struct srv_change){.id = id, .scope = row->scope};
+	*ret = (struct srv_change){.id = id, .scope = row->audit.scope};
 	add_fields(ret, req, 0);
 	return true;
 }

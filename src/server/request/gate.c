@@ -1,6 +1,5 @@
 /*
- * The gates as a chain of small checks. Access by method is one table; a method of the management
- * service that is not in it is a leader's, which is the strictest.
+ * The gates as a chain of small checks. What each method needs is in its row of rpc/policy.h.
  */
 #include "server/request/gate.h"
 
@@ -11,64 +10,7 @@
 #include "common/str.h"
 #include "common/vec.h"
 #include "common/version.h"
-
-/* Methods of these services are in one table: their names differ. */
-#define MGMT_PREFIX    "/mgmt.MgmtSvc/"
-#define REPLICA_PREFIX "/replicas.ReplicaSvc/"
-#define ADMIN_PREFIX   "/admin."
-
-enum access {
-	ACCESS_LEADER,
-	ACCESS_REPLICA,
-	ACCESS_SYSTEM, /* only the system name; the handler does the rest */
-};
-
-static const struct {
-	const char *method;
-	enum access access;
-	bool        in_checker_mode;
-} methods[] = {
-    {"BackupRead", ACCESS_LEADER, true},
-    {"ClusterEvent", ACCESS_LEADER, true},
-    {"ContSetOwner", ACCESS_REPLICA, false},
-    {"EventsAppend", ACCESS_SYSTEM, true},
-    {"EventsFetch", ACCESS_SYSTEM, true},
-    {"EventsRead", ACCESS_SYSTEM, true},
-    {"EventsReport", ACCESS_SYSTEM, true},
-    /* These three have no handler, which is the answer in any state of the system. */
-    {"FaultInjectMgmtPoolFault", ACCESS_SYSTEM, true},
-    {"FaultInjectPoolFault", ACCESS_SYSTEM, true},
-    {"FaultInjectReport", ACCESS_SYSTEM, true},
-    {"GetAttachInfo", ACCESS_REPLICA, true},
-    {"Join", ACCESS_LEADER, true},
-    {"LeaderQuery", ACCESS_SYSTEM, true},
-    {"ListContainers", ACCESS_REPLICA, false},
-    {"ReplicaAdd", ACCESS_LEADER, true},
-    {"ReplicaRemove", ACCESS_LEADER, true},
-    {"ReplicaStatus", ACCESS_SYSTEM, true},
-    {"ListPools", ACCESS_REPLICA, true},
-    {"PoolGetACL", ACCESS_REPLICA, false},
-    {"PoolGetProp", ACCESS_REPLICA, false},
-    {"PoolQuery", ACCESS_REPLICA, false},
-    {"PoolQueryTarget", ACCESS_REPLICA, false},
-    {"SystemCheckDisable", ACCESS_LEADER, true},
-    {"SystemCheckEnable", ACCESS_LEADER, true},
-    {"SystemCheckEngineReport", ACCESS_LEADER, true},
-    {"SystemCheckGetPolicy", ACCESS_LEADER, true},
-    {"SystemCheckQuery", ACCESS_LEADER, true},
-    {"SystemCheckRepair", ACCESS_LEADER, true},
-    {"SystemCheckSetPolicy", ACCESS_LEADER, true},
-    {"SystemCheckStart", ACCESS_LEADER, true},
-    {"SystemCheckStop", ACCESS_LEADER, true},
-    {"SystemDrain", ACCESS_LEADER, true},
-    {"SystemErase", ACCESS_REPLICA, false},
-    {"SystemExclude", ACCESS_LEADER, true},
-    {"SystemGetAttr", ACCESS_REPLICA, false},
-    {"SystemGetProp", ACCESS_REPLICA, true},
-    {"SystemQuery", ACCESS_REPLICA, true},
-    {"SystemStart", ACCESS_LEADER, true},
-    {"SystemStop", ACCESS_LEADER, true},
-};
+#include "rpc/policy.h"
 
 /* ---- version ---- */
 
@@ -143,9 +85,10 @@ check_version(const struct srv_gate_request *q, struct rpc_status *ret)
 /* ---- permission ---- */
 
 static bool
-check_permission(const struct srv_gate_request *q, struct rpc_status *ret)
+check_permission(const struct srv_gate_request *q, const struct rpc_policy *p,
+		 struct rpc_status *ret)
 {
-	if (!q->secure || sec_may_call(q->cert, q->path))
+	if (!q->secure || rpc_policy_allows(p, q->cert))
 		return true;
 	rpc_status_set(ret, RPC_PERMISSION_DENIED,
 		       "access denied for *%s: rpc error: code = PermissionDenied desc = "
@@ -214,34 +157,12 @@ check_leader(const struct srv_gate_self *self, struct rpc_status *ret)
 	return false;
 }
 
-static bool
-is_gated(const char *path)
-{
-	return str_starts(path, MGMT_PREFIX) || str_starts(path, REPLICA_PREFIX) ||
-	       str_starts(path, ADMIN_PREFIX);
-}
-
-static enum access
-find_access(const char *path, bool *ret_checker)
-{
-	const char *method = strrchr(path, '/') + 1;
-
-	*ret_checker = false;
-	for (size_t i = 0; i < ARRAY_SIZE(methods); i++) {
-		if (!str_eq(methods[i].method, method))
-			continue;
-		*ret_checker = methods[i].in_checker_mode;
-		return methods[i].access;
-	}
-	return ACCESS_LEADER;
-}
-
 bool
 srv_gate_is_repeated(const char *path, int err)
 {
 	static const int passing[] = {-EAGAIN, -EBUSY, -ECANCELED, -ESHUTDOWN, -ETIMEDOUT, -ENOSPC};
 
-	if (!str_eq(path, MGMT_PREFIX "Join") && !str_eq(path, MGMT_PREFIX "ClusterEvent"))
+	if (!rpc_policy_has(rpc_policy_by_path(path), RPC_POLICY_PERSISTENT))
 		return false;
 	for (size_t i = 0; i < ARRAY_SIZE(passing); i++)
 		if (err == passing[i])
@@ -252,22 +173,19 @@ srv_gate_is_repeated(const char *path, int err)
 bool
 srv_gate_needs_leader(const char *path)
 {
-	bool checker;
+	const struct rpc_policy *p = rpc_policy_by_path(path);
 
-	return is_gated(path) && find_access(path, &checker) == ACCESS_LEADER;
+	return p != NULL && p->admission == RPC_ADMIT_LEADER;
 }
 
 bool
 srv_gate_needs_current_data(const char *path)
 {
-	bool checker;
+	const struct rpc_policy *p = rpc_policy_by_path(path);
 
-	/* Agents ask in large numbers and cache the answer. An erase must not wait for a leader. */
-	if (!is_gated(path) || str_eq(path, MGMT_PREFIX "GetAttachInfo") ||
-	    str_eq(path, MGMT_PREFIX "SystemErase"))
-		return false;
-	return find_access(path, &checker) == ACCESS_REPLICA ||
-	       str_eq(path, MGMT_PREFIX "LeaderQuery");
+	if (p != NULL && p->admission == RPC_ADMIT_REPLICA)
+		return !rpc_policy_has(p, RPC_POLICY_NO_BARRIER);
+	return rpc_policy_has(p, RPC_POLICY_BARRIER);
 }
 
 int
@@ -278,9 +196,9 @@ srv_gate_checker_fault(struct fault *f)
 }
 
 static bool
-is_erase_by_server(const struct srv_gate_request *q)
+is_relayed(const struct srv_gate_request *q, const struct rpc_policy *p)
 {
-	if (!str_eq(q->path, MGMT_PREFIX "SystemErase"))
+	if (!rpc_policy_has(p, RPC_POLICY_RELAYED))
 		return false;
 	if (q->secure)
 		return q->cert == SEC_COMPONENT_SERVER;
@@ -288,46 +206,47 @@ is_erase_by_server(const struct srv_gate_request *q)
 }
 
 static bool
-check_mgmt(const struct srv_gate_request *q, const struct srv_gate_self *self,
-	   struct rpc_status *ret)
+check_admission(const struct srv_gate_request *q, const struct rpc_policy *p,
+		const struct srv_gate_self *self, struct rpc_status *ret)
 {
-	bool        checker;
-	enum access access = find_access(q->path, &checker);
+	enum rpc_admission access = p->admission;
 
-	if (self->checker_enabled && !checker) {
+	if (self->checker_enabled && p->checker == RPC_CHECKER_REFUSED) {
 		struct fault f = FAULT_INIT;
 
 		(void)srv_gate_checker_fault(&f); /* always negative */
 		rpc_status_from_fault(ret, &f);
 		return false;
 	}
+	if (access == RPC_ADMIT_HOST)
+		return true;
 	if (!check_system_name(q, self, ret))
 		return false;
-	if (access == ACCESS_SYSTEM)
+	if (access == RPC_ADMIT_SYSTEM)
 		return true;
 	/* The leader erases the other replicas in whatever state they are. */
-	if (self->is_replica && self->db != SRV_DB_NONE && is_erase_by_server(q))
+	if (self->is_replica && self->db != SRV_DB_NONE && is_relayed(q, p))
 		return true;
-	if (self->is_replica && self->db == SRV_DB_NOT_RUNNING && access == ACCESS_LEADER &&
+	if (self->is_replica && self->db == SRV_DB_NOT_RUNNING && access == RPC_ADMIT_LEADER &&
 	    !self->is_leader && !str_empty(self->leader_hint))
 		return check_leader(self, ret);
 	if (!check_replica(self, ret))
 		return false;
-	if (access == ACCESS_REPLICA && self->db_behind) {
+	if (access == RPC_ADMIT_REPLICA && self->db_behind) {
 		rpc_status_set(ret, RPC_UNKNOWN, "%s", SRV_TEXT_RAFT_UNAVAILABLE);
 		return false;
 	}
-	return access == ACCESS_REPLICA || check_leader(self, ret);
+	return access == RPC_ADMIT_REPLICA || check_leader(self, ret);
 }
 
 /* Who asks the management service, an engine that joins first of all, asks again where it goes on. */
 static bool
-check_ending(const struct srv_gate_request *q, const struct srv_gate_self *self,
+check_ending(const struct rpc_policy *p, const struct srv_gate_self *self,
 	     struct rpc_status *ret)
 {
 	if (!self->ending)
 		return true;
-	if (is_gated(q->path))
+	if (p->admission != RPC_ADMIT_HOST)
 		rpc_status_set(ret, RPC_UNKNOWN, "%s", SRV_TEXT_RAFT_UNAVAILABLE);
 	else
 		rpc_status_set(ret, RPC_UNAVAILABLE, "the server is shutting down");
@@ -338,9 +257,15 @@ bool
 srv_gate_check(const struct srv_gate_request *q, const struct srv_gate_self *self,
 	       struct rpc_status *ret)
 {
-	if (!check_ending(q, self, ret))
+	const struct rpc_policy *p = rpc_policy_by_path(q->path);
+
+	if (p == NULL) {
+		rpc_status_set(ret, RPC_UNIMPLEMENTED, "unknown method %s", q->path);
 		return false;
-	if (!check_version(q, ret) || !check_permission(q, ret))
+	}
+	if (!check_ending(p, self, ret))
 		return false;
-	return !is_gated(q->path) || check_mgmt(q, self, ret);
+	if (!check_version(q, ret) || !check_permission(q, p, ret))
+		return false;
+	return check_admission(q, p, self, ret);
 }

@@ -8,39 +8,11 @@
 
 #include <cmocka.h>
 
-#include "admin/address.pb-c.h"
 #include "ctl/ctl.pb-c.h"
 #include "mgmt/mgmt.pb-c.h"
-#include "replicas/replicas.pb-c.h"
-#include "security/security.h"
 #include "server/eventlog/record.h"
 
 #define TEXT srv_record_text
-
-static void
-test_every_method_of_an_administrator_is_classified(void **state)
-{
-	static const ProtobufCServiceDescriptor *const services[] = {
-	    &mgmt__mgmt_svc__descriptor, &ctl__ctl_svc__descriptor,
-	    &replicas__replica_svc__descriptor, &admin__address_svc__descriptor};
-	static const char *const others[] = {"Query",  "Get",        "List",       "Scan",
-					     "Status", "CollectLog", "FaultInject"};
-
-	for (size_t s = 0; s < ARRAY_SIZE(services); s++) {
-		for (unsigned m = 0; m < services[s]->n_methods; m++) {
-			const char *name  = services[s]->methods[m].name;
-			bool        reads = false;
-			char        path[128];
-
-			(void)snprintf(path, sizeof(path), "/%s/%s", services[s]->name, name);
-			for (size_t i = 0; i < ARRAY_SIZE(others); i++)
-				reads = reads || strstr(name, others[i]) != NULL;
-			if (srv_change_has_method(name) !=
-			    (sec_may_call(SEC_COMPONENT_ADMIN, path) && !reads))
-				fail_msg("%s", path);
-		}
-	}
-}
 
 static void
 assert_change(const char *method, const ProtobufCMessage *req, const char *expected)
@@ -158,7 +130,6 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_every_method_of_an_administrator_is_classified),
 	    cmocka_unit_test(test_arguments),
 	    cmocka_unit_test(test_values_of_attributes_are_left_out),
 	    cmocka_unit_test(test_reading_an_led_is_no_change),

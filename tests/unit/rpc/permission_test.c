@@ -1,6 +1,6 @@
 /* Who may call what: every method of the wire contract, held against the allowed callers of the
  * fact sheet. */
-#include "security/security.h"
+#include "rpc/policy.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -35,6 +35,12 @@ static const struct allowed exceptions[] = {
      "SystemErase "},
 };
 
+static bool
+may_call(enum sec_component c, const char *path)
+{
+	return rpc_policy_allows(rpc_policy_by_path(path), c);
+}
+
 static unsigned
 expected_callers(const char *service, const char *method)
 {
@@ -54,7 +60,7 @@ check_method(const char *service, const char *method, const char *path)
 	unsigned expected = expected_callers(service, method);
 
 	for (int c = 0; c < _SEC_COMPONENT_MAX; c++)
-		if (sec_may_call(c, path) != ((expected >> c & 1) != 0))
+		if (may_call(c, path) != ((expected >> c & 1) != 0))
 			fail_msg("%s called by %s", path, sec_component_name(c));
 }
 
@@ -80,23 +86,15 @@ test_every_method_of_the_contract(void **state)
 }
 
 static void
-test_raft_is_the_servers(void **state)
-{
-	assert_true(sec_may_call(SEC_COMPONENT_SERVER, "/RaftTransport/AppendEntries"));
-	assert_true(sec_may_call(SEC_COMPONENT_SERVER, "/RaftTransport/TimeoutNow"));
-	assert_false(sec_may_call(SEC_COMPONENT_ADMIN, "/RaftTransport/RequestVote"));
-}
-
-static void
 test_replicas_are_changed_by_the_administrator(void **state)
 {
-	assert_true(sec_may_call(SEC_COMPONENT_ADMIN, "/replicas.ReplicaSvc/ReplicaAdd"));
-	assert_true(sec_may_call(SEC_COMPONENT_ADMIN, "/replicas.ReplicaSvc/ReplicaRemove"));
-	assert_false(sec_may_call(SEC_COMPONENT_SERVER, "/replicas.ReplicaSvc/ReplicaRemove"));
-	assert_true(sec_may_call(SEC_COMPONENT_SERVER, "/replicas.ReplicaSvc/ReplicaStatus"));
-	assert_false(sec_may_call(SEC_COMPONENT_AGENT, "/replicas.ReplicaSvc/ReplicaStatus"));
-	assert_false(sec_may_call(SEC_COMPONENT_AGENT, "/admin.BackupSvc/BackupRead"));
-	assert_false(sec_may_call(SEC_COMPONENT_SERVER, "/admin.BackupSvc/BackupRead"));
+	assert_true(may_call(SEC_COMPONENT_ADMIN, "/replicas.ReplicaSvc/ReplicaAdd"));
+	assert_true(may_call(SEC_COMPONENT_ADMIN, "/replicas.ReplicaSvc/ReplicaRemove"));
+	assert_false(may_call(SEC_COMPONENT_SERVER, "/replicas.ReplicaSvc/ReplicaRemove"));
+	assert_true(may_call(SEC_COMPONENT_SERVER, "/replicas.ReplicaSvc/ReplicaStatus"));
+	assert_false(may_call(SEC_COMPONENT_AGENT, "/replicas.ReplicaSvc/ReplicaStatus"));
+	assert_false(may_call(SEC_COMPONENT_AGENT, "/admin.BackupSvc/BackupRead"));
+	assert_false(may_call(SEC_COMPONENT_SERVER, "/admin.BackupSvc/BackupRead"));
 }
 
 static void
@@ -114,9 +112,9 @@ test_what_is_not_in_the_table_may_not_be_called(void **state)
 
 	for (size_t i = 0; i < ARRAY_SIZE(paths); i++)
 		for (int c = 0; c < _SEC_COMPONENT_MAX; c++)
-			assert_false(sec_may_call(c, paths[i]));
-	assert_false(sec_may_call(SEC_COMPONENT_SERVER, NULL));
-	assert_false(sec_may_call(_SEC_COMPONENT_MAX, "/mgmt.MgmtSvc/Join"));
+			assert_false(may_call(c, paths[i]));
+	assert_false(may_call(SEC_COMPONENT_SERVER, NULL));
+	assert_false(may_call(_SEC_COMPONENT_MAX, "/mgmt.MgmtSvc/Join"));
 }
 
 int
@@ -124,7 +122,6 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_every_method_of_the_contract),
-	    cmocka_unit_test(test_raft_is_the_servers),
 	    cmocka_unit_test(test_replicas_are_changed_by_the_administrator),
 	    cmocka_unit_test(test_what_is_not_in_the_table_may_not_be_called),
 	};

@@ -1,0 +1,135 @@
+/*
+ * One row for each gRPC method; policy.h explains the columns. A new method needs its row here and
+ * nowhere else. The roles of the first two services follow wire-grpc.md §4; the other services are
+ * this project's own.
+ */
+#include "rpc/policy.h"
+
+// clang-format off
+#define SERVER (1U << SEC_COMPONENT_SERVER)
+#define ADMIN  (1U << SEC_COMPONENT_ADMIN)
+#define AGENT  (1U << SEC_COMPONENT_AGENT)
+
+#define NO_AUDIT                    (RPC_AUDIT_NONE)
+#define AUDIT(id)                   (RPC_AUDIT_LEADER, id)
+#define AUDIT_OR(id, flag, flag_id) (RPC_AUDIT_LEADER, id, flag, flag_id)
+#define AUDIT_REPLICAS(id)          (RPC_AUDIT_REPLICAS, id)
+#define AUDIT_HOST(id)              (RPC_AUDIT_HOST, id)
+
+#define UNWRAP(...) __VA_ARGS__
+/* A row that lacks a column does not compile. */
+#define ROW(service, name, roles, admission, checker, retry, flags, audit) \
+	{"/" service "/" #name, #name, roles, RPC_ADMIT_##admission, RPC_CHECKER_##checker, \
+	 RPC_RETRY_##retry, {UNWRAP audit}, flags}
+
+#define MGMT(...)     ROW("mgmt.MgmtSvc", __VA_ARGS__)
+#define CTL(...)      ROW("ctl.CtlSvc", __VA_ARGS__)
+#define ADDRESS(...)  ROW("admin.AddressSvc", __VA_ARGS__)
+#define BACKUP(...)   ROW("admin.BackupSvc", __VA_ARGS__)
+#define EVENTS(...)   ROW("admin.EventSvc", __VA_ARGS__)
+#define FACTS(...)    ROW("health.FactsSvc", __VA_ARGS__)
+#define HEALTH(...)   ROW("health.HealthSvc", __VA_ARGS__)
+#define PLAN(...)     ROW("plan.PlanSvc", __VA_ARGS__)
+#define REPLICAS(...) ROW("replicas.ReplicaSvc", __VA_ARGS__)
+
+const struct rpc_policy rpc_policies[] = {
+	/* method                       roles           admit    checker  retry     flags, audit */
+	MGMT(ClusterEvent,              SERVER,         LEADER,  ALLOWED, SERIAL,   RPC_POLICY_PERSISTENT, NO_AUDIT),
+	MGMT(ContSetOwner,              ADMIN,          REPLICA, REFUSED, SERIAL,   0, AUDIT_REPLICAS("container_set_owner")),
+	/* These three have no handler, which is the answer in any state of the system. */
+	MGMT(FaultInjectMgmtPoolFault,  ADMIN,          SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
+	MGMT(FaultInjectPoolFault,      ADMIN,          SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
+	MGMT(FaultInjectReport,         ADMIN,          SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
+	/* Agents ask in large numbers and cache the answer. */
+	MGMT(GetAttachInfo,             ADMIN | AGENT,  REPLICA, ALLOWED, PARALLEL, RPC_POLICY_NO_BARRIER | RPC_POLICY_COMPARE | RPC_POLICY_NEEDS_RANK, NO_AUDIT),
+	MGMT(Join,                      SERVER,         LEADER,  ALLOWED, SERIAL,   RPC_POLICY_PERSISTENT, NO_AUDIT),
+	MGMT(LeaderQuery,               ADMIN,          SYSTEM,  ALLOWED, PARALLEL, RPC_POLICY_BARRIER, NO_AUDIT),
+	MGMT(ListContainers,            ADMIN,          REPLICA, REFUSED, PARALLEL, 0, NO_AUDIT),
+	MGMT(ListPools,                 ADMIN,          REPLICA, ALLOWED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
+	MGMT(PoolCreate,                ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_create")),
+	MGMT(PoolDeleteACL,             ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_delete_acl")),
+	MGMT(PoolDestroy,               ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_destroy")),
+	MGMT(PoolDrain,                 ADMIN | SERVER, LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_drain")),
+	MGMT(PoolEvict,                 ADMIN | AGENT,  LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_evict")),
+	MGMT(PoolExclude,               ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_exclude")),
+	MGMT(PoolExtend,                ADMIN,          LEADER,  REFUSED, ONCE,     0, AUDIT("pool_extend")),
+	MGMT(PoolGetACL,                ADMIN,          REPLICA, REFUSED, PARALLEL, 0, NO_AUDIT),
+	MGMT(PoolGetProp,               ADMIN,          REPLICA, REFUSED, PARALLEL, 0, NO_AUDIT),
+	MGMT(PoolOverwriteACL,          ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_overwrite_acl")),
+	MGMT(PoolQuery,                 ADMIN,          REPLICA, REFUSED, PARALLEL, 0, NO_AUDIT),
+	MGMT(PoolQueryTarget,           ADMIN,          REPLICA, REFUSED, PARALLEL, 0, NO_AUDIT),
+	MGMT(PoolRebuildStart,          ADMIN | SERVER, LEADER,  REFUSED, ONCE,     0, AUDIT("pool_rebuild_start")),
+	MGMT(PoolRebuildStop,           ADMIN | SERVER, LEADER,  REFUSED, ONCE,     0, AUDIT("pool_rebuild_stop")),
+	MGMT(PoolReintegrate,           ADMIN | SERVER, LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_reintegrate")),
+	MGMT(PoolSelfHealEval,          ADMIN | SERVER, LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_self_heal_eval")),
+	MGMT(PoolSetProp,               ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_set_prop")),
+	MGMT(PoolUpdateACL,             ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_update_acl")),
+	MGMT(PoolUpgrade,               ADMIN,          LEADER,  REFUSED, ONCE,     0, AUDIT("pool_upgrade")),
+	MGMT(SystemCheckDisable,        ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("check_disable")),
+	MGMT(SystemCheckEnable,         ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("check_enable")),
+	MGMT(SystemCheckEngineReport,   SERVER,         LEADER,  ALLOWED, SERIAL,   0, NO_AUDIT),
+	MGMT(SystemCheckGetPolicy,      ADMIN,          LEADER,  ALLOWED, SERIAL,   0, NO_AUDIT),
+	MGMT(SystemCheckQuery,          ADMIN,          LEADER,  ALLOWED, SERIAL,   0, NO_AUDIT),
+	MGMT(SystemCheckRepair,         ADMIN,          LEADER,  ALLOWED, ONCE,     0, AUDIT("check_repair")),
+	MGMT(SystemCheckSetPolicy,      ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("check_set_policy")),
+	MGMT(SystemCheckStart,          ADMIN,          LEADER,  ALLOWED, ONCE,     0, AUDIT("check_start")),
+	MGMT(SystemCheckStop,           ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("check_stop")),
+	MGMT(SystemCleanup,             ADMIN | AGENT,  LEADER,  REFUSED, SERIAL,   0, AUDIT("system_cleanup")),
+	MGMT(SystemDrain,               ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT_OR("system_drain", "reint", "system_reintegrate")),
+	/* An erase must not wait for a leader. The leader erases the other replicas. */
+	MGMT(SystemErase,               ADMIN | SERVER, REPLICA, REFUSED, ONCE,     RPC_POLICY_NO_BARRIER | RPC_POLICY_RELAYED, AUDIT("system_erase")),
+	MGMT(SystemExclude,             ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT_OR("system_exclude", "clear", "system_clear_exclude")),
+	MGMT(SystemGetAttr,             ADMIN,          REPLICA, REFUSED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
+	MGMT(SystemGetProp,             ADMIN | SERVER, REPLICA, ALLOWED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
+	MGMT(SystemQuery,               ADMIN,          REPLICA, ALLOWED, PARALLEL, RPC_POLICY_NEEDS_RANK | RPC_POLICY_WARN_STALE, NO_AUDIT),
+	MGMT(SystemRebuildManage,       ADMIN,          LEADER,  REFUSED, ONCE,     0, AUDIT("system_rebuild")),
+	MGMT(SystemSelfHealEval,        ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("system_self_heal_eval")),
+	MGMT(SystemSetAttr,             ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("system_set_attr")),
+	MGMT(SystemSetProp,             ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("system_set_prop")),
+	MGMT(SystemStart,               ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("system_start")),
+	MGMT(SystemStop,                ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("system_stop")),
+
+	CTL(CheckEngineRepair,          SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+	CTL(CollectLog,                 ADMIN,          HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+	CTL(FirmwareQuery,              ADMIN,          HOST,    ALLOWED, DIRECT,   RPC_POLICY_SCAN, NO_AUDIT),
+	CTL(FirmwareUpdate,             ADMIN,          HOST,    ALLOWED, DIRECT,   0, AUDIT_HOST("firmware_update")),
+	CTL(NetworkScan,                ADMIN,          HOST,    ALLOWED, DIRECT,   RPC_POLICY_SCAN, NO_AUDIT),
+	CTL(PrepShutdownRanks,          SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+	CTL(ResetFormatRanks,           SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+	CTL(SetEngineLogMasks,          ADMIN,          HOST,    ALLOWED, DIRECT,   0, AUDIT_HOST("server_set_logmasks")),
+	/* The operation in the request may select another audit id. */
+	CTL(SmdManage,                  ADMIN,          HOST,    ALLOWED, DIRECT,   0, AUDIT_HOST("storage_led")),
+	CTL(SmdQuery,                   ADMIN,          HOST,    ALLOWED, DIRECT,   RPC_POLICY_SCAN, NO_AUDIT),
+	CTL(StartRanks,                 SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+	CTL(StopRanks,                  SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+	CTL(StorageFormat,              ADMIN,          HOST,    ALLOWED, DIRECT,   0, AUDIT_HOST("storage_format")),
+	CTL(StorageNvmeAddDevice,       ADMIN,          HOST,    ALLOWED, DIRECT,   0, AUDIT_HOST("storage_nvme_add_device")),
+	CTL(StorageNvmeRebind,          ADMIN,          HOST,    ALLOWED, DIRECT,   0, AUDIT_HOST("storage_nvme_rebind")),
+	CTL(StorageScan,                ADMIN,          HOST,    ALLOWED, DIRECT,   RPC_POLICY_SCAN, NO_AUDIT),
+
+	ADDRESS(SetAddress,             ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("system_set_address")),
+
+	BACKUP(BackupRead,              ADMIN,          LEADER,  ALLOWED, SERIAL,   0, NO_AUDIT),
+
+	EVENTS(EventsAppend,            SERVER,         SYSTEM,  ALLOWED, DIRECT,   0, NO_AUDIT),
+	EVENTS(EventsFetch,             SERVER,         SYSTEM,  ALLOWED, DIRECT,   0, NO_AUDIT),
+	EVENTS(EventsRead,              ADMIN,          SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
+	EVENTS(EventsReport,            SERVER,         SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
+
+	FACTS(GetHostFacts,             ADMIN | SERVER, HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+	FACTS(GetSystemFacts,           ADMIN,          HOST,    ALLOWED, SERIAL,   0, NO_AUDIT),
+	FACTS(RelayPoolGetProp,         SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+	FACTS(RelayPoolQuery,           SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+
+	HEALTH(HostStatus,              ADMIN | SERVER, HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+
+	PLAN(StorageFormatPlan,         ADMIN,          HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+
+	REPLICAS(ReplicaAdd,            ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_add")),
+	REPLICAS(ReplicaRemove,         ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_remove")),
+	/* The other replicas need this answer, and it does not depend on a leader. */
+	REPLICAS(ReplicaStatus,         ADMIN | SERVER, SYSTEM,  ALLOWED, PARALLEL, RPC_POLICY_NO_WARMUP, NO_AUDIT),
+};
+// clang-format on
+
+const size_t rpc_policy_count = ARRAY_SIZE(rpc_policies);
