@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/random.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "common/fs.h"
 #include "common/str.h"
@@ -34,68 +35,178 @@ sys_generation_text(const struct sys_generation *g, char buf[SYS_GENERATION_TEXT
 	return buf;
 }
 
-int
-sys_generation_new(enum sys_origin origin, const struct sys_generation *parent, uint64_t after_ns,
-		   struct sys_generation *ret)
+const char *
+sys_identity_text(uint64_t identity, char buf[SYS_IDENTITY_TEXT_SIZE])
 {
-	struct sys_generation g = {.origin = origin};
-	struct timespec       now;
+	(void)snprintf(buf, SYS_IDENTITY_TEXT_SIZE, "%016" PRIx64, identity);
+	return buf;
+}
 
-	while (g.id == 0)
-		if (getrandom(&g.id, sizeof(g.id), 0) != (ssize_t)sizeof(g.id))
+uint64_t
+sys_identity_parse(const char *text)
+{
+	uint64_t identity;
+
+	if (text == NULL || strlen(text) != SYS_IDENTITY_TEXT_SIZE - 1)
+		return 0;
+	return str_to_u64(text, 16, &identity) == 0 ? identity : 0;
+}
+
+int
+sys_identity_new(uint64_t *ret)
+{
+	uint64_t id = 0;
+
+	while (id == 0 || id == SYS_GENERATION_UPSTREAM)
+		if (getrandom(&id, sizeof(id), 0) != (ssize_t)sizeof(id))
 			return -EIO;
-	if (parent != NULL)
-		after_ns = MAX(after_ns, parent->started_ns);
+	*ret = id;
+	return 0;
+}
+
+int
+sys_generation_new(enum sys_origin origin, uint64_t after_ns, struct sys_generation *ret)
+{
+	struct sys_generation g = {.origin = origin, .number = 1};
+	struct timespec       now;
+	int                   r = sys_identity_new(&g.id);
+
+	if (r < 0)
+		return r;
 	(void)clock_gettime(CLOCK_REALTIME, &now); /* cannot fail */
 	g.started_ns = MAX((uint64_t)now.tv_sec * NS_PER_S + (uint64_t)now.tv_nsec, after_ns + 1);
-	g.lineage    = parent != NULL ? parent->lineage : g.id;
+	g.lineage    = g.id;
 	*ret         = g;
 	return 0;
 }
 
-static int
-decode(const void *data, size_t len, struct sys_generation *ret, struct fault *f)
+bool
+sys_generation_replaces(const struct sys_generation *g, uint64_t id)
 {
-	Sysdb__Record     *rec;
-	Sysdb__Generation *pb;
-	int                r = sys_record_unpack(data, len, &rec, f);
+	for (uint32_t i = 0; i < g->n_replaces; i++)
+		if (g->replaces[i] == id)
+			return true;
+	return false;
+}
 
+void
+sys_generation_set_replaces(struct sys_generation *g, uint64_t id, bool replaces)
+{
+	uint32_t kept = 0;
+
+	if (replaces) {
+		if (id != g->id && !sys_generation_replaces(g, id) &&
+		    g->n_replaces < SYS_REPLACES_MAX)
+			g->replaces[g->n_replaces++] = id;
+		return;
+	}
+	for (uint32_t i = 0; i < g->n_replaces; i++)
+		if (g->replaces[i] != id)
+			g->replaces[kept++] = g->replaces[i];
+	g->n_replaces = kept;
+}
+
+void
+sys_generation_succeed(struct sys_generation *g, const struct sys_generation *old)
+{
+	/* Names have whole seconds. */
+	g->started_ns = MAX(g->started_ns, (old->started_ns / NS_PER_S + 1) * NS_PER_S);
+	g->number     = MAX(g->number, old->number + 1);
+	sys_generation_set_replaces(g, old->id, true);
+	for (uint32_t i = 0; i < old->n_replaces; i++)
+		if (old->replaces[i] != SYS_GENERATION_UPSTREAM)
+			sys_generation_set_replaces(g, old->replaces[i], true);
+}
+
+void
+sys_generation_to_pb(const struct sys_generation *g, Sysdb__Generation *ret)
+{
+	sysdb__generation__init(ret);
+	ret->id          = g->id;
+	ret->lineage     = g->lineage;
+	ret->started_ns  = g->started_ns;
+	ret->origin      = g->origin;
+	ret->number      = g->number;
+	ret->provisional = g->provisional;
+	ret->n_replaces  = g->n_replaces;
+	ret->replaces    = (uint64_t *)(uintptr_t)g->replaces; /* only packed */
+}
+
+void
+sys_generation_from_pb(const Sysdb__Generation *pb, struct sys_generation *ret)
+{
+	*ret = (struct sys_generation){.id          = pb->id,
+				       .lineage     = pb->lineage,
+				       .started_ns  = pb->started_ns,
+				       .origin      = (enum sys_origin)pb->origin,
+				       .provisional = pb->provisional,
+				       .number      = pb->number};
+	for (size_t i = 0; i < pb->n_replaces; i++)
+		sys_generation_set_replaces(ret, pb->replaces[i], true);
+	if (pb->number > 0 || pb->id == 0)
+		return;
+	/* Release 0.2 recorded only the first generation that a recovery or restore descends from. */
+	sys_generation_set_replaces(ret, pb->lineage, true);
+	ret->number = 1 + ret->n_replaces;
+}
+
+/* ---- files ---- */
+
+static int
+read_file(const char *path, struct sys_generation *ret, struct fault *f)
+{
+	_cleanup_(freep) char *buf = NULL;
+	Sysdb__Record         *rec;
+	Sysdb__Generation     *pb;
+	size_t                 len;
+	int r = path != NULL ? fs_read_file(path, MAX_BYTES, &buf, &len) : -ENOMEM;
+
+	if (r == 0)
+		r = sys_record_unpack(buf, len, &rec, f);
 	if (r < 0)
 		return r;
 	pb = sysdb__generation__unpack(NULL, rec->body.len, rec->body.data);
 	sysdb__record__free_unpacked(rec, NULL);
 	if (pb == NULL)
 		return fault_plain(f, -EPROTO, "the generation cannot be decoded");
-	*ret = (struct sys_generation){.id          = pb->id,
-				       .lineage     = pb->lineage,
-				       .started_ns  = pb->started_ns,
-				       .origin      = (enum sys_origin)pb->origin,
-				       .provisional = pb->provisional};
+	sys_generation_from_pb(pb, ret);
 	sysdb__generation__free_unpacked(pb, NULL);
 	return 0;
+}
+
+static int
+write_file(const char *path, const struct sys_generation *g, struct fault *f)
+{
+	_cleanup_(freep) void *record = NULL;
+	Sysdb__Generation      pb;
+	uint8_t                body[MAX_BYTES];
+	size_t                 len;
+	int                    r;
+
+	if (path == NULL)
+		return -ENOMEM;
+	sys_generation_to_pb(g, &pb);
+	r = sys_record_pack(body, sysdb__generation__pack(&pb, body), &record, &len);
+	if (r == 0)
+		r = fs_write_atomic(path, record, len, REP_FILE_MODE);
+	return r < 0 ? fault_plain(f, r, "cannot write %s: %s", path, strerror(-r)) : 0;
 }
 
 int
 sys_generation_read(const char *dir, struct sys_generation *ret, struct fault *f)
 {
 	_cleanup_(freep) char *path = str_format("%s/" SYS_GENERATION_FILE, dir);
-	_cleanup_(freep) char *buf  = NULL;
-	size_t                 len;
-	int                    r;
+	int                    r    = read_file(path, ret, f);
 
-	if (path == NULL)
-		return -ENOMEM;
-	r = fs_read_file(path, MAX_BYTES, &buf, &len);
 	if (r == -ENOENT || r == -ENOTDIR) {
 		*ret = (struct sys_generation){0};
 		return 0;
 	}
-	if (r < 0)
+	if (r == 0 || r == -ENOMEM || f == NULL)
+		return r;
+	if (r != -EPROTO)
 		return fault_plain(f, r, "cannot read system database file %s: %s", path,
 				   strerror(-r));
-	r = decode(buf, len, ret, f);
-	if (r != -EPROTO || f == NULL)
-		return r;
 	fault_wrap(f, "system database file %s", path);
 	if (!fault_has_resolution(f))
 		fault_resolve(
@@ -109,24 +220,9 @@ sys_generation_read(const char *dir, struct sys_generation *ret, struct fault *f
 int
 sys_generation_write(const char *dir, const struct sys_generation *g, struct fault *f)
 {
-	_cleanup_(freep) char *path   = str_format("%s/" SYS_GENERATION_FILE, dir);
-	_cleanup_(freep) void *record = NULL;
-	Sysdb__Generation      pb     = SYSDB__GENERATION__INIT;
-	uint8_t                body[MAX_BYTES];
-	size_t                 len;
-	int                    r;
+	_cleanup_(freep) char *path = str_format("%s/" SYS_GENERATION_FILE, dir);
 
-	if (path == NULL)
-		return -ENOMEM;
-	pb.id          = g->id;
-	pb.lineage     = g->lineage;
-	pb.started_ns  = g->started_ns;
-	pb.origin      = g->origin;
-	pb.provisional = g->provisional;
-	r              = sys_record_pack(body, sysdb__generation__pack(&pb, body), &record, &len);
-	if (r == 0)
-		r = fs_write_atomic(path, record, len, REP_FILE_MODE);
-	return r < 0 ? fault_plain(f, r, "cannot write %s: %s", path, strerror(-r)) : 0;
+	return write_file(path, g, f);
 }
 
 int
@@ -139,4 +235,38 @@ sys_generation_adopt(const char *dir, const struct sys_generation *g, struct fau
 		return 0;
 	r = rep_dir_reset(dir, SYS_GENERATION_FILE, f);
 	return r < 0 ? r : sys_generation_write(dir, g, f);
+}
+
+static bool
+is_equal(const struct sys_generation *a, const struct sys_generation *b)
+{
+	return a->id == b->id && a->lineage == b->lineage && a->n_replaces == b->n_replaces;
+}
+
+int
+sys_generation_remember(const char *dir, const struct sys_generation *g, struct fault *f)
+{
+	_cleanup_(freep) char *path = str_format("%s." SYS_GENERATION_FILE, dir);
+	struct sys_generation  known;
+
+	return sys_generation_recall(dir, &known) && is_equal(&known, g) ? 0
+									 : write_file(path, g, f);
+}
+
+bool
+sys_generation_recall(const char *dir, struct sys_generation *ret)
+{
+	_cleanup_(freep) char *path = str_format("%s." SYS_GENERATION_FILE, dir);
+
+	return read_file(path, ret, NULL) == 0;
+}
+
+int
+sys_generation_forget(const char *dir)
+{
+	_cleanup_(freep) char *path = str_format("%s." SYS_GENERATION_FILE, dir);
+
+	if (path == NULL)
+		return -ENOMEM;
+	return unlink(path) == 0 || errno == ENOENT ? 0 : -errno;
 }

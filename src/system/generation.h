@@ -3,7 +3,7 @@
  * restore each start a new one. Terms and log indexes can be compared only within a generation.
  *
  * It is stored in the file `generation` of the database directory. A database without that file has
- * generation 0, in which every field is zero.
+ * generation 0, in which every field is zero. A second copy beside the directory outlives it.
  */
 #pragma once
 
@@ -11,6 +11,9 @@
 #include "common/util.h"
 
 #define SYS_GENERATION_FILE "generation"
+/* In `replaces`: a database in the format of upstream's server. */
+#define SYS_GENERATION_UPSTREAM UINT64_MAX
+#define SYS_REPLACES_MAX        32
 
 /* The numbers are stored and sent. */
 enum sys_origin {
@@ -21,24 +24,42 @@ enum sys_origin {
 };
 
 struct sys_generation {
-	uint64_t id;      /* random */
-	uint64_t lineage; /* inherited from the database that it replaced; else equal to id */
-	uint64_t started_ns;
+	uint64_t        id;         /* random */
+	uint64_t        lineage;    /* the identity of the system; 0: it has none yet */
+	uint64_t        started_ns; /* for its name; decides nothing */
 	enum sys_origin origin;
-	bool
-	    provisional; /* a server started it by itself while replicas that may have data were down */
+	bool            provisional;
+	uint32_t        number; /* one more than that of any generation that it replaces */
+	uint32_t        n_replaces;
+	uint64_t replaces[SYS_REPLACES_MAX]; /* what an administrator made it for, newest first */
 };
+
+struct Sysdb__Generation;
 
 #define SYS_GENERATION_TEXT_SIZE 40
 /* "20260131T235959Z-1a2b3c4d", or "0". Returns buf. */
 const char *sys_generation_text(const struct sys_generation *g, char buf[SYS_GENERATION_TEXT_SIZE]);
 
-/*
- * A new generation. parent is the one that it replaces, or NULL. It starts later than the parent and
- * than after_ns, whatever the clock says.
- */
-int sys_generation_new(enum sys_origin origin, const struct sys_generation *parent,
-		       uint64_t after_ns, struct sys_generation *ret);
+#define SYS_IDENTITY_TEXT_SIZE 17
+/* 16 hexadecimal digits. Returns buf. */
+const char *sys_identity_text(uint64_t identity, char buf[SYS_IDENTITY_TEXT_SIZE]);
+/* The reverse. 0 for NULL and for any other text. */
+uint64_t sys_identity_parse(const char *text);
+/* A random identity, never 0. */
+int sys_identity_new(uint64_t *ret);
+
+/* The first generation of a new system, dated later than after_ns. */
+int sys_generation_new(enum sys_origin origin, uint64_t after_ns, struct sys_generation *ret);
+/* Makes g a successor of old and of all that old replaces. Its name then sorts after theirs. */
+void sys_generation_succeed(struct sys_generation *g, const struct sys_generation *old);
+bool sys_generation_replaces(const struct sys_generation *g, uint64_t id);
+/* Adds an id to `replaces`, or removes it. A full list takes no more. */
+void sys_generation_set_replaces(struct sys_generation *g, uint64_t id, bool replaces);
+
+/* ret borrows from g. */
+void sys_generation_to_pb(const struct sys_generation *g, struct Sysdb__Generation *ret);
+void sys_generation_from_pb(const struct Sysdb__Generation *pb, struct sys_generation *ret);
+
 /* -EPROTO: the file is damaged; f names it. */
 int sys_generation_read(const char *dir, struct sys_generation *ret, struct fault *f);
 /* Atomic and durable. The directory must exist. */
@@ -48,3 +69,11 @@ int sys_generation_write(const char *dir, const struct sys_generation *g, struct
  * kept for another generation are dropped. -EEXIST: it holds a database.
  */
 int sys_generation_adopt(const char *dir, const struct sys_generation *g, struct fault *f);
+
+/*
+ * The copy beside the directory: the last generation whose database this replica held. A restore
+ * replaces that one when the directory is gone. sys_generation_recall() is false without a good copy.
+ */
+int  sys_generation_remember(const char *dir, const struct sys_generation *g, struct fault *f);
+bool sys_generation_recall(const char *dir, struct sys_generation *ret);
+int  sys_generation_forget(const char *dir);

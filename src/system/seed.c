@@ -95,7 +95,8 @@ read_parent(const char *dir, struct parent *p)
 	struct sys_state s;
 
 	p->known =
-	    rep_dir_is_initialized(dir) && sys_generation_read(dir, &p->generation, NULL) == 0;
+	    (rep_dir_is_initialized(dir) && sys_generation_read(dir, &p->generation, NULL) == 0) ||
+	    sys_generation_recall(dir, &p->generation);
 	if (sys_state_load(dir, &s, NULL) < 0)
 		return;
 	p->admin_ns    = s.admin_ns;
@@ -120,6 +121,8 @@ pack_first_snapshot(const struct sys_state *state, const struct parent *p, void 
 	r = sys_txn_set_attr(&t, SYS_ATTR_REPLICAS_ADDED, "");
 	if (r == 0)
 		r = sys_txn_set_attr(&t, SYS_ATTR_REPLICAS_REMOVED, "");
+	if (r == 0)
+		r = sys_txn_set_attr(&t, SYS_ATTR_SYSTEM_ID, ""); /* the generation has it */
 	t.scratch.data_version = state->data_version + 1;
 	t.scratch.map_version  = MAX(state->map_version, p->map_version) + 1;
 	t.scratch.next_rank    = MAX(state->next_rank, p->next_rank);
@@ -129,6 +132,58 @@ pack_first_snapshot(const struct sys_state *state, const struct parent *p, void 
 	return r;
 }
 
+static uint64_t
+choose_identity(const struct sys_seed *seed, const struct parent *p, uint64_t fresh)
+{
+	const uint64_t known[] = {
+	    seed->system,
+	    p->known ? p->generation.lineage : 0,
+	    seed->source != NULL ? seed->source->lineage : 0,
+	    seed->state != NULL
+		? sys_identity_parse(sys_state_attr(seed->state, SYS_ATTR_SYSTEM_ID))
+		: 0,
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(known); i++)
+		if (known[i] != 0)
+			return known[i];
+	return fresh;
+}
+
+static void
+succeed_if_ours(struct sys_generation *g, const struct sys_generation *old)
+{
+	if (old->lineage == 0 || old->lineage == g->lineage)
+		sys_generation_succeed(g, old);
+}
+
+static int
+new_generation(const struct sys_seed *seed, const struct parent *p, struct sys_generation *g)
+{
+	int r = sys_generation_new(seed->origin, MAX(p->admin_ns, seed->after_ns), g);
+
+	if (r < 0)
+		return r;
+	g->lineage = choose_identity(seed, p, g->id);
+	if (seed->origin == SYS_ORIGIN_FORMAT || seed->origin == SYS_ORIGIN_TAKEOVER ||
+	    seed->is_copy) {
+		/* No administrator made these to replace anything, but their names sort last. */
+		if (p->known)
+			sys_generation_succeed(g, &p->generation);
+		g->n_replaces = 0;
+		return 0;
+	}
+	if (!rep_dir_is_initialized(seed->dir) || rep_dir_has_upstream_files(seed->dir))
+		sys_generation_set_replaces(g, SYS_GENERATION_UPSTREAM, true);
+	if (p->known)
+		succeed_if_ours(g, &p->generation);
+	if (seed->source != NULL && seed->source->lineage == g->lineage)
+		sys_generation_succeed(g, seed->source);
+	/* The first generation of a system has the identity as its id. */
+	sys_generation_set_replaces(g, g->lineage, true);
+	return 0;
+}
+
 static int
 build(const struct sys_seed *seed, const struct parent *p, const char *fresh, struct fault *f)
 {
@@ -136,8 +191,7 @@ build(const struct sys_seed *seed, const struct parent *p, const char *fresh, st
 	uint64_t               id       = rep_id(seed->address);
 	struct sys_generation  g;
 	size_t                 len;
-	int r = sys_generation_new(seed->origin, p->known ? &p->generation : NULL,
-				   MAX(p->admin_ns, seed->after_ns), &g);
+	int                    r = new_generation(seed, p, &g);
 
 	if (r == 0)
 		r = fs_remove_tree(fresh); /* of an attempt that was interrupted */

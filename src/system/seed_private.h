@@ -23,6 +23,16 @@ struct sys_seed {
 	enum sys_origin         origin;
 	bool                    provisional;
 	uint64_t                after_ns; /* the generation is dated later than this */
+	/* The generation that a backup was taken from, as far as it records one; else NULL. */
+	const struct sys_generation *source;
+	/*
+	 * The identity of the result. 0: that of this host's database, else the source's, else a
+	 * new one. The result replaces only generations of its own system. A plain restore must
+	 * therefore keep the identity that the hosts have now, even if the backup has another:
+	 * release 0.2 changed the identity at a restore into an empty directory.
+	 */
+	uint64_t system;
+	bool     is_copy; /* the original may still run: the result replaces nothing */
 };
 /*
  * Starts a new generation; nothing else does. A database in dir is kept beside it, at ret->path.

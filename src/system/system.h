@@ -166,6 +166,7 @@ int sys_db_resign(struct sys_db *db, const char *address);
 #define SYS_ATTR_REPLICAS_ADDED      "mgmt.replicas_added"   /* beside the configured ones; commas */
 #define SYS_ATTR_REPLICAS_REMOVED    "mgmt.replicas_removed" /* though configured */
 #define SYS_ATTR_RANK_KEY            "mgmt.rank_key"         /* secret */
+#define SYS_ATTR_SYSTEM_ID           "mgmt.system_id"        /* where no generation file has it */
 #define SYS_ATTR_CHECKER_POLICIES    "mgmt.checker_policies"
 #define SYS_ATTR_CHECKER_LATEST      "mgmt.checker_latest_policy" /* of the last start */
 
