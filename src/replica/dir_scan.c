@@ -45,6 +45,7 @@ struct metadata {
 struct scan {
 	const char             *dir;
 	rep_check_fn            check;
+	rep_command_fn          each_command;
 	void                   *arg;
 	struct rep_dir_content *out;
 	struct fault           *f;
@@ -412,6 +413,9 @@ scan_entry(struct scan *s, const char *name, uint64_t index, uint64_t term, uint
 	case RAFT_COMMAND:
 		if (rep_command_unpack(data, len, &cmd, &cmd_len) < 0)
 			return damaged(s, name, "entry %" PRIu64 " is no command", index);
+		r = s->each_command != NULL ? s->each_command(s->arg, index, cmd, cmd_len) : 0;
+		if (r < 0)
+			return r;
 		if (s->check != NULL && index > s->snapshot_index) {
 			r = s->check(s->arg, false, cmd, cmd_len, s->f);
 			if (r < 0) {
@@ -704,6 +708,17 @@ scan_dir(struct scan *s)
 			       s->last_term);
 	info->last_index = MAX(s->next - 1, s->snapshot_index);
 	return 0;
+}
+
+int
+rep_dir_commands(const char *dir, rep_command_fn fn, void *arg)
+{
+	struct scan s = {.dir = dir, .each_command = fn, .arg = arg};
+	int         r = scan_dir(&s);
+
+	vec_fini(&s.segments);
+	vec_fini(&s.snapshots);
+	return r;
 }
 
 int

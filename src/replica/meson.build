@@ -1,8 +1,10 @@
 room_sources = files(
   'batch.c',
+  'commit_hint.c',
   'dir.c',
   'dir_scan.c',
   'dir_seed.c',
+  'divergence.c',
   'file_modes.c',
   'group.c',
   'guard.c',

@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "replica/divergence.h"
 #include "replica/node_private.h"
 
 /* A late answer on a link that has been replaced looks the same once. */
@@ -193,6 +194,19 @@ end_before_change(struct raft_append_entries *a, struct raft_append_entries *ret
 
 /* ---- arrival ---- */
 
+/* Frees what libraft would have taken. */
+static void
+drop(struct raft_message *m)
+{
+	if (m->type == RAFT_APPEND_ENTRIES && m->append_entries.n_entries > 0) {
+		raft_free(m->append_entries.entries[0].batch);
+		raft_free(m->append_entries.entries);
+	} else if (m->type == RAFT_INSTALL_SNAPSHOT) {
+		raft_configuration_close(&m->install_snapshot.conf);
+		raft_free(m->install_snapshot.data.base);
+	}
+}
+
 static void
 take_message(struct rep_node *n, struct raft_message *m)
 {
@@ -231,6 +245,10 @@ on_message(struct raft_io *io, struct raft_message *m)
 	struct rep_node *n       = container_of(container_of(io, struct rep_io, io), struct rep_node, rio);
 	bool             had_log = n->raft.configuration.n > 0;
 
+	if (n->failed || rep_divergence_intercept(n, m)) {
+		drop(m);
+		return;
+	}
 	take_message(n, m);
 	if (!had_log)
 		use_up_vote(n);

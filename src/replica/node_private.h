@@ -41,6 +41,8 @@ struct rep_node {
 	struct rep_links   *links;
 	struct rep_io       rio;
 	struct rep_modes    modes;
+	struct rep_divergence *divergence; /* NULL: the leader is not checked */
+	uint64_t            lost_first, lost_last; /* for on_diverged; 0: it is not due */
 	struct raft_fsm     fsm;
 	struct raft         raft;
 	uv_prepare_t        watch;
@@ -77,6 +79,8 @@ unsigned rep_election_ms(const struct rep_node *n);
 const struct raft_server *rep_find_server(const struct rep_node *n, uint64_t id);
 /* 0 when this replica leads and takes commands. */
 int rep_may_submit(const struct rep_node *n);
+/* Stops the replica at once; on_diverged follows when libraft has closed. */
+void rep_node_diverge(struct rep_node *n, uint64_t first, uint64_t last);
 
 /* ---- messages.c ---- */
 /* Before raft_start(): messages of other replicas pass through here. */

@@ -19,6 +19,7 @@
 #include "common/log.h"
 #include "common/str.h"
 
+#include "replica/divergence.h"
 #include "replica/host.h"
 #include "replica/node_private.h"
 
@@ -154,6 +155,18 @@ fail_device(struct rep_node *n)
 	fail(n, &f);
 }
 
+void
+rep_node_diverge(struct rep_node *n, uint64_t first, uint64_t last)
+{
+	struct fault f = FAULT_INIT;
+
+	(void)fault_plain(&f, -EPROTO, "the leader's log differs from entry %" PRIu64 " on", first);
+	fail(n, &f);
+	n->rio.refused = true;
+	n->lost_first  = first;
+	n->lost_last   = last;
+}
+
 /* ---- the state machine as libraft sees it ---- */
 
 static int
@@ -169,6 +182,7 @@ on_apply(struct raft_fsm *fsm, const struct raft_buffer *buf, void **result)
 	*result = NULL;
 	if (n->failed)
 		return 0;
+	rep_divergence_note_commit(n); /* before anybody is told of the command */
 	r = rep_command_unpack(buf->base, buf->len, &cmd, &len);
 	if (r < 0)
 		(void)fault_plain(&f, r, "it is no command");
@@ -288,6 +302,20 @@ lose_leadership(struct rep_node *n)
 static void start_closing(struct rep_node *n);
 static void close_step(struct rep_node *n);
 
+/* Only now nothing writes to the directory any more. */
+static void
+tell_diverged(struct rep_node *n)
+{
+	uint64_t first = n->lost_first;
+
+	if (first == 0 || !n->raft_closed)
+		return;
+	n->lost_first = 0;
+	n->opts.on_diverged(first, n->lost_last, n->opts.arg);
+	if (n->closing)
+		close_step(n); /* nothing else would wake the loop */
+}
+
 /* What has become of the replica since the last time. */
 static void
 look(void *arg)
@@ -298,8 +326,11 @@ look(void *arg)
 		close_step(n);
 		return;
 	}
-	if (n->raft_closing)
+	if (n->raft_closing) {
+		tell_diverged(n);
 		return;
+	}
+	rep_divergence_note_commit(n);
 	if (n->opts.host != NULL)
 		rep_seat_finish_requests(&n->raft);
 	else
@@ -312,7 +343,7 @@ look(void *arg)
 		fail_device(n);
 	if (n->failed) {
 		lose_leadership(n);
-		if (!n->closing)
+		if (!n->closing && n->lost_first == 0)
 			n->opts.on_fatal(&n->fault, n->opts.arg);
 		start_closing(n);
 		return;
@@ -341,6 +372,7 @@ node_free(struct rep_node *n)
 {
 	closep(&n->lock);
 	rep_links_release(n->links);
+	rep_divergence_free(n->divergence);
 	free(n->dir);
 	free(n->address);
 	free(n);
@@ -467,6 +499,10 @@ open_files(struct rep_node *n, struct fault *f)
 		return rep_raft_fault(f, rv, n->dir, "opening", n->rio.io.errmsg);
 	rep_guard_attach(&n->rio, n->dir);
 	rep_io_errors_attach(&n->rio);
+	if (n->opts.on_diverged != NULL && rep_divergence_attach(n) < 0) {
+		raft_uv_close(&n->rio.io);
+		return -ENOMEM;
+	}
 	raft_uv_set_auto_recovery(&n->rio.io, false);
 	raft_uv_set_segment_size(&n->rio.io, REP_SEGMENT_BYTES);
 	raft_uv_set_disk_retry(&n->rio.io, DISK_RETRY_MS);
@@ -539,6 +575,7 @@ start_raft(struct rep_node *n, struct fault *f)
 	rv          = raft_start(&n->raft);
 	n->starting = false;
 	if (rv == 0 && !n->failed) {
+		rep_divergence_start(n);
 		if (n->opts.host == NULL) /* a host tells when there is something to look at */
 			(void)uv_prepare_start(&n->watch, on_round); /* cannot fail */
 		return 0;

@@ -105,6 +105,12 @@ struct rep_opts {
 	 * one). It gets nothing more until it has been removed and added again. May be NULL.
 	 */
 	void (*on_lost_log)(uint64_t id, void *arg);
+	/*
+	 * Instead of on_fatal: the leader's log contradicts this one, and the replica has stopped
+	 * without storing any of it. The leader lacks the committed entries first to last, if first
+	 * <= last; rep_dir_commands() reads them. NULL, and on a host: the leader is not checked.
+	 */
+	void (*on_diverged)(uint64_t first, uint64_t last, void *arg);
 	void *arg;
 };
 
@@ -232,6 +238,13 @@ typedef int (*rep_check_fn)(void *arg, bool is_snapshot, const void *data, size_
 			    struct fault *f);
 /* Calls fn for the newest snapshot, then for each command after it. Errors as for rep_dir_read(). */
 int rep_dir_replay(const char *dir, rep_check_fn fn, void *arg, struct fault *f);
+
+typedef int (*rep_command_fn)(void *arg, uint64_t index, const void *cmd, size_t len);
+/*
+ * Calls fn for each command in the log, also for those that a snapshot covers, until it returns a
+ * negative errno. Takes no lock: for the directory of a replica that has diverged.
+ */
+int rep_dir_commands(const char *dir, rep_command_fn fn, void *arg);
 
 enum rep_entry_type { REP_ENTRY_NONE, REP_ENTRY_COMMAND, REP_ENTRY_BARRIER, REP_ENTRY_GROUP };
 

@@ -398,6 +398,46 @@ on_fatal(const struct fault *f, void *arg)
 		db->opts.on_fatal(f, db->opts.arg);
 }
 
+struct lost {
+	uint64_t first, last;
+	VEC(struct sys_lost_entry) entries;
+};
+
+static int
+add_lost(void *arg, uint64_t index, const void *data, size_t len)
+{
+	struct lost          *lost  = arg;
+	struct sys_lost_entry entry = {.index = index};
+	Sysdb__Command       *cmd;
+
+	if (index < lost->first || index > lost->last)
+		return 0;
+	if (sys_command_unpack(data, len, &cmd, NULL) == 0) {
+		(void)snprintf(entry.action, sizeof(entry.action), "%s", cmd->action);
+		sysdb__command__free_unpacked(cmd, NULL);
+	}
+	return vec_push(&lost->entries, entry);
+}
+
+static void
+on_diverged(uint64_t first, uint64_t last, void *arg)
+{
+	struct sys_db *db   = arg;
+	struct lost    lost = {.first = first, .last = last};
+	struct fault   f    = FAULT_INIT;
+	int            r    = rep_dir_commands(db->dir, add_lost, &lost);
+
+	if (r < 0)
+		log_error("cannot list all entries in %s that the leader lacks: %s", db->dir,
+			  strerror(-r));
+	db->failed = true;
+	db->leader = false;
+	fail_waiting(db, why(db, -ECANCELED, &f), &f);
+	if (!db->closing)
+		db->opts.on_diverged(lost.entries.v, lost.entries.n, db->opts.arg);
+	vec_fini(&lost.entries);
+}
+
 static void
 on_lost_log(uint64_t id, void *arg)
 {
@@ -480,6 +520,7 @@ sys_db_open(struct loop *l, const struct sys_db_opts *opts, struct sys_db **ret,
 	    .on_leadership = on_leadership,
 	    .on_fatal      = on_fatal,
 	    .on_lost_log   = on_lost_log,
+	    .on_diverged   = opts->on_diverged != NULL ? on_diverged : NULL,
 	    .arg           = db,
 	};
 	r = sys_generation_read(db->dir, &db->generation, f);

@@ -30,6 +30,12 @@ struct rep_info;
 struct rep_transport;
 struct sys_db;
 
+/* A committed command that the leader does not have. */
+struct sys_lost_entry {
+	uint64_t index;
+	char     action[48];
+};
+
 struct sys_db_opts {
 	const char        *dir;      /* control_raft */
 	const char        *address;  /* "ip:port" of this replica */
@@ -54,6 +60,12 @@ struct sys_db_opts {
 	 * left.
 	 */
 	void (*on_fatal)(const struct fault *f, void *arg);
+	/*
+	 * Instead of on_fatal: the leader's log contradicts what this replica has, and the database
+	 * has stopped without storing any of it. entries (borrowed) are in log order. Those that are
+	 * only in a snapshot are missing, so n may be 0. NULL: the leader is not checked.
+	 */
+	void (*on_diverged)(const struct sys_lost_entry *entries, size_t n, void *arg);
 	/*
 	 * Committed state changed: the map version, when members did, differs from the last call's.
 	 * May be NULL.

@@ -188,8 +188,10 @@ teardown(void **state)
 {
 	struct cluster *c = *state;
 
-	for (size_t i = 0; i < N_NODES; i++)
+	for (size_t i = 0; i < N_NODES; i++) {
 		close_one(c, i);
+		assert_false(c->nodes[i].diverged); /* a test that expects it resets it */
+	}
 	(void)loop_run_once(c->l, false); /* messages still on their way */
 	for (size_t i = 0; i < N_NODES; i++)
 		assert_null(rep_host_free(c->nodes[i].host));

@@ -41,6 +41,8 @@ struct rep_test_node {
 	bool                 closed;
 	struct fault         fault;
 	uint64_t             lost; /* the replica said to have lost its log; 0: none */
+	bool                 diverged;
+	uint64_t             lost_first, lost_last;
 	unsigned             answered;
 	unsigned             ok;
 	int                  last_err;
@@ -66,6 +68,16 @@ static inline void
 rep_test_on_lost_log(uint64_t id, void *arg)
 {
 	((struct rep_test_node *)arg)->lost = id;
+}
+
+static inline void
+rep_test_on_diverged(uint64_t first, uint64_t last, void *arg)
+{
+	struct rep_test_node *x = arg;
+
+	x->diverged   = true;
+	x->lost_first = first;
+	x->lost_last  = last;
 }
 
 static inline void
@@ -102,6 +114,7 @@ rep_test_options(struct rep_test_node *x)
 				 .on_leadership      = rep_test_on_leadership,
 				 .on_fatal           = rep_test_on_fatal,
 				 .on_lost_log        = rep_test_on_lost_log,
+				 .on_diverged        = rep_test_on_diverged,
 				 .arg                = x};
 }
 
@@ -120,6 +133,6 @@ rep_test_open(struct rep_test_node *x, struct fault *f)
 	struct rep_opts o = rep_test_options(x);
 
 	x->c      = (struct counter){0};
-	x->leader = x->closed = x->fatal = false;
+	x->leader = x->closed = x->fatal = x->diverged = false;
 	return rep_node_open(x->l, &o, &x->n, f);
 }

@@ -1,1 +1,1 @@
-unit_tests = ['batch', 'dir_scan', 'io_errors', 'journal', 'kill', 'links', 'redial', 'replica', 'snapshots', 'wire']
+unit_tests = ['batch', 'dir_scan', 'divergence', 'io_errors', 'journal', 'kill', 'links', 'redial', 'replica', 'snapshots', 'wire']
