@@ -1,4 +1,4 @@
-# Configuration of daos_agent. Check it with `daos_agent config check`; agent.md describes every key.
+# Configuration of daos_agent. Check it with `daos_agent config check`; `daos_agent config sample` prints every key.
 
 # The hosts of the servers' mgmt_svc_replicas.
 access_points: ['host1']

@@ -1,6 +1,7 @@
 # /etc/daos/daos_server.yml for one host with the embedded engine, which stores its data in a directory.
 # Replace host1 and eth0. TLS is on, with the certificates in /etc/daos/certs.
 # For a host with NVMe drives, start from the output of `daos_server config generate`.
+# `daos_server config sample` prints every key.
 mgmt_svc_replicas: ['host1']
 provider: ofi+tcp
 disable_hugepages: true

@@ -66,5 +66,7 @@ int cfg_agent_load(const char *path, struct cfg_agent **ret, struct cfg_problems
 int cfg_agent_load_text(const char *name, const char *text, size_t len, struct cfg_agent **ret,
 			struct cfg_problems *problems);
 struct cfg_agent *cfg_agent_free(struct cfg_agent *cfg);
+/* Like cfg_server_sample(). */
+int cfg_agent_sample(char **ret);
 /* The entry of client_user_map for a uid, else the default entry, else NULL. */
 const struct cfg_mapped_user *cfg_agent_mapped_user(const struct cfg_agent *cfg, uint32_t uid);

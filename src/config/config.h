@@ -351,7 +351,6 @@ int cfg_server_print(const struct cfg_server *cfg, char **ret);
 int cfg_server_save_active(const struct cfg_server *cfg, struct fault *f);
 /* A commented sample with every key, its type, default and meaning; fresh memory. */
 int cfg_server_sample(char **ret);
-int cfg_control_sample(char **ret);
 
 /* ---- daos_control.yml ---- */
 /*

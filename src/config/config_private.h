@@ -58,6 +58,9 @@ struct cfg_field {
 	unsigned      flags;
 	const struct cfg_schema *schema; /* of maps and lists of maps */
 	int64_t                  min;    /* CFG_TYPE_OPT_INT: smallest value the type takes */
+	/* Without def, for samples: what the code that reads the key does when it is absent. */
+	const char *implied; /* as a value */
+	const char *unset;   /* in words */
 };
 
 #define CFG_MAX_FIELDS 64 /* of one map */
@@ -100,6 +103,10 @@ enum cfg_class cfg_class_parse(const char *text);
 
 /* print.c: appends one key and its value as YAML. */
 void cfg_field_print(const struct cfg_field *f, const void *obj, struct strbuf *out);
+
+/* sample.c: a key's allowed values and its default, in words. A plain map has no default: NULL. */
+void        cfg_field_add_values(const struct cfg_field *f, struct strbuf *out);
+const char *cfg_field_default(const struct cfg_field *f);
 
 /* ---- places (source.c) ---- */
 

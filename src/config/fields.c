@@ -28,7 +28,7 @@
 		    .flags = CFG_FIELD_ALWAYS,                                                     \
 		    .help  = "true: no TLS, no certificates; anyone on the network is trusted"),    \
 		    ROW(cfg_transport, client_cert_dir, "client_cert_dir", STRING, __VA_ARGS__,    \
-			.help = "directory of the certificates of known clients"),                 \
+			.help = "servers only: directory of the certificates of known clients"),   \
 		    ROW(cfg_transport, ca_cert, "ca_cert", STRING, .def = CERTS "daosCA.crt",      \
 			.flags = CFG_FIELD_ALWAYS, .help = "certificate of the authority"),        \
 		    ROW(cfg_transport, cert, "cert", STRING, .def = CERTS role ".crt",             \
@@ -57,17 +57,19 @@ static const struct cfg_schema admin_transport_schema = {
 /* Keys of struct cfg_fabric, which stand directly in the map that holds it. */
 #define FABRIC_ROWS(t)                                                                             \
 	ROW(t, fabric.provider, "provider", STRING,                                                \
-	    .help = "libfabric provider, e.g. ofi+tcp; the top level's holds for all engines"),    \
+	    .help = "fabric provider, e.g. ofi+tcp; required at the top level, for all engines"),  \
 	    ROW(t, fabric.fabric_iface, "fabric_iface", STRING,                                    \
-		.help = "network interface of the engine"),                                        \
+		.help = "network interface; each engine needs its own key or the top level's"),    \
 	    ROW(t, fabric.fabric_iface_port, "fabric_iface_port", INT, .range = "1 or more",       \
-		.help = "first port of the engine on that interface"),                             \
+		.unset = "none",                                                                   \
+		.help = "first fabric port; each engine needs its own key or the top level's"),    \
 	    ROW(t, fabric.bypass_health_chk, "bypass_health_chk", OPT_BOOL,                        \
 		.help = "true: the engine skips its check of NVMe health at start"),               \
 	    ROW(t, fabric.crt_timeout, "crt_timeout", U32,                                         \
-		.help = "seconds until a call between engines is given up; 0: engine default"),    \
+		.help = "seconds until an RPC between engines times out; 0: engine default"),      \
 	    ROW(t, fabric.secondary_provider_endpoints, "secondary_provider_endpoints", INT_LIST,  \
-		.range = "1 or more", .help = "endpoints for each secondary provider"),            \
+		.range = "1 or more",                                                              \
+		.help = "unused: endpoints of secondary providers, which are not supported"),      \
 	    ROW(t, fabric.disable_srx, "disable_srx", BOOL,                                        \
 		.help = "true: no shared receive contexts"),                                       \
 	    ROW(t, fabric.fabric_auth_key, "fabric_auth_key", STRING,                              \
@@ -76,32 +78,34 @@ static const struct cfg_schema admin_transport_schema = {
 static const struct cfg_field tier_fields[] = {
     ROW(cfg_tier, class, "class", CLASS, .flags = CFG_FIELD_ALWAYS,
 	.range = "dcpm, ram, dir, nvme, file or kdev",
-	.help  = "kind of storage; dcpm, ram and dir are SCM and come first"),
-    ROW(cfg_tier, scm_mount, "scm_mount", STRING, .help = "where the SCM is mounted"),
+	.unset = "required", .help = "kind of storage; dcpm, ram and dir are SCM and come first"),
+    ROW(cfg_tier, scm_mount, "scm_mount", STRING,
+	.help = "classes dcpm, ram and dir: where the SCM is mounted; required for them"),
     ROW(cfg_tier, scm_size, "scm_size", U64, .range = "4 or more",
-	.help = "class ram: size in GiB; without it as large as memory allows"),
+	.unset = "as large as memory allows", .help = "class ram: size in GiB"),
     ROW(cfg_tier, scm_hugepages_disabled, "scm_hugepages_disabled", OPT_BOOL,
-	.help = "class ram: mount without hugepages"),
+	.implied = "true",
+	.help = "class ram: false mounts the ramdisk with transparent hugepages"),
     ROW(cfg_tier, scm_list, "scm_list", LIST, .help = "class dcpm: the one PMem device"),
     ROW(cfg_tier, bdev_list, "bdev_list", BDEV_LIST,
 	.help = "class nvme: PCI addresses; file and kdev: paths"),
     ROW(cfg_tier, bdev_number, "bdev_number", INT, .help = "accepted and not used"),
     ROW(cfg_tier, bdev_size, "bdev_size", INT, .range = "1 or more",
-	.help = "class file: size of each file in GiB"),
+	.unset = "none", .help = "class file: size of each file in GiB; required for it"),
     ROW(cfg_tier, bdev_busid_range, "bdev_busid_range", BUS_RANGE,
 	.range = "LOW-HIGH, 0 to 255 each",
-	.help  = "class nvme: PCI buses whose hotplug events count"),
+	.unset = "all buses", .help = "class nvme: PCI buses whose hotplug events count"),
     ROW(cfg_tier, bdev_roles, "bdev_roles", ROLES, .range = "data, meta, wal",
-	.help = "what this tier holds when metadata is kept on SSD"),
+	.help = "what this tier holds with MD-on-SSD; needs control_metadata.path"),
 };
 const struct cfg_schema cfg_tier_schema = {"a storage tier", sizeof(struct cfg_tier), tier_fields,
 					   ARRAY_SIZE(tier_fields)};
 
 static const struct cfg_field acceleration_fields[] = {
     ROW(cfg_acceleration, engine, "engine", STRING, .range = "none, spdk or dml",
-	.help = "who computes checksums and moves data"),
+	.implied = "none", .help = "accelerator for checksums and data movement"),
     ROW(cfg_acceleration, options, "options", ACCEL_OPTIONS, .range = "move, crc",
-	.help = "what is accelerated; without it everything"),
+	.unset = "both, if there is an accelerator", .help = "what is accelerated"),
 };
 static const struct cfg_schema acceleration_schema = {
     "acceleration", sizeof(struct cfg_acceleration), acceleration_fields,
@@ -111,15 +115,16 @@ static const struct cfg_schema acceleration_schema = {
 static const struct cfg_field spdk_rpc_fields[] = {
     ROW(cfg_engine, spdk_rpc_server.enable, "enable", BOOL,
 	.help = "run SPDK's JSON-RPC server in the engine"),
-    ROW(cfg_engine, spdk_rpc_server.sock_addr, "sock_addr", STRING, .help = "its socket"),
+    ROW(cfg_engine, spdk_rpc_server.sock_addr, "sock_addr", STRING, .unset = "SPDK's default",
+	.help = "socket of that server"),
 };
 static const struct cfg_field auto_faulty_fields[] = {
     ROW(cfg_engine, bdev_auto_faulty.enable, "enable", BOOL,
-	.help = "set a device faulty when it errs too often"),
+	.help = "true: use the two limits below instead of the engine's own; set both"),
     ROW(cfg_engine, bdev_auto_faulty.max_io_errs, "max_io_errs", U32,
-	.help = "I/O errors that are too often"),
+	.help = "I/O errors after which a device is set faulty"),
     ROW(cfg_engine, bdev_auto_faulty.max_csum_errs, "max_csum_errs", U32,
-	.help = "checksum errors that are too often"),
+	.help = "checksum errors after which a device is set faulty"),
 };
 static const struct cfg_field iobuf_fields[] = {
     ROW(cfg_engine, spdk_iobuf.small_pool_count, "small_pool_count", U32,
@@ -142,17 +147,21 @@ static const struct cfg_schema iobuf_schema       = {"spdk_iobuf", 0, iobuf_fiel
 
 static const struct cfg_field engine_fields[] = {
     ROW(cfg_engine, modules, "modules", STRING,
-	.help = "accepted and not used: engines load all they need"),
+	.help = "modules for the engine to load, separated by commas",
+	.unset = "the engine's default"),
     ROW(cfg_engine, targets, "targets", INT, .range = "1 or more",
-	.help = "targets of the engine; one core each"),
+	.unset = "required", .help = "targets of the engine; one core each"),
     ROW(cfg_engine, nr_xs_helpers, "nr_xs_helpers", INT, .def = "0", .range = "0 or more",
 	.flags = CFG_FIELD_ALWAYS, .help = "helper threads of the engine"),
     ROW(cfg_engine, first_core, "first_core", OPT_INT, .range = "0 or more", .min = INT64_MIN,
-	.help = "first core of the engine; not together with pinned_numa_node"),
-    ROW(cfg_engine, log_mask, "log_mask", STRING, .help = "engine log mask, e.g. ERR,mgmt=DEBUG"),
+	.unset = "none", .help = "first core of the engine; not together with pinned_numa_node"),
+    ROW(cfg_engine, log_mask, "log_mask", STRING,
+	.unset = "D_LOG_MASK of env_vars, else the engine's default",
+	.help = "engine log mask, e.g. ERR,mgmt=DEBUG"),
     ROW(cfg_engine, log_file, "log_file", STRING, .help = "engine log file"),
     ROW(cfg_engine, storage, "storage", TIERS, .schema = &cfg_tier_schema,
-	.flags = CFG_FIELD_ALWAYS, .help = "SCM tier first, then block device tiers"),
+	.flags = CFG_FIELD_ALWAYS, .unset = "required",
+	.help = "SCM tier first, then block device tiers"),
     ROW(cfg_engine, acceleration, "acceleration", MAP, .schema = &acceleration_schema,
 	.help = "hardware acceleration"),
     GROUP("spdk_rpc_server", spdk_rpc_schema, .help = "SPDK's own control interface"),
@@ -164,9 +173,10 @@ static const struct cfg_field engine_fields[] = {
     ROW(cfg_engine, env_pass_through, "env_pass_through", LIST,
 	.help = "names of variables that the engine takes over from daos_server"),
     ROW(cfg_engine, pinned_numa_node, "pinned_numa_node", OPT_INT, .range = "0 or more",
+	.unset = "from fabric_iface, unless first_core is set",
 	.help = "NUMA node whose cores the engine uses"),
     ROW(cfg_engine, engine_path, "engine_path", STRING, .flags = CFG_FIELD_OURS,
-	.help = "daos_engine program of this engine"),
+	.unset = "the top level's", .help = "daos_engine program of this engine"),
 };
 const struct cfg_schema cfg_engine_schema = {"an engine", sizeof(struct cfg_engine), engine_fields,
 					     ARRAY_SIZE(engine_fields)};
@@ -192,6 +202,7 @@ static const struct cfg_field server_fields[] = {
     ROW(cfg_server, port, "port", INT, .def = PORT_TEXT, .range = "1 to 65535",
 	.flags = CFG_FIELD_ALWAYS, .help = "port of the control plane"),
     ROW(cfg_server, control_iface, "control_iface", STRING,
+	.unset = "all addresses",
 	.help = "listen on the first IPv4 address of this interface only"),
     ROW(cfg_server, control_addr, "control_addr", STRING, .flags = CFG_FIELD_OURS,
 	.range = "numeric IPv4 address",
@@ -199,15 +210,16 @@ static const struct cfg_field server_fields[] = {
     ROW(cfg_server, transport_config, "transport_config", MAP, .schema = &server_transport_schema,
 	.flags = CFG_FIELD_ALWAYS, .help = "certificates"),
     ROW(cfg_server, engines, "engines", ENGINES, .schema = &cfg_engine_schema,
-	.flags = CFG_FIELD_ALWAYS, .help = "one entry an engine; none: only discovery"),
+	.flags = CFG_FIELD_ALWAYS,
+	.help = "one entry for each engine; a server without any only answers scans"),
     ROW(cfg_server, bdev_exclude, "bdev_exclude", LIST,
 	.help = "PCI addresses that are never used"),
     ROW(cfg_server, disable_vfio, "disable_vfio", BOOL, .def = "false", .flags = CFG_FIELD_ALWAYS,
 	.help = "true: NVMe without VFIO; needs root"),
     ROW(cfg_server, disable_vmd, "disable_vmd", OPT_BOOL, .flags = CFG_FIELD_ALWAYS,
-	.help = "true: no devices behind a VMD (default false)"),
+	.help = "true: do not use drives behind a VMD"),
     ROW(cfg_server, disable_hotplug, "disable_hotplug", OPT_BOOL, .flags = CFG_FIELD_ALWAYS,
-	.help = "true: no NVMe hotplug (default false)"),
+	.help = "true: no NVMe hotplug"),
     ROW(cfg_server, nr_hugepages, "nr_hugepages", INT, .def = "0", .range = "0 to 2147483647",
 	.flags = CFG_FIELD_ALWAYS, .help = "hugepages for all engines together; 0: computed"),
     ROW(cfg_server, system_ram_reserved, "system_ram_reserved", INT, .def = "64",
@@ -224,7 +236,7 @@ static const struct cfg_field server_fields[] = {
 	.range = "DISABLED, TRACE, DEBUG, INFO, NOTICE or ERROR", .flags = CFG_FIELD_ALWAYS,
 	.help = "how much daos_server logs"),
     ROW(cfg_server, control_log_file, "control_log_file", STRING,
-	.help = "log file of daos_server; without it standard output and error"),
+	.help = "log file of daos_server, besides standard output and error"),
     ROW(cfg_server, control_log_json, "control_log_json", BOOL,
 	.help = "true: one JSON object a log line"),
     ROW(cfg_server, helper_log_file, "helper_log_file", STRING,
@@ -232,13 +244,13 @@ static const struct cfg_field server_fields[] = {
     ROW(cfg_server, firmware_helper_log_file, "firmware_helper_log_file", STRING,
 	.help = "log file of the firmware helper"),
     ROW(cfg_server, fault_path, "fault_path", STRING, .range = "1 or 2 levels",
-	.help = "fault domain of this host, e.g. /rack0/host1 (default /HOSTNAME)"),
+	.unset = "/HOSTNAME", .help = "fault domain of this host, e.g. /rack0/host1"),
     ROW(cfg_server, telemetry_port, "telemetry_port", INT, .range = "0 to 65535",
 	.help = "port of the metrics exporter; 0: none"),
     ROW(cfg_server, core_dump_filter, "core_dump_filter", U8, .def = "19", .range = "0 to 255",
 	.help = "bits for /proc/self/coredump_filter; 0: left alone"),
     ROW(cfg_server, client_env_vars, "client_env_vars", LIST, .range = "NAME=VALUE",
-	.help = "environment variables that clients are told"),
+	.help = "environment variables that are passed to clients"),
     GROUP("support_config", support_schema, .help = "collecting logs"),
     ROW(cfg_server, name, "name", STRING, .def = DAOS_DEFAULT_SYSTEM, .range = "1 to 15 bytes",
 	.flags = CFG_FIELD_ALWAYS, .help = "name of the DAOS system"),
@@ -248,7 +260,7 @@ static const struct cfg_field server_fields[] = {
     FABRIC_ROWS(cfg_server),
     ROW(cfg_server, mgmt_svc_replicas, "mgmt_svc_replicas", LIST,
 	.range = "HOST or HOST:PORT, an odd number", .flags = CFG_FIELD_ALWAYS,
-	.help = "hosts that keep the system database (default localhost:" PORT_TEXT ")"),
+	.unset = "localhost:" PORT_TEXT, .help = "hosts that keep the system database"),
     GROUP("control_metadata", metadata_schema, .help = "where the control plane keeps its data"),
     ROW(cfg_server, fault_cb, "fault_cb", STRING, .flags = CFG_FIELD_ALWAYS,
 	.help = "program that prints the fault domain; instead of fault_path"),
@@ -256,21 +268,26 @@ static const struct cfg_field server_fields[] = {
 	.help = "accepted and not used"),
     ROW(cfg_server, disable_engine_auto_restart, "disable_engine_auto_restart", BOOL,
 	.def = "false", .flags = CFG_FIELD_ALWAYS,
-	.help = "true: an engine that stops by itself is not started again"),
+	.help = "true: do not restart an engine that terminated because it was excluded"),
     ROW(cfg_server, engine_auto_restart_min_delay, "engine_auto_restart_min_delay", INT,
-	.range = "0 or more", .help = "seconds between two automatic restarts; 0: 300"),
+	.range = "0 or more", .implied = "300",
+	.help = "minimum seconds between two automatic restarts; 0: the default"),
     ROW(cfg_server, engine_path, "engine_path", STRING, .flags = CFG_FIELD_OURS,
-	.help = "daos_engine program of all engines; default: beside daos_server, then PATH"),
+	.unset = "the first on PATH, else the one beside daos_server",
+	.help = "daos_engine program of all engines"),
     ROW(cfg_server, engine_ready_timeout, "engine_ready_timeout", INT, .flags = CFG_FIELD_OURS,
 	.range = "0 or more",
-	.help  = "seconds an engine may take to report ready before it is ended; 0: 300"),
+	.implied = "300",
+	.help = "seconds an engine may take to become ready before it is stopped; 0: the default"),
     ROW(cfg_server, ms_backup_dir, "ms_backup_dir", STRING, .flags = CFG_FIELD_OURS,
 	.range = "an absolute path",
-	.help  = "directory for periodic backups of the system database; default: no backups"),
+	.unset = "no backups", .help = "directory for periodic backups of the system database"),
     ROW(cfg_server, ms_backup_interval, "ms_backup_interval", INT, .flags = CFG_FIELD_OURS,
-	.range = "0 or more", .help = "seconds between periodic backups; 0: 3600"),
+	.range = "0 or more", .implied = "3600",
+	.help = "seconds between periodic backups; 0: the default"),
     ROW(cfg_server, ms_backup_keep, "ms_backup_keep", INT, .flags = CFG_FIELD_OURS,
-	.range = "0 or more", .help = "number of periodic backups to keep; 0: 24"),
+	.range = "0 or more", .implied = "24",
+	.help = "number of periodic backups to keep; 0: the default"),
     ROW(cfg_server, access_points, "access_points", LIST, .flags = CFG_FIELD_DEPRECATED,
 	.help = "old name of mgmt_svc_replicas"),
     ROW(cfg_server, enable_hotplug, "enable_hotplug", OPT_BOOL, .flags = CFG_FIELD_DEPRECATED,
@@ -289,14 +306,14 @@ static const struct cfg_field control_fields[] = {
     ROW(cfg_control, port, "port", INT, .def = PORT_TEXT, .range = "1 to 65535",
 	.flags = CFG_FIELD_ALWAYS, .help = "port for hosts without one"),
     ROW(cfg_control, hostlist, "hostlist", LIST, .flags = CFG_FIELD_ALWAYS,
-	.help = "hosts to talk to, e.g. node[1-8] (default localhost:" PORT_TEXT ")"),
+	.unset = "localhost:" PORT_TEXT, .help = "hosts to talk to, e.g. node[1-8]"),
     ROW(cfg_control, transport_config, "transport_config", MAP, .schema = &admin_transport_schema,
 	.flags = CFG_FIELD_ALWAYS, .help = "certificates"),
 };
 const struct cfg_schema cfg_control_schema = {"daos_control.yml", sizeof(struct cfg_control),
 					      control_fields, ARRAY_SIZE(control_fields)};
 
-/* ---- daos_agent.yml; packaging/examples has its commented sample ---- */
+/* ---- daos_agent.yml ---- */
 
 #define SCHEMA(what, type_, fields) {what, sizeof(struct type_), fields, ARRAY_SIZE(fields)}
 #define AGENT_ROW(key, kind, ...)   ROW(cfg_agent, key, #key, kind, __VA_ARGS__)
@@ -306,58 +323,105 @@ static const struct cfg_schema agent_transport_schema =
     SCHEMA("transport_config", cfg_transport, agent_transport_fields);
 
 static const struct cfg_field mapped_user_fields[] = {
-    ROW(cfg_mapped_user, user, "user", STRING),
-    ROW(cfg_mapped_user, group, "group", STRING),
-    ROW(cfg_mapped_user, groups, "groups", LIST),
+    ROW(cfg_mapped_user, user, "user", STRING,
+	.unset = "required",
+	.help = "user name in the credential"),
+    ROW(cfg_mapped_user, group, "group", STRING,
+	.unset = "required",
+	.help = "primary group in the credential"),
+    ROW(cfg_mapped_user, groups, "groups", LIST,
+	.help = "further groups in the credential"),
 };
 static const struct cfg_schema mapped_user_schema =
     SCHEMA("an entry of client_user_map", cfg_mapped_user, mapped_user_fields);
 
 static const struct cfg_field credential_fields[] = {
-    ROW(cfg_credentials, cache_expiration, "cache_expiration", STRING),
+    ROW(cfg_credentials, cache_expiration, "cache_expiration", STRING,
+	.range = "a duration such as 30s or 1h30m",
+	.unset = "no cache",
+	.help = "how long a user's credential is reused without a lookup"),
     ROW(cfg_credentials, client_user_map, "client_user_map", KEYED_RECORDS,
-	.schema = &mapped_user_schema),
+	.schema = &mapped_user_schema,
+	.help = "identities for uids without a name; each key is a uid or the word default"),
 };
 static const struct cfg_schema credential_schema =
     SCHEMA("credential_config", cfg_credentials, credential_fields);
 
 static const struct cfg_field fabric_device_fields[] = {
-    ROW(cfg_fabric_device, iface, "iface", STRING),
-    ROW(cfg_fabric_device, domain, "domain", STRING),
+    ROW(cfg_fabric_device, iface, "iface", STRING,
+	.unset = "required",
+	.help = "network interface, e.g. ib0"),
+    ROW(cfg_fabric_device, domain, "domain", STRING,
+	.help = "its fabric domain, e.g. mlx5_0"),
 };
 static const struct cfg_schema fabric_device_schema =
     SCHEMA("an entry of devices", cfg_fabric_device, fabric_device_fields);
 
 static const struct cfg_field numa_fabric_fields[] = {
-    ROW(cfg_numa_fabric, numa_node, "numa_node", INT),
-    ROW(cfg_numa_fabric, devices, "devices", RECORDS, .schema = &fabric_device_schema),
+    ROW(cfg_numa_fabric, numa_node, "numa_node", INT,
+	.range = "0 to 1023",
+	.help = "NUMA node of the clients"),
+    ROW(cfg_numa_fabric, devices, "devices", RECORDS, .schema = &fabric_device_schema,
+	.help = "interfaces that those clients get in turn"),
 };
 static const struct cfg_schema numa_fabric_schema =
     SCHEMA("an entry of fabric_ifaces", cfg_numa_fabric, numa_fabric_fields);
 
 static const struct cfg_field agent_fields[] = {
-    AGENT_ROW(name, STRING, .def = DAOS_DEFAULT_SYSTEM),
-    AGENT_ROW(access_points, LIST),
-    AGENT_ROW(port, INT, .def = PORT_TEXT),
-    AGENT_ROW(runtime_dir, STRING, .def = "/var/run/daos_agent"),
-    AGENT_ROW(log_file, STRING),
+    AGENT_ROW(name, STRING, .def = DAOS_DEFAULT_SYSTEM,
+	      .range = "1 to 15 bytes",
+	      .help = "name of the DAOS system"),
+    AGENT_ROW(access_points, LIST,
+	      .unset = "localhost:" PORT_TEXT,
+	      .help = "hosts of the servers' mgmt_svc_replicas; ranges are allowed"),
+    AGENT_ROW(port, INT, .def = PORT_TEXT,
+	      .range = "1 to 65535",
+	      .help = "port for hosts without one"),
+    AGENT_ROW(runtime_dir, STRING, .def = "/var/run/daos_agent",
+	      .help = "directory of the socket for clients; it must exist"),
+    AGENT_ROW(log_file, STRING,
+	      .help = "log file of daos_agent, besides standard output and error"),
     AGENT_ROW(control_log_mask, LOG_LEVEL, .def = "INFO",
-	      .range = "DISABLED, ERROR, NOTICE, INFO, DEBUG or TRACE"),
-    AGENT_ROW(credential_config, MAP, .schema = &credential_schema),
-    AGENT_ROW(transport_config, MAP, .schema = &agent_transport_schema),
-    AGENT_ROW(disable_caching, BOOL),
-    AGENT_ROW(cache_expiration, U32),
-    AGENT_ROW(disable_auto_evict, BOOL),
-    AGENT_ROW(enable_evict_on_start, BOOL),
-    AGENT_ROW(exclude_fabric_ifaces, LIST),
-    AGENT_ROW(include_fabric_ifaces, LIST),
-    AGENT_ROW(fabric_ifaces, RECORDS, .schema = &numa_fabric_schema),
-    AGENT_ROW(provideridx, U32),
-    AGENT_ROW(telemetry_port, INT),
-    AGENT_ROW(telemetry_enabled, BOOL),
-    AGENT_ROW(telemetry_retain, STRING),
-    AGENT_ROW(telemetry_enabled_procs, STRING),
-    AGENT_ROW(telemetry_disabled_procs, STRING),
+	      .range = "DISABLED, ERROR, NOTICE, INFO, DEBUG or TRACE",
+	      .help = "how much daos_agent logs; DISABLED counts as INFO"),
+    AGENT_ROW(credential_config, MAP, .schema = &credential_schema,
+	      .help = "credentials of clients"),
+    AGENT_ROW(transport_config, MAP, .schema = &agent_transport_schema,
+	      .help = "certificates"),
+    AGENT_ROW(disable_caching, BOOL,
+	      .help = "true: fetch attach information and scan the fabric for every client"),
+    AGENT_ROW(cache_expiration, U32,
+	      .help = "minutes after which cached attach information is never used; 0: no limit"),
+    AGENT_ROW(disable_auto_evict, BOOL,
+	      .help = "true: keep the pool handles of clients when the agent stops"),
+    AGENT_ROW(enable_evict_on_start, BOOL,
+	      .help = "true: evict all pool handles of this host before serving clients"),
+    AGENT_ROW(exclude_fabric_ifaces, LIST,
+	      .help = "scanned interfaces to avoid; not together with include_fabric_ifaces"),
+    AGENT_ROW(include_fabric_ifaces, LIST,
+	      .unset = "all",
+	      .help = "the only scanned interfaces to use"),
+    AGENT_ROW(fabric_ifaces, RECORDS, .schema = &numa_fabric_schema,
+	      .unset = "found by a scan",
+	      .help = "the interfaces of each NUMA node"),
+    AGENT_ROW(provideridx, U32,
+	      .help = "which of the servers' providers clients use; 0: the primary one"),
+    AGENT_ROW(telemetry_port, INT,
+	      .range = "0 to 65535",
+	      .help = "port that serves client metrics on all IPv4 addresses; 0: none"),
+    AGENT_ROW(telemetry_enabled, BOOL,
+	      .help = "true: clients collect and register metrics; needs telemetry_port"),
+    AGENT_ROW(telemetry_retain, STRING,
+	      .range = "a duration such as 30s or 1h30m",
+	      .implied = "1m",
+	      .help = "how long the metrics of an exited client stay; needs telemetry_enabled"),
+    AGENT_ROW(telemetry_enabled_procs, STRING,
+	      .range = "a regular expression",
+	      .unset = "all",
+	      .help = "names of the only programs that register metrics"),
+    AGENT_ROW(telemetry_disabled_procs, STRING,
+	      .range = "a regular expression",
+	      .help = "names of programs that register none; not with telemetry_enabled_procs"),
 };
 const struct cfg_schema cfg_agent_schema = SCHEMA("daos_agent.yml", cfg_agent, agent_fields);
 

@@ -20,6 +20,7 @@ room_sources = files(
   'list.c',
   'print.c',
   'problem.c',
+  'sample.c',
   'scalar.c',
   'server.c',
   'source.c',

@@ -1,5 +1,5 @@
 /*
- * A configuration, and a sample of one, as YAML; both are walks over the field table.
+ * A configuration as YAML: a walk over the field table.
  */
 #include <inttypes.h>
 #include <string.h>
@@ -339,68 +339,4 @@ cfg_server_save_active(const struct cfg_server *cfg, struct fault *f)
 		return fault_plain(f, r, "active config could not be saved to %s: %s", path,
 				   strerror(-r));
 	return 0;
-}
-
-/* ---- samples ---- */
-
-static void
-sample_map(struct printer *p, const struct cfg_schema *schema)
-{
-	for (size_t i = 0; i < schema->n; i++) {
-		const struct cfg_field *f     = &schema->fields[i];
-		unsigned                depth = p->dash ? p->depth - INDENT : p->depth;
-
-		if ((f->flags & CFG_FIELD_DEPRECATED) != 0)
-			continue;
-		strbuf_add_char(p->out, '#');
-		strbuf_pad(p->out, ' ', depth + 1);
-		strbuf_addf(p->out, "%s (%s%s)\n", f->help,
-			    f->range != NULL ? f->range : cfg_type_name(f->type),
-			    (f->flags & CFG_FIELD_OURS) != 0 ? "; not in upstream DAOS" : "");
-		strbuf_add_char(p->out, '#');
-		strbuf_pad(p->out, ' ', depth);
-		strbuf_addf(p->out, "%s%s:", p->dash ? "- " : "", f->name);
-		p->dash = false;
-		if (f->def != NULL)
-			strbuf_addf(p->out, " %s", f->def);
-		strbuf_add_char(p->out, '\n');
-		if (f->schema == NULL)
-			continue;
-		p->depth += INDENT;
-		p->dash = f->type != CFG_TYPE_MAP;
-		sample_map(p, f->schema);
-		p->dash = false;
-		p->depth -= INDENT;
-	}
-}
-
-static int
-print_sample(const struct cfg_schema *schema, char **ret)
-{
-	struct strbuf  out = STRBUF_INIT;
-	struct printer p   = {.out = &out};
-	char          *text;
-
-	strbuf_addf(&out,
-		    "# %s: every key with its meaning. A key with a value shows its default; "
-		    "remove the # to set it.\n",
-		    schema->what);
-	sample_map(&p, schema);
-	text = strbuf_take(&out);
-	if (text == NULL)
-		return -ENOMEM;
-	*ret = text;
-	return 0;
-}
-
-int
-cfg_server_sample(char **ret)
-{
-	return print_sample(&cfg_server_schema, ret);
-}
-
-int
-cfg_control_sample(char **ret)
-{
-	return print_sample(&cfg_control_schema, ret);
 }

@@ -140,3 +140,25 @@ print('ready', flush=True); signal.pause()" >"$H/holder" 3>&- &
 	[[ $output == *"$SERVER_PID"* || $output == *"$H/run"* ]]
 	server_alive
 }
+
+@test "config sample needs no file, and its output passes config check once the required keys are added" {
+	"$BIN/daos_server" config sample >"$H/sample.yml"
+	grep -qx '#system_ram_reserved: 64' "$H/sample.yml"
+	cat "$H/conf/server.yml" >>"$H/sample.yml"
+	"$BIN/daos_server" config check -o "$H/sample.yml"
+
+	"$BIN/daos_agent" config sample >"$H/sample.yml"
+	grep -qx '#runtime_dir: /var/run/daos_agent' "$H/sample.yml"
+	"$BIN/daos_agent" -i config check -o "$H/sample.yml"
+}
+
+@test "config sample fails when it cannot print the sample" {
+	for program in daos_server daos_agent; do
+		run bash -c '"$0" config sample >/dev/full' "$BIN/$program"
+		[ "$status" = 1 ]
+		[[ $output == *"cannot write the sample"* ]]
+		run "$BIN/$program" -j config sample
+		[ "$status" = 1 ]
+		[[ $output == *"JSON output"* ]]
+	done
+}

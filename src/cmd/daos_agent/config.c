@@ -1,4 +1,4 @@
-/* Loading the configuration for a command, and `config check`. */
+/* Loading the configuration for a command, `config check` and `config sample`. */
 #include <stdio.h>
 #include <string.h>
 
@@ -193,4 +193,19 @@ da_config_check(struct cli_call *call, void *args, struct cli_error *e)
 				     : "");
 	cli_print(call, strbuf_str(&verdict));
 	return r;
+}
+
+int
+da_config_sample(struct cli_call *call, void *args, struct cli_error *e)
+{
+	_cleanup_(freep) char *text = NULL;
+	int                    r    = cfg_agent_sample(&text);
+
+	if (r < 0)
+		return r;
+	if (call->json)
+		return cli_error_set(e, -ENOTSUP, "config sample has no JSON output");
+	if (fputs(text, stdout) == EOF || fflush(stdout) == EOF)
+		return cli_error_set(e, -EIO, "cannot write the sample: %s", strerror(errno));
+	return 0;
 }

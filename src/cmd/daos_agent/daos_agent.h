@@ -34,6 +34,7 @@ int da_configure_log(const struct da_globals *g, const struct cfg_agent *cfg, st
 int  da_setup_init(struct da_setup *s, struct cli_call *call, struct cli_error *e);
 void da_setup_fini(struct da_setup *s);
 int  da_config_check(struct cli_call *call, void *args, struct cli_error *e);
+int  da_config_sample(struct cli_call *call, void *args, struct cli_error *e);
 /* cli_error_from_fault() for a fault that may not be set. */
 int da_fail(struct cli_error *e, int err, const struct fault *f);
 

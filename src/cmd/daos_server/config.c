@@ -1,5 +1,5 @@
 /*
- * Loading the configuration for a command, and `config check`.
+ * Loading the configuration for a command, `config check` and `config sample`.
  */
 #include <stdio.h>
 #include <string.h>
@@ -244,4 +244,17 @@ ds_config_check(struct cli_call *call, void *args, struct cli_error *e)
 	(void)cfg_server_free(cfg);
 	cfg_problems_fini(&problems);
 	return r;
+}
+
+int
+ds_config_sample(struct cli_call *call, void *args, struct cli_error *e)
+{
+	_cleanup_(freep) char *text = NULL;
+	int                    r    = cfg_server_sample(&text);
+
+	if (r < 0)
+		return r;
+	if (fputs(text, stdout) == EOF || fflush(stdout) == EOF)
+		return cli_error_set(e, -EIO, "cannot write the sample: %s", strerror(errno));
+	return 0;
 }

@@ -122,6 +122,7 @@ extern const struct cli_option ds_config_options[]; /* -o and --ignore-config al
 int                            ds_start(struct cli_call *call, void *args, struct cli_error *e);
 extern const struct cli_option ds_config_check_options[];
 int ds_config_check(struct cli_call *call, void *args, struct cli_error *e);
+int ds_config_sample(struct cli_call *call, void *args, struct cli_error *e);
 int ds_ms_status(struct cli_call *call, void *args, struct cli_error *e);
 extern const struct cli_option ds_ms_recover_options[];
 extern const struct cli_option ds_ms_restore_options[];

@@ -11,6 +11,8 @@ unit_tests = [
   'generate',
   'memory',
   'print',
+  'reference',
+  'sample',
   'scalar',
   'server',
   'validate',

@@ -1,4 +1,4 @@
-/* Printing: what is printed reads back as the same configuration; samples are complete and valid.
+/* Printing: what is printed reads back as the same configuration.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -79,40 +79,6 @@ test_round_trip(void **state)
 	cfg_problems_fini(&problems);
 }
 
-/* Every key of a schema stands in the sample, and with the # taken away the sample is YAML that
- * loads. */
-static void
-check_sample(const char *sample, const struct cfg_schema *schema)
-{
-	for (size_t i = 0; i < schema->n; i++) {
-		const struct cfg_field *f = &schema->fields[i];
-		char                    key[64];
-
-		(void)snprintf(key, sizeof(key), "%s:", f->name);
-		if ((f->flags & CFG_FIELD_DEPRECATED) == 0 && strstr(sample, key) == NULL)
-			fail_msg("%s is not in the sample", f->name);
-		assert_non_null(f->help);
-		if (f->schema != NULL)
-			check_sample(sample, f->schema);
-	}
-}
-
-static void
-test_samples(void **state)
-{
-	_cleanup_(freep) char *server = NULL, *control = NULL;
-	struct cfg_problems    problems = CFG_PROBLEMS_INIT;
-	struct cfg_server     *cfg      = NULL;
-
-	assert_int_equal(cfg_server_sample(&server), 0);
-	assert_int_equal(cfg_control_sample(&control), 0);
-	check_sample(server, &cfg_server_schema);
-	check_sample(control, &cfg_control_schema);
-	assert_int_equal(load(server, &cfg, &problems), 0); /* comments only: all defaults */
-	cfg = cfg_server_free(cfg);
-	cfg_problems_fini(&problems);
-}
-
 static void
 test_active_file(void **state)
 {
@@ -142,7 +108,6 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_round_trip),
-	    cmocka_unit_test(test_samples),
 	    cmocka_unit_test(test_active_file),
 	};
 
