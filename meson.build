@@ -1,5 +1,5 @@
 # The whole product. The table `rooms` is the dependency graph: a room may include only the headers of the rooms named
-# beside it, because its include path holds nothing else. docs/ARCHITECTURE.md repeats the graph.
+# beside it, because its include path holds nothing else. docs/ARCHITECTURE.md summarizes the graph.
 project('daos-control-plane', 'c',
   version: '0.3.0',
   meson_version: '>=1.0.0',
