@@ -34,7 +34,7 @@ else
 	build_packages+=(libmsgpack-c-dev)
 fi
 test_packages=(
-	bats jq python3 python3-grpcio python3-protobuf protobuf-compiler nodejs npm iproute2 e2fsprogs
+	bats jq logrotate python3 python3-grpcio python3-protobuf protobuf-compiler nodejs npm iproute2 e2fsprogs
 	util-linux procps clang-format-19 clang-tidy-19 shellcheck flake8 mypy abigail-tools libfaketime
 	chromium fonts-dejavu-core
 )

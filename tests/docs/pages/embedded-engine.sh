@@ -25,3 +25,32 @@ eventually large_is_intact
 
 block authentication-between-ranks
 eventually large_is_intact
+
+device=$(dmg -j storage query list-devices | jq -r 'first(.. | .uuid? | strings)')
+dmg storage set nvme-faulty -l host1 --uuid "$device" --force
+fails large_is_intact
+fails dmg storage replace nvme -l host1 --old-uuid "$device" --new-uuid "$device"
+block replace-a-device
+old_device_is_missing() { dmg storage query list-devices | grep UNPLUGGED; }
+eventually old_device_is_missing
+eventually holds '.values.unavailable.ranks == [0]' pool query tank
+block replace-a-device 2
+printed NORMAL
+fails printed "$device"
+kv cont create tank box
+kv put tank box large large
+large_is_intact
+
+dmg pool destroy --recursive tank
+for host in host2 host3; do
+	ssh $host systemctl start daos_server
+	dmg storage format -l $host --wait
+done
+new_value
+dmg pool exclude tank --ranks 2
+lose_storage host3
+ssh host3 systemctl start daos_server
+dmg storage format --replace -l host3 --wait
+fails dmg pool reintegrate tank --ranks 2
+block reintegrate-a-rank-that-lost-its-storage
+printed 'Values lost: on ranks 2, in containers box'
