@@ -33,3 +33,33 @@ setup() {
 	run -0 "$SOURCE_DIR/scripts/lint" --tree .
 	[ "$output" = $'1..1\nok 1 - flake8 tests/untyped.py' ]
 }
+
+commit() { git add -A && git -c user.name=test -c user.email=test@localhost commit -q -m change; }
+
+# Prints the files that scripts/lint checks, on one line.
+checked() { "$SOURCE_DIR/scripts/lint" --tree . "$@" | sed -n 's/^\(not \)\?ok .* //p' | sort -u | xargs; }
+
+@test "--changed checks changed and new files, and the includers of changed headers" {
+	mkdir src/a src/b
+	touch src/a/low.h src/b/low.h
+	echo '#include "low.h"' | tee src/a/high.h >src/b/other.c
+	echo '#include "a/high.h"' >src/b/user.c
+	echo build >.gitignore
+	git init -q && commit
+	run -0 "$SOURCE_DIR/scripts/lint" --tree . --changed
+	[ "$output" = 1..0 ]
+
+	echo '#pragma once' >src/a/low.h
+	echo 'import os' >tests/new.py
+	rm tests/bad
+	[ "$(checked --changed)" = "src/a/high.h src/a/low.h src/b/user.c tests/new.py" ]
+	commit
+	[ -z "$(checked --changed)" ]
+	run -1 "$SOURCE_DIR/scripts/lint" --tree . --changed HEAD~
+	[[ $output == *"not ok 7 - flake8 tests/new.py"* ]]
+
+	echo '# another rule' >>.clang-tidy
+	[[ $(checked --changed) == *src/bad.c* ]]
+	run -1 "$SOURCE_DIR/scripts/lint" --tree . --changed nowhere
+	[[ $output == "--changed: "*nowhere* ]]
+}
