@@ -33,10 +33,10 @@ if grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release; then
 else
 	build_packages+=(libmsgpack-c-dev)
 fi
+# scripts/test adds the large tools that only some tests need.
 test_packages=(
-	bats jq logrotate python3 python3-grpcio python3-protobuf protobuf-compiler nodejs npm iproute2 e2fsprogs
-	util-linux procps clang-format-19 clang-tidy-19 shellcheck flake8 mypy abigail-tools libfaketime
-	chromium fonts-dejavu-core
+	bats git jq logrotate python3 python3-grpcio python3-protobuf protobuf-compiler iproute2
+	e2fsprogs util-linux procps libfaketime
 )
 # Newest libraft that the code is written for; Debian 12 has it in backports only.
 raft_version=0.22
@@ -145,20 +145,58 @@ use_system_python() {
 	PATH=$top/build-tools/python:$PATH
 }
 
-# build_tree [DIR [MESON OPTION…]]: configures once, compiles; the programs are in DIR/bin.
-build_tree() {
-	local dir=${1:-$top/build} log
-	shift || true
-	log=$dir-build.log
-	if [ ! -e "$dir/build.ninja" ]; then
-		(cd "$top" && meson setup "$dir" "$@") >"$log" 2>&1 || {
-			tail -n 20 "$log" >&2
-			die "meson could not configure $dir"
-		}
+# use_newer_jq: the tests start jq thousands of times, and version 1.6 (Debian 12) takes ten times as long to start as later
+# ones. They pass with either, so a machine without micromamba only takes longer.
+use_newer_jq() {
+	local dir=$top/build-tools/jq
+	[ "$(jq --version)" = jq-1.6 ] || return 0
+	if [ ! -x "$dir/bin/jq" ] && command -v micromamba >/dev/null; then
+		timeout 120 micromamba create -q -y -p "$dir" -c conda-forge 'jq>=1.7' || say "no newer jq; using Debian's"
 	fi
-	ninja -C "$dir" >"$log" 2>&1 || {
+	PATH=$dir/bin:$PATH
+}
+
+# configure_tree DIR [MESON OPTION…]
+configure_tree() {
+	local log=$1-build.log
+	(cd "$top" && meson setup "$@") >"$log" 2>&1 || {
+		tail -n 20 "$log" >&2
+		die "meson could not configure $1"
+	}
+	rm -f "$log"
+}
+
+# compile_tree DIR [TARGET…]
+compile_tree() {
+	local log=$1-build.log
+	ninja -C "$@" >"$log" 2>&1 || {
 		grep -E -A 12 'FAILED|error' "$log" | head -n 60 >&2
 		die "compilation failed (whole output: $log)"
 	}
 	rm -f "$log"
+}
+
+# build_tree [DIR [MESON OPTION…]]: configures once, compiles; the programs are in DIR/bin.
+build_tree() {
+	local dir=${1:-$top/build}
+	shift || true
+	[ -e "$dir/build.ninja" ] || configure_tree "$dir" "$@"
+	compile_tree "$dir"
+}
+
+# run_counted COMMAND…: runs a test driver and adds its last line to $passed, $failed and $skipped. A driver that fails without
+# counting a failure, or that ends without that line, counts as one.
+run_counted() {
+	local log status=0 p f s
+	log=$(mktemp)
+	(set -o pipefail && "$@" | tee "$log") || status=$?
+	read -r p f s <<<"$(sed -En '$s/^([0-9]+) passed, ([0-9]+) failed(, ([0-9]+) skipped)?.*/\1 \2 \4/p' "$log")"
+	rm -f "$log"
+	[ "$status:$f" = 0:0 ] || [ "${f:-0}" != 0 ] || f=1
+	passed=$((passed + ${p:-0})) failed=$((failed + f)) skipped=$((skipped + ${s:-0}))
+}
+
+report_counts() {
+	echo "$passed passed, $failed failed, $skipped skipped"
+	[ "$failed" = 0 ]
 }

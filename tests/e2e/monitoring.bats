@@ -7,7 +7,7 @@ SHIPPED=$TOP/packaging/monitoring
 PATH=$PATH:$TOP/build-tools/bin # see unpack_prometheus in scripts/lib.sh
 
 setup() {
-	command -v prometheus promtool | grep -c . | grep -qx 2 || skip "prometheus and promtool; scripts/test unpacks them"
+	command -v prometheus promtool | grep -c . | grep -qx 2 || skip "prometheus and promtool; scripts/test --all unpacks them"
 }
 
 teardown() {

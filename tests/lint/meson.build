@@ -2,13 +2,13 @@
 if get_option('b_sanitize') != 'none'
   subdir_done()
 endif
-foreach t : ['faults', 'graph', 'headers', 'includes', 'links', 'modules', 'recordings', 'words']
+foreach t : ['faults', 'graph', 'headers', 'includes', 'links', 'modules', 'recordings', 'tiers', 'words']
   test('lint/' + t, find_program(t), args: [meson.project_source_root(), meson.project_build_root()], suite: 'lint',
-    protocol: 'tap', timeout: 300)
+    protocol: 'tap', timeout: 300, depends: bin_targets)
 endforeach
 test('lint/linters', find_program('../../scripts/lint'), args: ['--build', meson.project_build_root()], suite: 'lint',
   protocol: 'tap', timeout: 1200, priority: 10)
-foreach t : ['count', 'links', 'linters']
+foreach t : ['count', 'links', 'linters', 'tiers']
   test('lint/' + t + '_self', find_program('env'), args: ['bats', '--tap', files(t + '.bats')], suite: 'lint',
     protocol: 'tap', timeout: 240, env: {'SOURCE_DIR': meson.project_source_root()})
 endforeach

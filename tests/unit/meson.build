@@ -1,6 +1,10 @@
 # One program a file: tests/unit/<room>/<file>_test.c mirrors src/<room>/<file>.c. Each room lists its files.
 cmocka = dependency('cmocka')
 tap = find_program('../lib/tap')
+# Beside the programs, where device/module looks for the module with SPDK.
+played_spdk = shared_module('daos_helper_spdk-' + daos_version, 'device/played_spdk.c', name_prefix: '',
+  dependencies: [room_headers['common'], room_headers['pbin'], room_headers['device']],
+  include_directories: public_include)
 foreach r : rooms
   room = r[0]
   unit_tests = [] # names without _test.c
@@ -20,12 +24,8 @@ foreach r : rooms
     driver = executable('unit_' + room.underscorify() + '_' + t, room_dir[room] / t + '_test.c', dependencies: deps,
       include_directories: [public_include, include_directories('../lib')])
     test(room + '/' + t, tap, args: [driver],
-      suite: 'unit', protocol: 'tap', timeout: 240, depends: bin_targets,
+      suite: 'unit', protocol: 'tap', timeout: 240, depends: bin_targets + [played_spdk],
       env: {'TEST_DATA_DIR': meson.project_source_root() / 'tests' / 'data',
         'BIN_DIR': bin_dir, 'FAKE_ENGINE_PATH': fake_engine.full_path()})
   endforeach
 endforeach
-# Beside the programs, where device/module looks for the module with SPDK.
-shared_module('daos_helper_spdk-' + daos_version, 'device/played_spdk.c', name_prefix: '',
-  dependencies: [room_headers['common'], room_headers['pbin'], room_headers['device']],
-  include_directories: public_include)

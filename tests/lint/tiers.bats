@@ -1,0 +1,76 @@
+#!/usr/bin/env bats
+# scripts/test, .ci/run and tests/lint/tiers on a small project of their own. Its tests note in `ran` where they run.
+bats_require_minimum_version 1.5.0
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	mkdir -p scripts tests .ci
+	cp "$SOURCE_DIR"/scripts/{test,lib.sh,select-tests,count-results} scripts/
+	cp "$SOURCE_DIR/.ci/run" .ci/
+	printf '%s\n' 'install_packages() { echo "$*" >>installed; }' 'use_newer_jq() { :; }' >>scripts/lib.sh
+	install /dev/stdin scripts/test-vm <<<'echo 0 passed, 0 failed, 0 skipped'
+	install /dev/stdin tests/note <<-'END'
+		#!/bin/sh
+		echo "${PWD##*/}:$1" >>../ran
+		echo 1..1
+		[ -e ../fail-"$1" ] && echo not ok 1 || echo ok 1
+	END
+	echo 'int main(void) { return 0; }' | tee tests/quick_test.c >tests/long_test.c
+	printf '%s\n' "project('p', 'c')" "subdir('tests')" >meson.build
+	cat >tests/meson.build <<-'END'
+		note = find_program('note')
+		test('quick', note, protocol: 'tap', args: 'quick', suite: 'unit', depends: executable('quick', 'quick_test.c'))
+		test('long', note, protocol: 'tap', args: 'long', suite: 'e2e', depends: executable('long', 'long_test.c'))
+		test('twice', note, protocol: 'tap', args: 'twice', suite: 'e2e')
+		if get_option('b_sanitize') == 'none'
+		  test('compat/abi', note, protocol: 'tap', args: 'abi', suite: 'compat')
+		endif
+	END
+	printf '%s\n' 'extended long' 'extended compat/*' 'extended-twice twice' >tests/tiers.txt
+}
+
+ran() { LC_ALL=C sort ran | xargs && rm ran; }
+
+@test "the everyday tier has the unlisted tests, and builds and installs only what they need" {
+	run -0 scripts/test
+	[ "${lines[-1]}" = "1 passed, 0 failed, 0 skipped" ]
+	[ "$(ran)" = build:quick ]
+	[ -e build/tests/quick ]
+	[ ! -e build/tests/long ]
+	[ ! -e build-sanitize ]
+	run -1 grep -E 'abigail|chromium|clang' installed
+
+	run -0 scripts/test --quick e2e compat
+	[ "$(ran)" = "build:abi build:long build:twice" ]
+	grep abigail installed
+	run -1 scripts/test --quick e2e uint
+	[[ $output == *"unknown suite uint"* ]]
+}
+
+@test "CI runs what --all runs, goes on after a failure and counts both tiers" {
+	touch fail-quick
+	run -1 .ci/run
+	[ "${lines[-1]}" = "4 passed, 2 failed, 0 skipped" ]
+	all="build-sanitize:long build-sanitize:quick build-sanitize:twice build:abi build:quick build:twice"
+	[ "$(ran)" = "$all" ]
+	rm fail-quick
+	run -0 scripts/test --all
+	[ "${lines[-1]}" = "6 passed, 0 failed, 0 skipped" ]
+	[ "$(ran)" = "$all" ]
+}
+
+@test "a tier that ends without its count fails CI" {
+	echo broken >>meson.build
+	run -1 .ci/run
+	[ "${lines[-1]}" = "0 passed, 2 failed, 0 skipped" ]
+}
+
+@test "the check names a test file that meson lacks, and a line that decides nothing" {
+	meson setup build
+	run -0 "$SOURCE_DIR/tests/lint/tiers" . build
+	[[ $output != *"not ok"* ]]
+	touch tests/lost_test.c tests/lost.bats
+	echo 'everyday long' >>tests/tiers.txt
+	run -0 "$SOURCE_DIR/tests/lint/tiers" . build
+	[[ $output == *"not ok 1"*tests/lost.bats*tests/lost_test.c*"not ok 3"*"everyday long"* ]]
+}
