@@ -13,6 +13,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/file_replace.h"
 #include "common/str.h"
 
 #define COPY_BYTES	(256 * KIB)
@@ -72,30 +73,6 @@ fs_read_file(const char *path, size_t max_bytes, char **ret, size_t *ret_len)
 		*ret_len = b.len;
 	*ret = strbuf_take(&b);
 	return *ret ? 0 : -ENOMEM;
-}
-
-static int
-write_synced(const char *path, const void *data, size_t len, mode_t mode)
-{
-	_cleanup_(closep) int fd =
-	    open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, mode);
-	const char *p = data;
-
-	if (fd < 0)
-		return -errno;
-	if (fchmod(fd, mode) != 0) /* the mode asked for, whatever the umask */
-		return -errno;
-	while (len > 0) {
-		ssize_t n = write(fd, p, len);
-
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0)
-			return -errno;
-		p += n;
-		len -= (size_t)n;
-	}
-	return fsync(fd) == 0 ? 0 : -errno;
 }
 
 /* Length of a path without its last component; len when that is ".." or there is none. */
@@ -158,20 +135,7 @@ fs_fsync_dir(const char *path)
 int
 fs_write_atomic(const char *path, const void *data, size_t len, mode_t mode)
 {
-	_cleanup_(freep) char *staging = str_format("%s.staging", path);
-	_cleanup_(freep) char *copy    = strdup(path);
-	int		       r;
-
-	if (staging == NULL || copy == NULL)
-		return -ENOMEM;
-	r = write_synced(staging, data, len, mode);
-	if (r == 0 && rename(staging, path) != 0)
-		r = -errno;
-	if (r < 0) {
-		(void)unlink(staging); /* best effort: the error that matters is r */
-		return r;
-	}
-	return fs_fsync_dir(dirname(copy));
+	return file_replace(AT_FDCWD, path, data, len, &(struct file_replace_opts){.mode = mode});
 }
 
 int

@@ -8,6 +8,7 @@ room_sources = files(
   'fault.c',
   'fault_domain.c',
   'fault_tree.c',
+  'file_replace.c',
   'fs.c',
   'histogram.c',
   'host_range.c',

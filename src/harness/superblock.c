@@ -15,6 +15,7 @@
 
 #include <yaml.h>
 
+#include "common/file_replace.h"
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/version.h"
@@ -410,58 +411,31 @@ har_superblock_read(const char *path, struct har_superblock *ret, struct fault *
 }
 
 static int
-write_staging(const char *staging, const char *text, size_t len)
+attach_checksum(int fd, void *arg)
 {
-	_cleanup_(closep) int fd = -EBADF;
-	char                  sum[9];
-	size_t                done = 0;
+	const struct strbuf *text = arg;
+	char                 sum[9];
 
-	fd = open(staging, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW,
-		  HAR_SUPERBLOCK_MODE);
-	if (fd < 0)
-		return -errno;
-	if (fchmod(fd, HAR_SUPERBLOCK_MODE) < 0)
-		return -errno;
-	while (done < len) {
-		ssize_t n = write(fd, text + done, len - done);
-
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0)
-			return -errno;
-		done += (size_t)n;
-	}
-	checksum_text(text, len, sum);
+	checksum_text(strbuf_str(text), text->len, sum);
 	for (size_t i = 0; i < ARRAY_SIZE(checksum_attrs); i++)
 		if (fsetxattr(fd, checksum_attrs[i], sum, sizeof(sum) - 1, 0) == 0)
 			break;
-	return fsync(fd) < 0 ? -errno : 0;
+	return 0;
 }
 
 int
 har_superblock_write(const char *path, const struct har_superblock *sb, struct fault *f)
 {
-	_cleanup_(strbuf_fini) struct strbuf b       = STRBUF_INIT;
-	_cleanup_(freep) char               *staging = str_format("%s.staging", path);
-	_cleanup_(freep) char               *dir     = strdup(path);
-	char                                *slash;
-	int                                  r;
+	_cleanup_(strbuf_fini) struct strbuf b    = STRBUF_INIT;
+	struct file_replace_opts             opts = {
+	    .mode = HAR_SUPERBLOCK_MODE, .prepare = attach_checksum, .arg = &b};
+	int r;
 
 	har_superblock_format(sb, &b);
-	if (staging == NULL || dir == NULL || strbuf_error(&b) < 0)
+	if (strbuf_error(&b) < 0)
 		return -ENOMEM;
-	r = write_staging(staging, strbuf_str(&b), b.len);
-	if (r == 0 && rename(staging, path) < 0)
-		r = -errno;
-	if (r < 0) {
-		(void)unlink(staging); /* the error being reported is the one that matters */
+	r = file_replace(AT_FDCWD, path, strbuf_str(&b), b.len, &opts);
+	if (r < 0 && r != -ENOMEM)
 		return fault_plain(f, r, "superblock %s cannot be written: %s", path, strerror(-r));
-	}
-	slash = strrchr(dir, '/');
-	if (slash == NULL)
-		return 0;
-	*(slash == dir ? slash + 1 : slash) = '\0';
-	r                                   = fs_fsync_dir(dir);
-	return r < 0 ? fault_plain(f, r, "directory %s cannot be synced: %s", dir, strerror(-r))
-		     : 0;
+	return r;
 }

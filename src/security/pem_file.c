@@ -1,9 +1,8 @@
 /*
- * Reads and writes the files of the certificate authority. fs_write_atomic() does not fit here:
- * a certificate must keep its owner, and a key must never replace another file.
+ * Reads and writes the files of the certificate authority. A certificate keeps its owner and mode,
+ * and a key never replaces another file.
  */
 #include <fcntl.h>
-#include <libgen.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -12,6 +11,7 @@
 
 #include "authority_private.h"
 #include "certificate_private.h"
+#include "common/file_replace.h"
 #include "common/fs.h"
 #include "common/str.h"
 
@@ -67,55 +67,33 @@ sec_pem_read_key(const char *path, EVP_PKEY **ret, struct fault *f)
 	return r;
 }
 
-/* Fills the temporary file that will become `path`. */
 static int
-fill(int fd, BIO *pem, const char *path, bool is_key)
+keep_owner(int fd, void *arg)
 {
-	char       *data = NULL;
-	long        len  = BIO_get_mem_data(pem, &data);
-	mode_t      mode = is_key ? KEY_MODE : CERT_MODE;
-	struct stat old;
+	const struct stat *old = arg;
 
-	if (!is_key && stat(path, &old) == 0) {
-		mode = old.st_mode & 0777;
-		/* The owner of a file that everyone can read does not matter to its readers. */
-		if (fchown(fd, old.st_uid, old.st_gid) < 0 && (mode & S_IROTH) == 0)
-			return -errno;
-	}
-	if (dprintf(fd, "%.*s", (int)len, data) < 0 || fchmod(fd, mode) < 0 || fsync(fd) < 0)
+	/* The owner of a file that everyone can read does not matter to its readers. */
+	if (fchown(fd, old->st_uid, old->st_gid) < 0 && (old->st_mode & S_IROTH) == 0)
 		return -errno;
 	return 0;
 }
 
 static int
-rename_no_replace(const char *from, const char *to)
-{
-	if (renameat2(AT_FDCWD, from, AT_FDCWD, to, RENAME_NOREPLACE) == 0)
-		return 0;
-	/* NFS does not support the flag. */
-	return errno == EINVAL && link(from, to) == 0 ? unlink(from) : -1;
-}
-
-static int
 install(const char *path, BIO *pem, bool is_key)
 {
-	_cleanup_(freep) char *temp = str_format("%s.XXXXXX", path);
-	_cleanup_(closep) int  fd   = -EBADF;
-	int                    r;
+	struct stat              old;
+	char                    *data = NULL;
+	long                     len  = BIO_get_mem_data(pem, &data);
+	struct file_replace_opts opts = {.mode          = is_key ? KEY_MODE : CERT_MODE,
+					 .shared_dir    = true,
+					 .keep_existing = is_key,
+					 .arg           = &old};
 
-	if (temp == NULL)
-		return -ENOMEM;
-	fd = mkostemp(temp, O_CLOEXEC);
-	if (fd < 0)
-		return -errno;
-	r = fill(fd, pem, path, is_key);
-	if (r == 0 && (is_key ? rename_no_replace(temp, path) : rename(temp, path)) < 0)
-		r = -errno;
-	if (r < 0) {
-		(void)unlink(temp); /* r is the error to report */
-		return r;
+	if (!is_key && stat(path, &old) == 0) {
+		opts.mode    = old.st_mode & 0777;
+		opts.prepare = keep_owner;
 	}
-	return fs_fsync_dir(dirname(temp));
+	return file_replace(AT_FDCWD, path, data, (size_t)len, &opts);
 }
 
 int

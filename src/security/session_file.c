@@ -15,6 +15,7 @@
 #include <openssl/hmac.h>
 #include <openssl/sha.h>
 
+#include "common/file_replace.h"
 #include "common/log.h"
 #include "common/safe_path.h"
 #include "session_private.h"
@@ -171,24 +172,12 @@ static int
 replace(const struct sec_session_file *file, const unsigned char *image, size_t size)
 {
 	_cleanup_(closep) int dir = open_dir(file, true);
-	_cleanup_(closep) int fd  = -EBADF;
-	char                  temporary[sizeof(file->name) + 17];
-	unsigned long long    unique;
-	int                   r = 0;
+	int                   r;
 
 	if (dir < 0)
 		return dir;
-	memcpy(&unique, image, sizeof(unique)); /* from the nonce */
-	(void)snprintf(temporary, sizeof(temporary), "%s.%016llx", file->name, unique);
-	fd = openat(dir, temporary, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (fd < 0)
-		return -errno;
-	errno = ENOSPC; /* for a short write */
-	if (write(fd, image, size) != (ssize_t)size ||
-	    renameat(dir, temporary, dir, file->name) < 0) {
-		r = -errno;
-		(void)unlinkat(dir, temporary, 0); /* otherwise it expires */
-	}
+	r = file_replace(dir, file->name, image, size,
+			 &(struct file_replace_opts){.shared_dir = true, .no_sync = true});
 	remove_expired_take(TAKE_FD(dir));
 	return r;
 }

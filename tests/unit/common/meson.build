@@ -6,6 +6,7 @@ unit_tests = [
   'fault',
   'fault_codes',
   'fault_domain',
+  'file_replace',
   'fs',
   'hostlist',
   'hostset',
