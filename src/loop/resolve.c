@@ -1,58 +1,50 @@
-/*
- * Host names to addresses on threads of their own: a resolver that does not answer holds up neither the
- * loop nor its workers nor the end of the program. A job is freed by whoever lets go of it last.
- */
+/* Host names to IPv4 addresses: a sliding window of lookups over a list of names. */
 #include <arpa/inet.h>
-#include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "loop/lookup.h"
 #include "loop/loop.h"
 #include "loop/loop_private.h"
 
-#define THREADS_MAX 8 /* names asked for at the same time */
+#define WINDOW 8 /* names asked for at the same time */
+
+struct slot {
+	struct loop_resolve *job;
+	struct loop_lookup  *lookup; /* NULL when idle */
+	size_t		     index;
+};
 
 struct loop_resolve {
-	uv_async_t	async; /* first: wakes the loop when all is known */
-	pthread_mutex_t lock;
-	unsigned	refs; /* the loop's side and each thread */
-	bool		wanted;
+	struct loop    *loop;
+	struct slot	slots[WINDOW];
 	char	      **names;
 	struct loop_ip *ips;
-	size_t		n, next, left;
+	size_t		n, next, running;
 	loop_resolve_cb cb;
 	void	       *arg;
 };
 
-static void
-unref(struct loop_resolve *r)
+struct loop_resolve *
+loop_resolve_free(struct loop_resolve *r)
 {
-	bool last;
-
-	pthread_mutex_lock(&r->lock);
-	last = --r->refs == 0;
-	pthread_mutex_unlock(&r->lock);
-	if (!last)
-		return;
-	pthread_mutex_destroy(&r->lock);
-	for (size_t i = 0; r->names != NULL && i < r->n; i++)
+	if (r == NULL)
+		return NULL;
+	for (size_t i = 0; i < WINDOW; i++)
+		(void)loop_lookup_cancel(r->slots[i].lookup); /* always NULL */
+	for (size_t i = 0; i < r->n; i++)
 		free(r->names[i]);
 	free(r->names);
 	free(r->ips);
 	free(r);
+	return NULL;
 }
 
-/* An address comes back as it is. */
 static void
-look_up(const char *name, struct loop_ip *ret)
+keep_addresses(const struct addrinfo *list, struct loop_ip *ret)
 {
-	struct addrinfo	 hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
-	struct addrinfo *list  = NULL;
-	struct in_addr	 least = {.s_addr = INADDR_NONE};
+	struct in_addr least = {.s_addr = INADDR_NONE};
 
-	ret->s[0] = '\0';
-	if (getaddrinfo(name, NULL, &hints, &list) != 0)
-		return;
 	for (const struct addrinfo *a = list; a != NULL; a = a->ai_next) {
 		struct in_addr ip = ((struct sockaddr_in *)a->ai_addr)->sin_addr;
 
@@ -61,83 +53,40 @@ look_up(const char *name, struct loop_ip *ret)
 		if (ret->n_all < ARRAY_SIZE(ret->all))
 			ret->all[ret->n_all++] = ip.s_addr;
 	}
-	freeaddrinfo(list);
 	(void)inet_ntop(AF_INET, &least, ret->s, sizeof(ret->s)); /* there is room */
 }
 
-static void *
-run(void *arg)
-{
-	struct loop_resolve *r = arg;
-	size_t		     i;
-
-	pthread_mutex_lock(&r->lock);
-	while (r->wanted && r->next < r->n) {
-		i = r->next++;
-		pthread_mutex_unlock(&r->lock);
-		look_up(r->names[i], &r->ips[i]);
-		pthread_mutex_lock(&r->lock);
-		if (--r->left == 0 && r->wanted)
-			(void)uv_async_send(&r->async); /* it is open as long as the job is wanted */
-	}
-	pthread_mutex_unlock(&r->lock);
-	unref(r);
-	return NULL;
-}
-
-static void
-closed(uv_handle_t *h)
-{
-	unref((struct loop_resolve *)h);
-}
-
-struct loop_resolve *
-loop_resolve_free(struct loop_resolve *r)
-{
-	if (r == NULL)
-		return NULL;
-	pthread_mutex_lock(&r->lock);
-	r->wanted = false;
-	pthread_mutex_unlock(&r->lock);
-	uv_close((uv_handle_t *)&r->async, closed);
-	return NULL;
-}
-
-static void
-known(uv_async_t *async)
-{
-	struct loop_resolve *r = (struct loop_resolve *)async;
-
-	r->cb(r->ips, r->n, r->arg);
-	(void)loop_resolve_free(r); /* always NULL */
-}
+static void found(int error, const struct addrinfo *list, void *arg);
 
 static int
-start_threads(struct loop_resolve *r)
+start_next(struct loop_resolve *r, struct slot *s)
 {
-	pthread_attr_t attr;
-	pthread_t      thread;
-	sigset_t       all, old;
-	int	       err = 0;
-	size_t	       want = MIN(r->n, (size_t)THREADS_MAX), started = 0;
+	int err;
 
-	(void)pthread_attr_init(&attr); /* neither can fail */
-	(void)pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &old); /* signals are the loop's */
-	while (err == 0 && started < want) {
-		pthread_mutex_lock(&r->lock);
-		r->refs++;
-		pthread_mutex_unlock(&r->lock);
-		err = pthread_create(&thread, &attr, run, r);
-		if (err != 0)
-			unref(r);
-		else
-			started++;
-	}
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
-	pthread_attr_destroy(&attr);
-	return started > 0 ? 0 : -err;
+	*s  = (struct slot){.job = r, .index = r->next++};
+	err = loop_lookup_start(&r->loop->uv, r->names[s->index], 0, AF_INET, found, s, &s->lookup);
+	if (err == 0)
+		r->running++;
+	return err;
+}
+
+static void
+found(int error, const struct addrinfo *list, void *arg)
+{
+	struct slot	    *s = arg;
+	struct loop_resolve *r = s->job;
+
+	s->lookup = NULL;
+	r->running--;
+	if (error == 0)
+		keep_addresses(list, &r->ips[s->index]);
+	/* Without memory a name gets no address, as when the resolver itself has none. */
+	while (r->next < r->n && start_next(r, s) < 0)
+		continue;
+	if (r->running > 0)
+		return;
+	r->cb(r->ips, r->n, r->arg);
+	(void)loop_resolve_free(r); /* always NULL */
 }
 
 int
@@ -149,23 +98,17 @@ loop_resolve_start(struct loop *l, const char *const *names, size_t n, loop_reso
 
 	if (r == NULL)
 		return -ENOMEM;
-	*r	 = (struct loop_resolve){.refs = 1, .wanted = true, .left = n, .cb = cb, .arg = arg};
+	*r	 = (struct loop_resolve){.loop = l, .cb = cb, .arg = arg};
 	r->names = calloc(n + 1, sizeof(*r->names));
 	r->ips	 = calloc(n + 1, sizeof(*r->ips));
-	pthread_mutex_init(&r->lock, NULL);
-	err = n == 0 ? -EINVAL : r->names == NULL || r->ips == NULL ? -ENOMEM : 0;
+	err	 = n == 0 ? -EINVAL : r->names == NULL || r->ips == NULL ? -ENOMEM : 0;
 	for (; err == 0 && r->n < n; r->n++) {
 		r->names[r->n] = strdup(names[r->n]);
 		if (r->names[r->n] == NULL)
 			err = -ENOMEM;
 	}
-	if (err == 0)
-		err = uv_async_init(&l->uv, &r->async, known);
-	if (err < 0) {
-		unref(r);
-		return err;
-	}
-	err = start_threads(r);
+	for (size_t i = 0; err == 0 && i < MIN(n, (size_t)WINDOW); i++)
+		err = start_next(r, &r->slots[i]);
 	if (err < 0)
 		return loop_resolve_free(r), err;
 	*ret = r;

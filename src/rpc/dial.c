@@ -60,19 +60,36 @@ not_resolved(struct rpc_dial *d, int err)
 }
 
 static void
-resolved(int error, const struct rpc_addresses *addresses, void *arg)
+add_family(struct rpc_addresses *to, const struct addrinfo *list, int family)
 {
-	struct rpc_dial *d = arg;
+	for (const struct addrinfo *a = list; a != NULL && to->n < RPC_ADDRESSES_MAX;
+	     a                        = a->ai_next) {
+		bool wanted = a->ai_family == family;
+
+		for (size_t i = 0; wanted && i < to->n; i++)
+			wanted = memcmp(&to->v[i], a->ai_addr, a->ai_addrlen) != 0;
+		if (wanted)
+			memcpy(&to->v[to->n++], a->ai_addr, a->ai_addrlen);
+	}
+}
+
+static void
+resolved(int error, const struct addrinfo *list, void *arg)
+{
+	struct rpc_dial     *d         = arg;
+	struct rpc_addresses addresses = {0};
 
 	d->lookup = NULL;
 	if (d->wire->state == RPC_WIRE_CLOSED)
 		return;
-	if (error != 0)
+	add_family(&addresses, list, AF_INET);
+	add_family(&addresses, list, AF_INET6);
+	if (addresses.n == 0)
 		not_resolved(d, error);
-	else if (addresses->n > 1 && d->on_addresses != NULL)
-		d->on_addresses(d, addresses);
+	else if (addresses.n > 1 && d->on_addresses != NULL)
+		d->on_addresses(d, &addresses);
 	else
-		rpc_dial_connect(d, &addresses->v[0].any);
+		rpc_dial_connect(d, &addresses.v[0].any);
 }
 
 void
@@ -86,7 +103,7 @@ rpc_dial_start(struct rpc_dial *d)
 		rpc_dial_connect(d, (const struct sockaddr *)&v4);
 		return;
 	}
-	r = rpc_lookup_start(d->wire->loop->uv, host, d->port, resolved, d, &d->lookup);
+	r = loop_lookup_start(d->wire->loop->uv, host, d->port, AF_UNSPEC, resolved, d, &d->lookup);
 	if (r < 0)
 		failed(d, r);
 }
@@ -94,7 +111,7 @@ rpc_dial_start(struct rpc_dial *d)
 void
 rpc_dial_fini(struct rpc_dial *d)
 {
-	d->lookup = rpc_lookup_cancel(d->lookup);
+	d->lookup = loop_lookup_cancel(d->lookup);
 }
 
 static bool

@@ -1,9 +1,25 @@
 /* Resolving a name and connecting a wire to it; shared by channels and raft links. Inside of the rpc room. */
 #pragma once
 
-#include "lookup_private.h"
+#include <netinet/in.h>
+
+#include "loop/lookup.h"
 #include "status_private.h"
 #include "wire_private.h"
+
+#define RPC_ADDRESSES_MAX 32
+
+union rpc_address {
+	struct sockaddr     any;
+	struct sockaddr_in  v4;
+	struct sockaddr_in6 v6;
+};
+
+/* No duplicates. IPv4 comes first, because DAOS servers listen on IPv4 only. */
+struct rpc_addresses {
+	union rpc_address v[RPC_ADDRESSES_MAX];
+	size_t            n;
+};
 
 struct rpc_dial {
 	struct rpc_wire *wire;
@@ -16,7 +32,7 @@ struct rpc_dial {
 	/* The name has several addresses, and the owner connects. NULL: the first one is used. */
 	void (*on_addresses)(struct rpc_dial *d, const struct rpc_addresses *addresses);
 	uv_connect_t       connect_req;
-	struct rpc_lookup *lookup; /* while the name is being resolved */
+	struct loop_lookup *lookup; /* while the name is being resolved */
 };
 
 void rpc_dial_start(struct rpc_dial *d);

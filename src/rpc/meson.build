@@ -12,7 +12,6 @@ room_sources = files(
   'handshake_queue.c',
   'io.c',
   'link.c',
-  'lookup.c',
   'listener.c',
   'pause.c',
   'policy.c',
