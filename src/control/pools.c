@@ -76,12 +76,10 @@ daosctl_system_drain(struct daosctl *c, const struct daosctl_system_drain_req *r
 	if (str_empty(filter.ranks) && str_empty(filter.hosts))
 		return ctl_error_set(e, -EINVAL, "no ranks or hosts specified");
 	/* Bare: the server of DAOS 2.8 compares it with its own name when it goes on to the pools. */
-	m.sys   = c->cfg->name;
+	m.sys   = ctl_readonly(ctl_client_system(c->client));
 	m.ranks = filter.ranks;
 	m.hosts = filter.hosts;
 	m.reint = req->reintegrate;
-	m.sys   = ctl_readonly(
-	      ctl_client_system(c->client)); /* the one message that has no version in it */
 	r       = ctl_ms_sync(
 		  c,
 		  &(struct ctl_sync_opts){
