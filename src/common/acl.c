@@ -28,40 +28,6 @@ acl_fini(struct acl *acl)
 	*acl = (struct acl){0};
 }
 
-static int
-add_entry(struct acl *acl, const char *entry)
-{
-	char *copy = strdup(entry);
-	int   r    = copy == NULL ? -ENOMEM : vec_push(&acl->entries, copy);
-
-	if (r < 0)
-		free(copy);
-	return r;
-}
-
-int
-acl_parse(const char *text, struct acl *ret)
-{
-	_cleanup_(freep) char         *copy = strdup(text);
-	_cleanup_(acl_fini) struct acl acl  = {0};
-	char                          *rest = copy, *line;
-	int                            r;
-
-	if (copy == NULL)
-		return -ENOMEM;
-	while ((line = strsep(&rest, "\n")) != NULL) {
-		line = str_trim(line);
-		if (*line == '\0' || *line == '#')
-			continue;
-		r = add_entry(&acl, line);
-		if (r < 0)
-			return r;
-	}
-	*ret = acl;
-	acl  = (struct acl){0};
-	return 0;
-}
-
 char *
 acl_format(const struct acl *acl, bool verbose)
 {

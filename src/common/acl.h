@@ -26,13 +26,8 @@ struct acl {
 };
 
 /*
- * A list from the text of a file: one entry a line, blanks around it dropped; empty lines and lines
- * that start with `#` do not count. Entries are not checked. -ENOMEM; *ret is written only on
- * success.
- */
-int acl_parse(const char *text, struct acl *ret);
-/*
- * The list in a file. A file that cannot be read or holds no entry (-EINVAL) is a plain fault that
+ * The list in a file: one entry a line; empty lines and lines that start with `#` do not count.
+ * A file that cannot be read or holds no entry (-EINVAL) is a plain fault that
  * names it. So is a line that is not valid (-EBADMSG) and a list over the limit (-E2BIG). Blocking.
  */
 int  acl_read_file(const char *path, struct acl *ret, struct fault *f);

@@ -1,6 +1,5 @@
 /*
- * Fault domains: normalised levels, each with an optional label. The tree they form is in
- * fault_tree.c.
+ * Fault domains: normalised levels, each with an optional label.
  */
 #include "common/fault_domain.h"
 
@@ -10,9 +9,8 @@
 #include "common/str.h"
 
 struct level {
-	char       *text;  /* "label=name" or "name", as printed */
-	const char *name;  /* inside text */
-	char       *label; /* NULL without */
+	char *text; /* "label=name" or "name", as printed */
+	bool  has_label;
 };
 
 struct fault_domain {
@@ -24,10 +22,8 @@ struct fault_domain *
 fault_domain_free(struct fault_domain *d)
 {
 	if (d != NULL) {
-		for (size_t i = 0; i < d->n; i++) {
+		for (size_t i = 0; i < d->n; i++)
 			free(d->levels[i].text);
-			free(d->levels[i].label);
-		}
 		free(d);
 	}
 	return NULL;
@@ -91,16 +87,9 @@ level_init(struct level *l, const char *text, struct fault *f)
 		r = check_part(name, text, f);
 	if (r < 0)
 		return r;
-	if (label != NULL) {
-		l->label = strdup(label);
-		l->text  = str_format("%s=%s", label, name);
-	} else {
-		l->text = strdup(name);
-	}
-	if (l->text == NULL || (label != NULL && l->label == NULL))
-		return -ENOMEM;
-	l->name = l->text + (label != NULL ? strlen(label) + 1 : 0);
-	return 0;
+	l->has_label = label != NULL;
+	l->text      = l->has_label ? str_format("%s=%s", label, name) : strdup(name);
+	return l->text != NULL ? 0 : -ENOMEM;
 }
 
 int
@@ -119,7 +108,7 @@ fault_domain_new(const char *const *levels, size_t n, struct fault_domain **ret,
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		d->n = i + 1; /* counted first, so that freeing covers a half-built level */
 		r    = level_init(&d->levels[i], levels[i], f);
-		if (r == 0 && (d->levels[i].label != NULL) != (d->levels[0].label != NULL))
+		if (r == 0 && d->levels[i].has_label != d->levels[0].has_label)
 			r = fault_plain(
 			    f, -EINVAL,
 			    "the fault domain has levels with and without a label (\"%.100s\")",
@@ -161,33 +150,6 @@ fault_domain_parse(const char *text, struct fault_domain **ret, struct fault *f)
 	return fault_domain_new(levels, n, ret, f);
 }
 
-int
-fault_domain_dup(const struct fault_domain *d, struct fault_domain **ret)
-{
-	const char *levels[FAULT_DOMAIN_MAX_LEVELS];
-
-	if (d == NULL) {
-		*ret = NULL;
-		return 0;
-	}
-	for (size_t i = 0; i < d->n; i++)
-		levels[i] = d->levels[i].text;
-	return fault_domain_new(levels, d->n, ret, NULL);
-}
-
-int
-fault_domain_child(const struct fault_domain *d, const char *level, struct fault_domain **ret,
-		   struct fault *f)
-{
-	const char *levels[FAULT_DOMAIN_MAX_LEVELS + 1];
-	size_t      n = 0;
-
-	for (; d != NULL && n < d->n; n++)
-		levels[n] = d->levels[n].name;
-	levels[n++] = level;
-	return fault_domain_new(levels, n, ret, f);
-}
-
 char *
 fault_domain_text(const struct fault_domain *d)
 {
@@ -211,60 +173,9 @@ fault_domain_n_levels(const struct fault_domain *d)
 }
 
 bool
-fault_domain_equal(const struct fault_domain *a, const struct fault_domain *b)
-{
-	if (a == NULL || b == NULL)
-		return a == b;
-	if (a->n != b->n)
-		return false;
-	for (size_t i = 0; i < a->n; i++)
-		if (!str_eq(a->levels[i].text, b->levels[i].text))
-			return false;
-	return true;
-}
-
-/* Labels do not count: upstream compares names only. */
-bool
-fault_domain_is_ancestor(const struct fault_domain *ancestor, const struct fault_domain *d)
-{
-	if (fault_domain_n_levels(ancestor) == 0)
-		return true;
-	if (d == NULL || ancestor->n > d->n)
-		return false;
-	for (size_t i = 0; i < ancestor->n; i++)
-		if (!str_eq(ancestor->levels[i].name, d->levels[i].name))
-			return false;
-	return true;
-}
-
-const char *
-fault_domain_top(const struct fault_domain *d)
-{
-	return fault_domain_n_levels(d) > 0 ? d->levels[0].name : "";
-}
-
-const char *
-fault_domain_bottom(const struct fault_domain *d)
-{
-	return fault_domain_n_levels(d) > 0 ? d->levels[d->n - 1].name : "";
-}
-
-bool
 fault_domain_has_labels(const struct fault_domain *d)
 {
-	return fault_domain_n_levels(d) > 0 && d->levels[0].label != NULL;
-}
-
-const char *
-fault_domain_bottom_label(const struct fault_domain *d)
-{
-	return fault_domain_has_labels(d) ? d->levels[d->n - 1].label : "";
-}
-
-const char *
-fault_domain_level(const struct fault_domain *d, size_t i)
-{
-	return i < fault_domain_n_levels(d) ? d->levels[d->n - 1 - i].name : NULL;
+	return fault_domain_n_levels(d) > 0 && d->levels[0].has_label;
 }
 
 const char *

@@ -11,9 +11,9 @@ struct file_replace_opts {
 	 * Others may write to the directory, so the temporary file gets a unique name. Otherwise it
 	 * is `<path>.staging`, which the next write reuses after a crash.
 	 */
-	bool   shared_dir;
-	bool   keep_existing; /* -EEXIST if the path exists */
-	bool   no_sync;       /* a crash may lose the file or its content */
+	bool shared_dir;
+	bool keep_existing; /* -EEXIST if the path exists */
+	bool no_sync;       /* a crash may lose the file or its content */
 	/* Optional: sets the owner or attributes before the rename. 0 or a negative errno. */
 	int (*prepare)(int fd, void *arg);
 	void *arg;

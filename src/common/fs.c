@@ -16,7 +16,6 @@
 #include "common/file_replace.h"
 #include "common/str.h"
 
-#define COPY_BYTES	(256 * KIB)
 #define REMOVE_TREE_FDS 16
 #define FIFO_WAIT_MS	2000
 
@@ -174,59 +173,6 @@ fs_remove_tree(const char *path)
 
 	if (r == -1)
 		return errno == ENOENT ? 0 : -errno;
-	return r;
-}
-
-static int
-copy_file(int dir, const char *name, int to_dir)
-{
-	_cleanup_(closep) int  from = openat(dir, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-	_cleanup_(closep) int  to   = -EBADF;
-	_cleanup_(freep) char *buf  = malloc(COPY_BYTES);
-	struct stat	       st;
-	ssize_t		       n;
-
-	if (buf == NULL)
-		return -ENOMEM;
-	if (from < 0 || fstat(from, &st) != 0)
-		return -errno;
-	if (!S_ISREG(st.st_mode))
-		return 0;
-	to = openat(to_dir, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, st.st_mode & 07777);
-	if (to < 0)
-		return -errno;
-	while ((n = read(from, buf, COPY_BYTES)) > 0) {
-		for (ssize_t done = 0, w; done < n; done += w) {
-			w = write(to, buf + done, (size_t)(n - done));
-			if (w < 0)
-				return -errno;
-		}
-	}
-	return n < 0 || fsync(to) != 0 ? -errno : 0;
-}
-
-int
-fs_copy_dir(const char *from, const char *to)
-{
-	_cleanup_(closep) int to_dir = -EBADF;
-	struct stat	      st;
-	struct dirent	     *e;
-	int		      r = 0;
-	DIR		     *d = opendir(from);
-
-	if (d == NULL)
-		return -errno;
-	if (fstat(dirfd(d), &st) != 0 || mkdir(to, st.st_mode & 07777) != 0)
-		r = -errno;
-	if (r == 0)
-		to_dir = open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (r == 0 && to_dir < 0)
-		r = -errno;
-	while (r == 0 && (e = readdir(d)) != NULL)
-		r = e->d_type == DT_DIR ? 0 : copy_file(dirfd(d), e->d_name, to_dir);
-	(void)closedir(d); /* opened for reading, cannot lose anything */
-	if (r == 0 && fsync(to_dir) != 0)
-		r = -errno;
 	return r;
 }
 

@@ -21,8 +21,6 @@ int  fs_write_atomic(const char *path, const void *data, size_t len, mode_t mode
 int  fs_mkdir_all(const char *path, mode_t mode);
 /* Removes a file or a directory tree without crossing mount points or following links. Missing is success. */
 int  fs_remove_tree(const char *path);
-/* Copies the regular files of a directory, not what is below it, to a new one with their modes; durable. -EEXIST. */
-int  fs_copy_dir(const char *from, const char *to);
 /*
  * "dir/name" in fresh memory, as short as it gets by its text alone: no empty components, no "." and, where a
  * component stands before it, no "..". NULL on no memory.

@@ -1,6 +1,6 @@
 /*
- * The grammar of host lists: text to ranges of hosts with a common prefix and suffix. Lists and
- * sets (hostlist.c, hostset.c) decide what is joined, sorted or dropped.
+ * The grammar of host lists: text to ranges of hosts with a common prefix and suffix. Sets
+ * (hostset.c) decide what is joined, sorted or dropped.
  */
 #include <ctype.h>
 #include <inttypes.h>
@@ -86,13 +86,6 @@ host_ranges_fini(struct host_ranges *ranges)
 {
 	host_ranges_cut(ranges, 0);
 	vec_fini(ranges);
-}
-
-void
-host_ranges_remove(struct host_ranges *ranges, size_t i)
-{
-	range_fini(&ranges->v[i]);
-	vec_remove(ranges, i);
 }
 
 /* Appends a range whose prefix and suffix are copied from the given stretches of text. */

@@ -1,4 +1,4 @@
-/* Parsed host ranges, shared by lists and sets. Room-private. */
+/* Parsed host ranges, of which sets are made. Room-private. */
 #pragma once
 
 #include "common/fault.h"
@@ -35,7 +35,6 @@ int  host_ranges_parse(struct host_ranges *ranges, const char *text, struct faul
 void host_ranges_fini(struct host_ranges *ranges);
 /* Appends a copy. 0 or -ENOMEM. */
 int  host_ranges_add(struct host_ranges *ranges, const struct host_range *r);
-void host_ranges_remove(struct host_ranges *ranges, size_t i);
 void host_ranges_cut(struct host_ranges *ranges, size_t n);
 
 uint64_t host_range_count(const struct host_range *r);

@@ -254,21 +254,6 @@ hostset_merge(struct hostset *s, const struct hostset *other)
 	return add_all(s, &other->ranges);
 }
 
-int
-hostset_dup(const struct hostset *s, struct hostset **ret)
-{
-	struct hostset *copy = NULL;
-	int             r    = hostset_new(&copy);
-
-	if (r == 0)
-		r = hostset_merge(copy, s);
-	if (r < 0)
-		copy = hostset_free(copy);
-	else
-		*ret = copy;
-	return r;
-}
-
 size_t
 hostset_count(const struct hostset *s)
 {
@@ -352,62 +337,11 @@ hostset_each(const struct hostset *s, host_fn fn, void *arg)
 	return r;
 }
 
-static int
-add_name(const char *host, void *arg)
-{
-	struct strbuf *out = arg;
-
-	if (out->len > 0)
-		strbuf_add_char(out, ',');
-	strbuf_add(out, host);
-	return strbuf_error(out);
-}
-
-char *
-hostset_expand(const struct hostset *s)
-{
-	struct strbuf out = STRBUF_INIT;
-
-	strbuf_add(&out, "");
-	if (hostset_each(s, add_name, &out) < 0) {
-		strbuf_fini(&out);
-		return NULL;
-	}
-	return strbuf_take(&out);
-}
-
-int
-hostset_nth(const struct hostset *s, size_t i, char **ret)
-{
-	struct strbuf name = STRBUF_INIT;
-	char         *text;
-
-	settle(s);
-	for (size_t n = next_head(s, 0); n < s->ranges.n; n = next_head(s, n + 1)) {
-		struct host_range r     = joined(s, &s->ranges.v[n]);
-		uint64_t          count = host_range_count(&r);
-
-		if (i >= count) {
-			i -= count;
-			continue;
-		}
-		host_range_name(&r, r.lo + i, &name);
-		text = strbuf_take(&name);
-		if (text == NULL)
-			return -ENOMEM;
-		*ret = text;
-		return 0;
-	}
-	return -ENOENT;
-}
-
 /*
- * Splits `other` at the borders of `s` and appends the parts that are inside `s` (want) or outside
- * it (!want).
+ * Splits `other` at the borders of `s` and appends the parts that are outside `s`.
  */
 static int
-select_parts(const struct hostset *s, const struct hostset *other, bool want,
-	     struct host_ranges *out)
+select_parts(const struct hostset *s, const struct hostset *other, struct host_ranges *out)
 {
 	settle(s);
 	settle(other);
@@ -415,7 +349,7 @@ select_parts(const struct hostset *s, const struct hostset *other, bool want,
 		struct host_range part = *r;
 
 		if (!r->numbered) {
-			if ((find_range(&s->ranges, r, 0, 0) != HOST_RANGE_END) == want &&
+			if (find_range(&s->ranges, r, 0, 0) == HOST_RANGE_END &&
 			    host_ranges_add(out, r) < 0)
 				return -ENOMEM;
 			continue;
@@ -434,33 +368,13 @@ select_parts(const struct hostset *s, const struct hostset *other, bool want,
 					    q->lo > n)
 						part.hi = MIN(part.hi, q->lo - 1);
 			}
-			if ((i != HOST_RANGE_END) == want && host_ranges_add(out, &part) < 0)
+			if (i == HOST_RANGE_END && host_ranges_add(out, &part) < 0)
 				return -ENOMEM;
 			if (part.hi == r->hi)
 				break;
 		}
 	}
 	return 0;
-}
-
-int
-hostset_intersect(const struct hostset *s, const char *text, struct hostset **ret, struct fault *f)
-{
-	struct hostset *other = NULL, *common = NULL;
-	int             r = hostset_parse(text, &other, f);
-
-	if (r == 0)
-		r = hostset_new(&common);
-	if (r == 0) {
-		r               = select_parts(s, other, true, &common->ranges);
-		common->settled = false;
-	}
-	other = hostset_free(other);
-	if (r < 0)
-		common = hostset_free(common);
-	else
-		*ret = common;
-	return r;
 }
 
 int
@@ -471,34 +385,11 @@ hostset_within(const struct hostset *s, const char *text, bool *ret, struct faul
 	int                                            r       = hostset_parse(text, &other, f);
 
 	if (r == 0)
-		r = select_parts(s, other, false, &outside);
+		r = select_parts(s, other, &outside);
 	other = hostset_free(other);
 	if (r == 0)
 		*ret = outside.n == 0;
 	return r;
-}
-
-int
-hostset_delete(struct hostset *s, const char *text, size_t *ret_deleted, struct fault *f)
-{
-	struct host_ranges kept    = {0};
-	struct hostset    *victims = NULL;
-	size_t             before  = hostset_count(s);
-	int                r       = hostset_parse(text, &victims, f);
-
-	if (r == 0)
-		r = select_parts(victims, s, false, &kept);
-	victims = hostset_free(victims);
-	if (r < 0) {
-		host_ranges_fini(&kept);
-		return r;
-	}
-	host_ranges_fini(&s->ranges);
-	s->ranges  = kept;
-	s->settled = false;
-	if (ret_deleted != NULL)
-		*ret_deleted = before - hostset_count(s);
-	return 0;
 }
 
 /* ---- hosts with ports ---- */

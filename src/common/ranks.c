@@ -288,17 +288,6 @@ rank_set_ranged(const struct rank_set *set)
 	return strbuf_take(&out);
 }
 
-char *
-rank_set_json(const struct rank_set *set)
-{
-	struct strbuf out = STRBUF_INIT;
-
-	strbuf_add_char(&out, '[');
-	rank_set_foreach(set, r) strbuf_addf(&out, "%s%" PRIu64, out.len > 1 ? "," : "", r);
-	strbuf_add_char(&out, ']');
-	return strbuf_take(&out);
-}
-
 int
 rank_set_array(const struct rank_set *set, uint32_t **ret, size_t *ret_n)
 {
@@ -420,31 +409,4 @@ rank_set_parse(struct rank_set *set, const char *text, struct fault *f)
 	rank_set_fini(set);
 	*set = parsed;
 	return 0;
-}
-
-int
-rank_set_parse_json(struct rank_set *set, const char *json, struct fault *f)
-{
-	_cleanup_(freep) char               *copy  = strdup(json);
-	_cleanup_(strbuf_fini) struct strbuf dense = STRBUF_INIT;
-	char                                *s;
-	size_t                               n;
-
-	if (copy == NULL)
-		return -ENOMEM;
-	s = str_trim(copy);
-	n = strlen(s);
-	if (str_eq(s, "null"))
-		s = copy + strlen(copy), n = 0;
-	if (n >= 2 && s[0] == '"' && s[n - 1] == '"') {
-		s[n - 1] = '\0';
-		return rank_set_parse(set, s + 1, f);
-	}
-	/* An array of numbers: the same text once blanks are taken out. */
-	for (; *s != '\0'; s++)
-		if (!isspace((unsigned char)*s))
-			strbuf_add_char(&dense, *s);
-	if (strbuf_error(&dense) < 0)
-		return -ENOMEM;
-	return rank_set_parse(set, strbuf_str(&dense), f);
 }

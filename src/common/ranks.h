@@ -45,8 +45,6 @@ bool rank_is_among(uint32_t rank, const uint32_t *ranks, size_t n);
  * -EINVAL (grammar), -ERANGE (a range too long, a rank too large), -ENOMEM.
  */
 int rank_set_parse(struct rank_set *set, const char *text, struct fault *f);
-/* A JSON array of numbers or a JSON string holding a ranged text. */
-int  rank_set_parse_json(struct rank_set *set, const char *json, struct fault *f);
 void rank_set_fini(struct rank_set *set);
 int  rank_set_copy(struct rank_set *dst, const struct rank_set *src);
 int  rank_set_add(struct rank_set *set, uint32_t rank);
@@ -71,7 +69,5 @@ char *rank_set_text(const struct rank_set *set);
 char *rank_set_wire_text(const struct rank_set *set);
 /* `[0-3,5]`, a single member bare: `7`, nothing for the empty set */
 char *rank_set_ranged(const struct rank_set *set);
-/* `[0,1,2,3,5]` */
-char *rank_set_json(const struct rank_set *set);
 /* All members as an array in fresh memory; NULL with n 0 when empty. */
 int rank_set_array(const struct rank_set *set, uint32_t **ret, size_t *ret_n);

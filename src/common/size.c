@@ -106,34 +106,6 @@ size_format_iec(uint64_t bytes, char buf[SIZE_TEXT_MAX])
 }
 
 char *
-size_format_human(double value, enum size_human_base base, const char *suffix,
-		  char buf[SIZE_TEXT_MAX])
-{
-	static const char powers[] = " KMGTPEZY";
-	double            step     = base == SIZE_HUMAN_BINARY ? 1024 : 1000;
-	const char       *infix    = base == SIZE_HUMAN_BINARY && *suffix != '\0' ? "i" : "";
-	double            scaled   = value;
-
-	if (value == 0) {
-		(void)snprintf(buf, SIZE_TEXT_MAX, "0 %s", suffix);
-		return buf;
-	}
-	for (size_t i = 0; powers[i] != '\0'; i++, scaled /= step) {
-		if (fabs(scaled) >= step)
-			continue;
-		if (i == 0) /* upstream prints the binary mark without a power, too */
-			(void)snprintf(buf, SIZE_TEXT_MAX, "%.2f%s%s%s", scaled,
-				       *suffix != '\0' ? " " : "", infix, suffix);
-		else
-			(void)snprintf(buf, SIZE_TEXT_MAX, "%.2f %c%s%s", scaled, powers[i], infix,
-				       suffix);
-		return buf;
-	}
-	(void)snprintf(buf, SIZE_TEXT_MAX, "%E %s%s", value, infix, suffix);
-	return buf;
-}
-
-char *
 size_format_percent(uint64_t part, uint64_t total, char buf[SIZE_TEXT_MAX])
 {
 	double percent = total == 0 ? 0 : (double)part / (double)total * 100;

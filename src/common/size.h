@@ -14,14 +14,6 @@ int size_parse(const char *text, uint64_t *ret_bytes, struct fault *f);
 char *size_format_si(uint64_t bytes, char buf[SIZE_TEXT_MAX]);
 /* "1.5 TiB", powers of 1024; returns buf. */
 char *size_format_iec(uint64_t bytes, char buf[SIZE_TEXT_MAX]);
-
-enum size_human_base {
-	SIZE_HUMAN_DECIMAL,
-	SIZE_HUMAN_BINARY,
-};
-/* "1.50 KiB": two decimals, `suffix` is the unit ("B") or ""; returns buf. */
-char *size_format_human(double value, enum size_human_base base, const char *suffix,
-			char buf[SIZE_TEXT_MAX]);
 /* "42 %" of part in total, cut to whole percents; "N/A" when total is 0. */
 char *size_format_percent(uint64_t part, uint64_t total, char buf[SIZE_TEXT_MAX]);
 /* Transfers per second as "8 GT/s"; returns buf. */

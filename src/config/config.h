@@ -327,12 +327,7 @@ bool             cfg_engine_has_real_nvme(const struct cfg_engine *e);
 bool cfg_engine_md_on_ssd(const struct cfg_engine *e);
 /* All roles of a tier as "data,meta,wal" in that order; "" for none. */
 char *cfg_roles_text(unsigned roles);
-/*
- * Directories under control_metadata.path, in fresh memory; -ENOENT when the key is not set.
- *   cfg_server_metadata_dir         <path>/daos_control
- *   cfg_server_engine_metadata_dir  <path>/daos_control/engine<index>
- */
-int cfg_server_metadata_dir(const struct cfg_server *cfg, char **ret);
+/* <control_metadata.path>/daos_control/engine<index>, in fresh memory; -ENOENT without that key. */
 int cfg_server_engine_metadata_dir(const struct cfg_server *cfg, uint32_t index, char **ret);
 /*
  * The management service's database directory: <metadata dir>/control_raft, else <scm_mount of

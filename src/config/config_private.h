@@ -191,6 +191,5 @@ void cfg_check_engines(struct cfg_check *c);
 int cfg_replica_port(const char *addr, int64_t *ret);
 
 /* ---- lists (list.c) ---- */
-int cfg_list_copy(const struct cfg_list *from, struct cfg_list *to);
 /* Replaces a string field; s may be NULL. 0 or -ENOMEM. */
 int cfg_set_string(char **field, const char *s);

@@ -34,21 +34,6 @@ cfg_list_fini(struct cfg_list *l)
 }
 
 int
-cfg_list_copy(const struct cfg_list *from, struct cfg_list *to)
-{
-	struct cfg_list copy = {0};
-
-	vec_foreach (from, item)
-		if (cfg_list_add(&copy, *item) < 0) {
-			cfg_list_fini(&copy);
-			return -ENOMEM;
-		}
-	cfg_list_fini(to);
-	*to = copy;
-	return 0;
-}
-
-int
 cfg_set_string(char **field, const char *s)
 {
 	char *copy = s != NULL ? strdup(s) : NULL;

@@ -26,7 +26,6 @@ room_sources = files(
   'source.c',
   'suggest.c',
   'tag.c',
-  'transport.c',
   'validate.c',
   'validate_engine.c',
   'validate_multi.c',

@@ -435,14 +435,6 @@ give(char *path, char **ret)
 }
 
 int
-cfg_server_metadata_dir(const struct cfg_server *cfg, char **ret)
-{
-	if (str_empty(cfg->control_metadata.path))
-		return -ENOENT;
-	return give(fs_join(cfg->control_metadata.path, "daos_control"), ret);
-}
-
-int
 cfg_server_engine_metadata_dir(const struct cfg_server *cfg, uint32_t index, char **ret)
 {
 	char name[48];

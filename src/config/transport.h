@@ -15,9 +15,3 @@ struct cfg_transport {
 	bool  disable_static_rsa; /* our addition: never use the cipher of upstream's programs */
 	bool  disable_session_resumption; /* our addition: every handshake is a full one */
 };
-
-enum cfg_transport_role { CFG_TRANSPORT_SERVER, CFG_TRANSPORT_ADMIN, _CFG_TRANSPORT_ROLE_MAX };
-
-/* Fills *t with copies of the defaults of a role. 0 or -ENOMEM; *t is empty then. */
-int  cfg_transport_init(struct cfg_transport *t, enum cfg_transport_role role);
-void cfg_transport_fini(struct cfg_transport *t);

@@ -88,5 +88,3 @@ struct ctl_ranks_opts {
 struct ctl_ranks_call;
 int ctl_ranks_start(struct ctl_client *c, const struct ctl_ranks_opts *opts,
 		    struct ctl_ranks_call **ret);
-/* Ends it without the callback. NULL is allowed; returns NULL. */
-struct ctl_ranks_call *ctl_ranks_cancel(struct ctl_ranks_call *call);

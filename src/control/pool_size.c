@@ -97,16 +97,6 @@ pool_size_ratios_default(struct pool_size_ratios *ret)
 	*ret = (struct pool_size_ratios){.v = {SCM_SHARE_DEFAULT, 1 - SCM_SHARE_DEFAULT}, .n = 2};
 }
 
-char *
-pool_size_ratios_text(const struct pool_size_ratios *r)
-{
-	struct strbuf out = STRBUF_INIT;
-
-	for (size_t i = 0; i < r->n; i++)
-		strbuf_addf(&out, "%s%.2f%%", i > 0 ? "," : "", r->v[i] * 100);
-	return strbuf_take(&out);
-}
-
 static int
 parse_bytes(const char *text, uint64_t *ret, struct fault *f)
 {
@@ -150,15 +140,6 @@ pool_size_amount_parse(const char *text, struct pool_size_amount *ret, struct fa
 	ret->percent = (unsigned)percent;
 	ret->bytes   = 0;
 	return 0;
-}
-
-char *
-pool_size_amount_text(const struct pool_size_amount *a)
-{
-	char buf[SIZE_TEXT_MAX];
-
-	return a->percent > 0 ? str_format("%u%%", a->percent)
-			      : strdup(size_format_si(a->bytes, buf));
 }
 
 /* ---- options ---- */

@@ -30,8 +30,6 @@ struct pool_size_ratios {
 int pool_size_ratios_parse(const char *text, struct pool_size_ratios *ret, struct fault *f);
 /* What holds when nothing is said: 6 % and 94 %. */
 void pool_size_ratios_default(struct pool_size_ratios *ret);
-/* `6.00%,94.00%` in fresh memory; NULL on no memory. */
-char *pool_size_ratios_text(const struct pool_size_ratios *r);
 
 /* A number of bytes, or a share of what is free. */
 struct pool_size_amount {
@@ -40,8 +38,6 @@ struct pool_size_amount {
 };
 /* `50%` or `1.5TiB`. -EINVAL or -ERANGE with a plain fault. */
 int pool_size_amount_parse(const char *text, struct pool_size_amount *ret, struct fault *f);
-/* `50%` or `1.5 TB` in fresh memory; NULL on no memory. */
-char *pool_size_amount_text(const struct pool_size_amount *a);
 
 /* Values of the options, NULL where one is not given. */
 struct pool_size_options {

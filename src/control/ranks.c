@@ -70,16 +70,6 @@ call_free(struct ctl_ranks_call *call)
 	free(call);
 }
 
-struct ctl_ranks_call *
-ctl_ranks_cancel(struct ctl_ranks_call *call)
-{
-	if (call == NULL)
-		return NULL;
-	(void)ctl_fanout_cancel(call->fanout);
-	call_free(call);
-	return NULL;
-}
-
 static int
 by_host(const void *a, const void *b)
 {

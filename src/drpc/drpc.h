@@ -151,7 +151,6 @@ void drpc_server_get_counters(const struct drpc_server *s, struct drpc_counters 
  */
 struct drpc_server *drpc_server_free(struct drpc_server *s, bool unlink_path);
 
-int32_t drpc_call_module(const struct drpc_call *c);
 int32_t drpc_call_method(const struct drpc_call *c);
 /* Borrowed until the answer. */
 const void *drpc_call_body(const struct drpc_call *c, size_t *ret_len);

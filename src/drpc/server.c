@@ -360,12 +360,6 @@ drpc_call_security_context(const struct drpc_call *c, char *buf, size_t size)
 }
 
 int32_t
-drpc_call_module(const struct drpc_call *c)
-{
-	return c->msg->module;
-}
-
-int32_t
 drpc_call_method(const struct drpc_call *c)
 {
 	return c->msg->method;

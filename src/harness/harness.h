@@ -177,7 +177,6 @@ struct har_watch *har_watch_remove(struct har_watch *w);
 
 unsigned            har_instance_index(const struct har_instance *i);
 enum har_state      har_instance_state(const struct har_instance *i);
-struct har_harness *har_instance_harness(const struct har_instance *i);
 /* It waits for a format, and not only because its storage could not be examined. */
 bool har_instance_is_unformatted(const struct har_instance *i);
 /* From the superblock; DAOS_RANK_NIL when there is none or it holds no rank. */

@@ -768,12 +768,6 @@ har_instance_state(const struct har_instance *i)
 	return i->state;
 }
 
-struct har_harness *
-har_instance_harness(const struct har_instance *i)
-{
-	return i->h;
-}
-
 bool
 har_instance_is_unformatted(const struct har_instance *i)
 {

@@ -62,12 +62,9 @@ void hw_mem_fini(struct hw_mem *m);
 /* ---- NUMA ---- */
 
 struct hw_numa {
-	unsigned count;          /* nodes; at least 1: a kernel without NUMA counts as one node 0 */
-	unsigned cores_per_node; /* physical cores of the smallest node */
-	VEC(uint32_t) ids;       /* ascending */
+	VEC(uint32_t) ids; /* ascending; none on a kernel without NUMA */
 };
 
-int  hw_numa_read(const struct hw_env *env, struct hw_numa *ret);
 void hw_numa_fini(struct hw_numa *n);
 /* The socket that a node's CPUs are in. -ENOENT for a node without CPUs. */
 int hw_numa_socket(const struct hw_env *env, uint32_t node, uint64_t *ret);

@@ -1,5 +1,5 @@
 /*
- * NUMA nodes, cores per node, and the PCI buses of a node, from /sys/devices/system/node and
+ * NUMA nodes, their sockets, and the PCI buses of a node, from /sys/devices/system/node and
  * /sys/bus/pci.
  */
 #include "hw/hw.h"
@@ -38,59 +38,6 @@ hw_node_ids(const struct hw_env *env, struct hw_numa *ret)
 	return 0;
 }
 
-struct core {
-	uint64_t package;
-	uint64_t id;
-};
-
-struct core_set {
-	const struct hw_env *env;
-	VEC(struct core) v;
-};
-
-/* Adds the core a CPU belongs to, once; a CPU whose topology is not exported counts as a core of
- * its own. */
-static int
-add_core(uint32_t cpu, void *arg)
-{
-	struct core_set *set  = arg;
-	struct core      core = {.package = UINT64_MAX, .id = cpu};
-	char             path[HW_PATH_MAX];
-	uint64_t         package, id;
-	int              r;
-
-	r = hw_path(set->env, path, sizeof(path),
-		    "/sys/devices/system/cpu/cpu%u/topology/physical_package_id", cpu);
-	if (r < 0)
-		return r;
-	if (hw_read_u64(path, 10, &package) == 0 &&
-	    hw_path(set->env, path, sizeof(path), "/sys/devices/system/cpu/cpu%u/topology/core_id",
-		    cpu) == 0 &&
-	    hw_read_u64(path, 10, &id) == 0)
-		core = (struct core){.package = package, .id = id};
-	vec_foreach (&set->v, seen) {
-		if (seen->package == core.package && seen->id == core.id)
-			return 0;
-	}
-	return vec_push(&set->v, core);
-}
-
-/* Cores of the CPUs that a cpulist file names. */
-static int
-count_cores(const struct hw_env *env, const char *cpulist_path, unsigned *ret)
-{
-	_cleanup_(freep) char *text = NULL;
-	struct core_set        set  = {.env = env};
-	int                    r    = hw_read_text(cpulist_path, &text);
-
-	if (r == 0)
-		r = hw_list_each(text, add_core, &set);
-	if (r == 0)
-		*ret = (unsigned)set.v.n;
-	vec_fini(&set.v);
-	return r;
-}
-
 int
 hw_numa_socket(const struct hw_env *env, uint32_t node, uint64_t *ret)
 {
@@ -105,42 +52,6 @@ hw_numa_socket(const struct hw_env *env, uint32_t node, uint64_t *ret)
 			    "/sys/devices/system/cpu/cpu%.*s/topology/physical_package_id",
 			    (int)strspn(cpus, "0123456789"), cpus);
 	return r < 0 ? r : hw_read_u64(path, 10, ret);
-}
-
-int
-hw_numa_read(const struct hw_env *env, struct hw_numa *ret)
-{
-	_cleanup_(hw_numa_fini) struct hw_numa n = {0};
-	char                                   path[HW_PATH_MAX];
-	unsigned                               cores, least = UINT32_MAX;
-	int                                    r = hw_node_ids(env, &n);
-
-	if (r < 0)
-		return r;
-	vec_foreach (&n.ids, id) {
-		r = hw_path(env, path, sizeof(path), "/sys/devices/system/node/node%u/cpulist",
-			    *id);
-		if (r == 0)
-			r = count_cores(env, path, &cores);
-		if (r < 0)
-			return r;
-		if (cores > 0) /* nodes that hold only memory do not count */
-			least = MIN(least, cores);
-	}
-	if (n.ids.n == 0) {
-		r = hw_path(env, path, sizeof(path), "/sys/devices/system/cpu/online");
-		if (r == 0)
-			r = count_cores(env, path, &least);
-		if (r == 0)
-			r = vec_push(&n.ids, 0);
-		if (r < 0)
-			return r;
-	}
-	n.count          = (unsigned)n.ids.n;
-	n.cores_per_node = least == UINT32_MAX ? 0 : least;
-	*ret             = n;
-	memset(&n, 0, sizeof(n));
-	return 0;
 }
 
 void

@@ -17,18 +17,18 @@
 #define RETRY_MS    20 /* while the process cannot create more threads */
 
 struct loop_lookup {
-	atomic_uint          refs; /* the two handles and the thread */
-	uv_async_t           finished;
-	uv_timer_t           retry;
-	pthread_mutex_t      lock; /* keeps `finished` open while the thread signals it */
-	bool                 cancelled;
-	int                  error;
+	atomic_uint      refs; /* the two handles and the thread */
+	uv_async_t       finished;
+	uv_timer_t       retry;
+	pthread_mutex_t  lock; /* keeps `finished` open while the thread signals it */
+	bool             cancelled;
+	int              error;
 	struct addrinfo *list;
-	int family;
-	loop_lookup_cb        cb;
-	void                *arg;
-	char                 port[8];
-	char                 host[];
+	int              family;
+	loop_lookup_cb   cb;
+	void            *arg;
+	char             port[8];
+	char             host[];
 };
 
 static void
@@ -48,7 +48,7 @@ thread_main(void *arg)
 	struct loop_lookup   *l     = arg;
 	const struct addrinfo hints = {
 	    .ai_family = l->family, .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
-	struct addrinfo      *list  = NULL;
+	struct addrinfo *list = NULL;
 
 	l->error = getaddrinfo(l->host, l->port, &hints, &list);
 	if (l->error == 0)
@@ -65,9 +65,9 @@ static void
 start_thread(uv_timer_t *retry)
 {
 	struct loop_lookup *l = retry->data;
-	pthread_attr_t     attr;
-	pthread_t          thread;
-	sigset_t           all, old;
+	pthread_attr_t      attr;
+	pthread_t           thread;
+	sigset_t            all, old;
 
 	pthread_attr_init(&attr);
 	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
@@ -112,12 +112,12 @@ on_finished(uv_async_t *finished)
 }
 
 int
-loop_lookup_start(uv_loop_t *loop, const char *host, uint16_t port, int family, loop_lookup_cb cb, void *arg,
-		 struct loop_lookup **ret)
+loop_lookup_start(uv_loop_t *loop, const char *host, uint16_t port, int family, loop_lookup_cb cb,
+		  void *arg, struct loop_lookup **ret)
 {
-	size_t             size = strlen(host) + 1;
+	size_t              size = strlen(host) + 1;
 	struct loop_lookup *l    = calloc(1, sizeof(*l) + size);
-	int                r;
+	int                 r;
 
 	if (l == NULL)
 		return -ENOMEM;
@@ -133,7 +133,7 @@ loop_lookup_start(uv_loop_t *loop, const char *host, uint16_t port, int family, 
 	(void)snprintf(l->port, sizeof(l->port), "%u", port);
 	l->finished.data = l;
 	l->retry.data    = l;
-	l->family = family;
+	l->family        = family;
 	l->cb            = cb;
 	l->arg           = arg;
 	start_thread(&l->retry);

@@ -1,5 +1,5 @@
 /*
- * Certificates, TLS contexts, components and who may call what (wire-grpc.md §2 to §4).
+ * Certificates, TLS contexts, components and versions (wire-grpc.md §2 and §3).
  */
 #pragma once
 
@@ -30,11 +30,6 @@ int sec_version_parse(const char *text, struct sec_version *ret);
 int sec_version_check(enum sec_component self, const struct sec_version *self_version,
 		      enum sec_component peer, const struct sec_version *peer_version,
 		      struct fault *f);
-
-/* ---- permissions ---- */
-/* Whether a component may call a method, e.g. "/mgmt.MgmtSvc/Join". A method not in the table may
- * not be called. */
-bool sec_may_call(enum sec_component c, const char *grpc_path);
 
 /* ---- certificates and TLS ---- */
 struct cfg_transport;

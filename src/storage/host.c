@@ -78,36 +78,8 @@ stor_raft_dir(const struct stor_host *h)
 	return h->raft_dir;
 }
 
-const char *
-stor_scm_mount(const struct stor_host *h, unsigned idx)
-{
-	return h->engines[idx].scm_mount;
-}
-
-enum stor_class
-stor_scm_class(const struct stor_host *h, unsigned idx)
-{
-	return h->engines[idx].scm_class;
-}
-
 bool
 stor_has_bdevs(const struct stor_host *h, unsigned idx)
 {
 	return h->engines[idx].n_bdevs > 0;
-}
-
-unsigned
-stor_n_tiers(const struct stor_host *h, unsigned idx)
-{
-	return (unsigned)h->engines[idx].n_bdevs + 1;
-}
-
-unsigned
-stor_bdev_expected(const struct stor_host *h, unsigned idx)
-{
-	unsigned n = 0;
-
-	for (size_t i = 0; i < h->engines[idx].n_bdevs; i++)
-		n += (unsigned)h->engines[idx].bdevs[i].n_devices;
-	return n;
 }

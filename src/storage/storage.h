@@ -86,11 +86,7 @@ const char *stor_nvme_conf_path(const struct stor_host *h, unsigned idx);
 /* control_raft of the management service: <path>/daos_control/control_raft or <scm_mount of engine
  * 0>/control_raft. */
 const char     *stor_raft_dir(const struct stor_host *h);
-const char     *stor_scm_mount(const struct stor_host *h, unsigned idx);
-enum stor_class stor_scm_class(const struct stor_host *h, unsigned idx);
 bool            stor_has_bdevs(const struct stor_host *h, unsigned idx);
-/* Number of storage tiers including SCM: the engine's -T. */
-unsigned stor_n_tiers(const struct stor_host *h, unsigned idx);
 
 /* ---- state of one engine ---- */
 
@@ -267,13 +263,6 @@ struct stor_scan_resp {
 int  stor_scan_scm(const struct stor_host *h, const struct stor_scan_req *req,
 		   struct stor_scan_resp *ret, struct fault *f);
 void stor_scan_resp_fini(struct stor_scan_resp *r);
-
-/*
- * No I/O. How many controllers a scan of the engine's devices should report, for the notice of
- * §7.2: emulated devices (file, kdev) of a stopped engine are never found, so a scan without
- * running engines returns none.
- */
-unsigned stor_bdev_expected(const struct stor_host *h, unsigned idx);
 
 /* ---- usable space (storage.md §7.3); pure ---- */
 

@@ -50,7 +50,6 @@ int tm_add(struct tm_writer *w, enum tm_type type, const char *description, cons
 	   struct tm_metric **ret, const char *path, ...) _printf_(6, 7);
 
 /* The following accept NULL, so that a metric that could not be made needs no check. */
-void tm_count(struct tm_metric *counter, uint64_t n);
 void tm_counter_set(struct tm_metric *counter, uint64_t value);
 void tm_set(struct tm_metric *gauge, uint64_t value); /* gauge or stats gauge */
 void tm_set_now(struct tm_metric *timestamp);

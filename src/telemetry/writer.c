@@ -300,13 +300,6 @@ add_sample(struct tm_stats_data *s, uint64_t value)
 }
 
 void
-tm_count(struct tm_metric *m, uint64_t n)
-{
-	if (m != NULL)
-		m->data->value += n;
-}
-
-void
 tm_counter_set(struct tm_metric *m, uint64_t value)
 {
 	if (m != NULL)

@@ -5,6 +5,7 @@
 
 #include "cases.h"
 #include "common/acl.h"
+#include "upstream_only.h"
 
 static void
 run_file(const char *text, struct outcome *out)

@@ -13,6 +13,62 @@
 
 #define MAX_PARTS 32
 
+/* ---- upstream's accessors; the product needs only the text of a level ---- */
+
+/* Counted from the top, without the label; "" outside the domain. */
+static const char *
+name_at(const struct fault_domain *d, size_t i)
+{
+	const char *level = fault_domain_level_text(d, i);
+
+	if (level == NULL)
+		return "";
+	return fault_domain_has_labels(d) ? strchr(level, '=') + 1 : level;
+}
+
+static void
+print_bottom_label(const struct fault_domain *d, struct strbuf *out)
+{
+	const char *level = fault_domain_level_text(d, fault_domain_n_levels(d) - 1);
+
+	if (fault_domain_has_labels(d))
+		strbuf_add_len(out, level, strcspn(level, "="));
+}
+
+static bool
+is_equal(const struct fault_domain *a, const struct fault_domain *b)
+{
+	_cleanup_(freep) char *x = fault_domain_text(a), *y = fault_domain_text(b);
+
+	return str_eq(x, y);
+}
+
+/* Labels do not count. */
+static bool
+is_ancestor(const struct fault_domain *ancestor, const struct fault_domain *d)
+{
+	for (size_t i = 0; i < fault_domain_n_levels(ancestor); i++)
+		if (!str_eq(name_at(ancestor, i), name_at(d, i)))
+			return false;
+	return true;
+}
+
+/* The child has the names of d, but not its labels. */
+static int
+make_child(const struct fault_domain *d, const char *level, struct fault_domain **ret,
+	   struct fault *f)
+{
+	const char *levels[FAULT_DOMAIN_MAX_LEVELS + 1];
+	size_t      n = 0;
+
+	for (; n < fault_domain_n_levels(d); n++)
+		levels[n] = name_at(d, n);
+	levels[n++] = level;
+	return fault_domain_new(levels, n, ret, f);
+}
+
+/* ---- rows ---- */
+
 /* {"domains":[…],"labels":[…]} or (nil) */
 static void
 print_json(const struct fault_domain *d, struct strbuf *out)
@@ -78,7 +134,7 @@ run_pair(const char *op, const char *input, const char *arg, struct outcome *out
 	out->rc = fault_domain_parse(input, &a, &out->fault);
 	if (out->rc == 0)
 		out->rc = fault_domain_parse(arg, &b, &out->fault);
-	answer = str_eq(op, "equals") ? fault_domain_equal(a, b) : fault_domain_is_ancestor(a, b);
+	answer = str_eq(op, "equals") ? is_equal(a, b) : is_ancestor(a, b);
 	strbuf_add(&out->output, answer ? "true" : "false");
 	a = fault_domain_free(a);
 	b = fault_domain_free(b);
@@ -91,8 +147,8 @@ run_level(const struct fault_domain *d, const char *arg, struct outcome *out)
 	int64_t     i;
 
 	out->rc = str_to_i64(arg, 10, &i);
-	if (out->rc == 0 && i >= 0)
-		name = fault_domain_level(d, (size_t)i);
+	if (out->rc == 0 && i >= 0 && (size_t)i < fault_domain_n_levels(d))
+		name = name_at(d, fault_domain_n_levels(d) - 1 - (size_t)i);
 	if (name == NULL)
 		out->rc = -ERANGE;
 	else
@@ -114,15 +170,15 @@ run_single(const char *op, const char *input, const char *arg, struct outcome *o
 		outcome_take(&out->output, fault_domain_text(d));
 		print_levels(d, out);
 	} else if (str_eq(op, "top")) {
-		strbuf_add(&out->output, fault_domain_top(d));
+		strbuf_add(&out->output, name_at(d, 0));
 	} else if (str_eq(op, "bottom")) {
-		strbuf_add(&out->output, fault_domain_bottom(d));
+		strbuf_add(&out->output, name_at(d, fault_domain_n_levels(d) - 1));
 	} else if (str_eq(op, "bottom-label")) {
-		strbuf_add(&out->output, fault_domain_bottom_label(d));
+		print_bottom_label(d, &out->output);
 	} else if (str_eq(op, "level")) {
 		run_level(d, arg, out);
 	} else {
-		out->rc = fault_domain_child(d, arg, &child, &out->fault);
+		out->rc = make_child(d, arg, &child, &out->fault);
 		if (out->rc == 0) {
 			outcome_take(&out->output, fault_domain_text(child));
 			print_levels(child, out);
@@ -130,46 +186,6 @@ run_single(const char *op, const char *input, const char *arg, struct outcome *o
 	}
 	d     = fault_domain_free(d);
 	child = fault_domain_free(child);
-}
-
-/* path#id(children) */
-static void
-print_node(const struct fault_tree_node *n, struct strbuf *out)
-{
-	outcome_take(out, fault_domain_text(n->domain));
-	strbuf_addf(out, "#%u", n->id);
-	for (size_t i = 0; i < n->n_children; i++) {
-		strbuf_add_char(out, i == 0 ? '(' : ' ');
-		print_node(n->children[i], out);
-	}
-	if (n->n_children > 0)
-		strbuf_add_char(out, ')');
-}
-
-static void
-run_tree(const char *input, struct outcome *out)
-{
-	_cleanup_(freep) char *copy = strdup(input);
-	struct fault_tree     *tree = NULL;
-	char                  *parts[MAX_PARTS];
-	size_t                 n = split_list(copy, parts, ARRAY_SIZE(parts));
-
-	out->rc = fault_tree_new(&tree);
-	for (size_t i = 0; out->rc == 0 && i < n; i++) {
-		struct fault_domain *d = NULL;
-
-		out->rc = fault_domain_parse(parts[i], &d, &out->fault);
-		if (out->rc == 0)
-			out->rc = fault_tree_add(tree, d, &out->fault);
-		d = fault_domain_free(d);
-	}
-	if (out->rc == 0) {
-		print_node(fault_tree_root(tree), &out->output);
-		strbuf_addf(&out->extra, "depth=%zu balanced=%s", fault_tree_depth(tree),
-			    fault_tree_balanced(tree) ? "true" : "false");
-		out->has_extra = true;
-	}
-	tree = fault_tree_free(tree);
 }
 
 /* ---- fault_cb ---- */
@@ -308,7 +324,7 @@ run_fault_domain(const struct row *row, struct outcome *out)
 	} else if (str_eq(op, "equals") || str_eq(op, "is-ancestor")) {
 		run_pair(op, input, arg, out);
 	} else if (str_eq(op, "tree-add")) {
-		run_tree(input, out);
+		run_domain_tree(input, out);
 	} else if (str_eq(op, "server-fault-path")) {
 		out->rc = cfg_fault_path_parse(input, &d, &out->fault);
 		if (out->rc == 0)

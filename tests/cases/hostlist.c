@@ -1,12 +1,76 @@
 /* Rows of hostlist.tsv. */
 #include <ctype.h>
 #include <inttypes.h>
+#include <jansson.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "cases.h"
 #include "common/hostlist.h"
+#include "common/hostlist_private.h"
 #include "common/ranks.h"
+#include "ordered_hosts.h"
+
+static int
+add_name(const char *host, void *arg)
+{
+	struct strbuf *out = arg;
+
+	strbuf_addf(out, "%s%s", out->len > 0 ? "," : "", host);
+	return strbuf_error(out);
+}
+
+static int
+add_key(const char *host, void *arg)
+{
+	return json_object_set_new_nocheck(arg, host, json_true());
+}
+
+/* The product reads the same texts into a set: it must refuse the same, and find the same hosts. */
+static void
+compare_with_set(const struct hostlist *l, const char *input, const char *more, struct outcome *out)
+{
+	struct hostset *s       = NULL;
+	json_t         *in_list = json_object(), *in_set = json_object();
+	int             r       = hostset_parse(input, &s, NULL);
+
+	if (r == 0)
+		r = hostset_insert(s, more, NULL);
+	if (r != out->rc)
+		(void)snprintf(out->broken, sizeof(out->broken), "as a set: error %d", r);
+	else if (r == 0 && (hostlist_each(l, add_key, in_list) != 0 ||
+			    hostset_each(s, add_key, in_set) != 0 || !json_equal(in_list, in_set)))
+		(void)snprintf(out->broken, sizeof(out->broken), "as a set: other hosts");
+	json_decref(in_list);
+	json_decref(in_set);
+	s = hostset_free(s);
+}
+
+/* The product only tests membership, so each host of the text is tested on its own. */
+static int
+intersect(const struct hostset *s, const char *text, struct hostset **ret, struct fault *f)
+{
+	_cleanup_(host_ranges_fini) struct host_ranges ranges = {0};
+	int                                            r = host_ranges_parse(&ranges, text, f);
+
+	if (r == 0)
+		r = hostset_new(ret);
+	vec_foreach (&ranges, range) {
+		for (uint64_t i = 0; r == 0 && i < host_range_count(range); i++) {
+			_cleanup_(freep) char *host =
+			    range->numbered
+				? str_format("%s[%0*" PRIu64 "]%s", range->prefix, (int)range->width,
+					     range->lo + i, range->suffix)
+				: strdup(range->prefix);
+			bool within = false;
+
+			r = host != NULL ? hostset_within(s, host, &within, f) : -ENOMEM;
+			if (within)
+				r = hostset_insert(*ret, host, f);
+		}
+	}
+	return r;
+}
 
 static void
 run_list(const char *input, const char *arg, const char *op, struct outcome *out)
@@ -18,6 +82,7 @@ run_list(const char *input, const char *arg, const char *op, struct outcome *out
 	out->rc = hostlist_parse(input, &l, &out->fault);
 	if (out->rc == 0 && str_eq(op, "list-push"))
 		out->rc = hostlist_push(l, arg, &out->fault);
+	compare_with_set(l, input, str_eq(op, "list-push") ? arg : "", out);
 	if (out->rc == 0 && str_eq(op, "delete")) {
 		out->rc = hostlist_delete(l, arg, &deleted, &out->fault);
 		strbuf_addf(&out->ok_suffix, "deleted=%zu", deleted);
@@ -57,13 +122,15 @@ run_set(const char *input, const char *arg, const char *op, struct outcome *out)
 		strbuf_add(&out->output, within ? "true" : "false");
 	} else if (out->rc == 0) {
 		if (str_eq(op, "intersect")) {
-			out->rc = hostset_intersect(s, arg, &common, &out->fault);
+			out->rc = intersect(s, arg, &common, &out->fault);
 			s       = hostset_free(s);
 			s       = common;
 		}
 		if (out->rc == 0) {
-			outcome_take(&out->output,
-				     str_eq(op, "expand") ? hostset_expand(s) : hostset_text(s));
+			if (str_eq(op, "expand"))
+				out->rc = hostset_each(s, add_name, &out->output);
+			else
+				outcome_take(&out->output, hostset_text(s));
 			strbuf_addf(&out->extra, "%zu", hostset_count(s));
 			out->has_extra = true;
 		}

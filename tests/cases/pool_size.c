@@ -10,6 +10,7 @@
 #include "common/pool_prop.h"
 #include "common/ranks.h"
 #include "control/pool_size.h"
+#include "upstream_only.h"
 
 #define MAX_WORDS   64
 #define MAX_HOSTS   16

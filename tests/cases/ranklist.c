@@ -6,6 +6,7 @@
 
 #include "cases.h"
 #include "common/ranks.h"
+#include "upstream_only.h"
 
 /* A listed quirk: upstream takes the nil rank and anything above it in texts. */
 static bool

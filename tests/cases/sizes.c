@@ -5,6 +5,7 @@
 
 #include "cases.h"
 #include "common/size.h"
+#include "upstream_only.h"
 
 static void
 run_human(const char *input, const char *arg, struct outcome *out)

@@ -38,12 +38,13 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memcpy(text, data, size);
 	text[size] = '\0';
 	check_entry(text);
-	assert(acl_parse(text, &acl) == 0);
-	vec_foreach (&acl.entries, e)
-		check_entry(*e);
+	for (char *rest = text, *line; (line = strsep(&rest, "\n")) != NULL;) {
+		check_entry(line);
+		assert(vec_push(&acl.entries, line) == 0);
+	}
 	printed = acl_format(&acl, true);
 	assert(printed != NULL);
 	free(printed);
-	acl_fini(&acl);
+	vec_fini(&acl.entries);
 	return 0;
 }

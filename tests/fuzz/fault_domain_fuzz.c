@@ -17,13 +17,15 @@ static void
 check_domain(const char *text)
 {
 	struct fault_domain *d = NULL, *again = NULL;
-	char                *printed;
+	char                *printed, *reprinted;
 
 	if (fault_domain_parse(text, &d, NULL) < 0)
 		return;
 	printed = fault_domain_text(d);
 	assert(printed != NULL && fault_domain_parse(printed, &again, NULL) == 0);
-	assert(fault_domain_equal(d, again));
+	reprinted = fault_domain_text(again);
+	assert(str_eq(printed, reprinted));
+	free(reprinted);
 	free(printed);
 	d     = fault_domain_free(d);
 	again = fault_domain_free(again);

@@ -1,6 +1,6 @@
 /*
- * Host lists: what a list parses to can be printed and read back with the same number of hosts; a
- * set holds every host of its own text.
+ * Host sets: what a text parses to can be printed and read back, and a set holds every host of its
+ * own text.
  */
 #include <assert.h>
 #include <stddef.h>
@@ -39,6 +39,7 @@ check_set(const char *text)
 {
 	struct hostset *a = NULL, *b = NULL;
 	char           *first = NULL, *second = NULL;
+	bool            within = false;
 
 	if (hostset_parse(text, &a, NULL) == 0) {
 		first = hostset_text(a);
@@ -48,8 +49,7 @@ check_set(const char *text)
 			/* a second folding changes nothing more */
 			assert(!reads_back(text) || hostset_count(b) <= hostset_count(a));
 		}
-		(void)hostset_delete(a, text, NULL, NULL);
-		assert(hostset_count(a) == 0);
+		assert(hostset_within(a, text, &within, NULL) == 0 && within);
 	}
 	free(first);
 	free(second);
@@ -60,22 +60,11 @@ check_set(const char *text)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct hostlist *l = NULL, *again             = NULL;
-	char             text[MAX_TEXT + 1], *printed = NULL;
+	char text[MAX_TEXT + 1];
 
 	size = MIN(size, (size_t)MAX_TEXT);
 	memcpy(text, data, size);
 	text[size] = '\0';
-	if (hostlist_parse(text, &l, NULL) == 0) {
-		printed = hostlist_text(l);
-		if (printed != NULL && hostlist_parse(printed, &again, NULL) == 0)
-			assert(!reads_back(text) || hostlist_count(l) == hostlist_count(again));
-		if (hostlist_count(l) < 1000)
-			(void)hostlist_delete(l, text, NULL, NULL); /* an empty list is refused */
-	}
-	free(printed);
-	l     = hostlist_free(l);
-	again = hostlist_free(again);
 	check_set(text);
 	return 0;
 }

@@ -13,7 +13,7 @@ static void
 check(const struct rank_set *set)
 {
 	struct rank_set again = RANK_SET_INIT;
-	char           *text  = rank_set_ranged(set), *json;
+	char           *text  = rank_set_ranged(set);
 	size_t          n = rank_set_count(set), seen = 0;
 
 	rank_set_foreach(set, r)
@@ -27,12 +27,6 @@ check(const struct rank_set *set)
 	/* Ranges that were joined may be longer than a text may ask for. */
 	if (rank_set_parse(&again, text, NULL) == 0)
 		assert(rank_set_count(&again) == n);
-	if (n < 1000) {
-		json = rank_set_json(set);
-		assert(json != NULL && rank_set_parse_json(&again, json, NULL) == 0);
-		assert(rank_set_count(&again) == n);
-		free(json);
-	}
 	free(text);
 	rank_set_fini(&again);
 }
@@ -47,8 +41,6 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	memcpy(text, data, size);
 	text[size] = '\0';
 	if (rank_set_parse(&set, text, NULL) == 0)
-		check(&set);
-	if (rank_set_parse_json(&set, text, NULL) == 0)
 		check(&set);
 	rank_set_fini(&set);
 	return 0;

@@ -74,12 +74,6 @@ static const struct {
 
 /* ---- masks ---- */
 
-const char *
-eng_log_level_name(enum eng_log_level level)
-{
-	return level < _ENG_LOG_MAX ? level_names[level].name : "????";
-}
-
 static int
 parse_level(const char *text, enum eng_log_level *ret)
 {

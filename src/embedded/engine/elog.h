@@ -85,7 +85,6 @@ void eng_log_close(void);
 int eng_log_set_masks(const char *masks, const char *streams, struct fault *f);
 /* "INFO" or "INFO,mgmt=DBUG": the most frequent priority, and the subsystems that differ. */
 void        eng_log_get_masks(struct strbuf *out);
-const char *eng_log_level_name(enum eng_log_level level);
 
 bool eng_log_wanted(enum eng_log_subsystem sub, enum eng_log_level level, unsigned stream);
 void eng_log_write(enum eng_log_subsystem sub, enum eng_log_level level, const char *file, int line,

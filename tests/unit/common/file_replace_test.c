@@ -72,7 +72,8 @@ test_the_mode_does_not_depend_on_the_umask_or_the_old_file(void **state)
 
 	assert_int_equal(put("one", (struct file_replace_opts){.mode = 0664}), 0);
 	assert_only_file("one", 0664);
-	assert_int_equal(put("2", (struct file_replace_opts){.shared_dir = true, .no_sync = true}), 0);
+	assert_int_equal(put("2", (struct file_replace_opts){.shared_dir = true, .no_sync = true}),
+			 0);
 	assert_only_file("2", 0600);
 	umask(old);
 }
@@ -99,7 +100,8 @@ test_a_failure_keeps_the_old_file_and_leaves_nothing_else(void **state)
 	assert_int_equal(put("old", (struct file_replace_opts){0}), 0);
 	for (int shared = 0; shared <= 1; shared++) {
 		struct stat              seen = {0};
-		struct file_replace_opts o = {.shared_dir = shared, .prepare = refuse, .arg = &seen};
+		struct file_replace_opts o    = {
+		       .shared_dir = shared, .prepare = refuse, .arg = &seen};
 
 		assert_int_equal(put("newer", o), -EPERM);
 		assert_int_equal(seen.st_size, 5);

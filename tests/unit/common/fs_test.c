@@ -92,25 +92,6 @@ test_trees_are_made_and_removed(void **state)
 }
 
 static void
-test_files_of_a_directory_are_copied(void **state)
-{
-	_cleanup_(freep) char *text = NULL;
-	_cleanup_(freep) char *from = strdup(in_dir("from")), *to = strdup(in_dir("to"));
-	struct stat	       st;
-
-	assert_int_equal(fs_copy_dir(from, to), -ENOENT);
-	assert_int_equal(fs_mkdir_all(in_dir("from/below"), 0750), 0);
-	assert_int_equal(fs_write_atomic(in_dir("from/a"), "content", 7, 0640), 0);
-	assert_int_equal(fs_copy_dir(from, to), 0);
-	assert_int_equal(fs_read_file(in_dir("to/a"), 100, &text, NULL), 0);
-	assert_string_equal(text, "content");
-	assert_int_equal(stat(in_dir("to/a"), &st), 0);
-	assert_int_equal(st.st_mode & 07777, 0640);
-	assert_false(fs_exists(in_dir("to/below")));
-	assert_int_equal(fs_copy_dir(from, to), -EEXIST);
-}
-
-static void
 test_join_shortens(void **state)
 {
 	static const struct {
@@ -155,7 +136,6 @@ main(void)
 	    cmocka_unit_test(test_failed_write_keeps_the_old_file),
 	    cmocka_unit_test(test_read_has_a_limit),
 	    cmocka_unit_test(test_trees_are_made_and_removed),
-	    cmocka_unit_test(test_files_of_a_directory_are_copied),
 	    cmocka_unit_test(test_join_shortens),
 	    cmocka_unit_test(test_programs_are_found_beside_us_first),
 	};

@@ -79,34 +79,62 @@ test_thousands_of_single_hosts_fold(void **state)
 }
 
 static void
+test_bad_input_is_named(void **state)
+{
+	static const struct {
+		const char *text;
+		int         err;
+		const char *says;
+	} cases[] = {
+	    {"n[1-3", -EINVAL, "brackets"},
+	    {"[1-3]", -EINVAL, "no host name"},
+	    {"n[1-2-3]", -EINVAL, "one '-'"},
+	    {"n[a]", -EINVAL, "not a number"},
+	    {"n[]", -EINVAL, "not a number"},
+	    {"n[0-16385]", -ERANGE, "16385"},
+	    {"_x", -EINVAL, "_x"},
+	    {"1node", -EINVAL, "1node"},
+	    {"n99999999999999999999999", -EINVAL, "too large"},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct hostset  *s = NULL;
+		struct fault     f = FAULT_INIT;
+
+		assert_int_equal(hostset_parse(cases[i].text, &s, &f), cases[i].err);
+		assert_null(s);
+		assert_non_null(strstr(f.description, cases[i].says));
+	}
+}
+
+static void
+test_a_failed_insert_changes_nothing(void **state)
+{
+	struct hostset *s = parse("n1");
+	struct fault    f = FAULT_INIT;
+
+	assert_int_equal(hostset_insert(s, "n2,n[5-4]", &f), -EINVAL);
+	assert_non_null(strstr(f.description, "5-4"));
+	assert_int_equal(hostset_count(s), 1);
+	s = hostset_free(s);
+}
+
+static void
 test_set_algebra(void **state)
 {
-	struct hostset *s = parse("n[1-100],x"), *common = NULL, *copy = NULL;
-	size_t          deleted = 0;
-	bool            within  = false;
-	char           *host    = NULL;
+	struct hostset *s = parse("n[1-100],x"), *other = parse("n[50-150],x,y");
+	bool            within = false;
 
-	assert_int_equal(hostset_dup(s, &copy), 0);
-	assert_int_equal(hostset_intersect(s, "n[50-150],x,y", &common, NULL), 0);
-	assert_int_equal(hostset_count(common), 52);
 	assert_int_equal(hostset_within(s, "n[1-100]", &within, NULL), 0);
 	assert_true(within);
 	assert_int_equal(hostset_within(s, "n[1-101]", &within, NULL), 0);
 	assert_false(within);
 	assert_int_equal(hostset_within(s, "n01", &within, NULL), 0);
 	assert_false(within); /* padded: another host */
-	assert_int_equal(hostset_delete(s, "n[5-96],x", &deleted, NULL), 0);
-	assert_int_equal(deleted, 93);
-	_cleanup_(freep) char *text = hostset_text(s);
-	assert_string_equal(text, "n[1-4,97-100]");
-	assert_int_equal(hostset_nth(s, 4, &host), 0);
-	assert_string_equal(host, "n97");
-	free(host);
-	assert_int_equal(hostset_merge(s, copy), 0);
-	assert_int_equal(hostset_count(s), 101);
-	s      = hostset_free(s);
-	copy   = hostset_free(copy);
-	common = hostset_free(common);
+	assert_int_equal(hostset_merge(s, other), 0);
+	assert_int_equal(hostset_count(s), 152);
+	s     = hostset_free(s);
+	other = hostset_free(other);
 }
 
 static void
@@ -132,6 +160,8 @@ main(void)
 	    cmocka_unit_test(test_folding),
 	    cmocka_unit_test(test_text_reads_back),
 	    cmocka_unit_test(test_thousands_of_single_hosts_fold),
+	    cmocka_unit_test(test_bad_input_is_named),
+	    cmocka_unit_test(test_a_failed_insert_changes_nothing),
 	    cmocka_unit_test(test_set_algebra),
 	    cmocka_unit_test(test_default_port),
 	};

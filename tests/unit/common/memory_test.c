@@ -20,32 +20,10 @@
 #include "common/str.h"
 
 static int
-use_hostlist(void)
-{
-	struct hostlist *l = NULL;
-	int              r = hostlist_parse("n[1-5],x,n[002-4].d", &l, NULL);
-	size_t           count;
-
-	if (r < 0)
-		return r;
-	count = hostlist_count(l);
-	r     = hostlist_push(l, "y[1-3],z", NULL);
-	assert_int_equal(hostlist_count(l), r == 0 ? count + 4 : count);
-	count = hostlist_count(l);
-	if (r == 0) {
-		r = hostlist_delete_nth(l, 2);
-		assert_int_equal(hostlist_count(l), r == 0 ? count - 1 : count);
-	}
-	free(hostlist_text(l));
-	free(hostlist_expand(l));
-	l = hostlist_free(l);
-	return r;
-}
-
-static int
 use_hostset(void)
 {
-	struct hostset *s = NULL, *common = NULL;
+	struct hostset *s = NULL;
+	bool            within;
 	size_t          count;
 	int             r = hostset_parse("n[1-200],n010,x", &s, NULL);
 
@@ -55,16 +33,10 @@ use_hostset(void)
 	assert_int_equal(count, 202);
 	r = hostset_insert(s, "n[150-250],y", NULL);
 	assert_int_equal(hostset_count(s), r == 0 ? count + 51 : count);
-	count = hostset_count(s);
-	if (r == 0) {
-		r = hostset_delete(s, "n[20-30]", NULL, NULL);
-		assert_int_equal(hostset_count(s), r == 0 ? count - 11 : count);
-	}
 	if (r == 0)
-		r = hostset_intersect(s, "n[1-5]", &common, NULL);
+		r = hostset_within(s, "n[1-300]", &within, NULL);
 	free(hostset_text(s));
-	s      = hostset_free(s);
-	common = hostset_free(common);
+	s = hostset_free(s);
 	return r;
 }
 
@@ -120,22 +92,13 @@ use_pci(void)
 }
 
 static int
-use_fault_tree(void)
+use_fault_domain(void)
 {
-	struct fault_domain *d = NULL, *child = NULL;
-	struct fault_tree   *t = NULL;
+	struct fault_domain *d = NULL;
 	int                  r = fault_domain_parse("/rack=a/node=b", &d, NULL);
 
-	if (r == 0)
-		r = fault_domain_child(d, "rank7", &child, NULL);
-	if (r == 0)
-		r = fault_tree_new(&t);
-	if (r == 0)
-		r = fault_tree_add(t, child, NULL);
-	free(fault_domain_text(child));
-	t     = fault_tree_free(t);
-	d     = fault_domain_free(d);
-	child = fault_domain_free(child);
+	free(fault_domain_text(d));
+	d = fault_domain_free(d);
 	return r;
 }
 
@@ -152,14 +115,13 @@ use_logmask(void)
 static int
 use_acl(void)
 {
-	struct acl acl  = {0};
-	int        r    = acl_parse("# c\nA::OWNER@:rw\nA:G:x@:r\n", &acl);
-	char      *text = r == 0 ? acl_format(&acl, true) : NULL;
+	char       owner[] = "A::OWNER@:rw", group[] = "A:G:x@:r";
+	char      *entries[] = {owner, group};
+	struct acl acl       = {.entries = {.v = entries, .n = ARRAY_SIZE(entries)}};
+	char      *text      = acl_format(&acl, true);
+	int        r         = text != NULL ? 0 : -ENOMEM;
 
-	if (r == 0 && text == NULL)
-		r = -ENOMEM;
 	free(text);
-	acl_fini(&acl);
 	return r;
 }
 
@@ -197,7 +159,6 @@ sweep(int (*use)(void))
 static void
 test_hosts(void **state)
 {
-	sweep(use_hostlist);
 	sweep(use_hostset);
 	sweep(use_hosts_with_port);
 }
@@ -212,7 +173,7 @@ test_ranks_and_devices(void **state)
 static void
 test_domains_and_masks(void **state)
 {
-	sweep(use_fault_tree);
+	sweep(use_fault_domain);
 	sweep(use_logmask);
 }
 

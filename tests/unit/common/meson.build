@@ -8,7 +8,6 @@ unit_tests = [
   'fault_domain',
   'file_replace',
   'fs',
-  'hostlist',
   'hostset',
   'inherit', 'keyval',
   'log',

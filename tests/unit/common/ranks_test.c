@@ -91,7 +91,7 @@ test_walking_and_arrays(void **state)
 	uint32_t        want[] = {1, 2, 7}, *got = NULL;
 	size_t          n = 0, i = 0;
 
-	assert_int_equal(rank_set_parse_json(&set, " [7, 1, 2] ", NULL), 0);
+	assert_int_equal(rank_set_parse(&set, "7,1,2", NULL), 0);
 	rank_set_foreach(&set, r) assert_int_equal(r, want[i++]);
 	assert_int_equal(i, 3);
 	assert_int_equal(rank_set_copy(&copy, &set), 0);

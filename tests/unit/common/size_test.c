@@ -39,7 +39,6 @@ test_borders_of_units(void **state)
 	assert_string_equal(size_format_si(1000000000000000000, buf), "1.0 EB");
 	assert_string_equal(size_format_iec(1023, buf), "1023 B");
 	assert_string_equal(size_format_iec(UINT64_MAX, buf), "16 EiB");
-	assert_string_equal(size_format_human(4.5e15, SIZE_HUMAN_DECIMAL, "B", buf), "4.50 PB");
 	assert_string_equal(size_format_percent(UINT64_MAX / 2, UINT64_MAX, buf), "50 %");
 	assert_string_equal(size_format_link_speed(3.2e10, buf), "32 GT/s");
 }

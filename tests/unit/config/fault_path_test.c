@@ -120,14 +120,14 @@ test_from_the_configuration(void **state)
 
 	cfg.fault_path = fault_path;
 	assert_int_equal(cfg_server_fault_domain(&cfg, "x", &d, NULL), 0);
-	assert_string_equal(fault_domain_top(d), "rack0");
+	assert_string_equal(fault_domain_level_text(d, 0), "rack0");
 	d = fault_domain_free(d);
 
 	assert_int_equal(run("echo /from/script", NULL), 0);
 	cfg.fault_path = NULL;
 	cfg.fault_cb   = script; /* lies in the directory of the configuration file */
 	assert_int_equal(cfg_server_fault_domain(&cfg, "x", &d, NULL), 0);
-	assert_string_equal(fault_domain_bottom(d), "script");
+	assert_string_equal(fault_domain_level_text(d, 1), "script");
 	d = fault_domain_free(d);
 }
 

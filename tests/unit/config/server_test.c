@@ -165,7 +165,7 @@ test_directories(void **state)
 	char               *path     = NULL;
 
 	assert_int_equal(load("provider: x\nengines:\n" ENGINE(0), &cfg, &problems), 0);
-	assert_int_equal(cfg_server_metadata_dir(cfg, &path), -ENOENT);
+	assert_int_equal(cfg_server_engine_metadata_dir(cfg, 0, &path), -ENOENT);
 	assert_int_equal(cfg_server_database_dir(cfg, &path), 0);
 	assert_string_equal(path, "/mnt/daos0/control_raft");
 	free(path);

@@ -79,15 +79,11 @@ bad_files_are_named(void **state)
 static void
 the_real_machine_can_be_read(void **state)
 {
-	struct hw_mem  mem;
-	struct hw_numa numa;
+	struct hw_mem mem;
 
 	assert_int_equal(hw_mem_read(NULL, &mem, NULL), 0);
 	assert_true(mem.mem_total_kb > 0 && mem.mem_available_kb <= mem.mem_total_kb);
 	hw_mem_fini(&mem);
-	assert_int_equal(hw_numa_read(NULL, &numa), 0);
-	assert_true(numa.count >= 1 && numa.cores_per_node >= 1);
-	hw_numa_fini(&numa);
 }
 
 int

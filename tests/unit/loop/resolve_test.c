@@ -3,13 +3,14 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
 
 struct answer {
 	struct loop   *loop;
-	struct loop_ip ips[3];
+	struct loop_ip ips[20];
 	size_t	       n;
 };
 
@@ -44,6 +45,27 @@ test_each_name_gets_its_address(void **state)
 }
 
 static void
+test_more_names_than_lookups_at_a_time_keep_their_order(void **state)
+{
+	struct answer	     a = {0};
+	char		     texts[ARRAY_SIZE(a.ips)][16];
+	const char	    *names[ARRAY_SIZE(a.ips)];
+	struct loop_resolve *r;
+
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+		(void)snprintf(texts[i], sizeof(texts[i]), "127.0.0.%zu", i + 1);
+		names[i] = texts[i];
+	}
+	assert_int_equal(loop_new(&a.loop), 0);
+	assert_int_equal(loop_resolve_start(a.loop, names, ARRAY_SIZE(names), answered, &a, &r), 0);
+	loop_run(a.loop);
+	assert_int_equal(a.n, ARRAY_SIZE(names));
+	for (size_t i = 0; i < a.n; i++)
+		assert_string_equal(a.ips[i].s, names[i]);
+	loop_free(a.loop);
+}
+
+static void
 test_a_job_may_be_given_up(void **state)
 {
 	static const char *const names[] = {"localhost"};
@@ -64,6 +86,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_each_name_gets_its_address),
+	    cmocka_unit_test(test_more_names_than_lookups_at_a_time_keep_their_order),
 	    cmocka_unit_test(test_a_job_may_be_given_up),
 	};
 

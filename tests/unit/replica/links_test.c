@@ -10,6 +10,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "copy_dir.h"
 #include "rep_cluster.h"
 #include "replica/node_private.h"
 
@@ -411,7 +412,7 @@ a_replica_comes_back_with_an_older_directory(void **state)
 	apply_n(c, &c->nodes[0], 5);
 	run_until(c->l, c->nodes[2].c.n == 5);
 	close_one(c, 2);
-	assert_int_equal(fs_copy_dir(c->nodes[2].dir, copy), 0);
+	copy_dir(c->nodes[2].dir, copy);
 	assert_int_equal(rep_test_open(&c->nodes[2], NULL), 0);
 	apply_n(c, &c->nodes[0], 20);
 	run_until(c->l, c->nodes[2].c.n == 25 && has_heard(c, &c->nodes[0], 2));

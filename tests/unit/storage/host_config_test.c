@@ -62,13 +62,13 @@ paths_without_control_metadata(void **state)
 	assert_int_equal(stor_host_n_engines(h), 2);
 	assert_false(stor_engine_leaves(h, 0));
 	assert_false(h->no_hugepages);
-	assert_string_equal(stor_scm_mount(h, 0), "/mnt/daos0");
+	assert_string_equal(h->engines[0].scm_mount, "/mnt/daos0");
 	assert_string_equal(stor_superblock_path(h, 0), "/mnt/daos0/superblock");
 	assert_string_equal(stor_nvme_conf_path(h, 1), "/mnt/daos1/daos_nvme.conf");
 	assert_string_equal(stor_raft_dir(h), "/mnt/daos0/control_raft");
-	assert_int_equal(stor_scm_class(h, 0), STOR_CLASS_RAM);
-	assert_int_equal(stor_n_tiers(h, 0), 2);
-	assert_int_equal(stor_bdev_expected(h, 0), 1);
+	assert_int_equal(h->engines[0].scm_class, STOR_CLASS_RAM);
+	assert_int_equal(h->engines[0].n_bdevs, 1);
+	assert_int_equal(h->engines[0].bdevs[0].n_devices, 1);
 	assert_int_equal(h->engines[0].scm_size_bytes, 6 * GIB);
 	assert_int_equal(h->engines[0].bdevs[0].size_bytes, 2 * GIB);
 	assert_int_equal(h->engines[0].bdevs[0].number, 1);

@@ -53,7 +53,7 @@ add_metrics(struct tm_writer *w, uint64_t rank)
 	tm_set(m, rank);
 	assert_int_equal(tm_add(w, TM_COUNTER, "Calls \\ lines\nof text", NULL, &m, "drpc/calls"),
 			 0);
-	tm_count(m, 10 + rank);
+	tm_counter_set(m, 10 + rank);
 	assert_int_equal(tm_add(w, TM_STATS_GAUGE, "Depth", NULL, &m, "depth"), 0);
 	tm_set(m, 1);
 	tm_set(m, 2);

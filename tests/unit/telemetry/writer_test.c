@@ -29,9 +29,9 @@ test_round_trip(void **state)
 
 	tm_set(rank, 7);
 	tm_set_now(started);
-	tm_count(calls, 2);
-	tm_count(calls, 3);
-	tm_count(NULL, 3);
+	tm_counter_set(calls, 2);
+	tm_counter_set(calls, 5);
+	tm_counter_set(NULL, 3);
 	for (uint64_t v = 2; v <= 6; v += 2)
 		tm_set(depth, v);
 	tm_record(took, 1500000000);

@@ -75,7 +75,7 @@ set_up(void **state)
 	t->instance = 3000000 + (unsigned)getpid() % 1000000;
 	assert_int_equal(tm_writer_new(t->instance, 64 * KIB, &t->writer, &f), 0);
 	assert_int_equal(tm_add(t->writer, TM_COUNTER, "things", "", &m, "test/tgt_1"), 0);
-	tm_count(m, 42);
+	tm_counter_set(m, 42);
 	assert_int_equal(loop_new(&t->loop), 0);
 	assert_int_equal(http_listen("127.0.0.1", 0, &t->fd, &f), 0);
 	opts.fd = t->fd;

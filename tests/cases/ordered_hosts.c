@@ -1,8 +1,8 @@
 /*
  * Host lists: ranges in the order in which they were given. A new range is joined to the one before
- * when it continues it. Parsing is in host_range.c, sets are in hostset.c.
+ * when it continues it. Parsing is in common/host_range.c.
  */
-#include "common/hostlist.h"
+#include "ordered_hosts.h"
 
 #include <string.h>
 
@@ -162,30 +162,6 @@ hostlist_each(const struct hostlist *l, host_fn fn, void *arg)
 	return r;
 }
 
-static int
-add_name(const char *host, void *arg)
-{
-	struct strbuf *out = arg;
-
-	if (out->len > 0)
-		strbuf_add_char(out, ',');
-	strbuf_add(out, host);
-	return strbuf_error(out);
-}
-
-char *
-hostlist_expand(const struct hostlist *l)
-{
-	struct strbuf out = STRBUF_INIT;
-
-	strbuf_add(&out, "");
-	if (hostlist_each(l, add_name, &out) < 0) {
-		strbuf_fini(&out);
-		return NULL;
-	}
-	return strbuf_take(&out);
-}
-
 /* The range holding the i-th host and the host's place in it; NULL when out of range. */
 static struct host_range *
 find_nth(const struct hostlist *l, size_t i, size_t *ret_range, uint64_t *ret_offset)
@@ -230,7 +206,9 @@ delete_from(struct hostlist *l, size_t n, uint64_t offset)
 	uint64_t           number = r->lo + offset;
 
 	if (host_range_count(r) == 1) {
-		host_ranges_remove(&l->ranges, n);
+		free(r->prefix);
+		free(r->suffix);
+		vec_remove(&l->ranges, n);
 	} else if (number == r->lo) {
 		r->lo++;
 	} else if (number == r->hi) {
