@@ -19,6 +19,12 @@ sys_pool_state_name(enum sys_pool_state s)
 	return (unsigned)s < ARRAY_SIZE(names) ? names[s] : NULL;
 }
 
+bool
+sys_pool_is_held(const struct sys_pool *p)
+{
+	return p->state != SYS_POOL_READY && p->creator == SYS_POOL_HELD;
+}
+
 void
 sys_pool_fini(struct sys_pool *p)
 {

@@ -19,6 +19,8 @@ enum sys_pool_state {
 	_SYS_POOL_STATE_MAX
 };
 
+/* The creator of a held record. Earlier releases keep this field when they copy the record. */
+#define SYS_POOL_HELD         UINT32_MAX
 #define SYS_POOL_TIERS        2
 #define SYS_POOL_LABEL_MAX    127
 #define SYS_POOL_REPLICAS_MAX 64 /* of the pool service; engines use at most 9 */
@@ -45,6 +47,12 @@ struct sys_pool {
 	{                                                                                          \
 		0                                                                                  \
 	}
+
+/*
+ * Whether an unfinished record comes from a database that may be out of date. The pool may hold data by
+ * now, so only an administrator deletes it. The next change of its state ends that.
+ */
+bool sys_pool_is_held(const struct sys_pool *p);
 
 void sys_pool_fini(struct sys_pool *p);
 /* Deep copy into uninitialised *ret. -ENOMEM. */

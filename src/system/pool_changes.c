@@ -44,6 +44,8 @@ update(struct sys_txn *t, const struct sys_pool *old, const struct pool_op *o, s
 		p.state = SYS_POOL_READY;
 	if (c->set_state)
 		p.state = c->state;
+	if ((c->by_service || c->set_state) && p.creator == SYS_POOL_HELD)
+		p.creator = 0;
 	if (c->label != NULL)
 		p.label = (char *)(uintptr_t)c->label;
 	if (c->replicas != NULL) {
@@ -54,7 +56,7 @@ update(struct sys_txn *t, const struct sys_pool *old, const struct pool_op *o, s
 	r   = check_label(&all, &p, f);
 	if (r < 0)
 		return r;
-	same = p.state == old->state && str_eq(p.label, old->label) &&
+	same = p.state == old->state && p.creator == old->creator && str_eq(p.label, old->label) &&
 	       p.n_replicas == old->n_replicas &&
 	       memcmp(p.replicas, old->replicas, p.n_replicas * sizeof(*p.replicas)) == 0;
 	return same ? 0 : sys_txn_put_pool(t, &p);

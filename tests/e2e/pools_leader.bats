@@ -67,6 +67,18 @@ begun() {
 	[[ $(others calls PoolDestroy) == *" id=$U1 force=1 "* ]]
 }
 
+@test "the leader and the client are gone at a creation: a pool whose ranks are silent is kept" {
+	scripted
+	each_host answer PoolQuery '{"status": -2039}'
+	begun
+	on "$was" start_server
+	wait_until 30 grep -q "pool $U1 is kept" "$H"/?/log/server.log
+	await_ranks 3
+	creating
+	[ -z "$(each_host calls PoolDestroy)" ]
+	dmg pool destroy --force --recursive tank
+}
+
 @test "the leader and the client are gone at a creation: a pool whose service answers is ready" {
 	scripted
 	begun

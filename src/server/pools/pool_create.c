@@ -643,7 +643,9 @@ begin(struct srv_create *c)
 		r = srv_pool_lock(c->s, &c->pool, &f);
 	c->locked = r == 0;
 	old       = r == 0 ? sys_db_pool(srv_db_get(c->s->database), &c->pool) : NULL;
-	if (old != NULL) {
+	if (old != NULL && sys_pool_is_held(old)) {
+		r = srv_pool_refuse_held(old, &f);
+	} else if (old != NULL) {
 		meet_existing(c, old);
 		return;
 	}

@@ -251,12 +251,27 @@ evict(struct destroy *d)
 }
 
 static void
+finish_without_service(struct destroy *d)
+{
+	struct rpc_status failed = RPC_STATUS_INIT;
+
+	rpc_status_from_daos_reason(&failed, -DER_NOTREPLICA,
+				    "no rank that answered has the pool's service; if dmg system "
+				    "health reports POOL_MISSING, add --force --recursive");
+	finish(d, &failed);
+	rpc_status_fini(&failed);
+}
+
+static void
 containers_known(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
 {
 	struct destroy *d = arg;
 	struct fault    f = FAULT_INIT;
 
-	if (failed != NULL)
+	if (failed != NULL && failed->detail == RPC_DETAIL_DAOS_STATUS &&
+	    failed->daos_status == -DER_NOTREPLICA)
+		finish_without_service(d);
+	else if (failed != NULL)
 		finish(d, failed);
 	else if (((Mgmt__ListContResp *)resp)->n_containers > 0)
 		finish_error(d,
@@ -296,10 +311,15 @@ begin_posted(void *arg)
 					    ? NULL
 					    : sys_db_pool(srv_db_get(d->s->database), &d->o.pool);
 	struct rpc_status      failed = RPC_STATUS_INIT;
+	struct fault           f      = FAULT_INIT;
 
 	if (p == NULL) {
 		rpc_status_pool_not_found(&failed, d->o.pool.s, NULL, NULL);
 		finish(d, &failed);
+	} else if (sys_pool_is_held(p) && !d->o.recursive) {
+		finish_error(d, srv_pool_refuse_held(p, &f), &f);
+	} else if (sys_pool_is_held(p)) {
+		mark(d);
 	} else if (p->state == SYS_POOL_DESTROYING) {
 		free_storage(d);
 	} else if (d->o.recursive) {

@@ -112,3 +112,13 @@ srv_pool_check_acl(char *const *entries, size_t n, struct rpc_status *ret)
 					    f.description);
 	return r;
 }
+
+int
+srv_pool_refuse_held(const struct sys_pool *p, struct fault *f)
+{
+	return fault_plain(f, -EEXIST,
+			   "pool %s was in state %s in the restored or recovered database and may "
+			   "hold data by now: start all its ranks, or delete it with dmg pool "
+			   "destroy --force --recursive %s",
+			   p->uuid.s, sys_pool_state_name(p->state), p->uuid.s);
+}

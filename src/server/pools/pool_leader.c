@@ -5,16 +5,19 @@
  * A pool in Destroying is destroyed again when this replica begins to lead and when an engine of this host
  * comes up. One in Creating that this leader did not begin may still become one: the engine that creates it
  * is left in peace until it is gone, started anew, or has had its time. Then the pool's service is looked
- * for; if it answers the pool is ready, if not the pool is destroyed.
+ * for. If it answers, the pool is ready. The pool is destroyed only if all its ranks say that they have no
+ * such service. A held record (sys_pool_is_held()) of either state is looked for too, but never destroyed.
  */
 #include <string.h>
 
+#include "common/der.h"
 #include "common/log.h"
 #include "common/ranks.h"
 #include "server/pools/pool_name.h"
 #include "server/pools/pool_private.h"
 
 #define CLEAN_AGAIN_MS 30000
+#define QUERY_SPACE    0x01U /* a bit of query_mask: every rank of the pool must answer */
 
 /* ---- reports of pool services ---- */
 
@@ -83,66 +86,133 @@ clean(struct srv_pools *s, const struct uuid *pool)
 
 /* ---- creations without an owner ---- */
 
-struct orphan {
+/* A search for a pool's service. It takes no lock, so silent ranks do not delay a command. */
+struct srv_search {
 	struct srv_pools *s;
-	struct uuid        pool;
+	struct uuid       pool;
+	uint64_t          record_ns; /* identifies the record's version */
+	uint32_t          map_version;
 };
+
+static bool
+is_searched_for(const struct srv_pools *s, const struct uuid *pool)
+{
+	vec_foreach (&s->searches, search)
+		if (str_eq((*search)->pool.s, pool->s))
+			return true;
+	return false;
+}
+
+static void
+forget_search(struct srv_search *search)
+{
+	struct srv_pools *s = search->s;
+
+	for (size_t i = 0; i < s->searches.n; i++)
+		if (s->searches.v[i] == search)
+			vec_remove(&s->searches, i);
+	free(search);
+}
+
+/* Upstream's engine also counts a rank that is out of the group as one without the service. */
+static bool
+ranks_are_joined(const struct sys_db *db, const struct sys_pool *p)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+	if (rank_set_parse(&ranks, p->ranks, NULL) < 0)
+		return false;
+	rank_set_foreach(&ranks, rank)
+	{
+		const struct sys_member *m = sys_db_member(db, (uint32_t)rank);
+
+		if (m == NULL || m->state != SYS_MEMBER_JOINED)
+			return false;
+	}
+	return true;
+}
+
+static void
+set_ready(struct srv_pools *s, const struct sys_pool *p, const Mgmt__PoolQueryResp *resp)
+{
+	struct srv_pool_name   name = srv_pool_name_of(p->uuid.s, p->label);
+	struct sys_pool_change c    = {.set_state  = true,
+				       .state      = SYS_POOL_READY,
+				       .replicas   = resp->svc_reps,
+				       .n_replicas = resp->n_svc_reps};
+	int                    r;
+
+	log_notice("pool %s was recorded as %s, but its service answers: it is ready", name.s,
+		   sys_pool_state_name(p->state));
+	r = sys_db_pool_update(srv_db_get(s->database), &p->uuid, &c, replicas_stored, s);
+	if (r < 0)
+		log_error("pool %s was not stored: %s", name.s, strerror(-r));
+}
 
 static void
 service_sought(int err, const struct fault *f, ProtobufCMessage *msg, void *arg)
 {
-	struct orphan             *o    = arg;
-	struct srv_pools          *s    = o->s;
-	const Mgmt__PoolQueryResp *resp = (const Mgmt__PoolQueryResp *)msg;
-	struct sys_pool_change     c    = {.by_service = true};
+	struct srv_search          search = *(struct srv_search *)arg;
+	struct srv_pools          *s      = search.s;
+	const struct sys_db       *db     = srv_db_get(s->database);
+	const Mgmt__PoolQueryResp *resp   = (const Mgmt__PoolQueryResp *)msg;
+	const struct sys_pool     *p      = db != NULL ? sys_db_pool(db, &search.pool) : NULL;
+	bool                       same_record, same_ranks;
 
-	srv_pool_unlock(s, &o->pool);
-	if (err == -EAGAIN || srv_db_get(s->database) == NULL || !srv_db_is_leading(s->database)) {
-		log_debug("pool %s is looked for later", o->pool.s);
-	} else if (err == 0 && resp->status == 0 && resp->n_svc_reps > 0) {
-		log_notice("pool %s has been created after all",
-			   srv_pool_name(srv_db_get(s->database), &o->pool).s);
-		c.replicas   = resp->svc_reps;
-		c.n_replicas = resp->n_svc_reps;
-		err = sys_db_pool_update(srv_db_get(s->database), &o->pool, &c, replicas_stored, s);
-		if (err < 0)
-			log_error("pool %s was not stored: %s",
-				  srv_pool_name(srv_db_get(s->database), &o->pool).s,
-				  strerror(-err));
+	forget_search(arg);
+	if (p == NULL || p->state == SYS_POOL_READY || !srv_db_is_leading(s->database) ||
+	    s->host->stopping)
+		return;
+	same_record = p->last_update_ns == search.record_ns && !srv_pool_is_locked(s, &p->uuid);
+	same_ranks  = sys_db_map_version(db) == search.map_version;
+	if (same_record && err == 0 && resp->status == 0 && resp->n_svc_reps > 0) {
+		set_ready(s, p, resp);
+	} else if (same_record && same_ranks && err == 0 && !sys_pool_is_held(p) &&
+		   (resp->status == -DER_NOTREPLICA || resp->status == -DER_NONEXIST) &&
+		   ranks_are_joined(db, p)) {
+		clean(s, &search.pool);
 	} else {
-		clean(s, &o->pool);
+		log_debug("pool %s is kept and looked for later", search.pool.s);
+		if (!same_ranks || !loop_timer_active(s->left_timer))
+			loop_timer_start(s->left_timer, same_ranks ? CLEAN_AGAIN_MS : 0, 0);
 	}
-	free(o);
 }
 
 /* Asks all ranks of a pool whether they are its service. */
 static int
 seek_service(struct srv_pools *s, const struct sys_pool *p)
 {
-	Mgmt__PoolQueryReq         req   = MGMT__POOL_QUERY_REQ__INIT;
-	struct rank_set            ranks = RANK_SET_INIT;
-	_cleanup_(freep) uint32_t *list  = NULL;
-	struct orphan             *o     = calloc(1, sizeof(*o));
-	int                        r = o == NULL ? -ENOMEM : rank_set_parse(&ranks, p->ranks, NULL);
+	Mgmt__PoolQueryReq         req    = MGMT__POOL_QUERY_REQ__INIT;
+	struct rank_set            ranks  = RANK_SET_INIT;
+	_cleanup_(freep) uint32_t *list   = NULL;
+	struct srv_search         *search = malloc(sizeof(*search));
+	int r = search == NULL ? -ENOMEM : rank_set_parse(&ranks, p->ranks, NULL);
 
+	for (size_t i = 0; r == 0 && i < p->n_replicas; i++)
+		r = rank_set_add(&ranks, p->replicas[i]);
 	if (r == 0)
 		r = rank_set_array(&ranks, &list, &req.n_svc_ranks);
 	rank_set_fini(&ranks);
 	if (r == 0)
-		r = srv_pool_lock(s, &p->uuid, NULL);
-	if (r == 0) {
-		*o            = (struct orphan){.s = s, .pool = p->uuid};
-		req.sys       = s->cfg->name;
-		req.id        = (char *)(uintptr_t)p->uuid.s;
-		req.svc_ranks = list;
-		r             = srv_engine_call(s, DRPC_MGMT_POOL_QUERY, &req.base,
-						&mgmt__pool_query_resp__descriptor, SRV_POOL_TIME_MS,
-						service_sought, o, NULL);
-		if (r < 0)
-			srv_pool_unlock(s, &p->uuid);
+		r = vec_push(&s->searches, search);
+	if (r < 0) {
+		free(search);
+		return r;
 	}
+	*search = (struct srv_search){.s           = s,
+				      .pool        = p->uuid,
+				      .record_ns   = p->last_update_ns,
+				      .map_version = sys_db_map_version(srv_db_get(s->database))};
+	req.sys       = s->cfg->name;
+	req.id        = (char *)(uintptr_t)p->uuid.s;
+	req.svc_ranks = list;
+	/* A pool that is partly destroyed must not return to service. */
+	req.query_mask = p->state == SYS_POOL_DESTROYING ? QUERY_SPACE : 0;
+
+	r = srv_engine_call(s, DRPC_MGMT_POOL_QUERY, &req.base, &mgmt__pool_query_resp__descriptor,
+			    SRV_POOL_TIME_MS, service_sought, search, NULL);
 	if (r < 0)
-		free(o);
+		forget_search(search);
 	return r;
 }
 
@@ -172,11 +242,14 @@ srv_pools_check(struct srv_pools *s, bool all)
 		const struct sys_pool *p = pools.v[i];
 		int                    r = 0;
 
-		if (p->state == SYS_POOL_READY || srv_pool_is_locked(s, &p->uuid))
+		if (p->state == SYS_POOL_READY || srv_pool_is_locked(s, &p->uuid) ||
+		    is_searched_for(s, &p->uuid))
 			continue;
-		if (p->state == SYS_POOL_DESTROYING && all)
+		if (sys_pool_is_held(p))
+			r = all ? seek_service(s, p) : 0;
+		else if (p->state == SYS_POOL_DESTROYING && all)
 			clean(s, &p->uuid);
-		if (p->state == SYS_POOL_CREATING && creation_is_over(s, p))
+		else if (p->state == SYS_POOL_CREATING && creation_is_over(s, p))
 			r = seek_service(s, p);
 		else if (p->state == SYS_POOL_CREATING)
 			waits = true;
@@ -215,6 +288,7 @@ srv_pools_fini(struct srv_pools *s)
 {
 	vec_fini(&s->locks);
 	vec_fini(&s->creates);
+	vec_fini(&s->searches);
 	vec_fini(&s->evictions);
 	s->evict_timer = loop_timer_free(s->evict_timer);
 	s->check_timer = loop_timer_free(s->check_timer);

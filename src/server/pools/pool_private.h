@@ -43,6 +43,7 @@ struct srv_pools {
 	bool               evict_soon;        /* it runs */
 	struct loop_timer *check_timer;
 	bool               orphans; /* creations another leader began may be under way */
+	VEC(struct srv_search *) searches; /* see pool_leader.c */
 	struct srv_left   *left;    /* see pool_left.c */
 	struct loop_timer *left_timer;
 };
@@ -55,6 +56,9 @@ struct har_instance *srv_ready_engine(const struct srv_pools *s);
 void srv_pool_failure(const ProtobufCMessage *resp, struct rpc_status *ret);
 /* Refuses an ACL that no engine would accept, with DER_INVAL and the reason in *ret. */
 int srv_pool_check_acl(char *const *entries, size_t n, struct rpc_status *ret);
+
+/* Says that a held pool is kept, and which command deletes it. Returns -EEXIST. */
+int srv_pool_refuse_held(const struct sys_pool *p, struct fault *f);
 
 /* ---- pool_lock.c: one operation a pool at a time, on the leader, in memory ---- */
 
