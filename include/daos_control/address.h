@@ -1,4 +1,4 @@
-/* Changes the control address of a host. A DAOS 2.8 server does not support this. */
+/* Changes the control address of a host or the UUID of a rank. A DAOS 2.8 server does not support this. */
 #pragma once
 
 #include <daos_control/control.h>
@@ -25,6 +25,13 @@ struct daosctl_set_address_resp {
  */
 int daosctl_system_set_address(struct daosctl *c, const struct daosctl_set_address_req *req,
 			       struct daosctl_set_address_resp *ret, struct daosctl_error *e);
+
+/*
+ * Accepts the storage with this UUID as that of a rank that does not run, starts the rank and waits
+ * until it has joined. It is for a rank that was replaced after a backup that has been restored.
+ */
+int daosctl_system_set_uuid(struct daosctl *c, uint32_t rank, const char *uuid,
+			    struct daosctl_error *e);
 
 #ifdef __cplusplus
 }

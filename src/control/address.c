@@ -1,4 +1,4 @@
-/* The steps of an address change: the members, the replica set, the start of the ranks. */
+/* The steps of a change of address or UUID: the members, the replica set, the start of the ranks. */
 #include <daos_control/address.h>
 #include <daos_control/health.h>
 #include <daos_control/replicas.h>
@@ -109,5 +109,44 @@ daosctl_system_set_address(struct daosctl *c, const struct daosctl_set_address_r
 		*ret = s.resp;
 	else if (e != NULL)
 		ctl_error_append(e, "the new address is recorded; repeat the command to finish");
+	return r;
+}
+
+static int
+take_start(const ProtobufCMessage *message, void *arg)
+{
+	*(bool *)arg = ((const Admin__SetUuidResp *)message)->start;
+	return 0;
+}
+
+int
+daosctl_system_set_uuid(struct daosctl *c, uint32_t rank, const char *uuid, struct daosctl_error *e)
+{
+	Admin__SetUuidReq    m      = ADMIN__SET_UUID_REQ__INIT;
+	struct rpc_status    status = RPC_STATUS_INIT;
+	bool                 start  = false;
+	struct ctl_sync_opts opts   = {.service    = &admin__address_svc__descriptor,
+				       .method     = "SetUuid",
+				       .req        = &m.base,
+				       .take       = take_start,
+				       .arg        = &start,
+				       .ret_status = &status};
+	char                 ranks[16];
+	int                  r;
+
+	m.rank = rank;
+	m.uuid = (char *)(uintptr_t)uuid; /* only packed */
+
+	r = ctl_ms_sync(c, &opts, e);
+	if (status.code == RPC_UNIMPLEMENTED)
+		r = ctl_error_set(e, -EOPNOTSUPP,
+				  "the server does not support UUID changes: upgrade all servers");
+	rpc_status_fini(&status);
+	if (r != 0 || !start)
+		return r;
+	(void)snprintf(ranks, sizeof(ranks), "%u", rank);
+	r = start_ranks(c, ranks, e);
+	if (r != 0 && e != NULL)
+		ctl_error_append(e, "the UUID is recorded");
 	return r;
 }

@@ -108,6 +108,7 @@ const struct rpc_policy rpc_policies[] = {
 	CTL(StorageScan,                ADMIN,          HOST,    ALLOWED, DIRECT,   RPC_POLICY_SCAN, NO_AUDIT),
 
 	ADDRESS(SetAddress,             ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("system_set_address")),
+	ADDRESS(SetUuid,                ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("system_set_uuid")),
 
 	BACKUP(BackupRead,              ADMIN,          LEADER,  ALLOWED, SERIAL,   0, NO_AUDIT),
 

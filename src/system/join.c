@@ -378,6 +378,23 @@ admit(struct sys_join_outcome *out, enum sys_join_result result, const struct sy
 }
 
 static int
+refuse_other_uuid(const struct parsed *p, const struct sys_member *cur,
+		  struct sys_join_outcome *out)
+{
+	char advice[160] = "";
+
+	if (str_eq(p->req->addr, cur->addr))
+		(void)snprintf(advice, sizeof(advice),
+			       "; if the rank was replaced after a restored backup, run: dmg system "
+			       "set-uuid %" PRIu32 " %s",
+			       cur->rank, p->uuid.s);
+	return refuse(out, SYS_JOIN_UUID_CHANGED,
+		      PREFIX "can't rejoin member with rank %" PRIu32
+			     ": uuid changed from %s -> %s%s",
+		      cur->rank, cur->uuid.s, p->uuid.s, advice);
+}
+
+static int
 rejoin(const struct sys_join_env *env, const struct parsed *p, const struct sys_member *cur,
        struct sys_join_outcome *out, struct sys_member *ret)
 {
@@ -397,10 +414,7 @@ rejoin(const struct sys_join_env *env, const struct parsed *p, const struct sys_
 				     " -> %" PRIu32,
 			      cur->uuid.s, cur->rank, req->rank);
 	if (strcmp(p->uuid.s, cur->uuid.s) != 0)
-		return refuse(out, SYS_JOIN_UUID_CHANGED,
-			      PREFIX "can't rejoin member with rank %" PRIu32
-				     ": uuid changed from %s -> %s",
-			      cur->rank, cur->uuid.s, p->uuid.s);
+		return refuse_other_uuid(p, cur, out);
 	if (strcmp(req->addr, cur->addr) != 0 && !SYS_HAS_DEFECT(UUID_TWICE))
 		return refuse(out, SYS_JOIN_ADDR_CHANGED,
 			      PREFIX "can't rejoin member %s (rank %" PRIu32

@@ -12,6 +12,7 @@ room_sources = files(
   'image.c',
   'join.c',
   'member.c',
+  'member_uuid.c',
   'membership.c',
   'ms_data.c',
   'ms_recover.c',

@@ -1,7 +1,8 @@
-/* dmg system set-address: a host keeps its ranks under a new control address. */
+/* dmg system set-address and set-uuid: a host keeps its ranks under a new control address or UUID. */
 #include "address.h"
 
 #include "common/escape.h"
+#include "common/ranks.h"
 
 #define AT(member) offsetof(struct daosctl_set_address_req, member)
 
@@ -51,4 +52,35 @@ dmg_system_set_address(struct cli_call *call, void *args, struct cli_error *e)
 	r = dmg_print_text(call, &out, e);
 	cli_print_envelope(call, write_result, &resp, NULL);
 	return r;
+}
+
+const struct cli_word dmg_uuid_words[] = {
+    {.name = "rank", .offset = offsetof(struct dmg_uuid_args, rank), .required = true},
+    {.name = "uuid", .offset = offsetof(struct dmg_uuid_args, uuid), .required = true},
+    {0},
+};
+
+int
+dmg_system_set_uuid(struct cli_call *call, void *args, struct cli_error *e)
+{
+	const struct dmg_uuid_args          *a   = args;
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	struct fault                         f   = FAULT_INIT;
+	struct daosctl_error                 error;
+	uint32_t                             rank;
+	int                                  r = rank_parse(a->rank, &rank, &f);
+
+	if (r < 0)
+		return cli_error_set(e, r, "%s", f.description);
+	r = daosctl_system_set_uuid(dmg_control(call), rank, a->uuid, &error);
+	if (r != 0) {
+		(void)dmg_error(e, r, &error);
+		cli_error_wrap(e, "system set-uuid failed");
+		return r;
+	}
+	escape_addf(&out,
+		    "Rank %u now has the UUID %s\n"
+		    "If pools have excluded it, run: dmg system reintegrate --ranks %u\n",
+		    rank, a->uuid, rank);
+	return dmg_print_text(call, &out, e);
 }

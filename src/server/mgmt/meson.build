@@ -11,6 +11,7 @@ room_sources = files(
   'mgmt_prop.c',
   'mgmt_query.c',
   'mgmt_system.c',
+  'mgmt_uuid.c',
   'module.c',
   'rank_results.c',
   'reply_cache.c',

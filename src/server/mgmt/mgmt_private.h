@@ -61,6 +61,7 @@ void srv_cluster_event(struct rpc_call *call, const ProtobufCMessage *req, void 
 void srv_get_attach_info(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_join(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_leader_query(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_set_uuid(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_set_address(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_erase(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_exclude(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

@@ -24,6 +24,7 @@ static const struct rpc_method_handler mgmt_handlers[] = {
 
 static const struct rpc_method_handler address_handlers[] = {
     {"SetAddress", srv_set_address},
+    {"SetUuid", srv_set_uuid},
 };
 
 static void

@@ -181,7 +181,8 @@ static const struct refusal refusals[] = {
      SYS_JOIN_UUID_CHANGED,
      0,
      "failed to join system: can't rejoin member with rank 0: uuid changed from " UUID0
-     " -> " UUID9},
+     " -> " UUID9 "; if the rank was replaced after a restored backup, run: dmg system set-uuid "
+     "0 " UUID9},
     {"address changed",
      {3, 2, "ofi+tcp", NULL},
      REQ(0, UUID0, ADDR1, URI(1), "/host1"),
