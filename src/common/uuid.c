@@ -57,3 +57,16 @@ uuid_read(const char *text, struct uuid *ret)
 		return uuid_from_text(text, ret);
 	return uuid_from_text(plain, ret);
 }
+
+void
+uuid_to_bytes(const struct uuid *uuid, uint8_t ret[UUID_BYTES])
+{
+	if (uuid_parse(uuid->s, ret) != 0)
+		uuid_clear(ret);
+}
+
+void
+uuid_from_bytes(const uint8_t bytes[UUID_BYTES], struct uuid *ret)
+{
+	uuid_unparse_lower(bytes, ret->s);
+}

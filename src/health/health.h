@@ -26,6 +26,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(REPLICA_DIVERGED, ERROR)                                                                 \
 	X(SYSTEM_STOPPED, ERROR)                                                                   \
 	X(POOL_UNAVAILABLE, ERROR)                                                                 \
+	X(POOL_MISSING, ERROR)                                                                     \
 	X(POOL_REBUILD_FAILED, ERROR)                                                              \
 	X(POOL_FULL, ERROR)                                                                        \
 	X(CERT_EXPIRED, ERROR)                                                                     \
@@ -42,6 +43,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(POOL_REBUILDING, WARN)                                                                   \
 	X(POOL_NEARLY_FULL, WARN)                                                                  \
 	X(POOL_NOT_READY, WARN)                                                                    \
+	X(POOL_UNLISTED, WARN)                                                                     \
 	X(CERT_EXPIRING, WARN)                                                                     \
 	X(CLOCK_SKEW, WARN)                                                                        \
 	X(VERSION_MIXED, WARN)                                                                     \

@@ -175,17 +175,43 @@ check_service(const struct pool_check *c)
 }
 
 static void
+report_unfinished(const struct pool_check *c)
+{
+	if (c->pool->held)
+		report(c, HEALTH_POOL_NOT_READY,
+		       "it was unfinished in the restored or recovered database, and is kept "
+		       "because it may hold data",
+		       NULL,
+		       "start all ranks; to delete it and its data: dmg pool destroy --force "
+		       "--recursive ",
+		       "");
+	else if (str_eq(c->pool->state, "Destroying"))
+		report(c, HEALTH_POOL_NOT_READY, "its destruction has not finished", NULL,
+		       "if it lasts: dmg pool destroy --force --recursive ", "");
+	else
+		report(
+		    c, HEALTH_POOL_NOT_READY, "its creation has not finished", NULL,
+		    "wait, and start its ranks if they are down; to give it up: dmg pool destroy "
+		    "--force --recursive ",
+		    "");
+}
+
+static void
 check_pool(struct pool_check *c)
 {
 	const Health__PoolStatus *status = c->pool->status;
 
-	if (str_eq(c->pool->state, "Destroying"))
-		report(c, HEALTH_POOL_NOT_READY, "its destruction has not finished", NULL,
-		       "if it lasts: dmg pool destroy --force --recursive ", "");
-	else if (!str_eq(c->pool->state, "Ready"))
-		report(c, HEALTH_POOL_NOT_READY, "its creation has not finished", NULL,
-		       "wait; follow it with dmg pool list --no-query", NULL);
-	if (!str_eq(c->pool->state, "Ready") || !check_service(c))
+	if (c->pool->missing) {
+		report(c, HEALTH_POOL_MISSING,
+		       "the pool is gone: the system database lists it, but no engine holds it",
+		       NULL, "remove its record: dmg pool destroy --force --recursive ", "");
+		return;
+	}
+	if (!str_eq(c->pool->state, "Ready")) {
+		report_unfinished(c);
+		return;
+	}
+	if (!check_service(c))
 		return;
 	if (status == NULL) {
 		report_unchecked(c, "targets and space were");
@@ -202,14 +228,37 @@ check_pool(struct pool_check *c)
 		report_unchecked(c, "the redundancy was");
 }
 
+static void
+report_unlisted(struct health_run *run, const Health__UnlistedPool *unlisted)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	Health__Pool                             pool  = HEALTH__POOL__INIT;
+
+	pool.uuid = unlisted->uuid;
+	if (rank_set_parse(&ranks, unlisted->ranks, NULL) < 0) {
+		health_note_error(run, -EBADMSG);
+		return;
+	}
+	report(&(struct pool_check){.run = run, .pool = &pool}, HEALTH_POOL_UNLISTED,
+	       "engines hold this pool, but the system database does not list it", &ranks,
+	       "restore a later backup; or, with upstream's engine, add or discard it: dmg system "
+	       "stop; dmg check enable; dmg check start --find-orphans -p "
+	       "POOL_NONEXIST_ON_MS:INTERACT",
+	       NULL);
+}
+
 void
 health_check_pools(struct health_run *run)
 {
-	for (size_t i = 0; !run->facts->checker_enabled && i < run->facts->n_pools; i++) {
+	if (run->facts->checker_enabled)
+		return;
+	for (size_t i = 0; i < run->facts->n_pools; i++) {
 		struct pool_check c = {.run = run, .pool = run->facts->pools[i]};
 
 		health_pool_loss_init(&c.loss, run, c.pool, NULL);
 		check_pool(&c);
 		health_pool_loss_fini(&c.loss);
 	}
+	for (size_t i = 0; i < run->facts->n_unlisted_pools; i++)
+		report_unlisted(run, run->facts->unlisted_pools[i]);
 }

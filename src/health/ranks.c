@@ -13,7 +13,7 @@ report_down(struct health_run *run, const Health__Rank *rank)
 	bool                  joined = str_eq(rank->state, "joined");
 	enum health_check     check  = HEALTH_RANK_NOT_JOINED;
 	const char           *detail = engine != NULL ? engine->cause : "";
-	char                  summary[HEALTH_TEXT_SIZE];
+	char                  summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
 	struct health_finding finding = {
 	    .summary = summary, .fix = FIX_START, .host = host, .rank = &rank->rank};
 
@@ -25,6 +25,13 @@ report_down(struct health_run *run, const Health__Rank *rank)
 		check       = joined ? HEALTH_RANK_UNRESPONSIVE : check;
 		detail      = "the server does not answer";
 		finding.fix = "on these hosts: systemctl restart daos_server";
+	} else if (!str_empty(rank->other_uuid)) {
+		(void)snprintf(fix, sizeof(fix),
+			       "if the rank was replaced after the restored backup: dmg system "
+			       "set-uuid {ranks} %.36s",
+			       rank->other_uuid);
+		detail      = "its storage has another UUID than the system database records";
+		finding.fix = fix;
 	} else if (engine == NULL && health_host_facts(host) != NULL) {
 		detail = "no engine of the host has this rank";
 		finding.fix =

@@ -91,6 +91,10 @@ srv_ctl_describe_host(struct srv_ctl *s, srv_host_status_fn fn, void *arg)
 		engines[i].state              = engine_state(s, i);
 		engines[i].cause              = (char *)(uintptr_t)srv_engines_cause(s->engines, i);
 		engine_list[resp.n_engines++] = &engines[i];
+		if (engines[i].rank != DAOS_RANK_NIL &&
+		    engines[i].state != HEALTH__ENGINE__STATE__READY)
+			engines[i].uuid =
+			    (char *)(uintptr_t)har_instance_uuid(har_harness_get(s->harness, i))->s;
 	}
 	describe_database(s, &db, &group);
 	for (size_t i = 0; i < group.n_servers; i++)

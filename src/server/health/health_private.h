@@ -22,6 +22,20 @@ struct srv_check_state {
 	uint64_t version, probed_version;
 };
 
+/* A pool directory that the database does not account for. */
+struct srv_stray_shard {
+	struct uuid pool;
+	uint32_t    rank;
+};
+
+/* What a host's engines held at a time when no pool was added, removed or changed its state. */
+struct srv_inventory {
+	uint64_t              epoch; /* pools_epoch then; 0: there is none */
+	Health__EnginePools **engines;
+	size_t                n_engines;
+	VEC(struct srv_stray_shard) strays;
+};
+
 struct srv_health_host {
 	struct srv_health     *owner;
 	char                   address[SYS_ADDR_SIZE];
@@ -29,13 +43,16 @@ struct srv_health_host {
 	bool                   in_use; /* a replica, or it has a rank that is not AdminExcluded */
 	struct srv_check_state check;
 	struct ctl_host_probe *probe;
-	Health__Host          *result; /* NULL: none */
+	Health__Host          *result;      /* NULL: none */
+	uint64_t               probe_epoch; /* pools_epoch when the latest probe started */
+	struct srv_inventory   inventory;
 };
 
 struct srv_health_pool {
 	struct srv_health        *owner;
 	struct uuid               uuid;
 	bool                      ready;
+	uint64_t                  since_epoch; /* pools_epoch since which it is ready, or is not */
 	struct srv_check_state    check;
 	struct health_pool_probe *probe, *result;
 	struct har_call          *call;
@@ -52,6 +69,8 @@ struct srv_client_certs {
 	char    *path;
 	char    *error; /* NULL: all files were read */
 };
+
+struct srv_pool_dirs;
 
 struct srv_facts_request {
 	struct rpc_call *call;
@@ -74,6 +93,11 @@ struct srv_health {
 	uint64_t listed_version;             /* of the database that the hosts are from; 0: none */
 	uint32_t listed_replicas;
 	VEC(struct srv_health_pool *) pools; /* by UUID, like the database's */
+
+	/* pool_dirs.c, pool_inventory.c */
+	struct srv_pool_dirs *pool_dirs;   /* the listing that a worker is making, or NULL */
+	uint64_t              pools_epoch; /* rises when a pool comes, goes or changes its state */
+	uint32_t              pools_checksum;
 
 	/* relay.c */
 	VEC(struct srv_relay *) relays;
@@ -100,6 +124,7 @@ typedef void (*srv_local_cb)(const Health__HostFacts *facts, void *arg);
 /* Examines this host. On success cb runs once, later and within a second. */
 int  srv_local_examine(struct srv_health *s, srv_local_cb cb, void *arg);
 void srv_local_progress(struct srv_health *s);
+void srv_local_take_pool_dirs(struct srv_health *s, struct srv_pool_dirs *dirs);
 /* Answers those who wait with what is known. */
 void srv_local_finish(struct srv_health *s);
 
@@ -115,6 +140,42 @@ void   srv_hosts_clear(struct srv_health *s);
 int  srv_health_pools_update(struct srv_health *s);
 void srv_pool_probe(struct srv_health_pool *pool);
 void srv_health_pools_clear(struct srv_health *s);
+
+/* ---- pool_dirs.c ---- */
+
+struct srv_pool_dirs {
+	struct srv_health   *owner;
+	size_t               n; /* engines that were listed */
+	Health__EnginePools *list[HAR_INSTANCES_MAX];
+	Health__EnginePools  engines[HAR_INSTANCES_MAX];
+	char                *mounts[HAR_INSTANCES_MAX]; /* NULL: the engine is not ready */
+};
+
+/*
+ * Lists the pools of the ready engines on a worker, then calls srv_local_take_pool_dirs(). Returns
+ * false if it does not, as when an earlier listing has not ended.
+ */
+bool srv_pool_dirs_list(struct srv_health *s);
+void srv_pool_dirs_free(struct srv_pool_dirs *dirs);
+
+/* ---- pool_inventory.c ---- */
+
+struct srv_unlisted_pools {
+	Health__UnlistedPool **v;
+	size_t                 n;
+};
+
+/* Keeps pools_epoch up to date. Call it after every change of the database. */
+void srv_inventory_watch(struct srv_health *s);
+/* Moves the lists of pools out of the host's new result. */
+void srv_inventory_store(struct srv_health_host *host);
+void srv_inventory_fini(struct srv_inventory *inventory);
+/* True only if every rank that may hold the pool has listed its pools without it. */
+bool srv_inventory_lacks(const struct srv_health *s, const struct sys_pool *record,
+			 const struct srv_health_pool *pool);
+/* *ret must be zeroed before and finalized afterwards, also on failure. */
+int  srv_inventory_unlisted(const struct srv_health *s, struct srv_unlisted_pools *ret);
+void srv_unlisted_pools_fini(struct srv_unlisted_pools *pools);
 
 /* ---- relay.c ---- */
 

@@ -62,6 +62,7 @@ host_free(struct srv_health_host *host)
 {
 	ctl_host_probe_cancel(host->probe);
 	health__host__free_unpacked(host->result, NULL);
+	srv_inventory_fini(&host->inventory);
 	free(host);
 }
 
@@ -158,6 +159,7 @@ store_result(struct srv_health_host *host, const Health__Host *result)
 	health__host__free_unpacked(host->result, NULL);
 	host->result = result != NULL ? (Health__Host *)srv_dup_message(&result->base) : NULL;
 	host->probe  = NULL;
+	srv_inventory_store(host);
 	srv_check_end(host->owner, &host->check);
 }
 
@@ -197,6 +199,8 @@ srv_host_probe(struct srv_health_host *host)
 	int                r;
 
 	srv_check_begin(s, &host->check);
+	srv_inventory_watch(s);
+	host->probe_epoch = s->pools_epoch;
 	if (is_this_host(host))
 		r = srv_local_examine(s, on_local_facts, s);
 	else

@@ -38,6 +38,8 @@ struct srv_local_round {
 	struct loop_timer  *timer;
 	struct engine_query engines[HAR_INSTANCES_MAX];
 	VEC(struct waiter) waiters;
+	bool                  awaits_pools;
+	struct srv_pool_dirs *pools; /* NULL: not listed */
 };
 
 /* The message and what it points to. */
@@ -173,6 +175,10 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	m.facts.certificates    = m.cert_list;
 	m.facts.engine_errors   = m.error_list;
 	m.facts.faulty_devices  = m.device_list;
+	if (round->pools != NULL) {
+		m.facts.engine_pools   = round->pools->list;
+		m.facts.n_engine_pools = round->pools->n;
+	}
 	if (db != NULL)
 		add_copy(s, db, &m);
 	m.facts.time_ms = loop_wall_ms(s->loop);
@@ -196,6 +202,7 @@ srv_local_finish(struct srv_health *s)
 			har_call_cancel(round->engines[i].call);
 		ctl__smd_dev_resp__free_unpacked(round->engines[i].devices, NULL);
 	}
+	srv_pool_dirs_free(round->pools);
 	loop_timer_free(round->timer);
 	vec_fini(&round->waiters);
 	free(round);
@@ -210,12 +217,25 @@ on_round_over(struct loop_timer *timer, void *arg)
 void
 srv_local_progress(struct srv_health *s)
 {
-	if (s->round == NULL || s->scanning)
+	if (s->round == NULL || s->scanning || s->round->awaits_pools)
 		return;
 	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)
 		if (s->round->engines[i].call != NULL)
 			return;
 	loop_timer_start(s->round->timer, 0, 0);
+}
+
+/* A listing that an earlier round has given up is out of date. */
+void
+srv_local_take_pool_dirs(struct srv_health *s, struct srv_pool_dirs *dirs)
+{
+	if (s->round == NULL || !s->round->awaits_pools) {
+		srv_pool_dirs_free(dirs);
+		return;
+	}
+	s->round->pools        = dirs;
+	s->round->awaits_pools = false;
+	srv_local_progress(s);
 }
 
 static void
@@ -271,6 +291,7 @@ start_round(struct srv_health *s)
 	loop_timer_start(round->timer, ROUND_MS, 0);
 	for (size_t i = 0; i < har_harness_count(s->deps.harness); i++)
 		query_engine(s, i);
+	round->awaits_pools = srv_pool_dirs_list(s);
 	srv_client_certs_scan(s);
 	srv_local_progress(s);
 	return 0;

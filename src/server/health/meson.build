@@ -4,6 +4,8 @@ room_sources = files(
   'local.c',
   'module.c',
   'pools.c',
+  'pool_dirs.c',
+  'pool_inventory.c',
   'relay.c',
   'schedule.c',
   'system_facts.c',

@@ -39,6 +39,7 @@ on_changed(void *arg)
 		return;
 	s->changed_ms     = loop_now_ms(s->loop);
 	s->listed_version = 0; /* a repaired copy may differ at the same version */
+	srv_inventory_watch(s);
 	srv_schedule_background(s);
 }
 

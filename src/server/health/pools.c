@@ -43,6 +43,9 @@ list_pool(struct srv_health *s, size_t at, const struct sys_pool *record, uint32
 			(s->pools.n - 1 - at) * sizeof(struct srv_health_pool *));
 		s->pools.v[at] = pool;
 	}
+	if (s->pools.v[at]->since_epoch == 0 ||
+	    s->pools.v[at]->ready != (record->state == SYS_POOL_READY))
+		s->pools.v[at]->since_epoch = s->pools_epoch;
 	s->pools.v[at]->ready         = record->state == SYS_POOL_READY;
 	s->pools.v[at]->check.version = record->last_update_ns + map_version;
 	return 0;
@@ -54,6 +57,7 @@ srv_health_pools_update(struct srv_health *s)
 	struct sys_db   *db      = srv_health_db(s);
 	struct sys_pools records = db != NULL ? sys_db_pools(db) : (struct sys_pools){0};
 
+	srv_inventory_watch(s);
 	for (size_t i = 0; i < records.n; i++) {
 		int r = list_pool(s, i, records.v[i], sys_db_map_version(db));
 

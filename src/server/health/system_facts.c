@@ -1,4 +1,5 @@
 /* Assembles the database's records and the tables of hosts and pools into one message. */
+#include "common/str.h"
 #include "server/health/health_private.h"
 #include "server/request/message.h"
 
@@ -22,6 +23,18 @@ describe_host(const struct srv_health *s, struct srv_health_host *host, uint64_t
 	}
 	ret->address = host->address;
 	ret->role    = host->role;
+}
+
+static void
+compare_uuid(const Health__HostFacts *host, const struct sys_member *member, Health__Rank *ret)
+{
+	for (size_t i = 0; host != NULL && i < host->n_engines; i++) {
+		const Health__Engine *engine = host->engines[i];
+
+		if (engine->rank == member->rank && !str_empty(engine->uuid) &&
+		    !str_eq(engine->uuid, member->uuid.s))
+			ret->other_uuid = engine->uuid;
+	}
 }
 
 static void
@@ -53,6 +66,9 @@ describe_pool(const struct srv_health *s, const struct sys_pool *record,
 	} else if (pool->result != NULL && srv_check_is_current(s, &pool->check)) {
 		health_pool_probe_result(pool->result, ret);
 	}
+	ret->held = sys_pool_is_held(record);
+	if (ret->held || (pool->ready && ret->status == NULL))
+		ret->missing = srv_inventory_lacks(s, record, pool);
 }
 
 int
@@ -65,24 +81,30 @@ srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, 
 	_cleanup_(freep) Health__Host **hosts = srv_make_rows(s->hosts.n, sizeof(Health__Host));
 	_cleanup_(freep) Health__Rank **ranks = srv_make_rows(members.n, sizeof(Health__Rank));
 	_cleanup_(freep) Health__Pool **pools = srv_make_rows(records.n, sizeof(Health__Pool));
+	_cleanup_(srv_unlisted_pools_fini) struct srv_unlisted_pools unlisted = {0};
 
-	if (hosts == NULL || ranks == NULL || pools == NULL)
+	if (hosts == NULL || ranks == NULL || pools == NULL ||
+	    srv_inventory_unlisted(s, &unlisted) < 0)
 		return -ENOMEM;
 	for (size_t i = 0; i < s->hosts.n; i++)
 		describe_host(s, s->hosts.v[i], since_ms, hosts[i]);
-	for (size_t i = 0; i < members.n; i++)
+	for (size_t i = 0; i < members.n; i++) {
 		describe_rank(s, members.v[i], ranks[i]);
+		compare_uuid(hosts[ranks[i]->host]->facts, members.v[i], ranks[i]);
+	}
 	for (size_t i = 0; i < records.n; i++)
 		describe_pool(s, records.v[i], s->pools.v[i], since_ms, pools[i]);
-	facts.time_ms         = loop_wall_ms(s->loop);
-	facts.source          = TEXT(s->deps.host->net.control_addr);
-	facts.has_database    = db != NULL;
-	facts.checker_enabled = db != NULL && srv_check_is_enabled(s->deps.database);
-	facts.hosts           = hosts;
-	facts.n_hosts         = s->hosts.n;
-	facts.ranks           = ranks;
-	facts.n_ranks         = members.n;
-	facts.pools           = pools;
-	facts.n_pools         = records.n;
+	facts.time_ms          = loop_wall_ms(s->loop);
+	facts.source           = TEXT(s->deps.host->net.control_addr);
+	facts.has_database     = db != NULL;
+	facts.checker_enabled  = db != NULL && srv_check_is_enabled(s->deps.database);
+	facts.hosts            = hosts;
+	facts.n_hosts          = s->hosts.n;
+	facts.ranks            = ranks;
+	facts.n_ranks          = members.n;
+	facts.pools            = pools;
+	facts.n_pools          = records.n;
+	facts.unlisted_pools   = unlisted.v;
+	facts.n_unlisted_pools = unlisted.n;
 	return fn(&facts, arg);
 }

@@ -1,0 +1,203 @@
+/*
+ * Compares the pools that engines hold with the database. A host's list counts only if no pool came,
+ * went or changed its state while the host was asked, so a running command causes no false report.
+ */
+#include <string.h>
+
+#include "common/crc.h"
+#include "common/str.h"
+#include "server/health/health_private.h"
+#include "server/request/message.h"
+
+void
+srv_inventory_watch(struct srv_health *s)
+{
+	const struct sys_db *db    = srv_health_db(s);
+	struct sys_pools     pools = db != NULL ? sys_db_pools(db) : (struct sys_pools){0};
+	uint32_t             crc   = db != NULL;
+
+	for (size_t i = 0; i < pools.n; i++)
+		crc = crc32c(crc + pools.v[i]->state, pools.v[i]->uuid.s, UUID_TEXT_LEN);
+	if (crc != s->pools_checksum)
+		s->pools_epoch++;
+	s->pools_checksum = crc;
+}
+
+/* The leader removes the shards of a destroyed pool when their ranks are back. */
+static bool
+is_accounted_for(const struct sys_db *db, const struct uuid *pool)
+{
+	char key[sizeof(SYS_ATTR_POOL_LEFT) + UUID_TEXT_LEN] = SYS_ATTR_POOL_LEFT;
+
+	if (sys_db_pool(db, pool) != NULL)
+		return true;
+	memcpy(key + strlen(SYS_ATTR_POOL_LEFT), pool->s, sizeof(pool->s));
+	return sys_db_attr(db, key) != NULL;
+}
+
+static int
+find_strays(const struct sys_db *db, struct srv_inventory *inventory)
+{
+	for (size_t i = 0; i < inventory->n_engines; i++) {
+		const Health__EnginePools *engine = inventory->engines[i];
+
+		for (size_t at = 0; at + UUID_BYTES <= engine->uuids.len; at += UUID_BYTES) {
+			struct srv_stray_shard shard = {.rank = engine->rank};
+
+			uuid_from_bytes(engine->uuids.data + at, &shard.pool);
+			if (!is_accounted_for(db, &shard.pool) &&
+			    vec_push(&inventory->strays, shard) < 0)
+				return -ENOMEM;
+		}
+	}
+	return 0;
+}
+
+void
+srv_inventory_store(struct srv_health_host *host)
+{
+	const struct sys_db *db    = srv_health_db(host->owner);
+	Health__HostFacts   *facts = host->result != NULL ? host->result->facts : NULL;
+	struct srv_inventory fresh = {.epoch = host->probe_epoch};
+
+	if (facts != NULL) {
+		fresh.engines         = TAKE_PTR(facts->engine_pools);
+		fresh.n_engines       = facts->n_engine_pools;
+		facts->n_engine_pools = 0;
+	}
+	srv_inventory_watch(host->owner);
+	if (db == NULL || fresh.epoch != host->owner->pools_epoch || find_strays(db, &fresh) < 0) {
+		srv_inventory_fini(&fresh);
+		return;
+	}
+	srv_inventory_fini(&host->inventory);
+	host->inventory = fresh;
+}
+
+void
+srv_inventory_fini(struct srv_inventory *inventory)
+{
+	for (size_t i = 0; i < inventory->n_engines; i++)
+		health__engine_pools__free_unpacked(inventory->engines[i], NULL);
+	free(inventory->engines);
+	vec_fini(&inventory->strays);
+	*inventory = (struct srv_inventory){0};
+}
+
+/* ---- pools that only the database knows ---- */
+
+static int
+compare_uuids(const void *a, const void *b)
+{
+	return memcmp(a, b, UUID_BYTES);
+}
+
+static bool
+rank_lacks(const struct srv_health *s, const struct sys_member *member, const uint8_t *uuid,
+	   uint64_t since_epoch)
+{
+	const struct srv_health_host *host = s->hosts.v[srv_hosts_position(s, member->addr)];
+
+	if (host->inventory.epoch < since_epoch || !srv_check_is_current(s, &host->check))
+		return false;
+	for (size_t i = 0; i < host->inventory.n_engines; i++) {
+		const Health__EnginePools *engine = host->inventory.engines[i];
+
+		if (engine->rank == member->rank)
+			return engine->uuids.len == 0 ||
+			       bsearch(uuid, engine->uuids.data, engine->uuids.len / UUID_BYTES,
+				       UUID_BYTES, compare_uuids) == NULL;
+	}
+	return false;
+}
+
+/* The record does not name the ranks that a pool was extended to, so all ranks of the group count. */
+bool
+srv_inventory_lacks(const struct srv_health *s, const struct sys_pool *record,
+		    const struct srv_health_pool *pool)
+{
+	_cleanup_(rank_set_fini) struct rank_set known   = RANK_SET_INIT;
+	struct sys_members                       members = sys_db_members(srv_health_db(s));
+	uint8_t                                  uuid[UUID_BYTES];
+	size_t                                   asked = 0;
+
+	if (!str_empty(record->ranks) && rank_set_parse(&known, record->ranks, NULL) < 0)
+		return false;
+	for (size_t i = 0; i < record->n_replicas; i++)
+		if (rank_set_add(&known, record->replicas[i]) < 0)
+			return false;
+	uuid_to_bytes(&record->uuid, uuid);
+	for (size_t i = 0; i < members.n; i++) {
+		const struct sys_member *member = members.v[i];
+
+		if ((member->state & SYS_MEMBERS_EXCLUDED) != 0 &&
+		    !rank_set_has(&known, member->rank))
+			continue;
+		if (!rank_lacks(s, member, uuid, pool->since_epoch))
+			return false;
+		asked++;
+	}
+	return asked > 0;
+}
+
+/* ---- pools that only engines know ---- */
+
+static int
+compare_shards(const void *a, const void *b)
+{
+	return strcmp(((const struct srv_stray_shard *)a)->pool.s,
+		      ((const struct srv_stray_shard *)b)->pool.s);
+}
+
+/* shards is sorted by pool. ret has room for n pools. */
+static int
+fold_shards(const struct srv_stray_shard *shards, size_t n, struct srv_unlisted_pools *ret)
+{
+	for (size_t i = 0; i < n;) {
+		_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+		const struct uuid                       *uuid  = &shards[i].pool;
+		Health__UnlistedPool                    *pool  = ret->v[ret->n++];
+
+		health__unlisted_pool__init(pool);
+		for (; i < n && str_eq(shards[i].pool.s, uuid->s); i++)
+			(void)rank_set_add(&ranks, shards[i].rank); /* the pool is named anyway */
+		pool->uuid  = strdup(uuid->s);
+		pool->ranks = rank_set_text(&ranks);
+		if (pool->uuid == NULL || pool->ranks == NULL)
+			return -ENOMEM;
+	}
+	return 0;
+}
+
+int
+srv_inventory_unlisted(const struct srv_health *s, struct srv_unlisted_pools *ret)
+{
+	const struct sys_db *db            = srv_health_db(s);
+	VEC(struct srv_stray_shard) shards = {0};
+	int r                              = 0;
+
+	vec_foreach (&s->hosts, host) {
+		if (db == NULL || !(*host)->in_use || !srv_check_is_current(s, &(*host)->check))
+			continue;
+		vec_foreach (&(*host)->inventory.strays, shard)
+			if (r == 0 && !is_accounted_for(db, &shard->pool))
+				r = vec_push(&shards, *shard);
+	}
+	if (r == 0 && shards.n > 0) {
+		qsort(shards.v, shards.n, sizeof(*shards.v), compare_shards);
+		ret->v = srv_make_rows(shards.n, sizeof(Health__UnlistedPool));
+		r      = ret->v != NULL ? fold_shards(shards.v, shards.n, ret) : -ENOMEM;
+	}
+	vec_fini(&shards);
+	return r;
+}
+
+void
+srv_unlisted_pools_fini(struct srv_unlisted_pools *pools)
+{
+	for (size_t i = 0; i < pools->n; i++) {
+		free(pools->v[i]->uuid);
+		free(pools->v[i]->ranks);
+	}
+	free(pools->v);
+}
