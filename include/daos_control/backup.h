@@ -20,6 +20,12 @@ struct daosctl_backup_info {
  */
 int daosctl_system_backup(struct daosctl *c, const char *path, struct daosctl_backup_info *ret,
 			  struct daosctl_error *e);
+/*
+ * The same, to an open descriptor such as a pipe. Nothing is written until the backup is complete and
+ * verified. A pipe without a reader raises SIGPIPE.
+ */
+int daosctl_system_backup_fd(struct daosctl *c, int fd, struct daosctl_backup_info *ret,
+			     struct daosctl_error *e);
 
 #ifdef __cplusplus
 }

@@ -1,5 +1,8 @@
 /* Reads a backup from the leader chunk by chunk. A new leader starts the transfer again. */
 #include <daos_control/backup.h>
+#include <poll.h>
+#include <string.h>
+#include <unistd.h>
 
 #include "admin/backup.pb-c.h"
 #include "common/crc.h"
@@ -101,4 +104,39 @@ daosctl_system_backup(struct daosctl *c, const char *path, struct daosctl_backup
 	if (r == 0)
 		*ret = d.info;
 	return f.set ? ctl_error_set(e, r, "%s", f.description) : r;
+}
+
+static int
+write_all(int fd, const char *data, size_t len)
+{
+	while (len > 0) {
+		ssize_t n = write(fd, data, len);
+
+		if (n < 0 && errno == EAGAIN)
+			n = MIN(poll(&(struct pollfd){.fd = fd, .events = POLLOUT}, 1, -1), 0);
+		if (n < 0 && errno != EINTR)
+			return -errno;
+		data += MAX(n, 0);
+		len -= (size_t)MAX(n, 0);
+	}
+	/* A pipe or a socket cannot be synchronized. */
+	return fsync(fd) == 0 || errno == EINVAL || errno == EROFS ? 0 : -errno;
+}
+
+int
+daosctl_system_backup_fd(struct daosctl *c, int fd, struct daosctl_backup_info *ret,
+			 struct daosctl_error *e)
+{
+	struct download d = {.data = STRBUF_INIT};
+	int             r = download(c, &d, e);
+
+	if (r == 0) {
+		r = write_all(fd, d.data.s, d.data.len);
+		if (r < 0)
+			r = ctl_error_set(e, r, "cannot write the backup: %s", strerror(-r));
+	}
+	strbuf_fini(&d.data);
+	if (r == 0)
+		*ret = d.info;
+	return r;
 }

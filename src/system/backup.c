@@ -1,20 +1,18 @@
-/* Packs, verifies and restores backup files. */
+/* Packs, reads and describes backups. */
 #include "system/backup.h"
 
 #include <endian.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "admin/backup.pb-c.h"
 #include "common/crc.h"
 #include "common/escape.h"
-#include "common/fs.h"
 #include "common/timestamp.h"
+#include "system/backup_private.h"
 #include "system/db_private.h"
-#include "system/seed_private.h"
 
 #define MAGIC    "DAOSBKUP"
 #define FORMAT   1
@@ -23,11 +21,6 @@
 struct header {
 	char     magic[sizeof(MAGIC) - 1];
 	uint32_t crc_le;
-};
-
-struct sys_backup {
-	Admin__BackupFile *file;
-	struct sys_state   state;
 };
 
 /* The leader takes the rank key from its engine, or creates one, when the database has none. */
@@ -53,12 +46,15 @@ sys_backup_pack(const struct sys_db *db, const char *system, uint8_t **ret, size
 	Admin__BackupFile      file     = ADMIN__BACKUP_FILE__INIT;
 	struct header          header   = {.magic = MAGIC};
 	_cleanup_(freep) void *snapshot = NULL;
+	Sysdb__Generation      generation;
 	uint8_t               *data;
 	size_t                 len;
 	int                    r = pack_without_secrets(&db->state, &snapshot, &file.snapshot.len);
 
 	if (r < 0)
 		return r;
+	sys_generation_to_pb(&db->generation, &generation);
+	file.generation    = &generation;
 	file.format        = FORMAT;
 	file.system        = (char *)(uintptr_t)system; /* only packed */
 	file.time_ns       = loop_wall_ms(db->l) * 1000000;
@@ -79,22 +75,70 @@ sys_backup_pack(const struct sys_db *db, const char *system, uint8_t **ret, size
 	return 0;
 }
 
-bool
-sys_backup_detect(const char *path)
+/* Unlike fs_read_file(), it waits for the writer of a pipe. */
+static int
+read_all(const char *path, struct strbuf *out)
 {
-	_cleanup_(closep) int fd                   = -EBADF;
-	char                  magic[sizeof(MAGIC)] = "";
-	struct stat           st;
+	_cleanup_(closep) int fd = str_eq(path, "-") ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 3)
+						     : open(path, O_RDONLY | O_NOCTTY | O_CLOEXEC);
+	char                  chunk[16384];
+	ssize_t               n;
 
-	if (stat(path, &st) == 0 && S_ISREG(st.st_mode))
-		fd = open(path, O_RDONLY | O_CLOEXEC);
-	return fd >= 0 && read(fd, magic, sizeof(magic) - 1) > 0 && str_eq(magic, MAGIC);
+	if (fd < 0)
+		return -errno;
+	if (isatty(fd))
+		return -ENOTTY;
+	while ((n = read(fd, chunk, sizeof(chunk))) != 0) {
+		if (n < 0 && errno != EINTR)
+			return -errno;
+		strbuf_add_len(out, chunk, (size_t)MAX(n, 0));
+		if (strbuf_error(out) != 0 || out->len > FILE_MAX)
+			return strbuf_error(out) != 0 ? -ENOMEM : -EFBIG;
+	}
+	return 0;
+}
+
+/* The program that decompresses such data, or NULL. */
+static const char *
+compressor_of(const char *data)
+{
+	static const struct {
+		const char *magic, *program;
+	} known[] = {
+	    {"\x1f\x8b", "gzip"},        {"BZh", "bzip2"},
+	    {"\3757zXZ", "xz"},          {"\x28\xb5\x2f\xfd", "zstd"},
+	    {"\x04\x22\x4d\x18", "lz4"},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(known); i++)
+		if (str_starts(data, known[i].magic))
+			return known[i].program;
+	return NULL;
 }
 
 static int
-unpack(const uint8_t *data, size_t len, struct sys_backup *b, struct fault *f)
+take_file(const Admin__BackupFile *file, struct sys_backup *b, struct fault *f)
 {
-	struct header header;
+	if (file == NULL || file->format != FORMAT)
+		return fault_plain(f, -EPROTO, "unknown format: use the release that wrote it");
+	b->system  = strdup(file->system);
+	b->time_ns = file->time_ns;
+	if (b->system == NULL)
+		return -ENOMEM;
+	if (file->generation != NULL)
+		sys_generation_from_pb(file->generation, &b->generation);
+	else
+		b->generation.lineage = file->lineage;
+	b->has_identity = file->generation != NULL && b->generation.lineage != 0;
+	return sys_snapshot_unpack(file->snapshot.data, file->snapshot.len, &b->state, f);
+}
+
+static int
+unpack_file(const uint8_t *data, size_t len, struct sys_backup *b, struct fault *f)
+{
+	struct header      header;
+	Admin__BackupFile *file;
+	int                r;
 
 	if (len <= sizeof(header))
 		return fault_plain(f, -EPROTO, "the file is truncated");
@@ -103,28 +147,74 @@ unpack(const uint8_t *data, size_t len, struct sys_backup *b, struct fault *f)
 	len -= sizeof(header);
 	if (le32toh(header.crc_le) != crc32c(0, data, len))
 		return fault_plain(f, -EPROTO, "wrong checksum: the file is damaged or truncated");
-	b->file = admin__backup_file__unpack(NULL, len, data);
-	if (b->file == NULL || b->file->format != FORMAT)
-		return fault_plain(f, -EPROTO, "unknown format: use the release that wrote it");
-	return sys_snapshot_unpack(b->file->snapshot.data, b->file->snapshot.len, &b->state, f);
+	file = admin__backup_file__unpack(NULL, len, data);
+	r    = take_file(file, b, f);
+	if (file != NULL)
+		admin__backup_file__free_unpacked(file, NULL);
+	return r;
+}
+
+/* A snapshot that is still in its database directory has its generation beside it. */
+static int
+unpack_snapshot(const char *path, const struct strbuf *data, struct sys_backup *b, struct fault *f)
+{
+	const char            *slash = strrchr(path, '/');
+	_cleanup_(freep) char *dir =
+	    slash != NULL ? strndup(path, (size_t)(slash - path)) : strdup(".");
+
+	b->kind = SYS_BACKUP_SNAPSHOT;
+	if (dir == NULL)
+		return -ENOMEM;
+	if (str_starts(slash != NULL ? slash + 1 : path, "snapshot-"))
+		(void)sys_generation_read(dir, &b->generation, NULL); /* else it is not known */
+	return sys_snapshot_unpack(strbuf_str(data), data->len, &b->state, f);
 }
 
 int
 sys_backup_read(const char *path, struct sys_backup **ret, struct fault *f)
 {
 	_cleanup_(sys_backup_freep) struct sys_backup *b    = calloc(1, sizeof(*b));
-	_cleanup_(freep) char                         *data = NULL;
-	size_t                                         len;
-	int r = b != NULL ? fs_read_file(path, FILE_MAX, &data, &len) : -ENOMEM;
+	_cleanup_(strbuf_fini) struct strbuf           data = STRBUF_INIT;
+	int         r          = b != NULL ? read_all(path, &data) : -ENOMEM;
+	const char *compressor = compressor_of(strbuf_str(&data));
 
 	if (r < 0)
-		return fault_plain(f, r, "backup %s: %s", path, strerror(-r));
-	r = unpack((const uint8_t *)data, len, b, f);
-	if (r < 0) {
-		fault_wrap(f, "backup %s", path);
-		return r;
+		return fault_plain(f, r, "failed to read snapshot file \"%s\": %s", path,
+				   r == -ENOTTY ? "it is a terminal" : strerror(-r));
+	if (compressor != NULL)
+		return fault_plain(
+		    f, -EPROTO, "%s is compressed: pipe it through %s -dc and give - as the path",
+		    path, compressor);
+	if (str_starts(strbuf_str(&data), MAGIC)) {
+		r = unpack_file((const uint8_t *)data.s, data.len, b, f);
+		if (r < 0)
+			fault_wrap(f, "backup %s", path);
+	} else {
+		r = unpack_snapshot(path, &data, b, f);
+		if (r < 0)
+			fault_wrap(f,
+				   "failed to read snapshot file \"%s\", which is no backup either",
+				   path);
 	}
+	if (r < 0)
+		return r;
+	if (b->generation.lineage == 0)
+		b->generation.lineage =
+		    sys_identity_parse(sys_state_attr(&b->state, SYS_ATTR_SYSTEM_ID));
 	*ret = TAKE_PTR(b);
+	return 0;
+}
+
+int
+sys_backup_from_upstream(const struct sys_image *img, struct sys_backup **ret, struct fault *f)
+{
+	_cleanup_(sys_backup_freep) struct sys_backup *b = calloc(1, sizeof(*b));
+	int r = b != NULL ? sys_image_to_state(img, &b->state, f) : -ENOMEM;
+
+	if (r < 0)
+		return r;
+	b->kind = SYS_BACKUP_UPSTREAM;
+	*ret    = TAKE_PTR(b);
 	return 0;
 }
 
@@ -133,125 +223,47 @@ sys_backup_freep(struct sys_backup **b)
 {
 	if (*b == NULL)
 		return;
-	if ((*b)->file != NULL)
-		admin__backup_file__free_unpacked((*b)->file, NULL);
+	free((*b)->system);
 	sys_state_fini(&(*b)->state);
 	free(TAKE_PTR(*b));
 }
 
-void
-sys_backup_describe(const struct sys_backup *b, struct strbuf *out)
+enum sys_backup_kind
+sys_backup_kind(const struct sys_backup *b)
 {
+	return b->kind;
+}
+
+void
+sys_backup_describe(const struct sys_backup *b, bool members, struct strbuf *out)
+{
+	char identity[SYS_IDENTITY_TEXT_SIZE], generation[SYS_GENERATION_TEXT_SIZE];
 	char taken[TIMESTAMP_SIZE];
 
-	timestamp_utc(b->file->time_ns, taken);
-	escape_addf(out, "  System: %s\n  Taken: %s\n  DB Version: %" PRIu64 "\n  Ranks: %zu\n",
-		    b->file->system, taken, b->state.data_version, b->state.members.n);
-	vec_foreach (&b->state.pools, p)
-		escape_addf(out, "  Pool: %s %s\n", (*p)->uuid.s, (*p)->label);
-}
+	timestamp_utc(b->time_ns, taken);
+	if (b->kind == SYS_BACKUP_FILE)
+		escape_addf(out, "  System: %s\n  Taken: %s\n", b->system, taken);
+	if (b->generation.lineage != 0)
+		strbuf_addf(out, "  Identity: %s\n",
+			    sys_identity_text(b->generation.lineage, identity));
+	if (b->generation.id != 0)
+		strbuf_addf(out, "  Generation: %s\n",
+			    sys_generation_text(&b->generation, generation));
+	strbuf_addf(out, "  DB Version: %" PRIu64 "\n  Ranks: %zu\n", b->state.data_version,
+		    b->state.members.n);
+	for (size_t i = 0; members && i < b->state.members.n; i++) {
+		const struct sys_member *m     = b->state.members.v[i];
+		const char              *state = sys_member_state_name(m->state);
 
-/* Most systems have the default name, so the UUIDs of their engines tell them apart. */
-static bool
-has_only_other_engines(const struct sys_members *saved, const struct sys_backup_target *t)
-{
-	size_t           known  = t->n_engines;
-	size_t           shared = 0;
-	struct sys_state local;
-
-	for (size_t i = 0; i < t->n_engines; i++)
-		shared += sys_members_by_uuid(saved, &t->engines[i]) != NULL;
-	if (sys_state_load(t->dir, &local, NULL) == 0) {
-		known += local.members.n;
-		vec_foreach (&local.members, m)
-			shared += sys_members_by_uuid(saved, &(*m)->uuid) != NULL;
-		sys_state_fini(&local);
+		escape_addf(out, "  Rank: %" PRIu32 " %s %s %s\n", m->rank, m->uuid.s, m->addr,
+			    state != NULL ? state : "unknown");
 	}
-	return known > 0 && shared == 0;
-}
-
-int
-sys_backup_check_members(const struct sys_members *saved, const struct sys_backup_target *t,
-			 struct fault *f)
-{
-	if (!has_only_other_engines(saved, t))
-		return 0;
-	return fault_plain(f, -EXDEV,
-			   "the backup is of another system, or from before a reformat: "
-			   "it has none of the engines that this host knows");
-}
-
-static bool
-has_pools(const char *dir)
-{
-	_cleanup_(sys_state_fini) struct sys_state local = {0};
-
-	return sys_state_load(dir, &local, NULL) == 0 && local.pools.n > 0;
-}
-
-static bool
-has_member_at(const struct sys_members *saved, const char *addresses)
-{
-	_cleanup_(freep) char *copy = strdup(addresses);
-
-	for (char *rest = copy; rest != NULL;) {
-		const char *address = strsep(&rest, ",");
-
-		for (size_t i = 0; i < saved->n; i++)
-			if (str_eq(saved->v[i]->addr, address))
-				return true;
+	strbuf_addf(out, "  Pools: %zu\n", b->state.pools.n);
+	vec_foreach (&b->state.pools, p) {
+		escape_addf(out, "  Pool: %s %s", (*p)->uuid.s, (*p)->label);
+		if ((*p)->state != SYS_POOL_READY)
+			strbuf_addf(out, " (%s: a restore keeps its data)",
+				    sys_pool_state_name((*p)->state));
+		strbuf_add_char(out, '\n');
 	}
-	return false;
-}
-
-int
-sys_backup_check_snapshot(const char *path, const struct sys_backup_target *t, struct fault *f)
-{
-	_cleanup_(sys_state_fini) struct sys_state state = {0};
-	_cleanup_(freep) char                     *data  = NULL;
-	struct sys_members                         saved;
-	size_t                                     len;
-	int                                        r = fs_read_file(path, FILE_MAX, &data, &len);
-
-	if (r < 0)
-		return fault_plain(f, r, "snapshot %s: %s", path, strerror(-r));
-	r = sys_snapshot_unpack(data, len, &state, f);
-	if (r < 0)
-		return r;
-	saved = sys_state_members(&state);
-	if (saved.n == 0 || (has_member_at(&saved, t->replicas) && !has_pools(t->dir)))
-		return 0;
-	return sys_backup_check_members(&saved, t, f);
-}
-
-int
-sys_backup_check_identity(const struct sys_backup *b, const struct sys_backup_target *t,
-			  struct fault *f)
-{
-	struct sys_members    saved = sys_state_members(&b->state);
-	struct sys_generation local;
-
-	if (!str_eq(b->file->system, t->system))
-		return fault_plain(f, -EXDEV,
-				   "the backup is of another system: its name is %.64s, not %s",
-				   b->file->system, t->system);
-	if (sys_generation_read(t->dir, &local, NULL) == 0 && local.lineage != 0 &&
-	    local.lineage == b->file->lineage)
-		return 0;
-	return sys_backup_check_members(&saved, t, f);
-}
-
-int
-sys_backup_restore(const struct sys_backup *b, const char *dir, const char *address,
-		   struct sys_ms_backup *ret, struct fault *f)
-{
-	struct sys_seed seed = {
-	    .dir      = dir,
-	    .address  = address,
-	    .state    = &b->state,
-	    .origin   = SYS_ORIGIN_RESTORE,
-	    .after_ns = b->state.admin_ns,
-	};
-
-	return sys_db_seed(&seed, ret, f);
 }

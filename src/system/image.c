@@ -5,6 +5,7 @@
 #include "system/image.h"
 
 #include "common/str.h"
+#include "system/backup_private.h"
 #include "system/seed_private.h"
 
 typedef int (*compare_fn)(const struct sys_image *img, size_t i, const void *key);
@@ -183,8 +184,8 @@ sys_image_add_domain(struct sys_domain *parent, const char *name, uint32_t id, u
 	return d != NULL && sys_domain_attach(parent, d) == 0 ? d : sys_domain_free(d);
 }
 
-static int
-to_state(const struct sys_image *img, struct sys_state *ret, struct fault *f)
+int
+sys_image_to_state(const struct sys_image *img, struct sys_state *ret, struct fault *f)
 {
 	_cleanup_(freep) struct sys_kv *attrs  = calloc(img->attrs.n + 1, sizeof(*attrs));
 	_cleanup_(freep) void          *packed = NULL;
@@ -213,7 +214,7 @@ int
 sys_image_check(const struct sys_image *img, struct fault *f)
 {
 	_cleanup_(sys_state_fini) struct sys_state s       = {0};
-	int                                        r       = to_state(img, &s, f);
+	int                                        r       = sys_image_to_state(img, &s, f);
 	struct sys_members                         members = sys_state_members(&s);
 
 	for (size_t i = 0; r == 0 && i < members.n; i++)
@@ -257,7 +258,7 @@ sys_image_seed(const struct sys_image *img, const char *dir, const char *address
 							   .state    = &s,
 							   .origin   = origin,
 							   .after_ns = img->admin_ns};
-	int                                        r    = to_state(img, &s, f);
+	int                                        r    = sys_image_to_state(img, &s, f);
 
 	return r < 0 ? r : sys_db_seed(&seed, ret, f);
 }

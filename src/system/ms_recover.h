@@ -1,5 +1,5 @@
 /*
- * `daos_server ms recover` and `ms restore`: makes the database of a stopped server one of a single replica,
+ * `daos_server ms recover`: makes the database of a stopped server one of a single replica,
  * which the others join again. What was there is kept beside it.
  */
 #pragma once
@@ -16,9 +16,3 @@ struct sys_ms_backup {
  * The old directory is kept. -ENOENT: no database there; -EBUSY: a server is using it; f says more.
  */
 int sys_ms_recover(const char *dir, const char *address, struct sys_ms_backup *ret, struct fault *f);
-/*
- * Replaces the database in dir by the content of a snapshot file; the old directory is moved aside. A snapshot
- * that cannot be read changes nothing.
- */
-int sys_ms_restore(const char *dir, const char *address, const char *snapshot,
-		   struct sys_ms_backup *ret, struct fault *f);

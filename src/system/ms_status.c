@@ -7,15 +7,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/fs.h"
 #include "common/ranks.h"
 #include "common/str.h"
 
 #include "replica/replica.h"
 #include "system/seed_private.h"
 #include "system/system.h"
-
-#define SNAPSHOT_MAX (256 * MIB)
 
 static void
 mask_secrets(Sysdb__Command *cmd)
@@ -112,27 +109,6 @@ read_snapshot(const struct rep_dir_content *c, struct sys_ms_snapshot *ret, stru
 	ret->term    = c->info.snapshot_term;
 	ret->time_ms = c->snapshot_time_ms;
 	(void)snprintf(ret->file, sizeof(ret->file), "%s", c->snapshot_file);
-	return 0;
-}
-
-int
-sys_ms_snapshot_read(const char *path, struct sys_ms_snapshot *ret, struct fault *f)
-{
-	_cleanup_(freep) char *buf   = NULL;
-	struct sys_ms_snapshot s     = {0};
-	const char            *slash = strrchr(path, '/');
-	size_t                 len;
-	int                    r = fs_read_file(path, SNAPSHOT_MAX, &buf, &len);
-
-	if (r < 0)
-		return fault_plain(f, r, "%s", strerror(-r));
-	r = describe(buf, len, &s, f);
-	if (r < 0)
-		return r;
-	(void)snprintf(s.file, sizeof(s.file), "%s", slash == NULL ? path : slash + 1);
-	if (sscanf(s.file, "snapshot-%" SCNu64 "-%" SCNu64, &s.term, &s.index) != 2)
-		s.term = s.index = 0; /* it was renamed */
-	*ret = s;
 	return 0;
 }
 

@@ -50,6 +50,4 @@ struct sys_ms_status {
  */
 int  sys_ms_status_read(const char *dir, struct sys_ms_status *ret, struct fault *f);
 void sys_ms_status_fini(struct sys_ms_status *s);
-/* A snapshot file alone. What its name and directory do not tell is 0. */
-int  sys_ms_snapshot_read(const char *path, struct sys_ms_snapshot *ret, struct fault *f);
 void sys_ms_snapshot_fini(struct sys_ms_snapshot *s);

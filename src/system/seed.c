@@ -11,6 +11,7 @@
 #include "replica/replica.h"
 #include "replica/upstream_files.h"
 #include "system/seed_private.h"
+#include "system/stale_state_private.h"
 #include "system/system.h"
 
 /* ---- the stored state ---- */
@@ -84,37 +85,40 @@ sys_state_load(const char *dir, struct sys_state *ret, struct fault *f)
 struct parent {
 	bool                  known;
 	struct sys_generation generation;
-	uint64_t              admin_ns;
-	uint32_t              map_version;
-	uint32_t              next_rank;
+	bool                  is_loaded;
+	bool                  was_only_copy;
+	struct sys_state      state; /* zero unless it is loaded */
 };
 
 static void
 read_parent(const char *dir, struct parent *p)
 {
-	struct sys_state s;
+	struct rep_info group;
 
 	p->known =
 	    (rep_dir_is_initialized(dir) && sys_generation_read(dir, &p->generation, NULL) == 0) ||
 	    sys_generation_recall(dir, &p->generation);
-	if (sys_state_load(dir, &s, NULL) < 0)
-		return;
-	p->admin_ns    = s.admin_ns;
-	p->map_version = s.map_version;
-	p->next_rank   = s.next_rank;
-	sys_state_fini(&s);
+	p->is_loaded     = sys_state_load(dir, &p->state, NULL) == 0;
+	p->was_only_copy = rep_dir_info(dir, &group, NULL) == 0 && group.n_servers == 1;
 }
 
-/*
- * The group starts again from the configured replicas. The map version and the rank counter never go
- * back: engines have seen them.
- */
-static int
-pack_first_snapshot(const struct sys_state *state, const struct parent *p, void **ret,
-		    size_t *ret_len)
+static void
+parent_fini(struct parent *p)
 {
-	struct sys_txn t;
-	int            r = sys_txn_begin(&t, state, 0, "seed");
+	sys_state_fini(&p->state);
+}
+
+/* The group starts again from the configured replicas. */
+static int
+pack_first_snapshot(const struct sys_seed *seed, const struct parent *p, uint64_t random,
+		    void **ret, size_t *ret_len)
+{
+	struct sys_stale_env env = {.replaced      = p->is_loaded ? &p->state : NULL,
+				    .was_only_copy = p->was_only_copy,
+				    .is_current    = seed->origin == SYS_ORIGIN_TAKEOVER,
+				    .random        = random};
+	struct sys_txn       t;
+	int                  r = sys_txn_begin(&t, seed->state, 0, "seed");
 
 	if (r < 0)
 		return r;
@@ -123,9 +127,9 @@ pack_first_snapshot(const struct sys_state *state, const struct parent *p, void 
 		r = sys_txn_set_attr(&t, SYS_ATTR_REPLICAS_REMOVED, "");
 	if (r == 0)
 		r = sys_txn_set_attr(&t, SYS_ATTR_SYSTEM_ID, ""); /* the generation has it */
-	t.scratch.data_version = state->data_version + 1;
-	t.scratch.map_version  = MAX(state->map_version, p->map_version) + 1;
-	t.scratch.next_rank    = MAX(state->next_rank, p->next_rank);
+	if (r == 0)
+		r = sys_stale_state_secure(&t, seed->state, &env);
+	t.scratch.data_version = seed->state->data_version + 1;
 	if (r == 0)
 		r = sys_snapshot_pack(&t.scratch, ret, ret_len);
 	sys_txn_end(&t);
@@ -160,7 +164,7 @@ succeed_if_ours(struct sys_generation *g, const struct sys_generation *old)
 static int
 new_generation(const struct sys_seed *seed, const struct parent *p, struct sys_generation *g)
 {
-	int r = sys_generation_new(seed->origin, MAX(p->admin_ns, seed->after_ns), g);
+	int r = sys_generation_new(seed->origin, MAX(p->state.admin_ns, seed->after_ns), g);
 
 	if (r < 0)
 		return r;
@@ -201,7 +205,7 @@ build(const struct sys_seed *seed, const struct parent *p, const char *fresh, st
 	if (seed->state == NULL) {
 		r = rep_dir_bootstrap(fresh, id, seed->address, f);
 	} else {
-		r = pack_first_snapshot(seed->state, p, &snapshot, &len);
+		r = pack_first_snapshot(seed, p, g.id, &snapshot, &len);
 		if (r == 0)
 			r = rep_dir_seed(fresh, id, seed->address, snapshot, len, f);
 	}
@@ -223,13 +227,13 @@ keep_owner(const char *dir, char *fresh, struct fault *f)
 int
 sys_db_seed(const struct sys_seed *seed, struct sys_ms_backup *ret, struct fault *f)
 {
-	_cleanup_(freep) char *fresh      = str_format("%s.seed", seed->dir);
-	_cleanup_(closep) int  lock       = -EBADF;
-	struct parent          parent     = {0};
-	char                   suffix[40] = "backup";
-	struct timespec        now;
-	struct tm              tm;
-	int                    r = 0;
+	_cleanup_(freep) char               *fresh      = str_format("%s.seed", seed->dir);
+	_cleanup_(closep) int                lock       = -EBADF;
+	_cleanup_(parent_fini) struct parent parent     = {0};
+	char                                 suffix[40] = "backup";
+	struct timespec                      now;
+	struct tm                            tm;
+	int                                  r = 0;
 
 	if (fresh == NULL)
 		return -ENOMEM;

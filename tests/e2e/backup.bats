@@ -10,6 +10,8 @@ restore() { "$BIN/daos_server" ms restore -o "$H/conf/server.yml" -f -p "$@"; }
 attr() { dmg_json system get-attr "$1" | jq -r ".response.attributes.$1"; }
 kv() { "$BIN/daos_kv" -o "$H/conf/kv.yml" "$@"; }
 storage_digest() { find "$H"/scm0/control_raft* -type f -exec cksum {} + | sort; }
+saved() { sed -n 's/.*saved the system database as //p' "$H/${N_HOSTS:+1/}log/server.out"; }
+has_saved() { [ "$(saved | sort -u | wc -l)" -ge "$1" ]; }
 # fails TEXT COMMAND...
 fails() {
 	run "${@:2}"
@@ -67,6 +69,60 @@ fails() {
 	restore "$H/good" --other-system
 }
 
+@test "backup, verify and restore work through pipes" {
+	new_system 1
+	cd "$H"
+	verify() { "$BIN/daos_server" ms verify "$@"; }
+	dmg pool create --scm-size 32M tank
+	dmg system set-attr v:old
+	dmg system backup - 2>summary | gzip >good.gz
+	[ ! -e ./- ]
+	grep 'Pools: 1' summary
+	dmg system backup /dev/stdout | verify -
+	mkfifo pipe
+	dmg system backup pipe 3>&- &
+	verify pipe
+	wait $!
+	dmg system backup >(cat >substituted)
+	wait $!
+	to_full_disk() { "$@" >/dev/full; }
+	fails 'No space left' to_full_disk dmg system backup -
+	fails 'needs standard output' dmg_json system backup -
+	dmg system set-attr v:new
+
+	run verify substituted
+	[[ $status == 0 && $output == *"Identity: "*"Rank: 0 "*":$PORT joined"*"Pool: "*" tank"*intact* ]]
+	fails 'wrong checksum' verify <(head -c -1 substituted)
+	fails 'is empty' verify - </dev/null
+	fails 'no backup' verify summary
+	stop_server
+	fails 'gzip -dc' restore good.gz
+	fails 'needs --force' "$BIN/daos_server" ms restore -o conf/server.yml -p /dev/stdin < <(zcat good.gz)
+	restore <(zcat good.gz)
+	zcat good.gz | restore /dev/stdin
+	snapshot=$(zcat good.gz | restore - | sed -n 's/^  Path: //p')
+	restore <(cat "$snapshot")
+	start_server
+	[ "$(attr v)" = old ]
+}
+
+@test "periodic backups are kept in the order of their counter, whatever time they bear" {
+	new_host
+	config_line "ms_backup_dir: $H/saved"
+	config_line 'ms_backup_interval: 1'
+	config_line 'ms_backup_keep: 3'
+	start_server --auto-format
+	wait_until 20 has_saved 1
+	stop_server
+	last=$(saved | tail -n 1)
+	mv "$last" "${last%-*}-29990101T000000Z.backup"
+	touch "$(sed -E 's/(-n[0-9]+)?-[^-]*$//' <<<"$last")-29980101T000000Z.backup" # of an earlier release
+	start_server
+	wait_until 20 has_saved 3
+	stop_server
+	[ "$(echo "$H"/saved/*)" = "$(saved | tail -n 3 | xargs)" ]
+}
+
 @test "a periodic backup brings the system back after the only replica lost its storage" {
 	new_hosts 2 1
 	on 1 config_line 'ms_backup_keep: 2'
@@ -79,8 +135,6 @@ fails() {
 	each_host start_server --auto-format
 	await_ranks 2
 	dmg pool create --scm-size 32M --ranks 1 tank
-	saved() { sed -n 's/.*saved the system database as //p' "$H/1/log/server.out"; }
-	has_saved() { [ "$(saved | sort -u | wc -l)" -ge "$1" ]; }
 	wait_until 20 has_saved $(($(saved | wc -l) + 2))
 	wait_until 20 has_saved 3
 	each_host stop_server

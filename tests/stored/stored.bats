@@ -48,3 +48,7 @@ opens_whole() {
 	stored=$BATS_TEST_DIRNAME/events.events.txt
 	diff "$stored" <(describe_events | sed -n "1,$(wc -l <"$stored")p")
 }
+
+@test "a backup that records its generation" {
+	"$BIN/daos_server" ms verify - <"$BATS_TEST_DIRNAME/generation.backup" | diff "$BATS_TEST_DIRNAME/generation.backup.txt" -
+}

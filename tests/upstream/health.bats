@@ -57,3 +57,20 @@ rank_of() { dmg_json system query | jq ".response.members[] | select(.addr == \"
 	on 3 stop_server KILL
 	expect MS_NO_QUORUM health
 }
+
+@test "after a restore, health names the missing and the unlisted pool of upstream's engine" {
+	new_site 1 upstream
+	start_site ours
+	dmg pool create --scm-size 256M old
+	dmg system backup "$H/backup"
+	dmg pool destroy old
+	new=$(dmg_json pool create --scm-size 256M new | jq -r .response.uuid)
+	expect '^OK$' health
+	stop_site
+	ms_on 1 restore -f -p "$H/backup"
+	start_site ours
+	expect '^\[ERROR\] POOL_MISSING (pool old)' health
+	expect "^\[WARN\] POOL_UNLISTED.*$new" health
+	dmg pool destroy --force --recursive old
+	[ -d "$H/1/scm0/$new" ]
+}

@@ -11,6 +11,7 @@
 #include "common/str.h"
 #include "daos_server.h"
 #include "generate.h"
+#include "ms_backup.h"
 #include "ms_upstream.h"
 #include "reexec.h"
 #include "security/openssl_init.h"
@@ -120,6 +121,12 @@ static const struct cli_command commands[] = {
      .options   = ds_ms_restore_options,
      .args_size = sizeof(struct ds_ms_recover_args),
      .run       = ds_ms_restore},
+    {.path      = "ms verify",
+     .help      = "check a backup and show what it holds",
+     .words     = ds_ms_verify_words,
+     .args_size = sizeof(struct ds_ms_verify_args),
+     .run       = ds_ms_verify,
+     .addition  = true},
     {.path = "nvme", .help = "NVMe drives of this host"},
     {.path      = "nvme prepare",
      .help      = "give drives to the engines",

@@ -1,14 +1,25 @@
-/* The part of `ms restore` that reads backups and checks which system they are from. */
+/* `daos_server ms verify`, and the part of `ms restore` that reads backups and knows their system. */
 #pragma once
 
 #include "daos_server.h"
-#include "migrate/migrate.h"
 #include "ms.h"
-#include "system/backup.h"
+#include "system/restore.h"
 
-/* Reads the file, checks that it is of this host's system, and appends a description to out. */
-int ds_ms_read_backup(const struct ds_ms *ms, const struct ds_ms_recover_args *args,
-		      struct sys_backup **ret, struct strbuf *out, struct cli_error *e);
-/* Checks that upstream's database or, if that is NULL, the snapshot file is of this host's system. */
-int ds_ms_check_snapshot(const struct ds_ms *ms, const struct ds_ms_recover_args *args,
-			 const struct mig_db *upstream, struct cli_error *e);
+struct ds_ms_verify_args {
+	const char *path;
+};
+
+extern const struct cli_word ds_ms_verify_words[];
+int                          ds_ms_verify(struct cli_call *call, void *args, struct cli_error *e);
+
+/* Reads a backup file, a snapshot or upstream's database, and appends a description to out. */
+int ds_ms_read_backup(const char *path, bool members, struct sys_backup **ret, struct strbuf *out,
+		      struct cli_error *e);
+/* Checks that this host may restore the backup. */
+int ds_ms_plan_restore(const struct ds_ms *ms, const struct ds_ms_recover_args *args,
+		       const struct sys_backup *backup, struct sys_restore_plan *ret,
+		       struct cli_error *e);
+/* Records the identity in this host's superblocks. */
+int ds_ms_set_identity(const struct ds_ms *ms, uint64_t identity, struct fault *f);
+/* Appends what a restore or recovery has done about unfinished pools and rank numbers. */
+int ds_ms_add_precautions(const struct ds_ms *ms, struct strbuf *out, struct fault *f);

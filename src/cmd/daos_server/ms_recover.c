@@ -4,6 +4,8 @@
  */
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "common/escape.h"
 #include "common/str.h"
@@ -39,11 +41,11 @@ const struct cli_option ds_ms_restore_options[] = {
      .offset     = offsetof(struct ds_ms_recover_args, path),
      .required   = true,
      .value_name = "FILE",
-     .help       = "file of `dmg system backup`, or a snapshot"},
+     .help       = "file of `dmg system backup`, or a snapshot; - is standard input"},
     {.long_name = "other-system",
      .type      = CLI_BOOL,
      .offset    = offsetof(struct ds_ms_recover_args, other_system),
-     .help      = "accept the backup of another system"},
+     .help      = "restore any backup as a separate system, which the backup's hosts refuse"},
     CLI_OPTIONS_END,
 };
 
@@ -114,10 +116,11 @@ report(const struct ds_ms *ms, const char *what, const struct sys_ms_backup *bac
 		    "database is set aside instead. Then check dmg system query and dmg pool list; ranks\n"
 		    "that were excluded from pools need dmg system reintegrate.\n",
 		    sys_generation_text(&st.generation, generation));
+	r = ds_ms_add_precautions(ms, &b, f);
 	(void)fputs(strbuf_str(&b), stdout);
 	strbuf_fini(&b);
 	sys_ms_status_fini(&st);
-	return 0;
+	return r;
 }
 
 int
@@ -148,71 +151,69 @@ ds_ms_recover(struct cli_call *call, void *args, struct cli_error *e)
 	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
 }
 
-static int
-show_snapshot(const struct ds_ms_recover_args *a, struct cli_error *e, struct strbuf *b)
-{
-	struct sys_ms_snapshot snap;
-	struct fault           f = FAULT_INIT;
-	int                    r = sys_ms_snapshot_read(a->path, &snap, &f);
-	_cleanup_(freep) char *dir = NULL;
-	char                  *slash;
+#define OTHER_SYSTEM_WARNING                                                                       \
+	"The result is a separate system. The backup names hosts that may be live, and they will\n"  \
+	"refuse this system. Hosts that run upstream's server or release 0.2 check no identity:\n"   \
+	"keep this host off their network, or its dmg system stop and erase will reach them."
 
-	if (r < 0) {
-		(void)ds_error_from_fault(e, r, &f);
-		cli_error_wrap(e, "failed to read snapshot file \"%s\"", a->path);
+/* The answer could not be read if the backup has used up standard input. */
+static bool
+is_stdin(const char *path)
+{
+	struct stat file, input;
+
+	return str_eq(path, "-") ||
+	       (stat(path, &file) == 0 && fstat(STDIN_FILENO, &input) == 0 &&
+		S_ISFIFO(input.st_mode) && file.st_dev == input.st_dev && file.st_ino == input.st_ino);
+}
+
+static int
+restore(const struct ds_ms *ms, const struct ds_ms_recover_args *a, struct cli_error *e)
+{
+	_cleanup_(sys_backup_freep) struct sys_backup *saved = NULL;
+	_cleanup_(strbuf_fini) struct strbuf           text  = STRBUF_INIT;
+	struct sys_ms_backup                           kept  = {""};
+	struct fault                                   f     = FAULT_INIT;
+	struct sys_restore_plan                        plan;
+	int                                            r;
+
+	if (!a->force && is_stdin(a->path))
+		return cli_error_set(e, -EINVAL,
+				     "a backup on standard input needs --force; daos_server ms "
+				     "verify shows what it holds");
+	strbuf_add(&text, "\nThe database of this server is replaced by that of a snapshot. All that "
+			  "happened since it was taken is\nforgotten, on all replicas. They must be "
+			  "stopped.\n\n" AFTERWARDS "\n");
+	r = ds_ms_read_backup(a->path, false, &saved, &text, e);
+	if (r == 0)
+		r = ds_ms_plan_restore(ms, a, saved, &plan, e);
+	if (r == 0 && a->other_system)
+		cli_print_notice(OTHER_SYSTEM_WARNING);
+	strbuf_add_char(&text, '\n');
+	if (r == 0 && !a->force)
+		r = ask_user(strbuf_str(&text), e);
+	if (r < 0)
 		return r;
-	}
-	dir   = strdup(a->path);
-	slash = dir == NULL ? NULL : strrchr(dir, '/');
-	if (slash != NULL)
-		*slash = '\0';
-	escape_addf(b, "Snapshot info read from %s:\n", a->path);
-	ds_ms_add_snapshot(&snap, slash == NULL ? "." : dir, 2, b);
-	sys_ms_snapshot_fini(&snap);
-	return 0;
+	r = check_others(ms, &f);
+	if (r == 0)
+		r = sys_restore(saved, &plan, ms->dir, ms->local, &kept, &f);
+	if (r == 0)
+		r = ds_ms_set_identity(ms, plan.identity, &f);
+	if (r == 0)
+		r = report(ms, "restored", &kept, &f);
+	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
 }
 
 int
 ds_ms_restore(struct cli_call *call, void *args, struct cli_error *e)
 {
-	const struct ds_ms_recover_args     *a      = args;
-	struct sys_ms_backup                 backup = {""};
-	_cleanup_(strbuf_fini) struct strbuf text   = STRBUF_INIT;
-	struct fault                         f      = FAULT_INIT;
-	struct ds_ms                         ms;
-	_cleanup_(mig_db_freep) struct mig_db *upstream = NULL;
-	_cleanup_(sys_backup_freep) struct sys_backup *saved = NULL;
-	int                                  r = ds_ms_open(&a->config, &ms, e);
+	const struct ds_ms_recover_args *a = args;
+	struct ds_ms                     ms;
+	int                              r = ds_ms_open(&a->config, &ms, e);
 
 	if (r < 0)
 		return r;
-	strbuf_add(&text, "\nThe database of this server is replaced by that of a snapshot. All that "
-			  "happened since it was taken is\nforgotten, on all replicas. They must be "
-			  "stopped.\n\n" AFTERWARDS "\n");
-	if (sys_backup_detect(a->path))
-		r = ds_ms_read_backup(&ms, a, &saved, &text, e);
-	else if (mig_is_backup(a->path))
-		r = ds_ms_read_upstream(a->path, &upstream, &text, e);
-	else
-		r = show_snapshot(a, e, &text);
-	if (r == 0 && saved == NULL)
-		r = ds_ms_check_snapshot(&ms, a, upstream, e);
-	strbuf_add_char(&text, '\n');
-	if (r == 0 && !a->force)
-		r = ask_user(strbuf_str(&text), e);
-	if (r < 0) {
-		ds_ms_close(&ms);
-		return r;
-	}
-	r = check_others(&ms, &f);
-	if (r == 0 && saved != NULL)
-		r = sys_backup_restore(saved, ms.dir, ms.local, &backup, &f);
-	else if (r == 0)
-		r = upstream != NULL
-			? sys_image_seed(&upstream->image, ms.dir, ms.local, SYS_ORIGIN_RESTORE, &backup, &f)
-			: sys_ms_restore(ms.dir, ms.local, a->path, &backup, &f);
-	if (r == 0)
-		r = report(&ms, "restored", &backup, &f);
+	r = restore(&ms, a, e);
 	ds_ms_close(&ms);
-	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
+	return r;
 }

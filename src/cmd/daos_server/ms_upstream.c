@@ -83,19 +83,6 @@ ds_ms_add_upstream(const struct mig_db *db, struct strbuf *b)
 }
 
 int
-ds_ms_read_upstream(const char *path, struct mig_db **ret, struct strbuf *b, struct cli_error *e)
-{
-	struct fault f = FAULT_INIT;
-	int          r = mig_backup_read(path, ret, &f);
-
-	if (r < 0)
-		return ds_error_from_fault(e, r, &f);
-	escape_addf(b, "Snapshot info read from %s:\n", path);
-	ds_ms_add_upstream(*ret, b);
-	return 0;
-}
-
-int
 ds_ms_recover_upstream(const struct ds_ms *ms, struct sys_ms_backup *ret, struct fault *f)
 {
 	_cleanup_(mig_db_freep) struct mig_db *db = NULL;

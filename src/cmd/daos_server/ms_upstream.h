@@ -14,9 +14,6 @@ int                            ds_ms_export(struct cli_call *call, void *args, s
 
 /* Appends the "Database" section of `ms status`. */
 void ds_ms_add_upstream(const struct mig_db *db, struct strbuf *b);
-/* Reads a path for `ms restore`, and appends what it holds. */
-int ds_ms_read_upstream(const char *path, struct mig_db **ret, struct strbuf *b,
-			struct cli_error *e);
 /* A takeover that does not wait for the other replicas. */
 int ds_ms_recover_upstream(const struct ds_ms *ms, struct sys_ms_backup *ret, struct fault *f);
 /* Prints what a start would take over on this host, if anything. */

@@ -1,8 +1,13 @@
-/* dmg system backup: saves the system database to a local file. */
+/* dmg system backup: saves the system database to a local file or a pipe. */
 #include "backup.h"
 
 #include <daos_control/backup.h>
+#include <fcntl.h>
 #include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "common/escape.h"
 
@@ -24,24 +29,74 @@ write_info(struct cli_json *j, const void *data)
 	cli_json_object_end(j);
 }
 
+static bool
+is_stdout(const char *path)
+{
+	return str_eq(path, "-") || str_eq(path, "/dev/stdout") || str_eq(path, "/dev/fd/1") ||
+	       str_eq(path, "/proc/self/fd/1");
+}
+
+/* An inherited pipe, or a named one of this user. Another user may have planted any other. */
+static bool
+is_own_pipe(const char *path)
+{
+	struct stat st;
+
+	if (str_starts(path, "/dev/fd/") || str_starts(path, "/proc/self/fd/"))
+		return stat(path, &st) == 0 && S_ISFIFO(st.st_mode);
+	return lstat(path, &st) == 0 && S_ISFIFO(st.st_mode) && st.st_uid == geteuid();
+}
+
+static int
+save(struct cli_call *call, const char *path, struct daosctl_backup_info *info, struct cli_error *e)
+{
+	_cleanup_(closep) int fd = -EBADF;
+	struct daosctl_error  error;
+	int                   r;
+
+	if (is_stdout(path)) {
+		if (call->json)
+			return cli_error_set(
+			    e, -EINVAL, "--json needs standard output: name a file for the backup");
+		if (isatty(STDOUT_FILENO))
+			return cli_error_set(
+			    e, -EINVAL,
+			    "standard output is a terminal: redirect it, or name a file");
+		r = daosctl_system_backup_fd(dmg_control(call), STDOUT_FILENO, info, &error);
+	} else if (is_own_pipe(path)) {
+		fd = open(path, O_WRONLY | O_CLOEXEC);
+		if (fd < 0)
+			return cli_error_set(e, -errno, "cannot open %s: %s", path,
+					     strerror(errno));
+		r = daosctl_system_backup_fd(dmg_control(call), fd, info, &error);
+	} else {
+		r = daosctl_system_backup(dmg_control(call), path, info, &error);
+	}
+	if (r != 0)
+		(void)dmg_error(e, r, &error); /* r says it */
+	return r;
+}
+
 int
 dmg_system_backup(struct cli_call *call, void *args, struct cli_error *e)
 {
-	const struct dmg_backup_args        *a   = args;
-	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
-	struct daosctl_backup_info           info;
-	struct daosctl_error                 error;
-	int r = daosctl_system_backup(dmg_control(call), a->file, &info, &error);
+	const struct dmg_backup_args        *a    = args;
+	_cleanup_(strbuf_fini) struct strbuf out  = STRBUF_INIT;
+	struct daosctl_backup_info           info = {0};
+	int                                  r    = save(call, a->file, &info, e);
 
 	if (r != 0) {
-		(void)dmg_error(e, r, &error);
 		cli_error_wrap(e, "system backup failed");
 		return r;
 	}
-	escape_addf(&out, "Saved the system database to %s (%" PRIu64 " bytes)\n", a->file,
-		    info.size_bytes);
+	escape_addf(&out, "Saved the system database to %s (%" PRIu64 " bytes)\n",
+		    is_stdout(a->file) ? "standard output" : a->file, info.size_bytes);
 	strbuf_addf(&out, "  DB Version: %" PRIu64 "\n  Ranks: %u\n  Pools: %u\n",
 		    info.data_version, info.n_ranks, info.n_pools);
+	if (is_stdout(a->file)) {
+		(void)fputs(strbuf_str(&out), stderr); /* the backup is complete either way */
+		return 0;
+	}
 	r = dmg_print_text(call, &out, e);
 	cli_print_envelope(call, write_info, &info, NULL);
 	return r;

@@ -1,6 +1,7 @@
 /*
  * Periodic backups. Every replica that has ms_backup_dir saves its own copy, so the files do not
- * move with leadership. A file is named SYSTEM-HOST-LINEAGE-TIME.backup.
+ * move with leadership. A file is named SYSTEM-HOST-LINEAGE-nNUMBER-TIME.backup. The number orders
+ * the files; those of earlier releases have none and count as older.
  */
 #include <dirent.h>
 #include <fnmatch.h>
@@ -22,6 +23,7 @@
 #define LEADER_AGE_MAX_MS  5000
 #define SUFFIX_FORMAT      "%Y%m%dT%H%M%SZ.backup"
 #define SUFFIX_PATTERN     "????????T??????Z.backup"
+#define NUMBER_PATTERN     "n[0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9][0-9]-"
 
 /* One backup. A worker thread owns it until on_saved(). */
 struct job {
@@ -30,6 +32,7 @@ struct job {
 	int64_t            keep;
 	char               prefix[320];
 	char               suffix[32];
+	char              *path;
 	uint8_t           *data;
 	size_t             len;
 	bool               saved;
@@ -47,14 +50,26 @@ schedule(struct srv_backup *s, bool soon)
 		loop_timer_start(s->periodic, soon ? MIN(ms, RETRY_MS) : ms, 0);
 }
 
-/* The file that was just written never matches, even if the clock has gone back. */
-static bool
-is_previous_backup(const struct job *j, const char *name)
+/* 0 for a file of an earlier release; -1 for one that is not of this host and system. */
+static int64_t
+number_of(const struct job *j, const char *name)
 {
-	size_t len = strlen(j->prefix);
+	uint64_t number = 0;
 
-	return str_starts(name, j->prefix) && fnmatch(SUFFIX_PATTERN, name + len, 0) == 0 &&
-	       !str_eq(name + len, j->suffix);
+	if (!str_starts(name, j->prefix))
+		return -1;
+	name += strlen(j->prefix);
+	if (fnmatch(NUMBER_PATTERN SUFFIX_PATTERN, name, 0) != 0)
+		return fnmatch(SUFFIX_PATTERN, name, 0) == 0 ? 0 : -1;
+	while (*++name != '-')
+		number = number * 10 + (uint64_t)(*name - '0');
+	return (int64_t)number;
+}
+
+static int
+by_name(const struct dirent **a, const struct dirent **b)
+{
+	return strcmp((*a)->d_name, (*b)->d_name);
 }
 
 static int
@@ -70,36 +85,54 @@ remove_backup(struct job *j, const char *name)
 	return 0;
 }
 
+/* entries is the directory as it was before the new backup. */
 static int
-prune(struct job *j)
+prune(struct job *j, struct dirent *const *entries, int n)
 {
-	struct dirent **entries;
-	int             n     = scandir(j->dir, &entries, NULL, alphasort);
-	int64_t         found = 1;
-	int             r     = 0;
+	int64_t found = 1;
+	int     r     = 0;
 
-	if (n < 0)
-		return -errno;
-	while (n-- > 0) {
-		if (r == 0 && is_previous_backup(j, entries[n]->d_name) && ++found > j->keep)
+	while (r == 0 && n-- > 0)
+		if (number_of(j, entries[n]->d_name) >= 0 && ++found > j->keep)
 			r = remove_backup(j, entries[n]->d_name);
-		free(entries[n]);
-	}
-	free(entries);
 	return r;
+}
+
+static int
+save_after(struct job *j, struct dirent *const *entries, int n)
+{
+	int64_t last = 0;
+	int     r;
+
+	for (int i = 0; i < n; i++)
+		last = MAX(last, number_of(j, entries[i]->d_name));
+	j->path = str_format("%s/%sn%010" PRId64 "-%s", j->dir, j->prefix, last + 1, j->suffix);
+	if (j->path == NULL)
+		return -ENOMEM;
+	r        = private_file_write(j->path, j->data, j->len, &j->fault);
+	j->saved = r == 0;
+	return r < 0 ? r : prune(j, entries, n);
 }
 
 static void
 save(void *arg)
 {
-	struct job            *j    = arg;
-	_cleanup_(freep) char *path = str_format("%s/%s%s", j->dir, j->prefix, j->suffix);
-	int                    r    = path != NULL ? fs_mkdir_all(j->dir, 0700) : -ENOMEM;
+	struct job     *j = arg;
+	struct dirent **entries;
+	int             n;
 
-	if (r == 0)
-		r = private_file_write(path, j->data, j->len, &j->fault);
-	j->saved  = r == 0;
-	j->result = r < 0 ? r : prune(j);
+	j->result = fs_mkdir_all(j->dir, 0700);
+	if (j->result < 0)
+		return;
+	n = scandir(j->dir, &entries, NULL, by_name);
+	if (n < 0) {
+		j->result = -errno;
+		return;
+	}
+	j->result = save_after(j, entries, n);
+	while (n-- > 0)
+		free(entries[n]);
+	free(entries);
 }
 
 static void
@@ -108,11 +141,12 @@ on_saved(void *arg)
 	struct job *j = arg;
 
 	if (j->saved)
-		log_info("saved the system database as %s/%s%s", j->dir, j->prefix, j->suffix);
+		log_info("saved the system database as %s", j->path);
 	if (j->result < 0)
 		log_error("periodic backup in %s: %s", j->dir,
 			  j->fault.set ? j->fault.description : strerror(-j->result));
 	schedule(j->s, !j->saved);
+	free(j->path);
 	free(j->data);
 	free(j);
 }

@@ -4,6 +4,8 @@ new_value
 dmg system set-attr note:first
 block take-a-backup
 printed 'Pools: 1'
+block check-a-backup
+printed 'It is intact'
 
 dmg system set-attr note:second
 systemctl stop daos_server

@@ -20,7 +20,8 @@
 #include "sysdb/sysdb.pb-c.h"
 #include "system/ms_recover.h"
 #include "system/ms_status.h"
-#include "system/state_private.h"
+#include "system/restore.h"
+#include "system/stale_state_private.h"
 #include "system/system.h"
 
 #define DEADLINE_MS 20000
@@ -589,7 +590,8 @@ recover_and_restore(void **state)
 	struct fixture        *x = *state;
 	struct sys_ms_backup   backup;
 	struct sys_ms_status   st;
-	struct sys_ms_snapshot snap;
+	struct sys_backup     *saved;
+	uint32_t               next;
 	struct fault           f = FAULT_INIT;
 	char                   path[256], other[128], file[512];
 
@@ -603,33 +605,35 @@ recover_and_restore(void **state)
 	assert_string_equal(st.servers[0].address, "127.0.0.9:10001");
 	assert_string_equal(st.snapshot.ranks, "1-3");
 	(void)snprintf(path, sizeof(path), "%s/%s", x->dir, st.snapshot.file);
-	assert_int_equal(sys_ms_snapshot_read(path, &snap, &f), 0);
-	assert_int_equal(snap.index, st.snapshot.index);
-	assert_int_equal(snap.data_version, st.snapshot.data_version);
-	sys_ms_snapshot_fini(&snap);
 	sys_ms_status_fini(&st);
 
 	/* elsewhere, where there was nothing; then over itself */
 	(void)snprintf(other, sizeof(other), "%s/other", x->tmp);
 	(void)snprintf(file, sizeof(file), "%s/renamed", x->tmp);
 	assert_int_equal(rename(path, file), 0);
+	assert_int_equal(sys_backup_read(file, &saved, &f), 0);
 	for (unsigned i = 0; i < 3; i++) {
-		struct sys_generation before, after;
+		struct sys_restore_host host = {.dir = other, .replicas = ADDRESS};
+		struct sys_restore_plan plan;
+		struct sys_generation   before, after;
 
 		assert_int_equal(sys_generation_read(other, &before, &f), 0);
-		assert_int_equal(sys_ms_restore(other, ADDRESS, file, &backup, &f), 0);
+		assert_int_equal(sys_restore_plan(saved, &host, false, &plan, &f), 0);
+		assert_int_equal(sys_restore(saved, &plan, other, ADDRESS, &backup, &f), 0);
 		assert_int_equal(backup.path[0] != '\0', i > 0);
 		assert_int_equal(sys_generation_read(other, &after, &f), 0);
 		assert_true(after.id != before.id && after.started_ns > before.started_ns);
-		assert_int_equal(after.lineage, i > 0 ? before.lineage : after.id);
+		assert_int_equal(after.lineage, i > 0 ? before.lineage : plan.identity);
 	}
-	assert_int_equal(sys_ms_restore(other, ADDRESS, x->tmp, &backup, &f), -EISDIR);
+	sys_backup_freep(&saved);
+	assert_int_equal(sys_backup_read(x->tmp, &saved, &f), -EISDIR);
 	(void)snprintf(x->dir, sizeof(x->dir), "%s", other);
 	open_db(x);
 	assert_non_null(sys_db_member(x->db, 3));
-	assert_int_equal(sys_db_next_rank(x->db), 4);
+	next = sys_db_next_rank(x->db); /* one gap, from the first restore */
+	assert_in_range(next, 4 + SYS_RANK_GAP_MIN, 4 + SYS_RANK_GAP_MIN + SYS_RANK_GAP_SPREAD);
 	join(x, 7, 1, DAOS_RANK_NIL);
-	assert_int_equal(x->outcomes[0].rank, 4);
+	assert_int_equal(x->outcomes[0].rank, next);
 }
 
 static void

@@ -1,0 +1,146 @@
+/* Most systems have the default name, so identities and the UUIDs of engines tell them apart. */
+#include "system/restore.h"
+
+#include <string.h>
+
+#include "system/backup_private.h"
+#include "system/seed_private.h"
+
+/* What the host knows, compared with the backup. */
+struct evidence {
+	uint64_t identity;
+	bool     knows_engines;
+	bool     has_engine;   /* one of the backup's runs on this host */
+	bool     lists_engine; /* this host's database has one of the backup's */
+	bool     has_pools;
+};
+
+static bool
+have_common_engine(const struct sys_members *a, const struct sys_members *b)
+{
+	for (size_t i = 0; i < b->n; i++)
+		if (sys_members_by_uuid(a, &b->v[i]->uuid) != NULL)
+			return true;
+	return false;
+}
+
+static struct evidence
+collect_evidence(const struct sys_members *saved, const struct sys_restore_host *host)
+{
+	_cleanup_(sys_state_fini) struct sys_state local      = {0};
+	struct sys_members                         listed     = host->upstream;
+	struct sys_generation                      generation = {0};
+	struct evidence                            e          = {0};
+
+	if (sys_state_load(host->dir, &local, NULL) == 0)
+		listed = sys_state_members(&local);
+	(void)sys_generation_read(host->dir, &generation, NULL); /* else the superblocks tell */
+	e.identity      = generation.lineage != 0 ? generation.lineage : host->identity;
+	e.knows_engines = host->n_engines + listed.n > 0;
+	e.lists_engine  = have_common_engine(saved, &listed);
+	e.has_pools     = local.pools.n > 0;
+	for (size_t i = 0; i < host->n_engines; i++)
+		e.has_engine |= sys_members_by_uuid(saved, &host->engines[i]) != NULL;
+	return e;
+}
+
+static bool
+has_member_at(const struct sys_members *saved, const char *addresses)
+{
+	_cleanup_(freep) char *copy = strdup(addresses);
+
+	for (char *rest = copy; rest != NULL;) {
+		const char *address = strsep(&rest, ",");
+
+		for (size_t i = 0; i < saved->n; i++)
+			if (str_eq(saved->v[i]->addr, address))
+				return true;
+	}
+	return false;
+}
+
+static int
+refuse(const struct sys_backup *b, const struct evidence *e, struct fault *f)
+{
+	char theirs[SYS_IDENTITY_TEXT_SIZE] = "unknown", ours[SYS_IDENTITY_TEXT_SIZE] = "unknown";
+
+	if (b->generation.lineage != 0)
+		(void)sys_identity_text(b->generation.lineage, theirs);
+	if (e->identity != 0)
+		(void)sys_identity_text(e->identity, ours);
+	return fault_plain(
+	    f, -EXDEV,
+	    "the backup is of another system, or from before a reformat: its "
+	    "identity is %s, this host's is %s, and it has none of this host's engines",
+	    theirs, ours);
+}
+
+/* *ret is 0 if neither side has an identity. */
+static int
+choose_identity(const struct sys_backup *b, const struct sys_restore_host *host,
+		const struct evidence *e, uint64_t *ret, struct fault *f)
+{
+	struct sys_members saved    = sys_state_members(&b->state);
+	uint64_t           theirs   = b->generation.lineage;
+	bool               conflict = theirs != 0 && e->identity != 0 && theirs != e->identity;
+
+	if (b->system != NULL && !str_eq(b->system, host->system))
+		return fault_plain(f, -EXDEV,
+				   "the backup is of another system: its name is %.64s, not %s",
+				   b->system, host->system);
+	*ret = b->has_identity || e->identity == 0 ? theirs : e->identity;
+	if (e->has_engine || (theirs != 0 && theirs == e->identity))
+		return 0;
+	/* A copy made by --other-system lists the backup's engines, and must stay a copy. */
+	if (e->lists_engine && !(conflict && b->has_identity))
+		return 0;
+	if (!e->knows_engines && !conflict)
+		return 0;
+	/* A snapshot may also be restored after a reformat, while no pool is at stake. */
+	if (b->kind != SYS_BACKUP_SNAPSHOT ||
+	    (saved.n > 0 && (e->has_pools || !has_member_at(&saved, host->replicas))))
+		return refuse(b, e, f);
+	if (theirs != 0 && saved.n > 0)
+		*ret = theirs;
+	return 0;
+}
+
+int
+sys_restore_plan(const struct sys_backup *b, const struct sys_restore_host *host, bool other_system,
+		 struct sys_restore_plan *ret, struct fault *f)
+{
+	struct sys_members      saved = sys_state_members(&b->state);
+	struct evidence         e     = collect_evidence(&saved, host);
+	struct sys_restore_plan plan  = {0};
+	int                     r     = 0;
+
+	if (!other_system)
+		r = choose_identity(b, host, &e, &plan.identity, f);
+	else if (e.identity != b->generation.lineage && (b->has_identity || !e.has_engine))
+		plan.identity = e.identity;
+	if (r == 0 && plan.identity == 0) {
+		plan.is_copy = other_system;
+		r            = sys_identity_new(&plan.identity);
+	}
+	if (r == 0)
+		*ret = plan;
+	return r;
+}
+
+int
+sys_restore(const struct sys_backup *b, const struct sys_restore_plan *plan, const char *dir,
+	    const char *address, struct sys_ms_backup *ret, struct fault *f)
+{
+	struct sys_seed seed = {
+	    .dir      = dir,
+	    .address  = address,
+	    .state    = &b->state,
+	    .origin   = SYS_ORIGIN_RESTORE,
+	    .after_ns = b->state.admin_ns,
+	    .source   = b->generation.id != 0 ? &b->generation : NULL,
+	    .system   = plan->identity,
+	    .is_copy  = plan->is_copy,
+	};
+
+	return sys_db_seed(&seed, ret, f);
+}

@@ -1,0 +1,88 @@
+/* A restore or a recovery takes the database back in time, but not the engines. */
+#include "common/str.h"
+#include "system/stale_state_private.h"
+#include "system/system.h"
+
+/* A creation may have succeeded since, and a repeated one may have used a destroyed pool's UUID. */
+static int
+cancel_deletions(struct sys_txn *t, const struct sys_state *state)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < state->pools.n; i++) {
+		struct sys_pool pool = *state->pools.v[i]; /* borrows */
+
+		pool.creator = SYS_POOL_HELD;
+		if (pool.state != SYS_POOL_READY)
+			r = sys_txn_put_pool(t, &pool);
+	}
+	for (size_t i = 0; r == 0 && i < state->attrs.n; i++)
+		if (str_starts(state->attrs.v[i].key, SYS_ATTR_POOL_LEFT))
+			r = sys_txn_set_attr(t, state->attrs.v[i].key, "");
+	return r;
+}
+
+/* Whether `later` is a database of the same engines that is at least as recent. */
+static bool
+continues(const struct sys_state *later, const struct sys_state *state)
+{
+	struct sys_members members = sys_state_members(state);
+
+	if (later == NULL || later->map_version < state->map_version)
+		return false;
+	vec_foreach (&later->members, m)
+		if (sys_members_by_uuid(&members, &(*m)->uuid) != NULL)
+			return true;
+	return members.n == 0 && later->members.n == 0;
+}
+
+static int
+keep_replacements(struct sys_txn *t, const struct sys_state *state, const struct sys_state *later)
+{
+	struct sys_members saved = sys_state_members(state);
+	struct sys_members known = sys_state_members(later);
+	int                r     = 0;
+
+	for (size_t i = 0; r == 0 && i < saved.n; i++) {
+		struct sys_member        member  = *saved.v[i]; /* borrows */
+		const struct sys_member *current = sys_members_by_rank(&known, member.rank);
+
+		if (current == NULL || !str_eq(current->addr, member.addr) ||
+		    current->incarnation < member.incarnation ||
+		    sys_members_by_uuid(&saved, &current->uuid) != NULL)
+			continue;
+		member.uuid = current->uuid;
+		r           = sys_txn_put_member(t, &member);
+	}
+	return r;
+}
+
+/* Half of the range is left for ordinary use. */
+static uint32_t
+skip(uint32_t counter, uint64_t gap)
+{
+	return counter + gap <= INT32_MAX ? (uint32_t)(counter + gap) : counter;
+}
+
+int
+sys_stale_state_secure(struct sys_txn *t, const struct sys_state *state,
+		       const struct sys_stale_env *env)
+{
+	const struct sys_state *old       = env->replaced != NULL ? env->replaced : state;
+	bool                    continued = continues(env->replaced, state);
+	uint32_t                map       = MAX(state->map_version, old->map_version) + 1;
+	uint32_t                rank      = MAX(state->next_rank, old->next_rank);
+	int                     r         = cancel_deletions(t, state);
+
+	if (r == 0 && continued)
+		r = keep_replacements(t, state, old);
+	if (!env->is_current && !(continued && env->was_only_copy)) {
+		map = skip(map, SYS_MAP_VERSION_GAP);
+		/* The random part separates two restores of one backup. Engines need memory for the gap. */
+		rank = skip(rank, MAX(state->members.n, (size_t)SYS_RANK_GAP_MIN) +
+				      env->random % SYS_RANK_GAP_SPREAD);
+	}
+	t->scratch.map_version = map;
+	t->scratch.next_rank   = rank;
+	return r;
+}

@@ -1,0 +1,23 @@
+/* Makes a state that may be out of date safe to start a generation from. Pure. */
+#pragma once
+
+#include "system/state_private.h"
+
+/* Ranks may have been numbered, and group maps sent, that no surviving copy knows of. */
+#define SYS_RANK_GAP_MIN    256
+#define SYS_RANK_GAP_SPREAD 1024
+#define SYS_MAP_VERSION_GAP (1U << 20)
+
+struct sys_stale_env {
+	const struct sys_state *replaced;      /* this host's database; NULL: it is not readable */
+	bool                    was_only_copy; /* its group had no other replica */
+	bool                    is_current;    /* the state is known to lack no change */
+	uint64_t                random;
+};
+
+/*
+ * Holds unfinished pools and forgets pending deletions. Keeps the UUIDs of ranks that were replaced
+ * later. Moves the rank counter and the map version beyond all that engines may have seen.
+ */
+int sys_stale_state_secure(struct sys_txn *t, const struct sys_state *state,
+			   const struct sys_stale_env *env);

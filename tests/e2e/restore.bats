@@ -1,0 +1,212 @@
+#!/usr/bin/env bats
+# A restore or a recovery takes the database back in time. It must not cost the engines anything.
+# shellcheck source=lib.bash
+. "$BATS_TEST_DIRNAME/lib.bash"
+# shellcheck source=pools.bash
+. "$BATS_TEST_DIRNAME/pools.bash"
+
+NOT_REPLICA='{"status": -2020}'
+
+setup_file() { export AGENT_KEY=rsa:2048; }
+teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
+
+ms() { "$BIN/daos_server" ms "$@" -f -o "$H/conf/server.yml"; }
+kv() { "$BIN/daos_kv" -o <(sed 's/admin\./agent./' "$H/conf/control.yml") "$@"; }
+# fails TEXT COMMAND...
+fails() {
+	run "${@:2}"
+	echo "$output"
+	[[ $status != 0 && $output == *"$1"* ]]
+}
+health_says() { dmg system health 2>&1 | tee "$H/report" | grep -c "$1" >/dev/null; }
+listed() { [[ $(pools) == *"$1"* ]]; }
+was_kept() { grep -q "pool $1 is kept" "$H/log/server.log"; }
+rank_of() { dmg_json system query | jq ".response.members[] | select(.addr == \"$NET.$1:$PORT\") | .rank"; }
+identity() { sed -n 's/^# system_id: //p' "$H/scm0/superblock"; }
+served_identity() { dmg system backup - | "$BIN/daos_server" ms verify - | sed -n 's/^  Identity: //p'; }
+
+scripted_system() {
+	new_host
+	script_engine
+	start_server --auto-format
+	await_ranks 1
+}
+# some_hosts N: the first of N hosts is the only replica. It and the second run.
+some_hosts() {
+	new_hosts "$1" 1
+	on 1 start_server --auto-format
+	on 2 start_server --auto-format
+	await_ranks 2
+}
+
+@test "a pool that was being created is kept, and is ready once its service answers" {
+	scripted_system
+	answer PoolCreate "{\"_wait\": \"$H/go\"}"
+	create "$U1" tank 3>&- &
+	wait_until 20 listed state=Creating
+	dmg system backup "$H/backup"
+	touch "$H/go"
+	wait $!
+	stop_server
+
+	answer PoolQuery "$NOT_REPLICA"
+	ms restore -p "$H/backup" | tee "$H/out"
+	start_server
+	wait_until 20 was_kept "$U1"
+	grep 'Pool tank .* Creating. Its data is kept' "$H/out"
+	mkdir "$H/scm0/$U1"
+	wait_until 20 health_says 'POOL_NOT_READY.*may hold data'
+	fails 'may hold data' create "$U1" tank
+	fails 'may hold data' dmg pool destroy tank
+
+	answer PoolQuery
+	dmg system stop --force
+	dmg system start
+	wait_until 20 listed state=Ready
+	[ -z "$(calls PoolDestroy)" ]
+}
+
+# A creation that is repeated after a failure uses the same UUID, so either pool may be in use by now.
+deletions_are_not_resumed() {
+	scripted_system
+	create "$U1" tank
+	answer PoolDestroy '{"status": -1007}'
+	answer PoolCreate '{"status": -1007}'
+	fails NOSPACE dmg pool destroy --force --recursive tank
+	fails NOSPACE create "$U2" pond
+	dmg system backup "$H/backup"
+	stop_server
+	rm "$H/scm0/fake_engine.calls"
+	mkdir "$H/scm0/$U2"
+	answer PoolDestroy
+	answer PoolQuery "$NOT_REPLICA"
+
+	(cd "$H" && ms "$@")
+	start_server
+	wait_until 20 was_kept "$U1"
+	wait_until 20 health_says "POOL_UNLISTED.*$U2"
+	listed state=Destroying
+	[ -z "$(calls PoolDestroy)" ]
+	dmg pool destroy --force --recursive tank
+	[[ $(calls PoolDestroy) == *"$U1"* && $(calls PoolDestroy) != *"$U2"* ]]
+}
+@test "a restore resumes no deletion" { deletions_are_not_resumed restore -p backup; }
+@test "a recovery resumes no deletion" { deletions_are_not_resumed recover; }
+
+@test "a pool that was being destroyed returns to service if all its ranks still have it" {
+	scripted_system
+	create "$U1" tank
+	answer PoolDestroy '{"status": -1007}'
+	fails NOSPACE dmg pool destroy --force --recursive tank
+	stop_server
+	ms recover
+	start_server
+	wait_until 20 listed state=Ready
+	[[ $(calls PoolQuery) == *query_mask=1* ]]
+}
+
+@test "health names a pool that only the database knows, and one that only the engines know" {
+	new_system 2
+	dmg pool create --scm-size 32M old
+	dmg system backup "$H/backup"
+	dmg pool destroy old
+	new=$(dmg_json pool create --scm-size 32M new | jq -r .response.uuid)
+	dmg system health
+	stop_server
+	ms restore -p "$H/backup"
+	start_server
+	await_ranks 2
+	wait_until 20 health_says '^\[ERROR\] POOL_MISSING (pool old)'
+	grep "^\[WARN\] POOL_UNLISTED (.*$new" "$H/report" | grep 'ranks 0-1'
+	fails '--force --recursive' dmg pool destroy old
+	dmg pool destroy --force --recursive old
+	fails "$new" dmg system health
+	[[ $output != *POOL_MISSING* && -d $H/scm0/$new ]]
+}
+
+@test "a rank that was replaced after the backup returns with its data" {
+	some_hosts 2
+	rank=$(rank_of 2)
+	dmg pool create --scm-size 32M --ranks "$(rank_of 1)" tank
+	dmg system backup "$H/backup"
+	dmg system stop --ranks "$rank"
+	on 2 stop_server
+	find "$H/2/scm0" -mindepth 1 -delete
+	on 2 start_server
+	on 2 wait_until 20 await_format
+	dmg storage format --replace -l "$NET.2" --wait
+	dmg pool extend tank --ranks "$rank"
+	kv cont create tank box
+	for key in a b c d e f; do kv put -v "$key" tank box "$key"; done
+
+	each_host stop_server
+	on 1 ms restore -p "$H/backup" # the database that it replaces knows the new UUID
+	each_host start_server
+	await_ranks 2
+
+	each_host stop_server
+	rm -r "$H/1/scm0/control_raft"
+	on 1 ms restore -p "$H/backup"
+	each_host start_server
+	wait_until 20 health_says 'Fix: .*dmg system set-uuid'
+	uuid=$(sed -n "s/.*dmg system set-uuid $rank //p" "$H/report" | sort -u)
+	on 2 wait_until 20 grep -q "dmg system set-uuid $rank $uuid" "$H/2/log/server.out"
+	wait_until 20 rank_is "$rank" errored
+	fails 'not a UUID' dmg system set-uuid "$rank" 12
+	fails 'no rank 7' dmg system set-uuid 7 "$uuid"
+	fails 'stop it first' dmg system set-uuid "$(rank_of 1)" "$U1"
+	dmg system set-uuid "$rank" "$uuid"
+	all_joined 2
+	fails "rank $rank has the UUID" dmg system set-uuid "$(rank_of 1)" "$uuid"
+	for key in a b c d e f; do [ "$(kv get tank box "$key")" = "$key" ]; done
+}
+
+@test "a rank that was added after the backup keeps its number, and running engines learn of new ranks" {
+	some_hosts 4
+	dmg system backup "$H/backup"
+	on 3 start_server --auto-format
+	await_ranks 3
+	for _ in 1 2 3 4; do # raises the map version that host 2 has seen
+		dmg system stop --force --ranks 2
+		dmg system start --ranks 2 --wait
+	done
+	on 3 stop_server
+	on 1 stop_server
+	rm -r "$H/1/scm0/control_raft"
+	first=$(on 1 ms restore -p "$H/backup" | sed -n 's/^New ranks are numbered from \(.*\)\./\1/p')
+	on 1 start_server
+	on 4 start_server --auto-format
+	wait_until 30 all_joined 3
+	on 3 start_server
+	await_ranks 4
+	[ "$(rank_of 3) $(rank_of 4)" = "2 $first" ]
+	dmg pool create --scm-size 32M tank
+	[ "$(dmg_json pool query tank | jq .response.total_engines)" = 4 ]
+}
+
+@test "--other-system makes a separate system, and a plain restore cannot join it to the backup's" {
+	new_system 1
+	original=$(served_identity)
+	dmg system backup "$H/backup"
+	stop_server
+	run ms restore -p "$H/backup" --other-system
+	[[ $status == 0 && $output == *'hosts that may be live'* ]]
+	[[ -n $(identity) && $(identity) != "$original" ]]
+	ms restore -p "$H/backup" # the host has one of the backup's engines
+	[ "$(identity)" = "$original" ]
+	start_server
+	await_ranks 1
+	stop_server
+
+	find "$H/scm0" -mindepth 1 -delete
+	start_server --auto-format
+	await_ranks 1
+	spare=$(served_identity)
+	stop_server
+	fails "$original, this host's is $spare" ms restore -p "$H/backup"
+	[[ $output == *'another system'*'ms verify'* ]]
+	ms restore -p "$H/backup" --other-system
+	fails 'another system' ms restore -p "$H/backup"
+	start_server
+	[ "$(served_identity) $(identity)" = "$spare $spare" ]
+}
