@@ -113,7 +113,7 @@ struct drpc_method {
 
 struct drpc_server_opts {
 	const char *path;              /* socket file, at most DRPC_MAX_PATH bytes */
-	unsigned    max_sessions;      /* 0: 256; one more is closed at once */
+	unsigned    max_sessions;      /* 0: 16384, at most half the open files; more have to wait */
 	size_t      max_message_bytes; /* 0: DRPC_MAX_MESSAGE; a larger one closes the session */
 	uint64_t
 	    write_timeout_ms; /* 0: 30 s; a peer that takes longer to read an answer is cut off */
@@ -122,7 +122,7 @@ struct drpc_server_opts {
 /* What a server has seen since it was made. */
 struct drpc_counters {
 	uint64_t sessions; /* accepted */
-	uint64_t refused;  /* closed because max_sessions were open */
+	uint64_t refused;  /* closed by a public server that had no room */
 	uint64_t calls;    /* complete messages, parseable or not */
 	uint64_t failed;   /* of these, answered with another status than SUCCESS */
 	uint64_t broken;   /* sessions ended by a rule of the framing or a limit */

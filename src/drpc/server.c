@@ -2,7 +2,7 @@
  * The dRPC server: a listener, its sessions, and the calls they have in flight. A session is in one
  * of three states: reading, serving one call, or sending its answer; it reads again only when the
  * answer is out. A call holds its session weakly: when the session ends first, the answer goes
- * nowhere.
+ * nowhere. At its limit of sessions a private server stops accepting, and callers wait in the backlog.
  */
 #include "drpc/drpc.h"
 
@@ -16,12 +16,13 @@
 #include "common/log.h"
 #include "common/open_files.h"
 #include "common/vec.h"
+#include "drpc/hold.h"
 #include "drpc/server_socket.h"
 #include "drpc/peer_private.h"
 #include "drpc/public.h"
 #include "drpc/socket_private.h"
 
-#define DEFAULT_MAX_SESSIONS     256
+#define DEFAULT_MAX_SESSIONS     16384
 #define DEFAULT_WRITE_TIMEOUT_MS 30000
 #define READS_PER_EVENT          16  /* then other descriptors of the loop have their turn */
 #define ACCEPT_PAUSE_MS          100 /* after running out of descriptors */
@@ -65,6 +66,7 @@ struct drpc_call {
 	struct drpc_server  *server;      /* NULL when it is gone */
 	struct drpc_session *session;     /* NULL when the peer is gone */
 	bool                 dispatching; /* its handler has not returned yet */
+	bool                 held;        /* by drpc_call_hold() */
 	Drpc__Call          *msg;
 	struct ucred         peer;
 	LIST_ENTRY(drpc_call) link;
@@ -86,6 +88,8 @@ struct drpc_server {
 	struct drpc_server_opts opts;
 	struct drpc_counters    counters;
 	size_t                  n_sessions;
+	size_t                  n_held;
+	bool                    paused;
 	bool                    is_public;
 	struct drpc_public_opts public_opts;
 	LIST_HEAD(, user) users;
@@ -138,6 +142,22 @@ user_remove_session(struct drpc_session *s)
 
 /* ---- sessions ---- */
 
+/* A public server is never full: a new session displaces another one, or is refused. */
+static bool
+is_full(const struct drpc_server *s)
+{
+	return !s->is_public && s->n_sessions >= s->opts.max_sessions;
+}
+
+static void
+update_listener(struct drpc_server *s)
+{
+	bool accepts = !s->paused && !is_full(s) && !loop_timer_active(s->accept_pause);
+
+	/* This fails only for a descriptor that is closing. */
+	(void)loop_fd_want(s->watch, accepts ? LOOP_READABLE : 0);
+}
+
 static void
 session_await_call(struct drpc_session *s)
 {
@@ -148,12 +168,16 @@ session_await_call(struct drpc_session *s)
 static void
 session_free(struct drpc_session *s)
 {
+	bool was_full = is_full(s->server);
+
 	if (s->call != NULL)
 		s->call->session = NULL;
 	if (s->user != NULL)
 		user_remove_session(s);
 	LIST_REMOVE(s, link);
 	s->server->n_sessions--;
+	if (was_full)
+		update_listener(s->server);
 	loop_fd_free(s->watch);
 	loop_timer_free(s->stalled);
 	closep(&s->fd);
@@ -226,8 +250,10 @@ call_free(struct drpc_call *c)
 {
 	if (c->session != NULL)
 		c->session->call = NULL;
-	if (c->server != NULL)
+	if (c->server != NULL) {
+		c->server->n_held -= c->held;
 		LIST_REMOVE(c, link);
+	}
 	if (c->msg != NULL)
 		drpc__call__free_unpacked(c->msg, NULL);
 	free(c);
@@ -337,6 +363,17 @@ void
 drpc_call_reply_packed(struct drpc_call *c, const void *body, size_t len)
 {
 	call_finish(c, DRPC__STATUS__SUCCESS, body, len, NULL);
+}
+
+bool
+drpc_call_hold(struct drpc_call *c)
+{
+	struct drpc_server *s = c->server;
+
+	assert(c->dispatching && !c->held);
+	c->held = s->n_held < s->opts.max_sessions * 3ULL / 4;
+	s->n_held += c->held;
+	return c->held;
 }
 
 const struct ucred *
@@ -551,17 +588,14 @@ static bool
 admit(struct drpc_server *server, int fd, struct ucred *ret_peer)
 {
 	if (!server->is_public)
-		return server->n_sessions < server->opts.max_sessions;
+		return true;
 	return drpc_peer_credentials(fd, ret_peer) == 0 && make_room(server, ret_peer->uid);
 }
 
 static void
 accept_again(struct loop_timer *t, void *arg)
 {
-	struct drpc_server *s = arg;
-
-	(void)loop_fd_want(s->watch,
-			   LOOP_READABLE); /* fails only for a descriptor that is closing */
+	update_listener(arg);
 }
 
 static void
@@ -576,8 +610,8 @@ listener_ready(struct loop_fd *w, int listen_fd, int events, int error, void *ar
 		if (fd < 0 &&
 		    (errno == EMFILE || errno == ENFILE || errno == ENOMEM || errno == ENOBUFS)) {
 			open_files_log_accept_error("dRPC socket", errno);
-			(void)loop_fd_want(w, 0); /* it stays readable: do not spin */
 			loop_timer_start(s->accept_pause, ACCEPT_PAUSE_MS, 0);
+			update_listener(s); /* it stays readable: do not spin */
 			return;
 		}
 		if (fd < 0)
@@ -587,6 +621,9 @@ listener_ready(struct loop_fd *w, int listen_fd, int events, int error, void *ar
 			close(fd);
 		} else if (session_new(s, fd, &peer) < 0) {
 			close(fd);
+		} else if (is_full(s)) {
+			update_listener(s);
+			return;
 		}
 	}
 }
@@ -612,8 +649,8 @@ drpc_server_listen_fd(const struct drpc_server *s)
 void
 drpc_server_pause(struct drpc_server *s, bool paused)
 {
-	loop_timer_stop(s->accept_pause);
-	(void)loop_fd_want(s->watch, paused ? 0 : LOOP_READABLE); /* as in accept_again() */
+	s->paused = paused;
+	update_listener(s);
 }
 
 bool
@@ -653,7 +690,7 @@ drpc_server_new_take(struct loop *l, const struct drpc_server_opts *opts, int fd
 	       strlen(opts->path) + 1); /* listening on it proves that it fits */
 	s->opts.path = s->path;
 	if (s->opts.max_sessions == 0)
-		s->opts.max_sessions = DEFAULT_MAX_SESSIONS;
+		s->opts.max_sessions = (unsigned)MIN(open_files_limit() / 2, DEFAULT_MAX_SESSIONS);
 	if (s->opts.max_message_bytes == 0)
 		s->opts.max_message_bytes = DRPC_MAX_MESSAGE;
 	if (s->opts.write_timeout_ms == 0)

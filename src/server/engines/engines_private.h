@@ -1,6 +1,8 @@
 /* State of the engines module. */
 #pragma once
 
+#include <sys/queue.h>
+
 #include "drpc/drpc.h"
 #include "harness/harness.h"
 #include "server/engines/engines.h"
@@ -36,6 +38,9 @@ struct srv_engines {
 	struct srv_subscribers on_ready;
 	srv_storage_cb         on_storage;
 	void                  *storage_arg;
+
+	STAILQ_HEAD(, srv_validation) validations; /* credentials that wait for a worker */
+	unsigned n_verifying;
 };
 
 /* ---- engines.c: what the harness asks of us ---- */

@@ -34,6 +34,7 @@ srv_engines_new(const struct srv_engines_deps *deps, struct srv_engines **ret, s
 	s->client = deps->client;
 	s->tls    = deps->tls;
 	s->events = deps->events;
+	STAILQ_INIT(&s->validations);
 
 	r = srv_restart_init(s);
 	if (r == 0)

@@ -15,4 +15,5 @@ room_sources = files(
   'pool_size.c',
   'pool_walk.c',
   'upcall_pools.c',
+  'upcall_props.c',
 )

@@ -114,6 +114,7 @@ srv_pools_detach(struct srv_pools *s)
 {
 	if (s == NULL)
 		return;
+	srv_upcall_props_fini(s);
 	srv_pools_fini(s);
 }
 

@@ -46,6 +46,8 @@ struct srv_pools {
 	VEC(struct srv_search *) searches; /* see pool_leader.c */
 	struct srv_left   *left;    /* see pool_left.c */
 	struct loop_timer *left_timer;
+	VEC(struct srv_props_call *) props_calls; /* oldest first; see upcall_props.c */
+	struct ctl_ms_call *props_request;
 };
 /* ---- pool_engine.c ---- */
 
@@ -144,7 +146,6 @@ void srv_upcall_list_pools(struct drpc_call *call, void *arg);
 void srv_upcall_check_list(struct drpc_call *call, void *arg);
 void srv_upcall_check_register(struct drpc_call *call, void *arg);
 void srv_upcall_check_deregister(struct drpc_call *call, void *arg);
-void srv_upcall_get_props(struct drpc_call *call, void *arg);
 
 /* ---- pool_prop.c, pool_evict.c ---- */
 
@@ -168,3 +169,8 @@ struct srv_size_env {
  * (ms-pools.md §4). Faults 604, 605, 619, or a plain one.
  */
 int srv_pool_size(const struct srv_size_env *env, Mgmt__PoolCreateReq *req, struct fault *f);
+
+/* ---- upcall_props.c ---- */
+void srv_upcall_get_props(struct drpc_call *call, void *arg);
+/* Fails the upcalls that still wait. */
+void srv_upcall_props_fini(struct srv_pools *s);

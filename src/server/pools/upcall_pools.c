@@ -7,13 +7,10 @@
 #include "common/der.h"
 #include "common/log.h"
 #include "common/names.h"
-#include "control/ms.h"
-#include "mgmt/system.pb-c.h"
+#include "drpc/hold.h"
 #include "server/pools/pool_private.h"
 #include "shared/check_engine.pb-c.h"
 #include "srv/srv.pb-c.h"
-
-#define PROPS_TIME_MS (60 * 1000ULL)
 
 static struct sys_pools
 all_pools(const struct srv_pools *s)
@@ -41,11 +38,14 @@ repeat_lookup(void *arg)
 	free(l);
 }
 
-/* A follower may not have applied the pool's creation yet. Returns whether fn runs again later. */
+/*
+ * A follower may not have applied the pool's creation yet. Returns whether fn runs again later. If not,
+ * the answer is DER_NONEXIST, on which libdaos asks another replica.
+ */
 static bool
 defer_lookup(struct srv_pools *s, struct drpc_call *call, lookup_fn fn)
 {
-	struct lookup *l = malloc(sizeof(*l));
+	struct lookup *l = drpc_call_hold(call) ? malloc(sizeof(*l)) : NULL;
 
 	if (l == NULL)
 		return false;
@@ -299,82 +299,4 @@ srv_upcall_check_deregister(struct drpc_call *call, void *arg)
 	}
 	if (req != NULL)
 		shared__check_dereg_pool_req__free_unpacked(req, NULL);
-}
-
-/* ---- system properties, which the management service has ---- */
-
-struct props_call {
-	struct drpc_call       *call;
-	Mgmt__SystemGetPropReq *req;
-};
-
-static bool
-was_requested(const Mgmt__SystemGetPropReq *req, const char *key)
-{
-	for (size_t i = 0; i < req->n_keys; i++)
-		if (str_eq_nocase(req->keys[i], key))
-			return true;
-	return req->n_keys == 0;
-}
-
-/*
- * The management service adds every stored property to its answer. Upstream's engine rejects an
- * answer with more than it requested, and then no pool service starts.
- */
-static void
-reply_requested(const struct props_call *p, const Mgmt__SystemGetPropResp *all)
-{
-	Mgmt__SystemGetPropResp resp = MGMT__SYSTEM_GET_PROP_RESP__INIT;
-
-	resp.properties = calloc(all->n_properties + 1, sizeof(*resp.properties));
-	if (resp.properties == NULL) {
-		drpc_call_fail(p->call, DRPC__STATUS__FAILURE);
-		return;
-	}
-	for (size_t i = 0; i < all->n_properties; i++)
-		if (was_requested(p->req, all->properties[i]->key))
-			resp.properties[resp.n_properties++] = all->properties[i];
-	drpc_call_reply(p->call, &resp.base);
-	free(resp.properties);
-}
-
-static void
-props_known(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
-{
-	struct props_call *p = arg;
-	char               text[1200];
-
-	if (status->code == RPC_OK) {
-		reply_requested(p, (const Mgmt__SystemGetPropResp *)resp);
-	} else {
-		log_notice("an engine was not told system properties: %s",
-			   rpc_status_format(status, text, sizeof(text)));
-		drpc_call_fail(p->call, DRPC__STATUS__FAILURE); /* which engines take for: ask again */
-	}
-	mgmt__system_get_prop_req__free_unpacked(p->req, NULL);
-	free(p);
-}
-
-void
-srv_upcall_get_props(struct drpc_call *call, void *arg)
-{
-	struct srv_pools       *s = arg;
-	Mgmt__SystemGetPropReq *req =
-	    (void *)drpc_call_unpack(call, &mgmt__system_get_prop_req__descriptor);
-	struct ctl_ms_opts o = {.method = "SystemGetProp", .total_ms = PROPS_TIME_MS, .cb = props_known};
-	struct props_call *p;
-
-	if (req == NULL)
-		return;
-	p = malloc(sizeof(*p));
-	if (p != NULL) {
-		*p    = (struct props_call){call, req};
-		o.req = &req->base;
-		o.arg = p;
-		if (ctl_ms_call(s->client, &o, NULL) == 0)
-			return;
-	}
-	drpc_call_fail(call, DRPC__STATUS__FAILURE);
-	mgmt__system_get_prop_req__free_unpacked(req, NULL);
-	free(p);
 }

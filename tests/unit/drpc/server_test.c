@@ -4,6 +4,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 
+#include "drpc/hold.h"
 #include "drpc_fixture.h"
 #include "mgmt/svc.pb-c.h"
 #include "srv/srv.pb-c.h"
@@ -14,6 +15,7 @@ struct seen {
 	unsigned            calls;
 	struct drpc_call   *parked; /* to be answered by the test */
 	bool                park;
+	bool                hold; /* park if the server allows it */
 	size_t              answer_bytes; /* of a string in the reply */
 	char                uri[64];
 	uint32_t            map_version;
@@ -45,7 +47,7 @@ handle_daos_resp(struct drpc_call *call, void *arg)
 	Mgmt__DaosResp resp = MGMT__DAOS_RESP__INIT;
 
 	s->calls++;
-	if (s->park)
+	if (s->park || (s->hold && drpc_call_hold(call)))
 		s->parked = call;
 	else
 		drpc_call_reply(call, &resp.base);
@@ -391,6 +393,26 @@ test_server_freed_under_a_call(void **state)
 }
 
 static void
+test_held_calls_leave_room_for_others(void **state)
+{
+	struct seen *s = start(&(struct drpc_server_opts){.max_sessions = 2});
+	int          a = raw_connect(s->x.path), b = raw_connect(s->x.path);
+	uint8_t      call[64];
+	size_t       n = from_hex(HEX_SET_RANK, call);
+
+	s->hold = true;
+	for (int round = 0; round < 2; round++) { /* an answer frees the place */
+		raw_send(a, call, n);
+		turn_until(&s->x, s->parked != NULL);
+		exchange(s, b, HEX_SET_UP, "0801");
+		drpc_call_reply(TAKE_PTR(s->parked), NULL);
+	}
+	close(a);
+	close(b);
+	stop(s);
+}
+
+static void
 test_sessions_are_limited(void **state)
 {
 	struct seen         *s = start(&(struct drpc_server_opts){.max_sessions = 2});
@@ -400,14 +422,14 @@ test_sessions_are_limited(void **state)
 	exchange(s, a, HEX_SET_UP, "0801");
 	exchange(s, b, HEX_SET_UP, "0801");
 	c = raw_connect(s->x.path);
-	expect_closed(s, c);
+	exchange(s, b, HEX_SET_UP, "0801");
+	drpc_server_get_counters(s->server, &n);
+	assert_int_equal(n.sessions, 2);
+	assert_false(readable(c)); /* it waits, and is not closed */
 	close(a);
-	turn_until(&s->x, (c = raw_connect(s->x.path), (void)loop_run_once(s->x.loop, true),
-			   !readable(c)) ||
-			      (close(c), false));
 	exchange(s, c, HEX_SET_UP, "0801");
 	drpc_server_get_counters(s->server, &n);
-	assert_true(n.refused >= 1);
+	assert_int_equal(n.refused, 0);
 	close(b);
 	close(c);
 	stop(s);
@@ -515,6 +537,7 @@ main(void)
 	    cmocka_unit_test(test_peer_closes_before_the_answer),
 	    cmocka_unit_test(test_pipelined_calls_keep_their_order),
 	    cmocka_unit_test(test_server_freed_under_a_call),
+	    cmocka_unit_test(test_held_calls_leave_room_for_others),
 	    cmocka_unit_test(test_sessions_are_limited),
 	    cmocka_unit_test(test_no_descriptors_left),
 	    cmocka_unit_test(test_socket_file),
