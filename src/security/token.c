@@ -95,8 +95,9 @@ sign(EVP_PKEY *key, const void *token, size_t len, void **ret, size_t *ret_len)
 		EVP_MD_CTX_free(ctx);
 		return -ENOMEM;
 	}
+	/* FIPS 186-5 allows no salt longer than the digest. Verifiers accept any length. */
 	if (EVP_DigestSignInit(ctx, &pkey, digest_for(key), NULL, key) == 1 &&
-	    set_padding(key, pkey, RSA_PSS_SALTLEN_MAX) &&
+	    set_padding(key, pkey, RSA_PSS_SALTLEN_DIGEST) &&
 	    EVP_DigestSign(ctx, sig, &n, token, len) == 1) {
 		*ret     = TAKE_PTR(sig);
 		*ret_len = n;

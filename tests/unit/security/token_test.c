@@ -65,6 +65,20 @@ signatures(void **state)
 	fs_remove_tree(dir);
 }
 
+/* FIPS 186-5 allows no longer one. */
+static void
+assert_salt_has_digest_length(EVP_PKEY *key, const void *sig, size_t n)
+{
+	EVP_MD_CTX   *ctx = EVP_MD_CTX_new();
+	EVP_PKEY_CTX *p;
+
+	assert_int_equal(EVP_DigestVerifyInit(ctx, &p, EVP_sha512(), NULL, key), 1);
+	assert_int_equal(EVP_PKEY_CTX_set_rsa_padding(p, RSA_PKCS1_PSS_PADDING), 1);
+	assert_int_equal(EVP_PKEY_CTX_set_rsa_pss_saltlen(p, SHA512_DIGEST_LENGTH), 1);
+	assert_int_equal(EVP_DigestVerify(ctx, sig, n, (const unsigned char *)token, LEN), 1);
+	EVP_MD_CTX_free(ctx);
+}
+
 /* A verifier made here is one that is accepted, by a key as well as by digest. */
 static void
 what_is_signed_is_verified(void **state)
@@ -89,6 +103,7 @@ what_is_signed_is_verified(void **state)
 	test_cert_write(&leaf, crt, key);
 	assert_int_equal(sec_token_sign(&t, token, LEN, &sig, &n, &f), 0);
 	assert_int_equal(sec_token_verify(dir, "agent", token, LEN, sig, n, NULL), 0);
+	assert_salt_has_digest_length(leaf.key, sig, n);
 	free(sig);
 	unlink(key);
 	test_cert_write(&curve, crt, key);
