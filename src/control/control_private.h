@@ -84,6 +84,7 @@ struct daosctl {
 	void *on_stale_arg;
 	void (*pool_warning)(const char *text, void *arg); /* may be NULL */
 	void *pool_warning_arg;
+	bool  format_adds_hosts; /* the last format found a running system */
 };
 /* Runs the loop until *done, telling how it goes. */
 void ctl_wait(struct daosctl *c, const bool *done);

@@ -38,14 +38,15 @@ shows_no_system(const struct rpc_status *s)
 	return weight < CTL_WEIGHT_REFUSED;
 }
 
-/*
- * Asks whether a system answers: 0 when none does and formatting may go on. With hosts, only these
- * are asked; a host that is no replica of a running system may be formatted, so redirections are
- * not followed then.
- */
+struct system_probe {
+	bool running;
+	bool elsewhere; /* the hosts that were asked first are no replicas, and named others */
+};
+
+/* Asks whether a system runs: these hosts, or without any, those of the context. */
 static int
-refuse_running(struct daosctl *c, const char *const *hosts, size_t n, bool follow,
-	       struct daosctl_error *e)
+probe_system(struct daosctl *c, const char *const *hosts, size_t n, struct system_probe *probe,
+	     struct daosctl_error *e)
 {
 	Mgmt__SystemQueryReq m       = MGMT__SYSTEM_QUERY_REQ__INIT;
 	struct rpc_status    outcome = RPC_STATUS_INIT;
@@ -63,10 +64,10 @@ refuse_running(struct daosctl *c, const char *const *hosts, size_t n, bool follo
                         },
 				   e);
 	if (r == 0) {
-		r = running_error(e);
-	} else if (outcome.code != RPC_OK && follow && outcome.n_replicas > 0) {
-		r = refuse_running(c, (const char *const *)outcome.replicas, outcome.n_replicas,
-				   false, e);
+		probe->running = true;
+	} else if (outcome.code != RPC_OK && n == 0 && outcome.n_replicas > 0) {
+		probe->elsewhere = outcome.detail == RPC_DETAIL_NOT_REPLICA;
+		r = probe_system(c, (const char *const *)outcome.replicas, outcome.n_replicas, probe, e);
 	} else if (shows_no_system(&outcome)) {
 		r = 0;
 	}
@@ -80,7 +81,7 @@ struct host_check {
 	bool                  reformat, replace;
 	bool                  running; /* a named host is a replica of a running system */
 	struct ctl_fold      *fold;
-	const char          **passed;
+	const char          **passed; /* NULL: the hosts were not checked one by one */
 	size_t                n_passed;
 	int                   r;
 	struct daosctl_error *e;
@@ -159,6 +160,22 @@ check_named_hosts(struct daosctl *c, struct host_check *check)
 		}
 	}
 	return r != 0 ? r : check->r;
+}
+
+/*
+ * Decides whether the format may go on. Hosts that are no replicas may be added to a running system.
+ * A forced format would destroy its ranks, so it needs hosts that were named explicitly.
+ */
+static int
+check_format(struct daosctl *c, bool named, struct host_check *check)
+{
+	struct system_probe probe = {0};
+	int                 r     = named ? 0 : probe_system(c, NULL, 0, &probe, check->e);
+
+	c->format_adds_hosts = probe.running;
+	if (probe.running && (check->reformat || !probe.elsewhere))
+		return running_error(check->e);
+	return named || probe.running ? check_named_hosts(c, check) : r;
 }
 
 /* ---- results ---- */
@@ -282,8 +299,8 @@ daosctl_storage_format(struct daosctl *c, const struct daosctl_storage_format_re
 		return ctl_error_set(e, r, "out of memory");
 	check.c    = c;
 	check.fold = fold;
-	r = req->check_hosts ? check_named_hosts(c, &check) : refuse_running(c, NULL, 0, true, e);
-	if (r == 0 && (!req->check_hosts || check.n_passed > 0))
+	r          = check_format(c, req->check_hosts, &check);
+	if (r == 0 && (check.passed == NULL || check.n_passed > 0))
 		r = ctl_hosts_sync(c, "StorageFormat", &ctl__ctl_svc__descriptor, &m.base,
 				   check.passed, check.n_passed, take_format, &check, e);
 	if (r == 0) {

@@ -380,8 +380,10 @@ daosctl_storage_format_wait(struct daosctl *c, const struct daosctl_storage_form
 		   : poll_until_done(&w, poll_hosts, e);
 	if (r == 0 && needs_fallback(&w)) {
 		/* Counting members is right only for a new system, not for hosts added to one. */
+		bool adds = req->check_hosts || c->format_adds_hosts;
+
 		w.phase = HOST_NO_HEALTH;
-		r       = poll_until_done(&w, req->check_hosts ? poll_hosts : poll_members, e);
+		r       = poll_until_done(&w, adds ? poll_hosts : poll_members, e);
 	}
 	wait_fini(&w);
 	return r;
