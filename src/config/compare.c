@@ -24,6 +24,7 @@ static const char *const live_keys[] = {
     "ms_backup_keep",
     "support_config",
     "telemetry_port",
+    "telemetry_upstream_only",
     "transport_config",
 };
 

@@ -219,6 +219,8 @@ struct cfg_server {
 	int64_t ms_backup_interval; /* seconds */
 	int64_t ms_backup_keep;
 
+	bool telemetry_upstream_only; /* our addition */
+
 	/* Deprecated keys as read; loading (access_points) and validating (enable_hotplug) move
 	 * them. */
 	struct cfg_list   access_points;

@@ -58,6 +58,18 @@ telemetry_host() {
 	dmg system query
 }
 
+@test "telemetry_upstream_only leaves the metrics of the engines and the process" {
+	new_host
+	TELEMETRY_PORT=$(free_port)
+	config_line "telemetry_port: $TELEMETRY_PORT"
+	config_line 'telemetry_upstream_only: true'
+	start_server --auto-format
+	wait_until 20 logged 'telemetry is exported at'
+	wait_until 10 shows_rank 0
+	[ "$(fetch /metrics | sed 's/^# [A-Z]* //; s/_.*//' | sort -u | xargs)" = 'engine process' ]
+	answers /healthz '200*'
+}
+
 @test "a server without telemetry_port does not load the HTTP library" {
 	new_system
 	run grep -E "microhttpd|gnutls" "/proc/$SERVER_PID/maps"

@@ -73,6 +73,8 @@ print_control_plane(struct strbuf *out, void *arg)
 	struct srv_export_status status;
 	int                      r;
 
+	if (s->deps.host->cfg->telemetry_upstream_only)
+		return;
 	get_status(&status, s);
 	srv_host_metrics_print(&s->deps, &status, &page);
 	srv_certificate_metrics_print(s->deps.health, &page);
@@ -151,7 +153,8 @@ open_socket(struct srv_export *s, struct fault *f)
 		close_socket(s);
 		return r;
 	}
-	srv_health_keep_current(s->deps.health);
+	if (!s->deps.host->cfg->telemetry_upstream_only)
+		srv_health_keep_current(s->deps.health);
 	return 0;
 }
 
