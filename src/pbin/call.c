@@ -3,6 +3,7 @@
  * deadline.
  */
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
@@ -264,6 +265,30 @@ failed(const struct run *run, const char *method, const char *what, struct fault
 	return r;
 }
 
+/* Upstream's helper checks the name of its caller's file, which the kernel marks once it is replaced. */
+static bool
+refuses_replaced_caller(const struct run *run)
+{
+	char    self[PATH_MAX] = "";
+	ssize_t n              = readlink("/proc/self/exe", self, sizeof(self) - 1);
+
+	return n > 0 && str_ends(self, " (deleted)") &&
+	       strstr(strbuf_str(&run->words), "may only be invoked by") != NULL;
+}
+
+static int
+replaced_caller(const struct run *run, const char *method, struct fault *f)
+{
+	/* The cure is in the description too: the result for a drive has no resolution. */
+	int r = fault_set(f, FAULT_PRIVILEGED_HELPER_REQUEST_FAILED,
+			  "%s refuses %s because the program file of the running daos_server was "
+			  "replaced; it needs a daos_server reexec or a restart",
+			  run->program, method);
+
+	fault_resolve(f, "run daos_server reexec on that host, or restart its server");
+	return r;
+}
+
 static int
 judge(struct run *run, const char *method, int err, int status, const struct pbin_message *type,
       void *resp, struct fault *f)
@@ -275,6 +300,8 @@ judge(struct run *run, const char *method, int err, int status, const struct pbi
 		return failed(run, method, "gave no answer in time", f);
 	if (err < 0)
 		return fault_plain(f, err, "cannot run %s: %s", run->program, strerror(-err));
+	if (refuses_replaced_caller(run))
+		return replaced_caller(run, method, f);
 	if (run->out.len == 0) {
 		if (WIFSIGNALED(status))
 			(void)snprintf(what, sizeof(what), "was ended by signal %d",

@@ -206,3 +206,52 @@ teardown() { end_host; }
 	wait_until 20 all_joined 1
 	[ "$(dmg_json system query | jq -c '[.response.members[].rank]')" = '[0]' ]
 }
+
+@test "the server extends the service manager's time limit while it waits for the fabric" {
+	[ -z "$(ip -o link | grep -v ' lo:' | grep UP)" ] && ip link add fabric0 type veth peer name fabric1 ||
+		skip "needs a network namespace and veth"
+	ip link set fabric0 mode dormant
+	ip address add 127.9.0.1/24 dev fabric0
+	ip link set fabric0 up
+	ip link set fabric1 up
+	wait_until 10 grep -qx dormant /sys/class/net/fabric0/operstate
+	new_host
+	config_set 's/fabric_iface: lo/fabric_iface: fabric0/'
+	NOTIFY_SOCKET=$H/notify python3 - "$BIN/daos_server" start -o "$H/conf/server.yml" <<'END'
+import os, socket, subprocess, sys
+manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+manager.bind(os.environ["NOTIFY_SOCKET"])
+manager.settimeout(20)
+server = subprocess.Popen(sys.argv[1:])
+try:
+    for _ in range(2):
+        status, extension = manager.recv(1000).split(b"\n")
+        assert status.startswith(b'STATUS=fabric interface "fabric0"')
+        assert extension == b"EXTEND_TIMEOUT_USEC=90000000"
+    subprocess.check_call("ip link set fabric0 mode default state up".split())
+    while manager.recv(1000) != b"STATUS=":
+        pass
+    assert manager.recv(1000) == b"READY=1"
+finally:
+    server.kill()
+    subprocess.call("ip link delete fabric0".split())
+END
+}
+
+@test "a refusal of a replaced program by upstream's helper names the cause and the cure" {
+	cd "$BATS_TEST_TMPDIR"
+	mkdir bin upstream
+	cp "$BIN/daos_server" bin/
+	install /dev/stdin upstream/daos_server_helper <<-'END'
+		#!/bin/sh
+		echo 'ERROR: daos_server_helper (version 2.8.0) may only be invoked by: daos_server' >&2
+		exit 1
+	END
+	run env PATH="$PWD/upstream" bin/daos_server nvme scan --ignore-config
+	[[ $output == *"may only be invoked by"* && $output != *reexec* ]]
+	exec {program}<bin/daos_server
+	rm bin/daos_server
+	run env PATH="$PWD/upstream" "/proc/self/fd/$program" nvme scan --ignore-config
+	[ "$status" = 1 ]
+	[[ $output == *"program file of the running daos_server was replaced"*"daos_server reexec"* ]]
+}
