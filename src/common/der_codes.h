@@ -5,7 +5,7 @@
 DER_CODE(SUCCESS, 0, "no error")
 DER_CODE(NO_PERM, 1001, "caller lacks rights for the operation")
 DER_CODE(NO_HDL, 1002, "handle is unknown or closed")
-DER_CODE(INVAL, 1003, "bad argument")
+DER_CODE(INVAL, 1003, "Invalid parameters")
 DER_CODE(EXIST, 1004, "object is already present")
 DER_CODE(NONEXIST, 1005, "object is absent")
 DER_CODE(UNREACH, 1006, "peer cannot be contacted")

@@ -676,7 +676,7 @@ decode_pair(struct decoder *d, const yaml_node_t *key, const yaml_node_t *value,
 	uint64_t                bit    = field != NULL ? 1ULL << (field - schema->fields) : 0;
 
 	if (field == NULL) {
-		(void)fault_plain(&f, -EINVAL, "field %.100s is not a key of %s", name,
+		(void)fault_plain(&f, -EINVAL, "field %.100s not found among the keys of %s", name,
 				  schema->what);
 		add_problem(d, key, &f, false, cfg_suggest_key(schema, name));
 	} else if ((*seen & bit) != 0) {

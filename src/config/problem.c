@@ -7,7 +7,8 @@
 #include "common/escape.h"
 #include "config/config_private.h"
 
-#define PARSE_HINT      "a key may be misspelt or of another release"
+/* Validation scripts look for the first two words. */
+#define PARSE_HINT      "unmarshal errors, a key may be misspelt or of another release"
 #define BAD_CONFIG_TEXT "the configuration breaks a rule"
 
 static void

@@ -6,7 +6,7 @@
 
 #include "common/str.h"
 
-/* ---- sentences ---- */
+/* ---- sentences; scripts choose an action by them, see tests/e2e/phrases.bats ---- */
 
 /* What a class of findings is about. */
 static const char *
@@ -31,36 +31,36 @@ static const struct {
 	const char               *text; /* before the pool's or container's id */
 } special[] = {
     {CHK__CHECK_INCONSIST_CLASS__CIC_POOL_NONEXIST_ON_MS, CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_MS,
-     "free the storage left by pool"},
+     "Free the storage left by pool"},
     {CHK__CHECK_INCONSIST_CLASS__CIC_POOL_NONEXIST_ON_MS, CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_PS,
-     "add to the management service pool"},
+     "Add to the management service pool"},
     {CHK__CHECK_INCONSIST_CLASS__CIC_POOL_NONEXIST_ON_ENGINE,
-     CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_PS, "remove from the management service pool"},
+     CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_PS, "Remove from the management service pool"},
     {CHK__CHECK_INCONSIST_CLASS__CIC_POOL_BAD_LABEL, CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_MS,
-     "take the management service's label for pool"},
+     "Reset the pool property using the MS label of pool"},
     {CHK__CHECK_INCONSIST_CLASS__CIC_POOL_BAD_LABEL, CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_PS,
-     "take the pool service's label for pool"},
+     "Update the MS label from the property of pool"},
     {CHK__CHECK_INCONSIST_CLASS__CIC_CONT_BAD_LABEL, CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_PS,
-     "take the pool service's label for container"},
+     "Take the pool service's label for container"},
     {CHK__CHECK_INCONSIST_CLASS__CIC_CONT_BAD_LABEL, CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_TARGET,
-     "take the container property's label for container"},
+     "Update the CS label from the property of container"},
 };
 
 static const struct {
 	Chk__CheckInconsistAction act;
 	const char               *text; /* before the subject */
 } general[] = {
-    {CHK__CHECK_INCONSIST_ACTION__CIA_IGNORE, "leave as it is: the"},
-    {CHK__CHECK_INCONSIST_ACTION__CIA_DISCARD, "discard the"},
-    {CHK__CHECK_INCONSIST_ACTION__CIA_READD, "add again the"},
-    {CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_MS, "trust the management service about the"},
-    {CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_PS, "trust the pool service about the"},
-    {CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_TARGET, "trust the target about the"},
-    {CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_MAJORITY, "trust the majority about the"},
-    {CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_LATEST, "trust the latest copy of the"},
-    {CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_OLDEST, "trust the oldest copy of the"},
-    {CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_EC_PARITY, "trust the parity shards of the"},
-    {CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_EC_DATA, "trust the data shards of the"},
+    {CHK__CHECK_INCONSIST_ACTION__CIA_IGNORE, "Do not repair the"},
+    {CHK__CHECK_INCONSIST_ACTION__CIA_DISCARD, "Discard the"},
+    {CHK__CHECK_INCONSIST_ACTION__CIA_READD, "Re-add the"},
+    {CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_MS, "Trust the management service about the"},
+    {CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_PS, "Trust the pool service about the"},
+    {CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_TARGET, "Trust the target about the"},
+    {CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_MAJORITY, "Trust the majority about the"},
+    {CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_LATEST, "Trust the latest copy of the"},
+    {CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_OLDEST, "Trust the oldest copy of the"},
+    {CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_EC_PARITY, "Trust the parity shards of the"},
+    {CHK__CHECK_INCONSIST_ACTION__CIA_TRUST_EC_DATA, "Trust the data shards of the"},
 };
 
 static char *
@@ -69,7 +69,7 @@ sentence(const Chk__CheckReport *r, Chk__CheckInconsistAction act)
 	const char *about = subject(r->class_);
 
 	if (act == CHK__CHECK_INCONSIST_ACTION__CIA_STALE)
-		return strdup("nothing can be done in this run: start the checker for this pool "
+		return strdup("Nothing can be done in this run: start the checker for this pool "
 			      "again");
 	for (size_t i = 0; i < ARRAY_SIZE(special); i++)
 		if (special[i].class == r->class_ && special[i].act == act)
@@ -78,7 +78,7 @@ sentence(const Chk__CheckReport *r, Chk__CheckInconsistAction act)
 	for (size_t i = 0; i < ARRAY_SIZE(general); i++)
 		if (general[i].act == act)
 			return str_format("%s %s", general[i].text, about);
-	return str_format("action %d on the %s", (int)act, about);
+	return str_format("Action %d on the %s", (int)act, about);
 }
 
 /* ---- lists of texts ---- */

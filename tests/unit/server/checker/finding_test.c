@@ -51,8 +51,8 @@ every_choice_gets_a_detail_and_a_sentence(void **state)
 	assert_string_equal(r->act_details[0], "a");
 	assert_string_equal(r->act_details[2], "");
 	assert_int_equal(r->n_act_msgs, 3);
-	assert_string_equal(r->act_msgs[0], "leave as it is: the pool");
-	assert_string_equal(r->act_msgs[1], "take the management service's label for pool 1111");
+	assert_string_equal(r->act_msgs[0], "Do not repair the pool");
+	assert_string_equal(r->act_msgs[1], "Reset the pool property using the MS label of pool 1111");
 	assert_non_null(strstr(r->msg, "CIC_POOL_BAD_LABEL"));
 	chk__check_report__free_unpacked(r, NULL);
 }
@@ -71,7 +71,7 @@ a_decision_leaves_only_itself(void **state)
 	assert_int_equal(r->action, ACT(TRUST_PS));
 	assert_int_equal(r->n_act_choices, 0);
 	assert_int_equal(r->n_act_msgs, 1);
-	assert_string_equal(r->act_msgs[0], "take the pool service's label for pool 1111");
+	assert_string_equal(r->act_msgs[0], "Update the MS label from the property of pool 1111");
 	assert_int_equal(r->n_act_details, 1);
 	assert_true(srv_finding_has_choice(r, ACT(TRUST_PS), NULL) < 0);
 	chk__check_report__free_unpacked(r, NULL);
