@@ -57,6 +57,13 @@ rpm_layout() {
 	gzip -9n <"$top/packaging/man/daos_switch.8" >"$root/share/man/man8/daos_switch.8.gz"
 }
 
+# rpm_triggers COMPONENT: prints the triggers on upstream's package with the same service, if there is one.
+rpm_triggers() {
+	local -A upstream=([server]=daos-server [agent]=daos-client)
+	[ -z "${upstream[$1]:-}" ] ||
+		sed "s/@COMPONENT@/$1/g; s/@UPSTREAM@/${upstream[$1]}/g" "$top/packaging/rpm/triggers.spec.in"
+}
+
 # rpm_subpackage COMPONENT REQUIRED SUMMARY: prints its sections of the spec file.
 rpm_subpackage() {
 	local package=${1/%dev/devel} required
@@ -65,6 +72,7 @@ rpm_subpackage() {
 		echo "Requires: $name-$required = $epoch:$version-$release"
 	done
 	[ ! -e "$top/packaging/rpm/$1.spec" ] || cat "$top/packaging/rpm/$1.spec"
+	rpm_triggers "$1"
 	printf '%%description %s\n%s\n%%files %s\n%%defattr(-,root,root)\n' "$package" "$description" "$package"
 	find "$stage/$1" -type d -path "$stage/$1$rpm_prefix*" -printf '%%dir /%P\n' -o \
 		-path '*/libexec/daos_server_helper' -printf '%%attr(4750,root,daos_server) /%P\n' -o \

@@ -8,6 +8,9 @@
 # Bundled libraries are private: no other package may depend on them.
 %global __provides_exclude ^(%{bundled})
 %global __requires_exclude ^(%{bundled}|pkgconfig|/usr/bin/pkg-config)
+# For the triggers. A test moves them.
+%{!?local_unit_dir: %global local_unit_dir /etc/systemd/system}
+%{!?service_state_dir: %global service_state_dir /run/daos-control-plane-rpm}
 
 Name: daos-control-plane
 Epoch: %{package_epoch}
