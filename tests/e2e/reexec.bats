@@ -365,3 +365,18 @@ while True:
 	refused 'does not offer reexec' --if-running
 	server_alive
 }
+
+@test "a host that is no replica fails the command while the replicas refuse its certificates" {
+	local engine
+	new_hosts_system 2 1
+	engine=$(on 2 engine_pids)
+	mv "$H/2/certs" "$H/2/good"
+	"$TOP/scripts/make-certificates" --key ec:P-256 "$H/2/certs"
+	run -1 on 2 reexec
+	[[ $output == *"was replaced, but cannot call the management service: "*certificate* ]]
+
+	rm -r "$H/2/certs"
+	mv "$H/2/good" "$H/2/certs"
+	on 2 reexec
+	[ "$(on 2 engine_pids)" = "$engine" ]
+}

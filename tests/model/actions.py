@@ -332,7 +332,7 @@ class Administrator:
         if "unknown command" in result.text.lower():  # an older release
             return
         refused = "did not become idle" in result.text
-        lost_quorum = "has found no leader" in result.text
+        lost_quorum = "has found no leader" in result.text or "cannot call the management service" in result.text
         if settled or not (refused or lost_quorum):
             must(result, "reexec")
         if host.starts() != starts + (result.ok or lost_quorum):

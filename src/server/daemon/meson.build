@@ -1,4 +1,5 @@
 room_sources = files(
+  'contact.c',
   'fallback.c',
   'handover.c',
   'live.c',

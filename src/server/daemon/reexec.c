@@ -39,6 +39,7 @@ static void
 finish(struct srv_reexec *x)
 {
 	srv_warmup_end(&x->warmup);
+	srv_contact_reset(&x->contact);
 	srv_check_run_fini(&x->check);
 	closep(&x->requester_fd);
 	srv_reexec_set_phase(x, SRV_REEXEC_IDLE);
@@ -182,6 +183,41 @@ report_success(struct srv_reexec *x)
 	finish(x);
 }
 
+/* A host without a rank may belong to a system that has not been formatted yet. */
+static bool
+has_rank(const struct srv_reexec *x)
+{
+	const struct har_harness *harness = srv_engines_harness(x->deps.modules->engines);
+
+	for (size_t i = 0; i < har_harness_count(harness); i++)
+		if (har_instance_rank(har_harness_get(harness, i)) != DAOS_RANK_NIL)
+			return true;
+	return false;
+}
+
+/* For a host whose own replica does not prove that the other servers accept it. */
+static void
+await_contact(struct srv_reexec *x)
+{
+	struct fault f = FAULT_INIT;
+
+	srv_warmup_end(&x->warmup);
+	if (!srv_contact_poll(&x->contact, x->deps.client) &&
+	    loop_now_ms(x->loop) < x->phase_ms + SERVING_MS)
+		return;
+	if (x->contact.made) {
+		report_success(x);
+		return;
+	}
+	(void)fault_plain(&f, -EHOSTUNREACH,
+			  "daos_server was replaced, but cannot call the management service: %s",
+			  x->contact.failure);
+	fault_resolve(&f, "check the replicas with dmg system health; if the new program, "
+			  "configuration or certificates are the cause, restore the previous ones "
+			  "and repeat the command");
+	fail(x, &f);
+}
+
 static void
 await_service(struct srv_reexec *x)
 {
@@ -212,6 +248,8 @@ await_service(struct srv_reexec *x)
 			      "configuration is the cause, restore the previous one and repeat "
 			      "the command");
 		fail(x, &f);
+	} else if (!resume->state->database->serving && has_rank(x)) {
+		await_contact(x);
 	} else {
 		report_success(x);
 	}

@@ -10,6 +10,7 @@ struct srv_reexec_deps {
 	const struct srv_opts *opts;
 	const struct srv_host *host;
 	struct srv_modules    *modules;
+	struct ctl_client     *client;
 	struct rpc_server     *rpc;
 	struct drpc_server    *drpc;
 	int                    lock_fd;

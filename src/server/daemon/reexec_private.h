@@ -1,6 +1,7 @@
 /* State shared by reexec.c, which serves the command, and reexec_steps.c, which carries it out. */
 #pragma once
 
+#include "server/daemon/contact.h"
 #include "server/daemon/handover.h"
 #include "server/daemon/reexec.h"
 #include "server/daemon/reexec_check.h"
@@ -17,7 +18,7 @@ enum srv_reexec_phase {
 	SRV_REEXEC_TRANSFERRING, /* leadership */
 	SRV_REEXEC_CLOSING,      /* the database; then the exec */
 	SRV_REEXEC_REOPENING,    /* the database, because there was no exec */
-	SRV_REEXEC_RESUMING,     /* after the exec, until the database serves */
+	SRV_REEXEC_RESUMING,     /* after the exec, until the management service answers */
 };
 
 struct srv_reexec {
@@ -41,6 +42,7 @@ struct srv_reexec {
 	bool                 database_closed;
 	struct fault         exec_fault;
 	struct srv_warmup    warmup;
+	struct srv_contact   contact;
 
 	bool     found_no_leader; /* after the exec that started this program */
 	uint64_t resumed_index;   /* what the previous program had applied */

@@ -355,6 +355,7 @@ open_reexec(struct srv_server *s, struct fault *f)
 	    .opts    = &s->opts,
 	    .host    = &s->host,
 	    .modules = &s->modules,
+	    .client  = s->client,
 	    .rpc     = s->rpc,
 	    .drpc    = s->drpc,
 	    .lock_fd = s->lock_fd,
