@@ -1,6 +1,6 @@
 /*
- * A scan waits for interfaces that are coming up and then runs daos_hwprobe. That program knows
- * only libfabric, so the interfaces of UCX come from sysfs.
+ * A scan waits for interfaces that are coming up and then runs daos_hwprobe. The interfaces of UCX
+ * come from sysfs alone, so they need no such run.
  */
 #include "agent/fabric_scan_private.h"
 
@@ -10,6 +10,7 @@
 
 #include "agent/client_log_private.h"
 #include "common/str.h"
+#include "hw/net_device.h"
 
 #define READY_POLL_MS 1000
 #define READY_POLLS   10
@@ -111,6 +112,8 @@ scan_for_ucx(struct agent_fabric *f, const struct hw_netifs *netifs)
 						.net_class = netif->type};
 		char                   domain[80];
 
+		if (hw_net_is_alias(netif->name))
+			continue; /* libdaos cannot use such a name */
 		hw_net_domain(NULL, f->provider, netif->name, domain, sizeof(domain));
 		if (str_eq(domain, netif->name) && !str_starts(f->provider, "ucx+tcp"))
 			continue; /* no RDMA device is behind it */

@@ -235,7 +235,8 @@ add_derived(const struct cfg_engine *e, struct har_list *env)
 		r = env_set(env, "VOS_BDEV_CLASS", "%s", e->vos_bdev_class);
 	if (r == 0 && !str_empty(fabric->provider))
 		r = env_set(env, "D_PROVIDER", "%s", fabric->provider);
-	if (r == 0 && !str_empty(fabric->fabric_iface))
+	if (r == 0 && !str_empty(fabric->fabric_iface) &&
+	    cfg_env_get(&e->tuned_env, "D_INTERFACE") == NULL)
 		r = env_set(env, "D_INTERFACE", "%s", fabric->fabric_iface);
 	if (r == 0 && fabric->fabric_iface_port != 0)
 		r = env_set(env, "D_PORT", "%" PRId64, fabric->fabric_iface_port);

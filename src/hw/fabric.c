@@ -10,7 +10,7 @@
 #include "common/str.h"
 #include "hw_private.h"
 
-#define MAX_FABRIC_IFS 4096
+#define MAX_FABRIC_IFS 32768 /* an interface on an RDMA device has about 20 entries */
 
 static void
 fabric_if_fini(struct hw_fabric_if *i)

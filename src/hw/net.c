@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "common/str.h"
+#include "hw/net_device.h"
 #include "hw_private.h"
 
 static enum hw_net_class
@@ -130,6 +131,7 @@ read_netif(const struct hw_env *env, const char *name, struct hw_netif *ret)
 {
 	struct hw_netif nif = {0};
 	char            path[HW_PATH_MAX];
+	char            backing[IFNAMSIZ];
 	uint64_t        type;
 	int64_t         node;
 	int             r = net_file(env, path, sizeof(path), name, "type");
@@ -143,7 +145,8 @@ read_netif(const struct hw_env *env, const char *name, struct hw_netif *ret)
 	nif.net_class = net_class_of(type);
 	if (nif.net_class != HW_NET_CLASS_INFINIBAND || read_port_state(env, &nif) < 0)
 		read_operstate(env, &nif);
-	r = net_file(env, path, sizeof(path), name, "device/numa_node");
+	hw_net_backing(env, name, backing);
+	r = net_file(env, path, sizeof(path), backing, "device/numa_node");
 	if (r == 0 && hw_read_i64(path, &node) == 0 && node > 0)
 		nif.numa_node = (uint32_t)node;
 	*ret = nif;
@@ -165,20 +168,43 @@ netif_order(const void *a, const void *b)
 	return strcmp(((const struct hw_netif *)a)->name, ((const struct hw_netif *)b)->name);
 }
 
+/* An alias such as eth0:1 is a copy of its interface that has only the addresses with that label. */
+static int
+add_alias(struct hw_netifs *n, const char *label)
+{
+	struct hw_netif        alias;
+	const struct hw_netif *base;
+
+	if (!hw_net_is_alias(label) || strlen(label) >= sizeof(alias.name) ||
+	    hw_netifs_find(n, label) != NULL)
+		return 0;
+	(void)snprintf(alias.name, sizeof(alias.name), "%.*s", (int)strcspn(label, ":"), label);
+	base = hw_netifs_find(n, alias.name);
+	if (base == NULL)
+		return 0;
+	alias         = *base;
+	alias.n_addrs = 0;
+	(void)snprintf(alias.name, sizeof(alias.name), "%s", label);
+	return vec_push(&n->v, alias);
+}
+
 static int
 add_addresses(const struct hw_env *env, struct hw_netifs *n)
 {
 	struct ifaddrs *list = NULL;
+	int             r    = 0;
 
 	if ((env && env->get_ifaddrs ? env->get_ifaddrs(&list) : getifaddrs(&list)) != 0)
 		return errno > 0 ? -errno : -EIO;
-	for (struct ifaddrs *a = list; a != NULL; a = a->ifa_next) {
+	for (struct ifaddrs *a = list; r == 0 && a != NULL; a = a->ifa_next) {
 		if (a->ifa_addr == NULL || a->ifa_addr->sa_family != AF_INET)
 			continue;
+		r = add_alias(n, a->ifa_name);
 		vec_foreach (&n->v, nif) {
-			size_t len = strcspn(a->ifa_name, ":"); /* labels: eth0:1 */
+			size_t len = strlen(nif->name); /* eth0 has those of eth0:1 too */
 
-			if (strlen(nif->name) != len || strncmp(nif->name, a->ifa_name, len) != 0 ||
+			if (strncmp(nif->name, a->ifa_name, len) != 0 ||
+			    (a->ifa_name[len] != '\0' && a->ifa_name[len] != ':') ||
 			    nif->n_addrs == HW_NET_MAX_ADDRS)
 				continue;
 			nif->addrs[nif->n_addrs++] =
@@ -193,7 +219,7 @@ add_addresses(const struct hw_env *env, struct hw_netifs *n)
 	}
 	vec_foreach (&n->v, nif)
 		qsort(nif->addrs, nif->n_addrs, sizeof(nif->addrs[0]), addr_order);
-	return 0;
+	return r;
 }
 
 static int
@@ -268,55 +294,6 @@ hw_netifs_find_addr(const struct hw_netifs *n, struct in_addr addr)
 		}
 	}
 	return NULL;
-}
-
-struct first_name {
-	char  *buf;
-	size_t size;
-};
-
-static void
-keep_first(const char *name, void *arg)
-{
-	struct first_name *first = arg;
-
-	if (first->buf[0] == '\0' || strcmp(name, first->buf) < 0)
-		(void)snprintf(first->buf, first->size, "%s", name);
-}
-
-void
-hw_net_domain(const struct hw_env *env, const char *provider, const char *name, char *buf,
-	      size_t size)
-{
-	static const struct {
-		const char *provider, *kind; /* of the device behind the interface; NULL: none */
-	} rows[] = {
-	    {"ofi+verbs", "infiniband"},
-	    {"ofi+cxi", "cxi"},
-	    {"ucx+tcp", NULL},
-	    {"ucx+", "infiniband"},
-	};
-	char              path[HW_PATH_MAX], device[64] = "";
-	struct first_name first = {device, sizeof(device)};
-	uint64_t          port  = 0;
-	size_t            k     = 0;
-
-	while (k < ARRAY_SIZE(rows) && !str_starts(provider, rows[k].provider))
-		k++;
-	if (k < ARRAY_SIZE(rows) && rows[k].kind != NULL &&
-	    hw_path(env, path, sizeof(path), "/sys/class/net/%s/device/%s", name, rows[k].kind) ==
-		0)
-		(void)each_entry(path, keep_first, &first); /* none: it is no such device */
-	if (device[0] == '\0') {
-		(void)snprintf(buf, size, "%s", name);
-	} else if (!str_starts(provider, "ucx+")) {
-		(void)snprintf(buf, size, "%s", device);
-	} else {
-		/* UCX counts ports from 1. */
-		if (net_file(env, path, sizeof(path), name, "dev_port") == 0)
-			(void)hw_read_u64(path, 0, &port);
-		(void)snprintf(buf, size, "%s:%u", device, (unsigned)port + 1);
-	}
 }
 
 const char *

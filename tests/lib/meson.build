@@ -19,3 +19,6 @@ srv_upcall = executable('srv_upcall', 'srv_upcall.c', 'message_text.c', '../gold
 # fabric_client: a process on the fabric that is no rank.
 executable('fabric_client', 'fabric_client.c',
   dependencies: [room_headers['common'], room_headers['loop'], room_headers['fabric'], room_link['fabric']])
+
+# fake_libfabric.so: see the head of its source.
+fake_libfabric = shared_module('fake_libfabric', 'fake_libfabric.c', name_prefix: '', dependencies: ext['fabric'])

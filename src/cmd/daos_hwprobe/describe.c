@@ -12,6 +12,7 @@
 #include "common/fs.h"
 #include "common/pci.h"
 #include "common/str.h"
+#include "hw/net_device.h"
 #include "topology.h"
 
 #define SYS_CLASS       "/sys/class"
@@ -320,22 +321,14 @@ add_sysfs_devices(json_t *nodes)
 	}
 }
 
-/* The hardware below a virtual interface: its directory has a link `lower_NAME`. */
+/* The PCI device below a virtual interface; borrowed. */
 static json_t *
 backing_device(json_t *nodes, const char *name)
 {
-	_cleanup_(freep) char *path   = str_format(SYS_VIRTUAL_NET "/%s", name);
-	struct dirent        **list   = NULL;
-	json_t                *device = NULL;
-	int                    n      = path ? list_dir(path, &list) : 0;
+	char backing[IFNAMSIZ];
 
-	for (int k = 0; k < n; k++) {
-		if (device == NULL && str_starts(list[k]->d_name, "lower_"))
-			device = find_device(nodes, list[k]->d_name + strlen("lower_"));
-		free(list[k]);
-	}
-	free(list);
-	return device;
+	hw_net_backing(NULL, name, backing);
+	return find_device(nodes, backing);
 }
 
 static json_t *

@@ -1,5 +1,5 @@
 /*
- * libfabric's list of fi_info turned into pairs of provider and network interface.
+ * libfabric's list of fi_info, and the providers that sysfs shows, turned into rows of provider and network interface.
  *
  * Order and priorities are those of the engine's network layer: it takes reliable-datagram endpoints of the providers
  * it knows, each pair of provider and domain once, from the end of libfabric's list to its beginning, and numbers
@@ -7,7 +7,6 @@
  */
 #include "fabric_scan.h"
 
-#include <dirent.h>
 #include <rdma/fabric.h>
 #include <rdma/fi_domain.h>
 #include <rdma/fi_endpoint.h>
@@ -17,11 +16,13 @@
 
 #include "common/str.h"
 #include "common/vec.h"
-#include "hw/hw.h"
+#include "hw/net_device.h"
+#include "sysfs_providers.h"
 #include "topology.h"
 
-#define OFI_PREFIX       "ofi+"
-#define INFINIBAND_CLASS "/sys/class/infiniband"
+#define OFI_PREFIX          "ofi+"
+#define DOMAIN_SIZE         80
+#define PRIORITY_NO_ADDRESS 100 /* added; more than any provider has */
 
 /* Providers the engine's network layer knows: libfabric's name, and another one it may be asked for by. */
 static const struct {
@@ -42,8 +43,15 @@ static const struct {
 struct pair {
 	const char *provider; /* as in `known` */
 	const char *domain;   /* borrowed from the fi_info list */
-	char        netdev[64];
 	unsigned    priority;
+};
+
+/* A provider on an interface: one entry of the result. */
+struct row {
+	char                   provider[32];
+	char                   domain[DOMAIN_SIZE];
+	const struct hw_netif *nif;
+	unsigned               priority;
 };
 
 struct scan {
@@ -51,6 +59,7 @@ struct scan {
 	struct hw_netifs        netifs;
 	VEC(const char *) providers; /* in the order of their numbers */
 	VEC(struct pair) pairs;
+	VEC(struct row) rows;
 };
 
 /* The name in `known` of what libfabric offers, NULL when the engine cannot use it. */
@@ -98,35 +107,6 @@ is_wanted(const char *list, const char *provider)
 		if (str_eq(known_provider(list, len), provider))
 			return true;
 	return false;
-}
-
-/* The network interface behind a domain: the domain itself, or the one that shares an RDMA device's
- * hardware. */
-static bool
-find_netdev(const struct scan *s, const char *domain, char *buf, size_t size)
-{
-	char           path[512];
-	DIR           *dir;
-	struct dirent *d;
-	bool           found = false;
-
-	if (hw_netifs_find(&s->netifs, domain) != NULL) {
-		(void)snprintf(buf, size, "%s", domain); /* interface names are short */
-		return true;
-	}
-	if (strchr(domain, '/') != NULL)
-		return false;
-	(void)snprintf(path, sizeof(path), INFINIBAND_CLASS "/%.200s/device/net", domain);
-	dir = opendir(path);
-	if (dir == NULL)
-		return false;
-	while (!found && (d = readdir(dir)) != NULL) {
-		found = hw_netifs_find(&s->netifs, d->d_name) != NULL;
-		if (found)
-			(void)snprintf(buf, size, "%.63s", d->d_name);
-	}
-	(void)closedir(dir); /* nothing is left to do when it fails */
-	return found;
 }
 
 static int
@@ -179,6 +159,101 @@ put_tcp_first(struct scan *s)
 		}
 }
 
+/* Providers asked for by name are each looked for alone, so each has number 0. */
+static int
+number_providers(struct scan *s)
+{
+	int r = 0;
+
+	for (size_t i = s->opts->provider ? 0 : s->pairs.n; r == 0 && i > 0; i--)
+		r = priority_of(s, s->pairs.v[i - 1].provider, &s->pairs.v[i - 1].priority);
+	return r;
+}
+
+/* An alias is no interface of its own, and libdaos cannot use its name. */
+static bool
+is_listed(const struct scan *s, const struct hw_netif *nif)
+{
+	return !hw_net_is_alias(nif->name) &&
+	       (nif->net_class != HW_NET_CLASS_LOOPBACK || s->opts->with_loopback);
+}
+
+/* Adds the row unless it is there. */
+static int
+add_row(struct scan *s, const char *prefix, const char *provider, const char *domain,
+	const struct hw_netif *nif, unsigned priority)
+{
+	struct row row = {.nif = nif, .priority = priority};
+
+	(void)snprintf(row.provider, sizeof(row.provider), "%s%s", prefix, provider);
+	(void)snprintf(row.domain, sizeof(row.domain), "%s", domain);
+	vec_foreach (&s->rows, seen)
+		if (seen->nif == nif && str_eq(seen->provider, row.provider) &&
+		    str_eq(seen->domain, row.domain))
+			return 0;
+	return vec_push(&s->rows, row);
+}
+
+/* A domain is an interface, or a device with any number of interfaces on top of it. */
+static int
+add_libfabric_rows(struct scan *s)
+{
+	vec_foreach (&s->pairs, p) {
+		bool is_interface = hw_netifs_find(&s->netifs, p->domain) != NULL;
+
+		vec_foreach (&s->netifs.v, nif) {
+			bool has = is_interface ? str_eq(nif->name, p->domain)
+						: hw_net_is_on_device(NULL, nif->name, p->domain);
+
+			if (has && is_listed(s, nif) &&
+			    add_row(s, OFI_PREFIX, p->provider, p->domain, nif, p->priority) < 0)
+				return -ENOMEM;
+		}
+	}
+	return 0;
+}
+
+/* Whether a provider asked for, len characters long, is the one with this full name. */
+static bool
+names(const char *want, size_t len, const char *provider)
+{
+	if (str_starts(provider, OFI_PREFIX))
+		return str_eq(known_provider(want, len), provider + strlen(OFI_PREFIX));
+	return strlen(provider) == len && strncmp(provider, want, len) == 0;
+}
+
+static bool
+list_names(const char *list, const char *provider)
+{
+	for (size_t len; *list != '\0'; list += len + (list[len] == ',')) {
+		len = strcspn(list, ",");
+		if (names(list, len, provider))
+			return true;
+	}
+	return false;
+}
+
+static int
+add_sysfs_rows(struct scan *s)
+{
+	const char *list = s->opts->provider;
+
+	for (const struct sysfs_provider *p = sysfs_providers; p->name != NULL; p++) {
+		if (list != NULL && !list_names(list, p->name))
+			continue;
+		vec_foreach (&s->netifs.v, nif) {
+			char domain[DOMAIN_SIZE];
+
+			if (!is_listed(s, nif) || !sysfs_provider_is_on(p, nif->name, list != NULL))
+				continue;
+			hw_net_domain(NULL, p->name, nif->name, domain, sizeof(domain));
+			if (add_row(s, "", p->name, domain, nif, p->priority) < 0)
+				return -ENOMEM;
+		}
+	}
+	return 0;
+}
+
 /* Each provider of the list must have been found; but a host without InfiniBand has no verbs, which is no error. */
 static int
 check_list(const struct scan *s, const char *list)
@@ -189,36 +264,23 @@ check_list(const struct scan *s, const char *list)
 
 		vec_foreach (&s->pairs, p)
 			found = found || str_eq(p->provider, name);
+		vec_foreach (&s->rows, row)
+			found = found || names(list, len, row->provider);
 		if (!found)
 			return -EPROTONOSUPPORT;
 	}
 	return 0;
 }
 
-/*
- * Numbers the providers, then keeps the pairs that have a network interface of a wanted kind. Providers asked for by
- * name are each looked for alone, so each has number 0.
- */
-static int
-finish_pairs(struct scan *s)
+/* Of a bond and its members, or a VLAN and its parent, `config generate` must choose the one with the address. */
+static unsigned
+row_priority(const struct scan *s, const struct row *row)
 {
-	size_t kept = 0;
-	int    r    = check_list(s, s->opts->provider);
-
-	for (size_t i = s->opts->provider ? 0 : s->pairs.n; r == 0 && i > 0; i--)
-		r = priority_of(s, s->pairs.v[i - 1].provider, &s->pairs.v[i - 1].priority);
-	for (size_t i = 0; r == 0 && i < s->pairs.n; i++) {
-		struct pair            p = s->pairs.v[i];
-		const struct hw_netif *nif;
-
-		if (!find_netdev(s, p.domain, p.netdev, sizeof(p.netdev)))
-			continue;
-		nif = hw_netifs_find(&s->netifs, p.netdev);
-		if (nif->net_class != HW_NET_CLASS_LOOPBACK || s->opts->with_loopback)
-			s->pairs.v[kept++] = p;
-	}
-	s->pairs.n = kept;
-	return r;
+	vec_foreach (&s->rows, other)
+		if (row->nif->n_addrs == 0 && other->nif->n_addrs > 0 &&
+		    str_eq(other->domain, row->domain))
+			return row->priority + PRIORITY_NO_ADDRESS;
+	return row->priority;
 }
 
 static int
@@ -228,16 +290,12 @@ print(const struct scan *s, const struct topology *topo, json_t **ret)
 
 	if (list == NULL)
 		return -ENOMEM;
-	vec_foreach (&s->pairs, p) {
-		_cleanup_(freep) char *provider = str_format(OFI_PREFIX "%s", p->provider);
-		const struct hw_netif *nif      = hw_netifs_find(&s->netifs, p->netdev);
-		json_t                *entry    = NULL;
+	vec_foreach (&s->rows, row) {
+		json_t *entry = json_pack(
+		    "{s:s, s:s, s:s, s:i, s:i, s:i}", "provider", row->provider, "domain", row->domain,
+		    "device", row->nif->name, "numa_node", (int)topology_netif_node(topo, row->nif),
+		    "priority", (int)row_priority(s, row), "net_class", (int)row->nif->type);
 
-		if (provider != NULL)
-			entry = json_pack("{s:s, s:s, s:s, s:i, s:i, s:i}", "provider", provider,
-					  "domain", p->domain, "device", p->netdev, "numa_node",
-					  (int)topology_device_node(topo, p->netdev), "priority",
-					  (int)p->priority, "net_class", (int)nif->type);
 		if (entry == NULL || json_array_append_new(list, entry) != 0) {
 			json_decref(list);
 			return -ENOMEM;
@@ -279,11 +337,18 @@ fabric_scan(const struct scan_opts *opts, const struct topology *topo, json_t **
 		r = add_info(&s, i);
 	put_tcp_first(&s);
 	if (r == 0)
-		r = finish_pairs(&s);
+		r = number_providers(&s);
+	if (r == 0)
+		r = add_sysfs_rows(&s);
+	if (r == 0)
+		r = add_libfabric_rows(&s);
+	if (r == 0)
+		r = check_list(&s, opts->provider);
 	if (r == 0)
 		r = print(&s, topo, ret);
 	vec_fini(&s.providers);
 	vec_fini(&s.pairs);
+	vec_fini(&s.rows);
 	hw_netifs_fini(&s.netifs);
 	if (list != NULL)
 		fi_freeinfo(list);

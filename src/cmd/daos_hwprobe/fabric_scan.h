@@ -1,5 +1,5 @@
 /*
- * Fabric interfaces of this host, from libfabric.
+ * Fabric interfaces of this host, from libfabric and sysfs.
  */
 #pragma once
 

@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#include "hw/net_device.h"
+
 int
 topology_load(struct topology **ret)
 {
@@ -74,10 +76,13 @@ topology_node_of(const struct topology *t, hwloc_obj_t obj)
 }
 
 unsigned
-topology_device_node(const struct topology *t, const char *name)
+topology_netif_node(const struct topology *t, const struct hw_netif *nif)
 {
+	char name[IFNAMSIZ];
+
+	hw_net_backing(NULL, nif->name, name);
 	for (hwloc_obj_t dev = NULL; (dev = hwloc_get_next_osdev(t->t, dev)) != NULL;)
 		if (dev->name != NULL && strcmp(dev->name, name) == 0)
 			return topology_node_of(t, dev);
-	return 0;
+	return hwloc_topology_is_thissystem(t->t) ? nif->numa_node : 0;
 }

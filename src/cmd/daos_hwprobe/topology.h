@@ -8,6 +8,8 @@
 
 #include "common/str.h"
 
+struct hw_netif;
+
 struct topology {
 	hwloc_topology_t t;
 };
@@ -18,9 +20,10 @@ struct topology *topology_free(struct topology *t);
 unsigned         topology_numa_count(const struct topology *t);
 /* Cores of the smallest node that has any. */
 unsigned topology_cores_per_node(const struct topology *t);
-/* NUMA node whose cores are nearest to an object, or to an OS device (eth0, mlx5_0); 0 when hwloc does not know. */
+/* NUMA node whose cores are nearest to an object; 0 when hwloc does not know. */
 unsigned topology_node_of(const struct topology *t, hwloc_obj_t obj);
-unsigned topology_device_node(const struct topology *t, const char *name);
+/* The same for the hardware behind an interface. sysfs decides for a device that hwloc does not list. */
+unsigned topology_netif_node(const struct topology *t, const struct hw_netif *nif);
 /* NUMA nodes with cores, PCI buses and devices, and virtual interfaces, as `daos_server dump-topology` shows them with -j. */
 int topology_describe(const struct topology *t, json_t **ret);
 /* The same for people, made from that. */

@@ -19,13 +19,13 @@ interface_address(const char *name, char *ret, size_t size, struct fault *f)
 	if (getifaddrs(&list) != 0)
 		return fault_plain(f, -errno, "list of network interfaces: %s", strerror(errno));
 	for (struct ifaddrs *i = list; i != NULL && r != 0; i = i->ifa_next) {
-		if (!str_eq(i->ifa_name, name))
-			continue;
-		r = -EADDRNOTAVAIL;
-		if (i->ifa_addr != NULL && i->ifa_addr->sa_family == AF_INET &&
-		    inet_ntop(AF_INET, &((struct sockaddr_in *)i->ifa_addr)->sin_addr, ret,
-			      (socklen_t)size) != NULL)
-			r = 0;
+		bool ipv4 = i->ifa_addr != NULL && i->ifa_addr->sa_family == AF_INET &&
+			    inet_ntop(AF_INET, &((struct sockaddr_in *)i->ifa_addr)->sin_addr, ret,
+				      (socklen_t)size) != NULL;
+
+		/* The server passes an alias by its address. */
+		if (str_eq(i->ifa_name, name) || (ipv4 && str_eq(ret, name)))
+			r = ipv4 ? 0 : -EADDRNOTAVAIL;
 	}
 	freeifaddrs(list);
 	if (r == -ENODEV)

@@ -6,7 +6,7 @@
 #include "fabric/fabric.h"
 
 /*
- * Opens a node on the IPv4 address of D_INTERFACE. -EINVAL, -ENOTSUP, -ENODEV, -EADDRINUSE,
+ * Opens a node on D_INTERFACE, an interface or its IPv4 address. -EINVAL, -ENOTSUP, -ENODEV, -EADDRINUSE,
  * -EADDRNOTAVAIL with a plain fault naming variable, interface and port.
  */
 int eng_endpoint_open(struct loop *l, const struct eng_environment *env, const char *group,

@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "common/str.h"
 #include "config/fault_path.h"
+#include "hw/net_device.h"
 #include "server/host/host.h"
 #include "server/host/preflight.h"
 #include "server/host/replica_names.h"
@@ -73,6 +74,28 @@ set_domains(struct cfg_server *cfg)
 	return 0;
 }
 
+/* Upstream's engine would read the colon of an alias as the start of a port, so it gets the address. */
+static int
+set_alias_addresses(struct cfg_server *cfg, const struct hw_netifs *ifs)
+{
+	for (size_t i = 0; i < cfg->n_engines; i++) {
+		struct cfg_engine     *e    = &cfg->engines[i];
+		const char            *name = e->fabric.fabric_iface;
+		const struct hw_netif *nif  = str_empty(name) ? NULL : hw_netifs_find(ifs, name);
+		char                   address[INET_ADDRSTRLEN], text[64];
+		int                    r;
+
+		if (nif == NULL || !hw_net_is_alias(name) ||
+		    inet_ntop(AF_INET, &nif->addrs[0], address, sizeof(address)) == NULL)
+			continue;
+		(void)snprintf(text, sizeof(text), "D_INTERFACE=%s", address);
+		r = cfg_list_add(&e->tuned_env, text);
+		if (r < 0)
+			return r;
+	}
+	return 0;
+}
+
 static int
 process(struct cfg_server *cfg, const struct hw_netifs *ifs, struct cfg_problems *p,
 	struct fault *f)
@@ -105,7 +128,9 @@ process(struct cfg_server *cfg, const struct hw_netifs *ifs, struct cfg_problems
 	host.mem_total_kib = mem.mem_total_kb;
 	hw_mem_fini(&mem);
 	r = set_domains(cfg);
-	return r < 0 ? r : cfg_server_derive(cfg, &host, p);
+	if (r == 0)
+		r = cfg_server_derive(cfg, &host, p);
+	return r < 0 ? r : set_alias_addresses(cfg, ifs);
 }
 
 int

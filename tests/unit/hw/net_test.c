@@ -62,6 +62,7 @@ interfaces_are_described(void **state)
 		size_t            n_addrs;
 	} want[] = {
 	    {"eth0", HW_NET_CLASS_ETHERNET, true, 1, 2},
+	    {"eth0:1", HW_NET_CLASS_ETHERNET, true, 1, 1},
 	    {"ib0", HW_NET_CLASS_INFINIBAND, false, 0, 0},
 	    {"lo", HW_NET_CLASS_LOOPBACK, true, 0, 1},
 	    {"tun0", HW_NET_CLASS_UNKNOWN, false, 0, 0},
@@ -203,6 +204,72 @@ domains_are_named_as_the_fabric_library_does(void **state)
 }
 
 static void
+stacked_interfaces_have_the_domain_and_node_of_their_adapter(void **state)
+{
+	static const struct {
+		const char *name, *file, *text;
+	} links[] = {
+	    {"ib0.8001", "parent", "ib0\n"},     {"bond1", "lower_ib0.8001", ""},
+	    {"bond0", "lower_eth1", ""},         {"bond0", "lower_eth2", ""},
+	    {"bond0.100", "lower_bond0", ""},    {"br0", "lower_bond0.100", ""},
+	    {"br0", "lower_a-veth", ""},         {"a-veth", "mtu", ""},
+	    {"eth0.7", "lower_eth0", ""},        {"hsn0.5", "lower_hsn0", ""},
+	    {"loop0", "lower_loop1", ""},        {"loop1", "lower_loop0", ""},
+	    {"orphan", "parent", "missing\n"},
+	};
+	static const struct {
+		const char *provider, *name, *domain;
+		uint32_t    node;
+	} rows[] = {
+	    {"ofi+verbs", "ib0.8001", "mlx5_0", 2},
+	    {"ucx+dc_x", "bond1", "mlx5_0:2", 2},
+	    {"ofi+verbs", "bond0", "mlx5_bond_0", 3}, /* the second member has the device */
+	    {"ucx+rc_x", "br0", "mlx5_bond_0:1", 3},
+	    {"ofi+tcp", "bond0.100", "bond0.100", 3},
+	    {"ofi+verbs", "eth0.7", "mlx5_1", 1},
+	    {"ofi+verbs", "eth0:1", "mlx5_1", 1},
+	    {"ofi+tcp", "eth0:1", "eth0:1", 1},
+	    {"ucx+tcp", "eth0:1", "eth0", 1},
+	    {"ofi+cxi", "hsn0.5", "cxi0", 4},
+	    {"ofi+verbs", "loop0", "loop0", 0},
+	    {"ofi+verbs", "orphan", "orphan", 0},
+	};
+	struct machine   m;
+	struct hw_netifs n;
+	char             text[128];
+
+	machine_init(&m);
+	m.env.get_ifaddrs = fake_ifaddrs;
+	netif(&m, "eth0", "1\n", "up\n", "0x1003\n", "1\n");
+	netif(&m, "ib0", "32\n", "up\n", "0x1003\n", "2\n");
+	netif(&m, "eth1", "1\n", "up\n", "0x1003\n", "0\n");
+	netif(&m, "eth2", "1\n", "up\n", "0x1003\n", "3\n");
+	netif(&m, "hsn0", "1\n", "up\n", "0x1003\n", "4\n");
+	machine_file(&m, "/sys/class/net/eth0/device/infiniband/mlx5_1/node_guid", "");
+	machine_file(&m, "/sys/class/net/eth2/device/infiniband/mlx5_bond_0/node_guid", "");
+	machine_file(&m, "/sys/class/net/ib0/device/infiniband/mlx5_0/node_guid", "");
+	machine_file(&m, "/sys/class/net/ib0/dev_port", "1\n");
+	machine_file(&m, "/sys/class/net/hsn0/device/cxi/cxi0/dev", "");
+	for (size_t i = 0; i < ARRAY_SIZE(links); i++) {
+		netif(&m, links[i].name, "1\n", "up\n", "0x1003\n", NULL);
+		(void)snprintf(text, sizeof(text), "/sys/class/net/%s/%s", links[i].name,
+			       links[i].file);
+		machine_file(&m, text, links[i].text);
+	}
+	assert_int_equal(hw_netifs_read(&m.env, &n), 0);
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		const struct hw_netif *nif = hw_netifs_find(&n, rows[i].name);
+
+		hw_net_domain(&m.env, rows[i].provider, rows[i].name, text, sizeof(text));
+		assert_string_equal(text, rows[i].domain);
+		assert_non_null(nif);
+		assert_int_equal(nif->numa_node, rows[i].node);
+	}
+	hw_netifs_fini(&n);
+	machine_fini(&m);
+}
+
+static void
 loopback_of_this_machine_is_there(void **state)
 {
 	struct hw_netifs       n;
@@ -226,6 +293,7 @@ main(void)
 	    cmocka_unit_test(infiniband_without_port_state_is_judged_by_its_interface),
 	    cmocka_unit_test(infiniband_child_is_up_with_the_port_of_its_parent),
 	    cmocka_unit_test(domains_are_named_as_the_fabric_library_does),
+	    cmocka_unit_test(stacked_interfaces_have_the_domain_and_node_of_their_adapter),
 	    cmocka_unit_test(loopback_of_this_machine_is_there),
 	};
 

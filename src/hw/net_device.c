@@ -1,0 +1,225 @@
+/*
+ * Follows stacked interfaces down to the hardware, and names that hardware as fabric libraries do.
+ * An InfiniBand partition names its parent in the file `parent`. Every other stacked interface has
+ * a link `lower_NAME` for each interface directly below it.
+ */
+#include "hw/net_device.h"
+
+#include <dirent.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "common/fs.h"
+#include "common/str.h"
+#include "hw_private.h"
+
+#define LOWER_PREFIX    "lower_"
+#define STACK_MAX       256 /* interfaces that one search visits */
+#define DEVICE_NAME_MAX 64
+
+/* In ascending order of preference. */
+enum hardware { HARDWARE_NONE, HARDWARE_PLAIN, HARDWARE_FABRIC };
+
+/* An interface and those below it, each once. */
+struct stack {
+	char   names[STACK_MAX][IFNAMSIZ];
+	size_t n;
+};
+
+static bool
+device_has(const struct hw_env *env, const char *name, const char *class, const char *entry)
+{
+	char path[HW_PATH_MAX];
+
+	if (hw_path(env, path, sizeof(path), "/sys/class/net/%s/device/%s/%s", name, class, entry) <
+	    0)
+		return false;
+	return fs_is_dir(path);
+}
+
+/* Whether an RDMA or Slingshot device of this name is on the interface; "" asks for any. */
+static bool
+has_fabric_device(const struct hw_env *env, const char *name, const char *device)
+{
+	return device_has(env, name, "infiniband", device) || device_has(env, name, "cxi", device);
+}
+
+static enum hardware
+hardware_of(const struct hw_env *env, const char *name)
+{
+	if (!device_has(env, name, "", ""))
+		return HARDWARE_NONE;
+	return has_fabric_device(env, name, "") ? HARDWARE_FABRIC : HARDWARE_PLAIN;
+}
+
+static void
+stack_add(struct stack *stack, const char *name)
+{
+	for (size_t i = 0; i < stack->n; i++)
+		if (str_eq(stack->names[i], name))
+			return;
+	if (stack->n < STACK_MAX)
+		(void)snprintf(stack->names[stack->n++], IFNAMSIZ, "%.*s", IFNAMSIZ - 1, name);
+}
+
+/* Adds the interfaces directly below one. False when there is none. */
+static bool
+stack_add_lower(struct stack *stack, const struct hw_env *env, const char *name)
+{
+	_cleanup_(freep) char *parent = NULL;
+	char                   path[HW_PATH_MAX];
+	DIR                   *dir;
+	bool                   found = false;
+
+	if (hw_path(env, path, sizeof(path), "/sys/class/net/%s/parent", name) == 0 &&
+	    hw_read_text(path, &parent) == 0 && !str_empty(parent)) {
+		stack_add(stack, parent);
+		return true;
+	}
+	if (hw_path(env, path, sizeof(path), "/sys/class/net/%s", name) < 0)
+		return false;
+	dir = opendir(path);
+	if (dir == NULL)
+		return false;
+	for (const struct dirent *d = readdir(dir); d != NULL; d = readdir(dir)) {
+		if (!str_starts(d->d_name, LOWER_PREFIX))
+			continue;
+		stack_add(stack, d->d_name + strlen(LOWER_PREFIX));
+		found = true;
+	}
+	(void)closedir(dir); /* only read */
+	return found;
+}
+
+void
+hw_net_backing(const struct hw_env *env, const char *name, char ret[IFNAMSIZ])
+{
+	struct stack  stack = {.n = 1};
+	const char   *best  = stack.names[0];
+	enum hardware most  = HARDWARE_NONE;
+
+	(void)snprintf(stack.names[0], IFNAMSIZ, "%.*s", (int)strcspn(name, ":"), name);
+	for (size_t i = 0; i < stack.n; i++) {
+		const char   *candidate = stack.names[i];
+		enum hardware hardware;
+
+		if (stack_add_lower(&stack, env, candidate))
+			continue;
+		hardware = hardware_of(env, candidate);
+		if (hardware == HARDWARE_NONE || hardware < most)
+			continue;
+		if (hardware > most || strcmp(candidate, best) < 0)
+			best = candidate;
+		most = hardware;
+	}
+	memcpy(ret, best, IFNAMSIZ);
+}
+
+bool
+hw_net_is_alias(const char *name)
+{
+	return strchr(name, ':') != NULL;
+}
+
+bool
+hw_net_is_on_device(const struct hw_env *env, const char *name, const char *device)
+{
+	char backing[IFNAMSIZ];
+
+	if (str_empty(device) || strchr(device, '/') != NULL)
+		return false;
+	hw_net_backing(env, name, backing);
+	return has_fabric_device(env, backing, device);
+}
+
+bool
+hw_net_has_driver(const struct hw_env *env, const char *name, const char *driver)
+{
+	char        backing[IFNAMSIZ];
+	char        path[HW_PATH_MAX];
+	char        target[HW_PATH_MAX] = "";
+	const char *slash;
+
+	hw_net_backing(env, name, backing);
+	if (hw_path(env, path, sizeof(path), "/sys/class/net/%s/device/driver", backing) < 0 ||
+	    readlink(path, target, sizeof(target) - 1) < 0)
+		return false;
+	slash = strrchr(target, '/');
+	return str_eq(slash != NULL ? slash + 1 : target, driver);
+}
+
+/* The sysfs class of the devices that a provider uses; NULL when it uses the interface itself. */
+static const char *
+device_class(const char *provider)
+{
+	if (str_starts(provider, "ofi+cxi"))
+		return "cxi";
+	if (str_starts(provider, "ofi+verbs") ||
+	    (str_starts(provider, "ucx+") && !str_starts(provider, "ucx+tcp")))
+		return "infiniband";
+	return NULL;
+}
+
+/* The first device by name that the provider can use on a physical interface. */
+static bool
+find_device(const struct hw_env *env, const char *provider, const char *backing,
+	    char ret[DEVICE_NAME_MAX])
+{
+	const char *class = device_class(provider);
+	char path[HW_PATH_MAX];
+	DIR *dir;
+
+	if (class == NULL ||
+	    hw_path(env, path, sizeof(path), "/sys/class/net/%s/device/%s", backing, class) < 0)
+		return false;
+	dir = opendir(path);
+	if (dir == NULL)
+		return false;
+	ret[0] = '\0';
+	for (const struct dirent *d = readdir(dir); d != NULL; d = readdir(dir))
+		if (d->d_name[0] != '.' && (ret[0] == '\0' || strcmp(d->d_name, ret) < 0))
+			(void)snprintf(ret, DEVICE_NAME_MAX, "%.*s", DEVICE_NAME_MAX - 1,
+				       d->d_name);
+	(void)closedir(dir); /* only read */
+	return ret[0] != '\0';
+}
+
+bool
+hw_net_has_device(const struct hw_env *env, const char *provider, const char *name)
+{
+	char backing[IFNAMSIZ];
+	char device[DEVICE_NAME_MAX];
+
+	hw_net_backing(env, name, backing);
+	return find_device(env, provider, backing, device);
+}
+
+/* UCX counts ports from 1. */
+static unsigned
+ucx_port(const struct hw_env *env, const char *backing)
+{
+	char     path[HW_PATH_MAX];
+	uint64_t port = 0;
+
+	if (hw_path(env, path, sizeof(path), "/sys/class/net/%s/dev_port", backing) == 0)
+		(void)hw_read_u64(path, 0, &port); /* without the file it is the first */
+	return (unsigned)port + 1;
+}
+
+void
+hw_net_domain(const struct hw_env *env, const char *provider, const char *name, char *buf,
+	      size_t size)
+{
+	bool ucx = str_starts(provider, "ucx+");
+	char backing[IFNAMSIZ];
+	char device[DEVICE_NAME_MAX];
+
+	hw_net_backing(env, name, backing);
+	if (!find_device(env, provider, backing, device))
+		/* libfabric has a domain for each alias; UCX knows only interfaces */
+		(void)snprintf(buf, size, "%.*s", (int)strcspn(name, ucx ? ":" : ""), name);
+	else if (ucx)
+		(void)snprintf(buf, size, "%s:%u", device, ucx_port(env, backing));
+	else
+		(void)snprintf(buf, size, "%s", device);
+}
