@@ -39,6 +39,7 @@ struct request {
 struct numa_list {
 	Mgmt__FabricInterfaces *nodes, **node_pointers;
 	Mgmt__FabricInterface  *ifaces, **iface_pointers;
+	size_t                  n_nodes;
 };
 
 static void
@@ -87,14 +88,17 @@ numa_list_fill(struct numa_list *list, const struct agent_fabric_table *table, c
 		return -ENOMEM;
 	n = 0;
 	for (uint32_t id = 0; id < table->nodes.n; id++) {
-		Mgmt__FabricInterfaces *node = list->node_pointers[id] = &list->nodes[id];
+		Mgmt__FabricInterfaces *node = &list->nodes[id];
 
 		mgmt__fabric_interfaces__init(node);
 		node->numa_node = id;
 		node->ifaces    = &list->iface_pointers[n];
 		vec_foreach (&table->nodes.v[id].ifaces, from) {
-			Mgmt__FabricInterface *iface = &list->ifaces[n++];
+			Mgmt__FabricInterface *iface = &list->ifaces[n];
 
+			if (from->excluded)
+				continue;
+			n++;
 			mgmt__fabric_interface__init(iface);
 			iface->numa_node               = id;
 			iface->interface               = from->name;
@@ -102,6 +106,9 @@ numa_list_fill(struct numa_list *list, const struct agent_fabric_table *table, c
 			iface->provider                = provider;
 			node->ifaces[node->n_ifaces++] = iface;
 		}
+		/* libdaos divides by a node's count, so a node that the lists emptied is left out. */
+		if (node->n_ifaces > 0 || table->nodes.v[id].ifaces.n == 0)
+			list->node_pointers[list->n_nodes++] = node;
 	}
 	return 0;
 }
@@ -199,7 +206,7 @@ reply(struct agent_waiter *w, int32_t status)
 		variables = add_telemetry_variables(req, &hint);
 	resp.client_net_hint          = &hint;
 	resp.numa_fabric_interfaces   = list.node_pointers;
-	resp.n_numa_fabric_interfaces = table->nodes.n;
+	resp.n_numa_fabric_interfaces = list.n_nodes;
 	drpc_call_reply_with_tail(req->call, &resp.base, req->info->rest);
 	agent_client_log(req->caller.uid, LOG_LEVEL_INFO,
 			 "pid:%d (%s): numa:%u iface:%.64s dom:%.64s prov:%s srx:%d",

@@ -48,8 +48,29 @@ class Attach(AgentTest):
     def test_ucx_needs_no_scanner_and_an_excluded_interface_is_not_chosen(self):
         self.service.provider = "ucx+tcp"
         self.start("exclude_fabric_ifaces: [lo]")
-        self.assertEqual(len(unpack(self.ask(ATTACH, pack((3, "lo")))[10][0])[2]), 1)
+        self.assertEqual(self.hint(pack((3, "lo")))[2], [b"lo"])
         self.assertEqual(wire.call(self.socket, ATTACH)[0], wire.FAILURE)
+
+    def numa_map(self, config, files):
+        """The domain of each interface of each node, on a host with these files in /sys/class/net."""
+        self.start(config, self.replace_files({"/sys/class/net": files}))
+        nodes = [unpack(node) for node in self.ask(ATTACH, pack((3, "lo")))[10]]
+        return {sum(node[1]): {unpack(i)[2][0]: unpack(i)[3][0] for i in node[2]} for node in nodes}
+
+    @needs_root
+    def test_the_numa_map_has_no_excluded_interface_and_no_node_without_others(self):
+        self.service.provider = "ucx+tcp"
+        files = {f"{name}/type": "772" for name in ("lo", "cni0", "gpu0", "eth2")}
+        files |= {"gpu0/device/numa_node": "1", "eth2/device/numa_node": "2"}
+        self.assertEqual(self.numa_map("exclude_fabric_ifaces: [cni0, gpu0]", files),
+                         {0: {b"lo": b"lo"}, 2: {b"eth2": b"eth2"}})
+
+    @needs_root
+    def test_a_vlan_has_the_node_and_the_ucx_domain_of_its_adapter(self):
+        self.service.provider = "ucx+dc_x"
+        files = {"eth0/type": "772", "eth0/device/numa_node": "1", "eth0/device/infiniband/mlx5_1/dev": "",
+                 "eth0.100/type": "772", "eth0.100/lower_eth0": ""}
+        self.assertEqual(self.numa_map("include_fabric_ifaces: [eth0.100]", files)[1], {b"eth0.100": b"mlx5_1:1"})
 
     def test_256_clients_that_start_at_once_share_one_request(self):
         self.start(LOOPBACK + "disable_caching: true")
