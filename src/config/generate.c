@@ -191,6 +191,20 @@ least_ssds(const struct plan *p, uint32_t set)
 	return least;
 }
 
+/* A scan also lists providers that upstream's engine refuses, such as ofi+sockets. They must be asked for. */
+static bool
+is_candidate(const struct plan *p, const char *provider)
+{
+	static const char *const usable[] = {"ofi+cxi", "ofi+opx", "ofi+tcp", "ofi+verbs", "ucx+"};
+
+	if (!str_empty(p->opts->provider))
+		return str_eq(provider, p->opts->provider);
+	for (size_t i = 0; i < ARRAY_SIZE(usable); i++)
+		if (str_starts(provider, usable[i]))
+			return true;
+	return false;
+}
+
 /* The provider with the lowest sum of priorities on all nodes of the set; UINT64_MAX when none is on all. */
 static uint64_t
 rate_set(const struct plan *p, uint32_t set, const char **ret_provider)
@@ -202,7 +216,7 @@ rate_set(const struct plan *p, uint32_t set, const char **ret_provider)
 		const char *provider = p->host->ifs[k].provider;
 		uint64_t    sum      = 0;
 
-		if (!str_empty(p->opts->provider) && !str_eq(provider, p->opts->provider))
+		if (!is_candidate(p, provider))
 			continue;
 		for (size_t i = 0; i < p->n && sum != UINT64_MAX; i++) {
 			const struct cfg_gen_if *x =

@@ -57,7 +57,7 @@ add_if(struct machine *m, const char *name, uint32_t node)
 	    (struct cfg_gen_if){.provider  = ib ? "ofi+verbs;ofi_rxm" : "ofi+sockets",
 				.device    = name,
 				.numa_node = node,
-				.priority  = ib ? 1 : 5,
+				.priority  = ib ? 1 : 0,
 				.net_class = ib ? 32 : 1};
 }
 
@@ -137,6 +137,18 @@ static const struct {
      {.net_class = 32, .provider = "ofi+tcp"},
      {"provider: ofi+tcp\n"},
      "verbs"},
+    {"sockets rank first in a scan, but upstream's engine does not have them",
+     "two-sockets",
+     {.net_class = 1},
+     {"provider: ofi+tcp\n"},
+     "sockets",
+     "1 engine instead of 2"},
+    {"sockets by choice",
+     "two-sockets",
+     {.net_class = 1, .provider = "ofi+sockets"},
+     {"provider: ofi+sockets\n"},
+     NULL,
+     "1 engine instead of 2"},
     {"a provider there is not",
      "two-sockets",
      {.net_class = 32, .provider = "ofi+cxi"},
