@@ -39,6 +39,7 @@ static const char *const names[_SRV_EVENT_MAX] = {
     "device_link_speed_changed",
     "device_link_width_changed",
     "device_led_set",
+    "obj_csum_error",
 };
 
 const char *
@@ -134,11 +135,23 @@ srv_event_timestamp(uint64_t wall_ms, char *buf, size_t size)
 	return buf;
 }
 
+/*
+ * After 2.8, upstream gave 29 to checksum errors and moved the LED event to 30. The severity tells the two apart in
+ * every version: only the checksum event is an error.
+ */
+static uint32_t
+id_of(const Shared__RASEvent *pb)
+{
+	if (pb->id != SRV_EVENT_LED_SET && pb->id != SRV_EVENT_CHECKSUM_ERROR)
+		return pb->id;
+	return pb->severity == SRV_SEV_ERROR ? SRV_EVENT_CHECKSUM_ERROR : SRV_EVENT_LED_SET;
+}
+
 void
 srv_event_from_pb(const Shared__RASEvent *pb, struct srv_event *ret)
 {
 	*ret = (struct srv_event){
-	    .id          = pb->id,
+	    .id          = id_of(pb),
 	    .type        = pb->type,
 	    .severity    = pb->severity,
 	    .msg         = pb->msg,

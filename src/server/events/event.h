@@ -21,7 +21,9 @@ enum srv_event_id {
 	SRV_EVENT_ENGINE_JOIN_FAILED      = 26,
 	SRV_EVENT_LINK_SPEED_CHANGED      = 27,
 	SRV_EVENT_LINK_WIDTH_CHANGED      = 28,
-	_SRV_EVENT_MAX                    = 30
+	SRV_EVENT_LED_SET                 = 29,
+	SRV_EVENT_CHECKSUM_ERROR          = 30, /* only from engines after 2.8 */
+	_SRV_EVENT_MAX                    = 31
 };
 /* In the sequence of a forwarded event: its sender also reports it to the event history. */
 #define SRV_EVENT_SEQUENCE_REPORTED (1ULL << 63)

@@ -155,6 +155,30 @@ test_wire_keeps_a_pool_service(void **state)
 	assert_int_equal(back.svc_version, 7);
 }
 
+static void
+test_events_of_a_later_engine_keep_their_names(void **state)
+{
+	static const struct {
+		uint32_t    id, severity;
+		const char *name;
+	} rows[] = {
+	    {29, SRV_SEV_NOTICE, "device_led_set"}, /* 2.8 */
+	    {29, SRV_SEV_ERROR, "obj_csum_error"},
+	    {30, SRV_SEV_NOTICE, "device_led_set"},
+	    {31, SRV_SEV_ERROR, "unknown_ras_event"},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		Shared__RASEvent pb = SHARED__RASEVENT__INIT;
+		struct srv_event e;
+
+		pb.id       = rows[i].id;
+		pb.severity = rows[i].severity;
+		srv_event_from_pb(&pb, &e);
+		assert_string_equal(srv_event_name(e.id), rows[i].name);
+	}
+}
+
 int
 main(void)
 {
@@ -164,6 +188,7 @@ main(void)
 	    cmocka_unit_test(test_timestamp_has_milliseconds_and_zone),
 	    cmocka_unit_test(test_wire_keeps_every_field),
 	    cmocka_unit_test(test_wire_keeps_a_pool_service),
+	    cmocka_unit_test(test_events_of_a_later_engine_keep_their_names),
 	};
 
 	return cmocka_run_group_tests_name("event", tests, NULL, NULL);
