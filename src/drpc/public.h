@@ -25,6 +25,8 @@ int drpc_server_make_public(struct drpc_server *s, const struct drpc_public_opts
  * namespace. Only for calls of a public server.
  */
 const struct ucred *drpc_call_peer(const struct drpc_call *c);
+/* The pid alone, for any server, while the handler runs. 0 when it is not known. */
+pid_t drpc_call_peer_pid(const struct drpc_call *c);
 /*
  * A pidfd of the process that connected, or a negative errno: -ESRCH if it has ended. Before Linux
  * 6.5 the process is found by its pid, which may have been reused. Call it from the handler.

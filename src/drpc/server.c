@@ -382,6 +382,16 @@ drpc_call_peer(const struct drpc_call *c)
 	return &c->peer;
 }
 
+pid_t
+drpc_call_peer_pid(const struct drpc_call *c)
+{
+	struct ucred peer;
+	socklen_t    len = sizeof(peer);
+
+	assert(c->dispatching && c->session != NULL);
+	return getsockopt(c->session->fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0 ? peer.pid : 0;
+}
+
 int
 drpc_call_open_pidfd(const struct drpc_call *c)
 {

@@ -13,6 +13,7 @@
 #include "common/log.h"
 #include "common/str.h"
 #include "config/config.h"
+#include "harness/engine_version.h"
 #include "harness/harness_private.h"
 #include "harness/launch.h"
 #include "storage/storage.h"
@@ -358,6 +359,8 @@ launch(struct har_instance *i, struct fault *f)
 	r = har_launch_find_binary(cfg, e, i->h->server_path, getenv("PATH"), &i->binary, f);
 	if (r == 0)
 		r = har_embedded_check_program(i, f);
+	if (r == 0)
+		r = har_engine_version_refuse_old(i->binary, f);
 	if (r < 0)
 		return r;
 	l.binary = i->binary;
@@ -456,6 +459,26 @@ notified_done(struct har_instance *i, struct har_work *w)
 	}
 	if (cb->on_join != NULL)
 		cb->on_join(i, &i->notify.n, cb->arg);
+}
+
+int
+har_instance_check_version(struct har_instance *i, pid_t pid, struct fault *f)
+{
+	enum har_engine_version version;
+	struct fault            found = FAULT_INIT;
+
+	if (i->state != HAR_STATE_STARTING)
+		return 0; /* har_instance_notify_ready() refuses the message */
+	version = har_engine_version_of_process(pid, i->binary, &found);
+	if (version == HAR_ENGINE_VERSION_SUPPORTED)
+		return 0;
+	fault_wrap(&found, "engine %u", i->idx);
+	if (version != HAR_ENGINE_VERSION_TOO_OLD) {
+		log_notice("%s", found.description);
+		return 0;
+	}
+	start_failed(i, &found);
+	return fault_plain(f, -EPROTONOSUPPORT, "engine %u is too old", i->idx);
 }
 
 int

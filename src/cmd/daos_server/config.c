@@ -7,6 +7,7 @@
 #include "common/escape.h"
 #include "common/log.h"
 #include "daos_server.h"
+#include "harness/engine_version.h"
 #include "harness/launch.h"
 #include "ms_upstream.h"
 #include "security/check.h"
@@ -199,6 +200,42 @@ add_certificate_problem(enum sec_problem kind, const char *key, const struct fau
 		c->error = -ENOMEM;
 }
 
+/* Adds an error for each engine program of this host that is too old, and a notice for a doubtful one. */
+static int
+check_engine_versions(const struct cfg_server *cfg, struct cfg_problems *problems)
+{
+	_cleanup_(freep) char *self     = realpath("/proc/self/exe", NULL);
+	_cleanup_(freep) char *previous = NULL;
+	int                    r        = 0;
+
+	for (size_t i = 0; i < cfg->n_engines; i++) {
+		const struct cfg_engine *engine  = &cfg->engines[i];
+		_cleanup_(freep) char   *program = NULL;
+		struct fault             f       = FAULT_INIT;
+		char                     key[64] = "engine_path";
+		enum har_engine_version  version;
+
+		/* only --with-hardware requires the program */
+		if (har_launch_find_binary(cfg, engine, self, getenv("PATH"), &program, NULL) < 0 ||
+		    str_eq(program, previous))
+			continue;
+		free(previous);
+		previous = TAKE_PTR(program);
+		version  = har_engine_version_of_file(previous, &f);
+		if (version == HAR_ENGINE_VERSION_SUPPORTED)
+			continue;
+		if (version == HAR_ENGINE_VERSION_TOO_OLD)
+			r = -EINVAL;
+		if (!str_empty(engine->engine_path))
+			(void)snprintf(key, sizeof(key), "engines[%zu].engine_path", i);
+		if (cfg_problems_add_at(problems, cfg->source, key,
+					version == HAR_ENGINE_VERSION_TOO_OLD ? CFG_ERROR : CFG_NOTICE,
+					&f) < 0)
+			return -ENOMEM;
+	}
+	return r;
+}
+
 /*
  * All problems at once on standard error, the verdict as exit code. Nothing is started and nothing
  * written.
@@ -221,7 +258,8 @@ ds_config_check(struct cli_call *call, void *args, struct cli_error *e)
 	if (r == 0) {
 		certs.cfg = cfg;
 		sec_tls_check(&cfg->transport_config, add_certificate_problem, &certs);
-		r = certs.error;
+		r = check_engine_versions(cfg, &problems);
+		r = certs.error < 0 ? certs.error : r;
 	}
 	text = cfg_problems_print(&problems);
 	if (text == NULL && r != -ENOMEM)

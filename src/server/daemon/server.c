@@ -19,7 +19,9 @@
 #include "common/version.h"
 #include "control/client.h"
 #include "drpc/server_socket.h"
+#include "harness/engine_version.h"
 #include "harness/harness.h"
+#include "harness/launch.h"
 #include "loop/job.h"
 #include "rpc/listener.h"
 #include "rpc/reuse.h"
@@ -307,6 +309,24 @@ open_modules(struct srv_server *s, struct fault *f)
 	return r < 0 ? r : srv_modules_register(&s->modules, s->rpc, s->drpc);
 }
 
+/* Comes before a takeover of the database, so that a site with an old engine can simply switch back. */
+static int
+refuse_old_engines(const struct srv_server *s, struct fault *f)
+{
+	const struct cfg_server *cfg = s->host.cfg;
+
+	for (size_t i = 0; i < cfg->n_engines; i++) {
+		_cleanup_(freep) char *program = NULL;
+
+		/* a missing program is reported when its engine starts */
+		if (har_launch_find_binary(cfg, &cfg->engines[i], s->opts.executable, getenv("PATH"),
+					   &program, NULL) == 0 &&
+		    har_engine_version_refuse_old(program, f) < 0)
+			return -EPROTONOSUPPORT;
+	}
+	return 0;
+}
+
 static int
 prepare(struct srv_server *s, struct fault *f)
 {
@@ -317,6 +337,8 @@ prepare(struct srv_server *s, struct fault *f)
 	r = cfg_server_fix_provider(s->host.cfg);
 	if (r == -EINVAL)
 		return fault_plain(f, r, "provider not set");
+	if (r == 0)
+		r = refuse_old_engines(s, f);
 	if (r == 0)
 		r = srv_wait_fabric(s->host.cfg, &s->host.ifs, f);
 	if (r == 0)

@@ -7,6 +7,8 @@
 #include "common/der.h"
 #include "common/log.h"
 #include "common/uuid.h"
+#include "drpc/public.h"
+#include "harness/engine_version.h"
 #include "harness/handover.h"
 #include "server/engines/engines_private.h"
 #include "srv/srv.pb-c.h"
@@ -32,6 +34,8 @@ notify_ready(struct drpc_call *call, void *arg)
 	if (i == NULL)
 		r = fault_plain(&f, -ENOENT, "there is no engine %u", req->instanceidx);
 	else
+		r = har_instance_check_version(i, drpc_call_peer_pid(call), &f);
+	if (r == 0)
 		r = har_instance_notify_ready(i, &n, &f);
 	if (r < 0) {
 		log_error("ready message of an engine refused: %s",
