@@ -15,7 +15,9 @@
 #include <unistd.h>
 
 #include "common/engine_mark.h"
+#include "common/log.h"
 #include "common/str.h"
+#include "harness/harness_private.h"
 
 #define START_LINE       "DAOS I/O Engine (v%s)"
 #define EVENT_OF_ALL     "swim_rank_dead"
@@ -165,4 +167,24 @@ har_engine_version_of_process(pid_t pid, const char *started, struct fault *f)
 	if (readlink(exe, name, sizeof(name) - 1) > 0)
 		verdict = judge_file(exe, name, f);
 	return verdict != HAR_ENGINE_VERSION_UNKNOWN ? verdict : judge_file(started, started, f);
+}
+
+int
+har_instance_check_version(struct har_instance *i, pid_t pid, struct fault *f)
+{
+	enum har_engine_version version;
+	struct fault            found = FAULT_INIT;
+
+	if (i->state != HAR_STATE_STARTING)
+		return 0; /* har_instance_notify_ready() refuses the message */
+	version = har_engine_version_of_process(pid, i->binary, &found);
+	if (version == HAR_ENGINE_VERSION_SUPPORTED)
+		return 0;
+	fault_wrap(&found, "engine %u", i->idx);
+	if (version != HAR_ENGINE_VERSION_TOO_OLD) {
+		log_notice("%s", found.description);
+		return 0;
+	}
+	har_instance_fail_start(i, &found);
+	return fault_plain(f, -EPROTONOSUPPORT, "engine %u is too old", i->idx);
 }

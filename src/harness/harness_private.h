@@ -101,6 +101,8 @@ void har_instance_shut(struct har_instance *i);
 /* Watches a process that the previous program started. Takes its pipes, also on failure. */
 int har_instance_adopt_take(struct har_instance *i, const struct loop_child_state *child,
 			    const struct har_notify *n);
+/* Kills the process and reports the failure to the owner. */
+void har_instance_fail_start(struct har_instance *i, const struct fault *f);
 /* No process, no worker. */
 bool har_instance_is_idle(const struct har_instance *i);
 

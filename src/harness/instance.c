@@ -461,24 +461,10 @@ notified_done(struct har_instance *i, struct har_work *w)
 		cb->on_join(i, &i->notify.n, cb->arg);
 }
 
-int
-har_instance_check_version(struct har_instance *i, pid_t pid, struct fault *f)
+void
+har_instance_fail_start(struct har_instance *i, const struct fault *f)
 {
-	enum har_engine_version version;
-	struct fault            found = FAULT_INIT;
-
-	if (i->state != HAR_STATE_STARTING)
-		return 0; /* har_instance_notify_ready() refuses the message */
-	version = har_engine_version_of_process(pid, i->binary, &found);
-	if (version == HAR_ENGINE_VERSION_SUPPORTED)
-		return 0;
-	fault_wrap(&found, "engine %u", i->idx);
-	if (version != HAR_ENGINE_VERSION_TOO_OLD) {
-		log_notice("%s", found.description);
-		return 0;
-	}
-	start_failed(i, &found);
-	return fault_plain(f, -EPROTONOSUPPORT, "engine %u is too old", i->idx);
+	start_failed(i, f);
 }
 
 int
