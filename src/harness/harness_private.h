@@ -139,6 +139,16 @@ struct har_work {
 int har_work_start(struct har_instance *i, enum work_kind kind,
 		   void (*done)(struct har_instance *i, struct har_work *w));
 
+/* engine_report.c */
+struct strbuf;
+void har_output_add(struct output_ring *o, const char *line);
+void har_output_clear(struct output_ring *o);
+/* The last three lines as one text, for a fault's description. */
+void har_output_summary(const struct output_ring *o, struct strbuf *b);
+void har_notify_clear(struct notify *n);
+/* 0 or -ENOMEM; `to` is unchanged on failure. */
+int har_notify_copy(const struct har_notify *from, struct notify *to);
+
 /* harness.c */
 void har_harness_state_changed(struct har_instance *i, enum har_state from, enum har_state to);
 void har_harness_check_stopped(struct har_harness *h);

@@ -37,91 +37,6 @@ set_state(struct har_instance *i, enum har_state to)
 	har_harness_state_changed(i, from, to);
 }
 
-static void
-output_add(struct output_ring *o, const char *line)
-{
-	char *copy = strdup(line);
-
-	if (copy == NULL)
-		return; /* the report has one line less */
-	free(o->lines[o->next]);
-	o->lines[o->next] = copy;
-	o->next           = (o->next + 1) % HAR_OUTPUT_LINES;
-}
-
-static void
-output_clear(struct output_ring *o)
-{
-	for (size_t n = 0; n < HAR_OUTPUT_LINES; n++) {
-		free(o->lines[n]);
-		o->lines[n] = NULL;
-	}
-	o->next = 0;
-}
-
-/* The last three lines as one text, for a fault's description. */
-static void
-output_summary(const struct output_ring *o, struct strbuf *b)
-{
-	unsigned n = 0;
-
-	for (unsigned k = HAR_OUTPUT_LINES - 3; k < HAR_OUTPUT_LINES; k++) {
-		const char *line = o->lines[(o->next + k) % HAR_OUTPUT_LINES];
-
-		if (line == NULL)
-			continue;
-		strbuf_addf(b, "%s%.200s", n++ == 0 ? "; its last output: " : " | ", line);
-	}
-	if (n == 0)
-		strbuf_add(b, "; it printed nothing");
-}
-
-static void
-notify_clear(struct notify *n)
-{
-	for (size_t k = 0; k < n->n.n_secondary_uris; k++)
-		free(n->secondary_uris[k]);
-	free(n->secondary_uris);
-	free(n->secondary_nctxs);
-	free(n->uri);
-	free(n->drpc_path);
-	memset(n, 0, sizeof(*n));
-}
-
-static int
-notify_copy(const struct har_notify *from, struct notify *to)
-{
-	struct notify n = {.set = true, .n = *from};
-
-	n.n.n_secondary_uris = 0;
-	n.uri                = strdup(from->uri);
-	n.drpc_path          = strdup(from->drpc_path);
-	n.secondary_uris     = calloc(from->n_secondary_uris + 1, sizeof(char *));
-	n.secondary_nctxs    = calloc(from->n_secondary_nctxs + 1, sizeof(uint32_t));
-	if (n.uri == NULL || n.drpc_path == NULL || n.secondary_uris == NULL ||
-	    n.secondary_nctxs == NULL)
-		goto no_memory;
-	for (; n.n.n_secondary_uris < from->n_secondary_uris; n.n.n_secondary_uris++) {
-		n.secondary_uris[n.n.n_secondary_uris] =
-		    strdup(from->secondary_uris[n.n.n_secondary_uris]);
-		if (n.secondary_uris[n.n.n_secondary_uris] == NULL)
-			goto no_memory;
-	}
-	if (from->n_secondary_nctxs > 0)
-		memcpy(n.secondary_nctxs, from->secondary_nctxs,
-		       from->n_secondary_nctxs * sizeof(uint32_t));
-	n.n.uri             = n.uri;
-	n.n.drpc_path       = n.drpc_path;
-	n.n.secondary_uris  = (const char *const *)n.secondary_uris;
-	n.n.secondary_nctxs = n.secondary_nctxs;
-	notify_clear(to);
-	*to = n;
-	return 0;
-no_memory:
-	notify_clear(&n);
-	return -ENOMEM;
-}
-
 /* ---- ends ---- */
 
 /* A start went wrong. A process, if any, is killed and reported by child_exited(). */
@@ -229,7 +144,7 @@ child_exited(struct loop_child *c, const struct loop_exit *e, void *arg)
 	if (premature) {
 		_cleanup_(strbuf_fini) struct strbuf b = STRBUF_INIT;
 
-		output_summary(&i->output, &b);
+		har_output_summary(&i->output, &b);
 		fault_plain(&f, -ECHILD, "engine %u (%s, pid %d) ended before it was ready: %s%s",
 			    i->idx, i->binary, (int)report.pid, report.status, strbuf_str(&b));
 		fault_format(&f, i->last_error, sizeof(i->last_error));
@@ -238,7 +153,7 @@ child_exited(struct loop_child *c, const struct loop_exit *e, void *arg)
 			       report.status);
 	}
 	remove_socket(i);
-	notify_clear(&i->notify);
+	har_notify_clear(&i->notify);
 	har_set_up_forget(i);
 	if (was != HAR_STATE_STOPPING)
 		set_state(i, HAR_STATE_STOPPING); /* watchers find the reason in last_error */
@@ -264,7 +179,7 @@ begin_start(struct har_instance *i)
 	i->was_ready     = false;
 	i->given_up      = false;
 	i->last_error[0] = '\0';
-	output_clear(&i->output);
+	har_output_clear(&i->output);
 	r = har_work_start(i, WORK_CHECK, check_done);
 	set_state(i, HAR_STATE_CHECKING);
 	if (r < 0)
@@ -317,7 +232,7 @@ on_line(struct loop_child *c, bool is_stderr, const char *line, void *arg)
 	struct har_instance        *i  = arg;
 	const struct har_callbacks *cb = &i->h->opts.cb;
 
-	output_add(&i->output, line);
+	har_output_add(&i->output, line);
 	if (cb->on_output != NULL)
 		cb->on_output(i, is_stderr, line, cb->arg);
 }
@@ -329,7 +244,7 @@ limit_passed(struct loop_timer *t, void *arg)
 	_cleanup_(strbuf_fini) struct strbuf b = STRBUF_INIT;
 	struct fault                         f = FAULT_INIT;
 
-	output_summary(&i->output, &b);
+	har_output_summary(&i->output, &b);
 	fault_plain(&f, -ETIMEDOUT, "engine %u (%s, pid %d) did not report ready within %llu s%s",
 		    i->idx, i->binary, (int)har_instance_pid(i),
 		    (unsigned long long)(i->h->opts.ready_limit_ms + 999) / 1000, strbuf_str(&b));
@@ -396,7 +311,7 @@ har_instance_adopt_take(struct har_instance *i, const struct loop_child_state *c
 	struct loop_child_opts opts = {.on_line = on_line, .on_exit = child_exited, .arg = i};
 	int                    r    = loop_child_adopt_take(i->h->loop, &opts, child, &i->child);
 
-	return r < 0 ? r : notify_copy(n, &i->notify);
+	return r < 0 ? r : har_notify_copy(n, &i->notify);
 }
 
 static void
@@ -482,7 +397,7 @@ har_instance_notify_ready(struct har_instance *i, const struct har_notify *n, st
 				   str_empty(n->drpc_path) ? "(none)" : n->drpc_path);
 	if (str_empty(n->uri) || strlen(n->uri) >= sizeof(i->sb.uri))
 		return fault_plain(f, -EINVAL, "engine %u named no usable fabric URI", i->idx);
-	r = notify_copy(n, &i->notify);
+	r = har_notify_copy(n, &i->notify);
 	if (r < 0)
 		return r;
 	i->sb.incarnation = n->incarnation;
@@ -743,8 +658,8 @@ har_instance_fini(struct har_instance *i)
 	har_calls_drop(i);
 	har_set_up_forget(i);
 	i->limit = loop_timer_free(i->limit);
-	notify_clear(&i->notify);
-	output_clear(&i->output);
+	har_notify_clear(&i->notify);
+	har_output_clear(&i->output);
 	free(i->superblock_path);
 	free(i->binary);
 	i->superblock_path = i->binary = NULL;

@@ -1,6 +1,7 @@
 room_sources = files(
   'call.c',
   'embedded.c',
+  'engine_report.c',
   'engine_version.c',
   'handover.c',
   'harness.c',
