@@ -72,8 +72,6 @@ report_changes(struct engine *e, const struct swim_output *out)
 				u->incarnation);
 			eng_metrics_dead_rank(e);
 			give_up_calls(e, u->rank);
-			if (e->pools != NULL)
-				eng_pools_rank_died(e);
 			report(e, ENG_RAS_SWIM_RANK_DEAD, ENG_RAS_STATE_CHANGE,
 			       "SWIM marked rank as dead.", u);
 		} else {
@@ -82,6 +80,9 @@ report_changes(struct engine *e, const struct swim_output *out)
 				report(e, ENG_RAS_SWIM_RANK_ALIVE, ENG_RAS_INFO,
 				       "SWIM marked rank as alive.", u);
 		}
+		/* A rank that is alive again may restore the majority that an exclusion needs. */
+		if (u->state != SWIM_SUSPECT && e->pools != NULL)
+			eng_pools_rank_died(e);
 	}
 }
 

@@ -32,6 +32,14 @@ healing_new(const struct eng_replica *r, uint32_t rank)
 
 /* ---- excluding ---- */
 
+/* A leader without a majority may itself be cut off. It waits for the system to exclude the rank. */
+static bool
+must_exclude(const struct engine *e, const struct ps_rank *rank)
+{
+	return !rank->dead && eng_rank_is_dead(e, rank->rank) &&
+	       (eng_group_find(&e->group, rank->rank) == NULL || swim_has_majority(e->swim));
+}
+
 static int32_t
 exclude_dead(const struct ps_state *s, struct ps_edit *e, void *arg)
 {
@@ -72,7 +80,7 @@ eng_replica_exclude_dead(struct eng_replica *r)
 	vec_foreach (&m->ranks, rank) {
 		struct healing *h;
 
-		if (rank->dead || !eng_rank_is_dead(r->e, rank->rank))
+		if (!must_exclude(r->e, rank))
 			continue;
 		h = healing_new(r, rank->rank);
 		if (h != NULL &&
@@ -116,7 +124,7 @@ static bool
 has_dead_rank(const struct eng_replica *r)
 {
 	vec_foreach (&ps_svc_state(r->svc)->pool.map.ranks, rank)
-		if (!rank->dead && eng_rank_is_dead(r->e, rank->rank))
+		if (must_exclude(r->e, rank))
 			return true;
 	return false;
 }

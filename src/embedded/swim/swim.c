@@ -135,6 +135,23 @@ send(struct swim *s, struct swim_output *out, enum swim_kind kind, uint32_t to, 
 
 /* ---- beliefs ---- */
 
+/* Pings a few ranks, so that all suspect a rank at nearly the same time. */
+static void
+spread_suspicion(struct swim *s, struct swim_output *out)
+{
+	size_t   first = pick(s, s->members.n);
+	unsigned sent  = 0;
+
+	for (size_t i = 0; i < s->members.n && sent < s->params.subgroup_size; i++) {
+		const struct swim_update *u = &s->members.v[(first + i) % s->members.n].believed;
+
+		if (u->state != SWIM_ALIVE)
+			continue;
+		send(s, out, SWIM_PING, u->rank, u->rank, ++s->sequence);
+		sent++;
+	}
+}
+
 static void
 believe(struct swim *s, struct member *m, const struct swim_update *u, uint64_t now,
 	struct swim_output *out)
@@ -148,23 +165,8 @@ believe(struct swim *s, struct member *m, const struct swim_update *u, uint64_t 
 	/* without memory a change is not reported, but known to swim_lookup() and swim_dead() */
 	if (before != u->state)
 		(void)vec_push(&out->changes, (struct swim_change){*u, before});
-}
-
-static void
-hear(struct swim *s, const struct swim_update *u, uint64_t now, struct swim_output *out)
-{
-	struct member *m;
-
-	if (u->rank == s->self.rank) { /* what others think: object when it is wrong */
-		if (u->state != SWIM_ALIVE && u->incarnation >= s->self.incarnation)
-			s->self.incarnation = u->incarnation + 1;
-		return;
-	}
-	m = find(s, u->rank);
-	if (m != NULL &&
-	    (u->incarnation > m->believed.incarnation ||
-	     (u->incarnation == m->believed.incarnation && u->state > m->believed.state)))
-		believe(s, m, u, now, out);
+	if (before == SWIM_ALIVE && u->state == SWIM_SUSPECT)
+		spread_suspicion(s, out);
 }
 
 static void
@@ -175,6 +177,38 @@ judge(struct swim *s, struct member *m, enum swim_state state, uint64_t now,
 
 	u.state = state;
 	believe(s, m, &u, now, out);
+}
+
+/* This rank was probably cut off, so the other deaths that it saw may be wrong too. */
+static void
+doubt_deaths(struct swim *s, uint64_t now, struct swim_output *out)
+{
+	vec_foreach (&s->members, m)
+		if (m->believed.state == SWIM_DEAD)
+			judge(s, m, SWIM_SUSPECT, now, out);
+}
+
+static void
+hear(struct swim *s, struct swim_update u, uint64_t now, struct swim_output *out)
+{
+	struct member *m;
+	bool           rejoins_majority;
+
+	if (u.rank == s->self.rank) { /* what others think: object when it is wrong */
+		if (u.state != SWIM_ALIVE && u.incarnation >= s->self.incarnation)
+			s->self.incarnation = u.incarnation + 1;
+		return;
+	}
+	if (u.state == SWIM_DEAD) /* the sender may have been cut off: this rank checks for itself */
+		u.state = SWIM_SUSPECT;
+	m = find(s, u.rank);
+	if (m == NULL || u.incarnation < m->believed.incarnation ||
+	    (u.incarnation == m->believed.incarnation && u.state <= m->believed.state))
+		return;
+	rejoins_majority = m->believed.state == SWIM_DEAD && !swim_has_majority(s);
+	believe(s, m, &u, now, out);
+	if (rejoins_majority)
+		doubt_deaths(s, now, out);
 }
 
 /* ---- probes ---- */
@@ -406,7 +440,7 @@ swim_receive(struct swim *s, uint64_t now, const struct swim_message *m, struct 
 		return; /* meant for who had this address before */
 	if (find(s, m->from) != NULL)
 		for (unsigned i = 0; i < m->n_updates; i++)
-			hear(s, &m->updates[i], now, out);
+			hear(s, m->updates[i], now, out);
 	switch (m->kind) {
 	case SWIM_PING:
 		send(s, out, SWIM_ACK, m->from, s->self.rank, m->sequence);
@@ -506,6 +540,16 @@ swim_dead(const struct swim *s, uint32_t *ranks, size_t max)
 		if (m->believed.state == SWIM_DEAD && n++ < max)
 			ranks[n - 1] = m->believed.rank;
 	return n;
+}
+
+bool
+swim_has_majority(const struct swim *s)
+{
+	size_t alive = 1;
+
+	vec_foreach (&s->members, m)
+		alive += m->believed.state == SWIM_ALIVE;
+	return 2 * alive > s->members.n + 1;
 }
 
 void

@@ -80,6 +80,8 @@ void swim_receive(struct swim *s, uint64_t now_ms, const struct swim_message *m,
 int swim_lookup(const struct swim *s, uint32_t rank, struct swim_update *ret);
 /* Ranks that are dead, ascending; returns how many there are, of which at most `max` are written. */
 size_t swim_dead(const struct swim *s, uint32_t *ranks, size_t max);
+/* Whether more than half of the group, with this rank, is neither suspected nor dead. */
+bool swim_has_majority(const struct swim *s);
 
 void swim_output_fini(struct swim_output *out);
 

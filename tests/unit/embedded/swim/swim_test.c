@@ -28,6 +28,7 @@ struct node {
 	uint64_t     step_at;
 	uint64_t     stopped_until; /* UINT64_MAX: killed */
 	unsigned     side;          /* of a partition */
+	bool         deaf;
 	unsigned     deaths, returns;
 	uint64_t     last_death_ms;
 	uint32_t     last_dead;
@@ -87,7 +88,7 @@ take_output(struct world *w, struct node *x, struct swim_output *out)
 
 		assert_int_equal(swim_message_unpack(bytes, len, &l.m), 0);
 		w->sent++;
-		if (to->side == x->side && draw(w, 1000) >= w->loss)
+		if (to->side == x->side && !to->deaf && draw(w, 1000) >= w->loss)
 			assert_int_equal(vec_push(&w->post, l), 0);
 	}
 	vec_foreach (&out->changes, c) {
@@ -282,6 +283,51 @@ test_partition(void **state)
 	world_fini(&w);
 }
 
+/* Whether it hears nothing or is cut off both ways, it convinces no other rank of its deaths. */
+static void
+test_outage_of_one_rank(void **state)
+{
+	static const unsigned sizes[] = {3, 4, 16};
+
+	for (unsigned seed = 0; seed < 12; seed++) {
+		struct world w;
+
+		world_init(&w, sizes[seed % ARRAY_SIZE(sizes)], &defaults, seed);
+		run(&w, 5000);
+		w.nodes[0].deaf = seed % 2 == 0;
+		w.nodes[0].side = seed % 2;
+		run(&w, 45000);
+		assert_false(swim_has_majority(w.nodes[0].swim));
+		assert_true(swim_has_majority(w.nodes[1].swim));
+		w.nodes[0].deaf = false;
+		w.nodes[0].side = 0;
+		run(&w, 40000);
+		for (unsigned i = 1; i < w.n; i++)
+			assert_true(w.nodes[i].deaths == 0 ||
+				    (w.nodes[i].deaths == 1 && w.nodes[i].last_dead == 0));
+		world_fini(&w);
+	}
+}
+
+/* The first rank that it meets again makes it doubt the deaths of those that it has not met yet. */
+static void
+test_partial_return(void **state)
+{
+	struct world w;
+
+	world_init(&w, 3, &defaults, 4);
+	for (unsigned i = 0; i < w.n; i++)
+		w.nodes[i].side = i;
+	run(&w, 30000);
+	assert_int_equal(swim_dead(w.nodes[0].swim, NULL, 0), 2);
+	w.nodes[1].side = 0;
+	run(&w, 5000);
+	assert_int_equal(swim_dead(w.nodes[0].swim, NULL, 0), 0);
+	run(&w, 25000);
+	assert_int_equal(swim_dead(w.nodes[0].swim, NULL, 0), 1);
+	world_fini(&w);
+}
+
 /* A short partition, shorter than the suspicion time, has no consequences. */
 static void
 test_short_partition(void **state)
@@ -448,6 +494,8 @@ main(void)
 	    cmocka_unit_test(test_pause_of_all),
 	    cmocka_unit_test(test_loss),
 	    cmocka_unit_test(test_partition),
+	    cmocka_unit_test(test_outage_of_one_rank),
+	    cmocka_unit_test(test_partial_return),
 	    cmocka_unit_test(test_short_partition),
 	    cmocka_unit_test(test_restart),
 	    cmocka_unit_test(test_members),
