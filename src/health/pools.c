@@ -54,6 +54,35 @@ report_values(const struct pool_check *c, const char *ranks_text, const char *su
 		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, before, after);
 }
 
+/* A query excludes the targets of an empty rank. If they are in use again, the loss was accepted. */
+static void
+report_lost_values(const struct pool_check *c)
+{
+	_cleanup_(rank_set_fini) struct rank_set lost = RANK_SET_INIT, empty = RANK_SET_INIT,
+						 accepted = RANK_SET_INIT;
+	int r = rank_set_parse(&lost, c->pool->status->lost_ranks, NULL) < 0 ? -EBADMSG : 0;
+
+	rank_set_foreach(&lost, rank)
+	{
+		bool disabled = rank_set_has(&c->loss.disabled, (uint32_t)rank);
+
+		if (r == 0)
+			r = rank_set_add(disabled ? &empty : &accepted, (uint32_t)rank);
+	}
+	if (r < 0)
+		health_note_error(c->run, r);
+	if (!rank_set_empty(&empty))
+		report(c, HEALTH_POOL_UNAVAILABLE, "values on these ranks are lost", &empty,
+		       "restore the storage, or accept the loss: dmg pool reintegrate ",
+		       " --force --ranks {ranks}");
+	if (!rank_set_empty(&accepted))
+		report(c, HEALTH_POOL_UNAVAILABLE,
+		       "containers have lost their values on these ranks", &accepted,
+		       "copy the remaining values to new containers and destroy the old ones; to "
+		       "list them: dmg pool query ",
+		       "");
+}
+
 static void
 check_availability(const struct pool_check *c)
 {
@@ -64,9 +93,7 @@ check_availability(const struct pool_check *c)
 		report_values(c, status->unavailable_ranks, "values on these ranks cannot be read",
 			      "start the ranks; if they were excluded: dmg pool reintegrate ",
 			      " --ranks {ranks}");
-		report_values(c, status->lost_ranks, "values on these ranks are lost",
-			      "restore the storage, or accept the loss: dmg pool reintegrate ",
-			      " --force --ranks {ranks}");
+		report_lost_values(c);
 	} else if (status->has_rd_fac && c->loss.failed_domains > c->loss.tolerated_domains) {
 		(void)snprintf(summary, sizeof(summary),
 			       "%zu fault domain%s failed and the pool tolerates %zu (rd_fac %u)",
