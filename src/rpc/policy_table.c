@@ -27,6 +27,7 @@
 #define ADDRESS(...)  ROW("admin.AddressSvc", __VA_ARGS__)
 #define BACKUP(...)   ROW("admin.BackupSvc", __VA_ARGS__)
 #define EVENTS(...)   ROW("admin.EventSvc", __VA_ARGS__)
+#define LIVENESS(...) ROW("admin.LivenessSvc", __VA_ARGS__)
 #define FACTS(...)    ROW("health.FactsSvc", __VA_ARGS__)
 #define HEALTH(...)   ROW("health.HealthSvc", __VA_ARGS__)
 #define PLAN(...)     ROW("plan.PlanSvc", __VA_ARGS__)
@@ -116,6 +117,7 @@ const struct rpc_policy rpc_policies[] = {
 	EVENTS(EventsFetch,             SERVER,         SYSTEM,  ALLOWED, DIRECT,   0, NO_AUDIT),
 	EVENTS(EventsRead,              ADMIN,          SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
 	EVENTS(EventsReport,            SERVER,         SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
+	LIVENESS(GetDeadRanks,          SERVER,         SYSTEM,  ALLOWED, DIRECT,   0, NO_AUDIT),
 
 	FACTS(GetHostFacts,             ADMIN | SERVER, HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	FACTS(GetSystemFacts,           ADMIN,          HOST,    ALLOWED, SERIAL,   0, NO_AUDIT),

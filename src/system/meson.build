@@ -7,6 +7,7 @@ room_sources = files(
   'db_prepare.c',
   'defect.c',
   'domain.c',
+  'evidence.c',
   'exclusion.c',
   'generation.c',
   'image.c',

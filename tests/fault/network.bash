@@ -34,7 +34,7 @@ close_networks() {
 
 # cut_from A B: what host A sends to host B is lost, silently.
 cut_from() {
-	ip rule add from "$NET.$1" to "$NET.$2" blackhole
+	ip rule add pref 100 from "$NET.$1" to "$NET.$2" blackhole
 	CUTS+=("$1 $2")
 }
 # cut_off A: host A and the other two no longer hear each other.

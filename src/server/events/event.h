@@ -27,6 +27,8 @@ enum srv_event_id {
 };
 /* In the sequence of a forwarded event: its sender also reports it to the event history. */
 #define SRV_EVENT_SEQUENCE_REPORTED (1ULL << 63)
+/* Likewise: its sender answers LivenessSvc.GetDeadRanks. */
+#define SRV_EVENT_SEQUENCE_POLLABLE (1ULL << 62)
 
 /* "engine_died"; "unknown_ras_event" for a number without a name. */
 const char *srv_event_name(uint32_t id);

@@ -8,6 +8,7 @@ room_sources = files(
   'mgmt_exclude.c',
   'mgmt_heal.c',
   'mgmt_join.c',
+  'mgmt_liveness.c',
   'mgmt_prop.c',
   'mgmt_query.c',
   'mgmt_system.c',
@@ -17,5 +18,7 @@ room_sources = files(
   'reply_cache.c',
   'state_change.c',
   'superseded.c',
+  'suspects.c',
+  'witness_poll.c',
 )
 room_args = get_option('faults') ? ['-DSYS_FAULTS=1'] : []

@@ -1,6 +1,7 @@
 /*
  * MgmtSvc.SystemSelfHealEval: applies the self_heal property to the present state. With the flag
- * `exclude` an engine of this host is asked which ranks its group holds for dead, and they are excluded.
+ * `exclude` an engine of this host is asked which ranks its group holds for dead. They are excluded
+ * if the other hosts confirm it.
  * With a flag about pools, each pool's service gets the property and does its part.
  */
 #include <stdlib.h>
@@ -9,15 +10,13 @@
 #include "common/log.h"
 #include "common/sysprop.h"
 #include "mgmt/svc.pb-c.h"
-#include "server/group/group.h"
 #include "server/mgmt/mgmt_private.h"
+#include "server/mgmt/suspects.h"
 #include "server/pools/pools.h"
 
 struct heal_op {
 	struct srv_mgmt *s;
 	struct rpc_call   *call;
-	size_t             pending; /* ranks being written */
-	bool               changed;
 	struct strbuf      failures; /* pools that were not told, "a, b" */
 	unsigned           n_failures;
 	int                err;
@@ -113,8 +112,6 @@ op_finish(struct heal_op *op)
 {
 	const char *policy;
 
-	if (op->changed)
-		srv_group_update(op->s->group, false);
 	if (op->err < 0 && op->fault.set && !fault_is_coded(&op->fault))
 		fault_wrap(&op->fault, "excluding ranks based on self_heal.exclude");
 	if (op->err == 0 && srv_db_get(op->s->database) == NULL) {
@@ -153,32 +150,22 @@ op_error_db(struct heal_op *op, int err, const struct fault *f)
 }
 
 static void
-excluded(int err, const struct fault *f, enum sys_event_verdict verdict, void *arg)
+examined(int err, const struct fault *f, void *arg)
 {
 	struct heal_op *op = arg;
 
 	if (err < 0)
 		op_error_db(op, err, f);
-	else if (verdict == SYS_EVENT_APPLY)
-		op->changed = true;
-	if (--op->pending == 0)
-		op_finish(op);
+	op_finish(op);
 }
 
-/* The callbacks come later, so the count is complete before the first. */
 static void
 exclude_dead(struct heal_op *op, const uint32_t *ranks, size_t n)
 {
-	for (size_t i = 0; i < n && op->err == 0; i++) {
-		int r = sys_db_rank_dead(srv_db_get(op->s->database), ranks[i], 0, excluded, op);
+	int r = srv_suspects_examine(op->s->suspects, ranks, n, examined, op);
 
-		if (r == 0)
-			op->pending++;
-		else
-			op_error_db(op, r, NULL);
-	}
-	if (op->pending == 0)
-		op_finish(op);
+	if (r < 0)
+		examined(r, NULL, op);
 }
 
 static void

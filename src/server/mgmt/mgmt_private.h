@@ -39,6 +39,7 @@ struct srv_mgmt {
 
 	struct srv_joins         joins;
 	struct srv_reply_cache  *replies;
+	struct srv_suspects     *suspects; /* ranks that were reported dead */
 	struct srv_state_change *changes; /* events that are not recorded yet */
 	size_t                   changes_waiting;
 	uint64_t                 event_sequence;
@@ -59,6 +60,7 @@ void srv_state_changes_fini(struct srv_mgmt *s);
 /* ---- handlers ---- */
 void srv_cluster_event(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_get_attach_info(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_get_dead_ranks(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_join(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_leader_query(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_set_uuid(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

@@ -2,8 +2,10 @@
 #include <stdlib.h>
 
 #include "admin/address.pb-c.h"
+#include "admin/liveness.pb-c.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/mgmt/reply_cache.h"
+#include "server/mgmt/suspects.h"
 
 static const struct rpc_method_handler mgmt_handlers[] = {
     {"ClusterEvent", srv_cluster_event},
@@ -25,6 +27,10 @@ static const struct rpc_method_handler mgmt_handlers[] = {
 static const struct rpc_method_handler address_handlers[] = {
     {"SetAddress", srv_set_address},
     {"SetUuid", srv_set_uuid},
+};
+
+static const struct rpc_method_handler liveness_handlers[] = {
+    {"GetDeadRanks", srv_get_dead_ranks},
 };
 
 static void
@@ -58,10 +64,12 @@ srv_mgmt_new(const struct srv_mgmt_deps *deps, struct srv_mgmt **ret)
 
 	r = srv_reply_cache_new(s->loop, &s->replies);
 	if (r == 0)
+		r = srv_suspects_new(s, &s->suspects);
+	if (r == 0)
 		r = srv_events_subscribe(s->events, on_event, s);
 	if (r < 0) {
 		srv_mgmt_detach(s);
-		free(s);
+		srv_mgmt_free(s);
 		return r;
 	}
 	*ret = s;
@@ -74,6 +82,9 @@ srv_mgmt_register(struct srv_mgmt *s, struct rpc_server *rpc)
 	int r = rpc_server_add_handlers(rpc, &admin__address_svc__descriptor, address_handlers,
 					ARRAY_SIZE(address_handlers), s);
 
+	if (r == 0)
+		r = rpc_server_add_handlers(rpc, &admin__liveness_svc__descriptor,
+					    liveness_handlers, ARRAY_SIZE(liveness_handlers), s);
 	if (r < 0)
 		return r;
 	return rpc_server_add_handlers(rpc, &mgmt__mgmt_svc__descriptor, mgmt_handlers,
@@ -86,6 +97,7 @@ srv_mgmt_detach(struct srv_mgmt *s)
 	if (s == NULL)
 		return;
 	srv_state_changes_fini(s);
+	srv_suspects_detach(s->suspects);
 	s->replies     = srv_reply_cache_free(s->replies);
 	s->joins.pause = loop_timer_free(s->joins.pause);
 	vec_fini(&s->joins.waiting);
@@ -94,6 +106,8 @@ srv_mgmt_detach(struct srv_mgmt *s)
 struct srv_mgmt *
 srv_mgmt_free(struct srv_mgmt *s)
 {
+	if (s != NULL)
+		srv_suspects_free(s->suspects);
 	free(s);
 	return NULL;
 }

@@ -5,10 +5,9 @@
 #include <string.h>
 
 #include "common/log.h"
-#include "common/sysprop.h"
 #include "control/ms.h"
-#include "server/group/group.h"
 #include "server/mgmt/mgmt_private.h"
+#include "server/mgmt/suspects.h"
 #include "server/pools/pools.h"
 
 /* So many state changes may wait for a leader; more are dropped. */
@@ -107,38 +106,26 @@ change_failed(struct srv_state_change *c, int err, const struct fault *f)
 	change_free(c);
 }
 
-/* One of this host may hang: whoever waits for it should not do so to the end. */
-static void
-give_up_engine(struct srv_mgmt *s, const Shared__RASEvent *e)
-{
-	struct har_instance *i = har_harness_find_rank(s->harness, e->rank);
-
-	if (i != NULL && har_instance_incarnation(i) == e->incarnation)
-		har_instance_given_up(i);
-}
-
+/*
+ * An engine that died stays in the group until the others take it for dead: they pass each new map
+ * on to all that are in it, and wait for each.
+ */
 static void
 verdict_done(int err, const struct fault *f, enum sys_event_verdict verdict, void *arg)
 {
-	struct srv_state_change *c = arg;
-
-	if (err < 0) {
-		change_failed(c, err, f);
-		return;
-	}
-	/* An engine that died stays in the group until the others take it for dead: they pass each new map
-	 * on to all that are in it, and wait for each. */
-	if (verdict == SYS_EVENT_APPLY && c->req->event->id == SRV_EVENT_SWIM_RANK_DEAD) {
-		give_up_engine(c->s, c->req->event);
-		srv_group_update(c->s->group, false);
-	}
-	change_done(c);
+	if (err < 0)
+		change_failed(arg, err, f);
+	else
+		change_done(arg);
 }
 
-static bool
-self_heal_excludes(const struct srv_mgmt *s)
+static int
+report_dead_rank(const struct srv_state_change *c, const struct srv_event *e)
 {
-	return sysprop_policy_has(srv_self_heal_policy(s->database), "exclude");
+	bool legacy = c->call != NULL && (c->req->sequence & SRV_EVENT_SEQUENCE_POLLABLE) == 0;
+	int  r = srv_suspects_report(c->s->suspects, e, legacy ? rpc_call_peer_ip(c->call) : NULL);
+
+	return r < 0 ? r : 1;
 }
 
 static void
@@ -152,10 +139,8 @@ act_as_leader(struct srv_state_change *c)
 	if (e.id == SRV_EVENT_ENGINE_DIED && e.rank != DAOS_RANK_NIL)
 		r = sys_db_engine_died(srv_db_get(s->database), e.rank, e.incarnation, e.msg,
 				       verdict_done, c);
-	else if (e.id == SRV_EVENT_SWIM_RANK_DEAD && e.rank != DAOS_RANK_NIL &&
-		 self_heal_excludes(s))
-		r = sys_db_rank_dead(srv_db_get(s->database), e.rank, e.incarnation, verdict_done,
-				     c);
+	else if (e.id == SRV_EVENT_SWIM_RANK_DEAD)
+		r = report_dead_rank(c, &e);
 	else if (e.id == SRV_EVENT_POOL_REPLICAS_UPDATED)
 		srv_pool_reported(s->pools, &e);
 	if (r > 0)
@@ -216,7 +201,7 @@ srv_submit_event(struct srv_mgmt *s, const struct srv_event *e)
 	    (e->id == SRV_EVENT_ENGINE_DIED && e->rank == DAOS_RANK_NIL))
 		return;
 	srv_event_to_pb(e, &pb, &info);
-	req.sequence = ++s->event_sequence | SRV_EVENT_SEQUENCE_REPORTED;
+	req.sequence = ++s->event_sequence | SRV_EVENT_SEQUENCE_REPORTED | SRV_EVENT_SEQUENCE_POLLABLE;
 	req.event    = &pb;
 	c            = change_new(s, NULL, &req);
 	if (c == NULL)

@@ -1,0 +1,91 @@
+/* LivenessSvc.GetDeadRanks: asks each engine of this host which ranks it holds dead. */
+#include "admin/liveness.pb-c.h"
+#include "mgmt/svc.pb-c.h"
+#include "server/mgmt/mgmt_private.h"
+#include "server/mgmt/witness_poll.h"
+
+struct engine_query {
+	struct host_query        *host;
+	Admin__EngineView         view;
+	Mgmt__GetGroupStatusResp *status; /* owns the view's ranks */
+};
+
+struct host_query {
+	struct rpc_call    *call;
+	size_t              pending;
+	size_t              n;
+	struct engine_query engines[HAR_INSTANCES_MAX];
+};
+
+static void
+query_finish(struct host_query *q)
+{
+	Admin__GetDeadRanksResp resp = ADMIN__GET_DEAD_RANKS_RESP__INIT;
+	Admin__EngineView      *views[HAR_INSTANCES_MAX];
+
+	for (size_t i = 0; i < q->n; i++)
+		views[i] = &q->engines[i].view;
+	resp.engines   = views;
+	resp.n_engines = q->n;
+	rpc_call_reply(q->call, &resp.base);
+	for (size_t i = 0; i < q->n; i++)
+		if (q->engines[i].status != NULL)
+			mgmt__get_group_status_resp__free_unpacked(q->engines[i].status, NULL);
+	free(q);
+}
+
+static void
+engine_answered(int err, const struct fault *f, const void *body, size_t len, void *arg)
+{
+	struct engine_query *e = arg;
+
+	if (err == 0)
+		e->status = mgmt__get_group_status_resp__unpack(NULL, len, body);
+	if (e->status != NULL && e->status->status == 0) {
+		e->view.answered     = true;
+		e->view.dead_ranks   = e->status->dead_ranks;
+		e->view.n_dead_ranks = e->status->n_dead_ranks;
+	}
+	if (--e->host->pending == 0)
+		query_finish(e->host);
+}
+
+static bool
+is_stopped(const struct har_instance *i)
+{
+	enum har_state state = har_instance_state(i);
+
+	return state == HAR_STATE_STOPPED || state == HAR_STATE_STOPPING ||
+	       state == HAR_STATE_AWAIT_FORMAT;
+}
+
+void
+srv_get_dead_ranks(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+{
+	struct srv_mgmt        *s   = arg;
+	struct host_query      *q   = calloc(1, sizeof(*q));
+	Mgmt__GetGroupStatusReq ask = MGMT__GET_GROUP_STATUS_REQ__INIT;
+	struct fault            f   = FAULT_INIT;
+
+	if (q == NULL) {
+		srv_call_fail(call, -ENOMEM, &f);
+		return;
+	}
+	q->call = call;
+	for (size_t idx = 0; idx < har_harness_count(s->harness); idx++) {
+		struct har_instance *i = har_harness_get(s->harness, idx);
+		struct engine_query *e = &q->engines[q->n];
+
+		if (is_stopped(i) || har_instance_rank(i) == DAOS_RANK_NIL)
+			continue;
+		q->n++;
+		*e           = (struct engine_query){.host = q, .view = ADMIN__ENGINE_VIEW__INIT};
+		e->view.rank = har_instance_rank(i);
+		if (har_instance_state(i) == HAR_STATE_READY &&
+		    har_instance_call(i, DRPC_MGMT_GROUP_STATUS_GET, &ask.base, SRV_POLL_ENGINE_MS,
+				      engine_answered, e, NULL) == 0)
+			q->pending++;
+	}
+	if (q->pending == 0)
+		query_finish(q);
+}

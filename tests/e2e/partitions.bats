@@ -1,0 +1,143 @@
+#!/usr/bin/env bats
+# Hosts that are cut off, or were, get no healthy rank excluded. Each host has a network of its own.
+load lib
+load ../fault/network
+
+setup() {
+	H='' SERVER_PID='' N_HOSTS=0
+	if ! unshare --net true 2>/dev/null || [ -n "$(ip route)" ]; then
+		skip "needs root and tests/e2e/isolated"
+	fi
+}
+teardown() {
+	[ "${#NAMESPACES[@]}" -gt 0 ] || return 0
+	connect_all
+	while ip rule delete pref 2 2>/dev/null; do :; done
+	end_hosts
+	for host in "${!NAMESPACES[@]}"; do
+		ip link delete "host$host"
+	done
+	close_networks
+}
+
+# routed_system HOSTS REPLICAS [HOST WITH TWO ENGINES]
+routed_system() {
+	open_networks "$1"
+	new_hosts "$1" "$2"
+	if [ -n "${3:-}" ]; then
+		on "$3" write_host 2 "$REPLICAS"
+		on "$3" config_line "fault_path: /host$3"
+		on "$3" config_line "control_addr: $NET.$3"
+	fi
+	each_host config_set 's/fabric_iface: lo/fabric_iface: eth0/'
+	each_host config_set 's/^  log_mask: INFO/&\n  env_vars: [SWIM_PROTOCOL_PERIOD_LEN=300, SWIM_PING_TIMEOUT=300, SWIM_SUSPECT_TIMEOUT=3000]/'
+	each_host config_line 'disable_engine_auto_restart: true'
+	each_host start_server
+	each_host wait_until 20 await_format
+	dmg storage format
+	RANKS=$(($1 + ($# > 2)))
+	await_ranks "$RANKS"
+	wait_until 20 replicas_added $(($2 - 1))
+	each_host wait_until 20 knows_group
+}
+knows_group() { grep -q "group version is [0-9]*, $RANKS ranks" "$H/log/engine0.log"; }
+# From now on, cuts affect only the fabric.
+spare_control_network() {
+	ip rule add pref 2 ipproto tcp dport "$PORT" lookup main
+	ip rule add pref 2 ipproto tcp sport "$PORT" lookup main
+}
+ranks_of() { dmg_json system query | jq -r "[.response.members[] | select(.addr == \"$NET.$1:$PORT\").rank] | join(\",\")"; }
+excluded() { dmg_json system query | jq -r '[.response.members[] | select(.state == "excluded").rank] | join(",")'; }
+excluded_are() { [ "$(excluded)" = "$1" ]; }
+holds_dead() { grep -q "rank $2 is dead" "$H/$1/log/engine0.log"; }
+# judged RANK: a leader has dismissed the reports about it, or excluded it.
+judged() { grep -q "rank $1 was reported dead" "$H"/*/log/server.log || rank_is "$1" excluded; }
+pool_lacks() { [ "$(dmg_json pool query "$1" | jq -r '.response.disabled_ranks // [] | join(",")')" = "$2" ]; }
+
+# outage HOST: long enough for both sides to declare each other dead.
+outage() {
+	local lost a b
+	lost=$(ranks_of "$1") a=$(ranks_of $(($1 % 3 + 1))) b=$(ranks_of $((($1 + 1) % 3 + 1)))
+	cut_off "$1"
+	wait_until 60 holds_dead "$1" "$a"
+	wait_until 60 holds_dead "$1" "$b"
+	on $(($1 % 3 + 1)) wait_until 60 excluded_are "$lost"
+	connect_all
+	wait_until 90 judged "$a"
+	wait_until 90 judged "$b"
+	excluded_are "$lost"
+}
+
+@test "a follower that was cut off is the only one excluded" {
+	routed_system 3 3
+	dmg pool create --scm-size 32M tank
+	follower=$(($(leader_host) % 3 + 1))
+	outage "$follower"
+	wait_until 30 pool_lacks tank "$(ranks_of "$follower")"
+}
+
+@test "a host with two engines that is cut from the fabric is outvoted" {
+	routed_system 3 1 3
+	spare_control_network
+	outage 3
+}
+
+@test "a leader that is cut from the fabric excludes its own rank only" {
+	routed_system 3 3
+	leader=$(leader_host)
+	lost=$(ranks_of "$leader")
+	spare_control_network
+	cut_off "$leader"
+	wait_until 60 rank_is "$lost" excluded
+	wait_until 60 has_leader "$leader"
+	dmg system self-heal eval
+	excluded_are "$lost"
+}
+
+@test "the only replica excludes nobody while it is cut off, and neither does its pool service" {
+	routed_system 3 1
+	dmg pool create --scm-size 32M --ranks 0 --nsvc 1 tank
+	dmg pool extend tank --ranks 1,2
+	cut_off 1
+	wait_until 60 holds_dead 1 1
+	wait_until 60 holds_dead 1 2
+	dmg system self-heal eval
+	excluded_are ''
+	pool_lacks tank ''
+}
+
+@test "a host that can send but not receive is the only one excluded" {
+	routed_system 3 1
+	lost=$(ranks_of 3)
+	spare_control_network
+	cut_from 1 3
+	cut_from 2 3
+	wait_until 60 judged 0
+	wait_until 60 judged "$(ranks_of 2)"
+	wait_until 60 excluded_are "$lost"
+}
+
+@test "of two ranks that accuse each other, neither is excluded until one stops" {
+	routed_system 2 1
+	spare_control_network
+	cut_from 1 2
+	cut_from 2 1
+	wait_until 60 judged 0
+	wait_until 60 judged 1
+	excluded_are ''
+	kill -KILL "$(on 2 engine_pids)"
+	wait_until 60 excluded_are 1
+}
+
+@test "a new leader excludes a rank whose death was reported to the previous one" {
+	routed_system 4 3
+	dmg system set-prop self_heal:none
+	lost=$(ranks_of 4)
+	kill_host 4
+	for host in 1 2 3; do
+		wait_until 60 holds_dead "$host" "$lost"
+	done
+	dmg system set-prop self_heal:exclude
+	on "$(leader_host)" stop_server
+	wait_until 30 rank_is "$lost" excluded
+}
