@@ -2,6 +2,7 @@ room_sources = files(
   'blob.c',
   'client.c',
   'frame.c',
+  'last_start.c',
   'peer.c',
   'rank_key.c',
   'server.c',

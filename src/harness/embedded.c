@@ -90,3 +90,9 @@ har_embedded_set_key(struct har_instance *i, const struct rank_key *key)
 {
 	i->rank_key = *key;
 }
+
+void
+har_embedded_set_last_start(struct har_instance *i, uint64_t incarnation)
+{
+	i->last_start = incarnation;
+}

@@ -20,3 +20,5 @@ void har_embedded_make_room(const struct har_instance *i);
 int har_embedded_stored_key(const struct har_instance *i, struct rank_key *ret);
 /* The key to pass with the next SetRank. An empty one is left out. */
 void har_embedded_set_key(struct har_instance *i, const struct rank_key *key);
+/* The rank's previous incarnation in the system database, for the next SetRank. 0 is left out. */
+void har_embedded_set_last_start(struct har_instance *i, uint64_t incarnation);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/der.h"
+#include "drpc/last_start.h"
 #include "harness/harness_private.h"
 #include "mgmt/svc.pb-c.h"
 
@@ -135,12 +136,14 @@ begin(struct har_instance *i, uint32_t rank, uint32_t map_version, const struct 
 	Mgmt__SetRankReq   req = MGMT__SET_RANK_REQ__INIT;
 	struct har_set_up *s   = calloc(1, sizeof(*s));
 	struct rank_key_field key;
+	struct last_start_field last_start;
 	int                r;
 
 	if (s == NULL)
 		return -ENOMEM;
 	if (i->rank_key.s[0] != '\0')
 		rank_key_attach(&req.base, &i->rank_key, &key);
+	last_start_attach(&req.base, i->last_start, &last_start);
 	*s       = (struct har_set_up){.i = i, .idx = i->idx, .rank = rank, .step = "SetRank"};
 	req.rank = rank;
 	req.map_version = map_version;

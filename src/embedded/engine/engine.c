@@ -23,6 +23,7 @@
 #include "engine/engine_private.h"
 #include "engine/pools.h"
 #include "engine/rank_auth.h"
+#include "engine/rollback.h"
 #include "engine/space_watch.h"
 
 /*
@@ -219,7 +220,7 @@ open_state(struct engine *e, struct fault *f)
 		eng_log(server, WARN, "the clock is behind the last start of this engine");
 		e->incarnation = e->sysdb.incarnation + HLC_LOGICAL_BITS + 1;
 	}
-	e->sysdb.incarnation = e->incarnation;
+	eng_sysdb_add_start(&e->sysdb, e->incarnation);
 	return 0;
 }
 
@@ -331,7 +332,7 @@ open_log(struct engine *e, struct fault *f)
 typedef int (*step_fn)(struct engine *e, struct fault *f);
 
 static const step_fn steps[] = {
-    open_log,         check_storage, open_state,     open_devices,  make_loop,
+    open_log,         check_storage, open_state,     open_devices,  make_loop, eng_rollback_resume,
     eng_storage_open, open_fabric,   eng_pools_open, open_listener, announce,
 };
 

@@ -13,10 +13,12 @@
 #include "common/str.h"
 #include "common/version.h"
 #include "ctl/server.pb-c.h"
+#include "drpc/last_start.h"
 #include "engine/elog.h"
 #include "engine/engine_private.h"
 #include "engine/pools.h"
 #include "engine/rank_auth.h"
+#include "engine/rollback.h"
 #include "mgmt/svc.pb-c.h"
 
 #define STORAGE_DIR_MODE 0770
@@ -31,6 +33,20 @@ reply_status(struct drpc_call *call, int32_t status)
 }
 
 /* ---- rank and set-up ---- */
+
+/* The engine cannot go on after a failure: its store may be closed. */
+static int
+check_rollback(struct engine *e, const Mgmt__SetRankReq *req)
+{
+	struct fault f = FAULT_INIT;
+	int          r = eng_rollback_check(e, last_start_extract(&req->base), &f);
+
+	if (r < 0) {
+		eng_log(server, CRIT, "%s", f.description);
+		eng_stop(e, EXIT_FAILURE);
+	}
+	return r;
+}
 
 static void
 handle_set_rank(struct drpc_call *call, void *arg)
@@ -55,6 +71,8 @@ handle_set_rank(struct drpc_call *call, void *arg)
 	else
 		eng_log(mgmt, INFO, "own rank is %u, group version at least %u", req->rank,
 			req->map_version);
+	if (r == 0 && first)
+		r = check_rollback(e, req);
 	if (r == 0 && first)
 		eng_auth_set_key(e, &key);
 	mgmt__set_rank_req__free_unpacked(req, NULL);

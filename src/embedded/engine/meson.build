@@ -35,6 +35,7 @@ room_sources = files(
   'pools.c',
   'rank_auth.c',
   'ranks.c',
+  'rollback.c',
   'space_watch.c',
   'spread.c',
   'storage.c',

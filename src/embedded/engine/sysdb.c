@@ -56,6 +56,21 @@ load_device(struct eng_sysdb *db, const json_t *entry)
 	return r;
 }
 
+/* The key is optional: earlier releases neither write nor keep it. */
+static int
+load_earlier(struct eng_sysdb *db, const json_t *list)
+{
+	if (json_array_size(list) > ENG_SYSDB_EARLIER_MAX)
+		return -EBADMSG;
+	for (; db->n_earlier < json_array_size(list); db->n_earlier++) {
+		const char *text = json_string_value(json_array_get(list, db->n_earlier));
+
+		if (text == NULL || str_to_u64(text, 10, &db->earlier[db->n_earlier]) < 0)
+			return -EBADMSG;
+	}
+	return 0;
+}
+
 static int
 load(struct eng_sysdb *db, const char *text, size_t len)
 {
@@ -70,6 +85,8 @@ load(struct eng_sysdb *db, const char *text, size_t len)
 	if (incarnation == NULL || str_to_u64(incarnation, 10, &db->incarnation) < 0 ||
 	    !json_is_array(devices))
 		r = -EBADMSG;
+	if (r == 0)
+		r = load_earlier(db, json_object_get(root, "earlier"));
 	for (size_t i = 0; r == 0 && i < json_array_size(devices); i++)
 		r = load_device(db, json_array_get(devices, i));
 	json_decref(root);
@@ -151,12 +168,17 @@ eng_sysdb_open(const char *dir, struct eng_sysdb *ret, struct fault *f)
 static json_t *
 to_json(const struct eng_sysdb *db)
 {
-	json_t *root = json_object(), *devices = json_array();
+	json_t *root = json_object(), *devices = json_array(), *earlier = json_array();
 	char    incarnation[24];
 	int     r;
 
 	(void)snprintf(incarnation, sizeof(incarnation), "%lu", db->incarnation);
 	r = json_object_set_new(root, "incarnation", json_string(incarnation));
+	for (size_t i = 0; i < db->n_earlier; i++) {
+		(void)snprintf(incarnation, sizeof(incarnation), "%lu", db->earlier[i]);
+		r |= json_array_append_new(earlier, json_string(incarnation));
+	}
+	r |= json_object_set_new(root, "earlier", earlier);
 	vec_foreach (&db->devices, d)
 		r |= json_array_append_new(
 		    devices, json_pack("{s:s, s:s, s:s, s:b}", "name", d->name, "path", d->path,
@@ -204,6 +226,29 @@ eng_sysdb_close(struct eng_sysdb *db)
 	vec_fini(&db->devices);
 	free(db->path);
 	*db = (struct eng_sysdb){0};
+}
+
+void
+eng_sysdb_add_start(struct eng_sysdb *db, uint64_t incarnation)
+{
+	assert(incarnation > db->incarnation);
+	if (db->n_earlier == ENG_SYSDB_EARLIER_MAX)
+		memmove(db->earlier, db->earlier + 1, --db->n_earlier * sizeof(*db->earlier));
+	if (db->incarnation != 0)
+		db->earlier[db->n_earlier++] = db->incarnation;
+	db->incarnation = incarnation;
+}
+
+/* The last start alone does not tell: one that never joined may have followed the rollback. */
+bool
+eng_sysdb_missed_start(const struct eng_sysdb *db, uint64_t incarnation)
+{
+	if (db->n_earlier == 0 || incarnation < db->earlier[0] || incarnation == db->incarnation)
+		return false;
+	for (size_t i = 0; i < db->n_earlier; i++)
+		if (db->earlier[i] == incarnation)
+			return false;
+	return true;
 }
 
 int

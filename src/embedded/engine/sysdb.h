@@ -1,5 +1,5 @@
 /*
- * What an engine keeps over restarts: its last incarnation and the UUIDs of its block devices. One
+ * What an engine keeps over restarts: its recent incarnations and the UUIDs of its block devices. One
  * small file, `daos_sys/sys_db` (engine-process.md §6), replaced as a whole by each change.
  *
  * Format: 32-byte header (magic "DAOSCENG", version, length, CRC32C of the rest, zeroes), then
@@ -11,6 +11,9 @@
 #include "common/uuid.h"
 #include "common/vec.h"
 
+/* A rollback is noticed unless so many starts fail to join after it. */
+#define ENG_SYSDB_EARLIER_MAX 64
+
 struct eng_sysdb_device {
 	char       *name; /* as daos_nvme.conf calls it */
 	char       *path;
@@ -21,6 +24,8 @@ struct eng_sysdb_device {
 struct eng_sysdb {
 	char    *path;
 	uint64_t incarnation; /* of the last start; 0: never started */
+	uint64_t earlier[ENG_SYSDB_EARLIER_MAX]; /* of the starts before it, oldest first */
+	size_t   n_earlier;
 	bool     existed;     /* the file, when it was opened */
 	VEC(struct eng_sysdb_device) devices;
 };
@@ -33,6 +38,10 @@ struct eng_sysdb {
 int  eng_sysdb_open(const char *dir, struct eng_sysdb *ret, struct fault *f);
 int  eng_sysdb_save(const struct eng_sysdb *db, struct fault *f);
 void eng_sysdb_close(struct eng_sysdb *db);
+/* Records a start, whose incarnation is above the last one. */
+void eng_sysdb_add_start(struct eng_sysdb *db, uint64_t incarnation);
+/* Whether the rank once started with this incarnation, later than this storage, but not on it. */
+bool eng_sysdb_missed_start(const struct eng_sysdb *db, uint64_t incarnation);
 /* Appends the record of a new device, with a fresh UUID. -ENOMEM. */
 int eng_sysdb_add_device(struct eng_sysdb *db, const char *name, const char *path,
 			 struct uuid *ret);

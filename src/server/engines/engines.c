@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "control/ms.h"
 #include "control/retry.h"
+#include "drpc/last_start.h"
 #include "harness/embedded.h"
 #include "server/engines/engines_private.h"
 #include "server/request/join_refusal.h"
@@ -55,6 +56,7 @@ join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void
 	}
 	(void)rank_key_extract(msg, &key); /* the engine logs it when it gets none */
 	har_embedded_set_key(i, &key);
+	har_embedded_set_last_start(i, last_start_extract(msg));
 	har_instance_joined(
 	    i, &(struct har_join_result){
 		   .state       = resp->state == MGMT__JOIN_RESP__STATE__CHECK ? HAR_JOIN_CHECK

@@ -60,3 +60,16 @@ srv_join_key_ensure(struct srv_mgmt *s, const Mgmt__JoinReq *req)
 	s->storing_key = r == 0;
 	return r;
 }
+
+uint64_t
+srv_join_last_start(const struct srv_mgmt *s, const Mgmt__JoinReq *req)
+{
+	const struct sys_db     *db = srv_db_get(s->database);
+	const struct sys_member *m  = db != NULL ? sys_db_member(db, req->rank) : NULL;
+	struct rank_key          key;
+
+	if (m == NULL || !str_eq(m->uuid.s, req->uuid) ||
+	    rank_key_extract(&req->base, &key) == -ENOENT)
+		return 0;
+	return m->incarnation;
+}

@@ -13,3 +13,5 @@ struct srv_mgmt;
 int srv_join_key_ensure(struct srv_mgmt *s, const Mgmt__JoinReq *req);
 /* The key for an accepted join; empty if it did not ask. -EAGAIN: storing the key has failed. */
 int srv_join_key_get(const struct srv_mgmt *s, const Mgmt__JoinReq *req, struct rank_key *ret);
+/* For an embedded engine: the incarnation with which it joined last. 0 for any other request. */
+uint64_t srv_join_last_start(const struct srv_mgmt *s, const Mgmt__JoinReq *req);

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "drpc/last_start.h"
 #include "harness/embedded.h"
 #include "server/group/group.h"
 #include "server/mgmt/join_key.h"
@@ -40,6 +41,7 @@ struct srv_join {
 	uint32_t rank;
 	uint32_t map_version;
 	struct rank_key key;
+	uint64_t        last_start; /* see srv_join_last_start() */
 };
 
 struct batch {
@@ -79,9 +81,11 @@ join_reply(struct srv_join *j, bool local)
 	Mgmt__JoinResp resp    = MGMT__JOIN_RESP__INIT;
 	const char    *checker = sys_db_attr(srv_db_get(j->s->database), SYS_ATTR_CHECKER_ENABLED);
 	struct rank_key_field key;
+	struct last_start_field last_start;
 
 	if (j->key.s[0] != '\0')
 		rank_key_attach(&resp.base, &j->key, &key);
+	last_start_attach(&resp.base, j->last_start, &last_start);
 	resp.rank        = j->rank;
 	resp.map_version = j->map_version;
 	resp.localjoin   = local;
@@ -143,6 +147,7 @@ joined(struct srv_join *j, const struct sys_join_outcome *o, uint32_t map_versio
 		return;
 	}
 	har_embedded_set_key(i, &j->key);
+	har_embedded_set_last_start(i, j->last_start);
 	r = har_instance_set_up(i, j->rank, j->map_version, local_set_up, j);
 	if (r < 0) {
 		fault_plain(&f, r, "set-up of rank %u: %s", j->rank, strerror(-r));
@@ -387,6 +392,7 @@ take_turn(struct srv_join *j)
 	struct srv_mgmt *s = j->s;
 	int                r = srv_join_key_ensure(s, j->req);
 
+	j->last_start = srv_join_last_start(s, j->req);
 	if (r == 0)
 		r = vec_push(&s->joins.waiting, j);
 	if (r == 0)

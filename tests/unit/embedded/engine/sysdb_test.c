@@ -106,6 +106,39 @@ test_truncated_foreign_and_newer(void **state)
 	assert_memory_equal(good, after, len); /* left as it was */
 }
 
+static void
+test_missed_starts(void **state)
+{
+	struct eng_sysdb db = {0};
+
+	eng_sysdb_add_start(&db, 10);
+	assert_false(eng_sysdb_missed_start(&db, 5)); /* new storage */
+	eng_sysdb_add_start(&db, 30);
+	eng_sysdb_add_start(&db, 40);
+	for (uint64_t i = 0; i <= 50; i += 5)
+		assert_int_equal(eng_sysdb_missed_start(&db, i), i > 10 && i != 30 && i != 40);
+	for (uint64_t i = 0; i < ENG_SYSDB_EARLIER_MAX; i++)
+		eng_sysdb_add_start(&db, 100 + i);
+	assert_false(eng_sysdb_missed_start(&db, 30)); /* forgotten */
+	assert_true(eng_sysdb_missed_start(&db, 50));
+}
+
+static void
+test_stored_starts(void **state)
+{
+	_cleanup_(freep) char *fixture = fs_join(getenv("TEST_DATA_DIR"), "../stored/sys_db-starts");
+	_cleanup_(freep) char *data    = NULL;
+	struct eng_sysdb       db      = {0};
+	size_t                 len;
+
+	assert_int_equal(fs_read_file(fixture, MIB, &data, &len), 0);
+	assert_int_equal(eng_sysdb_decode(&db, data, len, NULL), 0);
+	assert_int_equal(db.n_earlier, 2);
+	assert_false(eng_sysdb_missed_start(&db, db.earlier[1]));
+	assert_true(eng_sysdb_missed_start(&db, db.earlier[1] + 1));
+	eng_sysdb_close(&db);
+}
+
 int
 main(void)
 {
@@ -113,6 +146,8 @@ main(void)
 	    cmocka_unit_test_setup_teardown(test_kept, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(test_flipped_bits, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(test_truncated_foreign_and_newer, set_up, tear_down),
+	    cmocka_unit_test(test_missed_starts),
+	    cmocka_unit_test(test_stored_starts),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
