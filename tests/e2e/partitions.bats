@@ -4,7 +4,6 @@ load lib
 load ../fault/network
 
 setup() {
-	H='' SERVER_PID='' N_HOSTS=0
 	if ! unshare --net true 2>/dev/null || [ -n "$(ip route)" ]; then
 		skip "needs root and tests/e2e/isolated"
 	fi
