@@ -102,7 +102,8 @@ check_voters(const struct mig_export *req, const struct sys_image *img, struct f
 static int
 load(const char *dir, struct sys_image *img, struct sys_generation *generation, struct fault *f)
 {
-	int r;
+	char identity[SYS_IDENTITY_TEXT_SIZE];
+	int  r;
 
 	if (mig_dir_kind(dir) == MIG_DIR_UPSTREAM)
 		return refuse_upstream_dir(dir, f);
@@ -111,9 +112,13 @@ load(const char *dir, struct sys_image *img, struct sys_generation *generation, 
 		fault_resolve(f, "mount the storage if it is not mounted; otherwise " COPY_ADVICE);
 	if (r == 0)
 		r = sys_generation_read(dir, generation, f);
+	/* Upstream's server keeps the attribute, so the system has the same identity when it comes back. */
+	if (r == 0 && generation->lineage != 0)
+		r = sys_image_set_attr(img, SYS_ATTR_SYSTEM_ID,
+				       sys_identity_text(generation->lineage, identity));
 	if (r < 0)
 		return r;
-	/* This dates the snapshot. A later takeover must see that it is newer than this generation. */
+	/* This dates the snapshot, so that it outranks the export of an earlier generation. */
 	img->admin_ns = MAX(img->admin_ns, generation->started_ns);
 	/* Upstream assigns the next rank without checking whether a member has it. */
 	if (img->members.n > 0)
