@@ -1,6 +1,7 @@
 proto_dir_files = [
   'address',
   'backup',
+  'discovery',
   'events',
   'liveness',
 ]
@@ -9,4 +10,4 @@ foreach f : proto_dir_files
   proto_generated += t
   proto_headers += t[1]
 endforeach
-proto_generated += files('states_only.c')
+proto_generated += files('states_only.c', 'system_info.c')

@@ -194,6 +194,9 @@ FAULT_CODE(SERVER_RANK_ADMIN_EXCLUDED, 622, "server", EINVAL,
 	   "leave the excluded ranks out, or bring them back with dmg system clear-exclude")
 FAULT_CODE(SERVER_TRANSPARENT_HUGEPAGE_ENABLED, 623, "server", EBUSY,
 	   "boot with transparent_hugepage=never on the kernel command line, or set allow_thp: true")
+/* Not in DAOS 2.8. */
+FAULT_CODE(SERVER_OTHER_SYSTEM, 690, "server", EXDEV,
+	   "check that mgmt_svc_replicas names the replicas of the system that the host belongs to")
 FAULT_CODE(SERVER_CONFIG_UNKNOWN, 700, "serverconfig", EINVAL,
 	   "daos_server config check lists every problem of the configuration file")
 FAULT_CODE(SERVER_BAD_CONFIG, 701, "serverconfig", EINVAL,

@@ -308,6 +308,8 @@ finish(struct ctl_attempt *a, const ProtobufCMessage *resp)
 
 		if (t->answered_ms != 0 && ctl_status_weight(&t->status) <= CTL_WEIGHT_SLOW)
 			unreachable[result.n_unreachable++] = t->host;
+		if (is_pending(t) || (t->answered_ms != 0 && ctl_status_may_pass(&t->status)))
+			result.has_undecided = true;
 	}
 	a->opts.on_done(&result, a->opts.arg);
 	ctl_attempt_cancel(a);

@@ -18,8 +18,9 @@ struct ctl_attempt_result {
 	const char              *host;
 	const char *const       *unreachable;
 	size_t                   n_unreachable;
-	unsigned                 n_lost;    /* hosts that got a change and never answered */
-	bool                     must_stop; /* another attempt could apply the change twice */
+	unsigned                 n_lost;        /* hosts that got a change and never answered */
+	bool                     must_stop;     /* another attempt could apply the change twice */
+	bool                     has_undecided; /* some host may answer otherwise next time */
 };
 
 struct ctl_attempt_opts {

@@ -21,6 +21,9 @@ struct ctl_client {
 	char                  *sys;
 	char                 **hosts;
 	size_t                 n_hosts;
+	char                 **learned;
+	size_t                 n_learned;
+	unsigned               hosts_version;
 	struct ctl_kept_list  *kept;
 	uint64_t               linger_ms;
 	char                  *preferred;
@@ -56,6 +59,7 @@ ctl_client_free(struct ctl_client *c)
 	(void)ctl_kept_list_free(c->kept);
 	free(c->preferred);
 	free_list(c->hosts, c->n_hosts);
+	free_list(c->learned, c->n_learned);
 	free(c->system);
 	free(c->sys);
 	free(c);
@@ -133,8 +137,68 @@ ctl_client_set_hosts(struct ctl_client *c, const char *const *hosts, size_t n, s
 	free_list(c->hosts, c->n_hosts);
 	c->hosts   = v;
 	c->n_hosts = n;
+	c->hosts_version++;
 	recall_preferred(c);
 	return 0;
+}
+
+int
+ctl_client_set_learned_hosts(struct ctl_client *c, const char *const *hosts, size_t n)
+{
+	char **v    = calloc(MAX(n, 1), sizeof(*v));
+	bool   kept = false;
+
+	if (v == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++) {
+		v[i] = strdup(hosts[i]);
+		if (v[i] == NULL) {
+			free_list(v, i);
+			return -ENOMEM;
+		}
+		kept = kept || (c->preferred != NULL && str_eq(c->preferred, hosts[i]));
+	}
+	free_list(c->learned, c->n_learned);
+	c->learned   = v;
+	c->n_learned = n;
+	c->hosts_version++;
+	if (!kept)
+		ctl_client_prefer(c, NULL);
+	return 0;
+}
+
+static bool
+is_default_host(const struct ctl_client *c, const char *host)
+{
+	for (size_t i = 0; i < c->n_hosts; i++)
+		if (str_eq(c->hosts[i], host))
+			return true;
+	return false;
+}
+
+const char *
+ctl_client_candidate(const struct ctl_client *c, size_t i)
+{
+	if (i < c->n_hosts)
+		return c->hosts[i];
+	i -= c->n_hosts;
+	for (size_t k = 0; k < c->n_learned; k++)
+		if (!is_default_host(c, c->learned[k]) && i-- == 0)
+			return c->learned[k];
+	return NULL;
+}
+
+unsigned
+ctl_client_candidates_version(const struct ctl_client *c)
+{
+	return c->hosts_version;
+}
+
+/* Any one of the two lists may be all that is left. */
+size_t
+ctl_client_candidates_max(const struct ctl_client *c)
+{
+	return c->n_learned > 0 ? CTL_MS_CANDIDATES_MAX : CTL_MS_CANDIDATES;
 }
 
 struct ctl_kept_list *
@@ -176,14 +240,15 @@ schedule_standby(struct ctl_client *c)
 static void
 connect_standby(struct loop_timer *t, void *arg)
 {
-	struct ctl_client *c = arg;
+	struct ctl_client *c     = arg;
+	char *const       *hosts = c->n_learned > 0 ? c->learned : c->hosts;
 
-	for (size_t i = 0; i < c->n_hosts; i++) {
+	for (size_t i = 0; i < (c->n_learned > 0 ? c->n_learned : c->n_hosts); i++) {
 		_cleanup_(freep) char *name = NULL;
 		struct ctl_kept       *kept = NULL;
 		uint16_t               port;
 
-		if (ctl_client_split(c, c->hosts[i], &name, &port) == 0)
+		if (ctl_client_split(c, hosts[i], &name, &port) == 0)
 			kept = ctl_kept_take(c, name, port);
 		if (kept != NULL)
 			rpc_channel_connect(ctl_kept_channel(kept));

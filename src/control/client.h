@@ -42,6 +42,11 @@ int ctl_client_new(const struct ctl_client_opts *opts, struct ctl_client **ret, 
 struct ctl_client *ctl_client_free(struct ctl_client *c);
 /* Replaces the default hosts. On failure the old ones stay. */
 int ctl_client_set_hosts(struct ctl_client *c, const char *const *hosts, size_t n, struct fault *f);
+/*
+ * Further `host:port` addresses at which the management service is looked for. They stay when the
+ * default hosts change. Requests that are being retried use both kinds from their next try on.
+ */
+int ctl_client_set_learned_hosts(struct ctl_client *c, const char *const *hosts, size_t n);
 /* Without keep_open: how long a connection to the management service stays open after a request. */
 void ctl_client_set_linger(struct ctl_client *c, uint64_t ms);
 /* See rpc_io_connections_lost(). */

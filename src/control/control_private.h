@@ -36,6 +36,12 @@ struct rpc_io *ctl_client_io(const struct ctl_client *c);
 /* TLS, component and limits of new channels. */
 struct rpc_channel_opts ctl_client_channel(const struct ctl_client *c);
 uint32_t                ctl_client_random(struct ctl_client *c, uint32_t bound);
+/* The default hosts, then the other learned ones; NULL after the last. */
+const char *ctl_client_candidate(const struct ctl_client *c, size_t i);
+/* Changes whenever the candidates may have changed. */
+unsigned ctl_client_candidates_version(const struct ctl_client *c);
+/* How many of the candidates a request starts with. */
+size_t                  ctl_client_candidates_max(const struct ctl_client *c);
 struct ctl_kept_list   *ctl_client_kept(struct ctl_client *c);
 /* How long connections to the management service stay open. */
 uint64_t ctl_client_keep_ms(const struct ctl_client *c);

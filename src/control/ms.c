@@ -22,11 +22,13 @@ struct ctl_ms_call {
 	struct loop_timer *pause;
 	struct ctl_attempt *attempt;
 	bool               own_hosts; /* the request named its hosts */
+	unsigned           candidates_version; /* of the client, when the plan was made */
 	unsigned           n_lost;
 	struct rpc_status  last; /* the failure of the previous try */
 };
 
 static int try_start(struct ctl_ms_call *call);
+static int plan_candidates(struct ctl_client *c, struct ctl_plan *plan, unsigned retry);
 
 /* ---- end ---- */
 
@@ -107,11 +109,27 @@ on_deadline(struct loop_timer *t, void *arg)
 /* ---- one try ---- */
 
 static void
+follow_candidates(struct ctl_ms_call *call)
+{
+	unsigned        version = ctl_client_candidates_version(call->client);
+	struct ctl_plan plan;
+
+	if (call->own_hosts || version == call->candidates_version ||
+	    plan_candidates(call->client, &plan, call->opts.retry) < 0)
+		return;
+	plan.tries = call->plan.tries;
+	ctl_plan_fini(&call->plan);
+	call->plan               = plan;
+	call->candidates_version = version;
+}
+
+static void
 on_pause(struct loop_timer *t, void *arg)
 {
 	struct ctl_ms_call *call = arg;
 	int                 r;
 
+	follow_candidates(call);
 	r = try_start(call);
 	if (r != 0)
 		call_finish_error(call, r);
@@ -168,7 +186,11 @@ try_end(const struct ctl_attempt_result *result, void *arg)
 	}
 	for (size_t i = 0; i < result->n_unreachable; i++)
 		ctl_plan_dead(&call->plan, result->unreachable[i]);
-	if (result->must_stop || ctl_plan_react(&call->plan, result->status) == CTL_VERDICT_STOP) {
+	if (!result->must_stop && result->has_undecided &&
+	    ctl_plan_looks_further(&call->plan, result->status)) {
+		ctl_plan_start_over(&call->plan);
+	} else if (result->must_stop ||
+		   ctl_plan_react(&call->plan, result->status) == CTL_VERDICT_STOP) {
 		call_finish_refused(call, result->status, result->host);
 		return;
 	}
@@ -219,13 +241,23 @@ try_start(struct ctl_ms_call *call)
 
 /* ---- start ---- */
 
-/* Up to CTL_MS_CANDIDATES different hosts of the client, in random order. */
+static size_t
+count_candidates(const struct ctl_client *c)
+{
+	size_t n = ctl_client_host_count(c);
+
+	while (ctl_client_candidate(c, n) != NULL)
+		n++;
+	return n;
+}
+
+/* Some different hosts of the client, in random order. */
 static int
 plan_candidates(struct ctl_client *c, struct ctl_plan *plan, unsigned retry)
 {
-	size_t                        n    = ctl_client_host_count(c);
-	size_t                        want = MIN(n, CTL_MS_CANDIDATES);
-	const char                   *picked[CTL_MS_CANDIDATES];
+	size_t                        n    = count_candidates(c);
+	size_t                        want = MIN(n, ctl_client_candidates_max(c));
+	const char                   *picked[CTL_MS_CANDIDATES_MAX];
 	_cleanup_(freep) const char **all = calloc(MAX(n, 1), sizeof(*all));
 
 	if (n == 0)
@@ -233,7 +265,7 @@ plan_candidates(struct ctl_client *c, struct ctl_plan *plan, unsigned retry)
 	if (all == NULL)
 		return -ENOMEM;
 	for (size_t i = 0; i < n; i++)
-		all[i] = ctl_client_host(c, i);
+		all[i] = ctl_client_candidate(c, i);
 	for (size_t i = 0; i < want; i++) {
 		size_t j = i + ctl_client_random(c, (uint32_t)(n - i));
 
@@ -255,6 +287,7 @@ ctl_ms_call(struct ctl_client *c, const struct ctl_ms_opts *opts, struct ctl_ms_
 	call->client = c;
 	call->opts   = *opts;
 	call->own_hosts = opts->n_hosts > 0;
+	call->candidates_version = ctl_client_candidates_version(c);
 	if (call->opts.total_ms == 0)
 		call->opts.total_ms = CTL_MS_TOTAL_MS;
 	call->deadline_ms = loop_now_ms(loop) + call->opts.total_ms;

@@ -24,6 +24,7 @@ enum ctl_ms_retry {
 #define CTL_JOIN_TOTAL_MS (60 * 60 * 1000ULL)
 #define CTL_JOIN_RETRY    (CTL_RETRY_CONNECTION | CTL_RETRY_UNINITIALIZED)
 #define CTL_MS_CANDIDATES 5
+#define CTL_MS_CANDIDATES_MAX 24 /* for a client that has learned hosts */
 /* After a refusal, the other hosts that work on the same read get this long to do better. */
 #define CTL_MS_GRACE_MS 1000
 

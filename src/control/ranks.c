@@ -2,6 +2,7 @@
  * Rank operations: ranks are grouped by host, each host gets one request, and every rank gets one
  * result.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "common/ranks.h"
@@ -103,10 +104,15 @@ set_failed(struct ctl_ranks_call *call, size_t i, const char *state, const char 
 static void
 host_failed(struct ctl_ranks_call *call, const struct rank_host *h, const struct rpc_status *status)
 {
-	char        text[1536];
-	const char *msg =
-	    ctl_arena_text(call->arena, rpc_status_format(status, text, sizeof(text)));
+	char        text[1600];
+	const char *msg;
 
+	if (ctl_status_is_other_system(status)) /* a rank's result has no field for a resolution */
+		(void)snprintf(text, sizeof(text), "%s (%s)", status->fault.description,
+			       status->fault.resolution);
+	else
+		(void)rpc_status_format(status, text, sizeof(text));
+	msg = ctl_arena_text(call->arena, text);
 	for (size_t i = h->first; i < h->first + h->n; i++)
 		set_failed(call, i, STATE_UNRESPONSIVE, msg);
 }

@@ -65,7 +65,7 @@ bool
 ctl_status_is_mismatch(const struct rpc_status *s)
 {
 	return s->code == RPC_UNIMPLEMENTED || s->code == RPC_PERMISSION_DENIED ||
-	       is_fault(s, FAULT_SERVER_WRONG_SYSTEM) ||
+	       is_fault(s, FAULT_SERVER_WRONG_SYSTEM) || ctl_status_is_other_system(s) ||
 	       is_fault(s, FAULT_SERVER_INCOMPATIBLE_COMPONENTS) ||
 	       is_fault(s, FAULT_SERVER_NO_COMPATIBILITY_INSECURE);
 }
@@ -74,6 +74,22 @@ static bool
 is_silent(const struct rpc_status *s)
 {
 	return s->local && s->code == RPC_UNAVAILABLE && message_has(s, TEXT_SILENT);
+}
+
+bool
+ctl_status_is_other_system(const struct rpc_status *s)
+{
+	return is_fault(s, FAULT_SERVER_OTHER_SYSTEM);
+}
+
+bool
+ctl_status_may_pass(const struct rpc_status *s)
+{
+	enum ctl_weight weight = ctl_status_weight(s);
+
+	if (weight == CTL_WEIGHT_CONNECTION)
+		return ctl_status_is_retryable_connection(s) || is_silent(s);
+	return weight < CTL_WEIGHT_REFUSED;
 }
 
 enum ctl_weight
@@ -287,6 +303,21 @@ count_anew_when_found(struct ctl_plan *p, const struct rpc_status *s)
 	if (served && !p->served)
 		p->tries = 0;
 	p->served = served;
+}
+
+bool
+ctl_plan_looks_further(const struct ctl_plan *p, const struct rpc_status *s)
+{
+	return (p->retry & CTL_RETRY_CONNECTION) &&
+	       (ctl_status_is_other_system(s) || is_fault(s, FAULT_CLIENT_CONNECTION_NO_ROUTE));
+}
+
+void
+ctl_plan_start_over(struct ctl_plan *p)
+{
+	forget_dead(p);
+	go_back(p);
+	p->tries++;
 }
 
 enum ctl_verdict

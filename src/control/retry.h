@@ -29,6 +29,10 @@ bool ctl_status_is_unavailable(const struct rpc_status *s);
 bool ctl_status_is_uninitialized(const struct rpc_status *s);
 /* A refusal before any handler ran: wrong system, version, permission or method. */
 bool ctl_status_is_mismatch(const struct rpc_status *s);
+/* The host is down, silent, starting, or not the leader. */
+bool ctl_status_may_pass(const struct rpc_status *s);
+/* The server belongs to a system with another identity. */
+bool ctl_status_is_other_system(const struct rpc_status *s);
 
 /* Which hosts the next try goes to. */
 struct ctl_plan {
@@ -51,6 +55,14 @@ void ctl_plan_redirect(struct ctl_plan *p, const char *const *hosts, size_t n);
 
 /* No contact with a host in this try: the next one goes elsewhere, when there is anywhere else to go. */
 void ctl_plan_dead(struct ctl_plan *p, const char *host);
+
+/*
+ * Whether a failure that is final for its host leaves the request to wait for the other hosts. A
+ * list may name a host that is gone, or that serves another system by now.
+ */
+bool ctl_plan_looks_further(const struct ctl_plan *p, const struct rpc_status *s);
+/* The next try goes to all hosts that the request began with. */
+void ctl_plan_start_over(struct ctl_plan *p);
 
 enum ctl_verdict {
 	CTL_VERDICT_STOP,   /* hand the failure to the caller */

@@ -1,4 +1,4 @@
-/* Only an instance at rest is handed over: stopped, awaiting a format, or ready. */
+/* Only an instance at rest is handed over: stopped, awaiting a format, retrying its join, or ready. */
 #include "harness/handover.h"
 
 #include <stdio.h>
@@ -18,13 +18,20 @@ pipe_name(size_t engine, size_t stream, char name[INHERIT_NAME_SIZE])
 	return name;
 }
 
+/* A join is idempotent, but the set-up by a leader on this host is not. */
+static bool
+is_retrying_join(const struct har_instance *i)
+{
+	return i->join_retried && i->set_up == NULL && i->work == NULL;
+}
+
 const char *
 har_instance_activity(const struct har_instance *i)
 {
 	struct loop_child_state child;
 
 	if (i->state != HAR_STATE_STOPPED && i->state != HAR_STATE_AWAIT_FORMAT &&
-	    i->state != HAR_STATE_READY)
+	    i->state != HAR_STATE_READY && !is_retrying_join(i))
 		return har_state_name(i->state);
 	if (i->child != NULL && loop_child_describe(i->child, &child) < 0)
 		return "stopping";
@@ -67,7 +74,8 @@ save_process(const struct har_instance *i, const struct loop_child_state *child,
 	s->process.partial_stdout = partial_line(&child->streams[0]);
 	s->process.partial_stderr = partial_line(&child->streams[1]);
 
-	s->engine.phase   = HANDOVER__ENGINE__PHASE__READY;
+	s->engine.phase   = i->state == HAR_STATE_READY ? HANDOVER__ENGINE__PHASE__READY
+							: HANDOVER__ENGINE__PHASE__JOINING;
 	s->engine.process = &s->process;
 }
 
@@ -91,7 +99,8 @@ har_instance_save(const struct har_instance *i, struct har_saved *ret)
 	e->given_up            = i->given_up;
 	if (i->state == HAR_STATE_AWAIT_FORMAT)
 		e->phase = HANDOVER__ENGINE__PHASE__AWAIT_FORMAT;
-	if (i->state == HAR_STATE_READY && loop_child_describe(i->child, &child) == 0)
+	if ((i->state == HAR_STATE_READY || is_retrying_join(i)) &&
+	    loop_child_describe(i->child, &child) == 0)
 		save_process(i, &child, ret);
 	return strbuf_error(&ret->superblock);
 }
@@ -171,14 +180,14 @@ har_instance_restore(struct har_instance *i, const Handover__Engine *saved, stru
 	i->given_up        = saved->given_up;
 	if (saved->phase == HANDOVER__ENGINE__PHASE__AWAIT_FORMAT)
 		i->state = HAR_STATE_AWAIT_FORMAT;
-	if (saved->phase != HANDOVER__ENGINE__PHASE__READY)
+	if (saved->phase < HANDOVER__ENGINE__PHASE__READY)
 		return 0;
 	r = restore_process(i, saved->process);
 	if (r < 0)
 		return fault_plain(f, r, "engine %u (pid %d) cannot be taken over: %s", i->idx,
 				   saved->process->pid, strerror(-r));
-	i->was_ready = true;
-	i->state     = HAR_STATE_READY;
+	i->was_ready = saved->phase == HANDOVER__ENGINE__PHASE__READY;
+	i->state     = i->was_ready ? HAR_STATE_READY : HAR_STATE_JOINING;
 	return 0;
 }
 

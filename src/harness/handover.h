@@ -17,7 +17,7 @@ struct har_saved {
 const char *har_instance_activity(const struct har_instance *i);
 /*
  * *ret is valid until the loop runs again; release it with har_saved_fini(), also on failure. An
- * engine that is neither ready nor awaiting a format is saved as stopped.
+ * engine that is not ready, retrying its join or awaiting a format is saved as stopped.
  */
 int  har_instance_save(const struct har_instance *i, struct har_saved *ret);
 void har_saved_fini(struct har_saved *saved);
@@ -27,7 +27,8 @@ void har_harness_withdraw_pipes(const struct har_harness *h);
 
 /*
  * Restores a new instance, in place of har_harness_start(). Calls no callback and no watch. The
- * exit of a process that ended meanwhile is reported when the loop runs.
+ * exit of a process that ended meanwhile is reported when the loop runs. The owner sends the join of
+ * an instance that is joining.
  */
 int har_instance_restore(struct har_instance *i, const Handover__Engine *saved, struct fault *f);
 /* After all instances were restored. */

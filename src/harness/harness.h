@@ -235,6 +235,8 @@ int har_instance_notify_ready(struct har_instance *i, const struct har_notify *n
 /* The answer to on_join: goes on to rank and set-up. OUT ends the engine, CHECK starts it again in
  * checker mode. */
 void har_instance_joined(struct har_instance *i, const struct har_join_result *r);
+/* A try of the join failed, and the owner goes on trying. The instance can be handed over meanwhile. */
+void har_instance_join_retried(struct har_instance *i);
 /* The join failed for good: the engine is killed and f reported. */
 void har_instance_join_failed(struct har_instance *i, const struct fault *f);
 

@@ -50,6 +50,7 @@ struct har_instance {
 	bool check_mode; /* of the running process */
 	bool expected;   /* the end of the process was asked for */
 	bool was_ready;  /* this process has been ready */
+	bool join_retried; /* see har_instance_join_retried() */
 	bool given_up;   /* the other engines take this process for dead */
 
 	struct loop_child     *child;

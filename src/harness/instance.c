@@ -33,7 +33,8 @@ set_state(struct har_instance *i, enum har_state to)
 
 	assert(har_state_may_move(from, to));
 	log_debug("engine %u: %s -> %s", i->idx, har_state_name(from), har_state_name(to));
-	i->state = to;
+	i->state        = to;
+	i->join_retried = false;
 	har_harness_state_changed(i, from, to);
 }
 
@@ -508,6 +509,12 @@ har_instance_joined(struct har_instance *i, const struct har_join_result *res)
 	r = har_work_start(i, WORK_SUPERBLOCK, joined_done);
 	if (r < 0)
 		start_failed_errno(i, r, "superblock");
+}
+
+void
+har_instance_join_retried(struct har_instance *i)
+{
+	i->join_retried = i->state == HAR_STATE_JOINING;
 }
 
 void

@@ -250,6 +250,12 @@ rpc_call_header(const struct rpc_call *c, const char *name)
 	return NULL;
 }
 
+uint64_t
+rpc_call_system_id(const struct rpc_call *c)
+{
+	return c->system_id;
+}
+
 const char *
 rpc_call_peer_ip(const struct rpc_call *c)
 {

@@ -108,6 +108,8 @@ fill_request(struct rpc_request *r, struct rpc_channel *ch,
 		r->out  = rpc_message_pack(req, &r->out_len);
 		if (r->path == NULL || r->out == NULL)
 			return -ENOMEM;
+		if (ch->io->system_id != NULL)
+			r->system_id = ch->io->system_id(r->path, req, ch->io->system_id_arg);
 	}
 	if (ch->tls == NULL)
 		return 0;
@@ -192,6 +194,13 @@ rpc_channel_connect(struct rpc_channel *ch)
 	if (!atomic_load(&ch->unwelcome)) /* after a failure, the next call connects */
 		(void)start_request(ch, (struct content){.connect_only = true}, 0, ignore_outcome,
 				    NULL, NULL);
+}
+
+void
+rpc_io_set_system_id(struct rpc_io *io, rpc_system_id_fn fn, void *arg)
+{
+	io->system_id     = fn;
+	io->system_id_arg = arg;
 }
 
 unsigned

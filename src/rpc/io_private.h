@@ -12,6 +12,7 @@
 #include <uv.h>
 
 #include "rpc/rpc.h"
+#include "rpc/system_id.h"
 
 #define RPC_READ_BYTES   65536 /* one read of a socket */
 #define RPC_GATHER_BYTES 65536 /* clear text gathered before it is encrypted and written */
@@ -74,6 +75,8 @@ struct rpc_io {
 	unsigned         open_handles; /* on the state loop; the last one to close frees */
 	atomic_uint      handshakes_deferred; /* grows while handshakes wait for the processor */
 	atomic_uint      connections_lost;    /* see rpc_io_connections_lost() */
+	rpc_system_id_fn system_id;           /* may be NULL */
+	void            *system_id_arg;
 	struct rpc_loop *loops[RPC_IO_THREADS_MAX];
 };
 

@@ -63,6 +63,8 @@ enum rpc_policy_flag {
 	RPC_POLICY_NEEDS_RANK = 1U << 7,
 	/* The client warns if the answer came from a replica without a leader. */
 	RPC_POLICY_WARN_STALE = 1U << 8,
+	/* It is answered also when the caller belongs to a system with another identity. */
+	RPC_POLICY_ANY_SYSTEM = 1U << 9,
 };
 
 struct rpc_policy {

@@ -26,6 +26,7 @@
 #define CTL(...)      ROW("ctl.CtlSvc", __VA_ARGS__)
 #define ADDRESS(...)  ROW("admin.AddressSvc", __VA_ARGS__)
 #define BACKUP(...)   ROW("admin.BackupSvc", __VA_ARGS__)
+#define DISCOVER(...) ROW("admin.DiscoverySvc", __VA_ARGS__)
 #define EVENTS(...)   ROW("admin.EventSvc", __VA_ARGS__)
 #define LIVENESS(...) ROW("admin.LivenessSvc", __VA_ARGS__)
 #define FACTS(...)    ROW("health.FactsSvc", __VA_ARGS__)
@@ -113,13 +114,16 @@ const struct rpc_policy rpc_policies[] = {
 
 	BACKUP(BackupRead,              ADMIN,          LEADER,  ALLOWED, SERIAL,   0, NO_AUDIT),
 
+	DISCOVER(Announce,              SERVER,         HOST,    ALLOWED, DIRECT,   RPC_POLICY_NO_WARMUP, NO_AUDIT),
+	DISCOVER(CheckIn,               SERVER,         LEADER,  ALLOWED, SERIAL,   RPC_POLICY_ANY_SYSTEM, NO_AUDIT),
+
 	EVENTS(EventsAppend,            SERVER,         SYSTEM,  ALLOWED, DIRECT,   0, NO_AUDIT),
 	EVENTS(EventsFetch,             SERVER,         SYSTEM,  ALLOWED, DIRECT,   0, NO_AUDIT),
 	EVENTS(EventsRead,              ADMIN,          SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
 	EVENTS(EventsReport,            SERVER,         SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
 	LIVENESS(GetDeadRanks,          SERVER,         SYSTEM,  ALLOWED, DIRECT,   0, NO_AUDIT),
 
-	FACTS(GetHostFacts,             ADMIN | SERVER, HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+	FACTS(GetHostFacts,             ADMIN | SERVER, HOST,    ALLOWED, DIRECT,   RPC_POLICY_ANY_SYSTEM, NO_AUDIT),
 	FACTS(GetSystemFacts,           ADMIN,          HOST,    ALLOWED, SERIAL,   0, NO_AUDIT),
 	FACTS(RelayPoolGetProp,         SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	FACTS(RelayPoolQuery,           SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
@@ -131,7 +135,7 @@ const struct rpc_policy rpc_policies[] = {
 	REPLICAS(ReplicaAdd,            ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_add")),
 	REPLICAS(ReplicaRemove,         ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_remove")),
 	/* The other replicas need this answer, and it does not depend on a leader. */
-	REPLICAS(ReplicaStatus,         ADMIN | SERVER, SYSTEM,  ALLOWED, PARALLEL, RPC_POLICY_NO_WARMUP, NO_AUDIT),
+	REPLICAS(ReplicaStatus,         ADMIN | SERVER, SYSTEM,  ALLOWED, PARALLEL, RPC_POLICY_NO_WARMUP | RPC_POLICY_ANY_SYSTEM, NO_AUDIT),
 };
 // clang-format on
 

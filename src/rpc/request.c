@@ -216,6 +216,16 @@ keep_timeout(struct rpc_call *c, const uint8_t *value, size_t len)
 		c->deadline_ms = rpc_now_ms() + ms;
 }
 
+static void
+keep_system_id(struct rpc_call *c, const uint8_t *value, size_t len)
+{
+	char text[17];
+
+	keep(text, sizeof(text), value, len);
+	if (len != sizeof(text) - 1 || str_to_u64(text, 16, &c->system_id) < 0)
+		c->system_id = UINT64_MAX;
+}
+
 static bool
 lists_gzip(const uint8_t *value, size_t len)
 {
@@ -251,6 +261,8 @@ keep_header(struct rpc_call *c, const uint8_t *name, size_t name_len, const uint
 	} else if (is_name(name, name_len, "x-daos-version")) {
 		keep(c->version, sizeof(c->version), value, len);
 		c->has_version = true;
+	} else if (is_name(name, name_len, RPC_SYSTEM_ID_HEADER)) {
+		keep_system_id(c, value, len);
 	}
 }
 

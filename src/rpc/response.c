@@ -3,6 +3,7 @@
  * may put status, message and details into the first headers or into trailers. These are the
  * nghttp2 callbacks of a client's session; everything in them comes from a peer.
  */
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -51,8 +52,8 @@ rpc_connection_submit(struct rpc_connection *c, struct rpc_request *r)
 	const char           *scheme   = c->wire.ssl != NULL ? "https" : "http";
 	const char           *role     = sec_component_name(c->ch->component);
 	nghttp2_data_provider provider = {.read_callback = read_request};
-	char                  authority[300], timeout[RPC_TIMEOUT_TEXT_SIZE];
-	nghttp2_nv            nv[12];
+	char                  authority[300], timeout[RPC_TIMEOUT_TEXT_SIZE], system_id[17];
+	nghttp2_nv            nv[13];
 	size_t                n   = 0;
 	uint64_t              now = rpc_now_ms();
 
@@ -67,6 +68,10 @@ rpc_connection_submit(struct rpc_connection *c, struct rpc_request *r)
 	if (c->ch->component != SEC_COMPONENT_UNDEFINED) {
 		nv[n++] = RPC_NV("x-daos-component", role, strlen(role));
 		nv[n++] = RPC_NV_LITERAL("x-daos-version", DAOS_VERSION);
+	}
+	if (r->system_id != 0) {
+		(void)snprintf(system_id, sizeof(system_id), "%016" PRIx64, r->system_id);
+		nv[n++] = RPC_NV(RPC_SYSTEM_ID_HEADER, system_id, strlen(system_id));
 	}
 	if (accepts_gzip(c->ch))
 		nv[n++] = RPC_NV_LITERAL("grpc-accept-encoding", "gzip");

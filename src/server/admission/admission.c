@@ -7,7 +7,9 @@
 #include "common/log.h"
 #include "replicas/replicas.pb-c.h"
 #include "rpc/deferred.h"
+#include "rpc/system_id.h"
 #include "server/admission/admission_private.h"
+#include "server/discovery/discovery.h"
 #include "server/request/request_limits.h"
 
 /* A string field of a message, when its type has one of that name. */
@@ -46,7 +48,10 @@ srv_admit(struct srv_admission *s, struct rpc_call *call, const ProtobufCMessage
         };
 	struct srv_gate_self self = srv_db_describe(s->database);
 
-	q.has_sys = get_text(req, "sys", &q.sys);
+	self.host_id     = srv_discovery_host_id(s->discovery);
+	self.database_id = srv_discovery_database_id(s->discovery);
+	q.system_id      = rpc_call_system_id(call);
+	q.has_sys        = get_text(req, "sys", &q.sys);
 	if (srv_gate_check(&q, &self, &status)) {
 		struct fault f = FAULT_INIT;
 
@@ -80,9 +85,10 @@ srv_admission_new(const struct srv_admission_deps *deps, struct srv_admission **
 
 	if (s == NULL)
 		return -ENOMEM;
-	s->loop     = deps->host->loop;
-	s->names    = deps->names;
-	s->database = deps->database;
+	s->loop      = deps->host->loop;
+	s->names     = deps->names;
+	s->database  = deps->database;
+	s->discovery = deps->discovery;
 
 	r = srv_holds_init(s);
 	if (r < 0) {

@@ -5,6 +5,7 @@
 
 struct srv_admission;
 struct srv_db;
+struct srv_discovery;
 struct srv_host;
 struct srv_names;
 
@@ -13,6 +14,7 @@ struct srv_admission_deps {
 	const struct srv_host *host;
 	struct srv_names      *names;
 	struct srv_db         *database;
+	struct srv_discovery  *discovery;
 };
 
 int srv_admission_new(const struct srv_admission_deps *deps, struct srv_admission **ret);

@@ -27,6 +27,16 @@ write_message(const Handover__State *state)
 	return write(fd, data, size) == (ssize_t)size ? TAKE_FD(fd) : -ENOSPC;
 }
 
+/* The oldest version that can hold the state, so that the way back stays open. */
+static uint32_t
+needed_version(const struct srv_engines_saved *saved)
+{
+	for (size_t i = 0; i < saved->n; i++)
+		if (saved->list[i]->phase == HANDOVER__ENGINE__PHASE__JOINING)
+			return 2;
+	return 1;
+}
+
 int
 srv_handover_write(const struct srv_opts *opts, const struct srv_host *host,
 		   const struct srv_modules *modules, const Handover__Database *database)
@@ -39,7 +49,7 @@ srv_handover_write(const struct srv_opts *opts, const struct srv_host *host,
 	identity.control_address = (char *)host->net.control_addr;
 	identity.replica_address = (char *)host->net.replica_addr;
 	identity.fault_domain    = host->fault_domain;
-	state.version            = SRV_HANDOVER_VERSION;
+	state.version            = needed_version(&saved);
 	state.program            = (char *)opts->program;
 	state.executable         = (char *)opts->executable;
 	state.config_path        = host->cfg->path;
@@ -61,9 +71,9 @@ is_complete(const Handover__State *state)
 	for (size_t i = 0; i < state->n_engines; i++) {
 		const Handover__Engine *e = state->engines[i];
 
-		if (e->restart == NULL || (unsigned)e->phase > HANDOVER__ENGINE__PHASE__READY)
+		if (e->restart == NULL || (unsigned)e->phase > HANDOVER__ENGINE__PHASE__JOINING)
 			return false;
-		if (e->phase == HANDOVER__ENGINE__PHASE__READY &&
+		if (e->phase >= HANDOVER__ENGINE__PHASE__READY &&
 		    (e->process == NULL || e->process->ready == NULL || e->process->pid <= 0))
 			return false;
 	}

@@ -7,8 +7,8 @@
 #include "handover/handover.pb-c.h"
 #include "server/daemon/modules.h"
 
-/* The newest version that this release reads, and the one that it writes. */
-#define SRV_HANDOVER_VERSION 1
+/* The newest version that this release reads. */
+#define SRV_HANDOVER_VERSION 2
 
 /* Inherited descriptors (common/inherit.h). The harness and the exporter name their own. */
 #define SRV_FD_STATE     "state"     /* a packed handover.State */

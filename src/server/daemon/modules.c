@@ -38,6 +38,22 @@ new_database(struct srv_modules *m, const struct srv_modules_opts *o)
 }
 
 static int
+new_discovery(struct srv_modules *m, const struct srv_modules_opts *o)
+{
+	struct srv_discovery_deps deps = {
+	    .host     = o->host,
+	    .storage  = o->storage,
+	    .client   = o->client,
+	    .io       = o->io,
+	    .engines  = m->engines,
+	    .database = m->database,
+	    .resumed  = o->server->resume != NULL,
+	};
+
+	return srv_discovery_new(&deps, &m->discovery);
+}
+
+static int
 new_eventlog(struct srv_modules *m, const struct srv_modules_opts *o)
 {
 	struct srv_eventlog_deps deps = {
@@ -69,9 +85,10 @@ static int
 new_admission(struct srv_modules *m, const struct srv_modules_opts *o)
 {
 	struct srv_admission_deps deps = {
-	    .host     = o->host,
-	    .names    = m->names,
-	    .database = m->database,
+	    .host      = o->host,
+	    .names     = m->names,
+	    .database  = m->database,
+	    .discovery = m->discovery,
 	};
 
 	return srv_admission_new(&deps, &m->admission);
@@ -124,6 +141,7 @@ new_mgmt(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .database  = m->database,
 	    .group     = m->group,
 	    .pools     = m->pools,
+	    .discovery = m->discovery,
 	    .ctl       = m->ctl,
 	    .on_erased = o->on_erased,
 	    .arg       = o->arg,
@@ -150,12 +168,13 @@ static int
 new_health(struct srv_modules *m, const struct srv_modules_opts *o)
 {
 	struct srv_health_deps deps = {
-	    .host     = o->host,
-	    .client   = o->client,
-	    .tls      = o->tls,
-	    .harness  = srv_engines_harness(m->engines),
-	    .database = m->database,
-	    .ctl      = m->ctl,
+	    .host      = o->host,
+	    .client    = o->client,
+	    .tls       = o->tls,
+	    .harness   = srv_engines_harness(m->engines),
+	    .database  = m->database,
+	    .discovery = m->discovery,
+	    .ctl       = m->ctl,
 	};
 
 	return srv_health_new(&deps, &m->health);
@@ -186,6 +205,8 @@ srv_modules_init(struct srv_modules *m, const struct srv_modules_opts *o, struct
 		r = new_engines(m, o, f);
 	if (r == 0)
 		r = new_database(m, o);
+	if (r == 0)
+		r = new_discovery(m, o);
 	if (r == 0)
 		r = new_eventlog(m, o);
 	if (r == 0)
@@ -218,6 +239,8 @@ srv_modules_register(struct srv_modules *m, struct rpc_server *rpc, struct drpc_
 	if (r == 0)
 		r = srv_db_register(m->database, rpc);
 	if (r == 0)
+		r = srv_discovery_register(m->discovery, rpc);
+	if (r == 0)
 		r = srv_eventlog_register(m->eventlog, rpc);
 	if (r == 0)
 		r = srv_pools_register(m->pools, rpc, drpc);
@@ -241,6 +264,7 @@ srv_modules_detach(struct srv_modules *m)
 	srv_health_detach(m->health);
 	srv_backup_detach(m->backup);
 	srv_eventlog_detach(m->eventlog);
+	srv_discovery_detach(m->discovery);
 	srv_engines_detach(m->engines);
 	srv_db_detach(m->database);
 	srv_mgmt_detach(m->mgmt);
@@ -263,6 +287,7 @@ srv_modules_fini(struct srv_modules *m)
 	m->admission = srv_admission_free(m->admission);
 	m->group     = srv_group_free(m->group);
 	m->eventlog  = srv_eventlog_free(m->eventlog);
+	m->discovery = srv_discovery_free(m->discovery);
 	m->database  = srv_db_free(m->database);
 	m->engines   = srv_engines_free(m->engines);
 	m->events    = srv_events_free(m->events);

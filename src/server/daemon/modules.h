@@ -7,6 +7,7 @@
 #include "server/ctl/ctl.h"
 #include "server/daemon/server.h"
 #include "server/db/db.h"
+#include "server/discovery/discovery.h"
 #include "server/engines/engines.h"
 #include "server/eventlog/eventlog.h"
 #include "server/events/events.h"
@@ -36,6 +37,7 @@ struct srv_modules {
 	struct srv_events    *events;
 	struct srv_engines   *engines;
 	struct srv_db        *database;
+	struct srv_discovery *discovery;
 	struct srv_eventlog  *eventlog;
 	struct srv_group     *group;
 	struct srv_admission *admission;

@@ -174,6 +174,9 @@ report_success(struct srv_reexec *x)
 
 		if (before != NULL && har_instance_pid(har_harness_get(harness, i)) != before->pid)
 			strbuf_addf(&text, "; engine %zu exited meanwhile", i);
+		else if (before != NULL &&
+			 har_instance_state(har_harness_get(harness, i)) != HAR_STATE_READY)
+			strbuf_addf(&text, "; engine %zu is joining", i);
 	}
 	log_notice("%s", strbuf_str(&text));
 	srv_eventlog_note(x->deps.modules->eventlog, "server_reexec", SRV_SEV_NOTICE, "%s",

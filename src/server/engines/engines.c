@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/system_info.h"
 #include "common/log.h"
 #include "control/ms.h"
 #include "control/retry.h"
@@ -28,6 +29,15 @@ struct srv_join_sent {
 static void send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank);
 
 static void
+note_answer(struct srv_engines *s, const struct har_instance *i, bool refused,
+	    const Admin__SystemInfo *info)
+{
+	s->refused[har_instance_index(i)] = refused;
+	if (s->on_join != NULL)
+		s->on_join(info, s->join_arg);
+}
+
+static void
 join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void *arg)
 {
 	struct srv_join_sent *j    = arg;
@@ -35,6 +45,7 @@ join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void
 	struct har_instance  *i    = j->i;
 	struct srv_engines   *s    = j->s;
 	struct rank_key       key  = {0};
+	Admin__SystemInfo    *info;
 
 	j->s->joins_sent[har_instance_index(i)] = NULL;
 	free(j);
@@ -48,12 +59,17 @@ join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void
 			fault_plain(&f, -EIO, "%s", rpc_status_format(status, text, sizeof(text)));
 		if (har_instance_rank(i) == DAOS_RANK_NIL &&
 		    har_instance_state(i) == HAR_STATE_JOINING &&
-		    strstr(f.description, SRV_TEXT_FOREIGN_RANK) != NULL)
+		    strstr(f.description, SRV_TEXT_FOREIGN_RANK) != NULL) {
 			send_join(s, i, DAOS_RANK_NIL); /* rank 0 is taken */
-		else
-			har_instance_join_failed(i, &f);
+			return;
+		}
+		if (!status->local)
+			note_answer(s, i, true, NULL);
+		har_instance_join_failed(i, &f);
 		return;
 	}
+	info = system_info_extract(msg);
+	note_answer(s, i, false, info);
 	(void)rank_key_extract(msg, &key); /* the engine logs it when it gets none */
 	har_embedded_set_key(i, &key);
 	har_embedded_set_last_start(i, last_start_extract(msg));
@@ -65,7 +81,9 @@ join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void
 		   .rank        = resp->rank,
 		   .map_version = resp->map_version,
 		   .local_join  = resp->localjoin,
+		   .system_id   = info != NULL ? info->system_id : 0,
 	       });
+	admin__system_info__free_unpacked(info, NULL);
 }
 
 /* Gives up a join nobody waits for any more. */
@@ -98,6 +116,10 @@ join_repeats(const struct rpc_status *status, const char *host, uint64_t delay_m
 	srv_cause_set(&j->s->causes[har_instance_index(j->i)],
 		      ctl_status_weight(status) == CTL_WEIGHT_LEADER ||
 			      ctl_status_weight(status) == CTL_WEIGHT_REPLICAS ? "" : text);
+	if (ctl_status_is_other_system(status))
+		srv_cause_set_fault(&j->s->causes[har_instance_index(j->i)], &status->fault);
+	note_answer(j->s, j->i, ctl_status_is_other_system(status), NULL);
+	har_instance_join_retried(j->i);
 	log_debug("engine %u: join at %s: %s; again in %llu ms", har_instance_index(j->i), host,
 		  text, (unsigned long long)delay_ms);
 	if (strncmp(text, j->last, sizeof(j->last) - 1) == 0)
@@ -157,17 +179,22 @@ send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank)
 	har_instance_join_failed(i, &f);
 }
 
-static void
-on_join(struct har_instance *i, const struct har_notify *n, void *arg)
+void
+srv_engines_join(struct srv_engines *s, struct har_instance *i)
 {
-	struct srv_engines *s    = arg;
-	uint32_t           rank = har_instance_rank(i);
+	uint32_t rank = har_instance_rank(i);
 
 	/* The first engine of the bootstrap replica is rank 0. */
 	if (rank == DAOS_RANK_NIL && s->host->net.is_bootstrap && har_instance_index(i) == 0 &&
 	    !har_instance_replace(i))
 		rank = 0;
 	send_join(s, i, rank);
+}
+
+static void
+on_join(struct har_instance *i, const struct har_notify *n, void *arg)
+{
+	srv_engines_join(arg, i);
 }
 
 /* ---- other callbacks ---- */
@@ -218,7 +245,8 @@ publish_died(struct srv_engines *s, const struct har_instance *i, struct srv_eve
 
 	(void)snprintf(msg, sizeof(msg), "DAOS engine %u exited unexpectedly: %s",
 		       har_instance_index(i), e->engine_error);
-	if (strstr(har_instance_last_error(i), SRV_TEXT_FOREIGN_RANK) != NULL)
+	if (strstr(har_instance_last_error(i), SRV_TEXT_FOREIGN_RANK) != NULL ||
+	    strstr(har_instance_last_error(i), SRV_TEXT_OTHER_SYSTEM) != NULL)
 		e->rank = DAOS_RANK_NIL; /* the real owner of the rank is not affected */
 	e->id         = SRV_EVENT_ENGINE_DIED;
 	e->type       = SRV_EVENT_STATE_CHANGE;
@@ -289,6 +317,9 @@ on_state(struct har_instance *i, enum har_state from, enum har_state to, void *a
 
 	if (to == HAR_STATE_CHECKING || from == HAR_STATE_JOINING)
 		srv_cause_set(&s->causes[har_instance_index(i)], "");
+	/* A refusal ends with the next start, or when an engine that still tries is stopped. */
+	if (to == HAR_STATE_CHECKING || s->joins_sent[har_instance_index(i)] != NULL)
+		s->refused[har_instance_index(i)] = false;
 	if (to == HAR_STATE_CHECKING)
 		log_info("Checking DAOS I/O Engine instance %u storage ...", har_instance_index(i));
 	else if (to == HAR_STATE_STARTING)

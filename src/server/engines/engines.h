@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "admin/discovery.pb-c.h"
 #include "common/fault.h"
 #include "loop/loop.h"
 
@@ -40,6 +41,11 @@ struct har_harness *srv_engines_harness(const struct srv_engines *s);
 int srv_engines_subscribe_ready(struct srv_engines *s, loop_fn fn, void *arg);
 /* Sets the one callback that runs when the storage of engine 0 is mounted. */
 void srv_engines_on_storage(struct srv_engines *s, srv_storage_cb cb, void *arg);
+/* Sets the one callback for answers to joins. info is NULL after a refusal, and from older leaders. */
+typedef void (*srv_join_cb)(const Admin__SystemInfo *info, void *arg);
+void srv_engines_on_join(struct srv_engines *s, srv_join_cb cb, void *arg);
+/* Whether the management service refused the engine's latest join. */
+bool srv_engines_is_refused(const struct srv_engines *s, unsigned idx);
 /* The latest failure of an engine; empty when there is none. */
 const char *srv_engines_cause(const struct srv_engines *s, unsigned idx);
 /* Whether an automatic restart waits for its delay. */

@@ -38,6 +38,9 @@ struct srv_engines {
 	struct srv_subscribers on_ready;
 	srv_storage_cb         on_storage;
 	void                  *storage_arg;
+	bool                   refused[HAR_INSTANCES_MAX];
+	srv_join_cb            on_join;
+	void                  *join_arg;
 
 	STAILQ_HEAD(, srv_validation) validations; /* credentials that wait for a worker */
 	unsigned n_verifying;
@@ -45,6 +48,8 @@ struct srv_engines {
 
 /* ---- engines.c: what the harness asks of us ---- */
 void srv_engines_callbacks(struct srv_engines *s, struct har_callbacks *cb);
+/* Sends the join of an engine that is joining. */
+void srv_engines_join(struct srv_engines *s, struct har_instance *i);
 /* Logs what the engines go through. */
 int srv_engines_watch(struct srv_engines *s);
 

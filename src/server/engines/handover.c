@@ -23,6 +23,7 @@ srv_engines_save(const struct srv_engines *s, struct srv_engines_saved *ret)
 		ret->list[i]          = &ret->instances[i].engine;
 		ret->list[i]->restart = restart;
 		ret->list[i]->cause   = (char *)s->causes[i].text;
+		ret->list[i]->refused = s->refused[i];
 		ret->n++;
 	}
 	return r;
@@ -50,6 +51,7 @@ srv_engines_restore(struct srv_engines *s, const Handover__State *state, struct 
 		if (r < 0)
 			return r;
 		srv_cause_set(&s->causes[i], e->cause);
+		s->refused[i] = e->refused;
 		to->was_ready = e->restart->was_ready;
 		to->early     = e->restart->early;
 		to->restarted = e->restart->restarted;
@@ -65,8 +67,10 @@ void
 srv_engines_announce(struct srv_engines *s)
 {
 	for (size_t i = 0; i < har_harness_count(s->harness); i++) {
-		const struct har_instance *engine = har_harness_get(s->harness, i);
+		struct har_instance *engine = har_harness_get(s->harness, i);
 
+		if (har_instance_state(engine) == HAR_STATE_JOINING)
+			srv_engines_join(s, engine);
 		if (har_instance_state(engine) != HAR_STATE_READY)
 			continue;
 		log_info("DAOS I/O Engine instance %zu was taken over: rank=%u pid=%d", i,

@@ -86,6 +86,19 @@ srv_engines_on_storage(struct srv_engines *s, srv_storage_cb cb, void *arg)
 	s->storage_arg = arg;
 }
 
+void
+srv_engines_on_join(struct srv_engines *s, srv_join_cb cb, void *arg)
+{
+	s->on_join  = cb;
+	s->join_arg = arg;
+}
+
+bool
+srv_engines_is_refused(const struct srv_engines *s, unsigned idx)
+{
+	return s->refused[idx];
+}
+
 const char *
 srv_engines_cause(const struct srv_engines *s, unsigned idx)
 {

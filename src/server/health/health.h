@@ -9,6 +9,7 @@ struct rpc_server;
 struct sec_tls;
 struct srv_ctl;
 struct srv_db;
+struct srv_discovery;
 struct srv_health;
 struct srv_host;
 
@@ -19,6 +20,7 @@ struct srv_health_deps {
 	struct sec_tls        *tls; /* NULL: plaintext */
 	struct har_harness    *harness;
 	struct srv_db         *database;
+	struct srv_discovery  *discovery;
 	struct srv_ctl        *ctl;
 };
 

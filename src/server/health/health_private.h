@@ -5,6 +5,7 @@
 #include "harness/harness.h"
 #include "health/pool_probe.h"
 #include "server/db/db.h"
+#include "server/discovery/discovery.h"
 #include "server/health/health.h"
 #include "server/host/host.h"
 
@@ -37,10 +38,10 @@ struct srv_inventory {
 };
 
 struct srv_health_host {
-	struct srv_health     *owner;
-	char                   address[SYS_ADDR_SIZE];
-	Health__Host__Role     role;
-	bool                   in_use; /* a replica, or it has a rank that is not AdminExcluded */
+	struct srv_health *owner;
+	char               address[SYS_ADDR_SIZE];
+	Health__Host__Role role;
+	bool in_use; /* it has a replica, a refused engine or a rank that is not AdminExcluded */
 	struct srv_check_state check;
 	struct ctl_host_probe *probe;
 	Health__Host          *result;      /* NULL: none */

@@ -79,6 +79,23 @@ list_replica(struct srv_health *s, const char *address, bool votes)
 }
 
 static int
+list_refused(struct srv_health *s)
+{
+	const char *address;
+
+	for (size_t i = 0; (address = srv_discovery_refused_host(s->deps.discovery, i)) != NULL;
+	     i++) {
+		struct srv_health_host *host = list_host(s, address);
+
+		if (host == NULL)
+			return -ENOMEM;
+		host->in_use = true;
+		host->check.version++; /* a result from before the refusal does not count */
+	}
+	return 0;
+}
+
+static int
 list_all(struct srv_health *s)
 {
 	struct sys_db     *db      = srv_health_db(s);
@@ -101,7 +118,7 @@ list_all(struct srv_health *s)
 		host->in_use |= member->state != SYS_MEMBER_ADMIN_EXCLUDED;
 		host->check.version += member->last_update_ns + member->state;
 	}
-	return r;
+	return r < 0 ? r : list_refused(s);
 }
 
 /* What the table depends on besides the members. */
@@ -109,6 +126,7 @@ static uint32_t
 replicas_checksum(const struct srv_health *s, const struct sys_db *db)
 {
 	struct rep_info group;
+	const char     *refused;
 	uint32_t        crc = crc32c(0, &sys_db_generation(db)->id, sizeof(uint64_t));
 
 	sys_db_info(db, &group);
@@ -117,6 +135,9 @@ replicas_checksum(const struct srv_health *s, const struct sys_db *db)
 			     strlen(group.servers[i].address));
 	vec_foreach (&s->deps.host->net.replicas, address)
 		crc = crc32c(crc, *address, strlen(*address));
+	for (size_t i = 0; (refused = srv_discovery_refused_host(s->deps.discovery, i)) != NULL;
+	     i++)
+		crc = crc32c(crc, refused, strlen(refused));
 	return crc;
 }
 

@@ -179,6 +179,9 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 		m.facts.engine_pools   = round->pools->list;
 		m.facts.n_engine_pools = round->pools->n;
 	}
+	m.facts.system_id             = srv_discovery_host_id(s->deps.discovery);
+	m.facts.configured_replicas   = s->deps.host->net.configured.v;
+	m.facts.n_configured_replicas = s->deps.host->net.configured.n;
 	if (db != NULL)
 		add_copy(s, db, &m);
 	m.facts.time_ms = loop_wall_ms(s->loop);

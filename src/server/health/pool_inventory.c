@@ -53,18 +53,29 @@ find_strays(const struct sys_db *db, struct srv_inventory *inventory)
 	return 0;
 }
 
+/* The engines of such a host say nothing about the ranks and pools of this system. */
+static bool
+is_foreign(const struct srv_health *s, const Health__HostFacts *facts)
+{
+	return facts != NULL && facts->system_id != 0 &&
+	       facts->system_id != srv_discovery_database_id(s->deps.discovery);
+}
+
 void
 srv_inventory_store(struct srv_health_host *host)
 {
 	const struct sys_db *db    = srv_health_db(host->owner);
 	Health__HostFacts   *facts = host->result != NULL ? host->result->facts : NULL;
-	struct srv_inventory fresh = {.epoch = host->probe_epoch};
+	struct srv_inventory fresh = {0};
 
 	if (facts != NULL) {
 		fresh.engines         = TAKE_PTR(facts->engine_pools);
 		fresh.n_engines       = facts->n_engine_pools;
 		facts->n_engine_pools = 0;
 	}
+	if (is_foreign(host->owner, facts))
+		srv_inventory_fini(&fresh);
+	fresh.epoch = host->probe_epoch;
 	srv_inventory_watch(host->owner);
 	if (db == NULL || fresh.epoch != host->owner->pools_epoch || find_strays(db, &fresh) < 0) {
 		srv_inventory_fini(&fresh);

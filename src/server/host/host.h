@@ -1,6 +1,7 @@
 /*
  * Facts about this host that every module may read. After the start only two of them change: the
- * daemon sets `stopping`, and the db module maintains `net.replicas`.
+ * daemon sets `stopping`, and `net.replicas` is maintained by the db module on a replica and by
+ * the discovery module elsewhere.
  */
 #pragma once
 
@@ -41,7 +42,9 @@ struct srv_host {
 	bool               stopping;
 };
 
-int  srv_net_init(struct srv_net *net, const struct cfg_server *cfg, const struct hw_netifs *ifs,
-		  struct fault *f);
+int srv_net_init(struct srv_net *net, const struct cfg_server *cfg, const struct hw_netifs *ifs,
+		 struct fault *f);
+/* Replaces net->replicas; by the configured ones if n is 0. On failure the old ones stay. */
+int  srv_net_learn_replicas(struct srv_net *net, const char *const *replicas, size_t n);
 void srv_net_fini(struct srv_net *net);
 bool srv_net_is_local(const struct hw_netifs *ifs, const char *ip);

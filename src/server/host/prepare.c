@@ -319,6 +319,31 @@ srv_net_init(struct srv_net *net, const struct cfg_server *cfg, const struct hw_
 	return 0;
 }
 
+int
+srv_net_learn_replicas(struct srv_net *net, const char *const *replicas, size_t n)
+{
+	struct srv_net fresh = {0};
+	int            r;
+
+	if (n == 0) {
+		replicas = (const char *const *)net->configured.v;
+		n        = net->configured.n;
+	}
+	r = vec_reserve(&fresh.replicas, n);
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		fresh.replicas.v[fresh.replicas.n++] = strdup(replicas[i]);
+		r = fresh.replicas.v[i] != NULL ? 0 : -ENOMEM;
+	}
+	if (r == 0) {
+		__typeof__(net->replicas) old = net->replicas;
+
+		net->replicas  = fresh.replicas;
+		fresh.replicas = old;
+	}
+	srv_net_fini(&fresh);
+	return r;
+}
+
 void
 srv_net_fini(struct srv_net *net)
 {

@@ -79,6 +79,31 @@ host_is_down(struct check *c, const struct target *t, const struct rpc_status *s
 }
 
 static void
+host_is_foreign(struct check *c, const struct target *t, const struct rpc_status *status)
+{
+	const char *why = status->fault.description;
+	char        msg[1500];
+
+	if (t->rank == DAOS_RANK_NIL) {
+		(void)fault_plain(
+		    c->fault, -EXDEV,
+		    "nothing was erased: replica %s: %s; to leave it out, run dmg system "
+		    "replica remove %s",
+		    t->addr, why, t->addr);
+	} else if (t->admin_excluded) {
+		(void)snprintf(msg, sizeof(msg), "skipped: %s", why);
+		add_result(c, t, false, "adminexcluded", msg);
+	} else {
+		(void)snprintf(
+		    msg, sizeof(msg),
+		    "nothing was erased: %s; to leave the host out, run dmg system exclude "
+		    "--ranks %u",
+		    why, t->rank);
+		add_result(c, t, true, "unresponsive", msg);
+	}
+}
+
+static void
 answered(size_t index, const char *host, const struct rpc_status *status,
 	 const ProtobufCMessage *resp, void *arg)
 {
@@ -87,7 +112,9 @@ answered(size_t index, const char *host, const struct rpc_status *status,
 
 	if (status->code == RPC_UNIMPLEMENTED || status->code == RPC_PERMISSION_DENIED)
 		return;
-	if (status->code != RPC_OK)
+	if (ctl_status_is_other_system(status))
+		host_is_foreign(c, t, status);
+	else if (status->code != RPC_OK)
 		host_is_down(c, t, status);
 	else if (t->rank != DAOS_RANK_NIL &&
 		 rank_runs((const Health__HostStatusResp *)resp, t->rank))

@@ -9,6 +9,7 @@ struct rpc_call;
 struct rpc_server;
 struct srv_ctl;
 struct srv_db;
+struct srv_discovery;
 struct srv_events;
 struct srv_group;
 struct srv_host;
@@ -25,6 +26,7 @@ struct srv_mgmt_deps {
 	struct srv_names      *names;
 	struct srv_events     *events;
 	struct har_harness    *harness;
+	struct srv_discovery  *discovery;
 	struct srv_db         *database;
 	struct srv_group      *group;
 	struct srv_pools      *pools;

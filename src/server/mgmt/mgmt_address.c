@@ -189,6 +189,8 @@ on_status(size_t index, const char *host, const struct rpc_status *status,
 
 	if (status->code == RPC_OK)
 		take_status(op, index, (const Health__HostStatusResp *)resp);
+	else if (index == NEW && status->fault.code == FAULT_SERVER_OTHER_SYSTEM)
+		(void)fault_plain(&op->fault, -EXDEV, "%s: %s", host, status->fault.description);
 	else if (index == NEW)
 		(void)fault_plain(&op->fault, -EHOSTUNREACH, "start daos_server at %s first: %s",
 				  host, rpc_status_format(status, text, sizeof(text)));

@@ -12,6 +12,7 @@
 #include "common/log.h"
 #include "drpc/last_start.h"
 #include "harness/embedded.h"
+#include "server/discovery/discovery.h"
 #include "server/group/group.h"
 #include "server/mgmt/join_key.h"
 #include "server/mgmt/mgmt_private.h"
@@ -82,10 +83,13 @@ join_reply(struct srv_join *j, bool local)
 	const char    *checker = sys_db_attr(srv_db_get(j->s->database), SYS_ATTR_CHECKER_ENABLED);
 	struct rank_key_field key;
 	struct last_start_field last_start;
+	Admin__SystemInfo        info = srv_discovery_describe(j->s->discovery);
+	struct system_info_field field;
 
 	if (j->key.s[0] != '\0')
 		rank_key_attach(&resp.base, &j->key, &key);
 	last_start_attach(&resp.base, j->last_start, &last_start);
+	(void)system_info_attach(&resp.base, &info, &field); /* its list is limited, so it fits */
 	resp.rank        = j->rank;
 	resp.map_version = j->map_version;
 	resp.localjoin   = local;

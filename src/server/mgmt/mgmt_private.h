@@ -30,6 +30,7 @@ struct srv_mgmt {
 	struct srv_names        *names;
 	struct srv_events       *events;
 	struct har_harness      *harness;
+	struct srv_discovery    *discovery;
 	struct srv_db           *database;
 	struct srv_group        *group;
 	struct srv_pools        *pools;

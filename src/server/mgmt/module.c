@@ -50,6 +50,7 @@ srv_mgmt_new(const struct srv_mgmt_deps *deps, struct srv_mgmt **ret)
 	s->loop      = deps->host->loop;
 	s->cfg       = deps->host->cfg;
 	s->host      = deps->host;
+	s->discovery = deps->discovery;
 	s->storage   = deps->storage;
 	s->client    = deps->client;
 	s->names     = deps->names;

@@ -6,6 +6,7 @@
 
 #include "common/log.h"
 #include "control/ms.h"
+#include "server/discovery/discovery.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/mgmt/suspects.h"
 #include "server/pools/pools.h"
@@ -173,10 +174,33 @@ change_new(struct srv_mgmt *s, struct rpc_call *call, const Shared__ClusterEvent
 	return NULL;
 }
 
+/* The join of an engine replaces whatever was to be reported about its earlier processes. */
+static bool
+is_superseded(const struct srv_state_change *c)
+{
+	const struct har_instance *i = har_harness_find_rank(c->s->harness, c->req->event->rank);
+
+	return c->sent != NULL && i != NULL && har_instance_state(i) == HAR_STATE_JOINING;
+}
+
 bool
 srv_mgmt_has_unrecorded_events(const struct srv_mgmt *s)
 {
-	return s->changes != NULL;
+	for (const struct srv_state_change *c = s->changes; c != NULL; c = c->next)
+		if (!is_superseded(c))
+			return true;
+	return false;
+}
+
+/* The engines of a replica may belong to another system than its database. */
+static bool
+leads_own_engines(const struct srv_mgmt *s)
+{
+	uint64_t engines  = srv_discovery_host_id(s->discovery);
+	uint64_t database = srv_discovery_database_id(s->discovery);
+
+	return srv_db_get(s->database) != NULL && srv_db_is_leading(s->database) &&
+	       (engines == 0 || database == 0 || engines == database);
 }
 
 void
@@ -194,7 +218,7 @@ srv_submit_event(struct srv_mgmt *s, const struct srv_event *e)
 	struct srv_event_info    info;
 	Shared__RASEvent         pb;
 	Shared__ClusterEventReq  req    = SHARED__CLUSTER_EVENT_REQ__INIT;
-	bool leader = srv_db_get(s->database) != NULL && srv_db_is_leading(s->database);
+	bool                     leader = leads_own_engines(s);
 	struct srv_state_change *c;
 
 	if ((e->type != SRV_EVENT_STATE_CHANGE && !leader) ||

@@ -11,6 +11,8 @@
 #include "common/vec.h"
 #include "common/version.h"
 #include "rpc/policy.h"
+#include "server/request/join_refusal.h"
+#include "system/generation.h"
 
 /* ---- version ---- */
 
@@ -94,6 +96,66 @@ check_permission(const struct srv_gate_request *q, const struct rpc_policy *p,
 		       "access denied for *%s: rpc error: code = PermissionDenied desc = "
 		       "%s does not have permission to call %s",
 		       q->type_name, sec_component_name(q->cert), q->path);
+	return false;
+}
+
+/* ---- identity ---- */
+
+static void
+refuse_command(const char *own, const char *caller, struct fault *f)
+{
+	fault_set(f, FAULT_SERVER_OTHER_SYSTEM,
+		  SRV_TEXT_OTHER_SYSTEM ": the host belongs to system %s, but the request came from "
+					"system %s",
+		  own, caller);
+	fault_resolve(f, "the host was left unchanged; check that dmg talks to the system that you "
+			 "mean, then see dmg system health");
+}
+
+static void
+refuse_host(const char *own, const char *caller, const char *address, struct fault *f)
+{
+	fault_set(f, FAULT_SERVER_OTHER_SYSTEM,
+		  SRV_TEXT_OTHER_SYSTEM ": the calling host belongs to system %s, but %s to system %s",
+		  caller, str_empty(address) ? "the server that it asked" : address, own);
+	fault_resolve(f,
+		      "name the replicas of system %s in mgmt_svc_replicas of the calling host; only "
+		      "if its data belong to system %s, run daos_server forget-system there",
+		      caller, own);
+}
+
+static bool
+differs(uint64_t own, uint64_t caller)
+{
+	return own != 0 && own != caller;
+}
+
+/*
+ * A method concerns the host's engines, its database, or both if it is relayed. Where the part that
+ * it concerns has no identity, the other part stands for it.
+ */
+static bool
+check_identity(const struct srv_gate_request *q, const struct rpc_policy *p,
+	       const struct srv_gate_self *self, struct rpc_status *ret)
+{
+	bool         both = rpc_policy_has(p, RPC_POLICY_RELAYED);
+	uint64_t     own  = self->database_id != 0 ? self->database_id : self->host_id;
+	char         own_text[SYS_IDENTITY_TEXT_SIZE], caller_text[SYS_IDENTITY_TEXT_SIZE];
+	struct fault f = FAULT_INIT;
+
+	if ((p->admission == RPC_ADMIT_HOST && self->host_id != 0) ||
+	    (both && differs(self->host_id, q->system_id)))
+		own = self->host_id;
+	if (q->system_id == 0 || rpc_policy_has(p, RPC_POLICY_ANY_SYSTEM) ||
+	    !differs(own, q->system_id))
+		return true;
+	(void)sys_identity_text(own, own_text); /* both return the buffer */
+	(void)sys_identity_text(q->system_id, caller_text);
+	if (p->admission >= RPC_ADMIT_REPLICA && !both)
+		refuse_host(own_text, caller_text, self->address, &f);
+	else
+		refuse_command(own_text, caller_text, &f);
+	rpc_status_from_fault(ret, &f);
 	return false;
 }
 
@@ -265,7 +327,8 @@ srv_gate_check(const struct srv_gate_request *q, const struct srv_gate_self *sel
 	}
 	if (!check_ending(p, self, ret))
 		return false;
-	if (!check_version(q, ret) || !check_permission(q, p, ret))
+	if (!check_version(q, ret) || !check_permission(q, p, ret) ||
+	    !check_identity(q, p, self, ret))
 		return false;
 	return check_admission(q, p, self, ret);
 }

@@ -1,6 +1,6 @@
 /*
  * Who may call what, when: the checks every gRPC request passes before its handler, as a pure
- * function (wire-grpc.md §3, §4 and §6). Order: end of the server, version, permission, checker, system
+ * function (wire-grpc.md §3, §4 and §6). Order: end of the server, version, permission, identity, checker, system
  * name, replica, leader.
  */
 #pragma once
@@ -23,6 +23,7 @@ struct srv_gate_request {
 	const char        *header_version;
 	bool               has_sys; /* the message has a field `sys` */
 	const char        *sys;
+	uint64_t           system_id; /* of the caller; 0: it sent none */
 };
 
 enum srv_db_state {
@@ -35,6 +36,7 @@ enum srv_db_state {
 struct srv_gate_self {
 	bool               ending; /* stopping, or being erased */
 	const char        *system;
+	uint64_t           host_id, database_id; /* identities of the system; 0: none */
 	bool               checker_enabled;
 	bool               is_replica;
 	const char *const *replicas;

@@ -6,3 +6,5 @@
  * and an engine that had no rank yet asks again for any rank.
  */
 #define SRV_TEXT_FOREIGN_RANK "belongs to another host"
+/* The host belongs to another system. It reports no failure under its rank either. */
+#define SRV_TEXT_OTHER_SYSTEM "system identity mismatch"

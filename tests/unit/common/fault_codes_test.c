@@ -93,7 +93,7 @@ test_numbers_names_and_domains(void **state)
 
 	for (uint32_t code = 0; code < 2000; code++)
 		n_catalogue += fault_code_name(code) != NULL;
-	assert_int_equal(n, n_catalogue); /* no code of our own invention */
+	assert_int_equal(n + 1, n_catalogue); /* only SERVER_OTHER_SYSTEM is our own */
 }
 
 /* Whether the text names something to act on: a key, a program, a file, an option. */

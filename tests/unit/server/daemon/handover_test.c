@@ -1,4 +1,4 @@
-/* The state that earlier releases hand over: tests/stored/handover-1.hex. */
+/* The state that earlier releases hand over: tests/stored/handover-N.hex. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -19,9 +19,9 @@
 #define VERSION_OFFSET 1
 
 static int
-open_fixture(void)
+open_fixture(int version)
 {
-	char *path = fs_join(getenv("TEST_DATA_DIR"), "../stored/handover-1.hex");
+	char *path = str_format("%s/../stored/handover-%d.hex", getenv("TEST_DATA_DIR"), version);
 	char *text = NULL;
 	int   fd   = memfd_create("state", MFD_CLOEXEC);
 
@@ -73,7 +73,7 @@ restore_engines(const Handover__State *saved, struct har_harness *harness)
 static void
 version_1_is_taken_over(void **state)
 {
-	_cleanup_(closep) int fd      = open_fixture();
+	_cleanup_(closep) int fd      = open_fixture(1);
 	struct srv_resume    *resume  = NULL;
 	struct cfg_server    *cfg     = NULL;
 	struct stor_host     *storage = NULL;
@@ -109,9 +109,46 @@ version_1_is_taken_over(void **state)
 }
 
 static void
+version_2_is_taken_over_with_its_joining_engine(void **state)
+{
+	_cleanup_(closep) int fd      = open_fixture(2);
+	struct srv_resume    *resume  = NULL;
+	struct cfg_server    *cfg     = NULL;
+	struct stor_host     *storage = NULL;
+	struct har_harness   *harness = NULL;
+	struct loop          *loop    = NULL;
+	struct har_instance  *engine;
+	pid_t                 child = fork();
+
+	if (child == 0)
+		_exit(0);
+	assert_int_equal(srv_resume_open(fd, &resume, NULL), 0);
+	assert_int_equal(resume->state->version, 2);
+	assert_int_equal(srv_resume_load_config(resume, &cfg, NULL), 0);
+	assert_int_equal(loop_new(&loop), 0);
+	assert_int_equal(stor_host_new(&(struct stor_host_opts){.cfg = cfg}, &storage, NULL), 0);
+	assert_int_equal(har_harness_new(loop, &(struct har_opts){.cfg = cfg, .storage = storage},
+					 &harness, NULL),
+			 0);
+
+	engine                                  = har_harness_get(harness, 0);
+	resume->state->engines[0]->process->pid = child;
+	assert_int_equal(har_instance_restore(engine, resume->state->engines[0], NULL), 0);
+	assert_int_equal(har_instance_state(engine), HAR_STATE_JOINING);
+	assert_non_null(har_instance_notify(engine));
+	assert_true(har_instance_system_id(engine) != 0);
+
+	har_harness_free(harness);
+	loop_free(loop);
+	stor_host_free(storage);
+	cfg_server_free(cfg);
+	srv_resume_free(resume);
+}
+
+static void
 a_newer_version_is_refused(void **state)
 {
-	_cleanup_(closep) int fd     = open_fixture();
+	_cleanup_(closep) int fd     = open_fixture(1);
 	const uint8_t         newer  = SRV_HANDOVER_VERSION + 1;
 	struct srv_resume    *resume = NULL;
 	struct fault          f      = FAULT_INIT;
@@ -124,7 +161,7 @@ a_newer_version_is_refused(void **state)
 static void
 every_truncated_state_is_refused(void **state)
 {
-	_cleanup_(closep) int fd     = open_fixture();
+	_cleanup_(closep) int fd     = open_fixture(1);
 	struct srv_resume    *resume = NULL;
 	struct fault          f      = FAULT_INIT;
 
@@ -139,6 +176,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(version_1_is_taken_over),
+	    cmocka_unit_test(version_2_is_taken_over_with_its_joining_engine),
 	    cmocka_unit_test(a_newer_version_is_refused),
 	    cmocka_unit_test(every_truncated_state_is_refused),
 	};

@@ -268,6 +268,46 @@ test_version_is_judged_before_permission_and_name(void **state)
 	expect("then permission", &q, &self, RPC_PERMISSION_DENIED, "permission");
 }
 
+static void
+test_identity(void **state)
+{
+	static const struct {
+		const char *path;
+		uint64_t    caller, host, database;
+		const char *own; /* as the refusal names it; NULL: the call passes */
+	} rows[] = {
+	    {CTL("StopRanks"), 1, 1, 2, NULL},
+	    {CTL("StopRanks"), 2, 1, 2, "host belongs to system 0000000000000001"},
+	    {CTL("StartRanks"), 2, 1, 0, "came from system 0000000000000002"},
+	    {CTL("ResetFormatRanks"), 2, 0, 1, "host belongs to system 0000000000000001"},
+	    {CTL("ResetFormatRanks"), 0, 1, 1, NULL},
+	    {CTL("ResetFormatRanks"), 2, 0, 0, NULL},
+	    {MGMT("Join"), 2, 1, 2, NULL},
+	    {MGMT("Join"), 1, 1, 2, "10.0.0.1:10001 to system 0000000000000002"},
+	    {MGMT("ClusterEvent"), 1, 2, 0, "calling host belongs to system 0000000000000001"},
+	    {MGMT("SystemErase"), 2, 2, 2, NULL},
+	    {MGMT("SystemErase"), 2, 1, 2, "host belongs to system 0000000000000001"},
+	    {MGMT("SystemErase"), 1, 1, 2, "host belongs to system 0000000000000002"},
+	    {"/admin.EventSvc/EventsAppend", 2, 1, 1, "code = 690"},
+	    {"/admin.DiscoverySvc/Announce", 2, 1, 1, "code = 690"},
+	    {"/admin.DiscoverySvc/CheckIn", 2, 1, 1, NULL},
+	    {"/health.FactsSvc/GetHostFacts", 2, 1, 1, NULL},
+	    {"/replicas.ReplicaSvc/ReplicaStatus", 2, 1, 1, NULL},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		struct srv_gate_request q    = admin(rows[i].path);
+		struct srv_gate_self    self = leader();
+
+		q.cert             = SEC_COMPONENT_SERVER;
+		q.header_component = "server";
+		q.system_id        = rows[i].caller;
+		self.host_id       = rows[i].host;
+		self.database_id   = rows[i].database;
+		expect(rows[i].path, &q, &self, RPC_INTERNAL, rows[i].own);
+	}
+}
+
 int
 main(void)
 {
@@ -276,6 +316,7 @@ main(void)
 	    cmocka_unit_test(test_a_message_without_sys_and_headers_passes_the_version_check),
 	    cmocka_unit_test(test_permission),
 	    cmocka_unit_test(test_system_name),
+	    cmocka_unit_test(test_identity),
 	    cmocka_unit_test(test_replica_and_leader),
 	    cmocka_unit_test(test_who_asks_a_server_that_ends_is_told_to_try_again),
 	    cmocka_unit_test(test_what_servers_repeat_is_not_refused_for_a_passing_reason),

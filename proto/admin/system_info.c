@@ -1,0 +1,47 @@
+/* protobuf-c keeps the length prefix, a varint, as part of an unknown field's data. */
+#include "admin/system_info.h"
+
+#include <errno.h>
+
+#define FIELD_NUMBER 1001
+#define VARINT_MORE  0x80U
+
+int
+system_info_attach(ProtobufCMessage *msg, const Admin__SystemInfo *info,
+		   struct system_info_field *mem)
+{
+	size_t size = admin__system_info__get_packed_size(info);
+	size_t len  = 0;
+
+	if (size > sizeof(mem->bytes) - 2 || msg->n_unknown_fields >= SYSTEM_INFO_FIELDS_MAX)
+		return -EMSGSIZE;
+	for (; size >= VARINT_MORE; size >>= 7)
+		mem->bytes[len++] = (uint8_t)(size | VARINT_MORE);
+	mem->bytes[len++] = (uint8_t)size;
+	len += admin__system_info__pack(info, mem->bytes + len);
+	for (unsigned i = 0; i < msg->n_unknown_fields; i++)
+		mem->fields[i] = msg->unknown_fields[i];
+	mem->fields[msg->n_unknown_fields++] =
+	    (ProtobufCMessageUnknownField){.tag       = FIELD_NUMBER,
+					   .wire_type = PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED,
+					   .len       = len,
+					   .data      = mem->bytes};
+	msg->unknown_fields = mem->fields;
+	return 0;
+}
+
+Admin__SystemInfo *
+system_info_extract(const ProtobufCMessage *msg)
+{
+	for (unsigned i = 0; i < msg->n_unknown_fields; i++) {
+		const ProtobufCMessageUnknownField *u = &msg->unknown_fields[i];
+
+		if (u->tag != FIELD_NUMBER || u->wire_type != PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED)
+			continue;
+		for (size_t at = 0; at < u->len; at++)
+			if ((u->data[at] & VARINT_MORE) == 0)
+				return admin__system_info__unpack(NULL, u->len - at - 1,
+								  u->data + at + 1);
+	}
+	return NULL;
+}

@@ -1,0 +1,182 @@
+/*
+ * A host believes the leader that it has found itself: by a join, or by a check-in. An announcement
+ * can come from any server, so it is only a reason to check in, unless it is from that same leader's
+ * database.
+ */
+#include <string.h>
+
+#include "common/log.h"
+#include "server/discovery/discovery_private.h"
+
+#define CALL_MS       15000
+#define RETRY_MIN_MS  1000ULL
+#define RETRY_DOUBLES 8U /* about four minutes, for a leader that never has the method */
+#define TEXT(s)       ((char *)(uintptr_t)(s)) /* protobuf-c has no const fields */
+
+static bool
+lacks_identity(const struct har_instance *i)
+{
+	return har_instance_state(i) == HAR_STATE_READY && har_instance_system_id(i) == 0;
+}
+
+/* Its join may have been answered by an earlier leader. */
+static bool
+is_coming_up(const struct har_instance *i)
+{
+	return har_instance_state(i) == HAR_STATE_JOINING ||
+	       har_instance_state(i) == HAR_STATE_SETTING_UP;
+}
+
+static bool
+any_engine(const struct srv_discovery *s, bool (*test)(const struct har_instance *i))
+{
+	for (size_t i = 0; i < har_harness_count(s->harness); i++)
+		if (test(har_harness_get(s->harness, i)))
+			return true;
+	return false;
+}
+
+static bool
+has_refused_engine(const struct srv_discovery *s)
+{
+	for (unsigned i = 0; i < har_harness_count(s->harness); i++)
+		if (srv_engines_is_refused(s->deps.engines, i))
+			return true;
+	return false;
+}
+
+static bool
+is_member(const Admin__CheckInResp *resp, const struct har_instance *i)
+{
+	for (size_t k = 0; k < resp->n_member_uuids; k++)
+		if (str_eq(resp->member_uuids[k], har_instance_uuid(i)->s))
+			return true;
+	return false;
+}
+
+static void
+take_answer(struct srv_discovery *s, const Admin__CheckInResp *resp)
+{
+	uint64_t        own = srv_discovery_host_id(s);
+	struct srv_memo memo;
+
+	if (resp->system == NULL || resp->n_member_uuids == 0 ||
+	    srv_memo_from_info(resp->system, &memo) < 0 || (own != 0 && own != memo.system_id))
+		return;
+	srv_known_set(s, &memo);
+	for (size_t k = 0; k < har_harness_count(s->harness); k++) {
+		struct har_instance *i = har_harness_get(s->harness, k);
+
+		if (lacks_identity(i) && is_member(resp, i)) /* else its next join brings it */
+			(void)har_instance_set_system_id(i, memo.system_id);
+	}
+}
+
+static void
+on_answer(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
+{
+	struct srv_discovery *s = arg;
+	struct srv_check_in  *c = &s->check_in;
+	uint64_t              delay_ms;
+	char                  text[1200];
+
+	c->call = NULL;
+	if (status->code == RPC_OK) {
+		c->failures = 0;
+		take_answer(s, (const Admin__CheckInResp *)resp);
+		if (!c->wanted && has_refused_engine(s))
+			loop_timer_start(c->pause, SRV_REFUSED_CHECK_IN_MS, 0);
+		srv_discovery_wake(s);
+		return;
+	}
+	log_debug("check-in at the leader: %s", rpc_status_format(status, text, sizeof(text)));
+	delay_ms = RETRY_MIN_MS << MIN(c->failures, RETRY_DOUBLES);
+	if (has_refused_engine(s))
+		delay_ms = MIN(delay_ms, SRV_REFUSED_CHECK_IN_MS);
+	loop_timer_start(c->pause, c->wanted ? 0 : delay_ms, 0);
+	c->failures++;
+	c->wanted = true;
+}
+
+static int
+send_check_in(struct srv_discovery *s)
+{
+	Admin__CheckInReq          req = ADMIN__CHECK_IN_REQ__INIT;
+	Admin__CheckInReq__Engine  engines[HAR_INSTANCES_MAX];
+	Admin__CheckInReq__Engine *list[HAR_INSTANCES_MAX];
+
+	req.address            = s->deps.host->net.control_addr;
+	req.has_refused_engine = has_refused_engine(s);
+	req.engines            = list;
+	for (size_t k = 0; k < har_harness_count(s->harness); k++) {
+		const struct har_instance *i = har_harness_get(s->harness, k);
+
+		if (har_instance_rank(i) == DAOS_RANK_NIL)
+			continue;
+		admin__check_in_req__engine__init(&engines[k]);
+		engines[k].rank       = har_instance_rank(i);
+		engines[k].uuid       = TEXT(har_instance_uuid(i)->s);
+		list[req.n_engines++] = &engines[k];
+	}
+	return ctl_ms_call(s->deps.client,
+			   &(struct ctl_ms_opts){.service  = &admin__discovery_svc__descriptor,
+						 .method   = "CheckIn",
+						 .req      = &req.base,
+						 .total_ms = CALL_MS,
+						 .cb       = on_answer,
+						 .arg      = s},
+			   &s->check_in.call);
+}
+
+void
+srv_check_in_advance(struct srv_discovery *s)
+{
+	struct srv_check_in *c = &s->check_in;
+
+	if (c->call != NULL || loop_timer_active(c->pause))
+		return;
+	if (!has_refused_engine(s) && (!c->wanted || !har_harness_has_rank(s->harness) ||
+				       s->known.busy || any_engine(s, is_coming_up)))
+		return;
+	if (send_check_in(s) == 0)
+		c->wanted = false;
+	else
+		loop_timer_start(c->pause, RETRY_MIN_MS, 0);
+}
+
+void
+srv_check_in_on_join(const Admin__SystemInfo *info, void *discovery)
+{
+	struct srv_discovery *s = discovery;
+	struct srv_memo       memo;
+
+	if (info != NULL && srv_memo_from_info(info, &memo) == 0)
+		srv_known_set(s, &memo);
+	srv_discovery_wake(s);
+}
+
+void
+srv_handle_announce(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+{
+	struct srv_discovery  *s     = arg;
+	const struct srv_memo *known = &s->known.memo;
+	Admin__AnnounceResp    resp  = ADMIN__ANNOUNCE_RESP__INIT;
+	struct srv_memo        memo;
+	struct fault           f = FAULT_INIT;
+
+	if (srv_memo_from_info((const Admin__SystemInfo *)req, &memo) < 0) {
+		(void)fault_plain(&f, -EINVAL,
+				  "the announcement names no valid system or replicas");
+		rpc_call_fail_fault(call, &f);
+		return;
+	}
+	if (!srv_memo_equal(known, &memo) || any_engine(s, lacks_identity) ||
+	    has_refused_engine(s)) {
+		s->check_in.wanted = true;
+		loop_timer_stop(s->check_in.pause);
+		srv_discovery_wake(s);
+	}
+	if (memo.system_id == known->system_id && memo.generation == known->generation)
+		srv_known_set(s, &memo);
+	rpc_call_reply(call, &resp.base);
+}
