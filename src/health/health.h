@@ -24,6 +24,8 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(MS_NO_QUORUM, ERROR)                                                                     \
 	X(MS_NO_LEADER, ERROR)                                                                     \
 	X(REPLICA_DIVERGED, ERROR)                                                                 \
+	X(HOST_OTHER_SYSTEM, ERROR)                                                                \
+	X(ENGINE_REFUSED, ERROR)                                                                   \
 	X(SYSTEM_STOPPED, ERROR)                                                                   \
 	X(POOL_UNAVAILABLE, ERROR)                                                                 \
 	X(POOL_MISSING, ERROR)                                                                     \
@@ -33,6 +35,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(SERVER_UNREACHABLE, WARN)                                                                \
 	X(REPLICA_DOWN, WARN)                                                                      \
 	X(REPLICA_LAGGING, WARN)                                                                   \
+	X(REPLICA_LIST_OUTDATED, WARN)                                                             \
 	X(CHECKER_ENABLED, WARN)                                                                   \
 	X(RANK_NOT_JOINED, WARN)                                                                   \
 	X(RANK_UNRESPONSIVE, WARN)                                                                 \

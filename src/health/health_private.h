@@ -18,6 +18,7 @@ struct health_run {
 	const Health__SystemFacts *facts;
 	const Health__Host        *leader; /* NULL: no host claims to be one */
 	size_t                     n_voters;
+	VEC(const Health__Host *) replicas; /* voters or not */
 	VEC(struct health_line) lines;
 	int error; /* the first failure; checks do not test for it */
 };
@@ -49,6 +50,8 @@ int health_run_finish(struct health_run *run, struct health_report *ret);
 int health_run_init(struct health_run *run, const Health__SystemFacts *facts);
 /* NULL unless the host answered in full. */
 const Health__HostFacts *health_host_facts(const Health__Host *host);
+/* Whether the host's superblocks record another identity than the system's. */
+bool health_host_is_foreign(const struct health_run *run, const Health__Host *host);
 /* NULL unless the host answered and described its database. */
 const Health__Database *health_host_database(const Health__Host *host);
 bool                    health_replica_runs(const Health__Host *host);
@@ -86,6 +89,9 @@ void health_pool_loss_fini(struct health_pool_loss *loss);
 
 void health_check_replicas(struct health_run *run);
 void health_check_hosts(struct health_run *run);
+/* Called by health_check_hosts(): the first for every host, the second for those in use. */
+void health_check_refused_engines(struct health_run *run, const Health__Host *host);
+void health_check_affiliation(struct health_run *run, const Health__Host *host);
 void health_check_certificates(struct health_run *run);
 void health_check_ranks(struct health_run *run);
 void health_check_pools(struct health_run *run);

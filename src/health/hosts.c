@@ -37,7 +37,7 @@ check_engine_without_rank(struct health_run *run, const Health__Host *host,
 	char summary[HEALTH_TEXT_SIZE];
 	bool unformatted = engine->state == HEALTH__ENGINE__STATE__UNFORMATTED;
 
-	if (engine->rank != DAOS_RANK_NIL || !run->facts->has_database)
+	if (engine->rank != DAOS_RANK_NIL || engine->refused || !run->facts->has_database)
 		return;
 	(void)snprintf(summary, sizeof(summary), "engine %u %s%s%s", engine->index,
 		       unformatted ? "is not formatted" : "has not joined",
@@ -95,6 +95,7 @@ check_host(struct health_run *run, const Health__Host *host)
 		for (size_t i = 0; i < facts->n_engines; i++)
 			check_engine_without_rank(run, host, facts->engines[i]);
 		check_devices(run, host, facts);
+		health_check_affiliation(run, host);
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {
 		report_unreachable(run, host);
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNSUPPORTED) {
@@ -123,10 +124,12 @@ check_hosts_in_use(struct health_run *run)
 	for (size_t i = 0; i < facts->n_ranks; i++)
 		if (!str_eq(facts->ranks[i]->state, "adminexcluded"))
 			in_use[facts->ranks[i]->host] = true;
-	for (size_t i = 0; i < facts->n_hosts; i++)
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		health_check_refused_engines(run, facts->hosts[i]);
 		if (in_use[i] || facts->no_answer ||
 		    facts->hosts[i]->role != HEALTH__HOST__ROLE__MEMBER)
 			check_host(run, facts->hosts[i]);
+	}
 }
 
 /* ---- clocks ---- */

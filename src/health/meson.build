@@ -1,4 +1,5 @@
 room_sources = files(
+  'affiliation.c',
   'certificates.c',
   'health.c',
   'hosts.c',

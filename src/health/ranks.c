@@ -25,6 +25,9 @@ report_down(struct health_run *run, const Health__Rank *rank)
 		check       = joined ? HEALTH_RANK_UNRESPONSIVE : check;
 		detail      = "the server does not answer";
 		finding.fix = "on these hosts: systemctl restart daos_server";
+	} else if (health_host_is_foreign(run, host)) {
+		detail      = "the host belongs to another system";
+		finding.fix = "see HOST_OTHER_SYSTEM";
 	} else if (!str_empty(rank->other_uuid)) {
 		(void)snprintf(fix, sizeof(fix),
 			       "if the rank was replaced after the restored backup: dmg system "
@@ -32,6 +35,8 @@ report_down(struct health_run *run, const Health__Rank *rank)
 			       rank->other_uuid);
 		detail      = "its storage has another UUID than the system database records";
 		finding.fix = fix;
+	} else if (engine != NULL && engine->refused) {
+		finding.fix = "remove the cause; then: " FIX_START;
 	} else if (engine == NULL && health_host_facts(host) != NULL) {
 		detail = "no engine of the host has this rank";
 		finding.fix =

@@ -179,6 +179,7 @@ health_run_finish(struct health_run *run, struct health_report *ret)
 	vec_foreach (&run->lines, line)
 		line_fini(line);
 	vec_fini(&run->lines);
+	vec_fini(&run->replicas);
 	if (run->error < 0) {
 		health_report_fini(&report);
 		return run->error;

@@ -23,6 +23,8 @@ health_run_init(struct health_run *run, const Health__SystemFacts *facts)
 		const Health__Host *host = facts->hosts[i];
 
 		run->n_voters += host->role == HEALTH__HOST__ROLE__VOTER;
+		if (host->role != HEALTH__HOST__ROLE__MEMBER)
+			health_note_error(run, vec_push(&run->replicas, host));
 		/* A deposed leader may not have noticed yet. */
 		if (health_replica_runs(host) && host->facts->database->is_leader &&
 		    (run->leader == NULL || data_version(host) > data_version(run->leader)))
@@ -35,6 +37,15 @@ const Health__HostFacts *
 health_host_facts(const Health__Host *host)
 {
 	return host->contact == HEALTH__HOST__CONTACT__ANSWERED ? host->facts : NULL;
+}
+
+bool
+health_host_is_foreign(const struct health_run *run, const Health__Host *host)
+{
+	const Health__HostFacts *facts = health_host_facts(host);
+
+	return facts != NULL && facts->system_id != 0 && run->facts->system_id != 0 &&
+	       facts->system_id != run->facts->system_id;
 }
 
 const Health__Database *
@@ -102,6 +113,8 @@ health_rank_engine(const struct health_run *run, const Health__Rank *rank)
 {
 	const Health__HostFacts *facts = health_host_facts(health_rank_host(run, rank));
 
+	if (health_host_is_foreign(run, health_rank_host(run, rank)))
+		return NULL; /* its engines' ranks are those of that system */
 	for (size_t i = 0; facts != NULL && i < facts->n_engines; i++)
 		if (facts->engines[i]->rank == rank->rank)
 			return facts->engines[i];

@@ -411,6 +411,62 @@ lack_of_memory_is_an_error_and_leaks_nothing(void **state)
 	} while (alloc_fault_happened());
 }
 
+static void
+a_host_of_another_system_does_not_have_our_ranks(void **state)
+{
+	s.host_facts[20].system_id = 2;
+	assert_string_equal(problems(), "");
+	s.facts.system_id          = 1;
+	s.host_facts[21].system_id = 1;
+	assert_string_equal(problems(), "HOST_OTHER_SYSTEM RANK_NOT_JOINED");
+	assert_string_equal(report.problems.v[0].hosts, "node20:10001");
+	assert_string_equal(report.problems.v[1].ranks, "40-41");
+	assert_null(strstr(report.problems.v[1].fix, "format"));
+}
+
+static void
+a_refused_engine_is_an_error_unless_it_was_excluded(void **state)
+{
+	s.engines[79].state   = HEALTH__ENGINE__STATE__FAILED;
+	s.engines[79].refused = true;
+	s.ranks[79].state     = TEXT("adminexcluded");
+	assert_string_equal(problems(), "RANK_ADMIN_EXCLUDED");
+	s.facts.n_ranks -= 2; /* its host has no member */
+	assert_string_equal(problems(), "ENGINE_REFUSED");
+	assert_int_equal(report.status, HEALTH_ERROR);
+}
+
+static void
+configure_replicas(unsigned host, unsigned first, size_t n)
+{
+	static char *list[HOSTS];
+
+	for (unsigned i = 0; i < HOSTS; i++)
+		list[i] = s.addresses[i];
+	s.host_facts[host].configured_replicas   = list + first;
+	s.host_facts[host].n_configured_replicas = n;
+}
+
+static void
+outdated_replica_lists_are_folded(void **state)
+{
+	for (unsigned i = 0; i < HOSTS; i++)
+		configure_replicas(i, 0, 3);
+	assert_string_equal(problems(), "");
+	configure_replicas(0, 0, 1);
+	configure_replicas(10, 1, 3);
+	configure_replicas(11, 0, 5);
+	assert_string_equal(problems(), "REPLICA_LIST_OUTDATED");
+	assert_string_equal(report.problems.v[0].hosts, "node[0,10-11]:10001");
+	assert_non_null(
+	    strstr(report.problems.v[0].fix,
+		   "[node0:10001, node1:10001, node2:10001]; then: daos_server reexec"));
+
+	configure_replicas(3, 1, 3); /* it names itself */
+	assert_string_equal(problems(), "REPLICA_LIST_OUTDATED REPLICA_LIST_OUTDATED");
+	assert_non_null(strstr(report.problems.v[1].fix, "restart"));
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -435,6 +491,9 @@ main(void)
 	    CASE(a_rebuild_without_excluded_ranks_counts),
 	    CASE(a_partly_excluded_rank_still_holds_data),
 	    CASE(the_last_domain_and_the_only_copy_must_stay),
+	    CASE(a_host_of_another_system_does_not_have_our_ranks),
+	    CASE(a_refused_engine_is_an_error_unless_it_was_excluded),
+	    CASE(outdated_replica_lists_are_folded),
 	    CASE(malformed_facts_are_refused),
 	    CASE(lack_of_memory_is_an_error_and_leaks_nothing),
 	};

@@ -1,0 +1,127 @@
+/* Checks whether a host belongs to this system and knows its replicas. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "health/health_private.h"
+
+/* An administrator who excludes a rank wants its join refused. */
+static bool
+is_admin_excluded(const struct health_run *run, const Health__Host *host,
+		  const Health__Engine *engine)
+{
+	const Health__Rank *rank = health_find_rank(run, engine->rank);
+
+	return rank != NULL && health_rank_host(run, rank) == host &&
+	       str_eq(rank->state, "adminexcluded");
+}
+
+void
+health_check_refused_engines(struct health_run *run, const Health__Host *host)
+{
+	const Health__HostFacts *facts = health_host_facts(host);
+	char                     summary[HEALTH_TEXT_SIZE];
+
+	for (size_t i = 0; facts != NULL && i < facts->n_engines; i++) {
+		const Health__Engine *engine = facts->engines[i];
+
+		if (!engine->refused || is_admin_excluded(run, host, engine))
+			continue;
+		(void)snprintf(summary, sizeof(summary), "the join of engine %u was refused: %s",
+			       engine->index, engine->cause);
+		health_add(run, HEALTH_ENGINE_REFUSED,
+			   (struct health_finding){
+			       .summary = summary,
+			       .host    = host,
+			       .fix = "remove the cause; then on these hosts: systemctl restart "
+				      "daos_server"});
+	}
+}
+
+static void
+report_other_system(struct health_run *run, const Health__Host *host)
+{
+	char summary[HEALTH_TEXT_SIZE];
+
+	(void)snprintf(summary, sizeof(summary),
+		       "the engines of these hosts belong to system %016" PRIx64
+		       ", but this is system %016" PRIx64,
+		       host->facts->system_id, run->facts->system_id);
+	health_add(run, HEALTH_HOST_OTHER_SYSTEM,
+		   (struct health_finding){
+		       .summary = summary,
+		       .host    = host,
+		       .fix     = "check mgmt_svc_replicas on these hosts. If they have left this "
+				  "system: dmg system exclude --rank-hosts {hosts}, and dmg system "
+				  "replica remove for a replica. Only if their data are this system's: "
+				  "daos_server forget-system on them"});
+}
+
+/* ---- the configured replicas ---- */
+
+static bool
+is_configured(const Health__HostFacts *facts, const char *address)
+{
+	for (size_t i = 0; i < facts->n_configured_replicas; i++)
+		if (str_eq(facts->configured_replicas[i], address))
+			return true;
+	return false;
+}
+
+/* A list must have every voter. It may have a replica that does not vote yet, and nothing else. */
+static bool
+is_list_current(const struct health_run *run, const Health__HostFacts *facts)
+{
+	size_t n_found = 0;
+
+	vec_foreach (&run->replicas, entry) {
+		const Health__Host *replica = *entry;
+
+		if (is_configured(facts, replica->address))
+			n_found++;
+		else if (replica->role == HEALTH__HOST__ROLE__VOTER)
+			return false;
+	}
+	return n_found == facts->n_configured_replicas;
+}
+
+static void
+report_outdated_list(struct health_run *run, const Health__Host *host)
+{
+	_cleanup_(strbuf_fini) struct strbuf list = STRBUF_INIT;
+	char                                 fix[HEALTH_TEXT_SIZE];
+	/* A reexec cannot change whether a server is a replica. */
+	bool needs_restart =
+	    is_configured(host->facts, host->address) != (host->role != HEALTH__HOST__ROLE__MEMBER);
+	const char *command =
+	    needs_restart ? "systemctl restart daos_server" : "daos_server reexec";
+
+	vec_foreach (&run->replicas, replica)
+		strbuf_addf(&list, "%s%s", list.len > 0 ? ", " : "", (*replica)->address);
+	health_note_error(run, strbuf_error(&list));
+	if (run->replicas.n % 2 == 0)
+		(void)snprintf(
+		    fix, sizeof(fix),
+		    "the list needs an odd number of hosts, so first: dmg system replica "
+		    "add or remove");
+	else
+		(void)snprintf(fix, sizeof(fix),
+			       "on these hosts set mgmt_svc_replicas: [%s]; then: %s",
+			       strbuf_str(&list), command);
+	health_add(run, HEALTH_REPLICA_LIST_OUTDATED,
+		   (struct health_finding){
+		       .summary = "mgmt_svc_replicas differs from the replicas of the system",
+		       .host    = host,
+		       .fix     = fix});
+}
+
+void
+health_check_affiliation(struct health_run *run, const Health__Host *host)
+{
+	const Health__HostFacts *facts = health_host_facts(host);
+
+	if (health_host_is_foreign(run, host))
+		report_other_system(run, host);
+	else if (facts != NULL && facts->n_configured_replicas > 0 && run->facts->has_database &&
+		 run->leader != NULL && !is_list_current(run, facts))
+		report_outdated_list(run, host);
+}
