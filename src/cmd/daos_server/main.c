@@ -10,6 +10,7 @@
 #include "common/open_files.h"
 #include "common/str.h"
 #include "daos_server.h"
+#include "forget.h"
 #include "generate.h"
 #include "ms_backup.h"
 #include "ms_upstream.h"
@@ -59,6 +60,12 @@ static const struct cli_command commands[] = {
      .options   = ds_reexec_options,
      .args_size = sizeof(struct ds_reexec_args),
      .run       = ds_reexec,
+     .addition  = true},
+    {.path      = "forget-system",
+     .help      = "remove the system's identity from this host's superblocks; all data are kept",
+     .options   = ds_forget_options,
+     .args_size = sizeof(struct ds_forget_args),
+     .run       = ds_forget,
      .addition  = true},
     {.path = "cert", .help = "work with certificates", .addition = true},
     {.path      = "cert create",
