@@ -94,7 +94,8 @@ static const struct cfg_field tier_fields[] = {
 	.unset = "none", .help = "class file: size of each file in GiB; required for it"),
     ROW(cfg_tier, bdev_busid_range, "bdev_busid_range", BUS_RANGE,
 	.range = "LOW-HIGH, 0 to 255 each",
-	.unset = "all buses", .help = "class nvme: PCI buses whose hotplug events count"),
+	.unset = "those of the engine's NUMA node; all with VMD",
+	.help = "class nvme: PCI buses whose hotplug events count"),
     ROW(cfg_tier, bdev_roles, "bdev_roles", ROLES, .range = "data, meta, wal",
 	.help = "what this tier holds with MD-on-SSD; needs control_metadata.path"),
 };

@@ -70,8 +70,8 @@ void hw_numa_fini(struct hw_numa *n);
 int hw_numa_socket(const struct hw_env *env, uint32_t node, uint64_t *ret);
 
 /*
- * Lowest and highest PCI bus number of the devices on a NUMA node (devices without a node count as
- * node 0). -ENODEV when the node has no PCI device.
+ * Lowest and highest PCI bus number of the devices on a NUMA node and of the slots below its bridges
+ * (devices without a node count as node 0). -ENODEV when the node has no PCI device.
  */
 int hw_pci_bus_range(const struct hw_env *env, uint32_t node, uint8_t *ret_begin, uint8_t *ret_end);
 

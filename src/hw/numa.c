@@ -76,6 +76,20 @@ pci_bus(const char *addr, uint8_t *ret)
 	return 0;
 }
 
+/* The highest bus below a bridge, also if its slots are empty. 0 for any other device. */
+static uint8_t
+last_bus_below(const struct hw_env *env, const char *addr)
+{
+	char     path[HW_PATH_MAX];
+	uint64_t bus;
+
+	if (hw_path(env, path, sizeof(path), "/sys/bus/pci/devices/%s/subordinate_bus_number",
+		    addr) < 0 ||
+	    hw_read_u64(path, 10, &bus) < 0 || bus > UINT8_MAX)
+		return 0;
+	return (uint8_t)bus;
+}
+
 int
 hw_pci_bus_range(const struct hw_env *env, uint32_t node, uint8_t *ret_begin, uint8_t *ret_end)
 {
@@ -104,6 +118,8 @@ hw_pci_bus_range(const struct hw_env *env, uint32_t node, uint8_t *ret_begin, ui
 		if (on != (int64_t)node)
 			continue;
 		begin = MIN(begin, bus);
+		end   = MAX(end, bus);
+		bus   = last_bus_below(env, d->d_name);
 		end   = MAX(end, bus);
 		found = true;
 	}

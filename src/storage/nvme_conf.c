@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/pci.h"
 #include "common/str.h"
 #include "storage_private.h"
 
@@ -201,6 +202,28 @@ stor_nvme_conf_print(const struct stor_conf_params *p, const struct stor_tier *t
 	return r;
 }
 
+/*
+ * The buses of the engine's own NVMe drives. A range cannot be empty, and the engine reads 0 to 0 as all buses, so an
+ * engine without such drives gets only the last bus.
+ */
+static void
+span_own_drives(const struct stor_engine *e, struct stor_conf_params *p)
+{
+	p->bus_begin = UINT8_MAX;
+	p->bus_end   = 0;
+	for (const struct stor_tier *t = e->bdevs; t < e->bdevs + e->n_bdevs; t++) {
+		for (size_t i = 0; t->class == STOR_CLASS_NVME && i < t->n_devices; i++) {
+			struct pci_addr addr;
+
+			if (pci_addr_parse(t->devices[i], &addr, NULL) < 0)
+				continue;
+			p->bus_begin = MIN(p->bus_begin, addr.bus);
+			p->bus_end   = MAX(p->bus_end, addr.bus);
+		}
+	}
+	p->bus_end = MAX(p->bus_end, p->bus_begin);
+}
+
 /* storage.md §9: all buses with VMD; else the configured range; else those of the engine's NUMA
  * node. */
 static void
@@ -215,7 +238,7 @@ fill_bus_range(const struct stor_host *h, const struct stor_engine *e, struct st
 		p->bus_begin = first->bus_begin;
 		p->bus_end   = first->bus_end;
 	} else if (hw_pci_bus_range(h->hw, e->numa_node, &p->bus_begin, &p->bus_end) < 0) {
-		p->bus_begin = p->bus_end = 0; /* no PCI on that node: nothing can be plugged in */
+		span_own_drives(e, p); /* the node has no PCI device */
 	}
 }
 

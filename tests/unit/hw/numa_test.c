@@ -38,6 +38,11 @@ bus_range_spans_the_devices_of_a_node(void **state)
 	assert_int_equal(begin, 0x81);
 	assert_int_equal(end, 0xaf);
 	assert_int_equal(hw_pci_bus_range(&m.env, 2, &begin, &end), -ENODEV);
+	/* A root port with an empty slot below it. */
+	machine_file(&m, "/sys/bus/pci/devices/0000:af:00.1/subordinate_bus_number", "180\n");
+	assert_int_equal(hw_pci_bus_range(&m.env, 1, &begin, &end), 0);
+	assert_int_equal(begin, 0x81);
+	assert_int_equal(end, 180);
 	machine_fini(&m);
 }
 

@@ -201,11 +201,42 @@ running_out_of_memory_is_an_error(void **state)
 	json_set_alloc_funcs(malloc, free);
 }
 
+static char written[4096];
+
+static int
+keep_text(const struct stor_ops *o, const char *path, const void *data, size_t len, mode_t mode,
+	  uid_t uid, gid_t gid)
+{
+	(void)snprintf(written, sizeof(written), "%.*s", (int)len, (const char *)data);
+	return 0;
+}
+
+/* The engine reads the range 0 to 0 as all buses, which includes the drives of other engines. */
+static void
+a_node_without_pci_does_not_get_all_buses(void **state)
+{
+	const struct stor_ops  ops = {.write_file = keep_text};
+	const struct hw_env    hw  = {.root = "/nonexistent"};
+	const struct stor_host h   = {.ops = &ops, .hw = &hw};
+	struct stor_tier       t   = {
+		.class = STOR_CLASS_NVME, .number = 1, .devices = nvme_devices, .n_devices = 2};
+	const struct stor_engine e = {
+	    .bdevs = &t, .n_bdevs = 1, .conf = {.hostname = "h", .hotplug = true}};
+
+	assert_int_equal(stor_nvme_conf_write(&h, &e, NULL), 0);
+	assert_non_null(strstr(written, "\"begin\": 129,\n          \"end\": 130\n"));
+	t = (struct stor_tier){
+	    .class = STOR_CLASS_FILE, .number = 1, .devices = file_device, .n_devices = 1};
+	assert_int_equal(stor_nvme_conf_write(&h, &e, NULL), 0);
+	assert_non_null(strstr(written, "\"begin\": 255,\n          \"end\": 255\n"));
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(one_file_device_is_1102_bytes),
+	    cmocka_unit_test(a_node_without_pci_does_not_get_all_buses),
 	    cmocka_unit_test(all_entries_come_in_order),
 	    cmocka_unit_test(without_hotplug_the_list_is_empty),
 	    cmocka_unit_test(special_characters_are_escaped),
