@@ -36,7 +36,7 @@ ext = {
   'nvme': dependency('libnvme'),
   'pcre2': dependency('libpcre2-8', version: '>=10.34'),
   'protobuf-c': dependency('libprotobuf-c'),
-  'raft': dependency('raft', version: '>=0.22'),
+  'raft': dependency('raft', version: '==0.22.1'), # src/replica uses its inner fields
   'ssl': dependency('openssl', version: '>=3.0'),
   'threads': dependency('threads'),
   'uuid': dependency('uuid'),

@@ -38,15 +38,15 @@ test_packages=(
 	bats git jq logrotate python3 python3-grpcio python3-protobuf protobuf-compiler iproute2
 	e2fsprogs util-linux procps libfaketime
 )
-# Newest libraft that the code is written for; Debian 12 has it in backports only.
-raft_version=0.22
+# The only libraft that the code is written for. Debian 13 has it; Debian 12 in backports only.
+raft_version=0.22.1
 
 installed() { dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null | grep -qx installed; }
 
 installed_raft_is_current() {
 	local v
 	v=$(dpkg-query -W -f '${Version}' libraft-dev 2>/dev/null) || return 1
-	dpkg --compare-versions "$v" ge "$raft_version"
+	[[ $v = "$raft_version"-* ]]
 }
 
 candidate_version() { apt-cache policy "$1" | sed -n 's/^ *Candidate: //p'; }
@@ -96,8 +96,11 @@ install_packages() {
 	say "installing: ${missing[*]} $([ $raft = yes ] && echo libraft-dev)"
 	as_root apt-get update -q >/dev/null || die "apt-get update failed: is a Debian mirror configured and reachable?"
 	if [ $raft = yes ]; then
-		if dpkg --compare-versions "$(candidate_version libraft-dev)" ge "$raft_version"; then
+		p=$(candidate_version libraft-dev)
+		if [[ $p = "$raft_version"-* ]]; then
 			missing+=(libraft-dev)
+		elif dpkg --compare-versions "${p/(none)/0}" gt "$raft_version"; then
+			die "apt offers libraft-dev $p; install version $raft_version, the only one that works"
 		else
 			enable_backports
 			missing+=("libraft-dev/$(. /etc/os-release && echo "$VERSION_CODENAME")-backports")

@@ -14,6 +14,8 @@ deb_depends() (
 deb_control() {
 	local depends required
 	depends=$(deb_depends "$1")
+	# src/replica uses the inner fields of this version.
+	[[ $depends != *libraft0* ]] || depends+=", libraft0 (>= 0.22.1), libraft0 (<< 0.22.1+)"
 	for required in $2; do
 		depends+=", $name-$required (= $epoch:$version-$release)"
 	done
