@@ -100,8 +100,8 @@ rep_advise(struct fault *f, const char *dir)
 		return;
 	fault_resolve(
 	    f,
-	    "stop the server, keep a copy of %s and put back a sound one; a system of which no "
-	    "sound copy is left must be formatted again",
+	    "if other replicas have the database: stop the server, move %s away and start it, and the "
+	    "leader sends the database; otherwise restore a backup with daos_server ms restore",
 	    dir);
 }
 
@@ -162,6 +162,22 @@ check_owner(const char *dir, struct fault *f)
 	return 0;
 }
 
+/* libraft writes snapshots to such files, and would retry for ever without a word. */
+static int
+check_unnamed_files(const char *dir, struct fault *f)
+{
+	_cleanup_(closep) int fd = open(dir, O_TMPFILE | O_WRONLY | O_CLOEXEC, REP_FILE_MODE);
+
+	if (fd >= 0 || (errno != EOPNOTSUPP && errno != EISDIR))
+		return 0;
+	(void)fault_plain(f, -EOPNOTSUPP,
+			  "system database directory %s: its file system does not support O_TMPFILE, "
+			  "so no snapshot could be stored",
+			  dir);
+	fault_resolve(f, "put %s on a local file system such as ext4, XFS or tmpfs", dir);
+	return -EOPNOTSUPP;
+}
+
 int
 rep_dir_prepare(const char *dir, struct fault *f)
 {
@@ -173,6 +189,8 @@ rep_dir_prepare(const char *dir, struct fault *f)
 	if (r < 0)
 		return dir_fault(f, r, dir, "cannot be made");
 	r = check_owner(dir, f);
+	if (r == 0)
+		r = check_unnamed_files(dir, f);
 	return r < 0 ? r : rep_dir_check_space(dir, f);
 }
 

@@ -3,8 +3,8 @@
  *
  * libraft itself drops what it cannot read: a log that ends in garbage is cut there, a bad snapshot
  * is passed over for an older one. A flipped bit would so take acknowledged commands with it,
- * silently. This reader runs first. It accepts one thing only, a last write that a crash cut off,
- * and knows it by whole sectors that never reached the disk.
+ * silently. This reader runs first. It accepts only what a crash leaves: a last write that was cut
+ * off, known by whole sectors that never reached the disk, and the segments of leftovers.c.
  *
  * File formats: raft/uv.h. Everything is little endian.
  */
@@ -19,14 +19,8 @@
 #include "common/str.h"
 #include "common/vec.h"
 
+#include "replica/leftovers.h"
 #include "replica/replica_private.h"
-
-struct segment {
-	char     name[64];
-	bool     open;
-	uint64_t first; /* index, or counter of an open one */
-	uint64_t last;
-};
 
 struct snapshot {
 	char     name[128]; /* of the data; the description has ".meta" appended */
@@ -50,6 +44,7 @@ struct scan {
 	struct rep_dir_content *out;
 	struct fault           *f;
 	VEC(struct segment) segments;
+	VEC(struct segment) leftovers;
 	VEC(struct snapshot) snapshots;
 	struct metadata metadata[2];
 	bool            has_metadata_file;
@@ -189,7 +184,9 @@ compare_segments(const void *a, const void *b)
 
 	if (x->open != y->open)
 		return x->open ? 1 : -1;
-	return x->first < y->first ? -1 : x->first > y->first;
+	if (x->first != y->first)
+		return x->first < y->first ? -1 : 1;
+	return x->last < y->last ? -1 : x->last > y->last;
 }
 
 static int
@@ -669,6 +666,34 @@ is_unused(struct scan *s, bool *ret)
 }
 
 static int
+skip_leftovers(struct scan *s, uint64_t term)
+{
+	const struct rep_stored_log log = {
+	    .dir            = s->dir,
+	    .segments       = s->segments.v,
+	    .n_segments     = s->segments.n,
+	    .snapshot_index = s->snapshot_index,
+	    .snapshot_term  = s->snapshots.n > 0 ? s->snapshots.v[s->snapshots.n - 1].term : 0,
+	    .term           = term};
+	size_t first;
+
+	for (size_t n = rep_leftovers_find(&log, &first); n > 0; n--) {
+		if (vec_push(&s->leftovers, s->segments.v[first]) < 0)
+			return -ENOMEM;
+		vec_remove(&s->segments, first);
+	}
+	return 0;
+}
+
+static void
+scan_fini(struct scan *s)
+{
+	vec_fini(&s->segments);
+	vec_fini(&s->leftovers);
+	vec_fini(&s->snapshots);
+}
+
+static int
 scan_dir(struct scan *s)
 {
 	struct rep_info  nowhere    = {0};
@@ -686,6 +711,8 @@ scan_dir(struct scan *s)
 	r = scan_metadata(s, info);
 	if (r == 0 && s->snapshots.n > 0)
 		r = scan_snapshot(s, &s->snapshots.v[s->snapshots.n - 1]);
+	if (r == 0)
+		r = skip_leftovers(s, info->term);
 	if (r == 0)
 		r = scan_closed(s, &i);
 	if (r == 0)
@@ -716,8 +743,19 @@ rep_dir_commands(const char *dir, rep_command_fn fn, void *arg)
 	struct scan s = {.dir = dir, .each_command = fn, .arg = arg};
 	int         r = scan_dir(&s);
 
-	vec_fini(&s.segments);
-	vec_fini(&s.snapshots);
+	scan_fini(&s);
+	return r;
+}
+
+int
+rep_dir_verify_for_loading(const char *dir, rep_check_fn check, void *arg, struct fault *f)
+{
+	struct scan s = {.dir = dir, .check = check, .arg = arg, .f = f};
+	int         r = scan_dir(&s);
+
+	if (r == 0)
+		r = rep_leftovers_remove(dir, s.leftovers.v, s.leftovers.n, f);
+	scan_fini(&s);
 	return r;
 }
 
@@ -730,8 +768,7 @@ rep_dir_verify(const char *dir, rep_check_fn check, void *arg, struct rep_dir_co
 			     .dir = dir, .check = check, .arg = arg, .out = ret != NULL ? &content : NULL, .f = f};
 	int r = scan_dir(&s);
 
-	vec_fini(&s.segments);
-	vec_fini(&s.snapshots);
+	scan_fini(&s);
 	if (r < 0) {
 		rep_dir_content_fini(&content);
 		return r;

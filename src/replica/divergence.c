@@ -4,7 +4,8 @@
  * other replicas, or aborts. So every message of a leader is first compared with the local log.
  *
  * Terms are not enough for that: a replica that was rolled back can vote twice in one term. The
- * newest entries are also compared by checksum.
+ * newest entries are also compared by checksum, and each new leader has to send the last committed
+ * ones again.
  */
 #include "replica/divergence.h"
 
@@ -12,6 +13,7 @@
 #include "replica/commit_hint.h"
 
 #define DIGESTS 2048 /* as many as the log holds with the default snapshot settings */
+#define RESENT  32   /* committed entries that a new leader sends again */
 
 /* libraft's values for an AppendEntries result. */
 #define RESULT_VERSION   2
@@ -26,7 +28,8 @@ struct digest {
 struct rep_divergence {
 	struct raft_io inner; /* the functions that it wraps */
 	int            hint_fd;
-	uint64_t       committed;     /* highest stored entry known to be committed */
+	uint64_t       committed;     /* highest entry known to be committed */
+	uint64_t       followed_term; /* the last one in which it may have acknowledged entries */
 	uint64_t       next_append;   /* index of the next entry that libraft stores */
 	uint64_t       conflict;      /* lowest committed entry that the leader has contradicted */
 	uint64_t       conflict_term; /* of that leader */
@@ -149,9 +152,13 @@ rep_divergence_start(struct rep_node *n)
 {
 	struct rep_commit_hint hint;
 
-	if (n->divergence == NULL || rep_commit_hint_read(n->dir, &hint) < 0)
+	if (n->divergence == NULL)
 		return;
-	/* A hint that names no entry of this log was written for another one. */
+	n->divergence->followed_term = n->raft.current_term;
+	if (rep_commit_hint_read(n->dir, &hint) < 0)
+		return;
+	/* The log may end earlier in the same term. A hint with another term is of another log. */
+	hint.index = MIN(hint.index, n->raft.last_stored);
 	if (hint.term != 0 && term_at(n, hint.index) == hint.term)
 		n->divergence->committed = hint.index;
 }
@@ -160,9 +167,14 @@ void
 rep_divergence_note_commit(struct rep_node *n)
 {
 	struct rep_divergence *d     = n->divergence;
-	uint64_t               index = MIN(n->raft.commit_index, n->raft.last_stored);
+	uint64_t               index = n->raft.commit_index;
 
 	if (d == NULL || n->starting || n->failed || index <= d->committed)
+		return;
+	/* An entry can be committed before it is stored here. The hint must fit either log. */
+	if (index > n->raft.last_stored && term_at(n, index) != term_at(n, n->raft.last_stored))
+		index = n->raft.last_stored;
+	if (index <= d->committed)
 		return;
 	d->committed = index;
 	rep_commit_hint_write(n->dir, &d->hint_fd,
@@ -199,22 +211,22 @@ on_sent(struct raft_io_send *req, int status)
 	free(req);
 }
 
-/* Has the leader go back by one entry. If the answer is lost, its next heartbeat asks again. */
+/* Has the leader continue after that entry. If the answer is lost, its next heartbeat asks again. */
 static void
-reject(struct rep_node *n, const struct raft_message *m)
+go_back(struct rep_node *n, const struct raft_message *m, uint64_t index)
 {
 	struct raft_io_send *req    = calloc(1, sizeof(*req));
 	struct raft_message  answer = {.type           = RAFT_APPEND_ENTRIES_RESULT,
 				       .server_id      = m->server_id,
 				       .server_address = m->server_address};
 
-	answer.append_entries_result = (struct raft_append_entries_result){
-	    .version        = RESULT_VERSION,
-	    .term           = m->append_entries.term,
-	    .rejected       = m->append_entries.prev_log_index,
-	    .last_log_index = m->append_entries.prev_log_index - 1,
-	    .features       = FEATURE_CAPACITY,
-	    .capacity       = n->rio.io.capacity};
+	answer.append_entries_result =
+	    (struct raft_append_entries_result){.version        = RESULT_VERSION,
+						.term           = m->append_entries.term,
+						.rejected       = m->append_entries.prev_log_index,
+						.last_log_index = index,
+						.features       = FEATURE_CAPACITY,
+						.capacity       = n->rio.io.capacity};
 	if (req != NULL && n->rio.io.send(&n->rio.io, req, &answer, on_sent) != 0)
 		free(req);
 }
@@ -225,23 +237,31 @@ intercept_entries(struct rep_node *n, const struct raft_message *m)
 	const struct raft_append_entries *a    = &m->append_entries;
 	struct rep_divergence            *d    = n->divergence;
 	uint64_t                          prev = a->prev_log_index;
+	uint64_t                          last = committed(n);
+	uint64_t                          base = MAX(first_known(n), last - MIN(last, RESENT));
 
 	if (term_conflicts(n, prev, a->prev_log_term)) {
 		if (prev <= first_known(n)) {
-			rep_node_diverge(n, prev, committed(n));
+			rep_node_diverge(n, prev, last);
 			return true;
 		}
 		d->conflict      = d->conflict_term == a->term ? MIN(d->conflict, prev) : prev;
 		d->conflict_term = a->term;
-		reject(n, m);
+		go_back(n, m, prev - 1);
 		return true;
 	}
+	/* Only at first: a leader does not go behind what was acknowledged to it. */
+	if (a->term > d->followed_term && last > base && prev > base) {
+		go_back(n, m, prev > last ? last : base);
+		return true;
+	}
+	d->followed_term = a->term;
 	if (prev >= first_known(n) && term_at(n, prev) != a->prev_log_term)
 		return false; /* libraft rejects it, and the leader goes back */
 	for (unsigned i = 0; i < a->n_entries; i++) {
 		if (term_conflicts(n, prev + 1 + i, a->entries[i].term) ||
 		    content_conflicts(n, prev + 1 + i, &a->entries[i])) {
-			rep_node_diverge(n, prev + 1 + i, committed(n));
+			rep_node_diverge(n, prev + 1 + i, last);
 			return true;
 		}
 	}
@@ -279,7 +299,8 @@ rep_divergence_intercept(struct rep_node *n, const struct raft_message *m)
 		return m->append_entries.term >= n->raft.current_term && intercept_entries(n, m);
 	if (m->type != RAFT_INSTALL_SNAPSHOT || m->install_snapshot.term < n->raft.current_term)
 		return false;
-	first = snapshot_conflict(n, &m->install_snapshot);
+	n->divergence->followed_term = m->install_snapshot.term;
+	first                        = snapshot_conflict(n, &m->install_snapshot);
 	if (first != 0)
 		rep_node_diverge(n, first, committed(n));
 	return first != 0;

@@ -11,6 +11,7 @@ room_sources = files(
   'host.c',
   'io_errors.c',
   'journal.c',
+  'leftovers.c',
   'links.c',
   'messages.c',
   'progress.c',

@@ -47,6 +47,9 @@ on_request_vote(struct rep_node *n, struct raft_message *m)
 	/* It may have lost all it had, and what it voted for in this term. */
 	if (n->raft.configuration.n == 0)
 		return;
+	/* Before its restart it may have confirmed a leader, which counts on that for a while. */
+	if (!m->request_vote.disrupt_leader && rep_clock_ms() - n->opened_ms < rep_election_ms(n))
+		return;
 	if (self == NULL) {
 		n->rio.recv(&n->rio.io, m);
 		return;
@@ -113,6 +116,7 @@ has_lost_entries(struct rep_node *n, const struct raft_message *m)
 		return true;
 	a->behind   = 0;
 	a->heard_ms = rep_clock_ms();
+	a->reserve_bytes = res->capacity * KIB;
 	if (res->rejected == 0)
 		a->index = MAX(a->index, res->last_log_index);
 	return false;
@@ -192,6 +196,14 @@ end_before_change(struct raft_append_entries *a, struct raft_append_entries *ret
 	return true;
 }
 
+/* After entries that are committed already, libraft would lower its commit index below what it has applied. */
+static void
+keep_commit_index(const struct raft *r, struct raft_append_entries *a)
+{
+	if (a->prev_log_index + a->n_entries < r->commit_index)
+		a->leader_commit = MIN(a->leader_commit, r->commit_index);
+}
+
 /* ---- arrival ---- */
 
 /* Frees what libraft would have taken. */
@@ -225,11 +237,18 @@ take_message(struct rep_node *n, struct raft_message *m)
 		break;
 	case RAFT_INSTALL_SNAPSHOT:
 		n->heard_ms = rep_clock_ms();
-		on_install_snapshot(n, m);
+		/* libraft would keep it until its own is stored, and crash then. The leader sends it again. */
+		if (n->raft.legacy.snapshot_taking)
+			drop(m);
+		else
+			on_install_snapshot(n, m);
 		return;
 	case RAFT_APPEND_ENTRIES:
 		n->heard_ms = rep_clock_ms();
 		is_cut      = end_before_change(&m->append_entries, &next.append_entries);
+		keep_commit_index(&n->raft, &m->append_entries);
+		if (is_cut)
+			keep_commit_index(&n->raft, &next.append_entries);
 		break;
 	default:
 		break;
@@ -249,7 +268,9 @@ on_message(struct raft_io *io, struct raft_message *m)
 		drop(m);
 		return;
 	}
+	n->rio.last_index = raft_last_index(&n->raft);
 	take_message(n, m);
+	n->rio.last_index = 0;
 	if (!had_log)
 		use_up_vote(n);
 }

@@ -27,6 +27,7 @@ struct rep_acked {
 	uint64_t id; /* 0: unused */
 	uint64_t index;
 	uint64_t heard_ms; /* when it last answered, having that */
+	uint64_t reserve_bytes; /* as it said then */
 	unsigned behind; /* answers in a row that say it no longer has that */
 	bool     told;
 };
@@ -49,6 +50,7 @@ struct rep_node {
 	struct rep_request *requests;
 	uint64_t            leader_term;  /* announced in that term; 0: not announced */
 	uint64_t            confirmed_ms; /* until then nobody else can lead */
+	uint64_t            opened_ms;
 	uint64_t heard_ms; /* when a leader's entries or snapshot came last; 0: never */
 	struct rep_acked acked[REP_SERVERS_MAX];
 	uint64_t acked_term;

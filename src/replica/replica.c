@@ -21,7 +21,9 @@
 
 #include "replica/divergence.h"
 #include "replica/host.h"
+#include "replica/leftovers.h"
 #include "replica/node_private.h"
+#include "replica/progress.h"
 
 #define DEFAULT_ELECTION_MS  1000
 #define DEFAULT_HEARTBEAT_MS 100
@@ -130,7 +132,8 @@ fail(struct rep_node *n, const struct fault *f)
 	rep_node_info(n, &n->last_info);
 	n->failed = true;
 	n->fault  = *f;
-	rep_advise(&n->fault, n->dir);
+	if (n->opts.host == NULL)
+		rep_advise(&n->fault, n->dir);
 	log_debug("the replica in %s stops: %s", n->dir, f->description);
 }
 
@@ -270,7 +273,7 @@ on_own_barrier(struct raft_barrier *req, int status)
 	 * From here on a full disk is an error at once; before the first segment is prepared it
 	 * would be one wrongly.
 	 */
-	raft_set_capacity_threshold(&n->raft, REP_SEGMENT_BYTES / 2 / KIB);
+	raft_set_capacity_threshold(&n->raft, REP_RESERVE_MIN_BYTES / KIB);
 	n->opts.on_leadership(true, n->opts.arg);
 }
 
@@ -296,6 +299,8 @@ lose_leadership(struct rep_node *n)
 	n->leader_term  = 0;
 	n->confirmed_ms = 0;
 	n->heard_ms     = rep_clock_ms(); /* what it knows is as old as that */
+	/* libraft would refuse the barrier of the next election, or abort. */
+	raft_set_capacity_threshold(&n->raft, 0);
 	n->opts.on_leadership(false, n->opts.arg);
 }
 
@@ -443,7 +448,7 @@ static int
 check_dir(struct rep_node *n, struct fault *f)
 {
 	struct rep_fsm fsm = n->user;
-	int            r   = rep_dir_verify(n->dir, check_stored, &fsm, NULL, f);
+	int            r   = rep_dir_verify_for_loading(n->dir, check_stored, &fsm, f);
 
 	/* An empty directory is that of a replica which waits to be added to its group. */
 	n->rio.waits = r == -ENOENT;
@@ -461,6 +466,7 @@ node_new(struct loop *l, const struct rep_opts *opts, struct rep_node **ret)
 		return -ENOMEM;
 	n->l              = l;
 	n->lock           = -EBADF;
+	n->opened_ms      = rep_clock_ms();
 	n->user           = opts->fsm;
 	n->opts           = *opts;
 	n->dir            = strdup(opts->dir);
@@ -498,6 +504,7 @@ open_files(struct rep_node *n, struct fault *f)
 	if (rv != 0)
 		return rep_raft_fault(f, rv, n->dir, "opening", n->rio.io.errmsg);
 	rep_guard_attach(&n->rio, n->dir);
+	rep_leftovers_attach(&n->rio);
 	rep_io_errors_attach(&n->rio);
 	if (n->opts.on_diverged != NULL && rep_divergence_attach(n) < 0) {
 		raft_uv_close(&n->rio.io);

@@ -134,7 +134,7 @@ void rep_node_close(struct rep_node *n, loop_fn done, void *arg);
 
 /*
  * err 0: committed and applied, result from apply(). -EAGAIN: not the leader, nothing happened.
- * -ENOSPC: the file system is full. -ECANCELED: outcome unknown.
+ * -ENOSPC: too few replicas have space. -ECANCELED: outcome unknown.
  */
 typedef void (*rep_apply_cb)(int err, void *result, void *arg);
 /* Replicates a command (copied). Also returns -ESHUTDOWN after a failure and -E2BIG. */
@@ -197,7 +197,7 @@ void rep_node_info(const struct rep_node *n, struct rep_info *ret);
 
 /* ---- a directory nobody runs ---- */
 
-/* Directory exists (made when missing), is ours to write, and has room for the log. */
+/* Directory exists (made when missing), is ours to write, supports O_TMPFILE and has room for the log. */
 int rep_dir_prepare(const char *dir, struct fault *f);
 /* Only the check for a writable file system with free space. */
 int rep_dir_check_space(const char *dir, struct fault *f);

@@ -35,6 +35,9 @@ int rep_command_unpack(const void *entry, size_t entry_len, const void **ret, si
 int rep_dir_verify(const char *dir, rep_check_fn check, void *arg, struct rep_dir_content *ret,
 		   struct fault *f);
 
+/* The same for a locked directory that libraft is about to load: removes what a crash left over. */
+int rep_dir_verify_for_loading(const char *dir, rep_check_fn check, void *arg, struct fault *f);
+
 /*
  * The text of a libraft error put into f: directory, what was done, libraft's words; returns the
  * errno.
@@ -99,6 +102,9 @@ struct rep_io {
 	int (*send)(struct raft_io *io, struct raft_io_send *req, const struct raft_message *message,
 		    raft_io_send_cb cb);
 	raft_term loaded_term; /* of the snapshot that is being sent; 0: none is */
+	/* of leftovers.c */
+	int (*truncate)(struct raft_io *io, raft_index index);
+	uint64_t last_index; /* of the log before the message that libraft is handling; else 0 */
 	/* of io_errors.c */
 	struct raft_io    files; /* the functions that it wraps */
 	raft_io_close_cb  files_closed;

@@ -7,6 +7,8 @@
 #include <endian.h>
 #include <string.h>
 
+#include "replica/replica_private.h"
+
 #define ENTRIES_MAX 65536
 
 /* ---- writing ---- */
@@ -181,7 +183,7 @@ is_group(const uint8_t *p, size_t len)
 	for (n = le64toh(n); n > 0; n--) {
 		const uint8_t *nul;
 
-		if (len - at < sizeof(uint64_t))
+		if (len - at < sizeof(uint64_t) || rep_get64(p + at) == 0) /* libraft aborts on id 0 */
 			return false;
 		at += sizeof(uint64_t);
 		nul = memchr(p + at, 0, len - at);

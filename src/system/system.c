@@ -17,6 +17,7 @@
 #include "common/str.h"
 #include "common/version.h"
 
+#include "replica/progress.h"
 #include "replica/upstream_files.h"
 #include "system/db_private.h"
 #include "system/defect.h"
@@ -160,6 +161,35 @@ pop(struct sys_db *db)
 	return op;
 }
 
+/* Names the replicas without space, unless this is the only one. */
+static int
+why_no_space(const struct sys_db *db, struct fault *f)
+{
+	_cleanup_(strbuf_fini) struct strbuf full   = STRBUF_INIT;
+	bool                                 others = false;
+	struct rep_progress                  p;
+
+	rep_node_progress(db->node, &p);
+	for (size_t i = 0; i < p.n_replicas; i++) {
+		if (!p.replicas[i].voter || p.replicas[i].reserve_bytes >= REP_RESERVE_MIN_BYTES)
+			continue;
+		strbuf_addf(&full, "%s%s", full.len > 0 ? ", " : "", p.replicas[i].address);
+		others = others || !str_eq(p.replicas[i].address, db->address);
+	}
+	if (others) {
+		(void)fault_plain(f, -ENOSPC,
+				  "too few replicas of the system database have space: the file "
+				  "system is full on %s",
+				  strbuf_str(&full));
+		fault_resolve(f, "free space on the file system of control_raft on these hosts");
+	} else {
+		(void)fault_plain(f, -ENOSPC, "the file system of the system database in %s is full",
+				  db->dir);
+		fault_resolve(f, "free space on the file system of %s", db->dir);
+	}
+	return -ENOSPC;
+}
+
 static int
 why(const struct sys_db *db, int err, struct fault *f)
 {
@@ -173,10 +203,7 @@ why(const struct sys_db *db, int err, struct fault *f)
 				   "the change was made",
 				   db->dir);
 	case -ENOSPC:
-		(void)fault_plain(f, err, "the file system of the system database in %s is full",
-				  db->dir);
-		fault_resolve(f, "free space on the file system of %s", db->dir);
-		return err;
+		return why_no_space(db, f);
 	case -ESHUTDOWN:
 		return fault_plain(f, err, "the system database in %s has stopped", db->dir);
 	default:

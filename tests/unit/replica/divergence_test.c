@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "rep_rollback.h"
+#include "replica/node_private.h"
 
 /* Commits n commands on replica 0 and closes it. */
 static struct rep_info
@@ -16,6 +17,7 @@ commit_and_close(struct cluster *c, unsigned n)
 
 	lead_with_first(c);
 	apply_n(c, &c->nodes[0], n);
+	run_until(c->l, c->nodes[0].n->raft.last_stored == info_of(&c->nodes[0]).last_index);
 	close_one(c, 0);
 	assert_int_equal(rep_dir_info(c->nodes[0].dir, &info, NULL), 0);
 	return info;
@@ -60,6 +62,7 @@ a_killed_replica_keeps_what_it_acknowledged(void **state)
 	lead_with_first(c);
 	apply_n(c, x, 3);
 	before = info_of(x);
+	run_until(c->l, x->n->raft.last_stored == before.last_index);
 	copy_dir(x->dir, copy_of(c, 0)); /* what kill -9 leaves */
 	close_one(c, 0);
 	copy_dir(copy_of(c, 0), x->dir);
@@ -79,6 +82,7 @@ a_running_replica_stops_instead_of_aborting(void **state)
 	lead_with_first(c);
 	apply_n(c, &c->nodes[0], 3);
 	before = info_of(&c->nodes[0]);
+	run_until(c->l, c->nodes[0].n->raft.last_stored == before.last_index);
 	cut_off(c, 0);
 	(void)pass_term(c, roll_back_followers(c), before.term);
 	c->cut[0] = false;
@@ -157,6 +161,46 @@ two_leaders_of_one_term_are_told_apart_by_content(void **state)
 	assert_int_equal(expect_divergence(c, &before), 1);
 }
 
+/* The leader's last entry of that term has the index of replica 0's last. */
+static void
+a_later_leader_hides_a_term_that_was_used_twice(void **state)
+{
+	struct cluster       *c = *state;
+	struct rep_test_node *x;
+	struct rep_info       before;
+
+	(void)back_up_followers(c);
+	for (size_t i = 0; i < N_NODES; i++)
+		close_one(c, i);
+	for (size_t i = 0; i < N_NODES; i++)
+		open_one(c, i);
+	run_until(c->l, leader_but(c, N_NODES) != NULL);
+	before = commit_and_close(c, 3);
+	x      = pass_term(c, roll_back_followers(c), before.term - 1);
+	while (info_of(x).last_index < before.last_index)
+		assert_int_equal(rep_node_apply(x->n, "another", 7, NULL, NULL), 0);
+	run_until(c->l, info_of(x).last_applied >= before.last_index);
+	(void)pass_term(c, x, info_of(x).term);
+	open_one(c, 0);
+	assert_int_equal(expect_divergence(c, &before), 3);
+}
+
+static void
+a_running_replica_gets_committed_entries_again(void **state)
+{
+	struct cluster       *c = *state;
+	struct rep_test_node *x = &c->nodes[0], *next;
+
+	add_others(c);
+	apply_n(c, x, 50);
+	cut_off(c, 0);
+	run_until(c->l, (next = leader_but(c, 0)) != NULL);
+	apply_n(c, next, 2);
+	c->cut[0] = false;
+	run_until(c->l, x->c.n == 52 || x->n->raft.commit_index < x->n->raft.last_applied);
+	assert_int_equal(x->c.hash, next->c.hash);
+}
+
 static void
 uncommitted_entries_are_replaced(void **state)
 {
@@ -209,6 +253,8 @@ main(void)
 	    TEST(entries_in_the_own_snapshot_are_kept),
 	    TEST(a_snapshot_does_not_replace_committed_entries),
 	    TEST(two_leaders_of_one_term_are_told_apart_by_content),
+	    TEST(a_later_leader_hides_a_term_that_was_used_twice),
+	    TEST(a_running_replica_gets_committed_entries_again),
 	    TEST(uncommitted_entries_are_replaced),
 	    TEST(a_damaged_or_foreign_hint_is_ignored),
 	};

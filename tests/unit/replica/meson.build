@@ -1,1 +1,1 @@
-unit_tests = ['batch', 'dir_scan', 'divergence', 'io_errors', 'journal', 'kill', 'links', 'redial', 'replica', 'snapshots', 'wire']
+unit_tests = ['batch', 'dir', 'dir_scan', 'divergence', 'io_errors', 'journal', 'kill', 'leftovers', 'links', 'messages', 'redial', 'replica', 'snapshots', 'wire']

@@ -1,4 +1,4 @@
-/* The database is replica 0. The others are rolled back and elect a leader without its changes. */
+/* The database as replica 0 of three. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "rep_rollback.h"
+#include "replica/node_private.h"
 #include "system/db_private.h"
 
 static struct sys_lost_entry lost[4];
@@ -23,7 +24,11 @@ on_diverged(const struct sys_lost_entry *entries, size_t n, void *arg)
 static void
 on_done(int err, const struct fault *f, void *arg)
 {
-	rep_test_on_answer(err, NULL, arg);
+	struct rep_test_node *x = arg;
+
+	if (err < 0)
+		x->fault = *f;
+	rep_test_on_answer(err, NULL, x);
 }
 
 static struct sys_db *
@@ -54,7 +59,7 @@ close_db(struct rep_test_node *x, struct sys_db *db)
 }
 
 static void
-the_lost_changes_are_named(void **state)
+changes_that_a_rolled_back_leader_lacks_are_named(void **state)
 {
 	struct cluster       *c    = *state;
 	struct rep_test_node *x    = &c->nodes[0];
@@ -71,6 +76,7 @@ the_lost_changes_are_named(void **state)
 	assert_int_equal(sys_db_bump_map(db, on_done, x), 0);
 	run_until(c->l, x->ok == 2);
 	before = info_of(x);
+	run_until(c->l, x->n->raft.last_stored == before.last_index);
 	close_db(x, db);
 
 	(void)pass_term(c, roll_back_followers(c), before.term);
@@ -86,11 +92,57 @@ the_lost_changes_are_named(void **state)
 	close_db(x, db);
 }
 
+static struct raft_io inner;
+
+static int
+report_no_space(struct raft_io *io, struct raft_io_send *req, const struct raft_message *m,
+		raft_io_send_cb cb)
+{
+	struct raft_message copy = *m;
+
+	if (m->type == RAFT_APPEND_ENTRIES_RESULT)
+		copy.append_entries_result.capacity = 0;
+	if (m->type == RAFT_REQUEST_VOTE_RESULT)
+		copy.request_vote_result.capacity = 0;
+	return inner.send(io, req, &copy, cb);
+}
+
+static void
+a_former_leader_leads_again_and_names_the_full_replica(void **state)
+{
+	struct cluster       *c = *state;
+	struct rep_test_node *x = &c->nodes[0];
+	struct sys_db        *db;
+
+	add_others(c);
+	close_one(c, 0);
+	db = open_db(x);
+	lead_with_first(c);
+	inner                      = c->nodes[2].n->rio.io;
+	c->nodes[2].n->rio.io.send = report_no_space;
+	run_until(c->l, sys_db_resign(db, c->nodes[1].address) == 0);
+	run_until(c->l, !x->leader && leader_but(c, 0) != NULL);
+	close_one(c, 1);
+	lead_with_first(c);
+
+	x->answered = 0;
+	assert_int_equal(sys_db_bump_map(db, on_done, x), 0);
+	run_until(c->l, x->answered == 1);
+	assert_int_equal(x->last_err, -ENOSPC);
+	assert_string_equal(x->fault.description,
+			    "too few replicas of the system database have space: the file system "
+			    "is full on 10.0.0.3:10001");
+	close_db(x, db);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test_setup_teardown(the_lost_changes_are_named, setup, teardown),
+	    cmocka_unit_test_setup_teardown(changes_that_a_rolled_back_leader_lacks_are_named,
+					    setup, teardown),
+	    cmocka_unit_test_setup_teardown(a_former_leader_leads_again_and_names_the_full_replica,
+					    setup, teardown),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

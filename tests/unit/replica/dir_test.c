@@ -1,0 +1,62 @@
+/* A file system without O_TMPFILE, mocked by a seccomp filter. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+#include <fcntl.h>
+#include <linux/filter.h>
+#include <linux/seccomp.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/syscall.h>
+
+#include "common/fs.h"
+#include "replica/replica.h"
+
+/* For the rest of the process. */
+static int
+refuse_unnamed_files(void)
+{
+	struct sock_filter code[] = {
+	    BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, nr)),
+	    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_openat, 0, 3),
+	    BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(struct seccomp_data, args[2])),
+	    BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, O_TMPFILE & ~O_DIRECTORY, 0, 1),
+	    BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EOPNOTSUPP),
+	    BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+	};
+	const struct sock_fprog program = {.len = ARRAY_SIZE(code), .filter = code};
+
+	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0)
+		return -1;
+	return prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program);
+}
+
+static void
+a_file_system_that_cannot_take_snapshots_is_refused(void **state)
+{
+	char         dir[] = "/tmp/dir_test.XXXXXX";
+	struct fault f     = FAULT_INIT;
+	int          r;
+
+	assert_non_null(mkdtemp(dir));
+	assert_int_equal(rep_dir_prepare(dir, &f), 0);
+	assert_int_equal(refuse_unnamed_files(), 0);
+	r = rep_dir_bootstrap(dir, 1, "10.0.0.1:10001", &f);
+	assert_int_equal(rmdir(dir), 0);
+	assert_int_equal(r, -EOPNOTSUPP);
+	assert_non_null(strstr(f.description, "O_TMPFILE"));
+	assert_non_null(strstr(f.resolution, "local file system"));
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(a_file_system_that_cannot_take_snapshots_is_refused),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
