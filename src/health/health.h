@@ -23,6 +23,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(SYSTEM_UNFORMATTED, ERROR)                                                               \
 	X(MS_NO_QUORUM, ERROR)                                                                     \
 	X(MS_NO_LEADER, ERROR)                                                                     \
+	X(MS_NO_SPACE, ERROR)                                                                      \
 	X(REPLICA_DIVERGED, ERROR)                                                                 \
 	X(HOST_OTHER_SYSTEM, ERROR)                                                                \
 	X(ENGINE_REFUSED, ERROR)                                                                   \
@@ -36,6 +37,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(REPLICA_DOWN, WARN)                                                                      \
 	X(REPLICA_LAGGING, WARN)                                                                   \
 	X(REPLICA_LIST_OUTDATED, WARN)                                                             \
+	X(REPLICA_DISK_FULL, WARN)                                                                 \
 	X(CHECKER_ENABLED, WARN)                                                                   \
 	X(RANK_NOT_JOINED, WARN)                                                                   \
 	X(RANK_UNRESPONSIVE, WARN)                                                                 \

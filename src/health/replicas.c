@@ -3,6 +3,10 @@
 
 #include "health/health_private.h"
 
+#define FREE_MIN_BYTES    (4 * MIB)   /* what a replica needs to start */
+#define RESERVE_MIN_BYTES (512 * KIB) /* what a majority needs for a change */
+#define SPACE_FIX         "on these hosts: free space on the file system of control_raft"
+
 static bool
 is_unformatted(const Health__Host *host)
 {
@@ -29,6 +33,57 @@ check_unformatted(struct health_run *run)
 	return true;
 }
 
+static bool
+is_disk_full(const Health__Host *host)
+{
+	const Health__DatabaseCopy *copy = health_replica_runs(host) ? host->facts->copy : NULL;
+
+	return copy != NULL && copy->has_space_figures && copy->free_bytes < FREE_MIN_BYTES;
+}
+
+static bool
+is_voter_without_reserve(const Health__Host *host)
+{
+	return host->role == HEALTH__HOST__ROLE__VOTER && is_disk_full(host) &&
+	       host->facts->copy->reserve_bytes < RESERVE_MIN_BYTES;
+}
+
+/* Of that many voters, a majority, enough must be able to store a change. */
+static bool
+check_space(struct health_run *run, size_t voters)
+{
+	const Health__SystemFacts *facts = run->facts;
+
+	for (size_t i = 0; i < facts->n_hosts; i++)
+		voters -= is_voter_without_reserve(facts->hosts[i]);
+	if (voters > run->n_voters / 2)
+		return true;
+	for (size_t i = 0; i < facts->n_hosts; i++)
+		if (is_voter_without_reserve(facts->hosts[i]))
+			health_add(
+			    run, HEALTH_MS_NO_SPACE,
+			    (struct health_finding){
+				.summary = "too few replicas have space; nothing can be changed",
+				.host    = facts->hosts[i],
+				.fix     = SPACE_FIX});
+	return false;
+}
+
+static void
+check_disk(struct health_run *run, const Health__Host *host)
+{
+	char summary[HEALTH_TEXT_SIZE];
+
+	if (!is_disk_full(host))
+		return;
+	(void)snprintf(
+	    summary, sizeof(summary),
+	    "the replica's file system is full; %llu KiB are left in the reserve of its log",
+	    host->facts->copy->reserve_bytes / KIB);
+	health_add(run, HEALTH_REPLICA_DISK_FULL,
+		   (struct health_finding){.summary = summary, .host = host, .fix = SPACE_FIX});
+}
+
 static void
 check_quorum(struct health_run *run)
 {
@@ -45,7 +100,7 @@ check_quorum(struct health_run *run)
 	if (run->n_voters == 0)
 		health_note_error(run, -EBADMSG);
 	if (running + unchecked > run->n_voters / 2) {
-		if (run->leader == NULL && unchecked == 0)
+		if (check_space(run, running + unchecked) && run->leader == NULL && unchecked == 0)
 			health_add(run, HEALTH_MS_NO_LEADER,
 				   (struct health_finding){
 				       .summary = "a majority of the replicas runs, but none leads",
@@ -137,6 +192,7 @@ check_replica(struct health_run *run, const Health__Host *host)
 
 	if (db == NULL && host->contact == HEALTH__HOST__CONTACT__UNCHECKED)
 		return;
+	check_disk(run, host);
 	if (db == NULL) {
 		finding.summary = "the replica does not answer";
 		finding.fix = "on these hosts: systemctl restart daos_server; if one is lost for "

@@ -1,5 +1,6 @@
 #include "system/stats.h"
 
+#include "common/reserve.h"
 #include "replica/progress.h"
 #include "system/db_private.h"
 
@@ -7,6 +8,16 @@ const struct sys_commit_stats *
 sys_db_commit_stats(const struct sys_db *db)
 {
 	return &db->commits;
+}
+
+int
+sys_db_space(const struct sys_db *db, uint64_t *ret_free_bytes, uint64_t *ret_reserve_bytes)
+{
+	int r = reserve_free_space(db->dir, ret_free_bytes);
+
+	if (r == 0)
+		*ret_reserve_bytes = rep_node_reserve_bytes(db->node);
+	return r;
 }
 
 void

@@ -13,5 +13,7 @@ struct sys_commit_stats {
 };
 
 const struct sys_commit_stats *sys_db_commit_stats(const struct sys_db *db);
+/* The space left to this replica: on its file system, and allocated ahead for its log. */
+int sys_db_space(const struct sys_db *db, uint64_t *ret_free_bytes, uint64_t *ret_reserve_bytes);
 /* As rep_node_progress(). */
 void sys_db_progress(const struct sys_db *db, struct rep_progress *ret);

@@ -66,6 +66,12 @@ print_replicas(const struct srv_export_status *status, struct tm_page *p)
 		if (g->replicas[i].active)
 			tm_page_sample(p, TM_LABELS("replica", g->replicas[i].address),
 				       (double)g->replicas[i].lag_entries);
+	tm_page_family(p, "daos_mgmt_replica_reserve_bytes", "gauge",
+		       "Space that an active replica has allocated ahead for its log.");
+	for (size_t i = 0; i < g->n_replicas; i++)
+		if (g->replicas[i].active)
+			tm_page_sample(p, TM_LABELS("replica", g->replicas[i].address),
+				       (double)g->replicas[i].reserve_bytes);
 }
 
 static void

@@ -12,6 +12,7 @@
 #include "security/expiry.h"
 #include "server/ctl/ctl.h"
 #include "server/health/health_private.h"
+#include "system/stats.h"
 
 #define ROUND_MS       1000
 #define CERT_HORIZON_S (2LL * HEALTH_CERT_WARN_DAYS * 24 * 60 * 60)
@@ -124,6 +125,8 @@ add_copy(const struct srv_health *s, struct sys_db *db, struct host_message *m)
 	m->copy.applied_index = info.last_applied;
 	if (sys_db_checksum(db, &m->copy.checksum) == 0)
 		m->copy.checksum_kind = sys_db_checksum_kind();
+	m->copy.has_space_figures =
+	    sys_db_space(db, &m->copy.free_bytes, &m->copy.reserve_bytes) == 0;
 	m->facts.copy = &m->copy;
 }
 

@@ -229,6 +229,21 @@ a_follower_gets_time_to_catch_up(void **state)
 }
 
 static void
+full_replicas_are_reported_instead_of_the_network(void **state)
+{
+	s.copies[2].has_space_figures = true;
+	s.copies[2].free_bytes        = 4 * MIB;
+	assert_string_equal(problems(), "");
+	s.copies[2].free_bytes = 0;
+	assert_string_equal(problems(), "REPLICA_DISK_FULL");
+	s.databases[0].is_leader = false;
+	s.databases[0].state     = HEALTH__DATABASE__STATE__FAILED;
+	assert_string_equal(problems(), "MS_NO_SPACE REPLICA_DOWN REPLICA_DISK_FULL");
+	s.copies[2].reserve_bytes = MIB;
+	assert_string_equal(problems(), "MS_NO_LEADER REPLICA_DOWN REPLICA_DISK_FULL");
+}
+
+static void
 the_minority_has_diverged_even_if_it_leads(void **state)
 {
 	s.copies[0].checksum++;
@@ -478,6 +493,7 @@ main(void)
 	    CASE(missing_facts_are_problems),
 	    CASE(a_retired_host_may_be_away),
 	    CASE(a_follower_gets_time_to_catch_up),
+	    CASE(full_replicas_are_reported_instead_of_the_network),
 	    CASE(the_minority_has_diverged_even_if_it_leads),
 	    CASE(a_leader_without_followers_has_no_quorum),
 	    CASE(a_collector_with_a_wrong_clock_is_blamed),
