@@ -161,9 +161,9 @@ pop(struct sys_db *db)
 	return op;
 }
 
-/* Names the replicas without space, unless this is the only one. */
-static int
-why_no_space(const struct sys_db *db, struct fault *f)
+/* Whether another voter has used up its reserve; f then names all that have. */
+static bool
+others_are_full(const struct sys_db *db, struct fault *f)
 {
 	_cleanup_(strbuf_fini) struct strbuf full   = STRBUF_INIT;
 	bool                                 others = false;
@@ -182,12 +182,8 @@ why_no_space(const struct sys_db *db, struct fault *f)
 				  "system is full on %s",
 				  strbuf_str(&full));
 		fault_resolve(f, "free space on the file system of control_raft on these hosts");
-	} else {
-		(void)fault_plain(f, -ENOSPC, "the file system of the system database in %s is full",
-				  db->dir);
-		fault_resolve(f, "free space on the file system of %s", db->dir);
 	}
-	return -ENOSPC;
+	return others;
 }
 
 static int
@@ -203,7 +199,12 @@ why(const struct sys_db *db, int err, struct fault *f)
 				   "the change was made",
 				   db->dir);
 	case -ENOSPC:
-		return why_no_space(db, f);
+		if (others_are_full(db, f))
+			return err;
+		(void)fault_plain(f, err, "the file system of the system database in %s is full",
+				  db->dir);
+		fault_resolve(f, "free space on the file system of %s", db->dir);
+		return err;
 	case -ESHUTDOWN:
 		return fault_plain(f, err, "the system database in %s has stopped", db->dir);
 	default:
@@ -342,6 +343,9 @@ on_stall(struct loop_timer *timer, void *arg)
 	(void)timer;
 	if (statvfs(db->dir, &vfs) == 0 && (uint64_t)vfs.f_bavail * vfs.f_frsize < MIB) {
 		err = why(db, -ENOSPC, &f);
+	} else if (others_are_full(db, &f)) {
+		err = -ENOSPC; /* libraft counts the reserve of a replica that is down */
+		fault_wrap(&f, "the change may still be made");
 	} else {
 		(void)fault_plain(&f, err,
 				  "the log of the system database in %s took no entry for %d s; "

@@ -12,6 +12,7 @@ teardown() {
 	done
 	[ -z "${WATCHER:-}" ] || kill "$WATCHER"
 	[ -z "${SHAPED:-}" ] || tc qdisc del dev lo root
+	[ -z "${MOUNTED:-}" ] || umount -l "$MOUNTED"
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || cat "$BATS_TEST_TMPDIR/report" >&2
 	if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi
 }
@@ -405,4 +406,29 @@ corrupt_memory() {
 	run report health --refresh
 	[[ $(field RANK_UNRESPONSIVE ranks) == *1-160* ]]
 	[ "$(field SERVER_UNREACHABLE hosts)" = "127.1.0.[1-80]:${storm[6]}" ]
+}
+
+@test "a full replica is reported, and named when too few have space" {
+	local value
+	new_hosts 3 3
+	mount -t tmpfs -o size=40m tmpfs "$H/3/scm0" || skip "no mounts here"
+	MOUNTED=$H/3/scm0
+	each_host start_server
+	each_host wait_until 20 await_format
+	dmg storage format
+	wait_until 30 all_joined 3
+	wait_until 30 healthy
+	[ "$(leader_host)" != 3 ]
+	dd if=/dev/zero of="$H/3/scm0/filler" bs=64k status=none || true
+	wait_until 20 shows REPLICA_DISK_FULL
+	[ "$(field REPLICA_DISK_FULL hosts)" = "$NET.3:$PORT" ]
+
+	kill_host $((3 - $(leader_host)))
+	value=$(head -c 100000 /dev/zero | tr '\0' x)
+	for _ in {1..40}; do
+		run dmg system set-attr "key:$RANDOM$value"
+		[ "$status" = 0 ] || break
+	done
+	[[ $output == *"too few replicas"*"is full on $NET.3:$PORT"* ]]
+	wait_until 20 shows MS_NO_SPACE
 }
