@@ -9,6 +9,14 @@
 #include "server/health/health_private.h"
 #include "server/request/message.h"
 
+static void
+add_key(const char *key, const char *value, void *arg)
+{
+	uint32_t *crc = arg;
+
+	*crc = crc32c(*crc, key, strlen(key));
+}
+
 void
 srv_inventory_watch(struct srv_health *s)
 {
@@ -18,6 +26,8 @@ srv_inventory_watch(struct srv_health *s)
 
 	for (size_t i = 0; i < pools.n; i++)
 		crc = crc32c(crc + pools.v[i]->state, pools.v[i]->uuid.s, UUID_TEXT_LEN);
+	if (db != NULL)
+		sys_db_attrs(db, SYS_ATTR_POOL_LEFT, add_key, &crc);
 	if (crc != s->pools_checksum)
 		s->pools_epoch++;
 	s->pools_checksum = crc;
