@@ -72,7 +72,7 @@ begun() {
 	each_host answer PoolQuery '{"status": -2039}'
 	begun
 	on "$was" start_server
-	wait_until 30 grep -q "pool $U1 is kept" "$H"/?/log/server.log
+	wait_until 30 grep -qE "$U1.* (is kept|was left unfinished)" "$H"/?/log/server.log
 	await_ranks 3
 	creating
 	[ -z "$(each_host calls PoolDestroy)" ]

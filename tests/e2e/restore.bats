@@ -20,7 +20,11 @@ fails() {
 }
 health_says() { dmg system health 2>&1 | tee "$H/report" | grep -c "$1" >/dev/null; }
 listed() { [[ $(pools) == *"$1"* ]]; }
-was_kept() { grep -q "pool $1 is kept" "$H/log/server.log"; }
+was_judged() { grep -q "pool $U1 is kept" "$H/log/server.log" || [ -n "$(calls PoolDestroy)" ]; }
+nothing_was_destroyed() {
+	wait_until 20 was_judged
+	[ -z "$(calls PoolDestroy)" ]
+}
 rank_of() { dmg_json system query | jq ".response.members[] | select(.addr == \"$NET.$1:$PORT\") | .rank"; }
 identity() { sed -n 's/^# system_id: //p' "$H/scm0/superblock"; }
 served_identity() { dmg system backup - | "$BIN/daos_server" ms verify - | sed -n 's/^  Identity: //p'; }
@@ -51,9 +55,11 @@ some_hosts() {
 
 	answer PoolQuery "$NOT_REPLICA"
 	ms restore -p "$H/backup" | tee "$H/out"
+	"$BIN/daos_server" ms export -o "$H/conf/server.yml" -p "$H/export" >>"$H/out" 2>&1
 	start_server
-	wait_until 20 was_kept "$U1"
+	nothing_was_destroyed
 	grep 'Pool tank .* Creating. Its data is kept' "$H/out"
+	grep "upstream's server will delete it" "$H/out"
 	mkdir "$H/scm0/$U1"
 	wait_until 20 health_says 'POOL_NOT_READY.*may hold data'
 	fails 'may hold data' create "$U1" tank
@@ -83,7 +89,7 @@ deletions_are_not_resumed() {
 
 	(cd "$H" && ms "$@")
 	start_server
-	wait_until 20 was_kept "$U1"
+	nothing_was_destroyed
 	wait_until 20 health_says "POOL_UNLISTED.*$U2"
 	listed state=Destroying
 	[ -z "$(calls PoolDestroy)" ]
@@ -156,7 +162,7 @@ deletions_are_not_resumed() {
 	fails 'no rank 7' dmg system set-uuid 7 "$uuid"
 	fails 'stop it first' dmg system set-uuid "$(rank_of 1)" "$U1"
 	dmg system set-uuid "$rank" "$uuid"
-	all_joined 2
+	await_ranks 2
 	fails "rank $rank has the UUID" dmg system set-uuid "$(rank_of 1)" "$uuid"
 	for key in a b c d e f; do [ "$(kv get tank box "$key")" = "$key" ]; done
 }

@@ -74,3 +74,21 @@ rank_of() { dmg_json system query | jq ".response.members[] | select(.addr == \"
 	dmg pool destroy --force --recursive old
 	[ -d "$H/1/scm0/$new" ]
 }
+
+@test "upstream's engine works with the rank numbers and the map version that a restore skips to" {
+	new_site 3 upstream
+	N_HOSTS=2 start_site ours
+	dmg system backup "$H/backup"
+	N_HOSTS=2 stop_site
+	ms_on 1 restore -f -p "$H/backup"
+	start_site ours
+	[ "$(rank_of 3)" -gt 256 ]
+	dmg pool create --scm-size 256M -P rd_fac:0 tank
+	expect '^OK$' health
+	start_agent
+	head -c 8M /dev/urandom >"$H/value"
+	timeout 120 "$UPSTREAM_BIN/daos" container create --type POSIX --file-oclass SX tank box
+	timeout 120 "$UPSTREAM_BIN/daos" filesystem copy --src "$H/value" --dst daos://tank/box
+	timeout 120 "$UPSTREAM_BIN/daos" filesystem copy --src daos://tank/box/value --dst "$H/read"
+	cmp "$H/value" "$H/read"
+}

@@ -20,6 +20,22 @@ const struct cli_option ds_ms_export_options[] = {
     CLI_OPTIONS_END,
 };
 
+static void
+warn_of_held_pools(const char *dir)
+{
+	struct sys_image image;
+
+	if (mig_dir_kind(dir) != MIG_DIR_OWN || sys_image_load(dir, &image, NULL) < 0)
+		return; /* the export says why */
+	vec_foreach (&image.pools, p)
+		if (sys_pool_is_held(*p))
+			log_notice("pool %s is in state %s and may hold data, but upstream's server "
+				   "will delete it: to keep it, first run this server with all "
+				   "ranks until the pool is Ready",
+				   (*p)->uuid.s, sys_pool_state_name((*p)->state));
+	sys_image_fini(&image);
+}
+
 static int
 export_database(const struct ds_ms *ms, const char *to, struct fault *f)
 {
@@ -63,6 +79,7 @@ ds_ms_export(struct cli_call *call, void *args, struct cli_error *e)
 
 	if (r < 0)
 		return r;
+	warn_of_held_pools(ms.dir);
 	r = export_database(&ms, a->path, &f);
 	ds_ms_close(&ms);
 	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
