@@ -155,7 +155,7 @@ deletions_are_not_resumed() {
 	on 1 ms restore -p "$H/backup"
 	each_host start_server
 	wait_until 20 health_says 'Fix: .*dmg system set-uuid'
-	uuid=$(sed -n "s/.*dmg system set-uuid $rank //p" "$H/report" | sort -u)
+	uuid=$(sed -n "s/.*Fix: .*dmg system set-uuid $rank //p" "$H/report")
 	on 2 wait_until 20 grep -q "dmg system set-uuid $rank $uuid" "$H/2/log/server.out"
 	wait_until 20 rank_is "$rank" errored
 	fails 'not a UUID' dmg system set-uuid "$rank" 12
@@ -164,6 +164,7 @@ deletions_are_not_resumed() {
 	dmg system set-uuid "$rank" "$uuid"
 	await_ranks 2
 	fails "rank $rank has the UUID" dmg system set-uuid "$(rank_of 1)" "$uuid"
+	wait_until 20 listed "svc_reps=[0,1]" # the service has corrected the restored record
 	for key in a b c d e f; do [ "$(kv get tank box "$key")" = "$key" ]; done
 }
 

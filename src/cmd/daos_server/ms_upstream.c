@@ -29,10 +29,11 @@ warn_of_held_pools(const char *dir)
 		return; /* the export says why */
 	vec_foreach (&image.pools, p)
 		if (sys_pool_is_held(*p))
-			log_notice("pool %s is in state %s and may hold data, but upstream's server "
-				   "will delete it: to keep it, first run this server with all "
-				   "ranks until the pool is Ready",
-				   (*p)->uuid.s, sys_pool_state_name((*p)->state));
+			log_notice(
+			    "pool %s is in state %s and may hold data, but upstream's server "
+			    "will delete it: to keep it, first run this server with all "
+			    "ranks until the pool is Ready",
+			    (*p)->uuid.s, sys_pool_state_name((*p)->state));
 	sys_image_fini(&image);
 }
 
