@@ -60,6 +60,12 @@ int  daosctl_replica_add(struct daosctl *c, const char *host, struct daosctl_rep
 			 struct daosctl_error *e);
 int  daosctl_replica_remove(struct daosctl *c, const char *host, struct daosctl_replica_change_resp *ret,
 			    struct daosctl_error *e);
+/*
+ * Settles a conflict between replicas: the database of `host` is kept, and the replicas that hold another one
+ * set theirs aside. ret->voters lists those. It fails if that host knows of no conflict.
+ */
+int  daosctl_replica_choose(struct daosctl *c, const char *host, struct daosctl_replica_change_resp *ret,
+			    struct daosctl_error *e);
 void daosctl_replica_change_resp_fini(struct daosctl_replica_change_resp *r);
 
 #ifdef __cplusplus

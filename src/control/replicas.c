@@ -3,6 +3,8 @@
  */
 #include <daos_control/replicas.h>
 
+#include "common/hostlist.h"
+#include "config/config.h"
 #include "control/control_private.h"
 #include "replicas/replicas.pb-c.h"
 
@@ -121,7 +123,7 @@ take_status(const char *host, const struct rpc_status *status, const ProtobufCMe
 		if (!str_eq(l->addresses[i], host))
 			continue;
 		l->v[i].answers      = true;
-		l->v[i].state        = state_name(m->state);
+		l->v[i].state        = m->fenced ? "in conflict" : state_name(m->state);
 		l->v[i].data_version = m->data_version;
 		l->v[i].age_ms       = m->age_ms;
 		l->v[i].checksum     = ctl_arena_text(l->arena, m->checksum);
@@ -268,6 +270,54 @@ daosctl_replica_remove(struct daosctl *c, const char *host, struct daosctl_repli
 		       struct daosctl_error *e)
 {
 	return change(c, "ReplicaRemove", host, ret, e);
+}
+
+struct choosing {
+	struct daosctl_replica_change_resp resp;
+	struct daosctl_error              *error;
+	int                                result;
+};
+
+static void
+take_choice(const char *host, const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
+{
+	struct choosing *c = arg;
+
+	if (status->code != RPC_OK) {
+		ctl_error_from_status(c->error, status);
+		c->result = -EREMOTEIO;
+	} else if (take_voters(resp, &c->resp) != 0) {
+		c->result = ctl_error_set(c->error, -ENOMEM, "out of memory");
+	}
+}
+
+int
+daosctl_replica_choose(struct daosctl *c, const char *host, struct daosctl_replica_change_resp *ret,
+		       struct daosctl_error *e)
+{
+	Replicas__ReplicaChangeReq m        = REPLICAS__REPLICA_CHANGE_REQ__INIT;
+	struct choosing            choosing = {.error = e};
+	char                     **hosts    = NULL;
+	size_t                     n        = 0;
+	struct fault               f        = FAULT_INIT;
+	int r = daosctl_load_hosts(c, e);
+
+	if (r != 0)
+		return r;
+	r = hostlist_with_port(&host, 1, (unsigned)c->cfg->port, &hosts, &n, &f);
+	if (r != 0)
+		return ctl_error_set(e, r, "%s", f.description);
+	m.sys   = (char *)(uintptr_t)ctl_client_sys(c->client); /* only packed */
+	m.hosts = (char *)(uintptr_t)host;
+	if (n == 1)
+		r = ctl_hosts_sync(c, "ReplicaChoose", &replicas__replica_svc__descriptor, &m.base,
+				   (const char *const *)hosts, 1, take_choice, &choosing, e);
+	else
+		r = ctl_error_set(e, -EINVAL, "name one host: \"%.200s\" names %zu", host, n);
+	hostlist_free_hosts(hosts, n);
+	if (r == 0 && choosing.result == 0)
+		*ret = choosing.resp;
+	return r != 0 ? r : choosing.result;
 }
 
 void

@@ -108,7 +108,8 @@ struct har_callbacks {
 	void (*on_await_format)(struct har_instance *i, const char *format_type, void *arg);
 	/*
 	 * Storage is mounted and the superblock is there, the process not started. An error stops
-	 * the start. (The replica's first instance opens the system database here.)
+	 * the start. (The replica's first instance opens the system database here.) After
+	 * -EINPROGRESS the start waits for har_instance_storage_checked().
 	 */
 	int (*on_storage_ready)(struct har_instance *i, struct fault *f, void *arg);
 	/* The engine reported ready and its incarnation is stored: join now, then call
@@ -188,6 +189,8 @@ uint64_t har_instance_system_id(const struct har_instance *i);
  * -EBUSY in any other state, or while the superblock is written; -EEXIST when it has one.
  */
 int har_instance_set_system_id(struct har_instance *i, uint64_t system_id);
+/* The result of an on_storage_ready that returned -EINPROGRESS. */
+void har_instance_storage_checked(struct har_instance *i, int err, const struct fault *f);
 /* Empty string without superblock. */
 const struct uuid *har_instance_uuid(const struct har_instance *i);
 pid_t              har_instance_pid(const struct har_instance *i);

@@ -316,6 +316,23 @@ har_instance_adopt_take(struct har_instance *i, const struct loop_child_state *c
 }
 
 static void
+launch_unless(struct har_instance *i, int r, struct fault f)
+{
+	if (r == 0)
+		r = launch(i, &f);
+	if (r < 0) {
+		if (!f.set)
+			fault_plain(&f, r, "%s", strerror(-r));
+		fault_wrap(&f, "engine %u", i->idx);
+		start_failed(i, &f);
+		start_if_wanted(i);
+		return;
+	}
+	set_state(i, HAR_STATE_STARTING);
+	loop_timer_start(i->limit, i->h->opts.ready_limit_ms, 0);
+}
+
+static void
 prepare_done(struct har_instance *i, struct har_work *w)
 {
 	const struct har_callbacks *cb = &i->h->opts.cb;
@@ -332,18 +349,18 @@ prepare_done(struct har_instance *i, struct har_work *w)
 	har_embedded_make_room(i);
 	if (cb->on_storage_ready != NULL)
 		r = cb->on_storage_ready(i, &f, cb->arg);
-	if (r == 0)
-		r = launch(i, &f);
-	if (r < 0) {
-		if (!f.set)
-			fault_plain(&f, r, "%s", strerror(-r));
-		fault_wrap(&f, "engine %u", i->idx);
-		start_failed(i, &f);
-		start_if_wanted(i);
-		return;
-	}
-	set_state(i, HAR_STATE_STARTING);
-	loop_timer_start(i->limit, i->h->opts.ready_limit_ms, 0);
+	if (r != -EINPROGRESS)
+		launch_unless(i, r, f);
+}
+
+void
+har_instance_storage_checked(struct har_instance *i, int err, const struct fault *f)
+{
+	struct har_work nothing = {0};
+
+	assert(i->state == HAR_STATE_PREPARING && i->work == NULL);
+	if (still_starting(i, &nothing))
+		launch_unless(i, err, *f);
 }
 
 static void

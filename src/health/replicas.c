@@ -184,6 +184,38 @@ has_diverged(const struct health_run *run, const Health__Host *host)
 	return differ > 0 && agree <= differ;
 }
 
+/* The leader's view comes first: what it knows of the others may be older. */
+static const char *
+find_conflict(const struct health_run *run)
+{
+	const char *found = NULL;
+
+	for (size_t i = 0; i < run->facts->n_hosts; i++) {
+		const Health__Host     *host = run->facts->hosts[i];
+		const Health__Database *db   = health_host_database(host);
+
+		if (db != NULL && !str_empty(db->conflict) &&
+		    (found == NULL || host == run->leader))
+			found = db->conflict;
+	}
+	return found;
+}
+
+static void
+report_conflict(struct health_run *run, const char *sides)
+{
+	char summary[HEALTH_TEXT_SIZE];
+
+	(void)snprintf(summary, sizeof(summary), "the replicas hold different databases: %s",
+		       sides);
+	health_add(run, HEALTH_REPLICA_DIVERGED,
+		   (struct health_finding){
+		       .summary = summary,
+		       .fix =
+			   "dmg system replica choose HOST, with a host of the side to keep; the "
+			   "other side sets its copies aside"});
+}
+
 static void
 check_replica(struct health_run *run, const Health__Host *host)
 {
@@ -200,6 +232,8 @@ check_replica(struct health_run *run, const Health__Host *host)
 		health_add(run, HEALTH_REPLICA_DOWN, finding);
 	} else if (!health_replica_runs(host)) {
 		report_stopped_database(run, host, db);
+	} else if (find_conflict(run) != NULL) {
+		return; /* reported once; it also explains a lag */
 	} else if (has_diverged(run, host)) {
 		finding.summary = "the replica's database differs from the others'";
 		finding.fix =
@@ -232,6 +266,8 @@ health_check_replicas(struct health_run *run)
 	}
 	if (check_unformatted(run))
 		return;
+	if (find_conflict(run) != NULL)
+		report_conflict(run, find_conflict(run));
 	check_quorum(run);
 	for (size_t i = 0; i < facts->n_hosts; i++)
 		if (facts->hosts[i]->role != HEALTH__HOST__ROLE__MEMBER)

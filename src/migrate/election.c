@@ -21,28 +21,32 @@ mig_is_newer(const struct mig_replica *a, const struct mig_replica *b)
  * missed an export, or may have been formatted while the others were down.
  */
 static bool
-supersedes(const struct mig_replica *r, const struct mig_position *own, size_t n)
+supersedes(const struct mig_replica *r, const struct mig_replica *own, size_t n)
 {
 	if (r->holds != MIG_HOLDS_OWN)
 		return false;
-	if (r->is_leader && r->n_voters > n / 2)
-		return true;
-	return r->generation.origin != SYS_ORIGIN_FORMAT &&
-	       r->generation.started_ns > own->written_ns;
+	if (r->n_voters > n / 2)
+		return r->is_leader;
+	/* Until a majority holds it, a conversion accepts no changes, so its version says what it has. */
+	if (r->generation->origin == SYS_ORIGIN_TAKEOVER)
+		return r->data_version > own->data_version;
+	return sys_generation_replaces(r->generation, SYS_GENERATION_UPSTREAM);
 }
 
 struct mig_decision
 mig_decide(const struct mig_replica *replicas, size_t n)
 {
-	const struct mig_replica *newest    = &replicas[0];
-	const struct mig_replica *converted = NULL;
-	struct mig_decision       d         = {.step = MIG_CAMPAIGN};
-	size_t                    holders   = 0;
-	size_t                    votes     = 0;
+	const struct mig_replica *newest     = &replicas[0];
+	const struct mig_replica *converted  = NULL;
+	struct mig_decision       d          = {.step = MIG_CAMPAIGN};
+	size_t                    holders    = 0;
+	size_t                    votes      = 0;
+	size_t                    own_format = 0;
 
 	for (const struct mig_replica *r = replicas; r < replicas + n; r++) {
-		if (supersedes(r, &replicas[0].position, n) && (converted == NULL || r->is_leader))
+		if (supersedes(r, &replicas[0], n) && (converted == NULL || r->is_leader))
 			converted = r;
+		own_format += r->holds == MIG_HOLDS_OWN;
 		d.n_unknown += r->holds == MIG_HOLDS_UNKNOWN;
 		if (r->holds != MIG_HOLDS_UPSTREAM)
 			continue;
@@ -55,7 +59,7 @@ mig_decide(const struct mig_replica *replicas, size_t n)
 	if (converted != NULL) {
 		d.step = converted->is_leader ? MIG_FOLLOW : MIG_WAIT_PEER;
 		d.peer = converted->address;
-	} else if (d.n_logs <= n / 2 && d.n_unknown > 0) {
+	} else if (d.n_logs <= n / 2 && (d.n_unknown > 0 || own_format > n / 2)) {
 		d.step = MIG_WAIT_MAJORITY;
 	} else if (newest != &replicas[0]) {
 		d.step = MIG_WAIT_PEER;

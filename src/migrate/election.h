@@ -25,13 +25,14 @@ enum mig_holding {
 struct mig_replica {
 	const char      *address;
 	enum mig_holding holds;
+	uint64_t         data_version; /* with MIG_HOLDS_OWN, and of the replica that decides */
 	/* With MIG_HOLDS_UPSTREAM: */
 	struct mig_position position;
 	bool                votes_for_us;
 	/* With MIG_HOLDS_OWN: */
-	struct sys_generation generation;
-	size_t                n_voters;
-	bool                  is_leader;
+	const struct sys_generation *generation;
+	size_t                       n_voters;
+	bool                         is_leader;
 };
 
 enum mig_step {

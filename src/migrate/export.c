@@ -102,8 +102,7 @@ check_voters(const struct mig_export *req, const struct sys_image *img, struct f
 static int
 load(const char *dir, struct sys_image *img, struct sys_generation *generation, struct fault *f)
 {
-	char identity[SYS_IDENTITY_TEXT_SIZE];
-	int  r;
+	int r;
 
 	if (mig_dir_kind(dir) == MIG_DIR_UPSTREAM)
 		return refuse_upstream_dir(dir, f);
@@ -112,10 +111,6 @@ load(const char *dir, struct sys_image *img, struct sys_generation *generation, 
 		fault_resolve(f, "mount the storage if it is not mounted; otherwise " COPY_ADVICE);
 	if (r == 0)
 		r = sys_generation_read(dir, generation, f);
-	/* Upstream's server keeps the attribute, so the system has the same identity when it comes back. */
-	if (r == 0 && generation->lineage != 0)
-		r = sys_image_set_attr(img, SYS_ATTR_SYSTEM_ID,
-				       sys_identity_text(generation->lineage, identity));
 	if (r < 0)
 		return r;
 	/* This dates the snapshot, so that it outranks the export of an earlier generation. */

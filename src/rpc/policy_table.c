@@ -133,6 +133,8 @@ const struct rpc_policy rpc_policies[] = {
 	PLAN(StorageFormatPlan,         ADMIN,          HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 
 	REPLICAS(ReplicaAdd,            ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_add")),
+	/* The chosen replica may be one that accepts nothing else. */
+	REPLICAS(ReplicaChoose,         ADMIN,          SYSTEM,  ALLOWED, DIRECT,   0, AUDIT_HOST("replica_choose")),
 	REPLICAS(ReplicaRemove,         ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_remove")),
 	/* The other replicas need this answer, and it does not depend on a leader. */
 	REPLICAS(ReplicaStatus,         ADMIN | SERVER, SYSTEM,  ALLOWED, PARALLEL, RPC_POLICY_NO_WARMUP | RPC_POLICY_ANY_SYSTEM, NO_AUDIT),

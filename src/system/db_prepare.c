@@ -72,11 +72,36 @@ sys_db_look(const struct sys_db_opts *opts, enum sys_db_found *ret, struct rep_i
 	return 0;
 }
 
+size_t
+sys_group_voters(const struct rep_info *group)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < group->n_servers; i++)
+		n += group->servers[i].voter;
+	return n;
+}
+
+int
+sys_db_stranded_fault(const char *dir, const struct rep_info *stored, struct fault *f)
+{
+	_cleanup_(strbuf_fini) struct strbuf group = STRBUF_INIT;
+
+	for (size_t i = 0; i < stored->n_servers; i++)
+		strbuf_addf(&group, "%s%s", i == 0 ? "" : ", ", stored->servers[i].address);
+	(void)fault_plain(f, -EINVAL,
+			  "the system database in %s has the replicas %s; mgmt_svc_replicas names "
+			  "none of the others, and none of them runs",
+			  dir, strbuf_str(&group));
+	fault_resolve(f, "correct mgmt_svc_replicas; if the other replicas are lost for good, stop "
+			 "this server and run daos_server ms recover");
+	return -EINVAL;
+}
+
 int
 sys_db_prepare(const struct sys_db_opts *opts, struct fault *f)
 {
-	struct sys_seed seed = {
-	    .dir = opts->dir, .address = opts->address, .provisional = opts->provisional};
+	struct sys_seed      seed = {.dir = opts->dir, .address = opts->address};
 	struct sys_ms_backup backup;
 	enum sys_db_found    found;
 	struct rep_info      stored;
@@ -90,12 +115,15 @@ sys_db_prepare(const struct sys_db_opts *opts, struct fault *f)
 			return 0; /* the leader will add it */
 		return sys_db_seed(&seed, &backup, f);
 	}
+	if (sys_group_voters(&stored) > 1)
+		return sys_db_stranded_fault(opts->dir, &stored, f);
 	r = sys_state_load(opts->dir, &state, f);
 	if (r < 0)
 		return r;
-	seed.state  = &state;
-	seed.origin = SYS_ORIGIN_RECOVER;
-	r           = sys_db_seed(&seed, &backup, f);
+	seed.is_copy = true;
+	seed.state   = &state;
+	seed.origin  = SYS_ORIGIN_RECOVER;
+	r            = sys_db_seed(&seed, &backup, f);
 	sys_state_fini(&state);
 	return r;
 }

@@ -56,6 +56,7 @@ struct sys_db {
 	void              *done_arg;
 
 	struct sys_generation generation;
+	uint64_t              admin_changes;
 	uint64_t              stored_admin_ns; /* of the log as it was opened, applied or not */
 	uint32_t              checksum;
 	bool                  checksum_valid;
@@ -70,5 +71,3 @@ struct sys_db {
  * has stopped; -EBUSY: too many are waiting.
  */
 int sys_db_submit_take(struct sys_db *db, struct sys_op *op);
-/* Bootstraps the directory, or takes it over from replicas that are no longer configured. */
-int sys_db_prepare(const struct sys_db_opts *opts, struct fault *f);

@@ -106,8 +106,9 @@ sys_generation_set_replaces(struct sys_generation *g, uint64_t id, bool replaces
 	g->n_replaces = kept;
 }
 
-void
-sys_generation_succeed(struct sys_generation *g, const struct sys_generation *old)
+/* Makes g a successor of old and of all that old replaces. Its name then sorts after theirs. */
+static void
+succeed(struct sys_generation *g, const struct sys_generation *old)
 {
 	/* Names have whole seconds. */
 	g->started_ns = MAX(g->started_ns, (old->started_ns / NS_PER_S + 1) * NS_PER_S);
@@ -118,29 +119,60 @@ sys_generation_succeed(struct sys_generation *g, const struct sys_generation *ol
 			sys_generation_set_replaces(g, old->replaces[i], true);
 }
 
+static uint64_t
+choose_identity(const struct sys_descent *d, uint64_t fresh)
+{
+	const uint64_t known[] = {d->system, d->parent != NULL ? d->parent->lineage : 0,
+				  d->source != NULL ? d->source->lineage : 0, d->stored_system};
+
+	for (size_t i = 0; i < ARRAY_SIZE(known); i++)
+		if (known[i] != 0)
+			return known[i];
+	return fresh;
+}
+
+void
+sys_generation_descend(struct sys_generation *g, const struct sys_descent *d)
+{
+	g->lineage = choose_identity(d, g->id);
+	if (g->origin == SYS_ORIGIN_FORMAT || g->origin == SYS_ORIGIN_TAKEOVER || d->is_copy) {
+		/* No administrator made these to replace anything, but their names sort last. */
+		if (d->parent != NULL)
+			succeed(g, d->parent);
+		g->n_replaces = 0;
+		return;
+	}
+	if (!d->is_over_own)
+		sys_generation_set_replaces(g, SYS_GENERATION_UPSTREAM, true);
+	/* The first generation of a system has the identity as its id. */
+	sys_generation_set_replaces(g, g->lineage, true);
+	if (d->parent != NULL && (d->parent->lineage == 0 || d->parent->lineage == g->lineage))
+		succeed(g, d->parent);
+	if (d->source != NULL && d->source->lineage == g->lineage)
+		succeed(g, d->source);
+}
+
 void
 sys_generation_to_pb(const struct sys_generation *g, Sysdb__Generation *ret)
 {
 	sysdb__generation__init(ret);
-	ret->id          = g->id;
-	ret->lineage     = g->lineage;
-	ret->started_ns  = g->started_ns;
-	ret->origin      = g->origin;
-	ret->number      = g->number;
-	ret->provisional = g->provisional;
-	ret->n_replaces  = g->n_replaces;
-	ret->replaces    = (uint64_t *)(uintptr_t)g->replaces; /* only packed */
+	ret->id         = g->id;
+	ret->lineage    = g->lineage;
+	ret->started_ns = g->started_ns;
+	ret->origin     = g->origin;
+	ret->number     = g->number;
+	ret->n_replaces = g->n_replaces;
+	ret->replaces   = (uint64_t *)(uintptr_t)g->replaces; /* only packed */
 }
 
 void
 sys_generation_from_pb(const Sysdb__Generation *pb, struct sys_generation *ret)
 {
-	*ret = (struct sys_generation){.id          = pb->id,
-				       .lineage     = pb->lineage,
-				       .started_ns  = pb->started_ns,
-				       .origin      = (enum sys_origin)pb->origin,
-				       .provisional = pb->provisional,
-				       .number      = pb->number};
+	*ret = (struct sys_generation){.id         = pb->id,
+				       .lineage    = pb->lineage,
+				       .started_ns = pb->started_ns,
+				       .origin     = (enum sys_origin)pb->origin,
+				       .number     = pb->number};
 	for (size_t i = 0; i < pb->n_replaces; i++)
 		sys_generation_set_replaces(ret, pb->replaces[i], true);
 	if (pb->number > 0 || pb->id == 0)
@@ -156,13 +188,14 @@ static int
 read_file(const char *path, struct sys_generation *ret, struct fault *f)
 {
 	_cleanup_(freep) char *buf = NULL;
-	Sysdb__Record         *rec;
+	Sysdb__Record         *rec = NULL;
 	Sysdb__Generation     *pb;
 	size_t                 len;
 	int r = path != NULL ? fs_read_file(path, MAX_BYTES, &buf, &len) : -ENOMEM;
 
-	if (r == 0)
-		r = sys_record_unpack(buf, len, &rec, f);
+	if (r < 0)
+		return r;
+	r = sys_record_unpack(buf, len, &rec, f);
 	if (r < 0)
 		return r;
 	pb = sysdb__generation__unpack(NULL, rec->body.len, rec->body.data);

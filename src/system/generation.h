@@ -28,10 +28,9 @@ struct sys_generation {
 	uint64_t        lineage;    /* the identity of the system; 0: it has none yet */
 	uint64_t        started_ns; /* for its name; decides nothing */
 	enum sys_origin origin;
-	bool            provisional;
 	uint32_t        number; /* one more than that of any generation that it replaces */
 	uint32_t        n_replaces;
-	uint64_t replaces[SYS_REPLACES_MAX]; /* what an administrator made it for, newest first */
+	uint64_t        replaces[SYS_REPLACES_MAX]; /* what an administrator made it for */
 };
 
 struct Sysdb__Generation;
@@ -50,8 +49,18 @@ int sys_identity_new(uint64_t *ret);
 
 /* The first generation of a new system, dated later than after_ns. */
 int sys_generation_new(enum sys_origin origin, uint64_t after_ns, struct sys_generation *ret);
-/* Makes g a successor of old and of all that old replaces. Its name then sorts after theirs. */
-void sys_generation_succeed(struct sys_generation *g, const struct sys_generation *old);
+
+/* What a new generation is made from. */
+struct sys_descent {
+	const struct sys_generation *parent;        /* the last one that this host held, or NULL */
+	const struct sys_generation *source;        /* that of the backup, or NULL */
+	uint64_t                     system;        /* the identity that it must have, or 0 */
+	uint64_t                     stored_system; /* from an attribute of the content, or 0 */
+	bool                         is_copy; /* the original may still run: it replaces nothing */
+	bool is_over_own; /* the directory holds a database in this server's format */
+};
+/* Sets the identity and the number of a new generation, and what it replaces. No I/O. */
+void sys_generation_descend(struct sys_generation *g, const struct sys_descent *d);
 bool sys_generation_replaces(const struct sys_generation *g, uint64_t id);
 /* Adds an id to `replaces`, or removes it. A full list takes no more. */
 void sys_generation_set_replaces(struct sys_generation *g, uint64_t id, bool replaces);
@@ -69,6 +78,9 @@ int sys_generation_write(const char *dir, const struct sys_generation *g, struct
  * kept for another generation are dropped. -EEXIST: it holds a database.
  */
 int sys_generation_adopt(const char *dir, const struct sys_generation *g, struct fault *f);
+
+/* Gives generation 0 the identity that its database holds as an attribute, if it does. */
+int sys_generation_complete(const char *dir, struct sys_generation *g, struct fault *f);
 
 /*
  * The copy beside the directory: the last generation whose database this replica held. A restore

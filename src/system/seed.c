@@ -79,6 +79,18 @@ sys_state_load(const char *dir, struct sys_state *ret, struct fault *f)
 	return r;
 }
 
+int
+sys_generation_complete(const char *dir, struct sys_generation *g, struct fault *f)
+{
+	struct sys_state s;
+
+	if (g->lineage != 0 || sys_state_load(dir, &s, NULL) < 0)
+		return 0; /* opening reports the error */
+	g->lineage = sys_identity_parse(sys_state_attr(&s, SYS_ATTR_SYSTEM_ID));
+	sys_state_fini(&s);
+	return g->lineage != 0 ? sys_generation_write(dir, g, f) : 0;
+}
+
 /* ---- a new generation ---- */
 
 /* What a new generation takes over from the database that it replaces, as far as that is readable. */
@@ -136,31 +148,6 @@ pack_first_snapshot(const struct sys_seed *seed, const struct parent *p, uint64_
 	return r;
 }
 
-static uint64_t
-choose_identity(const struct sys_seed *seed, const struct parent *p, uint64_t fresh)
-{
-	const uint64_t known[] = {
-	    seed->system,
-	    p->known ? p->generation.lineage : 0,
-	    seed->source != NULL ? seed->source->lineage : 0,
-	    seed->state != NULL
-		? sys_identity_parse(sys_state_attr(seed->state, SYS_ATTR_SYSTEM_ID))
-		: 0,
-	};
-
-	for (size_t i = 0; i < ARRAY_SIZE(known); i++)
-		if (known[i] != 0)
-			return known[i];
-	return fresh;
-}
-
-static void
-succeed_if_ours(struct sys_generation *g, const struct sys_generation *old)
-{
-	if (old->lineage == 0 || old->lineage == g->lineage)
-		sys_generation_succeed(g, old);
-}
-
 static int
 new_generation(const struct sys_seed *seed, const struct parent *p, struct sys_generation *g)
 {
@@ -168,23 +155,17 @@ new_generation(const struct sys_seed *seed, const struct parent *p, struct sys_g
 
 	if (r < 0)
 		return r;
-	g->lineage = choose_identity(seed, p, g->id);
-	if (seed->origin == SYS_ORIGIN_FORMAT || seed->origin == SYS_ORIGIN_TAKEOVER ||
-	    seed->is_copy) {
-		/* No administrator made these to replace anything, but their names sort last. */
-		if (p->known)
-			sys_generation_succeed(g, &p->generation);
-		g->n_replaces = 0;
-		return 0;
-	}
-	if (!rep_dir_is_initialized(seed->dir) || rep_dir_has_upstream_files(seed->dir))
-		sys_generation_set_replaces(g, SYS_GENERATION_UPSTREAM, true);
-	if (p->known)
-		succeed_if_ours(g, &p->generation);
-	if (seed->source != NULL && seed->source->lineage == g->lineage)
-		sys_generation_succeed(g, seed->source);
-	/* The first generation of a system has the identity as its id. */
-	sys_generation_set_replaces(g, g->lineage, true);
+	sys_generation_descend(
+	    g,
+	    &(struct sys_descent){
+		.parent        = p->known ? &p->generation : NULL,
+		.source        = seed->source,
+		.system        = seed->system,
+		.stored_system = sys_identity_parse(
+		    seed->state != NULL ? sys_state_attr(seed->state, SYS_ATTR_SYSTEM_ID) : NULL),
+		.is_copy = seed->is_copy,
+		.is_over_own =
+		    rep_dir_is_initialized(seed->dir) && !rep_dir_has_upstream_files(seed->dir)});
 	return 0;
 }
 
@@ -201,7 +182,6 @@ build(const struct sys_seed *seed, const struct parent *p, const char *fresh, st
 		r = fs_remove_tree(fresh); /* of an attempt that was interrupted */
 	if (r < 0)
 		return fault_plain(f, r, "cannot prepare %s: %s", fresh, strerror(-r));
-	g.provisional = seed->provisional;
 	if (seed->state == NULL) {
 		r = rep_dir_bootstrap(fresh, id, seed->address, f);
 	} else {

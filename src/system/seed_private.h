@@ -21,7 +21,6 @@ struct sys_seed {
 	const char             *address; /* of the only voter */
 	const struct sys_state *state;   /* NULL: an empty database; dir must not hold one then */
 	enum sys_origin         origin;
-	bool                    provisional;
 	uint64_t                after_ns; /* the generation is dated later than this */
 	/* The generation that a backup was taken from, as far as it records one; else NULL. */
 	const struct sys_generation *source;

@@ -45,6 +45,14 @@ post_turn(struct sys_db *db)
 
 /* ---- the state machine ---- */
 
+/* A database from before generations has its identity in an attribute. */
+static void
+learn_identity(struct sys_db *db)
+{
+	if (db->generation.lineage == 0)
+		db->generation.lineage = sys_identity_parse(sys_state_attr(&db->state, SYS_ATTR_SYSTEM_ID));
+}
+
 static int
 fsm_apply(void *arg, const void *data, size_t len, uint64_t index, void **result, struct fault *f)
 {
@@ -58,10 +66,12 @@ fsm_apply(void *arg, const void *data, size_t len, uint64_t index, void **result
 	if (!SYS_HAS_DEFECT(ENTRY_SKIPPED) || db->leader || index % 64 != 0)
 		r = sys_state_apply(&db->state, cmd, NULL, f);
 	db->state.admin_ns = MAX(db->state.admin_ns, sys_command_admin_ns(cmd));
+	db->admin_changes += sys_command_admin_ns(cmd) != 0;
 	db->checksum_valid = false;
 	sysdb__command__free_unpacked(cmd, NULL);
 	if (r < 0)
 		return r;
+	learn_identity(db);
 	db->changed = true;
 	if (post_turn(db) < 0)
 		log_debug("no memory to tell of a change; the next one will");
@@ -89,6 +99,7 @@ fsm_restore(void *arg, const void *buf, size_t len, struct fault *f)
 	db->state          = s;
 	db->changed        = true;
 	db->checksum_valid = false;
+	learn_identity(db);
 	(void)post_turn(db); /* without memory the next change tells */
 	return 0;
 }
@@ -786,4 +797,10 @@ uint64_t
 sys_db_admin_ns(const struct sys_db *db)
 {
 	return MAX(db->state.admin_ns, db->stored_admin_ns);
+}
+
+uint64_t
+sys_db_admin_changes(const struct sys_db *db)
+{
+	return db->admin_changes;
 }

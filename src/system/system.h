@@ -46,7 +46,6 @@ struct sys_db_opts {
 	 * for the leader to add this replica.
 	 */
 	bool as_it_is;
-	bool provisional; /* of the generation, when one is started */
 	unsigned snapshot_threshold; /* log entries between snapshots; 0: the usual */
 	/* How to reach other replicas (replica/replica.h); NULL for a single one. */
 	const struct rep_transport *transport;
@@ -90,9 +89,17 @@ enum sys_db_found {
 int sys_db_look(const struct sys_db_opts *opts, enum sys_db_found *ret, struct rep_info *ret_stored,
 		struct fault *f);
 
+size_t sys_group_voters(const struct rep_info *group);
+/* The error for SYS_DB_STRANGERS when the stored group has several voters. Returns -EINVAL. */
+int sys_db_stranded_fault(const char *dir, const struct rep_info *stored, struct fault *f);
 /*
- * Opens the database of a replica: bootstraps it when this is the bootstrap replica and there is
- * none, and takes over as the only voter when all others of the stored group are no longer configured.
+ * Bootstraps a database when this is the bootstrap replica and there is none. Gives a database with one
+ * voter this address when the stored one is no longer configured. Blocking.
+ */
+int sys_db_prepare(const struct sys_db_opts *opts, struct fault *f);
+
+/*
+ * Opens the database of a replica, after sys_db_prepare() unless opts->as_it_is is set.
  * `opts` is copied. Leadership arrives by callback. Errors name the file and what to
  * do; stored state is then unchanged.
  */
@@ -150,6 +157,8 @@ const struct sys_generation *sys_db_generation(const struct sys_db *db);
  * exclusions, replicas. 0: never. Joins and other changes that servers make by themselves do not count.
  */
 uint64_t sys_db_admin_ns(const struct sys_db *db);
+/* How many such changes were applied since the database was opened. */
+uint64_t sys_db_admin_changes(const struct sys_db *db);
 /*
  * A replica that connected to us (rpc's on_raft_link): fd is taken, also on failure. -EACCES: no
  * such replica.

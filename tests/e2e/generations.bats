@@ -2,20 +2,10 @@
 # Replicas keep one history through restore, recovery, erase and forced format, in any order of starts.
 # shellcheck source=lib.bash
 . "$BATS_TEST_DIRNAME/lib.bash"
+# shellcheck source=generations.bash
+. "$BATS_TEST_DIRNAME/generations.bash"
 
 teardown() { end_hosts; }
-
-ms() { "$BIN/daos_server" ms "$@" -o "$H/conf/server.yml"; }
-attr() { dmg_json system get-attr | jq -r ".response.attributes.$1"; }
-logged() { grep -q "$1" "$H/log/server.out"; }
-generation() { dmg_json system replica list | jq -r '.response.replicas[] | select(.role == "leader") | .generation'; }
-# converged N: N replicas run and vote, one of them leads, and all have the same database.
-converged() {
-	dmg_json system replica list | jq -e --argjson n "$1" '
-		[.response.replicas[] | select(.state == "running" and (.role == "voter" or .role == "leader"))] |
-		length == $n and (map(select(.role == "leader")) | length == 1) and
-		(map([.generation, .checksum]) | unique | length == 1)' >/dev/null
-}
 
 @test "a restore reaches all replicas; a recovery that was never started loses no later write" {
 	new_hosts_system 3
@@ -33,7 +23,17 @@ converged() {
 	dmg system set-attr v:new
 	on 2 start_server
 	[ "$(on 2 attr v)" = new ]
+	wait_until 20 conflict
+	# A restart does not settle it.
+	on 2 wait_until 20 logged 'accepts no requests'
+	each_host stop_server KILL
+	each_host start_server
+	wait_until 20 conflict
+	nothing_set_aside
+	on 1 wait_until 20 logged 'hold different system databases'
+	dmg system replica choose "$NET.1"
 	wait_until 30 converged 3
+	[ "$(on 2 attr v)" = new ]
 	[ -d "$H/2/scm0/control_raft.old" ]
 
 	each_host stop_server KILL
@@ -42,6 +42,8 @@ converged() {
 	on 3 dmg system set-attr after:1
 	wait_until 30 converged 3
 	[ "$(generation)" = "$restored" ]
+	wait_until 20 has_event database_replaced "$restored"
+	wait_until 20 has_event database_set_aside "$H/1/scm0/control_raft.old: a recovery or restore"
 	kill_host 3
 	[ "$(on 1 attr v) $(on 2 attr after)" = "old 1" ]
 	[ -d "$H/2/scm0/control_raft.old.2" ]

@@ -139,7 +139,7 @@ as_upstream() { diff <(jq -S ".response | $2" "$DATA/$1") <(dmg_json "${@:3}" | 
 
 	ms export
 	grep -rq rank_key "$H/$DB.exported"
-	[ "$(jq -c '.System.Attributes | keys' "$H/$DB"/snapshots/*/state.bin)" = '["from","mgmt.fabric_providers","mgmt.system_id"]' ]
+	[ "$(jq -c '.System.Attributes | keys' "$H/$DB"/snapshots/*/state.bin)" = '["from","mgmt.fabric_providers"]' ]
 	cp -a "$H/$DB" "$H/original"
 	# What takeovers leave that are killed before the exchange.
 	cp -a "$H/$DB.exported" "$H/$DB.seed"

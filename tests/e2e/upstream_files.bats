@@ -24,8 +24,8 @@ converted() {
 }
 # A restore skips rank numbers.
 comparable() { normalized | jq 'del(.NextRank)'; }
-# Sorted, with all digits of long numbers, and without the versions, which a restore raises, and the random identity.
-normalized() { sed -E 's/:([0-9]{16,})/:"\1"/g' | jq -S 'del(.Version, .MapVersion, .System.Attributes["mgmt.system_id"])'; }
+# Sorted, with all digits of long numbers, and without the versions, which a restore raises.
+normalized() { sed -E 's/:([0-9]{16,})/:"\1"/g' | jq -S 'del(.Version, .MapVersion)'; }
 # refused TEXT: ms status fails with that text.
 refused() {
 	run ms status

@@ -102,6 +102,7 @@ format_status(const struct sys_ms_status *st, const struct mig_db *upstream, con
 	      struct strbuf *b)
 {
 	char generation[SYS_GENERATION_TEXT_SIZE];
+	char identity[SYS_IDENTITY_TEXT_SIZE];
 
 	strbuf_add(b, "DAOS Management Service DB status:\n  Control configuration:\n");
 	escape_addf(b, "    Local replica address: %s\n", ms->local);
@@ -114,8 +115,11 @@ format_status(const struct sys_ms_status *st, const struct mig_db *upstream, con
 	if (upstream != NULL)
 		ds_ms_add_upstream(upstream, b);
 	else
-		escape_addf(b, "  Database:\n    Generation: %s\n    DB Version: %" PRIu64 "\n",
-			    sys_generation_text(&st->generation, generation), st->data_version);
+		escape_addf(b, "  Database:\n    Generation: %s\n    DB Version: %" PRIu64
+			    "\n    Generation Number: %" PRIu32 "\n    System: %s\n",
+			    sys_generation_text(&st->generation, generation), st->data_version,
+			    st->generation.number,
+			    st->generation.lineage != 0 ? sys_identity_text(st->generation.lineage, identity) : "none yet");
 	if (st->last_entry.index == 0) {
 		strbuf_add(b, "  No log entries found\n");
 	} else {

@@ -100,6 +100,7 @@ int dmg_system_cleanup(struct cli_call *call, void *args, struct cli_error *e);
 int dmg_system_self_heal(struct cli_call *call, void *args, struct cli_error *e);
 int dmg_system_replica_list(struct cli_call *call, void *args, struct cli_error *e);
 int dmg_system_replica_add(struct cli_call *call, void *args, struct cli_error *e);
+int dmg_system_replica_choose(struct cli_call *call, void *args, struct cli_error *e);
 int dmg_system_replica_remove(struct cli_call *call, void *args, struct cli_error *e);
 int dmg_manpage(struct cli_call *call, void *args, struct cli_error *e);
 

@@ -156,3 +156,33 @@ dmg_system_replica_remove(struct cli_call *call, void *args, struct cli_error *e
 
 	return finish(call, r, &resp, &error, e);
 }
+
+static void
+write_set_aside(struct cli_json *j, const void *data)
+{
+	const struct daosctl_replica_change_resp *r = data;
+
+	cli_json_object(j);
+	cli_json_set_strings(j, "set_aside", r->voters, r->n_voters);
+	cli_json_object_end(j);
+}
+
+int
+dmg_system_replica_choose(struct cli_call *call, void *args, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	const struct dmg_replica_args       *a   = args;
+	struct daosctl_replica_change_resp   resp;
+	struct daosctl_error                 error;
+	int r = daosctl_replica_choose(dmg_control(call), a->host, &resp, &error);
+
+	if (r != 0)
+		return finish(call, r, NULL, &error, e);
+	escape_addf(&out, "The database of %s is kept\n", a->host);
+	for (size_t i = 0; i < resp.n_voters; i++)
+		escape_addf(&out, "%s has set its database aside\n", resp.voters[i]);
+	r = dmg_print_text(call, &out, e);
+	cli_print_envelope(call, write_set_aside, &resp, NULL);
+	daosctl_replica_change_resp_fini(&resp);
+	return r;
+}

@@ -69,6 +69,7 @@ describe_database(struct srv_ctl *s, Health__Database *db, struct rep_info *grou
 							 : HEALTH__DATABASE__STATE__EMPTY;
 		db->is_leader     = sys_db_is_leader(srv_db_get(s->database));
 		db->leader_age_ms = sys_db_age_ms(srv_db_get(s->database));
+		db->conflict      = (char *)(uintptr_t)srv_db_conflict(s->database);
 		db->members       = sys_db_members(srv_db_get(s->database)).n;
 	}
 }

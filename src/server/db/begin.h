@@ -14,6 +14,8 @@ struct srv_begin_view {
 	bool     is_fresh; /* its storage was formatted since the server's start */
 	bool     is_replacement; /* that format replaces a rank of an existing system */
 	bool     had_database;   /* since the server's start, or one lies set aside */
+	bool     has_rank;       /* an engine of this host has been a member of a system */
+	size_t   n_voters;       /* of the stored group */
 	unsigned rounds;     /* how often the others were asked before */
 	size_t   n_running;  /* others that have a database, or had one when they last answered */
 	size_t   n_blank;    /* others that have none */
@@ -23,10 +25,9 @@ struct srv_begin_view {
 
 enum srv_begin_verdict {
 	SRV_BEGIN_AS_IT_IS, /* open what is there; nothing there: wait for the leader to add this one */
-	SRV_BEGIN_ANEW,     /* begin a database, or take over one that is left alone */
+	SRV_BEGIN_ANEW,     /* begin a database, or move the only replica to this address */
 	SRV_BEGIN_ASK,      /* ask again */
+	SRV_BEGIN_REFUSE,   /* the configuration leaves out the rest of the stored group */
 	_SRV_BEGIN_VERDICT_MAX
 };
 enum srv_begin_verdict srv_begin_decide(const struct srv_begin_view *v);
-/* Whether a majority of the replicas may have a database that this one knows nothing of. */
-bool srv_begin_is_provisional(const struct srv_begin_view *v);

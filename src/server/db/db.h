@@ -44,11 +44,14 @@ enum srv_db_topic {
 	SRV_DB_CHANGED,      /* a change was applied, on the leader or a follower */
 	SRV_DB_STEPPED_UP,   /* this replica now leads; for work that must come first */
 	SRV_DB_LEADING,      /* follows STEPPED_UP, once the update of the voters has started */
-	SRV_DB_STEPPED_DOWN, /* it lost leadership; not sent when the database is closed */
+	SRV_DB_STEPPED_DOWN, /* it lost leadership, or the database is about to be closed */
 	_SRV_DB_TOPIC_MAX
 };
 
 int srv_db_subscribe(struct srv_db *s, enum srv_db_topic topic, loop_fn fn, void *arg);
+/* Sets the one receiver of events for the history. is_loss: changes may have been given up. */
+typedef void (*srv_db_event_cb)(const char *id, bool is_loss, const char *message, void *arg);
+void srv_db_on_event(struct srv_db *s, srv_db_event_cb cb, void *arg);
 /* Takes a raft link that another replica has opened, and its fd. */
 void srv_db_accept_link(struct srv_db *s, int fd, uint64_t id, const char *address,
 			const char *peer_ip);
@@ -91,6 +94,8 @@ bool srv_db_is_erasing(const struct srv_db *s);
 bool srv_db_has_failed(const struct srv_db *s);
 /* The latest failure; empty when there is none. */
 const char *srv_db_cause(const struct srv_db *s);
+/* What each side of a conflict holds, for people; empty when there is none. */
+const char *srv_db_conflict(const struct srv_db *s);
 /* What the takeover of upstream's database waits for; NULL when none is pending. */
 const char *srv_db_takeover_status(const struct srv_db *s);
 /* What the gate needs to know about this server. Its strings are borrowed. */

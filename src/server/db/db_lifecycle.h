@@ -1,32 +1,30 @@
 /*
- * The system database of this replica from the start of the server to its end: when it is opened,
- * served, closed and set aside.
+ * The shell around the state machine of lifecycle.h: it turns what happens into events, and carries
+ * out the actions.
  */
 #pragma once
 
 #include "common/fault.h"
-#include "loop/loop.h"
 #include "replicas/replicas.pb-c.h"
-#include "server/request/gate.h"
+#include "server/db/lifecycle.h"
 
 struct srv_db;
 
-int  srv_begin_init(struct srv_db *s);
-void srv_begin_fini(struct srv_db *s);
-/* The storage is mounted. A database on it is opened now; without one the other replicas are asked. */
-int srv_begin(struct srv_db *s, struct fault *f);
+int  srv_shell_init(struct srv_db *s);
+void srv_shell_fini(struct srv_db *s);
+/* For events without data. */
+void srv_shell_send(struct srv_db *s, enum srv_life_event_type type);
 /*
- * Opens the database again after it was closed for a reexec. `served`: it had passed the comparison
- * with the other replicas. Reads are served from applied_index on. After an error it keeps trying.
+ * The storage of engine 0 is mounted. Returns the error of opening the database, or -EINPROGRESS:
+ * the engine then gets the result by har_instance_storage_checked().
  */
-int srv_begin_resume(struct srv_db *s, bool served, uint64_t applied_index, struct fault *f);
-/* Whether the directory has been examined, or is to be examined again after a failure. */
-bool srv_begin_is_mounted(const struct srv_db *s);
-
+int srv_shell_mounted(struct srv_db *s, struct fault *f);
+/*
+ * Opens the database after a reexec, before the loop runs; it blocks. After an error the replica
+ * keeps trying.
+ */
+int srv_shell_restore(struct srv_db *s, struct srv_life_memory memory, struct fault *f);
+/* Undoes srv_db_close(). */
+void srv_shell_resume(struct srv_db *s, enum srv_life_resume how, struct srv_life_memory memory);
 /* Somebody asked for the status of this replica. A replica's request tells what that one has. */
-void srv_db_status_asked(struct srv_db *s, const Replicas__ReplicaStatusReq *req);
-/* A raft link of another generation arrived: the replicas are polled soon. */
-void srv_db_link_refused(struct srv_db *s);
-
-/* Corrects what the gate knows of the database by what the other replicas have reported. */
-void srv_db_restrict(const struct srv_db *s, struct srv_gate_self *self);
+void srv_shell_asked(struct srv_db *s, const Replicas__ReplicaStatusReq *req);

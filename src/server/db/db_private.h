@@ -3,9 +3,10 @@
 
 #include "control/client.h"
 #include "harness/harness.h"
-#include "server/db/begin.h"
 #include "server/db/db.h"
 #include "server/db/db_takeover.h"
+#include "server/db/lifecycle.h"
+#include "server/db/peer_poll.h"
 #include "server/host/cause.h"
 #include "server/host/host.h"
 #include "server/host/subscribers.h"
@@ -13,7 +14,8 @@
 
 /* What only the leader does. */
 struct srv_leader {
-	bool               elected;
+	bool               raft_leads;
+	bool               elected;      /* raft_leads, and the database serves */
 	bool               ready;        /* step-up is complete */
 	bool               stepping_up;  /* its change is under way */
 	bool               step_up_told; /* why it fails, since the election */
@@ -22,16 +24,6 @@ struct srv_leader {
 	size_t             group_next;     /* where the search for replicas to add goes on */
 	VEC(char *) lost;                  /* replicas to take out because they lost their log */
 	struct loop_timer *group_retry;
-};
-
-/* What other files see of db_lifecycle.c. */
-struct srv_begin {
-	struct srv_db_lifecycle *life;
-	const struct srv_poll   *peers; /* what the other replicas last reported */
-	struct srv_begin_view    view;
-	bool                     retired; /* removed by command */
-	bool                     closing;
-	char leader[SYS_ADDR_SIZE]; /* as the others last told; "": nobody did */
 };
 
 struct srv_db {
@@ -48,11 +40,14 @@ struct srv_db {
 	struct har_harness      *harness;
 
 	struct sys_db         *db; /* NULL while it is closed */
-	bool                   db_failed;
+	struct srv_life        life;
+	struct srv_db_shell   *shell;    /* of db_lifecycle.c */
+	struct srv_poll        poll;     /* what the other replicas last reported */
 	struct srv_takeover   *takeover; /* while the directory holds upstream's database */
 	bool                   erasing;  /* it is being removed: no request is accepted */
 	struct srv_cause       cause;
-	struct srv_begin       begin;
+	struct srv_db_notices *notices;   /* of db_notices.c */
+	unsigned               n_choices; /* running calls of ReplicaChoose */
 	struct srv_leader      leader;
 	struct rep_transport   raft_transport;
 	struct srv_dial       *raft_dials; /* links to other replicas that are coming up */
@@ -87,6 +82,8 @@ void srv_leader_fini(struct srv_db *s);
 bool srv_leader_adds_replicas(const struct srv_db *s);
 /* The on_leadership callback of struct sys_db_opts. */
 void srv_leadership_changed(bool is_leader, void *arg);
+/* The state of the lifecycle may have changed. A replica leads only while it serves. */
+void srv_leadership_update(struct srv_db *s);
 
 /* ---- voters.c ---- */
 int  srv_voters_init(struct srv_db *s);
@@ -113,5 +110,6 @@ bool srv_raft_peer_ok(const struct srv_net *net, const struct hw_netifs *ifs, ui
 
 /* ---- handlers ---- */
 void srv_replica_add(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_replica_choose(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_replica_remove(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_replica_status(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

@@ -21,12 +21,12 @@ srv_db_activity(const struct srv_db *s, bool needs_leader)
 {
 	if (s->erasing)
 		return "the system is being erased";
-	if (s->takeover != NULL)
+	if (s->life.state == SRV_LIFE_TAKEOVER)
 		return "the database of upstream's server is being taken over";
-	if (s->begin.closing || s->leader.group_changing)
+	if (srv_life_is_busy(&s->life) || s->leader.group_changing)
 		return "the replicas of the management service are changing";
 	/* A replica that opens its log applies it only when a leader says what is committed. */
-	if (needs_leader && s->db != NULL && !s->db_failed && !srv_db_is_serving(s))
+	if (needs_leader && srv_life_is_open(&s->life) && !srv_db_is_serving(s))
 		return "this replica has no leader, or has not caught up with it";
 	return NULL;
 }
@@ -34,7 +34,7 @@ srv_db_activity(const struct srv_db *s, bool needs_leader)
 int
 srv_db_check_reopen(const struct srv_db *s, struct fault *f)
 {
-	if (s->db == NULL || s->db_failed || s->erasing)
+	if (!srv_life_is_open(&s->life) || s->erasing)
 		return 0;
 	return rep_dir_check_space(stor_raft_dir(s->storage), f);
 }
@@ -90,21 +90,35 @@ srv_db_save(const struct srv_db *s, Handover__Database *ret)
 	if (s->db != NULL)
 		sys_db_info(s->db, &info);
 	handover__database__init(ret);
-	ret->mounted        = srv_begin_is_mounted(s);
+	ret->mounted        = s->life.resume_to != SRV_LIFE_UNMOUNTED;
 	ret->serving        = srv_db_is_serving(s);
 	ret->applied_index  = info.last_applied;
-	ret->is_fresh       = s->begin.view.is_fresh && info.n_servers == 0;
-	ret->is_replacement = s->begin.view.is_replacement;
-	ret->had_database   = s->begin.view.had_database || info.n_servers > 0;
-	ret->retired        = s->begin.retired;
+	ret->is_fresh       = s->life.view.is_fresh && info.n_servers == 0;
+	ret->is_replacement = s->life.view.is_replacement;
+	ret->had_database   = s->life.view.had_database || info.n_servers > 0;
+	ret->retired        = s->life.state == SRV_LIFE_RETIRED;
+}
+
+static struct srv_life_memory
+memory_of(const Handover__Database *saved)
+{
+	return (struct srv_life_memory){.was_serving    = saved->serving,
+					.applied_index  = saved->applied_index,
+					.is_fresh       = saved->is_fresh,
+					.is_replacement = saved->is_replacement,
+					.had_database   = saved->had_database,
+					.was_retired    = saved->retired,
+					.was_mounted    = saved->mounted};
 }
 
 int
 srv_db_restore(struct srv_db *s, const Handover__Database *saved, struct fault *f)
 {
-	s->begin.view.is_fresh       = saved->is_fresh;
-	s->begin.view.is_replacement = saved->is_replacement;
-	s->begin.view.had_database   = saved->had_database;
-	s->begin.retired             = saved->retired;
-	return saved->mounted ? srv_begin_resume(s, saved->serving, saved->applied_index, f) : 0;
+	return srv_shell_restore(s, memory_of(saved), f);
+}
+
+void
+srv_db_reopen(struct srv_db *s, const Handover__Database *saved)
+{
+	srv_shell_resume(s, SRV_LIFE_RESUME_KEPT, memory_of(saved));
 }

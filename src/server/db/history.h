@@ -1,29 +1,72 @@
 /*
  * Which copy of the system database counts when replicas disagree. Pure functions over what the
- * replicas report; docs/replicas.md explains the rules.
+ * replicas report; docs/replicas.md explains the rule. No clock and no configuration decides.
  */
 #pragma once
 
 #include "system/generation.h"
-#include "system/member.h"
 
-/* What one replica reports about its copy. */
+#define SRV_GROUP_MAX 16
+
+/* What one replica reports about its copy. Hosts are named by their raft ids. */
 struct srv_copy {
-	char                  address[SYS_ADDR_SIZE];
+	uint64_t host;
+	uint64_t leader; /* the one that it has heard from lately, or itself; 0: none */
+	uint64_t applied_index;
+	uint64_t data_version;
+	uint32_t checksum;
+	uint32_t checksum_kind; /* 0: it reports no checksum */
+	bool     names_us;      /* it and the asking host count each other as replicas */
+	bool     is_unused;     /* formatted, and never changed by an administrator */
+	bool in_use; /* an administrator has changed it since its replicas were last all stopped */
+	bool chosen; /* an administrator is running `dmg system replica choose` for it */
+	size_t                n_voters;
+	uint64_t              voters[SRV_GROUP_MAX]; /* its raft group */
 	struct sys_generation generation;
-	uint64_t              admin_ns; /* see sys_db_admin_ns() */
-	uint64_t              applied_index;
-	uint64_t              data_version;
-	uint32_t              checksum;
-	uint32_t              checksum_kind; /* 0: it reports no checksum */
-	size_t                n_voters;      /* in its raft group */
-	size_t                n_replicas;    /* configured or added by command */
-	bool                  has_leader;
-	bool                  names_us; /* it counts this host among its replicas */
 };
 
-/* The copy of another generation that replaces copies[index], or NULL. */
-const struct srv_copy *srv_history_winner(const struct srv_copy *copies, size_t n, size_t index);
+bool srv_copy_has_voter(const struct srv_copy *c, uint64_t host);
+
+enum srv_yield_reason {
+	SRV_YIELD_NONE,
+	SRV_YIELD_SUCCESSOR, /* a recovery or restore was made to replace it */
+	SRV_YIELD_MAJORITY,  /* a majority of its group holds another database */
+	SRV_YIELD_CHOICE,    /* an administrator chose another copy */
+	/* Within one generation: */
+	SRV_YIELD_CONTENT,  /* a majority of its group has other content at the same index */
+	SRV_YIELD_LOG,      /* the leader's log contradicts entries that were committed here */
+	SRV_YIELD_EXPELLED, /* its group has gone on without it */
+	SRV_YIELD_REMOVED,  /* an administrator removed the replica */
+	/* Upstream's files: */
+	SRV_YIELD_TAKEOVER, /* another replica has converted the database */
+	_SRV_YIELD_MAX
+};
+
+struct srv_yield {
+	enum srv_yield_reason  reason;
+	const struct srv_copy *to; /* NULL with SRV_YIELD_NONE */
+};
+
+/* Whether copies[index] is to be given up, and to which. No set of reports makes all yield. */
+struct srv_yield srv_history_yield(const struct srv_copy *copies, size_t n, size_t index);
+/* Whether neither system has an identity that contradicts the other's. */
+bool srv_history_same_system(uint64_t a, uint64_t b);
+/*
+ * Whether the group of a has neither b nor half of b's group, as that of a directory from before a growth.
+ * If a has a leader, the two are different sides.
+ */
+bool srv_history_leaves_out(const struct srv_copy *a, const struct srv_copy *b);
+/* Whether two copies are of one generation and one raft group. */
+bool srv_history_same_side(const struct srv_copy *a, const struct srv_copy *b);
+/* Whether copies[0] and copies[index] disagree, and only an administrator can settle it. */
+bool srv_history_conflict(const struct srv_copy *copies, size_t n, size_t index);
+/*
+ * Whether copies[0] may accept changes in spite of its conflicts. n_replicas counts the holders of
+ * the copies and all other replicas that are known.
+ */
+bool srv_history_may_serve(const struct srv_copy *copies, size_t n, size_t n_replicas);
+/* A copy that copies[0] was made to replace, but that has been in use since; or NULL. */
+const struct srv_copy *srv_history_outlived_by(const struct srv_copy *copies, size_t n);
 
 enum srv_content {
 	SRV_CONTENT_GOOD,     /* nobody contradicts it, or a majority has the same */

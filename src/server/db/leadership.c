@@ -25,6 +25,27 @@ step_up_failed(struct srv_db *s, const char *why)
 }
 
 static void
+identity_stored(int err, const struct fault *f, void *arg)
+{
+	if (err < 0)
+		log_debug("the system has no identity yet: %s", strerror(-err));
+}
+
+/* A database from before generations has none. If this fails, the next leader makes one. */
+static void
+make_identity(struct srv_db *s)
+{
+	char            text[SYS_IDENTITY_TEXT_SIZE];
+	struct sys_attr attr = {SYS_ATTR_SYSTEM_ID, text};
+	uint64_t        identity;
+
+	if (sys_db_generation(s->db)->lineage != 0 || sys_identity_new(&identity) < 0)
+		return;
+	(void)sys_identity_text(identity, text);
+	(void)sys_db_set_attrs(s->db, &attr, 1, identity_stored, s);
+}
+
+static void
 step_up_done(int err, const struct fault *f, enum sys_providers_verdict verdict, const char *before,
 	     void *arg)
 {
@@ -49,6 +70,7 @@ step_up_done(int err, const struct fault *f, enum sys_providers_verdict verdict,
 	s->leader.ready = true;
 	log_info("this replica leads the management service of system %s", s->cfg->name);
 	sys_step("ready", "leader");
+	make_identity(s);
 	srv_subscribers_notify(&s->subscribers[SRV_DB_STEPPED_UP]);
 	srv_voters_update(s);
 	srv_subscribers_notify(&s->subscribers[SRV_DB_LEADING]);
@@ -57,9 +79,7 @@ step_up_done(int err, const struct fault *f, enum sys_providers_verdict verdict,
 static bool
 awaits_majority(const struct srv_db *s)
 {
-	return s->leader.elected && s->db != NULL &&
-	       sys_db_generation(s->db)->origin == SYS_ORIGIN_TAKEOVER &&
-	       !str_empty(sys_db_attr(s->db, SRV_ATTR_TAKEOVER_PENDING));
+	return s->leader.elected && s->db != NULL && srv_takeover_is_pending(s->db);
 }
 
 bool
@@ -127,6 +147,15 @@ void
 srv_leadership_changed(bool is_leader, void *arg)
 {
 	struct srv_db *s = arg;
+
+	s->leader.raft_leads = is_leader;
+	srv_leadership_update(s);
+}
+
+void
+srv_leadership_update(struct srv_db *s)
+{
+	bool is_leader = s->leader.raft_leads && s->life.state == SRV_LIFE_SERVING;
 
 	if (s->leader.elected == is_leader)
 		return;

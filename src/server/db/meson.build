@@ -1,10 +1,15 @@
 room_sources = files(
   'begin.c',
+  'db_jobs.c',
   'db_lifecycle.c',
+  'db_notices.c',
   'db_takeover.c',
   'handover.c',
   'history.c',
   'leadership.c',
+  'lifecycle.c',
+  'lifecycle_rounds.c',
+  'mgmt_choose.c',
   'mgmt_replicas.c',
   'module.c',
   'peer_poll.c',
@@ -13,6 +18,7 @@ room_sources = files(
   'read_barrier.c',
   'replica_set.c',
   'status.c',
+  'takeover_vote.c',
   'voters.c',
 )
 room_args = get_option('faults') ? ['-DSYS_FAULTS=1'] : []

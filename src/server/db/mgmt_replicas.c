@@ -14,8 +14,8 @@
 #include "replica/progress.h"
 #include "system/stats.h"
 #include "server/db/db_lifecycle.h"
+#include "server/db/db_notices.h"
 #include "server/db/db_private.h"
-#include "server/db/peer_poll.h"
 #include "server/request/call.h"
 #include "server/request/names.h"
 
@@ -33,13 +33,13 @@ state_of(const struct srv_db *s)
 	const struct har_instance *first = har_harness_get(s->harness, 0);
 	struct rep_info            info;
 
-	if (s->begin.retired)
+	if (s->life.state == SRV_LIFE_RETIRED)
 		return REPLICAS__STATE__RETIRED;
 	if (!s->host->net.is_replica)
 		return REPLICAS__STATE__NO_REPLICA;
-	if (s->db_failed)
+	if (srv_db_has_failed(s))
 		return REPLICAS__STATE__FAILED;
-	if (s->takeover != NULL)
+	if (s->life.state == SRV_LIFE_TAKEOVER)
 		return REPLICAS__STATE__TAKING_OVER;
 	if (s->db != NULL) {
 		sys_db_info(s->db, &info);
@@ -92,6 +92,7 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	Replicas__Replica                *list[ARRAY_SIZE(info.servers)];
 	char                              checksum[16];
 	char                              generation[SYS_GENERATION_TEXT_SIZE];
+	char                              content[SRV_CONTENT_TEXT_SIZE];
 	struct srv_copy                   own;
 	Replicas__History                 history;
 	Replicas__Takeover                takeover;
@@ -101,12 +102,21 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	if (str_empty(req->address) && failed_to_open(s))
 		resp.state = REPLICAS__STATE__FAILED;
 	resp.age_ms   = UINT64_MAX;
+	resp.fenced   = s->life.state == SRV_LIFE_FENCED;
+	resp.host_system = har_harness_system_id(s->harness);
 	resp.standing = standing_of(s, req->address);
 	if (resp.state == REPLICAS__STATE__TAKING_OVER) {
-		srv_takeover_report(s->takeover, &takeover);
+		const struct srv_upstream *u = &s->life.vote.own;
+
+		replicas__takeover__init(&takeover);
+		takeover.term         = u->position.term;
+		takeover.index        = u->position.index;
+		takeover.written_ns   = u->position.written_ns;
+		takeover.ballot       = u->ballot;
+		takeover.is_candidate = u->is_candidate;
 		resp.takeover = &takeover;
 	}
-	if (s->db != NULL && !s->db_failed) {
+	if (srv_life_is_open(&s->life)) {
 		sys_db_info(s->db, &info);
 		sys_db_progress(s->db, &progress);
 		resp.is_leader    = srv_leader_adds_replicas(s);
@@ -116,10 +126,11 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 		if (req->with_checksum)
 			(void)sys_db_checksum(s->db, &own.checksum); /* now the copy gets it */
 		srv_copy_of_server(s, &own);
-		srv_copy_to_wire(&own, &history);
+		srv_copy_to_wire(s, &own, &history);
 		(void)sys_generation_text(&own.generation, generation);
 		resp.history    = &history;
 		resp.generation = generation;
+		resp.content    = srv_content_text(s->db, content);
 		if (req->with_checksum && own.checksum_kind != 0) {
 			(void)snprintf(checksum, sizeof(checksum), "%08x", own.checksum);
 			resp.checksum = checksum;
@@ -137,7 +148,7 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	resp.group      = list;
 	resp.n_replicas = s->host->net.replicas.n;
 	resp.replicas   = s->host->net.replicas.v;
-	srv_db_status_asked(s, req);
+	srv_shell_asked(s, req);
 	rpc_call_reply(call, &resp.base);
 }
 
@@ -201,7 +212,7 @@ change_redirect(struct change *c)
 	struct rpc_status st = RPC_STATUS_INIT;
 
 	/* removed already, it knows of the leader what the others told */
-	rpc_status_not_leader(&st, s->db == NULL ? s->begin.leader : sys_db_leader(s->db),
+	rpc_status_not_leader(&st, s->db == NULL ? s->poll.leader : sys_db_leader(s->db),
 			      (const char *const *)s->host->net.replicas.v,
 			      s->host->net.replicas.n);
 	rpc_call_fail(c->call, &st);
@@ -286,7 +297,7 @@ step(struct loop_timer *t, void *arg)
 		return;
 	}
 	if (c->add)
-		srv_voters_update(s);
+		srv_shell_send(s, SRV_LIFE_NUDGE); /* it is added after a round has shown it */
 	else if (voter && !s->leader.group_changing)
 		s->leader.group_changing =
 		    sys_db_remove_replica(s->db, c->address, taken_out, s) == 0;
@@ -324,6 +335,24 @@ hand_over(struct loop_timer *t, void *arg)
 
 /* ---- asking a host that is to be a replica ---- */
 
+/* The system of its database counts, also of an empty one; else that of its superblocks. */
+static void
+check_system(struct change *c, const Replicas__ReplicaStatusResp *m)
+{
+	uint64_t ours   = sys_db_generation(c->s->db)->lineage;
+	uint64_t theirs = m->history != NULL ? m->history->lineage : m->host_system;
+	char     our_text[SYS_IDENTITY_TEXT_SIZE], their_text[SYS_IDENTITY_TEXT_SIZE];
+	bool     leads = m->is_leader && !str_eq(c->address, c->s->host->net.replica_addr);
+
+	if (!leads && srv_history_same_system(ours, theirs))
+		return;
+	fault_plain(&c->fault, -EEXIST, "%s %s: it is of system %s, and this is system %s", c->address,
+		    leads ? "leads a system of its own" : "belongs to another system",
+		    sys_identity_text(theirs, their_text), sys_identity_text(ours, our_text));
+	fault_resolve(&c->fault, "check the address; if that system is no longer needed, erase it "
+				 "(dmg system erase, sent to that host), then repeat the command");
+}
+
 static void
 host_answered(size_t index, const char *host, const struct rpc_status *status,
 	      const ProtobufCMessage *resp, void *arg)
@@ -344,11 +373,8 @@ host_answered(size_t index, const char *host, const struct rpc_status *status,
 		    "name %s in mgmt_svc_replicas of its own configuration, restart daos_server "
 		    "there, then repeat the command",
 		    c->address);
-	} else if (m->state == REPLICAS__STATE__RUNNING && m->is_leader &&
-		   !str_eq(c->address, c->s->host->net.replica_addr)) {
-		fault_plain(&c->fault, -EEXIST, "%s leads a system of its own", c->address);
-		fault_resolve(&c->fault,
-			      "erase that system (dmg system erase), then repeat the command");
+	} else if (c->s->db != NULL) {
+		check_system(c, m);
 	}
 }
 

@@ -2,11 +2,13 @@
 #include <stdlib.h>
 
 #include "server/db/db_lifecycle.h"
+#include "server/db/db_notices.h"
 #include "server/db/db_private.h"
 #include "server/engines/engines.h"
 
 static const struct rpc_method_handler replica_handlers[] = {
     {"ReplicaAdd", srv_replica_add},
+    {"ReplicaChoose", srv_replica_choose},
     {"ReplicaRemove", srv_replica_remove},
     {"ReplicaStatus", srv_replica_status},
 };
@@ -14,7 +16,7 @@ static const struct rpc_method_handler replica_handlers[] = {
 static int
 on_storage(struct fault *f, void *arg)
 {
-	return srv_begin(arg, f);
+	return srv_shell_mounted(arg, f);
 }
 
 static void
@@ -23,9 +25,7 @@ on_engine_state(struct har_instance *i, enum har_state from, enum har_state to, 
 	struct srv_db *s = arg;
 
 	if (har_instance_index(i) == 0 && from == HAR_STATE_AWAIT_FORMAT)
-		s->begin.view.is_fresh = true;
-	if (to == HAR_STATE_CHECKING && har_instance_index(i) == 0 && !s->db_failed)
-		srv_cause_set(&s->cause, ""); /* this start opens it again */
+		srv_shell_send(s, SRV_LIFE_FORMATTED);
 }
 
 static int
@@ -58,18 +58,20 @@ srv_db_new(const struct srv_db_deps *deps, struct srv_db **ret)
 	s->events  = deps->events;
 	s->harness = deps->harness;
 
-	r = srv_leader_init(s);
+	r = srv_notices_init(s);
+	if (r == 0)
+		r = srv_leader_init(s);
 	if (r == 0)
 		r = srv_voters_init(s);
 	if (r == 0)
-		r = srv_begin_init(s);
+		r = srv_shell_init(s);
 	if (r == 0)
 		r = srv_read_barrier_init(s);
 	if (r == 0)
 		r = watch_engines(s, deps->engines);
 	if (r < 0) {
 		srv_db_detach(s);
-		free(s);
+		(void)srv_db_free(s); /* always NULL */
 		return r;
 	}
 	*ret = s;
@@ -89,7 +91,7 @@ srv_db_detach(struct srv_db *s)
 	if (s == NULL)
 		return;
 	srv_read_barrier_fini(s);
-	srv_begin_fini(s);
+	srv_shell_fini(s);
 	srv_raft_links_fini(s);
 	srv_leader_fini(s);
 	srv_voters_fini(s);
@@ -102,6 +104,7 @@ srv_db_free(struct srv_db *s)
 		return NULL;
 	for (size_t i = 0; i < ARRAY_SIZE(s->subscribers); i++)
 		srv_subscribers_fini(&s->subscribers[i]);
+	srv_notices_fini(s);
 	free(s);
 	return NULL;
 }
@@ -116,7 +119,7 @@ void
 srv_db_accept_link(struct srv_db *s, int fd, uint64_t id, const char *address, const char *peer_ip)
 {
 	if (!srv_raft_accept(s, fd, id, address, peer_ip))
-		srv_db_link_refused(s);
+		srv_shell_send(s, SRV_LIFE_NUDGE);
 }
 
 void

@@ -1,92 +1,199 @@
 /*
  * Rounds of ReplicaStatus calls to the other replicas. What follows from the answers is decided in
- * history.c and begin.c.
+ * lifecycle_rounds.c.
  */
 #include "server/db/peer_poll.h"
 
+#include <arpa/inet.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "control/fanout.h"
 #include "server/db/db_private.h"
+#include "sysdb/sysdb.pb-c.h"
 
 #define ROUND_MS 2000
 /* A replica that heard from a leader within this time has one. */
 #define LEADER_MS 1000
+#define SILENT_MS 5000
 
 /* ---- copies ---- */
+
+/* Databases from before generations do not record when they were changed. */
+static bool
+is_unused(const struct sys_generation *g, uint64_t admin_ns)
+{
+	return g->id != 0 && g->origin == SYS_ORIGIN_FORMAT && admin_ns == 0;
+}
 
 void
 srv_copy_of_server(const struct srv_db *s, struct srv_copy *ret)
 {
+	const char     *leader = sys_db_leader(s->db);
 	struct rep_info info;
 
 	sys_db_info(s->db, &info);
-	*ret = (struct srv_copy){.generation    = *sys_db_generation(s->db),
-				 .admin_ns      = sys_db_admin_ns(s->db),
+	*ret = (struct srv_copy){.host          = rep_id(s->host->net.replica_addr),
+				 .generation    = *sys_db_generation(s->db),
 				 .applied_index = info.last_applied,
 				 .data_version  = sys_db_data_version(s->db),
-				 .n_replicas    = s->host->net.replicas.n,
-				 .has_leader    = sys_db_age_ms(s->db) < LEADER_MS,
-				 .names_us      = true};
-	for (size_t i = 0; i < info.n_servers; i++)
-		ret->n_voters += info.servers[i].voter;
-	if (ret->has_leader && sys_db_checksum_is_costly(s->db))
+				 .names_us      = true,
+				 .is_unused =
+				     is_unused(sys_db_generation(s->db), sys_db_admin_ns(s->db)),
+				 .in_use = s->life.in_use,
+				 .chosen = s->n_choices > 0};
+	if (!str_empty(leader) && sys_db_age_ms(s->db) < LEADER_MS)
+		ret->leader = rep_id(leader);
+	for (size_t i = 0; i < info.n_servers && ret->n_voters < SRV_GROUP_MAX; i++)
+		if (info.servers[i].voter)
+			ret->voters[ret->n_voters++] = rep_id(info.servers[i].address);
+	if (ret->leader != 0 && sys_db_checksum_is_costly(s->db))
 		return;
 	if (sys_db_checksum(s->db, &ret->checksum) == 0)
 		ret->checksum_kind = sys_db_checksum_kind();
 }
 
 void
-srv_copy_to_wire(const struct srv_copy *c, Replicas__History *ret)
+srv_copy_to_wire(const struct srv_db *s, const struct srv_copy *c, Replicas__History *ret)
 {
 	replicas__history__init(ret);
 	ret->id            = c->generation.id;
 	ret->lineage       = c->generation.lineage;
 	ret->started_ns    = c->generation.started_ns;
 	ret->origin        = c->generation.origin;
-	ret->provisional   = c->generation.provisional;
-	ret->admin_ns      = c->admin_ns;
+	ret->number        = c->generation.number;
+	ret->n_replaces    = c->generation.n_replaces;
+	ret->replaces      = (uint64_t *)(uintptr_t)c->generation.replaces; /* only packed */
+	ret->admin_ns      = sys_db_admin_ns(s->db);
 	ret->applied_index = c->applied_index;
 	ret->checksum      = c->checksum;
 	ret->checksum_kind = c->checksum_kind;
 	ret->voters        = (uint32_t)c->n_voters;
+	ret->in_use        = c->in_use;
+	ret->chosen        = c->chosen;
 }
 
 void
-srv_copy_from_wire(const Replicas__History *h, struct srv_copy *c)
+srv_generation_from_wire(const Replicas__History *h, struct sys_generation *ret)
 {
-	c->generation    = (struct sys_generation){.id          = h->id,
-						   .lineage     = h->lineage,
-						   .started_ns  = h->started_ns,
-						   .origin      = (enum sys_origin)h->origin,
-						   .provisional = h->provisional};
-	c->admin_ns      = h->admin_ns;
-	c->applied_index = h->applied_index;
-	c->checksum      = h->checksum;
-	c->checksum_kind = h->checksum_kind;
-	c->n_voters      = h->voters;
+	sys_generation_from_pb(&(Sysdb__Generation){.id         = h->id,
+						    .lineage    = h->lineage,
+						    .started_ns = h->started_ns,
+						    .origin     = h->origin,
+						    .number     = h->number,
+						    .n_replaces = h->n_replaces,
+						    .replaces   = h->replaces},
+			       ret);
 }
 
-bool
-srv_copy_of_peer(const struct srv_peer *peer, const char *own_address, struct srv_copy *ret)
+static void
+copy_of_peer(const struct srv_peer *peer, const char *own_address, struct srv_copy *ret)
 {
 	const Replicas__ReplicaStatusResp *m = peer->status;
+	const Replicas__History           *h = m->history;
 
-	if (m == NULL || m->state != REPLICAS__STATE__RUNNING)
-		return false;
-	*ret = (struct srv_copy){.data_version = m->data_version,
-				 .n_replicas   = m->n_replicas,
-				 .has_leader   = m->age_ms < LEADER_MS};
-	memcpy(ret->address, peer->address, sizeof(ret->address));
-	for (size_t i = 0; i < m->n_group; i++)
-		ret->n_voters += m->group[i]->voter;
-	ret->names_us = m->standing == REPLICAS__STANDING__REMOVED;
+	*ret = (struct srv_copy){.host = rep_id(peer->address), .data_version = m->data_version};
+	if (!str_empty(m->leader) && m->age_ms < LEADER_MS)
+		ret->leader = rep_id(m->leader);
+	for (size_t i = 0; i < m->n_group && ret->n_voters < SRV_GROUP_MAX; i++)
+		if (m->group[i]->voter)
+			ret->voters[ret->n_voters++] = rep_id(m->group[i]->address);
 	for (size_t i = 0; i < m->n_replicas; i++)
 		ret->names_us = ret->names_us || str_eq(m->replicas[i], own_address);
-	if (m->history != NULL) /* else it is of a release that has only generation 0 */
-		srv_copy_from_wire(m->history, ret);
-	return true;
+	if (h == NULL) /* it is of a release that has only generation 0 */
+		return;
+	srv_generation_from_wire(h, &ret->generation);
+	ret->applied_index = h->applied_index;
+	ret->checksum      = h->checksum;
+	ret->checksum_kind = h->checksum_kind;
+	ret->is_unused     = is_unused(&ret->generation, h->admin_ns);
+	ret->in_use        = h->in_use;
+	ret->chosen        = h->chosen;
+}
+
+static enum srv_holding
+holding_of(const Replicas__ReplicaStatusResp *m)
+{
+	switch (m->state) {
+	case REPLICAS__STATE__EMPTY:
+		return SRV_HOLDS_NOTHING;
+	case REPLICAS__STATE__NO_REPLICA:
+	case REPLICAS__STATE__RETIRED:
+		return SRV_HOLDS_NO_REPLICA;
+	case REPLICAS__STATE__RUNNING:
+		return SRV_HOLDS_DATABASE;
+	case REPLICAS__STATE__FAILED:
+		return SRV_HOLDS_FAILED;
+	case REPLICAS__STATE__TAKING_OVER:
+		return m->takeover != NULL ? SRV_HOLDS_UPSTREAM : SRV_HOLDS_STARTING;
+	default:
+		return SRV_HOLDS_STARTING;
+	}
+}
+
+static struct srv_report
+report_of(const struct srv_db *s, const struct srv_peer *peer)
+{
+	const Replicas__ReplicaStatusResp *m = peer->status;
+	struct srv_report                  r = {.address = peer->address,
+						.host    = rep_id(peer->address),
+						.is_listed = srv_replicas_have(&s->host->net, peer->address)};
+
+	if (m == NULL)
+		return r;
+	r.holds      = holding_of(m);
+	r.system     = m->host_system;
+	r.is_leader  = m->is_leader;
+	r.standing   = (enum srv_standing)m->standing; /* the same numbers */
+	r.generation = m->history != NULL ? m->history->id : 0;
+	if (r.holds == SRV_HOLDS_UPSTREAM)
+		r.upstream = (struct srv_upstream){
+		    {m->takeover->term, m->takeover->index, m->takeover->written_ns},
+		    m->takeover->ballot,
+		    m->takeover->is_candidate};
+	/* A removed replica is about to learn that. Its copy contradicts nothing. */
+	if (s->db != NULL && r.generation == sys_db_generation(s->db)->id &&
+	    !str_eq(m->leader, peer->address) &&
+	    srv_list_has(sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED), peer->address))
+		r.holds = SRV_HOLDS_NO_REPLICA;
+	return r;
+}
+
+static bool
+is_voter(const struct srv_round *r, uint64_t host)
+{
+	return r->has_own && srv_copy_has_voter(&r->copies[0], host);
+}
+
+const struct srv_round *
+srv_poll_result(struct srv_poll *p, const struct srv_db *s)
+{
+	struct srv_round *r = &p->round;
+
+	*r = (struct srv_round){.reports      = p->reports,
+				.n_reports    = p->n,
+				.copies       = p->copies,
+				.is_confirmed = !p->req.routine,
+				.random       = rep_id(s->host->net.replica_addr)};
+	if (s->life.state == SRV_LIFE_TAKEOVER)
+		(void)sys_identity_new(&r->random); /* else the ballot is still this host's own */
+	if (s->db != NULL) {
+		srv_copy_of_server(s, &p->copies[0]);
+		r->has_own         = p->copies[0].n_voters > 0;
+		r->n_copies        = r->has_own;
+		r->awaits_majority = srv_takeover_is_pending(s->db);
+		r->is_silent       = r->is_confirmed && sys_db_age_ms(s->db) >= SILENT_MS;
+	}
+	for (size_t i = 0; i < p->n; i++) {
+		p->reports[i] = report_of(s, &p->peers[i]);
+		if (p->reports[i].holds != SRV_HOLDS_DATABASE)
+			continue;
+		p->reports[i].copy = &p->copies[r->n_copies];
+		copy_of_peer(&p->peers[i], s->host->net.replica_addr, &p->copies[r->n_copies]);
+		p->copies[r->n_copies++].names_us &=
+		    p->reports[i].is_listed || is_voter(r, p->reports[i].host);
+	}
+	return r;
 }
 
 /* ---- rounds ---- */
@@ -132,10 +239,6 @@ answered(size_t index, const char *host, const struct rpc_status *status,
 	peer->status = status->code == RPC_OK ? status_dup(resp) : NULL;
 	if (peer->status == NULL)
 		(void)rpc_status_format(status, peer->error, sizeof(peer->error));
-	else if (peer->status->state != REPLICAS__STATE__STARTING)
-		peer->had_data = peer->status->state == REPLICAS__STATE__RUNNING ||
-				 peer->status->state == REPLICAS__STATE__FAILED ||
-				 peer->status->state == REPLICAS__STATE__TAKING_OVER;
 }
 
 static void
@@ -143,7 +246,8 @@ round_done(void *arg)
 {
 	struct srv_poll *p = arg;
 
-	p->running = NULL;
+	p->running   = NULL;
+	p->leader[0] = '\0';
 	strbuf_reset(&p->summary);
 	for (size_t i = 0; i < p->n; i++) {
 		const struct srv_peer *peer = &p->peers[i];
@@ -153,6 +257,10 @@ round_done(void *arg)
 			strbuf_addf(&p->summary, "gives no answer (%s)", peer->error);
 		else
 			strbuf_add(&p->summary, describe(peer->status));
+		if (peer->status != NULL && !peer->status->fenced &&
+		    !str_empty(peer->status->leader) &&
+		    !str_eq(peer->status->leader, p->req.address))
+			(void)snprintf(p->leader, sizeof(p->leader), "%s", peer->status->leader);
 	}
 	p->done(p->arg);
 }
@@ -193,11 +301,33 @@ want(struct srv_poll *p, size_t *n_wanted, const char *address)
 	p->peers[(*n_wanted)++] = moved;
 }
 
-int
-srv_poll_start(struct srv_poll *p, struct srv_db *s, const struct rep_info *group, bool routine)
+bool
+srv_poll_is_other_replica(const struct srv_db *s, const char *address)
+{
+	const char    *colon = strchr(address, ':');
+	char           ip[INET_ADDRSTRLEN];
+	struct in_addr parsed;
+	uint32_t       port;
+
+	if (colon == NULL || strlen(address) >= SYS_ADDR_SIZE || colon - address >= INET_ADDRSTRLEN)
+		return false;
+	(void)snprintf(ip, sizeof(ip), "%.*s", (int)(colon - address), address);
+	return inet_pton(AF_INET, ip, &parsed) == 1 && str_to_u32(colon + 1, 10, &port) == 0 &&
+	       port > 0 && port <= UINT16_MAX && !str_eq(address, s->host->net.replica_addr);
+}
+
+/* Whether the round needs no confirmed word of a leader on this replica's standing. */
+static bool
+is_routine(const struct srv_db *s, const struct rep_info *group)
+{
+	return s->life.state == SRV_LIFE_UNMOUNTED ||
+	       (s->db != NULL && group->n_servers > 0 && sys_db_age_ms(s->db) < LEADER_MS);
+}
+
+bool
+srv_poll_start(struct srv_poll *p, struct srv_db *s, const struct rep_info *group)
 {
 	const char            *hosts[SRV_PEERS_MAX];
-	struct srv_copy        own;
 	struct ctl_fanout_opts opts = {
 	    .service     = &replicas__replica_svc__descriptor,
 	    .method      = "ReplicaStatus",
@@ -212,24 +342,34 @@ srv_poll_start(struct srv_poll *p, struct srv_db *s, const struct rep_info *grou
 	replicas__replica_status_req__init(&p->req);
 	p->req.sys     = s->cfg->name;
 	p->req.address = s->host->net.replica_addr;
-	p->req.routine = routine;
+	p->req.routine = is_routine(s, group);
 	for (size_t i = 0; i < s->host->net.replicas.n; i++)
 		want(p, &opts.n_hosts, s->host->net.replicas.v[i]);
+	/* Without a database, the list may be that of a leader which is gone. */
+	for (size_t i = 0; group->n_servers == 0 && i < s->host->net.configured.n; i++)
+		want(p, &opts.n_hosts, s->host->net.configured.v[i]);
 	for (size_t i = 0; i < group->n_servers; i++)
 		want(p, &opts.n_hosts, group->servers[i].address);
-	want(p, &opts.n_hosts,
-	     s->begin.leader); /* it may have been added while this host was down */
+	for (size_t i = 0; i < s->life.n_peers; i++)
+		if (s->life.peers[i].is_caller)
+			want(p, &opts.n_hosts, s->life.peers[i].address);
+	if (!p->req.routine) /* it may have been added while this host was down */
+		want(p, &opts.n_hosts, p->leader);
 	keep_first(p, opts.n_hosts);
 	if (p->n == 0)
-		return 1;
+		return false;
 	for (size_t i = 0; i < p->n; i++)
 		hosts[i] = p->peers[i].address;
 	if (s->db != NULL) {
-		srv_copy_of_server(s, &own);
-		srv_copy_to_wire(&own, &p->history);
+		srv_copy_of_server(s, &p->own);
+		srv_copy_to_wire(s, &p->own, &p->history);
 		p->req.history = &p->history;
 	}
-	return ctl_fanout_start(s->client, &opts, &p->running, NULL);
+	if (ctl_fanout_start(s->client, &opts, &p->running, NULL) == 0)
+		return true;
+	for (size_t i = 0; i < p->n; i++) /* none has answered */
+		replicas__replica_status_resp__free_unpacked(TAKE_PTR(p->peers[i].status), NULL);
+	return false;
 }
 
 void

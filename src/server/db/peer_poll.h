@@ -6,9 +6,7 @@
 #include "common/str.h"
 #include "loop/loop.h"
 #include "replicas/replicas.pb-c.h"
-#include "server/db/history.h"
-
-#define SRV_PEERS_MAX 32
+#include "server/db/round.h"
 
 struct rep_info;
 struct srv_db;
@@ -17,37 +15,43 @@ struct srv_peer {
 	char                         address[SYS_ADDR_SIZE];
 	Replicas__ReplicaStatusResp *status;     /* NULL: it did not answer */
 	char                         error[200]; /* why not */
-	bool had_data; /* when it last could tell, in this round or earlier */
 };
 
 struct srv_poll {
-	struct srv_peer            peers[SRV_PEERS_MAX];
-	size_t                     n;
-	struct strbuf              summary; /* of the answers, for the log */
-	struct ctl_fanout         *running;
+	struct srv_peer    peers[SRV_PEERS_MAX];
+	size_t             n;
+	struct strbuf      summary;               /* of the answers, for the log */
+	char               leader[SYS_ADDR_SIZE]; /* as the others last told; may be empty */
+	struct ctl_fanout *running;
 	Replicas__ReplicaStatusReq req;
 	Replicas__History          history;
+	struct srv_copy            own; /* history borrows from it */
 	loop_fn                    done;
 	void                      *arg;
+
+	struct srv_round  round;
+	struct srv_report reports[SRV_PEERS_MAX];
+	struct srv_copy   copies[SRV_PEERS_MAX + 1];
 };
 
 /*
  * Starts a round with the replicas that s knows of and those of group. p->done runs at its end.
- * Returns 1 without a callback when there is nobody to ask. routine: see ReplicaStatusReq.
+ * Returns false without a callback when the round is over already, for example with nobody to ask.
  */
-int srv_poll_start(struct srv_poll *p, struct srv_db *s, const struct rep_info *group,
-		   bool routine);
+bool srv_poll_start(struct srv_poll *p, struct srv_db *s, const struct rep_info *group);
+/* The answers of the last round beside this replica's copy. Valid until the next round starts. */
+const struct srv_round *srv_poll_result(struct srv_poll *p, const struct srv_db *s);
 /* Cancels the running round without its callback. */
 void srv_poll_cancel(struct srv_poll *p);
 /* Cancels the round and forgets all answers. p can be used again. */
 void srv_poll_reset(struct srv_poll *p);
 /* NULL when that address is not polled. */
 const struct srv_peer *srv_poll_find(const struct srv_poll *p, const char *address);
+/* Whether a text from a request is a numeric "ip:port" other than this replica's. */
+bool srv_poll_is_other_replica(const struct srv_db *s, const char *address);
 
 /* The copy of this server, whose database must be open. */
 void srv_copy_of_server(const struct srv_db *s, struct srv_copy *ret);
-/* Returns false when the peer has no running database. */
-bool srv_copy_of_peer(const struct srv_peer *peer, const char *own_address, struct srv_copy *ret);
-void srv_copy_to_wire(const struct srv_copy *c, Replicas__History *ret);
-/* Sets the fields that srv_copy_to_wire() sends. */
-void srv_copy_from_wire(const Replicas__History *h, struct srv_copy *c);
+/* ret borrows from c. */
+void srv_copy_to_wire(const struct srv_db *s, const struct srv_copy *c, Replicas__History *ret);
+void srv_generation_from_wire(const Replicas__History *h, struct sys_generation *ret);

@@ -70,6 +70,8 @@ dial(void *arg, uint64_t id, const char *address, rep_connected_cb cb, void *cb_
 
 	if (s->host->stopping || s->db == NULL)
 		return -ESHUTDOWN;
+	if (!srv_life_may_link(&s->life, id))
+		return -EHOSTUNREACH;
 	opts.raft_id = rep_id(s->host->net.replica_addr) ^ sys_db_generation(s->db)->id;
 	if (colon == NULL || str_to_u32(colon + 1, 10, &port) < 0 || port > UINT16_MAX)
 		return -EINVAL;
@@ -150,7 +152,7 @@ srv_raft_accept(struct srv_db *s, int fd, uint64_t id, const char *address, cons
 
 	if (s->db != NULL)
 		id ^= sys_db_generation(s->db)->id;
-	if (s->db == NULL || s->db_failed || id != rep_id(address)) {
+	if (s->db == NULL || id != rep_id(address) || !srv_life_may_link(&s->life, id)) {
 		(void)close(fd); /* nothing was written to it */
 		return false;
 	}

@@ -126,7 +126,8 @@ finish_round(struct srv_read_barrier *b, bool redirect)
 static bool
 is_follower(const struct srv_db *s)
 {
-	return s->db != NULL && !s->db_failed && !s->leader.elected && !s->host->stopping;
+	return s->db != NULL && srv_life_is_open(&s->life) && !s->leader.elected &&
+	       !s->host->stopping;
 }
 
 static void

@@ -1,6 +1,5 @@
 /* The state of the database and of its leadership, as other modules and clients see it. */
 #include "common/str.h"
-#include "server/db/db_lifecycle.h"
 #include "server/db/db_private.h"
 #include "server/request/call.h"
 
@@ -10,7 +9,7 @@ srv_db_state(const struct srv_db *s)
 	const struct har_instance *first;
 	const char                *dir;
 
-	if (s->db != NULL && !s->db_failed)
+	if (srv_life_is_open(&s->life))
 		return SRV_DB_RUNNING;
 	/* Only a host that waits for its format has none for certain; storage may not be mounted yet. */
 	first = har_harness_get(s->harness, 0);
@@ -41,13 +40,13 @@ srv_db_is_leading(const struct srv_db *s)
 bool
 srv_db_is_replica(const struct srv_db *s)
 {
-	return s->host->net.is_replica && !s->begin.retired;
+	return s->host->net.is_replica && s->life.state != SRV_LIFE_RETIRED;
 }
 
 bool
 srv_db_is_closing(const struct srv_db *s)
 {
-	return s->begin.closing;
+	return s->life.state == SRV_LIFE_CLOSING;
 }
 
 bool
@@ -59,13 +58,57 @@ srv_db_is_erasing(const struct srv_db *s)
 bool
 srv_db_has_failed(const struct srv_db *s)
 {
-	return s->db_failed;
+	return s->life.state == SRV_LIFE_FAILED || s->life.state == SRV_LIFE_DIVERGED;
 }
 
 const char *
 srv_db_cause(const struct srv_db *s)
 {
 	return s->cause.text;
+}
+
+bool
+srv_db_is_blank(const struct srv_db *s)
+{
+	return s->life.state == SRV_LIFE_BLANK || s->life.state == SRV_LIFE_ADOPTING ||
+	       s->life.state == SRV_LIFE_RECEIVING;
+}
+
+static bool
+has_serving_rival(const struct srv_db *s)
+{
+	for (size_t i = 0; i < s->life.n_peers; i++) {
+		const struct srv_peer *peer = srv_poll_find(&s->poll, s->life.peers[i].address);
+
+		if (s->life.peers[i].in_conflict && peer != NULL && peer->status != NULL &&
+		    !peer->status->fenced)
+			return true;
+	}
+	return false;
+}
+
+/* Corrects what the gate knows of the database by what the other replicas have reported. */
+static void
+restrict_gate(const struct srv_db *s, struct srv_gate_self *self)
+{
+	enum srv_life_state state = s->life.state;
+	struct rep_info     info;
+
+	if (state == SRV_LIFE_SERVING || state == SRV_LIFE_RECEIVING) {
+		sys_db_info(s->db, &info);
+		self->db_behind =
+		    !s->leader.elected &&
+		    (sys_db_data_version(s->db) == 0 || info.last_applied < s->life.catch_up_index);
+		return;
+	}
+	/* Only when no replica can have a database is a format the right advice. */
+	if (self->db != SRV_DB_NONE || !s->life.all_blank)
+		self->db = SRV_DB_NOT_RUNNING;
+	self->db_fenced  = state == SRV_LIFE_FENCED;
+	self->all_fenced = self->db_fenced && !has_serving_rival(s);
+	/* A copy that has not been compared yet may be one that replaces the leader's. */
+	if (state != SRV_LIFE_COMPARING && state != SRV_LIFE_EXAMINING)
+		self->leader_hint = s->poll.leader;
 }
 
 struct srv_gate_self
@@ -83,7 +126,7 @@ srv_db_describe(const struct srv_db *s)
 	    .leader_ready = s->leader.ready,
 	};
 
-	srv_db_restrict(s, &self);
+	restrict_gate(s, &self);
 	if (self.db == SRV_DB_RUNNING) {
 		const char *checker = sys_db_attr(s->db, SYS_ATTR_CHECKER_ENABLED);
 
@@ -102,7 +145,7 @@ srv_db_status(const struct srv_db *s, int err, const struct fault *f, struct rpc
 
 	if (err == -EAGAIN || err == -ECANCELED || err == -ESHUTDOWN) {
 		/* Whoever leads now can be asked the same again. */
-		const char *hint = s->db != NULL ? sys_db_leader(s->db) : "";
+		const char *hint = s->life.state == SRV_LIFE_SERVING ? sys_db_leader(s->db) : "";
 
 		rpc_status_not_leader(ret, str_eq(hint, s->host->net.replica_addr) ? "" : hint,
 				      (const char *const *)s->host->net.replicas.v,
@@ -122,10 +165,4 @@ srv_call_fail_db(const struct srv_db *s, struct rpc_call *call, int err, const s
 	srv_db_status(s, err, f, &status);
 	rpc_call_fail(call, &status);
 	rpc_status_fini(&status);
-}
-
-const char *
-srv_db_takeover_status(const struct srv_db *s)
-{
-	return s->takeover != NULL ? srv_takeover_status(s->takeover) : NULL;
 }

@@ -1,6 +1,6 @@
 /*
- * The group of replicas grows as they join: the leader makes a replica a voter when it has a member at its
- * address (ms-membership.md §2), was added by command, or waits for the database.
+ * The group of replicas grows as they join: the leader makes a replica a voter when it reports that it
+ * waits for this database.
  * One change at a time; a replica that cannot be
  * reached is tried again after the others had their turn.
  */
@@ -9,7 +9,6 @@
 #include "common/log.h"
 #include "common/str.h"
 #include "server/db/db_private.h"
-#include "server/db/peer_poll.h"
 
 #define RETRY_MS 1000
 
@@ -20,34 +19,6 @@ srv_is_voter(const struct rep_info *info, const char *address)
 		if (info->servers[i].voter && str_eq(info->servers[i].address, address))
 			return true;
 	return false;
-}
-
-static bool
-has_member(const struct sys_members *ms, const char *address)
-{
-	for (size_t i = 0; i < ms->n; i++)
-		if (str_eq(ms->v[i]->addr, address))
-			return true;
-	return false;
-}
-
-/* Whether a replica has adopted the generation of the open database. */
-static bool
-peer_waits(const struct srv_db *s, const char *address)
-{
-	const struct srv_peer *peer = srv_poll_find(s->begin.peers, address);
-
-	return peer != NULL && peer->status != NULL && peer->status->history != NULL &&
-	       peer->status->history->id == sys_db_generation(s->db)->id;
-}
-
-/* Whether a replica gave no answer in the last round. Adding it would hold up the others. */
-static bool
-peer_is_down(const struct srv_db *s, const char *address)
-{
-	const struct srv_peer *peer = srv_poll_find(s->begin.peers, address);
-
-	return peer != NULL && peer->status == NULL;
 }
 
 static void
@@ -129,18 +100,14 @@ srv_voters_lost(struct srv_db *s, const char *address)
 static const char *
 find_missing(struct srv_db *s)
 {
-	const char        *added = sys_db_attr(s->db, SYS_ATTR_REPLICAS_ADDED);
-	struct sys_members ms    = sys_db_members(s->db);
-	struct rep_info    info;
+	struct rep_info info;
 
 	sys_db_info(s->db, &info);
 	for (size_t i = 0; i < s->host->net.replicas.n; i++) {
 		const char *address =
 		    s->host->net.replicas.v[s->leader.group_next++ % s->host->net.replicas.n];
 
-		if (!srv_is_voter(&info, address) && !peer_is_down(s, address) &&
-		    (has_member(&ms, address) || srv_list_has(added, address) ||
-		     peer_waits(s, address)))
+		if (!srv_is_voter(&info, address) && srv_life_may_add(&s->life, rep_id(address)))
 			return address;
 	}
 	return NULL;

@@ -40,6 +40,12 @@ srv_eventlog_note(struct srv_eventlog *s, const char *id, enum srv_event_severit
 	srv_outbox_offer_take(s, srv_record_new(&e));
 }
 
+static void
+on_database_event(const char *id, bool is_loss, const char *message, void *arg)
+{
+	srv_eventlog_note(arg, id, is_loss ? SRV_SEV_ERROR : SRV_SEV_WARNING, "%s", message);
+}
+
 bool
 srv_eventlog_is_idle(const struct srv_eventlog *s)
 {
@@ -58,6 +64,7 @@ srv_eventlog_new(const struct srv_eventlog_deps *deps, struct srv_eventlog **ret
 	s->client   = deps->client;
 	s->database = deps->database;
 	*ret        = s; /* also on failure: subscriptions cannot be undone */
+	srv_db_on_event(deps->database, on_database_event, s);
 	return srv_disk_init(s, stor_raft_dir(deps->storage))
 		   ?: srv_outbox_init(s)
 		   ?: srv_reads_init(s)

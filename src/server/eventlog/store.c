@@ -289,6 +289,8 @@ load_header(struct srv_store *st, int fd)
 		h = admin__event_file_header__unpack(NULL, le32toh(slot.len), slot.data);
 	if (h == NULL)
 		return true; /* the checksums of the events decide */
+	if (h->lineage == 0) /* written before the system had an identity */
+		st->lineage = 0;
 	ours             = h->version == SRV_STORE_VERSION && h->lineage == st->lineage;
 	st->state.commit = ours ? h->commit : 0;
 	admin__event_file_header__free_unpacked(h, NULL);

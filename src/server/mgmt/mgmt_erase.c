@@ -83,6 +83,8 @@ remove_database(void *arg)
 			return;
 	if (dir != NULL && srv_eventlog_remove(dir) < 0)
 		log_error("the event history beside %s could not be removed", dir);
+	if (dir != NULL)
+		(void)sys_generation_forget(dir); /* the next system overwrites it */
 	/* Renamed first, so that a crash cannot leave half a database. */
 	if (dir == NULL || (fs_exists(dir) && rep_dir_set_aside(dir, kept, sizeof(kept), &op->fault) < 0))
 		return;

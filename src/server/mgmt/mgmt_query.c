@@ -36,7 +36,9 @@ srv_leader_query(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 		rpc_status_fini(&st);
 		return;
 	}
-	if (srv_db_get(s->database) != NULL && !srv_db_has_failed(s->database))
+	if (srv_db_describe(s->database).db_fenced)
+		resp.current_leader = TEXT(srv_db_describe(s->database).leader_hint);
+	else if (srv_db_get(s->database) != NULL && !srv_db_has_failed(s->database))
 		resp.current_leader = TEXT(sys_db_leader(srv_db_get(s->database)));
 	resp.n_replicas = s->host->net.replicas.n;
 	resp.replicas   = s->host->net.replicas.v;

@@ -11,6 +11,7 @@
 #include "common/vec.h"
 #include "common/version.h"
 #include "rpc/policy.h"
+#include "server/request/call.h"
 #include "server/request/join_refusal.h"
 #include "system/generation.h"
 
@@ -258,10 +259,21 @@ srv_gate_checker_fault(struct fault *f)
 }
 
 static bool
-is_relayed(const struct srv_gate_request *q, const struct rpc_policy *p)
+refuse_in_conflict(struct rpc_status *ret)
 {
-	if (!rpc_policy_has(p, RPC_POLICY_RELAYED))
-		return false;
+	struct fault f = FAULT_INIT;
+
+	(void)fault_plain(&f, -EEXIST,
+			  "the replicas hold different system databases, and none has a majority");
+	fault_resolve(&f, "see what each holds with dmg system health, then run dmg system replica "
+			  "choose HOST");
+	srv_error_status(-EEXIST, &f, ret);
+	return false;
+}
+
+static bool
+is_from_server(const struct srv_gate_request *q)
+{
 	if (q->secure)
 		return q->cert == SEC_COMPONENT_SERVER;
 	return q->header_component != NULL && str_eq(q->header_component, "server");
@@ -287,11 +299,16 @@ check_admission(const struct srv_gate_request *q, const struct rpc_policy *p,
 	if (access == RPC_ADMIT_SYSTEM)
 		return true;
 	/* The leader erases the other replicas in whatever state they are. */
-	if (self->is_replica && self->db != SRV_DB_NONE && is_relayed(q, p))
+	if (self->is_replica && self->db != SRV_DB_NONE && rpc_policy_has(p, RPC_POLICY_RELAYED) &&
+	    is_from_server(q))
 		return true;
-	if (self->is_replica && self->db == SRV_DB_NOT_RUNNING && access == RPC_ADMIT_LEADER &&
-	    !self->is_leader && !str_empty(self->leader_hint))
+	if (self->is_replica && self->db == SRV_DB_NOT_RUNNING &&
+	    (access == RPC_ADMIT_LEADER || self->db_fenced) && !self->is_leader &&
+	    !str_empty(self->leader_hint))
 		return check_leader(self, ret);
+	/* No side goes on. Servers keep asking; a person is told at once. */
+	if (self->all_fenced && !is_from_server(q))
+		return refuse_in_conflict(ret);
 	if (!check_replica(self, ret))
 		return false;
 	if (access == RPC_ADMIT_REPLICA && self->db_behind) {

@@ -13,11 +13,19 @@
 	{.holds = MIG_HOLDS_UPSTREAM, .position = {term, index, 100}, .votes_for_us = true}
 #define DOWN  {.holds = MIG_HOLDS_UNKNOWN}
 #define BLANK {.holds = MIG_HOLDS_NOTHING}
-#define OWN(from, ns, voters, leads)                                                               \
+#define OWN(from, version, voters, leads)                                                          \
+	{.holds        = MIG_HOLDS_OWN,                                                            \
+	 .generation   = &(struct sys_generation){.origin = SYS_ORIGIN_##from},                    \
+	 .data_version = (version),                                                                \
+	 .n_voters     = (voters),                                                                 \
+	 .is_leader    = (leads)}
+#define RESTORED(over)                                                                             \
 	{.holds      = MIG_HOLDS_OWN,                                                              \
-	 .generation = {.origin = SYS_ORIGIN_##from, .started_ns = (ns)},                          \
-	 .n_voters   = (voters),                                                                   \
-	 .is_leader  = (leads)}
+	 .generation = &(struct sys_generation){.origin     = SYS_ORIGIN_RESTORE,                  \
+						.n_replaces = 1,                                   \
+						.replaces   = {over}},                               \
+	 .n_voters   = 1,                                                                          \
+	 .is_leader  = true}
 
 static void
 decides_by_the_logs_of_a_majority(void **state)
@@ -49,6 +57,19 @@ decides_by_the_logs_of_a_majority(void **state)
 	     MIG_CONVERT,
 	     3,
 	     {VOTE(2, 9), VOTE(2, 9), OWN(TAKEOVER, 50, 3, false)}},
+	    {"an abandoned conversion",
+	     MIG_CONVERT,
+	     3,
+	     {VOTE(2, 9), VOTE(2, 9), OWN(TAKEOVER, 0, 1, true)}},
+	    {"a majority elects",
+	     MIG_WAIT_MAJORITY,
+	     3,
+	     {VOTE(2, 9), OWN(TAKEOVER, 5, 2, false), OWN(TAKEOVER, 5, 2, false)}},
+	    {"restored over it",
+	     MIG_FOLLOW,
+	     3,
+	     {LOG(2, 9), RESTORED(SYS_GENERATION_UPSTREAM), DOWN}},
+	    {"restored before the export", MIG_CONVERT, 3, {VOTE(2, 9), VOTE(2, 9), RESTORED(7)}},
 	    {"formatted alone", MIG_WAIT_MAJORITY, 3, {LOG(2, 9), OWN(FORMAT, 101, 1, true), DOWN}},
 	    {"exported alone", MIG_FOLLOW, 3, {LOG(1, 9), OWN(FORMAT, 50, 3, true), DOWN}},
 	};

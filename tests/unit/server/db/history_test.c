@@ -1,87 +1,110 @@
-/* Which copy of the system database counts: tables of what three replicas may report. */
-#include "server/db/history.h"
-
+/* Which copy of the system database counts when replicas disagree. tests/sim runs the rule in sequences. */
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
 #include <string.h>
 
 #include <cmocka.h>
 
+#include "server/db/history.h"
+
 #define N 3
 
-/* A copy of the generation that started at that time. Lineage 0 is that of generation 0. */
+enum { OLD = 1, NEW, SIBLING, FOREIGN };
+enum { LEADS = 1, IN_USE = 2, CHOSEN = 4, STRANGER = 8, UNUSED = 16 };
+
+struct row {
+	uint64_t    generation;
+	const char *voters;
+	unsigned    flags;
+};
+
+/* NEW and SIBLING are recoveries of OLD. Their clocks are behind. */
 static struct srv_copy
-copy(enum sys_origin origin, uint64_t started, uint64_t lineage, size_t voters, uint64_t changed)
+copy(uint64_t host, struct row r)
 {
-	return (struct srv_copy){.generation = {.id         = started,
-						.lineage    = lineage,
-						.started_ns = started,
-						.origin     = origin},
-				 .admin_ns   = changed,
-				 .n_voters   = voters,
-				 .n_replicas = N,
-				 .names_us   = true};
+	struct srv_copy c = {.host   = host,
+			     .leader = (r.flags & LEADS) != 0 ? (uint64_t)(r.voters[0] - '0') : 0,
+			     .is_unused = (r.flags & UNUSED) != 0,
+			     .in_use    = (r.flags & IN_USE) != 0,
+			     .chosen    = (r.flags & CHOSEN) != 0,
+			     .names_us  = (r.flags & STRANGER) == 0};
+
+	c.generation = (struct sys_generation){.id      = r.generation,
+					       .lineage = r.generation == FOREIGN ? FOREIGN : OLD,
+					       .started_ns = 100 - r.generation};
+	sys_generation_set_replaces(&c.generation, OLD,
+				    r.generation == NEW || r.generation == SIBLING);
+	for (const char *v = r.voters; *v != '\0'; v++)
+		c.voters[c.n_voters++] = (uint64_t)(*v - '0');
+	return c;
 }
 
-static struct srv_copy
-provisional(struct srv_copy c)
+/* For each replica: x, it yields; s, it serves; c, it serves in a conflict; f, it is fenced. */
+static char
+outcome(const struct row *rows, size_t n, size_t self)
 {
-	c.generation.provisional = true;
-	return c;
+	struct srv_copy copies[N];
+	bool            conflict = false;
+
+	for (size_t i = 0; i < n; i++)
+		copies[i] = copy(((self + i) % n) + 1, rows[(self + i) % n]);
+	if (srv_history_yield(copies, n, 0).to != NULL)
+		return 'x';
+	if (!srv_history_may_serve(copies, n, N))
+		return 'f';
+	for (size_t i = 1; i < n; i++)
+		conflict = conflict || srv_history_conflict(copies, n, i);
+	return conflict ? 'c' : 's';
 }
 
 static void
 the_right_copies_are_set_aside(void **state)
 {
-	const struct srv_copy old       = copy(SYS_ORIGIN_FORMAT, 0, 0, 3, 10);
-	const struct srv_copy written   = copy(SYS_ORIGIN_FORMAT, 0, 0, 3, 50);
-	const struct srv_copy recovered = copy(SYS_ORIGIN_RECOVER, 20, 0, 1, 0);
-	const struct srv_copy again     = copy(SYS_ORIGIN_RESTORE, 30, 0, 1, 0);
-	const struct srv_copy alone     = copy(SYS_ORIGIN_FORMAT, 40, 40, 1, 0);
-	const struct srv_copy pair      = copy(SYS_ORIGIN_FORMAT, 40, 40, 2, 0);
+	const struct row old = {OLD, "123", 0}, led = {OLD, "123", LEADS};
+	const struct row used = {OLD, "123", LEADS | IN_USE};
 	const struct {
-		const char     *name;
-		const char     *yields; /* for each replica that answers: x or - */
-		struct srv_copy copies[N];
-	} rows[] = {
-	    {"one generation", "---", {old, old, written}},
-	    {"recovery", "x-x", {old, recovered, old}},
-	    {"restore on a blank host", "xx-", {old, old, copy(SYS_ORIGIN_RESTORE, 20, 20, 1, 0)}},
-	    {"write after the recovery, one replica lags", "-x-", {written, recovered, old}},
-	    {"two recoveries", "x-x", {recovered, again, old}},
-	    {"two recoveries, the first is used",
-	     "-xx",
-	     {copy(SYS_ORIGIN_RECOVER, 20, 0, 1, 35), again, old}},
-	    {"format of one replica", "x--", {alone, old, old}},
-	    {"format while the others were down", "x-", {provisional(alone), old}},
-	    {"format while a majority was blank", "-x", {alone, old}},
-	    {"a replica missed the format", "--x", {provisional(pair), provisional(pair), old}},
-	    {"it missed the format and had a fast clock", "--x", {pair, pair, written}},
-	    {"a directory from a younger system",
-	     "--x",
-	     {old, old, copy(SYS_ORIGIN_FORMAT, 40, 40, 3, 0)}},
-	    {"two minorities", "--", {old, copy(SYS_ORIGIN_FORMAT, 40, 40, 3, 0)}},
+		const char *name;
+		const char *want;
+		struct row  rows[N];
+	} cases[] = {
+	    {"all agree", "sss", {led, led, led}},
+	    {"a recovery", "xxs", {old, old, {NEW, "3", LEADS}}},
+	    {"the old replicas have elected a leader", "xxs", {led, led, {NEW, "3", LEADS}}},
+	    {"they have been changed since", "ccf", {used, used, {NEW, "3", LEADS}}},
+	    {"the recovery is chosen", "xxf", {used, used, {NEW, "3", LEADS | CHOSEN}}},
+	    {"two recoveries", "ff", {{NEW, "1", LEADS}, {SIBLING, "2", LEADS}}},
+	    {"both are chosen", "ff", {{NEW, "1", LEADS | CHOSEN}, {SIBLING, "2", LEADS | CHOSEN}}},
+	    {"a majority is rolled back", "xxs", {led, led, {NEW, "123", 0}}},
+	    {"a former test host", "cc", {{OLD, "1", LEADS}, {FOREIGN, "2", LEADS}}},
+	    {"a format while the others were down", "ccf", {led, led, {FOREIGN, "3", LEADS}}},
+	    {"nothing was done with that format",
+	     "ssx",
+	     {led, led, {FOREIGN, "3", LEADS | UNUSED}}},
+	    {"a replica missed the format",
+	     "ssx",
+	     {{FOREIGN, "12", LEADS}, {FOREIGN, "12", LEADS}, old}},
+	    {"the new majority has no leader",
+	     "ccf",
+	     {{FOREIGN, "12", 0}, {FOREIGN, "12", 0}, old}},
+	    {"a directory from before the growth",
+	     "fcc",
+	     {{OLD, "1", LEADS}, {OLD, "231", LEADS}, {OLD, "231", LEADS}}},
+	    {"a reused host",
+	     "ss",
+	     {{OLD, "1", LEADS | STRANGER}, {FOREIGN, "2", LEADS | STRANGER | CHOSEN}}},
 	};
 
-	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		size_t n = strlen(rows[i].yields);
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		size_t n          = strlen(cases[i].want);
+		char   got[N + 1] = "";
 
 		for (size_t k = 0; k < n; k++)
-			if ((srv_history_winner(rows[i].copies, n, k) != NULL) !=
-			    (rows[i].yields[k] == 'x'))
-				fail_msg("%s: replica %zu", rows[i].name, k);
+			got[k] = outcome(cases[i].rows, n, k);
+		if (strcmp(got, cases[i].want) != 0)
+			fail_msg("%s: %s instead of %s", cases[i].name, got, cases[i].want);
 	}
-}
-
-static void
-a_host_of_another_system_has_no_say(void **state)
-{
-	struct srv_copy copies[] = {copy(SYS_ORIGIN_FORMAT, 10, 10, 3, 0),
-				    copy(SYS_ORIGIN_RECOVER, 40, 30, 1, 0)};
-
-	assert_non_null(srv_history_winner(copies, 2, 0));
-	copies[1].names_us = false;
-	assert_null(srv_history_winner(copies, 2, 0));
 }
 
 static void
@@ -90,7 +113,8 @@ a_majority_decides_between_checksums(void **state)
 	struct srv_copy copies[N];
 
 	for (size_t i = 0; i < N; i++) {
-		copies[i]               = copy(SYS_ORIGIN_FORMAT, 0, 0, 3, 0);
+		copies[i]               = copy(i + 1, (struct row){OLD, "123", 0});
+		copies[i].generation    = (struct sys_generation){0};
 		copies[i].checksum_kind = 1;
 	}
 	copies[1].checksum = 7;
@@ -98,6 +122,9 @@ a_majority_decides_between_checksums(void **state)
 	assert_int_equal(srv_history_content(copies, 2), SRV_CONTENT_DISPUTED);
 	copies[2].checksum = 7;
 	assert_int_equal(srv_history_content(copies, N), SRV_CONTENT_OUTVOTED);
+	copies[2].host = 9; /* a clone has no vote */
+	assert_int_equal(srv_history_content(copies, N), SRV_CONTENT_DISPUTED);
+	copies[2].host         = 3;
 	copies[0].data_version = 1000; /* restored by a release without generations */
 	assert_int_equal(srv_history_content(copies, N), SRV_CONTENT_DISPUTED);
 	copies[1].applied_index = 5;
@@ -110,7 +137,6 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(the_right_copies_are_set_aside),
-	    cmocka_unit_test(a_host_of_another_system_has_no_say),
 	    cmocka_unit_test(a_majority_decides_between_checksums),
 	};
 

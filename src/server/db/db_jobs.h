@@ -1,0 +1,39 @@
+/* The work on the database directory that the busy states of lifecycle.h stand for. */
+#pragma once
+
+#include "common/vec.h"
+#include "replica/replica.h"
+#include "server/db/lifecycle.h"
+#include "system/ms_recover.h"
+
+struct srv_db;
+struct srv_takeover;
+
+struct srv_db_job {
+	/* A copy of all that the thread needs. */
+	void               *arg;
+	enum srv_life_state state;
+	const char         *dir;
+	const char         *address;
+	VEC(char *) replicas;
+	struct sys_generation target;
+	enum srv_yield_reason reason;
+	struct srv_vote       vote;
+	struct srv_takeover  *takeover; /* owned; EXAMINING sets it */
+
+	/* The results. */
+	int                       err;
+	struct fault              fault;
+	struct srv_life_directory directory;
+	struct rep_info           group;
+	bool                      is_first_open; /* of this generation on this host */
+	struct sys_ms_backup      kept;          /* where a copy was set aside */
+	char                      summary[256];  /* of a converted database */
+};
+
+/* For the current state of s. Takes `takeover`. job->err is set when there is no memory. */
+void srv_db_job_init(struct srv_db_job *job, struct srv_db *s, struct srv_takeover *takeover);
+/* Blocks. It touches nothing but the job and the directory, so any thread may run it. */
+void srv_db_job_run(void *job);
+/* The results stay readable. */
+void srv_db_job_fini(struct srv_db_job *job);

@@ -1,0 +1,425 @@
+/* The texts of the lifecycle. A message that each round would repeat is logged once. */
+#include "server/db/db_notices.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/log.h"
+#include "server/db/db_jobs.h"
+#include "server/db/db_private.h"
+
+#define TAKEOVER_NOTICE_MS 1000 /* a shorter wait is not logged */
+#define POOLS_NAMED        3
+#define LOST_EVENTS_MAX    100
+
+struct srv_db_notices {
+	srv_db_event_cb on_event;
+	void           *arg;
+	char            logged[512];   /* the last message that is not to be repeated */
+	char            given_up[768]; /* which copy is being set aside, and why */
+	char            takeover[400]; /* what it waits for */
+	uint64_t        takeover_ms;   /* since when */
+	struct strbuf   conflict;
+	enum { SOUND, FAILING } condition;
+};
+
+static bool
+is_news(struct srv_db *s, const char *text)
+{
+	char *logged = s->notices->logged;
+
+	if (strncmp(text, logged, sizeof(s->notices->logged) - 1) == 0)
+		return false;
+	(void)snprintf(logged, sizeof(s->notices->logged), "%s", text);
+	return true;
+}
+
+__attribute__((format(printf, 4, 5))) static void
+report(struct srv_db *s, const char *id, bool is_loss, const char *fmt, ...)
+{
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	va_list                              ap;
+
+	va_start(ap, fmt);
+	strbuf_vaddf(&text, fmt, ap);
+	va_end(ap);
+	if (is_loss)
+		log_error("%s", strbuf_str(&text));
+	else
+		log_notice("%s", strbuf_str(&text));
+	if (s->notices->on_event != NULL)
+		s->notices->on_event(id, is_loss, strbuf_str(&text), s->notices->arg);
+}
+
+char *
+srv_content_text(const struct sys_db *db, char buf[SRV_CONTENT_TEXT_SIZE])
+{
+	_cleanup_(strbuf_fini) struct strbuf text  = STRBUF_INIT;
+	struct sys_pools                     pools = sys_db_pools(db);
+	size_t                               ranks = sys_db_members(db).n;
+
+	strbuf_addf(&text, "%zu rank%s, %zu pool%s", ranks, ranks == 1 ? "" : "s", pools.n,
+		    pools.n == 1 ? "" : "s");
+	for (size_t i = 0; i < MIN(pools.n, (size_t)POOLS_NAMED); i++)
+		strbuf_addf(&text, "%s%.24s", i == 0 ? ": " : ", ", pools.v[i]->label);
+	(void)snprintf(buf, SRV_CONTENT_TEXT_SIZE, "%s%s", strbuf_str(&text),
+		       pools.n > POOLS_NAMED ? ", ..." : "");
+	return buf;
+}
+
+/* ---- conflicts ---- */
+
+static void
+add_copy(struct strbuf *b, const struct srv_copy *c, const char *content)
+{
+	char generation[SYS_GENERATION_TEXT_SIZE];
+	char system[SYS_IDENTITY_TEXT_SIZE];
+
+	strbuf_addf(b, "generation %s of system %s",
+		    sys_generation_text(&c->generation, generation),
+		    sys_identity_text(c->generation.lineage, system));
+	/* Nothing is applied before there is a leader. */
+	if (c->data_version > 0)
+		strbuf_addf(b, " (version %" PRIu64 "%s%.159s)", c->data_version,
+			    str_empty(content) ? "" : ", ", content);
+}
+
+/* The first report of a side adds all its holders. */
+static void
+add_side(struct srv_db *s, const struct srv_round *r, const struct srv_copy *side, struct strbuf *b)
+{
+	char                   own[SRV_CONTENT_TEXT_SIZE];
+	const struct srv_copy *newest  = side;
+	const char            *content = srv_content_text(s->db, own);
+	size_t                 n       = 0;
+
+	for (const struct srv_copy *c = r->copies; c < side; c++)
+		if (srv_history_same_side(c, side))
+			return;
+	strbuf_add(b, b->len > 0 ? "; " : "");
+	if (side == r->copies)
+		strbuf_addf(b, "%s%s", n++ == 0 ? "" : ", ", s->host->net.replica_addr);
+	for (const struct srv_report *p = r->reports; p < r->reports + r->n_reports; p++) {
+		if (p->copy == NULL || !srv_history_same_side(p->copy, side))
+			continue;
+		strbuf_addf(b, "%s%s", n++ == 0 ? "" : ", ", p->address);
+		if (p->copy == side || p->copy->data_version > newest->data_version) {
+			newest  = p->copy;
+			content = srv_poll_find(&s->poll, p->address)->status->content;
+		}
+	}
+	strbuf_add(b, n == 1 ? " holds " : " hold ");
+	add_copy(b, newest, content);
+}
+
+static void
+describe_conflict(struct srv_db *s, const struct srv_round *r)
+{
+	struct strbuf *b       = &s->notices->conflict;
+	bool           was_one = b->len > 0;
+
+	strbuf_reset(b);
+	if (!srv_life_has_conflict(&s->life)) {
+		if (was_one)
+			log_notice("the conflict between the replicas has ended");
+		return;
+	}
+	for (size_t i = 0; i < r->n_copies; i++)
+		if (i == 0 || srv_life_find(&s->life, r->copies[i].host)->in_conflict)
+			add_side(s, r, &r->copies[i], b);
+	if (!was_one)
+		report(s, "database_conflict", true,
+		       "the replicas hold different system databases, and all are kept: %s. Choose "
+		       "one with: dmg system replica choose HOST",
+		       strbuf_str(b));
+}
+
+const char *
+srv_db_conflict(const struct srv_db *s)
+{
+	return srv_life_has_conflict(&s->life) ? strbuf_str(&s->notices->conflict) : "";
+}
+
+/* ---- copies that are given up ---- */
+
+static void
+describe_loss(struct srv_db *s)
+{
+	static const char *const reasons[_SRV_YIELD_MAX] = {
+	    [SRV_YIELD_SUCCESSOR] = "a recovery or restore has replaced it",
+	    [SRV_YIELD_MAJORITY]  = "a majority of its replicas holds another database",
+	    [SRV_YIELD_CHOICE]    = "an administrator chose another database",
+	    [SRV_YIELD_CONTENT]   = "it differs from that of the majority at the same log index",
+	    [SRV_YIELD_LOG]       = "the leader lacks changes that were committed here",
+	    [SRV_YIELD_EXPELLED]  = "this replica is no longer in the raft group",
+	    [SRV_YIELD_REMOVED]   = "this replica was removed by command",
+	};
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	struct srv_copy                      own;
+	char                                 content[SRV_CONTENT_TEXT_SIZE];
+
+	srv_copy_of_server(s, &own);
+	strbuf_addf(&text, "%s. It held ", reasons[s->life.reason]);
+	add_copy(&text, &own, srv_content_text(s->db, content));
+	if (s->life.reason <= SRV_YIELD_CHOICE) {
+		strbuf_addf(&text, "; %s holds ", s->life.winner);
+		add_copy(&text, &(struct srv_copy){.generation = s->life.target}, "");
+	}
+	(void)snprintf(s->notices->given_up, sizeof(s->notices->given_up), "%s", strbuf_str(&text));
+}
+
+void
+srv_notice_lost_entries(struct srv_db *s, const struct sys_lost_entry *entries, size_t n)
+{
+	for (size_t i = 0; i < MIN(n, (size_t)LOST_EVENTS_MAX); i++)
+		report(s, "database_entry_discarded", true,
+		       "committed log entry %" PRIu64
+		       " (%s) of replica %s is discarded: the leader "
+		       "does not have it",
+		       entries[i].index, entries[i].action, s->host->net.replica_addr);
+	if (n > LOST_EVENTS_MAX)
+		report(s, "database_entry_discarded", true,
+		       "%zu more committed log entries of replica %s are discarded, up to %" PRIu64,
+		       n - LOST_EVENTS_MAX, s->host->net.replica_addr, entries[n - 1].index);
+}
+
+static void
+report_first_open(struct srv_db *s, const struct srv_db_job *job)
+{
+	const struct sys_generation *g = &job->directory.generation;
+	char                         name[SYS_GENERATION_TEXT_SIZE];
+
+	if (job->is_first_open && job->directory.n_voters == 1 &&
+	    (g->origin == SYS_ORIGIN_RECOVER || g->origin == SYS_ORIGIN_RESTORE))
+		report(s, "database_replaced", false,
+		       "replica %s starts generation %s of the system database after a %s; a "
+		       "previous database was set aside as %s.backup-DATE-TIME",
+		       job->address, sys_generation_text(g, name),
+		       g->origin == SYS_ORIGIN_RECOVER ? "recovery or move" : "restore", job->dir);
+}
+
+void
+srv_notice_job(struct srv_db *s, const struct srv_db_job *job)
+{
+	const char *id = "database_set_aside";
+
+	if (job->state == SRV_LIFE_EXAMINING)
+		report_first_open(s, job);
+	if (str_empty(job->kept.path))
+		return;
+	if (job->state == SRV_LIFE_CONVERTING)
+		report(s, id, false,
+		       "took over the database of upstream's daos_server (%s); its files are kept "
+		       "in %s",
+		       job->summary, job->kept.path);
+	else if (job->state == SRV_LIFE_EXAMINING)
+		report(s, id, false,
+		       "an unused database of upstream's daos_server was set aside as %s",
+		       job->kept.path);
+	else if (job->reason == SRV_YIELD_TAKEOVER)
+		report(
+		    s, id, false,
+		    "the takeover is done and %s will send the database; the files of upstream's "
+		    "daos_server are kept in %s",
+		    s->life.winner, job->kept.path);
+	else
+		report(s, id, job->reason == SRV_YIELD_CONTENT || job->reason == SRV_YIELD_LOG,
+		       "the system database of this replica was set aside as %s: %s",
+		       job->kept.path, s->notices->given_up);
+}
+
+/* ---- failures ---- */
+
+static void
+log_fault(const char *what, const struct fault *f)
+{
+	char text[1200];
+
+	log_error("%s: %s", what, fault_format(f, text, sizeof(text)));
+	if (fault_has_resolution(f))
+		log_error("%s", fault_format_resolution(f, text, sizeof(text)));
+}
+
+void
+srv_notice_failure(struct srv_db *s, struct fault *f)
+{
+	s->notices->condition = FAILING;
+	srv_cause_set_fault(&s->cause, f);
+	if (srv_life_is_open(&s->life))
+		log_fault("the system database has stopped", f);
+	else if (is_news(s, f->description))
+		log_fault("the system database cannot be opened, retrying", f);
+}
+
+void
+srv_notice_opened(struct srv_db *s)
+{
+	if (s->notices->condition == FAILING)
+		log_notice("the system database is open again");
+	s->notices->condition = SOUND;
+	srv_cause_set_fault(&s->cause, NULL);
+}
+
+/* ---- waiting ---- */
+
+/* A replica without a database that will get none unless an administrator acts. */
+static void
+report_dead_end(struct srv_db *s, const struct srv_life_event *e, const struct srv_life_actions *a)
+{
+	struct fault f = FAULT_INIT;
+	char         ours[SYS_IDENTITY_TEXT_SIZE], theirs[SYS_IDENTITY_TEXT_SIZE];
+
+	if (a->notice == SRV_NOTICE_LOST) {
+		(void)fault_plain(
+		    &f, -ENOENT,
+		    "this host has been part of a system, but no replica that it knows "
+		    "has the system database");
+		fault_resolve(&f,
+			      "check mgmt_svc_replicas and start the replicas; if the database is "
+			      "lost, stop all servers and run daos_server ms restore");
+	} else {
+		(void)fault_plain(&f, -EXDEV,
+				  "this host belongs to system %s, and %s leads system %s",
+				  sys_identity_text(e->host.system, ours), a->peer->address,
+				  sys_identity_text(a->peer->copy->generation.lineage, theirs));
+		fault_resolve(&f,
+			      "correct mgmt_svc_replicas on this host; if it is to change systems "
+			      "and its data is not needed, run dmg storage format --force on it");
+	}
+	srv_cause_set_fault(&s->cause, &f);
+	if (is_news(s, f.description))
+		log_fault("this replica has no system database", &f);
+}
+
+static void
+report_takeover(struct srv_db *s, const struct mig_decision *d, uint64_t now_ms)
+{
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	const struct srv_vote               *v    = &s->life.vote;
+	struct srv_db_notices               *n    = s->notices;
+
+	strbuf_add(&text, "the takeover of upstream's database waits for ");
+	if (d->step == MIG_WAIT_MAJORITY)
+		strbuf_addf(&text,
+			    "a majority: %zu of %zu replicas report a log, and %zu are needed; "
+			    "start the others, or run daos_server ms recover if they are lost",
+			    d->n_logs, v->n_replicas, v->n_replicas / 2 + 1);
+	else if (v->own.ballot != 0 && !v->own.is_candidate)
+		strbuf_addf(&text,
+			    "%s, which was elected to convert it; if that host is lost, restart "
+			    "this server",
+			    v->candidate);
+	else
+		strbuf_add(&text, d->peer != NULL ? d->peer : "the other replicas");
+	if (!str_eq(n->takeover, strbuf_str(&text))) {
+		(void)snprintf(n->takeover, sizeof(n->takeover), "%s", strbuf_str(&text));
+		n->takeover_ms = now_ms;
+	}
+	if (now_ms - n->takeover_ms >= TAKEOVER_NOTICE_MS && is_news(s, n->takeover))
+		log_notice("%s (%s)", n->takeover, strbuf_str(&s->poll.summary));
+}
+
+const char *
+srv_db_takeover_status(const struct srv_db *s)
+{
+	return s->life.state == SRV_LIFE_TAKEOVER ? s->notices->takeover : NULL;
+}
+
+static void
+report_round(struct srv_db *s, const struct srv_life_event *e, const struct srv_life_actions *a)
+{
+	const char *answers =
+	    s->poll.n > 0 ? strbuf_str(&s->poll.summary) : "there is no other replica";
+
+	switch (a->notice) {
+	case SRV_NOTICE_ALL_WELL:
+		s->notices->logged[0] = '\0';
+		break;
+	case SRV_NOTICE_NO_LEADER:
+		if (is_news(s, answers))
+			log_notice("the management service has no leader: %s", answers);
+		break;
+	case SRV_NOTICE_DISPUTED:
+		if (is_news(s, "disputed"))
+			log_error(
+			    "the replicas have different system databases at the same log index; "
+			    "compare them with dmg system replica list, stop all servers and run "
+			    "daos_server ms recover on the one whose copy is right");
+		break;
+	case SRV_NOTICE_WAITING:
+		srv_cause_set_fault(&s->cause, NULL);
+		if (is_news(s, answers))
+			log_notice("this replica has no system database and waits for a leader: %s",
+				   answers);
+		break;
+	case SRV_NOTICE_LOST:
+	case SRV_NOTICE_OTHER_SYSTEM:
+		report_dead_end(s, e, a);
+		break;
+	case SRV_NOTICE_TAKEOVER:
+		report_takeover(s, &a->election, e->now_ms);
+		break;
+	default:
+		break;
+	}
+}
+
+static void
+report_move(struct srv_db *s, enum srv_life_state from)
+{
+	const struct srv_life *l = &s->life;
+
+	if (l->state == SRV_LIFE_CLOSING && l->next == SRV_LIFE_SETTING_ASIDE)
+		describe_loss(s);
+	else if (l->state == SRV_LIFE_ADOPTING)
+		log_info("this replica has no system database; it waits for %s to send it",
+			 l->winner);
+	else if (l->state == SRV_LIFE_RETIRED && from != SRV_LIFE_UNMOUNTED)
+		log_notice(
+		    "this host is no longer a replica of the management service: it was removed "
+		    "by command (dmg system replica add %s takes it back)",
+		    s->host->net.replica_addr);
+	else if (from == SRV_LIFE_RETIRED && l->state == SRV_LIFE_EXAMINING)
+		log_notice("this host is a replica of the management service again");
+	else if (l->state == SRV_LIFE_FENCED)
+		log_error("this replica accepts no requests until the conflict is settled");
+	else if (l->state == SRV_LIFE_UNMOUNTED || l->state == SRV_LIFE_BLANK ||
+		 l->state == SRV_LIFE_TAKEOVER)
+		srv_cause_set_fault(&s->cause, NULL);
+}
+
+void
+srv_notice_step(struct srv_db *s, enum srv_life_state from, const struct srv_life_event *e,
+		const struct srv_life_actions *a)
+{
+	if (e->type == SRV_LIFE_ROUND && a->notice != SRV_NOTICE_NONE)
+		report_round(s, e, a);
+	if (a->sides_known)
+		describe_conflict(s, e->round);
+	if (s->life.state != from)
+		report_move(s, from);
+}
+
+void
+srv_db_on_event(struct srv_db *s, srv_db_event_cb cb, void *arg)
+{
+	s->notices->on_event = cb;
+	s->notices->arg      = arg;
+}
+
+int
+srv_notices_init(struct srv_db *s)
+{
+	s->notices = calloc(1, sizeof(*s->notices));
+	return s->notices != NULL ? 0 : -ENOMEM;
+}
+
+void
+srv_notices_fini(struct srv_db *s)
+{
+	if (s->notices != NULL)
+		strbuf_fini(&s->notices->conflict);
+	free(TAKE_PTR(s->notices));
+}

@@ -1,0 +1,396 @@
+/*
+ * The states, the allowed moves, and the events that do not come from other replicas. What follows from
+ * their answers is in lifecycle_rounds.c.
+ *
+ * The directory changes only in the busy states, one at a time, and is examined again afterwards.
+ */
+#include "server/db/lifecycle.h"
+
+#include <assert.h>
+
+#include "server/db/lifecycle_private.h"
+
+#define TO(state) (1U << SRV_LIFE_##state)
+/* Any state but SUSPENDED can close, and I/O can fail. */
+#define FROM_IO   (TO(CLOSING) | TO(FAILED))
+#define FROM_OPEN (TO(CLOSING) | TO(FAILED) | TO(DIVERGED))
+
+enum kind { POLLS = 1, BUSY = 2, OPEN = 4 };
+
+// clang-format off
+static const struct {
+	const char *name;
+	unsigned    kind;
+	unsigned    moves;
+} states[_SRV_LIFE_STATE_MAX] = {
+	[SRV_LIFE_UNMOUNTED]     = {"unmounted",     POLLS, TO(CLOSING) | TO(EXAMINING) | TO(RETIRED)},
+	[SRV_LIFE_BLANK]         = {"blank",         POLLS, TO(CLOSING) | TO(BOOTSTRAPPING) | TO(ADOPTING) | TO(RETIRED)},
+	[SRV_LIFE_STRANDED]      = {"stranded",      POLLS, TO(CLOSING) | TO(MOVING) | TO(OPENING) | TO(FAILED)},
+	[SRV_LIFE_TAKEOVER]      = {"takeover",      POLLS, TO(CLOSING) | TO(CONVERTING) | TO(SETTING_ASIDE)},
+	[SRV_LIFE_RETIRED]       = {"retired",       POLLS, TO(CLOSING) | TO(EXAMINING)},
+	[SRV_LIFE_SUSPENDED]     = {"suspended",     0,     TO(UNMOUNTED) | TO(EXAMINING)},
+	[SRV_LIFE_EXAMINING]     = {"examining",     BUSY,  FROM_IO | TO(BLANK) | TO(STRANDED) | TO(TAKEOVER) | TO(OPENING)},
+	[SRV_LIFE_BOOTSTRAPPING] = {"bootstrapping", BUSY,  FROM_IO | TO(EXAMINING)},
+	[SRV_LIFE_MOVING]        = {"moving",        BUSY,  FROM_IO | TO(EXAMINING)},
+	[SRV_LIFE_CONVERTING]    = {"converting",    BUSY,  FROM_IO | TO(EXAMINING)},
+	[SRV_LIFE_SETTING_ASIDE] = {"setting aside", BUSY,  FROM_IO | TO(EXAMINING) | TO(RETIRED)},
+	[SRV_LIFE_ADOPTING]      = {"adopting",      BUSY,  FROM_IO | TO(OPENING)},
+	[SRV_LIFE_AMENDING]      = {"amending",      BUSY,  FROM_IO | TO(EXAMINING)},
+	[SRV_LIFE_OPENING]       = {"opening",       BUSY,  FROM_IO | TO(RECEIVING) | TO(COMPARING) | TO(SERVING)},
+	[SRV_LIFE_CLOSING]       = {"closing",       BUSY,  TO(SUSPENDED) | TO(EXAMINING) | TO(SETTING_ASIDE) | TO(AMENDING)},
+	[SRV_LIFE_RECEIVING]     = {"receiving",     POLLS | OPEN, FROM_OPEN | TO(SERVING)},
+	[SRV_LIFE_COMPARING]     = {"comparing",     POLLS | OPEN, FROM_OPEN | TO(SERVING) | TO(FENCED)},
+	[SRV_LIFE_SERVING]       = {"serving",       POLLS | OPEN, FROM_OPEN | TO(COMPARING) | TO(FENCED)},
+	[SRV_LIFE_FENCED]        = {"fenced",        POLLS | OPEN, FROM_OPEN | TO(SERVING)},
+	[SRV_LIFE_DIVERGED]      = {"diverged",      0,     TO(CLOSING)},
+	[SRV_LIFE_FAILED]        = {"failed",        0,     TO(CLOSING)},
+};
+// clang-format on
+
+static bool
+is(const struct srv_life *l, enum kind kind)
+{
+	return (states[l->state].kind & kind) != 0;
+}
+
+/* ---- moves ---- */
+
+void
+srv_life_wake_in(struct srv_life_turn *t, uint64_t ms)
+{
+	t->l->wake_ms = MIN(t->l->wake_ms, t->e->now_ms + ms);
+}
+
+static void
+start_poll(struct srv_life_turn *t)
+{
+	assert(is(t->l, POLLS));
+	t->l->poll            = SRV_POLL_RUNNING;
+	t->l->polled_ms       = t->e->now_ms;
+	t->l->wake_ms         = UINT64_MAX;
+	t->actions.start_poll = true;
+}
+
+/* What is known about a copy ends with it. */
+static void
+forget_copy(struct srv_life *l)
+{
+	l->has_served = false;
+	l->in_use     = false;
+}
+
+void
+srv_life_enter(struct srv_life_turn *t, enum srv_life_state to)
+{
+	struct srv_life *l        = t->l;
+	bool             was_busy = is(l, BUSY);
+	bool             was_open = is(l, OPEN);
+
+	assert((states[l->state].moves & (1U << to)) != 0);
+	assert(to != SRV_LIFE_SETTING_ASIDE || l->reason != SRV_YIELD_NONE);
+	l->state = to;
+	if (to == SRV_LIFE_COMPARING || to == SRV_LIFE_SERVING || to == SRV_LIFE_TAKEOVER) {
+		l->view.had_database = true;
+		l->view.is_fresh     = false;
+	}
+	l->has_served = l->has_served || to == SRV_LIFE_SERVING;
+	if (was_open && is(l, OPEN))
+		return; /* the rounds go on */
+
+	t->actions.cancel_poll = l->poll != SRV_POLL_IDLE;
+	t->actions.start_io    = is(l, BUSY) && !(was_busy && to == SRV_LIFE_CLOSING);
+	l->poll                = SRV_POLL_IDLE;
+	l->wake_ms             = UINT64_MAX;
+	l->view.rounds         = 0;
+	l->mismatches          = 0;
+	for (size_t i = 0; i < l->n_peers; i++)
+		l->peers[i].in_conflict = false;
+	if (is(l, POLLS))
+		start_poll(t);
+	else if (to == SRV_LIFE_FAILED || to == SRV_LIFE_DIVERGED)
+		srv_life_wake_in(t, to == SRV_LIFE_FAILED ? SRV_LIFE_ROUTINE_MS : 0);
+}
+
+void
+srv_life_close(struct srv_life_turn *t, enum srv_life_state next)
+{
+	assert((states[SRV_LIFE_CLOSING].moves & (1U << next)) != 0);
+	t->l->next = next;
+	if (t->l->state != SRV_LIFE_CLOSING)
+		srv_life_enter(t, SRV_LIFE_CLOSING);
+}
+
+/* memory is NULL unless the database was open a moment ago. */
+static void
+examine(struct srv_life_turn *t, const struct srv_life_memory *memory)
+{
+	bool was_serving = memory != NULL && memory->was_serving;
+
+	t->l->next           = was_serving ? SRV_LIFE_SERVING : SRV_LIFE_COMPARING;
+	t->l->catch_up_index = was_serving ? memory->applied_index : 0;
+	t->l->resume_to      = SRV_LIFE_EXAMINING;
+	srv_life_enter(t, SRV_LIFE_EXAMINING);
+}
+
+/* ---- the end of I/O ---- */
+
+static void
+on_examined(struct srv_life_turn *t, const struct srv_life_directory *d)
+{
+	struct srv_life *l = t->l;
+
+	l->view.found        = d->found;
+	l->view.n_voters     = d->n_voters;
+	l->view.had_database = l->view.had_database || d->has_traces;
+	if (d->generation.id != l->generation.id || d->found == SYS_DB_NOTHING)
+		forget_copy(l);
+	l->generation = d->generation;
+	if (d->is_upstream) {
+		l->vote = (struct srv_vote){.own.position = d->position,
+					    .data_version = d->data_version,
+					    .system       = t->e->host.system};
+		srv_life_enter(t, SRV_LIFE_TAKEOVER);
+	} else if (d->found == SYS_DB_GROUP) {
+		srv_life_enter(t, SRV_LIFE_OPENING);
+	} else {
+		srv_life_enter(t, d->found == SYS_DB_NOTHING ? SRV_LIFE_BLANK : SRV_LIFE_STRANDED);
+	}
+}
+
+static void
+on_done(struct srv_life_turn *t)
+{
+	struct srv_life *l = t->l;
+
+	assert(is(l, BUSY));
+	switch (l->state) {
+	case SRV_LIFE_EXAMINING:
+		on_examined(t, t->e->directory);
+		break;
+	case SRV_LIFE_ADOPTING:
+		l->generation = l->target;
+		l->next       = SRV_LIFE_RECEIVING;
+		srv_life_enter(t, SRV_LIFE_OPENING);
+		break;
+	case SRV_LIFE_OPENING:
+	case SRV_LIFE_CLOSING:
+		if (l->next == SRV_LIFE_EXAMINING)
+			examine(t, NULL);
+		else
+			srv_life_enter(t, l->next);
+		break;
+	default:
+		if (l->state == SRV_LIFE_SETTING_ASIDE && l->reason == SRV_YIELD_REMOVED)
+			srv_life_enter(t, SRV_LIFE_RETIRED);
+		else
+			examine(t, NULL);
+	}
+}
+
+static void
+on_error(struct srv_life_turn *t)
+{
+	if (t->l->state == SRV_LIFE_CLOSING)
+		on_done(t); /* the I/O that it waited for has ended */
+	else if (is(t->l, BUSY) || is(t->l, OPEN))
+		srv_life_enter(t, SRV_LIFE_FAILED);
+}
+
+/* ---- other events ---- */
+
+static void
+on_timer(struct srv_life_turn *t)
+{
+	struct srv_life *l = t->l;
+
+	if (t->e->now_ms < l->wake_ms)
+		return;
+	l->wake_ms = UINT64_MAX;
+	if (l->state == SRV_LIFE_FAILED) {
+		srv_life_close(t, SRV_LIFE_EXAMINING);
+	} else if (l->state == SRV_LIFE_DIVERGED) {
+		l->reason    = SRV_YIELD_LOG;
+		l->target    = l->generation;
+		l->winner[0] = '\0';
+		srv_life_close(t, SRV_LIFE_SETTING_ASIDE);
+	} else if (is(l, POLLS) && l->poll == SRV_POLL_IDLE) {
+		start_poll(t);
+	} else if (is(l, POLLS)) {
+		l->wake_ms = t->e->now_ms + SRV_LIFE_QUICK_MS; /* after the running round */
+	}
+}
+
+static void
+on_resume(struct srv_life_turn *t)
+{
+	struct srv_life     *l   = t->l;
+	enum srv_life_resume how = t->e->resume;
+
+	if (l->state != SRV_LIFE_SUSPENDED)
+		return;
+	if (how == SRV_LIFE_RESUME_KEPT && l->resume_to == SRV_LIFE_EXAMINING) {
+		examine(t, &t->e->memory);
+		return;
+	}
+	if (how != SRV_LIFE_RESUME_KEPT && how != SRV_LIFE_RESUME_GONE) {
+		l->view.is_fresh          = true;
+		l->view.is_replacement    = how == SRV_LIFE_RESUME_REPLACED;
+		t->actions.reset_replicas = true;
+	}
+	/* The others were probably formatted too, so what they held says nothing. */
+	if (how == SRV_LIFE_RESUME_FORCED)
+		l->n_peers = 0;
+	l->resume_to = SRV_LIFE_UNMOUNTED;
+	srv_life_enter(t, SRV_LIFE_UNMOUNTED);
+}
+
+static void
+on_handed_over(struct srv_life_turn *t, const struct srv_life_memory *memory)
+{
+	struct srv_life *l = t->l;
+
+	assert(l->state == SRV_LIFE_UNMOUNTED);
+	l->view.is_fresh       = memory->is_fresh;
+	l->view.is_replacement = memory->is_replacement;
+	l->view.had_database   = memory->had_database;
+	if (memory->was_retired) {
+		l->resume_to = SRV_LIFE_EXAMINING;
+		srv_life_enter(t, SRV_LIFE_RETIRED);
+	} else if (memory->was_mounted) {
+		examine(t, memory);
+	}
+}
+
+static void
+on_nudge(struct srv_life_turn *t)
+{
+	if (is(t->l, POLLS))
+		t->l->wake_ms = MIN(t->l->wake_ms, t->l->polled_ms + SRV_LIFE_QUICK_MS);
+}
+
+struct srv_life_actions
+srv_life_step(struct srv_life *l, const struct srv_life_event *e)
+{
+	struct srv_life_turn t = {.l = l, .e = e};
+
+	switch (e->type) {
+	case SRV_LIFE_TIMER:
+		on_timer(&t);
+		break;
+	case SRV_LIFE_ROUND:
+		assert(is(l, POLLS) && l->poll != SRV_POLL_IDLE);
+		srv_life_on_round(&t);
+		break;
+	case SRV_LIFE_ASKED:
+		if (is(l, POLLS))
+			srv_life_on_asked(&t);
+		break;
+	case SRV_LIFE_NUDGE:
+		on_nudge(&t);
+		break;
+	case SRV_LIFE_MOUNTED:
+		if (l->state == SRV_LIFE_UNMOUNTED)
+			examine(&t, NULL);
+		break;
+	case SRV_LIFE_FORMATTED:
+		l->view.is_fresh = true;
+		break;
+	case SRV_LIFE_DONE:
+		on_done(&t);
+		break;
+	case SRV_LIFE_ERROR:
+		on_error(&t);
+		break;
+	case SRV_LIFE_CONTRADICTED:
+		if (is(l, OPEN))
+			srv_life_enter(&t, SRV_LIFE_DIVERGED);
+		break;
+	case SRV_LIFE_FILLED:
+		if (l->state == SRV_LIFE_RECEIVING)
+			srv_life_enter(&t, SRV_LIFE_SERVING);
+		break;
+	case SRV_LIFE_USED:
+		l->in_use = true;
+		break;
+	case SRV_LIFE_SUSPEND:
+		if (l->state != SRV_LIFE_SUSPENDED)
+			srv_life_close(&t, SRV_LIFE_SUSPENDED);
+		break;
+	case SRV_LIFE_RESUME:
+		on_resume(&t);
+		break;
+	case SRV_LIFE_HANDED_OVER:
+		on_handed_over(&t, &e->memory);
+		break;
+	}
+	/* Something is always going to happen next. */
+	assert(is(l, BUSY) || l->state == SRV_LIFE_SUSPENDED || l->poll != SRV_POLL_IDLE ||
+	       l->wake_ms != UINT64_MAX);
+	assert(is(l, POLLS) || l->poll == SRV_POLL_IDLE);
+	return t.actions;
+}
+
+void
+srv_life_init(struct srv_life *l)
+{
+	*l = (struct srv_life){.state = SRV_LIFE_UNMOUNTED, .resume_to = SRV_LIFE_UNMOUNTED};
+}
+
+/* ---- questions ---- */
+
+const char *
+srv_life_state_name(enum srv_life_state state)
+{
+	return states[state].name;
+}
+
+bool
+srv_life_is_busy(const struct srv_life *l)
+{
+	return is(l, BUSY);
+}
+
+bool
+srv_life_is_open(const struct srv_life *l)
+{
+	return is(l, OPEN);
+}
+
+bool
+srv_life_has_conflict(const struct srv_life *l)
+{
+	for (size_t i = 0; i < l->n_peers; i++)
+		if (l->peers[i].in_conflict)
+			return true;
+	return false;
+}
+
+const struct srv_life_peer *
+srv_life_find(const struct srv_life *l, uint64_t host)
+{
+	for (size_t i = 0; i < l->n_peers; i++)
+		if (l->peers[i].host == host)
+			return &l->peers[i];
+	return NULL;
+}
+
+bool
+srv_life_may_add(const struct srv_life *l, uint64_t host)
+{
+	const struct srv_life_peer *p = srv_life_find(l, host);
+
+	return l->state == SRV_LIFE_SERVING && p != NULL && !p->in_conflict && !p->is_left_out &&
+	       p->generation == l->generation.id &&
+	       (p->holds == SRV_HOLDS_NOTHING || p->holds == SRV_HOLDS_DATABASE);
+}
+
+bool
+srv_life_may_link(const struct srv_life *l, uint64_t host)
+{
+	const struct srv_life_peer *p = srv_life_find(l, host);
+
+	/* Many systems have generation 0. Only a round tells their identities apart. */
+	if (l->state == SRV_LIFE_COMPARING && l->generation.id == 0 && l->generation.lineage != 0)
+		return false;
+	return is(l, OPEN) && (p == NULL || !p->in_conflict);
+}

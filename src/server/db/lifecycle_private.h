@@ -1,0 +1,26 @@
+/* What the two halves of the state machine share. */
+#pragma once
+
+#include "server/db/lifecycle.h"
+
+#define SRV_LIFE_QUICK_MS   200  /* between rounds while something is about to change */
+#define SRV_LIFE_WAITING_MS 1000 /* while something is missing or wrong */
+#define SRV_LIFE_ROUTINE_MS 5000
+
+/* One call of srv_life_step(). */
+struct srv_life_turn {
+	struct srv_life             *l;
+	const struct srv_life_event *e;
+	struct srv_life_actions      actions;
+};
+
+/* The only function that changes the state. It asserts that the move is allowed. */
+void srv_life_enter(struct srv_life_turn *t, enum srv_life_state to);
+/* Closes the database, then enters `next`. */
+void srv_life_close(struct srv_life_turn *t, enum srv_life_state next);
+/* Has the next round start in `ms` at the latest. */
+void srv_life_wake_in(struct srv_life_turn *t, uint64_t ms);
+
+/* lifecycle_rounds.c */
+void srv_life_on_round(struct srv_life_turn *t);
+void srv_life_on_asked(struct srv_life_turn *t);

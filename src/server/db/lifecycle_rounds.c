@@ -1,0 +1,433 @@
+/*
+ * What the state machine does with news from the other replicas. The rules are elsewhere: begin.c for
+ * a replica without a database, history.c for one with a copy, takeover_vote.c for upstream's.
+ */
+#include <assert.h>
+#include <string.h>
+
+#include "common/str.h"
+#include "server/db/lifecycle_private.h"
+
+#define QUICK_ROUNDS    150 /* of a replica that waits; later ones are slower */
+#define NOTICE_ROUND    10  /* it says what it waits for from this round on */
+#define LOST_ROUND      40  /* by then a replica that no list names would have called */
+#define ELECTION_MS     50  /* between the first rounds of a takeover */
+#define ELECTION_ROUNDS 100
+
+static void
+set_address(char to[SYS_ADDR_SIZE], const char *from)
+{
+	size_t len = strnlen(from, SYS_ADDR_SIZE - 1);
+
+	memcpy(to, from, len);
+	to[len] = '\0';
+}
+
+static const struct srv_report *
+report_of(const struct srv_round *r, const struct srv_copy *copy)
+{
+	for (size_t i = 0; i < r->n_reports; i++)
+		if (r->reports[i].copy == copy)
+			return &r->reports[i];
+	assert(!"every other copy has a report");
+	return NULL;
+}
+
+/* ---- what is remembered of the others ---- */
+
+static void
+remember(struct srv_life_peer *p, const struct srv_report *report)
+{
+	p->holds       = report->holds;
+	p->in_conflict = false;
+	p->is_left_out = false;
+	p->is_caller   = p->is_caller && report->holds == SRV_HOLDS_DATABASE;
+	if (report->holds == SRV_HOLDS_UNKNOWN || report->holds == SRV_HOLDS_STARTING)
+		return;
+	p->had_data   = report->holds != SRV_HOLDS_NOTHING && report->holds != SRV_HOLDS_NO_REPLICA;
+	p->generation = report->generation;
+}
+
+static struct srv_life_peer *
+find_or_add(struct srv_life *l, uint64_t host, const char *address)
+{
+	const struct srv_life_peer *known = srv_life_find(l, host);
+	struct srv_life_peer       *p;
+
+	if (known != NULL)
+		return &l->peers[known - l->peers];
+	if (l->n_peers == SRV_PEERS_MAX)
+		return NULL;
+	p  = &l->peers[l->n_peers++];
+	*p = (struct srv_life_peer){.host = host};
+	set_address(p->address, address);
+	return p;
+}
+
+static bool
+was_polled(const struct srv_round *r, uint64_t host)
+{
+	for (size_t i = 0; i < r->n_reports; i++)
+		if (r->reports[i].host == host)
+			return true;
+	return false;
+}
+
+static void
+take_stock(struct srv_life *l, const struct srv_life_event *e)
+{
+	const struct srv_round *r = e->round;
+	struct srv_begin_view  *v = &l->view;
+
+	for (size_t i = l->n_peers; i-- > 0;)
+		if (!was_polled(r, l->peers[i].host))
+			l->peers[i] = l->peers[--l->n_peers];
+	v->n_running = v->n_starting = v->n_away = v->n_blank = 0;
+	for (size_t i = 0; i < r->n_reports; i++) {
+		struct srv_life_peer *p = find_or_add(l, r->reports[i].host, r->reports[i].address);
+
+		assert(p != NULL);
+		remember(p, &r->reports[i]);
+		if (p->had_data)
+			v->n_running++;
+		else if (p->holds == SRV_HOLDS_UNKNOWN)
+			v->n_away++;
+		else if (p->holds == SRV_HOLDS_STARTING)
+			v->n_starting++;
+		else
+			v->n_blank++;
+	}
+	v->is_bootstrap = e->host.is_bootstrap;
+	v->has_rank     = e->host.has_rank;
+	l->all_blank    = v->n_blank == r->n_reports;
+}
+
+static void
+keep_asking(struct srv_life_turn *t)
+{
+	srv_life_wake_in(t, ++t->l->view.rounds <= QUICK_ROUNDS ? SRV_LIFE_QUICK_MS
+								: SRV_LIFE_WAITING_MS);
+}
+
+/* Whether a confirmed leader has answered that. Its list of replicas counts then. */
+static bool
+leader_says(struct srv_life_turn *t, const struct srv_report *leader, enum srv_standing standing)
+{
+	if (leader == NULL || !t->e->round->is_confirmed)
+		return false;
+	t->actions.replicas_from = leader;
+	return leader->standing == standing;
+}
+
+static void
+aim_at(struct srv_life *l, const struct srv_report *holder)
+{
+	l->target = holder->copy->generation;
+	set_address(l->winner, holder->address);
+}
+
+/* ---- without a database ---- */
+
+/* How much speaks for getting the database from that replica; 0: it cannot or must not send it. */
+static unsigned
+merit(struct srv_life_turn *t, const struct srv_report *p)
+{
+	const struct srv_round *r = t->e->round;
+	bool                    adopted;
+
+	if (p->holds != SRV_HOLDS_DATABASE || !p->is_leader ||
+	    srv_history_yield(r->copies, r->n_copies, (size_t)(p->copy - r->copies)).to != NULL)
+		return 0;
+	/* A copy that was set aside for this generation has settled which system the replica serves. */
+	adopted = t->l->generation.id == p->generation && p->generation != 0;
+	if (!adopted && !srv_history_same_system(t->e->host.system, p->copy->generation.lineage)) {
+		t->actions.notice = SRV_NOTICE_OTHER_SYSTEM;
+		t->actions.peer   = p;
+		return 0;
+	}
+	return 1U + adopted + (2U * p->copy->names_us);
+}
+
+/* NULL if there is none, or if two have the same claim. */
+static const struct srv_report *
+leader_to_join(struct srv_life_turn *t)
+{
+	const struct srv_round  *r    = t->e->round;
+	const struct srv_report *best = NULL;
+	unsigned                 most = 0;
+
+	for (const struct srv_report *p = r->reports; p < r->reports + r->n_reports; p++) {
+		unsigned m = merit(t, p);
+
+		if (m > most)
+			best = p;
+		else if (m == most && best != NULL && p->generation != best->generation)
+			best = NULL;
+		most = MAX(most, m);
+	}
+	if (best != NULL)
+		t->actions.notice = SRV_NOTICE_NONE;
+	return best;
+}
+
+static void
+judge_blank(struct srv_life_turn *t)
+{
+	struct srv_life         *l       = t->l;
+	const struct srv_report *leader  = leader_to_join(t);
+	bool                     removed = leader_says(t, leader, SRV_STANDING_REMOVED);
+	bool                     anew    = srv_begin_decide(&l->view) == SRV_BEGIN_ANEW;
+
+	keep_asking(t);
+	if (l->state == SRV_LIFE_RETIRED) {
+		l->wake_ms = t->e->now_ms + SRV_LIFE_ROUTINE_MS;
+		if (t->actions.replicas_from != NULL && !removed) {
+			l->next = SRV_LIFE_COMPARING;
+			srv_life_enter(t, SRV_LIFE_EXAMINING);
+		}
+	} else if (srv_life_is_open(l)) {
+		if (l->state != SRV_LIFE_RECEIVING || removed || anew ||
+		    t->actions.notice == SRV_NOTICE_OTHER_SYSTEM ||
+		    (leader != NULL && leader->generation != l->generation.id))
+			srv_life_close(t, SRV_LIFE_EXAMINING);
+	} else if (removed) {
+		srv_life_enter(t, SRV_LIFE_RETIRED);
+	} else if (anew) {
+		srv_life_enter(t, SRV_LIFE_BOOTSTRAPPING);
+	} else if (leader != NULL) {
+		aim_at(l, leader);
+		l->catch_up_index = leader->copy->applied_index;
+		srv_life_enter(t, SRV_LIFE_ADOPTING);
+	} else if (t->actions.notice == SRV_NOTICE_NONE && l->view.rounds >= NOTICE_ROUND) {
+		bool lost = l->view.rounds >= LOST_ROUND && l->all_blank && !l->view.is_fresh &&
+			    (l->view.had_database || l->view.has_rank);
+
+		t->actions.notice = lost ? SRV_NOTICE_LOST : SRV_NOTICE_WAITING;
+	}
+}
+
+static void
+judge_stranded(struct srv_life_turn *t)
+{
+	switch (srv_begin_decide(&t->l->view)) {
+	case SRV_BEGIN_AS_IT_IS:
+		srv_life_enter(t, SRV_LIFE_OPENING);
+		break;
+	case SRV_BEGIN_ANEW:
+		srv_life_enter(t, SRV_LIFE_MOVING);
+		break;
+	case SRV_BEGIN_REFUSE:
+		t->actions.notice = SRV_NOTICE_STRANDED;
+		srv_life_enter(t, SRV_LIFE_FAILED);
+		break;
+	default:
+		keep_asking(t);
+	}
+}
+
+static void
+judge_takeover(struct srv_life_turn *t)
+{
+	struct srv_life        *l = t->l;
+	const struct srv_round *r = t->e->round;
+	struct mig_decision     d = srv_vote_step(&l->vote, t->e->host.address, r, t->e->now_ms);
+
+	t->actions.election = d;
+	if (d.step == MIG_CONVERT) {
+		srv_life_enter(t, SRV_LIFE_CONVERTING);
+	} else if (d.step == MIG_FOLLOW) {
+		for (size_t i = 0; i < r->n_reports; i++)
+			if (r->reports[i].address == d.peer)
+				aim_at(l, &r->reports[i]);
+		l->reason = SRV_YIELD_TAKEOVER;
+		srv_life_enter(t, SRV_LIFE_SETTING_ASIDE);
+	} else {
+		t->actions.notice = SRV_NOTICE_TAKEOVER;
+		srv_life_wake_in(t, ++l->view.rounds <= ELECTION_ROUNDS ? ELECTION_MS
+									: SRV_LIFE_QUICK_MS);
+	}
+}
+
+/* ---- with a copy ---- */
+
+static void
+give_up(struct srv_life_turn *t, enum srv_yield_reason reason, const struct srv_report *winner)
+{
+	struct srv_life *l = t->l;
+
+	l->reason    = reason;
+	l->target    = l->generation;
+	l->winner[0] = '\0';
+	if (winner != NULL)
+		aim_at(l, winner);
+	if (reason <= SRV_YIELD_CHOICE) {
+		/* An engine that has just started may have joined the winner already. */
+		t->actions.restart_engines = l->has_served;
+		t->actions.reset_replicas  = true;
+		t->actions.replicas_from   = NULL;
+	}
+	srv_life_close(t, SRV_LIFE_SETTING_ASIDE);
+}
+
+/* The leader of this replica's generation. A removal counts even if it left that one alone. */
+static const struct srv_report *
+own_leader(const struct srv_round *r)
+{
+	for (const struct srv_report *p = r->reports; p < r->reports + r->n_reports; p++)
+		if (p->holds == SRV_HOLDS_DATABASE && p->is_leader &&
+		    (srv_history_same_side(p->copy, &r->copies[0]) ||
+		     (p->standing == SRV_STANDING_REMOVED && p->generation != 0 &&
+		      p->generation == r->copies[0].generation.id)))
+			return p;
+	return NULL;
+}
+
+static void
+note_sides(struct srv_life *l, const struct srv_round *r)
+{
+	for (size_t i = 1; i < r->n_copies; i++) {
+		const struct srv_copy *c = &r->copies[i];
+		struct srv_life_peer  *p = find_or_add(l, c->host, "");
+
+		p->in_conflict = srv_history_conflict(r->copies, r->n_copies, i);
+		p->is_left_out = srv_history_leaves_out(&r->copies[0], c);
+		l->in_use = l->in_use || (c->in_use && srv_history_same_side(c, &r->copies[0]));
+	}
+}
+
+/* Returns whether the copy is given up or amended. */
+static bool
+settle(struct srv_life_turn *t, const struct srv_report *leader, enum srv_content content)
+{
+	struct srv_life        *l        = t->l;
+	const struct srv_round *r        = t->e->round;
+	struct srv_yield        yield    = srv_history_yield(r->copies, r->n_copies, 0);
+	const struct srv_copy  *survivor = srv_history_outlived_by(r->copies, r->n_copies);
+	/* A replica that still gets the log may be needed to confirm its own removal. */
+	const struct srv_report *distant = r->copies[0].leader == 0 ? leader : NULL;
+
+	if (yield.to != NULL) {
+		give_up(t, yield.reason, report_of(r, yield.to));
+	} else if (leader_says(t, distant, SRV_STANDING_REMOVED)) {
+		give_up(t, SRV_YIELD_REMOVED, leader);
+	} else if (r->is_silent && l->has_served &&
+		   leader_says(t, distant, SRV_STANDING_STRANGER)) {
+		give_up(t, SRV_YIELD_EXPELLED, leader);
+	} else if (content == SRV_CONTENT_OUTVOTED && l->mismatches > 1) {
+		give_up(t, SRV_YIELD_CONTENT, NULL);
+	} else if (survivor != NULL) {
+		/* Stored, so that no restart of the other side settles the conflict. */
+		l->target = l->generation;
+		sys_generation_set_replaces(&l->target, survivor->generation.id, false);
+		srv_life_close(t, SRV_LIFE_AMENDING);
+	}
+	return l->state == SRV_LIFE_CLOSING;
+}
+
+static void
+judge_copy(struct srv_life_turn *t)
+{
+	struct srv_life         *l       = t->l;
+	const struct srv_round  *r       = t->e->round;
+	const struct srv_report *leader  = own_leader(r);
+	enum srv_content         content = srv_history_content(r->copies, r->n_copies);
+	enum srv_life_state      to      = SRV_LIFE_SERVING;
+
+	assert(r->has_own && srv_life_is_open(l));
+	l->generation = r->copies[0].generation;
+	if (l->state == SRV_LIFE_RECEIVING)
+		srv_life_enter(t, SRV_LIFE_SERVING);
+	/* A checksum counts from the second round on: one may be taken while a snapshot is installed. */
+	l->mismatches = content == SRV_CONTENT_GOOD ? 0 : l->mismatches + 1;
+	if (settle(t, leader, content))
+		return;
+	note_sides(l, r);
+	t->actions.sides_known = true;
+	/* An unconfirmed takeover accepts no changes, and must be able to win a majority. */
+	if (!r->awaits_majority && !srv_history_may_serve(r->copies, r->n_copies, r->n_reports + 1))
+		to = SRV_LIFE_FENCED;
+	else if (content == SRV_CONTENT_OUTVOTED)
+		to = l->state == SRV_LIFE_FENCED ? SRV_LIFE_FENCED : SRV_LIFE_COMPARING;
+	if (l->state != SRV_LIFE_SERVING && leader != NULL)
+		l->catch_up_index = leader->copy->applied_index;
+	if (to != l->state)
+		srv_life_enter(t, to);
+
+	if (l->mismatches > 1)
+		t->actions.notice = SRV_NOTICE_DISPUTED;
+	else if (!r->is_silent)
+		t->actions.notice = SRV_NOTICE_ALL_WELL;
+	else if (leader == NULL && l->has_served)
+		t->actions.notice = SRV_NOTICE_NO_LEADER;
+	if (l->mismatches == 1)
+		srv_life_wake_in(t, SRV_LIFE_QUICK_MS);
+	srv_life_wake_in(t, srv_life_has_conflict(l) ? SRV_LIFE_WAITING_MS : SRV_LIFE_ROUTINE_MS);
+}
+
+/* ---- events ---- */
+
+void
+srv_life_on_round(struct srv_life_turn *t)
+{
+	struct srv_life *l     = t->l;
+	bool             stale = l->poll == SRV_POLL_STALE;
+
+	l->poll = SRV_POLL_IDLE;
+	if (stale) {
+		srv_life_wake_in(t, 0);
+		return;
+	}
+	take_stock(l, t->e);
+	if (l->state == SRV_LIFE_UNMOUNTED && l->all_blank)
+		srv_life_wake_in(t, SRV_LIFE_ROUTINE_MS);
+	else if (l->state == SRV_LIFE_UNMOUNTED && l->view.n_starting == 0)
+		srv_life_wake_in(t, SRV_LIFE_WAITING_MS);
+	else if (l->state == SRV_LIFE_UNMOUNTED)
+		keep_asking(t);
+	else if (l->state == SRV_LIFE_STRANDED)
+		judge_stranded(t);
+	else if (l->state == SRV_LIFE_TAKEOVER)
+		judge_takeover(t);
+	else if (t->e->round->has_own)
+		judge_copy(t);
+	else
+		judge_blank(t);
+}
+
+void
+srv_life_on_asked(struct srv_life_turn *t)
+{
+	struct srv_life             *l = t->l;
+	const struct srv_life_asker *a = t->e->asker;
+	uint64_t system = l->generation.lineage != 0 ? l->generation.lineage : t->e->host.system;
+	uint64_t generation     = a->generation != NULL ? a->generation->id : 0;
+	struct srv_life_peer *p = NULL;
+
+	assert(!a->has_data || a->generation != NULL);
+	/* A replica of this system is heard even if no list here names it. */
+	if (srv_life_find(l, a->host) != NULL ||
+	    (a->has_data && srv_history_same_system(system, a->generation->lineage)))
+		p = find_or_add(l, a->host, a->address);
+	/* The leader asks a retired replica before it takes it back. */
+	if (l->state == SRV_LIFE_RETIRED ||
+	    (p != NULL && (p->holds == SRV_HOLDS_UNKNOWN || a->chosen ||
+			   (a->generation != NULL &&
+			    (generation != p->generation || p->holds == SRV_HOLDS_STARTING)))))
+		l->wake_ms = MIN(l->wake_ms, l->polled_ms + SRV_LIFE_QUICK_MS);
+	if (p == NULL || !a->has_data)
+		return;
+	p->is_caller = srv_history_same_system(system, a->generation->lineage);
+	if (p->had_data && p->generation == generation)
+		return;
+	/* It has a database that the last round did not show. */
+	p->had_data   = true;
+	p->generation = generation;
+	p->holds      = SRV_HOLDS_UNKNOWN;
+	l->all_blank  = false;
+	if (l->poll == SRV_POLL_RUNNING)
+		l->poll = SRV_POLL_STALE;
+	srv_life_wake_in(t, 0);
+	if (l->state == SRV_LIFE_SERVING && !l->in_use &&
+	    sys_generation_replaces(a->generation, l->generation.id))
+		srv_life_enter(t, SRV_LIFE_COMPARING);
+}

@@ -1,0 +1,117 @@
+/*
+ * ReplicaChoose: an administrator settles a conflict in favour of this replica's copy. While the call
+ * runs, the replica reports its copy as chosen, and the other sides yield when they see that.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "server/db/db_lifecycle.h"
+#include "server/db/db_private.h"
+#include "server/request/call.h"
+
+#define STEP_MS  100
+#define LIMIT_MS 20000
+
+struct choice {
+	struct srv_db     *s;
+	struct rpc_call   *call;
+	struct loop_timer *timer;
+	uint64_t           end_ms;
+	uint64_t           generation;
+	size_t             n;
+	char               losers[SRV_PEERS_MAX][SYS_ADDR_SIZE];
+};
+
+static void
+finish(struct choice *c, int err, struct fault *f)
+{
+	Replicas__ReplicaChangeResp resp = REPLICAS__REPLICA_CHANGE_RESP__INIT;
+	char                       *list[SRV_PEERS_MAX];
+
+	for (size_t i = 0; i < c->n; i++)
+		list[i] = c->losers[i];
+	resp.replicas   = list;
+	resp.n_replicas = c->n;
+	if (err < 0)
+		srv_call_fail(c->call, err, f);
+	else
+		rpc_call_reply(c->call, &resp.base);
+	c->s->n_choices--;
+	(void)loop_timer_free(c->timer); /* always NULL */
+	free(c);
+}
+
+/* Silence does not count: the replica must have been seen without its copy. */
+static bool
+has_yielded(const struct choice *c, const char *address)
+{
+	const struct srv_life_peer *p = srv_life_find(&c->s->life, rep_id(address));
+
+	return p != NULL && !p->in_conflict &&
+	       (p->holds == SRV_HOLDS_NOTHING || p->holds == SRV_HOLDS_NO_REPLICA ||
+		(p->holds == SRV_HOLDS_DATABASE && p->generation == c->generation));
+}
+
+static void
+check(struct loop_timer *t, void *arg)
+{
+	_cleanup_(strbuf_fini) struct strbuf left = STRBUF_INIT;
+	struct choice                       *c    = arg;
+	struct srv_db                       *s    = c->s;
+	struct fault                         f    = FAULT_INIT;
+
+	for (size_t i = 0; i < c->n; i++)
+		if (!has_yielded(c, c->losers[i]))
+			strbuf_addf(&left, "%s%s", left.len == 0 ? "" : ", ", c->losers[i]);
+	if (s->host->stopping || s->life.generation.id != c->generation) {
+		finish(c, fault_plain(&f, -ECANCELED, "the chosen database was closed meanwhile"),
+		       &f);
+	} else if (left.len == 0 && srv_life_is_open(&s->life)) {
+		finish(c, 0, NULL);
+	} else if (loop_now_ms(s->loop) >= c->end_ms) {
+		(void)fault_plain(&f, -ETIMEDOUT, "not seen to set its database aside: %s",
+				  strbuf_str(&left));
+		fault_resolve(&f,
+			      "check that it runs this release, reaches %s and is named in "
+			      "mgmt_svc_replicas there, then repeat the command",
+			      s->host->net.replica_addr);
+		finish(c, -ETIMEDOUT, &f);
+	} else {
+		srv_shell_send(s, SRV_LIFE_NUDGE);
+		loop_timer_start(t, STEP_MS, 0);
+	}
+}
+
+void
+srv_replica_choose(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+{
+	struct srv_db *s = arg;
+	struct fault   f = FAULT_INIT;
+	struct choice *c;
+
+	if (!srv_life_has_conflict(&s->life)) {
+		(void)fault_plain(&f, -ENOENT, "this host %s, so nothing was changed",
+				  srv_life_is_open(&s->life) && !srv_db_is_blank(s)
+				      ? "knows of no conflict between the replicas"
+				      : "has no system database open");
+		fault_resolve(&f, "dmg system health names the hosts of each side");
+		srv_call_fail(call, -ENOENT, &f);
+		return;
+	}
+	c = calloc(1, sizeof(*c));
+	if (c == NULL || loop_timer_new(s->loop, check, c, &c->timer) < 0) {
+		free(c);
+		srv_call_fail(call, -ENOMEM, &f);
+		return;
+	}
+	c->s          = s;
+	c->call       = call;
+	c->generation = s->life.generation.id;
+	c->end_ms = loop_now_ms(s->loop) + MIN(srv_call_time_ms(call) * 3 / 4, (uint64_t)LIMIT_MS);
+	for (size_t i = 0; i < s->life.n_peers; i++)
+		if (s->life.peers[i].in_conflict)
+			(void)snprintf(c->losers[c->n++], SYS_ADDR_SIZE, "%s",
+				       s->life.peers[i].address);
+	s->n_choices++;
+	loop_timer_start(c->timer, 0, 0);
+}

@@ -1,0 +1,58 @@
+/* What a round of status requests has found out about the other replicas. Plain values. */
+#pragma once
+
+#include "migrate/election.h"
+#include "server/db/history.h"
+#include "system/member.h"
+
+#define SRV_PEERS_MAX 32
+
+enum srv_holding {
+	SRV_HOLDS_UNKNOWN,  /* it did not answer */
+	SRV_HOLDS_STARTING, /* it cannot tell yet */
+	SRV_HOLDS_NOTHING,
+	SRV_HOLDS_NO_REPLICA, /* by its configuration, or removed by command */
+	SRV_HOLDS_DATABASE,
+	SRV_HOLDS_FAILED, /* a database that stopped or cannot be opened */
+	SRV_HOLDS_UPSTREAM,
+};
+
+/* What a leader's group knows of the replica that asks. */
+enum srv_standing {
+	SRV_STANDING_UNKNOWN,
+	SRV_STANDING_MEMBER,
+	SRV_STANDING_STRANGER,
+	SRV_STANDING_REMOVED,
+};
+
+/* A database of upstream's server, and its holder's part in the election of a takeover. */
+struct srv_upstream {
+	struct mig_position position;
+	uint64_t            ballot; /* 0: no vote */
+	bool                is_candidate;
+};
+
+struct srv_report {
+	const char       *address;
+	uint64_t          host; /* its raft id */
+	enum srv_holding  holds;
+	bool              is_listed; /* among this host's replicas */
+	bool              is_leader; /* it accepts changes, or collects the votes of a takeover */
+	enum srv_standing standing;
+	uint64_t          generation;    /* of its database, also of one that is still empty */
+	uint64_t          system;        /* in its superblocks; 0: none */
+	const struct srv_copy *copy;     /* SRV_HOLDS_DATABASE: points into the round's copies */
+	struct srv_upstream    upstream; /* SRV_HOLDS_UPSTREAM */
+};
+
+struct srv_round {
+	const struct srv_report *reports;
+	size_t                   n_reports;
+	const struct srv_copy   *copies; /* this replica's comes first, if it has one */
+	size_t                   n_copies;
+	bool                     has_own;
+	bool     is_confirmed;    /* a leader confirmed its leadership before it answered */
+	bool     is_silent;       /* this replica has long heard from no leader */
+	bool     awaits_majority; /* this replica has converted upstream's database */
+	uint64_t random;          /* not 0 */
+};

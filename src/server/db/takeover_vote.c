@@ -1,0 +1,107 @@
+/* Translates a status round for the rules of migrate/election.h, and casts the vote. */
+#include "server/db/takeover_vote.h"
+
+#include <stdio.h>
+
+#include "common/str.h"
+
+#define GRACE_MS 3000 /* a majority waits this long for the other replicas */
+
+static const struct srv_report *
+find(const struct srv_round *r, const char *address)
+{
+	for (size_t i = 0; i < r->n_reports; i++)
+		if (str_eq(r->reports[i].address, address))
+			return &r->reports[i];
+	return NULL;
+}
+
+static struct mig_replica
+view_of(const struct srv_vote *v, const struct srv_report *p)
+{
+	struct mig_replica m = {.address = p->address};
+
+	if (p->holds == SRV_HOLDS_UPSTREAM) {
+		m.holds        = MIG_HOLDS_UPSTREAM;
+		m.position     = p->upstream.position;
+		m.votes_for_us = v->own.is_candidate && p->upstream.ballot == v->own.ballot;
+	} else if (p->holds == SRV_HOLDS_DATABASE && p->copy->names_us) {
+		m.holds        = MIG_HOLDS_OWN;
+		m.generation   = &p->copy->generation;
+		m.data_version = p->copy->data_version;
+		m.n_voters     = p->copy->n_voters;
+		m.is_leader    = p->is_leader;
+	} else if (p->holds == SRV_HOLDS_NOTHING) {
+		m.holds = MIG_HOLDS_NOTHING;
+	}
+	return m;
+}
+
+/* The ballot of a replica that is a candidate, else 0. */
+static uint64_t
+ballot_of(const struct srv_report *p)
+{
+	return p != NULL && p->holds == SRV_HOLDS_UPSTREAM && p->upstream.is_candidate
+		   ? p->upstream.ballot
+		   : 0;
+}
+
+static bool
+vote_stands(const struct srv_vote *v, const struct srv_round *r, enum mig_step step)
+{
+	const struct srv_report *candidate = find(r, v->candidate);
+	enum mig_holding         holds =
+            candidate != NULL ? view_of(v, candidate).holds : MIG_HOLDS_UNKNOWN;
+
+	if (v->own.is_candidate)
+		return step == MIG_CAMPAIGN || step == MIG_CONVERT;
+	return holds == MIG_HOLDS_UNKNOWN || holds == MIG_HOLDS_OWN ||
+	       ballot_of(candidate) == v->own.ballot;
+}
+
+static void
+cast(struct srv_vote *v, const struct srv_round *r, const struct mig_decision *d, uint64_t now_ms)
+{
+	if (d->step == MIG_WAIT_MAJORITY)
+		v->majority_ms = 0;
+	else if (v->majority_ms == 0)
+		v->majority_ms = now_ms;
+	if (v->own.ballot != 0 && vote_stands(v, r, d->step))
+		return;
+	v->own.is_candidate =
+	    d->step == MIG_CAMPAIGN && (d->n_unknown == 0 || now_ms - v->majority_ms >= GRACE_MS);
+	v->own.ballot = v->own.is_candidate ? r->random : 0;
+	if (d->step == MIG_WAIT_PEER)
+		v->own.ballot = ballot_of(find(r, d->peer));
+	(void)snprintf(v->candidate, sizeof(v->candidate), "%s", d->peer != NULL ? d->peer : "");
+}
+
+struct mig_decision
+srv_vote_step(struct srv_vote *v, const char *address, const struct srv_round *r, uint64_t now_ms)
+{
+	struct mig_replica  view[SRV_PEERS_MAX + 1];
+	struct mig_decision d;
+	size_t              n = 1;
+
+	for (size_t i = 0; i < r->n_reports && n < ARRAY_SIZE(view); i++) {
+		if (!r->reports[i].is_listed)
+			continue;
+		view[n++] = view_of(v, &r->reports[i]);
+		if (v->system == 0 && r->reports[i].holds == SRV_HOLDS_UPSTREAM)
+			v->system = r->reports[i].system;
+	}
+	view[0] = (struct mig_replica){.address      = address,
+				       .holds        = MIG_HOLDS_UPSTREAM,
+				       .position     = v->own.position,
+				       .data_version = v->data_version,
+				       .votes_for_us = n == 1 || v->own.is_candidate};
+	for (size_t i = 0; i < n; i++)
+		v->written_ns = MAX(v->written_ns, view[i].position.written_ns);
+	v->n_replicas = n;
+	d             = mig_decide(view, n);
+	/* A minority of logs cannot elect again, and the blank rest may be waiting for a format. */
+	v->needs_majority = n > 1 && d.n_logs > n / 2;
+	if (d.step != MIG_CONVERT && d.step != MIG_FOLLOW)
+		cast(v, r, &d, now_ms);
+	return d;
+}

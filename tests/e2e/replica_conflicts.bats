@@ -1,0 +1,174 @@
+#!/usr/bin/env bats
+# No clock, list of replicas or start order makes a replica give up its database.
+# shellcheck source=lib.bash
+. "$BATS_TEST_DIRNAME/lib.bash"
+# shellcheck source=generations.bash
+. "$BATS_TEST_DIRNAME/generations.bash"
+# shellcheck source=identity.bash
+. "$BATS_TEST_DIRNAME/identity.bash"
+
+teardown() { end_hosts; }
+
+# alone I: host I is a system of its own.
+alone() {
+	on "$1" list_replicas "$1"
+	on "$1" start_server --auto-format
+	on "$1" await_ranks 1
+}
+
+# Host 1 grows to three replicas by command, and goes on listing only itself.
+grow() {
+	local i
+	for i in 2 3; do
+		on "$i" start_server --auto-format
+		on 1 dmg system replica add "$NET.$i"
+	done
+	wait_until 20 converged 3
+}
+
+converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
+
+@test "a former test host does not replace production; the administrator chooses" {
+	new_hosts 3
+	alone 1
+	on 1 dmg pool create --scm-size 32MB tank
+	alone 2
+	on 2 dmg system set-attr v:lab
+	run on 1 dmg system replica choose "$NET.1"
+	[[ $status == 1 && $output == *"no conflict"* ]]
+	run on 1 dmg system replica add "$NET.2"
+	[[ $status == 1 && $output == *"$(on 2 system_id)"*"$(on 1 system_id)"* ]]
+	for i in 1 2; do
+		on $i stop_server
+		on $i list_replicas 1 2 3
+		on $i start_server
+	done
+	on 1 wait_until 20 conflict
+	[[ $(on 1 conflict) == *"$NET.1:$PORT holds"*"$(on 1 system_id)"*"1 pool: tank"*"$NET.2:$PORT holds"*"$(on 2 system_id)"*"0 pools"* ]]
+	on 2 wait_until 20 conflict
+	nothing_set_aside
+
+	run dmg system replica choose "$NET.1"
+	[[ $status == 0 && $output == *"$NET.2:$PORT has set its database aside"* ]]
+	[ -d "$H/2/scm0/control_raft.old" ]
+	wait_until 30 converged 2
+	[[ $(on 2 dmg pool list -n) == *tank* ]]
+	wait_until 20 has_event replica_choose "$NET.1"
+	wait_until 20 has_event database_set_aside "an administrator chose"
+}
+
+@test "a format while the others are down keeps what was done with it" {
+	new_hosts_system 3
+	dmg system set-attr v:prod
+	each_host stop_server KILL
+	find "$H/1/scm0" -mindepth 1 -delete
+	on 1 start_server --auto-format
+	on 1 await_ranks 1
+	on 1 dmg system set-attr v:meanwhile
+	on 2 start_server
+	on 3 start_server
+	on 1 wait_until 20 logged 'accepts no requests'
+	[ "$(on 1 attr v)" = prod ]
+	wait_until 20 conflict
+	nothing_set_aside
+}
+
+@test "a list that names only a stale replica shrinks no group" {
+	new_hosts_system 3
+	on 3 stop_server
+	dmg system set-attr v:new
+	each_host stop_server KILL
+	on 3 list_replicas 3
+	on 3 start_server
+	on 3 wait_until 20 logged 'run daos_server ms recover'
+	[ -z "$(on 3 engine_pids)" ]
+	on 1 start_server
+	on 2 start_server
+	wait_until 30 converged 3
+	[ "$(on 3 attr v)" = new ]
+	nothing_set_aside
+}
+
+@test "a replica that lists only itself gets its lost database back; an old copy of it is a conflict" {
+	new_hosts 3
+	alone 1
+	on 1 stop_server
+	cp -a "$H/1/scm0/control_raft" "$H/before-growth"
+	on 1 start_server
+	grow
+	dmg system set-attr v:prod
+	on 1 stop_server
+	mv "$H/1/scm0/control_raft" "$H/1/scm0/control_raft.damaged"
+	on 1 start_server
+	[ "$(on 1 attr v)" = prod ]
+	wait_until 30 converged 3
+
+	on 1 stop_server
+	rm -r "$H/1/scm0/control_raft"
+	mv "$H/before-growth" "$H/1/scm0/control_raft"
+	on 1 start_server
+	on 1 wait_until 20 logged 'accepts no requests'
+	[ "$(on 1 attr v)" = prod ]
+	on 3 wait_until 20 logged 'hold different system databases'
+	dmg system replica choose "$NET.3"
+	wait_until 30 converged 3
+}
+
+@test "a committed change that the majority lost is set aside, with events" {
+	new_hosts_system 3
+	on 2 stop_server
+	cp -a "$H/2/scm0/control_raft" "$H/older"
+	on 2 start_server
+	wait_until 20 converged 3
+	on 3 stop_server
+	dmg system set-attr v:new
+	wait_until 20 converged 2
+	each_host stop_server KILL
+	rm -r "$H/2/scm0/control_raft"
+	mv "$H/older" "$H/2/scm0/control_raft"
+	on 2 start_server
+	on 3 start_server
+	# Its term must be above that of the lost change.
+	dmg system set-attr later:1
+	each_host stop_server KILL
+	on 2 start_server
+	on 3 start_server
+	dmg system set-attr later:2
+	on 1 start_server
+	wait_until 30 converged 3
+	grep -rq new "$H/1/scm0/control_raft.old"
+	wait_until 20 has_event database_entry_discarded "of replica $NET.1:$PORT"
+	wait_until 20 has_event database_set_aside "the leader lacks changes"
+}
+
+@test "a restore with a wrong clock and without a directory wins; two recoveries do not" {
+	local first second
+	new_hosts_system 3
+	dmg system set-attr v:saved
+	dmg system backup "$H/backup"
+	dmg system set-attr v:later
+	for clock in +730d +0d; do
+		each_host stop_server KILL
+		rm -r "$H/2/scm0/control_raft"
+		first=${second:-}
+		second=$(LD_PRELOAD=$(echo /usr/lib/*/faketime/libfaketimeMT.so.1) FAKETIME=$clock DONT_FAKE_MONOTONIC=1 \
+			ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 on 2 ms restore -f -p "$H/backup" | sed -n 's/^New generation: //p')
+		each_host start_server
+		wait_until 30 converged_on "$second"
+		[ "$(attr v)" = saved ]
+	done
+	[[ $first < $second ]]
+
+	each_host stop_server KILL
+	on 1 ms recover -f
+	on 2 ms recover -f
+	on 1 start_server
+	on 2 start_server
+	for i in 1 2; do on $i wait_until 20 logged 'accepts no requests'; done
+	run dmg system set-attr v:either
+	[[ $status == 1 && $output == *"dmg system replica choose"* ]]
+	wait_until 20 conflict
+	dmg system replica choose "$NET.2"
+	on 3 start_server
+	wait_until 30 converged 3
+}
