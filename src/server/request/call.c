@@ -26,7 +26,11 @@ srv_error_status(int err, struct fault *f, struct rpc_status *ret)
 		(void)fault_plain(f, err, "the server has too much to do: %s", SRV_TEXT_STEP_UP);
 	if (!f->set)
 		(void)fault_plain(f, err, "%s", strerror(-err));
-	rpc_status_from_fault(ret, f);
+	/* Only faults with a code have a resolution on the wire. */
+	if (!fault_is_coded(f) && fault_has_resolution(f))
+		rpc_status_set(ret, RPC_UNKNOWN, "%s; %s", f->description, f->resolution);
+	else
+		rpc_status_from_fault(ret, f);
 }
 
 void
