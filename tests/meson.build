@@ -12,6 +12,7 @@ subdir('docs')
 subdir('abi')
 subdir('stored')
 subdir('model')
+subdir('sim')
 
 # Case tables: build/tests/cases runs any directory of them, the test those kept here. Built from this level, because the
 # program is to lie beside this directory's name, not in it.

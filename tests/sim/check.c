@@ -1,0 +1,320 @@
+/* The invariants. They use the ground truth of the world, not the rules under test. */
+#include <inttypes.h>
+
+#include "sim.h"
+
+#define RIVALS_MS   9000 /* a routine pause, and two rounds that wait for a silent host */
+#define SETTLE_MS   20000
+#define REPAIRS     12
+#define REPORT_SETS 20
+
+static unsigned
+count(unsigned hosts)
+{
+	return (unsigned)__builtin_popcount(hosts);
+}
+
+void
+fail(struct world *w, enum violation v)
+{
+	if (w->violation == NO_VIOLATION)
+		w->violation = v;
+}
+
+/* ---- who may replace a copy ---- */
+
+/* Raft lets a group go on without a member, and with half of an even group once it has shrunk. */
+static bool
+is_outvoted(const struct world *w, const struct host *h)
+{
+	unsigned own = last_entry(&h->disk.dir)->voters;
+
+	switch (h->life.reason) {
+	case SRV_YIELD_REMOVED:
+		return (w->ever_removed & BIT(h->index)) != 0;
+	case SRV_YIELD_LOG:
+		return (h->contradicted_by & BIT(h->index)) != 0 || (own & BIT(h->index)) == 0 ||
+		       2 * count(h->contradicted_by & own) >= count(own);
+	case SRV_YIELD_EXPELLED: {
+		const struct srv_copy *leader = &h->poll.copies[h->life.winner[1] - '0'];
+		unsigned               shared = 0;
+
+		for (size_t i = 0; i < leader->n_voters; i++)
+			shared += (own & BIT(leader->voters[i] - 1)) != 0;
+		return (own & BIT(h->index)) == 0 || 2 * shared >= count(own);
+	}
+	default:
+		return false;
+	}
+}
+
+void
+check_set_aside(struct world *w, const struct host *h)
+{
+	const struct directory *d      = &h->disk.dir;
+	const struct truth     *own    = truth_of(w, d->generation.id);
+	const struct truth     *winner = truth_of(w, h->life.target.id);
+	unsigned group = d->kind == DIR_UPSTREAM ? h->replicas : last_entry(d)->voters;
+
+	note(w, "h%u sets generation %" PRIu64 " aside for %" PRIu64 ", reason %d", h->index,
+	     own->id, winner->id, h->life.reason);
+	w->coverage->yields[h->life.reason]++;
+	if (winner->chosen && h->life.reason == SRV_YIELD_CHOICE)
+		return;
+	if (d->kind == DIR_UPSTREAM &&
+	    (winner->converted || h->life.target.origin != SYS_ORIGIN_FORMAT))
+		return; /* its files are kept, and the election compared the logs */
+	if (d->kind == DIR_UPSTREAM && count(winner->holders) > count(group) / 2)
+		return;
+	if (last_entry(d)->changes == 0 && d->generation.origin == SYS_ORIGIN_FORMAT &&
+	    own != winner && (winner->holders & BIT(h->index)) != 0)
+		return; /* it holds no change, and returns to its former group */
+	if (own == winner ? is_outvoted(w, h)
+			  : (winner->made_for & 1ULL << (own - w->truth)) != 0 ||
+				count(winner->holders & group & ~BIT(h->index)) > count(group) / 2)
+		return;
+	fail(w, own->system != winner->system ? LOST_TO_OTHER_SYSTEM : LOST_WITHOUT_COMMAND);
+}
+
+void
+check_some_stay(struct world *w, const struct srv_copy *copies, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		if (srv_history_yield(copies, n, i).to == NULL)
+			return;
+	fail(w, ALL_YIELD);
+}
+
+void
+check_report_sets(struct world *w)
+{
+	struct srv_copy       copies[5];
+	struct sys_generation made[4];
+	unsigned              first = w->n_generations;
+
+	w->n_generations += ARRAY_SIZE(made);
+	for (unsigned set = 0; set < REPORT_SETS; set++) {
+		for (unsigned i = 0; i < ARRAY_SIZE(made); i++) {
+			struct sys_descent d = {
+			    .parent = i > 0 && draw(w, 2) == 0 ? &made[draw(w, i)] : NULL};
+
+			made[i] = (struct sys_generation){
+			    .id         = 1000 + first + i,
+			    .origin     = d.parent != NULL ? SYS_ORIGIN_RESTORE : SYS_ORIGIN_FORMAT,
+			    .started_ns = draw(w, 100) * 1000000000};
+			sys_generation_descend(&made[i], &d);
+			w->truth[first + i] = (struct truth){.admin_ns = draw(w, 100) * 1000000000};
+		}
+		for (unsigned i = 0; i < ARRAY_SIZE(copies); i++) {
+			unsigned voters = (draw(w, 2) == 0 ? (unsigned)draw(w, 32) : 0) | BIT(i);
+
+			copies[i] = (struct srv_copy){.host       = HOST_ID(i),
+						      .generation = made[draw(w, ARRAY_SIZE(made))],
+						      .leader     = draw(w, 2) * HOST_ID(i),
+						      .is_unused  = draw(w, 3) == 0,
+						      .in_use     = draw(w, 4) == 0,
+						      .chosen     = draw(w, 16) == 0,
+						      .names_us   = true};
+			EACH(k)
+			if ((voters & BIT(k)) != 0)
+				copies[i].voters[copies[i].n_voters++] = HOST_ID(k);
+		}
+		check_some_stay(w, copies, ARRAY_SIZE(copies));
+	}
+	w->n_generations = first;
+}
+
+/* ---- one leader ---- */
+
+static bool
+accepts_changes(struct world *w, const struct host *h)
+{
+	return host_leads(h) && !h->disk.dir.takeover_pending && raft_has_quorum(w, h);
+}
+
+/* Leaders that cannot reach each other, or that no list connects, cannot know of each other. */
+static bool
+are_rivals(struct world *w, const struct host *a, const struct host *b)
+{
+	return a->disk.dir.generation.lineage == b->disk.dir.generation.lineage &&
+	       reaches(w, a, b) && reaches(w, b, a) &&
+	       ((a->replicas & BIT(b->index)) != 0 || (b->replicas & BIT(a->index)) != 0);
+}
+
+void
+check_step(struct world *w)
+{
+	const struct host *leaders[HOSTS];
+	size_t             n      = 0;
+	bool               rivals = false;
+
+	EACH(i)
+	if (host_leads(&w->hosts[i]))
+		leaders[n++] = &w->hosts[i];
+	for (size_t i = 0; i < n; i++) {
+		for (size_t k = 0; k < i; k++) {
+			const struct directory *a = &leaders[i]->disk.dir,
+					       *b = &leaders[k]->disk.dir;
+
+			if (!accepts_changes(w, leaders[i]) || !accepts_changes(w, leaders[k]))
+				continue;
+			if (a->generation.id == b->generation.id &&
+			    last_entry(a)->voters == last_entry(b)->voters)
+				fail(w, TWO_LEADERS);
+			rivals = rivals || are_rivals(w, leaders[i], leaders[k]);
+		}
+	}
+	if (!rivals)
+		w->rivals_ms = 0;
+	else if (w->rivals_ms == 0)
+		w->rivals_ms = w->now_ms;
+	else if (w->now_ms - w->rivals_ms > RIVALS_MS)
+		fail(w, TWO_LEADERS);
+}
+
+/* ---- the end ---- */
+
+static bool
+is_excused(const struct host *h, const struct host *leader)
+{
+	uint64_t system = leader->disk.dir.generation.lineage;
+
+	/* A takeover without a majority keeps upstream's files, and health names what it waits for. */
+	if (!h->up || !h->disk.formatted || h->life.state == SRV_LIFE_TAKEOVER)
+		return true;
+	if ((last_entry(&leader->disk.dir)->removed & BIT(h->index)) != 0)
+		return !host_has_data(h) || h->disk.dir.generation.lineage != system;
+	/* The host belongs to another system, and says so. */
+	return (h->life.state == SRV_LIFE_BLANK || h->life.state == SRV_LIFE_RETIRED) &&
+	       !srv_history_same_system(h->disk.system, system);
+}
+
+/* The leader whose database all replicas hold, or NULL. */
+static struct host *
+converged(struct world *w)
+{
+	EACH(i)
+	{
+		struct host            *leader = &w->hosts[i];
+		const struct directory *d      = &leader->disk.dir;
+		bool                    all    = accepts_changes(w, leader);
+
+		EACH(k)
+		{
+			const struct host *h = &w->hosts[k];
+
+			all =
+			    all && (is_excused(h, leader) ||
+				    (h->life.state == SRV_LIFE_SERVING && h->leader == (int)i &&
+				     !srv_life_has_conflict(&h->life) &&
+				     h->disk.dir.generation.id == d->generation.id &&
+				     last_entry(&h->disk.dir)->changes == last_entry(d)->changes));
+		}
+		if (all)
+			return leader;
+	}
+	return NULL;
+}
+
+bool
+check_converged(struct world *w)
+{
+	return w->violation == NO_VIOLATION && converged(w) != NULL;
+}
+
+static bool
+settles(struct world *w)
+{
+	for (unsigned ms = 0; ms < SETTLE_MS && w->violation == NO_VIOLATION; ms += 1000) {
+		if (converged(w) != NULL)
+			return true;
+		run_for(w, 1000);
+	}
+	return converged(w) != NULL;
+}
+
+static bool
+is_led(struct world *w, const struct host *h)
+{
+	return h->leader >= 0 && accepts_changes(w, &w->hosts[h->leader]);
+}
+
+/* Does what health advises. Returns false if it would report neither a conflict nor a lost quorum. */
+static bool
+repair(struct world *w)
+{
+	struct host *holder = NULL;
+	bool         led    = false;
+	unsigned     first  = (unsigned)draw(w, HOSTS);
+
+	EACH(i)
+	{
+		struct host *h = &w->hosts[(first + i) % HOSTS];
+
+		if (h->up && srv_life_has_conflict(&h->life)) {
+			w->coverage->conflicts++;
+			admin_choose(w, h);
+			return true;
+		}
+		led = led || accepts_changes(w, h);
+		if (h->up && h->disk.dir.kind >= DIR_OWN && !is_led(w, h))
+			holder = h;
+	}
+	if (led && holder == NULL)
+		return false;
+	if (holder == NULL) {
+		admin_create_system(w, w->hosts[0].list);
+		return true;
+	}
+	EACH(i)
+	host_kill(w, &w->hosts[i]);
+	admin_recover(w, holder);
+	EACH(i)
+	host_start(w, &w->hosts[i]);
+	return true;
+}
+
+void
+check_convergence(struct world *w)
+{
+	unsigned hosts = 0;
+
+	note(w, "the faults end");
+	EACH(i)
+	{
+		w->cut[i] = 0;
+		hosts |= w->hosts[i].list;
+	}
+	EACH(i)
+	{
+		struct host *h = &w->hosts[i];
+
+		if ((hosts & BIT(i)) == 0)
+			continue;
+		if (h->list != hosts)
+			admin_edit_list(w, h, hosts);
+		host_start(w, h);
+		host_format(w, h, SRV_LIFE_RESUME_FORMATTED);
+	}
+	for (unsigned i = 0; i < REPAIRS && w->violation == NO_VIOLATION; i++) {
+		if (settles(w))
+			return;
+		if (!repair(w))
+			break;
+	}
+	EACH(i)
+	{
+		const struct host  *h = &w->hosts[i];
+		const struct entry *e = last_entry(&h->disk.dir);
+
+		if (h->up)
+			note(w,
+			     "h%u: %s, generation %" PRIu64 ", host system %" PRIu64
+			     ", leader %d, voters 0x%x, removed 0x%x, replicas 0x%x, term %u, %u "
+			     "entries",
+			     i, srv_life_state_name(h->life.state), h->disk.dir.generation.id,
+			     h->disk.system, h->leader, e->voters, e->removed, h->replicas,
+			     h->disk.dir.term, h->disk.dir.n);
+	}
+	fail(w, NO_CONVERGENCE);
+}

@@ -1,0 +1,444 @@
+/* One server: what db_lifecycle.c, db_jobs.c and peer_poll.c do, on a directory in memory. */
+#include <assert.h>
+#include <inttypes.h>
+
+#include "sim.h"
+
+#define ROUND_MS  2000
+#define LEADER_MS 1000
+#define SILENT_MS 5000
+
+static void step(struct world *w, struct host *h, struct srv_life_event e);
+
+bool
+host_has_data(const struct host *h)
+{
+	return h->open && srv_life_is_open(&h->life) && h->disk.dir.kind == DIR_OWN;
+}
+
+bool
+host_leads(const struct host *h)
+{
+	return h->up && h->leader == (int)h->index && h->life.state == SRV_LIFE_SERVING;
+}
+
+void
+host_copy(const struct world *w, const struct host *h, struct srv_copy *ret)
+{
+	const struct directory *d = &h->disk.dir;
+
+	*ret = (struct srv_copy){.host         = HOST_ID(h->index),
+				 .generation   = d->generation,
+				 .data_version = last_entry(d)->version,
+				 .names_us     = true,
+				 .is_unused    = d->generation.origin == SYS_ORIGIN_FORMAT &&
+					      last_entry(d)->version <= 1,
+				 .in_use = h->life.in_use,
+				 .chosen = h->chosen};
+	if (h->leader >= 0 && w->now_ms - h->heard_ms < LEADER_MS)
+		ret->leader = HOST_ID(h->leader);
+	EACH(i)
+	if ((last_entry(d)->voters & BIT(i)) != 0)
+		ret->voters[ret->n_voters++] = HOST_ID(i);
+}
+
+/* ---- status rounds ---- */
+
+static enum srv_holding
+holding(const struct host *h)
+{
+	enum srv_life_state s = h->life.state;
+
+	if (s == SRV_LIFE_RETIRED || (h->list & BIT(h->index)) == 0)
+		return SRV_HOLDS_NO_REPLICA;
+	if (s == SRV_LIFE_FAILED || s == SRV_LIFE_DIVERGED)
+		return SRV_HOLDS_FAILED;
+	if (s == SRV_LIFE_TAKEOVER)
+		return SRV_HOLDS_UPSTREAM;
+	if (host_has_data(h))
+		return SRV_HOLDS_DATABASE;
+	if (srv_life_is_open(&h->life) || s == SRV_LIFE_BLANK || s == SRV_LIFE_ADOPTING ||
+	    !h->disk.formatted)
+		return SRV_HOLDS_NOTHING;
+	return SRV_HOLDS_STARTING;
+}
+
+static void
+ask(struct world *w, struct host *h, struct host *peer)
+{
+	const struct entry   *theirs = last_entry(&peer->disk.dir);
+	struct srv_report    *r      = &h->poll.reports[peer->index];
+	struct srv_life_asker asker  = {.address    = addresses[h->index],
+					.host       = HOST_ID(h->index),
+					.generation = h->open ? &h->disk.dir.generation : NULL,
+					.has_data   = host_has_data(h),
+					.chosen     = h->chosen};
+
+	/* A leader confirms that it is one before it tells a replica's standing. */
+	if (host_leads(peer) && !h->poll.routine && !raft_has_quorum(w, peer))
+		return;
+	r->holds      = holding(peer);
+	r->system     = peer->disk.system;
+	r->is_leader  = host_leads(peer);
+	r->upstream   = peer->life.vote.own;
+	r->generation = srv_life_is_open(&peer->life) ? peer->disk.dir.generation.id : 0;
+	h->poll.lists[peer->index] = peer->replicas;
+	if (r->holds == SRV_HOLDS_DATABASE) {
+		struct srv_copy *c = &h->poll.copies[peer->index];
+
+		r->standing = (theirs->voters & BIT(h->index)) != 0 ? SRV_STANDING_MEMBER
+								    : SRV_STANDING_STRANGER;
+		if ((theirs->removed & BIT(h->index)) != 0)
+			r->standing = SRV_STANDING_REMOVED;
+		host_copy(w, peer, c);
+		c->names_us = (peer->replicas & BIT(h->index)) != 0;
+	}
+	if ((peer->list & BIT(peer->index)) != 0)
+		step(w, peer, (struct srv_life_event){.type = SRV_LIFE_ASKED, .asker = &asker});
+}
+
+static void
+start_poll(struct world *w, struct host *h)
+{
+	struct poll *p = &h->poll;
+
+	p->hosts = h->replicas;
+	if (h->disk.dir.kind == DIR_OWN && h->life.state != SRV_LIFE_UNMOUNTED)
+		p->hosts |= last_entry(&h->disk.dir)->voters;
+	else
+		p->hosts |= h->list;
+	for (size_t i = 0; i < h->life.n_peers; i++)
+		if (h->life.peers[i].is_caller)
+			p->hosts |= BIT(h->life.peers[i].host - 1);
+	p->routine = h->life.state == SRV_LIFE_UNMOUNTED ||
+		     (host_has_data(h) && h->leader >= 0 && w->now_ms - h->heard_ms < LEADER_MS);
+	p->hosts   = (p->hosts | (p->routine ? 0 : p->hint)) & ~BIT(h->index);
+	p->unasked = p->hosts;
+	p->end_ms  = w->now_ms + 1 + (TICK_MS * draw(w, 3));
+	if ((p->hosts & w->cut[h->index]) != 0)
+		p->end_ms = w->now_ms + ROUND_MS;
+	EACH(i)
+	p->reports[i] = (struct srv_report){.address = addresses[i], .host = HOST_ID(i)};
+}
+
+static void
+finish_poll(struct world *w, struct host *h)
+{
+	struct poll      *p = &h->poll;
+	struct srv_report reports[HOSTS];
+	struct srv_copy   copies[HOSTS];
+	struct srv_round  r = {.reports         = reports,
+			       .copies          = copies,
+			       .has_own         = host_has_data(h),
+			       .awaits_majority = h->disk.dir.takeover_pending,
+			       .is_confirmed    = !p->routine,
+			       .random          = 1 + draw(w, UINT32_MAX)};
+
+	r.is_silent = r.is_confirmed && (h->heard_ms == 0 || w->now_ms - h->heard_ms >= SILENT_MS);
+	if (r.has_own)
+		host_copy(w, h, &copies[r.n_copies++]);
+	p->end_ms = p->hint = 0;
+	EACH(i)
+	{
+		struct srv_report *report = &reports[r.n_reports];
+
+		if ((p->hosts & BIT(i)) == 0)
+			continue;
+		r.n_reports++;
+		*report           = p->reports[i];
+		report->is_listed = (h->replicas & BIT(i)) != 0;
+		if (r.has_own && report->generation == copies[0].generation.id &&
+		    p->copies[i].leader != HOST_ID(i) &&
+		    (last_entry(&h->disk.dir)->removed & BIT(i)) != 0)
+			report->holds = SRV_HOLDS_NO_REPLICA;
+		if (report->holds != SRV_HOLDS_DATABASE)
+			continue;
+		copies[r.n_copies] = p->copies[i];
+		copies[r.n_copies].names_us &=
+		    report->is_listed || (r.has_own && srv_copy_has_voter(&copies[0], HOST_ID(i)));
+		report->copy = &copies[r.n_copies++];
+		if (report->copy->leader != 0 && w->hosts[i].life.state != SRV_LIFE_FENCED)
+			p->hint = BIT(report->copy->leader - 1);
+	}
+	step(w, h, (struct srv_life_event){.type = SRV_LIFE_ROUND, .round = &r});
+}
+
+/* Requests arrive in any tick of the round, so its answers are of different ages. */
+static void
+advance_poll(struct world *w, struct host *h)
+{
+	struct poll *p = &h->poll;
+
+	EACH(i)
+	{
+		if ((p->unasked & BIT(i)) == 0 || (p->end_ms > w->now_ms && draw(w, 3) == 0))
+			continue;
+		p->unasked &= ~BIT(i);
+		if (reaches(w, h, &w->hosts[i]))
+			ask(w, h, &w->hosts[i]);
+	}
+	if (p->end_ms <= w->now_ms)
+		finish_poll(w, h);
+}
+
+/* ---- work on the directory ---- */
+
+static void
+examine(struct host *h, struct srv_life_directory *ret)
+{
+	const struct directory *d      = &h->disk.dir;
+	const struct entry     *e      = last_entry(d);
+	unsigned                others = e->voters & ~BIT(h->index);
+
+	*ret = (struct srv_life_directory){.has_traces = h->disk.has_traces};
+	if (d->kind == DIR_UPSTREAM) {
+		ret->is_upstream  = true;
+		ret->position     = (struct mig_position){d->term, d->n, 0};
+		ret->data_version = e->version;
+		return;
+	}
+	if (d->kind != DIR_NONE)
+		ret->generation = d->generation;
+	if (d->kind != DIR_OWN)
+		return;
+	ret->n_voters = (size_t)__builtin_popcount(e->voters);
+	ret->found    = others != 0 && (others & (h->replicas | e->added)) == 0 ? SYS_DB_STRANGERS
+										: SYS_DB_GROUP;
+	h->disk.last  = d->generation;
+	h->disk.has_last = true;
+}
+
+static void
+adopt(struct host *h)
+{
+	struct directory *d = &h->disk.dir;
+
+	assert(d->kind == DIR_NONE || d->kind == DIR_EMPTY);
+	if (d->kind == DIR_NONE || d->generation.id != h->life.target.id) {
+		d->generation = h->life.target;
+		d->term = d->n = d->commit = 0;
+	}
+	d->kind          = DIR_EMPTY;
+	h->disk.last     = h->life.target;
+	h->disk.has_last = true;
+}
+
+static void
+bootstrap(struct world *w, struct host *h)
+{
+	const struct srv_begin_view *v = &h->life.view;
+
+	if (h->disk.has_rank && !h->fresh)
+		fail(w, SECOND_DATABASE);
+	seed(w, h, SYS_ORIGIN_FORMAT, NULL, (struct sys_descent){0});
+	w->truth[w->n_generations - 1].provisional = v->n_away + v->n_starting > v->n_blank;
+}
+
+static void
+finish_io(struct world *w, struct host *h)
+{
+	struct srv_life_directory found = {0};
+	struct directory         *d     = &h->disk.dir;
+
+	h->io_ms = 0;
+	assert(h->io == SRV_LIFE_CLOSING || !h->open);
+	switch (h->io) {
+	case SRV_LIFE_EXAMINING:
+		examine(h, &found);
+		break;
+	case SRV_LIFE_BOOTSTRAPPING:
+		bootstrap(w, h);
+		break;
+	case SRV_LIFE_MOVING:
+		seed(w, h, SYS_ORIGIN_RECOVER, last_entry(d),
+		     (struct sys_descent){.is_copy = true});
+		break;
+	case SRV_LIFE_CONVERTING:
+		seed(w, h, SYS_ORIGIN_TAKEOVER, last_entry(d),
+		     (struct sys_descent){.stored_system = h->life.vote.system});
+		d->takeover_pending = h->life.vote.needs_majority;
+		h->disk.has_traces  = true;
+		break;
+	case SRV_LIFE_SETTING_ASIDE:
+		check_set_aside(w, h);
+		d->kind            = DIR_NONE;
+		d->n               = 0;
+		h->disk.has_traces = true;
+		if (h->life.reason != SRV_YIELD_REMOVED)
+			adopt(h);
+		break;
+	case SRV_LIFE_ADOPTING:
+		adopt(h);
+		break;
+	case SRV_LIFE_AMENDING:
+		d->generation = h->life.target;
+		break;
+	default:
+		assert(h->io == SRV_LIFE_CLOSING);
+	}
+	step(w, h, (struct srv_life_event){.type = SRV_LIFE_DONE, .directory = &found});
+}
+
+/* ---- events and actions ---- */
+
+static void
+start_io(struct world *w, struct host *h)
+{
+	assert(h->io_ms == 0);
+	h->open        = h->life.state == SRV_LIFE_OPENING;
+	h->leader      = -1;
+	h->heard_ms    = 0;
+	h->election_ms = w->now_ms + 1000 + draw(w, 1000);
+	if (h->open) {
+		host_send(w, h, SRV_LIFE_DONE);
+		return;
+	}
+	h->io    = h->life.state;
+	h->io_ms = w->now_ms + 1 + (TICK_MS * draw(w, 2));
+}
+
+static void
+step(struct world *w, struct host *h, struct srv_life_event e)
+{
+	enum srv_life_state     from = h->life.state;
+	struct srv_life_actions a;
+
+	e.now_ms = w->now_ms;
+	e.host   = (struct srv_life_host){.address      = addresses[h->index],
+					  .system       = h->disk.system,
+					  .has_rank     = h->disk.has_rank,
+					  .is_bootstrap = (h->list & -h->list) == BIT(h->index)};
+	a        = srv_life_step(&h->life, &e);
+	w->coverage->steps++;
+	w->trace_hash = (w->trace_hash * 1099511628211ULL) ^ (w->now_ms + h->life.state + h->index);
+	if (h->life.state != from) {
+		w->coverage->states[h->life.state]++;
+		if (w->trace != NULL)
+			note(w, "h%u %s -> %s", h->index, srv_life_state_name(from),
+			     srv_life_state_name(h->life.state));
+	}
+	if (a.cancel_poll)
+		h->poll.end_ms = 0;
+	if (a.reset_replicas)
+		h->replicas = h->list;
+	else if (a.replicas_from != NULL)
+		h->replicas = h->poll.lists[a.replicas_from->host - 1];
+	if (a.start_poll)
+		start_poll(w, h);
+	if (a.start_io)
+		start_io(w, h);
+}
+
+void
+host_send(struct world *w, struct host *h, enum srv_life_event_type type)
+{
+	step(w, h, (struct srv_life_event){.type = type});
+}
+
+void
+host_start(struct world *w, struct host *h)
+{
+	if (h->up || h->list == 0)
+		return;
+	h->up       = true;
+	h->replicas = h->list;
+	h->mount_ms = h->disk.formatted ? w->now_ms + 1 + (TICK_MS * draw(w, 5)) : 0;
+	srv_life_init(&h->life);
+}
+
+void
+host_kill(struct world *w, struct host *h)
+{
+	h->up = h->open = h->chosen = h->fresh = false;
+	h->io_ms = h->mount_ms = h->poll.end_ms = h->poll.hint = 0;
+	h->leader                                              = -1;
+	h->life.state                                          = SRV_LIFE_UNMOUNTED;
+}
+
+static void
+suspend(struct world *w, struct host *h)
+{
+	host_send(w, h, SRV_LIFE_SUSPEND);
+	if (h->life.state != SRV_LIFE_SUSPENDED)
+		finish_io(w, h);
+	assert(h->life.state == SRV_LIFE_SUSPENDED && !h->open && h->poll.end_ms == 0);
+}
+
+void
+host_format(struct world *w, struct host *h, enum srv_life_resume how)
+{
+	if (!h->up || (h->disk.formatted && how != SRV_LIFE_RESUME_FORCED))
+		return;
+	suspend(w, h);
+	h->disk.formatted  = true;
+	h->disk.has_traces = h->disk.has_rank = h->disk.has_last = false;
+	h->disk.system                                           = 0;
+	h->disk.dir.kind                                         = DIR_NONE;
+	h->disk.dir.n                                            = 0;
+	h->fresh                                                 = true;
+	h->mount_ms = w->now_ms + 1 + (TICK_MS * draw(w, 3));
+	step(w, h, (struct srv_life_event){.type = SRV_LIFE_RESUME, .resume = how});
+}
+
+/* Half of them are refused after the database was closed. */
+void
+host_reexec(struct world *w, struct host *h)
+{
+	struct srv_life_memory m = {.was_mounted = h->life.resume_to != SRV_LIFE_UNMOUNTED,
+				    .was_serving =
+					h->life.state == SRV_LIFE_SERVING && h->leader >= 0,
+				    .was_retired    = h->life.state == SRV_LIFE_RETIRED,
+				    .is_fresh       = h->life.view.is_fresh,
+				    .is_replacement = h->life.view.is_replacement,
+				    .had_database   = h->life.view.had_database};
+
+	if (!h->up || srv_life_is_busy(&h->life) || h->life.state == SRV_LIFE_TAKEOVER)
+		return;
+	suspend(w, h);
+	if (draw(w, 2) == 0) {
+		step(w, h, (struct srv_life_event){.type = SRV_LIFE_RESUME, .memory = m});
+		return;
+	}
+	srv_life_init(&h->life);
+	step(w, h, (struct srv_life_event){.type = SRV_LIFE_HANDED_OVER, .memory = m});
+}
+
+/* The engine joins a leader of its system, and the host records rank and identity. */
+static void
+join(struct world *w, struct host *h)
+{
+	EACH(i)
+	{
+		const struct host *l = &w->hosts[i];
+
+		if ((h->replicas & BIT(i)) == 0 || !reaches(w, h, l) || !host_leads(l) ||
+		    l->disk.dir.takeover_pending)
+			continue;
+		h->disk.has_rank = true;
+		h->disk.system   = l->disk.dir.generation.lineage;
+	}
+}
+
+void
+host_tick(struct world *w, struct host *h)
+{
+	if ((h->list & BIT(h->index)) == 0)
+		return;
+	if (h->mount_ms != 0 && h->mount_ms <= w->now_ms) {
+		h->mount_ms = 0;
+		host_send(w, h, SRV_LIFE_MOUNTED);
+	}
+	if (h->io_ms != 0 && h->io_ms <= w->now_ms)
+		finish_io(w, h);
+	if (h->poll.end_ms != 0)
+		advance_poll(w, h);
+	if (h->life.wake_ms <= w->now_ms)
+		host_send(w, h, SRV_LIFE_TIMER);
+	if (h->chosen && h->chosen_ms <= w->now_ms)
+		h->chosen = false;
+	if (h->chosen)
+		host_send(w, h, SRV_LIFE_NUDGE);
+	if (!h->disk.has_rank && h->life.resume_to != SRV_LIFE_UNMOUNTED &&
+	    !srv_life_is_busy(&h->life))
+		join(w, h);
+}

@@ -1,0 +1,256 @@
+/* Runs seeds and the scripted scenarios, and prints TAP. README.md has the usage. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "common/str.h"
+#include "sim.h"
+
+#define ACTIONS      14
+#define REPLAY_EVERY 32
+#define OLD_SEEDS    2000
+
+static const char *const violations[VIOLATIONS] = {
+    [NO_VIOLATION]         = "none",
+    [LOST_TO_OTHER_SYSTEM] = "a copy was given up to another system",
+    [LOST_WITHOUT_COMMAND] = "a copy was given up without a majority or a command",
+    [SECOND_DATABASE]      = "a host with a rank bootstrapped a second database",
+    [ALL_YIELD]            = "all replicas give up their copies",
+    [TWO_LEADERS]          = "two leaders of one system accept changes",
+    [NO_CONVERGENCE]       = "the replicas neither converge nor report a conflict",
+};
+
+static struct world    world;
+static struct coverage coverage;
+static unsigned        n_tests, n_failed;
+
+static struct world *
+new_world(uint64_t seed_value, unsigned size, bool old_rules)
+{
+	memset(&world, 0, sizeof(world));
+	world.random   = seed_value;
+	world.size     = size;
+	world.now_ms   = TICK_MS;
+	world.coverage = &coverage;
+	EACH(i)
+	{
+		world.hosts[i].index  = i;
+		world.hosts[i].leader = -1;
+	}
+	use_old_rules(old_rules ? &world : NULL);
+	return &world;
+}
+
+static struct world *
+run_seed(uint64_t seed_value, bool old_rules, bool right_clocks, FILE *trace)
+{
+	static const unsigned sizes[] = {1, 3, 3, 5};
+	struct world *w = new_world(seed_value, sizes[seed_value % ARRAY_SIZE(sizes)], old_rules);
+
+	w->trace        = trace;
+	w->right_clocks = right_clocks;
+	check_report_sets(w);
+	admin_create_system(w, BIT(w->size) - 1);
+	for (unsigned i = 0; i < ACTIONS && w->violation == NO_VIOLATION; i++) {
+		admin_act(w);
+		run_for(w, draw(w, 4) == 0 ? draw(w, 12000) : draw(w, 2000));
+	}
+	if (w->violation == NO_VIOLATION && !old_rules)
+		check_convergence(w);
+	return w;
+}
+
+static void
+verdict(bool ok, const char *name, const char *detail)
+{
+	n_failed += !ok;
+	printf("%s %u - %s%s\n", ok ? "ok" : "not ok", ++n_tests, name, detail);
+}
+
+/* ---- sequences that lost data under the old rules ---- */
+
+static void
+former_test_host_becomes_a_replica(struct world *w)
+{
+	admin_create_system(w, BIT(0));
+	(void)admin_change(w, &w->hosts[0]);
+	admin_create_system(w, BIT(1));
+	(void)admin_change(w, &w->hosts[1]);
+	for (unsigned i = 0; i < 3; i++)
+		admin_edit_list(w, &w->hosts[i], 7);
+}
+
+static void
+stale_replica_lists_only_itself(struct world *w)
+{
+	admin_create_system(w, 7);
+	run_for(w, 3000);
+	host_kill(w, &w->hosts[2]);
+	(void)admin_change(w, &w->hosts[0]);
+	host_kill(w, &w->hosts[0]);
+	host_kill(w, &w->hosts[1]);
+	run_for(w, 3000);
+	admin_edit_list(w, &w->hosts[2], BIT(2));
+	run_for(w, 5000);
+	host_start(w, &w->hosts[0]);
+	host_start(w, &w->hosts[1]);
+}
+
+static void
+first_replica_is_repaired_with_its_old_list(struct world *w)
+{
+	admin_create_system(w, 7);
+	w->hosts[0].disk.dir.kind = DIR_NONE;
+	w->hosts[0].disk.dir.n    = 0;
+	admin_edit_list(w, &w->hosts[0], BIT(0));
+}
+
+/* The majority holds A. One host holds B, a lone format that was changed last. One holds a restore of A. */
+static void
+three_generations_meet(struct world *w)
+{
+	struct srv_copy copies[5];
+
+	admin_create_system(w, 31);
+	run_for(w, 3000);
+	for (unsigned i = 0; i < 5; i++)
+		host_kill(w, &w->hosts[i]);
+	admin_create_system(w, BIT(3));
+	seed(w, &w->hosts[4], SYS_ORIGIN_RESTORE, last_entry(&w->hosts[4].disk.dir),
+	     (struct sys_descent){0});
+	run_for(w, 3000);
+	(void)admin_change(w, &w->hosts[3]);
+	for (unsigned i = 0; i < 5; i++) {
+		admin_edit_list(w, &w->hosts[i], 31);
+		host_copy(w, &w->hosts[i], &copies[i]);
+	}
+	check_some_stay(w, copies, 5);
+}
+
+/* It needs no administrator: the replica that kept its database yields to the majority. */
+static void
+one_replica_misses_the_export(struct world *w)
+{
+	admin_create_system(w, 7);
+	run_for(w, 3000);
+	for (unsigned i = 0; i < 3; i++)
+		host_kill(w, &w->hosts[i]);
+	w->hosts[1].disk.dir.kind = w->hosts[2].disk.dir.kind = DIR_UPSTREAM;
+	for (unsigned i = 0; i < 3; i++)
+		host_start(w, &w->hosts[i]);
+}
+
+static void
+run_scenarios(void)
+{
+	static const struct {
+		const char *name;
+		void (*run)(struct world *w);
+		enum violation under_old_rules;
+	} scenarios[] = {
+	    {"a former test host becomes a replica", former_test_host_becomes_a_replica,
+	     LOST_TO_OTHER_SYSTEM},
+	    {"a stale replica lists only itself", stale_replica_lists_only_itself,
+	     LOST_WITHOUT_COMMAND},
+	    {"the first replica is repaired with its old list",
+	     first_replica_is_repaired_with_its_old_list, SECOND_DATABASE},
+	    {"three generations meet", three_generations_meet, ALL_YIELD},
+	};
+
+	for (size_t i = 0; i < 2 * ARRAY_SIZE(scenarios); i++) {
+		bool          old = i % 2 == 0;
+		struct world *w   = new_world(1, 5, old);
+
+		scenarios[i / 2].run(w);
+		run_for(w, 20000);
+		if (!old && w->violation == NO_VIOLATION)
+			check_convergence(w);
+		verdict(w->violation == (old ? scenarios[i / 2].under_old_rules : NO_VIOLATION),
+			scenarios[i / 2].name,
+			old ? ": the old rules fail" : ": today's rules hold");
+	}
+	one_replica_misses_the_export(new_world(1, 3, false));
+	run_for(&world, 20000);
+	verdict(check_converged(&world) && world.hosts[0].disk.dir.generation.id != 1000,
+		"a replica that missed the export follows the takeover", "");
+}
+
+static void
+search_old_rules(void)
+{
+	unsigned found[VIOLATIONS] = {0};
+
+	for (uint64_t s = 0; s < OLD_SEEDS; s++)
+		found[run_seed(s, true, false, NULL)->violation]++;
+	for (int v = LOST_TO_OTHER_SYSTEM; v <= ALL_YIELD; v++) {
+		printf("# %u of %d seeds\n", found[v], OLD_SEEDS);
+		verdict(found[v] > 0, "random seeds find, under the old rules, that ",
+			violations[v]);
+	}
+}
+
+/* ---- seeds ---- */
+
+static void
+check_coverage(void)
+{
+	bool all = coverage.changes > 0 && coverage.conflicts > 0;
+
+	printf("# %" PRIu64 " steps, %" PRIu64 " acknowledged changes, %" PRIu64 " conflicts\n",
+	       coverage.steps, coverage.changes, coverage.conflicts);
+	for (int s = 0; s < _SRV_LIFE_STATE_MAX; s++) {
+		printf("# %s: %" PRIu64 "\n", srv_life_state_name(s), coverage.states[s]);
+		all = all && coverage.states[s] > 0;
+	}
+	/* The model has no checksums. */
+	for (int y = SRV_YIELD_SUCCESSOR; y < _SRV_YIELD_MAX; y++)
+		all = all && (coverage.yields[y] > 0 || y == SRV_YIELD_CONTENT);
+	verdict(all, "every state and every reason to yield was reached", "");
+}
+
+static void
+run_seeds(uint64_t first, uint64_t n, uint64_t seconds)
+{
+	time_t   end = time(NULL) + (time_t)seconds;
+	unsigned bad = 0, unequal = 0;
+	uint64_t s;
+
+	for (s = first; seconds > 0 ? time(NULL) < end : s < first + n; s++) {
+		const struct world *w    = run_seed(s, false, false, NULL);
+		uint64_t            hash = w->trace_hash;
+
+		if (w->violation != NO_VIOLATION && bad++ < 20)
+			printf("# seed %" PRIu64 ": %s\n", s, violations[w->violation]);
+		if (s % REPLAY_EVERY == 0)
+			unequal += run_seed(s, false, true, NULL)->trace_hash != hash;
+	}
+	printf("# %" PRIu64 " seeds from %" PRIu64 ", %u failed\n", s - first, first, bad);
+	verdict(bad == 0, "random sequences keep the invariants", "");
+	verdict(unequal == 0, "a seed replays exactly, also with other clocks", "");
+	check_coverage();
+}
+
+int
+main(int argc, char **argv)
+{
+	uint64_t n = 0, first = 0;
+
+	if (argc < 3 || argc > 4 || str_to_u64(argv[2], 10, &n) < 0 ||
+	    (argc == 4 && str_to_u64(argv[3], 10, &first) < 0)) {
+		(void)fputs("usage: db_sim seeds N [FIRST] | seconds N [FIRST] | trace SEED\n",
+			    stderr);
+		return 2;
+	}
+	if (str_eq(argv[1], "trace")) {
+		const struct world *w = run_seed(n, false, false, stdout);
+
+		verdict(w->violation == NO_VIOLATION, "violation: ", violations[w->violation]);
+	} else {
+		run_seeds(first, n, str_eq(argv[1], "seconds") ? n : 0);
+		run_scenarios();
+		search_old_rules();
+	}
+	printf("1..%u\n", n_tests);
+	return n_failed > 0;
+}

@@ -1,0 +1,105 @@
+/*
+ * The rules of release 0.2, which chose by clocks and by the list of replicas. The linker puts them in
+ * front of today's, to show that the simulator finds their faults.
+ */
+#include "sim.h"
+
+static struct world *world;
+
+void
+use_old_rules(struct world *w)
+{
+	world = w;
+}
+
+struct tally {
+	const struct sys_generation *generation;
+	uint64_t                     last_action_ns;
+	bool                         has_quorum, has_majority, provisional;
+};
+
+static struct tally
+count(const struct srv_copy *copies, size_t n, const struct srv_copy *of)
+{
+	const struct truth *truth = truth_of(world, of->generation.id);
+	size_t       replicas     = (size_t)__builtin_popcount(world->hosts[of->host - 1].replicas);
+	size_t       voters = 0, holders = 0;
+	struct tally t = {.generation     = &of->generation,
+			  .last_action_ns = MAX(of->generation.started_ns, truth->admin_ns)};
+
+	for (size_t i = 0; i < n; i++) {
+		if (copies[i].generation.id != of->generation.id)
+			continue;
+		holders++;
+		t.has_quorum = t.has_quorum || copies[i].leader != 0;
+		voters       = MAX(voters, copies[i].n_voters);
+	}
+	replicas       = MAX(replicas, n);
+	t.has_quorum   = t.has_quorum || holders > voters / 2;
+	t.has_majority = t.has_quorum && voters > replicas / 2;
+	t.provisional  = truth->provisional && voters <= replicas / 2;
+	return t;
+}
+
+static bool
+is_later(const struct tally *a, const struct tally *b)
+{
+	if (a->last_action_ns != b->last_action_ns)
+		return a->last_action_ns > b->last_action_ns;
+	return a->generation->id > b->generation->id;
+}
+
+static bool
+later_prevails(const struct tally *later, const struct tally *earlier)
+{
+	return later->has_majority ||
+	       (later->has_quorum &&
+		(later->generation->origin != SYS_ORIGIN_FORMAT || !earlier->has_majority));
+}
+
+static bool
+beats(const struct tally *a, const struct tally *b)
+{
+	if (a->provisional != b->provisional)
+		return b->provisional;
+	if (a->generation->lineage == b->generation->lineage)
+		return is_later(a, b);
+	return is_later(a, b) ? later_prevails(a, b) : a->has_majority && !later_prevails(b, a);
+}
+
+// NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names
+struct srv_yield __real_srv_history_yield(const struct srv_copy *copies, size_t n, size_t index);
+struct srv_yield __wrap_srv_history_yield(const struct srv_copy *copies, size_t n, size_t index);
+enum srv_begin_verdict __real_srv_begin_decide(const struct srv_begin_view *v);
+enum srv_begin_verdict __wrap_srv_begin_decide(const struct srv_begin_view *v);
+
+struct srv_yield
+__wrap_srv_history_yield(const struct srv_copy *copies, size_t n, size_t index)
+{
+	struct tally own;
+
+	if (world == NULL)
+		return __real_srv_history_yield(copies, n, index);
+	own = count(copies, n, &copies[index]);
+	for (size_t i = 0; i < n; i++) {
+		struct tally other = count(copies, n, &copies[i]);
+
+		if (other.generation->id != own.generation->id && beats(&other, &own))
+			return (struct srv_yield){SRV_YIELD_SUCCESSOR, &copies[i]};
+	}
+	return (struct srv_yield){SRV_YIELD_NONE, NULL};
+}
+
+/* A rank did not keep a host from bootstrapping, and a list could shrink the group. */
+enum srv_begin_verdict
+__wrap_srv_begin_decide(const struct srv_begin_view *v)
+{
+	struct srv_begin_view old = *v;
+
+	if (world != NULL) {
+		old.has_rank = false;
+		old.n_voters = 1;
+	}
+	return __real_srv_begin_decide(&old);
+}
+// NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)
