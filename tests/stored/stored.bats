@@ -32,6 +32,14 @@ opens_whole() {
 
 @test "a system stored by release 0.1.0" {
 	opens_whole ab89080
+	# It gets an identity, which its databases and hosts agree on.
+	each_host stop_server
+	identity=$(sed -n 's/^# system_id: //p' "$H/1/scm0/superblock")
+	[[ $identity =~ ^[0-9a-f]{16}$ ]]
+	for i in 1 2 3; do
+		grep -q "$identity" "$H/$i/scm0/superblock"
+		[[ $("$BIN/daos_server" ms status -o "$H/$i/conf/server.yml") == *"System: $identity"* ]]
+	done
 }
 
 @test "a system with generations and device labels, and its backup" {

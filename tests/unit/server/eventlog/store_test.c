@@ -237,6 +237,16 @@ test_the_history_of_another_system_is_set_aside(void **state)
 	assert_uids(1, "");
 }
 
+static void
+test_the_history_stays_when_its_system_gets_an_identity(void **state)
+{
+	reopen(0, 0);
+	append(0, 2, true, 1);
+	reopen(0, LINEAGE);
+	assert_false(report.set_aside);
+	assert_int_equal(srv_store_state(stores[0]).last.seq, 2);
+}
+
 int
 main(void)
 {
@@ -248,6 +258,7 @@ main(void)
 	    TEST(test_a_late_batch_undoes_nothing),
 	    TEST(test_damage_costs_one_event_until_it_is_sent_again),
 	    TEST(test_the_history_of_another_system_is_set_aside),
+	    TEST(test_the_history_stays_when_its_system_gets_an_identity),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
