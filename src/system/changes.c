@@ -11,6 +11,7 @@
 
 #include "system/changes_private.h"
 #include "system/defect.h"
+#include "system/stale_state_private.h"
 
 static void
 release_nothing(struct sys_op *op)
@@ -115,7 +116,7 @@ static int
 join_one(struct sys_txn *t, const struct sys_join_req *req, struct sys_join_outcome *out)
 {
 	struct sys_join_env    env = {.members   = sys_state_members(&t->scratch),
-				      .next_rank = t->scratch.next_rank,
+				      .next_rank = sys_state_first_new_rank(&t->scratch),
 				      .providers =
 					  sys_state_attr(&t->scratch, SYS_ATTR_FABRIC_PROVIDERS),
 				      .labels = sys_state_attr(&t->scratch, SYS_ATTR_DOMAIN_LABELS)};
@@ -140,7 +141,7 @@ join_one(struct sys_txn *t, const struct sys_join_req *req, struct sys_join_outc
 				"invalid fault domain: %s is in use otherwise", req->fault_domain);
 		return 0;
 	}
-	if (r == 0 && next != t->scratch.next_rank)
+	if (r == 0 && next != env.next_rank)
 		r = sys_txn_set_next_rank(t, next);
 	if (r == 0 && !str_empty(labels))
 		r = sys_txn_set_attr(t, SYS_ATTR_DOMAIN_LABELS, labels);

@@ -7,6 +7,7 @@
 #include "common/str.h"
 #include "system/backup_private.h"
 #include "system/seed_private.h"
+#include "system/stale_state_private.h"
 
 typedef int (*compare_fn)(const struct sys_image *img, size_t i, const void *key);
 
@@ -261,4 +262,13 @@ sys_image_seed(const struct sys_image *img, const char *dir, const char *address
 	int                                        r    = sys_image_to_state(img, &s, f);
 
 	return r < 0 ? r : sys_db_seed(&seed, ret, f);
+}
+
+uint32_t
+sys_image_first_new_rank(const struct sys_image *img)
+{
+	vec_foreach (&img->attrs, a)
+		if (str_eq(a->key, SYS_ATTR_FIRST_RANK))
+			return sys_first_new_rank(img->next_rank, a->value);
+	return img->next_rank;
 }

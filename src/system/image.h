@@ -34,6 +34,8 @@ void sys_image_fini(struct sys_image *img);
 
 struct sys_members sys_image_members(const struct sys_image *img);
 struct sys_pools   sys_image_pools(const struct sys_image *img);
+/* The lowest number that a new rank may get: next_rank, or more after a restore or recovery. */
+uint32_t sys_image_first_new_rank(const struct sys_image *img);
 
 /* Stores a copy, in place of the record with that rank or UUID. The domain tree is not changed. */
 int  sys_image_put_member(struct sys_image *img, const struct sys_member *m);

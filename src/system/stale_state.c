@@ -1,7 +1,35 @@
 /* A restore or a recovery takes the database back in time, but not the engines. */
+#include <stdio.h>
+
 #include "common/str.h"
 #include "system/stale_state_private.h"
 #include "system/system.h"
+
+uint32_t
+sys_first_new_rank(uint32_t next_rank, const char *first_rank)
+{
+	uint32_t first;
+
+	if (first_rank == NULL || str_to_u32(first_rank, 10, &first) < 0)
+		return next_rank;
+	return MAX(next_rank, first);
+}
+
+uint32_t
+sys_state_first_new_rank(const struct sys_state *s)
+{
+	return sys_first_new_rank(s->next_rank, sys_state_attr(s, SYS_ATTR_FIRST_RANK));
+}
+
+static int
+set_first_rank(struct sys_txn *t, uint32_t rank)
+{
+	char text[sizeof("4294967295")] = "";
+
+	if (rank > t->scratch.next_rank)
+		(void)snprintf(text, sizeof(text), "%u", rank);
+	return sys_txn_set_attr(t, SYS_ATTR_FIRST_RANK, text);
+}
 
 /* A creation may have succeeded since, and a repeated one may have used a destroyed pool's UUID. */
 static int
@@ -71,8 +99,8 @@ sys_stale_state_secure(struct sys_txn *t, const struct sys_state *state,
 	const struct sys_state *old       = env->replaced != NULL ? env->replaced : state;
 	bool                    continued = continues(env->replaced, state);
 	uint32_t                map       = MAX(state->map_version, old->map_version) + 1;
-	uint32_t                rank      = MAX(state->next_rank, old->next_rank);
-	int                     r         = cancel_deletions(t, state);
+	uint32_t rank = MAX(sys_state_first_new_rank(state), sys_state_first_new_rank(old));
+	int      r    = cancel_deletions(t, state);
 
 	if (r == 0 && continued)
 		r = keep_replacements(t, state, old);
@@ -83,6 +111,6 @@ sys_stale_state_secure(struct sys_txn *t, const struct sys_state *state,
 				      env->random % SYS_RANK_GAP_SPREAD);
 	}
 	t->scratch.map_version = map;
-	t->scratch.next_rank   = rank;
-	return r;
+	t->scratch.next_rank   = MAX(state->next_rank, old->next_rank);
+	return r < 0 ? r : set_first_rank(t, rank);
 }

@@ -22,8 +22,6 @@ sample() {
 converted() {
 	ms restore -f -p "$1" >&2 && ms export >&2 && cat "$DB"/snapshots/*/state.bin
 }
-# A restore skips rank numbers.
-comparable() { normalized | jq 'del(.NextRank)'; }
 # Sorted, with all digits of long numbers, and without the versions, which a restore raises.
 normalized() { sed -E 's/:([0-9]{16,})/:"\1"/g' | jq -S 'del(.Version, .MapVersion)'; }
 # refused TEXT: ms status fails with that text.
@@ -54,16 +52,16 @@ refused() {
 	sample many-members
 	cp -a "$DB" "$H/whole"
 	cp -a "$SNAPSHOT" "$H/snapshot"
-	comparable <"$H/snapshot/state.bin" >"$H/expected"
-	converted "$H/snapshot" | comparable | cmp - "$H/expected"
+	normalized <"$H/snapshot/state.bin" >"$H/expected"
+	converted "$H/snapshot" | normalized | cmp - "$H/expected"
 
 	sed -i -E 's/"(domains?|children)":/"\u\1":/g; s/"id":/"ID":/g; s/"MemRatio":0/"CurrentRankStr":"0"/g' "$H/snapshot/state.bin"
 	printf '{"Version":1,"Index":9,"Size":%d}' "$(stat -c %s "$H/snapshot/state.bin")" >"$H/snapshot/meta.json"
-	converted "$H/snapshot/state.bin" | comparable | cmp - "$H/expected"
+	converted "$H/snapshot/state.bin" | normalized | cmp - "$H/expected"
 
-	converted "$H/whole" | comparable >"$H/expected"
+	converted "$H/whole" >"$H/expected"
 	rm -r "$H/whole/snapshots" "$DB"
-	converted "$H/whole" | comparable | cmp - "$H/expected"
+	converted "$H/whole" | cmp - "$H/expected"
 }
 
 @test "exports outrank upstream's log and the generation that a restore replaced" {

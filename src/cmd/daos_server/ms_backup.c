@@ -188,7 +188,7 @@ ds_ms_add_precautions(const struct ds_ms *ms, struct strbuf *out, struct fault *
 			    "Pool %s (%s) was in state %s. Its data is kept, and it becomes "
 			    "Ready if its ranks serve it.\n",
 			    (*p)->label, (*p)->uuid.s, sys_pool_state_name((*p)->state));
-	strbuf_addf(out, "New ranks are numbered from %u.\n", image.next_rank);
+	strbuf_addf(out, "New ranks are numbered from %u.\n", sys_image_first_new_rank(&image));
 	sys_image_fini(&image);
 	return 0;
 }

@@ -67,7 +67,8 @@ counters_skip_unless_the_replaced_database_is_current(void **state)
 		}
 		assert_int_equal(sys_txn_begin(&t, &backup, 0, "seed"), 0);
 		assert_int_equal(sys_stale_state_secure(&t, &backup, &env), 0);
-		assert_int_equal(t.scratch.next_rank,
+		assert_int_equal(t.scratch.next_rank, MAX(old.next_rank, 2U));
+		assert_int_equal(sys_state_first_new_rank(&t.scratch),
 				 MAX(old.next_rank, 2U) +
 				     (cases[i].skips ? SYS_RANK_GAP_MIN + 7 : 0));
 		assert_int_equal(t.scratch.map_version,
@@ -81,11 +82,40 @@ counters_skip_unless_the_replaced_database_is_current(void **state)
 	}
 }
 
+static void
+an_earlier_gap_is_kept(void **state)
+{
+	/* Bit 0: the backup has the gap, not the replaced database. Bit 1: another one is added. */
+	for (unsigned i = 0; i < 4; i++) {
+		struct sys_state     backup, old;
+		struct sys_state    *holder = i & 1 ? &backup : &old;
+		struct sys_stale_env env    = {.replaced = &old, .was_only_copy = !(i & 2)};
+		struct sys_txn       t;
+
+		make_state(&backup, "ab", 10);
+		make_state(&old, "ab", 20);
+		assert_int_equal(sys_txn_begin(&t, holder, 2, "test"), 0);
+		assert_int_equal(sys_txn_set_attr(&t, SYS_ATTR_FIRST_RANK, "500"), 0);
+		assert_int_equal(sys_state_apply(holder, t.cmd, NULL, NULL), 0);
+		sys_txn_end(&t);
+
+		assert_int_equal(sys_txn_begin(&t, &backup, 0, "seed"), 0);
+		assert_int_equal(sys_stale_state_secure(&t, &backup, &env), 0);
+		assert_int_equal(t.scratch.next_rank, 2);
+		assert_int_equal(sys_state_first_new_rank(&t.scratch),
+				 500 + (i & 2 ? SYS_RANK_GAP_MIN : 0));
+		sys_txn_end(&t);
+		sys_state_fini(&backup);
+		sys_state_fini(&old);
+	}
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(counters_skip_unless_the_replaced_database_is_current),
+	    cmocka_unit_test(an_earlier_gap_is_kept),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -630,10 +630,13 @@ recover_and_restore(void **state)
 	(void)snprintf(x->dir, sizeof(x->dir), "%s", other);
 	open_db(x);
 	assert_non_null(sys_db_member(x->db, 3));
-	next = sys_db_next_rank(x->db); /* one gap, from the first restore */
-	assert_in_range(next, 4 + SYS_RANK_GAP_MIN, 4 + SYS_RANK_GAP_MIN + SYS_RANK_GAP_SPREAD);
+	join(x, 6, 1, 4); /* a rank that the backup lacks returns */
+	assert_int_equal(x->outcomes[0].rank, 4);
+	assert_int_equal(sys_db_next_rank(x->db), 4);
 	join(x, 7, 1, DAOS_RANK_NIL);
-	assert_int_equal(x->outcomes[0].rank, next);
+	next = x->outcomes[0].rank; /* one gap, from the first restore */
+	assert_in_range(next, 4 + SYS_RANK_GAP_MIN, 4 + SYS_RANK_GAP_MIN + SYS_RANK_GAP_SPREAD);
+	assert_int_equal(sys_db_next_rank(x->db), next + 1);
 }
 
 static void
