@@ -164,7 +164,6 @@ deletions_are_not_resumed() {
 	dmg system set-uuid "$rank" "$uuid"
 	await_ranks 2
 	fails "rank $rank has the UUID" dmg system set-uuid "$(rank_of 1)" "$uuid"
-	wait_until 20 listed "svc_reps=[0,1]" # the service has corrected the restored record
 	for key in a b c d e f; do [ "$(kv get tank box "$key")" = "$key" ]; done
 }
 

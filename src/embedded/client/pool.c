@@ -29,11 +29,12 @@ take_place(struct daos_kv_pool *p, const struct dae_answer *a, const char *id,
 
 	if (m == NULL)
 		return dae_error(e, -EPROTO, "pool %s: an answer is not understood", id);
-	p->svc_ranks.n = 0;
 	if (m->status != 0)
 		r = dae_refused(e, m->status, "pool %s", id);
 	else if (uuid_from_text(m->uuid, &p->uuid) < 0 || m->n_svc_ranks == 0)
 		r = dae_error(e, -EHOSTUNREACH, "pool %s: its service is nowhere", id);
+	else
+		p->svc_ranks.n = 0;
 	for (size_t i = 0; i < m->n_svc_ranks && r == 0; i++)
 		r = vec_push(&p->svc_ranks, m->svc_ranks[i]);
 	eng__pool_find_resp__free_unpacked(m, NULL);
@@ -126,6 +127,38 @@ find_service(struct daos_kv_pool *p, const char *id, struct daos_kv_error *e)
 	return r;
 }
 
+/* Repeated questions for the service's ranks: they change, and a restored record may be stale. */
+struct lookup {
+	struct dae_answer *answer;
+	size_t             turn;
+	uint64_t           due_ms;
+};
+
+static void
+lookup_fini(struct lookup *l)
+{
+	l->answer = dae_answer_free(l->answer);
+}
+
+/* Never waits: the search for a leader does not depend on the management service. */
+static void
+lookup_continue(struct daos_kv_pool *p, struct lookup *l)
+{
+	struct daos_kv_system *s   = p->system;
+	Eng__PoolFindReq       req = ENG__POOL_FIND_REQ__INIT;
+	size_t                 waiting;
+
+	/* After an error the known ranks stay. */
+	(void)take_places(p, &l->answer, 1, &waiting, p->uuid.s, NULL);
+	if (waiting > 0 || now_ms(s) < l->due_ms || s->attach.ms_ranks.n == 0)
+		return;
+	req.id    = p->uuid.s;
+	l->due_ms = now_ms(s) + PROBE_MS;
+	(void)dae_start(s, s->attach.ms_ranks.v[l->turn++ % s->attach.ms_ranks.n],
+			ENG__CLIENT_OPCODE__OPCODE_FIND, &req.base, 2ULL * PROBE_MS,
+			&l->answer); /* or NULL */
+}
+
 /* ---- who leads it ---- */
 
 /* Asks all replicas at once; a call without a method is answered by the leader alone. */
@@ -180,6 +213,8 @@ dae_ask_pool(struct daos_kv_pool *p, Eng__PoolMethod method, const ProtobufCMess
 	uint64_t               search_start = now_ms(s);
 	struct dae_answer     *a;
 
+	_cleanup_(lookup_fini) struct lookup lookup = {.due_ms = search_start + PROBE_MS};
+
 	if (body == NULL)
 		return dae_error(e, -ENOMEM, "out of memory");
 	call.method    = method;
@@ -194,6 +229,7 @@ dae_ask_pool(struct daos_kv_pool *p, Eng__PoolMethod method, const ProtobufCMess
 				    "pool %s: its service has no leader; most of its "
 				    "replicas must run",
 				    p->uuid.s);
+			lookup_continue(p, &lookup);
 			vec_foreach (&p->svc_ranks, rank)
 				dae_look_up_rank(s, *rank);
 			dae_pause(s, PAUSE_MS);

@@ -1,1 +1,1 @@
-unit_tests = ['error', 'source', 'value']
+unit_tests = ['error', 'pool', 'source', 'value']
