@@ -1,0 +1,116 @@
+/* Generation files that releases have stored. */
+#include <setjmp.h>
+#include <spawn.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "common/fs.h"
+#include "common/str.h"
+#include "system/generation.h"
+
+#define SYSTEM_ID 0x358f6d4cb3885b9dULL
+#define SECOND_ID 0x6b7717f2049bc6ceULL
+#define THIRD_ID  0x541eff242d7996c8ULL
+
+static char *
+stored(const char *name)
+{
+	return str_format("%s/../stored/%s", getenv("TEST_DATA_DIR"), name);
+}
+
+static int
+make_dir(void **state)
+{
+	*state = strdup("/tmp/generation_test.XXXXXX");
+	return *state != NULL && mkdtemp(*state) != NULL ? 0 : -1;
+}
+
+static int
+remove_dir(void **state)
+{
+	_cleanup_(freep) char *dir = *state;
+
+	return fs_remove_tree(dir);
+}
+
+static void
+extract(const char *fixture, char *dir)
+{
+	_cleanup_(freep) char *archive = stored(fixture);
+	char                   tar[] = "tar", flags[] = "-xozf", into[] = "-C";
+	char                   member[] = "1/scm0/control_raft/generation";
+	char                  *argv[]   = {tar, flags, archive, into, dir, member, NULL};
+	pid_t                  pid;
+	int                    status;
+
+	assert_int_equal(posix_spawnp(&pid, tar, NULL, NULL, argv, environ), 0);
+	assert_int_equal(waitpid(pid, &status, 0), pid);
+	assert_int_equal(status, 0);
+}
+
+static void
+number_and_replaces_are_read_from_both_copies(void **state)
+{
+	_cleanup_(freep) char *dir = stored("generation-replaces/control_raft");
+	struct sys_generation  copies[2];
+
+	assert_int_equal(sys_generation_read(dir, &copies[0], NULL), 0);
+	assert_true(sys_generation_recall(dir, &copies[1]));
+	for (const struct sys_generation *g = copies; g < copies + ARRAY_SIZE(copies); g++) {
+		assert_int_equal(g->id, THIRD_ID);
+		assert_int_equal(g->lineage, SYSTEM_ID);
+		assert_int_equal(g->origin, SYS_ORIGIN_RECOVER);
+		assert_int_equal(g->number, 3);
+		assert_int_equal(g->n_replaces, 2);
+		assert_true(sys_generation_replaces(g, SYSTEM_ID));
+		assert_true(sys_generation_replaces(g, SECOND_ID));
+	}
+}
+
+static void
+a_format_by_release_0_2_is_number_1(void **state)
+{
+	_cleanup_(freep) char *dir = fs_join(*state, "1/scm0/control_raft");
+	struct sys_generation  g;
+
+	extract("labels.tar.gz", *state);
+	assert_int_equal(sys_generation_read(dir, &g, NULL), 0);
+	assert_int_equal(g.id, 0x9ab45042887ca0c7ULL);
+	assert_int_equal(g.lineage, g.id);
+	assert_int_equal(g.origin, SYS_ORIGIN_FORMAT);
+	assert_int_equal(g.number, 1);
+	assert_int_equal(g.n_replaces, 0);
+}
+
+static void
+a_recovery_by_release_0_2_replaces_the_first_generation(void **state)
+{
+	_cleanup_(freep) char *dir = stored("generation-replaces/control_raft.backup");
+	struct sys_generation  g;
+
+	assert_int_equal(sys_generation_read(dir, &g, NULL), 0);
+	assert_int_equal(g.id, SECOND_ID);
+	assert_int_equal(g.lineage, SYSTEM_ID);
+	assert_int_equal(g.origin, SYS_ORIGIN_RECOVER);
+	assert_int_equal(g.number, 2);
+	assert_int_equal(g.n_replaces, 1);
+	assert_true(sys_generation_replaces(&g, SYSTEM_ID));
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(number_and_replaces_are_read_from_both_copies),
+	    cmocka_unit_test_setup_teardown(a_format_by_release_0_2_is_number_1, make_dir,
+					    remove_dir),
+	    cmocka_unit_test(a_recovery_by_release_0_2_replaces_the_first_generation),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
