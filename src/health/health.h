@@ -38,6 +38,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(REPLICA_LAGGING, WARN)                                                                   \
 	X(REPLICA_LIST_OUTDATED, WARN)                                                             \
 	X(REPLICA_DISK_FULL, WARN)                                                                 \
+	X(BACKUP_FAILED, WARN)                                                                     \
 	X(CHECKER_ENABLED, WARN)                                                                   \
 	X(RANK_NOT_JOINED, WARN)                                                                   \
 	X(RANK_UNRESPONSIVE, WARN)                                                                 \

@@ -1,4 +1,4 @@
-/* Checks of each host: contact, engines without a rank, devices, clock and version. */
+/* Checks of each host: contact, engines without a rank, devices, backups, clock and version. */
 #include <stdio.h>
 
 #include "health/health_private.h"
@@ -85,6 +85,19 @@ check_devices(struct health_run *run, const Health__Host *host, const Health__Ho
 	}
 }
 
+/* A host that was removed from the replicas makes no further attempt. */
+static void
+check_backups(struct health_run *run, const Health__Host *host, const Health__HostFacts *facts)
+{
+	if (str_empty(facts->backup_error) || host->role == HEALTH__HOST__ROLE__MEMBER)
+		return;
+	health_add(run, HEALTH_BACKUP_FAILED,
+		   (struct health_finding){
+		       .summary = facts->backup_error,
+		       .host    = host,
+		       .fix = "on these hosts: check the space and permissions of ms_backup_dir"});
+}
+
 static void
 check_host(struct health_run *run, const Health__Host *host)
 {
@@ -95,6 +108,7 @@ check_host(struct health_run *run, const Health__Host *host)
 		for (size_t i = 0; i < facts->n_engines; i++)
 			check_engine_without_rank(run, host, facts->engines[i]);
 		check_devices(run, host, facts);
+		check_backups(run, host, facts);
 		health_check_affiliation(run, host);
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {
 		report_unreachable(run, host);

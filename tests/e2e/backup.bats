@@ -2,6 +2,8 @@
 # Backups of the system database: on request, periodic, and restored.
 # shellcheck source=lib.bash
 . "$BATS_TEST_DIRNAME/lib.bash"
+# shellcheck source=telemetry.bash
+. "$BATS_TEST_DIRNAME/telemetry.bash"
 
 setup_file() { export AGENT_KEY=rsa:2048; }
 teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
@@ -121,6 +123,34 @@ fails() {
 	wait_until 20 has_saved 3
 	stop_server
 	[ "$(echo "$H"/saved/*)" = "$(saved | tail -n 3 | xargs)" ]
+}
+
+last_backup() { http_get /metrics | sed -n 's/^daos_mgmt_last_backup_timestamp_seconds //p'; }
+backup_events_are() { [ "$(dmg_json system events --id 'backup_*' | jq -r '.response.events[].id' | xargs)" = "$*" ]; }
+has_failed_twice() { [ "$(grep -c 'periodic backup in' "$H/log/server.out")" -ge 2 ]; }
+
+@test "failing periodic backups show in config check, health, events and metrics" {
+	new_host
+	TELEMETRY_PORT=$(free_port)
+	config_line "telemetry_port: $TELEMETRY_PORT"
+	config_line "ms_backup_dir: $H/blocked/saved"
+	config_line 'ms_backup_interval: 1'
+	check=("$BIN/daos_server" config check -o "$H/conf/server.yml")
+	[[ $("${check[@]}" --with-hardware 2>&1) != *ms_backup_dir* ]]
+	touch "$H/blocked"
+	fails 'ms_backup_dir' "${check[@]}" --with-hardware
+	"${check[@]}" 2>"$H/notices"
+	grep 'cannot be created on this host: Not a directory' "$H/notices"
+
+	start_server --auto-format
+	wait_until 20 has_failed_twice
+	fails BACKUP_FAILED dmg system health
+	[ "$(last_backup)" = 0 ]
+
+	rm "$H/blocked"
+	wait_until 20 backup_events_are backup_failed backup_resumed
+	wait_until 20 dmg system health
+	[ "$(last_backup)" -ge "$(stat -c %Y "$H/notices")" ]
 }
 
 @test "a periodic backup brings the system back after the only replica lost its storage" {

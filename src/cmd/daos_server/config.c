@@ -236,6 +236,20 @@ check_engine_versions(const struct cfg_server *cfg, struct cfg_problems *problem
 	return r;
 }
 
+/* Only a notice unless the file is meant for this host. */
+static int
+check_backup_dir(const struct cfg_server *cfg, bool this_host, struct cfg_problems *problems)
+{
+	struct fault f = FAULT_INIT;
+
+	if (srv_check_backup_dir(cfg, &f) == 0)
+		return 0;
+	if (cfg_problems_add_at(problems, cfg->source, "ms_backup_dir",
+				this_host ? CFG_ERROR : CFG_NOTICE, &f) < 0)
+		return -ENOMEM;
+	return this_host ? -EINVAL : 0;
+}
+
 /*
  * All problems at once on standard error, the verdict as exit code. Nothing is started and nothing
  * written.
@@ -260,6 +274,7 @@ ds_config_check(struct cli_call *call, void *args, struct cli_error *e)
 		sec_tls_check(&cfg->transport_config, add_certificate_problem, &certs);
 		r = check_engine_versions(cfg, &problems);
 		r = certs.error < 0 ? certs.error : r;
+		r = check_backup_dir(cfg, a->with_hardware, &problems) ?: r;
 	}
 	text = cfg_problems_print(&problems);
 	if (text == NULL && r != -ENOMEM)

@@ -18,8 +18,11 @@ struct srv_transfer {
 struct srv_backup {
 	const struct srv_host *host;
 	struct srv_db         *database;
+	struct srv_eventlog   *eventlog;
 	struct srv_transfer    transfers[SRV_TRANSFERS_MAX];
 	struct loop_timer     *periodic; /* NULL: not configured, or detached */
+	uint64_t               saved_ms;
+	char                   error[512];
 };
 
 /* ---- transfer.c ---- */

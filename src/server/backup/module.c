@@ -8,7 +8,8 @@ static const struct rpc_method_handler handlers[] = {
 };
 
 int
-srv_backup_new(const struct srv_host *host, struct srv_db *database, struct srv_backup **ret)
+srv_backup_new(const struct srv_host *host, struct srv_db *database, struct srv_eventlog *eventlog,
+	       struct srv_backup **ret)
 {
 	_cleanup_(freep) struct srv_backup *s = calloc(1, sizeof(*s));
 	int                                 r;
@@ -17,6 +18,7 @@ srv_backup_new(const struct srv_host *host, struct srv_db *database, struct srv_
 		return -ENOMEM;
 	s->host     = host;
 	s->database = database;
+	s->eventlog = eventlog;
 
 	r = srv_backup_start_periodic(s);
 	if (r == 0)

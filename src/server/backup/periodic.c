@@ -15,6 +15,7 @@
 #include "common/log.h"
 #include "common/private_file.h"
 #include "server/backup/backup_private.h"
+#include "server/eventlog/eventlog.h"
 #include "system/backup.h"
 
 #define DEFAULT_INTERVAL_S 3600
@@ -135,6 +136,28 @@ save(void *arg)
 	free(entries);
 }
 
+/* The text omits the file's name, so that it is equal for each retry and on each host. */
+static void
+record_result(struct srv_backup *s, const struct job *j)
+{
+	char error[sizeof(s->error)] = "";
+
+	if (j->saved)
+		s->saved_ms = loop_wall_ms(s->host->loop);
+	if (j->result < 0)
+		(void)snprintf(error, sizeof(error), "cannot %s in %.300s: %s",
+			       j->saved ? "remove old backups" : "save the periodic backup", j->dir,
+			       strerror(-j->result));
+	if (str_eq(error, s->error))
+		return;
+	memcpy(s->error, error, sizeof(error));
+	if (j->result < 0)
+		srv_eventlog_note(s->eventlog, "backup_failed", SRV_SEV_WARNING, "%s", error);
+	else
+		srv_eventlog_note(s->eventlog, "backup_resumed", SRV_SEV_NOTICE,
+				  "periodic backups in %s succeed again", j->dir);
+}
+
 static void
 on_saved(void *arg)
 {
@@ -145,6 +168,8 @@ on_saved(void *arg)
 	if (j->result < 0)
 		log_error("periodic backup in %s: %s", j->dir,
 			  j->fault.set ? j->fault.description : strerror(-j->result));
+	if (j->s->periodic != NULL)
+		record_result(j->s, j);
 	schedule(j->s, !j->saved);
 	free(j->path);
 	free(j->data);
@@ -212,4 +237,16 @@ srv_backup_start_periodic(struct srv_backup *s)
 	if (r == 0)
 		schedule(s, true);
 	return r;
+}
+
+const char *
+srv_backup_error(const struct srv_backup *s)
+{
+	return s->error;
+}
+
+uint64_t
+srv_backup_saved_ms(const struct srv_backup *s)
+{
+	return s->saved_ms;
 }

@@ -175,6 +175,7 @@ new_health(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .database  = m->database,
 	    .discovery = m->discovery,
 	    .ctl       = m->ctl,
+	    .backup    = m->backup,
 	};
 
 	return srv_health_new(&deps, &m->health);
@@ -189,6 +190,7 @@ new_exporter(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .harness  = srv_engines_harness(m->engines),
 	    .database = m->database,
 	    .health   = m->health,
+	    .backup   = m->backup,
 	};
 
 	return srv_export_new(&deps, &m->exporter);
@@ -222,7 +224,7 @@ srv_modules_init(struct srv_modules *m, const struct srv_modules_opts *o, struct
 	if (r == 0)
 		r = new_checker(m, o);
 	if (r == 0)
-		r = srv_backup_new(o->host, m->database, &m->backup);
+		r = srv_backup_new(o->host, m->database, m->eventlog, &m->backup);
 	if (r == 0)
 		r = new_health(m, o);
 	if (r == 0)

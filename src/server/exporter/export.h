@@ -4,6 +4,7 @@
 struct fault;
 struct har_harness;
 struct rpc_server;
+struct srv_backup;
 struct srv_db;
 struct srv_engines;
 struct srv_export;
@@ -17,6 +18,7 @@ struct srv_export_deps {
 	struct har_harness    *harness;
 	struct srv_db         *database;
 	struct srv_health     *health;
+	struct srv_backup     *backup;
 };
 
 /* Whether telemetry_port, if it is set, could be opened now. */

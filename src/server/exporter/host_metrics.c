@@ -2,6 +2,7 @@
 
 #include "common/version.h"
 #include "harness/harness.h"
+#include "server/backup/backup.h"
 #include "server/exporter/probes.h"
 #include "server/host/host.h"
 
@@ -36,4 +37,11 @@ srv_host_metrics_print(const struct srv_export_deps *deps, const struct srv_expo
 		       1);
 	tm_page_gauge(p, "daos_server_ready", "1 if /readyz succeeds.", srv_probe_is_ready(status));
 	print_engines(deps->harness, p);
+	if (status->is_replica) {
+		uint64_t saved_s = srv_backup_saved_ms(deps->backup) / 1000;
+
+		tm_page_gauge(p, "daos_mgmt_last_backup_timestamp_seconds",
+			      "When this server process last saved a periodic backup; 0: never.",
+			      (double)saved_s);
+	}
 }

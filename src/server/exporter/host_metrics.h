@@ -1,4 +1,4 @@
-/* Metrics that every server has: identity, readiness and engine states. */
+/* Metrics of this server: identity, readiness, engine states and periodic backups. */
 #pragma once
 
 #include "server/exporter/export.h"

@@ -7,6 +7,7 @@ struct ctl_client;
 struct har_harness;
 struct rpc_server;
 struct sec_tls;
+struct srv_backup;
 struct srv_ctl;
 struct srv_db;
 struct srv_discovery;
@@ -22,6 +23,7 @@ struct srv_health_deps {
 	struct srv_db         *database;
 	struct srv_discovery  *discovery;
 	struct srv_ctl        *ctl;
+	struct srv_backup     *backup;
 };
 
 int srv_health_new(const struct srv_health_deps *deps, struct srv_health **ret);

@@ -10,6 +10,7 @@
 #include "ctl/smd.pb-c.h"
 #include "mgmt/svc.pb-c.h"
 #include "security/expiry.h"
+#include "server/backup/backup.h"
 #include "server/ctl/ctl.h"
 #include "server/health/health_private.h"
 #include "system/stats.h"
@@ -185,6 +186,7 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	m.facts.system_id             = srv_discovery_host_id(s->deps.discovery);
 	m.facts.configured_replicas   = s->deps.host->net.configured.v;
 	m.facts.n_configured_replicas = s->deps.host->net.configured.n;
+	m.facts.backup_error          = TEXT(srv_backup_error(s->deps.backup));
 	if (db != NULL)
 		add_copy(s, db, &m);
 	m.facts.time_ms = loop_wall_ms(s->loop);

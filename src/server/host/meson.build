@@ -1,4 +1,5 @@
 room_sources = files(
+  'backup_dir.c',
   'cause.c',
   'devices.c',
   'prepare.c',

@@ -38,6 +38,10 @@ int srv_prepare_fault_domain(const struct cfg_server *cfg, const char *hostname,
 int srv_replica_addresses(const struct cfg_server *cfg, char **ret_local, char **ret_peers,
 			  struct fault *f);
 
+/* ---- backup_dir.c ---- */
+/* Fails if ms_backup_dir is set and the calling user can neither write nor create it. */
+int srv_check_backup_dir(const struct cfg_server *cfg, struct fault *f);
+
 /* ---- devices.c ---- */
 /* Faults 602, 614, 623 when NVMe drives are configured and the host does not allow their use. */
 int srv_check_devices(const struct cfg_server *cfg, struct fault *f);

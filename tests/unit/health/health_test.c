@@ -244,6 +244,16 @@ full_replicas_are_reported_instead_of_the_network(void **state)
 }
 
 static void
+failed_backups_of_replicas_are_folded(void **state)
+{
+	s.host_facts[3].backup_error = TEXT("no space");
+	assert_string_equal(problems(), "");
+	s.host_facts[0].backup_error = s.host_facts[1].backup_error = TEXT("no space");
+	assert_string_equal(problems(), "BACKUP_FAILED");
+	assert_string_equal(report.problems.v[0].hosts, "node[0-1]:10001");
+}
+
+static void
 the_minority_has_diverged_even_if_it_leads(void **state)
 {
 	s.copies[0].checksum++;
@@ -494,6 +504,7 @@ main(void)
 	    CASE(a_retired_host_may_be_away),
 	    CASE(a_follower_gets_time_to_catch_up),
 	    CASE(full_replicas_are_reported_instead_of_the_network),
+	    CASE(failed_backups_of_replicas_are_folded),
 	    CASE(the_minority_has_diverged_even_if_it_leads),
 	    CASE(a_leader_without_followers_has_no_quorum),
 	    CASE(a_collector_with_a_wrong_clock_is_blamed),
