@@ -31,6 +31,66 @@ can_vote(const struct health_run *run, const Health__Host *host)
 	return health_replica_runs(host) && !health_replica_lags(run, host);
 }
 
+static bool
+remains_voter(const struct health_run *run, const bool *stop, size_t index)
+{
+	const Health__Host *host = run->facts->hosts[index];
+
+	return !stop[index] && host->role == HEALTH__HOST__ROLE__VOTER && can_vote(run, host);
+}
+
+static bool
+gets_no_answer(const Health__Host *from, const Health__Host *to)
+{
+	const Health__DatabaseCopy *copy = from->facts->copy;
+
+	for (size_t i = 0; copy != NULL && i < copy->n_silent_replicas; i++)
+		if (str_eq(copy->silent_replicas[i], to->address))
+			return true;
+	return false;
+}
+
+/*
+ * The votes that a remaining replica could get, its own included. A link counts as cut only if both
+ * ends say so: the report of one end may date from before the other's start.
+ */
+static size_t
+count_votes(const struct health_run *run, const bool *stop, const Health__Host *candidate)
+{
+	size_t votes = 0;
+
+	for (size_t i = 0; i < run->facts->n_hosts; i++) {
+		const Health__Host *voter = run->facts->hosts[i];
+
+		votes += remains_voter(run, stop, i) &&
+			 !(gets_no_answer(candidate, voter) && gets_no_answer(voter, candidate));
+	}
+	return votes;
+}
+
+/* A leader that remains is known to reach the replicas that do not lag. */
+static void
+check_election(struct health_run *run, const bool *stop)
+{
+	const Health__SystemFacts *facts = run->facts;
+
+	for (size_t i = 0; i < facts->n_hosts; i++)
+		if (remains_voter(run, stop, i) &&
+		    (facts->hosts[i] == run->leader ||
+		     count_votes(run, stop, facts->hosts[i]) > run->n_voters / 2))
+			return;
+	for (size_t i = 0; i < facts->n_hosts; i++)
+		if (remains_voter(run, stop, i))
+			health_add_reason(
+			    run, "STOP_MS_QUORUM",
+			    (struct health_finding){
+				.summary =
+				    "the remaining replicas do not reach each other, so they "
+				    "could not elect a leader",
+				.host = facts->hosts[i],
+				.fix  = "repair the network between these hosts first"});
+}
+
 static void
 check_management_service(struct health_run *run, const bool *stop)
 {
@@ -46,8 +106,10 @@ check_management_service(struct health_run *run, const bool *stop)
 		else if (!stop[i])
 			left++;
 	}
-	if (left > run->n_voters / 2)
+	if (left > run->n_voters / 2) {
+		check_election(run, stop);
 		return;
+	}
 	(void)snprintf(summary, sizeof(summary),
 		       "the management service would have %zu of %zu replicas and needs %zu; "
 		       "already down or lagging: %zu",

@@ -75,6 +75,21 @@ outage() {
 	wait_until 30 pool_lacks tank "$(ranks_of "$follower")"
 }
 
+stop_is_refused() { [[ $(dmg system ok-to-stop "$NET.$1" 2>&1) == *'do not reach each other'* ]]; }
+
+@test "the leader is not ok to stop while its followers are cut from each other" {
+	routed_system 3 3
+	leader=$(leader_host)
+	a=$((leader % 3 + 1)) b=$(((leader + 1) % 3 + 1))
+	wait_until 20 dmg system ok-to-stop "$NET.$leader"
+	cut_from "$a" "$b"
+	cut_from "$b" "$a"
+	wait_until 20 stop_is_refused "$leader"
+	dmg system ok-to-stop "$NET.$a"
+	connect_all
+	wait_until 30 dmg system ok-to-stop "$NET.$leader"
+}
+
 @test "a host with two engines that is cut from the fabric is outvoted" {
 	routed_system 3 1 3
 	spare_control_network

@@ -274,6 +274,17 @@ srv_poll_find(const struct srv_poll *p, const char *address)
 	return NULL;
 }
 
+size_t
+srv_db_silent_replicas(const struct srv_db *s, const char **ret, size_t max)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < s->poll.n && n < max; i++)
+		if (s->poll.peers[i].status == NULL && !str_empty(s->poll.peers[i].error))
+			ret[n++] = s->poll.peers[i].address;
+	return n;
+}
+
 static void
 keep_first(struct srv_poll *p, size_t n)
 {

@@ -18,6 +18,7 @@
 #define ROUND_MS       1000
 #define CERT_HORIZON_S (2LL * HEALTH_CERT_WARN_DAYS * 24 * 60 * 60)
 #define WAITERS_MAX    256
+#define PEERS_MAX      32
 #define BUILD_PREFIX   "build:"
 #define TEXT(s)        ((char *)(uintptr_t)(s)) /* protobuf-c has no const fields */
 
@@ -48,6 +49,7 @@ struct srv_local_round {
 struct host_message {
 	Health__HostFacts    facts;
 	Health__DatabaseCopy copy;
+	const char          *silent_replicas[PEERS_MAX];
 	char                 generation[SYS_GENERATION_TEXT_SIZE];
 	Health__Certificate certs[SRV_HEALTH_CERT_KINDS + 1], *cert_list[SRV_HEALTH_CERT_KINDS + 1];
 	Health__EngineError errors[HAR_INSTANCES_MAX], *error_list[HAR_INSTANCES_MAX];
@@ -128,7 +130,10 @@ add_copy(const struct srv_health *s, struct sys_db *db, struct host_message *m)
 		m->copy.checksum_kind = sys_db_checksum_kind();
 	m->copy.has_space_figures =
 	    sys_db_space(db, &m->copy.free_bytes, &m->copy.reserve_bytes) == 0;
-	m->facts.copy = &m->copy;
+	m->copy.silent_replicas   = (char **)(uintptr_t)m->silent_replicas;
+	m->copy.n_silent_replicas = srv_db_silent_replicas(s->deps.database, m->silent_replicas,
+							   ARRAY_SIZE(m->silent_replicas));
+	m->facts.copy             = &m->copy;
 }
 
 static void

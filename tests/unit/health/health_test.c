@@ -254,6 +254,24 @@ failed_backups_of_replicas_are_folded(void **state)
 }
 
 static void
+the_remaining_replicas_must_reach_each_other(void **state)
+{
+	s.copies[1].silent_replicas   = &s.hosts[2].address;
+	s.copies[1].n_silent_replicas = 1;
+	assert_string_equal(reasons(HOST(0)), ""); /* host 2 has just returned */
+	s.copies[2].silent_replicas   = &s.hosts[1].address;
+	s.copies[2].n_silent_replicas = 1;
+	assert_string_equal(reasons(HOST(0)), "STOP_MS_QUORUM");
+	assert_string_equal(report.problems.v[0].hosts, "node[1-2]:10001");
+	assert_string_equal(reasons(HOST(1)), "");
+	for (unsigned i = 8; i < 10; i++) {
+		s.hosts[i].role      = HEALTH__HOST__ROLE__VOTER;
+		s.databases[i].state = HEALTH__DATABASE__STATE__RUNNING;
+	}
+	assert_string_equal(reasons(HOST(0) | HOST(9)), ""); /* host 8 reaches both */
+}
+
+static void
 the_minority_has_diverged_even_if_it_leads(void **state)
 {
 	s.copies[0].checksum++;
@@ -505,6 +523,7 @@ main(void)
 	    CASE(a_follower_gets_time_to_catch_up),
 	    CASE(full_replicas_are_reported_instead_of_the_network),
 	    CASE(failed_backups_of_replicas_are_folded),
+	    CASE(the_remaining_replicas_must_reach_each_other),
 	    CASE(the_minority_has_diverged_even_if_it_leads),
 	    CASE(a_leader_without_followers_has_no_quorum),
 	    CASE(a_collector_with_a_wrong_clock_is_blamed),
