@@ -8,7 +8,7 @@ from .process import BenchError, accounted, idle_percent, seconds_of, wait_until
 from .table import Floor, samples
 
 # The real engines declare the simulated ranks dead, one after the other.
-HEALTH = ["system", "health", "--ignore", "RANK_NOT_JOINED,SERVER_UNCHECKED"]
+HEALTH = ["system", "health", "--ignore", "RANK_NOT_JOINED,SELF_HEAL_DISABLED,SERVER_UNCHECKED"]
 
 
 @measures("dmg system health, TLS, 2,051 ranks", "leader CPU, background health checks")
@@ -22,7 +22,7 @@ def large_system(bench: Bench) -> None:
                 if mocks.stdout is None or not mocks.stdout.readline().startswith("hosts_listening 1024 "):
                     raise BenchError("the mock hosts do not listen")
                 idle = idle_percent(cluster.leader().pid, 5)
-                refresh = ["system", "health", "--refresh", "--ignore", "RANK_NOT_JOINED"]
+                refresh = ["system", "health", "--refresh", "--ignore", "RANK_NOT_JOINED,SELF_HEAL_DISABLED"]
                 wait_until(120, "facts about all hosts", lambda: bool(cluster.response(*refresh)))
                 for _ in range(6 * bench.runs):
                     for args in (["system", "query"], HEALTH):

@@ -83,6 +83,8 @@ read_database(struct fallback *f)
 	while (tasks[0].call != NULL || tasks[1].call != NULL)
 		(void)loop_run_once(ctl_client_loop(f->client), true);
 	f->facts->has_database = f->members != NULL && f->pools != NULL;
+	if (f->members != NULL)
+		f->facts->self_heal = f->members->sys_self_heal_policy;
 }
 
 /* Returns the index of the host, which is added if it is new. rows has room for all. */

@@ -40,6 +40,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(REPLICA_DISK_FULL, WARN)                                                                 \
 	X(BACKUP_FAILED, WARN)                                                                     \
 	X(CHECKER_ENABLED, WARN)                                                                   \
+	X(SELF_HEAL_DISABLED, WARN)                                                                \
 	X(RANK_NOT_JOINED, WARN)                                                                   \
 	X(RANK_UNRESPONSIVE, WARN)                                                                 \
 	X(RANK_ADMIN_EXCLUDED, WARN)                                                               \

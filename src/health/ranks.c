@@ -1,6 +1,7 @@
 /* Checks each rank's state in the system database against what its host reports. */
 #include <stdio.h>
 
+#include "common/self_heal.h"
 #include "health/health_private.h"
 
 #define FIX_START "dmg system start --ranks {ranks}"
@@ -59,12 +60,38 @@ report_down(struct health_run *run, const Health__Rank *rank)
 	health_add(run, check, finding);
 }
 
+static void
+check_self_heal(struct health_run *run)
+{
+	_cleanup_(freep) char *off = NULL;
+	char                   summary[HEALTH_TEXT_SIZE];
+
+	if (str_empty(run->facts->self_heal))
+		return;
+	off = self_heal_off(SELF_HEAL_SYSTEM, run->facts->self_heal, ", ", NULL);
+	if (off == NULL)
+		health_note_error(run, -ENOMEM);
+	if (str_empty(off))
+		return;
+	(void)snprintf(summary, sizeof(summary),
+		       "the system property self_heal lacks %s, so pools do not recover from a "
+		       "failed rank by themselves",
+		       off);
+	health_add(
+	    run, HEALTH_SELF_HEAL_DISABLED,
+	    (struct health_finding){
+		.summary = summary,
+		.fix     = "after the maintenance: dmg system set-prop "
+			   "'self_heal:exclude;pool_exclude;pool_rebuild'; dmg system self-heal eval"});
+}
+
 void
 health_check_ranks(struct health_run *run)
 {
 	const Health__SystemFacts *facts = run->facts;
 	size_t                     up    = 0;
 
+	check_self_heal(run);
 	if (facts->checker_enabled) {
 		health_add(run, HEALTH_CHECKER_ENABLED,
 			   (struct health_finding){

@@ -50,7 +50,7 @@ roll_back() {
 	run ! dmg system health
 	[[ $output == *'destroy the old ones'* && $output != *reintegrate* ]]
 	kv cont destroy tank box
-	dmg system health
+	dmg system health --ignore SELF_HEAL_DISABLED
 }
 
 @test "a start that does not join hides no rollback, and both copies can be put back" {

@@ -432,3 +432,14 @@ corrupt_memory() {
 	[[ $output == *"too few replicas"*"is full on $NET.3:$PORT"* ]]
 	wait_until 20 shows MS_NO_SPACE
 }
+
+@test "self-healing that is turned off is a warning until the fix is applied" {
+	new_host
+	start_server --auto-format
+	wait_until 20 healthy
+	dmg system set-prop self_heal:none
+	shows_only SELF_HEAL_DISABLED
+	dmg system set-prop "$(field SELF_HEAL_DISABLED fix | cut -d "'" -f 2)"
+	apply_fix SELF_HEAL_DISABLED
+	healthy
+}

@@ -53,7 +53,7 @@ systemctl stop daos_agent
 block reboot-a-host
 ssh host3 systemctl restart daos_server
 eventually joined 3
-eventually dmg system health
+eventually dmg system health --ignore SELF_HEAL_DISABLED
 block reboot-a-host 2
 value_is_intact
 

@@ -272,6 +272,19 @@ the_remaining_replicas_must_reach_each_other(void **state)
 }
 
 static void
+each_missing_self_heal_flag_warns(void **state)
+{
+	s.facts.self_heal = TEXT("exclude;pool_exclude;pool_rebuild");
+	assert_string_equal(problems(), "");
+	s.facts.self_heal = TEXT("exclude;pool_exclude");
+	assert_string_equal(problems(), "SELF_HEAL_DISABLED");
+	assert_non_null(strstr(report.problems.v[0].summary, "lacks pool_rebuild,"));
+	s.facts.self_heal = TEXT("none");
+	assert_string_equal(problems(), "SELF_HEAL_DISABLED");
+	assert_string_equal(reasons(HOST(1)), "");
+}
+
+static void
 the_minority_has_diverged_even_if_it_leads(void **state)
 {
 	s.copies[0].checksum++;
@@ -524,6 +537,7 @@ main(void)
 	    CASE(full_replicas_are_reported_instead_of_the_network),
 	    CASE(failed_backups_of_replicas_are_folded),
 	    CASE(the_remaining_replicas_must_reach_each_other),
+	    CASE(each_missing_self_heal_flag_warns),
 	    CASE(the_minority_has_diverged_even_if_it_leads),
 	    CASE(a_leader_without_followers_has_no_quorum),
 	    CASE(a_collector_with_a_wrong_clock_is_blamed),
