@@ -233,3 +233,12 @@ fs_is_dir(const char *path)
 
 	return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
 }
+
+int
+fs_check_failed(const char *dir)
+{
+	/* Mount flags are not enough: a file system that has shut down may still show as writable. */
+	_cleanup_(closep) int fd = open(dir, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+
+	return fd < 0 && (errno == EROFS || errno == EIO) ? -errno : 0;
+}

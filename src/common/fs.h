@@ -31,5 +31,10 @@ char *fs_beside_us(const char *name);
 /* A program beside the running one, else on PATH, in fresh memory; NULL when there is none. */
 char *fs_find_program(const char *name);
 int  fs_fsync_dir(const char *path);
+/*
+ * -EROFS or -EIO if the file system of `dir` is read-only or has shut down, else 0: lack of space
+ * or permission is no failure. It leaves no file, and may block.
+ */
+int  fs_check_failed(const char *dir);
 bool fs_exists(const char *path);
 bool fs_is_dir(const char *path);

@@ -85,6 +85,27 @@ check_devices(struct health_run *run, const Health__Host *host, const Health__Ho
 	}
 }
 
+static void
+check_storage(struct health_run *run, const Health__Host *host, const Health__HostFacts *facts)
+{
+	char summary[HEALTH_TEXT_SIZE];
+
+	for (size_t i = 0; i < facts->n_storage_errors; i++) {
+		const Health__EngineError *error = facts->storage_errors[i];
+
+		(void)snprintf(summary, sizeof(summary),
+			       "the file system of scm_mount has failed: %s", error->cause);
+		health_add(run, HEALTH_STORAGE_FAILED,
+			   (struct health_finding){
+			       .summary = summary,
+			       .host    = host,
+			       .rank    = &error->rank,
+			       .fix =
+				   "on these hosts: read dmesg, stop daos_server, repair the file "
+				   "system and start it again; or replace the ranks"});
+	}
+}
+
 /* A host that was removed from the replicas makes no further attempt. */
 static void
 check_backups(struct health_run *run, const Health__Host *host, const Health__HostFacts *facts)
@@ -108,6 +129,7 @@ check_host(struct health_run *run, const Health__Host *host)
 		for (size_t i = 0; i < facts->n_engines; i++)
 			check_engine_without_rank(run, host, facts->engines[i]);
 		check_devices(run, host, facts);
+		check_storage(run, host, facts);
 		check_backups(run, host, facts);
 		health_check_affiliation(run, host);
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {

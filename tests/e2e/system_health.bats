@@ -443,3 +443,33 @@ corrupt_memory() {
 	apply_fix SELF_HEAL_DISABLED
 	healthy
 }
+
+media_errors_are() { [ "$(dmg_json system events --id device_media_error | jq -r '[.response.events[].ranks] | join(" ")')" = "$1" ]; }
+
+@test "a failed file system under an engine is named by puts, an event and health" {
+	export AGENT_KEY=rsa:2048
+	new_hosts 2 1
+	truncate -s 150M "$H/disk"
+	mkfs.ext4 -q -E nodiscard "$H/disk" || skip "needs mkfs.ext4"
+	mount -o loop,errors=remount-ro "$H/disk" "$H/2/scm0" || skip "needs a loop device"
+	MOUNTED=$H/2/scm0
+	each_host start_server --auto-format
+	await_ranks 2
+	rank=$(dmg_json system query | jq ".response.members[] | select(.addr == \"$NET.2:$PORT\").rank")
+	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
+	kv=("$BIN/daos_kv" -o "$H/conf/kv.yml")
+	dmg pool create --scm-size 32M --ranks $((1 - rank)) --nsvc 1 tank
+	dmg pool extend tank --ranks "$rank"
+	"${kv[@]}" cont create tank box
+	wait_until 20 healthy
+
+	mount -o remount,abort "$MOUNTED"
+	for key in $(seq 64); do
+		"${kv[@]}" put -v x tank box "$key" || break
+	done
+	run "${kv[@]}" put -v x tank box "$key"
+	[[ $output == *"rank $rank reports an I/O error"*DER_IO* ]]
+	shows STORAGE_FAILED
+	[ "$(field STORAGE_FAILED ranks)" = "$rank" ]
+	wait_until 20 media_errors_are "$rank"
+}

@@ -57,6 +57,13 @@ take(const struct dae_answer *a)
 	return NULL;
 }
 
+static int
+io_failed(const struct daos_kv_cont *c, size_t place, struct daos_kv_error *e)
+{
+	return dae_refused(e, -DER_IO, "rank %u reports an I/O error (see `dmg system health`)",
+			   c->opened->targets[place]->rank);
+}
+
 int
 dae_ask_target(struct daos_kv_cont *c, size_t place, Eng__IoReq *req, Eng__IoResp **ret,
 	       struct daos_kv_error *e)
@@ -81,6 +88,10 @@ dae_ask_target(struct daos_kv_cont *c, size_t place, Eng__IoReq *req, Eng__IoRes
 		dae_wait(s, a);
 		*ret = take(a);
 		dae_answer_free(a);
+		if (*ret != NULL && (*ret)->status == -DER_IO) {
+			eng__io_resp__free_unpacked(TAKE_PTR(*ret), NULL);
+			return io_failed(c, place, e);
+		}
 		if (*ret != NULL)
 			return 0;
 		dae_pause(s, PAUSE_MS);
@@ -144,6 +155,8 @@ name_part(struct transfer *t, uint32_t part)
 static int
 end_part(struct transfer *t, uint32_t part, const Eng__IoResp *resp, struct daos_kv_error *e)
 {
+	if (resp->status == -DER_IO)
+		return io_failed(t->cont, t->place, e);
 	if (resp->status != 0)
 		return dae_refused(e, resp->status, "part %u of %.*s", part, (int)t->req.key.len,
 				   (const char *)t->req.key.data);

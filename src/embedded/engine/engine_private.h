@@ -50,6 +50,7 @@ struct engine {
 	struct eng_devices   devices;
 	struct store        *store;
 	unsigned             io_under_way; /* requests of clients for values */
+	bool                 storage_failed; /* its file system; this has been reported */
 	struct eng_group     group;
 	struct drpc_server  *listener;
 	struct drpc_request *notify; /* NotifyReady under way */
@@ -125,6 +126,7 @@ enum eng_ras_id {
 	ENG_RAS_SWIM_RANK_ALIVE        = 16,
 	ENG_RAS_SWIM_RANK_DEAD         = 17,
 	ENG_RAS_POOL_REPLICAS_UPDATED  = 10,
+	ENG_RAS_DEVICE_MEDIA_ERROR     = 21,
 };
 
 enum eng_ras_type {

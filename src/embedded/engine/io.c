@@ -3,9 +3,11 @@
  * rank. The handle is checked, then the store does the work.
  */
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "common/der.h"
+#include "common/fs.h"
 #include "engine/elog.h"
 #include "engine/io.h"
 #include "engine/io.pb-c.h"
@@ -37,9 +39,31 @@ reply(struct fab_request *req, const Eng__IoResp *resp)
 	(void)fab_request_reply(req, buf != NULL ? 0 : -DER_NOMEM, buf, buf != NULL ? len : 0);
 }
 
-static int32_t
-status_of(int err)
+/* Whether the file system of the SCM mount has failed. Each failure is reported once. */
+static bool
+check_storage(struct engine *e)
 {
+	int  r = fs_check_failed(e->opts.storage);
+	char msg[512];
+
+	if (r < 0 && !e->storage_failed) {
+		(void)snprintf(msg, sizeof(msg), "the file system of %s has failed: %s",
+			       e->opts.storage, strerror(-r));
+		/* This also logs it, whether it can be sent or not. */
+		(void)eng_report_event(e, ENG_RAS_DEVICE_MEDIA_ERROR, ENG_RAS_INFO, ENG_RAS_ERROR,
+				       msg, NULL);
+	}
+	e->storage_failed = r < 0;
+	return r < 0;
+}
+
+static int32_t
+status_of(const struct io *io, int err)
+{
+	/* -EIO may also come from a device, and -EBADMSG from LMDB after a failed commit. */
+	if ((err == -EROFS || err == -EIO || err == -EBADMSG) &&
+	    io->e->state < ENG_STATE_STOPPING && check_storage(io->e))
+		return -DER_IO;
 	switch (err) {
 	case -EBADMSG:
 		return -DER_CSUM;
@@ -93,7 +117,7 @@ finish_status(struct io *io, int32_t status)
 static void
 done(int err, void *arg)
 {
-	finish_status(arg, status_of(err));
+	finish_status(arg, status_of(arg, err));
 }
 
 static void
@@ -101,7 +125,7 @@ begun(int err, uint64_t version, void *arg)
 {
 	Eng__IoResp resp = ENG__IO_RESP__INIT;
 
-	resp.status  = status_of(err);
+	resp.status  = status_of(arg, err);
 	resp.version = version;
 	finish(arg, &resp);
 }
@@ -111,7 +135,7 @@ got(int err, const struct store_value *v, void *arg)
 {
 	Eng__IoResp resp = ENG__IO_RESP__INIT;
 
-	resp.status = status_of(err);
+	resp.status = status_of(arg, err);
 	if (err == 0) {
 		resp.version   = v->version;
 		resp.size      = v->size_bytes;
@@ -128,7 +152,7 @@ listed(int err, const struct store_item *items, size_t n, void *arg)
 	Eng__IoItem  *v    = calloc(MAX(n, 1UL), sizeof(*v));
 	Eng__IoItem **list = calloc(MAX(n, 1UL), sizeof(*list));
 
-	resp.status = status_of(err);
+	resp.status = status_of(arg, err);
 	if (v == NULL || list == NULL) {
 		resp.status = -DER_NOMEM;
 		n           = 0;
@@ -199,7 +223,7 @@ checked(int32_t status, const struct eng_grant *g, void *arg)
 	io->at.cont = g->cont;
 	r           = start(io);
 	if (r < 0)
-		finish_status(io, r == -EOPNOTSUPP ? -DER_NOSYS : status_of(r));
+		finish_status(io, r == -EOPNOTSUPP ? -DER_NOSYS : status_of(io, r));
 }
 
 static int32_t

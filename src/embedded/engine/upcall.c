@@ -115,6 +115,8 @@ log_event(const Shared__RASEvent *v)
 		id = "pool_replicas_updated";
 	else if (v->id == ENG_RAS_POOL_CORRUPTION)
 		id = "pool_corruption_detected";
+	else if (v->id == ENG_RAS_DEVICE_MEDIA_ERROR)
+		id = "device_media_error";
 
 	eng_log(server, NOTE,
 		"&&& RAS EVENT id: [%s] ts: [%s] host: [%s] type: [%s] sev: [%s] msg: [%s] pid: "

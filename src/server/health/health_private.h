@@ -149,7 +149,8 @@ struct srv_pool_dirs {
 	size_t               n; /* engines that were listed */
 	Health__EnginePools *list[HAR_INSTANCES_MAX];
 	Health__EnginePools  engines[HAR_INSTANCES_MAX];
-	char                *mounts[HAR_INSTANCES_MAX]; /* NULL: the engine is not ready */
+	char                *mounts[HAR_INSTANCES_MAX];   /* NULL: the engine is not ready */
+	int                  failures[HAR_INSTANCES_MAX]; /* of fs_check_failed() */
 };
 
 /*

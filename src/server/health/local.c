@@ -53,6 +53,7 @@ struct host_message {
 	char                 generation[SYS_GENERATION_TEXT_SIZE];
 	Health__Certificate certs[SRV_HEALTH_CERT_KINDS + 1], *cert_list[SRV_HEALTH_CERT_KINDS + 1];
 	Health__EngineError errors[HAR_INSTANCES_MAX], *error_list[HAR_INSTANCES_MAX];
+	Health__EngineError storage[HAR_INSTANCES_MAX], *storage_list[HAR_INSTANCES_MAX];
 	Health__FaultyDevice devices[64], *device_list[64];
 };
 
@@ -166,6 +167,20 @@ add_engine(struct engine_query *q, struct host_message *m)
 }
 
 static void
+add_storage_errors(const struct srv_pool_dirs *dirs, struct host_message *m)
+{
+	m->facts.storage_errors = m->storage_list;
+	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++) {
+		if (dirs->failures[i] == 0)
+			continue;
+		health__engine_error__init(&m->storage[i]);
+		m->storage[i].rank                           = dirs->engines[i].rank;
+		m->storage[i].cause                          = strerror(-dirs->failures[i]);
+		m->storage_list[m->facts.n_storage_errors++] = &m->storage[i];
+	}
+}
+
+static void
 answer_waiters(const Health__HostStatusResp *status, void *arg)
 {
 	static const char       tag[] = BUILD_TAG;
@@ -187,6 +202,7 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	if (round->pools != NULL) {
 		m.facts.engine_pools   = round->pools->list;
 		m.facts.n_engine_pools = round->pools->n;
+		add_storage_errors(round->pools, &m);
 	}
 	m.facts.system_id             = srv_discovery_host_id(s->deps.discovery);
 	m.facts.configured_replicas   = s->deps.host->net.configured.v;

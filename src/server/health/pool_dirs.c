@@ -1,10 +1,12 @@
 /*
  * Lists the pools of this host's engines. Both engines keep a directory named by the pool's UUID
  * below the SCM mount. No dRPC gives that list: SmdPools knows only pools with NVMe space.
+ * The same job finds mounts whose file system has failed.
  */
 #include <dirent.h>
 #include <string.h>
 
+#include "common/fs.h"
 #include "common/str.h"
 #include "server/health/health_private.h"
 
@@ -50,9 +52,13 @@ list_mounts(void *arg)
 {
 	struct srv_pool_dirs *dirs = arg;
 
-	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)
-		if (dirs->mounts[i] != NULL && list_mount(dirs->mounts[i], &dirs->engines[i].uuids))
+	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++) {
+		if (dirs->mounts[i] == NULL)
+			continue;
+		dirs->failures[i] = fs_check_failed(dirs->mounts[i]);
+		if (list_mount(dirs->mounts[i], &dirs->engines[i].uuids))
 			dirs->list[dirs->n++] = &dirs->engines[i];
+	}
 }
 
 static void

@@ -285,6 +285,19 @@ each_missing_self_heal_flag_warns(void **state)
 }
 
 static void
+a_failed_file_system_names_its_rank(void **state)
+{
+	Health__EngineError error = HEALTH__ENGINE_ERROR__INIT, *list = &error;
+
+	error.rank                       = 7;
+	s.host_facts[3].storage_errors   = &list;
+	s.host_facts[3].n_storage_errors = 1;
+	assert_string_equal(problems(), "STORAGE_FAILED");
+	assert_int_equal(report.status, HEALTH_ERROR);
+	assert_string_equal(report.problems.v[0].ranks, "7");
+}
+
+static void
 the_minority_has_diverged_even_if_it_leads(void **state)
 {
 	s.copies[0].checksum++;
@@ -538,6 +551,7 @@ main(void)
 	    CASE(failed_backups_of_replicas_are_folded),
 	    CASE(the_remaining_replicas_must_reach_each_other),
 	    CASE(each_missing_self_heal_flag_warns),
+	    CASE(a_failed_file_system_names_its_rank),
 	    CASE(the_minority_has_diverged_even_if_it_leads),
 	    CASE(a_leader_without_followers_has_no_quorum),
 	    CASE(a_collector_with_a_wrong_clock_is_blamed),
