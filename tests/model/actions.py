@@ -39,7 +39,7 @@ class Administrator:
         return self.rng.sample(hosts, len(hosts))
 
     def all_up(self):
-        return all(host.up for host in self.hosts)
+        return all(host.up for host in self.hosts) and not self.cluster.network.cuts
 
     def stop_servers(self):
         for host in self.shuffled(self.hosts):
@@ -104,7 +104,7 @@ class Administrator:
         value = self.model.fresh_value() if self.rng.random() < 0.85 else None
         args = ("system", "set-attr", f"{key}:{value}") if value else ("system", "del-attr", key)
         quorum = 2 * sum(host.up for host in self.model.replicas) > len(self.model.replicas)
-        if quorum and not any(host.frozen for host in self.hosts):
+        if quorum and not any(host.frozen for host in self.hosts) and not self.cluster.network.cuts:
             result = self.dmg(*args)
         else:
             result = self.cluster.dmg(*args, patience=SHORT_S)

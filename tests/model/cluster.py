@@ -1,4 +1,4 @@
-"""Real servers on loopback addresses, and the programs that an administrator runs against them."""
+"""Real servers on one machine, and the programs that an administrator runs against them."""
 import json
 import os
 import re
@@ -47,7 +47,8 @@ class Host:
     def __init__(self, cluster, number):
         self.cluster = cluster
         self.number = number
-        self.address = f"127.0.0.{number}:{PORT}"
+        self.ip, self.prefix = cluster.network.attach(number)
+        self.address = f"{self.ip}:{PORT}"
         self.dir = cluster.dir / f"host{number}"
         self.scm = self.dir / "scm"
         self.database = self.scm / "control_raft"
@@ -69,7 +70,7 @@ class Host:
 
     def configure(self, replicas):
         self.config.write_text(json.dumps({
-            "name": "daos_server", "port": PORT, "control_addr": f"127.0.0.{self.number}",
+            "name": "daos_server", "port": PORT, "control_addr": self.ip,
             "mgmt_svc_replicas": [host.address for host in replicas], "fault_path": f"/{self}",
             "control_log_file": str(self.dir / "server.log"), "control_log_mask": "DEBUG",
             "socket_dir": str(self.dir / "run"), "provider": "ofi+tcp", "system_ram_reserved": 1,
@@ -77,7 +78,7 @@ class Host:
             "transport_config": {**self.cluster.transport("server"),
                                  "client_cert_dir": str(self.cluster.certs / "clients")},
             "engines": [{
-                "targets": 1, "nr_xs_helpers": 0, "first_core": 0, "fabric_iface": "lo",
+                "targets": 1, "nr_xs_helpers": 0, "first_core": 0, "fabric_iface": self.cluster.network.interface,
                 "fabric_iface_port": PORT + self.number,
                 "log_file": str(self.dir / "engine.log"), "log_mask": "INFO",
                 "env_pass_through": ["ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"],
@@ -86,8 +87,9 @@ class Host:
     def start(self):
         self.started_at = self.output.stat().st_size
         with self.output.open("ab") as output:
-            self.process = subprocess.Popen([self.cluster.bin / "daos_server", "start", "-o", self.config],
-                                            stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+            self.process = subprocess.Popen(
+                [*self.prefix, self.cluster.bin / "daos_server", "start", "-o", self.config],
+                stdin=subprocess.DEVNULL, stdout=output, stderr=output)
         self.await_output("listening on")
 
     def await_output(self, text):
@@ -105,7 +107,7 @@ class Host:
         return self.output.read_bytes().count(b"listening on")
 
     def reexec(self, timeout_s):
-        return self.cluster.run("daos_server", "reexec", "-o", self.config, "--timeout", timeout_s)
+        return self.cluster.run("daos_server", "reexec", "-o", self.config, "--timeout", timeout_s, prefix=self.prefix)
 
     def stop(self, kill=False):
         engines = self.children()
@@ -140,12 +142,12 @@ class Host:
         self.scm.mkdir()
 
     def ms(self, *args):
-        return self.cluster.run("daos_server", "ms", *args, "-o", self.config)
+        return self.cluster.run("daos_server", "ms", *args, "-o", self.config, prefix=self.prefix)
 
 
 class Cluster:
-    def __init__(self, bin_dir, certs, directory, size):
-        self.bin, self.certs, self.dir = bin_dir, certs, directory
+    def __init__(self, bin_dir, certs, directory, size, network):
+        self.bin, self.certs, self.dir, self.network = bin_dir, certs, directory, network
         self.hosts = [Host(self, number) for number in range(1, size + 1)]
         for role in "admin", "agent":
             (self.dir / f"{role}.yml").write_text(json.dumps({
@@ -156,12 +158,12 @@ class Cluster:
         return {"ca_cert": f"{self.certs}/daosCA.crt", "cert": f"{self.certs}/{role}.crt",
                 "key": f"{self.certs}/{role}.key"}
 
-    def run(self, program, *args, patience=DEADLINE_S):
+    def run(self, program, *args, patience=DEADLINE_S, prefix=()):
         """Runs a command. After `patience` seconds it is abandoned, and its effect is unknown."""
         args = [str(arg) for arg in args]
         try:
-            done = subprocess.run([self.bin / program, *args], stdin=subprocess.DEVNULL, capture_output=True,
-                                  text=True, timeout=patience)
+            done = subprocess.run([*prefix, self.bin / program, *args], stdin=subprocess.DEVNULL,
+                                  capture_output=True, text=True, timeout=patience)
             result = Result(done.returncode, done.stdout, done.stderr)
         except subprocess.TimeoutExpired as expired:
             result = Result(None, "", (expired.stderr or b"").decode() + "no answer")
@@ -203,3 +205,4 @@ class Cluster:
             if host.process:
                 host.process.kill()
                 host.process.wait()
+        self.network.close()

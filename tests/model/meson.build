@@ -5,3 +5,9 @@ foreach seed, steps : model_runs
     args: [find_program('run').full_path(), '--bin', bin_dir, '--seed', seed, '--steps', steps.to_string()],
     env: {'BUILD_DIR': meson.project_build_root()})
 endforeach
+if get_option('b_sanitize') == 'none'
+  test('model/divergence', isolated, suite: 'model', protocol: 'tap', timeout: 900, priority: 5, depends: bin_targets,
+    args: [find_program('run').full_path(), '--bin', bin_dir, '--seed', '2', '--actions', 'partition_one_way', 'edit_list',
+      'overlook_recovery'],
+    env: {'BUILD_DIR': meson.project_build_root()})
+endif

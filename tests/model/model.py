@@ -100,9 +100,12 @@ class Model:
         for key in self.values:
             self.values.check(key, self.cluster.eventually(lambda: self.read_value(key)))
 
+    def stored_attributes(self):
+        return must(self.cluster.dmg("system", "get-attr"), "get-attr").response["attributes"] or {}
+
     def check_database(self):
         self.cluster.eventually(self.replicas_converged)
-        stored = must(self.cluster.dmg("system", "get-attr"), "get-attr").response["attributes"] or {}
+        stored = self.stored_attributes()
         for key in {*stored, *self.attributes} - {"filler"}:
             self.attributes.check(key, stored.get(key))
         pools = must(self.cluster.dmg("pool", "list", "-n"), "pool list").response["pools"] or []
@@ -111,6 +114,7 @@ class Model:
 
     def settle(self):
         """Ends all faults the way an administrator would, then compares the system with the model."""
+        self.cluster.network.heal()
         for host in self.cluster.hosts:
             host.resume()
         # Replicas may answer reads from before a restart, until a write has gone through them.
