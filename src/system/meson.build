@@ -4,6 +4,7 @@ room_sources = files(
   'backup.c',
   'changes.c',
   'codec.c',
+  'db_compare.c',
   'db_prepare.c',
   'defect.c',
   'domain.c',

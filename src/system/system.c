@@ -12,7 +12,6 @@
 #include <string.h>
 #include <sys/statvfs.h>
 
-#include "common/crc.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "common/version.h"
@@ -25,7 +24,6 @@
 
 #define STALL_MS    10000 /* a log that takes no entry for so long has a problem to tell of */
 #define MAX_WAITING 4096
-#define CHEAP_CHECKSUM_MEMBERS 4096
 
 static void turn(void *arg);
 
@@ -749,58 +747,4 @@ void
 sys_db_info(const struct sys_db *db, struct rep_info *ret)
 {
 	rep_node_info(db->node, ret);
-}
-
-int
-sys_db_checksum(struct sys_db *db, uint32_t *ret)
-{
-	_cleanup_(freep) void *buf   = NULL;
-	struct sys_state       state = db->state;
-	size_t                 len;
-	int                    r;
-
-	if (!db->checksum_valid) {
-		state.admin_ns = 0; /* snapshots of earlier releases do not have it */
-		r              = sys_snapshot_pack(&state, &buf, &len);
-		if (r < 0)
-			return r;
-		db->checksum       = crc32c(0, buf, len);
-		db->checksum_valid = true;
-		db->checksum_ms    = loop_now_ms(db->l);
-	}
-	*ret = db->checksum;
-	return 0;
-}
-
-bool
-sys_db_checksum_is_costly(const struct sys_db *db)
-{
-	size_t members = db->state.members.n;
-
-	return !db->checksum_valid && members > CHEAP_CHECKSUM_MEMBERS &&
-	       loop_now_ms(db->l) - db->checksum_ms < members; /* a pause of 1 ms for each */
-}
-
-uint32_t
-sys_db_checksum_kind(void)
-{
-	return crc32c(SYS_FORMAT, DAOS_VERSION, strlen(DAOS_VERSION));
-}
-
-const struct sys_generation *
-sys_db_generation(const struct sys_db *db)
-{
-	return &db->generation;
-}
-
-uint64_t
-sys_db_admin_ns(const struct sys_db *db)
-{
-	return MAX(db->state.admin_ns, db->stored_admin_ns);
-}
-
-uint64_t
-sys_db_admin_changes(const struct sys_db *db)
-{
-	return db->admin_changes;
 }
