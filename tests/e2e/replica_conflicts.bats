@@ -43,8 +43,8 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 		on $i list_replicas 1 2 3
 		on $i start_server
 	done
-	on 1 wait_until 20 conflict
-	[[ $(on 1 conflict) == *"$NET.1:$PORT holds"*"$(on 1 system_id)"*"1 pool: tank"*"$NET.2:$PORT holds"*"$(on 2 system_id)"*"0 pools"* ]]
+	shows_both_sides() { [[ $(on 1 conflict) == *"$NET.1:$PORT holds"*"$(on 1 system_id)"*"1 pool: tank"*"$NET.2:$PORT holds"*"$(on 2 system_id)"*"0 pools"* ]]; }
+	wait_until 20 shows_both_sides
 	on 2 wait_until 20 conflict
 	nothing_set_aside
 
@@ -112,6 +112,10 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 	on 3 wait_until 20 logged 'hold different system databases'
 	dmg system replica choose "$NET.3"
 	wait_until 30 converged 3
+
+	each_host stop_server KILL
+	run on 1 ms recover -f
+	[[ $output == *"replica $NET.2:$PORT is not in this host's mgmt_svc_replicas"* ]]
 }
 
 @test "a committed change that the majority lost is set aside, with events" {

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "common/escape.h"
+#include "common/log.h"
 #include "common/str.h"
 #include "daos_server.h"
 #include "ms.h"
@@ -95,6 +96,27 @@ ask_user(const char *text, struct cli_error *e)
 	return r;
 }
 
+/* The new group consists of the configured replicas. */
+static void
+warn_of_dropped_replicas(const struct ds_ms *ms)
+{
+	struct sys_ms_status   st    = {0};
+	_cleanup_(freep) char *peers = str_format(",%s,", ms->peers);
+
+	if (peers == NULL || sys_ms_status_read(ms->dir, &st, NULL) < 0)
+		return;
+	for (size_t i = 0; i < st.n_servers; i++) {
+		const char            *address = st.servers[i].address;
+		_cleanup_(freep) char *item    = str_format(",%s,", address);
+
+		if (item != NULL && !str_eq(address, ms->local) && strstr(peers, item) == NULL)
+			log_notice("replica %s is not in this host's mgmt_svc_replicas and will be left "
+				   "out; to keep it, add it there before you start this server",
+				   address);
+	}
+	sys_ms_status_fini(&st);
+}
+
 static int
 report(const struct ds_ms *ms, const char *what, const struct sys_ms_backup *backup, struct fault *f)
 {
@@ -112,9 +134,9 @@ report(const struct ds_ms *ms, const char *what, const struct sys_ms_backup *bac
 	escape_addf(&b,
 		    "New generation: %s\n"
 		    "Start daos_server here first, then on the other hosts. Their databases are set aside.\n"
-		    "If they run without this server and accept a later change by an administrator, this\n"
-		    "database is set aside instead. Then check dmg system query and dmg pool list; ranks\n"
-		    "that were excluded from pools need dmg system reintegrate.\n",
+		    "If they run without this server and accept a later change by an administrator, both\n"
+		    "are kept until you run dmg system replica choose. Then check dmg system query and\n"
+		    "dmg pool list; ranks that were excluded from pools need dmg system reintegrate.\n",
 		    sys_generation_text(&st.generation, generation));
 	r = ds_ms_add_precautions(ms, &b, f);
 	(void)fputs(strbuf_str(&b), stdout);
@@ -134,6 +156,7 @@ ds_ms_recover(struct cli_call *call, void *args, struct cli_error *e)
 
 	if (r < 0)
 		return r;
+	warn_of_dropped_replicas(&ms);
 	if (!a->force &&
 	    ask_user("\nThe management service is recovered with the database of this server. What other "
 		     "replicas know and this\none does not is lost. They must be stopped.\n\n" AFTERWARDS
