@@ -452,6 +452,7 @@ admin_choose(struct world *w, struct host *h)
 	if (!h->up || !srv_life_has_conflict(&h->life))
 		return;
 	note(w, "h%u is chosen", h->index);
+	h->chosen_id                                   = h->disk.dir.generation.id;
 	truth_of(w, h->disk.dir.generation.id)->chosen = true;
 	h->chosen                                      = true;
 	h->chosen_ms                                   = w->now_ms + CHOICE_MS;

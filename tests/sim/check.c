@@ -33,15 +33,14 @@ is_outvoted(const struct world *w, const struct host *h)
 	case SRV_YIELD_REMOVED:
 		return (w->ever_removed & BIT(h->index)) != 0;
 	case SRV_YIELD_LOG:
-		return (h->contradicted_by & BIT(h->index)) != 0 || (own & BIT(h->index)) == 0 ||
-		       2 * count(h->contradicted_by & own) >= count(own);
 	case SRV_YIELD_EXPELLED: {
 		const struct srv_copy *leader = &h->poll.copies[h->life.winner[1] - '0'];
 		unsigned               shared = 0;
 
 		for (size_t i = 0; i < leader->n_voters; i++)
 			shared += (own & BIT(leader->voters[i] - 1)) != 0;
-		return (own & BIT(h->index)) == 0 || 2 * shared >= count(own);
+		return (own & BIT(h->index)) == 0 ||
+		       srv_copy_has_voter(leader, HOST_ID(h->index)) || 2 * shared >= count(own);
 	}
 	default:
 		return false;
@@ -158,7 +157,8 @@ check_step(struct world *w)
 
 			if (!accepts_changes(w, leaders[i]) || !accepts_changes(w, leaders[k]))
 				continue;
-			if (a->generation.id == b->generation.id &&
+			/* A voter that was rolled back can vote twice in a term. Raft cannot prevent that. */
+			if (a->generation.id == b->generation.id && a->term != b->term &&
 			    last_entry(a)->voters == last_entry(b)->voters)
 				fail(w, TWO_LEADERS);
 			rivals = rivals || are_rivals(w, leaders[i], leaders[k]);

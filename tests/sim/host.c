@@ -34,8 +34,8 @@ host_copy(const struct world *w, const struct host *h, struct srv_copy *ret)
 				 .is_unused    = d->generation.origin == SYS_ORIGIN_FORMAT &&
 					      last_entry(d)->version <= 1,
 				 .in_use = h->life.in_use,
-				 .chosen = h->chosen};
-	if (h->leader >= 0 && w->now_ms - h->heard_ms < LEADER_MS)
+				 .chosen = h->chosen && h->chosen_id == h->disk.dir.generation.id};
+	if (srv_life_is_open(&h->life) && h->leader >= 0 && w->now_ms - h->heard_ms < LEADER_MS)
 		ret->leader = HOST_ID(h->leader);
 	EACH(i)
 	if ((last_entry(d)->voters & BIT(i)) != 0)
@@ -72,7 +72,8 @@ ask(struct world *w, struct host *h, struct host *peer)
 					.host       = HOST_ID(h->index),
 					.generation = h->open ? &h->disk.dir.generation : NULL,
 					.has_data   = host_has_data(h),
-					.chosen     = h->chosen};
+					.chosen =
+					    h->chosen && h->chosen_id == h->disk.dir.generation.id};
 
 	/* A leader confirms that it is one before it tells a replica's standing. */
 	if (host_leads(peer) && !h->poll.routine && !raft_has_quorum(w, peer))
@@ -91,7 +92,7 @@ ask(struct world *w, struct host *h, struct host *peer)
 		if ((theirs->removed & BIT(h->index)) != 0)
 			r->standing = SRV_STANDING_REMOVED;
 		host_copy(w, peer, c);
-		c->names_us = (peer->replicas & BIT(h->index)) != 0;
+		c->names_us = ((peer->replicas | theirs->voters) & BIT(h->index)) != 0;
 	}
 	if ((peer->list & BIT(peer->index)) != 0)
 		step(w, peer, (struct srv_life_event){.type = SRV_LIFE_ASKED, .asker = &asker});
@@ -129,7 +130,7 @@ finish_poll(struct world *w, struct host *h)
 	struct srv_copy   copies[HOSTS];
 	struct srv_round  r = {.reports         = reports,
 			       .copies          = copies,
-			       .has_own         = host_has_data(h),
+			       .has_own         = h->open && h->disk.dir.kind == DIR_OWN,
 			       .awaits_majority = h->disk.dir.takeover_pending,
 			       .is_confirmed    = !p->routine,
 			       .random          = 1 + draw(w, UINT32_MAX)};

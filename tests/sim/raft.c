@@ -135,7 +135,6 @@ replicate(struct world *w, struct host *l, struct host *f)
 		f->leader = (int)l->index;
 		note(w, "h%u contradicts the committed log of h%u", l->index, f->index);
 		host_send(w, f, SRV_LIFE_CONTRADICTED);
-		f->contradicted_by = last_entry(from)->voters;
 		return false;
 	}
 	if (to->n != from->n || !is_equal(last_entry(to), last_entry(from)))

@@ -66,7 +66,7 @@ struct host {
 	struct poll         poll;
 	int                 leader; /* an index; -1: none */
 	uint64_t            heard_ms, election_ms;
-	unsigned            contradicted_by; /* the group of the leader that did */
+	uint64_t            chosen_id;
 };
 
 /* What really happened to a generation, recorded without the code under test. */

@@ -22,6 +22,7 @@ struct srv_db_notices {
 	char            takeover[400]; /* what it waits for */
 	uint64_t        takeover_ms;   /* since when */
 	struct strbuf   conflict;
+	VEC(struct sys_lost_entry) lost; /* that a leader contradicts */
 	enum { SOUND, FAILING } condition;
 };
 
@@ -173,6 +174,17 @@ describe_loss(struct srv_db *s)
 void
 srv_notice_lost_entries(struct srv_db *s, const struct sys_lost_entry *entries, size_t n)
 {
+	s->notices->lost.n = 0;
+	for (size_t i = 0; i < n; i++)
+		(void)vec_push(&s->notices->lost, entries[i]); /* the set-aside copy has them all */
+}
+
+static void
+report_lost_entries(struct srv_db *s)
+{
+	const struct sys_lost_entry *entries = s->notices->lost.v;
+	size_t                       n       = s->notices->lost.n;
+
 	for (size_t i = 0; i < MIN(n, (size_t)LOST_EVENTS_MAX); i++)
 		report(s, "database_entry_discarded", true,
 		       "committed log entry %" PRIu64
@@ -193,11 +205,12 @@ report_first_open(struct srv_db *s, const struct srv_db_job *job)
 
 	if (job->is_first_open && job->directory.n_voters == 1 &&
 	    (g->origin == SYS_ORIGIN_RECOVER || g->origin == SYS_ORIGIN_RESTORE))
-		report(s, "database_replaced", false,
-		       "replica %s starts generation %s of the system database after a %s; a "
-		       "previous database was set aside as %s.backup-DATE-TIME",
-		       job->address, sys_generation_text(g, name),
-		       g->origin == SYS_ORIGIN_RECOVER ? "recovery or move" : "restore", job->dir);
+		report(
+		    s, "database_replaced", false,
+		    "replica %s starts generation %s of the system database after a %s; if it had "
+		    "a database, that is the newest of %s.backup-*",
+		    job->address, sys_generation_text(g, name),
+		    g->origin == SYS_ORIGIN_RECOVER ? "recovery or move" : "restore", job->dir);
 }
 
 void
@@ -209,6 +222,8 @@ srv_notice_job(struct srv_db *s, const struct srv_db_job *job)
 		report_first_open(s, job);
 	if (str_empty(job->kept.path))
 		return;
+	if (job->state == SRV_LIFE_SETTING_ASIDE && job->reason == SRV_YIELD_LOG)
+		report_lost_entries(s);
 	if (job->state == SRV_LIFE_CONVERTING)
 		report(s, id, false,
 		       "took over the database of upstream's daos_server (%s); its files are kept "
@@ -419,7 +434,9 @@ srv_notices_init(struct srv_db *s)
 void
 srv_notices_fini(struct srv_db *s)
 {
-	if (s->notices != NULL)
+	if (s->notices != NULL) {
 		strbuf_fini(&s->notices->conflict);
+		vec_fini(&s->notices->lost);
+	}
 	free(TAKE_PTR(s->notices));
 }

@@ -19,6 +19,7 @@ void srv_notice_job(struct srv_db *s, const struct srv_db_job *job);
 void srv_notice_opened(struct srv_db *s);
 /* The database has stopped or cannot be opened. A repeated cause is logged once. */
 void srv_notice_failure(struct srv_db *s, struct fault *f);
+/* They are reported if the copy is set aside. */
 void srv_notice_lost_entries(struct srv_db *s, const struct sys_lost_entry *entries, size_t n);
 
 #define SRV_CONTENT_TEXT_SIZE 160

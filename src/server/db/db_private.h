@@ -48,6 +48,7 @@ struct srv_db {
 	struct srv_cause       cause;
 	struct srv_db_notices *notices;   /* of db_notices.c */
 	unsigned               n_choices; /* running calls of ReplicaChoose */
+	uint64_t               chosen;    /* the generation that they are for */
 	struct srv_leader      leader;
 	struct rep_transport   raft_transport;
 	struct srv_dial       *raft_dials; /* links to other replicas that are coming up */

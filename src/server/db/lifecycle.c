@@ -42,7 +42,7 @@ static const struct {
 	[SRV_LIFE_COMPARING]     = {"comparing",     POLLS | OPEN, FROM_OPEN | TO(SERVING) | TO(FENCED)},
 	[SRV_LIFE_SERVING]       = {"serving",       POLLS | OPEN, FROM_OPEN | TO(COMPARING) | TO(FENCED)},
 	[SRV_LIFE_FENCED]        = {"fenced",        POLLS | OPEN, FROM_OPEN | TO(SERVING)},
-	[SRV_LIFE_DIVERGED]      = {"diverged",      0,     TO(CLOSING)},
+	[SRV_LIFE_DIVERGED]      = {"diverged",      POLLS, TO(CLOSING)},
 	[SRV_LIFE_FAILED]        = {"failed",        0,     TO(CLOSING)},
 };
 // clang-format on
@@ -107,8 +107,8 @@ srv_life_enter(struct srv_life_turn *t, enum srv_life_state to)
 		l->peers[i].in_conflict = false;
 	if (is(l, POLLS))
 		start_poll(t);
-	else if (to == SRV_LIFE_FAILED || to == SRV_LIFE_DIVERGED)
-		srv_life_wake_in(t, to == SRV_LIFE_FAILED ? SRV_LIFE_ROUTINE_MS : 0);
+	else if (to == SRV_LIFE_FAILED)
+		srv_life_wake_in(t, SRV_LIFE_ROUTINE_MS);
 }
 
 void
@@ -208,11 +208,6 @@ on_timer(struct srv_life_turn *t)
 	l->wake_ms = UINT64_MAX;
 	if (l->state == SRV_LIFE_FAILED) {
 		srv_life_close(t, SRV_LIFE_EXAMINING);
-	} else if (l->state == SRV_LIFE_DIVERGED) {
-		l->reason    = SRV_YIELD_LOG;
-		l->target    = l->generation;
-		l->winner[0] = '\0';
-		srv_life_close(t, SRV_LIFE_SETTING_ASIDE);
 	} else if (is(l, POLLS) && l->poll == SRV_POLL_IDLE) {
 		start_poll(t);
 	} else if (is(l, POLLS)) {
@@ -392,5 +387,5 @@ srv_life_may_link(const struct srv_life *l, uint64_t host)
 	/* Many systems have generation 0. Only a round tells their identities apart. */
 	if (l->state == SRV_LIFE_COMPARING && l->generation.id == 0 && l->generation.lineage != 0)
 		return false;
-	return is(l, OPEN) && (p == NULL || !p->in_conflict);
+	return is(l, OPEN) && (p == NULL || !p->is_other_group);
 }

@@ -33,7 +33,7 @@ enum srv_life_state {
 	SRV_LIFE_SERVING,
 	SRV_LIFE_FENCED, /* in a conflict, and not the side that goes on */
 	/* It has stopped, or could not be opened. */
-	SRV_LIFE_DIVERGED, /* the leader contradicts its log */
+	SRV_LIFE_DIVERGED, /* a leader contradicts its log; a round shows whether that one may */
 	SRV_LIFE_FAILED,
 	_SRV_LIFE_STATE_MAX
 };
@@ -149,7 +149,8 @@ struct srv_life_peer {
 	bool             had_data;   /* when it last could tell */
 	bool             is_caller;  /* it is polled because it asked, also if no list names it */
 	bool             in_conflict;
-	bool             is_left_out; /* this group has no say over its copy */
+	bool             is_other_group; /* it has this generation, but is another side */
+	bool             is_left_out;    /* this group has no say over its copy */
 };
 
 enum srv_life_poll { SRV_POLL_IDLE, SRV_POLL_RUNNING, SRV_POLL_STALE };

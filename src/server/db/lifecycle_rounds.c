@@ -38,10 +38,11 @@ report_of(const struct srv_round *r, const struct srv_copy *copy)
 static void
 remember(struct srv_life_peer *p, const struct srv_report *report)
 {
-	p->holds       = report->holds;
-	p->in_conflict = false;
-	p->is_left_out = false;
-	p->is_caller   = p->is_caller && report->holds == SRV_HOLDS_DATABASE;
+	p->holds          = report->holds;
+	p->in_conflict    = false;
+	p->is_left_out    = false;
+	p->is_other_group = false;
+	p->is_caller      = p->is_caller && report->holds == SRV_HOLDS_DATABASE;
 	if (report->holds == SRV_HOLDS_UNKNOWN || report->holds == SRV_HOLDS_STARTING)
 		return;
 	p->had_data   = report->holds != SRV_HOLDS_NOTHING && report->holds != SRV_HOLDS_NO_REPLICA;
@@ -289,7 +290,9 @@ note_sides(struct srv_life *l, const struct srv_round *r)
 		const struct srv_copy *c = &r->copies[i];
 		struct srv_life_peer  *p = find_or_add(l, c->host, "");
 
-		p->in_conflict = srv_history_conflict(r->copies, r->n_copies, i);
+		p->in_conflict    = srv_history_conflict(r->copies, r->n_copies, i);
+		p->is_other_group = c->generation.id == r->copies[0].generation.id &&
+				    !srv_history_same_side(c, &r->copies[0]);
 		p->is_left_out = srv_history_leaves_out(&r->copies[0], c);
 		l->in_use = l->in_use || (c->in_use && srv_history_same_side(c, &r->copies[0]));
 	}
@@ -364,6 +367,25 @@ judge_copy(struct srv_life_turn *t)
 	srv_life_wake_in(t, srv_life_has_conflict(l) ? SRV_LIFE_WAITING_MS : SRV_LIFE_ROUTINE_MS);
 }
 
+/* Committed entries are given up only to this replica's own group. Another group loses its link. */
+static void
+judge_diverged(struct srv_life_turn *t)
+{
+	const struct srv_round  *r      = t->e->round;
+	const struct srv_report *leader = r->has_own ? own_leader(r) : NULL;
+
+	if (leader != NULL && srv_history_same_side(leader->copy, &r->copies[0])) {
+		give_up(t, SRV_YIELD_LOG, leader);
+		return;
+	}
+	if (r->has_own)
+		note_sides(t->l, r);
+	if (srv_life_has_conflict(t->l) || t->l->view.rounds >= NOTICE_ROUND)
+		srv_life_close(t, SRV_LIFE_EXAMINING);
+	else
+		keep_asking(t);
+}
+
 /* ---- events ---- */
 
 void
@@ -388,6 +410,8 @@ srv_life_on_round(struct srv_life_turn *t)
 		judge_stranded(t);
 	else if (l->state == SRV_LIFE_TAKEOVER)
 		judge_takeover(t);
+	else if (l->state == SRV_LIFE_DIVERGED)
+		judge_diverged(t);
 	else if (t->e->round->has_own)
 		judge_copy(t);
 	else

@@ -113,5 +113,6 @@ srv_replica_choose(struct rpc_call *call, const ProtobufCMessage *req, void *arg
 			(void)snprintf(c->losers[c->n++], SYS_ADDR_SIZE, "%s",
 				       s->life.peers[i].address);
 	s->n_choices++;
+	s->chosen = c->generation;
 	loop_timer_start(c->timer, 0, 0);
 }

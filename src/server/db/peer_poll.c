@@ -33,16 +33,16 @@ srv_copy_of_server(const struct srv_db *s, struct srv_copy *ret)
 	struct rep_info info;
 
 	sys_db_info(s->db, &info);
-	*ret = (struct srv_copy){.host          = rep_id(s->host->net.replica_addr),
-				 .generation    = *sys_db_generation(s->db),
-				 .applied_index = info.last_applied,
-				 .data_version  = sys_db_data_version(s->db),
-				 .names_us      = true,
-				 .is_unused =
-				     is_unused(sys_db_generation(s->db), sys_db_admin_ns(s->db)),
-				 .in_use = s->life.in_use,
-				 .chosen = s->n_choices > 0};
-	if (!str_empty(leader) && sys_db_age_ms(s->db) < LEADER_MS)
+	*ret = (struct srv_copy){
+	    .host          = rep_id(s->host->net.replica_addr),
+	    .generation    = *sys_db_generation(s->db),
+	    .applied_index = info.last_applied,
+	    .data_version  = sys_db_data_version(s->db),
+	    .names_us      = true,
+	    .is_unused     = is_unused(sys_db_generation(s->db), sys_db_admin_ns(s->db)),
+	    .in_use        = s->life.in_use,
+	    .chosen        = s->n_choices > 0 && s->chosen == sys_db_generation(s->db)->id};
+	if (srv_life_is_open(&s->life) && !str_empty(leader) && sys_db_age_ms(s->db) < LEADER_MS)
 		ret->leader = rep_id(leader);
 	for (size_t i = 0; i < info.n_servers && ret->n_voters < SRV_GROUP_MAX; i++)
 		if (info.servers[i].voter)
@@ -98,6 +98,7 @@ copy_of_peer(const struct srv_peer *peer, const char *own_address, struct srv_co
 	for (size_t i = 0; i < m->n_group && ret->n_voters < SRV_GROUP_MAX; i++)
 		if (m->group[i]->voter)
 			ret->voters[ret->n_voters++] = rep_id(m->group[i]->address);
+	ret->names_us = srv_copy_has_voter(ret, rep_id(own_address));
 	for (size_t i = 0; i < m->n_replicas; i++)
 		ret->names_us = ret->names_us || str_eq(m->replicas[i], own_address);
 	if (h == NULL) /* it is of a release that has only generation 0 */
@@ -332,7 +333,8 @@ static bool
 is_routine(const struct srv_db *s, const struct rep_info *group)
 {
 	return s->life.state == SRV_LIFE_UNMOUNTED ||
-	       (s->db != NULL && group->n_servers > 0 && sys_db_age_ms(s->db) < LEADER_MS);
+	       (srv_life_is_open(&s->life) && group->n_servers > 0 &&
+		sys_db_age_ms(s->db) < LEADER_MS);
 }
 
 bool
