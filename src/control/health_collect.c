@@ -321,7 +321,7 @@ ctl_collect_facts(struct ctl_collection *x, Health__SystemFacts **ret)
 	if (s.facts == NULL && s.unsupported != NULL)
 		return ctl_collect_without_service(x, s.unsupported->address, s.unsupported->voters,
 						   s.unsupported->n_voters, ret);
-	if (s.facts == NULL || ctl_arena_error(x->memory) != 0)
+	if (s.facts == NULL || ctl_collect_unknown_hosts(x, s.facts) < 0)
 		return -ENOMEM;
 	*ret = s.facts;
 	return 0;

@@ -21,6 +21,11 @@ uint64_t ctl_collection_left_ms(const struct ctl_collection *x);
 /* A copy in x->memory; NULL without memory. */
 void *ctl_collection_copy(struct ctl_collection *x, const ProtobufCMessage *message);
 
+/* ---- health_hostlist.c ---- */
+
+/* Sets facts->unknown_hosts, within 1.3 seconds. Fails only for lack of memory. */
+int ctl_collect_unknown_hosts(struct ctl_collection *x, Health__SystemFacts *facts);
+
 /* ---- health_fallback.c ---- */
 
 /* Collects the facts with the requests of DAOS 2.8. source is the server to read the database from. */

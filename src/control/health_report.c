@@ -261,6 +261,19 @@ select_aliases(const Health__SystemFacts *facts, bool *stop)
 	}
 }
 
+/* The host to stop may then be of that system, and the answer is no. */
+static bool
+lists_other_system(const Health__SystemFacts *facts)
+{
+	for (size_t i = 0; i < facts->n_unknown_hosts; i++) {
+		uint64_t identity = facts->unknown_hosts[i]->facts->system_id;
+
+		if (identity != 0 && identity != facts->system_id)
+			return true;
+	}
+	return false;
+}
+
 static int
 select_hosts(const struct selection *s, const Health__SystemFacts *facts, bool *stop,
 	     struct daosctl_error *e)
@@ -272,7 +285,7 @@ select_hosts(const struct selection *s, const Health__SystemFacts *facts, bool *
 			if (is_selected(s, i, facts->hosts[k]))
 				stop[k] = found = true;
 		/* Without the database the members are not known, and the answer is no anyway. */
-		if (!found && facts->has_database)
+		if (!found && facts->has_database && !lists_other_system(facts))
 			return ctl_error_set(
 			    e, -ENOENT,
 			    "%s%s%.0u is neither a replica nor the host of a rank; "

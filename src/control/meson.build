@@ -21,6 +21,7 @@ room_sources = files(
   'generate.c',
   'health_collect.c',
   'health_fallback.c',
+  'health_hostlist.c',
   'health_report.c',
   'host_probe.c',
   'http.c',

@@ -56,6 +56,33 @@ report_other_system(struct health_run *run, const Health__Host *host)
 				  "daos_server forget-system on them"});
 }
 
+bool
+health_check_hostlist(struct health_run *run)
+{
+	char summary[HEALTH_TEXT_SIZE];
+	bool ok = true;
+
+	for (size_t i = 0; i < run->facts->n_unknown_hosts; i++) {
+		const Health__Host *host = run->facts->unknown_hosts[i];
+
+		if (!health_host_is_foreign(run, host))
+			continue;
+		ok = false;
+		(void)snprintf(summary, sizeof(summary),
+			       "these hosts of the host list belong to system %016" PRIx64
+			       ", but the system that was examined is %016" PRIx64 ", at %s",
+			       host->facts->system_id, run->facts->system_id, run->facts->source);
+		health_add(run, HEALTH_HOST_OTHER_SYSTEM,
+			   (struct health_finding){
+			       .summary = summary,
+			       .host    = host,
+			       .fix =
+				   "correct hostlist in daos_control.yml to name one system; until "
+				   "then dmg commands go to whichever system answers"});
+	}
+	return ok;
+}
+
 /* ---- the configured replicas ---- */
 
 static bool

@@ -92,6 +92,8 @@ void health_check_hosts(struct health_run *run);
 /* Called by health_check_hosts(): the first for every host, the second for those in use. */
 void health_check_refused_engines(struct health_run *run, const Health__Host *host);
 void health_check_affiliation(struct health_run *run, const Health__Host *host);
+/* Returns false if the client's host list names a host of another system. */
+bool health_check_hostlist(struct health_run *run);
 void health_check_certificates(struct health_run *run);
 void health_check_ranks(struct health_run *run);
 void health_check_pools(struct health_run *run);

@@ -229,6 +229,8 @@ health_ok_to_stop(const Health__SystemFacts *facts, const bool *stop, struct hea
 
 	if (r < 0)
 		return r;
+	if (!health_check_hostlist(&run))
+		return health_run_finish(&run, ret);
 	if (check_known(&run))
 		check_pools(&run, stop);
 	if (facts->has_database)

@@ -50,6 +50,32 @@ has_forgotten() { ! remembers "$1"; }
 	on 3 dmg system start --wait
 }
 
+@test "health and ok-to-stop refuse a host list that names two systems" {
+	new_hosts 3 1
+	on 2 list_replicas 2
+	on 3 list_replicas 3
+	on 1 start_server --auto-format
+	on 2 start_server --auto-format
+	on 3 start_server # stays unformatted
+	on 1 wait_until 30 has_system_id
+	on 2 wait_until 30 has_system_id
+	list_hosts() {
+		sed -i "s/^hostlist:.*/hostlist: ['$NET.[$1]:$PORT']/" "$H/1/conf/control.yml"
+	}
+	list_hosts 1,3,4
+	on 1 wait_until 20 dmg system health
+	list_hosts 1-4
+	names_both() {
+		run on 1 dmg system "$@"
+		echo "$output"
+		[[ $status == 1 && $output == *HOST_OTHER_SYSTEM*"correct hostlist"* &&
+			$output == *"$(on 1 system_id)"* && $output == *"$(on 2 system_id)"* ]]
+	}
+	wait_until 10 names_both health
+	wait_until 10 names_both ok-to-stop "$NET.1"
+	wait_until 10 names_both ok-to-stop "$NET.2"
+}
+
 @test "a backup that is tried on a spare host commands none of its hosts" {
 	local engines
 	new_hosts 3 1

@@ -1,0 +1,204 @@
+/*
+ * Asks the hosts of the host list that the examined system does not know for their facts, which
+ * reveals a list that names two systems. A host that it knows by address or name costs no connection.
+ */
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "control/health_collect.h"
+#include "control/host_probe.h"
+
+#define LOOKUPS_MAX  64
+#define PROBES_MAX   16
+#define LOOKUP_MS    300
+#define LIMIT_MS     1000
+#define ADDRESS_SIZE 320
+
+struct probe {
+	struct survey         *survey;
+	struct ctl_host_probe *request;
+};
+
+struct survey {
+	struct ctl_collection *x;
+	Health__SystemFacts   *facts;
+	const char           **known; /* "host:port", sorted */
+	size_t                 n_known;
+	const char           **unknown; /* entries of the host list */
+	size_t                 n_unknown;
+	struct probe           probes[PROBES_MAX];
+	size_t                 n_running;
+	bool                   done;
+};
+
+static int
+compare_addresses(const void *a, const void *b)
+{
+	return strcasecmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+/* With its colon; at the end of the text if there is none. */
+static const char *
+port_of(const char *address)
+{
+	const char *colon = strrchr(address, ':');
+
+	return colon != NULL ? colon : address + strlen(address);
+}
+
+static bool
+is_known(const struct survey *s, const char *address)
+{
+	return bsearch(&address, s->known, s->n_known, sizeof(*s->known), compare_addresses) !=
+	       NULL;
+}
+
+static int
+list_known(struct survey *s)
+{
+	char name[ADDRESS_SIZE];
+
+	s->known = ctl_arena_alloc(s->x->memory, 3 * s->facts->n_hosts + 1, sizeof(*s->known));
+	if (s->known == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < s->facts->n_hosts; i++) {
+		const Health__Host *host = s->facts->hosts[i];
+
+		s->known[s->n_known++] = host->address;
+		if (host->facts == NULL)
+			continue;
+		(void)snprintf(name, sizeof(name), "%s%s", host->facts->hostname,
+			       port_of(host->address));
+		s->known[s->n_known++] = ctl_arena_text(s->x->memory, name);
+		s->known[s->n_known++] = host->facts->control_address;
+	}
+	if (ctl_arena_error(s->x->memory) != 0)
+		return -ENOMEM;
+	qsort(s->known, s->n_known, sizeof(*s->known), compare_addresses);
+	return 0;
+}
+
+/* Keeps hosts from all over the list, with the first and the last. */
+static void
+limit_unknown(struct survey *s, size_t most)
+{
+	if (s->n_unknown <= most)
+		return;
+	for (size_t i = 0; i < most; i++)
+		s->unknown[i] = s->unknown[i * (s->n_unknown - 1) / (most - 1)];
+	s->n_unknown = most;
+}
+
+static bool
+resolves_to_known(const struct survey *s, const struct loop_ip *ips, const char *port)
+{
+	char ip[INET_ADDRSTRLEN], address[ADDRESS_SIZE];
+
+	for (size_t i = 0; i < ips->n_all; i++) {
+		if (inet_ntop(AF_INET, &ips->all[i], ip, sizeof(ip)) == NULL)
+			continue;
+		(void)snprintf(address, sizeof(address), "%s%s", ip, port);
+		if (is_known(s, address))
+			return true;
+	}
+	return false;
+}
+
+static void
+on_resolved(const struct loop_ip *ips, size_t n, void *arg)
+{
+	struct survey *s = arg;
+
+	s->n_unknown = 0;
+	for (size_t i = 0; i < n; i++)
+		if (!resolves_to_known(s, &ips[i], port_of(s->unknown[i])))
+			s->unknown[s->n_unknown++] = s->unknown[i];
+	s->done = true;
+}
+
+/* If the lookup fails or is late, the hosts stay unknown. */
+static void
+drop_known_names(struct survey *s)
+{
+	struct daosctl      *c   = s->x->context;
+	struct loop_resolve *job = NULL;
+	const char          *names[LOOKUPS_MAX];
+
+	limit_unknown(s, LOOKUPS_MAX);
+	for (size_t i = 0; i < s->n_unknown; i++) {
+		const char *address = s->unknown[i];
+
+		names[i] = ctl_arena_take(s->x->memory,
+					  strndup(address, (size_t)(port_of(address) - address)));
+	}
+	if (ctl_arena_error(s->x->memory) == 0 &&
+	    loop_resolve_start(c->loop, names, s->n_unknown, on_resolved, s, &job) == 0 &&
+	    !ctl_run_for(c, MIN(ctl_collection_left_ms(s->x), (uint64_t)LOOKUP_MS), &s->done))
+		loop_resolve_free(job);
+}
+
+static void
+on_probed(const struct ctl_host_reply *reply, void *arg)
+{
+	struct probe  *probe = arg;
+	struct survey *s     = probe->survey;
+	Health__Host  *host  = NULL;
+
+	probe->request = NULL;
+	s->done        = --s->n_running == 0;
+	if (reply->host->contact == HEALTH__HOST__CONTACT__ANSWERED)
+		host = ctl_collection_copy(s->x, &reply->host->base);
+	if (host != NULL)
+		s->facts->unknown_hosts[s->facts->n_unknown_hosts++] = host;
+}
+
+static void
+probe_unknown(struct survey *s)
+{
+	struct ctl_client *client   = s->x->context->client;
+	uint64_t           limit_ms = MIN(ctl_collection_left_ms(s->x), (uint64_t)LIMIT_MS);
+
+	limit_unknown(s, PROBES_MAX);
+	s->done = false;
+	for (size_t i = 0; i < s->n_unknown; i++) {
+		struct ctl_host_probe_opts opts = {.address  = s->unknown[i],
+						   .question = CTL_ASK_FACTS,
+						   .limit_ms = limit_ms,
+						   .keep_ms  = ctl_client_keep_ms(client),
+						   .cb       = on_probed,
+						   .arg      = &s->probes[i]};
+
+		s->probes[i].survey = s;
+		s->n_running += ctl_host_probe_start(client, &opts, &s->probes[i].request) == 0;
+	}
+	if (s->n_running > 0)
+		(void)ctl_run_for(s->x->context, limit_ms, &s->done); /* silent hosts are ignored */
+	for (size_t i = 0; i < s->n_unknown; i++)
+		ctl_host_probe_cancel(s->probes[i].request);
+}
+
+int
+ctl_collect_unknown_hosts(struct ctl_collection *x, Health__SystemFacts *facts)
+{
+	struct ctl_client *client = x->context->client;
+	size_t             n      = ctl_client_host_count(client);
+	struct survey      s      = {.x = x, .facts = facts};
+
+	facts->n_unknown_hosts = 0;
+	if (facts->system_id == 0)
+		return ctl_arena_error(x->memory);
+	facts->unknown_hosts = ctl_arena_alloc(x->memory, PROBES_MAX, sizeof(Health__Host *));
+	s.unknown            = ctl_arena_alloc(x->memory, n + 1, sizeof(*s.unknown));
+	if (facts->unknown_hosts == NULL || s.unknown == NULL || list_known(&s) < 0)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		if (!is_known(&s, ctl_client_host(client, i)))
+			s.unknown[s.n_unknown++] = ctl_client_host(client, i);
+	if (s.n_unknown > 0) {
+		drop_known_names(&s);
+		probe_unknown(&s);
+	}
+	return ctl_arena_error(x->memory);
+}
