@@ -6,6 +6,7 @@
 #define FREE_MIN_BYTES    (4 * MIB)   /* what a replica needs to start */
 #define RESERVE_MIN_BYTES (512 * KIB) /* what a majority needs for a change */
 #define SPACE_FIX         "on these hosts: free space on the file system of control_raft"
+#define RESTORE_FIX       "stop all servers; then on one replica: daos_server ms restore -p BACKUP"
 
 static bool
 is_unformatted(const Health__Host *host)
@@ -15,11 +16,37 @@ is_unformatted(const Health__Host *host)
 	return db != NULL && db->state == HEALTH__DATABASE__STATE__EMPTY;
 }
 
+/* Such a host has been part of a system, so a format would give up that system's pools. */
+static bool
+has_rank_or_identity(const Health__Host *host)
+{
+	const Health__HostFacts *facts = health_host_facts(host);
+
+	for (size_t i = 0; facts != NULL && i < facts->n_engines; i++)
+		if (facts->engines[i]->rank != UINT32_MAX)
+			return true;
+	return facts != NULL && facts->system_id != 0;
+}
+
+/* Whether no database could be read although the replicas' hosts have had a system. */
+static bool
+is_database_lost(const struct health_run *run)
+{
+	if (run->facts->has_database)
+		return false;
+	vec_foreach (&run->replicas, replica)
+		if (has_rank_or_identity(*replica))
+			return true;
+	return false;
+}
+
 /* One replica without a database proves nothing: the others may have it. */
 static bool
 check_unformatted(struct health_run *run)
 {
-	const Health__SystemFacts *facts = run->facts;
+	const Health__SystemFacts *facts   = run->facts;
+	struct health_finding      finding = {.summary = "no replica has a system database",
+					      .fix     = "dmg storage format --wait"};
 
 	if (facts->has_database || run->n_voters == 0)
 		return false;
@@ -27,9 +54,13 @@ check_unformatted(struct health_run *run)
 		if (facts->hosts[i]->role == HEALTH__HOST__ROLE__VOTER &&
 		    !is_unformatted(facts->hosts[i]))
 			return false;
-	health_add(run, HEALTH_SYSTEM_UNFORMATTED,
-		   (struct health_finding){.summary = "no replica has a system database",
-					   .fix     = "dmg storage format --wait"});
+	if (is_database_lost(run)) {
+		finding.summary =
+		    "no replica has a system database, but their hosts have been part "
+		    "of a system";
+		finding.fix = RESTORE_FIX;
+	}
+	health_add(run, HEALTH_SYSTEM_UNFORMATTED, finding);
 	return true;
 }
 
@@ -84,12 +115,29 @@ check_disk(struct health_run *run, const Health__Host *host)
 		   (struct health_finding){.summary = summary, .host = host, .fix = SPACE_FIX});
 }
 
+/* Whether every voter answers that its database is missing or cannot be opened. */
+static bool
+all_voters_lack_database(const struct health_run *run)
+{
+	vec_foreach (&run->replicas, replica) {
+		const Health__Database *db = health_host_database(*replica);
+
+		if ((*replica)->role == HEALTH__HOST__ROLE__VOTER && !is_unformatted(*replica) &&
+		    (db == NULL || db->state != HEALTH__DATABASE__STATE__FAILED))
+			return false;
+	}
+	return true;
+}
+
 static void
 check_quorum(struct health_run *run)
 {
 	const Health__SystemFacts *facts = run->facts;
 	char                       summary[HEALTH_TEXT_SIZE];
 	size_t                     running = 0, unchecked = 0;
+	const char                *fix =
+	    "on these hosts: systemctl restart daos_server; if they are lost for good, "
+	    "on a remaining replica: daos_server ms recover";
 
 	for (size_t i = 0; i < facts->n_hosts; i++) {
 		if (facts->hosts[i]->role != HEALTH__HOST__ROLE__VOTER)
@@ -113,17 +161,14 @@ check_quorum(struct health_run *run)
 		       "the management service has %zu of %zu replicas and needs %zu; nothing can "
 		       "be changed, and rank states are stale",
 		       running, run->n_voters, run->n_voters / 2 + 1);
+	if (is_database_lost(run) && all_voters_lack_database(run))
+		fix = "if no replica's database can be repaired, " RESTORE_FIX;
 	for (size_t i = 0; i < facts->n_hosts; i++)
 		if (facts->hosts[i]->role == HEALTH__HOST__ROLE__VOTER &&
 		    !health_replica_runs(facts->hosts[i]))
 			health_add(run, HEALTH_MS_NO_QUORUM,
 				   (struct health_finding){
-				       .summary = summary,
-				       .host    = facts->hosts[i],
-				       .fix =
-					   "on these hosts: systemctl restart daos_server; if they "
-					   "are lost for good, on a remaining replica: daos_server "
-					   "ms recover"});
+				       .summary = summary, .host = facts->hosts[i], .fix = fix});
 }
 
 static void
@@ -139,6 +184,8 @@ report_stopped_database(struct health_run *run, const Health__Host *host,
 		state       = "has no database";
 		finding.fix = "if the host is not formatted: dmg storage format -l {hosts}; the "
 			      "leader then sends the database";
+		if (is_database_lost(run))
+			finding.fix = "if no replica has a database, " RESTORE_FIX;
 	} else if (db->state == HEALTH__DATABASE__STATE__FAILED) {
 		state = "cannot open its database";
 		finding.fix =

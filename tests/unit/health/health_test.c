@@ -308,6 +308,31 @@ the_minority_has_diverged_even_if_it_leads(void **state)
 }
 
 static void
+a_lost_database_is_restored_and_not_formatted(void **state)
+{
+	s.facts.has_database = false;
+	s.facts.n_ranks = s.facts.n_pools = 0;
+	s.facts.n_hosts                   = 3;
+	for (unsigned i = 0; i < 3; i++)
+		s.databases[i].state = HEALTH__DATABASE__STATE__EMPTY;
+	assert_string_equal(problems(), "SYSTEM_UNFORMATTED");
+	assert_non_null(strstr(report.problems.v[0].fix, "ms restore"));
+	s.databases[0].state = HEALTH__DATABASE__STATE__FAILED;
+	assert_true(str_starts(problems(), "MS_NO_QUORUM "));
+	assert_non_null(strstr(report.problems.v[0].fix, "ms restore"));
+	vec_foreach (&report.problems, p)
+		assert_null(strstr(p->fix, "format"));
+	s.databases[0].state = HEALTH__DATABASE__STATE__EMPTY;
+	for (unsigned i = 0; i < 6; i++)
+		s.engines[i].rank = UINT32_MAX;
+	(void)problems();
+	assert_string_equal(report.problems.v[0].fix, "dmg storage format --wait");
+	s.host_facts[2].system_id = 1;
+	(void)problems();
+	assert_non_null(strstr(report.problems.v[0].fix, "ms restore"));
+}
+
+static void
 a_leader_without_followers_has_no_quorum(void **state)
 {
 	kill_host(1);
@@ -553,6 +578,7 @@ main(void)
 	    CASE(each_missing_self_heal_flag_warns),
 	    CASE(a_failed_file_system_names_its_rank),
 	    CASE(the_minority_has_diverged_even_if_it_leads),
+	    CASE(a_lost_database_is_restored_and_not_formatted),
 	    CASE(a_leader_without_followers_has_no_quorum),
 	    CASE(a_collector_with_a_wrong_clock_is_blamed),
 	    CASE(certificates_warn_for_thirty_days),
