@@ -4,6 +4,11 @@
 
 #include "health/health_private.h"
 
+#define OTHER_SYSTEM_FIX                                                                           \
+	"check mgmt_svc_replicas on these hosts. If they have left this system: dmg system "       \
+	"exclude --rank-hosts {hosts}, and dmg system replica remove for a replica. Only if "      \
+	"their data are this system's: daos_server forget-system on them"
+
 /* An administrator who excludes a rank wants its join refused. */
 static bool
 is_admin_excluded(const struct health_run *run, const Health__Host *host,
@@ -38,7 +43,7 @@ health_check_refused_engines(struct health_run *run, const Health__Host *host)
 }
 
 static void
-report_other_system(struct health_run *run, const Health__Host *host)
+report_other_system(struct health_run *run, const Health__Host *host, const char *fix)
 {
 	char summary[HEALTH_TEXT_SIZE];
 
@@ -47,13 +52,7 @@ report_other_system(struct health_run *run, const Health__Host *host)
 		       ", but this is system %016" PRIx64,
 		       host->facts->system_id, run->facts->system_id);
 	health_add(run, HEALTH_HOST_OTHER_SYSTEM,
-		   (struct health_finding){
-		       .summary = summary,
-		       .host    = host,
-		       .fix     = "check mgmt_svc_replicas on these hosts. If they have left this "
-				  "system: dmg system exclude --rank-hosts {hosts}, and dmg system "
-				  "replica remove for a replica. Only if their data are this system's: "
-				  "daos_server forget-system on them"});
+		   (struct health_finding){.summary = summary, .host = host, .fix = fix});
 }
 
 bool
@@ -141,14 +140,40 @@ report_outdated_list(struct health_run *run, const Health__Host *host)
 		       .fix     = fix});
 }
 
+/* For a host that is no voter here, and that a host of this system names as a replica. */
+static bool
+report_listed_by_mistake(struct health_run *run, const Health__Host *host)
+{
+	char fix[HEALTH_TEXT_SIZE];
+
+	if (host->role != HEALTH__HOST__ROLE__NON_VOTER)
+		return false;
+	for (size_t i = 0; i < run->facts->n_hosts; i++) {
+		const Health__Host *own = run->facts->hosts[i];
+
+		if (health_host_facts(own) == NULL || health_host_is_foreign(run, own) ||
+		    !is_configured(own->facts, host->address))
+			continue;
+		(void)snprintf(fix, sizeof(fix),
+			       "remove these hosts from mgmt_svc_replicas on %s; then there: "
+			       "daos_server reexec",
+			       own->address);
+		report_other_system(run, host, fix);
+		return true;
+	}
+	return false;
+}
+
 void
 health_check_affiliation(struct health_run *run, const Health__Host *host)
 {
 	const Health__HostFacts *facts = health_host_facts(host);
 
-	if (health_host_is_foreign(run, host))
-		report_other_system(run, host);
-	else if (facts != NULL && facts->n_configured_replicas > 0 && run->facts->has_database &&
-		 run->leader != NULL && !is_list_current(run, facts))
+	if (health_host_is_foreign(run, host)) {
+		if (!report_listed_by_mistake(run, host))
+			report_other_system(run, host, OTHER_SYSTEM_FIX);
+	} else if (facts != NULL && facts->n_configured_replicas > 0 && run->facts->has_database &&
+		   run->leader != NULL && !is_list_current(run, facts)) {
 		report_outdated_list(run, host);
+	}
 }

@@ -52,6 +52,8 @@ int health_run_init(struct health_run *run, const Health__SystemFacts *facts);
 const Health__HostFacts *health_host_facts(const Health__Host *host);
 /* Whether the host's superblocks record another identity than the system's. */
 bool health_host_is_foreign(const struct health_run *run, const Health__Host *host);
+/* Whether such a host also runs a database of its own. It may as well hold this system's. */
+bool health_copy_is_foreign(const struct health_run *run, const Health__Host *host);
 /* NULL unless the host answered and described its database. */
 const Health__Database *health_host_database(const Health__Host *host);
 bool                    health_replica_runs(const Health__Host *host);

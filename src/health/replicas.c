@@ -221,7 +221,7 @@ has_diverged(const struct health_run *run, const Health__Host *host)
 	for (size_t i = 0; i < run->facts->n_hosts; i++) {
 		const Health__Host *other = run->facts->hosts[i];
 
-		if (!health_replica_runs(other))
+		if (!health_replica_runs(other) || health_copy_is_foreign(run, other))
 			continue;
 		if (copies_differ(host->facts->copy, other->facts->copy))
 			differ++;
@@ -279,8 +279,8 @@ check_replica(struct health_run *run, const Health__Host *host)
 		health_add(run, HEALTH_REPLICA_DOWN, finding);
 	} else if (!health_replica_runs(host)) {
 		report_stopped_database(run, host, db);
-	} else if (find_conflict(run) != NULL) {
-		return; /* reported once; it also explains a lag */
+	} else if (find_conflict(run) != NULL || health_copy_is_foreign(run, host)) {
+		return; /* reported elsewhere; it also explains a lag */
 	} else if (has_diverged(run, host)) {
 		finding.summary = "the replica's database differs from the others'";
 		finding.fix =

@@ -23,6 +23,8 @@ health_run_init(struct health_run *run, const Health__SystemFacts *facts)
 		const Health__Host *host = facts->hosts[i];
 
 		run->n_voters += host->role == HEALTH__HOST__ROLE__VOTER;
+		if (host->role != HEALTH__HOST__ROLE__VOTER && health_copy_is_foreign(run, host))
+			continue; /* only a wrong mgmt_svc_replicas names it */
 		if (host->role != HEALTH__HOST__ROLE__MEMBER)
 			health_note_error(run, vec_push(&run->replicas, host));
 		/* A deposed leader may not have noticed yet. */
@@ -46,6 +48,27 @@ health_host_is_foreign(const struct health_run *run, const Health__Host *host)
 
 	return facts != NULL && facts->system_id != 0 && run->facts->system_id != 0 &&
 	       facts->system_id != run->facts->system_id;
+}
+
+bool
+health_copy_is_foreign(const struct health_run *run, const Health__Host *host)
+{
+	bool differs = false;
+
+	if (!health_host_is_foreign(run, host) || !health_replica_runs(host) ||
+	    host->facts->copy == NULL)
+		return false;
+	for (size_t i = 0; i < run->facts->n_hosts; i++) {
+		const Health__Host *own = run->facts->hosts[i];
+
+		if (!health_replica_runs(own) || health_host_is_foreign(run, own) ||
+		    own->facts->copy == NULL)
+			continue;
+		if (str_eq(own->facts->copy->generation, host->facts->copy->generation))
+			return false;
+		differs = true;
+	}
+	return differs;
 }
 
 const Health__Database *

@@ -519,6 +519,31 @@ a_host_of_another_system_does_not_have_our_ranks(void **state)
 }
 
 static void
+a_listed_replica_of_another_system_has_not_diverged(void **state)
+{
+	char *listed[] = {s.addresses[0], s.addresses[1], s.addresses[2]};
+
+	s.facts.n_hosts   = 3;
+	s.facts.n_ranks   = 2;
+	s.facts.n_pools   = 0;
+	s.facts.system_id = 1;
+
+	s.host_facts[0].configured_replicas   = listed;
+	s.host_facts[0].n_configured_replicas = 3;
+	for (unsigned i = 1; i < 3; i++) {
+		s.hosts[i].role           = HEALTH__HOST__ROLE__NON_VOTER;
+		s.host_facts[i].system_id = 2;
+		s.copies[i].generation    = TEXT("theirs");
+		s.copies[i].data_version++;
+	}
+	s.copies[0].generation   = TEXT("ours");
+	s.databases[1].is_leader = true;
+	assert_string_equal(problems(), "HOST_OTHER_SYSTEM REPLICA_LIST_OUTDATED");
+	assert_non_null(strstr(report.problems.v[0].fix, "mgmt_svc_replicas on node0:10001"));
+	assert_non_null(strstr(report.problems.v[1].fix, "[node0:10001]"));
+}
+
+static void
 a_refused_engine_is_an_error_unless_it_was_excluded(void **state)
 {
 	s.engines[79].state   = HEALTH__ENGINE__STATE__FAILED;
@@ -592,6 +617,7 @@ main(void)
 	    CASE(a_partly_excluded_rank_still_holds_data),
 	    CASE(the_last_domain_and_the_only_copy_must_stay),
 	    CASE(a_host_of_another_system_does_not_have_our_ranks),
+	    CASE(a_listed_replica_of_another_system_has_not_diverged),
 	    CASE(a_refused_engine_is_an_error_unless_it_was_excluded),
 	    CASE(outdated_replica_lists_are_folded),
 	    CASE(malformed_facts_are_refused),
