@@ -198,6 +198,8 @@ deletions_are_not_resumed() {
 	run ms restore -p "$H/backup" --other-system
 	[[ $status == 0 && $output == *'hosts that may be live'* ]]
 	[[ -n $(identity) && $(identity) != "$original" ]]
+	[[ $output == *"superblocks get the new identity $(identity)"*'a conflict results'* ]]
+	[[ $output != *'are set aside'* ]]
 	ms restore -p "$H/backup" # the host has one of the backup's engines
 	[ "$(identity)" = "$original" ]
 	start_server
@@ -211,7 +213,8 @@ deletions_are_not_resumed() {
 	stop_server
 	fails "$original, this host's is $spare" ms restore -p "$H/backup"
 	[[ $output == *'another system'*'ms verify'* ]]
-	ms restore -p "$H/backup" --other-system
+	run ms restore -p "$H/backup" --other-system
+	[[ $status == 0 && $output == *"identity of this host's system, $spare, and replaces"* ]]
 	fails 'another system' ms restore -p "$H/backup"
 	start_server
 	[ "$(served_identity) $(identity)" = "$spare $spare" ]

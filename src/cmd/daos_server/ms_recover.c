@@ -55,6 +55,11 @@ const struct cli_option ds_ms_restore_options[] = {
 	"the\ndatabase from it as they are started. Their own copies are set aside. What was there "  \
 	"before is kept\nbeside the directory.\n"
 
+/* For a result with a new identity, which succeeds no other copy. */
+#define OTHERS_CONFLICT                                                                            \
+	"Other replicas that have a database keep it. If they list this host, a conflict results,\n" \
+	"which dmg system replica choose settles.\n"
+
 /* The other replicas must not serve: configured ones and those of the stored group. */
 static int
 check_others(const struct ds_ms *ms, struct fault *f)
@@ -118,7 +123,8 @@ warn_of_dropped_replicas(const struct ds_ms *ms)
 }
 
 static int
-report(const struct ds_ms *ms, const char *what, const struct sys_ms_backup *backup, struct fault *f)
+report(const struct ds_ms *ms, const char *what, bool is_copy,
+       const struct sys_ms_backup *backup, struct fault *f)
 {
 	struct sys_ms_status st = {0};
 	struct strbuf        b  = STRBUF_INIT;
@@ -131,13 +137,13 @@ report(const struct ds_ms *ms, const char *what, const struct sys_ms_backup *bac
 	ds_ms_add_snapshot(&st.snapshot, ms->dir, 2, &b);
 	if (!str_empty(backup->path))
 		escape_addf(&b, "The database as it was is in %s\n", backup->path);
-	escape_addf(&b,
-		    "New generation: %s\n"
-		    "Start daos_server here first, then on the other hosts. Their databases are set aside.\n"
-		    "If they run without this server and accept a later change by an administrator, both\n"
-		    "are kept until you run dmg system replica choose. Then check dmg system query and\n"
-		    "dmg pool list; ranks that were excluded from pools need dmg system reintegrate.\n",
-		    sys_generation_text(&st.generation, generation));
+	escape_addf(&b, "New generation: %s\n", sys_generation_text(&st.generation, generation));
+	strbuf_add(&b,
+		   is_copy ? OTHERS_CONFLICT :
+		   "Start daos_server here first, then on the other hosts. Their databases are set aside.\n"
+		   "If they run without this server and accept a later change by an administrator, both\n"
+		   "are kept until you run dmg system replica choose. Then check dmg system query and\n"
+		   "dmg pool list; ranks that were excluded from pools need dmg system reintegrate.\n");
 	r = ds_ms_add_precautions(ms, &b, f);
 	(void)fputs(strbuf_str(&b), stdout);
 	strbuf_fini(&b);
@@ -169,7 +175,7 @@ ds_ms_recover(struct cli_call *call, void *args, struct cli_error *e)
 		r = mig_dir_kind(ms.dir) == MIG_DIR_UPSTREAM ? ds_ms_recover_upstream(&ms, &backup, &f)
 							     : sys_ms_recover(ms.dir, ms.local, &backup, &f);
 	if (r == 0)
-		r = report(&ms, "recovered", &backup, &f);
+		r = report(&ms, "recovered", false, &backup, &f);
 	ds_ms_close(&ms);
 	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
 }
@@ -178,6 +184,26 @@ ds_ms_recover(struct cli_call *call, void *args, struct cli_error *e)
 	"The result is a separate system. The backup names hosts that may be live, and they will\n"  \
 	"refuse this system. Hosts that run upstream's server or release 0.2 check no identity:\n"   \
 	"keep this host off their network, or its dmg system stop and erase will reach them."
+
+static void
+warn_of_other_system(const struct sys_restore_plan *plan)
+{
+	char identity[SYS_IDENTITY_TEXT_SIZE], text[256];
+
+	(void)sys_identity_text(plan->identity, identity);
+	cli_print_notice(OTHER_SYSTEM_WARNING);
+	if (plan->is_copy)
+		(void)snprintf(text, sizeof(text),
+			       "This host's superblocks get the new identity %s, so a system that the\n"
+			       "host belongs to now will refuse its engines.",
+			       identity);
+	else
+		(void)snprintf(text, sizeof(text),
+			       "The result takes the identity of this host's system, %s, and replaces\n"
+			       "that system's database on all its replicas.",
+			       identity);
+	cli_print_notice(text);
+}
 
 /* The answer could not be read if the backup has used up standard input. */
 static bool
@@ -195,6 +221,7 @@ restore(const struct ds_ms *ms, const struct ds_ms_recover_args *a, struct cli_e
 {
 	_cleanup_(sys_backup_freep) struct sys_backup *saved = NULL;
 	_cleanup_(strbuf_fini) struct strbuf           text  = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf           contents = STRBUF_INIT;
 	struct sys_ms_backup                           kept  = {""};
 	struct fault                                   f     = FAULT_INIT;
 	struct sys_restore_plan                        plan;
@@ -204,16 +231,19 @@ restore(const struct ds_ms *ms, const struct ds_ms_recover_args *a, struct cli_e
 		return cli_error_set(e, -EINVAL,
 				     "a backup on standard input needs --force; daos_server ms "
 				     "verify shows what it holds");
-	strbuf_add(&text, "\nThe database of this server is replaced by that of a snapshot. All that "
-			  "happened since it was taken is\nforgotten, on all replicas. They must be "
-			  "stopped.\n\n" AFTERWARDS "\n");
-	r = ds_ms_read_backup(a->path, false, &saved, &text, e);
+	r = ds_ms_read_backup(a->path, false, &saved, &contents, e);
 	if (r == 0)
 		r = ds_ms_plan_restore(ms, a, saved, &plan, e);
-	if (r == 0 && a->other_system)
-		cli_print_notice(OTHER_SYSTEM_WARNING);
-	strbuf_add_char(&text, '\n');
-	if (r == 0 && !a->force)
+	if (r != 0)
+		return r;
+	if (a->other_system)
+		warn_of_other_system(&plan);
+	strbuf_addf(&text, "\nThe database of this server is replaced by that of a snapshot. %s\n%s\n",
+		    plan.is_copy ? "The other replicas must be stopped.\n\n" OTHERS_CONFLICT
+				 : "All that happened since it was taken is\nforgotten, on all replicas. "
+				   "They must be stopped.\n\n" AFTERWARDS,
+		    strbuf_str(&contents));
+	if (!a->force)
 		r = ask_user(strbuf_str(&text), e);
 	if (r < 0)
 		return r;
@@ -223,7 +253,7 @@ restore(const struct ds_ms *ms, const struct ds_ms_recover_args *a, struct cli_e
 	if (r == 0)
 		r = ds_ms_set_identity(ms, plan.identity, &f);
 	if (r == 0)
-		r = report(ms, "restored", &kept, &f);
+		r = report(ms, "restored", plan.is_copy, &kept, &f);
 	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
 }
 
