@@ -159,6 +159,7 @@ deletions_are_not_resumed() {
 	on 2 wait_until 20 grep -q "dmg system set-uuid $rank $uuid" "$H/2/log/server.out"
 	wait_until 20 rank_is "$rank" errored
 	fails 'not a UUID' dmg system set-uuid "$rank" 12
+	fails 'all-zero' dmg system set-uuid "$rank" 00000000-0000-0000-0000-000000000000
 	fails 'no rank 7' dmg system set-uuid 7 "$uuid"
 	fails 'stop it first' dmg system set-uuid "$(rank_of 1)" "$U1"
 	dmg system set-uuid "$rank" "$uuid"

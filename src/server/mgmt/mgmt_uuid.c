@@ -1,4 +1,6 @@
 /* AddressSvc.SetUuid: a rank that was replaced after a restored backup keeps its storage. */
+#include <string.h>
+
 #include "admin/address.pb-c.h"
 #include "common/log.h"
 #include "server/mgmt/mgmt_private.h"
@@ -43,6 +45,10 @@ srv_set_uuid(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	*op = (struct uuid_op){.s = arg, .call = call, .rank = req->rank};
 	if (uuid_read(req->uuid, &uuid) < 0)
 		r = fault_plain(&f, -EINVAL, "\"%.64s\" is not a UUID", req->uuid);
+	else if (uuid.s[strspn(uuid.s, "0-")] == '\0')
+		r = fault_plain(
+		    &f, -EINVAL,
+		    "no engine has the all-zero UUID; dmg system health names the right one");
 	else
 		r = sys_db_set_uuid(srv_db_get(op->s->database), req->rank, &uuid, finish, op);
 	if (r < 0)
