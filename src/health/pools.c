@@ -268,7 +268,9 @@ report_unlisted(struct health_run *run, const Health__UnlistedPool *unlisted)
 	}
 	report(&(struct pool_check){.run = run, .pool = &pool}, HEALTH_POOL_UNLISTED,
 	       "engines hold this pool, but the system database does not list it", &ranks,
-	       "restore a later backup; or, with upstream's engine, add or discard it: dmg system "
+	       "restore a later backup, or return to a database that was set aside "
+	       "(control_raft.old or .backup-*); or, with upstream's engine, add or discard it: "
+	       "dmg system "
 	       "stop; dmg check enable; dmg check start --find-orphans -p "
 	       "POOL_NONEXIST_ON_MS:INTERACT",
 	       NULL);
