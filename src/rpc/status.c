@@ -167,18 +167,21 @@ rpc_status_from_daos_reason(struct rpc_status *s, int32_t status, const char *re
 static void
 set_replica_message(struct rpc_status *s)
 {
-	struct strbuf text = STRBUF_INIT;
+	struct strbuf text     = STRBUF_INIT;
+	bool          has_hint = s->detail != RPC_DETAIL_NOT_REPLICA && !str_empty(s->leader_hint);
 
 	if (s->detail == RPC_DETAIL_NOT_REPLICA)
-		strbuf_add(&text, "not a DAOS Management Service replica (try one of ");
-	else if (str_empty(s->leader_hint))
-		strbuf_add(&text, "not the DAOS Management Service leader (try one of ");
+		strbuf_add(&text, "not a DAOS Management Service replica");
 	else
-		strbuf_addf(&text, "not the DAOS Management Service leader (try %s or one of ",
-			    s->leader_hint);
+		strbuf_add(&text, "not the DAOS Management Service leader");
+	if (has_hint)
+		strbuf_addf(&text, " (try %s", s->leader_hint);
+	if (s->n_replicas > 0)
+		strbuf_add(&text, has_hint ? " or one of " : " (try one of ");
 	for (size_t i = 0; i < s->n_replicas; i++)
 		strbuf_addf(&text, "%s%s", i > 0 ? "," : "", s->replicas[i]);
-	strbuf_add_char(&text, ')');
+	if (has_hint || s->n_replicas > 0)
+		strbuf_add_char(&text, ')');
 	free(s->message);
 	s->message = strbuf_take(&text);
 	strbuf_fini(&text);

@@ -96,6 +96,12 @@ test_round_trips(void **state)
 	assert_int_equal(back.n_replicas, 0);
 	free(text);
 
+	rpc_status_not_leader(&s, NULL, NULL, 0);
+	text = across(&s, &back);
+	assert_int_equal(back.detail, RPC_DETAIL_NOT_LEADER);
+	assert_string_equal(text, "not the DAOS Management Service leader");
+	free(text);
+
 	rpc_status_not_leader(&s, NULL, two, 1);
 	text = across(&s, &back);
 	assert_null(back.leader_hint);
