@@ -365,15 +365,27 @@ drpc_call_reply_packed(struct drpc_call *c, const void *body, size_t len)
 	call_finish(c, DRPC__STATUS__SUCCESS, body, len, NULL);
 }
 
-bool
-drpc_call_hold(struct drpc_call *c)
+static bool
+hold(struct drpc_call *c, uint64_t eighths)
 {
 	struct drpc_server *s = c->server;
 
 	assert(c->dispatching && !c->held);
-	c->held = s->n_held < s->opts.max_sessions * 3ULL / 4;
+	c->held = s->n_held < s->opts.max_sessions * eighths / 8;
 	s->n_held += c->held;
 	return c->held;
+}
+
+bool
+drpc_call_hold(struct drpc_call *c)
+{
+	return hold(c, 6);
+}
+
+bool
+drpc_call_hold_essential(struct drpc_call *c)
+{
+	return hold(c, 7);
 }
 
 const struct ucred *

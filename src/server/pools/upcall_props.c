@@ -130,7 +130,7 @@ srv_upcall_get_props(struct drpc_call *call, void *arg)
 
 	if (req == NULL)
 		return;
-	p = drpc_call_hold(call) ? malloc(sizeof(*p)) : NULL;
+	p = drpc_call_hold_essential(call) ? malloc(sizeof(*p)) : NULL;
 	if (p == NULL || vec_push(&s->props_calls, p) < 0) {
 		drpc_call_fail(call, DRPC__STATUS__FAILURE);
 		mgmt__system_get_prop_req__free_unpacked(req, NULL);

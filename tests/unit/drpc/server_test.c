@@ -16,6 +16,7 @@ struct seen {
 	struct drpc_call   *parked; /* to be answered by the test */
 	bool                park;
 	bool                hold; /* park if the server allows it */
+	bool                hold_essential;
 	size_t              answer_bytes; /* of a string in the reply */
 	char                uri[64];
 	uint32_t            map_version;
@@ -47,7 +48,8 @@ handle_daos_resp(struct drpc_call *call, void *arg)
 	Mgmt__DaosResp resp = MGMT__DAOS_RESP__INIT;
 
 	s->calls++;
-	if (s->park || (s->hold && drpc_call_hold(call)))
+	if (s->park || (s->hold && drpc_call_hold(call)) ||
+	    (s->hold_essential && drpc_call_hold_essential(call)))
 		s->parked = call;
 	else
 		drpc_call_reply(call, &resp.base);
@@ -413,6 +415,35 @@ test_held_calls_leave_room_for_others(void **state)
 }
 
 static void
+test_essential_calls_are_held_when_others_no_longer_are(void **state)
+{
+	struct seen      *s = start(&(struct drpc_server_opts){.max_sessions = 8});
+	struct drpc_call *held[7];
+	int               fds[8];
+	uint8_t           call[64];
+	size_t            n = from_hex(HEX_SET_RANK, call);
+
+	s->hold = true;
+	for (size_t i = 0; i < 8; i++)
+		fds[i] = raw_connect(s->x.path);
+	for (size_t i = 0; i < 7; i++) {
+		if (i == 6) {
+			exchange(s, fds[7], HEX_SET_UP, "0801");
+			s->hold_essential = true;
+		}
+		raw_send(fds[i], call, n);
+		turn_until(&s->x, s->parked != NULL);
+		held[i] = TAKE_PTR(s->parked);
+	}
+	exchange(s, fds[7], HEX_SET_UP, "0801");
+	for (size_t i = 0; i < 7; i++)
+		drpc_call_reply(held[i], NULL);
+	for (size_t i = 0; i < 8; i++)
+		close(fds[i]);
+	stop(s);
+}
+
+static void
 test_sessions_are_limited(void **state)
 {
 	struct seen         *s = start(&(struct drpc_server_opts){.max_sessions = 2});
@@ -538,6 +569,7 @@ main(void)
 	    cmocka_unit_test(test_pipelined_calls_keep_their_order),
 	    cmocka_unit_test(test_server_freed_under_a_call),
 	    cmocka_unit_test(test_held_calls_leave_room_for_others),
+	    cmocka_unit_test(test_essential_calls_are_held_when_others_no_longer_are),
 	    cmocka_unit_test(test_sessions_are_limited),
 	    cmocka_unit_test(test_no_descriptors_left),
 	    cmocka_unit_test(test_socket_file),
