@@ -299,7 +299,8 @@ check_convergence(struct world *w)
 	for (unsigned i = 0; i < REPAIRS && w->violation == NO_VIOLATION; i++) {
 		if (settles(w))
 			return;
-		if (!repair(w))
+		/* A leader may have been elected a moment ago. */
+		if (!repair(w) && !settles(w))
 			break;
 	}
 	EACH(i)

@@ -174,6 +174,10 @@ describe_loss(struct srv_db *s)
 void
 srv_notice_lost_entries(struct srv_db *s, const struct sys_lost_entry *entries, size_t n)
 {
+	if (is_news(s, "contradicted"))
+		log_error(
+		    "a leader contradicts entries that this replica has committed; it keeps them "
+		    "until its own group has a leader with a quorum");
 	s->notices->lost.n = 0;
 	for (size_t i = 0; i < n; i++)
 		(void)vec_push(&s->notices->lost, entries[i]); /* the set-aside copy has them all */
