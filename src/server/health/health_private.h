@@ -53,7 +53,8 @@ struct srv_health_pool {
 	struct srv_health        *owner;
 	struct uuid               uuid;
 	bool                      ready;
-	uint64_t                  since_epoch; /* pools_epoch since which it is ready, or is not */
+	bool                      has_answered; /* so it exists, whatever the directories show */
+	uint64_t                  since_epoch;  /* pools_epoch since which it is ready, or is not */
 	struct srv_check_state    check;
 	struct health_pool_probe *probe, *result;
 	struct har_call          *call;

@@ -168,6 +168,12 @@ send_next(struct srv_health_pool *pool)
 	}
 	health_pool_probe_free(pool->result);
 	pool->result = TAKE_PTR(pool->probe);
+	if (pool->result != NULL) {
+		Health__Pool facts = HEALTH__POOL__INIT;
+
+		health_pool_probe_result(pool->result, &facts);
+		pool->has_answered = pool->has_answered || facts.status != NULL;
+	}
 	srv_check_end(pool->owner, &pool->check);
 }
 

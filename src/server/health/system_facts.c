@@ -67,7 +67,7 @@ describe_pool(const struct srv_health *s, const struct sys_pool *record,
 		health_pool_probe_result(pool->result, ret);
 	}
 	ret->held = sys_pool_is_held(record);
-	if (ret->held || (pool->ready && ret->status == NULL))
+	if (ret->held || (pool->ready && !pool->has_answered && ret->status == NULL))
 		ret->missing = srv_inventory_lacks(s, record, pool);
 }
 
