@@ -46,6 +46,7 @@ struct sys_db_opts {
 	 * for the leader to add this replica.
 	 */
 	bool as_it_is;
+	uint64_t system; /* the identity of a database that is bootstrapped; 0: a new one */
 	unsigned snapshot_threshold; /* log entries between snapshots; 0: the usual */
 	/* How to reach other replicas (replica/replica.h); NULL for a single one. */
 	const struct rep_transport *transport;

@@ -20,6 +20,7 @@ srv_db_job_init(struct srv_db_job *job, struct srv_db *s, struct srv_takeover *t
 				   .state    = s->life.state,
 				   .dir      = stor_raft_dir(s->storage),
 				   .address  = net->replica_addr,
+				   .system   = har_harness_system_id(s->harness),
 				   .target   = s->life.target,
 				   .reason   = s->life.reason,
 				   .vote     = s->life.vote,
@@ -48,6 +49,7 @@ options(const struct srv_db_job *job)
 {
 	return (struct sys_db_opts){.dir        = job->dir,
 				    .address    = job->address,
+				    .system     = job->system,
 				    .replicas   = (const char *const *)job->replicas.v,
 				    .n_replicas = job->replicas.n};
 }

@@ -15,6 +15,7 @@ struct srv_db_job {
 	enum srv_life_state state;
 	const char         *dir;
 	const char         *address;
+	uint64_t system; /* of engines that a format has left alone; they must be able to join */
 	VEC(char *) replicas;
 	struct sys_generation target;
 	enum srv_yield_reason reason;

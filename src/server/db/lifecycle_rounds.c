@@ -330,11 +330,12 @@ settle(struct srv_life_turn *t, const struct srv_report *leader, enum srv_conten
 static void
 judge_copy(struct srv_life_turn *t)
 {
-	struct srv_life         *l       = t->l;
-	const struct srv_round  *r       = t->e->round;
-	const struct srv_report *leader  = own_leader(r);
-	enum srv_content         content = srv_history_content(r->copies, r->n_copies);
-	enum srv_life_state      to      = SRV_LIFE_SERVING;
+	struct srv_life         *l           = t->l;
+	const struct srv_round  *r           = t->e->round;
+	const struct srv_report *leader      = own_leader(r);
+	enum srv_content         content     = srv_history_content(r->copies, r->n_copies);
+	bool                     was_serving = l->state == SRV_LIFE_SERVING;
+	enum srv_life_state      to          = SRV_LIFE_SERVING;
 
 	assert(r->has_own && srv_life_is_open(l));
 	l->generation = r->copies[0].generation;
@@ -360,7 +361,7 @@ judge_copy(struct srv_life_turn *t)
 		t->actions.notice = SRV_NOTICE_DISPUTED;
 	else if (!r->is_silent)
 		t->actions.notice = SRV_NOTICE_ALL_WELL;
-	else if (leader == NULL && l->has_served)
+	else if (leader == NULL && was_serving)
 		t->actions.notice = SRV_NOTICE_NO_LEADER;
 	if (l->mismatches == 1)
 		srv_life_wake_in(t, SRV_LIFE_QUICK_MS);
