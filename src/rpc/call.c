@@ -24,7 +24,7 @@ rpc_call_new(struct rpc_session *session, int32_t stream_id)
 	c->deadline_ms    = UINT64_MAX;
 	c->server         = rpc_server_ref(session->shard->server);
 	c->loop           = session->shard->loop;
-	c->cert_component = session->component;
+	c->caller         = session->peer;
 	c->secure         = session->wire.ssl != NULL;
 	memcpy(c->peer_ip, session->peer_ip, sizeof(c->peer_ip));
 	return c;
@@ -231,7 +231,13 @@ rpc_call_method(const struct rpc_call *c)
 enum sec_component
 rpc_call_cert_component(const struct rpc_call *c)
 {
-	return c->cert_component;
+	return c->caller.role;
+}
+
+const struct sec_identity *
+rpc_call_identity(const struct rpc_call *c)
+{
+	return &c->caller;
 }
 
 bool

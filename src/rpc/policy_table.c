@@ -9,6 +9,8 @@
 #define SERVER (1U << SEC_COMPONENT_SERVER)
 #define ADMIN  (1U << SEC_COMPONENT_ADMIN)
 #define AGENT  (1U << SEC_COMPONENT_AGENT)
+/* Administrators and viewers. Only for a method that changes nothing and reveals no secret. */
+#define READER (ADMIN | 1U << SEC_COMPONENT_VIEWER)
 
 #define NO_AUDIT                    (RPC_AUDIT_NONE)
 #define AUDIT(id)                   (RPC_AUDIT_LEADER, id)
@@ -43,11 +45,11 @@ const struct rpc_policy rpc_policies[] = {
 	MGMT(FaultInjectPoolFault,      ADMIN,          SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
 	MGMT(FaultInjectReport,         ADMIN,          SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
 	/* Agents ask in large numbers and cache the answer. */
-	MGMT(GetAttachInfo,             ADMIN | AGENT,  REPLICA, ALLOWED, PARALLEL, RPC_POLICY_NO_BARRIER | RPC_POLICY_COMPARE | RPC_POLICY_NEEDS_RANK, NO_AUDIT),
+	MGMT(GetAttachInfo,             READER | AGENT, REPLICA, ALLOWED, PARALLEL, RPC_POLICY_NO_BARRIER | RPC_POLICY_COMPARE | RPC_POLICY_NEEDS_RANK, NO_AUDIT),
 	MGMT(Join,                      SERVER,         LEADER,  ALLOWED, SERIAL,   RPC_POLICY_PERSISTENT, NO_AUDIT),
-	MGMT(LeaderQuery,               ADMIN,          SYSTEM,  ALLOWED, PARALLEL, RPC_POLICY_BARRIER, NO_AUDIT),
-	MGMT(ListContainers,            ADMIN,          REPLICA, REFUSED, PARALLEL, 0, NO_AUDIT),
-	MGMT(ListPools,                 ADMIN,          REPLICA, ALLOWED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
+	MGMT(LeaderQuery,               READER,         SYSTEM,  ALLOWED, PARALLEL, RPC_POLICY_BARRIER, NO_AUDIT),
+	MGMT(ListContainers,            READER,         REPLICA, REFUSED, PARALLEL, 0, NO_AUDIT),
+	MGMT(ListPools,                 READER,         REPLICA, ALLOWED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
 	MGMT(PoolCreate,                ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_create")),
 	MGMT(PoolDeleteACL,             ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_delete_acl")),
 	MGMT(PoolDestroy,               ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_destroy")),
@@ -55,11 +57,11 @@ const struct rpc_policy rpc_policies[] = {
 	MGMT(PoolEvict,                 ADMIN | AGENT,  LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_evict")),
 	MGMT(PoolExclude,               ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_exclude")),
 	MGMT(PoolExtend,                ADMIN,          LEADER,  REFUSED, ONCE,     0, AUDIT("pool_extend")),
-	MGMT(PoolGetACL,                ADMIN,          REPLICA, REFUSED, PARALLEL, 0, NO_AUDIT),
-	MGMT(PoolGetProp,               ADMIN,          REPLICA, REFUSED, PARALLEL, 0, NO_AUDIT),
+	MGMT(PoolGetACL,                READER,         REPLICA, REFUSED, PARALLEL, 0, NO_AUDIT),
+	MGMT(PoolGetProp,               READER,         REPLICA, REFUSED, PARALLEL, 0, NO_AUDIT),
 	MGMT(PoolOverwriteACL,          ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_overwrite_acl")),
-	MGMT(PoolQuery,                 ADMIN,          REPLICA, REFUSED, PARALLEL, 0, NO_AUDIT),
-	MGMT(PoolQueryTarget,           ADMIN,          REPLICA, REFUSED, PARALLEL, 0, NO_AUDIT),
+	MGMT(PoolQuery,                 READER,         REPLICA, REFUSED, PARALLEL, 0, NO_AUDIT),
+	MGMT(PoolQueryTarget,           READER,         REPLICA, REFUSED, PARALLEL, 0, NO_AUDIT),
 	MGMT(PoolRebuildStart,          ADMIN | SERVER, LEADER,  REFUSED, ONCE,     0, AUDIT("pool_rebuild_start")),
 	MGMT(PoolRebuildStop,           ADMIN | SERVER, LEADER,  REFUSED, ONCE,     0, AUDIT("pool_rebuild_stop")),
 	MGMT(PoolReintegrate,           ADMIN | SERVER, LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_reintegrate")),
@@ -70,8 +72,8 @@ const struct rpc_policy rpc_policies[] = {
 	MGMT(SystemCheckDisable,        ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("check_disable")),
 	MGMT(SystemCheckEnable,         ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("check_enable")),
 	MGMT(SystemCheckEngineReport,   SERVER,         LEADER,  ALLOWED, SERIAL,   0, NO_AUDIT),
-	MGMT(SystemCheckGetPolicy,      ADMIN,          LEADER,  ALLOWED, SERIAL,   0, NO_AUDIT),
-	MGMT(SystemCheckQuery,          ADMIN,          LEADER,  ALLOWED, SERIAL,   0, NO_AUDIT),
+	MGMT(SystemCheckGetPolicy,      READER,         LEADER,  ALLOWED, SERIAL,   0, NO_AUDIT),
+	MGMT(SystemCheckQuery,          READER,         LEADER,  ALLOWED, SERIAL,   0, NO_AUDIT),
 	MGMT(SystemCheckRepair,         ADMIN,          LEADER,  ALLOWED, ONCE,     0, AUDIT("check_repair")),
 	MGMT(SystemCheckSetPolicy,      ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("check_set_policy")),
 	MGMT(SystemCheckStart,          ADMIN,          LEADER,  ALLOWED, ONCE,     0, AUDIT("check_start")),
@@ -81,9 +83,10 @@ const struct rpc_policy rpc_policies[] = {
 	/* An erase must not wait for a leader. The leader erases the other replicas. */
 	MGMT(SystemErase,               ADMIN | SERVER, REPLICA, REFUSED, ONCE,     RPC_POLICY_NO_BARRIER | RPC_POLICY_RELAYED, AUDIT("system_erase")),
 	MGMT(SystemExclude,             ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT_OR("system_exclude", "clear", "system_clear_exclude")),
+	/* Sites keep anything in attributes, so a viewer does not get them. */
 	MGMT(SystemGetAttr,             ADMIN,          REPLICA, REFUSED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
-	MGMT(SystemGetProp,             ADMIN | SERVER, REPLICA, ALLOWED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
-	MGMT(SystemQuery,               ADMIN,          REPLICA, ALLOWED, PARALLEL, RPC_POLICY_NEEDS_RANK | RPC_POLICY_WARN_STALE, NO_AUDIT),
+	MGMT(SystemGetProp,             READER | SERVER, REPLICA, ALLOWED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
+	MGMT(SystemQuery,               READER,         REPLICA, ALLOWED, PARALLEL, RPC_POLICY_NEEDS_RANK | RPC_POLICY_WARN_STALE, NO_AUDIT),
 	MGMT(SystemRebuildManage,       ADMIN,          LEADER,  REFUSED, ONCE,     0, AUDIT("system_rebuild")),
 	MGMT(SystemSelfHealEval,        ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("system_self_heal_eval")),
 	MGMT(SystemSetAttr,             ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("system_set_attr")),
@@ -93,21 +96,21 @@ const struct rpc_policy rpc_policies[] = {
 
 	CTL(CheckEngineRepair,          SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	CTL(CollectLog,                 ADMIN,          HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
-	CTL(FirmwareQuery,              ADMIN,          HOST,    ALLOWED, DIRECT,   RPC_POLICY_SCAN, NO_AUDIT),
+	CTL(FirmwareQuery,              READER,         HOST,    ALLOWED, DIRECT,   RPC_POLICY_SCAN, NO_AUDIT),
 	CTL(FirmwareUpdate,             ADMIN,          HOST,    ALLOWED, DIRECT,   0, AUDIT_HOST("firmware_update")),
-	CTL(NetworkScan,                ADMIN,          HOST,    ALLOWED, DIRECT,   RPC_POLICY_SCAN, NO_AUDIT),
+	CTL(NetworkScan,                READER,         HOST,    ALLOWED, DIRECT,   RPC_POLICY_SCAN, NO_AUDIT),
 	CTL(PrepShutdownRanks,          SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	CTL(ResetFormatRanks,           SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	CTL(SetEngineLogMasks,          ADMIN,          HOST,    ALLOWED, DIRECT,   0, AUDIT_HOST("server_set_logmasks")),
 	/* The operation in the request may select another audit id. */
 	CTL(SmdManage,                  ADMIN,          HOST,    ALLOWED, DIRECT,   0, AUDIT_HOST("storage_led")),
-	CTL(SmdQuery,                   ADMIN,          HOST,    ALLOWED, DIRECT,   RPC_POLICY_SCAN, NO_AUDIT),
+	CTL(SmdQuery,                   READER,         HOST,    ALLOWED, DIRECT,   RPC_POLICY_SCAN, NO_AUDIT),
 	CTL(StartRanks,                 SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	CTL(StopRanks,                  SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	CTL(StorageFormat,              ADMIN,          HOST,    ALLOWED, DIRECT,   0, AUDIT_HOST("storage_format")),
 	CTL(StorageNvmeAddDevice,       ADMIN,          HOST,    ALLOWED, DIRECT,   0, AUDIT_HOST("storage_nvme_add_device")),
 	CTL(StorageNvmeRebind,          ADMIN,          HOST,    ALLOWED, DIRECT,   0, AUDIT_HOST("storage_nvme_rebind")),
-	CTL(StorageScan,                ADMIN,          HOST,    ALLOWED, DIRECT,   RPC_POLICY_SCAN, NO_AUDIT),
+	CTL(StorageScan,                READER,         HOST,    ALLOWED, DIRECT,   RPC_POLICY_SCAN, NO_AUDIT),
 
 	ADDRESS(SetAddress,             ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("system_set_address")),
 	ADDRESS(SetUuid,                ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("system_set_uuid")),
@@ -119,16 +122,16 @@ const struct rpc_policy rpc_policies[] = {
 
 	EVENTS(EventsAppend,            SERVER,         SYSTEM,  ALLOWED, DIRECT,   0, NO_AUDIT),
 	EVENTS(EventsFetch,             SERVER,         SYSTEM,  ALLOWED, DIRECT,   0, NO_AUDIT),
-	EVENTS(EventsRead,              ADMIN,          SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
+	EVENTS(EventsRead,              READER,         SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
 	EVENTS(EventsReport,            SERVER,         SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
 	LIVENESS(GetDeadRanks,          SERVER,         SYSTEM,  ALLOWED, DIRECT,   0, NO_AUDIT),
 
-	FACTS(GetHostFacts,             ADMIN | SERVER, HOST,    ALLOWED, DIRECT,   RPC_POLICY_ANY_SYSTEM, NO_AUDIT),
-	FACTS(GetSystemFacts,           ADMIN,          HOST,    ALLOWED, SERIAL,   0, NO_AUDIT),
+	FACTS(GetHostFacts,             READER | SERVER, HOST,    ALLOWED, DIRECT,   RPC_POLICY_ANY_SYSTEM, NO_AUDIT),
+	FACTS(GetSystemFacts,           READER,         HOST,    ALLOWED, SERIAL,   0, NO_AUDIT),
 	FACTS(RelayPoolGetProp,         SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	FACTS(RelayPoolQuery,           SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 
-	HEALTH(HostStatus,              ADMIN | SERVER, HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+	HEALTH(HostStatus,              READER | SERVER, HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 
 	PLAN(StorageFormatPlan,         ADMIN,          HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 
@@ -137,7 +140,7 @@ const struct rpc_policy rpc_policies[] = {
 	REPLICAS(ReplicaChoose,         ADMIN,          SYSTEM,  ALLOWED, DIRECT,   0, AUDIT_HOST("replica_choose")),
 	REPLICAS(ReplicaRemove,         ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_remove")),
 	/* The other replicas need this answer, and it does not depend on a leader. */
-	REPLICAS(ReplicaStatus,         ADMIN | SERVER, SYSTEM,  ALLOWED, PARALLEL, RPC_POLICY_NO_WARMUP | RPC_POLICY_ANY_SYSTEM, NO_AUDIT),
+	REPLICAS(ReplicaStatus,         READER | SERVER, SYSTEM,  ALLOWED, PARALLEL, RPC_POLICY_NO_WARMUP | RPC_POLICY_ANY_SYSTEM, NO_AUDIT),
 };
 // clang-format on
 

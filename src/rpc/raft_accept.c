@@ -34,7 +34,7 @@ rpc_session_may_link(const struct rpc_session *s)
 {
 	if (s->shard->server->on_raft_link == NULL)
 		return false;
-	return s->wire.ssl == NULL || s->component == SEC_COMPONENT_SERVER;
+	return s->wire.ssl == NULL || s->peer.role == SEC_COMPONENT_SERVER;
 }
 
 static int

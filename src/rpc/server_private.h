@@ -12,6 +12,7 @@
 #include "encoded_private.h"
 #include "h2_private.h"
 #include "rpc/auditor.h"
+#include "rpc/caller.h"
 #include "rpc/observer.h"
 #include "status_private.h"
 
@@ -117,7 +118,7 @@ struct rpc_call {
 	const struct rpc_method  *method;
 	char                     *path;
 	char                      peer_ip[46];
-	enum sec_component        cert_component;
+	struct sec_identity       caller;
 	bool                      secure;
 	char                      component[16];
 	char                      version[32];

@@ -153,7 +153,7 @@ on_open(struct rpc_wire *w)
 
 	if (w->ssl == NULL)
 		return; /* the first byte decides */
-	s->component = sec_tls_peer_component(w->ssl);
+	s->peer = sec_tls_peer_identity(w->ssl);
 	if (SSL_session_reused(w->ssl))
 		atomic_fetch_add(&s->shard->server->handshakes_resumed, 1);
 	SSL_get0_alpn_selected(w->ssl, &alpn, &len);

@@ -12,7 +12,7 @@ struct rpc_session {
 	struct rpc_session *prev, *next;
 	nghttp2_session    *h2;
 	char                peer_ip[46];
-	enum sec_component  component;
+	struct sec_identity peer;
 	struct rpc_call *calls; /* also those whose stream has gone and whose handler still runs */
 	unsigned         n_calls;
 	uint64_t         accepted_ms;

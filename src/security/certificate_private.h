@@ -6,6 +6,7 @@
 
 #include "config/transport.h"
 #include "security/check.h"
+#include "security/identity.h"
 #include "security/security.h"
 
 struct sec_files {
@@ -70,6 +71,12 @@ void sec_agent_check(const struct cfg_transport *t, const struct sec_files *file
 
 /* The private key as of the last load; borrowed. */
 EVP_PKEY *sec_tls_key(const struct sec_tls *tls);
+
+/* ---- identity.c ---- */
+
+/* 0 or -ENOMEM. */
+int                sec_identity_of_cert(X509 *cert, struct sec_identity *ret);
+enum sec_component sec_role_of_cert(X509 *cert);
 
 /* ---- pem.c: both may modify `data`, which has a NUL after it; faults are plain ---- */
 

@@ -12,7 +12,7 @@
 static const char *const component_names[_SEC_COMPONENT_MAX] = {
     [SEC_COMPONENT_UNDEFINED] = "undefined", [SEC_COMPONENT_SERVER] = "server",
     [SEC_COMPONENT_ADMIN] = "admin",         [SEC_COMPONENT_AGENT] = "agent",
-    [SEC_COMPONENT_CLIENT] = "client",
+    [SEC_COMPONENT_CLIENT] = "client",       [SEC_COMPONENT_VIEWER] = "viewer",
 };
 
 const char *

@@ -6,6 +6,7 @@ room_sources = files(
   'component.c',
   'context.c',
   'expiry.c',
+  'identity.c',
   'inspect.c',
   'issue.c',
   'openssl_init.c',

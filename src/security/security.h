@@ -13,6 +13,7 @@ enum sec_component {
 	SEC_COMPONENT_ADMIN,
 	SEC_COMPONENT_AGENT,
 	SEC_COMPONENT_CLIENT, /* in headers only */
+	SEC_COMPONENT_VIEWER, /* an administrator who may only read; unknown to DAOS 2.8 */
 	_SEC_COMPONENT_MAX
 };
 

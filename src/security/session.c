@@ -21,6 +21,7 @@
 struct context_data {
 	struct sec_cache *cache;
 	bool              resume;
+	bool              identifies; /* the context is a server's, for accepting or connecting */
 	int64_t           own_expires;
 };
 
@@ -28,7 +29,11 @@ struct context_data {
 struct peer {
 	int64_t component;
 	int64_t expires; /* the first expiry in the chains of both sides */
+	/* Only if the context identifies its peers. Session files hold what comes before. */
+	struct sec_identity identity;
 };
+
+#define ANONYMOUS_PEER_SIZE offsetof(struct peer, identity)
 
 static pthread_once_t indexes_once = PTHREAD_ONCE_INIT;
 static int            context_index, address_index;
@@ -64,29 +69,33 @@ data_of(const SSL_CTX *ctx)
 
 /* ---- the peer ---- */
 
+static size_t
+saved_size(const struct context_data *data)
+{
+	return data->identifies ? sizeof(struct peer) : ANONYMOUS_PEER_SIZE;
+}
+
 static struct peer
 peer_of(const SSL *ssl)
 {
-	struct peer peer = {SEC_COMPONENT_UNDEFINED, 0};
-	X509       *cert = SSL_get0_peer_certificate(ssl);
-	char        cn[64];
+	const struct context_data *data = data_of(SSL_get_SSL_CTX(ssl));
+	struct peer                peer = {.component = SEC_COMPONENT_UNDEFINED};
+	X509                      *cert = SSL_get0_peer_certificate(ssl);
 
 	if (SSL_session_reused(ssl)) {
 		void  *saved = NULL;
 		size_t len   = 0;
 
 		if (SSL_SESSION_get0_ticket_appdata(SSL_get_session(ssl), &saved, &len) == 1 &&
-		    len == sizeof(peer))
+		    len == saved_size(data))
 			memcpy(&peer, saved, len);
 		return peer;
 	}
 	if (cert == NULL || SSL_get_verify_result(ssl) != X509_V_OK)
 		return peer;
-	peer.expires = MIN(sec_chain_expiry(SSL_get0_verified_chain(ssl)),
-			   data_of(SSL_get_SSL_CTX(ssl))->own_expires);
-	if (sec_common_name(cert, cn, sizeof(cn)) == 0 &&
-	    sec_component_parse(cn) != SEC_COMPONENT_CLIENT) /* no certificate names that */
-		peer.component = sec_component_parse(cn);
+	peer.expires = MIN(sec_chain_expiry(SSL_get0_verified_chain(ssl)), data->own_expires);
+	if (!data->identifies || sec_identity_of_cert(cert, &peer.identity) == 0)
+		peer.component = sec_role_of_cert(cert);
 	return peer;
 }
 
@@ -94,6 +103,12 @@ enum sec_component
 sec_tls_peer_component(const SSL *ssl)
 {
 	return (enum sec_component)peer_of(ssl).component;
+}
+
+struct sec_identity
+sec_tls_peer_identity(const SSL *ssl)
+{
+	return peer_of(ssl).identity;
 }
 
 uint64_t
@@ -184,9 +199,10 @@ on_new_session(SSL *ssl, SSL_SESSION *session)
 		   : peer.component != SEC_COMPONENT_SERVER)
 		return 0;
 	until = peer.expires;
-	if (peer.component == SEC_COMPONENT_ADMIN)
+	if (peer.component == SEC_COMPONENT_ADMIN || peer.component == SEC_COMPONENT_VIEWER)
 		until = MIN(until, time(NULL) + SEC_ADMIN_SESSION_LIFETIME_S);
-	if (SSL_SESSION_set1_ticket_appdata(session, &peer, sizeof(peer)) != 1)
+	if (SSL_SESSION_set1_ticket_appdata(session, &peer,
+					    saved_size(data_of(SSL_get_SSL_CTX(ssl)))) != 1)
 		return 0;
 	der = encode_session(session, &len);
 	if (der != NULL) {
@@ -255,8 +271,9 @@ sec_session_setup(SSL_CTX *ctx, enum sec_role role, bool server, bool resume)
 		free(data);
 		return -ENOMEM;
 	}
-	data->resume = resume;
-	data->cache  = sec_cache_new(lifetime_s);
+	data->resume     = resume;
+	data->identifies = role == SEC_ROLE_SERVER;
+	data->cache      = sec_cache_new(lifetime_s);
 	if (data->cache == NULL)
 		return -ENOMEM;
 

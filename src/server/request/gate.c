@@ -54,6 +54,9 @@ check_version(const struct srv_gate_request *q, struct rpc_status *ret)
 			return refuse_version(ret, q, "component", q->header_component);
 		if (sec_version_parse(q->header_version, &version) < 0)
 			return refuse_version(ret, q, "version format", q->header_version);
+		/* dmg calls itself admin, whatever its certificate says. */
+		if (named == SEC_COMPONENT_ADMIN && peer == SEC_COMPONENT_VIEWER)
+			named = SEC_COMPONENT_VIEWER;
 		if (q->secure && named != q->cert) {
 			rpc_status_set(ret, RPC_PERMISSION_DENIED,
 				       "version check failed for *%s: rpc error: code = "

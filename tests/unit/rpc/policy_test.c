@@ -94,6 +94,31 @@ require(const struct rpc_policy *p, bool condition, const char *rule)
 		fail_msg("%s: %s", p->path, rule);
 }
 
+/* Reads that are not for a viewer: they reveal a secret, write files or belong to a change. */
+static bool
+is_withheld_from_viewers(const char *name)
+{
+	static const char *const words[] = {"Backup", "CollectLog", "FaultInject", "FormatPlan",
+					    "SystemGetAttr"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(words); i++)
+		if (strstr(name, words[i]) != NULL)
+			return true;
+	return false;
+}
+
+static void
+test_a_viewer_may_read_what_is_no_secret_and_nothing_else(void **state)
+{
+	for (const struct rpc_policy *p = rpc_policies; p < rpc_policies + rpc_policy_count; p++) {
+		bool is_open = rpc_policy_allows(p, SEC_COMPONENT_ADMIN) && p->audit.id == NULL &&
+			       is_named_like_a_read(p->name) && !is_withheld_from_viewers(p->name);
+
+		require(p, rpc_policy_allows(p, SEC_COMPONENT_VIEWER) == is_open,
+			is_open ? "a read needs the roles READER" : "a viewer must not call it");
+	}
+}
+
 static void
 test_the_columns_of_a_row_agree(void **state)
 {
@@ -124,6 +149,7 @@ main(void)
 	    cmocka_unit_test(test_every_method_has_a_row_and_every_row_a_method),
 	    cmocka_unit_test(test_a_method_without_a_row_is_not_registered),
 	    cmocka_unit_test(test_every_change_by_an_administrator_is_audited),
+	    cmocka_unit_test(test_a_viewer_may_read_what_is_no_secret_and_nothing_else),
 	    cmocka_unit_test(test_the_columns_of_a_row_agree),
 	};
 
