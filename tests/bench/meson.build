@@ -35,3 +35,6 @@ test('bench/storm_check', tap, suite: 'unit', protocol: 'tap', timeout: 60,
 # steady_load: I/O and control requests until it is stopped; also used by tests/e2e/reexec.bats.
 steady_load = executable('steady_load', 'steady_load.c', include_directories: public_include,
   link_with: [libdaos_control, libdaos_embedded], dependencies: ext['threads'])
+
+# libdaos_load: I/O through the libdaos that its command line names; also used by tests/upstream.
+executable('libdaos_load', 'libdaos_load.c', dependencies: dependency('dl'))

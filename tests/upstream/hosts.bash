@@ -111,9 +111,27 @@ stop_agent() {
 }
 
 teardown() {
+	[ -z "${LOAD_PID:-}" ] || kill -KILL "$LOAD_PID" || true
 	stop_agent
 	each_host stop_server KILL
 	umount --lazy "$H"
 	ip address flush dev lo to 127.0.1.0/24
 	end_hosts
+}
+
+# start_load POOL CONTAINER: reads and writes through libdaos until stop_load. It needs start_agent.
+start_load() {
+	"$BUILD_DIR/tests/bench/libdaos_load" "${LIBDAOS:-$UPSTREAM_BIN/../lib64/libdaos.so.2}" "$1" "$2" >"$H/load.out" 3>&- &
+	LOAD_PID=$!
+	wait_until 120 grep -qs running "$H/load.out"
+}
+
+# Prints the figures. Fails if an operation failed or a value was wrong.
+stop_load() {
+	local status=0
+	kill "$LOAD_PID"
+	wait "$LOAD_PID" || status=$?
+	LOAD_PID=
+	sed -n 's/^io_/# &/p' "$H/load.out" >&3
+	return "$status"
 }
