@@ -1,0 +1,87 @@
+/*
+ * Preloaded into upstream's engine, so that its threads wait when they have nothing to run.
+ * The engine assumes a core for each thread and spins for seconds after every request.
+ * Its scheduler asks for the total size of a pool only when nothing can run.
+ */
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <unistd.h>
+
+#define WAIT_US 4000
+
+/* From Argobots and CaRT, whose headers an installation may lack. */
+int ABT_self_get_last_pool(void **pool);
+int ABT_thread_create(void *pool, void (*function)(void *), void *arg, void *attr, void **thread);
+int ABT_thread_free(void **thread);
+int ABT_thread_yield(void);
+int ABT_thread_attr_create(void **attr);
+int ABT_thread_attr_free(void **attr);
+int ABT_cond_wait(void *cond, void *mutex);
+int ABT_pool_get_total_size(void *pool, size_t *size);
+int crt_progress(void *context, int64_t timeout_us);
+
+static _Thread_local bool idle;
+
+int
+ABT_pool_get_total_size(void *pool, size_t *size)
+{
+	static _Thread_local int (*next)(void *, size_t *);
+
+	if (next == NULL)
+		*(void **)&next = dlsym(RTLD_NEXT, "ABT_pool_get_total_size");
+	if (idle) /* This thread does not poll the network. */
+		usleep(WAIT_US);
+	idle = true;
+	return next(pool, size);
+}
+
+int
+crt_progress(void *context, int64_t timeout_us)
+{
+	static _Thread_local int (*next)(void *, int64_t);
+
+	if (next == NULL)
+		*(void **)&next = dlsym(RTLD_NEXT, "crt_progress");
+	if (idle && timeout_us == 0)
+		timeout_us = WAIT_US;
+	idle = false;
+	return next(context, timeout_us);
+}
+
+static void
+nap(void *waiting)
+{
+	while (*(bool *)waiting) {
+		usleep(WAIT_US);
+		ABT_thread_yield();
+	}
+}
+
+/* The main thread has Argobots' own scheduler, which spins while the engine starts. */
+int
+ABT_cond_wait(void *cond, void *mutex)
+{
+	static _Thread_local int (*next)(void *, void *);
+	bool  waiting = true;
+	void *pool;
+	void *attr;
+	void *napper;
+
+	if (next == NULL)
+		*(void **)&next = dlsym(RTLD_NEXT, "ABT_cond_wait");
+	if (gettid() != getpid() || ABT_self_get_last_pool(&pool) != 0 ||
+	    ABT_thread_attr_create(&attr) != 0)
+		return next(cond, mutex);
+
+	bool napping = ABT_thread_create(pool, nap, &waiting, attr, &napper) == 0;
+	int  rc      = next(cond, mutex);
+
+	waiting = false;
+	if (napping)
+		ABT_thread_free(&napper);
+	ABT_thread_attr_free(&attr);
+	return rc;
+}

@@ -1,0 +1,121 @@
+"""Selects tests, and derives the size of a file's lab from its parameter file."""
+
+import ast
+import re
+from dataclasses import dataclass
+from fnmatch import fnmatch
+from pathlib import Path
+from typing import Any, Iterator
+
+import yaml
+from job import FTEST, HERE
+from memory import GIB
+
+
+@dataclass
+class TestFile:
+    name: str
+    methods: dict[str, str]  # why each is left out, or ""
+
+    def to_run(self) -> list[str]:
+        return [method for method, reason in self.methods.items() if not reason]
+
+
+@dataclass
+class Needs:
+    servers: int
+    clients: int
+    engines_per_host: int
+    memory_bytes: int
+    parameters: dict[str, Any]
+
+
+class Loader(yaml.SafeLoader):
+    """Reads avocado's tagged nodes as plain ones."""
+
+
+Loader.add_multi_constructor("!", lambda loader, _, node: (
+    loader.construct_mapping(node, deep=True) if isinstance(node, yaml.MappingNode) else None))
+
+
+def left_out(test: str) -> str:
+    for line in (HERE / "left-out.txt").read_text().splitlines():
+        if line and not line.startswith("#"):
+            pattern, reason = line.split(None, 1)
+            if fnmatch(test, pattern if ":" in pattern else pattern + ":*"):
+                return reason
+    return ""
+
+
+def methods_of(file: Path) -> list[str]:
+    classes = [node for node in ast.parse(file.read_text()).body if isinstance(node, ast.ClassDef)]
+    return [node.name for owner in classes for node in owner.body
+            if isinstance(node, ast.FunctionDef) and node.name.startswith("test")]
+
+
+def select(daos: Path, words: list[str], with_left_out: bool) -> list[TestFile]:
+    tree = daos / FTEST
+    selected: dict[str, TestFile] = {}
+    for word in words:
+        where, _, wanted = word.partition(":")
+        path = tree / where
+        files = sorted(path.glob("*.py")) if path.is_dir() else [path.with_suffix(".py")]
+        found = [(str(file.relative_to(tree).with_suffix("")), method)
+                 for file in files if file.exists() and file.with_suffix(".yaml").exists()
+                 for method in methods_of(file) if wanted in ("", method)]
+        if not found:
+            raise LookupError(f"no test matches {word} in {tree}")
+        for name, method in found:
+            reason = "" if with_left_out else left_out(f"{name}:{method}")
+            selected.setdefault(name, TestFile(name, {})).methods[method] = reason
+    return list(selected.values())
+
+
+def values(tree: Any, key: str) -> Iterator[Any]:
+    if isinstance(tree, dict):
+        for name, value in tree.items():
+            yield from [value] if name == key else values(value, key)
+
+
+def host_count(tree: Any, key: str) -> int:
+    """The launcher gives each number its own hosts, and each placeholder name one host."""
+    count, names = 0, set()
+    for value in {str(value) for value in values(tree, key)}:
+        if value.isdigit():
+            count += int(value)
+            continue
+        for name, first, last in re.findall(r"([\w-]+)(?:\[(\d+)-(\d+)\])?", value):
+            names |= {f"{name}{n}" for n in range(int(first), int(last) + 1)} if first else {name}
+    return count + len(names)
+
+
+def merge(base: dict[Any, Any], over: dict[Any, Any]) -> dict[Any, Any]:
+    for key, value in over.items():
+        base[key] = merge(base.get(key, {}), value) if isinstance(value, dict) else value
+    return base
+
+
+def small_engines(config: dict[str, Any], max_targets: int) -> dict[Any, Any]:
+    """Few threads where the test leaves the number open, and only NUMA node 0."""
+    engines = {}
+    for index in range(config.get("engines_per_host", 0)):
+        given = config.get("engines_common", {}) | config.get("engines", {}).get(index, {})
+        engines[index] = {"targets": min(given.get("targets", 2), max_targets), "nr_xs_helpers": 0}
+        if "pinned_numa_node" in given:
+            engines[index]["pinned_numa_node"] = 0
+    return engines
+
+
+def needs(daos: Path, name: str, max_targets: int) -> Needs:
+    own = yaml.load((daos / FTEST / f"{name}.yaml").read_text(), Loader) or {}
+    table = yaml.safe_load((HERE / "parameters.yaml").read_text())
+    parameters = table["all"]
+    if engines := small_engines(own.get("server_config", {}), max_targets):
+        parameters["server_config"]["engines"] = engines
+    merge(parameters, table.get(name, {}))
+    servers = max(1, host_count(own, "test_servers"))
+    per_host = max(values(own, "engines_per_host"), default=1)
+    targets = max(values(parameters, "targets"), default=1)
+    return Needs(servers=servers, clients=max(1, host_count(own, "test_clients")),
+                 engines_per_host=per_host, parameters=parameters,
+                 memory_bytes=2 * GIB + servers * per_host * (2 + targets) * GIB // 5)
