@@ -16,6 +16,7 @@ room_sources = files(
   'module.c',
   'rank_results.c',
   'reply_cache.c',
+  'moved_uri.c',
   'state_change.c',
   'superseded.c',
   'suspects.c',

@@ -16,6 +16,7 @@
 #include "server/group/group.h"
 #include "server/mgmt/join_key.h"
 #include "server/mgmt/mgmt_private.h"
+#include "server/mgmt/moved_uri.h"
 #include "server/mgmt/superseded.h"
 #include "server/pools/pools.h"
 #include "server/request/join_refusal.h"
@@ -491,7 +492,7 @@ srv_join(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 				r = fault_plain(&f, -EINVAL, "more than %d secondary fabric URIs",
 						SYS_MAX_SECONDARY);
 			else
-				r = check_replacement(j);
+				r = srv_join_await_removal(s, j->req, j->addr) ?: check_replacement(j);
 		}
 	}
 	if (r == 0)
