@@ -50,10 +50,18 @@ int daosctl_system_health(struct daosctl *c, const struct daosctl_health_req *re
 
 /*
  * hosts is a host list expression. The status is OK for yes; otherwise it is ERROR and the problems
- * are the reasons. -ENOENT: a host is not part of the system. -EINVAL: a bad or empty list.
+ * are the reasons. A yes with problems holds only on conditions that cannot be checked; those have
+ * the severity WARN. -ENOENT: a host is not part of the system. -EINVAL: a bad or empty list.
  */
 int daosctl_system_ok_to_stop(struct daosctl *c, const char *hosts,
 			      struct daosctl_health_report *ret, struct daosctl_error *e);
+
+/*
+ * Clears POOL_RD_FAC_EXCEEDED and CONTAINERS_UNCHECKED of a pool, given by label or UUID, until it
+ * loses another rank. It repairs nothing. *ret_any (may be NULL) tells whether either was reported.
+ */
+int daosctl_pool_acknowledge(struct daosctl *c, const char *pool, bool *ret_any,
+			     struct daosctl_error *e);
 
 #ifdef __cplusplus
 }

@@ -234,8 +234,8 @@ continue_pool(struct task *task)
 	struct health_pool_request request;
 
 	if (health_pool_probe_next(task->pool_probe, &request) &&
-	    call_source(task->owner, request.is_query ? "PoolQuery" : "PoolGetProp",
-			request.message, POOL_REQUEST_MS, on_pool, task) == 0)
+	    call_source(task->owner, request.method, request.message, POOL_REQUEST_MS, on_pool,
+			task) == 0)
 		task->owner->n_pools_running++;
 }
 
@@ -247,8 +247,12 @@ start_pool(struct fallback *f, struct task *task, size_t index)
 	*task = (struct task){.owner = f, .index = index};
 	if (str_eq(pool->state, "Ready") &&
 	    health_pool_probe_new(ctl_client_sys(f->client), pool->uuid, NULL, 0,
-				  &task->pool_probe) == 0)
+				  &task->pool_probe) == 0) {
+		health_pool_probe_want(task->pool_probe,
+				       HEALTH_POOL_PROPERTIES | HEALTH_POOL_SPACE |
+					   (f->x->refresh ? HEALTH_POOL_CONTAINERS : 0));
 		continue_pool(task);
+	}
 }
 
 static void

@@ -329,6 +329,9 @@ daosctl_system_ok_to_stop(struct daosctl *c, const char *hosts, struct daosctl_h
 		return r;
 	r = health_ok_to_stop(facts, stop, &report);
 	if (r == 0)
-		r = export_report(&report, NULL, ret);
+		r = export_report(
+		    &report, report.status == HEALTH_ERROR ? HEALTH_STOP_CONTAINERS : NULL, ret);
+	if (r == 0 && ret->status == DAOSCTL_HEALTH_WARN)
+		ret->status = DAOSCTL_HEALTH_OK; /* callers know only these two answers */
 	return r < 0 ? evaluation_error(e, r) : 0;
 }

@@ -37,6 +37,7 @@ room_sources = files(
   'network.c',
   'plan.c',
   'pool_acl.c',
+  'pool_acknowledge.c',
   'pool_create.c',
   'pool_list.c',
   'pool_manage.c',

@@ -29,6 +29,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(ENGINE_REFUSED, ERROR)                                                                   \
 	X(STORAGE_FAILED, ERROR)                                                                   \
 	X(SYSTEM_STOPPED, ERROR)                                                                   \
+	X(POOL_RD_FAC_EXCEEDED, ERROR)                                                             \
 	X(POOL_UNAVAILABLE, ERROR)                                                                 \
 	X(POOL_MISSING, ERROR)                                                                     \
 	X(POOL_REBUILD_FAILED, ERROR)                                                              \
@@ -40,6 +41,11 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(REPLICA_LIST_OUTDATED, WARN)                                                             \
 	X(REPLICA_DISK_FULL, WARN)                                                                 \
 	X(BACKUP_FAILED, WARN)                                                                     \
+	X(RELOAD_FAILED, WARN)                                                                     \
+	X(EVENT_HISTORY_FAILED, WARN)                                                              \
+	X(TELEMETRY_FAILED, WARN)                                                                  \
+	X(REPLICA_LIST_UNSAVED, WARN)                                                              \
+	X(GROUP_UPDATE_FAILED, WARN)                                                               \
 	X(CHECKER_ENABLED, WARN)                                                                   \
 	X(SELF_HEAL_DISABLED, WARN)                                                                \
 	X(RANK_NOT_JOINED, WARN)                                                                   \
@@ -59,6 +65,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(SERVER_UNCHECKED, WARN)                                                                  \
 	X(SYSTEM_UNCHECKED, WARN)                                                                  \
 	X(POOL_UNCHECKED, WARN)                                                                    \
+	X(CONTAINERS_UNCHECKED, WARN)                                                              \
 	X(DEVICE_UNCHECKED, WARN)                                                                  \
 	X(CERT_UNCHECKED, WARN)
 
@@ -97,8 +104,15 @@ int  health_evaluate(const Health__SystemFacts *facts, struct health_report *ret
 void health_report_fini(struct health_report *report);
 
 /*
+ * The condition that a pool's containers have enough redundancy, which cannot be checked. Those that
+ * have not are unavailable during the stop. They lose data only if the pool excludes the ranks.
+ */
+#define HEALTH_STOP_CONTAINERS "STOP_CONTAINER_REDUNDANCY"
+
+/*
  * Whether the system survives stopping the hosts with stop[i] set; i is the index in facts->hosts.
- * The report is OK, or ERROR with the reasons. Errors as above.
+ * The report is OK; ERROR with the reasons; or WARN for a yes with conditions. The conditions are
+ * the problems of severity WARN, and can also stand beside reasons. Errors as above.
  */
 int health_ok_to_stop(const Health__SystemFacts *facts, const bool *stop,
 		      struct health_report *ret);

@@ -3,6 +3,7 @@
 
 #include "common/str.h"
 #include "health/health.h"
+#include "health/pool_history.h"
 
 /* One line of the report. It collects the hosts and ranks of findings with equal texts. */
 struct health_line {
@@ -41,6 +42,7 @@ struct health_finding {
 void health_add(struct health_run *run, enum health_check check, struct health_finding finding);
 /* For reasons of ok-to-stop, which have their own ids. */
 void health_add_reason(struct health_run *run, const char *id, struct health_finding finding);
+void health_add_condition(struct health_run *run, const char *id, struct health_finding finding);
 void health_note_error(struct health_run *run, int r);
 /* Ends the run. On success *ret has its lines. */
 int health_run_finish(struct health_run *run, struct health_report *ret);
@@ -75,8 +77,10 @@ struct health_pool_loss {
 	struct rank_set service_down; /* service replicas */
 	bool            service_has_quorum;
 	/* The rest needs the pool's status. */
-	struct rank_set down;     /* ranks that hold data and do not run */
-	struct rank_set disabled; /* ranks with excluded targets */
+	struct rank_set down;      /* ranks that hold data and do not run */
+	struct rank_set disabled;  /* ranks with excluded targets */
+	struct rank_set unrebuilt; /* those of them whose data has not been rebuilt */
+	size_t          failed_ranks;
 	size_t          failed_domains;
 	size_t          tolerated_domains;
 	bool            stop_affects_service, stop_affects_data;
@@ -86,6 +90,14 @@ struct health_pool_loss {
 void health_pool_loss_init(struct health_pool_loss *loss, struct health_run *run,
 			   const Health__Pool *pool, const bool *stop);
 void health_pool_loss_fini(struct health_pool_loss *loss);
+int  health_count_domains(const struct rank_set *ranks, health_domain_fn domain_of, const void *arg,
+			  size_t *ret);
+int  health_ranks_remove(struct rank_set *set, const struct rank_set *other);
+
+/* ---- pool_space.c ---- */
+
+/* Of the fullest target; 100 where the engine refuses writes. The tier's size must not be 0. */
+unsigned health_tier_used_percent(const Health__PoolStatus *status, const Health__PoolTier *tier);
 
 /* ---- the checks ---- */
 
@@ -94,6 +106,7 @@ void health_check_hosts(struct health_run *run);
 /* Called by health_check_hosts(): the first for every host, the second for those in use. */
 void health_check_refused_engines(struct health_run *run, const Health__Host *host);
 void health_check_affiliation(struct health_run *run, const Health__Host *host);
+void health_check_failures(struct health_run *run, const Health__Host *host);
 /* Returns false if the client's host list names a host of another system. */
 bool health_check_hostlist(struct health_run *run);
 void health_check_certificates(struct health_run *run);

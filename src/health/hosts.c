@@ -131,6 +131,7 @@ check_host(struct health_run *run, const Health__Host *host)
 		check_devices(run, host, facts);
 		check_storage(run, host, facts);
 		check_backups(run, host, facts);
+		health_check_failures(run, host);
 		health_check_affiliation(run, host);
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {
 		report_unreachable(run, host);

@@ -1,10 +1,13 @@
 room_sources = files(
   'affiliation.c',
   'certificates.c',
+  'failures.c',
   'health.c',
   'hosts.c',
   'ok_to_stop.c',
+  'pool_history.c',
   'pool_probe.c',
+  'pool_space.c',
   'pools.c',
   'ranks.c',
   'redundancy.c',

@@ -157,6 +157,35 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 			      .summary = summary, .fix = fix, .pool = pool, .ranks = &loss->down});
 }
 
+/* A container may have any rd_fac. The engine tells the control plane only its UUID. */
+static void
+report_containers(struct health_run *run, const Health__Pool *pool,
+		  const struct health_pool_loss *loss)
+{
+	char summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE], by_rank[64] = "";
+
+	if (pool->status->has_containers && pool->status->containers == 0)
+		return;
+	if (loss->failed_ranks > loss->failed_domains)
+		(void)snprintf(by_rank, sizeof(by_rank), " (%zu with rd_lvl rank)",
+			       loss->failed_ranks);
+	(void)snprintf(
+	    summary, sizeof(summary),
+	    "each container needs an rd_fac of at least %zu%s, which the engine does not "
+	    "let the control plane check; one with less is unavailable during the stop, "
+	    "and loses data if the pool excludes these ranks",
+	    loss->failed_domains, by_rank);
+	(void)snprintf(
+	    fix, sizeof(fix),
+	    "stop the hosts without an exclusion: dmg system maintenance enter HOSTS; or "
+	    "check each container: daos container get-prop %s CONTAINER",
+	    health_pool_name(pool));
+	health_add_condition(
+	    run, HEALTH_STOP_CONTAINERS,
+	    (struct health_finding){
+		.summary = summary, .fix = fix, .pool = pool, .ranks = &loss->down});
+}
+
 static void
 check_pool(struct health_run *run, const Health__Pool *pool, const bool *stop)
 {
@@ -188,6 +217,8 @@ check_pool(struct health_run *run, const Health__Pool *pool, const bool *stop)
 		health_add_reason(run, "STOP_UNKNOWN", finding);
 	} else if (loss.stop_affects_data && loss.failed_domains > loss.tolerated_domains) {
 		report_redundancy(run, pool, &loss);
+	} else if (loss.stop_affects_data) {
+		report_containers(run, pool, &loss);
 	}
 	health_pool_loss_fini(&loss);
 }

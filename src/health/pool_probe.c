@@ -5,6 +5,7 @@
 
 #include "common/der.h"
 #include "common/pool_prop.h"
+#include "common/ranks.h"
 #include "common/str.h"
 #include "common/vec.h"
 #include "embedded/pool_ext.h"
@@ -16,25 +17,39 @@
 #define QUERY_DISABLED 0x08U
 #define QUERY_DEAD     0x10U
 
+/* Bits of the pool property self_heal. */
+#define HEAL_EXCLUDE 0x1U
+#define HEAL_REBUILD 0x6U /* at once or delayed */
+
+#define RANK_TARGETS_MAX 1024
+
 enum step {
+	STEP_NONE, /* between two requests */
 	STEP_MAP,
-	STEP_RD_FAC,
+	STEP_TARGETS,
+	STEP_PROPERTIES,
+	STEP_CONTAINERS,
 	STEP_SPACE,
-	STEP_DONE,
 };
 
+enum { RD_FAC, SPACE_RB, SELF_HEAL, PROPERTIES };
+
 struct health_pool_probe {
-	enum step step;
-	bool      has_status;
-	char     *error;
+	enum step       step;
+	unsigned        wanted, asked; /* enum health_pool_facts */
+	bool            has_status, has_ended;
+	struct rank_set unexamined, unrebuilt; /* of the disabled ranks */
+	char           *error;
 	VEC(char *) texts; /* what the messages below point to */
 
-	Mgmt__PoolQueryReq   query;
-	Mgmt__PoolGetPropReq get_prop;
-	Mgmt__PoolProperty   rd_fac, *properties[1];
-	Health__PoolStatus   status;
-	Health__PoolTier     tiers[HEALTH_POOL_TIERS], *tier_list[HEALTH_POOL_TIERS];
-	uint32_t             service_ranks[];
+	Mgmt__PoolQueryReq       query;
+	Mgmt__PoolQueryTargetReq targets;
+	Mgmt__PoolGetPropReq     get_prop;
+	Mgmt__ListContReq        containers;
+	Mgmt__PoolProperty       properties[PROPERTIES], *property_list[PROPERTIES];
+	Health__PoolStatus       status;
+	Health__PoolTier         tiers[HEALTH_POOL_TIERS], *tier_list[HEALTH_POOL_TIERS];
+	uint32_t                 service_ranks[];
 };
 
 /* NULL without memory. */
@@ -53,6 +68,7 @@ int
 health_pool_probe_new(const char *sys, const char *uuid, const uint32_t *service_ranks, size_t n,
 		      struct health_pool_probe **ret)
 {
+	static const char *const  names[PROPERTIES] = {"rd_fac", "space_rb", "self_heal"};
 	struct health_pool_probe *p = calloc(1, sizeof(*p) + n * sizeof(*service_ranks));
 
 	if (p == NULL)
@@ -61,17 +77,23 @@ health_pool_probe_new(const char *sys, const char *uuid, const uint32_t *service
 		p->service_ranks[i] = service_ranks[i];
 	mgmt__pool_query_req__init(&p->query);
 	mgmt__pool_get_prop_req__init(&p->get_prop);
-	mgmt__pool_property__init(&p->rd_fac);
+	mgmt__pool_query_target_req__init(&p->targets);
+	mgmt__list_cont_req__init(&p->containers);
 	health__pool_status__init(&p->status);
-	p->query.sys = p->get_prop.sys = keep(p, sys);
-	p->query.id = p->get_prop.id = keep(p, uuid);
+	p->query.sys = p->get_prop.sys = p->targets.sys = p->containers.sys = keep(p, sys);
+	p->query.id = p->get_prop.id = p->targets.id = p->containers.id = keep(p, uuid);
 	p->query.svc_ranks = p->get_prop.svc_ranks = p->service_ranks;
+	p->targets.svc_ranks = p->containers.svc_ranks = p->service_ranks;
 	p->query.n_svc_ranks = p->get_prop.n_svc_ranks = n;
+	p->targets.n_svc_ranks = p->containers.n_svc_ranks = n;
 
-	p->rd_fac.number         = pool_prop_find("rd_fac")->number;
-	p->properties[0]         = &p->rd_fac;
-	p->get_prop.properties   = p->properties;
-	p->get_prop.n_properties = 1;
+	for (size_t i = 0; i < PROPERTIES; i++) {
+		mgmt__pool_property__init(&p->properties[i]);
+		p->properties[i].number = pool_prop_find(names[i])->number;
+		p->property_list[i]     = &p->properties[i];
+	}
+	p->get_prop.properties   = p->property_list;
+	p->get_prop.n_properties = PROPERTIES;
 	if (p->query.sys == NULL || p->query.id == NULL) {
 		health_pool_probe_free(p);
 		return -ENOMEM;
@@ -88,42 +110,136 @@ health_pool_probe_free(struct health_pool_probe *p)
 	vec_foreach (&p->texts, text)
 		free(*text);
 	vec_fini(&p->texts);
+	rank_set_fini(&p->unexamined);
+	rank_set_fini(&p->unrebuilt);
+	free(p->targets.targets);
 	free(p);
 	return NULL;
+}
+
+void
+health_pool_probe_want(struct health_pool_probe *p, unsigned facts)
+{
+	p->wanted |= facts;
+}
+
+static enum step
+choose_step(struct health_pool_probe *p)
+{
+	static const struct {
+		unsigned  fact;
+		enum step step;
+	} order[]     = {{HEALTH_POOL_PROPERTIES, STEP_PROPERTIES},
+			 {HEALTH_POOL_CONTAINERS, STEP_CONTAINERS},
+			 {HEALTH_POOL_SPACE, STEP_SPACE}};
+	unsigned left = p->wanted & ~p->asked & (p->status.single_copy ? HEALTH_POOL_SPACE : ~0U);
+
+	if (p->has_ended)
+		return STEP_NONE;
+	if (!p->has_status)
+		return STEP_MAP;
+	if (!rank_set_empty(&p->unexamined))
+		return STEP_TARGETS;
+	for (size_t i = 0; i < ARRAY_SIZE(order); i++)
+		if ((left & order[i].fact) != 0) {
+			p->asked |= order[i].fact;
+			return order[i].step;
+		}
+	return STEP_NONE;
 }
 
 bool
 health_pool_probe_next(struct health_pool_probe *p, struct health_pool_request *ret)
 {
+	if (p->step == STEP_NONE)
+		p->step = choose_step(p);
 	p->query.query_mask = p->step == STEP_SPACE
 				  ? QUERY_SPACE
 				  : QUERY_REBUILD | QUERY_ENABLED | QUERY_DISABLED | QUERY_DEAD;
-	if (p->step == STEP_RD_FAC)
-		*ret = (struct health_pool_request){false, &p->get_prop.base,
+	if (p->step == STEP_TARGETS) {
+		p->targets.rank = p->unexamined.v[0].lo;
+		*ret            = (struct health_pool_request){"PoolQueryTarget", &p->targets.base,
+							       &mgmt__pool_query_target_resp__descriptor};
+	} else if (p->step == STEP_PROPERTIES) {
+		*ret = (struct health_pool_request){"PoolGetProp", &p->get_prop.base,
 						    &mgmt__pool_get_prop_resp__descriptor};
-	else
-		*ret = (struct health_pool_request){true, &p->query.base,
+	} else if (p->step == STEP_CONTAINERS) {
+		*ret = (struct health_pool_request){"ListContainers", &p->containers.base,
+						    &mgmt__list_cont_resp__descriptor};
+	} else {
+		*ret = (struct health_pool_request){"PoolQuery", &p->query.base,
 						    &mgmt__pool_query_resp__descriptor};
-	return p->step != STEP_DONE;
+	}
+	return p->step != STEP_NONE;
 }
 
 void
 health_pool_probe_fail(struct health_pool_probe *p, const char *cause)
 {
-	p->error = keep(p, cause);
-	p->step  = STEP_DONE;
+	if (p->step != STEP_TARGETS && p->step != STEP_CONTAINERS) {
+		p->error     = keep(p, cause);
+		p->has_ended = true;
+	}
+	rank_set_fini(&p->unexamined);
+	p->step = STEP_NONE;
 }
 
+/* The state is busy for as long as the engine has a retry queued. No retry finds more space. */
 static Health__PoolStatus__Rebuild
 rebuild_state(const Mgmt__PoolRebuildStatus *rebuild)
 {
 	if (rebuild->status == -DER_OP_CANCELED)
 		return HEALTH__POOL_STATUS__REBUILD__STOPPED;
-	if (rebuild->status != 0)
-		return HEALTH__POOL_STATUS__REBUILD__FAILED;
-	return rebuild->state == MGMT__POOL_REBUILD_STATUS__STATE__BUSY
-		   ? HEALTH__POOL_STATUS__REBUILD__BUSY
-		   : HEALTH__POOL_STATUS__REBUILD__IDLE;
+	if (rebuild->state == MGMT__POOL_REBUILD_STATUS__STATE__BUSY &&
+	    rebuild->status != -DER_NOSPACE)
+		return HEALTH__POOL_STATUS__REBUILD__BUSY;
+	return rebuild->status != 0 ? HEALTH__POOL_STATUS__REBUILD__FAILED
+				    : HEALTH__POOL_STATUS__REBUILD__IDLE;
+}
+
+/* Only a degraded pool has targets in state down. All ranks have the same number of targets. */
+static void
+plan_targets(struct health_pool_probe *p, const Mgmt__PoolQueryResp *resp)
+{
+	uint32_t n = resp->total_engines > 0 ? resp->total_targets / resp->total_engines : 0;
+
+	if (!resp->rebuild->degraded || resp->disabled_targets == 0) {
+		p->status.has_unrebuilt_ranks = true;
+		return;
+	}
+	if (n == 0 || n > RANK_TARGETS_MAX)
+		return;
+	p->targets.targets = calloc(n, sizeof(*p->targets.targets));
+	if (p->targets.targets == NULL ||
+	    rank_set_parse(&p->unexamined, resp->disabled_ranks, NULL) < 0)
+		return;
+	for (uint32_t i = 0; i < n; i++)
+		p->targets.targets[p->targets.n_targets++] = i;
+}
+
+static void
+take_targets(struct health_pool_probe *p, const Mgmt__PoolQueryTargetResp *resp)
+{
+	_cleanup_(freep) char *text = NULL;
+	char                  *kept;
+	bool                   down = false;
+
+	for (size_t i = 0; i < resp->n_infos; i++)
+		down |= resp->infos[i]->state == MGMT__POOL_QUERY_TARGET_INFO__TARGET_STATE__DOWN;
+	if (resp->n_infos != p->targets.n_targets ||
+	    (down && rank_set_add(&p->unrebuilt, p->targets.rank) < 0) ||
+	    rank_set_del(&p->unexamined, p->targets.rank) < 0) {
+		health_pool_probe_fail(p, "the targets are not known");
+		return;
+	}
+	if (!rank_set_empty(&p->unexamined))
+		return;
+	text = rank_set_text(&p->unrebuilt);
+	kept = text != NULL ? keep(p, text) : NULL;
+	if (kept != NULL) {
+		p->status.unrebuilt_ranks     = kept;
+		p->status.has_unrebuilt_ranks = true;
+	}
 }
 
 static void
@@ -144,6 +260,7 @@ take_map(struct health_pool_probe *p, const Mgmt__PoolQueryResp *resp)
 	status->disabled_ranks   = keep(p, resp->disabled_ranks);
 	status->dead_ranks       = keep(p, resp->dead_ranks);
 	status->rebuild          = rebuild_state(resp->rebuild);
+	status->rebuild_error    = resp->rebuild->status;
 	status->degraded         = resp->rebuild->degraded;
 	status->single_copy      = values != NULL;
 	if (values != NULL && values->unavailable != NULL)
@@ -153,22 +270,29 @@ take_map(struct health_pool_probe *p, const Mgmt__PoolQueryResp *resp)
 	p->has_status = status->enabled_ranks != NULL && status->disabled_ranks != NULL &&
 			status->dead_ranks != NULL && status->unavailable_ranks != NULL &&
 			status->lost_ranks != NULL;
-	p->step = status->single_copy ? STEP_SPACE : STEP_RD_FAC;
+	p->has_ended = !p->has_status;
+	if (p->has_status && !status->single_copy)
+		plan_targets(p, resp);
 }
 
 static void
-take_rd_fac(struct health_pool_probe *p, const Mgmt__PoolGetPropResp *resp)
+take_properties(struct health_pool_probe *p, const Mgmt__PoolGetPropResp *resp)
 {
 	for (size_t i = 0; i < resp->n_properties; i++) {
 		const Mgmt__PoolProperty *prop = resp->properties[i];
 
-		if (prop->number == p->rd_fac.number &&
-		    prop->value_case == MGMT__POOL_PROPERTY__VALUE_NUMVAL) {
+		if (prop->value_case != MGMT__POOL_PROPERTY__VALUE_NUMVAL)
+			continue;
+		if (prop->number == p->properties[RD_FAC].number) {
 			p->status.has_rd_fac = true;
 			p->status.rd_fac     = (uint32_t)prop->numval;
+		} else if (prop->number == p->properties[SPACE_RB].number) {
+			p->status.space_rb = (uint32_t)prop->numval;
+		} else if (prop->number == p->properties[SELF_HEAL].number) {
+			p->status.self_heal_off = (prop->numval & HEAL_EXCLUDE) == 0 ||
+						  (prop->numval & HEAL_REBUILD) == 0;
 		}
 	}
-	p->step = STEP_SPACE;
 }
 
 static void
@@ -189,24 +313,37 @@ take_space(struct health_pool_probe *p, const Mgmt__PoolQueryResp *resp)
 		tier->mean_target_free_bytes      = from->mean;
 		p->tier_list[p->status.n_tiers++] = tier;
 	}
-	p->step = STEP_DONE;
+}
+
+static int32_t
+status_of(const ProtobufCMessage *response)
+{
+	const ProtobufCFieldDescriptor *field =
+	    protobuf_c_message_descriptor_get_field_by_name(response->descriptor, "status");
+	int32_t status;
+
+	memcpy(&status, (const char *)response + field->offset, sizeof(status));
+	return status;
 }
 
 void
 health_pool_probe_answer(struct health_pool_probe *p, const ProtobufCMessage *response)
 {
-	const Mgmt__PoolGetPropResp *props = (const Mgmt__PoolGetPropResp *)response;
-	const Mgmt__PoolQueryResp   *query = (const Mgmt__PoolQueryResp *)response;
-	int32_t status                     = p->step == STEP_RD_FAC ? props->status : query->status;
-
-	if (status != 0)
-		health_pool_probe_fail(p, der_name(status));
-	else if (p->step == STEP_MAP)
-		take_map(p, query);
-	else if (p->step == STEP_RD_FAC)
-		take_rd_fac(p, props);
-	else
-		take_space(p, query);
+	if (status_of(response) != 0) {
+		health_pool_probe_fail(p, der_name(status_of(response)));
+	} else if (p->step == STEP_MAP) {
+		take_map(p, (const Mgmt__PoolQueryResp *)response);
+	} else if (p->step == STEP_TARGETS) {
+		take_targets(p, (const Mgmt__PoolQueryTargetResp *)response);
+	} else if (p->step == STEP_PROPERTIES) {
+		take_properties(p, (const Mgmt__PoolGetPropResp *)response);
+	} else if (p->step == STEP_CONTAINERS) {
+		p->status.has_containers = true;
+		p->status.containers     = ((const Mgmt__ListContResp *)response)->n_containers;
+	} else {
+		take_space(p, (const Mgmt__PoolQueryResp *)response);
+	}
+	p->step = STEP_NONE;
 }
 
 void

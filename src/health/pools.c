@@ -1,6 +1,8 @@
 /* Checks each pool: its service, its targets, its rebuild and its space. */
 #include <stdio.h>
+#include <time.h>
 
+#include "common/der.h"
 #include "health/health_private.h"
 
 #define FIX_START "once their servers run: dmg system start --ranks {ranks}"
@@ -104,26 +106,48 @@ check_availability(const struct pool_check *c)
 			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.down,
 			       fix_for_down(c, &c->loss.down), NULL);
 		else
-			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.disabled,
+			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.unrebuilt,
 			       "dmg pool reintegrate ", " --ranks {ranks}");
+	}
+}
+
+/* The disabled ranks, without those that were drained or retired and whose data is rebuilt. */
+static void
+find_missed_ranks(const struct pool_check *c, struct rank_set *ret)
+{
+	_cleanup_(rank_set_fini) struct rank_set drained = RANK_SET_INIT;
+
+	if (c->pool->history != NULL &&
+	    rank_set_parse(&drained, c->pool->history->drained_ranks, NULL) < 0)
+		health_note_error(c->run, -EBADMSG);
+	rank_set_foreach(&c->loss.disabled, number)
+	{
+		const Health__Rank *rank = health_find_rank(c->run, (uint32_t)number);
+		bool intended            = rank == NULL || str_eq(rank->state, "adminexcluded") ||
+				rank_set_has(&drained, (uint32_t)number);
+
+		if (!intended || rank_set_has(&c->loss.unrebuilt, (uint32_t)number))
+			health_note_error(c->run, rank_set_add(ret, (uint32_t)number));
 	}
 }
 
 static void
 check_targets(const struct pool_check *c)
 {
-	const Health__PoolStatus *status = c->pool->status;
-	char                      summary[HEALTH_TEXT_SIZE];
+	const Health__PoolStatus                *status = c->pool->status;
+	_cleanup_(rank_set_fini) struct rank_set missed = RANK_SET_INIT;
+	char                                     summary[HEALTH_TEXT_SIZE];
 
+	find_missed_ranks(c, &missed);
 	if (!rank_set_empty(&c->loss.down))
 		report(c, HEALTH_POOL_DEGRADED, "ranks of the pool are not running", &c->loss.down,
 		       fix_for_down(c, &c->loss.down), NULL);
 	(void)snprintf(summary, sizeof(summary), "%u of %u targets are excluded",
 		       status->disabled_targets, status->total_targets);
-	if (!rank_set_empty(&c->loss.disabled))
-		report(c, HEALTH_POOL_DEGRADED, summary, &c->loss.disabled,
+	if (!rank_set_empty(&missed))
+		report(c, HEALTH_POOL_DEGRADED, summary, &missed,
 		       "once the ranks are joined: dmg pool reintegrate ", " --ranks {ranks}");
-	else if (status->disabled_targets > 0)
+	else if (status->disabled_targets > 0 && rank_set_empty(&c->loss.disabled))
 		report(c, HEALTH_POOL_DEGRADED, summary, NULL, "dmg pool reintegrate ",
 		       " --ranks RANKS");
 	else if (status->degraded && !status->single_copy && rank_set_empty(&c->loss.down))
@@ -135,15 +159,22 @@ static void
 check_rebuild(const struct pool_check *c)
 {
 	Health__PoolStatus__Rebuild state = c->pool->status->rebuild;
+	int32_t                     error = c->pool->status->rebuild_error;
+	char                        summary[HEALTH_TEXT_SIZE];
 
+	(void)snprintf(summary, sizeof(summary), "%s%s%s",
+		       state != HEALTH__POOL_STATUS__REBUILD__BUSY ? "the rebuild has failed"
+		       : error != 0 ? "the engine retries a rebuild that failed"
+				    : "a rebuild is running",
+		       error != 0 ? " with " : "", error != 0 ? der_name(error) : "");
 	if (state == HEALTH__POOL_STATUS__REBUILD__BUSY)
-		report(c, HEALTH_POOL_REBUILDING, "a rebuild is running", NULL,
+		report(c, HEALTH_POOL_REBUILDING, summary, NULL,
 		       "wait; follow it with dmg pool query ", "");
 	else if (state == HEALTH__POOL_STATUS__REBUILD__STOPPED)
 		report(c, HEALTH_POOL_REBUILDING, "the rebuild was stopped", NULL,
 		       "dmg pool rebuild start ", "");
 	else if (state != HEALTH__POOL_STATUS__REBUILD__IDLE)
-		report(c, HEALTH_POOL_REBUILD_FAILED, "the rebuild has failed", NULL,
+		report(c, HEALTH_POOL_REBUILD_FAILED, summary, NULL,
 		       "remove the cause that the engine logs name; then dmg pool rebuild start ",
 		       "");
 }
@@ -152,21 +183,17 @@ check_rebuild(const struct pool_check *c)
 static void
 check_tier(const struct pool_check *c, const Health__PoolTier *tier)
 {
-	double   free_share;
 	unsigned percent;
 	char     summary[HEALTH_TEXT_SIZE];
 
 	if (tier->total_bytes == 0)
 		return;
-	free_share = (double)MIN(tier->free_bytes, tier->total_bytes) / (double)tier->total_bytes;
-	if (tier->min_target_free_bytes < tier->mean_target_free_bytes)
-		free_share *=
-		    (double)tier->min_target_free_bytes / (double)tier->mean_target_free_bytes;
-	percent = (unsigned)((1 - free_share) * 100 + 1e-9);
+	percent = health_tier_used_percent(c->pool->status, tier);
 	if (percent < HEALTH_NEARLY_FULL_PERCENT)
 		return;
-	(void)snprintf(summary, sizeof(summary), "the fullest target uses %u%% of its %s", percent,
-		       tier->nvme ? "NVMe space" : "SCM or metadata space");
+	(void)snprintf(summary, sizeof(summary), "the fullest target uses %u%% of its %s%s",
+		       percent, tier->nvme ? "NVMe space" : "SCM or metadata space",
+		       c->pool->status->single_copy ? "" : ", with the engine's reserves");
 	report(c, percent >= HEALTH_FULL_PERCENT ? HEALTH_POOL_FULL : HEALTH_POOL_NEARLY_FULL,
 	       summary, NULL,
 	       c->pool->status->single_copy
@@ -224,6 +251,59 @@ report_unfinished(const struct pool_check *c)
 }
 
 static void
+report_failure(const struct pool_check *c, enum health_check check,
+	       const Health__PoolFailure *failure, const char *what)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	time_t                                   time  = (time_t)(failure->time_ms / 1000);
+	char      summary[2 * HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE], when[32] = "";
+	struct tm utc;
+
+	if (rank_set_parse(&ranks, failure->ranks, NULL) < 0)
+		health_note_error(c->run, -EBADMSG);
+	if (gmtime_r(&time, &utc) != NULL)
+		(void)strftime(when, sizeof(when), "%FT%TZ", &utc);
+	(void)snprintf(summary, sizeof(summary), "%s (noticed at %s)", what, when);
+	(void)snprintf(fix, sizeof(fix),
+		       "restore or destroy each container for which daos container get-prop %s "
+		       "CONTAINER shows the health UNCLEAN; then dmg pool acknowledge ",
+		       health_pool_name(c->pool));
+	report(c, check, summary, &ranks, fix, "");
+}
+
+static void
+check_history(const struct pool_check *c)
+{
+	const Health__PoolHistory *history = c->pool->history;
+	char                       what[HEALTH_TEXT_SIZE];
+
+	if (history == NULL)
+		return;
+	if (history->exceeded != NULL) {
+		(void)snprintf(
+		    what, sizeof(what),
+		    "%u fault domain%s excluded before a rebuild and the pool tolerates %u, "
+		    "so containers with its rd_fac have lost data",
+		    history->exceeded->domains, history->exceeded->domains == 1 ? " was" : "s were",
+		    history->exceeded->rd_fac);
+		report_failure(c, HEALTH_POOL_RD_FAC_EXCEEDED, history->exceeded, what);
+		return; /* its fix covers the others */
+	}
+	if (history->tolerated != NULL) {
+		(void)snprintf(
+		    what, sizeof(what),
+		    "the pool tolerated the exclusion of these ranks, but a container with an "
+		    "rd_fac below %u, if there is one, has lost data",
+		    history->tolerated->domains);
+		report_failure(c, HEALTH_CONTAINERS_UNCHECKED, history->tolerated, what);
+	}
+	if (history->unseen != NULL)
+		report_failure(c, HEALTH_CONTAINERS_UNCHECKED, history->unseen,
+			       "these ranks left the pool unobserved; unless they were drained, "
+			       "containers may have lost data");
+}
+
+static void
 check_pool(struct pool_check *c)
 {
 	const Health__PoolStatus *status = c->pool->status;
@@ -238,6 +318,7 @@ check_pool(struct pool_check *c)
 		report_unfinished(c);
 		return;
 	}
+	check_history(c);
 	if (!check_service(c))
 		return;
 	if (status == NULL) {
@@ -247,6 +328,11 @@ check_pool(struct pool_check *c)
 	check_availability(c);
 	check_targets(c);
 	check_rebuild(c);
+	if (status->self_heal_off)
+		report(c, HEALTH_SELF_HEAL_DISABLED,
+		       "the pool property self_heal lacks exclude or rebuild, so the pool does not "
+		       "recover from a failed rank by itself",
+		       NULL, "dmg pool set-prop ", " 'self_heal:exclude;rebuild'");
 	for (size_t i = 0; i < status->n_tiers; i++)
 		check_tier(c, status->tiers[i]);
 	if (status->n_tiers == 0)

@@ -14,22 +14,58 @@ compare_names(const void *a, const void *b)
 	return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* A rank that is not a member counts as a domain of its own. */
-static size_t
-count_domains(struct health_run *run, const struct rank_set *ranks)
+int
+health_count_domains(const struct rank_set *ranks, health_domain_fn domain_of, const void *arg,
+		     size_t *ret)
 {
 	struct domains domains = {0};
 	size_t         count   = rank_set_count(ranks);
+	int            r       = 0;
 
-	for (size_t i = 0; i < run->facts->n_ranks; i++)
-		if (rank_set_has(ranks, run->facts->ranks[i]->rank))
-			health_note_error(
-			    run, vec_push(&domains.names, run->facts->ranks[i]->fault_domain));
+	rank_set_foreach(ranks, rank)
+	{
+		const char *name = domain_of((uint32_t)rank, arg);
+
+		if (name != NULL && r == 0)
+			r = vec_push(&domains.names, name);
+	}
 	if (domains.names.n > 1)
 		qsort(domains.names.v, domains.names.n, sizeof(const char *), compare_names);
 	for (size_t i = 1; i < domains.names.n; i++)
 		count -= str_eq(domains.names.v[i], domains.names.v[i - 1]);
 	vec_fini(&domains.names);
+	if (r == 0)
+		*ret = count;
+	return r;
+}
+
+int
+health_ranks_remove(struct rank_set *set, const struct rank_set *other)
+{
+	rank_set_foreach(other, rank)
+	{
+		int r = rank_set_del(set, (uint32_t)rank);
+
+		if (r < 0)
+			return r;
+	}
+	return 0;
+}
+
+static const char *
+domain_in_facts(uint32_t number, const void *arg)
+{
+	const Health__Rank *rank = health_find_rank(arg, number);
+
+	return rank != NULL ? rank->fault_domain : NULL;
+}
+
+static size_t
+count_domains(struct health_run *run, const struct rank_set *ranks)
+{
+	size_t count = 0;
+
+	health_note_error(run, health_count_domains(ranks, domain_in_facts, run, &count));
 	return count;
 }
 
@@ -71,13 +107,16 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run,
 {
 	_cleanup_(rank_set_fini) struct rank_set in_use = RANK_SET_INIT, dead = RANK_SET_INIT,
 						 failed = RANK_SET_INIT;
-	bool not_rebuilt =
-	    status->degraded || status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE;
+	bool rebuilding = status->degraded || status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE;
 	size_t n_domains;
 
 	parse_ranks(run, &in_use, status->enabled_ranks);
 	parse_ranks(run, &loss->disabled, status->disabled_ranks);
 	parse_ranks(run, &dead, status->dead_ranks);
+	if (status->degraded)
+		parse_ranks(run, &loss->unrebuilt,
+			    status->has_unrebuilt_ranks ? status->unrebuilt_ranks
+							: status->disabled_ranks);
 	if (has_partly_disabled_ranks(status, rank_set_count(&in_use),
 				      rank_set_count(&loss->disabled)))
 		health_note_error(run, rank_set_merge(&in_use, &loss->disabled));
@@ -87,14 +126,15 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run,
 	    health_note_error(run, rank_set_add(&loss->down, (uint32_t)rank));
 
 	health_note_error(run, rank_set_copy(&failed, &loss->down));
-	if (not_rebuilt) {
-		health_note_error(run, rank_set_merge(&failed, &loss->disabled));
-		health_note_error(run, rank_set_merge(&in_use, &loss->disabled));
-	}
+	health_note_error(run, rank_set_merge(&failed, &loss->unrebuilt));
+	health_note_error(run, rank_set_merge(&in_use, &loss->unrebuilt));
+	loss->failed_ranks   = rank_set_count(&failed);
 	loss->failed_domains = count_domains(run, &failed);
 	/* The pool does not say where it rebuilds, so assume that it is another domain. */
-	if (stop != NULL && not_rebuilt && rank_set_empty(&loss->disabled))
+	if (stop != NULL && rebuilding && rank_set_empty(&loss->unrebuilt)) {
+		loss->failed_ranks++;
 		loss->failed_domains++;
+	}
 	/* A pool that has shrunk to n domains holds at most n copies. */
 	n_domains = count_domains(run, &in_use);
 	if (!status->single_copy && n_domains > 0)
@@ -127,4 +167,5 @@ health_pool_loss_fini(struct health_pool_loss *loss)
 	rank_set_fini(&loss->service_down);
 	rank_set_fini(&loss->down);
 	rank_set_fini(&loss->disabled);
+	rank_set_fini(&loss->unrebuilt);
 }

@@ -96,6 +96,14 @@ health_add_reason(struct health_run *run, const char *id, struct health_finding 
 	    finding);
 }
 
+void
+health_add_condition(struct health_run *run, const char *id, struct health_finding finding)
+{
+	add(run,
+	    (struct health_line){.id = id, .severity = HEALTH_WARN, .order = _HEALTH_CHECK_MAX},
+	    finding);
+}
+
 /* Addresses that are not valid in a host list stay as they are. NULL without memory. */
 static char *
 fold_hosts(const struct strbuf *hosts)

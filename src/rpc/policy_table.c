@@ -126,10 +126,13 @@ const struct rpc_policy rpc_policies[] = {
 	EVENTS(EventsReport,            SERVER,         SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
 	LIVENESS(GetDeadRanks,          SERVER,         SYSTEM,  ALLOWED, DIRECT,   0, NO_AUDIT),
 
+	FACTS(AcknowledgePool,          ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("pool_acknowledge")),
 	FACTS(GetHostFacts,             READER | SERVER, HOST,    ALLOWED, DIRECT,   RPC_POLICY_ANY_SYSTEM, NO_AUDIT),
 	FACTS(GetSystemFacts,           READER,         HOST,    ALLOWED, SERIAL,   0, NO_AUDIT),
+	FACTS(RelayListContainers,      SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	FACTS(RelayPoolGetProp,         SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	FACTS(RelayPoolQuery,           SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+	FACTS(RelayPoolQueryTarget,     SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 
 	HEALTH(HostStatus,              READER | SERVER, HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 

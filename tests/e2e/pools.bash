@@ -17,8 +17,8 @@ answer() {
 	rm -f "$H/scm0/answer.$1"
 	[ -z "${2:-}" ] || printf '%s' "$2" >"$H/scm0/answer.$1"
 }
-# calls METHOD: what the engine was asked.
-calls() { grep "^$1" "$H/scm0/fake_engine.calls" 2>/dev/null || true; }
+# calls METHOD: what the engine was asked, without the leader's periodic queries of pool maps.
+calls() { grep -s "^$1" "$H/scm0/fake_engine.calls" | grep -v '^PoolQuery .*query_mask=30$' || true; }
 create_request() { # create_request UUID LABEL [MORE FIELDS]
 	echo "{\"uuid\": \"$1\", \"properties\": [{\"number\": 1, \"strval\": \"$2\"}], \"user\": \"u@\", \"user_group\": \"g@\",
 		\"total_bytes\": 100000000, \"tier_ratio\": [0.06, 0.94] ${3:+, $3}}"

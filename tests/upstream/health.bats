@@ -1,20 +1,7 @@
 #!/usr/bin/env bats
 # Our dmg judges systems that run upstream's engine or upstream's server.
-# shellcheck source=hosts.bash
-. "$BATS_TEST_DIRNAME/hosts.bash"
-
-# says PATTERN ARGUMENT...: the output of `dmg system ARGUMENT...` matches.
-says() {
-	dmg system "${@:2}" >"$H/report" 2>&1 || true
-	grep -q "$1" "$H/report"
-}
-expect() {
-	local rc=0
-	wait_until 120 says "$@" || rc=1
-	printf '$ dmg system %s\n%s\n' "${*:2}" "$(cat "$H/report")"
-	return $rc
-}
-rank_of() { dmg_json system query | jq ".response.members[] | select(.addr == \"$(address "$1")\") | .rank"; }
+# shellcheck source=health.bash
+. "$BATS_TEST_DIRNAME/health.bash"
 
 @test "health and ok-to-stop with upstream's engine" {
 	new_site 3 upstream

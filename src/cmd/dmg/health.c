@@ -20,6 +20,20 @@ const struct cli_option dmg_health_options[] = {
     CLI_OPTIONS_END,
 };
 
+const struct cli_option dmg_ok_to_stop_options[] = {
+    {0, "strict", CLI_BOOL, offsetof(struct dmg_ok_to_stop_args, strict),
+     .help = "Answer no instead of a yes with conditions that cannot be checked"},
+    CLI_OPTIONS_END,
+};
+
+const struct cli_word dmg_acknowledge_words[] = {
+    {.name     = "pool",
+     .offset   = offsetof(struct dmg_acknowledge_args, pool),
+     .required = true,
+     .help     = "Label or UUID"},
+    {0},
+};
+
 const struct cli_word dmg_ok_to_stop_words[] = {
     {.name     = "hosts",
      .offset   = offsetof(struct dmg_ok_to_stop_args, hosts),
@@ -63,11 +77,13 @@ dmg_json_health(struct cli_json *j, const void *data)
 static void
 write_verdict(struct cli_json *j, const void *data)
 {
-	const struct daosctl_health_report *report = data;
+	const struct daosctl_health_report *report = data, none = {0};
+	bool                                yes = report->status == DAOSCTL_HEALTH_OK;
 
 	cli_json_object(j);
-	cli_json_set_bool(j, "ok_to_stop", report->status == DAOSCTL_HEALTH_OK);
-	write_problems(j, "reasons", report);
+	cli_json_set_bool(j, "ok_to_stop", yes);
+	write_problems(j, "reasons", yes ? &none : report);
+	write_problems(j, "conditions", yes ? report : &none);
 	cli_json_object_end(j);
 }
 
@@ -195,7 +211,15 @@ dmg_system_ok_to_stop(struct cli_call *call, void *args, struct cli_error *e)
 	r = daosctl_system_ok_to_stop(dmg_control(call), a->hosts, &report, &error);
 	if (r < 0)
 		return request_failed(call, r, &error, e);
-	if (report.status == DAOSCTL_HEALTH_OK)
+	if (a->strict && report.n_problems > 0)
+		report.status = DAOSCTL_HEALTH_ERROR;
+	if (report.status == DAOSCTL_HEALTH_OK && report.n_problems > 0)
+		escape_addf(
+		    &out,
+		    "Yes, but only if the containers have enough redundancy, which was NOT "
+		    "checked: the management service and the pools survive the stop of %s\n",
+		    a->hosts);
+	else if (report.status == DAOSCTL_HEALTH_OK)
 		escape_addf(&out,
 			    "Yes: the management service and all pools survive the stop of %s\n",
 			    a->hosts);
@@ -207,5 +231,39 @@ dmg_system_ok_to_stop(struct cli_call *call, void *args, struct cli_error *e)
 	if (r == 0 && report.status != DAOSCTL_HEALTH_OK)
 		r = cli_error_set(e, -EBUSY, "it is not safe to stop %s", a->hosts);
 	cli_print_envelope(call, write_verdict, &report, e);
+	return r;
+}
+
+static void
+write_acknowledged(struct cli_json *j, const void *data)
+{
+	cli_json_object(j);
+	cli_json_set_bool(j, "acknowledged", *(const bool *)data);
+	cli_json_object_end(j);
+}
+
+int
+dmg_pool_acknowledge(struct cli_call *call, void *args, struct cli_error *e)
+{
+	const struct dmg_acknowledge_args   *a   = args;
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	struct daosctl_error                 error;
+	bool                                 any;
+	int                                  r = cli_refuse_extra(call, e);
+
+	if (r < 0)
+		return r;
+	r = daosctl_pool_acknowledge(dmg_control(call), a->pool, &any, &error);
+	if (r != 0)
+		return request_failed(call, r, &error, e);
+	if (any)
+		escape_addf(&out,
+			    "The failures of pool %s are acknowledged. Damaged containers stay "
+			    "damaged.\n",
+			    a->pool);
+	else
+		escape_addf(&out, "Pool %s has no failure to acknowledge.\n", a->pool);
+	r = dmg_print_text(call, &out, e);
+	cli_print_envelope(call, write_acknowledged, &any, e);
 	return r;
 }

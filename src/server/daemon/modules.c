@@ -174,6 +174,7 @@ new_health(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .harness   = srv_engines_harness(m->engines),
 	    .database  = m->database,
 	    .discovery = m->discovery,
+	    .pools     = m->pools,
 	    .ctl       = m->ctl,
 	    .backup    = m->backup,
 	};

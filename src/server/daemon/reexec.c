@@ -17,6 +17,7 @@
 #include "server/daemon/reexec_socket.h"
 #include "server/daemon/resume_private.h"
 #include "server/db/handover.h"
+#include "server/host/failures.h"
 
 #define QUICK_TICK_MS   2 /* while clients wait */
 #define SLOW_TICK_MS    10
@@ -240,6 +241,7 @@ await_service(struct srv_reexec *x)
 				  "the new program could not take over, so the previous one runs "
 				  "again: %s",
 				  srv_resume_failure(resume));
+		srv_failure_set(SRV_FAILURE_REEXEC, f.description);
 		fail(x, &f);
 	} else if (!serves) {
 		(void)fault_plain(&f, -ETIMEDOUT,

@@ -15,6 +15,7 @@
 #include "server/daemon/reexec_socket.h"
 #include "server/db/handover.h"
 #include "server/eventlog/handover.h"
+#include "server/host/failures.h"
 
 #define CHECK_MS       30000
 #define CHECK_VALID_MS 3000 /* files may change, so an older check is repeated */
@@ -147,6 +148,7 @@ await_check(struct srv_reexec *x)
 				  "the new program did not finish its check within %d s",
 				  CHECK_MS / 1000);
 	if (x->check.fault.set) {
+		srv_failure_set(SRV_FAILURE_REEXEC, x->check.fault.description);
 		srv_reexec_refuse(x, &x->check.fault);
 	} else if (x->check.child == NULL) {
 		x->checked_ms = loop_now_ms(x->loop);
@@ -315,10 +317,12 @@ await_reopen(struct srv_reexec *x)
 	    elapsed_ms(x, x->phase_ms) < REOPEN_MS)
 		return;
 	srv_warmup_end(&x->warmup);
-	if (x->exec_fault.set)
+	if (x->exec_fault.set) {
+		srv_failure_set(SRV_FAILURE_REEXEC, x->exec_fault.description);
 		srv_reexec_refuse(x, &x->exec_fault);
-	else
+	} else {
 		srv_reexec_set_phase(x, SRV_REEXEC_WAITING);
+	}
 }
 
 void

@@ -30,6 +30,7 @@
 #include "server/daemon/reexec.h"
 #include "server/daemon/resume_private.h"
 #include "server/engines/handover.h"
+#include "server/host/failures.h"
 #include "server/host/preflight.h"
 #include "storage/storage.h"
 
@@ -159,13 +160,16 @@ on_hangup(int signum, void *arg)
 	struct fault       f = FAULT_INIT;
 	char               text[1200];
 
+	srv_failure_clear(SRV_FAILURE_LOG_FILE);
+	srv_failure_clear(SRV_FAILURE_CERTIFICATES);
 	if (log_reopen() < 0)
-		log_error("the log file could not be opened again");
+		srv_failure_log(SRV_FAILURE_LOG_FILE, "the log file could not be opened again");
 	if (s->tls == NULL)
 		return;
 	if (sec_tls_reload(s->tls, &f) < 0) {
-		log_error("certificates were not reloaded, the old ones stay in use: %s",
-			  fault_format(&f, text, sizeof(text)));
+		srv_failure_log(SRV_FAILURE_CERTIFICATES,
+				"certificates were not reloaded, the old ones stay in use: %s",
+				fault_format(&f, text, sizeof(text)));
 		return;
 	}
 	rpc_server_retire_peers(s->rpc);

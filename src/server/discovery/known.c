@@ -7,6 +7,7 @@
 #include "common/fs.h"
 #include "common/log.h"
 #include "server/discovery/discovery_private.h"
+#include "server/host/failures.h"
 #include "storage/storage.h"
 
 #define FILE_SUFFIX ".replicas"
@@ -112,10 +113,13 @@ file_written(void *arg)
 	struct file_work     *w = arg;
 	struct srv_discovery *s = w->s;
 
+	srv_failure_clear(SRV_FAILURE_REPLICA_LIST);
 	if (w->err < 0)
-		log_error("%s cannot be written: %s; after a restart this host knows only the "
-			  "replicas of its configuration",
-			  w->path, strerror(-w->err));
+		srv_failure_log(
+		    SRV_FAILURE_REPLICA_LIST,
+		    "%s cannot be written: %s; after a restart this host knows only the "
+		    "replicas of its configuration",
+		    w->path, strerror(-w->err));
 	work_free(w);
 	srv_discovery_wake(s);
 }

@@ -4,6 +4,7 @@
 #include "common/fs.h"
 #include "common/log.h"
 #include "server/eventlog/eventlog_private.h"
+#include "server/host/failures.h"
 
 #define OPS_MAX 512
 #define SYNC_MS 1000
@@ -60,10 +61,18 @@ log_outcome(struct srv_disk *d, const struct srv_disk_op *op)
 	if (d->opened && d->report.damaged > 0)
 		log_notice("%u entries of the event history %s are damaged and are skipped",
 			   d->report.damaged, d->path);
+	/* An operation that only reads proves nothing. */
+	if (err == 0 && d->logged_error != 0 &&
+	    srv_store_state(d->store).last.seq > d->state.last.seq) {
+		d->logged_error = 0;
+		srv_failure_clear(SRV_FAILURE_EVENT_HISTORY);
+	}
 	if (err == 0 || err == -ESRCH || err == -ESTALE || err == d->logged_error)
 		return;
 	d->logged_error = err;
-	log_error("this replica cannot store the event history in %s: %s", d->path, strerror(-err));
+	srv_failure_log(SRV_FAILURE_EVENT_HISTORY,
+			"this replica cannot store the event history in %s: %s", d->path,
+			strerror(-err));
 }
 
 static void

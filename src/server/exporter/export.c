@@ -19,6 +19,7 @@
 #include "server/exporter/host_metrics.h"
 #include "server/exporter/rpc_metrics.h"
 #include "server/exporter/system_metrics.h"
+#include "server/host/failures.h"
 #include "server/host/host.h"
 
 #define SOCKET_NAME "telemetry" /* across exec */
@@ -103,7 +104,8 @@ close_socket(struct srv_export *s)
 static void
 log_failure(int err, const struct fault *f)
 {
-	log_error("telemetry is not exported: %s", f->set ? f->description : strerror(-err));
+	srv_failure_log(SRV_FAILURE_TELEMETRY, "telemetry is not exported: %s",
+			f->set ? f->description : strerror(-err));
 }
 
 static void
@@ -210,8 +212,9 @@ start(struct srv_export *s)
 	int                    r;
 
 	if (host->cfg->telemetry_port < 0 || host->cfg->telemetry_port > UINT16_MAX) {
-		log_error("telemetry is not exported: telemetry_port %lld is not a port",
-			  (long long)host->cfg->telemetry_port);
+		srv_failure_log(SRV_FAILURE_TELEMETRY,
+				"telemetry is not exported: telemetry_port %lld is not a port",
+				(long long)host->cfg->telemetry_port);
 		return 0;
 	}
 	copy_ip(host, s->ip, sizeof(s->ip));
@@ -236,6 +239,7 @@ srv_export_new(const struct srv_export_deps *deps, struct srv_export **ret)
 		return -ENOMEM;
 	s->deps = *deps;
 	s->fd   = -EBADF;
+	srv_failure_clear(SRV_FAILURE_TELEMETRY);
 
 	r = deps->host->cfg->telemetry_port == 0 ? 0 : start(s);
 	if (r < 0) {

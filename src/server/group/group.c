@@ -13,6 +13,7 @@
 #include "server/db/db.h"
 #include "server/engines/engines.h"
 #include "server/group/group.h"
+#include "server/host/failures.h"
 #include "server/host/host.h"
 #include "server/host/subscribers.h"
 
@@ -93,8 +94,9 @@ update_refused(struct srv_group *s, const Mgmt__GroupUpdateResp *resp)
 	char    text[256];
 
 	if (status != s->update_status)
-		log_error("the engine refused a group update, trying on: %s",
-			  der_format(status, text, sizeof(text)));
+		srv_failure_log(SRV_FAILURE_GROUP_UPDATE,
+				"the engine refused a group update, trying on: %s",
+				der_format(status, text, sizeof(text)));
 	s->update_status = status;
 	update_again(s);
 }
@@ -177,7 +179,7 @@ update_done(int err, const struct fault *f, const void *body, size_t len, void *
 		if (err == -EAGAIN)
 			log_debug("group update waits: %s", text);
 		else
-			log_error("group update failed: %s", text);
+			srv_failure_log(SRV_FAILURE_GROUP_UPDATE, "group update failed: %s", text);
 		update_again(s);
 		pass_on_for_update(s, f);
 		return;
@@ -186,6 +188,7 @@ update_done(int err, const struct fault *f, const void *body, size_t len, void *
 	if (resp == NULL || resp->status != 0) {
 		update_refused(s, resp);
 	} else {
+		srv_failure_clear(SRV_FAILURE_GROUP_UPDATE);
 		s->update_status = 0;
 		s->keep_until_ms = 0;
 		run_update_paced(s);
@@ -351,6 +354,8 @@ on_step_down(void *arg)
 	struct srv_group *s = arg;
 
 	s->update_forced = s->update_wanted = false;
+	s->update_status                    = 0;
+	srv_failure_clear(SRV_FAILURE_GROUP_UPDATE);
 	loop_timer_stop(s->retry);
 }
 

@@ -13,6 +13,7 @@ struct srv_db;
 struct srv_discovery;
 struct srv_health;
 struct srv_host;
+struct srv_pools;
 
 /* All borrowed. */
 struct srv_health_deps {
@@ -22,6 +23,7 @@ struct srv_health_deps {
 	struct har_harness    *harness;
 	struct srv_db         *database;
 	struct srv_discovery  *discovery;
+	struct srv_pools      *pools;
 	struct srv_ctl        *ctl;
 	struct srv_backup     *backup;
 };

@@ -13,6 +13,7 @@
 #include "server/backup/backup.h"
 #include "server/ctl/ctl.h"
 #include "server/health/health_private.h"
+#include "server/host/failures.h"
 #include "system/stats.h"
 
 #define ROUND_MS       1000
@@ -54,7 +55,8 @@ struct host_message {
 	Health__Certificate certs[SRV_HEALTH_CERT_KINDS + 1], *cert_list[SRV_HEALTH_CERT_KINDS + 1];
 	Health__EngineError errors[HAR_INSTANCES_MAX], *error_list[HAR_INSTANCES_MAX];
 	Health__EngineError storage[HAR_INSTANCES_MAX], *storage_list[HAR_INSTANCES_MAX];
-	Health__FaultyDevice devices[64], *device_list[64];
+	Health__FaultyDevice  devices[64], *device_list[64];
+	Health__ServerFailure failures[_SRV_FAILURE_MAX], *failure_list[_SRV_FAILURE_MAX];
 };
 
 static void
@@ -181,6 +183,30 @@ add_storage_errors(const struct srv_pool_dirs *dirs, struct host_message *m)
 }
 
 static void
+add_failures(struct host_message *m)
+{
+	static const Health__ServerFailure__Kind kinds[_SRV_FAILURE_MAX] = {
+	    [SRV_FAILURE_LOG_FILE]      = HEALTH__SERVER_FAILURE__KIND__LOG_FILE,
+	    [SRV_FAILURE_CERTIFICATES]  = HEALTH__SERVER_FAILURE__KIND__CERTIFICATES,
+	    [SRV_FAILURE_REEXEC]        = HEALTH__SERVER_FAILURE__KIND__REEXEC,
+	    [SRV_FAILURE_EVENT_HISTORY] = HEALTH__SERVER_FAILURE__KIND__EVENT_HISTORY,
+	    [SRV_FAILURE_TELEMETRY]     = HEALTH__SERVER_FAILURE__KIND__TELEMETRY,
+	    [SRV_FAILURE_REPLICA_LIST]  = HEALTH__SERVER_FAILURE__KIND__REPLICA_LIST,
+	    [SRV_FAILURE_GROUP_UPDATE]  = HEALTH__SERVER_FAILURE__KIND__GROUP_UPDATE,
+	};
+
+	m->facts.failures = m->failure_list;
+	for (enum srv_failure i = 0; i < _SRV_FAILURE_MAX; i++) {
+		if (str_empty(srv_failure_text(i)))
+			continue;
+		health__server_failure__init(&m->failures[i]);
+		m->failures[i].kind                    = kinds[i];
+		m->failures[i].text                    = TEXT(srv_failure_text(i));
+		m->failure_list[m->facts.n_failures++] = &m->failures[i];
+	}
+}
+
+static void
 answer_waiters(const Health__HostStatusResp *status, void *arg)
 {
 	static const char       tag[] = BUILD_TAG;
@@ -208,6 +234,7 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	m.facts.configured_replicas   = s->deps.host->net.configured.v;
 	m.facts.n_configured_replicas = s->deps.host->net.configured.n;
 	m.facts.backup_error          = TEXT(srv_backup_error(s->deps.backup));
+	add_failures(&m);
 	if (db != NULL)
 		add_copy(s, db, &m);
 	m.facts.time_ms = loop_wall_ms(s->loop);

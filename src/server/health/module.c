@@ -41,6 +41,7 @@ on_changed(void *arg)
 	s->listed_version = 0; /* a repaired copy may differ at the same version */
 	srv_inventory_watch(s);
 	srv_schedule_background(s);
+	srv_watch_wake(s);
 }
 
 int
@@ -59,6 +60,8 @@ srv_health_new(const struct srv_health_deps *deps, struct srv_health **ret)
 
 	r = srv_schedule_init(s);
 	if (r == 0)
+		r = srv_watch_init(s);
+	if (r == 0)
 		r = srv_db_subscribe(deps->database, SRV_DB_CHANGED, on_changed, s);
 	if (r == 0)
 		r = srv_db_subscribe(deps->database, SRV_DB_LEADING, on_changed, s);
@@ -69,10 +72,13 @@ int
 srv_health_register(struct srv_health *s, struct rpc_server *rpc)
 {
 	static const struct rpc_method_handler handlers[] = {
+	    {"AcknowledgePool", srv_acknowledge_pool},
 	    {"GetHostFacts", get_host_facts},
 	    {"GetSystemFacts", srv_get_system_facts},
 	    {"RelayPoolQuery", srv_relay_pool_request},
 	    {"RelayPoolGetProp", srv_relay_pool_request},
+	    {"RelayPoolQueryTarget", srv_relay_pool_request},
+	    {"RelayListContainers", srv_relay_pool_request},
 	};
 
 	return rpc_server_add_handlers(rpc, &health__facts_svc__descriptor, handlers,
@@ -87,6 +93,7 @@ srv_health_detach(struct srv_health *s)
 	s->detached = true;
 	srv_local_finish(s);
 	srv_schedule_fini(s);
+	s->watch_tick = loop_timer_free(s->watch_tick);
 	srv_hosts_clear(s);
 	srv_health_pools_clear(s);
 	srv_relays_clear(s);

@@ -33,7 +33,8 @@ on_reply(int err, const struct fault *f, const void *body, size_t len, void *arg
 static int
 start(struct srv_health *s, struct rpc_call *call, const ProtobufCMessage *req)
 {
-	bool is_query = req->descriptor == &mgmt__pool_query_req__descriptor;
+	const ProtobufCMethodDescriptor *method = protobuf_c_service_descriptor_get_method_by_name(
+	    &health__facts_svc__descriptor, rpc_call_method(call)->name);
 	_cleanup_(freep) struct srv_relay *relay = NULL;
 	int                                r;
 
@@ -42,13 +43,9 @@ start(struct srv_health *s, struct rpc_call *call, const ProtobufCMessage *req)
 	relay = malloc(sizeof(*relay));
 	if (relay == NULL || vec_push(&s->relays, relay) < 0)
 		return -ENOMEM;
-	*relay = (struct srv_relay){.owner    = s,
-				    .call     = call,
-				    .response = is_query ? &mgmt__pool_query_resp__descriptor
-							 : &mgmt__pool_get_prop_resp__descriptor};
+	*relay = (struct srv_relay){.owner = s, .call = call, .response = method->output};
 
-	r = har_harness_call(s->deps.harness,
-			     is_query ? DRPC_MGMT_POOL_QUERY : DRPC_MGMT_POOL_GET_PROP, req,
+	r = har_harness_call(s->deps.harness, srv_pool_query_method(req), req,
 			     SRV_HEALTH_POOL_REQUEST_MS, on_reply, relay, &relay->engine_call);
 	if (r < 0)
 		s->relays.n--;

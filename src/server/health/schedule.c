@@ -120,6 +120,8 @@ queue_for_request(struct srv_health *s, bool all)
 	vec_foreach (&s->pools, entry) {
 		struct srv_health_pool *pool = *entry;
 
+		if (all)
+			srv_pool_count_containers(pool);
 		if (pool->ready &&
 		    (all || (s->pools.n <= SMALL_POOLS && s->hosts.n <= SMALL_HOSTS) ||
 		     !srv_check_is_current(s, &pool->check) ||

@@ -61,12 +61,13 @@ describe_pool(const struct srv_health *s, const struct sys_pool *record,
 	ret->n_service_ranks = record->n_replicas;
 	if (pool->check.awaited && pool->check.finished_ms < since_ms) {
 		ret->error = TEXT("no answer in time");
-		if (pool->probe != NULL)
-			health_pool_probe_result(pool->probe, ret);
+		if (pool->query.probe != NULL)
+			health_pool_probe_result(pool->query.probe, ret);
 	} else if (pool->result != NULL && srv_check_is_current(s, &pool->check)) {
 		health_pool_probe_result(pool->result, ret);
 	}
-	ret->held = sys_pool_is_held(record);
+	ret->history = srv_history_read(pool);
+	ret->held    = sys_pool_is_held(record);
 	if (ret->held || (pool->ready && !pool->has_answered && ret->status == NULL))
 		ret->missing = srv_inventory_lacks(s, record, pool);
 }
@@ -82,6 +83,7 @@ srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, 
 	_cleanup_(freep) Health__Rank **ranks = srv_make_rows(members.n, sizeof(Health__Rank));
 	_cleanup_(freep) Health__Pool **pools = srv_make_rows(records.n, sizeof(Health__Pool));
 	_cleanup_(srv_unlisted_pools_fini) struct srv_unlisted_pools unlisted = {0};
+	int                                                          r        = 0;
 
 	if (hosts == NULL || ranks == NULL || pools == NULL ||
 	    srv_inventory_unlisted(s, &unlisted) < 0)
@@ -108,5 +110,12 @@ srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, 
 	facts.n_pools          = records.n;
 	facts.unlisted_pools   = unlisted.v;
 	facts.n_unlisted_pools = unlisted.n;
-	return fn(&facts, arg);
+	for (size_t i = 0; i < records.n; i++)
+		if (pools[i]->history == NULL)
+			r = -ENOMEM;
+	if (r == 0)
+		r = fn(&facts, arg);
+	for (size_t i = 0; i < records.n; i++)
+		health_history_freep(&pools[i]->history);
+	return r;
 }

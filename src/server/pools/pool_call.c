@@ -324,6 +324,24 @@ prepare(struct pool_call *c, bool locked, struct rpc_status *ret)
 	return r;
 }
 
+void
+srv_pools_on_map_request(struct srv_pools *s, srv_pool_map_fn fn, void *arg)
+{
+	s->on_map_request     = fn;
+	s->on_map_request_arg = arg;
+}
+
+static void
+notify_map_request(const struct pool_call *c)
+{
+	bool is_drain = c->m->drpc == DRPC_MGMT_POOL_DRAIN;
+
+	if (c->s->on_map_request != NULL && (is_drain || c->m->drpc == DRPC_MGMT_POOL_EXCLUDE ||
+					     c->m->drpc == DRPC_MGMT_POOL_REINTEGRATE))
+		c->s->on_map_request(&c->pool, *(uint32_t *)field_of(c->req, "rank", NULL), is_drain,
+				     c->s->on_map_request_arg);
+}
+
 static void
 answered(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 {
@@ -341,6 +359,8 @@ answered(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 		if (err < 0)
 			srv_error_status(err, &copy, &failed);
 	}
+	if (failed.code == RPC_OK)
+		notify_map_request(c);
 	if (c->has_lock) { /* before the caller hears of it and may want it again */
 		srv_pool_unlock(c->s, &c->pool);
 		c->has_lock = false;

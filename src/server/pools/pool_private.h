@@ -48,6 +48,8 @@ struct srv_pools {
 	struct loop_timer *left_timer;
 	VEC(struct srv_props_call *) props_calls; /* oldest first; see upcall_props.c */
 	struct ctl_ms_call *props_request;
+	srv_pool_map_fn     on_map_request;
+	void               *on_map_request_arg;
 };
 /* ---- pool_engine.c ---- */
 

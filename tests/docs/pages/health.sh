@@ -5,6 +5,9 @@ block check-the-system
 printed '^OK$'
 block before-you-stop-hosts
 printed '^Yes'
+dmg pool create --scm-size 32M tank
+block after-a-pool-has-lost-ranks
+printed 'no failure to acknowledge'
 
 checks=$(sed -n 's/^\tX(\([A-Z_]*\), \([A-Z]*\)).*/\1 \2/p' "$SOURCE_DIR/src/health/health.h")
 while read -r id severity; do

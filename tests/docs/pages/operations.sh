@@ -79,7 +79,7 @@ holds '.active_targets == 4' pool query tank
 block remove-a-host
 block remove-a-host 2
 holds '.active_targets == 3' pool query tank
-eventually dmg system health --ignore RANK_ADMIN_EXCLUDED,POOL_DEGRADED
+eventually dmg system health --ignore RANK_ADMIN_EXCLUDED
 value_is_intact
 dmg system clear-exclude --ranks 3
 ssh host4 systemctl start daos_server

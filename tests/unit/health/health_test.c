@@ -83,25 +83,27 @@ setup(void **state)
 			    .service_ranks = {6, 8, 10}};
 	for (unsigned i = 0; i < HOSTS; i++)
 		add_host(i);
-	s.facts.time_ms        = NOW_S * 1000ULL;
-	s.facts.has_database   = true;
-	s.facts.hosts          = s.host_list;
-	s.facts.n_hosts        = HOSTS;
-	s.facts.ranks          = s.rank_list;
-	s.facts.n_ranks        = ARRAY_SIZE(s.ranks);
-	s.facts.pools          = s.pool_list;
-	s.facts.n_pools        = 1;
-	s.pool.label           = TEXT("tank");
-	s.pool.state           = TEXT("Ready");
-	s.pool.service_ranks   = s.service_ranks;
-	s.pool.n_service_ranks = 3;
-	s.pool.status          = &s.status;
-	s.status.total_targets = 40;
-	s.status.enabled_ranks = TEXT("[6-15]");
-	s.status.has_rd_fac    = true;
-	s.status.rd_fac        = 1;
-	s.status.tiers         = s.tier_list;
-	s.status.n_tiers       = 1;
+	s.facts.time_ms         = NOW_S * 1000ULL;
+	s.facts.has_database    = true;
+	s.facts.hosts           = s.host_list;
+	s.facts.n_hosts         = HOSTS;
+	s.facts.ranks           = s.rank_list;
+	s.facts.n_ranks         = ARRAY_SIZE(s.ranks);
+	s.facts.pools           = s.pool_list;
+	s.facts.n_pools         = 1;
+	s.pool.label            = TEXT("tank");
+	s.pool.state            = TEXT("Ready");
+	s.pool.service_ranks    = s.service_ranks;
+	s.pool.n_service_ranks  = 3;
+	s.pool.status           = &s.status;
+	s.status.total_targets  = 40;
+	s.status.enabled_ranks  = TEXT("[6-15]");
+	s.status.has_rd_fac     = true;
+	s.status.rd_fac         = 1;
+	s.status.has_containers = true;
+	s.status.tiers          = s.tier_list;
+	s.status.n_tiers        = 1;
+	s.tier.nvme             = true;
 	s.tier.total_bytes = s.tier.free_bytes = 1000;
 	return 0;
 }
@@ -461,6 +463,120 @@ a_partly_excluded_rank_still_holds_data(void **state)
 }
 
 static void
+only_unrebuilt_ranks_count_as_failed(void **state)
+{
+	exclude_last_host();
+	s.status.rd_fac  = 0;
+	s.status.rebuild = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	assert_string_equal(problems(), "POOL_DEGRADED POOL_REBUILDING");
+
+	s.status.rd_fac           = 1;
+	s.status.enabled_ranks    = TEXT("[6-11]");
+	s.status.disabled_ranks   = TEXT("[12-15]");
+	s.status.disabled_targets = 16;
+	s.status.degraded         = true;
+	assert_string_equal(problems(), "POOL_UNAVAILABLE POOL_DEGRADED POOL_REBUILDING");
+	s.status.has_unrebuilt_ranks = true;
+	s.status.unrebuilt_ranks     = TEXT("12-13");
+	assert_string_equal(problems(), "POOL_DEGRADED POOL_REBUILDING");
+}
+
+static void
+drained_and_retired_ranks_are_no_degradation(void **state)
+{
+	Health__PoolHistory history = HEALTH__POOL_HISTORY__INIT;
+
+	exclude_last_host();
+	s.pool.history        = &history;
+	history.drained_ranks = TEXT("14");
+	assert_string_equal(problems(), "POOL_DEGRADED");
+	assert_string_equal(report.problems.v[0].ranks, "15");
+	s.ranks[15].state = TEXT("adminexcluded");
+	assert_string_equal(problems(), "RANK_ADMIN_EXCLUDED");
+	s.status.degraded = true;
+	assert_string_equal(problems(), "RANK_ADMIN_EXCLUDED POOL_DEGRADED");
+}
+
+static void
+past_failures_are_reported_without_an_answer_of_the_pool(void **state)
+{
+	Health__PoolHistory history = HEALTH__POOL_HISTORY__INIT;
+	Health__PoolFailure failure = HEALTH__POOL_FAILURE__INIT;
+
+	s.pool.history    = &history;
+	history.tolerated = &failure;
+	assert_string_equal(problems(), "CONTAINERS_UNCHECKED");
+	history.exceeded = &failure;
+	s.pool.status    = NULL;
+	assert_string_equal(problems(), "POOL_RD_FAC_EXCEEDED POOL_UNCHECKED");
+	assert_non_null(strstr(report.problems.v[0].fix, "dmg pool acknowledge tank"));
+}
+
+static void
+containers_make_a_yes_conditional(void **state)
+{
+	s.status.containers = 1;
+	assert_string_equal(reasons(HOST(20)), "");
+	assert_string_equal(reasons(HOST(6)), HEALTH_STOP_CONTAINERS);
+	assert_int_equal(report.status, HEALTH_WARN);
+	assert_non_null(strstr(report.problems.v[0].summary, "at least 1 (2 with rd_lvl rank)"));
+	assert_string_equal(reasons(HOST(6) | HOST(7)), "STOP_POOL_REDUNDANCY");
+	s.status.containers     = 0;
+	s.status.has_containers = false;
+	assert_string_equal(reasons(HOST(6)), HEALTH_STOP_CONTAINERS);
+}
+
+static void
+a_pool_is_full_where_the_engine_refuses_writes(void **state)
+{
+	static const struct {
+		bool        nvme;
+		uint32_t    space_rb;
+		uint64_t    total, free;
+		const char *expected;
+	} cases[] = {
+	    /* As upstream's engine reported them after DER_NOSPACE. */
+	    {false, 5, 400003072, 57989024, "POOL_FULL"},
+	    {false, 5, 150003712, 2864960, "POOL_FULL"},
+	    {false, 5, 1000001536, 186128340, "POOL_FULL"},
+	    {false, 30, 1000001536, 250002644, "POOL_FULL"},
+	    /* From its rules. */
+	    {true, 5, 1000 * GIB, 50 * GIB, "POOL_FULL"},
+	    {true, 0, 1000 * GIB, 50 * GIB, "POOL_NEARLY_FULL"},
+	    {false, 5, 100 * GIB, 30 * GIB, "POOL_NEARLY_FULL"},
+	    {false, 5, 400003072, 300000000, ""},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		s.tier.nvme        = cases[i].nvme;
+		s.tier.total_bytes = cases[i].total * s.status.total_targets;
+		s.tier.free_bytes  = cases[i].free * s.status.total_targets;
+		s.status.space_rb  = cases[i].space_rb;
+		assert_string_equal(problems(), cases[i].expected);
+	}
+}
+
+static void
+lasting_failures_of_a_server_are_reported(void **state)
+{
+	Health__ServerFailure failure = HEALTH__SERVER_FAILURE__INIT, *list = &failure;
+
+	s.host_facts[9].failures   = &list;
+	s.host_facts[9].n_failures = 1;
+	failure.kind               = HEALTH__SERVER_FAILURE__KIND__CERTIFICATES;
+	assert_string_equal(problems(), "RELOAD_FAILED");
+	failure.kind = HEALTH__SERVER_FAILURE__KIND__REPLICA_LIST;
+	assert_string_equal(problems(), "REPLICA_LIST_UNSAVED");
+	failure.kind = HEALTH__SERVER_FAILURE__KIND__EVENT_HISTORY;
+	assert_string_equal(problems(), ""); /* it is no replica any more */
+	s.host_facts[0].failures   = &list;
+	s.host_facts[0].n_failures = 1;
+	assert_string_equal(problems(), "EVENT_HISTORY_FAILED");
+	failure.kind = HEALTH__SERVER_FAILURE__KIND__GROUP_UPDATE;
+	assert_string_equal(problems(), "GROUP_UPDATE_FAILED");
+}
+
+static void
 the_last_domain_and_the_only_copy_must_stay(void **state)
 {
 	s.status.single_copy = true;
@@ -615,6 +731,12 @@ main(void)
 	    CASE(excluded_ranks_count_until_they_are_rebuilt),
 	    CASE(a_rebuild_without_excluded_ranks_counts),
 	    CASE(a_partly_excluded_rank_still_holds_data),
+	    CASE(only_unrebuilt_ranks_count_as_failed),
+	    CASE(drained_and_retired_ranks_are_no_degradation),
+	    CASE(past_failures_are_reported_without_an_answer_of_the_pool),
+	    CASE(containers_make_a_yes_conditional),
+	    CASE(a_pool_is_full_where_the_engine_refuses_writes),
+	    CASE(lasting_failures_of_a_server_are_reported),
 	    CASE(the_last_domain_and_the_only_copy_must_stay),
 	    CASE(a_host_of_another_system_does_not_have_our_ranks),
 	    CASE(a_listed_replica_of_another_system_has_not_diverged),

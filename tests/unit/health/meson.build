@@ -1,1 +1,1 @@
-unit_tests = ['health']
+unit_tests = ['health', 'pool_history', 'pool_probe']

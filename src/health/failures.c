@@ -1,0 +1,54 @@
+/* Reports the failures that a server has logged and that still last. */
+#include <stdio.h>
+
+#include "health/health_private.h"
+
+#define FIX_RELOAD "on these hosts: fix the cause; then systemctl reload daos_server"
+
+static const struct {
+	enum health_check check;
+	bool        of_replica; /* a host that is no replica any more makes no further attempt */
+	const char *fix;
+} kinds[] = {
+    [HEALTH__SERVER_FAILURE__KIND__LOG_FILE]     = {HEALTH_RELOAD_FAILED, false, FIX_RELOAD},
+    [HEALTH__SERVER_FAILURE__KIND__CERTIFICATES] = {HEALTH_RELOAD_FAILED, false, FIX_RELOAD},
+    [HEALTH__SERVER_FAILURE__KIND__REEXEC] =
+	{HEALTH_RELOAD_FAILED, false, "on these hosts: fix the cause; then daos_server reexec"},
+    [HEALTH__SERVER_FAILURE__KIND__EVENT_HISTORY] =
+	{HEALTH_EVENT_HISTORY_FAILED, true,
+	 "on these hosts: check the space and permissions of that file; the next event clears "
+	 "this"},
+    [HEALTH__SERVER_FAILURE__KIND__TELEMETRY] =
+	{HEALTH_TELEMETRY_FAILED, false,
+	 "on these hosts: free or change telemetry_port; then daos_server reexec"},
+    [HEALTH__SERVER_FAILURE__KIND__REPLICA_LIST] =
+	{HEALTH_REPLICA_LIST_UNSAVED, false,
+	 "on these hosts: make that file writable and update mgmt_svc_replicas; then daos_server "
+	 "reexec"},
+    [HEALTH__SERVER_FAILURE__KIND__GROUP_UPDATE] =
+	{HEALTH_GROUP_UPDATE_FAILED, true,
+	 "read the engine logs of this host; if it lasts, stop and start its ranks"},
+};
+
+void
+health_check_failures(struct health_run *run, const Health__Host *host)
+{
+	const Health__HostFacts *facts = health_host_facts(host);
+
+	for (size_t i = 0; i < facts->n_failures; i++) {
+		size_t kind = (size_t)facts->failures[i]->kind;
+		char   summary[HEALTH_TEXT_SIZE];
+
+		if (kind >= ARRAY_SIZE(kinds) || kinds[kind].fix == NULL ||
+		    (kinds[kind].of_replica && host->role == HEALTH__HOST__ROLE__MEMBER))
+			continue;
+		(void)snprintf(summary, sizeof(summary), "%s%s",
+			       kind == HEALTH__SERVER_FAILURE__KIND__REEXEC
+				   ? "the latest reexec failed: "
+				   : "",
+			       facts->failures[i]->text);
+		health_add(run, kinds[kind].check,
+			   (struct health_finding){
+			       .summary = summary, .fix = kinds[kind].fix, .host = host});
+	}
+}

@@ -1,0 +1,157 @@
+/* Derives a pool's failures from successive views of its map. */
+#include "health/pool_history.h"
+
+#include "health/health_private.h"
+
+struct view {
+	struct rank_set excluded, unrebuilt;
+};
+
+static void
+view_fini(struct view *view)
+{
+	rank_set_fini(&view->excluded);
+	rank_set_fini(&view->unrebuilt);
+}
+
+static int
+parse(struct rank_set *set, const char *text)
+{
+	int r = rank_set_parse(set, text, NULL);
+
+	return r == 0 || r == -ENOMEM ? r : -EBADMSG;
+}
+
+static int
+store(char **field, const struct rank_set *set)
+{
+	char *text = rank_set_text(set);
+
+	if (text == NULL)
+		return -ENOMEM;
+	if (*field != protobuf_c_empty_string)
+		free(*field);
+	*field = text;
+	return 0;
+}
+
+/* Adds a failure to those that were not acknowledged yet. */
+static int
+note(Health__PoolFailure **slot, const struct rank_set *ranks, size_t domains,
+     const struct health_observation *o)
+{
+	_cleanup_(rank_set_fini) struct rank_set all = RANK_SET_INIT;
+
+	if (*slot == NULL) {
+		*slot = malloc(sizeof(**slot));
+		if (*slot == NULL)
+			return -ENOMEM;
+		health__pool_failure__init(*slot);
+	}
+	(*slot)->time_ms = o->time_ms;
+	(*slot)->domains = MAX((*slot)->domains, (uint32_t)domains);
+	(*slot)->rd_fac  = o->status->rd_fac;
+	return parse(&all, (*slot)->ranks)
+		   ?: rank_set_merge(&all, ranks) ?: store(&(*slot)->ranks, &all);
+}
+
+static bool
+may_have_containers(const Health__PoolStatus *status)
+{
+	return !status->has_containers || status->containers > 0;
+}
+
+/*
+ * Only a rank that has newly failed makes a failure, so an acknowledgement holds during the rebuild.
+ * A pool is degraded without such a rank if its reintegration began before it was seen.
+ */
+static int
+note_seen(Health__PoolHistory *history, const struct view *before, const struct view *now,
+	  const struct health_observation *o)
+{
+	bool   is_new  = o->status->degraded && !history->degraded;
+	size_t domains = 0;
+	int    r;
+
+	rank_set_foreach(&now->unrebuilt, rank) is_new =
+	    is_new || !rank_set_has(&before->unrebuilt, (uint32_t)rank);
+	if (!is_new)
+		return 0;
+	r = health_count_domains(&now->unrebuilt, o->domain_of, o->arg, &domains);
+	if (r < 0)
+		return r;
+	domains = MAX(domains, (size_t)1);
+	if (domains > o->status->rd_fac)
+		return note(&history->exceeded, &now->unrebuilt, domains, o);
+	if (may_have_containers(o->status))
+		return note(&history->tolerated, &now->unrebuilt, domains, o);
+	return 0;
+}
+
+/* Ranks that have left the pool since the last view, without a known drain and already rebuilt. */
+static int
+note_unseen(Health__PoolHistory *history, const struct view *before, const struct view *now,
+	    const struct rank_set *drained, const struct health_observation *o)
+{
+	_cleanup_(rank_set_fini) struct rank_set unseen  = RANK_SET_INIT;
+	size_t                                   domains = 0;
+	int                                      r       = rank_set_copy(&unseen, &now->excluded)
+		    ?: health_ranks_remove(&unseen, &before->excluded)
+		    ?: health_ranks_remove(&unseen, &now->unrebuilt)
+		    ?: health_ranks_remove(&unseen, drained);
+
+	if (r < 0 || rank_set_empty(&unseen) || !may_have_containers(o->status))
+		return r;
+	return health_count_domains(&unseen, o->domain_of, o->arg, &domains)
+		   ?: note(&history->unseen, &unseen, domains, o);
+}
+
+int
+health_history_observe(Health__PoolHistory *history, const struct health_observation *o)
+{
+	_cleanup_(view_fini) struct view         before = {0}, now = {0};
+	_cleanup_(rank_set_fini) struct rank_set drained = RANK_SET_INIT;
+	int r = parse(&before.excluded, history->excluded_ranks)
+		    ?: parse(&before.unrebuilt, history->unrebuilt_ranks)
+		    ?: parse(&drained, history->drained_ranks)
+		    ?: parse(&now.excluded, o->status->disabled_ranks)
+		    ?: parse(&now.unrebuilt, o->status->unrebuilt_ranks);
+
+	if (r == 0)
+		r = note_seen(history, &before, &now, o)
+			?: note_unseen(history, &before, &now, &drained, o)
+			?: health_ranks_remove(&drained, &now.unrebuilt);
+	if (r < 0)
+		return r;
+	history->degraded = o->status->degraded;
+	return store(&history->excluded_ranks, &now.excluded)
+		   ?: store(&history->unrebuilt_ranks, &now.unrebuilt)
+		   ?: store(&history->drained_ranks, &drained);
+}
+
+int
+health_history_set_drained(Health__PoolHistory *history, uint32_t rank, bool drained)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	int                                      r     = parse(&ranks, history->drained_ranks);
+
+	if (r == 0)
+		r = drained ? rank_set_add(&ranks, rank) : rank_set_del(&ranks, rank);
+	return r < 0 ? r : store(&history->drained_ranks, &ranks);
+}
+
+bool
+health_history_acknowledge(Health__PoolHistory *history)
+{
+	Health__PoolFailure **slots[] = {&history->exceeded, &history->tolerated, &history->unseen};
+	bool                  any     = false;
+
+	for (size_t i = 0; i < ARRAY_SIZE(slots); i++) {
+		if (*slots[i] == NULL)
+			continue;
+		health__pool_failure__free_unpacked(*slots[i], NULL);
+		*slots[i] = NULL;
+		any       = true;
+	}
+	return any;
+}

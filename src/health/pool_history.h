@@ -1,0 +1,35 @@
+/*
+ * What the leader remembers about a pool. Upstream's engine marks a container as damaged when more
+ * fault domains are excluded and not yet rebuilt than the container's rd_fac. The mark stays, but the
+ * pool map shows the cause only until the rebuild ends, and then cannot tell a failure from a drain.
+ *
+ * The functions edit an unpacked message. They return 0, -ENOMEM or -EBADMSG; after a failure the
+ * message is fit only to be freed.
+ */
+#pragma once
+
+#include "common/ranks.h"
+#include "health/facts.pb-c.h"
+
+/* The fault domain of a rank. NULL: it is no member, and counts as a domain of its own. */
+typedef const char *(*health_domain_fn)(uint32_t rank, const void *arg);
+
+struct health_observation {
+	const Health__PoolStatus *status; /* with unrebuilt_ranks if it is degraded */
+	uint64_t                  time_ms;
+	health_domain_fn          domain_of;
+	const void               *arg;
+};
+
+int health_history_observe(Health__PoolHistory *history, const struct health_observation *o);
+/* The pool has accepted a drain of the rank, or else its exclusion or reintegration. */
+int health_history_set_drained(Health__PoolHistory *history, uint32_t rank, bool drained);
+/* Forgets the failures so far. Returns whether there were any. */
+bool health_history_acknowledge(Health__PoolHistory *history);
+
+static inline void
+health_history_freep(Health__PoolHistory **history)
+{
+	if (*history != NULL)
+		health__pool_history__free_unpacked(*history, NULL);
+}

@@ -1,0 +1,189 @@
+/* Keeps each pool's history in an attribute of the system database, and serves AcknowledgePool. */
+#include <stdio.h>
+
+#include "common/log.h"
+#include "common/str.h"
+#include "server/health/health_private.h"
+#include "server/pools/pools.h"
+#include "server/request/call.h"
+#include "system/attr_message.h"
+
+#define PREFIX    SYS_ATTR_MGMT "pool_history."
+#define PRUNE_MAX 64
+
+struct key {
+	char s[sizeof(PREFIX) + UUID_TEXT_LEN];
+};
+
+struct write {
+	struct srv_health *owner;
+	struct uuid        pool;
+	uint64_t           number;
+	struct rpc_call   *call; /* of AcknowledgePool, or NULL */
+	bool               acknowledged;
+};
+
+static struct key
+key_of(const struct srv_health_pool *pool)
+{
+	struct key key;
+
+	(void)snprintf(key.s, sizeof(key.s), PREFIX "%s", pool->uuid.s);
+	return key;
+}
+
+/* With the changes that are not committed yet. */
+static const char *
+current_text(const struct srv_health_pool *pool)
+{
+	struct sys_db *db = srv_health_db(pool->owner);
+
+	if (pool->unwritten != NULL)
+		return pool->unwritten;
+	return (db != NULL ? sys_db_attr(db, key_of(pool).s) : NULL) ?: "";
+}
+
+Health__PoolHistory *
+srv_history_read(const struct srv_health_pool *pool)
+{
+	return (Health__PoolHistory *)sys_attr_to_message(&health__pool_history__descriptor,
+							  current_text(pool));
+}
+
+bool
+srv_history_differs(const struct srv_health_pool *pool, const Health__PoolHistory *history)
+{
+	_cleanup_(freep) char *text = sys_attr_from_message(&history->base);
+
+	return text == NULL || !str_eq(text, current_text(pool));
+}
+
+static void
+on_written(int err, const struct fault *f, void *arg)
+{
+	_cleanup_(freep) struct write *w    = arg;
+	struct srv_health_pool        *pool = srv_health_find_pool(w->owner, &w->pool);
+	Health__AcknowledgePoolResp    resp = HEALTH__ACKNOWLEDGE_POOL_RESP__INIT;
+
+	if (pool != NULL && pool->latest_write == w->number)
+		free(TAKE_PTR(pool->unwritten));
+	resp.acknowledged = w->acknowledged;
+	if (w->call == NULL && err < 0)
+		log_debug("the history of pool %s was not stored: %s", w->pool.s, strerror(-err));
+	else if (w->call != NULL && err < 0)
+		srv_call_fail_db(w->owner->deps.database, w->call, err, f);
+	else if (w->call != NULL)
+		rpc_call_reply(w->call, &resp.base);
+}
+
+static int
+submit(struct srv_health_pool *pool, const Health__PoolHistory *history, struct write how)
+{
+	struct srv_health             *s    = pool->owner;
+	struct key                     key  = key_of(pool);
+	_cleanup_(freep) char         *text = sys_attr_from_message(&history->base);
+	_cleanup_(freep) struct write *w    = malloc(sizeof(*w));
+	int                            r;
+
+	if (text == NULL || w == NULL)
+		return -ENOMEM;
+	if (srv_health_db(s) == NULL)
+		return -ECANCELED;
+	*w        = how;
+	w->owner  = s;
+	w->pool   = pool->uuid;
+	w->number = ++s->history_writes;
+	r = sys_db_set_attrs(srv_health_db(s), &(struct sys_attr){key.s, text}, 1, on_written, w);
+	if (r < 0)
+		return r;
+	pool->latest_write = TAKE_PTR(w)->number;
+	free(pool->unwritten);
+	pool->unwritten = TAKE_PTR(text);
+	return 0;
+}
+
+int
+srv_history_write(struct srv_health_pool *pool, const Health__PoolHistory *history)
+{
+	return srv_history_differs(pool, history) ? submit(pool, history, (struct write){0}) : 0;
+}
+
+/* ---- pools that are gone ---- */
+
+struct orphans {
+	const struct sys_db *db;
+	struct sys_attr      attrs[PRUNE_MAX];
+	size_t               n;
+};
+
+static void
+add_orphan(const char *key, const char *value, void *arg)
+{
+	struct orphans *o = arg;
+	struct uuid     pool;
+
+	if (o->n < PRUNE_MAX && uuid_from_text(key + strlen(PREFIX), &pool) == 0 &&
+	    sys_db_pool(o->db, &pool) == NULL)
+		o->attrs[o->n++] = (struct sys_attr){key, ""};
+}
+
+static void
+on_pruned(int err, const struct fault *f, void *arg)
+{
+	if (err < 0)
+		log_debug("the histories of destroyed pools stay for now: %s", strerror(-err));
+}
+
+void
+srv_history_prune(struct sys_db *db)
+{
+	struct orphans o = {.db = db};
+
+	sys_db_attrs(db, PREFIX, add_orphan, &o);
+	if (o.n > 0)
+		(void)sys_db_set_attrs(db, o.attrs, o.n, on_pruned,
+				       NULL); /* a later call repeats it */
+}
+
+/* ---- AcknowledgePool ---- */
+
+static int
+acknowledge(struct srv_health *s, struct rpc_call *call, const struct uuid *uuid)
+{
+	_cleanup_(health_history_freep) Health__PoolHistory *history = NULL;
+	struct srv_health_pool                              *pool;
+	int r = s->detached ? -ECANCELED : srv_health_pools_update(s);
+
+	if (r < 0)
+		return r;
+	pool = srv_health_find_pool(s, uuid);
+	if (pool == NULL)
+		return -ENOENT;
+	history = srv_history_read(pool);
+	if (history == NULL)
+		return -ENOMEM;
+	return submit(
+	    pool, history,
+	    (struct write){.call = call, .acknowledged = health_history_acknowledge(history)});
+}
+
+void
+srv_acknowledge_pool(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+{
+	struct srv_health *s      = arg;
+	const char        *id     = ((const Health__AcknowledgePoolReq *)req)->id;
+	struct rpc_status  status = RPC_STATUS_INIT;
+	struct uuid        uuid;
+
+	if (srv_pool_resolve(s->deps.pools, id, &uuid, &status) == 0) {
+		int r = acknowledge(s, call, &uuid);
+
+		if (r == -ENOENT)
+			rpc_status_pool_not_found(&status, uuid.s, NULL, NULL);
+		else if (r < 0)
+			srv_call_fail_db(s->deps.database, call, r, NULL);
+	}
+	if (status.code != RPC_OK)
+		rpc_call_fail(call, &status);
+	rpc_status_fini(&status);
+}

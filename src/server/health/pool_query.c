@@ -1,0 +1,165 @@
+/*
+ * Sends the requests of a pool probe. They go straight to an engine of this host and not through
+ * server/pools, where a failed request makes the leader transfer leadership. If no engine runs here,
+ * another server relays them.
+ */
+#include <stdio.h>
+
+#include "common/str.h"
+#include "control/call.h"
+#include "control/client.h"
+#include "server/health/health_private.h"
+
+#define RELAY_KEEP_MS 1000 /* the requests of one probe share a connection */
+
+static void relay_next(struct srv_pool_query *q);
+
+enum drpc_mgmt_method
+srv_pool_query_method(const ProtobufCMessage *request)
+{
+	if (request->descriptor == &mgmt__pool_get_prop_req__descriptor)
+		return DRPC_MGMT_POOL_GET_PROP;
+	if (request->descriptor == &mgmt__pool_query_target_req__descriptor)
+		return DRPC_MGMT_POOL_QUERY_TARGET;
+	if (request->descriptor == &mgmt__list_cont_req__descriptor)
+		return DRPC_MGMT_LIST_CONTAINERS;
+	return DRPC_MGMT_POOL_QUERY;
+}
+
+static const struct sys_pool *
+find_record(const struct srv_health_pool *pool)
+{
+	struct sys_db *db = srv_health_db(pool->owner);
+
+	return db != NULL ? sys_db_pool(db, &pool->uuid) : NULL;
+}
+
+static void
+on_relayed(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
+{
+	struct srv_pool_query *q = arg;
+
+	q->relay = NULL;
+	if (resp != NULL) {
+		health_pool_probe_answer(q->probe, resp);
+		srv_pool_query_continue(q);
+		return;
+	}
+	q->relay_index++;
+	q->relay_failures++;
+	relay_next(q);
+}
+
+static bool
+start_relay(struct srv_pool_query *q, const struct sys_member *member)
+{
+	struct health_pool_request request;
+
+	if (member == NULL || member->state != SYS_MEMBER_JOINED ||
+	    !health_pool_probe_next(q->probe, &request))
+		return false;
+	(void)snprintf(q->relay_method, sizeof(q->relay_method), "Relay%s", request.method);
+	return ctl_call_start(q->pool->owner->deps.client,
+			      &(struct ctl_call_opts){.address  = member->addr,
+						      .service  = &health__facts_svc__descriptor,
+						      .method   = q->relay_method,
+						      .req      = request.message,
+						      .limit_ms = SRV_HEALTH_POOL_REQUEST_MS,
+						      .keep_ms  = RELAY_KEEP_MS,
+						      .cb       = on_relayed,
+						      .arg      = q},
+			      &q->relay) == 0;
+}
+
+static void
+relay_next(struct srv_pool_query *q)
+{
+	const struct sys_pool *record = find_record(q->pool);
+
+	for (; record != NULL && q->relay_failures < record->n_replicas;
+	     q->relay_failures++, q->relay_index++) {
+		uint32_t rank = record->replicas[q->relay_index % record->n_replicas];
+
+		if (start_relay(q, sys_db_member(srv_health_db(q->pool->owner), rank)))
+			return;
+	}
+	health_pool_probe_fail(q->probe, "no engine runs on the server that was asked, and no "
+					 "host of the pool's service answers for it");
+	srv_pool_query_continue(q);
+}
+
+static void
+on_reply(int err, const struct fault *f, const void *body, size_t len, void *arg)
+{
+	struct srv_pool_query     *q = arg;
+	struct health_pool_request request;
+	ProtobufCMessage          *resp = NULL;
+
+	q->call = NULL;
+	if (err == -EAGAIN) {
+		q->relay_failures = 0;
+		relay_next(q);
+		return;
+	}
+	if (err == 0 && health_pool_probe_next(q->probe, &request))
+		resp = protobuf_c_message_unpack(request.response, NULL, len, body);
+	if (resp != NULL)
+		health_pool_probe_answer(q->probe, resp);
+	else
+		health_pool_probe_fail(q->probe, err < 0 ? f->description
+							 : "the engine's answer cannot be read");
+	protobuf_c_message_free_unpacked(resp, NULL);
+	srv_pool_query_continue(q);
+}
+
+void
+srv_pool_query_continue(struct srv_pool_query *q)
+{
+	struct health_pool_request request;
+
+	while (q->probe != NULL && health_pool_probe_next(q->probe, &request)) {
+		int r = har_harness_call(q->pool->owner->deps.harness,
+					 srv_pool_query_method(request.message), request.message,
+					 SRV_HEALTH_POOL_REQUEST_MS, on_reply, q, &q->call);
+
+		if (r == 0)
+			return;
+		health_pool_probe_fail(q->probe, strerror(-r));
+	}
+	q->done(q->pool);
+}
+
+void
+srv_pool_query_start(struct srv_pool_query *q, struct srv_health_pool *pool, unsigned facts,
+		     void (*done)(struct srv_health_pool *pool))
+{
+	struct srv_health     *s      = pool->owner;
+	const struct sys_pool *record = find_record(pool);
+	uint32_t               joined[SYS_POOL_REPLICAS_MAX];
+	size_t                 n = 0;
+
+	q->pool = pool;
+	q->done = done;
+	for (size_t i = 0; record != NULL && i < MIN(record->n_replicas, ARRAY_SIZE(joined)); i++) {
+		const struct sys_member *m = sys_db_member(srv_health_db(s), record->replicas[i]);
+
+		if (m != NULL && (m->state & SYS_MEMBERS_AVAILABLE) != 0)
+			joined[n++] = m->rank;
+	}
+	if (record != NULL && health_pool_probe_new(ctl_client_sys(s->deps.client), pool->uuid.s,
+						    joined, n, &q->probe) == 0) {
+		health_pool_probe_want(q->probe, facts);
+		if (n <= record->n_replicas / 2)
+			health_pool_probe_fail(q->probe, "its service has no quorum");
+	}
+	srv_pool_query_continue(q);
+}
+
+void
+srv_pool_query_cancel(struct srv_pool_query *q)
+{
+	if (q->call != NULL)
+		har_call_cancel(TAKE_PTR(q->call));
+	ctl_call_cancel(TAKE_PTR(q->relay));
+	q->probe = health_pool_probe_free(q->probe);
+}

@@ -1,0 +1,196 @@
+/*
+ * The leader follows the maps of the pools of upstream's engine, whether or not anybody asks for the
+ * health, and records their failures. A look costs one request to the pool's service while nothing
+ * has changed.
+ */
+#include "common/log.h"
+#include "common/str.h"
+#include "harness/embedded.h"
+#include "server/health/health_private.h"
+#include "server/pools/pool_name.h"
+#include "server/pools/pools.h"
+
+#define TICK_MS        1000
+#define LOOK_MS        4000 /* the engine begins a rebuild 5 s after an exclusion */
+#define LOOKS_PER_TICK 8
+#define LOOKS_AT_ONCE  32
+
+static const char *
+domain_of(uint32_t rank, const void *arg)
+{
+	const struct sys_member *member = sys_db_member(arg, rank);
+
+	return member != NULL ? member->fault_domain : NULL;
+}
+
+/* NULL if the status changes nothing or is incomplete. */
+static Health__PoolHistory *
+changed_history(const struct srv_health_pool *pool, const Health__PoolStatus *status)
+{
+	_cleanup_(health_history_freep) Health__PoolHistory *history = NULL;
+	const struct srv_health                             *s       = pool->owner;
+
+	if (status == NULL || status->single_copy || !status->has_unrebuilt_ranks ||
+	    !srv_db_is_leading(s->deps.database) || srv_health_db(s) == NULL)
+		return NULL;
+	history = srv_history_read(pool);
+	if (history == NULL ||
+	    health_history_observe(history,
+				   &(struct health_observation){.status    = status,
+								.time_ms   = loop_wall_ms(s->loop),
+								.domain_of = domain_of,
+								.arg = srv_health_db(s)}) < 0 ||
+	    !srv_history_differs(pool, history))
+		return NULL;
+	return TAKE_PTR(history);
+}
+
+static void
+log_loss(const struct srv_health_pool *pool, const Health__PoolFailure *failure)
+{
+	_cleanup_(health_history_freep) Health__PoolHistory *before = srv_history_read(pool);
+
+	if (failure == NULL || (before != NULL && before->exceeded != NULL &&
+				before->exceeded->time_ms == failure->time_ms))
+		return;
+	log_error("pool %s has lost more fault domains than its rd_fac %u allows; see dmg system "
+		  "health",
+		  srv_pool_name(srv_health_db(pool->owner), &pool->uuid).s, failure->rd_fac);
+}
+
+/* A change is recorded only with the pool's rd_fac. The next look repeats what fails here. */
+static void
+on_looked(struct srv_health_pool *pool)
+{
+	_cleanup_(health_history_freep) Health__PoolHistory *history = NULL;
+	Health__Pool                                         facts   = HEALTH__POOL__INIT;
+
+	if (pool->watch.probe != NULL)
+		health_pool_probe_result(pool->watch.probe, &facts);
+	if (facts.status != NULL)
+		pool->single_copy = facts.status->single_copy;
+	history = changed_history(pool, facts.status);
+	if (history != NULL && !pool->looks_closer) {
+		pool->looks_closer = true;
+		health_pool_probe_want(pool->watch.probe,
+				       HEALTH_POOL_PROPERTIES | HEALTH_POOL_CONTAINERS);
+		srv_pool_query_continue(&pool->watch);
+		return;
+	}
+	if (history != NULL && facts.status != NULL && facts.status->has_rd_fac) {
+		log_loss(pool, history->exceeded);
+		(void)srv_history_write(pool, history);
+	}
+	srv_pool_query_cancel(&pool->watch);
+}
+
+static void
+look(struct srv_health_pool *pool)
+{
+	srv_pool_query_cancel(&pool->watch);
+	pool->looked_ms    = loop_now_ms(pool->owner->loop);
+	pool->looks_closer = false;
+	srv_pool_query_start(&pool->watch, pool, 0, on_looked);
+}
+
+/* The embedded engine remembers lost values itself. */
+static bool
+is_watched(const struct srv_health_pool *pool)
+{
+	struct srv_health   *s      = pool->owner;
+	struct har_instance *engine = har_harness_get(s->deps.harness, 0);
+
+	if (!pool->ready || pool->single_copy)
+		return false;
+	if (!s->knows_engine && engine != NULL) {
+		s->is_embedded  = har_embedded_owns_storage(engine);
+		s->knows_engine = true;
+	}
+	return !s->is_embedded;
+}
+
+/* Returns the pool whose look is most overdue, or NULL. */
+static struct srv_health_pool *
+next_due(struct srv_health *s, bool *ret_any_watched)
+{
+	struct srv_health_pool *oldest  = NULL;
+	size_t                  running = 0;
+
+	vec_foreach (&s->pools, entry) {
+		struct srv_health_pool *pool = *entry;
+
+		if (!is_watched(pool))
+			continue;
+		*ret_any_watched = true;
+		running += pool->watch.probe != NULL;
+		if (pool->watch.probe == NULL &&
+		    (oldest == NULL || pool->looked_ms < oldest->looked_ms))
+			oldest = pool;
+	}
+	if (oldest == NULL || running >= LOOKS_AT_ONCE ||
+	    loop_now_ms(s->loop) - oldest->looked_ms < LOOK_MS - TICK_MS / 2)
+		return NULL;
+	return oldest;
+}
+
+static bool
+may_watch(const struct srv_health *s)
+{
+	return !s->detached && !s->deps.host->stopping && srv_db_is_leading(s->deps.database) &&
+	       srv_health_db(s) != NULL && !srv_check_is_enabled(s->deps.database);
+}
+
+static void
+on_tick(struct loop_timer *timer, void *arg)
+{
+	struct srv_health *s   = arg;
+	bool               any = false;
+
+	if (may_watch(s)) {
+		if (srv_health_pools_update(s) < 0)
+			return;
+		srv_history_prune(srv_health_db(s));
+		for (unsigned i = 0; i < LOOKS_PER_TICK; i++) {
+			struct srv_health_pool *pool = next_due(s, &any);
+
+			if (pool == NULL)
+				break;
+			look(pool);
+		}
+	}
+	if (!any)
+		loop_timer_stop(timer); /* until the next change or election */
+}
+
+void
+srv_watch_wake(struct srv_health *s)
+{
+	if (s->watch_tick != NULL && !loop_timer_active(s->watch_tick) && may_watch(s))
+		loop_timer_start(s->watch_tick, TICK_MS, TICK_MS);
+}
+
+static void
+on_map_request(const struct uuid *uuid, uint32_t rank, bool is_drain, void *arg)
+{
+	_cleanup_(health_history_freep) Health__PoolHistory *history = NULL;
+	struct srv_health                                   *s       = arg;
+	struct srv_health_pool                              *pool    = NULL;
+
+	if (may_watch(s) && srv_health_pools_update(s) == 0)
+		pool = srv_health_find_pool(s, uuid);
+	if (pool == NULL)
+		return;
+	history = srv_history_read(pool);
+	/* Without the record, a drained rank is reported like an excluded one. */
+	if (history != NULL && health_history_set_drained(history, rank, is_drain) == 0)
+		(void)srv_history_write(pool, history);
+	if (is_watched(pool) && pool->watch.probe == NULL)
+		look(pool);
+}
+
+int
+srv_watch_init(struct srv_health *s)
+{
+	srv_pools_on_map_request(s->deps.pools, on_map_request, s);
+	return loop_timer_new(s->loop, on_tick, s, &s->watch_tick);
+}

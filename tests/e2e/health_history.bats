@@ -1,0 +1,98 @@
+#!/usr/bin/env bats
+# Health problems that outlast their cause or come from the server's own failures.
+bats_require_minimum_version 1.5.0
+# shellcheck source=lib.bash
+. "$BATS_TEST_DIRNAME/lib.bash"
+# shellcheck source=pools.bash
+. "$BATS_TEST_DIRNAME/pools.bash"
+
+teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
+
+health_has() { [[ $(dmg system health 2>&1) == *"$1"* ]]; }
+is_logged() { grep -qs "$1" "$H"/*/log/server.log; }
+# pool_map DISABLED_TARGETS DISABLED_RANKS DEGRADED
+pool_map() {
+	each_host answer PoolQuery "{\"total_targets\": 3, \"total_engines\": 3, \"disabled_targets\": $1, \"disabled_ranks\": \"$2\",
+		\"rebuild\": {\"state\": \"DONE\", \"degraded\": $3}, \"tier_stats\": [{\"total\": 1000, \"free\": 1000}]}"
+}
+
+@test "an exceeded rd_fac that nobody saw survives a change of leader until it is acknowledged" {
+	new_hosts 3
+	each_host script_engine
+	each_host start_server --auto-format
+	await_ranks 3
+	wait_until 20 replicas_added 2
+	each_host answer PoolGetProp '{"properties": [{"number": 11, "numval": 0}]}'
+	each_host answer PoolQueryTarget '{"infos": [{"state": "DOWN"}]}'
+	pool_map 1 2 true
+	create "$U1" tank
+	wait_until 20 is_logged '(tank) has lost more fault domains'
+	pool_map 0 '' false
+	dmg system set-attr committed:1
+
+	leader=$(leader_host)
+	on "$leader" stop_server
+	wait_until 20 has_leader "$leader"
+	on "$leader" start_server
+	wait_until 30 dmg system health --ignore POOL_RD_FAC_EXCEEDED
+	health_has '[ERROR] POOL_RD_FAC_EXCEEDED (pool tank, ranks 2)'
+	run -1 dmg pool acknowledge pond
+	run -1 dmg pool acknowledge "$U2"
+	dmg_json pool acknowledge tank | jq -e .response.acknowledged
+	wait_until 20 dmg system health
+	[[ $(dmg pool acknowledge "$U1") == *"no failure"* ]]
+}
+
+@test "containers make the yes of ok-to-stop conditional" {
+	new_hosts 2 1
+	each_host script_engine
+	each_host start_server --auto-format
+	await_ranks 2
+	rank=$(dmg_json system query | jq ".response.members[] | select(.addr == \"$NET.1:$PORT\").rank")
+	each_host answer PoolCreate "{\"svc_reps\": [$rank], \"tgt_ranks\": [0, 1], \"tier_bytes\": [1000, 0]}"
+	each_host answer PoolQuery '{"total_targets": 2, "enabled_ranks": "[0-1]", "rebuild": {"state": "IDLE"}}'
+	each_host answer PoolGetProp '{"properties": [{"number": 11, "numval": 1}]}'
+	create "$U1" tank
+	[[ $(dmg system ok-to-stop --strict "$NET.2") == "Yes: "* ]]
+
+	each_host answer ListContainers "{\"containers\": [{\"uuid\": \"$U2\"}]}"
+	run -0 dmg system ok-to-stop "$NET.2"
+	[[ $output == "Yes, but only if "*STOP_CONTAINER_REDUNDANCY*"dmg system maintenance enter HOSTS"* ]]
+	dmg_json system ok-to-stop "$NET.2" | jq -e '.response | .ok_to_stop and .reasons == [] and .conditions[0].pool == "tank"'
+	run -1 --separate-stderr dmg_json system ok-to-stop --strict "$NET.2"
+	jq -e '.response | (.ok_to_stop | not) and .reasons[0].id == "STOP_CONTAINER_REDUNDANCY"' <<<"$output"
+}
+
+@test "a drained rank is no degradation, but an excluded one is" {
+	new_system 2
+	dmg pool create --scm-size 16MiB --nsvc 1 tank
+	other=$((1 - $(dmg_json pool query tank | jq .response.svc_ldr)))
+	dmg pool drain tank --ranks $other
+	wait_until 10 dmg system health
+	dmg pool reintegrate tank --ranks $other
+	dmg pool exclude tank --ranks $other
+	wait_until 10 health_has POOL_DEGRADED
+}
+
+@test "failed reloads and a failed exporter are reported until they are fixed" {
+	new_host
+	config_line "telemetry_port: $PORT"
+	start_server --auto-format
+	await_ranks 1
+	wait_until 10 health_has TELEMETRY_FAILED
+
+	mv "$H/certs/server.key" "$H/server.key"
+	kill -HUP "$SERVER_PID"
+	wait_until 10 health_has "RELOAD_FAILED (hosts 127.0.0.1:$PORT): certificates were not reloaded"
+	mv "$H/server.key" "$H/certs/server.key"
+	kill -HUP "$SERVER_PID"
+	wait_until 10 dmg system health --ignore TELEMETRY_FAILED
+
+	mv "$H/certs/server.key" "$H/server.key"
+	run -1 "$BIN/daos_server" reexec -o "$H/conf/server.yml"
+	health_has 'the latest reexec failed'
+	mv "$H/server.key" "$H/certs/server.key"
+	config_set /^telemetry_port/d
+	"$BIN/daos_server" reexec -o "$H/conf/server.yml"
+	wait_until 20 dmg system health
+}

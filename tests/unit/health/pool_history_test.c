@@ -1,0 +1,155 @@
+/* Sequences of views of a pool with rd_fac 1. Ranks 0 and 1 share a fault domain. */
+#include "health/pool_history.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define TEXT(s) ((char *)(uintptr_t)(s))
+
+static Health__PoolHistory *history;
+static Health__PoolStatus   status;
+
+static int
+setup(void **state)
+{
+	history = health__pool_history__unpack(NULL, 0, (const uint8_t *)"");
+	health__pool_status__init(&status);
+	status.rd_fac = 1;
+	return history != NULL ? 0 : -1;
+}
+
+static int
+teardown(void **state)
+{
+	health_history_freep(&history);
+	return 0;
+}
+
+static const char *
+domain_of(uint32_t rank, const void *arg)
+{
+	return rank < 2 ? "/a" : NULL;
+}
+
+static void
+see(const char *excluded, const char *unrebuilt, bool degraded)
+{
+	struct health_observation o = {.status = &status, .domain_of = domain_of};
+
+	status.disabled_ranks  = TEXT(excluded);
+	status.unrebuilt_ranks = TEXT(unrebuilt);
+	status.degraded        = degraded;
+	assert_int_equal(health_history_observe(history, &o), 0);
+}
+
+static void
+overlapping_failures_outlast_the_reintegration(void **state)
+{
+	see("[0-1]", "0-1", true);
+	assert_null(history->exceeded);
+	see("[0-2]", "0-2", true);
+	see("[0-2]", "", false);
+	see("", "", false);
+	assert_string_equal(history->exceeded->ranks, "0-2");
+	assert_int_equal(history->exceeded->domains, 2);
+	assert_true(health_history_acknowledge(history));
+	assert_int_equal(health__pool_history__get_packed_size(history), 0);
+}
+
+static void
+failures_after_a_rebuild_are_tolerated(void **state)
+{
+	see("[2]", "2", true);
+	see("[2]", "", false);
+	see("[2-3]", "3", true);
+	assert_null(history->exceeded);
+	assert_null(history->unseen);
+	assert_string_equal(history->tolerated->ranks, "2-3");
+	assert_int_equal(history->tolerated->domains, 1);
+}
+
+static void
+an_acknowledgement_holds_until_another_rank_fails(void **state)
+{
+	see("[2-3]", "2-3", true);
+	assert_true(health_history_acknowledge(history));
+	see("[2-3]", "2-3", true);
+	see("[3]", "3", true);
+	assert_false(health_history_acknowledge(history));
+	see("[3-4]", "3-4", true);
+	assert_string_equal(history->exceeded->ranks, "3-4");
+}
+
+static void
+a_drain_is_no_failure_but_a_drained_rank_can_fail(void **state)
+{
+	status.rd_fac = 0;
+	assert_int_equal(health_history_set_drained(history, 2, true), 0);
+	assert_int_equal(health_history_set_drained(history, 3, true), 0);
+	see("[2]", "", false);
+	assert_false(health_history_acknowledge(history));
+	see("[2-3]", "3", true);
+	assert_string_equal(history->exceeded->ranks, "3");
+	assert_string_equal(history->drained_ranks, "2");
+}
+
+static void
+what_happened_between_two_views_is_not_forgotten(void **state)
+{
+	see("[2-3]", "", false);
+	assert_null(history->exceeded);
+	assert_string_equal(history->unseen->ranks, "2-3");
+	status.rd_fac = 0;
+	see("[2-3]", "", true); /* a rank was excluded and is being reintegrated */
+	assert_int_equal(history->exceeded->domains, 1);
+}
+
+static void
+an_empty_pool_has_no_containers_to_check(void **state)
+{
+	status.has_containers = true;
+	see("[2-3]", "3", true);
+	assert_false(health_history_acknowledge(history));
+}
+
+/* The system database holds these bytes, so later releases must read them. */
+static void
+the_stored_form_is_read(void **state)
+{
+	static const char stored[] = "\x0a\x01\x32\x12\x01\x33\x18\x01\x22\x01\x34"
+				     "\x2a\x09\x08\x07\x12\x01\x35\x18\x02\x20\x01"
+				     "\x32\x02\x18\x01\x3a\x02\x18\x03";
+
+	health_history_freep(&history);
+	history = health__pool_history__unpack(NULL, sizeof(stored) - 1, (const uint8_t *)stored);
+	assert_string_equal(history->excluded_ranks, "2");
+	assert_string_equal(history->unrebuilt_ranks, "3");
+	assert_true(history->degraded);
+	assert_string_equal(history->drained_ranks, "4");
+	assert_int_equal(history->exceeded->time_ms, 7);
+	assert_string_equal(history->exceeded->ranks, "5");
+	assert_int_equal(history->exceeded->domains, 2);
+	assert_int_equal(history->exceeded->rd_fac, 1);
+	assert_int_equal(history->tolerated->domains, 1);
+	assert_int_equal(history->unseen->domains, 3);
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    CASE(overlapping_failures_outlast_the_reintegration),
+	    CASE(failures_after_a_rebuild_are_tolerated),
+	    CASE(an_acknowledgement_holds_until_another_rank_fails),
+	    CASE(a_drain_is_no_failure_but_a_drained_rank_can_fail),
+	    CASE(what_happened_between_two_views_is_not_forgotten),
+	    CASE(the_stored_form_is_read),
+	    CASE(an_empty_pool_has_no_containers_to_check),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
