@@ -9,6 +9,7 @@
 #include "cli/cli_private.h"
 #include "cli/json.h"
 #include "common/escape.h"
+#include "common/fd_io.h"
 #include "common/log.h"
 
 #define DEFAULT_WIDTH 80
@@ -138,6 +139,7 @@ cli_main(const struct cli_app *app, int argc, char *const *argv)
 	void                                *args = NULL;
 	int                                  r;
 
+	fd_open_standard();
 	/* A peer that hangs up must be an error of the write to it, not the end of the process. */
 	(void)signal(SIGPIPE, SIG_IGN);
 	if (!str_empty(getenv("GO_FLAGS_COMPLETION"))) {

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/fs.h"
+#include "common/user_file.h"
 #include "hw/hw.h"
 #include "show/show.h"
 
@@ -87,11 +87,13 @@ local_hardware_dump_topology(struct cli_call *call, const char *output, struct f
 
 	if (r < 0)
 		return r;
+	if (call->json && output != NULL && !str_eq(output, "stdout"))
+		cli_print_notice("--output is not written with --json: redirect standard output");
 	if (call->json)
 		cli_print_envelope(call, write_topology, text, NULL);
 	else if (output == NULL || str_eq(output, "stdout"))
 		(void)fputs(text, stdout); /* bare, whatever lines of the log look like */
-	else if ((r = fs_write_atomic(output, text, strlen(text), 0644)) < 0)
+	else if ((r = user_file_write(output, text, strlen(text), false)) < 0)
 		return fault_plain(f, r, "failed to create \"%s\": %s", output, strerror(-r));
 	return 0;
 }

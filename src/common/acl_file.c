@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "common/acl.h"
-#include "common/fs.h"
 #include "common/str.h"
+#include "common/user_file.h"
 
 #define UTF8_GROWTH 2 /* UTF-8 takes less than twice the bytes of UTF-16 */
 
@@ -184,7 +184,7 @@ acl_read_file(const char *path, struct acl *ret, struct fault *f)
 	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
 	_cleanup_(acl_fini) struct acl       acl  = {0};
 	size_t                               len  = 0;
-	int r = fs_read_file(path, (size_t)ACL_FILE_MAX, &data, &len);
+	int r = user_file_read(path, (size_t)ACL_FILE_MAX, &data, &len);
 
 	if (r == -EFBIG)
 		return fault_plain(f, r,
@@ -192,7 +192,8 @@ acl_read_file(const char *path, struct acl *ret, struct fault *f)
 				   "bytes (at most %d entries)",
 				   path, ACL_FILE_MAX, ACL_BYTES_MAX, ACL_ENTRIES_MAX);
 	if (r < 0)
-		return fault_plain(f, r, "opening ACL file: open %s: %s", path, strerror(-r));
+		return fault_plain(f, r, "opening ACL file: open %s: %s", path,
+				   user_file_strerror(r));
 	r = decode(data, len, &text, f);
 	if (r == 0)
 		r = parse_lines(text.s, &acl, f);

@@ -13,6 +13,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/fd_io.h"
 #include "common/file_replace.h"
 #include "common/str.h"
 
@@ -20,20 +21,17 @@
 #define FIFO_WAIT_MS	2000
 
 /*
- * Refuses a file that is too large and a FIFO that nobody writes to, then makes reads block.
+ * Refuses a FIFO that nobody writes to, then makes reads block.
  * Telling a silent writer from none takes a read, whose byte goes to b.
  */
 static int
-prepare_read(int fd, size_t max_bytes, struct strbuf *b)
+prepare_read(int fd, struct strbuf *b)
 {
 	struct pollfd input = {.fd = fd, .events = POLLIN};
 	struct stat   st;
 
 	if (fstat(fd, &st) != 0)
 		return -errno;
-	/* Files of sysfs claim a page whatever they hold. */
-	if (S_ISREG(st.st_mode) && (uint64_t)st.st_size > MAX(max_bytes, 64 * KIB))
-		return -EFBIG;
 	if (S_ISFIFO(st.st_mode) && poll(&input, 1, FIFO_WAIT_MS) <= 0) {
 		char	first;
 		ssize_t n = read(fd, &first, 1);
@@ -51,23 +49,12 @@ fs_read_file(const char *path, size_t max_bytes, char **ret, size_t *ret_len)
 {
 	_cleanup_(closep) int		     fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	_cleanup_(strbuf_fini) struct strbuf b	= STRBUF_INIT;
-	char				     chunk[16384];
-	ssize_t				     n;
-	int				     r = fd < 0 ? -errno : prepare_read(fd, max_bytes, &b);
+	int				     r  = fd < 0 ? -errno : prepare_read(fd, &b);
 
+	if (r == 0)
+		r = fd_read_all(fd, max_bytes, &b);
 	if (r < 0)
 		return r;
-	while ((n = read(fd, chunk, sizeof(chunk))) != 0) {
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0)
-			return -errno;
-		if (b.len + (size_t)n > max_bytes)
-			return -EFBIG;
-		strbuf_add_len(&b, chunk, (size_t)n);
-	}
-	if (strbuf_error(&b))
-		return strbuf_error(&b);
 	if (ret_len != NULL)
 		*ret_len = b.len;
 	*ret = strbuf_take(&b);

@@ -6,6 +6,7 @@
 
 #include <ctype.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -15,6 +16,7 @@
 
 #include "common/escape.h"
 #include "common/str.h"
+#include "common/user_file.h"
 
 static struct {
 	pthread_mutex_t lock;
@@ -68,7 +70,9 @@ log_set_level(enum log_level level)
 static int
 open_file(const char *path)
 {
-	int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+	int named = user_file_descriptor(path, STDOUT_FILENO);
+	int fd    = named >= 0 ? fcntl(named, F_DUPFD_CLOEXEC, STDERR_FILENO + 1)
+			       : open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
 
 	return fd < 0 ? -errno : fd;
 }
@@ -130,9 +134,9 @@ log_close(void)
 static const char *
 host_name(void)
 {
-	static char name[64];
+	static char name[HOST_NAME_MAX + 1];
 
-	if (name[0] == '\0' && gethostname(name, sizeof(name) - 1) != 0)
+	if (name[0] == '\0' && gethostname(name, sizeof(name)) != 0)
 		(void)snprintf(name, sizeof(name), "localhost");
 	return name;
 }
@@ -191,8 +195,11 @@ add_json_line(struct strbuf *b, enum log_level level, const char *file, int line
 	strbuf_add(b, "\",");
 	if (is_detailed(level))
 		strbuf_addf(b, "\"source\":\"%s:%d\",", base_name(file), line);
-	else if (name != NULL)
-		strbuf_addf(b, "\"extra\":\"%s\",", name);
+	else if (name != NULL) {
+		strbuf_add(b, "\"extra\":");
+		strbuf_add_json(b, name);
+		strbuf_add_char(b, ',');
+	}
 	strbuf_add(b, "\"message\":");
 	strbuf_add_json(b, text);
 	strbuf_add(b, "}\n");
@@ -218,7 +225,7 @@ add_terminal_line(struct strbuf *b, enum log_level level, const char *text)
 static void
 add_file_line(struct strbuf *b, enum log_level level, const char *text, const char *name)
 {
-	strbuf_addf(b, "%s %s ", name, level_names[level]);
+	escape_addf(b, "%s %s ", name, level_names[level]);
 	add_time(b, level, false);
 	strbuf_add_char(b, ' ');
 	add_text(b, text);

@@ -7,6 +7,7 @@ room_sources = files(
   'escape.c',
   'fault.c',
   'fault_domain.c',
+  'fd_io.c',
   'file_replace.c',
   'fs.c',
   'histogram.c',
@@ -33,6 +34,7 @@ room_sources = files(
   'sysprop.c',
   'time_parse.c',
   'timestamp.c',
+  'user_file.c',
   'uuid.c',
   'vec.c',
 )

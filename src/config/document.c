@@ -5,7 +5,7 @@
 #include <string.h>
 #include <yaml.h>
 
-#include "common/fs.h"
+#include "common/user_file.h"
 #include "common/vec.h"
 #include "config/config_private.h"
 #include "config/diagnose.h"
@@ -334,8 +334,11 @@ int
 cfg_read_file(const char *path, char **ret, size_t *ret_len, struct cfg_problems *problems)
 {
 	struct cfg_problem q = {.severity = CFG_ERROR, .stage = CFG_STAGE_READ};
-	int                r = fs_read_file(path, CFG_MAX_BYTES, ret, ret_len);
+	off_t              offset = user_file_is_stdin(path) ? lseek(STDIN_FILENO, 0, SEEK_CUR) : -1;
+	int                r = user_file_read(path, CFG_MAX_BYTES, ret, ret_len);
 
+	if (offset >= 0) /* a server reads its file again after reexec */
+		(void)lseek(STDIN_FILENO, offset, SEEK_SET);
 	if (r == 0 || r == -ENOMEM)
 		return r;
 	if (r == -ENOENT)
@@ -344,6 +347,6 @@ cfg_read_file(const char *path, char **ret, size_t *ret_len, struct cfg_problems
 		(void)fault_plain(&q.fault, r, "%s is larger than 1 MiB, which no configuration is",
 				  path);
 	else
-		(void)fault_plain(&q.fault, r, "reading %s: %s", path, strerror(-r));
+		(void)fault_plain(&q.fault, r, "reading %s: %s", path, user_file_strerror(r));
 	return cfg_problems_add(problems, &q) < 0 ? -ENOMEM : r;
 }

@@ -5,6 +5,7 @@
 
 #include <time.h>
 
+#include "common/fd_io.h"
 #include "loop/loop_private.h"
 
 struct loop_post_item {
@@ -48,6 +49,7 @@ loop_new(struct loop **ret)
 		return -ENOMEM;
 	l->posts_tail = &l->posts_head;
 	pthread_mutex_init(&l->lock, NULL);
+	fd_open_standard(); /* libuv aborts the process when it closes a descriptor below 3 */
 	r = uv_loop_init(&l->uv);
 	if (r < 0)
 		goto fail;

@@ -160,8 +160,6 @@ mig_export(const struct mig_export *req, struct mig_exported *ret, struct fault 
 
 	if (fresh == NULL)
 		return -ENOMEM;
-	if (req->to != NULL && (str_empty(req->to) || (rmdir(to) != 0 && errno != ENOENT)))
-		return fault_plain(f, -EEXIST, "\"%s\" must be a new or empty directory", req->to);
 	r = load(req->dir, &img, &ret->generation, f);
 	if (r == 0)
 		r = check_voters(req, &img, f);
@@ -169,6 +167,8 @@ mig_export(const struct mig_export *req, struct mig_exported *ret, struct fault 
 		r = rep_dir_lock(req->dir, &lock, f);
 	if (r < 0)
 		return r;
+	if (req->to != NULL && (str_empty(req->to) || (rmdir(to) != 0 && errno != ENOENT)))
+		return fault_plain(f, -EEXIST, "\"%s\" must be a new or empty directory", req->to);
 	r = build(req, &img, fresh, ret, f);
 	if (r == 0)
 		r = rep_dir_replace(to, fresh, MIG_EXPORT_BACKUP, ret->backup.path,

@@ -10,7 +10,9 @@
 #include "admin/backup.pb-c.h"
 #include "common/crc.h"
 #include "common/escape.h"
+#include "common/fd_io.h"
 #include "common/timestamp.h"
+#include "common/user_file.h"
 #include "system/backup_private.h"
 #include "system/db_private.h"
 
@@ -79,23 +81,13 @@ sys_backup_pack(const struct sys_db *db, const char *system, uint8_t **ret, size
 static int
 read_all(const char *path, struct strbuf *out)
 {
-	_cleanup_(closep) int fd = str_eq(path, "-") ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 3)
-						     : open(path, O_RDONLY | O_NOCTTY | O_CLOEXEC);
-	char                  chunk[16384];
-	ssize_t               n;
+	_cleanup_(closep) int fd = user_file_is_stdin(path)
+				       ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 3)
+				       : open(path, O_RDONLY | O_NOCTTY | O_CLOEXEC);
 
 	if (fd < 0)
 		return -errno;
-	if (isatty(fd))
-		return -ENOTTY;
-	while ((n = read(fd, chunk, sizeof(chunk))) != 0) {
-		if (n < 0 && errno != EINTR)
-			return -errno;
-		strbuf_add_len(out, chunk, (size_t)MAX(n, 0));
-		if (strbuf_error(out) != 0 || out->len > FILE_MAX)
-			return strbuf_error(out) != 0 ? -ENOMEM : -EFBIG;
-	}
-	return 0;
+	return isatty(fd) ? -ENOTTY : fd_read_all(fd, FILE_MAX, out);
 }
 
 /* The program that decompresses such data, or NULL. */

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/fd_io.h"
 #include "common/version.h"
 #include "fabric_scan.h"
 #include "topology.h"
@@ -116,10 +117,12 @@ main(int argc, char **argv)
 {
 	struct scan_opts opts = {0};
 	struct topology *topo = NULL;
-	int              r    = parse(argc, argv, &opts);
+	int              r;
 
+	fd_open_standard();
+	r = parse(argc, argv, &opts);
 	if (r != 0)
-		return r > 0 ? 0 : 1;
+		return r > 0 && fflush(stdout) == 0 ? 0 : 1;
 	r = topology_load(&topo);
 	if (r == 0)
 		r = opts.topology ? print_topology(topo, opts.topology) : print_fabric(topo, &opts);
@@ -128,6 +131,8 @@ main(int argc, char **argv)
 	if (r == -EPROTONOSUPPORT)
 		fprintf(stderr, "no device of this host supports fabric provider %s\n",
 			opts.provider);
+	else if (ferror(stdout))
+		fprintf(stderr, "cannot write the output\n");
 	else if (r < 0)
 		fprintf(stderr, "cannot examine the host: %s\n", strerror(-r));
 	topology_free(topo);

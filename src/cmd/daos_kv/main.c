@@ -1,19 +1,16 @@
 /*
  * daos_kv: containers of a pool, and values below keys in them. A thin layer over libdaos_embedded.
  */
-#include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include <daos_embedded/kv.h>
 
 #include "cli/cli.h"
 #include "cli/json.h"
 #include "common/escape.h"
-#include "common/fs.h"
 #include "common/log.h"
+#include "common/user_file.h"
 #include "common/version.h"
 #include "show/program.h"
 #include "show/show.h"
@@ -174,17 +171,11 @@ cont_destroy(struct cli_call *call, void *args, struct cli_error *e)
 static int
 read_value(const char *path, char **ret, size_t *ret_len, struct cli_error *e)
 {
-	const char *from = path == NULL || strcmp(path, "-") == 0 ? "/dev/stdin" : path;
-	struct stat st;
-	int         r;
+	int r = user_file_read(path != NULL ? path : "-", DAOS_KV_VALUE_MAX, ret, ret_len);
 
-	if (stat(from, &st) == 0 && S_ISREG(st.st_mode) && (uint64_t)st.st_size > DAOS_KV_VALUE_MAX)
-		r = -EFBIG;
-	else
-		r = fs_read_file(from, DAOS_KV_VALUE_MAX, ret, ret_len);
-	return r < 0 ? cli_error_set(e, r, "%s: %s", from,
+	return r < 0 ? cli_error_set(e, r, "%s: %s", path != NULL ? path : "standard input",
 				     r == -EFBIG ? "larger than 1 GiB, the limit of a value"
-						 : strerror(-r))
+						 : user_file_strerror(r))
 		     : 0;
 }
 
@@ -198,6 +189,8 @@ put(struct cli_call *call, void *args, struct cli_error *e)
 	size_t                                  len = 0;
 	int                                     r   = 0;
 
+	if (a->value != NULL && a->file != NULL)
+		return cli_error_set(e, -EINVAL, "give either --value or a file, not both");
 	if (a->value == NULL)
 		r = read_value(a->file, &data, &len, e);
 	else
@@ -214,12 +207,8 @@ put(struct cli_call *call, void *args, struct cli_error *e)
 static int
 write_value(const char *path, const void *data, size_t len, struct cli_error *e)
 {
-	FILE *out = path == NULL || strcmp(path, "-") == 0 ? stdout : fopen(path, "we");
-	bool  ok  = out != NULL && fwrite(data, 1, len, out) == len;
-	int   r   = ok ? 0 : -errno;
+	int r = user_file_write(path != NULL ? path : "-", data, len, false);
 
-	if (out != NULL && (out == stdout ? fflush(out) : fclose(out)) != 0 && r == 0)
-		r = -errno;
 	return r < 0 ? cli_error_set(e, r, "%s: %s", path != NULL ? path : "standard output",
 				     strerror(-r))
 		     : 0;
@@ -397,7 +386,10 @@ set_up(struct cli_call *call, void *args, struct cli_error *e)
 {
 	const struct globals *g = call->globals;
 
-	(void)signal(SIGPIPE, SIG_IGN); /* a peer may hang up; cannot fail */
+	if (call->extra.n > 0)
+		return cli_refuse_extra(call, e);
+	if (g->config != NULL && g->agent != NULL)
+		cli_print_notice("--agent-dir has no effect with --config-path");
 	return log_configure(
 	    &(struct log_opts){.level = LOG_LEVEL_NOTICE, .terminal = true, .quiet_info = g->json});
 }

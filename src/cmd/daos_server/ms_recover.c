@@ -10,6 +10,7 @@
 #include "common/escape.h"
 #include "common/log.h"
 #include "common/str.h"
+#include "common/user_file.h"
 #include "daos_server.h"
 #include "ms.h"
 #include "ms_backup.h"
@@ -211,7 +212,7 @@ is_stdin(const char *path)
 {
 	struct stat file, input;
 
-	return str_eq(path, "-") ||
+	return user_file_is_stdin(path) ||
 	       (stat(path, &file) == 0 && fstat(STDIN_FILENO, &input) == 0 &&
 		S_ISFIFO(input.st_mode) && file.st_dev == input.st_dev && file.st_ino == input.st_ino);
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/str.h"
+#include "common/user_file.h"
 #include "server/host/preflight.h"
 #include "show/show.h"
 
@@ -20,6 +21,9 @@ ds_storage_begin(const struct ds_storage_args *args, struct pbin_ping_resp *ret,
 	struct fault f = FAULT_INIT;
 	int          r;
 
+	if (args->helper_log_file != NULL && user_file_is_stdout(args->helper_log_file))
+		return cli_error_set(e, -EINVAL,
+				     "the helper cannot log to standard output: name a file");
 	if (args->helper_log_file != NULL && setenv(HELPER_LOG_ENV, args->helper_log_file, 1) != 0)
 		return cli_error_set(e, -errno, "unable to configure privileged helper logging: %s",
 				     strerror(errno));

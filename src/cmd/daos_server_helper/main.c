@@ -8,9 +8,11 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/fd_io.h"
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/str.h"
+#include "common/user_file.h"
 #include "methods.h"
 #include "pbin/user.h"
 
@@ -28,7 +30,7 @@ open_log(const char *path)
 	uid_t           root = geteuid();
 
 	(void)log_configure(&opts); /* cannot fail without a file */
-	if (str_empty(path) || seteuid(getuid()) != 0)
+	if (str_empty(path) || user_file_is_stdout(path) || seteuid(getuid()) != 0)
 		return;
 	opts = (struct log_opts){.level = LOG_LEVEL_DEBUG, .file = path};
 	(void)log_configure(&opts); /* without a log the request is done all the same */
@@ -69,6 +71,7 @@ main(int argc, char **argv)
 		  .kernel_nvme = true,
         };
 
+	fd_open_standard();
 	if (str_eq(name, PBIN_FIRMWARE_HELPER)) {
 		if (!firmware_is_enabled()) {
 			(void)fprintf(stderr, "ERROR: root has not installed %s beside %s\n", name,

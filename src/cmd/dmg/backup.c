@@ -10,6 +10,8 @@
 #include <unistd.h>
 
 #include "common/escape.h"
+#include "common/fd_io.h"
+#include "common/user_file.h"
 
 const struct cli_word dmg_backup_words[] = {
     {.name = "file", .offset = offsetof(struct dmg_backup_args, file), .required = true},
@@ -29,40 +31,34 @@ write_info(struct cli_json *j, const void *data)
 	cli_json_object_end(j);
 }
 
-static bool
-is_stdout(const char *path)
-{
-	return str_eq(path, "-") || str_eq(path, "/dev/stdout") || str_eq(path, "/dev/fd/1") ||
-	       str_eq(path, "/proc/self/fd/1");
-}
-
-/* An inherited pipe, or a named one of this user. Another user may have planted any other. */
+/* A named pipe of this user. Another user may have planted any other. */
 static bool
 is_own_pipe(const char *path)
 {
 	struct stat st;
 
-	if (str_starts(path, "/dev/fd/") || str_starts(path, "/proc/self/fd/"))
-		return stat(path, &st) == 0 && S_ISFIFO(st.st_mode);
 	return lstat(path, &st) == 0 && S_ISFIFO(st.st_mode) && st.st_uid == geteuid();
 }
 
 static int
 save(struct cli_call *call, const char *path, struct daosctl_backup_info *info, struct cli_error *e)
 {
-	_cleanup_(closep) int fd = -EBADF;
+	_cleanup_(closep) int fd        = -EBADF;
+	int                   inherited = user_file_descriptor(path, STDOUT_FILENO);
 	struct daosctl_error  error;
 	int                   r;
 
-	if (is_stdout(path)) {
-		if (call->json)
+	if (inherited >= 0) {
+		if (fd_was_closed(inherited) || fcntl(inherited, F_GETFD) != 0)
+			return cli_error_set(e, -EBADF, "descriptor %d is not open", inherited);
+		if (call->json && inherited == STDOUT_FILENO)
 			return cli_error_set(
 			    e, -EINVAL, "--json needs standard output: name a file for the backup");
-		if (isatty(STDOUT_FILENO))
-			return cli_error_set(
-			    e, -EINVAL,
-			    "standard output is a terminal: redirect it, or name a file");
-		r = daosctl_system_backup_fd(dmg_control(call), STDOUT_FILENO, info, &error);
+		if (isatty(inherited))
+			return cli_error_set(e, -EINVAL,
+					     "%s is a terminal: redirect it, or name a file",
+					     inherited == STDOUT_FILENO ? "standard output" : path);
+		r = daosctl_system_backup_fd(dmg_control(call), inherited, info, &error);
 	} else if (is_own_pipe(path)) {
 		fd = open(path, O_WRONLY | O_CLOEXEC);
 		if (fd < 0)
@@ -90,10 +86,10 @@ dmg_system_backup(struct cli_call *call, void *args, struct cli_error *e)
 		return r;
 	}
 	escape_addf(&out, "Saved the system database to %s (%" PRIu64 " bytes)\n",
-		    is_stdout(a->file) ? "standard output" : a->file, info.size_bytes);
+		    user_file_is_stdout(a->file) ? "standard output" : a->file, info.size_bytes);
 	strbuf_addf(&out, "  DB Version: %" PRIu64 "\n  Ranks: %u\n  Pools: %u\n",
 		    info.data_version, info.n_ranks, info.n_pools);
-	if (is_stdout(a->file)) {
+	if (user_file_is_stdout(a->file)) {
 		(void)fputs(strbuf_str(&out), stderr); /* the backup is complete either way */
 		return 0;
 	}

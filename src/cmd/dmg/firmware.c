@@ -3,6 +3,7 @@
  */
 #include <daos_control/firmware.h>
 
+#include "common/user_file.h"
 #include "support.h"
 
 /* Fails when a host, or a device that was to be updated, reported an error. */
@@ -73,8 +74,14 @@ dmg_firmware_query(struct cli_call *call, void *args, struct cli_error *e)
 int
 dmg_firmware_update(struct cli_call *call, void *args, struct cli_error *e)
 {
-	const struct dmg_firmware_args *a = args;
+	struct dmg_firmware_args a    = *(const struct dmg_firmware_args *)args;
+	_cleanup_(freep) char   *path = NULL;
 
-	return str_empty(a->path) ? cli_error_set(e, -EINVAL, "firmware file path missing")
-				  : run(call, a, e);
+	if (str_empty(a.path))
+		return cli_error_set(e, -EINVAL, "firmware file path missing");
+	if (user_file_descriptor(a.path, STDIN_FILENO) >= 0)
+		return cli_error_set(e, -EINVAL,
+				     "the servers read the firmware file: name one that all of them have");
+	a.path = path = user_file_absolute(a.path); /* the servers have another working directory */
+	return path != NULL ? run(call, &a, e) : -errno;
 }

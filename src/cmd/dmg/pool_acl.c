@@ -6,6 +6,7 @@
 
 #include "common/acl.h"
 #include "common/der.h"
+#include "common/user_file.h"
 #include "pool.h"
 
 static void
@@ -74,16 +75,11 @@ show_change(struct cli_call *call, const char *what, const char *pool, int r,
 static int
 write_file(const struct dmg_acl_args *a, const char *text, struct cli_error *e)
 {
-	FILE *f = fopen(a->file, a->force ? "we" : "wxe");
-	bool  good;
+	int r = user_file_write(a->file, text, strlen(text), !a->force);
 
-	if (f == NULL && errno == EEXIST)
-		return cli_error_set(e, -EEXIST, "file already exists: %s", a->file);
-	good = f != NULL && fputs(text, f) >= 0;
-	if (f != NULL)
-		good = fclose(f) == 0 && good;
-	return good ? 0
-		    : cli_error_set(e, -errno, "unable to write %s: %s", a->file, strerror(errno));
+	if (r == -EEXIST)
+		return cli_error_set(e, r, "file already exists: %s", a->file);
+	return r == 0 ? 0 : cli_error_set(e, r, "unable to write %s: %s", a->file, strerror(-r));
 }
 
 int
@@ -107,12 +103,14 @@ dmg_pool_get_acl(struct cli_call *call, void *args, struct cli_error *e)
 	daosctl_acl_fini(&acl);
 	if (text == NULL)
 		return cli_error_set(e, -ENOMEM, "out of memory");
+	if (call->json && !str_empty(a->file))
+		cli_print_notice("--outfile is not written with --json: redirect standard output");
 	if (call->json || str_empty(a->file)) {
 		cli_print(call, text);
 		return 0;
 	}
 	r = write_file(a, text, e);
-	if (r != 0)
+	if (r != 0 || user_file_is_stdout(a->file))
 		return r;
 	strbuf_addf(&line, "Wrote ACL to output file: %s\n", a->file);
 	return dmg_print_text(call, &line, e);

@@ -148,13 +148,28 @@ describe_hosts(struct daosctl *c, struct strbuf *out, struct cli_error *e)
 	return strbuf_error(out) == 0 ? 0 : cli_error_set(e, -ENOMEM, "out of memory");
 }
 
+/* PATH.old, or PATH.old.N if an earlier run has taken that name. */
+static char *
+unused_name(const char *path)
+{
+	char *name = str_format("%s.old", path);
+
+	for (unsigned n = 1; name != NULL && fs_exists(name); n++) {
+		free(name);
+		name = str_format("%s.old.%u", path, n);
+	}
+	return name;
+}
+
 /* A file that was there stays, with another name. */
 static int
 write_collector(const char *path, const struct strbuf *text, struct cli_error *e)
 {
-	_cleanup_(freep) char *old = str_format("%s.old", path);
+	_cleanup_(freep) char *old = unused_name(path), *present = NULL;
 	int                    r   = old == NULL ? -ENOMEM : 0;
 
+	if (fs_read_file(path, text->len, &present, NULL) == 0 && str_eq(present, text->s))
+		return 0;
 	if (r == 0 && rename(path, old) != 0 && errno != ENOENT)
 		r = -errno;
 	if (r == 0)

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/fs.h"
+#include "common/user_file.h"
 #include "common/version.h"
 #include "dmg.h"
 #include "show/program.h"
@@ -76,7 +76,7 @@ dmg_manpage(struct cli_call *call, void *args, struct cli_error *e)
 	if (r == 0 && a->output == NULL)
 		cli_print(call, strbuf_str(&out));
 	else if (r == 0)
-		r = fs_write_atomic(a->output, out.s, out.len, 0644);
+		r = user_file_write(a->output, out.s, out.len, false);
 	return r != 0 ? cli_error_set(e, r, "%s: %s", a->output ? a->output : "manual page",
 				      strerror(-r))
 		      : 0;

@@ -4,19 +4,21 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/escape.h"
 #include "engine/elog.h"
 #include "engine/engine_private.h"
 
 static void
 write_state(struct engine *e, FILE *out)
 {
-	_cleanup_(strbuf_fini) struct strbuf masks = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf masks = STRBUF_INIT, host = STRBUF_INIT;
 	struct drpc_counters                 n;
 
 	drpc_server_get_counters(e->listener, &n);
 	eng_log_get_masks(&masks);
+	escape_add(&host, e->hostname);
 	fprintf(out, "instance %u, system %s, state %s, pid %d, host %s\n", e->opts.instance,
-		e->opts.group, eng_state_name(e->state), getpid(), e->hostname);
+		e->opts.group, eng_state_name(e->state), getpid(), strbuf_str(&host));
 	fprintf(out, "rank %d, incarnation %lu, uri %s\n", (int32_t)e->group.rank, e->incarnation,
 		fab_node_uri(e->fabric));
 	fprintf(out, "targets %u, helpers %u, contexts %u, check mode %s\n", e->opts.targets,

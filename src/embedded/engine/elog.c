@@ -217,8 +217,11 @@ rotate(void)
 {
 	_cleanup_(freep) char *old = str_format("%s.old", out.path);
 	int                    fd  = out.fd;
+	struct stat            st;
 
-	if (old == NULL || rename(out.path, old) != 0 || open_file(true) < 0) {
+	/* A link such as /dev/stdout, a device or a FIFO is not ours to move. */
+	if (old == NULL || lstat(out.path, &st) != 0 || !S_ISREG(st.st_mode) ||
+	    rename(out.path, old) != 0 || open_file(true) < 0) {
 		out.max_bytes = 0;
 		return;
 	}
@@ -251,7 +254,7 @@ add_header(struct strbuf *b, enum eng_log_subsystem sub, enum eng_log_level leve
 	localtime_r(&ts.tv_sec, &tm);
 	strftime(text, sizeof(text), "%Y/%m/%d %H:%M:%S", &tm);
 	/* the third number is a user-level thread in engines that have them */
-	strbuf_addf(b, "%s.%06ld %s DAOS[%d/%ld/0] %-4s %-4s ", text, ts.tv_nsec / 1000, out.host,
+	escape_addf(b, "%s.%06ld %s DAOS[%d/%ld/0] %-4s %-4s ", text, ts.tv_nsec / 1000, out.host,
 		    getpid(), syscall(SYS_gettid), subsystem_names[sub], level_names[level].name);
 }
 
@@ -295,7 +298,7 @@ eng_log_open(const struct eng_log_opts *opts, struct fault *f)
 
 	eng_log_close();
 	memset(out.levels.of, ENG_LOG_INFO, sizeof(out.levels.of));
-	if (gethostname(out.host, sizeof(out.host) - 1) != 0)
+	if (gethostname(out.host, sizeof(out.host)) != 0)
 		(void)snprintf(out.host, sizeof(out.host), "localhost");
 	out.max_bytes = opts->max_bytes;
 	if (opts->file != NULL) {

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "common/der.h"
+#include "common/escape.h"
 #include "common/str.h"
 #include "common/version.h"
 #include "ctl/server.pb-c.h"
@@ -98,11 +99,14 @@ make_directory(const char *storage, const char *name)
 static void
 print_started(const struct engine *e)
 {
+	_cleanup_(strbuf_fini) struct strbuf host = STRBUF_INIT;
+
+	escape_add(&host, e->hostname);
 	printf("DAOS I/O Engine (v%s) process %d started on rank %u with %u target, %u helper XS, "
 	       "firstcore %u, "
 	       "host %s.\n",
 	       DAOS_VERSION, getpid(), e->group.rank, e->opts.targets, e->opts.helpers,
-	       e->opts.first_core, e->hostname);
+	       e->opts.first_core, strbuf_str(&host));
 	(void)fflush(stdout); /* nobody reading it is no reason to fail */
 }
 

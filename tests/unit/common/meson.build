@@ -6,6 +6,7 @@ unit_tests = [
   'fault',
   'fault_codes',
   'fault_domain',
+  'fd_io',
   'file_replace',
   'fs',
   'hostset',
