@@ -5,12 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/fs.h"
 #include "common/log.h"
+#include "support/target.h"
 #include "support_private.h"
 
 struct collection {
 	struct sup_request req;
+	struct sup_target  target;
 	const char        *log_file;
 	struct fault      *fault;
 	int                error; /* of the step that stopped the collection */
@@ -122,11 +123,10 @@ run_steps(struct collection *c, bool archive)
 		sup_progress(&progress);
 	}
 	if (archive) {
-		int r = sup_archive(c->req.folder, c->fault);
+		int r = sup_target_archive(&c->target, c->fault);
 
 		if (r < 0)
 			return r;
-		(void)fs_remove_tree(c->req.folder); /* the archive has it all */
 		sup_progress(&progress);
 	}
 	sup_progress(&progress);
@@ -137,21 +137,24 @@ int
 sup_collect_agent(const struct sup_options *o, const char *config_file, const char *log_file,
 		  struct fault *f)
 {
-	_cleanup_(freep) char *folder =
-	    str_empty(o->folder) ? sup_default_folder("client") : strdup(o->folder);
-	struct collection c = {.req      = {.folder        = folder,
-					    .extra_dir     = o->extra_dir,
-					    .period        = o->period,
-					    .stop_on_error = o->stop_on_error,
-					    .config_file   = config_file},
-			       .log_file = log_file,
-			       .fault    = f};
-	int               r = folder == NULL ? -ENOMEM : sup_period_check(&o->period, f);
+	_cleanup_(freep) char *folder = NULL;
+	struct collection      c      = {.req      = {.extra_dir     = o->extra_dir,
+						      .period        = o->period,
+						      .stop_on_error = o->stop_on_error,
+						      .config_file   = config_file},
+					 .log_file = log_file,
+					 .fault    = f};
+	int                    r      = sup_period_check(&o->period, f);
 
 	if (r == 0)
-		r = sup_make_dir(folder, "", f);
+		r = sup_target_path(o, "client", &folder, f);
+	if (r == 0)
+		r = sup_target_create(folder, &c.target, f);
 	if (r < 0)
 		return r;
+	if (!str_empty(o->transfer_args))
+		log_notice("--transfer-args has no effect: only servers transfer logs");
+	c.req.folder = folder;
 	log_info("Support Logs will be copied to %s", folder);
 	return run_steps(&c, o->archive);
 }

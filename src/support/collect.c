@@ -8,6 +8,8 @@
 
 #include "common/fs.h"
 #include "common/log.h"
+#include "common/user_file.h"
+#include "config/compare.h"
 #include "config/config.h"
 #include "support_private.h"
 
@@ -47,12 +49,19 @@ sup_write_config(const struct sup_request *req, const char *part, struct fault *
 
 	if (r < 0)
 		return r;
-	if (req->config_file != NULL) {
+	if (req->config_file != NULL)
 		name = basename(req->config_file);
-		r    = fs_read_file(req->config_file, CFG_MAX_BYTES, &text, NULL);
-	} else {
+	if (req->config_file == NULL) {
 		r = cfg_server_print(req->cfg, &text);
+	} else if (req->cfg != NULL) { /* a pipe cannot be read twice */
+		text = strdup(cfg_server_text(req->cfg, &(size_t){0}));
+		r    = text != NULL ? 0 : -ENOMEM;
+	} else {
+		r = user_file_read(req->config_file, CFG_MAX_BYTES, &text, NULL);
 	}
+	if (r == 0 && str_empty(text))
+		return fault_plain(f, -ENODATA, "%s is empty or a pipe, so it is not collected",
+				   req->config_file);
 	file = str_format("%s/%s", dir, name);
 	if (r == 0)
 		r = file == NULL ? -ENOMEM : write_text(file, text);
@@ -267,37 +276,6 @@ transfer(const struct sup_request *req, struct fault *f)
 	}
 	r = sup_make_dir(req->folder, "", f);
 	return r < 0 ? r : sup_run(argv, log, f);
-}
-
-int
-sup_archive(const char *folder, struct fault *f)
-{
-	_cleanup_(freep) char *path = fs_join("", folder ? folder : ""), *file = NULL, *log = NULL;
-	_cleanup_(freep) char *server = NULL;
-	_cleanup_(closep) int  dir = -EBADF, out = -EBADF;
-	char                  *name = path ? strrchr(path, '/') : NULL;
-	int                    r;
-
-	if (name == NULL || name[1] == '\0' || !fs_is_dir(path))
-		return fault_plain(f, -ENOTDIR, "%s is no directory", folder ? folder : "");
-	file = str_format("%s.tar.gz", path);
-	log  = str_format("%s.archive", path);
-	if (file == NULL || log == NULL)
-		return -ENOMEM;
-	dir = sup_open_dir(path, SUP_DIR_EXISTING_FOLDER, f);
-	out = dir < 0 ? dir : sup_create_file(file, f);
-	if (out < 0)
-		return out;
-	if (geteuid() == 0)
-		server = sup_find_server_folder(path);
-	r = sup_run_with("tar",
-			 (char *[]){(char *)"tar", (char *)"--directory=..", (char *)"--mode=go=",
-				    (char *)"-czf", (char *)"-", (char *)"--", name + 1,
-				    server != NULL ? basename(server) : NULL, NULL},
-			 (struct sup_run_fds){out, dir}, log, f);
-	if (r == 0)
-		(void)unlink(log); /* it is empty */
-	return r;
 }
 
 int

@@ -5,4 +5,5 @@ room_sources = files(
   'output.c',
   'plan.c',
   'run.c',
+  'target.c',
 )

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "support/target.h"
 #include "support_private.h"
 
 #define BAR 100
@@ -92,9 +93,9 @@ sup_plan(const struct sup_options *o, struct sup_plan *ret, struct fault *f)
 		add(&p, SUP_EXTRA_LOGS, "");
 	if (!str_empty(o->transfer_args))
 		add(&p, SUP_TRANSFER, "");
-	p.folder = str_empty(o->folder) ? sup_default_folder("server") : strdup(o->folder);
-	if (p.folder == NULL)
-		return -ENOMEM;
+	r = sup_target_path(o, "server", &p.folder, f);
+	if (r < 0)
+		return r;
 	*ret = p;
 	return 0;
 }

@@ -8,6 +8,7 @@
 #include <spawn.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
@@ -60,6 +61,17 @@ last_words(int fd, char buf[LAST_WORDS + 1])
 		*c = *c == '\n' ? ' ' : *c;
 }
 
+static int
+open_output(const char *file, struct fault *f)
+{
+	int fd;
+
+	if (file != NULL)
+		return sup_create_file(file, f);
+	fd = memfd_create("output", MFD_CLOEXEC);
+	return fd >= 0 ? fd : -errno;
+}
+
 int
 sup_run(char *const *argv, const char *file, struct fault *f)
 {
@@ -70,7 +82,7 @@ int
 sup_run_with(const char *program, char *const *argv, struct sup_run_fds fds, const char *file,
 	     struct fault *f)
 {
-	_cleanup_(closep) int      log = sup_create_file(file, f);
+	_cleanup_(closep) int      log = open_output(file, f);
 	posix_spawn_file_actions_t fa;
 	char                       words[LAST_WORDS + 1];
 	const char                *slash;

@@ -90,7 +90,7 @@ int sup_make_dir(const char *folder, const char *below, struct fault *f);
 char *sup_server_folder(const char *folder);
 /* FOLDER.server if another user has created it, else NULL. The caller frees it. */
 char *sup_find_server_folder(const char *folder);
-/* Packs a folder into FOLDER.tar.gz, mode 0600. Root also packs sup_find_server_folder(). */
+/* Packs the collections in a folder into FOLDER.tar.gz, mode 0600. Root also packs sup_find_server_folder(). */
 int sup_archive(const char *folder, struct fault *f);
 
 /* Shown on stdout: `\r[====…] N/M`. Called after each step, and once more at the end. */

@@ -20,6 +20,7 @@ struct sup_run_fds {
 	int out; /* standard output; the file then gets only standard error */
 	int dir; /* working directory */
 };
+/* Without a file, the output only serves the error message. */
 int sup_run_with(const char *program, char *const *argv, struct sup_run_fds fds, const char *file,
 		 struct fault *f);
 

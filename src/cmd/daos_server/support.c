@@ -6,8 +6,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/fs.h"
 #include "common/log.h"
+#include "support/target.h"
 
 const struct cli_option ds_collect_options[] = {
     DS_OPTION_CONFIG,
@@ -18,10 +18,11 @@ const struct cli_option ds_collect_options[] = {
 
 static int
 collect(const struct sup_options *o, const struct sup_plan *plan, const struct cfg_server *cfg,
-	struct cli_error *e)
+	const struct sup_target *target, struct cli_error *e)
 {
 	struct sup_progress progress = {.total = (unsigned)plan->n_steps + (o->archive ? 1 : 0)};
 	struct fault        f        = FAULT_INIT;
+	size_t              failed   = 0;
 	int                 r;
 
 	for (size_t i = 0; i < plan->n; i++) {
@@ -32,6 +33,7 @@ collect(const struct sup_options *o, const struct sup_plan *plan, const struct c
 		f       = (struct fault)FAULT_INIT;
 		r       = sup_collect(&req, &f);
 		if (r < 0) {
+			failed++;
 			(void)fflush(stdout); /* the log does not use the stream */
 			log_info("%s", f.set ? f.description : strerror(-r));
 			if (o->stop_on_error)
@@ -40,12 +42,13 @@ collect(const struct sup_options *o, const struct sup_plan *plan, const struct c
 		if (sup_step_ends(plan, i))
 			sup_progress(&progress);
 	}
+	if (failed == plan->n)
+		return cli_error_set(e, -ENODATA, "nothing was collected: every step failed");
 	if (o->archive) {
 		f = (struct fault)FAULT_INIT;
-		r = sup_archive(plan->folder, &f);
+		r = sup_target_archive(target, &f);
 		if (r < 0)
 			return ds_error_from_fault(e, r, &f);
-		(void)fs_remove_tree(plan->folder); /* the archive has it all */
 	}
 	sup_progress(&progress);
 	return 0;
@@ -57,6 +60,7 @@ ds_support_collect_log(struct cli_call *call, void *args, struct cli_error *e)
 	struct ds_collect_args *a    = args;
 	struct cfg_server      *cfg  = NULL;
 	struct sup_plan         plan = {0};
+	struct sup_target       target;
 	struct fault            f    = FAULT_INIT;
 	int                     r    = ds_load_config(&a->config, &cfg, e);
 
@@ -64,7 +68,7 @@ ds_support_collect_log(struct cli_call *call, void *args, struct cli_error *e)
 		return r;
 	r = sup_plan(&a->support, &plan, &f);
 	if (r == 0)
-		r = sup_make_dir(plan.folder, "", &f);
+		r = sup_target_create(plan.folder, &target, &f);
 	if (r < 0) {
 		r = ds_error_from_fault(e, r, &f);
 	} else {
@@ -73,7 +77,7 @@ ds_support_collect_log(struct cli_call *call, void *args, struct cli_error *e)
 
 		if (line != NULL)
 			cli_print(call, line);
-		r = collect(&a->support, &plan, cfg, e);
+		r = collect(&a->support, &plan, cfg, &target, e);
 	}
 	sup_plan_fini(&plan);
 	(void)cfg_server_free(cfg);

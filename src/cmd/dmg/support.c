@@ -6,6 +6,9 @@
 
 #include <daos_control/support.h>
 #include <string.h>
+#include <sys/stat.h>
+
+#include "common/user_file.h"
 
 static const char *const system_commands[] = {
     "dmg system get-prop",     "dmg system query",    "dmg system list-pools",
@@ -23,6 +26,7 @@ struct collection {
 	struct sup_progress            progress;
 	char                          *dir;    /* for the output of this program's commands */
 	struct strbuf                  failed; /* tables of hosts */
+	bool                           got_any; /* a server has carried out a step */
 };
 
 static void
@@ -104,6 +108,9 @@ ask(struct collection *c, const struct daosctl_collect_req *req, const char *nam
 
 	if (r != 0)
 		return dmg_error(e, r, &error);
+	if (req->step != SUP_ARCHIVE &&
+	    resp.errors.n_hosts < daosctl_host_count(dmg_control(c->call)))
+		c->got_any = true;
 	if (resp.errors.n > 0)
 		add_failed(c, name, &resp.errors);
 	if (c->args->support.stop_on_error)
@@ -116,14 +123,17 @@ static int
 ask_all(struct collection *c, struct cli_error *e)
 {
 	const struct sup_options *o = &c->args->support;
-	int                       r = 0;
+	/* The servers have another working directory. */
+	_cleanup_(freep) char    *extra_dir =
+	    str_empty(o->extra_dir) ? strdup("") : user_file_absolute(o->extra_dir);
+	int r = extra_dir != NULL ? 0 : -errno;
 
 	for (size_t i = 0; r == 0 && i < c->plan.n; i++) {
 		const struct sup_item     *item = &c->plan.items[i];
 		struct daosctl_collect_req req  = {.step          = (int)item->step,
 						   .command       = item->command,
 						   .folder        = c->plan.folder,
-						   .extra_dir     = o->extra_dir,
+						   .extra_dir     = extra_dir,
 						   .transfer_args = o->transfer_args,
 						   .start_date    = o->period.start_date,
 						   .end_date      = o->period.end_date,
@@ -189,7 +199,10 @@ collect(struct collection *c, struct cli_error *e)
 	if (r != 0)
 		return r;
 	progress(c);
-	return print_summary(c, e);
+	r = print_summary(c, e);
+	if (r == 0 && !c->got_any)
+		return cli_error_set(e, -ENODATA, "no server collected anything: every step failed");
+	return r;
 }
 
 /* The folder is new, or the user's own. */
@@ -206,14 +219,27 @@ make_folder(struct collection *c, struct cli_error *e)
 	return r < 0 ? cli_error_set(e, r, "%s", f.set ? f.description : strerror(-r)) : 0;
 }
 
+static bool
+can_be_read_again(const char *path)
+{
+	struct stat st;
+
+	return !user_file_is_stdin(path) && stat(path, &st) == 0 && S_ISREG(st.st_mode);
+}
+
 int
 dmg_support_collect_log(struct cli_call *call, void *args, struct cli_error *e)
 {
 	struct collection      c    = {.call = call, .args = args, .failed = STRBUF_INIT};
 	_cleanup_(freep) char *line = NULL;
 	struct fault           f    = FAULT_INIT;
-	int                    r    = sup_plan(&c.args->support, &c.plan, &f);
+	const char            *file = ((const struct dmg_globals *)call->globals)->config_path;
+	int                    r;
 
+	if (!str_empty(file) && !can_be_read_again(file))
+		return cli_error_set(e, -EINVAL,
+				     "collect-log runs dmg several times, so -o must name a regular file");
+	r = sup_plan(&c.args->support, &c.plan, &f);
 	if (r < 0)
 		return cli_error_set(e, r, "%s", f.set ? f.description : strerror(-r));
 	line = str_format("Support logs will be copied to %s", c.plan.folder);
