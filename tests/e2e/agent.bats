@@ -207,7 +207,7 @@ uri_ends_with() { [[ $(uri) == *":$1" ]]; }
 	daos_agent -j net-scan | jq -e '.response[].HostSet == "localhost"'
 	cd "$BATS_TEST_TMPDIR"
 	echo "log_file: $PWD/agent.log" >"$FILE"
-	echo line >client.log.12
+	echo line | tee agent.log >client.log.12
 	D_LOG_FILE=$PWD/client.log daos_agent -i -o "$FILE" support collect-log -t "$PWD/out"
 	ls out/*/{AgentConfig/agent.yml,AgentLogs/agent.log,ClientLogs/client.log.12,GenSystemInfo/df_h}
 	grep -q 'NUMA Node' out/*/DaosAgentCmdInfo/daos_agent_dump-topology

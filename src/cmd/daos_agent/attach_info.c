@@ -1,10 +1,10 @@
 /* The commands that ask the management service: server-version and dump-attachinfo. */
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "cli/json.h"
 #include "common/escape.h"
+#include "common/user_file.h"
 #include "daos_agent.h"
 
 #define SERVER_NAME "DAOS Control Server"
@@ -26,7 +26,7 @@ static int
 ask(struct answer *a, struct cli_call *call, struct cli_error *e)
 {
 	struct fault f = FAULT_INIT;
-	int          r = da_setup_init(&a->setup, call, e);
+	int          r = da_setup_init(&a->setup, call, DA_QUERY, e);
 
 	if (r < 0)
 		return r;
@@ -186,15 +186,6 @@ format_ranks(const struct answer *a, struct strbuf *out, struct fault *f)
 	return strbuf_error(out);
 }
 
-/* In place, so that the path may be a device or a pipe. */
-static int
-write_file(const char *path, const char *text)
-{
-	_cleanup_(closep) int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0666);
-
-	return fd < 0 || dprintf(fd, "%s", text) < 0 ? -errno : 0;
-}
-
 int
 da_dump_attach_info(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -207,6 +198,9 @@ da_dump_attach_info(struct cli_call *call, void *args, struct cli_error *e)
 	if (r < 0)
 		return r;
 	if (call->json) {
+		if (output != NULL && !str_eq(output, "stdout"))
+			cli_print_notice(
+			    "--output is not written with --json: redirect standard output");
 		cli_print_envelope(call, write_attach_info, a.resp, NULL);
 		return 0;
 	}
@@ -217,6 +211,6 @@ da_dump_attach_info(struct cli_call *call, void *args, struct cli_error *e)
 		(void)fputs(strbuf_str(&text), stdout);
 		return 0;
 	}
-	r = write_file(output, strbuf_str(&text));
+	r = user_file_write(output, text.s, text.len, false);
 	return r < 0 ? cli_error_set(e, r, "failed to create \"%s\": %s", output, strerror(-r)) : 0;
 }

@@ -15,16 +15,16 @@ da_fail(struct cli_error *e, int err, const struct fault *f)
 }
 
 int
-da_configure_log(const struct da_globals *g, const struct cfg_agent *cfg, struct cli_error *e)
+da_configure_log(const struct da_globals *g, const struct cfg_agent *cfg, const char *file,
+		 struct cli_error *e)
 {
 	struct log_opts opts = {.level      = LOG_LEVEL_INFO,
+				.file       = file,
 				.terminal   = true,
 				.quiet_info = g->json,
 				.json       = g->json_logging};
 	int             r;
 
-	if (cfg != NULL && !str_empty(cfg->log_file))
-		opts.file = cfg->log_file;
 	if (cfg != NULL && cfg->control_log_mask != LOG_LEVEL_DISABLED)
 		opts.level = cfg->control_log_mask;
 	if (g->debug)
@@ -33,10 +33,6 @@ da_configure_log(const struct da_globals *g, const struct cfg_agent *cfg, struct
 	if (r < 0)
 		return cli_error_set(e, r, "cannot open log_file %s: %s",
 				     opts.file != NULL ? opts.file : "", strerror(-r));
-	if (opts.file != NULL)
-		log_info("daos_agent logging to file %s", opts.file);
-	else if (cfg != NULL)
-		log_info("no control log file specified; logging to stdout");
 	return 0;
 }
 
@@ -95,8 +91,25 @@ report_first_error(const struct cfg_problems *problems, int err, struct cli_erro
 	return err;
 }
 
+/* A query prints nothing but its result on standard output. */
 static int
-set_up(struct da_setup *s, const struct da_globals *g, struct cli_error *e)
+start_log(const struct da_setup *s, const struct da_globals *g, enum da_purpose purpose,
+	  struct cli_error *e)
+{
+	const char *file = purpose == DA_SERVICE ? s->cfg->log_file : g->log_file;
+	int         r    = da_configure_log(g, s->cfg, purpose == DA_COLLECT ? NULL : file, e);
+
+	if (r < 0 || purpose != DA_SERVICE)
+		return r;
+	if (str_empty(file))
+		log_info("no control log file specified; logging to stdout");
+	else
+		log_info("daos_agent logging to file %s", file);
+	return 0;
+}
+
+static int
+set_up(struct da_setup *s, const struct da_globals *g, enum da_purpose purpose, struct cli_error *e)
 {
 	_cleanup_(cfg_problems_fini) struct cfg_problems problems = CFG_PROBLEMS_INIT;
 	struct fault                                     f        = FAULT_INIT;
@@ -104,30 +117,35 @@ set_up(struct da_setup *s, const struct da_globals *g, struct cli_error *e)
 
 	if (r < 0)
 		return report_first_error(&problems, r, e);
-	r = da_configure_log(g, s->cfg, e);
+	r = start_log(s, g, purpose, e);
+	if (r == 0 && purpose == DA_SERVICE)
+		r = da_check_host(s->cfg, CFG_NOTICE, &problems);
 	if (r < 0)
 		return r;
 	for (size_t i = 0; i < problems.n; i++)
-		log_notice("%s:%u: %s", s->path, problems.v[i].line,
+		log_notice("%s:%u: %s", problems.file, problems.v[i].line,
 			   problems.v[i].fault.description);
 	if (s->path == NULL)
 		log_notice(
 		    "found no daos_agent.yml, so the defaults apply; name one with --config-path");
+	if (purpose == DA_COLLECT)
+		return 0;
 	r = sec_tls_load_agent(&s->cfg->transport_config, &s->tls, &f);
 	if (r < 0) {
 		(void)da_fail(e, r, &f);
 		cli_error_wrap(e, "Unable to load Certificate Data");
 		return r;
 	}
-	if (s->path != NULL)
+	if (s->path != NULL && purpose == DA_SERVICE)
 		log_info("loaded agent config from path: %s", s->path);
 	return 0;
 }
 
 int
-da_setup_init(struct da_setup *s, struct cli_call *call, struct cli_error *e)
+da_setup_init(struct da_setup *s, struct cli_call *call, enum da_purpose purpose,
+	      struct cli_error *e)
 {
-	int r = set_up(s, call->globals, e);
+	int r = set_up(s, call->globals, purpose, e);
 
 	call->wrote_json = r < 0; /* as in DAOS 2.8, these errors have no envelope */
 	return r;
@@ -177,7 +195,8 @@ da_config_check(struct cli_call *call, void *args, struct cli_error *e)
 	if (s.cfg != NULL) {
 		check.cfg = s.cfg;
 		sec_tls_check_agent(&s.cfg->transport_config, add_certificate_problem, &check);
-		if (da_check_host(s.cfg, &problems) < 0)
+		/* Whoever cannot read the certificates is not the agent's user on its host. */
+		if (da_check_host(s.cfg, check.incomplete ? CFG_NOTICE : CFG_ERROR, &problems) < 0)
 			return -ENOMEM;
 	}
 	text = cfg_problems_print(&problems);

@@ -65,7 +65,7 @@ start(struct cli_call *call, void *args, struct cli_error *e)
 	int                                      r;
 
 	agent_hold_signals(true);
-	r = da_setup_init(&s, call, e);
+	r = da_setup_init(&s, call, DA_SERVICE, e);
 	if (r < 0)
 		return r;
 	open_files_raise_limit();
@@ -110,7 +110,7 @@ collect_log(struct cli_call *call, void *args, struct cli_error *e)
 {
 	_cleanup_(da_setup_fini) struct da_setup s = {0};
 	struct fault                             f = FAULT_INIT;
-	int                                      r = da_setup_init(&s, call, e);
+	int                                      r = da_setup_init(&s, call, DA_COLLECT, e);
 
 	if (r < 0)
 		return r;
@@ -167,7 +167,7 @@ set_up(struct cli_call *call, void *args, struct cli_error *e)
 {
 	if (call->extra.n > 0)
 		return cli_error_set(e, -EINVAL, "unknown command \"%s\"", call->extra.v[0]);
-	return da_configure_log(call->globals, NULL, e);
+	return da_configure_log(call->globals, NULL, NULL, e);
 }
 
 static const struct cli_app app = {
