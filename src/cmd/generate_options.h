@@ -25,6 +25,8 @@ generate_request(const struct generate_args *a)
 
 	if (!str_empty(a->access_points)) {
 		cli_print_notice("access-points is deprecated; please use ms-replicas instead");
+		if (!str_empty(req.replicas))
+			cli_print_notice("ms-replicas has no effect beside access-points");
 		req.replicas = a->access_points;
 	}
 	req.net_class = str_eq(a->net_class, "ethernet") ? 1 : 32;

@@ -150,7 +150,8 @@ int cfg_document_load(const char *text, size_t len, struct yaml_document_s *ret,
 /* NULL when the schema has no such key. */
 const struct cfg_field *cfg_field_find(const struct cfg_schema *schema, const char *name);
 /* What to say about an unknown key: fresh memory, or NULL for nothing (or no memory). */
-char *cfg_suggest_key(const struct cfg_schema *schema, const char *name);
+char *cfg_suggest_key(const struct cfg_schema *file, const struct cfg_schema *schema,
+		      const char *name);
 /* Decodes into obj, which holds the defaults. Problems are added; the rest is decoded. 0 or
  * -ENOMEM. */
 int cfg_decode(const char *text, size_t len, const struct cfg_schema *schema, void *obj,
@@ -172,7 +173,23 @@ struct cfg_check {
 	struct cfg_server   *cfg;
 	struct cfg_problems *problems;
 	int                  error; /* -ENOMEM once memory ran out */
+	bool                 strict;
 };
+
+#define CFG_HOST_ENGINES_MAX 8
+#define CFG_REPLICAS_MAX     16
+
+/*
+ * cfg_server_validate() for `config check` and `config generate`. It also refuses what a start
+ * refuses only at a later step, and what a start tolerates so that an existing system keeps running.
+ */
+int cfg_server_validate_strict(struct cfg_server *cfg, struct cfg_problems *problems);
+/* The rules of validate_limits.c, validate_start.c and validate_ignored.c. */
+void cfg_check_limits(struct cfg_check *c);
+void cfg_check_start(struct cfg_check *c);
+void cfg_check_ignored(struct cfg_check *c);
+/* The key that contradicts disable_hugepages, with its fault; NULL if there is none. */
+const char *cfg_hugepages_conflict(const struct cfg_server *cfg, struct fault *f);
 
 /*
  * Reports a broken rule at `key`. A plain fault becomes SERVER_BAD_CONFIG. `context` (may be NULL)

@@ -17,6 +17,8 @@ struct decoder {
 	struct cfg_problems *problems;
 	struct strbuf        path;  /* key being decoded */
 	int                  error; /* -ENOMEM once memory ran out */
+
+	const struct cfg_schema *file;
 };
 
 static void decode_map(struct decoder *d, const yaml_node_t *node, const struct cfg_schema *schema,
@@ -678,7 +680,7 @@ decode_pair(struct decoder *d, const yaml_node_t *key, const yaml_node_t *value,
 	if (field == NULL) {
 		(void)fault_plain(&f, -EINVAL, "field %.100s not found among the keys of %s", name,
 				  schema->what);
-		add_problem(d, key, &f, false, cfg_suggest_key(schema, name));
+		add_problem(d, key, &f, false, cfg_suggest_key(d->file, schema, name));
 	} else if ((*seen & bit) != 0) {
 		(void)fault_plain(&f, -EINVAL, "field %s is already set in this map", name);
 		add_problem(d, key, &f, false, NULL);
@@ -777,7 +779,7 @@ cfg_decode(const char *text, size_t len, const struct cfg_schema *schema, void *
 	   struct cfg_source *source, struct cfg_problems *problems)
 {
 	yaml_document_t    doc;
-	struct decoder     d = {.doc = &doc, .source = source, .problems = problems};
+	struct decoder     d = {.doc = &doc, .source = source, .problems = problems, .file = schema};
 	const yaml_node_t *root;
 	int                r = cfg_document_load(text, len, &doc, problems);
 

@@ -143,22 +143,31 @@ has_real_nvme(const struct cfg_server *cfg)
 	return false;
 }
 
+const char *
+cfg_hugepages_conflict(const struct cfg_server *cfg, struct fault *f)
+{
+	if (cfg->disable_hugepages && cfg->nr_hugepages != 0) {
+		(void)fault_set(f, FAULT_SERVER_CONFIG_HUGEPAGES_DISABLED_WITH_NR_SET,
+				"disable_hugepages is true and nr_hugepages is %" PRId64,
+				cfg->nr_hugepages);
+		return "nr_hugepages";
+	}
+	if (cfg->disable_hugepages && has_real_nvme(cfg)) {
+		(void)fault_set(f, FAULT_SERVER_CONFIG_HUGEPAGES_DISABLED_WITH_NVME_BDEVS,
+				"disable_hugepages is true and an engine has a tier of class nvme");
+		return "disable_hugepages";
+	}
+	return NULL;
+}
+
 static int
 check_disabled_hugepages(struct cfg_server *cfg, uint64_t needed, struct cfg_problems *problems)
 {
-	struct fault f = FAULT_INIT;
+	struct fault f   = FAULT_INIT;
+	const char  *key = cfg_hugepages_conflict(cfg, &f);
 
-	if (cfg->nr_hugepages != 0) {
-		(void)fault_set(&f, FAULT_SERVER_CONFIG_HUGEPAGES_DISABLED_WITH_NR_SET,
-				"disable_hugepages is true and nr_hugepages is %" PRId64,
-				cfg->nr_hugepages);
-		return add_problem(cfg, problems, CFG_ERROR, "nr_hugepages", &f);
-	}
-	if (has_real_nvme(cfg)) {
-		(void)fault_set(&f, FAULT_SERVER_CONFIG_HUGEPAGES_DISABLED_WITH_NVME_BDEVS,
-				"disable_hugepages is true and an engine has a tier of class nvme");
-		return add_problem(cfg, problems, CFG_ERROR, "disable_hugepages", &f);
-	}
+	if (key != NULL)
+		return add_problem(cfg, problems, CFG_ERROR, key, &f);
 	(void)fault_plain(&f, -EINVAL, "%s",
 			  needed > 0
 			      ? "Hugepages have been disabled but engines have block devices. This "

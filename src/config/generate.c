@@ -10,6 +10,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/hostlist.h"
 #include "common/pci.h"
 #include "common/vec.h"
 #include "config/config_private.h"
@@ -18,6 +19,7 @@
 #define FABRIC_PORT      31416
 #define FABRIC_PORT_STEP 1000
 #define TARGETS_NO_SSD   16
+#define TARGETS_MAX      96 /* of upstream's engine with drives */
 #define CORES_FOR_SYSTEM 2
 #define CORE_SHARE       0.8 /* of the others that may become targets */
 #define LOG_DIR          "/var/log/daos"
@@ -191,18 +193,24 @@ least_ssds(const struct plan *p, uint32_t set)
 	return least;
 }
 
+static bool
+upstream_has_provider(const char *provider)
+{
+	static const char *const names[] = {"ofi+cxi",         "ofi+opx",   "ofi+tcp",
+					    "ofi+tcp;ofi_rxm", "ofi+verbs", "ofi+verbs;ofi_rxm"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+		if (str_eq(provider, names[i]))
+			return true;
+	return str_starts(provider, "ucx+");
+}
+
 /* A scan also lists providers that upstream's engine refuses, such as ofi+sockets. They must be asked for. */
 static bool
 is_candidate(const struct plan *p, const char *provider)
 {
-	static const char *const usable[] = {"ofi+cxi", "ofi+opx", "ofi+tcp", "ofi+verbs", "ucx+"};
-
-	if (!str_empty(p->opts->provider))
-		return str_eq(provider, p->opts->provider);
-	for (size_t i = 0; i < ARRAY_SIZE(usable); i++)
-		if (str_starts(provider, usable[i]))
-			return true;
-	return false;
+	return str_empty(p->opts->provider) ? upstream_has_provider(provider)
+					    : str_eq(provider, p->opts->provider);
 }
 
 /* The provider with the lowest sum of priorities on all nodes of the set; UINT64_MAX when none is on all. */
@@ -281,6 +289,11 @@ note_unused(struct plan *p)
 	for (size_t i = 0; i < p->n; i++)
 		if (!(p->set >> i & 1))
 			strbuf_addf(p->notes, "NUMA node %u gets no engine\n", p->nodes[i].id);
+	if (!upstream_has_provider(p->provider))
+		strbuf_addf(p->notes, "upstream's engine does not start with provider %s\n",
+			    p->provider);
+	if (!str_empty(p->opts->metadata_path) && p->opts->scm_only)
+		strbuf_add(p->notes, "--control-metadata-path has no effect with --scm-only\n");
 }
 
 /* Engines are to have equally many drives; those too many are left out, the highest addresses first. */
@@ -333,8 +346,9 @@ count_threads(const struct plan *p, unsigned *ret_targets, unsigned *ret_helpers
 		return 0;
 	}
 	per_ssd = (unsigned)((double)cores * CORE_SHARE / ssds);
+	per_ssd = MIN(per_ssd, TARGETS_MAX / ssds);
 	if (per_ssd == 0) {
-		*ret_targets = MIN(ssds, cores);
+		*ret_targets = MIN(MIN(ssds, cores), (unsigned)TARGETS_MAX);
 		return 0;
 	}
 	*ret_targets = ssds * per_ssd;
@@ -460,24 +474,68 @@ add_engine(const struct plan *p, const struct node *n, unsigned idx, struct strb
 	return add_drive_tiers(p, n, out);
 }
 
+static int
+add_host(const char *host, void *arg)
+{
+	return cfg_list_add(arg, host);
+}
+
+/* One item of --ms-replicas: a host, or a range of them. */
+static int
+add_replica_item(const char *item, struct cfg_list *hosts, struct fault *f)
+{
+	struct hostset *set = NULL;
+	int             r;
+
+	if (item[0] == '[' || strchr(item, '[') == NULL) /* the first may be an IPv6 address */
+		return cfg_list_add(hosts, item);
+	r = hostset_parse(item, &set, f);
+	if (r < 0)
+		fault_wrap(f, "--ms-replicas");
+	else
+		r = hostset_each(set, add_host, hosts);
+	(void)hostset_free(set);
+	return r;
+}
+
+/* Keeps the order, because the first replica creates the database. */
+static int
+list_replicas(const char *text, struct cfg_list *hosts, struct fault *f)
+{
+	for (size_t len;; text += len + 1) {
+		_cleanup_(freep) char *item     = NULL;
+		bool                   in_range = false;
+		int                    r;
+
+		for (len = 0; text[len] != '\0' && (in_range || text[len] != ','); len++)
+			in_range = text[len] == '[' || (in_range && text[len] != ']');
+		item = strndup(text, len);
+		r    = item != NULL ? add_replica_item(str_trim(item), hosts, f) : -ENOMEM;
+		if (r == 0 && hosts->n > CFG_REPLICAS_MAX)
+			r = fault_plain(f, -EINVAL,
+					"--ms-replicas names more than %d hosts; use 3, 5 or 7",
+					CFG_REPLICAS_MAX);
+		if (r < 0 || text[len] == '\0')
+			return r;
+	}
+}
+
 /* A port of the replicas becomes the server's own. */
 static int
 add_replicas(const struct plan *p, struct strbuf *out, struct fault *f)
 {
-	const char *s    = str_empty(p->opts->replicas) ? "localhost" : p->opts->replicas;
-	int64_t     port = 0;
-	size_t      len;
+	_cleanup_(cfg_list_fini) struct cfg_list hosts = {0};
+	int64_t                                  port  = 0;
+	int r = list_replicas(str_empty(p->opts->replicas) ? "localhost" : p->opts->replicas, &hosts,
+			      f);
 
+	if (r < 0)
+		return r;
 	strbuf_add(out, "mgmt_svc_replicas: [");
-	for (unsigned n = 0;; n++, s += len + 1) {
-		_cleanup_(freep) char *addr = NULL;
-		int64_t                own;
-		int                    r;
+	for (size_t n = 0; n < hosts.n; n++) {
+		const char *addr = hosts.v[n];
+		int64_t     own;
 
-		len  = strcspn(s, ",");
-		addr = str_format("%.*s", (int)len, s);
-		if (addr == NULL)
-			return -ENOMEM;
 		r = cfg_replica_port(addr, &own);
 		if (r == -EINVAL)
 			return fault_set(f, FAULT_SERVER_CONFIG_BAD_MGMT_SVC_REPLICAS,
@@ -492,9 +550,7 @@ add_replicas(const struct plan *p, struct strbuf *out, struct fault *f)
 		port = own;
 		if (n > 0)
 			strbuf_add(out, ", ");
-		add_quoted(out, addr, len);
-		if (s[len] == '\0')
-			break;
+		add_quoted(out, addr, strlen(addr));
 	}
 	strbuf_add(out, "]\n");
 	if (port != 0)
@@ -502,8 +558,46 @@ add_replicas(const struct plan *p, struct strbuf *out, struct fault *f)
 	return 0;
 }
 
+/*
+ * Lowers system_ram_reserved until a start can size the ramdisks; -ENODEV if nothing helps.
+ * Deriving changes a configuration, so that is tried on a copy.
+ */
 static int
-read_back(const struct strbuf *text, struct cfg_server **ret, struct fault *f)
+fit_memory(const struct plan *p, const struct strbuf *text, struct cfg_server *cfg, struct fault *f)
+{
+	const struct cfg_host host = {.hugepage_kib  = p->host->hugepage_kib,
+				      .mem_total_kib = p->host->mem_total_kib};
+	_cleanup_(cfg_problems_fini) struct cfg_problems problems = CFG_PROBLEMS_INIT;
+	struct cfg_server                               *trial    = NULL;
+	int r = cfg_server_load_text("", strbuf_str(text), text->len, &trial, &problems);
+
+	if (r == 0)
+		r = cfg_server_derive_hugepages(trial, &host, &problems);
+	while (r == 0 && (r = cfg_server_derive_ramdisk(trial, &host, &problems)) == -EINVAL &&
+	       trial->system_ram_reserved > 1) {
+		trial->system_ram_reserved /= 2;
+		r = 0;
+	}
+	if (r == 0 && trial->system_ram_reserved != cfg->system_ram_reserved) {
+		cfg->system_ram_reserved = trial->system_ram_reserved;
+		if (p->notes != NULL)
+			strbuf_addf(p->notes,
+				    "system_ram_reserved is lowered to %" PRId64
+				    " GiB, so that the ramdisks fit\n",
+				    cfg->system_ram_reserved);
+	}
+	(void)cfg_server_free(trial);
+	if (r != -EINVAL)
+		return r;
+	return fault_plain(f, -ENODEV,
+			   "%" PRIu64 " MiB of memory are too little for the ramdisks and hugepages "
+			   "of %u engine%s; try PMem or --scm-only%s",
+			   host.mem_total_kib / 1024, p->engines, p->engines == 1 ? "" : "s",
+			   or_fewer(p));
+}
+
+static int
+read_back(const struct plan *p, const struct strbuf *text, struct cfg_server **ret, struct fault *f)
 {
 	struct cfg_problems    problems = CFG_PROBLEMS_INIT;
 	struct fault           first    = FAULT_INIT;
@@ -514,10 +608,12 @@ read_back(const struct strbuf *text, struct cfg_server **ret, struct fault *f)
 	r = cfg_server_load_text("generated configuration", strbuf_str(text), text->len, &cfg,
 				 &problems);
 	if (r == 0)
-		r = cfg_server_validate(cfg, &problems);
+		r = cfg_server_validate_strict(cfg, &problems);
 	if (r < 0)
 		summary = cfg_problems_summary(&problems, &first);
 	cfg_problems_fini(&problems);
+	if (r == 0)
+		r = fit_memory(p, text, cfg, f);
 	if (r < 0) {
 		(void)cfg_server_free(cfg);
 		if (summary == NULL)
@@ -555,7 +651,7 @@ write_config(const struct plan *p, struct cfg_server **ret, struct fault *f)
 		r = add_replicas(p, &out, f);
 	if (r == 0)
 		r = strbuf_error(&out);
-	return r < 0 ? r : read_back(&out, ret, f);
+	return r < 0 ? r : read_back(p, &out, ret, f);
 }
 
 /* ---- */
@@ -582,7 +678,7 @@ try_engines(const struct cfg_gen_host *host, const struct cfg_gen_opts *opts, un
 		r = choose_nodes(&p, f);
 	if (r == 0)
 		r = level_ssds(&p, f);
-	if (r == 0)
+	if (r == 0 && notes != NULL)
 		note_unused(&p);
 	if (r == 0)
 		r = write_config(&p, ret, f);
@@ -594,7 +690,8 @@ int
 cfg_generate(const struct cfg_gen_host *host, const struct cfg_gen_opts *opts,
 	     struct cfg_server **ret, struct strbuf *notes, struct fault *f)
 {
-	unsigned     engines = opts->engines > 0 ? opts->engines : host->numa_count;
+	unsigned     engines = opts->engines > 0 ? opts->engines
+						 : MIN(host->numa_count, (unsigned)CFG_HOST_ENGINES_MAX);
 	struct fault first   = FAULT_INIT;
 	int          r;
 
@@ -607,13 +704,18 @@ cfg_generate(const struct cfg_gen_host *host, const struct cfg_gen_opts *opts,
 		return fault_plain(
 		    f, -EINVAL,
 		    "--control-metadata-path puts metadata on SSDs, which needs --use-tmpfs-scm");
+	if (!str_empty(opts->metadata_path) && opts->metadata_path[0] != '/')
+		return fault_plain(f, -EINVAL, "--control-metadata-path must be an absolute path");
 	r = try_engines(host, opts, engines, ret, notes, &first);
 	/* Hardware that is uneven still carries fewer engines, unless their number was asked for. */
 	for (unsigned n = engines - 1; r == -ENODEV && opts->engines == 0 && n > 0; n--) {
 		struct fault more = FAULT_INIT;
 
 		strbuf_reset(notes);
-		if (try_engines(host, opts, n, ret, notes, &more) < 0)
+		r = try_engines(host, opts, n, ret, notes, &more);
+		if (r < 0 && r != -ENODEV)
+			first = more; /* the hardware suffices, so this is the real cause */
+		if (r < 0)
 			continue;
 		strbuf_addf(notes, "%u engine%s instead of %u: %.*s\n", n, n == 1 ? "" : "s",
 			    engines, (int)strcspn(first.description, ";"), first.description);

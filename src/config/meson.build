@@ -28,5 +28,8 @@ room_sources = files(
   'tag.c',
   'validate.c',
   'validate_engine.c',
+  'validate_ignored.c',
+  'validate_limits.c',
   'validate_multi.c',
+  'validate_start.c',
 )

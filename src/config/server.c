@@ -45,6 +45,8 @@ cfg_server_find(const char *option, char **ret_path, struct fault *f)
 	char       *path;
 	struct stat st;
 
+	if (str_eq(option, "-"))
+		option = "/dev/stdin";
 	if (option != NULL) {
 		/* An absolute path is named as it was given, links and all. */
 		path = stat(option, &st) < 0 ? NULL
@@ -364,7 +366,7 @@ cfg_server_check(const char *path, struct cfg_server **ret, struct cfg_problems 
 
 	decoded = problems->n;
 	if (r == 0)
-		r = cfg_server_validate(cfg, problems);
+		r = cfg_server_validate_strict(cfg, problems);
 	if (r == -EINVAL && cfg != NULL)
 		r = 0; /* counted below, after consequences are dropped */
 	if (r == 0)

@@ -361,6 +361,7 @@ enum rule_scope {
 	RULE_ALWAYS,
 	RULE_WITH_ENGINES, /* without engines the server only discovers, and the rule does not count
 			    */
+	RULE_STRICT,
 };
 
 static const struct {
@@ -386,18 +387,34 @@ static const struct {
     {"engines share nothing", RULE_WITH_ENGINES, cfg_check_engines},
     {"number of hugepages", RULE_WITH_ENGINES, rule_hugepages},
     {"excluded devices are not used", RULE_WITH_ENGINES, rule_excluded_devices},
+    {"limits", RULE_ALWAYS, cfg_check_limits},
+    {"later steps of a start", RULE_STRICT, cfg_check_start},
+    {"settings without effect", RULE_ALWAYS, cfg_check_ignored},
 };
 
-int
-cfg_server_validate(struct cfg_server *cfg, struct cfg_problems *problems)
+static int
+validate(struct cfg_server *cfg, bool strict, struct cfg_problems *problems)
 {
-	struct cfg_check c      = {.cfg = cfg, .problems = problems};
+	struct cfg_check c      = {.cfg = cfg, .problems = problems, .strict = strict};
 	size_t           before = problems->n_errors;
 
 	for (size_t i = 0; c.error == 0 && i < ARRAY_SIZE(rules); i++)
-		if (rules[i].scope == RULE_ALWAYS || cfg->n_engines > 0)
+		if (rules[i].scope == RULE_ALWAYS ||
+		    (rules[i].scope == RULE_STRICT ? strict : cfg->n_engines > 0))
 			rules[i].run(&c);
 	if (c.error < 0)
 		return c.error;
 	return problems->n_errors > before ? -EINVAL : 0;
+}
+
+int
+cfg_server_validate(struct cfg_server *cfg, struct cfg_problems *problems)
+{
+	return validate(cfg, false, problems);
+}
+
+int
+cfg_server_validate_strict(struct cfg_server *cfg, struct cfg_problems *problems)
+{
+	return validate(cfg, true, problems);
 }

@@ -162,3 +162,28 @@ print('ready', flush=True); signal.pause()" >"$H/holder" 3>&- &
 		[[ $output == *"JSON output"* ]]
 	done
 }
+
+@test "a hint for a key of another file names that file" {
+	for row in 'provider: a=belongs in daos_server.yml' 'fabric_iface: a=did you mean fabric_ifaces?' \
+		'scm_mount: a=belongs in daos_server.yml' 'servers: a=former key of daos_server.yml' \
+		'credential_config: {port: 1}=belongs in the top level of daos_agent.yml'; do
+		run daos_agent config check -o <(echo "${row%=*}")
+		[[ $output == *"${row#*=}"* && $output != *engines* ]]
+	done
+	run "$DMG" -o <(echo 'targets: 1') system query
+	[[ $output == *"unmarshal errors"*"field targets not found"*"belongs in daos_server.yml"* ]]
+	config_line 'cache_expiration: 1'
+	check_refused "belongs in daos_agent.yml"
+}
+
+@test "settings without effect get a notice" {
+	config_line 'hyperthreads: true\nbypass_health_chk: true'
+	config_set 's/^  log_mask.*/&\n  modules: vos\n  provider: ofi+verbs\n  env_vars: [A, CRT_TIMEOUT=30, B=1, B=2]/'
+	printf '    %s\n' 'scm_size: 8' 'bdev_list: [/dev/sdx]' >>"$H/conf/server.yml"
+	run daos_server config check -o "$H/conf/server.yml"
+	[ "$status" = 0 ]
+	[ "$(grep -o '[^ .]* has no effect' <<<"$output" | cut -d' ' -f1 | xargs)" = \
+		"hyperthreads bypass_health_chk modules provider env_vars[0] env_vars[1] env_vars[3] scm_size bdev_list" ]
+	start_server
+	grep -q 'crt_timeout replaces it' "$H/log/server.out"
+}

@@ -12,6 +12,7 @@
 #include "ms_upstream.h"
 #include "security/check.h"
 #include "server/host/preflight.h"
+#include "server/host/steps.h"
 #include "storage/nvme_conf_compare.h"
 #include "storage/storage.h"
 
@@ -113,6 +114,8 @@ ds_load_config_if_any(const struct ds_config_args *args, struct cfg_server **ret
 	_cleanup_(freep) char *path = NULL;
 
 	*ret = NULL;
+	if (args->ignore_config && args->config != NULL)
+		log_notice("--config has no effect with --ignore-config");
 	if (args->ignore_config)
 		return 0;
 	if (args->config == NULL && cfg_server_find(NULL, &path, NULL) == -ENOENT) {
@@ -131,6 +134,28 @@ add_engine_problem(unsigned engine, const struct fault *f, struct strbuf *out, s
 	(*n)++;
 }
 
+/* Upstream's engine exits without enough cores. Processors are an upper bound of those. */
+static int
+check_cores(const struct cfg_engine *engine, const char *program, struct fault *f)
+{
+	static const char override[] = "DAOS_TARGET_OVERSUBSCRIBE";
+	long long    needed = 2 + engine->targets + MIN(engine->nr_xs_helpers, 2 * engine->targets);
+	long         found  = sysconf(_SC_NPROCESSORS_CONF);
+	struct fault doubt  = FAULT_INIT;
+
+	if (needed <= found || cfg_env_get(&engine->env_vars, override) != NULL ||
+	    cfg_list_has(&engine->env_pass_through, override) || !har_launch_uses_spdk(program) ||
+	    har_engine_version_of_file(program, &doubt) != HAR_ENGINE_VERSION_SUPPORTED)
+		return 0;
+	(void)fault_plain(f, -ENODEV,
+			  "upstream's engine needs %lld cores for its targets, its helpers and "
+			  "itself, but this host has %ld processors",
+			  needed, found);
+	fault_resolve(f, "lower targets and nr_xs_helpers; for a trial, put %s=1 in env_vars",
+		      override);
+	return -ENODEV;
+}
+
 /* Adds the problems with each engine's program and recorded devices to out and *n. */
 static int
 check_engines(const struct cfg_server *cfg, struct strbuf *out, size_t *n)
@@ -138,8 +163,13 @@ check_engines(const struct cfg_server *cfg, struct strbuf *out, size_t *n)
 	struct stor_host_opts  opts    = {.cfg = cfg, .uid = geteuid(), .gid = getegid()};
 	_cleanup_(freep) char *self    = realpath("/proc/self/exe", NULL);
 	struct stor_host      *storage = NULL;
-	int                    r       = self == NULL ? -errno : stor_host_new(&opts, &storage, NULL);
+	struct fault           refusal = FAULT_INIT;
+	int                    r = self == NULL ? -errno : stor_host_new(&opts, &storage, &refusal);
 
+	if (r < 0 && *n == 0 && refusal.set) {
+		escape_addf(out, "ERROR: %s\n", refusal.description);
+		(*n)++;
+	}
 	if (r < 0)
 		return *n > 0 ? 0 : r; /* the problems found so far are the likely cause */
 	for (unsigned i = 0; i < cfg->n_engines; i++) {
@@ -147,7 +177,8 @@ check_engines(const struct cfg_server *cfg, struct strbuf *out, size_t *n)
 		_cleanup_(freep) char   *program = NULL;
 		struct fault             f       = FAULT_INIT;
 
-		if (har_launch_find_binary(cfg, engine, self, getenv("PATH"), &program, &f) < 0)
+		if (har_launch_find_binary(cfg, engine, self, getenv("PATH"), &program, &f) < 0 ||
+		    check_cores(engine, program, &f) < 0)
 			add_engine_problem(i, &f, out, n);
 		f = (struct fault)FAULT_INIT;
 		if (stor_nvme_conf_compare(storage, i, engine, &f) < 0)
@@ -236,20 +267,6 @@ check_engine_versions(const struct cfg_server *cfg, struct cfg_problems *problem
 	return r;
 }
 
-/* Only a notice unless the file is meant for this host. */
-static int
-check_backup_dir(const struct cfg_server *cfg, bool this_host, struct cfg_problems *problems)
-{
-	struct fault f = FAULT_INIT;
-
-	if (srv_check_backup_dir(cfg, &f) == 0)
-		return 0;
-	if (cfg_problems_add_at(problems, cfg->source, "ms_backup_dir",
-				this_host ? CFG_ERROR : CFG_NOTICE, &f) < 0)
-		return -ENOMEM;
-	return this_host ? -EINVAL : 0;
-}
-
 /*
  * All problems at once on standard error, the verdict as exit code. Nothing is started and nothing
  * written.
@@ -263,6 +280,8 @@ ds_config_check(struct cli_call *call, void *args, struct cli_error *e)
 	struct cfg_problems                problems = CFG_PROBLEMS_INIT;
 	struct cfg_server                 *cfg      = NULL;
 	struct certificate_check certs = {.problems = &problems, .this_host = a->with_hardware};
+	bool                     host_differs = false;
+	size_t                   n_before;
 	int                      r;
 
 	r = find_config(&a->config, &path, e);
@@ -274,7 +293,11 @@ ds_config_check(struct cli_call *call, void *args, struct cli_error *e)
 		sec_tls_check(&cfg->transport_config, add_certificate_problem, &certs);
 		r = check_engine_versions(cfg, &problems);
 		r = certs.error < 0 ? certs.error : r;
-		r = check_backup_dir(cfg, a->with_hardware, &problems) ?: r;
+		n_before     = problems.n;
+		r            = srv_check_resources(cfg, a->with_hardware, &problems) ?: r;
+		host_differs = problems.n > n_before;
+		if (r == 0 && problems.n_errors > 0)
+			r = -EINVAL;
 	}
 	text = cfg_problems_print(&problems);
 	if (text == NULL && r != -ENOMEM)
@@ -293,7 +316,9 @@ ds_config_check(struct cli_call *call, void *args, struct cli_error *e)
 	}
 	if (r == 0)
 		(void)printf("%s: no problems found%s\n", path,
-			     certs.incomplete ? ", but not all certificate files could be read" : "");
+			     certs.incomplete ? ", but not all certificate files could be read"
+			     : host_differs   ? " in the file, but see the notices about this host"
+					      : "");
 	(void)cfg_server_free(cfg);
 	cfg_problems_fini(&problems);
 	return r;

@@ -32,6 +32,7 @@
 #include "server/engines/handover.h"
 #include "server/host/failures.h"
 #include "server/host/preflight.h"
+#include "server/host/steps.h"
 #include "storage/storage.h"
 
 /* Calls in flight at shutdown get this long. */
@@ -334,32 +335,17 @@ refuse_old_engines(const struct srv_server *s, struct fault *f)
 static int
 prepare(struct srv_server *s, struct fault *f)
 {
-	int r;
+	int r = refuse_old_engines(s, f);
 
-	if (gethostname(s->host.hostname, sizeof(s->host.hostname) - 1) < 0)
-		return fault_plain(f, -errno, "cannot get the host's name: %s", strerror(errno));
-	r = cfg_server_fix_provider(s->host.cfg);
-	if (r == -EINVAL)
-		return fault_plain(f, r, "provider not set");
 	if (r == 0)
-		r = refuse_old_engines(s, f);
-	if (r == 0)
-		r = srv_wait_fabric(s->host.cfg, &s->host.ifs, f);
-	if (r == 0)
-		r = srv_prepare_config(s->host.cfg, &s->host.ifs, false, f);
-	if (r == 0)
-		r = srv_check_devices(s->host.cfg, f);
+		r = srv_host_prepare(&s->host, f);
 	if (r == 0)
 		r = srv_lock_socket_dir(s->host.cfg->socket_dir, &s->lock_fd, f);
 	if (r < 0)
 		return r;
 	srv_remove_sockets(s->host.cfg->socket_dir); /* of a server that was killed */
-	r = srv_prepare_fault_domain(s->host.cfg, s->host.hostname, &s->host.fault_domain, f);
-	if (r < 0)
-		return r;
 	set_core_dump_filter(s->host.cfg->core_dump_filter);
-	r = srv_check_net_class(s->host.cfg, &s->host.ifs, f);
-	return r < 0 ? r : srv_net_init(&s->host.net, s->host.cfg, &s->host.ifs, f);
+	return 0;
 }
 
 /* The lock is held and the sockets listen already. */

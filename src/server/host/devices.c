@@ -10,8 +10,8 @@
 #include "common/escape.h"
 #include "common/log.h"
 #include "common/pci.h"
-#include "server/host/host.h"
 #include "server/host/preflight.h"
+#include "server/host/steps.h"
 
 static bool
 has_drives(const struct cfg_server *cfg)
@@ -112,24 +112,18 @@ srv_check_devices(const struct cfg_server *cfg, struct fault *f)
 	return r;
 }
 
+static void
+add_lack(const struct fault *f, void *arg)
+{
+	*next(arg) = *f;
+}
+
 int
 srv_check_hardware(struct cfg_server *cfg, struct strbuf *out, size_t *ret_n)
 {
-	struct lacks    *l   = calloc(1, sizeof(*l));
-	struct hw_netifs ifs = {0};
-	struct srv_net   net = {0};
-	int              r   = l == NULL ? -ENOMEM : hw_netifs_read(NULL, &ifs);
-	struct fault     f   = FAULT_INIT;
+	struct lacks *l = calloc(1, sizeof(*l));
+	int           r = l == NULL ? -ENOMEM : srv_host_check(cfg, add_lack, l);
 
-	if (r == 0 && (srv_check_fabric(cfg, &ifs, &f) < 0 || srv_check_net_class(cfg, &ifs, &f) < 0))
-		*next(l) = f;
-	f = (struct fault)FAULT_INIT;
-	if (r == 0 && srv_prepare_config(cfg, &ifs, true, &f) < 0)
-		*next(l) = f;
-	f = (struct fault)FAULT_INIT;
-	if (r == 0 && srv_net_init(&net, cfg, &ifs, &f) < 0)
-		*next(l) = f;
-	srv_net_fini(&net);
 	if (r == 0)
 		find_settings(cfg, l);
 	for (size_t i = 0; r == 0 && i < cfg->n_engines; i++)
@@ -141,7 +135,6 @@ srv_check_hardware(struct cfg_server *cfg, struct strbuf *out, size_t *ret_n)
 			escape_addf(out, "  %s\n", l->v[i].resolution);
 	}
 	*ret_n = r == 0 ? l->n : 0;
-	hw_netifs_fini(&ifs);
 	free(l);
 	return r;
 }

@@ -5,6 +5,8 @@ room_sources = files(
   'failures.c',
   'prepare.c',
   'replica_names.c',
+  'resources.c',
   'start_check.c',
+  'steps.c',
   'subscribers.c',
 )

@@ -224,7 +224,15 @@ static const struct {
     {"a replica with an IPv6 address",
      "two-sockets",
      {.net_class = 32, .replicas = "[::1]:10002"},
-     {"port: 10002\n", "- '[::1]:10002'\n"}},
+     .error = "is not the name or IPv4 address of one host"},
+    {"a range of replicas",
+     "two-sockets",
+     {.net_class = 32, .replicas = "z, store[1,3]"},
+     {"- z:10001\n- store1:10001\n- store3:10001\n"}},
+    {"bad replicas are named although fewer engines had to be tried",
+     "two-sockets",
+     {.net_class = 1, .replicas = "a,b"},
+     .error = "non-odd number of MS replicas"},
     {"port 0 of a replica",
      "two-sockets",
      {.net_class = 32, .replicas = "a:0"},
@@ -336,7 +344,7 @@ threads_follow_cores_and_drives(void **state)
 							      .numa_count     = 1,
 							      .cores_per_numa = threads[i].cores,
 							      .hugepage_kib   = 2048,
-							      .mem_total_kib  = 1 << 20};
+							      .mem_total_kib  = 256 << 20};
 		_cleanup_(strbuf_fini) struct strbuf notes = STRBUF_INIT;
 		_cleanup_(freep) char               *yaml  = NULL;
 		struct cfg_server                   *cfg   = NULL;
@@ -372,7 +380,7 @@ a_node_without_drives_is_passed_over(void **state)
 						      .numa_count     = 2,
 						      .cores_per_numa = 12,
 						      .hugepage_kib   = 2048,
-						      .mem_total_kib  = 1 << 20};
+						      .mem_total_kib  = 256 << 20};
 	struct cfg_gen_opts                  opts  = {.net_class = 1, .tmpfs = true, .engines = 1};
 	_cleanup_(strbuf_fini) struct strbuf notes = STRBUF_INIT;
 	struct cfg_server                   *cfg   = NULL;
@@ -401,7 +409,7 @@ drives_behind_a_vmd_go_together(void **state)
 						       .numa_count     = 2,
 						       .cores_per_numa = 12,
 						       .hugepage_kib   = 2048,
-						       .mem_total_kib  = 1 << 20};
+						       .mem_total_kib  = 256 << 20};
 	struct cfg_gen_opts                  opts   = {.net_class = 1, .tmpfs = true};
 	_cleanup_(strbuf_fini) struct strbuf notes  = STRBUF_INIT;
 	_cleanup_(freep) char               *yaml   = NULL;

@@ -9,6 +9,7 @@ unit_tests = [
   'engine_env',
   'fault_path',
   'generate',
+  'generate_property',
   'memory',
   'print',
   'reference',

@@ -1,0 +1,109 @@
+/* A new check of the host belongs into the table here, so that `config check` has it too. */
+#include "server/host/steps.h"
+
+#include <string.h>
+
+#include "server/host/preflight.h"
+
+typedef int (*step_fn)(struct srv_host *host, struct fault *f);
+
+static int
+fix_provider(struct srv_host *host, struct fault *f)
+{
+	int r = cfg_server_fix_provider(host->cfg);
+
+	return r == -EINVAL ? fault_plain(f, r, "provider not set") : r;
+}
+
+static int
+await_fabric(struct srv_host *host, struct fault *f)
+{
+	return srv_wait_fabric(host->cfg, &host->ifs, f);
+}
+
+static int
+check_fabric(struct srv_host *host, struct fault *f)
+{
+	return srv_check_fabric(host->cfg, &host->ifs, f);
+}
+
+static int
+complete_config(struct srv_host *host, struct fault *f)
+{
+	return srv_prepare_config(host->cfg, &host->ifs, false, f);
+}
+
+static int
+complete_checked_config(struct srv_host *host, struct fault *f)
+{
+	return srv_prepare_config(host->cfg, &host->ifs, true, f);
+}
+
+static int
+check_devices(struct srv_host *host, struct fault *f)
+{
+	return srv_check_devices(host->cfg, f);
+}
+
+static int
+find_fault_domain(struct srv_host *host, struct fault *f)
+{
+	if (gethostname(host->hostname, sizeof(host->hostname) - 1) < 0)
+		return fault_plain(f, -errno, "cannot get the host's name: %s", strerror(errno));
+	return srv_prepare_fault_domain(host->cfg, host->hostname, &host->fault_domain, f);
+}
+
+static int
+check_net_class(struct srv_host *host, struct fault *f)
+{
+	return srv_check_net_class(host->cfg, &host->ifs, f);
+}
+
+static int
+find_addresses(struct srv_host *host, struct fault *f)
+{
+	return srv_net_init(&host->net, host->cfg, &host->ifs, f);
+}
+
+static const struct {
+	step_fn start, check;
+} steps[] = {
+    {fix_provider, fix_provider},
+    {await_fabric, check_fabric},
+    {complete_config, complete_checked_config},
+    {check_devices, NULL}, /* srv_check_hardware() lists every such setting */
+    {find_fault_domain, find_fault_domain},
+    {check_net_class, check_net_class},
+    {find_addresses, find_addresses},
+};
+
+int
+srv_host_prepare(struct srv_host *host, struct fault *f)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < ARRAY_SIZE(steps); i++)
+		r = steps[i].start(host, f);
+	return r;
+}
+
+int
+srv_host_check(struct cfg_server *cfg, void (*report)(const struct fault *f, void *arg), void *arg)
+{
+	struct srv_host host = {.cfg = cfg};
+	int             r    = hw_netifs_read(NULL, &host.ifs);
+
+	for (size_t i = 0; r == 0 && i < ARRAY_SIZE(steps); i++) {
+		struct fault f   = FAULT_INIT;
+		int          err = steps[i].check != NULL ? steps[i].check(&host, &f) : 0;
+
+		if (err < 0 && f.set)
+			report(&f, arg);
+		else
+			r = err;
+	}
+	srv_net_fini(&host.net);
+	hw_netifs_fini(&host.ifs);
+	free(host.fault_domain);
+	return r;
+}
