@@ -2,6 +2,9 @@
  * dmg system: what is done to all pools: drain, reintegrate, rebuild, cleanup,
  * self-heal.
  */
+#include <arpa/inet.h>
+#include <string.h>
+
 #include "pool.h"
 #include "common/log.h"
 
@@ -221,6 +224,26 @@ cleanup_error(struct cli_error *e, const struct daosctl_pool_results *r)
 	return n == 0 ? 0 : cli_error_set(e, -EREMOTEIO, "%s", strbuf_str(&text));
 }
 
+/* A list, an address or a name with a port would match no handle. */
+static bool
+is_machine_name(const char *text)
+{
+	struct in_addr address;
+
+	return strpbrk(text, "[],:* ") == NULL && inet_pton(AF_INET, text, &address) != 1;
+}
+
+static void
+note_no_handles(const char *machine, const struct daosctl_pool_results *r)
+{
+	for (size_t i = 0; i < r->n; i++)
+		if (r->v[i].count > 0 || r->v[i].errored)
+			return;
+	if (r->n > 0)
+		log_notice("no pool had a handle of %s; spell the name as `hostname -s` prints it there",
+			   machine);
+}
+
 int
 dmg_system_cleanup(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -229,9 +252,14 @@ dmg_system_cleanup(struct cli_call *call, void *args, struct cli_error *e)
 	struct daosctl_error           error;
 	int                            r;
 
+	if (!is_machine_name(a->machine))
+		return cli_error_set(e, -EINVAL,
+				     "\"%s\" is not the name of one machine: give what `hostname` prints there",
+				     a->machine);
 	r = daosctl_system_cleanup(dmg_control(call), a->machine, &resp, &error);
 	if (r != 0)
 		return failed(e, r, &error, "system cleanup");
+	note_no_handles(a->machine, &resp);
 	r = cleanup_error(e, &resp);
 	cli_print_envelope(call, write_cleanup, &resp, e);
 	if (r != 0)

@@ -193,6 +193,7 @@ pack_identity(void **ret, size_t *ret_len)
 	int                  r;
 
 	(void)gethostname(host, sizeof(host) - 1); /* empty then */
+	host[strcspn(host, ".")] = '\0';           /* as an agent records it */
 	who.machinename = host;
 	who.user        = p != NULL ? str_format("%s@", p->pw_name) : str_format("%u@", geteuid());
 	who.group       = group_name(getegid());

@@ -2,6 +2,7 @@
  * MgmtSvc requests about all pools of the system: ListPools, SystemDrain (also reintegration),
  * SystemRebuildManage, SystemCleanup.
  */
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -440,7 +441,8 @@ static int
 cleaned(const struct srv_walk_step *step, const struct rpc_status *failed,
 	const ProtobufCMessage *resp, void *arg)
 {
-	const struct all_op *op        = arg;
+	struct all_op       *op        = arg;
+	struct result       *last      = op->results.n > 0 ? &op->results.v[op->results.n - 1] : NULL;
 	struct result        r         = {0};
 	char                 text[512] = "";
 
@@ -454,7 +456,43 @@ cleaned(const struct srv_walk_step *step, const struct rpc_status *failed,
 	} else {
 		r.count = (uint32_t)((const Mgmt__PoolEvictResp *)resp)->count;
 	}
+	/* A pool has one result for all spellings of the name. */
+	if (last != NULL && str_eq(last->pool, step->pool)) {
+		last->count += r.count;
+		if (r.status == 0 || last->status != 0)
+			return 0;
+		r.count = last->count;
+		free(last->pool);
+		free(last->msg);
+		op->results.n--;
+	}
 	return add_result(arg, step, &r, text);
+}
+
+/*
+ * Engines compare names exactly, and agents record a host's name without its domain. So this tries
+ * the name as given, without a domain, and that in lower case.
+ */
+static int
+add_evictions(struct srv_walk *w, Mgmt__PoolEvictReq req)
+{
+	_cleanup_(freep) char *name    = strndup(req.machine, strcspn(req.machine, "."));
+	bool                   changed = false;
+	int r = name != NULL ? srv_walk_add(w, "PoolEvict", req.id, DAOS_RANK_NIL, &req.base) : -ENOMEM;
+
+	/* An empty name would evict every handle, and an address has no domain. */
+	if (r < 0 || name[0] == '\0' || req.machine[strspn(req.machine, "0123456789.")] == '\0')
+		return r;
+	changed     = !str_eq(name, req.machine);
+	req.machine = name;
+	if (changed)
+		r = srv_walk_add(w, "PoolEvict", req.id, DAOS_RANK_NIL, &req.base);
+	changed = false;
+	for (char *c = name; *c != '\0'; c++) {
+		changed = changed || isupper((unsigned char)*c);
+		*c      = (char)tolower((unsigned char)*c);
+	}
+	return r == 0 && changed ? srv_walk_add(w, "PoolEvict", req.id, DAOS_RANK_NIL, &req.base) : r;
 }
 
 static int
@@ -469,7 +507,7 @@ add_cleanups(const struct all_op *op, struct srv_walk *w, char *sys)
 	for (size_t i = 0; r == 0 && i < all.n; i++) {
 		req.id = (char *)(uintptr_t)all.v[i]->uuid.s;
 		if (all.v[i]->state == SYS_POOL_READY)
-			r = srv_walk_add(w, "PoolEvict", req.id, DAOS_RANK_NIL, &req.base);
+			r = add_evictions(w, req);
 	}
 	return r;
 }
