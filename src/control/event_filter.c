@@ -46,6 +46,20 @@ list_matches(const char *patterns, const char *value)
 	return false;
 }
 
+/* Earlier releases record a deletion as system_set_attr, so either id selects it. */
+static bool
+id_matches(const char *patterns, const Admin__Event *e)
+{
+	bool deletes = str_eq(e->id, "system_del_attr") ||
+		       (str_eq(e->id, "system_set_attr") && str_starts(e->message, "delete=") &&
+			strstr(e->message, " set=") == NULL);
+
+	if (!deletes)
+		return list_matches(patterns, e->id);
+	return list_matches(patterns, "system_del_attr") ||
+	       list_matches(patterns, "system_set_attr");
+}
+
 static int
 add_host(const char *host, void *arg)
 {
@@ -155,7 +169,7 @@ ctl_event_filter_match(const struct ctl_event_filter *f, const Admin__Event *e)
 
 	if (e->time_ms < req->since_ms || (req->until_ms != 0 && e->time_ms > req->until_ms) ||
 	    MIN(e->severity, ARRAY_SIZE(severities)) > f->severity ||
-	    !list_matches(req->kinds, e->kind) || !list_matches(req->ids, e->id))
+	    !list_matches(req->kinds, e->kind) || !id_matches(req->ids, e))
 		return false;
 	if (!str_empty(req->pool) && !str_eq_nocase(req->pool, e->pool_uuid) &&
 	    !str_eq(req->pool, e->pool_label))

@@ -227,6 +227,15 @@ add_fields(struct srv_change *c, const ProtobufCMessage *m, unsigned depth)
 }
 // NOLINTEND(misc-no-recursion)
 
+static bool
+only_deletes(const Mgmt__SystemSetAttrReq *req)
+{
+	for (size_t i = 0; i < req->n_attributes; i++)
+		if (!str_empty(req->attributes[i]->value))
+			return false;
+	return req->n_attributes > 0;
+}
+
 /* NULL if this request only reads. */
 static const char *
 choose_id(const struct rpc_audit *audit, const ProtobufCMessage *req)
@@ -243,6 +252,9 @@ choose_id(const struct rpc_audit *audit, const ProtobufCMessage *req)
 		    smd->led->led_action == CTL__LED_ACTION__GET)
 			return NULL;
 	}
+	if (req->descriptor == &mgmt__system_set_attr_req__descriptor &&
+	    only_deletes((const Mgmt__SystemSetAttrReq *)req))
+		return "system_del_attr";
 	if (audit->flag == NULL)
 		return audit->id;
 	flag = protobuf_c_message_descriptor_get_field_by_name(req->descriptor, audit->flag);

@@ -60,11 +60,39 @@ test_conditions(void **state)
 	}
 }
 
+static void
+test_deleted_attributes_have_both_ids(void **state)
+{
+	static struct {
+		char        id[16], message[24];
+		const char *wanted;
+		bool        matches;
+	} rows[] = {
+	    {"system_del_attr", "delete=a", "system_set_attr", true},
+	    {"system_set_attr", "delete=a", "system_del_attr", true},
+	    {"system_set_attr", "delete=a set=b", "system_del_attr", false},
+	    {"system_del_attr", "delete=a", "pool_*", false},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		struct daosctl_events_req req = {.ids = rows[i].wanted};
+		Admin__Event              e   = ADMIN__EVENT__INIT;
+		struct ctl_event_filter   f;
+
+		e.id      = rows[i].id;
+		e.message = rows[i].message;
+		assert_int_equal(ctl_event_filter_init(&f, &req, NULL), 0);
+		assert_int_equal(ctl_event_filter_match(&f, &e), rows[i].matches);
+		ctl_event_filter_fini(&f);
+	}
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_conditions),
+	    cmocka_unit_test(test_deleted_attributes_have_both_ids),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -63,6 +63,9 @@ test_values_of_attributes_are_left_out(void **state)
 	req.attributes   = list;
 	req.n_attributes = ARRAY_SIZE(list);
 	assert_change("SystemSetAttr", &req.base, "system_set_attr|||set=password delete=old");
+	req.attributes   = list + 1;
+	req.n_attributes = 1;
+	assert_change("SystemSetAttr", &req.base, "system_del_attr|||delete=old");
 }
 
 static void
