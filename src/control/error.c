@@ -19,6 +19,25 @@ ctl_error_from_fault(struct daosctl_error *e, const struct fault *f)
 		(void)fault_format_resolution(f, e->resolution, sizeof(e->resolution));
 }
 
+/* Servers report a certificate of another role as a failed version check, as DAOS 2.8 does. */
+static void
+explain_wrong_role(struct daosctl_error *e, const char *message)
+{
+	const char *mismatch = message != NULL ? strstr(message, "component mismatch (") : NULL;
+	char        needed[16], found[16];
+
+	if (mismatch == NULL ||
+	    sscanf(mismatch, "component mismatch (req: \"%15[a-z]\" != cert: \"%15[a-z]\")", needed,
+		   found) != 2)
+		return;
+	(void)snprintf(e->brief, sizeof(e->brief),
+		       "wrong certificate: it has the role %s, but %s is needed", found, needed);
+	(void)snprintf(e->resolution, sizeof(e->resolution),
+		       "wrong certificate: it has the role %s; set cert and key in transport_config "
+		       "to %s.crt and %s.key",
+		       found, needed, needed);
+}
+
 void
 ctl_error_from_status(struct daosctl_error *e, const struct rpc_status *s)
 {
@@ -33,6 +52,7 @@ ctl_error_from_status(struct daosctl_error *e, const struct rpc_status *s)
 		e->daos_status = s->daos_status;
 	(void)rpc_status_format(s, e->text, sizeof(e->text));
 	(void)snprintf(e->brief, sizeof(e->brief), "%.*s", (int)sizeof(e->brief) - 1, e->text);
+	explain_wrong_role(e, s->message);
 }
 
 int

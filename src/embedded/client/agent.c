@@ -1,6 +1,9 @@
 /*
  * The agent of this machine (wire-drpc.md §7): it knows the system and signs who we are.
  */
+#include <grp.h>
+#include <pwd.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "client/client_private.h"
@@ -55,11 +58,45 @@ ask(struct loop *l, struct drpc_call_opts *opts, void **ret, size_t *ret_len,
 	}
 	free(w.body);
 	if (r == 0)
-		return dae_error(e, -EIO, "the agent at %s answers %s", opts->path,
+		return dae_error(e, -EIO, "the agent at %s answers %s; its log has the cause", opts->path,
 				 drpc_status_name(w.status));
 	return dae_error(
 	    e, r, "no agent answers at %s (%s): start daos_agent, or name a configuration file",
 	    opts->path, strerror(-r));
+}
+
+/* The agent sends only an error number, so its likely cause is added here. */
+static void _printf_(2, 3) add_cause(struct daos_kv_error *e, const char *format, ...)
+{
+	size_t  len = e != NULL ? strlen(e->text) : 0;
+	va_list ap;
+
+	if (e == NULL)
+		return;
+	va_start(ap, format);
+	(void)vsnprintf(e->text + len, sizeof(e->text) - len, format, ap);
+	va_end(ap);
+}
+
+static void
+explain_no_credential(struct daos_kv_error *e)
+{
+	char          buffer[4096];
+	struct passwd user, *found_user;
+	struct group  group, *found_group;
+
+	if (getpwuid_r(geteuid(), &user, buffer, sizeof(buffer), &found_user) == 0 &&
+	    found_user == NULL)
+		add_cause(e,
+			  "; uid %u has no name: add it to the user database, or to client_user_map "
+			  "in daos_agent.yml",
+			  geteuid());
+	else if (getgrgid_r(getegid(), &group, buffer, sizeof(buffer), &found_group) == 0 &&
+		 found_group == NULL)
+		add_cause(e, "; gid %u has no name: add it to the group database", getegid());
+	else
+		add_cause(e, "; a group of uid %u may have no name; the agent's log has the cause",
+			  geteuid());
 }
 
 int
@@ -87,6 +124,8 @@ dae_agent_attach(struct loop *l, const char *socket, uint64_t timeout_ms, struct
 		return dae_error(e, -EPROTO, "the answer of the agent at %s is not understood",
 				 socket);
 	r = dae_attach_take(resp, ret, e);
+	if (resp->status == -DER_CONTROL_INCOMPAT)
+		add_cause(e, "; the system name in daos_agent.yml is not that of the servers");
 	mgmt__get_attach_info_resp__free_unpacked(resp, NULL);
 	return r;
 }
@@ -113,6 +152,8 @@ dae_agent_credential(struct loop *l, const char *socket, uint64_t timeout_ms, vo
 				 socket);
 	if (resp->status != 0) {
 		r = dae_refused(e, resp->status, "the agent gives no credential");
+		if (resp->status == -DER_MISC)
+			explain_no_credential(e);
 	} else if (resp->cred == NULL) {
 		r = dae_error(e, -EPROTO, "the agent's answer has no credential");
 	} else {
