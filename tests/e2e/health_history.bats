@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Health problems that outlast their cause or come from the server's own failures.
+# Health problems that outlast their cause or come from the server's own failures, and moves that must cause none.
 bats_require_minimum_version 1.5.0
 # shellcheck source=lib.bash
 . "$BATS_TEST_DIRNAME/lib.bash"
@@ -10,13 +10,14 @@ teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
 
 health_has() { [[ $(dmg system health 2>&1) == *"$1"* ]]; }
 is_logged() { grep -qs "$1" "$H"/*/log/server.log; }
+was_excluded() { dmg system events | grep -qi 'excluded.*its fabric address has changed'; }
 # pool_map DISABLED_TARGETS DISABLED_RANKS DEGRADED
 pool_map() {
 	each_host answer PoolQuery "{\"total_targets\": 3, \"total_engines\": 3, \"disabled_targets\": $1, \"disabled_ranks\": \"$2\",
 		\"rebuild\": {\"state\": \"DONE\", \"degraded\": $3}, \"tier_stats\": [{\"total\": 1000, \"free\": 1000}]}"
 }
 
-@test "an exceeded rd_fac that nobody saw survives a change of leader until it is acknowledged" {
+@test "an exceeded rd_fac that nobody saw survives a change of leader and a restart until it is acknowledged" {
 	new_hosts 3
 	each_host script_engine
 	each_host start_server --auto-format
@@ -33,7 +34,9 @@ pool_map() {
 	leader=$(leader_host)
 	on "$leader" stop_server
 	wait_until 20 has_leader "$leader"
-	on "$leader" start_server
+	wait_until 10 health_has POOL_RD_FAC_EXCEEDED
+	each_host stop_server
+	each_host start_server
 	wait_until 30 dmg system health --ignore POOL_RD_FAC_EXCEEDED
 	health_has '[ERROR] POOL_RD_FAC_EXCEEDED (pool tank, ranks 2)'
 	run -1 dmg pool acknowledge pond
@@ -95,4 +98,19 @@ pool_map() {
 	config_set /^telemetry_port/d
 	"$BIN/daos_server" reexec -o "$H/conf/server.yml"
 	wait_until 20 dmg system health
+}
+
+@test "set-address takes a rank of another engine out of the group before it rejoins at a new URI" {
+	new_hosts 2 1
+	each_host script_engine
+	each_host start_server --auto-format
+	await_ranks 2
+	rank=$(dmg_json system query | jq ".response.members[] | select(.addr == \"$NET.2:$PORT\").rank")
+	on 2 stop_server
+	on 2 config_set "s/^control_addr:.*/control_addr: $NET.9/; s|env_vars: \[|&'FAKE_ENGINE_URI=ofi+tcp://$NET.9:1', |"
+	on 2 start_server
+	wait_until 20 health_has ENGINE_REFUSED
+	on 1 dmg system set-address "$NET.2" "$NET.9"
+	rank_is "$rank" joined
+	wait_until 10 was_excluded
 }

@@ -26,6 +26,8 @@
  *   mute [N]       takes calls and never answers
  *   drop [N]       closes without an answer
  *
+ * The environment variable FAKE_ENGINE_URI replaces the URI that it reports.
+ *
  * SIGINT and SIGTERM end it with status 0 unless ignore-sigint came before.
  */
 #include <errno.h>
@@ -136,6 +138,8 @@ notify(int wait)
 	int                 fd = seqpacket();
 
 	(void)snprintf(uri, sizeof(uri), "ofi+tcp://127.0.0.1:%u", 31416U + instance);
+	if (getenv("FAKE_ENGINE_URI") != NULL)
+		(void)snprintf(uri, sizeof(uri), "%s", getenv("FAKE_ENGINE_URI"));
 	req.uri              = uri;
 	req.nctxs            = 2 + targets;
 	req.drpclistenersock = listener_path;

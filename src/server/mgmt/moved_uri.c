@@ -27,7 +27,7 @@ others_run(const struct sys_db *db, const struct sys_member *moved)
 }
 
 static void
-on_excluded(int err, const struct fault *f, void *arg)
+on_stored(int err, const struct fault *f, void *arg)
 {
 	struct srv_mgmt *s = arg;
 
@@ -35,17 +35,22 @@ on_excluded(int err, const struct fault *f, void *arg)
 		srv_group_update(s->group, true);
 }
 
+/* A rank that is being started can be excluded only by way of Stopped. */
 static int
 exclude(struct srv_mgmt *s, const struct sys_member *m, const char *uri)
 {
+	struct sys_db         *db  = srv_db_get(s->database);
 	struct sys_rank_result row = {
-	    .rank = m->rank, .state = SYS_MEMBER_EXCLUDED, .msg = "its fabric address has changed"};
+	    .rank = m->rank, .state = SYS_MEMBER_STOPPED, .msg = "its fabric address has changed"};
+	int r = 0;
 
 	log_notice("rank %u has moved from %s to %.128s and leaves the group map until it rejoins; "
 		   "pools may exclude it",
 		   m->rank, m->uri, uri);
-	return sys_db_update_members(srv_db_get(s->database), &row, 1, false, on_excluded, s)
-		   ?: -EBUSY;
+	if (!sys_member_may_change(m->state, SYS_MEMBER_EXCLUDED))
+		r = sys_db_update_members(db, &row, 1, false, on_stored, s);
+	row.state = SYS_MEMBER_EXCLUDED;
+	return r ?: sys_db_update_members(db, &row, 1, false, on_stored, s) ?: -EBUSY;
 }
 
 int
