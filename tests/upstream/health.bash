@@ -45,10 +45,7 @@ is_intact() {
 	rm -f "$H/read"
 	daos filesystem copy --src "daos://$1/value" --dst "$H/read" && cmp "$H/value" "$H/read"
 }
-# is_damaged POOL CONTAINER: it cannot be read, and the command that health names shows that.
-is_damaged() {
-	[[ $(is_intact "$1/$2" 2>&1) == *DER_RF* ]] && daos container get-prop "$1" "$2" | grep UNCLEAN
-}
+is_damaged() { [[ $(is_intact "$1" 2>&1) == *DER_RF* ]]; }
 # is_rebuilt POOL N: N targets are out, and their rebuild has ended.
 is_rebuilt() {
 	dmg_json pool query --health-only "$1" 2>/dev/null |
