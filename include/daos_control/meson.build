@@ -9,6 +9,8 @@ install_headers(
   'events.h',
   'firmware.h',
   'health.h',
+  'identity.h',
+  'mutes.h',
   'network.h',
   'pool.h',
   'replicas.h',

@@ -34,6 +34,15 @@ struct daosctl_health_report {
 };
 void daosctl_health_report_fini(struct daosctl_health_report *report);
 
+/* The next three describe report->problems[index]. */
+#define DAOSCTL_HEALTH_NONE SIZE_MAX
+/* When its mute ends, in ms since 1970; 0: it is not muted. Muted problems do not affect the status. */
+uint64_t daosctl_health_muted_until(const struct daosctl_health_report *report, size_t index);
+/* The index of its root cause, or DAOSCTL_HEALTH_NONE. */
+size_t daosctl_health_cause(const struct daosctl_health_report *report, size_t index);
+/* The index of the first pool's problem that it repeats, or DAOSCTL_HEALTH_NONE. */
+size_t daosctl_health_similar_to(const struct daosctl_health_report *report, size_t index);
+
 struct daosctl_health_req {
 	/* Ask every host and pool now, also in a large system. This may take 30 seconds. */
 	bool refresh;

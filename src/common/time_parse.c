@@ -7,12 +7,12 @@
 
 #define DIGITS_MAX 9
 
-static int
-parse_ago(const char *text, uint64_t now_ms, uint64_t *ret_ms)
+int
+time_parse_duration(const char *text, uint64_t *ret_ms)
 {
 	static const char     units[]   = "smhdw";
 	static const uint64_t seconds[] = {1, 60, 3600, 86400, 604800};
-	uint64_t              ago_ms    = 0;
+	uint64_t              total_ms  = 0;
 
 	do {
 		size_t      n     = strspn(text, "0123456789");
@@ -23,11 +23,22 @@ parse_ago(const char *text, uint64_t now_ms, uint64_t *ret_ms)
 			return -EINVAL;
 		for (size_t i = 0; i < n; i++)
 			value = value * 10 + (uint64_t)(text[i] - '0');
-		ago_ms = MIN(ago_ms + value * seconds[unit - units] * 1000, now_ms);
+		total_ms = MIN(total_ms + value * seconds[unit - units] * 1000, UINT64_MAX / 2);
 		text += n + 1;
 	} while (*text != '\0');
-	*ret_ms = now_ms - ago_ms;
+	*ret_ms = total_ms;
 	return 0;
+}
+
+static int
+parse_ago(const char *text, uint64_t now_ms, uint64_t *ret_ms)
+{
+	uint64_t ago_ms;
+	int      r = time_parse_duration(text, &ago_ms);
+
+	if (r == 0)
+		*ret_ms = now_ms - MIN(ago_ms, now_ms);
+	return r;
 }
 
 /* Returns what follows the time of day, or NULL. */

@@ -9,3 +9,5 @@
  * an offset such as +02:00; otherwise it is local. 0 or -EINVAL.
  */
 int time_parse(const char *text, uint64_t now_ms, uint64_t *ret_ms);
+/* The length of such a duration. 0 or -EINVAL. */
+int time_parse_duration(const char *text, uint64_t *ret_ms);

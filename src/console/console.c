@@ -21,7 +21,7 @@ struct console {
 	struct loop          *loop;
 	struct http_server   *server;
 	uint16_t              port;
-	const char           *system;
+	const char           *system, *role, *person;
 	struct console_access access;
 	VEC(struct console_section *) sections;
 	void (*on_sign_in)(void *arg);
@@ -122,6 +122,8 @@ serve_status(struct console *c, struct http_request *req)
 	cli_json_init(&j, &json);
 	cli_json_object(&j);
 	cli_json_set_string(&j, "system", c->system);
+	cli_json_set_string(&j, "role", c->role);
+	cli_json_set_string(&j, "person", c->person);
 	cli_json_key(&j, "sections");
 	cli_json_object(&j);
 	vec_foreach (&c->sections, s) {
@@ -212,6 +214,8 @@ console_new(struct loop *l, const struct console_opts *opts, struct console **re
 		return fault_plain(f, -ENOMEM, "out of memory");
 	c->loop       = l;
 	c->system     = opts->system;
+	c->role       = opts->role;
+	c->person     = opts->person;
 	c->on_sign_in = opts->on_sign_in;
 	c->arg        = opts->arg;
 	r             = add_sections(c, opts, f);

@@ -11,6 +11,8 @@ struct console;
 struct console_opts {
 	uint16_t    port;   /* 0: a free one */
 	const char *system; /* names the system on the page; borrowed until console_free() */
+	/* Whose certificate reads the data; borrowed too. NULL or empty: none. */
+	const char                  *role, *person;
 	const struct console_source *sources;
 	size_t                       n_sources;
 	/* Called when a link was exchanged for a session. */

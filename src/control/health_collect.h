@@ -21,6 +21,14 @@ uint64_t ctl_collection_left_ms(const struct ctl_collection *x);
 /* A copy in x->memory; NULL without memory. */
 void *ctl_collection_copy(struct ctl_collection *x, const ProtobufCMessage *message);
 
+/* ---- health_report.c ---- */
+
+/* -EINVAL if a list with commas has a word that is not the id of a check. */
+int ctl_check_health_ids(const char *list, struct daosctl_error *e);
+/* Flags the hosts that a host list names, in an array like facts->hosts. -ENOENT: one is unknown. */
+int ctl_select_hosts(struct daosctl *c, struct ctl_arena *memory, const char *hosts,
+		     const Health__SystemFacts *facts, bool **ret, struct daosctl_error *e);
+
 /* ---- health_hostlist.c ---- */
 
 /* Sets facts->unknown_hosts, within 1.3 seconds. Fails only for lack of memory. */

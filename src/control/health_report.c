@@ -44,26 +44,81 @@ list_has(const char *list, const char *item)
 	return false;
 }
 
+/* What the public struct of a problem has no room for. */
+struct relations {
+	uint64_t muted_until_ms;
+	size_t   cause, similar_to;
+};
+
+struct rows {
+	struct relations             *relations;
+	struct daosctl_health_problem v[];
+};
+
+static struct relations
+relations_of(const struct daosctl_health_report *report, size_t index)
+{
+	if (index >= report->n_problems)
+		return (struct relations){0, DAOSCTL_HEALTH_NONE, DAOSCTL_HEALTH_NONE};
+	return container_of(report->problems, struct rows, v)->relations[index];
+}
+
+uint64_t
+daosctl_health_muted_until(const struct daosctl_health_report *report, size_t index)
+{
+	return relations_of(report, index).muted_until_ms;
+}
+
+size_t
+daosctl_health_cause(const struct daosctl_health_report *report, size_t index)
+{
+	return relations_of(report, index).cause;
+}
+
+size_t
+daosctl_health_similar_to(const struct daosctl_health_report *report, size_t index)
+{
+	return relations_of(report, index).similar_to;
+}
+
+static size_t
+place_of(const size_t *places, size_t problem)
+{
+	return problem != HEALTH_NO_PROBLEM ? places[problem] : DAOSCTL_HEALTH_NONE;
+}
+
 static int
 export_report(const struct health_report *report, const char *ignore,
 	      struct daosctl_health_report *ret)
 {
 	_cleanup_(ctl_arena_freep) struct ctl_arena *memory = NULL;
 	struct daosctl_health_report                 out    = {0};
-	struct daosctl_health_problem               *rows;
+	size_t                                       n      = report->problems.n;
+	struct rows                                 *rows;
+	size_t                                      *places;
 
 	if (ctl_arena_new(&memory) < 0)
 		return -ENOMEM;
-	rows = ctl_arena_alloc(memory, report->problems.n + 1, sizeof(*rows));
-	if (rows == NULL)
+	rows   = ctl_arena_alloc(memory, 1, sizeof(*rows) + (n + 1) * sizeof(rows->v[0]));
+	places = ctl_arena_alloc(memory, n + 1, sizeof(*places));
+	if (rows != NULL)
+		rows->relations = ctl_arena_alloc(memory, n + 1, sizeof(*rows->relations));
+	if (rows == NULL || places == NULL || rows->relations == NULL)
 		return -ENOMEM;
-	vec_foreach (&report->problems, p) {
-		enum daosctl_health_status severity = (enum daosctl_health_status)p->severity;
+	for (size_t i = 0; i < n; i++)
+		places[i] = list_has(ignore, report->problems.v[i].id) ? DAOSCTL_HEALTH_NONE
+								       : out.n_problems++;
+	for (size_t i = 0; i < n; i++) {
+		const struct health_problem *p        = &report->problems.v[i];
+		enum daosctl_health_status   severity = (enum daosctl_health_status)p->severity;
 
-		if (list_has(ignore, p->id))
+		if (places[i] == DAOSCTL_HEALTH_NONE)
 			continue;
-		out.status = MAX(out.status, severity);
-		rows[out.n_problems++] =
+		if (p->muted_until_ms == 0)
+			out.status = MAX(out.status, severity);
+		rows->relations[places[i]] = (struct relations){
+		    p->muted_until_ms, place_of(places, p->cause), place_of(places, p->similar_to)};
+		rows->v[places[i]] =
 		    (struct daosctl_health_problem){.id       = p->id,
 						    .severity = severity,
 						    .summary  = ctl_arena_text(memory, p->summary),
@@ -74,7 +129,7 @@ export_report(const struct health_report *report, const char *ignore,
 	}
 	if (ctl_arena_error(memory) != 0)
 		return -ENOMEM;
-	out.problems = rows;
+	out.problems = rows->v;
 	out.memory   = TAKE_PTR(memory);
 	*ret         = out;
 	return 0;
@@ -82,8 +137,8 @@ export_report(const struct health_report *report, const char *ignore,
 
 /* ---- health ---- */
 
-static int
-check_ids(const char *list, struct daosctl_error *e)
+int
+ctl_check_health_ids(const char *list, struct daosctl_error *e)
 {
 	_cleanup_(freep) char *copy = strdup(list);
 	const char            *ids[_HEALTH_CHECK_MAX], *id, *nearest;
@@ -137,7 +192,7 @@ daosctl_system_health(struct daosctl *c, const struct daosctl_health_req *req,
 	const char           *ignore = req != NULL && !str_empty(req->ignore) ? req->ignore : NULL;
 	struct ctl_collection x      = {.context = c, .refresh = req != NULL && req->refresh};
 	Health__SystemFacts  *facts  = NULL;
-	int                   r      = ignore != NULL ? check_ids(ignore, e) : 0;
+	int                   r      = ignore != NULL ? ctl_check_health_ids(ignore, e) : 0;
 
 	if (r == 0)
 		r = daosctl_load_hosts(c, e);
@@ -294,6 +349,25 @@ select_hosts(const struct selection *s, const Health__SystemFacts *facts, bool *
 	}
 	select_aliases(facts, stop);
 	return 0;
+}
+
+int
+ctl_select_hosts(struct daosctl *c, struct ctl_arena *memory, const char *hosts,
+		 const Health__SystemFacts *facts, bool **ret, struct daosctl_error *e)
+{
+	struct selection selection = {.memory = memory};
+	bool            *selected  = ctl_arena_alloc(memory, facts->n_hosts + 1, sizeof(*selected));
+	int              r         = parse_selection(hosts, &selection, e);
+
+	if (r < 0)
+		return r;
+	r = selected != NULL ? resolve_selection(c, &selection) : -ENOMEM;
+	if (r != 0)
+		return evaluation_error(e, r);
+	r = select_hosts(&selection, facts, selected, e);
+	if (r == 0)
+		*ret = selected;
+	return r;
 }
 
 int

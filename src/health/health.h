@@ -82,6 +82,23 @@ const char *health_status_name(enum health_status status);
 const char        *health_check_id(enum health_check check);
 enum health_status health_check_severity(enum health_check check);
 
+/* One finding of a check. It points into the facts. Those with equal texts make one problem. */
+struct health_item {
+	const char               *id;    /* static */
+	unsigned                  check; /* _HEALTH_CHECK_MAX for a reason of ok-to-stop */
+	enum health_status        severity;
+	char                     *summary, *fix;
+	const Health__Host       *host;             /* may be NULL */
+	const char               *pool, *pool_uuid; /* may be empty */
+	struct rank_set           ranks;
+	uint32_t                  level;
+	uint64_t                  muted_until_ms; /* 0: not muted */
+	const struct health_item *cause;          /* NULL: none is known */
+	size_t                    problem;        /* its index in the report */
+};
+
+#define HEALTH_NO_PROBLEM SIZE_MAX
+
 /* No text is NULL. Texts may contain anything that a server sent: escape them for output. */
 struct health_problem {
 	const char        *id; /* static */
@@ -91,17 +108,24 @@ struct health_problem {
 	char              *ranks; /* "0-3,7" */
 	char              *pool;  /* its label, or else its UUID */
 	char              *fix;
+	uint64_t           muted_until_ms; /* 0: not muted */
+	/* Indexes of other problems, or HEALTH_NO_PROBLEM. Both are muted if this one is. */
+	size_t cause;      /* the root cause */
+	size_t similar_to; /* the first pool that has the same problem, with the same cause */
 };
 
 struct health_report {
-	enum health_status status;
+	enum health_status status;           /* of the problems that are not muted */
 	VEC(struct health_problem) problems; /* errors first */
-	unsigned counts[_HEALTH_CHECK_MAX];  /* problems by check; unused for ok-to-stop */
+	VEC(struct health_item) items;
+	/* Problems by check; unused for ok-to-stop. */
+	unsigned counts[_HEALTH_CHECK_MAX], muted_counts[_HEALTH_CHECK_MAX];
 };
 
 /* 0, -ENOMEM, or -EBADMSG for facts that contradict themselves. */
 int  health_evaluate(const Health__SystemFacts *facts, struct health_report *ret);
 void health_report_fini(struct health_report *report);
+bool health_ranks_within(const struct rank_set *part, const struct rank_set *whole);
 
 /*
  * The condition that a pool's containers have enough redundancy, which cannot be checked. Those that

@@ -5,22 +5,12 @@
 #include "health/health.h"
 #include "health/pool_history.h"
 
-/* One line of the report. It collects the hosts and ranks of findings with equal texts. */
-struct health_line {
-	const char        *id;
-	enum health_status severity;
-	unsigned           order;
-	char              *summary, *pool, *fix;
-	struct strbuf      hosts; /* separated by commas */
-	struct rank_set    ranks;
-};
-
 struct health_run {
 	const Health__SystemFacts *facts;
 	const Health__Host        *leader; /* NULL: no host claims to be one */
 	size_t                     n_voters;
 	VEC(const Health__Host *) replicas; /* voters or not */
-	VEC(struct health_line) lines;
+	VEC(struct health_item) items;
 	int error; /* the first failure; checks do not test for it */
 };
 
@@ -32,6 +22,9 @@ struct health_finding {
 	const uint32_t        *rank;
 	const struct rank_set *ranks;
 	const Health__Pool    *pool;
+	/* For a summary with changing numbers: above 0, and higher when it is worse. A mute then holds
+	 * up to its level; otherwise it holds while the summary stays the same. */
+	uint32_t level;
 };
 
 /* Room for a summary or a fix. Longer texts are cut. */
@@ -46,6 +39,14 @@ void health_add_condition(struct health_run *run, const char *id, struct health_
 void health_note_error(struct health_run *run, int r);
 /* Ends the run. On success *ret has its lines. */
 int health_run_finish(struct health_run *run, struct health_report *ret);
+
+/* Whether two texts differ only in their numbers. */
+bool health_texts_similar(const char *a, const char *b);
+
+/* ---- mutes.c and causes.c: called in this order after the last finding, not for ok-to-stop ---- */
+
+void health_apply_mutes(struct health_run *run);
+void health_find_causes(struct health_run *run);
 
 /* ---- view.c ---- */
 

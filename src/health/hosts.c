@@ -193,6 +193,17 @@ median_of(int64_t *offsets, size_t n)
 	return (double)low + (double)high > 0 ? low : high;
 }
 
+/* Rises each time the skew doubles. */
+static uint32_t
+clock_level(double skew_ms)
+{
+	uint32_t level = 1;
+
+	while ((skew_ms /= 2) > HEALTH_CLOCK_SKEW_MS)
+		level++;
+	return level;
+}
+
 /* The median is the reference, so a collector with a wrong clock is blamed and not all others. */
 static void
 check_clocks(struct health_run *run)
@@ -227,6 +238,7 @@ check_clocks(struct health_run *run)
 		    (struct health_finding){
 			.summary = summary,
 			.host    = host,
+			.level   = clock_level(skew_ms < 0 ? -skew_ms : skew_ms),
 			.fix = "on these hosts: timedatectl set-ntp true, or chronyc makestep"});
 	}
 }

@@ -1,9 +1,11 @@
 room_sources = files(
   'affiliation.c',
+  'causes.c',
   'certificates.c',
   'failures.c',
   'health.c',
   'hosts.c',
+  'mutes.c',
   'ok_to_stop.c',
   'pool_history.c',
   'pool_probe.c',

@@ -17,16 +17,25 @@ struct pool_check {
 
 /* The fix is `before`, the pool's name, and `after`; or `before` alone if `after` is NULL. */
 static void
-report(const struct pool_check *c, enum health_check check, const char *summary,
-       const struct rank_set *ranks, const char *before, const char *after)
+report_level(const struct pool_check *c, enum health_check check, uint32_t level,
+	     const char *summary, const struct rank_set *ranks, const char *before,
+	     const char *after)
 {
 	char fix[HEALTH_TEXT_SIZE];
 
 	(void)snprintf(fix, sizeof(fix), "%s%s%s", before,
 		       after != NULL ? health_pool_name(c->pool) : "", after != NULL ? after : "");
-	health_add(c->run, check,
-		   (struct health_finding){
-		       .summary = summary, .fix = fix, .ranks = ranks, .pool = c->pool});
+	health_add(
+	    c->run, check,
+	    (struct health_finding){
+		.summary = summary, .fix = fix, .ranks = ranks, .pool = c->pool, .level = level});
+}
+
+static void
+report(const struct pool_check *c, enum health_check check, const char *summary,
+       const struct rank_set *ranks, const char *before, const char *after)
+{
+	report_level(c, check, 0, summary, ranks, before, after);
 }
 
 /* A start does nothing for a rank that is recorded as joined, and fails for an excluded one. */
@@ -194,12 +203,12 @@ check_tier(const struct pool_check *c, const Health__PoolTier *tier)
 	(void)snprintf(summary, sizeof(summary), "the fullest target uses %u%% of its %s%s",
 		       percent, tier->nvme ? "NVMe space" : "SCM or metadata space",
 		       c->pool->status->single_copy ? "" : ", with the engine's reserves");
-	report(c, percent >= HEALTH_FULL_PERCENT ? HEALTH_POOL_FULL : HEALTH_POOL_NEARLY_FULL,
-	       summary, NULL,
-	       c->pool->status->single_copy
-		   ? "delete data; added ranks take only new containers: dmg pool extend "
-		   : "delete data, or add ranks: dmg pool extend ",
-	       " --ranks RANKS");
+	report_level(c, percent >= HEALTH_FULL_PERCENT ? HEALTH_POOL_FULL : HEALTH_POOL_NEARLY_FULL,
+		     percent / 5, summary, NULL,
+		     c->pool->status->single_copy
+			 ? "delete data; added ranks take only new containers: dmg pool extend "
+			 : "delete data, or add ranks: dmg pool extend ",
+		     " --ranks RANKS");
 }
 
 static void

@@ -112,7 +112,11 @@ check_disk(struct health_run *run, const Health__Host *host)
 	    "the replica's file system is full; %llu KiB are left in the reserve of its log",
 	    host->facts->copy->reserve_bytes / KIB);
 	health_add(run, HEALTH_REPLICA_DISK_FULL,
-		   (struct health_finding){.summary = summary, .host = host, .fix = SPACE_FIX});
+		   (struct health_finding){
+		       .summary = summary,
+		       .host    = host,
+		       .level   = host->facts->copy->reserve_bytes < RESERVE_MIN_BYTES ? 2 : 1,
+		       .fix     = SPACE_FIX});
 }
 
 /* Whether every voter answers that its database is missing or cannot be opened. */

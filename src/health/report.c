@@ -1,6 +1,21 @@
-/* Merges findings into lines, and folds their hosts and ranks. */
+/* Merges findings into lines, folds their hosts and ranks, and links related lines. */
 #include "common/hostlist.h"
 #include "health/health_private.h"
+
+#define DIGITS "0123456789"
+
+/* Findings with equal texts. It becomes one problem. */
+struct line {
+	const struct health_item *first;
+	const char               *summary, *fix;
+	struct strbuf             hosts; /* separated by commas */
+	struct rank_set           ranks;
+	uint64_t                  muted_until_ms; /* the earliest */
+};
+
+struct lines {
+	VEC(struct line) list;
+};
 
 void
 health_note_error(struct health_run *run, int r)
@@ -9,100 +24,153 @@ health_note_error(struct health_run *run, int r)
 		run->error = r;
 }
 
-static void
-line_fini(struct health_line *line)
+bool
+health_ranks_within(const struct rank_set *part, const struct rank_set *whole)
 {
-	free(line->summary);
-	free(line->pool);
-	free(line->fix);
-	strbuf_fini(&line->hosts);
-	rank_set_fini(&line->ranks);
-}
-
-/* Returns the line for these texts, or NULL and the number of lines that the id has. */
-static struct health_line *
-find_line(struct health_run *run, const char *id, const struct health_finding *finding,
-	  size_t *ret_count)
-{
-	const char *pool = finding->pool != NULL ? health_pool_name(finding->pool) : "";
-
-	*ret_count = 0;
-	vec_foreach (&run->lines, line) {
-		if (!str_eq(line->id, id))
-			continue;
-		if (str_eq(line->summary, finding->summary) && str_eq(line->pool, pool) &&
-		    str_eq(line->fix, finding->fix))
-			return line;
-		(*ret_count)++;
+	rank_set_foreach(part, rank)
+	{
+		if (!rank_set_has(whole, (uint32_t)rank))
+			return false;
 	}
-	return NULL;
+	return true;
 }
 
-static struct health_line *
-new_line(struct health_run *run, struct health_line line, const struct health_finding *finding)
+bool
+health_texts_similar(const char *a, const char *b)
 {
-	line.summary = strdup(finding->summary);
-	line.pool    = strdup(finding->pool != NULL ? health_pool_name(finding->pool) : "");
-	line.fix     = strdup(finding->fix);
-	if (line.summary == NULL || line.pool == NULL || line.fix == NULL ||
-	    vec_push(&run->lines, line) < 0) {
-		line_fini(&line);
+	for (;; a++, b++) {
+		a += strspn(a, DIGITS);
+		b += strspn(b, DIGITS);
+		if (*a != *b || *a == '\0')
+			return *a == *b;
+	}
+}
+
+/* ---- findings ---- */
+
+static void
+item_fini(struct health_item *item)
+{
+	free(item->summary);
+	free(item->fix);
+	rank_set_fini(&item->ranks);
+}
+
+static void
+add(struct health_run *run, struct health_item item, const struct health_finding *finding)
+{
+	item.summary   = strdup(finding->summary);
+	item.fix       = strdup(finding->fix);
+	item.host      = finding->host;
+	item.pool      = finding->pool != NULL ? health_pool_name(finding->pool) : "";
+	item.pool_uuid = finding->pool != NULL ? finding->pool->uuid : "";
+	item.level     = finding->level;
+	if (finding->rank != NULL)
+		health_note_error(run, rank_set_add(&item.ranks, *finding->rank));
+	if (finding->ranks != NULL)
+		health_note_error(run, rank_set_merge(&item.ranks, finding->ranks));
+	if (item.summary == NULL || item.fix == NULL || vec_push(&run->items, item) < 0) {
+		item_fini(&item);
 		health_note_error(run, -ENOMEM);
-		return NULL;
 	}
-	return &run->lines.v[run->lines.n - 1];
-}
-
-static void
-add(struct health_run *run, struct health_line kind, struct health_finding finding)
-{
-	size_t              count;
-	struct health_line *line = find_line(run, kind.id, &finding, &count);
-
-	/* Lines about pools are not limited: merging them would lose the pools' names. */
-	if (line == NULL && count >= HEALTH_LINES_PER_CHECK && finding.pool == NULL) {
-		finding.summary = "further problems of this kind";
-		finding.fix     = "fix those above, then run dmg system health again";
-		line            = find_line(run, kind.id, &finding, &count);
-	}
-	if (line == NULL)
-		line = new_line(run, kind, &finding);
-	if (line == NULL)
-		return;
-	if (finding.host != NULL)
-		strbuf_addf(&line->hosts, "%s%s", line->hosts.len > 0 ? "," : "",
-			    finding.host->address);
-	if (finding.rank != NULL)
-		health_note_error(run, rank_set_add(&line->ranks, *finding.rank));
-	if (finding.ranks != NULL)
-		health_note_error(run, rank_set_merge(&line->ranks, finding.ranks));
 }
 
 void
 health_add(struct health_run *run, enum health_check check, struct health_finding finding)
 {
 	add(run,
-	    (struct health_line){.id       = health_check_id(check),
+	    (struct health_item){.id       = health_check_id(check),
 				 .severity = health_check_severity(check),
-				 .order    = check},
-	    finding);
+				 .check    = check},
+	    &finding);
 }
 
 void
 health_add_reason(struct health_run *run, const char *id, struct health_finding finding)
 {
 	add(run,
-	    (struct health_line){.id = id, .severity = HEALTH_ERROR, .order = _HEALTH_CHECK_MAX},
-	    finding);
+	    (struct health_item){.id = id, .severity = HEALTH_ERROR, .check = _HEALTH_CHECK_MAX},
+	    &finding);
 }
 
 void
 health_add_condition(struct health_run *run, const char *id, struct health_finding finding)
 {
 	add(run,
-	    (struct health_line){.id = id, .severity = HEALTH_WARN, .order = _HEALTH_CHECK_MAX},
-	    finding);
+	    (struct health_item){.id = id, .severity = HEALTH_WARN, .check = _HEALTH_CHECK_MAX},
+	    &finding);
 }
+
+/* ---- lines ---- */
+
+/* The last finding in the chain of causes that is muted like this one. NULL: there is none. */
+static const struct health_item *
+root_cause(const struct health_item *item)
+{
+	const struct health_item *root = NULL;
+
+	for (const struct health_item *at = item->cause;
+	     at != NULL && (at->muted_until_ms != 0) == (item->muted_until_ms != 0); at = at->cause)
+		root = at;
+	return root;
+}
+
+/* Returns the line for these texts, or NULL and the number of lines that the id has. */
+static struct line *
+find_line(struct lines *lines, const struct line *wanted, size_t *ret_count)
+{
+	const struct health_item *item = wanted->first;
+
+	*ret_count = 0;
+	for (size_t i = lines->list.n; i-- > 0;) {
+		struct line *line      = &lines->list.v[i];
+		bool         same_pool = str_eq(line->first->pool, item->pool);
+
+		/* The findings of a check, and among them those of a pool, arrive together. */
+		if (line->first->check != item->check || (!same_pool && item->pool[0] != '\0'))
+			break;
+		if (!str_eq(line->first->id, item->id))
+			continue;
+		if (same_pool && str_eq(line->summary, wanted->summary) &&
+		    str_eq(line->fix, wanted->fix) &&
+		    (line->muted_until_ms != 0) == (item->muted_until_ms != 0) &&
+		    (root_cause(line->first) != NULL) == (root_cause(item) != NULL))
+			return line;
+		(*ret_count)++;
+	}
+	return NULL;
+}
+
+static int
+merge(struct lines *lines, struct health_item *item)
+{
+	struct line  wanted = {.first          = item,
+			       .summary        = item->summary,
+			       .fix            = item->fix,
+			       .muted_until_ms = item->muted_until_ms};
+	size_t       count;
+	struct line *line = find_line(lines, &wanted, &count);
+
+	/* Lines about pools are not limited: merging them would lose the pools' names. */
+	if (line == NULL && count >= HEALTH_LINES_PER_CHECK && item->pool[0] == '\0') {
+		wanted.summary = "further problems of this kind";
+		wanted.fix     = "fix those above, then run dmg system health again";
+		line           = find_line(lines, &wanted, &count);
+	}
+	if (line == NULL) {
+		if (vec_push(&lines->list, wanted) < 0)
+			return -ENOMEM;
+		line = &lines->list.v[lines->list.n - 1];
+	}
+	item->problem        = (size_t)(line - lines->list.v);
+	line->muted_until_ms = MIN(line->muted_until_ms, item->muted_until_ms);
+	if (item->host != NULL)
+		strbuf_addf(&line->hosts, "%s%s", line->hosts.len > 0 ? "," : "",
+			    item->host->address);
+	return rank_set_merge(&line->ranks, &item->ranks);
+}
+
+/* ---- problems ---- */
 
 /* Addresses that are not valid in a host list stay as they are. NULL without memory. */
 static char *
@@ -154,46 +222,95 @@ expand_fix(const char *fix, const struct health_problem *problem)
 }
 
 static int
-add_problem(struct health_report *report, struct health_line *line)
+add_problem(struct health_report *report, const struct line *line)
 {
-	struct health_problem problem = {.id       = line->id,
-					 .severity = line->severity,
-					 .summary  = TAKE_PTR(line->summary),
-					 .hosts    = fold_hosts(&line->hosts),
-					 .ranks    = rank_set_text(&line->ranks),
-					 .pool     = TAKE_PTR(line->pool)};
+	const struct health_item *item    = line->first;
+	const struct health_item *root    = root_cause(item);
+	bool                      muted   = line->muted_until_ms != 0;
+	struct health_problem     problem = {.id             = item->id,
+					     .severity       = item->severity,
+					     .summary        = strdup(line->summary),
+					     .hosts          = fold_hosts(&line->hosts),
+					     .ranks          = rank_set_text(&line->ranks),
+					     .pool           = strdup(item->pool),
+					     .muted_until_ms = line->muted_until_ms,
+					     .cause = root != NULL ? root->problem : HEALTH_NO_PROBLEM,
+					     .similar_to = HEALTH_NO_PROBLEM};
 
-	if (problem.hosts != NULL && problem.ranks != NULL)
+	if (problem.summary != NULL && problem.hosts != NULL && problem.ranks != NULL &&
+	    problem.pool != NULL)
 		problem.fix = expand_fix(line->fix, &problem);
 	if (problem.fix == NULL || vec_push(&report->problems, problem) < 0) {
 		problem_fini(&problem);
 		return -ENOMEM;
 	}
-	report->status = MAX(report->status, line->severity);
-	if (line->order < _HEALTH_CHECK_MAX)
-		report->counts[line->order]++;
+	if (!muted)
+		report->status = MAX(report->status, item->severity);
+	if (item->check < _HEALTH_CHECK_MAX)
+		(muted ? report->muted_counts : report->counts)[item->check]++;
 	return 0;
+}
+
+static bool
+is_similar(const struct health_problem *a, const struct health_problem *b)
+{
+	return a->cause == b->cause && (a->muted_until_ms != 0) == (b->muted_until_ms != 0) &&
+	       str_eq(a->id, b->id) && health_texts_similar(a->summary, b->summary);
+}
+
+/* A problem that causes others stays a line of its own. */
+static int
+link_similar(struct health_report *report)
+{
+	struct health_problem *problems = report->problems.v;
+	_cleanup_(freep) bool *is_cause = calloc(report->problems.n + 1, sizeof(*is_cause));
+	VEC(size_t) firsts              = {0};
+	int r                           = is_cause != NULL ? 0 : -ENOMEM;
+
+	vec_foreach (&report->problems, p)
+		if (r == 0 && p->cause != HEALTH_NO_PROBLEM)
+			is_cause[p->cause] = true;
+	for (size_t i = 0; r == 0 && i < report->problems.n; i++) {
+		struct health_problem *p = &problems[i];
+
+		if (p->pool[0] == '\0' || is_cause[i])
+			continue;
+		for (size_t k = 0; k < firsts.n && p->similar_to == HEALTH_NO_PROBLEM; k++)
+			if (is_similar(p, &problems[firsts.v[k]]))
+				p->similar_to = firsts.v[k];
+		if (p->similar_to == HEALTH_NO_PROBLEM)
+			r = vec_push(&firsts, i);
+	}
+	vec_fini(&firsts);
+	return r;
 }
 
 int
 health_run_finish(struct health_run *run, struct health_report *ret)
 {
-	struct health_report report = {0};
+	struct health_report report = {.items = {run->items.v, run->items.n, run->items.cap}};
+	struct lines         lines  = {0};
+	int                  r      = run->error;
 
-	for (unsigned order = 0; order <= _HEALTH_CHECK_MAX; order++)
-		vec_foreach (&run->lines, line)
-			if (line->order == order && run->error == 0)
-				run->error = add_problem(&report, line);
-	vec_foreach (&run->lines, line)
-		line_fini(line);
-	vec_fini(&run->lines);
-	vec_fini(&run->replicas);
-	if (run->error < 0) {
-		health_report_fini(&report);
-		return run->error;
+	for (unsigned check = 0; check <= _HEALTH_CHECK_MAX; check++)
+		vec_foreach (&report.items, item)
+			if (item->check == check && r == 0)
+				r = merge(&lines, item);
+	vec_foreach (&lines.list, line) {
+		if (r == 0)
+			r = add_problem(&report, line);
+		strbuf_fini(&line->hosts);
+		rank_set_fini(&line->ranks);
 	}
-	*ret = report;
-	return 0;
+	vec_fini(&lines.list);
+	vec_fini(&run->replicas);
+	if (r == 0)
+		r = link_similar(&report);
+	if (r < 0)
+		health_report_fini(&report);
+	else
+		*ret = report;
+	return r;
 }
 
 void
@@ -202,5 +319,8 @@ health_report_fini(struct health_report *report)
 	vec_foreach (&report->problems, problem)
 		problem_fini(problem);
 	vec_fini(&report->problems);
+	vec_foreach (&report->items, item)
+		item_fini(item);
+	vec_fini(&report->items);
 	*report = (struct health_report){0};
 }

@@ -33,6 +33,7 @@
 #define LIVENESS(...) ROW("admin.LivenessSvc", __VA_ARGS__)
 #define FACTS(...)    ROW("health.FactsSvc", __VA_ARGS__)
 #define HEALTH(...)   ROW("health.HealthSvc", __VA_ARGS__)
+#define MUTES(...)    ROW("health.MuteSvc", __VA_ARGS__)
 #define PLAN(...)     ROW("plan.PlanSvc", __VA_ARGS__)
 #define REPLICAS(...) ROW("replicas.ReplicaSvc", __VA_ARGS__)
 
@@ -135,6 +136,8 @@ const struct rpc_policy rpc_policies[] = {
 	FACTS(RelayPoolQueryTarget,     SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 
 	HEALTH(HostStatus,              READER | SERVER, HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+
+	MUTES(ChangeMutes,              ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT_OR("system_mute", "lift", "system_unmute")),
 
 	PLAN(StorageFormatPlan,         ADMIN,          HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 

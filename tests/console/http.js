@@ -33,7 +33,7 @@ await step('the page is public and has a strict policy; the data is not public',
   assert.equal(page.status, 200);
   assert.match(page.headers['content-security-policy'], /^default-src 'none'; script-src 'self';/);
   assert.equal(await statusOf('GET', '/../page/index.html'), 404);
-  for (const name of ['status', 'health', 'ranks', 'pools', 'devices', 'events', 'session']) {
+  for (const name of ['status', 'health', 'ranks', 'pools', 'devices', 'events', 'overview', 'capacity', 'session']) {
     assert.equal(await statusOf('GET', `/api/${name}`), 401);
     assert.equal(await statusOf('GET', `/api/${name}`, bearer(tokenOf(link))), 401);
   }

@@ -31,6 +31,11 @@ await withBrowser(origin, async (context) => {
     await see(page, '.pools li:has(progress)', 'tank');
     await see(page, '#devices .summary', '3 on 3 hosts');
     await see(page, '.events li', /pool_create.*tank/);
+    await see(page, '#user', 'Signed in as admin');
+    await see(page, '#overview .facts', /Namedaos_serverVersion2\.8\.\d/);
+    await see(page, '.replicas li', 'Leader');
+    assert.equal(await page.locator('.replicas li').count(), 3);
+    await see(page, '#capacity .facts', /Total\d.*SCM\d.*NVMe6\.\d GB/);
     assert.equal(page.url(), `${origin}/`);
     assert.deepEqual(await context.cookies(), []);
     await checkLayout(page, 'healthy');
@@ -79,7 +84,15 @@ await withBrowser(origin, async (context) => {
     await page.getByRole('button', { name: 'Devices of this host' }).click();
     await page.getByLabel('Filter devices').fill('');
     await see(page, '#devices tbody tr:first-child', 'Evicted');
+  });
+
+  await step('warnings are folded under their cause, and a muted problem comes last', async () => {
+    await see(page, '.problems li.result', 'POOL_DEGRADED');
+    await dmg('system', 'mute', 'DEVICE_FAULTY', '--for=1h');
+    await see(page, '.problems li:last-child', /Muted.*DEVICE_FAULTY.*muted until/);
     await checkLayout(page, 'problems');
+    await page.locator('.problems li.result button').first().click();
+    await see(page, '.problems li.effect', 'POOL_DEGRADED');
   });
 
   await step('events go on while hung engines hold up the pools', async () => {
@@ -115,7 +128,7 @@ await withBrowser(origin, async (context) => {
   await step('the page says when dmg has exited, and recovers with a link of the next one', async () => {
     await server.stop();
     await see(page, '#banner', 'dmg has exited');
-    await until(async () => await page.locator('section[data-state=old]').count() === 5);
+    await until(async () => await page.locator('section[data-state=old]').count() === 7);
     await checkLayout(page, 'exited');
     const next = startConsole('--port', new URL(link).port);
     await see(page, '#sign-in', 'The session has ended');

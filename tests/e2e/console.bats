@@ -23,6 +23,14 @@ add_device() {
 	scenario http
 }
 
+@test "an unformatted system in Chromium" {
+	need_chromium
+	new_host
+	start_server
+	wait_until 20 await_format
+	scenario unformatted
+}
+
 @test "three hosts in Chromium" {
 	local i
 	need_chromium

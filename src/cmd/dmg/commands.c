@@ -7,6 +7,7 @@
 #include "address.h"
 #include "backup.h"
 #include "check_commands.h"
+#include "mutes.h"
 #include "pool_commands.h"
 #include "telemetry_commands.h"
 
@@ -337,6 +338,24 @@ const struct cli_command dmg_commands[] = {
      .options   = dmg_health_options,
      .args_size = sizeof(struct dmg_health_args),
      .run       = dmg_system_health},
+    {.path      = "system mute",
+     .help      = "Keep a known problem out of the health status for a time",
+     .addition  = true,
+     .options   = dmg_mute_options,
+     .words     = dmg_mute_words,
+     .args_size = sizeof(struct dmg_mute_args),
+     .run       = dmg_system_mute},
+    {.path      = "system unmute",
+     .help      = "Lift the mute of a problem",
+     .addition  = true,
+     .options   = dmg_unmute_options,
+     .words     = dmg_mute_words,
+     .args_size = sizeof(struct dmg_mute_args),
+     .run       = dmg_system_unmute},
+    {.path     = "system list-mutes",
+     .help     = "Show which problems are muted, and until when",
+     .addition = true,
+     .run      = dmg_system_list_mutes},
     {.path      = "system ok-to-stop",
      .help      = "Check that the system survives the stop of some hosts",
      .addition  = true,

@@ -3,6 +3,7 @@
  */
 #include "console.h"
 
+#include <daos_control/identity.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <string.h>
@@ -20,10 +21,11 @@ const struct cli_option dmg_console_options[] = {
 };
 
 struct command {
-	struct cli_call *call;
-	struct loop     *loop;
-	struct console  *console;
-	char            *system;
+	struct cli_call        *call;
+	struct loop            *loop;
+	struct console         *console;
+	char                   *system;
+	struct daosctl_identity user;
 };
 
 static void
@@ -149,6 +151,8 @@ dmg_console(struct cli_call *call, void *args, struct cli_error *e)
 	if (a->port > UINT16_MAX)
 		return cli_error_set(e, -EINVAL, "invalid port %u: the highest is 65535", a->port);
 	r = daosctl_load_hosts(dmg_control(call), &error);
+	if (r == 0)
+		r = daosctl_own_identity(dmg_control(call), &c.user, &error);
 	if (r != 0)
 		return dmg_error(e, r, &error);
 	dmg_console_sources_init(&sources, &(struct daosctl_options){.config_path = g->config_path,
@@ -160,6 +164,8 @@ dmg_console(struct cli_call *call, void *args, struct cli_error *e)
 		r = console_new(c.loop,
 				&(struct console_opts){.port       = (uint16_t)a->port,
 						       .system     = c.system,
+						       .role       = c.user.role,
+						       .person     = c.user.name,
 						       .sources    = sources.v,
 						       .n_sources  = ARRAY_SIZE(sources.v),
 						       .on_sign_in = on_sign_in},

@@ -1,5 +1,5 @@
 /*
- * Reads health, ranks, pools, devices and events for the console, and writes them with the JSON
+ * Reads the data of the console's sections, and writes most of it with the JSON
  * writers of the matching commands. The pause between two reads grows with the work that a read
  * causes, so the load stays about the same on a system of any size.
  */
@@ -7,7 +7,9 @@
 
 #include <daos_control/events.h>
 #include <daos_control/health.h>
+#include <daos_control/identity.h>
 #include <daos_control/system_health.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "common/hostlist.h"
@@ -23,15 +25,19 @@
 #define RECONNECT_S 600
 
 /* Pauses between reads; docs/console.md lists them. */
-#define HEALTH_MS      3000
-#define HEALTH_RANK_MS 5
-#define RANKS_MS       2000
-#define RANKS_RANK_MS  2
-#define POOLS_MS       5000
-#define POOLS_POOL_MS  100
-#define POOLS_RANK_MS  10
-#define DEVICES_MS     30000
-#define EVENTS_MS      2000
+#define HEALTH_MS        3000
+#define HEALTH_RANK_MS   5
+#define RANKS_MS         2000
+#define RANKS_RANK_MS    2
+#define POOLS_MS         5000
+#define POOLS_POOL_MS    100
+#define POOLS_RANK_MS    10
+#define DEVICES_MS       30000
+#define EVENTS_MS        2000
+#define OVERVIEW_MS      10000
+#define OVERVIEW_RANK_MS 20
+#define CAPACITY_MS      30000
+#define CAPACITY_HOST_MS 1000
 
 #define DEVICES_AUTO_HOSTS 32 /* with more hosts, devices are read only on request */
 #define EVENTS_SHOWN       200
@@ -202,6 +208,137 @@ read_devices(struct dmg_console_reader *reader, struct console_read *read, struc
 	return r;
 }
 
+/* Empty if no rank has joined yet, or the servers do not answer. */
+static void
+write_version(struct daosctl *c, struct cli_json *j)
+{
+	struct daosctl_server_version v;
+	struct daosctl_error          e;
+	char                          text[48] = "";
+
+	if (daosctl_server_version(c, &v, &e) == 0) {
+		(void)snprintf(text, sizeof(text), "%u.%u.%u", v.major, v.minor, v.patch);
+		daosctl_server_version_fini(&v);
+	}
+	cli_json_set_string(j, "version", text);
+}
+
+static int
+read_overview(struct dmg_console_reader *reader, struct console_read *read, struct daosctl_error *e)
+{
+	struct cli_json                 *j = &read->json;
+	struct daosctl_leader_query_resp resp;
+	int                              r = daosctl_leader_query(reader->control, &resp, e);
+
+	if (r != 0)
+		return r;
+	cli_json_object(j);
+	cli_json_set_string(j, "name", daosctl_system_name(reader->control));
+	write_version(reader->control, j);
+	cli_json_set_string(j, "leader", resp.leader);
+	cli_json_key(j, "replicas");
+	cli_json_array(j);
+	for (size_t i = 0; i < resp.n_replicas; i++) {
+		bool up = true;
+
+		for (size_t k = 0; k < resp.n_down; k++)
+			up &= !str_eq(resp.down[k], resp.replicas[i]);
+		cli_json_object(j);
+		cli_json_set_string(j, "address", resp.replicas[i]);
+		cli_json_set_bool(j, "up", up);
+		cli_json_object_end(j);
+	}
+	cli_json_array_end(j);
+	cli_json_object_end(j);
+	read->interval_ms = OVERVIEW_MS + OVERVIEW_RANK_MS * reader->all->n_ranks;
+	daosctl_leader_query_resp_fini(&resp);
+	return 0;
+}
+
+struct space {
+	uint64_t total, free;
+};
+
+static void
+add_space(const struct daosctl_host_storage *hosts, struct space *scm, struct space *nvme)
+{
+	const struct daosctl_storage *s = &hosts->storage;
+
+	for (size_t i = 0; i < s->n_scm_namespaces; i++) {
+		const struct daosctl_scm_mount *mount = s->scm_namespaces[i].mount;
+
+		scm->total += mount != NULL ? hosts->n_hosts * mount->total_bytes : 0;
+		scm->free += mount != NULL ? hosts->n_hosts * mount->avail_bytes : 0;
+	}
+	for (size_t i = 0; i < s->n_nvme_devices; i++) {
+		for (size_t k = 0; k < s->nvme_devices[i].n_smd_devices; k++) {
+			nvme->total +=
+			    hosts->n_hosts * s->nvme_devices[i].smd_devices[k].total_bytes;
+			nvme->free +=
+			    hosts->n_hosts * s->nvme_devices[i].smd_devices[k].avail_bytes;
+		}
+	}
+}
+
+static void
+write_space(struct cli_json *j, const char *key, struct space space)
+{
+	cli_json_key(j, key);
+	cli_json_object(j);
+	cli_json_set_u64(j, "total", space.total);
+	cli_json_set_u64(j, "free", space.free);
+	cli_json_object_end(j);
+}
+
+/* Like write_devices(), it leaves no connection open. */
+static int
+scan_usage(const struct daosctl_options *options, const struct hostset *hosts,
+	   struct daosctl_storage_resp *ret, struct daosctl_error *e)
+{
+	_cleanup_(freep) char *text = hostset_text(hosts);
+	struct daosctl        *c    = NULL;
+	int                    r    = text != NULL ? daosctl_new(options, &c, e) : out_of_memory(e);
+
+	if (r == 0)
+		r = daosctl_set_hosts(c, text, e);
+	if (r == 0) {
+		daosctl_set_timeout(c, DEVICES_TIMEOUT_MS);
+		r = daosctl_storage_scan(c, &(struct daosctl_storage_scan_req){.usage = true}, ret,
+					 e);
+	}
+	(void)daosctl_free(c);
+	return r;
+}
+
+static int
+read_capacity(struct dmg_console_reader *reader, struct console_read *read, struct daosctl_error *e)
+{
+	_cleanup_(device_hosts_fini) struct device_hosts                 hosts = {0};
+	_cleanup_(daosctl_storage_resp_fini) struct daosctl_storage_resp resp  = {0};
+	struct space                                                     scm = {0}, nvme = {0};
+	size_t                                                           n, n_read       = 0;
+	int r = find_device_hosts(reader->control, NULL, &hosts, e);
+
+	if (r != 0)
+		return r;
+	n = hostset_count(hosts.all);
+	r = n > 0 ? scan_usage(&reader->all->options, hosts.all, &resp, e) : 0;
+	if (r != 0)
+		return r;
+	for (size_t i = 0; i < resp.n_hosts; i++) {
+		add_space(&resp.hosts[i], &scm, &nvme);
+		n_read += resp.hosts[i].n_hosts;
+	}
+	cli_json_object(&read->json);
+	cli_json_set_u64(&read->json, "hosts", n);
+	cli_json_set_u64(&read->json, "hosts_read", n_read);
+	write_space(&read->json, "scm", scm);
+	write_space(&read->json, "nvme", nvme);
+	cli_json_object_end(&read->json);
+	read->interval_ms = n > 0 ? CAPACITY_MS + CAPACITY_HOST_MS * n : RETRY_MS;
+	return 0;
+}
+
 static int
 query_events(struct daosctl *c, const struct daosctl_events_req *req, struct console_read *read,
 	     struct daosctl_events *ret, struct daosctl_error *e)
@@ -313,4 +450,6 @@ dmg_console_sources_init(struct dmg_console_sources *s, const struct daosctl_opt
 	add_source(s, 2, "pools", read_pools);
 	add_source(s, 3, "devices", read_devices);
 	add_source(s, 4, "events", read_events);
+	add_source(s, 5, "overview", read_overview);
+	add_source(s, 6, "capacity", read_capacity);
 }

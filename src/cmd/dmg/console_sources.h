@@ -7,7 +7,7 @@
 #include "console/section.h"
 #include "dmg.h"
 
-#define DMG_CONSOLE_SECTIONS 5
+#define DMG_CONSOLE_SECTIONS 7
 
 struct dmg_console_sources;
 

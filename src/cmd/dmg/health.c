@@ -17,10 +17,14 @@ const struct cli_option dmg_health_options[] = {
      .help = "Ask every host and pool now, also in a large system (up to 30 s)"},
     {0, "ignore", CLI_STRING, offsetof(struct dmg_health_args, ignore),
      .help = "Leave out these checks (ids, separated by commas)"},
+    {'v', "verbose", CLI_BOOL, offsetof(struct dmg_health_args, verbose),
+     .help = "Print each problem on a line of its own"},
     CLI_OPTIONS_END,
 };
 
 const struct cli_option dmg_ok_to_stop_options[] = {
+    {'v', "verbose", CLI_BOOL, offsetof(struct dmg_ok_to_stop_args, verbose),
+     .help = "Print each reason on a line of its own"},
     {0, "strict", CLI_BOOL, offsetof(struct dmg_ok_to_stop_args, strict),
      .help = "Answer no instead of a yes with conditions that cannot be checked"},
     CLI_OPTIONS_END,
@@ -43,8 +47,19 @@ const struct cli_word dmg_ok_to_stop_words[] = {
 };
 
 static void
+write_index(struct cli_json *j, const char *key, size_t index)
+{
+	if (index == DAOSCTL_HEALTH_NONE)
+		cli_json_set_null(j, key);
+	else
+		cli_json_set_u64(j, key, index);
+}
+
+static void
 write_problems(struct cli_json *j, const char *key, const struct daosctl_health_report *report)
 {
+	char until[TIMESTAMP_SIZE];
+
 	cli_json_key(j, key);
 	cli_json_array(j);
 	for (size_t i = 0; i < report->n_problems; i++) {
@@ -58,6 +73,10 @@ write_problems(struct cli_json *j, const char *key, const struct daosctl_health_
 		cli_json_set_string(j, "ranks", p->ranks);
 		cli_json_set_string(j, "pool", p->pool);
 		cli_json_set_string(j, "fix", p->fix);
+		cli_json_set_string(j, "muted_until",
+				    dmg_mute_end(daosctl_health_muted_until(report, i), until));
+		write_index(j, "caused_by", daosctl_health_cause(report, i));
+		write_index(j, "similar_to", daosctl_health_similar_to(report, i));
 		cli_json_object_end(j);
 	}
 	cli_json_array_end(j);
@@ -87,32 +106,11 @@ write_verdict(struct cli_json *j, const void *data)
 	cli_json_object_end(j);
 }
 
-/* `ID (pool tank, ranks 1-2): summary. Fix: command` */
 static void
-add_problem(struct strbuf *out, const struct daosctl_health_problem *p)
-{
-	const char *const subjects[][2] = {
-	    {"pool", p->pool}, {"ranks", p->ranks}, {"hosts", p->hosts}};
-	bool any = false;
-
-	strbuf_add(out, p->id);
-	for (size_t i = 0; i < ARRAY_SIZE(subjects); i++) {
-		if (str_empty(subjects[i][1]))
-			continue;
-		escape_addf(out, "%s%s %s", any ? ", " : " (", subjects[i][0], subjects[i][1]);
-		any = true;
-	}
-	escape_addf(out, "%s: %s. Fix: %s\n", any ? ")" : "", p->summary, p->fix);
-}
-
-static void
-add_report(struct strbuf *out, const struct daosctl_health_report *report)
+add_report(struct strbuf *out, const struct daosctl_health_report *report, bool verbose)
 {
 	strbuf_addf(out, "%s\n", daosctl_health_status_name(report->status));
-	for (size_t i = 0; i < report->n_problems; i++) {
-		strbuf_addf(out, "[%s] ", daosctl_health_status_name(report->problems[i].severity));
-		add_problem(out, &report->problems[i]);
-	}
+	dmg_add_problems(out, report, false, verbose);
 }
 
 static int
@@ -147,25 +145,27 @@ print_change(struct cli_call *call, const struct daosctl_health_report *report, 
 
 /* Runs until the process is interrupted or its output is closed. */
 static int
-watch(struct cli_call *call, const struct daosctl_health_req *req, struct cli_error *e)
+watch(struct cli_call *call, const struct daosctl_health_req *req, bool verbose,
+      struct cli_error *e)
 {
 	_cleanup_(freep) char *last = NULL;
 
 	for (;;) {
 		_cleanup_(daosctl_health_report_fini) struct daosctl_health_report report = {0};
-		_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+		_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT, full = STRBUF_INIT;
 		struct daosctl_error                 error;
 		int r = daosctl_system_health(dmg_control(call), req, &report, &error);
 
 		if (r < 0)
 			return request_failed(call, r, &error, e);
-		add_report(&text, &report);
-		if (last == NULL || !str_eq(last, strbuf_str(&text)))
+		add_report(&text, &report, verbose);
+		add_report(&full, &report, true); /* folding could hide a change */
+		if (last == NULL || !str_eq(last, strbuf_str(&full)))
 			r = print_change(call, &report, strbuf_str(&text), e);
 		if (r < 0)
 			return r;
 		free(last);
-		last = strbuf_take(&text);
+		last = strbuf_take(&full);
 		sleep(WATCH_INTERVAL_S);
 	}
 }
@@ -183,11 +183,11 @@ dmg_system_health(struct cli_call *call, void *args, struct cli_error *e)
 	if (r < 0)
 		return r;
 	if (a->watch)
-		return watch(call, &req, e);
+		return watch(call, &req, a->verbose, e);
 	r = daosctl_system_health(dmg_control(call), &req, &report, &error);
 	if (r < 0)
 		return request_failed(call, r, &error, e);
-	add_report(&out, &report);
+	add_report(&out, &report, a->verbose);
 	r = dmg_print_text(call, &out, e);
 	if (r == 0 && report.status != DAOSCTL_HEALTH_OK)
 		r = cli_error_set(e, -EREMOTEIO, "system health is %s",
@@ -225,8 +225,7 @@ dmg_system_ok_to_stop(struct cli_call *call, void *args, struct cli_error *e)
 			    a->hosts);
 	else
 		strbuf_add(&out, "No\n");
-	for (size_t i = 0; i < report.n_problems; i++)
-		add_problem(&out, &report.problems[i]);
+	dmg_add_problems(&out, &report, true, a->verbose);
 	r = dmg_print_text(call, &out, e);
 	if (r == 0 && report.status != DAOSCTL_HEALTH_OK)
 		r = cli_error_set(e, -EBUSY, "it is not safe to stop %s", a->hosts);

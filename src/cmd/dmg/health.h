@@ -1,16 +1,19 @@
 /* dmg system health and dmg system ok-to-stop. */
 #pragma once
 
+#include <daos_control/system_health.h>
+
+#include "common/timestamp.h"
 #include "dmg.h"
 
 struct dmg_health_args {
-	bool        watch, refresh;
+	bool        watch, refresh, verbose;
 	const char *ignore;
 };
 
 struct dmg_ok_to_stop_args {
 	const char *hosts;
-	bool        strict;
+	bool        strict, verbose;
 };
 
 struct dmg_acknowledge_args {
@@ -27,3 +30,14 @@ int dmg_system_ok_to_stop(struct cli_call *call, void *args, struct cli_error *e
 int dmg_pool_acknowledge(struct cli_call *call, void *args, struct cli_error *e);
 /* `{"status": …, "problems": […]}` of a struct daosctl_health_report. */
 void dmg_json_health(struct cli_json *j, const void *data);
+
+/* ---- health_text.c ---- */
+
+/* is_verdict: the reasons of ok-to-stop. verbose: one line for each problem, in the report's order. */
+void dmg_add_problems(struct strbuf *out, const struct daosctl_health_report *report,
+		      bool is_verdict, bool verbose);
+/* `ID (pool tank, ranks 1-2)`; empty subjects are left out. */
+void dmg_add_subject(struct strbuf *out, const char *id, const char *pool, const char *ranks,
+		     const char *hosts);
+/* RFC 3339 in whole seconds; empty for 0. Returns buf. */
+const char *dmg_mute_end(uint64_t ms, char buf[TIMESTAMP_SIZE]);

@@ -1,7 +1,7 @@
-// The health section: the report of `dmg system health`, as it is.
+// The health section: the report of `dmg system health`, with the same folding.
 
 import { badge, button, el, fill, visible } from './dom.js';
-import { count, namedRanks } from './format.js';
+import { count, namedRanks, time } from './format.js';
 import { List } from './list.js';
 
 const TONES = { OK: 'ok', WARN: 'warn', ERROR: 'bad' };
@@ -27,33 +27,81 @@ function renderFix(fix, index) {
     button(`copy-${index}`, 'Copy', (event) => copy(event, fix)));
 }
 
-function renderProblem(problem, index) {
-  const subjects = [
-    problem.ranks && namedRanks(problem.ranks),
-    problem.pool && `pool ${problem.pool}`,
-    problem.hosts,
-  ].filter(Boolean);
-  return el('li',
-    badge(TONES[problem.severity] ?? 'bad', problem.severity),
+const POOLS_NAMED = 20;
+
+function subjectOf({ ranks, pool, hosts }) {
+  return [ranks && namedRanks(ranks), pool && `pool ${pool}`, hosts].filter(Boolean).join(' · ');
+}
+
+/** Causes with their `effects`, the worst first and the muted last. Each has its `similar` ones. */
+function fold(problems) {
+  const nodes = problems.map((problem, index) => ({ ...problem, index, effects: [], similar: [] }));
+  const causes = new Set();
+  for (const node of nodes) {
+    const cause = nodes[node.caused_by];
+    const first = nodes[node.similar_to];
+    if (first) first.similar.push(node);
+    else cause?.effects.push(node);
+    if (!first) causes.add(cause ?? node);
+  }
+  return [...causes].sort((a, b) => Boolean(a.muted_until) - Boolean(b.muted_until));
+}
+
+function renderSimilar(similar) {
+  const names = similar.slice(0, POOLS_NAMED).map(({ pool }) => pool).join(', ');
+  return similar.length > 0
+    && el('p.muted', `Likewise ${count(similar.length, 'more pool')}: ${names}${similar.length > POOLS_NAMED ? ', …' : ''}`);
+}
+
+function renderProblem(problem, isEffect) {
+  const { severity, muted_until: until, fix } = problem;
+  return el(isEffect ? 'li.effect' : 'li',
+    until ? badge('none', 'Muted') : badge(TONES[severity] ?? 'bad', severity),
     el('div',
-      el('p.subject', el('code', problem.id), ' ', el('span.muted', subjects.join(' · '))),
-      el('p', problem.summary)),
-    problem.fix && renderFix(problem.fix, index));
+      el('p.subject', el('code', problem.id), ' ', el('span.muted', subjectOf(problem))),
+      el('p', problem.summary),
+      renderSimilar(problem.similar),
+      until && el('p.muted', `${severity}, muted until ${time(until)}`)),
+    fix && renderFix(fix, problem.index));
 }
 
 function summary(problems) {
-  const errors = problems.filter((problem) => problem.severity === 'ERROR').length;
-  const warnings = problems.length - errors;
-  return [errors > 0 && count(errors, 'error'), warnings > 0 && count(warnings, 'warning')]
-    .filter(Boolean).join(' and ') || 'No check found a problem';
+  const active = problems.filter((problem) => !problem.muted_until);
+  const errors = active.filter((problem) => problem.severity === 'ERROR').length;
+  const warnings = active.length - errors;
+  const muted = problems.length - active.length;
+  return [errors > 0 && count(errors, 'error'), warnings > 0 && count(warnings, 'warning'), muted > 0 && count(muted, 'muted problem')]
+    .filter(Boolean).join(', ') || 'No check found a problem';
 }
 
 export function createHealth(root) {
-  const list = new List(root, { rows: 6, render: (problems) => el('ul.problems', problems.map(renderProblem)) });
+  const expanded = new Set(); // the causes whose warnings are shown
+  let causes = [];
+
+  /** Errors among the effects are always shown. */
+  function renderCause(cause) {
+    const key = `${cause.id} ${subjectOf(cause)}`;
+    const open = expanded.has(key);
+    const warnings = cause.effects.filter(({ severity }) => severity !== 'ERROR');
+    const toggle = () => {
+      if (!expanded.delete(key)) expanded.add(key);
+      list.show(causes, '');
+    };
+    return [
+      renderProblem(cause, false),
+      warnings.length > 0 && el('li.result',
+        el('span.muted', 'As a result: ', el('code', [...new Set(warnings.map(({ id }) => id))].join(', '))),
+        button(`effects-${key}`, open ? 'Hide' : 'Show', toggle)),
+      cause.effects.filter((effect) => open || effect.severity === 'ERROR').map((effect) => renderProblem(effect, true)),
+    ];
+  }
+
+  const list = new List(root, { rows: 6, render: (shown) => el('ul.problems', shown.map(renderCause)) });
   return ({ status, problems }) => {
     fill(root.querySelector('#verdict'), el(`div.verdict.${TONES[status] ?? 'bad'}`,
       el('span.emblem', el('span.mark')),
       el('p', el('strong', status), ' ', el('span.muted', summary(problems)))));
-    list.show(problems, '');
+    causes = fold(problems);
+    list.show(causes, '');
   };
 }

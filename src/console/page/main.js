@@ -6,6 +6,7 @@ import { badge, el, fill } from './dom.js';
 import { createEvents } from './events.js';
 import { plainError } from './format.js';
 import { createHealth } from './health.js';
+import { createCapacity, createOverview } from './overview.js';
 import { createPools } from './pools.js';
 import { createRanks } from './ranks.js';
 import { Section } from './section.js';
@@ -47,10 +48,12 @@ const health = new Section('health', (data) => {
 const ranks = new Section('ranks', createRanks(byId('ranks'), deviceView.showHost));
 const pools = new Section('pools', poolView.show);
 const devices = new Section('devices', deviceView.show);
-const sections = [health, ranks, pools, devices, new Section('events', createEvents(byId('events')))];
+const overview = new Section('overview', createOverview(byId('overview')));
+const capacity = new Section('capacity', createCapacity(byId('capacity')));
+const sections = [overview, capacity, health, ranks, pools, devices, new Section('events', createEvents(byId('events')))];
 
 // News in one section probably means news in these, so they are read early.
-const followers = new Map([[ranks, [health, pools]], [health, [ranks, pools, devices]]]);
+const followers = new Map([[ranks, [health, pools, capacity]], [health, [ranks, pools, devices, overview]]]);
 const outdated = new Set();
 
 function pageState() {
@@ -96,6 +99,7 @@ function showPage(reason) {
   fill(byId('sign-in-reason'), text);
   fill(byId('connection'));
   fill(byId('system'));
+  fill(byId('user'));
   document.title = `${title} · DAOS console`;
 }
 
@@ -130,8 +134,9 @@ async function poll() {
   requests = {};
   polling = true;
   try {
-    const { system, sections: status } = await getStatus(sent);
+    const { system, role, person, sections: status } = await getStatus(sent);
     fill(byId('system'), system);
+    fill(byId('user'), role ? ['Signed in as ', el('strong', person || role), person && ` (${role})`] : 'No certificate');
     disconnected = false;
     for (const section of sections) updateSection(section, status[section.name]); // each at its own pace
     soon = Object.keys(requests).length > 0 || Object.values(status).some((s) => s.reading && s.reading_ms < POLL_MS);

@@ -1,16 +1,25 @@
 #include "server/exporter/health_metrics.h"
 
 static void
-print_checks(const struct health_report *report, struct tm_page *p)
+print_counts(const char *name, const char *help, const unsigned *counts, struct tm_page *p)
 {
-	tm_page_gauge(p, "daos_health_status", "Health of the system: 0 OK, 1 WARN, 2 ERROR.",
-		      report->status);
-	tm_page_family(p, "daos_health_problems", "gauge", "Problems that a health check reports.");
+	tm_page_family(p, name, "gauge", help);
 	for (enum health_check c = 0; c < _HEALTH_CHECK_MAX; c++)
 		tm_page_sample(p,
 			       TM_LABELS("check", health_check_id(c), "severity",
 					 health_status_name(health_check_severity(c))),
-			       report->counts[c]);
+			       counts[c]);
+}
+
+static void
+print_checks(const struct health_report *report, struct tm_page *p)
+{
+	tm_page_gauge(p, "daos_health_status", "Health of the system: 0 OK, 1 WARN, 2 ERROR.",
+		      report->status);
+	print_counts("daos_health_problems", "Problems that a health check reports.",
+		     report->counts, p);
+	print_counts("daos_health_muted_problems", "Problems of a health check that are muted.",
+		     report->muted_counts, p);
 }
 
 /* ---- pools ---- */

@@ -129,6 +129,10 @@ struct srv_health {
 	struct loop_timer *watch_tick;
 	bool               knows_engine, is_embedded;
 
+	/* mutes.c */
+	struct rpc_call *mute_call; /* whose change is being stored, or NULL */
+	uint64_t         mute_until_ms;
+
 	/* relay.c */
 	VEC(struct srv_relay *) relays;
 
@@ -202,6 +206,13 @@ void srv_acknowledge_pool(struct rpc_call *call, const ProtobufCMessage *req, vo
 int srv_watch_init(struct srv_health *s);
 /* Call it after every change of the database or of leadership. */
 void srv_watch_wake(struct srv_health *s);
+
+/* ---- mutes.c ---- */
+
+/* NULL, which hides no problem, if there are none or they cannot be read. db may be NULL. */
+Health__MuteList *srv_mutes_load(const struct sys_db *db);
+void              srv_mutes_freep(Health__MuteList **list);
+void              srv_change_mutes(struct rpc_call *call, const ProtobufCMessage *msg, void *arg);
 
 /* ---- pool_dirs.c ---- */
 

@@ -3,6 +3,7 @@ room_sources = files(
   'hosts.c',
   'local.c',
   'module.c',
+  'mutes.c',
   'pools.c',
   'pool_dirs.c',
   'pool_history.c',

@@ -80,7 +80,11 @@ srv_health_register(struct srv_health *s, struct rpc_server *rpc)
 	    {"RelayPoolQueryTarget", srv_relay_pool_request},
 	    {"RelayListContainers", srv_relay_pool_request},
 	};
+	static const struct rpc_method_handler change_mutes = {"ChangeMutes", srv_change_mutes};
+	int r = rpc_server_add_handlers(rpc, &health__mute_svc__descriptor, &change_mutes, 1, s);
 
+	if (r < 0)
+		return r;
 	return rpc_server_add_handlers(rpc, &health__facts_svc__descriptor, handlers,
 				       ARRAY_SIZE(handlers), s);
 }

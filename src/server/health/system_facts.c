@@ -83,6 +83,7 @@ srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, 
 	_cleanup_(freep) Health__Rank **ranks = srv_make_rows(members.n, sizeof(Health__Rank));
 	_cleanup_(freep) Health__Pool **pools = srv_make_rows(records.n, sizeof(Health__Pool));
 	_cleanup_(srv_unlisted_pools_fini) struct srv_unlisted_pools unlisted = {0};
+	_cleanup_(srv_mutes_freep) Health__MuteList                 *mutes    = srv_mutes_load(db);
 	int                                                          r        = 0;
 
 	if (hosts == NULL || ranks == NULL || pools == NULL ||
@@ -96,6 +97,10 @@ srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, 
 	}
 	for (size_t i = 0; i < records.n; i++)
 		describe_pool(s, records.v[i], s->pools.v[i], since_ms, pools[i]);
+	if (mutes != NULL) {
+		facts.mutes   = mutes->mutes;
+		facts.n_mutes = mutes->n_mutes;
+	}
 	facts.time_ms          = loop_wall_ms(s->loop);
 	facts.source           = TEXT(s->deps.host->net.control_addr);
 	facts.has_database     = db != NULL;

@@ -8,6 +8,9 @@ printed '^Yes'
 dmg pool create --scm-size 32M tank
 block after-a-pool-has-lost-ranks
 printed 'no failure to acknowledge'
+dmg system stop --ranks 2
+block mute-a-problem
+printed '^No longer muted: RANK_NOT_JOINED'
 
 checks=$(sed -n 's/^\tX(\([A-Z_]*\), \([A-Z]*\)).*/\1 \2/p' "$SOURCE_DIR/src/health/health.h")
 while read -r id severity; do

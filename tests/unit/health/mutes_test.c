@@ -1,0 +1,338 @@
+/* Causes, similar problems and mutes, on a made-up system. */
+#include "health/mutes.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "common/str.h"
+
+#define HOSTS   6
+#define POOLS   2000
+#define NOW_MS  1800000000000ULL
+#define TEXT(s) ((char *)(uintptr_t)(s))
+
+/* Hosts 0 to 2 are the replicas. Host i has rank i. The pools are on all ranks. */
+static struct {
+	Health__SystemFacts facts;
+	Health__Host        hosts[HOSTS], *host_list[HOSTS];
+	Health__HostFacts   host_facts[HOSTS];
+	Health__Database    databases[HOSTS];
+	Health__Engine      engines[HOSTS], *engine_list[HOSTS];
+	Health__Rank        ranks[HOSTS], *rank_list[HOSTS];
+	Health__Pool        pools[POOLS], *pool_list[POOLS];
+	Health__PoolStatus  status;
+	Health__PoolTier    tier, *tier_list[1];
+	char                addresses[HOSTS][16], labels[POOLS][8];
+	uint32_t            service_rank;
+	Health__Mute        mutes[8], *mute_list[8];
+	char                summaries[8][256], rank_texts[8][32];
+} s;
+
+static struct health_report report;
+
+static void
+add_host(unsigned i)
+{
+	(void)snprintf(s.addresses[i], sizeof(s.addresses[i]), "n%u:1", i);
+	health__host__init(s.host_list[i] = &s.hosts[i]);
+	health__engine__init(s.engine_list[i] = &s.engines[i]);
+	health__rank__init(s.rank_list[i] = &s.ranks[i]);
+	health__host_facts__init(&s.host_facts[i]);
+	health__database__init(&s.databases[i]);
+	s.hosts[i].address        = s.addresses[i];
+	s.hosts[i].role           = i < 3 ? HEALTH__HOST__ROLE__VOTER : HEALTH__HOST__ROLE__MEMBER;
+	s.hosts[i].contact        = HEALTH__HOST__CONTACT__ANSWERED;
+	s.hosts[i].facts          = &s.host_facts[i];
+	s.host_facts[i].database  = &s.databases[i];
+	s.host_facts[i].engines   = &s.engine_list[i];
+	s.host_facts[i].n_engines = 1;
+	s.databases[i].state      = HEALTH__DATABASE__STATE__RUNNING;
+	s.databases[i].is_leader  = i == 0;
+	s.engines[i].state        = HEALTH__ENGINE__STATE__READY;
+	s.engines[i].rank = s.ranks[i].rank = s.ranks[i].host = i;
+	s.ranks[i].state                                      = TEXT("joined");
+	s.ranks[i].fault_domain                               = s.addresses[i];
+}
+
+static int
+setup(void **state)
+{
+	memset(&s, 0, sizeof(s));
+	health__system_facts__init(&s.facts);
+	health__pool_status__init(&s.status);
+	health__pool_tier__init(s.tier_list[0] = &s.tier);
+	for (unsigned i = 0; i < HOSTS; i++)
+		add_host(i);
+	for (unsigned i = 0; i < POOLS; i++) {
+		(void)snprintf(s.labels[i], sizeof(s.labels[i]), "p%u", i);
+		health__pool__init(s.pool_list[i] = &s.pools[i]);
+		s.pools[i].uuid = s.pools[i].label = s.labels[i];
+		s.pools[i].state                   = TEXT("Ready");
+		s.pools[i].service_ranks           = &s.service_rank;
+		s.pools[i].n_service_ranks         = 1;
+		s.pools[i].status                  = &s.status;
+	}
+	s.facts.time_ms      = NOW_MS;
+	s.facts.has_database = true;
+	s.facts.hosts        = s.host_list;
+	s.facts.ranks        = s.rank_list;
+	s.facts.n_hosts = s.facts.n_ranks = HOSTS;
+	s.facts.pools                     = s.pool_list;
+	s.facts.n_pools                   = 1;
+	s.facts.mutes                     = s.mute_list;
+	s.status.enabled_ranks            = TEXT("0-5");
+	s.status.has_rd_fac               = true;
+	s.status.rd_fac                   = 1;
+	s.status.tiers                    = s.tier_list;
+	s.status.n_tiers                  = 1;
+	s.tier.total_bytes = s.tier.free_bytes = 100;
+	return 0;
+}
+
+static int
+teardown(void **state)
+{
+	health_report_fini(&report);
+	return 0;
+}
+
+static void
+evaluate(void)
+{
+	health_report_fini(&report);
+	assert_int_equal(health_evaluate(&s.facts, &report), 0);
+}
+
+/* "WARN ID<CAUSE (MUTED_ID) ..." */
+static const char *
+describe(void)
+{
+	static char text[1024];
+	int         len;
+
+	evaluate();
+	len = snprintf(text, sizeof(text), "%s", health_status_name(report.status));
+	vec_foreach (&report.problems, p) {
+		bool muted = p->muted_until_ms != 0, caused = p->cause != HEALTH_NO_PROBLEM;
+
+		len += snprintf(text + len, sizeof(text) - (size_t)len, " %s%s%s%s%s",
+				muted ? "(" : "", p->id, caused ? "<" : "",
+				caused ? report.problems.v[p->cause].id : "", muted ? ")" : "");
+	}
+	return text;
+}
+
+/* Mutes the present findings of a check for a second. */
+static void
+mute(enum health_check check)
+{
+	evaluate();
+	vec_foreach (&report.items, item) {
+		_cleanup_(freep) char *ranks = rank_set_text(&item->ranks);
+		size_t                 i     = s.facts.n_mutes;
+
+		if (item->check != check)
+			continue;
+		(void)snprintf(s.summaries[i], sizeof(s.summaries[i]), "%s", item->summary);
+		(void)snprintf(s.rank_texts[i], sizeof(s.rank_texts[i]), "%s", ranks);
+		health__mute__init(s.mute_list[s.facts.n_mutes++] = &s.mutes[i]);
+		s.mutes[i].check    = TEXT(item->id);
+		s.mutes[i].host     = item->host != NULL ? item->host->address : TEXT("");
+		s.mutes[i].ranks    = s.rank_texts[i];
+		s.mutes[i].pool_id  = TEXT(item->pool_uuid);
+		s.mutes[i].summary  = s.summaries[i];
+		s.mutes[i].level    = item->level;
+		s.mutes[i].until_ms = NOW_MS + 1000;
+	}
+}
+
+static void
+kill_host(unsigned i)
+{
+	s.hosts[i].contact = HEALTH__HOST__CONTACT__UNREACHABLE;
+	s.hosts[i].failure = HEALTH__HOST__FAILURE__REFUSED;
+}
+
+static void
+stop_rank(unsigned i)
+{
+	s.ranks[i].state   = TEXT("stopped");
+	s.engines[i].state = HEALTH__ENGINE__STATE__STOPPED;
+}
+
+static void
+a_dead_host_is_the_cause_of_all_that_follows(void **state)
+{
+	kill_host(2);
+	assert_string_equal(describe(), "WARN SERVER_UNREACHABLE REPLICA_DOWN<SERVER_UNREACHABLE "
+					"RANK_UNRESPONSIVE<SERVER_UNREACHABLE "
+					"POOL_DEGRADED<SERVER_UNREACHABLE");
+}
+
+static void
+a_problem_elsewhere_is_no_effect(void **state)
+{
+	s.facts.n_pools = 0;
+	kill_host(3);
+	stop_rank(4);
+	s.databases[1].state = HEALTH__DATABASE__STATE__FAILED;
+	assert_string_equal(describe(), "WARN SERVER_UNREACHABLE REPLICA_DOWN RANK_NOT_JOINED "
+					"RANK_UNRESPONSIVE<SERVER_UNREACHABLE");
+}
+
+static void
+the_same_problem_of_many_pools_is_linked_and_kept(void **state)
+{
+	s.facts.n_pools = POOLS;
+	for (unsigned i = 0; i < POOLS; i++)
+		s.pools[i].status = NULL;
+	s.pools[POOLS - 1].error = TEXT("another error");
+	evaluate();
+	assert_int_equal(report.counts[HEALTH_POOL_UNCHECKED], POOLS);
+	for (unsigned i = 0; i < POOLS; i++)
+		assert_int_equal(report.problems.v[i].similar_to,
+				 i == 0 || i == POOLS - 1 ? HEALTH_NO_PROBLEM : 0);
+}
+
+static void
+a_mute_hides_one_subject_until_its_end(void **state)
+{
+	s.facts.n_pools = 0;
+	stop_rank(3);
+	mute(HEALTH_RANK_NOT_JOINED);
+	assert_string_equal(describe(), "OK (RANK_NOT_JOINED)");
+	stop_rank(4);
+	assert_string_equal(describe(), "WARN (RANK_NOT_JOINED) RANK_NOT_JOINED");
+	assert_string_equal(report.problems.v[1].ranks, "4");
+	assert_int_equal(report.counts[HEALTH_RANK_NOT_JOINED], 1);
+	assert_int_equal(report.muted_counts[HEALTH_RANK_NOT_JOINED], 1);
+	s.facts.time_ms += 1000;
+	assert_string_equal(describe(), "WARN RANK_NOT_JOINED");
+}
+
+static void
+a_problem_that_gets_worse_shows_again(void **state)
+{
+	s.tier.free_bytes = 13;
+	mute(HEALTH_POOL_NEARLY_FULL);
+	s.tier.free_bytes = 15;
+	assert_string_equal(describe(), "OK (POOL_NEARLY_FULL)");
+	s.tier.nvme = true;
+	assert_string_equal(describe(), "WARN POOL_NEARLY_FULL");
+	s.tier.nvme       = false;
+	s.tier.free_bytes = 9;
+	assert_string_equal(describe(), "WARN POOL_NEARLY_FULL");
+
+	s.tier.free_bytes = 100;
+	s.status.rd_fac   = 2;
+	stop_rank(3);
+	mute(HEALTH_POOL_DEGRADED);
+	assert_string_equal(describe(), "WARN RANK_NOT_JOINED (POOL_DEGRADED)");
+	stop_rank(4);
+	assert_string_equal(describe(), "WARN RANK_NOT_JOINED POOL_DEGRADED<RANK_NOT_JOINED");
+}
+
+static void
+a_muted_cause_hides_its_warnings_and_no_error(void **state)
+{
+	kill_host(3);
+	mute(HEALTH_SERVER_UNREACHABLE);
+	assert_string_equal(describe(), "OK (SERVER_UNREACHABLE) "
+					"(RANK_UNRESPONSIVE<SERVER_UNREACHABLE) "
+					"(POOL_DEGRADED<SERVER_UNREACHABLE)");
+	stop_rank(4);
+	assert_string_equal(describe(),
+			    "ERROR POOL_UNAVAILABLE (SERVER_UNREACHABLE) RANK_NOT_JOINED "
+			    "(RANK_UNRESPONSIVE<SERVER_UNREACHABLE) POOL_DEGRADED");
+	mute(HEALTH_RANK_NOT_JOINED);
+	evaluate();
+	assert_int_equal(report.status, HEALTH_ERROR);
+}
+
+static void
+no_mute_changes_ok_to_stop(void **state)
+{
+	const bool           stop[HOSTS] = {[1] = true};
+	struct health_report reasons;
+
+	kill_host(2);
+	mute(HEALTH_SERVER_UNREACHABLE);
+	assert_int_equal(health_ok_to_stop(&s.facts, stop, &reasons), 0);
+	assert_int_equal(reasons.status, HEALTH_ERROR);
+	vec_foreach (&reasons.problems, p)
+		assert_int_equal(p->muted_until_ms, 0);
+	health_report_fini(&reasons);
+}
+
+static size_t
+count_after(const Health__ChangeMutesReq *req, uint64_t now_ms)
+{
+	Health__MuteList old = HEALTH__MUTE_LIST__INIT, list;
+
+	old.mutes   = s.mute_list;
+	old.n_mutes = s.facts.n_mutes;
+	assert_int_equal(health_mutes_change(&old, req, now_ms, &list, NULL), 0);
+	free((void *)list.mutes);
+	return list.n_mutes;
+}
+
+static void
+a_change_replaces_its_mutes_and_drops_expired_ones(void **state)
+{
+	Health__ChangeMutesReq req = HEALTH__CHANGE_MUTES_REQ__INIT;
+
+	stop_rank(3);
+	stop_rank(4);
+	mute(HEALTH_RANK_NOT_JOINED);
+	req.mutes      = s.mute_list;
+	req.n_mutes    = 1;
+	req.duration_s = 60;
+	assert_int_equal(count_after(&req, NOW_MS), 2);
+	assert_int_equal(count_after(&req, NOW_MS + 1000), 1);
+	req.lift = true;
+	assert_int_equal(count_after(&req, NOW_MS), 1);
+}
+
+static void
+the_duration_and_the_size_are_limited(void **state)
+{
+	static char            large[HEALTH_MUTES_MAX_BYTES + 1];
+	Health__ChangeMutesReq req  = HEALTH__CHANGE_MUTES_REQ__INIT;
+	Health__MuteList       none = HEALTH__MUTE_LIST__INIT, list;
+
+	assert_int_equal(health_mutes_check(&req, NULL), -EINVAL);
+	req.duration_s = HEALTH_MUTE_MAX_DAYS * 86400;
+	assert_int_equal(health_mutes_check(&req, NULL), 0);
+	req.duration_s++;
+	assert_int_equal(health_mutes_check(&req, NULL), -EINVAL);
+
+	stop_rank(3);
+	mute(HEALTH_RANK_NOT_JOINED);
+	s.mutes[0].summary = memset(large, 'x', sizeof(large) - 1);
+	req.mutes          = s.mute_list;
+	req.n_mutes        = 1;
+	assert_int_equal(health_mutes_change(&none, &req, NOW_MS, &list, NULL), -E2BIG);
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    CASE(a_dead_host_is_the_cause_of_all_that_follows),
+	    CASE(a_problem_elsewhere_is_no_effect),
+	    CASE(the_same_problem_of_many_pools_is_linked_and_kept),
+	    CASE(a_mute_hides_one_subject_until_its_end),
+	    CASE(a_problem_that_gets_worse_shows_again),
+	    CASE(a_muted_cause_hides_its_warnings_and_no_error),
+	    CASE(no_mute_changes_ok_to_stop),
+	    CASE(a_change_replaces_its_mutes_and_drops_expired_ones),
+	    CASE(the_duration_and_the_size_are_limited),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
