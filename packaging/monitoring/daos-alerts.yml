@@ -17,6 +17,15 @@ groups:
       summary: DAOS server {{ $labels.instance }} does not answer scrapes.
       description: Check the host, and run systemctl status daos_server on it.
 
+  # By the time of the crash: a server that crashes before its first scrape has no counter that rises.
+  - alert: DaosServerCrashed
+    expr: daos_server_last_crash_timestamp_seconds > 0 and time() - daos_server_last_crash_timestamp_seconds < 3600
+    labels:
+      severity: warning
+    annotations:
+      summary: DAOS server {{ $labels.instance }} crashed or hung, and has recovered.
+      description: Run dmg system health for the cause and the core file.
+
   # Needs no sample from any replica, so it also fires when all of them are down.
   - alert: DaosNoLeader
     expr: group by (job) (daos:server:up) unless on (job) (daos_mgmt_is_leader == 1)

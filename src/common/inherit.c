@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -16,6 +17,7 @@
 struct entry {
 	char name[INHERIT_NAME_SIZE];
 	int  fd;
+	bool lasting; /* see inherit_offer_lasting() */
 };
 
 struct table {
@@ -37,7 +39,7 @@ find(struct table *t, const char *name)
 }
 
 static int
-put(struct table *t, const char *name, int fd)
+put(struct table *t, const char *name, int fd, bool lasting)
 {
 	struct entry *e   = find(t, name);
 	size_t        len = strspn(name, "abcdefghijklmnopqrstuvwxyz0123456789-.");
@@ -49,7 +51,8 @@ put(struct table *t, const char *name, int fd)
 	if (e == NULL)
 		e = &t->v[t->n++];
 	memcpy(e->name, name, len + 1);
-	e->fd = fd;
+	e->fd      = fd;
+	e->lasting = lasting;
 	return 0;
 }
 
@@ -62,6 +65,15 @@ set_flags(const struct table *t, int flags)
 		if (fcntl(t->v[i].fd, F_SETFD, flags) != 0)
 			r = -errno;
 	return r;
+}
+
+static void
+close_all(struct table *t)
+{
+	for (size_t i = 0; i < t->n; i++)
+		if (!t->v[i].lasting)
+			closep(&t->v[i].fd);
+	t->n = 0;
 }
 
 /* A copy of the array `environ`, with one more entry unless `extra` is NULL. */
@@ -101,7 +113,7 @@ inherit_init(void)
 
 		if (number != NULL && str_to_u32(number, 10, &fd) == 0 && fd <= INT_MAX &&
 		    fcntl((int)fd, F_GETFD) >= 0)
-			(void)put(&inherited, name, (int)fd); /* a bad entry is skipped */
+			(void)put(&inherited, name, (int)fd, false); /* a bad entry is skipped */
 	}
 	(void)set_flags(&inherited, FD_CLOEXEC); /* they are open */
 }
@@ -135,8 +147,7 @@ inherit_claim_listener(const char *name, const struct sockaddr_in *address)
 void
 inherit_release(void)
 {
-	while (inherited.n > 0)
-		closep(&inherited.v[--inherited.n].fd);
+	close_all(&inherited);
 	free((void *)inherited_environment);
 	inherited_environment = NULL;
 }
@@ -144,7 +155,13 @@ inherit_release(void)
 int
 inherit_offer(const char *name, int fd)
 {
-	return put(&offered, name, fd);
+	return put(&offered, name, fd, false);
+}
+
+int
+inherit_offer_lasting(const char *name, int fd)
+{
+	return put(&offered, name, fd, true);
 }
 
 void
@@ -156,19 +173,23 @@ inherit_withdraw(const char *name)
 		*e = offered.v[--offered.n];
 }
 
+/* The environment that announces t. It points into list. */
+static char **
+environment_for(const struct table *t, struct strbuf *list)
+{
+	strbuf_add(list, VARIABLE "=");
+	for (size_t i = 0; i < t->n; i++)
+		strbuf_addf(list, "%s%s:%d", i == 0 ? "" : ",", t->v[i].name, t->v[i].fd);
+	return strbuf_error(list) == 0 ? copy_environment(list->s) : NULL;
+}
+
 int
 inherit_exec(const char *path, char *const *argv)
 {
 	struct strbuf list = STRBUF_INIT;
-	char        **envp;
-	int           r;
+	char        **envp = environment_for(&offered, &list);
+	int           r    = envp == NULL ? -ENOMEM : set_flags(&offered, 0);
 
-	strbuf_add(&list, VARIABLE "=");
-	for (size_t i = 0; i < offered.n; i++)
-		strbuf_addf(&list, "%s%s:%d", i == 0 ? "" : ",", offered.v[i].name,
-			    offered.v[i].fd);
-	envp = strbuf_error(&list) == 0 ? copy_environment(list.s) : NULL;
-	r    = envp == NULL ? -ENOMEM : set_flags(&offered, 0);
 	if (r == 0) {
 		(void)execve(path, argv, envp); /* returns only on failure */
 		r = -errno;
@@ -190,5 +211,127 @@ inherit_exec_again(int program_fd, char *const *argv)
 		r = -errno;
 	}
 	(void)set_flags(&inherited, FD_CLOEXEC); /* fails only for what is not open */
+	return r;
+}
+
+/* ---- plans ---- */
+
+struct inherit_plan {
+	size_t       size;
+	struct table fds; /* duplicates, so that their owners may close the originals */
+	char       **argv;
+	char       **envp;
+	char        *pointers[]; /* of both lists; their strings follow */
+};
+
+/*
+ * A duplicate has a higher number than its original. The kernel then releases the files of a killed
+ * process in the same order as without the plan.
+ */
+static int
+add_duplicates(struct table *to, const struct table *from)
+{
+	for (size_t i = 0; i < from->n; i++) {
+		const struct entry *e = &from->v[i];
+		int                 fd;
+
+		if (find(to, e->name) != NULL)
+			continue;
+		if (to->n == INHERIT_MAX)
+			return -ENOSPC;
+		fd = e->lasting ? e->fd : fcntl(e->fd, F_DUPFD_CLOEXEC, e->fd);
+		if (fd < 0)
+			return -errno;
+		(void)put(to, e->name, fd, e->lasting); /* it was accepted before */
+	}
+	return 0;
+}
+
+/* Returns the number of pointers, with the closing NULL, and adds all bytes to *size. */
+static size_t
+measure(char *const *list, size_t *size)
+{
+	size_t n = 0;
+
+	for (; list[n] != NULL; n++)
+		*size += strlen(list[n]) + 1;
+	*size += (n + 1) * sizeof(*list);
+	return n + 1;
+}
+
+static char *
+copy_strings(char *const *from, char **to, char *space)
+{
+	for (; *from != NULL; from++) {
+		*to++ = space;
+		space = stpcpy(space, *from) + 1;
+	}
+	return space;
+}
+
+static int
+map_plan(const struct table *fds, char *const *argv, char *const *envp, struct inherit_plan **ret)
+{
+	size_t               size   = sizeof(struct inherit_plan);
+	size_t               n_args = measure(argv, &size);
+	size_t               n_env  = measure(envp, &size);
+	struct inherit_plan *plan =
+	    mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+
+	if (plan == MAP_FAILED)
+		return -ENOMEM;
+	plan->size = size;
+	plan->fds  = *fds;
+	plan->argv = plan->pointers;
+	plan->envp = plan->pointers + n_args;
+	(void)copy_strings(envp, plan->envp,
+			   copy_strings(argv, plan->argv, (char *)(plan->envp + n_env)));
+	(void)mprotect(plan, size, PROT_READ); /* it works without that protection too */
+	*ret = plan;
+	return 0;
+}
+
+int
+inherit_plan_new(char *const *argv, struct inherit_plan **ret)
+{
+	_cleanup_(strbuf_fini) struct strbuf list = STRBUF_INIT;
+	struct table                         fds  = {0};
+	char                               **envp = NULL;
+	int                                  r    = add_duplicates(&fds, &offered);
+
+	if (r == 0)
+		r = add_duplicates(&fds, &inherited);
+	if (r == 0) {
+		envp = environment_for(&fds, &list);
+		r    = envp == NULL ? -ENOMEM : map_plan(&fds, argv, envp, ret);
+	}
+	free((void *)envp);
+	if (r < 0)
+		close_all(&fds);
+	return r;
+}
+
+void
+inherit_plan_free(struct inherit_plan *plan)
+{
+	struct table fds;
+
+	if (plan == NULL)
+		return;
+	fds = plan->fds;
+	close_all(&fds);
+	(void)munmap(plan, plan->size); /* it is mapped */
+}
+
+int
+inherit_plan_exec(const struct inherit_plan *plan)
+{
+	int r = set_flags(&plan->fds, 0);
+
+	if (r == 0) {
+		(void)execve("/proc/self/exe", plan->argv, plan->envp);
+		r = -errno;
+	}
+	(void)set_flags(&plan->fds, FD_CLOEXEC); /* fails only for what is not open */
 	return r;
 }

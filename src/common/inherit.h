@@ -34,6 +34,8 @@ void inherit_release(void);
  */
 int  inherit_offer(const char *name, int fd);
 void inherit_withdraw(const char *name);
+/* Offers an fd that stays open as long as any plan that names it, so a plan needs no duplicate. */
+int inherit_offer_lasting(const char *name, int fd);
 
 /* Executes a program with the offered descriptors. On failure nothing has changed. */
 int inherit_exec(const char *path, char *const *argv);
@@ -42,3 +44,15 @@ int inherit_exec(const char *path, char *const *argv);
  * and the environment that this one inherited. Async-signal-safe. Returns a negative errno.
  */
 int inherit_exec_again(int program_fd, char *const *argv);
+
+/* An exec() of this program that is prepared for a crash handler. It is in read-only memory. */
+struct inherit_plan;
+/*
+ * Copies argv, the environment, the offered descriptors, and the inherited ones if they are not
+ * released yet. An offer takes the place of an inherited descriptor of its name.
+ */
+int inherit_plan_new(char *const *argv, struct inherit_plan **ret);
+/* Accepts NULL. */
+void inherit_plan_free(struct inherit_plan *plan);
+/* Async-signal-safe. Works after the program's file was replaced. Returns a negative errno. */
+int inherit_plan_exec(const struct inherit_plan *plan);

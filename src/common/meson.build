@@ -32,6 +32,7 @@ room_sources = files(
   'size.c',
   'str.c',
   'sysprop.c',
+  'thread_guard.c',
   'time_parse.c',
   'timestamp.c',
   'user_file.c',

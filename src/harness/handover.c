@@ -1,14 +1,17 @@
 /* Only an instance at rest is handed over: stopped, awaiting a format, retrying its join, or ready. */
 #include "harness/handover.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "common/inherit.h"
 #include "harness/harness_private.h"
 #include "loop/adopt.h"
 
-#define STREAMS 2
+#define STREAMS      2
+#define MEMORY_BYTES (HAR_INSTANCES_MAX * sizeof(struct loop_child_memory))
 
 static const char *
 pipe_name(size_t engine, size_t stream, char name[INHERIT_NAME_SIZE])
@@ -111,6 +114,72 @@ har_saved_fini(struct har_saved *saved)
 	strbuf_fini(&saved->superblock);
 }
 
+void
+har_saved_for_crash(const struct har_instance *i, struct har_saved *saved)
+{
+	Handover__Engine *e = &saved->engine;
+
+	saved->process.partial_stdout = saved->process.partial_stderr = (ProtobufCBinaryData){0};
+	if (i->state == HAR_STATE_READY)
+		return;
+	e->phase   = HANDOVER__ENGINE__PHASE__STOPPED;
+	e->process = NULL;
+	if (i->state != HAR_STATE_STOPPED && i->state != HAR_STATE_STOPPING && !i->give_up) {
+		e->start_requested     = true;
+		e->start_in_check_mode = i->check_mode;
+	}
+}
+
+int
+har_memory_open(struct har_harness *h)
+{
+	_cleanup_(closep) int fd = inherit_claim(HAR_FD_MEMORY);
+	void                 *memory;
+
+	if (fd < 0 && fd != -ENOENT)
+		return fd;
+	if (fd < 0)
+		fd = memfd_create("daos_server-engines", MFD_CLOEXEC);
+	if (fd < 0 || ftruncate(fd, MEMORY_BYTES) != 0)
+		return -errno;
+	memory = mmap(NULL, MEMORY_BYTES, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	if (memory == MAP_FAILED)
+		return -errno;
+	h->memory    = memory;
+	h->memory_fd = TAKE_FD(fd);
+	return 0;
+}
+
+void
+har_memory_close(struct har_harness *h)
+{
+	if (h->memory == NULL)
+		return;
+	(void)munmap(h->memory, MEMORY_BYTES); /* it is mapped */
+	closep(&h->memory_fd);
+}
+
+int
+har_harness_memory_fd(const struct har_harness *h)
+{
+	return h->memory_fd;
+}
+
+void
+har_enlarge_inherited_pipes(void)
+{
+	char name[INHERIT_NAME_SIZE];
+
+	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++) {
+		for (size_t k = 0; k < STREAMS; k++) {
+			_cleanup_(closep) int fd = inherit_claim(pipe_name(i, k, name));
+
+			if (fd >= 0)
+				(void)fcntl(fd, F_SETPIPE_SZ, (int)MIB); /* or it stays as it is */
+		}
+	}
+}
+
 int
 har_harness_offer_pipes(const struct har_harness *h)
 {
@@ -141,11 +210,10 @@ har_harness_withdraw_pipes(const struct har_harness *h)
 }
 
 static int
-restore_process(struct har_instance *i, const Handover__Process *p)
+restore_process(struct har_instance *i, const Handover__Process *p, const struct har_notify *notify)
 {
 	const ProtobufCBinaryData partial[STREAMS] = {p->partial_stdout, p->partial_stderr};
-	struct loop_child_state   child            = {.pid = p->pid};
-	struct har_notify         notify           = har_notify_from_request(p->ready);
+	struct loop_child_state   child = {.pid = p->pid, .memory = &i->h->memory[i->idx]};
 	char                      name[INHERIT_NAME_SIZE];
 
 	i->binary = strdup(p->binary);
@@ -156,13 +224,36 @@ restore_process(struct har_instance *i, const Handover__Process *p)
 		    (struct loop_child_stream){.fd      = inherit_claim(pipe_name(i->idx, k, name)),
 					       .partial = partial[k].data,
 					       .partial_len = partial[k].len};
-	return har_instance_adopt_take(i, &child, &notify);
+	return har_instance_adopt_take(i, &child, notify);
+}
+
+/* Its exit is handled as that of any engine that was told to stop. */
+static int
+kill_leftover(struct har_instance *i, pid_t pid, struct fault *f)
+{
+	Handover__Process process = HANDOVER__PROCESS__INIT;
+	int               r;
+
+	process.pid    = pid;
+	process.binary = (char *)"daos_engine";
+	r              = restore_process(i, &process, NULL);
+	if (r == -ECHILD)
+		return 0;
+	if (r < 0)
+		return fault_plain(f, r, "engine %u (pid %d) cannot be stopped: %s", i->idx,
+				   (int)pid, strerror(-r));
+	i->state    = HAR_STATE_STOPPING;
+	i->expected = true;
+	(void)loop_child_kill(i->child, SIGKILL); /* it may have exited */
+	return 0;
 }
 
 int
 har_instance_restore(struct har_instance *i, const Handover__Engine *saved, struct fault *f)
 {
-	int r = 0;
+	pid_t             left = i->h->memory[i->idx].pid; /* by a crash */
+	struct har_notify notify;
+	int               r = 0;
 
 	i->has_superblock = !str_empty(saved->superblock);
 	if (i->has_superblock)
@@ -181,8 +272,13 @@ har_instance_restore(struct har_instance *i, const Handover__Engine *saved, stru
 	if (saved->phase == HANDOVER__ENGINE__PHASE__AWAIT_FORMAT)
 		i->state = HAR_STATE_AWAIT_FORMAT;
 	if (saved->phase < HANDOVER__ENGINE__PHASE__READY)
-		return 0;
-	r = restore_process(i, saved->process);
+		return left != 0 ? kill_leftover(i, left, f) : 0;
+	if (left != 0 && left != saved->process->pid) { /* it was restarted after the save */
+		i->want_start = true;
+		return kill_leftover(i, left, f);
+	}
+	notify = har_notify_from_request(saved->process->ready);
+	r      = restore_process(i, saved->process, &notify);
 	if (r < 0)
 		return fault_plain(f, r, "engine %u (pid %d) cannot be taken over: %s", i->idx,
 				   saved->process->pid, strerror(-r));
@@ -195,6 +291,15 @@ void
 har_harness_resume(struct har_harness *h)
 {
 	h->started = true;
+}
+
+void
+har_harness_repeat_starts(struct har_harness *h)
+{
+	for (size_t i = 0; i < h->n; i++)
+		if (h->instances[i].want_start && h->instances[i].state == HAR_STATE_STOPPED)
+			har_instance_request_start(&h->instances[i],
+						   h->instances[i].want_check_mode);
 }
 
 struct har_notify

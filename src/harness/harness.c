@@ -33,6 +33,9 @@ har_harness_new(struct loop *l, const struct har_opts *opts, struct har_harness 
 		h->opts.ready_limit_ms = HAR_READY_LIMIT_MS;
 	if (h->server_path == NULL || h->fault_domain == NULL || h->instances == NULL)
 		goto fail;
+	r = har_memory_open(h);
+	if (r < 0)
+		goto fail;
 	for (; h->n < n; h->n++) {
 		r = har_instance_init(h, (unsigned)h->n, &h->instances[h->n]);
 		if (r < 0) {
@@ -62,6 +65,7 @@ har_harness_free(struct har_harness *h)
 		h->watches = w->next;
 		free(w);
 	}
+	har_memory_close(h);
 	free(h->instances);
 	free(h->server_path);
 	free(h->fault_domain);

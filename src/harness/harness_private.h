@@ -87,6 +87,8 @@ struct har_harness {
 	char                *fault_domain;
 	struct har_instance *instances;
 	size_t               n;
+	struct loop_child_memory *memory; /* one for each instance; it outlives a crash */
+	int                  memory_fd;
 	bool                 started;
 	bool                 stopping;
 	loop_fn              stop_done;
@@ -100,7 +102,7 @@ int  har_instance_init(struct har_harness *h, unsigned idx, struct har_instance 
 void har_instance_fini(struct har_instance *i);
 /* Kills the process, gives up waits; a worker that is busy ends later. */
 void har_instance_shut(struct har_instance *i);
-/* Watches a process that the previous program started. Takes its pipes, also on failure. */
+/* Watches a process that the previous program started. Takes its pipes, also on failure. n may be NULL. */
 int har_instance_adopt_take(struct har_instance *i, const struct loop_child_state *child,
 			    const struct har_notify *n);
 /* Kills the process and reports the failure to the owner. */
@@ -154,6 +156,11 @@ int har_notify_copy(const struct har_notify *from, struct notify *to);
 /* harness.c */
 void har_harness_state_changed(struct har_instance *i, enum har_state from, enum har_state to);
 void har_harness_check_stopped(struct har_harness *h);
+
+/* handover.c */
+/* Maps the memory that a crashed program left, or new memory. */
+int  har_memory_open(struct har_harness *h);
+void har_memory_close(struct har_harness *h);
 
 /* set_up.c */
 /* The process ended: the next one is set up anew. */

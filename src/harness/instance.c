@@ -295,7 +295,7 @@ launch(struct har_instance *i, struct fault *f)
 		    .arg             = i,
 		};
 
-		r = loop_child_start(i->h->loop, &opts, &i->child);
+		r = loop_child_start_in(i->h->loop, &opts, &i->h->memory[i->idx], &i->child);
 		if (r < 0)
 			fault_plain(f, r, "engine program %s cannot be started: %s", i->binary,
 				    strerror(-r));
@@ -312,7 +312,7 @@ har_instance_adopt_take(struct har_instance *i, const struct loop_child_state *c
 	struct loop_child_opts opts = {.on_line = on_line, .on_exit = child_exited, .arg = i};
 	int                    r    = loop_child_adopt_take(i->h->loop, &opts, child, &i->child);
 
-	return r < 0 ? r : har_notify_copy(n, &i->notify);
+	return r < 0 || n == NULL ? r : har_notify_copy(n, &i->notify);
 }
 
 static void

@@ -120,6 +120,19 @@ check_backups(struct health_run *run, const Health__Host *host, const Health__Ho
 }
 
 static void
+check_crash(struct health_run *run, const Health__Host *host, const Health__HostFacts *facts)
+{
+	if (str_empty(facts->crash))
+		return;
+	health_add(run, HEALTH_SERVER_CRASHED,
+		   (struct health_finding){
+		       .summary = facts->crash,
+		       .host    = host,
+		       .fix = "on these hosts: keep the core file and the log for a bug report; "
+			      "daos_server reexec then clears this warning"});
+}
+
+static void
 check_host(struct health_run *run, const Health__Host *host)
 {
 	const Health__HostFacts *facts   = health_host_facts(host);
@@ -132,6 +145,7 @@ check_host(struct health_run *run, const Health__Host *host)
 		check_storage(run, host, facts);
 		check_backups(run, host, facts);
 		health_check_failures(run, host);
+		check_crash(run, host, facts);
 		health_check_affiliation(run, host);
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {
 		report_unreachable(run, host);

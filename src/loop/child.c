@@ -14,16 +14,14 @@
 #include "loop/adopt.h"
 #include "loop/loop_private.h"
 
-#define LINE_MAX_BYTES 8192
-#define DRAIN_MS       200
+#define DRAIN_MS 200
 
 struct output {
 	struct loop_child *child;
 	struct loop_fd	  *watch;
 	int		   fd;
 	bool		   is_stderr;
-	size_t		   len;
-	char		   line[LINE_MAX_BYTES + 1];
+	struct loop_child_buffer *buffer;
 };
 
 struct loop_child {
@@ -37,33 +35,63 @@ struct loop_child {
 	bool			reaped;
 	bool			reported;
 	struct loop_exit	exit;
+	struct loop_child_memory *memory;
+	struct loop_child_memory  own_memory[]; /* one, if the caller gave none */
 };
 
 /* ---- output ---- */
 
 static void
-emit_line(struct output *o)
+block_signals(sigset_t *ret_before)
 {
-	struct loop_child *c = o->child;
+	sigset_t all;
 
-	o->line[o->len] = '\0';
-	o->len		= 0;
-	if (c->opts.on_line != NULL)
-		c->opts.on_line(c, o->is_stderr, o->line, c->opts.arg);
+	sigfillset(&all);
+	(void)pthread_sigmask(SIG_SETMASK, &all, ret_before); /* the arguments are valid */
 }
 
+/* Passes on the complete lines, and with `all` the rest too. A line leaves the buffer after its callback. */
 static void
-feed(struct output *o, const char *p, size_t n)
+emit_lines(struct output *o, bool all)
 {
-	for (size_t i = 0; i < n; i++) {
-		if (p[i] == '\n') {
-			emit_line(o);
-			continue;
-		}
-		o->line[o->len++] = p[i];
-		if (o->len == LINE_MAX_BYTES)
-			emit_line(o);
+	struct loop_child	 *c = o->child;
+	struct loop_child_buffer *b = o->buffer;
+	char			  line[LOOP_LINE_MAX_BYTES + 1];
+
+	while (b->start < b->end) {
+		const char *text    = b->data + b->start;
+		size_t	    len	    = MIN(b->end - b->start, (uint32_t)LOOP_LINE_MAX_BYTES);
+		const char *newline = memchr(text, '\n', len);
+
+		if (newline != NULL)
+			len = (size_t)(newline - text);
+		else if (len < LOOP_LINE_MAX_BYTES && !all)
+			return;
+		memcpy(line, text, len);
+		line[len] = '\0';
+		if (c->opts.on_line != NULL)
+			c->opts.on_line(c, o->is_stderr, line, c->opts.arg);
+		b->start += (uint32_t)len + (newline != NULL);
 	}
+}
+
+/* Returns the bytes read or a negative errno. No crash handler runs while they are not counted. */
+static ssize_t
+fill_buffer(struct loop_child_buffer *b, int fd)
+{
+	uint32_t len = b->end - b->start;
+	sigset_t before;
+	ssize_t	 n;
+
+	block_signals(&before);
+	memmove(b->data, b->data + b->start, len);
+	n = read(fd, b->data + len, MIN(sizeof(b->data) - len, (size_t)LOOP_READ_BYTES));
+	if (n < 0)
+		n = -errno;
+	b->start = 0;
+	b->end	 = len + (n > 0 ? (uint32_t)n : 0);
+	(void)pthread_sigmask(SIG_SETMASK, &before, NULL);
+	return n;
 }
 
 static void
@@ -91,8 +119,8 @@ report_when_complete(struct loop_child *c, bool force)
 	}
 	c->reported = true;
 	for (int i = 0; i < 2; i++) {
-		if (c->out[i] != NULL && c->out[i]->len > 0)
-			emit_line(c->out[i]);
+		if (c->out[i] != NULL)
+			emit_lines(c->out[i], true);
 		close_output(c, i);
 	}
 	loop_timer_stop(c->drain);
@@ -106,7 +134,12 @@ report_when_complete(struct loop_child *c, bool force)
 static void
 drain_expired(struct loop_timer *t, void *arg)
 {
-	report_when_complete(arg, true);
+	struct loop_child *c = arg;
+
+	for (int i = 0; i < 2; i++)
+		if (c->out[i] != NULL)
+			emit_lines(c->out[i], false); /* what a crashed program left */
+	report_when_complete(c, true);
 }
 
 static void
@@ -114,17 +147,13 @@ output_ready(struct loop_fd *w, int fd, int events, int error, void *arg)
 {
 	struct output	  *o = arg;
 	struct loop_child *c = o->child;
-	char		   buf[4096];
-	ssize_t		   n = read(fd, buf, sizeof(buf));
+	ssize_t		   n = fill_buffer(o->buffer, fd);
 
-	if (n < 0 && (errno == EAGAIN || errno == EINTR))
+	if (n == -EAGAIN || n == -EINTR)
 		return;
-	if (n > 0) {
-		feed(o, buf, (size_t)n);
+	emit_lines(o, n <= 0);
+	if (n > 0)
 		return;
-	}
-	if (o->len > 0)
-		emit_line(o);
 	close_output(c, o->is_stderr ? 1 : 0);
 	report_when_complete(c, false);
 }
@@ -137,7 +166,7 @@ watch_output(struct loop_child *c, int i, int fd)
 
 	if (o == NULL)
 		return -ENOMEM;
-	*o = (struct output){.child = c, .fd = fd, .is_stderr = i == 1};
+	*o = (struct output){.child = c, .fd = fd, .is_stderr = i == 1, .buffer = &c->memory->buffers[i]};
 	r  = loop_fd_new(c->loop, fd, output_ready, o, &o->watch);
 	if (r < 0) {
 		free(o);
@@ -150,12 +179,8 @@ watch_output(struct loop_child *c, int i, int fd)
 /* ---- the process ---- */
 
 static void
-reap(struct loop_child *c)
+set_exit(struct loop_child *c, int status)
 {
-	int status;
-
-	if (c->reaped || waitpid(c->pid, &status, 0) != c->pid)
-		return;
 	c->reaped = true;
 	c->exit	  = (struct loop_exit){.pid = c->pid, .code = -1};
 	if (WIFEXITED(status))
@@ -163,6 +188,16 @@ reap(struct loop_child *c)
 	else
 		c->exit.signum = WTERMSIG(status);
 	c->exit.dumped = !WIFEXITED(status) && WCOREDUMP(status);
+}
+
+static void
+reap(struct loop_child *c)
+{
+	if (c->reaped)
+		return;
+	c->memory->waited = c->pid;
+	if (waitpid(c->pid, &c->memory->status, 0) == c->pid)
+		set_exit(c, c->memory->status);
 }
 
 static void
@@ -207,9 +242,25 @@ fail:
 	_exit(127);
 }
 
+/* No crash handler runs before the child is in the memory, and none runs in the child. */
+static pid_t
+fork_into(struct loop_child_memory *memory)
+{
+	sigset_t before;
+	pid_t	 pid;
+
+	block_signals(&before);
+	pid = fork();
+	if (pid > 0)
+		memory->pid = pid;
+	if (pid != 0)
+		(void)pthread_sigmask(SIG_SETMASK, &before, NULL); /* leaves errno alone */
+	return pid;
+}
+
 /* Forks and waits until exec has happened or failed. */
 static int
-spawn(const struct loop_child_opts *opts, int out_fd, int err_fd, pid_t *ret_pid)
+spawn(const struct loop_child_opts *opts, int out_fd, int err_fd, struct loop_child_memory *memory, pid_t *ret_pid)
 {
 	pid_t	parent = getpid(), pid;
 	int	status[2], exec_errno = 0;
@@ -217,7 +268,7 @@ spawn(const struct loop_child_opts *opts, int out_fd, int err_fd, pid_t *ret_pid
 
 	if (pipe2(status, O_CLOEXEC) != 0)
 		return -errno;
-	pid = fork();
+	pid = fork_into(memory);
 	if (pid < 0) {
 		int r = -errno;
 
@@ -236,6 +287,7 @@ spawn(const struct loop_child_opts *opts, int out_fd, int err_fd, pid_t *ret_pid
 		*ret_pid = pid;
 		return 0;
 	}
+	memory->pid = 0;
 	(void)waitpid(pid, NULL, 0); /* it has exited already */
 	return n == sizeof(exec_errno) ? -exec_errno : -EIO;
 }
@@ -249,18 +301,24 @@ pidfd_of(pid_t pid)
 }
 
 static int
-start_watching(struct loop_child *c, int *out_fd, int *err_fd)
+watch_process(struct loop_child *c)
 {
 	int r;
 
 	c->pidfd = pidfd_of(c->pid);
 	if (c->pidfd < 0)
 		return c->pidfd;
-	r = loop_timer_new(c->loop, drain_expired, c, &c->drain);
-	if (r == 0)
-		r = loop_fd_new(c->loop, c->pidfd, process_ended, c, &c->pidfd_watch);
-	if (r == 0)
-		r = loop_fd_want(c->pidfd_watch, LOOP_READABLE);
+	r = loop_fd_new(c->loop, c->pidfd, process_ended, c, &c->pidfd_watch);
+	return r < 0 ? r : loop_fd_want(c->pidfd_watch, LOOP_READABLE);
+}
+
+static int
+start_watching(struct loop_child *c, int *out_fd, int *err_fd)
+{
+	int r = loop_timer_new(c->loop, drain_expired, c, &c->drain);
+
+	if (r == 0 && !c->reaped)
+		r = watch_process(c);
 	if (r == 0 && *out_fd >= 0) {
 		r = watch_output(c, 0, *out_fd);
 		if (c->out[0] != NULL)
@@ -293,23 +351,46 @@ output_pipe(int *ret_read, int *ret_write)
 	return 0;
 }
 
+static struct loop_child *
+child_new(struct loop *l, const struct loop_child_opts *opts, struct loop_child_memory *memory)
+{
+	struct loop_child *c = calloc(1, sizeof(*c) + (memory == NULL ? sizeof(*memory) : 0));
+
+	if (c == NULL)
+		return NULL;
+	c->loop	  = l;
+	c->opts	  = *opts;
+	c->pidfd  = -EBADF;
+	c->memory = memory != NULL ? memory : c->own_memory;
+	return c;
+}
+
 int
 loop_child_start(struct loop *l, const struct loop_child_opts *opts, struct loop_child **ret)
 {
+	return loop_child_start_in(l, opts, NULL, ret);
+}
+
+int
+loop_child_start_in(struct loop *l, const struct loop_child_opts *opts, struct loop_child_memory *memory,
+		    struct loop_child **ret)
+{
 	_cleanup_(closep) int out_r = -EBADF, out_w = -EBADF, err_r = -EBADF, err_w = -EBADF;
-	struct loop_child    *c = calloc(1, sizeof(*c));
+	struct loop_child    *c = child_new(l, opts, memory);
 	int		      r = 0;
 
 	if (c == NULL)
 		return -ENOMEM;
-	*c = (struct loop_child){.loop = l, .opts = *opts, .pidfd = -EBADF, .reaped = true};
+	c->reaped = true;
+	for (int i = 0; i < 2; i++)
+		c->memory->buffers[i].start = c->memory->buffers[i].end = 0;
 	if (opts->on_line != NULL) {
 		r = output_pipe(&out_r, &out_w);
 		if (r == 0)
 			r = output_pipe(&err_r, &err_w);
 	}
 	if (r == 0)
-		r = spawn(opts, out_w, err_w, &c->pid);
+		r = spawn(opts, out_w, err_w, c->memory, &c->pid);
 	if (r == 0) {
 		c->reaped = false;
 		r	  = start_watching(c, &out_r, &err_r);
@@ -329,12 +410,25 @@ loop_child_describe(const struct loop_child *c, struct loop_child_state *ret)
 		return -ESRCH;
 	ret->pid = c->pid;
 	for (int i = 0; i < 2; i++) {
-		const struct output *o = c->out[i];
+		const struct output	       *o = c->out[i];
+		const struct loop_child_buffer *b = &c->memory->buffers[i];
 
-		ret->streams[i] = o != NULL ? (struct loop_child_stream){o->fd, o->line, o->len}
+		ret->streams[i] = o != NULL ? (struct loop_child_stream){o->fd, b->data + b->start, b->end - b->start}
 					    : (struct loop_child_stream){.fd = -EBADF};
 	}
 	return 0;
+}
+
+static void
+restore_buffer(struct loop_child_buffer *b, const struct loop_child_stream *stream)
+{
+	if (stream->partial_len > 0) {
+		b->start = 0;
+		b->end	 = (uint32_t)MIN(stream->partial_len, (size_t)LOOP_LINE_MAX_BYTES - 1);
+		memcpy(b->data, stream->partial, b->end);
+	} else if (b->start > b->end || b->end > sizeof(b->data)) { /* the crash damaged it */
+		b->start = b->end = 0;
+	}
 }
 
 int
@@ -342,28 +436,30 @@ loop_child_adopt_take(struct loop *l, const struct loop_child_opts *opts,
 		      const struct loop_child_state *state, struct loop_child **ret)
 {
 	_cleanup_(closep) int out_fd = state->streams[0].fd, err_fd = state->streams[1].fd;
-	struct loop_child    *c;
 	siginfo_t	      info;
+	bool		      reaped = waitid(P_PID, (id_t)state->pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0;
+	struct loop_child    *c;
 	int		      r;
 
-	if (waitid(P_PID, (id_t)state->pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0)
+	if (reaped && (state->memory == NULL || state->memory->waited != state->pid))
 		return -errno;
-	c = calloc(1, sizeof(*c));
+	c = child_new(l, opts, state->memory);
 	if (c == NULL)
 		return -ENOMEM;
-	*c = (struct loop_child){.loop = l, .opts = *opts, .pid = state->pid, .pidfd = -EBADF};
-	r  = start_watching(c, &out_fd, &err_fd);
+	c->pid = state->pid;
+	if (reaped)
+		set_exit(c, c->memory->status);
+	r = start_watching(c, &out_fd, &err_fd);
 	if (r < 0) {
-		c->reaped = true; /* so that it is not killed */
+		c->reaped = true; /* so that it is neither killed nor forgotten */
+		c->pid	  = 0;
 		loop_child_free(c);
 		return r;
 	}
-	for (int i = 0; i < 2; i++) {
-		if (c->out[i] == NULL || state->streams[i].partial_len == 0)
-			continue;
-		c->out[i]->len = MIN(state->streams[i].partial_len, (size_t)LINE_MAX_BYTES - 1);
-		memcpy(c->out[i]->line, state->streams[i].partial, c->out[i]->len);
-	}
+	c->memory->pid = c->pid;
+	for (int i = 0; i < 2; i++)
+		restore_buffer(&c->memory->buffers[i], &state->streams[i]);
+	loop_timer_start(c->drain, reaped ? DRAIN_MS : 0, 0);
 	*ret = c;
 	return 0;
 }
@@ -391,6 +487,8 @@ loop_child_free(struct loop_child *c)
 		(void)kill(c->pid, SIGKILL); /* not reaped, so the pid is still its own */
 		reap(c);
 	}
+	if (c->memory->pid == c->pid)
+		c->memory->pid = 0;
 	for (int i = 0; i < 2; i++)
 		close_output(c, i);
 	loop_fd_free(c->pidfd_watch);

@@ -4,6 +4,7 @@
  */
 #include "loop/job.h"
 
+#include "common/thread_guard.h"
 #include "loop/loop_private.h"
 
 struct loop_job {
@@ -24,6 +25,7 @@ run_on_thread(void *arg)
 {
 	struct loop_job *job = arg;
 
+	thread_guard();
 	job->work(job->arg);
 	(void)uv_async_send(&job->finished); /* open until this thread is joined */
 	return NULL;

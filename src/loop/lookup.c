@@ -11,6 +11,7 @@
 #include <string.h>
 #include <uv.h>
 
+#include "common/thread_guard.h"
 #include "common/util.h"
 
 #define STACK_BYTES (512 * KIB)
@@ -50,6 +51,7 @@ thread_main(void *arg)
 	    .ai_family = l->family, .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICSERV};
 	struct addrinfo *list = NULL;
 
+	thread_guard();
 	l->error = getaddrinfo(l->host, l->port, &hints, &list);
 	if (l->error == 0)
 		l->list = list;

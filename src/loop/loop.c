@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "common/fd_io.h"
+#include "common/thread_guard.h"
 #include "loop/loop_private.h"
 
 struct loop_post_item {
@@ -164,6 +165,7 @@ work_run(uv_work_t *req)
 {
 	struct work *w = container_of(req, struct work, req);
 
+	thread_guard();
 	w->work(w->arg);
 }
 

@@ -11,6 +11,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
+#include "common/thread_guard.h"
 #include "wire_private.h"
 
 uint64_t
@@ -156,6 +157,7 @@ thread_main(void *arg)
 {
 	struct rpc_loop *l = arg;
 
+	thread_guard();
 	(void)uv_run(&l->own, UV_RUN_DEFAULT); /* until the last handle has closed */
 	return NULL;
 }

@@ -216,8 +216,13 @@ new_system() {
 
 engine_pids() { pgrep -P "$SERVER_PID" -x daos_engine || true; }
 
+# A server survives its crash, so only its log shows one. Tests that cause one set CRASHES_EXPECTED.
+no_server_crashed() {
+	[ -n "${CRASHES_EXPECTED:-}" ] || ! grep -hsE 'daos_server (crashed with|hung and)' "$H/log/server.out" "$H"/*/log/server.out </dev/null | grep . >&2
+}
+
 end_host() {
-	local pid
+	local pid status=0
 	for pid in ${EXTRA_PIDS:-}; do
 		kill -KILL "$pid" 2>/dev/null || true
 	done
@@ -228,9 +233,10 @@ end_host() {
 		for pid in "$H"/scm*; do
 			mountpoint -q "$pid" && umount "$pid"
 		done
+		no_server_crashed || status=1
 		rm -rf "$H"
 	fi
-	return 0
+	return $status
 }
 
 # ---- several hosts on this machine ----
@@ -327,7 +333,7 @@ keep_hosts() {
 }
 
 end_hosts() {
-	local i
+	local i status=0
 	for ((i = 1; i <= ${N_HOSTS:-0}; i++)); do
 		[ -z "${HOSTS[$i]:-}" ] || kill -TERM "${HOSTS[$i]}" 2>/dev/null || true
 	done
@@ -336,6 +342,7 @@ end_hosts() {
 		[ -z "${HOSTS[$i]:-}" ] || on "$i" wait_until 20 server_exited || kill -KILL "${HOSTS[$i]}" 2>/dev/null || true
 	done
 	[ -n "${BATS_TEST_COMPLETED:-}" ] || [ -z "${KEEP:-}" ] || [ -z "${H:-}" ] || keep_hosts
+	[ -z "${H:-}" ] || no_server_crashed || status=1
 	[ -z "${H:-}" ] || rm -rf "$H"
-	return 0
+	return $status
 }

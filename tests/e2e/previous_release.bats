@@ -76,6 +76,21 @@ new_previous_system() {
 	[ "$(kv get tank box old)" = kept ]
 }
 
+@test "a host that moved by reexec survives a crash" {
+	local engine before
+	export CRASHES_EXPECTED=1
+	ulimit -c 0
+	new_previous_system 1 1
+	engine=$(on 1 engine_pids)
+	before=$(members)
+	on 1 move_to "$BIN"
+	kill -SEGV "${HOSTS[1]}"
+	on 1 wait_until 30 logged 'took over 1 of 1 engines'
+	[ "$(members)" = "$before" ]
+	on 1 move_to "$PREVIOUS_BIN"
+	[ "$(on 1 engine_pids)" = "$engine" ]
+}
+
 @test "a host goes back with its identity, loses it at its next start, and gets it again" {
 	local identity
 	new_previous_system 2 1

@@ -22,3 +22,6 @@ executable('fabric_client', 'fabric_client.c',
 
 # fake_libfabric.so: see the head of its source.
 fake_libfabric = shared_module('fake_libfabric', 'fake_libfabric.c', name_prefix: '', dependencies: ext['fabric'])
+
+# crash_injector.so: see the head of its source.
+crash_injector = shared_module('crash_injector', 'crash_injector.c', name_prefix: '', override_options: ['b_sanitize=none'])

@@ -22,6 +22,7 @@ static const struct method {
 	int                               id;
 	const ProtobufCMessageDescriptor *req, *resp;
 } methods[] = {
+    {301, &srv__notify_ready_req__descriptor, &srv__notify_ready_req__descriptor}, /* no body */
     {303, &srv__get_pool_svc_req__descriptor, &srv__get_pool_svc_resp__descriptor},
     {304, &shared__cluster_event_req__descriptor, &shared__cluster_event_resp__descriptor},
     {305, &srv__pool_find_by_label_req__descriptor, &srv__pool_find_by_label_resp__descriptor},

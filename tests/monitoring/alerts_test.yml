@@ -22,6 +22,15 @@ tests:
   promql_expr_test:
   - {expr: 'max_over_time(ALERTS{alertstate="firing"}[30m])', eval_time: 30m, exp_samples: []}
 
+- name: a crash is reported for an hour
+  interval: 1m
+  input_series:
+  - {series: 'daos_server_last_crash_timestamp_seconds{job="daos",instance="a"}', values: 0x4 300x70}
+  promql_expr_test:
+  - {expr: 'count(ALERTS{alertname="DaosServerCrashed"})', eval_time: 4m, exp_samples: []}
+  - {expr: 'count(ALERTS{alertname="DaosServerCrashed",alertstate="firing"})', eval_time: 5m, exp_samples: [{labels: '{}', value: 1}]}
+  - {expr: 'count(ALERTS{alertname="DaosServerCrashed"})', eval_time: 70m, exp_samples: []}
+
 - name: all replicas are down, in a job of another name, while another system has a leader
   interval: 1m
   input_series:

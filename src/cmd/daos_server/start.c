@@ -231,7 +231,7 @@ load_config(const struct ds_start_args *a, const struct srv_resume *resume,
 {
 	int r;
 
-	if (resume != NULL && srv_resume_failure(resume) != NULL)
+	if (resume != NULL && srv_resume_is_same_program(resume))
 		return load_previous(a, resume, ret, e);
 	r = ds_load_config(&a->config, ret, e);
 	if (r == 0)
@@ -305,7 +305,7 @@ set_program(struct srv_opts *opts, const struct ds_image *image)
 	opts->argv       = image->argv.v;
 	opts->executable = image->executable;
 	opts->program    = opts->resume != NULL ? srv_resume_program(opts->resume) : image->program;
-	if (opts->resume == NULL || srv_resume_failure(opts->resume) == NULL)
+	if (opts->resume == NULL || !srv_resume_is_same_program(opts->resume))
 		return;
 	/* It was executed through a descriptor, so the kernel knows neither its path nor its name. */
 	opts->executable = srv_resume_executable(opts->resume);

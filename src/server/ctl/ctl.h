@@ -25,7 +25,8 @@ struct srv_ctl_deps {
 	struct srv_db         *database;
 	bool                   auto_format;
 	srv_fatal_cb           on_fatal; /* --auto-format failed: the server must exit */
-	void                  *arg;
+	void (*on_format)(void *arg);    /* a format is about to change storage */
+	void *arg;
 };
 
 int srv_ctl_new(const struct srv_ctl_deps *deps, struct srv_ctl **ret);

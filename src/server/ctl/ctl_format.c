@@ -262,6 +262,8 @@ try_format(struct srv_format *op)
 	op->running = true;
 	op->watch   = har_watch_remove(op->watch);
 	(void)note_running(op);
+	if (op->s->on_format != NULL)
+		op->s->on_format(op->s->arg);
 	op->db_closed = may_touch_database(op);
 	if (op->db_closed)
 		srv_db_close(op->s->database, submit, op);

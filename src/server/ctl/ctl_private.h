@@ -20,6 +20,7 @@ struct srv_ctl {
 	struct srv_db           *database;
 	bool                     auto_format;
 	srv_fatal_cb             on_fatal;
+	loop_fn                  on_format;
 	void                    *arg;
 
 	struct srv_format *format; /* the running one, or NULL */

@@ -11,6 +11,8 @@
 
 #include "common/inherit.h"
 #include "common/log.h"
+#include "server/daemon/crash.h"
+#include "server/daemon/recovery.h"
 #include "server/daemon/reexec_socket.h"
 #include "server/daemon/resume_private.h"
 
@@ -29,19 +31,19 @@ static struct {
 	struct sigaction actions[ARRAY_SIZE(fatal_signals)];
 } fallback;
 
-static void
-stop_signals(sigset_t *set)
+void
+srv_resume_stop_signals(sigset_t *ret)
 {
-	sigemptyset(set);
-	sigaddset(set, SIGINT);
-	sigaddset(set, SIGQUIT);
-	sigaddset(set, SIGTERM);
+	sigemptyset(ret);
+	sigaddset(ret, SIGINT);
+	sigaddset(ret, SIGQUIT);
+	sigaddset(ret, SIGTERM);
 }
 
 static void
 handled_signals(sigset_t *set)
 {
-	stop_signals(set);
+	srv_resume_stop_signals(set);
 	sigaddset(set, SIGHUP);
 }
 
@@ -82,15 +84,17 @@ on_fatal_signal(int signum)
 void
 srv_fallback_arm(char *const *argv)
 {
-	const struct sigaction action = {.sa_handler = on_fatal_signal};
+	const struct sigaction action = {.sa_handler = on_fatal_signal, .sa_flags = SA_ONSTACK};
 	struct stat            st;
 
 	fallback.argv        = argv;
 	fallback.previous_fd = inherit_claim(SRV_FD_PREVIOUS);
 	fallback.failure_fd  = inherit_claim(SRV_FD_FAILURE);
 	fallback.is_previous = fstat(fallback.failure_fd, &st) == 0 && st.st_size > 0;
-	if (fallback.is_previous)
+	if (fallback.is_previous) {
+		(void)srv_crash_arm(argv); /* the first checkpoint tries again */
 		return;
+	}
 	for (size_t i = 0; i < ARRAY_SIZE(fatal_signals); i++)
 		(void)sigaction(fatal_signals[i], &action, &fallback.actions[i]); /* valid */
 	(void)alarm(START_LIMIT_S);
@@ -108,8 +112,13 @@ static void
 disarm(void)
 {
 	(void)alarm(0);
-	for (size_t i = 0; !fallback.is_previous && i < ARRAY_SIZE(fatal_signals); i++)
-		(void)sigaction(fatal_signals[i], &fallback.actions[i], NULL); /* valid */
+	for (size_t i = 0; i < ARRAY_SIZE(fatal_signals); i++) {
+		struct sigaction now; /* the crash handler may have taken the signal */
+
+		if (sigaction(fatal_signals[i], NULL, &now) == 0 &&
+		    now.sa_handler == on_fatal_signal)
+			(void)sigaction(fatal_signals[i], &fallback.actions[i], NULL); /* valid */
+	}
 	closep(&fallback.previous_fd);
 	closep(&fallback.failure_fd);
 	fallback.argv = NULL;
@@ -120,7 +129,8 @@ srv_resume_commit(void)
 {
 	sigset_t set;
 
-	disarm();
+	if (fallback.argv != NULL)
+		disarm();
 	inherit_release();
 	handled_signals(&set);
 	(void)sigprocmask(SIG_UNBLOCK, &set, NULL); /* the arguments are valid */
@@ -140,13 +150,14 @@ wait_for_retry(const char *reason)
 	fault_resolve(&f, "fix the cause; the engines keep running and the server tries again");
 	log_error("%s; %s", f.description, f.resolution);
 	srv_reexec_reply_failure(requester, &f);
-	stop_signals(&stop);
+	srv_resume_stop_signals(&stop);
 	return sigtimedwait(&stop, NULL, &delay) < 0;
 }
 
 void
 srv_resume_fall_back(const char *reason)
 {
+	srv_recovery_try_again(reason);
 	if (fallback.argv == NULL)
 		return;
 	if (!fallback.is_previous)

@@ -6,24 +6,35 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/crc.h"
 #include "config/compare.h"
+#include "server/db/handover.h"
 #include "server/engines/handover.h"
 #include "server/eventlog/handover.h"
 
 #define STATE_MAX_BYTES (8 * MIB)
 
+/* checksum may be NULL. */
 static int
-write_message(const Handover__State *state)
+write_message(const Handover__State *state, uint32_t *checksum)
 {
 	size_t                    size = handover__state__get_packed_size(state);
 	_cleanup_(freep) uint8_t *data = malloc(size);
-	_cleanup_(closep) int     fd   = memfd_create("daos_server-state", MFD_CLOEXEC);
+	_cleanup_(closep) int     fd   = -EBADF;
 
-	if (fd < 0)
-		return -errno;
 	if (data == NULL)
 		return -ENOMEM;
 	(void)handover__state__pack(state, data); /* returns size */
+	if (checksum != NULL) {
+		uint32_t before = *checksum;
+
+		*checksum = crc32c(0, data, size);
+		if (before != 0 && before == *checksum)
+			return -EALREADY;
+	}
+	fd = memfd_create("daos_server-state", MFD_CLOEXEC);
+	if (fd < 0)
+		return -errno;
 	return write(fd, data, size) == (ssize_t)size ? TAKE_FD(fd) : -ENOSPC;
 }
 
@@ -37,31 +48,98 @@ needed_version(const struct srv_engines_saved *saved)
 	return 1;
 }
 
+/* The message and what it points to. */
+struct draft {
+	Handover__State          state;
+	Handover__Identity       identity;
+	Handover__Database       database;
+	struct srv_engines_saved engines;
+};
+
+static int
+draft_init(struct draft *d, const struct srv_opts *opts, const struct srv_host *host,
+	   const struct srv_modules *modules)
+{
+	Handover__State *state = &d->state;
+
+	*d                          = (struct draft){.state    = HANDOVER__STATE__INIT,
+						     .identity = HANDOVER__IDENTITY__INIT,
+						     .database = HANDOVER__DATABASE__INIT};
+	d->identity.control_address = (char *)host->net.control_addr;
+	d->identity.replica_address = (char *)host->net.replica_addr;
+	d->identity.fault_domain    = host->fault_domain;
+	state->program              = (char *)opts->program;
+	state->executable           = (char *)opts->executable;
+	state->config_path          = host->cfg->path;
+	state->config_text.data = (uint8_t *)cfg_server_text(host->cfg, &state->config_text.len);
+	state->identity         = &d->identity;
+	state->database         = &d->database;
+	state->engines          = d->engines.list;
+	state->n_engines        = har_harness_count(srv_engines_harness(modules->engines));
+	srv_eventlog_save(modules->eventlog, state);
+	return srv_engines_save(modules->engines, &d->engines);
+}
+
 int
 srv_handover_write(const struct srv_opts *opts, const struct srv_host *host,
 		   const struct srv_modules *modules, const Handover__Database *database)
 {
-	Handover__State          state    = HANDOVER__STATE__INIT;
-	Handover__Identity       identity = HANDOVER__IDENTITY__INIT;
-	struct srv_engines_saved saved    = {0};
-	int                      r        = srv_engines_save(modules->engines, &saved);
+	struct draft d;
+	int          r = draft_init(&d, opts, host, modules);
 
-	identity.control_address = (char *)host->net.control_addr;
-	identity.replica_address = (char *)host->net.replica_addr;
-	identity.fault_domain    = host->fault_domain;
-	state.version            = needed_version(&saved);
-	state.program            = (char *)opts->program;
-	state.executable         = (char *)opts->executable;
-	state.config_path        = host->cfg->path;
-	state.config_text.data   = (uint8_t *)cfg_server_text(host->cfg, &state.config_text.len);
-	state.identity           = &identity;
-	state.engines            = saved.list;
-	state.n_engines          = saved.n;
-	state.database           = (Handover__Database *)database;
-	srv_eventlog_save(modules->eventlog, &state);
+	d.database      = *database;
+	d.state.version = needed_version(&d.engines);
 	if (r == 0)
-		r = write_message(&state);
-	srv_engines_saved_fini(&saved);
+		r = write_message(&d.state, NULL);
+	srv_engines_saved_fini(&d.engines);
+	return r;
+}
+
+/*
+ * An interrupted format may leave the storage in any state. The engines that are down then examine
+ * it as after a restart, and the database waits for engine 0.
+ */
+static void
+adapt_to_crash(struct draft *d, const struct srv_modules *modules, bool again)
+{
+	const struct har_harness *harness    = srv_engines_harness(modules->engines);
+	bool                      formatting = srv_ctl_is_formatting(modules->ctl);
+
+	d->state.start_anew = again || !har_harness_is_started(harness);
+	if (!d->state.start_anew)
+		srv_db_save(modules->database, &d->database);
+	d->database.applied_index = 0; /* it is not used, and changes often */
+	if (again)
+		d->state.n_events = 0;
+	for (size_t i = 0; i < d->engines.n; i++) {
+		Handover__Engine *e = d->engines.list[i];
+
+		har_saved_for_crash(har_harness_get(harness, i), &d->engines.instances[i]);
+		if (d->state.start_anew) {
+			e->phase           = HANDOVER__ENGINE__PHASE__STOPPED;
+			e->start_requested = false;
+		} else if (formatting && e->phase == HANDOVER__ENGINE__PHASE__STOPPED) {
+			e->start_requested = true;
+			if (i == 0)
+				d->database.mounted = d->database.serving = d->database.retired =
+				    false;
+		}
+	}
+}
+
+int
+srv_handover_write_checkpoint(const struct srv_opts *opts, const struct srv_host *host,
+			      const struct srv_modules *modules, bool again, uint32_t *checksum)
+{
+	struct draft d;
+	int          r = draft_init(&d, opts, host, modules);
+
+	d.state.version = SRV_HANDOVER_VERSION;
+	if (r == 0) {
+		adapt_to_crash(&d, modules, again);
+		r = write_message(&d.state, checksum);
+	}
+	srv_engines_saved_fini(&d.engines);
 	return r;
 }
 

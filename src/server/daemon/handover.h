@@ -15,6 +15,7 @@
 #define SRV_FD_PREVIOUS  "previous"  /* the program that wrote it */
 #define SRV_FD_FAILURE   "failure"   /* empty, or why the new program gave up */
 #define SRV_FD_REQUESTER "requester" /* the connection of the reexec command */
+#define SRV_FD_CRASH     "crash"     /* only after a crash: a struct srv_crash_note */
 #define SRV_FD_LOCK      "lock"
 #define SRV_FD_GRPC      "grpc"
 #define SRV_FD_DRPC      "drpc"
@@ -23,6 +24,13 @@
 /* Writes the state to a new anonymous file. Returns its descriptor or a negative errno. */
 int srv_handover_write(const struct srv_opts *opts, const struct srv_host *host,
 		       const struct srv_modules *modules, const Handover__Database *database);
+/*
+ * The same for a crash at any moment. With `again`, the server is about to start over. Updates
+ * *checksum, and returns -EALREADY if the state still has that checksum.
+ */
+int srv_handover_write_checkpoint(const struct srv_opts *opts, const struct srv_host *host,
+				  const struct srv_modules *modules, bool again,
+				  uint32_t *checksum);
 /* Reads and validates a state. Free it with handover__state__free_unpacked(). */
 int srv_handover_read(int fd, Handover__State **ret, struct fault *f);
 /* -EINVAL if the system would know this host by other addresses or another fault domain. */

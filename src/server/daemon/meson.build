@@ -1,9 +1,12 @@
 room_sources = files(
+  'checkpoint.c',
   'contact.c',
+  'crash.c',
   'fallback.c',
   'handover.c',
   'live.c',
   'modules.c',
+  'recovery.c',
   'reexec.c',
   'reexec_check.c',
   'reexec_exec.c',
@@ -12,4 +15,5 @@ room_sources = files(
   'resume.c',
   'server.c',
   'warmup.c',
+  'watchdog.c',
 )

@@ -4,6 +4,8 @@
  */
 #include "server/daemon/modules.h"
 
+#include "server/daemon/recovery.h"
+
 static int
 new_engines(struct srv_modules *m, const struct srv_modules_opts *o, struct fault *f)
 {
@@ -122,6 +124,7 @@ new_ctl(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .database    = m->database,
 	    .auto_format = o->server->auto_format,
 	    .on_fatal    = o->on_fatal,
+	    .on_format   = o->on_format,
 	    .arg         = o->arg,
 	};
 
@@ -177,6 +180,7 @@ new_health(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .pools     = m->pools,
 	    .ctl       = m->ctl,
 	    .backup    = m->backup,
+	    .crashes   = srv_recovery_crashes(),
 	};
 
 	return srv_health_new(&deps, &m->health);
@@ -192,6 +196,7 @@ new_exporter(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .database = m->database,
 	    .health   = m->health,
 	    .backup   = m->backup,
+	    .crashes  = srv_recovery_crashes(),
 	};
 
 	return srv_export_new(&deps, &m->exporter);

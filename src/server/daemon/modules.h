@@ -28,6 +28,7 @@ struct srv_modules_opts {
 	struct sec_tls        *tls;
 	struct rpc_io         *io;
 	srv_fatal_cb           on_fatal;
+	loop_fn                on_format;
 	loop_fn                on_erased;
 	void                  *arg;
 };

@@ -36,6 +36,12 @@ srv_reexec_set_phase(struct srv_reexec *x, enum srv_reexec_phase phase)
 	loop_timer_start(x->tick, 0, phase == SRV_REEXEC_IDLE ? 0 : tick_ms);
 }
 
+static bool
+is_recovering(const struct srv_reexec *x)
+{
+	return x->phase == SRV_REEXEC_RESUMING && x->deps.opts->resume->after_crash;
+}
+
 static void
 finish(struct srv_reexec *x)
 {
@@ -145,6 +151,10 @@ on_connection(struct loop_fd *w, int listen_fd, int events, int error, void *arg
 	} else if (!srv_reexec_peer_is_allowed(fd)) {
 		(void)fault_plain(&f, -EACCES,
 				  "only root and the server's user may ask for a reexec");
+		srv_reexec_reply_failure(fd, &f);
+	} else if (is_recovering(x)) {
+		(void)fault_plain(&f, -EBUSY, "the server is recovering from a crash");
+		fault_resolve(&f, "repeat the command in a few seconds");
 		srv_reexec_reply_failure(fd, &f);
 	} else if (x->phase != SRV_REEXEC_IDLE) {
 		(void)fault_plain(&f, -EBUSY, "another reexec of this server is in progress");
@@ -260,6 +270,16 @@ await_service(struct srv_reexec *x)
 	}
 }
 
+/* After a crash, only the warm-up remains to be done. */
+static void
+await_recovery(struct srv_reexec *x)
+{
+	srv_warmup_advance(&x->warmup, loop_now_ms(x->loop));
+	if (!x->deps.opts->resume->state->database->serving ||
+	    srv_db_is_serving(x->deps.modules->database) || x->warmup.drpc == NULL)
+		finish(x);
+}
+
 static void
 on_tick(struct loop_timer *t, void *arg)
 {
@@ -267,6 +287,8 @@ on_tick(struct loop_timer *t, void *arg)
 
 	if (x->phase == SRV_REEXEC_READING)
 		read_request(x);
+	else if (is_recovering(x))
+		await_recovery(x);
 	else if (x->phase == SRV_REEXEC_RESUMING)
 		await_service(x);
 	else if (x->phase != SRV_REEXEC_IDLE)
@@ -334,7 +356,7 @@ srv_reexec_note_restart(struct srv_reexec *x)
 {
 	struct fault f = FAULT_INIT;
 
-	if (x == NULL || x->phase == SRV_REEXEC_IDLE)
+	if (x == NULL || x->phase == SRV_REEXEC_IDLE || is_recovering(x))
 		return;
 	(void)fault_plain(
 	    &f, -EAGAIN, "the reexec was abandoned because daos_server starts over after an erase");
@@ -349,6 +371,8 @@ srv_reexec_stop(struct srv_reexec *x)
 
 	if (x == NULL)
 		return;
+	if (is_recovering(x))
+		finish(x);
 	if (x->phase != SRV_REEXEC_IDLE) {
 		(void)fault_plain(&f, -ESHUTDOWN,
 				  "the reexec was abandoned because daos_server is stopping");

@@ -12,6 +12,7 @@
 #include "drpc/server_socket.h"
 #include "harness/handover.h"
 #include "rpc/listener.h"
+#include "server/daemon/crash.h"
 #include "server/daemon/reexec_private.h"
 #include "server/daemon/resume_private.h"
 
@@ -24,7 +25,9 @@ execute(const struct srv_opts *opts)
 	log_info("executing %s; the engines keep running", opts->program);
 	service_notify("RELOADING=1");
 	srv_resume_block_signals(&mask);
+	srv_crash_ignore_signals(true);
 	r = inherit_exec(opts->program, opts->argv);
+	srv_crash_ignore_signals(false);
 	(void)sigprocmask(SIG_SETMASK, &mask, NULL); /* the arguments are valid */
 	service_notify("READY=1");
 	return r;

@@ -5,8 +5,10 @@
 #include <unistd.h>
 
 #include "common/inherit.h"
+#include "common/thread_guard.h"
 #include "security/security.h"
 #include "server/daemon/fallback.h"
+#include "server/daemon/recovery.h"
 #include "server/db/handover.h"
 #include "server/engines/handover.h"
 #include "server/eventlog/handover.h"
@@ -30,19 +32,26 @@ int
 srv_resume_begin(char *const *argv, struct srv_resume **ret, struct fault *f)
 {
 	_cleanup_(closep) int fd = -EBADF;
+	bool                  after_crash;
 	int                   err;
 
+	thread_guard_enable();
 	inherit_init();
 	fd = inherit_claim(SRV_FD_STATE);
 	if (fd == -ENOENT) {
 		*ret = NULL;
 		return 0;
 	}
-	srv_fallback_arm(argv);
+	after_crash = srv_recovery_begin(argv);
+	if (!after_crash)
+		srv_fallback_arm(argv);
 	err = srv_resume_open(fd, ret, f);
-	if (err == 0)
+	if (err < 0)
+		return err;
+	(*ret)->after_crash = after_crash;
+	if (!after_crash)
 		srv_fallback_reason((*ret)->failure, sizeof((*ret)->failure));
-	return err;
+	return 0;
 }
 
 struct srv_resume *
@@ -70,6 +79,12 @@ const char *
 srv_resume_failure(const struct srv_resume *r)
 {
 	return str_empty(r->failure) ? NULL : r->failure;
+}
+
+bool
+srv_resume_is_same_program(const struct srv_resume *r)
+{
+	return r->after_crash || srv_resume_failure(r) != NULL;
 }
 
 int
@@ -105,7 +120,7 @@ srv_resume_prepare_host(const struct srv_resume *r, struct srv_host *host, struc
 		err = -errno;
 	if (err == 0)
 		err = srv_prepare_config(host->cfg, &host->ifs, false, f);
-	if (err == 0 && srv_resume_failure(r) != NULL) {
+	if (err == 0 && srv_resume_is_same_program(r)) {
 		host->fault_domain = strdup(r->state->identity->fault_domain);
 		err                = host->fault_domain == NULL ? -ENOMEM : 0;
 	} else if (err == 0) {
@@ -150,15 +165,18 @@ srv_resume_check(const struct srv_resume *r, struct cfg_server *cfg, struct faul
 int
 srv_resume_modules(const struct srv_resume *r, struct srv_modules *m, struct fault *f)
 {
-	int err = srv_engines_restore(m->engines, r->state, f);
+	Handover__Database database = *r->state->database;
+	int                err      = srv_engines_restore(m->engines, r->state, f);
 
 	if (err < 0)
 		return err;
 	srv_ctl_resume(m->ctl);
 	srv_eventlog_restore(m->eventlog, r->state);
-	err = srv_db_restore(m->database, r->state->database, f);
+	if (r->after_crash)
+		database.serving = false; /* it is compared with the others, as after a restart */
+	err = srv_db_restore(m->database, &database, f);
 	/* Going back helps only if the previous program could use the database. */
-	if (err < 0 && (!r->state->database->serving || srv_resume_failure(r) != NULL)) {
+	if (err < 0 && (!database.serving || srv_resume_is_same_program(r))) {
 		*f  = (struct fault)FAULT_INIT;
 		err = 0;
 	}

@@ -1,6 +1,7 @@
 /*
  * The start of a program that daos_server reexec has executed. Until srv_resume_commit(), an
  * error, a crash or a hang executes the previous program again, so the engines keep running.
+ * The start after a crash takes the same path, with recovery.h in place of the fallback.
  */
 #pragma once
 
@@ -29,6 +30,8 @@ const char *srv_resume_program(const struct srv_resume *r);
 const char *srv_resume_executable(const struct srv_resume *r);
 /* NULL, or why the new program gave up. This is then the previous program, started again. */
 const char *srv_resume_failure(const struct srv_resume *r);
+/* Whether this program wrote the state itself. It then keeps the configuration that it had. */
+bool srv_resume_is_same_program(const struct srv_resume *r);
 /* The configuration file as the previous program read it. */
 int srv_resume_load_config(const struct srv_resume *r, struct cfg_server **ret, struct fault *f);
 /* Whether a server could take over with this configuration, which is completed. Binds nothing. */

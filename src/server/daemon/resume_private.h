@@ -9,8 +9,11 @@
 struct srv_resume {
 	Handover__State *state;
 	char             failure[1024]; /* see srv_resume_failure() */
+	bool             after_crash;
 };
 
+/* The signals that end the server. */
+void srv_resume_stop_signals(sigset_t *ret);
 /* Blocks the signals that the server handles, so that they wait for the next program. */
 void srv_resume_block_signals(sigset_t *ret_before);
 /* Completes the configuration and the facts of a host whose engines already run. */

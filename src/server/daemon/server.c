@@ -26,7 +26,10 @@
 #include "rpc/listener.h"
 #include "rpc/reuse.h"
 #include "security/check.h"
+#include "server/daemon/checkpoint.h"
+#include "server/daemon/crash.h"
 #include "server/daemon/modules.h"
+#include "server/daemon/recovery.h"
 #include "server/daemon/reexec.h"
 #include "server/daemon/resume_private.h"
 #include "server/engines/handover.h"
@@ -54,6 +57,7 @@ struct srv_server {
 	struct ctl_client  *client; /* to the management service and to other hosts */
 	struct stor_host   *storage;
 	struct srv_reexec  *reexec;
+	struct srv_checkpoint *checkpoint;
 
 	struct loop_signal *signals[4];
 	struct loop_timer  *shutdown_limit;
@@ -106,6 +110,7 @@ srv_shutdown(struct srv_server *s, int err, const struct fault *f)
 {
 	if (s->host.stopping)
 		return;
+	srv_checkpoint_close(s->checkpoint, s->again);
 	if (s->again)
 		srv_reexec_note_restart(s->reexec);
 	srv_reexec_stop(s->reexec);
@@ -133,6 +138,14 @@ static void
 on_fatal(int err, const struct fault *f, void *arg)
 {
 	srv_shutdown(arg, err, f);
+}
+
+static void
+on_format(void *arg)
+{
+	struct srv_server *s = arg;
+
+	srv_checkpoint_write(s->checkpoint);
 }
 
 static void
@@ -188,6 +201,8 @@ watch_signals(struct srv_server *s)
 
 	for (size_t i = 0; r == 0 && i < ARRAY_SIZE(ends); i++)
 		r = loop_signal_new(s->host.loop, ends[i], on_end_signal, s, &s->signals[i]);
+	if (r == 0)
+		srv_crash_watch_stop_signals();
 	return r < 0 ? r
 		     : loop_signal_new(s->host.loop, SIGHUP, on_hangup, s,
 				       &s->signals[ARRAY_SIZE(ends)]);
@@ -306,6 +321,7 @@ open_modules(struct srv_server *s, struct fault *f)
 	    .tls       = s->tls,
 	    .io        = s->io,
 	    .on_fatal  = on_fatal,
+	    .on_format = on_format,
 	    .on_erased = on_erased,
 	    .arg       = s,
 	};
@@ -360,10 +376,10 @@ prepare_resumed(struct srv_server *s, struct fault *f)
 	return srv_resume_prepare_host(s->opts.resume, &s->host, f);
 }
 
-static int
-open_reexec(struct srv_server *s, struct fault *f)
+static struct srv_reexec_deps
+handover_deps(struct srv_server *s)
 {
-	struct srv_reexec_deps deps = {
+	return (struct srv_reexec_deps){
 	    .opts    = &s->opts,
 	    .host    = &s->host,
 	    .modules = &s->modules,
@@ -372,9 +388,24 @@ open_reexec(struct srv_server *s, struct fault *f)
 	    .drpc    = s->drpc,
 	    .lock_fd = s->lock_fd,
 	};
+}
+
+static int
+open_reexec(struct srv_server *s, struct fault *f)
+{
+	struct srv_reexec_deps deps = handover_deps(s);
 	int r = s->opts.resume != NULL ? srv_resume_modules(s->opts.resume, &s->modules, f) : 0;
 
 	return r < 0 ? r : srv_reexec_new(&deps, &s->reexec);
+}
+
+/* The last step of a start, because it takes the signals from the fallback of a reexec. */
+static int
+open_checkpoint(struct srv_server *s, struct fault *f)
+{
+	struct srv_reexec_deps deps = handover_deps(s);
+
+	return srv_checkpoint_new(&deps, s->reexec, &s->checkpoint, f);
 }
 
 /* ---- beside the start ---- */
@@ -421,7 +452,9 @@ bring_up(struct srv_server *s, struct fault *f)
 		r = open_reexec(s, f);
 	if (r == 0 && s->opts.resume == NULL)
 		signal_set_blocked(SIGHUP, false); /* otherwise srv_resume_commit() does it */
-	return r < 0 ? r : rpc_server_start(s->rpc);
+	if (r == 0)
+		r = rpc_server_start(s->rpc);
+	return r < 0 ? r : open_checkpoint(s, f);
 }
 
 /* A job cannot be interrupted, and its callback needs the modules. */
@@ -439,6 +472,9 @@ finish_jobs(struct srv_server *s)
 static void
 take_down(struct srv_server *s)
 {
+	if (!s->again)
+		srv_crash_disarm();
+	s->checkpoint = srv_checkpoint_free(s->checkpoint);
 	srv_reexec_stop(s->reexec);
 	srv_modules_detach(&s->modules);
 	s->client = ctl_client_free(s->client);
@@ -484,12 +520,14 @@ srv_run(const struct srv_opts *opts, bool *ret_again, struct fault *f)
 	if (opts->resume != NULL)
 		srv_resume_commit();
 	srv_events_start(s.modules.events);
+	srv_recovery_finish(&s.modules);
+	srv_checkpoint_write(s.checkpoint); /* without what was inherited */
 	log_info("DAOS Control Server v" DAOS_VERSION " (pid %d) listening on %s", (int)getpid(),
 		 s.host.net.control_addr);
 	service_notify("READY=1");
 	if (loop_work_submit(s.host.loop, save_active, active_saved, &s) < 0)
 		log_debug("active configuration not saved");
-	if (opts->resume != NULL)
+	if (opts->resume != NULL && !opts->resume->state->start_anew)
 		srv_engines_announce(s.modules.engines);
 	else
 		srv_start_engines(s.modules.ctl);

@@ -59,7 +59,8 @@ srv_engines_restore(struct srv_engines *s, const Handover__State *state, struct 
 		if (e->restart->pending)
 			srv_restart_resume(to);
 	}
-	har_harness_resume(s->harness);
+	if (!state->start_anew)
+		har_harness_resume(s->harness);
 	return 0;
 }
 
@@ -77,4 +78,5 @@ srv_engines_announce(struct srv_engines *s)
 			 har_instance_rank(engine), (int)har_instance_pid(engine));
 		srv_subscribers_notify(&s->on_ready);
 	}
+	har_harness_repeat_starts(s->harness);
 }

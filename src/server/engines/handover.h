@@ -16,5 +16,5 @@ int  srv_engines_save(const struct srv_engines *s, struct srv_engines_saved *ret
 void srv_engines_saved_fini(struct srv_engines_saved *saved);
 /* Takes the engines over, in place of starting them. */
 int srv_engines_restore(struct srv_engines *s, const Handover__State *state, struct fault *f);
-/* Once the server runs: repeats joins, logs the engines that are ready and notifies the subscribers. */
+/* Once the server runs: repeats joins and starts, logs the engines that are ready and notifies the subscribers. */
 void srv_engines_announce(struct srv_engines *s);

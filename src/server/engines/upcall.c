@@ -2,6 +2,7 @@
  * What engines ask over dRPC (wire-drpc.md §4); what is about pools is in upcall_pools.c. Methods that are
  * not built answer UNKNOWN_METHOD by not being registered.
  */
+#include <signal.h>
 #include <string.h>
 
 #include "common/der.h"
@@ -12,6 +13,15 @@
 #include "harness/handover.h"
 #include "server/engines/engines_private.h"
 #include "srv/srv.pb-c.h"
+
+/* The message of an engine that was killed after a crash may still wait in the socket. */
+static bool
+sender_has_exited(const struct drpc_call *call)
+{
+	pid_t pid = drpc_call_peer_pid(call);
+
+	return pid > 0 && kill(pid, 0) != 0 && errno == ESRCH;
+}
 
 static void
 notify_ready(struct drpc_call *call, void *arg)
@@ -33,6 +43,8 @@ notify_ready(struct drpc_call *call, void *arg)
 	i = har_harness_get(s->harness, req->instanceidx);
 	if (i == NULL)
 		r = fault_plain(&f, -ENOENT, "there is no engine %u", req->instanceidx);
+	else if (sender_has_exited(call))
+		r = fault_plain(&f, -ESRCH, "its process has exited");
 	else
 		r = har_instance_check_version(i, drpc_call_peer_pid(call), &f);
 	if (r == 0)

@@ -5,6 +5,7 @@ struct fault;
 struct har_harness;
 struct rpc_server;
 struct srv_backup;
+struct srv_crashes;
 struct srv_db;
 struct srv_engines;
 struct srv_export;
@@ -13,12 +14,13 @@ struct srv_host;
 
 /* All borrowed. */
 struct srv_export_deps {
-	const struct srv_host *host;
-	struct srv_engines    *engines;
-	struct har_harness    *harness;
-	struct srv_db         *database;
-	struct srv_health     *health;
-	struct srv_backup     *backup;
+	const struct srv_host    *host;
+	struct srv_engines       *engines;
+	struct har_harness       *harness;
+	struct srv_db            *database;
+	struct srv_health        *health;
+	struct srv_backup        *backup;
+	const struct srv_crashes *crashes;
 };
 
 /* Whether telemetry_port, if it is set, could be opened now. */

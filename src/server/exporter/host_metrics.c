@@ -4,6 +4,7 @@
 #include "harness/harness.h"
 #include "server/backup/backup.h"
 #include "server/exporter/probes.h"
+#include "server/host/crashes.h"
 #include "server/host/host.h"
 
 static void
@@ -26,6 +27,17 @@ print_engines(const struct har_harness *harness, struct tm_page *p)
 	}
 }
 
+static void
+print_crashes(const struct srv_crashes *crashes, struct tm_page *p)
+{
+	uint64_t last_s = crashes->last_wall_ms / 1000;
+
+	tm_page_counter(p, "daos_server_crashes_total",
+			"Crashes and hangs that this server recovered from.", crashes->count);
+	tm_page_gauge(p, "daos_server_last_crash_timestamp_seconds",
+		      "When this server last crashed or hung; 0: never.", (double)last_s);
+}
+
 void
 srv_host_metrics_print(const struct srv_export_deps *deps, const struct srv_export_status *status,
 		       struct tm_page *p)
@@ -37,6 +49,7 @@ srv_host_metrics_print(const struct srv_export_deps *deps, const struct srv_expo
 		       1);
 	tm_page_gauge(p, "daos_server_ready", "1 if /readyz succeeds.", srv_probe_is_ready(status));
 	print_engines(deps->harness, p);
+	print_crashes(deps->crashes, p);
 	if (status->is_replica) {
 		uint64_t saved_s = srv_backup_saved_ms(deps->backup) / 1000;
 

@@ -8,6 +8,7 @@ struct har_harness;
 struct rpc_server;
 struct sec_tls;
 struct srv_backup;
+struct srv_crashes;
 struct srv_ctl;
 struct srv_db;
 struct srv_discovery;
@@ -17,15 +18,16 @@ struct srv_pools;
 
 /* All borrowed. */
 struct srv_health_deps {
-	const struct srv_host *host;
-	struct ctl_client     *client;
-	struct sec_tls        *tls; /* NULL: plaintext */
-	struct har_harness    *harness;
-	struct srv_db         *database;
-	struct srv_discovery  *discovery;
-	struct srv_pools      *pools;
-	struct srv_ctl        *ctl;
-	struct srv_backup     *backup;
+	const struct srv_host    *host;
+	struct ctl_client        *client;
+	struct sec_tls           *tls; /* NULL: plaintext */
+	struct har_harness       *harness;
+	struct srv_db            *database;
+	struct srv_discovery     *discovery;
+	struct srv_pools         *pools;
+	struct srv_ctl           *ctl;
+	struct srv_backup        *backup;
+	const struct srv_crashes *crashes;
 };
 
 int srv_health_new(const struct srv_health_deps *deps, struct srv_health **ret);

@@ -14,10 +14,12 @@
 #include "server/ctl/ctl.h"
 #include "server/health/health_private.h"
 #include "server/host/failures.h"
+#include "server/host/crashes.h"
 #include "system/stats.h"
 
 #define ROUND_MS       1000
 #define CERT_HORIZON_S (2LL * HEALTH_CERT_WARN_DAYS * 24 * 60 * 60)
+#define CRASH_WARN_MS  (24ULL * 60 * 60 * 1000)
 #define WAITERS_MAX    256
 #define PEERS_MAX      32
 #define BUILD_PREFIX   "build:"
@@ -182,6 +184,16 @@ add_storage_errors(const struct srv_pool_dirs *dirs, struct host_message *m)
 	}
 }
 
+static const char *
+recent_crash(const struct srv_health *s)
+{
+	const struct srv_crashes *crashes = s->deps.crashes;
+
+	return crashes != NULL && loop_now_ms(s->loop) < crashes->last_ms + CRASH_WARN_MS
+		   ? crashes->last
+		   : "";
+}
+
 static void
 add_failures(struct host_message *m)
 {
@@ -235,6 +247,7 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	m.facts.n_configured_replicas = s->deps.host->net.configured.n;
 	m.facts.backup_error          = TEXT(srv_backup_error(s->deps.backup));
 	add_failures(&m);
+	m.facts.crash = TEXT(recent_crash(s));
 	if (db != NULL)
 		add_copy(s, db, &m);
 	m.facts.time_ms = loop_wall_ms(s->loop);

@@ -256,6 +256,14 @@ failed_backups_of_replicas_are_folded(void **state)
 }
 
 static void
+a_recent_crash_is_a_warning(void **state)
+{
+	s.host_facts[3].crash = TEXT("daos_server crashed with SIGSEGV");
+	assert_string_equal(problems(), "SERVER_CRASHED");
+	assert_string_equal(report.problems.v[0].hosts, "node3:10001");
+}
+
+static void
 the_remaining_replicas_must_reach_each_other(void **state)
 {
 	s.copies[1].silent_replicas   = &s.hosts[2].address;
@@ -715,6 +723,7 @@ main(void)
 	    CASE(a_follower_gets_time_to_catch_up),
 	    CASE(full_replicas_are_reported_instead_of_the_network),
 	    CASE(failed_backups_of_replicas_are_folded),
+	    CASE(a_recent_crash_is_a_warning),
 	    CASE(the_remaining_replicas_must_reach_each_other),
 	    CASE(each_missing_self_heal_flag_warns),
 	    CASE(a_failed_file_system_names_its_rank),

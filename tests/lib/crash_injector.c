@@ -1,0 +1,106 @@
+/*
+ * Preloaded into daos_server, it makes a thread fail when the test creates the file
+ * $CRASH_TRIGGER.PLACE.FAILURE. The file is removed first.
+ *
+ * PLACE is "loop" (the state loop), "io" (an I/O thread) or "sync" (any thread in fsync).
+ * FAILURE is a name in the table below.
+ */
+#include <limits.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+static char *heap_start;
+static int *volatile nowhere;
+static volatile int forever = 1;
+
+static __attribute__((constructor)) void
+note_heap(void)
+{
+	heap_start = sbrk(0);
+}
+
+static void
+fault(void)
+{
+	*nowhere = 1;
+}
+
+static void
+overflow(void) /* NOLINT(misc-no-recursion): that is the failure */
+{
+	volatile char frame[1024];
+
+	frame[0] = 1;
+	if (forever)
+		overflow();
+	frame[1] = frame[0];
+}
+
+static void
+destroy_heap(void)
+{
+	memset(heap_start, 0xa5, (size_t)((char *)sbrk(0) - heap_start));
+	abort();
+}
+
+static void
+spin(void)
+{
+	while (forever)
+		;
+}
+
+static void
+block(void)
+{
+	while (forever)
+		(void)pause();
+}
+
+static void
+maybe_fail(const char *place)
+{
+	static const struct {
+		const char *name;
+		void (*run)(void);
+	} failures[]        = {{"fault", fault},
+			       {"overflow", overflow},
+			       {"heap", destroy_heap},
+			       {"spin", spin},
+			       {"block", block}};
+	const char *trigger = getenv("CRASH_TRIGGER");
+	char        path[PATH_MAX];
+
+	for (size_t i = 0; trigger != NULL && i < sizeof(failures) / sizeof(*failures); i++) {
+		(void)snprintf(path, sizeof(path), "%s.%s.%s", trigger, place, failures[i].name);
+		if (unlink(path) == 0)
+			failures[i].run();
+	}
+}
+
+/* NOLINTBEGIN(readability-inconsistent-declaration-parameter-name): libc's are reserved */
+int
+epoll_pwait(int fd, struct epoll_event *events, int n, int timeout_ms, const sigset_t *mask)
+{
+	maybe_fail(gettid() == getpid() ? "loop" : "io");
+	return (int)syscall(SYS_epoll_pwait, fd, events, n, timeout_ms, mask, _NSIG / 8);
+}
+
+int
+epoll_wait(int fd, struct epoll_event *events, int n, int timeout_ms)
+{
+	return epoll_pwait(fd, events, n, timeout_ms, NULL);
+}
+
+int
+fsync(int fd)
+{
+	maybe_fail("sync");
+	return (int)syscall(SYS_fsync, fd);
+}
+/* NOLINTEND(readability-inconsistent-declaration-parameter-name) */
