@@ -1,5 +1,6 @@
 """The administrator's actions. Each draws from the seeded generator only, so that a seed repeats its steps."""
 import shutil
+import signal
 from concurrent.futures import ThreadPoolExecutor
 
 from cluster import DEADLINE_S, Violation
@@ -331,7 +332,7 @@ class Administrator:
             result = command.result()
         if "unknown command" in result.text.lower():  # an older release
             return
-        refused = "did not become idle" in result.text
+        refused = "did not become idle" in result.text or "is recovering from a crash" in result.text
         lost_quorum = "has found no leader" in result.text or "cannot call the management service" in result.text
         if settled or not (refused or lost_quorum):
             must(result, "reexec")
@@ -339,6 +340,25 @@ class Administrator:
             raise Violation(f"{host} was executed {host.starts() - starts} times, but reexec said: {result.text}")
         if settled and (host.children() != engines or self.incarnations() != incarnations):
             raise Violation(f"the reexec of {host} disturbed an engine")
+
+    @action(0)
+    def crash(self):
+        """Like a reexec, it comes between the other actions and beside a write."""
+        settled = self.rng.random() < 0.5
+        if settled:
+            self.model.settle()
+        running = [host for host in self.hosts if host.up]
+        if not running:
+            return
+        host = self.pick(running)
+        engines, incarnations = host.engines(), settled and self.incarnations()
+        with ThreadPoolExecutor(1) as thread:
+            recovery = thread.submit(host.crash, self.rng.choice([signal.SIGSEGV, signal.SIGABRT]))
+            if self.all_up():
+                self.rng.choice([self.set_attribute, self.put])()
+            recovery.result()
+        if settled and (host.engines() != engines or self.incarnations() != incarnations):
+            raise Violation(f"the crash of {host} disturbed an engine")
 
     def incarnations(self):
         members = self.cluster.eventually(self.model.members)

@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import resource
 import shutil
 import signal
 import subprocess
@@ -57,6 +58,7 @@ class Host:
         self.process = None
         self.frozen = False
         self.started_at = 0
+        self.crashes = 0
         self.scm.mkdir(parents=True)
         (self.dir / "run").mkdir()
         self.output.touch()
@@ -90,6 +92,7 @@ class Host:
             self.process = subprocess.Popen(
                 [*self.prefix, self.cluster.bin / "daos_server", "start", "-o", self.config],
                 stdin=subprocess.DEVNULL, stdout=output, stderr=output)
+        resource.prlimit(self.process.pid, resource.RLIMIT_CORE, (0, 0))
         self.await_output("listening on")
 
     def await_output(self, text):
@@ -102,12 +105,29 @@ class Host:
         path = Path(f"/proc/{self.process.pid}/task/{self.process.pid}/children")
         return path.read_text().split() if path.exists() else []
 
+    def engines(self):
+        return [pid for pid in self.children() if os.path.realpath(f"/proc/{pid}/exe").endswith("/daos_engine")]
+
     def starts(self):
         """How often a server began to listen."""
         return self.output.read_bytes().count(b"listening on")
 
     def reexec(self, timeout_s):
         return self.cluster.run("daos_server", "reexec", "-o", self.config, "--timeout", timeout_s, prefix=self.prefix)
+
+    def recoveries(self):
+        return self.output.read_bytes().count(b"it recovered and took over")
+
+    def crash(self, signum):
+        """Returns when the server listens again."""
+        starts = self.starts()
+        self.crashes += 1
+        self.process.send_signal(signum)
+
+        def recovered():
+            if self.recoveries() < self.crashes or self.starts() == starts:
+                raise NotYet(f"{self} has not recovered from its crash")
+        self.cluster.eventually(recovered)
 
     def stop(self, kill=False):
         engines = self.children()
@@ -183,6 +203,8 @@ class Cluster:
         for host in self.hosts:
             if host.process and host.process.poll() is not None:
                 raise Violation(f"the server of {host} ended by itself with status {host.process.returncode}")
+            if host.recoveries() > host.crashes:
+                raise Violation(f"the server of {host} crashed by itself")
             for line in host.output.read_text(errors="replace").splitlines():
                 if CRASH.search(line) or "system database has stopped" in line:
                     raise Violation(f"{host}: {line}")
