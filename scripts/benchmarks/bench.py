@@ -18,7 +18,8 @@ class Side(NamedTuple):
 
 
 class Bench:
-    def __init__(self, build: Path, peer: Optional[Path], runs: int, table: Table, scratch: Path) -> None:
+    def __init__(self, build: Path, peer: Optional[Path], runs: int, table: Table, scratch: Path,
+                 before: Optional[Path] = None) -> None:
         self.build = build
         self.runs = runs
         self.few_runs = min(runs, 3)  # for large systems
@@ -27,6 +28,7 @@ class Bench:
         self.floors = Floors(build)
         self.ours = Side(OURS, build / "bin")
         self.peer = None if peer is None else Side(UPSTREAM, peer)
+        self.before = None if before is None else Side(OURS, before)
         self.sides = [self.ours] if self.peer is None else [self.ours, self.peer]
 
     def tool(self, name: str) -> Path:

@@ -1,4 +1,4 @@
-"""Systems on loopback, of our servers or upstream's. Every host is a replica and has one embedded engine."""
+"""Systems on loopback, of our servers or upstream's. Every host is a replica and has one engine."""
 import json
 import os
 import shutil
@@ -17,6 +17,8 @@ from .process import Argv, BenchError, figures, free_port, output, wait_until
 RSA = "rsa:3072"
 PLAINTEXT = None
 QUICK_JOINS = ("--window", "64")  # for a set-up: upstream slows down when all hosts join at once
+UPSTREAM_ENGINE_KEYS = ("  env_pass_through: [LD_LIBRARY_PATH]\n"
+                        "  env_vars: [DAOS_TARGET_OVERSUBSCRIBE=1, DAOS_MD_CAP=128]\n")
 
 
 class Host:
@@ -39,6 +41,7 @@ class Host:
         (self.dir / "run").mkdir(parents=True)
         self.storage.mkdir()
         own_keys = f"control_addr: {self.ip}\n" if cluster.side.name == OURS else ""
+        engine_keys = UPSTREAM_ENGINE_KEYS if cluster.upstream_engine else ""
         self.config.write_text(f"""\
 name: daos_server
 port: {self.port}
@@ -60,7 +63,7 @@ engines:
   fabric_iface_port: {free_port()}
   log_file: {self.engine_log}
   log_mask: INFO
-  storage:
+{engine_keys}  storage:
   - scm_mount: {self.storage}
 """ + ("    class: ram\n    scm_size: 4\n" if cluster.ramdisk else "    class: dir\n"))
 
@@ -79,7 +82,7 @@ engines:
         with open(self.dir / "output", "wb") as out:
             begin = time.perf_counter()
             self.child = subprocess.Popen([*wrapper, self.cluster.server, "start", "--auto-format", "-o", self.config],
-                                          stdout=out, stderr=out, env={**os.environ, "PATH": path})
+                                          stdout=out, stderr=out, cwd=self.dir, env={**os.environ, "PATH": path})
         self.pid = self.child.pid
         wait_until(60, "daos_server listens", self.listens, 0.0002)
         return time.perf_counter() - begin
@@ -88,7 +91,8 @@ engines:
         """Returns the seconds until the port accepts. Blank storage is formatted."""
         self.log.write_text("")
         if self.cluster.side.name == OURS:
-            return self.spawn([])
+            # Upstream's engines of different hosts use the same keys for shared memory.
+            return self.spawn(["unshare", "--ipc"] if self.cluster.upstream_engine else [])
         # Upstream's server refuses to run beside a process of its name, and takes the first replica address
         # that is on an interface for its own.
         output(["ip", "address", "add", f"{self.ip}/32", "dev", "lo"])
@@ -124,11 +128,12 @@ class Cluster:
     """Use it in a `with` statement, which starts and formats it and waits for all ranks."""
 
     def __init__(self, bench: Bench, hosts: int = 1, key: Optional[str] = RSA, *, side: Optional[Side] = None,
-                 log_mask: str = "INFO", extra_config: str = "") -> None:
+                 log_mask: str = "INFO", extra_config: str = "", upstream_engine: bool = False) -> None:
         """With `side`, the system is compared with the other side's: both then use a ramdisk, as upstream must."""
         self.bench = bench
         self.side = side or bench.ours
         self.ramdisk = side is not None and bench.peer is not None
+        self.upstream_engine = upstream_engine
         self.log_mask = log_mask
         self.certs = None if key is None else bench.certificates(key)
         self.dir = Path(tempfile.mkdtemp(prefix="c", dir=bench.scratch))
@@ -137,8 +142,10 @@ class Cluster:
         self.kv_config = self.dir / "kv.yml"
         self.server = self.side.bin / "daos_server"
         (self.dir / "bin").mkdir()
-        (self.dir / "bin/daos_engine").symlink_to(bench.ours.bin / "daos_engine")
-        if self.side.name == UPSTREAM:  # it prefers the engine beside itself
+        engines = bench.peer if upstream_engine and bench.peer is not None else bench.ours
+        (self.dir / "bin/daos_engine").symlink_to(engines.bin / "daos_engine")
+        (self.dir / "bin/daos_hwprobe").symlink_to(bench.ours.bin / "daos_hwprobe")
+        if self.side.name == UPSTREAM or upstream_engine:  # a server prefers the engine beside itself
             self.server = Path(shutil.copy(self.server, self.dir / "bin"))
         for host in self.hosts:
             host.configure(extra_config)

@@ -1,7 +1,10 @@
 """One idle server: memory, start and size."""
 import re
 import shutil
+import statistics
 import time
+from contextlib import ExitStack
+from pathlib import Path
 from typing import Optional
 
 from .bench import OURS, UPSTREAM, Bench, measures
@@ -29,6 +32,30 @@ def start(bench: Bench) -> None:
                       upstream=proportional[UPSTREAM])
     bench.table.time("server start to serving, TLS", starts[OURS], "ms", "exec until the port accepts",
                      bench.floors.process, upstream=starts[UPSTREAM])
+
+
+def all_processes_mib(host: Host) -> float:
+    """Pss of the server and of every child that is not its engine."""
+    children = [int(pid) for path in Path(f"/proc/{host.pid}/task").glob("*/children")
+                for pid in path.read_text().split()]
+    return sum(memory_mib(pid, "Pss") for pid in {host.pid, *children} - {host.engine_pid()})
+
+
+@measures("idle memory")
+def idle_memory(bench: Bench) -> None:
+    """Both servers run at the same time, so that they share their libraries with the same processes."""
+    sides = [bench.ours] if bench.before is None else [bench.ours, bench.before]
+    runs = []
+    for _ in range(bench.runs):
+        with ExitStack() as stack:
+            hosts = [stack.enter_context(Cluster(bench, side=side)).hosts[0] for side in sides]
+            time.sleep(3)  # the hardware probe exits, and periodic work has run
+            runs.append([all_processes_mib(host) for host in hosts])
+    bench.table.value("idle memory, all processes", [run[0] for run in runs], "MiB",
+                      "Pss with TLS and one joined engine, which is not counted")
+    if bench.before is not None:
+        bench.table.value("idle memory, growth", [run[0] / run[1] for run in runs], "ratio",
+                          f"to --before, which has {statistics.median(run[1] for run in runs):.4g} MiB", at_most=1.15)
 
 
 def log_time(host: Host, pattern: str) -> Optional[float]:
