@@ -65,7 +65,7 @@ rooms = [
   ['system', ['proto', 'common', 'loop', 'replica'], []],
   ['migrate', ['proto', 'common', 'loop', 'replica', 'system'], ['crypto', 'jansson', 'msgpack']],
   ['poolsvc', ['proto', 'common', 'loop', 'replica'], []],
-  ['storage', ['common', 'loop', 'hw', 'config', 'pbin', 'blockdev'], ['mount', 'blkid', 'jansson']],
+  ['storage', ['common', 'loop', 'hw', 'config', 'pbin', 'blockdev', 'device'], ['mount', 'blkid', 'jansson']],
   ['harness', ['proto', 'common', 'loop', 'config', 'drpc', 'storage'], ['yaml']],
   ['health', ['proto', 'common'], []],
   ['control', ['proto', 'common', 'loop', 'config', 'security', 'rpc', 'health'], []],

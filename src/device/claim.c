@@ -193,3 +193,21 @@ dev_claim_vmd(const struct dev_env *env, const struct pci_addr *vmd, const struc
 	vec_fini(&drives);
 	return r < 0 ? r : claim_other_disks(env, text, c, f);
 }
+
+int
+dev_check_dax(const struct dev_env *env, const char *name, struct fault *f)
+{
+	char path[SYSFS_PATH_MAX];
+
+	if (access(dev_sysfs_path(env, path, "/sys/bus/dax/drivers/kmem/%s", name), F_OK) == 0)
+		return fault_plain(f, -EBUSY, "%s is in use as system memory", name);
+	return blk_check_writers(dev_root(env), name, f);
+}
+
+char *
+dev_claim_refusal(const char *kind, const char *addr, const char *driver, const struct fault *why)
+{
+	return str_format("%s %s stays with %s: %s%s%s", kind, addr,
+			  dev_is_user_driver(driver) ? driver : "the kernel", why->description,
+			  why->resolution[0] ? "; " : "", why->resolution);
+}

@@ -33,5 +33,12 @@ int dev_claim_vmd(const struct dev_env *env, const struct pci_addr *vmd,
 
 void dev_claim_release(struct dev_claim *c);
 
+/* The check for a namespace in devdax mode ("dax0.0"), which cannot be claimed. */
+int dev_check_dax(const struct dev_env *env, const char *name, struct fault *f);
+
+/* The sentence about a "drive" or "VMD" that keeps its driver. Fresh memory, or NULL. */
+char *dev_claim_refusal(const char *kind, const char *addr, const char *driver,
+			const struct fault *why);
+
 /* Whether a process holds SPDK's lock file of a PCI address. */
 bool dev_spdk_lock_held(const struct dev_env *env, const char *addr);

@@ -1,6 +1,7 @@
 room_sources = files(
   'claim.c',
   'hugepages.c',
+  'in_use.c',
   'ipmctl.c',
   'module.c',
   'nvme.c',

@@ -209,16 +209,13 @@ claim_namespace(struct work *w, struct ndctl_namespace *ns, struct fault *f)
 {
 	struct ndctl_dax *dax  = ndctl_namespace_get_dax(ns);
 	const char       *name = dax ? ndctl_dax_get_devname(dax) : block_device(ns);
-	char              path[SYSFS_PATH_MAX];
 
 	if (name == NULL)
 		return blk_use_unknown(ndctl_namespace_get_devname(ns), "its block device", -ENODEV,
 				       f);
 	if (dax == NULL)
 		return dev_claim_block(w->env, name, BLK_PROTECT_NOTHING, &w->claim, f);
-	if (access(dev_sysfs_path(w->env, path, "/sys/bus/dax/drivers/kmem/%s", name), F_OK) == 0)
-		return fault_plain(f, -EBUSY, "%s is in use as system memory", name);
-	return blk_check_writers(dev_root(w->env), name, f);
+	return dev_check_dax(w->env, name, f);
 }
 
 static int

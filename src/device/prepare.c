@@ -158,9 +158,7 @@ static int
 skip(const struct request *q, const char *kind, const char *addr, const char *driver,
      const struct fault *why)
 {
-	char *text = str_format("%s %s stays with %s: %s%s%s", kind, addr,
-				dev_is_user_driver(driver) ? driver : "the kernel",
-				why->description, why->resolution[0] ? "; " : "", why->resolution);
+	char *text = dev_claim_refusal(kind, addr, driver, why);
 	int   r    = text ? vec_push(&q->resp->skipped, text) : -ENOMEM;
 
 	if (r < 0)

@@ -63,9 +63,8 @@ not_available(const char *name, struct fault *f)
 	return r;
 }
 
-/* The RPM keeps its helper here, so that upstream's, which has SPDK, is found first. */
-static char *
-find_in_libexec(const char *name)
+char *
+pbin_find_in_libexec(const char *name)
 {
 	_cleanup_(freep) char *dir  = fs_beside_us("../libexec");
 	char                  *path = dir ? str_format("%s/%s", dir, name) : NULL;
@@ -82,7 +81,7 @@ pbin_find(const char *name, char **ret, struct fault *f)
 	char *path = fs_find_program(name);
 
 	if (path == NULL)
-		path = find_in_libexec(name);
+		path = pbin_find_in_libexec(name);
 	if (path == NULL)
 		return not_available(name, f);
 	*ret = path;

@@ -8,6 +8,7 @@
 #include "common/util.h"
 
 #include "common/str.h"
+#include "pbin/in_use.h"
 
 #define FIELD(type_, struct_, member, name_)                                                       \
 	{                                                                                          \
@@ -463,3 +464,21 @@ pbin_nvme_failed(const struct pbin_nvme_ctrlr *c)
 {
 	return str_eq(c->dev_state, "UNKNOWN") && !str_empty(c->info);
 }
+
+static const struct pbin_field in_use_req_fields[] = {
+    NESTED(PBIN_PTR, pbin_in_use_req, prepare, "Prepare", PBIN_BDEV_PREPARE_REQ),
+    FIELD(PBIN_TEXTS, pbin_in_use_req, drives, "Drives"),
+    FIELD(PBIN_OPT_INT, pbin_in_use_req, device, "Device"),
+    NESTED(PBIN_PTR, pbin_in_use_req, pmem_reset, "PMemReset", PBIN_SCM_PREPARE_REQ),
+};
+const struct pbin_message PBIN_IN_USE_REQ =
+    MESSAGE(pbin_in_use_req, "in-use check", in_use_req_fields);
+
+static const struct pbin_field in_use_resp_fields[] = {
+    FIELD(PBIN_TEXT, pbin_in_use_resp, unused, "Unused"),
+    FIELD(PBIN_TEXT, pbin_in_use_resp, used, "Used"),
+    FIELD(PBIN_BOOL, pbin_in_use_resp, vmd, "VMD"),
+    FIELD(PBIN_TEXTS, pbin_in_use_resp, skipped, "Skipped"),
+};
+const struct pbin_message PBIN_IN_USE_RESP =
+    MESSAGE(pbin_in_use_resp, "answer to an in-use check", in_use_resp_fields);

@@ -41,6 +41,11 @@ struct pbin_ping_resp;
 int pbin_check(const struct pbin_opts *o, struct pbin_ping_resp *ret, struct fault *f);
 /* Path of a helper in fresh memory; fault 4 when there is none. */
 int pbin_find(const char *name, char **ret, struct fault *f);
+/*
+ * The last place of that search, or NULL. The RPM keeps its helper there, so that upstream's, which
+ * has SPDK, is found first.
+ */
+char *pbin_find_in_libexec(const char *name);
 
 /* ---- the helper's side ---- */
 

@@ -9,11 +9,10 @@
 #include "common/pci.h"
 #include "common/str.h"
 #include "pbin/pbin.h"
+#include "storage/checked_call.h"
 #include "storage_private.h"
 
 #define TEXT(s) ((char *)(uintptr_t)(s))
-/* The address of the host bridge. An empty list would mean all drives. */
-#define NO_DRIVE "0000:00:00.0"
 
 static int
 ask(const struct stor_host *h, const char *method, const struct pbin_message *req_type,
@@ -221,7 +220,7 @@ stor_nvme_prepare(struct stor_host *h, struct fault *f)
 	if (r == 0 && drives.len > 0)
 		r = prepare(h, strbuf_str(&drives), &vmd, f);
 	else if (r == 0 && h->prep.spdk && has_bdevs(h))
-		r = prepare(h, NO_DRIVE, &vmd, f);
+		r = prepare(h, STOR_NO_DRIVE, &vmd, f);
 	h->prep.vmd_prepared = h->prep.spdk && vmd;
 	h->prep.skipped      = r == -EBUSY;
 	return r;

@@ -3,6 +3,7 @@ room_sources = files(
   'bdev_kdev.c',
   'bdev_nvme.c',
   'by_helper.c',
+  'checked_call.c',
   'device.c',
   'engine.c',
   'format.c',

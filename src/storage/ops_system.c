@@ -20,6 +20,7 @@
 #include "common/str.h"
 #include "ops.h"
 #include "pbin/pbin.h"
+#include "storage/checked_call.h"
 
 #define MOUNTINFO_MAX     (8 * MIB)
 #define HELPER_TIMEOUT_MS (10 * 60 * 1000ULL) /* a format of a large drive takes minutes */
@@ -373,7 +374,7 @@ sys_helper(const struct stor_ops *o, const char *name, const char *method,
 {
 	struct pbin_opts opts = {.name = name, .timeout_ms = HELPER_TIMEOUT_MS};
 
-	return pbin_call(&opts, method, req_type, req, resp_type, resp, f);
+	return stor_checked_call(&opts, method, req_type, req, resp_type, resp, f);
 }
 
 const struct stor_ops stor_ops_system = {

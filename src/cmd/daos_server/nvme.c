@@ -414,7 +414,7 @@ run(const struct ds_nvme_args *a, bool reset, struct cli_error *e)
 		tell_absent(&p, !str_empty(a->allow_list));
 	if (r == 0)
 		r = reset ? do_reset(&p, e) : do_prepare(&p, a->hugepages, e);
-	if (r == 0 && !reset && !p.own_helper)
+	if (r == 0 && !reset && !p.own_helper && !p.skipped)
 		tell_kept(&p);
 	if (r == 0 && p.skipped)
 		r = cli_error_set(e, -EBUSY, "not all named drives were %s: see the notices",

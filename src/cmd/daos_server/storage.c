@@ -10,6 +10,7 @@
 #include "common/user_file.h"
 #include "server/host/preflight.h"
 #include "show/show.h"
+#include "storage/checked_call.h"
 
 #define HELPER_LOG_ENV "DAOS_HELPER_LOG_FILE"
 #define TIMEOUT_MS     (10 * 60 * 1000ULL)
@@ -50,7 +51,7 @@ ds_helper(const char *method, const struct pbin_message *req_type, const void *r
 {
 	struct pbin_opts opts = {.timeout_ms = TIMEOUT_MS};
 	struct fault     f    = FAULT_INIT;
-	int              r    = pbin_call(&opts, method, req_type, req, resp_type, resp, &f);
+	int              r    = stor_checked_call(&opts, method, req_type, req, resp_type, resp, &f);
 
 	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
 }

@@ -5,6 +5,7 @@
 #include "methods.h"
 
 #include "device/device.h"
+#include "device/in_use.h"
 #include "guarded.h"
 
 /* A function of a room in the shape of a method. */
@@ -17,6 +18,7 @@
 METHOD(scm_scan, dev_pmem_scan(NULL, req, resp, f))
 METHOD(scm_prepare, dev_pmem_prepare(NULL, req, resp, f))
 METHOD(bdev_scan, dev_nvme_scan(NULL, req, resp, f))
+METHOD(in_use, dev_in_use(NULL, req, resp, f))
 METHOD(nvme_query, dev_nvme_firmware_query(NULL, req, resp, f))
 METHOD(scm_query, dev_pmem_firmware_query(NULL, req, resp, f))
 
@@ -36,6 +38,7 @@ const struct pbin_method helper_methods[] = {
     {PBIN_BDEV_FORMAT, &PBIN_BDEV_FORMAT_REQ, &PBIN_BDEV_FORMAT_RESP, helper_bdev_format},
     {PBIN_BDEV_WRITE_CONFIG, &PBIN_BDEV_WRITE_CONFIG_REQ, &PBIN_NOTHING, helper_write_config},
     {PBIN_BDEV_READ_CONFIG, &PBIN_BDEV_READ_CONFIG_REQ, &PBIN_NOTHING, helper_read_config},
+    {PBIN_IN_USE, &PBIN_IN_USE_REQ, &PBIN_IN_USE_RESP, in_use},
 };
 const size_t helper_n_methods = ARRAY_SIZE(helper_methods);
 

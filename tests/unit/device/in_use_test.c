@@ -3,6 +3,10 @@
  */
 #include "fixture.h"
 
+#include <sys/sysmacros.h>
+
+#include "device/in_use.h"
+
 #define DRIVE      "0000:81:00.0"
 #define OTHER      "0000:82:00.0"
 #define VMD        "0000:5d:05.5"
@@ -66,6 +70,41 @@ assert_format_refused(struct machine *m, const char *why)
 	pbin_fini(&PBIN_BDEV_FORMAT_RESP, &resp);
 }
 
+/* What the check alone makes of a prepare for another helper. */
+static void
+assert_sorted(struct machine *m, const char *allow, const char *unused, const char *used)
+{
+	struct pbin_bdev_prepare_req req   = {.allow_list = (char *)allow, .enable_vmd = true};
+	struct pbin_in_use_req       check = {.prepare = &req};
+	struct pbin_in_use_resp      resp  = {0};
+
+	assert_int_equal(dev_in_use(&m->env, &check, &resp, NULL), 0);
+	assert_string_equal(resp.unused, unused);
+	assert_string_equal(resp.used, used);
+	assert_int_equal(resp.skipped.n, used[0] != '\0');
+	pbin_fini(&PBIN_IN_USE_RESP, &resp);
+}
+
+/* `why` NULL: the request passes. */
+static void
+assert_checked(struct machine *m, struct pbin_in_use_req req, const char *why)
+{
+	struct pbin_in_use_resp resp = {0};
+	struct fault            f    = FAULT_INIT;
+
+	assert_int_equal(dev_in_use(&m->env, &req, &resp, &f), why ? -EBUSY : 0);
+	if (why != NULL && strstr(f.description, why) == NULL)
+		fail_msg("\"%s\" lacks \"%s\"", f.description, why);
+}
+
+static void
+assert_erase_checked(struct machine *m, const char *addr, const char *why)
+{
+	char *list[] = {(char *)addr};
+
+	assert_checked(m, (struct pbin_in_use_req){.drives = {.v = list, .n = 1}}, why);
+}
+
 static void
 open_in_a_process(struct machine *m, const char *device)
 {
@@ -112,6 +151,8 @@ every_kind_of_use_stops_every_action(void **state)
 		} else {
 			mac_write(&m, rows[i].file, rows[i].text);
 		}
+		assert_sorted(&m, DRIVE, rows[i].why ? "" : DRIVE, rows[i].why ? DRIVE : "");
+		assert_erase_checked(&m, DRIVE, rows[i].why);
 		PREPARE(&m, DRIVE);
 		mac_driver_is(&m, DRIVE, rows[i].why ? "nvme" : "vfio-pci");
 		if (rows[i].why != NULL) {
@@ -168,6 +209,8 @@ idle_data_is_protected(void **state)
 			assert_int_equal(pwrite(fd, b->data, b->len, b->at), b->len);
 		closep(&fd);
 		free(path);
+		assert_sorted(&m, "", OTHER, DRIVE);
+		assert_erase_checked(&m, DRIVE, rows[i].why);
 		PREPARE(&m, "");
 		mac_driver_is(&m, DRIVE, "nvme");
 		mac_driver_is(&m, OTHER, "vfio-pci");
@@ -221,7 +264,11 @@ a_vmd_in_use_keeps_its_driver(void **state)
 	struct machine m;
 
 	make_vmd_host(&m);
+	assert_sorted(&m, "5d0505:01:00.0", VMD, "");
 	mac_write(&m, MOUNTS, ROOT_MOUNT);
+	assert_sorted(&m, "5d0505:02:00.0", "", VMD);
+	assert_erase_checked(&m, "5d0505:02:00.0", "is mounted at /");
+	assert_erase_checked(&m, VMD, "is mounted at /");
 	PREPARE(&m, "");
 	PREPARE(&m, "5d0505:02:00.0"); /* a neighbour of the system disk */
 	mac_driver_is(&m, VMD, "vmd");
@@ -283,6 +330,32 @@ a_held_spdk_lock_survives_cleanup_and_stops_a_reset(void **state)
 	mac_fini(&m);
 }
 
+static void
+the_check_alone_covers_file_systems_and_the_pmem_of_a_socket(void **state)
+{
+	struct pbin_scm_prepare_req reset = {.reset = true, .socket_id = {true, 0}};
+	struct pbin_in_use_req      pmem  = {.pmem_reset = &reset};
+	struct pbin_in_use_req      mkfs  = {.device = {true, (int64_t)makedev(259, 7)}};
+	struct machine              m;
+
+	make_host(&m);
+	mac_write(&m, "/sys/bus/nd/devices/region1/pfn1.0/block/pmem1/x", "");
+	mac_write(&m, "/sys/bus/nd/devices/region1/mapping0", "nmem3,0,536870912,0\n");
+	mac_write(&m, "/sys/bus/nd/devices/nmem3/nfit/handle", "0x1001\n");
+	mac_write(&m, "/dev/pmem1", "");
+	assert_checked(&m, mkfs, "cannot be checked");
+	mac_link(&m, BLOCK "pmem1", "/sys/dev/block/259:7");
+	assert_checked(&m, mkfs, NULL);
+	mac_write(&m, "/proc/swaps", "Filename\n/dev/pmem1\tpartition\n");
+	assert_checked(&m, mkfs, "swap");
+	assert_checked(&m, pmem, NULL);
+	reset.socket_id.value = 1;
+	assert_checked(&m, pmem, "pmem1 is used for swap");
+	reset.socket_id = (struct pbin_opt_int){0};
+	assert_checked(&m, pmem, "pmem1 is used for swap");
+	mac_fini(&m);
+}
+
 int
 main(void)
 {
@@ -293,6 +366,7 @@ main(void)
 	    cmocka_unit_test(a_vmd_in_use_keeps_its_driver),
 	    cmocka_unit_test(the_user_gets_access_behind_a_vmd),
 	    cmocka_unit_test(a_held_spdk_lock_survives_cleanup_and_stops_a_reset),
+	    cmocka_unit_test(the_check_alone_covers_file_systems_and_the_pmem_of_a_socket),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,0 +1,27 @@
+/*
+ * The method that only our helper has: the in-use check alone, for a request that another helper is
+ * about to get. It changes nothing. The rules of messages.h apply.
+ */
+#pragma once
+
+#include "pbin/messages.h"
+
+#define PBIN_IN_USE "InUseCheck"
+
+/* Each member that is set is checked. */
+struct pbin_in_use_req {
+	struct pbin_bdev_prepare_req *prepare;   /* drives are to change their driver */
+	VEC(char *) drives;                      /* PCI addresses that are to be erased */
+	struct pbin_opt_int          device;     /* a dev_t that is to get a file system */
+	struct pbin_scm_prepare_req *pmem_reset; /* namespaces are to be removed */
+};
+
+/* The result for `prepare`. For the other members, a device in use fails the request. */
+struct pbin_in_use_resp {
+	char *unused; /* addresses of drives or VMDs, separated by blanks */
+	char *used;
+	bool  vmd;           /* the addresses are those of VMDs */
+	VEC(char *) skipped; /* as in struct pbin_bdev_prepare_resp */
+};
+
+extern const struct pbin_message PBIN_IN_USE_REQ, PBIN_IN_USE_RESP;
