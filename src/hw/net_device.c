@@ -1,7 +1,8 @@
 /*
  * Follows stacked interfaces down to the hardware, and names that hardware as fabric libraries do.
  * An InfiniBand partition names its parent in the file `parent`. Every other stacked interface has
- * a link `lower_NAME` for each interface directly below it.
+ * a link `lower_NAME` for each interface directly below it. A software RDMA device (rxe, siw) is no
+ * part of an adapter: it names the interface that it was added to, which may be a bond.
  */
 #include "hw/net_device.h"
 
@@ -14,6 +15,7 @@
 #include "hw_private.h"
 
 #define LOWER_PREFIX    "lower_"
+#define SOFTWARE_DIR    "/sys/devices/virtual/infiniband"
 #define STACK_MAX       256 /* interfaces that one search visits */
 #define DEVICE_NAME_MAX 64
 
@@ -115,6 +117,39 @@ hw_net_backing(const struct hw_env *env, const char *name, char ret[IFNAMSIZ])
 	memcpy(ret, best, IFNAMSIZ);
 }
 
+/* Whether `lower` is the interface itself, or below it at any depth. */
+static bool
+stands_on(const struct hw_env *env, const char *name, const char *lower)
+{
+	struct stack stack = {.n = 1};
+
+	(void)snprintf(stack.names[0], IFNAMSIZ, "%.*s", (int)strcspn(name, ":"), name);
+	for (size_t i = 0; i < stack.n; i++) {
+		if (str_eq(stack.names[i], lower))
+			return true;
+		(void)stack_add_lower(&stack, env, stack.names[i]);
+	}
+	return false;
+}
+
+static bool
+is_on_software_device(const struct hw_env *env, const char *name, const char *device)
+{
+	/* siw has only the second */
+	static const char *const files[] = {"parent", "ports/1/gid_attrs/ndevs/0"};
+	char                     path[HW_PATH_MAX];
+
+	for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
+		_cleanup_(freep) char *parent = NULL;
+
+		if (hw_path(env, path, sizeof(path), SOFTWARE_DIR "/%s/%s", device, files[i]) ==
+			0 &&
+		    hw_read_text(path, &parent) == 0)
+			return stands_on(env, name, parent);
+	}
+	return false;
+}
+
 bool
 hw_net_is_alias(const char *name)
 {
@@ -129,7 +164,7 @@ hw_net_is_on_device(const struct hw_env *env, const char *name, const char *devi
 	if (str_empty(device) || strchr(device, '/') != NULL)
 		return false;
 	hw_net_backing(env, name, backing);
-	return has_fabric_device(env, backing, device);
+	return has_fabric_device(env, backing, device) || is_on_software_device(env, name, device);
 }
 
 bool
@@ -160,28 +195,40 @@ device_class(const char *provider)
 	return NULL;
 }
 
-/* The first device by name that the provider can use on a physical interface. */
+/* The first device by name in a directory; with `name`, the first software device below that. */
 static bool
-find_device(const struct hw_env *env, const char *provider, const char *backing,
-	    char ret[DEVICE_NAME_MAX])
+first_device(const struct hw_env *env, const char *path, const char *name,
+	     char ret[DEVICE_NAME_MAX])
 {
-	const char *class = device_class(provider);
-	char path[HW_PATH_MAX];
-	DIR *dir;
+	DIR *dir = opendir(path);
 
-	if (class == NULL ||
-	    hw_path(env, path, sizeof(path), "/sys/class/net/%s/device/%s", backing, class) < 0)
-		return false;
-	dir = opendir(path);
 	if (dir == NULL)
 		return false;
 	ret[0] = '\0';
 	for (const struct dirent *d = readdir(dir); d != NULL; d = readdir(dir))
-		if (d->d_name[0] != '.' && (ret[0] == '\0' || strcmp(d->d_name, ret) < 0))
+		if (d->d_name[0] != '.' && (ret[0] == '\0' || strcmp(d->d_name, ret) < 0) &&
+		    (name == NULL || is_on_software_device(env, name, d->d_name)))
 			(void)snprintf(ret, DEVICE_NAME_MAX, "%.*s", DEVICE_NAME_MAX - 1,
 				       d->d_name);
 	(void)closedir(dir); /* only read */
 	return ret[0] != '\0';
+}
+
+/* The device that the provider can use on an interface. One of the adapter is preferred. */
+static bool
+find_device(const struct hw_env *env, const char *provider, const char *name, const char *backing,
+	    char ret[DEVICE_NAME_MAX])
+{
+	const char *class = device_class(provider);
+	char path[HW_PATH_MAX];
+
+	if (class == NULL)
+		return false;
+	if (hw_path(env, path, sizeof(path), "/sys/class/net/%s/device/%s", backing, class) == 0 &&
+	    first_device(env, path, NULL, ret))
+		return true;
+	return str_eq(class, "infiniband") && hw_path(env, path, sizeof(path), SOFTWARE_DIR) == 0 &&
+	       first_device(env, path, name, ret);
 }
 
 bool
@@ -191,7 +238,7 @@ hw_net_has_device(const struct hw_env *env, const char *provider, const char *na
 	char device[DEVICE_NAME_MAX];
 
 	hw_net_backing(env, name, backing);
-	return find_device(env, provider, backing, device);
+	return find_device(env, provider, name, backing, device);
 }
 
 /* UCX counts ports from 1. */
@@ -215,7 +262,7 @@ hw_net_domain(const struct hw_env *env, const char *provider, const char *name, 
 	char device[DEVICE_NAME_MAX];
 
 	hw_net_backing(env, name, backing);
-	if (!find_device(env, provider, backing, device))
+	if (!find_device(env, provider, name, backing, device))
 		/* libfabric has a domain for each alias; UCX knows only interfaces */
 		(void)snprintf(buf, size, "%.*s", (int)strcspn(name, ucx ? ":" : ""), name);
 	else if (ucx)

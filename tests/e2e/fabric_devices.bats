@@ -36,6 +36,16 @@ eth0=mlx5_1@1 eth1=mlx5_bond_0@1 eth3=irdma0@1 ib0.8001=mlx5_0@0 ib0=mlx5_0@0" ]
 	run ! on_host "$BIN/daos_hwprobe" -p ucx+nosuch
 }
 
+@test "a software RDMA device serves the interface that it was added to, and those on top" {
+	on_host true
+	mkdir -p "$H"/sys/devices/virtual/infiniband/{rxe0,siw0/ports/1/gid_attrs/ndevs}
+	echo eno1 >"$H/sys/devices/virtual/infiniband/siw0/ports/1/gid_attrs/ndevs/0"
+	echo bond0 >"$H/sys/devices/virtual/infiniband/rxe0/parent"
+	[ "$(rows '.device | test("^(eno1|bond0)$")' -p ucx+rc_v)" = "bond0=mlx5_bond_0:1@1 eno1=siw0:1@0" ]
+	rm -r "$H/sys/class/net/eth1/device/infiniband"
+	[ "$(rows '.domain == "rxe0:1"' -p ucx+rc_v)" = "bond0.200=rxe0:1@1 bond0=rxe0:1@1" ]
+}
+
 @test "dump-topology names the adapter below a partition and below a VLAN on a bond" {
 	on_host "$BIN/daos_server" -j dump-topology >"$H/topology.json"
 	jq -e '.response.virtual_devices | map({(.name): .backing_device.name}) | add ==
