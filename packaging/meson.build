@@ -3,10 +3,12 @@ foreach unit : ['daos_server.service', 'daos_agent.service']
   configure_file(input: 'systemd' / unit + '.in', output: unit,
     configuration: {'bindir': get_option('prefix') / get_option('bindir')}, install_dir: 'lib/systemd/system')
 endforeach
-install_data('systemd/agent-sysusers.conf', rename: meson.project_name() + '-agent.conf', install_dir: 'lib/sysusers.d')
 foreach kind : ['sysusers', 'tmpfiles']
   install_data('systemd' / kind + '.conf', rename: meson.project_name() + '.conf', install_dir: 'lib' / kind + '.d')
+  install_data('systemd/agent-' + kind + '.conf', rename: meson.project_name() + '-agent.conf', install_dir: 'lib' / kind + '.d')
 endforeach
+# Packages move these to /etc. An installation from source must not overwrite an edited copy there.
+install_subdir('logrotate.d', install_dir: get_option('datadir') / meson.project_name())
 
 # dmg, daos_server, daos_agent and daos_kv generate their pages from their command tables.
 install_man('man/daos_engine.8', 'man/daos_firmware_helper.8', 'man/daos_hwprobe.8', 'man/daos_server_helper.8')
@@ -16,3 +18,4 @@ install_subdir('monitoring', install_dir: get_option('datadir') / meson.project_
 doc_dir = get_option('datadir') / 'doc' / 'daos'
 install_subdir(meson.project_source_root() / 'docs', strip_directory: true, install_dir: doc_dir)
 install_subdir('examples', install_dir: doc_dir)
+meson.add_install_script('unlink-sources', doc_dir)

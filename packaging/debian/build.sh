@@ -24,12 +24,13 @@ deb_control() {
 	server)
 		# libmicrohttpd is loaded at run time.
 		depends+=", e2fsprogs, libmicrohttpd12, systemd | systemd-sysusers, systemd | systemd-tmpfiles"
-		echo "Recommends: $name-admin, kmod, pciutils, procps"
+		echo "Recommends: $name-admin, kmod, logrotate, pciutils, procps"
 		echo "Suggests: $name-engine, ipmctl"
 		echo "Conflicts: daos-server, daos-firmware"
 		;;
 	agent)
-		depends+=", libmicrohttpd12, systemd | systemd-sysusers"
+		depends+=", libmicrohttpd12, systemd | systemd-sysusers, systemd | systemd-tmpfiles"
+		echo "Recommends: logrotate"
 		echo "Conflicts: daos-client"
 		;;
 	hwprobe)
@@ -55,13 +56,27 @@ deb_control() {
 	END
 }
 
+deb_changelog() {
+	cat <<-END
+		$name ($epoch:$version-$release) unstable; urgency=medium
+
+		  * Built from the project's tree. /usr/share/doc/daos/compatibility.md lists
+		    the releases and their changes.
+
+		 -- $maintainer  $(date -R -u -d "@${committed:-$(date +%s)}")
+	END
+}
+
 build_deb() {
 	local component required summary root script
 	stage_install /usr "lib/$(dpkg-architecture -q DEB_HOST_MULTIARCH)"
+	find "$stage/all" -type f -name '*.so.*' -exec chmod 0644 {} +
 	split_components /usr
+	activate_logrotate /usr
 	while IFS='|' read -r component required summary _; do
 		root=$stage/$component
 		mkdir "$root/DEBIAN"
+		deb_changelog | gzip -9n | install -D -m 0644 /dev/stdin "$root/usr/share/doc/$name-$component/changelog.Debian.gz"
 		deb_control "$component" "$required" "$summary" >"$root/DEBIAN/control"
 		(cd "$root" && find usr -type f -exec md5sum {} + | sort -k 2 >DEBIAN/md5sums)
 		case $component in
@@ -71,6 +86,7 @@ build_deb() {
 				sed 's/\.so\./ /' | sort >"$root/DEBIAN/shlibs"
 			;;
 		server | agent)
+			echo "/etc/logrotate.d/$name-$component" >"$root/DEBIAN/conffiles"
 			for script in postinst prerm postrm; do
 				install "$top/packaging/debian/$component.$script" "$root/DEBIAN/$script"
 			done

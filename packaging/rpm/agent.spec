@@ -1,9 +1,11 @@
 # Dependencies and scriptlets of the agent subpackage. An upgrade does not restart the service.
 Requires(post,preun): systemd >= 252
+Recommends: logrotate
 Provides: user(daos_agent) group(daos_agent)
 
 %post agent
 systemd-sysusers %{name}-agent.conf || :
+systemd-tmpfiles --create %{name}-agent.conf || :
 
 %preun agent
 unit=/etc/systemd/system/daos_agent.service

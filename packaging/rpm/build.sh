@@ -76,6 +76,7 @@ rpm_subpackage() {
 	printf '%%description %s\n%s\n%%files %s\n%%defattr(-,root,root)\n' "$package" "$description" "$package"
 	find "$stage/$1" -type d -path "$stage/$1$rpm_prefix*" -printf '%%dir /%P\n' -o \
 		-path '*/libexec/daos_server_helper' -printf '%%attr(4750,root,daos_server) /%P\n' -o \
+		-path '*/etc/*' -type f -printf '%%config(noreplace) /%P\n' -o \
 		! -type d -printf '/%P\n'
 }
 
@@ -85,10 +86,11 @@ build_rpm() {
 	rpm_layout
 	bundled=$(find "$stage/all" -name '*.so.*' -printf '%f\n' | paste -s -d '|')
 	split_components "$rpm_prefix"
+	activate_logrotate "$rpm_prefix"
 	mkdir -p "$server"/usr/{lib,sbin} "$stage/buildroot"
 	mv "$server$rpm_prefix"/lib/{sysusers,tmpfiles}.d "$server/usr/lib/"
 	mkdir -p "$stage/agent/usr/lib"
-	mv "$stage/agent$rpm_prefix/lib/sysusers.d" "$stage/agent/usr/lib/"
+	mv "$stage/agent$rpm_prefix"/lib/{sysusers,tmpfiles}.d "$stage/agent/usr/lib/"
 	ln -sr "$server$rpm_prefix/bin/daos_switch" "$server/usr/sbin/"
 	install -D -m 0644 "$top/packaging/rpm/profile.sh" "$stage/libs/etc/profile.d/$name.sh"
 	cp "$top/packaging/rpm/main.spec" "$stage/$name.spec"

@@ -2,6 +2,7 @@
 # a running server replaces itself. If it refuses, it keeps running the old program.
 Requires: e2fsprogs
 Requires(pre,post,preun): systemd >= 252
+Recommends: logrotate
 Provides: user(daos_server) group(daos_server)
 
 %pre server
@@ -12,6 +13,11 @@ END
 
 %post server
 systemd-tmpfiles --create %{name}.conf || :
+# logrotate 3.18.0 fails on a log that lacks the group of its rule. The directory may be older than this package.
+if [ "$(stat -c %%G /var/log/daos)" = daos_daemons ]; then
+	chmod g+s /var/log/daos || :
+	setpriv --reuid daos_server --regid daos_daemons --clear-groups chgrp -fh daos_daemons /var/log/daos/daos_*.log || :
+fi
 if [ "$(/usr/sbin/daos_switch status)" = control-plane ]; then
 	/usr/sbin/daos_switch control-plane || :
 fi

@@ -31,6 +31,46 @@ teardown() { [ -z "${H:-}" ] || end_host; }
 	"$BIN/daos_server" config check -o "$BATS_TEST_TMPDIR/server.yml"
 }
 
+@test "no link in the installed documentation is dead" {
+	cp -r "$INSTALLED/share/doc/daos" "$BATS_TEST_TMPDIR/"
+	rm "$BATS_TEST_TMPDIR/daos/examples/example.c" # another package has it
+	run "$TOP/tests/lint/links" "$BATS_TEST_TMPDIR/daos"
+	[ "${lines[1]}" = 'ok 1 - all links resolve' ]
+	grep -q 'tests/vm/README.md. in the source tree)' "$INSTALLED/share/doc/daos/developing.md"
+}
+
+@test "the agent's files alone create what a client host needs, and agree with the server's" {
+	[ "$(id -u)" = 0 ] && command -v systemd-tmpfiles >/dev/null || skip "needs root and systemd"
+	root=$BATS_TEST_TMPDIR
+	mkdir "$root/etc"
+	systemd-sysusers --root "$root" - <"$INSTALLED"/lib/sysusers.d/daos-control-plane-agent.conf
+	systemd-tmpfiles --root "$root" --create "$INSTALLED"/lib/tmpfiles.d/*-agent.conf
+	[ -d "$root/etc/daos/certs" ]
+	grep -qx "daos_daemons:x:$(stat -c %g "$root/var/log/daos"):daos_agent" "$root/etc/group"
+	[ "$(stat -c %a "$root/var/log/daos")" = 2775 ]
+	systemd-sysusers --root "$root" - <"$INSTALLED"/lib/sysusers.d/daos-control-plane.conf
+	[ -z "$(systemd-tmpfiles --root "$root" --create "$INSTALLED"/lib/tmpfiles.d/* 2>&1)" ]
+}
+
+@test "the agent's unit is sandboxed, and the server's as far as its helper allows" {
+	command -v systemd-analyze >/dev/null || skip "needs systemd-analyze"
+	units=$INSTALLED/lib/systemd/system
+	systemd-analyze security --offline=true --threshold=30 "$units/daos_agent.service"
+	systemd-analyze security --offline=true --threshold=85 "$units/daos_server.service"
+	# Each of these hides the helper's mounts from the host, or takes away its privileges.
+	forbidden='Private|Protect|Restrict|SystemCall|NoNewPrivileges|LockPersonality|MemoryDeny|DynamicUser|MountFlags|[A-Za-z]+Paths'
+	[ "$(grep -cE "^($forbidden)" "$units/daos_server.service")" = 0 ]
+}
+
+@test "the logrotate rules cover the logs of the samples" {
+	logs=$(grep -rhoE '/var/log/daos/[a-z_.0-9]+' "$INSTALLED/share/doc/daos/examples")
+	patterns=$(sed -n 's/ {$//p' "$INSTALLED"/share/daos-control-plane/logrotate.d/* | xargs | tr ' ' '|')
+	[ "$(wc -l <<<"$logs")" = 3 ]
+	for log in $logs; do
+		[[ $log == @($patterns) ]]
+	done
+}
+
 @test "the alert rules and the dashboard are installed" {
 	diff -r "$TOP/packaging/monitoring" "$INSTALLED/share/daos-control-plane/monitoring"
 }

@@ -3,7 +3,7 @@ command -v logrotate >/dev/null || skip "needs logrotate"
 configure 1
 echo "hostlist: ['host[1-3]']" >/etc/daos/daos_control.yml
 echo daos_daemons:x:902:daos_server,daos_agent >>/etc/group
-install -d -m 0775 -o daos_server -g daos_daemons /var/log/daos # as the packages do
+install -d -m 2775 -o root -g daos_daemons /var/log/daos # as the packages do
 block start-and-format
 block start-and-format 2
 joined 3
@@ -31,13 +31,14 @@ printed '^OK$'
 
 # Each program must write to the file of the configured name again after each rotation.
 mkdir /etc/logrotate.d
-block rotate-the-logs
-block rotate-the-logs 2
+prefix=/usr/local block rotate-the-logs
 chown daos_agent /etc/daos/certs/agent.key
 printf '%s\n' 'access_points: [host1]' 'log_file: /var/log/daos/daos_agent.log' >/etc/daos/daos_agent.yml
 systemctl start daos_agent
 logs_are_written() {
 	dmg server set-logmasks -m DEBUG
+	systemctl reload daos_server # each logs a line
+	kill -USR2 "$(cat /run/agent.pid)"
 	for log in /var/log/daos/daos_{server,agent,engine.0}.log; do
 		[ -s "$log" ] && [ "$(head -c 1 "$log" | tr -d '\0')" ] || return 1
 	done
@@ -47,7 +48,7 @@ for _ in 1 2; do
 	logrotate --force --state /root/logrotate.state /etc/logrotate.d
 done
 eventually logs_are_written
-ls /var/log/daos/{daos_server.log.{1,2.gz},daos_engine.0.log.{1,2}.gz,daos_agent.log.{1,2}}
+ls /var/log/daos/daos_{server,engine.0,agent}.log.{1,2}.gz
 systemctl stop daos_agent
 
 block reboot-a-host
