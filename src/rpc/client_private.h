@@ -29,6 +29,7 @@ struct rpc_channel {
 	struct rpc_request    *open; /* state loop: not answered yet */
 	struct rpc_msg         closed;
 	struct rpc_connection *conn; /* I/O loop: takes new calls; NULL: connect first */
+	atomic_bool            heard;     /* the server has greeted a connection */
 	atomic_bool            unwelcome; /* the server had no room for the last connection */
 };
 

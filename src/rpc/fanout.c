@@ -2,6 +2,8 @@
  * One call to many hosts: a window of targets is in work at any time, each on the channel it came with or on a
  * connection of its own that is closed when its answer is there. Results are handed on as they come.
  *
+ * Without a method, each target gets rpc_channel_check() instead of a call.
+ *
  * The window grows on a timer, whether or not hosts answer, until it covers all targets or the free file
  * descriptors. It grows slowly while TLS handshakes wait for the processor: they would time out otherwise.
  */
@@ -11,6 +13,8 @@
 
 #include "client_private.h"
 #include "common/open_files.h"
+#include "rpc/fanout_progress.h"
+#include "rpc/reuse.h"
 
 #define GROWTH_STEP 64U
 #define GROWTH_MS   20
@@ -20,6 +24,7 @@ struct slot {
 	struct rpc_fanout  *fo;
 	size_t              index;
 	bool                active;
+	uint64_t            started_ms;
 	struct rpc_channel *own; /* NULL when the target came with a channel */
 	struct rpc_request *request;
 };
@@ -93,10 +98,14 @@ slot_start(struct slot *s, size_t index)
 	}
 	if (r < 0)
 		return r;
-	s->active = true;
+	s->active     = true;
+	s->started_ms = loop_now_ms(fo->io->state);
 	fo->n_active++;
-	r = rpc_channel_call(ch, fo->opts.service, fo->opts.method, t->req, fo->opts.deadline_ms,
-			     answered, s, &s->request);
+	if (fo->opts.method == NULL)
+		r = rpc_channel_check(ch, answered, s, &s->request);
+	else
+		r = rpc_channel_call(ch, fo->opts.service, fo->opts.method, t->req,
+				     fo->opts.deadline_ms, answered, s, &s->request);
 	if (r < 0)
 		slot_close(s);
 	return r;
@@ -223,7 +232,8 @@ rpc_fanout_start(struct rpc_io *io, const struct rpc_fanout_opts *opts, struct r
 	unsigned           window = opts->window != 0 ? opts->window : default_window(io, opts);
 	struct rpc_fanout *fo;
 
-	if (protobuf_c_service_descriptor_get_method_by_name(opts->service, opts->method) == NULL)
+	if (opts->method != NULL &&
+	    protobuf_c_service_descriptor_get_method_by_name(opts->service, opts->method) == NULL)
 		return -EINVAL;
 	window = (unsigned)MIN((size_t)window, MAX(opts->n_targets, (size_t)1));
 	fo     = calloc(1, sizeof(*fo) + window * sizeof(fo->slots[0]));
@@ -241,6 +251,18 @@ rpc_fanout_start(struct rpc_io *io, const struct rpc_fanout_opts *opts, struct r
 	rpc_state_post(io, &fo->begin, begin);
 	*ret = fo;
 	return 0;
+}
+
+void
+rpc_fanout_each_silent(const struct rpc_fanout *fo, uint64_t min_ms,
+		       void (*fn)(const struct rpc_fanout_target *t, void *arg), void *arg)
+{
+	uint64_t now = loop_now_ms(fo->io->state);
+
+	for (const struct slot *s = fo->slots; s < fo->slots + fo->n_open; s++)
+		if (s->request != NULL && now >= s->started_ms + min_ms &&
+		    !atomic_load(&s->request->ch->heard))
+			fn(&fo->opts.targets[s->index], arg);
 }
 
 struct rpc_fanout *

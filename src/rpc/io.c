@@ -14,6 +14,9 @@
 #include "common/thread_guard.h"
 #include "wire_private.h"
 
+/* Then the other events of the loop have their turn: raft links and timers, on the state loop. */
+#define BATCH_MS 10
+
 uint64_t
 rpc_now_ms(void)
 {
@@ -39,13 +42,23 @@ queue_take(struct rpc_queue *q)
 static bool
 queue_run(struct rpc_queue *q)
 {
-	struct rpc_msg *m   = queue_take(q), *next;
-	bool            any = m != NULL;
+	uint64_t end_ms = rpc_now_ms() + BATCH_MS;
+	bool     resumed = q->batch != NULL, any;
 
-	for (; m != NULL; m = next) {
-		next = m->next; /* the message may be gone when its function returns */
+	if (!resumed)
+		q->batch = queue_take(q);
+	any = q->batch != NULL;
+	while (q->batch != NULL) {
+		struct rpc_msg *m = q->batch;
+
+		q->batch = m->next; /* the message may be gone when its function returns */
 		m->fn(m);
+		if (q->yields && rpc_now_ms() >= end_ms)
+			break;
 	}
+	/* The wake-up for messages behind a resumed batch has been used up. */
+	if (q->batch != NULL || resumed)
+		(void)eventfd_write(q->fd, 1); /* fails only at 2^64 */
 	if (any && q->after != NULL)
 		q->after(q);
 	return any;
@@ -273,7 +286,8 @@ rpc_io_new(struct loop *state, unsigned threads, struct rpc_io **ret)
 		free(io);
 		return r;
 	}
-	io->open_handles = 1;
+	io->open_handles    = 1;
+	io->to_state.yields = threads > 0;
 	while (r == 0 && io->n_loops < MAX(threads, 1U))
 		r = add_loop(io);
 	if (r < 0) {

@@ -34,6 +34,8 @@ struct rpc_queue {
 	struct rpc_msg *head, **tail;
 	int             fd; /* eventfd that wakes the loop */
 	uv_poll_t       poll;
+	struct rpc_msg *batch;  /* taken and not run yet; only the receiver touches it */
+	bool            yields; /* a long batch is spread over several turns of the loop */
 	void (*after)(struct rpc_queue *q); /* behind each batch; may be NULL */
 };
 

@@ -13,6 +13,7 @@ room_sources = files(
   'io.c',
   'link.c',
   'listener.c',
+  'make_room.c',
   'pause.c',
   'policy.c',
   'policy_table.c',

@@ -314,6 +314,7 @@ on_frame_recv(nghttp2_session *h2, const nghttp2_frame *frame, void *arg)
 
 	if (frame->hd.type == NGHTTP2_SETTINGS) {
 		c->greeted = true;
+		atomic_store(&c->ch->heard, true);
 		if (frame->hd.flags & NGHTTP2_FLAG_ACK)
 			c->checking = false;
 		for (size_t i = 0; i < frame->settings.niv; i++)

@@ -209,7 +209,7 @@ hand_over(struct rpc_server *s, int fd, const struct sockaddr_in *peer)
 	rpc_loop_post(a->shard->loop, &a->msg, start_accepted);
 }
 
-/* Further clients wait in the kernel's backlog. A full server closes idle connections within a second. */
+/* Further clients wait in the kernel's backlog. */
 static bool
 pause_if_full(struct rpc_server *s)
 {
@@ -217,7 +217,7 @@ pause_if_full(struct rpc_server *s)
 
 	if (atomic_load(&s->connections_open) < s->limits.max_connections)
 		return false;
-	if (now_ms >= s->full_log_due_ms) {
+	if (rpc_server_make_room(s) && now_ms >= s->full_log_due_ms) {
 		log_notice("the control port has its limit of %u connections; new clients wait",
 			   s->limits.max_connections);
 		s->full_log_due_ms = now_ms + FULL_LOG_MS;

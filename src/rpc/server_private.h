@@ -38,6 +38,8 @@ struct rpc_shard {
 	uint64_t            grace_ms;
 	struct rpc_msg      stop;
 	struct rpc_msg      stopped;
+	struct rpc_msg      make_room;
+	atomic_bool         making_room; /* that message is on its way; any thread */
 };
 
 struct rpc_server {
@@ -72,6 +74,7 @@ struct rpc_server {
 	atomic_bool          paused;
 	atomic_size_t        clients_open; /* connections that are not known to be raft links */
 	atomic_size_t        buffered_bytes;
+	atomic_int           room_wanted; /* connections to close for clients that wait */
 	atomic_uint_fast64_t connections_open, connections_total, handshakes_failed, calls_total,
 	    calls_in_flight;
 	atomic_uint_fast64_t handshakes_resumed;
@@ -157,5 +160,7 @@ void rpc_session_retire_peers(struct rpc_shard *shard);
 void rpc_session_stop_all(struct rpc_shard *shard);
 /* Asks the clients of a paused server to close their sessions. */
 void rpc_session_drain_all(struct rpc_shard *shard);
+/* make_room.c, on the state loop of a full server. Returns whether any client waits. */
+bool rpc_server_make_room(struct rpc_server *s);
 /* server.c: a session of a shard has gone. */
 void rpc_shard_session_gone(struct rpc_shard *shard);

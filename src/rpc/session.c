@@ -108,8 +108,6 @@ begin_h2(struct rpc_session *s)
 		rpc_session_close(s);
 		return;
 	}
-	if (s->transient)
-		rpc_session_watch(s);
 	if (s->wire.ssl != NULL)
 		retire_within(s, sec_tls_valid_ms(s->wire.ssl));
 	retire_if_outdated(s);
@@ -297,8 +295,6 @@ rpc_session_start(struct rpc_shard *shard, int fd, SSL_CTX *ctx, const char *pee
 		return;
 	}
 	rpc_wire_arm(&s->wire, s->accepted_ms + shard->server->limits.handshake_ms);
-	if (s->transient)
-		rpc_session_watch(s);
 }
 
 static void

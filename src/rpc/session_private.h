@@ -25,7 +25,7 @@ struct rpc_session {
 	uint64_t         ping_due_ms;   /* our ping must be answered by then; 0: none sent */
 	uint64_t         goaway_due_ms; /* second step of the shutdown; 0: not begun */
 	uint64_t         force_due_ms;  /* end of the grace; 0: none */
-	bool             transient;     /* accepted by a crowded server: closed as soon as it is idle */
+	bool             transient;     /* accepted by a crowded server: see make_room.c */
 	uint64_t         retire_ms;     /* takes no new calls from then on; 0: no such time */
 	bool             outdated;      /* accepted before the last reload of certificates */
 	bool             ending;        /* closes once everything has been said */

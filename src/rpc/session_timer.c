@@ -6,8 +6,7 @@
  */
 #include "session_private.h"
 
-#define PING_ANSWER_MS    20000
-#define TRANSIENT_IDLE_MS 1000
+#define PING_ANSWER_MS 20000
 
 static void
 note_due(uint64_t *next, uint64_t due)
@@ -22,8 +21,6 @@ rpc_session_watch(struct rpc_session *s)
 	const struct rpc_limits *l = &s->shard->server->limits;
 
 	rpc_wire_arm(&s->wire, rpc_now_ms() + MAX(MIN(l->request_ms, l->write_stall_ms) / 2, 1U));
-	if (s->transient)
-		rpc_wire_arm(&s->wire, rpc_now_ms() + TRANSIENT_IDLE_MS);
 }
 
 /* A caller's deadline, a request that does not end, an answer that is not taken. */
@@ -107,34 +104,15 @@ check_idle(struct rpc_session *s, uint64_t now, uint64_t *next)
 	return true;
 }
 
-static void
-check_transient(struct rpc_session *s, uint64_t now, uint64_t *next)
-{
-	uint64_t due = s->wire.last_read_ms + TRANSIENT_IDLE_MS;
-
-	if (now >= due && s->greeted && s->n_calls == 0 && s->wire.unsent == 0)
-		rpc_session_end(s, NGHTTP2_NO_ERROR, "too_many_connections");
-	else
-		note_due(next, now < due ? due : now + TRANSIENT_IDLE_MS);
-}
-
-/* Whether the client has sent nothing that the server could answer. */
-static bool
-is_mute(const struct rpc_session *s)
-{
-	return s->wire.ssl != NULL ? rpc_tls_awaits_hello(&s->wire) : s->h2 == NULL && !s->is_link;
-}
-
 static bool
 check_all(struct rpc_session *s, uint64_t now, uint64_t *next)
 {
 	const struct rpc_limits *l = &s->shard->server->limits;
 
 	if (!s->greeted) {
-		uint64_t limit = s->transient && is_mute(s) ? MIN(l->handshake_ms, TRANSIENT_IDLE_MS)
-							    : l->handshake_ms;
 		/* The time that the client waits for us does not count. */
-		uint64_t due = (s->wire.queued ? now : s->accepted_ms + s->wire.waited_ms) + limit;
+		uint64_t due =
+		    (s->wire.queued ? now : s->accepted_ms + s->wire.waited_ms) + l->handshake_ms;
 
 		note_due(next, due);
 		if (now >= due) {
@@ -156,8 +134,6 @@ check_all(struct rpc_session *s, uint64_t now, uint64_t *next)
 		return true;
 	for (struct rpc_call *c = s->calls; c != NULL; c = c->next)
 		check_call(s, c, now, next);
-	if (s->transient)
-		check_transient(s, now, next);
 	check_retirement(s, now, next);
 	return check_shutdown(s, now, next) && (!s->greeted || check_idle(s, now, next));
 }

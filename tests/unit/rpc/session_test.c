@@ -517,25 +517,34 @@ test_connections_are_limited(void **state)
 	finish(&f, &r[2]);
 }
 
+/* The last two of eight connections are transient, and both are slow to begin. */
 static void
-test_crowded_server_closes_idle_connections(void **state)
+test_full_server_closes_one_connection_for_one_that_waits(void **state)
 {
-	struct rpc_server_opts opts = {.limits.max_connections = 4};
+	struct rpc_server_opts opts = {.limits = {.max_connections = 8, .handshake_ms = 3600000}};
 	struct fixture         f;
-	struct raw             r[4];
+	struct raw             r[9];
 
 	start(&f, &opts);
-	for (int i = 0; i < 4; i++) {
+	for (unsigned i = 0; i < 8; i++) {
 		raw_open(&r[i], &f, 0);
-		raw_preface(&r[i]);
-		raw_wait(&r[i], &r[i].settings, 1);
+		wait_connections(&f, i + 1);
+		if (i < 6) {
+			raw_preface(&r[i]);
+			raw_wait(&r[i], &r[i].settings, 1);
+		}
 	}
-	raw_wait(&r[3], &r[3].closed, 1);
-	wait_connections(&f, 3);
-	for (int i = 0; i < 3; i++)
+	raw_open(&r[8], &f, 0);
+	raw_preface(&r[8]);
+	raw_wait(&r[8], &r[8].settings, 1);
+	raw_wait(&r[6], &r[6].closed, 1);
+	raw_preface(&r[7]);
+	raw_wait(&r[7], &r[7].settings, 1);
+	for (int i = 0; i < 8; i++) {
+		assert_int_equal(r[i].closed, i == 6);
 		raw_close(&r[i]);
-	wait_connections(&f, 0);
-	finish(&f, &r[3]);
+	}
+	finish(&f, &r[8]);
 }
 
 static void
@@ -602,7 +611,7 @@ main(void)
 	    cmocka_unit_test(test_other_protocols),
 	    cmocka_unit_test(test_resets_do_not_buy_more_work),
 	    cmocka_unit_test(test_connections_are_limited),
-	    cmocka_unit_test(test_crowded_server_closes_idle_connections),
+	    cmocka_unit_test(test_full_server_closes_one_connection_for_one_that_waits),
 	    cmocka_unit_test(test_crowded_server_closes_mute_connections),
 	    cmocka_unit_test(test_unfinished_requests_share_a_limit),
 	};
