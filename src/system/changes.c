@@ -424,14 +424,33 @@ struct attrs_op {
 	void            *arg;
 };
 
+/* By key, and for equal keys in the order of the request. */
+static int
+compare_attrs(const void *a, const void *b)
+{
+	const struct sys_attr *x = *(const struct sys_attr *const *)a;
+	const struct sys_attr *y = *(const struct sys_attr *const *)b;
+	int                    d = strcmp(x->key, y->key);
+
+	return d != 0 ? d : (x > y) - (x < y);
+}
+
+/* Stores the last value of each key, if it differs. */
 static int
 attrs_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 {
-	struct attrs_op *a = (struct attrs_op *)op;
-	int              r = 0;
+	struct attrs_op                         *a       = (struct attrs_op *)op;
+	_cleanup_(freep) const struct sys_attr **sorted  = calloc(a->n + 1, sizeof(*sorted));
+	_cleanup_(freep) struct sys_attr        *changed = calloc(a->n + 1, sizeof(*changed));
+	size_t                                   n       = 0;
 
-	for (size_t i = 0; i < a->n && r == 0; i++) {
-		const char *key = a->attrs[i].key, *value = a->attrs[i].value;
+	if (sorted == NULL || changed == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < a->n; i++)
+		sorted[i] = &a->attrs[i];
+	qsort(sorted, a->n, sizeof(*sorted), compare_attrs);
+	for (size_t i = 0; i < a->n; i++) {
+		const char *key = sorted[i]->key, *value = sorted[i]->value;
 		const char *stored = sys_state_attr(&t->scratch, key);
 
 		if (!str_starts(key, SYS_ATTR_USER) && !str_starts(key, SYS_ATTR_PROP) &&
@@ -439,10 +458,11 @@ attrs_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 			return fault_plain(f, -EINVAL, "attribute \"%s\" is in no name space", key);
 		if (SYS_HAS_DEFECT(DELETE_IS_LOST) && str_empty(value))
 			continue;
-		if (strcmp(stored != NULL ? stored : "", value) != 0)
-			r = sys_txn_set_attr(t, key, value);
+		if ((i + 1 == a->n || !str_eq(key, sorted[i + 1]->key)) &&
+		    !str_eq(stored != NULL ? stored : "", value))
+			changed[n++] = *sorted[i];
 	}
-	return r;
+	return sys_txn_set_attrs(t, changed, n);
 }
 
 static void

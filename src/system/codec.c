@@ -159,32 +159,47 @@ copy_text(const char *s, char **ret)
 	return 0;
 }
 
+static char *
+borrow(const char *text)
+{
+	return (char *)(uintptr_t)(text != NULL ? text : "");
+}
+
+/* The message borrows from m. */
+static void
+view_member(const struct sys_member *m, Sysdb__Member *pb)
+{
+	sysdb__member__init(pb);
+	pb->rank              = m->rank;
+	pb->state             = m->state;
+	pb->incarnation       = m->incarnation;
+	pb->last_update_ns    = m->last_update_ns;
+	pb->nctxs             = m->nctxs;
+	pb->uuid              = borrow(m->uuid.s);
+	pb->addr              = borrow(m->addr);
+	pb->info              = borrow(m->info);
+	pb->uri               = borrow(m->uri);
+	pb->fault_domain      = borrow(m->fault_domain);
+	pb->secondary_nctxs   = m->secondary_nctxs;
+	pb->n_secondary_nctxs = m->n_secondary_nctxs;
+	pb->secondary_uris    = m->secondary_uris;
+	pb->n_secondary_uris  = m->n_secondary_uris;
+}
+
 int
 sys_member_to_pb(const struct sys_member *m, Sysdb__Member **ret)
 {
-	Sysdb__Member *pb = calloc(1, sizeof(*pb));
-	bool           ok;
+	_cleanup_(freep) uint8_t *packed = NULL;
+	Sysdb__Member             view, *copy;
 
-	if (pb == NULL)
+	view_member(m, &view);
+	packed = malloc(sysdb__member__get_packed_size(&view) + 1);
+	if (packed == NULL)
 		return -ENOMEM;
-	sysdb__member__init(pb);
-	pb->rank           = m->rank;
-	pb->state          = m->state;
-	pb->incarnation    = m->incarnation;
-	pb->last_update_ns = m->last_update_ns;
-	pb->nctxs          = m->nctxs;
-	ok = copy_text(m->uuid.s, &pb->uuid) == 0 && copy_text(m->addr, &pb->addr) == 0 &&
-	     copy_text(m->info, &pb->info) == 0 && copy_text(m->uri, &pb->uri) == 0 &&
-	     copy_text(m->fault_domain, &pb->fault_domain) == 0 &&
-	     copy_numbers(m->secondary_nctxs, m->n_secondary_nctxs, &pb->secondary_nctxs) == 0 &&
-	     copy_strings(m->secondary_uris, m->n_secondary_uris, &pb->secondary_uris) == 0;
-	if (!ok) {
-		sysdb__member__free_unpacked(pb, NULL);
+	copy = sysdb__member__unpack(NULL, sysdb__member__pack(&view, packed), packed);
+	if (copy == NULL)
 		return -ENOMEM;
-	}
-	pb->n_secondary_uris  = m->n_secondary_uris;
-	pb->n_secondary_nctxs = m->n_secondary_nctxs;
-	*ret                  = pb;
+	*ret = copy;
 	return 0;
 }
 
@@ -279,67 +294,90 @@ sys_command_unpack(const void *data, size_t len, Sysdb__Command **ret, struct fa
 
 /* ---- snapshots ---- */
 
-static int
-add_domains(Sysdb__Snapshot *snap, const struct sys_domain *d, uint32_t parent)
+/*
+ * A snapshot is packed on the state loop, and may have 300,000 entries. So the entries of a list
+ * borrow their texts, and share one allocation with their pointers: those come first.
+ */
+static void *
+alloc_list(size_t n, size_t entry_size)
 {
-	Sysdb__DomainNode **v =
-	    realloc(snap->domains, (snap->n_domains + 1) * sizeof(Sysdb__DomainNode *));
-	Sysdb__DomainNode *node = calloc(1, sizeof(*node));
+	return reallocarray(NULL, n + 1, sizeof(void *) + entry_size);
+}
 
-	if (v != NULL)
-		snap->domains = v;
-	if (v == NULL || node == NULL) {
-		free(node);
-		return -ENOMEM;
-	}
+static size_t
+count_domains(const struct sys_domain *d)
+{
+	size_t n = 1;
+
+	for (size_t i = 0; i < d->n_children; i++)
+		n += count_domains(d->children[i]);
+	return n;
+}
+
+/* Parents come before their children. */
+static void
+fill_domains(Sysdb__Snapshot *snap, Sysdb__DomainNode *rows, const struct sys_domain *d,
+	     uint32_t parent)
+{
+	Sysdb__DomainNode *node = &rows[snap->n_domains];
+
 	sysdb__domain_node__init(node);
-	v[snap->n_domains++] = node;
-	node->id             = d->id;
-	node->parent         = parent;
-	node->is_rank        = d->rank != DAOS_RANK_NIL;
-	node->rank           = node->is_rank ? d->rank : 0;
-	if (copy_text(d->name, &node->name) < 0)
+	snap->domains[snap->n_domains++] = node;
+
+	node->id      = d->id;
+	node->parent  = parent;
+	node->is_rank = d->rank != DAOS_RANK_NIL;
+	node->rank    = node->is_rank ? d->rank : 0;
+	node->name    = borrow(d->name);
+	for (size_t i = 0; i < d->n_children; i++)
+		fill_domains(snap, rows, d->children[i], d->id);
+}
+
+static int
+add_domains(Sysdb__Snapshot *snap, const struct sys_domain *root)
+{
+	size_t n = count_domains(root);
+
+	snap->domains = alloc_list(n, sizeof(Sysdb__DomainNode));
+	if (snap->domains == NULL)
 		return -ENOMEM;
-	for (size_t i = 0; i < d->n_children; i++) {
-		if (add_domains(snap, d->children[i], d->id) < 0)
-			return -ENOMEM;
-	}
+	fill_domains(snap, (Sysdb__DomainNode *)(snap->domains + n), root, 0);
 	return 0;
 }
 
 static int
 add_members(Sysdb__Snapshot *snap, const struct sys_state *s)
 {
-	snap->members = calloc(s->members.n + 1, sizeof(Sysdb__Member *));
+	Sysdb__Member *rows;
+
+	snap->members = alloc_list(s->members.n, sizeof(*rows));
 	if (snap->members == NULL)
 		return -ENOMEM;
-	for (; snap->n_members < s->members.n; snap->n_members++) {
-		if (sys_member_to_pb(s->members.v[snap->n_members],
-				     &snap->members[snap->n_members]) < 0)
-			return -ENOMEM;
+	rows = (Sysdb__Member *)(snap->members + s->members.n);
+	for (size_t i = 0; i < s->members.n; i++) {
+		view_member(s->members.v[i], &rows[i]);
+		snap->members[i] = &rows[i];
 	}
+	snap->n_members = s->members.n;
 	return 0;
 }
 
 static int
 add_attrs(Sysdb__Snapshot *snap, const struct sys_state *s)
 {
-	snap->attrs = calloc(s->attrs.n + 1, sizeof(Sysdb__Attr *));
+	Sysdb__Attr *rows;
+
+	snap->attrs = alloc_list(s->attrs.n, sizeof(*rows));
 	if (snap->attrs == NULL)
 		return -ENOMEM;
-	for (; snap->n_attrs < s->attrs.n; snap->n_attrs++) {
-		const struct sys_kv *kv = &s->attrs.v[snap->n_attrs];
-		Sysdb__Attr         *a  = calloc(1, sizeof(*a));
-
-		if (a == NULL)
-			return -ENOMEM;
-		sysdb__attr__init(a);
-		if (copy_text(kv->key, &a->key) < 0 || copy_text(kv->value, &a->value) < 0) {
-			sysdb__attr__free_unpacked(a, NULL);
-			return -ENOMEM;
-		}
-		snap->attrs[snap->n_attrs] = a;
+	rows = (Sysdb__Attr *)(snap->attrs + s->attrs.n);
+	for (size_t i = 0; i < s->attrs.n; i++) {
+		sysdb__attr__init(&rows[i]);
+		rows[i].key    = s->attrs.v[i].key;
+		rows[i].value  = s->attrs.v[i].value;
+		snap->attrs[i] = &rows[i];
 	}
+	snap->n_attrs = s->attrs.n;
 	return 0;
 }
 
@@ -374,7 +412,7 @@ sys_snapshot_pack(const struct sys_state *s, void **ret, size_t *ret_len)
 	snap->admin_ns     = s->admin_ns;
 	r                  = add_members(snap, s);
 	if (r == 0)
-		r = add_domains(snap, s->domains, 0);
+		r = add_domains(snap, s->domains);
 	if (r == 0)
 		r = add_attrs(snap, s);
 	if (r == 0)
@@ -388,6 +426,7 @@ sys_snapshot_pack(const struct sys_state *s, void **ret, size_t *ret_len)
 		(void)sysdb__snapshot__pack(snap, body); /* returns len */
 		r = sys_record_pack(body, len, ret, ret_len);
 	}
+	snap->n_members = snap->n_domains = snap->n_attrs = 0; /* see alloc_list() */
 	sysdb__snapshot__free_unpacked(snap, NULL);
 	return r;
 }
@@ -508,18 +547,13 @@ static int
 load_attrs(const Sysdb__Snapshot *snap, struct sys_state *s, struct fault *f)
 {
 	for (size_t i = 0; i < snap->n_attrs; i++) {
-		const Sysdb__Attr *a  = snap->attrs[i];
-		struct sys_kv      kv = {0};
+		const Sysdb__Attr *a = snap->attrs[i];
 
 		if (a->key[0] == '\0' || a->value[0] == '\0' ||
 		    (i > 0 && strcmp(snap->attrs[i - 1]->key, a->key) >= 0))
 			return fault_plain(f, -EPROTO, "attributes of a snapshot are out of order");
-		if (copy_text(a->key, &kv.key) < 0 || copy_text(a->value, &kv.value) < 0 ||
-		    vec_push(&s->attrs, kv) < 0) {
-			free(kv.key);
-			free(kv.value);
+		if (sys_state_append_attr(s, a->key, a->value) < 0)
 			return -ENOMEM;
-		}
 	}
 	return 0;
 }

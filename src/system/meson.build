@@ -1,6 +1,7 @@
 room_sources = files(
   'address.c',
   'attr_message.c',
+  'attr_table.c',
   'backup.c',
   'changes.c',
   'codec.c',

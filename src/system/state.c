@@ -60,16 +60,12 @@ sys_state_fini(struct sys_state *s)
 {
 	vec_foreach (&s->members, m)
 		sys_stored_unref(*m);
-	vec_foreach (&s->attrs, a) {
-		free(a->key);
-		free(a->value);
-	}
 	vec_foreach (&s->pools, p)
 		sys_state_pool_unref(*p);
 	vec_fini(&s->pools);
 	vec_fini(&s->members);
 	sys_uuid_index_fini(&s->by_uuid);
-	vec_fini(&s->attrs);
+	sys_state_attrs_fini(s);
 	s->domains = s->domains_borrowed ? NULL : sys_domain_free(s->domains);
 	s->new_leaves = sys_domain_free(s->new_leaves);
 }
@@ -97,64 +93,6 @@ member_slot(const struct sys_state *s, uint32_t rank)
 			hi = mid;
 	}
 	return lo;
-}
-
-static size_t
-attr_slot(const struct sys_state *s, const char *key)
-{
-	size_t lo = 0, hi = s->attrs.n;
-
-	while (lo < hi) {
-		size_t mid = lo + (hi - lo) / 2;
-
-		if (strcmp(s->attrs.v[mid].key, key) < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return lo;
-}
-
-const char *
-sys_state_attr(const struct sys_state *s, const char *key)
-{
-	size_t i = attr_slot(s, key);
-
-	return i < s->attrs.n && strcmp(s->attrs.v[i].key, key) == 0 ? s->attrs.v[i].value : NULL;
-}
-
-static int
-set_attr(struct sys_state *s, const char *key, const char *value)
-{
-	size_t        i      = attr_slot(s, key);
-	bool          exists = i < s->attrs.n && strcmp(s->attrs.v[i].key, key) == 0;
-	struct sys_kv kv     = {0};
-
-	if (value[0] == '\0') {
-		if (exists) {
-			free(s->attrs.v[i].key);
-			free(s->attrs.v[i].value);
-			vec_remove(&s->attrs, i);
-		}
-		return 0;
-	}
-	kv.value = strdup(value);
-	if (kv.value == NULL)
-		return -ENOMEM;
-	if (exists) {
-		free(s->attrs.v[i].value);
-		s->attrs.v[i].value = kv.value;
-		return 0;
-	}
-	kv.key = strdup(key);
-	if (kv.key == NULL || vec_push(&s->attrs, kv) < 0) {
-		free(kv.key);
-		free(kv.value);
-		return -ENOMEM;
-	}
-	memmove(&s->attrs.v[i + 1], &s->attrs.v[i], (s->attrs.n - 1 - i) * sizeof(kv));
-	s->attrs.v[i] = kv;
-	return 0;
 }
 
 static struct sys_domain *
@@ -307,10 +245,6 @@ apply_op(struct sys_state *s, const Sysdb__Op *op, uint64_t time_ns, bool *membe
 	case SYSDB__OP__OP_REMOVE_MEMBER:
 		*members = true;
 		return apply_remove(s, op->remove_member, f);
-	case SYSDB__OP__OP_SET_ATTR:
-		if (op->set_attr->key[0] == '\0')
-			return fault_plain(f, -EPROTO, "an attribute has no name");
-		return set_attr(s, op->set_attr->key, op->set_attr->value);
 	case SYSDB__OP__OP_NEXT_RANK:
 		if (op->next_rank < s->next_rank)
 			return fault_plain(f, -EPROTO,
@@ -330,15 +264,33 @@ apply_op(struct sys_state *s, const Sysdb__Op *op, uint64_t time_ns, bool *membe
 	}
 }
 
+/* Applies the effects at the start of ops that set attributes, and counts them in *ret_n. */
+static int
+apply_attrs(struct sys_state *s, Sysdb__Op *const *ops, size_t n_ops, size_t *ret_n, struct fault *f)
+{
+	size_t n = 0;
+
+	for (; n < n_ops && ops[n]->op_case == SYSDB__OP__OP_SET_ATTR; n++)
+		if (ops[n]->set_attr->key[0] == '\0')
+			return fault_plain(f, -EPROTO, "an attribute has no name");
+	*ret_n = n;
+	return sys_state_set_attrs(s, ops, n);
+}
+
 int
 sys_state_apply(struct sys_state *s, const Sysdb__Command *cmd, bool *changed_members,
 		struct fault *f)
 {
 	bool members = false;
 
-	for (size_t i = 0; i < cmd->n_ops; i++) {
-		int r = apply_op(s, cmd->ops[i], cmd->time_ns, &members, f);
+	for (size_t i = 0, n; i < cmd->n_ops; i += n) {
+		int r;
 
+		n = 1;
+		if (cmd->ops[i]->op_case == SYSDB__OP__OP_SET_ATTR)
+			r = apply_attrs(s, &cmd->ops[i], cmd->n_ops - i, &n, f);
+		else
+			r = apply_op(s, cmd->ops[i], cmd->time_ns, &members, f);
 		if (r < 0)
 			return r;
 	}
@@ -364,8 +316,7 @@ sys_state_fork(const struct sys_state *s, struct sys_state *ret)
 		r = sys_uuid_index_copy(&s->by_uuid, &c.by_uuid);
 	for (size_t i = 0; r == 0 && i < s->members.n; i++)
 		c.members.v[c.members.n++] = stored_ref(s->members.v[i]);
-	for (size_t i = 0; r == 0 && i < s->attrs.n; i++)
-		r = set_attr(&c, s->attrs.v[i].key, s->attrs.v[i].value);
+	sys_state_attrs_share(s, &c);
 	if (r == 0)
 		r = sys_state_pools_share(s, &c);
 	if (r < 0) {

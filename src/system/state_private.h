@@ -5,6 +5,7 @@
 
 #include "common/vec.h"
 #include "sysdb/sysdb.pb-c.h"
+#include "system/attr_usage.h"
 #include "system/domain.h"
 #include "system/member.h"
 #include "system/pool.h"
@@ -23,6 +24,9 @@ struct sys_state {
 	struct sys_uuid_index by_uuid;    /* the same */
 	VEC(struct sys_kv) attrs;         /* by key */
 	VEC(struct sys_pool *) pools;     /* by UUID */
+	struct sys_attr_usage user_attrs;
+	bool                  is_fork;
+	VEC(struct sys_kv) fork_attrs; /* the texts in attrs that a fork has made itself */
 	struct sys_domain *domains;
 	bool     domains_borrowed; /* they are those of the state this one was forked from */
 	/* Leaves that a fork has added while it borrows the tree; NULL: none. */
@@ -45,7 +49,6 @@ struct sys_member *sys_stored_new(void);
 void               sys_stored_unref(struct sys_member *m);
 
 struct sys_members sys_state_members(const struct sys_state *s);
-const char        *sys_state_attr(const struct sys_state *s, const char *key);
 
 /*
  * Applies one command whole. -EPROTO with f for one that makes no sense (then the state is
@@ -53,6 +56,18 @@ const char        *sys_state_attr(const struct sys_state *s, const char *key);
  */
 int sys_state_apply(struct sys_state *s, const Sysdb__Command *cmd, bool *changed_members,
 		    struct fault *f);
+
+/* ---- attributes in the state ---- */
+
+const char *sys_state_attr(const struct sys_state *s, const char *key);
+/* The index of the first attribute whose key is not less than `key`. */
+size_t sys_state_attr_slot(const struct sys_state *s, const char *key);
+/* Applies n > 0 effects that all set attributes. With -ENOMEM the state is unchanged. */
+int sys_state_set_attrs(struct sys_state *s, Sysdb__Op *const *ops, size_t n);
+/* For a key that is greater than all others. -ENOMEM. */
+int  sys_state_append_attr(struct sys_state *s, const char *key, const char *value);
+void sys_state_attrs_share(const struct sys_state *s, struct sys_state *fork);
+void sys_state_attrs_fini(struct sys_state *s);
 
 /* ---- pools in the state ---- */
 
@@ -118,6 +133,9 @@ void sys_txn_end(struct sys_txn *t);
 int sys_txn_put_member(struct sys_txn *t, const struct sys_member *m);
 int sys_txn_remove_member(struct sys_txn *t, uint32_t rank);
 int sys_txn_set_attr(struct sys_txn *t, const char *key, const char *value);
+/* Costs about as much as setting one. Of several changes of a key, the last counts. */
+struct sys_attr;
+int sys_txn_set_attrs(struct sys_txn *t, const struct sys_attr *attrs, size_t n);
 int sys_txn_set_next_rank(struct sys_txn *t, uint32_t next);
 int sys_txn_bump_map(struct sys_txn *t);
 int sys_txn_put_pool(struct sys_txn *t, const struct sys_pool *p);

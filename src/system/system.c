@@ -737,10 +737,17 @@ sys_db_attr(const struct sys_db *db, const char *key)
 void
 sys_db_attrs(const struct sys_db *db, const char *prefix, sys_attr_fn fn, void *arg)
 {
-	vec_foreach (&db->state.attrs, a) {
-		if (str_starts(a->key, prefix))
-			fn(a->key, a->value, arg);
-	}
+	const struct sys_state *s = &db->state;
+
+	for (size_t i = sys_state_attr_slot(s, prefix);
+	     i < s->attrs.n && str_starts(s->attrs.v[i].key, prefix); i++)
+		fn(s->attrs.v[i].key, s->attrs.v[i].value, arg);
+}
+
+struct sys_attr_usage
+sys_db_user_attr_usage(const struct sys_db *db)
+{
+	return db->state.user_attrs;
 }
 
 void

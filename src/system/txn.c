@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "system/state_private.h"
+#include "system/system.h"
 
 int
 sys_txn_begin(struct sys_txn *t, const struct sys_state *s, uint64_t now_ns, const char *action)
@@ -47,30 +48,36 @@ sys_txn_end(struct sys_txn *t)
 	sys_state_fini(&t->scratch);
 }
 
-/* Applies the effect alone to the scratch state, then keeps it. op is taken. */
+/* Applies n > 0 effects to the scratch state, then keeps them. They are taken; their array is not. */
+static int
+add_ops_take(struct sys_txn *t, Sysdb__Op **added, size_t n)
+{
+	Sysdb__Command part = SYSDB__COMMAND__INIT;
+	Sysdb__Op    **ops  = reallocarray(t->cmd->ops, t->cmd->n_ops + n, sizeof(*ops));
+	int            r    = -ENOMEM;
+
+	if (ops != NULL) {
+		t->cmd->ops  = ops;
+		part.time_ns = t->cmd->time_ns;
+		part.ops     = added;
+		part.n_ops   = n;
+		r            = sys_state_apply(&t->scratch, &part, NULL, NULL);
+	}
+	for (size_t i = 0; i < n; i++) {
+		if (r < 0) {
+			free_op(added[i]);
+			continue;
+		}
+		t->cmd->ops[t->cmd->n_ops++] = added[i];
+		t->bytes += sysdb__op__get_packed_size(added[i]);
+	}
+	return r;
+}
+
 static int
 add_op_take(struct sys_txn *t, Sysdb__Op *op)
 {
-	Sysdb__Command one = SYSDB__COMMAND__INIT;
-	Sysdb__Op    **ops = realloc(t->cmd->ops, (t->cmd->n_ops + 1) * sizeof(*ops));
-	int            r;
-
-	if (ops == NULL) {
-		free_op(op);
-		return -ENOMEM;
-	}
-	t->cmd->ops = ops;
-	one.time_ns = t->cmd->time_ns;
-	one.ops     = &op;
-	one.n_ops   = 1;
-	r           = sys_state_apply(&t->scratch, &one, NULL, NULL);
-	if (r < 0) {
-		free_op(op);
-		return r;
-	}
-	t->cmd->ops[t->cmd->n_ops++] = op;
-	t->bytes += sysdb__op__get_packed_size(op);
-	return 0;
+	return add_ops_take(t, &op, 1);
 }
 
 static Sysdb__Op *
@@ -110,26 +117,48 @@ sys_txn_remove_member(struct sys_txn *t, uint32_t rank)
 	return add_op_take(t, op);
 }
 
-int
-sys_txn_set_attr(struct sys_txn *t, const char *key, const char *value)
+static Sysdb__Op *
+new_attr_op(const struct sys_attr *attr)
 {
 	Sysdb__Op *op = new_op(SYSDB__OP__OP_SET_ATTR);
 
 	if (op == NULL)
-		return -ENOMEM;
+		return NULL;
 	op->set_attr = calloc(1, sizeof(*op->set_attr));
-	if (op->set_attr == NULL) {
+	if (op->set_attr != NULL) {
+		sysdb__attr__init(op->set_attr);
+		op->set_attr->key   = strdup(attr->key);
+		op->set_attr->value = strdup(attr->value);
+	}
+	if (op->set_attr == NULL || op->set_attr->key == NULL || op->set_attr->value == NULL) {
 		free_op(op);
+		return NULL;
+	}
+	return op;
+}
+
+int
+sys_txn_set_attrs(struct sys_txn *t, const struct sys_attr *attrs, size_t n)
+{
+	_cleanup_(freep) Sysdb__Op **ops = calloc(n + 1, sizeof(*ops));
+
+	if (ops == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++) {
+		ops[i] = new_attr_op(&attrs[i]);
+		if (ops[i] != NULL)
+			continue;
+		while (i-- > 0)
+			free_op(ops[i]);
 		return -ENOMEM;
 	}
-	sysdb__attr__init(op->set_attr);
-	op->set_attr->key   = strdup(key);
-	op->set_attr->value = strdup(value);
-	if (op->set_attr->key == NULL || op->set_attr->value == NULL) {
-		free_op(op);
-		return -ENOMEM;
-	}
-	return add_op_take(t, op);
+	return n > 0 ? add_ops_take(t, ops, n) : 0;
+}
+
+int
+sys_txn_set_attr(struct sys_txn *t, const char *key, const char *value)
+{
+	return sys_txn_set_attrs(t, &(struct sys_attr){.key = key, .value = value}, 1);
 }
 
 int

@@ -34,3 +34,13 @@ engine_has() { grep -q "group version is [0-9]*, $1 ranks" "$H/log/engine0.log";
 	[[ $output == *"[0-192] "*Joined* ]]
 	[[ $output == *"non-existent ranks $((RANKS + 1))-32000"* ]]
 }
+
+@test "thousands of attributes are set, read and deleted by one request each" {
+	keys=$(seq -s, -f 'k%g' 5000)
+	dmg system set-attr "${keys//,/:v,}:last"
+	dmg_json system get-attr "$keys" | jq -e '.response.attributes | length == 5000 and .k1 == "v" and .k5000 == "last"'
+	dmg system del-attr "$(seq -s, -f 'k%g' 2 4999)"
+	[ "$(dmg_json system get-attr | jq -c '.response.attributes | keys')" = '["k1","k5000"]' ]
+	run dmg system get-attr "$keys"
+	[[ $status = 1 && $output == *'unable to find system attribute'* ]]
+}

@@ -5,17 +5,20 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/crc.h"
 #include "common/keyval.h"
 #include "common/str.h"
 #include "mgmt/svc.pb-c.h"
 #include "mgmt/system.pb-c.h"
 #include "server/mgmt/mgmt_private.h"
+#include "system/attr_usage.h"
 
 /* Attributes of one request may take this much, keys and values together. */
 #define ATTRS_MAX_BYTES (256 * KIB)
 /* All attributes together, counted by entry_bytes(). get-attr must fit in one 4 MiB message. */
 #define TOTAL_MAX_BYTES (4000 * KIB)
 #define ENTRY_OVERHEAD  16
+#define FEW_KEYS        4096 /* for more, one pass over all attributes is quicker */
 
 /* Growth of the requests that are not committed yet. State loop only. */
 static size_t pending_bytes;
@@ -29,10 +32,10 @@ entry_bytes(const char *stored_key, const char *value)
 	return strlen(stored_key) - strlen(SYS_ATTR_USER) + strlen(value) + ENTRY_OVERHEAD;
 }
 
-static void
-count_entry(const char *key, const char *value, void *arg)
+static int
+compare_keys(const void *a, const void *b)
 {
-	*(size_t *)arg += entry_bytes(key, value);
+	return strcmp(((const struct sys_attr *)a)->key, ((const struct sys_attr *)b)->key);
 }
 
 /* A database that is already over the limit still accepts every change that does not grow it. */
@@ -40,15 +43,22 @@ static int
 check_total(const struct sys_db *db, const struct sys_attr *attrs, size_t n, size_t *ret_growth,
 	    struct fault *f)
 {
-	size_t growth = 0, total = pending_bytes;
+	struct sys_attr_usage used   = sys_db_user_attr_usage(db);
+	size_t                total  = used.bytes + used.count * ENTRY_OVERHEAD + pending_bytes;
+	size_t                growth = 0, n_set = 0;
+	_cleanup_(freep) struct sys_attr *set = calloc(n + 1, sizeof(*set));
 
-	for (size_t i = 0; i < n; i++) {
-		size_t before = entry_bytes(attrs[i].key, sys_db_attr(db, attrs[i].key));
+	if (set == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		if (!str_empty(attrs[i].value))
+			set[n_set++] = attrs[i];
+	qsort(set, n_set, sizeof(*set), compare_keys); /* searches in order stay in the cache */
+	for (size_t i = 0; i < n_set; i++) {
+		size_t before = entry_bytes(set[i].key, sys_db_attr(db, set[i].key));
 
-		growth += MAX(entry_bytes(attrs[i].key, attrs[i].value), before) - before;
+		growth += MAX(entry_bytes(set[i].key, set[i].value), before) - before;
 	}
-	if (growth > 0)
-		sys_db_attrs(db, SYS_ATTR_USER, count_entry, &total);
 	if (growth > 0 && total + growth > TOTAL_MAX_BYTES)
 		return fault_plain(f, -E2BIG,
 				   "the system's attributes would take %zu bytes, at most %llu are "
@@ -60,8 +70,8 @@ check_total(const struct sys_db *db, const struct sys_attr *attrs, size_t n, siz
 
 struct set_op {
 	struct srv_mgmt *s;
-	struct rpc_call   *call;
-	size_t             growth;
+	struct rpc_call *call;
+	size_t           growth;
 };
 
 static void
@@ -85,7 +95,7 @@ store_attrs(struct srv_mgmt *s, struct rpc_call *call, const struct sys_attr *at
 	struct set_op *op    = malloc(sizeof(*op));
 	struct fault   f     = FAULT_INIT;
 	size_t         bytes = 0, growth = 0;
-	int            r     = op == NULL ? -ENOMEM : 0;
+	int            r = op == NULL ? -ENOMEM : 0;
 
 	for (size_t i = 0; i < n; i++)
 		bytes += strlen(attrs[i].key) + strlen(attrs[i].value);
@@ -168,32 +178,93 @@ add_row(const char *key, const char *value, void *arg)
 		rows->error = -ENOMEM;
 }
 
+/* The keys of a long request, as a hash table. A search for each would miss the cache too often. */
+struct asked {
+	struct asked_key {
+		const char *key, *value;
+	}     *slots;
+	size_t mask;
+};
+
+static struct asked_key *
+slot_of(const struct asked *asked, const char *key)
+{
+	size_t i = crc32c(0, key, strlen(key)) & asked->mask;
+
+	while (asked->slots[i].key != NULL && !str_eq(asked->slots[i].key, key))
+		i = (i + 1) & asked->mask;
+	return &asked->slots[i];
+}
+
+static void
+offer_value(const char *key, const char *value, void *arg)
+{
+	struct asked_key *slot = slot_of(arg, key + strlen(SYS_ATTR_USER));
+
+	if (slot->key != NULL)
+		slot->value = value;
+}
+
+static int
+find_many(const struct sys_db *db, char *const *keys, size_t n, const char **values)
+{
+	struct asked                        asked = {.mask = 1};
+	_cleanup_(freep) struct asked_key **found = calloc(n, sizeof(*found));
+
+	while (asked.mask < n + n / 2)
+		asked.mask = asked.mask * 2 + 1;
+	asked.slots = found != NULL ? calloc(asked.mask + 1, sizeof(*asked.slots)) : NULL;
+	if (asked.slots == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++) {
+		found[i]      = slot_of(&asked, keys[i]);
+		found[i]->key = keys[i];
+	}
+	sys_db_attrs(db, SYS_ATTR_USER, offer_value, &asked);
+	for (size_t i = 0; i < n; i++)
+		values[i] = found[i]->value;
+	free(asked.slots);
+	return 0;
+}
+
+static int
+find_few(const struct sys_db *db, char *const *keys, size_t n, const char **values)
+{
+	for (size_t i = 0; i < n; i++) {
+		_cleanup_(freep) char *full = str_format(SYS_ATTR_USER "%s", keys[i]);
+
+		if (full == NULL)
+			return -ENOMEM;
+		values[i] = sys_db_attr(db, full);
+	}
+	return 0;
+}
+
 /* Reserved names are not there for users: they come back as not found too. */
 static int
 add_asked(const struct sys_db *db, char *const *keys, size_t n, struct rows *rows, struct fault *f)
 {
-	size_t bytes = 0;
+	_cleanup_(freep) const char **values = calloc(n + 1, sizeof(*values));
+	size_t                        bytes  = 0;
 
+	if (values == NULL || vec_reserve(&rows->list, n + 1) < 0 ||
+	    (n > FEW_KEYS ? find_many : find_few)(db, keys, n, values) < 0)
+		return -ENOMEM;
 	for (size_t i = 0; i < n; i++) {
-		_cleanup_(freep) char *full  = str_format(SYS_ATTR_USER "%s", keys[i]);
-		const char            *value = full == NULL ? NULL : sys_db_attr(db, full);
 		Mgmt__SystemGetAttrResp__AttributesEntry row =
 		    MGMT__SYSTEM_GET_ATTR_RESP__ATTRIBUTES_ENTRY__INIT;
 
-		if (full == NULL)
-			return -ENOMEM;
-		if (value == NULL)
+		if (values[i] == NULL)
 			return fault_plain(
 			    f, -ENOENT, "unable to find system attribute with key \"%s\"", keys[i]);
-		bytes += entry_bytes(full, value);
+		bytes += strlen(keys[i]) + strlen(values[i]) + ENTRY_OVERHEAD;
 		if (bytes > TOTAL_MAX_BYTES)
 			return fault_plain(f, -E2BIG,
 					   "one request may read at most %llu bytes of attributes",
 					   TOTAL_MAX_BYTES);
-		row.key   = keys[i];
-		row.value = (char *)(uintptr_t)value;
-		if (vec_push(&rows->list, row) < 0)
-			return -ENOMEM;
+		row.key                      = keys[i];
+		row.value                    = (char *)(uintptr_t)values[i];
+		rows->list.v[rows->list.n++] = row;
 	}
 	return 0;
 }
