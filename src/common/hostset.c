@@ -337,59 +337,34 @@ hostset_each(const struct hostset *s, host_fn fn, void *arg)
 	return r;
 }
 
-/*
- * Splits `other` at the borders of `s` and appends the parts that are outside `s`.
- */
-static int
-select_parts(const struct hostset *s, const struct hostset *other, struct host_ranges *out)
+static bool
+holds_range(const struct hostset *s, const struct host_range *r)
 {
-	settle(s);
-	settle(other);
-	vec_foreach (&other->ranges, r) {
-		struct host_range part = *r;
+	for (uint64_t n = r->lo;;) {
+		size_t i = find_range(&s->ranges, r, text_len(r), n);
 
-		if (!r->numbered) {
-			if (find_range(&s->ranges, r, 0, 0) == HOST_RANGE_END &&
-			    host_ranges_add(out, r) < 0)
-				return -ENOMEM;
-			continue;
-		}
-		for (uint64_t n = r->lo;; n = part.hi + 1) {
-			size_t i = find_range(&s->ranges, r, text_len(r), n);
-
-			part.lo = n;
-			part.hi = r->hi;
-			if (i != HOST_RANGE_END) {
-				part.hi = MIN(r->hi, s->ranges.v[i].hi);
-			} else {
-				/* up to the next range of s in the same group */
-				vec_foreach (&s->ranges, q)
-					if (host_range_akin(q, r) && text_len(q) == text_len(r) &&
-					    q->lo > n)
-						part.hi = MIN(part.hi, q->lo - 1);
-			}
-			if (i == HOST_RANGE_END && host_ranges_add(out, &part) < 0)
-				return -ENOMEM;
-			if (part.hi == r->hi)
-				break;
-		}
+		if (i == HOST_RANGE_END)
+			return false;
+		if (!r->numbered || s->ranges.v[i].hi >= r->hi)
+			return true;
+		n = s->ranges.v[i].hi + 1;
 	}
-	return 0;
 }
 
 int
 hostset_within(const struct hostset *s, const char *text, bool *ret, struct fault *f)
 {
-	_cleanup_(host_ranges_fini) struct host_ranges outside = {0};
-	struct hostset                                *other   = NULL;
-	int                                            r       = hostset_parse(text, &other, f);
+	struct hostset *other = NULL;
+	int             r     = hostset_parse(text, &other, f);
 
-	if (r == 0)
-		r = select_parts(s, other, &outside);
-	other = hostset_free(other);
-	if (r == 0)
-		*ret = outside.n == 0;
-	return r;
+	if (r < 0)
+		return r;
+	settle(s);
+	*ret = true;
+	vec_foreach (&other->ranges, range)
+		*ret = *ret && holds_range(s, range);
+	hostset_free(other);
+	return 0;
 }
 
 /* ---- hosts with ports ---- */

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Many hosts that join one server at once, played by storm, which checks each answer.
 load lib
+load pools
 
 setup() { H=; SERVER_PID=; EXTRA_PIDS=; HOST_PORT=; }
 teardown() { end_host; }
@@ -89,4 +90,18 @@ figure() { awk -v name="$1" '$1 == name { print $2 }' <<<"$output"; }
 	wait_until 120 dead
 	peak=$(awk '$1 == "VmHWM:" { print $2 }' "/proc/$(engine_pids)/status")
 	[ "$peak" -lt 200000 ]
+}
+
+@test "a pool on more ranks than one range may name, and a drain of too many of them" {
+	new_host
+	script_engine
+	start_server --auto-format
+	await_ranks 1
+	storm join --hosts 65 --engines 256 --try-ms 100000
+	[ "$status" = 0 ]
+	dmg pool create --scm-size=32MB tank
+	dmg pool create --scm-size=32MB vat
+	answer PoolQuery '{"enabled_ranks": "0-9999,10000-16640"}'
+	run dmg system drain --ranks 0-9999,10000-16640
+	[[ $status = 1 && $output == *'more than 32768 pairs'* ]]
 }

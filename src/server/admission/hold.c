@@ -1,5 +1,5 @@
 /*
- * Calls that wait before their handler: for names in them to become addresses, and, when they need the
+ * Calls that wait before their handler: for their host lists to be resolved, and, when they need the
  * leader, for a majority to confirm that this is still it. They come to the gate again afterwards.
  *
  * The confirmation is an empty log entry. One serves all calls that came before it ended, and holds for half
@@ -10,6 +10,7 @@
 #include "common/log.h"
 #include "common/str.h"
 #include "server/admission/admission_private.h"
+#include "server/request/long_lists.h"
 
 /* A log that takes no entry for so long: the calls are answered. */
 #define CONFIRM_MS 10000
@@ -24,8 +25,8 @@ static void
 confirmed(int err, void *result, void *arg)
 {
 	struct srv_admission *s     = arg;
-	struct srv_holds   holds = s->holds;
-	struct fault       f     = FAULT_INIT;
+	struct srv_holds      holds = s->holds;
+	struct fault          f     = FAULT_INIT;
 
 	s->holds.waiting    = (__typeof__(s->holds.waiting)){0};
 	s->holds.confirming = false;
@@ -49,7 +50,7 @@ static void
 confirm_late(struct loop_timer *t, void *arg)
 {
 	struct srv_admission *s = arg;
-	struct fault       f = FAULT_INIT;
+	struct fault          f = FAULT_INIT;
 
 	fault_plain(
 	    &f, -ETIMEDOUT,
@@ -79,10 +80,22 @@ hold_for_leadership(struct srv_admission *s, struct rpc_call *call)
 	return true;
 }
 
+static bool
+hold_for_hosts(struct srv_admission *s, struct rpc_call *call, const char *hosts)
+{
+	const struct sys_db *db      = srv_db_get(s->database);
+	struct sys_members   members = db != NULL ? sys_db_members(db) : (struct sys_members){0};
+
+	if (!srv_host_list_is_long(hosts))
+		return srv_names_learn(s->names, hosts, resume, call) == 0;
+	return srv_long_lists_prepare(srv_names_long_lists(s->names), hosts, &members, resume,
+				      call) == 0;
+}
+
 bool
 srv_hold(struct srv_admission *s, struct rpc_call *call, const char *hosts, bool needs_leader)
 {
-	bool held = !str_empty(hosts) && srv_names_learn(s->names, hosts, resume, call) == 0;
+	bool held = !str_empty(hosts) && hold_for_hosts(s, call, hosts);
 
 	held = held || (needs_leader && hold_for_leadership(s, call));
 	if (held)

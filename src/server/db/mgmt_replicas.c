@@ -16,6 +16,7 @@
 #include "server/db/db_lifecycle.h"
 #include "server/db/db_notices.h"
 #include "server/db/db_private.h"
+#include "server/request/host_list.h"
 #include "server/request/call.h"
 #include "server/request/names.h"
 
@@ -101,10 +102,10 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	resp.state = state_of(s);
 	if (str_empty(req->address) && failed_to_open(s))
 		resp.state = REPLICAS__STATE__FAILED;
-	resp.age_ms   = UINT64_MAX;
-	resp.fenced   = s->life.state == SRV_LIFE_FENCED;
+	resp.age_ms      = UINT64_MAX;
+	resp.fenced      = s->life.state == SRV_LIFE_FENCED;
 	resp.host_system = har_harness_system_id(s->harness);
-	resp.standing = standing_of(s, req->address);
+	resp.standing    = standing_of(s, req->address);
 	if (resp.state == REPLICAS__STATE__TAKING_OVER) {
 		const struct srv_upstream *u = &s->life.vote.own;
 
@@ -114,7 +115,7 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 		takeover.written_ns   = u->position.written_ns;
 		takeover.ballot       = u->ballot;
 		takeover.is_candidate = u->is_candidate;
-		resp.takeover = &takeover;
+		resp.takeover         = &takeover;
 	}
 	if (srv_life_is_open(&s->life)) {
 		sys_db_info(s->db, &info);
@@ -346,8 +347,8 @@ check_system(struct change *c, const Replicas__ReplicaStatusResp *m)
 
 	if (!leads && srv_history_same_system(ours, theirs))
 		return;
-	fault_plain(&c->fault, -EEXIST, "%s %s: it is of system %s, and this is system %s", c->address,
-		    leads ? "leads a system of its own" : "belongs to another system",
+	fault_plain(&c->fault, -EEXIST, "%s %s: it is of system %s, and this is system %s",
+		    c->address, leads ? "leads a system of its own" : "belongs to another system",
 		    sys_identity_text(theirs, their_text), sys_identity_text(ours, our_text));
 	fault_resolve(&c->fault, "check the address; if that system is no longer needed, erase it "
 				 "(dmg system erase, sent to that host), then repeat the command");
@@ -483,10 +484,14 @@ parse_address(const struct srv_db *s, const char *hosts, char ret[SYS_ADDR_SIZE]
 {
 	char      **list = NULL;
 	size_t      n    = 0;
-	int         r    = hostlist_with_port(&hosts, 1, (uint16_t)s->cfg->port, &list, &n, f);
 	const char *ip;
 	size_t      len;
+	int         r;
 
+	if (srv_host_list_is_long(hosts))
+		return fault_plain(f, -EINVAL, "one replica at a time: \"%.200s\" is a list",
+				   hosts);
+	r = hostlist_with_port(&hosts, 1, (uint16_t)s->cfg->port, &list, &n, f);
 	if (r < 0)
 		return r;
 	if (n != 1) {

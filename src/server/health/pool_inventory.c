@@ -183,7 +183,7 @@ fold_shards(const struct srv_stray_shard *shards, size_t n, struct srv_unlisted_
 		for (; i < n && str_eq(shards[i].pool.s, uuid->s); i++)
 			(void)rank_set_add(&ranks, shards[i].rank); /* the pool is named anyway */
 		pool->uuid  = strdup(uuid->s);
-		pool->ranks = rank_set_text(&ranks);
+		pool->ranks = rank_set_wire_text(&ranks);
 		if (pool->uuid == NULL || pool->ranks == NULL)
 			return -ENOMEM;
 	}

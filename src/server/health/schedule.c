@@ -102,7 +102,7 @@ pool_has_problem(const struct srv_health_pool *pool)
 }
 
 static void
-queue_for_request(struct srv_health *s, bool all)
+queue_for_request(struct srv_health *s, bool all, bool hosts_only)
 {
 	size_t retries = 0;
 
@@ -116,6 +116,8 @@ queue_for_request(struct srv_health *s, bool all)
 		      retries++ < SMALL_HOSTS)))
 			host->check.awaited = true;
 	}
+	if (hosts_only)
+		return;
 	retries = 0;
 	vec_foreach (&s->pools, entry) {
 		struct srv_health_pool *pool = *entry;
@@ -280,7 +282,7 @@ srv_get_system_facts(struct rpc_call *call, const ProtobufCMessage *req, void *a
 	}
 	if (s->requests.n == 1)
 		s->recheck_ms = now_ms + RECHECK_MS;
-	queue_for_request(s, all);
+	queue_for_request(s, all, ((const Health__SystemFactsReq *)req)->hosts_only);
 	srv_schedule_soon(s);
 }
 

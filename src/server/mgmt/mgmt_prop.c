@@ -45,8 +45,10 @@ make_attr(const char *key, const char *value, struct sys_attr *ret, struct fault
 struct set_op {
 	struct srv_mgmt      *s;
 	struct rpc_call      *call;
-	Mgmt__PoolSetPropReq *req; /* NULL: nothing */
-	Mgmt__DaosResp        resp; /* collects the warnings of pools */
+	Mgmt__PoolSetPropReq *req;    /* NULL: nothing */
+	Mgmt__DaosResp        resp;   /* collects the warnings of pools */
+	struct strbuf         missed; /* the pools that did not take it */
+	int32_t               status; /* of the first of them */
 };
 
 static void
@@ -57,6 +59,7 @@ set_finish(struct set_op *op, const struct rpc_status *failed)
 	else
 		rpc_call_reply(op->call, &op->resp.base);
 	pool_ext_clear(&op->resp.base);
+	strbuf_fini(&op->missed);
 	if (op->req != NULL)
 		mgmt__pool_set_prop_req__free_unpacked(op->req, NULL);
 	free(op);
@@ -65,24 +68,34 @@ set_finish(struct set_op *op, const struct rpc_status *failed)
 static void
 pools_set(const struct rpc_status *failed, void *arg)
 {
+	struct set_op    *op = arg;
 	struct rpc_status st = RPC_STATUS_INIT;
 
-	if (failed != NULL && failed->detail == RPC_DETAIL_DAOS_STATUS) {
-		rpc_status_set(&st, RPC_UNKNOWN, "SystemSetProp: %d\n", failed->daos_status);
+	if (failed == NULL && op->status != 0) {
+		rpc_status_set(
+		    &st, RPC_UNKNOWN,
+		    "SystemSetProp: %d: these pools did not take it, all others did: %.400s",
+		    op->status, strbuf_str(&op->missed));
 		failed = &st;
 	}
-	set_finish(arg, failed);
+	set_finish(op, failed);
 	rpc_status_fini(&st);
 }
 
-/* The first pool that does not take it ends the request. */
+/* What a pool answers is a result; that nobody could be asked ends the request. */
 static int
 pool_set(const struct srv_walk_step *step, const struct rpc_status *failed,
 	 const ProtobufCMessage *resp, void *arg)
 {
 	struct set_op *op = arg;
 
-	return failed != NULL ? -EIO : pool_ext_copy(&op->resp.base, resp);
+	if (failed == NULL)
+		return pool_ext_copy(&op->resp.base, resp);
+	if (failed->detail != RPC_DETAIL_DAOS_STATUS)
+		return -EIO;
+	strbuf_addf(&op->missed, "%s%s", op->status != 0 ? ", " : "", step->pool);
+	op->status = op->status ?: failed->daos_status;
+	return 0;
 }
 
 static int
@@ -157,6 +170,21 @@ pool_request(char *sys, const struct sys_attr *attrs, size_t n, Mgmt__PoolSetPro
 	return r;
 }
 
+/* A property that is named again takes the place of the first, so that no pool gets it twice. */
+static void
+add_attr_take(struct sys_attr *attrs, size_t *n, struct sys_attr attr)
+{
+	size_t i = 0;
+
+	while (i < *n && !str_eq(attrs[i].key, attr.key))
+		i++;
+	if (i == *n)
+		(*n)++;
+	free((char *)(uintptr_t)attrs[i].key);
+	free((char *)(uintptr_t)attrs[i].value);
+	attrs[i] = attr;
+}
+
 void
 srv_system_set_prop(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
@@ -168,10 +196,12 @@ srv_system_set_prop(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 	size_t                        n     = 0;
 	int                           r     = attrs == NULL || op == NULL ? -ENOMEM : 0;
 
-	while (r == 0 && n < req->n_properties) {
-		r = make_attr(req->properties[n]->key, req->properties[n]->value, &attrs[n], &f);
+	for (size_t i = 0; r == 0 && i < req->n_properties; i++) {
+		struct sys_attr attr = {0};
+
+		r = make_attr(req->properties[i]->key, req->properties[i]->value, &attr, &f);
 		if (r == 0)
-			n++;
+			add_attr_take(attrs, &n, attr);
 	}
 	if (r == 0) {
 		*op = (struct set_op){.s = s, .call = call, .resp = MGMT__DAOS_RESP__INIT};
@@ -231,7 +261,7 @@ void
 srv_system_get_prop(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Mgmt__SystemGetPropReq             *req  = (const Mgmt__SystemGetPropReq *)msg;
-	const struct srv_mgmt        *s    = arg;
+	const struct srv_mgmt                    *s    = arg;
 	Mgmt__SystemGetPropResp                   resp = MGMT__SYSTEM_GET_PROP_RESP__INIT;
 	Mgmt__SystemGetPropResp__PropertiesEntry  rows[PROPS_MAX];
 	Mgmt__SystemGetPropResp__PropertiesEntry *list[PROPS_MAX];

@@ -237,9 +237,8 @@ is_up(const struct sys_member *m)
 	return m->state == SYS_MEMBER_READY || m->state == SYS_MEMBER_JOINED;
 }
 
-/* Without most of its replicas a service has no leader, which an engine notices only after a while. */
-static bool
-can_lead(const struct srv_pools *s, const struct sys_pool *p)
+int
+srv_pool_check_quorum(const struct srv_pools *s, const struct sys_pool *p, struct rpc_status *ret)
 {
 	size_t up = 0;
 
@@ -248,7 +247,12 @@ can_lead(const struct srv_pools *s, const struct sys_pool *p)
 
 		up += m != NULL && is_up(m);
 	}
-	return up > p->n_replicas / 2;
+	if (up > p->n_replicas / 2)
+		return 0;
+	rpc_status_from_daos_reason(ret, -DER_NO_SERVICE,
+				    "the pool and its data are unavailable until a majority "
+				    "of its service ranks run (`dmg pool list -nv` shows them)");
+	return -EHOSTUNREACH;
 }
 
 /* The ranks of the pool's service that can be asked, unless the request names some. */
@@ -313,14 +317,10 @@ prepare(struct pool_call *c, bool locked, struct rpc_status *ret)
 		r = srv_set_text(id_of(c->req), c->pool.s);
 	if (r == 0)
 		r = fill_svc_ranks(c->s, p, c->req, &f);
-	if (r < 0) {
+	if (r < 0)
 		srv_error_status(r, &f, ret);
-	} else if (c->m->hurries && !can_lead(c->s, p)) {
-		rpc_status_from_daos_reason(ret, -DER_NO_SERVICE,
-					    "the pool and its data are unavailable until a majority "
-					    "of its service ranks run (`dmg pool list -nv` shows them)");
-		r = -EHOSTUNREACH;
-	}
+	else if (c->m->hurries)
+		r = srv_pool_check_quorum(c->s, p, ret);
 	return r;
 }
 
@@ -338,8 +338,8 @@ notify_map_request(const struct pool_call *c)
 
 	if (c->s->on_map_request != NULL && (is_drain || c->m->drpc == DRPC_MGMT_POOL_EXCLUDE ||
 					     c->m->drpc == DRPC_MGMT_POOL_REINTEGRATE))
-		c->s->on_map_request(&c->pool, *(uint32_t *)field_of(c->req, "rank", NULL), is_drain,
-				     c->s->on_map_request_arg);
+		c->s->on_map_request(&c->pool, *(uint32_t *)field_of(c->req, "rank", NULL),
+				     is_drain, c->s->on_map_request_arg);
 }
 
 static void

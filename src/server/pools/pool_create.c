@@ -49,7 +49,7 @@ static void
 finish(struct srv_create *c, const struct rpc_status *failed, const Mgmt__PoolCreateResp *resp)
 {
 	struct srv_pools *s = c->s;
-	char               text[1200];
+	char              text[1200];
 
 	if (c->locked)
 		srv_pool_unlock(s, &c->pool);
@@ -119,9 +119,9 @@ leftover_gone(const struct rpc_status *failed, void *arg)
 static void
 existing_known(const struct rpc_status *failed, ProtobufCMessage *msg, void *arg)
 {
-	struct srv_create         *c    = arg;
-	const Mgmt__PoolQueryResp *q    = (const Mgmt__PoolQueryResp *)msg;
-	Mgmt__PoolCreateResp       resp = MGMT__POOL_CREATE_RESP__INIT;
+	struct srv_create         *c     = arg;
+	const Mgmt__PoolQueryResp *q     = (const Mgmt__PoolQueryResp *)msg;
+	Mgmt__PoolCreateResp       resp  = MGMT__POOL_CREATE_RESP__INIT;
 	const struct sys_pool     *p     = srv_db_get(c->s->database) == NULL
 					       ? NULL
 					       : sys_db_pool(srv_db_get(c->s->database), &c->pool);
@@ -419,7 +419,7 @@ make_record(const struct srv_create *c, const char *label, struct sys_pool *ret)
 	}
 	memcpy(ret->tier_bytes, c->req->tier_bytes, sizeof(ret->tier_bytes));
 	ret->label = strdup(label);
-	ret->ranks = r == 0 ? rank_set_text(&ranks) : NULL;
+	ret->ranks = r == 0 ? rank_set_wire_text(&ranks) : NULL;
 	rank_set_fini(&ranks);
 	return ret->label != NULL && ret->ranks != NULL ? 0 : -ENOMEM;
 }
@@ -547,8 +547,8 @@ remove_record(struct srv_create *c, const struct refusal *why)
 static void
 explain_refusal(const Mgmt__PoolCreateReq *req, const Mgmt__PoolCreateResp *resp, struct fault *f)
 {
-	_cleanup_(pool_ext_freep) Embedded__PoolExtension *ext = NULL;
-	const Mgmt__PoolProperty *rd_fac = find_property(req, PROP_RD_FAC);
+	_cleanup_(pool_ext_freep) Embedded__PoolExtension *ext    = NULL;
+	const Mgmt__PoolProperty                          *rd_fac = find_property(req, PROP_RD_FAC);
 	/* The tree is one word of flags, three for the root and for each domain, then the ranks. */
 	size_t n_domains = (req->n_fault_domains - 1 - req->n_ranks) / 3 - 1;
 
@@ -694,10 +694,10 @@ next_create(struct srv_pools *s)
 void
 srv_pool_create_request(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_pools *s = arg;
-	struct srv_create *c;
-	struct fault       f = FAULT_INIT;
-	int                r = -ENOMEM;
+	struct srv_pools          *s = arg;
+	struct srv_create         *c;
+	struct fault               f      = FAULT_INIT;
+	int                        r      = -ENOMEM;
 	const Mgmt__PoolCreateReq *req    = (const Mgmt__PoolCreateReq *)msg;
 	struct rpc_status          failed = RPC_STATUS_INIT;
 

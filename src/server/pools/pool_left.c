@@ -34,7 +34,7 @@ srv_pool_absent(const struct srv_pools *s, const uint32_t *ranks, size_t n, char
 	struct rank_set absent = RANK_SET_INIT;
 	int             r      = find_absent(srv_db_get(s->database), ranks, n, &absent);
 
-	*ret = r == 0 ? rank_set_text(&absent) : NULL;
+	*ret = r == 0 ? rank_set_wire_text(&absent) : NULL;
 	rank_set_fini(&absent);
 	return *ret != NULL ? 0 : -ENOMEM;
 }
@@ -46,8 +46,7 @@ count(const char *key, const char *value, void *arg)
 }
 
 static int
-set_left(struct srv_pools *s, const struct uuid *pool, const char *ranks, sys_done_cb cb,
-	 void *arg)
+set_left(struct srv_pools *s, const struct uuid *pool, const char *ranks, sys_done_cb cb, void *arg)
 {
 	_cleanup_(freep) char *key = str_format(SYS_ATTR_POOL_LEFT "%s", pool->s);
 
@@ -67,8 +66,7 @@ get_left(const struct srv_pools *s, const struct uuid *pool)
 
 /* Adds to those that are written down already. */
 static int
-add_left(struct srv_pools *s, const struct uuid *pool, const char *ranks, sys_done_cb cb,
-	 void *arg)
+add_left(struct srv_pools *s, const struct uuid *pool, const char *ranks, sys_done_cb cb, void *arg)
 {
 	const char            *before = get_left(s, pool);
 	struct rank_set        all = RANK_SET_INIT, old = RANK_SET_INIT;
@@ -80,7 +78,7 @@ add_left(struct srv_pools *s, const struct uuid *pool, const char *ranks, sys_do
 	if (r == 0)
 		r = rank_set_merge(&all, &old);
 	if (r == 0)
-		text = rank_set_text(&all);
+		text = rank_set_wire_text(&all);
 	rank_set_fini(&all);
 	rank_set_fini(&old);
 	return text == NULL ? -ENOMEM : set_left(s, pool, text, cb, arg);
@@ -111,9 +109,9 @@ srv_pool_note_left(struct srv_pools *s, const struct uuid *pool, const char *ran
 
 struct srv_left {
 	struct srv_pools *s;
-	struct uuid        pool;
-	struct rank_set    told;
-	struct rank_set    others; /* still away */
+	struct uuid       pool;
+	struct rank_set   told;
+	struct rank_set   others; /* still away */
 };
 
 static void
@@ -148,8 +146,9 @@ static void
 told(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 {
 	struct srv_left       *l     = arg;
-	_cleanup_(freep) char *ranks = rank_set_text(&l->told), *rest = rank_set_text(&l->others);
-	int                    r = -EIO;
+	_cleanup_(freep) char *ranks = rank_set_wire_text(&l->told),
+			      *rest  = rank_set_wire_text(&l->others);
+	int r                        = -EIO;
 
 	if (err == 0 && srv_pool_status(resp) == 0 && srv_db_get(l->s->database) != NULL &&
 	    rest != NULL)

@@ -42,9 +42,9 @@ struct srv_pools {
 	struct loop_timer *evict_timer;       /* made when first needed */
 	bool               evict_soon;        /* it runs */
 	struct loop_timer *check_timer;
-	bool               orphans; /* creations another leader began may be under way */
+	bool               orphans;        /* creations another leader began may be under way */
 	VEC(struct srv_search *) searches; /* see pool_leader.c */
-	struct srv_left   *left;    /* see pool_left.c */
+	struct srv_left   *left;           /* see pool_left.c */
 	struct loop_timer *left_timer;
 	VEC(struct srv_props_call *) props_calls; /* oldest first; see upcall_props.c */
 	struct ctl_ms_call *props_request;
@@ -90,6 +90,9 @@ struct srv_pool_opts {
  * *ret says why and cb never runs.
  */
 int srv_pool_call(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret);
+/* Fails if most service ranks are down, which an engine notices only after a long wait. */
+int srv_pool_check_quorum(const struct srv_pools *s, const struct sys_pool *p,
+			  struct rpc_status *ret);
 /* The handler of every gRPC method that is nothing but that. */
 void srv_pool_forward(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 
@@ -107,8 +110,7 @@ struct srv_destroy_opts {
 	void *arg;
 };
 /* Destroys a pool and then its record. If this fails *ret says why and cb never runs. */
-int  srv_pool_destroy(struct srv_pools *s, const struct srv_destroy_opts *o,
-		      struct rpc_status *ret);
+int srv_pool_destroy(struct srv_pools *s, const struct srv_destroy_opts *o, struct rpc_status *ret);
 void srv_pool_destroy_request(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 
 /* ---- pool_left.c: parts of destroyed pools on ranks that were away ---- */

@@ -10,11 +10,14 @@
 
 #define QUERY_ENABLED  0x4
 #define QUERY_DISABLED 0x8
+/* Each becomes a request to a pool and a result. More would not end before the caller's deadline. */
+#define PAIRS_MAX 32768
 
 struct search {
 	struct rank_set        wanted;
 	bool                   enabled;
 	bool                   for_drain;
+	size_t                 n_pairs; /* of a pool and a rank, in found */
 	struct srv_found_ranks found;
 	srv_ranks_cb           cb;
 	void                  *arg;
@@ -40,10 +43,28 @@ search_free(struct search *x)
 static void
 done(const struct rpc_status *failed, void *arg)
 {
-	struct search *x = arg;
+	struct search    *x      = arg;
+	struct rpc_status excess = RPC_STATUS_INIT;
+	struct fault      f      = FAULT_INIT;
 
+	if (x->n_pairs > PAIRS_MAX) {
+		(void)fault_set(&f, FAULT_SERVER_POOL_INVALID_RANKS,
+				"the request concerns more than %d pairs of a pool and a rank",
+				PAIRS_MAX);
+		fault_resolve(&f, "repeat the command for fewer ranks at a time");
+		rpc_status_from_fault(&excess, &f);
+		failed = &excess;
+	}
 	x->cb(failed, failed == NULL ? &x->found : NULL, x->arg);
+	rpc_status_fini(&excess);
 	search_free(x);
+}
+
+static int
+count_pairs(struct search *x, const struct rank_set *ranks)
+{
+	x->n_pairs += rank_set_count(ranks);
+	return x->n_pairs > PAIRS_MAX ? -E2BIG : 0;
 }
 
 static int
@@ -68,8 +89,8 @@ add_embedded_ranks(const struct search *x, const ProtobufCMessage *resp, struct 
 
 	if (ext == NULL || ext->values == NULL)
 		return r;
-	r = rank_set_parse(&more, x->enabled ? ext->values->used_ranks : ext->values->draining_ranks,
-			   NULL);
+	r = rank_set_parse(
+	    &more, x->enabled ? ext->values->used_ranks : ext->values->draining_ranks, NULL);
 	return r < 0 ? r : rank_set_merge(ranks, &more);
 }
 
@@ -87,18 +108,20 @@ queried(const struct srv_walk_step *step, const struct rpc_status *failed,
 		return -EIO;
 	if (failed != NULL) { /* the others are asked all the same */
 		(void)snprintf(x->found.unasked, sizeof(x->found.unasked), "%s", step->pool);
-		return add_unknown(x, step->pool);
+		return count_pairs(x, &x->wanted) ?: add_unknown(x, step->pool);
 	}
 	r = rank_set_parse(&has, x->enabled ? resp->enabled_ranks : resp->disabled_ranks, NULL);
 	if (r == 0 && x->for_drain)
 		r = add_embedded_ranks(x, msg, &has);
 	if (r == 0) {
-		rank_set_foreach(&has, rank)
+		rank_set_foreach(&x->wanted, rank)
 		{
-			if (r == 0 && rank_set_has(&x->wanted, (uint32_t)rank))
+			if (r == 0 && rank_set_has(&has, (uint32_t)rank))
 				r = rank_set_add(&hit, (uint32_t)rank);
 		}
 	}
+	if (r == 0)
+		r = count_pairs(x, &hit);
 	if (r == 0 && !rank_set_empty(&hit)) {
 		row.pool = strdup(step->pool);
 		r        = row.pool == NULL ? -ENOMEM : rank_set_array(&hit, &row.ranks, &row.n);
@@ -146,9 +169,9 @@ find_ranks(struct srv_pools *s, const uint32_t *ranks, size_t n, bool enabled, b
 	if (x == NULL)
 		return -ENOMEM;
 	x->for_drain = for_drain;
-	x->enabled = enabled;
-	x->cb      = cb;
-	x->arg     = arg;
+	x->enabled   = enabled;
+	x->cb        = cb;
+	x->arg       = arg;
 	for (size_t i = 0; r == 0 && i < n; i++)
 		r = rank_set_add(&x->wanted, ranks[i]);
 	w = srv_walk_new(s, &o);

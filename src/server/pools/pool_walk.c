@@ -1,11 +1,15 @@
 /*
- * Requests on several pools, one after the other.
+ * Requests on several pools, one after the other. A step that has to fail, because its pool or its
+ * rank is down, fails at once, so that it does not use up the time of the others.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "common/der.h"
 #include "control/ms.h"
 #include "server/pools/pool_private.h"
+
+#define REPLY_MS 1000 /* of the caller's time, kept for the reply */
 
 struct srv_walk {
 	struct srv_pools    *s;
@@ -20,11 +24,14 @@ static void next_step(void *arg);
 struct srv_walk *
 srv_walk_new(struct srv_pools *s, const struct srv_walk_opts *o)
 {
-	struct srv_walk *w = calloc(1, sizeof(*w));
+	struct srv_walk *w   = calloc(1, sizeof(*w));
+	uint64_t         now = loop_now_ms(s->loop);
 
 	if (w != NULL)
-		*w = (struct srv_walk){
-		    .s = s, .o = *o, .deadline_ms = loop_now_ms(s->loop) + o->time_ms};
+		*w = (struct srv_walk){.s           = s,
+				       .o           = *o,
+				       .deadline_ms = now + o->time_ms -
+						      MIN(o->time_ms / 10, (uint64_t)REPLY_MS)};
 	return w;
 }
 
@@ -112,47 +119,78 @@ relay(struct srv_walk *w, const struct srv_walk_step *step, uint64_t time_ms)
 	return ctl_ms_call(w->s->client, &o, NULL);
 }
 
+static int
+check_rank_runs(const struct srv_pools *s, uint32_t rank, struct rpc_status *ret)
+{
+	const struct sys_member *m = sys_db_member(srv_db_get(s->database), rank);
+	char                     reason[160];
+
+	if (m == NULL || m->state == SYS_MEMBER_JOINED || m->state == SYS_MEMBER_READY ||
+	    m->state == SYS_MEMBER_STARTING)
+		return 0;
+	(void)snprintf(
+	    reason, sizeof(reason),
+	    "rank %u does not run (it is %s); start it with `dmg system start --ranks %u`", rank,
+	    sys_member_state_name(m->state), rank);
+	rpc_status_from_daos_reason(ret, -DER_UNREACH, reason);
+	return -EHOSTUNREACH;
+}
+
+/* Fails, with the reason in *ret, if the step cannot succeed. */
+static int
+check_step(const struct srv_walk *w, const struct srv_walk_step *step, struct rpc_status *ret)
+{
+	const struct sys_pool *p = NULL;
+	struct uuid            uuid;
+	int                    r = 0;
+
+	if (loop_now_ms(w->s->loop) >= w->deadline_ms) {
+		rpc_status_set(ret, RPC_UNKNOWN, "no time was left for pool %s", step->pool);
+		return -ETIMEDOUT;
+	}
+	if (srv_pool_resolve(w->s, step->pool, &uuid, ret) == 0)
+		p = sys_db_pool(srv_db_get(w->s->database), &uuid);
+	rpc_status_fini(ret); /* the call reports a pool that has gone */
+	if (str_eq(step->method, "PoolReintegrate"))
+		r = check_rank_runs(w->s, step->rank, ret);
+	if (r == 0 && p != NULL && p->state == SYS_POOL_READY)
+		r = srv_pool_check_quorum(w->s, p, ret);
+	return r;
+}
+
+static void
+start_step(struct srv_walk *w, const struct srv_walk_step *step)
+{
+	uint64_t             left   = w->deadline_ms - loop_now_ms(w->s->loop);
+	struct rpc_status    failed = RPC_STATUS_INIT;
+	struct srv_pool_opts o      = {
+		 .method = step->method, .req = step->req, .time_ms = left, .cb = answered, .arg = w};
+	int r = w->o.relayed ? relay(w, step, left) : srv_pool_call(w->s, &o, &failed);
+
+	if (r < 0 && w->o.relayed)
+		srv_error_status(r, &(struct fault)FAULT_INIT, &failed);
+	if (r < 0)
+		finish(w, &failed);
+	rpc_status_fini(&failed);
+}
+
 static void
 next_step(void *arg)
 {
-	struct srv_walk            *w    = arg;
-	uint64_t                    now  = loop_now_ms(w->s->loop);
-	uint64_t                    left = w->deadline_ms > now ? w->deadline_ms - now : 0;
-	const struct srv_walk_step *step;
-	struct rpc_status           failed = RPC_STATUS_INIT;
-	struct fault                f      = FAULT_INIT;
-	int                         r      = 0;
+	struct srv_walk  *w      = arg;
+	struct rpc_status failed = RPC_STATUS_INIT;
+	struct fault      f      = FAULT_INIT;
 
 	if (w->at == w->steps.n) {
 		finish(w, NULL);
-		return;
-	}
-	step = &w->steps.v[w->at];
-	if (w->s->host->stopping || srv_db_get(w->s->database) == NULL) {
-		r = fault_plain(&f, -ECANCELED, "the server is shutting down");
-	} else if (left == 0) {
-		r = fault_plain(&f, -ETIMEDOUT, "no time was left for pool %s", step->pool);
-	} else if (w->o.relayed) {
-		r = relay(w, step, left);
-	} else {
-		struct srv_pool_opts o = {.method  = step->method,
-					  .req     = step->req,
-					  .time_ms = left,
-					  .cb      = answered,
-					  .arg     = w};
-
-		/* A service known to be away has answered; otherwise nobody could be asked. */
-		if (srv_pool_call(w->s, &o, &failed) < 0) {
-			if (failed.detail == RPC_DETAIL_DAOS_STATUS &&
-			    failed.daos_status == -DER_NO_SERVICE)
-				step_ended(w, &failed, NULL);
-			else
-				finish(w, &failed);
-		}
-	}
-	if (r < 0) {
-		srv_error_status(r, &f, &failed);
+	} else if (w->s->host->stopping || srv_db_get(w->s->database) == NULL) {
+		srv_error_status(fault_plain(&f, -ECANCELED, "the server is shutting down"), &f,
+				 &failed);
 		finish(w, &failed);
+	} else if (check_step(w, &w->steps.v[w->at], &failed) < 0) {
+		step_ended(w, &failed, NULL);
+	} else {
+		start_step(w, &w->steps.v[w->at]);
 	}
 	rpc_status_fini(&failed);
 }

@@ -1,6 +1,8 @@
 room_sources = files(
   'call.c',
   'gate.c',
+  'host_list.c',
+  'long_lists.c',
   'message.c',
   'names.c',
   'request_limits.c',

@@ -11,6 +11,7 @@
 #include "common/str.h"
 #include "common/vec.h"
 #include "common/version.h"
+#include "server/request/long_lists.h"
 
 #define FRESH_MS  60000 /* then a name is asked for again */
 #define KNOWN_MAX 32768 /* then all are forgotten */
@@ -34,7 +35,8 @@ struct job {
 struct srv_names {
 	struct loop *l;
 	VEC(struct known) known; /* by name */
-	struct job *jobs;
+	struct job            *jobs;
+	struct srv_long_lists *long_lists;
 };
 
 int
@@ -42,11 +44,19 @@ srv_names_new(struct loop *l, struct srv_names **ret)
 {
 	struct srv_names *n = calloc(1, sizeof(*n));
 
-	if (n == NULL)
+	if (n == NULL || srv_long_lists_new(l, &n->long_lists) < 0) {
+		free(n);
 		return -ENOMEM;
+	}
 	n->l = l;
 	*ret = n;
 	return 0;
+}
+
+struct srv_long_lists *
+srv_names_long_lists(const struct srv_names *n)
+{
+	return n->long_lists;
 }
 
 static void
@@ -167,6 +177,7 @@ srv_names_free(struct srv_names *n)
 		job_free(j);
 		done(arg);
 	}
+	srv_long_lists_free(n->long_lists);
 	forget_all(n);
 	vec_fini(&n->known);
 	free(n);

@@ -1,14 +1,12 @@
 /*
  * Which members a request means: ranks or hosts or all, and what of it does not exist.
  */
-#include <arpa/inet.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/hostlist.h"
 #include "common/ranks.h"
 #include "common/str.h"
+#include "server/request/long_lists.h"
 #include "server/request/resolve.h"
 
 static int
@@ -41,124 +39,44 @@ select_ranks(const struct sys_members *ms, const char *text, struct srv_selectio
 	return r;
 }
 
-/* Of several addresses, the lowest that a member has; NULL when no member has any. */
-static const char *
-member_address(const struct sys_members *ms, const struct loop_ip *ips, const char *port)
-{
-	const char *found  = NULL;
-	uint32_t    lowest = UINT32_MAX;
-
-	for (size_t i = 0; ips != NULL && ips->n_all > 1 && i < ips->n_all; i++) {
-		char ip[INET_ADDRSTRLEN], addr[SYS_ADDR_SIZE];
-
-		(void)inet_ntop(AF_INET, &ips->all[i], ip, sizeof(ip)); /* it fits */
-		(void)snprintf(addr, sizeof(addr), "%s%s", ip, port);
-		for (size_t k = 0; k < ms->n && ntohl(ips->all[i]) < lowest; k++) {
-			if (str_eq(ms->v[k]->addr, addr)) {
-				found  = ms->v[k]->addr;
-				lowest = ntohl(ips->all[i]);
-			}
-		}
-	}
-	return found;
-}
-
-/* "name:port" → "ip:port"; the text itself when the name has no address. */
-static char *
-numeric_address(const struct sys_members *ms, const struct srv_names *names, const char *host)
-{
-	size_t                 len  = strcspn(host, ":");
-	_cleanup_(freep) char *name = strndup(host, len);
-	const char            *ip   = name == NULL ? NULL : srv_names_find(names, name);
-	const char            *member;
-
-	if (name == NULL)
-		return NULL;
-	member = member_address(ms, srv_names_find_all(names, name), host + len);
-	if (member != NULL)
-		return strdup(member);
-	return ip == NULL ? strdup(host) : str_format("%s%s", ip, host + len);
-}
-
-/* The names as the request wrote them: `named` goes without the ports that were added. */
 static int
-absent_hosts(const struct hostset *named, char *const *hosts, const size_t *missing, size_t n,
-	     char **ret)
+match_short_list(const struct sys_members *ms, const struct srv_names *names, const char *text,
+		 struct srv_host_match *ret, struct fault *f)
 {
-	struct hostset *set = NULL;
-	int             r   = hostset_new(&set);
+	_cleanup_(srv_host_list_fini) struct srv_host_list list  = {0};
+	_cleanup_(freep) const struct loop_ip            **ips   = NULL;
+	_cleanup_(freep) const char                      **addrs = NULL;
+	int                                                r = srv_host_list_parse(text, &list, f);
 
-	for (size_t i = 0; r == 0 && i < n; i++) {
-		const char            *full  = hosts[missing[i]];
-		size_t                 len   = strcspn(full, ":");
-		_cleanup_(freep) char *bare  = strndup(full, len);
-		bool                   added = false;
-		uint32_t               port;
-
-		if (bare == NULL)
-			r = -ENOMEM;
-		else if (str_to_u32(full + len + 1, 10, &port) == 0 && port == DAOS_DEFAULT_PORT)
-			r = hostset_within(named, bare, &added, NULL);
-		if (r == 0)
-			r = hostset_insert(set, added ? bare : full, NULL);
-	}
-	if (r == 0) {
-		*ret = hostset_text(set);
-		r    = *ret == NULL ? -ENOMEM : 0;
-	}
-	(void)hostset_free(set);
-	return r;
-}
-
-/* Fills sel with the members at addrs, and missing with the indexes of the addresses without one. */
-static int
-select_addrs(const struct sys_members *ms, const char *const *addrs, size_t n,
-	     struct srv_selection *sel, size_t *missing, size_t *ret_n_missing)
-{
-	_cleanup_(freep) const char **sorted = calloc(MAX(n, ms->n) + 1, sizeof(*sorted));
-	size_t                        n_found;
-
-	if (sorted == NULL)
+	if (r < 0)
+		return r;
+	ips   = calloc(list.n + 1, sizeof(*ips));
+	addrs = calloc(ms->n + 1, sizeof(*addrs));
+	if (ips == NULL || addrs == NULL)
 		return -ENOMEM;
-	memcpy(sorted, addrs, n * sizeof(*sorted));
-	sys_addrs_sort(sorted, n);
-	sel->n         = sys_members_filter(ms, 0, NULL, 0, sorted, n, sel->v);
-	n_found        = sys_members_addrs(&(struct sys_members){.v = sel->v, .n = sel->n}, sorted);
-	*ret_n_missing = sys_addrs_absent(sorted, n_found, addrs, n, missing);
-	return 0;
+	for (size_t i = 0; i < list.n; i++)
+		if (list.names[i] != NULL)
+			ips[i] = srv_names_find_all(names, list.names[i]);
+	return srv_host_list_match(&list, ips, addrs, sys_members_addrs(ms, addrs), ret);
 }
 
 static int
 select_hosts(const struct sys_members *ms, const struct srv_names *names, const char *text,
 	     struct srv_selection *sel, struct fault *f)
 {
-	struct hostset *named = NULL;
-	char          **hosts = NULL, **addrs;
-	size_t         *missing;
-	size_t          n = 0, n_miss;
-	int             r;
+	_cleanup_(srv_host_match_fini) struct srv_host_match own   = {0};
+	const struct srv_host_match                         *match = &own;
+	int                                                  r =
+            names != NULL ? srv_long_lists_find(srv_names_long_lists(names), text, &match, f) : 1;
 
-	r = hostlist_with_port(&text, 1, DAOS_DEFAULT_PORT, &hosts, &n, f);
+	if (r == 1)
+		r = match_short_list(ms, names, text, &own, f);
 	if (r < 0)
 		return r;
-	addrs   = calloc(n + 1, sizeof(*addrs));
-	missing = calloc(n + 1, sizeof(*missing));
-	r       = addrs == NULL || missing == NULL ? -ENOMEM : hostset_parse(text, &named, f);
-	for (size_t i = 0; r == 0 && i < n; i++) {
-		addrs[i] = numeric_address(ms, names, hosts[i]);
-		r        = addrs[i] == NULL ? -ENOMEM : 0;
-	}
-	if (r == 0)
-		r = select_addrs(ms, (const char *const *)addrs, n, sel, missing, &n_miss);
-	if (r == 0)
-		r = absent_hosts(named, hosts, missing, n_miss, &sel->absent_hosts);
-	for (size_t i = 0; addrs != NULL && i < n; i++)
-		free(addrs[i]);
-	free(addrs);
-	free(missing);
-	(void)hostset_free(named);
-	hostlist_free_hosts(hosts, n);
-	return r;
+	if (match->n > 0)
+		sel->n = sys_members_filter(ms, 0, NULL, 0, match->addrs, match->n, sel->v);
+	sel->absent_hosts = strdup(match->absent);
+	return sel->absent_hosts == NULL ? -ENOMEM : 0;
 }
 
 int

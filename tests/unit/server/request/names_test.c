@@ -6,6 +6,8 @@
 
 #include <cmocka.h>
 
+#include "server/request/long_lists.h"
+
 struct fixture {
 	struct loop      *loop;
 	struct srv_names *names;
@@ -58,12 +60,49 @@ test_who_still_waits_is_called_at_the_end(void **state)
 	loop_free(fx.loop);
 }
 
+static void
+test_a_long_list_is_compared_beside_the_loop(void **state)
+{
+	static const char            text[] = "127.0.0.9:7,localhost,127.1.0.[1-250]";
+	struct sys_member            m[]    = {{.addr = "127.1.0.5:10001"},
+					       {.addr = "127.0.0.1:10001"},
+					       {.addr = "127.1.0.5:10001"},
+					       {.addr = "127.2.0.1:10001"}};
+	const struct sys_member     *v[]    = {&m[0], &m[1], &m[2], &m[3]};
+	const struct sys_members     all    = {.v = v, .n = ARRAY_SIZE(v)};
+	struct fixture               fx     = {0};
+	const struct srv_host_match *match;
+	struct srv_long_lists       *lists;
+
+	assert_true(srv_host_list_is_long("h[1-2000]"));
+	assert_false(srv_host_list_is_long("h[1-1000]"));
+	assert_int_equal(loop_new(&fx.loop) ?: srv_long_lists_new(fx.loop, &lists), 0);
+	assert_int_equal(srv_long_lists_prepare(lists, text, &all, learned, &fx), 0);
+	assert_int_equal(srv_long_lists_find(lists, text, &match, NULL), 1);
+	loop_run(fx.loop);
+	assert_int_equal(srv_long_lists_prepare(lists, text, &all, learned, &fx), 1);
+	assert_int_equal(srv_long_lists_find(lists, text, &match, NULL), 0);
+	assert_int_equal(match->n, 2);
+	assert_string_equal(match->addrs[0], "127.0.0.1:10001");
+	assert_string_equal(match->addrs[1], "127.1.0.5:10001");
+	assert_string_equal(match->absent, "127.0.0.9:7,127.1.0.[1-4,6-250]");
+
+	assert_int_equal(srv_long_lists_prepare(lists, "no[list", &all, learned, &fx), 0);
+	loop_run(fx.loop);
+	assert_int_equal(srv_long_lists_find(lists, "no[list", &match, NULL), -EINVAL);
+	assert_int_equal(srv_long_lists_prepare(lists, "127.0.0.1", &all, learned, &fx), 0);
+	assert_null(srv_long_lists_free(lists));
+	assert_int_equal(fx.done, 3);
+	loop_free(fx.loop);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_names_are_learned_and_kept),
 	    cmocka_unit_test(test_who_still_waits_is_called_at_the_end),
+	    cmocka_unit_test(test_a_long_list_is_compared_beside_the_loop),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
