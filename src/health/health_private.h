@@ -11,7 +11,8 @@ struct health_run {
 	size_t                     n_voters;
 	VEC(const Health__Host *) replicas; /* voters or not */
 	VEC(struct health_item) items;
-	int error; /* the first failure; checks do not test for it */
+	struct health_shared_loss *shared_loss; /* made for the first pool; see redundancy.c */
+	int                        error;       /* the first failure; checks do not test for it */
 };
 
 /* Only the summary and the fix are required. */
@@ -29,6 +30,8 @@ struct health_finding {
 
 /* Room for a summary or a fix. Longer texts are cut. */
 #define HEALTH_TEXT_SIZE 768
+
+void health_shared_loss_free(struct health_shared_loss *shared);
 
 /* ---- report.c ---- */
 

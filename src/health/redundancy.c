@@ -85,6 +85,111 @@ is_lost(const struct health_run *run, uint32_t number, const bool *stop, bool *a
 	return !health_rank_is_up(run, rank);
 }
 
+/*
+ * Thousands of pools may each have thousands of ranks. So the ranks are examined once, and a pool
+ * costs only as much as its rank sets have ranges.
+ */
+struct health_shared_loss {
+	struct rank_set kept;     /* not lost */
+	struct rank_set stopping; /* lost only by the stop */
+	struct rank_set failed;   /* of the previous pool */
+	size_t          failed_domains;
+};
+
+void
+health_shared_loss_free(struct health_shared_loss *shared)
+{
+	if (shared == NULL)
+		return;
+	rank_set_fini(&shared->kept);
+	rank_set_fini(&shared->stopping);
+	rank_set_fini(&shared->failed);
+	free(shared);
+}
+
+/* `stop` is the same for a whole run. NULL without memory. */
+static struct health_shared_loss *
+shared_loss(struct health_run *run, const bool *stop)
+{
+	struct health_shared_loss *shared = run->shared_loss;
+
+	if (shared != NULL)
+		return shared;
+	shared = run->shared_loss = calloc(1, sizeof(*shared));
+	health_note_error(run, shared == NULL ? -ENOMEM : 0);
+	for (size_t i = 0; shared != NULL && i < run->facts->n_ranks; i++) {
+		uint32_t rank     = run->facts->ranks[i]->rank;
+		bool     affected = false;
+
+		if (!is_lost(run, rank, stop, &affected))
+			health_note_error(run, rank_set_add(&shared->kept, rank));
+		else if (affected)
+			health_note_error(run, rank_set_add(&shared->stopping, rank));
+	}
+	return shared;
+}
+
+/* Adds those ranks of `set` to `out` that are in `other`, or else those that are not. */
+static void
+select_ranks(struct health_run *run, const struct rank_set *set, const struct rank_set *other,
+	     bool inside, struct rank_set *out)
+{
+	size_t k = 0;
+
+	vec_foreach (set, range) {
+		for (uint64_t lo = range->lo, hi; lo <= range->hi; lo = hi + 1) {
+			bool is_in;
+
+			while (k < other->n && other->v[k].hi < lo)
+				k++;
+			is_in = k < other->n && other->v[k].lo <= lo;
+			hi    = range->hi;
+			if (k < other->n)
+				hi = MIN(hi,
+					 (uint64_t)(is_in ? other->v[k].hi : other->v[k].lo - 1));
+			if (is_in == inside)
+				health_note_error(
+				    run, rank_set_add_range(out, (uint32_t)lo, (uint32_t)hi));
+		}
+	}
+}
+
+static size_t
+count_failed_domains(struct health_run *run, const struct rank_set *failed)
+{
+	struct health_shared_loss *shared = run->shared_loss;
+	bool                       same   = failed->n == shared->failed.n;
+
+	for (size_t i = 0; same && i < failed->n; i++)
+		same = failed->v[i].lo == shared->failed.v[i].lo &&
+		       failed->v[i].hi == shared->failed.v[i].hi;
+	if (!same) {
+		health_note_error(run, rank_set_copy(&shared->failed, failed));
+		shared->failed_domains = count_domains(run, failed);
+	}
+	return shared->failed_domains;
+}
+
+/* Stops counting once there are more than `enough`. */
+static size_t
+count_domains_up_to(struct health_run *run, const struct rank_set *ranks, size_t enough)
+{
+	_cleanup_(rank_set_fini) struct rank_set first = RANK_SET_INIT;
+	size_t                                   n = 0, next_count = enough + 1, count;
+
+	rank_set_foreach(ranks, rank)
+	{
+		health_note_error(run, rank_set_add(&first, (uint32_t)rank));
+		if (++n < next_count)
+			continue;
+		count = count_domains(run, &first);
+		if (count > enough)
+			return count;
+		next_count *= 4;
+	}
+	return count_domains(run, ranks);
+}
+
 static void
 parse_ranks(struct health_run *run, struct rank_set *set, const char *text)
 {
@@ -108,8 +213,12 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run,
 	_cleanup_(rank_set_fini) struct rank_set in_use = RANK_SET_INIT, dead = RANK_SET_INIT,
 						 failed = RANK_SET_INIT;
 	bool rebuilding = status->degraded || status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE;
-	size_t n_domains;
+	_cleanup_(rank_set_fini) struct rank_set stopping = RANK_SET_INIT;
+	const struct health_shared_loss         *shared   = shared_loss(run, stop);
+	size_t                                   n_domains;
 
+	if (shared == NULL)
+		return;
 	parse_ranks(run, &in_use, status->enabled_ranks);
 	parse_ranks(run, &loss->disabled, status->disabled_ranks);
 	parse_ranks(run, &dead, status->dead_ranks);
@@ -120,23 +229,23 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run,
 	if (has_partly_disabled_ranks(status, rank_set_count(&in_use),
 				      rank_set_count(&loss->disabled)))
 		health_note_error(run, rank_set_merge(&in_use, &loss->disabled));
-	rank_set_foreach(&in_use,
-			 rank) if (is_lost(run, (uint32_t)rank, stop, &loss->stop_affects_data) ||
-				   rank_set_has(&dead, (uint32_t)rank))
-	    health_note_error(run, rank_set_add(&loss->down, (uint32_t)rank));
+	select_ranks(run, &in_use, &shared->kept, false, &loss->down);
+	select_ranks(run, &in_use, &dead, true, &loss->down);
+	select_ranks(run, &in_use, &shared->stopping, true, &stopping);
+	loss->stop_affects_data = !rank_set_empty(&stopping);
 
 	health_note_error(run, rank_set_copy(&failed, &loss->down));
 	health_note_error(run, rank_set_merge(&failed, &loss->unrebuilt));
 	health_note_error(run, rank_set_merge(&in_use, &loss->unrebuilt));
 	loss->failed_ranks   = rank_set_count(&failed);
-	loss->failed_domains = count_domains(run, &failed);
+	loss->failed_domains = count_failed_domains(run, &failed);
 	/* The pool does not say where it rebuilds, so assume that it is another domain. */
 	if (stop != NULL && rebuilding && rank_set_empty(&loss->unrebuilt)) {
 		loss->failed_ranks++;
 		loss->failed_domains++;
 	}
 	/* A pool that has shrunk to n domains holds at most n copies. */
-	n_domains = count_domains(run, &in_use);
+	n_domains = count_domains_up_to(run, &in_use, status->rd_fac);
 	if (!status->single_copy && n_domains > 0)
 		loss->tolerated_domains = MIN((size_t)status->rd_fac, n_domains - 1);
 }
