@@ -13,6 +13,7 @@
 #include "control/control_private.h"
 #include "control/leader_watch.h"
 #include "control/message.h"
+#include "control/scout.h"
 #include "rpc/policy.h"
 #include "rpc/reuse.h"
 
@@ -20,6 +21,7 @@
 #define STRAGGLER_MS  150 /* how much slower than the best answer a better one may be */
 #define REPEAT_MIN_MS 250
 #define REPEAT_MAX_MS 2000
+#define SCOUT_MS      500 /* of silence, before the whole host list is searched */
 
 enum target_state {
 	TARGET_SPARE,
@@ -52,6 +54,9 @@ struct ctl_attempt {
 	size_t                   n_targets;
 	struct loop_timer       *timer;
 	struct ctl_leader_watch *watch; /* while a change is at a host */
+	struct ctl_scout        *scout;
+	bool                     scouted, all_down;
+	bool                     found_server; /* a host is up, whatever it has answered */
 	uint64_t                 begin_ms, hedge_ms, repeat_ms;
 	struct target           *final;  /* its answer ends the attempt at once */
 	struct target           *winner; /* the success with the highest data version */
@@ -231,6 +236,8 @@ record_failure(struct target *t, const struct rpc_status *status)
 	bool                had_change = is_change(a) && t->state == TARGET_SENT;
 	enum ctl_weight     weight     = ctl_status_weight(status);
 
+	if (!ctl_status_is_connection(status) && !(status->local && ctl_status_may_pass(status)))
+		a->found_server = true;
 	end_target(t);
 	if (status->code == RPC_DEADLINE_EXCEEDED)
 		ctl_status_timeout(&t->status, a->opts.method, t->host, a->opts.limit_ms, NULL);
@@ -277,6 +284,7 @@ on_checked(const struct rpc_status *status, const ProtobufCMessage *resp, void *
 	const struct rpc_request *r = TAKE_PTR(t->check);
 
 	t->alive = status->code == RPC_OK;
+	t->attempt->found_server |= t->alive;
 	if (t->alive)
 		(void)snprintf(t->peer, sizeof(t->peer), "%s", rpc_request_peer(r));
 	if (t->state != TARGET_CHECKING) { /* a read, whose request shares a failure of the check */
@@ -301,7 +309,8 @@ finish(struct ctl_attempt *a, const ProtobufCMessage *resp)
 					    .host        = best->host,
 					    .unreachable = unreachable,
 					    .n_lost      = a->n_lost,
-					    .must_stop   = a->must_stop};
+					    .must_stop   = a->must_stop,
+					    .all_down    = a->all_down && !a->found_server};
 
 	for (size_t i = 0; i < a->n_targets; i++) {
 		const struct target *t = a->targets[i];
@@ -527,6 +536,37 @@ start_due(struct ctl_attempt *a, uint64_t now)
 }
 
 static void
+on_scouted(const char *host, void *arg)
+{
+	struct ctl_attempt *a = arg;
+
+	a->scout    = NULL;
+	a->all_down = host == NULL;
+	if (host != NULL && !a->found_server) {
+		ctl_client_prefer(a->client, host);
+		(void)follow(a, host); /* or it has just been asked */
+	}
+	advance(a);
+}
+
+/* Starts or stops the search of the whole host list. Returns when it is due, if that is later. */
+static uint64_t
+steer_scout(struct ctl_attempt *a, uint64_t now)
+{
+	if (a->found_server || a->winner != NULL || a->final != NULL ||
+	    now >= a->begin_ms + a->opts.limit_ms) {
+		a->scout = ctl_scout_cancel(a->scout);
+	} else if (a->opts.scouts && !a->scouted) {
+		if (now < a->begin_ms + SCOUT_MS && end_of_waiting(a) != 0)
+			return a->begin_ms + SCOUT_MS;
+		a->scouted = true;
+		(void)ctl_scout_start(a->client, on_scouted, a,
+				      &a->scout); /* else it ends without */
+	}
+	return UINT64_MAX;
+}
+
+static void
 advance(struct ctl_attempt *a)
 {
 	uint64_t now = now_ms(a), limit = a->begin_ms + a->opts.limit_ms, next = limit, end;
@@ -535,7 +575,9 @@ advance(struct ctl_attempt *a)
 		expire_pending(a);
 	else if (a->final == NULL)
 		next = start_due(a, now);
-	end = a->final != NULL ? 0 : end_of_waiting(a);
+	end  = steer_scout(a, now);
+	next = MIN(next, end);
+	end  = a->final != NULL ? 0 : a->scout != NULL ? UINT64_MAX : end_of_waiting(a);
 	if (end <= now)
 		finish(a, a->resp);
 	else
@@ -554,6 +596,7 @@ ctl_attempt_cancel(struct ctl_attempt *a)
 	if (a == NULL)
 		return NULL;
 	ctl_leader_watch_free(a->watch);
+	ctl_scout_cancel(a->scout);
 	for (size_t i = 0; i < a->n_targets; i++) {
 		struct target *t = a->targets[i];
 

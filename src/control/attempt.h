@@ -21,6 +21,7 @@ struct ctl_attempt_result {
 	unsigned                 n_lost;        /* hosts that got a change and never answered */
 	bool                     must_stop;     /* another attempt could apply the change twice */
 	bool                     has_undecided; /* some host may answer otherwise next time */
+	bool                     all_down;      /* the search of all hosts found no server either */
 };
 
 struct ctl_attempt_opts {
@@ -33,7 +34,9 @@ struct ctl_attempt_opts {
 	const char *const                *spares; /* asked only when a host is silent */
 	size_t                            n_spares;
 	uint64_t                          limit_ms;
-	bool                              impatient; /* CTL_RETRY_NOT_UNAVAILABLE */
+	/* If none of these hosts answers, all hosts of the client are searched. */
+	bool scouts;
+	bool impatient; /* CTL_RETRY_NOT_UNAVAILABLE */
 	/* A host is silent, and the others are asked again. Must not cancel the attempt. */
 	void (*on_repeat)(const struct rpc_status *best, const char *host, void *arg);
 	/* Runs once. It must not cancel the attempt, which is gone afterwards. */

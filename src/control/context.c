@@ -7,6 +7,7 @@
 
 #include "config/config.h"
 #include "control/control_private.h"
+#include "control/fanout_progress.h"
 #include "control/hung_replicas.h"
 #include "control/monitor.h"
 #include "control/pool_notes.h"
@@ -17,6 +18,8 @@
 #define SCAN_CONNECT_MS 5000 /* a scan reports a hung host after this */
 #define REPLICA_PAUSE_MS 30  /* before the replicas are probed, and between probes */
 #define REPLICA_PROBE_MS 120
+#define SILENT_MS        2000 /* then a host that does not connect is named in the progress */
+#define SILENT_CHECK_MS  500
 
 /* The summary without its own `failed to load config from FILE: `, which the caller says in other words. */
 static const char *
@@ -307,9 +310,8 @@ ms_answered(const struct rpc_status *status, const ProtobufCMessage *resp, void 
 	}
 	w->r = -EREMOTEIO;
 	ctl_error_from_ms(w->e, status, w->opts);
-	if (w->e != NULL && w->e->fault_code == FAULT_CLIENT_RPC_TIMEOUT &&
-	    w->monitor.diagnosis.outlook != CTL_OUTLOOK_HEALTHY)
-		ctl_error_append(w->e, w->monitor.diagnosis.text);
+	if (w->e != NULL && w->e->fault_code == FAULT_CLIENT_RPC_TIMEOUT)
+		ctl_monitor_explain_timeout(&w->monitor, w->e);
 }
 
 int
@@ -450,6 +452,20 @@ wait_for_replicas(struct daosctl *c, struct hosts_wait *w, const char *const *ho
 }
 
 static void
+wait_naming_silent_hosts(struct daosctl *c, const struct ctl_fanout *fanout, const bool *done)
+{
+	ctl_progress_begin(c);
+	while (!ctl_run_for(c, SILENT_CHECK_MS, done)) {
+		_cleanup_(freep) char *hosts = ctl_fanout_silent_hosts(fanout, SILENT_MS);
+		_cleanup_(freep) char *text =
+		    hosts != NULL ? str_format("no answer from %.400s", hosts) : NULL;
+
+		ctl_progress_set(c, text);
+	}
+	ctl_progress_end(c);
+}
+
+static void
 time_out_unanswered(struct hosts_wait *w, const char *method, const char *const *hosts, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
@@ -471,6 +487,7 @@ ask_hosts(struct daosctl *c, uint64_t limit_ms, bool replicas, const char *metho
 	struct hosts_wait                            w     = {.loop = c->loop};
 	struct ctl_fanout                           *fanout = NULL;
 	struct fault                                 f     = FAULT_INIT;
+	bool is_scan = rpc_policy_has(rpc_policy_by_name(method), RPC_POLICY_SCAN);
 	size_t                                       n;
 	int                                          r = n_hosts > 0 ? 0 : daosctl_load_hosts(c, e);
 
@@ -497,9 +514,7 @@ ask_hosts(struct daosctl *c, uint64_t limit_ms, bool replicas, const char *metho
 				 .hosts       = hosts,
 				 .n_hosts     = n_hosts,
 				 .deadline_ms = limit_ms,
-				 .connect_ms  = rpc_policy_has(rpc_policy_by_name(method), RPC_POLICY_SCAN)
-						    ? SCAN_CONNECT_MS
-						    : 0,
+				 .connect_ms  = is_scan ? SCAN_CONNECT_MS : 0,
 				 .keep_ms     = replicas ? ctl_client_keep_ms(c->client) : 0,
 				 .on_result   = host_answered,
 				 .on_done     = hosts_done,
@@ -510,8 +525,10 @@ ask_hosts(struct daosctl *c, uint64_t limit_ms, bool replicas, const char *metho
 		ctl_error_from_fault(e, &f);
 		return r;
 	}
-	if (!replicas) {
+	if (is_scan) {
 		ctl_wait(c, &w.done);
+	} else if (!replicas) {
+		wait_naming_silent_hosts(c, fanout, &w.done);
 	} else if (!wait_for_replicas(c, &w, hosts, n)) {
 		ctl_fanout_cancel(fanout);
 		time_out_unanswered(&w, method, hosts, n);

@@ -101,8 +101,6 @@ void ctl_progress_begin(struct daosctl *c);
 void ctl_progress_end(struct daosctl *c);
 /* Sets the reported cause of the delay; NULL clears it. */
 void ctl_progress_set(struct daosctl *c, const char *trouble);
-/* A failure that is waited out. */
-void                 ctl_progress_trouble(struct daosctl *c, const struct rpc_status *status);
 struct ctl_progress *ctl_progress_free(struct ctl_progress *p);
 
 void ctl_error_from_fault(struct daosctl_error *e, const struct fault *f);

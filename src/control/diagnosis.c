@@ -178,3 +178,20 @@ ctl_diagnose(const struct ctl_survey *s, enum ctl_need need, struct ctl_diagnosi
 	strbuf_fini(&text);
 	strbuf_fini(&t.unreachable);
 }
+
+void
+ctl_diagnose_route(const struct ctl_survey *s, const char *leader, struct ctl_diagnosis *ret)
+{
+	const struct ctl_host_health *h = ctl_survey_find(s, leader);
+
+	if (h == NULL || h->db != CTL_DB_UNREACHABLE)
+		return;
+	for (size_t i = 0; i < s->n_hosts; i++)
+		if (s->hosts[i].is_leader)
+			return; /* it has been replaced */
+	ret->outlook = CTL_OUTLOOK_TRANSIENT;
+	(void)snprintf(ret->text, sizeof(ret->text),
+		       "the leader %s does not answer this host, although other replicas reach it; "
+		       "check the route and the firewall, or run the command on another host",
+		       leader);
+}

@@ -57,3 +57,5 @@ bool ctl_host_has_leader(const struct ctl_host_health *h);
 /* By dialed name or replica address, preferring an entry that answered. NULL if not asked. */
 const struct ctl_host_health *ctl_survey_find(const struct ctl_survey *s, const char *address);
 void ctl_diagnose(const struct ctl_survey *s, enum ctl_need need, struct ctl_diagnosis *ret);
+/* For a healthy service: changes *ret if the leader that a replica pointed to cannot be reached. */
+void ctl_diagnose_route(const struct ctl_survey *s, const char *leader, struct ctl_diagnosis *ret);

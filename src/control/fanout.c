@@ -1,13 +1,15 @@
 /*
  * One request to many hosts: addresses to targets, missed deadlines to faults. The window, the
- * channels and the order of work are the rpc room's.
+ * channels and the order of work are the rpc room's. Without a method, the hosts are only connected to.
  */
 #include "control/fanout.h"
 
 #include <string.h>
 
 #include "control/control_private.h"
+#include "control/fanout_progress.h"
 #include "ctl/ctl.pb-c.h"
+#include "rpc/fanout_progress.h"
 
 #define DEFAULT_MS (5 * 60 * 1000ULL)
 
@@ -53,7 +55,7 @@ on_result(size_t index, const struct rpc_status *status, const ProtobufCMessage 
 	struct ctl_fanout *fo   = arg;
 	struct rpc_status  late = RPC_STATUS_INIT;
 
-	if (status->code == RPC_DEADLINE_EXCEEDED) {
+	if (status->code == RPC_DEADLINE_EXCEEDED && fo->opts.method != NULL) {
 		ctl_status_timeout(&late, fo->opts.method, fo->addresses[index],
 				   fo->opts.deadline_ms, NULL);
 		status = &late;
@@ -105,6 +107,7 @@ ctl_fanout_start(struct ctl_client *c, const struct ctl_fanout_opts *opts, struc
 {
 	bool               named = opts->n_hosts > 0;
 	size_t             n     = named ? opts->n_hosts : ctl_client_host_count(c);
+	const char        *what  = opts->method != NULL ? opts->method : "a check";
 	struct ctl_fanout *fo;
 	int                r = 0;
 	struct rpc_channel_opts channel = ctl_client_channel(c);
@@ -112,7 +115,7 @@ ctl_fanout_start(struct ctl_client *c, const struct ctl_fanout_opts *opts, struc
 	channel.connect_ms = opts->connect_ms;
 	if (n == 0) {
 		(void)fault_set(f, FAULT_CLIENT_CONFIG_EMPTY_HOST_LIST, "no hosts to send %s to",
-				opts->method);
+				what);
 		return -EDESTADDRREQ;
 	}
 	fo = calloc(1, sizeof(*fo));
@@ -148,11 +151,39 @@ ctl_fanout_start(struct ctl_client *c, const struct ctl_fanout_opts *opts, struc
 	if (r != 0) {
 		fanout_free(fo);
 		if (f != NULL && !f->set)
-			(void)fault_plain(f, r, "unable to send %s: %s", opts->method,
-					  strerror(-r));
+			(void)fault_plain(f, r, "unable to send %s: %s", what, strerror(-r));
 		return r;
 	}
 	if (ret != NULL)
 		*ret = fo;
 	return 0;
+}
+
+struct silent {
+	const struct ctl_fanout *fo;
+	struct hostset          *hosts;
+};
+
+static void
+add_silent(const struct rpc_fanout_target *t, void *arg)
+{
+	struct silent *s = arg;
+
+	/* The text is only for a notice. */
+	(void)hostset_insert(s->hosts, s->fo->addresses[t - s->fo->targets], NULL);
+}
+
+char *
+ctl_fanout_silent_hosts(const struct ctl_fanout *fo, uint64_t min_ms)
+{
+	struct silent s    = {.fo = fo};
+	char         *text = NULL;
+
+	if (hostset_new(&s.hosts) < 0)
+		return NULL;
+	rpc_fanout_each_silent(fo->rpc, min_ms, add_silent, &s);
+	if (hostset_count(s.hosts) > 0)
+		text = hostset_text(s.hosts);
+	hostset_free(s.hosts);
+	return text;
 }

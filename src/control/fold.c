@@ -2,28 +2,84 @@
  * Folding: hosts with equal storage share an entry, hosts with the same error share a line.
  */
 #include <inttypes.h>
+#include <search.h>
 #include <string.h>
 
 #include "common/vec.h"
 #include "control/control_private.h"
 
+/* Hosts with the same value, or the same error. */
 struct group {
-	char           *key; /* canonical text of the value */
+	char           *key; /* canonical text of the value, or the error's text */
 	struct hostset *hosts;
-	const void     *value; /* in the arena */
+	const void     *value; /* in the arena; of an error, its brief text */
 };
 
-struct error_group {
-	const char     *text, *brief;
-	struct hostset *hosts;
+struct groups {
+	VEC(struct group *) list; /* in the order of their first hosts */
+	void *by_key;             /* for tsearch(); there may be a group for each host */
 };
 
 struct ctl_fold {
 	struct ctl_arena *arena;
-	VEC(struct group) groups;
-	VEC(struct error_group) errors;
-	int error;
+	struct groups     values, errors;
+	int               error;
 };
+
+static int
+compare_keys(const void *a, const void *b)
+{
+	return strcmp(((const struct group *)a)->key, ((const struct group *)b)->key);
+}
+
+static void
+group_free(void *arg)
+{
+	struct group *g = arg;
+
+	free(g->key);
+	(void)hostset_free(g->hosts);
+	free(g);
+}
+
+static void
+groups_fini(struct groups *groups)
+{
+	tdestroy(groups->by_key, group_free);
+	vec_fini(&groups->list);
+}
+
+static struct group *
+add_group(struct groups *groups, const char *key)
+{
+	struct group *g = calloc(1, sizeof(*g));
+
+	if (g == NULL)
+		return NULL;
+	g->key = strdup(key);
+	if (g->key == NULL || hostset_new(&g->hosts) < 0 ||
+	    vec_reserve(&groups->list, groups->list.n + 1) < 0 ||
+	    tsearch(g, &groups->by_key, compare_keys) == NULL) {
+		group_free(g);
+		return NULL;
+	}
+	groups->list.v[groups->list.n++] = g;
+	return g;
+}
+
+/* Returns the group of the key if it is new, for the caller to give it its value. */
+static struct group *
+add_host(struct ctl_fold *f, struct groups *groups, const char *key, const char *host)
+{
+	struct group **found =
+	    tfind(&(struct group){.key = ctl_readonly(key)}, &groups->by_key, compare_keys);
+	struct group *g = found != NULL ? *found : add_group(groups, key);
+	int           r = g != NULL ? hostset_insert(g->hosts, host, NULL) : -ENOMEM;
+
+	if (r != 0)
+		f->error = r;
+	return found != NULL ? NULL : g;
+}
 
 int
 ctl_fold_new(struct ctl_fold **ret)
@@ -45,14 +101,8 @@ ctl_fold_free(struct ctl_fold *f)
 {
 	if (f == NULL)
 		return NULL;
-	vec_foreach (&f->groups, g) {
-		free(g->key);
-		(void)hostset_free(g->hosts);
-	}
-	vec_foreach (&f->errors, e)
-		(void)hostset_free(e->hosts);
-	vec_fini(&f->groups);
-	vec_fini(&f->errors);
+	groups_fini(&f->values);
+	groups_fini(&f->errors);
 	(void)ctl_arena_free(f->arena);
 	free(f);
 	return NULL;
@@ -64,36 +114,13 @@ ctl_fold_memory(struct ctl_fold *f)
 	return f->arena;
 }
 
-/* A set holding one host. */
-static int
-set_of(const char *host, struct hostset **ret)
-{
-	return hostset_parse(host, ret, NULL);
-}
-
 void
 ctl_fold_error(struct ctl_fold *f, const char *host, const char *text, const char *brief)
 {
-	struct error_group g = {0};
-	int                r;
+	struct group *g = add_host(f, &f->errors, text, host);
 
-	vec_foreach (&f->errors, e) {
-		if (!str_eq(e->text, text))
-			continue;
-		r = hostset_insert(e->hosts, host, NULL);
-		if (r != 0)
-			f->error = r;
-		return;
-	}
-	g.text  = ctl_arena_text(f->arena, text);
-	g.brief = ctl_arena_text(f->arena, brief);
-	r       = set_of(host, &g.hosts);
-	if (r == 0)
-		r = vec_push(&f->errors, g);
-	if (r != 0) {
-		(void)hostset_free(g.hosts);
-		f->error = r;
-	}
+	if (g != NULL)
+		g->value = ctl_arena_text(f->arena, brief);
 }
 
 void
@@ -277,37 +304,24 @@ void
 ctl_fold_value(struct ctl_fold *f, const char *host, struct strbuf *key, const void *value,
 	       size_t size)
 {
-	struct group g = {0};
-	void        *copy;
-	int          r;
+	_cleanup_(freep) char *text = NULL;
+	struct group          *g;
+	void                  *copy;
 
 	strbuf_add(key, "");
-	g.key = strbuf_take(key);
-	if (g.key == NULL) {
+	text = strbuf_take(key);
+	if (text == NULL) {
 		f->error = -ENOMEM;
 		return;
 	}
-	vec_foreach (&f->groups, old) {
-		if (!str_eq(old->key, g.key))
-			continue;
-		free(g.key);
-		r = hostset_insert(old->hosts, host, NULL);
-		if (r != 0)
-			f->error = r;
+	g = add_host(f, &f->values, text, host);
+	if (g == NULL)
 		return;
-	}
 	copy = ctl_arena_alloc(f->arena, 1, size);
 	if (copy != NULL)
-		memcpy(copy, value, size);
-	g.value = copy;
-	r       = copy == NULL ? -ENOMEM : set_of(host, &g.hosts);
-	if (r == 0)
-		r = vec_push(&f->groups, g);
-	if (r != 0) {
-		free(g.key);
-		(void)hostset_free(g.hosts);
-		f->error = r;
-	}
+		g->value = memcpy(copy, value, size);
+	else
+		f->error = -ENOMEM;
 }
 
 void
@@ -338,6 +352,23 @@ by_hosts(const void *a, const void *b)
 }
 
 static int
+by_hash(const void *a, const void *b)
+{
+	const struct ctl_group *x = a, *y = b;
+
+	return x->hash != y->hash ? (x->hash > y->hash) - (x->hash < y->hash) : by_hosts(a, b);
+}
+
+/* Different content with the same hash is next to impossible, but hashes are keys in JSON. */
+static void
+separate_hashes(struct ctl_group *groups, size_t n)
+{
+	qsort(groups, n, sizeof(*groups), by_hash);
+	for (size_t i = 1; i < n; i++)
+		groups[i].hash = MAX(groups[i].hash, groups[i - 1].hash + 1);
+}
+
+static int
 by_error_text(const void *a, const void *b)
 {
 	return strcmp(((const struct daosctl_host_error *)a)->text,
@@ -351,8 +382,8 @@ count_failed_hosts(struct ctl_fold *f, size_t *ret)
 	struct hostset *all = NULL;
 	int             r   = hostset_new(&all);
 
-	for (size_t i = 0; r == 0 && i < f->errors.n; i++)
-		r = hostset_merge(all, f->errors.v[i].hosts);
+	for (size_t i = 0; r == 0 && i < f->errors.list.n; i++)
+		r = hostset_merge(all, f->errors.list.v[i]->hosts);
 	if (r == 0)
 		*ret = hostset_count(all);
 	(void)hostset_free(all);
@@ -362,7 +393,7 @@ count_failed_hosts(struct ctl_fold *f, size_t *ret)
 static int
 take_errors(struct ctl_fold *f, struct daosctl_host_errors *ret)
 {
-	struct daosctl_host_error *errors = ctl_arena_alloc(f->arena, f->errors.n, sizeof(*errors));
+	struct daosctl_host_error *errors = ctl_arena_alloc(f->arena, f->errors.list.n, sizeof(*errors));
 	size_t                     failed = 0;
 	int                        r      = count_failed_hosts(f, &failed);
 
@@ -370,16 +401,16 @@ take_errors(struct ctl_fold *f, struct daosctl_host_errors *ret)
 		r = ctl_arena_error(f->arena);
 	if (r != 0)
 		return r;
-	for (size_t i = 0; i < f->errors.n; i++)
+	for (size_t i = 0; i < f->errors.list.n; i++)
 		errors[i] = (struct daosctl_host_error){
-		    .hosts   = ctl_arena_take(f->arena, hostset_text(f->errors.v[i].hosts)),
-		    .n_hosts = hostset_count(f->errors.v[i].hosts),
-		    .text    = f->errors.v[i].text,
-		    .brief   = f->errors.v[i].brief,
+		    .hosts   = ctl_arena_take(f->arena, hostset_text(f->errors.list.v[i]->hosts)),
+		    .n_hosts = hostset_count(f->errors.list.v[i]->hosts),
+		    .text    = ctl_arena_text(f->arena, f->errors.list.v[i]->key),
+		    .brief   = f->errors.list.v[i]->value,
 		};
-	if (f->errors.n > 1)
-		qsort(errors, f->errors.n, sizeof(*errors), by_error_text);
-	*ret = (struct daosctl_host_errors){.v = errors, .n = f->errors.n, .n_hosts = failed};
+	if (f->errors.list.n > 1)
+		qsort(errors, f->errors.list.n, sizeof(*errors), by_error_text);
+	*ret = (struct daosctl_host_errors){.v = errors, .n = f->errors.list.n, .n_hosts = failed};
 	return 0;
 }
 
@@ -395,25 +426,24 @@ ctl_fold_take(struct ctl_fold *f, struct daosctl_host_errors *ret_errors,
 		r = take_errors(f, &errors);
 	if (r != 0)
 		return r;
-	groups = ctl_arena_alloc(f->arena, f->groups.n, sizeof(*groups));
-	for (size_t i = 0; groups != NULL && i < f->groups.n; i++) {
+	groups = ctl_arena_alloc(f->arena, f->values.list.n, sizeof(*groups));
+	for (size_t i = 0; groups != NULL && i < f->values.list.n; i++) {
 		groups[i] = (struct ctl_group){
-		    .hosts   = ctl_arena_take(f->arena, hostset_text(f->groups.v[i].hosts)),
-		    .n_hosts = hostset_count(f->groups.v[i].hosts),
-		    .hash    = hash_text(f->groups.v[i].key),
-		    .value   = f->groups.v[i].value,
+		    .hosts   = ctl_arena_take(f->arena, hostset_text(f->values.list.v[i]->hosts)),
+		    .n_hosts = hostset_count(f->values.list.v[i]->hosts),
+		    .hash    = hash_text(f->values.list.v[i]->key),
+		    .value   = f->values.list.v[i]->value,
 		};
-		for (size_t k = 0; k < i;
-		     k++) /* different content, same hash: next to impossible */
-			groups[i].hash += groups[k].hash == groups[i].hash;
 	}
 	if (ctl_arena_error(f->arena) != 0)
 		return -ENOMEM;
-	if (f->groups.n > 1)
-		qsort(groups, f->groups.n, sizeof(*groups), by_hosts);
+	if (f->values.list.n > 1) {
+		separate_hashes(groups, f->values.list.n);
+		qsort(groups, f->values.list.n, sizeof(*groups), by_hosts);
+	}
 	*ret_errors = errors;
 	*ret_groups = groups;
-	*ret_n      = f->groups.n;
+	*ret_n      = f->values.list.n;
 	*ret_memory = TAKE_PTR(f->arena);
 	return 0;
 }
@@ -426,7 +456,7 @@ ctl_fold_finish(struct ctl_fold *f, struct daosctl_storage_resp *ret)
 	struct ctl_group            *groups;
 	int                          r;
 
-	hosts = ctl_arena_alloc(f->arena, f->groups.n, sizeof(*hosts));
+	hosts = ctl_arena_alloc(f->arena, f->values.list.n, sizeof(*hosts));
 	r     = ctl_fold_take(f, &resp.errors, &groups, &resp.n_hosts, &resp.memory);
 	if (r != 0)
 		return r;

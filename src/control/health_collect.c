@@ -7,6 +7,7 @@
 
 #include "control/call.h"
 #include "control/host_probe.h"
+#include "control/scout.h"
 
 #define LIMIT_MS         2700
 #define REFRESH_LIMIT_MS 30000
@@ -36,6 +37,8 @@ struct search {
 	size_t                 n_contacts;
 	size_t                 n_listed; /* hosts taken from the host list */
 	uint64_t               widened_ms;
+	struct ctl_scout      *scout; /* when none of those answers */
+	bool                   scouted;
 	Health__SystemFactsReq req;
 	Health__SystemFacts   *facts;
 	bool                   from_leader;
@@ -133,6 +136,16 @@ add_contact(struct search *s, const char *address)
 	    &c->probe);
 }
 
+static void
+on_scouted(const char *host, void *arg)
+{
+	struct search *s = arg;
+
+	s->scout   = NULL;
+	s->changed = true;
+	add_contact(s, host);
+}
+
 /* Neighbours in a list often fail together, so the later picks are spread over all of it. */
 static void
 widen(struct search *s)
@@ -143,6 +156,10 @@ widen(struct search *s)
 	size_t             goal   = MIN(most, MAX(s->n_listed * 4, (size_t)1));
 	size_t             known  = s->n_contacts;
 
+	if (s->n_listed == most && most < n && !s->scouted) {
+		s->scouted = true;
+		(void)ctl_scout_start(client, on_scouted, s, &s->scout); /* else it ends without */
+	}
 	/* A pick may have been tried already, as the host that answered last time. */
 	for (; s->n_listed < goal || (s->n_listed < most && s->n_contacts == known);
 	     s->n_listed++) {
@@ -162,7 +179,7 @@ is_probing(const struct search *s)
 	for (size_t i = 0; i < s->n_contacts; i++)
 		if (s->contacts[i].probe != NULL)
 			return true;
-	return false;
+	return s->scout != NULL;
 }
 
 /* Follows the answers to the leader, and to all replicas if that does not help. */
@@ -312,6 +329,7 @@ ctl_collect_facts(struct ctl_collection *x, Health__SystemFacts **ret)
 		(void)ctl_run_for(c, MIN(ctl_collection_left_ms(x), (uint64_t)TICK_MS), &s.changed);
 		s.changed = false;
 	}
+	ctl_scout_cancel(s.scout);
 	if (s.facts == NULL && s.unsupported == NULL)
 		s.facts = describe_silence(&s);
 	for (size_t i = 0; i < s.n_contacts; i++) {

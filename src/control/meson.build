@@ -1,4 +1,5 @@
 room_sources = files(
+  'absence.c',
   'address.c',
   'arena.c',
   'attempt.c',
@@ -52,6 +53,7 @@ room_sources = files(
   'ranks.c',
   'replicas.c',
   'retry.c',
+  'scout.c',
   'server.c',
   'smd.c',
   'storage.c',

@@ -17,14 +17,36 @@
 #define HOST_ANSWER_MS 3000
 #define STALE_MS       3000 /* longer than an ordinary election */
 
+static void
+report(void *arg)
+{
+	struct ctl_monitor *m = arg;
+	char                text[sizeof(m->trouble) + sizeof(m->absence.text) + 2];
+
+	if (m->diagnosis.outlook == CTL_OUTLOOK_NO_QUORUM && m->needs_quorum) {
+		ctl_progress_set(m->context, NULL); /* the error will say it */
+	} else if (m->diagnosis.outlook != CTL_OUTLOOK_HEALTHY) {
+		ctl_progress_set(m->context, m->diagnosis.text);
+	} else {
+		(void)snprintf(text, sizeof(text), "%s%s%s", m->trouble,
+			       m->trouble[0] != '\0' && m->absence.text[0] != '\0' ? "; " : "",
+			       m->absence.text);
+		ctl_progress_set(m->context, text[0] != '\0' ? text : NULL);
+	}
+}
+
 void
 ctl_monitor_retry(struct ctl_monitor *m, const struct rpc_status *status, const char *host)
 {
-	enum ctl_weight weight = ctl_status_weight(status);
+	enum ctl_weight      weight = ctl_status_weight(status);
+	struct daosctl_error e;
 
 	m->retried = true;
-	if (weight > CTL_WEIGHT_SLOW)
+	if (weight > CTL_WEIGHT_SLOW) {
 		(void)snprintf(m->host, sizeof(m->host), "%s", host);
+		(void)snprintf(m->leader, sizeof(m->leader), "%s",
+			       weight == CTL_WEIGHT_LEADER ? status->leader_hint : "");
+	}
 	if (weight == CTL_WEIGHT_LEADER || weight == CTL_WEIGHT_REPLICAS)
 		return; /* a redirection is not a failure */
 	m->reached_service = weight == CTL_WEIGHT_REFUSED;
@@ -35,8 +57,9 @@ ctl_monitor_retry(struct ctl_monitor *m, const struct rpc_status *status, const 
 		m->need = CTL_NEED_MEMBER;
 	else
 		m->need = CTL_NEED_LEADER;
-	if (m->diagnosis.outlook == CTL_OUTLOOK_HEALTHY)
-		ctl_progress_trouble(m->context, status);
+	ctl_error_from_status(&e, status);
+	(void)snprintf(m->trouble, sizeof(m->trouble), "%s", e.brief);
+	report(m);
 }
 
 /* The host list may name only broken replicas, and those do not point to the leader. */
@@ -64,12 +87,24 @@ apply_survey(struct ctl_monitor *m, const struct ctl_survey *survey)
 	bool searching = m->call != NULL && !m->reached_service;
 
 	ctl_diagnose(survey, m->need, &m->diagnosis);
-	if (m->diagnosis.outlook != CTL_OUTLOOK_HEALTHY)
-		ctl_progress_set(m->context, m->diagnosis.text);
-	else if (had_cause || (searching && !ctl_ms_is_paused(m->call)))
-		ctl_progress_set(m->context, NULL);
+	if (m->diagnosis.outlook == CTL_OUTLOOK_HEALTHY)
+		ctl_diagnose_route(survey, m->leader, &m->diagnosis);
+	if (had_cause || (searching && !ctl_ms_is_paused(m->call)))
+		m->trouble[0] = '\0';
+	report(m);
 	if (searching && ctl_ms_is_paused(m->call))
 		redirect(m->call, survey);
+}
+
+static bool
+is_hopeless(struct ctl_monitor *m)
+{
+	bool progressed = m->progressed;
+
+	m->progressed = false;
+	if (m->diagnosis.outlook == CTL_OUTLOOK_NO_QUORUM)
+		return m->needs_quorum && !progressed;
+	return m->retried && m->diagnosis.outlook == CTL_OUTLOOK_PERMANENT;
 }
 
 bool
@@ -78,18 +113,21 @@ ctl_monitor_wait(struct ctl_monitor *m, const bool *done, struct rpc_status *ret
 	struct daosctl *c         = m->context;
 	unsigned        permanent = 0;
 
+	m->absence = (struct ctl_absence){
+	    .scope = ctl_absence_scope_of(m->method), .on_change = report, .arg = m};
 	ctl_progress_begin(c);
 	while (permanent < CONFIRMATIONS && !ctl_run_for(c, SURVEY_INTERVAL_MS, done)) {
 		struct ctl_survey survey;
 
+		ctl_absence_refresh(&m->absence, c->client);
 		ctl_survey_run(c->client, &(struct ctl_survey_opts){.first = m->host, .stop = done},
 			       &survey);
 		if (!*done)
 			apply_survey(m, &survey);
 		ctl_survey_fini(&survey);
-		permanent =
-		    m->retried && m->diagnosis.outlook == CTL_OUTLOOK_PERMANENT ? permanent + 1 : 0;
+		permanent = is_hopeless(m) ? permanent + 1 : 0;
 	}
+	ctl_absence_stop(&m->absence);
 	ctl_progress_end(c);
 	if (*done)
 		return true;
@@ -97,6 +135,21 @@ ctl_monitor_wait(struct ctl_monitor *m, const bool *done, struct rpc_status *ret
 	ret_cause->detail = RPC_DETAIL_FAULT;
 	(void)fault_plain(&ret_cause->fault, -EREMOTEIO, "%s", m->diagnosis.text);
 	return false;
+}
+
+void
+ctl_monitor_explain_timeout(const struct ctl_monitor *m, struct daosctl_error *e)
+{
+	struct fault f     = FAULT_INIT;
+	bool         found = m->diagnosis.outlook != CTL_OUTLOOK_HEALTHY;
+
+	if (!found && m->absence.text[0] == '\0')
+		return;
+	/* Scripts look for the beginning. */
+	(void)fault_set(&f, FAULT_CLIENT_RPC_TIMEOUT, "control.%sReq request timed out: %s",
+			m->method, found ? m->diagnosis.text : m->absence.text);
+	fault_resolve(&f, "see dmg system health, and then repeat the command");
+	ctl_error_from_fault(e, &f);
 }
 
 void

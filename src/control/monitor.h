@@ -1,6 +1,7 @@
 /* Watches a synchronous request to the management service, and finds out why it is delayed. */
 #pragma once
 
+#include "control/absence.h"
 #include "control/control_private.h"
 #include "control/diagnosis.h"
 
@@ -9,12 +10,17 @@ struct ctl_monitor {
 	struct daosctl     *context;
 	const char         *method;
 	struct ctl_ms_call *call; /* is redirected to working replicas; may be NULL */
+	/* The wait ends without a quorum, unless the caller keeps setting `progressed`. */
+	bool needs_quorum, progressed;
 
 	bool                 retried;
 	bool                 reached_service; /* the service itself asked for the latest retry */
 	enum ctl_need        need;
-	char                 host[272]; /* the latest that answered */
+	char                 host[272];     /* the latest that answered */
+	char                 leader[272];   /* to which it pointed, if it did */
+	char                 trouble[1024]; /* the failure that is waited out */
 	struct ctl_diagnosis diagnosis;
+	struct ctl_absence   absence;
 };
 
 /* To be called from the request's retry callback. */
@@ -24,6 +30,8 @@ void ctl_monitor_retry(struct ctl_monitor *m, const struct rpc_status *status, c
  * *ret_cause, with which the caller aborts the request.
  */
 bool ctl_monitor_wait(struct ctl_monitor *m, const bool *done, struct rpc_status *ret_cause);
+/* Puts the cause that was found into the error of a request that timed out. */
+void ctl_monitor_explain_timeout(const struct ctl_monitor *m, struct daosctl_error *e);
 /* After a successful request: calls the stale-answer callback if that applies. */
 void ctl_check_stale(struct daosctl *c, const struct ctl_sync_opts *request);
 /* For requests that servers answer without a database: fails if it cannot be opened, warns without a quorum. */

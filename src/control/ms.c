@@ -4,6 +4,7 @@
  */
 #include "control/ms.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "control/attempt.h"
@@ -165,6 +166,24 @@ call_finish_refused(struct ctl_ms_call *call, const struct rpc_status *status, c
 	rpc_status_fini(&s);
 }
 
+/* The failure of one host stands for all of them. */
+static void
+call_finish_all_down(struct ctl_ms_call *call, const struct rpc_status *status)
+{
+	struct rpc_status s   = RPC_STATUS_INIT;
+	struct fault      f   = status->fault;
+	size_t            len = strlen(f.description);
+
+	(void)snprintf(f.description + len, sizeof(f.description) - len,
+		       ", and none of the other %zu hosts of the list answers",
+		       ctl_client_host_count(call->client) - 1);
+	rpc_status_from_fault(&s, &f);
+	s.code  = status->code;
+	s.local = true;
+	call_finish(call, &s, NULL);
+	rpc_status_fini(&s);
+}
+
 static void
 try_end(const struct ctl_attempt_result *result, void *arg)
 {
@@ -191,7 +210,10 @@ try_end(const struct ctl_attempt_result *result, void *arg)
 		ctl_plan_start_over(&call->plan);
 	} else if (result->must_stop ||
 		   ctl_plan_react(&call->plan, result->status) == CTL_VERDICT_STOP) {
-		call_finish_refused(call, result->status, result->host);
+		if (result->all_down && ctl_status_is_connection(result->status))
+			call_finish_all_down(call, result->status);
+		else
+			call_finish_refused(call, result->status, result->host);
 		return;
 	}
 	/* A pause beyond the deadline ends there. */
@@ -231,6 +253,7 @@ try_start(struct ctl_ms_call *call)
 		.spares    = (const char *const *)call->plan.start,
 		.n_spares  = call->plan.n_start,
 		.limit_ms  = call->opts.try_ms ? MIN(call->opts.try_ms, left) : left,
+		.scouts    = plain && ctl_client_host_count(call->client) > call->plan.n_start,
 		.impatient = (call->opts.retry & CTL_RETRY_NOT_UNAVAILABLE) != 0,
 		.on_repeat = try_repeats,
 		.on_done   = try_end,

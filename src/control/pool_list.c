@@ -2,6 +2,7 @@
  * The list of pools, and what each says about itself: the pools are asked at the same time, a window of them at any
  * moment, so that one that does not answer holds up nobody.
  */
+#include <daos_control/health.h>
 #include <daos_control/pool.h>
 #include <string.h>
 
@@ -72,7 +73,7 @@ struct queries {
 	bool                 done;
 	struct query        *started; /* latest first */
 	struct ctl_monitor   monitor;
-	struct rpc_status    cause; /* a permanent one, which ends all queries */
+	struct rpc_status    cause; /* ends all queries: a permanent one, or no quorum */
 };
 
 struct query {
@@ -85,12 +86,19 @@ struct query {
 static void ask_next(struct queries *q);
 
 static const char *
-error_text(struct ctl_arena *a, const struct rpc_status *status)
+error_text(struct queries *q, const struct rpc_status *status)
 {
-	struct daosctl_error e;
+	const struct ctl_monitor *m = &q->monitor;
+	struct daosctl_error      e;
 
 	ctl_error_from_ms(&e, status, &(struct ctl_sync_opts){0});
-	return ctl_arena_text(a, e.text);
+	if (e.fault_code != FAULT_CLIENT_RPC_TIMEOUT)
+		return ctl_arena_text(q->arena, e.text);
+	if (m->diagnosis.outlook != CTL_OUTLOOK_HEALTHY)
+		return ctl_arena_text(q->arena, m->diagnosis.text);
+	return ctl_arena_take(q->arena,
+			      str_format("request timed out after %d s%s%s", DAOSCTL_POOL_LIST_MS / 1000,
+					 m->absence.text[0] != '\0' ? ": " : "", m->absence.text));
 }
 
 static void
@@ -105,13 +113,14 @@ answered(const struct rpc_status *status, const ProtobufCMessage *resp, void *ar
 	if (status->code == RPC_OK)
 		r = ctl_pool_take(q->arena, (const Mgmt__PoolQueryResp *)resp, &full);
 	if (status->code != RPC_OK)
-		p->error = error_text(q->arena, status);
+		p->error = error_text(q, status);
 	else if (r != 0)
 		p->error = ctl_arena_text(q->arena, "the answer cannot be read");
 	else if (!str_eq(full.uuid, p->uuid))
 		p->error = ctl_arena_text(q->arena, "the answer is about another pool");
 	else
 		*p = full;
+	q->monitor.progressed |= status->code == RPC_OK;
 	query->call = NULL;
 	q->active--;
 	ask_next(q);
@@ -133,7 +142,7 @@ ask(struct queries *q, struct daosctl_pool *p)
 	int                r     = -ENOMEM;
 
 	if (q->cause.code != RPC_OK) {
-		p->error = error_text(q->arena, &q->cause);
+		p->error = error_text(q, &q->cause);
 		return;
 	}
 	if (query != NULL) {
@@ -191,12 +200,14 @@ daosctl_pool_list(struct daosctl *c, bool query, struct daosctl_pool_list *ret,
 	Mgmt__ListPoolsReq       m = MGMT__LIST_POOLS_REQ__INIT;
 	struct daosctl_pool_list list;
 	struct queries           q;
-	int                      r;
+	struct ctl_sync_opts     request = {
+		.method = "ListPools", .req = &m.base, .take = take_list, .arg = &list};
+	daosctl_stale_fn on_stale = c->on_stale;
+	int              r;
 
-	r = ctl_ms_sync(c,
-			&(struct ctl_sync_opts){
-			    .method = "ListPools", .req = &m.base, .take = take_list, .arg = &list},
-			e);
+	c->on_stale = NULL; /* the errors of the pools may name the same cause */
+	r           = ctl_ms_sync(c, &request, e);
+	c->on_stale = on_stale;
 	if (r != 0)
 		return r;
 	q = (struct queries){.c     = c,
@@ -205,12 +216,14 @@ daosctl_pool_list(struct daosctl *c, bool query, struct daosctl_pool_list *ret,
 			     .n     = query ? list.n : 0};
 	if (q.n > 1)
 		qsort(q.v, q.n, sizeof(*q.v), by_label);
-	q.monitor = (struct ctl_monitor){.context = c, .method = "PoolQuery"};
+	q.monitor = (struct ctl_monitor){.context = c, .method = "PoolQuery", .needs_quorum = true};
 	ask_next(&q);
 	if (!ctl_monitor_wait(&q.monitor, &q.done, &q.cause))
 		for (struct query *x = q.started; x != NULL; x = x->next)
 			if (x->call != NULL)
 				ctl_ms_abort(x->call, &q.cause);
+	if (q.cause.code == RPC_OK)
+		ctl_check_stale(c, &request);
 	rpc_status_fini(&q.cause);
 	explain_first_error(&q);
 	if (ctl_arena_error(list.memory) != 0) {

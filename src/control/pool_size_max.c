@@ -53,23 +53,21 @@ add_scm(const struct pool_size_host *h, const struct rank_set *ranks, struct spa
 	struct fault *f)
 {
 	uint64_t usable = 0;
+	size_t   before = spaces->list.n;
 	int      r      = 0;
 
-	for (size_t i = 0; i < h->n_scm; i++)
-		usable += h->scm[i].mounted ? h->scm[i].usable_bytes : 0;
-	if (usable == 0)
-		return fault_plain(f, -ENODEV, "Host without SCM storage: hostname=%s", h->name);
+	/* Engines that are not in the pool may be stopped, and their storage unmounted. */
 	for (size_t i = 0; r == 0 && i < h->n_scm; i++) {
 		const struct pool_size_scm *scm = &h->scm[i];
 
-		if (!scm->mounted)
-			return fault_plain(f, -ENODEV, "an SCM device of host %s is not mounted",
-					   h->name);
-		if (rank_set_has(ranks, scm->rank))
-			r = vec_push(
-			    &spaces->list,
-			    (struct rank_space){.rank = scm->rank, .scm_bytes = scm->usable_bytes});
+		if (!scm->mounted || !rank_set_has(ranks, scm->rank))
+			continue;
+		usable += scm->usable_bytes;
+		r = vec_push(&spaces->list,
+			     (struct rank_space){.rank = scm->rank, .scm_bytes = scm->usable_bytes});
 	}
+	if (r == 0 && spaces->list.n > before && usable == 0)
+		return fault_plain(f, -ENODEV, "Host without SCM storage: hostname=%s", h->name);
 	return r;
 }
 
@@ -96,15 +94,14 @@ add_nvme(const struct pool_size_host *h, const struct rank_set *ranks, struct sp
 		const struct pool_size_device *d = &h->devices[i];
 		struct rank_space             *space;
 
-		if ((d->has_roles && !d->has_data) || d->state == POOL_SIZE_DEVICE_NEW)
+		if ((d->has_roles && !d->has_data) || d->state == POOL_SIZE_DEVICE_NEW ||
+		    !rank_set_has(ranks, d->rank))
 			continue;
 		if (d->state != POOL_SIZE_DEVICE_NORMAL)
 			return fault_plain(f, -ENODEV,
 					   "an NVMe device of rank %" PRIu32
 					   " on host %s is not usable as in %s state",
 					   d->rank, h->name, d->state_name);
-		if (!rank_set_has(ranks, d->rank))
-			continue;
 		space = find_rank(spaces, d->rank);
 		if (space == NULL)
 			return fault_plain(f, -ENODEV,

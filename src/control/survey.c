@@ -206,6 +206,8 @@ ctl_survey_run(struct ctl_client *c, const struct ctl_survey_opts *opts, struct 
 		return;
 	run.leader_req.sys = ctl_readonly(ctl_client_sys(c));
 	add_host(&run, opts->first);
+	if (!opts->only_if_leaderless)
+		add_host(&run, ctl_client_preferred(c));
 	for (size_t i = 0; !opts->only_if_leaderless && i < CTL_MS_CANDIDATES; i++)
 		add_host(&run, ctl_client_host(c, i));
 	while (run.n_active > 0 && (opts->stop == NULL || !*opts->stop))

@@ -66,15 +66,6 @@ ctl_progress_set(struct daosctl *c, const char *trouble)
 }
 
 void
-ctl_progress_trouble(struct daosctl *c, const struct rpc_status *status)
-{
-	struct daosctl_error e;
-
-	ctl_error_from_status(&e, status);
-	ctl_progress_set(c, e.brief);
-}
-
-void
 ctl_progress_begin(struct daosctl *c)
 {
 	if (c->progress != NULL && c->progress->depth++ == 0)

@@ -89,23 +89,47 @@ read_ranks(struct dmg_console_reader *reader, struct console_read *read, struct 
 	return 0;
 }
 
+/* The error of all pools that failed, if there are several and it is the same. */
+static const char *
+common_error(const struct daosctl_pool_list *list)
+{
+	const char *error = NULL;
+	size_t      n     = 0;
+
+	for (size_t i = 0; i < list->n; i++) {
+		if (list->v[i].error == NULL)
+			continue;
+		if (n++ > 0 && !str_eq(error, list->v[i].error))
+			return NULL;
+		error = list->v[i].error;
+	}
+	return n > 1 ? error : NULL;
+}
+
 static int
 read_pools(struct dmg_console_reader *reader, struct console_read *read, struct daosctl_error *e)
 {
 	struct cli_json         *j = &read->json;
 	struct daosctl_pool_list list;
+	const char              *common;
 	int                      r;
 
 	daosctl_on_stale_answer(reader->control, note_stale_answer, read);
 	r = daosctl_pool_list(reader->control, true, &list, e);
 	if (r != 0)
 		return r;
+	common = common_error(&list);
+	if (common != NULL)
+		note_stale_answer(common, read);
 	cli_json_array(j);
 	for (size_t i = 0; i < list.n; i++) {
+		const char *error = list.v[i].error;
+
 		cli_json_object(j);
 		cli_json_key(j, "pool");
 		dmg_json_pool(j, &list.v[i]);
-		cli_json_set_string(j, "error", list.v[i].error);
+		cli_json_set_string(
+		    j, "error", error != NULL && common != NULL ? "See the notice above." : error);
 		cli_json_object_end(j);
 	}
 	cli_json_array_end(j);

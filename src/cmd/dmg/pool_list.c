@@ -11,6 +11,8 @@
 #include "pool.h"
 #include "pool_values.h"
 
+#define NAMES_SHOWN 8 /* of the pools that share an error */
+
 /* The pools that are shown. */
 struct shown {
 	VEC(const struct daosctl_pool *) list;
@@ -216,21 +218,54 @@ add_quoted(struct strbuf *out, const char *text)
 	strbuf_add_char(out, '"');
 }
 
-/* One line for each pool that gave no answer; nothing when all did. */
+static int
+by_error(const void *a, const void *b)
+{
+	const struct daosctl_pool *x = *(const struct daosctl_pool *const *)a;
+	const struct daosctl_pool *y = *(const struct daosctl_pool *const *)b;
+	int                        d = strcmp(x->error, y->error);
+
+	return d != 0 ? d : (x > y) - (x < y);
+}
+
+/* For n pools with the same error. */
 static void
+add_failure(const struct daosctl_pool *const *pools, size_t n, struct strbuf *out)
+{
+	strbuf_add(out, n == 1 ? "Query on pool " : "Query on pools ");
+	for (size_t i = 0; i < MIN(n, (size_t)NAMES_SHOWN); i++) {
+		const struct daosctl_pool *p = pools[i];
+
+		strbuf_addf(out, "%s\"%.*s\"", i > 0 ? ", " : "", str_empty(p->label) ? 8 : LABEL_MAX,
+			    str_empty(p->label) ? p->uuid : p->label);
+	}
+	if (n > NAMES_SHOWN)
+		strbuf_addf(out, " and %zu more", n - NAMES_SHOWN);
+	strbuf_add(out, " unsuccessful, error: ");
+	add_quoted(out, pools[0]->error);
+	strbuf_add_char(out, '\n');
+}
+
+/* One line for each error of pools that gave no answer; nothing when all did. */
+static int
 add_failures(const struct daosctl_pool_list *list, struct strbuf *out)
 {
-	for (size_t i = 0; i < list->n; i++) {
-		const struct daosctl_pool *p = &list->v[i];
+	_cleanup_(freep) const struct daosctl_pool **failed = calloc(list->n + 1, sizeof(*failed));
+	size_t                                       n      = 0;
 
-		if (p->error == NULL)
+	if (failed == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < list->n; i++)
+		if (list->v[i].error != NULL)
+			failed[n++] = &list->v[i];
+	qsort(failed, n, sizeof(*failed), by_error);
+	for (size_t first = 0, i = 1; i <= n; i++) {
+		if (i < n && str_eq(failed[i]->error, failed[first]->error))
 			continue;
-		strbuf_addf(out, "Query on pool \"%.*s\" unsuccessful, error: ",
-			    str_empty(p->label) ? 8 : LABEL_MAX,
-			    str_empty(p->label) ? p->uuid : p->label);
-		add_quoted(out, p->error);
-		strbuf_add_char(out, '\n');
+		add_failure(&failed[first], i - first, out);
+		first = i;
 	}
+	return strbuf_error(out);
 }
 
 static int
@@ -238,14 +273,10 @@ print_list(struct cli_call *call, const struct daosctl_pool_list *list, const st
 	   bool verbose, struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf failures = STRBUF_INIT;
-	_cleanup_(strbuf_fini) struct strbuf message  = STRBUF_INIT;
-	int                                  r        = 0;
+	int                                  r        = add_failures(list, &failures);
 
-	add_failures(list, &failures);
-	if (failures.len > 0) {
-		strbuf_addf(&message, "%s\n", strbuf_str(&failures));
-		cli_print_error(strbuf_str(&message));
-	}
+	if (r < 0)
+		return cli_error_set(e, r, "out of memory");
 	if (!s->any)
 		cli_print(call, "No pools in system\n");
 	else if (s->list.n > 0)

@@ -48,18 +48,15 @@ show_line(struct line *l, uint64_t elapsed_ms, const char *trouble)
 	l->shown = true;
 }
 
-/* Prints a notice unless it repeats the previous one, and returns whether it did. */
+/* Prints a notice unless the previous one has said it, and returns whether it did. */
 static bool
 print_notice(struct line *l, const char *prefix, const char *text)
 {
-	char notice[sizeof(l->notice)];
-
-	(void)snprintf(notice, sizeof(notice), "%s%s", prefix, text);
-	if (str_eq(notice, l->notice))
+	if (strstr(l->notice, text) != NULL)
 		return false;
-	memcpy(l->notice, notice, sizeof(notice));
+	(void)snprintf(l->notice, sizeof(l->notice), "%s%s", prefix, text);
 	erase_line(l);
-	log_notice("%s", notice);
+	log_notice("%s", l->notice);
 	return true;
 }
 

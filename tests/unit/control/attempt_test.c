@@ -342,6 +342,44 @@ test_a_slow_host_that_responds_keeps_the_change(void **state)
 	assert_int_equal(w.replicas[1].applied, 0);
 }
 
+/* The replicas are bound to 127.0.0.1, so the other addresses refuse. */
+static void
+list_dead_hosts(bool with_follower)
+{
+	char        names[50][32];
+	const char *hosts[ARRAY_SIZE(names)];
+
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+		(void)snprintf(names[i], sizeof(names[i]), "127.0.0.%zu%s", i + 2,
+			       strchr(w.addresses[0], ':'));
+		hosts[i] = with_follower && i == 40 ? w.addresses[1] : names[i];
+	}
+	assert_int_equal(ctl_client_set_hosts(w.client, hosts, ARRAY_SIZE(hosts), NULL), 0);
+}
+
+static void
+test_the_whole_list_is_searched_for_a_host_that_runs(void **state)
+{
+	list_dead_hosts(true);
+	assert_int_equal(call("SystemSetAttr"), RPC_OK);
+	assert_int_equal(w.leader->applied, 1);
+	list_dead_hosts(false);
+	assert_int_not_equal(call("SystemQuery"), RPC_OK);
+	assert_int_equal(w.status.fault.code, FAULT_CLIENT_CONNECTION_REFUSED);
+	assert_non_null(strstr(w.status.fault.description, "none of the other 49 hosts"));
+}
+
+static void
+test_the_search_does_not_wait_for_hung_hosts(void **state)
+{
+	const char *hung    = w.addresses[2];
+	const char *hosts[] = {hung, hung, hung, hung, hung, w.addresses[0]};
+
+	w.replicas[2].hangs = true;
+	assert_int_equal(ctl_client_set_hosts(w.client, hosts, ARRAY_SIZE(hosts), NULL), 0);
+	assert_int_equal(call("SystemSetAttr"), RPC_OK);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int
@@ -357,6 +395,8 @@ main(void)
 	    CASE(test_another_change_is_not_repeated_after_a_hang),
 	    CASE(test_another_change_is_not_repeated_after_a_crash),
 	    CASE(test_a_slow_host_that_responds_keeps_the_change),
+	    CASE(test_the_whole_list_is_searched_for_a_host_that_runs),
+	    CASE(test_the_search_does_not_wait_for_hung_hosts),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

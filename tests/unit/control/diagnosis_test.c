@@ -88,11 +88,30 @@ test_replica_that_answers_under_another_name(void **state)
 	assert_int_equal(d.outlook, CTL_OUTLOOK_HEALTHY);
 }
 
+static void
+test_leader_without_a_route(void **state)
+{
+	struct ctl_survey    survey = {.n_hosts = 3, .replicas = names, .n_replicas = 3};
+	struct ctl_diagnosis d      = {0};
+
+	for (size_t k = 0; k < ARRAY_SIZE(names); k++)
+		survey.hosts[k] = make_host(names[k], "-fL"[k], '+');
+	ctl_diagnose_route(&survey, "a:1", &d); /* it has a successor */
+	survey.hosts[2].is_leader = false;
+	ctl_diagnose_route(&survey, "", &d);
+	ctl_diagnose_route(&survey, "b:1", &d);
+	assert_int_equal(d.outlook, CTL_OUTLOOK_HEALTHY);
+	ctl_diagnose_route(&survey, "a:1", &d);
+	assert_int_equal(d.outlook, CTL_OUTLOOK_TRANSIENT);
+	assert_non_null(strstr(d.text, "the leader a:1 does not answer"));
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_outlook_and_text),
+	    cmocka_unit_test(test_leader_without_a_route),
 	    cmocka_unit_test(test_replica_that_answers_under_another_name),
 	};
 

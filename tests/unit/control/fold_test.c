@@ -144,6 +144,43 @@ test_faults_give_text_and_brief(void **state)
 	daosctl_storage_resp_fini(&resp);
 }
 
+static size_t comparisons;
+
+/* Takes the place of the C library's. */
+int
+strcmp(const char *a, const char *b)
+{
+	comparisons++;
+	for (; *a != '\0' && *a == *b; a++)
+		b++;
+	return (unsigned char)*a - (unsigned char)*b;
+}
+
+/* An error that names its host makes a group for each. */
+static void
+test_a_host_is_not_compared_with_all_others(void **state)
+{
+	const size_t                n    = 2000;
+	struct ctl_fold            *fold = NULL;
+	struct daosctl_storage_resp resp;
+
+	assert_int_equal(ctl_fold_new(&fold), 0);
+	comparisons = 0;
+	for (size_t i = 0; i < n; i++) {
+		_cleanup_(freep) char *host = str_format("h%zu:1", i);
+
+		ctl_fold_error(fold, host, host, host);
+		ctl_fold_storage(fold, host,
+				 &(struct daosctl_storage){
+				     .mem_info = &(struct daosctl_mem_info){.mem_total_kb = i}});
+	}
+	assert_int_equal(ctl_fold_finish(fold, &resp), 0);
+	assert_int_equal(resp.errors.n + resp.n_hosts, 2 * n);
+	assert_in_range(comparisons, n, 200 * n);
+	(void)ctl_fold_free(fold);
+	daosctl_storage_resp_fini(&resp);
+}
+
 static void
 test_nothing_is_nothing(void **state)
 {
@@ -165,6 +202,7 @@ main(void)
 	    cmocka_unit_test(test_what_parts_hosts),
 	    cmocka_unit_test(test_hosts_and_errors_fold),
 	    cmocka_unit_test(test_faults_give_text_and_brief),
+	    cmocka_unit_test(test_a_host_is_not_compared_with_all_others),
 	    cmocka_unit_test(test_nothing_is_nothing),
 	};
 

@@ -52,10 +52,28 @@ test_devices_add_up_per_rank(void **state)
 }
 
 static void
+test_engines_outside_of_the_pool_do_not_count(void **state)
+{
+	const struct pool_size_scm    mixed[]  = {{0, false, 0}, {2, true, 50}, {3, true, 0}};
+	const struct pool_size_device faulty[] = {{.rank = 3, .state = POOL_SIZE_DEVICE_OTHER}};
+	const struct pool_size_host   hosts[]  = {
+            {"stopped"}, {"h", scm, 2}, {"mixed", mixed, 3, faulty, 1}};
+	struct rank_set          joined = RANK_SET_INIT;
+	struct pool_size_storage s      = {.hosts = hosts, .n_hosts = 3, .joined = &joined};
+	struct pool_size_max     m;
+
+	assert_int_equal(rank_set_parse(&joined, "0-2", NULL), 0);
+	assert_int_equal(pool_size_max(&s, &m, NULL), 0);
+	assert_int_equal(m.scm_bytes, 50);
+	pool_size_max_fini(&m);
+	rank_set_fini(&joined);
+}
+
+static void
 test_refused(void **state)
 {
 	static const struct pool_size_scm    twice[]     = {{0, true, 1}, {0, true, 1}};
-	static const struct pool_size_scm    unmounted[] = {{0, true, 1}, {1, false, 0}};
+	static const struct pool_size_scm    full[]      = {{0, true, 0}};
 	static const struct pool_size_device lone[]      = {{.rank = 3, .usable_bytes = 1}};
 	static const struct pool_size_device bad[]       = {
 		  {.rank = 0, .state = POOL_SIZE_DEVICE_OTHER, .state_name = "EVICTED"}};
@@ -64,12 +82,11 @@ test_refused(void **state)
 		const char           *requested, *part;
 	} cases[] = {
 	    {{"h", twice, 2, NULL, 0}, "", "Multiple SCM devices found for rank 0"},
-	    {{"h", unmounted, 2, NULL, 0}, "", "not mounted"},
 	    {{"h", scm, 2, lone, 1}, "", "Rank 3 has an NVMe device and no SCM device"},
 	    {{"h", scm, 2, bad, 1}, "", "EVICTED"},
 	    {{"h", scm, 2, NULL, 0}, "2", "No SCM storage"},
 	    {{"h", scm, 2, NULL, 0}, "0,9", "specified rank 9 is not joined"},
-	    {{"h", NULL, 0, NULL, 0}, "", "hostname=h"},
+	    {{"h", full, 1, NULL, 0}, "", "hostname=h"},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
@@ -110,6 +127,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_devices_add_up_per_rank),
+	    cmocka_unit_test(test_engines_outside_of_the_pool_do_not_count),
 	    cmocka_unit_test(test_refused),
 	    cmocka_unit_test(test_out_of_memory),
 	};

@@ -37,19 +37,17 @@ test_progress(void **state)
 {
 	struct daosctl    c      = {0};
 	struct told       t      = {0};
-	struct rpc_status status = RPC_STATUS_INIT;
 	const bool        done   = true;
 
 	assert_int_equal(loop_new(&c.loop), 0);
-	ctl_progress_trouble(&c, &status); /* nobody listens */
+	ctl_progress_set(&c, "no leader"); /* nobody listens */
 	ctl_wait(&c, &done);
 	assert_int_equal(daosctl_set_progress(&c, tell, &t), 0);
 	ctl_wait(&c, &done);
 	assert_int_equal(t.n, 0);
 	assert_int_equal(t.ends, 1);
 
-	rpc_status_set(&status, RPC_UNAVAILABLE, "no leader");
-	ctl_progress_trouble(&c, &status);
+	ctl_progress_set(&c, "no leader");
 	ctl_wait(&c, &t.enough);
 	assert_int_equal(t.n, 1);
 	assert_int_equal(t.ends, 2);
@@ -61,7 +59,6 @@ test_progress(void **state)
 	ctl_wait(&c, &t.enough);
 	assert_int_equal(t.n, 2);
 	assert_string_equal(t.trouble, "-");
-	rpc_status_fini(&status);
 	(void)ctl_progress_free(c.progress);
 	(void)loop_free(c.loop);
 }
