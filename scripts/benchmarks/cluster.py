@@ -50,7 +50,7 @@ fault_path: /replica{self.number}
 control_log_file: {self.log}
 control_log_mask: {cluster.log_mask}
 socket_dir: {self.dir}/run
-provider: ofi+tcp;ofi_rxm
+provider: {cluster.provider}
 system_ram_reserved: 1
 disable_hugepages: true
 disable_vmd: true
@@ -82,7 +82,8 @@ engines:
         with open(self.dir / "output", "wb") as out:
             begin = time.perf_counter()
             self.child = subprocess.Popen([*wrapper, self.cluster.server, "start", "--auto-format", "-o", self.config],
-                                          stdout=out, stderr=out, cwd=self.dir, env={**os.environ, "PATH": path})
+                                          stdout=out, stderr=out, cwd=self.dir,
+                                          env={**os.environ, **self.cluster.environment, "PATH": path})
         self.pid = self.child.pid
         wait_until(60, "daos_server listens", self.listens, 0.0002)
         return time.perf_counter() - begin
@@ -127,6 +128,8 @@ engines:
 class Cluster:
     """Use it in a `with` statement, which starts and formats it and waits for all ranks."""
 
+    provider = "ofi+tcp;ofi_rxm"
+
     def __init__(self, bench: Bench, hosts: int = 1, key: Optional[str] = RSA, *, side: Optional[Side] = None,
                  log_mask: str = "INFO", extra_config: str = "", upstream_engine: bool = False) -> None:
         """With `side`, the system is compared with the other side's: both then use a ramdisk, as upstream must."""
@@ -135,6 +138,7 @@ class Cluster:
         self.ramdisk = side is not None and bench.peer is not None
         self.upstream_engine = upstream_engine
         self.log_mask = log_mask
+        self.environment: dict[str, str] = {}  # added for the servers
         self.certs = None if key is None else bench.certificates(key)
         self.dir = Path(tempfile.mkdtemp(prefix="c", dir=bench.scratch))
         self.hosts = [Host(self, number + 1) for number in range(hosts)]
@@ -222,7 +226,7 @@ class Cluster:
                                              "--key", f"{self.certs}/{role}.key"]
         hosts = self.hosts if to is None else [to]
         servers = [word for host in hosts for word in ("--server", host.address)]
-        return [self.bench.tool("storm"), *servers, "--server-pid", str(hosts[0].pid), "--provider", "ofi+tcp;ofi_rxm",
+        return [self.bench.tool("storm"), *servers, "--server-pid", str(hosts[0].pid), "--provider", self.provider,
                 "--try-ms", "60000", "--state", self.dir / "storm", *tls, *args, mode]
 
     def storm(self, mode: str, *args: str, to: Optional[Host] = None) -> dict[str, float]:

@@ -101,3 +101,18 @@ def start_fan_out(bench: Bench) -> None:
                bench.floors.signature.times(1024))
     table.time("system start on 1,024 hosts, once more", values["warm"], "s", "the connections are open",
                bench.floors.round_trip.times(1024))
+
+
+@measures("storm of 8,192 joins")
+def full_port(bench: Bench) -> None:
+    """4,096 connections fill the control port. A join is repeated only if its connection was closed."""
+    runs = []
+    for _ in range(2 * bench.runs):
+        with Cluster(bench, 1, PLAINTEXT) as cluster:
+            runs.append(cluster.add_ranks(8192))
+    seconds, cpu = [run["join_seconds"] for run in runs], [run["server_cpu"] for run in runs]
+    bench.table.time("storm of 8,192 joins, slowest run", [max(seconds)], "s",
+                     f"{len(runs)} runs, 4,096 connections, plain; server CPU {min(cpu):.2f} to {max(cpu):.2f} s",
+                     Floor("best run", min(seconds)), at_most=1.5)
+    bench.table.value("storm of 8,192 joins, repeated joins", [max(run["tries"] for run in runs) - 8192], "calls",
+                      "the most of any run", at_most=82)

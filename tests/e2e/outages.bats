@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # A part that is down does not stop the rest: a command works, or names the cause once.
 
+bats_require_minimum_version 1.5.0
 load lib
 
 setup() { EXTRA_PIDS=; }

@@ -228,21 +228,45 @@ take_calls(unsigned calls, enum answer how)
 	}
 }
 
+/* Joins the chunks of a call. NULL at the end of the connection. */
+static Drpc__Call *
+receive_call(int fd)
+{
+	static uint8_t datagram[131072];
+	struct header  h       = {.count = 1};
+	uint8_t       *message = NULL;
+	size_t         len     = 0;
+	Drpc__Call    *call    = NULL;
+
+	for (uint32_t i = 0; i < h.count; i++) {
+		ssize_t n = recv(fd, datagram, sizeof(datagram), 0) - HEADER_BYTES;
+
+		if (n < 0)
+			break;
+		memcpy(&h, datagram, HEADER_BYTES);
+		message = realloc(message, len + (size_t)n + 1);
+		if (message == NULL)
+			die("realloc");
+		memcpy(message + len, datagram + HEADER_BYTES, (size_t)n);
+		len += (size_t)n;
+		if (i + 1 == h.count)
+			call = drpc__call__unpack(NULL, len, message);
+	}
+	free(message);
+	return call;
+}
+
 /* Answers what comes on one connection as a pool service. */
 static void
 serve_pools(int fd)
 {
-	static uint8_t datagram[131072], body[65536], message[70000];
-	ssize_t        len;
+	static uint8_t body[120000], message[125000];
+	Drpc__Call    *call;
 
-	while ((len = recv(fd, datagram, sizeof(datagram), 0)) >= HEADER_BYTES) {
-		Drpc__Call *call =
-		    drpc__call__unpack(NULL, (size_t)len - HEADER_BYTES, datagram + HEADER_BYTES);
+	while ((call = receive_call(fd)) != NULL) {
 		Drpc__Response resp = DRPC__RESPONSE__INIT;
 		long           n;
 
-		if (call == NULL)
-			return;
 		n = fake_service_answer(storage, call->method, call->body.data, call->body.len,
 					body, sizeof(body));
 		resp.sequence  = call->sequence;

@@ -185,11 +185,13 @@ fake_service_answer(const char *dir, int id, const uint8_t *body, size_t len, ui
 		return -1;
 	record(dir, m.name, req);
 	json = scripted(dir, m.name);
+	if (id == 223 && json != NULL && json_object_del(json, "_same_uuid") == 0)
+		json_object_set_new(json, "uuid", json_string(((Mgmt__PoolQueryReq *)req)->id));
 	if (json != NULL)
 		resp = json_message(m.output, json);
 	if (resp != NULL && protobuf_c_message_get_packed_size(resp) <= size)
 		n = (long)protobuf_c_message_pack(resp, buf);
-	else if (json == NULL && id == 207)
+	else if (json == NULL && id == 207 && ((Mgmt__PoolCreateReq *)req)->n_ranks < size / 3)
 		n = (long)pack_created((Mgmt__PoolCreateReq *)req, buf);
 	else if (json == NULL && id == 223)
 		n = (long)pack_queried((Mgmt__PoolQueryReq *)req, buf);

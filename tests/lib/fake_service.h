@@ -11,6 +11,7 @@
  * id=… svc_ranks=[0,1]`. The answer is DIR/answer.PoolQuery, a JSON object of the response's fields, or
  * else success: an empty message, and for PoolCreate and PoolQuery what follows from the request. Two keys
  * of the object are no fields: `_wait` names a file that must exist first, `_exit` ends the engine.
+ * With the key `_same_uuid`, an answer to PoolQuery has the UUID that was asked for.
  *
  * Returns the length of the packed response in buf, or -1 for any other method.
  */

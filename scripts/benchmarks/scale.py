@@ -1,0 +1,133 @@
+"""Ten times the usual system: how long a request holds the state loop, and how the work of commands grows."""
+import json
+import os
+import resource
+import subprocess
+import sys
+from contextlib import contextmanager
+from typing import Iterator, NamedTuple
+
+from .bench import Bench, measures
+from .cluster import PLAINTEXT, Cluster
+from .process import BenchError, cpu_seconds, free_port, output, wait_until
+from .table import Floor
+
+HOSTS = 10000
+POOLS = 2000
+ATTRIBUTES = 200000
+ELECTION = Floor("election timeout", 1)
+# These change what the others would find, so they come last, in this order.
+LAST = ("SystemStart", "SystemStop", "SystemExclude", "SystemCheck", "SystemErase")
+
+
+class Hold(NamedTuple):
+    ms: float
+    request: str
+
+
+class LargeSystem(Cluster):
+    """One replica with a scripted engine. No server runs on the other hosts, which have two ranks each."""
+
+    provider = "ofi+tcp"
+
+    def __init__(self, bench: Bench) -> None:
+        super().__init__(bench, 1, PLAINTEXT, extra_config=f"engine_path: {bench.build}/tests/lib/fake_engine\n")
+        self.probe = self.dir / "probe"
+        self.probe.write_bytes(bytes(8))
+        self.environment = {"LD_PRELOAD": str(bench.tool("loop_probe.so")), "LOOP_PROBE": str(self.probe)}
+        with open(self.hosts[0].config, "a", encoding="utf-8") as config:
+            config.write("  env_vars: ['FAKE_ENGINE=listen;notify;pools']\n")
+
+    def largest(self, *args: str) -> str:
+        return output([self.bench.tool("largest"), self.hosts[0].ip, str(self.hosts[0].port), self.probe, *args])
+
+    def fill(self, hosts: int, pools: int) -> None:
+        """Every pool says that it has all ranks."""
+        self.add_ranks(2 * hosts, "--window", "256")
+        self.largest("pools", str(pools))
+        ranks = ",".join(f"{first}-{min(first + 9999, 2 * hosts)}" for first in range(0, 2 * hosts + 1, 10000))
+        (self.hosts[0].storage / "answer.PoolQuery").write_text(json.dumps({
+            "_same_uuid": True, "state": "Ready", "enabled_ranks": ranks, "total_targets": 2 * hosts + 1,
+            "active_targets": 2 * hosts + 1, "tier_stats": [{"total": 1 << 40, "free": 1 << 39}]}))
+
+    def send(self, method: str) -> Iterator[Hold]:
+        for line in self.largest("send", method).splitlines():
+            request, size, ms, outcome = line.split("\t")
+            if "BENCH_VERBOSE" in os.environ:
+                print(f"{ms:>7} ms  {method} {request} {size}: {outcome}", file=sys.stderr, flush=True)
+            yield Hold(float(ms), f"{method} {request}, {int(size):,}")
+
+    @contextmanager
+    def checker(self) -> Iterator[None]:
+        self.dmg("system", "exclude", f"--ranks=1-{HOSTS},{HOSTS + 1}-{2 * HOSTS}")
+        for member in self.response("system", "query", f"--ranks={2 * HOSTS + 1}-{2 * HOSTS + 999}")["members"] or []:
+            self.dmg("system", "exclude", f"--ranks={member['rank']}")
+        self.dmg("system", "stop", "--force", "--ranks=0")
+        self.dmg("check", "enable")
+        yield
+        self.dmg("check", "disable")
+
+
+def turn(method: str) -> int:
+    return next((i + 1 for i, prefix in enumerate(LAST) if method.startswith(prefix)), 0)
+
+
+@measures("longest hold of the state loop")
+def holds(bench: Bench) -> None:
+    methods = sorted((line.split()[0] for line in output([bench.tool("largest"), "list"]).splitlines()), key=turn)
+    methods = [method for method in methods if method in os.environ.get("BENCH_METHODS", method).split(",")]
+    checks = [method for method in methods if method.startswith("SystemCheck") and "able" not in method]
+    found: list[Hold] = []
+    with LargeSystem(bench) as system:
+        system.fill(HOSTS, POOLS)
+        system.largest("attributes", str(ATTRIBUTES))
+        found.append(Hold(int.from_bytes(system.probe.read_bytes(), sys.byteorder) / 1e6, "filling the system"))
+        with open(system.probe, "r+b") as probe:
+            probe.write(bytes(8))
+        for method in methods:
+            if checks and method == checks[0]:
+                with system.checker():
+                    found += [hold for check in checks for hold in system.send(check)]
+            elif method not in checks:
+                found += system.send(method)
+    worst = max(found)
+    if worst.ms == 0:
+        raise BenchError("the probe was not loaded")
+    bench.table.time("longest hold of the state loop", [worst.ms], "ms",
+                     f"thread CPU time; {len(found)} requests of {len(methods)} methods; {worst.request}", ELECTION,
+                     at_most=0.1)
+
+
+def command_cpu(cluster: Cluster, *args: str) -> float:
+    """Seconds of dmg and the server together. The command may report problems."""
+    def used() -> float:
+        children = resource.getrusage(resource.RUSAGE_CHILDREN)
+        return children.ru_utime + children.ru_stime + cpu_seconds(cluster.hosts[0].pid)
+
+    before = used()
+    for _ in range(cluster.bench.runs):
+        if subprocess.run(cluster.dmg_argv(*args), capture_output=True, check=False).returncode not in (0, 1):
+            raise BenchError(f"dmg {' '.join(args)} crashed")
+    return (used() - before) / cluster.bench.runs
+
+
+def costs(bench: Bench, hosts: int, pools: int) -> dict[str, float]:
+    port = free_port()
+    refusing = ",".join(f"127.2.{i}.[1-250]:{port}" for i in range(hosts // 250))
+    with LargeSystem(bench) as system:
+        system.fill(hosts, pools)
+        wait_until(300, "all pools are checked", lambda: "POOL_UNCHECKED" not in subprocess.run(
+            system.dmg_argv("system", "health", "--refresh"), capture_output=True, text=True, check=False).stdout)
+        return {"storage scan": command_cpu(system, "storage", "scan", "-l", refusing),
+                "system health": command_cpu(system, "system", "health"),
+                "system health --refresh": command_cpu(system, "system", "health", "--refresh"),
+                "system ok-to-stop": command_cpu(system, "system", "ok-to-stop", "127.1.0.1:10001"),
+                "pool list": command_cpu(system, "pool", "list")}
+
+
+@measures("CPU at 10,000 hosts")
+def growth(bench: Bench) -> None:
+    small, large = costs(bench, HOSTS // 10, POOLS // 10), costs(bench, HOSTS, POOLS)
+    for name, seconds in large.items():
+        bench.table.time(f"CPU at 10,000 hosts, {name}", [seconds], "s", "dmg and server; 2,000 pools",
+                         Floor("at a tenth of the size", small[name]), at_most=15)

@@ -1,0 +1,256 @@
+/*
+ * Sends the largest legal requests of a method to a server without TLS, and reports how long each
+ * held its state loop (see ../loop_probe.c). It takes the methods from the policy table and the
+ * fields from their descriptors, so it needs no change for a new one.
+ */
+#include <fcntl.h>
+#include <net/if.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/random.h>
+
+#include "common/str.h"
+#include "descriptors.h"
+#include "request.h"
+#include "rpc/policy.h"
+#include "rpc/rpc.h"
+
+#define DEADLINE_MS 120000
+#define SETTLE_MS   10 /* for work that follows the answer */
+#define HALVINGS    3  /* a handler may have a lower limit, and refuse before it works */
+#define FILL_STEP   20000
+
+static const char usage[] =
+    "usage: largest list                          the methods, each with its number of requests\n"
+    "       largest IP PORT PROBE send METHOD     lines: request, size, milliseconds, outcome\n"
+    "       largest IP PORT PROBE pools N         creates pool0 to poolN-1\n"
+    "       largest IP PORT PROBE attributes N    sets N attributes, at most 200000\n"
+    "The requests destroy the system, and it looks up the names in them. So this runs only in a\n"
+    "network namespace that has nothing but the loopback interface.\n";
+
+struct run {
+	struct loop                      *loop;
+	struct rpc_io                    *io;
+	struct rpc_channel               *channel;
+	const struct rpc_policy          *policy;
+	const ProtobufCServiceDescriptor *service;
+	const ProtobufCMethodDescriptor  *method;
+	_Atomic uint64_t                 *longest_ns;
+	struct loop_timer                *settle;
+	struct rpc_status                 status;
+	unsigned                          n_shapes;
+	bool                              failed;
+};
+
+static bool
+select_method(struct run *run, const struct rpc_policy *policy)
+{
+	char path[256];
+
+	run->policy = policy;
+	for (size_t i = 0; policy != NULL && all_services[i] != NULL; i++) {
+		(void)snprintf(path, sizeof(path), "/%s/%s", all_services[i]->name, policy->name);
+		run->service = all_services[i];
+		run->method =
+		    protobuf_c_service_descriptor_get_method_by_name(run->service, policy->name);
+		if (run->method != NULL && str_eq(path, policy->path))
+			return true;
+	}
+	return false;
+}
+
+/* ---- list ---- */
+
+static void
+count_shape(struct shape *s, void *arg)
+{
+	struct run       *run = arg;
+	ProtobufCMessage *m   = shape_build(s, 1);
+
+	run->n_shapes++;
+	run->failed |= m == NULL;
+	if (m != NULL)
+		protobuf_c_message_free_unpacked(m, NULL);
+}
+
+static int
+list(void)
+{
+	for (size_t i = 0; i < rpc_policy_count; i++) {
+		struct run run = {0};
+
+		if (select_method(&run, &rpc_policies[i]))
+			shape_each(run.method->input, count_shape, &run);
+		if (run.n_shapes == 0 || run.failed) {
+			fprintf(stderr, "largest: cannot build the requests of %s\n",
+				rpc_policies[i].path);
+			return 1;
+		}
+		printf("%s %u\n", rpc_policies[i].name, run.n_shapes);
+	}
+	return 0;
+}
+
+/* ---- requests ---- */
+
+static void
+on_settled(struct loop_timer *t, void *arg)
+{
+	loop_stop(arg);
+}
+
+static void
+on_answer(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
+{
+	struct run *run = arg;
+
+	(void)rpc_status_copy(&run->status, status);
+	loop_stop(run->loop);
+}
+
+/* Returns whether it succeeded. Without an answer of the server, the run has failed. */
+static bool
+call(struct run *run, const struct shape *s, size_t n)
+{
+	ProtobufCMessage *req = shape_build(s, n);
+	int               r   = -ENOMEM;
+
+	rpc_status_fini(&run->status);
+	if (req != NULL) {
+		r = rpc_channel_call(run->channel, run->service, run->method->name, req,
+				     DEADLINE_MS, on_answer, run, NULL);
+		protobuf_c_message_free_unpacked(req, NULL);
+	}
+	if (r == 0)
+		loop_run(run->loop);
+	run->failed |= r < 0 || run->status.local;
+	return r == 0 && run->status.code == RPC_OK;
+}
+
+static void
+send_shape(struct shape *s, void *arg)
+{
+	struct run *run  = arg;
+	size_t      n    = shape_largest(s);
+	bool        done = false;
+	bool is_list = s->depth > 0 && s->path[s->depth - 1]->label == PROTOBUF_C_LABEL_REPEATED;
+	char name[128], text[100];
+
+	run->failed |= n == 0;
+	for (int i = 0; i <= (is_list ? HALVINGS : 0) && n > 0 && !done; i++, n /= 2) {
+		(void)!getrandom(&s->serial, sizeof(s->serial), 0);
+		done = call(run, s, n);
+		loop_run_once(run->loop, false); /* updates the clock */
+		loop_timer_start(run->settle, SETTLE_MS, 0);
+		loop_run(run->loop);
+		(void)snprintf(text, sizeof(text), "%s", done ? "OK" : run->status.message ?: "failed");
+		printf("%s\t%zu\t%.1f\t%.*s\n", shape_name(s, name, sizeof(name)), n,
+		       (double)atomic_exchange(run->longest_ns, 0) / 1e6,
+		       (int)strcspn(text, "\t\n"), text);
+	}
+}
+
+/* A request whose list `field` has n entries. */
+static bool
+call_with_list(struct run *run, const char *field, struct shape s, size_t n)
+{
+	s.type    = run->method->input;
+	s.path[0] = protobuf_c_message_descriptor_get_field_by_name(s.type, field);
+	s.depth   = 1;
+	if (call(run, &s, n))
+		return true;
+	fprintf(stderr, "largest: %s: %s\n", run->method->name, run->status.message ?: "failed");
+	run->failed = true;
+	return false;
+}
+
+static void
+act(struct run *run, const char *action, uint32_t n)
+{
+	bool good = true;
+
+	if (str_eq(action, "send"))
+		shape_each(run->method->input, send_shape, run);
+	for (uint32_t i = 0; str_eq(action, "pools") && good && i < n; i++)
+		good = call_with_list(run, "ranks", (struct shape){.serial = i}, 3);
+	for (uint32_t i = 0; str_eq(action, "attributes") && good && i < n; i += FILL_STEP)
+		good = call_with_list(run, "attributes", (struct shape){.variant = 1, .first = i},
+				      MIN(n - i, (uint32_t)FILL_STEP));
+}
+
+/* ---- set-up ---- */
+
+static bool
+has_only_loopback(void)
+{
+	struct if_nameindex *all  = if_nameindex();
+	bool                 only = all != NULL && all[0].if_index != 0 && all[1].if_index == 0;
+
+	if (all != NULL)
+		if_freenameindex(all);
+	return only;
+}
+
+static int
+connect_to(struct run *run, const char *ip, uint32_t port, const char *probe)
+{
+	_cleanup_(closep) int   fd   = open(probe, O_RDWR | O_CLOEXEC);
+	struct rpc_channel_opts opts = {.host = ip, .port = (uint16_t)port};
+	int                     r;
+
+	opts.component = rpc_policy_allows(run->policy, SEC_COMPONENT_ADMIN) ? SEC_COMPONENT_ADMIN
+									     : SEC_COMPONENT_SERVER;
+	if (fd < 0)
+		return -errno;
+	run->longest_ns = mmap(NULL, sizeof(uint64_t), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	if (run->longest_ns == MAP_FAILED)
+		return -errno;
+	r = loop_new(&run->loop);
+	if (r == 0)
+		r = loop_timer_new(run->loop, on_settled, run->loop, &run->settle);
+	if (r == 0)
+		r = rpc_io_new(run->loop, 0, &run->io);
+	return r < 0 ? r : rpc_channel_new(run->io, &opts, &run->channel);
+}
+
+static const char *
+method_of(const char *action, const char *argument, uint32_t *ret_n)
+{
+	if (str_eq(action, "send"))
+		return argument;
+	if (str_to_u32(argument, 10, ret_n) < 0)
+		return NULL;
+	if (str_eq(action, "pools"))
+		return "PoolCreate";
+	return str_eq(action, "attributes") ? "SystemSetAttr" : NULL;
+}
+
+int
+main(int argc, char **argv)
+{
+	struct run run = {0};
+	uint32_t   port, n = 0;
+	int        r;
+
+	if (argc == 2 && str_eq(argv[1], "list"))
+		return list();
+	if (argc != 6 || str_to_u32(argv[2], 10, &port) < 0 ||
+	    !select_method(&run, rpc_policy_by_name(method_of(argv[4], argv[5], &n))) ||
+	    !has_only_loopback()) {
+		fputs(usage, stderr);
+		return 2;
+	}
+	r = connect_to(&run, argv[1], port, argv[3]);
+	if (r == 0)
+		act(&run, argv[4], n);
+	else
+		fprintf(stderr, "largest: %s\n", strerror(-r));
+	rpc_status_fini(&run.status);
+	rpc_channel_free(run.channel);
+	rpc_io_free(run.io);
+	loop_timer_free(run.settle);
+	loop_free(run.loop);
+	return r < 0 || run.failed;
+}
