@@ -84,7 +84,7 @@ start_site() {
 	for ((i = 1; i <= N_HOSTS; i++)); do
 		start_host "$1" $i
 	done
-	each_host wait_until 60 engine_is_up
+	each_host wait_until 240 engine_is_up
 	wait_until 60 all_joined "$N_HOSTS"
 }
 
