@@ -73,6 +73,16 @@ int  daosctl_system_events(struct daosctl *c, const struct daosctl_events_req *r
 			   struct daosctl_events *ret, struct daosctl_error *e);
 void daosctl_events_fini(struct daosctl_events *events);
 
+/* From the certificate of whoever made a change; "" without one. */
+struct daosctl_event_author {
+	const char *name;
+	const char *serial; /* in hexadecimal digits */
+};
+
+/* Of events->v[index], as daosctl_system_events() has returned it. The texts belong to `events`. */
+struct daosctl_event_author daosctl_events_author(const struct daosctl_events *events,
+						  size_t                       index);
+
 #ifdef __cplusplus
 }
 #endif

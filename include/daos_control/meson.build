@@ -14,6 +14,7 @@ install_headers(
   'network.h',
   'pool.h',
   'replicas.h',
+  'revocation.h',
   'server.h',
   'storage.h',
   'support.h',

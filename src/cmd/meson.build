@@ -8,7 +8,7 @@ foreach p : [
   ['daos_kv', ['common', 'cli', 'show', 'client'], []],
   ['daos_server', ['common', 'cli', 'show', 'hw', 'config', 'security', 'pbin', 'loop', 'system', 'migrate', 'storage', 'harness',
     'support', 'server/host',
-    'server/daemon'], []],
+    'server/revocation', 'server/daemon'], []],
   ['daos_agent', ['proto', 'common', 'cli', 'show', 'hw', 'config', 'security', 'support', 'agent'], []],
   ['daos_hwprobe', ['common', 'hw'], ['fabric', 'hwloc', 'jansson']],
   ['daos_server_helper', ['common', 'pbin', 'device', 'storage'], []],

@@ -24,11 +24,16 @@ struct cursor {
 	uint64_t time_ms;
 };
 
+struct found {
+	struct daosctl_event        event;
+	struct daosctl_event_author author;
+};
+
 struct reader {
 	struct daosctl         *c;
 	struct ctl_event_filter filter;
 	struct ctl_arena       *arena;
-	VEC(struct daosctl_event) found;
+	VEC(struct found) found;
 	struct daosctl_events result;
 	struct cursor         cursor;
 	uint64_t              replay_ms; /* after a reset, events up to this time are skipped */
@@ -89,10 +94,12 @@ add_event(struct reader *r, const Admin__Event *m)
 	    .result     = "",
 	    .error      = ctl_arena_text(a, m->error),
 	};
+	struct daosctl_event_author author = {ctl_arena_text(a, m->name),
+					      ctl_arena_text(a, m->serial)};
 
 	if (str_eq(m->kind, "admin"))
 		e.result = m->failed ? "failed" : "ok";
-	if (vec_push(&r->found, e) < 0)
+	if (vec_push(&r->found, (struct found){e, author}) < 0)
 		r->error = -ENOMEM;
 }
 
@@ -247,16 +254,21 @@ read_pages(struct reader *r, struct daosctl_error *e)
 	}
 }
 
+/* struct daosctl_event cannot grow, so the authors follow the events in the same allocation. */
 static int
 finish(struct reader *r, struct daosctl_events *ret, struct daosctl_error *e)
 {
 	size_t                n = r->found.n;
-	struct daosctl_event *v = ctl_arena_alloc(r->arena, n, sizeof(*v));
+	struct daosctl_event *v = ctl_arena_alloc(r->arena, n, sizeof(struct found));
 
 	if (ctl_arena_error(r->arena) < 0)
 		return ctl_error_set(e, -ENOMEM, "out of memory");
-	for (size_t i = 0; i < n; i++)
-		v[i] = r->found.v[r->req.forward ? i : n - 1 - i];
+	for (size_t i = 0; i < n; i++) {
+		const struct found *found = &r->found.v[r->req.forward ? i : n - 1 - i];
+
+		v[i]                                        = found->event;
+		((struct daosctl_event_author *)(v + n))[i] = found->author;
+	}
 	*ret        = r->result;
 	ret->v      = v;
 	ret->n      = n;
@@ -289,6 +301,14 @@ daosctl_system_events(struct daosctl *c, const struct daosctl_events_req *req,
 	(void)ctl_arena_free(r.arena);
 	ctl_event_filter_fini(&r.filter);
 	return err;
+}
+
+struct daosctl_event_author
+daosctl_events_author(const struct daosctl_events *events, size_t index)
+{
+	if (index >= events->n)
+		return (struct daosctl_event_author){"", ""};
+	return ((const struct daosctl_event_author *)(events->v + events->n))[index];
 }
 
 void

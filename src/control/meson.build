@@ -53,6 +53,7 @@ room_sources = files(
   'ranks.c',
   'replicas.c',
   'retry.c',
+  'revocation.c',
   'scout.c',
   'server.c',
   'smd.c',

@@ -7,6 +7,7 @@
 
 #include "common/histogram.h"
 #include "rpc/deferred.h"
+#include "security/revocation.h"
 #include "server_private.h"
 #include "session_private.h"
 
@@ -136,6 +137,9 @@ run_call(struct rpc_msg *m)
 		c->note = s->auditor.on_request(c, req, s->auditor.arg);
 	if (rpc_call_time_left_ms(c) == 0) {
 		rpc_status_set(&status, RPC_DEADLINE_EXCEEDED, "context deadline exceeded");
+		rpc_call_fail(c, &status);
+	} else if (c->secure && sec_denylist_has(&c->caller)) { /* its connection is being closed */
+		rpc_status_set(&status, RPC_UNAUTHENTICATED, "the certificate has been revoked");
 		rpc_call_fail(c, &status);
 	} else if (s->gate == NULL || s->gate(c, req, s->arg)) {
 		if (c->method->fn != NULL) {

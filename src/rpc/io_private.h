@@ -55,6 +55,7 @@ struct rpc_loop {
 	struct rpc_wire
 		*dirty; /* have something to say once the batch of messages has been handled */
 	unsigned n_wires, peak_wires;
+	LIST_HEAD(, rpc_wire) wires;
 	/* handshake_queue.c */
 	struct rpc_handshakes incoming, outgoing;
 	struct rpc_msg        renewal;

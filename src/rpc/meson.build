@@ -19,6 +19,7 @@ room_sources = files(
   'policy_table.c',
   'raft_accept.c',
   'raft_connect.c',
+  'recheck.c',
   'request.c',
   'response.c',
   'server.c',

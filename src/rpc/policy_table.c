@@ -31,6 +31,7 @@
 #define DISCOVER(...) ROW("admin.DiscoverySvc", __VA_ARGS__)
 #define EVENTS(...)   ROW("admin.EventSvc", __VA_ARGS__)
 #define LIVENESS(...) ROW("admin.LivenessSvc", __VA_ARGS__)
+#define REVOKED(...)  ROW("admin.RevocationSvc", __VA_ARGS__)
 #define FACTS(...)    ROW("health.FactsSvc", __VA_ARGS__)
 #define HEALTH(...)   ROW("health.HealthSvc", __VA_ARGS__)
 #define MUTES(...)    ROW("health.MuteSvc", __VA_ARGS__)
@@ -120,6 +121,10 @@ const struct rpc_policy rpc_policies[] = {
 
 	DISCOVER(Announce,              SERVER,         HOST,    ALLOWED, DIRECT,   RPC_POLICY_NO_WARMUP, NO_AUDIT),
 	DISCOVER(CheckIn,               SERVER,         LEADER,  ALLOWED, SERIAL,   RPC_POLICY_ANY_SYSTEM, NO_AUDIT),
+
+	REVOKED(ListRevoked,            READER,         REPLICA, ALLOWED, PARALLEL, 0, NO_AUDIT),
+	REVOKED(Revoke,                 ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT_OR("system_revoke", "undo", "system_revoke_undo")),
+	REVOKED(SyncRevoked,            SERVER,         SYSTEM,  ALLOWED, DIRECT,   RPC_POLICY_NO_WARMUP, NO_AUDIT),
 
 	EVENTS(EventsAppend,            SERVER,         SYSTEM,  ALLOWED, DIRECT,   0, NO_AUDIT),
 	EVENTS(EventsFetch,             SERVER,         SYSTEM,  ALLOWED, DIRECT,   0, NO_AUDIT),

@@ -158,6 +158,13 @@ on_closed(struct rpc_wire *w)
 	unref(d);
 }
 
+static void
+on_reload(struct rpc_wire *w)
+{
+	give_up(container_of(w, struct rpc_raft_dial, wire), RPC_FAILURE_OTHER,
+		"the certificates were reloaded");
+}
+
 static const struct rpc_wire_ops link_ops = {
     .on_open   = on_open,
     .on_data   = on_data,
@@ -165,6 +172,7 @@ static const struct rpc_wire_ops link_ops = {
     .on_timer  = on_timer,
     .on_lost   = on_lost,
     .on_closed = on_closed,
+    .on_reload = on_reload,
 };
 
 static void

@@ -29,7 +29,7 @@ bool rpc_request_server_is_current(const struct rpc_request *r);
  * those of other replicas. A read shows all completed changes, or else its answer is delayed.
  */
 void rpc_server_promise_current(struct rpc_server *s);
-/* After a reload of certificates: ends the open connections once their calls are answered. */
+/* After a reload of certificates: ends raft links, and connections once their calls are answered. */
 void rpc_server_retire_peers(struct rpc_server *s);
 /* Accepted TLS connections that resumed a session. */
 uint64_t rpc_server_resumed_count(const struct rpc_server *s);

@@ -98,6 +98,8 @@ rpc_session_retire_peers(struct rpc_shard *shard)
 	for (struct rpc_session *s = shard->sessions; s != NULL; s = s->next) {
 		s->outdated = true;
 		retire_if_outdated(s);
+		if (s->is_link) /* it has no calls to finish, and raft repeats what is lost */
+			rpc_session_close(s);
 	}
 }
 
@@ -159,7 +161,7 @@ on_open(struct rpc_wire *w)
 		become_link(s);
 	if (!s->is_link) {
 		begin_h2(s);
-	} else if (!rpc_session_may_link(s)) {
+	} else if (!rpc_session_may_link(s) || s->outdated) {
 		log_debug("refusing a raft link from %s", s->peer_ip);
 		rpc_session_close(s);
 	}

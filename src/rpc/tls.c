@@ -163,6 +163,8 @@ meaning_of_alert(unsigned long err)
 	case SSL_AD_CERTIFICATE_UNKNOWN:
 	case SSL_AD_UNKNOWN_CA:
 		return "; the peer refuses this program's certificate";
+	case SSL_AD_CERTIFICATE_REVOKED:
+		return "; this program's certificate has been revoked";
 	case SSL_AD_CERTIFICATE_REQUIRED:
 	case SSL_AD_HANDSHAKE_FAILURE:
 	case SSL_AD_PROTOCOL_VERSION:

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "security/tls.h"
 #include "wire_private.h"
 
 #define FLUSH_LIMIT_MS  5000 /* for the last bytes of a wire that is closing */
@@ -37,6 +38,7 @@ handle_closed(uv_handle_t *h)
 	SSL_free(w->ssl);
 	w->ssl = NULL;
 	l->n_wires--;
+	LIST_REMOVE(w, loop_link);
 	w->ops->on_closed(w);
 	/* after a mass of connections has gone the allocator would keep their memory for good */
 	if (l->n_wires <= l->peak_wires / 16 && l->peak_wires >= TRIM_PEAK_WIRES) {
@@ -76,6 +78,7 @@ rpc_wire_init(struct rpc_wire *w, struct rpc_loop *l, SSL *ssl, const struct rpc
 	w->timer_due_ms = UINT64_MAX;
 	w->last_read_ms = rpc_now_ms();
 	rpc_loop_hold(l);
+	LIST_INSERT_HEAD(&l->wires, w, loop_link);
 	l->n_wires++;
 	l->peak_wires = MAX(l->peak_wires, l->n_wires);
 	return 0;
@@ -96,6 +99,13 @@ lost(struct rpc_wire *w, int err, const char *text)
 {
 	if (rpc_wire_is_live(w))
 		w->ops->on_lost(w, err, text);
+}
+
+void
+rpc_wire_end_if_revoked(struct rpc_wire *w)
+{
+	if (w->state == RPC_WIRE_OPEN && sec_tls_peer_is_revoked(w->ssl))
+		lost(w, -EKEYREVOKED, "the peer's certificate is revoked");
 }
 
 /* Hands decrypted bytes up until the input is used up. */
@@ -139,7 +149,9 @@ go_on_with_handshake(struct rpc_wire *w)
 	if (r == 0 || !rpc_wire_is_live(w))
 		return;
 	w->state = RPC_WIRE_OPEN;
-	w->ops->on_open(w);
+	rpc_wire_end_if_revoked(w); /* a session that we have resumed, or revoked just now */
+	if (w->state == RPC_WIRE_OPEN)
+		w->ops->on_open(w);
 }
 
 /* The peer has closed, or at least will say no more, though some of what it said may not have been read yet. */

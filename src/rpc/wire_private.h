@@ -27,6 +27,8 @@ struct rpc_wire_ops {
 	void (*on_lost)(struct rpc_wire *w, int err, const char *text);
 	/* Nothing of the wire is in use any more: free the owner. */
 	void (*on_closed)(struct rpc_wire *w);
+	/* Optional: this side has reloaded its certificates. */
+	void (*on_reload)(struct rpc_wire *w);
 };
 
 enum rpc_wire_state {
@@ -59,6 +61,7 @@ struct rpc_wire {
 	uint64_t                   queued_ms; /* since when */
 	uint64_t                   waited_ms; /* total of the finished waits */
 	LIST_ENTRY(rpc_wire)       queue_link;
+	LIST_ENTRY(rpc_wire)       loop_link;
 };
 
 /* ssl (may be NULL) belongs to the wire. After 0, only rpc_wire_close() and then ops->on_closed end
@@ -87,6 +90,8 @@ void rpc_wire_close_flushed(struct rpc_wire *w);
 /* Ends our direction and reads on, for a short while, until the peer has closed: closing with
  * input unread would send a reset, and the peer would never see what was said last. */
 void rpc_wire_end(struct rpc_wire *w);
+/* Reports an open wire as lost if its peer is on the denylist. */
+void rpc_wire_end_if_revoked(struct rpc_wire *w);
 /* Closes now; also inside of callbacks, and again. */
 void rpc_wire_close(struct rpc_wire *w);
 

@@ -18,6 +18,8 @@
 #include "common/fs.h"
 #include "common/str.h"
 
+#define NAME_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@"
+
 enum { CA, SERVER, ADMIN, AGENT, N_ENTRIES };
 
 static const struct {
@@ -51,14 +53,19 @@ struct authority {
 };
 
 static void
+entry_fini(struct entry *e)
+{
+	free(e->cert_path);
+	free(e->key_path);
+	sk_X509_pop_free(e->certs, X509_free);
+	EVP_PKEY_free(e->key);
+}
+
+static void
 authority_fini(struct authority *a)
 {
-	for (struct entry *e = a->entries; e < a->entries + N_ENTRIES; e++) {
-		free(e->cert_path);
-		free(e->key_path);
-		sk_X509_pop_free(e->certs, X509_free);
-		EVP_PKEY_free(e->key);
-	}
+	for (struct entry *e = a->entries; e < a->entries + N_ENTRIES; e++)
+		entry_fini(e);
 	free(a->cert_dir);
 	ASN1_TIME_free(a->end);
 	closep(&a->lock_fd);
@@ -380,4 +387,100 @@ sec_authority_renew(const struct sec_authority_opts *opts, struct fault *f)
 	if (r == 0)
 		r = renew_ca(&a, f);
 	return r < 0 ? r : store(&a, "renewed", f);
+}
+
+/* ---- a certificate for one holder ---- */
+
+static int
+check_holder(const struct sec_issue_opts *holder, struct fault *f)
+{
+	enum sec_component role = sec_component_parse(holder->role);
+	const char        *name = holder->name;
+
+	if (role == SEC_COMPONENT_UNDEFINED || role == SEC_COMPONENT_CLIENT)
+		return fault_plain(f, -EINVAL,
+				   "unknown role \"%.60s\": use admin, viewer, agent or server",
+				   holder->role);
+	if (str_empty(name) || strlen(name) >= SEC_NAME_SIZE || strchr(".-", name[0]) != NULL ||
+	    name[strspn(name, NAME_CHARS)] != '\0')
+		return fault_plain(f, -EINVAL,
+				   "a name has 1 to %d letters, digits and the characters . _ - @, "
+				   "and does not begin with . or -",
+				   SEC_NAME_SIZE - 1);
+	/* `cert create` would take such a file for its own, and a reader for that role. */
+	for (int i = 0; i < N_ENTRIES; i++)
+		if (str_eq(name, profiles[i].file))
+			return fault_plain(f, -EINVAL, "the name %s is reserved for cert create",
+					   name);
+	return 0;
+}
+
+static int
+name_files(const struct authority *a, const char *name, struct entry *e, struct fault *f)
+{
+	e->cert_path = str_format("%s/%s.crt", a->cert_dir, name);
+	e->key_path  = str_format("%s/%s.key", a->cert_dir, name);
+	if (e->cert_path == NULL || e->key_path == NULL)
+		return no_memory(f);
+	if (!fs_exists(e->cert_path) && !(e->key_is_new && fs_exists(e->key_path)))
+		return 0;
+	(void)fault_plain(f, -EEXIST, "%s exists already",
+			  fs_exists(e->cert_path) ? e->cert_path : e->key_path);
+	fault_resolve(f, "choose another name, or move the old files away; an old certificate "
+			 "stays valid until dmg system revoke ends it");
+	return -EEXIST;
+}
+
+static int
+sign_holder(const struct authority *a, const struct sec_issue_opts *holder, struct entry *e,
+	    struct fault *f)
+{
+	const struct entry *ca     = &a->entries[CA];
+	const ASN1_TIME    *ca_end = X509_get0_notAfter(ca->cert);
+	const char         *usage =
+	    profiles[str_eq(holder->role, "server") ? SERVER : ADMIN].extended_usage;
+	int r = sec_issue_new(holder->role, usage, e->key, ca->cert, &e->cert, f);
+
+	if (r < 0)
+		return r;
+	e->certs = sk_X509_new_null();
+	if (e->certs == NULL || sk_X509_push(e->certs, e->cert) <= 0) {
+		X509_free(TAKE_PTR(e->cert));
+		return no_memory(f);
+	}
+	return sec_issue_set_name(e->cert, holder->name, f)
+		   ?: sec_issue_sign(e->cert,
+				     ASN1_TIME_compare(ca_end, a->end) < 0 ? ca_end : a->end, false,
+				     ca->key, f);
+}
+
+int
+sec_authority_issue(const struct sec_authority_opts *opts, const struct sec_issue_opts *holder,
+		    struct fault *f)
+{
+	_cleanup_(authority_fini) struct authority a  = {.opts = opts, .lock_fd = -EBADF};
+	_cleanup_(entry_fini) struct entry         e  = {.key_is_new = holder->request == NULL};
+	struct entry                              *ca = &a.entries[CA];
+	int                                        r  = check_holder(holder, f) ?: load(&a, f);
+
+	if (r == 0 && ca->cert == NULL) {
+		r = fault_plain(f, -ENOENT, "cannot sign: %s does not exist", ca->cert_path);
+		fault_resolve(f, "name the directory of daos_server cert create");
+	}
+	if (r == 0)
+		r = load_ca_key(ca, f) ?: check_dates(ca, false, f);
+	if (r == 0)
+		r = name_files(&a, holder->name, &e, f);
+	if (r == 0)
+		r = e.key_is_new ? sec_issue_key(opts->key_type, &e.key, f)
+				 : sec_pem_read_request(holder->request, &e.key, f);
+	if (r == 0)
+		r = sign_holder(&a, holder, &e, f);
+	if (r == 0 && e.key_is_new)
+		r = sec_pem_write_key(e.key_path, e.key, f);
+	if (r == 0)
+		r = sec_pem_write_certs(e.cert_path, e.certs, f);
+	if (r == 0)
+		opts->cb(e.cert_path, "created", opts->arg);
+	return r;
 }

@@ -1,5 +1,5 @@
 /*
- * A private certificate authority in a directory (docs/certificates.md). Both functions block,
+ * A private certificate authority in a directory (docs/certificates.md). The functions block,
  * lock the directory and raise plain faults. They write no file until every check has passed.
  */
 #pragma once
@@ -25,3 +25,16 @@ struct sec_authority_opts {
 int sec_authority_create(const struct sec_authority_opts *opts, struct fault *f);
 /* Signs the existing certificates again with a new end date. Keys, names and extensions stay. */
 int sec_authority_renew(const struct sec_authority_opts *opts, struct fault *f);
+
+struct sec_issue_opts {
+	const char *role;    /* "admin", "viewer", "agent" or "server" */
+	const char *name;    /* of the holder, and of the files */
+	const char *request; /* path of a signing request; NULL: a key is generated */
+};
+
+/*
+ * Writes NAME.crt, and NAME.key unless there is a request, beside the CA's other certificates. It
+ * replaces no file. The certificate ends no later than the CA.
+ */
+int sec_authority_issue(const struct sec_authority_opts *opts, const struct sec_issue_opts *holder,
+			struct fault *f);

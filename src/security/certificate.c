@@ -226,6 +226,23 @@ sec_certificate_load(const char *path, X509 **ret, struct fault *f)
 	return report.error;
 }
 
+int
+sec_certificates_load(const char *path, STACK_OF(X509) * *ret, struct fault *f)
+{
+	struct sec_report                report = {.first = f};
+	_cleanup_(file_fini) struct file file   = {"client_cert_dir", path, .report = &report};
+	STACK_OF(X509) *list                    = load_certs(&file, false);
+
+	for (int i = sk_X509_num(list) - 1; i >= 0 && sk_X509_num(list) > 1; i--)
+		if (X509_check_ca(sk_X509_value(list, i)) != 0)
+			X509_free(sk_X509_delete(list, i));
+	if (report.error == 0)
+		*ret = TAKE_PTR(list);
+	sk_X509_pop_free(list, X509_free);
+	ERR_clear_error();
+	return report.error;
+}
+
 static EVP_PKEY *
 load_key(struct file *file, mode_t allowed)
 {

@@ -57,6 +57,8 @@ void sec_file_bytes_fini(struct sec_file_bytes *bytes);
 void sec_files_fini(struct sec_files *files);
 /* The leaf certificate of a file; mode and contents are checked, dates and issuer are not. */
 int sec_certificate_load(const char *path, X509 **ret, struct fault *f);
+/* The same for all certificates of a file that are no CA's; if it has none, for the first. */
+int sec_certificates_load(const char *path, STACK_OF(X509) * *ret, struct fault *f);
 /* The last CN of a certificate as UTF-8, or -EINVAL when there is none, or it does not fit or holds
  * a NUL. */
 int sec_common_name(X509 *cert, char *buf, size_t size);

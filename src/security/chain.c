@@ -81,6 +81,10 @@ verify_peer(X509_STORE_CTX *ctx, void *arg)
 
 	if (!verify(ctx, SSL_is_server(ssl) ? XKU_SSL_CLIENT : XKU_SSL_SERVER))
 		return 0;
+	if (sec_session_is_denied(ssl, X509_STORE_CTX_get0_cert(ctx))) {
+		X509_STORE_CTX_set_error(ctx, X509_V_ERR_CERT_REVOKED);
+		return 0;
+	}
 	sec_session_peer_verified(ssl);
 	return 1;
 }

@@ -9,6 +9,7 @@
 
 #include "authority_private.h"
 #include "certificate_private.h"
+#include "common/fs.h"
 #include "common/str.h"
 
 #define SERIAL_BYTES ((SEC_SERIAL_SIZE - 1) / 2)
@@ -113,20 +114,45 @@ sec_identity_of_file(const char *path, struct sec_identity *ret, struct fault *f
 {
 	STACK_OF(X509) *certs = NULL;
 	X509 *leaf            = NULL;
+	int   n_leaves        = 0;
 	int   r               = sec_pem_read_certs(path, &certs, NULL, f);
 
 	if (r < 0)
 		return r;
-	for (int i = 0; leaf == NULL && i < sk_X509_num(certs); i++)
-		if (X509_check_ca(sk_X509_value(certs, i)) == 0)
-			leaf = sk_X509_value(certs, i);
-	if (leaf == NULL)
-		r = fault_plain(f, -EINVAL, "%s holds only the certificate of a CA", path);
+	for (int i = 0; i < sk_X509_num(certs); i++) {
+		if (X509_check_ca(sk_X509_value(certs, i)) != 0)
+			continue;
+		leaf = sk_X509_value(certs, i);
+		n_leaves++;
+	}
+	if (n_leaves == 0)
+		r = fault_plain(f, -EINVAL,
+				"%s is the certificate of a CA, which only ca_cert can distrust",
+				path);
+	else if (n_leaves > 1)
+		r = fault_plain(f, -EINVAL, "%s holds %d certificates; name a file with only one",
+				path, n_leaves);
 	else if (sec_identity_of_cert(leaf, ret) < 0)
 		r = fault_plain(f, -ENOMEM, "out of memory");
 	sk_X509_pop_free(certs, X509_free);
 	ERR_clear_error();
 	return r;
+}
+
+int
+sec_identity_of_argument(const char *text, struct sec_identity *ret, struct fault *f)
+{
+	struct sec_identity id = {.role = SEC_COMPONENT_UNDEFINED};
+
+	if (fs_exists(text))
+		return sec_identity_of_file(text, ret, f);
+	if (sec_serial_parse(text, id.serial) < 0)
+		return fault_plain(f, -EINVAL,
+				   "\"%.200s\" is neither a file nor a serial number of up to 40 "
+				   "hexadecimal digits",
+				   text);
+	*ret = id;
+	return 0;
 }
 
 int

@@ -59,11 +59,15 @@ format_key_type(const EVP_PKEY *key, char *buf, size_t size)
 void
 sec_inspect_cert(X509 *cert, struct sec_cert_info *ret)
 {
-	unsigned char digest[EVP_MAX_MD_SIZE];
-	unsigned      len     = 0;
-	int           seconds = 0;
+	unsigned char       digest[EVP_MAX_MD_SIZE];
+	unsigned            len     = 0;
+	int                 seconds = 0;
+	struct sec_identity id      = {0};
 
 	*ret = (struct sec_cert_info){.is_ca = X509_check_ca(cert) != 0};
+	(void)sec_identity_of_cert(cert, &id); /* else they stay empty */
+	memcpy(ret->name, id.name, sizeof(ret->name));
+	memcpy(ret->serial, id.serial, sizeof(ret->serial));
 	X509_NAME_oneline(X509_get_subject_name(cert), ret->subject, sizeof(ret->subject));
 	X509_NAME_oneline(X509_get_issuer_name(cert), ret->issuer, sizeof(ret->issuer));
 	format_key_type(X509_get0_pubkey(cert), ret->key_type, sizeof(ret->key_type));

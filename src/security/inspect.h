@@ -2,6 +2,7 @@
 #pragma once
 
 #include "common/fault.h"
+#include "security/identity.h"
 
 #define SEC_EXPIRY_WARNING_DAYS 30
 
@@ -16,6 +17,8 @@ enum sec_validity {
 struct sec_cert_info {
 	char              subject[256];
 	char              issuer[256];
+	char              name[SEC_NAME_SIZE];
+	char              serial[SEC_SERIAL_SIZE];
 	char              key_type[64];   /* "rsa:3072", "ec:P-256" */
 	char              sha256[65];     /* fingerprint in hex */
 	char              not_before[32]; /* RFC 3339, UTC */

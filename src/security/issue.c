@@ -117,6 +117,18 @@ sec_issue_new(const char *common_name, const char *extended_usage, EVP_PKEY *key
 	return 0;
 }
 
+int
+sec_issue_set_name(X509 *cert, const char *name, struct fault *f)
+{
+	X509_NAME *subject = X509_get_subject_name(cert);
+
+	if (X509_NAME_add_entry_by_NID(subject, NID_organizationalUnitName, MBSTRING_UTF8,
+				       (const unsigned char *)name, -1,
+				       X509_NAME_entry_count(subject) - 1, 0) != 1)
+		return crypto_failed("build a certificate", f);
+	return 0;
+}
+
 static bool
 set_random_serial(X509 *cert)
 {

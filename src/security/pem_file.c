@@ -19,6 +19,8 @@
 #define CERT_MODE      0644
 #define KEY_MODE       0400
 
+#define MIN_SECURITY_BITS 112
+
 static int
 read_file(const char *path, char **ret, size_t *ret_len, struct fault *f)
 {
@@ -65,6 +67,45 @@ sec_pem_read_key(const char *path, EVP_PKEY **ret, struct fault *f)
 	if (r < 0)
 		fault_wrap(f, "%s is not a readable key", path);
 	return r;
+}
+
+static X509_REQ *
+parse_request(const char *data, size_t len)
+{
+	const unsigned char *der     = (const unsigned char *)data;
+	BIO                 *pem     = BIO_new_mem_buf(data, (int)len);
+	X509_REQ            *request = NULL;
+
+	/* With a password, OpenSSL does not ask for one on the terminal. */
+	if (pem != NULL)
+		request = PEM_read_bio_X509_REQ(pem, NULL, NULL, (void *)"");
+	BIO_free(pem);
+	return request != NULL ? request : d2i_X509_REQ(NULL, &der, (long)len);
+}
+
+int
+sec_pem_read_request(const char *path, EVP_PKEY **ret, struct fault *f)
+{
+	_cleanup_(freep) char *data    = NULL;
+	size_t                 len     = 0;
+	int                    r       = read_file(path, &data, &len, f);
+	X509_REQ              *request = r == 0 ? parse_request(data, len) : NULL;
+	EVP_PKEY              *key     = request != NULL ? X509_REQ_get_pubkey(request) : NULL;
+
+	if (r == 0 && key == NULL)
+		r = fault_plain(f, -EINVAL, "it is no PKCS#10 request in PEM or DER");
+	else if (r == 0 && X509_REQ_verify(request, key) != 1)
+		r = fault_plain(f, -EINVAL, "its signature is wrong");
+	else if (r == 0 && EVP_PKEY_get_security_bits(key) < MIN_SECURITY_BITS)
+		r = fault_plain(f, -EINVAL, "its key is weaker than RSA with 2,048 bits");
+	X509_REQ_free(request);
+	if (r < 0) {
+		fault_wrap(f, "%s is not a usable signing request", path);
+		EVP_PKEY_free(key);
+		return r;
+	}
+	*ret = key;
+	return 0;
 }
 
 static int

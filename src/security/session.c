@@ -11,6 +11,7 @@
 
 #include <openssl/err.h>
 
+#include "security/revocation.h"
 #include "security/tls.h"
 #include "session_private.h"
 
@@ -76,21 +77,26 @@ saved_size(const struct context_data *data)
 }
 
 static struct peer
+saved_peer(SSL_SESSION *session, const struct context_data *data)
+{
+	struct peer peer  = {.component = SEC_COMPONENT_UNDEFINED};
+	void       *saved = NULL;
+	size_t      len   = 0;
+
+	if (SSL_SESSION_get0_ticket_appdata(session, &saved, &len) == 1 && len == saved_size(data))
+		memcpy(&peer, saved, len);
+	return peer;
+}
+
+static struct peer
 peer_of(const SSL *ssl)
 {
 	const struct context_data *data = data_of(SSL_get_SSL_CTX(ssl));
 	struct peer                peer = {.component = SEC_COMPONENT_UNDEFINED};
 	X509                      *cert = SSL_get0_peer_certificate(ssl);
 
-	if (SSL_session_reused(ssl)) {
-		void  *saved = NULL;
-		size_t len   = 0;
-
-		if (SSL_SESSION_get0_ticket_appdata(SSL_get_session(ssl), &saved, &len) == 1 &&
-		    len == saved_size(data))
-			memcpy(&peer, saved, len);
-		return peer;
-	}
+	if (SSL_session_reused(ssl))
+		return saved_peer(SSL_get_session(ssl), data);
 	if (cert == NULL || SSL_get_verify_result(ssl) != X509_V_OK)
 		return peer;
 	peer.expires = MIN(sec_chain_expiry(SSL_get0_verified_chain(ssl)), data->own_expires);
@@ -109,6 +115,17 @@ struct sec_identity
 sec_tls_peer_identity(const SSL *ssl)
 {
 	return peer_of(ssl).identity;
+}
+
+bool
+sec_tls_peer_is_revoked(const SSL *ssl)
+{
+	struct peer peer;
+
+	if (!data_of(SSL_get_SSL_CTX(ssl))->identifies)
+		return false;
+	peer = peer_of(ssl);
+	return sec_denylist_has(&peer.identity);
 }
 
 uint64_t
@@ -149,7 +166,10 @@ encode_session(const SSL_SESSION *session, int *ret_len)
 	return out;
 }
 
-/* Each connection gets its own copy, because OpenSSL changes the sessions that it uses. */
+/*
+ * Each connection gets its own copy, because OpenSSL changes the sessions that it uses. A revoked
+ * peer has to make a full handshake, which tells it the reason.
+ */
 static SSL_SESSION *
 find_session(const SSL *ssl, const char *name)
 {
@@ -157,6 +177,7 @@ find_session(const SSL *ssl, const char *name)
 	unsigned char       *der = sec_cache_get(data_of(SSL_get_SSL_CTX(ssl))->cache, name, &len);
 	const unsigned char *p   = der;
 	SSL_SESSION         *session = NULL;
+	struct peer          peer;
 
 	if (der == NULL)
 		return NULL;
@@ -165,7 +186,13 @@ find_session(const SSL *ssl, const char *name)
 	(void)ERR_pop_to_mark();
 	OPENSSL_cleanse(der, len);
 	free(der);
-	return session;
+	if (session == NULL)
+		return NULL;
+	peer = saved_peer(session, data_of(SSL_get_SSL_CTX(ssl)));
+	if (!sec_denylist_has(&peer.identity))
+		return session;
+	SSL_SESSION_free(session);
+	return NULL;
 }
 
 static const char *
@@ -247,6 +274,15 @@ sec_tls_offer_session(SSL *ssl, const char *host, uint16_t port)
 	if (session != NULL)
 		(void)SSL_set_session(ssl, session); /* otherwise the handshake is a full one */
 	SSL_SESSION_free(session);
+}
+
+bool
+sec_session_is_denied(const SSL *ssl, X509 *cert)
+{
+	struct sec_identity id;
+
+	return data_of(SSL_get_SSL_CTX(ssl))->identifies &&
+	       (sec_identity_of_cert(cert, &id) < 0 || sec_denylist_has(&id));
 }
 
 void

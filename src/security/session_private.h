@@ -18,6 +18,8 @@ int sec_session_setup(SSL_CTX *ctx, enum sec_role role, bool server, bool resume
 /* The Unix time at which the first certificate of the context's own chain expires. */
 void              sec_session_set_own_expiry(SSL_CTX *ctx, int64_t expires);
 struct sec_cache *sec_session_cache(const SSL_CTX *ctx);
+/* Whether this is a server's connection and the peer's certificate is on the denylist. */
+bool sec_session_is_denied(const SSL *ssl, X509 *cert);
 /* A full handshake has verified the peer's chain. */
 void sec_session_peer_verified(SSL *ssl);
 

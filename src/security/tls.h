@@ -26,6 +26,8 @@ SSL_CTX *sec_tls_client_ctx(struct sec_tls *tls);
 enum sec_component sec_tls_peer_component(const SSL *ssl);
 /* Who that peer is. Only a server's contexts keep it; otherwise the texts are empty. */
 struct sec_identity sec_tls_peer_identity(const SSL *ssl);
+/* Whether that identity is on the denylist. */
+bool sec_tls_peer_is_revoked(const SSL *ssl);
 /* Milliseconds until a certificate in the chain of either side expires. After the handshake. */
 uint64_t sec_tls_valid_ms(const SSL *ssl);
 /* Lets a new client connection resume the last session with this address, and keep a new one. */

@@ -2,6 +2,7 @@
  * Whether a token of an agent is what it says: its verifier is a signature with the agent's key, or
  * a plain digest where certificates are off.
  */
+#include <dirent.h>
 #include <string.h>
 
 #include <openssl/crypto.h>
@@ -12,6 +13,7 @@
 
 #include "certificate_private.h"
 #include "common/str.h"
+#include "security/revocation.h"
 #include "security/signer.h"
 
 #define ORIGIN_MAX   128
@@ -51,14 +53,86 @@ verify_signature(EVP_PKEY *key, const void *token, size_t len, const void *verif
 	return r;
 }
 
+/* A token, and what the certificates that were tried have said about it. */
+struct trial {
+	const void *token;
+	size_t      len;
+	const void *verifier;
+	size_t      verifier_len;
+	int         result; /* 0, -ENOMEM, -EACCES, or -ENOENT before the first certificate */
+	char        revoked[SEC_SERIAL_SIZE]; /* of a certificate that fits but is revoked */
+};
+
+static bool
+is_decided(const struct trial *t)
+{
+	return t->result == 0 || t->result == -ENOMEM;
+}
+
+/* Whoever signs credentials can be any user, which a viewer's key must never allow. */
+static void
+try_certificate(struct trial *t, X509 *cert, bool agents_only)
+{
+	struct sec_identity id;
+
+	if (sec_identity_of_cert(cert, &id) < 0) {
+		t->result = -ENOMEM;
+		return;
+	}
+	if (agents_only && id.role != SEC_COMPONENT_AGENT)
+		return;
+	t->result = id.role == SEC_COMPONENT_VIEWER
+			? -EACCES
+			: verify_signature(X509_get0_pubkey(cert), t->token, t->len, t->verifier,
+					   t->verifier_len);
+	if (t->result == 0 && sec_denylist_has(&id)) {
+		t->result = -EACCES;
+		memcpy(t->revoked, id.serial, sizeof(t->revoked));
+	}
+}
+
+static void
+try_file(struct trial *t, const char *path, bool agents_only, struct fault *f)
+{
+	STACK_OF(X509) *certs = NULL;
+
+	if (sec_certificates_load(path, &certs, f) < 0)
+		return;
+	for (int i = 0; i < sk_X509_num(certs) && !is_decided(t); i++)
+		try_certificate(t, sk_X509_value(certs, i), agents_only);
+	sk_X509_pop_free(certs, X509_free);
+}
+
+/* Every agent gives "agent" as the origin, whichever key it has. */
+static void
+try_other_agents(struct trial *t, const char *cert_dir)
+{
+	DIR *dir = opendir(cert_dir);
+
+	if (dir == NULL)
+		return;
+	for (const struct dirent *e; !is_decided(t) && (e = readdir(dir)) != NULL;) {
+		_cleanup_(freep) char *path = NULL;
+
+		if (!str_ends(e->d_name, ".crt") || str_eq(e->d_name, "agent.crt"))
+			continue;
+		path = str_format("%s/%s", cert_dir, e->d_name);
+		if (path == NULL)
+			t->result = -ENOMEM;
+		else
+			try_file(t, path, true, NULL);
+	}
+	(void)closedir(dir); /* read-only, nothing to lose */
+}
+
 int
 sec_token_verify(const char *cert_dir, const char *origin, const void *token, size_t len,
 		 const void *verifier, size_t verifier_len, struct fault *f)
 {
 	_cleanup_(freep) char *path = NULL;
 	unsigned char          digest[SHA512_DIGEST_LENGTH];
-	X509                  *cert;
-	int                    r;
+	struct trial           t   = {token, len, verifier, verifier_len, .result = -ENOENT};
+	struct fault           why = FAULT_INIT;
 
 	if (cert_dir == NULL) {
 		(void)SHA512(token, len, digest);
@@ -73,12 +147,18 @@ sec_token_verify(const char *cert_dir, const char *origin, const void *token, si
 	path = str_format("%s/%s.crt", cert_dir, origin);
 	if (path == NULL)
 		return -ENOMEM;
-	r = sec_certificate_load(path, &cert, f);
-	if (r < 0)
-		return -ENOENT;
-	r = verify_signature(X509_get0_pubkey(cert), token, len, verifier, verifier_len);
-	X509_free(cert);
-	return r < 0 ? fault_plain(f, r, "the token's signature does not fit %s", path) : 0;
+	try_file(&t, path, false, &why);
+	if (!is_decided(&t) && str_eq(origin, "agent"))
+		try_other_agents(&t, cert_dir);
+	if (is_decided(&t))
+		return t.result;
+	if (!str_empty(t.revoked))
+		return fault_plain(f, -EACCES, "the agent's certificate %s is revoked", t.revoked);
+	if (!why.set)
+		return fault_plain(f, -EACCES, "the token's signature does not fit %s", path);
+	if (f != NULL)
+		*f = why;
+	return -ENOENT;
 }
 
 static int

@@ -159,9 +159,9 @@ check_ras_events() {
 	# Less than the history leaves free, and more than the system database needs.
 	fallocate -l $(($(df -k --output=avail "$H/scm0" | tail -n 1) - 5120))K "$H/scm0/filler"
 	for i in {1..260}; do
-		"$DMG" -o "$H/conf/control.yml" system exclude --ranks $((i + 10)) 2>/dev/null || true
+		"$DMG" -o "$H/conf/control.yml" system set-attr "count:$i" >/dev/null
 	done
-	run dmg system events --id system_exclude
+	run dmg system events --id system_set_attr
 	[[ $status == 0 && $output == *'cannot store events'*'No events match'* ]]
 	dmg_json system events | jq -e .response.stalled
 	for i in {1..70}; do
@@ -170,7 +170,7 @@ check_ras_events() {
 	"$BIN/daos_server" reexec -o "$H/conf/server.yml"
 	rm "$H/scm0/filler"
 	wait_until 60 holds 'length == 1 and (.[0].message | startswith("4 events"))' --id events_dropped
-	holds 'map(.count) | add == 256' --id system_exclude
+	holds 'map(.count) | add == 256' --id system_set_attr
 	holds 'map(.count) | add == 70' --id device_media_error
 	dmg_json system events | jq -e '.response.stalled | not'
 

@@ -84,7 +84,8 @@ test_cert_new(const struct test_cert_opts *o, const struct test_cert *issuer)
 			 issuer != NULL ? "critical,CA:FALSE" : "critical,CA:TRUE");
 	if (issuer != NULL)
 		test_cert_extend(c.cert, issuer->cert, NID_ext_key_usage,
-				 o->cn != NULL && strcmp(o->cn, "server") == 0
+				 (o->cn != NULL && strcmp(o->cn, "server") == 0) ||
+					 (o->second_cn != NULL && strcmp(o->second_cn, "server") == 0)
 				     ? "serverAuth,clientAuth"
 				     : "clientAuth");
 	X509_sign(c.cert, issuer != NULL ? issuer->key : c.key, EVP_sha256());

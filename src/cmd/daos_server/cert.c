@@ -1,10 +1,11 @@
 /*
- * `daos_server cert create|renew|show`: options and output. All three print the same listing, read
+ * `daos_server cert`: options and output. All commands but `unrevoke` print the same listing, read
  * from the files, also after a failure. The security module does the work.
  */
 #include "cert.h"
 
 #include <dirent.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "cli/json.h"
@@ -13,6 +14,7 @@
 #include "common/vec.h"
 #include "security/authority.h"
 #include "security/inspect.h"
+#include "server/revocation/local.h"
 
 static int
 parse_days(const char *value, void *target, struct strbuf *why)
@@ -34,12 +36,33 @@ parse_days(const char *value, void *target, struct strbuf *why)
 	 .value_name = "N",                                                                        \
 	 .parse      = parse_days}
 
-const struct cli_option ds_cert_create_options[] = {
-    {.long_name  = "key",
-     .type       = CLI_STRING,
-     .offset     = offsetof(struct ds_cert_args, key_type),
-     .help       = "rsa:BITS or ec:CURVE (default: " SEC_AUTHORITY_DEFAULT_KEY ")",
-     .value_name = "TYPE"},
+#define OPTION_KEY                                                                                 \
+	{.long_name  = "key",                                                                      \
+	 .type       = CLI_STRING,                                                                 \
+	 .offset     = offsetof(struct ds_cert_args, key_type),                                    \
+	 .help       = "rsa:BITS or ec:CURVE (default: " SEC_AUTHORITY_DEFAULT_KEY ")",            \
+	 .value_name = "TYPE"}
+
+const struct cli_option ds_cert_create_options[] = {OPTION_KEY, OPTION_DAYS, CLI_OPTIONS_END};
+const struct cli_option ds_cert_issue_options[]  = {
+    {.long_name  = "role",
+      .type       = CLI_STRING,
+      .offset     = offsetof(struct ds_cert_args, role),
+      .required   = true,
+      .help       = "admin, viewer, agent or server",
+      .value_name = "ROLE"},
+    {.long_name  = "name",
+      .type       = CLI_STRING,
+      .offset     = offsetof(struct ds_cert_args, name),
+      .required   = true,
+      .help       = "name of the holder, and of the files NAME.crt and NAME.key",
+      .value_name = "NAME"},
+    {.long_name  = "request",
+      .type       = CLI_STRING,
+      .offset     = offsetof(struct ds_cert_args, request),
+      .help       = "certify the key of this signing request instead of a new one",
+      .value_name = "FILE"},
+    OPTION_KEY,
     OPTION_DAYS,
     CLI_OPTIONS_END,
 };
@@ -56,6 +79,14 @@ const struct cli_word ds_cert_show_words[] = {
     {.name   = "PATH",
      .offset = offsetof(struct ds_cert_args, path),
      .help   = "file or directory (default: the files in transport_config)"},
+    {0},
+};
+
+const struct cli_word ds_cert_unrevoke_words[] = {
+    {.name     = "CERT",
+     .offset   = offsetof(struct ds_cert_args, path),
+     .required = true,
+     .help     = "certificate file or serial number"},
     {0},
 };
 
@@ -198,6 +229,8 @@ write_json(struct cli_json *j, const void *data)
 		cli_json_set_string(j, "path", row->path);
 		cli_json_set_string(j, "subject", row->info.subject);
 		cli_json_set_string(j, "issuer", row->info.issuer);
+		cli_json_set_string(j, "name", row->info.name);
+		cli_json_set_string(j, "serial", row->info.serial);
 		cli_json_set_bool(j, "is_ca", row->info.is_ca);
 		cli_json_set_string(j, "key_type", row->info.key_type);
 		cli_json_set_string(j, "sha256", row->info.sha256);
@@ -244,21 +277,26 @@ print_listing(struct cli_call *call, const struct listing *l)
 
 typedef int (*change_fn)(const struct sec_authority_opts *opts, struct fault *f);
 
-static int
-run_change(change_fn change, struct cli_call *call, const struct ds_cert_args *a,
-	   struct cli_error *e)
+static struct sec_authority_opts
+authority_opts(const struct ds_cert_args *a, struct listing *l)
 {
-	_cleanup_(listing_fini) struct listing l = {.error = e};
-
-	struct sec_authority_opts opts = {
+	return (struct sec_authority_opts){
 	    .dir      = a->path,
 	    .key_type = a->key_type != NULL ? a->key_type : SEC_AUTHORITY_DEFAULT_KEY,
 	    .days     = a->days != 0 ? a->days : SEC_AUTHORITY_DEFAULT_DAYS,
 	    .cb       = add_file,
-	    .arg      = &l,
+	    .arg      = l,
 	};
-	struct fault f = FAULT_INIT;
-	int          r = change(&opts, &f);
+}
+
+static int
+run_change(change_fn change, struct cli_call *call, const struct ds_cert_args *a,
+	   struct cli_error *e)
+{
+	_cleanup_(listing_fini) struct listing l    = {.error = e};
+	struct sec_authority_opts              opts = authority_opts(a, &l);
+	struct fault                           f    = FAULT_INIT;
+	int                                    r    = change(&opts, &f);
 
 	if (r < 0)
 		fail(&l, r, &f);
@@ -269,6 +307,55 @@ int
 ds_cert_create(struct cli_call *call, void *args, struct cli_error *e)
 {
 	return run_change(sec_authority_create, call, args, e);
+}
+
+int
+ds_cert_issue(struct cli_call *call, void *args, struct cli_error *e)
+{
+	const struct ds_cert_args             *a      = args;
+	_cleanup_(listing_fini) struct listing l      = {.error = e};
+	struct sec_authority_opts              opts   = authority_opts(a, &l);
+	struct sec_issue_opts                  holder = {a->role, a->name, a->request};
+	struct fault                           f      = FAULT_INIT;
+	char                                   line[SEC_SERIAL_SIZE + 16];
+	int                                    r;
+
+	if (a->request != NULL && a->key_type != NULL)
+		return cli_error_set(e, -EINVAL, "--key cannot be combined with --request");
+	r = sec_authority_issue(&opts, &holder, &f);
+	if (r < 0)
+		fail(&l, r, &f);
+	r = print_listing(call, &l);
+	if (r == 0 && l.rows.n > 0) {
+		(void)snprintf(line, sizeof(line), "Serial: %s\n", l.rows.v[0].info.serial);
+		cli_print(call, line);
+	}
+	return r;
+}
+
+int
+ds_cert_unrevoke(struct cli_call *call, void *args, struct cli_error *e)
+{
+	const struct ds_cert_args *a       = args;
+	struct cfg_server         *cfg     = NULL;
+	struct fault               f       = FAULT_INIT;
+	uint32_t                   changed = 0;
+	struct sec_identity        id;
+	int                        r = ds_load_config(&a->config, &cfg, e);
+
+	if (r < 0)
+		return r;
+	r = sec_identity_of_argument(a->path, &id, &f)
+		?: srv_revocation_undo_locally(cfg->socket_dir, &id, &changed, &f);
+	(void)cfg_server_free(cfg); /* always NULL */
+	if (r < 0)
+		return ds_error_from_fault(e, r, &f);
+	if (changed == 0)
+		return cli_error_set(e, -ENOENT, "the certificate %s is not revoked on this host",
+				     id.serial);
+	cli_print(call,
+		  "This host accepts the certificate again, and passes that on to the replicas.\n");
+	return 0;
 }
 
 int

@@ -1,4 +1,4 @@
-/* `daos_server cert create|renew|show`. */
+/* `daos_server cert create|issue|renew|show|unrevoke`. */
 #pragma once
 
 #include "daos_server.h"
@@ -8,11 +8,17 @@ struct ds_cert_args {
 	const char           *path;
 	const char           *key_type;
 	uint32_t              days; /* 0: the default */
+	const char           *role;
+	const char           *name;
+	const char           *request;
 };
 
-extern const struct cli_option ds_cert_create_options[], ds_cert_renew_options[];
-extern const struct cli_word   ds_cert_dir_words[], ds_cert_show_words[];
+extern const struct cli_option ds_cert_create_options[], ds_cert_issue_options[],
+    ds_cert_renew_options[];
+extern const struct cli_word ds_cert_dir_words[], ds_cert_show_words[], ds_cert_unrevoke_words[];
 
 int ds_cert_create(struct cli_call *call, void *args, struct cli_error *e);
+int ds_cert_issue(struct cli_call *call, void *args, struct cli_error *e);
 int ds_cert_renew(struct cli_call *call, void *args, struct cli_error *e);
 int ds_cert_show(struct cli_call *call, void *args, struct cli_error *e);
+int ds_cert_unrevoke(struct cli_call *call, void *args, struct cli_error *e);

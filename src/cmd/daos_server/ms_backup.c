@@ -189,6 +189,10 @@ ds_ms_add_precautions(const struct ds_ms *ms, struct strbuf *out, struct fault *
 			    "Ready if its ranks serve it.\n",
 			    (*p)->label, (*p)->uuid.s, sys_pool_state_name((*p)->state));
 	strbuf_addf(out, "New ranks are numbered from %u.\n", sys_image_first_new_rank(&image));
+	if (!ms->cfg->transport_config.allow_insecure)
+		strbuf_add(out,
+			   "Later revocations of certificates stay in force only if some host has "
+			   "kept its files.\nCheck them with dmg system revoke --list.\n");
 	sys_image_fini(&image);
 	return 0;
 }

@@ -9,6 +9,7 @@
 #include "check_commands.h"
 #include "mutes.h"
 #include "pool_commands.h"
+#include "revoke.h"
 #include "telemetry_commands.h"
 
 #include "config.h"
@@ -375,6 +376,13 @@ const struct cli_command dmg_commands[] = {
      .options   = dmg_events_options,
      .args_size = sizeof(struct dmg_events_args),
      .run       = dmg_system_events},
+    {.path      = "system revoke",
+     .help      = "Revoke certificates on all servers, undo that, or list them",
+     .addition  = true,
+     .options   = dmg_revoke_options,
+     .words     = dmg_revoke_words,
+     .args_size = sizeof(struct dmg_revoke_args),
+     .run       = dmg_system_revoke},
     {.path      = "system set-address",
      .help      = "Move the ranks of a host to its new control address",
      .addition  = true,

@@ -83,7 +83,7 @@ const struct cli_option dmg_events_options[] = {
 /* ---- JSON ---- */
 
 static void
-write_event(struct cli_json *j, const struct daosctl_event *e)
+write_event(struct cli_json *j, const struct daosctl_event *e, struct daosctl_event_author author)
 {
 	char time[TIMESTAMP_SIZE];
 
@@ -103,6 +103,8 @@ write_event(struct cli_json *j, const struct daosctl_event *e)
 	cli_json_set_u64(j, "count", e->count);
 	cli_json_set_string(j, "caller", e->caller);
 	cli_json_set_string(j, "role", e->role);
+	cli_json_set_string(j, "name", author.name);
+	cli_json_set_string(j, "serial", author.serial);
 	cli_json_set_string(j, "result", e->result);
 	cli_json_set_string(j, "error", e->error);
 	cli_json_object_end(j);
@@ -117,7 +119,7 @@ dmg_json_events(struct cli_json *j, const void *data)
 	cli_json_key(j, "events");
 	cli_json_array(j);
 	for (size_t i = 0; i < events->n; i++)
-		write_event(j, &events->v[i]);
+		write_event(j, &events->v[i], daosctl_events_author(events, i));
 	cli_json_array_end(j);
 	cli_json_set_string(j, "cursor", events->cursor);
 	cli_json_set_u64(j, "missed", events->missed);
@@ -155,7 +157,7 @@ add_field(struct strbuf *out, const char *name, const char *value)
 }
 
 static void
-add_line(const struct daosctl_event *e, struct strbuf *out)
+add_line(const struct daosctl_event *e, struct daosctl_event_author author, struct strbuf *out)
 {
 	time_t    seconds  = (time_t)(e->time_ms / 1000);
 	char      time[40] = "?";
@@ -173,6 +175,8 @@ add_line(const struct daosctl_event *e, struct strbuf *out)
 	add_field(out, "address", e->address);
 	add_field(out, "caller", e->caller);
 	add_field(out, "role", e->role);
+	add_field(out, "name", author.name);
+	add_field(out, "serial", author.serial);
 	if (!str_empty(e->message))
 		escape_addf(out, ": %s", e->message);
 	if (!str_empty(e->error))
@@ -215,7 +219,7 @@ print_events(struct cli_call *call, const struct daosctl_events *events, bool fo
 		return 0;
 	}
 	for (size_t i = 0; !call->json && i < events->n; i++)
-		add_line(&events->v[i], &out);
+		add_line(&events->v[i], daosctl_events_author(events, i), &out);
 	if (call->json)
 		add_json_line(events, &out);
 	if (!follow) {

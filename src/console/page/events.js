@@ -11,7 +11,7 @@ function context(event) {
     event.ranks && namedRanks(event.ranks),
     (event.pool_label || event.pool_uuid) && `pool ${event.pool_label || event.pool_uuid}`,
     event.host,
-    event.caller && (event.role === 'insecure' ? `from ${event.caller}` : `by ${event.role} from ${event.caller}`),
+    event.caller && (event.role === 'insecure' ? `from ${event.caller}` : `by ${event.name || event.role} from ${event.caller}`),
     event.count > 1 && `${number(event.count)} times`,
   ].filter(Boolean).join(' · ');
 }

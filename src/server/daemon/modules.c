@@ -71,6 +71,24 @@ new_eventlog(struct srv_modules *m, const struct srv_modules_opts *o)
 }
 
 static int
+new_revocation(struct srv_modules *m, const struct srv_modules_opts *o)
+{
+	struct srv_revocation_deps deps = {
+	    .host     = o->host,
+	    .storage  = o->storage,
+	    .client   = o->client,
+	    .tls      = o->tls,
+	    .io       = o->io,
+	    .harness  = srv_engines_harness(m->engines),
+	    .database = m->database,
+	    .events   = m->events,
+	    .eventlog = m->eventlog,
+	};
+
+	return srv_revocation_new(&deps, &m->revocation);
+}
+
+static int
 new_group(struct srv_modules *m, const struct srv_modules_opts *o)
 {
 	struct srv_group_deps deps = {
@@ -218,6 +236,8 @@ srv_modules_init(struct srv_modules *m, const struct srv_modules_opts *o, struct
 	if (r == 0)
 		r = new_eventlog(m, o);
 	if (r == 0)
+		r = new_revocation(m, o);
+	if (r == 0)
 		r = new_group(m, o);
 	if (r == 0)
 		r = new_admission(m, o);
@@ -251,6 +271,8 @@ srv_modules_register(struct srv_modules *m, struct rpc_server *rpc, struct drpc_
 	if (r == 0)
 		r = srv_eventlog_register(m->eventlog, rpc);
 	if (r == 0)
+		r = srv_revocation_register(m->revocation, rpc, drpc);
+	if (r == 0)
 		r = srv_pools_register(m->pools, rpc, drpc);
 	if (r == 0)
 		r = srv_ctl_register(m->ctl, rpc);
@@ -271,6 +293,7 @@ srv_modules_detach(struct srv_modules *m)
 	srv_export_detach(m->exporter);
 	srv_health_detach(m->health);
 	srv_backup_detach(m->backup);
+	srv_revocation_detach(m->revocation);
 	srv_eventlog_detach(m->eventlog);
 	srv_discovery_detach(m->discovery);
 	srv_engines_detach(m->engines);
@@ -285,18 +308,19 @@ srv_modules_detach(struct srv_modules *m)
 void
 srv_modules_fini(struct srv_modules *m)
 {
-	m->exporter  = srv_export_free(m->exporter);
-	m->health    = srv_health_free(m->health);
-	m->backup    = srv_backup_free(m->backup);
-	m->checker   = srv_checker_free(m->checker);
-	m->mgmt      = srv_mgmt_free(m->mgmt);
-	m->ctl       = srv_ctl_free(m->ctl);
-	m->pools     = srv_pools_free(m->pools);
-	m->admission = srv_admission_free(m->admission);
-	m->group     = srv_group_free(m->group);
-	m->eventlog  = srv_eventlog_free(m->eventlog);
-	m->discovery = srv_discovery_free(m->discovery);
-	m->database  = srv_db_free(m->database);
-	m->engines   = srv_engines_free(m->engines);
-	m->events    = srv_events_free(m->events);
+	m->exporter   = srv_export_free(m->exporter);
+	m->health     = srv_health_free(m->health);
+	m->backup     = srv_backup_free(m->backup);
+	m->checker    = srv_checker_free(m->checker);
+	m->mgmt       = srv_mgmt_free(m->mgmt);
+	m->ctl        = srv_ctl_free(m->ctl);
+	m->pools      = srv_pools_free(m->pools);
+	m->admission  = srv_admission_free(m->admission);
+	m->group      = srv_group_free(m->group);
+	m->revocation = srv_revocation_free(m->revocation);
+	m->eventlog   = srv_eventlog_free(m->eventlog);
+	m->discovery  = srv_discovery_free(m->discovery);
+	m->database   = srv_db_free(m->database);
+	m->engines    = srv_engines_free(m->engines);
+	m->events     = srv_events_free(m->events);
 }

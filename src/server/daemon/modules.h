@@ -18,6 +18,7 @@
 #include "server/mgmt/mgmt.h"
 #include "server/pools/pools.h"
 #include "server/request/names.h"
+#include "server/revocation/revocation.h"
 
 /* What the daemon has opened for the modules. All borrowed. */
 struct srv_modules_opts {
@@ -34,21 +35,22 @@ struct srv_modules_opts {
 };
 
 struct srv_modules {
-	struct srv_names     *names;
-	struct srv_events    *events;
-	struct srv_engines   *engines;
-	struct srv_db        *database;
-	struct srv_discovery *discovery;
-	struct srv_eventlog  *eventlog;
-	struct srv_group     *group;
-	struct srv_admission *admission;
-	struct srv_pools     *pools;
-	struct srv_ctl       *ctl;
-	struct srv_mgmt      *mgmt;
-	struct srv_checker   *checker;
-	struct srv_backup    *backup;
-	struct srv_health    *health;
-	struct srv_export    *exporter;
+	struct srv_names      *names;
+	struct srv_events     *events;
+	struct srv_engines    *engines;
+	struct srv_db         *database;
+	struct srv_discovery  *discovery;
+	struct srv_eventlog   *eventlog;
+	struct srv_revocation *revocation;
+	struct srv_group      *group;
+	struct srv_admission  *admission;
+	struct srv_pools      *pools;
+	struct srv_ctl        *ctl;
+	struct srv_mgmt       *mgmt;
+	struct srv_checker    *checker;
+	struct srv_backup     *backup;
+	struct srv_health     *health;
+	struct srv_export     *exporter;
 };
 
 /* m must be zeroed. Call srv_modules_detach() and srv_modules_fini() also when this fails. */

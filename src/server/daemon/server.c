@@ -24,6 +24,7 @@
 #include "harness/launch.h"
 #include "loop/job.h"
 #include "rpc/listener.h"
+#include "rpc/recheck.h"
 #include "rpc/reuse.h"
 #include "security/check.h"
 #include "server/daemon/checkpoint.h"
@@ -187,6 +188,7 @@ on_hangup(int signum, void *arg)
 		return;
 	}
 	rpc_server_retire_peers(s->rpc);
+	rpc_io_close_outgoing_links(s->io);
 	sec_log_client_expiry(&s->host.cfg->transport_config);
 	log_info("certificates reloaded");
 }

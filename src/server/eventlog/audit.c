@@ -7,8 +7,10 @@
 #include "common/crc.h"
 #include "control/retry.h"
 #include "rpc/auditor.h"
+#include "rpc/caller.h"
 #include "server/eventlog/change.h"
 #include "server/eventlog/eventlog_private.h"
+#include "server/events/events.h"
 
 #define ATTEMPTS_MAX 64
 #define ATTEMPT_MS   20000 /* longer than a client's pause between two attempts */
@@ -16,6 +18,8 @@
 
 struct note {
 	enum rpc_audit_scope scope;
+	uint32_t             request_crc;
+	uint64_t             data_version; /* of the database at the request */
 	size_t               len;
 	uint8_t              event[]; /* packed */
 };
@@ -26,8 +30,8 @@ note_new_take(Admin__Event *e, enum rpc_audit_scope scope)
 	struct note *n = e != NULL ? malloc(sizeof(*n) + admin__event__get_packed_size(e)) : NULL;
 
 	if (n != NULL) {
-		n->scope = scope;
-		n->len   = admin__event__pack(e, n->event);
+		*n     = (struct note){.scope = scope};
+		n->len = admin__event__pack(e, n->event);
 	}
 	(void)srv_record_free(e);
 	return n;
@@ -77,8 +81,10 @@ note_change(const struct srv_eventlog *s, const struct rpc_call *call, const str
 	e.message = srv_record_text(strbuf_str(&c->arguments));
 	e.ranks   = ranks;
 	e.caller  = srv_record_text(rpc_call_peer_ip(call));
-	e.role = srv_record_text(rpc_call_is_secure(call) ? sec_component_name(component_of(call))
-							  : "insecure");
+	e.role   = srv_record_text(rpc_call_is_secure(call) ? sec_component_name(component_of(call))
+							    : "insecure");
+	e.name   = srv_record_text(rpc_call_identity(call)->name);
+	e.serial = srv_record_text(rpc_call_identity(call)->serial);
 	/* Agents evict handles whenever a client process dies. */
 	e.is_protected = component_of(call) == SEC_COMPONENT_ADMIN;
 	name_pool(s, c, &e);
@@ -94,6 +100,14 @@ note_forwarded(const Shared__ClusterEventReq *req)
 		return NULL;
 	srv_event_from_pb(req->event, &ras);
 	return note_new_take(srv_record_from_ras(&ras, NULL), RPC_AUDIT_LEADER);
+}
+
+static uint64_t
+data_version(const struct srv_eventlog *s)
+{
+	const struct sys_db *db = srv_db_get(s->database);
+
+	return db != NULL ? sys_db_data_version(db) : 0;
 }
 
 static void *
@@ -113,6 +127,10 @@ on_request(const struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 		return NULL;
 	note = note_change(s, call, &change);
 	srv_change_fini(&change);
+	if (note != NULL) {
+		note->request_crc  = srv_effect_checksum(req);
+		note->data_version = data_version(s);
+	}
 	return note;
 }
 
@@ -123,7 +141,7 @@ is_same_request(const Admin__Event *a, const Admin__Event *b)
 {
 	return str_eq(a->id, b->id) && str_eq(a->message, b->message) &&
 	       str_eq(a->caller, b->caller) && str_eq(a->pool_label, b->pool_label) &&
-	       str_eq(a->ranks, b->ranks);
+	       str_eq(a->ranks, b->ranks) && str_eq(a->serial, b->serial);
 }
 
 static void
@@ -205,7 +223,7 @@ is_redirect(const struct srv_eventlog *s, enum rpc_audit_scope scope,
 static uint64_t
 shared_uid(const Admin__Event *e)
 {
-	const char *parts[] = {e->id, e->message, e->caller, e->pool_uuid};
+	const char *parts[] = {e->id, e->message, e->caller, e->pool_uuid, e->serial};
 	uint32_t    hash    = e->failed;
 
 	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
@@ -247,6 +265,51 @@ add_result(const Admin__Event *request, enum rpc_audit_scope scope, const struct
 }
 
 static void
+add_field(struct strbuf *b, const char *name, const char *value)
+{
+	if (!str_empty(value))
+		strbuf_addf(b, " %s=%s", name, value);
+}
+
+/* In the form of dmg system events. */
+static void
+log_change(const struct srv_eventlog *s, const Admin__Event *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf b = STRBUF_INIT;
+
+	strbuf_add(&b, e->id);
+	add_field(&b, "result", e->failed ? "failed" : "ok");
+	add_field(&b, "ranks", e->ranks);
+	add_field(&b, "pool", str_empty(e->pool_label) ? e->pool_uuid : e->pool_label);
+	add_field(&b, "caller", e->caller);
+	add_field(&b, "role", e->role);
+	add_field(&b, "name", e->name);
+	add_field(&b, "serial", e->serial);
+	if (!str_empty(e->message))
+		strbuf_addf(&b, ": %s", e->message);
+	if (!str_empty(e->error))
+		strbuf_addf(&b, ": error: %s", e->error);
+	srv_events_log_change(s->audit.log, e->severity, strbuf_str(&b));
+}
+
+/* Only an administrator's requests are logged, and only those with an effect stay protected. */
+static void
+weigh(struct srv_eventlog *s, const struct note *n, Admin__Event *e,
+      const struct rpc_status *status, const ProtobufCMessage *resp)
+{
+	struct srv_outcome outcome = {.event       = e,
+				      .request_crc = n->request_crc,
+				      .db_changed  = data_version(s) != n->data_version,
+				      .status      = status,
+				      .resp        = resp};
+
+	if (!e->is_protected)
+		return;
+	log_change(s, e);
+	e->is_protected = srv_effect_judge(&s->audit.effects, &outcome);
+}
+
+static void
 on_answer(const void *note, const struct rpc_status *status, const ProtobufCMessage *resp,
 	  void *arg)
 {
@@ -269,8 +332,11 @@ on_answer(const void *note, const struct rpc_status *status, const ProtobufCMess
 	forget_attempt(&s->audit, request);
 	e = add_result(request, n->scope, status, resp);
 	(void)srv_record_free(request);
-	if (e == NULL || (status != NULL && n->scope != RPC_AUDIT_HOST && may_be_retried(status) &&
-			  keep_attempt(s, e)))
+	if (e == NULL)
+		return;
+	weigh(s, n, e, status, resp);
+	if (status != NULL && n->scope != RPC_AUDIT_HOST && may_be_retried(status) &&
+	    keep_attempt(s, e))
 		return;
 	if (e->is_protected)
 		srv_outbox_add_take(s, e);

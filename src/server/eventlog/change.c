@@ -172,7 +172,8 @@ take_field(struct srv_change *c, const ProtobufCMessage *m, const ProtobufCField
 
 	if (value == NULL || f->type == PROTOBUF_C_TYPE_BYTES || str_eq(f->name, "sys") ||
 	    str_eq(f->name, "svc_ranks") || str_eq(f->name, "fault_domains") ||
-	    str_eq(f->name, "handles"))
+	    str_eq(f->name, "handles") || str_eq(f->name, "key_id") ||
+	    str_eq(f->name, "not_a_server"))
 		return true;
 	if (str_eq(f->name, "id") || str_eq(f->name, "pool_id") ||
 	    (str_eq(f->name, "uuid") && m->descriptor == &mgmt__pool_create_req__descriptor)) {

@@ -4,6 +4,7 @@
 #include "control/fanout.h"
 #include "control/ms.h"
 #include "server/db/db.h"
+#include "server/eventlog/effect.h"
 #include "server/eventlog/eventlog.h"
 #include "server/eventlog/limiter.h"
 #include "server/eventlog/store.h"
@@ -199,6 +200,8 @@ struct srv_failed_attempt {
 struct srv_audit {
 	VEC(struct srv_failed_attempt) attempts; /* that the client may repeat */
 	struct loop_timer *timer;
+	struct srv_events *log;
+	struct srv_effects effects;
 };
 
 int  srv_audit_init(struct srv_eventlog *s);

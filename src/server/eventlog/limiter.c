@@ -26,7 +26,8 @@ struct srv_bucket {
 static uint32_t
 key_of(const Admin__Event *e)
 {
-	const char *parts[] = {e->id, e->message, e->pool_uuid, e->pool_label, e->caller, e->error};
+	const char *parts[] = {e->id,     e->message, e->pool_uuid, e->pool_label,
+			       e->caller, e->error,   e->serial};
 	uint32_t    key     = e->failed;
 
 	for (size_t i = 0; i < (e->is_protected ? ARRAY_SIZE(parts) : 1); i++)
@@ -88,6 +89,8 @@ fold(struct summary *s, const Admin__Event *e, uint64_t now_ms)
 		keep_if_equal(s->first->pool_uuid, e->pool_uuid);
 		keep_if_equal(s->first->pool_label, e->pool_label);
 		keep_if_equal(s->first->caller, e->caller);
+		keep_if_equal(s->first->name, e->name);
+		keep_if_equal(s->first->serial, e->serial);
 	}
 	s->ranks_cut |= !rank_text_read(e->ranks, &s->ranks);
 	add_names(&s->hosts, e->host);

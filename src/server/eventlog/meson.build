@@ -2,6 +2,7 @@ room_sources = files(
   'audit.c',
   'change.c',
   'disk.c',
+  'effect.c',
   'follower.c',
   'handover.c',
   'leader.c',

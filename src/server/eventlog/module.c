@@ -64,6 +64,8 @@ srv_eventlog_new(const struct srv_eventlog_deps *deps, struct srv_eventlog **ret
 	s->client   = deps->client;
 	s->database = deps->database;
 	*ret        = s; /* also on failure: subscriptions cannot be undone */
+
+	s->audit.log = deps->events;
 	srv_db_on_event(deps->database, on_database_event, s);
 	return srv_disk_init(s, stor_raft_dir(deps->storage))
 		   ?: srv_outbox_init(s)

@@ -21,7 +21,8 @@ static const struct {
     {offsetof(Admin__Event, address), 256},      {offsetof(Admin__Event, ranks), TEXT_MAX},
     {offsetof(Admin__Event, pool_uuid), 36},     {offsetof(Admin__Event, pool_label), 127},
     {offsetof(Admin__Event, caller), 46},        {offsetof(Admin__Event, role), 16},
-    {offsetof(Admin__Event, error), TEXT_MAX},
+    {offsetof(Admin__Event, error), TEXT_MAX},   {offsetof(Admin__Event, name), 64},
+    {offsetof(Admin__Event, serial), 40},
 };
 
 static char **

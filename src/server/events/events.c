@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/escape.h"
 #include "common/log.h"
 #include "server/events/syslog.h"
 #include "server/host/host.h"
@@ -19,9 +20,8 @@ struct srv_events {
 	VEC(struct subscriber) subscribers;
 };
 
-/* To the system log, or to ours where that is not possible. */
-static void
-log_event(struct srv_events *s, uint32_t severity, const char *text)
+static int
+send_to_syslog(struct srv_events *s, uint32_t severity, const char *text)
 {
 	int r = s->syslog_fd >= 0 ? srv_syslog_send(s->syslog_fd, severity, text) : -ENOTCONN;
 
@@ -33,9 +33,27 @@ log_event(struct srv_events *s, uint32_t severity, const char *text)
 		if (fd >= 0)
 			r = srv_syslog_send(fd, severity, text);
 	}
-	if (r < 0)
+	return r;
+}
+
+/* To the system log, or to ours where that is not possible. */
+static void
+log_event(struct srv_events *s, uint32_t severity, const char *text)
+{
+	if (send_to_syslog(s, severity, text) < 0)
 		log_at(severity == SRV_SEV_ERROR ? LOG_LEVEL_ERROR : LOG_LEVEL_NOTICE, "&&& RAS %s",
 		       text);
+}
+
+void
+srv_events_log_change(struct srv_events *s, uint32_t severity, const char *text)
+{
+	_cleanup_(strbuf_fini) struct strbuf line = STRBUF_INIT;
+
+	escape_addf(&line, "audit: %s", text);
+	log_info("%s", strbuf_str(&line));
+	(void)send_to_syslog(s, severity,
+			     strbuf_str(&line)); /* the start has told if there is none */
 }
 
 void

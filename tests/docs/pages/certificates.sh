@@ -11,6 +11,21 @@ openssl verify -CAfile /var/lib/daos-ca/daosCA.crt /var/lib/daos-ca/{server,admi
 new_system 3
 ssh host4 systemctl start daos_server
 
+# as NAME DMG_ARGUMENTS...
+as() {
+	printf 'transport_config: {cert: /var/lib/daos-ca/%s.crt, key: /var/lib/daos-ca/%s.key}\n' "$1" "$1" >"$1.yml"
+	dmg -o "$1.yml" "${@:2}"
+}
+block issue-a-certificate-for-each-person
+block issue-a-certificate-for-each-person 2
+as alice system set-attr by:alice
+as monitoring system query
+block revoke-a-certificate
+printed ' bob +key '
+dmg system revoke /var/lib/daos-ca/bob.crt
+block if-you-are-locked-out
+holds '.revoked == []' system revoke --list
+
 block watch-for-expiry
 printed '"state": "valid"'
 
@@ -24,9 +39,44 @@ for host in host{1..4}; do
 done
 [ "$(pgrep -x daos_engine)" = "$engines" ]
 
+# all_serve FILE: all hosts have reloaded, and the system takes a change.
+all_serve() {
+	for host in host{1..4}; do
+		eventually serves "$host" "$1"
+	done
+	dmg system set-attr "step:$RANDOM"
+	eventually replicas_agree 3
+	value_is_intact
+}
+# use_agent PATH: this client host gets PATH.crt and PATH.key.
+use_agent() {
+	cp "$1.crt" /etc/daos/certs/agent.crt
+	cp "$1.key" /etc/daos/certs/agent.key
+	value_is_intact
+}
+new_value
+elections=$(dmg system events --id leader_elected)
+block replace-a-stolen-key
+value_is_intact
+use_agent /var/lib/daos-ca/agent2
+block replace-a-stolen-key 2
+block replace-a-stolen-key 3
+all_serve /var/lib/daos-ca/server2.crt
+block replace-a-stolen-key 4
+
+block replace-the-ca
+block replace-the-ca 2
+all_serve /var/lib/daos-ca2/server.crt
+use_agent /var/lib/daos-ca2/agent
+block replace-the-ca 3
+all_serve /var/lib/daos-ca2/server.crt
+is_refused() { fails as alice system query; }
+eventually is_refused
+[ "$(dmg system events --id leader_elected)" = "$elections" ]
+
 block use-a-company-ca
 openssl x509 -req -in server.csr -copy_extensions copy -days 90 -out /etc/daos/certs/server.crt \
-	-CA /var/lib/daos-ca/daosCA.crt -CAkey /var/lib/daos-ca/private/daosCA.key
+	-CA /var/lib/daos-ca2/daosCA.crt -CAkey /var/lib/daos-ca2/private/daosCA.key
 install -m 0400 -o daos_server server.key /etc/daos/certs
 block check-and-reload
 eventually serves host1 /etc/daos/certs/server.crt

@@ -1,1 +1,1 @@
-unit_tests = ['openssl_init', 'certificate', 'component', 'session', 'token']
+unit_tests = ['openssl_init', 'certificate', 'component', 'revocation', 'session', 'token']

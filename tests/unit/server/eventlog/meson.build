@@ -1,5 +1,6 @@
 unit_tests = [
   'change',
+  'effect',
   'limiter',
   'record',
   'store',

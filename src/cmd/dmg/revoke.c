@@ -1,0 +1,190 @@
+/* dmg system revoke: revokes certificates, undoes that, or lists them. */
+#include "revoke.h"
+
+#include <daos_control/revocation.h>
+
+#include "common/hostlist.h"
+#include "common/log.h"
+#include "common/timestamp.h"
+
+#define NS_PER_MS 1000000ULL
+#define MS_PER_S  1000
+
+#define AT(member) offsetof(struct dmg_revoke_args, member)
+
+const struct cli_option dmg_revoke_options[] = {
+    {0, "list", CLI_BOOL, AT(list), .help = "List the revoked certificates"},
+    {0, "undo", CLI_BOOL, AT(undo), .help = "Accept these certificates again"},
+    {'f', "force", CLI_BOOL, AT(force),
+     .help = "Revoke a certificate although a server that is no replica uses it"},
+    CLI_OPTIONS_END,
+};
+
+const struct cli_word dmg_revoke_words[] = {
+    {.name   = "certificate",
+     .offset = AT(certificates),
+     .rest   = true,
+     .help   = "A certificate file, or a serial number in hexadecimal digits"},
+    {0},
+};
+
+static int
+fail(struct cli_error *e, int r, const struct daosctl_error *error)
+{
+	(void)dmg_error(e, r, error);
+	cli_error_wrap(e, "system revoke failed");
+	return r;
+}
+
+/* ---- the list ---- */
+
+static const char *
+time_text(const struct daosctl_revocation *entry, char text[TIMESTAMP_SIZE])
+{
+	timestamp_utc((entry->time_ms - entry->time_ms % MS_PER_S) * NS_PER_MS, text);
+	return text;
+}
+
+static void
+write_list(struct cli_json *j, const void *data)
+{
+	const struct daosctl_revocations *list = data;
+	char                              time[TIMESTAMP_SIZE];
+
+	cli_json_object(j);
+	cli_json_key(j, "revoked");
+	cli_json_array(j);
+	for (size_t i = 0; i < list->n; i++) {
+		cli_json_object(j);
+		cli_json_set_string(j, "serial", list->v[i].serial);
+		cli_json_set_string(j, "name", list->v[i].name);
+		cli_json_set_string(j, "key_id", list->v[i].key_id);
+		cli_json_set_string(j, "time", time_text(&list->v[i], time));
+		cli_json_set_string(j, "revoked_by", list->v[i].revoked_by);
+		cli_json_object_end(j);
+	}
+	cli_json_array_end(j);
+	cli_json_object_end(j);
+}
+
+static int
+print_list(struct cli_call *call, const struct daosctl_revocations *list, struct cli_error *e)
+{
+	static const char *const titles[] = {"Serial", "Name", "Covers", "Revoked", "By"};
+	_cleanup_(cli_table_freep) struct cli_table *t = cli_table_new(titles, ARRAY_SIZE(titles));
+	char                                         time[TIMESTAMP_SIZE];
+
+	if (list->n == 0) {
+		cli_print(call, "No certificate is revoked.\n");
+		return 0;
+	}
+	if (t == NULL)
+		return cli_error_set(e, -ENOMEM, "out of memory");
+	for (const struct daosctl_revocation *c = list->v; c < list->v + list->n; c++) {
+		cli_table_row(t);
+		cli_table_cell(t, 0, "%s", c->serial);
+		cli_table_cell(t, 1, "%s", str_empty(c->name) ? "-" : c->name);
+		cli_table_cell(t, 2, "%s", str_empty(c->key_id) ? "serial" : "key");
+		cli_table_cell(t, 3, "%s", time_text(c, time));
+		cli_table_cell(t, 4, "%s", c->revoked_by);
+	}
+	return dmg_print_table(call, t, "", e);
+}
+
+static int
+list_revoked(struct cli_call *call, struct cli_error *e)
+{
+	struct daosctl_revocations list;
+	struct daosctl_error       error;
+	int r = daosctl_system_list_revoked(dmg_control(call), &list, &error);
+
+	if (r != 0)
+		return fail(e, r, &error);
+	r = print_list(call, &list, e);
+	if (r == 0)
+		cli_print_envelope(call, write_list, &list, NULL);
+	daosctl_revocations_fini(&list);
+	return r;
+}
+
+/* ---- changes ---- */
+
+static void
+write_hosts(struct cli_json *j, const char *key, const char *const *hosts, size_t n)
+{
+	cli_json_key(j, key);
+	cli_json_array(j);
+	for (size_t i = 0; i < n; i++)
+		cli_json_string(j, hosts[i]);
+	cli_json_array_end(j);
+}
+
+static void
+write_result(struct cli_json *j, const void *data)
+{
+	const struct daosctl_revoke_resp *resp = data;
+
+	cli_json_object(j);
+	cli_json_set_u64(j, "changed", resp->changed);
+	write_hosts(j, "unreached", resp->unreached, resp->n_unreached);
+	write_hosts(j, "unsupported", resp->unsupported, resp->n_unsupported);
+	cli_json_object_end(j);
+}
+
+static void
+warn_of(const char *const *hosts, size_t n, const char *what)
+{
+	_cleanup_(freep) char *text = NULL;
+	struct hostset        *set  = NULL;
+
+	if (n == 0)
+		return;
+	if (hostset_new(&set) == 0) {
+		for (size_t i = 0; i < n; i++)
+			(void)hostset_insert(set, hosts[i],
+					     NULL); /* the JSON output has them all */
+		text = hostset_text(set);
+	}
+	log_notice("%s: %s", text != NULL ? text : hosts[0], what);
+	(void)hostset_free(set);
+}
+
+static int
+change(struct cli_call *call, const struct dmg_revoke_args *a, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	struct daosctl_revoke_req  req = {a->certificates.v, a->certificates.n, a->undo, a->force};
+	struct daosctl_revoke_resp resp;
+	struct daosctl_error       error;
+	int r = daosctl_system_revoke(dmg_control(call), &req, &resp, &error);
+
+	if (r != 0)
+		return fail(e, r, &error);
+	if (resp.changed == 0)
+		strbuf_addf(&out, "Nothing changed: %s.\n",
+			    a->undo ? "no such certificate is revoked" : "already revoked");
+	else
+		strbuf_addf(&out, "%s %u %s%s.\n", a->undo ? "Undid" : "Revoked", resp.changed,
+			    a->undo ? "revocation" : "certificate", resp.changed == 1 ? "" : "s");
+	r = dmg_print_text(call, &out, e);
+	warn_of(resp.unreached, resp.n_unreached,
+		"not confirmed; a host gets the change as soon as it reaches the replicas");
+	warn_of(resp.unsupported, resp.n_unsupported,
+		"this release has no revocation and accepts revoked certificates; upgrade it");
+	cli_print_envelope(call, write_result, &resp, NULL);
+	daosctl_revoke_resp_fini(&resp);
+	return r;
+}
+
+int
+dmg_system_revoke(struct cli_call *call, void *args, struct cli_error *e)
+{
+	const struct dmg_revoke_args *a = args;
+
+	if (a->list && (a->undo || a->force))
+		return dmg_incompatible(e, "list", a->undo ? "undo" : "force");
+	if (a->list != (a->certificates.n == 0))
+		return cli_error_set(e, -EINVAL,
+				     "give either --list, or certificate files or serial numbers");
+	return a->list ? list_revoked(call, e) : change(call, a, e);
+}

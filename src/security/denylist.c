@@ -1,0 +1,38 @@
+/*
+ * One list for the whole process, because handshakes on I/O threads, calls on the state loop and
+ * credentials on workers all consult it, whichever TLS context they began with.
+ */
+#include <pthread.h>
+
+#include "security/revocation.h"
+
+static pthread_mutex_t        lock = PTHREAD_MUTEX_INITIALIZER;
+static struct sec_revocations denied;
+
+int
+sec_denylist_set(const struct sec_revocations *l)
+{
+	_cleanup_(sec_revocations_fini) struct sec_revocations copy = {0};
+	struct sec_revocations                                 old;
+
+	vec_foreach (&l->entries, e)
+		if (!e->undone && vec_push(&copy.entries, *e) < 0)
+			return -ENOMEM;
+	pthread_mutex_lock(&lock);
+	old    = denied;
+	denied = copy;
+	pthread_mutex_unlock(&lock);
+	copy = old;
+	return 0;
+}
+
+bool
+sec_denylist_has(const struct sec_identity *id)
+{
+	bool found;
+
+	pthread_mutex_lock(&lock);
+	found = sec_revocations_cover(&denied, id->serial, id->key_id);
+	pthread_mutex_unlock(&lock);
+	return found;
+}

@@ -1,0 +1,120 @@
+/*
+ * The database and some responses tell whether a request had an effect. Engines do not, so for the
+ * other requests only a repetition of the last one counts as having none.
+ */
+#include "server/eventlog/effect.h"
+
+#include <string.h>
+
+#include "common/crc.h"
+#include "common/der.h"
+#include "common/str.h"
+#include "mgmt/acl.pb-c.h"
+#include "mgmt/pool.pb-c.h"
+#include "mgmt/system.pb-c.h"
+
+/* Whatever these change, they also change in the system database. */
+static const char *const shown_by_database[] = {
+    "check_disable",      "check_enable",         "check_set_policy", "pool_create",
+    "pool_destroy",       "system_clear_exclude", "system_exclude",   "system_revoke",
+    "system_revoke_undo", "system_set_address",   "system_set_attr",  "system_set_prop",
+    "system_set_uuid",    "system_del_attr",      "system_mute",      "system_unmute",
+    "pool_acknowledge",   "system_start",         "system_stop",      NULL,
+};
+
+/* These act each time that they succeed. */
+static const char *const never_repeated[] = {"firmware_update", "storage_format", "system_erase",
+					     NULL};
+
+static bool
+is_among(const char *id, const char *const *ids)
+{
+	while (*ids != NULL && !str_eq(*ids, id))
+		ids++;
+	return *ids != NULL;
+}
+
+struct crc_buffer {
+	ProtobufCBuffer base;
+	uint32_t        crc;
+};
+
+static void
+add_to_crc(ProtobufCBuffer *buffer, size_t len, const uint8_t *data)
+{
+	struct crc_buffer *b = (struct crc_buffer *)buffer;
+
+	if (len > 0)
+		b->crc = crc32c(b->crc, data, len);
+}
+
+uint32_t
+srv_effect_checksum(const ProtobufCMessage *m)
+{
+	const char       *type = m->descriptor->name;
+	struct crc_buffer b    = {{add_to_crc}, crc32c(0, type, strlen(type))};
+
+	(void)protobuf_c_message_pack_to_buffer(m, &b.base);
+	return b.crc;
+}
+
+/* Work may have gone on after the caller's time was up. */
+static bool
+is_outcome_unknown(const struct rpc_status *status)
+{
+	return status->code == RPC_DEADLINE_EXCEEDED || status->code == RPC_CANCELLED ||
+	       (status->detail == RPC_DETAIL_DAOS_STATUS && status->daos_status == -DER_TIMEDOUT);
+}
+
+static bool
+has_evicted(const Mgmt__SystemCleanupResp *resp)
+{
+	for (size_t i = 0; i < resp->n_results; i++)
+		if (resp->results[i]->count > 0)
+			return true;
+	return false;
+}
+
+/* A pool has a label or a UUID in every event, and both if it exists. */
+static uint32_t *
+last_of(struct srv_effects *effects, const Admin__Event *e)
+{
+	return &effects->last[crc32c(0, e->pool_uuid, strlen(e->pool_uuid)) % SRV_EFFECT_SUBJECTS];
+}
+
+static bool
+is_new(struct srv_effects *effects, const struct srv_outcome *o)
+{
+	const Admin__Event *e    = o->event;
+	uint32_t           *last = last_of(effects, e);
+	uint32_t            old  = *last;
+
+	/* The response to a change of an ACL is the resulting ACL. */
+	if (o->resp != NULL && o->resp->descriptor == &mgmt__aclresp__descriptor)
+		*last = crc32c(srv_effect_checksum(o->resp), e->pool_uuid, strlen(e->pool_uuid));
+	else
+		*last = crc32c(o->request_crc + e->failed, e->id, strlen(e->id));
+	return *last != old;
+}
+
+bool
+srv_effect_judge(struct srv_effects *effects, const struct srv_outcome *o)
+{
+	const ProtobufCMessageDescriptor *type = o->resp != NULL ? o->resp->descriptor : NULL;
+
+	if (is_among(o->event->id, shown_by_database)) {
+		/* A refused creation adds a record and removes it again. */
+		if (!o->db_changed || (o->status != NULL && !is_outcome_unknown(o->status) &&
+				       str_eq(o->event->id, "pool_create")))
+			return false;
+		*last_of(effects, o->event) = 0;
+		return true;
+	}
+	if (o->status != NULL && !is_outcome_unknown(o->status))
+		return false;
+	if (type == &mgmt__pool_evict_resp__descriptor)
+		return ((const Mgmt__PoolEvictResp *)o->resp)->count > 0;
+	if (type == &mgmt__system_cleanup_resp__descriptor)
+		return has_evicted((const Mgmt__SystemCleanupResp *)o->resp);
+	return is_new(effects, o) || (!o->event->failed && is_among(o->event->id, never_repeated));
+}

@@ -1,0 +1,24 @@
+/* Whether an answered request may have changed anything. No I/O. */
+#pragma once
+
+#include "admin/events.pb-c.h"
+#include "rpc/rpc.h"
+
+#define SRV_EFFECT_SUBJECTS 256
+
+/* The last change of each pool, and of all else, as checksums. Zeroed before its first use. */
+struct srv_effects {
+	uint32_t last[SRV_EFFECT_SUBJECTS];
+};
+
+struct srv_outcome {
+	const Admin__Event      *event;       /* with its result */
+	uint32_t                 request_crc; /* from srv_effect_checksum() */
+	bool                     db_changed;  /* between request and answer; true in doubt */
+	const struct rpc_status *status;      /* either this or resp is NULL */
+	const ProtobufCMessage  *resp;
+};
+
+uint32_t srv_effect_checksum(const ProtobufCMessage *m);
+/* True in doubt. */
+bool srv_effect_judge(struct srv_effects *effects, const struct srv_outcome *o);

@@ -1,0 +1,8 @@
+room_sources = files(
+  'copies.c',
+  'database.c',
+  'local.c',
+  'module.c',
+  'requests.c',
+  'spread.c',
+)

@@ -1,0 +1,38 @@
+/* Keeps the list of revoked certificates, puts it in force and exchanges it with other hosts. */
+#pragma once
+
+#include "common/util.h"
+
+struct ctl_client;
+struct drpc_server;
+struct har_harness;
+struct rpc_io;
+struct rpc_server;
+struct sec_tls;
+struct srv_db;
+struct srv_eventlog;
+struct srv_events;
+struct srv_host;
+struct srv_revocation;
+struct stor_host;
+
+/* All borrowed. */
+struct srv_revocation_deps {
+	const struct srv_host  *host;
+	const struct stor_host *storage;
+	struct ctl_client      *client;
+	struct sec_tls         *tls; /* NULL: plaintext */
+	struct rpc_io          *io;
+	struct har_harness     *harness;
+	struct srv_db          *database;
+	struct srv_events      *events;
+	struct srv_eventlog    *eventlog;
+};
+
+/* Reads this host's files. *ret is set also on failure, unless the module itself lacks memory. */
+int srv_revocation_new(const struct srv_revocation_deps *deps, struct srv_revocation **ret);
+int srv_revocation_register(struct srv_revocation *s, struct rpc_server *rpc,
+			    struct drpc_server *drpc);
+/* Call it before the loop is freed, and srv_revocation_free() after. Both accept NULL. */
+void                   srv_revocation_detach(struct srv_revocation *s);
+struct srv_revocation *srv_revocation_free(struct srv_revocation *s);

@@ -1,0 +1,244 @@
+#!/usr/bin/env bats
+# A key for each person: issuing, the role viewer, names in the history, revocation and rotation.
+# shellcheck disable=SC2119
+# shellcheck source=lib.bash
+. "$BATS_TEST_DIRNAME/lib.bash"
+
+teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
+
+# fails TEXT COMMAND...
+fails() {
+	run "${@:2}"
+	echo "$output"
+	[[ $status != 0 && $output == *"$1"* ]]
+}
+# issue ROLE NAME [OPTION...]: a certificate in $H/certs, and a configuration that uses it.
+issue() {
+	daos_server cert issue "$H/certs" --role "$1" --name "$2" --key ec:P-256 "${@:3}" >/dev/null
+	sed "s/admin\./$2./" "$H/conf/control.yml" >"$H/conf/$2.yml"
+}
+as() { "$DMG" -o "$H/conf/$1.yml" "${@:2}"; }
+serial() { openssl x509 -noout -serial -in "$H/certs/$1.crt" | cut -d= -f2; }
+revoke() { dmg system revoke "$H/certs/$1.crt" "${@:2}"; }
+revoked() { dmg_json system revoke --list | jq -r '[.response.revoked[].name] | sort | join(" ")'; }
+# accepts HOST NAME and refuses HOST NAME: a request that needs no replica.
+accepts() { as "$2" -l "$NET.$1" storage scan >/dev/null; }
+refuses() { [[ $(as "$2" -l "$NET.$1" storage scan 2>&1) == *"certificate has been revoked"* ]]; }
+holds() { [ "$(dmg_json system events --count all "${@:2}" | jq ".response.events // empty | $1")" = true ]; }
+reloads() { grep -c 'certificates reloaded' "$H/log/server.log" || true; }
+has_reloaded() { [ "$(reloads)" -gt "$1" ]; }
+reload() {
+	local before
+	before=$(reloads)
+	kill -HUP "$SERVER_PID"
+	wait_until 20 has_reloaded "$before"
+}
+# use PATH: the server of this host gets PATH.crt and PATH.key.
+use() {
+	install -m 0644 "$1.crt" "$H/certs/server.crt"
+	install -m 0400 "$1.key" "$H/certs/server.key"
+	reload
+}
+
+@test "issue makes a key or signs a request, and replaces nothing" {
+	new_host
+	cd "$H/certs"
+	daos_server cert issue . --role admin --name alice --key ec:P-256 --days 36500 >said
+	grep -x "Serial: $(serial alice)" said
+	[ "$(stat -c %a alice.key alice.crt | xargs)" = "400 644" ]
+	openssl verify -x509_strict -purpose sslclient -CAfile daosCA.crt alice.crt
+	[ "$(openssl x509 -noout -enddate -in alice.crt)" = "$(openssl x509 -noout -enddate -in daosCA.crt)" ]
+	daos_server cert show -j alice.crt | jq -e --arg serial "$(serial alice)" \
+		'.response.certificates[0] | .name == "alice" and .serial == $serial and .subject == "/O=DAOS/OU=alice/CN=admin"'
+
+	openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout ../bob.key -out bob.csr \
+		-subj /CN=admin -addext basicConstraints=CA:TRUE
+	daos_server cert issue -j . --role viewer --name bob --request bob.csr |
+		jq -e '.response.certificates[0] | .subject == "/O=DAOS/OU=bob/CN=viewer" and (.is_ca | not)'
+	[ ! -e bob.key ]
+	[ "$(openssl x509 -noout -pubkey -in bob.crt)" = "$(openssl pkey -pubout -in ../bob.key)" ]
+
+	openssl req -new -newkey rsa:1024 -noenc -keyout ../weak.key -out weak.csr -subj /CN=x
+	openssl req -in bob.csr -outform DER | LC_ALL=C sed 's/admin/other/' >altered.csr
+	before=$(sha256sum ./*.*)
+	fails 'exists already' daos_server cert issue . --role viewer --name alice
+	fails 'unknown role' daos_server cert issue . --role client --name carol
+	fails 'a name has' daos_server cert issue . --role admin --name ../carol
+	fails reserved daos_server cert issue . --role viewer --name admin
+	fails weaker daos_server cert issue . --role admin --name carol --request weak.csr
+	fails 'signature is wrong' daos_server cert issue . --role admin --name carol --request altered.csr
+	fails 'no PKCS#10' daos_server cert issue . --role admin --name carol --request alice.crt
+	fails 'does not exist' daos_server cert issue clients --role admin --name carol
+	[ "$(sha256sum ./*.*)" = "$before" ]
+}
+
+@test "a viewer reads, and the history and the log name whoever changes something" {
+	new_system
+	issue admin alice
+	issue viewer eve
+	as alice pool create --scm-size 32M tank
+	as alice system set-attr secret:value
+	for command in 'system query' 'system events' 'system leader-query' 'system replica list' 'system get-prop' \
+		'system revoke --list' 'pool list' 'pool query tank' 'pool get-acl tank' 'pool get-prop tank' 'storage query usage'; do
+		# shellcheck disable=SC2086
+		as eve $command
+	done
+	[ "$(as eve -j system health | jq -c '[.response.problems[].id]')" = \
+		"$(dmg_json system health | jq -c '[.response.problems[].id]')" ]
+	for command in 'pool destroy tank' 'system stop' 'system set-attr a:b' 'system get-attr' "system backup $H/backup" \
+		'system revoke 01' 'server set-logmasks'; do
+		# shellcheck disable=SC2086
+		fails 'viewer does not have permission' as eve $command
+	done
+
+	wait_until 20 holds "map([.role, .name, .serial]) == [[\"admin\", \"alice\", \"$(serial alice)\"]]" --id pool_create
+	wait_until 20 holds 'map([.role, .name, .result]) == [["viewer", "eve", "failed"]]' --id pool_destroy
+	dmg system events | grep "pool_create .* role=admin name=alice serial=$(serial alice): "
+	grep "audit: system_set_attr result=ok caller=127.0.0.1 role=admin name=alice serial=$(serial alice): set=secret" \
+		"$H/log/server.log"
+}
+
+@test "requests that change nothing are folded, and real changes are not" {
+	new_system
+	for i in {1..70}; do
+		dmg system del-attr "absent$i" >/dev/null
+	done
+	dmg system set-attr real:change
+	dmg system stop
+	dmg system start
+	wait_until 20 holds 'any(.id == "system_start") and any(.message == "set=real" and .count == 1)'
+	wait_until 20 holds 'map(select(.message | startswith("delete"))) | length < 70 and (map(.count) | add == 70)'
+}
+
+@test "a revocation reaches every host, and stays through restarts, a restore and an erase" {
+	new_hosts_system 3 1
+	issue admin alice
+	issue viewer eve
+	issue admin bob
+	dmg system backup "$H/backup"
+	for host in 1 2 3; do
+		accepts "$host" alice # leaves a session
+	done
+	on 3 stop_server
+	as alice system events --follow >"$H/followed" 2>&1 3>&- &
+	follower=$!
+	wait_until 20 grep -q leader_elected "$H/followed"
+
+	fails 'this command itself' as alice system revoke "$H/certs/alice.crt"
+	fails 'this command itself' as alice system revoke "$(serial eve)" "$(serial alice)"
+	fails 'neither a file nor a serial' dmg system revoke alice
+	fails 'certificate of a CA' revoke daosCA
+	[ -z "$(revoked)" ]
+	as bob -j system revoke "$H/certs/alice.crt" "$(serial eve)" |
+		jq -e --arg down "$NET.3:$PORT" '.response | .changed == 2 and .unreached == [$down]'
+	wait_until 20 grep -q 'has been revoked' "$H/followed"
+	kill "$follower"
+	for host in 1 2; do
+		refuses "$host" alice
+		refuses "$host" eve
+	done
+	dmg system revoke --list | grep "$(serial alice) *alice *key .* bob"
+	on 3 start_server
+	wait_until 20 refuses 3 alice
+
+	# Host 2 has no replica to ask, and has lost its socket directory. Then it is the only one that knows.
+	each_host stop_server
+	rm "$H"/?/run/revoked_certificates "$H"/[13]/scm0/control_raft.revoked
+	on 2 start_server
+	refuses 2 alice
+	accepts 2 bob
+	daos_server ms restore -o "$H/1/conf/server.yml" -f -p "$H/backup"
+	on 1 start_server
+	on 3 start_server
+	wait_until 30 refuses 1 alice
+	wait_until 30 refuses 3 alice
+	wait_until 20 holds 'length == 1' --id revocations_merged
+
+	dmg system revoke --undo "$H/certs/eve.crt"
+	accepts 2 eve
+	await_ranks 3
+	dmg system stop
+	dmg system erase
+	wait_until 30 accepts 1 bob
+	refuses 1 alice
+}
+
+@test "10,000 revocations are in a backup, and reach a host that was never formatted" {
+	new_hosts 2 1
+	on 1 start_server --auto-format
+	on 2 start_server
+	await_ranks 1
+	issue admin alice
+	# shellcheck disable=SC2046
+	dmg system revoke $(seq -f '7%039g' 9999) "$H/certs/alice.crt"
+	wait_until 30 refuses 2 alice
+	dmg system backup "$H/backup"
+	each_host stop_server
+	rm "$H"/?/run/revoked_certificates "$H/1/scm0/control_raft.revoked"
+	daos_server ms restore -o "$H/1/conf/server.yml" -f -p "$H/backup" | grep 'dmg system revoke --list'
+	on 1 start_server
+	wait_until 30 refuses 1 alice
+	[ "$(dmg_json system revoke --list | jq '.response.revoked | length')" = 10000 ]
+}
+
+@test "a server's certificate is revoked only after its replacement, and root gets back in without quorum" {
+	new_hosts_system 4
+	issue admin alice
+	issue server second
+	leader=$(leader_host)
+	for host in "$leader" $((leader % 3 + 1)) $(((leader + 1) % 3 + 1)); do
+		fails "the replica $NET." dmg system revoke "$(serial server)" --force
+		on "$host" use "$H/certs/second"
+	done
+	fails "the server $NET.4:$PORT uses" revoke server
+	dmg_json system revoke "$H/certs/server.crt" --force | jq -e --arg cut "$NET.4:$PORT" '.response.unreached == [$cut]'
+	fails revoked dmg system stop --rank-hosts "$NET.4:$PORT"
+	on 4 use "$H/certs/second"
+
+	as alice system revoke "$H/certs/admin.crt"
+	fails 'has been revoked' dmg system query
+	on 1 stop_server
+	on 3 stop_server
+	daos_server cert unrevoke -o "$H/2/conf/server.yml" "$(serial admin)"
+	fails 'is not revoked' daos_server cert unrevoke -o "$H/2/conf/server.yml" "$H/certs/admin.crt"
+	on 2 dmg storage scan
+	on 1 start_server
+	wait_until 30 on 1 dmg storage scan
+	wait_until 30 on 4 dmg storage scan
+	[ "$(revoked)" = server ]
+}
+
+@test "old and new agent keys sign credentials side by side, until one is revoked" {
+	new_system
+	dmg pool create --scm-size 32M tank
+	issue agent two
+	issue agent three
+	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/agent.yml"
+	fails DER_NO_PERM daos_kv -o "$H/conf/two.yml" cont list tank
+	cat "$H/certs/two.crt" >>"$H/certs/clients/agent.crt"
+	cp "$H/certs/three.crt" "$H/certs/clients"
+	for name in agent two three; do
+		daos_kv -o "$H/conf/$name.yml" cont list tank
+	done
+	fails 'holds 2 certificates' dmg system revoke "$H/certs/clients/agent.crt"
+	revoke agent
+	fails 'has been revoked' daos_kv -o "$H/conf/agent.yml" cont list tank
+	daos_kv -o "$H/conf/two.yml" cont list tank
+}
+
+@test "a replica that keeps a replaced CA gets no change after the others have reloaded" {
+	new_hosts_system 3
+	leader=$(leader_host)
+	left=$((leader % 3 + 1))
+	daos_server cert create --key ec:P-256 "$H/new"
+	for host in "$leader" $((left % 3 + 1)); do
+		cp "$H/new/daosCA.crt" "$H/$host/certs"
+		on "$host" use "$H/new/server"
+	done
+	sed "s|$H/certs|$H/new|; s|^hostlist.*|hostlist: [$NET.$leader, $NET.$((left % 3 + 1))]|" "$H/conf/control.yml" >"$H/conf/new.yml"
+	as new system set-attr after:the-new-secret
+	on "$left" stop_server
+	grep -rqa the-new-secret "$H/$leader/scm0/control_raft"
+	run grep -rqa the-new-secret "$H/$left/scm0/control_raft"
+	[ "$status" = 1 ]
+}

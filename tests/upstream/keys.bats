@@ -1,0 +1,39 @@
+#!/usr/bin/env bats
+# The certificates of `daos_server cert issue` with upstream's server and dmg.
+# shellcheck source=hosts.bash
+. "$BATS_TEST_DIRNAME/hosts.bash"
+
+# as DMG NAME ARGUMENT...
+as() {
+	sed "s/admin\./$2./" "$H/conf/control.yml" >"$H/conf/$2.yml"
+	"$1" -o "$H/conf/$2.yml" "${@:3}"
+}
+# refused TEXT DMG NAME ARGUMENT...
+refused() {
+	run as "${@:2}"
+	echo "$output"
+	[[ $status != 0 && $output == *$1* ]]
+}
+
+@test "a person's certificate works with upstream's programs, and a viewer's changes nothing" {
+	new_site 1 embedded
+	daos_server cert issue "$H/certs" --role admin --name alice --key rsa:2048
+	daos_server cert issue "$H/certs" --role viewer --name eve --key rsa:2048
+	start_site upstream
+	for program in "$UPSTREAM_BIN/dmg" "$BIN/dmg"; do
+		as "$program" alice system set-attr by:alice
+		refused PermissionDenied "$program" eve system set-attr by:eve
+		refused PermissionDenied "$program" eve system query
+	done
+	refused 'does not support revocation' "$BIN/dmg" alice system revoke 01
+	stop_site
+
+	start_site ours
+	as "$UPSTREAM_BIN/dmg" eve system query
+	refused 'viewer does not have permission' "$UPSTREAM_BIN/dmg" eve system set-attr by:eve
+	as "$UPSTREAM_BIN/dmg" alice system set-attr again:alice
+	on 1 logged 'audit: system_set_attr result=ok .* name=alice'
+	dmg system revoke "$H/certs/alice.crt"
+	refused revoked "$UPSTREAM_BIN/dmg" alice storage scan
+	stop_site
+}
