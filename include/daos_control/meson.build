@@ -11,6 +11,7 @@ install_headers(
   'health.h',
   'identity.h',
   'mutes.h',
+  'maintenance.h',
   'network.h',
   'pool.h',
   'replicas.h',

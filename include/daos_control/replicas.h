@@ -60,6 +60,9 @@ int  daosctl_replica_add(struct daosctl *c, const char *host, struct daosctl_rep
 			 struct daosctl_error *e);
 int  daosctl_replica_remove(struct daosctl *c, const char *host, struct daosctl_replica_change_resp *ret,
 			    struct daosctl_error *e);
+/* Makes a voter the leader, and returns when it leads. ret->voters has its address alone. */
+int  daosctl_replica_transfer(struct daosctl *c, const char *host, struct daosctl_replica_change_resp *ret,
+			      struct daosctl_error *e);
 /*
  * Settles a conflict between replicas: the database of `host` is kept, and the replicas that hold another one
  * set theirs aside. ret->voters lists those. It fails if that host knows of no conflict.

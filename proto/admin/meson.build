@@ -4,6 +4,7 @@ proto_dir_files = [
   'discovery',
   'events',
   'liveness',
+  'maintenance',
   'revocation',
 ]
 foreach f : proto_dir_files

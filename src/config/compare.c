@@ -22,6 +22,7 @@ static const char *const live_keys[] = {
     "ms_backup_dir",
     "ms_backup_interval",
     "ms_backup_keep",
+    "power_on_wait",
     "support_config",
     "telemetry_port",
     "telemetry_upstream_only",

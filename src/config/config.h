@@ -221,6 +221,8 @@ struct cfg_server {
 
 	bool telemetry_upstream_only; /* our addition */
 
+	int64_t power_on_wait; /* our addition; seconds, 0 stands for the default */
+
 	/* Deprecated keys as read; loading (access_points) and validating (enable_hotplug) move
 	 * them. */
 	struct cfg_list   access_points;

@@ -219,6 +219,18 @@ rule_backups(struct cfg_check *c)
 }
 
 static void
+rule_power_on_wait(struct cfg_check *c)
+{
+	struct fault f = FAULT_INIT;
+
+	if (c->cfg->power_on_wait >= 0 && c->cfg->power_on_wait <= INT32_MAX)
+		return;
+	(void)fault_plain(&f, -EINVAL, "power_on_wait must be 0 to %d (got %" PRId64 ")", INT32_MAX,
+			  c->cfg->power_on_wait);
+	cfg_check_report(c, "power_on_wait", NULL, &f);
+}
+
+static void
 rule_ready_timeout(struct cfg_check *c)
 {
 	struct fault f = FAULT_INIT;
@@ -377,6 +389,7 @@ static const struct {
     {"memory is left to the system", RULE_ALWAYS, rule_reserved_ram},
     {"restart delay", RULE_ALWAYS, rule_restart_delay},
     {"ready timeout", RULE_ALWAYS, rule_ready_timeout},
+    {"wait after a power-on", RULE_ALWAYS, rule_power_on_wait},
     {"periodic backups", RULE_ALWAYS, rule_backups},
     {"control address", RULE_ALWAYS, rule_control_addr},
     {"odd number of replicas", RULE_WITH_ENGINES, rule_replica_count},

@@ -29,6 +29,14 @@ int ctl_check_health_ids(const char *list, struct daosctl_error *e);
 int ctl_select_hosts(struct daosctl *c, struct ctl_arena *memory, const char *hosts,
 		     const Health__SystemFacts *facts, bool **ret, struct daosctl_error *e);
 
+/* ---- health_report.c ---- */
+
+struct daosctl_health_report;
+struct health_report;
+/* The public form of a report, without the ids in `ignore` (commas; may be NULL). -ENOMEM. */
+int ctl_export_report(const struct health_report *report, const char *ignore,
+		      struct daosctl_health_report *ret);
+
 /* ---- health_hostlist.c ---- */
 
 /* Sets facts->unknown_hosts, within 1.3 seconds. Fails only for lack of memory. */

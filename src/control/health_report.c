@@ -87,8 +87,8 @@ place_of(const size_t *places, size_t problem)
 	return problem != HEALTH_NO_PROBLEM ? places[problem] : DAOSCTL_HEALTH_NONE;
 }
 
-static int
-export_report(const struct health_report *report, const char *ignore,
+int
+ctl_export_report(const struct health_report *report, const char *ignore,
 	      struct daosctl_health_report *ret)
 {
 	_cleanup_(ctl_arena_freep) struct ctl_arena *memory = NULL;
@@ -205,7 +205,7 @@ daosctl_system_health(struct daosctl *c, const struct daosctl_health_req *req,
 	if (r == 0)
 		r = evaluate_with_own_certificates(c, *facts, &report);
 	if (r == 0)
-		r = export_report(&report, ignore, ret);
+		r = ctl_export_report(&report, ignore, ret);
 	return r < 0 ? evaluation_error(e, r) : 0;
 }
 
@@ -403,7 +403,7 @@ daosctl_system_ok_to_stop(struct daosctl *c, const char *hosts, struct daosctl_h
 		return r;
 	r = health_ok_to_stop(facts, stop, &report);
 	if (r == 0)
-		r = export_report(
+		r = ctl_export_report(
 		    &report, report.status == HEALTH_ERROR ? HEALTH_STOP_CONTAINERS : NULL, ret);
 	if (r == 0 && ret->status == DAOSCTL_HEALTH_WARN)
 		ret->status = DAOSCTL_HEALTH_OK; /* callers know only these two answers */

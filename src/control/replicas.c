@@ -272,6 +272,13 @@ daosctl_replica_remove(struct daosctl *c, const char *host, struct daosctl_repli
 	return change(c, "ReplicaRemove", host, ret, e);
 }
 
+int
+daosctl_replica_transfer(struct daosctl *c, const char *host, struct daosctl_replica_change_resp *ret,
+			 struct daosctl_error *e)
+{
+	return change(c, "ReplicaTransfer", host, ret, e);
+}
+
 struct choosing {
 	struct daosctl_replica_change_resp resp;
 	struct daosctl_error              *error;

@@ -93,7 +93,24 @@ is_configured(const Health__HostFacts *facts, const char *address)
 	return false;
 }
 
-/* A list must have every voter. It may have a replica that does not vote yet, and nothing else. */
+/* A former replica whose host has left the system. */
+static bool
+is_retired(const Health__SystemFacts *facts, const char *address)
+{
+	size_t len = strlen(address);
+
+	for (size_t i = 0; i < facts->n_hosts; i++)
+		if (str_eq(facts->hosts[i]->address, address))
+			return false;
+	for (const char *at = facts->removed_replicas; at != NULL; at = strchr(at, ',')) {
+		at += *at == ',';
+		if (strcspn(at, ",") == len && str_starts(at, address))
+			return true;
+	}
+	return false;
+}
+
+/* A list must have every voter. It may also have replicas that do not vote yet, or are retired. */
 static bool
 is_list_current(const struct health_run *run, const Health__HostFacts *facts)
 {
@@ -107,6 +124,8 @@ is_list_current(const struct health_run *run, const Health__HostFacts *facts)
 		else if (replica->role == HEALTH__HOST__ROLE__VOTER)
 			return false;
 	}
+	for (size_t i = 0; n_found < facts->n_configured_replicas && i < facts->n_configured_replicas; i++)
+		n_found += is_retired(run->facts, facts->configured_replicas[i]);
 	return n_found == facts->n_configured_replicas;
 }
 

@@ -35,6 +35,10 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(POOL_REBUILD_FAILED, ERROR)                                                              \
 	X(POOL_FULL, ERROR)                                                                        \
 	X(CERT_EXPIRED, ERROR)                                                                     \
+	X(HOST_MAINTENANCE, WARN)                                                                  \
+	X(MAINTENANCE_OVERDUE, WARN)                                                               \
+	X(POWER_ON_WAIT, WARN)                                                                     \
+	X(ROLLING_RESTART, WARN)                                                                   \
 	X(SERVER_UNREACHABLE, WARN)                                                                \
 	X(SERVER_CRASHED, WARN)                                                                    \
 	X(REPLICA_DOWN, WARN)                                                                      \

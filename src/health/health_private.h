@@ -13,6 +13,9 @@ struct health_run {
 	VEC(struct health_item) items;
 	struct health_shared_loss *shared_loss; /* made for the first pool; see redundancy.c */
 	int                        error;       /* the first failure; checks do not test for it */
+	/* What counts as down although it may run; see health_assume_reserved_down(). */
+	struct rank_set reserved_ranks;
+	VEC(const Health__Host *) reserved_hosts;
 };
 
 /* Only the summary and the fix are required. */
@@ -96,12 +99,25 @@ void health_pool_loss_init(struct health_pool_loss *loss, struct health_run *run
 void health_pool_loss_fini(struct health_pool_loss *loss);
 int  health_count_domains(const struct rank_set *ranks, health_domain_fn domain_of, const void *arg,
 			  size_t *ret);
+size_t health_domains_of(struct health_run *run, const struct rank_set *ranks);
 int  health_ranks_remove(struct rank_set *set, const struct rank_set *other);
 
 /* ---- pool_space.c ---- */
 
 /* Of the fullest target; 100 where the engine refuses writes. The tier's size must not be 0. */
 unsigned health_tier_used_percent(const Health__PoolStatus *status, const Health__PoolTier *tier);
+
+/* ---- reservations.c ---- */
+
+/* For the answers about planned work: a reserved host may go down at any time. */
+void health_assume_reserved_down(struct health_run *run);
+void health_check_reservations(struct health_run *run);
+
+/* ---- ok_to_stop.c ---- */
+
+/* Adds a reason and returns false if the states of ranks cannot be trusted. */
+bool health_check_known(struct health_run *run);
+bool health_can_vote(const struct health_run *run, const Health__Host *host);
 
 /* ---- the checks ---- */
 

@@ -7,6 +7,7 @@ room_sources = files(
   'hosts.c',
   'mutes.c',
   'ok_to_stop.c',
+  'planned.c',
   'pool_history.c',
   'pool_probe.c',
   'pool_space.c',
@@ -15,5 +16,6 @@ room_sources = files(
   'redundancy.c',
   'replicas.c',
   'report.c',
+  'reservations.c',
   'view.c',
 )

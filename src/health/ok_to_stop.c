@@ -6,8 +6,8 @@
 #define FIX_HEALTH "dmg system health"
 
 /* Without a leader and a quorum, the recorded states of ranks cannot be trusted. */
-static bool
-check_known(struct health_run *run)
+bool
+health_check_known(struct health_run *run)
 {
 	const char *why = NULL;
 
@@ -25,9 +25,12 @@ check_known(struct health_run *run)
 	return why == NULL;
 }
 
-static bool
-can_vote(const struct health_run *run, const Health__Host *host)
+bool
+health_can_vote(const struct health_run *run, const Health__Host *host)
 {
+	vec_foreach (&run->reserved_hosts, reserved)
+		if (*reserved == host)
+			return false;
 	return health_replica_runs(host) && !health_replica_lags(run, host);
 }
 
@@ -36,7 +39,7 @@ remains_voter(const struct health_run *run, const bool *stop, size_t index)
 {
 	const Health__Host *host = run->facts->hosts[index];
 
-	return !stop[index] && host->role == HEALTH__HOST__ROLE__VOTER && can_vote(run, host);
+	return !stop[index] && host->role == HEALTH__HOST__ROLE__VOTER && health_can_vote(run, host);
 }
 
 static bool
@@ -101,7 +104,7 @@ check_management_service(struct health_run *run, const bool *stop)
 	for (size_t i = 0; i < facts->n_hosts; i++) {
 		if (facts->hosts[i]->role != HEALTH__HOST__ROLE__VOTER)
 			continue;
-		if (!can_vote(run, facts->hosts[i]))
+		if (!health_can_vote(run, facts->hosts[i]))
 			down++;
 		else if (!stop[i])
 			left++;
@@ -112,11 +115,11 @@ check_management_service(struct health_run *run, const bool *stop)
 	}
 	(void)snprintf(summary, sizeof(summary),
 		       "the management service would have %zu of %zu replicas and needs %zu; "
-		       "already down or lagging: %zu",
+		       "already down, lagging or reserved: %zu",
 		       left, run->n_voters, run->n_voters / 2 + 1, down);
 	for (size_t i = 0; i < facts->n_hosts; i++)
 		if (facts->hosts[i]->role == HEALTH__HOST__ROLE__VOTER &&
-		    (stop[i] || !can_vote(run, facts->hosts[i])))
+		    (stop[i] || !health_can_vote(run, facts->hosts[i])))
 			health_add_reason(
 			    run, "STOP_MS_QUORUM",
 			    (struct health_finding){
@@ -262,7 +265,8 @@ health_ok_to_stop(const Health__SystemFacts *facts, const bool *stop, struct hea
 		return r;
 	if (!health_check_hostlist(&run))
 		return health_run_finish(&run, ret);
-	if (check_known(&run))
+	health_assume_reserved_down(&run);
+	if (health_check_known(&run))
 		check_pools(&run, stop);
 	if (facts->has_database)
 		check_management_service(&run, stop);

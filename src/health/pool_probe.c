@@ -263,13 +263,15 @@ take_map(struct health_pool_probe *p, const Mgmt__PoolQueryResp *resp)
 	status->rebuild_error    = resp->rebuild->status;
 	status->degraded         = resp->rebuild->degraded;
 	status->single_copy      = values != NULL;
+	if (values != NULL)
+		status->used_ranks = keep(p, values->used_ranks);
 	if (values != NULL && values->unavailable != NULL)
 		status->unavailable_ranks = keep(p, values->unavailable->ranks);
 	if (values != NULL && values->lost != NULL)
 		status->lost_ranks = keep(p, values->lost->ranks);
 	p->has_status = status->enabled_ranks != NULL && status->disabled_ranks != NULL &&
 			status->dead_ranks != NULL && status->unavailable_ranks != NULL &&
-			status->lost_ranks != NULL;
+			status->lost_ranks != NULL && status->used_ranks != NULL;
 	p->has_ended = !p->has_status;
 	if (p->has_status && !status->single_copy)
 		plan_targets(p, resp);

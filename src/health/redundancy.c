@@ -60,8 +60,8 @@ domain_in_facts(uint32_t number, const void *arg)
 	return rank != NULL ? rank->fault_domain : NULL;
 }
 
-static size_t
-count_domains(struct health_run *run, const struct rank_set *ranks)
+size_t
+health_domains_of(struct health_run *run, const struct rank_set *ranks)
 {
 	size_t count = 0;
 
@@ -165,7 +165,7 @@ count_failed_domains(struct health_run *run, const struct rank_set *failed)
 		       failed->v[i].hi == shared->failed.v[i].hi;
 	if (!same) {
 		health_note_error(run, rank_set_copy(&shared->failed, failed));
-		shared->failed_domains = count_domains(run, failed);
+		shared->failed_domains = health_domains_of(run, failed);
 	}
 	return shared->failed_domains;
 }
@@ -182,12 +182,12 @@ count_domains_up_to(struct health_run *run, const struct rank_set *ranks, size_t
 		health_note_error(run, rank_set_add(&first, (uint32_t)rank));
 		if (++n < next_count)
 			continue;
-		count = count_domains(run, &first);
+		count = health_domains_of(run, &first);
 		if (count > enough)
 			return count;
 		next_count *= 4;
 	}
-	return count_domains(run, ranks);
+	return health_domains_of(run, ranks);
 }
 
 static void

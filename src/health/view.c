@@ -151,7 +151,8 @@ health_rank_is_up(const struct health_run *run, const Health__Rank *rank)
 	const Health__HostFacts *facts  = health_host_facts(host);
 	const Health__Engine    *engine = health_rank_engine(run, rank);
 
-	if (!str_eq(rank->state, "joined") || host->contact == HEALTH__HOST__CONTACT__UNREACHABLE)
+	if (!str_eq(rank->state, "joined") || host->contact == HEALTH__HOST__CONTACT__UNREACHABLE ||
+	    rank_set_has(&run->reserved_ranks, rank->rank))
 		return false;
 	if (facts == NULL)
 		return true;

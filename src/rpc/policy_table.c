@@ -31,6 +31,7 @@
 #define DISCOVER(...) ROW("admin.DiscoverySvc", __VA_ARGS__)
 #define EVENTS(...)   ROW("admin.EventSvc", __VA_ARGS__)
 #define LIVENESS(...) ROW("admin.LivenessSvc", __VA_ARGS__)
+#define RESERVE(...)  ROW("admin.MaintenanceSvc", __VA_ARGS__)
 #define REVOKED(...)  ROW("admin.RevocationSvc", __VA_ARGS__)
 #define FACTS(...)    ROW("health.FactsSvc", __VA_ARGS__)
 #define HEALTH(...)   ROW("health.HealthSvc", __VA_ARGS__)
@@ -143,6 +144,11 @@ const struct rpc_policy rpc_policies[] = {
 	HEALTH(HostStatus,              READER | SERVER, HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 
 	MUTES(ChangeMutes,              ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT_OR("system_mute", "lift", "system_unmute")),
+	RESERVE(ListReservations,       READER,         REPLICA, ALLOWED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
+	RESERVE(Release,                ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("reservation_release")),
+	RESERVE(RemoveHost,             ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("system_remove")),
+	RESERVE(Reserve,                ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT_OR("reservation_set", "rolling_restart", "system_rolling_restart")),
+	RESERVE(StopReserved,           ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("reservation_stop_ranks")),
 
 	PLAN(StorageFormatPlan,         ADMIN,          HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 
@@ -150,6 +156,7 @@ const struct rpc_policy rpc_policies[] = {
 	/* The chosen replica may be one that accepts nothing else. */
 	REPLICAS(ReplicaChoose,         ADMIN,          SYSTEM,  ALLOWED, DIRECT,   0, AUDIT_HOST("replica_choose")),
 	REPLICAS(ReplicaRemove,         ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_remove")),
+	REPLICAS(ReplicaTransfer,       ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_transfer")),
 	/* The other replicas need this answer, and it does not depend on a leader. */
 	REPLICAS(ReplicaStatus,         READER | SERVER, SYSTEM,  ALLOWED, PARALLEL, RPC_POLICY_NO_WARMUP | RPC_POLICY_ANY_SYSTEM, NO_AUDIT),
 };

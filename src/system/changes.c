@@ -1,6 +1,7 @@
 /*
  * The kinds of changes: what each adds to the log, and how it answers.
  */
+#include <stdio.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -10,6 +11,7 @@
 #include "common/version.h"
 
 #include "system/changes_private.h"
+#include "system/reservation.h"
 #include "system/defect.h"
 #include "system/stale_state_private.h"
 
@@ -112,6 +114,29 @@ is_stored(const struct sys_members *ms, const struct sys_member *m)
 	return stored != NULL && sys_member_same(stored, m);
 }
 
+/* A member that an administrator removed would come back when its host boots. */
+static bool
+was_removed(const struct sys_state *s, const struct sys_join_req *req, struct sys_join_outcome *out)
+{
+	struct uuid uuid;
+	char        key[sizeof(SYS_ATTR_REMOVED) + sizeof(uuid.s)];
+	const char *rank;
+
+	if (req->uuid == NULL || uuid_from_text(req->uuid, &uuid) < 0)
+		return false;
+	(void)snprintf(key, sizeof(key), SYS_ATTR_REMOVED "%s", uuid.s);
+	rank = sys_state_attr(s, key);
+	if (rank == NULL)
+		return false;
+	*out = (struct sys_join_outcome){
+	    .result = SYS_JOIN_REFUSED, .reason = SYS_JOIN_ADMIN_EXCLUDED, .rank = DAOS_RANK_NIL};
+	(void)fault_plain(&out->fault, -EINVAL,
+			  "rank %s was removed from the system; disable daos_server on its host, or "
+			  "add the host anew with dmg storage format --force -l HOST",
+			  rank);
+	return true;
+}
+
 static int
 join_one(struct sys_txn *t, const struct sys_join_req *req, struct sys_join_outcome *out)
 {
@@ -125,7 +150,7 @@ join_one(struct sys_txn *t, const struct sys_join_req *req, struct sys_join_outc
 	_cleanup_(freep) char *labels = NULL;
 	int                    r;
 
-	if (is_replaced_already(&env.members, req, out))
+	if (is_replaced_already(&env.members, req, out) || was_removed(&t->scratch, req, out))
 		return 0;
 	r = sys_join_decide(&env, req, out, &m, &next, &labels);
 	if (r < 0 || out->result == SYS_JOIN_REFUSED)

@@ -23,6 +23,8 @@ room_sources = files(
   'pool.c',
   'pool_changes.c',
   'pool_table.c',
+  'reservation.c',
+  'reservation_changes.c',
   'restore.c',
   'seed.c',
   'stale_state.c',

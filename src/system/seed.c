@@ -27,7 +27,7 @@ uint64_t
 sys_command_admin_ns(const Sysdb__Command *cmd)
 {
 	static const char *const actions[] = {"add pool", "remove pool", "exclude ranks",
-					      "clear exclusion", "set address"};
+					      "clear exclusion", "set address", "remove host"};
 
 	for (size_t i = 0; i < ARRAY_SIZE(actions); i++)
 		if (str_eq(cmd->action, actions[i]))

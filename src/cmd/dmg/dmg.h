@@ -102,6 +102,7 @@ int dmg_system_replica_list(struct cli_call *call, void *args, struct cli_error 
 int dmg_system_replica_add(struct cli_call *call, void *args, struct cli_error *e);
 int dmg_system_replica_choose(struct cli_call *call, void *args, struct cli_error *e);
 int dmg_system_replica_remove(struct cli_call *call, void *args, struct cli_error *e);
+int dmg_system_replica_transfer(struct cli_call *call, void *args, struct cli_error *e);
 int dmg_manpage(struct cli_call *call, void *args, struct cli_error *e);
 
 struct dmg_logmasks_args {

@@ -55,8 +55,8 @@ write_index(struct cli_json *j, const char *key, size_t index)
 		cli_json_set_u64(j, key, index);
 }
 
-static void
-write_problems(struct cli_json *j, const char *key, const struct daosctl_health_report *report)
+void
+dmg_json_problems(struct cli_json *j, const char *key, const struct daosctl_health_report *report)
 {
 	char until[TIMESTAMP_SIZE];
 
@@ -89,7 +89,7 @@ dmg_json_health(struct cli_json *j, const void *data)
 
 	cli_json_object(j);
 	cli_json_set_string(j, "status", daosctl_health_status_name(report->status));
-	write_problems(j, "problems", report);
+	dmg_json_problems(j, "problems", report);
 	cli_json_object_end(j);
 }
 
@@ -101,8 +101,8 @@ write_verdict(struct cli_json *j, const void *data)
 
 	cli_json_object(j);
 	cli_json_set_bool(j, "ok_to_stop", yes);
-	write_problems(j, "reasons", yes ? &none : report);
-	write_problems(j, "conditions", yes ? report : &none);
+	dmg_json_problems(j, "reasons", yes ? &none : report);
+	dmg_json_problems(j, "conditions", yes ? report : &none);
 	cli_json_object_end(j);
 }
 

@@ -186,3 +186,34 @@ dmg_system_replica_choose(struct cli_call *call, void *args, struct cli_error *e
 	daosctl_replica_change_resp_fini(&resp);
 	return r;
 }
+
+static void
+write_leader(struct cli_json *j, const void *data)
+{
+	cli_json_object(j);
+	cli_json_set_string(j, "leader", data);
+	cli_json_object_end(j);
+}
+
+int
+dmg_system_replica_transfer(struct cli_call *call, void *args, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	const struct dmg_replica_args       *a   = args;
+	struct daosctl_replica_change_resp   resp;
+	struct daosctl_error                 error;
+	const char                          *leader;
+	int                                  r = cli_refuse_extra(call, e);
+
+	if (r != 0)
+		return r;
+	r = daosctl_replica_transfer(dmg_control(call), a->host, &resp, &error);
+	if (r != 0)
+		return finish(call, r, NULL, &error, e);
+	leader = resp.n_voters > 0 ? resp.voters[0] : a->host;
+	escape_addf(&out, "Leader: %s\n", leader);
+	r = dmg_print_text(call, &out, e);
+	cli_print_envelope(call, write_leader, leader, NULL);
+	daosctl_replica_change_resp_fini(&resp);
+	return r;
+}

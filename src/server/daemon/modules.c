@@ -186,6 +186,22 @@ new_checker(struct srv_modules *m, const struct srv_modules_opts *o)
 }
 
 static int
+new_maintenance(struct srv_modules *m, const struct srv_modules_opts *o)
+{
+	struct srv_maintenance_deps deps = {
+	    .host     = o->host,
+	    .client   = o->client,
+	    .database = m->database,
+	    .eventlog = m->eventlog,
+	    .group    = m->group,
+	    .pools    = m->pools,
+	    .mgmt     = m->mgmt,
+	};
+
+	return srv_maintenance_new(&deps, &m->maintenance);
+}
+
+static int
 new_health(struct srv_modules *m, const struct srv_modules_opts *o)
 {
 	struct srv_health_deps deps = {
@@ -250,6 +266,8 @@ srv_modules_init(struct srv_modules *m, const struct srv_modules_opts *o, struct
 	if (r == 0)
 		r = new_checker(m, o);
 	if (r == 0)
+		r = new_maintenance(m, o);
+	if (r == 0)
 		r = srv_backup_new(o->host, m->database, m->eventlog, &m->backup);
 	if (r == 0)
 		r = new_health(m, o);
@@ -281,6 +299,8 @@ srv_modules_register(struct srv_modules *m, struct rpc_server *rpc, struct drpc_
 	if (r == 0)
 		r = srv_checker_register(m->checker, rpc, drpc);
 	if (r == 0)
+		r = srv_maintenance_register(m->maintenance, rpc);
+	if (r == 0)
 		r = srv_backup_register(m->backup, rpc);
 	if (r == 0)
 		r = srv_health_register(m->health, rpc);
@@ -294,6 +314,7 @@ srv_modules_detach(struct srv_modules *m)
 	srv_health_detach(m->health);
 	srv_backup_detach(m->backup);
 	srv_revocation_detach(m->revocation);
+	srv_maintenance_detach(m->maintenance);
 	srv_eventlog_detach(m->eventlog);
 	srv_discovery_detach(m->discovery);
 	srv_engines_detach(m->engines);
@@ -308,6 +329,8 @@ srv_modules_detach(struct srv_modules *m)
 void
 srv_modules_fini(struct srv_modules *m)
 {
+	m->maintenance = srv_maintenance_free(m->maintenance);
+
 	m->exporter   = srv_export_free(m->exporter);
 	m->health     = srv_health_free(m->health);
 	m->backup     = srv_backup_free(m->backup);

@@ -15,6 +15,7 @@
 #include "server/group/group.h"
 #include "server/health/health.h"
 #include "server/host/host.h"
+#include "server/maintenance/maintenance.h"
 #include "server/mgmt/mgmt.h"
 #include "server/pools/pools.h"
 #include "server/request/names.h"
@@ -51,6 +52,8 @@ struct srv_modules {
 	struct srv_backup     *backup;
 	struct srv_health     *health;
 	struct srv_export     *exporter;
+
+	struct srv_maintenance *maintenance;
 };
 
 /* m must be zeroed. Call srv_modules_detach() and srv_modules_fini() also when this fails. */

@@ -113,4 +113,8 @@ bool srv_raft_peer_ok(const struct srv_net *net, const struct hw_netifs *ifs, ui
 void srv_replica_add(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_replica_choose(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_replica_remove(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_replica_transfer(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+/* The one host of a request as "ip:port". */
+int  srv_replica_address(const struct srv_db *s, const char *hosts, char ret[SYS_ADDR_SIZE],
+			 struct fault *f);
 void srv_replica_status(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

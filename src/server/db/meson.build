@@ -11,6 +11,7 @@ room_sources = files(
   'lifecycle_rounds.c',
   'mgmt_choose.c',
   'mgmt_replicas.c',
+  'mgmt_transfer.c',
   'module.c',
   'peer_poll.c',
   'properties.c',

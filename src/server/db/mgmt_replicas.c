@@ -478,9 +478,8 @@ ask_remaining_voters(struct change *c)
 
 /* ---- handlers ---- */
 
-/* The one host of a request as "ip:port". */
-static int
-parse_address(const struct srv_db *s, const char *hosts, char ret[SYS_ADDR_SIZE], struct fault *f)
+int
+srv_replica_address(const struct srv_db *s, const char *hosts, char ret[SYS_ADDR_SIZE], struct fault *f)
 {
 	char      **list = NULL;
 	size_t      n    = 0;
@@ -546,7 +545,7 @@ start_change(struct srv_db *s, struct rpc_call *call, const char *hosts, bool ad
 	if (c != NULL) {
 		*c        = (struct change){.s = s, .call = call, .add = add};
 		c->end_ms = loop_now_ms(s->loop) + (time > 2 * KEEP_MS ? time - KEEP_MS : time / 2);
-		r         = parse_address(s, hosts, c->address, &f);
+		r         = srv_replica_address(s, hosts, c->address, &f);
 	}
 	if (r == 0)
 		r = check_change(s, c, &f);

@@ -11,6 +11,7 @@ static const struct rpc_method_handler replica_handlers[] = {
     {"ReplicaChoose", srv_replica_choose},
     {"ReplicaRemove", srv_replica_remove},
     {"ReplicaStatus", srv_replica_status},
+    {"ReplicaTransfer", srv_replica_transfer},
 };
 
 static int

@@ -16,6 +16,7 @@
 #include "server/host/failures.h"
 #include "server/host/host.h"
 #include "server/host/subscribers.h"
+#include "system/reservation.h"
 
 /* An update that failed is tried again after this, and when an engine becomes ready. */
 #define RETRY_MS          500
@@ -226,6 +227,22 @@ send_update(struct srv_group *s, uint32_t version, const struct sys_group_member
 	return r;
 }
 
+/* Stopped ranks that were drained leave the group: engines wait for every member in a broadcast. */
+static size_t
+omit_drained(const struct sys_db *db, struct sys_group_member *group, size_t n)
+{
+	_cleanup_(rank_set_fini) struct rank_set drained = RANK_SET_INIT;
+	size_t                                   kept    = 0;
+
+	if (sys_db_drained_ranks(db, true, &drained) < 0 || rank_set_empty(&drained))
+		return n;
+	for (size_t i = 0; i < n; i++)
+		if (!rank_set_has(&drained, group[i].rank) ||
+		    sys_db_member(db, group[i].rank)->state != SYS_MEMBER_STOPPED)
+			group[kept++] = group[i];
+	return kept;
+}
+
 static void
 tell_group(struct srv_group *s)
 {
@@ -239,7 +256,7 @@ tell_group(struct srv_group *s)
 		update_failed(s);
 		return;
 	}
-	n = sys_group_map(&ms, group);
+	n = omit_drained(srv_db_get(s->database), group, sys_group_map(&ms, group));
 	if (n > 0 && version > s->update_sent) {
 		r = send_update(s, version, group, n);
 		if (r == 0) {

@@ -2,6 +2,7 @@
 #include "common/str.h"
 #include "server/health/health_private.h"
 #include "server/request/message.h"
+#include "system/reservation.h"
 
 #define SILENT_MS 1200 /* a host answers within a second, also when its engines hang */
 #define TEXT(s)   ((char *)(uintptr_t)(s)) /* protobuf-c has no const fields */
@@ -72,6 +73,27 @@ describe_pool(const struct srv_health *s, const struct sys_pool *record,
 		ret->missing = srv_inventory_lacks(s, record, pool);
 }
 
+static int
+with_reservations(const struct sys_db *db, Health__SystemFacts facts, srv_facts_fn fn, void *arg)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+	_cleanup_(freep) Admin__Reservation                    **rows  = NULL;
+	char                                                     digest[SYS_DIGEST_SIZE];
+
+	if (db != NULL && sys_reservations_read(db, &table) < 0)
+		return -ENOMEM;
+	rows = calloc(table.list.n + 1, sizeof(Admin__Reservation *));
+	if (rows == NULL)
+		return -ENOMEM;
+	vec_foreach (&table.list, r)
+		rows[facts.n_reservations++] = r->msg;
+	if (db != NULL && sys_db_attr(db, SYS_ATTR_REPLICAS_REMOVED) != NULL)
+		facts.removed_replicas = TEXT(sys_db_attr(db, SYS_ATTR_REPLICAS_REMOVED));
+	facts.reservations        = rows;
+	facts.reservations_digest = sys_reservations_digest_text(&table, digest);
+	return fn(&facts, arg);
+}
+
 int
 srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, void *arg)
 {
@@ -119,7 +141,7 @@ srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, 
 		if (pools[i]->history == NULL)
 			r = -ENOMEM;
 	if (r == 0)
-		r = fn(&facts, arg);
+		r = with_reservations(db, facts, fn, arg);
 	for (size_t i = 0; i < records.n; i++)
 		health_history_freep(&pools[i]->history);
 	return r;

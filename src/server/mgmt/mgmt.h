@@ -5,6 +5,7 @@
 
 struct ctl_client;
 struct har_harness;
+struct rank_set;
 struct rpc_call;
 struct rpc_server;
 struct srv_ctl;
@@ -49,3 +50,5 @@ void srv_system_check_ranks(struct srv_mgmt *s, struct rpc_call *call, const cha
 			    bool stop);
 /* Whether an event of a rank or a pool still waits to be recorded by the leader. */
 bool srv_mgmt_has_unrecorded_events(const struct srv_mgmt *s);
+/* On the leader: excludes those of these ranks whose death the hosts confirm. */
+void srv_mgmt_examine_ranks(struct srv_mgmt *s, const struct rank_set *ranks);

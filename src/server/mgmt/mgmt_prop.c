@@ -15,6 +15,7 @@
 #include "mgmt/system.pb-c.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/pools/pools.h"
+#include "system/reservation.h"
 
 /* ---- set ---- */
 
@@ -257,6 +258,19 @@ choose(const struct srv_mgmt *s, const Mgmt__SystemGetPropReq *req, const struct
 
 #define PROPS_MAX 16
 
+/* Servers ask for their engines. See server/maintenance/README.md. */
+static const char *
+value_for_caller(const struct srv_mgmt *s, const struct rpc_call *call, const struct sysprop *p)
+{
+	const char *value = srv_system_property(s->database, p);
+
+	if (!str_eq(p->key, SYSPROP_SELF_HEAL) ||
+	    !str_eq(rpc_call_header(call, "x-daos-component"), sec_component_name(SEC_COMPONENT_SERVER)) ||
+	    !sys_db_healing_is_suspended(srv_db_get(s->database)))
+		return value;
+	return sysprop_policy_has(value, "pool_rebuild") ? "pool_rebuild" : "none";
+}
+
 void
 srv_system_get_prop(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
@@ -280,7 +294,7 @@ srv_system_get_prop(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 	for (size_t i = 0; i < n; i++) {
 		mgmt__system_get_prop_resp__properties_entry__init(&rows[i]);
 		rows[i].key   = (char *)(uintptr_t)props[i]->key;
-		rows[i].value = (char *)(uintptr_t)srv_system_property(s->database, props[i]);
+		rows[i].value = (char *)(uintptr_t)value_for_caller(s, call, props[i]);
 		list[i]       = &rows[i];
 	}
 	resp.n_properties = n;

@@ -15,6 +15,7 @@
 #include "server/mgmt/mgmt_private.h"
 #include "server/mgmt/rank_results.h"
 #include "server/request/resolve.h"
+#include "system/reservation.h"
 
 struct system_op {
 	struct srv_mgmt        *s;
@@ -136,6 +137,29 @@ publish_failure(const struct system_op *op)
 /* ---- steps ---- */
 
 static void
+power_on_awaited(int err, const struct fault *f, void *arg)
+{
+	struct system_op *op   = arg;
+	struct fault      copy = f != NULL ? *f : (struct fault)FAULT_INIT;
+
+	if (err < 0)
+		op_fail(op, err, &copy);
+	else
+		op_reply(op);
+}
+
+/* When the last rank has stopped, the hosts may be powered off and come back at different times. */
+static void
+finish_stop(struct system_op *op)
+{
+	struct sys_db *db = srv_db_get(op->s->database);
+	int r = db != NULL ? sys_db_await_power_on(db, power_on_awaited, op) : -ECANCELED;
+
+	if (r < 0)
+		power_on_awaited(r, NULL, op);
+}
+
+static void
 recorded(int err, const struct fault *f, void *arg)
 {
 	struct system_op *op   = arg;
@@ -147,12 +171,13 @@ recorded(int err, const struct fault *f, void *arg)
 		op_fail(op, err, &copy);
 		return;
 	}
-	if (op->failed) {
+	if (op->failed)
 		publish_failure(op);
-		op_reply(op);
+	if (op->step == CTL_RANKS_STOP) {
+		finish_stop(op);
 		return;
 	}
-	if (op->step == CTL_RANKS_PREP_SHUTDOWN) {
+	if (op->step == CTL_RANKS_PREP_SHUTDOWN && !op->failed) {
 		int r = run_step(op, CTL_RANKS_STOP);
 
 		if (r < 0)

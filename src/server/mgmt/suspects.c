@@ -12,6 +12,7 @@
 #include "server/group/group.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/mgmt/witness_poll.h"
+#include "system/reservation.h"
 
 /* Durations on the monotonic clock. */
 #define GAP_MS           50 /* between the starts of two polls */
@@ -83,6 +84,15 @@ may_exclude(const struct srv_suspects *x)
 {
 	return leading_db(x) != NULL &&
 	       sysprop_policy_has(srv_self_heal_policy(x->s->database), "exclude");
+}
+
+static bool
+is_excludable(const struct srv_suspects *x, uint32_t rank, uint64_t incarnation)
+{
+	struct sys_members ms = sys_db_members(leading_db(x));
+
+	return sys_event_rank_dead(&ms, rank, incarnation) == SYS_EVENT_APPLY &&
+	       !sys_db_rank_is_protected(leading_db(x), rank);
 }
 
 static struct suspect *
@@ -209,7 +219,7 @@ judge_suspect(struct srv_suspects *x, struct suspect *c, const struct round *rou
 		rank_set_fini(&c->legacy_senders);
 	a.legacy_reports = rank_set_count(&c->legacy_senders);
 	ruling           = sys_evidence_judge(evidence, &a);
-	if (ruling.finding == SYS_FINDING_OBSOLETE)
+	if (ruling.finding == SYS_FINDING_OBSOLETE || !is_excludable(x, c->rank, c->incarnation))
 		return false;
 	if (ruling.finding == SYS_FINDING_WITHDRAWN && round->number >= c->last_poll) {
 		log_info("rank %u was reported dead, but no engine holds it dead now", c->rank);
@@ -296,11 +306,8 @@ start_round(struct srv_suspects *x)
 static void
 drop_obsolete(struct srv_suspects *x)
 {
-	struct sys_members ms = sys_db_members(leading_db(x));
-
 	for (size_t i = x->list.n; i-- > 0;)
-		if (sys_event_rank_dead(&ms, x->list.v[i].rank, x->list.v[i].incarnation) !=
-		    SYS_EVENT_APPLY)
+		if (!is_excludable(x, x->list.v[i].rank, x->list.v[i].incarnation))
 			drop_suspect(x, i);
 }
 
@@ -345,7 +352,7 @@ add_suspect(struct srv_suspects *x, uint32_t rank, uint64_t incarnation, struct 
 	struct suspect    *c  = find_suspect(x, rank);
 
 	*ret = NULL;
-	if (sys_event_rank_dead(&ms, rank, incarnation) != SYS_EVENT_APPLY)
+	if (!is_excludable(x, rank, incarnation))
 		return 0;
 	if (incarnation == 0)
 		incarnation = sys_members_by_rank(&ms, rank)->incarnation;
@@ -432,6 +439,16 @@ srv_suspects_examine(struct srv_suspects *x, const uint32_t *ranks, size_t n, sy
 	if (r == 0)
 		poll_soon(x);
 	return r;
+}
+
+void
+srv_mgmt_examine_ranks(struct srv_mgmt *s, const struct rank_set *ranks)
+{
+	struct suspect *c;
+
+	for (uint64_t rank = 0; may_exclude(s->suspects) && rank_set_next(ranks, &rank); rank++)
+		if (add_suspect(s->suspects, (uint32_t)rank, 0, &c) < 0)
+			log_error("no memory to examine rank %u", (uint32_t)rank);
 }
 
 /* ---- a new leader ---- */

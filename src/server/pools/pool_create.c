@@ -14,6 +14,7 @@
 #include "embedded/pool_ext.h"
 #include "server/pools/pool_name.h"
 #include "server/pools/pool_private.h"
+#include "system/reservation.h"
 
 #define PROP_LABEL       1
 #define PROP_RD_FAC      11
@@ -353,12 +354,19 @@ choose_ranks(const struct srv_pools *s, Mgmt__PoolCreateReq *req, struct fault *
 {
 	struct sys_members ms = sys_db_members(srv_db_get(s->database));
 	struct rank_set    up = RANK_SET_INIT;
-	int                r  = 0;
+	_cleanup_(rank_set_fini) struct rank_set drained = RANK_SET_INIT;
+	int r = sys_db_drained_ranks(srv_db_get(s->database), false, &drained);
 
 	for (size_t i = 0; r == 0 && i < ms.n; i++) {
-		if (ms.v[i]->state == SYS_MEMBER_READY || ms.v[i]->state == SYS_MEMBER_JOINED)
+		if ((ms.v[i]->state & SYS_MEMBERS_AVAILABLE) != 0 && !rank_set_has(&drained, ms.v[i]->rank))
 			r = rank_set_add(&up, ms.v[i]->rank);
 	}
+	for (size_t i = 0; r == 0 && i < req->n_ranks; i++)
+		if (rank_set_has(&drained, req->ranks[i]))
+			r = fault_plain(f, -EINVAL,
+					"rank %u is drained for maintenance or removal: name other "
+					"ranks with --ranks",
+					req->ranks[i]);
 	if (r == 0)
 		r = req->n_ranks > 0 ? take_named(req, &up, f) : take_any(req, &up, f);
 	rank_set_fini(&up);

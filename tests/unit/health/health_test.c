@@ -9,6 +9,7 @@
 
 #include "alloc_fault.h"
 #include "common/str.h"
+#include "health/planned.h"
 
 #define HOSTS   40
 #define RANKS   (2 * HOSTS)
@@ -215,6 +216,66 @@ a_retired_host_may_be_away(void **state)
 	kill_host(20);
 	s.ranks[40].state = s.ranks[41].state = TEXT("adminexcluded");
 	assert_string_equal(problems(), "RANK_ADMIN_EXCLUDED");
+}
+
+static Admin__Reservation *
+reserve(unsigned host, const char *ranks)
+{
+	static Admin__Reservation reservation, *list = &reservation;
+
+	admin__reservation__init(&reservation);
+	reservation.name       = s.addresses[host];
+	reservation.ranks      = TEXT(ranks);
+	reservation.end_ms     = s.facts.time_ms + 1;
+	s.facts.reservations   = &list;
+	s.facts.n_reservations = 1;
+	return &reservation;
+}
+
+static const char *
+drain_reasons(uint64_t hosts, bool removal)
+{
+	bool stop[HOSTS];
+
+	for (unsigned i = 0; i < HOSTS; i++)
+		stop[i] = (hosts & HOST(i)) != 0;
+	health_report_fini(&report);
+	assert_int_equal(health_ok_to_drain(&s.facts, stop, removal, &report), 0);
+	return ids();
+}
+
+static void
+a_reserved_host_counts_as_down_while_it_runs(void **state)
+{
+	reserve(1, "2-3");
+	assert_string_equal(problems(), "HOST_MAINTENANCE");
+	assert_string_equal(reasons(HOST(2)), "STOP_MS_QUORUM");
+	assert_string_equal(drain_reasons(HOST(2), true), "STOP_MS_QUORUM");
+	reserve(6, "12-13");
+	assert_string_equal(reasons(HOST(7)), "STOP_POOL_REDUNDANCY");
+	assert_string_equal(reasons(HOST(6)), "");
+	reserve(6, "12-13")->phase = ADMIN__RESERVATION__PHASE__DRAINED;
+	s.facts.time_ms++;
+	assert_string_equal(problems(), "HOST_MAINTENANCE MAINTENANCE_OVERDUE");
+}
+
+static void
+a_drain_needs_domains_space_and_its_data(void **state)
+{
+	assert_string_equal(drain_reasons(HOST(5) | HOST(6) | HOST(7), false), "");
+	assert_string_equal(drain_reasons(HOST(4) | HOST(5) | HOST(6) | HOST(7), false),
+			    "STOP_POOL_DRAIN");
+	s.tier.free_bytes = 250;
+	assert_string_equal(drain_reasons(HOST(7), false), "STOP_POOL_DRAIN");
+	s.tier.free_bytes = 300;
+	assert_string_equal(drain_reasons(HOST(7), false), "");
+	kill_host(7);
+	assert_string_equal(drain_reasons(HOST(7), true), "STOP_POOL_DRAIN");
+	exclude_last_host();
+	s.status.degraded = true;
+	assert_string_equal(drain_reasons(HOST(7), true), "STOP_POOL_DRAIN");
+	s.status.degraded = false;
+	assert_string_equal(drain_reasons(HOST(7), true), "");
 }
 
 static void
@@ -721,6 +782,8 @@ main(void)
 	    CASE(missing_facts_are_problems),
 	    CASE(a_retired_host_may_be_away),
 	    CASE(a_follower_gets_time_to_catch_up),
+	    CASE(a_reserved_host_counts_as_down_while_it_runs),
+	    CASE(a_drain_needs_domains_space_and_its_data),
 	    CASE(full_replicas_are_reported_instead_of_the_network),
 	    CASE(failed_backups_of_replicas_are_folded),
 	    CASE(a_recent_crash_is_a_warning),

@@ -1,0 +1,89 @@
+/*
+ * Planned downtime: maintenance of hosts, rolling restarts, and the removal of hosts. A DAOS 2.8
+ * server does not support these requests. After a failure, the same request does the remaining steps.
+ */
+#pragma once
+
+#include <daos_control/system.h>
+#include <daos_control/system_health.h>
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* Called with a line of text when a step begins or ends. The text is valid during the call. */
+typedef void (*daosctl_step_fn)(const char *text, void *arg);
+
+struct daosctl_maintenance_req {
+	const char     *hosts;      /* a host list expression */
+	const char     *reason;     /* enter and remove; may be NULL */
+	uint64_t        duration_s; /* enter; 0: the default, or the end that it already has */
+	bool            drain;      /* enter: move the data off the hosts first */
+	bool            force;   /* enter: despite ok-to-stop; exit: although the hosts are down */
+	daosctl_step_fn on_step; /* may be NULL */
+	void           *arg;
+};
+
+/*
+ * Reserves the hosts, moves the leadership away and stops their ranks. -EBUSY: the system cannot
+ * spare them. *ret_reasons then says why. Release it with daosctl_health_report_fini() in any case.
+ */
+int daosctl_maintenance_enter(struct daosctl *c, const struct daosctl_maintenance_req *req,
+			      struct daosctl_health_report *ret_reasons, struct daosctl_error *e);
+/* Starts the ranks, ends the reservations, and waits until the pools' redundancy is whole. */
+int daosctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *req,
+			     struct daosctl_error *e);
+/* Drains the hosts and removes them from the replicas and the members. -EBUSY as above. */
+int daosctl_system_remove(struct daosctl *c, const struct daosctl_maintenance_req *req,
+			  struct daosctl_health_report *ret_reasons, struct daosctl_error *e);
+
+struct daosctl_reservation {
+	const char *host;  /* ip:port; empty for the kinds power_on and rolling_restart */
+	const char *kind;  /* maintenance, removal, restart, power_on, rolling_restart */
+	const char *state; /* reserved, draining, drained, ending */
+	const char *ranks; /* "0-3,7" */
+	const char *owner;
+	const char *reason;
+	uint64_t    begin_ms; /* since 1970 */
+	uint64_t    end_ms;   /* 0: the time has not started to run */
+};
+
+struct daosctl_reservations {
+	const struct daosctl_reservation *v;
+	size_t                            n;
+	void                             *memory;
+};
+int  daosctl_maintenance_list(struct daosctl *c, struct daosctl_reservations *ret,
+			      struct daosctl_error *e);
+void daosctl_reservations_fini(struct daosctl_reservations *r);
+
+struct daosctl_rolling_restart_req {
+	struct daosctl_rank_filter filter;  /* neither: all, or those of the unfinished restart */
+	bool                       dry_run; /* only check, and list the steps */
+	bool                       abort;   /* forget the unfinished restart */
+	daosctl_step_fn            on_step; /* may be NULL */
+	void                      *arg;
+};
+
+struct daosctl_restart_step {
+	const char *fault_domain;
+	const char *ranks;
+	bool        done;
+};
+
+struct daosctl_restart_plan {
+	const struct daosctl_restart_step *steps;
+	size_t                             n_steps;
+	void                              *memory;
+};
+/*
+ * Restarts engines, one fault domain at a time, and stops at the first new health error. *ret has
+ * the steps as far as they are known, also after a failure; release it in any case.
+ */
+int  daosctl_rolling_restart(struct daosctl *c, const struct daosctl_rolling_restart_req *req,
+			     struct daosctl_restart_plan *ret, struct daosctl_error *e);
+void daosctl_restart_plan_fini(struct daosctl_restart_plan *plan);
+
+#ifdef __cplusplus
+}
+#endif

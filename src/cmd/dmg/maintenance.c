@@ -1,0 +1,302 @@
+/* Options and output of dmg system maintenance, rolling-restart and remove. */
+#include "maintenance.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+#include "common/escape.h"
+#include "common/time_parse.h"
+#include "health.h"
+
+#define AT(member)      offsetof(struct daosctl_maintenance_req, member)
+#define RESTART(member) offsetof(struct daosctl_rolling_restart_req, member)
+
+static int
+parse_duration(const char *value, void *target, struct strbuf *why)
+{
+	uint64_t ms;
+
+	if (time_parse_duration(value, &ms) < 0 || ms < 1000) {
+		strbuf_add(why, "expected a duration such as 90m, 4h or 2d");
+		return -EINVAL;
+	}
+	*(uint64_t *)target = ms / 1000;
+	return 0;
+}
+
+const struct cli_word dmg_maintenance_words[] = {
+    {.name     = "hosts",
+     .offset   = AT(hosts),
+     .required = true,
+     .help     = "A host list such as node[1-3]"},
+    {0},
+};
+
+const struct cli_option dmg_maintenance_enter_options[] = {
+    {0, "reason", CLI_STRING, AT(reason), .help = "Why; shown in health and in the list"},
+    {0, "duration", CLI_CUSTOM, AT(duration_s), .kind = "duration", .parse = parse_duration,
+     .help = "When the reservation ends, from now (default: 4h; 7d with --drain)"},
+    {0, "drain", CLI_BOOL, AT(drain), .help = "Move the data off the hosts first, so I/O goes on"},
+    {'f', "force", CLI_BOOL, AT(force),
+     .help = "Also if ok-to-stop says no, or another administrator has reserved the hosts"},
+    CLI_OPTIONS_END,
+};
+
+const struct cli_option dmg_maintenance_exit_options[] = {
+    {'f', "force", CLI_BOOL, AT(force),
+     .help = "Also if ranks do not start; they are then excluded as failed"},
+    CLI_OPTIONS_END,
+};
+
+const struct cli_option dmg_remove_options[] = {
+    {0, "reason", CLI_STRING, AT(reason), .help = "Why; recorded in the event history"},
+    CLI_OPTIONS_END,
+};
+
+const struct cli_option dmg_rolling_restart_options[] = {
+    {'r', "ranks", CLI_CUSTOM, RESTART(filter.ranks), .kind = "rank set",
+     .parse = dmg_parse_nonempty_ranks, .help = "Only these ranks, such as 0-3,7"},
+    {0, "rank-hosts", CLI_CUSTOM, RESTART(filter.hosts), .kind = "host set",
+     .parse = dmg_parse_nonempty_hosts, .help = "Only the ranks of these hosts"},
+    {0, "dry-run", CLI_BOOL, RESTART(dry_run), .help = "Check the system and list the steps"},
+    {0, "abort", CLI_BOOL, RESTART(abort), .help = "Forget a restart that has not finished"},
+    CLI_OPTIONS_END,
+};
+
+static void
+print_line(const char *text, void *arg)
+{
+	_cleanup_(strbuf_fini) struct strbuf out    = STRBUF_INIT;
+	const struct cli_call               *call   = arg;
+	struct cli_error                     unused = {0};
+
+	if (!call->json && isatty(STDERR_FILENO))
+		(void)fputs("\r\033[K", stderr); /* the progress line */
+	escape_addf(&out, "%s\n", text);
+	(void)dmg_print_text(call, &out, &unused); /* the work goes on without its output */
+	(void)fflush(stdout);
+}
+
+static int
+failed(const struct cli_call *call, int r, const struct daosctl_error *error, struct cli_error *e)
+{
+	(void)dmg_error(e, r, error);
+	cli_error_wrap(e, "%s failed", call->command->path);
+	return r;
+}
+
+/* ---- hosts ---- */
+
+struct outcome {
+	const char                  *hosts;
+	struct daosctl_health_report reasons;
+};
+
+static void
+write_outcome(struct cli_json *j, const void *data)
+{
+	const struct outcome *o = data;
+
+	cli_json_object(j);
+	cli_json_set_string(j, "hosts", o->hosts);
+	dmg_json_problems(j, "reasons", &o->reasons);
+	cli_json_object_end(j);
+}
+
+static int
+finish(struct cli_call *call, int r, const struct daosctl_error *error, struct outcome *o,
+       const char *result, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+
+	if (r == 0)
+		escape_addf(&out, "%s: %s\n", o->hosts, result);
+	else if (r == -EBUSY)
+		dmg_add_problems(&out, &o->reasons, true, false);
+	r = dmg_print_text(call, &out, e) ?: r != 0 ? failed(call, r, error, e) : 0;
+	cli_print_envelope(call, write_outcome, o, e);
+	daosctl_health_report_fini(&o->reasons);
+	return r;
+}
+
+static struct daosctl_maintenance_req *
+with_output(struct cli_call *call, struct daosctl_maintenance_req *req)
+{
+	req->on_step = print_line;
+	req->arg     = call;
+	return req;
+}
+
+int
+dmg_maintenance_enter(struct cli_call *call, void *args, struct cli_error *e)
+{
+	struct daosctl_maintenance_req *req = with_output(call, args);
+	struct outcome                  o   = {.hosts = req->hosts};
+	struct daosctl_error            error;
+	int                             r = cli_refuse_extra(call, e);
+
+	if (r != 0)
+		return r;
+	r = daosctl_maintenance_enter(dmg_control(call), req, &o.reasons, &error);
+	return finish(call, r, &error, &o,
+		      req->drain
+			  ? "drained and in maintenance; the hosts may be shut down"
+			  : "in maintenance; the hosts may be shut down. I/O that needs their "
+			    "ranks waits until they run again",
+		      e);
+}
+
+int
+dmg_maintenance_exit(struct cli_call *call, void *args, struct cli_error *e)
+{
+	struct daosctl_maintenance_req *req = with_output(call, args);
+	struct outcome                  o   = {.hosts = req->hosts};
+	struct daosctl_error            error;
+	int                             r = cli_refuse_extra(call, e);
+
+	if (r != 0)
+		return r;
+	r = daosctl_maintenance_exit(dmg_control(call), req, &error);
+	return finish(call, r, &error, &o,
+		      req->force ? "out of maintenance; the pools were not checked"
+				 : "back in service, and the pools' redundancy is whole",
+		      e);
+}
+
+int
+dmg_system_remove(struct cli_call *call, void *args, struct cli_error *e)
+{
+	struct daosctl_maintenance_req *req = with_output(call, args);
+	struct outcome                  o   = {.hosts = req->hosts};
+	struct daosctl_error            error;
+	int                             r = cli_refuse_extra(call, e);
+
+	if (r != 0)
+		return r;
+	r = daosctl_system_remove(dmg_control(call), req, &o.reasons, &error);
+	return finish(call, r, &error, &o,
+		      "removed; disable daos_server there, and take it out of hostlist, "
+		      "mgmt_svc_replicas and access_points",
+		      e);
+}
+
+/* ---- list ---- */
+
+static void
+write_reservations(struct cli_json *j, const void *data)
+{
+	const struct daosctl_reservations *list = data;
+	char                               time[TIMESTAMP_SIZE];
+
+	cli_json_object(j);
+	cli_json_key(j, "reservations");
+	cli_json_array(j);
+	for (size_t i = 0; i < list->n; i++) {
+		const struct daosctl_reservation *r = &list->v[i];
+
+		cli_json_object(j);
+		cli_json_set_string(j, "host", r->host);
+		cli_json_set_string(j, "kind", r->kind);
+		cli_json_set_string(j, "state", r->state);
+		cli_json_set_string(j, "ranks", r->ranks);
+		cli_json_set_string(j, "owner", r->owner);
+		cli_json_set_string(j, "reason", r->reason);
+		cli_json_set_string(j, "begin", dmg_mute_end(r->begin_ms, time));
+		cli_json_set_string(j, "end", dmg_mute_end(r->end_ms, time));
+		cli_json_object_end(j);
+	}
+	cli_json_array_end(j);
+	cli_json_object_end(j);
+}
+
+int
+dmg_maintenance_list(struct cli_call *call, void *args, struct cli_error *e)
+{
+	static const char *const                     titles[] = {"Host", "Ranks", "Kind",  "State",
+								 "End",  "Owner", "Reason"};
+	_cleanup_(cli_table_freep) struct cli_table *t = cli_table_new(titles, ARRAY_SIZE(titles));
+	_cleanup_(daosctl_reservations_fini) struct daosctl_reservations list = {0};
+	struct daosctl_error                                             error;
+	char                                                             end[TIMESTAMP_SIZE];
+	int r = cli_refuse_extra(call, e);
+
+	if (r != 0)
+		return r;
+	r = daosctl_maintenance_list(dmg_control(call), &list, &error);
+	if (r != 0)
+		return failed(call, r, &error, e);
+	for (size_t i = 0; t != NULL && i < list.n; i++) {
+		const struct daosctl_reservation *row     = &list.v[i];
+		const char                       *cells[] = {
+                    row->host,  row->ranks, row->kind, row->state, dmg_mute_end(row->end_ms, end),
+                    row->owner, row->reason};
+
+		cli_table_row(t);
+		for (size_t k = 0; k < ARRAY_SIZE(cells); k++)
+			cli_table_cell(t, k, "%s", str_empty(cells[k]) ? "-" : cells[k]);
+	}
+	if (list.n == 0)
+		print_line("No reservations", call);
+	else
+		r = dmg_print_table(call, t, "", e);
+	cli_print_envelope(call, write_reservations, &list, NULL);
+	return r;
+}
+
+/* ---- rolling restart ---- */
+
+static void
+write_plan(struct cli_json *j, const void *data)
+{
+	const struct daosctl_restart_plan *plan = data;
+
+	cli_json_object(j);
+	cli_json_key(j, "steps");
+	cli_json_array(j);
+	for (size_t i = 0; i < plan->n_steps; i++) {
+		cli_json_object(j);
+		cli_json_set_string(j, "fault_domain", plan->steps[i].fault_domain);
+		cli_json_set_string(j, "ranks", plan->steps[i].ranks);
+		cli_json_set_bool(j, "done", plan->steps[i].done);
+		cli_json_object_end(j);
+	}
+	cli_json_array_end(j);
+	cli_json_object_end(j);
+}
+
+static int
+check_restart(const struct daosctl_rolling_restart_req *req, struct cli_error *e)
+{
+	if (req->filter.ranks != NULL && req->filter.hosts != NULL)
+		return dmg_incompatible(e, "ranks", "rank-hosts");
+	if (req->abort && (req->filter.ranks != NULL || req->filter.hosts != NULL))
+		return dmg_incompatible(e, "abort",
+					req->filter.ranks != NULL ? "ranks" : "rank-hosts");
+	return req->abort && req->dry_run ? dmg_incompatible(e, "abort", "dry-run") : 0;
+}
+
+int
+dmg_rolling_restart(struct cli_call *call, void *args, struct cli_error *e)
+{
+	_cleanup_(daosctl_restart_plan_fini) struct daosctl_restart_plan plan = {0};
+	_cleanup_(strbuf_fini) struct strbuf                             out  = STRBUF_INIT;
+	struct daosctl_rolling_restart_req                              *req  = args;
+	struct daosctl_error                                             error;
+	int r = cli_refuse_extra(call, e) ?: check_restart(req, e);
+
+	if (r != 0)
+		return r;
+	req->on_step = print_line;
+	req->arg     = call;
+	r            = daosctl_rolling_restart(dmg_control(call), req, &plan, &error);
+	for (size_t i = 0; r == 0 && req->dry_run && i < plan.n_steps; i++)
+		escape_addf(&out, "[%zu/%zu] %s ranks %s in %s\n", i + 1, plan.n_steps,
+			    plan.steps[i].done ? "Already restarted:" : "Would restart",
+			    plan.steps[i].ranks, plan.steps[i].fault_domain);
+	if (r == 0 && !req->dry_run)
+		strbuf_add(&out, req->abort ? "The rolling restart is aborted\n"
+					    : "The rolling restart has finished\n");
+	r = r != 0 ? failed(call, r, &error, e) : dmg_print_text(call, &out, e);
+	cli_print_envelope(call, write_plan, &plan, e);
+	return r;
+}

@@ -1,0 +1,239 @@
+/* Brings hosts back from maintenance, and lists the reservations. */
+#include "control/planned_work.h"
+
+#define REBUILD_START_MS 15000 /* the engine waits 5 s for more ranks */
+#define POLL_MS          500
+
+struct exit_work {
+	struct ctl_work w;
+	VEC(char *) names;
+	VEC(const Admin__Reservation *) drained; /* copies in w.memory */
+	struct rank_set ranks;                   /* that are to run */
+};
+
+static void
+exit_work_fini(struct exit_work *x)
+{
+	vec_fini(&x->names);
+	vec_fini(&x->drained);
+	rank_set_fini(&x->ranks);
+	ctl_work_fini(&x->w);
+}
+
+static int
+add_reservation(struct exit_work *x, const Admin__Reservation *from)
+{
+	struct ctl_collection into = {.memory = x->w.memory};
+	Admin__Reservation   *copy = ctl_collection_copy(&into, &from->base);
+	int                   r    = copy != NULL ? vec_push(&x->names, copy->name) : -ENOMEM;
+
+	if (r == 0 && (copy->phase == ADMIN__RESERVATION__PHASE__DRAINING ||
+		       copy->phase == ADMIN__RESERVATION__PHASE__DRAINED))
+		r = vec_push(&x->drained, copy);
+	return r;
+}
+
+static int
+find_reservations(struct exit_work *x, bool force)
+{
+	const Health__SystemFacts *facts = x->w.facts;
+	int                        r     = 0;
+
+	for (size_t i = 0; r == 0 && i < facts->n_hosts; i++) {
+		const Admin__Reservation *reserved =
+		    x->w.chosen[i] ? health_host_reservation(facts, i) : NULL;
+
+		if (!x->w.chosen[i])
+			continue;
+		if (reserved == NULL)
+			return ctl_error_set(
+			    x->w.e, -ENOENT,
+			    "%s is not in maintenance; see dmg system maintenance list",
+			    facts->hosts[i]->address);
+		if (!force && facts->hosts[i]->contact == HEALTH__HOST__CONTACT__UNREACHABLE)
+			return ctl_error_set(
+			    x->w.e, -EHOSTUNREACH,
+			    "%s does not answer and stays in maintenance: start its "
+			    "daos_server, or give the host up with --force",
+			    facts->hosts[i]->address);
+		r = add_reservation(x, reserved);
+	}
+	for (size_t i = 0; r == 0 && i < facts->n_ranks; i++)
+		if (x->w.chosen[facts->ranks[i]->host] &&
+		    facts->hosts[facts->ranks[i]->host]->contact !=
+			HEALTH__HOST__CONTACT__UNREACHABLE &&
+		    !str_eq(facts->ranks[i]->state, "adminexcluded"))
+			r = rank_set_add(&x->ranks, facts->ranks[i]->rank);
+	return ctl_work_errno(&x->w, r);
+}
+
+/* Only what the drain took out: a reintegration erases what a rank still holds of the pool. */
+static int
+add_drained_ranks(const struct exit_work *x, const Admin__Reservation *reserved,
+		  const Health__Pool *pool, struct rank_set *ret)
+{
+	_cleanup_(rank_set_fini) struct rank_set own = RANK_SET_INIT, ranks = RANK_SET_INIT,
+						 before = RANK_SET_INIT;
+	int r = health_ranks_among(reserved->ranks, &x->ranks, &own);
+
+	if (r == 0)
+		r = health_ranks_among(pool->status->disabled_ranks, &own, &ranks);
+	for (size_t i = 0; r == 0 && i < reserved->n_disabled_before; i++)
+		if (str_eq(reserved->disabled_before[i]->uuid, pool->uuid))
+			r = health_ranks_among(reserved->disabled_before[i]->ranks, &own, &before);
+	for (uint64_t rank = 0; r == 0 && rank_set_next(&ranks, &rank); rank++)
+		if (!rank_set_has(&before, (uint32_t)rank))
+			r = rank_set_add(ret, (uint32_t)rank);
+	return r;
+}
+
+static bool
+is_reintegrating(struct ctl_work *w, const char *pool, uint32_t rank)
+{
+	struct daosctl_pool_targets targets;
+	struct daosctl_error        error;
+	bool                        yes;
+
+	if (daosctl_pool_query_targets(w->c, pool, rank, &(uint32_t){0}, 1, &targets, &error) != 0)
+		return true;
+	yes = targets.n == 1 && str_eq(targets.v[0].state, "up");
+	daosctl_pool_targets_fini(&targets);
+	return yes;
+}
+
+/* A pool service that has not rebuilt yet reports a rebuild only once it has started. */
+static void
+await_rebuild_start(struct ctl_work *w, const char *pool, uint32_t rank, uint64_t asked_ms)
+{
+	while (loop_now_ms(w->c->loop) - asked_ms < REBUILD_START_MS &&
+	       is_reintegrating(w, pool, rank))
+		(void)ctl_run_for(w->c, POLL_MS, &(bool){false});
+}
+
+static int
+reintegrate(struct exit_work *x)
+{
+	struct ctl_work *w = &x->w;
+	int              r = ctl_work_await(w, &x->ranks, HEALTH_GOAL_WHOLE); /* a drain may run */
+	const char      *last_pool = NULL;
+	uint32_t         last_rank = 0;
+
+	for (size_t i = 0; r == 0 && i < w->facts->n_pools; i++) {
+		_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+		const Health__Pool                      *pool  = w->facts->pools[i];
+
+		vec_foreach (&x->drained, reserved)
+			if (r == 0 && pool->status != NULL)
+				r = ctl_work_errno(w,
+						   add_drained_ranks(x, *reserved, pool, &ranks));
+		if (r != 0 || rank_set_empty(&ranks))
+			continue;
+		last_pool = pool->uuid;
+		last_rank = ranks.v[0].lo;
+		r         = ctl_work_change_pool(
+                    w, DAOSCTL_POOL_REINTEGRATE, pool,
+                    &(struct daosctl_pool_ranks_req){.pool  = pool->uuid,
+							     .ranks = ctl_work_ranks_text(w, &ranks)});
+	}
+	if (r == 0 && last_pool != NULL)
+		await_rebuild_start(w, last_pool, last_rank, loop_now_ms(w->c->loop));
+	return r;
+}
+
+static int
+bring_back(struct exit_work *x)
+{
+	int r;
+
+	if (rank_set_empty(&x->ranks))
+		return 0;
+	ctl_work_say(&x->w, "Starting ranks %s", ctl_work_ranks_text(&x->w, &x->ranks));
+	r = ctl_work_start(&x->w, &x->ranks);
+	return r == 0 && x->drained.n > 0 ? reintegrate(x) : r;
+}
+
+int
+daosctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *req,
+			 struct daosctl_error *e)
+{
+	_cleanup_(exit_work_fini) struct exit_work x = {
+	    .w = {.c = c, .e = e, .on_step = req->on_step, .arg = req->arg}};
+	int r = ctl_work_begin(&x.w, req->hosts != NULL ? req->hosts : "", false);
+
+	if (r == 0)
+		r = find_reservations(&x, req->force);
+	if (r != 0)
+		return r;
+	r = bring_back(&x);
+	if (r != 0 && !req->force) {
+		ctl_error_append(e, "the hosts stay in maintenance; --force ends it all the same");
+		return r;
+	}
+	r = ctl_work_release(&x.w, x.names.v, x.names.n);
+	if (r == 0)
+		r = ctl_work_await_release(&x.w, x.names.v, x.names.n);
+	if (r != 0 || req->force)
+		return r;
+	r = ctl_work_await(&x.w, &x.ranks, HEALTH_GOAL_WHOLE);
+	if (r != 0)
+		ctl_error_append(e, "the maintenance has ended, but the redundancy is not whole");
+	return r;
+}
+
+/* ---- list ---- */
+
+static const char *
+name_of(const char *const *names, size_t n, unsigned value)
+{
+	return value < n ? names[value] : "unknown";
+}
+
+static int
+take_reservations(const ProtobufCMessage *msg, void *arg)
+{
+	static const char *const kinds[]  = {"maintenance", "removal", "restart", "power_on",
+					     "rolling_restart"};
+	static const char *const phases[] = {"reserved", "draining", "drained", "ending"};
+	_cleanup_(ctl_arena_freep) struct ctl_arena *memory = NULL;
+	const Admin__ReservationsResp               *resp   = (const Admin__ReservationsResp *)msg;
+	struct daosctl_reservation                  *rows;
+
+	if (ctl_arena_new(&memory) < 0)
+		return -ENOMEM;
+	rows = ctl_arena_alloc(memory, resp->n_reservations + 1, sizeof(*rows));
+	for (size_t i = 0; rows != NULL && i < resp->n_reservations; i++) {
+		const Admin__Reservation *r = resp->reservations[i];
+
+		rows[i] = (struct daosctl_reservation){
+		    .host = ctl_arena_text(
+			memory, r->kind <= ADMIN__RESERVATION__KIND__RESTART ? r->name : ""),
+		    .kind     = name_of(kinds, ARRAY_SIZE(kinds), r->kind),
+		    .state    = name_of(phases, ARRAY_SIZE(phases), r->phase),
+		    .ranks    = ctl_arena_text(memory, r->ranks),
+		    .owner    = ctl_arena_text(memory, r->owner),
+		    .reason   = ctl_arena_text(memory, r->reason),
+		    .begin_ms = r->begin_ms,
+		    .end_ms   = r->end_ms};
+	}
+	if (ctl_arena_error(memory) != 0)
+		return -ENOMEM;
+	*(struct daosctl_reservations *)arg =
+	    (struct daosctl_reservations){rows, resp->n_reservations, TAKE_PTR(memory)};
+	return 0;
+}
+
+int
+daosctl_maintenance_list(struct daosctl *c, struct daosctl_reservations *ret,
+			 struct daosctl_error *e)
+{
+	Admin__ListReservationsReq req = ADMIN__LIST_RESERVATIONS_REQ__INIT;
+
+	return ctl_maintenance_call(c, "ListReservations", &req.base, take_reservations, ret, e);
+}
+
+void
+daosctl_reservations_fini(struct daosctl_reservations *r)
+{
+	ctl_arena_free(r->memory);
+	*r = (struct daosctl_reservations){0};
+}

@@ -1,0 +1,276 @@
+/* Whether hosts can be drained, and how far the pools have come. */
+#include "health/planned.h"
+
+#include <stdio.h>
+
+#include "health/health_private.h"
+
+#define REFUSED "STOP_POOL_DRAIN"
+/* Of the remaining targets; engines refuse writes before they are full. */
+#define USABLE_SHARE 0.9
+
+int
+health_ranks_among(const char *text, const struct rank_set *ranks, struct rank_set *ret)
+{
+	_cleanup_(rank_set_fini) struct rank_set all = RANK_SET_INIT;
+	int r = rank_set_parse(&all, text, NULL) < 0 ? -EBADMSG : 0;
+
+	rank_set_fini(ret);
+	for (uint64_t rank = 0; r == 0 && rank_set_next(ranks, &rank); rank++)
+		if (rank_set_has(&all, (uint32_t)rank))
+			r = rank_set_add(ret, (uint32_t)rank);
+	return r;
+}
+
+static bool
+has_any(struct health_run *run, const char *text, const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set found = RANK_SET_INIT;
+
+	health_note_error(run, health_ranks_among(text, ranks, &found));
+	return !rank_set_empty(&found);
+}
+
+/* ---- draining ---- */
+
+static void
+refuse(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
+       const char *summary, const char *fix)
+{
+	health_add_reason(
+	    run, REFUSED,
+	    (struct health_finding){.summary = summary, .fix = fix, .pool = pool, .ranks = ranks});
+}
+
+static bool
+fits(const Health__PoolStatus *status, size_t before, size_t after)
+{
+	for (size_t i = 0; i < status->n_tiers; i++) {
+		double total = (double)status->tiers[i]->total_bytes;
+		double used  = total - (double)status->tiers[i]->free_bytes;
+
+		if (used > total * USABLE_SHARE * (double)after / (double)before)
+			return false;
+	}
+	return true;
+}
+
+static void
+check_remainder(struct health_run *run, const Health__Pool *pool, const struct rank_set *leaving)
+{
+	_cleanup_(rank_set_fini) struct rank_set rest   = RANK_SET_INIT;
+	const Health__PoolStatus                *status = pool->status;
+	size_t before, domains, needed = status->single_copy ? 1 : (size_t)status->rd_fac + 1;
+	char   summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
+
+	health_note_error(run,
+			  rank_set_parse(&rest, status->enabled_ranks, NULL) < 0 ? -EBADMSG : 0);
+	before = rank_set_count(&rest);
+	health_note_error(run, health_ranks_remove(&rest, leaving));
+	health_note_error(run, health_ranks_remove(&rest, &run->reserved_ranks));
+	domains = health_domains_of(run, &rest);
+	(void)snprintf(fix, sizeof(fix), "first add other ranks: dmg pool extend %s --ranks RANKS",
+		       health_pool_name(pool));
+	(void)snprintf(summary, sizeof(summary),
+		       "%zu fault domain%s would remain, and its data needs %zu", domains,
+		       domains == 1 ? "" : "s", needed);
+	if (domains < needed)
+		refuse(run, pool, leaving, summary, fix);
+	else if (!status->single_copy && !fits(status, before, rank_set_count(&rest)))
+		refuse(run, pool, leaving, "the remaining ranks have too little space for its data",
+		       fix);
+}
+
+/* A rank that a pool has excluded may hold the only copy of some data. */
+static void
+check_excluded(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
+	       const struct health_pool_loss *loss)
+{
+	_cleanup_(freep) char     *unrebuilt = rank_set_wire_text(&loss->unrebuilt);
+	const Health__PoolFailure *exceeded =
+	    pool->history != NULL ? pool->history->exceeded : NULL;
+
+	health_note_error(run, unrebuilt != NULL ? 0 : -ENOMEM);
+	if ((exceeded != NULL && has_any(run, exceeded->ranks, ranks)) ||
+	    (unrebuilt != NULL && has_any(run, unrebuilt, ranks) &&
+	     pool->status->rebuild != HEALTH__POOL_STATUS__REBUILD__BUSY))
+		refuse(run, pool, ranks, "the data of these ranks has not been rebuilt elsewhere",
+		       "first repair the pool as dmg system health says");
+}
+
+static void
+check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set                 leaving = RANK_SET_INIT;
+	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss    = {0};
+	const Health__PoolStatus                                *status  = pool->status;
+
+	if (status == NULL ||
+	    (!status->single_copy && (!status->has_rd_fac || status->n_tiers == 0))) {
+		health_add_reason(run, "STOP_UNKNOWN",
+				  (struct health_finding){.summary = "the pool does not answer",
+							  .fix     = "dmg system health",
+							  .pool    = pool});
+		return;
+	}
+	health_pool_loss_init(&loss, run, pool, NULL);
+	health_note_error(run, health_ranks_among(status->enabled_ranks, ranks, &leaving));
+	if (status->single_copy && (has_any(run, status->used_ranks, ranks) ||
+				    has_any(run, status->unavailable_ranks, ranks)))
+		refuse(run, pool, ranks,
+		       "the embedded engine cannot move the values of these ranks",
+		       "copy the containers to a pool on other ranks, and destroy them");
+	else if (rank_set_empty(&leaving))
+		check_excluded(run, pool, ranks, &loss);
+	else if (!rank_set_empty(&loss.down))
+		refuse(run, pool, &loss.down,
+		       "a drain needs these ranks, which are down or reserved",
+		       "start them; or, if they are gone for good, wait for the rebuild after: dmg "
+		       "system exclude --ranks {ranks}");
+	else
+		check_remainder(run, pool, &leaving);
+}
+
+static void
+check_removal(struct health_run *run, const bool *stop, size_t n_leaving)
+{
+	size_t voters = 0, running = 0;
+
+	for (size_t i = 0; i < run->facts->n_hosts; i++) {
+		const Health__Host *host = run->facts->hosts[i];
+
+		if (stop[i] || host->role != HEALTH__HOST__ROLE__VOTER)
+			continue;
+		voters++;
+		running += health_can_vote(run, host);
+	}
+	if (running <= voters / 2)
+		health_add_reason(
+		    run, "STOP_MS_QUORUM",
+		    (struct health_finding){
+			.summary = voters == 0 ? "no replica would remain"
+					       : "too few of the remaining replicas run",
+			.fix     = voters == 0 ? "first: dmg system replica add HOST"
+					       : "bring them back first; see dmg system health"});
+	else if (n_leaving > 0 && n_leaving == run->facts->n_ranks)
+		health_add_reason(
+		    run, "STOP_LAST_RANKS",
+		    (struct health_finding){.summary = "no rank would remain",
+					    .fix     = "to give up the system: dmg system erase"});
+}
+
+int
+health_ok_to_drain(const Health__SystemFacts *facts, const bool *stop, bool removal,
+		   struct health_report *ret)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	struct health_run                        run;
+	int                                      r = health_run_init(&run, facts);
+
+	if (r < 0)
+		return r;
+	if (!health_check_hostlist(&run) || !health_check_known(&run))
+		return health_run_finish(&run, ret);
+	for (size_t i = 0; i < facts->n_ranks; i++)
+		if (stop[facts->ranks[i]->host])
+			health_note_error(&run, rank_set_add(&ranks, facts->ranks[i]->rank));
+	health_assume_reserved_down(&run);
+	health_note_error(&run, health_ranks_remove(&run.reserved_ranks, &ranks));
+	for (size_t i = 0; !rank_set_empty(&ranks) && i < facts->n_pools; i++)
+		if (!str_eq(facts->pools[i]->state, "Destroying"))
+			check_pool_drain(&run, facts->pools[i], &ranks);
+	if (removal)
+		check_removal(&run, stop, rank_set_count(&ranks));
+	return health_run_finish(&run, ret);
+}
+
+/* ---- progress ---- */
+
+static bool
+serves_pool(const Health__Pool *pool, const struct rank_set *ranks)
+{
+	for (size_t i = 0; i < pool->n_service_ranks; i++)
+		if (rank_set_has(ranks, pool->service_ranks[i]))
+			return true;
+	return false;
+}
+
+/* NULL: nothing. */
+static const char *
+pool_obstacle(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
+	      enum health_goal goal)
+{
+	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss   = {0};
+	const Health__PoolStatus                                *status = pool->status;
+	bool                                                     uses;
+
+	if (status == NULL)
+		return "does not answer";
+	uses = has_any(run, status->enabled_ranks, ranks);
+	if (!uses && !has_any(run, status->disabled_ranks, ranks))
+		return NULL;
+	health_pool_loss_init(&loss, run, pool, NULL);
+	if (!rank_set_empty(&loss.down) && (uses || goal == HEALTH_GOAL_WHOLE))
+		return "has ranks that are down";
+	if (status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE)
+		return status->rebuild == HEALTH__POOL_STATUS__REBUILD__BUSY
+			   ? "is rebuilding"
+			   : "has a rebuild that failed or was stopped";
+	if (status->degraded && (goal == HEALTH_GOAL_WHOLE || !status->single_copy))
+		return "is degraded";
+	/* The embedded engine moves a service replica only when its rank has left. */
+	if (goal == HEALTH_GOAL_DRAINED &&
+	    (uses || (!status->single_copy && serves_pool(pool, ranks))))
+		return "still uses the ranks";
+	return NULL;
+}
+
+static enum health_progress
+judge_progress(struct health_run *run, const struct rank_set *ranks, enum health_goal goal,
+	       struct strbuf *why)
+{
+	const Health__SystemFacts *facts    = run->facts;
+	const Health__Pool        *building = NULL;
+
+	if (!facts->has_database || run->leader == NULL) {
+		strbuf_add(why, "the management service has no leader");
+		return HEALTH_STALLED;
+	}
+	for (size_t i = 0; goal == HEALTH_GOAL_WHOLE && i < facts->n_ranks; i++)
+		if (rank_set_has(ranks, facts->ranks[i]->rank) &&
+		    !health_rank_is_up(run, facts->ranks[i])) {
+			strbuf_addf(why, "rank %u does not run", facts->ranks[i]->rank);
+			return HEALTH_STALLED;
+		}
+	for (size_t i = 0; i < facts->n_pools; i++) {
+		const Health__Pool *pool = facts->pools[i];
+		const char         *obstacle =
+                    str_eq(pool->state, "Ready") ? pool_obstacle(run, pool, ranks, goal) : NULL;
+
+		if (str_eq(obstacle, "is rebuilding")) {
+			building = pool;
+		} else if (obstacle != NULL) {
+			strbuf_addf(why, "pool %s %s", health_pool_name(pool), obstacle);
+			return HEALTH_STALLED;
+		}
+	}
+	if (building != NULL)
+		strbuf_addf(why, "pool %s is rebuilding", health_pool_name(building));
+	return building != NULL ? HEALTH_UNDER_WAY : HEALTH_REACHED;
+}
+
+int
+health_progress(const Health__SystemFacts *facts, const struct rank_set *ranks,
+		enum health_goal goal, struct strbuf *why)
+{
+	_cleanup_(health_report_fini) struct health_report unused = {0};
+	struct health_run                                  run;
+	enum health_progress                               progress;
+	int                                                r = health_run_init(&run, facts);
+
+	if (r < 0)
+		return r;
+	progress = judge_progress(&run, ranks, goal, why);
+	r        = health_run_finish(&run, &unused);
+	return r < 0 ? r : (int)progress;
+}

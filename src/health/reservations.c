@@ -1,0 +1,156 @@
+/* Reports reservations: hosts in maintenance, ranks awaited after a power-off, a rolling restart. */
+#include <stdio.h>
+
+#include "common/timestamp.h"
+#include "health/health_private.h"
+#include "health/planned.h"
+
+static bool
+is_for_host(const Admin__Reservation *r)
+{
+	return r->kind <= ADMIN__RESERVATION__KIND__RESTART;
+}
+
+/* By its ranks if the host's address has changed meanwhile. */
+static const Health__Host *
+host_of(const Health__SystemFacts *facts, const Admin__Reservation *r)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+	if (!is_for_host(r))
+		return NULL;
+	for (size_t i = 0; i < facts->n_hosts; i++)
+		if (str_eq(facts->hosts[i]->address, r->name))
+			return facts->hosts[i];
+	if (rank_set_parse(&ranks, r->ranks, NULL) < 0)
+		return NULL;
+	for (size_t i = 0; i < facts->n_ranks; i++)
+		if (rank_set_has(&ranks, facts->ranks[i]->rank) &&
+		    facts->ranks[i]->host < facts->n_hosts)
+			return facts->hosts[facts->ranks[i]->host];
+	return NULL;
+}
+
+const Admin__Reservation *
+health_host_reservation(const Health__SystemFacts *facts, size_t index)
+{
+	for (size_t i = 0; i < facts->n_reservations; i++)
+		if (host_of(facts, facts->reservations[i]) == facts->hosts[index])
+			return facts->reservations[i];
+	return NULL;
+}
+
+void
+health_assume_reserved_down(struct health_run *run)
+{
+	for (size_t i = 0; i < run->facts->n_reservations; i++) {
+		_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+		const Admin__Reservation                *r     = run->facts->reservations[i];
+		const Health__Host                      *host  = host_of(run->facts, r);
+
+		if (host == NULL || r->phase == ADMIN__RESERVATION__PHASE__ENDING)
+			continue;
+		health_note_error(run, rank_set_parse(&ranks, r->ranks, NULL) < 0 ? -EBADMSG : 0);
+		health_note_error(run, rank_set_merge(&run->reserved_ranks, &ranks));
+		/* A restart of engines leaves the server running. */
+		if (r->kind != ADMIN__RESERVATION__KIND__RESTART)
+			health_note_error(run, vec_push(&run->reserved_hosts, host));
+	}
+}
+
+static const char *
+describe_phase(const Admin__Reservation *r)
+{
+	if (r->kind == ADMIN__RESERVATION__KIND__REMOVAL)
+		return "being removed";
+	if (r->kind == ADMIN__RESERVATION__KIND__RESTART)
+		return "restarting its engines";
+	if (r->phase == ADMIN__RESERVATION__PHASE__DRAINING)
+		return "being drained for maintenance";
+	return r->phase == ADMIN__RESERVATION__PHASE__DRAINED ? "drained and in maintenance"
+							      : "in maintenance";
+}
+
+static void
+check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
+{
+	bool                  overdue = run->facts->time_ms >= r->end_ms;
+	char                  summary[HEALTH_TEXT_SIZE];
+	struct health_finding finding = {.summary = summary,
+					 .fix  = "afterwards: dmg system maintenance exit {hosts}",
+					 .host = host_of(run->facts, r)};
+
+	if (finding.host == NULL)
+		return;
+	if (r->kind == ADMIN__RESERVATION__KIND__REMOVAL)
+		finding.fix = "if the command has ended: dmg system remove {hosts}, or to keep the "
+			      "hosts: dmg system maintenance exit {hosts}";
+	else if (r->kind == ADMIN__RESERVATION__KIND__RESTART)
+		finding.fix = "if the command has ended: dmg system rolling-restart";
+	(void)snprintf(summary, sizeof(summary), "%s until %s, by %s%s%s", describe_phase(r), end,
+		       r->owner, str_empty(r->reason) ? "" : ": ", r->reason);
+	health_add(run, HEALTH_HOST_MAINTENANCE, finding);
+	if (!overdue || r->phase == ADMIN__RESERVATION__PHASE__DOWN)
+		return;
+	finding.summary = "the reservation is past its end, and the pools still lack these hosts";
+	health_add(run, HEALTH_MAINTENANCE_OVERDUE, finding);
+}
+
+/* Nothing is late until the first rank is back: the system is simply stopped. */
+static void
+check_power_on(struct health_run *run, const Admin__Reservation *r, const char *end)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	char                                     summary[HEALTH_TEXT_SIZE];
+
+	health_note_error(run, rank_set_parse(&ranks, r->ranks, NULL) < 0 ? -EBADMSG : 0);
+	(void)snprintf(summary, sizeof(summary),
+		       "not back since the system was stopped; they are not excluded until %s",
+		       end);
+	for (size_t i = 0; r->end_ms != 0 && i < run->facts->n_ranks; i++) {
+		const Health__Rank *rank = run->facts->ranks[i];
+
+		if (rank_set_has(&ranks, rank->rank) && str_eq(rank->state, "stopped"))
+			health_add(
+			    run, HEALTH_POWER_ON_WAIT,
+			    (struct health_finding){
+				.summary = summary,
+				.fix  = "boot the hosts, or: dmg system start --ranks {ranks}; to "
+					"give them up now: dmg system exclude --ranks {ranks}",
+				.host = health_rank_host(run, rank),
+				.rank = &rank->rank});
+	}
+}
+
+static void
+check_rolling_restart(struct health_run *run, const Admin__Reservation *r)
+{
+	char summary[HEALTH_TEXT_SIZE];
+
+	(void)snprintf(summary, sizeof(summary), "the rolling restart by %s has not finished",
+		       r->owner);
+	health_add(
+	    run, HEALTH_ROLLING_RESTART,
+	    (struct health_finding){
+		.summary = summary,
+		.fix = "if the command has ended: dmg system rolling-restart, or with --abort"});
+}
+
+void
+health_check_reservations(struct health_run *run)
+{
+	for (size_t i = 0; i < run->facts->n_reservations; i++) {
+		const Admin__Reservation *r = run->facts->reservations[i];
+		char                      end[TIMESTAMP_SIZE];
+
+		timestamp_utc(r->end_ms / 1000 * 1000000000, end);
+		if (r->phase == ADMIN__RESERVATION__PHASE__ENDING)
+			continue;
+		if (is_for_host(r))
+			check_host(run, r, end);
+		else if (r->kind == ADMIN__RESERVATION__KIND__POWER_ON)
+			check_power_on(run, r, end);
+		else
+			check_rolling_restart(run, r);
+	}
+}

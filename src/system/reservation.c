@@ -1,0 +1,157 @@
+/* Reads reservations, and answers what they mean for a rank. */
+#include "system/reservation.h"
+
+#include <stdio.h>
+
+#include "common/crc.h"
+#include "system/attr_message.h"
+#include "system/reservation_private.h"
+
+struct reader {
+	struct sys_reservations table;
+	int                     error;
+};
+
+static void
+reservation_fini(struct sys_reservation *r)
+{
+	if (r->msg != NULL)
+		admin__reservation__free_unpacked(r->msg, NULL);
+	rank_set_fini(&r->ranks);
+}
+
+void
+sys_reservations_digest_add(const char *key, const char *value, void *digest)
+{
+	*(uint32_t *)digest = crc32c(*(uint32_t *)digest, value, strlen(value) + 1);
+}
+
+static void
+read_one(const char *key, const char *value, void *arg)
+{
+	struct reader         *reader = arg;
+	struct sys_reservation r      = {.msg = (Admin__Reservation *)sys_attr_to_message(
+                                        &admin__reservation__descriptor, value)};
+	int err = r.msg != NULL ? rank_set_parse(&r.ranks, r.msg->ranks, NULL) : -EBADMSG;
+
+	sys_reservations_digest_add(key, value, &reader->table.digest);
+	if (err == 0)
+		err = vec_push(&reader->table.list, r);
+	if (err < 0)
+		reservation_fini(&r);
+	if (err == -ENOMEM)
+		reader->error = err;
+}
+
+int
+sys_reservations_read(const struct sys_db *db, struct sys_reservations *ret)
+{
+	struct reader reader = {0};
+
+	sys_db_attrs(db, SYS_ATTR_RESERVATION, read_one, &reader);
+	if (reader.error < 0)
+		sys_reservations_fini(&reader.table);
+	*ret = reader.table;
+	return reader.error;
+}
+
+void
+sys_reservations_fini(struct sys_reservations *table)
+{
+	vec_foreach (&table->list, r)
+		reservation_fini(r);
+	vec_fini(&table->list);
+}
+
+char *
+sys_reservations_digest_text(const struct sys_reservations *table, char buf[SYS_DIGEST_SIZE])
+{
+	(void)snprintf(buf, SYS_DIGEST_SIZE, "%08x", table->digest);
+	return buf;
+}
+
+const struct sys_reservation *
+sys_reservations_find(const struct sys_reservations *table, const char *name)
+{
+	vec_foreach (&table->list, r)
+		if (strcmp(r->msg->name, name) == 0)
+			return r;
+	return NULL;
+}
+
+bool
+sys_reservation_suspends_healing(const Admin__Reservation *msg)
+{
+	return msg->kind != ADMIN__RESERVATION__KIND__ROLLING_RESTART &&
+	       (msg->phase == ADMIN__RESERVATION__PHASE__DOWN ||
+		msg->phase == ADMIN__RESERVATION__PHASE__ENDING);
+}
+
+bool
+sys_reservation_protects(const struct sys_reservation *r, const struct sys_member *m)
+{
+	bool is_back = m->incarnation > r->msg->incarnation ||
+		       (r->msg->kind == ADMIN__RESERVATION__KIND__POWER_ON &&
+			(m->state & SYS_MEMBERS_AVAILABLE) != 0);
+
+	return sys_reservation_suspends_healing(r->msg) &&
+	       r->msg->phase == ADMIN__RESERVATION__PHASE__DOWN &&
+	       rank_set_has(&r->ranks, m->rank) && !is_back &&
+	       (m->state & SYS_MEMBERS_EXCLUDED) == 0;
+}
+
+bool
+sys_db_healing_is_suspended(const struct sys_db *db)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+	bool suspended = sys_reservations_read(db, &table) < 0;
+
+	vec_foreach (&table.list, r)
+		suspended |= sys_reservation_suspends_healing(r->msg);
+	return suspended;
+}
+
+bool
+sys_db_rank_is_protected(const struct sys_db *db, uint32_t rank)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+	const struct sys_member                                 *m     = sys_db_member(db, rank);
+	bool is_protected = sys_reservations_read(db, &table) < 0;
+
+	vec_foreach (&table.list, r)
+		is_protected |= m != NULL && sys_reservation_protects(r, m);
+	return is_protected;
+}
+
+int
+sys_db_drained_ranks(const struct sys_db *db, bool finished_only, struct rank_set *ret)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+	int err = sys_reservations_read(db, &table);
+
+	vec_foreach (&table.list, r)
+		if (err == 0 &&
+		    (r->msg->phase == ADMIN__RESERVATION__PHASE__DRAINED ||
+		     (r->msg->phase == ADMIN__RESERVATION__PHASE__DRAINING && !finished_only)))
+			err = rank_set_merge(ret, &r->ranks);
+	return err;
+}
+
+uint64_t
+sys_members_last_incarnation(const struct sys_members *ms)
+{
+	uint64_t last = 0;
+
+	for (size_t i = 0; i < ms->n; i++)
+		last = MAX(last, ms->v[i]->incarnation);
+	return last;
+}
+
+bool
+sys_members_any_available(const struct sys_members *ms)
+{
+	for (size_t i = 0; i < ms->n; i++)
+		if ((ms->v[i]->state & SYS_MEMBERS_AVAILABLE) != 0)
+			return true;
+	return false;
+}

@@ -1,0 +1,72 @@
+/*
+ * Reservations: ranks that are down on purpose. docs/maintenance.md describes their effect.
+ * Each is one attribute, so replicas of earlier releases store them too.
+ */
+#pragma once
+
+#include "admin/maintenance.pb-c.h"
+#include "common/ranks.h"
+#include "common/vec.h"
+#include "system/system.h"
+
+#define SYS_ATTR_RESERVATION "mgmt.reservation." /* by name */
+#define SYS_ATTR_REMOVED     "mgmt.removed."     /* by the UUID of a removed member: its rank */
+
+#define SYS_RESERVATION_POWER_ON        "power_on"
+#define SYS_RESERVATION_ROLLING_RESTART "rolling_restart"
+
+struct sys_reservation {
+	Admin__Reservation *msg;
+	struct rank_set     ranks;
+};
+
+struct sys_reservations {
+	VEC(struct sys_reservation) list; /* by name */
+	uint32_t digest;                  /* changes with any of them */
+};
+
+/* A record that cannot be decoded is left out. -ENOMEM. */
+int  sys_reservations_read(const struct sys_db *db, struct sys_reservations *ret);
+void sys_reservations_fini(struct sys_reservations *table);
+#define SYS_DIGEST_SIZE 9
+/* As clients get it and send it back. Returns buf. */
+char *sys_reservations_digest_text(const struct sys_reservations *table, char buf[SYS_DIGEST_SIZE]);
+/* NULL: there is none. */
+const struct sys_reservation *sys_reservations_find(const struct sys_reservations *table,
+						    const char                    *name);
+
+/* Whether the pools must not exclude ranks by themselves while it exists. */
+bool sys_reservation_suspends_healing(const Admin__Reservation *msg);
+/* Whether it keeps this member from being excluded. */
+bool sys_reservation_protects(const struct sys_reservation *r, const struct sys_member *m);
+
+/* The same for all reservations. Without memory the answer is yes, which excludes nothing. */
+bool sys_db_healing_is_suspended(const struct sys_db *db);
+bool sys_db_rank_is_protected(const struct sys_db *db, uint32_t rank);
+/* The ranks of hosts that are being drained, or are drained. -ENOMEM. */
+int sys_db_drained_ranks(const struct sys_db *db, bool finished_only, struct rank_set *ret);
+
+/*
+ * Stores and deletes reservations in one log entry. It fails with -ESTALE if the table's digest is
+ * no longer `seen`. The arguments are copied.
+ */
+struct sys_reservation_change {
+	uint32_t                         seen;
+	const Admin__Reservation *const *put;
+	size_t                           n_put;
+	const char *const               *drop; /* names */
+	size_t                           n_drop;
+};
+int sys_db_change_reservations(struct sys_db *db, const struct sys_reservation_change *change,
+			       sys_done_cb cb, void *arg);
+/* If no rank runs, reserves the stopped ones until they have come back. Otherwise changes nothing. */
+int sys_db_await_power_on(struct sys_db *db, sys_done_cb cb, void *arg);
+/*
+ * Removes the members of a reservation, and the reservation. Their storage cannot join again.
+ * -EBUSY: one of them runs.
+ */
+int sys_db_remove_reserved(struct sys_db *db, const struct sys_reservation *r, sys_done_cb cb,
+			   void *arg);
+/* The highest incarnation of any member. Incarnations are the times at which engines started. */
+uint64_t sys_members_last_incarnation(const struct sys_members *ms);
+bool     sys_members_any_available(const struct sys_members *ms);

@@ -1,0 +1,212 @@
+/* The changes of reservations, and the removal of reserved members. */
+#include <stdio.h>
+
+#include "common/str.h"
+#include "system/attr_message.h"
+#include "system/changes_private.h"
+#include "system/reservation.h"
+#include "system/reservation_private.h"
+
+struct entry {
+	char *key;
+	char *value;
+};
+
+struct reservation_op {
+	struct sys_op op;
+	uint32_t      seen;
+	VEC(struct entry) entries;
+	struct rank_set ranks; /* to remove */
+	sys_done_cb     cb;
+	void           *arg;
+};
+
+static void
+op_finish(struct sys_op *op, int err, const struct fault *f)
+{
+	struct reservation_op *x = (struct reservation_op *)op;
+
+	x->cb(err, f, x->arg);
+}
+
+static void
+op_release(struct sys_op *op)
+{
+	struct reservation_op *x = (struct reservation_op *)op;
+
+	vec_foreach (&x->entries, entry) {
+		free(entry->key);
+		free(entry->value);
+	}
+	vec_fini(&x->entries);
+	rank_set_fini(&x->ranks);
+}
+
+static struct reservation_op *
+reservation_op_new(const struct sys_op_type *type, sys_done_cb cb, void *arg)
+{
+	struct reservation_op *x = op_new(type, sizeof(*x));
+
+	if (x != NULL) {
+		x->cb  = cb;
+		x->arg = arg;
+	}
+	return x;
+}
+
+/* msg NULL deletes. */
+static int
+add_entry(struct reservation_op *x, const char *name, const Admin__Reservation *msg)
+{
+	struct entry entry = {.key = str_format(SYS_ATTR_RESERVATION "%s", name),
+			      .value =
+				  msg != NULL ? sys_attr_from_message(&msg->base) : strdup("")};
+
+	if (entry.key != NULL && entry.value != NULL && vec_push(&x->entries, entry) == 0)
+		return 0;
+	free(entry.key);
+	free(entry.value);
+	return -ENOMEM;
+}
+
+static int
+store_entries(const struct reservation_op *x, struct sys_txn *t, struct fault *f)
+{
+	int r = 0;
+
+	vec_foreach (&x->entries, entry) {
+		const char *stored = sys_state_attr(&t->scratch, entry->key);
+
+		if (r == 0 && sys_txn_is_full(t))
+			return fault_plain(f, -E2BIG, "too many hosts in one request; name fewer");
+		if (r == 0 && strcmp(stored != NULL ? stored : "", entry->value) != 0)
+			r = sys_txn_set_attr(t, entry->key, entry->value);
+	}
+	return r;
+}
+
+/* ---- compare and swap ---- */
+
+static int
+change_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
+{
+	const struct reservation_op *x      = (const struct reservation_op *)op;
+	uint32_t                     digest = 0;
+
+	sys_db_attrs(op->db, SYS_ATTR_RESERVATION, sys_reservations_digest_add, &digest);
+	if (digest != x->seen)
+		return fault_plain(f, -ESTALE, "the reservations have changed meanwhile");
+	return store_entries(x, t, f);
+}
+
+int
+sys_db_change_reservations(struct sys_db *db, const struct sys_reservation_change *change,
+			   sys_done_cb cb, void *arg)
+{
+	static const struct sys_op_type type = {.action   = "change reservations",
+						.evaluate = change_evaluate,
+						.finish   = op_finish,
+						.release  = op_release};
+	struct reservation_op          *x    = reservation_op_new(&type, cb, arg);
+	int                             r    = 0;
+
+	if (x == NULL)
+		return -ENOMEM;
+	x->seen = change->seen;
+	for (size_t i = 0; r == 0 && i < change->n_put; i++)
+		r = add_entry(x, change->put[i]->name, change->put[i]);
+	for (size_t i = 0; r == 0 && i < change->n_drop; i++)
+		r = add_entry(x, change->drop[i], NULL);
+	return r < 0 ? no_memory(&x->op) : sys_db_submit_take(db, &x->op);
+}
+
+/* ---- a stopped system ---- */
+
+static int
+power_on_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
+{
+	struct reservation_op *x    = (struct reservation_op *)op;
+	struct sys_members     ms   = sys_state_members(&t->scratch);
+	Admin__Reservation     msg  = ADMIN__RESERVATION__INIT;
+	_cleanup_(freep) char *text = NULL;
+	int                    r    = 0;
+
+	if (sys_members_any_available(&ms))
+		return 0;
+	for (size_t i = 0; r == 0 && i < ms.n; i++)
+		if (ms.v[i]->state == SYS_MEMBER_STOPPED)
+			r = rank_set_add(&x->ranks, ms.v[i]->rank);
+	if (r < 0 || rank_set_empty(&x->ranks))
+		return r;
+	text = rank_set_wire_text(&x->ranks);
+	if (text == NULL)
+		return -ENOMEM;
+	msg.name        = (char *)SYS_RESERVATION_POWER_ON;
+	msg.kind        = ADMIN__RESERVATION__KIND__POWER_ON;
+	msg.reason      = (char *)"the system was stopped";
+	msg.ranks       = text;
+	msg.begin_ms    = t->cmd->time_ns / 1000000;
+	msg.incarnation = sys_members_last_incarnation(&ms);
+	r               = add_entry(x, msg.name, &msg);
+	return r < 0 ? r : store_entries(x, t, f);
+}
+
+int
+sys_db_await_power_on(struct sys_db *db, sys_done_cb cb, void *arg)
+{
+	static const struct sys_op_type type = {.action   = "await power-on",
+						.evaluate = power_on_evaluate,
+						.finish   = op_finish,
+						.release  = op_release};
+	struct reservation_op          *x    = reservation_op_new(&type, cb, arg);
+
+	return x != NULL ? sys_db_submit_take(db, &x->op) : -ENOMEM;
+}
+
+/* ---- removal ---- */
+
+static int
+remove_rank(struct sys_txn *t, uint32_t rank, struct fault *f)
+{
+	struct sys_members       ms = sys_state_members(&t->scratch);
+	const struct sys_member *m  = sys_members_by_rank(&ms, rank);
+	char                     key[sizeof(SYS_ATTR_REMOVED) + sizeof(m->uuid.s)];
+	char                     number[RANK_TEXT_MAX];
+	int                      r;
+
+	if (m == NULL)
+		return 0;
+	if ((m->state & SYS_MEMBERS_AVAILABLE) != 0)
+		return fault_plain(f, -EPERM, "rank %u runs again; repeat the command", rank);
+	(void)snprintf(key, sizeof(key), SYS_ATTR_REMOVED "%s", m->uuid.s);
+	r = sys_txn_set_attr(t, key, rank_format(rank, number));
+	return r < 0 ? r : sys_txn_remove_member(t, rank);
+}
+
+static int
+remove_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
+{
+	const struct reservation_op *x = (const struct reservation_op *)op;
+	int                          r = store_entries(x, t, f);
+
+	for (uint64_t rank = 0; r == 0 && rank_set_next(&x->ranks, &rank); rank++)
+		r = remove_rank(t, (uint32_t)rank, f);
+	return r;
+}
+
+int
+sys_db_remove_reserved(struct sys_db *db, const struct sys_reservation *r, sys_done_cb cb,
+		       void *arg)
+{
+	static const struct sys_op_type type = {.action   = "remove host",
+						.evaluate = remove_evaluate,
+						.finish   = op_finish,
+						.release  = op_release};
+	struct reservation_op          *x    = reservation_op_new(&type, cb, arg);
+
+	if (x == NULL)
+		return -ENOMEM;
+	if (rank_set_copy(&x->ranks, &r->ranks) < 0 || add_entry(x, r->msg->name, NULL) < 0)
+		return no_memory(&x->op);
+	return sys_db_submit_take(db, &x->op);
+}

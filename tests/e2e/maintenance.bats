@@ -1,0 +1,199 @@
+#!/usr/bin/env bats
+# Reservations with the embedded engine: maintenance, rolling restarts, power-on and removal.
+# shellcheck source=lib.bash
+. "$BATS_TEST_DIRNAME/lib.bash"
+
+teardown() { end_hosts; }
+
+# new_fast_system HOSTS: its engines declare a rank dead after 4 s.
+new_fast_system() {
+	new_hosts "$1"
+	each_host config_set 's/^  log_mask: INFO/&\n  env_vars: [SWIM_PROTOCOL_PERIOD_LEN=500, SWIM_PING_TIMEOUT=500, SWIM_SUSPECT_TIMEOUT=4000]/'
+	each_host start_server --auto-format
+	await_ranks "$1"
+	wait_until 20 replicas_added 2
+}
+
+kv() { "$BIN/daos_kv" -o "$H/conf/kv.yml" "$@"; }
+member() { dmg_json system query | jq -r ".response.members[] | select(.addr == \"$NET.$1:$PORT\") | .$2"; }
+host_is() { [ "$(member "$1" state)" = "$2" ]; }
+incarnations() { dmg_json system query | jq -c '[.response.members | sort_by(.addr)[].incarnation]'; }
+reservations() { dmg_json system maintenance list | jq -r "[.response.reservations[].${1:-kind}] | join(\" \")"; }
+unreserved() { [ -z "$(reservations)" ]; }
+pool_lacks() { [ "$(dmg_json pool query "$1" | jq -r '.response.disabled_ranks | join(",")')" = "$2" ]; }
+problem() { dmg_json system health 2>/dev/null | jq -r ".response.problems[] | select(.id == \"$1\") | .$2"; }
+reports() { [ "$(problem "$1" hosts)" = "$2" ]; }
+# The other engines have reported the rank of this host dead.
+reported_dead() { grep -qs "swim_rank_dead.*rank: \[$1\]" "$H"/*/log/server.log; }
+# fails PATTERN ARGUMENT...
+fails() {
+	run dmg system "${@:2}"
+	echo "$output"
+	[ "$status" = 1 ] && [[ $output == *$1* ]]
+}
+
+new_pool_system() {
+	new_fast_system "$1"
+	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
+	dmg pool create --scm-size 32M -P svc_rf:1 tank
+	kv cont create tank box
+	for key in {1..12}; do kv put -v "value$key" tank box "key$key"; done
+}
+values_are_intact() {
+	for key in {1..12}; do [ "$(kv get tank box "key$key")" = "value$key" ] || return 1; done
+}
+
+@test "a host in maintenance reboots without an exclusion, while a failed host is excluded" {
+	new_pool_system 5
+	host=$(leader_host) && rank=$(member "$host" rank) && failed=$(member 5 rank)
+	fails STOP_POOL_REDUNDANCY maintenance enter "$NET.$host"
+	unreserved
+	dmg pool create --scm-size 32M --ranks "$(member 4 rank),$(member $((host % 3 + 1)) rank),$(member $(((host + 1) % 3 + 1)) rank),$failed" -P svc_rf:1 other
+	dmg system maintenance enter "$NET.$host" --force --reason $'new\e[31m kernel'
+	has_leader "$host"
+	host_is "$host" stopped
+	[[ $(dmg system maintenance list) == *'new\x1b[31m kernel'* ]]
+	[[ $(dmg system get-prop self_heal) == *pool_exclude* ]]
+	kill_host "$host"
+	wait_until 60 reported_dead "$rank"
+	reports HOST_MAINTENANCE "$NET.$host:$PORT"
+	fails 'does not answer and stays in maintenance' maintenance exit "$NET.$host"
+
+	dmg system replica transfer "$NET.$((6 - host - $(leader_host)))"
+	kill_host 5
+	wait_until 60 host_is 5 excluded
+	wait_until 60 pool_lacks other "$failed"
+	host_is "$host" stopped
+
+	on "$host" start_server
+	on 5 start_server
+	wait_until 30 all_joined 5
+	wait_until 60 pool_lacks tank "$failed"
+	[ "$(reservations)" = maintenance ]
+	dmg system reintegrate --ranks "$failed"
+	dmg system maintenance exit "$NET.$host"
+	unreserved
+	values_are_intact
+	wait_until 30 dmg system health
+	fails 'is not in maintenance' maintenance exit "$NET.$host"
+}
+
+@test "of two administrators only one gets the last spare replica" {
+	new_hosts_system 3
+	SUDO_USER=first dmg system maintenance enter "$NET.1" >"$H/1.out" 2>&1 &
+	first=$!
+	SUDO_USER=second dmg system maintenance enter "$NET.2" >"$H/2.out" 2>&1 && won=2 || won=1
+	wait $first || true
+	cat "$H"/?.out
+	[ "$(reservations host)" = "$NET.$won:$PORT" ]
+	grep STOP_MS_QUORUM "$H/$((3 - won)).out"
+	fails STOP_MS_QUORUM ok-to-stop "$NET.3"
+	SUDO_USER=third fails 'is already reserved by' maintenance enter "$NET.$won"
+	fails 'is in maintenance' rolling-restart
+	fails 'neither a replica nor the host of a rank' maintenance enter "$NET.9"
+	fails 'expected a duration' maintenance enter "$NET.3" --duration soon
+	fails 'is not a voting replica' replica transfer "$NET.9"
+}
+
+@test "at its end a reservation starts the ranks that it can, and gives up the others" {
+	new_pool_system 5
+	rank=$(member 5 rank)
+	dmg system maintenance enter "$NET.[4-5]" --force
+	kill_host 5
+	wait_until 60 reported_dead "$rank"
+	dmg system maintenance enter "$NET.[4-5]" --force --duration 1s
+	wait_until 60 host_is 5 excluded
+	wait_until 60 pool_lacks tank "$rank"
+	host_is 4 joined
+	unreserved
+	[[ $(dmg system events) == *reservation_expired* ]]
+}
+
+@test "a rolling restart stops at an engine that fails, and continues where it was" {
+	new_hosts 3
+	printf '#!/bin/sh\n[ ! -e %s ] || exit 3\nexec %s "$@"\n' "$H/broken" "$BIN/daos_engine" >"$H/engine"
+	chmod +x "$H/engine"
+	on 1 start_server
+	dmg storage format -l "$NET.1"
+	on 2 config_line "engine_path: $H/engine"
+	for host in 2 3; do on $host start_server; done
+	dmg storage format -l "$NET.2"
+	wait_until 30 all_joined 2
+	dmg storage format -l "$NET.3"
+	await_ranks 3
+	dmg pool create --scm-size 32M -P svc_rf:1 tank
+
+	before=$(incarnations)
+	[ "$(dmg system rolling-restart --dry-run | grep -c 'Would restart')" = 3 ]
+	[ "$(incarnations)" = "$before" ]
+	touch "$H/broken"
+	fails 'rank 1 at' rolling-restart
+	[ "$(reservations)" = 'restart rolling_restart' ]
+	[ -n "$(problem ROLLING_RESTART summary)" ]
+	fails 'has not finished' rolling-restart --ranks 2
+	first=$(member 1 incarnation)
+	[ "$(incarnations | jq --argjson b "$before" '.[0] != $b[0] and .[2] == $b[2]')" = true ]
+
+	rm "$H/broken"
+	dmg system rolling-restart
+	[ "$(member 1 incarnation)" = "$first" ]
+	[ "$(incarnations | jq --argjson b "$before" '.[1] != $b[1] and .[2] != $b[2]')" = true ]
+	unreserved
+	pool_lacks tank ''
+	fails 'no rolling restart is unfinished' rolling-restart --abort
+	wait_until 30 dmg system health
+}
+
+@test "after a stop of the whole system a late host is awaited, up to the limit" {
+	new_pool_system 4
+	rank=$(member 4 rank)
+	dmg system stop
+	each_host stop_server
+	for host in 1 2 3; do on $host start_server; done
+	wait_until 30 reports POWER_ON_WAIT "$NET.4:$PORT"
+	on 4 start_server
+	wait_until 30 unreserved
+	pool_lacks tank ''
+	values_are_intact
+
+	dmg system stop
+	each_host stop_server
+	for host in 1 2 3; do
+		on $host config_line 'power_on_wait: 1'
+		on $host start_server
+	done
+	wait_until 90 host_is 4 excluded
+	wait_until 30 unreserved
+}
+
+@test "a drained host comes back, and a removed one does not" {
+	new_hosts_system 4 3
+	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
+	dmg pool create --scm-size 32M --ranks "$(member 1 rank)" -P svc_rf:0 tank
+	kv cont create tank box
+	for key in {1..12}; do kv put -v "value$key" tank box "key$key"; done
+	dmg pool extend tank --ranks "$(member 3 rank),$(member 4 rank)"
+	fails 'cannot move the values' remove "$NET.1"
+	fails 'no replica would remain' remove "$NET.[1-3]"
+	unreserved
+
+	dmg system maintenance enter "$NET.4" --drain
+	[ "$(reservations state)" = drained ]
+	pool_lacks tank "$(member 4 rank)"
+	values_are_intact
+	dmg system maintenance exit "$NET.4"
+	pool_lacks tank ''
+
+	dmg system remove "$NET.[3-4]"
+	[ "$(dmg_json system query | jq '.response.members | length')" = 2 ]
+	[ "$(dmg_json system replica list | jq '[.response.replicas[] | select(.role != "absent")] | length')" = 2 ]
+	unreserved
+	values_are_intact
+	wait_until 30 dmg system health
+
+	on 4 stop_server
+	on 4 start_server
+	on 4 wait_until 30 grep -q 'was removed from the system' "$H/4/log/server.log"
+	dmg storage format --force --wait -l "$NET.4"
+	[ "$(member 4 rank)" = 4 ]
+}

@@ -1,0 +1,230 @@
+/* Reservations on a real replica. */
+#include "system/reservation.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "common/fs.h"
+#include "common/str.h"
+
+#define ADDRESS "127.0.0.1:10001"
+#define RANKS   3
+#define TEXT(s) ((char *)(uintptr_t)(s))
+
+/* As release 0.3.0 stores it: host 10.0.0.2:10001 with rank 1 is in maintenance. */
+#define STORED                                                                                     \
+	"0a0e31302e302e302e323a31303030312201312a06726f6f7440613202697438e807"                     \
+	"40d00f48ffffffffffffffffff01"
+
+static struct {
+	struct loop            *loop;
+	struct sys_db          *db;
+	char                    tmp[64], dir[96];
+	bool                    leader, done;
+	int                     err;
+	struct sys_join_outcome outcome;
+} x;
+
+static void
+on_leadership(bool is_leader, void *arg)
+{
+	x.leader = is_leader;
+}
+
+static void
+on_fatal(const struct fault *f, void *arg)
+{
+	fail_msg("fatal: %s", f->description);
+}
+
+static void
+on_closed(void *arg)
+{
+	x.done = true;
+}
+
+static void
+on_done(int err, const struct fault *f, void *arg)
+{
+	x.done = true;
+	x.err  = err;
+}
+
+static void
+on_joined(int err, const struct fault *f, const struct sys_join_outcome *outcomes, size_t n,
+	  uint32_t map_version, void *arg)
+{
+	x.outcome = outcomes[0];
+	on_done(err, f, arg);
+}
+
+static int
+await(int started)
+{
+	assert_int_equal(started, 0);
+	for (x.done = false; !x.done;)
+		(void)loop_run_once(x.loop, true);
+	return x.err;
+}
+
+static enum sys_join_result
+join(uint32_t rank, uint64_t incarnation)
+{
+	char                uuid[40], addr[32], domain[16];
+	struct sys_join_req req = {.rank         = rank,
+				   .uuid         = uuid,
+				   .addr         = addr,
+				   .uri          = "ofi+tcp://10.0.0.1:20000",
+				   .fault_domain = domain,
+				   .incarnation  = incarnation};
+
+	(void)snprintf(uuid, sizeof(uuid), "11111111-0000-4000-8000-00000000000%u", rank);
+	(void)snprintf(addr, sizeof(addr), "10.0.0.%u:10001", rank + 1);
+	(void)snprintf(domain, sizeof(domain), "/host%u", rank);
+	assert_int_equal(await(sys_db_join(x.db, &req, 1, on_joined, NULL)), 0);
+	return x.outcome.result;
+}
+
+static void
+stop(uint32_t rank)
+{
+	struct sys_rank_result result = {.rank = rank, .state = SYS_MEMBER_STOPPED};
+
+	assert_int_equal(await(sys_db_update_members(x.db, &result, 1, false, on_done, NULL)), 0);
+}
+
+static void
+set_attr(const char *key, const char *value)
+{
+	assert_int_equal(
+	    await(sys_db_set_attrs(x.db, &(struct sys_attr){key, value}, 1, on_done, NULL)), 0);
+}
+
+static int
+setup(void **state)
+{
+	static const char *const replicas[] = {ADDRESS};
+
+	memset(&x, 0, sizeof(x));
+	(void)snprintf(x.tmp, sizeof(x.tmp), "/tmp/reservation.XXXXXX");
+	assert_non_null(mkdtemp(x.tmp));
+	(void)snprintf(x.dir, sizeof(x.dir), "%s/control_raft", x.tmp);
+	assert_int_equal(loop_new(&x.loop), 0);
+	assert_int_equal(sys_db_open(x.loop,
+				     &(struct sys_db_opts){.dir           = x.dir,
+							   .address       = ADDRESS,
+							   .replicas      = replicas,
+							   .n_replicas    = 1,
+							   .on_leadership = on_leadership,
+							   .on_fatal      = on_fatal},
+				     &x.db, NULL),
+			 0);
+	while (!x.leader)
+		(void)loop_run_once(x.loop, true);
+	set_attr(SYS_ATTR_FABRIC_PROVIDERS, "ofi+tcp");
+	for (uint32_t rank = 0; rank < RANKS; rank++)
+		assert_int_equal(join(rank, 100 + rank), SYS_JOIN_ADDED);
+	return 0;
+}
+
+static int
+teardown(void **state)
+{
+	x.done = false;
+	sys_db_close(x.db, on_closed, NULL);
+	while (!x.done)
+		(void)loop_run_once(x.loop, true);
+	loop_free(x.loop);
+	return fs_remove_tree(x.tmp);
+}
+
+static void
+a_stored_reservation_protects_its_ranks_across_their_restarts(void **state)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+
+	assert_false(sys_db_healing_is_suspended(x.db));
+	set_attr(SYS_ATTR_RESERVATION "10.0.0.2:10001", STORED);
+	set_attr(SYS_ATTR_RESERVATION "damaged", "0a7f");
+	assert_int_equal(sys_reservations_read(x.db, &table), 0);
+	assert_int_equal(table.list.n, 1);
+	assert_string_equal(table.list.v[0].msg->owner, "root@a");
+	assert_int_equal(table.list.v[0].msg->end_ms, 2000);
+	assert_true(sys_db_healing_is_suspended(x.db));
+	assert_int_equal(join(1, 500), SYS_JOIN_REJOINED);
+	assert_true(sys_db_rank_is_protected(x.db, 1));
+	assert_false(sys_db_rank_is_protected(x.db, 2));
+}
+
+static void
+of_two_changes_on_the_same_view_only_the_first_is_stored(void **state)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table  = {0};
+	Admin__Reservation                                       msg    = ADMIN__RESERVATION__INIT;
+	const Admin__Reservation                                *put    = &msg;
+	struct sys_reservation_change                            change = {.put = &put, .n_put = 1};
+
+	msg.name = TEXT("first");
+	assert_int_equal(sys_db_change_reservations(x.db, &change, on_done, NULL), 0);
+	msg.name = TEXT("second");
+	assert_int_equal(sys_db_change_reservations(x.db, &change, on_done, NULL), 0);
+	while (x.err == 0)
+		(void)loop_run_once(x.loop, true);
+	assert_int_equal(x.err, -ESTALE);
+	assert_int_equal(sys_reservations_read(x.db, &table), 0);
+	assert_int_equal(table.list.n, 1);
+	assert_non_null(sys_reservations_find(&table, "first"));
+}
+
+static void
+a_stopped_system_protects_each_rank_until_it_is_back(void **state)
+{
+	stop(0);
+	stop(1);
+	assert_int_equal(await(sys_db_await_power_on(x.db, on_done, NULL)), 0);
+	assert_false(sys_db_healing_is_suspended(x.db));
+	stop(2);
+	assert_int_equal(await(sys_db_await_power_on(x.db, on_done, NULL)), 0);
+	assert_true(sys_db_rank_is_protected(x.db, 0));
+	assert_int_equal(join(0, 200), SYS_JOIN_REJOINED);
+	stop(0);
+	assert_false(sys_db_rank_is_protected(x.db, 0));
+	assert_int_equal(await(sys_db_admin_exclude(x.db, &(uint32_t){1}, 1, false, on_done, NULL)),
+			 0);
+	assert_false(sys_db_rank_is_protected(x.db, 1));
+	assert_true(sys_db_rank_is_protected(x.db, 2));
+}
+
+static void
+removed_storage_cannot_join_again(void **state)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+
+	set_attr(SYS_ATTR_RESERVATION "10.0.0.2:10001", STORED);
+	assert_int_equal(sys_reservations_read(x.db, &table), 0);
+	assert_int_equal(await(sys_db_remove_reserved(x.db, table.list.v, on_done, NULL)), -EPERM);
+	assert_true(sys_db_healing_is_suspended(x.db));
+	stop(1);
+	assert_int_equal(await(sys_db_remove_reserved(x.db, table.list.v, on_done, NULL)), 0);
+	assert_false(sys_db_healing_is_suspended(x.db));
+	assert_int_equal(join(1, 500), SYS_JOIN_REFUSED);
+	assert_null(sys_db_member(x.db, 1));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    TEST(a_stored_reservation_protects_its_ranks_across_their_restarts),
+	    TEST(of_two_changes_on_the_same_view_only_the_first_is_stored),
+	    TEST(a_stopped_system_protects_each_rank_until_it_is_back),
+	    TEST(removed_storage_cannot_join_again),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
