@@ -51,13 +51,6 @@ eventually logs_are_written
 ls /var/log/daos/daos_{server,engine.0,agent}.log.{1,2}.gz
 systemctl stop daos_agent
 
-block reboot-a-host
-ssh host3 systemctl restart daos_server
-eventually joined 3
-eventually dmg system health --ignore SELF_HEAL_DISABLED
-block reboot-a-host 2
-value_is_intact
-
 block replace-a-drive
 
 block add-a-host
@@ -76,15 +69,6 @@ lose_storage host4
 block replace-a-rank
 joined 4
 holds '.active_targets == 4' pool query tank
-
-block remove-a-host
-block remove-a-host 2
-holds '.active_targets == 3' pool query tank
-eventually dmg system health --ignore RANK_ADMIN_EXCLUDED
-value_is_intact
-dmg system clear-exclude --ranks 3
-ssh host4 systemctl start daos_server
-eventually joined 4
 
 block run-the-system-checker
 eventually holds 'all(.members[]; .state == "checkerstarted")' system query

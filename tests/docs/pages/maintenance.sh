@@ -1,0 +1,24 @@
+# shellcheck shell=bash
+new_system 3
+ssh host4 systemctl start daos_server
+dmg storage format -l host4 --wait
+# The embedded engine keeps one copy, so the pool must not be on a host that stops.
+dmg pool create --scm-size 32M --ranks 0 -P svc_rf:0 tank
+dmg system replica transfer host3
+kv cont create tank box
+kv put -v hello tank box greeting
+
+block reboot-a-host
+printed 'new kernel'
+ssh host3 systemctl restart daos_server
+block reboot-a-host 2
+block long-repairs
+block upgrade-the-engines
+printed '^The rolling restart has finished'
+block power-the-system-off-and-on
+block power-the-system-off-and-on 2
+block move-the-leadership
+printed '^Leader: 127.0.0.2'
+block retire-a-host
+joined 3
+value_is_intact
