@@ -1,16 +1,14 @@
 """A crash of the leader's server under the I/O of libdaos, with upstream's engine behind either server."""
 import os
 import signal
-import subprocess
 import sys
 import time
-from contextlib import ExitStack
 from pathlib import Path
 
-from .agent import Agent
 from .bench import OURS, Bench, Side, measures
 from .cluster import Cluster
-from .process import BenchError, figures, output, wait_until
+from .load import under_load
+from .process import BenchError, wait_until
 
 RESTART_S = 10  # RestartSec of upstream's systemd unit
 WATCH_S = 40  # longer than the engines take to exclude a dead rank
@@ -35,27 +33,9 @@ def crash_leader(cluster: Cluster) -> None:
 
 def crash_under_load(bench: Bench, side: Side, peer: Path) -> dict[str, float]:
     """The figures of libdaos_load."""
-    with ExitStack() as stack:
-        cluster = stack.enter_context(Cluster(bench, 3, side=side, upstream_engine=True))
-        cluster.dmg("pool", "create", "--scm-size=512MB", "--properties=rd_fac:1", "bench")
-        agent = Agent(cluster, side)
-        stack.callback(agent.stop)
-        agent.restart()
-        env = {"DAOS_AGENT_DRPC_DIR": str(agent.dir), "D_LOG_FILE": str(agent.dir / "client.log")}
-        output([peer / "daos", "container", "create", "bench", "values"], env)
-        library = os.environ.get("LIBDAOS", str(peer.parent / "lib64/libdaos.so.2"))
-        load = stack.enter_context(subprocess.Popen([bench.tool("libdaos_load"), library, "bench", "values"],
-                                                    stdout=subprocess.PIPE, text=True, env={**os.environ, **env}))
-        stack.callback(load.kill)
-        if load.stdout is None or load.stdout.readline() != "running\n":
-            raise BenchError("libdaos_load did not start")
-        crash_leader(cluster)
-        load.terminate()
-        try:
-            text = load.communicate(timeout=300)[0]
-        except subprocess.TimeoutExpired:
-            raise BenchError(f"I/O does not continue behind {side.name} daos_server") from None
-    return figures(text)
+    with under_load(bench, side, peer) as load:
+        crash_leader(load.cluster)
+        return load.stop()
 
 
 @measures("server crash")

@@ -39,6 +39,7 @@ class Model:
         self.attributes = Registers()
         self.values = Registers()
         self.ranks = {}
+        self.removed = set()  # ranks that have left the system
         self.pool = None
         self.backup = None  # the attributes in the saved snapshot
 
@@ -82,7 +83,7 @@ class Model:
         return ready(self.cluster.dmg("pool", "query", "tank")).response
 
     def pool_whole(self):
-        disabled = self.query_pool()["disabled_ranks"]
+        disabled = set(self.query_pool()["disabled_ranks"]) - self.removed
         for rank in disabled:
             ready(self.cluster.dmg("pool", "reintegrate", "tank", "--ranks", rank))
         if disabled:

@@ -5,6 +5,9 @@
 
 : "${UPSTREAM_ISOLATED:?use tests/upstream/run}"
 
+# Engines and clients otherwise allocate a gigabyte of network buffers each.
+SMALL_BUFFERS='D_POST_INIT=32 D_POST_INCR=32 D_MRECV_BUF=2 FI_OFI_RXM_MSG_RX_SIZE=128 FI_OFI_RXM_BUFFER_SIZE=4352'
+
 address() { echo "127.0.1.$1:1000$1"; }
 logged() { grep -qs "$1" "$H"/log/*; }
 
@@ -19,7 +22,7 @@ new_site() {
 	for ((i = 1; i <= $1; i++)); do
 		on $i config_set "/^control_addr/d; s/^port:.*/port: 1000$i/; s/^mgmt_svc_replicas:.*/mgmt_svc_replicas: [$addresses]/"
 		on $i config_set 's/class: dir/class: ram\n    scm_size: 4/; s/^  log_mask.*/&\n  env_pass_through: [LD_LIBRARY_PATH]/'
-		on $i config_set 's/^  log_mask.*/&\n  env_vars: [DAOS_TARGET_OVERSUBSCRIBE=1, DAOS_MD_CAP=128]/'
+		on $i config_set "s/^  log_mask.*/&\n  env_vars: [DAOS_TARGET_OVERSUBSCRIBE=1, DAOS_MD_CAP=128, DAOS_SCHED_RELAX_INTVL=20, ${SMALL_BUFFERS// /, }]/"
 		on $i config_line 'disable_vmd: true'
 		on $i config_set 's/^provider:.*/provider: ofi+tcp;ofi_rxm/' # upstream's ofi+tcp needs libfabric 1.18
 	done
@@ -96,7 +99,9 @@ stop_site() {
 
 start_agent() {
 	[ -z "${AGENT_PID:-}" ] || return 0
-	export DAOS_AGENT_DRPC_DIR=$H D_LOG_FILE=$H/client.log
+	export DAOS_AGENT_DRPC_DIR=$H D_LOG_FILE=$H/client.log D_POLL_TIMEOUT=1000
+	# shellcheck disable=SC2086,SC2163 # a list of assignments
+	export $SMALL_BUFFERS
 	rm -f "$H/daos_agent.sock"
 	"${AGENT:-$UPSTREAM_BIN/daos_agent}" -o "$H/conf/agent.yml" -s "$H" -l "$H/agent.log" >/dev/null 2>&1 3>&- &
 	AGENT_PID=$!

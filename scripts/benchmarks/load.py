@@ -1,0 +1,51 @@
+"""Three hosts with upstream's engine, and a libdaos client that reads, writes and verifies."""
+import os
+import subprocess
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+from .agent import Agent
+from .bench import Bench, Side
+from .cluster import SMALL_BUFFERS, Cluster
+from .process import BenchError, figures, output
+
+
+@dataclass
+class Load:
+    cluster: Cluster
+    peer: Path
+    env: dict[str, str]
+    client: "subprocess.Popen[str]"
+
+    def daos(self, *args: str) -> str:
+        return output([self.peer / "daos", *args], self.env)
+
+    def stop(self) -> dict[str, float]:
+        """The figures of libdaos_load."""
+        self.client.terminate()
+        try:
+            return figures(self.client.communicate(timeout=300)[0])
+        except subprocess.TimeoutExpired:
+            raise BenchError(f"I/O does not continue behind {self.cluster.side.name} daos_server") from None
+
+
+@contextmanager
+def under_load(bench: Bench, side: Side, peer: Path) -> Iterator[Load]:
+    """The client uses the container `values` of the pool `bench`, which has rd_fac 1."""
+    with ExitStack() as stack:
+        cluster = stack.enter_context(Cluster(bench, 3, side=side, upstream_engine=True))
+        cluster.dmg("pool", "create", "--scm-size=512MB", "--properties=rd_fac:1", "bench")
+        agent = Agent(cluster, side)
+        stack.callback(agent.stop)
+        agent.restart()
+        env = {"DAOS_AGENT_DRPC_DIR": str(agent.dir), "D_LOG_FILE": str(agent.dir / "client.log"), **SMALL_BUFFERS}
+        output([peer / "daos", "container", "create", "bench", "values"], env)
+        library = os.environ.get("LIBDAOS", str(peer.parent / "lib64/libdaos.so.2"))
+        client = stack.enter_context(subprocess.Popen([bench.tool("libdaos_load"), library, "bench", "values"],
+                                                      stdout=subprocess.PIPE, text=True, env={**os.environ, **env}))
+        stack.callback(client.kill)
+        if client.stdout is None or client.stdout.readline() != "running\n":
+            raise BenchError("libdaos_load did not start")
+        yield Load(cluster, peer, env, client)

@@ -1,0 +1,133 @@
+#!/usr/bin/env bats
+# Planned downtime with upstream's engine, under a libdaos client that reads, writes and verifies.
+# DOWN_S (120) is how long a host stays down.
+# shellcheck source=hosts.bash
+. "$BATS_TEST_DIRNAME/hosts.bash"
+
+member() { dmg_json system query | jq -r ".response.members[] | select(.addr | endswith(\":1000$1\")) | .$2"; }
+host_is() { [ "$(member "$1" state)" = "$2" ]; }
+pool() { dmg_json pool query --health-only "$1" | jq -c ".response | $2"; }
+# The version of the pool map rises with every exclusion, so no rebuild has run while it is 1.
+never_rebuilt() { [ "$(pool "$1" .version)" = 1 ] && [ "$(pool "$1" .rebuild.state)" = '"idle"' ]; }
+lacks_rank() { [ "$(pool "$1" .disabled_ranks)" = "[$2]" ]; }
+unreserved() { [ "$(dmg_json system maintenance list | jq '.response.reservations | length')" = 0 ]; }
+reported_dead() { grep -qs "swim_rank_dead.*rank: \[$1\]" "$H"/*/log/server.*; }
+has_passed() { [ "$SECONDS" -ge "$1" ]; }
+daos() { timeout 300 "$UPSTREAM_BIN/daos" "$@"; }
+
+# new_site_with_data HOSTS: the pool tank has rd_fac 1; its container `single` has no redundancy.
+new_site_with_data() {
+	new_site "$1" upstream
+	start_site ours
+	dmg pool create --scm-size 512M -P rd_fac:1,svc_rf:1 tank
+	start_agent
+	head -c 8M /dev/urandom >"$H/value"
+	store tank single --properties rd_fac:0 --file-oclass SX --dir-oclass S1
+	store tank mirrored --file-oclass RP_2GX
+}
+store() {
+	daos container create --type POSIX "${@:3}" "$1" "$2"
+	daos filesystem copy --src "$H/value" --dst "daos://$1/$2"
+}
+is_intact() {
+	rm -f "$H/read"
+	daos filesystem copy --src "daos://$1/$2/value" --dst "$H/read"
+	cmp "$H/value" "$H/read"
+}
+
+@test "a host is down in maintenance: no rebuild, no failed I/O, all data equal" {
+	new_site_with_data 3
+	dmg pool create --scm-size 256M -P rd_fac:0 bare
+	store bare box --file-oclass SX
+	daos container create tank load
+	start_load tank load
+	host=$(leader_host) && rank=$(member "$host" rank)
+	dmg system maintenance enter "127.0.1.$host" --force
+	on "$host" stop_server KILL
+	end=$((SECONDS + ${DOWN_S:-120}))
+	wait_until 120 reported_dead "$rank"
+	dmg system health || true
+	wait_until 600 has_passed $end
+	host_is "$host" stopped
+	start_host ours "$host"
+	dmg system maintenance exit "127.0.1.$host"
+	stop_load
+	never_rebuilt tank
+	never_rebuilt bare
+	is_intact tank single
+	is_intact tank mirrored
+	is_intact bare box
+	wait_until 60 dmg system health
+}
+
+@test "a rolling restart of all hosts: no failed I/O, no rebuild" {
+	new_site_with_data 3
+	daos container create tank load
+	start_load tank load
+	dmg system rolling-restart
+	stop_load
+	never_rebuilt tank
+	is_intact tank single
+	wait_until 60 dmg system health
+}
+
+@test "a host that boots late after a stop of the system is not excluded" {
+	new_site_with_data 3
+	rank=$(member 3 rank)
+	stop_site
+	start_host ours 1
+	start_host ours 2
+	wait_until 180 reported_dead "$rank"
+	wait_until 120 has_passed $((SECONDS + 30)) # longer than a pool waits before it excludes
+	[[ $(dmg system health) == *"POWER_ON_WAIT (ranks $rank, hosts $(address 3))"* ]]
+	start_host ours 3
+	wait_until 120 unreserved
+	start_agent
+	never_rebuilt tank
+	is_intact tank single
+	wait_until 60 dmg system health
+}
+
+@test "a host that fails during maintenance is rebuilt, and can then be removed" {
+	new_site 4 upstream
+	each_host config_set "s/^mgmt_svc_replicas:.*/mgmt_svc_replicas: [$(address 1),$(address 2),$(address 3)]/"
+	start_site ours
+	# Three service replicas do not survive two absent hosts, so the failed host must not have one.
+	dmg pool create --scm-size 512M --ranks "$(member 1 rank),$(member 2 rank),$(member 3 rank)" -P rd_fac:1,svc_rf:1 tank
+	failed=$(member 4 rank)
+	dmg pool extend tank --ranks "$failed"
+	wait_until 180 dmg system health
+	start_agent
+	head -c 8M /dev/urandom >"$H/value"
+	store tank mirrored --file-oclass RP_2GX
+	dmg system maintenance enter 127.0.1.3
+	on 4 stop_server KILL
+	wait_until 180 host_is 4 excluded
+	wait_until 180 lacks_rank tank "$failed"
+	host_is 3 stopped
+	dmg system maintenance exit 127.0.1.3
+	lacks_rank tank "$failed"
+	is_intact tank mirrored
+	dmg system remove "$(member 4 addr)"
+	wait_until 60 dmg system health --ignore CONTAINERS_UNCHECKED
+}
+
+@test "with a drain I/O goes on, and a removal keeps all data" {
+	new_site_with_data 3
+	daos container create tank load
+	start_load tank load
+	dmg system maintenance enter 127.0.1.3 --drain
+	on 3 stop_server
+	is_intact tank single
+	start_host ours 3
+	dmg system maintenance exit 127.0.1.3
+	lacks_rank tank ''
+	dmg system remove 127.0.1.3
+	on 3 stop_server
+	stop_load
+	is_intact tank single
+	is_intact tank mirrored
+	wait_until 60 dmg system health
+	run dmg system remove 127.0.1.2
+	[[ $output == *'1 fault domain would remain, and its data needs 2'* ]]
+}
