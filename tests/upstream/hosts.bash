@@ -22,7 +22,7 @@ new_site() {
 	for ((i = 1; i <= $1; i++)); do
 		on $i config_set "/^control_addr/d; s/^port:.*/port: 1000$i/; s/^mgmt_svc_replicas:.*/mgmt_svc_replicas: [$addresses]/"
 		on $i config_set 's/class: dir/class: ram\n    scm_size: 4/; s/^  log_mask.*/&\n  env_pass_through: [LD_LIBRARY_PATH]/'
-		on $i config_set "s/^  log_mask.*/&\n  env_vars: [DAOS_TARGET_OVERSUBSCRIBE=1, DAOS_MD_CAP=128, DAOS_SCHED_RELAX_INTVL=20, ${SMALL_BUFFERS// /, }]/"
+		on $i config_set "s/^  log_mask.*/&\n  env_vars: [DAOS_TARGET_OVERSUBSCRIBE=1, DAOS_MD_CAP=128, DAOS_SCHED_RELAX_INTVL=4, ${SMALL_BUFFERS// /, }]/"
 		on $i config_line 'disable_vmd: true'
 		on $i config_set 's/^provider:.*/provider: ofi+tcp;ofi_rxm/' # upstream's ofi+tcp needs libfabric 1.18
 	done
@@ -128,7 +128,7 @@ teardown() {
 start_load() {
 	"$BUILD_DIR/tests/bench/libdaos_load" "${LIBDAOS:-$UPSTREAM_BIN/../lib64/libdaos.so.2}" "$1" "$2" >"$H/load.out" 3>&- &
 	LOAD_PID=$!
-	wait_until 120 grep -qs running "$H/load.out"
+	wait_until 300 grep -qs running "$H/load.out"
 }
 
 # Prints the figures. Fails if an operation failed or a value was wrong.

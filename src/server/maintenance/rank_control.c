@@ -1,23 +1,22 @@
 /*
- * Stops and starts the ranks of reservations. The engines are not sent PrepShutdown: it turns off
- * exclusion in a process for good, and the reservation already prevents exclusion.
+ * Stops and starts the ranks of reservations. Engines are killed, as by dmg system stop. Upstream's
+ * engine closes its containers on SIGINT while it still takes requests, and those then fail with
+ * DER_NO_HDL. Clients repeat requests to an engine that is gone.
  */
-#include "common/log.h"
 #include "common/str.h"
 #include "control/fanout.h"
 #include "server/group/group.h"
 #include "server/maintenance/maintenance_private.h"
 #include "server/mgmt/rank_results.h"
 
-#define STOP_MS  30000 /* then the engine is killed */
-#define KILL_MS  15000
+#define STOP_MS  30000
 #define START_MS 180000
 
 #define MAY_RUN                                                                                    \
 	(SYS_MEMBERS_AVAILABLE | SYS_MEMBER_STARTING | SYS_MEMBER_STOPPING |                       \
 	 SYS_MEMBER_CHECKER_STARTED)
 
-enum step { STEP_STOP, STEP_KILL, STEP_START };
+enum step { STEP_STOP, STEP_START };
 
 struct control {
 	struct srv_maintenance *s;
@@ -48,9 +47,6 @@ on_recorded(int err, const struct fault *f, void *arg)
 
 	if (err < 0) {
 		finish(c, err, f);
-	} else if (c->step == STEP_STOP && c->fault.set) {
-		log_notice("%s; it is killed", c->fault.description);
-		run_step(c, STEP_KILL);
 	} else if (c->fault.set) {
 		finish(c, -EIO, &c->fault);
 	} else if (c->step != STEP_START && c->restart) {
@@ -83,14 +79,14 @@ on_results(const struct ctl_rank_result *results, size_t n, void *arg)
 static int
 send_step(struct control *c, const struct sys_db *db)
 {
-	static const uint64_t                    limits_ms[] = {STOP_MS, KILL_MS, START_MS};
+	static const uint64_t                    limits_ms[] = {STOP_MS, START_MS};
 	_cleanup_(freep) struct ctl_rank_target *targets =
 	    calloc(rank_set_count(&c->ranks) + 1, sizeof(*targets));
 	unsigned states = c->step == STEP_START ? ~(unsigned)SYS_MEMBER_ADMIN_EXCLUDED : MAY_RUN;
 	struct ctl_ranks_opts opts = {.op =
 					  c->step == STEP_START ? CTL_RANKS_START : CTL_RANKS_STOP,
 				      .targets     = targets,
-				      .force       = c->step == STEP_KILL,
+				      .force       = true,
 				      .deadline_ms = limits_ms[c->step],
 				      .on_done     = on_results,
 				      .arg         = c};
