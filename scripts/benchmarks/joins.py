@@ -6,7 +6,7 @@ import time
 from .bench import OURS, UPSTREAM, Bench, measures
 from .cluster import PLAINTEXT, QUICK_JOINS, RSA, Cluster
 from .process import BenchError, memory_mib, seconds_of
-from .table import samples
+from .table import Floor, samples
 
 
 @measures("ranks join, 1 replica", "ranks join again, 1 replica", "server CPU per join", "log entries, 2,048 joins",

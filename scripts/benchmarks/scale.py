@@ -59,9 +59,10 @@ class LargeSystem(Cluster):
 
     @contextmanager
     def checker(self) -> Iterator[None]:
-        self.dmg("system", "exclude", f"--ranks=1-{HOSTS},{HOSTS + 1}-{2 * HOSTS}")
-        for member in self.response("system", "query", f"--ranks={2 * HOSTS + 1}-{2 * HOSTS + 999}")["members"] or []:
-            self.dmg("system", "exclude", f"--ranks={member['rank']}")
+        ranks = [str(member["rank"]) for member in self.response("system", "query")["members"]
+                 if member["rank"] != 0 and member["state"] != "adminexcluded"]
+        for first in range(0, len(ranks), 5000):
+            self.dmg("system", "exclude", "--ranks=" + ",".join(ranks[first:first + 5000]))
         self.dmg("system", "stop", "--force", "--ranks=0")
         self.dmg("check", "enable")
         yield
@@ -78,7 +79,8 @@ def holds(bench: Bench) -> None:
     methods = [method for method in methods if method in os.environ.get("BENCH_METHODS", method).split(",")]
     checks = [method for method in methods if method.startswith("SystemCheck") and "able" not in method]
     found: list[Hold] = []
-    with LargeSystem(bench) as system:
+    system = LargeSystem(bench)
+    with system:
         system.fill(HOSTS, POOLS)
         system.largest("attributes", str(ATTRIBUTES))
         found.append(Hold(int.from_bytes(system.probe.read_bytes(), sys.byteorder) / 1e6, "filling the system"))
@@ -114,7 +116,8 @@ def command_cpu(cluster: Cluster, *args: str) -> float:
 def costs(bench: Bench, hosts: int, pools: int) -> dict[str, float]:
     port = free_port()
     refusing = ",".join(f"127.2.{i}.[1-250]:{port}" for i in range(hosts // 250))
-    with LargeSystem(bench) as system:
+    system = LargeSystem(bench)
+    with system:
         system.fill(hosts, pools)
         wait_until(300, "all pools are checked", lambda: "POOL_UNCHECKED" not in subprocess.run(
             system.dmg_argv("system", "health", "--refresh"), capture_output=True, text=True, check=False).stdout)
