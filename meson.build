@@ -116,6 +116,7 @@ rooms = [
   ['store', ['common', 'loop'], ['lmdb', 'liburing', 'threads', 'uuid']],
   ['engine', ['proto', 'common', 'loop', 'hw', 'drpc', 'fabric', 'swim', 'replica', 'poolsvc', 'telemetry', 'store', 'blockdev'], ['jansson']],
   ['client', ['proto', 'common', 'loop', 'config', 'security', 'rpc', 'drpc', 'fabric', 'control'], []],
+  ['bundle', ['common', 'config', 'security'], ['jansson']],
   ['cli', ['common'], []],
   ['show', ['common', 'cli'], []],
   ['console', ['common', 'loop', 'http', 'cli'], []],

@@ -43,6 +43,8 @@ generate_request(const struct generate_args *a)
 			"not given"),                                                              \
 	    GENERATE_OPTION(type_, member_, 'a', "access-points", CLI_STRING, access_points,       \
 			    "Same as --ms-replicas (deprecated)"),                                 \
+	    GENERATE_HARDWARE_OPTIONS(type_, member_)
+#define GENERATE_HARDWARE_OPTIONS(type_, member_)                                                  \
 	    GENERATE_OPTION(type_, member_, 'e', "num-engines", CLI_U32, req.engines,              \
 			    "Engines of a host; one a NUMA node when not given, fewer where the "  \
 			    "hardware is uneven"),                                                 \

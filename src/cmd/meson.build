@@ -3,13 +3,13 @@
 bin_dir = meson.project_build_root() / 'bin'
 bin_targets = []
 foreach p : [
-  ['dmg', ['common', 'loop', 'security', 'cli', 'show', 'console', 'control', 'support'], []],
+  ['dmg', ['common', 'config', 'bundle', 'loop', 'security', 'cli', 'show', 'console', 'control', 'support'], []],
   ['daos_engine', ['common', 'engine'], []],
   ['daos_kv', ['common', 'cli', 'show', 'client'], []],
-  ['daos_server', ['common', 'cli', 'show', 'hw', 'config', 'security', 'pbin', 'loop', 'system', 'migrate', 'storage', 'harness',
+  ['daos_server', ['common', 'bundle', 'cli', 'show', 'hw', 'config', 'security', 'pbin', 'loop', 'system', 'migrate', 'storage', 'harness',
     'support', 'server/host',
     'server/revocation', 'server/daemon'], []],
-  ['daos_agent', ['proto', 'common', 'cli', 'show', 'hw', 'config', 'security', 'support', 'agent'], []],
+  ['daos_agent', ['proto', 'common', 'bundle', 'cli', 'show', 'hw', 'config', 'security', 'support', 'agent'], []],
   ['daos_hwprobe', ['common', 'hw'], ['fabric', 'hwloc', 'jansson']],
   ['daos_server_helper', ['common', 'pbin', 'device', 'storage'], []],
 ]

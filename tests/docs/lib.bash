@@ -63,6 +63,26 @@ replicas_agree() {
 
 kv() { daos_kv -o /etc/daos/daos_kv.yml "$@"; }
 
+# Gives each host a network stack of its own, with the address 192.0.2.N on eth0. A bridge on host1 connects them.
+separate_networks() {
+	local i pid
+	ip link add br0 type bridge || skip "needs bridges"
+	ip link set br0 up
+	for i in 1 2 3 4; do
+		sed -i "s/^127.0.0.\(.\) host/192.0.2.\1 host/" "$HOSTS/host$i/etc/hosts"
+		pid=$$
+		if [ "$i" != 1 ]; then
+			read -r pid < <(unshare --net sh -c 'echo $$; exec sleep infinity >&- 2>&-')
+			echo "$pid" >"$HOSTS/host$i/run/network.pid"
+		fi
+		ip link add "port$i" type veth peer name eth0 netns "$pid"
+		ip link set "port$i" master br0 up
+		# shellcheck disable=SC2029 # the number is this side's
+		ssh "host$i" "ip link set lo up && ip address add 192.0.2.$i/24 dev eth0 && ip link set eth0 up"
+		[ "$i" = 1 ] || ssh "host$i" mount -t sysfs -o ro sysfs /sys
+	done
+}
+
 # configure N: certificates and configurations for all hosts. The first N are the replicas and the host list.
 configure() {
 	local replicas i root

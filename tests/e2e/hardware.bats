@@ -75,6 +75,15 @@ mlx5_1" ]
 	grep -q 'fabric_iface: eth9' "$H/generated.yml"
 }
 
+@test "a bundle without a template generates the engines on the host" {
+	add_interface || skip "no network of our own to add an interface to"
+	export HWLOC_XMLFILE=$TOP/tests/data/topology/two-sockets.xml
+	"$BIN/daos_server" bundle create "$H/ca" --key ec:P-256 --servers 192.0.2.9 --name lab
+	"$BIN/daos_server" bundle install "$H/ca/server.bundle" --dir "$H/etc" --owner "$(id -un)" --skip-prep -t -s -e 1 -c ethernet -p ofi+tcp
+	"$BIN/daos_server" config check -o "$H/etc/daos_server.yml"
+	[ "$(grep -c -e 'fabric_iface: eth9' -e '^name: lab' -e '^- 192.0.2.9' -e 'class: ram' "$H/etc/daos_server.yml")" = 4 ]
+}
+
 @test "a server without engines answers scans, and there is no system" {
 	add_interface || skip "no network of our own to add an interface to"
 	export HWLOC_XMLFILE=$TOP/tests/data/topology/two-sockets.xml

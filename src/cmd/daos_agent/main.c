@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "../bundle_command.h"
 #include "../local_hardware.h"
 #include "../support_options.h"
 #include "common/open_files.h"
@@ -123,6 +124,13 @@ static const struct cli_command commands[] = {
     {.path = "start",
      .help = "Serve the DAOS clients of this host (the default command)",
      .run  = start},
+    {.path = "bundle", .help = "Set up this host from a bundle", .addition = true},
+    {.path      = "bundle install",
+     .help      = "Install the certificates and the configuration of a client host",
+     .options   = bundle_client_options,
+     .words     = bundle_command_words,
+     .args_size = sizeof(struct bundle_args),
+     .run       = bundle_client_install},
     {.path = "config", .help = "Work with the configuration file", .addition = true},
     {.path = "config check",
      .help = "Report every problem of the configuration file",

@@ -16,8 +16,8 @@
 #include "security/inspect.h"
 #include "server/revocation/local.h"
 
-static int
-parse_days(const char *value, void *target, struct strbuf *why)
+int
+ds_cert_parse_days(const char *value, void *target, struct strbuf *why)
 {
 	uint32_t *days = target;
 
@@ -34,7 +34,7 @@ parse_days(const char *value, void *target, struct strbuf *why)
 	 .help       = "days of validity from now (default: 1095)",                                \
 	 .kind       = "number",                                                                   \
 	 .value_name = "N",                                                                        \
-	 .parse      = parse_days}
+	 .parse      = ds_cert_parse_days}
 
 #define OPTION_KEY                                                                                 \
 	{.long_name  = "key",                                                                      \

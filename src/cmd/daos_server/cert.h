@@ -22,3 +22,5 @@ int ds_cert_issue(struct cli_call *call, void *args, struct cli_error *e);
 int ds_cert_renew(struct cli_call *call, void *args, struct cli_error *e);
 int ds_cert_show(struct cli_call *call, void *args, struct cli_error *e);
 int ds_cert_unrevoke(struct cli_call *call, void *args, struct cli_error *e);
+/* The parser of --days; target is a uint32_t. */
+int ds_cert_parse_days(const char *value, void *target, struct strbuf *why);

@@ -103,12 +103,10 @@ describe(struct found *h, struct cfg_gen_host *ret)
 }
 
 static int
-generate(struct cli_call *call, const struct daosctl_generate_req *req,
-	 const struct cfg_gen_host *host, struct cli_error *e)
+generate(const struct daosctl_generate_req *req, const struct cfg_gen_host *host,
+	 struct cfg_server **ret, struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf notes = STRBUF_INIT;
-	_cleanup_(freep) char               *yaml  = NULL;
-	struct cfg_server                   *cfg   = NULL;
 	struct fault                         f     = FAULT_INIT;
 	int                                  r;
 
@@ -121,27 +119,37 @@ generate(struct cli_call *call, const struct daosctl_generate_req *req,
 						.tmpfs         = req->tmpfs_scm,
 						.metadata_path = req->metadata_path,
 						.ports         = req->fabric_ports},
-			 &cfg, &notes, &f);
-	if (r == 0)
-		r = cfg_server_print(cfg, &yaml);
-	(void)cfg_server_free(cfg);
+			 ret, &notes, &f);
 	if (r < 0)
 		return ds_error_from_fault(e, r, &f);
 	if (notes.len > 0)
 		cli_print_notice(strbuf_str(&notes));
-	cli_print(call, yaml);
 	return 0;
+}
+
+int
+ds_generate(struct ds_generate_args *a, struct cfg_server **ret, struct cli_error *e)
+{
+	struct daosctl_generate_req req  = generate_request(&a->generate);
+	struct found                h    = {0};
+	struct cfg_gen_host         host = {0};
+	int                         r    = find(a, &h, e);
+
+	if (r == 0)
+		r = describe(&h, &host);
+	if (r == 0)
+		r = generate(&req, &host, ret, e);
+	found_fini(&h);
+	return r;
 }
 
 int
 ds_config_generate(struct cli_call *call, void *args, struct cli_error *e)
 {
-	struct ds_generate_args    *a    = args;
-	const struct ds_globals    *g    = call->globals;
-	struct daosctl_generate_req req  = generate_request(&a->generate);
-	struct found                h    = {0};
-	struct cfg_gen_host         host = {0};
-	int                         r;
+	const struct ds_globals *g    = call->globals;
+	_cleanup_(freep) char   *yaml = NULL;
+	struct cfg_server       *cfg  = NULL;
+	int                      r;
 
 	r = log_configure(&(struct log_opts){.level = g->debug ? LOG_LEVEL_TRACE : LOG_LEVEL_NOTICE,
 					     .terminal   = true,
@@ -149,11 +157,11 @@ ds_config_generate(struct cli_call *call, void *args, struct cli_error *e)
 					     .json       = g->json_logging,
 					     .syslog     = g->syslog});
 	if (r == 0)
-		r = find(a, &h, e);
+		r = ds_generate(args, &cfg, e);
 	if (r == 0)
-		r = describe(&h, &host);
+		r = cfg_server_print(cfg, &yaml);
 	if (r == 0)
-		r = generate(call, &req, &host, e);
-	found_fini(&h);
+		cli_print(call, yaml);
+	(void)cfg_server_free(cfg);
 	return r;
 }

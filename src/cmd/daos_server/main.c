@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "bundle.h"
 #include "cert.h"
 #include "common/log.h"
 #include "common/open_files.h"
@@ -67,6 +68,21 @@ static const struct cli_command commands[] = {
      .args_size = sizeof(struct ds_forget_args),
      .run       = ds_forget,
      .addition  = true},
+    {.path = "bundle", .help = "set up hosts from one file for each role", .addition = true},
+    {.path      = "bundle create",
+     .help      = "create a CA and the bundles of servers, administrators and client hosts",
+     .options   = ds_bundle_create_options,
+     .args_size = sizeof(struct ds_bundle_create_args),
+     .run       = ds_bundle_create,
+     .words     = ds_cert_dir_words,
+     .data      = &with_json},
+    {.path      = "bundle install",
+     .help      = "install the certificates and the configuration of a server",
+     .options   = ds_bundle_install_options,
+     .args_size = sizeof(struct ds_bundle_install_args),
+     .run       = ds_bundle_install,
+     .words     = bundle_command_words,
+     .data      = &with_json},
     {.path = "cert", .help = "work with certificates", .addition = true},
     {.path      = "cert create",
      .help      = "create a CA and the certificates of server, admin and agent",

@@ -1,5 +1,7 @@
 program = executable('daos_server',
+  '../bundle_command.c',
   '../local_hardware.c',
+  'bundle.c',
   'cert.c',
   'config.c',
   'forget.c',

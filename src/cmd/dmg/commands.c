@@ -5,6 +5,7 @@
 #include "health.h"
 #include "maintenance.h"
 
+#include "../bundle_command.h"
 #include "address.h"
 #include "backup.h"
 #include "check_commands.h"
@@ -305,6 +306,15 @@ const struct cli_command dmg_commands[] = {
      .args_size = sizeof(struct dmg_device_args),
      .run       = dmg_storage_led_identify,
      .data      = &with_hosts},
+
+    {.path = "bundle", .help = "Set up this host from a bundle", .addition = true},
+    {.path      = "bundle install",
+     .help      = "Install the certificates and the configuration of an administrator",
+     .options   = bundle_admin_options,
+     .words     = bundle_command_words,
+     .args_size = sizeof(struct bundle_args),
+     .run       = bundle_admin_install,
+     .data      = &local_only},
 
     GROUP("config", "cfg", "Server configuration"),
     COMMAND("config generate", "gen", "Make a server configuration from the hardware found",

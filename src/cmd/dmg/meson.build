@@ -1,4 +1,5 @@
 program = executable('dmg',
+  '../bundle_command.c',
   'address.c',
   'attr.c',
   'backup.c',

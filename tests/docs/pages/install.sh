@@ -1,8 +1,57 @@
 # shellcheck shell=bash
+command -v clush >/dev/null || skip "needs clush"
+export prefix=/usr/local
+separate_networks
+
+# Large RSA keys take long to make. The blocks find small keys, and still make the CA and all certificates.
+small_keys() {
+	daos_server cert create --key ec:P-256 /var/lib/daos-ca >/dev/null
+	rm /var/lib/daos-ca/agent.*
+	daos_server cert create --key rsa:2048 /var/lib/daos-ca >/dev/null
+	rm -r /var/lib/daos-ca/{*.crt,clients}
+}
+
+small_keys
+block set-up-a-cluster
+[ "$(daos_kv get tank box greeting)" = hello ]
+[ "$(grep -c '^[a-z]' "$BLOCKS/set-up-a-cluster.1")" -le 8 ]
+joined 3
+eventually replicas_agree 3
+grep -x '  fabric_iface: eth0' "$HOSTS/host2/etc/daos/daos_server.yml"
+[ "$(stat -c %U:%a /etc/daos/certs/{server,agent,admin}.key | xargs)" = "daos_server:400 daos_agent:400 root:400" ]
+[ "$(cd "$HOSTS/host2" && find etc root var tmp -name '*.key' -o -name '*.bundle')" = etc/daos/certs/server.key ]
+block set-up-a-cluster 2
+printed '^kept /etc/daos/daos_server.yml'
+fails printed '^(created|replaced)'
+
+cp "$HOSTS/host4/etc/hosts" /tmp/hosts
+sed -i 's/.* host1$/127.0.1.1 host1/' "$HOSTS/host4/etc/hosts"
+fails ssh host4 daos_server bundle install - </var/lib/daos-ca/server.bundle
+[ -z "$(ls "$HOSTS/host4/etc/daos")" ]
+cp /tmp/hosts "$HOSTS/host4/etc/hosts"
+block add-a-host
+joined 4
+holds '[.HostStorage[].hosts] | join(",") | contains("4")' storage scan
+
+block replace-certificates-or-settings
+printed 'replaced /etc/daos/certs/server.crt'
+eventually dmg system health
+
+systemctl stop daos_agent
+for host in host1 host2 host3 host4; do
+	ssh "$host" systemctl stop daos_server
+done
+rm -r /etc/daos/* /var/lib/daos/scm0 /var/lib/daos-ca
+small_keys
 block 1-create-certificates-and-directories
-prefix=/usr/local block 2-write-the-configuration
-sed -i s/eth0/lo/ /etc/daos/daos_server.yml
+block 2-write-the-configuration
 block 3-start-and-format
 joined 1
 block 4-store-a-value
 value_is_intact
+
+# "More hosts": bundles extend the system that was set up by hand.
+ssh host4 'rm -r /etc/daos/* /var/lib/daos/scm0*'
+daos_server bundle create /var/lib/daos-ca --servers host1,host4 --replicas host1 --template /etc/daos/daos_server.yml
+block add-a-host
+joined 2

@@ -1,0 +1,69 @@
+/* The certificates, the key and the configuration of one role, in memory. */
+#pragma once
+
+#include <sys/types.h>
+
+#include "common/fault.h"
+#include "common/util.h"
+
+#define BUNDLE_DEFAULT_DIR "/etc/daos"
+#define BUNDLE_MAX_BYTES   (4 * MIB)
+
+enum bundle_role { BUNDLE_SERVER, BUNDLE_ADMIN, BUNDLE_CLIENT, _BUNDLE_ROLE_MAX };
+
+/* In the order of installation. */
+enum bundle_part {
+	BUNDLE_CA,
+	BUNDLE_AGENT_CERT, /* servers verify credentials with it */
+	BUNDLE_CERT,
+	BUNDLE_KEY,
+	BUNDLE_CONFIG,
+	_BUNDLE_PART_MAX
+};
+
+struct bundle_layout {
+	const char *name;    /* "server" */
+	const char *program; /* that installs it */
+	const char *user;    /* owns the key, and names the service; NULL: the caller, and none */
+	const char
+	    *paths[_BUNDLE_PART_MAX]; /* below the configuration directory; NULL: no such file */
+};
+
+struct bundle {
+	enum bundle_role role;
+	char            *texts[_BUNDLE_PART_MAX];
+};
+
+/* Reports a file or directory, and what was done with it. */
+typedef void (*bundle_report_cb)(const char *path, const char *action, void *arg);
+
+/* ---- contents.c ---- */
+
+const struct bundle_layout *bundle_layout(enum bundle_role role);
+mode_t                      bundle_part_mode(enum bundle_part part);
+/* Overwrites the texts before it frees them. */
+void bundle_fini(struct bundle *b);
+/* The same for one text; for _cleanup_. */
+void bundle_erasep(char **text);
+/* Makes the configuration name the certificates below dir instead of BUNDLE_DEFAULT_DIR. */
+int bundle_relocate(struct bundle *b, const char *dir, struct fault *f);
+
+/* ---- format.c ---- */
+
+int bundle_encode(const struct bundle *b, char **ret, struct fault *f);
+/* -EBADMSG: no bundle, a damaged one, or one of a later release. */
+int bundle_decode(const char *data, size_t len, struct bundle *ret, struct fault *f);
+/* Reads and decodes a file, or standard input for "-". */
+int bundle_read(const char *path, struct bundle *ret, struct fault *f);
+
+/* ---- check.c ---- */
+
+/* Whether the role's program would accept the certificates and the configuration. */
+int bundle_check(const struct bundle *b, struct fault *f);
+/* Only the configuration. A server's is only decoded, because a host has yet to complete it. */
+int bundle_check_config(const struct bundle *b, struct fault *f);
+struct cfg_problems;
+/* Raises the first error among the problems, and frees them. Returns err, which may be 0. */
+int bundle_config_fault(struct cfg_problems *problems, int err, struct fault *f);
+/* The text with each `from` replaced, in fresh memory; NULL without memory. */
+char *bundle_replace(const char *text, const char *from, const char *to);

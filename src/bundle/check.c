@@ -1,0 +1,135 @@
+/* Loads a bundle's files with the code of its program. They are files in memory, not on a disk. */
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+
+#include "bundle/bundle.h"
+#include "common/safe_path.h"
+#include "common/str.h"
+#include "config/agent.h"
+#include "security/inspect.h"
+#include "security/security.h"
+
+struct memory_files {
+	int  fds[BUNDLE_CONFIG];
+	char paths[BUNDLE_CONFIG][PATH_OF_FD_MAX];
+};
+
+static void
+memory_files_fini(struct memory_files *m)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(m->fds); i++)
+		closep(&m->fds[i]);
+}
+
+static int
+open_files(const struct bundle *b, struct memory_files *m)
+{
+	for (enum bundle_part i = 0; i < BUNDLE_CONFIG; i++) {
+		const char *text = b->texts[i] != NULL ? b->texts[i] : "";
+
+		m->fds[i] = memfd_create("bundle", MFD_CLOEXEC);
+		if (m->fds[i] < 0 || write(m->fds[i], text, strlen(text)) < 0 ||
+		    fchmod(m->fds[i], bundle_part_mode(i)) < 0)
+			return -errno;
+		(void)path_of_fd(m->fds[i], m->paths[i]);
+	}
+	return 0;
+}
+
+/* Puts the bundle's names in place of the descriptors. Later ones go first: 10 starts like 1. */
+static int
+rename_fault(const struct bundle *b, const struct memory_files *m, int err, struct fault *f)
+{
+	char *text = strdup(f->description);
+
+	for (size_t i = BUNDLE_CONFIG; text != NULL && i-- > 0;) {
+		_cleanup_(freep) char *old = text;
+
+		text = bundle_replace(old, m->paths[i], bundle_layout(b->role)->paths[i] ?: "");
+	}
+	(void)fault_plain(f, err, "%s", text != NULL ? text : "out of memory");
+	free(text);
+	fault_resolve(f,
+		      "check this host's clock. Then, where the CA is: daos_server cert show DIR, "
+		      "and create the bundles again");
+	return err;
+}
+
+static void
+ignore_certificate(const char *path, const struct sec_cert_info *info, void *arg)
+{
+}
+
+static int
+check_certificates(const struct bundle *b, struct fault *f)
+{
+	static const enum sec_role roles[]                   = {[BUNDLE_SERVER] = SEC_ROLE_SERVER,
+								[BUNDLE_ADMIN]  = SEC_ROLE_ADMIN,
+								[BUNDLE_CLIENT] = SEC_ROLE_AGENT};
+	_cleanup_(memory_files_fini) struct memory_files m   = {{-EBADF, -EBADF, -EBADF, -EBADF},
+								{""}};
+	struct cfg_transport                             t   = {.ca_cert = m.paths[BUNDLE_CA],
+								.cert    = m.paths[BUNDLE_CERT],
+								.key     = m.paths[BUNDLE_KEY]};
+	struct sec_tls                                  *tls = NULL;
+	int                                              r   = open_files(b, &m);
+
+	if (r < 0)
+		return fault_plain(f, r, "cannot check the certificates: %s", strerror(-r));
+	r = sec_tls_load(&t, roles[b->role], &tls, f);
+	(void)sec_tls_free(tls);
+	if (r == 0 && b->texts[BUNDLE_AGENT_CERT] != NULL)
+		r = sec_inspect_file(m.paths[BUNDLE_AGENT_CERT], ignore_certificate, NULL, f);
+	return r < 0 ? rename_fault(b, &m, r, f) : 0;
+}
+
+int
+bundle_config_fault(struct cfg_problems *problems, int err, struct fault *f)
+{
+	struct fault           first = FAULT_INIT;
+	_cleanup_(freep) char *text  = err < 0 ? cfg_problems_summary(problems, &first) : NULL;
+
+	cfg_problems_fini(problems);
+	if (err == 0)
+		return 0;
+	(void)fault_plain(f, err, "%s", text != NULL ? text : strerror(-err));
+	if (fault_has_resolution(&first))
+		fault_resolve(f, "%s", first.resolution);
+	return err;
+}
+
+int
+bundle_check_config(const struct bundle *b, struct fault *f)
+{
+	const char         *name     = bundle_layout(b->role)->paths[BUNDLE_CONFIG];
+	const char         *text     = b->texts[BUNDLE_CONFIG];
+	struct cfg_problems problems = CFG_PROBLEMS_INIT;
+	struct cfg_server  *server   = NULL;
+	struct cfg_control *control  = NULL;
+	struct cfg_agent   *agent    = NULL;
+	int                 r;
+
+	if (b->role == BUNDLE_SERVER)
+		r = cfg_server_load_text(name, text, strlen(text), &server, &problems);
+	else if (b->role == BUNDLE_ADMIN)
+		r = cfg_control_load_text(name, text, strlen(text), &control, &problems);
+	else
+		r = cfg_agent_load_text(name, text, strlen(text), &agent, &problems);
+	(void)cfg_server_free(server);
+	(void)cfg_control_free(control);
+	(void)cfg_agent_free(agent);
+	return bundle_config_fault(&problems, r, f);
+}
+
+int
+bundle_check(const struct bundle *b, struct fault *f)
+{
+	for (enum bundle_part i = 0; i < BUNDLE_KEY; i++)
+		if (b->texts[i] != NULL && strstr(b->texts[i], "PRIVATE KEY-----") != NULL)
+			return fault_plain(
+			    f, -EINVAL, "%s also holds a private key; move the key to its own file",
+			    bundle_layout(b->role)->paths[i]);
+	return check_certificates(b, f) ?: bundle_check_config(b, f);
+}

@@ -1,0 +1,86 @@
+/* What the bundle of each role holds, and where its files belong. */
+#include <string.h>
+
+#include "bundle/bundle.h"
+#include "common/str.h"
+
+/* These need no quoting in YAML. */
+#define PATH_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._+@-"
+
+static const struct bundle_layout layouts[_BUNDLE_ROLE_MAX] = {
+    [BUNDLE_SERVER] = {"server",
+		       "daos_server",
+		       "daos_server",
+		       {"certs/daosCA.crt", "certs/clients/agent.crt", "certs/server.crt",
+			"certs/server.key", "daos_server.yml"}},
+    [BUNDLE_ADMIN]  = {"admin",
+		       "dmg",
+		       NULL,
+		       {"certs/daosCA.crt", NULL, "certs/admin.crt", "certs/admin.key",
+			"daos_control.yml"}},
+    [BUNDLE_CLIENT] = {"client",
+		       "daos_agent",
+		       "daos_agent",
+		       {"certs/daosCA.crt", NULL, "certs/agent.crt", "certs/agent.key",
+			"daos_agent.yml"}},
+};
+
+const struct bundle_layout *
+bundle_layout(enum bundle_role role)
+{
+	return &layouts[role];
+}
+
+mode_t
+bundle_part_mode(enum bundle_part part)
+{
+	return part == BUNDLE_KEY ? 0400 : 0644;
+}
+
+void
+bundle_erasep(char **text)
+{
+	if (*text != NULL)
+		explicit_bzero(*text, strlen(*text));
+	free(TAKE_PTR(*text));
+}
+
+void
+bundle_fini(struct bundle *b)
+{
+	for (size_t i = 0; i < _BUNDLE_PART_MAX; i++)
+		bundle_erasep(&b->texts[i]);
+}
+
+char *
+bundle_replace(const char *text, const char *from, const char *to)
+{
+	struct strbuf out = STRBUF_INIT;
+
+	for (const char *at; (at = strstr(text, from)) != NULL; text = at + strlen(from)) {
+		strbuf_add_len(&out, text, (size_t)(at - text));
+		strbuf_add(&out, to);
+	}
+	strbuf_add(&out, text);
+	return strbuf_take(&out);
+}
+
+int
+bundle_relocate(struct bundle *b, const char *dir, struct fault *f)
+{
+	_cleanup_(freep) char *certs = str_format("%s/certs/", dir);
+	char                  *text;
+
+	if (dir[0] != '/' || dir[strspn(dir, PATH_CHARS)] != '\0')
+		return fault_plain(f, -EINVAL,
+				   "the directory must be an absolute path of letters, digits and "
+				   "the characters /._+@-");
+	text = certs != NULL
+		   ? bundle_replace(b->texts[BUNDLE_CONFIG], BUNDLE_DEFAULT_DIR "/certs/", certs)
+		   : NULL;
+	if (text == NULL)
+		return fault_plain(f, -ENOMEM, "out of memory");
+	free(b->texts[BUNDLE_CONFIG]);
+	b->texts[BUNDLE_CONFIG] = text;
+	return 0;
+}

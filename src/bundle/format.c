@@ -1,0 +1,154 @@
+/*
+ * A bundle as a file: {"daos_bundle": 1, "role": NAME, "files": {PATH: TEXT}, "crc32c": N}. The
+ * checksum covers the texts in the order of the role's layout, each with its terminating NUL.
+ */
+#include <string.h>
+
+#include <jansson.h>
+
+#include "bundle/bundle.h"
+#include "common/crc.h"
+#include "common/fs.h"
+#include "common/str.h"
+
+#define VERSION 1
+
+static uint32_t
+checksum(const struct bundle *b)
+{
+	uint32_t crc = 0;
+
+	for (size_t i = 0; i < _BUNDLE_PART_MAX; i++)
+		if (b->texts[i] != NULL)
+			crc = crc32c(crc, b->texts[i], strlen(b->texts[i]) + 1);
+	return crc;
+}
+
+int
+bundle_encode(const struct bundle *b, char **ret, struct fault *f)
+{
+	const struct bundle_layout *layout = bundle_layout(b->role);
+	json_auto_t                *files  = json_object();
+	json_auto_t                *root   = NULL;
+	char                       *text;
+
+	for (size_t i = 0; files != NULL && i < _BUNDLE_PART_MAX; i++)
+		if (layout->paths[i] != NULL &&
+		    json_object_set_new(files, layout->paths[i], json_string(b->texts[i])) != 0)
+			return fault_plain(f, -EINVAL, "%s is not UTF-8 text", layout->paths[i]);
+	root = json_pack("{si ss sO sI}", "daos_bundle", VERSION, "role", layout->name, "files",
+			 files, "crc32c", (json_int_t)checksum(b));
+	text = root != NULL ? json_dumps(root, JSON_INDENT(1)) : NULL;
+	if (text == NULL)
+		return fault_plain(f, -ENOMEM, "out of memory");
+	*ret = text;
+	return 0;
+}
+
+static int
+damaged(struct fault *f, const char *why)
+{
+	int r = fault_plain(f, -EBADMSG, "not a bundle, or a damaged one: %s", why);
+
+	fault_resolve(f, "copy the file that daos_server bundle create wrote again");
+	return r;
+}
+
+static int
+take_files(const json_t *files, struct bundle *b, struct fault *f)
+{
+	const struct bundle_layout *layout = bundle_layout(b->role);
+	size_t                      n      = 0;
+
+	for (size_t i = 0; i < _BUNDLE_PART_MAX; i++) {
+		const char *text;
+
+		if (layout->paths[i] == NULL)
+			continue;
+		text = json_string_value(json_object_get(files, layout->paths[i]));
+		if (text == NULL)
+			return damaged(f, "a file is missing");
+		b->texts[i] = strdup(text);
+		if (b->texts[i] == NULL)
+			return fault_plain(f, -ENOMEM, "out of memory");
+		n++;
+	}
+	return n == json_object_size(files) ? 0 : damaged(f, "it has an unknown file");
+}
+
+int
+bundle_decode(const char *data, size_t len, struct bundle *ret, struct fault *f)
+{
+	_cleanup_(bundle_fini) struct bundle b = {0};
+	/* The parser's own error text is not used: it could quote a key. */
+	json_auto_t *root    = json_loadb(data, len, JSON_REJECT_DUPLICATES, NULL);
+	json_int_t   version = json_integer_value(json_object_get(root, "daos_bundle"));
+	const char  *role    = json_string_value(json_object_get(root, "role"));
+	int          r;
+
+	if (root == NULL)
+		return damaged(f, len == 0 ? "it is empty" : "it is cut short, or not JSON");
+	if (version > VERSION)
+		return fault_plain(
+		    f, -EBADMSG, "a later release has made this bundle; install that release here");
+	if (version != VERSION || role == NULL)
+		return damaged(f, "it has no version or no role");
+	while (!str_eq(role, bundle_layout(b.role)->name)) {
+		if (b.role + 1 == _BUNDLE_ROLE_MAX)
+			return damaged(f, "its role is unknown");
+		b.role++;
+	}
+	r = take_files(json_object_get(root, "files"), &b, f);
+	if (r < 0)
+		return r;
+	if (json_integer_value(json_object_get(root, "crc32c")) != checksum(&b))
+		return damaged(f, "its checksum is wrong");
+	*ret = b;
+	b    = (struct bundle){0};
+	return 0;
+}
+
+/* Standard input may be a socket, which cannot be opened by a path. Returns the length. */
+static ssize_t
+read_all(int fd, char *data, size_t size)
+{
+	size_t len = 0;
+
+	while (len < size) {
+		ssize_t n = read(fd, data + len, size - len);
+
+		if (n == 0)
+			return (ssize_t)len;
+		if (n < 0 && errno != EINTR)
+			return -errno;
+		len += (size_t)MAX(n, 0);
+	}
+	return -EFBIG;
+}
+
+int
+bundle_read(const char *path, struct bundle *ret, struct fault *f)
+{
+	bool                           is_input = str_eq(path, "-");
+	_cleanup_(bundle_erasep) char *data     = NULL;
+	ssize_t                        len      = 0;
+	int                            r;
+
+	if (is_input && isatty(STDIN_FILENO))
+		return fault_plain(f, -EINVAL,
+				   "standard input is a terminal; redirect it from the bundle");
+	if (is_input) {
+		data = calloc(1, BUNDLE_MAX_BYTES + 1);
+		len  = data != NULL ? read_all(STDIN_FILENO, data, BUNDLE_MAX_BYTES) : -ENOMEM;
+	} else {
+		size_t size = 0;
+
+		r   = fs_read_file(path, BUNDLE_MAX_BYTES, &data, &size);
+		len = r < 0 ? r : (ssize_t)size;
+	}
+	r = len < 0 ? fault_plain(f, (int)len, "%s", strerror((int)-len))
+		    : bundle_decode(data, (size_t)len, ret, f);
+	if (r < 0)
+		fault_wrap(f, "%s", is_input ? "standard input" : path);
+	return r;
+}

@@ -1,0 +1,316 @@
+/*
+ * First decides what happens to each file, then writes. Files are never changed in place, and links
+ * of other users are not followed, because a service's user may own one of the directories.
+ */
+#include "bundle/install.h"
+
+#include <fcntl.h>
+#include <pwd.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "common/file_replace.h"
+#include "common/fs.h"
+#include "common/safe_path.h"
+#include "common/str.h"
+
+#define BACKUPS_MAX 1000
+
+enum action { KEEP, CREATE, CORRECT, REPLACE };
+
+static const char *const action_names[] = {"kept", "created", "corrected", "replaced"};
+
+struct owner {
+	uid_t uid;
+	gid_t gid;
+};
+
+struct target {
+	char        *path; /* NULL: the role has no such file */
+	char        *old;  /* its present text */
+	size_t       old_len;
+	mode_t       old_mode;
+	struct owner owner;
+	enum action  action;
+};
+
+struct plan {
+	const struct bundle              *bundle;
+	const struct bundle_install_opts *opts;
+	struct owner                      service;
+	struct target                     targets[_BUNDLE_PART_MAX];
+};
+
+static void
+plan_fini(struct plan *p)
+{
+	for (size_t i = 0; i < _BUNDLE_PART_MAX; i++) {
+		free(p->targets[i].path);
+		bundle_erasep(&p->targets[i].old);
+	}
+}
+
+static int
+path_fault(struct fault *f, int err, const char *verb, const char *path)
+{
+	(void)fault_plain(f, err, "cannot %s %s: %s", verb, path, path_strerror(err));
+	if (err == -EACCES)
+		fault_resolve(f,
+			      "run the command as root, or name a directory of yours with --dir");
+	return err;
+}
+
+/* ---- the plan ---- */
+
+static int
+find_owner(struct plan *p, struct fault *f)
+{
+	const char          *name = p->opts->owner;
+	const struct passwd *user;
+
+	p->service = (struct owner){geteuid(), getegid()};
+	if (name == NULL && geteuid() == 0)
+		name = bundle_layout(p->bundle->role)->user;
+	if (name == NULL)
+		return 0;
+	user = getpwnam(name);
+	if (user == NULL) {
+		(void)fault_plain(f, -ENOENT, "this host has no user %s to own the key", name);
+		fault_resolve(f, "install the package, which creates the user, or give --owner");
+		return -ENOENT;
+	}
+	if (geteuid() != 0 && user->pw_uid != geteuid())
+		return fault_plain(f, -EPERM, "only root can give the key to %s", name);
+	if (geteuid() == 0)
+		p->service = (struct owner){user->pw_uid, user->pw_gid};
+	return 0;
+}
+
+/* Whether the nearest directory that exists above the path takes new entries. */
+static int
+check_writable(const char *path, struct fault *f)
+{
+	_cleanup_(freep) char *dir = strdup(path);
+	_cleanup_(closep) int  fd  = -ENOENT;
+	char                   via[PATH_OF_FD_MAX];
+	struct stat            st;
+
+	if (dir == NULL)
+		return -ENOMEM;
+	for (char *slash; fd == -ENOENT && (slash = strrchr(dir, '/')) != NULL;) {
+		*slash = '\0';
+		fd     = path_resolve(dir[0] != '\0' ? dir : "/", PATH_OWN_LINKS);
+	}
+	if (fd < 0)
+		return path_fault(f, fd, "write", path);
+	if (fstat(fd, &st) == 0 && !S_ISDIR(st.st_mode))
+		return path_fault(f, -ENOTDIR, "write", path);
+	if (faccessat(AT_FDCWD, path_of_fd(fd, via), W_OK | X_OK, AT_EACCESS) < 0)
+		return path_fault(f, -errno, "write", path);
+	return 0;
+}
+
+static int
+choose_action(const struct plan *p, enum bundle_part part, struct target *t, struct fault *f)
+{
+	const char           *text = p->bundle->texts[part];
+	_cleanup_(closep) int fd   = path_open_regular(t->path, PATH_OWN_LINKS);
+	char                  via[PATH_OF_FD_MAX];
+	struct stat           st;
+	int                   r;
+
+	if (fd == -ENOENT && lstat(t->path, &st) < 0) {
+		t->action = CREATE;
+		return 0;
+	}
+	if (fd < 0 || fstat(fd, &st) < 0) {
+		r = path_fault(f, fd < 0 ? fd : -errno, "read", t->path);
+		if (r != -EACCES)
+			fault_resolve(f, "move it away, and repeat the command");
+		return r;
+	}
+	r = fs_read_file(path_of_fd(fd, via), BUNDLE_MAX_BYTES, &t->old, &t->old_len);
+	if (r < 0)
+		return path_fault(f, r, "read", t->path);
+	t->old_mode = st.st_mode & 07777;
+	if (part == BUNDLE_CONFIG && p->opts->keep_config)
+		t->action = KEEP;
+	else if (t->old_len != strlen(text) || !str_eq(t->old, text))
+		t->action = REPLACE;
+	else if (part != BUNDLE_CONFIG &&
+		 (st.st_uid != t->owner.uid || t->old_mode != bundle_part_mode(part)))
+		t->action = CORRECT;
+	return 0;
+}
+
+static int
+check_conflicts(const struct plan *p, struct fault *f)
+{
+	_cleanup_(strbuf_fini) struct strbuf list = STRBUF_INIT;
+
+	for (size_t i = 0; !p->opts->force && i < _BUNDLE_PART_MAX; i++)
+		if (p->targets[i].action == REPLACE)
+			strbuf_addf(&list, "%s%s", list.len > 0 ? ", " : "", p->targets[i].path);
+	if (list.len == 0)
+		return strbuf_error(&list);
+	(void)fault_plain(f, -EEXIST,
+			  "nothing was installed, because these files differ from the bundle's: %s",
+			  strbuf_str(&list));
+	fault_resolve(f, "%s--force replaces them%s",
+		      p->targets[BUNDLE_CA].action == REPLACE
+			  ? "the CA differs, so this host may belong to another system; "
+			  : "",
+		      p->targets[BUNDLE_CONFIG].action == REPLACE
+			  ? ", and --keep-config leaves the configuration as it is"
+			  : "");
+	return -EEXIST;
+}
+
+static int
+make_plan(struct plan *p, struct fault *f)
+{
+	const struct bundle_install_opts *opts = p->opts;
+	int                               r    = find_owner(p, f);
+
+	for (enum bundle_part i = 0; r == 0 && i < _BUNDLE_PART_MAX; i++) {
+		const char    *name = bundle_layout(p->bundle->role)->paths[i];
+		struct target *t    = &p->targets[i];
+
+		if (name == NULL)
+			continue;
+		t->owner = i == BUNDLE_KEY ? p->service : (struct owner){geteuid(), getegid()};
+		t->path  = fs_join(opts->dir, name);
+		r        = t->path != NULL ? choose_action(p, i, t, f) : -ENOMEM;
+		if (r == 0 && t->action != KEEP)
+			r = check_writable(t->path, f);
+	}
+	for (size_t i = 0; r == 0 && i < opts->n_data_dirs; i++)
+		if (!fs_is_dir(opts->data_dirs[i]))
+			r = fs_exists(opts->data_dirs[i])
+				? path_fault(f, -ENOTDIR, "use", opts->data_dirs[i])
+				: check_writable(opts->data_dirs[i], f);
+	if (r == 0)
+		r = check_conflicts(p, f);
+	if (r == 0 && opts->check_host != NULL && p->targets[BUNDLE_CONFIG].action != KEEP)
+		r = opts->check_host(opts->arg, f);
+	return r;
+}
+
+/* ---- writing ---- */
+
+/* An existing directory stays as it is. owner may be NULL. */
+static int
+make_dir(const char *path, const struct owner *owner)
+{
+	const char           *name   = NULL;
+	_cleanup_(closep) int parent = -EBADF, fd = -EBADF;
+
+	if (fs_is_dir(path))
+		return 0;
+	parent = path_resolve_parent(path, PATH_OWN_LINKS, &name);
+	if (parent < 0)
+		return parent;
+	if (mkdirat(parent, name, 0700) < 0)
+		return -errno;
+	fd = openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (fd < 0 || (owner != NULL && fchown(fd, owner->uid, owner->gid) < 0) ||
+	    fchmod(fd, owner != NULL ? 0750 : 0755) < 0)
+		return -errno;
+	return 0;
+}
+
+static int
+make_parents(const char *path)
+{
+	_cleanup_(freep) char *dir = strdup(path);
+	int                    r   = dir != NULL ? 0 : -ENOMEM;
+
+	for (char *slash = dir; r == 0 && (slash = strchr(slash + 1, '/')) != NULL;) {
+		*slash = '\0';
+		r      = make_dir(dir, NULL);
+		*slash = '/';
+	}
+	return r;
+}
+
+static int
+set_owner(int fd, void *arg)
+{
+	const struct owner *owner = arg;
+
+	return fchown(fd, owner->uid, owner->gid) == 0 ? 0 : -errno;
+}
+
+static int
+write_file(const char *path, const char *text, size_t len, struct file_replace_opts opts)
+{
+	const char           *name = NULL;
+	int                   r    = make_parents(path);
+	_cleanup_(closep) int dir  = r < 0 ? r : path_resolve_parent(path, PATH_OWN_LINKS, &name);
+
+	opts.shared_dir = true;
+	return dir < 0 ? dir : file_replace(dir, name, text, len, &opts);
+}
+
+static int
+save_config(const struct plan *p, const struct target *t, struct fault *f)
+{
+	int r = -EEXIST;
+
+	for (unsigned i = 1; r == -EEXIST && i <= BACKUPS_MAX; i++) {
+		_cleanup_(freep) char *path = str_format("%s.old-%u", t->path, i);
+
+		if (path == NULL)
+			return -ENOMEM;
+		r = write_file(
+		    path, t->old, t->old_len,
+		    (struct file_replace_opts){.mode = t->old_mode & 0666, .keep_existing = true});
+		if (r == 0)
+			p->opts->cb(path, "saved", p->opts->arg);
+	}
+	return r < 0 ? path_fault(f, r, "save", t->path) : 0;
+}
+
+static int
+install_part(struct plan *p, enum bundle_part part, struct fault *f)
+{
+	struct target *t    = &p->targets[part];
+	const char    *text = p->bundle->texts[part];
+	int            r = part == BUNDLE_CONFIG && t->action == REPLACE ? save_config(p, t, f) : 0;
+
+	if (r < 0)
+		return r;
+	r = write_file(t->path, text, strlen(text),
+		       (struct file_replace_opts){.mode          = bundle_part_mode(part),
+						  .keep_existing = t->action == CREATE,
+						  .prepare       = set_owner,
+						  .arg           = &t->owner});
+	return r < 0 ? path_fault(f, r, "write", t->path) : 0;
+}
+
+int
+bundle_install(const struct bundle *b, const struct bundle_install_opts *opts, struct fault *f)
+{
+	_cleanup_(plan_fini) struct plan p = {.bundle = b, .opts = opts};
+	int                              r = make_plan(&p, f);
+
+	for (size_t i = 0; r == 0 && i < opts->n_data_dirs; i++) {
+		const char *dir = opts->data_dirs[i];
+
+		if (fs_is_dir(dir))
+			continue;
+		r = opts->dry_run ? 0 : make_parents(dir) ?: make_dir(dir, &p.service);
+		if (r < 0)
+			return path_fault(f, r, "create", dir);
+		opts->cb(dir, action_names[CREATE], opts->arg);
+	}
+	for (enum bundle_part i = 0; r == 0 && i < _BUNDLE_PART_MAX; i++) {
+		const struct target *t = &p.targets[i];
+
+		if (t->action != KEEP && !opts->dry_run)
+			r = install_part(&p, i, f);
+		if (r == 0 && t->path != NULL)
+			opts->cb(t->path, action_names[t->action], opts->arg);
+	}
+	return r;
+}

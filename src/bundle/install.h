@@ -1,0 +1,25 @@
+/* Puts the files of a checked bundle in place. */
+#pragma once
+
+#include "bundle/bundle.h"
+
+struct bundle_install_opts {
+	const char *dir;   /* absolute */
+	const char *owner; /* of the key; NULL: the role's user if root installs, else the caller */
+	bool        force; /* replace files that differ */
+	bool        keep_config; /* leave an existing configuration as it is */
+	bool        dry_run;
+	/* Directories to create for the owner if they are missing. */
+	char *const *data_dirs;
+	size_t       n_data_dirs;
+	/* Optional: the last check, made only if the configuration is going to be written. */
+	int (*check_host)(void *arg, struct fault *f);
+	bundle_report_cb cb;
+	void            *arg;
+};
+
+/*
+ * Reports each file as "created", "replaced", "corrected" (its owner or mode) or "kept". A replaced
+ * configuration is "saved" under another name. -EEXIST: files differ. Nothing is written then.
+ */
+int bundle_install(const struct bundle *b, const struct bundle_install_opts *opts, struct fault *f);

@@ -1,0 +1,154 @@
+/* Changes a loaded server configuration. Callers print it with cfg_server_print(). */
+#include "bundle/server_config.h"
+
+#include <ifaddrs.h>
+#include <net/if.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/str.h"
+
+void
+bundle_server_freep(struct cfg_server **cfg)
+{
+	*cfg = cfg_server_free(*cfg);
+}
+
+int
+bundle_server_parse(const char *name, const char *text, struct cfg_server **ret, struct fault *f)
+{
+	struct cfg_problems problems = CFG_PROBLEMS_INIT;
+
+	return bundle_config_fault(
+	    &problems, cfg_server_load_text(name, text, strlen(text), ret, &problems), f);
+}
+
+int
+bundle_server_validate(const char *name, const char *text, struct cfg_server **ret, struct fault *f)
+{
+	_cleanup_(bundle_server_freep) struct cfg_server *cfg      = NULL;
+	struct cfg_problems                               problems = CFG_PROBLEMS_INIT;
+	int r = cfg_server_load_text(name, text, strlen(text), &cfg, &problems);
+
+	if (r == 0)
+		r = cfg_server_validate(cfg, &problems);
+	if (r == 0 && ret != NULL)
+		*ret = TAKE_PTR(cfg);
+	return bundle_config_fault(&problems, r, f);
+}
+
+/* ---- the system's settings ---- */
+
+bool
+bundle_server_same_system(const struct cfg_server *a, const struct cfg_server *b)
+{
+	const struct cfg_transport *x = &a->transport_config, *y = &b->transport_config;
+	bool                        same = str_eq(a->name, b->name) && a->port == b->port &&
+		    a->mgmt_svc_replicas.n == b->mgmt_svc_replicas.n &&
+		    x->allow_insecure == y->allow_insecure && str_eq(x->ca_cert, y->ca_cert) &&
+		    str_eq(x->cert, y->cert) && str_eq(x->key, y->key) &&
+		    str_eq(x->client_cert_dir, y->client_cert_dir);
+
+	for (size_t i = 0; same && i < a->mgmt_svc_replicas.n; i++)
+		same = str_eq(a->mgmt_svc_replicas.v[i], b->mgmt_svc_replicas.v[i]);
+	return same;
+}
+
+static int
+set_text(char **field, const char *value)
+{
+	char *copy = strdup(value != NULL ? value : "");
+
+	if (copy == NULL)
+		return -ENOMEM;
+	free(*field);
+	*field = copy;
+	return 0;
+}
+
+int
+bundle_server_set_system(struct cfg_server *cfg, const struct cfg_server *system)
+{
+	struct cfg_transport       *to   = &cfg->transport_config;
+	const struct cfg_transport *from = &system->transport_config;
+	int                         r    = set_text(&cfg->name, system->name);
+
+	cfg->port          = system->port;
+	to->allow_insecure = from->allow_insecure;
+	r                  = r ?: set_text(&to->ca_cert, from->ca_cert);
+	r                  = r ?: set_text(&to->cert, from->cert);
+	r                  = r ?: set_text(&to->key, from->key);
+	r                  = r ?: set_text(&to->client_cert_dir, from->client_cert_dir);
+	cfg_list_fini(&cfg->mgmt_svc_replicas);
+	cfg_list_fini(&cfg->access_points);
+	for (size_t i = 0; r == 0 && i < system->mgmt_svc_replicas.n; i++)
+		r = cfg_list_add(&cfg->mgmt_svc_replicas, system->mgmt_svc_replicas.v[i]);
+	return r;
+}
+
+/* ---- the fabric interface ---- */
+
+/* Connecting a datagram socket only looks up the route. No packet is sent. */
+static int
+find_source_address(const char *host, struct sockaddr_in *ret, struct fault *f)
+{
+	const struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_DGRAM};
+	_cleanup_(closep) int fd    = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct addrinfo      *found = NULL;
+	socklen_t             len   = sizeof(*ret);
+	int                   r     = getaddrinfo(host, "1", &hints, &found);
+
+	if (r != 0)
+		return fault_plain(f, -ENOENT, "cannot resolve the replica %s: %s", host,
+				   gai_strerror(r));
+	if (fd < 0 || connect(fd, found->ai_addr, found->ai_addrlen) < 0 ||
+	    getsockname(fd, (struct sockaddr *)ret, &len) < 0)
+		r = fault_plain(f, -errno, "no route to the replica %s: %s", host, strerror(errno));
+	freeaddrinfo(found);
+	return r;
+}
+
+static int
+find_iface(const char *replica, char ret[IF_NAMESIZE], struct fault *f)
+{
+	_cleanup_(freep) char *host   = strndup(replica, strcspn(replica, ":"));
+	struct sockaddr_in     source = {0};
+	struct ifaddrs        *list   = NULL;
+	int                    r = host != NULL ? find_source_address(host, &source, f) : -ENOMEM;
+
+	if (r == 0 && getifaddrs(&list) < 0)
+		r = fault_plain(f, -errno, "cannot list the interfaces: %s", strerror(errno));
+	for (const struct ifaddrs *i = list; i != NULL; i = i->ifa_next)
+		if (i->ifa_addr != NULL && i->ifa_addr->sa_family == AF_INET &&
+		    ((const struct sockaddr_in *)i->ifa_addr)->sin_addr.s_addr ==
+			source.sin_addr.s_addr)
+			(void)snprintf(ret, IF_NAMESIZE, "%s", i->ifa_name);
+	freeifaddrs(list);
+	if (r == 0 && ret[0] == '\0')
+		r = fault_plain(f, -ENODEV, "no interface leads to the replica %s", host);
+	if (r < 0)
+		fault_resolve(f, "correct /etc/hosts, DNS or the network, or set fabric_iface in "
+				 "the template");
+	return r;
+}
+
+int
+bundle_server_set_iface(struct cfg_server *cfg, const char *iface, struct fault *f)
+{
+	char found[IF_NAMESIZE] = "";
+	int  r                  = 0;
+
+	for (size_t i = 0; r == 0 && i < cfg->n_engines; i++) {
+		char **field = &cfg->engines[i].fabric.fabric_iface;
+
+		if (!str_empty(*field) || cfg->mgmt_svc_replicas.n == 0)
+			continue;
+		if (iface == NULL && found[0] == '\0')
+			r = find_iface(cfg->mgmt_svc_replicas.v[0], found, f);
+		if (r == 0)
+			r = set_text(field, iface != NULL ? iface : found);
+	}
+	return r;
+}

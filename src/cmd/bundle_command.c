@@ -1,0 +1,236 @@
+/* The options and the output of `bundle install`, and the start of the service. */
+#include "bundle_command.h"
+
+#include <spawn.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+
+#include "cli/json.h"
+#include "common/escape.h"
+#include "common/fs.h"
+#include "config/agent.h"
+
+const struct cli_word bundle_command_words[] = {
+    {.name     = "FILE",
+     .offset   = offsetof(struct bundle_args, file),
+     .required = true,
+     .help     = "The bundle, or - for standard input"},
+    {0},
+};
+const struct cli_option bundle_admin_options[]  = {BUNDLE_INSTALL_OPTIONS, CLI_OPTIONS_END};
+const struct cli_option bundle_client_options[] = {BUNDLE_INSTALL_OPTIONS, BUNDLE_START_OPTION,
+						   CLI_OPTIONS_END};
+
+int
+bundle_command_fail(struct cli_error *e, int err, const struct fault *f)
+{
+	(void)cli_error_set(e, err, "%s", f->set ? f->description : strerror(-err));
+	if (f->set && fault_has_resolution(f)) {
+		free(e->resolution);
+		e->resolution = strdup(f->resolution);
+	}
+	return err;
+}
+
+/* ---- output ---- */
+
+void
+bundle_listing_add(const char *path, const char *action, void *listing)
+{
+	struct bundle_listing *l    = listing;
+	struct bundle_file     file = {strdup(path), action};
+
+	if (file.path == NULL || vec_push(&l->files, file) < 0) {
+		free(file.path);
+		l->error = -ENOMEM;
+	}
+}
+
+static void
+write_listing(struct cli_json *j, const void *data)
+{
+	const struct bundle_listing *l = data;
+
+	cli_json_object(j);
+	cli_json_set_bool(j, "dry_run", l->dry_run);
+	cli_json_key(j, "files");
+	cli_json_array(j);
+	vec_foreach (&l->files, file) {
+		cli_json_object(j);
+		cli_json_set_string(j, "path", file->path);
+		cli_json_set_string(j, "action", file->action);
+		cli_json_object_end(j);
+	}
+	cli_json_array_end(j);
+	cli_json_object_end(j);
+}
+
+int
+bundle_listing_finish(struct bundle_listing *l, struct cli_call *call, int err,
+		      const struct fault *f, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	int                                  r   = err < 0 ? err : l->error;
+
+	if (r < 0)
+		(void)bundle_command_fail(e, r, f);
+	vec_foreach (&l->files, file)
+		escape_addf(&out, "%s%s %s\n", l->dry_run ? "would be " : "", file->action,
+			    file->path);
+	if (l->files.n > 0) {
+		cli_print(call, strbuf_str(&out));
+		cli_print_envelope(call, write_listing, l, r < 0 ? e : NULL);
+	}
+	vec_foreach (&l->files, file)
+		free(file->path);
+	vec_fini(&l->files);
+	return r;
+}
+
+static void _printf_(1, 2) notice(const char *format, ...)
+{
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	va_list                              ap;
+
+	va_start(ap, format);
+	strbuf_vaddf(&text, format, ap);
+	va_end(ap);
+	cli_print_notice(strbuf_str(&text));
+}
+
+/* ---- installing ---- */
+
+int
+bundle_command_load(struct bundle_args *a, enum bundle_role role, struct bundle *ret,
+		    struct cli_error *e)
+{
+	struct fault f = FAULT_INIT;
+	struct stat  st;
+	int          r;
+
+	if (a->start && a->opts.dir != NULL)
+		return cli_error_set(e, -EINVAL,
+				     "the service does not read --dir; leave out --start");
+	if (a->opts.dir == NULL)
+		a->opts.dir = BUNDLE_DEFAULT_DIR;
+	r = bundle_read(a->file, ret, &f);
+	if (r == 0 && ret->role != role)
+		return cli_error_set(e, -EINVAL,
+				     "this is the %s bundle, which %s installs; give %s.bundle",
+				     bundle_layout(ret->role)->name,
+				     bundle_layout(ret->role)->program, bundle_layout(role)->name);
+	r = r ?: bundle_relocate(ret, a->opts.dir, &f);
+	r = r ?: bundle_check(ret, &f);
+	if (r != 0)
+		return bundle_command_fail(e, r, &f);
+	if (stat(a->file, &st) == 0 && S_ISREG(st.st_mode) && (st.st_mode & S_IROTH) != 0)
+		notice("%s holds a private key and has mode %04o; delete it after the installation",
+		       a->file, (unsigned)(st.st_mode & 07777));
+	return 0;
+}
+
+/* The configuration that the program reads without -o; NULL: none, or an invalid one. */
+static char *
+find_config(enum bundle_role role)
+{
+	struct cfg_problems problems = CFG_PROBLEMS_INIT;
+	struct cfg_control *control  = NULL;
+	char               *path     = NULL;
+
+	if (role == BUNDLE_SERVER)
+		(void)cfg_server_find(NULL, &path, NULL);
+	else if (role == BUNDLE_CLIENT)
+		(void)cfg_agent_find(NULL, &path, NULL);
+	else if (cfg_control_load(NULL, getenv("HOME"), &control, &problems) == 0)
+		path = TAKE_PTR(control->path);
+	(void)cfg_control_free(control);
+	cfg_problems_fini(&problems);
+	return path;
+}
+
+static void
+advise(const struct bundle_listing *l, const char *dir, enum bundle_role role)
+{
+	const struct bundle_layout *layout   = bundle_layout(role);
+	_cleanup_(freep) char      *ours     = fs_join(dir, layout->paths[BUNDLE_CONFIG]);
+	_cleanup_(freep) char      *found    = find_config(role);
+	bool                        replaced = false;
+
+	if (ours != NULL && !str_eq(found, ours))
+		notice("%s reads %s only with -o%s%s", layout->program, ours,
+		       found != NULL ? "; otherwise it reads " : "", found != NULL ? found : "");
+	vec_foreach (&l->files, file)
+		replaced |= str_eq(file->action, "replaced");
+	if (replaced && layout->user != NULL)
+		notice("a running %s needs a reload for new certificates, and a restart for a new "
+		       "configuration",
+		       layout->program);
+}
+
+/* What systemctl prints goes to standard error, so that JSON stays valid. */
+static int
+start_service(const char *unit, struct fault *f)
+{
+	const char *const          argv[] = {"systemctl", "enable", "--now", unit, NULL};
+	posix_spawn_file_actions_t actions;
+	pid_t                      pid    = 0;
+	int                        status = 0;
+	int                        r      = -posix_spawn_file_actions_init(&actions);
+
+	if (r == 0) {
+		r = -posix_spawn_file_actions_adddup2(&actions, STDERR_FILENO, STDOUT_FILENO);
+		r = r ?: -posix_spawnp(&pid, argv[0], &actions, NULL, (char *const *)argv, environ);
+		(void)posix_spawn_file_actions_destroy(&actions);
+	}
+	if (r == 0 && waitpid(pid, &status, 0) < 0)
+		r = -errno;
+	if (r == 0 && status == 0)
+		return 0;
+	r = fault_plain(f, r ?: -EIO,
+			"the files are installed, but systemctl enable --now %s failed%s%s", unit,
+			r < 0 ? ": " : "", r < 0 ? strerror(-r) : "");
+	fault_resolve(f, "see journalctl -u %s", unit);
+	return r;
+}
+
+int
+bundle_command_install(struct cli_call *call, struct bundle_args *a, const struct bundle *b,
+		       void *context, struct cli_error *e)
+{
+	struct bundle_listing      l    = {.dry_run = a->opts.dry_run, .context = context};
+	struct bundle_install_opts opts = a->opts;
+	struct fault               f    = FAULT_INIT;
+	int                        r;
+
+	opts.cb  = bundle_listing_add;
+	opts.arg = &l;
+	r        = bundle_install(b, &opts, &f);
+	if (r == 0 && !opts.dry_run)
+		advise(&l, opts.dir, b->role);
+	if (r == 0 && !opts.dry_run && a->start)
+		r = start_service(bundle_layout(b->role)->user, &f);
+	return bundle_listing_finish(&l, call, r, &f, e);
+}
+
+static int
+install_role(struct cli_call *call, struct bundle_args *a, enum bundle_role role,
+	     struct cli_error *e)
+{
+	_cleanup_(bundle_fini) struct bundle b = {0};
+	int                                  r = cli_refuse_extra(call, e);
+
+	r = r ?: bundle_command_load(a, role, &b, e);
+	return r ?: bundle_command_install(call, a, &b, NULL, e);
+}
+
+int
+bundle_admin_install(struct cli_call *call, void *args, struct cli_error *e)
+{
+	return install_role(call, args, BUNDLE_ADMIN, e);
+}
+
+int
+bundle_client_install(struct cli_call *call, void *args, struct cli_error *e)
+{
+	return install_role(call, args, BUNDLE_CLIENT, e);
+}

@@ -1,0 +1,264 @@
+/* Creates bundles, and completes the configuration of the server's for this host. */
+#include "bundle.h"
+
+#include <stdio.h>
+
+#include "bundle/server_config.h"
+#include "common/fs.h"
+#include "security/authority.h"
+#include "server/host/preflight.h"
+
+#define CREATE_OPTION(name, type, member, ...)                                                     \
+	{0, name, type, offsetof(struct ds_bundle_create_args, member), __VA_ARGS__}
+
+const struct cli_option ds_bundle_create_options[] = {
+    CREATE_OPTION("servers", CLI_STRING, opts.servers, .required = true, .value_name = "HOSTS",
+		  .help = "all servers, as in node[1-100]"),
+    CREATE_OPTION("replicas", CLI_STRING, opts.replicas, .value_name = "HOSTS",
+		  .help = "replicas of the management service (default: the first three servers)"),
+    CREATE_OPTION("template", CLI_STRING, opts.template, .value_name = "PATH",
+		  .help = "configuration for all servers (default: each generates its own)"),
+    CREATE_OPTION("name", CLI_STRING, opts.name, .value_name = "NAME",
+		  .help = "of the system (default: the template's, or daos_server)"),
+    CREATE_OPTION("port", CLI_U32, opts.port, .value_name = "N",
+		  .help = "control port (default: the template's, or 10001)"),
+    CREATE_OPTION("force", CLI_BOOL, opts.force, .help = "replace bundles that differ"),
+    CREATE_OPTION("key", CLI_STRING, cert.key_type, .value_name = "TYPE",
+		  .help = "of new keys, as for cert create"),
+    CREATE_OPTION("days", CLI_CUSTOM, cert.days, .value_name = "N", .kind = "number",
+		  .parse = ds_cert_parse_days, .help = "of new certificates, as for cert create"),
+    CLI_OPTIONS_END,
+};
+
+const struct cli_option ds_bundle_install_options[] = {
+    BUNDLE_INSTALL_OPTIONS,
+    BUNDLE_START_OPTION,
+    {0, "skip-host-check", CLI_BOOL, offsetof(struct ds_bundle_install_args, skip_host_check),
+     .help = "Install although this host lacks what the configuration names"},
+    GENERATE_HARDWARE_OPTIONS(struct ds_bundle_install_args, scan.generate),
+    {0, "skip-prep", CLI_BOOL, offsetof(struct ds_bundle_install_args, scan.nvme.skip_prep),
+     .help = "Do not prepare drives before the scan and reset them after it"},
+    CLI_OPTIONS_END,
+};
+
+int
+ds_bundle_create(struct cli_call *call, void *args, struct cli_error *e)
+{
+	const struct ds_bundle_create_args *a    = args;
+	struct bundle_create_opts           opts = a->opts;
+	struct bundle_listing               l    = {0};
+	struct fault                        f    = FAULT_INIT;
+
+	opts.dir      = a->cert.path;
+	opts.key_type = a->cert.key_type != NULL ? a->cert.key_type : SEC_AUTHORITY_DEFAULT_KEY;
+	opts.days     = a->cert.days != 0 ? a->cert.days : SEC_AUTHORITY_DEFAULT_DAYS;
+	opts.cb       = bundle_listing_add;
+	opts.arg      = &l;
+	if (str_empty(opts.dir))
+		return cli_error_set(e, -EINVAL, "the directory's name is empty");
+	return bundle_listing_finish(&l, call, bundle_create(&opts, &f), &f, e);
+}
+
+/* ---- install ---- */
+
+struct installation {
+	struct ds_bundle_install_args *args;
+	struct bundle                  bundle;
+	char                          *path;      /* of the host's configuration */
+	char                          *host_text; /* NULL: it has none */
+	struct cfg_server             *system;    /* from the bundle */
+	struct cfg_server             *engines;   /* the host's own or generated ones, if needed */
+	struct cfg_server             *result;    /* validated */
+	struct cfg_list                data_dirs;
+};
+
+static void
+installation_fini(struct installation *x)
+{
+	bundle_fini(&x->bundle);
+	free(x->path);
+	free(x->host_text);
+	bundle_server_freep(&x->system);
+	bundle_server_freep(&x->engines);
+	bundle_server_freep(&x->result);
+	cfg_list_fini(&x->data_dirs);
+}
+
+static bool
+has_scan_option(const struct ds_generate_args *a)
+{
+	const struct daosctl_generate_req *req = &a->generate.req;
+
+	return a->generate.net_class != NULL || a->nvme.skip_prep || req->engines != 0 ||
+	       req->scm_only || req->provider != NULL || req->tmpfs_scm ||
+	       req->metadata_path != NULL || req->fabric_ports != NULL;
+}
+
+static void
+ignore_file(const char *path, const char *action, void *arg)
+{
+}
+
+/* What could refuse the installation is checked before the drives are touched. */
+static int
+check_other_files(const struct installation *x, struct cli_error *e)
+{
+	struct bundle_install_opts opts = x->args->bundle.opts;
+	struct fault               f    = FAULT_INIT;
+	int                        r;
+
+	opts.dry_run = opts.keep_config = true;
+	opts.cb                         = ignore_file;
+	r                               = bundle_install(&x->bundle, &opts, &f);
+	return r < 0 ? bundle_command_fail(e, r, &f) : 0;
+}
+
+static int
+generate_engines(struct installation *x, struct cli_error *e)
+{
+	_cleanup_(bundle_server_freep) struct cfg_server *found = NULL;
+	struct ds_generate_args                          *scan  = &x->args->scan;
+	int                                               r;
+
+	if (x->args->bundle.opts.dry_run && !scan->nvme.skip_prep)
+		return cli_error_set(e, -EINVAL,
+				     "the scan for engines prepares and resets drives; add "
+				     "--skip-prep to --dry-run");
+	r = ds_generate(scan, &found, e);
+	if (r < 0) {
+		cli_error_wrap(e, "the bundle has no template, and config generate failed");
+		return r;
+	}
+	bundle_server_freep(&x->engines);
+	x->engines = TAKE_PTR(found);
+	return 0;
+}
+
+/* A scan resets drives, so a host that has engines is never scanned again. */
+static int
+find_engines(struct installation *x, struct cli_error *e)
+{
+	const struct bundle_install_opts *opts = &x->args->bundle.opts;
+	struct fault                      f    = FAULT_INIT;
+	int                               r    = 0;
+
+	if (x->host_text != NULL)
+		r = bundle_server_parse(x->path, x->host_text, &x->engines, &f);
+	if (r < 0) {
+		fault_resolve(&f, "correct the file, or move it away");
+		return bundle_command_fail(e, r, &f);
+	}
+	if (x->engines != NULL && x->engines->n_engines > 0)
+		return 0;
+	if (x->host_text != NULL && !opts->force)
+		return cli_error_set(e, -EEXIST,
+				     "nothing was installed: %s exists and has no engines; --force "
+				     "replaces it",
+				     x->path);
+	return check_other_files(x, e) ?: generate_engines(x, e);
+}
+
+static int
+print_config(struct installation *x, char **ret, struct fault *f)
+{
+	struct cfg_server *cfg = x->engines != NULL ? x->engines : x->system;
+	int                r   = cfg != x->system ? bundle_server_set_system(cfg, x->system) : 0;
+
+	r = r ?: bundle_server_set_iface(cfg, NULL, f);
+	return r ?: cfg_server_print(cfg, ret);
+}
+
+/* Puts the configuration of this host into the bundle. */
+static int
+complete_config(struct installation *x, struct cli_error *e)
+{
+	char       **text = &x->bundle.texts[BUNDLE_CONFIG];
+	struct fault f    = FAULT_INIT;
+	bool         keep = x->host_text != NULL && x->args->bundle.opts.keep_config;
+	int          r    = bundle_server_parse("daos_server.yml", *text, &x->system, &f);
+
+	if (r != 0)
+		return bundle_command_fail(e, r, &f);
+	if (x->system->n_engines > 0 && has_scan_option(&x->args->scan))
+		return cli_error_set(e, -EINVAL,
+				     "the bundle has a template; leave out the options of config "
+				     "generate");
+	if (!keep && x->system->n_engines == 0) {
+		r = find_engines(x, e);
+		if (r < 0)
+			return r;
+		keep =
+		    x->engines->source != NULL && bundle_server_same_system(x->engines, x->system);
+	}
+	free(TAKE_PTR(*text));
+	if (keep)
+		*text = TAKE_PTR(x->host_text);
+	else
+		r = print_config(x, text, &f);
+	r = r ?: bundle_server_validate(x->path, *text, &x->result, &f);
+	return r != 0 ? bundle_command_fail(e, r, &f) : 0;
+}
+
+static int
+add_data_dir(struct installation *x, const char *path)
+{
+	_cleanup_(freep) char *clean = path[0] == '/' ? fs_join(path, ".") : NULL;
+
+	return clean != NULL ? cfg_list_add(&x->data_dirs, clean) : 0;
+}
+
+/* The server's user could not create these. */
+static int
+list_data_dirs(struct installation *x)
+{
+	const struct cfg_server *cfg = x->result;
+	int                      r =
+            str_empty(cfg->control_metadata.path) ? 0 : add_data_dir(x, cfg->control_metadata.path);
+
+	for (size_t i = 0; r == 0 && i < cfg->n_engines; i++)
+		if (cfg_engine_scm(&cfg->engines[i])->class == CFG_CLASS_DIR)
+			r = add_data_dir(x, cfg_engine_scm(&cfg->engines[i])->scm_mount);
+	return r;
+}
+
+static int
+check_host(void *listing, struct fault *f)
+{
+	struct installation                 *x   = ((struct bundle_listing *)listing)->context;
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	size_t                               n   = 0;
+	int                                  r   = srv_check_hardware(x->result, &out, &n);
+
+	if (r < 0)
+		return fault_plain(f, r, "cannot look at this host: %s", strerror(-r));
+	if (n == 0)
+		return 0;
+	(void)fputs(strbuf_str(&out), stderr);
+	r = fault_plain(f, -ENODEV, "nothing was installed: a server would not start on this host");
+	fault_resolve(f, "correct the errors above, or give --skip-host-check");
+	return r;
+}
+
+int
+ds_bundle_install(struct cli_call *call, void *args, struct cli_error *e)
+{
+	_cleanup_(installation_fini) struct installation x = {.args = args};
+	struct bundle_args                              *a = &x.args->bundle;
+	int r = bundle_command_load(a, BUNDLE_SERVER, &x.bundle, e);
+
+	if (r < 0)
+		return r;
+	x.path = fs_join(a->opts.dir, bundle_layout(BUNDLE_SERVER)->paths[BUNDLE_CONFIG]);
+	r      = x.path != NULL ? fs_read_file(x.path, (size_t)CFG_MAX_BYTES, &x.host_text, NULL)
+				: -ENOMEM;
+	if (r < 0 && r != -ENOENT)
+		return cli_error_set(e, r, "cannot read %s: %s", x.path, strerror(-r));
+	r = complete_config(&x, e) ?: list_data_dirs(&x);
+	if (r != 0)
+		return r;
+	x.result->path      = TAKE_PTR(x.path); /* fault_cb must be in its directory */
+	a->opts.data_dirs   = x.data_dirs.v;
+	a->opts.n_data_dirs = x.data_dirs.n;
+	a->opts.check_host  = x.args->skip_host_check ? NULL : check_host;
+	return bundle_command_install(call, a, &x.bundle, &x, e);
+}
