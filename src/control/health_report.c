@@ -89,7 +89,7 @@ place_of(const size_t *places, size_t problem)
 
 int
 ctl_export_report(const struct health_report *report, const char *ignore,
-	      struct daosctl_health_report *ret)
+		  struct daosctl_health_report *ret)
 {
 	_cleanup_(ctl_arena_freep) struct ctl_arena *memory = NULL;
 	struct daosctl_health_report                 out    = {0};

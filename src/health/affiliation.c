@@ -124,7 +124,8 @@ is_list_current(const struct health_run *run, const Health__HostFacts *facts)
 		else if (replica->role == HEALTH__HOST__ROLE__VOTER)
 			return false;
 	}
-	for (size_t i = 0; n_found < facts->n_configured_replicas && i < facts->n_configured_replicas; i++)
+	for (size_t i = 0;
+	     n_found < facts->n_configured_replicas && i < facts->n_configured_replicas; i++)
 		n_found += is_retired(run->facts, facts->configured_replicas[i]);
 	return n_found == facts->n_configured_replicas;
 }

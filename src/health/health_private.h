@@ -100,7 +100,7 @@ void health_pool_loss_fini(struct health_pool_loss *loss);
 int  health_count_domains(const struct rank_set *ranks, health_domain_fn domain_of, const void *arg,
 			  size_t *ret);
 size_t health_domains_of(struct health_run *run, const struct rank_set *ranks);
-int  health_ranks_remove(struct rank_set *set, const struct rank_set *other);
+int    health_ranks_remove(struct rank_set *set, const struct rank_set *other);
 
 /* ---- pool_space.c ---- */
 

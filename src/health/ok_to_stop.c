@@ -39,7 +39,8 @@ remains_voter(const struct health_run *run, const bool *stop, size_t index)
 {
 	const Health__Host *host = run->facts->hosts[index];
 
-	return !stop[index] && host->role == HEALTH__HOST__ROLE__VOTER && health_can_vote(run, host);
+	return !stop[index] && host->role == HEALTH__HOST__ROLE__VOTER &&
+	       health_can_vote(run, host);
 }
 
 static bool

@@ -26,7 +26,7 @@ is_admin_attr(const char *key)
 uint64_t
 sys_command_admin_ns(const Sysdb__Command *cmd)
 {
-	static const char *const actions[] = {"add pool", "remove pool", "exclude ranks",
+	static const char *const actions[] = {"add pool",        "remove pool", "exclude ranks",
 					      "clear exclusion", "set address", "remove host"};
 
 	for (size_t i = 0; i < ARRAY_SIZE(actions); i++)

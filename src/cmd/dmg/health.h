@@ -31,7 +31,8 @@ int dmg_pool_acknowledge(struct cli_call *call, void *args, struct cli_error *e)
 /* `{"status": …, "problems": […]}` of a struct daosctl_health_report. */
 void dmg_json_health(struct cli_json *j, const void *data);
 /* The problems as an array under `key`. */
-void dmg_json_problems(struct cli_json *j, const char *key, const struct daosctl_health_report *report);
+void dmg_json_problems(struct cli_json *j, const char *key,
+		       const struct daosctl_health_report *report);
 
 /* ---- health_text.c ---- */
 

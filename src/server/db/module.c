@@ -7,10 +7,8 @@
 #include "server/engines/engines.h"
 
 static const struct rpc_method_handler replica_handlers[] = {
-    {"ReplicaAdd", srv_replica_add},
-    {"ReplicaChoose", srv_replica_choose},
-    {"ReplicaRemove", srv_replica_remove},
-    {"ReplicaStatus", srv_replica_status},
+    {"ReplicaAdd", srv_replica_add},           {"ReplicaChoose", srv_replica_choose},
+    {"ReplicaRemove", srv_replica_remove},     {"ReplicaStatus", srv_replica_status},
     {"ReplicaTransfer", srv_replica_transfer},
 };
 

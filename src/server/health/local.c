@@ -227,17 +227,17 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	struct sys_db          *db    = srv_health_db(s);
 	struct host_message     m     = {.facts = HEALTH__HOST_FACTS__INIT};
 
-	m.facts.hostname        = TEXT(s->deps.host->hostname);
-	m.facts.control_address = TEXT(s->deps.host->net.control_addr);
+	m.facts.hostname           = TEXT(s->deps.host->hostname);
+	m.facts.control_address    = TEXT(s->deps.host->net.control_addr);
 	m.facts.knows_reservations = true;
-	m.facts.version         = TEXT(DAOS_VERSION);
-	m.facts.build           = TEXT(str_starts(tag, BUILD_PREFIX) ? strchr(tag, ':') + 1 : "");
-	m.facts.database        = status->database;
-	m.facts.engines         = status->engines;
-	m.facts.n_engines       = status->n_engines;
-	m.facts.certificates    = m.cert_list;
-	m.facts.engine_errors   = m.error_list;
-	m.facts.faulty_devices  = m.device_list;
+	m.facts.version            = TEXT(DAOS_VERSION);
+	m.facts.build          = TEXT(str_starts(tag, BUILD_PREFIX) ? strchr(tag, ':') + 1 : "");
+	m.facts.database       = status->database;
+	m.facts.engines        = status->engines;
+	m.facts.n_engines      = status->n_engines;
+	m.facts.certificates   = m.cert_list;
+	m.facts.engine_errors  = m.error_list;
+	m.facts.faulty_devices = m.device_list;
 	if (round->pools != NULL) {
 		m.facts.engine_pools   = round->pools->list;
 		m.facts.n_engine_pools = round->pools->n;

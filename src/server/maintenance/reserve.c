@@ -42,7 +42,7 @@ srv_maintenance_finish(struct srv_maintenance *s, struct rpc_call *call, int err
 		rows = calloc(table.list.n + 1, sizeof(Admin__Reservation *));
 		err  = rows != NULL ? 0 : -ENOMEM;
 	}
-	if (err < 0) {
+	if (err != 0) {
 		/* The client repeats a request that is answered as busy. */
 		srv_call_fail_db(s->deps.database, call, err == -ESTALE ? -EBUSY : err, f);
 		return;
