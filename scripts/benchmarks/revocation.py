@@ -9,13 +9,14 @@ from .process import accounted
 from .table import Floor, samples
 
 REVOKED = 10_000
+KEY = "ec:P-256"  # the quickest handshake hides the least
 NAME = f"dmg system query, {REVOKED:,} revoked"
 
 
 @measures(f"{NAME}, first", f"{NAME}, repeated")
 def revoked(bench: Bench) -> None:
     """Two equal systems are asked in turns, so that a change of the machine's load affects both."""
-    with Cluster(bench, 3) as without, Cluster(bench, 3) as loaded:
+    with Cluster(bench, 3, KEY) as without, Cluster(bench, 3, KEY) as loaded:
         loaded.dmg("system", "revoke", *(secrets.token_hex(20) for _ in range(REVOKED)))
         sides = [("without", without), ("with", loaded)]
         for call in ("first", "repeated"):
@@ -28,5 +29,5 @@ def revoked(bench: Bench) -> None:
                         usage = accounted(bench.build, 1, cluster.dmg_argv("system", "query"),
                                           {"DMG_SESSION_CACHE": cache})[0]
                     wall[side].append(usage.wall_ms)
-            bench.table.time(f"{NAME}, {call}", wall["with"], "ms", "whole process, three replicas",
+            bench.table.time(f"{NAME}, {call}", wall["with"], "ms", "whole process, three replicas, P-256",
                              Floor("with none", statistics.median(wall["without"]) / 1000), at_most=1.1)

@@ -12,17 +12,18 @@ static struct sec_revocations denied;
 int
 sec_denylist_set(const struct sec_revocations *l)
 {
-	_cleanup_(sec_revocations_fini) struct sec_revocations copy = {0};
-	struct sec_revocations                                 old;
+	struct sec_revocations copy = {0};
 
-	vec_foreach (&l->entries, e)
-		if (!e->undone && vec_push(&copy.entries, *e) < 0)
+	vec_foreach (&l->entries, e) {
+		if (!e->undone && vec_push(&copy.entries, *e) < 0) {
+			sec_revocations_fini(&copy);
 			return -ENOMEM;
+		}
+	}
 	pthread_mutex_lock(&lock);
-	old    = denied;
+	sec_revocations_fini(&denied);
 	denied = copy;
 	pthread_mutex_unlock(&lock);
-	copy = old;
 	return 0;
 }
 

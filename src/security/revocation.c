@@ -261,7 +261,6 @@ sec_revocations_merge(struct sec_revocations *l, const struct sec_revocations *f
 		      struct sec_revocations *news)
 {
 	_cleanup_(sec_revocations_fini) struct sec_revocations merged = {0};
-	struct sec_revocations                                 old    = *l;
 	int                                                    r;
 
 	if (from->entries.n == 0)
@@ -276,8 +275,9 @@ sec_revocations_merge(struct sec_revocations *l, const struct sec_revocations *f
 			r = vec_push(&news->entries, from->entries.v[i]);
 	if (r < 0)
 		return r;
-	*l     = merged;
-	merged = old;
+	sec_revocations_fini(l);
+	*l               = merged;
+	merged.entries.v = NULL;
 	return 0;
 }
 

@@ -159,7 +159,7 @@ check_ras_events() {
 	# Less than the history leaves free, and more than the system database needs.
 	fallocate -l $(($(df -k --output=avail "$H/scm0" | tail -n 1) - 5120))K "$H/scm0/filler"
 	for i in {1..260}; do
-		"$DMG" -o "$H/conf/control.yml" system set-attr "count:$i" >/dev/null
+		"$DMG" -o "$H/conf/control.yml" system set-attr "key$i:value" >/dev/null
 	done
 	run dmg system events --id system_set_attr
 	[[ $status == 0 && $output == *'cannot store events'*'No events match'* ]]

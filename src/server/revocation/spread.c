@@ -191,10 +191,11 @@ end_round(struct srv_revocation *s)
 	bool gives_up        = asks_all(s) && s->list.entries.n == 0 && p->repeats >= EMPTY_REPEATS;
 
 	p->settled = true;
+	p->repeats++;
 	strbuf_fini(&p->recent);
 	srv_revocation_wake(s);
 	if (count_peers(p, SRV_PEER_FAILED) > 0 && !has_enough(s) && !gives_up)
-		loop_timer_start(p->timer, MIN(REPEAT_MS * ++p->repeats, REPEAT_MAX_MS), 0);
+		loop_timer_start(p->timer, MIN(REPEAT_MS * p->repeats, REPEAT_MAX_MS), 0);
 	else if (!asks_all(s) && !har_harness_has_rank(s->deps.harness))
 		srv_spread_request(s, REPEAT_MAX_MS); /* the leader does not know this host */
 }

@@ -13,7 +13,8 @@ ssh host4 systemctl start daos_server
 
 # as NAME DMG_ARGUMENTS...
 as() {
-	printf 'transport_config: {cert: /var/lib/daos-ca/%s.crt, key: /var/lib/daos-ca/%s.key}\n' "$1" "$1" >"$1.yml"
+	cat /var/lib/daos-ca*/daosCA.crt >trusted.crt
+	echo "transport_config: {ca_cert: $PWD/trusted.crt, cert: /var/lib/daos-ca/$1.crt, key: /var/lib/daos-ca/$1.key}" >"$1.yml"
 	dmg -o "$1.yml" "${@:2}"
 }
 block issue-a-certificate-for-each-person
@@ -68,9 +69,10 @@ block replace-the-ca
 block replace-the-ca 2
 all_serve /var/lib/daos-ca2/server.crt
 use_agent /var/lib/daos-ca2/agent
+as alice system query
 block replace-the-ca 3
 all_serve /var/lib/daos-ca2/server.crt
-is_refused() { fails as alice system query; }
+is_refused() { [[ $(as alice storage scan 2>&1) == *"refuses this program's certificate"* ]]; }
 eventually is_refused
 [ "$(dmg system events --id leader_elected)" = "$elections" ]
 
