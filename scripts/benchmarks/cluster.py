@@ -208,7 +208,8 @@ class Cluster:
             replicas = self.response("system", "replica", "list").get("replicas") or []
             return sum(replica["role"] in ("leader", "voter") for replica in replicas) == len(self.hosts)
 
-        wait_until(90, "all ranks have joined", joined, 0.05)
+        wait_until(300 if self.upstream_engine else 90, "all ranks have joined", joined,
+                   1 if self.upstream_engine else 0.05)
         if self.side.name == OURS:  # upstream's replicas vote from their join on
             wait_until(60, "all replicas vote", voting, 0.05)
 

@@ -10,6 +10,7 @@ from .cluster import Cluster
 from .load import under_load
 from .process import BenchError, wait_until
 
+HOSTS = int(os.environ.get("CRASH_HOSTS", "3"))  # each of upstream's engines keeps a processor busy
 RESTART_S = 10  # RestartSec of upstream's systemd unit
 WATCH_S = 40  # longer than the engines take to exclude a dead rank
 
@@ -33,7 +34,7 @@ def crash_leader(cluster: Cluster) -> None:
 
 def crash_under_load(bench: Bench, side: Side, peer: Path) -> dict[str, float]:
     """The figures of libdaos_load."""
-    with under_load(bench, side, peer) as load:
+    with under_load(bench, side, peer, HOSTS) as load:
         crash_leader(load.cluster)
         return load.stop()
 
@@ -45,7 +46,7 @@ def server_crash(bench: Bench) -> None:
         return
     ours, theirs = (crash_under_load(bench, side, bench.peer.bin) for side in bench.sides)
     bench.table.value("server crash, failed I/O", [ours["io_failures"] + ours["io_wrong_values"]], "count",
-                      f"of {ours['io_operations']:,.0f} puts and verified gets of libdaos; one run", at_most=0,
+                      f"of {ours['io_operations']:,.0f} puts and verified gets of libdaos; {HOSTS} hosts", at_most=0,
                       upstream=[theirs["io_failures"] + theirs["io_wrong_values"]])
     bench.table.time("server crash, longest stall", [ours["io_longest"]], "s",
                      f"SIGSEGV on the leader's host; upstream's server is restarted after {RESTART_S} s; one run",

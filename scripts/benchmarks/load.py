@@ -32,11 +32,11 @@ class Load:
 
 
 @contextmanager
-def under_load(bench: Bench, side: Side, peer: Path) -> Iterator[Load]:
-    """The client uses the container `values` of the pool `bench`, which has rd_fac 1."""
+def under_load(bench: Bench, side: Side, peer: Path, hosts: int = 3) -> Iterator[Load]:
+    """The client uses the container `values` of the pool `bench`, which has rd_fac 1 from three hosts on."""
     with ExitStack() as stack:
-        cluster = stack.enter_context(Cluster(bench, 3, side=side, upstream_engine=True))
-        cluster.dmg("pool", "create", "--scm-size=512MB", "--properties=rd_fac:1", "bench")
+        cluster = stack.enter_context(Cluster(bench, hosts, side=side, upstream_engine=True))
+        cluster.dmg("pool", "create", "--scm-size=512MB", f"--properties=rd_fac:{int(hosts > 2)}", "bench")
         agent = Agent(cluster, side)
         stack.callback(agent.stop)
         agent.restart()
