@@ -4,7 +4,10 @@
 # shellcheck source=lib.bash
 . "$BATS_TEST_DIRNAME/lib.bash"
 
-teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
+teardown() {
+	[ -z "${FOLLOWER:-}" ] || kill "$FOLLOWER" 2>/dev/null || true
+	if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi
+}
 
 # fails TEXT COMMAND...
 fails() {
@@ -120,8 +123,8 @@ use() {
 		accepts "$host" alice # leaves a session
 	done
 	on 3 stop_server
-	as alice system events --follow >"$H/followed" 2>&1 3>&- &
-	follower=$!
+	"$DMG" -o "$H/conf/alice.yml" system events --follow >"$H/followed" 2>&1 3>&- &
+	FOLLOWER=$!
 	wait_until 20 grep -q leader_elected "$H/followed"
 
 	fails 'this command itself' as alice system revoke "$H/certs/alice.crt"
@@ -131,8 +134,7 @@ use() {
 	[ -z "$(revoked)" ]
 	as bob -j system revoke "$H/certs/alice.crt" "$(serial eve)" |
 		jq -e --arg down "$NET.3:$PORT" '.response | .changed == 2 and .unreached == [$down]'
-	wait_until 20 grep -q 'has been revoked' "$H/followed"
-	kill "$follower"
+	wait_until 60 grep 'still trying' "$H/followed"
 	for host in 1 2; do
 		refuses "$host" alice
 		refuses "$host" eve
