@@ -30,7 +30,8 @@ static const char *
 irrelevant_reasons(const struct entry *x, Admin__Reservation__Phase phase)
 {
 	if (phase == ADMIN__RESERVATION__PHASE__DRAINING)
-		return "STOP_POOL_REDUNDANCY,STOP_POOL_SERVICE," HEALTH_STOP_CONTAINERS;
+		return x->removal ? "STOP_MS_QUORUM,STOP_POOL_REDUNDANCY," HEALTH_STOP_CONTAINERS
+				  : "STOP_POOL_REDUNDANCY," HEALTH_STOP_CONTAINERS;
 	return x->removal ? "STOP_MS_QUORUM," HEALTH_STOP_CONTAINERS : HEALTH_STOP_CONTAINERS;
 }
 
@@ -78,7 +79,7 @@ judge(struct entry *x, Admin__Reservation__Phase phase)
 	if (drains)
 		r = accept_report(x, health_ok_to_drain(w->facts, w->chosen, x->removal, &report),
 				  &report, NULL);
-	if (r != 0 || (x->removal ? drains : x->req->force || is_down_already(w, phase)))
+	if (r != 0 || (!x->removal && (x->req->force || is_down_already(w, phase))))
 		return r;
 	return accept_report(x, health_ok_to_stop(w->facts, w->chosen, &report), &report,
 			     irrelevant_reasons(x, phase));
@@ -284,6 +285,18 @@ stop_ranks(struct entry *x)
 	return ctl_work_stop(&x->w, x->names.v, x->names.n, false);
 }
 
+/* With self-healing off, the pools never do it. The hosts are out of service all the same. */
+static void
+await_service_replicas(struct ctl_work *w)
+{
+	struct daosctl_error *caller = w->e, error;
+
+	w->e = &error;
+	if (ctl_work_await(w, &w->ranks, HEALTH_GOAL_RELEASED) != 0)
+		ctl_work_say(w, "Not finished: %s", error.brief);
+	w->e = caller;
+}
+
 static int
 begin(struct entry *x)
 {
@@ -304,14 +317,18 @@ daosctl_maintenance_enter(struct daosctl *c, const struct daosctl_maintenance_re
 	    .w = {.c = c, .e = e}, .req = req, .reasons = ret_reasons};
 	int r = begin(&x);
 
+	bool drains = r == 0 && (req->drain || is_drained(&x.w));
+
 	if (r == 0)
-		r = req->drain || is_drained(&x.w) ? drain(&x)
+		r = drains ? drain(&x)
 						   : reserve(&x, ADMIN__RESERVATION__PHASE__DOWN);
 	if (r != 0)
 		return r;
 	r = move_leadership(&x.w);
 	if (r == 0)
 		r = stop_ranks(&x);
+	if (r == 0 && drains)
+		await_service_replicas(&x.w);
 	if (r != 0)
 		ctl_error_append(e,
 				 "the hosts are reserved: repeat the command, or undo it with dmg "
@@ -370,7 +387,11 @@ daosctl_system_remove(struct daosctl *c, const struct daosctl_maintenance_req *r
 		return r;
 	r = move_leadership(&x.w) ?: remove_replicas(&x.w, false) ?: remove_replicas(&x.w, true);
 	if (r == 0)
-		r = stop_ranks(&x) ?: remove_members(&x);
+		r = stop_ranks(&x);
+	if (r == 0) {
+		await_service_replicas(&x.w);
+		r = remove_members(&x);
+	}
 	if (r != 0)
 		ctl_error_append(e, "the hosts are drained: repeat the command to finish");
 	return r;

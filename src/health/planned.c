@@ -218,10 +218,10 @@ pool_obstacle(struct health_run *run, const Health__Pool *pool, const struct ran
 			   : "has a rebuild that failed or was stopped";
 	if (status->degraded && (goal == HEALTH_GOAL_WHOLE || !status->single_copy))
 		return "is degraded";
-	/* The embedded engine moves a service replica only when its rank has left. */
-	if (goal == HEALTH_GOAL_DRAINED &&
-	    (uses || (!status->single_copy && serves_pool(pool, ranks))))
+	if (goal != HEALTH_GOAL_WHOLE && uses)
 		return "still uses the ranks";
+	if (goal == HEALTH_GOAL_RELEASED && serves_pool(pool, ranks))
+		return "still has a service replica on the ranks";
 	return NULL;
 }
 

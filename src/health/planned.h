@@ -16,7 +16,8 @@ int health_ok_to_drain(const Health__SystemFacts *facts, const bool *stop, bool 
 
 enum health_goal {
 	HEALTH_GOAL_WHOLE,   /* the ranks run, and their pools have their full redundancy */
-	HEALTH_GOAL_DRAINED, /* no pool needs the ranks */
+	HEALTH_GOAL_DRAINED, /* no pool has data on the ranks */
+	HEALTH_GOAL_RELEASED, /* nor a service replica, which it moves once the ranks have stopped */
 };
 
 enum health_progress {
