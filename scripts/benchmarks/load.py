@@ -20,13 +20,13 @@ class Load:
     client: "subprocess.Popen[str]"
 
     def daos(self, *args: str) -> str:
-        return output([self.peer / "daos", *args], self.env)
+        return output(["timeout", "120", self.peer / "daos", *args], self.env)
 
     def stop(self) -> dict[str, float]:
         """The figures of libdaos_load."""
         self.client.terminate()
         try:
-            return figures(self.client.communicate(timeout=300)[0])
+            return figures(self.client.communicate(timeout=180)[0])
         except subprocess.TimeoutExpired:
             raise BenchError(f"I/O does not continue behind {self.cluster.side.name} daos_server") from None
 

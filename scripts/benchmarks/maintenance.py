@@ -59,6 +59,19 @@ def is_lost(load: Load, original: Path) -> bool:
     return not filecmp.cmp(original, copy, shallow=False)
 
 
+def finish(load: Load) -> dict[str, float]:
+    """A client that hangs behind upstream's server is a result. It has no figures."""
+    try:
+        seen = load.stop()
+    except BenchError as error:
+        if load.cluster.side.name == OURS:
+            raise
+        print(f"# {error}", file=sys.stderr)
+        load.client.kill()
+        return {}
+    return {**seen, "failed": seen["io_failures"] + seen["io_wrong_values"]}
+
+
 def observe(bench: Bench, side: Side, peer: Path, work: Callable[[Cluster], None]) -> dict[str, float]:
     with under_load(bench, side, peer) as load:
         original = load.cluster.dir / "original"
@@ -66,11 +79,10 @@ def observe(bench: Bench, side: Side, peer: Path, work: Callable[[Cluster], None
         load.daos("container", "create", "--type=POSIX", "--properties=rd_fac:0", "--file-oclass=SX", "bench", "single")
         load.daos("filesystem", "copy", "--src", str(original), "--dst", "daos://bench/single")
         work(load.cluster)
-        seen = load.stop()
+        seen = finish(load)
         # Each exclusion and each rebuild raises the version of the pool map, which starts at 1.
-        seen["map_changes"] = load.cluster.response("pool", "query", "bench")["version"] - 1
+        seen["map_changes"] = load.cluster.response("pool", "query", "--health-only", "bench")["version"] - 1
         seen["lost"] = is_lost(load, original)
-        seen["failed"] = seen["io_failures"] + seen["io_wrong_values"]
         return seen
 
 
@@ -83,9 +95,10 @@ def measure(bench: Bench, name: str, work: Callable[[Cluster], None]) -> None:
             ("map_changes", "exclusions and rebuilds", "changes of the pool map"),
             ("lost", "lost files", "one file in a container with rd_fac:0")]
     for key, row, how in rows:
-        bench.table.value(f"{name}, {row}", [ours[key]], "count", how, at_most=0, upstream=[theirs[key]])
+        bench.table.value(f"{name}, {row}", [ours[key]], "count", how, at_most=0,
+                          upstream=[theirs[key]] if key in theirs else [])
     bench.table.value(f"{name}, longest stall", [ours["io_longest"]], "s", "of libdaos, with its default timeout",
-                      upstream=[theirs["io_longest"]])
+                      upstream=[theirs["io_longest"]] if "io_longest" in theirs else [])
 
 
 @measures("host in maintenance")
