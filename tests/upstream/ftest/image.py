@@ -73,8 +73,8 @@ def install_stand_ins(job: Job, root: Path) -> None:
     write(root / "usr/share/lmod/lmod/libexec/lmod", "#!/bin/sh\necho _mlstatus = True\n", 0o755)
     if not Path(job.daos, "bin/cart_ctl").exists():  # the harness only writes to logs with it
         link(root / job.daos[1:] / "bin/cart_ctl", "/usr/bin/true")
-    subprocess.run(["cc", "-shared", "-fPIC", "-o", root / OURS / "idle.so",
-                    HERE / "host/idle.c"], check=True)
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", root / OURS / "engine.so",
+                    HERE / "host/idle.c", HERE / "host/caches.c"], check=True)
 
 
 def search_path(job: Job) -> str:

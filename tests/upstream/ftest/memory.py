@@ -6,7 +6,7 @@ import time
 from pathlib import Path
 
 GIB = 1 << 30
-RESERVE_BYTES = 2 * GIB  # a lab ends itself when less is left
+RESERVE_BYTES = 2 * GIB
 
 
 def field_bytes(name: str) -> int:
@@ -15,8 +15,9 @@ def field_bytes(name: str) -> int:
     return int(found[1]) * 1024
 
 
-def is_short() -> bool:
-    return field_bytes("MemAvailable") < RESERVE_BYTES
+def is_short(engines: int) -> bool:
+    """Whether a lab must end. The largest lab ends first."""
+    return field_bytes("MemAvailable") < (3 + engines) * GIB // 4
 
 
 def wait_for(size_bytes: int) -> None:

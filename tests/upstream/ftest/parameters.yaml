@@ -10,18 +10,44 @@ all:
   daos_server:
     pattern_timeout: 40
 
-# Pools that are sized for drives, reduced to fit a ramdisk.
+# Pools and files that are sized for drives, reduced to fit a ramdisk.
 control/engine_auto_restart: &small_pool
   pool: {size: 1G}
 control/engine_auto_restart_advanced: *small_pool
 control/engine_auto_restart_disabled: *small_pool
+pool/autotest: {pool: {size: 3G}}
 recovery/check_start_corner_case: *small_pool
 recovery/ms_membership: *small_pool
 recovery/pool_list_consolidation: *small_pool
-recovery/pool_membership: *small_pool
+recovery/pool_membership:
+  <<: *small_pool
+  ior: {block_size: 64M}
 server/daos_server_restart: *small_pool
-server/replay: *small_pool
-control/dmg_pool_query_test: &small_tiers
+server/replay: &small_files
+  <<: *small_pool
+  ior: {block_size: 8M}
+  ior_write: {"<<": {block_size: 8M}}  # avocado makes a node of a merge key
+  ior_read: {"<<": {block_size: 8M}}
+telemetry/wal_metrics: *small_files
+control/dmg_pool_query_test: &small_tier
   pool: {scm_size: 1000000000, nvme_size: 0}
-control/dmg_storage_query: *small_tiers
-pool/create_query: *small_tiers
+control/dmg_storage_query: *small_tier
+control/dmg_telemetry_io_latency: *small_tier
+pool/create_query: *small_tier
+server/cpu_usage:
+  <<: *small_tier
+  ior: {block_size: 256M}
+telemetry/telemetry_pool_metrics:
+  <<: *small_tier
+  ior: {block_size: 67108864}
+pool/eviction_metrics:
+  pool: {default: {size: 256M}}
+  mdtest: {ppn: 1}
+
+# Tests that fill all storage, or repeat for an hour, on fewer hosts or fewer times.
+pool/create: {hosts: {test_servers: 1}}
+pool/create_all_vm: {hosts: {test_servers: 2}}
+pool/management_race: {boundary_test: {num_pools: 4, test_loop: 10}}
+
+harness/config:
+  setup: {mgmt_svc_replicas_suffix: .lab.test}

@@ -11,6 +11,8 @@ import yaml
 from job import FTEST, HERE
 from memory import GIB
 
+SMALL_POOL_BYTES = 300_000_000  # some tests round sizes
+
 
 @dataclass
 class TestFile:
@@ -95,23 +97,25 @@ def merge(base: dict[Any, Any], over: dict[Any, Any]) -> dict[Any, Any]:
     return base
 
 
-def small_engines(config: dict[str, Any], max_targets: int) -> dict[Any, Any]:
+def small_engines(config: dict[str, Any], small: bool) -> dict[Any, Any]:
     """Few threads where the test leaves the number open, and only NUMA node 0."""
     engines = {}
     for index in range(config.get("engines_per_host", 0)):
         given = config.get("engines_common", {}) | config.get("engines", {}).get(index, {})
-        engines[index] = {"targets": min(given.get("targets", 2), max_targets), "nr_xs_helpers": 0}
+        engines[index] = {"targets": 1 if small else given.get("targets", 2), "nr_xs_helpers": 0}
         if "pinned_numa_node" in given:
             engines[index]["pinned_numa_node"] = 0
     return engines
 
 
-def needs(daos: Path, name: str, max_targets: int) -> Needs:
+def needs(daos: Path, name: str, small: bool) -> Needs:
     own = yaml.load((daos / FTEST / f"{name}.yaml").read_text(), Loader) or {}
     table = yaml.safe_load((HERE / "parameters.yaml").read_text())
     parameters = table["all"]
-    if engines := small_engines(own.get("server_config", {}), max_targets):
+    if engines := small_engines(own.get("server_config", {}), small):
         parameters["server_config"]["engines"] = engines
+    if small and isinstance((own.get("pool") or {}).get("scm_size"), (int, str)):
+        parameters["pool"] = {"scm_size": SMALL_POOL_BYTES}
     merge(parameters, table.get(name, {}))
     servers = max(1, host_count(own, "test_servers"))
     per_host = max(values(own, "engines_per_host"), default=1)

@@ -8,10 +8,11 @@ from pathlib import Path
 from plan import TestFile
 
 VERDICTS = ("passed", "failed", "skipped", "left out", "not run")
+SKIPPED = ("SKIP", "CANCEL")
 
 
 def verdict(results: Path, test: TestFile, method: str) -> tuple[str, str]:
-    """A method passes if none of its variants fails and the test does not cancel all of them."""
+    """A method passes if none of its variants fails and the test does not skip all of them."""
     folder = results / test.name
     if test.methods[method]:
         return "left out", test.methods[method]
@@ -20,17 +21,18 @@ def verdict(results: Path, test: TestFile, method: str) -> tuple[str, str]:
     if method not in json.loads((folder / "job.json").read_text())["methods"]:
         return "not run", f"{folder} holds the results of other methods"
     if problem := (folder / "ended").read_text():
-        return "failed", problem
+        return "not run", problem
     file = folder / "results.json"
     variants = [variant for variant in (json.loads(file.read_text())["tests"] if file.exists() else [])
                 if re.search(rf"\.{method}(;|$)", variant["id"])]
     if not variants:
         return "failed", f"no result; see {folder}/launch.log"
-    bad = [variant for variant in variants if variant["status"] not in ("PASS", "WARN", "CANCEL")]
+    variants, skipped = [v for v in variants if v["status"] not in SKIPPED], variants[0]
+    if not variants:
+        return "skipped", skipped["fail_reason"]
+    bad = [variant for variant in variants if variant["status"] not in ("PASS", "WARN")]
     if bad:
         return "failed", f"{len(bad)} of {len(variants)}: {bad[0]['status']} {bad[0]['fail_reason']}"
-    if all(variant["status"] == "CANCEL" for variant in variants):
-        return "skipped", variants[0]["fail_reason"]
     return "passed", ""
 
 

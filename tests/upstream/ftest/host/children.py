@@ -12,7 +12,7 @@ from typing import Any
 # Keep libdaos from spinning, and from allocating gigabytes of network buffers.
 ENVIRONMENT = {"D_POLL_TIMEOUT": "1000", "D_POST_INIT": "32", "D_POST_INCR": "32",
                "D_MRECV_BUF": "2", "FI_OFI_RXM_MSG_RX_SIZE": "128",
-               "LANG": "C.UTF-8", "SHELL": "/bin/bash"}
+               "FI_OFI_RXM_BUFFER_SIZE": "4352", "LANG": "C.UTF-8", "SHELL": "/bin/bash"}
 
 lock = threading.Lock()
 waiting: dict[int, "Child"] = {}

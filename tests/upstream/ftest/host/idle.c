@@ -12,7 +12,7 @@
 
 #define WAIT_US 4000
 
-/* From Argobots and CaRT, whose headers an installation may lack. */
+/* From Argobots, hwloc and CaRT, whose headers an installation may lack. */
 int ABT_self_get_last_pool(void **pool);
 int ABT_thread_create(void *pool, void (*function)(void *), void *arg, void *attr, void **thread);
 int ABT_thread_free(void **thread);
@@ -84,4 +84,14 @@ ABT_cond_wait(void *cond, void *mutex)
 		ABT_thread_free(&napper);
 	ABT_thread_attr_free(&attr);
 	return rc;
+}
+
+/* All engines of a lab would bind their busiest thread to the same core. */
+int
+hwloc_set_cpubind(void *topology, const void *set, int flags)
+{
+	(void)topology;
+	(void)set;
+	(void)flags;
+	return 0;
 }
