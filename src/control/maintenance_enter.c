@@ -322,6 +322,8 @@ daosctl_maintenance_enter(struct daosctl *c, const struct daosctl_maintenance_re
 	if (r == 0)
 		r = drains ? drain(&x)
 						   : reserve(&x, ADMIN__RESERVATION__PHASE__DOWN);
+	if (r == -EBUSY && !drains)
+		ctl_error_append(e, "--force accepts the outage, and loses no data");
 	if (r != 0)
 		return r;
 	r = move_leadership(&x.w);
@@ -340,7 +342,7 @@ daosctl_maintenance_enter(struct daosctl *c, const struct daosctl_maintenance_re
 
 /* Dead replicas go first, so that the quorum never needs them. */
 static int
-remove_replicas(struct ctl_work *w, bool answering)
+remove_replicas(struct ctl_work *w, bool answering, size_t *voters)
 {
 	int r = 0;
 
@@ -353,9 +355,28 @@ remove_replicas(struct ctl_work *w, bool answering)
 			continue;
 		ctl_work_say(w, "Removing the replica %s", host->address);
 		r = daosctl_replica_remove(w->c, host->address, &resp, w->e);
-		if (r == 0)
+		if (r == 0) {
+			*voters = resp.n_voters;
 			daosctl_replica_change_resp_fini(&resp);
+		}
 	}
+	return r;
+}
+
+static int
+shrink_replica_set(struct ctl_work *w)
+{
+	size_t voters = 0;
+	int    r      = remove_replicas(w, false, &voters) ?: remove_replicas(w, true, &voters);
+
+	if (r == 0 && voters % 2 != 0)
+		ctl_work_say(w, "Update mgmt_svc_replicas on all hosts, and access_points");
+	else if (r == 0 && voters > 0)
+		ctl_work_say(w,
+			     "%zu replicas remain, and survive no more failures than %zu: add one with "
+			     "dmg system replica add. Until then leave mgmt_svc_replicas as it is: it "
+			     "needs an odd number of hosts",
+			     voters, voters - 1);
 	return r;
 }
 
@@ -385,7 +406,7 @@ daosctl_system_remove(struct daosctl *c, const struct daosctl_maintenance_req *r
 		r = drain(&x);
 	if (r != 0)
 		return r;
-	r = move_leadership(&x.w) ?: remove_replicas(&x.w, false) ?: remove_replicas(&x.w, true);
+	r = move_leadership(&x.w) ?: shrink_replica_set(&x.w);
 	if (r == 0)
 		r = stop_ranks(&x);
 	if (r == 0) {

@@ -333,7 +333,7 @@ ctl_work_await(struct ctl_work *w, const struct rank_set *ranks, enum health_goa
 			break;
 		if (r == HEALTH_UNDER_WAY)
 			moved_ms = loop_now_ms(w->c->loop);
-		if (loop_now_ms(w->c->loop) - moved_ms >= limit_ms) {
+		if (r == HEALTH_BLOCKED || loop_now_ms(w->c->loop) - moved_ms >= limit_ms) {
 			r = ctl_error_set(w->e, -ETIMEDOUT, "%s; see dmg system health",
 					  strbuf_str(&why));
 			break;

@@ -180,7 +180,7 @@ check_ready(struct restart *x, const struct rank_set *ranks)
 	if (r == 0)
 		r = ctl_work_errno(&x->w,
 				   health_progress(x->w.facts, ranks, HEALTH_GOAL_WHOLE, &why));
-	if (r == HEALTH_STALLED)
+	if (r >= HEALTH_STALLED)
 		return ctl_error_set(x->w.e, -EBUSY, "%s; see dmg system health", strbuf_str(&why));
 	if (r != HEALTH_UNDER_WAY)
 		return r;
@@ -275,7 +275,7 @@ try_step(struct restart *x, const char *domain)
 	int                                      r     = ctl_work_look(&x->w, true);
 
 	if (r == 0 && find_kind(x->w.facts, ADMIN__RESERVATION__KIND__ROLLING_RESTART) == NULL)
-		return ctl_error_set(x->w.e, -ECANCELED, "another command has ended the restart");
+		return ctl_error_set(x->w.e, -ECANCELED, "another command has finished or aborted the restart");
 	if (r == 0 && find_kind(x->w.facts, ADMIN__RESERVATION__KIND__RESTART) != NULL)
 		return finish_reserved(x) ?: -ESTALE;
 	if (r == 0)
@@ -317,7 +317,8 @@ run_steps(struct restart *x)
 	}
 	if (r == 0)
 		return ctl_work_release(&x->w, &plan, 1);
-	ctl_error_append(x->w.e, "after the repair, dmg system rolling-restart continues");
+	if (r != -ECANCELED)
+		ctl_error_append(x->w.e, "after the repair, dmg system rolling-restart continues");
 	return r;
 }
 
@@ -331,7 +332,7 @@ abort_plan(struct restart *x, const Admin__Reservation *plan)
 	if (find_kind(x->w.facts, ADMIN__RESERVATION__KIND__RESTART) != NULL)
 		ctl_work_say(&x->w,
 			     "The hosts of the last step stay reserved until their ranks are "
-			     "back; see dmg system maintenance list");
+			     "back; see dmg system maintenance exit");
 	return ctl_work_release(&x->w, &name, 1);
 }
 

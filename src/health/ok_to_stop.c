@@ -207,7 +207,8 @@ check_pool(struct health_run *run, const Health__Pool *pool, const bool *stop)
 		health_add_reason(run, "STOP_POOL_SERVICE",
 				  (struct health_finding){
 				      .summary = summary,
-				      .fix   = "keep a majority of the service ranks running; dmg "
+				      .fix   = "keep a majority of the service ranks running, or give the "
+					       "pool more of them (svc_rf, dmg pool extend); dmg "
 					       "pool list -nv shows them",
 				      .pool  = pool,
 				      .ranks = &loss.service_down});

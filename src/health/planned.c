@@ -225,6 +225,39 @@ pool_obstacle(struct health_run *run, const Health__Pool *pool, const struct ran
 	return NULL;
 }
 
+/* A rank beside `ranks` that the pool needs and that was stopped by command; NULL: none. */
+static const Health__Rank *
+find_stopped(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks)
+{
+	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss = {0};
+	const struct rank_set                                   *down;
+
+	health_pool_loss_init(&loss, run, pool, NULL);
+	down = loss.service_has_quorum ? &loss.down : &loss.service_down;
+	for (uint64_t number = 0; rank_set_next(down, &number); number++) {
+		const Health__Rank *rank = health_find_rank(run, (uint32_t)number);
+
+		if (rank != NULL && !rank_set_has(ranks, rank->rank) && str_eq(rank->state, "stopped"))
+			return rank;
+	}
+	return NULL;
+}
+
+static enum health_progress
+report_obstacle(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
+		const char *obstacle, struct strbuf *why)
+{
+	const Health__Rank *stopped = find_stopped(run, pool, ranks);
+
+	strbuf_addf(why, "pool %s ", health_pool_name(pool));
+	if (stopped == NULL) {
+		strbuf_add(why, obstacle);
+		return HEALTH_STALLED;
+	}
+	strbuf_addf(why, "needs rank %u, which is stopped", stopped->rank);
+	return HEALTH_BLOCKED;
+}
+
 static enum health_progress
 judge_progress(struct health_run *run, const struct rank_set *ranks, enum health_goal goal,
 	       struct strbuf *why)
@@ -250,8 +283,7 @@ judge_progress(struct health_run *run, const struct rank_set *ranks, enum health
 		if (str_eq(obstacle, "is rebuilding")) {
 			building = pool;
 		} else if (obstacle != NULL) {
-			strbuf_addf(why, "pool %s %s", health_pool_name(pool), obstacle);
-			return HEALTH_STALLED;
+			return report_obstacle(run, pool, ranks, obstacle, why);
 		}
 	}
 	if (building != NULL)

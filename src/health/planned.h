@@ -24,6 +24,7 @@ enum health_progress {
 	HEALTH_REACHED,
 	HEALTH_UNDER_WAY, /* a rebuild runs */
 	HEALTH_STALLED,
+	HEALTH_BLOCKED, /* waiting does not help */
 };
 
 /* Returns enum health_progress or a negative errno. Unless the goal is reached, `why` gets a line. */

@@ -86,7 +86,7 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 		finding.fix = "if the command has ended: dmg system remove {hosts}, or to keep the "
 			      "hosts: dmg system maintenance exit {hosts}";
 	else if (r->kind == ADMIN__RESERVATION__KIND__RESTART)
-		finding.fix = "if the command has ended: dmg system rolling-restart";
+		finding.fix = "if the command has ended: dmg system maintenance exit {hosts}";
 	(void)snprintf(summary, sizeof(summary), "%s until %s, by %s%s%s", describe_phase(r), end,
 		       r->owner, str_empty(r->reason) ? "" : ": ", r->reason);
 	health_add(run, HEALTH_HOST_MAINTENANCE, finding);

@@ -137,6 +137,24 @@ was_removed(const struct sys_state *s, const struct sys_join_req *req, struct sy
 	return true;
 }
 
+/* New storage of the first replica asks for rank 0. Its server takes any rank after this text. */
+static bool
+asks_for_removed_rank(const struct sys_state *s, const struct sys_join_req *req,
+		      struct sys_join_outcome *out)
+{
+	struct sys_members ms = sys_state_members(s);
+	char               key[sizeof(SYS_ATTR_REMOVED) + RANK_TEXT_MAX];
+
+	(void)snprintf(key, sizeof(key), SYS_ATTR_REMOVED "%u", req->rank);
+	if (sys_members_by_rank(&ms, req->rank) != NULL || sys_state_attr(s, key) == NULL)
+		return false;
+	*out = (struct sys_join_outcome){
+	    .result = SYS_JOIN_REFUSED, .reason = SYS_JOIN_RANK_EXISTS, .rank = DAOS_RANK_NIL};
+	(void)fault_plain(&out->fault, -EINVAL, "rank %u belongs to another host, which was removed",
+			  req->rank);
+	return true;
+}
+
 static int
 join_one(struct sys_txn *t, const struct sys_join_req *req, struct sys_join_outcome *out)
 {
@@ -150,7 +168,8 @@ join_one(struct sys_txn *t, const struct sys_join_req *req, struct sys_join_outc
 	_cleanup_(freep) char *labels = NULL;
 	int                    r;
 
-	if (is_replaced_already(&env.members, req, out) || was_removed(&t->scratch, req, out))
+	if (is_replaced_already(&env.members, req, out) || was_removed(&t->scratch, req, out) ||
+	    asks_for_removed_rank(&t->scratch, req, out))
 		return 0;
 	r = sys_join_decide(&env, req, out, &m, &next, &labels);
 	if (r < 0 || out->result == SYS_JOIN_REFUSED)

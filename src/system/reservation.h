@@ -10,7 +10,7 @@
 #include "system/system.h"
 
 #define SYS_ATTR_RESERVATION "mgmt.reservation." /* by name */
-#define SYS_ATTR_REMOVED     "mgmt.removed."     /* by the UUID of a removed member: its rank */
+#define SYS_ATTR_REMOVED     "mgmt.removed."     /* by UUID: the rank; by rank: the UUID */
 
 #define SYS_RESERVATION_POWER_ON        "power_on"
 #define SYS_RESERVATION_ROLLING_RESTART "rolling_restart"

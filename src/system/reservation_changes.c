@@ -180,6 +180,9 @@ remove_rank(struct sys_txn *t, uint32_t rank, struct fault *f)
 		return fault_plain(f, -EPERM, "rank %u runs again; repeat the command", rank);
 	(void)snprintf(key, sizeof(key), SYS_ATTR_REMOVED "%s", m->uuid.s);
 	r = sys_txn_set_attr(t, key, rank_format(rank, number));
+	(void)snprintf(key, sizeof(key), SYS_ATTR_REMOVED "%s", number);
+	if (r == 0)
+		r = sys_txn_set_attr(t, key, m->uuid.s);
 	return r < 0 ? r : sys_txn_remove_member(t, rank);
 }
 

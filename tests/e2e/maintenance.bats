@@ -177,6 +177,12 @@ values_are_intact() {
 	fails 'no replica would remain' remove "$NET.[1-3]"
 	unreserved
 
+	dmg system stop
+	dmg system maintenance enter "$NET.3" --force
+	fails 'which is stopped' maintenance exit "$NET.3"
+	dmg system start --wait
+	wait_until 30 unreserved
+
 	dmg system maintenance enter "$NET.4" --drain
 	[ "$(reservations state)" = drained ]
 	pool_lacks tank "$(member 4 rank)"
@@ -184,7 +190,7 @@ values_are_intact() {
 	dmg system maintenance exit "$NET.4"
 	pool_lacks tank ''
 
-	dmg system remove "$NET.[3-4]"
+	[[ $(dmg system remove "$NET.[3-4]") == *'2 replicas remain'* ]]
 	[ "$(dmg_json system query | jq '.response.members | length')" = 2 ]
 	[ "$(dmg_json system replica list | jq '[.response.replicas[] | select(.role != "absent")] | length')" = 2 ]
 	unreserved

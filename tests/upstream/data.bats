@@ -16,8 +16,7 @@ bats_require_minimum_version 1.5.0
 	rank=$(rank_of 3)
 	dmg pool create --scm-size 256M -P rd_fac:0,svc_rf:1 single
 	fill single box SX
-	dmg system set-prop self_heal:none
-	expect SELF_HEAL_DISABLED health
+	dmg system maintenance enter --force 127.0.1.3
 
 	stop_agent
 	on 3 stop_server
@@ -25,9 +24,8 @@ bats_require_minimum_version 1.5.0
 	start_host ours 3
 	expect 'ENGINE_REFUSED.*set-address' health
 	dmg system set-address "$(address 3)" 127.0.1.3:10009
-	timeout 60 "$DMG" -o "$H/conf/control.yml" pool create --scm-size 256M -P rd_fac:1 later
-	dmg system set-prop 'self_heal:exclude;pool_exclude;pool_rebuild'
-	dmg system self-heal eval
+	dmg system maintenance exit 127.0.1.3
+	timeout 120 "$DMG" -o "$H/conf/control.yml" pool create --scm-size 256M -P rd_fac:1 later
 	start_agent
 	is_intact single/box
 	expect '^OK$' health

@@ -71,7 +71,8 @@ srv_get_dead_ranks(struct rpc_call *call, const ProtobufCMessage *req, void *arg
 		srv_call_fail(call, -ENOMEM, &f);
 		return;
 	}
-	q->call = call;
+	q->call         = call;
+	ask.map_version = ((const Admin__GetDeadRanksReq *)req)->map_version;
 	for (size_t idx = 0; idx < har_harness_count(s->harness); idx++) {
 		struct har_instance *i = har_harness_get(s->harness, idx);
 		struct engine_query *e = &q->engines[q->n];

@@ -20,6 +20,13 @@ struct srv_joins {
 	unsigned           in_a_row; /* batches without an idle time between them */
 };
 
+/* Asks whether the engines have the present group map; see moved_uri.c. Wall-clock times. */
+struct srv_map_poll {
+	struct srv_witnesses *poll;
+	uint64_t              begun_ms;
+	uint64_t              confirmed_ms; /* when the last successful poll began */
+};
+
 struct srv_mgmt {
 	/* Borrowed. */
 	struct loop             *loop;
@@ -39,6 +46,7 @@ struct srv_mgmt {
 	void                    *arg;
 
 	struct srv_joins         joins;
+	struct srv_map_poll      map_poll;
 	struct srv_reply_cache  *replies;
 	struct srv_suspects     *suspects; /* ranks that were reported dead */
 	struct srv_state_change *changes;  /* events that are not recorded yet */

@@ -6,6 +6,7 @@
 #include "server/mgmt/mgmt_private.h"
 #include "server/mgmt/reply_cache.h"
 #include "server/mgmt/suspects.h"
+#include "server/mgmt/witness_poll.h"
 
 static const struct rpc_method_handler mgmt_handlers[] = {
     {"ClusterEvent", srv_cluster_event},
@@ -99,6 +100,7 @@ srv_mgmt_detach(struct srv_mgmt *s)
 		return;
 	srv_state_changes_fini(s);
 	srv_suspects_detach(s->suspects);
+	s->map_poll.poll = srv_witnesses_free(s->map_poll.poll);
 	s->replies     = srv_reply_cache_free(s->replies);
 	s->joins.pause = loop_timer_free(s->joins.pause);
 	vec_fini(&s->joins.waiting);

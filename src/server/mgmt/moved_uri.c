@@ -10,10 +10,10 @@
 #include "common/str.h"
 #include "harness/embedded.h"
 #include "server/group/group.h"
+#include "server/mgmt/witness_poll.h"
 
-/* The engines do not confirm a map, and skip one that is superseded before they have passed it on. */
-#define SPREAD_MS     3000
-#define UPDATE_MAX_MS 20000
+/* An engine passes a map on only after the previous one, which may wait for the absent rank. */
+#define SPREAD_MAX_MS 300000
 
 static bool
 others_run(const struct sys_db *db, const struct sys_member *moved)
@@ -53,6 +53,53 @@ exclude(struct srv_mgmt *s, const struct sys_member *m, const char *uri)
 	return r ?: sys_db_update_members(db, &row, 1, false, on_stored, s) ?: -EBUSY;
 }
 
+static bool
+all_have_map(const struct sys_db *db, const struct srv_witnesses *poll)
+{
+	size_t                    n;
+	const struct sys_witness *hosts = srv_witnesses_get(poll, &n);
+
+	for (size_t i = 0; i < n; i++)
+		vec_foreach (&hosts[i].engines, engine) {
+			const struct sys_member *m = sys_db_member(db, engine->rank);
+
+			if (!engine->answered && m != NULL && m->state == SYS_MEMBER_JOINED)
+				return false;
+		}
+	return true;
+}
+
+static void
+on_answer(void *arg)
+{
+	/* The repeated join reads the answers. */
+}
+
+/* Whether a poll that began after that time found the present map on every running engine. */
+static bool
+map_has_spread(struct srv_mgmt *s, uint64_t since_ms)
+{
+	const struct sys_db *db = srv_db_get(s->database);
+	struct sys_members   ms = sys_db_members(db);
+	struct srv_map_poll *x  = &s->map_poll;
+
+	if (x->poll != NULL && srv_witnesses_complete(x->poll)) {
+		if (all_have_map(db, x->poll))
+			x->confirmed_ms = x->begun_ms;
+		x->poll = srv_witnesses_free(x->poll);
+	}
+	if (x->confirmed_ms > since_ms)
+		return true;
+	if (x->poll == NULL) {
+		srv_group_update(s->group, false);
+		x->begun_ms = loop_wall_ms(s->loop);
+		/* If it does not start, the repeated join tries again. */
+		(void)srv_witnesses_poll_version(s->client, &ms, sys_db_map_version(db), on_answer,
+						 NULL, &x->poll);
+	}
+	return false;
+}
+
 int
 srv_join_await_removal(struct srv_mgmt *s, const Mgmt__JoinReq *req, const char *addr)
 {
@@ -60,7 +107,7 @@ srv_join_await_removal(struct srv_mgmt *s, const Mgmt__JoinReq *req, const char 
 	const struct sys_member *m      = db != NULL ? sys_db_member(db, req->rank) : NULL;
 	struct har_instance     *engine = har_harness_get(s->harness, 0);
 	char                     provider[128];
-	uint64_t                 age_ms;
+	uint64_t                 left_ms;
 
 	/* A request with another UUID, control address or provider is refused in its batch. */
 	if (m == NULL || str_empty(m->uri) || str_eq(m->uri, req->uri) ||
@@ -74,7 +121,7 @@ srv_join_await_removal(struct srv_mgmt *s, const Mgmt__JoinReq *req, const char 
 		return 0;
 	if (m->state != SYS_MEMBER_EXCLUDED)
 		return exclude(s, m, req->uri);
-	age_ms = loop_wall_ms(s->loop) - m->last_update_ns / 1000000; /* huge if from the future */
-	return age_ms < (srv_group_update_pending(s->group) ? UPDATE_MAX_MS : SPREAD_MS) ? -EBUSY
-											 : 0;
+	left_ms = m->last_update_ns / 1000000;
+	/* The difference is huge for a time in the future. */
+	return loop_wall_ms(s->loop) - left_ms < SPREAD_MAX_MS && !map_has_spread(s, left_ms) ? -EBUSY : 0;
 }

@@ -85,6 +85,14 @@ int
 srv_witnesses_poll(struct ctl_client *client, const struct sys_members *ms, srv_witnesses_cb cb,
 		   void *arg, struct srv_witnesses **ret)
 {
+	return srv_witnesses_poll_version(client, ms, 0, cb, arg, ret);
+}
+
+int
+srv_witnesses_poll_version(struct ctl_client *client, const struct sys_members *ms,
+			   uint32_t map_version, srv_witnesses_cb cb, void *arg,
+			   struct srv_witnesses **ret)
+{
 	_cleanup_(freep) const char **addrs = calloc(ms->n + 1, sizeof(*addrs));
 	struct ctl_fanout_opts        opts  = {.service   = &admin__liveness_svc__descriptor,
 					       .method    = "GetDeadRanks",
@@ -102,7 +110,8 @@ srv_witnesses_poll(struct ctl_client *client, const struct sys_members *ms, srv_
 		return -ENOMEM;
 	*p = (struct srv_witnesses){
 	    .req = ADMIN__GET_DEAD_RANKS_REQ__INIT, .cb = cb, .arg = arg, .n = opts.n_hosts};
-	p->req.sys = (char *)ctl_client_sys(client);
+	p->req.sys         = (char *)ctl_client_sys(client);
+	p->req.map_version = map_version;
 	for (size_t i = 0; i < p->n; i++)
 		(void)snprintf(p->hosts[i].addr, sizeof(p->hosts[i].addr), "%s", addrs[i]);
 	opts.req         = &p->req.base;

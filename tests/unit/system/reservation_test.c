@@ -211,6 +211,8 @@ removed_storage_cannot_join_again(void **state)
 	assert_int_equal(await(sys_db_remove_reserved(x.db, table.list.v, on_done, NULL)), 0);
 	assert_false(sys_db_healing_is_suspended(x.db));
 	assert_int_equal(join(1, 500), SYS_JOIN_REFUSED);
+	set_attr(SYS_ATTR_REMOVED "11111111-0000-4000-8000-000000000001", ""); /* other storage */
+	assert_int_equal(join(1, 500), SYS_JOIN_REFUSED);
 	assert_null(sys_db_member(x.db, 1));
 }
 
