@@ -21,7 +21,7 @@ QUICK_JOINS = ("--window", "64")  # for a set-up: upstream slows down when all h
 SMALL_BUFFERS = {"D_POST_INIT": "32", "D_POST_INCR": "32", "D_MRECV_BUF": "2", "FI_OFI_RXM_MSG_RX_SIZE": "128",
                  "FI_OFI_RXM_BUFFER_SIZE": "4352"}
 UPSTREAM_ENGINE_KEYS = ("  env_pass_through: [LD_LIBRARY_PATH]\n"
-                        "  env_vars: [DAOS_TARGET_OVERSUBSCRIBE=1, DAOS_MD_CAP=128, "
+                        "  env_vars: [DAOS_TARGET_OVERSUBSCRIBE=1, DAOS_MD_CAP=128, DAOS_SCHED_RELAX_INTVL=4, "
                         + ", ".join(f"{key}={value}" for key, value in SMALL_BUFFERS.items()) + "]\n")
 
 

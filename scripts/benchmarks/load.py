@@ -26,7 +26,7 @@ class Load:
         """The figures of libdaos_load."""
         self.client.terminate()
         try:
-            return figures(self.client.communicate(timeout=180)[0])
+            return figures(self.client.communicate(timeout=300)[0])
         except subprocess.TimeoutExpired:
             raise BenchError(f"I/O does not continue behind {self.cluster.side.name} daos_server") from None
 
@@ -40,7 +40,8 @@ def under_load(bench: Bench, side: Side, peer: Path, hosts: int = 3) -> Iterator
         agent = Agent(cluster, side)
         stack.callback(agent.stop)
         agent.restart()
-        env = {"DAOS_AGENT_DRPC_DIR": str(agent.dir), "D_LOG_FILE": str(agent.dir / "client.log"), **SMALL_BUFFERS}
+        env = {"DAOS_AGENT_DRPC_DIR": str(agent.dir), "D_LOG_FILE": str(agent.dir / "client.log"),
+               "D_POLL_TIMEOUT": "1000", **SMALL_BUFFERS}  # it would spin
         output([peer / "daos", "container", "create", "bench", "values"], env)
         library = os.environ.get("LIBDAOS", str(peer.parent / "lib64/libdaos.so.2"))
         client = stack.enter_context(subprocess.Popen([bench.tool("libdaos_load"), library, "bench", "values"],

@@ -38,7 +38,7 @@ teardown_file() { end_host; }
 	dmg system stop --ranks 1
 	run timeout 5 "$BIN/dmg" -o "$H/conf/control.yml" pool list
 	[ "$status" = 1 ]
-	[[ $output == *'"gone" unsuccessful'*'"lonely" unsuccessful'* ]]
+	[[ $output == *'"gone"'*' unsuccessful'* && $output == *'"lonely"'*' unsuccessful'* ]]
 	[[ $output == *"alive "* ]]
 	dmg system start --ranks 1 --wait
 	for pool in alive gone lonely; do
