@@ -160,7 +160,7 @@ static int
 send_reservation(struct entry *x, Admin__Reservation__Phase phase)
 {
 	Admin__ReserveReq req = ADMIN__RESERVE_REQ__INIT;
-	int               r   = phase == ADMIN__RESERVATION__PHASE__DRAINING ? list_disabled(x) : 0;
+	int               r   = list_disabled(x);
 
 	req.kind =
 	    x->removal ? ADMIN__RESERVATION__KIND__REMOVAL : ADMIN__RESERVATION__KIND__MAINTENANCE;

@@ -7,15 +7,15 @@
 struct exit_work {
 	struct ctl_work w;
 	VEC(char *) names;
-	VEC(const Admin__Reservation *) drained; /* copies in w.memory */
-	struct rank_set ranks;                   /* that are to run */
+	VEC(const Admin__Reservation *) reserved; /* copies in w.memory */
+	struct rank_set ranks;                    /* that are to run */
 };
 
 static void
 exit_work_fini(struct exit_work *x)
 {
 	vec_fini(&x->names);
-	vec_fini(&x->drained);
+	vec_fini(&x->reserved);
 	rank_set_fini(&x->ranks);
 	ctl_work_fini(&x->w);
 }
@@ -27,10 +27,14 @@ add_reservation(struct exit_work *x, const Admin__Reservation *from)
 	Admin__Reservation   *copy = ctl_collection_copy(&into, &from->base);
 	int                   r    = copy != NULL ? vec_push(&x->names, copy->name) : -ENOMEM;
 
-	if (r == 0 && (copy->phase == ADMIN__RESERVATION__PHASE__DRAINING ||
-		       copy->phase == ADMIN__RESERVATION__PHASE__DRAINED))
-		r = vec_push(&x->drained, copy);
-	return r;
+	return r == 0 ? vec_push(&x->reserved, copy) : r;
+}
+
+static bool
+is_drain(const Admin__Reservation *r)
+{
+	return r->phase == ADMIN__RESERVATION__PHASE__DRAINING ||
+	       r->phase == ADMIN__RESERVATION__PHASE__DRAINED;
 }
 
 static int
@@ -67,9 +71,9 @@ find_reservations(struct exit_work *x, bool force)
 	return ctl_work_errno(&x->w, r);
 }
 
-/* Only what the drain took out: a reintegration erases what a rank still holds of the pool. */
+/* The ranks that have left the pool since the reservation was made. */
 static int
-add_drained_ranks(const struct exit_work *x, const Admin__Reservation *reserved,
+add_departed_ranks(const struct exit_work *x, const Admin__Reservation *reserved,
 		  const Health__Pool *pool, struct rank_set *ret)
 {
 	_cleanup_(rank_set_fini) struct rank_set own = RANK_SET_INIT, ranks = RANK_SET_INIT,
@@ -110,6 +114,7 @@ await_rebuild_start(struct ctl_work *w, const char *pool, uint32_t rank, uint64_
 		(void)ctl_run_for(w->c, POLL_MS, &(bool){false});
 }
 
+/* Only what a drain took out: a reintegration erases what a rank still holds of the pool. */
 static int
 reintegrate(struct exit_work *x)
 {
@@ -122,10 +127,10 @@ reintegrate(struct exit_work *x)
 		_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 		const Health__Pool                      *pool  = w->facts->pools[i];
 
-		vec_foreach (&x->drained, reserved)
-			if (r == 0 && pool->status != NULL)
+		vec_foreach (&x->reserved, reserved)
+			if (r == 0 && pool->status != NULL && is_drain(*reserved))
 				r = ctl_work_errno(w,
-						   add_drained_ranks(x, *reserved, pool, &ranks));
+						   add_departed_ranks(x, *reserved, pool, &ranks));
 		if (r != 0 || rank_set_empty(&ranks))
 			continue;
 		last_pool = pool->uuid;
@@ -149,7 +154,33 @@ bring_back(struct exit_work *x)
 		return 0;
 	ctl_work_say(&x->w, "Starting ranks %s", ctl_work_ranks_text(&x->w, &x->ranks));
 	r = ctl_work_start(&x->w, &x->ranks);
-	return r == 0 && x->drained.n > 0 ? reintegrate(x) : r;
+	vec_foreach (&x->reserved, reserved)
+		if (r == 0 && is_drain(*reserved))
+			return reintegrate(x);
+	return r;
+}
+
+/* A pool that has excluded a rank and rebuilt looks whole, but data with one copy is gone. */
+static int
+check_still_in_pools(struct exit_work *x)
+{
+	struct ctl_work *w = &x->w;
+	int              r = 0;
+
+	for (size_t i = 0; r == 0 && i < w->facts->n_pools; i++) {
+		_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+		const Health__Pool                      *pool  = w->facts->pools[i];
+
+		vec_foreach (&x->reserved, reserved)
+			if (r == 0 && pool->status != NULL)
+				r = ctl_work_errno(w, add_departed_ranks(x, *reserved, pool, &ranks));
+		if (r == 0 && !rank_set_empty(&ranks))
+			r = ctl_error_set(w->e, -EREMOTEIO,
+					  "pool %s has excluded ranks %s; see dmg system health",
+					  str_empty(pool->label) ? pool->uuid : pool->label,
+					  ctl_work_ranks_text(w, &ranks));
+	}
+	return r;
 }
 
 int
@@ -174,7 +205,7 @@ daosctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req
 		r = ctl_work_await_release(&x.w, x.names.v, x.names.n);
 	if (r != 0 || req->force)
 		return r;
-	r = ctl_work_await(&x.w, &x.ranks, HEALTH_GOAL_WHOLE);
+	r = ctl_work_await(&x.w, &x.ranks, HEALTH_GOAL_WHOLE) ?: check_still_in_pools(&x);
 	if (r != 0)
 		ctl_error_append(e, "the maintenance has ended, but the redundancy is not whole");
 	return r;

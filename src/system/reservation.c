@@ -97,7 +97,7 @@ sys_reservation_protects(const struct sys_reservation *r, const struct sys_membe
 	return sys_reservation_suspends_healing(r->msg) &&
 	       r->msg->phase == ADMIN__RESERVATION__PHASE__DOWN &&
 	       rank_set_has(&r->ranks, m->rank) && !is_back &&
-	       (m->state & SYS_MEMBERS_EXCLUDED) == 0;
+	       m->state != SYS_MEMBER_ADMIN_EXCLUDED;
 }
 
 bool

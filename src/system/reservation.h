@@ -37,7 +37,7 @@ const struct sys_reservation *sys_reservations_find(const struct sys_reservation
 
 /* Whether the pools must not exclude ranks by themselves while it exists. */
 bool sys_reservation_suspends_healing(const Admin__Reservation *msg);
-/* Whether it keeps this member from being excluded. */
+/* Whether it keeps this member in the pools, also while a new URI takes it out of the group. */
 bool sys_reservation_protects(const struct sys_reservation *r, const struct sys_member *m);
 
 /* The same for all reservations. Without memory the answer is yes, which excludes nothing. */

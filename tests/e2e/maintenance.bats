@@ -183,6 +183,11 @@ values_are_intact() {
 	dmg system start --wait
 	wait_until 30 unreserved
 
+	dmg system maintenance enter "$NET.4" --force
+	dmg pool exclude tank --ranks "$(member 4 rank)"
+	fails 'pool tank has excluded ranks' maintenance exit "$NET.4"
+	dmg pool reintegrate tank --ranks "$(member 4 rank)"
+
 	dmg system maintenance enter "$NET.4" --drain
 	[ "$(reservations state)" = drained ]
 	pool_lacks tank "$(member 4 rank)"

@@ -88,7 +88,8 @@ has_failed(const struct sys_db *db, uint32_t rank)
 {
 	const struct sys_member *m = sys_db_member(db, rank);
 
-	return m != NULL && (m->state & (SYS_MEMBER_EXCLUDED | SYS_MEMBER_ADMIN_EXCLUDED)) != 0;
+	return m != NULL && (m->state & (SYS_MEMBER_EXCLUDED | SYS_MEMBER_ADMIN_EXCLUDED)) != 0 &&
+	       !sys_db_rank_is_protected(db, rank);
 }
 
 static int

@@ -145,6 +145,7 @@ static void
 a_stored_reservation_protects_its_ranks_across_their_restarts(void **state)
 {
 	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+	struct sys_rank_result excluded = {.rank = 1, .state = SYS_MEMBER_EXCLUDED};
 
 	assert_false(sys_db_healing_is_suspended(x.db));
 	set_attr(SYS_ATTR_RESERVATION "10.0.0.2:10001", STORED);
@@ -157,6 +158,9 @@ a_stored_reservation_protects_its_ranks_across_their_restarts(void **state)
 	assert_int_equal(join(1, 500), SYS_JOIN_REJOINED);
 	assert_true(sys_db_rank_is_protected(x.db, 1));
 	assert_false(sys_db_rank_is_protected(x.db, 2));
+	assert_int_equal(await(sys_db_update_members(x.db, &excluded, 1, false, on_done, NULL)), 0);
+	assert_int_equal(sys_db_member(x.db, 1)->state, SYS_MEMBER_EXCLUDED);
+	assert_true(sys_db_rank_is_protected(x.db, 1));
 }
 
 static void
