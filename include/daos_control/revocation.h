@@ -15,7 +15,7 @@ struct daosctl_revoke_req {
 	const char *const *certificates;
 	size_t             n_certificates;
 	bool               undo;
-	bool               force; /* although a server that is no replica uses one of them */
+	bool               force; /* also a file of another CA, or one in use on a non-replica */
 };
 
 struct daosctl_revoke_resp {

@@ -5,6 +5,7 @@
 
 #include "admin/revocation.pb-c.h"
 #include "control/control_private.h"
+#include "security/trust.h"
 
 struct named {
 	struct sec_identity  identity;
@@ -87,6 +88,13 @@ daosctl_system_revoke(struct daosctl *c, const struct daosctl_revoke_req *req,
 	for (size_t i = 0; r == 0 && i < req->n_certificates; i++) {
 		r                 = name_certificate(req->certificates[i], &named[i], e);
 		m.certificates[i] = &named[i].id;
+		if (r == 0 && !req->undo && !req->force && named[i].identity.key_id[0] != '\0' &&
+		    sec_tls_is_foreign(c->tls, req->certificates[i]))
+			r = ctl_error_set(
+			    e, -EINVAL,
+			    "%s was not issued by a CA in ca_cert; check that it is the "
+			    "right file, or give --force",
+			    req->certificates[i]);
 	}
 	if (r == 0)
 		r = call(c,

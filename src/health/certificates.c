@@ -1,10 +1,21 @@
-/* Checks the expiry of the servers' certificates and of the client's own. */
+/* Checks the expiry and revocation of certificates, and that all servers trust the same CAs. */
 #include <stdio.h>
 #include <time.h>
 
 #include "health/health_private.h"
 
 #define DAY_S (24 * 60 * 60LL)
+
+#define FIX_REVOKED_SERVER                                                                         \
+	"see dmg system revoke --list; on these hosts, install a server certificate and key that " \
+	"are not revoked (daos_server cert issue), then: systemctl reload daos_server"
+#define FIX_REVOKED_COLLECTOR                                                                      \
+	"see dmg system revoke --list; the server that made this report, usually the leader, "     \
+	"needs "                                                                                   \
+	"a certificate and key that are not revoked (daos_server cert issue) and a reload"
+#define FIX_REVOKED_CALLER                                                                         \
+	"your certificate is revoked: ask an administrator for a new one (daos_server cert "       \
+	"issue); dmg system revoke --list shows them who revoked it"
 
 static const char *
 kind_name(Health__Certificate__Kind kind)
@@ -50,6 +61,81 @@ check_certificate(struct health_run *run, const Health__Host *host, const Health
 	health_add(run, expired ? HEALTH_CERT_EXPIRED : HEALTH_CERT_EXPIRING, finding);
 }
 
+const char *
+health_revocation_fix(const struct health_run *run, const Health__Host *host)
+{
+	if (str_empty(host->error) || strstr(host->error, "revoked") == NULL)
+		return NULL;
+	if (strstr(host->error, "certificate has been revoked") == NULL)
+		return FIX_REVOKED_SERVER;
+	/* The host has refused whoever collected the facts. */
+	return run->facts->no_answer ? FIX_REVOKED_CALLER : FIX_REVOKED_COLLECTOR;
+}
+
+static void
+check_revoked(struct health_run *run, const Health__Host *host, const Health__HostFacts *facts)
+{
+	struct health_finding finding = {.host = host};
+
+	if (facts->certificate_revoked) {
+		finding.summary = "the server's certificate is revoked, so other servers refuse it";
+		finding.fix     = FIX_REVOKED_SERVER;
+		health_add(run, HEALTH_CERT_REVOKED, finding);
+	}
+	if (facts->agents_revoked) {
+		finding.summary =
+		    "all agent certificates in client_cert_dir are revoked, so clients "
+		    "cannot open pools";
+		finding.fix =
+		    "daos_server cert issue CA_DIR --role agent --name NAME; copy NAME.crt "
+		    "into client_cert_dir on these hosts; install it with its key on the "
+		    "client hosts and reload daos_agent. After a mistake: dmg system "
+		    "revoke --undo FILE";
+		health_add(run, HEALTH_CERT_REVOKED, finding);
+	}
+}
+
+/* 0 if the host did not report it, as older releases do not. */
+static uint32_t
+ca_digest(const Health__Host *host)
+{
+	const Health__HostFacts *facts = health_host_facts(host);
+
+	return facts != NULL ? facts->ca_digest : 0;
+}
+
+/* Each set of CAs gets a line: even the majority may be the hosts that missed a change. */
+static void
+check_trusted_cas(struct health_run *run)
+{
+	const Health__SystemFacts *facts = run->facts;
+	uint32_t                   first = 0;
+	bool                       mixed = false;
+	char                       summary[HEALTH_TEXT_SIZE];
+
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		uint32_t digest = ca_digest(facts->hosts[i]);
+
+		first = first ?: digest;
+		mixed = mixed || (digest != 0 && digest != first);
+	}
+	for (size_t i = 0; mixed && i < facts->n_hosts; i++) {
+		const Health__Host *host = facts->hosts[i];
+
+		if (ca_digest(host) == 0)
+			continue;
+		(void)snprintf(summary, sizeof(summary),
+			       "the servers trust different CAs; these have loaded %u (set %08x)",
+			       host->facts->ca_count, host->facts->ca_digest);
+		health_add(run, HEALTH_CERT_CA_MIXED,
+			   (struct health_finding){
+			       .summary = summary,
+			       .host    = host,
+			       .fix     = "install the same ca_cert on all servers; then on them: "
+					  "systemctl reload daos_server"});
+	}
+}
+
 void
 health_check_certificates(struct health_run *run)
 {
@@ -62,5 +148,8 @@ health_check_certificates(struct health_run *run)
 
 		for (size_t k = 0; host != NULL && k < host->n_certificates; k++)
 			check_certificate(run, facts->hosts[i], host->certificates[k]);
+		if (host != NULL)
+			check_revoked(run, facts->hosts[i], host);
 	}
+	check_trusted_cas(run);
 }

@@ -35,6 +35,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(POOL_REBUILD_FAILED, ERROR)                                                              \
 	X(POOL_FULL, ERROR)                                                                        \
 	X(CERT_EXPIRED, ERROR)                                                                     \
+	X(CERT_REVOKED, ERROR)                                                                     \
 	X(HOST_MAINTENANCE, WARN)                                                                  \
 	X(MAINTENANCE_OVERDUE, WARN)                                                               \
 	X(POWER_ON_WAIT, WARN)                                                                     \
@@ -64,6 +65,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(POOL_NOT_READY, WARN)                                                                    \
 	X(POOL_UNLISTED, WARN)                                                                     \
 	X(CERT_EXPIRING, WARN)                                                                     \
+	X(CERT_CA_MIXED, WARN)                                                                     \
 	X(CLOCK_SKEW, WARN)                                                                        \
 	X(VERSION_MIXED, WARN)                                                                     \
 	X(SERVER_UNSUPPORTED, WARN)                                                                \

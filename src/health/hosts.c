@@ -27,6 +27,7 @@ report_unreachable(struct health_run *run, const Health__Host *host)
 	default:
 		finding.fix = "on these hosts: systemctl status daos_server";
 	}
+	finding.fix = health_revocation_fix(run, host) ?: finding.fix;
 	health_add(run, HEALTH_SERVER_UNREACHABLE, finding);
 }
 

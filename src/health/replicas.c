@@ -307,12 +307,17 @@ health_check_replicas(struct health_run *run)
 	const Health__SystemFacts *facts = run->facts;
 
 	if (facts->no_answer) {
+		const char *fix = NULL;
+
+		for (size_t i = 0; fix == NULL && i < facts->n_hosts; i++)
+			fix = health_revocation_fix(run, facts->hosts[i]);
 		health_add(
 		    run, HEALTH_SYSTEM_UNREACHABLE,
 		    (struct health_finding){
 			.summary = "no server reported on the system, so nothing was checked",
-			.fix     = "on the servers: systemctl start daos_server; check "
-				   "hostlist in daos_control.yml"});
+			.fix     = fix
+				       ?: "on the servers: systemctl start daos_server; check "
+					  "hostlist in daos_control.yml"});
 		return;
 	}
 	if (check_unformatted(run))

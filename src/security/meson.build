@@ -19,4 +19,5 @@ room_sources = files(
   'session_cache.c',
   'session_file.c',
   'token.c',
+  'trust.c',
 )

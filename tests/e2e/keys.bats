@@ -244,3 +244,29 @@ use() {
 	run grep -rqa the-new-secret "$H/$left/scm0/control_raft"
 	[ "$status" = 1 ]
 }
+
+@test "revoke says what it revoked, and health shows revoked agents and a missed reload" {
+	new_hosts_system 2 1
+	reports() { [ "$(dmg_json system health --refresh | jq -r '[.response.problems[].id | select(startswith("CERT"))] | join(" ")')" = "$1" ]; }
+	daos_server cert create --key ec:P-256 "$H/new"
+	fails 'not issued by a CA in ca_cert' dmg system revoke "$H/new/admin.crt"
+	dmg system revoke "$H/new/admin.crt" --force
+	dmg system revoke 0123 | grep 'cannot be checked'
+	issue viewer eve
+	revoke eve | grep -x "  eve, serial $(serial eve)"
+	fails 'your certificate is revoked' as eve system health
+	[[ $output != *systemctl* ]]
+
+	revoke agent
+	wait_until 20 reports CERT_REVOKED
+	issue agent two
+	for host in 1 2; do
+		cp "$H/certs/two.crt" "$H/$host/certs/clients"
+		cat "$H/new/daosCA.crt" >>"$H/$host/certs/daosCA.crt"
+	done
+	on 1 reload
+	wait_until 20 reports 'CERT_CA_MIXED CERT_CA_MIXED'
+	cat "$H/new/daosCA.crt" >>"$H/2/certs/daosCA.crt" # a repetition does not count
+	on 2 reload
+	wait_until 20 reports ''
+}

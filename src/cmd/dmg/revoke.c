@@ -6,6 +6,7 @@
 #include "common/hostlist.h"
 #include "common/log.h"
 #include "common/timestamp.h"
+#include "security/identity.h"
 
 #define NS_PER_MS 1000000ULL
 #define MS_PER_S  1000
@@ -16,7 +17,7 @@ const struct cli_option dmg_revoke_options[] = {
     {0, "list", CLI_BOOL, AT(list), .help = "List the revoked certificates"},
     {0, "undo", CLI_BOOL, AT(undo), .help = "Accept these certificates again"},
     {'f', "force", CLI_BOOL, AT(force),
-     .help = "Revoke a certificate although a server that is no replica uses it"},
+     .help = "Revoke a certificate of another CA, or one that a non-replica server uses"},
     CLI_OPTIONS_END,
 };
 
@@ -149,6 +150,27 @@ warn_of(const char *const *hosts, size_t n, const char *what)
 	(void)hostset_free(set);
 }
 
+/* Appends a line for each argument. Returns whether one of them is a bare serial number. */
+static bool
+describe_arguments(const struct dmg_revoke_args *a, struct strbuf *out)
+{
+	bool bare = false;
+
+	for (size_t i = 0; i < a->certificates.n; i++) {
+		struct sec_identity id;
+		struct fault        f = FAULT_INIT;
+
+		if (sec_identity_of_argument(a->certificates.v[i], &id, &f) < 0)
+			strbuf_addf(out, "  %s\n", a->certificates.v[i]);
+		else if (str_empty(id.key_id)) {
+			strbuf_addf(out, "  serial %s (not checked)\n", id.serial);
+			bare = true;
+		} else
+			strbuf_addf(out, "  %s, serial %s\n", id.name, id.serial);
+	}
+	return bare;
+}
+
 static int
 change(struct cli_call *call, const struct dmg_revoke_args *a, struct cli_error *e)
 {
@@ -166,6 +188,12 @@ change(struct cli_call *call, const struct dmg_revoke_args *a, struct cli_error 
 	else
 		strbuf_addf(&out, "%s %u %s%s.\n", a->undo ? "Undid" : "Revoked", resp.changed,
 			    a->undo ? "revocation" : "certificate", resp.changed == 1 ? "" : "s");
+	if (!a->undo && describe_arguments(a, &out))
+		strbuf_addf(
+		    &out,
+		    "A serial number alone cannot be checked: a mistyped one locks nobody out.\n"
+		    "Compare it with serial= in dmg system events, or with: openssl x509 -noout "
+		    "-serial -in FILE\n");
 	r = dmg_print_text(call, &out, e);
 	warn_of(resp.unreached, resp.n_unreached,
 		"not confirmed; a host gets the change as soon as it reaches the replicas");

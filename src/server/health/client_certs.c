@@ -1,4 +1,4 @@
-/* Finds the certificate in client_cert_dir that expires first. Files are parsed only after a change. */
+/* Finds the agents and the first expiry in client_cert_dir. Files are parsed only after a change. */
 #include <dirent.h>
 #include <sys/stat.h>
 
@@ -6,6 +6,7 @@
 #include "common/fs.h"
 #include "common/str.h"
 #include "security/expiry.h"
+#include "security/revocation.h"
 #include "server/health/health_private.h"
 
 struct scan {
@@ -20,7 +21,17 @@ srv_client_certs_fini(struct srv_client_certs *certs)
 {
 	free(certs->path);
 	free(certs->error);
+	vec_fini(&certs->agents.list);
 	*certs = (struct srv_client_certs){0};
+}
+
+bool
+srv_client_certs_revoked(const struct srv_client_certs *certs)
+{
+	vec_foreach (&certs->agents.list, agent)
+		if (!sec_denylist_has(agent))
+			return false;
+	return certs->agents.list.n > 0;
 }
 
 static bool
@@ -57,7 +68,8 @@ read_certificate(struct scan *scan, const char *name)
 	struct fault             f     = FAULT_INIT;
 	int64_t                  not_after;
 
-	if (path == NULL || sec_file_expiry(path, &not_after, &f) < 0) {
+	if (path == NULL || sec_file_expiry(path, &not_after, &f) < 0 ||
+	    sec_agents_of_file(path, &found->agents, &f) < 0) {
 		if (found->error == NULL)
 			found->error = str_format("%s/%s cannot be read: %s", scan->dir, name,
 						  f.set ? f.description : "out of memory");

@@ -5,6 +5,7 @@
 #include "harness/harness.h"
 #include "health/pool_history.h"
 #include "health/pool_probe.h"
+#include "security/trust.h"
 #include "server/db/db.h"
 #include "server/discovery/discovery.h"
 #include "server/health/health.h"
@@ -87,12 +88,14 @@ struct srv_health_pool {
 	uint64_t latest_write;
 };
 
-/* The earliest expiry in client_cert_dir. */
+/* The earliest expiry in client_cert_dir, and the agents there. */
 struct srv_client_certs {
 	uint64_t signature; /* of the files' names, sizes and times */
 	int64_t  not_after; /* 0: no certificate */
 	char    *path;
 	char    *error; /* NULL: all files were read */
+
+	struct sec_identities agents;
 };
 
 struct srv_pool_dirs;
@@ -150,6 +153,8 @@ struct sys_db *srv_health_db(const struct srv_health *s);
 
 /* Rereads the directory on a worker, then calls srv_local_progress(). */
 void srv_client_certs_scan(struct srv_health *s);
+/* Whether there are agents, and all of them are revoked. */
+bool srv_client_certs_revoked(const struct srv_client_certs *certs);
 void srv_client_certs_fini(struct srv_client_certs *certs);
 
 /* ---- local.c ---- */

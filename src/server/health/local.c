@@ -10,6 +10,7 @@
 #include "ctl/smd.pb-c.h"
 #include "mgmt/svc.pb-c.h"
 #include "security/expiry.h"
+#include "security/revocation.h"
 #include "server/backup/backup.h"
 #include "server/ctl/ctl.h"
 #include "server/health/health_private.h"
@@ -118,6 +119,17 @@ add_certificate(const Health__Certificate *cert, void *arg)
 	m->facts.n_certificates++;
 	m->certs[i]     = *cert;
 	m->cert_list[i] = &m->certs[i];
+}
+
+static void
+add_trust(const struct srv_health *s, Health__HostFacts *facts)
+{
+	struct sec_identity own;
+
+	facts->ca_digest = sec_tls_ca_digest(s->deps.tls, &facts->ca_count);
+	facts->certificate_revoked =
+	    sec_tls_identity(s->deps.tls, &own) == 0 && sec_denylist_has(&own);
+	facts->agents_revoked = srv_client_certs_revoked(&s->client_certs);
 }
 
 static void
@@ -253,6 +265,7 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 		add_copy(s, db, &m);
 	m.facts.time_ms = loop_wall_ms(s->loop);
 	report_certificates(s, add_certificate, &m);
+	add_trust(s, &m.facts);
 	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)
 		add_engine(&round->engines[i], &m);
 	vec_foreach (&round->waiters, waiter)

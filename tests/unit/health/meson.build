@@ -1,1 +1,1 @@
-unit_tests = ['health', 'mutes', 'pool_history', 'pool_probe']
+unit_tests = ['certificates', 'health', 'mutes', 'pool_history', 'pool_probe']
