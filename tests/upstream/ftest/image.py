@@ -102,6 +102,7 @@ def make_etc(job: Job, etc: Path) -> None:
         "pam.d/other": [f"{kind} required pam_permit.so"
                         for kind in ("auth", "account", "password", "session")],
         "sudoers": [f'Defaults secure_path="{search_path(job)}", !syslog, !pam_session, !fqdn',
+                    'Defaults env_keep += "D_POLL_TIMEOUT D_POST_* D_MRECV_BUF FI_OFI_RXM_*"',
                     f"root,{USER} ALL=(ALL:ALL) NOPASSWD: ALL"],
         "lab/path": [search_path(job)],
         "lab/machine.json": [json.dumps(job.machine)],
