@@ -32,7 +32,7 @@ poll_until() {
 		[ $now = $SECONDS ] || { now=$SECONDS left=$((left - 1)); }
 		[ $left -gt 0 ] || { echo "not within the deadline: $*" >&2; return 1; }
 		printf -v text '0.%06d' $pause
-		read -r -t $text <> <(:) || true
+		(read -r -t $text <> <(:)) || true # in this shell, it would change $!
 		pause=$((pause < 400000 ? pause * 5 / 4 : 500000))
 	done
 }
