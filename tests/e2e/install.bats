@@ -63,7 +63,7 @@ teardown() { [ -z "${H:-}" ] || end_host; }
 }
 
 @test "the logrotate rules cover the logs of the samples" {
-	logs=$(grep -rhoE '/var/log/daos/[a-z_.0-9]+' "$INSTALLED/share/doc/daos/examples")
+	logs=$(grep -rhoE '/var/log/daos/[a-z_.0-9]+' "$INSTALLED/share/doc/daos/examples" | sort -u)
 	patterns=$(sed -n 's/ {$//p' "$INSTALLED"/share/daos-control-plane/logrotate.d/* | xargs | tr ' ' '|')
 	[ "$(wc -l <<<"$logs")" = 3 ]
 	for log in $logs; do
