@@ -320,8 +320,7 @@ daosctl_maintenance_enter(struct daosctl *c, const struct daosctl_maintenance_re
 	bool drains = r == 0 && (req->drain || is_drained(&x.w));
 
 	if (r == 0)
-		r = drains ? drain(&x)
-						   : reserve(&x, ADMIN__RESERVATION__PHASE__DOWN);
+		r = drains ? drain(&x) : reserve(&x, ADMIN__RESERVATION__PHASE__DOWN);
 	if (r == -EBUSY && !drains)
 		ctl_error_append(e, "--force accepts the outage, and loses no data");
 	if (r != 0)
@@ -372,11 +371,12 @@ shrink_replica_set(struct ctl_work *w)
 	if (r == 0 && voters % 2 != 0)
 		ctl_work_say(w, "Update mgmt_svc_replicas on all hosts, and access_points");
 	else if (r == 0 && voters > 0)
-		ctl_work_say(w,
-			     "%zu replicas remain, and survive no more failures than %zu: add one with "
-			     "dmg system replica add. Until then leave mgmt_svc_replicas as it is: it "
-			     "needs an odd number of hosts",
-			     voters, voters - 1);
+		ctl_work_say(
+		    w,
+		    "%zu replicas remain, and survive no more failures than %zu: add one with "
+		    "dmg system replica add. Until then leave mgmt_svc_replicas as it is: it "
+		    "needs an odd number of hosts",
+		    voters, voters - 1);
 	return r;
 }
 

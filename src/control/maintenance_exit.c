@@ -74,7 +74,7 @@ find_reservations(struct exit_work *x, bool force)
 /* The ranks that have left the pool since the reservation was made. */
 static int
 add_departed_ranks(const struct exit_work *x, const Admin__Reservation *reserved,
-		  const Health__Pool *pool, struct rank_set *ret)
+		   const Health__Pool *pool, struct rank_set *ret)
 {
 	_cleanup_(rank_set_fini) struct rank_set own = RANK_SET_INIT, ranks = RANK_SET_INIT,
 						 before = RANK_SET_INIT;
@@ -173,7 +173,8 @@ check_still_in_pools(struct exit_work *x)
 
 		vec_foreach (&x->reserved, reserved)
 			if (r == 0 && pool->status != NULL)
-				r = ctl_work_errno(w, add_departed_ranks(x, *reserved, pool, &ranks));
+				r = ctl_work_errno(w,
+						   add_departed_ranks(x, *reserved, pool, &ranks));
 		if (r == 0 && !rank_set_empty(&ranks))
 			r = ctl_error_set(w->e, -EREMOTEIO,
 					  "pool %s has excluded ranks %s; see dmg system health",

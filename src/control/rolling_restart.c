@@ -275,7 +275,8 @@ try_step(struct restart *x, const char *domain)
 	int                                      r     = ctl_work_look(&x->w, true);
 
 	if (r == 0 && find_kind(x->w.facts, ADMIN__RESERVATION__KIND__ROLLING_RESTART) == NULL)
-		return ctl_error_set(x->w.e, -ECANCELED, "another command has finished or aborted the restart");
+		return ctl_error_set(x->w.e, -ECANCELED,
+				     "another command has finished or aborted the restart");
 	if (r == 0 && find_kind(x->w.facts, ADMIN__RESERVATION__KIND__RESTART) != NULL)
 		return finish_reserved(x) ?: -ESTALE;
 	if (r == 0)

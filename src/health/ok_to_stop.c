@@ -204,14 +204,15 @@ check_pool(struct health_run *run, const Health__Pool *pool, const bool *stop)
 			       "%zu of %zu pool service replicas would be down, and it needs %zu",
 			       rank_set_count(&loss.service_down), pool->n_service_ranks,
 			       pool->n_service_ranks / 2 + 1);
-		health_add_reason(run, "STOP_POOL_SERVICE",
-				  (struct health_finding){
-				      .summary = summary,
-				      .fix   = "keep a majority of the service ranks running, or give the "
-					       "pool more of them (svc_rf, dmg pool extend); dmg "
-					       "pool list -nv shows them",
-				      .pool  = pool,
-				      .ranks = &loss.service_down});
+		health_add_reason(
+		    run, "STOP_POOL_SERVICE",
+		    (struct health_finding){
+			.summary = summary,
+			.fix     = "keep a majority of the service ranks running, or give the "
+				   "pool more of them (svc_rf, dmg pool extend); dmg "
+				   "pool list -nv shows them",
+			.pool    = pool,
+			.ranks   = &loss.service_down});
 	}
 	if (status == NULL ||
 	    (loss.stop_affects_data && !status->has_rd_fac && !status->single_copy)) {

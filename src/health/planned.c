@@ -237,7 +237,8 @@ find_stopped(struct health_run *run, const Health__Pool *pool, const struct rank
 	for (uint64_t number = 0; rank_set_next(down, &number); number++) {
 		const Health__Rank *rank = health_find_rank(run, (uint32_t)number);
 
-		if (rank != NULL && !rank_set_has(ranks, rank->rank) && str_eq(rank->state, "stopped"))
+		if (rank != NULL && !rank_set_has(ranks, rank->rank) &&
+		    str_eq(rank->state, "stopped"))
 			return rank;
 	}
 	return NULL;

@@ -175,8 +175,7 @@ dmg_system_remove(struct cli_call *call, void *args, struct cli_error *e)
 		return r;
 	r = daosctl_system_remove(dmg_control(call), req, &o.reasons, &error);
 	return finish(call, r, &error, &o,
-		      "removed; disable daos_server there, and take it out of hostlist",
-		      e);
+		      "removed; disable daos_server there, and take it out of hostlist", e);
 }
 
 /* ---- list ---- */

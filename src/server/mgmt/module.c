@@ -101,8 +101,8 @@ srv_mgmt_detach(struct srv_mgmt *s)
 	srv_state_changes_fini(s);
 	srv_suspects_detach(s->suspects);
 	s->map_poll.poll = srv_witnesses_free(s->map_poll.poll);
-	s->replies     = srv_reply_cache_free(s->replies);
-	s->joins.pause = loop_timer_free(s->joins.pause);
+	s->replies       = srv_reply_cache_free(s->replies);
+	s->joins.pause   = loop_timer_free(s->joins.pause);
 	vec_fini(&s->joins.waiting);
 }
 

@@ -123,5 +123,7 @@ srv_join_await_removal(struct srv_mgmt *s, const Mgmt__JoinReq *req, const char 
 		return exclude(s, m, req->uri);
 	left_ms = m->last_update_ns / 1000000;
 	/* The difference is huge for a time in the future. */
-	return loop_wall_ms(s->loop) - left_ms < SPREAD_MAX_MS && !map_has_spread(s, left_ms) ? -EBUSY : 0;
+	return loop_wall_ms(s->loop) - left_ms < SPREAD_MAX_MS && !map_has_spread(s, left_ms)
+		   ? -EBUSY
+		   : 0;
 }
