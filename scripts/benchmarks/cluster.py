@@ -132,7 +132,7 @@ engines:
 class Cluster:
     """Use it in a `with` statement, which starts and formats it and waits for all ranks."""
 
-    provider = "ofi+tcp;ofi_rxm"
+    provider = os.environ.get("UPSTREAM_PROVIDER", "ofi+tcp;ofi_rxm")
 
     def __init__(self, bench: Bench, hosts: int = 1, key: Optional[str] = RSA, *, side: Optional[Side] = None,
                  log_mask: str = "INFO", extra_config: str = "", upstream_engine: bool = False) -> None:

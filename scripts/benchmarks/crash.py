@@ -39,15 +39,19 @@ def crash_under_load(bench: Bench, side: Side, peer: Path) -> dict[str, float]:
         return load.stop()
 
 
+def failed(seen: dict[str, float]) -> float:
+    return seen["io_failures"] + seen["io_wrong_values"] + seen["io_stale_reads"]
+
+
 @measures("server crash")
 def server_crash(bench: Bench) -> None:
     if bench.peer is None:
         print("# server crash: needs --peer, for its engine and libdaos", file=sys.stderr)
         return
     ours, theirs = (crash_under_load(bench, side, bench.peer.bin) for side in bench.sides)
-    bench.table.value("server crash, failed I/O", [ours["io_failures"] + ours["io_wrong_values"]], "count",
+    bench.table.value("server crash, failed I/O", [failed(ours)], "count",
                       f"of {ours['io_operations']:,.0f} puts and verified gets of libdaos; {HOSTS} hosts", at_most=0,
-                      upstream=[theirs["io_failures"] + theirs["io_wrong_values"]])
+                      upstream=[failed(theirs)])
     bench.table.time("server crash, longest stall", [ours["io_longest"]], "s",
                      f"SIGSEGV on the leader's host; upstream's server is restarted after {RESTART_S} s; one run",
                      bench.floors.process, upstream=[theirs["io_longest"]], lead=30)

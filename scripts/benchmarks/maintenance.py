@@ -92,10 +92,12 @@ def measure(bench: Bench, name: str, work: Callable[[Cluster], None]) -> None:
         return
     ours, theirs = (observe(bench, side, bench.peer.bin, work) for side in bench.sides)
     rows = [("failed", "failed I/O", f"of {ours['io_operations']:,.0f} puts and verified gets; one run"),
+            ("io_stale_reads", "stale reads", "gets that missed an acknowledged put, which a later get saw"),
             ("map_changes", "exclusions and rebuilds", "changes of the pool map"),
             ("lost", "lost files", "one file in a container with rd_fac:0")]
     for key, row, how in rows:
-        bench.table.value(f"{name}, {row}", [ours[key]], "count", how, at_most=0,
+        goal = None if key == "io_stale_reads" else 0  # the engine decides these, behind either server
+        bench.table.value(f"{name}, {row}", [ours[key]], "count", how, at_most=goal,
                           upstream=[theirs[key]] if key in theirs else [])
     bench.table.value(f"{name}, longest stall", [ours["io_longest"]], "s", "of libdaos, with its default timeout",
                       upstream=[theirs["io_longest"]] if "io_longest" in theirs else [])

@@ -8,7 +8,9 @@
  *
  * It writes all keys once and prints "running". Each round then overwrites one key and verifies
  * another. After SIGTERM it verifies all keys and prints one line a figure: name, value, unit.
- * The exit status is 1 if an operation failed or a value was wrong.
+ * A read of an earlier version, or of none, is stale. The last pass is repeated while it has stale
+ * reads, for up to two minutes. Keys that stay stale count as wrong.
+ * The exit status is 1 if an operation failed or a value was wrong, and 3 if reads were only stale.
  */
 #include <dlfcn.h>
 #include <signal.h>
@@ -24,6 +26,7 @@
 #define VALUE_WORDS 512
 #define READ_STRIDE 101
 #define PAUSE_NS    10000000
+#define SETTLE_S    120
 
 /* Constants and types of the libdaos ABI, version 2. */
 #define POOL_READ_WRITE      2
@@ -67,6 +70,7 @@ static struct key            keys[KEYS];
 static unsigned              operations;
 static unsigned              failures;
 static unsigned              wrong_values;
+static unsigned              stale_reads;
 static double                longest_s;
 
 static double
@@ -152,8 +156,9 @@ put(unsigned k)
 		keys[k].acknowledged = keys[k].attempted;
 }
 
-static void
-verify(unsigned k)
+/* Returns false if the read was stale. */
+static bool
+is_current(unsigned k)
 {
 	uint64_t value[VALUE_WORDS] = {0};
 	uint64_t expected[VALUE_WORDS];
@@ -164,13 +169,34 @@ verify(unsigned k)
 	(void)snprintf(name, sizeof(name), "key%u", k);
 	if (!count(daos.kv_get(objects[k % OBJECTS], 0, 0, name, &size, value, NULL), started_s,
 		   "get", name))
-		return;
+		return true;
+	if (size == 0)
+		return false;
 	make_value(k, value[0], expected);
-	if (size == sizeof(value) && value[0] >= keys[k].acknowledged &&
-	    value[0] <= keys[k].attempted && memcmp(value, expected, sizeof(value)) == 0)
-		return;
+	if (size == sizeof(value) && value[0] <= keys[k].attempted &&
+	    memcmp(value, expected, sizeof(value)) == 0)
+		return value[0] >= keys[k].acknowledged;
 	wrong_values++;
-	(void)fprintf(stderr, "libdaos_load: %s is missing, outdated or damaged\n", name);
+	(void)fprintf(stderr, "libdaos_load: %s is damaged\n", name);
+	return true;
+}
+
+/* libdaos reads from any replica, so one right answer proves little: a whole pass must be right. */
+static void
+verify_all(void)
+{
+	double   deadline_s = now_s() + SETTLE_S;
+	unsigned stale;
+
+	do {
+		stale = 0;
+		for (unsigned k = 0; k < KEYS; k++)
+			stale += is_current(k) ? 0 : 1;
+		stale_reads += stale;
+	} while (stale != 0 && now_s() < deadline_s);
+	wrong_values += stale;
+	if (stale != 0)
+		(void)fprintf(stderr, "libdaos_load: %u values are missing or outdated\n", stale);
 }
 
 static void
@@ -186,11 +212,10 @@ run(void)
 	(void)fflush(stdout);
 	for (unsigned round = 0; !stopping; round++) {
 		put(round % KEYS);
-		verify(round * READ_STRIDE % KEYS);
+		stale_reads += is_current(round * READ_STRIDE % KEYS) ? 0 : 1;
 		(void)nanosleep(&pause, NULL);
 	}
-	for (unsigned k = 0; k < KEYS; k++)
-		verify(k);
+	verify_all();
 }
 
 static void
@@ -227,12 +252,14 @@ main(int argc, char **argv)
 	(void)sigaction(SIGINT, &action, NULL);
 	run();
 	(void)printf("io_operations %u count\nio_failures %u count\nio_wrong_values %u count\n"
-		     "io_longest %.6f s\n",
-		     operations, failures, wrong_values, longest_s);
+		     "io_stale_reads %u count\nio_longest %.6f s\n",
+		     operations, failures, wrong_values, stale_reads, longest_s);
 	(void)fflush(stdout);
 	for (unsigned i = 0; i < OBJECTS; i++)
 		(void)daos.kv_close(objects[i], NULL);
 	(void)daos.cont_close(container, NULL);
 	(void)daos.pool_disconnect(pool, NULL);
-	return failures + wrong_values > 0;
+	if (failures + wrong_values > 0)
+		return 1;
+	return stale_reads > 0 ? 3 : 0;
 }

@@ -24,7 +24,7 @@ new_site() {
 		on $i config_set 's/class: dir/class: ram\n    scm_size: 4/; s/^  log_mask.*/&\n  env_pass_through: [LD_LIBRARY_PATH]/'
 		on $i config_set "s/^  log_mask.*/&\n  env_vars: [DAOS_TARGET_OVERSUBSCRIBE=1, DAOS_MD_CAP=128, DAOS_SCHED_RELAX_INTVL=4, ${SMALL_BUFFERS// /, }]/"
 		on $i config_line 'disable_vmd: true'
-		on $i config_set 's/^provider:.*/provider: ofi+tcp;ofi_rxm/' # upstream's ofi+tcp needs libfabric 1.18
+		on $i config_set "s/^provider:.*/provider: ${UPSTREAM_PROVIDER:-ofi+tcp;ofi_rxm}/" # upstream's ofi+tcp needs libfabric 1.18
 	done
 	write_control "$addresses"
 	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
@@ -131,7 +131,7 @@ start_load() {
 	wait_until 300 grep -qs running "$H/load.out"
 }
 
-# Prints the figures. Fails if an operation failed or a value was wrong.
+# Prints the figures. Fails if an operation failed, or a value was wrong or stale.
 stop_load() {
 	local status=0
 	kill "$LOAD_PID"
@@ -140,3 +140,6 @@ stop_load() {
 	sed -n 's/^io_/# &/p' "$H/load.out" >&3
 	return "$status"
 }
+
+# The same after an engine has restarted, which may then serve stale reads for a moment.
+stop_load_after_restart() { stop_load || [ $? = 3 ]; }

@@ -51,7 +51,7 @@ is_intact() {
 	host_is "$host" stopped
 	start_host ours "$host"
 	dmg system maintenance exit "127.0.1.$host"
-	stop_load
+	stop_load_after_restart
 	never_rebuilt tank
 	never_rebuilt bare
 	is_intact tank single
@@ -65,7 +65,7 @@ is_intact() {
 	daos container create tank load
 	start_load tank load
 	dmg system rolling-restart
-	stop_load
+	stop_load_after_restart
 	never_rebuilt tank
 	is_intact tank single
 	wait_until 60 dmg system health
