@@ -31,8 +31,8 @@ struct srv_export {
 	struct rpc_server     *rpc;
 
 	char                   ip[INET_ADDRSTRLEN];
-	uint16_t               port; /* 0: off */
-	int                    fd;   /* listening; negative: off, or it failed */
+	uint16_t               port;      /* 0: off */
+	int                    fd;        /* listening; negative: off, or it failed */
 	struct loop_fd        *first_connection;
 	struct srv_exporter   *exporter;  /* NULL: not yet, or it failed */
 	bool                   announced; /* all engines have been ready */
