@@ -52,8 +52,9 @@ test_serial_numbers_have_one_form(void **state)
 {
 	static const char *const good[][2] = {
 	    {"a1b", "0A1B"}, {"0x000A1B", "0A1B"}, {"0a:1B", "0A1B"}, {"0", "00"}};
-	static const char *const bad[] = {"", "0x", ":", "-1", "1 ", "alice", "1" KEY_A "00000000"};
-	char                     serial[SEC_SERIAL_SIZE];
+	static const char *const bad[] = {
+	    "", "0x", ":", "-1", "1 ", "alice", ("1" KEY_A "00000000")};
+	char serial[SEC_SERIAL_SIZE];
 
 	for (size_t i = 0; i < ARRAY_SIZE(good); i++) {
 		assert_int_equal(sec_serial_parse(good[i][0], serial), 0);
