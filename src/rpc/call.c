@@ -133,7 +133,7 @@ run_call(struct rpc_msg *m)
 	struct rpc_server *s      = c->server;
 	struct rpc_status  status = RPC_STATUS_INIT;
 
-	if (s->auditor.on_request != NULL && !c->was_deferred)
+	if (s->auditor.on_request != NULL && !c->was_deferred && c->note == NULL)
 		c->note = s->auditor.on_request(c, req, s->auditor.arg);
 	if (rpc_call_time_left_ms(c) == 0) {
 		rpc_status_set(&status, RPC_DEADLINE_EXCEEDED, "context deadline exceeded");
