@@ -96,8 +96,7 @@ def measure(bench: Bench, name: str, work: Callable[[Cluster], None]) -> None:
             ("map_changes", "exclusions and rebuilds", "changes of the pool map"),
             ("lost", "lost files", "one file in a container with rd_fac:0")]
     for key, row, how in rows:
-        goal = None if key == "io_stale_reads" else 0  # the engine decides these, behind either server
-        bench.table.value(f"{name}, {row}", [ours[key]], "count", how, at_most=goal,
+        bench.table.value(f"{name}, {row}", [ours[key]], "count", how, at_most=0,
                           upstream=[theirs[key]] if key in theirs else [])
     bench.table.value(f"{name}, longest stall", [ours["io_longest"]], "s", "of libdaos, with its default timeout",
                       upstream=[theirs["io_longest"]] if "io_longest" in theirs else [])
