@@ -1,6 +1,7 @@
 /*
  * The database and some responses tell whether a request had an effect. Engines do not, so for the
- * other requests only a repetition of the last one counts as having none.
+ * other requests only a repetition counts as having none: of a pool's last ACL, of the last value
+ * of a pool property, or else of the last request.
  */
 #include "server/eventlog/effect.h"
 
@@ -12,6 +13,8 @@
 #include "mgmt/acl.pb-c.h"
 #include "mgmt/pool.pb-c.h"
 #include "mgmt/system.pb-c.h"
+
+#define WHOLE_MESSAGE_MAX 400 /* a longer one may have been cut */
 
 /* Whatever these change, they also change in the system database. */
 static const char *const shown_by_database[] = {
@@ -82,6 +85,41 @@ last_of(struct srv_effects *effects, const Admin__Event *e)
 	return &effects->last[crc32c(0, e->pool_uuid, strlen(e->pool_uuid)) % SRV_EFFECT_SUBJECTS];
 }
 
+/* Remembers the value of a pool's setting. A setting that lost its slot to another seems new. */
+static bool
+is_new_setting(struct srv_effects *effects, const Admin__Event *e, const char *name, size_t len,
+	       uint32_t value)
+{
+	uint32_t  key  = crc32c(crc32c(0, e->pool_uuid, strlen(e->pool_uuid)), name, len);
+	uint32_t *last = &effects->settings[key % SRV_EFFECT_SETTINGS];
+	uint32_t  old  = *last;
+
+	*last = crc32c(key + e->failed, &value, sizeof(value));
+	return *last != old;
+}
+
+/* The message lists the properties as NAME=VALUE, separated by blanks. */
+static bool
+has_new_property(struct srv_effects *effects, const Admin__Event *e)
+{
+	bool found = false;
+
+	if (strlen(e->message) > WHOLE_MESSAGE_MAX) {
+		memset(effects->settings, 0, sizeof(effects->settings));
+		return true;
+	}
+	for (const char *word = e->message; *word != '\0'; word += strspn(word, " ")) {
+		size_t len      = strcspn(word, " ");
+		size_t name_len = strcspn(word, "= ");
+
+		if (is_new_setting(effects, e, word, name_len, crc32c(0, word, len)) ||
+		    name_len == len)
+			found = true;
+		word += len;
+	}
+	return found;
+}
+
 static bool
 is_new(struct srv_effects *effects, const struct srv_outcome *o)
 {
@@ -89,11 +127,14 @@ is_new(struct srv_effects *effects, const struct srv_outcome *o)
 	uint32_t           *last = last_of(effects, e);
 	uint32_t            old  = *last;
 
-	/* The response to a change of an ACL is the resulting ACL. */
-	if (o->resp != NULL && o->resp->descriptor == &mgmt__aclresp__descriptor)
-		*last = crc32c(srv_effect_checksum(o->resp), e->pool_uuid, strlen(e->pool_uuid));
-	else
-		*last = crc32c(o->request_crc + e->failed, e->id, strlen(e->id));
+	if (str_eq(e->id, "pool_set_prop"))
+		return has_new_property(effects, e);
+	/* The response to a change of an ACL is the resulting ACL, unless its time was up. */
+	if (strstr(e->id, "_acl") != NULL)
+		return is_new_setting(effects, e, "", 0,
+				      o->resp != NULL ? srv_effect_checksum(o->resp)
+						      : o->request_crc);
+	*last = crc32c(o->request_crc + e->failed, e->id, strlen(e->id));
 	return *last != old;
 }
 

@@ -5,10 +5,12 @@
 #include "rpc/rpc.h"
 
 #define SRV_EFFECT_SUBJECTS 256
+#define SRV_EFFECT_SETTINGS 4096
 
 /* The last change of each pool, and of all else, as checksums. Zeroed before its first use. */
 struct srv_effects {
 	uint32_t last[SRV_EFFECT_SUBJECTS];
+	uint32_t settings[SRV_EFFECT_SETTINGS]; /* the ACL and each property of a pool */
 };
 
 struct srv_outcome {

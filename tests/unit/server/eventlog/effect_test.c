@@ -86,6 +86,34 @@ test_responses_tell_of_evictions_and_acls(void **state)
 	assert_true(judge(&effects, "pool_delete_acl", o));
 }
 
+static bool
+set_prop(struct srv_effects *effects, const char *message)
+{
+	Admin__Event       e = ADMIN__EVENT__INIT;
+	struct srv_outcome o = {.event = &e, .request_crc = message[0], .resp = &plain.base};
+
+	e.id      = (char *)"pool_set_prop";
+	e.message = (char *)message;
+	return srv_effect_judge(effects, &o);
+}
+
+static void
+test_settings_that_are_repeated_in_turn_are_no_change(void **state)
+{
+	struct srv_effects effects = {0};
+	Mgmt__ACLResp      result  = MGMT__ACLRESP__INIT;
+	struct srv_outcome acl     = {.resp = &result.base};
+
+	for (int round = 0; round < 3; round++) {
+		assert_int_equal(set_prop(&effects, "reclaim=time"), round == 0);
+		assert_int_equal(set_prop(&effects, "space_rb=5"), round == 0);
+		assert_int_equal(judge(&effects, "pool_update_acl", acl), round == 0);
+	}
+	assert_false(set_prop(&effects, "reclaim=time space_rb=5"));
+	assert_true(set_prop(&effects, "reclaim=time space_rb=6"));
+	assert_true(set_prop(&effects, "space_rb=5"));
+}
+
 int
 main(void)
 {
@@ -94,6 +122,7 @@ main(void)
 	    cmocka_unit_test(test_a_refusal_is_no_change_but_a_timeout_may_be),
 	    cmocka_unit_test(test_a_repetition_is_no_change_unless_it_destroys),
 	    cmocka_unit_test(test_responses_tell_of_evictions_and_acls),
+	    cmocka_unit_test(test_settings_that_are_repeated_in_turn_are_no_change),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
