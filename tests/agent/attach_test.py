@@ -146,7 +146,7 @@ class Attach(AgentTest):
         def output(*args):
             return subprocess.run([*self.configure(""), *args], capture_output=True, text=True, check=True).stdout
 
-        self.assertTrue(output("server-version").endswith("\nDAOS Control Server version 2.8.0\n"))
+        self.assertEqual(output("server-version"), "DAOS Control Server version 2.8.0\n")
         output("dump-attachinfo", "-o", self.dir / "ranks")
         self.assertEqual((self.dir / "ranks").read_bytes(),
                          b"name daos_server\nsize 2\nall\n0 %s\n1 %s\n" % (self.service.uri(0), self.service.uri(1)))
