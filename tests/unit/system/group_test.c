@@ -107,6 +107,16 @@ report_no_space(struct raft_io *io, struct raft_io_send *req, const struct raft_
 	return inner.send(io, req, &copy, cb);
 }
 
+/* A transfer can time out, so it is repeated. */
+static bool
+has_handed_over(struct cluster *c, struct sys_db *db)
+{
+	if (!c->nodes[0].leader)
+		return leader_but(c, 0) != NULL;
+	(void)sys_db_resign(db, c->nodes[1].address);
+	return false;
+}
+
 static void
 a_former_leader_leads_again_and_names_the_full_replica(void **state)
 {
@@ -120,8 +130,7 @@ a_former_leader_leads_again_and_names_the_full_replica(void **state)
 	lead_with_first(c);
 	inner                      = c->nodes[2].n->rio.io;
 	c->nodes[2].n->rio.io.send = report_no_space;
-	run_until(c->l, sys_db_resign(db, c->nodes[1].address) == 0);
-	run_until(c->l, !x->leader && leader_but(c, 0) != NULL);
+	run_until(c->l, has_handed_over(c, db));
 	close_one(c, 1);
 	lead_with_first(c);
 
