@@ -13,6 +13,7 @@
 #include "security/tls.h"
 
 #define DEFAULT_CONNECT_MS 20000
+#define HANDSHAKE_MS       10000 /* as long as a server waits for a client */
 #define MAX_REASON         200
 
 struct rpc_raft_dial {
@@ -31,6 +32,7 @@ struct rpc_raft_dial {
 	struct rpc_dial  dial;
 	struct rpc_link *link;
 	bool             told; /* the outcome is on its way */
+	bool             extended; /* it was given HANDSHAKE_MS more */
 
 	/* outcome, then state loop */
 	int               fd;
@@ -127,13 +129,33 @@ on_pump(struct rpc_wire *w)
 		rpc_link_pump(d->link);
 }
 
+/* Asks the kernel, because a busy loop may run the timer before the connect callback. */
+static bool
+is_connected(const struct rpc_wire *w)
+{
+	struct sockaddr_storage peer;
+	int                     len = sizeof(peer);
+
+	return uv_tcp_getpeername(&w->tcp, (struct sockaddr *)&peer, &len) == 0;
+}
+
+/*
+ * A host that accepted the connection is slow, not absent. A new attempt would discard the handshake
+ * and add to the load, so that overloaded replicas might never get a link.
+ */
 static void
 on_timer(struct rpc_wire *w)
 {
 	struct rpc_raft_dial *d = container_of(w, struct rpc_raft_dial, wire);
 
-	if (!d->told)
+	if (d->told)
+		return;
+	if (d->extended || !is_connected(w)) {
 		give_up(d, RPC_FAILURE_TIMED_OUT, "i/o timeout");
+		return;
+	}
+	d->extended = true;
+	rpc_wire_arm(w, rpc_now_ms() + HANDSHAKE_MS);
 }
 
 static void

@@ -290,7 +290,7 @@ struct rpc_raft_opts {
 	struct sec_tls *tls;          /* NULL: clear text; borrowed during the call */
 	uint64_t        raft_id;      /* own, told to the other side */
 	const char     *raft_address; /* likewise, 1 to 255 bytes */
-	uint64_t        connect_ms;   /* 0: 20 s, until the other side has taken the link */
+	uint64_t        connect_ms;   /* 0: 20 s; a peer that accepted by then gets 10 s more */
 };
 
 /*

@@ -13,7 +13,7 @@
 #include "common/str.h"
 #include "server/db/db_private.h"
 
-/* A replica that does not answer for so long is dialled anew. */
+/* A replica that does not accept the connection for so long is dialled anew. */
 #define CONNECT_MS 2000
 
 struct srv_dial {

@@ -220,6 +220,48 @@ test_a_server_without_replica_refuses(void **state)
 }
 
 static void
+count_timer(struct loop_timer *t, void *arg)
+{
+	++*(unsigned *)arg;
+}
+
+/* Replicas that abandon slow handshakes and start new ones keep an overloaded host from finishing any. */
+static void
+test_a_peer_that_accepted_may_answer_after_the_connect_timeout(void **state)
+{
+	struct sockaddr_in    at = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+	socklen_t             len      = sizeof(at);
+	int                   listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	struct rpc_raft_opts  opts = {.host = "127.0.0.1", .raft_address = "a:1", .connect_ms = 1};
+	const uint8_t         answer = RPC_HELLO_ANSWER;
+	struct rpc_raft_dial *d;
+	struct loop_timer    *timer;
+	struct links          l;
+	unsigned              late = 0;
+	int                   peer;
+
+	assert_int_equal(bind(listener, (struct sockaddr *)&at, len), 0);
+	assert_int_equal(listen(listener, 1), 0);
+	assert_int_equal(getsockname(listener, (struct sockaddr *)&at, &len), 0);
+	opts.port = ntohs(at.sin_port);
+	start(&l, 0, false);
+	assert_int_equal(rpc_raft_connect(l.f.io, &opts, on_outcome, &l, &d), 0);
+	assert_int_equal(loop_timer_new(l.f.loop, count_timer, &late, &timer), 0);
+	loop_timer_start(timer, 10, 10);
+	fixture_wait(&l.f, &late, 3);
+	loop_timer_free(timer);
+
+	peer = accept(listener, NULL, NULL);
+	assert_int_equal(send(peer, &answer, 1, MSG_NOSIGNAL), 1);
+	fixture_wait(&l.f, &l.answered, 1);
+	assert_int_equal(l.status.code, RPC_OK);
+	close(peer);
+	close(listener);
+	fixture_wait(&l.f, &l.here.ended, 1);
+	stop(&l);
+}
+
+static void
 test_cancelled_before_and_after_the_outcome_is_on_its_way(void **state)
 {
 	struct links l;
@@ -299,6 +341,7 @@ main(void)
 	    cmocka_unit_test(test_a_side_that_does_not_read_holds_the_other),
 	    cmocka_unit_test(test_only_servers_get_a_link),
 	    cmocka_unit_test(test_a_server_without_replica_refuses),
+	    cmocka_unit_test(test_a_peer_that_accepted_may_answer_after_the_connect_timeout),
 	    cmocka_unit_test(test_cancelled_before_and_after_the_outcome_is_on_its_way),
 	    cmocka_unit_test(test_greetings),
 	    cmocka_unit_test(test_wrong_and_half_greetings),
