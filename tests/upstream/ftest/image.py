@@ -4,6 +4,7 @@ import json
 import os
 import shutil
 import subprocess
+import sysconfig
 from pathlib import Path
 
 import memory
@@ -77,6 +78,14 @@ def install_stand_ins(job: Job, root: Path) -> None:
                     HERE / "host/idle.c", HERE / "host/caches.c"], check=True)
 
 
+def install_libraries(job: Job, root: Path) -> None:
+    """Replaces the machine's copies, since sudo and the units drop LD_LIBRARY_PATH."""
+    folder = root / "usr/lib" / sysconfig.get_config_var("MULTIARCH")
+    for library in Path(job.libraries).glob("*.so*") if job.libraries else ():
+        (folder / library.name).unlink(missing_ok=True)
+        shutil.copy(library, folder)
+
+
 def search_path(job: Job) -> str:
     prefixes = (f"/{OURS}", job.daos, job.avocado, *job.show, "/usr")
     return ":".join(f"{prefix}/bin" for prefix in prefixes) + ":/usr/sbin"
@@ -122,6 +131,7 @@ def build(job: Job, lab: Path) -> None:
         overlay(lab, folder, number)
     install_programs(job, root / job.daos[1:])
     install_stand_ins(job, root)
+    install_libraries(job, root)
     make_etc(job, root / "etc")
     for folder in ("run/lab", f"home/{USER}"):
         (root / folder).mkdir(parents=True, exist_ok=True)

@@ -20,6 +20,7 @@ class Job:
     daos: str
     avocado: str
     show: list[str]
+    libraries: str  # empty for none
     programs: str  # empty for upstream's
     results: str
     cache: str  # shared by the labs of one results directory

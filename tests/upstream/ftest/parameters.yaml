@@ -11,9 +11,8 @@ all:
     pattern_timeout: 40
 
 # Pools and files that are sized for drives, reduced to fit a ramdisk.
-control/engine_auto_restart: &small_pool
+control/engine_auto_restart_advanced: &small_pool
   pool: {size: 1G}
-control/engine_auto_restart_advanced: *small_pool
 control/engine_auto_restart_disabled: *small_pool
 pool/autotest: {pool: {size: 3G}}
 recovery/check_start_corner_case: *small_pool
@@ -32,7 +31,9 @@ telemetry/wal_metrics: *small_files
 control/dmg_pool_query_test: &small_tier
   pool: {scm_size: 1000000000, nvme_size: 0}
 control/dmg_storage_query: *small_tier
-control/dmg_telemetry_io_latency: *small_tier
+control/dmg_telemetry_io_latency:
+  <<: *small_tier
+  ior: {transfer_sizes: [64K, 128K, 256K, 512K, 1M, 2M, 4M, 8M]}  # smaller ones exceed a fixed timeout
 pool/create_query: *small_tier
 server/cpu_usage:
   <<: *small_tier
@@ -47,7 +48,16 @@ pool/eviction_metrics:
 # Tests that fill all storage, or repeat for an hour, on fewer hosts or fewer times.
 pool/create: {hosts: {test_servers: 1}}
 pool/create_all_vm: {hosts: {test_servers: 2}}
+server/daos_server_dump: {hosts: {test_servers: 1}}
 pool/management_race: {boundary_test: {num_pools: 4, test_loop: 10}}
+
+# The test clears an exclusion after 2 s, and expects that the restarted engine has not asked to join by then.
+control/engine_auto_restart:
+  <<: *small_pool
+  server_config:
+    engines:
+      0: &slow_start {env_vars: [LAB_START_DELAY_S=5]}
+      1: *slow_start
 
 harness/config:
   setup: {mgmt_svc_replicas_suffix: .lab.test}
