@@ -2,6 +2,8 @@
  * SCM part of StorageScan with usage (storage.md §7.1): every engine's mount is shown as a namespace. Without it
  * there is nothing to do here: modules and namespaces of persistent memory are the caller's.
  */
+#include <dirent.h>
+#include <fcntl.h>
 #include <string.h>
 
 #include "common/str.h"
@@ -9,6 +11,8 @@
 #include "storage_private.h"
 
 #define RAMDISK_NAME "ramdisk"
+#define SMALL_PAGE   (4 * KIB)
+#define HUGE_PAGE    (2 * MIB)
 
 /* How many engines of the host have their SCM in a directory of the same file system; at least 1. */
 static unsigned
@@ -26,6 +30,45 @@ sharers(const struct stor_host *h, const struct stor_scan_req *req, const struct
 		     h->ops->stat(h->ops, o->scm_mount, &other) == 0 && other.st_dev == own.st_dev;
 	}
 	return n > 0 ? n : 1;
+}
+
+/* What the files of a directory occupy between their ends and the ends of their last huge pages. */
+static uint64_t
+padding_in(const char *mount, const char *name)
+{
+	_cleanup_(freep) char *path  = str_format("%s/%s", mount, name);
+	DIR                   *dir   = path != NULL ? opendir(path) : NULL;
+	uint64_t               bytes = 0;
+	struct stat            st;
+
+	if (dir == NULL)
+		return 0;
+	for (const struct dirent *d = readdir(dir); d != NULL; d = readdir(dir)) {
+		if (fstatat(dirfd(dir), d->d_name, &st, AT_SYMLINK_NOFOLLOW) != 0 ||
+		    !S_ISREG(st.st_mode))
+			continue;
+
+		uint64_t size     = (uint64_t)st.st_size;
+		uint64_t needed   = (size + SMALL_PAGE - 1) / SMALL_PAGE * SMALL_PAGE;
+		uint64_t rounded  = (size + HUGE_PAGE - 1) / HUGE_PAGE * HUGE_PAGE;
+		uint64_t occupied = MIN((uint64_t)st.st_blocks * S_BLKSIZE, rounded);
+
+		bytes += occupied > needed ? occupied - needed : 0;
+	}
+	(void)closedir(dir); /* it was only read */
+	return bytes;
+}
+
+/*
+ * With huge=always each of the server's small files takes a huge page. The kernel takes the padding
+ * back when the ramdisk is full, so a pool can use it.
+ */
+static uint64_t
+reclaimable(const struct stor_engine *e)
+{
+	if (e->scm_class != STOR_CLASS_RAM || !e->scm_huge)
+		return 0;
+	return padding_in(e->scm_mount, ".") + padding_in(e->scm_mount, "control_raft");
 }
 
 /* The namespace an engine has its persistent memory from. */
@@ -70,8 +113,8 @@ scan_engine(const struct stor_host *h, const struct stor_scan_req *req, const st
 		ns.rank        = req->rank[e->idx];
 		ns.total_bytes = usage.total_bytes;
 		ns.avail_bytes = usage.avail_bytes;
-		ns.usable_bytes =
-		    stor_usable_scm(h, e->idx, usage.avail_bytes / sharers(h, req, e));
+		ns.usable_bytes = stor_usable_scm(
+		    h, e->idx, (usage.avail_bytes / sharers(h, req, e)) + reclaimable(e));
 		ns.size_bytes =
 		    e->scm_class == STOR_CLASS_DIR ? usage.total_bytes : e->scm_size_bytes;
 	}

@@ -1,4 +1,6 @@
 /* SCM part of a scan. */
+#include <fcntl.h>
+
 #include "format_fixture.h"
 
 static void
@@ -61,6 +63,57 @@ usage_shows_a_namespace_an_engine(void **state)
 	assert_int_equal(ns->size_bytes, 0);
 	assert_int_equal(ns->total_bytes + ns->avail_bytes + ns->usable_bytes, 0);
 	stor_scan_resp_fini(&resp);
+	fix_fini(&x);
+}
+
+/* Occupies a huge page, like each small file of a tmpfs with huge=always. */
+static void
+write_padded(struct fix *x, const char *name)
+{
+	_cleanup_(freep) char *path = fix_path(x, name);
+	int                    fd;
+
+	fix_write(x, name, "x");
+	fd = open(path, O_WRONLY | O_CLOEXEC);
+	assert_int_equal(fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, 2 * MIB), 0);
+	close(fd);
+}
+
+static uint64_t
+scan_usable(const struct fix *x)
+{
+	struct stor_scan_req  req  = {.usage = true, .ready = {true}};
+	struct stor_scan_resp resp = {0};
+	uint64_t              usable;
+
+	assert_int_equal(stor_scan_scm(&x->host, &req, &resp, NULL), 0);
+	assert_int_equal(resp.namespaces.v[0].avail_bytes, 5 * GIB);
+	usable = resp.namespaces.v[0].usable_bytes;
+	stor_scan_resp_fini(&resp);
+	return usable;
+}
+
+static void
+padding_of_huge_pages_is_usable(void **state)
+{
+	struct fix x;
+	char      *database;
+	uint64_t   before;
+
+	fix_init(&x);
+	fix_engine(&x, STOR_CLASS_RAM)->scm_huge = true;
+	assert_formatted(&x, &plain_req);
+	fix_write(&x, "scm0/data", "x");
+	before   = scan_usable(&x);
+	database = fix_path(&x, "scm0/control_raft");
+	assert_int_equal(mkdir(database, 0700), 0);
+	free(database);
+	write_padded(&x, "scm0/superblock");
+	write_padded(&x, "scm0/control_raft/metadata1");
+	assert_int_equal(scan_usable(&x) - before, 2 * (2 * MIB - 4 * KIB));
+
+	x.host.engines[0].scm_huge = false;
+	assert_int_equal(scan_usable(&x), 4 * GIB - 17 * MIB);
 	fix_fini(&x);
 }
 
@@ -151,6 +204,7 @@ main(void)
 	    cmocka_unit_test(without_usage_nothing_is_found),
 	    cmocka_unit_test(usage_needs_engines),
 	    cmocka_unit_test(usage_shows_a_namespace_an_engine),
+	    cmocka_unit_test(padding_of_huge_pages_is_usable),
 	    cmocka_unit_test(persistent_memory_is_shown_as_it_is),
 	    cmocka_unit_test(directories_share_their_file_system),
 	};
