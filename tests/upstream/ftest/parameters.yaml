@@ -47,7 +47,11 @@ pool/eviction_metrics:
 
 # Tests that fill all storage, or repeat for an hour, on fewer hosts or fewer times.
 pool/create: {hosts: {test_servers: 1}}
-pool/create_all_vm: {hosts: {test_servers: 2}}
+pool/create_all_vm:
+  hosts: {test_servers: 1}
+  test_recycle_pools_vm: {pool_count: 3}
+  # The server must reserve what host/daos_engine gives to a pool service.
+  server_config: {engines: {0: {env_vars: [DAOS_MD_CAP=128]}}}
 server/daos_server_dump: {hosts: {test_servers: 1}}
 pool/management_race: {boundary_test: {num_pools: 4, test_loop: 10}}
 
