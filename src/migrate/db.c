@@ -10,6 +10,7 @@
 
 #include "common/fs.h"
 #include "migrate/migrate_private.h"
+#include "replica/replica.h"
 #include "replica/upstream_files.h"
 
 struct mig_db *
@@ -31,7 +32,7 @@ mig_db_free(struct mig_db *db)
 	sys_image_fini(&db->image);
 	sys_ms_status_fini(&db->status);
 	strbuf_fini(&db->warnings);
-	closep(&db->lock);
+	rep_unlockp(&db->lock);
 	free(db);
 	return NULL;
 }
@@ -89,7 +90,7 @@ mig_log_lock(const char *dir, int *ret_fd, struct fault *f)
 int
 mig_check_idle(const char *dir, struct fault *f)
 {
-	_cleanup_(closep) int lock = -EBADF;
+	_cleanup_(rep_unlockp) int lock = -EBADF;
 
 	return mig_log_lock(dir, &lock, NULL) == -EBUSY ? mig_log_lock(dir, &lock, f) : 0;
 }
@@ -202,7 +203,7 @@ int
 mig_dir_read(const char *dir, bool locked, struct mig_db **ret, struct fault *f)
 {
 	_cleanup_(mig_db_freep) struct mig_db *db      = NULL;
-	_cleanup_(closep) int                  lock    = -EBADF;
+	_cleanup_(rep_unlockp) int             lock    = -EBADF;
 	struct skipped                         skipped = {0};
 	int                                    r       = locked ? mig_log_lock(dir, &lock, f) : 0;
 

@@ -153,7 +153,7 @@ int
 mig_export(const struct mig_export *req, struct mig_exported *ret, struct fault *f)
 {
 	_cleanup_(sys_image_fini) struct sys_image img  = {0};
-	_cleanup_(closep) int                      lock = -EBADF;
+	_cleanup_(rep_unlockp) int                 lock = -EBADF;
 	_cleanup_(freep) char *to    = fs_join(req->to != NULL ? req->to : req->dir, ".");
 	_cleanup_(freep) char *fresh = to != NULL ? str_format("%s.export-staging", to) : NULL;
 	int                    r;

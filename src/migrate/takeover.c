@@ -178,10 +178,10 @@ transfer(int (*how)(const char *, const char *), const char *from, const char *t
 int
 mig_separate(const char *dir, struct sys_ms_backup *ret, struct fault *f)
 {
-	_cleanup_(closep) int  lock     = -EBADF;
-	_cleanup_(closep) int  log_lock = -EBADF;
-	_cleanup_(freep) char *log      = fs_join(dir, REP_UPSTREAM_LOG);
-	_cleanup_(freep) char *parent   = fs_join(dir, "..");
+	_cleanup_(rep_unlockp) int lock     = -EBADF;
+	_cleanup_(rep_unlockp) int log_lock = -EBADF;
+	_cleanup_(freep) char     *log      = fs_join(dir, REP_UPSTREAM_LOG);
+	_cleanup_(freep) char     *parent   = fs_join(dir, "..");
 	int r = log != NULL && parent != NULL ? rep_dir_lock(dir, &lock, f) : -ENOMEM;
 
 	if (r == 0 && fs_exists(log))

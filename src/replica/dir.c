@@ -218,6 +218,15 @@ rep_dir_lock(const char *dir, int *ret_fd, struct fault *f)
 	return 0;
 }
 
+void
+rep_unlockp(int *fd)
+{
+	/* Closing is not enough: a child that was just forked shares the lock until its exec. */
+	if (*fd >= 0)
+		(void)flock(*fd, LOCK_UN);
+	closep(fd);
+}
+
 /* A prepared log file begins with zeros until something is written to it. */
 static bool
 is_written(const char *dir, const char *name)
@@ -467,7 +476,7 @@ int
 rep_dir_reset(const char *dir, const char *own_file, struct fault *f)
 {
 	_cleanup_(freep) char *unused = str_format("%s.unused", dir);
-	_cleanup_(closep) int  lock   = -EBADF;
+	_cleanup_(rep_unlockp) int  lock   = -EBADF;
 	int                    r      = unused == NULL ? -ENOMEM : rep_dir_prepare(dir, f);
 
 	if (r == 0)
@@ -497,7 +506,7 @@ find_free_name(const char *dir, const char *suffix, char *name, size_t size, str
 int
 rep_dir_set_aside(const char *dir, char *kept, size_t kept_size, struct fault *f)
 {
-	_cleanup_(closep) int lock = -EBADF;
+	_cleanup_(rep_unlockp) int lock = -EBADF;
 	int                   r    = rep_dir_lock(dir, &lock, f);
 
 	if (r == 0)
@@ -556,7 +565,7 @@ rep_dir_replace(const char *dir, const char *fresh, const char *suffix, char *ke
 static int
 read_locked(const char *dir, rep_check_fn fn, void *arg, struct rep_dir_content *ret, struct fault *f)
 {
-	_cleanup_(closep) int lock = -EBADF;
+	_cleanup_(rep_unlockp) int lock = -EBADF;
 	int                   r;
 
 	if (!fs_is_dir(dir) && !fs_exists(dir))

@@ -375,7 +375,7 @@ on_round(uv_prepare_t *watch)
 static void
 node_free(struct rep_node *n)
 {
-	closep(&n->lock);
+	rep_unlockp(&n->lock);
 	rep_links_release(n->links);
 	rep_divergence_free(n->divergence);
 	free(n->dir);

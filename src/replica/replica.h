@@ -203,6 +203,8 @@ int rep_dir_prepare(const char *dir, struct fault *f);
 int rep_dir_check_space(const char *dir, struct fault *f);
 /* Locks a directory for this process by its descriptor; -EBUSY when another one holds it. */
 int rep_dir_lock(const char *dir, int *ret_fd, struct fault *f);
+/* Releases a file lock and closes its descriptor, if it is one. */
+void rep_unlockp(int *fd);
 /* Whether the directory holds a replica that has been bootstrapped or added to a group. */
 bool rep_dir_is_initialized(const char *dir);
 /*

@@ -208,7 +208,7 @@ int
 sys_db_seed(const struct sys_seed *seed, struct sys_ms_backup *ret, struct fault *f)
 {
 	_cleanup_(freep) char               *fresh      = str_format("%s.seed", seed->dir);
-	_cleanup_(closep) int                lock       = -EBADF;
+	_cleanup_(rep_unlockp) int           lock       = -EBADF;
 	_cleanup_(parent_fini) struct parent parent     = {0};
 	char                                 suffix[40] = "backup";
 	struct timespec                      now;

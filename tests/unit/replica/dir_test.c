@@ -1,4 +1,4 @@
-/* A file system without O_TMPFILE, mocked by a seccomp filter. */
+/* The directory's lock, and a file system without O_TMPFILE, mocked by a seccomp filter. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,12 +8,46 @@
 #include <fcntl.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
+#include <signal.h>
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 
 #include "common/fs.h"
 #include "replica/replica.h"
+
+/* A child between fork and exec. */
+static int
+fork_child(void *arg, bool is_snapshot, const void *data, size_t len, struct fault *f)
+{
+	pid_t *child = arg;
+
+	*child = fork();
+	while (*child == 0)
+		(void)pause();
+	return *child < 0 ? -errno : 0;
+}
+
+static void
+a_child_forked_during_a_read_does_not_keep_the_lock(void **state)
+{
+	char            dir[] = "/tmp/dir_test.XXXXXX";
+	struct fault    f     = FAULT_INIT;
+	struct rep_info info;
+	pid_t           child = -1;
+	int             r;
+
+	assert_non_null(mkdtemp(dir));
+	assert_int_equal(rep_dir_seed(dir, 1, "10.0.0.1:10001", "snapshot", 8, &f), 0);
+	assert_int_equal(rep_dir_replay(dir, fork_child, &child, &f), 0);
+	assert_true(child > 0);
+	r = rep_dir_info(dir, &info, &f);
+	assert_int_equal(kill(child, SIGKILL), 0);
+	assert_int_equal(waitpid(child, NULL, 0), child);
+	assert_int_equal(fs_remove_tree(dir), 0);
+	assert_int_equal(r, 0);
+}
 
 /* For the rest of the process. */
 static int
@@ -55,6 +89,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(a_child_forked_during_a_read_does_not_keep_the_lock),
 	    cmocka_unit_test(a_file_system_that_cannot_take_snapshots_is_refused),
 	};
 
