@@ -90,6 +90,7 @@ health_check_ranks(struct health_run *run)
 {
 	const Health__SystemFacts *facts = run->facts;
 	size_t                     up    = 0;
+	size_t                     away  = 0;
 
 	check_self_heal(run);
 	if (facts->checker_enabled) {
@@ -100,13 +101,19 @@ health_check_ranks(struct health_run *run)
 		return;
 	}
 	for (size_t i = 0; i < facts->n_ranks; i++) {
-		if (health_rank_is_up(run, facts->ranks[i]))
+		const Health__Rank *rank = facts->ranks[i];
+
+		if (health_rank_is_up(run, rank)) {
 			up++;
-		else
-			report_down(run, facts->ranks[i]);
+			continue;
+		}
+		report_down(run, rank);
+		away += health_rank_host(run, rank)->contact == HEALTH__HOST__CONTACT__UNREACHABLE;
 	}
 	if (facts->has_database && up == 0)
 		health_add(run, HEALTH_SYSTEM_STOPPED,
-			   (struct health_finding){.summary = "no rank is running",
-						   .fix     = "dmg system start --wait"});
+			   (struct health_finding){
+			       .summary = away == 0 ? "no rank is running"
+						    : "no rank is running on the hosts that answer",
+			       .fix     = "dmg system start --wait"});
 }

@@ -210,6 +210,27 @@ missing_facts_are_problems(void **state)
 	assert_string_equal(problems(), "SERVER_UNCHECKED POOL_UNCHECKED");
 }
 
+static const char *
+summary_of(const char *id)
+{
+	(void)problems();
+	vec_foreach (&report.problems, p)
+		if (str_eq(p->id, id))
+			return p->summary;
+	return "";
+}
+
+static void
+ranks_that_cannot_be_asked_are_not_called_stopped(void **state)
+{
+	for (unsigned rank = 0; rank < RANKS; rank++)
+		s.engines[rank].state = HEALTH__ENGINE__STATE__STOPPED;
+	assert_string_equal(summary_of("SYSTEM_STOPPED"), "no rank is running");
+	kill_host(HOSTS - 1);
+	assert_string_equal(summary_of("SYSTEM_STOPPED"),
+			    "no rank is running on the hosts that answer");
+}
+
 static void
 a_retired_host_may_be_away(void **state)
 {
@@ -780,6 +801,7 @@ main(void)
 	    CASE(equal_problems_are_folded),
 	    CASE(many_different_problems_are_limited_and_no_host_is_dropped),
 	    CASE(missing_facts_are_problems),
+	    CASE(ranks_that_cannot_be_asked_are_not_called_stopped),
 	    CASE(a_retired_host_may_be_away),
 	    CASE(a_follower_gets_time_to_catch_up),
 	    CASE(a_reserved_host_counts_as_down_while_it_runs),
