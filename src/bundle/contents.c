@@ -73,7 +73,7 @@ bundle_relocate(struct bundle *b, const char *dir, struct fault *f)
 
 	if (dir[0] != '/' || dir[strspn(dir, PATH_CHARS)] != '\0')
 		return fault_plain(f, -EINVAL,
-				   "the directory must be an absolute path of letters, digits and "
+				   "the directory's full path may contain only letters, digits and "
 				   "the characters /._+@-");
 	text = certs != NULL
 		   ? bundle_replace(b->texts[BUNDLE_CONFIG], BUNDLE_DEFAULT_DIR "/certs/", certs)

@@ -2,12 +2,14 @@
 #include "bundle_command.h"
 
 #include <spawn.h>
+#include <stdio.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
 #include "cli/json.h"
 #include "common/escape.h"
 #include "common/fs.h"
+#include "common/user_file.h"
 #include "config/agent.h"
 
 const struct cli_word bundle_command_words[] = {
@@ -100,6 +102,20 @@ static void _printf_(1, 2) notice(const char *format, ...)
 
 /* ---- installing ---- */
 
+/* The configuration names the certificates by their full paths. */
+static int
+resolve_dir(struct bundle_args *a, struct fault *f)
+{
+	const char            *given = a->opts.dir != NULL ? a->opts.dir : BUNDLE_DEFAULT_DIR;
+	_cleanup_(freep) char *path  = given[0] != '\0' ? user_file_absolute(given) : NULL;
+
+	if (path == NULL || strlen(path) >= sizeof(a->absolute_dir))
+		return fault_plain(f, -EINVAL, "--dir is empty, or its full path is unusable");
+	(void)snprintf(a->absolute_dir, sizeof(a->absolute_dir), "%s", path);
+	a->opts.dir = a->absolute_dir;
+	return 0;
+}
+
 int
 bundle_command_load(struct bundle_args *a, enum bundle_role role, struct bundle *ret,
 		    struct cli_error *e)
@@ -111,9 +127,7 @@ bundle_command_load(struct bundle_args *a, enum bundle_role role, struct bundle 
 	if (a->start && a->opts.dir != NULL)
 		return cli_error_set(e, -EINVAL,
 				     "the service does not read --dir; leave out --start");
-	if (a->opts.dir == NULL)
-		a->opts.dir = BUNDLE_DEFAULT_DIR;
-	r = bundle_read(a->file, ret, &f);
+	r = resolve_dir(a, &f) ?: bundle_read(a->file, ret, &f);
 	if (r == 0 && ret->role != role)
 		return cli_error_set(e, -EINVAL,
 				     "this is the %s bundle, which %s installs; give %s.bundle",

@@ -1,6 +1,8 @@
 /* `bundle install`, which daos_server, dmg and daos_agent have in common. */
 #pragma once
 
+#include <limits.h>
+
 #include "bundle/install.h"
 #include "cli/cli.h"
 #include "common/vec.h"
@@ -10,6 +12,7 @@ struct bundle_args {
 	const char                *file;
 	struct bundle_install_opts opts;
 	bool                       start;
+	char                       absolute_dir[PATH_MAX];
 };
 
 #define BUNDLE_OPTION(letter, name, type, member, ...)                                             \

@@ -87,6 +87,11 @@ refuses() {
 	[ "$(state etc)" = "$before" ]
 }
 
+@test "install takes a relative directory" {
+	put dmg --dir etc ca/admin.bundle
+	grep -F "$PWD/etc/certs/admin.key" etc/daos_control.yml
+}
+
 @test "without a template, a host's own engines are kept" {
 	create ca --servers 127.0.0.1 --name lab --force
 	refuses 'add --skip-prep' put daos_server --dry-run ca/server.bundle
@@ -114,7 +119,8 @@ refuses() {
 	refuses 'role is unknown' put dmg <(jq '.role = "root"' ca/admin.bundle)
 	refuses 'later release' put dmg <(jq '.daos_bundle = 2' ca/admin.bundle)
 	refuses 'no user' put dmg --owner no-such-user ca/admin.bundle
-	refuses 'absolute' put dmg --dir etc ca/admin.bundle
+	refuses 'only letters' put dmg --dir 'etc #' ca/admin.bundle
+	refuses 'is empty' put dmg --dir '' ca/admin.bundle
 	refuses 'has a template' put daos_server --scm-only ca/server.bundle
 
 	sed -i '1i fabric_iface: missing0' template.yml
