@@ -20,9 +20,8 @@ QUICK_JOINS = ("--window", "64")  # for a set-up: upstream slows down when all h
 # Upstream's engines and clients otherwise allocate a gigabyte of network buffers each.
 SMALL_BUFFERS = {"D_POST_INIT": "32", "D_POST_INCR": "32", "D_MRECV_BUF": "2", "FI_OFI_RXM_MSG_RX_SIZE": "128",
                  "FI_OFI_RXM_BUFFER_SIZE": "4352"}
-UPSTREAM_ENGINE_KEYS = ("  env_pass_through: [LD_LIBRARY_PATH]\n"
-                        "  env_vars: [DAOS_TARGET_OVERSUBSCRIBE=1, DAOS_MD_CAP=128, DAOS_SCHED_RELAX_INTVL=4, "
-                        + ", ".join(f"{key}={value}" for key, value in SMALL_BUFFERS.items()) + "]\n")
+UPSTREAM_ENGINE_ENV = {"DAOS_TARGET_OVERSUBSCRIBE": "1", "DAOS_MD_CAP": "128", "DAOS_SCHED_RELAX_INTVL": "4",
+                       **SMALL_BUFFERS}
 
 
 class Host:
@@ -45,7 +44,10 @@ class Host:
         (self.dir / "run").mkdir(parents=True)
         self.storage.mkdir()
         own_keys = f"control_addr: {self.ip}\n" if cluster.side.name == OURS else ""
-        engine_keys = UPSTREAM_ENGINE_KEYS if cluster.upstream_engine else ""
+        env_vars = [f"{key}={value}" for key, value in {**UPSTREAM_ENGINE_ENV, **cluster.engine_env}.items()]
+        engine_keys = ""
+        if cluster.upstream_engine:
+            engine_keys = f"  env_pass_through: [LD_LIBRARY_PATH]\n  env_vars: {env_vars}\n"
         self.config.write_text(f"""\
 name: daos_server
 port: {self.port}
@@ -135,12 +137,14 @@ class Cluster:
     provider = os.environ.get("UPSTREAM_PROVIDER", "ofi+tcp;ofi_rxm")
 
     def __init__(self, bench: Bench, hosts: int = 1, key: Optional[str] = RSA, *, side: Optional[Side] = None,
-                 log_mask: str = "INFO", extra_config: str = "", upstream_engine: bool = False) -> None:
+                 log_mask: str = "INFO", extra_config: str = "", upstream_engine: bool = False,
+                 engine_env: Optional[dict[str, str]] = None) -> None:
         """With `side`, the system is compared with the other side's: both then use a ramdisk, as upstream must."""
         self.bench = bench
         self.side = side or bench.ours
         self.ramdisk = side is not None and bench.peer is not None
         self.upstream_engine = upstream_engine
+        self.engine_env = engine_env or {}  # for upstream's engine
         self.log_mask = log_mask
         self.environment: dict[str, str] = {}  # added for the servers
         self.certs = None if key is None else bench.certificates(key)

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Optional
 
 from .agent import Agent
 from .bench import Bench, Side
@@ -32,10 +33,11 @@ class Load:
 
 
 @contextmanager
-def under_load(bench: Bench, side: Side, peer: Path, hosts: int = 3) -> Iterator[Load]:
+def under_load(bench: Bench, side: Side, peer: Path, hosts: int = 3,
+               engine_env: Optional[dict[str, str]] = None) -> Iterator[Load]:
     """The client uses the container `values` of the pool `bench`, which has rd_fac 1 from three hosts on."""
     with ExitStack() as stack:
-        cluster = stack.enter_context(Cluster(bench, hosts, side=side, upstream_engine=True))
+        cluster = stack.enter_context(Cluster(bench, hosts, side=side, upstream_engine=True, engine_env=engine_env))
         cluster.dmg("pool", "create", "--scm-size=512MB", f"--properties=rd_fac:{int(hosts > 2)}", "bench")
         agent = Agent(cluster, side)
         stack.callback(agent.stop)

@@ -14,6 +14,7 @@ from .process import BenchError, wait_until
 
 DOWN_S = 120
 FILE_BYTES = 8 << 20
+SYNC_COMMIT = {"DAOS_DTX_BATCHED_ULT_MAX": "0"}
 
 
 def ranks_joined(cluster: Cluster) -> bool:
@@ -72,8 +73,9 @@ def finish(load: Load) -> dict[str, float]:
     return {**seen, "failed": seen["io_failures"] + seen["io_wrong_values"]}
 
 
-def observe(bench: Bench, side: Side, peer: Path, work: Callable[[Cluster], None]) -> dict[str, float]:
-    with under_load(bench, side, peer) as load:
+def observe(bench: Bench, side: Side, peer: Path, work: Callable[[Cluster], None],
+            engine_env: dict[str, str]) -> dict[str, float]:
+    with under_load(bench, side, peer, engine_env=engine_env) as load:
         original = load.cluster.dir / "original"
         original.write_bytes(os.urandom(FILE_BYTES))
         load.daos("container", "create", "--type=POSIX", "--properties=rd_fac:0", "--file-oclass=SX", "bench", "single")
@@ -90,7 +92,8 @@ def measure(bench: Bench, name: str, work: Callable[[Cluster], None]) -> None:
     if bench.peer is None:
         print(f"# {name}: needs --peer, for its engine and libdaos", file=sys.stderr)
         return
-    ours, theirs = (observe(bench, side, bench.peer.bin, work) for side in bench.sides)
+    ours, theirs = (observe(bench, side, bench.peer.bin, work, {}) for side in bench.sides)
+    synchronous = observe(bench, bench.ours, bench.peer.bin, work, SYNC_COMMIT)
     rows = [("failed", "failed I/O", f"of {ours['io_operations']:,.0f} puts and verified gets; one run"),
             ("io_stale_reads", "stale reads", "gets that missed an acknowledged put, which a later get saw"),
             ("map_changes", "exclusions and rebuilds", "changes of the pool map"),
@@ -98,6 +101,9 @@ def measure(bench: Bench, name: str, work: Callable[[Cluster], None]) -> None:
     for key, row, how in rows:
         bench.table.value(f"{name}, {row}", [ours[key]], "count", how, at_most=0,
                           upstream=[theirs[key]] if key in theirs else [])
+    bench.table.value(f"{name}, synchronous commits, failed or stale I/O",
+                      [synchronous["failed"] + synchronous["io_stale_reads"]], "count",
+                      f"of {synchronous['io_operations']:,.0f}; engines with DAOS_DTX_BATCHED_ULT_MAX=0", at_most=0)
     bench.table.value(f"{name}, longest stall", [ours["io_longest"]], "s", "of libdaos, with its default timeout",
                       upstream=[theirs["io_longest"]] if "io_longest" in theirs else [])
 

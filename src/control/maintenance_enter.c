@@ -325,6 +325,8 @@ daosctl_maintenance_enter(struct daosctl *c, const struct daosctl_maintenance_re
 		ctl_error_append(e, "--force accepts the outage, and loses no data");
 	if (r != 0)
 		return r;
+	if (!drains)
+		ctl_work_warn_of_stale_reads(&x.w);
 	r = move_leadership(&x.w);
 	if (r == 0)
 		r = stop_ranks(&x);

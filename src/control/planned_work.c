@@ -31,6 +31,22 @@ ctl_work_say(struct ctl_work *w, const char *fmt, ...)
 		w->on_step(strbuf_str(&text), w->arg);
 }
 
+void
+ctl_work_warn_of_stale_reads(struct ctl_work *w)
+{
+	_cleanup_(rank_set_fini) struct rank_set holders = RANK_SET_INIT;
+
+	for (size_t i = 0; i < w->facts->n_pools && rank_set_empty(&holders); i++) {
+		const Health__PoolStatus *status = w->facts->pools[i]->status;
+
+		if (status != NULL && !status->single_copy)
+			(void)health_ranks_among(status->enabled_ranks, &w->ranks, &holders);
+	}
+	if (!rank_set_empty(&holders))
+		ctl_work_say(w, "Note: for a moment after a rank is back, reads can miss its last "
+				"writes, unless its engine ran with DAOS_DTX_BATCHED_ULT_MAX=0");
+}
+
 const char *
 ctl_work_ranks_text(struct ctl_work *w, const struct rank_set *ranks)
 {

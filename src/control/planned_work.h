@@ -28,6 +28,8 @@ void ctl_work_fini(struct ctl_work *w);
 /* Replaces the view. */
 int  ctl_work_look(struct ctl_work *w, bool refresh);
 void ctl_work_say(struct ctl_work *w, const char *fmt, ...) _printf_(2, 3);
+/* Says what readers may see if w->ranks restart while they hold data of upstream's engine. */
+void ctl_work_warn_of_stale_reads(struct ctl_work *w);
 /* Sets the error for an errno, unless r is 0. Returns r. */
 int ctl_work_errno(struct ctl_work *w, int r);
 /* A text that lasts as long as the work. */

@@ -350,6 +350,8 @@ run(struct restart *x)
 	x->incarnation = UINT64_MAX;
 	r = plan != NULL ? adopt_plan(x, plan, named)
 			 : select_ranks(x, named, &x->w.ranks) ?: check_ready(x, &x->w.ranks);
+	if (r == 0)
+		ctl_work_warn_of_stale_reads(&x->w);
 	if (r == 0 && !x->req->dry_run)
 		r = finish_reserved(x)
 			?: ctl_work_errno(&x->w, health_evaluate(x->w.facts, &x->before))

@@ -140,6 +140,3 @@ stop_load() {
 	sed -n 's/^io_/# &/p' "$H/load.out" >&3
 	return "$status"
 }
-
-# The same after an engine has restarted, which may then serve stale reads for a moment.
-stop_load_after_restart() { stop_load || [ $? = 3 ]; }

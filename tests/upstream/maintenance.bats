@@ -18,6 +18,7 @@ daos() { timeout 300 "$UPSTREAM_BIN/daos" "$@"; }
 # new_site_with_data HOSTS: the pool tank has rd_fac 1; its container `single` has no redundancy.
 new_site_with_data() {
 	new_site "$1" upstream
+	each_host config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=0, /' # or reads can be stale after a restart
 	start_site ours
 	dmg pool create --scm-size 512M -P rd_fac:1,svc_rf:1 tank
 	start_agent
@@ -51,7 +52,7 @@ is_intact() {
 	host_is "$host" stopped
 	start_host ours "$host"
 	dmg system maintenance exit "127.0.1.$host"
-	stop_load_after_restart
+	stop_load
 	never_rebuilt tank
 	never_rebuilt bare
 	is_intact tank single
@@ -64,8 +65,9 @@ is_intact() {
 	new_site_with_data 3
 	daos container create tank load
 	start_load tank load
+	[[ $(dmg system rolling-restart --dry-run) == *'reads can miss'*DAOS_DTX_BATCHED_ULT_MAX* ]]
 	dmg system rolling-restart
-	stop_load_after_restart
+	stop_load
 	never_rebuilt tank
 	is_intact tank single
 	wait_until 60 dmg system health
