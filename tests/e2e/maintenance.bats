@@ -20,7 +20,7 @@ host_is() { [ "$(member "$1" state)" = "$2" ]; }
 incarnations() { dmg_json system query | jq -c '[.response.members | sort_by(.addr)[].incarnation]'; }
 reservations() { dmg_json system maintenance list | jq -r "[.response.reservations[].${1:-kind}] | join(\" \")"; }
 unreserved() { [ -z "$(reservations)" ]; }
-pool_lacks() { [ "$(dmg_json pool query "$1" | jq -r '.response.disabled_ranks | join(",")')" = "$2" ]; }
+pool_lacks() { [ "$(dmg_json pool query --health-only "$1" | jq -r '.response.disabled_ranks | join(",")')" = "$2" ]; }
 problem() { dmg_json system health 2>/dev/null | jq -r ".response.problems[] | select(.id == \"$1\") | .$2"; }
 reports() { [ "$(problem "$1" hosts)" = "$2" ]; }
 # The other engines have reported the rank of this host dead.
@@ -32,10 +32,11 @@ fails() {
 	[ "$status" = 1 ] && [[ $output == *$1* ]]
 }
 
+# new_pool_system HOSTS [SVC_RF]
 new_pool_system() {
 	new_fast_system "$1"
 	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
-	dmg pool create --scm-size 32M -P svc_rf:1 tank
+	dmg pool create --scm-size 32M -P "svc_rf:${2:-1}" tank
 	kv cont create tank box
 	for key in {1..12}; do kv put -v "value$key" tank box "key$key"; done
 }
@@ -44,7 +45,7 @@ values_are_intact() {
 }
 
 @test "a host in maintenance reboots without an exclusion, while a failed host is excluded" {
-	new_pool_system 5
+	new_pool_system 5 2 # its service survives both absent hosts
 	host=$(leader_host) && rank=$(member "$host" rank) && failed=$(member 5 rank)
 	fails STOP_POOL_REDUNDANCY maintenance enter "$NET.$host"
 	unreserved
@@ -63,12 +64,12 @@ values_are_intact() {
 	kill_host 5
 	wait_until 60 host_is 5 excluded
 	wait_until 60 pool_lacks other "$failed"
+	wait_until 60 pool_lacks tank "$failed"
 	host_is "$host" stopped
 
 	on "$host" start_server
 	on 5 start_server
 	wait_until 30 all_joined 5
-	wait_until 60 pool_lacks tank "$failed"
 	[ "$(reservations)" = maintenance ]
 	dmg system reintegrate --ranks "$failed"
 	dmg system maintenance exit "$NET.$host"
