@@ -32,11 +32,15 @@ static const struct relation {
     CAUSES(HEALTH_SYSTEM_STOPPED, HEALTH_POOL_UNCHECKED),
 };
 
-/* The findings that may cause those of one check. */
+/*
+ * The findings that may cause those of one check, by what they cover. A finding about a host covers
+ * all its ranks, and one without a subject the whole system. No cause is about a pool.
+ */
 struct candidates {
-	VEC(const struct health_item *) items;
-	struct rank_set ranks;       /* covered by any of them */
-	struct rank_set muted_ranks; /* covered by a muted one */
+	const struct health_item *general;
+	VEC(const struct health_item *) of_hosts; /* by host, then the preferred one first */
+	const struct health_item **of_ranks;      /* indexed like the ranks of the facts */
+	struct rank_set            ranks;         /* covered by any of them */
 };
 
 static bool
@@ -50,97 +54,140 @@ can_cause(unsigned cause, unsigned effect)
 	return false;
 }
 
-/* A finding about a host covers all its ranks, and one without a subject the whole system. */
-static bool
-covers_rank(const struct health_run *run, const struct health_item *cause, uint32_t number)
+/* An effect is shown with a cause that is not muted, and else with the earliest. Accepts NULL. */
+static const struct health_item *
+preferred(const struct health_item *a, const struct health_item *b)
 {
-	const Health__Rank *rank;
-
-	if (!rank_set_empty(&cause->ranks))
-		return rank_set_has(&cause->ranks, number);
-	if (cause->host == NULL)
-		return true;
-	rank = health_find_rank(run, number);
-	return rank != NULL && health_rank_host(run, rank) == cause->host;
+	if (a == NULL || b == NULL)
+		return a != NULL ? a : b;
+	if ((a->muted_until_ms != 0) != (b->muted_until_ms != 0))
+		return a->muted_until_ms == 0 ? a : b;
+	return a < b ? a : b;
 }
 
-static void
-add_ranks(struct health_run *run, const struct health_item *cause, struct rank_set *set)
+static int
+compare_hosts(const void *left, const void *right)
 {
-	const Health__SystemFacts *facts = run->facts;
+	const struct health_item *a = *(const struct health_item *const *)left;
+	const struct health_item *b = *(const struct health_item *const *)right;
 
-	health_note_error(run, rank_set_merge(set, &cause->ranks));
-	for (size_t i = 0; rank_set_empty(&cause->ranks) && i < facts->n_ranks; i++)
-		if (cause->host == NULL || health_rank_host(run, facts->ranks[i]) == cause->host)
-			health_note_error(run, rank_set_add(set, facts->ranks[i]->rank));
-}
-
-/* Whether the cause accounts for the effect, or for its first rank. */
-static bool
-covers(const struct health_run *run, const struct health_item *cause,
-       const struct health_item *effect)
-{
-	if (cause->pool[0] != '\0')
-		return str_eq(cause->pool, effect->pool);
-	if (!rank_set_empty(&effect->ranks))
-		return covers_rank(run, cause, effect->ranks.v[0].lo);
-	return rank_set_empty(&cause->ranks) &&
-	       (cause->host == NULL || cause->host == effect->host);
+	if (a->host != b->host)
+		return (uintptr_t)a->host < (uintptr_t)b->host ? -1 : 1;
+	return (preferred(a, b) == b) - (preferred(a, b) == a);
 }
 
 static const struct health_item *
-find_cause(const struct health_run *run, const struct candidates *c,
-	   const struct health_item *effect, bool muted)
+cause_of_host(const struct candidates *c, const Health__Host *host)
 {
-	const struct rank_set *ranks = muted ? &c->muted_ranks : &c->ranks;
+	size_t low = 0, high = c->of_hosts.n;
 
-	vec_foreach (&c->items, entry) {
-		const struct health_item *cause = *entry;
+	while (low < high) {
+		size_t middle = (low + high) / 2;
 
-		if ((!muted || cause->muted_until_ms != 0) && covers(run, cause, effect) &&
-		    (cause->pool[0] != '\0' || health_ranks_within(&effect->ranks, ranks)))
-			return cause;
+		if ((uintptr_t)c->of_hosts.v[middle]->host < (uintptr_t)host)
+			low = middle + 1;
+		else
+			high = middle;
 	}
-	return NULL;
+	if (low < c->of_hosts.n && c->of_hosts.v[low]->host == host)
+		return preferred(c->general, c->of_hosts.v[low]);
+	return c->general;
+}
+
+/* NULL: the rank is no member. */
+static const struct health_item **
+cause_of_rank(const struct health_run *run, const struct candidates *c, uint32_t rank)
+{
+	size_t index = health_rank_index(run, rank);
+
+	return index < run->facts->n_ranks ? &c->of_ranks[index] : NULL;
+}
+
+static void
+add_candidate(struct health_run *run, struct candidates *c, const struct health_item *item)
+{
+	if (rank_set_empty(&item->ranks) && item->host == NULL)
+		c->general = preferred(c->general, item);
+	else if (rank_set_empty(&item->ranks))
+		health_note_error(run, vec_push(&c->of_hosts, item));
+	for (uint64_t rank = 0; rank_set_next(&item->ranks, &rank); rank++) {
+		const struct health_item **slot = cause_of_rank(run, c, (uint32_t)rank);
+
+		if (slot != NULL)
+			*slot = preferred(*slot, item);
+	}
+}
+
+static void
+candidates_fini(struct candidates *c)
+{
+	vec_fini(&c->of_hosts);
+	free((void *)c->of_ranks);
+	rank_set_fini(&c->ranks);
+}
+
+static int
+candidates_init(struct candidates *c, struct health_run *run, unsigned check, bool only_muted)
+{
+	const Health__SystemFacts *facts = run->facts;
+	bool                       is_cause[_HEALTH_CHECK_MAX + 1];
+	bool                       any = false;
+
+	for (unsigned i = 0; i <= _HEALTH_CHECK_MAX; i++)
+		is_cause[i] = can_cause(i, check);
+	c->of_ranks = calloc(facts->n_ranks + 1, sizeof(const struct health_item *));
+	if (c->of_ranks == NULL)
+		return -ENOMEM;
+	vec_foreach (&run->items, item) {
+		if (is_cause[item->check] && (!only_muted || item->muted_until_ms != 0)) {
+			add_candidate(run, c, item);
+			any = true;
+		}
+	}
+	if (c->of_hosts.n > 1)
+		qsort((void *)c->of_hosts.v, c->of_hosts.n, sizeof(const struct health_item *),
+		      compare_hosts);
+	for (size_t i = 0; any && i < facts->n_ranks; i++) {
+		c->of_ranks[i] = preferred(
+		    c->of_ranks[i], cause_of_host(c, health_rank_host(run, facts->ranks[i])));
+		if (c->of_ranks[i] != NULL && rank_set_add(&c->ranks, facts->ranks[i]->rank) < 0)
+			return -ENOMEM;
+	}
+	return 0;
+}
+
+/* The cause of the effect's first rank, provided that all its ranks have one. */
+static const struct health_item *
+find_cause(const struct health_run *run, const struct candidates *c,
+	   const struct health_item *effect)
+{
+	const struct health_item **slot;
+
+	if (rank_set_empty(&effect->ranks))
+		return cause_of_host(c, effect->host);
+	slot = cause_of_rank(run, c, effect->ranks.v[0].lo);
+	return slot != NULL && health_ranks_within(&effect->ranks, &c->ranks) ? *slot : NULL;
 }
 
 /* A warning is muted together with its causes. An error never is. */
 static void
-explain(const struct health_run *run, const struct candidates *c, struct health_item *effect)
-{
-	const struct health_item *muted = find_cause(run, c, effect, true);
-
-	if (muted != NULL && effect->severity == HEALTH_WARN)
-		effect->muted_until_ms = MAX(effect->muted_until_ms, muted->muted_until_ms);
-	effect->cause = effect->muted_until_ms != 0 ? muted : find_cause(run, c, effect, false);
-}
-
-static void
 explain_check(struct health_run *run, unsigned check)
 {
-	struct candidates c = {0};
-	bool              is_cause[_HEALTH_CHECK_MAX + 1];
+	_cleanup_(candidates_fini) struct candidates all = {0}, muted = {0};
+	int                                          r =
+            candidates_init(&all, run, check, false) ?: candidates_init(&muted, run, check, true);
 
-	for (unsigned i = 0; i <= _HEALTH_CHECK_MAX; i++)
-		is_cause[i] = can_cause(i, check);
-	/* Findings that are not muted come first, so that an effect is shown with one of them. */
-	for (int muted = 0; muted <= 1; muted++) {
-		vec_foreach (&run->items, item) {
-			if (!is_cause[item->check] || (item->muted_until_ms != 0) != muted)
-				continue;
-			health_note_error(run, vec_push(&c.items, item));
-			if (item->pool[0] == '\0')
-				add_ranks(run, item, &c.ranks);
-			if (item->pool[0] == '\0' && muted)
-				add_ranks(run, item, &c.muted_ranks);
-		}
+	health_note_error(run, r);
+	vec_foreach (&run->items, effect) {
+		const struct health_item *cause;
+
+		if (r < 0 || effect->check != check)
+			continue;
+		cause = find_cause(run, &muted, effect);
+		if (cause != NULL && effect->severity == HEALTH_WARN)
+			effect->muted_until_ms = MAX(effect->muted_until_ms, cause->muted_until_ms);
+		effect->cause = effect->muted_until_ms != 0 ? cause : find_cause(run, &all, effect);
 	}
-	vec_foreach (&run->items, item)
-		if (item->check == check)
-			explain(run, &c, item);
-	vec_fini(&c.items);
-	rank_set_fini(&c.ranks);
-	rank_set_fini(&c.muted_ranks);
 }
 
 static bool

@@ -68,6 +68,8 @@ const Health__Database *health_host_database(const Health__Host *host);
 bool                    health_replica_runs(const Health__Host *host);
 /* Whether a running replica has no contact with the leader or is behind it. */
 bool health_replica_lags(const struct health_run *run, const Health__Host *host);
+/* Its place among the ranks of the facts; their number if it is not a member. */
+size_t health_rank_index(const struct health_run *run, uint32_t rank);
 /* NULL: not a member. */
 const Health__Rank *health_find_rank(const struct health_run *run, uint32_t rank);
 const Health__Host *health_rank_host(const struct health_run *run, const Health__Rank *rank);

@@ -1,12 +1,32 @@
 /* Matches mutes with findings, and changes the list of mutes. */
 #include "health/mutes.h"
 
+#include "common/crc.h"
 #include "health/health_private.h"
 
 #define DAY_S     86400U
 #define COUNT_MAX 2048 /* in a request; more would exceed HEALTH_MUTES_MAX_BYTES */
 
 /* ---- matching ---- */
+
+/* Thousands are compared with thousands, so texts are looked at only if their hashes are equal. */
+static uint32_t
+hash_text(uint32_t hash, const char *text)
+{
+	return crc32c(hash, text, strlen(text) + 1);
+}
+
+static uint32_t
+hash_subject(const char *check, const char *pool_id, const char *host)
+{
+	return hash_text(hash_text(hash_text(0, check), pool_id), host);
+}
+
+static const char *
+address_of(const struct health_item *item)
+{
+	return item->host != NULL ? item->host->address : "";
+}
 
 /* Where a check has levels, they stand for the numbers in its summary. */
 static bool
@@ -19,8 +39,7 @@ static bool
 hides(const Health__Mute *mute, const struct rank_set *ranks, const struct health_item *item)
 {
 	return str_eq(mute->check, item->id) && str_eq(mute->pool_id, item->pool_uuid) &&
-	       str_eq(mute->host, item->host != NULL ? item->host->address : "") &&
-	       item->level <= mute->level &&
+	       str_eq(mute->host, address_of(item)) && item->level <= mute->level &&
 	       same_summary(mute->summary, item->summary, mute->level) &&
 	       health_ranks_within(&item->ranks, ranks);
 }
@@ -28,18 +47,29 @@ hides(const Health__Mute *mute, const struct rank_set *ranks, const struct healt
 void
 health_apply_mutes(struct health_run *run)
 {
+	struct health_item        *items  = run->items.v;
+	_cleanup_(freep) uint32_t *hashes = calloc(run->items.n + 1, sizeof(*hashes));
+
+	if (hashes == NULL) {
+		health_note_error(run, -ENOMEM);
+		return;
+	}
+	for (size_t k = 0; run->facts->n_mutes > 0 && k < run->items.n; k++)
+		hashes[k] = hash_subject(items[k].id, items[k].pool_uuid, address_of(&items[k]));
 	for (size_t i = 0; i < run->facts->n_mutes; i++) {
 		const Health__Mute                      *mute  = run->facts->mutes[i];
 		_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
-		int r = rank_set_parse(&ranks, mute->ranks, NULL);
+		int      r    = rank_set_parse(&ranks, mute->ranks, NULL);
+		uint32_t hash = hash_subject(mute->check, mute->pool_id, mute->host);
 
 		if (r == -ENOMEM)
 			health_note_error(run, r);
 		if (r < 0 || mute->until_ms <= run->facts->time_ms)
 			continue;
-		vec_foreach (&run->items, item)
-			if (hides(mute, &ranks, item))
-				item->muted_until_ms = MAX(item->muted_until_ms, mute->until_ms);
+		for (size_t k = 0; k < run->items.n; k++)
+			if (hashes[k] == hash && hides(mute, &ranks, &items[k]))
+				items[k].muted_until_ms =
+				    MAX(items[k].muted_until_ms, mute->until_ms);
 	}
 }
 
@@ -73,11 +103,30 @@ health_mutes_check(const Health__ChangeMutesReq *req, struct fault *f)
 	return 0;
 }
 
-static bool
-is_named(const Health__ChangeMutesReq *req, const Health__Mute *mute)
+/* Equal for two mutes that are the same by health_mute_same(), with or without levels. */
+static uint32_t
+hash_mute(const Health__Mute *mute, bool has_levels)
 {
+	uint32_t hash = hash_subject(mute->check, mute->pool_id, mute->host);
+
+	if (str_empty(mute->pool_id))
+		hash = hash_text(hash, mute->ranks);
+	if (!has_levels)
+		return hash_text(hash, mute->summary);
+	for (const char *c = mute->summary; *c != '\0'; c++)
+		if (*c < '0' || *c > '9')
+			hash = hash * 31 + (uint8_t)*c;
+	return hash;
+}
+
+static bool
+is_named(const Health__ChangeMutesReq *req, const uint32_t *hashes, const Health__Mute *mute)
+{
+	uint32_t exact = hash_mute(mute, false), similar = hash_mute(mute, true);
+
 	for (size_t i = 0; i < req->n_mutes; i++)
-		if (health_mute_same(req->mutes[i], mute))
+		if ((hashes[i] == exact || hashes[i] == similar) &&
+		    health_mute_same(req->mutes[i], mute))
 			return true;
 	return false;
 }
@@ -86,16 +135,21 @@ int
 health_mutes_change(const Health__MuteList *old, const Health__ChangeMutesReq *req, uint64_t now_ms,
 		    Health__MuteList *ret, struct fault *f)
 {
-	size_t           most = old->n_mutes + req->n_mutes + 1;
-	Health__MuteList list = HEALTH__MUTE_LIST__INIT;
-	Health__Mute    *added;
+	size_t                     most = old->n_mutes + req->n_mutes + 1;
+	Health__MuteList           list = HEALTH__MUTE_LIST__INIT;
+	Health__Mute              *added;
+	_cleanup_(freep) uint32_t *hashes = calloc(req->n_mutes + 1, sizeof(*hashes));
 
+	if (hashes == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < req->n_mutes; i++)
+		hashes[i] = hash_mute(req->mutes[i], req->mutes[i]->level != 0);
 	list.mutes = calloc(most, sizeof(Health__Mute *) + sizeof(Health__Mute));
 	if (list.mutes == NULL)
 		return -ENOMEM;
 	added = (Health__Mute *)(list.mutes + most);
 	for (size_t i = 0; i < old->n_mutes; i++)
-		if (old->mutes[i]->until_ms > now_ms && !is_named(req, old->mutes[i]))
+		if (old->mutes[i]->until_ms > now_ms && !is_named(req, hashes, old->mutes[i]))
 			list.mutes[list.n_mutes++] = old->mutes[i];
 	for (size_t i = 0; !req->lift && i < req->n_mutes; i++) {
 		added[i]                   = *req->mutes[i];

@@ -24,13 +24,29 @@ health_note_error(struct health_run *run, int r)
 		run->error = r;
 }
 
+static int
+compare_range(const void *key, const void *element)
+{
+	const struct rank_range *range = element;
+	uint64_t                 rank  = *(const uint64_t *)key;
+
+	return (rank > range->hi) - (rank < range->lo);
+}
+
 bool
 health_ranks_within(const struct rank_set *part, const struct rank_set *whole)
 {
-	rank_set_foreach(part, rank)
-	{
-		if (!rank_set_has(whole, (uint32_t)rank))
-			return false;
+	vec_foreach (part, range) {
+		for (uint64_t rank = range->lo; rank <= range->hi;) {
+			const struct rank_range *found =
+			    whole->n > 0 ? bsearch(&rank, whole->v, whole->n, sizeof(*whole->v),
+						   compare_range)
+					 : NULL;
+
+			if (found == NULL)
+				return false;
+			rank = (uint64_t)found->hi + 1;
+		}
 	}
 	return true;
 }

@@ -11,14 +11,26 @@ is_for_host(const Admin__Reservation *r)
 	return r->kind <= ADMIN__RESERVATION__KIND__RESTART;
 }
 
+static int
+compare_address(const void *address, const void *element)
+{
+	return strcmp(address, (*(Health__Host *const *)element)->address);
+}
+
 /* By its ranks if the host's address has changed meanwhile. */
 static const Health__Host *
 host_of(const Health__SystemFacts *facts, const Admin__Reservation *r)
 {
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	Health__Host *const                     *found;
 
-	if (!is_for_host(r))
+	if (!is_for_host(r) || facts->n_hosts == 0)
 		return NULL;
+	/* A server lists the hosts by address. Facts from elsewhere may have any order. */
+	found =
+	    bsearch(r->name, facts->hosts, facts->n_hosts, sizeof(Health__Host *), compare_address);
+	if (found != NULL)
+		return *found;
 	for (size_t i = 0; i < facts->n_hosts; i++)
 		if (str_eq(facts->hosts[i]->address, r->name))
 			return facts->hosts[i];

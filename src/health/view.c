@@ -113,16 +113,23 @@ compare_rank(const void *key, const void *element)
 	return (a > b) - (a < b);
 }
 
+size_t
+health_rank_index(const struct health_run *run, uint32_t rank)
+{
+	Health__Rank *const *found = NULL;
+
+	if (run->facts->n_ranks > 0)
+		found = bsearch(&rank, run->facts->ranks, run->facts->n_ranks,
+				sizeof(Health__Rank *), compare_rank);
+	return found != NULL ? (size_t)(found - run->facts->ranks) : run->facts->n_ranks;
+}
+
 const Health__Rank *
 health_find_rank(const struct health_run *run, uint32_t rank)
 {
-	Health__Rank *const *found;
+	size_t index = health_rank_index(run, rank);
 
-	if (run->facts->n_ranks == 0)
-		return NULL;
-	found = bsearch(&rank, run->facts->ranks, run->facts->n_ranks, sizeof(Health__Rank *),
-			compare_rank);
-	return found != NULL ? *found : NULL;
+	return index < run->facts->n_ranks ? run->facts->ranks[index] : NULL;
 }
 
 const Health__Host *

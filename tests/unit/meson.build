@@ -10,6 +10,7 @@ foreach r : rooms
   unit_tests = [] # names without _test.c
   unit_extra = [] # further external libraries, by name
   unit_rooms = [] # further rooms used
+  unit_wraps = {} # by test: functions whose calls go to its __wrap_NAME
   if import('fs').is_dir(room_dir[room])
     subdir(room_dir[room])
   endif
@@ -21,8 +22,12 @@ foreach r : rooms
     deps += ext[lib]
   endforeach
   foreach t : unit_tests
+    wraps = []
+    foreach name : unit_wraps.get(t, [])
+      wraps += '-Wl,--wrap=' + name
+    endforeach
     driver = executable('unit_' + room.underscorify() + '_' + t, room_dir[room] / t + '_test.c', dependencies: deps,
-      include_directories: [public_include, include_directories('../lib')])
+      link_args: wraps, include_directories: [public_include, include_directories('../lib')])
     test(room + '/' + t, tap, args: [driver],
       suite: 'unit', protocol: 'tap', timeout: 240, depends: bin_targets + [played_spdk],
       env: {'TEST_DATA_DIR': meson.project_source_root() / 'tests' / 'data',

@@ -1,1 +1,2 @@
-unit_tests = ['certificates', 'health', 'mutes', 'pool_history', 'pool_probe']
+unit_tests = ['certificates', 'growth', 'health', 'mutes', 'pool_history', 'pool_probe']
+unit_wraps = {'growth': ['strcmp', 'health_rank_host']}
