@@ -1,6 +1,8 @@
 /* The state of the health module, and what its files offer each other. */
 #pragma once
 
+#include <sys/queue.h>
+
 #include "control/host_probe.h"
 #include "harness/harness.h"
 #include "health/pool_history.h"
@@ -14,8 +16,18 @@
 #define SRV_HEALTH_CERT_KINDS      3
 #define SRV_HEALTH_POOL_REQUEST_MS 8000
 
+/* The probes of the hosts, or of the pools. A probe that ends must not cost a pass over the table. */
+struct srv_check_queue {
+	TAILQ_HEAD(, srv_check_state) waiting; /* awaited, and not running */
+	TAILQ_HEAD(, srv_check_state) running;
+	size_t n_running;
+};
+
 /* When a host or a pool was examined. Times are the loop's. */
 struct srv_check_state {
+	struct srv_check_queue *queue;
+	TAILQ_ENTRY(srv_check_state) link;
+
 	uint64_t started_ms;  /* of the latest probe */
 	uint64_t finished_ms; /* 0: never */
 	bool     running;
@@ -126,6 +138,7 @@ struct srv_health {
 	struct srv_pool_dirs *pool_dirs;   /* the listing that a worker is making, or NULL */
 	uint64_t              pools_epoch; /* rises when a pool comes, goes or changes its state */
 	uint32_t              pools_checksum;
+	uint64_t pools_version, pools_generation; /* of the database, for that checksum */
 
 	/* pool_history.c, pool_watch.c */
 	uint64_t           history_writes;
@@ -141,9 +154,10 @@ struct srv_health {
 
 	/* schedule.c */
 	VEC(struct srv_facts_request) requests;
-	struct loop_timer *tick, *dispatch;
-	uint64_t           recheck_ms;
-	bool               keep_current;
+	struct srv_check_queue host_queue, pool_queue;
+	struct loop_timer     *tick, *dispatch;
+	uint64_t               recheck_ms;
+	bool                   keep_current;
 };
 
 /* NULL unless the database runs and has been received. */
@@ -272,6 +286,8 @@ void srv_schedule_soon(struct srv_health *s);
 void srv_schedule_background(struct srv_health *s);
 void srv_check_begin(struct srv_health *s, struct srv_check_state *check);
 void srv_check_end(struct srv_health *s, struct srv_check_state *check);
+/* Takes it out of its queue, before it is freed. */
+void srv_check_dequeue(struct srv_check_state *check);
 /* Whether a result may be reported. */
 bool srv_check_is_current(const struct srv_health *s, const struct srv_check_state *check);
 void srv_get_system_facts(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

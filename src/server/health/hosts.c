@@ -47,7 +47,8 @@ list_host(struct srv_health *s, const char *address)
 			free(host);
 			return NULL;
 		}
-		host->owner = s;
+		host->owner       = s;
+		host->check.queue = &s->host_queue;
 		(void)snprintf(host->address, sizeof(host->address), "%s", address);
 		memmove(&s->hosts.v[at + 1], &s->hosts.v[at],
 			(s->hosts.n - 1 - at) * sizeof(struct srv_health_host *));
@@ -60,6 +61,7 @@ list_host(struct srv_health *s, const char *address)
 static void
 host_free(struct srv_health_host *host)
 {
+	srv_check_dequeue(&host->check);
 	ctl_host_probe_cancel(host->probe);
 	health__host__free_unpacked(host->result, NULL);
 	srv_inventory_fini(&host->inventory);

@@ -20,10 +20,16 @@ add_key(const char *key, const char *value, void *arg)
 void
 srv_inventory_watch(struct srv_health *s)
 {
-	const struct sys_db *db    = srv_health_db(s);
-	struct sys_pools     pools = db != NULL ? sys_db_pools(db) : (struct sys_pools){0};
-	uint32_t             crc   = db != NULL;
+	const struct sys_db *db         = srv_health_db(s);
+	struct sys_pools     pools      = db != NULL ? sys_db_pools(db) : (struct sys_pools){0};
+	uint32_t             crc        = db != NULL;
+	uint64_t             version    = db != NULL ? sys_db_data_version(db) : 0;
+	uint64_t             generation = db != NULL ? sys_db_generation(db)->id : 0;
 
+	if (version != 0 && version == s->pools_version && generation == s->pools_generation)
+		return;
+	s->pools_version    = version;
+	s->pools_generation = generation;
 	for (size_t i = 0; i < pools.n; i++)
 		crc = crc32c(crc + pools.v[i]->state, pools.v[i]->uuid.s, UUID_TEXT_LEN);
 	if (db != NULL)

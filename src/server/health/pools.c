@@ -5,6 +5,7 @@
 static void
 pool_free(struct srv_health_pool *pool)
 {
+	srv_check_dequeue(&pool->check);
 	srv_pool_query_cancel(&pool->query);
 	srv_pool_query_cancel(&pool->watch);
 	health_pool_probe_free(pool->result);
@@ -28,8 +29,9 @@ list_pool(struct srv_health *s, size_t at, const struct sys_pool *record, uint32
 			free(pool);
 			return -ENOMEM;
 		}
-		pool->owner = s;
-		pool->uuid  = record->uuid;
+		pool->owner       = s;
+		pool->uuid        = record->uuid;
+		pool->check.queue = &s->pool_queue;
 		memmove(&s->pools.v[at + 1], &s->pools.v[at],
 			(s->pools.n - 1 - at) * sizeof(struct srv_health_pool *));
 		s->pools.v[at] = pool;

@@ -47,8 +47,41 @@ srv_check_is_current(const struct srv_health *s, const struct srv_check_state *c
 }
 
 void
+srv_check_dequeue(struct srv_check_state *check)
+{
+	if (check->running) {
+		TAILQ_REMOVE(&check->queue->running, check, link);
+		check->queue->n_running--;
+	} else if (check->awaited) {
+		TAILQ_REMOVE(&check->queue->waiting, check, link);
+	}
+}
+
+static void
+await_check(struct srv_check_state *check, bool first)
+{
+	if (!check->running && (first || !check->awaited)) {
+		srv_check_dequeue(check);
+		if (first)
+			TAILQ_INSERT_HEAD(&check->queue->waiting, check, link);
+		else
+			TAILQ_INSERT_TAIL(&check->queue->waiting, check, link);
+	}
+	check->awaited = true;
+}
+
+static void
+await_host(struct srv_health_host *host)
+{
+	await_check(&host->check, host->role != HEALTH__HOST__ROLE__MEMBER);
+}
+
+void
 srv_check_begin(struct srv_health *s, struct srv_check_state *check)
 {
+	srv_check_dequeue(check);
+	TAILQ_INSERT_TAIL(&check->queue->running, check, link);
+	check->queue->n_running++;
 	if (check->probed_version != check->version)
 		check->finished_ms = 0; /* the old result must not pass for this version */
 	check->probed_version = check->version;
@@ -59,6 +92,7 @@ srv_check_begin(struct srv_health *s, struct srv_check_state *check)
 void
 srv_check_end(struct srv_health *s, struct srv_check_state *check)
 {
+	srv_check_dequeue(check);
 	check->running     = false;
 	check->awaited     = false;
 	check->finished_ms = loop_now_ms(s->loop);
@@ -114,7 +148,7 @@ queue_for_request(struct srv_health *s, bool all, bool hosts_only)
 		     !srv_check_is_current(s, &host->check) ||
 		     (host_has_problem(host) && age_ms(s, &host->check) > RETRY_MS &&
 		      retries++ < SMALL_HOSTS)))
-			host->check.awaited = true;
+			await_host(host);
 	}
 	if (hosts_only)
 		return;
@@ -129,7 +163,7 @@ queue_for_request(struct srv_health *s, bool all, bool hosts_only)
 		     !srv_check_is_current(s, &pool->check) ||
 		     (pool_has_problem(pool) && age_ms(s, &pool->check) > RETRY_MS &&
 		      retries++ < SMALL_POOLS)))
-			pool->check.awaited = true;
+			await_check(&pool->check, false);
 	}
 }
 
@@ -167,43 +201,49 @@ queue_outdated(struct srv_health *s, bool is_waiting)
 		if (host->in_use && (is_outdated(&host->check) ||
 				     (electing && host->role != HEALTH__HOST__ROLE__MEMBER &&
 				      host->result != NULL && host->result->facts != NULL)))
-			host->check.awaited = true;
+			await_host(host);
 	}
 	vec_foreach (&s->pools, pool)
 		if ((*pool)->ready && is_outdated(&(*pool)->check))
-			(*pool)->check.awaited = true;
+			await_check(&(*pool)->check, false);
 }
 
-/* Starts awaited probes within the limits. Returns the time of the oldest result among them. */
+/* The time of the oldest result that is awaited, or of any that is older than all requests. */
+static uint64_t
+oldest_awaited_ms(const struct srv_health *s, const struct srv_check_queue *queue)
+{
+	uint64_t first_ms  = s->requests.n > 0 ? s->requests.v[0].start_ms : UINT64_MAX;
+	uint64_t oldest_ms = UINT64_MAX;
+	const struct srv_check_state *check;
+
+	for (check = TAILQ_FIRST(&queue->running); check != NULL; check = TAILQ_NEXT(check, link))
+		if (check->awaited)
+			oldest_ms = MIN(oldest_ms, check->finished_ms);
+	for (check = TAILQ_FIRST(&queue->waiting); check != NULL && oldest_ms >= first_ms;
+	     check = TAILQ_NEXT(check, link))
+		oldest_ms = MIN(oldest_ms, check->finished_ms);
+	return oldest_ms;
+}
+
+/* Starts awaited probes within the limits. Returns the earlier oldest_awaited_ms() of the queues. */
 static uint64_t
 run_queue(struct srv_health *s)
 {
-	size_t   hosts = 0, pools = 0;
-	uint64_t oldest_ms = UINT64_MAX;
+	size_t hosts = s->host_queue.n_running, pools = s->pool_queue.n_running;
 
-	vec_foreach (&s->hosts, host)
-		hosts += (*host)->check.running;
-	vec_foreach (&s->pools, pool)
-		pools += (*pool)->check.running;
-	vec_foreach (&s->hosts, entry) {
-		struct srv_health_host *host = *entry;
+	while (!TAILQ_EMPTY(&s->host_queue.waiting)) {
+		struct srv_health_host *host = container_of(TAILQ_FIRST(&s->host_queue.waiting),
+							    struct srv_health_host, check);
 
 		/* The replicas never wait for their turn: the quorum is the first thing to know. */
-		if (host->check.awaited && !host->check.running &&
-		    (host->role != HEALTH__HOST__ROLE__MEMBER || hosts++ < HOSTS_AT_ONCE))
-			srv_host_probe(host);
-		if (host->check.awaited)
-			oldest_ms = MIN(oldest_ms, host->check.finished_ms);
+		if (host->role == HEALTH__HOST__ROLE__MEMBER && hosts++ >= HOSTS_AT_ONCE)
+			break;
+		srv_host_probe(host);
 	}
-	vec_foreach (&s->pools, entry) {
-		struct srv_health_pool *pool = *entry;
-
-		if (pool->check.awaited && !pool->check.running && pools++ < POOLS_AT_ONCE)
-			srv_pool_probe(pool);
-		if (pool->check.awaited)
-			oldest_ms = MIN(oldest_ms, pool->check.finished_ms);
-	}
-	return oldest_ms;
+	while (!TAILQ_EMPTY(&s->pool_queue.waiting) && pools++ < POOLS_AT_ONCE)
+		srv_pool_probe(container_of(TAILQ_FIRST(&s->pool_queue.waiting),
+					    struct srv_health_pool, check));
+	return MIN(oldest_awaited_ms(s, &s->host_queue), oldest_awaited_ms(s, &s->pool_queue));
 }
 
 static int
@@ -383,6 +423,10 @@ srv_schedule_init(struct srv_health *s)
 {
 	int r = loop_timer_new(s->loop, on_tick, s, &s->tick);
 
+	TAILQ_INIT(&s->host_queue.waiting);
+	TAILQ_INIT(&s->host_queue.running);
+	TAILQ_INIT(&s->pool_queue.waiting);
+	TAILQ_INIT(&s->pool_queue.running);
 	return r < 0 ? r : loop_timer_new(s->loop, on_dispatch, s, &s->dispatch);
 }
 
