@@ -28,6 +28,7 @@ struct loop_lookup {
 	int              family;
 	loop_lookup_cb   cb;
 	void            *arg;
+	loop_lookup_fn   work, release; /* of a batch; else NULL */
 	char             port[8];
 	char             host[];
 };
@@ -37,6 +38,8 @@ unref(struct loop_lookup *l)
 {
 	if (atomic_fetch_sub(&l->refs, 1) > 1)
 		return;
+	if (l->release != NULL)
+		l->release(l->arg);
 	if (l->list != NULL)
 		freeaddrinfo(l->list);
 	pthread_mutex_destroy(&l->lock);
@@ -52,7 +55,10 @@ thread_main(void *arg)
 	struct addrinfo *list = NULL;
 
 	thread_guard();
-	l->error = getaddrinfo(l->host, l->port, &hints, &list);
+	if (l->work != NULL)
+		l->work(l->arg);
+	else
+		l->error = getaddrinfo(l->host, l->port, &hints, &list);
 	if (l->error == 0)
 		l->list = list;
 	pthread_mutex_lock(&l->lock);
@@ -113,9 +119,9 @@ on_finished(uv_async_t *finished)
 	l->cb(l->error, l->list, l->arg);
 }
 
-int
-loop_lookup_start(uv_loop_t *loop, const char *host, uint16_t port, int family, loop_lookup_cb cb,
-		  void *arg, struct loop_lookup **ret)
+static int
+lookup_new(uv_loop_t *loop, const char *host, loop_lookup_cb cb, void *arg,
+	   struct loop_lookup **ret)
 {
 	size_t              size = strlen(host) + 1;
 	struct loop_lookup *l    = calloc(1, sizeof(*l) + size);
@@ -132,13 +138,38 @@ loop_lookup_start(uv_loop_t *loop, const char *host, uint16_t port, int family, 
 	atomic_init(&l->refs, 2);
 	pthread_mutex_init(&l->lock, NULL);
 	memcpy(l->host, host, size);
-	(void)snprintf(l->port, sizeof(l->port), "%u", port);
 	l->finished.data = l;
 	l->retry.data    = l;
-	l->family        = family;
 	l->cb            = cb;
 	l->arg           = arg;
-	start_thread(&l->retry);
-	*ret = l;
+	*ret             = l;
+	return 0;
+}
+
+int
+loop_lookup_start(uv_loop_t *loop, const char *host, uint16_t port, int family, loop_lookup_cb cb,
+		  void *arg, struct loop_lookup **ret)
+{
+	int r = lookup_new(loop, host, cb, arg, ret);
+
+	if (r < 0)
+		return r;
+	(void)snprintf((*ret)->port, sizeof((*ret)->port), "%u", port);
+	(*ret)->family = family;
+	start_thread(&(*ret)->retry);
+	return 0;
+}
+
+int
+loop_lookup_start_batch(uv_loop_t *loop, loop_lookup_fn work, loop_lookup_cb cb,
+			loop_lookup_fn release, void *arg, struct loop_lookup **ret)
+{
+	int r = lookup_new(loop, "", cb, arg, ret);
+
+	if (r < 0)
+		return r;
+	(*ret)->work    = work;
+	(*ret)->release = release;
+	start_thread(&(*ret)->retry);
 	return 0;
 }

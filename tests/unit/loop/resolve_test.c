@@ -1,12 +1,29 @@
 /* Host names beside the loop. No name server is asked: the names are local or cannot exist. */
 #include "loop/loop.h"
 
+#include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include <cmocka.h>
+
+static size_t threads_started;
+
+// NOLINTBEGIN(bugprone-reserved-identifier): the linker's names
+int __real_pthread_create(pthread_t *t, const pthread_attr_t *attr, void *(*fn)(void *), void *arg);
+int __wrap_pthread_create(pthread_t *t, const pthread_attr_t *attr, void *(*fn)(void *), void *arg);
+
+int
+__wrap_pthread_create(pthread_t *t, const pthread_attr_t *attr, void *(*fn)(void *), void *arg)
+{
+	int r = __real_pthread_create(t, attr, fn, arg);
+
+	threads_started += r == 0;
+	return r;
+}
+// NOLINTEND(bugprone-reserved-identifier)
 
 struct answer {
 	struct loop   *loop;
@@ -57,8 +74,10 @@ test_more_names_than_lookups_at_a_time_keep_their_order(void **state)
 		names[i] = texts[i];
 	}
 	assert_int_equal(loop_new(&a.loop), 0);
+	threads_started = 0;
 	assert_int_equal(loop_resolve_start(a.loop, names, ARRAY_SIZE(names), answered, &a, &r), 0);
 	loop_run(a.loop);
+	assert_in_range(threads_started, 1, 8); /* not one for each name */
 	assert_int_equal(a.n, ARRAY_SIZE(names));
 	for (size_t i = 0; i < a.n; i++)
 		assert_string_equal(a.ips[i].s, names[i]);
