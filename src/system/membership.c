@@ -145,19 +145,6 @@ sys_ranks_absent(const struct sys_members *ms, const uint32_t *ranks, size_t n, 
 }
 
 size_t
-sys_addrs_absent(const char *const *known, size_t n_known, const char *const *addrs, size_t n,
-		 size_t *ret)
-{
-	size_t absent = 0;
-
-	for (size_t i = 0; i < n; i++) {
-		if (!has_addr(known, n_known, addrs[i]))
-			ret[absent++] = i;
-	}
-	return absent;
-}
-
-size_t
 sys_members_addrs(const struct sys_members *ms, const char **ret)
 {
 	size_t n = 0;

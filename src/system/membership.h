@@ -154,9 +154,6 @@ size_t sys_members_filter(const struct sys_members *ms, uint32_t mask, const uin
 size_t sys_ranks_absent(const struct sys_members *ms, const uint32_t *ranks, size_t n,
 			uint32_t *ret);
 void   sys_addrs_sort(const char **addrs, size_t n);
-/* Indexes of those of `addrs` ("ip:port") that are not among the sorted `known`. ret has room for n. */
-size_t sys_addrs_absent(const char *const *known, size_t n_known, const char *const *addrs, size_t n,
-			size_t *ret);
 /* Sorted, unique control addresses of the members; ret has room for ms->n borrowed strings. */
 size_t sys_members_addrs(const struct sys_members *ms, const char **ret);
 /* Whether every member is Joined or AdminExcluded (a paused group update may resume). */

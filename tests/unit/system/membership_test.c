@@ -136,7 +136,6 @@ filters(void **state)
 	const struct sys_member *got[ARRAY_SIZE(rows)];
 	const char              *addrs[ARRAY_SIZE(rows)];
 	uint32_t                 absent[4];
-	size_t                   which[4];
 
 	assert_int_equal(sys_members_filter(&ms, 0, NULL, 0, NULL, 0, got), 6);
 	assert_int_equal(sys_members_filter(&ms, 0xFFFF, NULL, 0, NULL, 0, got), 6);
@@ -154,10 +153,6 @@ filters(void **state)
 	assert_int_equal(absent[0], 2);
 	assert_int_equal(absent[1], 7);
 	assert_int_equal(sys_members_addrs(&ms, addrs), 3);
-	assert_int_equal(
-	    sys_addrs_absent(addrs, 3, (const char *[]){"10.0.0.2:10001", "10.0.0.9:10001"}, 2, which),
-	    1);
-	assert_int_equal(which[0], 1);
 	assert_string_equal(addrs[0], "10.0.0.1:10001");
 	assert_string_equal(addrs[2], "10.0.0.3:10001");
 	assert_false(sys_members_all_settled(&ms));
