@@ -3,13 +3,15 @@
  * once for a command and not once for each key.
  *
  * A fork borrows the table until its first change. Then it copies the array, but still no text: it
- * frees only those that it has made itself.
+ * frees only those that it has made itself. A value lies behind its key, in the same allocation.
  */
 #include <string.h>
 
 #include "common/str.h"
 #include "system/state_private.h"
 #include "system/system.h"
+
+#define SEEK_STEPS 32 /* further away, a binary search is quicker */
 
 size_t
 sys_state_attr_slot(const struct sys_state *s, const char *key)
@@ -25,6 +27,15 @@ sys_state_attr_slot(const struct sys_state *s, const char *key)
 			hi = mid;
 	}
 	return lo;
+}
+
+size_t
+sys_state_attr_seek(const struct sys_state *s, size_t from, const char *key)
+{
+	for (size_t i = from; i < from + SEEK_STEPS; i++)
+		if (i == s->attrs.n || strcmp(sys_state_attr_at(s, i)->key, key) >= 0)
+			return i;
+	return sys_state_attr_slot(s, key);
 }
 
 const char *
@@ -55,24 +66,23 @@ account(struct sys_state *s, const struct sys_kv *kv, bool added)
 static void
 release(const struct sys_state *s, const struct sys_kv *kv)
 {
-	if (s->is_fork)
-		return;
-	free(kv->key);
-	free(kv->value);
+	if (!s->is_fork)
+		free(kv->key);
 }
 
 static int
 copy_entry(struct sys_state *s, const char *key, const char *value, struct sys_kv *ret)
 {
-	struct sys_kv kv = {.key = strdup(key), .value = strdup(value)};
+	size_t        key_size = strlen(key) + 1, value_size = strlen(value) + 1;
+	struct sys_kv kv = {.key = malloc(key_size + value_size)};
 
-	if (kv.key == NULL || kv.value == NULL ||
-	    (s->is_fork && vec_push(&s->fork_attrs, kv) < 0)) {
+	if (kv.key == NULL || (s->is_fork && vec_push(&s->fork_attrs, kv) < 0)) {
 		free(kv.key);
-		free(kv.value);
 		return -ENOMEM;
 	}
-	*ret = kv;
+	memcpy(kv.key, key, key_size);
+	kv.value = memcpy(kv.key + key_size, value, value_size);
+	*ret     = kv;
 	return 0;
 }
 
@@ -108,10 +118,8 @@ sys_state_attrs_fini(struct sys_state *s)
 {
 	for (size_t i = 0; !s->is_fork && i < s->attrs.n; i++)
 		release(s, &s->attrs.v[i]);
-	vec_foreach (&s->fork_attrs, kv) {
+	vec_foreach (&s->fork_attrs, kv)
 		free(kv->key);
-		free(kv->value);
-	}
 	vec_fini(&s->fork_attrs);
 	if (borrows_array(s))
 		s->attrs.v = NULL;
@@ -158,8 +166,12 @@ compare_changes(const void *a, const void *b)
 static size_t
 sort_changes(struct change *v, size_t n)
 {
-	size_t kept = 0;
+	size_t kept = 0, sorted = 1;
 
+	while (sorted < n && strcmp(v[sorted - 1].attr->key, v[sorted].attr->key) < 0)
+		sorted++;
+	if (sorted >= n)
+		return n; /* as the leader writes them */
 	qsort(v, n, sizeof(*v), compare_changes);
 	for (size_t i = 0; i < n; i++)
 		if (i + 1 == n || !str_eq(v[i].attr->key, v[i + 1].attr->key))
@@ -174,7 +186,7 @@ prepare(struct sys_state *s, struct change *v, size_t n)
 	int r = reserve(s, n);
 
 	for (struct change *c = v; r == 0 && c < v + n; c++) {
-		c->slot   = sys_state_attr_slot(s, c->attr->key);
+		c->slot   = sys_state_attr_seek(s, c > v ? c[-1].slot : 0, c->attr->key);
 		c->exists = c->slot < s->attrs.n && str_eq(s->attrs.v[c->slot].key, c->attr->key);
 		if (c->attr->value[0] != '\0')
 			r = copy_entry(s, c->attr->key, c->attr->value, &c->entry);

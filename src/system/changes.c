@@ -486,7 +486,8 @@ attrs_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 	struct attrs_op                         *a       = (struct attrs_op *)op;
 	_cleanup_(freep) const struct sys_attr **sorted  = calloc(a->n + 1, sizeof(*sorted));
 	_cleanup_(freep) struct sys_attr        *changed = calloc(a->n + 1, sizeof(*changed));
-	size_t                                   n       = 0;
+	const struct sys_state                  *s       = &t->scratch;
+	size_t                                   n       = 0, slot = 0;
 
 	if (sorted == NULL || changed == NULL)
 		return -ENOMEM;
@@ -495,15 +496,18 @@ attrs_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 	qsort(sorted, a->n, sizeof(*sorted), compare_attrs);
 	for (size_t i = 0; i < a->n; i++) {
 		const char *key = sorted[i]->key, *value = sorted[i]->value;
-		const char *stored = sys_state_attr(&t->scratch, key);
+		const char *stored = "";
 
+		slot = sys_state_attr_seek(s, slot, key);
+		if (slot < s->attrs.n && str_eq(s->attrs.v[slot].key, key))
+			stored = s->attrs.v[slot].value;
 		if (!str_starts(key, SYS_ATTR_USER) && !str_starts(key, SYS_ATTR_PROP) &&
 		    !str_starts(key, SYS_ATTR_MGMT))
 			return fault_plain(f, -EINVAL, "attribute \"%s\" is in no name space", key);
 		if (SYS_HAS_DEFECT(DELETE_IS_LOST) && str_empty(value))
 			continue;
 		if ((i + 1 == a->n || !str_eq(key, sorted[i + 1]->key)) &&
-		    !str_eq(stored != NULL ? stored : "", value))
+		    !str_eq(stored, value))
 			changed[n++] = *sorted[i];
 	}
 	return sys_txn_set_attrs(t, changed, n);

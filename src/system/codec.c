@@ -295,139 +295,138 @@ sys_command_unpack(const void *data, size_t len, Sysdb__Command **ret, struct fa
 /* ---- snapshots ---- */
 
 /*
- * A snapshot is packed on the state loop, and may have 300,000 entries. So the entries of a list
- * borrow their texts, and share one allocation with their pointers: those come first.
+ * A snapshot is packed on the state loop, and may have 300,000 entries. So each entry goes straight
+ * into the output, in the order and form in which protobuf-c would write the whole message.
  */
-static void *
-alloc_list(size_t n, size_t entry_size)
+enum { FIELD_MEMBERS = 4, FIELD_DOMAINS, FIELD_ATTRS, FIELD_POOLS };
+enum { FIELD_KEY = 1, FIELD_VALUE };
+
+#define PREFIX_MAX 11 /* a tag and a length */
+
+struct output {
+	VEC(uint8_t) bytes;
+	int error;
+};
+
+static bool
+has_room(struct output *out, size_t len)
 {
-	return reallocarray(NULL, n + 1, sizeof(void *) + entry_size);
+	if (out->error == 0 && out->bytes.cap - out->bytes.n <= len)
+		out->error = vec_reserve(&out->bytes, 2 * out->bytes.n + len + 1);
+	return out->error == 0;
 }
 
 static size_t
-count_domains(const struct sys_domain *d)
+write_prefix(uint8_t *to, unsigned field, size_t len)
 {
-	size_t n = 1;
+	size_t n = 0;
 
-	for (size_t i = 0; i < d->n_children; i++)
-		n += count_domains(d->children[i]);
+	to[n++] = (uint8_t)(field << 3 | PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED);
+	for (; len >= 0x80; len >>= 7)
+		to[n++] = (uint8_t)(len | 0x80);
+	to[n++] = (uint8_t)len;
 	return n;
+}
+
+/* As an entry of a list; with field 0, as fields of the snapshot itself. */
+static void
+put_message(struct output *out, unsigned field, const ProtobufCMessage *msg)
+{
+	size_t len = protobuf_c_message_get_packed_size(msg);
+
+	if (!has_room(out, PREFIX_MAX + len))
+		return;
+	if (field != 0)
+		out->bytes.n += write_prefix(out->bytes.v + out->bytes.n, field, len);
+	out->bytes.n += protobuf_c_message_pack(msg, out->bytes.v + out->bytes.n);
 }
 
 /* Parents come before their children. */
 static void
-fill_domains(Sysdb__Snapshot *snap, Sysdb__DomainNode *rows, const struct sys_domain *d,
-	     uint32_t parent)
+put_domains(struct output *out, const struct sys_domain *d, uint32_t parent)
 {
-	Sysdb__DomainNode *node = &rows[snap->n_domains];
+	Sysdb__DomainNode node = SYSDB__DOMAIN_NODE__INIT;
 
-	sysdb__domain_node__init(node);
-	snap->domains[snap->n_domains++] = node;
-
-	node->id      = d->id;
-	node->parent  = parent;
-	node->is_rank = d->rank != DAOS_RANK_NIL;
-	node->rank    = node->is_rank ? d->rank : 0;
-	node->name    = borrow(d->name);
+	node.id      = d->id;
+	node.parent  = parent;
+	node.is_rank = d->rank != DAOS_RANK_NIL;
+	node.rank    = node.is_rank ? d->rank : 0;
+	node.name    = borrow(d->name);
+	put_message(out, FIELD_DOMAINS, &node.base);
 	for (size_t i = 0; i < d->n_children; i++)
-		fill_domains(snap, rows, d->children[i], d->id);
+		put_domains(out, d->children[i], d->id);
 }
 
-static int
-add_domains(Sysdb__Snapshot *snap, const struct sys_domain *root)
+static size_t
+text_size(size_t len)
 {
-	size_t n = count_domains(root);
+	uint8_t prefix[PREFIX_MAX];
 
-	snap->domains = alloc_list(n, sizeof(Sysdb__DomainNode));
-	if (snap->domains == NULL)
-		return -ENOMEM;
-	fill_domains(snap, (Sysdb__DomainNode *)(snap->domains + n), root, 0);
-	return 0;
+	return len > 0 ? write_prefix(prefix, FIELD_KEY, len) + len : 0;
 }
 
-static int
-add_members(Sysdb__Snapshot *snap, const struct sys_state *s)
+static void
+put_text(struct output *out, unsigned field, const char *text, size_t len)
 {
-	Sysdb__Member *rows;
+	if (len == 0)
+		return;
+	out->bytes.n += write_prefix(out->bytes.v + out->bytes.n, field, len);
+	memcpy(out->bytes.v + out->bytes.n, text, len);
+	out->bytes.n += len;
+}
 
-	snap->members = alloc_list(s->members.n, sizeof(*rows));
-	if (snap->members == NULL)
-		return -ENOMEM;
-	rows = (Sysdb__Member *)(snap->members + s->members.n);
-	for (size_t i = 0; i < s->members.n; i++) {
-		view_member(s->members.v[i], &rows[i]);
-		snap->members[i] = &rows[i];
+static void
+put_attr(struct output *out, const struct sys_kv *kv)
+{
+	size_t key_len = strlen(kv->key), value_len = strlen(kv->value);
+	size_t len = text_size(key_len) + text_size(value_len);
+
+	if (!has_room(out, PREFIX_MAX + len))
+		return;
+	out->bytes.n += write_prefix(out->bytes.v + out->bytes.n, FIELD_ATTRS, len);
+	put_text(out, FIELD_KEY, kv->key, key_len);
+	put_text(out, FIELD_VALUE, kv->value, value_len);
+}
+
+static void
+put_pool(struct output *out, const struct sys_pool *pool)
+{
+	Sysdb__Pool *pb;
+
+	if (sys_pool_to_pb(pool, &pb) < 0) {
+		out->error = -ENOMEM;
+		return;
 	}
-	snap->n_members = s->members.n;
-	return 0;
-}
-
-static int
-add_attrs(Sysdb__Snapshot *snap, const struct sys_state *s)
-{
-	Sysdb__Attr *rows;
-
-	snap->attrs = alloc_list(s->attrs.n, sizeof(*rows));
-	if (snap->attrs == NULL)
-		return -ENOMEM;
-	rows = (Sysdb__Attr *)(snap->attrs + s->attrs.n);
-	for (size_t i = 0; i < s->attrs.n; i++) {
-		sysdb__attr__init(&rows[i]);
-		rows[i].key    = s->attrs.v[i].key;
-		rows[i].value  = s->attrs.v[i].value;
-		snap->attrs[i] = &rows[i];
-	}
-	snap->n_attrs = s->attrs.n;
-	return 0;
-}
-
-static int
-add_pools(Sysdb__Snapshot *snap, const struct sys_state *s)
-{
-	snap->pools = calloc(s->pools.n + 1, sizeof(Sysdb__Pool *));
-	if (snap->pools == NULL)
-		return -ENOMEM;
-	for (; snap->n_pools < s->pools.n; snap->n_pools++) {
-		if (sys_pool_to_pb(s->pools.v[snap->n_pools], &snap->pools[snap->n_pools]) < 0)
-			return -ENOMEM;
-	}
-	return 0;
+	put_message(out, FIELD_POOLS, &pb->base);
+	sysdb__pool__free_unpacked(pb, NULL);
 }
 
 int
 sys_snapshot_pack(const struct sys_state *s, void **ret, size_t *ret_len)
 {
-	Sysdb__Snapshot       *snap = calloc(1, sizeof(*snap));
-	_cleanup_(freep) void *body = NULL;
-	size_t                 len;
-	int                    r;
+	Sysdb__Snapshot head = SYSDB__SNAPSHOT__INIT, tail = SYSDB__SNAPSHOT__INIT;
+	struct output   out  = {0};
+	Sysdb__Member   member;
+	int             r;
 
 	assert(s->new_leaves == NULL); /* they are not in s->domains */
-	if (snap == NULL)
-		return -ENOMEM;
-	sysdb__snapshot__init(snap);
-	snap->data_version = s->data_version;
-	snap->map_version  = s->map_version;
-	snap->next_rank    = s->next_rank;
-	snap->admin_ns     = s->admin_ns;
-	r                  = add_members(snap, s);
-	if (r == 0)
-		r = add_domains(snap, s->domains);
-	if (r == 0)
-		r = add_attrs(snap, s);
-	if (r == 0)
-		r = add_pools(snap, s);
-	if (r == 0) {
-		len  = sysdb__snapshot__get_packed_size(snap);
-		body = malloc(len + 1);
-		r    = body != NULL ? 0 : -ENOMEM;
+	head.data_version = s->data_version;
+	head.map_version  = s->map_version;
+	head.next_rank    = s->next_rank;
+	tail.admin_ns     = s->admin_ns;
+	put_message(&out, 0, &head.base);
+	for (size_t i = 0; i < s->members.n; i++) {
+		view_member(s->members.v[i], &member);
+		put_message(&out, FIELD_MEMBERS, &member.base);
 	}
-	if (r == 0) {
-		(void)sysdb__snapshot__pack(snap, body); /* returns len */
-		r = sys_record_pack(body, len, ret, ret_len);
-	}
-	snap->n_members = snap->n_domains = snap->n_attrs = 0; /* see alloc_list() */
-	sysdb__snapshot__free_unpacked(snap, NULL);
+	put_domains(&out, s->domains, 0);
+	for (size_t i = 0; i < s->attrs.n; i++)
+		put_attr(&out, sys_state_attr_at(s, i));
+	for (size_t i = 0; i < s->pools.n; i++)
+		put_pool(&out, s->pools.v[i]);
+	put_message(&out, 0, &tail.base);
+	r = out.error ?: sys_record_pack(out.bytes.v, out.bytes.n, ret, ret_len);
+	vec_fini(&out.bytes);
 	return r;
 }
 

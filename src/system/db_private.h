@@ -3,6 +3,7 @@
  */
 #pragma once
 
+#include "common/ranks.h"
 #include "replica/replica.h"
 #include "system/state_private.h"
 #include "system/stats.h"
@@ -34,6 +35,13 @@ struct sys_op {
 	bool                      answered; /* its owner has been called back already (stalled) */
 };
 
+/* What all reservations together mean. It is worked out when it is first needed after a change. */
+struct sys_protection {
+	bool            valid;
+	bool            suspends_healing;
+	struct rank_set ranks;
+};
+
 struct sys_db {
 	struct loop       *l;
 	char              *dir;
@@ -61,6 +69,8 @@ struct sys_db {
 	uint32_t              checksum;
 	bool                  checksum_valid;
 	uint64_t              checksum_ms; /* when it was last computed */
+
+	struct sys_protection protection;
 
 	struct sys_commit_stats commits;
 	uint64_t                running_since_ns;

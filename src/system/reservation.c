@@ -5,6 +5,7 @@
 
 #include "common/crc.h"
 #include "system/attr_message.h"
+#include "system/db_private.h"
 #include "system/reservation_private.h"
 
 struct reader {
@@ -70,13 +71,18 @@ sys_reservations_digest_text(const struct sys_reservations *table, char buf[SYS_
 	return buf;
 }
 
+static int
+compare_name(const void *name, const void *element)
+{
+	return strcmp(name, ((const struct sys_reservation *)element)->msg->name);
+}
+
 const struct sys_reservation *
 sys_reservations_find(const struct sys_reservations *table, const char *name)
 {
-	vec_foreach (&table->list, r)
-		if (strcmp(r->msg->name, name) == 0)
-			return r;
-	return NULL;
+	if (table->list.n == 0)
+		return NULL;
+	return bsearch(name, table->list.v, table->list.n, sizeof(*table->list.v), compare_name);
 }
 
 bool
@@ -100,27 +106,47 @@ sys_reservation_protects(const struct sys_reservation *r, const struct sys_membe
 	       m->state != SYS_MEMBER_ADMIN_EXCLUDED;
 }
 
+/* NULL without memory. Callers ask for each of thousands of ranks, so the answer is cached. */
+static const struct sys_protection *
+protection_of(const struct sys_db *db)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+	struct sys_protection *p = (struct sys_protection *)&db->protection;
+
+	if (p->valid)
+		return p;
+	rank_set_fini(&p->ranks);
+	p->suspends_healing = false;
+	if (sys_reservations_read(db, &table) < 0)
+		return NULL;
+	vec_foreach (&table.list, r) {
+		p->suspends_healing |= sys_reservation_suspends_healing(r->msg);
+		for (uint64_t rank = 0; rank_set_next(&r->ranks, &rank); rank++) {
+			const struct sys_member *m = sys_db_member(db, (uint32_t)rank);
+
+			if (m != NULL && sys_reservation_protects(r, m) &&
+			    rank_set_add(&p->ranks, m->rank) < 0)
+				return NULL;
+		}
+	}
+	p->valid = true;
+	return p;
+}
+
 bool
 sys_db_healing_is_suspended(const struct sys_db *db)
 {
-	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
-	bool suspended = sys_reservations_read(db, &table) < 0;
+	const struct sys_protection *p = protection_of(db);
 
-	vec_foreach (&table.list, r)
-		suspended |= sys_reservation_suspends_healing(r->msg);
-	return suspended;
+	return p == NULL || p->suspends_healing;
 }
 
 bool
 sys_db_rank_is_protected(const struct sys_db *db, uint32_t rank)
 {
-	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
-	const struct sys_member                                 *m     = sys_db_member(db, rank);
-	bool is_protected = sys_reservations_read(db, &table) < 0;
+	const struct sys_protection *p = protection_of(db);
 
-	vec_foreach (&table.list, r)
-		is_protected |= m != NULL && sys_reservation_protects(r, m);
-	return is_protected;
+	return p == NULL || rank_set_has(&p->ranks, rank);
 }
 
 int

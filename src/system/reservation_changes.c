@@ -7,6 +7,8 @@
 #include "system/reservation.h"
 #include "system/reservation_private.h"
 
+#define ENTRY_OVERHEAD 16 /* in the log */
+
 struct entry {
 	char *key;
 	char *value;
@@ -72,17 +74,20 @@ add_entry(struct reservation_op *x, const char *name, const Admin__Reservation *
 static int
 store_entries(const struct reservation_op *x, struct sys_txn *t, struct fault *f)
 {
-	int r = 0;
+	_cleanup_(freep) struct sys_attr *changed = calloc(x->entries.n + 1, sizeof(*changed));
+	size_t                            n = 0, bytes = 0;
 
+	if (changed == NULL)
+		return -ENOMEM;
 	vec_foreach (&x->entries, entry) {
-		const char *stored = sys_state_attr(&t->scratch, entry->key);
-
-		if (r == 0 && sys_txn_is_full(t))
+		if (strcmp(sys_state_attr(&t->scratch, entry->key) ?: "", entry->value) == 0)
+			continue;
+		if (bytes >= SYS_TXN_FULL)
 			return fault_plain(f, -E2BIG, "too many hosts in one request; name fewer");
-		if (r == 0 && strcmp(stored != NULL ? stored : "", entry->value) != 0)
-			r = sys_txn_set_attr(t, entry->key, entry->value);
+		bytes += strlen(entry->key) + strlen(entry->value) + ENTRY_OVERHEAD;
+		changed[n++] = (struct sys_attr){entry->key, entry->value};
 	}
-	return r;
+	return sys_txn_set_attrs(t, changed, n);
 }
 
 /* ---- compare and swap ---- */

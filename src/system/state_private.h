@@ -62,6 +62,16 @@ int sys_state_apply(struct sys_state *s, const Sysdb__Command *cmd, bool *change
 const char *sys_state_attr(const struct sys_state *s, const char *key);
 /* The index of the first attribute whose key is not less than `key`. */
 size_t sys_state_attr_slot(const struct sys_state *s, const char *key);
+/* The same for keys that come in order: `from` is the result for the previous one, or 0. */
+size_t sys_state_attr_seek(const struct sys_state *s, size_t from, const char *key);
+/* For a pass over the table. The texts lie all over the heap, so it fetches later ones ahead. */
+static inline const struct sys_kv *
+sys_state_attr_at(const struct sys_state *s, size_t i)
+{
+	if (i + 16 < s->attrs.n)
+		__builtin_prefetch(s->attrs.v[i + 16].key);
+	return &s->attrs.v[i];
+}
 /* Applies n > 0 effects that all set attributes. With -ENOMEM the state is unchanged. */
 int sys_state_set_attrs(struct sys_state *s, Sysdb__Op *const *ops, size_t n);
 /* For a key that is greater than all others. -ENOMEM. */

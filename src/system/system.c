@@ -66,6 +66,7 @@ fsm_apply(void *arg, const void *data, size_t len, uint64_t index, void **result
 	db->state.admin_ns = MAX(db->state.admin_ns, sys_command_admin_ns(cmd));
 	db->admin_changes += sys_command_admin_ns(cmd) != 0;
 	db->checksum_valid = false;
+	db->protection.valid = false;
 	sysdb__command__free_unpacked(cmd, NULL);
 	if (r < 0)
 		return r;
@@ -97,6 +98,7 @@ fsm_restore(void *arg, const void *buf, size_t len, struct fault *f)
 	db->state          = s;
 	db->changed        = true;
 	db->checksum_valid = false;
+	db->protection.valid = false;
 	learn_identity(db);
 	(void)post_turn(db); /* without memory the next change tells */
 	return 0;
@@ -376,6 +378,7 @@ db_free(struct sys_db *db)
 {
 	(void)loop_timer_free(db->stall); /* always NULL */
 	sys_state_fini(&db->state);
+	rank_set_fini(&db->protection.ranks);
 	free(db->dir);
 	free(db->address);
 	free(db);
@@ -740,7 +743,7 @@ sys_db_attrs(const struct sys_db *db, const char *prefix, sys_attr_fn fn, void *
 	const struct sys_state *s = &db->state;
 
 	for (size_t i = sys_state_attr_slot(s, prefix);
-	     i < s->attrs.n && str_starts(s->attrs.v[i].key, prefix); i++)
+	     i < s->attrs.n && str_starts(sys_state_attr_at(s, i)->key, prefix); i++)
 		fn(s->attrs.v[i].key, s->attrs.v[i].value, arg);
 }
 

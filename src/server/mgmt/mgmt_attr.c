@@ -18,6 +18,7 @@
 /* All attributes together, counted by entry_bytes(). get-attr must fit in one 4 MiB message. */
 #define TOTAL_MAX_BYTES (4000 * KIB)
 #define ENTRY_OVERHEAD  16
+#define PREFETCH_AHEAD  16
 #define FEW_KEYS        4096 /* for more, one pass over all attributes is quicker */
 
 /* Growth of the requests that are not committed yet. State loop only. */
@@ -181,48 +182,61 @@ add_row(const char *key, const char *value, void *arg)
 /* The keys of a long request, as a hash table. A search for each would miss the cache too often. */
 struct asked {
 	struct asked_key {
-		const char *key, *value;
-	}     *slots;
-	size_t mask;
+		uint32_t hash;
+		uint32_t number; /* of the key's first place in the request, from 1; 0: unused */
+	}           *slots;
+	size_t       mask;
+	char *const *keys;
+	const char **values;
 };
 
 static struct asked_key *
 slot_of(const struct asked *asked, const char *key)
 {
-	size_t i = crc32c(0, key, strlen(key)) & asked->mask;
+	uint32_t hash = crc32c(0, key, strlen(key));
 
-	while (asked->slots[i].key != NULL && !str_eq(asked->slots[i].key, key))
-		i = (i + 1) & asked->mask;
-	return &asked->slots[i];
+	for (size_t i = hash & asked->mask;; i = (i + 1) & asked->mask) {
+		struct asked_key *slot = &asked->slots[i];
+
+		if (slot->number == 0)
+			slot->hash = hash;
+		if (slot->number == 0 ||
+		    (slot->hash == hash && str_eq(asked->keys[slot->number - 1], key)))
+			return slot;
+	}
 }
 
 static void
 offer_value(const char *key, const char *value, void *arg)
 {
-	struct asked_key *slot = slot_of(arg, key + strlen(SYS_ATTR_USER));
+	const struct asked     *asked = arg;
+	const struct asked_key *slot  = slot_of(asked, key + strlen(SYS_ATTR_USER));
 
-	if (slot->key != NULL)
-		slot->value = value;
+	if (slot->number != 0)
+		asked->values[slot->number - 1] = value;
 }
 
 static int
 find_many(const struct sys_db *db, char *const *keys, size_t n, const char **values)
 {
-	struct asked                        asked = {.mask = 1};
-	_cleanup_(freep) struct asked_key **found = calloc(n, sizeof(*found));
+	struct asked               asked = {.mask = 1, .keys = keys, .values = values};
+	_cleanup_(freep) uint32_t *first = calloc(n, sizeof(*first));
 
 	while (asked.mask < n + n / 2)
 		asked.mask = asked.mask * 2 + 1;
-	asked.slots = found != NULL ? calloc(asked.mask + 1, sizeof(*asked.slots)) : NULL;
+	asked.slots = first != NULL ? calloc(asked.mask + 1, sizeof(*asked.slots)) : NULL;
 	if (asked.slots == NULL)
 		return -ENOMEM;
 	for (size_t i = 0; i < n; i++) {
-		found[i]      = slot_of(&asked, keys[i]);
-		found[i]->key = keys[i];
+		struct asked_key *slot = slot_of(&asked, keys[i]);
+
+		if (slot->number == 0)
+			slot->number = (uint32_t)i + 1;
+		first[i] = slot->number - 1;
 	}
 	sys_db_attrs(db, SYS_ATTR_USER, offer_value, &asked);
 	for (size_t i = 0; i < n; i++)
-		values[i] = found[i]->value;
+		values[i] = values[first[i]];
 	free(asked.slots);
 	return 0;
 }
@@ -254,6 +268,7 @@ add_asked(const struct sys_db *db, char *const *keys, size_t n, struct rows *row
 		Mgmt__SystemGetAttrResp__AttributesEntry row =
 		    MGMT__SYSTEM_GET_ATTR_RESP__ATTRIBUTES_ENTRY__INIT;
 
+		__builtin_prefetch(values[MIN(i + PREFETCH_AHEAD, n)]);
 		if (values[i] == NULL)
 			return fault_plain(
 			    f, -ENOENT, "unable to find system attribute with key \"%s\"", keys[i]);

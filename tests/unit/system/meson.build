@@ -1,1 +1,2 @@
 unit_tests = ['address', 'attr_table', 'codec', 'domain', 'evidence', 'generation', 'group', 'join', 'member', 'membership', 'pool_changes', 'reservation', 'stale_state', 'state', 'system', 'uuid_index']
+unit_wraps = {'reservation': ['sys_attr_to_message']}

@@ -28,6 +28,20 @@ static struct {
 	struct sys_join_outcome outcome;
 } x;
 
+static size_t n_decoded;
+
+// NOLINTBEGIN(bugprone-reserved-identifier): the linker's names
+ProtobufCMessage *__real_sys_attr_to_message(const ProtobufCMessageDescriptor *d, const char *text);
+ProtobufCMessage *__wrap_sys_attr_to_message(const ProtobufCMessageDescriptor *d, const char *text);
+
+ProtobufCMessage *
+__wrap_sys_attr_to_message(const ProtobufCMessageDescriptor *d, const char *text)
+{
+	n_decoded++;
+	return __real_sys_attr_to_message(d, text);
+}
+// NOLINTEND(bugprone-reserved-identifier)
+
 static void
 on_leadership(bool is_leader, void *arg)
 {
@@ -164,6 +178,18 @@ a_stored_reservation_protects_its_ranks_across_their_restarts(void **state)
 }
 
 static void
+reservations_are_decoded_once_for_all_ranks(void **state)
+{
+	set_attr(SYS_ATTR_RESERVATION "10.0.0.2:10001", STORED);
+	n_decoded = 0;
+	for (uint32_t rank = 0; rank < RANKS; rank++)
+		assert_int_equal(sys_db_rank_is_protected(x.db, rank), rank == 1);
+	assert_int_equal(n_decoded, 1);
+	set_attr(SYS_ATTR_RESERVATION "10.0.0.2:10001", "");
+	assert_false(sys_db_rank_is_protected(x.db, 1));
+}
+
+static void
 of_two_changes_on_the_same_view_only_the_first_is_stored(void **state)
 {
 	_cleanup_(sys_reservations_fini) struct sys_reservations table  = {0};
@@ -227,6 +253,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    TEST(a_stored_reservation_protects_its_ranks_across_their_restarts),
+	    TEST(reservations_are_decoded_once_for_all_ranks),
 	    TEST(of_two_changes_on_the_same_view_only_the_first_is_stored),
 	    TEST(a_stopped_system_protects_each_rank_until_it_is_back),
 	    TEST(removed_storage_cannot_join_again),
