@@ -9,6 +9,9 @@
 #define TEXT_MAX       200
 #define DURATION_MAX_S (366 * 86400ULL)
 #define NAMES_MAX      1024
+/* Packed. The leader decodes all reservations every second; a request must fit in one log entry. */
+#define TABLE_MAX_BYTES   (2 * MIB)
+#define REQUEST_MAX_BYTES (192 * KIB)
 
 static const uint64_t default_duration_s[] = {
     [ADMIN__RESERVATION__KIND__MAINTENANCE]     = 4 * 3600ULL,
@@ -24,6 +27,8 @@ struct change {
 	struct sys_reservations table;
 	VEC(Admin__Reservation *) put;
 	VEC(const char *) drop;
+	size_t       put_bytes, table_bytes; /* of Reserve: the request, and the table after it */
+	uint64_t     last_incarnation;
 	struct fault fault;
 };
 
@@ -138,18 +143,85 @@ check_request(const Admin__ReserveReq *req, struct fault *f)
 	return 0;
 }
 
-/* The members at `address`, or everywhere for NULL, that `named` has, unless it is empty. */
-static char *
-select_ranks(const struct sys_members *ms, const char *address, const struct rank_set *named)
-{
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+/* A host of the request. */
+struct named_host {
+	const char     *address; /* NULL: the whole system */
+	struct rank_set ranks;
+};
 
-	for (size_t i = 0; i < ms->n; i++)
-		if ((address == NULL || strcmp(ms->v[i]->addr, address) == 0) &&
-		    (rank_set_empty(named) || rank_set_has(named, ms->v[i]->rank)) &&
-		    rank_set_add(&ranks, ms->v[i]->rank) < 0)
-			return NULL;
-	return rank_set_wire_text(&ranks);
+struct named_hosts {
+	struct named_host *v; /* by address, each once */
+	size_t             n;
+};
+
+static void
+named_hosts_fini(struct named_hosts *hosts)
+{
+	for (size_t i = 0; i < hosts->n; i++)
+		rank_set_fini(&hosts->v[i].ranks);
+	free(hosts->v);
+}
+
+static int
+compare_hosts(const void *a, const void *b)
+{
+	return strcmp(((const struct named_host *)a)->address,
+		      ((const struct named_host *)b)->address);
+}
+
+/* Gives each host its members, or those of them that the request names. */
+static int
+select_ranks(const struct sys_members *ms, const Admin__ReserveReq *req, struct named_hosts *hosts,
+	     struct fault *f)
+{
+	_cleanup_(rank_set_fini) struct rank_set named = RANK_SET_INIT;
+	int                                      r     = rank_set_parse(&named, req->ranks, f);
+
+	hosts->v = calloc(req->n_addresses + 1, sizeof(*hosts->v));
+	if (r < 0 || hosts->v == NULL)
+		return r ?: -ENOMEM;
+	for (size_t i = 0; i < req->n_addresses; i++)
+		hosts->v[i].address = req->addresses[i];
+	qsort(hosts->v, req->n_addresses, sizeof(*hosts->v), compare_hosts);
+	hosts->n = 1;
+	for (size_t i = 1; i < req->n_addresses; i++)
+		if (compare_hosts(&hosts->v[hosts->n - 1], &hosts->v[i]) != 0)
+			hosts->v[hosts->n++] = hosts->v[i];
+	for (size_t i = 0; r == 0 && i < ms->n; i++) {
+		struct named_host *host = hosts->v;
+
+		if (req->n_addresses > 0)
+			host = bsearch(&(struct named_host){.address = ms->v[i]->addr}, hosts->v,
+				       hosts->n, sizeof(*hosts->v), compare_hosts);
+		if (host != NULL &&
+		    (rank_set_empty(&named) || rank_set_has(&named, ms->v[i]->rank)))
+			r = rank_set_add(&host->ranks, ms->v[i]->rank);
+	}
+	return r;
+}
+
+/* Each host gets a copy of the request's lists, so the sizes are checked before it is made. */
+static int
+check_size(struct change *c, const Admin__Reservation *msg, const struct sys_reservation *old)
+{
+	size_t bytes  = admin__reservation__get_packed_size(msg);
+	size_t before = old != NULL ? admin__reservation__get_packed_size(old->msg) : 0;
+
+	c->put_bytes += bytes;
+	c->table_bytes += bytes - before;
+	if (c->put_bytes > REQUEST_MAX_BYTES)
+		return fault_plain(&c->fault, -E2BIG,
+				   "the reservations of this request take more than %llu KiB; name "
+				   "fewer hosts",
+				   REQUEST_MAX_BYTES / KIB);
+	/* A renewal may change the phase and the texts of a full table. */
+	if ((old == NULL || bytes > before + 2 * (size_t)TEXT_MAX) &&
+	    c->table_bytes > TABLE_MAX_BYTES)
+		return fault_plain(&c->fault, -E2BIG,
+				   "all reservations would take more than %llu MiB; end some with "
+				   "dmg system maintenance exit",
+				   TABLE_MAX_BYTES / MIB);
+	return 0;
 }
 
 /* Whoever continues a rolling restart takes over its reservations. */
@@ -183,7 +255,6 @@ reserve_one(struct change *c, const Admin__ReserveReq *req, const char *address,
 {
 	const char *name = address != NULL ? address : SYS_RESERVATION_ROLLING_RESTART;
 	const struct sys_reservation *old    = sys_reservations_find(&c->table, name);
-	struct sys_members            ms     = sys_db_members(srv_db_get(c->s->deps.database));
 	Admin__Reservation            msg    = ADMIN__RESERVATION__INIT;
 	uint64_t                      now    = loop_wall_ms(c->s->loop);
 	bool                          renews = old != NULL && old->msg->kind == req->kind &&
@@ -199,7 +270,7 @@ reserve_one(struct change *c, const Admin__ReserveReq *req, const char *address,
 		msg.name        = TEXT(name);
 		msg.kind        = req->kind;
 		msg.begin_ms    = now;
-		msg.incarnation = restarts ? sys_members_last_incarnation(&ms) : UINT64_MAX;
+		msg.incarnation = restarts ? c->last_incarnation : UINT64_MAX;
 	}
 	if (old != NULL && !sys_reservation_suspends_healing(old->msg)) {
 		msg.disabled_before   = old->msg->disabled_before;
@@ -216,28 +287,31 @@ reserve_one(struct change *c, const Admin__ReserveReq *req, const char *address,
 		msg.ranks = ranks;
 	msg.phase = req->phase;
 	msg.owner = owner;
-	return change_put(c, &msg);
+	return check_size(c, &msg, old) ?: change_put(c, &msg);
 }
 
 static int
 reserve_all(struct change *c, const Admin__ReserveReq *req)
 {
-	_cleanup_(rank_set_fini) struct rank_set named  = RANK_SET_INIT;
-	struct sys_db                           *db     = srv_db_get(c->s->deps.database);
-	struct sys_members                       ms     = sys_db_members(db);
-	const char                              *person = rpc_call_identity(c->call)->name;
-	struct rep_info                          group;
-	char                                     owner[TEXT_MAX + SEC_NAME_SIZE + 8];
-	int                                      r = rank_set_parse(&named, req->ranks, &c->fault);
+	_cleanup_(named_hosts_fini) struct named_hosts hosts  = {0};
+	struct sys_db                                 *db     = srv_db_get(c->s->deps.database);
+	struct sys_members                             ms     = sys_db_members(db);
+	const char                                    *person = rpc_call_identity(c->call)->name;
+	struct rep_info                                group;
+	char                                           owner[TEXT_MAX + SEC_NAME_SIZE + 8];
+	int r = select_ranks(&ms, req, &hosts, &c->fault);
 
 	if (str_empty(person) || str_eq(person, sec_component_name(SEC_COMPONENT_ADMIN)))
 		(void)snprintf(owner, sizeof(owner), "%s", req->login);
 	else
 		(void)snprintf(owner, sizeof(owner), "%s (%s)", person, req->login);
 	sys_db_info(db, &group);
-	for (size_t i = 0; r == 0 && i < MAX(req->n_addresses, (size_t)1); i++) {
-		const char            *address = req->n_addresses > 0 ? req->addresses[i] : NULL;
-		_cleanup_(freep) char *ranks   = select_ranks(&ms, address, &named);
+	c->last_incarnation = sys_members_last_incarnation(&ms);
+	vec_foreach (&c->table.list, stored)
+		c->table_bytes += admin__reservation__get_packed_size(stored->msg);
+	for (size_t i = 0; r == 0 && i < hosts.n; i++) {
+		const char            *address = hosts.v[i].address;
+		_cleanup_(freep) char *ranks   = rank_set_wire_text(&hosts.v[i].ranks);
 
 		if (ranks == NULL)
 			return -ENOMEM;
@@ -309,20 +383,26 @@ release_one(struct change *c, const Admin__Reservation *old)
 void
 srv_release(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	const Admin__ReleaseReq *req = (const Admin__ReleaseReq *)msg;
-	struct change           *c   = change_new(arg, call);
-	int                      r   = 0;
+	const Admin__ReleaseReq *req  = (const Admin__ReleaseReq *)msg;
+	struct change           *c    = change_new(arg, call);
+	_cleanup_(freep) bool   *seen = NULL;
+	int                      r    = 0;
 
 	if (c == NULL)
 		return;
-	if (req->n_names > NAMES_MAX)
+	seen = calloc(c->table.list.n + 1, sizeof(*seen));
+	if (seen == NULL)
+		r = -ENOMEM;
+	else if (req->n_names > NAMES_MAX)
 		r = fault_plain(&c->fault, -E2BIG, "at most %d hosts can be released at once",
 				NAMES_MAX);
 	for (size_t i = 0; r == 0 && i < req->n_names; i++) {
 		const struct sys_reservation *old = sys_reservations_find(&c->table, req->names[i]);
 
-		if (old != NULL)
-			r = release_one(c, old->msg);
+		if (old == NULL || seen[old - c->table.list.v])
+			continue;
+		seen[old - c->table.list.v] = true;
+		r                           = release_one(c, old->msg);
 	}
 	change_submit(c, r, on_released);
 }
