@@ -83,6 +83,24 @@ refused() {
 	dmg pool destroy vat
 }
 
+@test "of several labels in a request only the last is set" {
+	dmg pool create --scm-size 17M --ranks 0 vat
+	"$LIB/mgmt_call" "$H/conf/control.yml" PoolSetProp \
+		'{"id":"vat","properties":[{"number":1,"strval":"tank"},{"number":1,"strval":"keg"}]}'
+	dmg pool destroy keg
+}
+
+@test "a pool is destroyed while a rank is stopped, and the rank removes its part later" {
+	local uuid
+	uuid=$(dmg_json pool create --scm-size 17M --nsvc 3 vat | jq -r .response.uuid)
+	dmg system stop --ranks "$RANK"
+	dmg pool destroy vat
+	[ -e "$H/3/scm0/$uuid" ]
+	dmg system start --ranks "$RANK"
+	wait_until 60 test ! -e "$H/3/scm0/$uuid"
+	wait_until 60 values_are '' ''
+}
+
 @test "values of an excluded rank are unavailable until it is back" {
 	run -0 warnings dmg pool exclude tank --ranks "$RANK"
 	[[ $output == *'unavailable until it is reintegrated'* ]]

@@ -134,7 +134,7 @@ free_storage(struct destroy *d)
 	int                        r     = -ENOMEM;
 
 	if (group != NULL && ranks != NULL) {
-		size_t n = sys_group_map(&ms, group);
+		size_t n = srv_pool_reachable(d->s, group);
 
 		for (size_t i = 0; i < n; i++)
 			ranks[i] = group[i].rank;

@@ -9,10 +9,27 @@
 
 #include "common/log.h"
 #include "common/ranks.h"
+#include "harness/embedded.h"
 #include "server/pools/pool_private.h"
 
 #define AGAIN_MS 5000
 #define LEFT_MAX 4096 /* pools; beyond, an administrator has to look */
+
+size_t
+srv_pool_reachable(const struct srv_pools *s, struct sys_group_member *ret)
+{
+	struct sys_members   ms     = sys_db_members(srv_db_get(s->database));
+	struct har_instance *engine = srv_ready_engine(s);
+	size_t               n = sys_group_map(&ms, ret), kept = 0;
+
+	if (engine == NULL || !har_embedded_owns_storage(engine))
+		return n;
+	for (size_t i = 0; i < n; i++)
+		if ((sys_members_by_rank(&ms, ret[i].rank)->state &
+		     (SYS_MEMBER_STOPPED | SYS_MEMBER_ERRORED)) == 0)
+			ret[kept++] = ret[i];
+	return kept;
+}
 
 /* Members that are not among `ranks`. */
 static int
@@ -169,7 +186,7 @@ sort_ranks(const struct srv_pools *s, const char *ranks, struct srv_left *l)
 {
 	struct sys_members       ms    = sys_db_members(srv_db_get(s->database));
 	struct sys_group_member *group = calloc(ms.n + 1, sizeof(*group));
-	size_t                   n     = group != NULL ? sys_group_map(&ms, group) : 0;
+	size_t                   n     = group != NULL ? srv_pool_reachable(s, group) : 0;
 	struct rank_set          all   = RANK_SET_INIT;
 	int                      r = group != NULL ? rank_set_parse(&all, ranks, NULL) : -ENOMEM;
 
@@ -201,14 +218,51 @@ srv_pool_is_left(const struct srv_pools *s, const struct uuid *pool)
 	return is_left;
 }
 
+static int
+find_group(const struct srv_pools *s, struct rank_set *ret)
+{
+	struct sys_members                        ms    = sys_db_members(srv_db_get(s->database));
+	_cleanup_(freep) struct sys_group_member *group = calloc(ms.n + 1, sizeof(*group));
+	size_t                                    n = group != NULL ? srv_pool_reachable(s, group) : 0;
+	int                                       r = group != NULL ? 0 : -ENOMEM;
+
+	for (size_t i = 0; i < n && r == 0; i++)
+		r = rank_set_add(ret, group[i].rank);
+	return r;
+}
+
+static bool
+names_any(const char *text, const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set named = RANK_SET_INIT;
+
+	if (rank_set_parse(&named, text, NULL) < 0)
+		return false;
+	vec_foreach (&named, range) {
+		uint64_t rank = range->lo;
+
+		if (rank_set_next(ranks, &rank) && rank <= range->hi)
+			return true;
+	}
+	return false;
+}
+
+struct search {
+	struct srv_left *found;
+	struct rank_set  group; /* made once: thousands of entries may wait for the same rank */
+};
+
 /* The first entry with a rank that is back. */
 static void
 pick(const char *key, const char *value, void *arg)
 {
-	struct srv_left *l    = arg;
+	struct search   *x    = arg;
+	struct srv_left *l    = x->found;
 	struct srv_left  next = {.s = l->s};
 
 	if (!rank_set_empty(&l->told) ||
+	    (rank_set_empty(&x->group) && find_group(l->s, &x->group) < 0) ||
+	    !names_any(value, &x->group) ||
 	    uuid_from_text(key + strlen(SYS_ATTR_POOL_LEFT), &next.pool) < 0 ||
 	    srv_pool_is_locked(l->s, &next.pool))
 		return;
@@ -247,6 +301,7 @@ tell(struct srv_left *l)
 void
 srv_pool_check_left(struct srv_pools *s)
 {
+	struct search    x = {0};
 	struct srv_left *l;
 
 	/* Engines have to know the ranks first: the end of a group update asks again. */
@@ -257,8 +312,10 @@ srv_pool_check_left(struct srv_pools *s)
 	l = calloc(1, sizeof(*l));
 	if (l == NULL)
 		return;
-	l->s = s;
-	sys_db_attrs(srv_db_get(s->database), SYS_ATTR_POOL_LEFT, pick, l);
+	l->s    = s;
+	x.found = l;
+	sys_db_attrs(srv_db_get(s->database), SYS_ATTR_POOL_LEFT, pick, &x);
+	rank_set_fini(&x.group);
 	if (rank_set_empty(&l->told)) {
 		left_free(l);
 		return;

@@ -117,6 +117,11 @@ void srv_pool_destroy_request(struct rpc_call *call, const ProtobufCMessage *req
 
 /* Ranks of members that are not among these, as text to free. 0 or -ENOMEM. */
 int srv_pool_absent(const struct srv_pools *s, const uint32_t *ranks, size_t n, char **ret);
+/*
+ * The ranks that are asked to remove a pool now; ret has room for all members. They are those of the
+ * group. The embedded engine would wait for one that does not run, so there it is left for later.
+ */
+size_t srv_pool_reachable(const struct srv_pools *s, struct sys_group_member *ret);
 /* Writes down that these ranks have to be told. 0: nothing to write, cb never runs; 1: it will; or an error. */
 int srv_pool_note_left(struct srv_pools *s, const struct uuid *pool, const char *ranks,
 		       sys_done_cb cb, void *arg);

@@ -1,7 +1,7 @@
 /*
  * MgmtSvc.PoolSetProp. The label comes first and alone: it must be nobody else's, and the database has it
  * too. Only when it is stored the pool's service gets the others, so a label that is refused changes
- * nothing.
+ * nothing. Of several labels, the last counts.
  */
 #include <string.h>
 
@@ -43,11 +43,9 @@ struct set_prop {
 	struct rpc_call      *call;
 	Mgmt__PoolSetPropReq *req;
 	struct uuid           pool;
-	size_t                at; /* properties before it are done, or no labels */
+	size_t                at; /* the label among the properties */
 	Mgmt__PoolSetPropResp resp; /* with the engine's warnings */
 };
-
-static void next_label(struct set_prop *x);
 
 static void
 finish(struct set_prop *x, const struct rpc_status *failed)
@@ -136,8 +134,7 @@ label_stored(int err, const struct fault *f, void *arg)
 		finish_error(x, err < 0 ? err : -ECANCELED, f);
 		return;
 	}
-	x->at++;
-	next_label(x);
+	set_others(x);
 }
 
 static void
@@ -194,13 +191,15 @@ set_label(struct set_prop *x, Mgmt__PoolProperty *prop, struct rpc_status *ret)
 }
 
 static void
-next_label(struct set_prop *x)
+set_last_label(struct set_prop *x)
 {
 	const Mgmt__PoolSetPropReq *req    = x->req;
 	struct rpc_status           failed = RPC_STATUS_INIT;
 
-	while (x->at < req->n_properties && req->properties[x->at]->number != PROP_LABEL)
-		x->at++;
+	x->at = req->n_properties;
+	for (size_t i = 0; i < req->n_properties; i++)
+		if (req->properties[i]->number == PROP_LABEL)
+			x->at = i;
 	if (x->at == req->n_properties)
 		set_others(x);
 	else if (set_label(x, req->properties[x->at], &failed) < 0)
@@ -249,7 +248,7 @@ srv_pool_set_prop(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	}
 	mgmt__pool_set_prop_resp__init(&x->resp);
 	if (begin(x, &failed) == 0) {
-		next_label(x);
+		set_last_label(x);
 		return;
 	}
 	rpc_call_fail(call, &failed);
