@@ -15,14 +15,19 @@ from .table import Floor
 HOSTS = 10000
 POOLS = 2000
 ATTRIBUTES = 200000
+RESERVATIONS = 8192
+EC = "ec:P-256"
 ELECTION = Floor("election timeout", 1)
 # These change what the others would find, so they come last, in this order.
-LAST = ("SystemStart", "SystemStop", "SystemExclude", "SystemCheck", "SystemErase")
+LAST = ("Reserve", "ListReservations", "StopReserved", "RemoveHost", "Release", "Revoke", "SyncRevoked",
+        "ListRevoked", "SystemStart", "SystemStop", "SystemExclude", "SystemCheck", "SystemErase")
+NEED_TLS = ("Revoke", "SyncRevoked", "ListRevoked")
 
 
 class Hold(NamedTuple):
     ms: float
     request: str
+    succeeded_method: str = ""
 
 
 class LargeSystem(Cluster):
@@ -34,28 +39,49 @@ class LargeSystem(Cluster):
         super().__init__(bench, 1, PLAINTEXT, extra_config=f"engine_path: {bench.build}/tests/lib/fake_engine\n")
         self.probe = self.dir / "probe"
         self.probe.write_bytes(bytes(8))
-        self.environment = {"LD_PRELOAD": str(bench.tool("loop_probe.so")), "LOOP_PROBE": str(self.probe)}
+        self.environment = {"LD_PRELOAD": str(bench.tool("loop_probe.so")), "LOOP_PROBE": str(self.probe),
+                            "RES_OPTIONS": "attempts:1", "LOCALDOMAIN": ""}
         with open(self.hosts[0].config, "a", encoding="utf-8") as config:
             config.write("  env_vars: ['FAKE_ENGINE=listen;notify;pools']\n")
 
     def largest(self, *args: str) -> str:
-        return output([self.bench.tool("largest"), self.hosts[0].ip, str(self.hosts[0].port), self.probe, *args])
+        return output([self.bench.tool("largest"), self.hosts[0].ip, str(self.hosts[0].port), self.probe, *args],
+                      {} if self.certs is None else {"LARGEST_CERTS": str(self.certs)})
 
     def fill(self, hosts: int, pools: int) -> None:
-        """Every pool says that it has all ranks."""
-        self.add_ranks(2 * hosts, "--window", "256")
+        """Every pool says that it has all ranks. The pools come first, because a creation looks at every rank."""
+        self.add_ranks(4, "--host-prefix", "first")
         self.largest("pools", str(pools))
+        self.add_ranks(2 * hosts - 4, "--base", "127.1.0.3", "--window", "2048")
         ranks = ",".join(f"{first}-{min(first + 9999, 2 * hosts)}" for first in range(0, 2 * hosts + 1, 10000))
         (self.hosts[0].storage / "answer.PoolQuery").write_text(json.dumps({
             "_same_uuid": True, "state": "Ready", "enabled_ranks": ranks, "total_targets": 2 * hosts + 1,
             "active_targets": 2 * hosts + 1, "tier_stats": [{"total": 1 << 40, "free": 1 << 39}]}))
+
+    def use_tls(self) -> None:
+        """Restarts the server with certificates. Filling the system would take far longer with them."""
+        host, plain = self.hosts[0], self.transport("server")
+        host.stop()
+        self.certs = self.bench.certificates(EC)
+        host.config.write_text(host.config.read_text().replace(plain, self.transport("server")))
+        self.control.write_text(self.control.read_text().replace(plain, self.transport("admin")))
+        host.start()
+        self.settle()
+        self.take_hold()  # of the start
+
+    def take_hold(self) -> float:
+        with open(self.probe, "r+b") as probe:
+            ms = int.from_bytes(probe.read(8), sys.byteorder) / 1e6
+            probe.seek(0)
+            probe.write(bytes(8))
+        return ms
 
     def send(self, method: str) -> Iterator[Hold]:
         for line in self.largest("send", method).splitlines():
             request, size, ms, outcome = line.split("\t")
             if "BENCH_VERBOSE" in os.environ:
                 print(f"{ms:>7} ms  {method} {request} {size}: {outcome}", file=sys.stderr, flush=True)
-            yield Hold(float(ms), f"{method} {request}, {int(size):,}")
+            yield Hold(float(ms), f"{method} {request}, {int(size):,}", method if outcome == "OK" else "")
 
     @contextmanager
     def checker(self) -> Iterator[None]:
@@ -83,10 +109,12 @@ def holds(bench: Bench) -> None:
     with system:
         system.fill(HOSTS, POOLS)
         system.largest("attributes", str(ATTRIBUTES))
-        found.append(Hold(int.from_bytes(system.probe.read_bytes(), sys.byteorder) / 1e6, "filling the system"))
-        with open(system.probe, "r+b") as probe:
-            probe.write(bytes(8))
+        found.append(Hold(system.take_hold(), "filling the system"))
         for method in methods:
+            if method == "Reserve":
+                system.largest("reservations", str(RESERVATIONS))
+            if method in NEED_TLS and system.certs is None:
+                system.use_tls()
             if checks and method == checks[0]:
                 with system.checker():
                     found += [hold for check in checks for hold in system.send(check)]
@@ -98,6 +126,9 @@ def holds(bench: Bench) -> None:
     bench.table.time("longest hold of the state loop", [worst.ms], "ms",
                      f"thread CPU time; {len(found)} requests of {len(methods)} methods; {worst.request}", ELECTION,
                      at_most=0.1)
+    refused = sorted(set(methods) - {hold.succeeded_method for hold in found})
+    bench.table.value("longest hold of the state loop, methods that never succeeded", [len(refused)], "methods",
+                      " ".join(refused))
 
 
 def command_cpu(cluster: Cluster, *args: str) -> float:

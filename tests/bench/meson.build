@@ -41,7 +41,7 @@ executable('libdaos_load', 'libdaos_load.c', dependencies: dependency('dl'))
 
 # largest: the largest legal requests of each method; loop_probe.so: how long they hold the state loop.
 largest = executable('largest', files('requests/main.c', 'requests/request.c'), descriptors,
-  dependencies: storm_deps + [room_headers['server/request'], room_link['server/request']],
+  dependencies: storm_deps + [room_headers['server/request'], room_link['server/request'], room_headers['system'], room_link['system']],
   include_directories: include_directories('../compat'))
 test('bench/largest', largest, args: 'list', suite: 'unit', timeout: 60)
 shared_module('loop_probe', 'loop_probe.c', name_prefix: '', override_options: ['b_sanitize=none'])

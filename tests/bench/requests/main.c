@@ -1,5 +1,5 @@
 /*
- * Sends the largest legal requests of a method to a server without TLS, and reports how long each
+ * Sends the largest legal requests of a method to a server, and reports how long each
  * held its state loop (see ../loop_probe.c). It takes the methods from the policy table and the
  * fields from their descriptors, so it needs no change for a new one.
  */
@@ -11,28 +11,37 @@
 #include <sys/mman.h>
 #include <sys/random.h>
 
+#include "admin/maintenance.pb-c.h"
+#include "common/crc.h"
 #include "common/str.h"
+#include "common/version.h"
+#include "config/transport.h"
 #include "descriptors.h"
 #include "request.h"
 #include "rpc/policy.h"
 #include "rpc/rpc.h"
+#include "system/attr_message.h"
 
 #define DEADLINE_MS 120000
 #define SETTLE_MS   10 /* for work that follows the answer */
 #define HALVINGS    3  /* a handler may have a lower limit, and refuse before it works */
 #define FILL_STEP   20000
+#define HOSTS_STEP  1024
 
 static const char usage[] =
     "usage: largest list                          the methods, each with its number of requests\n"
     "       largest IP PORT PROBE send METHOD     lines: request, size, milliseconds, outcome\n"
     "       largest IP PORT PROBE pools N         creates pool0 to poolN-1\n"
     "       largest IP PORT PROBE attributes N    sets N attributes, at most 200000\n"
+    "       largest IP PORT PROBE reservations N  reserves N hosts, at most 8192\n"
+    "LARGEST_CERTS names a directory of scripts/make-certificates; without it there is no TLS.\n"
     "The requests destroy the system, and it looks up the names in them. So this runs only in a\n"
     "network namespace that has nothing but the loopback interface.\n";
 
 struct run {
 	struct loop                      *loop;
 	struct rpc_io                    *io;
+	struct sec_tls                   *tls;
 	struct rpc_channel               *channel;
 	const struct rpc_policy          *policy;
 	const ProtobufCServiceDescriptor *service;
@@ -40,6 +49,7 @@ struct run {
 	_Atomic uint64_t                 *longest_ns;
 	struct loop_timer                *settle;
 	struct rpc_status                 status;
+	uint32_t                          digest; /* of the reservations */
 	unsigned                          n_shapes;
 	bool                              failed;
 };
@@ -107,14 +117,48 @@ on_answer(const struct rpc_status *status, const ProtobufCMessage *resp, void *a
 	struct run *run = arg;
 
 	(void)rpc_status_copy(&run->status, status);
+	if (resp != NULL && resp->descriptor == &admin__reserve_resp__descriptor &&
+	    ((const Admin__ReserveResp *)resp)->outdated)
+		rpc_status_set(&run->status, RPC_ABORTED, "outdated");
 	loop_stop(run->loop);
+}
+
+/* The digest is a checksum of the reservations as the database stores them. */
+static void
+on_reservations(const struct rpc_status *status, const ProtobufCMessage *msg, void *arg)
+{
+	const Admin__ReservationsResp *resp = (const Admin__ReservationsResp *)msg;
+	struct run                    *run  = arg;
+
+	run->digest = 0;
+	for (size_t i = 0; resp != NULL && i < resp->n_reservations; i++) {
+		_cleanup_(freep) char *text = sys_attr_from_message(&resp->reservations[i]->base);
+
+		if (text != NULL)
+			run->digest = crc32c(run->digest, text, strlen(text) + 1);
+	}
+	loop_stop(run->loop);
+}
+
+static ProtobufCMessage *
+build(struct run *run, struct shape s, size_t n)
+{
+	Admin__ListReservationsReq list = ADMIN__LIST_RESERVATIONS_REQ__INIT;
+
+	list.sys = (char *)DAOS_DEFAULT_SYSTEM "-" DAOS_VERSION;
+	if (s.type == &admin__reserve_req__descriptor &&
+	    rpc_channel_call(run->channel, run->service, "ListReservations", &list.base,
+			     DEADLINE_MS, on_reservations, run, NULL) == 0)
+		loop_run(run->loop);
+	(void)snprintf(s.seen, sizeof(s.seen), "%08x", run->digest);
+	return shape_build(&s, n);
 }
 
 /* Returns whether it succeeded. Without an answer of the server, the run has failed. */
 static bool
 call(struct run *run, const struct shape *s, size_t n)
 {
-	ProtobufCMessage *req = shape_build(s, n);
+	ProtobufCMessage *req = build(run, *s, n);
 	int               r   = -ENOMEM;
 
 	rpc_status_fini(&run->status);
@@ -178,6 +222,9 @@ act(struct run *run, const char *action, uint32_t n)
 	for (uint32_t i = 0; str_eq(action, "attributes") && good && i < n; i += FILL_STEP)
 		good = call_with_list(run, "attributes", (struct shape){.variant = 1, .first = i},
 				      MIN(n - i, (uint32_t)FILL_STEP));
+	for (uint32_t i = 0; str_eq(action, "reservations") && good && i < n; i += HOSTS_STEP)
+		good = call_with_list(run, "addresses", (struct shape){.first = i},
+				      MIN(n - i, (uint32_t)HOSTS_STEP));
 }
 
 /* ---- set-up ---- */
@@ -194,6 +241,23 @@ has_only_loopback(void)
 }
 
 static int
+load_tls(struct run *run, enum sec_component role)
+{
+	const char            *dir  = getenv("LARGEST_CERTS");
+	_cleanup_(freep) char *ca   = str_format("%s/daosCA.crt", dir ?: "");
+	_cleanup_(freep) char *cert = str_format("%s/%s.crt", dir ?: "", sec_component_name(role));
+	_cleanup_(freep) char *key  = str_format("%s/%s.key", dir ?: "", sec_component_name(role));
+
+	if (dir == NULL)
+		return 0;
+	if (ca == NULL || cert == NULL || key == NULL)
+		return -ENOMEM;
+	return sec_tls_load(&(struct cfg_transport){.ca_cert = ca, .cert = cert, .key = key},
+			    role == SEC_COMPONENT_ADMIN ? SEC_ROLE_ADMIN : SEC_ROLE_SERVER,
+			    &run->tls, NULL);
+}
+
+static int
 connect_to(struct run *run, const char *ip, uint32_t port, const char *probe)
 {
 	_cleanup_(closep) int   fd   = open(probe, O_RDWR | O_CLOEXEC);
@@ -207,7 +271,8 @@ connect_to(struct run *run, const char *ip, uint32_t port, const char *probe)
 	run->longest_ns = mmap(NULL, sizeof(uint64_t), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 	if (run->longest_ns == MAP_FAILED)
 		return -errno;
-	r = loop_new(&run->loop);
+	r        = load_tls(run, opts.component) ?: loop_new(&run->loop);
+	opts.tls = run->tls;
 	if (r == 0)
 		r = loop_timer_new(run->loop, on_settled, run->loop, &run->settle);
 	if (r == 0)
@@ -224,6 +289,8 @@ method_of(const char *action, const char *argument, uint32_t *ret_n)
 		return NULL;
 	if (str_eq(action, "pools"))
 		return "PoolCreate";
+	if (str_eq(action, "reservations"))
+		return "Reserve";
 	return str_eq(action, "attributes") ? "SystemSetAttr" : NULL;
 }
 
@@ -250,6 +317,7 @@ main(int argc, char **argv)
 	rpc_status_fini(&run.status);
 	rpc_channel_free(run.channel);
 	rpc_io_free(run.io);
+	sec_tls_free(run.tls);
 	loop_timer_free(run.settle);
 	loop_free(run.loop);
 	return r < 0 || run.failed;

@@ -11,10 +11,14 @@
 #include "common/ranks.h"
 #include "common/str.h"
 #include "common/version.h"
+#include "security/revocation.h"
 #include "server/request/request_limits.h"
 
 #define MESSAGE_MAX (4 * MIB)
 #define ATTRIBUTES  200000 /* as many as fit into the database, with keys of three letters */
+#define RANKS       20000  /* of the system; some handlers refuse a list with others */
+#define HOSTS       9750
+#define RESERVED    8192
 
 /* Fields whose cost depends on their content. `most`: a limit of the handler. */
 static const struct variant {
@@ -23,6 +27,8 @@ static const struct variant {
 } variants[] = {
     {"ranks", "ranges"},
     {"ranks", "scattered"},
+    {"ranks", "members", RANKS},
+    {"hosts", "members", HOSTS},
     {"hosts", "ranges"},
     {"hosts", "scattered"},
     {"hosts", "names"},
@@ -30,6 +36,11 @@ static const struct variant {
     {"attributes", "set", 256 * KIB / 9},
     {"entries", "users", 1630},
     {"acl", "users", 1630},
+    {"addresses", "members", 1024},
+    {"names", "members", 1024},
+    {"names", "repeated"},
+    {"mutes", "hosts", 2048},
+    {"certificates", "serials", SEC_REVOCATIONS_MAX},
 };
 
 static const ProtobufCFieldDescriptor *
@@ -66,10 +77,12 @@ is_variant(const struct shape *s, const char *field, const char *name)
 static bool
 is_one_of(const char *name, const char *names)
 {
-	char word[64];
+	size_t len = strlen(name);
 
-	(void)snprintf(word, sizeof(word), " %s ", name);
-	return strstr(names, word) != NULL;
+	for (const char *at = names; (at = strstr(at + 1, name)) != NULL;)
+		if (at[-1] == ' ' && at[len] == ' ')
+			return true;
+	return false;
 }
 
 /* Consecutive numbers give keys from all over the table. */
@@ -94,6 +107,8 @@ sample_text(const struct shape *s, const char *name, size_t i, struct strbuf *ou
 	    {" user user_group owner_user owner_group ", "u@"},
 	    {" principal ", "u:u@"},
 	    {" machine ", "client"},
+	    {" check ", "CLOCK_SKEW"},
+	    {" login ", "root@a"},
 	    {" old_address ", "127.1.0.9:10001"},
 	};
 	bool is_prop =
@@ -118,8 +133,17 @@ sample_text(const struct shape *s, const char *name, size_t i, struct strbuf *ou
 		strbuf_addf(out, "pool%u", strstr(s->type->name, "SetProp") ? 0 : s->serial);
 	else if (is_one_of(name, " entries acl "))
 		strbuf_addf(out, "A::u%zu@:r", i);
-	else if (str_eq(name, "ranks") && !is_variant(s, "hosts", NULL))
+	else if (str_eq(name, "ranks") && !is_variant(s, "hosts", NULL) &&
+		 !str_eq(s->type->name, "admin.ReserveReq"))
 		strbuf_add(out, "1");
+	else if (is_one_of(name, " addresses names host "))
+		strbuf_addf(out, "127.1.%zu.%zu:10001", i % RESERVED / 250, i % RESERVED % 250 + 1);
+	else if (str_eq(name, "seen"))
+		strbuf_add(out, s->seen);
+	else if (str_eq(name, "serial"))
+		strbuf_addf(out, "7%031zX", i * 7919 % SEC_REVOCATIONS_MAX);
+	else if (str_eq(name, "name"))
+		strbuf_pad(out, 'n', SEC_NAME_SIZE - 1);
 	else if (is_one_of(name, " addr address new_address replicas "))
 		strbuf_addf(out, "127.9.%u.%u:10001", high, low);
 	else if (is_one_of(name, " uri secondary_uris "))
@@ -142,6 +166,8 @@ sample_number(const struct shape *s, const ProtobufCFieldDescriptor *field, size
 		return (uint64_t)s->serial << 32 | i;
 	if (is_one_of(field->name, " limit state_mask "))
 		return UINT32_MAX;
+	if (str_eq(field->name, "duration_s"))
+		return 86400;
 	if (is_one_of(field->name, " id type number nctxs op_code incarnation "))
 		return 1;
 	return field->label == PROTOBUF_C_LABEL_REPEATED || str_eq(field->name, "rank") ? i + 1 : 0;
@@ -153,7 +179,16 @@ sample_count(const ProtobufCFieldDescriptor *field)
 {
 	if (str_eq(field->name, "tier_bytes"))
 		return 2;
-	return is_one_of(field->name, " properties entries ");
+	return is_one_of(field->name, " properties entries addresses names mutes certificates ");
+}
+
+/* A full list of revocations, in n bytes. */
+static void
+revocations_text(size_t n, struct strbuf *out)
+{
+	for (size_t i = 0; i < SEC_REVOCATIONS_MAX && out->len + 100 < n; i++)
+		strbuf_addf(out, "4000000000000\trevoked\t7%031zX\t\tname\tadmin\n", i);
+	strbuf_pad(out, 'a', n - out->len);
 }
 
 /* The mock hosts of storm are among the first addresses. */
@@ -163,6 +198,17 @@ long_text(const struct shape *s, size_t n, struct strbuf *out)
 	bool   is_ranks = is_variant(s, "ranks", NULL), names = is_variant(s, "hosts", "names");
 	size_t step = is_ranks || names ? RANK_SET_MAX_RANGE - 1 : 256;
 
+	if (str_eq(s->type->name, "admin.SyncRevokedReq") &&
+	    str_eq(grown_field(s)->name, "entries")) {
+		revocations_text(n, out);
+		return;
+	}
+	if (is_variant(s, "hosts", "members")) {
+		for (size_t i = 0; i < n; i += 250)
+			strbuf_addf(out, "%s127.1.%zu.[1-%zu]", i > 0 ? "," : "", i / 250,
+				    MIN(n - i, (size_t)250));
+		return;
+	}
 	if (!is_ranks && !is_variant(s, "hosts", NULL)) {
 		strbuf_pad(out, 'a', n);
 		return;
@@ -334,6 +380,8 @@ shape_largest(const struct shape *s)
 
 	if (s->depth == 0)
 		return is_legal(s, 1);
+	if (variant_of(s) != NULL && variant_of(s)->most > 0 && is_legal(s, variant_of(s)->most))
+		return variant_of(s)->most;
 	while (is_legal(s, bad)) {
 		good = bad;
 		bad *= 2;
