@@ -15,6 +15,7 @@ control/engine_auto_restart_advanced: &small_pool
   pool: {size: 1G}
 control/engine_auto_restart_disabled: *small_pool
 pool/autotest: {pool: {size: 3G}}
+rebuild/auto_recovery_policy: *small_pool
 recovery/check_start_corner_case: *small_pool
 recovery/ms_membership: *small_pool
 recovery/pool_list_consolidation: *small_pool
