@@ -250,7 +250,6 @@ transfer(const struct sup_request *req, struct fault *f)
 {
 	const char *program         = req->cfg ? req->cfg->support_config.file_transfer_exec : NULL;
 	_cleanup_(freep) char *args = strdup(req->transfer_args ? req->transfer_args : "");
-	_cleanup_(freep) char *log  = str_format("%s.transfer", req->folder);
 	char                  *argv[TRANSFER_ARGS_MAX + 3] = {NULL};
 	char                  *save     = args;
 	size_t                 n        = 0;
@@ -262,7 +261,7 @@ transfer(const struct sup_request *req, struct fault *f)
 				   "support_config.file_transfer_exec");
 	if (str_empty(program))
 		return 0;
-	if (args == NULL || log == NULL)
+	if (args == NULL)
 		return -ENOMEM;
 	argv[n++] = (char *)(uintptr_t)program;
 	argv[n++] = (char *)(uintptr_t)req->folder;
@@ -275,7 +274,7 @@ transfer(const struct sup_request *req, struct fault *f)
 		argv[n++] = word;
 	}
 	r = sup_make_dir(req->folder, "", f);
-	return r < 0 ? r : sup_run(argv, log, f);
+	return r < 0 ? r : sup_run(argv, NULL, f);
 }
 
 int

@@ -1,5 +1,6 @@
 room_sources = files(
   'agent.c',
+  'archive_file.c',
   'collect.c',
   'logs.c',
   'output.c',

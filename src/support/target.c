@@ -14,6 +14,7 @@
 #include "common/log.h"
 #include "common/user_file.h"
 #include "common/vec.h"
+#include "support/archive_file.h"
 #include "support_private.h"
 
 struct words {
@@ -148,12 +149,25 @@ make_tar_command(struct words *argv, int dir, const char *path)
 	return r < 0 ? r : vec_push(argv, NULL);
 }
 
+struct packing {
+	char *const *argv;
+	int          dir;
+};
+
+static int
+run_tar(int fd, void *arg, struct fault *f)
+{
+	const struct packing *p = arg;
+
+	return sup_run_with("tar", p->argv, (struct sup_run_fds){fd, p->dir}, NULL, f);
+}
+
 int
 sup_archive(const char *folder, struct fault *f)
 {
 	_cleanup_(words_fini) struct words argv = {0};
 	_cleanup_(freep) char *path = fs_join("", folder != NULL ? folder : ""), *file = NULL;
-	_cleanup_(closep) int  dir = -EBADF, out = -EBADF;
+	_cleanup_(closep) int  dir = -EBADF;
 	int                    r;
 
 	if (path == NULL || path[0] != '/' || path[1] == '\0' || !fs_is_dir(path))
@@ -166,8 +180,5 @@ sup_archive(const char *folder, struct fault *f)
 	if (r < 0)
 		return fault_plain(f, r, "cannot pack %s: %s", path,
 				   r == -ENOENT ? "nothing was collected there" : strerror(-r));
-	out = sup_create_file(file, f);
-	if (out < 0)
-		return out;
-	return sup_run_with("tar", argv.v, (struct sup_run_fds){out, dir}, NULL, f);
+	return sup_archive_file_write(file, run_tar, &(struct packing){argv.v, dir}, f);
 }

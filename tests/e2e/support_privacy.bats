@@ -76,3 +76,26 @@ collect() { timeout 20 "$BIN/daos_server" support collect-log -o "$H/conf/server
 	[ "$(stat -c %U:%a "$H"/out{,.server}.tar.gz | xargs)" = "nobody:600 root:600" ]
 	tar tzf "$H/out.server.tar.gz" | grep ControlLogs/server.log
 }
+
+@test "an archive replaces an earlier archive, and no other file" {
+	echo mine >"$H/out.tar.gz"
+	echo older >"$H/out.tar.gz.1"
+	run collect -t "$H/out" -z
+	[ "$status" = 0 ]
+	[[ $output == *"is kept as $H/out.tar.gz.2"* ]]
+	echo "a newer line" >"$H/log/server.log"
+	collect -t "$H/out" -z
+	gzip -t "$H/out.tar.gz"
+	[ "$(tar xzOf "$H/out.tar.gz" --wildcards '*/server.log')" = "a newer line" ]
+	[ "$(cat "$H"/out.tar.gz.* | xargs)" = "older mine" ]
+	ln -s out.tar.gz "$H/link.tar.gz"
+	collect -t "$H/link" -z
+	[ "$(readlink "$H/link.tar.gz.1")" = out.tar.gz ]
+}
+
+@test "a transfer leaves a file beside the folder alone" {
+	config_line "support_config: {file_transfer_exec: /bin/true}"
+	echo mine >"$H/out.transfer"
+	collect -t "$H/out" -T somewhere --stop-on-error
+	[ "$(cat "$H/out.transfer")" = mine ]
+}
