@@ -73,7 +73,7 @@ check_reads_with_each_server_hung() {
 		timeout 19 "$DMG" -o "$H/conf/control.yml" system set-attr "hung:$i"
 		run daos_kv -o "$H/conf/kv.yml" get tank box key
 		kill -CONT "${HOSTS[$i]}"
-		[ "$output" != value ] || continue
+		[ "${lines[-1]}" != value ] || continue
 		[[ $output == *"daos_server of rank "?" on host $(uname -n) "*"may hang"* ]]
 		failed=$((failed + 1))
 	done

@@ -33,3 +33,9 @@ teardown() { end_host; }
 @test "version" {
 	[ "$(daos_kv version)" = "daos_kv version $(daos_kv -j version | jq -r .response.version)" ]
 }
+
+@test "a value and JSON do not share standard output" {
+	for file in '' - /dev/stdout; do
+		daos_kv -a "$BATS_TEST_TMPDIR" -j get tank box key ${file:+"$file"} | jq -e '.error | contains("name a file")'
+	done
+}

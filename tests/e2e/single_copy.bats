@@ -111,7 +111,7 @@ refused() {
 	dmg system reintegrate --ranks "$RANK"
 	values_are '' ''
 	run -0 kv list tank box
-	[ "${#lines[@]}" = "${#KEYS[@]}" ]
+	[ "$(grep -vc "still trying" <<<"$output")" = "${#KEYS[@]}" ]
 }
 
 @test "an emptied rank returns only with consent, and its loss stays visible" {
@@ -137,13 +137,13 @@ refused() {
 
 	for key in "${KEYS[@]}"; do
 		run kv get tank box "$key"
-		[ "$output" != "$key" ] || continue
+		[ "${lines[-1]}" != "$key" ] || continue
 		[[ $output == *DER_DATA_LOSS* ]]
 		lost+=("$key")
 	done
 	[ "${#lost[@]}" -gt 0 ]
 	run -1 kv list tank box
-	[[ $output == *incomplete* && ${#lines[@]} = $((${#KEYS[@]} - ${#lost[@]} + 1)) ]]
+	[[ $output == *incomplete* && $(grep -vc "still trying" <<<"$output") = $((${#KEYS[@]} - ${#lost[@]} + 1)) ]]
 	[[ $(kv -j list tank box | jq -r .error) == *incomplete* ]]
 	kv put -v again tank box "${lost[0]}"
 	[ "$(kv get tank box "${lost[0]}")" = again ]

@@ -8,6 +8,7 @@
 
 #include "cli/cli.h"
 #include "cli/json.h"
+#include "client/slow_rank.h"
 #include "common/escape.h"
 #include "common/log.h"
 #include "common/user_file.h"
@@ -55,6 +56,16 @@ fail(struct cli_error *e, int r, const struct daos_kv_error *from)
 	return r;
 }
 
+static void
+report_slow_rank(uint32_t rank)
+{
+	char text[96];
+
+	(void)snprintf(text, sizeof(text),
+		       "still trying: rank %u does not answer; see dmg system query", rank);
+	cli_print_notice(text);
+}
+
 static int
 open_session(const struct cli_call *call, const struct args *a, bool writes, bool cont,
 	     struct session *s, struct cli_error *e)
@@ -64,8 +75,10 @@ open_session(const struct cli_call *call, const struct args *a, bool writes, boo
 	struct daos_kv_error         error;
 	int                          r = daos_kv_system_open(&opts, &s->system, &error);
 
-	if (r == 0)
+	if (r == 0) {
+		dae_on_slow_rank(s->system, report_slow_rank);
 		r = daos_kv_pool_connect(s->system, a->pool, writes, &s->pool, &error);
+	}
 	if (r == 0 && cont)
 		r = daos_kv_cont_open(s->pool, a->cont, writes, &s->cont, &error);
 	return r < 0 ? fail(e, r, &error) : 0;
@@ -222,8 +235,12 @@ get(struct cli_call *call, void *args, struct cli_error *e)
 	_cleanup_(freep) void                  *data = NULL;
 	struct daos_kv_error                    error;
 	size_t                                  len;
-	int                                     r = open_session(call, a, false, true, &s, e);
+	int                                     r;
 
+	if (call->json && (a->file == NULL || user_file_is_stdout(a->file)))
+		return cli_error_set(e, -EINVAL,
+				     "--json needs standard output: name a file for the value");
+	r = open_session(call, a, false, true, &s, e);
 	if (r < 0)
 		return r;
 	r = daos_kv_get(s.cont, a->key, strlen(a->key), &data, &len, &error);

@@ -83,6 +83,7 @@ struct daos_kv_system {
 	uint64_t           timeout_ms;
 	uint64_t           search_ms; /* how long a pool service may have no leader */
 	uint64_t           refresh_due_ms; /* the earliest next fetch of the ranks */
+	void (*on_slow_rank)(uint32_t rank); /* may be NULL */
 };
 
 /* An answer that is waited for, or no more. */

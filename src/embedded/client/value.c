@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "client/client_private.h"
+#include "client/slow_rank.h"
 #include "common/crc.h"
 #include "common/str.h"
 
@@ -64,9 +65,9 @@ io_failed(const struct daos_kv_cont *c, size_t place, struct daos_kv_error *e)
 			   c->opened->targets[place]->rank);
 }
 
-int
-dae_ask_target(struct daos_kv_cont *c, size_t place, Eng__IoReq *req, Eng__IoResp **ret,
-	       struct daos_kv_error *e)
+static int
+ask_until_answered(struct daos_kv_cont *c, size_t place, Eng__IoReq *req, Eng__IoResp **ret,
+		   struct daos_kv_error *e)
 {
 	const Eng__Target     *t   = c->opened->targets[place];
 	struct daos_kv_system *s   = c->pool->system;
@@ -98,6 +99,44 @@ dae_ask_target(struct daos_kv_cont *c, size_t place, Eng__IoReq *req, Eng__IoRes
 	}
 	return dae_error(e, -ETIMEDOUT, "rank %u does not answer within %llu s", t->rank,
 			 (unsigned long long)s->timeout_ms / 1000);
+}
+
+#define SLOW_MS 5000
+
+struct waiting {
+	struct daos_kv_system *system;
+	uint32_t               rank;
+};
+
+void
+dae_on_slow_rank(struct daos_kv_system *s, void (*cb)(uint32_t rank))
+{
+	s->on_slow_rank = cb;
+}
+
+static void
+on_slow(struct loop_timer *t, void *arg)
+{
+	const struct waiting *w = arg;
+
+	w->system->on_slow_rank(w->rank);
+}
+
+int
+dae_ask_target(struct daos_kv_cont *c, size_t place, Eng__IoReq *req, Eng__IoResp **ret,
+	       struct daos_kv_error *e)
+{
+	struct waiting     w     = {c->pool->system, c->opened->targets[place]->rank};
+	struct loop_timer *timer = NULL;
+	int                r;
+
+	if (w.system->on_slow_rank == NULL ||
+	    loop_timer_new(w.system->loop, on_slow, &w, &timer) < 0)
+		return ask_until_answered(c, place, req, ret, e);
+	loop_timer_start(timer, SLOW_MS, 0);
+	r = ask_until_answered(c, place, req, ret, e);
+	loop_timer_free(timer);
+	return r;
 }
 
 /* The same, of which only the status counts. */
