@@ -11,6 +11,7 @@
 #include "certificate_private.h"
 #include "common/fs.h"
 #include "common/str.h"
+#include "common/user_file.h"
 
 #define SERIAL_BYTES ((SEC_SERIAL_SIZE - 1) / 2)
 #define KEY_ID_BYTES ((SEC_KEY_ID_SIZE - 1) / 2)
@@ -144,7 +145,7 @@ sec_identity_of_argument(const char *text, struct sec_identity *ret, struct faul
 {
 	struct sec_identity id = {.role = SEC_COMPONENT_UNDEFINED};
 
-	if (fs_exists(text))
+	if (user_file_is_stdin(text) || fs_exists(text))
 		return sec_identity_of_file(text, ret, f);
 	if (sec_serial_parse(text, id.serial) < 0)
 		return fault_plain(f, -EINVAL,

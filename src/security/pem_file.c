@@ -12,8 +12,8 @@
 #include "authority_private.h"
 #include "certificate_private.h"
 #include "common/file_replace.h"
-#include "common/fs.h"
 #include "common/str.h"
+#include "common/user_file.h"
 
 #define MAX_FILE_BYTES MIB
 #define CERT_MODE      0644
@@ -24,9 +24,9 @@
 static int
 read_file(const char *path, char **ret, size_t *ret_len, struct fault *f)
 {
-	int r = fs_read_file(path, MAX_FILE_BYTES, ret, ret_len);
+	int r = user_file_read(path, MAX_FILE_BYTES, ret, ret_len);
 
-	return r < 0 ? fault_plain(f, r, "%s", strerror(-r)) : 0;
+	return r < 0 ? fault_plain(f, r, "%s", user_file_strerror(r)) : 0;
 }
 
 int

@@ -279,3 +279,33 @@ sys.exit(status)' "$@"
 	run -1 daos_kv -a run cont list tank
 	[[ $output == *"the system name in daos_agent.yml is not that of the servers"* ]]
 }
+
+@test "certificates and signing requests come from standard input and pipes" {
+	daos_server cert create ca --key ec:P-256
+	[[ $(daos_server cert show - <certs/admin.crt) == *admin* ]]
+	openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout bob.key -subj /CN=bob |
+		daos_server cert issue ca --role admin --name bob --request -
+	foreign=$(find ca -name bob.crt)
+	start_server --auto-format
+	await_ranks 1
+	run -1 dmg system revoke - <"$foreign"
+	[[ $output == *"standard input was not issued by a CA in ca_cert"* ]]
+	run -1 dmg system revoke <(cat "$foreign")
+	[[ $output == *"was not issued by a CA in ca_cert"* ]]
+	[[ $(dmg system revoke --force - <"$foreign") == *"Revoked 1 certificate."*"bob, serial"* ]]
+	daos_server cert unrevoke -o conf/server.yml - <"$foreign"
+}
+
+@test "daos_kv names the stopped rank that it waits for" {
+	end_host
+	new_system 2
+	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
+	dmg pool create --scm-size 64MB --nsvc 1 tank
+	kv cont create tank box
+	rank=$((1 - $(dmg_json pool query tank | jq .response.svc_ldr)))
+	dmg pool set-prop tank self_heal:none
+	dmg system stop --ranks "$rank"
+	"$BIN/daos_kv" -o "$H/conf/kv.yml" list tank box 2>"$H/log/kv" 3>&- &
+	export EXTRA_PIDS=$!
+	wait_until 50 grep "still trying: rank $rank does not answer" "$H/log/kv"
+}

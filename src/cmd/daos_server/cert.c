@@ -11,6 +11,7 @@
 #include "cli/json.h"
 #include "cli/table.h"
 #include "common/fs.h"
+#include "common/user_file.h"
 #include "common/vec.h"
 #include "security/authority.h"
 #include "security/inspect.h"
@@ -373,7 +374,7 @@ ds_cert_show(struct cli_call *call, void *args, struct cli_error *e)
 
 	if (a->path == NULL)
 		add_configured(&l, &a->config);
-	else if (!fs_is_dir(a->path))
+	else if (user_file_is_stdin(a->path) || !fs_is_dir(a->path))
 		add_file(a->path, NULL, &l);
 	else
 		for (size_t i = 0; i < ARRAY_SIZE(subdirs); i++)

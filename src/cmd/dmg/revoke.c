@@ -2,10 +2,16 @@
 #include "revoke.h"
 
 #include <daos_control/revocation.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
 
+#include "common/fd_io.h"
 #include "common/hostlist.h"
 #include "common/log.h"
 #include "common/timestamp.h"
+#include "common/user_file.h"
 #include "security/identity.h"
 
 #define NS_PER_MS 1000000ULL
@@ -150,18 +156,99 @@ warn_of(const char *const *hosts, size_t n, const char *what)
 	(void)hostset_free(set);
 }
 
+/* A certificate is read several times, so one from standard input or a pipe is copied first. */
+struct copy {
+	int  fd;
+	char path[32]; /* empty if the argument is used as it is */
+};
+
+struct arguments {
+	const char **v;
+	struct copy *copies;
+	size_t       n;
+};
+
+static void
+arguments_fini(struct arguments *list)
+{
+	for (size_t i = 0; i < list->n; i++)
+		if (list->copies[i].path[0] != '\0')
+			close(list->copies[i].fd);
+	free(list->copies);
+	free(list->v);
+}
+
+static int
+copy_stream(const char *path, struct copy *copy)
+{
+	_cleanup_(freep) char *data = NULL;
+	size_t                 len;
+	int                    r = user_file_read(path, MIB, &data, &len);
+
+	if (r < 0)
+		return r;
+	copy->fd = memfd_create("certificate", MFD_CLOEXEC);
+	if (copy->fd < 0)
+		return -errno;
+	(void)snprintf(copy->path, sizeof(copy->path), "/proc/self/fd/%d", copy->fd);
+	return fd_write_all(copy->fd, data, len);
+}
+
+static int
+read_arguments(const struct dmg_revoke_args *a, struct arguments *list, struct cli_error *e)
+{
+	list->v      = calloc(a->certificates.n, sizeof(*list->v));
+	list->copies = calloc(a->certificates.n, sizeof(*list->copies));
+	if (list->v == NULL || list->copies == NULL)
+		return cli_error_set(e, -ENOMEM, "out of memory");
+	list->n = a->certificates.n;
+	for (size_t i = 0; i < list->n; i++) {
+		const char *text = a->certificates.v[i];
+		struct stat st;
+		bool        stream =
+		    user_file_is_stdin(text) || (stat(text, &st) == 0 && S_ISFIFO(st.st_mode));
+		int r = stream ? copy_stream(text, &list->copies[i]) : 0;
+
+		if (r < 0)
+			return cli_error_set(e, r, "cannot read %s: %s", text,
+					     user_file_strerror(r));
+		list->v[i] = stream ? list->copies[i].path : text;
+	}
+	return 0;
+}
+
+/* An error about a file starts with its path. That of a copy would tell the user nothing. */
+static void
+name_original(const struct dmg_revoke_args *a, const struct arguments *list,
+	      struct daosctl_error *error)
+{
+	for (size_t i = 0; i < list->n; i++) {
+		const char            *path = list->copies[i].path, *given = a->certificates.v[i];
+		_cleanup_(freep) char *text = NULL;
+
+		if (path[0] == '\0' || !str_starts(error->text, path) ||
+		    error->text[strlen(path)] != ' ')
+			continue;
+		text = str_format("%s%s", user_file_is_stdin(given) ? "standard input" : given,
+				  error->text + strlen(path));
+		if (text != NULL)
+			(void)snprintf(error->text, sizeof(error->text), "%s", text);
+		return;
+	}
+}
+
 /* Appends a line for each argument. Returns whether one of them is a bare serial number. */
 static bool
-describe_arguments(const struct dmg_revoke_args *a, struct strbuf *out)
+describe_arguments(const struct arguments *list, struct strbuf *out)
 {
 	bool bare = false;
 
-	for (size_t i = 0; i < a->certificates.n; i++) {
+	for (size_t i = 0; i < list->n; i++) {
 		struct sec_identity id;
 		struct fault        f = FAULT_INIT;
 
-		if (sec_identity_of_argument(a->certificates.v[i], &id, &f) < 0)
-			strbuf_addf(out, "  %s\n", a->certificates.v[i]);
+		if (sec_identity_of_argument(list->v[i], &id, &f) < 0)
+			strbuf_addf(out, "  %s\n", list->v[i]);
 		else if (str_empty(id.key_id)) {
 			strbuf_addf(out, "  serial %s (not checked)\n", id.serial);
 			bare = true;
@@ -172,23 +259,26 @@ describe_arguments(const struct dmg_revoke_args *a, struct strbuf *out)
 }
 
 static int
-change(struct cli_call *call, const struct dmg_revoke_args *a, struct cli_error *e)
+change(struct cli_call *call, const struct dmg_revoke_args *a, const struct arguments *list,
+       struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
-	struct daosctl_revoke_req  req = {a->certificates.v, a->certificates.n, a->undo, a->force};
-	struct daosctl_revoke_resp resp;
-	struct daosctl_error       error;
+	struct daosctl_revoke_req            req = {list->v, list->n, a->undo, a->force};
+	struct daosctl_revoke_resp           resp;
+	struct daosctl_error                 error;
 	int r = daosctl_system_revoke(dmg_control(call), &req, &resp, &error);
 
-	if (r != 0)
+	if (r != 0) {
+		name_original(a, list, &error);
 		return fail(e, r, &error);
+	}
 	if (resp.changed == 0)
 		strbuf_addf(&out, "Nothing changed: %s.\n",
 			    a->undo ? "no such certificate is revoked" : "already revoked");
 	else
 		strbuf_addf(&out, "%s %u %s%s.\n", a->undo ? "Undid" : "Revoked", resp.changed,
 			    a->undo ? "revocation" : "certificate", resp.changed == 1 ? "" : "s");
-	if (!a->undo && describe_arguments(a, &out))
+	if (!a->undo && describe_arguments(list, &out))
 		strbuf_addf(
 		    &out,
 		    "A serial number alone cannot be checked: a mistyped one locks nobody out.\n"
@@ -207,12 +297,15 @@ change(struct cli_call *call, const struct dmg_revoke_args *a, struct cli_error 
 int
 dmg_system_revoke(struct cli_call *call, void *args, struct cli_error *e)
 {
-	const struct dmg_revoke_args *a = args;
+	const struct dmg_revoke_args              *a    = args;
+	_cleanup_(arguments_fini) struct arguments list = {0};
 
 	if (a->list && (a->undo || a->force))
 		return dmg_incompatible(e, "list", a->undo ? "undo" : "force");
 	if (a->list != (a->certificates.n == 0))
 		return cli_error_set(e, -EINVAL,
 				     "give either --list, or certificate files or serial numbers");
-	return a->list ? list_revoked(call, e) : change(call, a, e);
+	if (a->list)
+		return list_revoked(call, e);
+	return read_arguments(a, &list, e) ?: change(call, a, &list, e);
 }
