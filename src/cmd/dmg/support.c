@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "common/user_file.h"
+#include "common/vec.h"
 
 static const char *const system_commands[] = {
     "dmg system get-prop",     "dmg system query",    "dmg system list-pools",
@@ -17,6 +18,11 @@ static const char *const system_commands[] = {
     "dmg storage query usage"};
 static const char *const device_commands[] = {"dmg storage query list-devices",
 					      "dmg storage query list-devices -b"};
+
+struct failed_step {
+	char       *hosts, *error;
+	const char *command;
+};
 
 /* One collection. */
 struct collection {
@@ -27,6 +33,7 @@ struct collection {
 	char                          *dir;    /* for the output of this program's commands */
 	struct strbuf                  failed; /* tables of hosts */
 	bool                           got_any; /* a server has carried out a step */
+	VEC(struct failed_step) failed_steps;   /* the same as `failed`, for JSON */
 };
 
 static void
@@ -99,6 +106,42 @@ add_failed(struct collection *c, const char *name, const struct daosctl_host_err
 }
 
 static int
+record_failed(struct collection *c, const char *command, const struct daosctl_host_errors *errors)
+{
+	for (size_t i = 0; i < errors->n; i++) {
+		struct failed_step step = {strdup(errors->v[i].hosts), strdup(errors->v[i].brief),
+					   command};
+
+		if (step.hosts == NULL || step.error == NULL ||
+		    vec_push(&c->failed_steps, step) < 0) {
+			free(step.hosts);
+			free(step.error);
+			return -ENOMEM;
+		}
+	}
+	return 0;
+}
+
+static void
+write_failed(struct cli_json *j, const void *data)
+{
+	const struct collection *c = data;
+
+	cli_json_object(j);
+	cli_json_key(j, "failed_steps");
+	cli_json_array(j);
+	vec_foreach (&c->failed_steps, step) {
+		cli_json_object(j);
+		cli_json_set_string(j, "hosts", step->hosts);
+		cli_json_set_string(j, "command", step->command);
+		cli_json_set_string(j, "error", step->error);
+		cli_json_object_end(j);
+	}
+	cli_json_array_end(j);
+	cli_json_object_end(j);
+}
+
+static int
 ask(struct collection *c, const struct daosctl_collect_req *req, const char *name,
     struct cli_error *e)
 {
@@ -113,7 +156,8 @@ ask(struct collection *c, const struct daosctl_collect_req *req, const char *nam
 		c->got_any = true;
 	if (resp.errors.n > 0)
 		add_failed(c, name, &resp.errors);
-	if (c->args->support.stop_on_error)
+	r = record_failed(c, req->step == SUP_TRANSFER ? "transfer" : name, &resp.errors);
+	if (r == 0 && c->args->support.stop_on_error)
 		r = dmg_host_errors(e, &resp.errors);
 	daosctl_collect_resp_fini(&resp);
 	return r;
@@ -202,6 +246,8 @@ collect(struct collection *c, struct cli_error *e)
 	r = print_summary(c, e);
 	if (r == 0 && !c->got_any)
 		return cli_error_set(e, -ENODATA, "no server collected anything: every step failed");
+	if (r == 0 && c->failed_steps.n > 0)
+		cli_print_envelope(c->call, write_failed, c, NULL);
 	return r;
 }
 
@@ -247,6 +293,11 @@ dmg_support_collect_log(struct cli_call *call, void *args, struct cli_error *e)
 	r = make_folder(&c, e);
 	if (r == 0)
 		r = collect(&c, e);
+	vec_foreach (&c.failed_steps, step) {
+		free(step->hosts);
+		free(step->error);
+	}
+	vec_fini(&c.failed_steps);
 	free(c.dir);
 	strbuf_fini(&c.failed);
 	sup_plan_fini(&c.plan);
