@@ -90,3 +90,43 @@ host_folder() { echo "$1/$(hostname)"; }
 	[ "$status" = 1 ]
 	[[ $output == *"$H/missing"*"bdev_list differs"*"$H/second"* ]]
 }
+
+check_host() { "$BIN/daos_server" config check --with-hardware -o "$H/conf/server.yml"; }
+
+@test "config check --with-hardware: the server's own files inside an scm_mount" {
+	new_host
+	ln -s scm0 "$H/link"
+	config_set "s,^socket_dir: .*,socket_dir: $H/scm0,; s,$H/log/server.log,$H/link/server.log,"
+	run check_host
+	[ "$status" = 1 ]
+	[ "$(grep -c 'error: .* is inside the scm_mount of engine 0' <<<"$output")" = 2 ]
+	touch "$H/scm0/superblock"
+	run check_host
+	[ "$(grep -c 'notice: .* is inside the scm_mount of engine 0' <<<"$output")" = 2 ]
+}
+
+@test "config check --with-hardware: a fabric on which no engine can listen" {
+	new_host
+	run python3 -c 'import socket, subprocess, sys
+held = socket.create_server(("127.0.0.1", int(sys.argv[1])))
+sys.exit(subprocess.call(sys.argv[2:]))' "$(sed -n 's/.*fabric_iface_port: //p' "$H/conf/server.yml")" \
+		"$BIN/daos_server" config check --with-hardware -o "$H/conf/server.yml"
+	[ "$status" = 0 ]
+	[[ $output == *"notice: "*"unable to listen on 127.0.0.1:"* ]]
+	config_set 's/ofi+tcp/ofi+verbs/'
+	run check_host
+	[ "$status" = 1 ]
+	[[ $output == *'"lo" has no RDMA device'* ]]
+	config_set 's/ofi+verbs/ofi+tcp/'
+	unshare --net --mount mount -t sysfs sysfs /sys || skip "no network of our own to remove an address from"
+	run unshare --net --mount sh -c 'mount -t sysfs sysfs /sys && ip link set lo up && ip address flush dev lo && exec "$@"' sh \
+		"$BIN/daos_server" config check --with-hardware -o "$H/conf/server.yml"
+	[ "$status" = 1 ]
+	[[ $output == *'"lo" has no IPv4 address'* ]]
+}
+
+@test "collect-log: the JSON names the steps that failed" {
+	new_system
+	dmg -j support collect-log -t "$H/logs" -T somewhere |
+		jq -e '.status == 0 and any(.response.failed_steps[]; .command == "transfer" and (.error | contains("nothing was transferred")))'
+}

@@ -105,30 +105,96 @@ check_engine(struct check *c, size_t index)
 	report(c, c->severity, key, &f);
 }
 
-/* A socket with SO_REUSEADDR that does not listen is in no server's way. */
-static void
-check_port(struct check *c)
+static bool
+is_inside(const char *path, const char *real_dir)
 {
-	const char *ip = str_empty(c->cfg->control_addr) ? "0.0.0.0" : c->cfg->control_addr;
+	_cleanup_(freep) char *copy = strdup(path);
+	_cleanup_(freep) char *real = realpath(path, NULL);
+
+	if (real == NULL && copy != NULL)
+		real = realpath(dirname(copy), NULL);
+	return real != NULL && str_starts(real, real_dir) &&
+	       (real[strlen(real_dir)] == '/' || real[strlen(real_dir)] == '\0');
+}
+
+/* The server creates these files before a format, which refuses a directory that holds any. */
+static void
+check_outside_storage(struct check *c, const char *key, const char *path)
+{
+	for (size_t i = 0; !str_empty(path) && i < c->cfg->n_engines; i++) {
+		const struct cfg_tier *scm   = cfg_engine_scm(&c->cfg->engines[i]);
+		_cleanup_(freep) char *mount = scm != NULL ? realpath(scm->scm_mount, NULL) : NULL;
+		_cleanup_(freep) char *superblock = mount ? fs_join(mount, "superblock") : NULL;
+		struct fault           f          = FAULT_INIT;
+
+		if (superblock == NULL || !is_inside(path, mount))
+			continue;
+		(void)fault_plain(&f, -ENOTEMPTY,
+				  "%s is inside the scm_mount of engine %zu on this host; a format "
+				  "needs that directory for itself",
+				  path, i);
+		fault_resolve(&f, "set %s to a path outside %s", key, scm->scm_mount);
+		report(c, fs_exists(superblock) ? CFG_NOTICE : c->severity, key, &f);
+	}
+}
+
+/* A socket with SO_REUSEADDR that does not listen is in no server's way. */
+static int
+try_port(const struct check *c, struct in_addr ip, uint16_t port, struct fault *f)
+{
 	_cleanup_(closep) int fd      = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	struct sockaddr_in    address = {.sin_family      = AF_INET,
-					 .sin_port        = htons((uint16_t)c->cfg->port),
-					 .sin_addr.s_addr = inet_addr(ip)};
-	struct fault          f       = FAULT_INIT;
-	int                   r;
+	struct sockaddr_in    address = {
+	       .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = ip};
+	struct fault running = FAULT_INIT;
+	char         text[INET_ADDRSTRLEN];
+	int          r;
 
 	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) != 0 ||
 	    bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0)
-		return;
+		return 0;
 	r = -errno;
-	if (r == -EADDRINUSE && srv_check_idle(c->cfg->socket_dir, &f) == -EADDRINUSE)
-		return; /* by this server */
-	f = (struct fault)FAULT_INIT;
-	(void)fault_plain(&f, r, "unable to listen on %s:%u: %s", ip, ntohs(address.sin_port),
-			  strerror(-r));
+	if (r == -EADDRINUSE && srv_check_idle(c->cfg->socket_dir, &running) == -EADDRINUSE)
+		return 0; /* by this server */
+	return fault_plain(f, r, "unable to listen on %s:%u: %s",
+			   inet_ntop(AF_INET, &ip, text, sizeof(text)), port, strerror(-r));
+}
+
+static void
+check_port(struct check *c)
+{
+	const char  *ip = str_empty(c->cfg->control_addr) ? "0.0.0.0" : c->cfg->control_addr;
+	struct fault f  = FAULT_INIT;
+	int          r  = try_port(c, (struct in_addr){inet_addr(ip)}, (uint16_t)c->cfg->port, &f);
+
 	/* Upstream's server may still have the port, and systemd may grant a low one. */
-	report(c, r == -EADDRNOTAVAIL ? CFG_ERROR : CFG_NOTICE,
-	       r == -EADDRNOTAVAIL ? "control_addr" : "port", &f);
+	if (r < 0)
+		report(c, r == -EADDRNOTAVAIL ? CFG_ERROR : CFG_NOTICE,
+		       r == -EADDRNOTAVAIL ? "control_addr" : "port", &f);
+}
+
+static void
+check_fabric_ports(struct check *c)
+{
+	struct hw_netifs ifs = {0};
+
+	if (hw_netifs_read(NULL, &ifs) < 0)
+		return; /* srv_check_hardware() reports it */
+	for (size_t i = 0; i < c->cfg->n_engines; i++) {
+		const struct cfg_fabric *fabric = &c->cfg->engines[i].fabric;
+		const struct hw_netif   *nif    = NULL;
+		struct fault             f      = FAULT_INIT;
+		char                     key[64];
+
+		if (!str_empty(fabric->fabric_iface) && fabric->provider != NULL &&
+		    str_starts(fabric->provider, "ofi+tcp"))
+			nif = hw_netifs_find(&ifs, fabric->fabric_iface);
+		if (nif == NULL || nif->n_addrs == 0 ||
+		    try_port(c, nif->addrs[0], (uint16_t)fabric->fabric_iface_port, &f) == 0)
+			continue;
+		(void)snprintf(key, sizeof(key), "engines[%zu].fabric_iface_port", i);
+		report(c, CFG_NOTICE, key, &f);
+	}
+	hw_netifs_fini(&ifs);
 }
 
 int
@@ -142,11 +208,16 @@ srv_check_resources(const struct cfg_server *cfg, bool this_host, struct cfg_pro
 	check_log(&c, CFG_NOTICE, "helper_log_file", cfg->helper_log_file);
 	check_log(&c, CFG_NOTICE, "firmware_helper_log_file", cfg->firmware_helper_log_file);
 	check_socket_dir(&c);
+	check_outside_storage(&c, "control_log_file", cfg->control_log_file);
+	check_outside_storage(&c, "helper_log_file", cfg->helper_log_file);
+	check_outside_storage(&c, "socket_dir", cfg->socket_dir);
 	for (size_t i = 0; i < cfg->n_engines; i++)
 		check_engine(&c, i);
 	if (srv_check_backup_dir(cfg, &f) < 0)
 		report(&c, c.severity, "ms_backup_dir", &f);
-	if (this_host)
+	if (this_host) {
 		check_port(&c);
+		check_fabric_ports(&c);
+	}
 	return c.error;
 }

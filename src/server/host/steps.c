@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "hw/net_device.h"
 #include "server/host/preflight.h"
 
 typedef int (*step_fn)(struct srv_host *host, struct fault *f);
@@ -25,6 +26,48 @@ static int
 check_fabric(struct srv_host *host, struct fault *f)
 {
 	return srv_check_fabric(host->cfg, &host->ifs, f);
+}
+
+static int
+check_endpoint(const struct cfg_engine *e, size_t index, const struct hw_netif *nif,
+	       struct fault *f)
+{
+	const char *provider = e->fabric.provider;
+	bool        verbs    = str_starts(provider, "ofi+verbs");
+
+	if (verbs && cfg_env_get(&e->env_vars, "D_DOMAIN") == NULL &&
+	    !hw_net_has_device(NULL, provider, nif->name)) {
+		(void)fault_plain(f, -ENODEV,
+				  "engine %zu: fabric interface \"%s\" has no RDMA device for %s",
+				  index, nif->name, provider);
+		fault_resolve(f, "set a fabric_iface and provider of daos_server network scan");
+		return -ENODEV;
+	}
+	if (nif->n_addrs > 0 || !(verbs || str_starts(provider, "ofi+tcp")))
+		return 0;
+	(void)fault_plain(f, -EADDRNOTAVAIL,
+			  "engine %zu: fabric interface \"%s\" has no IPv4 address", index,
+			  nif->name);
+	fault_resolve(f, "give the interface an address, or set another fabric_iface");
+	return -EADDRNOTAVAIL;
+}
+
+/* Must run before the configuration is completed, which sets D_DOMAIN. */
+static int
+check_endpoints(struct srv_host *host, struct fault *f)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < host->cfg->n_engines; i++) {
+		const struct cfg_engine *e    = &host->cfg->engines[i];
+		const char              *name = e->fabric.fabric_iface;
+		const struct hw_netif   *nif =
+                    str_empty(name) ? NULL : hw_netifs_find(&host->ifs, name);
+
+		if (nif != NULL && nif->up && !str_empty(e->fabric.provider))
+			r = check_endpoint(e, i, nif, f);
+	}
+	return r;
 }
 
 static int
@@ -70,6 +113,7 @@ static const struct {
 } steps[] = {
     {fix_provider, fix_provider},
     {await_fabric, check_fabric},
+    {NULL, check_endpoints}, /* at a start, the engine reports it */
     {complete_config, complete_checked_config},
     {check_devices, NULL}, /* srv_check_hardware() lists every such setting */
     {find_fault_domain, find_fault_domain},
@@ -83,7 +127,7 @@ srv_host_prepare(struct srv_host *host, struct fault *f)
 	int r = 0;
 
 	for (size_t i = 0; r == 0 && i < ARRAY_SIZE(steps); i++)
-		r = steps[i].start(host, f);
+		r = steps[i].start != NULL ? steps[i].start(host, f) : 0;
 	return r;
 }
 
