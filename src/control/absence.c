@@ -20,12 +20,11 @@ ctl_absence_scope_of(const char *method)
 		const char            *prefix;
 		enum ctl_absence_scope scope;
 	} scopes[] = {
-	    {"PoolCreate", CTL_ABSENCE_SERVERS},   {"Pool", CTL_ABSENCE_RANKS},
-	    {"Cont", CTL_ABSENCE_RANKS},           {"ListContainers", CTL_ABSENCE_RANKS},
-	    {"SystemCheck", CTL_ABSENCE_SERVERS},  {"SystemCleanup", CTL_ABSENCE_RANKS},
-	    {"SystemDrain", CTL_ABSENCE_RANKS},    {"SystemRebuild", CTL_ABSENCE_RANKS},
-	    {"SystemSelfHeal", CTL_ABSENCE_RANKS}, {"SystemStart", CTL_ABSENCE_SERVERS},
-	    {"SystemStop", CTL_ABSENCE_SERVERS},
+	    {"Pool", CTL_ABSENCE_RANKS},           {"Cont", CTL_ABSENCE_RANKS},
+	    {"ListContainers", CTL_ABSENCE_RANKS}, {"SystemCheck", CTL_ABSENCE_SERVERS},
+	    {"SystemCleanup", CTL_ABSENCE_RANKS},  {"SystemDrain", CTL_ABSENCE_RANKS},
+	    {"SystemRebuild", CTL_ABSENCE_RANKS},  {"SystemSelfHeal", CTL_ABSENCE_RANKS},
+	    {"SystemStart", CTL_ABSENCE_SERVERS},  {"SystemStop", CTL_ABSENCE_SERVERS},
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(scopes); i++)

@@ -5,6 +5,7 @@
 #include <daos_control/pool.h>
 #include <grp.h>
 #include <pwd.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -332,6 +333,17 @@ daosctl_pool_created_fini(struct daosctl_pool_created *p)
 	*p = (struct daosctl_pool_created){0};
 }
 
+/* The ranks were chosen here, so the server's advice about --ranks does not apply. */
+static void
+explain_lost_rank(struct daosctl_error *e)
+{
+	if (e != NULL && e->fault_code == FAULT_SERVER_POOL_INVALID_RANKS)
+		(void)snprintf(e->resolution, sizeof(e->resolution),
+			       "server: code = %d resolution = \"a rank went down after its free "
+			       "space was measured; see dmg system query, and repeat the command\"",
+			       FAULT_SERVER_POOL_INVALID_RANKS);
+}
+
 int
 daosctl_pool_create(struct daosctl *c, const struct daosctl_pool_create_req *req,
 		    struct daosctl_pool_created *ret, struct daosctl_error *e)
@@ -357,6 +369,8 @@ daosctl_pool_create(struct daosctl *c, const struct daosctl_pool_create_req *req
 							       .take     = take_created,
 							       .arg      = &resp},
 				       e);
+		if (r != 0 && str_empty(req->ranks))
+			explain_lost_rank(e);
 	}
 	pool_settings_fini(&d.settings);
 	rank_set_fini(&d.ranks);

@@ -15,7 +15,7 @@ static const struct {
     {"PoolQuery", "jjjj", false, ""},
     {"PoolQuery", "jsjj", false, "rank 1 does not run"},
     {"SystemDrain", "ssjX", false, "ranks 0-1 do not run"},
-    {"PoolCreate", "jsjj", false, ""},
+    {"PoolCreate", "jsjj", false, "rank 1 does not run"},
     {"SystemStart", "jsjs", true, "daos_server on h2:1 (ranks 2-3) does not answer"},
     {"SystemStop", "jjXX", true, ""},
     {"PoolDestroy", "jsjX", true,
