@@ -187,6 +187,10 @@ teardown() { end_host; }
 	[ "$status" = 0 ]
 	run dmg server set-logmasks -m NOSUCH=DEBUG
 	[ "$status" = 1 ]
+	sed -i 's/^name: .*/name: other/' "$H/conf/control.yml"
+	run dmg server set-logmasks -m DEBUG
+	[ "$status" = 1 ]
+	[[ $output == *"other != daos_server"* ]]
 }
 
 @test "auto-format needs no dmg" {
