@@ -148,7 +148,7 @@ static const struct cfg_schema iobuf_schema       = {"spdk_iobuf", 0, iobuf_fiel
 
 static const struct cfg_field engine_fields[] = {
     ROW(cfg_engine, modules, "modules", STRING,
-	.help = "modules for the engine to load, separated by commas",
+	.help = "no effect; use the option --modules of daos_server start",
 	.unset = "the engine's default"),
     ROW(cfg_engine, targets, "targets", INT, .range = "1 or more",
 	.unset = "required", .help = "targets of the engine; one core each"),
