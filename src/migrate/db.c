@@ -62,9 +62,12 @@ mig_db_warn(struct mig_db *db, const char *text)
 int
 mig_file_fault(struct fault *f, int err, const char *path)
 {
-	if (err != -EPROTO && err != -ENOTSUP)
+	bool was_read = err == -EPROTO || err == -ENOTSUP;
+
+	if (!was_read)
 		(void)fault_plain(f, err, "%s", strerror(-err));
-	fault_wrap(f, "upstream's system database file %s", path);
+	/* A file that cannot be read may as well be this server's stop file. */
+	fault_wrap(f, "%ssystem database file %s", was_read ? "upstream's " : "", path);
 	return err;
 }
 

@@ -1,1 +1,1 @@
-unit_tests = ['election']
+unit_tests = ['db', 'election']
