@@ -240,7 +240,7 @@ struct daosctl_plan_resp {
 	void                           *memory;
 };
 void daosctl_plan_resp_fini(struct daosctl_plan_resp *r);
-/* Changes nothing anywhere. Servers of another make refuse it. check_hosts is not used. */
+/* Changes nothing. Servers of another make refuse it. Steps that would be refused give fault 509. */
 int daosctl_storage_format_plan(struct daosctl *c, const struct daosctl_storage_format_req *req,
 				struct daosctl_plan_resp *ret, struct daosctl_error *e);
 

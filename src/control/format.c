@@ -1,7 +1,8 @@
 /*
  * Storage format: first whether the system runs, then the request to all hosts.
  */
-#include <daos_control/storage.h>
+#include "control/format.h"
+
 #include <daos_control/system.h>
 
 #include "control/control_private.h"
@@ -19,7 +20,9 @@ running_error(struct daosctl_error *e)
 	int          r = fault_set(&f, FAULT_CLIENT_FORMAT_RUNNING_SYSTEM,
 				   "storage format invoked on a running system");
 
-	fault_resolve(&f, "stop and erase the system, then retry the format operation");
+	fault_resolve(&f, "to add hosts, name only the new ones: dmg storage format -l HOST; to start "
+			  "again and lose all data, stop and erase the system, then retry the format "
+			  "operation");
 	ctl_error_from_fault(e, &f);
 	return r;
 }
@@ -176,6 +179,26 @@ check_format(struct daosctl *c, bool named, struct host_check *check)
 	if (probe.running && (check->reformat || !probe.elsewhere))
 		return running_error(check->e);
 	return named || probe.running ? check_named_hosts(c, check) : r;
+}
+
+int
+ctl_format_check_running(struct daosctl *c, const struct daosctl_storage_format_req *req,
+			 struct daosctl_error *e)
+{
+	struct daosctl_error why   = {0};
+	struct host_check    check = {
+	       .c = c, .reformat = req->reformat, .replace = req->replace, .e = &why};
+	int r = ctl_fold_new(&check.fold);
+
+	if (r != 0)
+		return ctl_error_set(e, r, "out of memory");
+	r = check_format(c, req->check_hosts, &check);
+	(void)ctl_fold_free(check.fold);
+	if (r == 0 || why.fault_code != FAULT_CLIENT_FORMAT_RUNNING_SYSTEM)
+		return 0;
+	if (e != NULL)
+		*e = why;
+	return r;
 }
 
 /* ---- results ---- */

@@ -3,7 +3,10 @@
  */
 #include <daos_control/storage.h>
 
+#include <string.h>
+
 #include "control/control_private.h"
+#include "control/format.h"
 #include "plan/plan.pb-c.h"
 
 static void
@@ -57,6 +60,18 @@ finish(struct ctl_fold *fold, struct daosctl_plan_resp *ret)
 	return 0;
 }
 
+/* Whether a plan does more than describe the storage. */
+static bool
+has_steps(const struct daosctl_plan_resp *plan)
+{
+	for (size_t i = 0; i < plan->n_hosts; i++)
+		for (size_t k = 0; k < plan->hosts[i].n_lines; k++)
+			if (strstr(plan->hosts[i].lines[k], ": found ") == NULL &&
+			    strstr(plan->hosts[i].lines[k], ": nothing to do") == NULL)
+				return true;
+	return false;
+}
+
 int
 daosctl_storage_format_plan(struct daosctl *c, const struct daosctl_storage_format_req *req,
 			    struct daosctl_plan_resp *ret, struct daosctl_error *e)
@@ -78,6 +93,11 @@ daosctl_storage_format_plan(struct daosctl *c, const struct daosctl_storage_form
 					    "unable to read the answers to StorageFormatPlan");
 	}
 	(void)ctl_fold_free(fold);
+	if (r == 0 && has_steps(ret)) {
+		r = ctl_format_check_running(c, req, e);
+		if (r != 0)
+			daosctl_plan_resp_fini(ret);
+	}
 	return r;
 }
 

@@ -51,15 +51,13 @@ dmg_storage_scan(struct cli_call *call, void *args, struct cli_error *e)
 }
 
 static int
-show_format_plan(struct cli_call *call, const struct dmg_format_args *a, struct cli_error *e)
+show_format_plan(struct cli_call *call, const struct daosctl_storage_format_req *req,
+		 struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 	struct daosctl_plan_resp             resp;
 	struct daosctl_error                 error;
-	int r = daosctl_storage_format_plan(dmg_control(call),
-					    &(struct daosctl_storage_format_req){
-						.reformat = a->force, .replace = a->replace},
-					    &resp, &error);
+	int r = daosctl_storage_format_plan(dmg_control(call), req, &resp, &error);
 
 	if (r != 0)
 		return dmg_error(e, r, &error);
@@ -94,7 +92,7 @@ dmg_storage_format(struct cli_call *call, void *args, struct cli_error *e)
 		return cli_error_set(
 		    e, -EINVAL, "command expects a single host in hostlist if replace option used");
 	if (a->dry_run)
-		return show_format_plan(call, a, e);
+		return show_format_plan(call, &req, e);
 	r = daosctl_storage_format(dmg_control(call), &req, &resp, &error);
 	if (r != 0)
 		return dmg_error(e, r, &error);
