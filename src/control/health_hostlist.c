@@ -179,6 +179,47 @@ probe_unknown(struct survey *s)
 		ctl_host_probe_cancel(s->probes[i].request);
 }
 
+static bool
+has_refused_engine(const Health__Host *host)
+{
+	for (size_t i = 0; host->facts != NULL && i < host->facts->n_engines; i++)
+		if (host->facts->engines[i]->refused)
+			return true;
+	return false;
+}
+
+/*
+ * The leader lists a host for a minute after its last refused join. Unless that refusal lasts, the
+ * host is no part of the system, and may belong to another one by now.
+ */
+static int
+drop_formerly_refused(struct ctl_collection *x, Health__SystemFacts *facts)
+{
+	bool     *has_rank = ctl_arena_alloc(x->memory, facts->n_hosts + 1, sizeof(*has_rank));
+	uint32_t *places   = ctl_arena_alloc(x->memory, facts->n_hosts + 1, sizeof(*places));
+	uint32_t  kept     = 0;
+
+	if (has_rank == NULL || places == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < facts->n_ranks; i++) {
+		if (facts->ranks[i]->host >= facts->n_hosts)
+			return 0; /* the evaluation refuses such facts */
+		has_rank[facts->ranks[i]->host] = true;
+	}
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		Health__Host *host = facts->hosts[i];
+
+		places[i] = kept;
+		if (has_rank[i] || host->role != HEALTH__HOST__ROLE__MEMBER ||
+		    has_refused_engine(host))
+			facts->hosts[kept++] = host;
+	}
+	facts->n_hosts = kept;
+	for (size_t i = 0; i < facts->n_ranks; i++)
+		facts->ranks[i]->host = places[facts->ranks[i]->host];
+	return 0;
+}
+
 int
 ctl_collect_unknown_hosts(struct ctl_collection *x, Health__SystemFacts *facts)
 {
@@ -187,6 +228,8 @@ ctl_collect_unknown_hosts(struct ctl_collection *x, Health__SystemFacts *facts)
 	struct survey      s      = {.x = x, .facts = facts};
 
 	facts->n_unknown_hosts = 0;
+	if (facts->has_database && drop_formerly_refused(x, facts) < 0)
+		return -ENOMEM;
 	if (facts->system_id == 0)
 		return ctl_arena_error(x->memory);
 	facts->unknown_hosts = ctl_arena_alloc(x->memory, PROBES_MAX, sizeof(Health__Host *));

@@ -239,3 +239,26 @@ has_forgotten() { ! remembers "$1"; }
 	on 3 all_joined 1
 	[ "$(on 2 system_id)" = "$(on 1 system_id)" ]
 }
+
+@test "a host that was refused and then formed its own system is no longer taken for ours" {
+	new_hosts 2 1
+	on 2 list_replicas 2
+	each_host start_server --auto-format
+	each_host wait_until 30 has_system_id
+	on 2 stop_server
+	mv "$H/2/scm0/control_raft" "$H/2/raft"
+	on 2 list_replicas 1
+	on 2 start_server
+	on 1 wait_until 30 reports ENGINE_REFUSED "$NET.2:$PORT"
+	on 2 stop_server
+	mv "$H/2/raft" "$H/2/scm0/control_raft"
+	rm -f "$H/2/scm0/control_raft.replicas"
+	on 2 list_replicas 2
+	on 2 start_server
+	on 2 wait_until 30 engines_ready 1
+
+	run -1 on 1 dmg system ok-to-stop "$NET.2"
+	sed -i "s/^hostlist:.*/hostlist: ['$NET.[1-2]:$PORT']/" "$H/1/conf/control.yml"
+	names_other() { [[ $(on 1 dmg system health) == *HOST_OTHER_SYSTEM* ]]; }
+	wait_until 20 names_other
+}
