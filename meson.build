@@ -104,7 +104,7 @@ rooms = [
   ['server/backup', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'replica', 'system', 'server/host',
     'server/request', 'server/events', 'server/db', 'server/eventlog'], []],
   ['server/health', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'drpc', 'replica', 'system', 'harness',
-    'health', 'control', 'server/host', 'server/request', 'server/events', 'server/db', 'server/discovery', 'server/pools',
+    'storage', 'health', 'control', 'server/host', 'server/request', 'server/events', 'server/db', 'server/discovery', 'server/pools',
     'server/ctl', 'server/backup'], []],
   ['server/exporter', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'drpc', 'http', 'replica',
     'telemetry', 'system', 'harness', 'health', 'server/host', 'server/request', 'server/engines', 'server/db',

@@ -23,7 +23,7 @@ static const struct relation {
     CAUSES(HEALTH_SERVER_UNREACHABLE, HEALTH_REPLICA_DOWN, HEALTH_RANK_UNRESPONSIVE,
 	   HEALTH_RANK_NOT_JOINED),
     CAUSES(HEALTH_HOST_OTHER_SYSTEM, HEALTH_RANK_NOT_JOINED),
-    CAUSES(HEALTH_STORAGE_FAILED, HEALTH_RANK_UNRESPONSIVE),
+    CAUSES(HEALTH_STORAGE_FAILED, HEALTH_REPLICA_DOWN, HEALTH_RANK_UNRESPONSIVE),
     CAUSES(HEALTH_REPLICA_DOWN, HEALTH_MS_NO_QUORUM),
     CAUSES(HEALTH_REPLICA_DISK_FULL, HEALTH_MS_NO_SPACE),
     CAUSES(HEALTH_RANK_UNRESPONSIVE, HEALTH_POOL_DEGRADED, HEALTH_POOL_UNAVAILABLE),
@@ -156,6 +156,20 @@ candidates_init(struct candidates *c, struct health_run *run, unsigned check, bo
 	return 0;
 }
 
+/* A replica shares the storage of its host's ranks, so a finding about them can account for it. */
+static const struct health_item *
+cause_of_replica(const struct health_run *run, const struct candidates *c, const Health__Host *host)
+{
+	const struct health_item *cause = NULL;
+
+	if (host == NULL || host->role == HEALTH__HOST__ROLE__MEMBER)
+		return NULL;
+	for (size_t i = 0; i < run->facts->n_ranks; i++)
+		if (c->of_ranks[i] != NULL && c->of_ranks[i]->host == host)
+			cause = preferred(cause, c->of_ranks[i]);
+	return cause;
+}
+
 /* The cause of the effect's first rank, provided that all its ranks have one. */
 static const struct health_item *
 find_cause(const struct health_run *run, const struct candidates *c,
@@ -164,7 +178,7 @@ find_cause(const struct health_run *run, const struct candidates *c,
 	const struct health_item **slot;
 
 	if (rank_set_empty(&effect->ranks))
-		return cause_of_host(c, effect->host);
+		return cause_of_host(c, effect->host) ?: cause_of_replica(run, c, effect->host);
 	slot = cause_of_rank(run, c, effect->ranks.v[0].lo);
 	return slot != NULL && health_ranks_within(&effect->ranks, &c->ranks) ? *slot : NULL;
 }
@@ -181,7 +195,7 @@ explain_check(struct health_run *run, unsigned check)
 	vec_foreach (&run->items, effect) {
 		const struct health_item *cause;
 
-		if (r < 0 || effect->check != check)
+		if (r != 0 || effect->check != check)
 			continue;
 		cause = find_cause(run, &muted, effect);
 		if (cause != NULL && effect->severity == HEALTH_WARN)

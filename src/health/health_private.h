@@ -125,6 +125,8 @@ bool health_can_vote(const struct health_run *run, const Health__Host *host);
 
 void health_check_replicas(struct health_run *run);
 void health_check_hosts(struct health_run *run);
+/* The fix for a host that refused the system's name or a certificate; otherwise NULL. */
+const char *health_refusal_fix(const struct health_run *run, const Health__Host *host);
 /* Called by health_check_hosts(): the first for every host, the second for those in use. */
 void health_check_refused_engines(struct health_run *run, const Health__Host *host);
 void health_check_affiliation(struct health_run *run, const Health__Host *host);

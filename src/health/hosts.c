@@ -4,6 +4,17 @@
 #include "health/health_private.h"
 
 #define FIX_UPGRADE "install the same release on all hosts and restart or reexec daos_server"
+#define WRONG_NAME  "request system does not match" /* fault 603, which gives both names */
+
+const char *
+health_refusal_fix(const struct health_run *run, const Health__Host *host)
+{
+	if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE &&
+	    strstr(host->error, WRONG_NAME) != NULL)
+		return "set name in daos_control.yml to the name in daos_server.yml, or correct "
+		       "hostlist";
+	return health_revocation_fix(run, host);
+}
 
 static void
 report_unreachable(struct health_run *run, const Health__Host *host)
@@ -27,7 +38,7 @@ report_unreachable(struct health_run *run, const Health__Host *host)
 	default:
 		finding.fix = "on these hosts: systemctl status daos_server";
 	}
-	finding.fix = health_revocation_fix(run, host) ?: finding.fix;
+	finding.fix = health_refusal_fix(run, host) ?: finding.fix;
 	health_add(run, HEALTH_SERVER_UNREACHABLE, finding);
 }
 

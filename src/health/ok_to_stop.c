@@ -144,7 +144,9 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 		(void)snprintf(summary, sizeof(summary),
 			       "the embedded engine keeps one copy, so values on these ranks would "
 			       "be unavailable");
-		(void)snprintf(fix, sizeof(fix), "stop the pool's clients first");
+		(void)snprintf(fix, sizeof(fix),
+			       "the answer stays no; if the pool may be unavailable, stop its "
+			       "clients and then the hosts");
 	} else {
 		(void)snprintf(summary, sizeof(summary),
 			       "%zu fault domain%s would be down%s and the pool tolerates %zu "

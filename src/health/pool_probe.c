@@ -132,8 +132,10 @@ choose_step(struct health_pool_probe *p)
 	} order[]     = {{HEALTH_POOL_PROPERTIES, STEP_PROPERTIES},
 			 {HEALTH_POOL_CONTAINERS, STEP_CONTAINERS},
 			 {HEALTH_POOL_SPACE, STEP_SPACE}};
-	unsigned left = p->wanted & ~p->asked & (p->status.single_copy ? HEALTH_POOL_SPACE : ~0U);
+	unsigned left = p->wanted & ~p->asked;
 
+	if (p->status.single_copy)
+		left &= ~(unsigned)HEALTH_POOL_CONTAINERS;
 	if (p->has_ended)
 		return STEP_NONE;
 	if (!p->has_status)
@@ -285,7 +287,11 @@ take_properties(struct health_pool_probe *p, const Mgmt__PoolGetPropResp *resp)
 
 		if (prop->value_case != MGMT__POOL_PROPERTY__VALUE_NUMVAL)
 			continue;
-		if (prop->number == p->properties[RD_FAC].number) {
+		if (p->status.single_copy) {
+			/* The embedded engine heeds only this flag. */
+			if (prop->number == p->properties[SELF_HEAL].number)
+				p->status.self_heal_off = (prop->numval & HEAL_EXCLUDE) == 0;
+		} else if (prop->number == p->properties[RD_FAC].number) {
 			p->status.has_rd_fac = true;
 			p->status.rd_fac     = (uint32_t)prop->numval;
 		} else if (prop->number == p->properties[SPACE_RB].number) {

@@ -310,7 +310,7 @@ health_check_replicas(struct health_run *run)
 		const char *fix = NULL;
 
 		for (size_t i = 0; fix == NULL && i < facts->n_hosts; i++)
-			fix = health_revocation_fix(run, facts->hosts[i]);
+			fix = health_refusal_fix(run, facts->hosts[i]);
 		health_add(
 		    run, HEALTH_SYSTEM_UNREACHABLE,
 		    (struct health_finding){

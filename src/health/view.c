@@ -11,6 +11,17 @@ data_version(const Health__Host *host)
 	return host->facts->copy != NULL ? host->facts->copy->data_version : 0;
 }
 
+/* A leader whose file system has failed leads until its next write. */
+static bool
+claims_to_lead(const Health__Host *host)
+{
+	const Health__Database *db = health_host_database(host);
+
+	return host->role != HEALTH__HOST__ROLE__MEMBER && db != NULL && db->is_leader &&
+	       (db->state == HEALTH__DATABASE__STATE__RUNNING ||
+		db->state == HEALTH__DATABASE__STATE__FAILED);
+}
+
 int
 health_run_init(struct health_run *run, const Health__SystemFacts *facts)
 {
@@ -28,7 +39,7 @@ health_run_init(struct health_run *run, const Health__SystemFacts *facts)
 		if (host->role != HEALTH__HOST__ROLE__MEMBER)
 			health_note_error(run, vec_push(&run->replicas, host));
 		/* A deposed leader may not have noticed yet. */
-		if (health_replica_runs(host) && host->facts->database->is_leader &&
+		if (claims_to_lead(host) &&
 		    (run->leader == NULL || data_version(host) > data_version(run->leader)))
 			run->leader = host;
 	}

@@ -442,6 +442,40 @@ corrupt_memory() {
 	dmg system set-prop "$(field SELF_HEAL_DISABLED fix | cut -d "'" -f 2)"
 	apply_fix SELF_HEAL_DISABLED
 	healthy
+
+	dmg pool create --scm-size 32M -P self_heal:none tank
+	wait_until 20 shows_only SELF_HEAL_DISABLED
+	[ "$(field SELF_HEAL_DISABLED pool)" = tank ]
+	dmg pool set-prop tank self_heal:exclude # the embedded engine has no rebuild
+	wait_until 20 healthy
+}
+
+@test "a wrong system name in the client's configuration is named" {
+	new_host
+	start_server --auto-format
+	wait_until 20 healthy
+	sed -i '/^name:/d' "$H/conf/control.yml"
+	echo 'name: stale' >>"$H/conf/control.yml"
+	names_it() { shows SERVER_UNREACHABLE && [[ $(field SERVER_UNREACHABLE summary) == *'stale != '* ]]; }
+	wait_until 20 names_it
+	[[ $(field SERVER_UNREACHABLE fix) == 'set name in daos_control.yml'* ]]
+	[[ $(field SYSTEM_UNREACHABLE fix) == 'set name in daos_control.yml'* ]]
+}
+
+@test "an idle replica on a failed file system does not count for a stop" {
+	new_hosts 3 3
+	truncate -s 150M "$H/disk"
+	mkfs.ext4 -q -E nodiscard "$H/disk" || skip "needs mkfs.ext4"
+	mount -o loop,errors=remount-ro "$H/disk" "$H/3/scm0" || skip "needs a loop device"
+	MOUNTED=$H/3/scm0
+	each_host start_server --auto-format
+	wait_until 30 all_joined 3
+	wait_until 30 healthy
+
+	mount -o remount,abort "$MOUNTED"
+	is_down() { shows REPLICA_DOWN && [ "$(field REPLICA_DOWN hosts)" = "$NET.3:$PORT" ]; }
+	wait_until 20 is_down
+	wait_until 20 refuses "$NET.2" STOP_MS_QUORUM
 }
 
 media_errors_are() { [ "$(dmg_json system events --id device_media_error | jq -r '[.response.events[].ranks] | join(" ")')" = "$1" ]; }

@@ -208,6 +208,7 @@ new_health(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .host      = o->host,
 	    .client    = o->client,
 	    .tls       = o->tls,
+	    .storage   = o->storage,
 	    .harness   = srv_engines_harness(m->engines),
 	    .database  = m->database,
 	    .discovery = m->discovery,

@@ -15,12 +15,14 @@ struct srv_discovery;
 struct srv_health;
 struct srv_host;
 struct srv_pools;
+struct stor_host;
 
 /* All borrowed. */
 struct srv_health_deps {
 	const struct srv_host    *host;
 	struct ctl_client        *client;
 	struct sec_tls           *tls; /* NULL: plaintext */
+	const struct stor_host   *storage;
 	struct har_harness       *harness;
 	struct srv_db            *database;
 	struct srv_discovery     *discovery;

@@ -242,6 +242,8 @@ struct srv_pool_dirs {
 	Health__EnginePools  engines[HAR_INSTANCES_MAX];
 	char                *mounts[HAR_INSTANCES_MAX];   /* NULL: the engine is not ready */
 	int                  failures[HAR_INSTANCES_MAX]; /* of fs_check_failed() */
+	char                *raft_dir;                    /* NULL: no database runs */
+	int                  raft_failure;
 };
 
 /*

@@ -52,6 +52,8 @@ struct srv_local_round {
 /* The message and what it points to. */
 struct host_message {
 	Health__HostFacts    facts;
+	Health__Database     failed_database;
+	char                 database_cause[128];
 	Health__DatabaseCopy copy;
 	const char          *silent_replicas[PEERS_MAX];
 	char                 generation[SYS_GENERATION_TEXT_SIZE];
@@ -196,6 +198,21 @@ add_storage_errors(const struct srv_pool_dirs *dirs, struct host_message *m)
 	}
 }
 
+/* An idle replica keeps running on a failed file system, but it can store no vote and no change. */
+static void
+add_database_failure(const struct srv_pool_dirs *dirs, struct host_message *m)
+{
+	if (dirs->raft_failure == 0 || m->facts.database->state != HEALTH__DATABASE__STATE__RUNNING)
+		return;
+	(void)snprintf(m->database_cause, sizeof(m->database_cause),
+		       "the file system of control_raft has failed: %s",
+		       strerror(-dirs->raft_failure));
+	m->failed_database       = *m->facts.database;
+	m->failed_database.state = HEALTH__DATABASE__STATE__FAILED;
+	m->failed_database.cause = m->database_cause;
+	m->facts.database        = &m->failed_database;
+}
+
 static const char *
 recent_crash(const struct srv_health *s)
 {
@@ -254,6 +271,7 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 		m.facts.engine_pools   = round->pools->list;
 		m.facts.n_engine_pools = round->pools->n;
 		add_storage_errors(round->pools, &m);
+		add_database_failure(round->pools, &m);
 	}
 	m.facts.system_id             = srv_discovery_host_id(s->deps.discovery);
 	m.facts.configured_replicas   = s->deps.host->net.configured.v;

@@ -1,7 +1,7 @@
 /*
  * Lists the pools of this host's engines. Both engines keep a directory named by the pool's UUID
  * below the SCM mount. No dRPC gives that list: SmdPools knows only pools with NVMe space.
- * The same job finds mounts whose file system has failed.
+ * The same job finds failed file systems, of the mounts and of the system database.
  */
 #include <dirent.h>
 #include <string.h>
@@ -9,6 +9,7 @@
 #include "common/fs.h"
 #include "common/str.h"
 #include "server/health/health_private.h"
+#include "storage/storage.h"
 
 #define POOLS_MAX 16384 /* an engine with more is not reported */
 
@@ -52,6 +53,8 @@ list_mounts(void *arg)
 {
 	struct srv_pool_dirs *dirs = arg;
 
+	if (dirs->raft_dir != NULL)
+		dirs->raft_failure = fs_check_failed(dirs->raft_dir);
 	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++) {
 		if (dirs->mounts[i] == NULL)
 			continue;
@@ -78,6 +81,8 @@ srv_pool_dirs_list(struct srv_health *s)
 	if (dirs == NULL)
 		return false;
 	dirs->owner = s;
+	if (srv_health_db(s) != NULL)
+		dirs->raft_dir = strdup(stor_raft_dir(s->deps.storage));
 	for (unsigned i = 0; i < har_harness_count(s->deps.harness); i++) {
 		const struct har_instance *engine = har_harness_get(s->deps.harness, i);
 		const struct cfg_tier     *scm    = cfg_engine_scm(&s->deps.host->cfg->engines[i]);
@@ -100,9 +105,12 @@ srv_pool_dirs_list(struct srv_health *s)
 void
 srv_pool_dirs_free(struct srv_pool_dirs *dirs)
 {
-	for (size_t i = 0; dirs != NULL && i < HAR_INSTANCES_MAX; i++) {
+	if (dirs == NULL)
+		return;
+	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++) {
 		free(dirs->mounts[i]);
 		free(dirs->engines[i].uuids.data);
 	}
+	free(dirs->raft_dir);
 	free(dirs);
 }

@@ -317,12 +317,34 @@ the_duration_and_the_size_are_limited(void **state)
 	assert_int_equal(health_mutes_change(&none, &req, NOW_MS, &list, NULL), -E2BIG);
 }
 
+static void
+a_replica_on_a_failed_file_system_does_not_count(void **state)
+{
+	Health__EngineError error = HEALTH__ENGINE_ERROR__INIT, *list = &error;
+
+	s.facts.n_pools                  = 0;
+	s.host_facts[0].storage_errors   = &list;
+	s.host_facts[0].n_storage_errors = 1;
+	assert_string_equal(describe(), "ERROR STORAGE_FAILED"); /* with control_metadata */
+	s.databases[0].state = HEALTH__DATABASE__STATE__FAILED;  /* and it still leads */
+	assert_string_equal(describe(), "ERROR STORAGE_FAILED REPLICA_DOWN<STORAGE_FAILED");
+	for (unsigned i = 0; i < 3; i++) {
+		bool stop[HOSTS] = {0};
+
+		stop[i] = true;
+		health_report_fini(&report);
+		assert_int_equal(health_ok_to_stop(&s.facts, stop, &report), 0);
+		assert_int_equal(report.status, i == 0 ? HEALTH_OK : HEALTH_ERROR);
+	}
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+	    CASE(a_replica_on_a_failed_file_system_does_not_count),
 	    CASE(a_dead_host_is_the_cause_of_all_that_follows),
 	    CASE(a_problem_elsewhere_is_no_effect),
 	    CASE(the_same_problem_of_many_pools_is_linked_and_kept),
