@@ -5,7 +5,9 @@
 #include "agent/fabric_scan_private.h"
 
 #include <net/if.h>
+#include <netinet/in.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/ioctl.h>
 
 #include "agent/client_log_private.h"
@@ -35,6 +37,18 @@ struct agent_fabric {
 	struct agent_waiters waiters;
 };
 
+/* Every interface that is up has a link-local address, also the bond below a VLAN. */
+static bool
+is_routable_ipv6(const struct sockaddr *address)
+{
+	struct sockaddr_in6 in6;
+
+	if (address == NULL || address->sa_family != AF_INET6)
+		return false;
+	memcpy(&in6, address, sizeof(in6));
+	return !IN6_IS_ADDR_LINKLOCAL(&in6.sin6_addr);
+}
+
 static bool
 has_ipv6_address(const char *name)
 {
@@ -44,8 +58,7 @@ has_ipv6_address(const char *name)
 	if (getifaddrs(&list) != 0)
 		return false;
 	for (const struct ifaddrs *a = list; a != NULL && !found; a = a->ifa_next)
-		found = a->ifa_addr != NULL && a->ifa_addr->sa_family == AF_INET6 &&
-			str_eq(a->ifa_name, name);
+		found = is_routable_ipv6(a->ifa_addr) && str_eq(a->ifa_name, name);
 	freeifaddrs(list);
 	return found;
 }
