@@ -305,9 +305,14 @@ rank_set_array(const struct rank_set *set, uint32_t **ret, size_t *ret_n)
 	return 0;
 }
 
+/* The ranges of a text, in its order. */
+struct items {
+	VEC(struct rank_range) list;
+};
+
 /* One item, `3` or `3-7`, of n bytes. */
 static int
-parse_item(const char *item, size_t n, struct rank_set *set, struct fault *f)
+parse_item(const char *item, size_t n, struct items *items, struct fault *f)
 {
 	struct rank_range r = {0};
 	uint64_t          lo, hi;
@@ -338,23 +343,44 @@ parse_item(const char *item, size_t n, struct rank_set *set, struct fault *f)
 	if (hi - lo >= RANK_SET_MAX_RANGE)
 		return fault_plain(f, -ERANGE, "range of ranks \"%.*s\" is longer than %d", (int)n,
 				   item, RANK_SET_MAX_RANGE);
-	if (set->n >= TEXT_MAX_RANGES)
-		return fault_plain(f, -ERANGE, "a rank list may have at most %d separate ranges",
-				   TEXT_MAX_RANGES);
 	r.lo    = (uint32_t)lo;
 	r.hi    = (uint32_t)hi;
 	r.width = (uint8_t)strlen(text);
-	return add_range(set, r);
+	return vec_push(&items->list, r);
+}
+
+static int
+compare_ranges(const void *a, const void *b)
+{
+	const struct rank_range *x = a, *y = b;
+
+	return x->lo != y->lo ? (x->lo > y->lo) - (x->lo < y->lo) : x->width - y->width;
+}
+
+/* In ascending order, no insertion moves the ranges behind it. */
+static int
+add_items(struct items *items, struct rank_set *set, struct fault *f)
+{
+	if (items->list.n > 1)
+		qsort(items->list.v, items->list.n, sizeof(*items->list.v), compare_ranges);
+	vec_foreach (&items->list, range) {
+		if (set->n >= TEXT_MAX_RANGES)
+			return fault_plain(f, -ERANGE, "a rank list may have at most %d separate ranges",
+					   TEXT_MAX_RANGES);
+		if (add_range(set, *range) < 0)
+			return -ENOMEM;
+	}
+	return 0;
 }
 
 /* Items of one pair of brackets, up to ']' or the end. */
 static int
-parse_items(const char *s, size_t n, struct rank_set *set, struct fault *f)
+parse_items(const char *s, size_t n, struct items *items, struct fault *f)
 {
 	for (;;) {
 		const char *comma = memchr(s, ',', n);
 		size_t      len   = comma != NULL ? (size_t)(comma - s) : n;
-		int         r     = parse_item(s, len, set, f);
+		int         r     = parse_item(s, len, items, f);
 
 		if (r < 0 || comma == NULL)
 			return r;
@@ -379,6 +405,7 @@ int
 rank_set_parse(struct rank_set *set, const char *text, struct fault *f)
 {
 	struct rank_set parsed = RANK_SET_INIT;
+	struct items    items  = {0};
 	size_t          n      = strlen(text);
 	int             r      = check_characters(text, f);
 
@@ -393,13 +420,16 @@ rank_set_parse(struct rank_set *set, const char *text, struct fault *f)
 		const char *end = memmem(text, n, "],[", 3);
 		size_t      len = end != NULL ? (size_t)(end - text) : n;
 
-		r = parse_items(text, len, &parsed, f);
+		r = parse_items(text, len, &items, f);
 		len += end != NULL ? 3 : 0;
 		if (r == 0 && end != NULL && len == n)
 			r = fault_plain(f, -EINVAL, "ranks end with an open bracket");
 		text += len;
 		n -= len;
 	}
+	if (r == 0)
+		r = add_items(&items, &parsed, f);
+	vec_fini(&items.list);
 	if (r == 0 && rank_set_count(&parsed) > TEXT_MAX_RANKS)
 		r = fault_plain(f, -ERANGE, "a rank list may name at most %d ranks", TEXT_MAX_RANKS);
 	if (r < 0) {
