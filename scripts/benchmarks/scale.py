@@ -15,7 +15,7 @@ from .table import Floor
 HOSTS = 10000
 POOLS = 2000
 ATTRIBUTES = 200000
-RESERVATIONS = 8192
+RESERVATIONS = 2048
 EC = "ec:P-256"
 ELECTION = Floor("election timeout", 1)
 # These change what the others would find, so they come last, in this order.

@@ -10,7 +10,8 @@
 #define DURATION_MAX_S (366 * 86400ULL)
 #define NAMES_MAX      1024
 /* Packed. The leader decodes all reservations every second; a request must fit in one log entry. */
-#define TABLE_MAX_BYTES   (2 * MIB)
+#define TABLE_MAX_HOSTS   2048
+#define TABLE_MAX_BYTES   (512 * KIB)
 #define REQUEST_MAX_BYTES (192 * KIB)
 
 static const uint64_t default_duration_s[] = {
@@ -28,6 +29,7 @@ struct change {
 	VEC(Admin__Reservation *) put;
 	VEC(const char *) drop;
 	size_t       put_bytes, table_bytes; /* of Reserve: the request, and the table after it */
+	size_t       n_added;
 	uint64_t     last_incarnation;
 	struct fault fault;
 };
@@ -215,12 +217,14 @@ check_size(struct change *c, const Admin__Reservation *msg, const struct sys_res
 				   "fewer hosts",
 				   REQUEST_MAX_BYTES / KIB);
 	/* A renewal may change the phase and the texts of a full table. */
-	if ((old == NULL || bytes > before + 2 * (size_t)TEXT_MAX) &&
-	    c->table_bytes > TABLE_MAX_BYTES)
-		return fault_plain(&c->fault, -E2BIG,
-				   "all reservations would take more than %llu MiB; end some with "
-				   "dmg system maintenance exit",
-				   TABLE_MAX_BYTES / MIB);
+	if ((old == NULL && c->table.list.n + ++c->n_added > TABLE_MAX_HOSTS) ||
+	    ((old == NULL || bytes > before + 2 * (size_t)TEXT_MAX) &&
+	     c->table_bytes > TABLE_MAX_BYTES))
+		return fault_plain(
+		    &c->fault, -E2BIG,
+		    "all reservations would exceed %d hosts or %llu KiB; end some with "
+		    "dmg system maintenance exit",
+		    TABLE_MAX_HOSTS, TABLE_MAX_BYTES / KIB);
 	return 0;
 }
 

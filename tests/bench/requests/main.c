@@ -33,7 +33,7 @@ static const char usage[] =
     "       largest IP PORT PROBE send METHOD     lines: request, size, milliseconds, outcome\n"
     "       largest IP PORT PROBE pools N         creates pool0 to poolN-1\n"
     "       largest IP PORT PROBE attributes N    sets N attributes, at most 200000\n"
-    "       largest IP PORT PROBE reservations N  reserves N hosts, at most 8192\n"
+    "       largest IP PORT PROBE reservations N  reserves N hosts, at most 2048\n"
     "LARGEST_CERTS names a directory of scripts/make-certificates; without it there is no TLS.\n"
     "The requests destroy the system, and it looks up the names in them. So this runs only in a\n"
     "network namespace that has nothing but the loopback interface.\n";

@@ -18,7 +18,7 @@
 #define ATTRIBUTES  200000 /* as many as fit into the database, with keys of three letters */
 #define RANKS       20000  /* of the system; some handlers refuse a list with others */
 #define HOSTS       9750
-#define RESERVED    8192
+#define RESERVED    2048
 
 /* Fields whose cost depends on their content. `most`: a limit of the handler. */
 static const struct variant {
