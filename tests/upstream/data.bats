@@ -46,7 +46,7 @@ bats_require_minimum_version 1.5.0
 	dmg pool drain single --ranks "$drained"
 	dmg pool exclude mirrored --ranks "$failed"
 	wait_until 60 grep -qs 'Rebuild \[started\]' "$H"/?/log/server.out
-	dmg pool reintegrate mirrored --ranks "$failed"
+	wait_until 120 dmg pool reintegrate mirrored --ranks "$failed" # the engine can answer DER_BUSY
 	settles CONTAINERS_UNCHECKED
 	is_rebuilt single 1
 	is_intact single/box

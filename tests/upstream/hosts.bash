@@ -24,6 +24,7 @@ new_site() {
 		on $i config_set 's/class: dir/class: ram\n    scm_size: 4/; s/^  log_mask.*/&\n  env_pass_through: [LD_LIBRARY_PATH]/'
 		on $i config_set "s/^  log_mask.*/&\n  env_vars: [DAOS_TARGET_OVERSUBSCRIBE=1, DAOS_MD_CAP=128, DAOS_SCHED_RELAX_INTVL=4, ${SMALL_BUFFERS// /, }]/"
 		on $i config_line 'disable_vmd: true'
+		on $i config_set "s/fabric_iface_port:.*/fabric_iface_port: 31${i}00/" # upstream's engine also takes the next ports
 		on $i config_set "s/^provider:.*/provider: ${UPSTREAM_PROVIDER:-ofi+tcp;ofi_rxm}/" # upstream's ofi+tcp needs libfabric 1.18
 	done
 	write_control "$addresses"
