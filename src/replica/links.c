@@ -6,8 +6,9 @@
  * being made when the transport closes is answered to libraft at once and its descriptor closed
  * when it arrives.
  *
- * libraft waits a second after a failed dial, but not after a link has ended. A replica that awaits
- * a format closes each link at once, and would cost both sides a TLS handshake at every heartbeat.
+ * libraft dials again at the next heartbeat, so one lost link or failed dial causes no election.
+ * A replica that awaits a format closes each link at once, and a revoked one fails each handshake.
+ * That would cost both sides a TLS handshake at every heartbeat, so repeated dials are slowed down.
  */
 #include <string.h>
 
@@ -15,19 +16,18 @@
 
 #include "replica/replica_private.h"
 
-#define PEERS_MAX        32
-#define SHORT_LINK_MS    3000
-#define FREE_SHORT_LINKS 20 /* replicas that are formatted together find each other without a pause */
-#define REDIAL_MS        1000
+#define PEERS_MAX  32
+#define REPEAT_MS  3000 /* a dial so soon after the last one is a repetition */
+#define FREE_DIALS 20   /* replicas that are formatted together find each other without a pause */
+#define REDIAL_MS  1000
 
 struct peer {
 	raft_id  id;
-	uint64_t linked_ms;   /* when the last link was made */
-	unsigned short_links; /* in a row */
+	uint64_t dialled_ms; /* the last time */
+	unsigned dials;      /* in a row */
 };
 
 struct connecting {
-	raft_id                 id;
 	struct rep_links       *ls;
 	struct raft_uv_connect *req; /* NULL: libraft no longer waits for it */
 	raft_uv_connect_cb      cb;
@@ -94,7 +94,7 @@ forget(struct connecting *c)
 	free_when_unused(ls);
 }
 
-/* An unknown peer replaces the one that has had no new link for longest. */
+/* An unknown peer replaces the one that has not been dialled for longest. */
 static struct peer *
 find_peer(struct rep_links *ls, raft_id id)
 {
@@ -103,18 +103,22 @@ find_peer(struct rep_links *ls, raft_id id)
 	for (struct peer *p = ls->peers; p < ls->peers + PEERS_MAX; p++) {
 		if (p->id == id)
 			return p;
-		if (p->linked_ms < oldest->linked_ms)
+		if (p->dialled_ms < oldest->dialled_ms)
 			oldest = p;
 	}
 	*oldest = (struct peer){.id = id};
 	return oldest;
 }
 
-static void
-count_link(struct peer *p, uint64_t now_ms)
+/* Counts the dial if it is allowed. */
+static bool
+may_dial(struct peer *p, uint64_t now_ms)
 {
-	p->short_links = now_ms - p->linked_ms < SHORT_LINK_MS ? p->short_links + 1 : 1;
-	p->linked_ms   = now_ms;
+	if (p->dials >= FREE_DIALS && now_ms - p->dialled_ms < REDIAL_MS)
+		return false;
+	p->dials      = now_ms - p->dialled_ms < REPEAT_MS ? p->dials + 1 : 1;
+	p->dialled_ms = now_ms;
+	return true;
 }
 
 static void
@@ -129,8 +133,6 @@ connected(int err, int fd, void *arg)
 		(void)close(fd); /* nobody wants it any more */
 	else if (err == 0)
 		stream = new_stream_take(c->ls, fd);
-	if (stream != NULL)
-		count_link(find_peer(c->ls, c->id), uv_now(c->ls->uv));
 	forget(c);
 	if (req != NULL)
 		cb(req, stream, stream != NULL ? 0 : RAFT_NOCONNECTION);
@@ -158,18 +160,15 @@ static int
 links_connect(struct raft_uv_transport *t, struct raft_uv_connect *req, raft_id id,
 	      const char *address, raft_uv_connect_cb cb)
 {
-	struct rep_links  *ls   = t->impl;
-	const struct peer *peer = find_peer(ls, id);
+	struct rep_links  *ls = t->impl;
 	struct connecting *c;
 
-	if (ls->transport == NULL)
-		return RAFT_NOCONNECTION;
-	if (peer->short_links >= FREE_SHORT_LINKS && uv_now(ls->uv) - peer->linked_ms < REDIAL_MS)
+	if (ls->transport == NULL || !may_dial(find_peer(ls, id), uv_now(ls->uv)))
 		return RAFT_NOCONNECTION;
 	c = calloc(1, sizeof(*c));
 	if (c == NULL)
 		return RAFT_NOMEM;
-	*c = (struct connecting){.id = id, .ls = ls, .req = req, .cb = cb, .next = ls->connecting};
+	*c = (struct connecting){.ls = ls, .req = req, .cb = cb, .next = ls->connecting};
 	ls->connecting = c;
 	if (ls->transport->connect(ls->transport->arg, id, address, connected, c) < 0) {
 		forget(c);

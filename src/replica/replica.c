@@ -30,7 +30,6 @@
 #define DEFAULT_THRESHOLD    1024
 #define DEFAULT_TRAILING     1024
 #define DISK_RETRY_MS        1000 /* long enough to notice a failed write before it is repeated */
-#define CONNECT_RETRY_MS     250
 
 uint64_t
 rep_clock_ms(void)
@@ -111,6 +110,12 @@ unsigned
 rep_election_ms(const struct rep_node *n)
 {
 	return n->opts.election_ms != 0 ? n->opts.election_ms : DEFAULT_ELECTION_MS;
+}
+
+static unsigned
+heartbeat_ms(const struct rep_node *n)
+{
+	return n->opts.heartbeat_ms != 0 ? n->opts.heartbeat_ms : DEFAULT_HEARTBEAT_MS;
 }
 
 /*
@@ -513,6 +518,7 @@ open_files(struct rep_node *n, struct fault *f)
 	raft_uv_set_auto_recovery(&n->rio.io, false);
 	raft_uv_set_segment_size(&n->rio.io, REP_SEGMENT_BYTES);
 	raft_uv_set_disk_retry(&n->rio.io, DISK_RETRY_MS);
+	raft_uv_set_connect_retry_delay(&n->rio.io, heartbeat_ms(n));
 	return 0;
 }
 
@@ -558,8 +564,7 @@ init_raft(struct rep_node *n, struct fault *f)
 	}
 	seed(n);
 	raft_set_election_timeout(&n->raft, rep_election_ms(n));
-	raft_set_heartbeat_timeout(&n->raft, n->opts.heartbeat_ms != 0 ? n->opts.heartbeat_ms
-								       : DEFAULT_HEARTBEAT_MS);
+	raft_set_heartbeat_timeout(&n->raft, heartbeat_ms(n));
 	raft_set_snapshot_threshold(&n->raft, n->opts.snapshot_threshold != 0
 						  ? n->opts.snapshot_threshold
 						  : DEFAULT_THRESHOLD);

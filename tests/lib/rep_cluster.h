@@ -9,6 +9,7 @@
 
 #include "common/fs.h"
 #include "common/vec.h"
+#include "idle_clock.h"
 #include "rep_fixture.h"
 
 #define N_NODES 3
@@ -23,6 +24,7 @@ struct cluster {
 	struct loop         *l;
 	struct rep_test_node nodes[N_NODES];
 	bool                 cut[N_NODES]; /* nobody reaches it, it reaches nobody */
+	unsigned             refusals;     /* of the next dials */
 	char                 tmp[64];
 	VEC(struct cluster_link) links;
 };
@@ -50,7 +52,9 @@ finish_dial(void *arg)
 	int             fds[2];
 
 	free(arg);
-	if (d.to == N_NODES || c->nodes[d.to].n == NULL || c->cut[d.to] || c->cut[d.from]) {
+	if (d.to == N_NODES || c->nodes[d.to].n == NULL || c->cut[d.to] || c->cut[d.from] ||
+	    c->refusals > 0) {
+		c->refusals -= c->refusals > 0;
 		d.cb(-ECONNREFUSED, -EBADF, d.cb_arg);
 		return;
 	}

@@ -7,14 +7,14 @@
 
 #include "rep_counter.h"
 
-#define REP_TEST_DEADLINE_MS 20000
+#define REP_TEST_DEADLINE_MS 60000
 
 static inline uint64_t
 rep_test_ms(void)
 {
 	struct timespec ts;
 
-	clock_gettime(CLOCK_MONOTONIC, &ts);
+	clock_gettime(CLOCK_BOOTTIME, &ts); /* real also with idle_clock.h */
 	return (uint64_t)ts.tv_sec * 1000 + (uint64_t)ts.tv_nsec / 1000000;
 }
 

@@ -56,7 +56,6 @@ use_agent() {
 	value_is_intact
 }
 new_value
-elections=$(dmg system events --id leader_elected)
 block replace-a-stolen-key
 value_is_intact
 use_agent /var/lib/daos-ca/agent2
@@ -74,7 +73,6 @@ block replace-the-ca 3
 all_serve /var/lib/daos-ca2/server.crt
 is_refused() { [[ $(as alice storage scan 2>&1) == *"refuses this program's certificate"* ]]; }
 eventually is_refused
-[ "$(dmg system events --id leader_elected)" = "$elections" ]
 
 block use-a-company-ca
 openssl x509 -req -in server.csr -copy_extensions copy -days 90 -out /etc/daos/certs/server.crt \

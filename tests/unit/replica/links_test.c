@@ -177,6 +177,24 @@ without_quorum_the_leader_steps_down(void **state)
 	assert_false(rep_node_is_leader(c->nodes[0].n));
 }
 
+/* As when certificates are reloaded: links close, and so do the handshakes that have begun. */
+static void
+a_failed_dial_causes_no_election(void **state)
+{
+	struct cluster *c = *state;
+	raft_term       term;
+
+	add_others(c);
+	apply_n(c, &c->nodes[0], 1);
+	term = c->nodes[0].n->raft.current_term;
+	cut_off(c, 0);
+	c->cut[0]   = false;
+	c->refusals = 4;
+	apply_n(c, &c->nodes[0], 3);
+	run_until(c->l, c->refusals == 0 && c->nodes[1].c.n == 4 && c->nodes[2].c.n == 4);
+	assert_int_equal(c->nodes[0].n->raft.current_term, term);
+}
+
 static void
 strangers_are_not_let_in(void **state)
 {
@@ -459,6 +477,7 @@ main(void)
 	    CASE(leader_closes_and_another_takes_over),
 	    CASE(a_leader_that_failed_leaves_the_group),
 	    CASE(without_quorum_the_leader_steps_down),
+	    cmocka_unit_test_setup_teardown(a_failed_dial_causes_no_election, setup, teardown),
 	    CASE(strangers_are_not_let_in),
 	    CASE(removed_replica_is_out),
 	    CASE(a_group_is_not_made_too_small),

@@ -47,6 +47,7 @@ a_snapshot_arrives_while_the_own_one_is_stored(void **state)
 	apply_n(c, x, 70);
 	run_until(c->l, held.req != NULL);
 	cut_off(c, 1);
+	run_until(c->l, !rep_answers(x->n, rep_id(slow->address)));
 	apply_n(c, x, 150);
 	c->cut[1] = false;
 	/* The leader reads it again only after the first has arrived. */
