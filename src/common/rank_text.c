@@ -4,6 +4,7 @@
 #include <ctype.h>
 
 #include "common/str.h"
+#include "common/vec.h"
 
 static bool
 read_rank(const char **p, uint32_t *ret)
@@ -18,26 +19,35 @@ read_rank(const char **p, uint32_t *ret)
 	return value <= RANK_MAX;
 }
 
+static bool
+read_range(const char **p, struct rank_range *ret)
+{
+	if (!read_rank(p, &ret->lo))
+		return false;
+	ret->hi = ret->lo;
+	if (**p == '-') {
+		(*p)++;
+		if (!read_rank(p, &ret->hi))
+			return false;
+	}
+	*p += **p == ',';
+	return ret->lo <= ret->hi;
+}
+
 bool
 rank_text_read(const char *text, struct rank_set *set)
 {
-	while (*text != '\0') {
-		uint32_t lo;
-		uint32_t hi;
+	VEC(struct rank_range) ranges = {0};
+	bool whole                    = true;
 
-		if (!read_rank(&text, &lo))
-			return false;
-		hi = lo;
-		if (*text == '-') {
-			text++;
-			if (!read_rank(&text, &hi))
-				return false;
-		}
-		if (rank_set_add_range(set, lo, hi) < 0)
-			return false;
-		text += *text == ',';
+	while (whole && *text != '\0') {
+		struct rank_range range = {0};
+
+		whole = read_range(&text, &range) && vec_push(&ranges, range) == 0;
 	}
-	return true;
+	whole &= rank_set_add_ranges(set, ranges.v, ranges.n) == 0;
+	vec_fini(&ranges);
+	return whole;
 }
 
 bool

@@ -183,6 +183,17 @@ rank_set_merge(struct rank_set *set, const struct rank_set *other)
 }
 
 int
+rank_set_intersect(const struct rank_set *a, const struct rank_set *b, struct rank_set *out)
+{
+	int r = 0;
+
+	vec_foreach (b, x)
+		for (size_t i = lower_bound(a, x->lo); r == 0 && i < a->n && a->v[i].lo <= x->hi; i++)
+			r = rank_set_add_range(out, MAX(a->v[i].lo, x->lo), MIN(a->v[i].hi, x->hi));
+	return r;
+}
+
+int
 rank_set_del(struct rank_set *set, uint32_t rank)
 {
 	size_t            i = lower_bound(set, rank);
@@ -355,6 +366,30 @@ compare_ranges(const void *a, const void *b)
 	const struct rank_range *x = a, *y = b;
 
 	return x->lo != y->lo ? (x->lo > y->lo) - (x->lo < y->lo) : x->width - y->width;
+}
+
+int
+rank_set_add_ranges(struct rank_set *set, struct rank_range *ranges, size_t n)
+{
+	int r = 0;
+
+	if (n > 1)
+		qsort(ranges, n, sizeof(*ranges), compare_ranges);
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = rank_set_add_range(set, ranges[i].lo, ranges[i].hi);
+	return r;
+}
+
+int
+rank_set_add_array(struct rank_set *set, const uint32_t *ranks, size_t n)
+{
+	_cleanup_(freep) struct rank_range *ranges = calloc(n + 1, sizeof(*ranges));
+
+	if (ranges == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++)
+		ranges[i] = (struct rank_range){.lo = ranks[i], .hi = ranks[i]};
+	return rank_set_add_ranges(set, ranges, n);
 }
 
 /* In ascending order, no insertion moves the ranges behind it. */

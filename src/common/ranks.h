@@ -49,7 +49,12 @@ void rank_set_fini(struct rank_set *set);
 int  rank_set_copy(struct rank_set *dst, const struct rank_set *src);
 int  rank_set_add(struct rank_set *set, uint32_t rank);
 int  rank_set_add_range(struct rank_set *set, uint32_t lo, uint32_t hi);
+/* For long lists in any order, where single insertions take quadratic time. The first sorts its argument. */
+int  rank_set_add_ranges(struct rank_set *set, struct rank_range *ranges, size_t n);
+int  rank_set_add_array(struct rank_set *set, const uint32_t *ranks, size_t n);
 int  rank_set_merge(struct rank_set *set, const struct rank_set *other);
+/* Adds the ranks that both have to *out. */
+int rank_set_intersect(const struct rank_set *a, const struct rank_set *b, struct rank_set *out);
 /* Removing splits a range, which may need memory: 0 or -ENOMEM. Absent ranks are no error. */
 int    rank_set_del(struct rank_set *set, uint32_t rank);
 bool   rank_set_has(const struct rank_set *set, uint32_t rank);

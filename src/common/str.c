@@ -76,19 +76,22 @@ strbuf_pad(struct strbuf *b, char c, size_t n)
 void
 strbuf_vaddf(struct strbuf *b, const char *fmt, va_list ap)
 {
+	size_t  room = b->error == 0 ? b->cap - b->len : 0;
 	va_list again;
 	int	n;
 
 	va_copy(again, ap);
-	n = vsnprintf(NULL, 0, fmt, again);
+	n = vsnprintf(room > 0 ? b->s + b->len : NULL, room, fmt, again);
 	va_end(again);
-	if (n < 0) {
-		b->error = -EINVAL;
-		return;
+	if (n < 0 || (size_t)n >= room) {
+		if (room > 0)
+			b->s[b->len] = '\0';
+		if (n < 0)
+			b->error = -EINVAL;
+		if (!strbuf_grow(b, (size_t)n))
+			return;
+		(void)vsnprintf(b->s + b->len, (size_t)n + 1, fmt, ap);
 	}
-	if (!strbuf_grow(b, (size_t)n))
-		return;
-	(void)vsnprintf(b->s + b->len, (size_t)n + 1, fmt, ap);
 	b->len += (size_t)n;
 }
 

@@ -311,9 +311,8 @@ select_ranks(const struct sys_domain *root, const uint32_t *ranks, size_t n, str
 			return fault_plain(f, -ENOENT,
 					   "rank %" PRIu32 " not found in fault domain tree",
 					   ranks[i]);
-		r = rank_set_add(&sel->ranks, ranks[i]);
 	}
-	return r;
+	return r ?: rank_set_add_array(&sel->ranks, ranks, n);
 }
 
 static void

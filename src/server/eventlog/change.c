@@ -169,6 +169,7 @@ static bool
 take_field(struct srv_change *c, const ProtobufCMessage *m, const ProtobufCFieldDescriptor *f)
 {
 	const void *value = value_at(m, f, 0);
+	size_t      n     = 1;
 
 	if (value == NULL || f->type == PROTOBUF_C_TYPE_BYTES || str_eq(f->name, "sys") ||
 	    str_eq(f->name, "svc_ranks") || str_eq(f->name, "fault_domains") ||
@@ -184,8 +185,9 @@ take_field(struct srv_change *c, const ProtobufCMessage *m, const ProtobufCField
 		return false;
 	if (f->type == PROTOBUF_C_TYPE_STRING)
 		return rank_text_read(as_text(value), &c->ranks);
-	for (size_t i = 0; (value = value_at(m, f, i)) != NULL; i++)
-		(void)rank_set_add(&c->ranks, *(const uint32_t *)value); /* it may be no rank */
+	while (value_at(m, f, n) != NULL)
+		n++;
+	(void)rank_set_add_array(&c->ranks, value, n); /* some may be no ranks */
 	return true;
 }
 

@@ -10,6 +10,7 @@
 
 #include "common/fs.h"
 #include "common/log.h"
+#include "common/ranks.h"
 #include "common/str.h"
 #include "control/retry.h"
 #include "mgmt/mgmt.pb-c.h"
@@ -288,14 +289,17 @@ seems_to_run(const struct sys_member *m)
 	return m->state == SYS_MEMBER_JOINED || m->state == SYS_MEMBER_READY;
 }
 
-/* Whether the rank was skipped by the check, or reset in the first round. */
-static bool
-has_result(const struct erase_op *op, uint32_t rank)
+/* The ranks that the check has skipped, or the first round has reset. */
+static int
+ranks_with_result(const struct erase_op *op, struct rank_set *ret)
 {
+	_cleanup_(freep) uint32_t *ranks = calloc(op->results.list.n + 1, sizeof(*ranks));
+
+	if (ranks == NULL)
+		return -ENOMEM;
 	for (size_t i = 0; i < op->results.list.n; i++)
-		if (op->results.list.v[i].rank == rank)
-			return true;
-	return false;
+		ranks[i] = op->results.list.v[i].rank;
+	return rank_set_add_array(ret, ranks, op->results.list.n);
 }
 
 /* Ranks that seem to run come first: when their hosts refuse, the stopped ranks have lost nothing. */
@@ -304,6 +308,7 @@ reset_ranks(struct erase_op *op)
 {
 	struct sys_members                       ms = sys_db_members(srv_db_get(op->s->database));
 	_cleanup_(freep) struct ctl_rank_target *targets = calloc(ms.n + 1, sizeof(*targets));
+	_cleanup_(rank_set_fini) struct rank_set done    = RANK_SET_INIT;
 	uint64_t                                 now     = loop_now_ms(op->s->loop);
 	struct ctl_ranks_opts                    opts    = {
 				  .op          = CTL_RANKS_RESET_FORMAT,
@@ -313,7 +318,7 @@ reset_ranks(struct erase_op *op)
 				  .arg         = op,
         };
 
-	if (targets == NULL)
+	if (targets == NULL || ranks_with_result(op, &done) == -ENOMEM)
 		return -ENOMEM;
 	for (size_t i = 0; !op->all_ranks && i < ms.n; i++)
 		if (seems_to_run(ms.v[i]))
@@ -322,7 +327,7 @@ reset_ranks(struct erase_op *op)
 	op->all_ranks = opts.n_targets == 0;
 	/* What an erasure before this one has reset is not known to its host as a rank any more. */
 	for (size_t i = 0; op->all_ranks && i < ms.n; i++)
-		if (ms.v[i]->state != SYS_MEMBER_AWAIT_FORMAT && !has_result(op, ms.v[i]->rank))
+		if (ms.v[i]->state != SYS_MEMBER_AWAIT_FORMAT && !rank_set_has(&done, ms.v[i]->rank))
 			targets[opts.n_targets++] =
 			    (struct ctl_rank_target){ms.v[i]->rank, ms.v[i]->addr};
 	if (opts.n_targets == 0)

@@ -291,12 +291,12 @@ take_named(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f)
 	struct rank_set wanted = RANK_SET_INIT, invalid = RANK_SET_INIT;
 	uint32_t       *list = NULL;
 	size_t          n;
-	int             r = 0;
+	int             r = rank_set_add_array(&wanted, req->ranks, req->n_ranks);
 
-	for (size_t i = 0; r == 0 && i < req->n_ranks; i++) {
-		r = rank_set_add(&wanted, req->ranks[i]);
-		if (r == 0 && !rank_set_has(up, req->ranks[i]))
-			r = rank_set_add(&invalid, req->ranks[i]);
+	rank_set_foreach(&wanted, rank)
+	{
+		if (r == 0 && !rank_set_has(up, (uint32_t)rank))
+			r = rank_set_add(&invalid, (uint32_t)rank);
 	}
 	if (r == 0 && !rank_set_empty(&invalid))
 		r = refuse_ranks(&invalid, f);

@@ -113,13 +113,8 @@ queried(const struct srv_walk_step *step, const struct rpc_status *failed,
 	r = rank_set_parse(&has, x->enabled ? resp->enabled_ranks : resp->disabled_ranks, NULL);
 	if (r == 0 && x->for_drain)
 		r = add_embedded_ranks(x, msg, &has);
-	if (r == 0) {
-		rank_set_foreach(&x->wanted, rank)
-		{
-			if (r == 0 && rank_set_has(&has, (uint32_t)rank))
-				r = rank_set_add(&hit, (uint32_t)rank);
-		}
-	}
+	if (r == 0)
+		r = rank_set_intersect(&x->wanted, &has, &hit);
 	if (r == 0)
 		r = count_pairs(x, &hit);
 	if (r == 0 && !rank_set_empty(&hit)) {
@@ -164,7 +159,7 @@ find_ranks(struct srv_pools *s, const uint32_t *ranks, size_t n, bool enabled, b
 	struct search       *x = calloc(1, sizeof(*x));
 	struct srv_walk_opts o = {.time_ms = time_ms, .each = queried, .done = done, .arg = x};
 	struct srv_walk     *w;
-	int                  r = 0;
+	int                  r;
 
 	if (x == NULL)
 		return -ENOMEM;
@@ -172,8 +167,7 @@ find_ranks(struct srv_pools *s, const uint32_t *ranks, size_t n, bool enabled, b
 	x->enabled   = enabled;
 	x->cb        = cb;
 	x->arg       = arg;
-	for (size_t i = 0; r == 0 && i < n; i++)
-		r = rank_set_add(&x->wanted, ranks[i]);
+	r = rank_set_add_array(&x->wanted, ranks, n);
 	w = srv_walk_new(s, &o);
 	if (w == NULL)
 		r = -ENOMEM;

@@ -103,11 +103,40 @@ test_walking_and_arrays(void **state)
 	rank_set_fini(&copy);
 }
 
+static void
+test_arrays_in_any_order_and_intersections(void **state)
+{
+	uint32_t seed = 1;
+
+	for (int round = 0; round < 50; round++) {
+		struct rank_set sets[3]     = {0};
+		bool            flags[3][N] = {{false}};
+		uint32_t        ranks[N];
+
+		for (int k = 0; k < 2; k++) {
+			for (size_t i = 0; i < N; i++) {
+				seed               = seed * 1664525U + 1013904223U;
+				ranks[i]           = (seed >> 8) % N;
+				flags[k][ranks[i]] = true;
+			}
+			assert_int_equal(rank_set_add_array(&sets[k], ranks, N), 0);
+		}
+		for (size_t i = 0; i < N; i++)
+			flags[2][i] = flags[0][i] && flags[1][i];
+		assert_int_equal(rank_set_intersect(&sets[0], &sets[1], &sets[2]), 0);
+		for (int k = 0; k < 3; k++) {
+			assert_same(&sets[k], flags[k]);
+			rank_set_fini(&sets[k]);
+		}
+	}
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_random_changes_agree_with_flags),
+	    cmocka_unit_test(test_arrays_in_any_order_and_intersections),
 	    cmocka_unit_test(test_limits),
 	    cmocka_unit_test(test_a_bad_text_leaves_the_set),
 	    cmocka_unit_test(test_walking_and_arrays),

@@ -24,6 +24,21 @@ test_buffer_grows_and_is_taken(void **state)
 }
 
 static void
+test_formatted_text_of_every_length_fits(void **state)
+{
+	for (int len = 1; len < 300; len++) {
+		struct strbuf b = STRBUF_INIT;
+
+		strbuf_add(&b, "x");
+		strbuf_addf(&b, "%0*d", len, 7);
+		assert_int_equal(b.len, len + 1);
+		assert_int_equal(strlen(b.s), b.len);
+		assert_int_equal(b.s[len], '7');
+		strbuf_fini(&b);
+	}
+}
+
+static void
 test_numbers_are_whole_strings(void **state)
 {
 	static const struct {
@@ -60,6 +75,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_buffer_grows_and_is_taken),
+	    cmocka_unit_test(test_formatted_text_of_every_length_fits),
 	    cmocka_unit_test(test_numbers_are_whole_strings),
 	    cmocka_unit_test(test_suggestion_is_near_or_absent),
 	};
