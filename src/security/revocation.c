@@ -42,8 +42,14 @@ sec_revocation_init(struct sec_revocation *e, const char *serial, const char *ke
 void
 sec_revocation_format(const struct sec_revocation *e, struct strbuf *out)
 {
-	strbuf_addf(out, "%" PRIu64 "\t%s\t%s\t%s\t%s\t%s", e->time_ms,
-		    e->undone ? "undone" : "revoked", e->serial, e->key_id, e->name, e->by);
+	const char *texts[] = {e->undone ? "undone" : "revoked", e->serial, e->key_id, e->name,
+			       e->by};
+
+	strbuf_addf(out, "%" PRIu64, e->time_ms);
+	for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
+		strbuf_add_char(out, '\t');
+		strbuf_add(out, texts[i]);
+	}
 }
 
 int
@@ -71,15 +77,25 @@ sec_revocation_parse(const char *line, size_t len, struct sec_revocation *ret)
 	return 0;
 }
 
+struct subject {
+	const char *serial, *key_id;
+};
+
 static int
-compare_subjects(const void *left, const void *right)
+compare_to_entry(const void *subject, const void *entry)
 {
-	const struct sec_revocation *a = left;
-	const struct sec_revocation *b = right;
+	const struct subject        *a = subject;
+	const struct sec_revocation *b = entry;
 
 	if (a->key_id[0] == '\0' && b->key_id[0] == '\0')
 		return strcmp(a->serial, b->serial);
 	return strcmp(a->key_id, b->key_id);
+}
+
+static int
+compare_subjects(const struct sec_revocation *a, const struct sec_revocation *b)
+{
+	return compare_to_entry(&(struct subject){a->serial, a->key_id}, b);
 }
 
 /* A total order, so that all hosts choose the same entry. At the same time a revocation wins. */
@@ -101,10 +117,31 @@ sec_revocations_fini(struct sec_revocations *l)
 	vec_fini(&l->entries);
 }
 
+int
+sec_revocations_copy(struct sec_revocations *empty, const struct sec_revocations *l)
+{
+	if (l->entries.n == 0)
+		return 0;
+	if (vec_reserve(&empty->entries, l->entries.n) < 0)
+		return -ENOMEM;
+	memcpy(empty->entries.v, l->entries.v, l->entries.n * sizeof(*l->entries.v));
+	empty->entries.n = l->entries.n;
+	return 0;
+}
+
 static int
 compare_latest_first(const void *a, const void *b)
 {
 	return compare_subjects(a, b) ?: compare_ages(b, a);
+}
+
+static bool
+is_sorted(const struct sec_revocations *l)
+{
+	for (size_t i = 1; i < l->entries.n; i++)
+		if (compare_subjects(&l->entries.v[i - 1], &l->entries.v[i]) >= 0)
+			return false;
+	return true;
 }
 
 void
@@ -113,7 +150,7 @@ sec_revocations_sort(struct sec_revocations *l)
 	struct sec_revocation *v = l->entries.v;
 	size_t                 n = 0;
 
-	if (l->entries.n == 0)
+	if (is_sorted(l))
 		return;
 	qsort(v, l->entries.n, sizeof(*v), compare_latest_first);
 	for (size_t i = 0; i < l->entries.n; i++)
@@ -125,13 +162,12 @@ sec_revocations_sort(struct sec_revocations *l)
 const struct sec_revocation *
 sec_revocations_find(const struct sec_revocations *l, const char *serial, const char *key_id)
 {
-	struct sec_revocation wanted;
+	struct subject wanted = {serial, key_id};
 
 	if (l->entries.n == 0)
 		return NULL;
-	(void)snprintf(wanted.serial, sizeof(wanted.serial), "%s", serial);
-	(void)snprintf(wanted.key_id, sizeof(wanted.key_id), "%s", key_id);
-	return bsearch(&wanted, l->entries.v, l->entries.n, sizeof(wanted), compare_subjects);
+	return bsearch(&wanted, l->entries.v, l->entries.n, sizeof(*l->entries.v),
+		       compare_to_entry);
 }
 
 static bool
@@ -185,18 +221,17 @@ sec_revocations_plan(const struct sec_revocations *l, const struct sec_revocatio
 		const struct sec_revocation *e   = &asked->entries.v[i];
 		const struct sec_revocation *old = sec_revocations_find(l, e->serial, e->key_id);
 
-		if (undo)
-			r = add_undo(old, e, now_ms, changes)
-				?: add_undo(sec_revocations_find(l, e->serial, ""), e, now_ms,
-					    changes);
-		else
-			r = add_revocation(old, *e, now_ms, changes);
+		r = undo ? add_undo(old, e, now_ms, changes)
+			 : add_revocation(old, *e, now_ms, changes);
+		if (r == 0 && undo && e->key_id[0] != '\0')
+			r = add_undo(sec_revocations_find(l, e->serial, ""), e, now_ms, changes);
 	}
 	/* A serial number also names the key that was revoked with that certificate. */
 	for (size_t i = 0; r == 0 && undo && i < l->entries.n; i++)
-		r = add_undo(&l->entries.v[i],
-			     sec_revocations_find(asked, l->entries.v[i].serial, ""), now_ms,
-			     changes);
+		if (l->entries.v[i].key_id[0] != '\0')
+			r = add_undo(&l->entries.v[i],
+				     sec_revocations_find(asked, l->entries.v[i].serial, ""),
+				     now_ms, changes);
 	sec_revocations_sort(changes);
 	return r;
 }

@@ -36,6 +36,7 @@ void sec_revocation_format(const struct sec_revocation *e, struct strbuf *out);
 int  sec_revocation_parse(const char *line, size_t len, struct sec_revocation *ret);
 
 void sec_revocations_fini(struct sec_revocations *l);
+int  sec_revocations_copy(struct sec_revocations *empty, const struct sec_revocations *l);
 /* Restores the order after entries were appended. Of two for one certificate the later stays. */
 void sec_revocations_sort(struct sec_revocations *l);
 /* The entry of a key, or of a serial number if key_id is empty; NULL if there is none. */

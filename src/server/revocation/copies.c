@@ -19,7 +19,7 @@
 struct save {
 	struct srv_revocation *s;
 	uint64_t               changes;
-	struct strbuf          text;
+	struct sec_revocations list;
 	const char            *paths[2]; /* the second may be NULL */
 	int                    errors[2];
 };
@@ -43,18 +43,22 @@ load(struct srv_revocation *s, const char *path)
 static void
 write_files(void *arg)
 {
-	struct save *w = arg;
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	struct save                         *w    = arg;
 
+	strbuf_add(&text, HEADER);
+	sec_revocations_format(&w->list, &text);
 	for (size_t i = 0; i < ARRAY_SIZE(w->paths); i++)
-		w->errors[i] = w->paths[i] != NULL
-				   ? fs_write_atomic(w->paths[i], w->text.s, w->text.len, FILE_MODE)
-				   : -ENOENT;
+		if (w->paths[i] != NULL)
+			w->errors[i] =
+			    strbuf_error(&text)
+				?: fs_write_atomic(w->paths[i], text.s, text.len, FILE_MODE);
 }
 
 static void
 save_free(struct save *w)
 {
-	strbuf_fini(&w->text);
+	sec_revocations_fini(&w->list);
 	free(w);
 }
 
@@ -85,9 +89,7 @@ save(struct srv_revocation *s)
 		w->changes  = s->changes;
 		w->paths[0] = c->state_path;
 		w->paths[1] = str_empty(c->storage.s) ? NULL : c->storage_path;
-		strbuf_add(&w->text, HEADER);
-		sec_revocations_format(&s->list, &w->text);
-		c->busy = strbuf_error(&w->text) == 0 &&
+		c->busy     = sec_revocations_copy(&w->list, &s->list) == 0 &&
 			  loop_work_submit(s->loop, write_files, files_written, w) == 0;
 		if (c->busy)
 			return;
