@@ -4,6 +4,7 @@
  * fields from their descriptors, so it needs no change for a new one.
  */
 #include <fcntl.h>
+#include <limits.h>
 #include <net/if.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -49,6 +50,7 @@ struct run {
 	_Atomic uint64_t                 *longest_ns;
 	struct loop_timer                *settle;
 	struct rpc_status                 status;
+	char                              folder[PATH_MAX];
 	uint32_t                          digest; /* of the reservations */
 	unsigned                          n_shapes;
 	bool                              failed;
@@ -151,6 +153,7 @@ build(struct run *run, struct shape s, size_t n)
 			     DEADLINE_MS, on_reservations, run, NULL) == 0)
 		loop_run(run->loop);
 	(void)snprintf(s.seen, sizeof(s.seen), "%08x", run->digest);
+	s.folder = run->folder;
 	return shape_build(&s, n);
 }
 
@@ -268,6 +271,7 @@ connect_to(struct run *run, const char *ip, uint32_t port, const char *probe)
 									     : SEC_COMPONENT_SERVER;
 	if (fd < 0)
 		return -errno;
+	(void)snprintf(run->folder, sizeof(run->folder), "%s.collected", probe);
 	run->longest_ns = mmap(NULL, sizeof(uint64_t), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
 	if (run->longest_ns == MAP_FAILED)
 		return -errno;

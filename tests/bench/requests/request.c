@@ -55,8 +55,7 @@ variant_of(const struct shape *s)
 	const ProtobufCFieldDescriptor *field = grown_field(s);
 	unsigned                        skip  = s->variant;
 
-	if (field == NULL ||
-	    (field->type != PROTOBUF_C_TYPE_STRING && field->type != PROTOBUF_C_TYPE_MESSAGE))
+	if (field == NULL || field->type == PROTOBUF_C_TYPE_BYTES)
 		return NULL;
 	for (size_t i = 0; i < ARRAY_SIZE(variants); i++)
 		if (str_eq(variants[i].field, field->name) && skip-- == 0)
@@ -138,6 +137,8 @@ sample_text(const struct shape *s, const char *name, size_t i, struct strbuf *ou
 		strbuf_add(out, "1");
 	else if (is_one_of(name, " addresses names host "))
 		strbuf_addf(out, "127.1.%zu.%zu:10001", i % RESERVED / 250, i % RESERVED % 250 + 1);
+	else if (str_eq(name, "TargetFolder") && s->folder != NULL)
+		strbuf_add(out, s->folder);
 	else if (str_eq(name, "seen"))
 		strbuf_add(out, s->seen);
 	else if (str_eq(name, "serial"))
@@ -160,6 +161,10 @@ sample_number(const struct shape *s, const ProtobufCFieldDescriptor *field, size
 		return s->flags;
 	if (str_eq(field->name, "rank") && str_eq(s->type->name, "mgmt.JoinReq"))
 		return DAOS_RANK_NIL;
+	if (field == grown_field(s) && is_variant(s, "ranks", "scattered"))
+		return 2 * (RANK_SET_MAX_RANGE - i) - 1;
+	if (field == grown_field(s) && is_variant(s, "ranks", "members")) /* the odd ones first */
+		return RANKS - 2 * (i % (RANKS / 2)) - (i < RANKS / 2);
 	if (str_eq(field->name, "tier_bytes"))
 		return i == 0 ? GIB : 0;
 	if (str_eq(field->name, "uid"))
@@ -168,6 +173,8 @@ sample_number(const struct shape *s, const ProtobufCFieldDescriptor *field, size
 		return UINT32_MAX;
 	if (str_eq(field->name, "duration_s"))
 		return 86400;
+	if (str_eq(field->name, "system_id") && str_eq(s->type->name, "admin.SystemInfo"))
+		return 1;
 	if (is_one_of(field->name, " id type number nctxs op_code incarnation "))
 		return 1;
 	return field->label == PROTOBUF_C_LABEL_REPEATED || str_eq(field->name, "rank") ? i + 1 : 0;
@@ -175,10 +182,12 @@ sample_number(const struct shape *s, const ProtobufCFieldDescriptor *field, size
 
 /* Entries of a list that does not grow. */
 static size_t
-sample_count(const ProtobufCFieldDescriptor *field)
+sample_count(const struct shape *s, const ProtobufCFieldDescriptor *field)
 {
 	if (str_eq(field->name, "tier_bytes"))
 		return 2;
+	if (str_eq(field->name, "replicas"))
+		return str_eq(s->type->name, "admin.SystemInfo");
 	return is_one_of(field->name, " properties entries addresses names mutes certificates ");
 }
 
@@ -312,7 +321,7 @@ put_message(struct strbuf *out, const ProtobufCMessageDescriptor *type, struct p
 		const ProtobufCFieldDescriptor *field   = &type->fields[k];
 		bool                            is_list = field->label == PROTOBUF_C_LABEL_REPEATED;
 		bool         grows = field == next && at.depth + 1 == at.shape->depth;
-		size_t       count = field == next || !is_list ? 1 : sample_count(field);
+		size_t       count = field == next || !is_list ? 1 : sample_count(at.shape, field);
 		struct place inner = at;
 
 		if ((field->flags & PROTOBUF_C_FIELD_FLAG_ONEOF) && field != next &&

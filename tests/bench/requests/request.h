@@ -17,6 +17,7 @@ struct shape {
 	uint32_t                          serial;  /* makes UUIDs and labels unique */
 	size_t                            first;   /* number of the first entry of the list */
 	char                              seen[9]; /* the digest of the reservations */
+	const char                       *folder;  /* where the server may write */
 };
 
 /* Calls fn for the plain request, and for each variant of each string and list at any depth. */
