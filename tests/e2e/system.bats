@@ -21,6 +21,9 @@ teardown() { end_host; }
 	dmg system set-attr owner:tom
 	run dmg system del-attr site
 	[ "$output" = "system del-attr succeeded" ]
+	run dmg system del-attr site,onwer
+	[ "$status" = 0 ]
+	[[ $output == *'not set, so not deleted: "onwer", "site"'* ]]
 	[ "$(dmg_json system get-attr | jq -c .response.attributes)" = '{"owner":"tom"}' ]
 	run dmg system get-attr site
 	[ "$status" = 1 ]

@@ -6,7 +6,10 @@
 #include <string.h>
 
 #include "common/keyval.h"
+#include "common/log.h"
 #include "dmg.h"
+
+#define MISSING_SHOWN 8
 
 /* A list as the library takes it, borrowing from the parsed one. */
 static struct daosctl_pair *
@@ -98,19 +101,53 @@ dmg_system_set_attr(struct cli_call *call, void *args, struct cli_error *e)
 	return finish(call, r, &error, e);
 }
 
+static int
+compare_to_pair(const void *key, const void *pair)
+{
+	return strcmp(key, ((const struct daosctl_pair *)pair)->key);
+}
+
+/* Lists the keys that are not set; none if the system does not tell at once. */
+static void
+list_missing(struct daosctl *c, const struct keyvals *kv, struct strbuf *out)
+{
+	struct daosctl_pairs all;
+	size_t               n = 0;
+	int                  r;
+
+	daosctl_set_timeout(c, DMG_NOTICE_QUERY_MS);
+	r = daosctl_system_get_attrs(c, NULL, 0, &all, NULL);
+	daosctl_set_timeout(c, 0);
+	if (r != 0)
+		return;
+	vec_foreach (&kv->list, x) {
+		if (all.n > 0 && bsearch(x->key, all.v, all.n, sizeof(*all.v), compare_to_pair))
+			continue;
+		if (n++ < MISSING_SHOWN)
+			strbuf_addf(out, "%s\"%s\"", n > 1 ? ", " : "", x->key);
+	}
+	if (n > MISSING_SHOWN)
+		strbuf_addf(out, " and %zu more", n - MISSING_SHOWN);
+	daosctl_pairs_fini(&all);
+}
+
 int
 dmg_system_del_attr(struct cli_call *call, void *args, struct cli_error *e)
 {
 	_cleanup_(keyvals_fini) struct keyvals kv    = {0};
 	_cleanup_(freep) struct daosctl_pair  *pairs = NULL;
+	_cleanup_(strbuf_fini) struct strbuf   unset = STRBUF_INIT;
 	struct daosctl_error                   error = {0};
 	int                                    r     = parse_word(args, false, &kv, e);
 
 	if (r != 0)
 		return r;
+	list_missing(dmg_control(call), &kv, &unset);
 	pairs = pairs_of(&kv); /* without values, which deletes */
 	r     = pairs == NULL ? no_memory(&error)
 			      : daosctl_system_set_attrs(dmg_control(call), pairs, kv.list.n, &error);
+	if (r == 0 && unset.len > 0)
+		log_notice("not set, so not deleted: %s", strbuf_str(&unset));
 	return finish(call, r, &error, e);
 }
 

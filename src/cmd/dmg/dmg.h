@@ -11,6 +11,9 @@
 #include "cli/table.h"
 #include "show/show.h"
 
+/* The time for a query that only serves a notice: the command works without its answer. */
+#define DMG_NOTICE_QUERY_MS 2000
+
 /* What a command needs before it runs; `data` of its row. */
 struct dmg_traits {
 	bool local; /* neither configuration nor certificates */

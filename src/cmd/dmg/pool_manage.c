@@ -5,6 +5,8 @@
 
 #include "common/acl.h"
 #include "common/escape.h"
+#include "common/log.h"
+#include "common/ranks.h"
 #include "common/vec.h"
 #include "pool.h"
 
@@ -61,13 +63,46 @@ dmg_pool_evict(struct cli_call *call, void *args, struct cli_error *e)
 	return report(call, "Pool-evict", "succeeded", "failed", r, &error, e);
 }
 
+static char *
+common_ranks(const char *asked, const char *of_pool)
+{
+	_cleanup_(rank_set_fini) struct rank_set a    = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set b    = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set both = RANK_SET_INIT;
+
+	if (of_pool == NULL || rank_set_parse(&a, asked, NULL) < 0 || rank_set_parse(&b, of_pool, NULL) < 0 ||
+	    rank_set_intersect(&a, &b, &both) < 0 || rank_set_empty(&both))
+		return NULL;
+	return rank_set_text(&both);
+}
+
+/* Engines pass over the ranks that a pool has, also the excluded ones, and report success. */
 int
 dmg_pool_extend(struct cli_call *call, void *args, struct cli_error *e)
 {
-	const struct dmg_pool_args *a = args;
-	struct daosctl_error        error;
-	int r = daosctl_pool_extend(dmg_control(call), a->pool.s, a->ranks, &error);
+	const struct dmg_pool_args   *a        = args;
+	struct daosctl               *c        = dmg_control(call);
+	_cleanup_(freep) char        *enabled  = NULL;
+	_cleanup_(freep) char        *disabled = NULL;
+	struct daosctl_pool_query_req query    = {
+	       .pool = a->pool.s, .health_only = true, .enabled_ranks = true, .no_self_heal = true};
+	struct daosctl_pool  before;
+	struct daosctl_error error;
+	int                  r;
 
+	daosctl_set_timeout(c, DMG_NOTICE_QUERY_MS);
+	if (daosctl_pool_query(c, &query, &before, &error) == 0) {
+		enabled  = common_ranks(a->ranks, before.enabled_ranks);
+		disabled = common_ranks(a->ranks, before.disabled_ranks);
+		daosctl_pool_fini(&before);
+	}
+	daosctl_set_timeout(c, 0);
+	r = daosctl_pool_extend(c, a->pool.s, a->ranks, &error);
+	if (r == 0 && enabled != NULL)
+		log_notice("in the pool already, so not added: ranks %s", enabled);
+	if (r == 0 && disabled != NULL)
+		log_notice("still excluded from the pool: ranks %s; use dmg pool reintegrate for them",
+			   disabled);
 	return report(call, "Extend", "succeeded", "failed", r, &error, e);
 }
 
