@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/der.h"
 #include "control/survey.h"
 #include "rpc/policy.h"
 
@@ -27,6 +28,8 @@ report(void *arg)
 		ctl_progress_set(m->context, NULL); /* the error will say it */
 	} else if (m->diagnosis.outlook != CTL_OUTLOOK_HEALTHY) {
 		ctl_progress_set(m->context, m->diagnosis.text);
+	} else if (m->pool_is_busy && m->absence.text[0] != '\0') {
+		ctl_progress_set(m->context, m->absence.text);
 	} else {
 		(void)snprintf(text, sizeof(text), "%s%s%s", m->trouble,
 			       m->trouble[0] != '\0' && m->absence.text[0] != '\0' ? "; " : "",
@@ -58,6 +61,8 @@ ctl_monitor_retry(struct ctl_monitor *m, const struct rpc_status *status, const 
 	else
 		m->need = CTL_NEED_LEADER;
 	ctl_error_from_status(&e, status);
+	m->pool_is_busy = e.fault_code == FAULT_SYSTEM_POOL_LOCKED || e.daos_status == -DER_AGAIN ||
+			  e.daos_status == -DER_TIMEDOUT;
 	(void)snprintf(m->trouble, sizeof(m->trouble), "%s", e.brief);
 	report(m);
 }
