@@ -32,6 +32,21 @@ bats_require_minimum_version 1.5.0
 	rank_is "$rank" joined
 }
 
+@test "data: pool extend names the ranks that the engine passes over" {
+	new_site 3 upstream
+	start_site ours
+	first=$(rank_of 1) second=$(rank_of 2) third=$(rank_of 3)
+	dmg pool create --scm-size 256M -P rd_fac:0,svc_rf:0 --ranks "$first,$second" tank
+	dmg pool drain tank --ranks "$second"
+	wait_until 120 is_rebuilt tank 1
+	run dmg pool extend tank --ranks "$second"
+	[[ $status = 1 && $output == *"still excluded from the pool: ranks $second;"* ]]
+	run dmg pool extend tank --ranks "$first"
+	[[ $status = 1 && $output == *"not added: ranks $first"$'\n'* && $output == *DER_ALREADY* ]]
+	run dmg pool extend tank --ranks "$third"
+	[[ $status = 0 && $output != *NOTICE:*ranks* ]]
+}
+
 @test "data: a drain and a retried rebuild are no errors, and only unrebuilt ranks count" {
 	new_site 3 upstream
 	start_site ours

@@ -76,7 +76,7 @@ common_ranks(const char *asked, const char *of_pool)
 	return rank_set_text(&both);
 }
 
-/* Engines pass over the ranks that a pool has, also the excluded ones, and report success. */
+/* No engine names the ranks that a pool has already. For an excluded one, upstream's says DER_BUSY. */
 int
 dmg_pool_extend(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -98,9 +98,9 @@ dmg_pool_extend(struct cli_call *call, void *args, struct cli_error *e)
 	}
 	daosctl_set_timeout(c, 0);
 	r = daosctl_pool_extend(c, a->pool.s, a->ranks, &error);
-	if (r == 0 && enabled != NULL)
+	if (enabled != NULL)
 		log_notice("in the pool already, so not added: ranks %s", enabled);
-	if (r == 0 && disabled != NULL)
+	if (disabled != NULL)
 		log_notice("still excluded from the pool: ranks %s; use dmg pool reintegrate for them",
 			   disabled);
 	return report(call, "Extend", "succeeded", "failed", r, &error, e);
