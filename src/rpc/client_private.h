@@ -103,6 +103,8 @@ struct rpc_connection {
 	bool                reads_current;
 	bool                checking; /* the server has yet to acknowledge our SETTINGS */
 	uint64_t            connect_due_ms;
+	uint64_t            probe_ms;      /* when to probe a silent server; 0: no need */
+	uint64_t            answer_due_ms; /* for that probe; 0: none is open */
 	uint64_t            expires_ms; /* of the certificates, with TLS */
 	struct rpc_dial     dial;
 

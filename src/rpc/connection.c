@@ -15,6 +15,7 @@
 #define HINT_USE_TLS "do not use -i, and set allow_insecure: false on this side"
 /* Daemons keep idle connections. One to a host that lost power must not wait for the next call. */
 #define KEEPALIVE_S 10
+#define QUIET_MS    1000 /* after a call on a kept connection, until the peer is probed */
 
 /* ---- requests ---- */
 
@@ -235,6 +236,7 @@ on_data(struct rpc_wire *w, const uint8_t *data, size_t len)
 
 	if (c->h2 == NULL)
 		return;
+	c->probe_ms = c->answer_due_ms = 0;
 	if (!c->greeted && len >= 2 && data[0] == SSL3_RT_ALERT && data[1] == SSL3_VERSION_MAJOR) {
 		rpc_connection_fail(c, RPC_FAILURE_OTHER, "the server requires TLS: " HINT_USE_TLS);
 		return;
@@ -252,6 +254,24 @@ static void
 on_pump(struct rpc_wire *w)
 {
 	pump(container_of(w, struct rpc_connection, wire));
+}
+
+/* A hung server keeps its connections open. Returns false once that has failed this one. */
+static bool
+watch_silence(struct rpc_connection *c, uint64_t now, uint64_t *next)
+{
+	if (c->answer_due_ms != 0 && now >= c->answer_due_ms) {
+		on_lost(&c->wire, -ETIMEDOUT, "the server does not answer; daos_server may hang");
+		return false;
+	}
+	if (c->probe_ms != 0 && now >= c->probe_ms) {
+		c->probe_ms = 0;
+		if (submit_check(c) == 0)
+			c->answer_due_ms = now + c->ch->connect_ms;
+	}
+	if (c->probe_ms != 0 || c->answer_due_ms != 0)
+		*next = MAX(c->probe_ms, c->answer_due_ms);
+	return true;
 }
 
 static void
@@ -276,6 +296,8 @@ on_timer(struct rpc_wire *w)
 			return;
 		}
 		next = c->connect_due_ms;
+	} else if (!watch_silence(c, now, &next)) {
+		return;
 	}
 	for (struct rpc_request *r = c->requests, *following; r != NULL; r = following) {
 		following = r->io_next;
@@ -409,6 +431,11 @@ rpc_connection_start_request(struct rpc_msg *m)
 		return;
 	}
 	add_request(c, r);
+	if (r->reused && ch->component == SEC_COMPONENT_SERVER && c->probe_ms == 0 &&
+	    c->answer_due_ms == 0) {
+		c->probe_ms = rpc_now_ms() + QUIET_MS;
+		rpc_wire_arm(&c->wire, c->probe_ms);
+	}
 	if (c->h2 != NULL) {
 		submit(c, r);
 		rpc_wire_want_pump(&c->wire);
