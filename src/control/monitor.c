@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/der.h"
 #include "control/survey.h"
 #include "rpc/policy.h"
 
@@ -61,8 +60,7 @@ ctl_monitor_retry(struct ctl_monitor *m, const struct rpc_status *status, const 
 	else
 		m->need = CTL_NEED_LEADER;
 	ctl_error_from_status(&e, status);
-	m->pool_is_busy = e.fault_code == FAULT_SYSTEM_POOL_LOCKED || e.daos_status == -DER_AGAIN ||
-			  e.daos_status == -DER_TIMEDOUT;
+	m->pool_is_busy = e.fault_code == FAULT_SYSTEM_POOL_LOCKED || e.daos_status != 0;
 	(void)snprintf(m->trouble, sizeof(m->trouble), "%s", e.brief);
 	report(m);
 }

@@ -36,6 +36,10 @@ says() { wait_until 15 grep -q "$2" "$H/$1" || { cat "$H/$1"; return 1; }; }
 	[[ $output == *tank*FAIL*"rank $rank does not run"* ]]
 	run -1 bounded -j system cleanup client
 	[ "$(grep -c '"pool_id"' <<<"$output")" = 3 ]
+	run -1 bounded system cleanup client
+	[[ ${#lines[@]} = 1 && $output == *'until a majority of its service ranks run'* ]]
+	run -1 bounded pool get-prop alone
+	[[ $output == *"any available service ranks"*"rank $rank does not run"* ]]
 	run -1 bounded system set-prop pool_scrub_mode:lazy
 	[[ $output == *'all others did'* ]]
 	dmg pool get-prop tank scrub | grep lazy

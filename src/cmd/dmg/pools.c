@@ -262,8 +262,6 @@ dmg_system_cleanup(struct cli_call *call, void *args, struct cli_error *e)
 	note_no_handles(a->machine, &resp);
 	r = cleanup_error(e, &resp);
 	cli_print_envelope(call, write_cleanup, &resp, e);
-	if (r != 0)
-		log_error("%s", e->text);
 	if (!call->json &&
 	    (r == 0 || a->verbose)) /* what was revoked is told even if the rest failed */
 		r = MIN(print_cleanup(call, a->verbose, &resp, e), r);

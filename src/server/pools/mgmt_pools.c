@@ -444,15 +444,15 @@ cleaned(const struct srv_walk_step *step, const struct rpc_status *failed,
 	struct all_op       *op        = arg;
 	struct result       *last      = op->results.n > 0 ? &op->results.v[op->results.n - 1] : NULL;
 	struct result        r         = {0};
-	char                 text[512] = "";
+	char                 text[768] = "";
 
 	if (failed != NULL && failed->detail != RPC_DETAIL_DAOS_STATUS)
 		return -EIO;
 	if (failed != NULL) {
 		r.status = failed->daos_status;
 		(void)snprintf(text, sizeof(text),
-			       "Unable to clean up handles for machine %.256s on pool %s",
-			       op->machine, step->pool);
+			       "Unable to clean up handles for machine %.256s on pool %s: %s",
+			       op->machine, step->pool, failed->message ?: "no reason was given");
 	} else {
 		r.count = (uint32_t)((const Mgmt__PoolEvictResp *)resp)->count;
 	}

@@ -7,6 +7,7 @@
 
 #include "common/der.h"
 #include "common/log.h"
+#include "common/ranks.h"
 #include "common/sysprop.h"
 #include "server/pools/pool_private.h"
 
@@ -255,6 +256,23 @@ srv_pool_check_quorum(const struct srv_pools *s, const struct sys_pool *p, struc
 	return -EHOSTUNREACH;
 }
 
+/* Scripts and ctl_explain_refusal() look for the beginning of the text. */
+static int
+refuse_without_service(const struct sys_pool *p, struct fault *f)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	_cleanup_(freep) char                   *text  = NULL;
+	bool                                     one   = p->n_replicas == 1;
+
+	if (rank_set_add_array(&ranks, p->replicas, p->n_replicas) == 0)
+		text = rank_set_text(&ranks);
+	if (text == NULL)
+		return -ENOMEM;
+	return fault_plain(f, -ENOENT,
+			   "unable to find any available service ranks for pool %s: %s %s %s not run",
+			   p->uuid.s, one ? "rank" : "ranks", text, one ? "does" : "do");
+}
+
 /* The ranks of the pool's service that can be asked, unless the request names some. */
 static int
 fill_svc_ranks(const struct srv_pools *s, const struct sys_pool *p, ProtobufCMessage *req,
@@ -278,9 +296,7 @@ fill_svc_ranks(const struct srv_pools *s, const struct sys_pool *p, ProtobufCMes
 			ranks[n++] = m->rank;
 	}
 	if (n == 0)
-		return fault_plain(f, -ENOENT,
-				   "unable to find any available service ranks for pool %s",
-				   p->uuid.s);
+		return refuse_without_service(p, f);
 	return srv_set_ranks(field, n_field, ranks, n);
 }
 
