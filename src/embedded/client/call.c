@@ -158,15 +158,22 @@ local_address(const char *uri, char *ret, size_t size)
 static int
 open_fabric(struct daos_kv_system *s, struct daos_kv_error *e)
 {
-	const char            *uri      = s->attach.ranks.v[0].uri;
-	size_t                 len      = strcspn(uri, ":");
-	_cleanup_(freep) char *provider = strndup(uri, len);
+	const char            *uri      = NULL;
+	_cleanup_(freep) char *provider = NULL;
 	char                   address[INET_ADDRSTRLEN];
 	struct fault           f = FAULT_INIT;
-	int r = provider != NULL ? local_address(uri, address, sizeof(address)) : -ENOMEM;
+	int                    r = -ENXIO;
 
+	for (size_t i = 0; i < s->attach.ranks.n && r < 0; i++) {
+		uri = s->attach.ranks.v[i].uri;
+		r   = local_address(uri, address, sizeof(address));
+	}
 	if (r < 0)
-		return dae_error(e, r, "rank address %s cannot be used: %s", uri, strerror(-r));
+		return dae_error(e, r, "no rank can be reached: %s: %s", uri ?: "no address",
+				 strerror(-r));
+	provider = strndup(uri, strcspn(uri, ":"));
+	if (provider == NULL)
+		return dae_error(e, -ENOMEM, "out of memory");
 	r = fab_node_open(
 	    s->loop,
 	    &(struct fab_opts){.provider = provider, .address = address, .group = s->attach.system},
