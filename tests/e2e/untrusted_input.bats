@@ -39,6 +39,8 @@ refused() {
 	kv put tank box "$RAW"$'\xff' <"$H/value"
 	[ "$(kv list tank box)" = "$SHOWN\xff 6" ]
 	[[ $(kv -j list tank box | jq -r '.. | .key_hex? // empty') == 611b*7aff ]]
+	kv put tank box $'two\nlines' <"$H/value"
+	kv delete tank box "$(kv -j list tank box | jq -r '.response[].key | select(startswith("two"))')"
 	escapes kv list tank "$RAW"
 	escapes dmg system get-attr "$RAW"
 	dmg system set-attr "$RAW:$RAW"
