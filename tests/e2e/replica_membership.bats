@@ -7,6 +7,13 @@ teardown() { end_hosts; }
 # The host numbers in leader-query.
 replica_set() { dmg_json system leader-query | jq -r '[.response.replicas[] | split(":")[0][-1:]] | sort | add'; }
 
+# add_is_refused TEXT
+add_is_refused() {
+	run on 1 dmg system replica add "$NET.2"
+	echo "$output"
+	[[ $status == 1 && $output == *"$1"* ]]
+}
+
 @test "replicas with different configurations give current answers and keep their quorum" {
 	local i
 	new_hosts 4 3
@@ -57,4 +64,27 @@ replica_set() { dmg_json system leader-query | jq -r '[.response.replicas[] | sp
 		[[ $("$LIB/srv_upcall" "$H/$((i % 2 + 2))/run/daos_server.sock" 305 "{\"label\": \"pool$i\"}") == *uuid=* ]]
 	done
 	[ "$("$LIB/srv_upcall" "$H/2/run/daos_server.sock" 305 '{"label": "absent"}')" = ' status=-1005' ]
+}
+
+@test "the refusal of a new replica names the remedy for its cause" {
+	new_hosts 2 1
+	on 1 start_server --auto-format
+	on 1 await_ranks 1
+	add_is_refused "start daos_server at $NET.2"
+
+	on 2 config_set 's/^name: .*/name: other/'
+	on 2 start_server
+	add_is_refused 'has another system name'
+	on 2 stop_server
+
+	on 2 config_set 's/^name: .*/name: daos_server/'
+	rm -r "$H/2/certs"
+	"$TOP/scripts/make-certificates" --key ec:P-256 "$H/2/certs"
+	on 2 start_server
+	add_is_refused "check transport_config at $NET.2"
+	on 2 stop_server
+
+	on 2 config_set 's/^transport_config:/&\n  allow_insecure: true/'
+	on 2 start_server
+	add_is_refused "check transport_config at $NET.2"
 }

@@ -365,8 +365,7 @@ host_answered(size_t index, const char *host, const struct rpc_status *status,
 	if (status->code != RPC_OK) {
 		fault_plain(&c->fault, -EHOSTUNREACH, "%s cannot be a replica: %s", c->address,
 			    rpc_status_format(status, text, sizeof(text)));
-		fault_resolve(&c->fault, "start daos_server at %s, then repeat the command",
-			      c->address);
+		srv_resolve_peer_failure(&c->fault, c->address, status);
 	} else if (m->state == REPLICAS__STATE__NO_REPLICA) {
 		fault_plain(&c->fault, -EINVAL, "%s is not configured as a replica", c->address);
 		fault_resolve(

@@ -191,11 +191,12 @@ on_status(size_t index, const char *host, const struct rpc_status *status,
 		take_status(op, index, (const Health__HostStatusResp *)resp);
 	else if (index == NEW && status->fault.code == FAULT_SERVER_OTHER_SYSTEM)
 		(void)fault_plain(&op->fault, -EXDEV, "%s: %s", host, status->fault.description);
-	else if (index == NEW)
-		(void)fault_plain(&op->fault, -EHOSTUNREACH, "start daos_server at %s first: %s",
+	else if (index == NEW) {
+		(void)fault_plain(&op->fault, -EHOSTUNREACH, "%s cannot be the new address: %s",
 				  host, rpc_status_format(status, text, sizeof(text)));
-	else if (status->detail == RPC_DETAIL_FAULT &&
-		 status->fault.code == FAULT_CLIENT_CONNECTION_REFUSED)
+		srv_resolve_peer_failure(&op->fault, host, status);
+	} else if (status->detail == RPC_DETAIL_FAULT &&
+		   status->fault.code == FAULT_CLIENT_CONNECTION_REFUSED)
 		op->move.from.contact = SYS_CONTACT_REFUSED;
 }
 

@@ -47,3 +47,36 @@ srv_call_fail(struct rpc_call *call, int err, struct fault *f)
 	rpc_call_fail(call, &status);
 	rpc_status_fini(&status);
 }
+
+static bool
+is_transport_mismatch(const struct rpc_status *s)
+{
+	/* A failed handshake has no fault code, and its text is that of other gRPC libraries. */
+	return s->code == RPC_PERMISSION_DENIED || s->code == RPC_UNAUTHENTICATED ||
+	       s->fault.code == FAULT_SECURITY_INVALID_CERT ||
+	       s->fault.code == FAULT_CLIENT_CONNECTION_CLOSED ||
+	       (s->local && s->detail == RPC_DETAIL_NONE && s->message != NULL &&
+		(strstr(s->message, "handshake failed") != NULL ||
+		 strstr(s->message, "TLS") != NULL));
+}
+
+void
+srv_resolve_peer_failure(struct fault *f, const char *address, const struct rpc_status *status)
+{
+	if (status->fault.code == FAULT_SERVER_WRONG_SYSTEM)
+		fault_resolve(
+		    f,
+		    "%s has another system name: check the address, or correct name in its "
+		    "configuration and restart it",
+		    address);
+	else if (is_transport_mismatch(status))
+		fault_resolve(
+		    f,
+		    "check transport_config at %s: it needs a valid server certificate of this "
+		    "system's CA, and the same allow_insecure",
+		    address);
+	else if (status->code == RPC_UNAVAILABLE || status->code == RPC_DEADLINE_EXCEEDED)
+		fault_resolve(f, "start daos_server at %s, then repeat the command", address);
+	else
+		fault_resolve(f, "see the log of daos_server at %s", address);
+}

@@ -15,5 +15,11 @@ bool srv_call_is_abandoned(const struct rpc_call *call);
  * already, becomes a text on which clients try again after a pause; so does what srv_gate_is_repeated() names.
  */
 void srv_call_fail(struct rpc_call *call, int err, struct fault *f);
+/*
+ * Sets the resolution of f to the remedy for `status`, the failure of a call that this server made
+ * to the server at `address`.
+ */
+void srv_resolve_peer_failure(struct fault *f, const char *address,
+			      const struct rpc_status *status);
 /* An errno with the fault that goes with it, which may not be set. */
 void srv_error_status(int err, struct fault *f, struct rpc_status *ret);
