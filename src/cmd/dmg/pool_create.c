@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/acl.h"
+#include "common/log.h"
 #include "common/pool_prop.h"
 #include "pool.h"
 
@@ -199,6 +200,35 @@ announce(const struct cli_call *call, const struct pool_size_request *s)
 		cli_print(call, line);
 }
 
+/* The properties were checked before. */
+static void
+parse_properties(const struct dmg_texts *properties, struct pool_settings *s)
+{
+	for (size_t i = 0; i < properties->n; i++)
+		(void)pool_settings_add(s, properties->v[i], NULL);
+}
+
+#define SVC_RF_MAX 4
+
+/* Both engines store --nsvc as svc_rf, rounded down, and then apply the given properties. */
+static void
+warn_of_unused_nsvc(const struct dmg_pool_create_args *a)
+{
+	_cleanup_(pool_settings_fini) struct pool_settings s = {0};
+	const struct pool_setting                         *given;
+	unsigned                                           rf;
+
+	if (a->n_svc == 0)
+		return;
+	parse_properties(&a->properties, &s);
+	given = pool_settings_find(&s, "svc_rf");
+	rf    = given != NULL ? (unsigned)given->value.number : MIN((a->n_svc - 1) / 2, SVC_RF_MAX);
+	if (2 * rf + 1 != a->n_svc)
+		log_notice("--nsvc %u is %s svc_rf:%u, which means %u pool service replica%s",
+			   a->n_svc, given != NULL ? "overridden by" : "rounded down to", rf,
+			   2 * rf + 1, rf == 0 ? "" : "s");
+}
+
 static int
 create(struct cli_call *call, const struct dmg_pool_create_args *a,
        const struct daosctl_pool_create_req *req, struct cli_error *e)
@@ -209,20 +239,20 @@ create(struct cli_call *call, const struct dmg_pool_create_args *a,
 
 	if (r != 0)
 		return dmg_error(e, r, &error);
+	warn_of_unused_nsvc(a);
 	r = call->json ? 0 : print_pool(call, &created, e);
 	cli_print_envelope(call, write_pool, &created, NULL);
 	daosctl_pool_created_fini(&created);
 	return r;
 }
 
-/* Whether a label is among the properties that were given; they were checked before. */
+/* Whether a label is among the properties that were given. */
 static bool
 has_label(const struct dmg_texts *properties)
 {
 	_cleanup_(pool_settings_fini) struct pool_settings s = {0};
 
-	for (size_t i = 0; i < properties->n; i++)
-		(void)pool_settings_add(&s, properties->v[i], NULL);
+	parse_properties(properties, &s);
 	return pool_settings_find(&s, POOL_PROP_LABEL) != NULL;
 }
 
