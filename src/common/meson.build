@@ -5,6 +5,7 @@ room_sources = files(
   'crc.c',
   'der.c',
   'escape.c',
+  'event_ids.c',
   'fault.c',
   'fault_domain.c',
   'fd_io.c',

@@ -7,8 +7,11 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/event_ids.h"
 #include "common/rank_text.h"
 #include "control/control_private.h"
+#include "control/unmatched.h"
+#include "rpc/policy.h"
 
 #define ITEM_MAX 128
 
@@ -58,6 +61,35 @@ id_matches(const char *patterns, const Admin__Event *e)
 		return list_matches(patterns, e->id);
 	return list_matches(patterns, "system_del_attr") ||
 	       list_matches(patterns, "system_set_attr");
+}
+
+static bool
+matches_known_id(const char *pattern)
+{
+	for (size_t i = 0; i < EVENT_RAS_COUNT; i++)
+		if (list_matches(pattern, event_ras_ids[i]))
+			return true;
+	for (size_t i = 0; event_server_ids[i] != NULL; i++)
+		if (list_matches(pattern, event_server_ids[i]))
+			return true;
+	for (size_t i = 0; i < rpc_policy_count; i++) {
+		const struct rpc_audit *audit = &rpc_policies[i].audit;
+
+		if ((audit->id != NULL && list_matches(pattern, audit->id)) ||
+		    (audit->flag_id != NULL && list_matches(pattern, audit->flag_id)))
+			return true;
+	}
+	return false;
+}
+
+void
+ctl_event_unknown_ids(const char *patterns, struct strbuf *out)
+{
+	char pattern[ITEM_MAX];
+
+	while (patterns != NULL && next_item(&patterns, pattern))
+		if (!matches_known_id(pattern))
+			strbuf_addf(out, "%s%s", out->len > 0 ? "," : "", pattern);
 }
 
 static int

@@ -9,6 +9,7 @@
 
 #include "control/control_private.h"
 #include "control/event_filter.h"
+#include "control/unmatched.h"
 
 #define LEADER_MS  3000 /* longer than an ordinary election */
 #define REPLICA_MS 10000
@@ -32,6 +33,7 @@ struct found {
 struct reader {
 	struct daosctl         *c;
 	struct ctl_event_filter filter;
+	struct strbuf          *absent_hosts; /* may be NULL */
 	struct ctl_arena       *arena;
 	VEC(struct found) found;
 	struct daosctl_events result;
@@ -224,6 +226,8 @@ learn_host_ranks(struct reader *r)
 	if (daosctl_system_query(r->c, &req, &resp, NULL) == 0) {
 		for (size_t i = 0; i < resp.n_members; i++)
 			(void)rank_set_add(&r->filter.host_ranks, resp.members[i].rank);
+		if (r->absent_hosts != NULL && !str_empty(resp.absent_hosts))
+			strbuf_add(r->absent_hosts, resp.absent_hosts);
 		daosctl_system_query_resp_fini(&resp);
 	}
 	r->c->timeout_ms = timeout;
@@ -280,11 +284,12 @@ finish(struct reader *r, struct daosctl_events *ret, struct daosctl_error *e)
 }
 
 int
-daosctl_system_events(struct daosctl *c, const struct daosctl_events_req *req,
-		      struct daosctl_events *ret, struct daosctl_error *e)
+ctl_system_events(struct daosctl *c, const struct daosctl_events_req *req,
+		  struct daosctl_events *ret, struct strbuf *absent_hosts, struct daosctl_error *e)
 {
-	struct reader r   = {.c = c, .req = ADMIN__EVENTS_READ_REQ__INIT};
-	int           err = ctl_event_filter_init(&r.filter, req, e);
+	struct reader r = {
+	    .c = c, .absent_hosts = absent_hosts, .req = ADMIN__EVENTS_READ_REQ__INIT};
+	int err = ctl_event_filter_init(&r.filter, req, e);
 
 	r.req.forward = !str_empty(req->after);
 	if (err == 0 && r.req.forward)
@@ -301,6 +306,13 @@ daosctl_system_events(struct daosctl *c, const struct daosctl_events_req *req,
 	(void)ctl_arena_free(r.arena);
 	ctl_event_filter_fini(&r.filter);
 	return err;
+}
+
+int
+daosctl_system_events(struct daosctl *c, const struct daosctl_events_req *req,
+		      struct daosctl_events *ret, struct daosctl_error *e)
+{
+	return ctl_system_events(c, req, ret, NULL, e);
 }
 
 struct daosctl_event_author

@@ -7,6 +7,7 @@
 #include "common/pci.h"
 #include "common/uuid.h"
 #include "control/control_private.h"
+#include "control/unmatched.h"
 #include "ctl/ctl.pb-c.h"
 
 /* protobuf-c messages hold char * also for what is only read. */
@@ -44,6 +45,7 @@ ask(struct daosctl *c, const char *method, const ProtobufCMessage *m, ctl_take_h
 struct query {
 	struct ctl_fold *fold;
 	bool             evicted_only;
+	bool             any_rank;
 };
 
 static void
@@ -105,6 +107,7 @@ take_query(const char *host, const struct rpc_status *status, const ProtobufCMes
 		ctl_fold_status(q->fold, host, status);
 		return;
 	}
+	q->any_rank = q->any_rank || m->n_ranks > 0;
 	for (size_t i = 0; i < m->n_ranks; i++) {
 		n_devices += m->ranks[i]->n_devices;
 		n_pools += m->ranks[i]->n_pools;
@@ -132,8 +135,8 @@ take_query(const char *host, const struct rpc_status *status, const ProtobufCMes
 }
 
 int
-daosctl_smd_query(struct daosctl *c, const struct daosctl_smd_query_req *req,
-		  struct daosctl_storage_resp *ret, struct daosctl_error *e)
+ctl_smd_query(struct daosctl *c, const struct daosctl_smd_query_req *req,
+	      struct daosctl_storage_resp *ret, bool *ret_any_rank, struct daosctl_error *e)
 {
 	Ctl__SmdQueryReq m = CTL__SMD_QUERY_REQ__INIT;
 	struct query     q = {.evicted_only = req->evicted_only};
@@ -156,8 +159,19 @@ daosctl_smd_query(struct daosctl *c, const struct daosctl_smd_query_req *req,
 		if (r != 0)
 			(void)ctl_error_set(e, r, "unable to read the answers to SmdQuery");
 	}
+	if (r == 0)
+		*ret_any_rank = q.any_rank;
 	(void)ctl_fold_free(q.fold);
 	return r;
+}
+
+int
+daosctl_smd_query(struct daosctl *c, const struct daosctl_smd_query_req *req,
+		  struct daosctl_storage_resp *ret, struct daosctl_error *e)
+{
+	bool any_rank;
+
+	return ctl_smd_query(c, req, ret, &any_rank, e);
 }
 
 /* ---- manage ---- */

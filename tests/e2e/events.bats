@@ -141,6 +141,11 @@ check_ras_events() {
 	wait_until 30 holds 'any(.id == "rank_joined") and all(.message != "set=after")'
 	dmg_json system events --after "$cursor" | jq -e '.response | .reset and .events[0].seq == 1'
 
+	ids=$(events | jq -r '[.[].id] | unique | join(",")')
+	# shellcheck disable=SC2016 # Markdown's backticks
+	documented=$(grep '^| `system` |' "$TOP/docs/events.md" | grep -oE '`[a-z]+_[a-z_]+`' | tr -d '`' | paste -sd,)
+	run dmg system events --id "$ids,$documented"
+	[[ $status == 0 && $output != *'matches no event id'* ]]
 	fails 'not a cursor' dmg system events --after 12
 	fails 'use error, warning or notice' dmg system events --severity loud
 	fails 'use ras, admin or system' dmg system events --kind ras,other

@@ -7,8 +7,10 @@
 
 #include "common/escape.h"
 #include "common/hostlist.h"
+#include "common/log.h"
 #include "common/ranks.h"
 #include "control/pool_size.h"
+#include "control/unmatched.h"
 
 /* ---- option values ---- */
 
@@ -75,10 +77,15 @@ list(struct cli_call *call, const struct daosctl_smd_query_req *req, const struc
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 	struct daosctl_storage_resp          resp;
 	struct daosctl_error                 error;
-	int r = daosctl_smd_query(dmg_control(call), req, &resp, &error);
+	bool                                 any_rank;
+	int r = ctl_smd_query(dmg_control(call), req, &resp, &any_rank, &error);
 
 	if (r != 0)
 		return dmg_error(e, r, &error);
+	if (req->rank != DAOSCTL_ANY_RANK && resp.n_hosts > 0 && !any_rank)
+		log_notice("rank %u does not run on the hosts that answered; dmg system query -v "
+			   "lists the ranks and their hosts",
+			   req->rank);
 	r = dmg_host_errors(e, &resp.errors);
 	if (call->json) {
 		cli_print_envelope(call, show_smd_json, &resp, e);

@@ -11,6 +11,7 @@
 #include "common/log.h"
 #include "common/time_parse.h"
 #include "common/timestamp.h"
+#include "control/unmatched.h"
 
 #define DEFAULT_COUNT  100
 #define FOLLOW_COUNT   10
@@ -249,6 +250,26 @@ fail(struct cli_error *e, int r, const struct daosctl_error *error)
 	return r;
 }
 
+/* An unknown id or host gets only a notice: it may be of a newer release, or a former host. */
+static int
+read_first(struct cli_call *call, const struct daosctl_events_req *req, struct daosctl_events *ret,
+	   struct daosctl_error *error)
+{
+	_cleanup_(strbuf_fini) struct strbuf ids   = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf hosts = STRBUF_INIT;
+	int r = ctl_system_events(dmg_control(call), req, ret, &hosts, error);
+
+	if (r < 0)
+		return r;
+	ctl_event_unknown_ids(req->ids, &ids);
+	if (ids.len > 0)
+		log_notice("--id %s matches no event id that this dmg knows", strbuf_str(&ids));
+	if (hosts.len > 0)
+		log_notice("the system has no rank on %s; dmg system query -v lists the hosts",
+			   strbuf_str(&hosts));
+	return 0;
+}
+
 /* Takes the first response. Returns only on an error that a retry cannot fix. */
 static int
 follow(struct cli_call *call, struct daosctl_events_req req, struct daosctl_events *events,
@@ -309,7 +330,7 @@ dmg_system_events(struct cli_call *call, void *args, struct cli_error *e)
 	daosctl_on_stale_answer(dmg_control(call), NULL, NULL);
 	if (a->follow)
 		(void)daosctl_set_progress(dmg_control(call), ignore_progress, NULL);
-	r = daosctl_system_events(dmg_control(call), &req, &events, &error);
+	r = read_first(call, &req, &events, &error);
 	if (r < 0)
 		return fail(e, r, &error);
 	print_notices(&events, false, false);

@@ -8,44 +8,14 @@
 #include <string.h>
 #include <time.h>
 
-static const char *const names[_SRV_EVENT_MAX] = {
-    "unknown_ras_event",
-    "engine_format_required",
-    "engine_died",
-    "engine_asserted",
-    "engine_clock_drift",
-    "engine_self_terminated",
-    "pool_corruption_detected",
-    "pool_rebuild_started",
-    "pool_rebuild_finished",
-    "pool_rebuild_failed",
-    "pool_replicas_updated",
-    "pool_durable_format_incompatible",
-    "pool_destroy_deferred",
-    "pool_start_failed",
-    "container_durable_format_incompatible",
-    "rdb_durable_format_incompatible",
-    "swim_rank_alive",
-    "swim_rank_dead",
-    "system_start_failed",
-    "system_stop_failed",
-    "device_set_faulty",
-    "device_media_error",
-    "device_unplugged",
-    "device_plugged",
-    "device_replace",
-    "system_fabric_provider_changed",
-    "engine_join_failed",
-    "device_link_speed_changed",
-    "device_link_width_changed",
-    "device_led_set",
-    "obj_csum_error",
-};
+#include "common/event_ids.h"
+
+_Static_assert(_SRV_EVENT_MAX == EVENT_RAS_COUNT, "every RAS event has a name");
 
 const char *
 srv_event_name(uint32_t id)
 {
-	return names[id < _SRV_EVENT_MAX ? id : SRV_EVENT_UNKNOWN];
+	return event_ras_ids[id < _SRV_EVENT_MAX ? id : SRV_EVENT_UNKNOWN];
 }
 
 void
