@@ -206,6 +206,27 @@ check_credentials(struct check *c)
 		check_mapped_user(c, entry);
 }
 
+/* Settings that DAOS 2.8 accepts although they cannot do what they say. */
+static void
+check_ignored(struct check *c)
+{
+	const struct cfg_agent *cfg = c->cfg;
+
+	if (cfg->disable_caching && cfg->cache_expiration > 0)
+		report(c, CFG_NOTICE, "cache_expiration",
+		       "cache_expiration has no effect: disable_caching is true");
+	if (cfg->control_log_mask == LOG_LEVEL_DISABLED)
+		report(c, CFG_NOTICE, "control_log_mask",
+		       "control_log_mask has no effect: DISABLED counts as INFO; ERROR logs the "
+		       "least");
+	if (cfg->provideridx > 0)
+		report(c, CFG_NOTICE, "provideridx",
+		       "provideridx %" PRIu32
+		       " names a secondary provider; servers of DAOS 2.8 have "
+		       "none, so every client would fail; remove the key",
+		       cfg->provideridx);
+}
+
 static int
 validate(struct cfg_agent *cfg, struct cfg_problems *problems)
 {
@@ -216,6 +237,7 @@ validate(struct cfg_agent *cfg, struct cfg_problems *problems)
 	check_telemetry(&c);
 	check_credentials(&c);
 	check_access_points(&c);
+	check_ignored(&c);
 	return c.error;
 }
 

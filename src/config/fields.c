@@ -412,7 +412,7 @@ static const struct cfg_field agent_fields[] = {
 	      .unset = "found by a scan",
 	      .help = "the interfaces of each NUMA node"),
     AGENT_ROW(provideridx, U32,
-	      .help = "which of the servers' providers clients use; 0: the primary one"),
+	      .help = "which of the servers' providers clients use; 2.8 has only 0, the primary one"),
     AGENT_ROW(telemetry_port, INT,
 	      .range = "0 to 65535",
 	      .help = "port that serves client metrics on all IPv4 addresses; 0: none"),

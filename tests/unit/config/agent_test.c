@@ -98,6 +98,31 @@ each_mistake_is_named_with_its_line(void **state)
 }
 
 static void
+settings_that_cannot_work_get_a_notice(void **state)
+{
+	static const char *const cases[][2] = {
+	    {"{disable_caching: true, cache_expiration: 5}", "cache_expiration has no effect"},
+	    {"control_log_mask: DISABLED", "control_log_mask has no effect"},
+	    {"provideridx: 3", "every client would fail"},
+	    {"{disable_caching: true, cache_expiration: 0, provideridx: 0}", NULL},
+	    {"cache_expiration: 5", NULL},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(cfg_problems_fini) struct cfg_problems problems = CFG_PROBLEMS_INIT;
+		const char                                      *text     = cases[i][0];
+		struct cfg_agent                                *cfg      = NULL;
+
+		assert_int_equal(cfg_agent_load_text("test", text, strlen(text), &cfg, &problems),
+				 0);
+		(void)cfg_agent_free(cfg);
+		assert_int_equal(problems.n, cases[i][1] != NULL);
+		if (cases[i][1] != NULL)
+			assert_non_null(strstr(problems.v[0].fault.description, cases[i][1]));
+	}
+}
+
+static void
 durations_are_read_as_go_reads_them(void **state)
 {
 	static const struct {
@@ -123,6 +148,7 @@ main(void)
 	    cmocka_unit_test(an_empty_file_gives_the_defaults),
 	    cmocka_unit_test(nested_keys_are_read),
 	    cmocka_unit_test(each_mistake_is_named_with_its_line),
+	    cmocka_unit_test(settings_that_cannot_work_get_a_notice),
 	    cmocka_unit_test(durations_are_read_as_go_reads_them),
 	};
 
