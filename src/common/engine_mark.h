@@ -6,5 +6,8 @@
 
 #define ENGINE_MARK "daos_engine: block devices of the kernel"
 
+/* The providers that the embedded engine accepts: the schemes of the table in fabric/endpoint.c. */
+#define ENGINE_PROVIDERS "ofi+tcp", "ofi+tcp;ofi_rxm", "ofi+sockets", "ofi+verbs", "ofi+verbs;ofi_rxm"
+
 /* The first bytes of daos_sys/sys_db when the embedded engine wrote it. */
 #define ENGINE_SYSDB_MAGIC "DAOSCENG"

@@ -9,6 +9,7 @@
 
 #include "common/str.h"
 #include "leftovers.h"
+#include "predict.h"
 #include "ramdisk.h"
 #include "storage_private.h"
 
@@ -529,9 +530,10 @@ stor_format(const struct stor_host *h, const struct stor_format_req *req,
 
 /* ---- before engines are stopped ---- */
 
-/* The engine itself keeps its devices busy, and its NVMe drives may be out of reach. */
+/* A running engine keeps its devices busy, and its NVMe drives may be out of reach. */
 static int
-check_bdevs_in_use(const struct stor_host *h, const struct stor_engine *e, struct fault *f)
+check_bdevs_except_nvme(const struct stor_host *h, const struct stor_engine *e, bool running,
+			struct fault *f)
 {
 	for (size_t t = 0; t < e->n_bdevs; t++) {
 		const struct stor_tier *tier = &e->bdevs[t];
@@ -540,7 +542,7 @@ check_bdevs_in_use(const struct stor_host *h, const struct stor_engine *e, struc
 			struct fault why = FAULT_INIT;
 			int r = stor_bdev_provider(tier->class)->check(h, tier, tier->devices[i], &why);
 
-			if (r < 0 && r != -EBUSY) {
+			if (r < 0 && !(running && r == -EBUSY)) {
 				*f = why;
 				return r;
 			}
@@ -565,12 +567,79 @@ stor_format_precheck(const struct stor_host *h, const struct stor_format_req *re
 	for (unsigned i = 0; r == 0 && i < h->n_engines; i++) {
 		r = plan_scm(h, &scm_only, &jobs[i], &p, f);
 		if (r == 0 && !req->no_hugepages)
-			r = (req->running[i] ? check_bdevs_in_use : check_bdevs)(h, jobs[i].e, f);
+			r = req->running[i] ? check_bdevs_except_nvme(h, jobs[i].e, true, f)
+					    : check_bdevs(h, jobs[i].e, f);
 	}
 	stor_plan_fini(&p);
 	if (r < 0)
 		fault_wrap(f, "nothing was changed");
 	return r;
+}
+
+/* ---- prediction ---- */
+
+int
+stor_predict_metadata(const struct stor_host *h, struct fault *f)
+{
+	struct stor_plan p = {0};
+	char             why[256];
+	bool             needs;
+	int              r;
+
+	if (h->meta_device != NULL)
+		return 0;
+	r = stor_meta_needs_format(h, &needs, why, sizeof(why), f);
+	if (r == 0 && needs)
+		r = stor_meta_plan(h, &p, f);
+	stor_plan_fini(&p);
+	return r;
+}
+
+/* Only root can set the owner and mode of another user's directory. */
+static int
+check_owner(const struct stor_host *h, const struct stor_engine *e, struct fault *f)
+{
+	struct stat st;
+
+	if (e->scm_class != STOR_CLASS_DIR || h->ops->is_root(h->ops) ||
+	    h->ops->stat(h->ops, e->scm_mount, &st) < 0 || st.st_uid == h->uid)
+		return 0;
+	(void)fault_plain(f, -EPERM, "%s belongs to uid %u, so uid %u cannot set its owner and mode",
+			  e->scm_mount, (unsigned)st.st_uid, (unsigned)h->uid);
+	fault_resolve(f, "give the directory to the user of daos_server");
+	return -EPERM;
+}
+
+int
+stor_predict_engine(const struct stor_host *h, unsigned idx, struct fault *f)
+{
+	const struct stor_format_req req        = {.no_hugepages = true};
+	const struct stor_engine    *e          = &h->engines[idx];
+	struct stor_plan             p          = {0};
+	bool                         superblock = false;
+	struct job                   jobs[STOR_MAX_ENGINES];
+	int                          r;
+
+	look(h, &req, false, jobs);
+	jobs[idx].needs = jobs[idx].needs || jobs[idx].state.foreign; /* the plan refuses it */
+	if (!has_work(&req, &jobs[idx]))
+		return 0;
+	r = plan_scm(h, &req, &jobs[idx], &p, f);
+	stor_plan_fini(&p);
+	if (r == 0 && jobs[idx].needs)
+		r = check_owner(h, e, f);
+	/* With control metadata, a formatted engine lacks its ramdisk while it is stopped. */
+	if (r < 0 || h->no_hugepages || h->meta_device != NULL)
+		return r;
+	r = stor_superblock_exists(h, e, &superblock, f);
+	return r < 0 || superblock ? r : check_bdevs_except_nvme(h, e, false, f);
+}
+
+bool
+stor_raft_dir_is_in_place(const struct stor_host *h)
+{
+	return h->meta_path != NULL ? h->meta_device == NULL
+				    : h->n_engines > 0 && h->engines[0].scm_class == STOR_CLASS_DIR;
 }
 
 /* ---- dry run ---- */

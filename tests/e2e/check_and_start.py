@@ -52,6 +52,8 @@ FILE_FAULTS = [
 PATH_FAULTS = [
     {'control_log_file': f'{DIR}/none/log'}, {'control_log_file': str(DIR)}, {'e.log_file': f'{DIR}/none/log'},
     {'socket_dir': f'{DIR}/none'}, {'socket_dir': FILE}, {'s.scm_mount': FILE}, {'s.scm_mount': FILE + '/below'},
+    {'s.scm_mount': f'{TOP}/dangling'}, {'s.scm_mount': f'{TOP}/dangling/'},
+    {'s.scm_mount': f'{TOP}/dangling/below'}, {'s.scm_mount': f'{TOP}/dangling', 's.class': 'ram', 's.scm_size': 4},
     {'disable_hugepages': False, 'e.storage': [{'class': 'dir', 'scm_mount': f'{DIR}/scm'},
                                                {'class': 'file', 'bdev_size': 1, 'bdev_list': [f'{DIR}/none/a']}]},
 ]
@@ -59,6 +61,13 @@ HOST_FAULTS = [
     {'fault_cb': f'{DIR}/none'}, {'e.fabric_iface': 'none0'}, {'control_iface': 'none0'},
     {'control_addr': '198.51.100.1'}, {'engine_path': FILE}, {'s.class': 'ram', 'system_ram_reserved': 1 << 20},
     {'mgmt_svc_replicas': [f'127.0.0.1:{PORT}', f'localhost:{PORT}', '127.0.9.1:1']},
+    {'control_addr': '127.0.0.1', 'e.fabric_iface_port': PORT},
+    {'provider': 'ofi+sockets', 'e.fabric_iface_port': PORT},
+    {'control_iface': 'lo', 'telemetry_port': OTHER_PORT, 'e.fabric_iface_port': OTHER_PORT},
+    {'provider': 'ofi+nosuch'}, {'provider': 'ucx+tcp'}, {'provider': 'ofi+tcp;nosuch'},
+    {'s.scm_mount': f'{TOP}/foreign'},
+    {'disable_hugepages': False, 'e.storage': [{'class': 'dir', 'scm_mount': f'{DIR}/scm'},
+                                               {'class': 'file', 'bdev_size': 1 << 20, 'bdev_list': [f'{DIR}/a']}]},
 ]
 HARMLESS = [
     {'engines': engines(2)}, {'engines': []}, {'e.targets': 2}, {'e.nr_xs_helpers': 9}, {'e.first_core': 1},
@@ -118,6 +127,9 @@ def problem_of(edits):
 
 
 def main():
+    (TOP / 'dangling').symlink_to('nowhere/scm')
+    (TOP / 'foreign').mkdir()
+    (TOP / 'foreign' / 'notes').touch()
     problems = []
     for fault in FILE_FAULTS + PATH_FAULTS + HOST_FAULTS:
         write([fault])

@@ -4,17 +4,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/escape.h"
 #include "common/log.h"
+#include "config_host.h"
 #include "daos_server.h"
 #include "harness/engine_version.h"
 #include "harness/launch.h"
 #include "ms_upstream.h"
 #include "security/check.h"
-#include "server/host/preflight.h"
 #include "server/host/steps.h"
-#include "storage/nvme_conf_compare.h"
-#include "storage/storage.h"
 
 const struct cli_option ds_config_options[] = {
     DS_OPTION_CONFIG,
@@ -125,86 +122,6 @@ ds_load_config_if_any(const struct ds_config_args *args, struct cfg_server **ret
 	return ds_load_config(args, ret, e);
 }
 
-static void
-add_engine_problem(unsigned engine, const struct fault *f, struct strbuf *out, size_t *n)
-{
-	escape_addf(out, "ERROR: engine %u: %s\n", engine, f->description);
-	if (fault_has_resolution(f))
-		escape_addf(out, "  %s\n", f->resolution);
-	(*n)++;
-}
-
-/* Upstream's engine exits without enough cores. Processors are an upper bound of those. */
-static int
-check_cores(const struct cfg_engine *engine, const char *program, struct fault *f)
-{
-	static const char override[] = "DAOS_TARGET_OVERSUBSCRIBE";
-	long long    needed = 2 + engine->targets + MIN(engine->nr_xs_helpers, 2 * engine->targets);
-	long         found  = sysconf(_SC_NPROCESSORS_CONF);
-	struct fault doubt  = FAULT_INIT;
-
-	if (needed <= found || cfg_env_get(&engine->env_vars, override) != NULL ||
-	    cfg_list_has(&engine->env_pass_through, override) || !har_launch_uses_spdk(program) ||
-	    har_engine_version_of_file(program, &doubt) != HAR_ENGINE_VERSION_SUPPORTED)
-		return 0;
-	(void)fault_plain(f, -ENODEV,
-			  "upstream's engine needs %lld cores for its targets, its helpers and "
-			  "itself, but this host has %ld processors",
-			  needed, found);
-	fault_resolve(f, "lower targets and nr_xs_helpers; for a trial, put %s=1 in env_vars",
-		      override);
-	return -ENODEV;
-}
-
-/* Adds the problems with each engine's program and recorded devices to out and *n. */
-static int
-check_engines(const struct cfg_server *cfg, struct strbuf *out, size_t *n)
-{
-	struct stor_host_opts  opts    = {.cfg = cfg, .uid = geteuid(), .gid = getegid()};
-	_cleanup_(freep) char *self    = realpath("/proc/self/exe", NULL);
-	struct stor_host      *storage = NULL;
-	struct fault           refusal = FAULT_INIT;
-	int                    r = self == NULL ? -errno : stor_host_new(&opts, &storage, &refusal);
-
-	if (r < 0 && *n == 0 && refusal.set) {
-		escape_addf(out, "ERROR: %s\n", refusal.description);
-		(*n)++;
-	}
-	if (r < 0)
-		return *n > 0 ? 0 : r; /* the problems found so far are the likely cause */
-	for (unsigned i = 0; i < cfg->n_engines; i++) {
-		const struct cfg_engine *engine  = &cfg->engines[i];
-		_cleanup_(freep) char   *program = NULL;
-		struct fault             f       = FAULT_INIT;
-
-		if (har_launch_find_binary(cfg, engine, self, getenv("PATH"), &program, &f) < 0 ||
-		    check_cores(engine, program, &f) < 0)
-			add_engine_problem(i, &f, out, n);
-		f = (struct fault)FAULT_INIT;
-		if (stor_nvme_conf_compare(storage, i, engine, &f) < 0)
-			add_engine_problem(i, &f, out, n);
-	}
-	(void)stor_host_free(storage); /* always NULL */
-	return 0;
-}
-
-static int
-check_hardware(const char *path, struct cfg_server *cfg, struct cli_error *e)
-{
-	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
-	size_t                               n   = 0;
-	int                                  r   = srv_check_hardware(cfg, &out, &n);
-
-	if (r == 0)
-		r = check_engines(cfg, &out, &n);
-	if (r < 0)
-		return cli_error_set(e, r, "cannot look at this host: %s", strerror(-r));
-	(void)fputs(strbuf_str(&out), stderr);
-	return n == 0 ? 0
-		      : cli_error_set(e, -ENODEV, "%s: this host lacks %zu thing%s", path, n,
-				      n == 1 ? "" : "s");
-}
-
 struct certificate_check {
 	const struct cfg_server *cfg;
 	struct cfg_problems     *problems;
@@ -295,6 +212,8 @@ ds_config_check(struct cli_call *call, void *args, struct cli_error *e)
 		r = certs.error < 0 ? certs.error : r;
 		n_before     = problems.n;
 		r            = srv_check_resources(cfg, a->with_hardware, &problems) ?: r;
+		if (a->with_hardware)
+			r = ds_check_ports(cfg, &problems) ?: r;
 		host_differs = problems.n > n_before;
 		if (r == 0 && problems.n_errors > 0)
 			r = -EINVAL;
@@ -308,7 +227,7 @@ ds_config_check(struct cli_call *call, void *args, struct cli_error *e)
 		(void)cli_error_set(e, r, "%s: %zu problem%s found", path, problems.n_errors,
 				    problems.n_errors == 1 ? "" : "s");
 	if (cfg != NULL && a->with_hardware) {
-		int hardware = check_hardware(path, cfg, e);
+		int hardware = ds_check_hardware(path, cfg, r == 0, e);
 		int takeover = ds_preview_takeover(cfg, e);
 
 		r = hardware < 0 ? hardware : r;

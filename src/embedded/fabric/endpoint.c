@@ -25,6 +25,7 @@
  * Scheme of a URI → name that libfabric has for the provider, and who moves its data. A scheme's first row that this machine has
  * counts. "net" is what libfabric 1.16 and 1.17 call the reliable datagrams that "tcp" has by itself since; there, "tcp" has them by
  * way of ofi_rxm, which loses receives and crashes when a peer dies in the middle of a message.
+ * A new scheme also belongs in ENGINE_PROVIDERS, for `config check`.
  */
 static const struct provider {
 	const char      *scheme, *name;

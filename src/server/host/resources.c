@@ -1,13 +1,11 @@
-/* Predicts whether the server and its engines can open their files, directories and port. */
-#include <arpa/inet.h>
+/* Predicts whether the server and its engines can open their files and directories. */
 #include <libgen.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
-#include <sys/stat.h>
 
 #include "common/fs.h"
 #include "common/user_file.h"
+#include "server/host/directory.h"
 #include "server/host/preflight.h"
 #include "server/host/steps.h"
 
@@ -84,25 +82,61 @@ check_device_files(struct check *c, size_t engine, size_t index)
 	}
 }
 
+/* The helper may create a mount point, so the caller's rights do not count for one. */
+static void
+check_storage_dir(struct check *c, const char *key, const char *path, bool is_mount_point)
+{
+	struct fault f = FAULT_INIT;
+	int          r;
+
+	if (str_empty(path) || (is_mount_point && fs_is_dir(path)))
+		return;
+	r = srv_dir_check_writable(path);
+	if (r == 0 || (is_mount_point && r == -EACCES))
+		return;
+	if (r == -ENOTDIR)
+		(void)fault_plain(&f, r, "%s is not a directory on this host", path);
+	else
+		(void)fault_plain(&f, r, "%s cannot be %s on this host: %s", path,
+				  fs_is_dir(path) ? "written" : "created", strerror(-r));
+	fault_resolve(&f, "make it a directory that the user of daos_server can write");
+	report(c, c->severity, key, &f);
+}
+
 static void
 check_engine(struct check *c, size_t index)
 {
 	const struct cfg_engine *e   = &c->cfg->engines[index];
 	const struct cfg_tier   *scm = cfg_engine_scm(e);
-	struct fault             f   = FAULT_INIT;
-	struct stat              st;
 	char                     key[64];
 
 	(void)snprintf(key, sizeof(key), "engines[%zu].log_file", index);
 	check_log(c, c->severity, key, e->log_file);
 	for (size_t i = 0; i < e->n_storage; i++)
 		check_device_files(c, index, i);
-	if (scm == NULL ||
-	    (stat(scm->scm_mount, &st) == 0 ? S_ISDIR(st.st_mode) : errno != ENOTDIR))
-		return;
 	(void)snprintf(key, sizeof(key), "engines[%zu].storage[0].scm_mount", index);
-	(void)fault_plain(&f, -ENOTDIR, "%s is not a directory on this host", scm->scm_mount);
-	report(c, c->severity, key, &f);
+	if (scm != NULL)
+		check_storage_dir(c, key, scm->scm_mount, scm->class != CFG_CLASS_DIR);
+}
+
+static void
+check_metadata(struct check *c)
+{
+	static const char      key[] = "control_metadata.path";
+	const char            *path  = c->cfg->control_metadata.path;
+	_cleanup_(freep) char *dir   = NULL;
+
+	if (str_empty(path))
+		return;
+	if (!str_empty(c->cfg->control_metadata.device)) {
+		check_storage_dir(c, key, path, true);
+		return;
+	}
+	dir = fs_join(path, "daos_control");
+	if (dir == NULL)
+		c->error = -ENOMEM;
+	else
+		check_storage_dir(c, key, dir, false);
 }
 
 static bool
@@ -138,65 +172,6 @@ check_outside_storage(struct check *c, const char *key, const char *path)
 	}
 }
 
-/* A socket with SO_REUSEADDR that does not listen is in no server's way. */
-static int
-try_port(const struct check *c, struct in_addr ip, uint16_t port, struct fault *f)
-{
-	_cleanup_(closep) int fd      = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	struct sockaddr_in    address = {
-	       .sin_family = AF_INET, .sin_port = htons(port), .sin_addr = ip};
-	struct fault running = FAULT_INIT;
-	char         text[INET_ADDRSTRLEN];
-	int          r;
-
-	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){1}, sizeof(int)) != 0 ||
-	    bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0)
-		return 0;
-	r = -errno;
-	if (r == -EADDRINUSE && srv_check_idle(c->cfg->socket_dir, &running) == -EADDRINUSE)
-		return 0; /* by this server */
-	return fault_plain(f, r, "unable to listen on %s:%u: %s",
-			   inet_ntop(AF_INET, &ip, text, sizeof(text)), port, strerror(-r));
-}
-
-static void
-check_port(struct check *c)
-{
-	const char  *ip = str_empty(c->cfg->control_addr) ? "0.0.0.0" : c->cfg->control_addr;
-	struct fault f  = FAULT_INIT;
-	int          r  = try_port(c, (struct in_addr){inet_addr(ip)}, (uint16_t)c->cfg->port, &f);
-
-	/* Upstream's server may still have the port, and systemd may grant a low one. */
-	if (r < 0)
-		report(c, r == -EADDRNOTAVAIL ? CFG_ERROR : CFG_NOTICE,
-		       r == -EADDRNOTAVAIL ? "control_addr" : "port", &f);
-}
-
-static void
-check_fabric_ports(struct check *c)
-{
-	struct hw_netifs ifs = {0};
-
-	if (hw_netifs_read(NULL, &ifs) < 0)
-		return; /* srv_check_hardware() reports it */
-	for (size_t i = 0; i < c->cfg->n_engines; i++) {
-		const struct cfg_fabric *fabric = &c->cfg->engines[i].fabric;
-		const struct hw_netif   *nif    = NULL;
-		struct fault             f      = FAULT_INIT;
-		char                     key[64];
-
-		if (!str_empty(fabric->fabric_iface) && fabric->provider != NULL &&
-		    str_starts(fabric->provider, "ofi+tcp"))
-			nif = hw_netifs_find(&ifs, fabric->fabric_iface);
-		if (nif == NULL || nif->n_addrs == 0 ||
-		    try_port(c, nif->addrs[0], (uint16_t)fabric->fabric_iface_port, &f) == 0)
-			continue;
-		(void)snprintf(key, sizeof(key), "engines[%zu].fabric_iface_port", i);
-		report(c, CFG_NOTICE, key, &f);
-	}
-	hw_netifs_fini(&ifs);
-}
-
 int
 srv_check_resources(const struct cfg_server *cfg, bool this_host, struct cfg_problems *problems)
 {
@@ -213,11 +188,8 @@ srv_check_resources(const struct cfg_server *cfg, bool this_host, struct cfg_pro
 	check_outside_storage(&c, "socket_dir", cfg->socket_dir);
 	for (size_t i = 0; i < cfg->n_engines; i++)
 		check_engine(&c, i);
+	check_metadata(&c);
 	if (srv_check_backup_dir(cfg, &f) < 0)
 		report(&c, c.severity, "ms_backup_dir", &f);
-	if (this_host) {
-		check_port(&c);
-		check_fabric_ports(&c);
-	}
 	return c.error;
 }

@@ -17,7 +17,7 @@ int srv_host_check(struct cfg_server *cfg, void (*report)(const struct fault *f,
 		   void              *arg);
 
 /*
- * Adds a problem for each file, directory or port that the server would fail to open. Nothing is
+ * Adds a problem for each file or directory that the server would fail to open. Nothing is
  * created. Unless the file is meant for `this_host`, they are notices. 0 or -ENOMEM.
  */
 int srv_check_resources(const struct cfg_server *cfg, bool this_host,

@@ -1,0 +1,226 @@
+/* Compares a configuration with the engine programs, the fabric and the storage of this host. */
+#include "config_host.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/engine_mark.h"
+#include "common/escape.h"
+#include "common/log.h"
+#include "harness/engine_version.h"
+#include "harness/launch.h"
+#include "hw/net_device.h"
+#include "replica/replica.h"
+#include "server/host/directory.h"
+#include "server/host/ports.h"
+#include "server/host/preflight.h"
+#include "storage/nvme_conf_compare.h"
+#include "storage/predict.h"
+#include "storage/storage.h"
+
+enum program {
+	PROGRAM_MISSING,
+	PROGRAM_EMBEDDED,
+	PROGRAM_UPSTREAM,
+	PROGRAM_UNKNOWN, /* a wrapper script, for example */
+};
+
+/* The errors found so far. */
+struct report {
+	struct strbuf text;
+	size_t        n;
+};
+
+/* Sets f only if the program is missing. */
+static enum program
+find_program(const struct cfg_server *cfg, const struct cfg_engine *engine, struct fault *f)
+{
+	_cleanup_(freep) char *self    = realpath("/proc/self/exe", NULL);
+	_cleanup_(freep) char *program = NULL;
+	struct fault           doubt   = FAULT_INIT;
+
+	if (har_launch_find_binary(cfg, engine, self, getenv("PATH"), &program, f) < 0)
+		return PROGRAM_MISSING;
+	if (har_engine_version_of_file(program, &doubt) != HAR_ENGINE_VERSION_SUPPORTED)
+		return PROGRAM_UNKNOWN;
+	return har_launch_uses_spdk(program) ? PROGRAM_UPSTREAM : PROGRAM_EMBEDDED;
+}
+
+int
+ds_check_ports(const struct cfg_server *cfg, struct cfg_problems *problems)
+{
+	bool is_upstream[CFG_MAX_ENGINES] = {false};
+
+	for (size_t i = 0; i < MIN(cfg->n_engines, ARRAY_SIZE(is_upstream)); i++)
+		is_upstream[i] = find_program(cfg, &cfg->engines[i], NULL) == PROGRAM_UPSTREAM;
+	return srv_check_ports(cfg, is_upstream, problems);
+}
+
+static void
+add_error(struct report *report, const struct fault *f)
+{
+	escape_addf(&report->text, "ERROR: %s\n", f->description);
+	if (fault_has_resolution(f))
+		escape_addf(&report->text, "  %s\n", f->resolution);
+	report->n++;
+}
+
+static void
+add_engine_error(struct report *report, unsigned engine, struct fault *f)
+{
+	fault_wrap(f, "engine %u", engine);
+	add_error(report, f);
+}
+
+/* Upstream's engine exits without enough cores. Processors are an upper bound of those. */
+static int
+check_cores(const struct cfg_engine *engine, struct fault *f)
+{
+	static const char override[] = "DAOS_TARGET_OVERSUBSCRIBE";
+	long long needed = 2 + engine->targets + MIN(engine->nr_xs_helpers, 2 * engine->targets);
+	long      found  = sysconf(_SC_NPROCESSORS_CONF);
+
+	if (needed <= found || cfg_env_get(&engine->env_vars, override) != NULL ||
+	    cfg_list_has(&engine->env_pass_through, override))
+		return 0;
+	(void)fault_plain(f, -ENODEV,
+			  "upstream's engine needs %lld cores for its targets, its helpers and "
+			  "itself, but this host has %ld processors",
+			  needed, found);
+	fault_resolve(f, "lower targets and nr_xs_helpers; for a trial, put %s=1 in env_vars",
+		      override);
+	return -ENODEV;
+}
+
+static int
+check_embedded_provider(const char *provider, struct fault *f)
+{
+	static const char *const known[] = {ENGINE_PROVIDERS};
+
+	for (size_t i = 0; i < ARRAY_SIZE(known); i++)
+		if (str_eq(provider, known[i]))
+			return 0;
+	(void)fault_plain(f, -ENOTSUP, "the embedded engine has no provider %s", provider);
+	fault_resolve(f, "set provider to ofi+tcp, or name another engine in engine_path");
+	return -ENOTSUP;
+}
+
+/* A notice, because an engine may bring libraries with providers that the scan does not see. */
+static void
+compare_with_scan(unsigned index, const struct cfg_fabric *fabric)
+{
+	struct hw_fabric scan = {0};
+	struct fault     f    = FAULT_INIT;
+	bool             found;
+
+	if (str_eq(fabric->provider, "ofi+tcp")) /* needs only an address, which was checked */
+		return;
+	if (hw_fabric_read(fabric->provider, &scan, &f) < 0) {
+		log_notice("engine %u may not start: the scan does not find provider %s: %s", index,
+			   fabric->provider, f.description);
+		return;
+	}
+	/* The scan lists neither the loopback interface nor aliases. */
+	found = str_eq(fabric->fabric_iface, "lo") || hw_net_is_alias(fabric->fabric_iface);
+	vec_foreach (&scan.ifs, row)
+		found = found || str_eq(row->netdev, fabric->fabric_iface);
+	if (!found)
+		log_notice("engine %u may not start: the scan does not find provider %s on %s; see "
+			   "daos_server network scan",
+			   index, fabric->provider, fabric->fabric_iface);
+	hw_fabric_fini(&scan);
+}
+
+static void
+check_program(const struct cfg_server *cfg, unsigned index, struct report *report)
+{
+	const struct cfg_engine *engine  = &cfg->engines[index];
+	struct fault             f       = FAULT_INIT;
+	enum program             program = find_program(cfg, engine, &f);
+
+	if (program == PROGRAM_MISSING ||
+	    (program == PROGRAM_UPSTREAM && check_cores(engine, &f) < 0) ||
+	    (program == PROGRAM_EMBEDDED &&
+	     check_embedded_provider(engine->fabric.provider, &f) < 0))
+		add_engine_error(report, index, &f);
+	else if (report->n == 0)
+		compare_with_scan(index, &engine->fabric);
+}
+
+/* Only for a database that is yet to be created: a start releases reserved space for an existing one. */
+static int
+check_database_space(const struct cfg_server *cfg, const struct stor_host *storage, struct fault *f)
+{
+	_cleanup_(freep) char *local    = NULL;
+	_cleanup_(freep) char *peers    = NULL;
+	_cleanup_(freep) char *existing = NULL;
+
+	if (!stor_raft_dir_is_in_place(storage) || rep_dir_is_initialized(stor_raft_dir(storage)) ||
+	    srv_dir_find_existing(stor_raft_dir(storage), &existing) < 0 ||
+	    srv_replica_addresses(cfg, &local, &peers, NULL) < 0 || str_empty(local))
+		return 0;
+	return rep_dir_check_space(existing, f);
+}
+
+/* Storage that is not formatted cannot be used without a format, so its refusal is an error. */
+static void
+check_format(const struct cfg_server *cfg, const struct stor_host *storage, struct report *report)
+{
+	struct fault f = FAULT_INIT;
+
+	if (stor_predict_metadata(storage, &f) < 0 || check_database_space(cfg, storage, &f) < 0)
+		add_error(report, &f);
+	for (unsigned i = 0; i < cfg->n_engines; i++) {
+		f = (struct fault)FAULT_INIT;
+		if (stor_predict_engine(storage, i, &f) < 0) {
+			fault_wrap(&f, "a format would fail");
+			add_engine_error(report, i, &f);
+		} else if (stor_engine_check_memory(storage, i, &f) <
+			   0) { /* it may change until the start */
+			log_notice("engine %u may not start: %s", i, f.description);
+		}
+	}
+}
+
+static int
+check_engines(const struct cfg_server *cfg, bool passed, struct report *report)
+{
+	struct stor_host_opts opts    = {.cfg = cfg, .uid = geteuid(), .gid = getegid()};
+	struct stor_host     *storage = NULL;
+	struct fault          refusal = FAULT_INIT;
+	int                   r       = stor_host_new(&opts, &storage, &refusal);
+
+	if (r < 0 && report->n == 0 && refusal.set)
+		add_error(report, &refusal);
+	if (r < 0)
+		return report->n > 0 ? 0 : r; /* the problems found so far are the likely cause */
+	for (unsigned i = 0; i < cfg->n_engines; i++) {
+		struct fault f = FAULT_INIT;
+
+		check_program(cfg, i, report);
+		if (stor_nvme_conf_compare(storage, i, &cfg->engines[i], &f) < 0)
+			add_engine_error(report, i, &f);
+	}
+	if (passed && report->n == 0)
+		check_format(cfg, storage, report);
+	(void)stor_host_free(storage); /* always NULL */
+	return 0;
+}
+
+int
+ds_check_hardware(const char *path, struct cfg_server *cfg, bool passed, struct cli_error *e)
+{
+	struct report report = {.text = STRBUF_INIT};
+	int           r      = srv_check_hardware(cfg, &report.text, &report.n);
+
+	if (r == 0)
+		r = check_engines(cfg, passed, &report);
+	if (r == 0)
+		(void)fputs(strbuf_str(&report.text), stderr);
+	strbuf_fini(&report.text);
+	if (r < 0)
+		return cli_error_set(e, r, "cannot look at this host: %s", strerror(-r));
+	return report.n == 0 ? 0
+			     : cli_error_set(e, -ENODEV, "%s: this host lacks %zu thing%s", path,
+					     report.n, report.n == 1 ? "" : "s");
+}
