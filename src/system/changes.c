@@ -488,12 +488,16 @@ attrs_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 	_cleanup_(freep) struct sys_attr        *changed = calloc(a->n + 1, sizeof(*changed));
 	const struct sys_state                  *s       = &t->scratch;
 	size_t                                   n       = 0, slot = 0;
+	bool                                     in_order = true;
 
 	if (sorted == NULL || changed == NULL)
 		return -ENOMEM;
-	for (size_t i = 0; i < a->n; i++)
+	for (size_t i = 0; i < a->n; i++) {
 		sorted[i] = &a->attrs[i];
-	qsort(sorted, a->n, sizeof(*sorted), compare_attrs);
+		in_order  = in_order && (i == 0 || strcmp(a->attrs[i - 1].key, a->attrs[i].key) <= 0);
+	}
+	if (!in_order)
+		qsort(sorted, a->n, sizeof(*sorted), compare_attrs);
 	for (size_t i = 0; i < a->n; i++) {
 		const char *key = sorted[i]->key, *value = sorted[i]->value;
 		const char *stored = "";

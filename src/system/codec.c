@@ -414,6 +414,8 @@ sys_snapshot_pack(const struct sys_state *s, void **ret, size_t *ret_len)
 	head.map_version  = s->map_version;
 	head.next_rank    = s->next_rank;
 	tail.admin_ns     = s->admin_ns;
+	/* About the size, so that a large buffer is not copied as it grows. */
+	(void)has_room(&out, 256 * (s->members.n + s->pools.n) + s->user_attrs.bytes + 16 * s->attrs.n);
 	put_message(&out, 0, &head.base);
 	for (size_t i = 0; i < s->members.n; i++) {
 		view_member(s->members.v[i], &member);

@@ -737,6 +737,16 @@ sys_db_attr(const struct sys_db *db, const char *key)
 	return sys_state_attr(&db->state, key);
 }
 
+const char *
+sys_db_attr_from(const struct sys_db *db, const char *key, size_t *position)
+{
+	const struct sys_state *s = &db->state;
+	size_t                  i = sys_state_attr_seek(s, *position, key);
+
+	*position = i;
+	return i < s->attrs.n && str_eq(s->attrs.v[i].key, key) ? s->attrs.v[i].value : NULL;
+}
+
 void
 sys_db_attrs(const struct sys_db *db, const char *prefix, sys_attr_fn fn, void *arg)
 {

@@ -142,6 +142,8 @@ const struct sys_pool *sys_db_pool_by_label(const struct sys_db *db, const char 
 #define SYS_ATTR_FINDING "mgmt.finding." /* what the checker found, by number */
 #define SYS_ATTR_POOL_LEFT "mgmt.pool_left." /* by UUID of a pool that is gone: ranks that may keep parts */
 const char *sys_db_attr(const struct sys_db *db, const char *key);
+/* The same for many keys in ascending order. *position starts as 0. */
+const char *sys_db_attr_from(const struct sys_db *db, const char *key, size_t *position);
 /* Calls fn for every key that starts with prefix, in order of keys. */
 typedef void (*sys_attr_fn)(const char *key, const char *value, void *arg);
 void sys_db_attrs(const struct sys_db *db, const char *prefix, sys_attr_fn fn, void *arg);

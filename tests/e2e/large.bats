@@ -36,11 +36,11 @@ engine_has() { grep -q "group version is [0-9]*, $1 ranks" "$H/log/engine0.log";
 }
 
 @test "thousands of attributes are set, read and deleted by one request each" {
-	keys=$(seq -s, -f 'k%g' 5000)
+	keys=$(seq -s, -f 'key-%g' 5000) # of up to eight letters, which is more than a lookup table holds
 	dmg system set-attr "${keys//,/:v,}:last"
-	dmg_json system get-attr "$keys" | jq -e '.response.attributes | length == 5000 and .k1 == "v" and .k5000 == "last"'
-	dmg system del-attr "$(seq -s, -f 'k%g' 2 4999)"
-	[ "$(dmg_json system get-attr | jq -c '.response.attributes | keys')" = '["k1","k5000"]' ]
+	dmg_json system get-attr "$keys" | jq -e '.response.attributes | length == 5000 and .["key-1"] == "v" and .["key-5000"] == "last"'
+	dmg system del-attr "$(seq -s, -f 'key-%g' 2 4999)"
+	[ "$(dmg_json system get-attr | jq -c '.response.attributes | keys')" = '["key-1","key-5000"]' ]
 	run dmg system get-attr "$keys"
-	[[ $status = 1 && $output == *'unable to find system attribute'* ]]
+	[[ $status = 1 && $output == *'unable to find system attribute with key "key-10"'* ]]
 }

@@ -18,7 +18,6 @@
 /* All attributes together, counted by entry_bytes(). get-attr must fit in one 4 MiB message. */
 #define TOTAL_MAX_BYTES (4000 * KIB)
 #define ENTRY_OVERHEAD  16
-#define PREFETCH_AHEAD  16
 #define FEW_KEYS        4096 /* for more, one pass over all attributes is quicker */
 
 /* Growth of the requests that are not committed yet. State loop only. */
@@ -33,32 +32,34 @@ entry_bytes(const char *stored_key, const char *value)
 	return strlen(stored_key) - strlen(SYS_ATTR_USER) + strlen(value) + ENTRY_OVERHEAD;
 }
 
+struct entry {
+	const char *key;
+	size_t      order; /* in the request */
+};
+
+/* Of two entries with one key, the later one counts. */
 static int
-compare_keys(const void *a, const void *b)
+compare_entries(const void *a, const void *b)
 {
-	return strcmp(((const struct sys_attr *)a)->key, ((const struct sys_attr *)b)->key);
+	const struct entry *x = a, *y = b;
+
+	return strcmp(x->key, y->key) ?: (x->order > y->order) - (x->order < y->order);
 }
 
 /* A database that is already over the limit still accepts every change that does not grow it. */
 static int
-check_total(const struct sys_db *db, const struct sys_attr *attrs, size_t n, size_t *ret_growth,
+check_total(const struct sys_db *db, const struct sys_attr *sorted, size_t n, size_t *ret_growth,
 	    struct fault *f)
 {
 	struct sys_attr_usage used   = sys_db_user_attr_usage(db);
 	size_t                total  = used.bytes + used.count * ENTRY_OVERHEAD + pending_bytes;
-	size_t                growth = 0, n_set = 0;
-	_cleanup_(freep) struct sys_attr *set = calloc(n + 1, sizeof(*set));
+	size_t                growth = 0, position = 0;
 
-	if (set == NULL)
-		return -ENOMEM;
-	for (size_t i = 0; i < n; i++)
-		if (!str_empty(attrs[i].value))
-			set[n_set++] = attrs[i];
-	qsort(set, n_set, sizeof(*set), compare_keys); /* searches in order stay in the cache */
-	for (size_t i = 0; i < n_set; i++) {
-		size_t before = entry_bytes(set[i].key, sys_db_attr(db, set[i].key));
+	for (const struct sys_attr *a = sorted; a < sorted + n; a++) {
+		size_t before =
+		    str_empty(a->value) ? 0 : entry_bytes(a->key, sys_db_attr_from(db, a->key, &position));
 
-		growth += MAX(entry_bytes(set[i].key, set[i].value), before) - before;
+		growth += MAX(entry_bytes(a->key, a->value), before) - before;
 	}
 	if (growth > 0 && total + growth > TOTAL_MAX_BYTES)
 		return fault_plain(f, -E2BIG,
@@ -131,157 +132,177 @@ check_key(const char *key, struct fault *f)
 	return 0;
 }
 
+/* The entries in the order of the database, in which every later step stays in the cache. */
+static int
+read_sorted(const Mgmt__SystemSetAttrReq *req, struct sys_attr *attrs, struct strbuf *keys,
+	    struct fault *f)
+{
+	size_t                         n       = req->n_attributes;
+	_cleanup_(freep) struct entry *entries = calloc(n + 1, sizeof(*entries));
+	const char                    *key;
+	int                            r = entries == NULL ? -ENOMEM : 0;
+
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		entries[i] = (struct entry){req->attributes[i]->key, i};
+		r          = check_key(entries[i].key, f);
+	}
+	if (r < 0)
+		return r;
+	qsort(entries, n, sizeof(*entries), compare_entries);
+	for (size_t i = 0; i < n; i++) {
+		strbuf_add(keys, SYS_ATTR_USER);
+		strbuf_add_len(keys, entries[i].key, strlen(entries[i].key) + 1);
+	}
+	if (strbuf_error(keys) < 0)
+		return -ENOMEM;
+	key = keys->s;
+	for (size_t i = 0; i < n; i++, key += strlen(key) + 1)
+		attrs[i] = (struct sys_attr){key, req->attributes[entries[i].order]->value};
+	return 0;
+}
+
 void
 srv_system_set_attr(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	const Mgmt__SystemSetAttrReq *req   = (const Mgmt__SystemSetAttrReq *)msg;
-	struct sys_attr              *attrs = calloc(req->n_attributes + 1, sizeof(*attrs));
-	struct fault                  f     = FAULT_INIT;
-	size_t                        n     = 0;
-	int                           r     = attrs == NULL ? -ENOMEM : 0;
+	const Mgmt__SystemSetAttrReq        *req   = (const Mgmt__SystemSetAttrReq *)msg;
+	_cleanup_(freep) struct sys_attr    *attrs = calloc(req->n_attributes + 1, sizeof(*attrs));
+	_cleanup_(strbuf_fini) struct strbuf keys  = STRBUF_INIT;
+	struct fault                         f     = FAULT_INIT;
+	int r = attrs == NULL ? -ENOMEM : read_sorted(req, attrs, &keys, &f);
 
-	for (; r == 0 && n < req->n_attributes; n++) {
-		const char *key = req->attributes[n]->key;
-
-		r = check_key(key, &f);
-		if (r < 0)
-			break;
-		attrs[n] = (struct sys_attr){.key   = str_format(SYS_ATTR_USER "%s", key),
-					     .value = req->attributes[n]->value};
-		r        = attrs[n].key == NULL ? -ENOMEM : 0;
-	}
 	if (r == 0)
-		store_attrs(arg, call, attrs, n);
+		store_attrs(arg, call, attrs, req->n_attributes);
 	else
 		srv_call_fail(call, r, &f);
-	for (size_t i = 0; attrs != NULL && i < n; i++)
-		free((char *)(uintptr_t)attrs[i].key);
-	free(attrs);
 }
 
 /* ---- get ---- */
 
 struct rows {
 	VEC(Mgmt__SystemGetAttrResp__AttributesEntry) list;
-	int error;
+	size_t bytes; /* as entry_bytes() counts */
+	int    error;
 };
 
 static void
-add_row(const char *key, const char *value, void *arg)
+add_pair(struct rows *rows, const char *key, const char *value)
 {
-	struct rows                             *rows = arg;
 	Mgmt__SystemGetAttrResp__AttributesEntry row =
 	    MGMT__SYSTEM_GET_ATTR_RESP__ATTRIBUTES_ENTRY__INIT;
 
-	row.key   = (char *)(uintptr_t)(key + strlen(SYS_ATTR_USER));
+	row.key   = (char *)(uintptr_t)key;
 	row.value = (char *)(uintptr_t)value;
+	rows->bytes += strlen(key) + strlen(value) + ENTRY_OVERHEAD;
 	if (vec_push(&rows->list, row) < 0)
 		rows->error = -ENOMEM;
 }
 
-/* The keys of a long request, as a hash table. A search for each would miss the cache too often. */
+static void
+add_row(const char *key, const char *value, void *arg)
+{
+	add_pair(arg, key + strlen(SYS_ATTR_USER), value);
+}
+
+/* Reserved names are not there for users: they come back as not found too. */
+static int
+refuse_missing(const char *key, struct fault *f)
+{
+	return fault_plain(f, -ENOENT, "unable to find system attribute with key \"%s\"", key);
+}
+
+/*
+ * The keys of a long request, as a hash table. A search for each would miss the cache too often.
+ * The longest requests have short keys, and those are compared within their slots.
+ */
 struct asked {
 	struct asked_key {
-		uint32_t hash;
+		char     start[7];
+		bool     found;
 		uint32_t number; /* of the key's first place in the request, from 1; 0: unused */
 	}           *slots;
 	size_t       mask;
 	char *const *keys;
-	const char **values;
+	struct rows *rows;
 };
 
 static struct asked_key *
 slot_of(const struct asked *asked, const char *key)
 {
-	uint32_t hash = crc32c(0, key, strlen(key));
+	size_t len  = strlen(key);
+	size_t hash = crc32c(0, key, len) * 0x9E3779B97F4A7C15ULL >> 32; /* CRCs of similar keys cluster */
 
 	for (size_t i = hash & asked->mask;; i = (i + 1) & asked->mask) {
 		struct asked_key *slot = &asked->slots[i];
 
-		if (slot->number == 0)
-			slot->hash = hash;
 		if (slot->number == 0 ||
-		    (slot->hash == hash && str_eq(asked->keys[slot->number - 1], key)))
+		    (strncmp(slot->start, key, sizeof(slot->start)) == 0 &&
+		     (len < sizeof(slot->start) || str_eq(asked->keys[slot->number - 1], key))))
 			return slot;
 	}
 }
 
 static void
-offer_value(const char *key, const char *value, void *arg)
+add_if_asked(const char *key, const char *value, void *arg)
 {
-	const struct asked     *asked = arg;
-	const struct asked_key *slot  = slot_of(asked, key + strlen(SYS_ATTR_USER));
+	const struct asked *asked = arg;
+	struct asked_key   *slot  = slot_of(asked, key + strlen(SYS_ATTR_USER));
 
-	if (slot->number != 0)
-		asked->values[slot->number - 1] = value;
+	if (slot->number == 0)
+		return;
+	slot->found = true;
+	add_row(key, value, asked->rows);
 }
 
 static int
-find_many(const struct sys_db *db, char *const *keys, size_t n, const char **values)
+add_many(const struct sys_db *db, char *const *keys, size_t n, struct rows *rows, struct fault *f)
 {
-	struct asked               asked = {.mask = 1, .keys = keys, .values = values};
-	_cleanup_(freep) uint32_t *first = calloc(n, sizeof(*first));
+	struct asked asked   = {.mask = 1, .keys = keys, .rows = rows};
+	uint32_t     missing = UINT32_MAX;
 
 	while (asked.mask < n + n / 2)
 		asked.mask = asked.mask * 2 + 1;
-	asked.slots = first != NULL ? calloc(asked.mask + 1, sizeof(*asked.slots)) : NULL;
+	asked.slots = calloc(asked.mask + 1, sizeof(*asked.slots));
 	if (asked.slots == NULL)
 		return -ENOMEM;
 	for (size_t i = 0; i < n; i++) {
 		struct asked_key *slot = slot_of(&asked, keys[i]);
 
-		if (slot->number == 0)
-			slot->number = (uint32_t)i + 1;
-		first[i] = slot->number - 1;
+		if (slot->number != 0)
+			continue;
+		slot->number = (uint32_t)i + 1;
+		memcpy(slot->start, keys[i], strnlen(keys[i], sizeof(slot->start)));
 	}
-	sys_db_attrs(db, SYS_ATTR_USER, offer_value, &asked);
-	for (size_t i = 0; i < n; i++)
-		values[i] = values[first[i]];
+	sys_db_attrs(db, SYS_ATTR_USER, add_if_asked, &asked);
+	for (size_t i = 0; i <= asked.mask; i++)
+		if (asked.slots[i].number != 0 && !asked.slots[i].found)
+			missing = MIN(missing, asked.slots[i].number - 1);
 	free(asked.slots);
-	return 0;
+	return missing < n ? refuse_missing(keys[missing], f) : 0;
 }
 
 static int
-find_few(const struct sys_db *db, char *const *keys, size_t n, const char **values)
+add_few(const struct sys_db *db, char *const *keys, size_t n, struct rows *rows, struct fault *f)
 {
-	for (size_t i = 0; i < n; i++) {
-		_cleanup_(freep) char *full = str_format(SYS_ATTR_USER "%s", keys[i]);
+	for (size_t i = 0; i < n && rows->error == 0; i++) {
+		_cleanup_(freep) char *full  = str_format(SYS_ATTR_USER "%s", keys[i]);
+		const char            *value = full != NULL ? sys_db_attr(db, full) : NULL;
 
-		if (full == NULL)
-			return -ENOMEM;
-		values[i] = sys_db_attr(db, full);
+		if (value == NULL)
+			return full != NULL ? refuse_missing(keys[i], f) : -ENOMEM;
+		add_pair(rows, keys[i], value);
 	}
 	return 0;
 }
 
-/* Reserved names are not there for users: they come back as not found too. */
 static int
 add_asked(const struct sys_db *db, char *const *keys, size_t n, struct rows *rows, struct fault *f)
 {
-	_cleanup_(freep) const char **values = calloc(n + 1, sizeof(*values));
-	size_t                        bytes  = 0;
+	int r = vec_reserve(&rows->list, n) ?: (n > FEW_KEYS ? add_many : add_few)(db, keys, n, rows, f);
 
-	if (values == NULL || vec_reserve(&rows->list, n + 1) < 0 ||
-	    (n > FEW_KEYS ? find_many : find_few)(db, keys, n, values) < 0)
-		return -ENOMEM;
-	for (size_t i = 0; i < n; i++) {
-		Mgmt__SystemGetAttrResp__AttributesEntry row =
-		    MGMT__SYSTEM_GET_ATTR_RESP__ATTRIBUTES_ENTRY__INIT;
-
-		__builtin_prefetch(values[MIN(i + PREFETCH_AHEAD, n)]);
-		if (values[i] == NULL)
-			return fault_plain(
-			    f, -ENOENT, "unable to find system attribute with key \"%s\"", keys[i]);
-		bytes += strlen(keys[i]) + strlen(values[i]) + ENTRY_OVERHEAD;
-		if (bytes > TOTAL_MAX_BYTES)
-			return fault_plain(f, -E2BIG,
-					   "one request may read at most %llu bytes of attributes",
-					   TOTAL_MAX_BYTES);
-		row.key                      = keys[i];
-		row.value                    = (char *)(uintptr_t)values[i];
-		rows->list.v[rows->list.n++] = row;
-	}
-	return 0;
+	if (r == 0 && rows->bytes > TOTAL_MAX_BYTES)
+		return fault_plain(f, -E2BIG, "one request may read at most %llu bytes of attributes",
+				   TOTAL_MAX_BYTES);
+	return r;
 }
 
 void
@@ -293,13 +314,13 @@ srv_system_get_attr(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 	Mgmt__SystemGetAttrResp__AttributesEntry **list = NULL;
 	struct rows                                rows = {0};
 	struct fault                               f    = FAULT_INIT;
-	int                                        r;
+	int                                        r = 0;
 
 	if (req->n_keys == 0)
 		sys_db_attrs(srv_db_get(s->database), SYS_ATTR_USER, add_row, &rows);
-	r = rows.error;
-	if (r == 0)
+	else
 		r = add_asked(srv_db_get(s->database), req->keys, req->n_keys, &rows, &f);
+	r = r ?: rows.error;
 	if (r == 0) {
 		list = calloc(rows.list.n + 1, sizeof(*list));
 		r    = list == NULL ? -ENOMEM : 0;

@@ -7,8 +7,9 @@
 
 #include "common/str.h"
 
-#define STRING_MAX (64 * KIB)
-#define LIST_MAX   16385
+#define STRING_MAX   (64 * KIB)
+#define LIST_MAX     16385
+#define SMALLEST_MAX 16 /* of all limits below; it spares most entries of a list the search */
 /* Engines pass requests of the management service on in fabric messages of 1 MiB. */
 #define MGMT_REQUEST_MAX (1000 * KIB)
 
@@ -27,17 +28,23 @@ static const struct limit lists[] = {
     {"keys", 131072},  {"fault_domains", 131072}, {NULL, LIST_MAX},
 };
 
+static size_t
+limit_of(const struct limit *table, const char *field)
+{
+	while (table->field != NULL && !str_eq(table->field, field))
+		table++;
+	return table->max;
+}
+
 static int
 check_size(const struct limit *table, const char *field, size_t size, const char *unit,
 	   struct fault *f)
 {
-	while (table->field != NULL && !str_eq(table->field, field))
-		table++;
-	if (size <= table->max)
+	if (size <= SMALLEST_MAX || size <= limit_of(table, field))
 		return 0;
 	return fault_plain(f, -E2BIG,
 			   "field \"%s\" of the request has %zu %s, at most %zu are allowed", field,
-			   size, unit, table->max);
+			   size, unit, limit_of(table, field));
 }
 
 static int check_message(const ProtobufCMessage *req, struct fault *f);
