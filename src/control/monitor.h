@@ -15,7 +15,7 @@ struct ctl_monitor {
 
 	bool                 retried;
 	bool                 reached_service; /* the service itself asked for the latest retry */
-	bool                 pool_is_busy;    /* the trouble only follows from a missing rank, if any */
+	bool                 pool_is_busy;    /* which a missing rank explains */
 	enum ctl_need        need;
 	char                 host[272];     /* the latest that answered */
 	char                 leader[272];   /* to which it pointed, if it did */
