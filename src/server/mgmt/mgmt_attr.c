@@ -283,7 +283,7 @@ add_many(const struct sys_db *db, char *const *keys, size_t n, struct rows *rows
 static int
 add_few(const struct sys_db *db, char *const *keys, size_t n, struct rows *rows, struct fault *f)
 {
-	for (size_t i = 0; i < n && rows->error == 0; i++) {
+	for (size_t i = 0; i < n && rows->bytes <= TOTAL_MAX_BYTES; i++) { /* a key may be repeated */
 		_cleanup_(freep) char *full  = str_format(SYS_ATTR_USER "%s", keys[i]);
 		const char            *value = full != NULL ? sys_db_attr(db, full) : NULL;
 
