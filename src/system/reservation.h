@@ -10,6 +10,7 @@
 #include "system/system.h"
 
 #define SYS_ATTR_RESERVATION "mgmt.reservation." /* by name */
+#define SYS_ATTR_POOL_POLICY "mgmt.pool_policy." /* by UUID: a SavedPoolPolicy */
 #define SYS_ATTR_REMOVED     "mgmt.removed."     /* by UUID: the rank; by rank: the UUID */
 
 #define SYS_RESERVATION_POWER_ON        "power_on"

@@ -259,6 +259,7 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	m.facts.hostname           = TEXT(s->deps.host->hostname);
 	m.facts.control_address    = TEXT(s->deps.host->net.control_addr);
 	m.facts.knows_reservations = true;
+	m.facts.treats_pools       = true;
 	m.facts.version            = TEXT(DAOS_VERSION);
 	m.facts.build          = TEXT(str_starts(tag, BUILD_PREFIX) ? strchr(tag, ':') + 1 : "");
 	m.facts.database       = status->database;
