@@ -94,7 +94,7 @@ rooms = [
   ['server/ctl', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'drpc', 'replica', 'pbin', 'system',
     'storage', 'harness', 'control', 'support', 'server/host', 'server/request', 'server/events', 'server/engines',
     'server/db'], []],
-  ['server/mgmt', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'drpc', 'replica', 'system', 'storage',
+  ['server/mgmt', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'drpc', 'replica', 'system', 'storage', 'telemetry',
     'harness', 'control', 'server/host', 'server/request', 'server/events', 'server/db', 'server/discovery', 'server/eventlog', 'server/group', 'server/pools',
     'server/ctl'], []],
   ['server/checker', ['proto', 'common', 'loop', 'security', 'rpc', 'drpc', 'replica', 'system', 'harness', 'control',

@@ -209,8 +209,10 @@ sys_evidence_free(struct sys_evidence *e)
 void
 sys_witness_fini(struct sys_witness *w)
 {
-	vec_foreach (&w->engines, t)
+	vec_foreach (&w->engines, t) {
 		rank_set_fini(&t->dead);
+		vec_fini(&t->partial_updates);
+	}
 	vec_fini(&w->engines);
 }
 

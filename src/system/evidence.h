@@ -10,11 +10,20 @@
 #include "common/vec.h"
 #include "system/member.h"
 
+/* Of erasure-coded stripes, since the engine started. */
+struct sys_partial_updates {
+	struct uuid pool;
+	uint64_t    count;
+};
+
 /* A running engine. */
 struct sys_testimony {
 	uint32_t        rank;
 	bool            answered;
-	struct rank_set dead; /* according to its failure detector */
+	struct rank_set dead;       /* according to its failure detector */
+	bool            has_writes; /* the next two were asked for, and its metrics could be read */
+	uint64_t        uncommitted;
+	VEC(struct sys_partial_updates) partial_updates; /* only pools that had some */
 };
 
 enum sys_witness_state {

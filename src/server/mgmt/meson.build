@@ -15,6 +15,7 @@ room_sources = files(
   'mgmt_uuid.c',
   'module.c',
   'rank_results.c',
+  'recent_writes.c',
   'reply_cache.c',
   'moved_uri.c',
   'state_change.c',

@@ -1,13 +1,23 @@
-/* LivenessSvc.GetDeadRanks: asks each engine of this host which ranks it holds dead. */
+/*
+ * LivenessSvc.GetDeadRanks: asks each engine of this host which ranks it holds dead, and reads
+ * its recent writes from its metrics.
+ */
 #include "admin/liveness.pb-c.h"
+#include "common/log.h"
+#include "harness/embedded.h"
 #include "mgmt/svc.pb-c.h"
 #include "server/mgmt/mgmt_private.h"
+#include "server/mgmt/recent_writes.h"
 #include "server/mgmt/witness_poll.h"
+#include "telemetry/telemetry.h"
 
 struct engine_query {
 	struct host_query        *host;
 	Admin__EngineView         view;
 	Mgmt__GetGroupStatusResp *status; /* owns the view's ranks */
+	unsigned                  instance;
+	bool                      has_writes;
+	struct srv_recent_writes  writes;
 };
 
 struct host_query {
@@ -23,14 +33,21 @@ query_finish(struct host_query *q)
 	Admin__GetDeadRanksResp resp = ADMIN__GET_DEAD_RANKS_RESP__INIT;
 	Admin__EngineView      *views[HAR_INSTANCES_MAX];
 
-	for (size_t i = 0; i < q->n; i++)
-		views[i] = &q->engines[i].view;
+	for (size_t i = 0; i < q->n; i++) {
+		struct engine_query *e = &q->engines[i];
+
+		if (e->has_writes)
+			e->view.writes = srv_recent_writes_message(&e->writes);
+		views[i] = &e->view;
+	}
 	resp.engines   = views;
 	resp.n_engines = q->n;
 	rpc_call_reply(q->call, &resp.base);
-	for (size_t i = 0; i < q->n; i++)
+	for (size_t i = 0; i < q->n; i++) {
 		if (q->engines[i].status != NULL)
 			mgmt__get_group_status_resp__free_unpacked(q->engines[i].status, NULL);
+		srv_recent_writes_fini(&q->engines[i].writes);
+	}
 	free(q);
 }
 
@@ -48,6 +65,42 @@ engine_answered(int err, const struct fault *f, const void *body, size_t len, vo
 	}
 	if (--e->host->pending == 0)
 		query_finish(e->host);
+}
+
+/* On a worker thread. The loop meanwhile writes only the view and the status. */
+static void
+read_metrics(void *arg)
+{
+	struct engine_query *e      = arg;
+	struct tm_reader    *reader = NULL;
+	int                  r      = tm_reader_open(e->instance, &reader, NULL);
+
+	if (r == 0)
+		r = srv_recent_writes_read(reader, &e->writes);
+	tm_reader_free(reader);
+	e->has_writes = r == 0;
+	if (r < 0)
+		log_debug("recent writes of engine %u not read: %s", e->instance, strerror(-r));
+}
+
+static void
+metrics_read(void *arg)
+{
+	struct engine_query *e = arg;
+
+	if (--e->host->pending == 0)
+		query_finish(e->host);
+}
+
+static void
+ask_for_writes(struct loop *loop, const struct har_instance *i, struct engine_query *e)
+{
+	e->instance = har_instance_index(i);
+	/* The embedded engine commits a write before it acknowledges it, and has no erasure codes. */
+	if (har_embedded_owns_storage(i))
+		e->has_writes = true;
+	else if (loop_work_submit(loop, read_metrics, metrics_read, e) == 0)
+		e->host->pending++;
 }
 
 static bool
@@ -86,6 +139,10 @@ srv_get_dead_ranks(struct rpc_call *call, const ProtobufCMessage *req, void *arg
 		    har_instance_call(i, DRPC_MGMT_GROUP_STATUS_GET, &ask.base, SRV_POLL_ENGINE_MS,
 				      engine_answered, e, NULL) == 0)
 			q->pending++;
+		/* Until an engine is ready, the segment may be that of its previous run. */
+		if (har_instance_state(i) == HAR_STATE_READY &&
+		    ((const Admin__GetDeadRanksReq *)req)->writes)
+			ask_for_writes(s->loop, i, e);
 	}
 	if (q->pending == 0)
 		query_finish(q);

@@ -21,6 +21,23 @@ struct srv_witnesses {
 };
 
 static int
+take_writes(struct sys_testimony *t, const Admin__RecentWrites *writes)
+{
+	int r = 0;
+
+	t->has_writes  = true;
+	t->uncommitted = writes->uncommitted;
+	for (size_t i = 0; r == 0 && i < writes->n_partial_updates; i++) {
+		struct sys_partial_updates updates = {.count = writes->partial_updates[i]->count};
+
+		r = uuid_from_text(writes->partial_updates[i]->pool, &updates.pool);
+		if (r == 0)
+			r = vec_push(&t->partial_updates, updates);
+	}
+	return r;
+}
+
+static int
 take_answer(struct sys_witness *w, const Admin__GetDeadRanksResp *resp)
 {
 	int r = vec_reserve(&w->engines, resp->n_engines);
@@ -32,6 +49,8 @@ take_answer(struct sys_witness *w, const Admin__GetDeadRanksResp *resp)
 		*t = (struct sys_testimony){.rank = view->rank, .answered = view->answered};
 		for (size_t k = 0; r == 0 && k < view->n_dead_ranks; k++)
 			r = rank_set_add(&t->dead, view->dead_ranks[k]);
+		if (r == 0 && view->writes != NULL)
+			r = take_writes(t, view->writes);
 	}
 	if (r < 0)
 		sys_witness_fini(w);
@@ -81,17 +100,9 @@ list_hosts(const struct sys_members *ms, const char **ret, size_t *ret_n)
 	return *ret_n > 0 ? 0 : -EDESTADDRREQ;
 }
 
-int
-srv_witnesses_poll(struct ctl_client *client, const struct sys_members *ms, srv_witnesses_cb cb,
-		   void *arg, struct srv_witnesses **ret)
-{
-	return srv_witnesses_poll_version(client, ms, 0, cb, arg, ret);
-}
-
-int
-srv_witnesses_poll_version(struct ctl_client *client, const struct sys_members *ms,
-			   uint32_t map_version, srv_witnesses_cb cb, void *arg,
-			   struct srv_witnesses **ret)
+static int
+poll_start(struct ctl_client *client, const struct sys_members *ms, uint32_t map_version,
+	   bool writes, srv_witnesses_cb cb, void *arg, struct srv_witnesses **ret)
 {
 	_cleanup_(freep) const char **addrs = calloc(ms->n + 1, sizeof(*addrs));
 	struct ctl_fanout_opts        opts  = {.service   = &admin__liveness_svc__descriptor,
@@ -112,6 +123,7 @@ srv_witnesses_poll_version(struct ctl_client *client, const struct sys_members *
 	    .req = ADMIN__GET_DEAD_RANKS_REQ__INIT, .cb = cb, .arg = arg, .n = opts.n_hosts};
 	p->req.sys         = (char *)ctl_client_sys(client);
 	p->req.map_version = map_version;
+	p->req.writes      = writes;
 	for (size_t i = 0; i < p->n; i++)
 		(void)snprintf(p->hosts[i].addr, sizeof(p->hosts[i].addr), "%s", addrs[i]);
 	opts.req         = &p->req.base;
@@ -124,6 +136,28 @@ srv_witnesses_poll_version(struct ctl_client *client, const struct sys_members *
 	}
 	*ret = p;
 	return 0;
+}
+
+int
+srv_witnesses_poll(struct ctl_client *client, const struct sys_members *ms, srv_witnesses_cb cb,
+		   void *arg, struct srv_witnesses **ret)
+{
+	return poll_start(client, ms, 0, false, cb, arg, ret);
+}
+
+int
+srv_witnesses_poll_version(struct ctl_client *client, const struct sys_members *ms,
+			   uint32_t map_version, srv_witnesses_cb cb, void *arg,
+			   struct srv_witnesses **ret)
+{
+	return poll_start(client, ms, map_version, false, cb, arg, ret);
+}
+
+int
+srv_witnesses_poll_writes(struct ctl_client *client, const struct sys_members *ms,
+			  srv_witnesses_cb cb, void *arg, struct srv_witnesses **ret)
+{
+	return poll_start(client, ms, 0, true, cb, arg, ret);
 }
 
 bool

@@ -16,9 +16,12 @@ typedef void (*srv_witnesses_cb)(void *arg);
 int srv_witnesses_poll(struct ctl_client *client, const struct sys_members *ms, srv_witnesses_cb cb,
 		       void *arg, struct srv_witnesses **ret);
 /* The same, but an engine whose group map has another version counts as not answering. */
-int  srv_witnesses_poll_version(struct ctl_client *client, const struct sys_members *ms,
-				uint32_t map_version, srv_witnesses_cb cb, void *arg,
-				struct srv_witnesses **ret);
+int srv_witnesses_poll_version(struct ctl_client *client, const struct sys_members *ms,
+			       uint32_t map_version, srv_witnesses_cb cb, void *arg,
+			       struct srv_witnesses **ret);
+/* Like srv_witnesses_poll(), and each testimony also has the engine's recent writes. */
+int  srv_witnesses_poll_writes(struct ctl_client *client, const struct sys_members *ms,
+			       srv_witnesses_cb cb, void *arg, struct srv_witnesses **ret);
 bool srv_witnesses_complete(const struct srv_witnesses *p);
 /* Sorted by address, with the answers so far. */
 const struct sys_witness *srv_witnesses_get(const struct srv_witnesses *p, size_t *ret_n);
