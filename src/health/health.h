@@ -141,9 +141,9 @@ bool health_ranks_within(const struct rank_set *part, const struct rank_set *who
 #define HEALTH_STOP_CONTAINERS "STOP_CONTAINER_REDUNDANCY"
 
 /*
- * Whether the system survives stopping the hosts with stop[i] set; i is the index in facts->hosts.
+ * Whether the system survives stopping the hosts with hosts[i] set; i is the index in facts->hosts.
  * The report is OK; ERROR with the reasons; or WARN for a yes with conditions. The conditions are
  * the problems of severity WARN, and can also stand beside reasons. Errors as above.
  */
-int health_ok_to_stop(const Health__SystemFacts *facts, const bool *stop,
+int health_ok_to_stop(const Health__SystemFacts *facts, const bool *hosts,
 		      struct health_report *ret);

@@ -3,6 +3,7 @@
 
 #include "common/str.h"
 #include "health/health.h"
+#include "health/planned.h"
 #include "health/pool_history.h"
 
 struct health_run {
@@ -117,9 +118,35 @@ void health_check_reservations(struct health_run *run);
 
 /* ---- ok_to_stop.c ---- */
 
+/* Hosts that are to stop. */
+struct health_stop {
+	const bool         *hosts; /* indexed like those of the facts */
+	struct rank_set     ranks; /* theirs, in any state */
+	enum health_purpose purpose;
+	bool                is_question; /* ok-to-stop: like a hold, but nothing is reserved */
+};
+
+void health_stop_init(struct health_stop *stop, struct health_run *run, const bool *hosts,
+		      enum health_purpose purpose);
+void health_stop_fini(struct health_stop *stop);
 /* Adds a reason and returns false if the states of ranks cannot be trusted. */
 bool health_check_known(struct health_run *run);
-bool health_can_vote(const struct health_run *run, const Health__Host *host);
+/* The quorum rule. The replicas of a removal leave the set; all others stay in it. */
+void health_check_quorum(struct health_run *run, const struct health_stop *stop);
+/* The management service and the pools. Returns false if the pools could not be judged. */
+bool health_check_stop(struct health_run *run, const struct health_stop *stop);
+
+/* ---- planned.c ---- */
+
+bool health_ranks_overlap(struct health_run *run, const char *text, const struct rank_set *ranks);
+/* Call health_assume_reserved_down() first. It takes the stop's own ranks out of the reserved. */
+void health_check_drain(struct health_run *run, const struct health_stop *stop);
+
+/* ---- eviction.c ---- */
+
+/* Adds a reason and returns false if the pool would not evict the ranks. It must have a status. */
+bool health_check_eviction(struct health_run *run, const char *id, const Health__Pool *pool,
+			   const struct health_stop *stop);
 
 /* ---- the checks ---- */
 

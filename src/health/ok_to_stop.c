@@ -5,6 +5,23 @@
 
 #define FIX_HEALTH "dmg system health"
 
+void
+health_stop_init(struct health_stop *stop, struct health_run *run, const bool *hosts,
+		 enum health_purpose purpose)
+{
+	*stop = (struct health_stop){.hosts = hosts, .purpose = purpose};
+	for (size_t i = 0; i < run->facts->n_ranks; i++)
+		if (hosts[run->facts->ranks[i]->host])
+			health_note_error(run,
+					  rank_set_add(&stop->ranks, run->facts->ranks[i]->rank));
+}
+
+void
+health_stop_fini(struct health_stop *stop)
+{
+	rank_set_fini(&stop->ranks);
+}
+
 /* Without a leader and a quorum, the recorded states of ranks cannot be trusted. */
 bool
 health_check_known(struct health_run *run)
@@ -25,8 +42,8 @@ health_check_known(struct health_run *run)
 	return why == NULL;
 }
 
-bool
-health_can_vote(const struct health_run *run, const Health__Host *host)
+static bool
+can_vote(const struct health_run *run, const Health__Host *host)
 {
 	vec_foreach (&run->reserved_hosts, reserved)
 		if (*reserved == host)
@@ -39,8 +56,7 @@ remains_voter(const struct health_run *run, const bool *stop, size_t index)
 {
 	const Health__Host *host = run->facts->hosts[index];
 
-	return !stop[index] && host->role == HEALTH__HOST__ROLE__VOTER &&
-	       health_can_vote(run, host);
+	return !stop[index] && host->role == HEALTH__HOST__ROLE__VOTER && can_vote(run, host);
 }
 
 static bool
@@ -74,14 +90,14 @@ count_votes(const struct health_run *run, const bool *stop, const Health__Host *
 
 /* A leader that remains is known to reach the replicas that do not lag. */
 static void
-check_election(struct health_run *run, const bool *stop)
+check_election(struct health_run *run, const bool *stop, size_t voters)
 {
 	const Health__SystemFacts *facts = run->facts;
 
 	for (size_t i = 0; i < facts->n_hosts; i++)
 		if (remains_voter(run, stop, i) &&
 		    (facts->hosts[i] == run->leader ||
-		     count_votes(run, stop, facts->hosts[i]) > run->n_voters / 2))
+		     count_votes(run, stop, facts->hosts[i]) > voters / 2))
 			return;
 	for (size_t i = 0; i < facts->n_hosts; i++)
 		if (remains_voter(run, stop, i))
@@ -95,46 +111,59 @@ check_election(struct health_run *run, const bool *stop)
 				.fix  = "repair the network between these hosts first"});
 }
 
-static void
-check_management_service(struct health_run *run, const bool *stop)
+void
+health_check_quorum(struct health_run *run, const struct health_stop *stop)
 {
-	const Health__SystemFacts *facts = run->facts;
-	size_t                     left = 0, down = 0;
+	const Health__SystemFacts *facts  = run->facts;
+	bool                       leave  = stop->purpose == HEALTH_FOR_REMOVAL;
+	size_t                     voters = 0, left = 0, down = 0;
 	char                       summary[HEALTH_TEXT_SIZE];
+	struct health_finding      finding = {.summary = summary};
 
 	for (size_t i = 0; i < facts->n_hosts; i++) {
-		if (facts->hosts[i]->role != HEALTH__HOST__ROLE__VOTER)
+		if (facts->hosts[i]->role != HEALTH__HOST__ROLE__VOTER || (leave && stop->hosts[i]))
 			continue;
-		if (!health_can_vote(run, facts->hosts[i]))
-			down++;
-		else if (!stop[i])
-			left++;
+		voters++;
+		down += !can_vote(run, facts->hosts[i]);
+		left += remains_voter(run, stop->hosts, i);
 	}
-	if (left > run->n_voters / 2) {
-		check_election(run, stop);
+	if (left > voters / 2) {
+		check_election(run, stop->hosts, voters);
 		return;
 	}
 	(void)snprintf(summary, sizeof(summary),
 		       "the management service would have %zu of %zu replicas and needs %zu; "
 		       "already down, lagging or reserved: %zu",
-		       left, run->n_voters, run->n_voters / 2 + 1, down);
-	for (size_t i = 0; i < facts->n_hosts; i++)
-		if (facts->hosts[i]->role == HEALTH__HOST__ROLE__VOTER &&
-		    (stop[i] || !health_can_vote(run, facts->hosts[i])))
-			health_add_reason(
-			    run, "STOP_MS_QUORUM",
-			    (struct health_finding){
-				.summary = summary,
-				.host    = facts->hosts[i],
-				.fix     = down > 0
-					       ? "bring the other replicas back first; see " FIX_HEALTH
-					       : "stop fewer replicas at once, or first: dmg system "
-						 "replica add HOST"});
+		       left, voters, voters / 2 + 1, down);
+	finding.fix = down > 0
+			  ? "bring the other replicas back first; see " FIX_HEALTH
+			  : "stop fewer replicas at once, or first: dmg system replica add HOST";
+	if (voters == 0) {
+		finding.summary = "no replica would remain";
+		finding.fix     = "first: dmg system replica add HOST";
+	}
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		finding.host = facts->hosts[i];
+		if (finding.host->role == HEALTH__HOST__ROLE__VOTER &&
+		    !remains_voter(run, stop->hosts, i))
+			health_add_reason(run, "STOP_MS_QUORUM", finding);
+	}
+}
+
+/* The end of the fix for a pool that would be unavailable. */
+static const char *
+alternative(const struct health_stop *stop)
+{
+	if (stop->purpose == HEALTH_FOR_DEGRADE)
+		return "; or hold the pool: leave out --degrade";
+	return stop->purpose == HEALTH_FOR_HOLD && !stop->is_question
+		   ? "; or accept that the pool is unavailable meanwhile: --allow-unavailable"
+		   : "";
 }
 
 static void
 report_redundancy(struct health_run *run, const Health__Pool *pool,
-		  const struct health_pool_loss *loss)
+		  const struct health_pool_loss *loss, const struct health_stop *stop)
 {
 	const Health__PoolStatus *status = pool->status;
 	char                      summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
@@ -144,9 +173,13 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 		(void)snprintf(summary, sizeof(summary),
 			       "the embedded engine keeps one copy, so values on these ranks would "
 			       "be unavailable");
-		(void)snprintf(fix, sizeof(fix),
-			       "the answer stays no; if the pool may be unavailable, stop its "
-			       "clients and then the hosts");
+		(void)snprintf(
+		    fix, sizeof(fix), "%s%s",
+		    stop->is_question
+			? "the answer stays no; if the pool may be unavailable, stop its "
+			  "clients and then the hosts"
+			: "move its containers to a pool on other ranks",
+		    alternative(stop));
 	} else {
 		(void)snprintf(summary, sizeof(summary),
 			       "%zu fault domain%s would be down%s and the pool tolerates %zu "
@@ -154,9 +187,9 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 			       loss->failed_domains, loss->failed_domains == 1 ? "" : "s",
 			       rebuilding ? " or not yet rebuilt" : "", loss->tolerated_domains,
 			       status->rd_fac);
-		(void)snprintf(fix, sizeof(fix), "%s, or first: dmg pool drain %s --ranks RANKS",
+		(void)snprintf(fix, sizeof(fix), "%s, or first: dmg pool drain %s --ranks RANKS%s",
 			       rebuilding ? "wait for the rebuild" : "stop fewer hosts at once",
-			       health_pool_name(pool));
+			       health_pool_name(pool), alternative(stop));
 	}
 	health_add_reason(run, "STOP_POOL_REDUNDANCY",
 			  (struct health_finding){
@@ -192,61 +225,76 @@ report_containers(struct health_run *run, const Health__Pool *pool,
 		.summary = summary, .fix = fix, .pool = pool, .ranks = &loss->down});
 }
 
+/* The engine does not let svc_rf change. */
 static void
-check_pool(struct health_run *run, const Health__Pool *pool, const bool *stop)
+report_service(struct health_run *run, const Health__Pool *pool,
+	       const struct health_pool_loss *loss, const struct health_stop *stop)
 {
-	const Health__PoolStatus *status = pool->status;
-	char                      summary[HEALTH_TEXT_SIZE];
-	struct health_finding     finding = {.summary = summary, .fix = FIX_HEALTH, .pool = pool};
-	struct health_pool_loss   loss;
+	char summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
 
-	health_pool_loss_init(&loss, run, pool, stop);
-	if (loss.stop_affects_service && !loss.service_has_quorum) {
-		(void)snprintf(summary, sizeof(summary),
-			       "%zu of %zu pool service replicas would be down, and it needs %zu",
-			       rank_set_count(&loss.service_down), pool->n_service_ranks,
-			       pool->n_service_ranks / 2 + 1);
-		health_add_reason(
-		    run, "STOP_POOL_SERVICE",
-		    (struct health_finding){
-			.summary = summary,
-			.fix     = "keep a majority of the service ranks running, or give the "
-				   "pool more of them (svc_rf, dmg pool extend); dmg "
-				   "pool list -nv shows them",
-			.pool    = pool,
-			.ranks   = &loss.service_down});
-	}
-	if (status == NULL ||
-	    (loss.stop_affects_data && !status->has_rd_fac && !status->single_copy)) {
+	(void)snprintf(summary, sizeof(summary),
+		       "%zu of %zu pool service replicas would be down, and it needs %zu",
+		       rank_set_count(&loss->service_down), pool->n_service_ranks,
+		       pool->n_service_ranks / 2 + 1);
+	(void)snprintf(
+	    fix, sizeof(fix),
+	    "keep a majority of the service ranks running; dmg pool list -nv shows them%s",
+	    alternative(stop));
+	health_add_reason(
+	    run, "STOP_POOL_SERVICE",
+	    (struct health_finding){
+		.summary = summary, .fix = fix, .pool = pool, .ranks = &loss->service_down});
+}
+
+static void
+check_pool(struct health_run *run, const Health__Pool *pool, const struct health_stop *stop)
+{
+	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss   = {0};
+	const Health__PoolStatus                                *status = pool->status;
+	char                                                     summary[HEALTH_TEXT_SIZE];
+	struct health_finding finding = {.summary = summary, .fix = FIX_HEALTH, .pool = pool};
+	bool                  data, service;
+
+	health_pool_loss_init(&loss, run, pool, stop->hosts);
+	data    = loss.stop_affects_data;
+	service = loss.stop_affects_service;
+	/* The pool also excludes ranks that have stopped already. */
+	if (stop->purpose == HEALTH_FOR_DEGRADE && status != NULL &&
+	    health_ranks_overlap(run, status->enabled_ranks, &stop->ranks))
+		data = service = true;
+	if (service && !loss.service_has_quorum)
+		report_service(run, pool, &loss, stop);
+	if (stop->purpose == HEALTH_FOR_DRAIN || stop->purpose == HEALTH_FOR_REMOVAL)
+		return; /* health_check_drain() has judged its data */
+	if (status == NULL || (data && !status->has_rd_fac && !status->single_copy)) {
 		(void)snprintf(summary, sizeof(summary), "its redundancy is not known: %s",
 			       !str_eq(pool->state, "Ready") ? "it is being created"
 			       : str_empty(pool->error)      ? "no recent answer"
 							     : pool->error);
 		health_add_reason(run, "STOP_UNKNOWN", finding);
-	} else if (loss.stop_affects_data && loss.failed_domains > loss.tolerated_domains) {
-		report_redundancy(run, pool, &loss);
-	} else if (loss.stop_affects_data) {
+	} else if (data && loss.failed_domains > loss.tolerated_domains) {
+		report_redundancy(run, pool, &loss, stop);
+	} else if (data && stop->is_question) {
 		report_containers(run, pool, &loss);
 	}
-	health_pool_loss_fini(&loss);
 }
 
 static void
-check_pools(struct health_run *run, const bool *stop)
+check_pools(struct health_run *run, const struct health_stop *stop)
 {
-	const Health__SystemFacts *facts       = run->facts;
-	bool                       stops_ranks = false;
+	const Health__SystemFacts *facts = run->facts;
+	bool stops_ranks = stop->purpose == HEALTH_FOR_DEGRADE && !rank_set_empty(&stop->ranks);
 
 	for (size_t i = 0; i < facts->n_ranks; i++)
 		stops_ranks |=
-		    stop[facts->ranks[i]->host] && str_eq(facts->ranks[i]->state, "joined");
+		    stop->hosts[facts->ranks[i]->host] && str_eq(facts->ranks[i]->state, "joined");
 	if (!stops_ranks || facts->n_pools == 0)
 		return;
 	for (size_t i = 0; i < facts->n_ranks; i++) {
 		const Health__Rank *rank = facts->ranks[i];
 		const Health__Host *host = health_rank_host(run, rank);
 
-		if (!stop[rank->host] && str_eq(rank->state, "joined") &&
+		if (!stop->hosts[rank->host] && str_eq(rank->state, "joined") &&
 		    host->contact == HEALTH__HOST__CONTACT__UNCHECKED)
 			health_add_reason(run, "STOP_UNKNOWN",
 					  (struct health_finding){
@@ -260,20 +308,33 @@ check_pools(struct health_run *run, const bool *stop)
 			check_pool(run, facts->pools[i], stop);
 }
 
-int
-health_ok_to_stop(const Health__SystemFacts *facts, const bool *stop, struct health_report *ret)
+bool
+health_check_stop(struct health_run *run, const struct health_stop *stop)
 {
-	struct health_run run;
-	int               r = health_run_init(&run, facts);
+	bool known;
+
+	if (!health_check_hostlist(run))
+		return false;
+	known = health_check_known(run);
+	if (known)
+		check_pools(run, stop);
+	if (run->facts->has_database)
+		health_check_quorum(run, stop);
+	return known;
+}
+
+int
+health_ok_to_stop(const Health__SystemFacts *facts, const bool *hosts, struct health_report *ret)
+{
+	_cleanup_(health_stop_fini) struct health_stop stop = {0};
+	struct health_run                              run;
+	int                                            r = health_run_init(&run, facts);
 
 	if (r < 0)
 		return r;
-	if (!health_check_hostlist(&run))
-		return health_run_finish(&run, ret);
+	health_stop_init(&stop, &run, hosts, HEALTH_FOR_HOLD);
+	stop.is_question = true;
 	health_assume_reserved_down(&run);
-	if (health_check_known(&run))
-		check_pools(&run, stop);
-	if (facts->has_database)
-		check_management_service(&run, stop);
+	(void)health_check_stop(&run, &stop);
 	return health_run_finish(&run, ret);
 }

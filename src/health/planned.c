@@ -22,8 +22,8 @@ health_ranks_among(const char *text, const struct rank_set *ranks, struct rank_s
 	return r;
 }
 
-static bool
-has_any(struct health_run *run, const char *text, const struct rank_set *ranks)
+bool
+health_ranks_overlap(struct health_run *run, const char *text, const struct rank_set *ranks)
 {
 	_cleanup_(rank_set_fini) struct rank_set found = RANK_SET_INIT;
 
@@ -91,16 +91,17 @@ check_excluded(struct health_run *run, const Health__Pool *pool, const struct ra
 	    pool->history != NULL ? pool->history->exceeded : NULL;
 
 	health_note_error(run, unrebuilt != NULL ? 0 : -ENOMEM);
-	if ((exceeded != NULL && has_any(run, exceeded->ranks, ranks)) ||
-	    (unrebuilt != NULL && has_any(run, unrebuilt, ranks) &&
+	if ((exceeded != NULL && health_ranks_overlap(run, exceeded->ranks, ranks)) ||
+	    (unrebuilt != NULL && health_ranks_overlap(run, unrebuilt, ranks) &&
 	     pool->status->rebuild != HEALTH__POOL_STATUS__REBUILD__BUSY))
 		refuse(run, pool, ranks, "the data of these ranks has not been rebuilt elsewhere",
 		       "first repair the pool as dmg system health says");
 }
 
 static void
-check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks)
+check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct health_stop *stop)
 {
+	const struct rank_set                                   *ranks   = &stop->ranks;
 	_cleanup_(rank_set_fini) struct rank_set                 leaving = RANK_SET_INIT;
 	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss    = {0};
 	const Health__PoolStatus                                *status  = pool->status;
@@ -115,8 +116,8 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 	}
 	health_pool_loss_init(&loss, run, pool, NULL);
 	health_note_error(run, health_ranks_among(status->enabled_ranks, ranks, &leaving));
-	if (status->single_copy && (has_any(run, status->used_ranks, ranks) ||
-				    has_any(run, status->unavailable_ranks, ranks)))
+	if (status->single_copy && (health_ranks_overlap(run, status->used_ranks, ranks) ||
+				    health_ranks_overlap(run, status->unavailable_ranks, ranks)))
 		refuse(run, pool, ranks,
 		       "the embedded engine cannot move the values of these ranks",
 		       "copy the containers to a pool on other ranks, and destroy them");
@@ -131,28 +132,23 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 		check_remainder(run, pool, &leaving);
 }
 
-static void
-check_removal(struct health_run *run, const bool *stop, size_t n_leaving)
+void
+health_check_drain(struct health_run *run, const struct health_stop *stop)
 {
-	size_t voters = 0, running = 0;
+	const Health__SystemFacts *facts = run->facts;
+	size_t                     n     = rank_set_count(&stop->ranks), before;
 
-	for (size_t i = 0; i < run->facts->n_hosts; i++) {
-		const Health__Host *host = run->facts->hosts[i];
-
-		if (stop[i] || host->role != HEALTH__HOST__ROLE__VOTER)
-			continue;
-		voters++;
-		running += health_can_vote(run, host);
-	}
-	if (running <= voters / 2)
-		health_add_reason(
-		    run, "STOP_MS_QUORUM",
-		    (struct health_finding){
-			.summary = voters == 0 ? "no replica would remain"
-					       : "too few of the remaining replicas run",
-			.fix     = voters == 0 ? "first: dmg system replica add HOST"
-					       : "bring them back first; see dmg system health"});
-	else if (n_leaving > 0 && n_leaving == run->facts->n_ranks)
+	if (!health_check_hostlist(run) || !health_check_known(run))
+		return;
+	health_note_error(run, health_ranks_remove(&run->reserved_ranks, &stop->ranks));
+	for (size_t i = 0; n > 0 && i < facts->n_pools; i++)
+		if (!str_eq(facts->pools[i]->state, "Destroying"))
+			check_pool_drain(run, facts->pools[i], stop);
+	if (stop->purpose != HEALTH_FOR_REMOVAL)
+		return;
+	before = run->items.n;
+	health_check_quorum(run, stop);
+	if (run->items.n == before && n > 0 && n == facts->n_ranks)
 		health_add_reason(
 		    run, "STOP_LAST_RANKS",
 		    (struct health_finding){.summary = "no rank would remain",
@@ -160,27 +156,18 @@ check_removal(struct health_run *run, const bool *stop, size_t n_leaving)
 }
 
 int
-health_ok_to_drain(const Health__SystemFacts *facts, const bool *stop, bool removal,
+health_ok_to_drain(const Health__SystemFacts *facts, const bool *hosts, bool removal,
 		   struct health_report *ret)
 {
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
-	struct health_run                        run;
-	int                                      r = health_run_init(&run, facts);
+	_cleanup_(health_stop_fini) struct health_stop stop = {0};
+	struct health_run                              run;
+	int                                            r = health_run_init(&run, facts);
 
 	if (r < 0)
 		return r;
-	if (!health_check_hostlist(&run) || !health_check_known(&run))
-		return health_run_finish(&run, ret);
-	for (size_t i = 0; i < facts->n_ranks; i++)
-		if (stop[facts->ranks[i]->host])
-			health_note_error(&run, rank_set_add(&ranks, facts->ranks[i]->rank));
+	health_stop_init(&stop, &run, hosts, removal ? HEALTH_FOR_REMOVAL : HEALTH_FOR_DRAIN);
 	health_assume_reserved_down(&run);
-	health_note_error(&run, health_ranks_remove(&run.reserved_ranks, &ranks));
-	for (size_t i = 0; !rank_set_empty(&ranks) && i < facts->n_pools; i++)
-		if (!str_eq(facts->pools[i]->state, "Destroying"))
-			check_pool_drain(&run, facts->pools[i], &ranks);
-	if (removal)
-		check_removal(&run, stop, rank_set_count(&ranks));
+	health_check_drain(&run, &stop);
 	return health_run_finish(&run, ret);
 }
 
@@ -206,8 +193,8 @@ pool_obstacle(struct health_run *run, const Health__Pool *pool, const struct ran
 
 	if (status == NULL)
 		return "does not answer";
-	uses = has_any(run, status->enabled_ranks, ranks);
-	if (!uses && !has_any(run, status->disabled_ranks, ranks))
+	uses = health_ranks_overlap(run, status->enabled_ranks, ranks);
+	if (!uses && !health_ranks_overlap(run, status->disabled_ranks, ranks))
 		return NULL;
 	health_pool_loss_init(&loss, run, pool, NULL);
 	if (!rank_set_empty(&loss.down) && (uses || goal == HEALTH_GOAL_WHOLE))

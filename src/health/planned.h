@@ -1,4 +1,4 @@
-/* Judgements for planned work: draining hosts, and waiting for pools. No I/O. */
+/* Judgements for planned work: stopping and draining hosts, and waiting for pools. No I/O. */
 #pragma once
 
 #include "common/str.h"
@@ -7,11 +7,38 @@
 /* The reservation of facts->hosts[index]; NULL: it has none. */
 const Admin__Reservation *health_host_reservation(const Health__SystemFacts *facts, size_t index);
 
+enum health_purpose {
+	HEALTH_FOR_HOLD,    /* the pools keep the ranks, and wait for them */
+	HEALTH_FOR_DEGRADE, /* the pools exclude the ranks, and do not rebuild */
+	HEALTH_FOR_DRAIN,
+	HEALTH_FOR_REMOVAL,
+	HEALTH_FOR_RESTART, /* a held step of a rolling restart: servers and storage stay */
+};
+
 /*
- * Whether the pools can move their data off the hosts with stop[i] set. For a removal, also whether
+ * Whether the hosts with hosts[i] set may stop for a purpose; i is the index in facts->hosts. The
+ * report is OK, or ERROR with the reasons. It has no conditions. A command that is repeated for
+ * reserved hosts passes. Errors as for health_evaluate().
+ */
+int health_may_stop(const Health__SystemFacts *facts, const bool *hosts,
+		    enum health_purpose purpose, struct health_report *ret);
+
+/* What passes a reason. --force also passes those of the first kind. */
+enum health_override {
+	HEALTH_OVERRIDE_UNAVAILABLE, /* --allow-unavailable */
+	HEALTH_OVERRIDE_FORCE,
+	HEALTH_OVERRIDE_NEVER,
+};
+
+/* `reason` is a problem that health_may_stop() reported for the same purpose. */
+enum health_override health_reason_override(enum health_purpose          purpose,
+					    const struct health_problem *reason);
+
+/*
+ * Whether the pools can move their data off the hosts with hosts[i] set. For a removal, also whether
  * the system can do without those hosts. Report and errors as for health_ok_to_stop().
  */
-int health_ok_to_drain(const Health__SystemFacts *facts, const bool *stop, bool removal,
+int health_ok_to_drain(const Health__SystemFacts *facts, const bool *hosts, bool removal,
 		       struct health_report *ret);
 
 enum health_goal {

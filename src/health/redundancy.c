@@ -90,6 +90,7 @@ is_lost(const struct health_run *run, uint32_t number, const bool *stop, bool *a
  * costs only as much as its rank sets have ranges.
  */
 struct health_shared_loss {
+	const bool     *stop;
 	struct rank_set kept;     /* not lost */
 	struct rank_set stopping; /* lost only by the stop */
 	struct rank_set failed;   /* of the previous pool */
@@ -107,17 +108,22 @@ health_shared_loss_free(struct health_shared_loss *shared)
 	free(shared);
 }
 
-/* `stop` is the same for a whole run. NULL without memory. */
+/* Made again if `stop` differs from that of the last call. NULL without memory. */
 static struct health_shared_loss *
 shared_loss(struct health_run *run, const bool *stop)
 {
 	struct health_shared_loss *shared = run->shared_loss;
 
-	if (shared != NULL)
+	if (shared != NULL && shared->stop == stop)
 		return shared;
+	health_shared_loss_free(shared);
 	shared = run->shared_loss = calloc(1, sizeof(*shared));
-	health_note_error(run, shared == NULL ? -ENOMEM : 0);
-	for (size_t i = 0; shared != NULL && i < run->facts->n_ranks; i++) {
+	if (shared == NULL) {
+		health_note_error(run, -ENOMEM);
+		return NULL;
+	}
+	shared->stop = stop;
+	for (size_t i = 0; i < run->facts->n_ranks; i++) {
 		uint32_t rank     = run->facts->ranks[i]->rank;
 		bool     affected = false;
 

@@ -299,6 +299,117 @@ a_drain_needs_domains_space_and_its_data(void **state)
 	assert_string_equal(drain_reasons(HOST(7), true), "");
 }
 
+/* The ids, each with what passes it: "(u)" --allow-unavailable, "(f)" --force, "(-)" nothing. */
+static const char *
+verdict(uint64_t hosts, enum health_purpose purpose)
+{
+	static char text[2048];
+	size_t      len = 0;
+	bool        stop[HOSTS];
+
+	for (unsigned i = 0; i < HOSTS; i++)
+		stop[i] = (hosts & HOST(i)) != 0;
+	health_report_fini(&report);
+	assert_int_equal(health_may_stop(&s.facts, stop, purpose, &report), 0);
+	text[0] = '\0';
+	vec_foreach (&report.problems, p) {
+		assert_int_equal(p->severity, HEALTH_ERROR);
+		assert_null(strstr(p->fix, "--force"));
+		len +=
+		    (size_t)snprintf(text + len, sizeof(text) - len, "%s%s(%c)", len > 0 ? " " : "",
+				     p->id, "uf-"[health_reason_override(purpose, p)]);
+	}
+	return text;
+}
+
+static void
+stop_host(size_t i)
+{
+	kill_host((unsigned)i);
+	s.ranks[2 * i].state = s.ranks[2 * i + 1].state = TEXT("stopped");
+}
+
+static void
+each_purpose_has_its_own_reasons(void **state)
+{
+	s.status.containers = 1;
+	for (enum health_purpose p = HEALTH_FOR_HOLD; p <= HEALTH_FOR_RESTART; p++)
+		assert_string_equal(verdict(HOST(7), p), "");
+	assert_string_equal(verdict(HOST(3) | HOST(4), HEALTH_FOR_HOLD),
+			    "STOP_POOL_SERVICE(u) STOP_POOL_REDUNDANCY(u)");
+	assert_non_null(strstr(report.problems.v[1].fix, "--allow-unavailable"));
+	assert_null(strstr(report.problems.v[0].fix, "svc_rf"));
+	assert_string_equal(verdict(HOST(3) | HOST(4), HEALTH_FOR_DEGRADE),
+			    "STOP_POOL_SERVICE(-) STOP_POOL_REDUNDANCY(-)");
+	assert_string_equal(verdict(HOST(3) | HOST(4), HEALTH_FOR_DRAIN), "STOP_POOL_SERVICE(f)");
+	assert_string_equal(verdict(HOST(3) | HOST(4), HEALTH_FOR_REMOVAL), "STOP_POOL_SERVICE(-)");
+	assert_string_equal(verdict(HOST(3) | HOST(4), HEALTH_FOR_RESTART), "");
+	for (enum health_purpose p = HEALTH_FOR_HOLD; p <= HEALTH_FOR_DRAIN; p++)
+		assert_string_equal(verdict(HOST(1) | HOST(2), p), "STOP_MS_QUORUM(f)");
+	assert_string_equal(verdict(HOST(1) | HOST(2), HEALTH_FOR_REMOVAL), "");
+	assert_string_equal(verdict(HOST(0) | HOST(1) | HOST(2), HEALTH_FOR_REMOVAL),
+			    "STOP_MS_QUORUM(-)");
+	s.hosts[20].contact = HEALTH__HOST__CONTACT__UNCHECKED;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DRAIN), "STOP_UNKNOWN(f)");
+	s.hosts[20].contact = HEALTH__HOST__CONTACT__ANSWERED;
+	s.pool.status       = NULL;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD), "STOP_UNKNOWN(f)");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DEGRADE), "STOP_UNKNOWN(-)");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DRAIN), "STOP_UNKNOWN(-)");
+	reserve(20, "40-41");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_RESTART), "STOP_MAINTENANCE(-)");
+}
+
+static void
+a_degraded_stop_needs_a_whole_pool_that_excludes(void **state)
+{
+	s.status.rd_fac = 2;
+	reserve(6, "12-13");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD), "");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DEGRADE), "STOP_POOL_DEGRADE(-)");
+	reserve(20, "40-41");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DEGRADE), "");
+	s.facts.self_heal = TEXT("exclude;pool_rebuild");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DEGRADE), "STOP_POOL_DEGRADE(-)");
+	s.facts.self_heal      = TEXT("");
+	s.status.self_heal_off = true;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DEGRADE), "STOP_POOL_DEGRADE(-)");
+	s.status.self_heal_off = false;
+	s.status.rebuild       = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DEGRADE), "STOP_POOL_DEGRADE(-)");
+}
+
+static void
+a_repeated_stop_passes(void **state)
+{
+	reserve(7, "14-15")->degrade = true;
+	s.pool.policy_overridden = s.status.self_heal_off = true;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DEGRADE), "");
+	s.status.enabled_ranks    = TEXT("[6-14]");
+	s.status.disabled_ranks   = TEXT("15");
+	s.status.disabled_targets = 4;
+	s.status.degraded         = true;
+	s.status.rebuild          = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DEGRADE), "");
+	exclude_last_host();
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DEGRADE), "");
+	stop_host(7);
+	s.pool.status = NULL;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DEGRADE), "");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD), "");
+}
+
+static void
+a_held_host_is_degraded_only_if_the_pool_tolerates_it(void **state)
+{
+	reserve(7, "14-15");
+	stop_host(7);
+	s.pool.policy_overridden = s.status.self_heal_off = true;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DEGRADE), "");
+	s.status.rd_fac = 0;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DEGRADE), "STOP_POOL_REDUNDANCY(-)");
+}
+
 static void
 a_follower_gets_time_to_catch_up(void **state)
 {
@@ -806,6 +917,10 @@ main(void)
 	    CASE(a_follower_gets_time_to_catch_up),
 	    CASE(a_reserved_host_counts_as_down_while_it_runs),
 	    CASE(a_drain_needs_domains_space_and_its_data),
+	    CASE(each_purpose_has_its_own_reasons),
+	    CASE(a_degraded_stop_needs_a_whole_pool_that_excludes),
+	    CASE(a_repeated_stop_passes),
+	    CASE(a_held_host_is_degraded_only_if_the_pool_tolerates_it),
 	    CASE(full_replicas_are_reported_instead_of_the_network),
 	    CASE(failed_backups_of_replicas_are_folded),
 	    CASE(a_recent_crash_is_a_warning),

@@ -1,0 +1,96 @@
+/*
+ * Whether a pool would evict ranks once they have stopped. Until it does, they stay in its group
+ * and its service, and no new client connects. An exclusion by command marks only their targets.
+ */
+#include <stdio.h>
+
+#include "common/self_heal.h"
+#include "health/health_private.h"
+
+static bool
+system_forbids(struct health_run *run)
+{
+	_cleanup_(freep) char *off = NULL;
+
+	if (str_empty(run->facts->self_heal))
+		return false;
+	off = self_heal_off(SELF_HEAL_SYSTEM, run->facts->self_heal, ";", NULL);
+	health_note_error(run, off == NULL ? -ENOMEM : 0);
+	return off != NULL && strstr(off, "pool_exclude") != NULL;
+}
+
+/* Before its limit, the leader answers every pool that it must not exclude. */
+static bool
+awaits_power_on(const struct health_run *run)
+{
+	for (size_t i = 0; i < run->facts->n_reservations; i++) {
+		const Admin__Reservation *r = run->facts->reservations[i];
+
+		if (r->kind == ADMIN__RESERVATION__KIND__POWER_ON && !str_empty(r->ranks) &&
+		    r->phase == ADMIN__RESERVATION__PHASE__DOWN &&
+		    r->state != ADMIN__RESERVATION__STATE__OVERDUE)
+			return true;
+	}
+	return false;
+}
+
+/* Adds the pool's ranks of other hosts that it must keep. Returns whether `stop` has such ranks. */
+static bool
+find_held(struct health_run *run, const Health__Pool *pool, const struct health_stop *stop,
+	  struct rank_set *others)
+{
+	bool own = false;
+
+	for (size_t i = 0; i < run->facts->n_reservations; i++) {
+		_cleanup_(rank_set_fini) struct rank_set all = RANK_SET_INIT, used = RANK_SET_INIT;
+		const Admin__Reservation                *r = run->facts->reservations[i];
+
+		if (r->kind == ADMIN__RESERVATION__KIND__ROLLING_RESTART ||
+		    r->phase != ADMIN__RESERVATION__PHASE__DOWN)
+			continue;
+		own |= health_ranks_overlap(run, r->ranks, &stop->ranks);
+		health_note_error(run, rank_set_parse(&all, r->ranks, NULL) < 0 ? -EBADMSG : 0);
+		health_note_error(run, health_ranks_remove(&all, &stop->ranks));
+		health_note_error(run,
+				  health_ranks_among(pool->status->enabled_ranks, &all, &used));
+		health_note_error(run, rank_set_merge(others, &used));
+	}
+	return own;
+}
+
+bool
+health_check_eviction(struct health_run *run, const char *id, const Health__Pool *pool,
+		      const struct health_stop *stop)
+{
+	_cleanup_(rank_set_fini) struct rank_set held = RANK_SET_INIT;
+	bool                                     own  = find_held(run, pool, stop, &held);
+	char                                     fix[HEALTH_TEXT_SIZE];
+	struct health_finding                    finding = {.pool = pool, .ranks = &held};
+
+	if (awaits_power_on(run)) {
+		finding.summary =
+		    "the pool excludes no rank while the system waits for hosts to boot";
+		finding.fix = "first end the wait as dmg system health says";
+	} else if (!rank_set_empty(&held) || (pool->policy_overridden && !own)) {
+		finding.summary =
+		    "the pool excludes no rank while another of its hosts is reserved";
+		finding.fix = "first end that maintenance; see dmg system maintenance list";
+	} else if (system_forbids(run)) {
+		finding.summary = "the system property self_heal lacks pool_exclude, so the pool "
+				  "would wait for the stopped ranks";
+		finding.fix =
+		    "first: dmg system set-prop 'self_heal:exclude;pool_exclude;pool_rebuild'";
+	} else if (pool->status->self_heal_off && !pool->policy_overridden) {
+		(void)snprintf(fix, sizeof(fix),
+			       "first: dmg pool set-prop %s 'self_heal:exclude;rebuild'",
+			       health_pool_name(pool));
+		finding.summary =
+		    "the pool property self_heal lacks exclude, so the pool would wait "
+		    "for the stopped ranks";
+		finding.fix = fix;
+	} else {
+		return true;
+	}
+	health_add_reason(run, id, finding);
+	return false;
+}

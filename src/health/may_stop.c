@@ -1,0 +1,146 @@
+/*
+ * The rule for whether hosts may stop. Each purpose selects checks from ok_to_stop.c and planned.c;
+ * those that only a degraded stop or a rolling restart needs are here.
+ */
+#include <stdio.h>
+
+#include "health/health_private.h"
+#include "health/planned.h"
+
+/* ---- a step of a rolling restart ---- */
+
+static void
+check_no_maintenance(struct health_run *run)
+{
+	char summary[HEALTH_TEXT_SIZE];
+
+	for (size_t i = 0; i < run->facts->n_reservations; i++) {
+		const Admin__Reservation *r = run->facts->reservations[i];
+
+		if (r->kind >= ADMIN__RESERVATION__KIND__RESTART ||
+		    r->phase > ADMIN__RESERVATION__PHASE__DRAINING)
+			continue;
+		(void)snprintf(summary, sizeof(summary), "%s is in maintenance by %s", r->name,
+			       r->owner);
+		health_add_reason(
+		    run, "STOP_MAINTENANCE",
+		    (struct health_finding){.summary = summary,
+					    .fix     = "see dmg system maintenance list"});
+	}
+}
+
+/* ---- a degraded stop ---- */
+
+static void
+refuse_degrade(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
+	       const char *summary, const char *fix)
+{
+	health_add_reason(
+	    run, "STOP_POOL_DEGRADE",
+	    (struct health_finding){.summary = summary, .fix = fix, .pool = pool, .ranks = ranks});
+}
+
+static void
+check_pool_degrade(struct health_run *run, const Health__Pool *pool, const struct health_stop *stop)
+{
+	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss   = {0};
+	const Health__PoolStatus                                *status = pool->status;
+	bool                                                     resumes;
+
+	if (status == NULL || !health_ranks_overlap(run, status->enabled_ranks, &stop->ranks))
+		return;
+	health_pool_loss_init(&loss, run, pool, stop->hosts);
+	/* An interrupted command has excluded some of the ranks. */
+	resumes = pool->policy_overridden && !rank_set_empty(&loss.unrebuilt) &&
+		  health_ranks_within(&loss.unrebuilt, &stop->ranks);
+	if (!health_check_eviction(run, "STOP_POOL_DEGRADE", pool, stop))
+		return;
+	if (!resumes && (status->degraded || status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE))
+		refuse_degrade(run, pool, &loss.unrebuilt, "the pool is degraded or rebuilding",
+			       "wait until dmg system health shows it whole");
+	else if (!health_ranks_within(&loss.down, &stop->ranks))
+		refuse_degrade(run, pool, &loss.down,
+			       "other ranks of the pool are down or reserved",
+			       "bring them back first; see dmg system health");
+}
+
+/* ---- the rule ---- */
+
+static bool
+is_reserved_for(const Admin__Reservation *r, enum health_purpose purpose)
+{
+	if (r == NULL)
+		return false;
+	if (purpose == HEALTH_FOR_DRAIN)
+		return r->phase == ADMIN__RESERVATION__PHASE__DRAINING ||
+		       r->phase == ADMIN__RESERVATION__PHASE__DRAINED;
+	return purpose != HEALTH_FOR_REMOVAL && r->phase == ADMIN__RESERVATION__PHASE__DOWN &&
+	       (purpose == HEALTH_FOR_HOLD || r->degrade);
+}
+
+/* A renewal for hosts that are already down takes nothing more from the system. */
+static bool
+is_renewal(const Health__SystemFacts *facts, const struct health_stop *stop)
+{
+	for (size_t i = 0; i < facts->n_hosts; i++)
+		if (stop->hosts[i] &&
+		    !is_reserved_for(health_host_reservation(facts, i), stop->purpose))
+			return false;
+	for (size_t i = 0; i < facts->n_ranks; i++)
+		if (stop->hosts[facts->ranks[i]->host] && str_eq(facts->ranks[i]->state, "joined"))
+			return false;
+	return true;
+}
+
+static void
+check_purpose(struct health_run *run, const struct health_stop *stop)
+{
+	if (stop->purpose == HEALTH_FOR_RESTART) {
+		check_no_maintenance(run);
+		return;
+	}
+	health_assume_reserved_down(run);
+	if (stop->purpose == HEALTH_FOR_DRAIN || stop->purpose == HEALTH_FOR_REMOVAL)
+		health_check_drain(run, stop);
+	if (run->items.n > 0 || is_renewal(run->facts, stop))
+		return;
+	if (!health_check_stop(run, stop) || stop->purpose != HEALTH_FOR_DEGRADE)
+		return;
+	for (size_t i = 0; i < run->facts->n_pools; i++)
+		if (!str_eq(run->facts->pools[i]->state, "Destroying"))
+			check_pool_degrade(run, run->facts->pools[i], stop);
+}
+
+int
+health_may_stop(const Health__SystemFacts *facts, const bool *hosts, enum health_purpose purpose,
+		struct health_report *ret)
+{
+	_cleanup_(health_stop_fini) struct health_stop stop = {0};
+	struct health_run                              run;
+	int                                            r = health_run_init(&run, facts);
+
+	if (r < 0)
+		return r;
+	health_stop_init(&stop, &run, hosts, purpose);
+	check_purpose(&run, &stop);
+	return health_run_finish(&run, ret);
+}
+
+enum health_override
+health_reason_override(enum health_purpose purpose, const struct health_problem *reason)
+{
+	bool is_service = str_eq(reason->id, "STOP_POOL_SERVICE");
+	/* Hosts that were not asked; the other unknowns concern a pool or the whole system. */
+	bool is_unchecked = str_eq(reason->id, "STOP_UNKNOWN") && !str_empty(reason->hosts);
+
+	if (purpose == HEALTH_FOR_HOLD)
+		return is_service || str_eq(reason->id, "STOP_POOL_REDUNDANCY")
+			   ? HEALTH_OVERRIDE_UNAVAILABLE
+			   : HEALTH_OVERRIDE_FORCE;
+	if (purpose != HEALTH_FOR_DEGRADE && purpose != HEALTH_FOR_DRAIN)
+		return HEALTH_OVERRIDE_NEVER;
+	if (is_unchecked || str_eq(reason->id, "STOP_MS_QUORUM") ||
+	    (is_service && purpose == HEALTH_FOR_DRAIN))
+		return HEALTH_OVERRIDE_FORCE;
+	return HEALTH_OVERRIDE_NEVER;
+}
