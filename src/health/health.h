@@ -31,6 +31,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(SYSTEM_STOPPED, ERROR)                                                                   \
 	X(POOL_RD_FAC_EXCEEDED, ERROR)                                                             \
 	X(POOL_UNAVAILABLE, ERROR)                                                                 \
+	X(RANK_AWAITED, ERROR)                                                                     \
 	X(POOL_MISSING, ERROR)                                                                     \
 	X(POOL_REBUILD_FAILED, ERROR)                                                              \
 	X(POOL_FULL, ERROR)                                                                        \

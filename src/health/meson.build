@@ -19,5 +19,6 @@ room_sources = files(
   'replicas.c',
   'report.c',
   'reservations.c',
+  'verdict.c',
   'view.c',
 )

@@ -77,6 +77,8 @@ describe_phase(const Admin__Reservation *r)
 		return "being removed";
 	if (r->kind == ADMIN__RESERVATION__KIND__RESTART)
 		return "restarting its engines";
+	if (r->degrade)
+		return "in maintenance with degraded pools";
 	if (r->phase == ADMIN__RESERVATION__PHASE__DRAINING)
 		return "being drained for maintenance";
 	return r->phase == ADMIN__RESERVATION__PHASE__DRAINED ? "drained and in maintenance"
@@ -99,8 +101,9 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 			      "hosts: dmg system maintenance exit {hosts}";
 	else if (r->kind == ADMIN__RESERVATION__KIND__RESTART)
 		finding.fix = "if the command has ended: dmg system maintenance exit {hosts}";
-	(void)snprintf(summary, sizeof(summary), "%s until %s, by %s%s%s", describe_phase(r), end,
-		       r->owner, str_empty(r->reason) ? "" : ": ", r->reason);
+	(void)snprintf(summary, sizeof(summary), "%s until %s, by %s%s%s%s%s", describe_phase(r),
+		       end, r->owner, str_empty(r->reason) ? "" : ": ", r->reason,
+		       str_empty(r->error) ? "" : "; the last step failed: ", r->error);
 	health_add(run, HEALTH_HOST_MAINTENANCE, finding);
 	if (!overdue || r->phase == ADMIN__RESERVATION__PHASE__DOWN)
 		return;
@@ -108,30 +111,50 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 	health_add(run, HEALTH_MAINTENANCE_OVERDUE, finding);
 }
 
+/* Reports the reservation's ranks that do not run. */
+static void
+report_absent(struct health_run *run, const Admin__Reservation *r, enum health_check check,
+	      const char *summary, const char *fix)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+	health_note_error(run, rank_set_parse(&ranks, r->ranks, NULL) < 0 ? -EBADMSG : 0);
+	for (size_t i = 0; i < run->facts->n_ranks; i++) {
+		const Health__Rank *rank = run->facts->ranks[i];
+
+		if (rank_set_has(&ranks, rank->rank) && !str_eq(rank->state, "adminexcluded") &&
+		    !health_rank_is_up(run, rank))
+			health_add(run, check,
+				   (struct health_finding){.summary = summary,
+							   .fix     = fix,
+							   .host    = health_rank_host(run, rank),
+							   .rank    = &rank->rank});
+	}
+}
+
 /* Nothing is late until the first rank is back: the system is simply stopped. */
 static void
 check_power_on(struct health_run *run, const Admin__Reservation *r, const char *end)
 {
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
-	char                                     summary[HEALTH_TEXT_SIZE];
+	char summary[HEALTH_TEXT_SIZE];
 
-	health_note_error(run, rank_set_parse(&ranks, r->ranks, NULL) < 0 ? -EBADMSG : 0);
 	(void)snprintf(summary, sizeof(summary),
-		       "not back since the system was stopped; they are not excluded until %s",
-		       end);
-	for (size_t i = 0; r->end_ms != 0 && i < run->facts->n_ranks; i++) {
-		const Health__Rank *rank = run->facts->ranks[i];
+		       "not back since no rank was running; no pool excludes a rank until %s", end);
+	if (r->end_ms != 0)
+		report_absent(run, r, HEALTH_POWER_ON_WAIT, summary,
+			      "boot the hosts, or: dmg system start --ranks {ranks}. Only if their "
+			      "storage is gone for good, and losing data that has no other copy: "
+			      "dmg system exclude --ranks {ranks}");
+}
 
-		if (rank_set_has(&ranks, rank->rank) && str_eq(rank->state, "stopped"))
-			health_add(
-			    run, HEALTH_POWER_ON_WAIT,
-			    (struct health_finding){
-				.summary = summary,
-				.fix  = "boot the hosts, or: dmg system start --ranks {ranks}; to "
-					"give them up now: dmg system exclude --ranks {ranks}",
-				.host = health_rank_host(run, rank),
-				.rank = &rank->rank});
-	}
+static void
+check_overdue(struct health_run *run, const Admin__Reservation *r)
+{
+	report_absent(run, r, HEALTH_RANK_AWAITED,
+		      "the reservation has expired, and pools that would lose data without these "
+		      "ranks wait for them",
+		      "boot the hosts, or: dmg system start --ranks {ranks}. Only if their storage "
+		      "is gone for good, and losing that data: dmg system exclude --ranks {ranks}");
 }
 
 static void
@@ -139,13 +162,16 @@ check_rolling_restart(struct health_run *run, const Admin__Reservation *r)
 {
 	char summary[HEALTH_TEXT_SIZE];
 
-	(void)snprintf(summary, sizeof(summary), "the rolling restart by %s has not finished",
-		       r->owner);
+	(void)snprintf(summary, sizeof(summary), "the rolling restart by %s has not finished%s%s",
+		       r->owner, str_empty(r->error) ? "" : ": ", r->error);
 	health_add(
 	    run, HEALTH_ROLLING_RESTART,
 	    (struct health_finding){
 		.summary = summary,
-		.fix = "if the command has ended: dmg system rolling-restart, or with --abort"});
+		.fix     = r->drive
+			       ? "wait; to end it after this step: dmg system rolling-restart --abort"
+			       : "continue it with dmg system rolling-restart, or forget it with "
+				 "--abort"});
 }
 
 void
@@ -158,7 +184,9 @@ health_check_reservations(struct health_run *run)
 		timestamp_utc(r->end_ms / 1000 * 1000000000, end);
 		if (r->phase == ADMIN__RESERVATION__PHASE__ENDING)
 			continue;
-		if (is_for_host(r))
+		if (r->state == ADMIN__RESERVATION__STATE__OVERDUE)
+			check_overdue(run, r);
+		else if (is_for_host(r))
 			check_host(run, r, end);
 		else if (r->kind == ADMIN__RESERVATION__KIND__POWER_ON)
 			check_power_on(run, r, end);

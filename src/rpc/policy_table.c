@@ -146,7 +146,7 @@ const struct rpc_policy rpc_policies[] = {
 	MUTES(ChangeMutes,              ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT_OR("system_mute", "lift", "system_unmute")),
 	RESERVE(ListReservations,       READER,         REPLICA, ALLOWED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
 	RESERVE(Release,                ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("reservation_release")),
-	RESERVE(RemoveHost,             ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("system_remove")),
+	RESERVE(RemoveHost,             ADMIN | SERVER, LEADER,  REFUSED, SERIAL,   0, AUDIT("system_remove")),
 	RESERVE(Reserve,                ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT_OR("reservation_set", "rolling_restart", "system_rolling_restart")),
 	RESERVE(StopReserved,           ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("reservation_stop_ranks")),
 
@@ -155,7 +155,7 @@ const struct rpc_policy rpc_policies[] = {
 	REPLICAS(ReplicaAdd,            ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_add")),
 	/* The chosen replica may be one that accepts nothing else. */
 	REPLICAS(ReplicaChoose,         ADMIN,          SYSTEM,  ALLOWED, DIRECT,   0, AUDIT_HOST("replica_choose")),
-	REPLICAS(ReplicaRemove,         ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_remove")),
+	REPLICAS(ReplicaRemove,         ADMIN | SERVER, LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_remove")),
 	REPLICAS(ReplicaTransfer,       ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_transfer")),
 	/* The other replicas need this answer, and it does not depend on a leader. */
 	REPLICAS(ReplicaStatus,         READER | SERVER, SYSTEM,  ALLOWED, PARALLEL, RPC_POLICY_NO_WARMUP | RPC_POLICY_ANY_SYSTEM, NO_AUDIT),

@@ -85,10 +85,33 @@ sys_reservations_find(const struct sys_reservations *table, const char *name)
 	return bsearch(name, table->list.v, table->list.n, sizeof(*table->list.v), compare_name);
 }
 
+static const char *const exclusion_texts[] = {[SYS_POOL_EXCLUSION_OPEN]     = "",
+					      [SYS_POOL_EXCLUSION_PAUSED]   = "paused",
+					      [SYS_POOL_EXCLUSION_RESUMING] = "resuming"};
+
+const char *
+sys_pool_exclusion_text(enum sys_pool_exclusion exclusion)
+{
+	return exclusion_texts[exclusion];
+}
+
+enum sys_pool_exclusion
+sys_db_pool_exclusion(const struct sys_db *db)
+{
+	const char *text = sys_db_attr(db, SYS_ATTR_POOL_EXCLUSION);
+
+	if (text == NULL)
+		return SYS_POOL_EXCLUSION_OPEN;
+	return strcmp(text, exclusion_texts[SYS_POOL_EXCLUSION_RESUMING]) == 0
+		   ? SYS_POOL_EXCLUSION_RESUMING
+		   : SYS_POOL_EXCLUSION_PAUSED;
+}
+
 bool
 sys_reservation_suspends_healing(const Admin__Reservation *msg)
 {
-	return msg->kind != ADMIN__RESERVATION__KIND__ROLLING_RESTART &&
+	return msg->state == ADMIN__RESERVATION__STATE__NEW &&
+	       msg->kind != ADMIN__RESERVATION__KIND__ROLLING_RESTART &&
 	       (msg->phase == ADMIN__RESERVATION__PHASE__DOWN ||
 		msg->phase == ADMIN__RESERVATION__PHASE__ENDING);
 }
@@ -96,14 +119,16 @@ sys_reservation_suspends_healing(const Admin__Reservation *msg)
 bool
 sys_reservation_protects(const struct sys_reservation *r, const struct sys_member *m)
 {
-	bool is_back = m->incarnation > r->msg->incarnation ||
-		       (r->msg->kind == ADMIN__RESERVATION__KIND__POWER_ON &&
-			(m->state & SYS_MEMBERS_AVAILABLE) != 0);
+	const Admin__Reservation *msg     = r->msg;
+	bool                      is_back = m->incarnation > msg->incarnation ||
+		       (msg->kind == ADMIN__RESERVATION__KIND__POWER_ON &&
+			msg->incarnation != UINT64_MAX && (m->state & SYS_MEMBERS_AVAILABLE) != 0);
+	bool is_spared =
+	    msg->state == ADMIN__RESERVATION__STATE__OVERDUE || (msg->degrade && msg->stopped);
 
-	return sys_reservation_suspends_healing(r->msg) &&
-	       r->msg->phase == ADMIN__RESERVATION__PHASE__DOWN &&
-	       rank_set_has(&r->ranks, m->rank) && !is_back &&
-	       m->state != SYS_MEMBER_ADMIN_EXCLUDED;
+	return msg->kind != ADMIN__RESERVATION__KIND__ROLLING_RESTART &&
+	       msg->phase == ADMIN__RESERVATION__PHASE__DOWN && rank_set_has(&r->ranks, m->rank) &&
+	       !is_back && !is_spared && m->state != SYS_MEMBER_ADMIN_EXCLUDED;
 }
 
 /* NULL without memory. Callers ask for each of thousands of ranks, so the answer is cached. */
@@ -116,7 +141,7 @@ protection_of(const struct sys_db *db)
 	if (p->valid)
 		return p;
 	rank_set_fini(&p->ranks);
-	p->suspends_healing = false;
+	p->suspends_healing = sys_db_pool_exclusion(db) == SYS_POOL_EXCLUSION_PAUSED;
 	if (sys_reservations_read(db, &table) < 0)
 		return NULL;
 	vec_foreach (&table.list, r) {

@@ -9,9 +9,10 @@
 #include "common/vec.h"
 #include "system/system.h"
 
-#define SYS_ATTR_RESERVATION "mgmt.reservation." /* by name */
-#define SYS_ATTR_POOL_POLICY "mgmt.pool_policy." /* by UUID: a SavedPoolPolicy */
-#define SYS_ATTR_REMOVED     "mgmt.removed."     /* by UUID: the rank; by rank: the UUID */
+#define SYS_ATTR_RESERVATION    "mgmt.reservation." /* by name */
+#define SYS_ATTR_POOL_POLICY    "mgmt.pool_policy." /* by UUID: a SavedPoolPolicy */
+#define SYS_ATTR_POOL_EXCLUSION "mgmt.pool_exclusion"
+#define SYS_ATTR_REMOVED        "mgmt.removed." /* by UUID: the rank; by rank: the UUID */
 
 #define SYS_RESERVATION_POWER_ON        "power_on"
 #define SYS_RESERVATION_ROLLING_RESTART "rolling_restart"
@@ -36,7 +37,17 @@ char *sys_reservations_digest_text(const struct sys_reservations *table, char bu
 const struct sys_reservation *sys_reservations_find(const struct sys_reservations *table,
 						    const char                    *name);
 
-/* Whether the pools must not exclude ranks by themselves while it exists. */
+/* Whether the engines are told that no pool may exclude a rank. */
+enum sys_pool_exclusion {
+	SYS_POOL_EXCLUSION_OPEN,
+	SYS_POOL_EXCLUSION_PAUSED,   /* until the pools that must keep a rank are held */
+	SYS_POOL_EXCLUSION_RESUMING, /* open, and each pool must still be told so */
+};
+enum sys_pool_exclusion sys_db_pool_exclusion(const struct sys_db *db);
+/* The attribute's value. */
+const char *sys_pool_exclusion_text(enum sys_pool_exclusion exclusion);
+
+/* Whether it pauses the exclusion by itself, because no leader has looked at it yet. */
 bool sys_reservation_suspends_healing(const Admin__Reservation *msg);
 /* Whether it keeps this member in the pools, also while a new URI takes it out of the group. */
 bool sys_reservation_protects(const struct sys_reservation *r, const struct sys_member *m);
@@ -57,11 +68,15 @@ struct sys_reservation_change {
 	size_t                           n_put;
 	const char *const               *drop; /* names */
 	size_t                           n_drop;
+	const struct sys_attr           *attrs; /* saved policies, and the pools' exclusion */
+	size_t                           n_attrs;
 };
 int sys_db_change_reservations(struct sys_db *db, const struct sys_reservation_change *change,
 			       sys_done_cb cb, void *arg);
-/* If no rank runs, reserves the stopped ones until they have come back. Otherwise changes nothing. */
+/* If no rank runs, reserves all that are not excluded until they are back. Else changes nothing. */
 int sys_db_await_power_on(struct sys_db *db, sys_done_cb cb, void *arg);
+/* The same whatever the records say: after a power failure they still show the ranks as joined. */
+int sys_db_presume_outage(struct sys_db *db, sys_done_cb cb, void *arg);
 /*
  * Removes the members of a reservation, and the reservation. Their storage cannot join again.
  * -EBUSY: one of them runs.

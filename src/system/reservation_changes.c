@@ -56,19 +56,23 @@ reservation_op_new(const struct sys_op_type *type, sys_done_cb cb, void *arg)
 	return x;
 }
 
-/* msg NULL deletes. */
 static int
-add_entry(struct reservation_op *x, const char *name, const Admin__Reservation *msg)
+add_take(struct reservation_op *x, struct entry entry)
 {
-	struct entry entry = {.key = str_format(SYS_ATTR_RESERVATION "%s", name),
-			      .value =
-				  msg != NULL ? sys_attr_from_message(&msg->base) : strdup("")};
-
 	if (entry.key != NULL && entry.value != NULL && vec_push(&x->entries, entry) == 0)
 		return 0;
 	free(entry.key);
 	free(entry.value);
 	return -ENOMEM;
+}
+
+/* msg NULL deletes. */
+static int
+add_entry(struct reservation_op *x, const char *name, const Admin__Reservation *msg)
+{
+	return add_take(
+	    x, (struct entry){str_format(SYS_ATTR_RESERVATION "%s", name),
+			      msg != NULL ? sys_attr_from_message(&msg->base) : strdup("")});
 }
 
 static int
@@ -122,24 +126,29 @@ sys_db_change_reservations(struct sys_db *db, const struct sys_reservation_chang
 		r = add_entry(x, change->put[i]->name, change->put[i]);
 	for (size_t i = 0; r == 0 && i < change->n_drop; i++)
 		r = add_entry(x, change->drop[i], NULL);
+	for (size_t i = 0; r == 0 && i < change->n_attrs; i++)
+		r = add_take(x, (struct entry){strdup(change->attrs[i].key),
+					       strdup(change->attrs[i].value)});
 	return r < 0 ? no_memory(&x->op) : sys_db_submit_take(db, &x->op);
 }
 
 /* ---- a stopped system ---- */
 
 static int
-power_on_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
+reserve_all(struct reservation_op *x, struct sys_txn *t, const Admin__Reservation *old,
+	    struct fault *f)
 {
-	struct reservation_op *x    = (struct reservation_op *)op;
-	struct sys_members     ms   = sys_state_members(&t->scratch);
-	Admin__Reservation     msg  = ADMIN__RESERVATION__INIT;
-	_cleanup_(freep) char *text = NULL;
-	int                    r    = 0;
+	struct sys_members     ms      = sys_state_members(&t->scratch);
+	Admin__Reservation     msg     = ADMIN__RESERVATION__INIT;
+	_cleanup_(freep) char *text    = NULL;
+	bool                   planned = !sys_members_any_available(&ms);
+	/* Overdue ranks have left the group, but a pool may still wait for them. */
+	int r = old != NULL && old->state == ADMIN__RESERVATION__STATE__OVERDUE
+		    ? rank_set_parse(&x->ranks, old->ranks, NULL)
+		    : 0;
 
-	if (sys_members_any_available(&ms))
-		return 0;
 	for (size_t i = 0; r == 0 && i < ms.n; i++)
-		if (ms.v[i]->state == SYS_MEMBER_STOPPED)
+		if ((ms.v[i]->state & SYS_MEMBERS_EXCLUDED) == 0)
 			r = rank_set_add(&x->ranks, ms.v[i]->rank);
 	if (r < 0 || rank_set_empty(&x->ranks))
 		return r;
@@ -148,12 +157,37 @@ power_on_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 		return -ENOMEM;
 	msg.name        = (char *)SYS_RESERVATION_POWER_ON;
 	msg.kind        = ADMIN__RESERVATION__KIND__POWER_ON;
-	msg.reason      = (char *)"the system was stopped";
+	msg.reason      = (char *)(planned ? "the system was stopped" : "no rank was running");
 	msg.ranks       = text;
 	msg.begin_ms    = t->cmd->time_ns / 1000000;
-	msg.incarnation = sys_members_last_incarnation(&ms);
-	r               = add_entry(x, msg.name, &msg);
+	msg.incarnation = planned ? sys_members_last_incarnation(&ms) : UINT64_MAX;
+	if (old != NULL && old->phase == msg.phase && old->end_ms == 0 &&
+	    old->incarnation == msg.incarnation && str_eq(old->ranks, text))
+		return 0;
+	r = add_entry(x, msg.name, &msg);
 	return r < 0 ? r : store_entries(x, t, f);
+}
+
+static int
+outage_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
+{
+	const char *stored =
+	    sys_state_attr(&t->scratch, SYS_ATTR_RESERVATION SYS_RESERVATION_POWER_ON);
+	ProtobufCMessage *old =
+	    stored != NULL ? sys_attr_to_message(&admin__reservation__descriptor, stored) : NULL;
+	int r = reserve_all((struct reservation_op *)op, t, (Admin__Reservation *)old, f);
+
+	if (old != NULL)
+		protobuf_c_message_free_unpacked(old, NULL);
+	return r;
+}
+
+static int
+power_on_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
+{
+	struct sys_members ms = sys_state_members(&t->scratch);
+
+	return sys_members_any_available(&ms) ? 0 : outage_evaluate(op, t, f);
 }
 
 int
@@ -161,6 +195,18 @@ sys_db_await_power_on(struct sys_db *db, sys_done_cb cb, void *arg)
 {
 	static const struct sys_op_type type = {.action   = "await power-on",
 						.evaluate = power_on_evaluate,
+						.finish   = op_finish,
+						.release  = op_release};
+	struct reservation_op          *x    = reservation_op_new(&type, cb, arg);
+
+	return x != NULL ? sys_db_submit_take(db, &x->op) : -ENOMEM;
+}
+
+int
+sys_db_presume_outage(struct sys_db *db, sys_done_cb cb, void *arg)
+{
+	static const struct sys_op_type type = {.action   = "await power-on",
+						.evaluate = outage_evaluate,
 						.finish   = op_finish,
 						.release  = op_release};
 	struct reservation_op          *x    = reservation_op_new(&type, cb, arg);

@@ -186,9 +186,9 @@ new_checker(struct srv_modules *m, const struct srv_modules_opts *o)
 }
 
 static int
-new_maintenance(struct srv_modules *m, const struct srv_modules_opts *o)
+new_availability(struct srv_modules *m, const struct srv_modules_opts *o)
 {
-	struct srv_maintenance_deps deps = {
+	struct srv_availability_deps deps = {
 	    .host     = o->host,
 	    .client   = o->client,
 	    .database = m->database,
@@ -196,9 +196,11 @@ new_maintenance(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .group    = m->group,
 	    .pools    = m->pools,
 	    .mgmt     = m->mgmt,
+	    .harness  = srv_engines_harness(m->engines),
+	    .health   = m->health,
 	};
 
-	return srv_maintenance_new(&deps, &m->maintenance);
+	return srv_availability_new(&deps, &m->availability);
 }
 
 static int
@@ -267,11 +269,11 @@ srv_modules_init(struct srv_modules *m, const struct srv_modules_opts *o, struct
 	if (r == 0)
 		r = new_checker(m, o);
 	if (r == 0)
-		r = new_maintenance(m, o);
-	if (r == 0)
 		r = srv_backup_new(o->host, m->database, m->eventlog, &m->backup);
 	if (r == 0)
 		r = new_health(m, o);
+	if (r == 0)
+		r = new_availability(m, o);
 	if (r == 0)
 		r = new_exporter(m, o);
 	return r;
@@ -300,7 +302,7 @@ srv_modules_register(struct srv_modules *m, struct rpc_server *rpc, struct drpc_
 	if (r == 0)
 		r = srv_checker_register(m->checker, rpc, drpc);
 	if (r == 0)
-		r = srv_maintenance_register(m->maintenance, rpc);
+		r = srv_availability_register(m->availability, rpc);
 	if (r == 0)
 		r = srv_backup_register(m->backup, rpc);
 	if (r == 0)
@@ -315,7 +317,7 @@ srv_modules_detach(struct srv_modules *m)
 	srv_health_detach(m->health);
 	srv_backup_detach(m->backup);
 	srv_revocation_detach(m->revocation);
-	srv_maintenance_detach(m->maintenance);
+	srv_availability_detach(m->availability);
 	srv_eventlog_detach(m->eventlog);
 	srv_discovery_detach(m->discovery);
 	srv_engines_detach(m->engines);
@@ -330,7 +332,7 @@ srv_modules_detach(struct srv_modules *m)
 void
 srv_modules_fini(struct srv_modules *m)
 {
-	m->maintenance = srv_maintenance_free(m->maintenance);
+	m->availability = srv_availability_free(m->availability);
 
 	m->exporter   = srv_export_free(m->exporter);
 	m->health     = srv_health_free(m->health);

@@ -15,7 +15,7 @@
 #include "server/group/group.h"
 #include "server/health/health.h"
 #include "server/host/host.h"
-#include "server/maintenance/maintenance.h"
+#include "server/availability/availability.h"
 #include "server/mgmt/mgmt.h"
 #include "server/pools/pools.h"
 #include "server/request/names.h"
@@ -53,7 +53,7 @@ struct srv_modules {
 	struct srv_health     *health;
 	struct srv_export     *exporter;
 
-	struct srv_maintenance *maintenance;
+	struct srv_availability *availability;
 };
 
 /* m must be zeroed. Call srv_modules_detach() and srv_modules_fini() also when this fails. */

@@ -52,6 +52,13 @@ typedef void (*srv_health_fn)(const Health__SystemFacts *facts, const struct hea
 			      void *arg);
 int srv_health_read(struct srv_health *s, srv_health_fn fn, void *arg);
 
+/*
+ * Examines every host and pool, and calls fn once, later and within half a minute. Without facts
+ * it gets NULL. -EBUSY: too many requests wait.
+ */
+typedef void (*srv_health_facts_fn)(const Health__SystemFacts *facts, void *arg);
+int srv_health_collect(struct srv_health *s, srv_health_facts_fn fn, void *arg);
+
 /* Calls fn for the server, CA and client certificate of this host that expire first. No I/O. */
 typedef void (*srv_health_cert_fn)(const Health__Certificate *cert, void *arg);
 void srv_health_certificates(struct srv_health *s, srv_health_cert_fn fn, void *arg);

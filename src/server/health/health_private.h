@@ -115,6 +115,9 @@ struct srv_pool_dirs;
 struct srv_facts_request {
 	struct rpc_call *call;
 	uint64_t         start_ms, end_ms;
+	/* Without a call. */
+	srv_health_facts_fn fn;
+	void               *arg;
 };
 
 struct srv_health {

@@ -249,7 +249,12 @@ run_queue(struct srv_health *s)
 static int
 reply(const Health__SystemFacts *facts, void *arg)
 {
-	rpc_call_reply(arg, &facts->base);
+	const struct srv_facts_request *request = arg;
+
+	if (request->call != NULL)
+		rpc_call_reply(request->call, &facts->base);
+	else
+		request->fn(facts, request->arg);
 	return 0;
 }
 
@@ -260,9 +265,11 @@ finish_request(struct srv_health *s, struct srv_facts_request request)
 	int          r = s->detached ? -ESHUTDOWN : update_tables(s);
 
 	if (r == 0)
-		r = srv_with_system_facts(s, request.start_ms, reply, request.call);
-	if (r < 0)
+		r = srv_with_system_facts(s, request.start_ms, reply, &request);
+	if (r < 0 && request.call != NULL)
 		srv_call_fail(request.call, r, &f);
+	else if (r < 0)
+		request.fn(NULL, request.arg);
 }
 
 static void
@@ -301,6 +308,22 @@ srv_schedule_soon(struct srv_health *s)
 		loop_timer_start(s->dispatch, 0, 0);
 }
 
+static int
+add_request(struct srv_health *s, struct srv_facts_request request, bool all, bool hosts_only)
+{
+	int r = s->requests.n == REQUESTS_MAX ? -EBUSY : update_tables(s);
+
+	if (r == 0)
+		r = vec_push(&s->requests, request);
+	if (r < 0)
+		return r;
+	if (s->requests.n == 1)
+		s->recheck_ms = request.start_ms + RECHECK_MS;
+	queue_for_request(s, all, hosts_only);
+	srv_schedule_soon(s);
+	return 0;
+}
+
 void
 srv_get_system_facts(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 {
@@ -311,19 +334,23 @@ srv_get_system_facts(struct rpc_call *call, const ProtobufCMessage *req, void *a
 	uint64_t           wait_ms = MIN(left_ms - MIN(left_ms, (uint64_t)REPLY_MS),
 					 (uint64_t)(all ? REFRESH_WAIT_MS : WAIT_MS));
 	struct fault       f       = FAULT_INIT;
-	int                r       = s->requests.n == REQUESTS_MAX ? -EBUSY : update_tables(s);
+	int r = add_request(s, (struct srv_facts_request){call, now_ms, now_ms + wait_ms}, all,
+			    ((const Health__SystemFactsReq *)req)->hosts_only);
 
-	if (r == 0)
-		r = vec_push(&s->requests,
-			     (struct srv_facts_request){call, now_ms, now_ms + wait_ms});
-	if (r < 0) {
+	if (r < 0)
 		srv_call_fail(call, r, &f);
-		return;
-	}
-	if (s->requests.n == 1)
-		s->recheck_ms = now_ms + RECHECK_MS;
-	queue_for_request(s, all, ((const Health__SystemFactsReq *)req)->hosts_only);
-	srv_schedule_soon(s);
+}
+
+int
+srv_health_collect(struct srv_health *s, srv_health_facts_fn fn, void *arg)
+{
+	uint64_t now_ms = loop_now_ms(s->loop);
+
+	if (s->detached)
+		return -ESHUTDOWN;
+	return add_request(
+	    s, (struct srv_facts_request){NULL, now_ms, now_ms + REFRESH_WAIT_MS, fn, arg}, true,
+	    false);
 }
 
 /* ---- the background ---- */

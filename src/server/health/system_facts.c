@@ -1,4 +1,6 @@
 /* Assembles the database's records and the tables of hosts and pools into one message. */
+#include <stdio.h>
+
 #include "common/str.h"
 #include "server/health/health_private.h"
 #include "server/request/message.h"
@@ -50,6 +52,15 @@ describe_rank(const struct srv_health *s, const struct sys_member *member, Healt
 	ret->fault_domain = member->fault_domain;
 }
 
+static bool
+is_overridden(const struct sys_db *db, const struct sys_pool *pool)
+{
+	char key[sizeof(SYS_ATTR_POOL_POLICY) + sizeof(pool->uuid.s)];
+
+	(void)snprintf(key, sizeof(key), SYS_ATTR_POOL_POLICY "%s", pool->uuid.s);
+	return sys_db_attr(db, key) != NULL;
+}
+
 static void
 describe_pool(const struct srv_health *s, const struct sys_pool *record,
 	      const struct srv_health_pool *pool, uint64_t since_ms, Health__Pool *ret)
@@ -67,8 +78,9 @@ describe_pool(const struct srv_health *s, const struct sys_pool *record,
 	} else if (pool->result != NULL && srv_check_is_current(s, &pool->check)) {
 		health_pool_probe_result(pool->result, ret);
 	}
-	ret->history = srv_history_read(pool);
-	ret->held    = sys_pool_is_held(record);
+	ret->history           = srv_history_read(pool);
+	ret->held              = sys_pool_is_held(record);
+	ret->policy_overridden = is_overridden(srv_health_db(s), record);
 	if (ret->held || (pool->ready && !pool->has_answered && ret->status == NULL))
 		ret->missing = srv_inventory_lacks(s, record, pool);
 }

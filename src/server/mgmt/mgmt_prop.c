@@ -258,7 +258,7 @@ choose(const struct srv_mgmt *s, const Mgmt__SystemGetPropReq *req, const struct
 
 #define PROPS_MAX 16
 
-/* Servers ask for their engines. See server/maintenance/README.md. */
+/* Servers ask for their engines. See server/availability/README.md. */
 static const char *
 value_for_caller(const struct srv_mgmt *s, const struct rpc_call *call, const struct sysprop *p)
 {

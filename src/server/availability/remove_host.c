@@ -3,11 +3,11 @@
 
 #include "common/log.h"
 #include "server/group/group.h"
-#include "server/maintenance/maintenance_private.h"
+#include "server/availability/availability_private.h"
 #include "server/pools/pools.h"
 
 struct removal {
-	struct srv_maintenance       *s;
+	struct srv_availability      *s;
 	struct rpc_call              *call;
 	struct sys_reservations       table;
 	const struct sys_reservation *reserved;
@@ -19,12 +19,12 @@ finish(int err, const struct fault *f, void *arg)
 {
 	struct removal *x = arg;
 
-	if (err == 0 && x->reserved != NULL && srv_maintenance_db(x->s) != NULL) {
+	if (err == 0 && x->reserved != NULL && srv_availability_db(x->s) != NULL) {
 		log_notice("host %s and its ranks %s were removed by command",
 			   x->reserved->msg->name, x->reserved->msg->ranks);
 		srv_group_update(x->s->deps.group, false);
 	}
-	srv_maintenance_finish(x->s, x->call, err, f);
+	srv_availability_finish(x->s, x->call, err, f);
 	sys_reservations_fini(&x->table);
 	free(x);
 }
@@ -32,7 +32,7 @@ finish(int err, const struct fault *f, void *arg)
 static int
 remove_if_unused(struct removal *x, const struct srv_found_ranks *found)
 {
-	struct sys_db *db = srv_maintenance_db(x->s);
+	struct sys_db *db = srv_availability_db(x->s);
 
 	if (db == NULL)
 		return -ECANCELED;
@@ -108,7 +108,7 @@ srv_remove_host(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	int             r;
 
 	if (x == NULL) {
-		srv_maintenance_finish(arg, call, -ENOMEM, NULL);
+		srv_availability_finish(arg, call, -ENOMEM, NULL);
 		return;
 	}
 	*x = (struct removal){.s = arg, .call = call};

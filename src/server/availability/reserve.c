@@ -1,9 +1,9 @@
-/* MaintenanceSvc: ListReservations, Reserve and Release. */
+/* MaintenanceSvc: the requests that read or change reservations. */
 #include <stdio.h>
 
 #include "common/str.h"
 #include "rpc/caller.h"
-#include "server/maintenance/maintenance_private.h"
+#include "server/availability/availability_private.h"
 #include "server/request/message.h"
 
 #define TEXT_MAX       200
@@ -23,20 +23,22 @@ static const uint64_t default_duration_s[] = {
 #define DRAIN_DURATION_S (7 * 86400ULL)
 
 struct change {
-	struct srv_maintenance *s;
-	struct rpc_call        *call;
-	struct sys_reservations table;
+	struct srv_availability *s;
+	struct rpc_call         *call;
+	struct sys_reservations  table;
 	VEC(Admin__Reservation *) put;
 	VEC(const char *) drop;
 	size_t       put_bytes, table_bytes; /* of Reserve: the request, and the table after it */
 	size_t       n_added;
 	uint64_t     last_incarnation;
 	struct fault fault;
+
+	Admin__StopReservedReq *stop; /* a copy */
 };
 
 void
-srv_maintenance_finish(struct srv_maintenance *s, struct rpc_call *call, int err,
-		       const struct fault *f)
+srv_availability_finish(struct srv_availability *s, struct rpc_call *call, int err,
+			const struct fault *f)
 {
 	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
 	_cleanup_(freep) Admin__Reservation                    **rows  = NULL;
@@ -63,7 +65,7 @@ srv_maintenance_finish(struct srv_maintenance *s, struct rpc_call *call, int err
 void
 srv_list_reservations(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 {
-	srv_maintenance_finish(arg, call, 0, NULL);
+	srv_availability_finish(arg, call, 0, NULL);
 }
 
 /* ---- changes ---- */
@@ -73,6 +75,8 @@ change_free(struct change *c)
 {
 	vec_foreach (&c->put, msg)
 		admin__reservation__free_unpacked(*msg, NULL);
+	if (c->stop != NULL)
+		admin__stop_reserved_req__free_unpacked(c->stop, NULL);
 	vec_fini(&c->put);
 	vec_fini(&c->drop);
 	sys_reservations_fini(&c->table);
@@ -81,13 +85,13 @@ change_free(struct change *c)
 
 /* Ends the call if it fails. */
 static struct change *
-change_new(struct srv_maintenance *s, struct rpc_call *call)
+change_new(struct srv_availability *s, struct rpc_call *call)
 {
 	struct change *c = calloc(1, sizeof(*c));
 
 	if (c == NULL || sys_reservations_read(srv_db_get(s->deps.database), &c->table) < 0) {
 		free(c);
-		srv_maintenance_finish(s, call, -ENOMEM, NULL);
+		srv_availability_finish(s, call, -ENOMEM, NULL);
 		return NULL;
 	}
 	c->s    = s;
@@ -107,15 +111,29 @@ change_put(struct change *c, const Admin__Reservation *msg)
 	return -ENOMEM;
 }
 
+/* A reservation that no leader has looked at pauses the pools only while it stays in that state. */
+static bool
+must_pause(const struct change *c)
+{
+	vec_foreach (&c->table.list, r)
+		if (sys_reservation_suspends_healing(r->msg))
+			return true;
+	return false;
+}
+
 /* r is the outcome so far. cb runs in any case. */
 static void
 change_submit(struct change *c, int r, sys_done_cb cb)
 {
+	const struct sys_attr         pause  = {SYS_ATTR_POOL_EXCLUSION,
+						sys_pool_exclusion_text(SYS_POOL_EXCLUSION_PAUSED)};
 	struct sys_reservation_change change = {.seen = c->table.digest,
 						.put  = (const Admin__Reservation *const *)c->put.v,
-						.n_put  = c->put.n,
-						.drop   = c->drop.v,
-						.n_drop = c->drop.n};
+						.n_put   = c->put.n,
+						.drop    = c->drop.v,
+						.n_drop  = c->drop.n,
+						.attrs   = &pause,
+						.n_attrs = must_pause(c)};
 
 	if (r == 0)
 		r = sys_db_change_reservations(srv_db_get(c->s->deps.database), &change, cb, c);
@@ -133,7 +151,8 @@ check_request(const Admin__ReserveReq *req, struct fault *f)
 	if ((size_t)req->kind >= ARRAY_SIZE(default_duration_s) ||
 	    default_duration_s[req->kind] == 0 ||
 	    (unsigned)req->phase >= ADMIN__RESERVATION__PHASE__ENDING ||
-	    is_plan != (req->n_addresses == 0))
+	    is_plan != (req->n_addresses == 0) ||
+	    (req->degrade && req->phase != ADMIN__RESERVATION__PHASE__DOWN))
 		return fault_plain(f, -EINVAL, "the request describes no valid reservation");
 	if (req->n_addresses > NAMES_MAX)
 		return fault_plain(f, -E2BIG, "at most %d hosts can be reserved at once",
@@ -253,45 +272,118 @@ duration_ms(const Admin__ReserveReq *req)
 								     : DRAIN_DURATION_S);
 }
 
-static int
-reserve_one(struct change *c, const Admin__ReserveReq *req, const char *address, char *ranks,
-	    char *owner)
+/* A host keeps its reservation when its address changes. */
+static const struct sys_reservation *
+find_reservation(const struct change *c, const char *name, const struct rank_set *ranks)
 {
-	const char *name = address != NULL ? address : SYS_RESERVATION_ROLLING_RESTART;
-	const struct sys_reservation *old    = sys_reservations_find(&c->table, name);
-	Admin__Reservation            msg    = ADMIN__RESERVATION__INIT;
-	uint64_t                      now    = loop_wall_ms(c->s->loop);
-	bool                          renews = old != NULL && old->msg->kind == req->kind &&
-		      old->msg->phase != ADMIN__RESERVATION__PHASE__ENDING;
-	bool restarts = req->kind == ADMIN__RESERVATION__KIND__RESTART || address == NULL;
+	const struct sys_reservation *found = sys_reservations_find(&c->table, name);
 
-	if (old != NULL && old->msg->phase != ADMIN__RESERVATION__PHASE__ENDING &&
-	    check_renewal(c, req, old->msg, owner) < 0)
+	if (found != NULL || str_eq(name, SYS_RESERVATION_ROLLING_RESTART) || rank_set_empty(ranks))
+		return found;
+	vec_foreach (&c->table.list, r)
+		if (r->msg->kind <= ADMIN__RESERVATION__KIND__RESTART &&
+		    rank_set_has(&r->ranks, ranks->v[0].lo))
+			return r;
+	return NULL;
+}
+
+static void
+set_treatment(Admin__Reservation *msg, const Admin__ReserveReq *req, const Admin__Reservation *old)
+{
+	/* The pools' present exclusions include those that the old reservation made. */
+	if (old != NULL && (old->degrade || avail_is_drain(old) ||
+			    old->state == ADMIN__RESERVATION__STATE__REINTEGRATING)) {
+		msg->disabled_before   = old->disabled_before;
+		msg->n_disabled_before = old->n_disabled_before;
+	} else {
+		msg->disabled_before   = req->disabled;
+		msg->n_disabled_before = req->n_disabled;
+	}
+	if (req->degrade && !msg->degrade)
+		msg->stopped = false;
+	/* A host stays degraded until it returns. A plan's next steps do as they are told. */
+	msg->degrade =
+	    req->degrade || (msg->degrade && req->phase == ADMIN__RESERVATION__PHASE__DOWN &&
+			     req->kind != ADMIN__RESERVATION__KIND__ROLLING_RESTART);
+	msg->force             = req->force;
+	msg->allow_unavailable = req->allow_unavailable;
+	msg->known_errors      = req->known_errors;
+	msg->n_known_errors    = MIN(req->n_known_errors, (size_t)NAMES_MAX);
+	/* Work that is under way keeps its driver. */
+	msg->drive = req->drive || (msg->drive && avail_is_stopping(msg));
+	if (req->drive && !avail_is_stopping(msg))
+		msg->error = msg->note = TEXT("");
+	if (!avail_is_stopping(msg))
+		msg->phase = req->phase;
+}
+
+static int
+reserve_one(struct change *c, const Admin__ReserveReq *req, const struct named_host *host,
+	    char *ranks, char *owner)
+{
+	const char *name = host->address != NULL ? host->address : SYS_RESERVATION_ROLLING_RESTART;
+	const struct sys_reservation *old = find_reservation(c, name, &host->ranks);
+	Admin__Reservation            msg = ADMIN__RESERVATION__INIT;
+	uint64_t                      now = loop_wall_ms(c->s->loop);
+	bool lasts    = old != NULL && old->msg->phase != ADMIN__RESERVATION__PHASE__ENDING;
+	bool renews   = lasts && old->msg->kind == req->kind;
+	bool restarts = req->kind == ADMIN__RESERVATION__KIND__RESTART || host->address == NULL;
+
+	if (lasts && check_renewal(c, req, old->msg, owner) < 0)
 		return -EEXIST;
+	if (lasts && avail_is_stopping(old->msg) &&
+	    (!renews ||
+	     avail_is_drain(old->msg) != (req->phase != ADMIN__RESERVATION__PHASE__DOWN) ||
+	     (req->degrade && !old->msg->degrade)))
+		return fault_plain(&c->fault, -EEXIST,
+				   "%s is being taken out of service in another way; repeat the "
+				   "command afterwards",
+				   name);
+	if (old != NULL && !str_eq(old->msg->name, name) && vec_push(&c->drop, old->msg->name) < 0)
+		return -ENOMEM;
 	if (renews) {
 		msg = *old->msg;
+		avail_command_renew(&msg);
 	} else {
-		msg.name        = TEXT(name);
 		msg.kind        = req->kind;
 		msg.begin_ms    = now;
 		msg.incarnation = restarts ? c->last_incarnation : UINT64_MAX;
 	}
-	if (old != NULL && !sys_reservation_suspends_healing(old->msg)) {
-		msg.disabled_before   = old->msg->disabled_before;
-		msg.n_disabled_before = old->msg->n_disabled_before;
-	} else {
-		msg.disabled_before   = req->disabled;
-		msg.n_disabled_before = req->n_disabled;
+	if (!renews || req->duration_s != 0 || restarts || msg.state != old->msg->state) {
+		msg.left_ms = duration_ms(req);
+		msg.end_ms  = now + msg.left_ms;
 	}
-	if (!renews || req->duration_s != 0 || restarts)
-		msg.end_ms = now + duration_ms(req);
 	if (!str_empty(req->reason))
 		msg.reason = req->reason;
-	if (!renews || address != NULL)
+	if (!renews || host->address != NULL)
 		msg.ranks = ranks;
-	msg.phase = req->phase;
+	msg.name  = TEXT(name);
 	msg.owner = owner;
+	set_treatment(&msg, req, old != NULL ? old->msg : NULL);
 	return check_size(c, &msg, old) ?: change_put(c, &msg);
+}
+
+/* A plan that is continued repeats the step at which it had stopped. */
+static int
+repeat_step(struct change *c, const Admin__ReserveReq *req)
+{
+	int r = 0;
+
+	vec_foreach (&c->table.list, step) {
+		Admin__Reservation msg = *step->msg;
+
+		if (r != 0 || msg.kind != ADMIN__RESERVATION__KIND__RESTART ||
+		    avail_is_stopping(&msg))
+			continue;
+		avail_command_renew(&msg);
+		msg.error   = TEXT("");
+		msg.force   = req->force;
+		msg.drive   = msg.phase != ADMIN__RESERVATION__PHASE__ENDING;
+		msg.left_ms = default_duration_s[msg.kind] * 1000;
+		msg.end_ms  = loop_wall_ms(c->s->loop) + msg.left_ms;
+		r           = change_put(c, &msg);
+	}
+	return r;
 }
 
 static int
@@ -323,9 +415,9 @@ reserve_all(struct change *c, const Admin__ReserveReq *req)
 			return fault_plain(&c->fault, -ENOENT,
 					   "%.64s has no such rank; see dmg system query -v",
 					   address != NULL ? address : "the system");
-		r = reserve_one(c, req, address, ranks, owner);
+		r = reserve_one(c, req, &hosts.v[i], ranks, owner);
 	}
-	return r;
+	return r == 0 && req->drive && req->n_addresses == 0 ? repeat_step(c, req) : r;
 }
 
 static void
@@ -338,7 +430,7 @@ on_reserved(int err, const struct fault *f, void *arg)
 	if (err == 0 || resp.outdated)
 		rpc_call_reply(c->call, &resp.base);
 	else
-		srv_maintenance_finish(c->s, c->call, err, f);
+		srv_availability_finish(c->s, c->call, err, f);
 	change_free(c);
 }
 
@@ -362,51 +454,108 @@ srv_reserve(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	change_submit(c, r, on_reserved);
 }
 
-/* ---- Release ---- */
+/* ---- Release and StopReserved ---- */
+
+typedef int (*command_fn)(struct change *c, const struct sys_reservation *old, const void *req);
+
+/* Applies a command once to each of the named reservations that exist. */
+static int
+apply_command(struct change *c, char *const *names, size_t n, command_fn fn, const void *req)
+{
+	_cleanup_(freep) bool *seen = calloc(c->table.list.n + 1, sizeof(*seen));
+	int                    r    = seen != NULL ? 0 : -ENOMEM;
+
+	if (n > NAMES_MAX)
+		return fault_plain(&c->fault, -E2BIG, "at most %d hosts can be named at once",
+				   NAMES_MAX);
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		const struct sys_reservation *old = sys_reservations_find(&c->table, names[i]);
+
+		if (old == NULL || seen[old - c->table.list.v])
+			continue;
+		seen[old - c->table.list.v] = true;
+		r                           = fn(c, old, req);
+	}
+	return r;
+}
 
 static void
 on_released(int err, const struct fault *f, void *arg)
 {
 	struct change *c = arg;
 
-	srv_maintenance_finish(c->s, c->call, err, f);
+	srv_availability_finish(c->s, c->call, err, f);
 	change_free(c);
 }
 
 static int
-release_one(struct change *c, const Admin__Reservation *old)
+release_one(struct change *c, const struct sys_reservation *old, const void *req)
 {
-	Admin__Reservation ending = *old;
+	const struct sys_db *db      = srv_db_get(c->s->deps.database);
+	Admin__Reservation   msg     = *old->msg;
+	bool                 running = true;
 
-	ending.phase = ADMIN__RESERVATION__PHASE__ENDING;
-	if (sys_reservation_suspends_healing(old))
-		return change_put(c, &ending);
-	return vec_push(&c->drop, old->name);
+	for (uint64_t rank = 0; rank_set_next(&old->ranks, &rank); rank++) {
+		const struct sys_member *m = sys_db_member(db, (uint32_t)rank);
+
+		running &= m == NULL ||
+			   (m->state & (SYS_MEMBERS_AVAILABLE | SYS_MEMBER_ADMIN_EXCLUDED)) != 0;
+	}
+	if (avail_command_release(&msg, running, ((const Admin__ReleaseReq *)req)->force))
+		return change_put(c, &msg);
+	return vec_push(&c->drop, old->msg->name);
 }
 
 void
 srv_release(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	const Admin__ReleaseReq *req  = (const Admin__ReleaseReq *)msg;
-	struct change           *c    = change_new(arg, call);
-	_cleanup_(freep) bool   *seen = NULL;
-	int                      r    = 0;
+	const Admin__ReleaseReq *req = (const Admin__ReleaseReq *)msg;
+	struct change           *c   = change_new(arg, call);
+
+	if (c != NULL)
+		change_submit(c, apply_command(c, req->names, req->n_names, release_one, req),
+			      on_released);
+}
+
+static void
+on_stop_stored(int err, const struct fault *f, void *arg)
+{
+	struct change *c = arg;
+
+	if (err == 0)
+		err = srv_stop_watch(c->s, c->call, TAKE_PTR(c->stop));
+	if (err < 0)
+		srv_availability_finish(c->s, c->call, err, f);
+	change_free(c);
+}
+
+/* A repeated restart leaves out the steps that have finished. */
+static int
+stop_one(struct change *c, const struct sys_reservation *old, const void *arg)
+{
+	const Admin__StopReservedReq *req = arg;
+	Admin__Reservation            msg = *old->msg;
+	int                           r   = avail_command_stop(&msg);
+
+	if (r >= 0 || req->restart)
+		return r > 0 ? change_put(c, &msg) : 0;
+	return fault_plain(&c->fault, r, SRV_NOT_RESERVED, msg.name);
+}
+
+void
+srv_stop_reserved(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+{
+	const Admin__StopReservedReq *req = (const Admin__StopReservedReq *)msg;
+	struct change                *c   = change_new(arg, call);
+	int                           r;
 
 	if (c == NULL)
 		return;
-	seen = calloc(c->table.list.n + 1, sizeof(*seen));
-	if (seen == NULL)
-		r = -ENOMEM;
-	else if (req->n_names > NAMES_MAX)
-		r = fault_plain(&c->fault, -E2BIG, "at most %d hosts can be released at once",
-				NAMES_MAX);
-	for (size_t i = 0; r == 0 && i < req->n_names; i++) {
-		const struct sys_reservation *old = sys_reservations_find(&c->table, req->names[i]);
-
-		if (old == NULL || seen[old - c->table.list.v])
-			continue;
-		seen[old - c->table.list.v] = true;
-		r                           = release_one(c, old->msg);
-	}
-	change_submit(c, r, on_released);
+	c->stop = (Admin__StopReservedReq *)srv_dup_message(msg);
+	r       = c->stop != NULL ? 0 : -ENOMEM;
+	for (size_t i = 0; r == 0 && !req->restart && i < req->n_names; i++)
+		if (sys_reservations_find(&c->table, req->names[i]) == NULL)
+			r = fault_plain(&c->fault, -ENOENT, SRV_NOT_RESERVED, req->names[i]);
+	change_submit(c, r ?: apply_command(c, req->names, req->n_names, stop_one, req),
+		      on_stop_stored);
 }

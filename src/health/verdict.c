@@ -1,0 +1,148 @@
+/* Applies health_may_stop() to a stored reservation, and judges the steps of a rolling restart. */
+#include "health/verdict.h"
+
+#include "common/crc.h"
+
+static bool
+is_drain(const Admin__Reservation *r)
+{
+	return r->phase == ADMIN__RESERVATION__PHASE__DRAINING ||
+	       r->phase == ADMIN__RESERVATION__PHASE__DRAINED;
+}
+
+static bool
+is_plan(const Admin__Reservation *r)
+{
+	return r->kind == ADMIN__RESERVATION__KIND__ROLLING_RESTART;
+}
+
+enum health_purpose
+health_purpose_of(const Admin__Reservation *r)
+{
+	if (r->kind == ADMIN__RESERVATION__KIND__REMOVAL)
+		return HEALTH_FOR_REMOVAL;
+	if (is_drain(r))
+		return HEALTH_FOR_DRAIN;
+	if (r->degrade)
+		return HEALTH_FOR_DEGRADE;
+	return r->kind == ADMIN__RESERVATION__KIND__MAINTENANCE ? HEALTH_FOR_HOLD
+								: HEALTH_FOR_RESTART;
+}
+
+bool
+health_reason_passes(const Admin__Reservation *r, const struct health_problem *reason)
+{
+	enum health_override override = health_reason_override(health_purpose_of(r), reason);
+
+	if (override == HEALTH_OVERRIDE_UNAVAILABLE)
+		return r->force || r->allow_unavailable;
+	/* What --force passes for a degraded stop concerns the servers, and a restart leaves them running. */
+	return override == HEALTH_OVERRIDE_FORCE && (r->force || is_plan(r));
+}
+
+uint32_t
+health_problem_key(const struct health_problem *p)
+{
+	const char *parts[] = {p->id, p->pool, p->hosts, p->ranks};
+	uint32_t    key     = 0;
+
+	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
+		key = crc32c(key, parts[i], strlen(parts[i]) + 1);
+	return key;
+}
+
+static void
+describe(struct strbuf *why, const struct health_problem *p)
+{
+	strbuf_addf(why, "%s%s%s: %s", p->id, str_empty(p->pool) ? "" : " of pool ", p->pool,
+		    p->summary);
+}
+
+static int
+check_reasons(const Health__SystemFacts *facts, const Admin__Reservation *r, const bool *hosts,
+	      struct strbuf *why)
+{
+	_cleanup_(health_report_fini) struct health_report report = {0};
+	const struct health_problem                       *found  = NULL;
+	int err = health_may_stop(facts, hosts, health_purpose_of(r), &report);
+
+	vec_foreach (&report.problems, p)
+		if (!health_reason_passes(r, p) && (found == NULL || str_eq(p->id, "STOP_UNKNOWN")))
+			found = p;
+	if (found == NULL)
+		return err < 0 ? err : HEALTH_REACHED;
+	describe(why, found);
+	strbuf_addf(why, "; %s", found->fix);
+	/* A replica lags, and a pool is silent, for a moment after a change of leader. */
+	return str_eq(found->id, "STOP_UNKNOWN") || str_eq(found->id, "STOP_MS_QUORUM")
+		   ? HEALTH_STALLED
+		   : HEALTH_BLOCKED;
+}
+
+static int
+check_no_new_error(const Health__SystemFacts *facts, const Admin__Reservation *plan,
+		   struct strbuf *why)
+{
+	_cleanup_(health_report_fini) struct health_report report = {0};
+	int                                                err    = health_evaluate(facts, &report);
+
+	vec_foreach (&report.problems, p) {
+		uint32_t key   = health_problem_key(p);
+		bool     known = p->severity != HEALTH_ERROR;
+
+		for (size_t i = 0; i < plan->n_known_errors; i++)
+			known |= plan->known_errors[i] == key;
+		if (known)
+			continue;
+		strbuf_add(why, "health has a new error: ");
+		describe(why, p);
+		return HEALTH_BLOCKED;
+	}
+	return err < 0 ? err : HEALTH_REACHED;
+}
+
+static int
+judge_step(const Health__SystemFacts *facts, const Admin__Reservation *plan,
+	   const struct rank_set *next, bool *hosts, struct strbuf *why)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	int r = rank_set_parse(&ranks, plan->restarted, NULL) ?: rank_set_merge(&ranks, next);
+
+	for (size_t i = 0; r == 0 && i < facts->n_ranks; i++) {
+		const Health__Rank *rank = facts->ranks[i];
+
+		hosts[rank->host] |= rank_set_has(next, rank->rank);
+		if (str_eq(rank->state, "adminexcluded"))
+			r = rank_set_del(&ranks, rank->rank);
+	}
+	if (r == 0)
+		r = health_progress(facts, &ranks, HEALTH_GOAL_WHOLE, why);
+	if (r > 0)
+		strbuf_add(why, "; see dmg system health");
+	if (r == 0)
+		r = check_no_new_error(facts, plan, why);
+	return r != 0 || rank_set_empty(next) ? r : check_reasons(facts, plan, hosts, why);
+}
+
+int
+health_judge_stop(const Health__SystemFacts *facts, const char *name, const struct rank_set *next,
+		  struct strbuf *why)
+{
+	_cleanup_(freep) bool    *hosts = calloc(facts->n_hosts + 1, sizeof(*hosts));
+	const Admin__Reservation *r     = NULL;
+
+	for (size_t i = 0; i < facts->n_reservations; i++)
+		if (str_eq(facts->reservations[i]->name, name))
+			r = facts->reservations[i];
+	if (hosts == NULL || r == NULL)
+		return hosts == NULL ? -ENOMEM : -ENOENT;
+	if (is_plan(r))
+		return judge_step(facts, r, next, hosts, why);
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		const Admin__Reservation *other = health_host_reservation(facts, i);
+
+		hosts[i] = other != NULL && health_purpose_of(other) == health_purpose_of(r) &&
+			   (other->drive || other->state == ADMIN__RESERVATION__STATE__CHECKING);
+	}
+	return check_reasons(facts, r, hosts, why);
+}

@@ -1,0 +1,19 @@
+/* What the leader asks before it stops ranks. No I/O. */
+#pragma once
+
+#include "health/planned.h"
+
+/* Why the hosts of a reservation stop. */
+enum health_purpose health_purpose_of(const Admin__Reservation *r);
+/* Whether the options that a reservation records pass a reason of health_may_stop(). */
+bool health_reason_passes(const Admin__Reservation *r, const struct health_problem *reason);
+/* Identifies a problem across reports, for Reservation.known_errors. */
+uint32_t health_problem_key(const struct health_problem *p);
+
+/*
+ * Whether the reservation with this name may stop its ranks now. The other hosts of its command count
+ * too. For the plan of a rolling restart, `next` are the ranks of the next step, and the pools must be
+ * whole after the earlier ones. Returns enum health_progress or a negative errno; REACHED is a yes.
+ */
+int health_judge_stop(const Health__SystemFacts *facts, const char *name,
+		      const struct rank_set *next, struct strbuf *why);

@@ -1,0 +1,34 @@
+/* Absent ranks: serves MaintenanceSvc, and runs the state machine of machine.h on the leader. */
+#pragma once
+
+struct ctl_client;
+struct har_harness;
+struct rpc_server;
+struct srv_db;
+struct srv_eventlog;
+struct srv_group;
+struct srv_health;
+struct srv_host;
+struct srv_availability;
+struct srv_mgmt;
+struct srv_pools;
+
+/* All borrowed. */
+struct srv_availability_deps {
+	const struct srv_host *host;
+	struct ctl_client     *client;
+	struct srv_db         *database;
+	struct srv_eventlog   *eventlog;
+	struct srv_group      *group;
+	struct srv_pools      *pools;
+	struct srv_mgmt       *mgmt;
+	struct har_harness    *harness;
+	struct srv_health     *health;
+};
+
+/* Also when it fails, *ret may be set, and must then be detached and freed. */
+int srv_availability_new(const struct srv_availability_deps *deps, struct srv_availability **ret);
+int srv_availability_register(struct srv_availability *s, struct rpc_server *rpc);
+/* Call it before the loop is freed, and srv_availability_free() after. Both accept NULL. */
+void                     srv_availability_detach(struct srv_availability *s);
+struct srv_availability *srv_availability_free(struct srv_availability *s);

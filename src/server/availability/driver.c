@@ -1,0 +1,312 @@
+/* Runs the machine: reads the database for a step, and then stores or sends what it returns. */
+#include <stdio.h>
+
+#include "common/log.h"
+#include "common/str.h"
+#include "common/sysprop.h"
+#include "config/config.h"
+#include "server/availability/availability_private.h"
+#include "server/eventlog/eventlog.h"
+#include "server/group/group.h"
+#include "server/mgmt/mgmt.h"
+#include "server/mgmt/witness_poll.h"
+#include "system/attr_message.h"
+
+#define POWER_ON_WAIT_S 1800
+#define RETRY_MS        1000
+
+/* ---- the input ---- */
+
+struct snapshot {
+	struct sys_reservations table;
+	VEC(struct avail_stored_pool) pools;
+	VEC(char *) orphans; /* keys of the saved policies of pools that are gone */
+	const struct sys_db *db;
+	size_t               n_policies;
+};
+
+static void
+snapshot_fini(struct snapshot *x)
+{
+	vec_foreach (&x->pools, p)
+		if (p->saved != NULL)
+			protobuf_c_message_free_unpacked((ProtobufCMessage *)(uintptr_t)p->saved,
+							 NULL);
+	vec_fini(&x->pools);
+	vec_fini(&x->orphans);
+	sys_reservations_fini(&x->table);
+}
+
+static void
+note_policy(const char *key, const char *value, void *arg)
+{
+	struct snapshot *x = arg;
+	struct uuid      uuid;
+
+	x->n_policies++;
+	if (x->orphans.n == 0 && (uuid_from_text(key + strlen(SYS_ATTR_POOL_POLICY), &uuid) < 0 ||
+				  sys_db_pool(x->db, &uuid) == NULL))
+		(void)vec_push(&x->orphans, TEXT(key)); /* else it stays for the next step */
+}
+
+static int
+add_pool(struct snapshot *x, const struct sys_pool *pool)
+{
+	struct avail_stored_pool p = {.uuid = pool->uuid,
+				      .name = str_empty(pool->label) ? pool->uuid.s : pool->label,
+				      .service_ranks   = pool->replicas,
+				      .n_service_ranks = pool->n_replicas};
+	char                     key[sizeof(SYS_ATTR_POOL_POLICY) + sizeof(pool->uuid.s)];
+	const char              *text;
+
+	(void)snprintf(key, sizeof(key), SYS_ATTR_POOL_POLICY "%s", pool->uuid.s);
+	text = sys_db_attr(x->db, key);
+	if (text != NULL)
+		p.saved = (Admin__SavedPoolPolicy *)sys_attr_to_message(
+		    &admin__saved_pool_policy__descriptor, text);
+	x->pools.v[x->pools.n++] = p;
+	return text != NULL && p.saved == NULL ? -EBADMSG : 0;
+}
+
+/* Returns 1 if the machine has nothing to do. */
+static int
+take_snapshot(struct snapshot *x)
+{
+	struct sys_pools pools = sys_db_pools(x->db);
+	int              r     = sys_reservations_read(x->db, &x->table);
+
+	sys_db_attrs(x->db, SYS_ATTR_POOL_POLICY, note_policy, x);
+	if (r == 0 && x->table.list.n + x->n_policies == 0 &&
+	    sys_db_pool_exclusion(x->db) == SYS_POOL_EXCLUSION_OPEN)
+		return 1;
+	if (r == 0)
+		r = vec_reserve(&x->pools, pools.n);
+	for (size_t i = 0; r == 0 && i < pools.n; i++)
+		if (pools.v[i]->state == SYS_POOL_READY)
+			r = add_pool(x, pools.v[i]);
+	return r;
+}
+
+/* ---- storing ---- */
+
+void
+srv_availability_stored(int err, const struct fault *f, void *arg)
+{
+	struct srv_availability *s = arg;
+
+	s->storing--;
+	if (err == 0 || err == -ESTALE) {
+		(void)srv_availability_wake(s, s->term);
+	} else if (srv_availability_db(s) != NULL) {
+		log_notice("a change of the reservations failed and is repeated: %s",
+			   strerror(-err));
+		loop_timer_start(s->timer, RETRY_MS, 0);
+	}
+}
+
+struct entry {
+	VEC(const Admin__Reservation *) put;
+	VEC(const char *) drop;
+	VEC(struct sys_attr) attrs; /* the texts are owned */
+};
+
+static void
+entry_fini(struct entry *e)
+{
+	vec_foreach (&e->attrs, attr) {
+		free(TEXT(attr->key));
+		free(TEXT(attr->value));
+	}
+	vec_fini(&e->attrs);
+	vec_fini(&e->put);
+	vec_fini(&e->drop);
+}
+
+static int
+add_attr_take(struct entry *e, char *key, char *value)
+{
+	if (key != NULL && value != NULL && vec_push(&e->attrs, (struct sys_attr){key, value}) == 0)
+		return 0;
+	free(key);
+	free(value);
+	return -ENOMEM;
+}
+
+static void
+report_move(struct srv_availability *s, const struct avail_reservation_change *change)
+{
+	const Admin__Reservation *msg = change->msg;
+
+	if (change->drop)
+		log_info("the reservation %s has ended", msg->name);
+	if (change->drop || change->from == msg->state)
+		return;
+	log_info("the reservation %s is %s%s%s", msg->name, avail_state_name(msg->state),
+		 str_empty(msg->error) ? "" : ": ", msg->error);
+	if (msg->state == AVAIL_STATE(EXPIRED))
+		srv_eventlog_note(s->deps.eventlog, "reservation_expired", SRV_SEV_WARNING,
+				  "%s: ranks %.200s are started; pools that tolerate it give up "
+				  "those that do not run",
+				  msg->name, msg->ranks);
+}
+
+static int
+store(struct srv_availability *s, const struct snapshot *x, const struct avail_actions *actions)
+{
+	_cleanup_(entry_fini) struct entry e = {0};
+	int                                r = add_attr_take(&e, strdup(SYS_ATTR_POOL_EXCLUSION),
+							     strdup(sys_pool_exclusion_text(actions->exclusion)));
+
+	vec_foreach (&actions->reservations, change) {
+		if (r == 0)
+			r = change->drop ? vec_push(&e.drop, change->msg->name)
+					 : vec_push(&e.put, change->msg);
+		report_move(s, change);
+	}
+	vec_foreach (&actions->policies, change)
+		if (r == 0)
+			r = add_attr_take(
+			    &e, str_format(SYS_ATTR_POOL_POLICY "%s", change->pool.s),
+			    change->drop ? strdup("") : sys_attr_from_message(&change->saved.base));
+	vec_foreach (&x->orphans, key)
+		if (r == 0)
+			r = add_attr_take(&e, strdup(*key), strdup(""));
+	if (r == 0)
+		r = sys_db_change_reservations(
+		    srv_availability_db(s),
+		    &(struct sys_reservation_change){x->table.digest, e.put.v, e.put.n, e.drop.v,
+						     e.drop.n, e.attrs.v, e.attrs.n},
+		    srv_availability_stored, s);
+	s->storing += r == 0;
+	return r;
+}
+
+/* ---- polls ---- */
+
+static void
+on_poll_answer(void *arg)
+{
+	struct srv_availability *s = arg;
+
+	if (s->poll != NULL && srv_witnesses_complete(s->poll))
+		(void)srv_availability_wake(s, s->term);
+}
+
+static void
+end_poll(struct srv_availability *s, const struct sys_members *ms)
+{
+	size_t                    n     = 0;
+	const struct sys_witness *hosts = s->poll != NULL ? srv_witnesses_get(s->poll, &n) : NULL;
+
+	avail_hosts_polled(s->machine, ms, hosts, n, loop_now_ms(s->loop));
+	s->poll = srv_witnesses_free(s->poll);
+}
+
+static void
+start_poll(struct srv_availability *s, const struct sys_members *ms, enum avail_request_kind kind)
+{
+	uint32_t version = 0;
+	int      r;
+
+	if (kind == AVAIL_POLL_MAP) {
+		srv_group_update(s->deps.group, false);
+		version = sys_db_map_version(srv_db_get(s->deps.database));
+	}
+	if (kind == AVAIL_POLL_WRITES)
+		r = srv_witnesses_poll_writes(s->deps.client, ms, on_poll_answer, s, &s->poll);
+	else
+		r = srv_witnesses_poll_version(s->deps.client, ms, version, on_poll_answer, s,
+					       &s->poll);
+	if (r < 0)
+		end_poll(s, ms);
+}
+
+/* ---- the step ---- */
+
+static void
+send_request(struct srv_availability *s, const struct avail_request *request)
+{
+	struct sys_members ms = sys_db_members(srv_availability_db(s));
+
+	switch (request->kind) {
+	case AVAIL_POLL:
+	case AVAIL_POLL_WRITES:
+	case AVAIL_POLL_MAP:
+		start_poll(s, &ms, request->kind);
+		break;
+	case AVAIL_RANKS_EXAMINE:
+		srv_mgmt_examine_ranks(s->deps.mgmt, &request->ranks);
+		break;
+	case AVAIL_RANKS_STOP:
+	case AVAIL_RANKS_RETIRE:
+	case AVAIL_RANKS_START:
+	case AVAIL_RANKS_EVICT:
+		srv_request_ranks(s, request);
+		break;
+	case AVAIL_REMOVE_REPLICA:
+	case AVAIL_REMOVE_HOST:
+	case AVAIL_JUDGE:
+		srv_request_host(s, request);
+		break;
+	default:
+		srv_request_pool(s, request);
+	}
+}
+
+/* Returns when the next step is due; 0: after a change. */
+static uint64_t
+run_step(struct srv_availability *s, struct snapshot *x)
+{
+	_cleanup_(avail_actions_fini) struct avail_actions actions = {0};
+	int64_t                  wait_s = s->deps.host->cfg->power_on_wait;
+	const struct avail_input in     = {
+		.now_ms    = loop_now_ms(s->loop),
+		.wall_ms   = loop_wall_ms(s->loop),
+		.members   = sys_db_members(x->db),
+		.table     = &x->table,
+		.pools     = x->pools.v,
+		.n_pools   = x->pools.n,
+		.exclusion = sys_db_pool_exclusion(x->db),
+		.pools_may_exclude =
+                sysprop_policy_has(srv_self_heal_policy(s->deps.database), "pool_exclude"),
+		.checker_enabled  = srv_check_is_enabled(s->deps.database),
+		.power_on_wait_ms = (uint64_t)(wait_s > 0 ? wait_s : POWER_ON_WAIT_S) * 1000};
+	int r;
+
+	if (s->poll != NULL && srv_witnesses_complete(s->poll))
+		end_poll(s, &in.members);
+	r = avail_step(s->machine, &in, &actions);
+	if (r == 0 && (actions.store || x->orphans.n > 0))
+		r = store(s, x, &actions);
+	vec_foreach (&actions.requests, request)
+		if (srv_availability_db(s) != NULL)
+			send_request(s, request);
+	return r < 0 ? RETRY_MS : actions.again_ms;
+}
+
+void
+srv_availability_step(struct loop_timer *t, void *arg)
+{
+	struct srv_availability                 *s        = arg;
+	_cleanup_(snapshot_fini) struct snapshot x        = {.db = srv_availability_db(s)};
+	uint64_t                                 again_ms = RETRY_MS;
+	int                                      r;
+
+	if (x.db == NULL || s->storing > 0)
+		return;
+	r = take_snapshot(&x);
+	if (r >= 0)
+		srv_stop_watch_answer(s, &x.table);
+	if (r > 0) { /* what was seen would be outdated by the next reservation */
+		s->term++;
+		s->machine = avail_free(s->machine);
+		s->poll    = srv_witnesses_free(s->poll);
+		return;
+	}
+	if (r == 0 && (s->machine != NULL || avail_new(&s->machine) == 0))
+		again_ms = run_step(s, &x);
+	if (again_ms != 0 && s->timer != NULL && !loop_timer_active(t)) {
+		s->due_ms = loop_now_ms(s->loop) + again_ms;
+		loop_timer_start(t, again_ms, 0);
+	}
+}

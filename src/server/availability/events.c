@@ -1,0 +1,206 @@
+/* Records the outcomes of requests. Only the next step draws conclusions. */
+#include <assert.h>
+
+#include "server/availability/machine_private.h"
+
+void
+avail_pool_map_fini(struct avail_pool_map *map)
+{
+	rank_set_fini(&map->enabled);
+	rank_set_fini(&map->disabled);
+	rank_set_fini(&map->used);
+	rank_set_fini(&map->values);
+}
+
+static int
+compare_pool(const void *uuid, const void *element)
+{
+	return strcmp(((const struct uuid *)uuid)->s, ((const struct avail_pool *)element)->uuid.s);
+}
+
+struct avail_pool *
+avail_find_pool(const struct avail *a, const struct uuid *uuid)
+{
+	if (a->pools.n == 0)
+		return NULL;
+	return bsearch(uuid, a->pools.v, a->pools.n, sizeof(*a->pools.v), compare_pool);
+}
+
+/* ---- hosts ---- */
+
+struct view {
+	struct rank_set listed, running, dead;
+	bool            complete; /* every engine of the group has answered */
+};
+
+static void
+view_fini(struct view *v)
+{
+	rank_set_fini(&v->listed);
+	rank_set_fini(&v->running);
+	rank_set_fini(&v->dead);
+}
+
+static int
+add_engine(struct view *v, const struct sys_members *ms, const struct sys_testimony *engine)
+{
+	const struct sys_member *m = sys_members_by_rank(ms, engine->rank);
+	int                      r = m != NULL ? rank_set_add(&v->listed, m->rank) : 0;
+
+	if (m == NULL || (m->state & SYS_MEMBERS_AVAILABLE) == 0)
+		return r;
+	v->complete &= engine->answered;
+	if (r == 0 && engine->answered)
+		r = rank_set_add(&v->running, m->rank) ?: rank_set_merge(&v->dead, &engine->dead);
+	return r;
+}
+
+static void
+take_map_poll(struct avail_hosts *h, const struct view *v, int r, uint64_t now_ms)
+{
+	rank_set_fini(&h->map_dead);
+	h->map_has_spread =
+	    r == 0 && rank_set_intersect(&v->dead, &v->running, &h->map_dead) == 0 && v->complete;
+	h->map_polls++;
+	h->map_epoch = h->request_epoch;
+	h->map_ms    = now_ms;
+}
+
+void
+avail_hosts_polled(struct avail *a, const struct sys_members *ms, const struct sys_witness *hosts,
+		   size_t n, uint64_t now_ms)
+{
+	_cleanup_(view_fini) struct view v = {.complete = true};
+	struct avail_hosts              *h = &a->hosts;
+	int                              r = 0;
+
+	assert(h->waiting);
+	h->waiting  = false;
+	h->ended_ms = now_ms;
+	if (h->request != AVAIL_POLL_MAP) {
+		rank_set_fini(&h->measured);
+		rank_set_fini(&h->uncommitted);
+	}
+	for (size_t i = 0; i < n; i++)
+		vec_foreach (&hosts[i].engines, engine) {
+			if (r == 0)
+				r = add_engine(&v, ms, engine);
+			if (r == 0 && h->request == AVAIL_POLL_WRITES)
+				r = avail_record_writes(a, engine, now_ms);
+		}
+	if (h->request == AVAIL_POLL_MAP) {
+		take_map_poll(h, &v, r, now_ms);
+		return;
+	}
+	view_fini(&(struct view){h->listed, h->running, h->dead});
+	h->listed     = v.listed;
+	h->running    = v.running;
+	h->dead       = v.dead;
+	h->known      = r == 0;
+	h->has_writes = h->request == AVAIL_POLL_WRITES;
+	h->epoch      = h->request_epoch;
+	v             = (struct view){0};
+}
+
+int
+avail_suspect_outage(struct avail *a, const struct sys_members *ms, bool awaited)
+{
+	int r = vec_reserve(&a->before_outage, ms->n);
+
+	a->outage_is_certain = awaited;
+	a->before_outage.n   = 0;
+	for (size_t i = 0; r == 0 && i < ms->n; i++)
+		if ((ms->v[i]->state & SYS_MEMBERS_AVAILABLE) != 0)
+			a->before_outage.v[a->before_outage.n++] =
+			    (struct avail_incarnation){ms->v[i]->rank, ms->v[i]->incarnation};
+	return r;
+}
+
+/* ---- pools ---- */
+
+/* NULL: the pool has gone meanwhile. */
+static struct avail_pool *
+end_request(struct avail *a, const struct uuid *uuid, uint64_t now_ms)
+{
+	struct avail_pool *p = avail_find_pool(a, uuid);
+
+	if (p == NULL || !p->waiting)
+		return NULL;
+	p->waiting  = false;
+	p->ended_ms = now_ms;
+	return p;
+}
+
+void
+avail_pool_queried(struct avail *a, const struct uuid *pool, struct avail_pool_map *map,
+		   uint64_t now_ms)
+{
+	struct avail_pool *p = end_request(a, pool, now_ms);
+
+	if (p != NULL) {
+		p->asked          = true;
+		p->query_failures = map != NULL ? 0 : p->query_failures + 1;
+	}
+	if (map == NULL)
+		return;
+	if (p == NULL) {
+		avail_pool_map_fini(map);
+		return;
+	}
+	avail_pool_map_fini(&p->map);
+	p->map    = *map;
+	p->known  = true;
+	p->unsure = false;
+	p->epoch  = p->request_epoch;
+	*map      = (struct avail_pool_map){0};
+}
+
+void
+avail_pool_changed(struct avail *a, const struct uuid *pool, const char *error, uint64_t now_ms)
+{
+	struct avail_pool *p = end_request(a, pool, now_ms);
+
+	if (p == NULL)
+		return;
+	free(p->error);
+	p->error           = error != NULL ? strdup(error) : NULL;
+	p->change_failures = error != NULL ? p->change_failures + 1 : 0;
+	p->resumed |= error == NULL && p->request == AVAIL_POOL_RESUME;
+	p->rebuilding |= error == NULL && p->request == AVAIL_POOL_REBUILD;
+	if (error == NULL && p->request == AVAIL_POOL_DRAIN)
+		p->drained_epoch = p->request_epoch;
+}
+
+/* ---- ranks ---- */
+
+void
+avail_ranks_changed(struct avail *a, uint64_t id, const char *error, const struct rank_set *silent)
+{
+	vec_foreach (&a->progress, p) {
+		if (p->request != id)
+			continue;
+		p->error = error != NULL ? strdup(error) : NULL;
+		p->answered =
+		    (error == NULL || p->error != NULL) && rank_set_copy(&p->silent, silent) == 0;
+		if (!p->answered) { /* no memory: the request is repeated */
+			free(TAKE_PTR(p->error));
+			p->request = 0;
+		}
+		a->epoch++;
+	}
+}
+
+void
+avail_judged(struct avail *a, uint64_t id, enum avail_verdict verdict, const char *why,
+	     uint64_t now_ms)
+{
+	vec_foreach (&a->progress, p) {
+		if (p->request != id)
+			continue;
+		free(p->error);
+		p->error       = strdup(why);
+		p->verdict     = p->error != NULL ? verdict : AVAIL_WAIT;
+		p->answered    = true;
+		p->answered_ms = now_ms;
+	}
+}

@@ -1,0 +1,126 @@
+/* The machine's requests that other services of the leader answer: verdicts and removals. */
+#include "common/str.h"
+#include "control/ms.h"
+#include "health/verdict.h"
+#include "replicas/replicas.pb-c.h"
+#include "server/availability/availability_private.h"
+#include "server/health/health.h"
+
+struct job {
+	struct srv_availability *s;
+	uint64_t                 term, id;
+	struct rank_set          ranks;
+	char                     name[];
+};
+
+static void
+job_free(struct job *j)
+{
+	if (j != NULL)
+		rank_set_fini(&j->ranks);
+	free(j);
+}
+
+static void
+on_facts(const Health__SystemFacts *facts, void *arg)
+{
+	static const enum avail_verdict      verdicts[] = {[HEALTH_REACHED]   = AVAIL_GO,
+							   [HEALTH_UNDER_WAY] = AVAIL_WAIT,
+							   [HEALTH_STALLED]   = AVAIL_UNSURE,
+							   [HEALTH_BLOCKED]   = AVAIL_REFUSE};
+	_cleanup_(strbuf_fini) struct strbuf why        = STRBUF_INIT;
+	struct job                          *j          = arg;
+	struct avail                        *a          = srv_availability_wake(j->s, j->term);
+	int r = a != NULL && facts != NULL ? health_judge_stop(facts, j->name, &j->ranks, &why)
+					   : -ECANCELED;
+
+	if (a != NULL)
+		avail_judged(a, j->id, r >= 0 ? verdicts[r] : AVAIL_UNSURE,
+			     r >= 0 ? strbuf_str(&why) : strerror(-r), loop_now_ms(j->s->loop));
+	job_free(j);
+}
+
+static void
+on_removed(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
+{
+	struct job   *j = arg;
+	struct avail *a = srv_availability_wake(j->s, j->term);
+	char          text[600];
+
+	if (a != NULL)
+		avail_ranks_changed(
+		    a, j->id,
+		    status->code != RPC_OK ? rpc_status_format(status, text, sizeof(text)) : NULL,
+		    &(struct rank_set)RANK_SET_INIT);
+	job_free(j);
+}
+
+/* As a client, so that a leader that removes itself hands over, and the history has the step. */
+static int
+start_removal(struct job *j, enum avail_request_kind kind)
+{
+	Replicas__ReplicaChangeReq replica = REPLICAS__REPLICA_CHANGE_REQ__INIT;
+	Admin__RemoveHostReq       host    = ADMIN__REMOVE_HOST_REQ__INIT;
+	struct ctl_ms_opts         opts    = {.service = &admin__maintenance_svc__descriptor,
+					      .method  = "RemoveHost",
+					      .req     = &host.base,
+					      .cb      = on_removed,
+					      .arg     = j};
+
+	replica.hosts = host.address = j->name;
+	if (kind == AVAIL_REMOVE_REPLICA) {
+		opts.service = &replicas__replica_svc__descriptor;
+		opts.method  = "ReplicaRemove";
+		opts.req     = &replica.base;
+	}
+	return ctl_ms_call(j->s->deps.client, &opts, NULL);
+}
+
+static bool
+is_replica(const struct srv_availability *s, const char *address)
+{
+	struct rep_info group;
+
+	sys_db_info(srv_availability_db(s), &group);
+	vec_foreach (&s->deps.host->net.replicas, replica)
+		if (str_eq(*replica, address))
+			return true;
+	return srv_is_voter(&group, address);
+}
+
+static int
+start(struct srv_availability *s, const struct avail_request *request)
+{
+	size_t      size = strlen(request->name) + 1;
+	struct job *j    = malloc(sizeof(*j) + size);
+	int         r;
+
+	if (j == NULL)
+		return -ENOMEM;
+	*j = (struct job){.s = s, .term = s->term, .id = request->id};
+	memcpy(j->name, request->name, size);
+	if (request->kind == AVAIL_JUDGE)
+		r = rank_set_copy(&j->ranks, &request->ranks)
+			?: srv_health_collect(s->deps.health, on_facts, j);
+	else
+		r = start_removal(j, request->kind);
+	if (r < 0)
+		job_free(j);
+	return r;
+}
+
+void
+srv_request_host(struct srv_availability *s, const struct avail_request *request)
+{
+	bool needed = request->kind != AVAIL_REMOVE_REPLICA || is_replica(s, request->name);
+	int  r      = needed ? start(s, request) : 0;
+
+	if (needed && r == 0)
+		return;
+	if (request->kind == AVAIL_JUDGE)
+		avail_judged(s->machine, request->id, AVAIL_UNSURE, strerror(-r),
+			     loop_now_ms(s->loop));
+	else
+		avail_ranks_changed(s->machine, request->id, r < 0 ? strerror(-r) : NULL,
+				    &(struct rank_set)RANK_SET_INIT);
+}

@@ -1,0 +1,314 @@
+/* The states in which ranks leave service: by a hold, degraded, or by a drain. */
+#include "server/availability/machine_private.h"
+
+#define SECURE_MS   30000  /* for the pools to be held */
+#define STALL_MS    120000 /* longer than an engine's RPC timeout and an election after it */
+#define SPREAD_MS   5000   /* active clients fetch the new map while the ranks still answer */
+#define EVICT_MS    90000
+#define DRAIN_TRIES 3
+
+/* A host that was never stopped is in service again. */
+static void
+refuse(struct avail_step *s, struct avail_item *x, const char *why, const char *advice)
+{
+	avail_append(s, x, &x->msg->error, "nothing was stopped: %s%s", why, advice);
+	if (x->msg->stopped || avail_is_drain(x->msg))
+		avail_move(x, AVAIL_STATE(RESERVED));
+	else
+		avail_take_back(x);
+}
+
+/* NULL: the pool has nothing left on the ranks. */
+static const char *
+drain_obstacle(const struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
+{
+	if (!avail_pool_is_current(s->a, p))
+		return "does not answer";
+	if (!avail_may_use(p, x))
+		return NULL;
+	if (avail_overlap(&x->ranks, &p->map.enabled))
+		return "still uses the ranks";
+	if (p->map.busy)
+		return "is rebuilding";
+	return p->map.degraded && !p->map.single_copy ? "is degraded" : NULL;
+}
+
+void
+avail_in_draining(struct avail_step *s, struct avail_item *x)
+{
+	struct avail_progress   *progress = x->progress;
+	const struct avail_pool *pending  = NULL;
+
+	vec_foreach (&s->a->pools, p) {
+		if (drain_obstacle(s, x, p) == NULL)
+			continue;
+		if (pending == NULL || pending->change_failures < DRAIN_TRIES)
+			pending = p;
+		if (avail_pool_is_current(s->a, p) && p->map.busy && p->query_failures == 0)
+			progress->moved_ms = s->in->now_ms;
+	}
+	if (pending == NULL) {
+		x->msg->phase = ADMIN__RESERVATION__PHASE__DRAINED;
+		avail_move(x, AVAIL_STATE(CHECKING));
+	} else if (pending->change_failures >= DRAIN_TRIES &&
+		   pending->ended_ms >= progress->since_ms) {
+		avail_append(s, x, &x->msg->error, "pool %s refuses the drain: %s",
+			     pending->stored->name, pending->error ?: "no reason is known");
+		avail_move(x, AVAIL_STATE(RESERVED));
+	} else if (s->in->now_ms - progress->moved_ms >= STALL_MS) {
+		avail_append(s, x, &x->msg->error, "pool %s %s; see dmg system health",
+			     pending->stored->name, drain_obstacle(s, x, pending));
+		avail_move(x, AVAIL_STATE(RESERVED));
+	}
+}
+
+/* The plan has checked its steps, and --force passes every reason against a hold. */
+static bool
+needs_check(const Admin__Reservation *msg)
+{
+	return msg->kind != AVAIL_KIND(RESTART) &&
+	       (!msg->force || msg->degrade || avail_is_drain(msg));
+}
+
+void
+avail_in_checking(struct avail_step *s, struct avail_item *x)
+{
+	enum avail_verdict verdict = needs_check(x->msg) ? avail_ask(s, x, &x->ranks) : AVAIL_GO;
+
+	if (verdict == AVAIL_REFUSE)
+		refuse(s, x, x->progress->error, "");
+	else if (verdict == AVAIL_GO && !avail_is_drain(x->msg))
+		avail_move(x, AVAIL_STATE(FLUSHING));
+	else if (verdict == AVAIL_GO && x->msg->kind == AVAIL_KIND(REMOVAL) && x->msg->drive)
+		avail_move(x, AVAIL_STATE(RESIGNING));
+	else if (verdict == AVAIL_GO)
+		avail_move(x, AVAIL_STATE(STOPPING));
+}
+
+void
+avail_in_flushing(struct avail_step *s, struct avail_item *x)
+{
+	_cleanup_(strbuf_fini) struct strbuf why    = STRBUF_INIT;
+	const struct avail_pool             *silent = NULL;
+	enum avail_writes                    writes;
+
+	if (x->msg->degrade) {
+		avail_move(x, AVAIL_STATE(EXCLUDING));
+		return;
+	}
+	vec_foreach (&s->a->pools, p)
+		if (!avail_pool_is_secured(s, p))
+			silent = p;
+	if (silent != NULL && avail_elapsed_ms(s, x) < SECURE_MS &&
+	    avail_overlap(&x->ranks, &s->joined) && avail_overlap(&x->ranks, &s->a->hosts.running))
+		return;
+	writes = avail_judge_writes(s, x, &why);
+	if (writes == AVAIL_WRITES_WAIT)
+		return;
+	if (writes == AVAIL_WRITES_AT_RISK && !x->msg->force) {
+		refuse(s, x, strbuf_str(&why),
+		       ". --degrade is safe under such writes, and --force accepts the damage");
+		return;
+	}
+	if (why.len > 0)
+		avail_append(s, x, &x->msg->note, "%s%s",
+			     writes == AVAIL_WRITES_AT_RISK ? "overridden by --force: " : "",
+			     strbuf_str(&why));
+	if (silent != NULL && avail_elapsed_ms(s, x) >= SECURE_MS)
+		avail_append(
+		    s, x, &x->msg->note,
+		    "pool %s could not be held; until it is, no pool excludes a failed rank",
+		    silent->stored->name);
+	avail_move(x, AVAIL_STATE(STOPPING));
+}
+
+void
+avail_in_excluding(struct avail_step *s, struct avail_item *x)
+{
+	const struct avail_pool *pending = NULL;
+	bool                     used    = false;
+
+	vec_foreach (&s->a->pools, p) {
+		bool current = avail_pool_is_current(s->a, p) && avail_hosts_are_current(s->a);
+
+		if (current && avail_may_use(p, x) && !x->msg->stopped &&
+		    (!avail_pool_can_spare(s, p) || (avail_overlap(&x->ranks, &p->map.used) &&
+						     avail_overlap(&x->ranks, &p->map.disabled)))) {
+			avail_append(s, x, &x->msg->error,
+				     "nothing was stopped: pool %s cannot do without the ranks",
+				     p->stored->name);
+			avail_move(x, AVAIL_STATE(RESERVED));
+			return;
+		}
+		if (!current || avail_overlap(&x->ranks, &p->map.enabled))
+			pending = p;
+		used |= p->degraded;
+	}
+	if (pending != NULL && avail_elapsed_ms(s, x) >= STALL_MS) {
+		avail_append(s, x, &x->msg->error,
+			     "nothing was stopped: pool %s has not excluded the ranks: %s",
+			     pending->stored->name, pending->error ?: "it does not answer");
+		avail_move(x, AVAIL_STATE(RESERVED));
+	} else if (pending == NULL && x->progress->excluded_ms == 0 && used) {
+		x->progress->excluded_ms = s->in->now_ms;
+	} else if (pending == NULL &&
+		   (!used || s->in->now_ms - x->progress->excluded_ms >= SPREAD_MS)) {
+		avail_move(x, AVAIL_STATE(STOPPING));
+	}
+}
+
+/* From here on the plan need not restart these ranks again. */
+static void
+record_in_plan(struct avail_step *s, const struct avail_item *x)
+{
+	vec_foreach (&s->items, plan) {
+		AVAIL_RANKS(ranks);
+
+		if (plan->msg->kind != AVAIL_KIND(ROLLING_RESTART))
+			continue;
+		if (rank_set_parse(&ranks, plan->msg->restarted, NULL) == -ENOMEM)
+			avail_check(s, -ENOMEM);
+		avail_check(s, rank_set_merge(&ranks, &x->ranks));
+		avail_set_ranks(s, plan, &plan->msg->restarted, &ranks);
+	}
+}
+
+/* Returns whether the stop or the start of the ranks has failed. */
+bool
+avail_report_request(struct avail_step *s, struct avail_item *x, const char *verb)
+{
+	const struct avail_progress *p       = x->progress;
+	_cleanup_(freep) char       *silent  = rank_set_text(&p->silent);
+	bool                         restart = x->msg->kind == AVAIL_KIND(RESTART);
+
+	if (p->error != NULL)
+		avail_append(s, x, &x->msg->error, "%s", p->error);
+	else if (!rank_set_empty(&p->silent))
+		avail_append(s, x, restart ? &x->msg->error : &x->msg->note,
+			     "%s does not answer, so ranks %s were not %s", x->msg->name,
+			     silent ?: "?", verb);
+	return p->error != NULL || (restart && !rank_set_empty(&p->silent));
+}
+
+void
+avail_come_to_rest(struct avail_item *x)
+{
+	bool evicts = avail_is_drain(x->msg) ? x->msg->drive : x->msg->degrade && !x->msg->stopped;
+
+	if (evicts && x->state != AVAIL_STATE(EVICTING)) {
+		avail_move(x, AVAIL_STATE(EVICTING));
+		return;
+	}
+	x->msg->stopped = true;
+	avail_move(x, AVAIL_STATE(RESERVED));
+}
+
+void
+avail_in_stopping(struct avail_step *s, struct avail_item *x)
+{
+	if (!x->progress->answered)
+		return;
+	if (avail_report_request(s, x, "stopped")) {
+		avail_move(x, AVAIL_STATE(RESERVED));
+	} else if (x->msg->kind == AVAIL_KIND(RESTART)) {
+		record_in_plan(s, x);
+		avail_move(x, AVAIL_STATE(RESTARTING));
+	} else {
+		avail_come_to_rest(x);
+	}
+}
+
+/* A pool that has drained the ranks moves its service replicas off them. */
+static bool
+keeps_replica(const struct avail_item *x, const struct avail_pool *p)
+{
+	for (size_t i = 0; i < p->stored->n_service_ranks; i++)
+		if (rank_set_has(&x->ranks, p->stored->service_ranks[i]))
+			return true;
+	return false;
+}
+
+/* The version of a pool's map rises when the ranks leave the pool's group. */
+static bool
+keeps_ranks(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
+{
+	AVAIL_RANKS(ranks);
+
+	if (avail_is_drain(x->msg))
+		return keeps_replica(x, p);
+	if (p->known)
+		avail_own_ranks(s, x, p, &ranks);
+	return !p->known || (!rank_set_empty(&ranks) &&
+			     (p->excluded_version == 0 || p->map.version <= p->excluded_version));
+}
+
+void
+avail_in_evicting(struct avail_step *s, struct avail_item *x)
+{
+	const struct avail_pool *pending = NULL;
+	bool                     drained = avail_is_drain(x->msg);
+
+	vec_foreach (&s->a->pools, p)
+		if (keeps_ranks(s, x, p))
+			pending = p;
+	if ((pending != NULL || (!drained && !x->progress->answered)) &&
+	    avail_elapsed_ms(s, x) < (drained ? STALL_MS : EVICT_MS))
+		return;
+	if (pending != NULL)
+		avail_append(s, x, &x->msg->note,
+			     drained ? "pool %s still has a service replica on the ranks"
+				     : "it is not known whether pool %s takes new clients",
+			     pending->stored->name);
+	if (x->msg->kind == AVAIL_KIND(REMOVAL) && x->msg->drive)
+		avail_move(x, AVAIL_STATE(REMOVING));
+	else
+		avail_come_to_rest(x);
+}
+
+/* A removal that succeeds deletes the reservation itself. */
+void
+avail_in_removal(struct avail_step *s, struct avail_item *x)
+{
+	if (!x->progress->answered)
+		return;
+	if (x->progress->error != NULL)
+		avail_append(s, x, &x->msg->error, "%s", x->progress->error);
+	avail_move(x, x->progress->error == NULL && x->state == AVAIL_STATE(RESIGNING)
+			  ? AVAIL_STATE(STOPPING)
+			  : AVAIL_STATE(RESERVED));
+}
+
+/* One at a time, and the replicas of dead hosts first, so that the quorum never needs them. */
+static bool
+may_resign(const struct avail_step *s, const struct avail_item *x)
+{
+	vec_foreach (&s->items, other)
+		if (other != x && other->state == AVAIL_STATE(RESIGNING) &&
+		    (other->progress->request != 0 || (avail_overlap(&x->ranks, &s->joined) &&
+						       !avail_overlap(&other->ranks, &s->joined))))
+			return false;
+	return true;
+}
+
+void
+avail_request_ranks(struct avail_step *s, struct avail_item *x)
+{
+	struct avail_request request = {.id = s->a->requests + 1, .name = x->msg->name};
+
+	if (x->state == AVAIL_STATE(STOPPING))
+		request.kind = x->msg->kind != AVAIL_KIND(RESTART) && !avail_holds_pools(x)
+				   ? AVAIL_RANKS_RETIRE
+				   : AVAIL_RANKS_STOP;
+	else if (x->state == AVAIL_STATE(EVICTING) && !avail_is_drain(x->msg))
+		request.kind = AVAIL_RANKS_EVICT;
+	else if (x->state == AVAIL_STATE(RESIGNING) && may_resign(s, x))
+		request.kind = AVAIL_REMOVE_REPLICA;
+	else if (x->state == AVAIL_STATE(REMOVING))
+		request.kind = AVAIL_REMOVE_HOST;
+	else if (x->state == AVAIL_STATE(RESTARTING) || x->state == AVAIL_STATE(EXPIRED))
+		request.kind = AVAIL_RANKS_START;
+	else
+		return;
+	if (x->progress->request == 0 && avail_request(s, request, &x->ranks))
+		x->progress->request = ++s->a->requests;
+}

@@ -1,0 +1,167 @@
+/*
+ * Decides what happens to absent ranks, pool by pool. Pure: it has no clock, socket or database.
+ *
+ * avail_step() reads the stored state and what the leader has seen, and returns either changes to
+ * store or requests to send. So a request always follows from committed state, and a new leader
+ * repeats it. The outcomes come back as events, after which the caller runs the next step.
+ */
+#pragma once
+
+#include "system/evidence.h"
+#include "system/reservation.h"
+
+#define AVAIL_STATE(name) ADMIN__RESERVATION__STATE__##name
+
+/* Bits of the pool property self_heal. */
+#define AVAIL_HEAL_EXCLUDE 0x1U
+#define AVAIL_HEAL_REBUILD 0x2U
+#define AVAIL_HEAL_DELAY   0x4U
+
+/* What one leader has seen and asked for. It is made anew for each term. */
+struct avail;
+
+int           avail_new(struct avail **ret);
+struct avail *avail_free(struct avail *a);
+
+/* ---- the step ---- */
+
+struct avail_stored_pool {
+	struct uuid                   uuid;
+	const char                   *name; /* for messages */
+	const uint32_t               *service_ranks;
+	size_t                        n_service_ranks;
+	const Admin__SavedPoolPolicy *saved; /* NULL: self_heal is the pool's own */
+};
+
+struct avail_input {
+	uint64_t                        now_ms;  /* monotonic */
+	uint64_t                        wall_ms; /* only for the end that is shown */
+	struct sys_members              members;
+	struct sys_reservations        *table; /* a copy: the step edits its messages */
+	const struct avail_stored_pool *pools; /* those that are ready, by UUID */
+	size_t                          n_pools;
+	enum sys_pool_exclusion         exclusion;
+	bool                            pools_may_exclude; /* by the system's self_heal */
+	bool                            checker_enabled;
+	uint64_t                        power_on_wait_ms;
+};
+
+struct avail_reservation_change {
+	Admin__Reservation       *msg; /* in the input's table, unless it is new */
+	Admin__Reservation__State from;
+	bool                      drop, is_new;
+};
+
+struct avail_policy_change {
+	struct uuid            pool;
+	bool                   drop;
+	Admin__SavedPoolPolicy saved;
+};
+
+enum avail_request_kind {
+	/* avail_hosts_polled() follows. */
+	AVAIL_POLL,
+	AVAIL_POLL_WRITES,
+	AVAIL_POLL_MAP, /* an engine with another group map counts as not answering */
+	/* avail_pool_queried() follows. `ranks` may be reintegrating. */
+	AVAIL_POOL_QUERY,
+	/* avail_pool_changed() follows. */
+	AVAIL_POOL_SET_POLICY,
+	AVAIL_POOL_EXCLUDE,
+	AVAIL_POOL_DRAIN,
+	AVAIL_POOL_REINTEGRATE,
+	AVAIL_POOL_REBUILD,
+	AVAIL_POOL_RESUME, /* it looks at its queue of deaths again */
+	/* avail_ranks_changed() follows. */
+	AVAIL_RANKS_STOP,
+	AVAIL_RANKS_RETIRE, /* a stop that also counts the ranks of silent hosts as stopped */
+	AVAIL_RANKS_START,
+	AVAIL_RANKS_EVICT,    /* stopped ranks leave the group */
+	AVAIL_REMOVE_REPLICA, /* of the host `name`, if it has one */
+	AVAIL_REMOVE_HOST,    /* its members and its reservation */
+	/* avail_judged() follows. See health_judge_stop(). */
+	AVAIL_JUDGE,
+	/* Nothing follows. The system excludes those whose death the hosts confirm. */
+	AVAIL_RANKS_EXAMINE,
+};
+
+struct avail_request {
+	enum avail_request_kind kind;
+	uint64_t                id;   /* of a request for a reservation */
+	const char             *name; /* of that reservation; in the input's table */
+	struct uuid             pool;
+	uint32_t                self_heal;
+	struct rank_set         ranks;
+};
+
+struct avail_actions {
+	/* If `store` is set, commit these in one log entry, and run no step until that has ended. */
+	bool store;
+	VEC(struct avail_reservation_change) reservations;
+	VEC(struct avail_policy_change) policies;
+	enum sys_pool_exclusion exclusion;
+
+	VEC(struct avail_request) requests;
+	uint64_t again_ms; /* the next step is due after this time; 0: only after a change */
+};
+
+/* *ret is always set. After -ENOMEM nothing is to be stored, but its requests must be sent. */
+int  avail_step(struct avail *a, const struct avail_input *in, struct avail_actions *ret);
+void avail_actions_fini(struct avail_actions *x);
+
+/* ---- events ---- */
+
+struct avail_pool_map {
+	struct rank_set enabled, disabled;
+	struct rank_set used;   /* ranks that have a target in use */
+	struct rank_set values; /* single_copy: ranks that hold values */
+	uint32_t        version, rd_fac, self_heal;
+	bool            single_copy; /* the embedded engine */
+	bool            degraded;
+	bool            busy; /* a rebuild runs, is delayed or is about to start */
+};
+void avail_pool_map_fini(struct avail_pool_map *map);
+
+/* Also call it, without hosts, for a poll that could not be started. */
+void avail_hosts_polled(struct avail *a, const struct sys_members *ms,
+			const struct sys_witness *hosts, size_t n, uint64_t now_ms);
+/* Takes the map's contents. NULL: the pool gave no answer. */
+void avail_pool_queried(struct avail *a, const struct uuid *pool, struct avail_pool_map *map,
+			uint64_t now_ms);
+/* error is NULL for a success. */
+void avail_pool_changed(struct avail *a, const struct uuid *pool, const char *error,
+			uint64_t now_ms);
+/* `silent` are the ranks whose hosts did not answer. They are no error. */
+void avail_ranks_changed(struct avail *a, uint64_t id, const char *error,
+			 const struct rank_set *silent);
+enum avail_verdict {
+	AVAIL_GO,
+	AVAIL_WAIT,   /* a rebuild runs */
+	AVAIL_UNSURE, /* a refusal, if it lasts */
+	AVAIL_REFUSE,
+};
+void avail_judged(struct avail *a, uint64_t id, enum avail_verdict verdict, const char *why,
+		  uint64_t now_ms);
+/*
+ * A new leader without a running engine calls sys_db_presume_outage() before the first join. If half
+ * of the ranks turn out to have kept running, there was no outage, and nothing is waited for. That
+ * does not end a wait that had begun earlier: `awaited`. -ENOMEM.
+ */
+int avail_suspect_outage(struct avail *a, const struct sys_members *ms, bool awaited);
+
+/* ---- commands: each edits a shallow copy of a reservation ---- */
+
+/*
+ * The caller stores the copy. If the original suspends healing, it stores
+ * SYS_POOL_EXCLUSION_PAUSED with it.
+ */
+
+/* 1: changed; 0: a stop is under way already; -ENOENT: it is ending, or cannot be stopped. */
+int avail_command_stop(Admin__Reservation *msg);
+/* `running`: all its ranks run. Returns false if the reservation is to be deleted instead. */
+bool avail_command_release(Admin__Reservation *msg, bool running, bool force);
+void avail_command_renew(Admin__Reservation *msg);
+/* Whether a drain, stop, restart or removal is under way. */
+bool        avail_is_stopping(const Admin__Reservation *msg);
+bool        avail_is_drain(const Admin__Reservation *msg);
+const char *avail_state_name(Admin__Reservation__State state);

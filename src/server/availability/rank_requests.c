@@ -1,0 +1,141 @@
+/*
+ * Stops, starts and evicts ranks for the machine. Engines are killed, as by dmg system stop.
+ * Upstream's engine closes its containers on SIGINT while it still takes requests, and those then
+ * fail with DER_NO_HDL. Clients repeat requests to an engine that is gone.
+ */
+#include <stdio.h>
+
+#include "common/str.h"
+#include "control/fanout.h"
+#include "server/availability/availability_private.h"
+#include "server/group/group.h"
+#include "server/mgmt/rank_results.h"
+
+#define STOP_MS  30000
+#define START_MS 180000
+
+#define MAY_RUN                                                                                    \
+	(SYS_MEMBERS_AVAILABLE | SYS_MEMBER_STARTING | SYS_MEMBER_STOPPING |                       \
+	 SYS_MEMBER_CHECKER_STARTED)
+
+struct job {
+	struct srv_availability *s;
+	uint64_t                 term, id;
+	enum avail_request_kind  kind;
+	struct srv_rank_results  results;
+	struct rank_set          silent;
+	char                     error[400]; /* of the first rank that failed */
+};
+
+static void
+finish(int err, const struct fault *f, void *arg)
+{
+	struct job   *j = arg;
+	struct avail *a = srv_availability_wake(j->s, j->term);
+
+	if (err < 0)
+		(void)snprintf(j->error, sizeof(j->error), "%s",
+			       f != NULL && f->set ? f->description : strerror(-err));
+	if (a != NULL) {
+		avail_ranks_changed(a, j->id, j->error[0] != '\0' ? j->error : NULL, &j->silent);
+		if (j->kind == AVAIL_RANKS_RETIRE || j->kind == AVAIL_RANKS_EVICT)
+			srv_group_update(j->s->deps.group,
+					 true); /* they leave the engines' group */
+	}
+	srv_rank_results_fini(&j->results);
+	rank_set_fini(&j->silent);
+	free(j);
+}
+
+static int
+add_result(struct job *j, struct ctl_rank_result row)
+{
+	if (row.errored && str_eq(row.state, "unresponsive")) {
+		if (rank_set_add(&j->silent, row.rank) < 0)
+			return -ENOMEM;
+		if (j->kind == AVAIL_RANKS_RETIRE)
+			row = (struct ctl_rank_result){
+			    .rank = row.rank, .state = "stopped", .msg = "its host did not answer"};
+	} else if (row.errored && j->error[0] == '\0') {
+		(void)snprintf(j->error, sizeof(j->error), "rank %u at %s did not %s: %s", row.rank,
+			       row.addr, j->kind == AVAIL_RANKS_START ? "start" : "stop", row.msg);
+	}
+	return srv_rank_results_add(&j->results, &row);
+}
+
+static void
+on_results(const struct ctl_rank_result *results, size_t n, void *arg)
+{
+	struct job    *j  = arg;
+	struct sys_db *db = srv_availability_db(j->s);
+	int            r  = db != NULL ? 0 : -ECANCELED;
+
+	for (size_t i = 0; r == 0 && i < n; i++)
+		r = add_result(j, results[i]);
+	if (r == 0)
+		r = srv_rank_results_store(&j->results, db, false, finish, j);
+	if (r < 0)
+		finish(r, NULL, j);
+}
+
+static int
+ask_hosts(struct job *j, struct sys_db *db, const struct rank_set *ranks)
+{
+	_cleanup_(freep) struct ctl_rank_target *targets =
+	    calloc(rank_set_count(ranks) + 1, sizeof(*targets));
+	bool                  starts = j->kind == AVAIL_RANKS_START;
+	struct ctl_ranks_opts opts   = {.op          = starts ? CTL_RANKS_START : CTL_RANKS_STOP,
+					.targets     = targets,
+					.force       = true,
+					.deadline_ms = starts ? START_MS : STOP_MS,
+					.on_done     = on_results,
+					.arg         = j};
+
+	if (targets == NULL)
+		return -ENOMEM;
+	for (uint64_t rank = 0; rank_set_next(ranks, &rank); rank++) {
+		const struct sys_member *m = sys_db_member(db, (uint32_t)rank);
+
+		if (m != NULL && (starts || (m->state & MAY_RUN) != 0))
+			targets[opts.n_targets++] = (struct ctl_rank_target){m->rank, m->addr};
+	}
+	if (opts.n_targets == 0)
+		return srv_rank_results_store(&j->results, db, false, finish, j);
+	return ctl_ranks_start(j->s->deps.client, &opts, NULL);
+}
+
+static int
+evict(struct job *j, struct sys_db *db, const struct rank_set *ranks)
+{
+	int r = 0;
+
+	for (uint64_t rank = 0; r == 0 && rank_set_next(ranks, &rank); rank++) {
+		const struct sys_member *m = sys_db_member(db, (uint32_t)rank);
+
+		if (m != NULL && (m->state & (MAY_RUN | SYS_MEMBERS_EXCLUDED)) == 0)
+			r = srv_rank_results_add(
+			    &j->results, &(struct ctl_rank_result){.rank  = m->rank,
+								   .state = "excluded",
+								   .msg   = "in maintenance"});
+	}
+	return r ?: srv_rank_results_store(&j->results, db, false, finish, j);
+}
+
+void
+srv_request_ranks(struct srv_availability *s, const struct avail_request *request)
+{
+	struct sys_db *db = srv_availability_db(s);
+	struct job    *j  = malloc(sizeof(*j));
+	int            r;
+
+	if (j == NULL) {
+		avail_ranks_changed(s->machine, request->id, strerror(ENOMEM),
+				    &(struct rank_set)RANK_SET_INIT);
+		return;
+	}
+	*j = (struct job){.s = s, .term = s->term, .id = request->id, .kind = request->kind};
+	r  = request->kind == AVAIL_RANKS_EVICT ? evict(j, db, &request->ranks)
+						: ask_hosts(j, db, &request->ranks);
+	if (r < 0)
+		finish(r, NULL, j);
+}

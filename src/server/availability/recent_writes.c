@@ -1,0 +1,110 @@
+/*
+ * Whether a kill would damage recent writes. Upstream's engine hides transactions that it had not
+ * committed, and leaves wrong parity for partial erasure-coded updates that it had not aggregated.
+ * docs/engine-faults.md describes both.
+ */
+#include "server/availability/machine_private.h"
+
+#define CEASE_MS       30000 /* for the writers to pause, and the engines to commit */
+#define AGGREGATION_MS 60000 /* an idle engine takes about 50 s */
+#define SILENCE_MS     10000
+
+static int
+record_updates(struct avail_pool *p, struct avail_updates seen, uint64_t now_ms)
+{
+	size_t lo = 0, hi = p->updates.n;
+
+	while (lo < hi) {
+		size_t mid = lo + (hi - lo) / 2;
+
+		if (p->updates.v[mid].rank < seen.rank)
+			lo = mid + 1;
+		else
+			hi = mid;
+	}
+	if (lo == p->updates.n || p->updates.v[lo].rank != seen.rank) {
+		if (vec_push(&p->updates, seen) < 0)
+			return -ENOMEM;
+		memmove(&p->updates.v[lo + 1], &p->updates.v[lo],
+			(p->updates.n - lo - 1) * sizeof(seen));
+	} else if (p->updates.v[lo].count == seen.count) {
+		return 0;
+	}
+	p->updates.v[lo] = seen;
+	p->updated_ms    = now_ms;
+	return 0;
+}
+
+int
+avail_record_writes(struct avail *a, const struct sys_testimony *engine, uint64_t now_ms)
+{
+	int r = engine->has_writes ? rank_set_add(&a->hosts.measured, engine->rank) : 0;
+
+	if (r == 0 && engine->uncommitted > 0)
+		r = rank_set_add(&a->hosts.uncommitted, engine->rank);
+	vec_foreach (&engine->partial_updates, updates) {
+		struct avail_pool *p = avail_find_pool(a, &updates->pool);
+
+		if (r == 0 && p != NULL && updates->count > 0)
+			r = record_updates(p, (struct avail_updates){engine->rank, updates->count},
+					   now_ms);
+	}
+	return r;
+}
+
+static void
+add_ranks(struct strbuf *why, const char *before, const struct rank_set *ranks, const char *after)
+{
+	_cleanup_(freep) char *text = rank_set_text(ranks);
+
+	strbuf_addf(why, "%s%s%s", before, text != NULL ? text : "?", after);
+}
+
+enum avail_writes
+avail_judge_writes(struct avail_step *s, const struct avail_item *x, struct strbuf *why)
+{
+	const struct avail_hosts *h       = &s->a->hosts;
+	const struct avail_pool  *written = NULL; /* the latest */
+	uint64_t                  since = x->progress->since_ms, now = s->in->now_ms;
+	AVAIL_RANKS(unchecked);
+	AVAIL_RANKS(uncommitted);
+
+	if (!avail_overlap(&x->ranks, &s->joined))
+		return AVAIL_WRITES_SAFE;
+	if (!h->has_writes || !avail_hosts_are_current(s->a))
+		return AVAIL_WRITES_WAIT;
+	vec_foreach (&s->a->pools, p) {
+		if (p->known && (p->map.single_copy || !avail_overlap(&x->ranks, &p->map.used)))
+			continue;
+		avail_common(s, p->known ? &p->map.used : &x->ranks, &s->joined, &unchecked);
+		if (p->updates.n > 0 && now - p->updated_ms < AGGREGATION_MS &&
+		    (written == NULL || p->updated_ms > written->updated_ms))
+			written = p;
+	}
+	avail_remove(s, &unchecked, &h->measured);
+	avail_common(s, &x->ranks, &h->uncommitted, &uncommitted);
+	if (written != NULL && written->updated_ms <= since + CEASE_MS + SILENCE_MS)
+		return AVAIL_WRITES_WAIT;
+	if (written != NULL) {
+		strbuf_addf(
+		    why,
+		    "clients keep updating parts of erasure-coded stripes in pool %s, and a "
+		    "restart would leave wrong parity; the remedy is a pause of %d s in "
+		    "those writes",
+		    written->stored->name, AGGREGATION_MS / 1000);
+		return AVAIL_WRITES_AT_RISK;
+	}
+	if ((!rank_set_empty(&uncommitted) && now - since < CEASE_MS) ||
+	    (!rank_set_empty(&unchecked) && now - since < SILENCE_MS))
+		return AVAIL_WRITES_WAIT;
+	if (!rank_set_empty(&uncommitted)) {
+		add_ranks(why, "ranks ", &uncommitted,
+			  " keep having uncommitted writes, and reads after a restart could miss "
+			  "them; the remedy is a pause in the writes, or "
+			  "DAOS_DTX_BATCHED_ULT_MAX=0 for the engines");
+		return AVAIL_WRITES_AT_RISK;
+	}
+	if (!rank_set_empty(&unchecked))
+		add_ranks(why, "the recent writes of ranks ", &unchecked, " could not be checked");
+	return AVAIL_WRITES_SAFE;
+}

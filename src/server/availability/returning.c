@@ -1,0 +1,90 @@
+/* The states in which ranks return to service. */
+#include "server/availability/machine_private.h"
+
+#define RESTORE_MS  60000
+#define QUIET_POLLS 2
+
+void
+avail_in_restarting(struct avail_step *s, struct avail_item *x)
+{
+	if (!x->progress->answered)
+		return;
+	if (avail_all_run(s, x)) {
+		avail_take_back(x);
+	} else if (avail_report_request(s, x, "started")) {
+		avail_come_to_rest(x);
+	} else if (avail_elapsed_ms(s, x) >= AVAIL_START_MS) {
+		avail_append(s, x, &x->msg->error, "the ranks of %s have not joined", x->msg->name);
+		avail_come_to_rest(x);
+	}
+}
+
+/* A pool drops a queued death when the rank is seen alive. */
+static void
+count_quiet_poll(const struct avail_step *s, struct avail_item *x)
+{
+	const struct avail_hosts *h = &s->a->hosts;
+	struct avail_progress    *p = x->progress;
+	bool dead = x->msg->kind == AVAIL_KIND(POWER_ON) ? !rank_set_empty(&h->map_dead)
+							 : avail_overlap(&x->ranks, &h->map_dead);
+
+	if (p->map_poll == h->map_polls || h->map_epoch < p->epoch || p->quiet_polls >= QUIET_POLLS)
+		return;
+	p->map_poll    = h->map_polls;
+	p->quiet_polls = h->map_has_spread && !dead ? p->quiet_polls + 1 : 0;
+}
+
+bool
+avail_has_settled(const struct avail_step *s, const struct avail_item *x)
+{
+	return x->progress->quiet_polls >= QUIET_POLLS || avail_elapsed_ms(s, x) >= AVAIL_SETTLE_MS;
+}
+
+void
+avail_in_settling(struct avail_step *s, struct avail_item *x)
+{
+	AVAIL_RANKS(running);
+
+	count_quiet_poll(s, x);
+	if (!avail_has_settled(s, x) && !rank_set_empty(&s->joined))
+		return;
+	avail_common(s, &x->ranks, &s->a->hosts.running, &running);
+	avail_move(x, x->progress->quiet_polls < QUIET_POLLS &&
+			      avail_overlap(&running, &s->a->hosts.dead)
+			  ? AVAIL_STATE(OVERDUE)
+			  : AVAIL_STATE(RESTORING));
+}
+
+void
+avail_in_reintegrating(struct avail_step *s, struct avail_item *x)
+{
+	count_quiet_poll(s, x);
+	if (!avail_within(&x->ranks, &s->joined)) {
+		avail_move(x, x->msg->degrade ? AVAIL_STATE(OVERDUE) : AVAIL_STATE(RESTORING));
+		return;
+	}
+	vec_foreach (&s->a->pools, p) {
+		AVAIL_RANKS(ranks);
+
+		if (p->known)
+			avail_own_ranks(s, x, p, &ranks);
+		if (p->known && rank_set_empty(&ranks))
+			continue;
+		if (!avail_pool_is_current(s->a, p) || avail_overlap(&ranks, &p->map.disabled) ||
+		    p->map.busy || (x->msg->degrade && p->map.degraded))
+			return;
+	}
+	avail_move(x, AVAIL_STATE(RESTORING));
+}
+
+/* The saved policies outlive it. It only lets the administrator wait for them. */
+void
+avail_in_restoring(struct avail_step *s, struct avail_item *x)
+{
+	avail_examine_dead(s, x);
+	vec_foreach (&s->a->pools, p)
+		if (p->stored->saved != NULL && p->has_quorum && avail_may_use(p, x) && !p->held &&
+		    !p->degraded && avail_elapsed_ms(s, x) < RESTORE_MS)
+			return;
+	x->dropped = true;
+}

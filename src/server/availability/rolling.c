@@ -1,0 +1,160 @@
+/*
+ * A rolling restart. The plan has the ranks and those that are restarted. Each step is a reservation
+ * of the hosts of one fault domain, and the next begins when the pools are whole again.
+ */
+#include "server/availability/machine_private.h"
+#include "server/request/message.h"
+
+#define STEP_MS (4 * 3600 * 1000ULL) /* for which the hosts of a failed step stay reserved */
+
+static void
+pause_plan(struct avail_step *s, struct avail_item *plan, const char *why)
+{
+	avail_append(s, plan, &plan->msg->error, "%s", why);
+	plan->msg->drive = false;
+}
+
+/* Returns whether a step exists. */
+static bool
+follow_step(struct avail_step *s, struct avail_item *plan)
+{
+	bool found = false;
+
+	vec_foreach (&s->items, x) {
+		if (x->msg->kind != AVAIL_KIND(RESTART))
+			continue;
+		found = true;
+		if (!str_empty(x->msg->error) && !avail_is_stopping(x->msg) && plan->msg->drive)
+			pause_plan(s, plan, x->msg->error);
+	}
+	return found;
+}
+
+/* The ranks of the next fault domain that have not restarted. */
+static void
+find_next(struct avail_step *s, const struct avail_item *plan, struct rank_set *ret)
+{
+	const char *domain = NULL;
+	AVAIL_RANKS(restarted);
+
+	if (rank_set_parse(&restarted, plan->msg->restarted, NULL) == -ENOMEM)
+		avail_check(s, -ENOMEM);
+	for (uint64_t rank = 0; rank_set_next(&plan->ranks, &rank); rank++) {
+		const struct sys_member *m = sys_members_by_rank(&s->in->members, (uint32_t)rank);
+
+		/* The plan has the highest incarnation from before it began. */
+		if (rank_set_has(&restarted, m->rank) || m->incarnation > plan->msg->incarnation)
+			continue;
+		domain = domain != NULL ? domain : m->fault_domain;
+		if (str_eq(domain, m->fault_domain))
+			avail_check(s, rank_set_add(ret, m->rank));
+	}
+}
+
+/* The step names the pools that have excluded its ranks already, so that their return omits these. */
+static void
+add_step(struct avail_step *s, const struct avail_item *plan, const char *address,
+	 const struct rank_set *ranks)
+{
+	_cleanup_(freep) char              *text   = rank_set_wire_text(ranks);
+	Admin__Reservation                  msg    = ADMIN__RESERVATION__INIT;
+	struct avail_reservation_change     change = {.is_new = true};
+	_cleanup_(freep) Admin__PoolRanks  *rows   = calloc(s->a->pools.n + 1, sizeof(*rows));
+	_cleanup_(freep) Admin__PoolRanks **list =
+	    calloc(s->a->pools.n + 1, sizeof(Admin__PoolRanks *));
+
+	avail_check(s, text != NULL && rows != NULL && list != NULL ? 0 : -ENOMEM);
+	vec_foreach (&s->a->pools, p) {
+		AVAIL_RANKS(disabled);
+
+		avail_common(s, ranks, &p->map.disabled, &disabled);
+		if (rows == NULL || list == NULL || !plan->msg->degrade ||
+		    rank_set_empty(&disabled))
+			continue;
+		list[msg.n_disabled_before] = &rows[msg.n_disabled_before];
+		admin__pool_ranks__init(&rows[msg.n_disabled_before]);
+		rows[msg.n_disabled_before].uuid  = p->uuid.s;
+		rows[msg.n_disabled_before].ranks = rank_set_wire_text(&disabled);
+		avail_check(s, rows[msg.n_disabled_before++].ranks != NULL ? 0 : -ENOMEM);
+	}
+	msg.disabled_before = list;
+	msg.name            = (char *)(uintptr_t)address;
+	msg.kind            = AVAIL_KIND(RESTART);
+	msg.ranks           = text;
+	msg.owner           = plan->msg->owner;
+	msg.reason          = (char *)"rolling restart";
+	msg.begin_ms        = s->in->wall_ms;
+	msg.end_ms          = s->in->wall_ms + STEP_MS;
+	msg.left_ms         = STEP_MS;
+	msg.incarnation     = sys_members_last_incarnation(&s->in->members);
+	msg.degrade         = plan->msg->degrade;
+	msg.force           = plan->msg->force;
+	msg.drive           = true;
+	change.msg = s->error == 0 ? (Admin__Reservation *)srv_dup_message(&msg.base) : NULL;
+	avail_check(s, change.msg != NULL ? vec_push(&s->out->reservations, change) : -ENOMEM);
+	if (s->error != 0 && change.msg != NULL)
+		admin__reservation__free_unpacked(change.msg, NULL);
+	for (size_t i = 0; rows != NULL && i < msg.n_disabled_before; i++)
+		free(rows[i].ranks);
+}
+
+static void
+begin_step(struct avail_step *s, struct avail_item *plan, struct rank_set *ranks)
+{
+	while (s->error == 0 && !rank_set_empty(ranks)) {
+		const char *address = sys_members_by_rank(&s->in->members, ranks->v[0].lo)->addr;
+		AVAIL_RANKS(own);
+
+		for (uint64_t rank = 0; rank_set_next(ranks, &rank); rank++)
+			if (str_eq(sys_members_by_rank(&s->in->members, (uint32_t)rank)->addr,
+				   address))
+				avail_check(s, rank_set_add(&own, (uint32_t)rank));
+		avail_remove(s, ranks, &own);
+		add_step(s, plan, address, &own);
+	}
+}
+
+/* Returns whether the step must wait for another reservation of its hosts to end. */
+static bool
+is_taken(struct avail_step *s, struct avail_item *plan, const struct rank_set *ranks)
+{
+	for (uint64_t rank = 0; rank_set_next(ranks, &rank); rank++) {
+		const struct sys_reservation *other = sys_reservations_find(
+		    s->in->table, sys_members_by_rank(&s->in->members, (uint32_t)rank)->addr);
+
+		if (other == NULL)
+			continue;
+		if (other->msg->phase != ADMIN__RESERVATION__PHASE__ENDING) {
+			avail_append(s, plan, &plan->msg->error, "%s is in maintenance by %s",
+				     other->msg->name, other->msg->owner);
+			plan->msg->drive = false;
+		}
+		return true;
+	}
+	return false;
+}
+
+void
+avail_drive_plan(struct avail_step *s, struct avail_item *plan)
+{
+	enum avail_verdict verdict;
+	AVAIL_RANKS(next);
+
+	if (follow_step(s, plan)) {
+		plan->progress->moved_ms = s->in->now_ms;
+		return;
+	}
+	find_next(s, plan, &next);
+	if (is_taken(s, plan, &next))
+		return;
+	verdict = avail_ask(s, plan, &next);
+	vec_foreach (&s->a->pools, p)
+		if (verdict == AVAIL_GO && plan->msg->degrade && !avail_pool_is_current(s->a, p))
+			return;
+	if (verdict == AVAIL_REFUSE)
+		pause_plan(s, plan, plan->progress->error);
+	else if (verdict == AVAIL_GO && rank_set_empty(&next))
+		plan->dropped = true;
+	else if (verdict == AVAIL_GO)
+		begin_step(s, plan, &next);
+}

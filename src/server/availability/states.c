@@ -1,0 +1,309 @@
+/* The states of a reservation: the table of moves, and when each move is made. */
+#include <assert.h>
+#include <stdio.h>
+
+#include "server/availability/machine_private.h"
+#include "server/request/message.h"
+
+#define CHECK_MS     30000
+#define STALL_MS     120000
+#define ASK_AGAIN_MS 1000
+
+#define TO(name) (1U << AVAIL_STATE(name))
+/* By command, a reservation can be released in any state. */
+#define RELEASE (TO(SETTLING) | TO(REINTEGRATING) | TO(RESTORING))
+#define STOP                                                                                       \
+	(TO(DRAINING_POOLS) | TO(CHECKING) | TO(FLUSHING) | TO(EXCLUDING) | TO(RESIGNING) |        \
+	 TO(STOPPING) | TO(EVICTING) | TO(REMOVING) | TO(RESTARTING))
+
+static const struct {
+	const char *name;
+	void (*rule)(struct avail_step *s, struct avail_item *x);
+	unsigned next;
+} states[] = {
+#define STATE(state, name, rule, next) [AVAIL_STATE(state)] = {name, rule, next}
+    STATE(NEW, "new", NULL, TO(RESERVED) | TO(CHECKING) | RELEASE),
+    STATE(RESERVED, "reserved", avail_in_reserved,
+	  TO(DRAINING_POOLS) | TO(CHECKING) | TO(EXPIRED) | RELEASE),
+    STATE(DRAINING_POOLS, "draining", avail_in_draining, TO(CHECKING) | TO(RESERVED) | RELEASE),
+    STATE(CHECKING, "checking", avail_in_checking,
+	  TO(FLUSHING) | TO(RESIGNING) | TO(STOPPING) | TO(RESERVED) | RELEASE),
+    STATE(FLUSHING, "flushing", avail_in_flushing,
+	  TO(EXCLUDING) | TO(STOPPING) | TO(RESERVED) | RELEASE),
+    STATE(EXCLUDING, "excluding", avail_in_excluding, TO(STOPPING) | TO(RESERVED) | RELEASE),
+    STATE(RESIGNING, "resigning", avail_in_removal, TO(STOPPING) | TO(RESERVED) | RELEASE),
+    STATE(STOPPING, "stopping", avail_in_stopping,
+	  TO(EVICTING) | TO(RESTARTING) | TO(RESERVED) | RELEASE),
+    STATE(EVICTING, "evicting", avail_in_evicting, TO(REMOVING) | TO(RESERVED) | RELEASE),
+    STATE(REMOVING, "removing", avail_in_removal, TO(RESERVED) | RELEASE),
+    STATE(RESTARTING, "restarting", avail_in_restarting, TO(EVICTING) | TO(RESERVED) | RELEASE),
+    STATE(EXPIRED, "expired", avail_in_expired, TO(OVERDUE) | TO(CHECKING) | TO(NEW) | RELEASE),
+    STATE(OVERDUE, "overdue", avail_in_overdue, TO(NEW) | RELEASE),
+    STATE(SETTLING, "settling", avail_in_settling, TO(OVERDUE) | TO(RESTORING)),
+    STATE(REINTEGRATING, "reintegrating", avail_in_reintegrating, TO(OVERDUE) | TO(RESTORING)),
+    STATE(RESTORING, "restoring", avail_in_restoring, 0),
+#undef STATE
+};
+
+static bool
+is_known(Admin__Reservation__State state)
+{
+	return (size_t)state < ARRAY_SIZE(states);
+}
+
+const char *
+avail_state_name(Admin__Reservation__State state)
+{
+	return is_known(state) ? states[state].name : "unknown";
+}
+
+static bool
+is_ending(Admin__Reservation__State state)
+{
+	return is_known(state) && ((1U << state) & RELEASE) != 0;
+}
+
+/* The only place that changes a state. Clients of release 0.3.0 know only the phase. */
+static void
+set_state(Admin__Reservation *msg, Admin__Reservation__State to)
+{
+	assert(is_known(to));
+	assert(!is_known(msg->state) || (states[msg->state].next & (1U << to)) != 0);
+	if (is_ending(to))
+		msg->phase = ADMIN__RESERVATION__PHASE__ENDING;
+	else if (to == AVAIL_STATE(OVERDUE))
+		msg->phase = ADMIN__RESERVATION__PHASE__DOWN;
+	/* What the leader drives ends with a return to rest, for a failure too. */
+	if (is_ending(to) || (to == AVAIL_STATE(RESERVED) && msg->state != AVAIL_STATE(NEW)))
+		msg->drive = false;
+	msg->state = to;
+}
+
+bool
+avail_is_drain(const Admin__Reservation *msg)
+{
+	return msg->phase == ADMIN__RESERVATION__PHASE__DRAINING ||
+	       msg->phase == ADMIN__RESERVATION__PHASE__DRAINED;
+}
+
+bool
+avail_is_stopping(const Admin__Reservation *msg)
+{
+	return is_known(msg->state) && ((1U << msg->state) & STOP) != 0;
+}
+
+/* ---- commands ---- */
+
+void
+avail_command_renew(Admin__Reservation *msg)
+{
+	if (msg->state == AVAIL_STATE(EXPIRED) || msg->state == AVAIL_STATE(OVERDUE))
+		set_state(msg, AVAIL_STATE(NEW));
+}
+
+int
+avail_command_stop(Admin__Reservation *msg)
+{
+	if (avail_is_stopping(msg))
+		return 0;
+	if ((msg->state != AVAIL_STATE(NEW) && msg->state != AVAIL_STATE(RESERVED) &&
+	     msg->state != AVAIL_STATE(EXPIRED)) ||
+	    (msg->kind != AVAIL_KIND(MAINTENANCE) && msg->kind != AVAIL_KIND(REMOVAL) &&
+	     msg->kind != AVAIL_KIND(RESTART)) ||
+	    (msg->phase != ADMIN__RESERVATION__PHASE__DOWN &&
+	     msg->phase != ADMIN__RESERVATION__PHASE__DRAINED))
+		return -ENOENT;
+	set_state(msg, AVAIL_STATE(CHECKING));
+	msg->error = msg->note = (char *)protobuf_c_empty_string;
+	return 1;
+}
+
+bool
+avail_command_release(Admin__Reservation *msg, bool running, bool force)
+{
+	if (msg->kind == AVAIL_KIND(ROLLING_RESTART))
+		return false;
+	if (is_ending(msg->state)) {
+		if (force && msg->state == AVAIL_STATE(REINTEGRATING))
+			set_state(msg, AVAIL_STATE(RESTORING));
+	} else if (!msg->degrade && !avail_is_drain(msg)) {
+		set_state(msg, AVAIL_STATE(SETTLING));
+	} else {
+		set_state(msg, running ? AVAIL_STATE(REINTEGRATING) : AVAIL_STATE(RESTORING));
+	}
+	return true;
+}
+
+/* ---- what a state means for the pools ---- */
+
+bool
+avail_holds_pools(const struct avail_item *x)
+{
+	if (x->state == AVAIL_STATE(OVERDUE) || x->state == AVAIL_STATE(REINTEGRATING) ||
+	    x->state == AVAIL_STATE(RESTORING) || avail_is_drain(x->msg))
+		return false;
+	return !x->msg->degrade || (!x->msg->stopped && (!avail_is_stopping(x->msg) ||
+							 x->state == AVAIL_STATE(CHECKING) ||
+							 x->state == AVAIL_STATE(FLUSHING)));
+}
+
+void
+avail_classify(struct avail_step *s, const struct avail_item *x)
+{
+	bool power_on = x->msg->kind == AVAIL_KIND(POWER_ON);
+
+	s->moving |= x->msg->drive ||
+		     (x->state != AVAIL_STATE(RESERVED) && x->state != AVAIL_STATE(OVERDUE));
+	if (x->msg->kind == AVAIL_KIND(ROLLING_RESTART)) {
+		s->watching |= x->msg->drive && x->msg->degrade;
+		return;
+	}
+	if (!power_on && x->msg->phase != ADMIN__RESERVATION__PHASE__ENDING)
+		avail_check(s, rank_set_merge(&s->reserved, &x->ranks));
+	/* After an outage the pools cannot be asked, so none may exclude. */
+	s->pausing |= avail_holds_pools(x) && (power_on || x->state == AVAIL_STATE(NEW));
+	s->watching |= power_on
+			   ? x->state == AVAIL_STATE(OVERDUE)
+			   : !avail_is_drain(x->msg) || x->state == AVAIL_STATE(DRAINING_POOLS);
+	if (avail_holds_pools(x) && !power_on)
+		avail_check(s, rank_set_merge(&s->held, &x->ranks));
+	else if (x->state == AVAIL_STATE(OVERDUE))
+		avail_check(s, rank_set_merge(&s->overdue, &x->ranks));
+	else if (x->state == AVAIL_STATE(EXCLUDING))
+		avail_check(s, rank_set_merge(&s->excluding, &x->ranks));
+	else if (x->state == AVAIL_STATE(DRAINING_POOLS))
+		avail_check(s, rank_set_merge(&s->draining, &x->ranks));
+	else if (x->state == AVAIL_STATE(REINTEGRATING))
+		avail_check(s, rank_set_merge(&s->returning, &x->ranks));
+}
+
+/* ---- helpers of the moves ---- */
+
+void
+avail_move(struct avail_item *x, Admin__Reservation__State to)
+{
+	set_state(x->msg, to);
+	x->changed = true;
+}
+
+static void
+set_text(struct avail_step *s, struct avail_item *x, char **field, const char *text)
+{
+	avail_check(s, text != NULL ? srv_set_text(field, text) : -ENOMEM);
+	x->changed = true;
+}
+
+void
+avail_set_ranks(struct avail_step *s, struct avail_item *x, char **field,
+		const struct rank_set *ranks)
+{
+	_cleanup_(freep) char *text = rank_set_wire_text(ranks);
+
+	set_text(s, x, field, text);
+}
+
+void
+avail_append(struct avail_step *s, struct avail_item *x, char **field, const char *fmt, ...)
+{
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	char                                 cut[AVAIL_TEXT_SIZE];
+	va_list                              ap;
+
+	strbuf_addf(&text, "%s%s", *field, str_empty(*field) ? "" : "; ");
+	va_start(ap, fmt);
+	strbuf_vaddf(&text, fmt, ap);
+	va_end(ap);
+	(void)snprintf(cut, sizeof(cut), "%s", strbuf_str(&text));
+	set_text(s, x, field, cut);
+}
+
+uint64_t
+avail_elapsed_ms(const struct avail_step *s, const struct avail_item *x)
+{
+	return s->in->now_ms - x->progress->since_ms;
+}
+
+bool
+avail_all_run(const struct avail_step *s, const struct avail_item *x)
+{
+	return avail_hosts_are_current(s->a) && avail_within(&x->ranks, &s->a->hosts.running) &&
+	       avail_within(&x->ranks, &s->joined);
+}
+
+void
+avail_take_back(struct avail_item *x)
+{
+	avail_move(x, x->msg->degrade ? AVAIL_STATE(REINTEGRATING) : AVAIL_STATE(SETTLING));
+}
+
+bool
+avail_may_use(const struct avail_pool *p, const struct avail_item *x)
+{
+	return !p->known || avail_overlap(&x->ranks, &p->map.enabled) ||
+	       avail_overlap(&x->ranks, &p->map.disabled);
+}
+
+static bool
+is_alike(const Admin__Reservation *a, const Admin__Reservation *b)
+{
+	return a->kind == b->kind && a->phase == b->phase && a->state == b->state &&
+	       a->degrade == b->degrade && a->force == b->force &&
+	       a->allow_unavailable == b->allow_unavailable;
+}
+
+/* The hosts of one command share a request. */
+static void
+request_verdict(struct avail_step *s, struct avail_item *x, const struct rank_set *ranks)
+{
+	struct avail_request request = {
+	    .kind = AVAIL_JUDGE, .id = s->a->requests + 1, .name = x->msg->name};
+
+	if (!avail_request(s, request, ranks))
+		return;
+	s->a->requests++;
+	vec_foreach (&s->items, other)
+		if (other->progress->request == 0 && !other->changed &&
+		    (other == x || is_alike(x->msg, other->msg))) {
+			other->progress->request       = request.id;
+			other->progress->request_epoch = s->a->epoch;
+		}
+	x->progress->request       = request.id;
+	x->progress->request_epoch = s->a->epoch;
+}
+
+enum avail_verdict
+avail_ask(struct avail_step *s, struct avail_item *x, const struct rank_set *ranks)
+{
+	struct avail_progress *p     = x->progress;
+	uint64_t               limit = x->state == AVAIL_STATE(CHECKING) ? CHECK_MS : STALL_MS;
+
+	if (p->answered && p->request_epoch == s->a->epoch) {
+		if (p->verdict == AVAIL_UNSURE && s->in->now_ms - p->moved_ms >= limit)
+			return AVAIL_REFUSE;
+		if (p->verdict == AVAIL_GO || p->verdict == AVAIL_REFUSE)
+			return p->verdict;
+		if (p->verdict == AVAIL_WAIT)
+			p->moved_ms = s->in->now_ms;
+		if (s->in->now_ms - p->answered_ms < ASK_AGAIN_MS)
+			return AVAIL_WAIT;
+	}
+	if (p->answered) {
+		p->answered = false;
+		p->request  = 0;
+	}
+	if (p->request == 0)
+		request_verdict(s, x, ranks);
+	return AVAIL_WAIT;
+}
+
+void
+avail_advance(struct avail_step *s, struct avail_item *x)
+{
+	/* A leader of release 0.3.0 sets only the phase. */
+	if (x->msg->phase == ADMIN__RESERVATION__PHASE__ENDING && !is_ending(x->state))
+		avail_take_back(x);
+	else if (x->state == AVAIL_STATE(NEW) || !is_known(x->state))
+		avail_move(x, AVAIL_STATE(RESERVED));
+	else
+		states[x->state].rule(s, x);
+}

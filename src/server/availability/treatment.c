@@ -1,0 +1,214 @@
+/*
+ * Which self_heal each pool must have. A pool service excludes all ranks in its queue of deaths or
+ * none, so a pool that must keep a rank is held: it loses `exclude`. A pool that does without a rank
+ * for a while gets `delay_rebuild`. Every other pool is left alone.
+ */
+#include "server/availability/machine_private.h"
+
+static int
+compare_names(const void *a, const void *b)
+{
+	return strcmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+static size_t
+count_domains(struct avail_step *s, const struct rank_set *ranks)
+{
+	VEC(const char *) names = {0};
+	size_t count            = rank_set_count(ranks);
+
+	for (uint64_t rank = 0; rank_set_next(ranks, &rank); rank++) {
+		const struct sys_member *m = sys_members_by_rank(&s->in->members, (uint32_t)rank);
+
+		if (m != NULL)
+			avail_check(s, vec_push(&names, m->fault_domain));
+	}
+	if (names.n > 1)
+		qsort(names.v, names.n, sizeof(*names.v), compare_names);
+	for (size_t i = 1; i < names.n; i++)
+		count -= str_eq(names.v[i], names.v[i - 1]);
+	vec_fini(&names);
+	return count;
+}
+
+static void
+remove_text(struct avail_step *s, struct rank_set *set, const char *text)
+{
+	AVAIL_RANKS(other);
+
+	if (rank_set_parse(&other, text, NULL) == -ENOMEM)
+		avail_check(s, -ENOMEM);
+	avail_remove(s, set, &other);
+}
+
+void
+avail_own_ranks(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p,
+		struct rank_set *out)
+{
+	AVAIL_RANKS(ranks);
+
+	avail_common(s, &x->ranks, &p->map.enabled, &ranks);
+	avail_common(s, &x->ranks, &p->map.disabled, &ranks);
+	for (size_t i = 0; i < x->msg->n_disabled_before; i++)
+		if (str_eq(x->msg->disabled_before[i]->uuid, p->uuid.s))
+			remove_text(s, &ranks, x->msg->disabled_before[i]->ranks);
+	avail_check(s, rank_set_merge(out, &ranks));
+}
+
+/* The map does not say which excluded ranks are rebuilt. Those from before a delay are. */
+static void
+add_unrebuilt(struct avail_step *s, const struct avail_pool *p, struct rank_set *out)
+{
+	const Admin__SavedPoolPolicy *saved = p->stored->saved;
+	AVAIL_RANKS(ranks);
+
+	if (!p->map.degraded)
+		return;
+	avail_check(s, rank_set_copy(&ranks, &p->map.disabled));
+	if (saved != NULL && saved->delayed)
+		remove_text(s, &ranks, saved->disabled);
+	avail_check(s, rank_set_merge(out, &ranks));
+}
+
+/* Adds the pool's ranks that are not among `up`, or that an engine holds dead. */
+static void
+add_down(struct avail_step *s, const struct avail_pool *p, const struct rank_set *up,
+	 struct rank_set *out)
+{
+	avail_check(s, rank_set_merge(out, &p->map.used));
+	avail_remove(s, out, up);
+	avail_common(s, &p->map.used, &s->a->hosts.dead, out);
+}
+
+static bool
+tolerates_missing_ranks(struct avail_step *s, const struct avail_pool *p)
+{
+	AVAIL_RANKS(failed);
+
+	add_down(s, p, &s->a->hosts.running, &failed);
+	if (avail_within(&failed, &s->given_up))
+		return true;
+	if (p->map.single_copy) {
+		avail_remove(s, &failed, &s->given_up);
+		return !avail_overlap(&failed, &p->map.values);
+	}
+	add_unrebuilt(s, p, &failed);
+	return count_domains(s, &failed) <= p->map.rd_fac;
+}
+
+bool
+avail_pool_can_spare(struct avail_step *s, const struct avail_pool *p)
+{
+	AVAIL_RANKS(failed);
+
+	if (!avail_overlap(&s->excluding, &p->map.enabled))
+		return true;
+	add_down(s, p, &s->joined, &failed);
+	add_unrebuilt(s, p, &failed);
+	avail_common(s, &s->excluding, &p->map.enabled, &failed);
+	return !p->map.single_copy && !p->held && (p->own & AVAIL_HEAL_EXCLUDE) != 0 &&
+	       count_domains(s, &failed) <= p->map.rd_fac;
+}
+
+static bool
+is_degrading(const struct avail_item *x)
+{
+	return x->msg->degrade && x->state != AVAIL_STATE(OVERDUE) &&
+	       x->state != AVAIL_STATE(SETTLING) && x->state != AVAIL_STATE(RESTORING);
+}
+
+/* The ranks are still in the pool's group. Only a pool with `exclude` takes them out. */
+static bool
+awaits_eviction(const struct avail_item *x)
+{
+	return avail_is_stopping(x->msg) && !x->msg->stopped;
+}
+
+static void
+treat_degraded(struct avail_step *s, struct avail_pool *p)
+{
+	const Admin__SavedPoolPolicy *saved    = p->stored->saved;
+	bool                          evicting = false;
+	AVAIL_RANKS(absent);
+	AVAIL_RANKS(failed);
+
+	vec_foreach (&s->items, x) {
+		AVAIL_RANKS(ranks);
+
+		if (!is_degrading(x))
+			continue;
+		avail_own_ranks(s, x, p, &ranks);
+		if (rank_set_empty(&ranks) ||
+		    (!avail_overlap(&ranks, &p->map.disabled) &&
+		     x->state != AVAIL_STATE(EXCLUDING) && x->state != AVAIL_STATE(REINTEGRATING)))
+			continue;
+		avail_check(s, rank_set_merge(&absent, &ranks));
+		evicting |= awaits_eviction(x);
+		if (x->state == AVAIL_STATE(EXCLUDING))
+			p->excluded_version = p->map.version;
+	}
+	p->degraded = !rank_set_empty(&absent);
+	if (!p->degraded)
+		return;
+	add_unrebuilt(s, p, &failed);
+	/* Another rank that has failed needs the rebuild, which then also covers the absent ones. */
+	p->delayed = avail_within(&failed, &absent) && (!p->rebuilding || !p->map.degraded) &&
+		     (evicting || p->map.degraded || (saved != NULL && saved->delayed));
+	avail_check(s, rank_set_merge(&failed, &absent));
+	/* With no redundancy left, a further failure must wait: an exclusion would be final. */
+	p->held |= !evicting && p->map.degraded && count_domains(s, &failed) >= p->map.rd_fac;
+}
+
+static bool
+has_quorum(const struct avail_step *s, const struct avail_stored_pool *pool)
+{
+	size_t up = 0;
+
+	for (size_t i = 0; i < pool->n_service_ranks; i++)
+		up += rank_set_has(&s->joined, pool->service_ranks[i]);
+	return up > pool->n_service_ranks / 2;
+}
+
+void
+avail_treat(struct avail_step *s, struct avail_pool *p)
+{
+	const Admin__SavedPoolPolicy *saved = p->stored->saved;
+
+	if (!s->watching && saved == NULL)
+		p->known = p->asked = p->lacked_quorum = false;
+	if (s->in->exclusion == SYS_POOL_EXCLUSION_PAUSED || s->pausing)
+		p->resumed = false;
+	p->has_quorum = has_quorum(s, p->stored);
+	p->lacked_quorum |= !p->has_quorum;
+	p->involved = p->held = p->awaits = p->degraded = p->delayed = false;
+	if (saved == NULL || !saved->delayed)
+		p->rebuilding = false;
+	if (!p->known)
+		return;
+	vec_foreach (&s->items, x)
+		p->involved = p->involved || avail_overlap(&x->ranks, &p->map.enabled) ||
+			      avail_overlap(&x->ranks, &p->map.disabled);
+	p->awaits = (avail_overlap(&s->overdue, &p->map.enabled) ||
+		     avail_overlap(&s->overdue, &p->map.disabled)) &&
+		    !tolerates_missing_ranks(s, p);
+	p->held = p->awaits || avail_overlap(&s->held, &p->map.used);
+	treat_degraded(s, p);
+
+	p->own    = saved != NULL ? saved->self_heal : p->map.self_heal;
+	p->wanted = p->own;
+	if (p->delayed)
+		p->wanted = (p->wanted & ~AVAIL_HEAL_REBUILD) | AVAIL_HEAL_DELAY;
+	if (p->held)
+		p->wanted &= ~AVAIL_HEAL_EXCLUDE;
+}
+
+bool
+avail_pool_is_secured(const struct avail_step *s, const struct avail_pool *p)
+{
+	if (!p->has_quorum || (rank_set_empty(&s->held) && rank_set_empty(&s->overdue)))
+		return true;
+	if (p->known && p->held && p->stored->saved != NULL && !p->unsure)
+		return (p->map.self_heal & AVAIL_HEAL_EXCLUDE) == 0;
+	return avail_pool_is_current(s->a, p) &&
+	       (!p->held || (p->map.self_heal & AVAIL_HEAL_EXCLUDE) == 0);
+}
