@@ -1,6 +1,7 @@
 /*
  * Planned downtime: maintenance of hosts, rolling restarts, and the removal of hosts. A DAOS 2.8
- * server does not support these requests. After a failure, the same request does the remaining steps.
+ * server does not support these requests. The leader does the work, and goes on if the caller goes
+ * away. After a failure, the same request does the remaining steps.
  */
 #pragma once
 
@@ -24,12 +25,27 @@ struct daosctl_maintenance_req {
 	void           *arg;
 };
 
+enum daosctl_maintenance_flags {
+	/*
+	 * The pools exclude the ranks without a rebuild, and stay open. This destroys containers that
+	 * have less redundancy than their pool.
+	 */
+	DAOSCTL_DEGRADE           = 1U << 0,
+	DAOSCTL_ALLOW_UNAVAILABLE = 1U << 1, /* enter: a pool may be unavailable meanwhile */
+	DAOSCTL_FORCE =
+	    1U << 2, /* as `force` of the request; rolling restart: despite recent writes */
+};
+
 /*
  * Reserves the hosts, moves the leadership away and stops their ranks. -EBUSY: the system cannot
  * spare them. *ret_reasons then says why. Release it with daosctl_health_report_fini() in any case.
  */
 int daosctl_maintenance_enter(struct daosctl *c, const struct daosctl_maintenance_req *req,
 			      struct daosctl_health_report *ret_reasons, struct daosctl_error *e);
+/* The same with a mask of enum daosctl_maintenance_flags. */
+int daosctl_maintenance_enter_with(struct daosctl *c, const struct daosctl_maintenance_req *req,
+				   unsigned flags, struct daosctl_health_report *ret_reasons,
+				   struct daosctl_error *e);
 /* Starts the ranks, ends the reservations, and waits until the pools' redundancy is whole. */
 int daosctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *req,
 			     struct daosctl_error *e);
@@ -40,7 +56,7 @@ int daosctl_system_remove(struct daosctl *c, const struct daosctl_maintenance_re
 struct daosctl_reservation {
 	const char *host;  /* ip:port; empty for the kinds power_on and rolling_restart */
 	const char *kind;  /* maintenance, removal, restart, power_on, rolling_restart */
-	const char *state; /* reserved, draining, drained, ending */
+	const char *state; /* reserved, degraded, draining, drained, overdue, ending */
 	const char *ranks; /* "0-3,7" */
 	const char *owner;
 	const char *reason;
@@ -80,8 +96,12 @@ struct daosctl_restart_plan {
  * Restarts engines, one fault domain at a time, and stops at the first new health error. *ret has
  * the steps as far as they are known, also after a failure; release it in any case.
  */
-int  daosctl_rolling_restart(struct daosctl *c, const struct daosctl_rolling_restart_req *req,
-			     struct daosctl_restart_plan *ret, struct daosctl_error *e);
+int daosctl_rolling_restart(struct daosctl *c, const struct daosctl_rolling_restart_req *req,
+			    struct daosctl_restart_plan *ret, struct daosctl_error *e);
+/* The same with DAOSCTL_DEGRADE or DAOSCTL_FORCE. */
+int  daosctl_rolling_restart_with(struct daosctl *c, const struct daosctl_rolling_restart_req *req,
+				  unsigned flags, struct daosctl_restart_plan *ret,
+				  struct daosctl_error *e);
 void daosctl_restart_plan_fini(struct daosctl_restart_plan *plan);
 
 #ifdef __cplusplus

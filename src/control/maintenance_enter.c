@@ -1,5 +1,4 @@
-/* Takes hosts out of service: for maintenance, with or without a drain, or for good. */
-#include <daos_control/pool.h>
+/* Has the leader take hosts out of service: for maintenance, or for good. */
 #include <daos_control/replicas.h>
 
 #include "control/planned_work.h"
@@ -11,7 +10,8 @@ struct entry {
 	const struct daosctl_maintenance_req *req;
 	struct daosctl_health_report         *reasons;
 	bool                                  removal;
-	VEC(char *) names; /* the hosts that get a reservation */
+	Admin__Reservation                    like; /* the treatment and the options */
+	VEC(char *) names;                          /* the hosts that get a reservation */
 	VEC(Admin__PoolRanks *) disabled;
 };
 
@@ -21,68 +21,6 @@ entry_fini(struct entry *x)
 	vec_fini(&x->names);
 	vec_fini(&x->disabled);
 	ctl_work_fini(&x->w);
-}
-
-/* ---- judging ---- */
-
-/* The ids to leave out of the answer of ok-to-stop. */
-static const char *
-irrelevant_reasons(const struct entry *x, Admin__Reservation__Phase phase)
-{
-	if (phase == ADMIN__RESERVATION__PHASE__DRAINING)
-		return x->removal ? "STOP_MS_QUORUM,STOP_POOL_REDUNDANCY," HEALTH_STOP_CONTAINERS
-				  : "STOP_POOL_REDUNDANCY," HEALTH_STOP_CONTAINERS;
-	return x->removal ? "STOP_MS_QUORUM," HEALTH_STOP_CONTAINERS : HEALTH_STOP_CONTAINERS;
-}
-
-static int
-accept_report(struct entry *x, int r, struct health_report *report, const char *ignore)
-{
-	if (r == 0) {
-		daosctl_health_report_fini(x->reasons);
-		r = ctl_export_report(report, ignore, x->reasons);
-		health_report_fini(report);
-	}
-	if (r != 0)
-		return ctl_work_errno(&x->w, r);
-	if (x->reasons->status == DAOSCTL_HEALTH_ERROR)
-		return ctl_error_set(x->w.e, -EBUSY, "the system cannot spare %s", x->req->hosts);
-	return 0;
-}
-
-/* A renewal of hosts that are already down takes nothing more from the system. */
-static bool
-is_down_already(const struct ctl_work *w, Admin__Reservation__Phase phase)
-{
-	for (size_t i = 0; i < w->facts->n_hosts; i++) {
-		const Admin__Reservation *r =
-		    w->chosen[i] ? health_host_reservation(w->facts, i) : NULL;
-
-		if (w->chosen[i] && (r == NULL || r->phase != phase))
-			return false;
-	}
-	for (size_t i = 0; i < w->facts->n_ranks; i++)
-		if (w->chosen[w->facts->ranks[i]->host] &&
-		    str_eq(w->facts->ranks[i]->state, "joined"))
-			return false;
-	return true;
-}
-
-static int
-judge(struct entry *x, Admin__Reservation__Phase phase)
-{
-	const struct ctl_work *w      = &x->w;
-	bool                   drains = phase == ADMIN__RESERVATION__PHASE__DRAINING;
-	struct health_report   report;
-	int                    r = 0;
-
-	if (drains)
-		r = accept_report(x, health_ok_to_drain(w->facts, w->chosen, x->removal, &report),
-				  &report, NULL);
-	if (r != 0 || (!x->removal && (x->req->force || is_down_already(w, phase))))
-		return r;
-	return accept_report(x, health_ok_to_stop(w->facts, w->chosen, &report), &report,
-			     irrelevant_reasons(x, phase));
 }
 
 /* ---- reserving ---- */
@@ -96,19 +34,35 @@ has_ranks(const Health__SystemFacts *facts, size_t host)
 	return false;
 }
 
-/* A host stays drained until it leaves maintenance. Returns whether any is. */
-static bool
-is_drained(const struct ctl_work *w)
+/* A host stays drained, or degraded, until it leaves maintenance. */
+static int
+choose_treatment(struct entry *x, unsigned flags)
 {
+	const struct ctl_work *w        = &x->w;
+	bool                   drains   = x->removal || x->req->drain;
+	bool                   degraded = true;
+
 	for (size_t i = 0; i < w->facts->n_hosts; i++) {
 		const Admin__Reservation *r =
 		    w->chosen[i] ? health_host_reservation(w->facts, i) : NULL;
 
-		if (r != NULL && (r->phase == ADMIN__RESERVATION__PHASE__DRAINING ||
-				  r->phase == ADMIN__RESERVATION__PHASE__DRAINED))
-			return true;
+		drains |= r != NULL && (r->phase == ADMIN__RESERVATION__PHASE__DRAINING ||
+					r->phase == ADMIN__RESERVATION__PHASE__DRAINED);
+		degraded &= !w->chosen[i] || (r != NULL && r->degrade &&
+					      r->phase == ADMIN__RESERVATION__PHASE__DOWN);
 	}
-	return false;
+	if (x->req->drain && (flags & DAOSCTL_DEGRADE) != 0)
+		return ctl_error_set(w->e, -EINVAL, "--drain and --degrade exclude each other");
+	admin__reservation__init(&x->like);
+	x->like.kind =
+	    x->removal ? ADMIN__RESERVATION__KIND__REMOVAL : ADMIN__RESERVATION__KIND__MAINTENANCE;
+	x->like.phase =
+	    drains ? ADMIN__RESERVATION__PHASE__DRAINING : ADMIN__RESERVATION__PHASE__DOWN;
+	x->like.degrade           = !drains && (degraded || (flags & DAOSCTL_DEGRADE) != 0);
+	x->like.force             = x->req->force || (flags & DAOSCTL_FORCE) != 0;
+	x->like.allow_unavailable = (flags & DAOSCTL_ALLOW_UNAVAILABLE) != 0;
+	x->like.drive             = ctl_work_is_driven(w);
+	return drains || x->like.degrade ? ctl_work_require_driver(&x->w) : 0;
 }
 
 static int
@@ -157,77 +111,69 @@ list_disabled(struct entry *x)
 }
 
 static int
-send_reservation(struct entry *x, Admin__Reservation__Phase phase)
+send_reservation(struct entry *x)
 {
 	Admin__ReserveReq req = ADMIN__RESERVE_REQ__INIT;
 	int               r   = list_disabled(x);
 
-	req.kind =
-	    x->removal ? ADMIN__RESERVATION__KIND__REMOVAL : ADMIN__RESERVATION__KIND__MAINTENANCE;
-	req.phase       = phase;
-	req.addresses   = x->names.v;
-	req.n_addresses = x->names.n;
-	req.reason      = ctl_readonly(x->req->reason);
-	req.duration_s  = x->req->duration_s;
-	req.force       = x->req->force;
-	req.disabled    = x->disabled.v;
-	req.n_disabled  = x->disabled.n;
+	req.kind              = x->like.kind;
+	req.phase             = x->like.phase;
+	req.degrade           = x->like.degrade;
+	req.force             = x->like.force;
+	req.drive             = x->like.drive;
+	req.allow_unavailable = x->like.allow_unavailable;
+	req.addresses         = x->names.v;
+	req.n_addresses       = x->names.n;
+	req.reason            = ctl_readonly(x->req->reason);
+	req.duration_s        = x->req->duration_s;
+	req.disabled          = x->disabled.v;
+	req.n_disabled        = x->disabled.n;
 	return r == 0 && x->names.n > 0 ? ctl_work_reserve(&x->w, req) : r;
 }
 
 /* The reservation is stored only if no other one has changed since the view that was judged. */
 static int
-reserve(struct entry *x, Admin__Reservation__Phase phase)
+reserve(struct entry *x)
 {
 	int r = -ESTALE;
 
 	for (unsigned i = 0; r == -ESTALE && i < TRIES; i++) {
 		r = i > 0 ? ctl_work_look(&x->w, true) : 0;
 		if (r == 0)
-			r = judge(x, phase);
+			r = ctl_work_judge(&x->w, &x->like, x->reasons);
 		if (r == 0)
-			r = send_reservation(x, phase);
+			r = send_reservation(x);
 	}
 	return r;
 }
 
-/* ---- steps ---- */
-
-static int
-drain_pool(struct ctl_work *w, const Health__Pool *pool)
+static void
+announce(struct entry *x)
 {
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
-	struct daosctl_pool_ranks_req            req   = {.pool = pool->uuid};
-	int r = health_ranks_among(pool->status != NULL ? pool->status->enabled_ranks : "",
-				   &w->ranks, &ranks);
+	_cleanup_(strbuf_fini) struct strbuf pools = STRBUF_INIT;
+	size_t                               n     = ctl_work_name_pools(&x->w, &pools);
+	const char                          *noun  = n == 1 ? "pool" : "pools";
 
-	if (r != 0 || rank_set_empty(&ranks))
-		return ctl_work_errno(w, r);
-	req.ranks = ctl_work_ranks_text(w, &ranks);
-	return ctl_work_change_pool(w, DAOSCTL_POOL_DRAIN, pool, &req);
+	if (n == 0)
+		return;
+	if (x->like.phase == ADMIN__RESERVATION__PHASE__DRAINING)
+		ctl_work_say(&x->w, "Drain: ranks %s leave %s %s",
+			     ctl_work_ranks_text(&x->w, &x->w.ranks), noun, strbuf_str(&pools));
+	else if (x->like.degrade)
+		ctl_work_say(&x->w,
+			     "Degrade: %s %s will do without the ranks. --degrade is your word "
+			     "that no container there has less redundancy than its pool; such a "
+			     "container loses its data",
+			     noun, strbuf_str(&pools));
+	else
+		ctl_work_say(
+		    &x->w,
+		    "Hold: %s %s will take no new client until dmg system maintenance exit, and "
+		    "I/O that needs the ranks waits; --degrade or --drain keeps pools open",
+		    noun, strbuf_str(&pools));
 }
 
-static int
-drain(struct entry *x)
-{
-	struct ctl_work *w = &x->w;
-	int              r = reserve(x, ADMIN__RESERVATION__PHASE__DRAINING);
-
-	if (r != 0)
-		return r;
-	r = ctl_work_look(w, true); /* a pool may have been created before the reservation */
-	for (size_t i = 0; r == 0 && i < w->facts->n_pools; i++)
-		r = drain_pool(w, w->facts->pools[i]);
-	if (r == 0)
-		r = ctl_work_await(w, &w->ranks, HEALTH_GOAL_DRAINED);
-	if (r == 0)
-		r = reserve(x, ADMIN__RESERVATION__PHASE__DRAINED);
-	if (r != 0)
-		ctl_error_append(w->e,
-				 "the hosts stay reserved: repeat the command, or undo it with "
-				 "dmg system maintenance exit");
-	return r;
-}
+/* ---- the leadership ---- */
 
 static bool
 leads(const Health__Host *host)
@@ -276,29 +222,74 @@ move_leadership(struct ctl_work *w)
 	return r;
 }
 
-static int
-stop_ranks(struct entry *x)
+/* ---- following the leader ---- */
+
+static bool
+is_gone(const Admin__Reservation *r)
 {
-	if (rank_set_empty(&x->w.ranks))
+	return r == NULL || (r->phase == ADMIN__RESERVATION__PHASE__ENDING && str_empty(r->error));
+}
+
+static int
+watch_hosts(const Admin__ReservationsResp *list, void *arg)
+{
+	struct entry             *x      = arg;
+	const Admin__Reservation *failed = NULL;
+
+	vec_foreach (&x->names, name) {
+		const Admin__Reservation *r = ctl_find_reservation(list, *name);
+
+		if (r != NULL && r->drive) {
+			ctl_progress_set(x->w.c, ctl_reservation_activity(r));
+			return 1;
+		}
+	}
+	vec_foreach (&x->names, name) {
+		const Admin__Reservation *r = ctl_find_reservation(list, *name);
+
+		if (r != NULL && !str_empty(r->note))
+			ctl_work_say(&x->w, "Note: %s", r->note);
+		if (is_gone(r) && (r != NULL || !x->removal))
+			return ctl_error_set(
+			    x->w.e, -ECANCELED,
+			    "the reservation of %s has ended meanwhile; see dmg system events",
+			    *name);
+		if (r != NULL && !str_empty(r->error) &&
+		    (failed == NULL || r->phase != ADMIN__RESERVATION__PHASE__ENDING))
+			failed = r;
+	}
+	if (failed == NULL)
 		return 0;
-	ctl_work_say(&x->w, "Stopping ranks %s", ctl_work_ranks_text(&x->w, &x->w.ranks));
-	return ctl_work_stop(&x->w, x->names.v, x->names.n, false);
-}
-
-/* With self-healing off, the pools never do it. The hosts are out of service all the same. */
-static void
-await_service_replicas(struct ctl_work *w)
-{
-	struct daosctl_error *caller = w->e, error;
-
-	w->e = &error;
-	if (ctl_work_await(w, &w->ranks, HEALTH_GOAL_RELEASED) != 0)
-		ctl_work_say(w, "Not finished: %s", error.brief);
-	w->e = caller;
+	return ctl_error_set(
+	    x->w.e, failed->phase == ADMIN__RESERVATION__PHASE__ENDING ? -EBUSY : -EREMOTEIO, "%s",
+	    failed->error);
 }
 
 static int
-begin(struct entry *x)
+take_out(struct entry *x)
+{
+	struct ctl_work *w = &x->w;
+	int              r;
+
+	announce(x);
+	r = reserve(x);
+	if (r != 0)
+		return r;
+	r = move_leadership(w);
+	if (r == 0 && !rank_set_empty(&w->ranks) &&
+	    x->like.phase == ADMIN__RESERVATION__PHASE__DOWN)
+		ctl_work_say(w, "Stopping ranks %s", ctl_work_ranks_text(w, &w->ranks));
+	if (r == 0)
+		r = x->like.drive ? ctl_work_watch(w, watch_hosts, x)
+				  : ctl_work_stop(w, x->names.v, x->names.n);
+	if (r != 0 && r != -ECANCELED && r != -EBUSY)
+		ctl_error_append(w->e, "the hosts stay reserved: repeat the command, or undo it "
+				       "with dmg system maintenance exit");
+	return r;
+}
+
+static int
+begin(struct entry *x, unsigned flags)
 {
 	int r;
 
@@ -306,44 +297,32 @@ begin(struct entry *x)
 	x->w.on_step = x->req->on_step;
 	x->w.arg     = x->req->arg;
 	r            = ctl_work_begin(&x->w, x->req->hosts != NULL ? x->req->hosts : "", true);
-	return r == 0 ? list_names(x) : r;
+	return r ?: list_names(x) ?: choose_treatment(x, flags);
+}
+
+int
+daosctl_maintenance_enter_with(struct daosctl *c, const struct daosctl_maintenance_req *req,
+			       unsigned flags, struct daosctl_health_report *ret_reasons,
+			       struct daosctl_error *e)
+{
+	_cleanup_(entry_fini) struct entry x = {
+	    .w = {.c = c, .e = e}, .req = req, .reasons = ret_reasons};
+
+	return begin(&x, flags) ?: take_out(&x);
 }
 
 int
 daosctl_maintenance_enter(struct daosctl *c, const struct daosctl_maintenance_req *req,
 			  struct daosctl_health_report *ret_reasons, struct daosctl_error *e)
 {
-	_cleanup_(entry_fini) struct entry x = {
-	    .w = {.c = c, .e = e}, .req = req, .reasons = ret_reasons};
-	int r = begin(&x);
-
-	bool drains = r == 0 && (req->drain || is_drained(&x.w));
-
-	if (r == 0)
-		r = drains ? drain(&x) : reserve(&x, ADMIN__RESERVATION__PHASE__DOWN);
-	if (r == -EBUSY && !drains)
-		ctl_error_append(e, "--force accepts the outage, and loses no data");
-	if (r != 0)
-		return r;
-	if (!drains)
-		ctl_work_warn_of_stale_reads(&x.w);
-	r = move_leadership(&x.w);
-	if (r == 0)
-		r = stop_ranks(&x);
-	if (r == 0 && drains)
-		await_service_replicas(&x.w);
-	if (r != 0)
-		ctl_error_append(e,
-				 "the hosts are reserved: repeat the command, or undo it with dmg "
-				 "system maintenance exit");
-	return r;
+	return daosctl_maintenance_enter_with(c, req, 0, ret_reasons, e);
 }
 
 /* ---- removal ---- */
 
-/* Dead replicas go first, so that the quorum never needs them. */
+/* The leader has removed the hosts with ranks. Dead replicas go first: the quorum never needs them. */
 static int
-remove_replicas(struct ctl_work *w, bool answering, size_t *voters)
+remove_replicas_without_ranks(struct ctl_work *w, bool answering)
 {
 	int r = 0;
 
@@ -356,44 +335,50 @@ remove_replicas(struct ctl_work *w, bool answering, size_t *voters)
 			continue;
 		ctl_work_say(w, "Removing the replica %s", host->address);
 		r = daosctl_replica_remove(w->c, host->address, &resp, w->e);
-		if (r == 0) {
-			*voters = resp.n_voters;
+		if (r == 0)
 			daosctl_replica_change_resp_fini(&resp);
-		}
 	}
 	return r;
 }
 
-static int
-shrink_replica_set(struct ctl_work *w)
+/* The voters that remain; 0 if no replica is removed. */
+static size_t
+count_remaining_voters(const struct ctl_work *w)
 {
-	size_t voters = 0;
-	int    r      = remove_replicas(w, false, &voters) ?: remove_replicas(w, true, &voters);
+	size_t voters  = 0;
+	bool   shrinks = false;
 
-	if (r == 0 && voters % 2 != 0)
+	for (size_t i = 0; i < w->facts->n_hosts; i++) {
+		shrinks |= w->chosen[i] && w->facts->hosts[i]->role != HEALTH__HOST__ROLE__MEMBER;
+		voters += !w->chosen[i] && w->facts->hosts[i]->role == HEALTH__HOST__ROLE__VOTER;
+	}
+	return shrinks ? voters : 0;
+}
+
+static void
+advise_on_replicas(struct ctl_work *w, size_t voters)
+{
+	if (voters % 2 != 0)
 		ctl_work_say(w, "Update mgmt_svc_replicas on all hosts, and access_points");
-	else if (r == 0 && voters > 0)
+	else if (voters > 0)
 		ctl_work_say(
 		    w,
 		    "%zu replicas remain, and survive no more failures than %zu: add one with "
 		    "dmg system replica add. Until then leave mgmt_svc_replicas as it is: it "
 		    "needs an odd number of hosts",
 		    voters, voters - 1);
-	return r;
 }
 
+/* A reservation is also gone when another administrator has ended it. */
 static int
-remove_members(struct entry *x)
+check_removed(struct ctl_work *w)
 {
-	Admin__RemoveHostReq req = ADMIN__REMOVE_HOST_REQ__INIT;
-	int                  r   = 0;
-
-	for (size_t i = 0; r == 0 && i < x->names.n; i++) {
-		req.address = x->names.v[i];
-		ctl_work_say(&x->w, "Removing the ranks of %s from the system", req.address);
-		r = ctl_maintenance_call(x->w.c, "RemoveHost", &req.base, NULL, NULL, x->w.e);
-	}
-	return r;
+	for (size_t i = 0; i < w->facts->n_ranks; i++)
+		if (rank_set_has(&w->ranks, w->facts->ranks[i]->rank))
+			return ctl_error_set(
+			    w->e, -ECANCELED,
+			    "the removal was ended by another command; see dmg system events");
+	return 0;
 }
 
 int
@@ -402,20 +387,15 @@ daosctl_system_remove(struct daosctl *c, const struct daosctl_maintenance_req *r
 {
 	_cleanup_(entry_fini) struct entry x = {
 	    .w = {.c = c, .e = e}, .req = req, .reasons = ret_reasons, .removal = true};
-	int r = begin(&x);
+	int    r      = begin(&x, 0);
+	size_t voters = r == 0 ? count_remaining_voters(&x.w) : 0;
 
 	if (r == 0)
-		r = drain(&x);
-	if (r != 0)
-		return r;
-	r = move_leadership(&x.w) ?: shrink_replica_set(&x.w);
+		r = take_out(&x) ?: ctl_work_look(&x.w, false) ?: check_removed(&x.w);
 	if (r == 0)
-		r = stop_ranks(&x);
-	if (r == 0) {
-		await_service_replicas(&x.w);
-		r = remove_members(&x);
-	}
-	if (r != 0)
-		ctl_error_append(e, "the hosts are drained: repeat the command to finish");
+		r = remove_replicas_without_ranks(&x.w, false)
+			?: remove_replicas_without_ranks(&x.w, true);
+	if (r == 0)
+		advise_on_replicas(&x.w, voters);
 	return r;
 }

@@ -1,14 +1,12 @@
 /* Brings hosts back from maintenance, and lists the reservations. */
 #include "control/planned_work.h"
 
-#define REBUILD_START_MS 15000 /* the engine waits 5 s for more ranks */
-#define POLL_MS          500
-
 struct exit_work {
 	struct ctl_work w;
 	VEC(char *) names;
 	VEC(const Admin__Reservation *) reserved; /* copies in w.memory */
 	struct rank_set ranks;                    /* that are to run */
+	struct rank_set reserved_ranks;           /* those of them that this command starts */
 };
 
 static void
@@ -17,6 +15,7 @@ exit_work_fini(struct exit_work *x)
 	vec_fini(&x->names);
 	vec_fini(&x->reserved);
 	rank_set_fini(&x->ranks);
+	rank_set_fini(&x->reserved_ranks);
 	ctl_work_fini(&x->w);
 }
 
@@ -49,11 +48,12 @@ find_reservations(struct exit_work *x, bool force)
 
 		if (!x->w.chosen[i])
 			continue;
-		if (reserved == NULL)
-			return ctl_error_set(
-			    x->w.e, -ENOENT,
-			    "%s is not in maintenance; see dmg system maintenance list",
-			    facts->hosts[i]->address);
+		if (reserved == NULL) {
+			ctl_work_say(&x->w, "%s is not in maintenance", facts->hosts[i]->address);
+			continue;
+		}
+		if (is_drain(reserved) && ctl_work_require_driver(&x->w) != 0)
+			return -EOPNOTSUPP;
 		if (!force && facts->hosts[i]->contact == HEALTH__HOST__CONTACT__UNREACHABLE)
 			return ctl_error_set(
 			    x->w.e, -EHOSTUNREACH,
@@ -62,12 +62,17 @@ find_reservations(struct exit_work *x, bool force)
 			    facts->hosts[i]->address);
 		r = add_reservation(x, reserved);
 	}
-	for (size_t i = 0; r == 0 && i < facts->n_ranks; i++)
-		if (x->w.chosen[facts->ranks[i]->host] &&
-		    facts->hosts[facts->ranks[i]->host]->contact !=
-			HEALTH__HOST__CONTACT__UNREACHABLE &&
-		    !str_eq(facts->ranks[i]->state, "adminexcluded"))
-			r = rank_set_add(&x->ranks, facts->ranks[i]->rank);
+	for (size_t i = 0; r == 0 && i < facts->n_ranks; i++) {
+		const Health__Rank *rank = facts->ranks[i];
+
+		if (!x->w.chosen[rank->host] || str_eq(rank->state, "adminexcluded"))
+			continue;
+		r = rank_set_add(&x->ranks, rank->rank);
+		if (r == 0 &&
+		    facts->hosts[rank->host]->contact != HEALTH__HOST__CONTACT__UNREACHABLE &&
+		    health_host_reservation(facts, rank->host) != NULL)
+			r = rank_set_add(&x->reserved_ranks, rank->rank);
+	}
 	return ctl_work_errno(&x->w, r);
 }
 
@@ -91,73 +96,25 @@ add_departed_ranks(const struct exit_work *x, const Admin__Reservation *reserved
 	return r;
 }
 
-static bool
-is_reintegrating(struct ctl_work *w, const char *pool, uint32_t rank)
-{
-	struct daosctl_pool_targets targets;
-	struct daosctl_error        error;
-	bool                        yes;
-
-	if (daosctl_pool_query_targets(w->c, pool, rank, &(uint32_t){0}, 1, &targets, &error) != 0)
-		return true;
-	yes = targets.n == 1 && str_eq(targets.v[0].state, "up");
-	daosctl_pool_targets_fini(&targets);
-	return yes;
-}
-
-/* A pool service that has not rebuilt yet reports a rebuild only once it has started. */
-static void
-await_rebuild_start(struct ctl_work *w, const char *pool, uint32_t rank, uint64_t asked_ms)
-{
-	while (loop_now_ms(w->c->loop) - asked_ms < REBUILD_START_MS &&
-	       is_reintegrating(w, pool, rank))
-		(void)ctl_run_for(w->c, POLL_MS, &(bool){false});
-}
-
-/* Only what a drain took out: a reintegration erases what a rank still holds of the pool. */
 static int
-reintegrate(struct exit_work *x)
+start_ranks(struct exit_work *x)
 {
-	struct ctl_work *w = &x->w;
-	int              r = ctl_work_await(w, &x->ranks, HEALTH_GOAL_WHOLE); /* a drain may run */
-	const char      *last_pool = NULL;
-	uint32_t         last_rank = 0;
-
-	for (size_t i = 0; r == 0 && i < w->facts->n_pools; i++) {
-		_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
-		const Health__Pool                      *pool  = w->facts->pools[i];
-
-		vec_foreach (&x->reserved, reserved)
-			if (r == 0 && pool->status != NULL && is_drain(*reserved))
-				r = ctl_work_errno(w,
-						   add_departed_ranks(x, *reserved, pool, &ranks));
-		if (r != 0 || rank_set_empty(&ranks))
-			continue;
-		last_pool = pool->uuid;
-		last_rank = ranks.v[0].lo;
-		r         = ctl_work_change_pool(
-                    w, DAOSCTL_POOL_REINTEGRATE, pool,
-                    &(struct daosctl_pool_ranks_req){.pool  = pool->uuid,
-							     .ranks = ctl_work_ranks_text(w, &ranks)});
-	}
-	if (r == 0 && last_pool != NULL)
-		await_rebuild_start(w, last_pool, last_rank, loop_now_ms(w->c->loop));
-	return r;
-}
-
-static int
-bring_back(struct exit_work *x)
-{
-	int r;
-
-	if (rank_set_empty(&x->ranks))
+	if (rank_set_empty(&x->reserved_ranks))
 		return 0;
-	ctl_work_say(&x->w, "Starting ranks %s", ctl_work_ranks_text(&x->w, &x->ranks));
-	r = ctl_work_start(&x->w, &x->ranks);
+	ctl_work_say(&x->w, "Starting ranks %s", ctl_work_ranks_text(&x->w, &x->reserved_ranks));
+	return ctl_work_start(&x->w, &x->reserved_ranks);
+}
+
+static int
+release(struct exit_work *x, bool force)
+{
+	int r = x->names.n > 0 ? ctl_work_release(&x->w, x->names.v, x->names.n, force) : 0;
+
 	vec_foreach (&x->reserved, reserved)
-		if (r == 0 && is_drain(*reserved))
-			return reintegrate(x);
-	return r;
+		if (r == 0 && !force && (is_drain(*reserved) || (*reserved)->degrade) &&
+		    !str_empty((*reserved)->ranks))
+			ctl_work_say(&x->w, "Reintegrating ranks %s", (*reserved)->ranks);
+	return r ?: ctl_work_await_release(&x->w, x->names.v, x->names.n);
 }
 
 /* A pool that has excluded a rank and rebuilt looks whole, but data with one copy is gone. */
@@ -196,14 +153,12 @@ daosctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req
 		r = find_reservations(&x, req->force);
 	if (r != 0)
 		return r;
-	r = bring_back(&x);
+	r = start_ranks(&x);
 	if (r != 0 && !req->force) {
 		ctl_error_append(e, "the hosts stay in maintenance; --force ends it all the same");
 		return r;
 	}
-	r = ctl_work_release(&x.w, x.names.v, x.names.n);
-	if (r == 0)
-		r = ctl_work_await_release(&x.w, x.names.v, x.names.n);
+	r = release(&x, req->force);
 	if (r != 0 || req->force)
 		return r;
 	r = ctl_work_await(&x.w, &x.ranks, HEALTH_GOAL_WHOLE) ?: check_still_in_pools(&x);
@@ -240,7 +195,10 @@ take_reservations(const ProtobufCMessage *msg, void *arg)
 		    .host = ctl_arena_text(
 			memory, r->kind <= ADMIN__RESERVATION__KIND__RESTART ? r->name : ""),
 		    .kind     = name_of(kinds, ARRAY_SIZE(kinds), r->kind),
-		    .state    = name_of(phases, ARRAY_SIZE(phases), r->phase),
+		    .state    = r->state == ADMIN__RESERVATION__STATE__OVERDUE ? "overdue"
+				: r->degrade && r->phase == ADMIN__RESERVATION__PHASE__DOWN
+				    ? "degraded"
+				    : name_of(phases, ARRAY_SIZE(phases), r->phase),
 		    .ranks    = ctl_arena_text(memory, r->ranks),
 		    .owner    = ctl_arena_text(memory, r->owner),
 		    .reason   = ctl_arena_text(memory, r->reason),

@@ -7,10 +7,12 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#define POLL_MIN_MS 200
-#define POLL_MAX_MS 5000
-#define STALLED_MS  120000 /* longer than an engine's RPC timeout and an election after it */
-#define RELEASE_MS  150000
+#define POLL_MIN_MS    200
+#define POLL_MAX_MS    5000
+#define STALLED_MS     120000 /* longer than an engine's RPC timeout and an election after it */
+#define RELEASE_MS     200000
+#define WATCH_MS       200
+#define POOL_NAMES_MAX 50
 
 int
 ctl_work_errno(struct ctl_work *w, int r)
@@ -31,20 +33,27 @@ ctl_work_say(struct ctl_work *w, const char *fmt, ...)
 		w->on_step(strbuf_str(&text), w->arg);
 }
 
-void
-ctl_work_warn_of_stale_reads(struct ctl_work *w)
+size_t
+ctl_work_name_pools(struct ctl_work *w, struct strbuf *out)
 {
-	_cleanup_(rank_set_fini) struct rank_set holders = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	size_t                                   n     = 0;
 
-	for (size_t i = 0; i < w->facts->n_pools && rank_set_empty(&holders); i++) {
-		const Health__PoolStatus *status = w->facts->pools[i]->status;
+	for (size_t i = 0; i < w->facts->n_pools && !rank_set_empty(&w->ranks); i++) {
+		const Health__Pool *pool = w->facts->pools[i];
 
-		if (status != NULL && !status->single_copy)
-			(void)health_ranks_among(status->enabled_ranks, &w->ranks, &holders);
+		/* A pool that does not answer may use them. */
+		if (pool->status != NULL &&
+		    health_ranks_among(pool->status->enabled_ranks, &w->ranks, &ranks) == 0 &&
+		    rank_set_empty(&ranks))
+			continue;
+		if (n++ < POOL_NAMES_MAX)
+			strbuf_addf(out, "%s%s", n > 1 ? ", " : "",
+				    str_empty(pool->label) ? pool->uuid : pool->label);
 	}
-	if (!rank_set_empty(&holders))
-		ctl_work_say(w, "Note: for a moment after a rank is back, reads can miss its last "
-				"writes, unless its engine ran with DAOS_DTX_BATCHED_ULT_MAX=0");
+	if (n > POOL_NAMES_MAX)
+		strbuf_addf(out, " and %zu more", n - POOL_NAMES_MAX);
+	return n;
 }
 
 const char *
@@ -112,6 +121,29 @@ check_service(struct ctl_work *w)
 	return 0;
 }
 
+bool
+ctl_work_is_driven(const struct ctl_work *w)
+{
+	for (size_t i = 0; i < w->facts->n_hosts; i++) {
+		const Health__Host *host = w->facts->hosts[i];
+
+		if (host->role != HEALTH__HOST__ROLE__MEMBER && host->facts != NULL &&
+		    !host->facts->treats_pools)
+			return false;
+	}
+	return true;
+}
+
+int
+ctl_work_require_driver(struct ctl_work *w)
+{
+	if (ctl_work_is_driven(w))
+		return 0;
+	return ctl_error_set(w->e, -EOPNOTSUPP,
+			     "a replica runs release 0.3.0: upgrade all replicas first, or use the "
+			     "dmg of that release");
+}
+
 static int
 choose_hosts(struct ctl_work *w, const char *hosts)
 {
@@ -143,6 +175,7 @@ ctl_work_begin(struct ctl_work *w, const char *hosts, bool refresh)
 		r = ctl_work_look(w, refresh);
 	if (r == 0)
 		r = check_service(w);
+	w->hosts = hosts;
 	return r == 0 && hosts != NULL ? choose_hosts(w, hosts) : r;
 }
 
@@ -152,7 +185,57 @@ ctl_work_fini(struct ctl_work *w)
 	vec_fini(&w->addresses);
 	rank_set_fini(&w->ranks);
 	ctl_arena_free(w->facts_memory);
+	ctl_arena_free(w->list_memory);
 	ctl_arena_free(w->memory);
+}
+
+/* ---- judging ---- */
+
+static void
+describe_reason(struct strbuf *out, const struct health_problem *p)
+{
+	strbuf_addf(out, "%s%s%s: %s", p->id, str_empty(p->pool) ? "" : " of pool ", p->pool,
+		    p->summary);
+}
+
+int
+ctl_work_judge(struct ctl_work *w, const Admin__Reservation *like,
+	       struct daosctl_health_report *reasons)
+{
+	_cleanup_(health_report_fini) struct health_report report  = {0};
+	_cleanup_(strbuf_fini) struct strbuf               text    = STRBUF_INIT;
+	enum health_purpose                                purpose = health_purpose_of(like);
+	const struct health_problem                       *first   = NULL;
+	bool                                               routine = true;
+	int r = health_may_stop(w->facts, w->chosen, purpose, &report);
+
+	vec_foreach (&report.problems, p) {
+		routine &= health_reason_override(purpose, p) == HEALTH_OVERRIDE_UNAVAILABLE;
+		if (first == NULL && !health_reason_passes(like, p))
+			first = p;
+	}
+	if (r == 0 && first != NULL && reasons != NULL)
+		r = ctl_export_report(&report, NULL, reasons);
+	if (r != 0)
+		return ctl_work_errno(w, r);
+	if (first != NULL && reasons != NULL)
+		return ctl_error_set(w->e, -EBUSY, "the system cannot spare %s%s", w->hosts,
+				     routine ? "; --allow-unavailable accepts that these pools are "
+					       "unavailable until the hosts are back"
+					     : "");
+	if (first != NULL) {
+		describe_reason(&text, first);
+		return ctl_error_set(w->e, -EBUSY, "%s; %s", strbuf_str(&text), first->fix);
+	}
+	vec_foreach (&report.problems, p) {
+		strbuf_reset(&text);
+		describe_reason(&text, p);
+		if (like->kind != ADMIN__RESERVATION__KIND__ROLLING_RESTART)
+			ctl_work_say(w, "Overridden by %s: %s",
+				     like->force ? "--force" : "--allow-unavailable",
+				     strbuf_str(&text));
+	}
+	return 0;
 }
 
 /* ---- requests ---- */
@@ -219,69 +302,142 @@ ctl_work_reserve(struct ctl_work *w, Admin__ReserveReq req)
 }
 
 int
-ctl_work_stop(struct ctl_work *w, char **names, size_t n, bool restart)
+ctl_work_stop(struct ctl_work *w, char **names, size_t n)
 {
 	Admin__StopReservedReq req = ADMIN__STOP_RESERVED_REQ__INIT;
 
 	req.names   = names;
 	req.n_names = n;
-	req.restart = restart;
 	return ctl_maintenance_call(w->c, "StopReserved", &req.base, NULL, NULL, w->e);
 }
 
 int
-ctl_work_release(struct ctl_work *w, char **names, size_t n)
+ctl_work_release(struct ctl_work *w, char **names, size_t n, bool force)
 {
 	Admin__ReleaseReq req = ADMIN__RELEASE_REQ__INIT;
 
+	req.force   = force;
 	req.names   = names;
 	req.n_names = n;
 	return ctl_maintenance_call(w->c, "Release", &req.base, NULL, NULL, w->e);
 }
 
-struct name_search {
-	char **names;
-	size_t n;
-	bool   found;
+/* ---- watching ---- */
+
+static int
+compare_name(const void *name, const void *element)
+{
+	return strcmp(name, (*(Admin__Reservation *const *)element)->name);
+}
+
+const Admin__Reservation *
+ctl_find_reservation(const Admin__ReservationsResp *list, const char *name)
+{
+	Admin__Reservation *const *found =
+	    list->n_reservations == 0 ? NULL
+				      : bsearch(name, list->reservations, list->n_reservations,
+						sizeof(Admin__Reservation *), compare_name);
+
+	return found != NULL ? *found : NULL;
+}
+
+const char *
+ctl_reservation_activity(const Admin__Reservation *r)
+{
+	static const char *const texts[] = {
+	    [ADMIN__RESERVATION__STATE__DRAINING_POOLS] = "the pools are being drained",
+	    [ADMIN__RESERVATION__STATE__FLUSHING]       = "waiting until recent writes are safe",
+	    [ADMIN__RESERVATION__STATE__EXCLUDING]      = "the pools are excluding the ranks",
+	    [ADMIN__RESERVATION__STATE__EVICTING]       = "the pools are letting the ranks go",
+	    [ADMIN__RESERVATION__STATE__RESTARTING]     = "the ranks are starting",
+	    [ADMIN__RESERVATION__STATE__SETTLING]       = "waiting until all engines see the ranks",
+	    [ADMIN__RESERVATION__STATE__REINTEGRATING]  = "the pools are reintegrating the ranks"};
+
+	return ((size_t)r->state < ARRAY_SIZE(texts) ? texts[r->state] : NULL)
+		   ?: "waiting for the leader";
+}
+
+static int
+copy_list(const ProtobufCMessage *msg, void *arg)
+{
+	struct ctl_work      *w    = arg;
+	struct ctl_collection into = {.memory = w->list_memory};
+
+	w->list = ctl_collection_copy(&into, msg);
+	return w->list != NULL ? 0 : -ENOMEM;
+}
+
+int
+ctl_work_watch(struct ctl_work *w, ctl_watch_fn fn, void *arg)
+{
+	Admin__ListReservationsReq req = ADMIN__LIST_RESERVATIONS_REQ__INIT;
+	int                        r;
+
+	ctl_progress_begin(w->c);
+	for (;;) {
+		w->list_memory = ctl_arena_free(w->list_memory);
+		r              = ctl_work_errno(w, ctl_arena_new(&w->list_memory))
+			?: ctl_maintenance_call(w->c, "ListReservations", &req.base, copy_list, w, w->e)
+			?: fn(w->list, arg);
+		if (r <= 0)
+			break;
+		(void)pause_for(w, WATCH_MS);
+	}
+	ctl_progress_end(w->c);
+	return r;
+}
+
+struct release {
+	struct ctl_work *w;
+	char           **names;
+	size_t           n;
+	uint64_t         moved_ms, looked_ms;
 };
 
-/* A reservation in another state is a new one. */
+/* A reservation in another phase is a new one, or overdue. A reintegration has no time limit. */
 static int
-take_presence(const ProtobufCMessage *msg, void *arg)
+watch_release(const Admin__ReservationsResp *list, void *arg)
 {
-	const Admin__ReservationsResp *resp = (const Admin__ReservationsResp *)msg;
-	struct name_search            *x    = arg;
+	_cleanup_(strbuf_fini) struct strbuf why    = STRBUF_INIT;
+	struct release                      *x      = arg;
+	struct ctl_work                     *w      = x->w;
+	const Admin__Reservation            *ending = NULL;
+	uint64_t                             now    = loop_now_ms(w->c->loop);
 
-	x->found = false;
-	for (size_t i = 0; i < resp->n_reservations; i++)
-		for (size_t k = 0; k < x->n; k++)
-			x->found |=
-			    str_eq(resp->reservations[i]->name, x->names[k]) &&
-			    (resp->reservations[i]->phase == ADMIN__RESERVATION__PHASE__ENDING ||
-			     resp->reservations[i]->kind == ADMIN__RESERVATION__KIND__RESTART);
-	return 0;
+	for (size_t i = 0; i < x->n; i++) {
+		const Admin__Reservation *r = ctl_find_reservation(list, x->names[i]);
+
+		if (r != NULL && r->phase == ADMIN__RESERVATION__PHASE__ENDING &&
+		    (ending == NULL || r->state == ADMIN__RESERVATION__STATE__REINTEGRATING))
+			ending = r;
+	}
+	if (ending == NULL)
+		return 0;
+	ctl_progress_set(w->c, ctl_reservation_activity(ending));
+	if (ending->state == ADMIN__RESERVATION__STATE__REINTEGRATING &&
+	    now - x->looked_ms >= POLL_MAX_MS) {
+		if (ctl_work_look(w, false) == 0 &&
+		    health_progress(w->facts, &w->ranks, HEALTH_GOAL_WHOLE, &why) ==
+			HEALTH_UNDER_WAY)
+			x->moved_ms = now;
+		x->looked_ms = loop_now_ms(w->c->loop);
+	}
+	if (now - x->moved_ms < RELEASE_MS)
+		return 1;
+	return ctl_error_set(w->e, -ETIMEDOUT,
+			     "the reservation has not ended yet: %s; see dmg system health",
+			     ctl_reservation_activity(ending));
 }
 
 int
 ctl_work_await_release(struct ctl_work *w, char **names, size_t n)
 {
-	Admin__ListReservationsReq req    = ADMIN__LIST_RESERVATIONS_REQ__INIT;
-	struct name_search         search = {.names = names, .n = n};
-	uint64_t                   end_ms = loop_now_ms(w->c->loop) + RELEASE_MS;
+	uint64_t now = loop_now_ms(w->c->loop);
 
-	for (;;) {
-		int r = ctl_maintenance_call(w->c, "ListReservations", &req.base, take_presence,
-					     &search, w->e);
-
-		if (r != 0 || !search.found)
-			return r;
-		if (loop_now_ms(w->c->loop) >= end_ms)
-			return ctl_error_set(
-			    w->e, -ETIMEDOUT,
-			    "the reservation has not ended yet; see dmg system health");
-		(void)pause_for(w, POLL_MIN_MS);
-	}
+	return ctl_work_watch(w, watch_release, &(struct release){w, names, n, now, now});
 }
+
+/* ---- ranks and pools ---- */
 
 int
 ctl_work_start(struct ctl_work *w, const struct rank_set *ranks)
@@ -303,31 +459,6 @@ ctl_work_start(struct ctl_work *w, const struct rank_set *ranks)
 	if (r == 0)
 		r = daosctl_system_start_wait(w->c, &req, &results, w->e);
 	daosctl_rank_results_fini(&results);
-	return r;
-}
-
-/* ---- pools ---- */
-
-int
-ctl_work_change_pool(struct ctl_work *w, enum daosctl_pool_ranks_op op, const Health__Pool *pool,
-		     const struct daosctl_pool_ranks_req *req)
-{
-	const char                 *name = str_empty(pool->label) ? pool->uuid : pool->label;
-	struct daosctl_pool_results results;
-	int                         r;
-
-	ctl_work_say(w,
-		     op == DAOSCTL_POOL_DRAIN ? "Draining ranks %s of pool %s"
-					      : "Reintegrating ranks %s into pool %s",
-		     req->ranks, name);
-	r = daosctl_pool_ranks(w->c, op, req, &results, w->e);
-	if (r != 0)
-		return r;
-	for (size_t i = 0; r == 0 && i < results.n; i++)
-		if (results.v[i].errored)
-			r = ctl_error_set(w->e, -EREMOTEIO, "pool %s, rank %u: %s", name,
-					  results.v[i].rank, results.v[i].msg);
-	daosctl_pool_results_fini(&results);
 	return r;
 }
 

@@ -1,7 +1,4 @@
-/*
- * Restarts engines one fault domain at a time. The plan in the system database is a set of ranks and
- * an incarnation: a rank with a higher one has been restarted. So any client can continue it.
- */
+/* Submits the plan of a rolling restart, and follows the leader through its steps. */
 #include "control/planned_work.h"
 
 #define TRIES 8 /* while other reservations change */
@@ -11,8 +8,10 @@ struct restart {
 	const struct daosctl_rolling_restart_req *req;
 	struct daosctl_system_query_resp          members;
 	uint64_t                                  incarnation;
-	struct health_report                      before;
-	struct daosctl_restart_step              *steps; /* in w.memory */
+	struct rank_set                           restarted; /* as the plan records them */
+	Admin__Reservation                        like;      /* the options */
+	size_t                                    n_announced, n_noted; /* steps */
+	struct daosctl_restart_step              *steps;                /* in w.memory */
 	size_t                                    n_steps;
 };
 
@@ -20,7 +19,7 @@ static void
 restart_fini(struct restart *x)
 {
 	daosctl_system_query_resp_fini(&x->members);
-	health_report_fini(&x->before);
+	rank_set_fini(&x->restarted);
 	ctl_work_fini(&x->w);
 }
 
@@ -80,7 +79,28 @@ adopt_plan(struct restart *x, const Admin__Reservation *plan, bool named)
 		return r;
 	ctl_work_say(&x->w, "Continuing the rolling restart by %s", plan->owner);
 	x->incarnation = plan->incarnation;
-	return ctl_work_errno(&x->w, rank_set_parse(&x->w.ranks, plan->ranks, NULL));
+	return ctl_work_errno(&x->w, rank_set_parse(&x->w.ranks, plan->ranks, NULL)
+					 ?: rank_set_parse(&x->restarted, plan->restarted, NULL));
+}
+
+static bool
+is_in_step(Admin__Reservation *const *list, size_t n, uint32_t rank)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+	for (size_t i = 0; i < n; i++)
+		if (list[i]->kind == ADMIN__RESERVATION__KIND__RESTART &&
+		    rank_set_parse(&ranks, list[i]->ranks, NULL) == 0 && rank_set_has(&ranks, rank))
+			return true;
+	return false;
+}
+
+static bool
+is_pending(const struct restart *x, const struct daosctl_member *m)
+{
+	return m->state != DAOSCTL_STATE_ADMIN_EXCLUDED &&
+	       ((m->incarnation <= x->incarnation && !rank_set_has(&x->restarted, m->rank)) ||
+		is_in_step(x->w.facts->reservations, x->w.facts->n_reservations, m->rank));
 }
 
 /* The ranks of the plan in a fault domain: all, or those that still have to restart. */
@@ -93,8 +113,7 @@ domain_ranks(const struct restart *x, const char *domain, bool pending, struct r
 		const struct daosctl_member *m = &x->members.members[i];
 
 		if (rank_set_has(&x->w.ranks, m->rank) && str_eq(m->fault_domain, domain) &&
-		    (!pending || (m->incarnation <= x->incarnation &&
-				  m->state != DAOSCTL_STATE_ADMIN_EXCLUDED)))
+		    (!pending || is_pending(x, m)))
 			r = rank_set_add(ret, m->rank);
 	}
 	return r;
@@ -126,200 +145,199 @@ list_steps(struct restart *x)
 	return ctl_work_errno(&x->w, r ?: ctl_arena_error(x->w.memory));
 }
 
-/* Creates the plan, or renews its end. */
-static int
-store_plan(struct restart *x)
-{
-	Admin__ReserveReq         req = ADMIN__RESERVE_REQ__INIT;
-	const Admin__Reservation *plan;
-	int                       r = -ESTALE;
-
-	req.kind            = ADMIN__RESERVATION__KIND__ROLLING_RESTART;
-	req.ranks           = ctl_readonly(ctl_work_ranks_text(&x->w, &x->w.ranks));
-	req.rolling_restart = true;
-	for (unsigned i = 0; r == -ESTALE && i < TRIES; i++) {
-		r = ctl_work_reserve(&x->w, req);
-		if (r == 0 || r == -ESTALE)
-			r = ctl_work_look(&x->w, false) ?: r;
-	}
-	plan = r == 0 ? find_kind(x->w.facts, req.kind) : NULL;
-	if (r == 0 && (plan == NULL || !str_eq(plan->ranks, req.ranks)))
-		return ctl_error_set(x->w.e, -EEXIST, "another rolling restart has come between");
-	if (r == 0)
-		x->incarnation = plan->incarnation;
-	return r;
-}
-
 /* ---- checks ---- */
 
+/* The leader waits for a rebuild. Anything else that is wrong ends the command at once. */
 static int
-check_no_maintenance(struct restart *x)
+check_ready(struct restart *x)
 {
-	const Health__SystemFacts *facts = x->w.facts;
+	_cleanup_(strbuf_fini) struct strbuf why  = STRBUF_INIT;
+	Admin__Reservation                   hold = x->like;
+	int                                  r;
 
-	for (size_t i = 0; i < facts->n_reservations; i++) {
-		const Admin__Reservation *r = facts->reservations[i];
-
-		if (r->kind < ADMIN__RESERVATION__KIND__RESTART &&
-		    r->phase <= ADMIN__RESERVATION__PHASE__DRAINING)
-			return ctl_error_set(
-			    x->w.e, -EBUSY,
-			    "%s is in maintenance by %s; see dmg system maintenance list", r->name,
-			    r->owner);
-	}
-	return 0;
-}
-
-/* A rebuild is waited for; anything else that is wrong ends the command at once. */
-static int
-check_ready(struct restart *x, const struct rank_set *ranks)
-{
-	_cleanup_(strbuf_fini) struct strbuf why = STRBUF_INIT;
-	int                                  r   = check_no_maintenance(x);
-
+	hold.degrade = false;
+	r            = ctl_work_judge(&x->w, &hold, NULL);
 	if (r == 0)
-		r = ctl_work_errno(&x->w,
-				   health_progress(x->w.facts, ranks, HEALTH_GOAL_WHOLE, &why));
+		r = ctl_work_errno(
+		    &x->w, health_progress(x->w.facts, &x->w.ranks, HEALTH_GOAL_WHOLE, &why));
 	if (r >= HEALTH_STALLED)
 		return ctl_error_set(x->w.e, -EBUSY, "%s; see dmg system health", strbuf_str(&why));
-	if (r != HEALTH_UNDER_WAY)
-		return r;
-	ctl_work_say(&x->w, "The restart has to wait: %s", strbuf_str(&why));
-	return x->req->dry_run ? 0 : ctl_work_await(&x->w, ranks, HEALTH_GOAL_WHOLE);
-}
-
-static bool
-was_there(const struct health_report *before, const struct health_problem *p)
-{
-	vec_foreach (&before->problems, old)
-		if (str_eq(old->id, p->id) && str_eq(old->pool, p->pool) &&
-		    str_eq(old->hosts, p->hosts) && str_eq(old->ranks, p->ranks))
-			return true;
-	return false;
-}
-
-static int
-check_no_new_error(struct restart *x)
-{
-	_cleanup_(health_report_fini) struct health_report now = {0};
-	int r = ctl_work_errno(&x->w, health_evaluate(x->w.facts, &now));
-
-	vec_foreach (&now.problems, p)
-		if (r == 0 && p->severity == HEALTH_ERROR && !was_there(&x->before, p))
-			r = ctl_error_set(x->w.e, -EREMOTEIO, "health has a new error: %s%s%s: %s",
-					  p->id, str_empty(p->pool) ? "" : " of pool ", p->pool,
-					  p->summary);
+	if (r == HEALTH_UNDER_WAY)
+		ctl_work_say(&x->w, "The restart has to wait: %s", strbuf_str(&why));
 	return r;
 }
 
-/* ---- steps ---- */
-
-/* Restarts the ranks of all reservations of kind RESTART in the view, and waits for their pools. */
+/* So that a pool that cannot be degraded does not stop the restart halfway. */
 static int
-finish_reserved(struct restart *x)
+check_all_steps(struct restart *x)
 {
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT, own = RANK_SET_INIT;
-	struct ctl_work                         *w = &x->w;
-	char **names = ctl_arena_alloc(w->memory, w->facts->n_reservations + 1, sizeof(*names));
-	size_t n     = 0;
-	int    r     = names != NULL ? 0 : -ENOMEM;
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	const Health__SystemFacts               *facts = x->w.facts;
+	int                                      r     = 0;
 
-	for (size_t i = 0; r == 0 && i < w->facts->n_reservations; i++) {
-		const Admin__Reservation *reserved = w->facts->reservations[i];
-
-		if (reserved->kind != ADMIN__RESERVATION__KIND__RESTART)
-			continue;
-		names[n++] = ctl_readonly(ctl_arena_text(w->memory, reserved->name));
-		r = rank_set_parse(&own, reserved->ranks, NULL) ?: rank_set_merge(&ranks, &own);
+	for (size_t i = 0; r == 0 && i < x->n_steps; i++) {
+		r = ctl_work_errno(&x->w, rank_set_parse(&ranks, x->steps[i].ranks, NULL));
+		memset(x->w.chosen, 0, facts->n_hosts * sizeof(*x->w.chosen));
+		for (size_t k = 0; k < facts->n_ranks; k++)
+			x->w.chosen[facts->ranks[k]->host] |=
+			    rank_set_has(&ranks, facts->ranks[k]->rank);
+		if (r == 0)
+			r = ctl_work_judge(&x->w, &x->like, NULL);
 	}
-	if (r != 0 || n == 0)
-		return ctl_work_errno(w, r);
-	return ctl_work_stop(w, names, n, true)
-		   ?: ctl_work_start(w, &ranks)
-		   ?: ctl_work_await_release(w, names, n)
-		   ?: ctl_work_await(w, &ranks, HEALTH_GOAL_WHOLE);
+	return r;
 }
 
-static int
-reserve_ranks(struct restart *x, const struct rank_set *ranks)
+static void
+announce(struct restart *x)
 {
-	const Health__SystemFacts *facts = x->w.facts;
-	Admin__ReserveReq          req   = ADMIN__RESERVE_REQ__INIT;
+	_cleanup_(strbuf_fini) struct strbuf pools = STRBUF_INIT;
 
-	req.kind            = ADMIN__RESERVATION__KIND__RESTART;
-	req.ranks           = ctl_readonly(ctl_work_ranks_text(&x->w, ranks));
-	req.reason          = ctl_readonly("rolling restart");
+	if (x->like.degrade && ctl_work_name_pools(&x->w, &pools) > 0)
+		ctl_work_say(&x->w,
+			     "--degrade is your word that no container of %s has less redundancy "
+			     "than its pool; such a container loses its data",
+			     strbuf_str(&pools));
+}
+
+/* ---- submitting ---- */
+
+/* The errors that health reports now do not stop the restart. */
+static int
+send_plan(struct restart *x)
+{
+	_cleanup_(health_report_fini) struct health_report report = {0};
+	Admin__ReserveReq                                  req    = ADMIN__RESERVE_REQ__INIT;
+	int                                                r = health_evaluate(x->w.facts, &report);
+
+	req.known_errors =
+	    ctl_arena_alloc(x->w.facts_memory, report.problems.n + 1, sizeof(*req.known_errors));
+	if (r != 0 || req.known_errors == NULL)
+		return ctl_work_errno(&x->w, r ?: -ENOMEM);
+	vec_foreach (&report.problems, p)
+		if (p->severity == HEALTH_ERROR)
+			req.known_errors[req.n_known_errors++] = health_problem_key(p);
+	req.kind            = x->like.kind;
+	req.degrade         = x->like.degrade;
+	req.force           = x->like.force;
+	req.ranks           = ctl_readonly(ctl_work_ranks_text(&x->w, &x->w.ranks));
 	req.rolling_restart = true;
-	req.addresses = ctl_arena_alloc(x->w.facts_memory, facts->n_hosts + 1, sizeof(char *));
-	if (req.addresses == NULL)
-		return ctl_work_errno(&x->w, -ENOMEM);
-	for (size_t i = 0; i < facts->n_ranks; i++) {
-		uint32_t host = facts->ranks[i]->host;
-
-		if (rank_set_has(ranks, facts->ranks[i]->rank) && !x->w.chosen[host]) {
-			x->w.chosen[host]                = true;
-			req.addresses[req.n_addresses++] = facts->hosts[host]->address;
-		}
-	}
+	req.drive           = true;
 	return ctl_work_reserve(&x->w, req);
 }
 
-/*
- * 0 when the domain has nothing left to restart; -ESTALE: look again. The members are read after the
- * view, whose digest proves that no other step has begun since.
- */
 static int
-try_step(struct restart *x, const char *domain)
+submit(struct restart *x, bool continues)
 {
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
-	int                                      r     = ctl_work_look(&x->w, true);
+	int r = send_plan(x);
 
-	if (r == 0 && find_kind(x->w.facts, ADMIN__RESERVATION__KIND__ROLLING_RESTART) == NULL)
-		return ctl_error_set(x->w.e, -ECANCELED,
-				     "another command has finished or aborted the restart");
-	if (r == 0 && find_kind(x->w.facts, ADMIN__RESERVATION__KIND__RESTART) != NULL)
-		return finish_reserved(x) ?: -ESTALE;
-	if (r == 0)
-		r = query_members(x, (struct daosctl_rank_filter){0});
-	if (r == 0)
-		r = ctl_work_errno(&x->w, domain_ranks(x, domain, true, &ranks));
-	if (r != 0 || rank_set_empty(&ranks))
-		return r;
-	return check_no_new_error(x)
-		   ?: check_ready(x, &ranks)
-		   ?: reserve_ranks(x, &ranks)
-		   ?: ctl_work_look(&x->w, false)
-		   ?: finish_reserved(x)
-		   ?: -ESTALE;
+	for (unsigned i = 0; r == -ESTALE && i < TRIES; i++) {
+		r = ctl_work_look(&x->w, false);
+		if (r == 0 && continues != (find_kind(x->w.facts, x->like.kind) != NULL))
+			return continues
+				   ? 0
+				   : ctl_error_set(x->w.e, -EEXIST,
+						   "another rolling restart has come between");
+		if (r == 0)
+			r = send_plan(x);
+	}
+	return r;
+}
+
+/* ---- following the leader ---- */
+
+static void
+announce_steps(struct restart *x, size_t n)
+{
+	for (; x->n_announced < n; x->n_announced++) {
+		const struct daosctl_restart_step *step = &x->steps[x->n_announced];
+
+		ctl_work_say(&x->w, "[%zu/%zu] %s ranks %s in %s", x->n_announced + 1, x->n_steps,
+			     step->done ? "Already restarted:" : "Restarting", step->ranks,
+			     step->fault_domain);
+	}
+}
+
+static void
+follow_steps(struct restart *x, const Admin__ReservationsResp *list)
+{
+	for (size_t i = 0; i < x->n_steps; i++) {
+		_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+		bool                                     runs = false, stopped = false;
+
+		if (x->steps[i].done || rank_set_parse(&ranks, x->steps[i].ranks, NULL) < 0)
+			continue;
+		for (uint64_t rank = 0; rank_set_next(&ranks, &rank); rank++) {
+			runs |=
+			    is_in_step(list->reservations, list->n_reservations, (uint32_t)rank);
+			stopped |= rank_set_has(&x->restarted, (uint32_t)rank);
+		}
+		if (!runs && !stopped)
+			break;
+		announce_steps(x, i + 1);
+		x->steps[i].done = !runs;
+	}
 }
 
 static int
-run_steps(struct restart *x)
+watch_plan(const Admin__ReservationsResp *list, void *arg)
 {
-	char *plan = ctl_readonly("rolling_restart");
-	int   r    = 0;
+	struct restart           *x    = arg;
+	const Admin__Reservation *plan = ctl_find_reservation(list, "rolling_restart");
 
-	for (size_t i = 0; r == 0 && i < x->n_steps; i++) {
-		struct daosctl_restart_step *step = &x->steps[i];
+	if (plan == NULL)
+		return 0;
+	if (rank_set_parse(&x->restarted, plan->restarted, NULL) < 0)
+		return ctl_work_errno(&x->w, -ENOMEM);
+	follow_steps(x, list);
+	ctl_progress_set(x->w.c, "waiting until the pools are whole");
+	for (size_t i = 0; i < list->n_reservations; i++) {
+		const Admin__Reservation *step = list->reservations[i];
 
-		ctl_work_say(&x->w, "[%zu/%zu] %s ranks %s in %s", i + 1, x->n_steps,
-			     step->done ? "Already restarted:" : "Restarting", step->ranks,
-			     step->fault_domain);
-		if (step->done)
+		if (step->kind != ADMIN__RESERVATION__KIND__RESTART)
 			continue;
-		r = -ESTALE;
-		for (unsigned k = 0; r == -ESTALE && k < TRIES; k++)
-			r = try_step(x, step->fault_domain);
-		if (r == -ESTALE)
-			r = ctl_error_set(x->w.e, r, "ranks %s have not restarted", step->ranks);
-		step->done = r == 0;
-		if (r == 0)
-			r = check_no_new_error(x);
+		ctl_progress_set(x->w.c, ctl_reservation_activity(step));
+		if (!str_empty(step->note) && x->n_noted < x->n_announced) {
+			ctl_work_say(&x->w, "Note: %s", step->note);
+			x->n_noted = x->n_announced;
+		}
+	}
+	if (plan->drive)
+		return 1;
+	if (str_empty(plan->error))
+		return ctl_error_set(x->w.e, -ECANCELED,
+				     "a dmg of release 0.3.0 has taken the restart over");
+	(void)ctl_error_set(x->w.e, -EREMOTEIO, "%s", plan->error);
+	ctl_error_append(x->w.e, "after the repair, dmg system rolling-restart continues");
+	return -EREMOTEIO;
+}
+
+/* The plan is also gone after an abort, so each rank is compared with its own earlier incarnation. */
+static int
+check_finished(struct restart *x)
+{
+	_cleanup_(daosctl_system_query_resp_fini) struct daosctl_system_query_resp before =
+	    x->members;
+	size_t k = 0;
+	int    r;
+
+	x->members = (struct daosctl_system_query_resp){0};
+	r          = query_members(x, (struct daosctl_rank_filter){0});
+	for (size_t i = 0; r == 0 && i < x->members.n_members; i++) {
+		const struct daosctl_member *m = &x->members.members[i];
+
+		while (k < before.n_members && before.members[k].rank < m->rank)
+			k++;
+		if (k < before.n_members && rank_set_has(&x->w.ranks, m->rank) &&
+		    m->state != DAOSCTL_STATE_ADMIN_EXCLUDED && m->incarnation <= x->incarnation &&
+		    m->incarnation == before.members[k].incarnation &&
+		    !rank_set_has(&x->restarted, m->rank))
+			r = ctl_error_set(x->w.e, -ECANCELED,
+					  "another command has aborted the restart");
 	}
 	if (r == 0)
-		return ctl_work_release(&x->w, &plan, 1);
-	if (r != -ECANCELED)
-		ctl_error_append(x->w.e, "after the repair, dmg system rolling-restart continues");
+		announce_steps(x, x->n_steps);
+	for (size_t i = 0; r == 0 && i < x->n_steps; i++)
+		x->steps[i].done = true;
 	return r;
 }
 
@@ -334,7 +352,7 @@ abort_plan(struct restart *x, const Admin__Reservation *plan)
 		ctl_work_say(&x->w,
 			     "The hosts of the last step stay reserved until their ranks are "
 			     "back; see dmg system maintenance exit");
-	return ctl_work_release(&x->w, &name, 1);
+	return ctl_work_release(&x->w, &name, 1, false);
 }
 
 static int
@@ -343,36 +361,52 @@ run(struct restart *x)
 	bool named = !str_empty(x->req->filter.ranks) || !str_empty(x->req->filter.hosts);
 	const Admin__Reservation *plan =
 	    find_kind(x->w.facts, ADMIN__RESERVATION__KIND__ROLLING_RESTART);
-	int r;
+	bool checks_steps;
+	int  r;
 
 	if (x->req->abort)
 		return abort_plan(x, plan);
 	x->incarnation = UINT64_MAX;
-	r = plan != NULL ? adopt_plan(x, plan, named)
-			 : select_ranks(x, named, &x->w.ranks) ?: check_ready(x, &x->w.ranks);
+	r              = ctl_work_require_driver(&x->w);
 	if (r == 0)
-		ctl_work_warn_of_stale_reads(&x->w);
-	if (r == 0 && !x->req->dry_run)
-		r = finish_reserved(x)
-			?: ctl_work_errno(&x->w, health_evaluate(x->w.facts, &x->before))
-			?: store_plan(x);
-	if (r == 0)
+		r = plan != NULL ? adopt_plan(x, plan, named) : select_ranks(x, named, &x->w.ranks) ?: check_ready(x);
+	checks_steps = r == HEALTH_REACHED && plan == NULL && x->like.degrade;
+	if (r >= 0)
 		r = list_steps(x);
-	return r != 0 || x->req->dry_run ? r : run_steps(x);
+	if (r == 0 && checks_steps)
+		r = check_all_steps(x);
+	if (r == 0)
+		announce(x);
+	if (r != 0 || x->req->dry_run)
+		return r;
+	return submit(x, plan != NULL) ?: ctl_work_watch(&x->w, watch_plan, x) ?: check_finished(x);
+}
+
+int
+daosctl_rolling_restart_with(struct daosctl *c, const struct daosctl_rolling_restart_req *req,
+			     unsigned flags, struct daosctl_restart_plan *ret,
+			     struct daosctl_error *e)
+{
+	_cleanup_(restart_fini) struct restart x = {
+	    .w    = {.c = c, .e = e, .on_step = req->on_step, .arg = req->arg},
+	    .req  = req,
+	    .like = ADMIN__RESERVATION__INIT};
+	int r = ctl_work_begin(&x.w, NULL, true);
+
+	x.like.kind    = ADMIN__RESERVATION__KIND__ROLLING_RESTART;
+	x.like.degrade = (flags & DAOSCTL_DEGRADE) != 0;
+	x.like.force   = (flags & DAOSCTL_FORCE) != 0;
+	if (r == 0)
+		r = run(&x);
+	*ret = (struct daosctl_restart_plan){x.steps, x.n_steps, TAKE_PTR(x.w.memory)};
+	return r;
 }
 
 int
 daosctl_rolling_restart(struct daosctl *c, const struct daosctl_rolling_restart_req *req,
 			struct daosctl_restart_plan *ret, struct daosctl_error *e)
 {
-	_cleanup_(restart_fini) struct restart x = {
-	    .w = {.c = c, .e = e, .on_step = req->on_step, .arg = req->arg}, .req = req};
-	int r = ctl_work_begin(&x.w, NULL, true);
-
-	if (r == 0)
-		r = run(&x);
-	*ret = (struct daosctl_restart_plan){x.steps, x.n_steps, TAKE_PTR(x.w.memory)};
-	return r;
+	return daosctl_rolling_restart_with(c, req, 0, ret, e);
 }
 
 void

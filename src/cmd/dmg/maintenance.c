@@ -11,6 +11,10 @@
 #define AT(member)      offsetof(struct daosctl_maintenance_req, member)
 #define RESTART(member) offsetof(struct daosctl_rolling_restart_req, member)
 
+#define HELP_DEGRADE                                                                               \
+	"Keep the pools open without a rebuild; destroys containers with less redundancy than "    \
+	"their pool"
+
 static int
 parse_duration(const char *value, void *target, struct strbuf *why)
 {
@@ -37,8 +41,11 @@ const struct cli_option dmg_maintenance_enter_options[] = {
     {0, "duration", CLI_CUSTOM, AT(duration_s), .kind = "duration", .parse = parse_duration,
      .help = "When the reservation ends, from now (default: 4h; 7d with --drain)"},
     {0, "drain", CLI_BOOL, AT(drain), .help = "Move the data off the hosts first, so I/O goes on"},
+    {0, "degrade", CLI_BOOL, offsetof(struct dmg_enter_args, degrade), .help = HELP_DEGRADE},
+    {0, "allow-unavailable", CLI_BOOL, offsetof(struct dmg_enter_args, allow_unavailable),
+     .help = "Also if a pool is unavailable until the hosts are back"},
     {'f', "force", CLI_BOOL, AT(force),
-     .help = "Also if ok-to-stop says no, or another administrator has reserved the hosts"},
+     .help = "Override every reason against a hold, and another administrator's reservation"},
     CLI_OPTIONS_END,
 };
 
@@ -58,6 +65,9 @@ const struct cli_option dmg_rolling_restart_options[] = {
      .parse = dmg_parse_nonempty_ranks, .help = "Only these ranks, such as 0-3,7"},
     {0, "rank-hosts", CLI_CUSTOM, RESTART(filter.hosts), .kind = "host set",
      .parse = dmg_parse_nonempty_hosts, .help = "Only the ranks of these hosts"},
+    {0, "degrade", CLI_BOOL, offsetof(struct dmg_restart_args, degrade), .help = HELP_DEGRADE},
+    {'f', "force", CLI_BOOL, offsetof(struct dmg_restart_args, force),
+     .help = "Also if a restart damages recent writes"},
     {0, "dry-run", CLI_BOOL, RESTART(dry_run), .help = "Check the system and list the steps"},
     {0, "abort", CLI_BOOL, RESTART(abort), .help = "Forget a restart that has not finished"},
     CLI_OPTIONS_END,
@@ -130,19 +140,24 @@ with_output(struct cli_call *call, struct daosctl_maintenance_req *req)
 int
 dmg_maintenance_enter(struct cli_call *call, void *args, struct cli_error *e)
 {
-	struct daosctl_maintenance_req *req = with_output(call, args);
+	struct dmg_enter_args          *a   = args;
+	struct daosctl_maintenance_req *req = with_output(call, &a->req);
 	struct outcome                  o   = {.hosts = req->hosts};
 	struct daosctl_error            error;
 	int                             r = cli_refuse_extra(call, e);
 
+	if (r == 0 && a->degrade && req->drain)
+		r = dmg_incompatible(e, "degrade", "drain");
 	if (r != 0)
 		return r;
-	r = daosctl_maintenance_enter(dmg_control(call), req, &o.reasons, &error);
+	r = daosctl_maintenance_enter_with(
+	    dmg_control(call), req,
+	    (a->degrade ? DAOSCTL_DEGRADE : 0U) |
+		(a->allow_unavailable ? DAOSCTL_ALLOW_UNAVAILABLE : 0U),
+	    &o.reasons, &error);
 	return finish(call, r, &error, &o,
-		      req->drain
-			  ? "drained and in maintenance; the hosts may be shut down"
-			  : "in maintenance; the hosts may be shut down. I/O that needs their "
-			    "ranks waits until they run again",
+		      req->drain ? "drained and in maintenance; the hosts may be shut down"
+				 : "in maintenance; the hosts may be shut down",
 		      e);
 }
 
@@ -278,7 +293,8 @@ dmg_rolling_restart(struct cli_call *call, void *args, struct cli_error *e)
 {
 	_cleanup_(daosctl_restart_plan_fini) struct daosctl_restart_plan plan = {0};
 	_cleanup_(strbuf_fini) struct strbuf                             out  = STRBUF_INIT;
-	struct daosctl_rolling_restart_req                              *req  = args;
+	struct dmg_restart_args                                         *a    = args;
+	struct daosctl_rolling_restart_req                              *req  = &a->req;
 	struct daosctl_error                                             error;
 	int r = cli_refuse_extra(call, e) ?: check_restart(req, e);
 
@@ -286,7 +302,9 @@ dmg_rolling_restart(struct cli_call *call, void *args, struct cli_error *e)
 		return r;
 	req->on_step = print_line;
 	req->arg     = call;
-	r            = daosctl_rolling_restart(dmg_control(call), req, &plan, &error);
+	r            = daosctl_rolling_restart_with(
+            dmg_control(call), req,
+            (a->degrade ? DAOSCTL_DEGRADE : 0U) | (a->force ? DAOSCTL_FORCE : 0U), &plan, &error);
 	for (size_t i = 0; r == 0 && req->dry_run && i < plan.n_steps; i++)
 		escape_addf(&out, "[%zu/%zu] %s ranks %s in %s\n", i + 1, plan.n_steps,
 			    plan.steps[i].done ? "Already restarted:" : "Would restart",

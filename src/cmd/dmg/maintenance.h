@@ -5,6 +5,17 @@
 
 #include "dmg.h"
 
+/* The request comes first: options address its members by their offsets in it. */
+struct dmg_enter_args {
+	struct daosctl_maintenance_req req;
+	bool                           degrade, allow_unavailable;
+};
+
+struct dmg_restart_args {
+	struct daosctl_rolling_restart_req req;
+	bool                               degrade, force;
+};
+
 extern const struct cli_word   dmg_maintenance_words[];
 extern const struct cli_option dmg_maintenance_enter_options[];
 extern const struct cli_option dmg_maintenance_exit_options[];
