@@ -2,7 +2,7 @@
 # The triggers on upstream's RPMs. The packages have no files, the database is a scratch one, and systemctl is a mock.
 
 setup_file() {
-	command -v rpmbuild >/dev/null || skip "needs rpmbuild"
+	command -v rpmbuild >/dev/null || return 0 # bats 1.8 counts a skip here as a failure
 	cd "$BATS_FILE_TMPDIR" || return
 	mock_programs
 	build_ours
@@ -11,6 +11,7 @@ setup_file() {
 }
 
 setup() {
+	command -v rpmbuild >/dev/null || skip "needs rpmbuild"
 	cd "$BATS_FILE_TMPDIR" || return
 	rm -rf db units services state
 	mkdir units services
