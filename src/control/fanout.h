@@ -83,6 +83,9 @@ struct ctl_ranks_opts {
 	 */
 	void (*on_done)(const struct ctl_rank_result *results, size_t n, void *arg);
 	void *arg;
+	/* For each rank of a host, when its answer arrives. May be NULL. */
+	void (*on_answer)(uint32_t rank, void *arg);
+	void *answer_arg;
 };
 
 struct ctl_ranks_call;

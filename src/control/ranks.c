@@ -140,6 +140,8 @@ host_answered(struct ctl_ranks_call *call, const struct rank_host *h, const Ctl_
 	for (size_t i = h->first; i < h->first + h->n; i++)
 		if (call->results[i].action == NULL)
 			set_failed(call, i, STATE_UNKNOWN, CTL_TEXT_NO_RESULT);
+	for (size_t i = h->first; call->opts.on_answer != NULL && i < h->first + h->n; i++)
+		call->opts.on_answer(call->targets[i].rank, call->opts.answer_arg);
 }
 
 static void

@@ -30,6 +30,7 @@ sys_results_check(const struct sys_members *ms, const struct sys_rank_result *r,
 					   r[i].rank, name != NULL ? name : "?");
 		}
 		ret_apply[i] = (!r[i].errored || update_on_fail) &&
+			       (!r[i].dated || r[i].incarnation == m->incarnation) &&
 			       sys_member_may_change(m->state, r[i].state);
 	}
 	return 0;

@@ -102,6 +102,8 @@ struct sys_rank_result {
 	bool                  errored;
 	enum sys_member_state state; /* errored: SYS_MEMBER_ERRORED or SYS_MEMBER_UNRESPONSIVE */
 	const char           *msg;   /* NULL or borrowed */
+	bool                  dated; /* it is left out unless the member still has this incarnation */
+	uint64_t              incarnation;
 };
 
 /*

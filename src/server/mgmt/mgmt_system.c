@@ -246,7 +246,8 @@ run_step(struct system_op *op, enum ctl_rank_op step)
 
 	op->step = step;
 	srv_rank_results_clear(&op->results);
-	return ctl_ranks_start(op->s->client, &opts, NULL);
+	return srv_rank_results_watch(&op->results, op->s->database, &opts)
+		   ?: ctl_ranks_start(op->s->client, &opts, NULL);
 }
 
 /* ---- start ---- */

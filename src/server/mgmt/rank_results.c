@@ -5,6 +5,58 @@
 
 #include <stdlib.h>
 
+#include "server/db/db.h"
+
+static int
+compare_runs(const void *a, const void *b)
+{
+	const struct srv_rank_run *x = a, *y = b;
+
+	return (x->rank > y->rank) - (x->rank < y->rank);
+}
+
+static struct srv_rank_run *
+find_run(const struct srv_rank_results *r, uint32_t rank)
+{
+	if (r->runs.n == 0)
+		return NULL;
+	return bsearch(&(struct srv_rank_run){.rank = rank}, r->runs.v, r->runs.n,
+		       sizeof(*r->runs.v), compare_runs);
+}
+
+/* An answer also covers an engine that joined after the request was sent. Silence does not. */
+static void
+note_run(uint32_t rank, void *arg)
+{
+	struct srv_rank_results *r   = arg;
+	const struct sys_db     *db  = srv_db_get(r->database);
+	const struct sys_member *m   = db != NULL ? sys_db_member(db, rank) : NULL;
+	struct srv_rank_run     *run = find_run(r, rank);
+
+	if (m != NULL && run != NULL)
+		run->incarnation = m->incarnation;
+}
+
+int
+srv_rank_results_watch(struct srv_rank_results *r, struct srv_db *database,
+		       struct ctl_ranks_opts *opts)
+{
+	if (srv_db_get(database) == NULL)
+		return -ECANCELED;
+	if (vec_reserve(&r->runs, opts->n_targets + 1) < 0)
+		return -ENOMEM;
+	r->database = database;
+	r->runs.n   = opts->n_targets;
+	for (size_t i = 0; i < r->runs.n; i++)
+		r->runs.v[i] = (struct srv_rank_run){.rank = opts->targets[i].rank};
+	qsort(r->runs.v, r->runs.n, sizeof(*r->runs.v), compare_runs);
+	vec_foreach (&r->runs, run)
+		note_run(run->rank, r);
+	opts->on_answer  = note_run;
+	opts->answer_arg = r;
+	return 0;
+}
+
 static void
 result_fini(struct srv_rank_result *r)
 {
@@ -46,6 +98,7 @@ srv_rank_results_fini(struct srv_rank_results *r)
 {
 	srv_rank_results_clear(r);
 	vec_fini(&r->list);
+	vec_fini(&r->runs);
 }
 
 int
@@ -61,9 +114,12 @@ srv_rank_results_store(const struct srv_rank_results *r, struct sys_db *db, bool
 	for (size_t i = 0; i < r->list.n; i++) {
 		const struct srv_rank_result *from = &r->list.v[i];
 		struct sys_rank_result       *row  = &rows[n];
+		const struct srv_rank_run    *run  = find_run(r, from->rank);
 
 		*row = (struct sys_rank_result){
 		    .rank = from->rank, .errored = from->errored, .msg = from->msg};
+		row->dated       = run != NULL;
+		row->incarnation = run != NULL ? run->incarnation : 0;
 		if (sys_member_state_parse(from->state, &row->state) < 0)
 			row->state = from->errored ? SYS_MEMBER_ERRORED : SYS_MEMBER_UNKNOWN;
 		if (row->state == SYS_MEMBER_UNKNOWN)

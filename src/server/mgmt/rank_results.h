@@ -18,9 +18,27 @@ struct srv_rank_result {
 	char       *addr;
 };
 
+/* The run of an engine that a result is about. */
+struct srv_rank_run {
+	uint32_t rank;
+	uint64_t incarnation;
+};
+
+struct srv_db;
+
 struct srv_rank_results {
 	VEC(struct srv_rank_result) list;
+	VEC(struct srv_rank_run) runs; /* by rank */
+	struct srv_db *database;
 };
+
+/*
+ * Call it just before ctl_ranks_start(opts). Results wait for the slowest host, and a rank may join
+ * again meanwhile; srv_rank_results_store() then leaves its result out. *r must stay in place until
+ * the operation has ended. -ECANCELED: the database is closed. -ENOMEM.
+ */
+int srv_rank_results_watch(struct srv_rank_results *r, struct srv_db *database,
+			   struct ctl_ranks_opts *opts);
 
 /* Adds a copy; absent texts become empty. -ENOMEM leaves the list as it was. */
 int  srv_rank_results_add(struct srv_rank_results *r, const struct ctl_rank_result *from);

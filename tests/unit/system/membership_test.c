@@ -71,6 +71,8 @@ results(void **state)
 	    {{1, true, E, "m"}, true, 0, false}, /* Excluded stays */
 	    {{3, false, J, NULL}, true, 0, false},
 	    {{2, false, J, NULL}, true, -ENOENT, false},
+	    {{5, false, S, NULL, true, 10}, true, 0, true},
+	    {{5, false, S, NULL, true, 9}, true, 0, false}, /* it has joined again */
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

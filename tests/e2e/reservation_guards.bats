@@ -1,0 +1,37 @@
+#!/usr/bin/env bats
+# What commands other than dmg system maintenance do about reservations, removed ranks and recent writes.
+load lib
+load pools
+
+teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
+
+member() { dmg_json system query | jq -r ".response.members[] | select(.addr == \"$NET.$1:$PORT\") | .$2"; }
+# refused PATTERN ARGUMENT...
+refused() {
+	run dmg "${@:2}"
+	echo "$output"
+	[ "$status" = 1 ] && [[ $output == *$1* ]]
+}
+ranks_of() { dmg_json pool query --show-enabled "$1" | jq -r '.response.enabled_ranks | join(",")'; }
+has_no_engine() { [ -z "$(engine_pids)" ]; }
+start_formatted() {
+	start_server
+	wait_until 20 await_format
+	dmg storage format
+	await_ranks "$1"
+}
+ms() { "$BIN/daos_server" ms "$1" -o "$H/conf/server.yml" "${@:2}"; }
+
+@test "a stop that waits for a hung host does not mark ranks that have joined again" {
+	new_hosts_system 3 1
+	ranks=$(member 1 rank),$(member 2 rank)
+	kill -STOP "${HOSTS[3]}"
+	dmg system stop 3>&- &
+	stop=$!
+	for host in 1 2; do on $host wait_until 30 has_no_engine; done
+	dmg system start --ranks "$ranks"
+	wait_until 30 engines_ready 5
+	kill -CONT "${HOSTS[3]}"
+	wait $stop || true # it fails if it gave up on the host
+	[ "$(member 1 state) $(member 2 state)" = 'joined joined' ]
+}
