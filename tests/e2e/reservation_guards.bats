@@ -35,3 +35,15 @@ ms() { "$BIN/daos_server" ms "$1" -o "$H/conf/server.yml" "${@:2}"; }
 	wait $stop || true # it fails if it gave up on the host
 	[ "$(member 1 state) $(member 2 state)" = 'joined joined' ]
 }
+
+@test "a pool whose service names a rank that is no member can be managed" {
+	new_host 2
+	script_engine
+	start_formatted 2
+	for i in 0 1; do echo '{"svc_reps": [0, 1, 7], "tgt_ranks": [0, 1]}' >"$H/scm$i/answer.PoolCreate"; done
+	create "$U1" tank
+	mgmt PoolQuery '{"id": "tank"}'
+	mgmt PoolSetProp '{"id": "tank", "properties": [{"number": 4, "numval": 3}]}'
+	grep -h '^PoolSetProp .*svc_ranks=\[0,1\]' "$H"/scm?/fake_engine.calls
+	mgmt PoolDestroy '{"id": "tank"}'
+}

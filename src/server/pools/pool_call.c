@@ -289,10 +289,8 @@ fill_svc_ranks(const struct srv_pools *s, const struct sys_pool *p, ProtobufCMes
 	for (size_t i = 0; i < p->n_replicas; i++) {
 		const struct sys_member *m = sys_db_member(srv_db_get(s->database), p->replicas[i]);
 
-		if (m == NULL)
-			return fault_plain(f, -ENOENT, "unable to find member with rank %u",
-					   p->replicas[i]);
-		if (is_up(m))
+		/* A service keeps a removed rank until the pool may exclude it. */
+		if (m != NULL && is_up(m))
 			ranks[n++] = m->rank;
 	}
 	if (n == 0)
