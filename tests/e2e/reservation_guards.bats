@@ -22,6 +22,16 @@ start_formatted() {
 }
 ms() { "$BIN/daos_server" ms "$1" -o "$H/conf/server.yml" "${@:2}"; }
 
+@test "replica commands count a reserved host as down" {
+	new_hosts_system 3
+	leader=$(leader_host) && reserved=$((leader % 3 + 1)) && other=$((reserved % 3 + 1))
+	dmg system maintenance enter "$NET.$reserved"
+	refused 'is reserved' system replica transfer "$NET.$reserved"
+	refused "would lose the quorum*$NET.$reserved:$PORT (reserved)" system replica remove "$NET.$other"
+	refused 'would lose the quorum' system replica remove "$NET.$leader"
+	dmg system replica remove "$NET.$reserved"
+}
+
 @test "a stop that waits for a hung host does not mark ranks that have joined again" {
 	new_hosts_system 3 1
 	ranks=$(member 1 rank),$(member 2 rank)

@@ -115,6 +115,9 @@ void srv_replica_choose(struct rpc_call *call, const ProtobufCMessage *req, void
 void srv_replica_remove(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_replica_transfer(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 /* The one host of a request as "ip:port". */
-int  srv_replica_address(const struct srv_db *s, const char *hosts, char ret[SYS_ADDR_SIZE],
-			 struct fault *f);
+int srv_replica_address(const struct srv_db *s, const char *hosts, char ret[SYS_ADDR_SIZE],
+			struct fault *f);
+struct sys_reservations;
+/* Whether the host is reserved for maintenance or removal, and so may be shut down at any time. */
+bool srv_replica_is_reserved(const struct sys_reservations *table, const char *address);
 void srv_replica_status(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

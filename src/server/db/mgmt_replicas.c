@@ -12,6 +12,7 @@
 #include "common/log.h"
 #include "control/fanout.h"
 #include "replica/progress.h"
+#include "system/reservation.h"
 #include "system/stats.h"
 #include "server/db/db_lifecycle.h"
 #include "server/db/db_notices.h"
@@ -170,6 +171,7 @@ struct change {
 	size_t                     n_remaining; /* voters after a removal */
 	size_t                     n_down;      /* of those */
 	struct strbuf              down;        /* their addresses */
+	bool                       has_reserved; /* one of those is in maintenance */
 };
 
 static struct change *
@@ -413,6 +415,16 @@ ask_host(struct change *c)
 
 /* ---- the quorum after a removal ---- */
 
+bool
+srv_replica_is_reserved(const struct sys_reservations *table, const char *address)
+{
+	const struct sys_reservation *r = sys_reservations_find(table, address);
+
+	return r != NULL && r->msg->phase != ADMIN__RESERVATION__PHASE__ENDING &&
+	       (r->msg->kind == ADMIN__RESERVATION__KIND__MAINTENANCE ||
+		r->msg->kind == ADMIN__RESERVATION__KIND__REMOVAL);
+}
+
 static void
 voter_answered(size_t index, const char *host, const struct rpc_status *status,
 	       const ProtobufCMessage *resp, void *arg)
@@ -435,7 +447,11 @@ voters_asked(void *arg)
 			    "removing %s would lose the quorum: %zu of the %zu remaining replicas "
 			    "must be available; unavailable: %s",
 			    c->address, quorum, c->n_remaining, strbuf_str(&c->down));
-		fault_resolve(&c->fault, "start or remove the unavailable replicas first");
+		if (c->has_reserved)
+			fault_resolve(&c->fault, "a reserved host may be shut down at any time: run "
+						 "dmg system maintenance exit first");
+		else
+			fault_resolve(&c->fault, "start or remove the unavailable replicas first");
 	}
 	host_asked(c);
 }
@@ -455,7 +471,14 @@ ask_remaining_voters(struct change *c)
 	    .on_done     = voters_asked,
 	    .arg         = c,
 	};
+	_cleanup_(sys_reservations_fini) struct sys_reservations reserved = {0};
+	int r = sys_reservations_read(c->s->db, &reserved);
 
+	if (r < 0)
+		return r;
+	/* The quorum does not count on a reserved host, so its removal makes nothing worse. */
+	if (srv_replica_is_reserved(&reserved, c->address))
+		sys_reservations_fini(&reserved);
 	sys_db_info(c->s->db, &info);
 	for (size_t i = 0; i < info.n_servers; i++) {
 		const char *address = info.servers[i].address;
@@ -463,11 +486,19 @@ ask_remaining_voters(struct change *c)
 		if (!info.servers[i].voter || str_eq(address, c->address))
 			continue;
 		c->n_remaining++;
-		if (!str_eq(address, c->s->host->net.replica_addr))
+		if (srv_replica_is_reserved(&reserved, address)) {
+			strbuf_addf(&c->down, "%s%s (reserved)", c->n_down++ == 0 ? "" : ", ", address);
+			c->has_reserved = true;
+		} else if (!str_eq(address, c->s->host->net.replica_addr)) {
 			hosts[opts.n_hosts++] = address;
+		}
 	}
-	if (opts.n_hosts == 0 || !srv_is_voter(&info, c->address)) {
+	if (!srv_is_voter(&info, c->address)) {
 		loop_timer_start(c->timer, 0, 0);
+		return 0;
+	}
+	if (opts.n_hosts == 0) {
+		voters_asked(c); /* may free c */
 		return 0;
 	}
 	replicas__replica_status_req__init(&c->req);

@@ -1,6 +1,7 @@
 /* ReplicaSvc.ReplicaTransfer. The old leader redirects the request, and the new one answers it. */
 #include "server/db/db_private.h"
 #include "server/request/call.h"
+#include "system/reservation.h"
 
 #define STEP_MS  100
 #define LIMIT_MS 10000
@@ -55,6 +56,20 @@ reply(const struct srv_db *s, struct rpc_call *call)
 	rpc_call_reply(call, &resp.base);
 }
 
+static int
+check_reservation(const struct transfer *t, struct fault *f)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+	int r = sys_reservations_read(t->s->db, &table);
+
+	if (r < 0 || !srv_replica_is_reserved(&table, t->address))
+		return r;
+	r = fault_plain(f, -EINVAL, "%s is reserved for maintenance or removal", t->address);
+	fault_resolve(f, "name another replica, or run dmg system maintenance exit %s first",
+		      t->address);
+	return r;
+}
+
 void
 srv_replica_transfer(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
@@ -75,6 +90,8 @@ srv_replica_transfer(struct rpc_call *call, const ProtobufCMessage *msg, void *a
 		free(t);
 		return;
 	}
+	if (r == 0)
+		r = check_reservation(t, &f);
 	if (r == 0)
 		r = loop_timer_new(s->loop, step, t, &t->timer);
 	if (r < 0)
