@@ -22,6 +22,31 @@ start_formatted() {
 }
 ms() { "$BIN/daos_server" ms "$1" -o "$H/conf/server.yml" "${@:2}"; }
 
+@test "a reserved host takes no data, although its rank runs" {
+	new_hosts_system 2 1
+	first=$(member 1 rank) && rank=$(member 2 rank) && advice="dmg system maintenance exit $NET.2:$PORT"
+	dmg pool create --scm-size 32M --ranks "$first" narrow
+	dmg pool create --scm-size 32M -P svc_rf:0 --ranks "$first" wide
+	dmg pool extend wide --ranks "$rank"
+
+	dmg system maintenance enter "$NET.2" --drain
+	dmg system start --ranks "$rank" --wait
+	refused "$advice" pool extend narrow --ranks "$rank"
+	refused "$advice" pool reintegrate wide --ranks "$rank"
+	refused "$advice" system reintegrate --ranks "$rank"
+	refused "$advice" pool create --scm-size 32M --ranks "$rank" other
+	[ "$(ranks_of wide)" = "$first" ]
+	dmg system maintenance exit "$NET.2"
+	[ "$(ranks_of wide)" = 0,1 ]
+
+	dmg system maintenance enter "$NET.2" --force
+	dmg system start --ranks "$rank" --wait
+	refused "$advice" pool extend narrow --ranks "$rank"
+	refused "$advice" pool create --scm-size 32M --ranks "$rank" other
+	dmg pool create --scm-size 32M other
+	[ "$(ranks_of other)" = "$first" ]
+}
+
 @test "replica commands count a reserved host as down" {
 	new_hosts_system 3
 	leader=$(leader_host) && reserved=$((leader % 3 + 1)) && other=$((reserved % 3 + 1))

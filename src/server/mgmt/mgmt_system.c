@@ -14,6 +14,7 @@
 #include "mgmt/system.pb-c.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/mgmt/rank_results.h"
+#include "server/pools/pools.h"
 #include "server/request/resolve.h"
 #include "system/reservation.h"
 
@@ -337,6 +338,7 @@ srv_system_start(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	if (op == NULL)
 		return;
 	op->check_mode = req->check_mode;
+	srv_pools_note_start(op->s->pools, call, req->ranks);
 	begin(op, req->ranks, req->hosts, req->ignore_admin_excluded);
 }
 

@@ -6,6 +6,7 @@ room_sources = files(
   'pool_destroy.c',
   'pool_engine.c',
   'pool_evict.c',
+  'pool_guard.c',
   'pool_leader.c',
   'pool_left.c',
   'pool_lock.c',

@@ -294,6 +294,8 @@ srv_system_drain(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	}
 	for (size_t i = 0; r == 0 && i < sel.n; i++)
 		ranks[i] = sel.v[i]->rank;
+	if (r == 0 && req->reint)
+		r = srv_guard_reintegration(srv_db_get(s->database), ranks, sel.n, &f);
 	/* What is to be drained is enabled now, what comes back is disabled. */
 	if (r == 0)
 		r = srv_pool_find_drain_ranks(s, ranks, sel.n, req->reint, srv_call_time_ms(call),

@@ -116,6 +116,7 @@ srv_pools_detach(struct srv_pools *s)
 		return;
 	srv_upcall_props_fini(s);
 	srv_pools_fini(s);
+	srv_returns_fini(&s->returns);
 }
 
 struct srv_pools *

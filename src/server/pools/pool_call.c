@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "common/ranks.h"
 #include "common/sysprop.h"
+#include "rpc/caller.h"
 #include "server/pools/pool_private.h"
 
 /* Bits of query_mask. */
@@ -472,6 +473,34 @@ check_acl(const ProtobufCMessage *req, struct rpc_status *ret)
 }
 
 void
+srv_pools_note_start(struct srv_pools *s, const struct rpc_call *call, const char *ranks)
+{
+	/* The start reports a bad list, and without memory the reintegration is refused. */
+	(void)srv_returns_note(&s->returns, srv_db_get(s->database), rpc_call_connection(call),
+			       ranks);
+}
+
+static int
+check_reservations(const struct srv_pools *s, const struct rpc_call *call,
+		   const ProtobufCMessage *req, struct rpc_status *ret)
+{
+	const struct sys_db       *db     = srv_db_get(s->database);
+	const Mgmt__PoolExtendReq *extend = (const Mgmt__PoolExtendReq *)req;
+	const Mgmt__PoolReintReq  *reint  = (const Mgmt__PoolReintReq *)req;
+	struct fault               f      = FAULT_INIT;
+	int                        r      = 0;
+
+	if (req->descriptor == &mgmt__pool_extend_req__descriptor)
+		r = srv_guard_placement(db, extend->ranks, extend->n_ranks, &f);
+	else if (req->descriptor == &mgmt__pool_reint_req__descriptor &&
+		 !srv_returns_has(&s->returns, rpc_call_connection(call), reint->rank))
+		r = srv_guard_reintegration(db, &reint->rank, 1, &f);
+	if (r < 0)
+		srv_error_status(r, &f, ret);
+	return r;
+}
+
+void
 srv_pool_forward(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 {
 	struct rpc_status    failed = RPC_STATUS_INIT;
@@ -482,7 +511,8 @@ srv_pool_forward(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 				       .cb      = reply,
 				       .arg     = call};
 
-	if (check_acl(req, &failed) < 0 || srv_pool_call(arg, &o, &failed) < 0)
+	if (check_acl(req, &failed) < 0 || check_reservations(arg, call, req, &failed) < 0 ||
+	    srv_pool_call(arg, &o, &failed) < 0)
 		rpc_call_fail(call, &failed);
 	rpc_status_fini(&failed);
 }

@@ -14,7 +14,6 @@
 #include "embedded/pool_ext.h"
 #include "server/pools/pool_name.h"
 #include "server/pools/pool_private.h"
-#include "system/reservation.h"
 
 #define PROP_LABEL       1
 #define PROP_RD_FAC      11
@@ -354,19 +353,15 @@ choose_ranks(const struct srv_pools *s, Mgmt__PoolCreateReq *req, struct fault *
 {
 	struct sys_members ms = sys_db_members(srv_db_get(s->database));
 	struct rank_set    up = RANK_SET_INIT;
-	_cleanup_(rank_set_fini) struct rank_set drained = RANK_SET_INIT;
-	int r = sys_db_drained_ranks(srv_db_get(s->database), false, &drained);
+	_cleanup_(rank_set_fini) struct rank_set closed = RANK_SET_INIT;
+	int r = srv_guard_closed_ranks(srv_db_get(s->database), &closed);
 
 	for (size_t i = 0; r == 0 && i < ms.n; i++) {
-		if ((ms.v[i]->state & SYS_MEMBERS_AVAILABLE) != 0 && !rank_set_has(&drained, ms.v[i]->rank))
+		if ((ms.v[i]->state & SYS_MEMBERS_AVAILABLE) != 0 && !rank_set_has(&closed, ms.v[i]->rank))
 			r = rank_set_add(&up, ms.v[i]->rank);
 	}
-	for (size_t i = 0; r == 0 && i < req->n_ranks; i++)
-		if (rank_set_has(&drained, req->ranks[i]))
-			r = fault_plain(f, -EINVAL,
-					"rank %u is drained for maintenance or removal: name other "
-					"ranks with --ranks",
-					req->ranks[i]);
+	if (r == 0)
+		r = srv_guard_placement(srv_db_get(s->database), req->ranks, req->n_ranks, f);
 	if (r == 0)
 		r = req->n_ranks > 0 ? take_named(req, &up, f) : take_any(req, &up, f);
 	rank_set_fini(&up);

@@ -7,6 +7,7 @@
 
 #include "common/der.h"
 #include "common/log.h"
+#include "harness/embedded.h"
 #include "server/pools/pool_name.h"
 #include "server/pools/pool_private.h"
 
@@ -369,6 +370,23 @@ reply(const struct rpc_status *failed, void *arg)
 		rpc_call_reply(arg, &resp.base);
 }
 
+/* The embedded engine does not wait for a rank that is down: see srv_pool_reachable(). */
+static int
+check_holds(const struct srv_pools *s, const struct uuid *pool, struct rpc_status *ret)
+{
+	const struct sys_pool     *p      = sys_db_pool(srv_db_get(s->database), pool);
+	const struct har_instance *engine = srv_ready_engine(s);
+	struct fault               f      = FAULT_INIT;
+	int                        r;
+
+	if (p == NULL || engine == NULL || har_embedded_owns_storage(engine))
+		return 0;
+	r = srv_guard_destruction(srv_db_get(s->database), p, &f);
+	if (r < 0)
+		srv_error_status(r, &f, ret);
+	return r;
+}
+
 void
 srv_pool_destroy_request(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
@@ -383,7 +401,7 @@ srv_pool_destroy_request(struct rpc_call *call, const ProtobufCMessage *msg, voi
 					      .arg       = call};
 
 	if (srv_pool_resolve(s, req->id, &o.pool, &failed) < 0 ||
-	    srv_pool_destroy(s, &o, &failed) < 0)
+	    check_holds(s, &o.pool, &failed) < 0 || srv_pool_destroy(s, &o, &failed) < 0)
 		rpc_call_fail(call, &failed);
 	rpc_status_fini(&failed);
 }

@@ -10,6 +10,7 @@
 #include "server/db/db.h"
 #include "server/group/group.h"
 #include "server/host/host.h"
+#include "server/pools/pool_guard.h"
 #include "server/pools/pools.h"
 #include "server/request/call.h"
 #include "server/request/message.h"
@@ -50,6 +51,7 @@ struct srv_pools {
 	struct ctl_ms_call *props_request;
 	srv_pool_map_fn     on_map_request;
 	void               *on_map_request_arg;
+	struct srv_returns  returns;
 };
 /* ---- pool_engine.c ---- */
 

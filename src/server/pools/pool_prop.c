@@ -210,6 +210,17 @@ set_last_label(struct set_prop *x)
 /* ---- the request ---- */
 
 static int
+check_self_heal(const struct set_prop *x, struct fault *f)
+{
+	uint32_t self_heal = pool_prop_find("self_heal")->number;
+
+	for (size_t i = 0; i < x->req->n_properties; i++)
+		if (x->req->properties[i]->number == self_heal)
+			return srv_guard_self_heal(srv_db_get(x->s->database), &x->pool, f);
+	return 0;
+}
+
+static int
 begin(struct set_prop *x, struct rpc_status *ret)
 {
 	struct fault f = FAULT_INIT;
@@ -222,6 +233,8 @@ begin(struct set_prop *x, struct rpc_status *ret)
 		return -ENOENT;
 	}
 	r = srv_set_text(&x->req->id, x->pool.s); /* the label it came with may go */
+	if (r == 0)
+		r = check_self_heal(x, &f);
 	if (r == 0)
 		r = x->req->n_properties > 0
 			? srv_pool_lock(x->s, &x->pool, &f)

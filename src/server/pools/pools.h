@@ -47,6 +47,8 @@ int srv_pool_resolve(const struct srv_pools *s, const char *id, struct uuid *uui
 /* fn runs when a pool has accepted the drain, exclusion or reintegration of a rank. One subscriber. */
 typedef void (*srv_pool_map_fn)(const struct uuid *pool, uint32_t rank, bool is_drain, void *arg);
 void srv_pools_on_map_request(struct srv_pools *s, srv_pool_map_fn fn, void *arg);
+/* `call` is a SystemStart of these ranks. Its connection may reintegrate those that are drained. */
+void srv_pools_note_start(struct srv_pools *s, const struct rpc_call *call, const char *ranks);
 /* A pool's service tells its ranks. */
 void srv_pool_reported(struct srv_pools *s, const struct srv_event *e);
 /* The pool property that a system property sets for all pools, or NULL. */

@@ -1,3 +1,4 @@
 unit_tests = [
+  'pool_guard',
   'pool_size',
 ]

@@ -1,0 +1,230 @@
+/* What each kind of reservation forbids, on a real replica. Rank 1 is the reserved one. */
+#include "server/pools/pool_guard.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "common/fs.h"
+#include "system/attr_message.h"
+#include "system/reservation.h"
+
+#define ADDRESS  "127.0.0.1:10001"
+#define HOST     "10.0.0.2:10001"
+#define POOL     "11111111-0000-4000-8000-0000000000aa"
+#define KIND(k)  ADMIN__RESERVATION__KIND__##k
+#define PHASE(p) ADMIN__RESERVATION__PHASE__##p
+
+static struct {
+	struct loop   *loop;
+	struct sys_db *db;
+	char           tmp[64], dir[96];
+	bool           leader, done;
+} x;
+
+static void
+on_leadership(bool is_leader, void *arg)
+{
+	x.leader = is_leader;
+}
+
+static void
+on_fatal(const struct fault *f, void *arg)
+{
+	fail_msg("fatal: %s", f->description);
+}
+
+static void
+on_closed(void *arg)
+{
+	x.done = true;
+}
+
+static void
+on_done(int err, const struct fault *f, void *arg)
+{
+	assert_int_equal(err, 0);
+	x.done = true;
+}
+
+static void
+on_joined(int err, const struct fault *f, const struct sys_join_outcome *outcomes, size_t n,
+	  uint32_t map_version, void *arg)
+{
+	on_done(err, f, arg);
+}
+
+static void
+await(int started)
+{
+	assert_int_equal(started, 0);
+	while (!x.done)
+		(void)loop_run_once(x.loop, true);
+	x.done = false;
+}
+
+static void
+set_attr(const char *key, const char *value)
+{
+	await(sys_db_set_attrs(x.db, &(struct sys_attr){key, value}, 1, on_done, NULL));
+}
+
+static void
+reserve(Admin__Reservation__Kind kind, Admin__Reservation__Phase phase, bool degrade)
+{
+	Admin__Reservation     msg  = ADMIN__RESERVATION__INIT;
+	_cleanup_(freep) char *text = NULL;
+
+	msg.name    = (char *)HOST;
+	msg.ranks   = (char *)"1";
+	msg.kind    = kind;
+	msg.phase   = phase;
+	msg.degrade = degrade;
+	text        = sys_attr_from_message(&msg.base);
+	set_attr(SYS_ATTR_RESERVATION HOST, text);
+}
+
+static int
+setup(void **state)
+{
+	static const char *const replicas[] = {ADDRESS};
+
+	memset(&x, 0, sizeof(x));
+	(void)snprintf(x.tmp, sizeof(x.tmp), "/tmp/pool_guard.XXXXXX");
+	assert_non_null(mkdtemp(x.tmp));
+	(void)snprintf(x.dir, sizeof(x.dir), "%s/control_raft", x.tmp);
+	assert_int_equal(loop_new(&x.loop), 0);
+	assert_int_equal(sys_db_open(x.loop,
+				     &(struct sys_db_opts){.dir           = x.dir,
+							   .address       = ADDRESS,
+							   .replicas      = replicas,
+							   .n_replicas    = 1,
+							   .on_leadership = on_leadership,
+							   .on_fatal      = on_fatal},
+				     &x.db, NULL),
+			 0);
+	while (!x.leader)
+		(void)loop_run_once(x.loop, true);
+	set_attr(SYS_ATTR_FABRIC_PROVIDERS, "ofi+tcp");
+	await(sys_db_join(x.db,
+			  &(struct sys_join_req){.rank = 1,
+						 .uuid = "11111111-0000-4000-8000-000000000001",
+						 .addr = HOST,
+						 .uri  = "ofi+tcp://10.0.0.2:20000",
+						 .fault_domain = "/host2"},
+			  1, on_joined, NULL));
+	assert_non_null(sys_db_member(x.db, 1));
+	return 0;
+}
+
+static int
+teardown(void **state)
+{
+	sys_db_close(x.db, on_closed, NULL);
+	await(0);
+	loop_free(x.loop);
+	return fs_remove_tree(x.tmp);
+}
+
+static void
+reserved_hosts_take_no_data(void **state)
+{
+	static const struct {
+		Admin__Reservation__Kind  kind;
+		Admin__Reservation__Phase phase;
+		bool                      degrade;
+		bool                      placed, reintegrated;
+	} cases[] = {
+	    {KIND(MAINTENANCE), PHASE(DOWN), false, false, true},
+	    {KIND(MAINTENANCE), PHASE(DOWN), true, false, true},
+	    {KIND(MAINTENANCE), PHASE(DRAINING), false, false, false},
+	    {KIND(MAINTENANCE), PHASE(DRAINED), false, false, false},
+	    {KIND(MAINTENANCE), PHASE(ENDING), false, true, true},
+	    {KIND(MAINTENANCE), PHASE(ENDING), true, false, true},
+	    {KIND(REMOVAL), PHASE(DRAINED), false, false, false},
+	    {KIND(RESTART), PHASE(DOWN), false, false, true},
+	    {KIND(POWER_ON), PHASE(DOWN), false, true, true},
+	    {KIND(ROLLING_RESTART), PHASE(DOWN), true, true, true},
+	};
+	static const uint32_t ranks[] = {0, 1};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(rank_set_fini) struct rank_set closed = RANK_SET_INIT;
+
+		reserve(cases[i].kind, cases[i].phase, cases[i].degrade);
+		assert_int_equal(srv_guard_placement(x.db, ranks, 1, NULL), 0);
+		assert_int_equal(srv_guard_placement(x.db, ranks, 2, NULL),
+				 cases[i].placed ? 0 : -EINVAL);
+		assert_int_equal(srv_guard_reintegration(x.db, ranks, 2, NULL),
+				 cases[i].reintegrated ? 0 : -EINVAL);
+		assert_int_equal(srv_guard_closed_ranks(x.db, &closed), 0);
+		assert_int_equal(rank_set_count(&closed), cases[i].placed ? 0 : 1);
+	}
+}
+
+static void
+only_the_connection_that_started_a_drained_rank_returns_it(void **state)
+{
+	_cleanup_(srv_returns_fini) struct srv_returns returns = {0};
+
+	assert_int_equal(srv_returns_note(&returns, x.db, 1, "1"), 0);
+	reserve(KIND(MAINTENANCE), PHASE(DRAINED), false);
+	assert_false(srv_returns_has(&returns, 1, 1));
+	assert_int_equal(srv_returns_note(&returns, x.db, 2, "0-1"), 0);
+	for (uint64_t other = 3; other < 3 + SRV_RETURNS_MAX; other++)
+		assert_int_equal(srv_returns_note(&returns, x.db, other, other % 2 ? "0" : ""), 0);
+	assert_true(srv_returns_has(&returns, 2, 1));
+	assert_false(srv_returns_has(&returns, 2, 0));
+	assert_false(srv_returns_has(&returns, 3, 1));
+	assert_false(srv_returns_has(&returns, 4, 1));
+}
+
+static void
+a_pool_with_a_held_rank_that_is_down_is_not_destroyed(void **state)
+{
+	struct sys_pool        with    = {.uuid = {POOL}, .ranks = (char *)"[0-1]"};
+	struct sys_pool        without = {.uuid = {POOL}, .ranks = (char *)"0"};
+	struct sys_rank_result stopped = {.rank = 1, .state = SYS_MEMBER_STOPPED};
+	struct fault           f       = FAULT_INIT;
+
+	reserve(KIND(MAINTENANCE), PHASE(DOWN), false);
+	assert_int_equal(srv_guard_destruction(x.db, &with, NULL), 0);
+	await(sys_db_update_members(x.db, &stopped, 1, false, on_done, NULL));
+	assert_int_equal(srv_guard_destruction(x.db, &with, &f), -EINVAL);
+	assert_non_null(strstr(f.description, "dmg system maintenance exit " HOST));
+	assert_int_equal(srv_guard_destruction(x.db, &without, NULL), 0);
+	set_attr(SYS_ATTR_POOL_POLICY POOL, "0803"); /* it was extended to the rank */
+	assert_int_equal(srv_guard_destruction(x.db, &without, NULL), -EINVAL);
+	reserve(KIND(MAINTENANCE), PHASE(DOWN), true);
+	assert_int_equal(srv_guard_destruction(x.db, &with, NULL), 0);
+}
+
+static void
+an_overridden_self_heal_cannot_be_set(void **state)
+{
+	struct fault f = FAULT_INIT;
+
+	assert_int_equal(srv_guard_self_heal(x.db, &(struct uuid){POOL}, NULL), 0);
+	set_attr(SYS_ATTR_POOL_POLICY POOL, "0803");
+	assert_int_equal(srv_guard_self_heal(x.db, &(struct uuid){POOL}, &f), -EINVAL);
+	assert_non_null(strstr(f.description, "dmg system maintenance list"));
+	set_attr(SYS_ATTR_POOL_POLICY POOL, "");
+	assert_int_equal(srv_guard_self_heal(x.db, &(struct uuid){POOL}, NULL), 0);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    TEST(reserved_hosts_take_no_data),
+	    TEST(only_the_connection_that_started_a_drained_rank_returns_it),
+	    TEST(a_pool_with_a_held_rank_that_is_down_is_not_destroyed),
+	    TEST(an_overridden_self_heal_cannot_be_set),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
