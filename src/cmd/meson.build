@@ -6,7 +6,7 @@ foreach p : [
   ['dmg', ['common', 'config', 'bundle', 'loop', 'security', 'cli', 'show', 'console', 'control', 'support'], []],
   ['daos_engine', ['common', 'engine'], []],
   ['daos_kv', ['common', 'cli', 'show', 'client'], []],
-  ['daos_server', ['common', 'bundle', 'cli', 'show', 'hw', 'config', 'security', 'pbin', 'loop', 'system', 'migrate', 'storage', 'harness',
+  ['daos_server', ['proto', 'common', 'bundle', 'cli', 'show', 'hw', 'config', 'security', 'pbin', 'loop', 'system', 'migrate', 'storage', 'harness',
     'replica', 'support', 'server/host',
     'server/revocation', 'server/daemon'], []],
   ['daos_agent', ['proto', 'common', 'bundle', 'cli', 'show', 'hw', 'config', 'security', 'support', 'agent'], []],

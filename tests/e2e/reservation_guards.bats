@@ -82,3 +82,17 @@ ms() { "$BIN/daos_server" ms "$1" -o "$H/conf/server.yml" "${@:2}"; }
 	grep -h '^PoolSetProp .*svc_ranks=\[0,1\]' "$H"/scm?/fake_engine.calls
 	mgmt PoolDestroy '{"id": "tank"}'
 }
+
+@test "a pool's saved self_heal survives a recovery, and an export says how to restore it" {
+	new_system
+	stop_server
+	db=$H/scm0/control_raft
+	ms export -p "$H/plain" >"$H/out" 2>&1
+	[[ $(<"$H/out") != *self_heal* ]]
+	"$LIB/set_attribute" "$db" "127.0.0.1:$PORT" "mgmt.pool_policy.$U1" 0803
+	"$LIB/set_attribute" "$db" "127.0.0.1:$PORT" mgmt.pool_exclusion 01
+	ms recover -f
+	ms export -p "$H/export" >"$H/out" 2>&1
+	grep -F "dmg pool set-prop $U1 'self_heal:exclude;rebuild'" "$H/out"
+	[[ $(cat "$H"/export/snapshots/*/state.bin) != *mgmt.pool_* ]]
+}

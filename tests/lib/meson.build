@@ -10,6 +10,11 @@ mgmt_call = executable('mgmt_call', 'mgmt_call.c', 'message_text.c', '../golden/
   dependencies: [room_headers['proto'], room_headers['common'], room_headers['config'], room_headers['loop'], room_headers['security'],
     room_headers['rpc'], room_headers['control'], room_link['control'], ext['protobuf-c'], ext['jansson']])
 
+# set_attribute: writes any attribute into the database of a stopped replica.
+executable('set_attribute', 'set_attribute.c',
+  dependencies: [room_headers['proto'], room_headers['common'], room_headers['loop'], room_headers['replica'], room_headers['system'],
+    room_link['system'], ext['protobuf-c']])
+
 # srv_upcall: what an engine asks its server.
 srv_upcall = executable('srv_upcall', 'srv_upcall.c', 'message_text.c', '../golden/json_message.c',
   include_directories: '../golden',

@@ -6,7 +6,10 @@
 
 #include "common/escape.h"
 #include "common/log.h"
+#include "common/pool_prop.h"
 #include "server/host/preflight.h"
+#include "system/attr_message.h"
+#include "system/reservation.h"
 
 const struct cli_option ds_ms_export_options[] = {
     DS_OPTION_CONFIG,
@@ -19,6 +22,27 @@ const struct cli_option ds_ms_export_options[] = {
      .help       = "write to this new directory and leave the database in place"},
     CLI_OPTIONS_END,
 };
+
+/* Upstream's server knows no reservations, so nothing would give the pool its own value back. */
+static void
+warn_of_overridden_pool(const char *pool, const char *attribute)
+{
+	Admin__SavedPoolPolicy *saved = (Admin__SavedPoolPolicy *)sys_attr_to_message(
+	    &admin__saved_pool_policy__descriptor, attribute);
+	_cleanup_(freep) char *value = NULL;
+
+	if (saved != NULL) {
+		value = pool_prop_text(pool_prop_find("self_heal"),
+				       &(struct pool_prop_value){.state  = POOL_PROP_IS_NUMBER,
+								 .number = saved->self_heal});
+		admin__saved_pool_policy__free_unpacked(saved, NULL);
+	}
+	log_notice(
+	    "the self_heal of pool %s is overridden for a reservation, and upstream's server "
+	    "will not restore it: end the reservation under this server, or afterwards run "
+	    "dmg pool set-prop %s 'self_heal:%s'",
+	    pool, pool, value != NULL ? value : "VALUE");
+}
 
 static void
 warn_of_held_pools(const char *dir)
@@ -34,6 +58,9 @@ warn_of_held_pools(const char *dir)
 			    "will delete it: to keep it, first run this server with all "
 			    "ranks until the pool is Ready",
 			    (*p)->uuid.s, sys_pool_state_name((*p)->state));
+	vec_foreach (&image.attrs, a)
+		if (str_starts(a->key, SYS_ATTR_POOL_POLICY))
+			warn_of_overridden_pool(a->key + strlen(SYS_ATTR_POOL_POLICY), a->value);
 	sys_image_fini(&image);
 }
 
