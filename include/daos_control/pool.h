@@ -14,7 +14,8 @@ extern "C" {
 /*
  * The embedded engine warns about requests that it accepts, such as a property without effect. fn is called for each
  * warning before the request returns; text is valid during the call. NULL, the default, discards warnings.
- * A forced format reports here each rank whose pool data it destroyed.
+ * A forced format reports here each rank whose pool data it destroyed, and a stop the ranks of upstream's engine
+ * whose recent writes it put at risk.
  */
 typedef void (*daosctl_pool_warning_fn)(const char *text, void *arg);
 void daosctl_pool_on_warning(struct daosctl *c, daosctl_pool_warning_fn fn, void *arg);

@@ -83,6 +83,29 @@ ms() { "$BIN/daos_server" ms "$1" -o "$H/conf/server.yml" "${@:2}"; }
 	mgmt PoolDestroy '{"id": "tank"}'
 }
 
+@test "a stop warns of the recent writes of its ranks" {
+	unshare --ipc true || skip "needs a namespace for shared memory"
+	new_host 3
+	config_line "engine_path: $LIB/fake_engine"
+	mkdir "$H/bin"
+	printf '#!/bin/sh\nexec unshare --ipc %s "$@"\n' "$BIN/daos_server" | install /dev/stdin "$H/bin/daos_server"
+	BIN=$H/bin start_formatted 3
+	[ -z "$(dmg system stop 2>&1 >/dev/null)" ] # without metrics
+
+	gauge=io/dtx/committable/tgt_0
+	echo "metric 0 $gauge; listen; notify; pools" >"$H/scm0/fake_engine.script"
+	echo "metric 5 $gauge; listen; notify; pools" >"$H/scm1/fake_engine.script"
+	echo "metric 0 $gauge; metric 2 pool/$U1/EC_update/partial/tgt_0; listen; notify; pools" >"$H/scm2/fake_engine.script"
+	for i in 0 1 2; do ranks_by_engine[i]=$(sed -n 's/^rank: //p' "$H/scm$i/superblock"); done
+	dmg system start --wait
+	wait_until 30 engines_ready 6
+	[ -z "$(dmg system stop --ranks "${ranks_by_engine[0]}" 2>&1 >/dev/null)" ]
+	dmg_json system stop >"$H/out" 2>"$H/err"
+	cat "$H/err"
+	grep "warning: rank ${ranks_by_engine[1]} had uncommitted writes.*; rank ${ranks_by_engine[2]} had partial .*docs/engine-faults.md" "$H/err"
+	[ "$(jq -c '[.status, .error]' "$H/out")" = '[0,null]' ]
+}
+
 @test "a pool's saved self_heal survives a recovery, and an export says how to restore it" {
 	new_system
 	stop_server

@@ -16,6 +16,7 @@
  *   listen         opens daos_engine_<pid>.sock
  *   notify         NotifyReady, and waits for the answer
  *   notify-only    NotifyReady, closing without waiting
+ *   metric N PATH  publishes a gauge with the value N in shared memory
  *   status N       DaosResp status of further answers
  *   serve [N]      answers calls: N of them, or for ever
  *   pools          answers calls for ever, each connection in a process of its own, and those for pools as
@@ -49,6 +50,7 @@
 #include "fake_service.h"
 #include "mgmt/svc.pb-c.h"
 #include "srv/srv.pb-c.h"
+#include "telemetry/telemetry.h"
 
 #define HEADER_BYTES 24
 
@@ -321,6 +323,22 @@ static const struct {
 };
 
 static void
+publish_metric(const char *arg)
+{
+	static struct tm_writer *writer;
+	struct tm_metric        *metric;
+	char                    *path;
+	uint64_t                 value = strtoull(arg, &path, 10);
+
+	if ((writer == NULL && tm_writer_new(instance, tm_segment_bytes(targets), &writer, NULL) < 0) ||
+	    tm_add(writer, TM_GAUGE, "", NULL, &metric, "%s", path + strspn(path, " ")) < 0) {
+		fprintf(stderr, "fake_engine: cannot publish %s\n", arg);
+		_exit(71);
+	}
+	tm_set(metric, value);
+}
+
+static void
 run(const char *command, const char *arg)
 {
 	if (strcmp(command, "print") == 0)
@@ -345,6 +363,8 @@ run(const char *command, const char *arg)
 		notify(0);
 	else if (strcmp(command, "pools") == 0)
 		take_pool_calls();
+	else if (strcmp(command, "metric") == 0)
+		publish_metric(arg);
 	else if (strcmp(command, "status") == 0)
 		status = (int32_t)strtol(arg, NULL, 10);
 	else if (strcmp(command, "ignore-sigint") == 0)

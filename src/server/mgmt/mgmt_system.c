@@ -11,9 +11,13 @@
 #include "common/ranks.h"
 #include "common/str.h"
 #include "control/fanout.h"
+#include "embedded/pool_ext.h"
+#include "harness/embedded.h"
 #include "mgmt/system.pb-c.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/mgmt/rank_results.h"
+#include "server/mgmt/recent_writes.h"
+#include "server/mgmt/witness_poll.h"
 #include "server/pools/pools.h"
 #include "server/request/resolve.h"
 #include "system/reservation.h"
@@ -34,6 +38,8 @@ struct system_op {
 	char                   *absent_ranks;
 	char                   *absent_hosts;
 	struct srv_rank_results results; /* of the last step */
+	struct srv_witnesses   *poll;    /* for recent writes, before a stop */
+	char                   *warning; /* of those; may be NULL */
 };
 
 static int run_step(struct system_op *op, enum ctl_rank_op step);
@@ -48,6 +54,7 @@ op_free(struct system_op *op)
 		free(op->addrs[i]);
 	free(op->addrs);
 	free(op->targets);
+	free(op->warning);
 	free(op->absent_ranks);
 	free(op->absent_hosts);
 	free(op);
@@ -101,7 +108,15 @@ op_reply(struct system_op *op)
 	stop.results = start.results = list;
 	stop.absentranks = start.absentranks = op->absent_ranks;
 	stop.absenthosts = start.absenthosts = op->absent_hosts;
+	if (op->warning != NULL) {
+		Embedded__PoolExtension ext = EMBEDDED__POOL_EXTENSION__INIT;
+
+		ext.warnings   = &op->warning;
+		ext.n_warnings = 1;
+		(void)pool_ext_add(&stop.base, &ext); /* the results matter more */
+	}
 	rpc_call_reply(op->call, op->stop ? &stop.base : &start.base);
+	pool_ext_clear(&stop.base);
 	free(list);
 	op_free(op);
 }
@@ -251,6 +266,61 @@ run_step(struct system_op *op, enum ctl_rank_op step)
 		   ?: ctl_ranks_start(op->s->client, &opts, NULL);
 }
 
+static int
+run_first_step(struct system_op *op)
+{
+	return run_step(op, !op->stop   ? CTL_RANKS_START
+			    : op->force ? CTL_RANKS_STOP
+					: CTL_RANKS_PREP_SHUTDOWN);
+}
+
+/* ---- recent writes ---- */
+
+static void
+writes_polled(void *arg)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	struct system_op                        *op    = arg;
+	struct fault                             f     = FAULT_INIT;
+	const struct sys_witness                *hosts;
+	size_t                                   n;
+	int                                      r = 0;
+
+	if (!srv_witnesses_complete(op->poll))
+		return;
+	hosts = srv_witnesses_get(op->poll, &n);
+	for (size_t i = 0; r == 0 && i < op->n; i++)
+		r = rank_set_add(&ranks, op->targets[i].rank);
+	op->warning = srv_recent_writes_warning(hosts, n, &ranks);
+	op->poll    = srv_witnesses_free(op->poll);
+	r           = run_first_step(op);
+	if (r < 0)
+		op_fail(op, r, &f);
+}
+
+/* Returns false if there is nothing to ask, or the poll cannot start: a stop does not depend on it. */
+static bool
+poll_writes(struct system_op *op)
+{
+	const struct sys_db                       *db = srv_db_get(op->s->database);
+	_cleanup_(freep) const struct sys_member **v  = NULL;
+	struct sys_members                         running = {0};
+
+	if (!op->stop || op->plain ||
+	    (har_harness_count(op->s->harness) > 0 &&
+	     har_embedded_owns_storage(har_harness_get(op->s->harness, 0))))
+		return false;
+	running.v = v = calloc(op->n + 1, sizeof(*v));
+	for (size_t i = 0; v != NULL && i < op->n; i++) {
+		const struct sys_member *m = sys_db_member(db, op->targets[i].rank);
+
+		if ((m->state & SYS_MEMBERS_AVAILABLE) != 0)
+			v[running.n++] = m;
+	}
+	return running.n > 0 &&
+	       srv_witnesses_poll_writes(op->s->client, &running, writes_polled, op, &op->poll) == 0;
+}
+
 /* ---- start ---- */
 
 static int
@@ -291,10 +361,8 @@ begin(struct system_op *op, const char *ranks, const char *hosts, bool ignore_ex
 		op_reply(op);
 		return;
 	}
-	if (r == 0)
-		r = run_step(op, !op->stop   ? CTL_RANKS_START
-				 : op->force ? CTL_RANKS_STOP
-					     : CTL_RANKS_PREP_SHUTDOWN);
+	if (r == 0 && !poll_writes(op))
+		r = run_first_step(op);
 	if (r < 0)
 		op_fail(op, r, &f);
 }

@@ -9,7 +9,7 @@
 struct ctl_client;
 struct srv_witnesses;
 
-/* Runs after each answer, and a last time when the poll is complete. It must not free the poll. */
+/* Runs after each answer, and a last time when the poll is complete. Only that call may free it. */
 typedef void (*srv_witnesses_cb)(void *arg);
 
 /* -EDESTADDRREQ: there is no host to ask. */
