@@ -146,6 +146,21 @@ is_awaited(const struct sys_member *m)
 }
 
 int
+srv_guard_absent_ranks(const struct sys_db *db, struct rank_set *ret)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+	int r = sys_reservations_read(db, &table);
+
+	vec_foreach (&table.list, reserved)
+		for (uint64_t rank = 0;
+		     r == 0 && is_hold(reserved->msg) && rank_set_next(&reserved->ranks, &rank);
+		     rank++)
+			if (is_awaited(sys_db_member(db, (uint32_t)rank)))
+				r = rank_set_add(ret, (uint32_t)rank);
+	return r;
+}
+
+int
 srv_guard_destruction(const struct sys_db *db, const struct sys_pool *p, struct fault *f)
 {
 	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};

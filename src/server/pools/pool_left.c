@@ -15,6 +15,19 @@
 #define AGAIN_MS 5000
 #define LEFT_MAX 4096 /* pools; beyond, an administrator has to look */
 
+static size_t
+drop_held(const struct sys_db *db, struct sys_group_member *group, size_t n)
+{
+	_cleanup_(rank_set_fini) struct rank_set held = RANK_SET_INIT;
+	size_t                                   kept = 0;
+
+	(void)srv_guard_absent_ranks(db, &held); /* without memory the request waits for them */
+	for (size_t i = 0; i < n; i++)
+		if (!rank_set_has(&held, group[i].rank))
+			group[kept++] = group[i];
+	return kept;
+}
+
 size_t
 srv_pool_reachable(const struct srv_pools *s, struct sys_group_member *ret)
 {
@@ -23,7 +36,7 @@ srv_pool_reachable(const struct srv_pools *s, struct sys_group_member *ret)
 	size_t               n = sys_group_map(&ms, ret), kept = 0;
 
 	if (engine == NULL || !har_embedded_owns_storage(engine))
-		return n;
+		return drop_held(srv_db_get(s->database), ret, n);
 	for (size_t i = 0; i < n; i++)
 		if ((sys_members_by_rank(&ms, ret[i].rank)->state &
 		     (SYS_MEMBER_STOPPED | SYS_MEMBER_ERRORED)) == 0)

@@ -122,6 +122,7 @@ int srv_pool_absent(const struct srv_pools *s, const uint32_t *ranks, size_t n, 
 /*
  * The ranks that are asked to remove a pool now; ret has room for all members. They are those of the
  * group. The embedded engine would wait for one that does not run, so there it is left for later.
+ * With upstream's engine that applies to a held rank, which no exclusion takes out of the group.
  */
 size_t srv_pool_reachable(const struct srv_pools *s, struct sys_group_member *ret);
 /* Writes down that these ranks have to be told. 0: nothing to write, cb never runs; 1: it will; or an error. */

@@ -202,6 +202,20 @@ a_pool_with_a_held_rank_that_is_down_is_not_destroyed(void **state)
 }
 
 static void
+a_held_rank_is_absent_while_it_is_down(void **state)
+{
+	_cleanup_(rank_set_fini) struct rank_set absent  = RANK_SET_INIT;
+	struct sys_rank_result                   stopped = {.rank = 1, .state = SYS_MEMBER_STOPPED};
+
+	reserve(KIND(MAINTENANCE), PHASE(DOWN), false);
+	assert_int_equal(srv_guard_absent_ranks(x.db, &absent), 0);
+	assert_true(rank_set_empty(&absent));
+	await(sys_db_update_members(x.db, &stopped, 1, false, on_done, NULL));
+	assert_int_equal(srv_guard_absent_ranks(x.db, &absent), 0);
+	assert_true(rank_set_has(&absent, 1));
+}
+
+static void
 an_overridden_self_heal_cannot_be_set(void **state)
 {
 	struct fault f = FAULT_INIT;
@@ -223,6 +237,7 @@ main(void)
 	    TEST(reserved_hosts_take_no_data),
 	    TEST(only_the_connection_that_started_a_drained_rank_returns_it),
 	    TEST(a_pool_with_a_held_rank_that_is_down_is_not_destroyed),
+	    TEST(a_held_rank_is_absent_while_it_is_down),
 	    TEST(an_overridden_self_heal_cannot_be_set),
 	};
 
