@@ -94,7 +94,7 @@ tell_pools(struct heal_op *op)
 	size_t                    n     = 0;
 	int r = w == NULL ? -ENOMEM : srv_pool_names(op->s->pools, &names, &n);
 
-	req.sys_prop_val = (char *)(uintptr_t)srv_self_heal_policy(op->s->database);
+	req.sys_prop_val = (char *)(uintptr_t)srv_self_heal_for_pools(op->s);
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		req.id = (char *)(uintptr_t)names[i];
 		r      = srv_walk_add(w, "PoolSelfHealEval", names[i], DAOS_RANK_NIL, &req.base);

@@ -258,17 +258,24 @@ choose(const struct srv_mgmt *s, const Mgmt__SystemGetPropReq *req, const struct
 
 #define PROPS_MAX 16
 
-/* Servers ask for their engines. See server/availability/README.md. */
+const char *
+srv_self_heal_for_pools(const struct srv_mgmt *s)
+{
+	const char *value = srv_self_heal_policy(s->database);
+
+	if (!sys_db_healing_is_suspended(srv_db_get(s->database)))
+		return value;
+	return sysprop_policy_has(value, "pool_rebuild") ? "pool_rebuild" : "none";
+}
+
+/* Servers ask for their engines. */
 static const char *
 value_for_caller(const struct srv_mgmt *s, const struct rpc_call *call, const struct sysprop *p)
 {
-	const char *value = srv_system_property(s->database, p);
-
-	if (!str_eq(p->key, SYSPROP_SELF_HEAL) ||
-	    !str_eq(rpc_call_header(call, "x-daos-component"), sec_component_name(SEC_COMPONENT_SERVER)) ||
-	    !sys_db_healing_is_suspended(srv_db_get(s->database)))
-		return value;
-	return sysprop_policy_has(value, "pool_rebuild") ? "pool_rebuild" : "none";
+	if (str_eq(p->key, SYSPROP_SELF_HEAL) &&
+	    str_eq(rpc_call_header(call, "x-daos-component"), sec_component_name(SEC_COMPONENT_SERVER)))
+		return srv_self_heal_for_pools(s);
+	return srv_system_property(s->database, p);
 }
 
 void
