@@ -1,48 +1,7 @@
 #!/usr/bin/env bats
 # Reservations with the embedded engine: maintenance, rolling restarts, power-on and removal.
-# shellcheck source=lib.bash
-. "$BATS_TEST_DIRNAME/lib.bash"
-
-teardown() { end_hosts; }
-
-# new_fast_system HOSTS: its engines declare a rank dead after 4 s.
-new_fast_system() {
-	new_hosts "$1"
-	each_host config_set 's/^  log_mask: INFO/&\n  env_vars: [SWIM_PROTOCOL_PERIOD_LEN=500, SWIM_PING_TIMEOUT=500, SWIM_SUSPECT_TIMEOUT=4000]/'
-	each_host start_server --auto-format
-	await_ranks "$1"
-	wait_until 20 replicas_added 2
-}
-
-kv() { "$BIN/daos_kv" -o "$H/conf/kv.yml" "$@"; }
-member() { dmg_json system query | jq -r ".response.members[] | select(.addr == \"$NET.$1:$PORT\") | .$2"; }
-host_is() { [ "$(member "$1" state)" = "$2" ]; }
-incarnations() { dmg_json system query | jq -c '[.response.members | sort_by(.addr)[].incarnation]'; }
-reservations() { dmg_json system maintenance list | jq -r "[.response.reservations[].${1:-kind}] | join(\" \")"; }
-unreserved() { [ -z "$(reservations)" ]; }
-pool_lacks() { [ "$(dmg_json pool query --health-only "$1" | jq -r '.response.disabled_ranks | join(",")')" = "$2" ]; }
-problem() { dmg_json system health 2>/dev/null | jq -r ".response.problems[] | select(.id == \"$1\") | .$2"; }
-reports() { [ "$(problem "$1" hosts)" = "$2" ]; }
-# The other engines have reported the rank of this host dead.
-reported_dead() { grep -qs "swim_rank_dead.*rank: \[$1\]" "$H"/*/log/server.log; }
-# fails PATTERN ARGUMENT...
-fails() {
-	run dmg system "${@:2}"
-	echo "$output"
-	[ "$status" = 1 ] && [[ $output == *$1* ]]
-}
-
-# new_pool_system HOSTS [SVC_RF]
-new_pool_system() {
-	new_fast_system "$1"
-	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
-	dmg pool create --scm-size 32M -P "svc_rf:${2:-1}" tank
-	kv cont create tank box
-	for key in {1..12}; do kv put -v "value$key" tank box "key$key"; done
-}
-values_are_intact() {
-	for key in {1..12}; do [ "$(kv get tank box "key$key")" = "value$key" ] || return 1; done
-}
+# shellcheck source=reservations.bash
+. "$BATS_TEST_DIRNAME/reservations.bash"
 
 @test "a host in maintenance reboots without an exclusion, while a failed host is excluded" {
 	new_pool_system 5 2 # its service survives both absent hosts
@@ -64,7 +23,7 @@ values_are_intact() {
 	kill_host 5
 	wait_until 60 host_is 5 excluded
 	wait_until 60 pool_lacks other "$failed"
-	wait_until 60 pool_lacks tank "$failed"
+	pool_lacks tank '' # a held pool cannot exclude one rank and keep another
 	host_is "$host" stopped
 
 	on "$host" start_server
@@ -76,7 +35,7 @@ values_are_intact() {
 	unreserved
 	values_are_intact
 	wait_until 30 dmg system health
-	fails 'is not in maintenance' maintenance exit "$NET.$host"
+	[[ $(dmg system maintenance exit "$NET.$host") == *'is not in maintenance'* ]]
 }
 
 @test "of two administrators only one gets the last spare replica" {
@@ -96,17 +55,24 @@ values_are_intact() {
 	fails 'is not a voting replica' replica transfer "$NET.9"
 }
 
-@test "at its end a reservation starts the ranks that it can, and gives up the others" {
+@test "at its end a reservation starts the ranks that it can, and gives up the others where pools tolerate it" {
 	new_pool_system 5
+	dmg pool create --scm-size 32M -P svc_rf:2 empty
 	rank=$(member 5 rank)
 	dmg system maintenance enter "$NET.[4-5]" --force
 	kill_host 5
 	wait_until 60 reported_dead "$rank"
 	dmg system maintenance enter "$NET.[4-5]" --force --duration 1s
 	wait_until 60 host_is 5 excluded
-	wait_until 60 pool_lacks tank "$rank"
+	wait_until 60 pool_lacks empty "$rank"
 	host_is 4 joined
-	unreserved
+	wait_until 30 reservations_are state overdue
+	[ "$(problem RANK_AWAITED severity)" = ERROR ]
+	[[ $(problem RANK_AWAITED fix) == *"dmg system exclude --ranks $rank" ]]
+	pool_lacks tank ''
+	dmg system exclude --ranks "$rank"
+	wait_until 60 pool_lacks tank "$rank"
+	wait_until 30 unreserved
 	[[ $(dmg system events) == *reservation_expired* ]]
 }
 
@@ -145,7 +111,7 @@ values_are_intact() {
 	wait_until 30 dmg system health
 }
 
-@test "after a stop of the whole system a late host is awaited, up to the limit" {
+@test "after a stop of the whole system a late host is awaited, also beyond the limit if it has the only copy" {
 	new_pool_system 4
 	rank=$(member 4 rank)
 	dmg system stop
@@ -164,7 +130,11 @@ values_are_intact() {
 		on $host start_server
 	done
 	wait_until 90 host_is 4 excluded
-	wait_until 30 unreserved
+	wait_until 30 reports RANK_AWAITED "$NET.4:$PORT"
+	on 4 start_server
+	wait_until 60 unreserved
+	pool_lacks tank ''
+	values_are_intact
 }
 
 @test "a drained host comes back, and a removed one does not" {

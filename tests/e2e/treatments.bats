@@ -1,0 +1,94 @@
+#!/usr/bin/env bats
+# What maintenance does to each pool, its options, and work that the leader continues.
+# shellcheck source=reservations.bash
+. "$BATS_TEST_DIRNAME/reservations.bash"
+
+pool_of() { dmg pool create --scm-size 32M --ranks "$(for host in "${@:2}"; do member "$host" rank; done | paste -sd,)" -P svc_rf:1 "$1"; }
+members_are() { [ "$(dmg_json system query | jq '.response.members | length')" = "$1" ]; }
+# abandon KIND ARGUMENT...: kills dmg once a reservation of that kind exists, and then changes the leader.
+abandon() {
+	"$BIN/dmg" -o "$H/conf/control.yml" system "${@:2}" >"$H/abandoned.out" 2>&1 3>&- &
+	local pid=$!
+	wait_until 30 is_reserved "$1"
+	kill -KILL $pid || true
+	wait_until 30 dmg system replica transfer "$NET.$(($(leader_host) % 3 + 1))"
+}
+is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
+
+@test "a hold changes only the pools of the host, and gives them their own self_heal back" {
+	new_pool_system 4
+	pool_of other 1 2 3
+	dmg pool set-prop tank self_heal:exclude
+	fails --allow-unavailable maintenance enter "$NET.4"
+	[[ $output != *--force* ]]
+	fails STOP_POOL maintenance enter "$NET.4" --degrade --force
+	unreserved
+
+	run dmg system maintenance enter "$NET.4" --allow-unavailable
+	echo "$output"
+	[ "$status" = 0 ]
+	[[ ${lines[0]} == 'Hold: pool tank will take no new client'*--degrade*--drain* ]]
+	[[ $output == *'Overridden by --allow-unavailable: STOP_POOL_REDUNDANCY of pool tank'* ]]
+	has_policy tank none
+	has_policy other 'exclude;rebuild'
+	[ -z "$(problem SELF_HEAL_DISABLED summary)" ]
+	run dmg pool set-prop tank 'self_heal:exclude;rebuild'
+	[ "$status" = 1 ]
+
+	dmg system replica transfer "$NET.$(($(leader_host) % 3 + 1))"
+	dmg system maintenance exit "$NET.4"
+	has_policy tank exclude
+	values_are_intact
+}
+
+@test "the narrow option does not pass the loss of the quorum, and --force says that it does" {
+	new_hosts_system 3
+	dmg system maintenance enter "$NET.1"
+	fails STOP_MS_QUORUM maintenance enter "$NET.2" --allow-unavailable
+	[[ $(dmg system maintenance enter "$NET.2" --force) == *'Overridden by --force: STOP_MS_QUORUM'* ]]
+	# One host that is back already does not keep the others of a list in maintenance.
+	dmg system maintenance exit "$NET.1"
+	dmg system maintenance exit "$NET.[1-2]"
+	unreserved
+	all_joined 3
+}
+
+@test "a reservation is extended while its host is off and its rank is recorded as joined" {
+	new_hosts_system 3 1
+	dmg system maintenance enter "$NET.3"
+	on 3 stop_server
+	on 3 start_server
+	wait_until 30 host_is 3 joined
+	kill_host 3
+	[[ $(dmg system maintenance enter "$NET.3" --duration 8h) == *'does not answer'* ]]
+	reservations_are host "$NET.3:$PORT"
+}
+
+@test "a new leader finishes a rolling restart and a removal without dmg" {
+	new_fast_system 4
+	pool_of tank 1 2 3 4
+	before=$(incarnations)
+	abandon restart rolling-restart
+	wait_until 120 unreserved
+	[ "$(incarnations | jq --argjson b "$before" '[range(4) as $i | .[$i] != $b[$i]] | all')" = true ]
+	pool_lacks tank ''
+	has_policy tank 'exclude;rebuild'
+
+	rank=$(member 4 rank)
+	abandon removal remove "$NET.4"
+	wait_until 120 members_are 3
+	unreserved
+	pool_lacks tank "$rank"
+}
+
+@test "a host is drained and removed during the hold of another" {
+	new_fast_system 5
+	pool_of held 1 2 4
+	pool_of tank 1 2 3 5
+	dmg system maintenance enter "$NET.4" --allow-unavailable
+	dmg system remove "$NET.5"
+	dmg pool query tank
+	has_policy tank 'exclude;rebuild'
+	dmg system maintenance exit "$NET.4"
+	has_policy held 'exclude;rebuild'
+}
