@@ -1,0 +1,31 @@
+#!/usr/bin/env bats
+# Prints the write rates of upstream's engine with batched and with synchronous commits. It judges no time.
+# shellcheck source=health.bash
+. "$BATS_TEST_DIRNAME/health.bash"
+
+rate() { "$BATS_TEST_DIRNAME/dfs_write.py" "$UPSTREAM_BIN/../lib64/libdfs.so" tank "$1" value rate "${@:2}"; }
+
+# measure N: restarts the system with DAOS_DTX_BATCHED_ULT_MAX=N. The engine's default is 32.
+measure() {
+	local one many large
+	stop_site
+	each_host config_set "s/\(DAOS_DTX_BATCHED_ULT_MAX=\)[0-9]*/\1$1/"
+	start_site ours
+	start_agent
+	fill tank box RP_2G1
+	one=$(rate box 4096 1)
+	many=$(rate box 4096 16)
+	large=$(rate box 1048576 1)
+	daos container destroy tank box
+	echo "# DAOS_DTX_BATCHED_ULT_MAX=$1, writes a second: $one of 4 KiB, $many with 16 threads, $large of 1 MiB" >&3
+}
+
+@test "the cost of synchronous commits with two replicas" {
+	new_site 3 upstream
+	each_host config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=32, /'
+	start_site ours
+	dmg pool create --scm-size 1G -P rd_fac:1,self_heal:rebuild tank
+	for ults in 32 0 0 32 32 0; do
+		measure $ults
+	done
+}

@@ -1,0 +1,131 @@
+#!/usr/bin/env bats
+# Runs the checks and repairs of docs/engine-faults.md, as they stand, with the unmodified engine of DAOS 2.8.0.
+# An engine with correct parity fails the tests that expect the damage.
+# shellcheck source=health.bash
+. "$BATS_TEST_DIRNAME/health.bash"
+
+# With two receive buffers, an engine can hang in a reintegration.
+SMALL_BUFFERS=${SMALL_BUFFERS/D_POST_INIT=32/D_POST_INIT=64}
+SMALL_BUFFERS=${SMALL_BUFFERS/D_MRECV_BUF=2/D_MRECV_BUF=8 D_MRECV_BUF_COPY=7}
+
+export pool=tank container=box new=copy class=EC_2P1G1 rank=1
+
+# block ANCHOR.N: runs block N below that heading of the page.
+block() {
+	local text
+	text=$(PYTHONPATH=$TOP/tests/docs python3 -Bc 'import blocks, pathlib, sys
+print({b.name: b.text for b in blocks.read_blocks(pathlib.Path(sys.argv[1]))}[sys.argv[2]])' "$TOP/docs/engine-faults.md" "$1") || return
+	eval "$text"
+}
+
+# The pool excludes no rank by itself, however long a restart takes.
+new_pool() {
+	new_site 3 upstream
+	each_host config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=0, DD_MASK=epc, D_LOG_FLUSH=DEBUG, D_LOG_FILE_APPEND_PID=1, /'
+	each_host config_set 's/log_mask: INFO/log_mask: "INFO,container=DEBUG"/'
+	each_host config_line 'crt_timeout: 10'
+	start_site ours
+	dmg pool create --scm-size 512M -P rd_fac:1,self_heal:rebuild tank
+	start_agent
+}
+
+# restart [OPTION...]: kills ranks and starts them.
+restart() {
+	dmg system stop --force "$@"
+	dmg system start "$@"
+	wait_until 120 all_joined 3
+}
+
+# The present as an epoch: sixteenths of a nanosecond since 2021.
+epoch() { printf %x $((($(date +%s%N) - 1609459200000000000) * 16)); }
+
+# has_aggregated EPOCH: the ranks have agreed that parity is complete beyond EPOCH, and this host has then dropped
+# the older data. No metric shows that, so this reads the debug log.
+has_aggregated() {
+	awk -v after="x$1" '
+		/: refresh ec_agg_eph / { agreed = "x" substr($12, 1, 16) }
+		/: Aggregating \{/ && agreed > after && "x" substr($13, 1, 16) == agreed { started = 1 }
+		/: Aggregating finished\. 0/ && started { done = 1 }
+		END { exit !done }' "$H"/log/engine0.log*
+}
+await_aggregation() { each_host wait_until 240 has_aggregated "$(epoch)"; }
+
+# A file with complete parity, and then a partial overwrite of each stripe.
+new_overwritten_file() {
+	new_pool
+	fill tank box "$class"
+	await_aggregation
+	"$BATS_TEST_DIRNAME/dfs_write.py" "$UPSTREAM_BIN/../lib64/libdfs.so" tank box value overwrite "$H/value"
+}
+
+inconsistent_objects() { block check-the-parity.1 | sed -n 's/^inconsistent: //p'; }
+is_whole() { dmg_json pool query --health-only tank | jq -e '.response.rebuild | .state == "done" and (.degraded | not)' >/dev/null; }
+
+@test "with synchronous commits, no read is stale after a rank is killed under load" {
+	new_pool
+	[ "$(socket_dir=$H/1/run block check-the-setting.1)" = 1 ]
+	daos container create tank load
+	start_load tank load
+	restart --ranks "$rank"
+	stop_load
+}
+
+@test "without a restart, the check finds nothing and the parity is right" {
+	new_overwritten_file
+	[ "$(inconsistent_objects)" = 0 ]
+	await_aggregation
+	[ "$(inconsistent_objects)" = 0 ]
+	dmg pool exclude tank --ranks 2
+	is_intact tank/box
+}
+
+@test "the check finds wrong parity after a restart, and a rebuild of that rank repairs it" {
+	new_overwritten_file
+	restart --ranks "$rank"
+	await_aggregation
+	is_intact tank/box
+	[ "$(inconsistent_objects)" = 1 ]
+
+	block repair-by-rebuilding-the-rank.1
+	wait_until 120 is_rebuilt tank 1
+	block repair-by-rebuilding-the-rank.2
+	wait_until 240 is_whole
+	[ "$(inconsistent_objects)" = 0 ]
+	dmg pool exclude tank --ranks 2
+	is_intact tank/box
+}
+
+@test "after a restart of all ranks, a copy survives the loss of a rank and the original reads wrong" {
+	new_overwritten_file
+	restart
+	await_aggregation
+	[ "$(inconsistent_objects)" = 1 ]
+
+	block repair-by-copying.1
+	[ "$(container=copy inconsistent_objects)" = 0 ]
+	dmg pool exclude tank --ranks 2
+	is_intact tank/copy
+	daos filesystem copy --src daos://tank/box/value --dst "$H/wrong"
+	[[ $(cmp "$H/value" "$H/wrong") == *differ* ]]
+}
+
+@test "the check of redundancy names each container that has less than its pool" {
+	new_pool
+	[ -z "$(block check-the-redundancy-of-containers.1)" ]
+	fill tank box "$class" --dir-oclass RP_2G1
+	fill tank single S2 --properties rd_fac:0 --dir-oclass S1
+	daos container create tank by-rank --properties rd_lvl:rank
+	daos container create tank foreign
+	daos container set-owner tank foreign --user nobody@ --group nogroup@
+	diff - <(set +e && block check-the-redundancy-of-containers.1 | LC_ALL=C sort) <<-END
+		box: ok
+		by-rank: rd_fac 1, rd_lvl rank
+		foreign: not checked
+		single: rd_fac 0, rd_lvl node
+	END
+	[ "$(container=single block check-the-redundancy-of-containers.2 | xargs)" = 'S1 S2' ]
+	[ "$(block check-the-redundancy-of-containers.2 | xargs)" = 'EC_2P1G1 RP_2G1' ]
+
+	# No object can have less redundancy than its container.
+	[[ $(daos filesystem set-attr tank box --dfs-path /new --oclass S1 2>&1) == *'Invalid argument'* ]]
+}
