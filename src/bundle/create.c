@@ -182,7 +182,9 @@ make_configs(struct creation *c, struct fault *f)
 	if (r == 0)
 		r = bundle_server_set_system(base, system);
 	if (r == 0)
-		r = cfg_server_print(base, &c->bundles[BUNDLE_SERVER].texts[BUNDLE_CONFIG]);
+		r = bundle_server_default_to_sync_commits(base);
+	if (r == 0)
+		r = bundle_server_print(base, &c->bundles[BUNDLE_SERVER].texts[BUNDLE_CONFIG]);
 	return r ?: check_template(c->opts->template ?: "daos_server.yml", base, f);
 }
 

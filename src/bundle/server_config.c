@@ -1,4 +1,4 @@
-/* Changes a loaded server configuration. Callers print it with cfg_server_print(). */
+/* Changes a loaded server configuration. Callers print it with bundle_server_print(). */
 #include "bundle/server_config.h"
 
 #include <ifaddrs.h>
@@ -86,6 +86,53 @@ bundle_server_set_system(struct cfg_server *cfg, const struct cfg_server *system
 	for (size_t i = 0; r == 0 && i < system->mgmt_svc_replicas.n; i++)
 		r = cfg_list_add(&cfg->mgmt_svc_replicas, system->mgmt_svc_replicas.v[i]);
 	return r;
+}
+
+/* ---- synchronous commits ---- */
+
+#define BATCHED_COMMITS "DAOS_DTX_BATCHED_ULT_MAX"
+#define SYNC_COMMITS    BATCHED_COMMITS "=0"
+
+static const char sync_commits_comment[] =
+    "# " SYNC_COMMITS " makes upstream's engine commit each write before it replies.\n"
+    "# Without it, reads can return old values after a restart or a crash; see engine-faults.md.\n"
+    "# Cost: about a third of the write rate of replicated objects; see performance.md.\n";
+
+int
+bundle_server_default_to_sync_commits(struct cfg_server *cfg)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < cfg->n_engines; i++) {
+		struct cfg_engine     *e   = &cfg->engines[i];
+		const struct cfg_tier *scm = cfg_engine_scm(e);
+
+		if (scm != NULL && scm->class != CFG_CLASS_DIR &&
+		    cfg_env_get(&e->env_vars, BATCHED_COMMITS) == NULL &&
+		    !cfg_list_has(&e->env_pass_through, BATCHED_COMMITS))
+			r = cfg_list_add(&e->env_vars, SYNC_COMMITS);
+	}
+	return r;
+}
+
+int
+bundle_server_print(const struct cfg_server *cfg, char **ret)
+{
+	_cleanup_(freep) char *yaml    = NULL;
+	const char            *comment = "";
+	char                  *text;
+	int                    r = cfg_server_print(cfg, &yaml);
+
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < cfg->n_engines; i++)
+		if (cfg_list_has(&cfg->engines[i].env_vars, SYNC_COMMITS))
+			comment = sync_commits_comment;
+	text = str_format("%s%s", comment, yaml);
+	if (text == NULL)
+		return -ENOMEM;
+	*ret = text;
+	return 0;
 }
 
 /* ---- the fabric interface ---- */

@@ -14,6 +14,13 @@ bool bundle_server_same_system(const struct cfg_server *a, const struct cfg_serv
 int bundle_server_set_system(struct cfg_server *cfg, const struct cfg_server *system);
 /* Gives the interface to the engines that have none; NULL: the one that leads to the first replica. */
 int bundle_server_set_iface(struct cfg_server *cfg, const char *iface, struct fault *f);
+/*
+ * Makes upstream's engine commit synchronously. Engines that set the variable, or pass it through,
+ * stay as they are. So do those of class dir, which is for development. 0 or -ENOMEM.
+ */
+int bundle_server_default_to_sync_commits(struct cfg_server *cfg);
+/* As cfg_server_print(), with a comment on synchronous commits if an engine uses them. */
+int bundle_server_print(const struct cfg_server *cfg, char **ret);
 /* Parses and validates. ret may be NULL. */
 int bundle_server_validate(const char *name, const char *text, struct cfg_server **ret,
 			   struct fault *f);

@@ -104,6 +104,36 @@ refuses() {
 	put daos_server ca/server.bundle | grep -x "kept $ETC/daos_server.yml"
 }
 
+# commits: the entries of DAOS_DTX_BATCHED_ULT_MAX that a host gets from template.yml.
+commits() {
+	create ca --servers 127.0.0.1 --template template.yml --force >/dev/null
+	put daos_server --force --skip-host-check ca/server.bundle >/dev/null
+	sed -n 's/^ *- \(DAOS_DTX_BATCHED_ULT_MAX\)/\1/p' etc/daos_server.yml | xargs
+}
+
+@test "a template's engines commit synchronously, unless it decides that or uses a directory" {
+	[ "$(commits)" = '' ]
+	sed -i 's/class: dir/class: ram/; s/^- targets.*/&\n  env_vars: [OTHER=1]/' template.yml
+	[ "$(commits)" = DAOS_DTX_BATCHED_ULT_MAX=0 ]
+	grep -e '- OTHER=1' etc/daos_server.yml
+	grep '^#.*Cost:' etc/daos_server.yml
+	put daos_server --skip-host-check ca/server.bundle | grep -x "kept $ETC/daos_server.yml"
+
+	sed -i 's/OTHER=1/DAOS_DTX_BATCHED_ULT_MAX=32/' template.yml
+	[ "$(commits)" = DAOS_DTX_BATCHED_ULT_MAX=32 ]
+	[ "$(grep -c '^#' etc/daos_server.yml)" = 0 ]
+	sed -i 's/env_vars:.*/env_pass_through: [DAOS_DTX_BATCHED_ULT_MAX]/' template.yml
+	[ "$(commits)" = DAOS_DTX_BATCHED_ULT_MAX ]
+}
+
+@test "without a template, a host's own engines keep their way of committing" {
+	create ca --servers 127.0.0.1 --force
+	mkdir etc
+	sed 's/class: dir/class: ram/' template.yml >etc/daos_server.yml
+	put daos_server --force --skip-host-check ca/server.bundle
+	[ "$(grep -c DAOS_DTX_BATCHED_ULT_MAX etc/daos_server.yml)" = 0 ]
+}
+
 @test "a wrong or damaged bundle, or a host that does not fit, installs nothing" {
 	refuses 'which dmg installs' put daos_server ca/admin.bundle
 	refuses 'which daos_server installs' put daos_agent ca/server.bundle

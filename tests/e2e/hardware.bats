@@ -82,6 +82,7 @@ mlx5_1" ]
 	"$BIN/daos_server" bundle install "$H/ca/server.bundle" --dir "$H/etc" --owner "$(id -un)" --skip-prep -t -s -e 1 -c ethernet -p ofi+tcp
 	"$BIN/daos_server" config check -o "$H/etc/daos_server.yml"
 	[ "$(grep -c -e 'fabric_iface: eth9' -e '^name: lab' -e '^- 192.0.2.9' -e 'class: ram' "$H/etc/daos_server.yml")" = 4 ]
+	grep -e '- DAOS_DTX_BATCHED_ULT_MAX=0' "$H/etc/daos_server.yml"
 }
 
 @test "a server without engines answers scans, and there is no system" {

@@ -129,6 +129,9 @@ generate_engines(struct installation *x, struct cli_error *e)
 		cli_error_wrap(e, "the bundle has no template, and config generate failed");
 		return r;
 	}
+	r = bundle_server_default_to_sync_commits(found);
+	if (r < 0)
+		return cli_error_set(e, r, "out of memory");
 	bundle_server_freep(&x->engines);
 	x->engines = TAKE_PTR(found);
 	return 0;
@@ -165,7 +168,7 @@ print_config(struct installation *x, char **ret, struct fault *f)
 	int                r   = cfg != x->system ? bundle_server_set_system(cfg, x->system) : 0;
 
 	r = r ?: bundle_server_set_iface(cfg, NULL, f);
-	return r ?: cfg_server_print(cfg, ret);
+	return r ?: bundle_server_print(cfg, ret);
 }
 
 /* Puts the configuration of this host into the bundle. */
