@@ -8,6 +8,9 @@ engines:
   nr_xs_helpers: 0
   fabric_iface_port: 31416
   log_file: /var/log/daos/daos_engine.0.log
+  # Upstream's engine needs this against stale reads after a restart. It costs about a third of the write rate.
+  # Bundles add it unless the class is dir.
+  # env_vars: [DAOS_DTX_BATCHED_ULT_MAX=0]
   storage:
   - class: dir
     scm_mount: /var/lib/daos/scm0

@@ -170,7 +170,8 @@ static const struct cfg_field engine_fields[] = {
     GROUP("spdk_iobuf", iobuf_schema, .help = "SPDK buffer pools"),
     FABRIC_ROWS(cfg_engine),
     ROW(cfg_engine, env_vars, "env_vars", LIST, .range = "NAME=VALUE",
-	.help = "environment variables of the engine"),
+	.help = "environment variables of the engine; upstream's needs DAOS_DTX_BATCHED_ULT_MAX=0 "
+		"against stale reads after a restart, which slows writes"),
     ROW(cfg_engine, env_pass_through, "env_pass_through", LIST,
 	.help = "names of variables that the engine takes over from daos_server"),
     ROW(cfg_engine, pinned_numa_node, "pinned_numa_node", OPT_INT, .range = "0 or more",
