@@ -292,7 +292,7 @@ static const struct cfg_field server_fields[] = {
 	.help = "number of periodic backups to keep; 0: the default"),
     ROW(cfg_server, power_on_wait, "power_on_wait", INT, .flags = CFG_FIELD_OURS,
 	.range = "0 or more", .implied = "1800",
-	.help = "seconds that ranks may be late after a stop of the whole system; 0: the default"),
+	.help = "seconds that ranks may be late after a stop or a power failure; 0: the default"),
     ROW(cfg_server, telemetry_upstream_only, "telemetry_upstream_only", BOOL,
 	.flags = CFG_FIELD_OURS,
 	.help  = "true: /metrics omits the daos_ metrics, which DAOS 2.8 does not have"),

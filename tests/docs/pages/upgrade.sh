@@ -8,6 +8,6 @@ printed '1 of 1 engines are running'
 [ "$(incarnations)" = "$before" ]
 value_is_intact
 
-block upgrade-the-engines 2
+dmg system rolling-restart # where the page sends its reader
 [ "$(incarnations)" != "$before" ]
 eventually value_is_intact
