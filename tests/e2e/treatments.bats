@@ -13,6 +13,7 @@ abandon() {
 	kill -KILL $pid || true
 	wait_until 30 dmg system replica transfer "$NET.$(($(leader_host) % 3 + 1))"
 }
+has_event() { [[ $(dmg system events) == *"$1"* ]]; }
 is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 
 @test "a hold changes only the pools of the host, and gives them their own self_heal back" {
@@ -31,7 +32,7 @@ is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 	[[ $output == *'Overridden by --allow-unavailable: STOP_POOL_REDUNDANCY of pool tank'* ]]
 	has_policy tank none
 	has_policy other 'exclude;rebuild'
-	[ -z "$(problem SELF_HEAL_DISABLED summary)" ]
+	[[ $(problem SELF_HEAL_DISABLED pool) != *tank* ]]
 	run dmg pool set-prop tank 'self_heal:exclude;rebuild'
 	[ "$status" = 1 ]
 
@@ -79,6 +80,8 @@ is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 	wait_until 120 members_are 3
 	unreserved
 	pool_lacks tank "$rank"
+	wait_until 30 has_event system_remove
+	has_event reservation_stop_ranks
 }
 
 @test "a host is drained and removed during the hold of another" {

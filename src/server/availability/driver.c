@@ -143,6 +143,9 @@ report_move(struct srv_availability *s, const struct avail_reservation_change *c
 		return;
 	log_info("the reservation %s is %s%s%s", msg->name, avail_state_name(msg->state),
 		 str_empty(msg->error) ? "" : ": ", msg->error);
+	if (msg->state == AVAIL_STATE(STOPPING) && msg->drive)
+		srv_eventlog_note(s->deps.eventlog, "reservation_stop_ranks", SRV_SEV_NOTICE,
+				  "%s: ranks %.200s are stopped", msg->name, msg->ranks);
 	if (msg->state == AVAIL_STATE(EXPIRED))
 		srv_eventlog_note(s->deps.eventlog, "reservation_expired", SRV_SEV_WARNING,
 				  "%s: ranks %.200s are started; pools that tolerate it give up "

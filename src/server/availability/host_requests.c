@@ -4,11 +4,13 @@
 #include "health/verdict.h"
 #include "replicas/replicas.pb-c.h"
 #include "server/availability/availability_private.h"
+#include "server/eventlog/eventlog.h"
 #include "server/health/health.h"
 
 struct job {
 	struct srv_availability *s;
 	uint64_t                 term, id;
+	enum avail_request_kind  kind;
 	struct rank_set          ranks;
 	char                     name[];
 };
@@ -47,6 +49,12 @@ on_removed(const struct rpc_status *status, const ProtobufCMessage *resp, void *
 	struct avail *a = srv_availability_wake(j->s, j->term);
 	char          text[600];
 
+	/* The history audits only the requests of administrators. */
+	if (status->code == RPC_OK && j->s->timer != NULL)
+		srv_eventlog_note(j->s->deps.eventlog,
+				  j->kind == AVAIL_REMOVE_HOST ? "system_remove" : "replica_remove",
+				  SRV_SEV_NOTICE, "%s was removed, as its reservation asked",
+				  j->name);
 	if (a != NULL)
 		avail_ranks_changed(
 		    a, j->id,
@@ -55,9 +63,9 @@ on_removed(const struct rpc_status *status, const ProtobufCMessage *resp, void *
 	job_free(j);
 }
 
-/* As a client, so that a leader that removes itself hands over, and the history has the step. */
+/* As a client, so that a leader that removes itself hands over. */
 static int
-start_removal(struct job *j, enum avail_request_kind kind)
+start_removal(struct job *j)
 {
 	Replicas__ReplicaChangeReq replica = REPLICAS__REPLICA_CHANGE_REQ__INIT;
 	Admin__RemoveHostReq       host    = ADMIN__REMOVE_HOST_REQ__INIT;
@@ -68,7 +76,7 @@ start_removal(struct job *j, enum avail_request_kind kind)
 					      .arg     = j};
 
 	replica.hosts = host.address = j->name;
-	if (kind == AVAIL_REMOVE_REPLICA) {
+	if (j->kind == AVAIL_REMOVE_REPLICA) {
 		opts.service = &replicas__replica_svc__descriptor;
 		opts.method  = "ReplicaRemove";
 		opts.req     = &replica.base;
@@ -97,13 +105,13 @@ start(struct srv_availability *s, const struct avail_request *request)
 
 	if (j == NULL)
 		return -ENOMEM;
-	*j = (struct job){.s = s, .term = s->term, .id = request->id};
+	*j = (struct job){.s = s, .term = s->term, .id = request->id, .kind = request->kind};
 	memcpy(j->name, request->name, size);
 	if (request->kind == AVAIL_JUDGE)
 		r = rank_set_copy(&j->ranks, &request->ranks)
 			?: srv_health_collect(s->deps.health, on_facts, j);
 	else
-		r = start_removal(j, request->kind);
+		r = start_removal(j);
 	if (r < 0)
 		job_free(j);
 	return r;

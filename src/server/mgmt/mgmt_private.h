@@ -79,8 +79,8 @@ void srv_system_exclude(struct rpc_call *call, const ProtobufCMessage *req, void
 void srv_system_get_attr(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 /* The system's self_heal as pools are told it. See server/availability/README.md. */
 const char *srv_self_heal_for_pools(const struct srv_mgmt *s);
-void srv_system_get_prop(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
-void srv_system_query(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void        srv_system_get_prop(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void        srv_system_query(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_self_heal_eval(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_set_attr(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_set_prop(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
