@@ -152,7 +152,7 @@ treat_degraded(struct avail_step *s, struct avail_pool *p)
 		return;
 	add_unrebuilt(s, p, &failed);
 	/* Another rank that has failed needs the rebuild, which then also covers the absent ones. */
-	p->delayed = avail_within(&failed, &absent) && (!p->rebuilding || !p->map.degraded) &&
+	p->delayed = avail_within(&failed, &absent) && !p->rebuilding &&
 		     (evicting || p->map.degraded || (saved != NULL && saved->delayed));
 	avail_check(s, rank_set_merge(&failed, &absent));
 	/* With no redundancy left, a further failure must wait: an exclusion would be final. */
@@ -181,7 +181,7 @@ avail_treat(struct avail_step *s, struct avail_pool *p)
 	p->has_quorum = has_quorum(s, p->stored);
 	p->lacked_quorum |= !p->has_quorum;
 	p->involved = p->held = p->awaits = p->degraded = p->delayed = false;
-	if (saved == NULL || !saved->delayed)
+	if (saved == NULL || !saved->delayed || !p->map.degraded)
 		p->rebuilding = false;
 	if (!p->known)
 		return;
