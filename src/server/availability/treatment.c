@@ -55,7 +55,10 @@ avail_own_ranks(struct avail_step *s, const struct avail_item *x, const struct a
 	avail_check(s, rank_set_merge(out, &ranks));
 }
 
-/* The map does not say which excluded ranks are rebuilt. Those from before a delay are. */
+/*
+ * The map does not say which excluded ranks are rebuilt. Those from before a delay are. A rank is
+ * enabled from the start of its reintegration, but has its data only at the end.
+ */
 static void
 add_unrebuilt(struct avail_step *s, const struct avail_pool *p, struct rank_set *out)
 {
@@ -67,7 +70,20 @@ add_unrebuilt(struct avail_step *s, const struct avail_pool *p, struct rank_set 
 	avail_check(s, rank_set_copy(&ranks, &p->map.disabled));
 	if (saved != NULL && saved->delayed)
 		remove_text(s, &ranks, saved->disabled);
+	avail_common(s, &s->returning, &p->map.enabled, &ranks);
 	avail_check(s, rank_set_merge(out, &ranks));
+}
+
+/* Adds the unrebuilt ranks to *failed. A degraded pool lacks at least one, named or not. */
+static bool
+survives(struct avail_step *s, const struct avail_pool *p, struct rank_set *failed)
+{
+	AVAIL_RANKS(unrebuilt);
+
+	add_unrebuilt(s, p, &unrebuilt);
+	avail_check(s, rank_set_merge(failed, &unrebuilt));
+	return count_domains(s, failed) + (p->map.degraded && rank_set_empty(&unrebuilt)) <=
+	       p->map.rd_fac;
 }
 
 /* Adds the pool's ranks that are not among `up`, or that an engine holds dead. */
@@ -92,8 +108,7 @@ tolerates_missing_ranks(struct avail_step *s, const struct avail_pool *p)
 		avail_remove(s, &failed, &s->given_up);
 		return !avail_overlap(&failed, &p->map.values);
 	}
-	add_unrebuilt(s, p, &failed);
-	return count_domains(s, &failed) <= p->map.rd_fac;
+	return survives(s, p, &failed);
 }
 
 bool
@@ -104,10 +119,9 @@ avail_pool_can_spare(struct avail_step *s, const struct avail_pool *p)
 	if (!avail_overlap(&s->excluding, &p->map.enabled))
 		return true;
 	add_down(s, p, &s->joined, &failed);
-	add_unrebuilt(s, p, &failed);
 	avail_common(s, &s->excluding, &p->map.enabled, &failed);
 	return !p->map.single_copy && !p->held && (p->own & AVAIL_HEAL_EXCLUDE) != 0 &&
-	       count_domains(s, &failed) <= p->map.rd_fac;
+	       survives(s, p, &failed);
 }
 
 static bool
