@@ -158,7 +158,8 @@ avail_classify(struct avail_step *s, const struct avail_item *x)
 		s->watching |= x->msg->drive && x->msg->degrade;
 		return;
 	}
-	if (!power_on && x->msg->phase != ADMIN__RESERVATION__PHASE__ENDING)
+	if (!power_on && x->msg->phase != ADMIN__RESERVATION__PHASE__ENDING &&
+	    x->state != AVAIL_STATE(OVERDUE))
 		avail_check(s, rank_set_merge(&s->reserved, &x->ranks));
 	/* After an outage the pools cannot be asked, so none may exclude. */
 	s->pausing |= avail_holds_pools(x) && (power_on || x->state == AVAIL_STATE(NEW));
