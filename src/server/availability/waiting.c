@@ -131,6 +131,8 @@ avail_in_expired(struct avail_step *s, struct avail_item *x)
 	avail_remove(s, &starting, &h->dead);
 	avail_common(s, &x->ranks, &h->listed, &starting);
 	avail_remove(s, &starting, &h->running);
+	/* The pools would exclude a rank that has just started together with the missing ones. */
+	avail_common(s, &h->running, &h->dead, &starting);
 	if (avail_all_run(s, x))
 		avail_take_back(x);
 	else if (rank_set_empty(&starting) || avail_elapsed_ms(s, x) >= AVAIL_START_MS)
