@@ -59,6 +59,8 @@ void
 avail_in_reintegrating(struct avail_step *s, struct avail_item *x)
 {
 	count_quiet_poll(s, x);
+	if (avail_has_settled(s, x))
+		avail_examine_dead(s, x);
 	if (!avail_within(&x->ranks, &s->joined)) {
 		avail_move(x, x->msg->degrade ? AVAIL_STATE(OVERDUE) : AVAIL_STATE(RESTORING));
 		return;

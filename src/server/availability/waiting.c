@@ -143,9 +143,13 @@ avail_in_expired(struct avail_step *s, struct avail_item *x)
 void
 avail_examine_dead(struct avail_step *s, struct avail_item *x)
 {
-	if (x->progress->request == 0 && !rank_set_empty(&s->a->hosts.dead) &&
-	    avail_request(s, (struct avail_request){.kind = AVAIL_RANKS_EXAMINE},
-			  &s->a->hosts.dead))
+	AVAIL_RANKS(dead);
+
+	/* One that runs may just have returned for another reservation. */
+	avail_check(s, rank_set_copy(&dead, &s->a->hosts.dead));
+	avail_remove(s, &dead, &s->a->hosts.running);
+	if (x->progress->request == 0 && !rank_set_empty(&dead) &&
+	    avail_request(s, (struct avail_request){.kind = AVAIL_RANKS_EXAMINE}, &dead))
 		x->progress->request = ++s->a->requests;
 }
 
