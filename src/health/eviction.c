@@ -34,7 +34,7 @@ awaits_power_on(const struct health_run *run)
 	return false;
 }
 
-/* Adds the pool's ranks of other hosts that it must keep. Returns whether `stop` has such ranks. */
+/* Adds the pool's ranks of other hosts that are held or degraded. Returns whether `stop` has such ranks. */
 static bool
 find_held(struct health_run *run, const Health__Pool *pool, const struct health_stop *stop,
 	  struct rank_set *others)
@@ -53,6 +53,11 @@ find_held(struct health_run *run, const Health__Pool *pool, const struct health_
 		health_note_error(run, health_ranks_remove(&all, &stop->ranks));
 		health_note_error(run,
 				  health_ranks_among(pool->status->enabled_ranks, &all, &used));
+		health_note_error(run, rank_set_merge(others, &used));
+		if (!r->degrade)
+			continue;
+		health_note_error(run,
+				  health_ranks_among(pool->status->disabled_ranks, &all, &used));
 		health_note_error(run, rank_set_merge(others, &used));
 	}
 	return own;
@@ -80,7 +85,8 @@ health_check_eviction(struct health_run *run, const char *id, const Health__Pool
 				  "would wait for the stopped ranks";
 		finding.fix =
 		    "first: dmg system set-prop 'self_heal:exclude;pool_exclude;pool_rebuild'";
-	} else if (pool->status->self_heal_off && !pool->policy_overridden) {
+	} else if (pool->status->self_heal_off && !pool->status->excludes &&
+		   !pool->policy_overridden) {
 		(void)snprintf(fix, sizeof(fix),
 			       "first: dmg pool set-prop %s 'self_heal:exclude;rebuild'",
 			       health_pool_name(pool));

@@ -28,11 +28,14 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(HOST_OTHER_SYSTEM, ERROR)                                                                \
 	X(ENGINE_REFUSED, ERROR)                                                                   \
 	X(STORAGE_FAILED, ERROR)                                                                   \
+	X(FABRIC_SPLIT, ERROR)                                                                     \
 	X(SYSTEM_STOPPED, ERROR)                                                                   \
 	X(POOL_RD_FAC_EXCEEDED, ERROR)                                                             \
 	X(POOL_UNAVAILABLE, ERROR)                                                                 \
 	X(RANK_AWAITED, ERROR)                                                                     \
 	X(POOL_MISSING, ERROR)                                                                     \
+	X(POOL_SHARD_MISSING, ERROR)                                                               \
+	X(POOL_REPLICA_MISSING, ERROR)                                                             \
 	X(POOL_REBUILD_FAILED, ERROR)                                                              \
 	X(POOL_FULL, ERROR)                                                                        \
 	X(CERT_EXPIRED, ERROR)                                                                     \

@@ -14,6 +14,8 @@ struct health_run {
 	VEC(struct health_item) items;
 	struct health_shared_loss *shared_loss; /* made for the first pool; see redundancy.c */
 	int                        error;       /* the first failure; checks do not test for it */
+	/* Of hosts in maintenance, and those of them that the pools do without. */
+	struct rank_set maintained_ranks, degraded_ranks;
 	/* What counts as down although it may run; see health_assume_reserved_down(). */
 	struct rank_set reserved_ranks;
 	VEC(const Health__Host *) reserved_hosts;
@@ -79,15 +81,22 @@ const Health__Engine *health_rank_engine(const struct health_run *run, const Hea
 /* Whether the rank is joined and nothing that its host says, or its silence, contradicts that. */
 bool        health_rank_is_up(const struct health_run *run, const Health__Rank *rank);
 const char *health_pool_name(const Health__Pool *pool);
+/* Whether the pool's rebuild shows as busy only because the leader delays it for a reservation. */
+bool health_rebuild_is_delayed(struct health_run *run, const Health__Pool *pool);
+/* Whether a pool that does not answer is known to have nothing on these ranks. */
+bool health_pool_avoids(struct health_run *run, const Health__Pool *pool,
+			const struct rank_set *ranks);
 
 /* ---- redundancy.c ---- */
 
 /* What a pool has lost, or would lose. */
 struct health_pool_loss {
 	struct rank_set service_down; /* service replicas */
+	struct rank_set no_replica;   /* those of them whose rank runs */
 	bool            service_has_quorum;
 	/* The rest needs the pool's status. */
-	struct rank_set down;      /* ranks that hold data and do not run */
+	struct rank_set down;      /* ranks that hold data and do not serve it */
+	struct rank_set no_shard;  /* those of them that run */
 	struct rank_set disabled;  /* ranks with excluded targets */
 	struct rank_set unrebuilt; /* those of them whose data has not been rebuilt */
 	size_t          failed_ranks;
@@ -120,8 +129,9 @@ void health_check_reservations(struct health_run *run);
 
 /* Hosts that are to stop. */
 struct health_stop {
-	const bool         *hosts; /* indexed like those of the facts */
-	struct rank_set     ranks; /* theirs, in any state */
+	const bool     *hosts;          /* indexed like those of the facts */
+	struct rank_set ranks;          /* theirs, in any state */
+	struct rank_set volatile_ranks; /* those of them whose storage does not survive a reboot */
 	enum health_purpose purpose;
 	bool                is_question; /* ok-to-stop: like a hold, but nothing is reserved */
 };
@@ -141,6 +151,11 @@ bool health_check_stop(struct health_run *run, const struct health_stop *stop);
 bool health_ranks_overlap(struct health_run *run, const char *text, const struct rank_set *ranks);
 /* Call health_assume_reserved_down() first. It takes the stop's own ranks out of the reserved. */
 void health_check_drain(struct health_run *run, const struct health_stop *stop);
+
+/* ---- volatile.c ---- */
+
+/* Adds reasons if a reboot of the hosts would erase what a pool or the database cannot spare. */
+void health_check_volatile(struct health_run *run, const struct health_stop *stop);
 
 /* ---- eviction.c ---- */
 

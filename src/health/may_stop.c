@@ -140,6 +140,7 @@ health_reason_override(enum health_purpose purpose, const struct health_problem 
 	if (purpose != HEALTH_FOR_DEGRADE && purpose != HEALTH_FOR_DRAIN)
 		return HEALTH_OVERRIDE_NEVER;
 	if (is_unchecked || str_eq(reason->id, "STOP_MS_QUORUM") ||
+	    str_eq(reason->id, "STOP_VOLATILE_STORAGE") ||
 	    (is_service && purpose == HEALTH_FOR_DRAIN))
 		return HEALTH_OVERRIDE_FORCE;
 	return HEALTH_OVERRIDE_NEVER;

@@ -21,4 +21,5 @@ room_sources = files(
   'reservations.c',
   'verdict.c',
   'view.c',
+  'volatile.c',
 )

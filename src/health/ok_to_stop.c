@@ -10,16 +10,25 @@ health_stop_init(struct health_stop *stop, struct health_run *run, const bool *h
 		 enum health_purpose purpose)
 {
 	*stop = (struct health_stop){.hosts = hosts, .purpose = purpose};
-	for (size_t i = 0; i < run->facts->n_ranks; i++)
-		if (hosts[run->facts->ranks[i]->host])
-			health_note_error(run,
-					  rank_set_add(&stop->ranks, run->facts->ranks[i]->rank));
+	for (size_t i = 0; i < run->facts->n_ranks; i++) {
+		const Health__Rank      *rank = run->facts->ranks[i];
+		const Health__HostFacts *host = health_host_facts(health_rank_host(run, rank));
+
+		if (!hosts[rank->host])
+			continue;
+		health_note_error(run, rank_set_add(&stop->ranks, rank->rank));
+		for (size_t k = 0; host != NULL && k < host->n_volatile_ranks; k++)
+			if (host->volatile_ranks[k] == rank->rank)
+				health_note_error(run,
+						  rank_set_add(&stop->volatile_ranks, rank->rank));
+	}
 }
 
 void
 health_stop_fini(struct health_stop *stop)
 {
 	rank_set_fini(&stop->ranks);
+	rank_set_fini(&stop->volatile_ranks);
 }
 
 /* Without a leader and a quorum, the recorded states of ranks cannot be trusted. */
@@ -188,7 +197,9 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 			       rebuilding ? " or not yet rebuilt" : "", loss->tolerated_domains,
 			       status->rd_fac);
 		(void)snprintf(fix, sizeof(fix), "%s, or first: dmg pool drain %s --ranks RANKS%s",
-			       rebuilding ? "wait for the rebuild" : "stop fewer hosts at once",
+			       health_rebuild_is_delayed(run, pool) ? "end the other maintenance"
+			       : rebuilding                         ? "wait for the rebuild"
+								    : "stop fewer hosts at once",
 			       health_pool_name(pool), alternative(stop));
 	}
 	health_add_reason(run, "STOP_POOL_REDUNDANCY",
@@ -266,6 +277,8 @@ check_pool(struct health_run *run, const Health__Pool *pool, const struct health
 		report_service(run, pool, &loss, stop);
 	if (stop->purpose == HEALTH_FOR_DRAIN || stop->purpose == HEALTH_FOR_REMOVAL)
 		return; /* health_check_drain() has judged its data */
+	if (status == NULL && health_pool_avoids(run, pool, &stop->ranks))
+		return;
 	if (status == NULL || (data && !status->has_rd_fac && !status->single_copy)) {
 		(void)snprintf(summary, sizeof(summary), "its redundancy is not known: %s",
 			       !str_eq(pool->state, "Ready") ? "it is being created"
@@ -320,6 +333,7 @@ health_check_stop(struct health_run *run, const struct health_stop *stop)
 		check_pools(run, stop);
 	if (run->facts->has_database)
 		health_check_quorum(run, stop);
+	health_check_volatile(run, stop);
 	return known;
 }
 

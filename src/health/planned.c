@@ -98,6 +98,44 @@ check_excluded(struct health_run *run, const Health__Pool *pool, const struct ra
 		       "first repair the pool as dmg system health says");
 }
 
+static bool
+serves_pool(const Health__Pool *pool, const struct rank_set *ranks)
+{
+	for (size_t i = 0; i < pool->n_service_ranks; i++)
+		if (rank_set_has(ranks, pool->service_ranks[i]))
+			return true;
+	return false;
+}
+
+/* A running rank is in the pool's group also after a drain or an exclusion by command. */
+static bool
+needs_eviction(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set disabled = RANK_SET_INIT;
+
+	if (serves_pool(pool, ranks) ||
+	    health_ranks_overlap(run, pool->status->enabled_ranks, ranks))
+		return true;
+	health_note_error(run, health_ranks_among(pool->status->disabled_ranks, ranks, &disabled));
+	rank_set_foreach(&disabled, number)
+	{
+		const Health__Rank *rank = health_find_rank(run, (uint32_t)number);
+
+		if (rank != NULL && health_rank_is_up(run, rank))
+			return true;
+	}
+	return false;
+}
+
+static void
+refuse_silent(struct health_run *run, const Health__Pool *pool)
+{
+	health_add_reason(run, "STOP_UNKNOWN",
+			  (struct health_finding){.summary = "the pool does not answer",
+						  .fix     = "dmg system health",
+						  .pool    = pool});
+}
+
 static void
 check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct health_stop *stop)
 {
@@ -106,30 +144,52 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss    = {0};
 	const Health__PoolStatus                                *status  = pool->status;
 
-	if (status == NULL ||
-	    (!status->single_copy && (!status->has_rd_fac || status->n_tiers == 0))) {
-		health_add_reason(run, "STOP_UNKNOWN",
-				  (struct health_finding){.summary = "the pool does not answer",
-							  .fix     = "dmg system health",
-							  .pool    = pool});
+	if (status == NULL) {
+		if (!health_pool_avoids(run, pool, ranks))
+			refuse_silent(run, pool);
 		return;
 	}
-	health_pool_loss_init(&loss, run, pool, NULL);
-	health_note_error(run, health_ranks_among(status->enabled_ranks, ranks, &leaving));
 	if (status->single_copy && (health_ranks_overlap(run, status->used_ranks, ranks) ||
-				    health_ranks_overlap(run, status->unavailable_ranks, ranks)))
+				    health_ranks_overlap(run, status->unavailable_ranks, ranks))) {
 		refuse(run, pool, ranks,
 		       "the embedded engine cannot move the values of these ranks",
 		       "copy the containers to a pool on other ranks, and destroy them");
-	else if (rank_set_empty(&leaving))
+		return;
+	}
+	if (needs_eviction(run, pool, ranks) && !health_check_eviction(run, REFUSED, pool, stop))
+		return;
+	health_pool_loss_init(&loss, run, pool, NULL);
+	health_note_error(run, health_ranks_among(status->enabled_ranks, ranks, &leaving));
+	if (rank_set_empty(&leaving))
 		check_excluded(run, pool, ranks, &loss);
+	else if (!rank_set_empty(&loss.no_shard))
+		refuse(run, pool, &loss.no_shard, "these ranks run without the pool's storage",
+		       "first repair the pool as dmg system health says");
 	else if (!rank_set_empty(&loss.down))
 		refuse(run, pool, &loss.down,
 		       "a drain needs these ranks, which are down or reserved",
 		       "start them; or, if they are gone for good, wait for the rebuild after: dmg "
 		       "system exclude --ranks {ranks}");
+	else if (!status->single_copy && (!status->has_rd_fac || status->n_tiers == 0))
+		refuse_silent(run, pool);
 	else
 		check_remainder(run, pool, &leaving);
+}
+
+/* No command reaches a pool that the database does not list, so nothing can move its data. */
+static void
+check_unlisted(struct health_run *run, const Health__UnlistedPool *unlisted,
+	       const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set holders = RANK_SET_INIT;
+	Health__Pool                             pool    = HEALTH__POOL__INIT;
+
+	pool.uuid = unlisted->uuid;
+	health_note_error(run, health_ranks_among(unlisted->ranks, ranks, &holders));
+	if (!rank_set_empty(&holders))
+		refuse(run, &pool, &holders,
+		       "these ranks hold a pool that the system database does not list",
+		       "first add or discard it; see POOL_UNLISTED in dmg system health");
 }
 
 void
@@ -144,6 +204,8 @@ health_check_drain(struct health_run *run, const struct health_stop *stop)
 	for (size_t i = 0; n > 0 && i < facts->n_pools; i++)
 		if (!str_eq(facts->pools[i]->state, "Destroying"))
 			check_pool_drain(run, facts->pools[i], stop);
+	for (size_t i = 0; i < facts->n_unlisted_pools; i++)
+		check_unlisted(run, facts->unlisted_pools[i], &stop->ranks);
 	if (stop->purpose != HEALTH_FOR_REMOVAL)
 		return;
 	before = run->items.n;
@@ -173,43 +235,81 @@ health_ok_to_drain(const Health__SystemFacts *facts, const bool *hosts, bool rem
 
 /* ---- progress ---- */
 
-static bool
-serves_pool(const Health__Pool *pool, const struct rank_set *ranks)
+/* What keeps a pool from a goal. */
+struct obstacle {
+	enum health_progress progress; /* HEALTH_REACHED: nothing */
+	const char          *text;
+	bool                 has_rank; /* its number follows the text */
+	uint32_t             rank;
+};
+
+static struct obstacle
+stalled(const char *text)
 {
-	for (size_t i = 0; i < pool->n_service_ranks; i++)
-		if (rank_set_has(ranks, pool->service_ranks[i]))
-			return true;
-	return false;
+	return (struct obstacle){.progress = HEALTH_STALLED, .text = text};
 }
 
-/* NULL: nothing. */
-static const char *
+static struct obstacle
+blocked_at(const char *text, const struct rank_set *ranks)
+{
+	return (struct obstacle){HEALTH_BLOCKED, text, true, ranks->v[0].lo};
+}
+
+static struct obstacle
+rebuild_obstacle(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set others = RANK_SET_INIT;
+
+	if (pool->status->rebuild != HEALTH__POOL_STATUS__REBUILD__BUSY)
+		return stalled("has a rebuild that failed or was stopped");
+	if (!health_rebuild_is_delayed(run, pool))
+		return (struct obstacle){.progress = HEALTH_UNDER_WAY, .text = "is rebuilding"};
+	health_note_error(
+	    run, health_ranks_among(pool->status->disabled_ranks, &run->degraded_ranks, &others)
+		     ?: health_ranks_remove(&others, ranks));
+	return rank_set_empty(&others)
+		   ? stalled("has not begun to take the ranks back")
+		   : blocked_at("is degraded for the maintenance of rank", &others);
+}
+
+static struct obstacle
 pool_obstacle(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
 	      enum health_goal goal)
 {
+	static const struct obstacle                             none   = {HEALTH_REACHED};
 	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss   = {0};
 	const Health__PoolStatus                                *status = pool->status;
+	bool                                                     whole  = goal == HEALTH_GOAL_WHOLE;
 	bool                                                     uses;
 
+	/* Ranks that have stopped list no directories, but they were drained before. */
+	if (status == NULL && goal == HEALTH_GOAL_RELEASED && !serves_pool(pool, ranks))
+		return none;
 	if (status == NULL)
-		return "does not answer";
+		return health_pool_avoids(run, pool, ranks) ? none : stalled("does not answer");
 	uses = health_ranks_overlap(run, status->enabled_ranks, ranks);
 	if (!uses && !health_ranks_overlap(run, status->disabled_ranks, ranks))
-		return NULL;
+		return none;
 	health_pool_loss_init(&loss, run, pool, NULL);
-	if (!rank_set_empty(&loss.down) && (uses || goal == HEALTH_GOAL_WHOLE))
-		return "has ranks that are down";
+	if (!rank_set_empty(&loss.no_shard) && (uses || whole))
+		return blocked_at("has no usable storage on rank", &loss.no_shard);
+	if (!rank_set_empty(&loss.down) && (uses || whole))
+		return stalled("has ranks that are down");
 	if (status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE)
-		return status->rebuild == HEALTH__POOL_STATUS__REBUILD__BUSY
-			   ? "is rebuilding"
-			   : "has a rebuild that failed or was stopped";
-	if (status->degraded && (goal == HEALTH_GOAL_WHOLE || !status->single_copy))
-		return "is degraded";
-	if (goal != HEALTH_GOAL_WHOLE && uses)
-		return "still uses the ranks";
+		return rebuild_obstacle(run, pool, ranks);
+	if (status->degraded && (whole || !status->single_copy))
+		return stalled("is degraded");
+	if (whole && !rank_set_empty(&loss.no_replica))
+		return (struct obstacle){HEALTH_STALLED, "lacks its service replica on rank", true,
+					 loss.no_replica.v[0].lo};
+	/* Only a space query reaches every rank. */
+	if (whole && uses && status->n_tiers == 0)
+		return stalled("has not reported its space");
+	if (!whole && uses)
+		return stalled("still uses the ranks");
 	if (goal == HEALTH_GOAL_RELEASED && serves_pool(pool, ranks))
-		return "still has a service replica on the ranks";
-	return NULL;
+		return stalled("still has a service replica on the ranks");
+	return none;
 }
 
 /* A rank beside `ranks` that the pool needs and that was stopped by command; NULL: none. */
@@ -233,14 +333,16 @@ find_stopped(struct health_run *run, const Health__Pool *pool, const struct rank
 
 static enum health_progress
 report_obstacle(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
-		const char *obstacle, struct strbuf *why)
+		struct obstacle obstacle, struct strbuf *why)
 {
 	const Health__Rank *stopped = find_stopped(run, pool, ranks);
 
 	strbuf_addf(why, "pool %s ", health_pool_name(pool));
 	if (stopped == NULL) {
-		strbuf_add(why, obstacle);
-		return HEALTH_STALLED;
+		strbuf_add(why, obstacle.text);
+		if (obstacle.has_rank)
+			strbuf_addf(why, " %u", obstacle.rank);
+		return obstacle.progress;
 	}
 	strbuf_addf(why, "needs rank %u, which is stopped", stopped->rank);
 	return HEALTH_BLOCKED;
@@ -265,14 +367,15 @@ judge_progress(struct health_run *run, const struct rank_set *ranks, enum health
 		}
 	for (size_t i = 0; i < facts->n_pools; i++) {
 		const Health__Pool *pool = facts->pools[i];
-		const char         *obstacle =
-                    str_eq(pool->state, "Ready") ? pool_obstacle(run, pool, ranks, goal) : NULL;
+		struct obstacle     obstacle;
 
-		if (str_eq(obstacle, "is rebuilding")) {
+		if (!str_eq(pool->state, "Ready"))
+			continue;
+		obstacle = pool_obstacle(run, pool, ranks, goal);
+		if (obstacle.progress == HEALTH_UNDER_WAY)
 			building = pool;
-		} else if (obstacle != NULL) {
+		else if (obstacle.progress != HEALTH_REACHED)
 			return report_obstacle(run, pool, ranks, obstacle, why);
-		}
 	}
 	if (building != NULL)
 		strbuf_addf(why, "pool %s is rebuilding", health_pool_name(building));

@@ -42,7 +42,7 @@ int health_ok_to_drain(const Health__SystemFacts *facts, const bool *hosts, bool
 		       struct health_report *ret);
 
 enum health_goal {
-	HEALTH_GOAL_WHOLE,    /* the ranks run, and their pools have their full redundancy */
+	HEALTH_GOAL_WHOLE,    /* the ranks serve their pools, which have their full redundancy */
 	HEALTH_GOAL_DRAINED,  /* no pool has data on the ranks */
 	HEALTH_GOAL_RELEASED, /* nor a service replica, which it moves once the ranks have stopped */
 };

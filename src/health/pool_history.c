@@ -83,6 +83,9 @@ note_seen(Health__PoolHistory *history, const struct view *before, const struct 
 	domains = MAX(domains, (size_t)1);
 	if (domains > o->status->rd_fac)
 		return note(&history->exceeded, &now->unrebuilt, domains, o);
+	if (o->vouched != NULL && !rank_set_empty(o->vouched) &&
+	    health_ranks_within(&now->unrebuilt, o->vouched))
+		return 0;
 	if (may_have_containers(o->status))
 		return note(&history->tolerated, &now->unrebuilt, domains, o);
 	return 0;

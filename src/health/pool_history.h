@@ -17,8 +17,10 @@ typedef const char *(*health_domain_fn)(uint32_t rank, const void *arg);
 struct health_observation {
 	const Health__PoolStatus *status; /* with unrebuilt_ranks if it is degraded */
 	uint64_t                  time_ms;
-	health_domain_fn          domain_of;
-	const void               *arg;
+	/* The administrator has declared that all containers tolerate these. May be NULL. */
+	const struct rank_set *vouched;
+	health_domain_fn       domain_of;
+	const void            *arg;
 };
 
 int health_history_observe(Health__PoolHistory *history, const struct health_observation *o);

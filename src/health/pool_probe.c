@@ -287,6 +287,8 @@ take_properties(struct health_pool_probe *p, const Mgmt__PoolGetPropResp *resp)
 
 		if (prop->value_case != MGMT__POOL_PROPERTY__VALUE_NUMVAL)
 			continue;
+		if (prop->number == p->properties[SELF_HEAL].number)
+			p->status.excludes = (prop->numval & HEAL_EXCLUDE) != 0;
 		if (p->status.single_copy) {
 			/* The embedded engine heeds only this flag. */
 			if (prop->number == p->properties[SELF_HEAL].number)

@@ -8,6 +8,12 @@
 #define FIX_START "once their servers run: dmg system start --ranks {ranks}"
 #define FIX_RANKS                                                                                  \
 	"bring the ranks back as their own lines say; see dmg system query -v --ranks {ranks}"
+#define FIX_EXIT "afterwards: dmg system maintenance exit HOSTS"
+#define FIX_KEEP                                                                                   \
+	"leave these ranks excluded for now: a reintegration erases their storage, which may "     \
+	"hold "                                                                                    \
+	"the only copies of some data. First bring back any rank that is down, and restore or "    \
+	"destroy the damaged containers"
 
 struct pool_check {
 	struct health_run      *run;
@@ -38,16 +44,34 @@ report(const struct pool_check *c, enum health_check check, const char *summary,
 	report_level(c, check, 0, summary, ranks, before, after);
 }
 
+static bool
+is_maintained(const struct pool_check *c, const struct rank_set *ranks)
+{
+	return !rank_set_empty(ranks) && health_ranks_within(ranks, &c->run->maintained_ranks);
+}
+
+static bool
+exceeds_redundancy(const struct pool_check *c)
+{
+	const Health__PoolStatus *status = c->pool->status;
+
+	return status != NULL && !status->single_copy && status->has_rd_fac &&
+	       c->loss.failed_domains > c->loss.tolerated_domains;
+}
+
 /* A start does nothing for a rank that is recorded as joined, and fails for an excluded one. */
 static const char *
 fix_for_down(const struct pool_check *c, const struct rank_set *down)
 {
+	if (is_maintained(c, down))
+		return FIX_EXIT;
 	rank_set_foreach(down, number)
 	{
 		const Health__Rank *rank = health_find_rank(c->run, (uint32_t)number);
 
 		if (rank == NULL || str_eq(rank->state, "joined") ||
-		    str_eq(rank->state, "adminexcluded"))
+		    str_eq(rank->state, "adminexcluded") ||
+		    rank_set_has(&c->run->maintained_ranks, rank->rank))
 			return FIX_RANKS;
 	}
 	return FIX_START;
@@ -61,6 +85,8 @@ report_values(const struct pool_check *c, const char *ranks_text, const char *su
 
 	if (rank_set_parse(&ranks, ranks_text, NULL) < 0)
 		health_note_error(c->run, -EBADMSG);
+	else if (is_maintained(c, &ranks))
+		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, FIX_EXIT, NULL);
 	else if (!rank_set_empty(&ranks))
 		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, before, after);
 }
@@ -105,7 +131,7 @@ check_availability(const struct pool_check *c)
 			      "start the ranks; if they were excluded: dmg pool reintegrate ",
 			      " --ranks {ranks}");
 		report_lost_values(c);
-	} else if (status->has_rd_fac && c->loss.failed_domains > c->loss.tolerated_domains) {
+	} else if (exceeds_redundancy(c)) {
 		(void)snprintf(summary, sizeof(summary),
 			       "%zu fault domain%s failed and the pool tolerates %zu (rd_fac %u)",
 			       c->loss.failed_domains,
@@ -115,8 +141,8 @@ check_availability(const struct pool_check *c)
 			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.down,
 			       fix_for_down(c, &c->loss.down), NULL);
 		else
-			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.unrebuilt,
-			       "dmg pool reintegrate ", " --ranks {ranks}");
+			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.unrebuilt, FIX_KEEP,
+			       NULL);
 	}
 }
 
@@ -140,6 +166,36 @@ find_missed_ranks(const struct pool_check *c, struct rank_set *ret)
 	}
 }
 
+/* The end of the rebuild does not show that the data was found, so the history counts too. */
+static bool
+may_hold_last_copies(const struct pool_check *c, const struct rank_set *ranks)
+{
+	const Health__PoolHistory *history = c->pool->history;
+
+	return (exceeds_redundancy(c) && !rank_set_empty(&c->loss.unrebuilt)) ||
+	       (history != NULL && history->exceeded != NULL &&
+		health_ranks_overlap(c->run, history->exceeded->ranks, ranks));
+}
+
+static void
+report_missed(const struct pool_check *c, const char *summary, struct rank_set *missed)
+{
+	_cleanup_(rank_set_fini) struct rank_set reserved = RANK_SET_INIT;
+
+	if (may_hold_last_copies(c, missed)) {
+		report(c, HEALTH_POOL_DEGRADED, summary, missed, FIX_KEEP, NULL);
+		return;
+	}
+	health_note_error(c->run, rank_set_copy(&reserved, missed)
+				      ?: health_ranks_remove(missed, &c->run->maintained_ranks)
+				      ?: health_ranks_remove(&reserved, missed));
+	if (!rank_set_empty(&reserved))
+		report(c, HEALTH_POOL_DEGRADED, summary, &reserved, FIX_EXIT, NULL);
+	if (!rank_set_empty(missed))
+		report(c, HEALTH_POOL_DEGRADED, summary, missed,
+		       "once the ranks are joined: dmg pool reintegrate ", " --ranks {ranks}");
+}
+
 static void
 check_targets(const struct pool_check *c)
 {
@@ -148,14 +204,13 @@ check_targets(const struct pool_check *c)
 	char                                     summary[HEALTH_TEXT_SIZE];
 
 	find_missed_ranks(c, &missed);
-	if (!rank_set_empty(&c->loss.down))
+	if (!health_ranks_within(&c->loss.down, &c->loss.no_shard))
 		report(c, HEALTH_POOL_DEGRADED, "ranks of the pool are not running", &c->loss.down,
 		       fix_for_down(c, &c->loss.down), NULL);
 	(void)snprintf(summary, sizeof(summary), "%u of %u targets are excluded",
 		       status->disabled_targets, status->total_targets);
 	if (!rank_set_empty(&missed))
-		report(c, HEALTH_POOL_DEGRADED, summary, &missed,
-		       "once the ranks are joined: dmg pool reintegrate ", " --ranks {ranks}");
+		report_missed(c, summary, &missed);
 	else if (status->disabled_targets > 0 && rank_set_empty(&c->loss.disabled))
 		report(c, HEALTH_POOL_DEGRADED, summary, NULL, "dmg pool reintegrate ",
 		       " --ranks RANKS");
@@ -171,6 +226,8 @@ check_rebuild(const struct pool_check *c)
 	int32_t                     error = c->pool->status->rebuild_error;
 	char                        summary[HEALTH_TEXT_SIZE];
 
+	if (health_rebuild_is_delayed(c->run, c->pool))
+		return;
 	(void)snprintf(summary, sizeof(summary), "%s%s%s",
 		       state != HEALTH__POOL_STATUS__REBUILD__BUSY ? "the rebuild has failed"
 		       : error != 0 ? "the engine retries a rebuild that failed"
@@ -219,6 +276,67 @@ report_unchecked(const struct pool_check *c, const char *what)
 	(void)snprintf(summary, sizeof(summary), "%s not checked: %s", what,
 		       str_empty(c->pool->error) ? "no recent answer" : c->pool->error);
 	report(c, HEALTH_POOL_UNCHECKED, summary, NULL, "dmg pool query ", "");
+}
+
+static void
+report_ranks(const struct pool_check *c, enum health_check check, const struct rank_set *ranks,
+	     const char *summary, const char *fix)
+{
+	rank_set_foreach(ranks, number)
+	{
+		const Health__Rank *rank = health_find_rank(c->run, (uint32_t)number);
+
+		if (rank != NULL)
+			health_add(c->run, check,
+				   (struct health_finding){.summary = summary,
+							   .fix     = fix,
+							   .host = health_rank_host(c->run, rank),
+							   .rank = &rank->rank,
+							   .pool = c->pool});
+	}
+}
+
+/* Only an eviction takes a rank out of the pool's group and service. */
+static void
+check_storage(const struct pool_check *c)
+{
+	_cleanup_(rank_set_fini) struct rank_set no_replica = RANK_SET_INIT;
+	char                                     fix[HEALTH_TEXT_SIZE];
+
+	(void)snprintf(
+	    fix, sizeof(fix),
+	    "if the other pools of these hosts tolerate it: dmg system stop --force --ranks "
+	    "{ranks}; "
+	    "when dmg pool query shows the ranks as disabled, delete the directory %.36s below "
+	    "their "
+	    "scm_mount; dmg system start --ranks {ranks}; dmg system reintegrate --ranks {ranks}",
+	    c->pool->uuid);
+	report_ranks(
+	    c, HEALTH_POOL_SHARD_MISSING, &c->loss.no_shard,
+	    "the ranks run, but the pool's storage on them is missing or could not be opened",
+	    exceeds_redundancy(c)
+		? "the pool cannot rebuild their data: bring back any rank that is down; or "
+		  "restore the pool's directory below scm_mount, and restart the ranks in "
+		  "maintenance"
+		: fix);
+	health_note_error(c->run, rank_set_copy(&no_replica, &c->loss.no_replica)
+				      ?: health_ranks_remove(&no_replica, &c->loss.no_shard));
+	report_ranks(
+	    c, HEALTH_POOL_REPLICA_MISSING, &no_replica,
+	    "the pool's service counts on these ranks, but they have no replica of it",
+	    c->loss.service_has_quorum
+		? "let the pool evict the ranks and take them back: dmg system maintenance "
+		  "enter {hosts} --drain (or --degrade); dmg system maintenance exit {hosts}"
+		: "first bring back the other service ranks; see dmg pool list -nv");
+}
+
+/* A space query waits for every rank of the pool's group. */
+static bool
+cannot_report_space(const struct pool_check *c)
+{
+	return is_maintained(c, &c->loss.down) || !rank_set_empty(&c->loss.no_shard) ||
+	       (c->pool->policy_overridden && !rank_set_empty(&c->loss.down)) ||
+	       health_rebuild_is_delayed(c->run, c->pool);
 }
 
 /* Returns whether the pool can be expected to answer. */
@@ -328,6 +446,7 @@ check_pool(struct pool_check *c)
 		return;
 	}
 	check_history(c);
+	check_storage(c);
 	if (!check_service(c))
 		return;
 	if (status == NULL) {
@@ -337,14 +456,14 @@ check_pool(struct pool_check *c)
 	check_availability(c);
 	check_targets(c);
 	check_rebuild(c);
-	if (status->self_heal_off)
+	if (status->self_heal_off && !c->pool->policy_overridden)
 		report(c, HEALTH_SELF_HEAL_DISABLED,
 		       "the pool property self_heal lacks exclude or rebuild, so the pool does not "
 		       "recover from a failed rank by itself",
 		       NULL, "dmg pool set-prop ", " 'self_heal:exclude;rebuild'");
 	for (size_t i = 0; i < status->n_tiers; i++)
 		check_tier(c, status->tiers[i]);
-	if (status->n_tiers == 0)
+	if (status->n_tiers == 0 && !cannot_report_space(c))
 		report_unchecked(c, "the space was");
 	else if (!status->has_rd_fac && !status->single_copy)
 		report_unchecked(c, "the redundancy was");

@@ -5,6 +5,7 @@
 #include "health/health_private.h"
 
 #define FIX_START "dmg system start --ranks {ranks}"
+#define FIX_EXIT  "afterwards: dmg system maintenance exit {hosts}"
 
 static void
 report_down(struct health_run *run, const Health__Rank *rank)
@@ -18,10 +19,14 @@ report_down(struct health_run *run, const Health__Rank *rank)
 	struct health_finding finding = {
 	    .summary = summary, .fix = FIX_START, .host = host, .rank = &rank->rank};
 
+	if (rank_set_has(&run->maintained_ranks, rank->rank))
+		finding.fix = FIX_EXIT;
 	if (str_eq(rank->state, "adminexcluded")) {
 		check       = HEALTH_RANK_ADMIN_EXCLUDED;
 		detail      = "";
-		finding.fix = "dmg system clear-exclude --ranks {ranks}";
+		finding.fix = rank_set_has(&run->degraded_ranks, rank->rank)
+				  ? FIX_EXIT
+				  : "dmg system clear-exclude --ranks {ranks}";
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {
 		check       = joined ? HEALTH_RANK_UNRESPONSIVE : check;
 		detail      = "the server does not answer";
@@ -111,9 +116,13 @@ health_check_ranks(struct health_run *run)
 		away += health_rank_host(run, rank)->contact == HEALTH__HOST__CONTACT__UNREACHABLE;
 	}
 	if (facts->has_database && up == 0)
-		health_add(run, HEALTH_SYSTEM_STOPPED,
-			   (struct health_finding){
-			       .summary = away == 0 ? "no rank is running"
-						    : "no rank is running on the hosts that answer",
-			       .fix     = "dmg system start --wait"});
+		health_add(
+		    run, HEALTH_SYSTEM_STOPPED,
+		    (struct health_finding){
+			.summary = away == 0 ? "no rank is running"
+					     : "no rank is running on the hosts that answer",
+			.fix     = facts->n_ranks > 0 &&
+                                       rank_set_count(&run->maintained_ranks) == facts->n_ranks
+				       ? "afterwards: dmg system maintenance exit HOSTS"
+				       : "dmg system start --wait"});
 }

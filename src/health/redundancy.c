@@ -212,10 +212,27 @@ has_partly_disabled_ranks(const Health__PoolStatus *status, size_t n_enabled, si
 	       (uint64_t)status->total_targets * n_disabled;
 }
 
+/* The embedded engine notices an empty rank itself, and reports its values as lost. */
 static void
-count_data_loss(struct health_pool_loss *loss, struct health_run *run,
-		const Health__PoolStatus *status, const bool *stop)
+find_missing_shards(struct health_pool_loss *loss, struct health_run *run, const Health__Pool *pool,
+		    const struct rank_set *in_use)
 {
+	_cleanup_(rank_set_fini) struct rank_set absent = RANK_SET_INIT, failed = RANK_SET_INIT;
+
+	if (pool->status->single_copy)
+		return;
+	parse_ranks(run, &absent, pool->ranks_without_directory);
+	parse_ranks(run, &failed, pool->ranks_not_started);
+	select_ranks(run, in_use, &absent, true, &loss->no_shard);
+	select_ranks(run, in_use, &failed, true, &loss->no_shard);
+	health_note_error(run, rank_set_merge(&loss->down, &loss->no_shard));
+}
+
+static void
+count_data_loss(struct health_pool_loss *loss, struct health_run *run, const Health__Pool *pool,
+		const bool *stop)
+{
+	const Health__PoolStatus                *status = pool->status;
 	_cleanup_(rank_set_fini) struct rank_set in_use = RANK_SET_INIT, dead = RANK_SET_INIT,
 						 failed = RANK_SET_INIT;
 	bool rebuilding = status->degraded || status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE;
@@ -237,6 +254,7 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run,
 		health_note_error(run, rank_set_merge(&in_use, &loss->disabled));
 	select_ranks(run, &in_use, &shared->kept, false, &loss->down);
 	select_ranks(run, &in_use, &dead, true, &loss->down);
+	find_missing_shards(loss, run, pool, &in_use);
 	select_ranks(run, &in_use, &shared->stopping, true, &stopping);
 	loss->stop_affects_data = !rank_set_empty(&stopping);
 
@@ -263,24 +281,29 @@ health_pool_loss_init(struct health_pool_loss *loss, struct health_run *run,
 	size_t up = 0;
 
 	*loss = (struct health_pool_loss){0};
+	if (pool->status != NULL)
+		count_data_loss(loss, run, pool, stop);
+	if (pool->status == NULL || !pool->status->single_copy)
+		parse_ranks(run, &loss->no_replica, pool->ranks_without_replica);
 	for (size_t i = 0; i < pool->n_service_ranks; i++) {
 		uint32_t rank = pool->service_ranks[i];
 
-		if (is_lost(run, rank, stop, &loss->stop_affects_service))
+		if (is_lost(run, rank, stop, &loss->stop_affects_service) ||
+		    rank_set_has(&loss->no_replica, rank) || rank_set_has(&loss->no_shard, rank))
 			health_note_error(run, rank_set_add(&loss->service_down, rank));
 		else
 			up++;
 	}
 	loss->service_has_quorum = up > pool->n_service_ranks / 2;
-	if (pool->status != NULL)
-		count_data_loss(loss, run, pool->status, stop);
 }
 
 void
 health_pool_loss_fini(struct health_pool_loss *loss)
 {
 	rank_set_fini(&loss->service_down);
+	rank_set_fini(&loss->no_replica);
 	rank_set_fini(&loss->down);
+	rank_set_fini(&loss->no_shard);
 	rank_set_fini(&loss->disabled);
 	rank_set_fini(&loss->unrebuilt);
 }

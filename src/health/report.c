@@ -323,6 +323,8 @@ health_run_finish(struct health_run *run, struct health_report *ret)
 	health_shared_loss_free(run->shared_loss);
 	vec_fini(&run->reserved_hosts);
 	rank_set_fini(&run->reserved_ranks);
+	rank_set_fini(&run->maintained_ranks);
+	rank_set_fini(&run->degraded_ranks);
 	if (r == 0)
 		r = link_similar(&report);
 	if (r < 0)

@@ -22,6 +22,20 @@ claims_to_lead(const Health__Host *host)
 		db->state == HEALTH__DATABASE__STATE__FAILED);
 }
 
+static void
+note_reservation(struct health_run *run, const Admin__Reservation *r)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+	if (r->kind > ADMIN__RESERVATION__KIND__RESTART ||
+	    r->phase == ADMIN__RESERVATION__PHASE__ENDING)
+		return;
+	health_note_error(run, rank_set_parse(&ranks, r->ranks, NULL) < 0 ? -EBADMSG : 0);
+	health_note_error(run, rank_set_merge(&run->maintained_ranks, &ranks));
+	if (r->degrade && r->phase == ADMIN__RESERVATION__PHASE__DOWN)
+		health_note_error(run, rank_set_merge(&run->degraded_ranks, &ranks));
+}
+
 int
 health_run_init(struct health_run *run, const Health__SystemFacts *facts)
 {
@@ -43,6 +57,8 @@ health_run_init(struct health_run *run, const Health__SystemFacts *facts)
 		    (run->leader == NULL || data_version(host) > data_version(run->leader)))
 			run->leader = host;
 	}
+	for (size_t i = 0; i < facts->n_reservations; i++)
+		note_reservation(run, facts->reservations[i]);
 	return 0;
 }
 
@@ -185,4 +201,33 @@ const char *
 health_pool_name(const Health__Pool *pool)
 {
 	return str_empty(pool->label) ? pool->uuid : pool->label;
+}
+
+/* The leader starts the rebuild once another rank has failed. */
+bool
+health_rebuild_is_delayed(struct health_run *run, const Health__Pool *pool)
+{
+	_cleanup_(rank_set_fini) struct rank_set unrebuilt = RANK_SET_INIT;
+	const Health__PoolStatus                *status    = pool->status;
+
+	if (!pool->policy_overridden || status == NULL ||
+	    status->rebuild != HEALTH__POOL_STATUS__REBUILD__BUSY)
+		return false;
+	health_note_error(
+	    run, rank_set_parse(&unrebuilt, status->unrebuilt_ranks, NULL) < 0 ? -EBADMSG : 0);
+	return health_ranks_overlap(run, status->disabled_ranks, &run->degraded_ranks) &&
+	       health_ranks_within(&unrebuilt, &run->degraded_ranks);
+}
+
+bool
+health_pool_avoids(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set absent = RANK_SET_INIT;
+
+	for (size_t i = 0; i < pool->n_service_ranks; i++)
+		if (rank_set_has(ranks, pool->service_ranks[i]))
+			return false;
+	health_note_error(
+	    run, rank_set_parse(&absent, pool->ranks_without_directory, NULL) < 0 ? -EBADMSG : 0);
+	return health_ranks_within(ranks, &absent);
 }

@@ -411,6 +411,205 @@ a_held_host_is_degraded_only_if_the_pool_tolerates_it(void **state)
 }
 
 static void
+use_ramdisk(size_t host)
+{
+	static uint32_t ranks[HOSTS][2];
+
+	ranks[host][0]                       = s.ranks[2 * host].rank;
+	ranks[host][1]                       = s.ranks[2 * host + 1].rank;
+	s.host_facts[host].volatile_ranks    = ranks[host];
+	s.host_facts[host].n_volatile_ranks  = 2;
+	s.host_facts[host].volatile_database = true;
+}
+
+static void
+a_ramdisk_is_a_reason_where_no_other_copy_suffices(void **state)
+{
+	for (size_t i = 0; i < HOSTS; i++)
+		use_ramdisk(i);
+	assert_string_equal(reasons(HOST(1) | HOST(5) | HOST(20)), "");
+	assert_string_equal(verdict(HOST(1) | HOST(2), HEALTH_FOR_DRAIN),
+			    "STOP_MS_QUORUM(f) STOP_VOLATILE_STORAGE(f)");
+	assert_string_equal(verdict(HOST(1) | HOST(2), HEALTH_FOR_REMOVAL), "");
+	s.status.rd_fac = 2;
+	assert_string_equal(verdict(HOST(3) | HOST(4), HEALTH_FOR_HOLD),
+			    "STOP_POOL_SERVICE(u) STOP_VOLATILE_STORAGE(f)");
+	s.status.rd_fac = 0;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD),
+			    "STOP_POOL_REDUNDANCY(u) STOP_VOLATILE_STORAGE(f)");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DRAIN), "");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_RESTART), "");
+	s.ranks[14].state = s.ranks[15].state = TEXT("stopped");
+	assert_string_equal(reasons(HOST(7)), "STOP_VOLATILE_STORAGE");
+}
+
+static void
+a_drain_needs_pools_that_evict(void **state)
+{
+	Admin__Reservation *power_on;
+
+	s.facts.self_heal = TEXT("none");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DRAIN), "STOP_POOL_DRAIN(-)");
+	assert_string_equal(verdict(HOST(20), HEALTH_FOR_REMOVAL), "");
+	s.facts.self_heal      = TEXT("");
+	s.status.self_heal_off = true;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_REMOVAL), "STOP_POOL_DRAIN(-)");
+	s.status.excludes = true;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_REMOVAL), "");
+
+	power_on       = reserve(20, "40-41");
+	power_on->kind = ADMIN__RESERVATION__KIND__POWER_ON;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DRAIN), "STOP_POOL_DRAIN(-)");
+	power_on->state = ADMIN__RESERVATION__STATE__OVERDUE;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DRAIN), "");
+
+	/* The data has left already, but the running ranks are still in the pool's group. */
+	exclude_last_host();
+	reserve(6, "12-13");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DRAIN), "STOP_POOL_DRAIN(-)");
+	stop_host(7);
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_REMOVAL), "");
+}
+
+static void
+a_host_with_an_unlisted_pool_is_not_given_up(void **state)
+{
+	Health__UnlistedPool unlisted = HEALTH__UNLISTED_POOL__INIT, *list = &unlisted;
+
+	unlisted.uuid            = TEXT("11111111-1111-1111-1111-111111111111");
+	unlisted.ranks           = TEXT("41");
+	s.facts.unlisted_pools   = &list;
+	s.facts.n_unlisted_pools = 1;
+	assert_string_equal(verdict(HOST(20), HEALTH_FOR_REMOVAL), "STOP_POOL_DRAIN(-)");
+	assert_string_equal(verdict(HOST(21), HEALTH_FOR_REMOVAL), "");
+}
+
+static int
+progress_of(const char *ranks_text, enum health_goal goal, const char *expected)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	_cleanup_(strbuf_fini) struct strbuf     why   = STRBUF_INIT;
+	int                                      r;
+
+	assert_int_equal(rank_set_parse(&ranks, ranks_text, NULL), 0);
+	r = health_progress(&s.facts, &ranks, goal, &why);
+	assert_string_equal(strbuf_str(&why), expected);
+	return r;
+}
+
+static void
+a_held_pool_does_not_concern_other_hosts(void **state)
+{
+	reserve(7, "14-15");
+	stop_host(7);
+	s.pool.policy_overridden = s.status.self_heal_off = true;
+	s.status.n_tiers                                  = 0;
+	assert_string_equal(verdict(HOST(20), HEALTH_FOR_DRAIN), "");
+	s.pool.status = NULL;
+	assert_string_equal(verdict(HOST(20), HEALTH_FOR_DRAIN), "STOP_UNKNOWN(-)");
+	s.pool.ranks_without_directory = TEXT("0-5,16-79");
+	for (enum health_purpose p = HEALTH_FOR_HOLD; p <= HEALTH_FOR_REMOVAL; p++)
+		assert_string_equal(verdict(HOST(20), p), "");
+	assert_string_equal(verdict(HOST(6), HEALTH_FOR_DRAIN), "STOP_UNKNOWN(-)");
+	assert_int_equal(progress_of("40-41", HEALTH_GOAL_DRAINED, ""), HEALTH_REACHED);
+	assert_int_equal(progress_of("40-41", HEALTH_GOAL_WHOLE, ""), HEALTH_REACHED);
+}
+
+/* Whether any fix of the health report has the text. */
+static bool
+advises(const char *text)
+{
+	(void)problems();
+	vec_foreach (&report.problems, p)
+		if (strstr(p->fix, text) != NULL)
+			return true;
+	return false;
+}
+
+static void
+a_rank_without_its_shard_counts_as_down(void **state)
+{
+	s.status.n_tiers = 0;
+	assert_int_equal(
+	    progress_of("14", HEALTH_GOAL_WHOLE, "pool tank has not reported its space"),
+	    HEALTH_STALLED);
+	s.pool.ranks_without_directory = TEXT("0-5,14,16-79");
+	assert_string_equal(problems(), "POOL_SHARD_MISSING");
+	assert_string_equal(report.problems.v[0].ranks, "14");
+	assert_true(advises("dmg system stop --force --ranks 14"));
+	assert_string_equal(reasons(HOST(6)), "STOP_POOL_REDUNDANCY");
+	assert_int_equal(
+	    progress_of("14", HEALTH_GOAL_WHOLE, "pool tank has no usable storage on rank 14"),
+	    HEALTH_BLOCKED);
+	s.pool.ranks_not_started = TEXT("12");
+	assert_string_equal(problems(), "POOL_UNAVAILABLE POOL_SHARD_MISSING");
+	assert_false(advises("reintegrate"));
+}
+
+static void
+a_service_replica_that_does_not_exist_counts_as_down(void **state)
+{
+	s.pool.ranks_without_replica = TEXT("8");
+	assert_string_equal(problems(), "POOL_REPLICA_MISSING POOL_DEGRADED");
+	assert_string_equal(report.problems.v[0].hosts, "node4:10001");
+	assert_string_equal(reasons(HOST(3)), "STOP_POOL_SERVICE");
+	assert_string_equal(verdict(HOST(4), HEALTH_FOR_DRAIN), "");
+	assert_string_equal(verdict(HOST(4), HEALTH_FOR_DEGRADE), "");
+	assert_int_equal(
+	    progress_of("8", HEALTH_GOAL_WHOLE, "pool tank lacks its service replica on rank 8"),
+	    HEALTH_STALLED);
+}
+
+static void
+the_last_copies_are_not_reintegrated(void **state)
+{
+	Health__PoolHistory history  = HEALTH__POOL_HISTORY__INIT;
+	Health__PoolFailure exceeded = HEALTH__POOL_FAILURE__INIT;
+
+	exclude_last_host();
+	s.status.degraded = true;
+	assert_true(advises("dmg pool reintegrate"));
+	s.status.rd_fac = 0;
+	assert_false(advises("dmg pool reintegrate"));
+	s.status.degraded = false;
+	exceeded.ranks    = TEXT("14-15");
+	history.exceeded  = &exceeded;
+	s.pool.history    = &history;
+	assert_false(advises("dmg pool reintegrate"));
+	history.exceeded = NULL;
+	assert_true(advises("dmg pool reintegrate"));
+}
+
+static void
+health_does_not_advise_undoing_a_maintenance(void **state)
+{
+	Admin__Reservation *reservation = reserve(7, "14-15");
+
+	s.ranks[14].state = s.ranks[15].state = TEXT("stopped");
+	s.engines[14].state = s.engines[15].state = HEALTH__ENGINE__STATE__STOPPED;
+	s.pool.policy_overridden = s.status.self_heal_off = true;
+	s.status.n_tiers                                  = 0;
+	assert_string_equal(problems(), "HOST_MAINTENANCE RANK_NOT_JOINED POOL_DEGRADED");
+	assert_false(advises("system start"));
+
+	reservation->degrade = s.status.degraded = true;
+	s.ranks[14].state = s.ranks[15].state = TEXT("adminexcluded");
+	s.status.rebuild                      = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	exclude_last_host();
+	assert_string_equal(problems(), "HOST_MAINTENANCE RANK_ADMIN_EXCLUDED POOL_DEGRADED");
+	vec_foreach (&report.problems, p)
+		assert_non_null(strstr(p->fix, "maintenance exit"));
+	assert_int_equal(report.problems.v[2].cause, 0);
+	assert_int_equal(progress_of("12", HEALTH_GOAL_WHOLE,
+				     "pool tank is degraded for the maintenance of rank 14"),
+			 HEALTH_BLOCKED);
+	s.status.has_unrebuilt_ranks = true;
+	s.status.unrebuilt_ranks     = TEXT("14-15,20");
+	assert_int_equal(progress_of("12", HEALTH_GOAL_WHOLE, "pool tank is rebuilding"),
+			 HEALTH_UNDER_WAY);
+}
+
+static void
 a_follower_gets_time_to_catch_up(void **state)
 {
 	s.copies[1].data_version--;
@@ -775,6 +974,8 @@ lasting_failures_of_a_server_are_reported(void **state)
 	assert_string_equal(problems(), "EVENT_HISTORY_FAILED");
 	failure.kind = HEALTH__SERVER_FAILURE__KIND__GROUP_UPDATE;
 	assert_string_equal(problems(), "GROUP_UPDATE_FAILED");
+	failure.kind = HEALTH__SERVER_FAILURE__KIND__FABRIC_SPLIT;
+	assert_string_equal(problems(), "FABRIC_SPLIT");
 }
 
 static void
@@ -921,6 +1122,14 @@ main(void)
 	    CASE(a_degraded_stop_needs_a_whole_pool_that_excludes),
 	    CASE(a_repeated_stop_passes),
 	    CASE(a_held_host_is_degraded_only_if_the_pool_tolerates_it),
+	    CASE(a_ramdisk_is_a_reason_where_no_other_copy_suffices),
+	    CASE(a_drain_needs_pools_that_evict),
+	    CASE(a_host_with_an_unlisted_pool_is_not_given_up),
+	    CASE(a_held_pool_does_not_concern_other_hosts),
+	    CASE(a_rank_without_its_shard_counts_as_down),
+	    CASE(a_service_replica_that_does_not_exist_counts_as_down),
+	    CASE(the_last_copies_are_not_reintegrated),
+	    CASE(health_does_not_advise_undoing_a_maintenance),
 	    CASE(full_replicas_are_reported_instead_of_the_network),
 	    CASE(failed_backups_of_replicas_are_folded),
 	    CASE(a_recent_crash_is_a_warning),

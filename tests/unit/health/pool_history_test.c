@@ -10,6 +10,7 @@
 
 static Health__PoolHistory *history;
 static Health__PoolStatus   status;
+static struct rank_set      vouched;
 
 static int
 setup(void **state)
@@ -24,6 +25,7 @@ static int
 teardown(void **state)
 {
 	health_history_freep(&history);
+	rank_set_fini(&vouched);
 	return 0;
 }
 
@@ -36,7 +38,8 @@ domain_of(uint32_t rank, const void *arg)
 static void
 see(const char *excluded, const char *unrebuilt, bool degraded)
 {
-	struct health_observation o = {.status = &status, .domain_of = domain_of};
+	struct health_observation o = {
+	    .status = &status, .vouched = &vouched, .domain_of = domain_of};
 
 	status.disabled_ranks  = TEXT(excluded);
 	status.unrebuilt_ranks = TEXT(unrebuilt);
@@ -136,6 +139,16 @@ the_stored_form_is_read(void **state)
 	assert_int_equal(history->unseen->domains, 3);
 }
 
+static void
+ranks_of_a_degraded_maintenance_count_only_beyond_the_redundancy(void **state)
+{
+	assert_int_equal(rank_set_add_range(&vouched, 0, 1), 0);
+	see("[0-1]", "0-1", true);
+	assert_null(history->tolerated);
+	see("[0-2]", "0-2", true);
+	assert_string_equal(history->exceeded->ranks, "0-2");
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -147,6 +160,7 @@ main(void)
 	    CASE(an_acknowledgement_holds_until_another_rank_fails),
 	    CASE(a_drain_is_no_failure_but_a_drained_rank_can_fail),
 	    CASE(what_happened_between_two_views_is_not_forgotten),
+	    CASE(ranks_of_a_degraded_maintenance_count_only_beyond_the_redundancy),
 	    CASE(the_stored_form_is_read),
 	    CASE(an_empty_pool_has_no_containers_to_check),
 	};

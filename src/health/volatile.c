@@ -1,0 +1,102 @@
+/*
+ * What a reboot of hosts with ramdisks would erase. It is a reason against a stop only where the
+ * copies on other hosts do not suffice.
+ */
+#include "health/health_private.h"
+
+#define REASON "STOP_VOLATILE_STORAGE"
+
+/* Unrebuilt data is gone too, while a rank that is merely down may return. */
+static bool
+loses_data(struct health_run *run, const Health__Pool *pool, const struct rank_set *erased)
+{
+	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss   = {0};
+	_cleanup_(rank_set_fini) struct rank_set                 gone   = RANK_SET_INIT;
+	const Health__PoolStatus                                *status = pool->status;
+
+	if (status == NULL || (!status->has_rd_fac && !status->single_copy))
+		return false;
+	health_note_error(run, health_ranks_among(status->enabled_ranks, erased, &gone));
+	if (rank_set_empty(&gone))
+		return false;
+	health_pool_loss_init(&loss, run, pool, NULL);
+	health_note_error(run, rank_set_merge(&gone, &loss.unrebuilt)
+				   ?: rank_set_merge(&gone, &loss.no_shard));
+	return health_domains_of(run, &gone) > loss.tolerated_domains;
+}
+
+static bool
+loses_service(const Health__Pool *pool, const struct rank_set *erased)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < pool->n_service_ranks; i++)
+		n += rank_set_has(erased, pool->service_ranks[i]);
+	return n > 0 && pool->n_service_ranks - n <= pool->n_service_ranks / 2;
+}
+
+static void
+check_pool(struct health_run *run, const Health__Pool *pool, const struct rank_set *erased)
+{
+	struct health_finding finding = {
+	    .pool  = pool,
+	    .ranks = erased,
+	    .fix   = "do not reboot these hosts together or with the pool on them: drain them "
+		     "(dmg system maintenance enter HOSTS --drain), or copy the data elsewhere"};
+
+	if (loses_data(run, pool, erased))
+		finding.summary =
+		    "these ranks store pools on a ramdisk, so a reboot erases data that "
+		    "the pool cannot rebuild";
+	else if (loses_service(pool, erased))
+		finding.summary = "these ranks store pools on a ramdisk, so a reboot erases the "
+				  "quorum of the pool's service";
+	if (finding.summary != NULL)
+		health_add_reason(run, REASON, finding);
+}
+
+static bool
+loses_copy(const Health__SystemFacts *facts, const struct health_stop *stop, size_t index)
+{
+	const Health__HostFacts *host = health_host_facts(facts->hosts[index]);
+
+	return stop->hosts[index] && facts->hosts[index]->role == HEALTH__HOST__ROLE__VOTER &&
+	       host != NULL && host->volatile_database;
+}
+
+static void
+check_database(struct health_run *run, const struct health_stop *stop)
+{
+	const Health__SystemFacts *facts = run->facts;
+	size_t                     n     = 0;
+
+	for (size_t i = 0; i < facts->n_hosts; i++)
+		n += loses_copy(facts, stop, i);
+	if (run->n_voters - n > run->n_voters / 2)
+		return;
+	for (size_t i = 0; i < facts->n_hosts; i++)
+		if (loses_copy(facts, stop, i))
+			health_add_reason(
+			    run, REASON,
+			    (struct health_finding){
+				.summary =
+				    "these replicas store the system database on a ramdisk, so "
+				    "a reboot erases its quorum",
+				.host = facts->hosts[i],
+				.fix = "reboot fewer replicas at once, or first save it on a disk: "
+				       "dmg system backup FILE"});
+}
+
+void
+health_check_volatile(struct health_run *run, const struct health_stop *stop)
+{
+	/* For any other purpose, the pools do without the storage of the ranks. */
+	bool keeps_ranks =
+	    stop->purpose == HEALTH_FOR_HOLD && !rank_set_empty(&stop->volatile_ranks);
+
+	for (size_t i = 0; keeps_ranks && i < run->facts->n_pools; i++)
+		if (!str_eq(run->facts->pools[i]->state, "Destroying"))
+			check_pool(run, run->facts->pools[i], &stop->volatile_ranks);
+	if (stop->purpose != HEALTH_FOR_REMOVAL)
+		check_database(run, stop);
+}
