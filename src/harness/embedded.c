@@ -35,13 +35,26 @@ file_starts_with(const char *path, const char *prefix)
 	return fd >= 0 && read(fd, start, sizeof(start) - 1) > 0 && str_starts(start, prefix);
 }
 
+char *
+har_embedded_mark_path(const struct har_instance *i)
+{
+	_cleanup_(freep) char *dir = state_dir(i);
+
+	return dir != NULL ? fs_join(dir, "daos_sys/sys_db") : NULL;
+}
+
+bool
+har_embedded_is_marked(const char *path)
+{
+	return path != NULL && file_starts_with(path, ENGINE_SYSDB_MAGIC);
+}
+
 bool
 har_embedded_owns_storage(const struct har_instance *i)
 {
-	_cleanup_(freep) char *dir  = state_dir(i);
-	_cleanup_(freep) char *path = dir != NULL ? fs_join(dir, "daos_sys/sys_db") : NULL;
+	_cleanup_(freep) char *path = har_embedded_mark_path(i);
 
-	return path != NULL && file_starts_with(path, ENGINE_SYSDB_MAGIC);
+	return har_embedded_is_marked(path);
 }
 
 int

@@ -450,6 +450,20 @@ corrupt_memory() {
 	wait_until 20 healthy
 }
 
+@test "a ramdisk is a reason against a stop only if a pool or the database depends on it" {
+	[ "$(id -u)" = 0 ] || skip "needs root"
+	new_hosts 2 1
+	each_host config_set 's/class: dir/class: ram\n    scm_size: 4/'
+	each_host start_server --auto-format
+	await_ranks 2
+	dmg system ok-to-stop --strict "$NET.2"
+	refuses "$NET.1" STOP_MS_QUORUM STOP_VOLATILE_STORAGE
+	rank=$(dmg_json system query | jq ".response.members[] | select(.addr == \"$NET.2:$PORT\").rank")
+	dmg pool create --scm-size 16MiB --ranks "$rank" tank
+	refuses "$NET.2" STOP_POOL_REDUNDANCY STOP_POOL_SERVICE STOP_VOLATILE_STORAGE
+	[ "$(field STOP_VOLATILE_STORAGE pool) $(field STOP_VOLATILE_STORAGE ranks)" = "tank $rank" ]
+}
+
 @test "a wrong system name in the client's configuration is named" {
 	new_host
 	start_server --auto-format

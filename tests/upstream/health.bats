@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Our dmg judges systems that run upstream's engine or upstream's server.
+bats_require_minimum_version 1.5.0
 # shellcheck source=health.bash
 . "$BATS_TEST_DIRNAME/health.bash"
 
@@ -78,4 +79,51 @@
 	timeout 120 "$UPSTREAM_BIN/daos" filesystem copy --src "$H/value" --dst daos://tank/box
 	timeout 120 "$UPSTREAM_BIN/daos" filesystem copy --src daos://tank/box/value --dst "$H/read"
 	cmp "$H/value" "$H/read"
+}
+
+# Sets uuid, and rank to that of host 3.
+three_hosts_with_pool() {
+	new_site 3 upstream
+	start_site ours
+	uuid=$(dmg_json pool create --scm-size 256M -P rd_fac:1,svc_rf:1 tank | jq -r .response.uuid)
+	rank=$(rank_of 3)
+	expect '^OK$' health
+}
+is_disabled() { dmg_json pool query --health-only tank | jq -e ".response.disabled_ranks == [$1]" >/dev/null; }
+
+@test "a rank that runs without a pool's storage is an error until it is repaired" {
+	three_hosts_with_pool
+	dmg system maintenance enter 127.0.1.3
+	dd if=/dev/zero of="$H/3/scm0/$uuid/vos-0" bs=1M count=1 conv=notrunc
+	run -1 dmg system maintenance exit 127.0.1.3
+	[[ $output == *"no usable storage on rank $rank"* ]]
+	expect "^.ERROR. POOL_SHARD_MISSING (pool tank, ranks $rank," health
+	expect '^STOP_POOL_REDUNDANCY' ok-to-stop 127.0.1.2
+
+	dmg system stop --force --ranks "$rank"
+	wait_until 180 is_disabled "$rank"
+	rm -r "$H/3/scm0/$uuid"
+	dmg system start --ranks "$rank"
+	wait_until 60 all_joined 3
+	wait_until 120 dmg system reintegrate --ranks "$rank"
+	expect '^OK$' health
+
+	rm -r "$H/3/scm0/$uuid"
+	dmg system maintenance enter 127.0.1.3
+	run -1 dmg system maintenance exit 127.0.1.3
+	expect "^.ERROR. POOL_SHARD_MISSING (pool tank, ranks $rank," health
+}
+
+@test "a pool service replica that does not exist is an error until the pool has evicted its rank" {
+	three_hosts_with_pool
+	dmg system maintenance enter 127.0.1.3
+	rm "$H/3/scm0/$uuid/rdb-pool"
+	dmg system start --ranks "$rank"
+	expect "^.ERROR. POOL_REPLICA_MISSING (pool tank, ranks $rank," health
+	expect '^STOP_POOL_SERVICE' ok-to-stop 127.0.1.2
+
+	dmg system maintenance enter 127.0.1.3 --drain
+	dmg system maintenance exit 127.0.1.3
+	expect '^OK$' health
+	[ -e "$H/3/scm0/$uuid/rdb-pool" ]
 }

@@ -212,6 +212,7 @@ new_health(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .tls       = o->tls,
 	    .storage   = o->storage,
 	    .harness   = srv_engines_harness(m->engines),
+	    .events    = m->events,
 	    .database  = m->database,
 	    .discovery = m->discovery,
 	    .pools     = m->pools,

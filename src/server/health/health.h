@@ -12,6 +12,7 @@ struct srv_crashes;
 struct srv_ctl;
 struct srv_db;
 struct srv_discovery;
+struct srv_events;
 struct srv_health;
 struct srv_host;
 struct srv_pools;
@@ -24,6 +25,7 @@ struct srv_health_deps {
 	struct sec_tls           *tls; /* NULL: plaintext */
 	const struct stor_host   *storage;
 	struct har_harness       *harness;
+	struct srv_events        *events;
 	struct srv_db            *database;
 	struct srv_discovery     *discovery;
 	struct srv_pools         *pools;

@@ -10,6 +10,7 @@
 #include "security/trust.h"
 #include "server/db/db.h"
 #include "server/discovery/discovery.h"
+#include "server/events/events.h"
 #include "server/health/health.h"
 #include "server/host/host.h"
 
@@ -46,6 +47,7 @@ struct srv_stray_shard {
 /* What a host's engines held at a time when no pool was added, removed or changed its state. */
 struct srv_inventory {
 	uint64_t              epoch; /* pools_epoch then; 0: there is none */
+	uint64_t              asked_ms;
 	Health__EnginePools **engines;
 	size_t                n_engines;
 	VEC(struct srv_stray_shard) strays;
@@ -79,11 +81,12 @@ struct srv_pool_query {
 };
 
 struct srv_health_pool {
-	struct srv_health        *owner;
-	struct uuid               uuid;
-	bool                      ready;
-	bool                      has_answered; /* so it exists, whatever the directories show */
-	uint64_t                  since_epoch;  /* pools_epoch since which it is ready, or is not */
+	struct srv_health *owner;
+	struct uuid        uuid;
+	bool               ready;
+	bool               has_answered; /* so it exists, whatever the directories show */
+	uint64_t           since_epoch;  /* pools_epoch since which it is ready, or is not */
+	uint64_t record_ns, changed_ms;  /* the record's last update, and when that was noticed */
 	struct srv_check_state    check;
 	struct srv_pool_query     query;
 	struct health_pool_probe *result;
@@ -111,6 +114,12 @@ struct srv_client_certs {
 };
 
 struct srv_pool_dirs;
+
+/* The pools that one process of an engine has failed to start. */
+struct srv_failed_pools {
+	pid_t pid;
+	VEC(struct uuid) pools;
+};
 
 struct srv_facts_request {
 	struct rpc_call *call;
@@ -141,6 +150,7 @@ struct srv_health {
 	struct srv_pool_dirs *pool_dirs;   /* the listing that a worker is making, or NULL */
 	uint64_t              pools_epoch; /* rises when a pool comes, goes or changes its state */
 	uint32_t              pools_checksum;
+	struct srv_failed_pools failed_pools[HAR_INSTANCES_MAX];
 	uint64_t pools_version, pools_generation; /* of the database, for that checksum */
 
 	/* pool_history.c, pool_watch.c */
@@ -245,7 +255,9 @@ struct srv_pool_dirs {
 	Health__EnginePools  engines[HAR_INSTANCES_MAX];
 	char                *mounts[HAR_INSTANCES_MAX];   /* NULL: the engine is not ready */
 	int                  failures[HAR_INSTANCES_MAX]; /* of fs_check_failed() */
-	char                *raft_dir;                    /* NULL: no database runs */
+	char                *marks[HAR_INSTANCES_MAX];    /* of har_embedded_mark_path() */
+	bool                 is_embedded[HAR_INSTANCES_MAX];
+	char                *raft_dir; /* NULL: no database runs */
 	int                  raft_failure;
 };
 
@@ -255,6 +267,24 @@ struct srv_pool_dirs {
  */
 bool srv_pool_dirs_list(struct srv_health *s);
 void srv_pool_dirs_free(struct srv_pool_dirs *dirs);
+/* Remembers pool_start_failed until the engine exits. arg is the module. */
+void srv_pool_dirs_on_event(const struct srv_event *e, void *arg);
+/* Whether an ascending list of EnginePools has these UUID_BYTES. */
+bool srv_uuids_have(const ProtobufCBinaryData *uuids, const uint8_t *uuid);
+
+/* ---- pool_defects.c ---- */
+
+/* For one message of facts. Zero it first, and finalize it also after a failure. */
+struct srv_defects {
+	struct sys_members  members;
+	struct srv_listing *listings; /* indexed like the members */
+	VEC(char *) texts;
+};
+
+int srv_defects_init(struct srv_defects *d, const struct srv_health *s, struct sys_members members);
+void srv_defects_fini(struct srv_defects *d);
+/* Adds the ranks to a pool that has its status and service ranks. The texts stay d's. -ENOMEM. */
+int srv_defects_find(struct srv_defects *d, const struct srv_health_pool *pool, Health__Pool *ret);
 
 /* ---- pool_inventory.c ---- */
 

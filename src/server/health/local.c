@@ -62,6 +62,7 @@ struct host_message {
 	Health__EngineError storage[HAR_INSTANCES_MAX], *storage_list[HAR_INSTANCES_MAX];
 	Health__FaultyDevice  devices[64], *device_list[64];
 	Health__ServerFailure failures[_SRV_FAILURE_MAX], *failure_list[_SRV_FAILURE_MAX];
+	uint32_t              volatile_ranks[HAR_INSTANCES_MAX];
 };
 
 static void
@@ -213,6 +214,34 @@ add_database_failure(const struct srv_pool_dirs *dirs, struct host_message *m)
 	m->facts.database        = &m->failed_database;
 }
 
+static bool
+has_ramdisk(const struct cfg_engine *engine)
+{
+	const struct cfg_tier *scm = cfg_engine_scm(engine);
+
+	return scm != NULL && scm->class == CFG_CLASS_RAM;
+}
+
+/* The embedded engine keeps its metadata on the ramdisk in any case. dirs may be NULL. */
+static void
+add_volatile_storage(const struct srv_health *s, const struct srv_pool_dirs *dirs,
+		     struct host_message *m)
+{
+	const struct cfg_server *cfg = s->deps.host->cfg;
+
+	m->facts.volatile_database = str_empty(cfg->control_metadata.path) && cfg->n_engines > 0 &&
+				     has_ramdisk(&cfg->engines[0]);
+	m->facts.volatile_ranks = m->volatile_ranks;
+	for (unsigned i = 0; i < har_harness_count(s->deps.harness); i++) {
+		uint32_t rank = har_instance_rank(har_harness_get(s->deps.harness, i));
+
+		if (rank != DAOS_RANK_NIL && has_ramdisk(&cfg->engines[i]) &&
+		    (!cfg_engine_md_on_ssd(&cfg->engines[i]) ||
+		     (dirs != NULL && dirs->is_embedded[i])))
+			m->volatile_ranks[m->facts.n_volatile_ranks++] = rank;
+	}
+}
+
 static const char *
 recent_crash(const struct srv_health *s)
 {
@@ -234,6 +263,7 @@ add_failures(struct host_message *m)
 	    [SRV_FAILURE_TELEMETRY]     = HEALTH__SERVER_FAILURE__KIND__TELEMETRY,
 	    [SRV_FAILURE_REPLICA_LIST]  = HEALTH__SERVER_FAILURE__KIND__REPLICA_LIST,
 	    [SRV_FAILURE_GROUP_UPDATE]  = HEALTH__SERVER_FAILURE__KIND__GROUP_UPDATE,
+	    [SRV_FAILURE_FABRIC_SPLIT]  = HEALTH__SERVER_FAILURE__KIND__FABRIC_SPLIT,
 	};
 
 	m->facts.failures = m->failure_list;
@@ -279,6 +309,7 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	m.facts.n_configured_replicas = s->deps.host->net.configured.n;
 	m.facts.backup_error          = TEXT(srv_backup_error(s->deps.backup));
 	add_failures(&m);
+	add_volatile_storage(s, round->pools, &m);
 	m.facts.crash = TEXT(recent_crash(s));
 	if (db != NULL)
 		add_copy(s, db, &m);

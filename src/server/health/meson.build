@@ -5,6 +5,7 @@ room_sources = files(
   'module.c',
   'mutes.c',
   'pools.c',
+  'pool_defects.c',
   'pool_dirs.c',
   'pool_history.c',
   'pool_inventory.c',

@@ -65,6 +65,8 @@ srv_health_new(const struct srv_health_deps *deps, struct srv_health **ret)
 		r = srv_db_subscribe(deps->database, SRV_DB_CHANGED, on_changed, s);
 	if (r == 0)
 		r = srv_db_subscribe(deps->database, SRV_DB_LEADING, on_changed, s);
+	if (r == 0)
+		r = srv_events_subscribe(deps->events, srv_pool_dirs_on_event, s);
 	return r;
 }
 
@@ -106,8 +108,11 @@ srv_health_detach(struct srv_health *s)
 struct srv_health *
 srv_health_free(struct srv_health *s)
 {
-	if (s != NULL)
-		srv_client_certs_fini(&s->client_certs);
+	if (s == NULL)
+		return NULL;
+	srv_client_certs_fini(&s->client_certs);
+	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)
+		vec_fini(&s->failed_pools[i].pools);
 	free(s);
 	return NULL;
 }

@@ -4,10 +4,14 @@
  * The same job finds failed file systems, of the mounts and of the system database.
  */
 #include <dirent.h>
+#include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/fs.h"
 #include "common/str.h"
+#include "harness/embedded.h"
 #include "server/health/health_private.h"
 #include "storage/storage.h"
 
@@ -48,6 +52,50 @@ list_mount(const char *mount, ProtobufCBinaryData *ret)
 	return ret->data != NULL;
 }
 
+static int
+compare_uuids(const void *a, const void *b)
+{
+	return memcmp(a, b, UUID_BYTES);
+}
+
+bool
+srv_uuids_have(const ProtobufCBinaryData *uuids, const uint8_t *uuid)
+{
+	return uuids->len >= UUID_BYTES && bsearch(uuid, uuids->data, uuids->len / UUID_BYTES,
+						   UUID_BYTES, compare_uuids) != NULL;
+}
+
+/* Any other error leaves it open whether the replica is there. */
+static bool
+lacks_replica(int mount_fd, const uint8_t *pool)
+{
+	char        path[UUID_TEXT_LEN + sizeof("/rdb-pool")];
+	struct uuid uuid;
+
+	uuid_from_bytes(pool, &uuid);
+	(void)snprintf(path, sizeof(path), "%s/rdb-pool", uuid.s);
+	return faccessat(mount_fd, path, F_OK, 0) < 0 && errno == ENOENT;
+}
+
+/* Both engines make the directory NEWBORNS when they start. */
+static void
+list_serviceless(const char *mount, bool is_embedded, Health__EnginePools *engine)
+{
+	_cleanup_(closep) int fd   = open(mount, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	ProtobufCBinaryData  *list = &engine->serviceless_uuids;
+
+	if (fd < 0 || faccessat(fd, "NEWBORNS", F_OK, 0) < 0)
+		return;
+	engine->in_use = true;
+	list->data     = is_embedded ? NULL : malloc(engine->uuids.len + 1);
+	for (size_t at = 0; list->data != NULL && at < engine->uuids.len; at += UUID_BYTES) {
+		if (!lacks_replica(fd, engine->uuids.data + at))
+			continue;
+		memcpy(list->data + list->len, engine->uuids.data + at, UUID_BYTES);
+		list->len += UUID_BYTES;
+	}
+}
+
 static void
 list_mounts(void *arg)
 {
@@ -56,11 +104,14 @@ list_mounts(void *arg)
 	if (dirs->raft_dir != NULL)
 		dirs->raft_failure = fs_check_failed(dirs->raft_dir);
 	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++) {
+		dirs->is_embedded[i] = har_embedded_is_marked(dirs->marks[i]);
 		if (dirs->mounts[i] == NULL)
 			continue;
 		dirs->failures[i] = fs_check_failed(dirs->mounts[i]);
-		if (list_mount(dirs->mounts[i], &dirs->engines[i].uuids))
-			dirs->list[dirs->n++] = &dirs->engines[i];
+		if (!list_mount(dirs->mounts[i], &dirs->engines[i].uuids))
+			continue;
+		list_serviceless(dirs->mounts[i], dirs->is_embedded[i], &dirs->engines[i]);
+		dirs->list[dirs->n++] = &dirs->engines[i];
 	}
 }
 
@@ -71,6 +122,43 @@ on_listed(void *arg)
 
 	dirs->owner->pool_dirs = NULL;
 	srv_local_take_pool_dirs(dirs->owner, dirs);
+}
+
+void
+srv_pool_dirs_on_event(const struct srv_event *e, void *arg)
+{
+	struct srv_health       *s = arg;
+	struct har_instance     *engine;
+	struct srv_failed_pools *failed;
+	struct uuid              pool;
+
+	if (e->id != SRV_EVENT_POOL_START_FAILED || s->detached || str_empty(e->pool_uuid) ||
+	    uuid_from_text(e->pool_uuid, &pool) < 0)
+		return;
+	engine = har_harness_find_rank(s->deps.harness, e->rank);
+	if (engine == NULL)
+		return;
+	failed = &s->failed_pools[har_instance_index(engine)];
+	if (failed->pid != har_instance_pid(engine))
+		failed->pools.n = 0;
+	failed->pid = har_instance_pid(engine);
+	/* Without the record, the pool is still reported for its unanswered space query. */
+	if (failed->pools.n < POOLS_MAX)
+		(void)vec_push(&failed->pools, pool);
+}
+
+static void
+list_failed(const struct srv_failed_pools *failed, pid_t pid, ProtobufCBinaryData *ret)
+{
+	if (failed->pid != pid || failed->pools.n == 0)
+		return;
+	ret->data = calloc(failed->pools.n, UUID_BYTES);
+	if (ret->data == NULL)
+		return;
+	for (size_t i = 0; i < failed->pools.n; i++)
+		uuid_to_bytes(&failed->pools.v[i], ret->data + i * UUID_BYTES);
+	qsort(ret->data, failed->pools.n, UUID_BYTES, compare_uuids);
+	ret->len = failed->pools.n * UUID_BYTES;
 }
 
 bool
@@ -87,12 +175,15 @@ srv_pool_dirs_list(struct srv_health *s)
 		const struct har_instance *engine = har_harness_get(s->deps.harness, i);
 		const struct cfg_tier     *scm    = cfg_engine_scm(&s->deps.host->cfg->engines[i]);
 
+		dirs->marks[i] = har_embedded_mark_path(engine);
 		/* With metadata on SSD, an engine recreates the directories while it starts. */
 		if (scm == NULL || har_instance_state(engine) != HAR_STATE_READY)
 			continue;
 		health__engine_pools__init(&dirs->engines[i]);
 		dirs->engines[i].rank = har_instance_rank(engine);
 		dirs->mounts[i]       = strdup(scm->scm_mount);
+		list_failed(&s->failed_pools[i], har_instance_pid(engine),
+			    &dirs->engines[i].failed_uuids);
 	}
 	if (loop_work_submit(s->loop, list_mounts, on_listed, dirs) < 0) {
 		srv_pool_dirs_free(dirs);
@@ -109,7 +200,10 @@ srv_pool_dirs_free(struct srv_pool_dirs *dirs)
 		return;
 	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++) {
 		free(dirs->mounts[i]);
+		free(dirs->marks[i]);
 		free(dirs->engines[i].uuids.data);
+		free(dirs->engines[i].serviceless_uuids.data);
+		free(dirs->engines[i].failed_uuids.data);
 	}
 	free(dirs->raft_dir);
 	free(dirs);

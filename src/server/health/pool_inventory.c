@@ -91,7 +91,8 @@ srv_inventory_store(struct srv_health_host *host)
 	}
 	if (is_foreign(host->owner, facts))
 		srv_inventory_fini(&fresh);
-	fresh.epoch = host->probe_epoch;
+	fresh.epoch    = host->probe_epoch;
+	fresh.asked_ms = host->check.started_ms;
 	srv_inventory_watch(host->owner);
 	if (db == NULL || fresh.epoch != host->owner->pools_epoch || find_strays(db, &fresh) < 0) {
 		srv_inventory_fini(&fresh);
@@ -113,12 +114,6 @@ srv_inventory_fini(struct srv_inventory *inventory)
 
 /* ---- pools that only the database knows ---- */
 
-static int
-compare_uuids(const void *a, const void *b)
-{
-	return memcmp(a, b, UUID_BYTES);
-}
-
 static bool
 rank_lacks(const struct srv_health *s, const struct sys_member *member, const uint8_t *uuid,
 	   uint64_t since_epoch)
@@ -131,9 +126,7 @@ rank_lacks(const struct srv_health *s, const struct sys_member *member, const ui
 		const Health__EnginePools *engine = host->inventory.engines[i];
 
 		if (engine->rank == member->rank)
-			return engine->uuids.len == 0 ||
-			       bsearch(uuid, engine->uuids.data, engine->uuids.len / UUID_BYTES,
-				       UUID_BYTES, compare_uuids) == NULL;
+			return !srv_uuids_have(&engine->uuids, uuid);
 	}
 	return false;
 }

@@ -9,6 +9,7 @@
 #include "server/health/health_private.h"
 #include "server/pools/pool_name.h"
 #include "server/pools/pools.h"
+#include "system/reservation.h"
 
 #define TICK_MS        1000
 #define LOOK_MS        4000 /* the engine begins a rebuild 5 s after an exclusion */
@@ -23,21 +24,38 @@ domain_of(uint32_t rank, const void *arg)
 	return member != NULL ? member->fault_domain : NULL;
 }
 
+/* The ranks of the reservations that were made with --degrade. */
+static int
+list_vouched(const struct sys_db *db, struct rank_set *ret)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+	int r = sys_reservations_read(db, &table);
+
+	vec_foreach (&table.list, reservation)
+		if (r == 0 && reservation->msg->degrade)
+			r = rank_set_merge(ret, &reservation->ranks);
+	return r;
+}
+
 /* NULL if the status changes nothing or is incomplete. */
 static Health__PoolHistory *
 changed_history(const struct srv_health_pool *pool, const Health__PoolStatus *status)
 {
 	_cleanup_(health_history_freep) Health__PoolHistory *history = NULL;
+	_cleanup_(rank_set_fini) struct rank_set             vouched = RANK_SET_INIT;
 	const struct srv_health                             *s       = pool->owner;
 
 	if (status == NULL || status->single_copy || !status->has_unrebuilt_ranks ||
 	    !srv_db_is_leading(s->deps.database) || srv_health_db(s) == NULL)
+		return NULL;
+	if (status->degraded && list_vouched(srv_health_db(s), &vouched) < 0)
 		return NULL;
 	history = srv_history_read(pool);
 	if (history == NULL ||
 	    health_history_observe(history,
 				   &(struct health_observation){.status    = status,
 								.time_ms   = loop_wall_ms(s->loop),
+								.vouched   = &vouched,
 								.domain_of = domain_of,
 								.arg = srv_health_db(s)}) < 0 ||
 	    !srv_history_differs(pool, history))

@@ -39,6 +39,9 @@ list_pool(struct srv_health *s, size_t at, const struct sys_pool *record, uint32
 	if (s->pools.v[at]->since_epoch == 0 ||
 	    s->pools.v[at]->ready != (record->state == SYS_POOL_READY))
 		s->pools.v[at]->since_epoch = s->pools_epoch;
+	if (s->pools.v[at]->record_ns != record->last_update_ns)
+		s->pools.v[at]->changed_ms = loop_now_ms(s->loop);
+	s->pools.v[at]->record_ns     = record->last_update_ns;
 	s->pools.v[at]->ready         = record->state == SYS_POOL_READY;
 	s->pools.v[at]->check.version = record->last_update_ns + map_version;
 	return 0;

@@ -118,10 +118,11 @@ srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, 
 	_cleanup_(freep) Health__Pool **pools = srv_make_rows(records.n, sizeof(Health__Pool));
 	_cleanup_(srv_unlisted_pools_fini) struct srv_unlisted_pools unlisted = {0};
 	_cleanup_(srv_mutes_freep) Health__MuteList                 *mutes    = srv_mutes_load(db);
+	_cleanup_(srv_defects_fini) struct srv_defects               defects  = {0};
 	int                                                          r        = 0;
 
 	if (hosts == NULL || ranks == NULL || pools == NULL ||
-	    srv_inventory_unlisted(s, &unlisted) < 0)
+	    srv_inventory_unlisted(s, &unlisted) < 0 || srv_defects_init(&defects, s, members) < 0)
 		return -ENOMEM;
 	for (size_t i = 0; i < s->hosts.n; i++)
 		describe_host(s, s->hosts.v[i], since_ms, hosts[i]);
@@ -150,7 +151,8 @@ srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, 
 	facts.unlisted_pools   = unlisted.v;
 	facts.n_unlisted_pools = unlisted.n;
 	for (size_t i = 0; i < records.n; i++)
-		if (pools[i]->history == NULL)
+		if (pools[i]->history == NULL ||
+		    srv_defects_find(&defects, s->pools.v[i], pools[i]) < 0)
 			r = -ENOMEM;
 	if (r == 0)
 		r = with_reservations(db, facts, fn, arg);
