@@ -46,6 +46,7 @@ const char *const event_server_ids[] = {
     "database_replaced",
     "database_set_aside",
     "events_dropped",
+    "fabric_split",
     "leader_elected",
     "rank_adminexcluded",
     "rank_awaitformat",

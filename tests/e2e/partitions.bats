@@ -143,6 +143,26 @@ stop_is_refused() { [[ $(dmg system ok-to-stop "$NET.$1" 2>&1) == *'do not reach
 	wait_until 60 excluded_are 1
 }
 
+is_split() { [[ $(dmg system health 2>&1) == *'[ERROR] FABRIC_SPLIT'* ]]; }
+is_not_split() { ! is_split; }
+has_event() { [[ $(dmg system events --severity error) == *"$1"* ]]; }
+
+@test "a fabric in equal halves is an error and an event" {
+	routed_system 4 3
+	spare_control_network
+	for a in 1 2; do
+		for b in 3 4; do
+			cut_from $a $b
+			cut_from $b $a
+		done
+	done
+	wait_until 60 is_split
+	wait_until 20 has_event fabric_split
+	excluded_are ''
+	dmg system stop --force --ranks "$(ranks_of 3),$(ranks_of 4)"
+	wait_until 60 is_not_split
+}
+
 @test "a new leader excludes a rank whose death was reported to the previous one" {
 	routed_system 4 3
 	dmg system set-prop self_heal:none

@@ -158,6 +158,7 @@ new_mgmt(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .client    = o->client,
 	    .names     = m->names,
 	    .events    = m->events,
+	    .eventlog  = m->eventlog,
 	    .harness   = srv_engines_harness(m->engines),
 	    .database  = m->database,
 	    .group     = m->group,

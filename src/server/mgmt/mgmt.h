@@ -11,6 +11,7 @@ struct rpc_server;
 struct srv_ctl;
 struct srv_db;
 struct srv_discovery;
+struct srv_eventlog;
 struct srv_events;
 struct srv_group;
 struct srv_host;
@@ -26,6 +27,7 @@ struct srv_mgmt_deps {
 	struct ctl_client     *client;
 	struct srv_names      *names;
 	struct srv_events     *events;
+	struct srv_eventlog   *eventlog;
 	struct har_harness    *harness;
 	struct srv_discovery  *discovery;
 	struct srv_db         *database;

@@ -36,6 +36,7 @@ struct srv_mgmt {
 	struct ctl_client       *client;
 	struct srv_names        *names;
 	struct srv_events       *events;
+	struct srv_eventlog     *eventlog;
 	struct har_harness      *harness;
 	struct srv_discovery    *discovery;
 	struct srv_db           *database;

@@ -9,7 +9,9 @@
 
 #include "common/crc.h"
 #include "common/log.h"
+#include "server/eventlog/eventlog.h"
 #include "server/group/group.h"
+#include "server/host/failures.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/mgmt/witness_poll.h"
 #include "system/reservation.h"
@@ -24,6 +26,10 @@
 #define OVERDUE_MS       10000
 #define LEGACY_REPORT_MS 60000 /* such a report counts for this long */
 
+#define SPLIT_TEXT                                                                                 \
+	"the fabric has split into equal halves, whose engines hold each other dead; no rank is "  \
+	"excluded, and pools with ranks in both halves are unavailable"
+
 struct suspect {
 	uint32_t        rank;
 	uint64_t        incarnation;
@@ -34,6 +40,7 @@ struct suspect {
 	uint64_t        legacy_ms;      /* of the latest of their reports */
 	bool            committing;
 	bool            logged;
+	bool            tied; /* all hosts answer, and exactly half of them accuse it */
 };
 
 struct round {
@@ -123,6 +130,30 @@ wake_waiters(struct srv_suspects *x, uint64_t poll, int err, const struct fault 
 	}
 }
 
+/* The ranks of a single host can be tied for a moment while the news of its death spreads. */
+static void
+report_split(struct srv_suspects *x)
+{
+	const struct sys_db *db    = leading_db(x);
+	struct sys_members   ms    = db != NULL ? sys_db_members(db) : (struct sys_members){0};
+	const char          *first = NULL;
+	bool                 split = false;
+
+	vec_foreach (&x->list, c) {
+		const struct sys_member *m = c->tied ? sys_members_by_rank(&ms, c->rank) : NULL;
+
+		if (m != NULL && first == NULL)
+			first = m->addr;
+		split |= m != NULL && !str_eq(m->addr, first);
+	}
+	if (!split) {
+		srv_failure_clear(SRV_FAILURE_FABRIC_SPLIT);
+	} else if (str_empty(srv_failure_text(SRV_FAILURE_FABRIC_SPLIT))) {
+		srv_failure_log(SRV_FAILURE_FABRIC_SPLIT, SPLIT_TEXT);
+		srv_eventlog_note(x->s->eventlog, "fabric_split", SRV_SEV_ERROR, SPLIT_TEXT);
+	}
+}
+
 static void
 drop_all(struct srv_suspects *x)
 {
@@ -131,6 +162,7 @@ drop_all(struct srv_suspects *x)
 	vec_foreach (&x->rounds, round)
 		srv_witnesses_free(round->poll);
 	x->rounds.n = 0;
+	srv_failure_clear(SRV_FAILURE_FABRIC_SPLIT);
 	wake_waiters(x, UINT64_MAX, leading_db(x) != NULL ? 0 : -ECANCELED, NULL);
 }
 
@@ -225,6 +257,10 @@ judge_suspect(struct srv_suspects *x, struct suspect *c, const struct round *rou
 		log_info("rank %u was reported dead, but no engine holds it dead now", c->rank);
 		return false;
 	}
+	if (srv_witnesses_complete(round->poll))
+		c->tied = ruling.finding == SYS_FINDING_UNCONFIRMED && ruling.unknown == 0 &&
+			  ruling.accusing > 0 && ruling.accusing == ruling.objecting &&
+			  now - c->since_ms >= NOTICE_MS;
 	if (ruling.finding == SYS_FINDING_DEAD)
 		exclude(x, c, &ruling);
 	else if (!c->logged && srv_witnesses_complete(round->poll) &&
@@ -270,6 +306,7 @@ judge(struct loop_timer *t, void *arg)
 		srv_witnesses_free(round.poll);
 		vec_remove(&x->rounds, i);
 	}
+	report_split(x);
 	if (x->commits == 0)
 		wake_waiters(x, x->completed_poll, 0, NULL);
 }
