@@ -5,8 +5,8 @@
 
 : "${UPSTREAM_ISOLATED:?use tests/upstream/run}"
 
-# Engines and clients otherwise allocate a gigabyte of network buffers each.
-SMALL_BUFFERS='D_POST_INIT=32 D_POST_INCR=32 D_MRECV_BUF=2 FI_OFI_RXM_MSG_RX_SIZE=128 FI_OFI_RXM_BUFFER_SIZE=4352'
+# Engines and clients otherwise allocate a gigabyte of network buffers each. With fewer, a reintegration can hang.
+SMALL_BUFFERS='D_POST_INIT=64 D_POST_INCR=32 D_MRECV_BUF=8 D_MRECV_BUF_COPY=7 FI_OFI_RXM_MSG_RX_SIZE=128 FI_OFI_RXM_BUFFER_SIZE=4352'
 
 address() { echo "127.0.1.$1:1000$1"; }
 logged() { grep -qs "$1" "$H"/log/*; }
@@ -23,6 +23,7 @@ new_site() {
 		on $i config_set "/^control_addr/d; s/^port:.*/port: 1000$i/; s/^mgmt_svc_replicas:.*/mgmt_svc_replicas: [$addresses]/"
 		on $i config_set 's/class: dir/class: ram\n    scm_size: 4/; s/^  log_mask.*/&\n  env_pass_through: [LD_LIBRARY_PATH]/'
 		on $i config_set "s/^  log_mask.*/&\n  env_vars: [DAOS_TARGET_OVERSUBSCRIBE=1, DAOS_MD_CAP=128, DAOS_SCHED_RELAX_INTVL=4, ${SMALL_BUFFERS// /, }]/"
+		[ -z "${ENGINE_PRELOAD:-}" ] || on $i config_set "s|env_vars: \[|&LD_PRELOAD=$ENGINE_PRELOAD, |"
 		on $i config_line 'disable_vmd: true'
 		on $i config_set "s/fabric_iface_port:.*/fabric_iface_port: 31${i}00/" # upstream's engine also takes the next ports
 		on $i config_set "s/^provider:.*/provider: ${UPSTREAM_PROVIDER:-ofi+tcp;ofi_rxm}/" # upstream's ofi+tcp needs libfabric 1.18

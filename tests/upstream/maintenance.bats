@@ -1,19 +1,8 @@
 #!/usr/bin/env bats
 # Planned downtime with upstream's engine, under a libdaos client that reads, writes and verifies.
 # DOWN_S (120) is how long a host stays down.
-# shellcheck source=hosts.bash
-. "$BATS_TEST_DIRNAME/hosts.bash"
-
-member() { dmg_json system query | jq -r ".response.members[] | select(.addr | endswith(\":1000$1\")) | .$2"; }
-host_is() { [ "$(member "$1" state)" = "$2" ]; }
-pool() { dmg_json pool query --health-only "$1" | jq -c ".response | $2"; }
-# The version of the pool map rises with every exclusion, so no rebuild has run while it is 1.
-never_rebuilt() { [ "$(pool "$1" .version)" = 1 ] && [ "$(pool "$1" .rebuild.state)" = '"idle"' ]; }
-lacks_rank() { [ "$(pool "$1" .disabled_ranks)" = "[$2]" ]; }
-unreserved() { [ "$(dmg_json system maintenance list | jq '.response.reservations | length')" = 0 ]; }
-reported_dead() { grep -qs "swim_rank_dead.*rank: \[$1\]" "$H"/*/log/server.*; }
-has_passed() { [ "$SECONDS" -ge "$1" ]; }
-daos() { timeout 300 "$UPSTREAM_BIN/daos" "$@"; }
+# shellcheck source=reservations.bash
+. "$BATS_TEST_DIRNAME/reservations.bash"
 
 # new_site_with_data HOSTS: the pool tank has rd_fac 1; its container `single` has no redundancy.
 new_site_with_data() {
@@ -25,15 +14,6 @@ new_site_with_data() {
 	head -c 8M /dev/urandom >"$H/value"
 	store tank single --properties rd_fac:0 --file-oclass SX --dir-oclass S1
 	store tank mirrored --file-oclass RP_2GX
-}
-store() {
-	daos container create --type POSIX "${@:3}" "$1" "$2"
-	daos filesystem copy --src "$H/value" --dst "daos://$1/$2"
-}
-is_intact() {
-	rm -f "$H/read"
-	daos filesystem copy --src "daos://$1/$2/value" --dst "$H/read"
-	cmp "$H/value" "$H/read"
 }
 
 @test "a host is down in maintenance: no rebuild, no failed I/O, all data equal" {
@@ -65,7 +45,6 @@ is_intact() {
 	new_site_with_data 3
 	daos container create tank load
 	start_load tank load
-	[[ $(dmg system rolling-restart --dry-run) == *'reads can miss'*DAOS_DTX_BATCHED_ULT_MAX* ]]
 	dmg system rolling-restart
 	stop_load
 	never_rebuilt tank
@@ -90,9 +69,8 @@ is_intact() {
 	wait_until 60 dmg system health
 }
 
-@test "a host that fails during maintenance is rebuilt, and can then be removed" {
-	new_site 4 upstream
-	each_host config_set "s/^mgmt_svc_replicas:.*/mgmt_svc_replicas: [$(address 1),$(address 2),$(address 3)]/"
+@test "a host that fails during a hold is rebuilt afterwards, and can then be removed" {
+	new_site_of 4
 	start_site ours
 	# Three service replicas do not survive two absent hosts, so the failed host must not have one.
 	dmg pool create --scm-size 512M --ranks "$(member 1 rank),$(member 2 rank),$(member 3 rank)" -P rd_fac:1,svc_rf:1 tank
@@ -100,12 +78,10 @@ is_intact() {
 	dmg pool extend tank --ranks "$failed"
 	wait_until 180 dmg system health
 	start_agent
-	head -c 8M /dev/urandom >"$H/value"
 	store tank mirrored --file-oclass RP_2GX
-	dmg system maintenance enter 127.0.1.3
+	dmg system maintenance enter 127.0.1.3 --force
 	on 4 stop_server KILL
 	wait_until 180 host_is 4 excluded
-	wait_until 180 lacks_rank tank "$failed"
 	host_is 3 stopped
 	dmg system maintenance exit 127.0.1.3
 	lacks_rank tank "$failed"

@@ -1,0 +1,123 @@
+#!/usr/bin/env bats
+# Power failures, holds and degraded stops with upstream's engine, as running and new clients see them.
+# Each `daos` command is a new client.
+# shellcheck source=reservations.bash
+. "$BATS_TEST_DIRNAME/reservations.bash"
+
+pool_of() { dmg pool create --scm-size 256M -P "$2" --ranks "$(for host in "${@:3}"; do member "$host" rank; done | paste -sd,)" "$1"; }
+has_policy() { [ "$(dmg_json pool get-prop "$1" self_heal | jq -r '.response[0].value')" = "$2" ]; }
+is_rebuilt() { lacks_rank "$1" "$2" && [ "$(pool "$1" '[.rebuild.state, .rebuild.degraded]')" = '["done",false]' ]; }
+reports() { [[ $(dmg system health) == *"$1"* ]]; }
+has_refused() { grep -qs 'exclude ranks: DER_NO_PERM' "$H"/*/log/*engine*; }
+# timed WHAT COMMAND...
+timed() {
+	local start=$SECONDS
+	"${@:2}"
+	echo "# $1: $((SECONDS - start)) s" >&3
+}
+start_six() {
+	new_site_of 6
+	each_host config_line 'crt_timeout: 10'
+	[ -z "${1:-}" ] || each_host config_line "$1"
+	start_site ours
+	start_agent
+}
+
+@test "after a power failure late hosts are awaited; at the limit only a pool that tolerates it gives one up" {
+	start_six 'power_on_wait: 100'
+	pool_of tank rd_fac:1,svc_rf:1 1 2 3 4 5
+	pool_of safe rd_fac:1,svc_rf:1 1 2 3 6
+	pool_of bare rd_fac:0,svc_rf:1 1 2 3 4 5 6
+	store tank coded --file-oclass EC_2P1G1 --dir-oclass RP_2G1
+	store tank single --properties rd_fac:0 --file-oclass SX --dir-oclass S1
+	store safe mirrored --file-oclass RP_2G2 --dir-oclass RP_2G1
+	store bare box --file-oclass SX
+	last=$(member 6 rank)
+	each_host stop_server KILL
+	for host in 1 2 3 4; do start_host ours $host; done
+	wait_until 120 reports POWER_ON_WAIT
+	wait_until 120 has_refused # the pools would have excluded both by now
+	start_host ours 5
+
+	wait_until 300 reports RANK_AWAITED
+	wait_until 180 is_rebuilt safe "$last"
+	is_intact safe mirrored
+	is_intact tank coded
+	is_intact tank single
+	never_rebuilt tank
+	start_host ours 6
+	wait_until 180 unreserved
+	is_intact bare box
+	never_rebuilt bare
+	has_policy bare 'exclude;rebuild'
+}
+
+@test "during a hold another pool takes new clients and rebuilds a failed rank" {
+	start_six
+	pool_of held rd_fac:0,svc_rf:1 1 2 3 6
+	pool_of other rd_fac:1,svc_rf:1 1 2 3 4 5
+	store held box --file-oclass SX
+	store other mirrored --file-oclass RP_2G2 --dir-oclass RP_2G1
+	timed enter dmg system maintenance enter "$(member 6 addr)" --force
+	on 6 stop_server KILL
+	wait_until 120 has_refused
+	timed 'a new client of the other pool' is_intact other mirrored
+	failed=$(member 5 rank)
+	on 5 stop_server KILL
+	timed 'the rebuild of the other pool' wait_until 240 is_rebuilt other "$failed"
+	is_intact other mirrored
+	start_host ours 6
+	timed exit dmg system maintenance exit "$(member 6 addr)"
+	is_intact held box
+	never_rebuilt held
+	has_policy held 'exclude;rebuild'
+}
+
+@test "with --degrade a pool stays open, and is whole afterwards" {
+	start_six
+	pool_of tank rd_fac:1,svc_rf:1 1 2 3 4 5 6
+	store tank coded --file-oclass EC_2P1G1 --dir-oclass RP_2G1
+	daos container create tank load
+	start_load tank load
+	# The engines do not commit synchronously, so a hold would cause stale reads.
+	run dmg system maintenance enter "$(member 6 addr)" --allow-unavailable
+	echo "$output"
+	[ "$status" = 1 ]
+	[[ $output == *--degrade* ]]
+	host_is 6 joined
+	wait_until 60 unreserved
+
+	timed enter dmg system maintenance enter "$(member 6 addr)" --degrade
+	on 6 stop_server KILL
+	timed 'a new client' is_intact tank coded
+	store tank later --file-oclass RP_2G2 --dir-oclass RP_2G1
+	[ "$(pool tank .rebuild.objects)" = 0 ]
+	dmg system health || true
+	start_host ours 6
+	timed exit dmg system maintenance exit "$(member 6 addr)"
+	stop_load
+	lacks_rank tank ''
+	has_policy tank 'exclude;rebuild'
+
+	failed=$(member 5 rank)
+	on 5 stop_server KILL
+	wait_until 240 is_rebuilt tank "$failed"
+	is_intact tank coded
+	is_intact tank later
+}
+
+@test "a rolling restart with --degrade fails no I/O" {
+	new_site_of 3
+	each_host config_line 'crt_timeout: 10'
+	start_site ours
+	start_agent
+	pool_of tank rd_fac:1,svc_rf:1 1 2 3
+	store tank coded --file-oclass EC_2P1G1 --dir-oclass RP_2G1
+	daos container create tank load
+	start_load tank load
+	timed 'the restart' dmg system rolling-restart --degrade
+	stop_load
+	lacks_rank tank ''
+	has_policy tank 'exclude;rebuild'
+	is_intact tank coded
+}
