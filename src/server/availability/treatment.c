@@ -127,8 +127,9 @@ avail_pool_can_spare(struct avail_step *s, const struct avail_pool *p)
 static bool
 is_degrading(const struct avail_item *x)
 {
-	return x->msg->degrade && x->state != AVAIL_STATE(OVERDUE) &&
-	       x->state != AVAIL_STATE(SETTLING) && x->state != AVAIL_STATE(RESTORING);
+	return x->msg->degrade && x->msg->kind != AVAIL_KIND(ROLLING_RESTART) &&
+	       x->state != AVAIL_STATE(OVERDUE) && x->state != AVAIL_STATE(SETTLING) &&
+	       x->state != AVAIL_STATE(RESTORING);
 }
 
 /* The ranks are still in the pool's group. Only a pool with `exclude` takes them out. */
