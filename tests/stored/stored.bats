@@ -57,6 +57,25 @@ opens_whole() {
 	diff "$stored" <(describe_events | sed -n "1,$(wc -l <"$stored")p")
 }
 
+self_heal_is() { [ "$(dmg_json pool get-prop tank self_heal | jq -r '.response[0].value')" = "$1" ]; }
+
+ends_its_hold() {
+	tar -C "$H" --no-same-owner -xzf "$BATS_TEST_DIRNAME/$1.tar.gz"
+	start_and_compare "$1"
+	[[ $(dmg system maintenance list) == *"$NET.3:$PORT"*maintenance*reserved*stored* ]]
+	wait_until 60 self_heal_is rebuild
+	dmg system maintenance exit "$NET.3"
+	self_heal_is 'exclude;rebuild'
+}
+
+@test "a host that release 0.3.0 put into maintenance" {
+	ends_its_hold hold-0.3.0
+}
+
+@test "a reservation with a state, and a saved pool policy" {
+	ends_its_hold hold
+}
+
 @test "a backup that records its generation" {
 	"$BIN/daos_server" ms verify - <"$BATS_TEST_DIRNAME/generation.backup" | diff "$BATS_TEST_DIRNAME/generation.backup.txt" -
 }
