@@ -29,7 +29,7 @@ static const struct {
 	{HEALTH_GROUP_UPDATE_FAILED, true,
 	 "read the engine logs of this host; if it lasts, stop and start its ranks"},
     [HEALTH__SERVER_FAILURE__KIND__FABRIC_SPLIT] =
-	{HEALTH_FABRIC_SPLIT, true, "repair the fabric; the engines then find each other again"},
+	{HEALTH_FABRIC_SPLIT, true, "repair the fabric; the log of this host names the ranks"},
 };
 
 void
