@@ -190,7 +190,7 @@ avail_treat(struct avail_step *s, struct avail_pool *p)
 	const Admin__SavedPoolPolicy *saved = p->stored->saved;
 
 	if (!s->watching && saved == NULL)
-		p->known = p->asked = p->lacked_quorum = false;
+		p->known = p->asked = p->unsure = p->lacked_quorum = false;
 	if (s->in->exclusion == SYS_POOL_EXCLUSION_PAUSED || s->pausing)
 		p->resumed = false;
 	p->has_quorum = has_quorum(s, p->stored);
