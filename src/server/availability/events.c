@@ -164,6 +164,7 @@ avail_pool_changed(struct avail *a, const struct uuid *pool, const char *error, 
 		return;
 	free(p->error);
 	p->error           = error != NULL ? strdup(error) : NULL;
+	p->changed_ms      = now_ms;
 	p->change_failures = error != NULL ? p->change_failures + 1 : 0;
 	p->resumed |= error == NULL && p->request == AVAIL_POOL_RESUME;
 	p->rebuilding |= error == NULL && p->request == AVAIL_POOL_REBUILD;

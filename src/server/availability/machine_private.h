@@ -49,6 +49,7 @@ struct avail_pool {
 	bool                    waiting; /* for the outcome of `request` */
 	enum avail_request_kind request;
 	uint64_t                request_epoch, ended_ms;
+	uint64_t                changed_ms; /* when the latest change ended */
 	unsigned                query_failures, change_failures;
 	char                   *error;
 

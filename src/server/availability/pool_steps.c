@@ -88,11 +88,11 @@ avail_next_exclusion(const struct avail_step *s)
 /* ---- requests ---- */
 
 static bool
-has_waited(const struct avail_step *s, const struct avail_pool *p, unsigned failures)
+has_waited(const struct avail_step *s, uint64_t since_ms, unsigned failures)
 {
 	return failures == 0 ||
-	       s->in->now_ms - p->ended_ms >= (uint64_t)RETRY_MS
-						  << MIN(failures - 1, (unsigned)RETRY_DOUBLINGS);
+	       s->in->now_ms - since_ms >= (uint64_t)RETRY_MS
+					       << MIN(failures - 1, (unsigned)RETRY_DOUBLINGS);
 }
 
 static void
@@ -154,7 +154,7 @@ request_change(struct avail_step *s, struct avail_pool *p, bool may_exclude)
 	if (p->stored->saved == NULL ? kind != AVAIL_POOL_REINTEGRATE && kind != AVAIL_POOL_DRAIN
 				     : p->delayed && !p->stored->saved->delayed)
 		return false;
-	if (has_waited(s, p, p->change_failures))
+	if (has_waited(s, p->changed_ms, p->change_failures))
 		send(s, p, kind, &ranks);
 	return true;
 }
@@ -162,7 +162,8 @@ request_change(struct avail_step *s, struct avail_pool *p, bool may_exclude)
 static bool
 needs_query(const struct avail_step *s, const struct avail_pool *p)
 {
-	if ((!s->watching && p->stored->saved == NULL) || !has_waited(s, p, p->query_failures))
+	if ((!s->watching && p->stored->saved == NULL) ||
+	    !has_waited(s, p->ended_ms, p->query_failures))
 		return false;
 	if (!avail_pool_is_current(s->a, p))
 		return true;
@@ -175,7 +176,7 @@ request_pool(struct avail_step *s, struct avail_pool *p, bool may_exclude)
 {
 	if (avail_pool_is_current(s->a, p) && request_change(s, p, may_exclude))
 		return;
-	if (needs_resume(s, p) && !p->unsure && has_waited(s, p, p->change_failures) &&
+	if (needs_resume(s, p) && !p->unsure && has_waited(s, p->changed_ms, p->change_failures) &&
 	    (p->request != AVAIL_POOL_RESUME || !needs_query(s, p)))
 		send(s, p, AVAIL_POOL_RESUME, NULL);
 	else if (needs_query(s, p))
