@@ -28,6 +28,17 @@ needs_resume(const struct avail_step *s, const struct avail_pool *p)
 
 /* ---- what is stored ---- */
 
+/* A whole pool has rebuilt exactly the ranks that it lacks now. */
+static bool
+has_outdated_record(struct avail_step *s, const struct avail_pool *p)
+{
+	_cleanup_(freep) char *disabled = rank_set_wire_text(&p->map.disabled);
+
+	avail_check(s, disabled != NULL ? 0 : -ENOMEM);
+	return disabled != NULL && !p->map.degraded &&
+	       !str_eq(disabled, p->stored->saved->disabled);
+}
+
 /* The pool's own value is saved before the first change, and dropped after the last. */
 void
 avail_store_policy(struct avail_step *s, struct avail_pool *p)
@@ -38,7 +49,8 @@ avail_store_policy(struct avail_step *s, struct avail_pool *p)
 
 	if (!avail_pool_is_current(s->a, p) || p->waiting)
 		return;
-	if (saved == NULL ? p->wanted != p->own || p->delayed : p->delayed && !saved->delayed) {
+	if (saved == NULL ? p->wanted != p->own || p->delayed
+			  : p->delayed && (!saved->delayed || has_outdated_record(s, p))) {
 		AVAIL_RANKS(rebuilt);
 
 		if (!p->map.degraded)
