@@ -26,8 +26,9 @@ struct avail_progress {
 	uint64_t                  moved_ms; /* when a rebuild was last seen */
 	char                     *error;
 	struct rank_set           silent;
-	uint64_t                  excluded_ms; /* since when all its pools lack the ranks */
-	uint64_t                  map_poll;    /* the latest that was counted */
+	uint64_t                  excluded_ms;    /* since when all its pools lack the ranks */
+	uint64_t                  uncommitted_ms; /* when its ranks last had uncommitted writes */
+	uint64_t                  map_poll;       /* the latest that was counted */
 	unsigned                  quiet_polls;
 
 	/* The time that has passed since the reservation had this end. */

@@ -8,6 +8,7 @@
 #define CEASE_MS       30000 /* for the writers to pause, and the engines to commit */
 #define AGGREGATION_MS 60000 /* an idle engine takes about 50 s */
 #define SILENCE_MS     10000
+#define LULL_MS        5000 /* under steady writes, nothing is uncommitted just after each batch */
 
 static int
 record_updates(struct avail_pool *p, struct avail_updates seen, uint64_t now_ms)
@@ -67,7 +68,7 @@ avail_judge_writes(struct avail_step *s, const struct avail_item *x, struct strb
 	const struct avail_pool  *written = NULL; /* the latest */
 	uint64_t                  since = x->progress->since_ms, now = s->in->now_ms;
 	AVAIL_RANKS(unchecked);
-	AVAIL_RANKS(uncommitted);
+	bool uncommitted;
 
 	if (!avail_overlap(&x->ranks, &s->joined))
 		return AVAIL_WRITES_SAFE;
@@ -82,7 +83,10 @@ avail_judge_writes(struct avail_step *s, const struct avail_item *x, struct strb
 			written = p;
 	}
 	avail_remove(s, &unchecked, &h->measured);
-	avail_common(s, &x->ranks, &h->uncommitted, &uncommitted);
+	if (avail_overlap(&x->ranks, &h->uncommitted))
+		x->progress->uncommitted_ms = now;
+	uncommitted =
+	    x->progress->uncommitted_ms != 0 && now - x->progress->uncommitted_ms < LULL_MS;
 	if (written != NULL && written->updated_ms <= since + CEASE_MS + SILENCE_MS)
 		return AVAIL_WRITES_WAIT;
 	if (written != NULL) {
@@ -94,11 +98,11 @@ avail_judge_writes(struct avail_step *s, const struct avail_item *x, struct strb
 		    written->stored->name, AGGREGATION_MS / 1000);
 		return AVAIL_WRITES_AT_RISK;
 	}
-	if ((!rank_set_empty(&uncommitted) && now - since < CEASE_MS) ||
+	if ((uncommitted && now - since < CEASE_MS) ||
 	    (!rank_set_empty(&unchecked) && now - since < SILENCE_MS))
 		return AVAIL_WRITES_WAIT;
-	if (!rank_set_empty(&uncommitted)) {
-		add_ranks(why, "ranks ", &uncommitted,
+	if (uncommitted) {
+		add_ranks(why, "ranks ", &x->ranks,
 			  " keep having uncommitted writes, and reads after a restart could miss "
 			  "them; the remedy is a pause in the writes, or "
 			  "DAOS_DTX_BATCHED_ULT_MAX=0 for the engines");
