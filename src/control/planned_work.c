@@ -392,17 +392,17 @@ struct release {
 	char           **names;
 	size_t           n;
 	uint64_t         moved_ms, looked_ms;
+	struct strbuf    why; /* the reintegration does not finish */
 };
 
 /* A reservation in another phase is a new one, or overdue. A reintegration has no time limit. */
 static int
 watch_release(const Admin__ReservationsResp *list, void *arg)
 {
-	_cleanup_(strbuf_fini) struct strbuf why    = STRBUF_INIT;
-	struct release                      *x      = arg;
-	struct ctl_work                     *w      = x->w;
-	const Admin__Reservation            *ending = NULL;
-	uint64_t                             now    = loop_now_ms(w->c->loop);
+	struct release           *x      = arg;
+	struct ctl_work          *w      = x->w;
+	const Admin__Reservation *ending = NULL;
+	uint64_t                  now    = loop_now_ms(w->c->loop);
 
 	for (size_t i = 0; i < x->n; i++) {
 		const Admin__Reservation *r = ctl_find_reservation(list, x->names[i]);
@@ -416,25 +416,33 @@ watch_release(const Admin__ReservationsResp *list, void *arg)
 	ctl_progress_set(w->c, ctl_reservation_activity(ending));
 	if (ending->state == ADMIN__RESERVATION__STATE__REINTEGRATING &&
 	    now - x->looked_ms >= POLL_MAX_MS) {
-		if (ctl_work_look(w, false) == 0 &&
-		    health_progress(w->facts, &w->ranks, HEALTH_GOAL_WHOLE, &why) ==
-			HEALTH_UNDER_WAY)
-			x->moved_ms = now;
+		int progress;
+
+		strbuf_reset(&x->why);
+		progress     = ctl_work_look(w, false)
+				   ?: health_progress(w->facts, &w->ranks, HEALTH_GOAL_WHOLE, &x->why);
 		x->looked_ms = loop_now_ms(w->c->loop);
+		if (progress == HEALTH_UNDER_WAY)
+			x->moved_ms = now;
+		else if (progress == HEALTH_BLOCKED)
+			x->moved_ms = now - RELEASE_MS;
 	}
 	if (now - x->moved_ms < RELEASE_MS)
 		return 1;
-	return ctl_error_set(w->e, -ETIMEDOUT,
-			     "the reservation has not ended yet: %s; see dmg system health",
-			     ctl_reservation_activity(ending));
+	return ctl_error_set(
+	    w->e, -ETIMEDOUT, "the reservation has not ended yet: %s; see dmg system health",
+	    x->why.len > 0 ? strbuf_str(&x->why) : ctl_reservation_activity(ending));
 }
 
 int
 ctl_work_await_release(struct ctl_work *w, char **names, size_t n)
 {
-	uint64_t now = loop_now_ms(w->c->loop);
+	uint64_t       now = loop_now_ms(w->c->loop);
+	struct release x   = {w, names, n, now, now, STRBUF_INIT};
+	int            r   = ctl_work_watch(w, watch_release, &x);
 
-	return ctl_work_watch(w, watch_release, &(struct release){w, names, n, now, now});
+	strbuf_fini(&x.why);
+	return r;
 }
 
 /* ---- ranks and pools ---- */

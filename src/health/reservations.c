@@ -111,6 +111,20 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 	health_add(run, HEALTH_MAINTENANCE_OVERDUE, finding);
 }
 
+static void
+report_return(struct health_run *run, const Admin__Reservation *r)
+{
+	const Health__Host *host = host_of(run->facts, r);
+
+	if (host != NULL)
+		health_add(
+		    run, HEALTH_HOST_MAINTENANCE,
+		    (struct health_finding){.summary = "returning; each pool reintegrates the "
+						       "ranks once all its other ranks run",
+					    .fix  = "wait, and bring back the ranks that are down",
+					    .host = host});
+}
+
 /* Reports the reservation's ranks that do not run. */
 static void
 report_absent(struct health_run *run, const Admin__Reservation *r, enum health_check check,
@@ -182,6 +196,8 @@ health_check_reservations(struct health_run *run)
 		char                      end[TIMESTAMP_SIZE];
 
 		timestamp_utc(r->end_ms / 1000 * 1000000000, end);
+		if (r->state == ADMIN__RESERVATION__STATE__REINTEGRATING)
+			report_return(run, r);
 		if (r->phase == ADMIN__RESERVATION__PHASE__ENDING)
 			continue;
 		if (r->state == ADMIN__RESERVATION__STATE__OVERDUE)
