@@ -6,6 +6,7 @@ struct exit_work {
 	VEC(char *) names;
 	VEC(const Admin__Reservation *) reserved; /* copies in w.memory */
 	struct rank_set ranks;                    /* that are to run */
+	struct rank_set given_up;                 /* excluded by an administrator */
 	struct rank_set reserved_ranks;           /* those of them that this command starts */
 };
 
@@ -15,6 +16,7 @@ exit_work_fini(struct exit_work *x)
 	vec_fini(&x->names);
 	vec_fini(&x->reserved);
 	rank_set_fini(&x->ranks);
+	rank_set_fini(&x->given_up);
 	rank_set_fini(&x->reserved_ranks);
 	ctl_work_fini(&x->w);
 }
@@ -58,15 +60,20 @@ find_reservations(struct exit_work *x, bool force)
 			return ctl_error_set(
 			    x->w.e, -EHOSTUNREACH,
 			    "%s does not answer and stays in maintenance: start its "
-			    "daos_server, or give the host up with --force",
+			    "daos_server. --force gives the host up, with any data that has no "
+			    "other copy",
 			    facts->hosts[i]->address);
 		r = add_reservation(x, reserved);
 	}
 	for (size_t i = 0; r == 0 && i < facts->n_ranks; i++) {
 		const Health__Rank *rank = facts->ranks[i];
 
-		if (!x->w.chosen[rank->host] || str_eq(rank->state, "adminexcluded"))
+		if (!x->w.chosen[rank->host])
 			continue;
+		if (str_eq(rank->state, "adminexcluded")) {
+			r = rank_set_add(&x->given_up, rank->rank);
+			continue;
+		}
 		r = rank_set_add(&x->ranks, rank->rank);
 		if (r == 0 &&
 		    facts->hosts[rank->host]->contact != HEALTH__HOST__CONTACT__UNREACHABLE &&
@@ -83,7 +90,7 @@ add_departed_ranks(const struct exit_work *x, const Admin__Reservation *reserved
 {
 	_cleanup_(rank_set_fini) struct rank_set own = RANK_SET_INIT, ranks = RANK_SET_INIT,
 						 before = RANK_SET_INIT;
-	int r = health_ranks_among(reserved->ranks, &x->ranks, &own);
+	int r = health_ranks_among(reserved->ranks, &x->w.ranks, &own);
 
 	if (r == 0)
 		r = health_ranks_among(pool->status->disabled_ranks, &own, &ranks);
@@ -99,6 +106,11 @@ add_departed_ranks(const struct exit_work *x, const Admin__Reservation *reserved
 static int
 start_ranks(struct exit_work *x)
 {
+	if (!rank_set_empty(&x->given_up))
+		ctl_work_say(&x->w,
+			     "Ranks %s are not started: an administrator has excluded them, until "
+			     "dmg system clear-exclude",
+			     ctl_work_ranks_text(&x->w, &x->given_up));
 	if (rank_set_empty(&x->reserved_ranks))
 		return 0;
 	ctl_work_say(&x->w, "Starting ranks %s", ctl_work_ranks_text(&x->w, &x->reserved_ranks));
@@ -128,6 +140,10 @@ check_still_in_pools(struct exit_work *x)
 		_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 		const Health__Pool                      *pool  = w->facts->pools[i];
 
+		/* The pool is about to exclude those. */
+		if (pool->status != NULL)
+			r = ctl_work_errno(w, health_ranks_among(pool->status->enabled_ranks,
+								 &x->given_up, &ranks));
 		vec_foreach (&x->reserved, reserved)
 			if (r == 0 && pool->status != NULL)
 				r = ctl_work_errno(w,
@@ -155,7 +171,10 @@ daosctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req
 		return r;
 	r = start_ranks(&x);
 	if (r != 0 && !req->force) {
-		ctl_error_append(e, "the hosts stay in maintenance; --force ends it all the same");
+		ctl_error_append(
+		    e, "the hosts stay in maintenance: check that their storage is mounted, "
+		       "restart daos_server there and repeat the command. --force gives the ranks "
+		       "up, with any data that has no other copy");
 		return r;
 	}
 	r = release(&x, req->force);

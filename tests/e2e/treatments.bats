@@ -65,6 +65,14 @@ is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 	reservations_are host "$NET.3:$PORT"
 }
 
+@test "exit does not call a pool whole that has given the host up" {
+	new_pool_system 4
+	dmg system maintenance enter "$NET.4" --allow-unavailable
+	dmg system exclude --rank-hosts "$NET.4"
+	fails 'the redundancy is not whole' maintenance exit "$NET.4"
+	[[ $output == *clear-exclude* ]]
+}
+
 @test "a new leader finishes a rolling restart and a removal without dmg" {
 	new_fast_system 4
 	pool_of tank 1 2 3 4
