@@ -54,6 +54,17 @@ is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 	all_joined 3
 }
 
+@test "commands that race with each other and with the leader are repeated" {
+	new_hosts_system 5 1
+	dmg system maintenance enter "$NET.[2-5]"
+	for host in 2 3 4 5; do
+		dmg system maintenance exit "$NET.$host" 3>&- &
+		exits[host]=$!
+	done
+	for host in 2 3 4 5; do wait "${exits[host]}"; done
+	unreserved
+}
+
 @test "a reservation is extended while its host is off and its rank is recorded as joined" {
 	new_hosts_system 3 1
 	dmg system maintenance enter "$NET.3"

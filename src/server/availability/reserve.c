@@ -53,7 +53,8 @@ srv_availability_finish(struct srv_availability *s, struct rpc_call *call, int e
 	}
 	if (err != 0) {
 		/* The client repeats a request that is answered as busy. */
-		srv_call_fail_db(s->deps.database, call, err == -ESTALE ? -EBUSY : err, f);
+		srv_call_fail_db(s->deps.database, call, err == -ESTALE ? -EBUSY : err,
+				 err == -ESTALE ? NULL : f);
 		return;
 	}
 	vec_foreach (&table.list, r)
