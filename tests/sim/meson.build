@@ -8,3 +8,4 @@ db_sim = executable('db_sim',
 # The sanitizers get other seeds, so that the two runs of CI add up.
 test('model/simulator', db_sim, suite: 'model', protocol: 'tap', timeout: 600,
   args: get_option('b_sanitize') == 'none' ? ['seeds', '10000'] : ['seeds', '2000', '10000'])
+subdir('availability')

@@ -1,0 +1,406 @@
+/* The inputs: faults, and commands as reserve.c stores them. */
+#include "sim.h"
+
+#define FINISH_MS SECONDS(1800)
+
+struct order {
+	Admin__Reservation__Kind  kind;
+	Admin__Reservation__Phase phase;
+	bool                      degrade, drive, force;
+};
+
+static void
+store(struct world *w, unsigned slot, const Admin__Reservation *msg)
+{
+	if (db_has_new_reservation(w))
+		w->db.exclusion = SYS_POOL_EXCLUSION_PAUSED;
+	db_put(w, slot, msg);
+}
+
+static bool
+is_refused(const Admin__Reservation *old, struct order o)
+{
+	if (old->kind != o.kind && (o.kind == KIND(RESTART) || avail_is_stopping(old)))
+		return true;
+	return avail_is_stopping(old) &&
+	       (avail_is_drain(old) != (o.phase != PHASE(DOWN)) || (o.degrade && !old->degrade));
+}
+
+static void
+set_treatment(Admin__Reservation *msg, struct order o)
+{
+	msg->stopped &= !o.degrade || msg->degrade;
+	msg->degrade = o.degrade ||
+		       (msg->degrade && o.phase == PHASE(DOWN) && o.kind != KIND(ROLLING_RESTART));
+	msg->force = o.force;
+	msg->drive = o.drive || (msg->drive && avail_is_stopping(msg));
+	if (avail_is_stopping(msg))
+		return;
+	msg->phase = o.phase;
+	if (o.drive)
+		msg->error = msg->note = TEXT("");
+}
+
+static bool
+reserve(struct world *w, unsigned slot, struct order o)
+{
+	static const char *const  texts[] = {"0", "1", "2", "3", "4", "5"};
+	const Admin__Reservation *old     = w->db.reservations[slot];
+	Admin__Reservation        msg     = ADMIN__RESERVATION__INIT;
+	Admin__PoolRanks          rows[POOLS], *list[POOLS];
+	struct sys_members        ms    = db_members(w);
+	uint64_t                  now   = host_wall_ms(w, next_rank(w->leader.host, 0));
+	bool                      lasts = old != NULL && old->phase != PHASE(ENDING);
+
+	if (lasts && is_refused(old, o))
+		return false;
+	if (lasts && old->kind == o.kind) {
+		msg = *old;
+		avail_command_renew(&msg);
+	} else {
+		msg.kind        = o.kind;
+		msg.begin_ms    = now;
+		msg.incarnation = o.kind == KIND(RESTART) || slot == SLOT_PLAN
+				      ? sys_members_last_incarnation(&ms)
+				      : UINT64_MAX;
+	}
+	msg.name    = TEXT(slot_name(slot));
+	msg.ranks   = TEXT(slot < HOSTS ? texts[slot] : "0-5");
+	msg.left_ms = SECONDS(60 + draw(w, 300));
+	msg.end_ms  = now + msg.left_ms;
+	set_treatment(&msg, o);
+	msg.disabled_before   = list;
+	msg.n_disabled_before = 0;
+	for (unsigned i = 0; slot < HOSTS && i < POOLS; i++) {
+		rows[i]       = (Admin__PoolRanks)ADMIN__POOL_RANKS__INIT;
+		rows[i].uuid  = w->pools[i].uuid.s;
+		rows[i].ranks = msg.ranks;
+		if ((w->pools[i].ranks & ~w->pools[i].enabled & BIT(slot)) != 0)
+			list[msg.n_disabled_before++] = &rows[i];
+	}
+	if (old != NULL &&
+	    (old->degrade || avail_is_drain(old) || old->state == AVAIL_STATE(REINTEGRATING))) {
+		msg.disabled_before   = old->disabled_before;
+		msg.n_disabled_before = old->n_disabled_before;
+	}
+	if (slot < HOSTS) {
+		w->hosts[slot].follow_up = FOLLOW_NOTHING;
+		if (msg.degrade || avail_is_drain(&msg) ||
+		    (old != NULL && avail_is_drain(old) && (w->up & BIT(slot)) == 0))
+			promise_withdraw(w, slot);
+		else
+			promise_hold(w, slot, msg.left_ms, o.kind == KIND(RESTART));
+	}
+	store(w, slot, &msg);
+	return true;
+}
+
+static void
+release(struct world *w, unsigned slot, bool force)
+{
+	unsigned running = db_ranks_in(w, SYS_MEMBERS_AVAILABLE | SYS_MEMBER_ADMIN_EXCLUDED);
+	Admin__Reservation msg;
+
+	if (w->db.reservations[slot] == NULL)
+		return;
+	msg = *w->db.reservations[slot];
+	note(w, "dmg: release %s%s", msg.name, force ? " --force" : "");
+	if (slot < HOSTS)
+		w->promises[slot].until_ms = 0;
+	store(w, slot,
+	      avail_command_release(&msg, (w->db.ranks[slot] & ~running) == 0, force) ? &msg
+										      : NULL);
+}
+
+static void
+stop_reserved(struct world *w, unsigned host)
+{
+	Admin__Reservation msg = *w->db.reservations[host];
+
+	if (avail_command_stop(&msg) > 0)
+		store(w, host, &msg);
+}
+
+/* ---- commands ---- */
+
+static void
+enter(struct world *w, unsigned host, struct order o)
+{
+	note(w, "dmg: reserve h%u", host);
+	o.force = draw(w, 3) == 0;
+	if (!reserve(w, host, o) || o.drive)
+		return;
+	w->hosts[host].follow_up = o.phase == PHASE(DOWN) ? FOLLOW_STOP : FOLLOW_DRAINED;
+	for (EACH_POOL(p))
+		if (o.phase != PHASE(DOWN) && p->leader != 0)
+			(void)pool_change(w, p, AVAIL_POOL_DRAIN, BIT(host), 0);
+}
+
+static void
+leave(struct world *w, unsigned host, bool force)
+{
+	bool answers = (hosts_reachable(w) & BIT(host)) != 0;
+
+	if (w->db.reservations[host] == NULL)
+		return;
+	note(w, "dmg: exit h%u", host);
+	if (answers)
+		engines_start(w, BIT(host));
+	w->hosts[host].follow_up = answers && !force ? FOLLOW_RELEASE : FOLLOW_NOTHING;
+	if (force)
+		release(w, host, true);
+}
+
+/* A plan that is continued repeats the step at which it had stopped. */
+static void
+rolling_restart(struct world *w)
+{
+	note(w, "dmg: rolling restart");
+	(void)reserve(w, SLOT_PLAN,
+		      (struct order){KIND(ROLLING_RESTART), .degrade = draw(w, 2), .drive = true});
+	for (EACH(host, ALL)) {
+		const Admin__Reservation *step = w->db.reservations[host];
+		Admin__Reservation        msg;
+
+		if (step == NULL || step->kind != KIND(RESTART) || avail_is_stopping(step))
+			continue;
+		msg = *step;
+		avail_command_renew(&msg);
+		msg.error   = TEXT("");
+		msg.drive   = msg.phase != PHASE(ENDING);
+		msg.left_ms = SECONDS(4 * 3600);
+		store(w, host, &msg);
+	}
+}
+
+static void
+system_stop(struct world *w)
+{
+	if (w->cut != 0 || w->joined == 0)
+		return;
+	note(w, "dmg: system stop");
+	engines_kill(w, ALL);
+	db_set_state(w, w->powered, SYS_MEMBER_STOPPED);
+	db_set_state(w, ALL & ~w->powered, SYS_MEMBER_UNRESPONSIVE);
+	promise_outage(w);
+	for (EACH(host, w->powered))
+		if (draw(w, 3) != 0)
+			hosts_power_off(w, BIT(host), w->now_ms + SECONDS(10 + draw(w, 100)));
+}
+
+static void
+system_exclude(struct world *w, unsigned rank)
+{
+	note(w, "dmg: system exclude %u", rank);
+	promise_withdraw(w, rank);
+	db_set_state(w, BIT(rank), SYS_MEMBER_ADMIN_EXCLUDED);
+}
+
+static void
+repair(struct world *w)
+{
+	note(w, "dmg: system start, and reintegrate");
+	engines_start(w, hosts_reachable(w) & ~(db_reserved(w) & ~w->db.ranks[SLOT_POWER_ON]));
+	for (EACH_POOL(p))
+		if (p->leader != 0 && w->db.saved[p - w->pools] == NULL)
+			(void)pool_change(w, p, AVAIL_POOL_REINTEGRATE,
+					  p->ranks & w->up & ~w->dead & ~p->queued.dead &
+					      ~p->taken.dead & ~db_reserved(w),
+					  0);
+}
+
+static void
+command(struct world *w, unsigned host, unsigned reserved)
+{
+	unsigned choice = draw(w, 24);
+
+	if (choice < 5)
+		enter(w, host, (struct order){KIND(MAINTENANCE), .drive = choice < 3});
+	else if (choice < 8)
+		enter(w, host, (struct order){KIND(MAINTENANCE), .degrade = true, .drive = true});
+	else if (choice < 10)
+		enter(w, host,
+		      (struct order){KIND(MAINTENANCE), PHASE(DRAINING), .drive = choice == 8});
+	else if (choice == 10 && host >= REPLICAS)
+		enter(w, host, (struct order){KIND(REMOVAL), PHASE(DRAINING), .drive = true});
+	else if (choice == 11)
+		enter(w, host, (struct order){KIND(RESTART)});
+	else if (choice < 14)
+		rolling_restart(w);
+	else if (choice < 19)
+		leave(w, reserved, choice == 18);
+	else if (choice == 19)
+		system_stop(w);
+	else if (choice == 20 && (w->up & BIT(host)) == 0)
+		system_exclude(w, host);
+	else
+		repair(w);
+}
+
+/* ---- faults ---- */
+
+static uint64_t
+downtime_ms(struct world *w)
+{
+	return SECONDS(draw(w, 3) == 0 ? 100 + draw(w, 500) : 5 + draw(w, 60));
+}
+
+static void
+fault(struct world *w, unsigned host, unsigned reserved)
+{
+	unsigned choice = draw(w, 14);
+
+	if (choice < 5) {
+		host = choice < 2 ? reserved : host;
+		note(w, "host %u goes off", host);
+		hosts_power_off(w, BIT(host), w->now_ms + downtime_ms(w));
+	} else if (choice < 7 && (w->joined & BIT(host)) != 0) {
+		note(w, "engine %u crashes", host);
+		engines_kill(w, BIT(host));
+		if (w->leader.host != 0 && (w->cut & BIT(host)) == 0)
+			db_set_state(w, BIT(host), SYS_MEMBER_ERRORED);
+	} else if (choice == 7) {
+		note(w, "the power fails");
+		for (EACH(each, ALL))
+			hosts_power_off(w, BIT(each), w->now_ms + downtime_ms(w));
+		promise_outage(w);
+	} else if (choice < 10 && (w->powered & BIT(host)) != 0) {
+		note(w, "host %u is cut off", host);
+		w->cut |= BIT(host);
+		w->hosts[host].heal_ms = w->now_ms + downtime_ms(w);
+	} else if (choice == 10) {
+		note(w, "the clock of host %u jumps", host % REPLICAS);
+		w->hosts[host % REPLICAS].skew_ms = ((int64_t)draw(w, 21) - 10) * 3600 * 1000;
+	} else if (choice == 11) {
+		w->writers = draw(w, BIT(POOLS));
+	} else if (w->leader.host != 0) {
+		leader_step_down(w);
+	}
+}
+
+void
+admin_act(struct world *w)
+{
+	unsigned host     = next_rank(pick(w, ALL & ~w->db.removed), 0);
+	unsigned reserved = next_rank(pick(w, db_reserved(w)) ?: BIT(host), 0);
+
+	if (w->leader.host != 0 && draw(w, 5) < 3)
+		command(w,
+			draw(w, 5) == 0 && (w->db.removed & BIT(reserved)) == 0 ? reserved : host,
+			reserved);
+	else
+		fault(w, host, reserved);
+}
+
+/* A pool refuses a death during the short pause of a new reservation, and no later event wakes it. */
+void
+admin_race_with_pause(struct world *w)
+{
+	hosts_power_off(w, BIT(HOSTS - 1), w->now_ms + SECONDS(600));
+	for (unsigned i = 0; i < 300 && !pools_are_about_to_exclude(w); i++)
+		run_for(w, TICK_MS);
+	if (w->leader.host != 0)
+		(void)reserve(w, draw(w, HOSTS - 1), (struct order){KIND(MAINTENANCE)});
+	for (unsigned i = 0; i < 300 && w->db.exclusion != SYS_POOL_EXCLUSION_RESUMING; i++)
+		run_for(w, TICK_MS);
+	if (w->leader.host != 0 && draw(w, 2) == 0)
+		leader_step_down(w);
+	run_for(w, SECONDS(300));
+}
+
+static bool
+is_drained(struct world *w, unsigned rank)
+{
+	for (EACH_POOL(p))
+		if ((p->enabled & BIT(rank)) != 0)
+			return false;
+	return true;
+}
+
+void
+admin_tick(struct world *w)
+{
+	for (unsigned host = 0; host < HOSTS && w->leader.host != 0; host++) {
+		const Admin__Reservation *msg  = w->db.reservations[host];
+		enum follow_up           *next = &w->hosts[host].follow_up;
+
+		if (msg == NULL)
+			*next = FOLLOW_NOTHING;
+		if (*next == FOLLOW_NOTHING || msg == NULL || draw(w, 2) == 0)
+			continue;
+		if (*next == FOLLOW_STOP) {
+			stop_reserved(w, host);
+			*next = FOLLOW_NOTHING;
+		} else if (*next == FOLLOW_RELEASE && (w->up & BIT(host)) != 0) {
+			release(w, host, false);
+			*next = FOLLOW_NOTHING;
+		} else if (*next == FOLLOW_DRAINED && is_drained(w, host)) {
+			*next = reserve(w, host, (struct order){msg->kind, PHASE(DRAINED)})
+				    ? FOLLOW_STOP
+				    : FOLLOW_NOTHING;
+		}
+	}
+}
+
+/* ---- the end ---- */
+
+/* It forces only what needs a decision: a host that is gone, and a rebuild that cannot finish. */
+static void
+end_reservations(struct world *w, unsigned gone, bool force)
+{
+	if (w->db.reservations[SLOT_PLAN] != NULL &&
+	    (force || !w->db.reservations[SLOT_PLAN]->drive))
+		release(w, SLOT_PLAN, false);
+	engines_start(w, ~db_reserved(w) | w->db.ranks[SLOT_POWER_ON]);
+	for (EACH(host, ALL)) {
+		const Admin__Reservation *msg = w->db.reservations[host];
+		bool is_out = ((gone | db_ranks_in(w, SYS_MEMBER_ADMIN_EXCLUDED)) & BIT(host)) != 0;
+		bool stalls = false;
+
+		for (EACH_POOL(p))
+			stalls |= p->leader == 0 || (p->enabled & ~w->up) != 0 ||
+				  (p->unrebuilt != 0 && p->own_self_heal != 3);
+		if (msg != NULL && msg->phase != PHASE(ENDING) && !msg->drive &&
+		    !avail_is_stopping(msg))
+			leave(w, host, is_out);
+		else if (msg != NULL && force && stalls &&
+			 (msg->state == AVAIL_STATE(REINTEGRATING) ||
+			  msg->state == AVAIL_STATE(DRAINING_POOLS)))
+			leave(w, host, true);
+		if ((gone & db_reserved(w) & db_ranks_in(w, ~SYS_MEMBER_ADMIN_EXCLUDED) &
+		     BIT(host)) != 0 &&
+		    force)
+			system_exclude(w, host);
+	}
+}
+
+void
+admin_finish(struct world *w)
+{
+	unsigned gone  = draw(w, 2) == 0 ? pick(w, ALL & ~w->powered & ~(BIT(REPLICAS) - 1)) : 0;
+	uint64_t begin = w->now_ms;
+
+	/* A pool whose service needs the host that is gone cannot be given its policy back. */
+	for (EACH_POOL(p))
+		if (2 * COUNT(p->service & ~gone & ~w->db.removed &
+			      ~db_ranks_in(w, SYS_MEMBER_ADMIN_EXCLUDED)) <=
+		    COUNT(p->service))
+			gone = 0;
+	note(w, "the faults end; gone=%#x", gone);
+	w->failure_percent = w->election_percent = w->writers = 0;
+	hosts_power_off(w, gone, NEVER);
+	run_for(w, SECONDS(draw(w, 2) == 0 ? 400 : 20));
+	for (EACH(host, ALL & ~gone))
+		w->hosts[host].boot_ms = w->hosts[host].heal_ms = 0;
+	for (EACH(rank, db_ranks_in(w, SYS_MEMBER_ADMIN_EXCLUDED) & ~gone))
+		w->db.members[rank].state = SYS_MEMBER_EXCLUDED; /* clear-exclude */
+	do {
+		run_for(w, SECONDS(40));
+		if (w->leader.host != 0)
+			end_reservations(w, gone, w->now_ms - begin > FINISH_MS / 2);
+	} while (!check_is_restored(w) && w->now_ms - begin < FINISH_MS &&
+		 w->violation == NO_VIOLATION);
+	if (!check_is_restored(w))
+		violate(w, NOT_RESTORED);
+	run_for(w, gone != 0 ? SECONDS(300) : 0);
+}

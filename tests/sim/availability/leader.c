@@ -1,0 +1,178 @@
+/* The machine's shell, as in driver.c and module.c, and the exclusion of dead ranks from the system. */
+#include "server/request/message.h"
+#include "sim.h"
+
+#define REPLICA_HOSTS (BIT(REPLICAS) - 1)
+
+void
+leader_wake(struct world *w)
+{
+	w->leader.step_ms = w->now_ms;
+}
+
+static void
+drop_changes(struct leader *l)
+{
+	avail_actions_fini(&l->actions);
+	sys_reservations_fini(&l->table);
+	l->actions.store = false;
+}
+
+static void
+drop_machine(struct leader *l)
+{
+	l->term++;
+	l->machine = avail_free(l->machine);
+}
+
+void
+leader_step_down(struct world *w)
+{
+	note(w, "the leader is lost");
+	drop_changes(&w->leader);
+	drop_machine(&w->leader);
+	w->leader.host        = 0;
+	w->leader.election_ms = w->now_ms + 1000 + draw(w, 3000);
+}
+
+static void
+step_up(struct world *w)
+{
+	struct leader     *l  = &w->leader;
+	struct sys_members ms = db_members(w);
+
+	l->host       = pick(w, hosts_reachable(w) & REPLICA_HOSTS);
+	l->ranks_ran  = sys_members_any_available(&ms);
+	l->inheriting = true;
+	l->suspects   = 0;
+	note(w, "the leader is %#x", l->host);
+	must(avail_new(&l->machine) == 0);
+	leader_wake(w);
+	if (w->old_rule == OLD_RESUME_IS_NOT_STORED &&
+	    w->db.exclusion == SYS_POOL_EXCLUSION_RESUMING)
+		w->db.exclusion = SYS_POOL_EXCLUSION_OPEN;
+	if ((l->host & w->joined) != 0 || w->old_rule == OLD_NO_WAIT_AFTER_POWER_FAILURE)
+		return;
+	must(avail_suspect_outage(l->machine, &ms, w->db.reservations[SLOT_POWER_ON] != NULL) == 0);
+	db_await_power_on(w);
+}
+
+/* A report of a protected rank is dropped for good. */
+static void
+judge_suspects(struct world *w)
+{
+	struct leader *l = &w->leader;
+
+	if (l->inheriting && (l->host & w->up) != 0) {
+		l->suspects |= w->dead;
+		l->inheriting = false;
+	}
+	if (l->suspects == 0 || draw(w, 4) != 0)
+		return;
+	for (EACH(rank, l->suspects & w->dead & ~w->up))
+		if (!db_protects(w, rank))
+			db_set_state(w, BIT(rank), SYS_MEMBER_EXCLUDED);
+	l->suspects = 0;
+}
+
+static void
+commit(struct world *w)
+{
+	const struct avail_actions *x = &w->leader.actions;
+
+	if (w->db.exclusion != x->exclusion)
+		note(w, "the pools' exclusion is \"%s\"", sys_pool_exclusion_text(x->exclusion));
+	w->db.exclusion = x->exclusion;
+	vec_foreach (&x->reservations, change)
+		db_put(w, slot_of(change->msg->name), change->drop ? NULL : change->msg);
+	vec_foreach (&x->policies, change)
+		db_save_policy(w, (unsigned)(change->pool.s[0] - '0'),
+			       change->drop ? NULL : &change->saved);
+}
+
+static void
+read_table(struct world *w, struct sys_reservations *ret)
+{
+	for (unsigned slot = 0; slot < SLOTS; slot++) {
+		const Admin__Reservation *msg = w->db.reservations[slot];
+		struct sys_reservation    r;
+
+		if (msg == NULL)
+			continue;
+		r.msg   = (Admin__Reservation *)srv_dup_message(&msg->base);
+		r.ranks = set_of(w->db.ranks[slot]);
+		must(r.msg != NULL && vec_push(&ret->list, r) == 0);
+		if (w->old_rule == OLD_WALL_CLOCK_ENDS_A_WAIT && msg->end_ms != 0 &&
+		    host_wall_ms(w, next_rank(w->leader.host, 0)) >= msg->end_ms)
+			r.msg->left_ms = 1;
+	}
+}
+
+static void
+step(struct world *w)
+{
+	struct leader           *l = &w->leader;
+	struct avail_stored_pool pools[POOLS];
+	uint32_t                 service[POOLS][HOSTS];
+	const struct avail_input in = {.now_ms            = w->now_ms,
+				       .wall_ms           = host_wall_ms(w, next_rank(l->host, 0)),
+				       .members           = db_members(w),
+				       .table             = &l->table,
+				       .pools             = pools,
+				       .n_pools           = POOLS,
+				       .exclusion         = w->db.exclusion,
+				       .pools_may_exclude = true,
+				       .power_on_wait_ms  = POWER_ON_MS};
+
+	l->step_ms = NEVER;
+	if (db_is_idle(w)) {
+		drop_machine(l);
+		return;
+	}
+	for (unsigned i = 0; i < POOLS; i++) {
+		pools[i] = (struct avail_stored_pool){w->pools[i].uuid, w->pools[i].uuid.s,
+						      service[i], 0, w->db.saved[i]};
+		for (EACH(rank, w->db.service[i]))
+			service[i][pools[i].n_service_ranks++] = rank;
+	}
+	read_table(w, &l->table);
+	l->seen = w->db.version;
+	must(l->machine != NULL || avail_new(&l->machine) == 0);
+	must(avail_step(l->machine, &in, &l->actions) == 0);
+	vec_foreach (&l->actions.requests, request)
+		request_send(w, request);
+	if (l->actions.again_ms != 0)
+		l->step_ms = w->now_ms + l->actions.again_ms;
+	if (!l->actions.store)
+		drop_changes(l);
+}
+
+void
+leader_tick(struct world *w)
+{
+	struct leader *l          = &w->leader;
+	unsigned       voters     = hosts_reachable(w) & REPLICA_HOSTS;
+	bool           has_quorum = 2 * COUNT(voters) > REPLICAS, ranks_ran = l->ranks_ran;
+
+	if (l->host != 0 && (!has_quorum || (l->host & voters) == 0))
+		leader_step_down(w);
+	if (l->host == 0) {
+		if (has_quorum && w->now_ms >= l->election_ms)
+			step_up(w);
+		return;
+	}
+	judge_suspects(w);
+	l->ranks_ran = db_ranks_in(w, SYS_MEMBERS_AVAILABLE) != 0;
+	if (ranks_ran && !l->ranks_ran)
+		db_await_power_on(w);
+	if (l->actions.store) {
+		if (l->seen == w->db.version)
+			commit(w);
+		drop_changes(l);
+		leader_wake(w);
+		if (draw(w, 100) < w->election_percent)
+			leader_step_down(w);
+	} else if (w->now_ms >= l->step_ms) {
+		step(w);
+	}
+}

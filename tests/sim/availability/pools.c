@@ -1,0 +1,259 @@
+/* A model of upstream's pool service: its queue of deaths, its map and its rebuilds. See README.md. */
+#include "sim.h"
+
+#define EVENT_DELAY_MS 10000
+
+#define EXCLUDE AVAIL_HEAL_EXCLUDE
+#define REBUILD AVAIL_HEAL_REBUILD
+#define DELAY   AVAIL_HEAL_DELAY
+
+static unsigned
+number(const struct world *w, const struct pool *p)
+{
+	return (unsigned)(p - w->pools);
+}
+
+static void
+choose_service(struct world *w, struct pool *p)
+{
+	p->service &= p->group;
+	while (COUNT(p->service) < 3 && (p->enabled & w->up & ~p->service) != 0)
+		p->service |= pick(w, p->enabled & w->up & ~p->service);
+}
+
+void
+pools_create(struct world *w)
+{
+	static const uint32_t policies[] = {EXCLUDE, REBUILD, EXCLUDE | DELAY};
+
+	for (EACH_POOL(p)) {
+		unsigned size = 3 + draw(w, 4);
+
+		(void)snprintf(p->uuid.s, sizeof(p->uuid.s), "%u", number(w, p));
+		while (COUNT(p->ranks) < size)
+			p->ranks |= pick(w, ALL & ~p->ranks);
+		p->enabled = p->group = p->ranks;
+		p->version            = 1;
+		p->rd_fac             = draw(w, 6) == 0 ? 0 : 1 + draw(w, 2);
+		p->self_heal          = draw(w, 8) == 0 ? policies[draw(w, 3)] : EXCLUDE | REBUILD;
+		p->own_self_heal      = p->self_heal;
+		choose_service(w, p);
+		note(w, "pool %u: ranks=%#x service=%#x rd_fac=%u self_heal=%u", number(w, p),
+		     p->ranks, p->service, p->rd_fac, p->self_heal);
+	}
+}
+
+/* ---- the map ---- */
+
+static void
+start_rebuild(struct world *w, struct pool *p)
+{
+	p->delayed = false;
+	p->work_ms = 6000 + draw(w, 25000);
+}
+
+static void
+change_map(struct pool *p)
+{
+	p->version++;
+	p->paused = false;
+}
+
+static void
+exclude(struct world *w, struct pool *p, unsigned ranks)
+{
+	for (EACH(rank, ranks & p->enabled))
+		p->excluded_ms[rank] = w->now_ms;
+	change_map(p);
+	if ((ranks & p->enabled) == 0)
+		return;
+	p->unrebuilt |= ranks & p->enabled & ~p->returning;
+	p->enabled &= ~ranks;
+	p->draining &= ~ranks;
+	p->returning &= ~ranks;
+	if ((p->self_heal & DELAY) != 0)
+		p->delayed = true;
+	else if ((p->self_heal & REBUILD) != 0)
+		start_rebuild(w, p);
+}
+
+/* A rebuild needs every enabled rank. A delayed one covers nothing. */
+static void
+rebuild(struct world *w, struct pool *p)
+{
+	if (p->work_ms == 0 || (p->enabled & ~w->up) != 0)
+		return;
+	p->work_ms -= MIN(p->work_ms, (uint64_t)TICK_MS);
+	if (p->work_ms > 0)
+		return;
+	p->unrebuilt &= p->delayed ? ~p->returning : 0;
+	p->enabled &= ~p->draining;
+	p->draining = p->returning = 0;
+	p->delayed &= p->unrebuilt != 0;
+	change_map(p);
+	note(w, "pool %u has rebuilt: enabled=%#x", number(w, p), p->enabled);
+}
+
+/* ---- the queue ---- */
+
+/* A rank has one entry: its latest event. */
+static void
+merge(struct events *into, struct events later)
+{
+	into->dead  = (into->dead & ~later.alive) | later.dead;
+	into->alive = (into->alive & ~later.dead) | later.alive;
+}
+
+static void
+enqueue(struct world *w, struct pool *p, struct events events)
+{
+	if (p->leader == 0 || (events.dead | events.alive) == 0)
+		return;
+	merge(&p->queued, events);
+	p->event_ms = w->now_ms;
+	p->paused   = false;
+}
+
+void
+pools_notify(struct world *w, struct events events)
+{
+	for (EACH_POOL(p))
+		enqueue(w, p, events);
+}
+
+bool
+pools_are_about_to_exclude(struct world *w)
+{
+	for (EACH_POOL(p))
+		if (p->queued.dead != 0 && w->now_ms + TICK_MS == p->event_ms + EVENT_DELAY_MS)
+			return true;
+	return false;
+}
+
+/* All or none. The policies are read first, also if no dead rank belongs to the pool. */
+static bool
+exclude_dead(struct world *w, struct pool *p, unsigned dead)
+{
+	unsigned ranks = dead & p->group;
+
+	if (w->db.exclusion == SYS_POOL_EXCLUSION_PAUSED || db_has_new_reservation(w) ||
+	    (p->self_heal & EXCLUDE) == 0)
+		return false;
+	if (ranks == 0)
+		return true;
+	if (COUNT(p->unrebuilt | (ranks & p->enabled)) > w->max_failed)
+		return false;
+	note(w, "pool %u evicts %#x: enabled=%#x unrebuilt=%#x", number(w, p), ranks, p->enabled,
+	     p->unrebuilt);
+	check_exclusion(w, p, ranks & p->enabled);
+	exclude(w, p, ranks);
+	p->group &= ~ranks;
+	return true;
+}
+
+static void
+handle_events(struct world *w, struct pool *p)
+{
+	struct events later = p->queued;
+	bool          more  = (later.dead | later.alive) != 0;
+
+	if (p->taken.dead == 0 && more && !p->paused && w->now_ms >= p->event_ms + EVENT_DELAY_MS) {
+		p->taken     = later;
+		p->queued    = (struct events){0};
+		p->answer_ms = w->now_ms + draw(w, 600);
+	} else if (p->taken.dead != 0 && w->now_ms >= p->answer_ms && w->leader.host != 0) {
+		if (!exclude_dead(w, p, p->taken.dead)) {
+			p->paused = !more;
+			p->queued = p->taken;
+			merge(&p->queued, later);
+		}
+		p->taken = (struct events){0};
+	}
+}
+
+/* A new leader of the service asks the management service first. Its queue has the present deaths. */
+static void
+elect(struct world *w, struct pool *p)
+{
+	bool has_quorum = 2 * COUNT(p->service & w->up) > COUNT(p->service);
+
+	if (p->leader != 0 && (!has_quorum || (p->leader & w->up & p->service) == 0)) {
+		note(w, "pool %u has no service", number(w, p));
+		p->leader = 0;
+		p->queued = p->taken = (struct events){0};
+	}
+	if (p->leader != 0 || !has_quorum || w->leader.host == 0) {
+		p->election_ms = w->now_ms + 6000;
+	} else if (w->now_ms >= p->election_ms) {
+		p->leader = pick(w, p->service & w->up);
+		note(w, "pool %u is led by %#x", number(w, p), p->leader);
+		enqueue(w, p, (struct events){.dead = p->group & (w->dead | ~w->group)});
+	}
+}
+
+void
+pools_tick(struct world *w)
+{
+	for (EACH_POOL(p)) {
+		elect(w, p);
+		if (p->leader == 0)
+			continue;
+		handle_events(w, p);
+		rebuild(w, p);
+		choose_service(w, p);
+		p->partial_updates += (w->writers & BIT(number(w, p))) != 0;
+		if (w->leader.host != 0 && w->db.service[number(w, p)] != p->service) {
+			w->db.service[number(w, p)] = p->service;
+			leader_wake(w);
+		}
+	}
+}
+
+/* ---- requests ---- */
+
+void
+pool_query(const struct pool *p, struct avail_pool_map *ret)
+{
+	*ret = (struct avail_pool_map){.enabled   = set_of(p->enabled),
+				       .disabled  = set_of(p->ranks & ~p->enabled),
+				       .used      = set_of(p->enabled),
+				       .version   = p->version,
+				       .rd_fac    = p->rd_fac,
+				       .self_heal = p->self_heal,
+				       .degraded  = p->unrebuilt != 0,
+				       .busy      = p->work_ms > 0 || p->delayed};
+}
+
+const char *
+pool_change(struct world *w, struct pool *p, enum avail_request_kind kind, unsigned ranks,
+	    uint32_t self_heal)
+{
+	note(w, "pool %u gets request %d: ranks=%#x self_heal=%u", number(w, p), kind, ranks,
+	     self_heal);
+	if (kind == AVAIL_POOL_SET_POLICY)
+		p->self_heal = self_heal;
+	if (kind == AVAIL_POOL_SET_POLICY || kind == AVAIL_POOL_RESUME) {
+		p->paused &= (p->self_heal & EXCLUDE) == 0;
+	} else if (kind == AVAIL_POOL_REBUILD && p->unrebuilt != 0) {
+		start_rebuild(w, p);
+	} else if (kind == AVAIL_POOL_EXCLUDE && (ranks & p->enabled) != 0) {
+		if (COUNT(p->unrebuilt | (ranks & p->enabled)) > w->max_failed)
+			return "too many ranks have failed";
+		exclude(w, p, ranks);
+	} else if (kind == AVAIL_POOL_DRAIN && (ranks & p->enabled & ~p->draining) != 0) {
+		if (COUNT(p->enabled & ~p->draining & ~ranks) < 2)
+			return "too few ranks would remain";
+		p->draining |= ranks & p->enabled;
+		p->work_ms = 6000 + draw(w, 25000);
+		change_map(p);
+	} else if (kind == AVAIL_POOL_REINTEGRATE && (ranks & ~p->enabled) != 0) {
+		if ((ranks & ~w->up) != 0)
+			return "a rank does not answer";
+		p->returning |= ranks & ~p->enabled;
+		p->enabled |= ranks;
+		p->group |= ranks;
+		p->work_ms = 6000 + draw(w, 25000);
+		change_map(p);
+	}
+	return NULL;
+}

@@ -1,0 +1,268 @@
+/* The simulated system. Host i has rank i, and a set of ranks is a bit mask. Times are virtual. */
+#pragma once
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "server/availability/machine.h"
+
+#define HOSTS       6
+#define REPLICAS    3 /* the first hosts */
+#define POOLS       3
+#define TICK_MS     200
+#define SECONDS(n)  ((uint64_t)(n) * 1000)
+#define POWER_ON_MS SECONDS(200)
+#define NEVER       UINT64_MAX
+#define STATES      (AVAIL_STATE(REMOVING) + 1)
+
+#define BIT(i)      (1U << (i))
+#define ALL         (BIT(HOSTS) - 1)
+#define COUNT(mask) ((unsigned)__builtin_popcount(mask))
+#define EACH(i, mask)                                                                              \
+	unsigned i = next_rank(mask, 0);                                                           \
+	(i) < HOSTS;                                                                               \
+	(i) = next_rank(mask, (i) + 1)
+#define EACH_POOL(p)                                                                               \
+	struct pool *p = w->pools;                                                                 \
+	(p) < w->pools + POOLS;                                                                    \
+	(p)++
+#define KIND(name)     ADMIN__RESERVATION__KIND__##name
+#define PHASE(name)    ADMIN__RESERVATION__PHASE__##name
+#define TEXT(constant) ((char *)(uintptr_t)(constant))
+
+enum violation {
+	NO_VIOLATION,
+	PROTECTED_RANK_LEFT,
+	RETURNED_RANK_LEFT,
+	LIVE_HOST_GIVEN_UP,
+	BEYOND_REDUNDANCY,
+	DEGRADED_TOO_FAR,
+	WAIT_ENDED_EARLY,
+	DEAD_RANK_STAYS,
+	OTHER_POOL_CHANGED,
+	NOT_RESTORED,
+	VIOLATIONS
+};
+
+/* Rules of release 0.3.0 that the leader's shell can put back. */
+enum old_rule {
+	TODAYS_RULES,
+	OLD_NO_WAIT_AFTER_POWER_FAILURE,
+	OLD_NO_START_AT_THE_LIMIT,
+	OLD_RESUME_IS_NOT_STORED,
+	OLD_WALL_CLOCK_ENDS_A_WAIT,
+	OLD_TIMER_IGNORES_REDUNDANCY,
+};
+
+/* What a client does next for a host. */
+enum follow_up { FOLLOW_NOTHING, FOLLOW_STOP, FOLLOW_DRAINED, FOLLOW_RELEASE };
+
+struct host {
+	uint64_t       boot_ms, join_ms, heal_ms; /* when these are due */
+	uint64_t       changed_ms;                /* its rank went up or down */
+	uint64_t       reachable_ms;              /* since when its server answers */
+	uint64_t       swim_ms;                   /* when SWIM notices that change */
+	int64_t        skew_ms;
+	enum follow_up follow_up;
+};
+
+/* What the administrator was told about a rank. */
+struct promise {
+	uint64_t until_ms;     /* it stays in its pools; 0: nothing was promised */
+	uint64_t protected_ms; /* when the database last protected it */
+	bool     until_back;   /* the promise ends when it runs again */
+	bool     was_down;
+	bool     after_outage;  /* its time counts from the first join */
+	bool     returned;      /* it has been up since a time at which it was protected */
+	bool     start_was_due; /* the leader has tried to start it */
+};
+
+struct events {
+	unsigned dead, alive;
+};
+
+struct pool {
+	struct uuid uuid;
+	uint32_t    rd_fac, own_self_heal, self_heal, version;
+	unsigned    ranks, enabled, group, service;
+	unsigned    unrebuilt, draining, returning;
+	bool        delayed;
+	uint64_t    work_ms; /* that its rebuild still needs */
+	uint64_t    partial_updates;
+	uint64_t    excluded_ms[HOSTS];
+
+	unsigned      leader; /* a mask; 0: the service is down */
+	uint64_t      election_ms;
+	struct events queued, taken;
+	bool          paused;
+	uint64_t      event_ms, answer_ms;
+
+	bool     had_reserved_rank;
+	uint64_t stuck_ms;
+};
+
+/* One slot for each host, then the wait after an outage and the plan: the order of their names. */
+enum { SLOT_POWER_ON = HOSTS, SLOT_PLAN, SLOTS };
+
+struct database {
+	struct sys_member        members[HOSTS];
+	const struct sys_member *list[HOSTS];
+	unsigned                 removed;
+	Admin__Reservation      *reservations[SLOTS];
+	unsigned                 ranks[SLOTS];
+	uint64_t                 version; /* of the reservations */
+	Admin__SavedPoolPolicy  *saved[POOLS];
+	unsigned                 service[POOLS];
+	enum sys_pool_exclusion  exclusion;
+};
+
+enum fate { FATE_DELIVERED, FATE_FAILS, FATE_ANSWER_LOST };
+
+struct request {
+	enum avail_request_kind kind;
+	uint64_t                term, id, sent_ms, due_ms, deadline_ms;
+	unsigned                pool, slot, ranks;
+	uint32_t                self_heal;
+	enum fate               fate;
+
+	bool                  done; /* its answer is on the way back */
+	const char           *error;
+	unsigned              silent;
+	enum avail_verdict    verdict;
+	struct avail_pool_map map;
+	struct sys_witness    hosts[HOSTS];
+};
+
+struct leader {
+	unsigned      host; /* a mask; 0: there is none */
+	uint64_t      term, election_ms, step_ms;
+	struct avail *machine;
+	bool          ranks_ran, inheriting;
+	unsigned      suspects;
+
+	/* A step's changes, until they are committed. */
+	struct sys_reservations table;
+	struct avail_actions    actions;
+	uint64_t                seen;
+};
+
+struct world {
+	uint64_t      random, now_ms, hash;
+	FILE         *trace;
+	enum old_rule old_rule;
+	unsigned      failure_percent;  /* of requests */
+	unsigned      election_percent; /* of commits */
+	unsigned      max_failed;       /* DAOS_POOL_RF */
+	unsigned      writers;          /* a mask of pools */
+
+	struct host hosts[HOSTS];
+	unsigned    powered, cut, started, joined; /* started: the engine's process exists */
+	unsigned    up;                            /* joined, and not cut off */
+	unsigned    group, dead;                   /* as the engines see them */
+	uint64_t    group_ms;
+
+	struct pool     pools[POOLS];
+	struct database db;
+	struct leader   leader;
+	VEC(struct request) requests;
+
+	struct promise promises[HOSTS];
+	enum violation violation;
+	unsigned       states; /* a mask of those that were reached */
+};
+
+/* The simulator does not handle a lack of memory. */
+static inline void
+must(bool ok)
+{
+	if (!ok)
+		abort();
+}
+
+static inline unsigned
+next_rank(unsigned mask, unsigned from)
+{
+	return (mask >> from) != 0 ? from + (unsigned)__builtin_ctz(mask >> from) : HOSTS;
+}
+
+/* ---- main.c ---- */
+
+unsigned draw(struct world *w, unsigned n);
+/* A random one of the ranks, as a mask; 0 if there is none. */
+unsigned pick(struct world *w, unsigned mask);
+void     note(struct world *w, const char *fmt, ...) _printf_(2, 3);
+void     run_for(struct world *w, uint64_t ms);
+
+/* ---- hosts.c ---- */
+
+uint64_t host_wall_ms(const struct world *w, unsigned host);
+unsigned hosts_reachable(const struct world *w);
+void     hosts_power_off(struct world *w, unsigned hosts, uint64_t boot_ms);
+void     engines_start(struct world *w, unsigned ranks);
+void     engines_kill(struct world *w, unsigned ranks);
+void     hosts_tick(struct world *w);
+
+/* ---- pools.c ---- */
+
+void pools_create(struct world *w);
+void pools_notify(struct world *w, struct events events);
+void pools_tick(struct world *w);
+bool pools_are_about_to_exclude(struct world *w);
+void pool_query(const struct pool *p, struct avail_pool_map *ret);
+/* Returns an error, or NULL. */
+const char *pool_change(struct world *w, struct pool *p, enum avail_request_kind kind,
+			unsigned ranks, uint32_t self_heal);
+
+/* ---- database.c ---- */
+
+unsigned           mask_of(const struct rank_set *set);
+struct rank_set    set_of(unsigned mask);
+const char        *slot_name(unsigned slot);
+unsigned           slot_of(const char *name);
+void               db_create(struct world *w);
+struct sys_members db_members(struct world *w);
+unsigned           db_ranks_in(const struct world *w, unsigned states);
+/* Leaves out the moves that the product's table forbids. */
+void db_set_state(struct world *w, unsigned ranks, enum sys_member_state state);
+/* Stores a copy. NULL deletes. */
+void db_put(struct world *w, unsigned slot, const Admin__Reservation *msg);
+void db_save_policy(struct world *w, unsigned pool, const Admin__SavedPoolPolicy *saved);
+void db_await_power_on(struct world *w);
+/* The ranks of all reservations but the plan. */
+unsigned db_reserved(const struct world *w);
+bool     db_protects(const struct world *w, unsigned rank);
+bool     db_has_new_reservation(const struct world *w);
+bool     db_is_idle(const struct world *w);
+
+/* ---- leader.c ---- */
+
+void leader_wake(struct world *w);
+void leader_step_down(struct world *w);
+void leader_tick(struct world *w);
+
+/* ---- requests.c ---- */
+
+void request_send(struct world *w, const struct avail_request *request);
+void requests_tick(struct world *w);
+void requests_fini(struct world *w);
+
+/* ---- admin.c ---- */
+
+void admin_act(struct world *w);
+void admin_race_with_pause(struct world *w);
+void admin_tick(struct world *w);
+/* Ends the faults, and then the reservations that do not end by themselves. */
+void admin_finish(struct world *w);
+
+/* ---- check.c ---- */
+
+void promise_hold(struct world *w, unsigned rank, uint64_t ms, bool until_back);
+void promise_outage(struct world *w);
+void promise_withdraw(struct world *w, unsigned rank);
+void check_move(struct world *w, unsigned slot, const Admin__Reservation *msg);
+void check_request(struct world *w, const struct request *r);
+/* The pool is about to exclude these ranks because of their deaths. */
+void check_exclusion(struct world *w, const struct pool *p, unsigned ranks);
+void check_tick(struct world *w);
+bool check_is_restored(const struct world *w);
+void violate(struct world *w, enum violation v);
