@@ -1,0 +1,223 @@
+/* What a hold waits for before it stops a rank. The machine runs on virtual time, in steps of a second. */
+#include "server/availability/machine.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#include "server/request/message.h"
+
+#define RANKS    3 /* rank 0 is to stop, and shares its pool with rank 1 */
+#define LIMIT_S  300
+#define FOR_EVER UINT32_MAX
+
+static const struct uuid pool_ids[] = {{"shared"}, {"other"}};
+
+/* Each is the second until which it goes on. */
+struct load {
+	unsigned shared_pool_s, other_pool_s; /* partial updates */
+	unsigned uncommitted_s;
+	bool     no_metrics, force;
+};
+
+struct fixture {
+	struct load              load;
+	unsigned                 now_s;
+	struct avail            *machine;
+	struct sys_member        members[RANKS];
+	const struct sys_member *list[RANKS];
+	struct sys_reservations  table;
+	Admin__Reservation      *msg;
+};
+
+static void
+answer_poll(struct fixture *f)
+{
+	struct sys_witness hosts[RANKS] = {0};
+
+	for (uint32_t rank = 0; rank < RANKS; rank++) {
+		unsigned until_s = rank < 2 ? f->load.shared_pool_s : f->load.other_pool_s;
+		struct sys_partial_updates updates = {pool_ids[rank / 2], MIN(f->now_s, until_s)};
+		struct sys_testimony       engine  = {.rank       = rank,
+						      .answered   = true,
+						      .has_writes = !f->load.no_metrics,
+						      .uncommitted = f->now_s < f->load.uncommitted_s};
+
+		if (rank > 0 && until_s > 0)
+			assert_int_equal(vec_push(&engine.partial_updates, updates), 0);
+		assert_int_equal(vec_push(&hosts[rank].engines, engine), 0);
+	}
+	avail_hosts_polled(f->machine, &(struct sys_members){f->list, RANKS}, hosts, RANKS,
+			   f->now_s * 1000ULL);
+	for (size_t i = 0; i < RANKS; i++)
+		sys_witness_fini(&hosts[i]);
+}
+
+/* The pools never exclude by themselves, so they need not be held. */
+static void
+answer_query(struct fixture *f, const struct uuid *pool)
+{
+	struct avail_pool_map map   = {.self_heal = AVAIL_HEAL_REBUILD};
+	const char           *ranks = strcmp(pool->s, "shared") == 0 ? "0-1" : "2";
+
+	assert_int_equal(rank_set_parse(&map.enabled, ranks, NULL), 0);
+	assert_int_equal(rank_set_parse(&map.used, ranks, NULL), 0);
+	avail_pool_queried(f->machine, pool, &map, f->now_s * 1000ULL);
+}
+
+static void
+step(struct fixture *f)
+{
+	_cleanup_(avail_actions_fini) struct avail_actions actions = {0};
+	const struct avail_stored_pool pools[] = {{pool_ids[1], "other", &(uint32_t){2}, 1},
+						  {pool_ids[0], "shared", &(uint32_t){1}, 1}};
+	const struct avail_input       in      = {.now_ms  = ++f->now_s * 1000ULL,
+						  .members = {f->list, RANKS},
+						  .table   = &f->table,
+						  .pools   = pools,
+						  .n_pools = ARRAY_SIZE(pools)};
+
+	assert_int_equal(avail_step(f->machine, &in, &actions), 0);
+	vec_foreach (&actions.requests, request) {
+		if (request->kind == AVAIL_POOL_QUERY) {
+			answer_query(f, &request->pool);
+		} else {
+			assert_int_equal(request->kind, AVAIL_POLL_WRITES);
+			answer_poll(f);
+		}
+	}
+}
+
+/* Runs the machine until the reservation leaves the state FLUSHING. */
+static struct fixture *
+flush(void **state, struct load load)
+{
+	struct fixture        *f = *state = calloc(1, sizeof(*f));
+	Admin__Reservation     msg        = ADMIN__RESERVATION__INIT;
+	struct sys_reservation stored     = {0};
+
+	assert_non_null(f);
+	f->load = load;
+	for (uint32_t rank = 0; rank < RANKS; rank++) {
+		f->members[rank] = (struct sys_member){.rank = rank, .state = SYS_MEMBER_JOINED};
+		f->list[rank]    = &f->members[rank];
+	}
+	msg.name  = (char *)"host";
+	msg.state = AVAIL_STATE(FLUSHING);
+	msg.force = load.force;
+	f->msg = stored.msg = (Admin__Reservation *)srv_dup_message(&msg.base);
+	assert_non_null(f->msg);
+	assert_int_equal(rank_set_add(&stored.ranks, 0), 0);
+	assert_int_equal(vec_push(&f->table.list, stored), 0);
+	assert_int_equal(avail_new(&f->machine), 0);
+	while (f->msg->state == AVAIL_STATE(FLUSHING) && f->now_s < LIMIT_S)
+		step(f);
+	return f;
+}
+
+static int
+teardown(void **state)
+{
+	struct fixture *f = *state;
+
+	avail_free(f->machine);
+	sys_reservations_fini(&f->table);
+	free(f);
+	return 0;
+}
+
+static void
+assert_stops(const struct fixture *f, unsigned from_s, unsigned to_s)
+{
+	assert_int_equal(f->msg->state, AVAIL_STATE(STOPPING));
+	assert_in_range(f->now_s, from_s, to_s);
+	assert_string_equal(f->msg->error, "");
+}
+
+static void
+assert_refused(const struct fixture *f, const char *reason)
+{
+	assert_int_equal(f->msg->state, AVAIL_STATE(SETTLING));
+	assert_non_null(strstr(f->msg->error, reason));
+	assert_non_null(strstr(f->msg->error, "the remedy"));
+	assert_non_null(strstr(f->msg->error, "--degrade"));
+	assert_non_null(strstr(f->msg->error, "--force"));
+}
+
+static void
+test_no_writes_need_no_wait(void **state)
+{
+	const struct fixture *f = flush(state, (struct load){0});
+
+	assert_stops(f, 1, 3);
+	assert_string_equal(f->msg->note, "");
+}
+
+static void
+test_writes_to_another_pool_need_no_wait(void **state)
+{
+	assert_stops(flush(state, (struct load){.other_pool_s = FOR_EVER}), 1, 3);
+}
+
+static void
+test_waits_for_aggregation_after_the_last_update(void **state)
+{
+	assert_stops(flush(state, (struct load){.shared_pool_s = 20}), 80, 82);
+}
+
+static void
+test_waits_for_commits(void **state)
+{
+	assert_stops(flush(state, (struct load){.uncommitted_s = 12}), 12, 14);
+}
+
+static void
+test_refuses_under_steady_updates(void **state)
+{
+	assert_refused(flush(state, (struct load){.shared_pool_s = FOR_EVER}),
+		       "stripes in pool shared");
+}
+
+static void
+test_refuses_under_steady_uncommitted_writes(void **state)
+{
+	assert_refused(flush(state, (struct load){.uncommitted_s = FOR_EVER}),
+		       "ranks 0 keep having uncommitted writes");
+}
+
+static void
+test_force_passes_and_names_the_risk(void **state)
+{
+	const struct fixture *f =
+	    flush(state, (struct load){.shared_pool_s = FOR_EVER, .force = true});
+
+	assert_stops(f, 1, 45);
+	assert_non_null(strstr(f->msg->note, "overridden by --force: clients keep updating"));
+}
+
+static void
+test_says_what_it_could_not_check(void **state)
+{
+	const struct fixture *f = flush(state, (struct load){.no_metrics = true});
+
+	assert_stops(f, 10, 12);
+	assert_string_equal(f->msg->note, "the recent writes of ranks 0-1 could not be checked");
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test_teardown(test_no_writes_need_no_wait, teardown),
+	    cmocka_unit_test_teardown(test_writes_to_another_pool_need_no_wait, teardown),
+	    cmocka_unit_test_teardown(test_waits_for_aggregation_after_the_last_update, teardown),
+	    cmocka_unit_test_teardown(test_waits_for_commits, teardown),
+	    cmocka_unit_test_teardown(test_refuses_under_steady_updates, teardown),
+	    cmocka_unit_test_teardown(test_refuses_under_steady_uncommitted_writes, teardown),
+	    cmocka_unit_test_teardown(test_force_passes_and_names_the_risk, teardown),
+	    cmocka_unit_test_teardown(test_says_what_it_could_not_check, teardown),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
