@@ -1,0 +1,244 @@
+/* The leader's verdict on a stored reservation. health_test.c has the reasons themselves. */
+#include "health/verdict.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#define HOSTS   6
+#define TEXT(s) ((char *)(uintptr_t)(s))
+
+static const char *const addresses[HOSTS] = {"a:1", "b:1", "c:1", "d:1", "e:1", "f:1"};
+static const char *const numbers[HOSTS]   = {"0", "1", "2", "3", "4", "5"};
+static const char *const domains[HOSTS]   = {"/a", "/b", "/c", "/d", "/e", "/f"};
+
+/* Host i has rank i. Host 0 is the replica. The pool has rd_fac 1, and its service is on 1 to 3. */
+static struct system {
+	Health__SystemFacts  facts;
+	Health__Host         hosts[HOSTS], *host_list[HOSTS];
+	Health__HostFacts    host_facts[HOSTS];
+	Health__Database     databases[HOSTS];
+	Health__DatabaseCopy copy;
+	Health__Engine       engines[HOSTS], *engine_list[HOSTS];
+	Health__Rank         ranks[HOSTS], *rank_list[HOSTS];
+	Health__Pool         pool, *pool_list[1];
+	Health__PoolStatus   status;
+	Health__PoolTier     tier, *tier_list[1];
+	uint32_t             service_ranks[3];
+	Admin__Reservation   reservations[2], *reservation_list[2];
+	struct strbuf        why;
+} s;
+
+static void
+add_host(unsigned i)
+{
+	health__host__init(&s.hosts[i]);
+	health__host_facts__init(&s.host_facts[i]);
+	health__database__init(&s.databases[i]);
+	health__engine__init(&s.engines[i]);
+	health__rank__init(&s.ranks[i]);
+	s.host_list[i]            = &s.hosts[i];
+	s.engine_list[i]          = &s.engines[i];
+	s.rank_list[i]            = &s.ranks[i];
+	s.hosts[i].address        = TEXT(addresses[i]);
+	s.hosts[i].role           = i == 0 ? HEALTH__HOST__ROLE__VOTER : HEALTH__HOST__ROLE__MEMBER;
+	s.hosts[i].contact        = HEALTH__HOST__CONTACT__ANSWERED;
+	s.hosts[i].facts          = &s.host_facts[i];
+	s.host_facts[i].database  = &s.databases[i];
+	s.host_facts[i].copy      = &s.copy;
+	s.host_facts[i].engines   = &s.engine_list[i];
+	s.host_facts[i].n_engines = 1;
+	s.databases[i].is_leader  = i == 0;
+	s.databases[i].state =
+	    i == 0 ? HEALTH__DATABASE__STATE__RUNNING : HEALTH__DATABASE__STATE__NO_REPLICA;
+	s.engines[i].rank = s.ranks[i].rank = s.ranks[i].host = i;
+	s.engines[i].state                                    = HEALTH__ENGINE__STATE__READY;
+	s.ranks[i].state                                      = TEXT("joined");
+	s.ranks[i].fault_domain                               = TEXT(domains[i]);
+}
+
+static int
+setup(void **state)
+{
+	s = (struct system){.facts            = HEALTH__SYSTEM_FACTS__INIT,
+			    .copy             = HEALTH__DATABASE_COPY__INIT,
+			    .pool             = HEALTH__POOL__INIT,
+			    .status           = HEALTH__POOL_STATUS__INIT,
+			    .tier             = HEALTH__POOL_TIER__INIT,
+			    .pool_list        = {&s.pool},
+			    .tier_list        = {&s.tier},
+			    .service_ranks    = {1, 2, 3},
+			    .reservation_list = {&s.reservations[0], &s.reservations[1]}};
+	for (unsigned i = 0; i < HOSTS; i++)
+		add_host(i);
+	s.facts.has_database = true;
+	s.facts.hosts        = s.host_list;
+	s.facts.ranks        = s.rank_list;
+	s.facts.n_hosts = s.facts.n_ranks = HOSTS;
+	s.facts.pools                     = s.pool_list;
+	s.facts.n_pools                   = 1;
+	s.facts.reservations              = s.reservation_list;
+
+	s.pool.label           = TEXT("tank");
+	s.pool.state           = TEXT("Ready");
+	s.pool.service_ranks   = s.service_ranks;
+	s.pool.n_service_ranks = ARRAY_SIZE(s.service_ranks);
+	s.pool.status          = &s.status;
+
+	s.status.total_targets = 5;
+	s.status.enabled_ranks = TEXT("[1-5]");
+	s.status.has_rd_fac = s.status.has_containers = true;
+	s.status.rd_fac                               = 1;
+	s.status.tiers                                = s.tier_list;
+	s.status.n_tiers                              = 1;
+	s.tier.total_bytes = s.tier.free_bytes = 1000;
+	return 0;
+}
+
+static int
+teardown(void **state)
+{
+	strbuf_fini(&s.why);
+	return 0;
+}
+
+static Admin__Reservation *
+reserve(unsigned host)
+{
+	Admin__Reservation *r = &s.reservations[s.facts.n_reservations++];
+
+	admin__reservation__init(r);
+	r->name  = TEXT(addresses[host]);
+	r->ranks = TEXT(numbers[host]);
+	r->state = ADMIN__RESERVATION__STATE__CHECKING;
+	return r;
+}
+
+static Admin__Reservation *
+plan_restart(void)
+{
+	Admin__Reservation *r = reserve(0);
+
+	r->name  = TEXT("rolling_restart");
+	r->kind  = ADMIN__RESERVATION__KIND__ROLLING_RESTART;
+	r->ranks = TEXT("0-5");
+	r->state = ADMIN__RESERVATION__STATE__RESERVED;
+	return r;
+}
+
+static int
+judge(const char *name, const char *next)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+	strbuf_fini(&s.why);
+	assert_int_equal(rank_set_parse(&ranks, next, NULL), 0);
+	return health_judge_stop(&s.facts, name, &ranks, &s.why);
+}
+
+static void
+assert_reason(const char *part)
+{
+	if (strstr(strbuf_str(&s.why), part) == NULL)
+		fail_msg("\"%s\" lacks \"%s\"", strbuf_str(&s.why), part);
+}
+
+static void
+a_reservation_that_has_ended_gets_no_verdict(void **state)
+{
+	assert_int_equal(judge("f:1", "5"), -ENOENT);
+}
+
+static void
+the_hosts_of_one_command_count_together(void **state)
+{
+	reserve(5);
+	assert_int_equal(judge("f:1", "5"), HEALTH_REACHED);
+	reserve(4);
+	assert_int_equal(judge("f:1", "5"), HEALTH_BLOCKED);
+	assert_reason("STOP_POOL_REDUNDANCY of pool tank");
+}
+
+static void
+the_stored_options_pass_a_hold_but_no_degrade(void **state)
+{
+	Admin__Reservation *r = reserve(5);
+
+	s.status.rd_fac = 0;
+	assert_int_equal(judge(r->name, "5"), HEALTH_BLOCKED);
+	r->allow_unavailable = true;
+	assert_int_equal(judge(r->name, "5"), HEALTH_REACHED);
+	r->degrade = r->force = true;
+	assert_int_equal(judge(r->name, "5"), HEALTH_BLOCKED);
+}
+
+static void
+only_force_passes_the_loss_of_the_quorum(void **state)
+{
+	Admin__Reservation *r = reserve(0);
+
+	r->allow_unavailable = true;
+	assert_int_equal(judge(r->name, "0"), HEALTH_STALLED);
+	assert_reason("STOP_MS_QUORUM");
+	r->force = true;
+	assert_int_equal(judge(r->name, "0"), HEALTH_REACHED);
+}
+
+static void
+a_silent_pool_is_no_final_refusal(void **state)
+{
+	s.pool.status = NULL;
+	assert_int_equal(judge(reserve(5)->name, "5"), HEALTH_STALLED);
+	assert_reason("STOP_UNKNOWN");
+}
+
+static void
+a_step_waits_for_the_ranks_of_earlier_steps(void **state)
+{
+	Admin__Reservation *plan = plan_restart();
+
+	plan->restarted = TEXT("4");
+	assert_int_equal(judge(plan->name, "5"), HEALTH_REACHED);
+	s.ranks[4].state   = TEXT("stopped");
+	s.engines[4].state = HEALTH__ENGINE__STATE__STOPPED;
+	assert_in_range(judge(plan->name, "5"), HEALTH_STALLED, HEALTH_BLOCKED);
+	assert_reason("see dmg system health");
+}
+
+static void
+only_a_new_error_stops_a_plan(void **state)
+{
+	_cleanup_(health_report_fini) struct health_report report = {0};
+	Admin__Reservation                                *plan   = plan_restart();
+	uint32_t                                           keys[8];
+
+	s.tier.free_bytes = 0;
+	assert_int_equal(judge(plan->name, "5"), HEALTH_BLOCKED);
+	assert_reason("health has a new error");
+	assert_int_equal(health_evaluate(&s.facts, &report), 0);
+	assert_in_range(report.problems.n, 1, ARRAY_SIZE(keys));
+	vec_foreach (&report.problems, p)
+		keys[plan->n_known_errors++] = health_problem_key(p);
+	plan->known_errors = keys;
+	assert_int_equal(judge(plan->name, "5"), HEALTH_REACHED);
+	plan->known_errors = NULL;
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    CASE(a_reservation_that_has_ended_gets_no_verdict),
+	    CASE(the_hosts_of_one_command_count_together),
+	    CASE(the_stored_options_pass_a_hold_but_no_degrade),
+	    CASE(only_force_passes_the_loss_of_the_quorum),
+	    CASE(a_silent_pool_is_no_final_refusal),
+	    CASE(a_step_waits_for_the_ranks_of_earlier_steps),
+	    CASE(only_a_new_error_stops_a_plan),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
