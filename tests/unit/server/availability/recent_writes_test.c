@@ -167,9 +167,9 @@ test_waits_for_aggregation_after_the_last_update(void **state)
 }
 
 static void
-test_waits_for_commits(void **state)
+test_waits_for_commits_and_a_lull(void **state)
 {
-	assert_stops(flush(state, (struct load){.uncommitted_s = 12}), 12, 14);
+	assert_stops(flush(state, (struct load){.uncommitted_s = 12}), 16, 18);
 }
 
 static void
@@ -212,7 +212,7 @@ main(void)
 	    cmocka_unit_test_teardown(test_no_writes_need_no_wait, teardown),
 	    cmocka_unit_test_teardown(test_writes_to_another_pool_need_no_wait, teardown),
 	    cmocka_unit_test_teardown(test_waits_for_aggregation_after_the_last_update, teardown),
-	    cmocka_unit_test_teardown(test_waits_for_commits, teardown),
+	    cmocka_unit_test_teardown(test_waits_for_commits_and_a_lull, teardown),
 	    cmocka_unit_test_teardown(test_refuses_under_steady_updates, teardown),
 	    cmocka_unit_test_teardown(test_refuses_under_steady_uncommitted_writes, teardown),
 	    cmocka_unit_test_teardown(test_force_passes_and_names_the_risk, teardown),
