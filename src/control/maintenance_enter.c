@@ -38,21 +38,32 @@ has_ranks(const Health__SystemFacts *facts, size_t host)
 static int
 choose_treatment(struct entry *x, unsigned flags)
 {
-	const struct ctl_work *w        = &x->w;
-	bool                   drains   = x->removal || x->req->drain;
-	bool                   degraded = true;
+	const struct ctl_work *w      = &x->w;
+	bool                   drains = x->removal || x->req->drain, degraded = true;
+	size_t                 n_drained = 0;
 
 	for (size_t i = 0; i < w->facts->n_hosts; i++) {
 		const Admin__Reservation *r =
 		    w->chosen[i] ? health_host_reservation(w->facts, i) : NULL;
 
-		drains |= r != NULL && (r->phase == ADMIN__RESERVATION__PHASE__DRAINING ||
-					r->phase == ADMIN__RESERVATION__PHASE__DRAINED);
+		n_drained += r != NULL && (r->phase == ADMIN__RESERVATION__PHASE__DRAINING ||
+					   r->phase == ADMIN__RESERVATION__PHASE__DRAINED);
 		degraded &= !w->chosen[i] || (r != NULL && r->degrade &&
 					      r->phase == ADMIN__RESERVATION__PHASE__DOWN);
+		if (r != NULL && r->state == ADMIN__RESERVATION__STATE__REINTEGRATING)
+			return ctl_error_set(w->e, -EBUSY,
+					     "%s is being reintegrated; wait for that with dmg "
+					     "system maintenance exit",
+					     r->name);
 	}
-	if (x->req->drain && (flags & DAOSCTL_DEGRADE) != 0)
-		return ctl_error_set(w->e, -EINVAL, "--drain and --degrade exclude each other");
+	if (!drains && n_drained > 0 && n_drained < w->addresses.n)
+		return ctl_error_set(w->e, -EINVAL,
+				     "only some of %s are drained; name the others in a command of "
+				     "their own, or add --drain",
+				     w->hosts);
+	drains |= n_drained > 0;
+	if (drains && (flags & DAOSCTL_DEGRADE) != 0)
+		return ctl_error_set(w->e, -EINVAL, "--degrade does not apply to a drain");
 	admin__reservation__init(&x->like);
 	x->like.kind =
 	    x->removal ? ADMIN__RESERVATION__KIND__REMOVAL : ADMIN__RESERVATION__KIND__MAINTENANCE;

@@ -103,6 +103,24 @@ is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 	has_event reservation_stop_ranks
 }
 
+@test "a hold becomes a drain only on request, and exit checks a host without a reservation" {
+	new_fast_system 5
+	pool_of tank 1 2 3 4 5
+	dmg system maintenance enter "$NET.4" --allow-unavailable
+	dmg system start --ranks "$(member 4 rank)" --wait
+	[[ $(problem HOST_MAINTENANCE fix) == *'before another reboot: dmg system maintenance enter'* ]]
+	wait_until 30 dmg system maintenance enter "$NET.4" --drain
+	host_is 4 stopped
+	fails 'only some of' maintenance enter "$NET.[4-5]" --force
+	reservations_are state drained
+
+	dmg system stop --ranks "$(member 5 rank)"
+	fails 'is not in maintenance, and rank' maintenance exit "$NET.5"
+	dmg pool exclude tank --ranks "$(member 5 rank)"
+	dmg system start --ranks "$(member 5 rank)" --wait
+	fails 'pool tank has excluded ranks' maintenance exit "$NET.5"
+}
+
 @test "a host is drained and removed during the hold of another" {
 	new_fast_system 5
 	pool_of held 1 2 4

@@ -94,7 +94,12 @@ start_six() {
 	[ "$(pool tank .rebuild.objects)" = 0 ]
 	dmg system health || true
 	start_host ours 6
-	timed exit dmg system maintenance exit "$(member 6 addr)"
+	timed exit dmg system maintenance exit "$(member 6 addr)" &
+	returning=$!
+	wait_until 120 reports returning
+	run dmg system maintenance enter "$(member 6 addr)" --force
+	[[ $output == *'is being reintegrated'* ]]
+	wait $returning
 	stop_load
 	lacks_rank tank ''
 	has_policy tank 'exclude;rebuild'

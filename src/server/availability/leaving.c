@@ -30,6 +30,8 @@ drain_obstacle(const struct avail_step *s, const struct avail_item *x, const str
 		return "still uses the ranks";
 	if (p->map.busy)
 		return "is rebuilding";
+	if (p->stored->saved != NULL && !p->held && !p->degraded)
+		return "does not have its own self_heal again";
 	return p->map.degraded && !p->map.single_copy ? "is degraded" : NULL;
 }
 

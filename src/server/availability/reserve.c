@@ -292,8 +292,7 @@ static void
 set_treatment(Admin__Reservation *msg, const Admin__ReserveReq *req, const Admin__Reservation *old)
 {
 	/* The pools' present exclusions include those that the old reservation made. */
-	if (old != NULL && (old->degrade || avail_is_drain(old) ||
-			    old->state == ADMIN__RESERVATION__STATE__REINTEGRATING)) {
+	if (old != NULL && (old->degrade || avail_is_drain(old))) {
 		msg->disabled_before   = old->disabled_before;
 		msg->n_disabled_before = old->n_disabled_before;
 	} else {
@@ -332,6 +331,12 @@ reserve_one(struct change *c, const Admin__ReserveReq *req, const struct named_h
 
 	if (lasts && check_renewal(c, req, old->msg, owner) < 0)
 		return -EEXIST;
+	/* Upstream's engine does not finish a reintegration whose rank was restarted. */
+	if (old != NULL && old->msg->state == ADMIN__RESERVATION__STATE__REINTEGRATING)
+		return fault_plain(
+		    &c->fault, -EEXIST,
+		    "%s is being reintegrated; wait for that with dmg system maintenance exit",
+		    name);
 	if (lasts && avail_is_stopping(old->msg) &&
 	    (!renews ||
 	     avail_is_drain(old->msg) != (req->phase != ADMIN__RESERVATION__PHASE__DOWN) ||
@@ -350,7 +355,8 @@ reserve_one(struct change *c, const Admin__ReserveReq *req, const struct named_h
 		msg.begin_ms    = now;
 		msg.incarnation = restarts ? c->last_incarnation : UINT64_MAX;
 	}
-	if (!renews || req->duration_s != 0 || restarts || msg.state != old->msg->state) {
+	if (!renews || req->duration_s != 0 || restarts || msg.state != old->msg->state ||
+	    avail_is_drain(&msg) != (req->phase != ADMIN__RESERVATION__PHASE__DOWN)) {
 		msg.left_ms = duration_ms(req);
 		msg.end_ms  = now + msg.left_ms;
 	}
