@@ -7,6 +7,7 @@ struct exit_work {
 	VEC(const Admin__Reservation *) reserved; /* copies in w.memory */
 	struct rank_set ranks;                    /* that are to run */
 	struct rank_set given_up;                 /* excluded by an administrator */
+	struct rank_set unreserved;               /* those of hosts that are not in maintenance */
 	struct rank_set reserved_ranks;           /* those of them that this command starts */
 };
 
@@ -16,6 +17,7 @@ exit_work_fini(struct exit_work *x)
 	vec_fini(&x->names);
 	vec_fini(&x->reserved);
 	rank_set_fini(&x->ranks);
+	rank_set_fini(&x->unreserved);
 	rank_set_fini(&x->given_up);
 	rank_set_fini(&x->reserved_ranks);
 	ctl_work_fini(&x->w);
@@ -75,9 +77,10 @@ find_reservations(struct exit_work *x, bool force)
 			continue;
 		}
 		r = rank_set_add(&x->ranks, rank->rank);
-		if (r == 0 &&
-		    facts->hosts[rank->host]->contact != HEALTH__HOST__CONTACT__UNREACHABLE &&
-		    health_host_reservation(facts, rank->host) != NULL)
+		if (r == 0 && health_host_reservation(facts, rank->host) == NULL)
+			r = rank_set_add(&x->unreserved, rank->rank);
+		else if (r == 0 &&
+			 facts->hosts[rank->host]->contact != HEALTH__HOST__CONTACT__UNREACHABLE)
 			r = rank_set_add(&x->reserved_ranks, rank->rank);
 	}
 	return ctl_work_errno(&x->w, r);
@@ -129,6 +132,39 @@ release(struct exit_work *x, bool force)
 	return r ?: ctl_work_await_release(&x->w, x->names.v, x->names.n);
 }
 
+/* Their reservation may have expired, and then no command has started them. */
+static int
+check_unreserved_run(struct exit_work *x)
+{
+	const Health__SystemFacts *facts = x->w.facts;
+
+	for (size_t i = 0; i < facts->n_ranks; i++) {
+		const Health__Rank *rank = facts->ranks[i];
+
+		if (rank_set_has(&x->unreserved, rank->rank) && !str_eq(rank->state, "joined"))
+			return ctl_error_set(x->w.e, -ENOENT,
+					     "%s is not in maintenance, and rank %u does not run; "
+					     "see dmg system health",
+					     facts->hosts[rank->host]->address, rank->rank);
+	}
+	return 0;
+}
+
+/* Without a reservation, only a drain says that the pool lacks a rank on purpose. */
+static int
+add_lost_ranks(const struct exit_work *x, const Health__Pool *pool, struct rank_set *ret)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT, drained = RANK_SET_INIT;
+	int r = health_ranks_among(pool->status->disabled_ranks, &x->unreserved, &ranks);
+
+	if (r == 0 && pool->history != NULL)
+		r = health_ranks_among(pool->history->drained_ranks, &ranks, &drained);
+	for (uint64_t rank = 0; r == 0 && rank_set_next(&ranks, &rank); rank++)
+		if (!rank_set_has(&drained, (uint32_t)rank))
+			r = rank_set_add(ret, (uint32_t)rank);
+	return r;
+}
+
 /* A pool that has excluded a rank and rebuilt looks whole, but data with one copy is gone. */
 static int
 check_still_in_pools(struct exit_work *x)
@@ -144,6 +180,8 @@ check_still_in_pools(struct exit_work *x)
 		if (pool->status != NULL)
 			r = ctl_work_errno(w, health_ranks_among(pool->status->enabled_ranks,
 								 &x->given_up, &ranks));
+		if (r == 0 && pool->status != NULL)
+			r = ctl_work_errno(w, add_lost_ranks(x, pool, &ranks));
 		vec_foreach (&x->reserved, reserved)
 			if (r == 0 && pool->status != NULL)
 				r = ctl_work_errno(w,
@@ -178,6 +216,8 @@ daosctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req
 		return r;
 	}
 	r = release(&x, req->force);
+	if (r == 0 && !req->force)
+		r = check_unreserved_run(&x);
 	if (r != 0 || req->force)
 		return r;
 	r = ctl_work_await(&x.w, &x.ranks, HEALTH_GOAL_WHOLE) ?: check_still_in_pools(&x);
