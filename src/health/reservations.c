@@ -85,6 +85,24 @@ describe_phase(const Admin__Reservation *r)
 							      : "in maintenance";
 }
 
+/* Clients write again then, and only enter waits until those writes are safe. */
+static bool
+runs_again(const struct health_run *run, const Admin__Reservation *r)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+	if (!r->stopped || r->degrade || r->phase != ADMIN__RESERVATION__PHASE__DOWN ||
+	    rank_set_parse(&ranks, r->ranks, NULL) < 0)
+		return false;
+	for (uint64_t number = 0; rank_set_next(&ranks, &number); number++) {
+		const Health__Rank *rank = health_find_rank(run, (uint32_t)number);
+
+		if (rank != NULL && health_rank_is_up(run, rank))
+			return true;
+	}
+	return false;
+}
+
 static void
 check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 {
@@ -101,6 +119,10 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 			      "hosts: dmg system maintenance exit {hosts}";
 	else if (r->kind == ADMIN__RESERVATION__KIND__RESTART)
 		finding.fix = "if the command has ended: dmg system maintenance exit {hosts}";
+	else if (runs_again(run, r))
+		finding.fix =
+		    "its ranks run again, so before another reboot: dmg system maintenance enter "
+		    "{hosts}; afterwards: dmg system maintenance exit {hosts}";
 	(void)snprintf(summary, sizeof(summary), "%s until %s, by %s%s%s%s%s", describe_phase(r),
 		       end, r->owner, str_empty(r->reason) ? "" : ": ", r->reason,
 		       str_empty(r->error) ? "" : "; the last step failed: ", r->error);
