@@ -28,7 +28,7 @@ class Agent:
         self.dir = cluster.dir / f"agent-{side.name}"
         self.dir.mkdir()
         (self.dir / "agent.yml").write_text(
-            f"access_points: {[host.address for host in cluster.hosts]}\nruntime_dir: {self.dir}\n"
+            f"access_points: {[host.address for host in cluster.replicas]}\nruntime_dir: {self.dir}\n"
             "fabric_ifaces: [{numa_node: 0, devices: [{iface: lo, domain: lo}]}]\n"
             "credential_config: {cache_expiration: 1h}\n" + cluster.transport("agent"))
         self.path = str(self.dir / "daos_agent.sock")

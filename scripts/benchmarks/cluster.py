@@ -1,4 +1,4 @@
-"""Systems on loopback, of our servers or upstream's. Every host is a replica and has one engine."""
+"""Systems on loopback, of our servers or upstream's. Every host has one engine, and by default a replica."""
 import json
 import os
 import shutil
@@ -17,11 +17,13 @@ from .process import Argv, BenchError, figures, free_port, output, wait_until
 RSA = "rsa:3072"
 PLAINTEXT = None
 QUICK_JOINS = ("--window", "64")  # for a set-up: upstream slows down when all hosts join at once
-# Upstream's engines and clients otherwise allocate a gigabyte of network buffers each.
-SMALL_BUFFERS = {"D_POST_INIT": "32", "D_POST_INCR": "32", "D_MRECV_BUF": "2", "FI_OFI_RXM_MSG_RX_SIZE": "128",
-                 "FI_OFI_RXM_BUFFER_SIZE": "4352"}
+# Upstream's engines and clients otherwise allocate a gigabyte of network buffers each. With fewer, a rebuild can hang.
+SMALL_BUFFERS = {"D_POST_INIT": "64", "D_POST_INCR": "32", "D_MRECV_BUF": "8", "D_MRECV_BUF_COPY": "7",
+                 "FI_OFI_RXM_MSG_RX_SIZE": "128", "FI_OFI_RXM_BUFFER_SIZE": "4352"}
 UPSTREAM_ENGINE_ENV = {"DAOS_TARGET_OVERSUBSCRIBE": "1", "DAOS_MD_CAP": "128", "DAOS_SCHED_RELAX_INTVL": "4",
                        **SMALL_BUFFERS}
+if "ENGINE_PRELOAD" in os.environ:
+    UPSTREAM_ENGINE_ENV["LD_PRELOAD"] = os.environ["ENGINE_PRELOAD"]
 
 
 class Host:
@@ -48,10 +50,12 @@ class Host:
         engine_keys = ""
         if cluster.upstream_engine:
             engine_keys = f"  env_pass_through: [LD_LIBRARY_PATH]\n  env_vars: {env_vars}\n"
+        # Upstream's engine also takes the next ports, and needs them again after a restart.
+        fabric_port = 31000 + 100 * self.number if cluster.upstream_engine else free_port()
         self.config.write_text(f"""\
 name: daos_server
 port: {self.port}
-mgmt_svc_replicas: {[host.address for host in cluster.hosts]}
+mgmt_svc_replicas: {[host.address for host in cluster.replicas]}
 fault_path: /replica{self.number}
 control_log_file: {self.log}
 control_log_mask: {cluster.log_mask}
@@ -66,7 +70,7 @@ engines:
   nr_xs_helpers: 0
   first_core: 0
   fabric_iface: lo
-  fabric_iface_port: {free_port()}
+  fabric_iface_port: {fabric_port}
   log_file: {self.engine_log}
   log_mask: INFO
 {engine_keys}  storage:
@@ -138,7 +142,7 @@ class Cluster:
 
     def __init__(self, bench: Bench, hosts: int = 1, key: Optional[str] = RSA, *, side: Optional[Side] = None,
                  log_mask: str = "INFO", extra_config: str = "", upstream_engine: bool = False,
-                 engine_env: Optional[dict[str, str]] = None) -> None:
+                 engine_env: Optional[dict[str, str]] = None, replicas: Optional[int] = None) -> None:
         """With `side`, the system is compared with the other side's: both then use a ramdisk, as upstream must."""
         self.bench = bench
         self.side = side or bench.ours
@@ -150,6 +154,7 @@ class Cluster:
         self.certs = None if key is None else bench.certificates(key)
         self.dir = Path(tempfile.mkdtemp(prefix="c", dir=bench.scratch))
         self.hosts = [Host(self, number + 1) for number in range(hosts)]
+        self.replicas = self.hosts[:replicas]
         self.control = self.dir / "control.yml"
         self.kv_config = self.dir / "kv.yml"
         self.server = self.side.bin / "daos_server"
@@ -175,6 +180,7 @@ class Cluster:
     def __enter__(self) -> "Cluster":
         with ExitStack() as on_failure:
             on_failure.callback(self.close)
+            self.route("add")
             for host in self.hosts:
                 host.start()
             self.settle()
@@ -184,12 +190,23 @@ class Cluster:
     def __exit__(self, *_: object) -> None:
         self.close()
 
+    def route(self, verb: str) -> None:
+        """Upstream's leader takes a host that is no replica for itself, if it calls from an interface's address."""
+        if self.side.name == UPSTREAM and self.replicas != self.hosts:
+            output(["ip", "route", verb, "local", "127.0.1.0/24", "dev", "lo", "src", "127.0.2.1", "table", "local"])
+
     def close(self) -> None:
         for host in self.hosts:
             host.stop(signal.SIGKILL)
             if self.ramdisk:
                 subprocess.run(["umount", "--lazy", host.storage], capture_output=True, check=False)
+        if "KEEP" in os.environ:
+            for log in self.dir.glob("*/*.log"):
+                copy = os.environ["KEEP"] / log.relative_to(self.dir.parent)
+                copy.parent.mkdir(parents=True, exist_ok=True)
+                shutil.copy(log, copy)
         shutil.rmtree(self.dir, ignore_errors=True)
+        self.route("del")
 
     def dmg_argv(self, *args: str) -> Argv:
         return [self.side.bin / "dmg", "-o", self.control, *args]
@@ -210,7 +227,7 @@ class Cluster:
 
         def voting() -> bool:
             replicas = self.response("system", "replica", "list").get("replicas") or []
-            return sum(replica["role"] in ("leader", "voter") for replica in replicas) == len(self.hosts)
+            return sum(replica["role"] in ("leader", "voter") for replica in replicas) == len(self.replicas)
 
         wait_until(300 if self.upstream_engine else 90, "all ranks have joined", joined,
                    1 if self.upstream_engine else 0.05)
