@@ -155,7 +155,7 @@ const struct rpc_policy rpc_policies[] = {
 	REPLICAS(ReplicaAdd,            ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_add")),
 	/* The chosen replica may be one that accepts nothing else. */
 	REPLICAS(ReplicaChoose,         ADMIN,          SYSTEM,  ALLOWED, DIRECT,   0, AUDIT_HOST("replica_choose")),
-	REPLICAS(ReplicaRemove,         ADMIN | SERVER, LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_remove")),
+	REPLICAS(ReplicaRemove,         ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_remove")),
 	REPLICAS(ReplicaTransfer,       ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_transfer")),
 	/* The other replicas need this answer, and it does not depend on a leader. */
 	REPLICAS(ReplicaStatus,         READER | SERVER, SYSTEM,  ALLOWED, PARALLEL, RPC_POLICY_NO_WARMUP | RPC_POLICY_ANY_SYSTEM, NO_AUDIT),

@@ -2,8 +2,8 @@
 #include "common/str.h"
 #include "control/ms.h"
 #include "health/verdict.h"
-#include "replicas/replicas.pb-c.h"
 #include "server/availability/availability_private.h"
+#include "server/db/replica_removal.h"
 #include "server/eventlog/eventlog.h"
 #include "server/health/health.h"
 
@@ -42,46 +42,61 @@ on_facts(const Health__SystemFacts *facts, void *arg)
 	job_free(j);
 }
 
+/* error is NULL for a success. */
 static void
-on_removed(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
+finish_removal(struct job *j, const char *error)
 {
-	struct job   *j = arg;
 	struct avail *a = srv_availability_wake(j->s, j->term);
-	char          text[600];
 
 	/* The history audits only the requests of administrators. */
-	if (status->code == RPC_OK && j->s->timer != NULL)
+	if (error == NULL && j->s->timer != NULL)
 		srv_eventlog_note(j->s->deps.eventlog,
 				  j->kind == AVAIL_REMOVE_HOST ? "system_remove" : "replica_remove",
 				  SRV_SEV_NOTICE, "%s was removed, as its reservation asked",
 				  j->name);
 	if (a != NULL)
-		avail_ranks_changed(
-		    a, j->id,
-		    status->code != RPC_OK ? rpc_status_format(status, text, sizeof(text)) : NULL,
-		    &(struct rank_set)RANK_SET_INIT);
+		avail_ranks_changed(a, j->id, error, &(struct rank_set)RANK_SET_INIT);
 	job_free(j);
 }
 
-/* As a client, so that a leader that removes itself hands over. */
+static void
+on_host_removed(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
+{
+	char text[600];
+
+	finish_removal(arg, status->code != RPC_OK ? rpc_status_format(status, text, sizeof(text))
+						   : NULL);
+}
+
+static void
+on_replica_removed(int err, const struct fault *f, void *arg)
+{
+	finish_removal(arg, err == 0              ? NULL
+			    : f != NULL && f->set ? f->description
+						  : strerror(-err));
+}
+
 static int
 start_removal(struct job *j)
 {
-	Replicas__ReplicaChangeReq replica = REPLICAS__REPLICA_CHANGE_REQ__INIT;
-	Admin__RemoveHostReq       host    = ADMIN__REMOVE_HOST_REQ__INIT;
-	struct ctl_ms_opts         opts    = {.service = &admin__maintenance_svc__descriptor,
-					      .method  = "RemoveHost",
-					      .req     = &host.base,
-					      .cb      = on_removed,
-					      .arg     = j};
+	Admin__RemoveHostReq req = ADMIN__REMOVE_HOST_REQ__INIT;
+	struct fault         f   = FAULT_INIT;
+	int                  r;
 
-	replica.hosts = host.address = j->name;
-	if (j->kind == AVAIL_REMOVE_REPLICA) {
-		opts.service = &replicas__replica_svc__descriptor;
-		opts.method  = "ReplicaRemove";
-		opts.req     = &replica.base;
-	}
-	return ctl_ms_call(j->s->deps.client, &opts, NULL);
+	req.address = j->name;
+	if (j->kind == AVAIL_REMOVE_HOST)
+		return ctl_ms_call(
+		    j->s->deps.client,
+		    &(struct ctl_ms_opts){.service = &admin__maintenance_svc__descriptor,
+					  .method  = "RemoveHost",
+					  .req     = &req.base,
+					  .cb      = on_host_removed,
+					  .arg     = j},
+		    NULL);
+	r = srv_db_remove_replica(j->s->deps.database, j->name, on_replica_removed, j, &f);
+	if (r < 0)
+		on_replica_removed(r, &f, j);
+	return 0;
 }
 
 static bool

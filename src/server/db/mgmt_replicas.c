@@ -16,6 +16,7 @@
 #include "system/stats.h"
 #include "server/db/db_lifecycle.h"
 #include "server/db/db_notices.h"
+#include "server/db/replica_removal.h"
 #include "server/db/db_private.h"
 #include "server/request/host_list.h"
 #include "server/request/call.h"
@@ -158,7 +159,9 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 
 struct change {
 	struct srv_db             *s;
-	struct rpc_call           *call;
+	struct rpc_call           *call; /* NULL: cb gets the outcome */
+	sys_done_cb                cb;
+	void                      *arg;
 	bool                       add;
 	char                       address[SYS_ADDR_SIZE];
 	Replicas__ReplicaStatusReq req; /* to the host that is to be a replica */
@@ -186,7 +189,10 @@ change_free(struct change *c)
 static void
 change_fail(struct change *c, int err, struct fault *f)
 {
-	srv_call_fail(c->call, err, f);
+	if (c->call != NULL)
+		srv_call_fail(c->call, err, f);
+	else
+		c->cb(err, f, c->arg);
 	(void)change_free(c); /* always NULL */
 }
 
@@ -203,7 +209,10 @@ change_done(struct change *c)
 			voters[resp.n_replicas++] = info.servers[i].address;
 	resp.replicas = voters;
 	log_notice("replica %s was %s by command", c->address, c->add ? "added" : "removed");
-	rpc_call_reply(c->call, &resp.base);
+	if (c->call != NULL)
+		rpc_call_reply(c->call, &resp.base);
+	else
+		c->cb(0, NULL, c->arg);
 	(void)change_free(c); /* always NULL */
 }
 
@@ -218,7 +227,10 @@ change_redirect(struct change *c)
 	rpc_status_not_leader(&st, s->db == NULL ? s->poll.leader : sys_db_leader(s->db),
 			      (const char *const *)s->host->net.replicas.v,
 			      s->host->net.replicas.n);
-	rpc_call_fail(c->call, &st);
+	if (c->call != NULL)
+		rpc_call_fail(c->call, &st);
+	else
+		c->cb(-ECANCELED, NULL, c->arg);
 	rpc_status_fini(&st);
 	(void)change_free(c); /* always NULL */
 }
@@ -563,34 +575,50 @@ check_change(const struct srv_db *s, const struct change *c, struct fault *f)
 	return 0;
 }
 
-static void
-start_change(struct srv_db *s, struct rpc_call *call, const char *hosts, bool add)
+static int
+begin_change(struct change from, const char *hosts, uint64_t time, struct fault *f)
 {
-	struct change *c    = calloc(1, sizeof(*c));
-	struct fault   f    = FAULT_INIT;
-	uint64_t       time = srv_call_time_ms(call);
+	struct srv_db *s = from.s;
+	struct change *c = malloc(sizeof(*c));
 	bool           self;
-	int            r = -ENOMEM;
+	int            r;
 
-	if (c != NULL) {
-		*c        = (struct change){.s = s, .call = call, .add = add};
-		c->end_ms = loop_now_ms(s->loop) + (time > 2 * KEEP_MS ? time - KEEP_MS : time / 2);
-		r         = srv_replica_address(s, hosts, c->address, &f);
-	}
+	if (c == NULL)
+		return -ENOMEM;
+	*c        = from;
+	c->end_ms = loop_now_ms(s->loop) + (time > 2 * KEEP_MS ? time - KEEP_MS : time / 2);
+	r         = srv_replica_address(s, hosts, c->address, f);
 	if (r == 0)
-		r = check_change(s, c, &f);
-	self = r == 0 && !add && str_eq(c->address, s->host->net.replica_addr);
+		r = check_change(s, c, f);
+	self = r == 0 && !from.add && str_eq(c->address, s->host->net.replica_addr);
 	if (r == 0)
 		r = loop_timer_new(s->loop, self ? hand_over : step, c, &c->timer);
-	if (r == 0 && add)
+	if (r == 0 && from.add)
 		r = ask_host(c);
 	else if (r == 0)
 		r = ask_remaining_voters(c);
-	if (r == 0)
-		return;
-	srv_call_fail(call, r, &f);
-	if (c != NULL)
+	if (r != 0)
 		(void)change_free(c); /* always NULL */
+	return r;
+}
+
+static void
+start_change(struct srv_db *s, struct rpc_call *call, const char *hosts, bool add)
+{
+	struct fault f = FAULT_INIT;
+	int          r = begin_change((struct change){.s = s, .call = call, .add = add}, hosts,
+				      srv_call_time_ms(call), &f);
+
+	if (r != 0)
+		srv_call_fail(call, r, &f);
+}
+
+int
+srv_db_remove_replica(struct srv_db *s, const char *address, sys_done_cb cb, void *arg,
+		      struct fault *f)
+{
+	return begin_change((struct change){.s = s, .cb = cb, .arg = arg}, address,
+			    SRV_DEFAULT_DEADLINE_MS, f);
 }
 
 void
