@@ -79,7 +79,7 @@ is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 @test "exit does not call a pool whole that has given the host up" {
 	new_pool_system 4
 	dmg system maintenance enter "$NET.4" --allow-unavailable
-	dmg system exclude --rank-hosts "$NET.4"
+	dmg system exclude --ranks "$(member 4 rank)"
 	fails 'the redundancy is not whole' maintenance exit "$NET.4"
 	[[ $output == *clear-exclude* ]]
 }

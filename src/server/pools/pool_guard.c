@@ -157,6 +157,12 @@ srv_guard_absent_ranks(const struct sys_db *db, struct rank_set *ret)
 		     rank++)
 			if (is_awaited(sys_db_member(db, (uint32_t)rank)))
 				r = rank_set_add(ret, (uint32_t)rank);
+	/* After a power failure the late ranks are still recorded as joined. */
+	vec_foreach (&table.list, reserved)
+		if (r == 0 && reserved->msg->kind == ADMIN__RESERVATION__KIND__POWER_ON &&
+		    reserved->msg->phase == ADMIN__RESERVATION__PHASE__DOWN &&
+		    reserved->msg->end_ms != 0)
+			r = rank_set_merge(ret, &reserved->ranks);
 	return r;
 }
 

@@ -30,7 +30,7 @@ void srv_returns_fini(struct srv_returns *returns);
 
 /* Adds the ranks that no pool may be placed on: those of reserved hosts. -ENOMEM. */
 int srv_guard_closed_ranks(const struct sys_db *db, struct rank_set *ret);
-/* Adds the ranks that are held and down. Engines still count them as part of the group. -ENOMEM. */
+/* Adds the ranks that are held and down, or late. They are still in the engines' group. -ENOMEM. */
 int srv_guard_absent_ranks(const struct sys_db *db, struct rank_set *ret);
 
 /* Each returns 0, -ENOMEM, or -EINVAL with the refusal in f. */

@@ -35,8 +35,9 @@ srv_pool_reachable(const struct srv_pools *s, struct sys_group_member *ret)
 	struct har_instance *engine = srv_ready_engine(s);
 	size_t               n = sys_group_map(&ms, ret), kept = 0;
 
+	n = drop_held(srv_db_get(s->database), ret, n);
 	if (engine == NULL || !har_embedded_owns_storage(engine))
-		return drop_held(srv_db_get(s->database), ret, n);
+		return n;
 	for (size_t i = 0; i < n; i++)
 		if ((sys_members_by_rank(&ms, ret[i].rank)->state &
 		     (SYS_MEMBER_STOPPED | SYS_MEMBER_ERRORED)) == 0)
