@@ -3,7 +3,6 @@
 #include "control/ms.h"
 #include "health/verdict.h"
 #include "server/availability/availability_private.h"
-#include "server/db/replica_removal.h"
 #include "server/eventlog/eventlog.h"
 #include "server/health/health.h"
 

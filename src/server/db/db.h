@@ -103,6 +103,13 @@ struct srv_gate_self srv_db_describe(const struct srv_db *s);
 /* Whether the storage is mounted and holds no database. */
 bool srv_db_is_blank(const struct srv_db *s);
 bool srv_is_voter(const struct rep_info *info, const char *address);
+
+/*
+ * ReplicaRemove for the leader's own modules. If it returns 0, cb runs once, possibly inside this
+ * call. A leader that is to go hands over, and cb gets -ECANCELED: the next one must repeat it.
+ */
+int srv_db_remove_replica(struct srv_db *s, const char *address, sys_done_cb cb, void *arg,
+			  struct fault *f);
 /* Fills ret with up to max replicas that failed their latest poll, borrowed. Returns how many. */
 size_t srv_db_silent_replicas(const struct srv_db *s, const char **ret, size_t max);
 /* Whether the raft group, *ret, was changed by command or has a host that is not configured. */

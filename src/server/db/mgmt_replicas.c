@@ -16,7 +16,6 @@
 #include "system/stats.h"
 #include "server/db/db_lifecycle.h"
 #include "server/db/db_notices.h"
-#include "server/db/replica_removal.h"
 #include "server/db/db_private.h"
 #include "server/request/host_list.h"
 #include "server/request/call.h"
