@@ -142,5 +142,12 @@ new_value() {
 
 value_is_intact() { [ "$(kv get tank box greeting)" = hello ]; }
 
+# safely HOST COMMAND...: runs the command while the host is in maintenance.
+safely() {
+	eventually dmg system maintenance enter "$1" --allow-unavailable
+	"${@:2}"
+	dmg system maintenance exit "$1"
+}
+
 # lose_storage HOST: stops the server and empties its storage.
 lose_storage() { ssh "$1" 'systemctl stop daos_server && find /mnt/daos0 -mindepth 1 -delete'; }

@@ -20,7 +20,8 @@ eventually replicas_agree 3
 grep -x '  fabric_iface: eth0' "$HOSTS/host2/etc/daos/daos_server.yml"
 [ "$(stat -c %U:%a /etc/daos/certs/{server,agent,admin}.key | xargs)" = "daos_server:400 daos_agent:400 root:400" ]
 [ "$(cd "$HOSTS/host2" && find etc root var tmp -name '*.key' -o -name '*.bundle')" = etc/daos/certs/server.key ]
-block set-up-a-cluster 2
+# shellcheck disable=SC2034 # printed reads it
+output=$(ssh host2 daos_server bundle install --start - </var/lib/daos-ca/server.bundle)
 printed '^kept /etc/daos/daos_server.yml'
 fails printed '^(created|replaced)'
 
@@ -43,14 +44,12 @@ for host in host1 host2 host3 host4; do
 done
 rm -r /etc/daos/* /var/lib/daos/scm0 /var/lib/daos-ca
 small_keys
-block 1-create-certificates-and-directories
-block 2-write-the-configuration
-block 3-start-and-format
+block start-a-first-system
+block start-a-first-system 2
 joined 1
-block 4-store-a-value
 value_is_intact
 
-# "More hosts": bundles extend the system that was set up by hand.
+# Bundles extend the system that was set up by hand.
 ssh host4 'rm -r /etc/daos/* /var/lib/daos/scm0*'
 daos_server bundle create /var/lib/daos-ca --servers host1,host4 --replicas host1 --template /etc/daos/daos_server.yml
 block add-a-host

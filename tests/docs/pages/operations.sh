@@ -1,27 +1,13 @@
 # shellcheck shell=bash
 command -v logrotate >/dev/null || skip "needs logrotate"
-configure 1
-echo "hostlist: ['host[1-3]']" >/etc/daos/daos_control.yml
+configure 3
 echo daos_daemons:x:902:daos_server,daos_agent >>/etc/group
 install -d -m 2775 -o root -g daos_daemons /var/log/daos # as the packages do
 block start-and-format
-block start-and-format 2
 joined 3
 new_value
 
-replicas_agree 1
-block grow-from-one-replica-to-three
-block grow-from-one-replica-to-three 2
-sed -i "1c$(head -n 1 /etc/daos/daos_server.yml)" "$HOSTS/host4/etc/daos/daos_server.yml"
 eventually replicas_agree 3
-eventually joined 3
-systemctl stop daos_server
-dmg system set-attr without:host1
-systemctl start daos_server
-eventually replicas_agree 3
-eventually joined 3
-eventually value_is_intact
-
 block after-the-installation
 grep -x 'ms_backup_dir: /var/backups/daos' /run/daos_server/.daos_server.active.yml
 dmg telemetry metrics query -l host1 -m daos_server_info
@@ -51,30 +37,15 @@ eventually logs_are_written
 ls /var/log/daos/daos_{server,engine.0,agent}.log.{1,2}.gz
 systemctl stop daos_agent
 
-block replace-a-drive
-
-block add-a-host
-joined 4
+ssh host4 systemctl start daos_server
+dmg storage format -l host4 --wait
 echo "hostlist: ['host[1-4]']" >/etc/daos/daos_control.yml
 
 block logs
 
 block stop-and-start-engines
 joined 4
-block exclude-a-rank
-joined 4
-
-dmg pool extend tank --ranks 3
-lose_storage host4
-block replace-a-rank
-joined 4
-holds '.active_targets == 4' pool query tank
-
-block run-the-system-checker
-eventually holds 'all(.members[]; .state == "checkerstarted")' system query
-block run-the-system-checker 2
-joined 4
-value_is_intact
+eventually value_is_intact
 
 block erase-a-system
 joined 4

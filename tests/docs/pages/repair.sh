@@ -1,0 +1,35 @@
+# shellcheck shell=bash
+new_system 3
+new_value
+dmg system set-attr note:first
+
+safely host1 block repair-one-replica
+eventually replicas_agree 3
+eventually joined 3
+dmg system get-attr note | grep first
+eventually value_is_intact
+
+dmg system stop --ranks 2
+dmg pool exclude tank --ranks 2
+block bring-back-a-failed-rank
+holds '.active_targets == 3' pool query tank
+eventually value_is_intact
+
+block replace-a-drive
+
+ssh host4 systemctl start daos_server
+dmg storage format -l host4 --wait
+block exclude-a-rank
+joined 4
+
+dmg pool extend tank --ranks 3
+lose_storage host4
+block replace-a-rank
+joined 4
+holds '.active_targets == 4' pool query tank
+
+block run-the-system-checker
+eventually holds 'all(.members[]; .state == "checkerstarted")' system query
+block run-the-system-checker 2
+joined 4
+value_is_intact
