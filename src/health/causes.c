@@ -11,7 +11,7 @@
 
 /*
  * A check, and the checks that it causes on the same host, ranks or pool. The order of the rows does
- * not matter. docs/health.md lists them.
+ * not matter.
  */
 static const struct relation {
 	enum health_check        cause;
