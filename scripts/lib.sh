@@ -35,7 +35,7 @@ else
 fi
 # scripts/test adds the large tools that only some tests need.
 test_packages=(
-	bats clustershell git jq logrotate python3 python3-grpcio python3-protobuf protobuf-compiler iproute2
+	bats clustershell git jq logrotate python3 python3-grpcio python3-protobuf python3-yaml protobuf-compiler iproute2
 	e2fsprogs util-linux procps libfaketime
 )
 # The only libraft that the code is written for. Debian 13 has it; Debian 12 in backports only.

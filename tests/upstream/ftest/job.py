@@ -16,6 +16,7 @@ class Job:
     servers: int
     clients: int
     engines_per_host: int
+    engines: int  # that the test starts
     parameters: dict[str, Any]  # merged over the test's own
     daos: str
     avocado: str

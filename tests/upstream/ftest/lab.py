@@ -81,7 +81,7 @@ def launch(job: Job, lab: Path) -> None:
     assert ssh.stdin
     ssh.stdin.close()
     while ssh.poll() is None:
-        if memory.is_short(job.servers * job.engines_per_host):
+        if memory.is_short(job.engines):
             raise RuntimeError("the machine ran out of memory")
         time.sleep(0.2)
 

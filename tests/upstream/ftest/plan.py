@@ -28,6 +28,7 @@ class Needs:
     servers: int
     clients: int
     engines_per_host: int
+    engines: int  # that the test starts; parameters.yaml can leave server hosts idle
     memory_bytes: int
     parameters: dict[str, Any]
 
@@ -97,14 +98,22 @@ def merge(base: dict[Any, Any], over: dict[Any, Any]) -> dict[Any, Any]:
     return base
 
 
+def variants(config: dict[str, Any], index: int, key: str) -> list[Any]:
+    """The values that a test gives to an engine's key in the branches of a !mux."""
+    nodes = (config.get("engines_common", {}), config.get("engines", {}).get(index, {}))
+    return [value for node in nodes for child in node.values() for value in values(child, key)]
+
+
 def small_engines(config: dict[str, Any], small: bool) -> dict[Any, Any]:
     """Few threads where the test leaves the number open, and only NUMA node 0."""
     engines = {}
     for index in range(config.get("engines_per_host", 0)):
         given = config.get("engines_common", {}) | config.get("engines", {}).get(index, {})
-        engines[index] = {"targets": 1 if small else given.get("targets", 2), "nr_xs_helpers": 0}
+        keys = {"targets": 1 if small else given.get("targets", 2), "nr_xs_helpers": 0}
         if "pinned_numa_node" in given:
-            engines[index]["pinned_numa_node"] = 0
+            keys["pinned_numa_node"] = 0
+        # Avocado refuses a key that has a value beside its variants.
+        engines[index] = {key: value for key, value in keys.items() if not variants(config, index, key)}
     return engines
 
 
@@ -117,9 +126,12 @@ def needs(daos: Path, name: str, small: bool) -> Needs:
     if small and isinstance((own.get("pool") or {}).get("scm_size"), (int, str)):
         parameters["pool"] = {"scm_size": SMALL_POOL_BYTES}
     merge(parameters, table.get(name, {}))
+    # The launcher wants every host that the test's own file names, also if fewer are used.
     servers = max(1, host_count(own, "test_servers"))
     per_host = max(values(own, "engines_per_host"), default=1)
-    targets = max(values(parameters, "targets"), default=1)
+    started = (host_count(parameters, "test_servers") or servers) * per_host
+    varied = [count for index in engines for count in variants(own["server_config"], index, "targets")]
+    targets = max([*values(parameters, "targets"), *varied], default=1)
     return Needs(servers=servers, clients=max(1, host_count(own, "test_clients")),
-                 engines_per_host=per_host, parameters=parameters,
-                 memory_bytes=2 * GIB + servers * per_host * (2 + targets) * GIB // 5)
+                 engines_per_host=per_host, engines=started, parameters=parameters,
+                 memory_bytes=2 * GIB + started * (2 + targets) * GIB // 5)

@@ -4,11 +4,23 @@ import json
 import re
 from collections import Counter
 from pathlib import Path
+from typing import Any
 
 from plan import TestFile
 
 VERDICTS = ("passed", "failed", "skipped", "left out", "not run")
 SKIPPED = ("SKIP", "CANCEL")
+
+
+def is_load_error(variant: dict[str, Any]) -> bool:
+    """For a test file that it cannot import, avocado gives the whole traceback as the reason."""
+    return variant["status"] == "ERROR" and bool(re.match(r"Traceback.*\n.* in load_module\n", variant["fail_reason"]))
+
+
+def shorten(text: str) -> str:
+    """Keeps the end too, where a cause usually is."""
+    text = " ".join(text.split())
+    return text if len(text) <= 300 else f"{text[:150]} ... {text[-145:]}"
 
 
 def verdict(results: Path, test: TestFile, method: str) -> tuple[str, str]:
@@ -25,8 +37,12 @@ def verdict(results: Path, test: TestFile, method: str) -> tuple[str, str]:
     file = folder / "results.json"
     variants = [variant for variant in (json.loads(file.read_text())["tests"] if file.exists() else [])
                 if re.search(rf"\.{method}(;|$)", variant["id"])]
+    if not file.exists() and (folder / "job.log").exists():
+        return "failed", f"avocado left no results; see {folder}/job.log"
     if not variants:
-        return "failed", f"no result; see {folder}/launch.log"
+        return "not run", f"the launcher did not start it; see {folder}/launch.log"
+    if all(is_load_error(variant) for variant in variants):
+        return "not run", f"cannot be loaded: {variants[0]['fail_reason'].strip().splitlines()[-1]}"
     variants, skipped = [v for v in variants if v["status"] not in SKIPPED], variants[0]
     if not variants:
         return "skipped", skipped["fail_reason"]
@@ -39,7 +55,7 @@ def verdict(results: Path, test: TestFile, method: str) -> tuple[str, str]:
 def print_file(results: Path, test: TestFile) -> None:
     for method in test.methods:
         word, detail = verdict(results, test, method)
-        print(f"{word:9}{test.name}:{method}  {' '.join(detail.split())[:300]}".rstrip(), flush=True)
+        print(f"{word:9}{test.name}:{method}  {shorten(detail)}".rstrip(), flush=True)
 
 
 def print_counts(results: Path, tests: list[TestFile]) -> bool:
