@@ -7,6 +7,9 @@ if bats.found()
   # Every .bats file of this directory, so that none can be forgotten. A new file needs `meson setup --reconfigure`.
   foreach file : run_command('sh', '-c', 'cd "$1" && ls *.bats', 'sh', meson.current_source_dir(), check: true).stdout().split()
     t = import('fs').stem(file)
+    if t == 'previous_release' and get_option('b_sanitize') != 'none'
+      continue # half of its programs have no sanitizers
+    endif
     test('e2e/' + t, isolated, args: [bats.full_path(), '--tap', files(t + '.bats')], suite: 'e2e', protocol: 'tap', timeout: 600,
       priority: 1, # before the unit tests, which then fill the end of the run
       depends: bin_targets + [api_example, storm, steady_load, crash_injector],

@@ -1,18 +1,26 @@
 #!/usr/bin/env bats
-# A running system of release 0.2.0 moves to these programs. PREVIOUS_BIN is the directory with that release's programs.
+# A running system of an earlier release moves to these programs. scripts/test builds the releases from the repository's history.
 # shellcheck disable=SC2030,SC2031 # each case has its own variables
 bats_require_minimum_version 1.5.0
 load lib
+load generations
 load identity
 load reexec
 
-setup() { [ -x "${PREVIOUS_BIN:-}/daos_server" ] || skip "PREVIOUS_BIN does not name the programs of release 0.2.0"; }
 teardown() { end_hosts; }
+
+# use_release VERSION
+use_release() {
+	RELEASE=$1 PREVIOUS_BIN=$TOP/build-releases/$1/bin
+	[ -x "$PREVIOUS_BIN/daos_server" ] ||
+		skip "release $1 is not built; scripts/build-release $1 builds it, and needs the whole git history"
+}
+previous_dmg() { DMG=$PREVIOUS_BIN/dmg dmg "$@"; }
 
 # Each host has its own installation, so that they can be upgraded in turn.
 start_previous() {
 	BIN=$PREVIOUS_BIN use_installed_programs
-	start_installed --auto-format
+	PATH=$INSTALLED:$PATH start_installed --auto-format
 }
 # move_to DIRECTORY
 move_to() {
@@ -22,7 +30,9 @@ move_to() {
 	reexec
 	runs_installed_file
 }
-start_again() { INSTALLED=$H/bin start_installed; }
+start_again() { INSTALLED=$H/bin PATH=$H/bin:$PATH start_installed; }
+# runs_engine_of DIRECTORY
+runs_engine_of() { [ "/proc/$(engine_pids)/exe" -ef "$1/daos_engine" ]; }
 kv() { "$BIN/daos_kv" -o "$H/conf/kv.yml" "$@"; }
 
 new_previous_system() {
@@ -30,26 +40,32 @@ new_previous_system() {
 	each_host start_previous
 	await_ranks "$1"
 	wait_until 60 replicas_added $(($2 - 1))
+	each_host runs_engine_of "$PREVIOUS_BIN"
 }
 
-@test "three hosts move by reexec under load, get their identity, and restore an earlier backup" {
-	local engines before first load i identity
+moves_under_load() {
+	local engines before first load i identity=
 	new_previous_system 3 3
 	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
 	dmg pool create --scm-size=64MB tank
 	kv cont create tank box
 	kv put -v kept tank box old
 	dmg system set-attr taken:before
-	DMG=$PREVIOUS_BIN/dmg dmg system backup "$H/backup"
+	previous_dmg system backup "$H/backup"
 	dmg system set-attr taken:after
 	engines=$(each_host engine_pids)
 	before=$(members)
-	[ -z "$(each_host system_id)" ]
+	if [ "$RELEASE" = 0.2.0 ]; then
+		[ -z "$(each_host system_id)" ]
+	else
+		each_host wait_until 60 has_system_id
+		identity=$(on 1 system_id)
+	fi
 	LSAN_OPTIONS=$CLIENT_LSAN_OPTIONS "$BUILD_DIR/tests/bench/steady_load" "$H/conf/kv.yml" tank box "$H/conf/control.yml" >"$H/load" 3>&- &
 	load=$!
 	wait_until 60 grep -q running "$H/load"
 
-	# The leader goes last, so the others first meet a leader that cannot tell them the identity.
+	# The leader goes last, so the others first meet a leader of the earlier release. That of 0.2.0 cannot tell them the identity.
 	first=$(leader_host)
 	for i in 0 1 2; do
 		on $(((first + i) % 3 + 1)) move_to "$BIN"
@@ -62,21 +78,22 @@ new_previous_system() {
 	grep -qP '^control_failures\t0\t' "$H/load"
 	[ "$(each_host engine_pids)" = "$engines" ]
 	[ "$(members)" = "$before" ]
-	identity=$(each_host system_id | sort -u)
-	[ "$identity" = "$(on 1 system_id)" ]
+	identity=${identity:-$(on 1 system_id)}
+	[ "$(each_host system_id | sort -u)" = "$identity" ]
 	wait_until 30 dmg system health
 
 	each_host stop_server
 	"$BIN/daos_server" ms restore -o "$H/1/conf/server.yml" --force -p "$H/backup"
 	each_host start_again
 	await_ranks 3
+	each_host runs_engine_of "$BIN"
 	[[ $(dmg system get-attr taken) == *before* ]]
 	[ "$(each_host system_id | sort -u)" = "$identity" ]
 	wait_until 60 kv list tank box
 	[ "$(kv get tank box old)" = kept ]
 }
 
-@test "a host that moved by reexec survives a crash" {
+survives_a_crash() {
 	local engine before
 	export CRASHES_EXPECTED=1
 	ulimit -c 0
@@ -91,8 +108,49 @@ new_previous_system() {
 	[ "$(on 1 engine_pids)" = "$engine" ]
 }
 
-@test "a host goes back with its identity, loses it at its next start, and gets it again" {
+@test "0.2.0: three hosts move by reexec under load, get their identity, and restore an earlier backup" {
+	use_release 0.2.0
+	moves_under_load
+}
+
+@test "0.3.0: three hosts move by reexec under load, keep their identity, and restore an earlier backup" {
+	use_release 0.3.0
+	moves_under_load
+}
+
+@test "0.2.0: a host that moved by reexec survives a crash" {
+	use_release 0.2.0
+	survives_a_crash
+}
+
+@test "0.3.0: a host that moved by reexec survives a crash" {
+	use_release 0.3.0
+	survives_a_crash
+}
+
+@test "0.3.0: replicas of both releases lead in turn, and serve the dmg of both" {
+	local host
+	use_release 0.3.0
+	new_previous_system 3 3
+	on 1 move_to "$BIN"
+	for host in 1 2; do
+		dmg system replica transfer "$NET.$host"
+		[ "$(leader_host)" = "$host" ]
+		dmg pool create --scm-size=32MB "new$host"
+		previous_dmg pool create --scm-size=32MB "old$host"
+		previous_dmg pool query "new$host"
+		dmg pool query "old$host"
+	done
+	wait_until 30 converged 3
+	on 2 move_to "$BIN"
+	on 3 move_to "$BIN"
+	[ "$(previous_dmg -j pool list | jq -r '[.response.pools[].label] | sort | join(" ")')" = "new1 new2 old1 old2" ]
+	wait_until 30 previous_dmg system health
+}
+
+@test "0.2.0: a host goes back with its identity, loses it at its next start, and gets it again" {
 	local identity
+	use_release 0.2.0
 	new_previous_system 2 1
 	on 1 move_to "$BIN"
 	on 2 move_to "$BIN"

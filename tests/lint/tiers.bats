@@ -59,6 +59,20 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	[ "$(ran)" = "$all" ]
 }
 
+@test "earlier releases are built for their test alone, and only a missing history is no failure" {
+	cp "$SOURCE_DIR/scripts/build-release" scripts/
+	cp "$SOURCE_DIR/tests/releases.txt" tests/
+	echo "test('e2e/previous_release', note, protocol: 'tap', args: 'previous', suite: 'old')" >>tests/meson.build
+	run -0 scripts/test --quick unit
+	[[ $output != *history* ]]
+	git init --quiet
+	run -0 scripts/test --quick old
+	[[ $output == *"cannot build release 0.3.0: this tree's git history lacks commit 70e7f8b"* ]]
+	: >tests/releases.txt
+	run -1 scripts/test --quick old
+	[[ $output == *"an earlier release could not be built"* ]]
+}
+
 @test "a tier that ends without its count fails CI" {
 	echo broken >>meson.build
 	run -1 .ci/run
