@@ -114,6 +114,19 @@ check_ras_events() {
 	jq -es 'all(.response | .missed == 0 and (.reset | not))' "$H/followed"
 }
 
+@test "a follower reports each new cause of its failure" {
+	new_system 1
+	"$DMG" -o "$H/conf/control.yml" system events --follow >"$H/followed" 2>&1 3>&- &
+	FOLLOWER=$!
+	wait_until 20 grep -q leader_elected "$H/followed"
+	stop_server
+	wait_until 60 grep 'still trying' "$H/followed"
+	daos_server cert create --key ec:P-256 "$H/other"
+	cp -f "$H"/other/{daosCA.crt,server.crt,server.key} "$H/certs"
+	start_server
+	wait_until 30 grep 'still trying: .*certificate' "$H/followed"
+}
+
 @test "a storm is summarized; a restore keeps the history and an erase deletes it" {
 	new_system 1
 	dmg system backup "$H/backup"

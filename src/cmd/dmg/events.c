@@ -275,11 +275,12 @@ static int
 follow(struct cli_call *call, struct daosctl_events_req req, struct daosctl_events *events,
        struct cli_error *e)
 {
-	char cursor[DAOSCTL_EVENTS_CURSOR_SIZE];
-	bool stale   = events->stale;
-	bool stalled = events->stalled;
-	bool lost    = false;
-	int  r       = 0;
+	char                 cursor[DAOSCTL_EVENTS_CURSOR_SIZE];
+	struct daosctl_error reported = {};
+	bool                 stale    = events->stale;
+	bool                 stalled  = events->stalled;
+	bool                 lost     = false;
+	int                  r        = 0;
 
 	memcpy(cursor, events->cursor, sizeof(cursor));
 	req.after   = cursor;
@@ -293,10 +294,12 @@ follow(struct cli_call *call, struct daosctl_events_req req, struct daosctl_even
 			(void)sleep(1);
 		r = daosctl_system_events(dmg_control(call), &req, events, &error);
 		if (r == -EREMOTEIO) {
-			if (!lost)
+			/* The first failure is often just the closed connection, and a later one its cause. */
+			if (!lost || strcmp(error.text, reported.text) != 0)
 				log_notice("still trying: %s", error.text);
-			lost = true;
-			r    = 0;
+			reported = error;
+			lost     = true;
+			r        = 0;
 			continue;
 		}
 		if (r < 0)
