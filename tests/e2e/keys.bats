@@ -3,6 +3,8 @@
 # shellcheck disable=SC2119
 # shellcheck source=lib.bash
 . "$BATS_TEST_DIRNAME/lib.bash"
+# shellcheck source=generations.bash
+. "$BATS_TEST_DIRNAME/generations.bash"
 
 teardown() {
 	[ -z "${FOLLOWER:-}" ] || kill "$FOLLOWER" 2>/dev/null || true
@@ -134,7 +136,7 @@ use() {
 	[ -z "$(revoked)" ]
 	as bob -j system revoke "$H/certs/alice.crt" "$(serial eve)" |
 		jq -e --arg down "$NET.3:$PORT" '.response | .changed == 2 and .unreached == [$down]'
-	wait_until 60 grep 'still trying' "$H/followed"
+	wait_until 60 grep 'still trying: .*has been revoked' "$H/followed"
 	for host in 1 2; do
 		refuses "$host" alice
 		refuses "$host" eve
@@ -226,6 +228,49 @@ use() {
 	revoke agent
 	fails 'has been revoked' daos_kv -o "$H/conf/agent.yml" cont list tank
 	daos_kv -o "$H/conf/two.yml" cont list tank
+}
+
+# On a quarter of the clock's speed, a busy machine causes no election, while all timers keep their proportions.
+start_slowed() {
+	mkdir "$H/slow"
+	install /dev/stdin "$H/slow/daos_server" <<-SH
+		#!/bin/sh
+		ASAN_OPTIONS=\$ASAN_OPTIONS:verify_asan_link_order=0 LD_PRELOAD=$1 FAKETIME='+0 x0.25' exec $BIN/daos_server "\$@"
+	SH
+	BIN=$H/slow start_server --auto-format
+}
+# trust FILE...
+trust() {
+	cat "$@" >"$H/certs/daosCA.crt"
+	reload
+}
+# replicates KEY: every link from the leader carries a change, and the history has all events up to it.
+replicates() {
+	dmg system set-attr "$1:done"
+	wait_until 60 converged 3
+	wait_until 60 holds "any(.message == \"set=$1\")"
+}
+
+@test "the replacement of the CA and of all keys causes no election" {
+	faketime=$(compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1') || skip "libfaketime is not installed"
+	new_hosts 3
+	each_host start_slowed "$faketime"
+	wait_until 120 converged 3
+	replicates old
+	before=$(dmg system events --id leader_elected)
+	[[ $before == *leader_elected* ]]
+	daos_server cert create --key ec:P-256 "$H/new"
+	cp "$H/certs/daosCA.crt" "$H/old.crt"
+	cat "$H/new/daosCA.crt" >>"$H/certs/daosCA.crt"
+
+	each_host trust "$H/old.crt" "$H/new/daosCA.crt"
+	sed -i "s|$H/certs/admin|$H/new/admin|" "$H/conf/control.yml"
+	replicates both
+	each_host use "$H/new/server"
+	replicates keys
+	each_host trust "$H/new/daosCA.crt"
+	replicates new
+	[ "$(dmg system events --id leader_elected)" = "$before" ]
 }
 
 @test "a replica that keeps a replaced CA gets no change after the others have reloaded" {
