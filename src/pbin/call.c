@@ -284,7 +284,7 @@ replaced_caller(const struct run *run, const char *method, struct fault *f)
 			  "replaced; it needs a daos_server reexec or a restart",
 			  run->program, method);
 
-	fault_resolve(f, "run daos_server reexec on that host, or restart its server");
+	fault_resolve(f, "run daos_server reexec on that host");
 	return r;
 }
 

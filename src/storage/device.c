@@ -323,8 +323,8 @@ append_device(struct stor_tier *t, const char *addr, struct fault *f)
 	if (n == t->cap_devices)
 		return fault_plain(
 		    f, -ENOSPC,
-		    "tier %u has had %u devices added: restart daos_server with them in "
-		    "its configuration",
+		    "tier %u has had %u devices added: add them to the configuration and "
+		    "restart daos_server in maintenance (docs/maintenance.md)",
 		    t->number, STOR_TIER_SPARE);
 	copy = strdup(addr);
 	if (copy == NULL)

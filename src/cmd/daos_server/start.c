@@ -220,7 +220,7 @@ refuse_restart_keys(const struct ds_start_args *a, const struct srv_resume *resu
 		return r;
 	return cli_error_set(e, -EINVAL,
 			     "%s changes keys that need a restart: %s; undo that, or restart "
-			     "daos_server, which stops its engines",
+			     "daos_server in maintenance (docs/maintenance.md)",
 			     cfg->path, strbuf_str(&keys));
 }
 

@@ -184,7 +184,8 @@ srv_handover_read(int fd, Handover__State **ret, struct fault *f)
 				"the running server hands over its state in version %u, but this "
 				"program reads only up to version %d",
 				state->version, SRV_HANDOVER_VERSION);
-		fault_resolve(f, "restart daos_server to go back to this release");
+		fault_resolve(f, "to go back to this release, restart daos_server in maintenance "
+				 "(docs/maintenance.md)");
 	} else if (state == NULL || !is_complete(state)) {
 		r = fault_plain(f, -EBADMSG, "the state of the running server cannot be read");
 	}
@@ -213,8 +214,9 @@ srv_handover_check_identity(const Handover__State *state, const struct srv_host 
 		(void)fault_plain(f, -EINVAL,
 				  "the %s of this host would change from \"%s\" to \"%s\"",
 				  facts[i].what, facts[i].before, facts[i].now);
-		fault_resolve(f,
-			      "undo the change, or restart daos_server, which stops its engines");
+		fault_resolve(
+		    f,
+		    "undo the change, or restart daos_server in maintenance (docs/maintenance.md)");
 		return -EINVAL;
 	}
 	return 0;

@@ -38,7 +38,8 @@ on_exited(struct loop_child *c, const struct loop_exit *e, void *arg)
 
 	if (!run->passed && (e->code == 0 || strstr(errors, SRV_CHECK_OPTION) != NULL)) {
 		(void)fault_plain(&run->fault, -ENOTSUP, "the new program does not support reexec");
-		fault_resolve(&run->fault, "restart daos_server to go back to an older release");
+		fault_resolve(&run->fault, "to go back to an older release, restart daos_server in "
+					   "maintenance (docs/maintenance.md)");
 	} else if (e->code != 0) {
 		(void)fault_plain(&run->fault, -EINVAL, "the check of the new program failed: %s",
 				  str_empty(errors) ? loop_exit_format(e, status, sizeof(status))

@@ -108,8 +108,8 @@ explain_no_contact(const char *dir, int err, struct fault *f)
 		    "the daos_server on socket directory %s does not offer reexec: it is "
 		    "of an older release, or is starting or stopping",
 		    dir);
-		fault_resolve(f, "to upgrade an older release, restart daos_server, which stops "
-				 "its engines");
+		fault_resolve(f,
+			      "to upgrade an older release, follow its notes in docs/upgrade.md");
 	} else if (err == -ESRCH) {
 		(void)fault_plain(f, err, "no daos_server is running on socket directory %s", dir);
 		fault_resolve(f, "start daos_server, or name its directory with --socket_dir");

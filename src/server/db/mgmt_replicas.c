@@ -384,7 +384,7 @@ host_answered(size_t index, const char *host, const struct rpc_status *status,
 		fault_resolve(
 		    &c->fault,
 		    "name %s in mgmt_svc_replicas of its own configuration, restart daos_server "
-		    "there, then repeat the command",
+		    "there in maintenance (docs/maintenance.md), then repeat the command",
 		    c->address);
 	} else if (c->s->db != NULL) {
 		check_system(c, m);

@@ -195,7 +195,8 @@ refused(struct srv_join *j, const struct sys_join_outcome *o)
 	if (o->reason == SYS_JOIN_WRONG_PROVIDER)
 		(void)fault_plain(&f, -EPERM,
 				  "%s, which leader %s has in its configuration; correct `provider` on "
-				  "the host where it is wrong and restart that server",
+				  "the host where it is wrong and restart that server "
+				  "in maintenance (docs/maintenance.md)",
 				  o->fault.description, j->s->host->net.replica_addr);
 	if (owner != NULL)
 		fault_wrap(&f, "rank %u " SRV_TEXT_FOREIGN_RANK " (%s)", owner->rank, owner->addr);
