@@ -30,3 +30,31 @@ block stop-the-whole-system
 rm -r /mnt/daos0/control_raft # the new directory must still get the service user as its owner
 block restore-a-backup
 healthy first
+
+# "Finish the repair": host2 comes back with empty storage, and host3 is gone for good.
+dmg pool destroy --recursive tank
+dmg pool create --scm-size 64MB --ranks 0 -P svc_rf:0 tank
+kv cont create tank box
+kv put -v hello tank box greeting
+block stop-the-whole-system
+lose_storage host2
+lose_storage host3
+daos_server ms recover --force
+systemctl start daos_server
+ssh host2 systemctl start daos_server
+dmg storage format --replace -l host2 --wait
+dmg system exclude --rank-hosts host3
+for host in host1 host2 host4; do
+	sed -i s/host3/host4/ "$HOSTS/$host"/etc/daos/daos_{server,control,kv}.yml
+done
+ssh host4 systemctl start daos_server
+dmg storage format -l host4 --wait
+dmg system replica add host4
+dmg system replica remove host3
+daos_server reexec
+ssh host2 daos_server reexec
+eventually replicas_agree 3
+dmg system remove host3
+joined 3
+eventually value_is_intact
+eventually dmg system health
