@@ -38,6 +38,15 @@ int daosctl_pool_extend(struct daosctl *c, const char *pool, const char *ranks,
 /* Brings a pool to the newest layout. */
 int daosctl_pool_upgrade(struct daosctl *c, const char *pool, struct daosctl_error *e);
 
+#define DAOSCTL_POOL_LABEL_SIZE 128
+/*
+ * Lists a pool that the engines serve and the system database lacks, or corrects the label of a
+ * listed one. The pool keeps its own label if `label` is NULL. ret_label may be NULL; otherwise it
+ * has DAOSCTL_POOL_LABEL_SIZE bytes. -EOPNOTSUPP: the leader is upstream's or an older release.
+ */
+int daosctl_pool_import(struct daosctl *c, const char *uuid, const char *label, char *ret_label,
+			struct daosctl_error *e);
+
 enum daosctl_rebuild_op {
 	DAOSCTL_REBUILD_START = 1,
 	DAOSCTL_REBUILD_STOP  = 2,

@@ -5,6 +5,7 @@ proto_dir_files = [
   'events',
   'liveness',
   'maintenance',
+  'pools',
   'revocation',
 ]
 foreach f : proto_dir_files

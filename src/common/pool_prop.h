@@ -9,6 +9,8 @@
 #include "common/vec.h"
 
 #define POOL_PROP_LABEL "label"
+/* What an engine reports for a pool without a label. */
+#define POOL_LABEL_UNSET "pool_label_not_set"
 
 enum pool_prop_kind {
 	POOL_PROP_TEXT,   /* the label */

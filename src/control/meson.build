@@ -45,6 +45,7 @@ room_sources = files(
   'pool_acl.c',
   'pool_acknowledge.c',
   'pool_create.c',
+  'pool_import.c',
   'pool_list.c',
   'pool_manage.c',
   'pool_notes.c',

@@ -31,6 +31,7 @@
 #define DISCOVER(...) ROW("admin.DiscoverySvc", __VA_ARGS__)
 #define EVENTS(...)   ROW("admin.EventSvc", __VA_ARGS__)
 #define LIVENESS(...) ROW("admin.LivenessSvc", __VA_ARGS__)
+#define RECORDS(...)  ROW("admin.PoolRecordSvc", __VA_ARGS__)
 #define RESERVE(...)  ROW("admin.MaintenanceSvc", __VA_ARGS__)
 #define REVOKED(...)  ROW("admin.RevocationSvc", __VA_ARGS__)
 #define FACTS(...)    ROW("health.FactsSvc", __VA_ARGS__)
@@ -122,6 +123,8 @@ const struct rpc_policy rpc_policies[] = {
 
 	DISCOVER(Announce,              SERVER,         HOST,    ALLOWED, DIRECT,   RPC_POLICY_NO_WARMUP, NO_AUDIT),
 	DISCOVER(CheckIn,               SERVER,         LEADER,  ALLOWED, SERIAL,   RPC_POLICY_ANY_SYSTEM, NO_AUDIT),
+
+	RECORDS(PoolImport,             ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_import")),
 
 	REVOKED(ListRevoked,            READER,         REPLICA, ALLOWED, PARALLEL, 0, NO_AUDIT),
 	REVOKED(Revoke,                 ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT_OR("system_revoke", "undo", "system_revoke_undo")),

@@ -11,6 +11,7 @@
 #include "check_commands.h"
 #include "mutes.h"
 #include "pool_commands.h"
+#include "pool_import.h"
 #include "revoke.h"
 #include "telemetry_commands.h"
 
@@ -525,6 +526,13 @@ const struct cli_command dmg_commands[] = {
 		  struct dmg_prop_args, dmg_pool_get_prop),
     WORDS_COMMAND("pool upgrade", NULL, "Upgrade a pool to the newest layout", NULL, pool_word,
 		  struct dmg_pool_args, dmg_pool_upgrade),
+    {.path      = "pool import",
+     .help      = "List a pool again that the engines hold, with its own label",
+     .addition  = true,
+     .options   = dmg_pool_import_options,
+     .words     = dmg_pool_import_words,
+     .args_size = sizeof(struct dmg_pool_import_args),
+     .run       = dmg_pool_import},
     {.path      = "pool acknowledge",
      .help      = "Clear the health problems about a pool's past failures",
      .addition  = true,

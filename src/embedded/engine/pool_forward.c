@@ -24,7 +24,6 @@ struct search {
 	struct uuid        pool;
 	void              *call; /* the request, packed as eng.PoolCall */
 	size_t             call_len;
-	uint32_t           ranks[PS_REPLICAS_MAX];
 	size_t             n_ranks;
 	size_t             under_way; /* calls that will come back */
 	unsigned           round;
@@ -36,6 +35,7 @@ struct search {
 	uint64_t           pause_ms;
 	struct loop_timer *pause;
 	struct search     *next; /* of this engine */
+	uint32_t           ranks[]; /* may be all ranks, if the service is not known */
 };
 
 static void
@@ -215,7 +215,7 @@ eng_ask_pool(struct engine *e, const struct eng_pool_request *q, eng_pool_answer
 
 	if (q->n_svc_ranks == 0)
 		return -EINVAL;
-	s = calloc(1, sizeof(*s));
+	s = calloc(1, sizeof(*s) + q->n_svc_ranks * sizeof(*s->ranks));
 	if (s == NULL)
 		return -ENOMEM;
 	s->e          = e;
@@ -223,7 +223,7 @@ eng_ask_pool(struct engine *e, const struct eng_pool_request *q, eng_pool_answer
 	s->time_ms    = q->time_ms != 0 ? q->time_ms : REQUEST_MS;
 	s->pause_ms   = PAUSE_MIN_MS;
 	s->give_up_ms = loop_now_ms(e->loop) + ENG_SEARCH_MS;
-	s->n_ranks    = MIN(q->n_svc_ranks, (size_t)PS_REPLICAS_MAX);
+	s->n_ranks    = q->n_svc_ranks;
 	memcpy(s->ranks, q->svc_ranks, s->n_ranks * sizeof(*s->ranks));
 	r = uuid_from_text(q->pool, &s->pool);
 	if (r == 0)

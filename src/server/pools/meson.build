@@ -7,6 +7,7 @@ room_sources = files(
   'pool_engine.c',
   'pool_evict.c',
   'pool_guard.c',
+  'pool_import.c',
   'pool_leader.c',
   'pool_left.c',
   'pool_lock.c',

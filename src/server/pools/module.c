@@ -1,6 +1,7 @@
 /* Creates the pools module: its handlers, its upcalls, and the occasions for cleaning up pools. */
 #include <stdlib.h>
 
+#include "admin/pools.pb-c.h"
 #include "server/engines/engines.h"
 #include "server/pools/pool_private.h"
 
@@ -31,6 +32,8 @@ static const struct rpc_method_handler mgmt_handlers[] = {
     {"SystemDrain", srv_system_drain},
     {"SystemRebuildManage", srv_system_rebuild_manage},
 };
+
+static const struct rpc_method_handler record_handler = {"PoolImport", srv_pool_import};
 
 static const struct drpc_method upcalls[] = {
     {DRPC_SRV_GET_POOL_SVC, srv_upcall_get_pool_svc},
@@ -104,6 +107,8 @@ srv_pools_register(struct srv_pools *s, struct rpc_server *rpc, struct drpc_serv
 	int r = rpc_server_add_handlers(rpc, &mgmt__mgmt_svc__descriptor, mgmt_handlers,
 					ARRAY_SIZE(mgmt_handlers), s);
 
+	if (r == 0)
+		r = rpc_server_add_handlers(rpc, &admin__pool_record_svc__descriptor, &record_handler, 1, s);
 	if (r == 0)
 		r = drpc_server_add_methods(drpc, DRPC_MODULE_SRV, upcalls, ARRAY_SIZE(upcalls), s);
 	return r;

@@ -115,6 +115,10 @@ struct srv_destroy_opts {
 int srv_pool_destroy(struct srv_pools *s, const struct srv_destroy_opts *o, struct rpc_status *ret);
 void srv_pool_destroy_request(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 
+/* ---- pool_import.c ---- */
+
+void srv_pool_import(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+
 /* ---- pool_left.c: parts of destroyed pools on ranks that were away ---- */
 
 /* Ranks of members that are not among these, as text to free. 0 or -ENOMEM. */
