@@ -106,6 +106,8 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	resp.age_ms      = UINT64_MAX;
 	resp.fenced      = s->life.state == SRV_LIFE_FENCED;
 	resp.host_system = har_harness_system_id(s->harness);
+	resp.awaits_format = har_harness_count(s->harness) > 0 &&
+			     har_instance_is_unformatted(har_harness_get(s->harness, 0));
 	resp.standing    = standing_of(s, req->address);
 	if (resp.state == REPLICAS__STATE__TAKING_OVER) {
 		const struct srv_upstream *u = &s->life.vote.own;
@@ -386,6 +388,14 @@ host_answered(size_t index, const char *host, const struct rpc_status *status,
 		    "name %s in mgmt_svc_replicas of its own configuration, restart daos_server "
 		    "there in maintenance (docs/maintenance.md), then repeat the command",
 		    c->address);
+	} else if (m->awaits_format) {
+		fault_plain(&c->fault, -EINVAL, "%s cannot be a replica: its storage is not formatted",
+			    c->address);
+		fault_resolve(&c->fault,
+			      "check that its storage is mounted; if it is new or was wiped, run dmg "
+			      "storage format -l %s, with --replace if the host had ranks; then repeat "
+			      "the command",
+			      c->address);
 	} else if (c->s->db != NULL) {
 		check_system(c, m);
 	}
