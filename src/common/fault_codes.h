@@ -27,7 +27,7 @@ FAULT_CODE(SOCKET_FILE_IN_USE, 6, "drpc", EADDRINUSE,
 FAULT_CODE(STORAGE_UNKNOWN, 100, "unknown", EINVAL,
 	   "name the storage that failed in the report; dmg storage scan shows the state of all devices")
 FAULT_CODE(STORAGE_ALREADY_FORMATTED, 101, "scm", EEXIST,
-	   "keep the data, or destroy it with dmg storage format --force")
+	   "keep the data; only if it is not needed, destroy it with dmg storage format --force")
 FAULT_CODE(STORAGE_FILESYSTEM_ALREADY_MOUNTED, 102, "unknown", EEXIST,
 	   "unmount the file system with umount before formatting")
 FAULT_CODE(STORAGE_DEVICE_ALREADY_MOUNTED, 103, "scm", EEXIST,
@@ -39,7 +39,7 @@ FAULT_CODE(STORAGE_PATH_ACCESS_DENIED, 105, "storage", EACCES,
 FAULT_CODE(STORAGE_DEVICE_WITH_FS_NO_MOUNTPOINT, 106, "storage", EINVAL,
 	   "create the mount point directory named by scm_mount (mkdir -p) and start daos_server again")
 FAULT_CODE(STORAGE_HUGEPAGES_DISABLED, 107, "storage", ENOTSUP,
-	   "set disable_hugepages: false in the server configuration, or drop the option from the command line; engines formatted without hugepages need dmg storage format --force")
+	   "set disable_hugepages: false in the server configuration, or drop the option from the command line; if engines were formatted without hugepages and their data is not needed, run dmg storage format --force")
 FAULT_CODE(SCM_UNKNOWN, 200, "scm", EINVAL,
 	   "daos_server scm scan shows what is known about the PMem modules and namespaces")
 FAULT_CODE(SCM_FORMAT_INVALID_SIZE, 201, "scm", EINVAL,
@@ -79,7 +79,7 @@ FAULT_CODE(BDEV_UNKNOWN, 300, "bdev", EINVAL,
 FAULT_CODE(BDEV_FORMAT_UNKNOWN_CLASS, 301, "bdev", EINVAL,
 	   "set class of the tier to nvme, file or kdev and start daos_server again")
 FAULT_CODE(BDEV_FORMAT_FAILURE, 302, "bdev", EIO,
-	   "correct what the description says about the device, then run dmg storage format again: devices already formatted are kept")
+	   "if you can correct what the description says about the device, run dmg storage format again: devices already formatted are kept")
 FAULT_CODE(BDEV_BAD_PCI_ADDRESS, 303, "bdev", EINVAL,
 	   "write the address in bdev_list as DDDD:BB:DD.F, as dmg storage scan lists it")
 FAULT_CODE(BDEV_NOT_FOUND, 304, "storage", ENOENT,
@@ -121,7 +121,7 @@ FAULT_CODE(SYSTEM_BAD_FAULT_DOMAIN_DEPTH, 401, "system", EINVAL,
 FAULT_CODE(SYSTEM_POOL_LOCKED, 402, "system", EBUSY,
 	   "repeat the command once the other change of the pool is done; dmg pool list shows its state")
 FAULT_CODE(SYSTEM_JOIN_REPLACE_RANK_NOT_FOUND, 403, "system", ENOENT,
-	   "run dmg storage format without --replace if several fields differ; otherwise check with dmg system query -v that a rank of this host is excluded")
+	   "compare this host's addresses, fault domain, targets and helpers with dmg system query -v; only if it never had a rank, run dmg storage format without --replace")
 FAULT_CODE(CLIENT_UNKNOWN, 500, "client", EINVAL,
 	   "dmg --debug shows the requests that were sent")
 FAULT_CODE(CLIENT_CONFIG_BAD_CONTROL_PORT, 501, "client", EINVAL,
@@ -183,13 +183,13 @@ FAULT_CODE(SERVER_INCOMPATIBLE_COMPONENTS, 616, "server", EINVAL,
 FAULT_CODE(SERVER_NO_COMPATIBILITY_INSECURE, 617, "server", EPERM,
 	   "set allow_insecure: false with certificates on both sides, or install exactly the same version")
 FAULT_CODE(SERVER_POOL_HAS_CONTAINERS, 618, "server", EINVAL,
-	   "destroy the containers first, or use dmg pool destroy --recursive")
+	   "destroy the containers first or, if none of them is needed, use dmg pool destroy --recursive")
 FAULT_CODE(SERVER_POOL_MEM_RATIO_NO_ROLES, 619, "server", EINVAL,
 	   "leave --mem-ratio out, or set bdev_roles in the server configuration")
 FAULT_CODE(SERVER_BAD_FAULT_DOMAIN_LABELS, 620, "server", EINVAL,
 	   "use the same labels in fault_path (or in the output of fault_cb) on all servers")
 FAULT_CODE(SERVER_JOIN_REPLACE_ENABLED_POOL_RANK, 621, "server", EBUSY,
-	   "run dmg pool exclude POOL --ranks RANK --force for each pool, then dmg storage format --replace again")
+	   "check that the rank's storage is mounted; only if it is lost for good, run dmg pool exclude POOL --ranks RANK --force for each pool, then dmg storage format --replace again")
 FAULT_CODE(SERVER_RANK_ADMIN_EXCLUDED, 622, "server", EINVAL,
 	   "leave the excluded ranks out, or bring them back with dmg system clear-exclude")
 FAULT_CODE(SERVER_TRANSPARENT_HUGEPAGE_ENABLED, 623, "server", EBUSY,

@@ -1,6 +1,7 @@
 /*
  * Asks the hosts of the host list that the examined system does not know for their facts, which
- * reveals a list that names two systems. A host that it knows by address or name costs no connection.
+ * reveals a list that names two systems, and members of a database that is lost or outdated.
+ * A host that it knows by address or name costs no connection.
  */
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -148,7 +149,7 @@ on_probed(const struct ctl_host_reply *reply, void *arg)
 
 	probe->request = NULL;
 	s->done        = --s->n_running == 0;
-	if (reply->host->contact == HEALTH__HOST__CONTACT__ANSWERED)
+	if (reply->host->contact == HEALTH__HOST__CONTACT__ANSWERED || !s->facts->has_database)
 		host = ctl_collection_copy(s->x, &reply->host->base);
 	if (host != NULL)
 		s->facts->unknown_hosts[s->facts->n_unknown_hosts++] = host;
@@ -230,7 +231,7 @@ ctl_collect_unknown_hosts(struct ctl_collection *x, Health__SystemFacts *facts)
 	facts->n_unknown_hosts = 0;
 	if (facts->has_database && drop_formerly_refused(x, facts) < 0)
 		return -ENOMEM;
-	if (facts->system_id == 0)
+	if (facts->no_answer || (facts->has_database && facts->system_id == 0))
 		return ctl_arena_error(x->memory);
 	facts->unknown_hosts = ctl_arena_alloc(x->memory, PROBES_MAX, sizeof(Health__Host *));
 	s.unknown            = ctl_arena_alloc(x->memory, n + 1, sizeof(*s.unknown));

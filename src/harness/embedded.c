@@ -72,8 +72,8 @@ har_embedded_check_program(const struct har_instance *i, struct fault *f)
 	    f, -EINVAL,
 	    "the embedded engine wrote this storage, but engine_path selects another program: %s",
 	    i->binary);
-	fault_resolve(f, "set engine_path to the embedded daos_engine, or format the storage, "
-			 "which destroys its pools");
+	fault_resolve(f, "set engine_path to the embedded daos_engine or, if its pools are not "
+			 "needed, format the storage");
 	return -EINVAL;
 }
 

@@ -48,7 +48,8 @@ check_system_name(struct har_work *w)
 	fault_plain(&w->f, -EINVAL, "superblock %s belongs to system %s, this server's is %s",
 		    w->superblock_path, w->sb.system, w->system);
 	fault_resolve(&w->f,
-		      "set name: %s in the configuration, or format the storage of engine %u",
+		      "set name: %s in the configuration or, if that system's pools are not "
+		      "needed, format the storage of engine %u",
 		      w->sb.system, w->idx);
 	return -EINVAL;
 }

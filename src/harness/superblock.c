@@ -137,8 +137,9 @@ damaged(const struct parse *p, size_t line, const char *what)
 
 	if (p->f != NULL)
 		fault_resolve(p->f,
-			      "restore %s from a copy, or exclude the rank and format the storage "
-			      "of this engine again",
+			      "restore %s from a copy; only if there is none, give up the "
+			      "engine's data: exclude the rank and format the storage of this "
+			      "engine again",
 			      p->path);
 	return r;
 }

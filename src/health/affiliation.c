@@ -9,15 +9,21 @@
 	"exclude --rank-hosts {hosts}, and dmg system replica remove for a replica. Only if "      \
 	"their data are this system's: daos_server forget-system on them"
 
+static bool
+is_member(const struct health_run *run, const Health__Host *host, const Health__Engine *engine)
+{
+	const Health__Rank *rank = health_find_rank(run, engine->rank);
+
+	return rank != NULL && health_rank_host(run, rank) == host;
+}
+
 /* An administrator who excludes a rank wants its join refused. */
 static bool
 is_admin_excluded(const struct health_run *run, const Health__Host *host,
 		  const Health__Engine *engine)
 {
-	const Health__Rank *rank = health_find_rank(run, engine->rank);
-
-	return rank != NULL && health_rank_host(run, rank) == host &&
-	       str_eq(rank->state, "adminexcluded");
+	return is_member(run, host, engine) &&
+	       str_eq(health_find_rank(run, engine->rank)->state, "adminexcluded");
 }
 
 void
@@ -37,8 +43,9 @@ health_check_refused_engines(struct health_run *run, const Health__Host *host)
 			   (struct health_finding){
 			       .summary = summary,
 			       .host    = host,
-			       .fix = "remove the cause; then on these hosts: systemctl restart "
-				      "daos_server"});
+			       .fix     = is_member(run, host, engine)
+					      ? "remove the cause; then start the ranks as RANK_NOT_JOINED says"
+					      : "remove the cause; then for these hosts " HEALTH_FIX_RESTART});
 	}
 }
 
@@ -80,6 +87,58 @@ health_check_hostlist(struct health_run *run)
 				   "then dmg commands go to whichever system answers"});
 	}
 	return ok;
+}
+
+/* ---- engines that the database does not know ---- */
+
+/* One server can answer at several addresses, so its control address identifies it. */
+static bool
+is_unlisted(const struct health_run *run, const Health__HostFacts *facts,
+	    const Health__Engine *engine)
+{
+	const Health__Rank      *rank = health_find_rank(run, engine->rank);
+	const Health__HostFacts *owner;
+
+	if (rank == NULL)
+		return true;
+	owner = health_host_facts(health_rank_host(run, rank));
+	return owner != NULL && !str_eq(owner->control_address, facts->control_address);
+}
+
+static void
+check_running_engines(struct health_run *run, const Health__Host *host)
+{
+	const Health__HostFacts *facts = health_host_facts(host);
+
+	if (facts == NULL || facts->system_id == 0 || facts->system_id != run->facts->system_id)
+		return;
+	for (size_t i = 0; i < facts->n_engines; i++) {
+		const Health__Engine *engine = facts->engines[i];
+
+		if (engine->state != HEALTH__ENGINE__STATE__READY || !is_unlisted(run, facts, engine))
+			continue;
+		health_add(run, HEALTH_RANK_UNLISTED,
+			   (struct health_finding){
+			       .summary = "these engines run, but the system database does not list "
+					  "them at these hosts: it is older than they are, or they are clones",
+			       .host    = host,
+			       .rank    = &engine->rank,
+			       .fix = "add no host, since it could get the same rank. If the replicas were "
+				      "set back to a snapshot, return to their newest storage; or, to let the "
+				      "engines join this database, " HEALTH_FIX_RESTART});
+	}
+}
+
+void
+health_check_unlisted_ranks(struct health_run *run)
+{
+	/* Only the leader's copy is sure to have the latest join. */
+	if (!run->facts->has_database || run->leader == NULL)
+		return;
+	for (size_t i = 0; i < run->facts->n_hosts; i++)
+		check_running_engines(run, run->facts->hosts[i]);
+	for (size_t i = 0; i < run->facts->n_unknown_hosts; i++)
+		check_running_engines(run, run->facts->unknown_hosts[i]);
 }
 
 /* ---- the configured replicas ---- */
@@ -139,7 +198,7 @@ report_outdated_list(struct health_run *run, const Health__Host *host)
 	bool needs_restart =
 	    is_configured(host->facts, host->address) != (host->role != HEALTH__HOST__ROLE__MEMBER);
 	const char *command =
-	    needs_restart ? "systemctl restart daos_server" : "daos_server reexec";
+	    needs_restart ? HEALTH_FIX_RESTART : "daos_server reexec";
 
 	vec_foreach (&run->replicas, replica)
 		strbuf_addf(&list, "%s%s", list.len > 0 ? ", " : "", (*replica)->address);

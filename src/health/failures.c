@@ -23,11 +23,10 @@ static const struct {
 	 "on these hosts: free or change telemetry_port; then daos_server reexec"},
     [HEALTH__SERVER_FAILURE__KIND__REPLICA_LIST] =
 	{HEALTH_REPLICA_LIST_UNSAVED, false,
-	 "on these hosts: make that file writable and update mgmt_svc_replicas; then daos_server "
-	 "reexec"},
+	 "on these hosts: make that file writable; then daos_server reexec"},
     [HEALTH__SERVER_FAILURE__KIND__GROUP_UPDATE] =
 	{HEALTH_GROUP_UPDATE_FAILED, true,
-	 "read the engine logs of this host; if it lasts, stop and start its ranks"},
+	 "read the engine logs of this host; if it lasts, " HEALTH_FIX_RESTART},
     [HEALTH__SERVER_FAILURE__KIND__FABRIC_SPLIT] =
 	{HEALTH_FABRIC_SPLIT, true, "repair the fabric; the log of this host names the ranks"},
 };

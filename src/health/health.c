@@ -39,6 +39,7 @@ health_evaluate(const Health__SystemFacts *facts, struct health_report *ret)
 	if (r < 0)
 		return r;
 	(void)health_check_hostlist(&run); /* the examined system is judged all the same */
+	health_check_unlisted_ranks(&run);
 	health_check_reservations(&run);
 	health_check_replicas(&run);
 	health_check_hosts(&run);

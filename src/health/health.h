@@ -26,6 +26,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(MS_NO_SPACE, ERROR)                                                                      \
 	X(REPLICA_DIVERGED, ERROR)                                                                 \
 	X(HOST_OTHER_SYSTEM, ERROR)                                                                \
+	X(RANK_UNLISTED, ERROR)                                                                    \
 	X(ENGINE_REFUSED, ERROR)                                                                   \
 	X(STORAGE_FAILED, ERROR)                                                                   \
 	X(FABRIC_SPLIT, ERROR)                                                                     \
@@ -34,6 +35,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(POOL_UNAVAILABLE, ERROR)                                                                 \
 	X(RANK_AWAITED, ERROR)                                                                     \
 	X(POOL_MISSING, ERROR)                                                                     \
+	X(POOL_LABEL_MISMATCH, ERROR)                                                              \
 	X(POOL_SHARD_MISSING, ERROR)                                                               \
 	X(POOL_REPLICA_MISSING, ERROR)                                                             \
 	X(POOL_REBUILD_FAILED, ERROR)                                                              \

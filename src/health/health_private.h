@@ -21,10 +21,14 @@ struct health_run {
 	VEC(const Health__Host *) reserved_hosts;
 };
 
-/* Only the summary and the fix are required. */
+/*
+ * Only the summary and the fix are required. In a fix, {hosts} and {ranks} stand for those of the
+ * whole line, {host} for its first host, and {rank_hosts} for the hosts of its ranks, or of all
+ * ranks if it has none. advice.c withholds the risky steps of a fix unless they are safe.
+ */
 struct health_finding {
 	const char            *summary;
-	const char            *fix; /* {hosts} and {ranks} stand for those of the whole line */
+	const char            *fix;
 	const Health__Host    *host;
 	const uint32_t        *rank;
 	const struct rank_set *ranks;
@@ -36,6 +40,13 @@ struct health_finding {
 
 /* Room for a summary or a fix. Longer texts are cut. */
 #define HEALTH_TEXT_SIZE 768
+
+/* A plain restart kills the host's engines, which their pools then exclude. */
+#define HEALTH_FIX_RESTART "follow \"Restart a server safely\" in docs/maintenance.md"
+/* A file system that is not mounted looks like blank storage. */
+#define HEALTH_FIX_MOUNT                                                                           \
+	"check that the storage of scm_mount and control_metadata is mounted; after mounting "     \
+	"it, " HEALTH_FIX_RESTART
 
 void health_shared_loss_free(struct health_shared_loss *shared);
 
@@ -56,6 +67,10 @@ bool health_texts_similar(const char *a, const char *b);
 
 void health_apply_mutes(struct health_run *run);
 void health_find_causes(struct health_run *run);
+
+/* ---- advice.c: called by health_run_finish() ---- */
+
+void health_withhold_unsafe_advice(struct health_run *run);
 
 /* ---- view.c ---- */
 
@@ -166,6 +181,10 @@ bool health_check_eviction(struct health_run *run, const char *id, const Health_
 /* ---- the checks ---- */
 
 void health_check_replicas(struct health_run *run);
+/* What the sides hold, if a replica reports a conflict; otherwise NULL. */
+const char *health_find_conflict(const struct health_run *run);
+/* Whether a replica or a host of the client's host list has been part of a system. */
+bool health_had_system(const struct health_run *run);
 void health_check_hosts(struct health_run *run);
 /* The fix for a host that refused the system's name or a certificate; otherwise NULL. */
 const char *health_refusal_fix(const struct health_run *run, const Health__Host *host);
@@ -173,6 +192,8 @@ const char *health_refusal_fix(const struct health_run *run, const Health__Host 
 void health_check_refused_engines(struct health_run *run, const Health__Host *host);
 void health_check_affiliation(struct health_run *run, const Health__Host *host);
 void health_check_failures(struct health_run *run, const Health__Host *host);
+/* Engines that run with a rank that the database does not give to their host. */
+void health_check_unlisted_ranks(struct health_run *run);
 /* Returns false if the client's host list names a host of another system. */
 bool health_check_hostlist(struct health_run *run);
 void health_check_certificates(struct health_run *run);

@@ -3,7 +3,8 @@
 
 #include "health/health_private.h"
 
-#define FIX_UPGRADE "install the same release on all hosts and restart or reexec daos_server"
+#define FIX_UPGRADE \
+	"install the same release on all hosts; then daos_server reexec, or " HEALTH_FIX_RESTART
 #define WRONG_NAME  "request system does not match" /* fault 603, which gives both names */
 
 const char *
@@ -28,8 +29,8 @@ report_unreachable(struct health_run *run, const Health__Host *host)
 		break;
 	case HEALTH__HOST__FAILURE__TIMED_OUT:
 		finding.summary = "the server does not answer in time";
-		finding.fix = "check the hosts and their network; then on them: systemctl restart "
-			      "daos_server";
+		finding.fix = "check the hosts and their network; their engines may still run. If "
+			      "only the server hangs, " HEALTH_FIX_RESTART;
 		break;
 	case HEALTH__HOST__FAILURE__TLS:
 		finding.fix = "on these hosts: daos_server cert show; check their clocks and "
@@ -44,8 +45,9 @@ report_unreachable(struct health_run *run, const Health__Host *host)
 
 static void
 check_engine_without_rank(struct health_run *run, const Health__Host *host,
-			  const Health__Engine *engine)
+			  const Health__Engine *engine, bool lacks_rank)
 {
+	const char *fix = "remove the cause; then for these hosts " HEALTH_FIX_RESTART;
 	char summary[HEALTH_TEXT_SIZE];
 	bool unformatted = engine->state == HEALTH__ENGINE__STATE__UNFORMATTED;
 
@@ -54,14 +56,12 @@ check_engine_without_rank(struct health_run *run, const Health__Host *host,
 	(void)snprintf(summary, sizeof(summary), "engine %u %s%s%s", engine->index,
 		       unformatted ? "is not formatted" : "has not joined",
 		       str_empty(engine->cause) ? "" : ": ", engine->cause);
+	if (unformatted && lacks_rank)
+		fix = "these hosts have had ranks: see RANK_NOT_JOINED";
+	else if (unformatted)
+		fix = "if the engine is new: dmg storage format -l {hosts}";
 	health_add(run, HEALTH_ENGINE_WITHOUT_RANK,
-		   (struct health_finding){
-		       .summary = summary,
-		       .host    = host,
-		       .fix = unformatted ? "dmg storage format -l {hosts}; add --replace if the "
-					    "engine had a rank"
-					  : "remove the cause; then on these hosts: systemctl "
-					    "restart daos_server"});
+		   (struct health_finding){.summary = summary, .host = host, .fix = fix});
 }
 
 static void
@@ -113,8 +113,8 @@ check_storage(struct health_run *run, const Health__Host *host, const Health__Ho
 			       .host    = host,
 			       .rank    = &error->rank,
 			       .fix =
-				   "on these hosts: read dmesg, stop daos_server, repair the file "
-				   "system and start it again; or replace the ranks"});
+				   "on these hosts: read dmesg; to repair the file system while the server "
+				   "is stopped, " HEALTH_FIX_RESTART ". Only if it is beyond repair, replace the ranks"});
 	}
 }
 
@@ -145,14 +145,14 @@ check_crash(struct health_run *run, const Health__Host *host, const Health__Host
 }
 
 static void
-check_host(struct health_run *run, const Health__Host *host)
+check_host(struct health_run *run, const Health__Host *host, bool lacks_rank)
 {
 	const Health__HostFacts *facts   = health_host_facts(host);
 	struct health_finding    finding = {.host = host};
 
 	if (facts != NULL) {
 		for (size_t i = 0; i < facts->n_engines; i++)
-			check_engine_without_rank(run, host, facts->engines[i]);
+			check_engine_without_rank(run, host, facts->engines[i], lacks_rank);
 		check_devices(run, host, facts);
 		check_storage(run, host, facts);
 		check_backups(run, host, facts);
@@ -173,25 +173,35 @@ check_host(struct health_run *run, const Health__Host *host)
 	}
 }
 
+struct host_ranks {
+	bool in_use;
+	bool lacks_rank; /* none of its engines has one of its ranks */
+};
+
 /* A host whose ranks were all excluded by an administrator is expected to be away. */
 static void
 check_hosts_in_use(struct health_run *run)
 {
-	const Health__SystemFacts *facts  = run->facts;
-	_cleanup_(freep) bool     *in_use = calloc(facts->n_hosts + 1, sizeof(*in_use));
+	const Health__SystemFacts          *facts = run->facts;
+	_cleanup_(freep) struct host_ranks *hosts = calloc(facts->n_hosts + 1, sizeof(*hosts));
 
-	if (in_use == NULL) {
+	if (hosts == NULL) {
 		health_note_error(run, -ENOMEM);
 		return;
 	}
-	for (size_t i = 0; i < facts->n_ranks; i++)
-		if (!str_eq(facts->ranks[i]->state, "adminexcluded"))
-			in_use[facts->ranks[i]->host] = true;
+	for (size_t i = 0; i < facts->n_ranks; i++) {
+		const Health__Rank *rank = facts->ranks[i];
+
+		if (str_eq(rank->state, "adminexcluded"))
+			continue;
+		hosts[rank->host].in_use = true;
+		hosts[rank->host].lacks_rank |= health_rank_engine(run, rank) == NULL;
+	}
 	for (size_t i = 0; i < facts->n_hosts; i++) {
 		health_check_refused_engines(run, facts->hosts[i]);
-		if (in_use[i] || facts->no_answer ||
+		if (hosts[i].in_use || facts->no_answer ||
 		    facts->hosts[i]->role != HEALTH__HOST__ROLE__MEMBER)
-			check_host(run, facts->hosts[i]);
+			check_host(run, facts->hosts[i], hosts[i].lacks_rank);
 	}
 }
 

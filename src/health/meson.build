@@ -1,4 +1,5 @@
 room_sources = files(
+  'advice.c',
   'affiliation.c',
   'causes.c',
   'certificates.c',

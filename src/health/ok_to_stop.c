@@ -227,7 +227,7 @@ report_containers(struct health_run *run, const Health__Pool *pool,
 	    loss->failed_domains, by_rank);
 	(void)snprintf(
 	    fix, sizeof(fix),
-	    "stop the hosts without an exclusion: dmg system maintenance enter HOSTS; or "
+	    "stop the hosts without an exclusion: dmg system maintenance enter {rank_hosts}; or "
 	    "check each container: daos container get-prop %s CONTAINER",
 	    health_pool_name(pool));
 	health_add_condition(

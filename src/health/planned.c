@@ -168,7 +168,7 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 	else if (!rank_set_empty(&loss.down))
 		refuse(run, pool, &loss.down,
 		       "a drain needs these ranks, which are down or reserved",
-		       "start them; or, if they are gone for good, wait for the rebuild after: dmg "
+		       "start them. Only if they are gone for good, wait for the rebuild after: dmg "
 		       "system exclude --ranks {ranks}");
 	else if (!status->single_copy && (!status->has_rd_fac || status->n_tiers == 0))
 		refuse_silent(run, pool);
@@ -189,7 +189,7 @@ check_unlisted(struct health_run *run, const Health__UnlistedPool *unlisted,
 	if (!rank_set_empty(&holders))
 		refuse(run, &pool, &holders,
 		       "these ranks hold a pool that the system database does not list",
-		       "first add or discard it; see POOL_UNLISTED in dmg system health");
+		       "first list it again; see POOL_UNLISTED in dmg system health");
 }
 
 void
@@ -214,7 +214,7 @@ health_check_drain(struct health_run *run, const struct health_stop *stop)
 		health_add_reason(
 		    run, "STOP_LAST_RANKS",
 		    (struct health_finding){.summary = "no rank would remain",
-					    .fix     = "to give up the system: dmg system erase"});
+					    .fix     = "keep a host, or first add another"});
 }
 
 int

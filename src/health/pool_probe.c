@@ -32,7 +32,7 @@ enum step {
 	STEP_SPACE,
 };
 
-enum { RD_FAC, SPACE_RB, SELF_HEAL, PROPERTIES };
+enum { RD_FAC, SPACE_RB, SELF_HEAL, LABEL, PROPERTIES };
 
 struct health_pool_probe {
 	enum step       step;
@@ -68,7 +68,7 @@ int
 health_pool_probe_new(const char *sys, const char *uuid, const uint32_t *service_ranks, size_t n,
 		      struct health_pool_probe **ret)
 {
-	static const char *const  names[PROPERTIES] = {"rd_fac", "space_rb", "self_heal"};
+	static const char *const  names[PROPERTIES] = {"rd_fac", "space_rb", "self_heal", "label"};
 	struct health_pool_probe *p = calloc(1, sizeof(*p) + n * sizeof(*service_ranks));
 
 	if (p == NULL)
@@ -285,6 +285,10 @@ take_properties(struct health_pool_probe *p, const Mgmt__PoolGetPropResp *resp)
 	for (size_t i = 0; i < resp->n_properties; i++) {
 		const Mgmt__PoolProperty *prop = resp->properties[i];
 
+		if (prop->number == p->properties[LABEL].number &&
+		    prop->value_case == MGMT__POOL_PROPERTY__VALUE_STRVAL &&
+		    !str_eq(prop->strval, POOL_LABEL_UNSET))
+			p->status.label = keep(p, prop->strval) ?: p->status.label;
 		if (prop->value_case != MGMT__POOL_PROPERTY__VALUE_NUMVAL)
 			continue;
 		if (prop->number == p->properties[SELF_HEAL].number)

@@ -8,7 +8,7 @@
 #define FIX_START "once their servers run: dmg system start --ranks {ranks}"
 #define FIX_RANKS                                                                                  \
 	"bring the ranks back as their own lines say; see dmg system query -v --ranks {ranks}"
-#define FIX_EXIT "afterwards: dmg system maintenance exit HOSTS"
+#define FIX_EXIT "afterwards: dmg system maintenance exit {rank_hosts}"
 #define FIX_KEEP                                                                                   \
 	"leave these ranks excluded for now: a reintegration erases their storage, which may "     \
 	"hold "                                                                                    \
@@ -98,7 +98,12 @@ report_lost_values(const struct pool_check *c)
 	_cleanup_(rank_set_fini) struct rank_set lost = RANK_SET_INIT, empty = RANK_SET_INIT,
 						 accepted = RANK_SET_INIT;
 	int r = rank_set_parse(&lost, c->pool->status->lost_ranks, NULL) < 0 ? -EBADMSG : 0;
+	char fix[HEALTH_TEXT_SIZE];
 
+	(void)snprintf(fix, sizeof(fix),
+		       "bring back the newest storage of the ranks. Only if it is lost for good, accept "
+		       "the loss: dmg pool reintegrate %s --force --ranks {ranks}",
+		       health_pool_name(c->pool));
 	rank_set_foreach(&lost, rank)
 	{
 		bool disabled = rank_set_has(&c->loss.disabled, (uint32_t)rank);
@@ -109,9 +114,7 @@ report_lost_values(const struct pool_check *c)
 	if (r < 0)
 		health_note_error(c->run, r);
 	if (!rank_set_empty(&empty))
-		report(c, HEALTH_POOL_UNAVAILABLE, "values on these ranks are lost", &empty,
-		       "restore the storage, or accept the loss: dmg pool reintegrate ",
-		       " --force --ranks {ranks}");
+		report(c, HEALTH_POOL_UNAVAILABLE, "values on these ranks are lost", &empty, fix, NULL);
 	if (!rank_set_empty(&accepted))
 		report(c, HEALTH_POOL_UNAVAILABLE,
 		       "containers have lost their values on these ranks", &accepted,
@@ -128,7 +131,7 @@ check_availability(const struct pool_check *c)
 
 	if (status->single_copy) {
 		report_values(c, status->unavailable_ranks, "values on these ranks cannot be read",
-			      "start the ranks; if they were excluded: dmg pool reintegrate ",
+			      "start the ranks. If they were excluded: dmg pool reintegrate ",
 			      " --ranks {ranks}");
 		report_lost_values(c);
 	} else if (exceeds_redundancy(c)) {
@@ -363,7 +366,7 @@ report_unfinished(const struct pool_check *c)
 		       "it was unfinished in the restored or recovered database, and is kept "
 		       "because it may hold data",
 		       NULL,
-		       "start all ranks; to delete it and its data: dmg pool destroy --force "
+		       "start all ranks. Only if its data is not needed: dmg pool destroy --force "
 		       "--recursive ",
 		       "");
 	else if (str_eq(c->pool->state, "Destroying"))
@@ -372,7 +375,7 @@ report_unfinished(const struct pool_check *c)
 	else
 		report(
 		    c, HEALTH_POOL_NOT_READY, "its creation has not finished", NULL,
-		    "wait, and start its ranks if they are down; to give it up: dmg pool destroy "
+		    "wait, and start its ranks if they are down. If it is not needed: dmg pool destroy "
 		    "--force --recursive ",
 		    "");
 }
@@ -430,6 +433,22 @@ check_history(const struct pool_check *c)
 			       "containers may have lost data");
 }
 
+/* Clients find a pool by the label in its record. */
+static void
+check_label(const struct pool_check *c)
+{
+	const char *own = c->pool->status->label;
+	char        summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
+
+	if (str_empty(own) || str_eq(own, c->pool->label))
+		return;
+	(void)snprintf(summary, sizeof(summary),
+		       "the pool's own label is %s, so clients that name it may reach another pool", own);
+	(void)snprintf(fix, sizeof(fix), "list it with its own label: dmg pool import %.36s",
+		       c->pool->uuid);
+	report(c, HEALTH_POOL_LABEL_MISMATCH, summary, NULL, fix, NULL);
+}
+
 static void
 check_pool(struct pool_check *c)
 {
@@ -437,8 +456,11 @@ check_pool(struct pool_check *c)
 
 	if (c->pool->missing) {
 		report(c, HEALTH_POOL_MISSING,
-		       "the pool is gone: the system database lists it, but no engine holds it",
-		       NULL, "remove its record: dmg pool destroy --force --recursive ", "");
+		       "the system database lists the pool, but no engine holds it", NULL,
+		       "check that the ranks have their newest storage: not a snapshot, and not "
+		       "with the pool in daos_sys/outdated-*. Only if the pool was destroyed after the "
+		       "restored backup, or its storage is lost for good, remove its record: dmg pool "
+		       "destroy --force --recursive ", "");
 		return;
 	}
 	if (!str_eq(c->pool->state, "Ready")) {
@@ -453,6 +475,7 @@ check_pool(struct pool_check *c)
 		report_unchecked(c, "targets and space were");
 		return;
 	}
+	check_label(c);
 	check_availability(c);
 	check_targets(c);
 	check_rebuild(c);
@@ -482,12 +505,7 @@ report_unlisted(struct health_run *run, const Health__UnlistedPool *unlisted)
 	}
 	report(&(struct pool_check){.run = run, .pool = &pool}, HEALTH_POOL_UNLISTED,
 	       "engines hold this pool, but the system database does not list it", &ranks,
-	       "restore a later backup, or return to a database that was set aside "
-	       "(control_raft.old or .backup-*); or, with upstream's engine, add or discard it: "
-	       "dmg system "
-	       "stop; dmg check enable; dmg check start --find-orphans -p "
-	       "POOL_NONEXIST_ON_MS:INTERACT",
-	       NULL);
+	       "list it again: dmg pool import ", "");
 }
 
 void

@@ -30,7 +30,7 @@ report_down(struct health_run *run, const Health__Rank *rank)
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {
 		check       = joined ? HEALTH_RANK_UNRESPONSIVE : check;
 		detail      = "the server does not answer";
-		finding.fix = "on these hosts: systemctl restart daos_server";
+		finding.fix = "bring these hosts back as SERVER_UNREACHABLE says";
 	} else if (health_host_is_foreign(run, host)) {
 		detail      = "the host belongs to another system";
 		finding.fix = "see HOST_OTHER_SYSTEM";
@@ -46,12 +46,13 @@ report_down(struct health_run *run, const Health__Rank *rank)
 	} else if (engine == NULL && health_host_facts(host) != NULL) {
 		detail = "no engine of the host has this rank";
 		finding.fix =
-		    "dmg storage format --replace -l {hosts}, or to retire it: dmg system "
-		    "exclude --ranks {ranks}";
+		    "on these hosts: " HEALTH_FIX_MOUNT ". Only if that storage is lost for good: dmg "
+		    "storage format --replace -l {hosts}, or to retire the ranks: dmg system exclude "
+		    "--ranks {ranks}";
 	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__READY) {
 		check  = joined ? HEALTH_RANK_UNRESPONSIVE : check;
 		detail = joined ? "the engine does not answer its server" : "the engine still runs";
-		finding.fix = "dmg system stop --force --ranks {ranks}; " FIX_START;
+		finding.fix = "wait a minute. If it lasts: dmg system stop --force --ranks {ranks}; " FIX_START;
 	} else if (joined && str_empty(detail)) {
 		detail = "the engine is not ready";
 	}
@@ -123,6 +124,6 @@ health_check_ranks(struct health_run *run)
 					     : "no rank is running on the hosts that answer",
 			.fix     = facts->n_ranks > 0 &&
                                        rank_set_count(&run->maintained_ranks) == facts->n_ranks
-				       ? "afterwards: dmg system maintenance exit HOSTS"
+				       ? "afterwards: dmg system maintenance exit {rank_hosts}"
 				       : "dmg system start --wait"});
 }

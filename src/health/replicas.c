@@ -6,7 +6,9 @@
 #define FREE_MIN_BYTES    (4 * MIB)   /* what a replica needs to start */
 #define RESERVE_MIN_BYTES (512 * KIB) /* what a majority needs for a change */
 #define SPACE_FIX         "on these hosts: free space on the file system of control_raft"
-#define RESTORE_FIX       "stop all servers; then on one replica: daos_server ms restore -p BACKUP"
+#define RESTORE_FIX                                                                                \
+	"on the replicas: " HEALTH_FIX_MOUNT ". Only if the database is lost or beyond repair on " \
+	"all of them: daos_server ms restore, as \"Restore a backup\" in docs/backup.md says"
 
 static bool
 is_unformatted(const Health__Host *host)
@@ -28,16 +30,28 @@ has_rank_or_identity(const Health__Host *host)
 	return facts != NULL && facts->system_id != 0;
 }
 
-/* Whether no database could be read although the replicas' hosts have had a system. */
-static bool
-is_database_lost(const struct health_run *run)
+bool
+health_had_system(const struct health_run *run)
 {
-	if (run->facts->has_database)
-		return false;
 	vec_foreach (&run->replicas, replica)
 		if (has_rank_or_identity(*replica))
 			return true;
+	for (size_t i = 0; i < run->facts->n_unknown_hosts; i++)
+		if (has_rank_or_identity(run->facts->unknown_hosts[i]))
+			return true;
 	return false;
+}
+
+static bool
+is_database_lost(const struct health_run *run)
+{
+	return !run->facts->has_database && health_had_system(run);
+}
+
+static bool
+has_misplaced_database(const Health__Host *host)
+{
+	return health_host_facts(host) != NULL && !str_empty(host->facts->misplaced_database);
 }
 
 /* One replica without a database proves nothing: the others may have it. */
@@ -46,18 +60,18 @@ check_unformatted(struct health_run *run)
 {
 	const Health__SystemFacts *facts   = run->facts;
 	struct health_finding      finding = {.summary = "no replica has a system database",
-					      .fix     = "dmg storage format --wait"};
+					      .fix = "if these hosts have had a system, check that their storage is mounted. "
+"Only if the system is new: dmg storage format --wait"};
 
 	if (facts->has_database || run->n_voters == 0)
 		return false;
 	for (size_t i = 0; i < facts->n_hosts; i++)
 		if (facts->hosts[i]->role == HEALTH__HOST__ROLE__VOTER &&
-		    !is_unformatted(facts->hosts[i]))
+		    (!is_unformatted(facts->hosts[i]) || has_misplaced_database(facts->hosts[i])))
 			return false;
 	if (is_database_lost(run)) {
 		finding.summary =
-		    "no replica has a system database, but their hosts have been part "
-		    "of a system";
+		    "no replica has a system database, but hosts have been part of a system";
 		finding.fix = RESTORE_FIX;
 	}
 	health_add(run, HEALTH_SYSTEM_UNFORMATTED, finding);
@@ -129,6 +143,8 @@ all_voters_lack_database(const struct health_run *run)
 		if ((*replica)->role == HEALTH__HOST__ROLE__VOTER && !is_unformatted(*replica) &&
 		    (db == NULL || db->state != HEALTH__DATABASE__STATE__FAILED))
 			return false;
+		if (has_misplaced_database(*replica))
+			return false;
 	}
 	return true;
 }
@@ -140,8 +156,8 @@ check_quorum(struct health_run *run)
 	char                       summary[HEALTH_TEXT_SIZE];
 	size_t                     running = 0, unchecked = 0;
 	const char                *fix =
-	    "on these hosts: systemctl restart daos_server; if they are lost for good, "
-	    "on a remaining replica: daos_server ms recover";
+	    "bring these replicas back as REPLICA_DOWN says. Only if they are lost for good, on a "
+	    "replica that has the database: daos_server ms recover";
 
 	for (size_t i = 0; i < facts->n_hosts; i++) {
 		if (facts->hosts[i]->role != HEALTH__HOST__ROLE__VOTER)
@@ -166,7 +182,7 @@ check_quorum(struct health_run *run)
 		       "be changed, and rank states are stale",
 		       running, run->n_voters, run->n_voters / 2 + 1);
 	if (is_database_lost(run) && all_voters_lack_database(run))
-		fix = "if no replica's database can be repaired, " RESTORE_FIX;
+		fix = RESTORE_FIX;
 	for (size_t i = 0; i < facts->n_hosts; i++)
 		if (facts->hosts[i]->role == HEALTH__HOST__ROLE__VOTER &&
 		    !health_replica_runs(facts->hosts[i]))
@@ -181,25 +197,31 @@ report_stopped_database(struct health_run *run, const Health__Host *host,
 {
 	struct health_finding finding = {.host = host};
 	char                  summary[HEALTH_TEXT_SIZE];
-	const char           *state = "is starting";
+	const char           *state = "is starting", *cause = db->cause;
 
-	finding.fix = "wait; if it lasts, on these hosts: systemctl restart daos_server";
-	if (db->state == HEALTH__DATABASE__STATE__EMPTY) {
+	finding.fix = "wait; if it lasts, for these hosts " HEALTH_FIX_RESTART;
+	if (has_misplaced_database(host)) {
+		state       = "has no usable database, but another of its engines has one";
+		cause       = host->facts->misplaced_database;
+		finding.fix = "if the engines were reordered in daos_server.yml, list the one "
+			      "with that scm_mount first again; then " HEALTH_FIX_RESTART;
+	} else if (db->state == HEALTH__DATABASE__STATE__EMPTY) {
 		state       = "has no database";
-		finding.fix = "if the host is not formatted: dmg storage format -l {hosts}; the "
-			      "leader then sends the database";
-		if (is_database_lost(run))
-			finding.fix = "if no replica has a database, " RESTORE_FIX;
+		finding.fix = is_database_lost(run)
+				  ? RESTORE_FIX
+				  : "on these hosts: " HEALTH_FIX_MOUNT ". Only if their storage is new or "
+				    "lost for good: dmg storage format -l {hosts}, with --replace if they "
+				    "had ranks; the leader then sends the database";
 	} else if (db->state == HEALTH__DATABASE__STATE__FAILED) {
-		state = "cannot open its database";
-		finding.fix =
-		    "remove the cause; then on these hosts: systemctl restart daos_server";
+		state       = "cannot open its database";
+		finding.fix = "remove the cause; then for these hosts " HEALTH_FIX_RESTART;
 	} else if (db->state == HEALTH__DATABASE__STATE__NO_REPLICA) {
 		state       = "is not configured as one";
-		finding.fix = "dmg system replica add HOST, or dmg system replica remove HOST";
+		finding.fix = "name each of these hosts in its own mgmt_svc_replicas, and " HEALTH_FIX_RESTART
+			      ". If it is to be no replica: dmg system replica remove {host}";
 	}
 	(void)snprintf(summary, sizeof(summary), "the replica %s%s%s", state,
-		       str_empty(db->cause) ? "" : ": ", db->cause);
+		       str_empty(cause) ? "" : ": ", cause);
 	finding.summary = summary;
 	health_add(run, HEALTH_REPLICA_DOWN, finding);
 }
@@ -236,8 +258,8 @@ has_diverged(const struct health_run *run, const Health__Host *host)
 }
 
 /* The leader's view comes first: what it knows of the others may be older. */
-static const char *
-find_conflict(const struct health_run *run)
+const char *
+health_find_conflict(const struct health_run *run)
 {
 	const char *found = NULL;
 
@@ -278,25 +300,25 @@ check_replica(struct health_run *run, const Health__Host *host)
 	check_disk(run, host);
 	if (db == NULL) {
 		finding.summary = "the replica does not answer";
-		finding.fix = "on these hosts: systemctl restart daos_server; if one is lost for "
-			      "good: dmg system replica remove HOST";
+		finding.fix = "bring these hosts back as SERVER_UNREACHABLE says. Only if {host} is "
+			      "lost for good: dmg system replica remove {host}";
 		health_add(run, HEALTH_REPLICA_DOWN, finding);
 	} else if (!health_replica_runs(host)) {
 		report_stopped_database(run, host, db);
-	} else if (find_conflict(run) != NULL || health_copy_is_foreign(run, host)) {
+	} else if (health_find_conflict(run) != NULL || health_copy_is_foreign(run, host)) {
 		return; /* reported elsewhere; it also explains a lag */
 	} else if (has_diverged(run, host)) {
 		finding.summary = "the replica's database differs from the others'";
 		finding.fix =
-		    "a majority repairs it within seconds; otherwise stop the replicas and, "
-		    "on the one to keep: daos_server ms recover";
+		    "wait: a majority repairs it within seconds. If none agrees, stop the replicas "
+		    "and, on the one to keep: daos_server ms recover";
 		health_add(run, HEALTH_REPLICA_DIVERGED, finding);
 	} else if (health_replica_lags(run, host) || host->role == HEALTH__HOST__ROLE__NON_VOTER) {
 		finding.summary = host->role == HEALTH__HOST__ROLE__NON_VOTER
 				      ? "the replica does not vote yet"
 				      : "the replica is behind the leader or does not hear from it";
-		finding.fix     = "if it lasts, check the disk and network of these hosts; then on "
-				  "them: systemctl restart daos_server";
+		finding.fix     = "if it lasts, check the disk and network of these hosts. If both work, "
+				  "run daos_server reexec there, which keeps the engines running";
 		health_add(run, HEALTH_REPLICA_LAGGING, finding);
 	}
 }
@@ -322,8 +344,8 @@ health_check_replicas(struct health_run *run)
 	}
 	if (check_unformatted(run))
 		return;
-	if (find_conflict(run) != NULL)
-		report_conflict(run, find_conflict(run));
+	if (health_find_conflict(run) != NULL)
+		report_conflict(run, health_find_conflict(run));
 	check_quorum(run);
 	for (size_t i = 0; i < facts->n_hosts; i++)
 		if (facts->hosts[i]->role != HEALTH__HOST__ROLE__MEMBER)

@@ -216,20 +216,63 @@ problem_fini(struct health_problem *problem)
 	free(problem->fix);
 }
 
-/* A host list with ranges is quoted for the shell. NULL without memory. */
-static char *
-expand_fix(const char *fix, const struct health_problem *problem)
+/* A host list with ranges is quoted for the shell. */
+static void
+add_hosts(struct strbuf *out, const char *hosts)
 {
-	struct strbuf out   = STRBUF_INIT;
-	const char   *quote = strchr(problem->hosts, '[') != NULL ? "'" : "";
+	const char *quote = strchr(hosts, '[') != NULL ? "'" : "";
 
-	while (*fix != '\0') {
-		if (str_starts(fix, "{hosts}")) {
-			strbuf_addf(&out, "%s%s%s", quote, problem->hosts, quote);
-			fix += strlen("{hosts}");
-		} else if (str_starts(fix, "{ranks}")) {
+	strbuf_addf(out, "%s%s%s", quote, hosts, quote);
+}
+
+static char *
+hosts_of_ranks(const struct health_run *run, const struct rank_set *ranks)
+{
+	_cleanup_(strbuf_fini) struct strbuf hosts = STRBUF_INIT;
+
+	for (size_t i = 0; rank_set_empty(ranks) && i < run->facts->n_ranks; i++)
+		strbuf_addf(&hosts, "%s%s", i > 0 ? "," : "",
+			    health_rank_host(run, run->facts->ranks[i])->address);
+	rank_set_foreach(ranks, number)
+	{
+		const Health__Rank *rank = health_find_rank(run, (uint32_t)number);
+
+		if (rank != NULL)
+			strbuf_addf(&hosts, "%s%s", hosts.len > 0 ? "," : "",
+				    health_rank_host(run, rank)->address);
+	}
+	return fold_hosts(&hosts);
+}
+
+static bool
+skip(const char **text, const char *prefix)
+{
+	if (!str_starts(*text, prefix))
+		return false;
+	*text += strlen(prefix);
+	return true;
+}
+
+/* NULL without memory. */
+static char *
+expand_fix(const struct health_run *run, const struct line *line,
+	   const struct health_problem *problem)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+
+	for (const char *fix = line->fix; *fix != '\0';) {
+		if (skip(&fix, "{hosts}")) {
+			add_hosts(&out, problem->hosts);
+		} else if (line->first->host != NULL && skip(&fix, "{host}")) {
+			add_hosts(&out, line->first->host->address);
+		} else if (skip(&fix, "{ranks}")) {
 			strbuf_add(&out, problem->ranks);
-			fix += strlen("{ranks}");
+		} else if (skip(&fix, "{rank_hosts}")) {
+			_cleanup_(freep) char *hosts = hosts_of_ranks(run, &line->ranks);
+
+			if (hosts == NULL)
+				return NULL;
+			add_hosts(&out, hosts);
 		} else {
 			strbuf_add_char(&out, *fix++);
 		}
@@ -238,7 +281,7 @@ expand_fix(const char *fix, const struct health_problem *problem)
 }
 
 static int
-add_problem(struct health_report *report, const struct line *line)
+add_problem(const struct health_run *run, struct health_report *report, const struct line *line)
 {
 	const struct health_item *item    = line->first;
 	const struct health_item *root    = root_cause(item);
@@ -255,7 +298,7 @@ add_problem(struct health_report *report, const struct line *line)
 
 	if (problem.summary != NULL && problem.hosts != NULL && problem.ranks != NULL &&
 	    problem.pool != NULL)
-		problem.fix = expand_fix(line->fix, &problem);
+		problem.fix = expand_fix(run, line, &problem);
 	if (problem.fix == NULL || vec_push(&report->problems, problem) < 0) {
 		problem_fini(&problem);
 		return -ENOMEM;
@@ -306,15 +349,17 @@ health_run_finish(struct health_run *run, struct health_report *ret)
 {
 	struct health_report report = {.items = {run->items.v, run->items.n, run->items.cap}};
 	struct lines         lines  = {0};
-	int                  r      = run->error;
+	int                  r;
 
+	health_withhold_unsafe_advice(run);
+	r = run->error;
 	for (unsigned check = 0; check <= _HEALTH_CHECK_MAX; check++)
 		vec_foreach (&report.items, item)
 			if (item->check == check && r == 0)
 				r = merge(&lines, item);
 	vec_foreach (&lines.list, line) {
 		if (r == 0)
-			r = add_problem(&report, line);
+			r = add_problem(run, &report, line);
 		strbuf_fini(&line->hosts);
 		rank_set_fini(&line->ranks);
 	}

@@ -42,7 +42,7 @@ check_pool(struct health_run *run, const Health__Pool *pool, const struct rank_s
 	    .pool  = pool,
 	    .ranks = erased,
 	    .fix   = "do not reboot these hosts together or with the pool on them: drain them "
-		     "(dmg system maintenance enter HOSTS --drain), or copy the data elsewhere"};
+		     "(dmg system maintenance enter {rank_hosts} --drain), or copy the data elsewhere"};
 
 	if (loses_data(run, pool, erased))
 		finding.summary =

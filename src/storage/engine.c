@@ -168,8 +168,8 @@ stor_engine_check_nvme_conf(const struct stor_host *h, unsigned idx, bool *ret_r
 		r = fault_plain(f, r, "cannot read device file %s of engine %u: %s", e->nvme_conf,
 				e->idx, strerror(-r));
 		fault_resolve(f,
-			      "bring the file back; a format with --force writes it anew, but "
-			      "erases the storage of engine %u",
+			      "bring the file back; only if the data of engine %u is not needed, "
+			      "format with --force, which writes it anew",
 			      e->idx);
 		return r;
 	}

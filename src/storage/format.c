@@ -215,7 +215,8 @@ check_request(const struct stor_host *h, const struct stor_format_req *req, cons
 		    "format replace option only valid if at least one engine requires format "
 		    "but no engines need format");
 		fault_resolve(
-		    f, "leave out --replace, or erase the storage of the engine to be replaced");
+		    f, "check the host: each of its engines has a rank; only if the data of one "
+		       "is not needed, erase the storage of that engine");
 		return r;
 	}
 	if (n_need < h->n_engines || ram_bytes == 0)

@@ -131,8 +131,9 @@ was_removed(const struct sys_state *s, const struct sys_join_req *req, struct sy
 	*out = (struct sys_join_outcome){
 	    .result = SYS_JOIN_REFUSED, .reason = SYS_JOIN_ADMIN_EXCLUDED, .rank = DAOS_RANK_NIL};
 	(void)fault_plain(&out->fault, -EINVAL,
-			  "rank %s was removed from the system; disable daos_server on its host, or "
-			  "add the host anew with dmg storage format --force -l HOST",
+			  "rank %s was removed from the system; disable daos_server on its host "
+			  "or, if its data is not needed, add the host anew with dmg storage "
+			  "format --force -l HOST",
 			  rank);
 	return true;
 }

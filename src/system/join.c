@@ -518,14 +518,15 @@ find_replaced(const struct sys_members *ms, const struct parsed *p, struct sys_j
 	if (fewest > 1)
 		fault_resolve(
 		    &out->fault,
-		    "no member record resembles the engines of %s: run dmg storage format without "
-		    "--replace",
+		    "no member record resembles the engines of %s: compare its configuration with "
+		    "dmg system query -v; only if the host never had a rank, run dmg storage "
+		    "format without --replace",
 		    p->req->addr);
 	else
 		fault_resolve(
 		    &out->fault,
-		    "check that %s is the host whose engine was excluded before dmg storage format "
-		    "--replace is run on it",
+		    "check that %s is the host whose engine was excluded; its addresses, fault "
+		    "domain, targets and helpers must be as before",
 		    p->req->addr);
 	return NULL;
 }

@@ -60,7 +60,7 @@ pool_map() {
 
 	each_host answer ListContainers "{\"containers\": [{\"uuid\": \"$U2\"}]}"
 	run -0 dmg system ok-to-stop "$NET.2"
-	[[ $output == "Yes, but only if "*STOP_CONTAINER_REDUNDANCY*"dmg system maintenance enter HOSTS"* ]]
+	[[ $output == "Yes, but only if "*STOP_CONTAINER_REDUNDANCY*"dmg system maintenance enter $NET.2:$PORT"* ]]
 	dmg_json system ok-to-stop "$NET.2" | jq -e '.response | .ok_to_stop and .reasons == [] and .conditions[0].pool == "tank"'
 	run -1 --separate-stderr dmg_json system ok-to-stop --strict "$NET.2"
 	jq -e '.response | (.ok_to_stop | not) and .reasons[0].id == "STOP_CONTAINER_REDUNDANCY"' <<<"$output"

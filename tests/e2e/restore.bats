@@ -130,6 +130,59 @@ deletions_are_not_resumed() {
 	[[ $output != *POOL_MISSING* && -d $H/scm0/$new ]]
 }
 
+# filled_pool LABEL [OPTION...]: prints the UUID of a new pool, whose key `name` has that UUID.
+filled_pool() {
+	local uuid
+	uuid=$(dmg_json pool create --scm-size 32M "${@:2}" "$1" | jq -r .response.uuid)
+	kv cont create "$1" box >/dev/null
+	kv put -v "$uuid" "$1" box name
+	echo "$uuid"
+}
+leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
+
+@test "pool import lists pools again with their own labels, also swapped ones" {
+	new_system 2
+	first=$(filled_pool tank)
+	second=$(filled_pool staging)
+	pond=$(filled_pool pond)
+	dmg system backup "$H/backup"
+	dmg pool set-prop tank label:spare
+	dmg pool set-prop staging label:tank
+	dmg pool set-prop spare label:staging
+	dmg pool destroy --recursive pond
+	new_pond=$(filled_pool pond)
+	late=$(filled_pool late --ranks 1)
+	stop_server
+	ms restore -p "$H/backup"
+	start_server
+	await_ranks 2
+
+	wait_until 20 health_says "^\[ERROR\] POOL_LABEL_MISMATCH (pool tank).* is staging,.*dmg pool import $first"
+	dmg pool import "$first"
+	wait_until 20 health_says "POOL_LABEL_MISMATCH.*dmg pool import $second"
+	dmg pool import "$second"
+	leads_to tank "$second"
+	leads_to staging "$first"
+
+	wait_until 20 health_says "POOL_UNLISTED.*dmg pool import $late"
+	[ "$(dmg pool import "$late")" = "Pool $late is listed as late" ]
+	[ "$(dmg_json pool import "$late" | jq -r .response.label)" = late ]
+	leads_to late "$late"
+	size=$(dmg_json pool query late | jq '.response.tier_stats[0].total')
+	dmg pool extend late --ranks 0
+	[ "$(dmg_json pool query late | jq '.response.tier_stats[0].total')" = $((2 * size)) ]
+
+	fails "pool $pond is listed with the label pond" dmg pool import "$new_pond"
+	fails 'is listed with the label tank' dmg pool import "$new_pond" --label tank
+	fails 'invalid label' dmg pool import "$new_pond" --label 'a b'
+	fails 'is not a UUID' dmg pool import pond
+	fails 'do not serve this pool' dmg pool import "$U1"
+	dmg pool import "$new_pond" --label lake
+	leads_to lake "$new_pond"
+	dmg pool destroy --force --recursive pond
+	wait_until 20 health_says '^OK'
+}
+
 @test "a rank that was replaced after the backup returns with its data" {
 	some_hosts 2
 	rank=$(rank_of 2)

@@ -183,7 +183,7 @@ corrupt_memory() {
 	rm -r "$H/3/scm0/"*
 	on 3 start_server
 	wait_until 20 shows ENGINE_WITHOUT_RANK RANK_NOT_JOINED
-	[[ $(field RANK_NOT_JOINED fix) == "dmg storage format --replace -l $NET.3:$PORT"* ]]
+	[[ $(field RANK_NOT_JOINED fix) == *"is mounted"*"lost for good: dmg storage format --replace -l $NET.3:$PORT"* ]]
 
 	# Only a host without the database is left.
 	kill_host 1

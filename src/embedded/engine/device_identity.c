@@ -79,7 +79,7 @@ match_label(struct matching *m, struct candidate *c, struct fault *f)
 	if (m->formatted)
 		return fault_plain(f, -EEXIST,
 				   "%s has the label of another engine's device (%s); correct "
-				   "bdev_list, or erase the device",
+				   "bdev_list or, if its data is not needed, erase the device",
 				   c->device->path, c->label.s);
 	return 0;
 }
@@ -350,7 +350,7 @@ reject(const struct candidate *c)
 	else if (c->label_err == -ENODATA)
 		eng_log(bio, CRIT,
 			"%s is not used: it holds unknown data; correct the path in "
-			"daos_nvme.conf, or erase the device",
+			"daos_nvme.conf or, if that data is not needed, erase the device",
 			path);
 	else
 		eng_log(bio, CRIT, "%s is not used: %s", path, strerror(-c->label_err));

@@ -97,8 +97,8 @@ static int
 refuse_foreign(const struct eng_sysdb *db, int err, struct fault *f)
 {
 	return fault_plain(f, err,
-			   "set engine_path to the engine that owns this storage, or format it: %s "
-			   "was not written by this engine",
+			   "set engine_path to the engine that owns this storage or, if its pools "
+			   "are not needed, format it: %s was not written by this engine",
 			   db->path);
 }
 
@@ -119,7 +119,8 @@ eng_sysdb_decode(struct eng_sysdb *db, const void *data, size_t len, struct faul
 	if (h.length == len - sizeof(h) && h.crc == crc32c(0, json, h.length))
 		r = load(db, json, h.length);
 	if (r == -EBADMSG)
-		return fault_plain(f, r, "%s is damaged; format the storage to use it again",
+		return fault_plain(f, r, "%s is damaged; restore it from a copy or, if the rank's "
+					 "pools are not needed, format the storage",
 				   db->path);
 	return r < 0 ? fault_plain(f, r, "%s: %s", db->path, strerror(-r)) : 0;
 }

@@ -47,8 +47,9 @@ srv_check_ready(const struct srv_checker *s, struct fault *f)
 			 "AdminExcluded|CheckerStarted", f);
 	if (r < 0 && f->set)
 		fault_resolve(f,
-			      "wait until dmg system query shows these ranks as checkerstarted, or "
-			      "exclude them with dmg system exclude");
+			      "wait until dmg system query shows these ranks as checkerstarted "
+			      "or, if they are lost for good, exclude them with dmg system "
+			      "exclude");
 	return r;
 }
 

@@ -259,6 +259,8 @@ struct srv_pool_dirs {
 	bool                 is_embedded[HAR_INSTANCES_MAX];
 	char                *raft_dir; /* NULL: no database runs */
 	int                  raft_failure;
+	/* On a replica without a database: control_raft under the other engines. NULL: absent. */
+	char *other_raft_dirs[HAR_INSTANCES_MAX];
 };
 
 /*

@@ -214,6 +214,15 @@ add_database_failure(const struct srv_pool_dirs *dirs, struct host_message *m)
 	m->facts.database        = &m->failed_database;
 }
 
+/* The database is under the first engine, so a new order of the engines hides it. */
+static void
+add_misplaced_database(const struct srv_pool_dirs *dirs, struct host_message *m)
+{
+	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)
+		if (dirs->other_raft_dirs[i] != NULL)
+			m->facts.misplaced_database = dirs->other_raft_dirs[i];
+}
+
 static bool
 has_ramdisk(const struct cfg_engine *engine)
 {
@@ -303,6 +312,7 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 		m.facts.n_engine_pools = round->pools->n;
 		add_storage_errors(round->pools, &m);
 		add_database_failure(round->pools, &m);
+		add_misplaced_database(round->pools, &m);
 	}
 	m.facts.system_id             = srv_discovery_host_id(s->deps.discovery);
 	m.facts.configured_replicas   = s->deps.host->net.configured.v;

@@ -104,6 +104,8 @@ list_mounts(void *arg)
 	if (dirs->raft_dir != NULL)
 		dirs->raft_failure = fs_check_failed(dirs->raft_dir);
 	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++) {
+		if (dirs->other_raft_dirs[i] != NULL && !fs_exists(dirs->other_raft_dirs[i]))
+			free(TAKE_PTR(dirs->other_raft_dirs[i]));
 		dirs->is_embedded[i] = har_embedded_is_marked(dirs->marks[i]);
 		if (dirs->mounts[i] == NULL)
 			continue;
@@ -176,6 +178,9 @@ srv_pool_dirs_list(struct srv_health *s)
 		const struct cfg_tier     *scm    = cfg_engine_scm(&s->deps.host->cfg->engines[i]);
 
 		dirs->marks[i] = har_embedded_mark_path(engine);
+		if (i > 0 && scm != NULL && srv_db_is_replica(s->deps.database) &&
+		    srv_health_db(s) == NULL)
+			dirs->other_raft_dirs[i] = fs_join(scm->scm_mount, "control_raft");
 		/* With metadata on SSD, an engine recreates the directories while it starts. */
 		if (scm == NULL || har_instance_state(engine) != HAR_STATE_READY)
 			continue;
@@ -201,6 +206,7 @@ srv_pool_dirs_free(struct srv_pool_dirs *dirs)
 	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++) {
 		free(dirs->mounts[i]);
 		free(dirs->marks[i]);
+		free(dirs->other_raft_dirs[i]);
 		free(dirs->engines[i].uuids.data);
 		free(dirs->engines[i].serviceless_uuids.data);
 		free(dirs->engines[i].failed_uuids.data);

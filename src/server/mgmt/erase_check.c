@@ -87,7 +87,7 @@ host_is_foreign(struct check *c, const struct target *t, const struct rpc_status
 	if (t->rank == DAOS_RANK_NIL) {
 		(void)fault_plain(
 		    c->fault, -EXDEV,
-		    "nothing was erased: replica %s: %s; to leave it out, run dmg system "
+		    "nothing was erased: replica %s: %s; if it is to be left out, run dmg system "
 		    "replica remove %s",
 		    t->addr, why, t->addr);
 	} else if (t->admin_excluded) {
@@ -96,8 +96,8 @@ host_is_foreign(struct check *c, const struct target *t, const struct rpc_status
 	} else {
 		(void)snprintf(
 		    msg, sizeof(msg),
-		    "nothing was erased: %s; to leave the host out, run dmg system exclude "
-		    "--ranks %u",
+		    "nothing was erased: %s; if the host is to be left out, run dmg system "
+		    "exclude --ranks %u",
 		    why, t->rank);
 		add_result(c, t, true, "unresponsive", msg);
 	}

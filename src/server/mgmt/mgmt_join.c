@@ -31,8 +31,8 @@
 #define WAITING_MAX 16384
 
 #define NO_SERVICE_ADVICE                                                                          \
-	"; start its service ranks or, if most of them lost their storage, give up the pool and "  \
-	"its data with dmg pool destroy --force --recursive; then repeat the format"
+	"; start its service ranks or, if most of them lost their storage for good, give up the " \
+	"pool and its data with dmg pool destroy --force --recursive; then repeat the format"
 
 struct srv_join {
 	struct srv_mgmt *s;

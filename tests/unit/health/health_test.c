@@ -728,7 +728,7 @@ a_lost_database_is_restored_and_not_formatted(void **state)
 	for (unsigned i = 0; i < 6; i++)
 		s.engines[i].rank = UINT32_MAX;
 	(void)problems();
-	assert_string_equal(report.problems.v[0].fix, "dmg storage format --wait");
+	assert_true(str_ends(report.problems.v[0].fix, "is new: dmg storage format --wait"));
 	s.host_facts[2].system_id = 1;
 	(void)problems();
 	assert_non_null(strstr(report.problems.v[0].fix, "ms restore"));
@@ -1101,7 +1101,200 @@ outdated_replica_lists_are_folded(void **state)
 
 	configure_replicas(3, 1, 3); /* it names itself */
 	assert_string_equal(problems(), "REPLICA_LIST_OUTDATED REPLICA_LIST_OUTDATED");
-	assert_non_null(strstr(report.problems.v[1].fix, "restart"));
+	assert_non_null(strstr(report.problems.v[1].fix, "Restart a server safely"));
+}
+
+/* ---- advice ---- */
+
+static void
+lose_storage(size_t host)
+{
+	for (size_t rank = 2 * host; rank < 2 * host + 2; rank++) {
+		s.engines[rank].rank  = UINT32_MAX;
+		s.engines[rank].state = HEALTH__ENGINE__STATE__UNFORMATTED;
+	}
+	if (host < 3)
+		s.databases[host] = (Health__Database){.state = HEALTH__DATABASE__STATE__EMPTY};
+}
+
+static void
+read_no_database(size_t replicas)
+{
+	s.facts.has_database = false;
+	s.facts.n_ranks = s.facts.n_pools = 0;
+	s.facts.n_hosts                   = replicas;
+}
+
+static void
+list_unknown_host(size_t host)
+{
+	s.facts.unknown_hosts   = &s.host_list[host];
+	s.facts.n_unknown_hosts = 1;
+}
+
+static void
+no_format_is_advised_while_a_silent_replica_may_have_the_database(void **state)
+{
+	lose_storage(1);
+	assert_true(advises("lost for good: dmg storage format -l node1:10001"));
+	lose_storage(0);
+	kill_host(2);
+	read_no_database(3);
+	assert_true(advises("is mounted"));
+	assert_false(advises("format") || advises("ms re") || advises("replica remove"));
+}
+
+static void
+a_member_shows_that_the_database_is_lost(void **state)
+{
+	lose_storage(0);
+	read_no_database(1);
+	assert_true(advises("dmg storage format"));
+	list_unknown_host(5);
+	assert_true(advises("ms restore"));
+	assert_false(advises("format"));
+	kill_host(5);
+	assert_false(advises("format") || advises("ms restore"));
+}
+
+static void
+a_database_under_another_engine_is_not_restored(void **state)
+{
+	read_no_database(1);
+	s.host_facts[0].misplaced_database = TEXT("/mnt/daos1/control_raft");
+	s.databases[0].state               = HEALTH__DATABASE__STATE__EMPTY;
+	assert_non_null(strstr(summary_of("REPLICA_DOWN"), "/mnt/daos1/control_raft"));
+	assert_false(advises("restore") || advises("format"));
+	s.databases[0].state = HEALTH__DATABASE__STATE__FAILED;
+	assert_false(advises("restore") || advises("format"));
+}
+
+static void
+absent_storage_is_not_formatted_as_new(void **state)
+{
+	lose_storage(20);
+	assert_true(advises("is mounted"));
+	assert_true(advises("lost for good: dmg storage format --replace -l node20:10001"));
+	assert_false(advises("dmg storage format -l"));
+}
+
+static void
+a_missing_pool_is_not_given_up_while_a_rank_is_away(void **state)
+{
+	s.pool.missing = true;
+	assert_true(advises("outdated-*"));
+	assert_true(advises("dmg pool destroy"));
+	kill_host(20);
+	assert_false(advises("dmg pool destroy"));
+	s.ranks[40].state = s.ranks[41].state = TEXT("adminexcluded");
+	assert_true(advises("dmg pool destroy"));
+}
+
+static void
+running_engines_that_are_no_members_are_reported(void **state)
+{
+	s.facts.system_id = s.host_facts[39].system_id = 1;
+	s.host_facts[39].control_address               = s.addresses[39];
+	list_unknown_host(39);
+	assert_string_equal(problems(), ""); /* a second name of a member's host */
+	s.facts.n_hosts--;
+	s.facts.n_ranks -= 2;
+	assert_string_equal(problems(), "RANK_UNLISTED");
+	assert_string_equal(report.problems.v[0].ranks, "78-79");
+	s.engines[78].rank  = 76; /* a new host has got its rank */
+	s.engines[79].state = HEALTH__ENGINE__STATE__STOPPED;
+	assert_string_equal(problems(), "RANK_UNLISTED");
+	s.engines[78].state = HEALTH__ENGINE__STATE__STOPPED;
+	assert_string_equal(problems(), "");
+}
+
+static void
+a_label_that_is_not_the_pools_own_is_an_error(void **state)
+{
+	s.status.label = TEXT("tank");
+	assert_string_equal(problems(), "");
+	s.status.label = TEXT("retired");
+	assert_string_equal(problems(), "POOL_LABEL_MISMATCH");
+	assert_int_equal(report.status, HEALTH_ERROR);
+}
+
+static void
+fixes_name_their_hosts(void **state)
+{
+	reserve(7, "14-15");
+	stop_host(7);
+	kill_host(2);
+	assert_true(advises("dmg system replica remove node2:10001"));
+	assert_string_equal(last_fix(), "afterwards: dmg system maintenance exit node7:10001");
+	assert_false(advises("HOST"));
+}
+
+static void
+cast_doubt(unsigned kind)
+{
+	if (kind == 0) {
+		s.databases[0].conflict = TEXT("two sides");
+	} else if (kind == 1) {
+		s.databases[0].is_leader = false;
+	} else if (kind == 2) {
+		kill_host(1);
+		kill_host(2);
+	} else {
+		s.facts.system_id          = 1;
+		s.host_facts[39].system_id = kind == 3 ? 1 : 2;
+		s.facts.n_hosts--;
+		s.facts.n_ranks -= 2;
+		list_unknown_host(39);
+	}
+}
+
+/* Returns the command that health advises for the damage. */
+static const char *
+damage(unsigned kind)
+{
+	switch (kind) {
+	case 0:
+		lose_storage(20);
+		return "storage format";
+	case 1:
+		s.pool.missing = true;
+		return "pool destroy";
+	case 2:
+		s.pool.state = TEXT("Creating");
+		return "pool destroy";
+	case 3:
+		exclude_last_host();
+		return "pool reintegrate";
+	case 4:
+		configure_replicas(10, 0, 1);
+		return "set mgmt_svc_replicas";
+	case 5:
+		s.status.n_tiers               = 0;
+		s.pool.ranks_without_directory = TEXT("14");
+		return "delete the directory";
+	case 6:
+		s.databases[2].state = HEALTH__DATABASE__STATE__NO_REPLICA;
+		return "replica remove";
+	default:
+		s.facts.system_id          = 1;
+		s.host_facts[20].system_id = 2;
+		return "system exclude";
+	}
+}
+
+static void
+any_doubt_about_the_database_withholds_all_risky_advice(void **state)
+{
+	for (unsigned i = 0; i < 8 * 5; i++) {
+		const char *command;
+
+		(void)setup(state);
+		command = damage(i / 5);
+		assert_true(advises(command));
+		cast_doubt(i % 5);
+		assert_false(advises(command));
+		assert_false(advises("systemctl restart"));
+	}
 }
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -1160,6 +1353,15 @@ main(void)
 	    CASE(a_listed_replica_of_another_system_has_not_diverged),
 	    CASE(a_refused_engine_is_an_error_unless_it_was_excluded),
 	    CASE(outdated_replica_lists_are_folded),
+	    CASE(no_format_is_advised_while_a_silent_replica_may_have_the_database),
+	    CASE(a_member_shows_that_the_database_is_lost),
+	    CASE(a_database_under_another_engine_is_not_restored),
+	    CASE(absent_storage_is_not_formatted_as_new),
+	    CASE(a_missing_pool_is_not_given_up_while_a_rank_is_away),
+	    CASE(running_engines_that_are_no_members_are_reported),
+	    CASE(a_label_that_is_not_the_pools_own_is_an_error),
+	    CASE(fixes_name_their_hosts),
+	    CASE(any_doubt_about_the_database_withholds_all_risky_advice),
 	    CASE(malformed_facts_are_refused),
 	    CASE(lack_of_memory_is_an_error_and_leaks_nothing),
 	};
