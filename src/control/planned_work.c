@@ -348,12 +348,14 @@ ctl_reservation_activity(const Admin__Reservation *r)
 	    [ADMIN__RESERVATION__STATE__DRAINING_POOLS] = "the pools are being drained",
 	    [ADMIN__RESERVATION__STATE__FLUSHING]       = "waiting until recent writes are safe",
 	    [ADMIN__RESERVATION__STATE__EXCLUDING]      = "the pools are excluding the ranks",
+	    [ADMIN__RESERVATION__STATE__STOPPING]       = "waiting until the ranks are down",
 	    [ADMIN__RESERVATION__STATE__EVICTING]       = "the pools are letting the ranks go",
 	    [ADMIN__RESERVATION__STATE__RESTARTING]     = "the ranks are starting",
 	    [ADMIN__RESERVATION__STATE__SETTLING]       = "waiting until all engines see the ranks",
 	    [ADMIN__RESERVATION__STATE__REINTEGRATING]  = "the pools are reintegrating the ranks"};
 
-	return ((size_t)r->state < ARRAY_SIZE(texts) ? texts[r->state] : NULL)
+	return health_reservation_stall(r)
+		   ?: ((size_t)r->state < ARRAY_SIZE(texts) ? texts[r->state] : NULL)
 		   ?: "waiting for the leader";
 }
 

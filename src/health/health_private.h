@@ -124,10 +124,9 @@ struct health_pool_loss {
 void health_pool_loss_init(struct health_pool_loss *loss, struct health_run *run,
 			   const Health__Pool *pool, const bool *stop);
 void health_pool_loss_fini(struct health_pool_loss *loss);
-int  health_count_domains(const struct rank_set *ranks, health_domain_fn domain_of, const void *arg,
-			  size_t *ret);
+/* For a pool that does not answer: if it was last seen degraded, the other ranks that are down. */
+void   health_find_needed_ranks(struct health_run *run, const Health__Pool *pool, struct rank_set *ret);
 size_t health_domains_of(struct health_run *run, const struct rank_set *ranks);
-int    health_ranks_remove(struct rank_set *set, const struct rank_set *other);
 
 /* ---- pool_space.c ---- */
 

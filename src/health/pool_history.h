@@ -10,9 +10,7 @@
 
 #include "common/ranks.h"
 #include "health/facts.pb-c.h"
-
-/* The fault domain of a rank. NULL: it is no member, and counts as a domain of its own. */
-typedef const char *(*health_domain_fn)(uint32_t rank, const void *arg);
+#include "health/rank_sets.h"
 
 struct health_observation {
 	const Health__PoolStatus *status; /* with unrebuilt_ranks if it is degraded */

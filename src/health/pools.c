@@ -282,6 +282,21 @@ report_unchecked(const struct pool_check *c, const char *what)
 }
 
 static void
+report_silent(const struct pool_check *c)
+{
+	_cleanup_(rank_set_fini) struct rank_set needed = RANK_SET_INIT;
+
+	health_find_needed_ranks(c->run, c->pool, &needed);
+	if (rank_set_empty(&needed))
+		report_unchecked(c, "targets and space were");
+	else
+		report(c, HEALTH_POOL_UNAVAILABLE,
+		       "the pool does not answer, and was degraded before these ranks went down, so "
+		       "they may hold the last copies of its data",
+		       &needed, "bring the ranks back as their own lines say; do not exclude them", NULL);
+}
+
+static void
 report_ranks(const struct pool_check *c, enum health_check check, const struct rank_set *ranks,
 	     const char *summary, const char *fix)
 {
@@ -472,7 +487,7 @@ check_pool(struct pool_check *c)
 	if (!check_service(c))
 		return;
 	if (status == NULL) {
-		report_unchecked(c, "targets and space were");
+		report_silent(c);
 		return;
 	}
 	check_label(c);

@@ -42,14 +42,12 @@ health_count_domains(const struct rank_set *ranks, health_domain_fn domain_of, c
 int
 health_ranks_remove(struct rank_set *set, const struct rank_set *other)
 {
-	rank_set_foreach(other, rank)
-	{
-		int r = rank_set_del(set, (uint32_t)rank);
+	_cleanup_(rank_set_fini) struct rank_set common = RANK_SET_INIT;
+	int                                      r      = rank_set_intersect(set, other, &common);
 
-		if (r < 0)
-			return r;
-	}
-	return 0;
+	for (uint64_t rank = 0; r == 0 && rank_set_next(&common, &rank); rank++)
+		r = rank_set_del(set, (uint32_t)rank);
+	return r;
 }
 
 static const char *
@@ -204,12 +202,12 @@ parse_ranks(struct health_run *run, struct rank_set *set, const char *text)
 	health_note_error(run, r == 0 || r == -ENOMEM ? r : -EBADMSG);
 }
 
-/* Whether some disabled rank still has targets in use. */
-static bool
-has_partly_disabled_ranks(const Health__PoolStatus *status, size_t n_enabled, size_t n_disabled)
+bool
+health_has_partly_disabled_ranks(uint64_t total_targets, uint64_t disabled_targets,
+				 const struct rank_set *enabled, const struct rank_set *disabled)
 {
-	return (uint64_t)status->disabled_targets * (n_enabled + n_disabled) <
-	       (uint64_t)status->total_targets * n_disabled;
+	return disabled_targets * (rank_set_count(enabled) + rank_set_count(disabled)) <
+	       total_targets * rank_set_count(disabled);
 }
 
 /* The embedded engine notices an empty rank itself, and reports its values as lost. */
@@ -249,8 +247,8 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run, const Hea
 		parse_ranks(run, &loss->unrebuilt,
 			    status->has_unrebuilt_ranks ? status->unrebuilt_ranks
 							: status->disabled_ranks);
-	if (has_partly_disabled_ranks(status, rank_set_count(&in_use),
-				      rank_set_count(&loss->disabled)))
+	if (health_has_partly_disabled_ranks(status->total_targets, status->disabled_targets,
+					     &in_use, &loss->disabled))
 		health_note_error(run, rank_set_merge(&in_use, &loss->disabled));
 	select_ranks(run, &in_use, &shared->kept, false, &loss->down);
 	select_ranks(run, &in_use, &dead, true, &loss->down);
@@ -272,6 +270,27 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run, const Hea
 	n_domains = count_domains_up_to(run, &in_use, status->rd_fac);
 	if (!status->single_copy && n_domains > 0)
 		loss->tolerated_domains = MIN((size_t)status->rd_fac, n_domains - 1);
+}
+
+/* The history may not have the exclusion yet that a degraded stop has just made. */
+void
+health_find_needed_ranks(struct health_run *run, const Health__Pool *pool, struct rank_set *ret)
+{
+	_cleanup_(rank_set_fini) struct rank_set excluded = RANK_SET_INIT;
+
+	if ((pool->history == NULL || !pool->history->degraded) &&
+	    (!pool->policy_overridden || rank_set_empty(&run->degraded_ranks)))
+		return;
+	if (pool->history != NULL)
+		parse_ranks(run, &excluded, pool->history->excluded_ranks);
+	for (size_t i = 0; i < run->facts->n_ranks; i++) {
+		const Health__Rank *rank = run->facts->ranks[i];
+
+		if (!health_rank_is_up(run, rank) && !str_eq(rank->state, "adminexcluded") &&
+		    !rank_set_has(&excluded, rank->rank) &&
+		    !rank_set_has(&run->maintained_ranks, rank->rank))
+			health_note_error(run, rank_set_add(ret, rank->rank));
+	}
 }
 
 void

@@ -3,7 +3,7 @@
 
 #include "common/timestamp.h"
 #include "health/health_private.h"
-#include "health/planned.h"
+#include "health/verdict.h"
 
 static bool
 is_for_host(const Admin__Reservation *r)
@@ -85,7 +85,7 @@ describe_phase(const Admin__Reservation *r)
 							      : "in maintenance";
 }
 
-/* Clients write again then, and only enter waits until those writes are safe. */
+/* A command has started them. Clients write again then, and only enter waits until those writes are safe. */
 static bool
 runs_again(const struct health_run *run, const Admin__Reservation *r)
 {
@@ -121,7 +121,7 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 		finding.fix = "if the command has ended: dmg system maintenance exit {hosts}";
 	else if (runs_again(run, r))
 		finding.fix =
-		    "its ranks run again, so before another reboot: dmg system maintenance enter "
+		    "a command has started its ranks, so before another reboot: dmg system maintenance enter "
 		    "{hosts}; afterwards: dmg system maintenance exit {hosts}";
 	(void)snprintf(summary, sizeof(summary), "%s until %s, by %s%s%s%s%s", describe_phase(r),
 		       end, r->owner, str_empty(r->reason) ? "" : ": ", r->reason,
@@ -147,6 +147,29 @@ report_return(struct health_run *run, const Admin__Reservation *r)
 					    .host = host});
 }
 
+const char *
+health_reservation_stall(const Admin__Reservation *r)
+{
+	return (r->state == ADMIN__RESERVATION__STATE__DRAINING_POOLS ||
+		r->state == ADMIN__RESERVATION__STATE__REINTEGRATING) &&
+		       !str_empty(r->note)
+		   ? r->note
+		   : NULL;
+}
+
+static void
+check_stall(struct health_run *run, const Admin__Reservation *r)
+{
+	struct health_finding finding = {
+	    .summary = health_reservation_stall(r),
+	    .fix     = "bring back any rank of the pool that is down, and look for the cause in the "
+		       "engine logs; the work goes on by itself",
+	    .host    = host_of(run->facts, r)};
+
+	if (finding.summary != NULL && finding.host != NULL)
+		health_add(run, HEALTH_MAINTENANCE_OVERDUE, finding);
+}
+
 /* Reports the reservation's ranks that do not run. */
 static void
 report_absent(struct health_run *run, const Admin__Reservation *r, enum health_check check,
@@ -168,7 +191,10 @@ report_absent(struct health_run *run, const Admin__Reservation *r, enum health_c
 	}
 }
 
-/* Nothing is late until the first rank is back: the system is simply stopped. */
+/*
+ * Nothing is late until the first rank is back: the system is simply stopped. The pools cannot be
+ * asked yet, so nobody knows which of the ranks hold last copies.
+ */
 static void
 check_power_on(struct health_run *run, const Admin__Reservation *r, const char *end)
 {
@@ -178,9 +204,8 @@ check_power_on(struct health_run *run, const Admin__Reservation *r, const char *
 		       "not back since no rank was running; no pool excludes a rank until %s", end);
 	if (r->end_ms != 0)
 		report_absent(run, r, HEALTH_POWER_ON_WAIT, summary,
-			      "boot the hosts, or: dmg system start --ranks {ranks}. Only if their "
-			      "storage is gone for good, and losing data that has no other copy: "
-			      "dmg system exclude --ranks {ranks}");
+			      "boot the hosts, or: dmg system start --ranks {ranks}. When the wait ends, "
+			      "the pools that tolerate it give the ranks up");
 }
 
 static void
@@ -218,6 +243,7 @@ health_check_reservations(struct health_run *run)
 		char                      end[TIMESTAMP_SIZE];
 
 		timestamp_utc(r->end_ms / 1000 * 1000000000, end);
+		check_stall(run, r);
 		if (r->state == ADMIN__RESERVATION__STATE__REINTEGRATING)
 			report_return(run, r);
 		if (r->phase == ADMIN__RESERVATION__PHASE__ENDING)

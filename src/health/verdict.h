@@ -17,3 +17,5 @@ uint32_t health_problem_key(const struct health_problem *p);
  */
 int health_judge_stop(const Health__SystemFacts *facts, const char *name,
 		      const struct rank_set *next, struct strbuf *why);
+/* Why the drain or the reintegration of a reservation is stalled; NULL: it is not. */
+const char *health_reservation_stall(const Admin__Reservation *r);

@@ -225,6 +225,62 @@ only_a_new_error_stops_a_plan(void **state)
 	plan->known_errors = NULL;
 }
 
+static const struct health_problem *
+find_problem(const struct health_report *report, const char *id)
+{
+	vec_foreach (&report->problems, p)
+		if (str_eq(p->id, id))
+			return p;
+	return NULL;
+}
+
+static void
+a_late_host_beside_a_degraded_one_is_an_error(void **state)
+{
+	_cleanup_(health_report_fini) struct health_report report   = {0};
+	Admin__Reservation                                *degraded = reserve(5), *late = reserve(4);
+
+	degraded->degrade = degraded->stopped = true;
+	degraded->state = late->state = ADMIN__RESERVATION__STATE__RESERVED;
+	late->kind                    = ADMIN__RESERVATION__KIND__POWER_ON;
+	late->end_ms                  = 1;
+	s.ranks[5].state              = TEXT("excluded");
+	s.hosts[4].contact = s.hosts[5].contact = HEALTH__HOST__CONTACT__UNREACHABLE;
+	s.pool.status                           = NULL;
+	s.pool.policy_overridden                = true;
+	assert_int_equal(health_evaluate(&s.facts, &report), 0);
+	assert_non_null(find_problem(&report, "POWER_ON_WAIT"));
+	assert_non_null(find_problem(&report, "POOL_UNAVAILABLE"));
+	assert_int_equal(find_problem(&report, "POOL_UNAVAILABLE")->severity, HEALTH_ERROR);
+	assert_string_equal(find_problem(&report, "POOL_UNAVAILABLE")->ranks, "4");
+	vec_foreach (&report.problems, p) {
+		assert_null(strstr(p->fix, "system exclude"));
+		assert_null(strstr(p->fix, "reintegrate"));
+	}
+
+	health_report_fini(&report);
+	s.hosts[4].contact = HEALTH__HOST__CONTACT__ANSWERED;
+	assert_int_equal(health_evaluate(&s.facts, &report), 0);
+	assert_null(find_problem(&report, "POOL_UNAVAILABLE"));
+}
+
+static void
+a_stalled_reintegration_is_reported(void **state)
+{
+	_cleanup_(health_report_fini) struct health_report report = {0};
+	Admin__Reservation                                *r      = reserve(5);
+
+	r->phase = ADMIN__RESERVATION__PHASE__ENDING;
+	r->state = ADMIN__RESERVATION__STATE__REINTEGRATING;
+	assert_int_equal(health_evaluate(&s.facts, &report), 0);
+	assert_null(find_problem(&report, "MAINTENANCE_OVERDUE"));
+	health_report_fini(&report);
+	r->note = TEXT("no progress");
+	assert_int_equal(health_evaluate(&s.facts, &report), 0);
+	assert_non_null(find_problem(&report, "MAINTENANCE_OVERDUE"));
+	assert_string_equal(find_problem(&report, "MAINTENANCE_OVERDUE")->summary, r->note);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -238,6 +294,8 @@ main(void)
 	    CASE(a_silent_pool_is_no_final_refusal),
 	    CASE(a_step_waits_for_the_ranks_of_earlier_steps),
 	    CASE(only_a_new_error_stops_a_plan),
+	    CASE(a_late_host_beside_a_degraded_one_is_an_error),
+	    CASE(a_stalled_reintegration_is_reported),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
