@@ -61,6 +61,7 @@ const char *const event_server_ids[] = {
     "rank_unknown",
     "rank_unresponsive",
     "reservation_expired",
+    "reservation_stalled",
     "revocation_undone_locally",
     "revocations_merged",
     "server_crashed",

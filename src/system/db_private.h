@@ -5,6 +5,7 @@
 
 #include "common/ranks.h"
 #include "replica/replica.h"
+#include "system/reservation.h"
 #include "system/state_private.h"
 #include "system/stats.h"
 #include "system/system.h"
@@ -39,8 +40,9 @@ struct sys_op {
 struct sys_protection {
 	bool            valid;
 	bool            suspends_healing;
-	struct rank_set ranks;
+	struct rank_set ranks[_SYS_RANK_STATE_MAX]; /* the reserved ones, by state */
 };
+void sys_protection_fini(struct sys_protection *p);
 
 struct sys_db {
 	struct loop       *l;

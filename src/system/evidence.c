@@ -1,6 +1,6 @@
 /*
- * The votes are counted once for all members, because a host that is cut off accuses every other
- * rank. is_dead() holds the rules.
+ * The votes are counted once for all members, because a host that is cut off holds every other
+ * rank dead. is_dead() holds the rules.
  */
 #include "system/evidence.h"
 
@@ -11,26 +11,26 @@
 #define NOT_RUNNING (SYS_MEMBER_STOPPED | SYS_MEMBER_ERRORED)
 
 enum role {
-	ROLE_NONE, /* the host has no engine that could testify */
+	ROLE_NONE, /* the host has no engine that could vote */
 	ROLE_UNKNOWN,
 	ROLE_LEGACY,
 	ROLE_VOTER,
 	_ROLE_MAX
 };
 
-/* What the accused rank's own host says. */
+/* What the reported rank's own host says. */
 enum presence { PRESENCE_UNTOLD, PRESENCE_STOPPED, PRESENCE_SILENT, PRESENCE_ANSWERS };
 
 struct votes {
 	bool   held_dead; /* by any engine */
 	bool   by_own_host;
 	size_t hosts;
-	size_t undisputed; /* hosts whose accusing engine nobody holds dead */
+	size_t undisputed; /* hosts whose voting engine nobody holds dead */
 };
 
 struct sys_evidence {
 	struct sys_members        ms;
-	const struct sys_witness *hosts;
+	const struct sys_host_view *hosts;
 	size_t                    n_hosts;
 	enum role                *roles; /* by host */
 	size_t                    n_with_role[_ROLE_MAX];
@@ -38,7 +38,7 @@ struct sys_evidence {
 };
 
 bool
-sys_member_may_testify(const struct sys_member *m)
+sys_member_may_vote(const struct sys_member *m)
 {
 	return (m->state & (SYS_MEMBERS_EXCLUDED | NOT_RUNNING | SYS_MEMBER_STOPPING)) == 0;
 }
@@ -66,10 +66,10 @@ votes_of(const struct sys_evidence *e, uint32_t rank)
 static int
 compare_addr(const void *addr, const void *host)
 {
-	return strcmp(addr, ((const struct sys_witness *)host)->addr);
+	return strcmp(addr, ((const struct sys_host_view *)host)->addr);
 }
 
-static const struct sys_witness *
+static const struct sys_host_view *
 host_of(const struct sys_evidence *e, const struct sys_member *m)
 {
 	if (m == NULL || e->n_hosts == 0)
@@ -78,34 +78,34 @@ host_of(const struct sys_evidence *e, const struct sys_member *m)
 }
 
 static bool
-is_witness(const struct sys_evidence *e, const struct sys_witness *w, const struct sys_testimony *t)
+may_vote(const struct sys_evidence *e, const struct sys_host_view *w, const struct sys_engine_view *t)
 {
 	const struct sys_member *m = sys_members_by_rank(&e->ms, t->rank);
 
-	return m != NULL && sys_member_may_testify(m) && strcmp(m->addr, w->addr) == 0;
+	return m != NULL && sys_member_may_vote(m) && strcmp(m->addr, w->addr) == 0;
 }
 
 static bool
-testifies(const struct sys_evidence *e, const struct sys_witness *w, const struct sys_testimony *t)
+has_vote(const struct sys_evidence *e, const struct sys_host_view *w, const struct sys_engine_view *t)
 {
-	return t->answered && is_witness(e, w, t);
+	return t->answered && may_vote(e, w, t);
 }
 
 /* ---- counting ---- */
 
 static enum role
-role_of(const struct sys_evidence *e, const struct sys_witness *w)
+role_of(const struct sys_evidence *e, const struct sys_host_view *w)
 {
 	enum role role = ROLE_NONE;
 
-	if (w->state == SYS_WITNESS_PENDING || w->state == SYS_WITNESS_SILENT)
+	if (w->state == SYS_REPLY_PENDING || w->state == SYS_REPLY_SILENT)
 		return ROLE_UNKNOWN;
-	if (w->state == SYS_WITNESS_LEGACY)
+	if (w->state == SYS_REPLY_LEGACY)
 		return ROLE_LEGACY;
 	vec_foreach (&w->engines, t) {
-		if (testifies(e, w, t))
+		if (has_vote(e, w, t))
 			return ROLE_VOTER;
-		if (is_witness(e, w, t))
+		if (may_vote(e, w, t))
 			role = ROLE_UNKNOWN;
 	}
 	return role;
@@ -115,25 +115,25 @@ static void
 assign_roles(struct sys_evidence *e)
 {
 	for (size_t i = 0; i < e->ms.n; i++) {
-		const struct sys_witness *w = host_of(e, e->ms.v[i]);
+		const struct sys_host_view *w = host_of(e, e->ms.v[i]);
 
-		if (w != NULL && sys_member_may_testify(e->ms.v[i]))
+		if (w != NULL && sys_member_may_vote(e->ms.v[i]))
 			e->roles[w - e->hosts] = role_of(e, w);
 	}
 	for (size_t i = 0; i < e->n_hosts; i++)
 		e->n_with_role[e->roles[i]]++;
 }
 
-typedef void (*charge_fn)(struct sys_evidence *e, const struct sys_witness *w,
-			  const struct sys_testimony *t, uint32_t rank);
+typedef void (*death_fn)(struct sys_evidence *e, const struct sys_host_view *w,
+			  const struct sys_engine_view *t, uint32_t rank);
 
-/* Calls fn for each member that a testifying engine holds dead. */
+/* Calls fn for each member that a voting engine holds dead. */
 static void
-each_charge(struct sys_evidence *e, charge_fn fn)
+each_death(struct sys_evidence *e, death_fn fn)
 {
-	for (const struct sys_witness *w = e->hosts; w < e->hosts + e->n_hosts; w++) {
+	for (const struct sys_host_view *w = e->hosts; w < e->hosts + e->n_hosts; w++) {
 		vec_foreach (&w->engines, t) {
-			if (!testifies(e, w, t))
+			if (!has_vote(e, w, t))
 				continue;
 			rank_set_foreach(&t->dead, rank)
 			{
@@ -145,7 +145,7 @@ each_charge(struct sys_evidence *e, charge_fn fn)
 }
 
 static void
-mark_held_dead(struct sys_evidence *e, const struct sys_witness *w, const struct sys_testimony *t,
+mark_held_dead(struct sys_evidence *e, const struct sys_host_view *w, const struct sys_engine_view *t,
 	       uint32_t rank)
 {
 	votes_of(e, rank)->held_dead = true;
@@ -153,14 +153,14 @@ mark_held_dead(struct sys_evidence *e, const struct sys_witness *w, const struct
 
 /* The first engine of a host casts the vote for all of them. */
 static void
-cast_vote(struct sys_evidence *e, const struct sys_witness *w, const struct sys_testimony *t,
+cast_vote(struct sys_evidence *e, const struct sys_host_view *w, const struct sys_engine_view *t,
 	  uint32_t rank)
 {
 	struct votes *v          = votes_of(e, rank);
 	bool          undisputed = false;
 
 	vec_foreach (&w->engines, other) {
-		if (other->rank == rank || !testifies(e, w, other))
+		if (other->rank == rank || !has_vote(e, w, other))
 			continue;
 		if (other < t || !rank_set_has(&other->dead, rank))
 			return;
@@ -172,7 +172,7 @@ cast_vote(struct sys_evidence *e, const struct sys_witness *w, const struct sys_
 }
 
 int
-sys_evidence_new(const struct sys_members *ms, const struct sys_witness *hosts, size_t n,
+sys_evidence_new(const struct sys_members *ms, const struct sys_host_view *hosts, size_t n,
 		 struct sys_evidence **ret)
 {
 	struct sys_evidence *e = calloc(1, sizeof(*e));
@@ -189,8 +189,8 @@ sys_evidence_new(const struct sys_members *ms, const struct sys_witness *hosts, 
 		return -ENOMEM;
 	}
 	assign_roles(e);
-	each_charge(e, mark_held_dead);
-	each_charge(e, cast_vote);
+	each_death(e, mark_held_dead);
+	each_death(e, cast_vote);
 	*ret = e;
 	return 0;
 }
@@ -207,7 +207,7 @@ sys_evidence_free(struct sys_evidence *e)
 }
 
 void
-sys_witness_fini(struct sys_witness *w)
+sys_host_view_fini(struct sys_host_view *w)
 {
 	vec_foreach (&w->engines, t) {
 		rank_set_fini(&t->dead);
@@ -219,11 +219,11 @@ sys_witness_fini(struct sys_witness *w)
 /* ---- judging ---- */
 
 static enum presence
-presence_of(const struct sys_member *m, const struct sys_witness *home)
+presence_of(const struct sys_member *m, const struct sys_host_view *home)
 {
-	enum sys_witness_state state = home != NULL ? home->state : SYS_WITNESS_PENDING;
+	enum sys_host_reply state = home != NULL ? home->state : SYS_REPLY_PENDING;
 
-	if (state == SYS_WITNESS_ANSWERED) {
+	if (state == SYS_REPLY_ANSWERED) {
 		vec_foreach (&home->engines, t)
 			if (t->rank == m->rank)
 				return t->answered ? PRESENCE_ANSWERS : PRESENCE_SILENT;
@@ -231,61 +231,61 @@ presence_of(const struct sys_member *m, const struct sys_witness *home)
 	}
 	if ((m->state & NOT_RUNNING) != 0)
 		return PRESENCE_STOPPED;
-	return state == SYS_WITNESS_SILENT || state == SYS_WITNESS_NO_SERVER ? PRESENCE_SILENT
+	return state == SYS_REPLY_SILENT || state == SYS_REPLY_NO_SERVER ? PRESENCE_SILENT
 									     : PRESENCE_UNTOLD;
 }
 
-static struct sys_ruling
-count_hosts(const struct sys_evidence *e, const struct sys_accusation *a,
-	    const struct sys_witness *home, enum presence presence)
+static struct sys_tally
+count_hosts(const struct sys_evidence *e, const struct sys_death_report *a,
+	    const struct sys_host_view *home, enum presence presence)
 {
 	const struct votes *v      = votes_of(e, a->rank);
 	enum role           role   = home != NULL ? e->roles[home - e->hosts] : ROLE_NONE;
 	size_t              legacy = e->n_with_role[ROLE_LEGACY] - (role == ROLE_LEGACY);
-	struct sys_ruling   r      = {.accusing = v->hosts + MIN(a->legacy_reports, legacy),
+	struct sys_tally   r      = {.dead_votes = v->hosts + MIN(a->legacy_reports, legacy),
 				      .unknown  = e->n_with_role[ROLE_UNKNOWN]};
 
-	r.objecting = e->n_with_role[ROLE_VOTER] + legacy - r.accusing;
-	/* An engine that answers objects, whatever the other engines of its host say. */
+	r.alive_votes = e->n_with_role[ROLE_VOTER] + legacy - r.dead_votes;
+	/* An engine that answers votes "alive", whatever the other engines of its host say. */
 	if (presence == PRESENCE_ANSWERS && (v->by_own_host || role != ROLE_VOTER))
-		r.objecting++;
+		r.alive_votes++;
 	if (role == ROLE_UNKNOWN && presence != PRESENCE_UNTOLD)
 		r.unknown--;
 	return r;
 }
 
 static bool
-is_dead(const struct sys_ruling *r, const struct votes *v, enum presence presence, bool overdue)
+is_dead(const struct sys_tally *r, const struct votes *v, enum presence presence, bool overdue)
 {
 	if (presence == PRESENCE_STOPPED)
-		return v->held_dead || r->accusing > 0;
-	if (r->accusing > r->objecting + r->unknown)
+		return v->held_dead || r->dead_votes > 0;
+	if (r->dead_votes > r->alive_votes + r->unknown)
 		return true;
 	/*
 	 * In a large system a death takes seconds to reach the majority, and upstream's engine never
-	 * accuses a rank that it has not heard from since its own start. So a few hosts suffice for a
+	 * reports a rank that it has not heard from since its own start. So a few hosts suffice for a
 	 * rank that is silent on both networks, unless they or the leader may be the ones cut off.
 	 */
 	return presence == PRESENCE_SILENT && v->undisputed >= (overdue ? 1 : 2) &&
-	       r->accusing + r->objecting > r->unknown;
+	       r->dead_votes + r->alive_votes > r->unknown;
 }
 
-struct sys_ruling
-sys_evidence_judge(const struct sys_evidence *e, const struct sys_accusation *a)
+struct sys_tally
+sys_evidence_judge(const struct sys_evidence *e, const struct sys_death_report *a)
 {
 	const struct sys_member  *m    = sys_members_by_rank(&e->ms, a->rank);
-	const struct sys_witness *home = host_of(e, m);
+	const struct sys_host_view *home = host_of(e, m);
 	const struct votes       *v    = votes_of(e, a->rank);
 	enum presence             presence;
-	struct sys_ruling         r;
+	struct sys_tally         r;
 
 	if (m == NULL || sys_event_rank_dead(&e->ms, a->rank, a->incarnation) != SYS_EVENT_APPLY)
-		return (struct sys_ruling){.finding = SYS_FINDING_OBSOLETE};
+		return (struct sys_tally){.finding = SYS_FINDING_OBSOLETE};
 	presence = presence_of(m, home);
 	r        = count_hosts(e, a, home, presence);
 	if (is_dead(&r, v, presence, a->overdue))
 		r.finding = SYS_FINDING_DEAD;
-	else if (!v->held_dead && r.accusing == 0 && r.unknown == 0)
+	else if (!v->held_dead && r.dead_votes == 0 && r.unknown == 0)
 		r.finding = SYS_FINDING_WITHDRAWN;
 	else
 		r.finding = SYS_FINDING_UNCONFIRMED;

@@ -1,7 +1,7 @@
 /*
  * Decides whether a rank that was reported dead is excluded, from what the hosts say now. Pure.
  *
- * A host has one vote, because its engines usually share their network. It accuses a rank if all its
+ * A host has one vote, because its engines usually share their network. It votes "dead" if all its
  * other engines that answer hold that rank dead. Engines of excluded and stopped ranks do not count.
  */
 #pragma once
@@ -17,7 +17,7 @@ struct sys_partial_updates {
 };
 
 /* A running engine. */
-struct sys_testimony {
+struct sys_engine_view {
 	uint32_t        rank;
 	bool            answered;
 	struct rank_set dead;       /* according to its failure detector */
@@ -26,51 +26,51 @@ struct sys_testimony {
 	VEC(struct sys_partial_updates) partial_updates; /* only pools that had some */
 };
 
-enum sys_witness_state {
-	SYS_WITNESS_PENDING,   /* the answer may still come */
-	SYS_WITNESS_SILENT,    /* none came in time */
-	SYS_WITNESS_NO_SERVER, /* the host refused the connection */
-	SYS_WITNESS_LEGACY,    /* its server cannot be asked; it only forwards reports */
-	SYS_WITNESS_ANSWERED,
+enum sys_host_reply {
+	SYS_REPLY_PENDING,   /* the answer may still come */
+	SYS_REPLY_SILENT,    /* none came in time */
+	SYS_REPLY_NO_SERVER, /* the host refused the connection */
+	SYS_REPLY_LEGACY,    /* its server cannot be asked; it only forwards reports */
+	SYS_REPLY_ANSWERED,
 };
 
 /* A host. */
-struct sys_witness {
+struct sys_host_view {
 	char                   addr[SYS_ADDR_SIZE];
-	enum sys_witness_state state;
-	VEC(struct sys_testimony) engines;
+	enum sys_host_reply state;
+	VEC(struct sys_engine_view) engines;
 };
 
-struct sys_accusation {
+struct sys_death_report {
 	uint32_t rank;
 	uint64_t incarnation;
 	size_t   legacy_reports; /* from different servers that cannot be asked */
-	bool     overdue; /* the others have had time to confirm it, or to accuse its source */
+	bool     overdue; /* the others have had time to confirm it, or to report its source */
 };
 
 enum sys_finding {
 	SYS_FINDING_DEAD,
 	SYS_FINDING_UNCONFIRMED,
-	SYS_FINDING_WITHDRAWN, /* nobody accuses the rank any more */
+	SYS_FINDING_WITHDRAWN, /* no engine holds the rank dead any more */
 	SYS_FINDING_OBSOLETE,  /* the rank is excluded, or has started again */
 };
 
-struct sys_ruling {
+struct sys_tally {
 	enum sys_finding finding;
 	/* Numbers of hosts. */
-	size_t accusing;
-	size_t objecting;
+	size_t dead_votes;
+	size_t alive_votes;
 	size_t unknown;
 };
 
 struct sys_evidence;
 
-/* Whether the engine of this member may accuse others. */
-bool sys_member_may_testify(const struct sys_member *m);
-/* Counts the votes. The witnesses are sorted by address. Borrows both tables. -ENOMEM. */
-int sys_evidence_new(const struct sys_members *ms, const struct sys_witness *hosts, size_t n,
+/* Whether the engine of this member has a vote. */
+bool sys_member_may_vote(const struct sys_member *m);
+/* Counts the votes. The hosts are sorted by address. Borrows both tables. -ENOMEM. */
+int sys_evidence_new(const struct sys_members *ms, const struct sys_host_view *hosts, size_t n,
 		     struct sys_evidence **ret);
 struct sys_evidence *sys_evidence_free(struct sys_evidence *e);
-struct sys_ruling sys_evidence_judge(const struct sys_evidence *e, const struct sys_accusation *a);
+struct sys_tally sys_evidence_judge(const struct sys_evidence *e, const struct sys_death_report *a);
 
-void sys_witness_fini(struct sys_witness *w);
+void sys_host_view_fini(struct sys_host_view *w);

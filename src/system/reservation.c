@@ -116,19 +116,78 @@ sys_reservation_suspends_healing(const Admin__Reservation *msg)
 		msg->phase == ADMIN__RESERVATION__PHASE__ENDING);
 }
 
-bool
-sys_reservation_protects(const struct sys_reservation *r, const struct sys_member *m)
-{
-	const Admin__Reservation *msg     = r->msg;
-	bool                      is_back = m->incarnation > msg->incarnation ||
-		       (msg->kind == ADMIN__RESERVATION__KIND__POWER_ON &&
-			msg->incarnation != UINT64_MAX && (m->state & SYS_MEMBERS_AVAILABLE) != 0);
-	bool is_spared =
-	    msg->state == ADMIN__RESERVATION__STATE__OVERDUE || (msg->degrade && msg->stopped);
+static const struct {
+	const char *name;
+	bool        is_protected;
+} rank_states[_SYS_RANK_STATE_MAX] = {
+    [SYS_RANK_IN_SERVICE] = {"in service"},   [SYS_RANK_DOWN] = {"down"},
+    [SYS_RANK_EXCLUDED] = {"excluded"},       [SYS_RANK_GIVEN_UP] = {"given up"},
+    [SYS_RANK_RETURNING] = {"returning"},     [SYS_RANK_OVERDUE] = {"overdue"},
+    [SYS_RANK_DRAINING] = {"draining"},       [SYS_RANK_DRAINED] = {"drained"},
+    [SYS_RANK_DEGRADED] = {"degraded"},       [SYS_RANK_AWAITED] = {"awaited", true},
+    [SYS_RANK_RESERVED] = {"reserved", true}, [SYS_RANK_HELD] = {"held", true},
+};
 
-	return msg->kind != ADMIN__RESERVATION__KIND__ROLLING_RESTART &&
-	       msg->phase == ADMIN__RESERVATION__PHASE__DOWN && rank_set_has(&r->ranks, m->rank) &&
-	       !is_back && !is_spared && m->state != SYS_MEMBER_ADMIN_EXCLUDED;
+const char *
+sys_rank_state_name(enum sys_rank_state state)
+{
+	return rank_states[state].name;
+}
+
+bool
+sys_rank_state_is_protected(enum sys_rank_state state)
+{
+	return rank_states[state].is_protected;
+}
+
+static bool
+is_back(const struct sys_member *m, const Admin__Reservation *msg)
+{
+	return m->incarnation > msg->incarnation ||
+	       (msg->kind == ADMIN__RESERVATION__KIND__POWER_ON && msg->incarnation != UINT64_MAX &&
+		(m->state & SYS_MEMBERS_AVAILABLE) != 0);
+}
+
+/* A rank stays reserved while a new URI takes it out of the group. */
+static enum sys_rank_state
+reserved_state(const struct sys_member *m, const Admin__Reservation *msg)
+{
+	if (msg->phase == ADMIN__RESERVATION__PHASE__DRAINING)
+		return SYS_RANK_DRAINING;
+	if (msg->phase == ADMIN__RESERVATION__PHASE__DRAINED)
+		return SYS_RANK_DRAINED;
+	if (msg->phase != ADMIN__RESERVATION__PHASE__DOWN || is_back(m, msg))
+		return SYS_RANK_RETURNING;
+	if (msg->state == ADMIN__RESERVATION__STATE__OVERDUE)
+		return SYS_RANK_OVERDUE;
+	if (msg->kind == ADMIN__RESERVATION__KIND__POWER_ON)
+		return SYS_RANK_AWAITED;
+	if (msg->stopped && msg->degrade)
+		return SYS_RANK_DEGRADED;
+	return msg->stopped && msg->kind == ADMIN__RESERVATION__KIND__MAINTENANCE &&
+		       msg->state != ADMIN__RESERVATION__STATE__EXPIRED
+		   ? SYS_RANK_HELD
+		   : SYS_RANK_RESERVED;
+}
+
+enum sys_rank_state
+sys_rank_state_of(const struct sys_member *m, const struct sys_reservation *r)
+{
+	if (m == NULL || m->state == SYS_MEMBER_ADMIN_EXCLUDED)
+		return SYS_RANK_GIVEN_UP;
+	if (r != NULL && r->msg->kind != ADMIN__RESERVATION__KIND__ROLLING_RESTART &&
+	    rank_set_has(&r->ranks, m->rank))
+		return reserved_state(m, r->msg);
+	if (m->state == SYS_MEMBER_EXCLUDED)
+		return SYS_RANK_EXCLUDED;
+	return (m->state & SYS_MEMBERS_AVAILABLE) != 0 ? SYS_RANK_IN_SERVICE : SYS_RANK_DOWN;
+}
+
+void
+sys_protection_fini(struct sys_protection *p)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(p->ranks); i++)
+		rank_set_fini(&p->ranks[i]);
 }
 
 /* NULL without memory. Callers ask for each of thousands of ranks, so the answer is cached. */
@@ -140,7 +199,7 @@ protection_of(const struct sys_db *db)
 
 	if (p->valid)
 		return p;
-	rank_set_fini(&p->ranks);
+	sys_protection_fini(p);
 	p->suspends_healing = sys_db_pool_exclusion(db) == SYS_POOL_EXCLUSION_PAUSED;
 	if (sys_reservations_read(db, &table) < 0)
 		return NULL;
@@ -149,8 +208,7 @@ protection_of(const struct sys_db *db)
 		for (uint64_t rank = 0; rank_set_next(&r->ranks, &rank); rank++) {
 			const struct sys_member *m = sys_db_member(db, (uint32_t)rank);
 
-			if (m != NULL && sys_reservation_protects(r, m) &&
-			    rank_set_add(&p->ranks, m->rank) < 0)
+			if (rank_set_add(&p->ranks[sys_rank_state_of(m, r)], (uint32_t)rank) < 0)
 				return NULL;
 		}
 	}
@@ -166,12 +224,17 @@ sys_db_healing_is_suspended(const struct sys_db *db)
 	return p == NULL || p->suspends_healing;
 }
 
-bool
-sys_db_rank_is_protected(const struct sys_db *db, uint32_t rank)
+enum sys_rank_state
+sys_db_rank_state(const struct sys_db *db, uint32_t rank)
 {
 	const struct sys_protection *p = protection_of(db);
 
-	return p == NULL || rank_set_has(&p->ranks, rank);
+	if (p == NULL)
+		return SYS_RANK_RESERVED;
+	for (unsigned state = _SYS_RANK_STATE_MAX; state-- > 0;)
+		if (rank_set_has(&p->ranks[state], rank))
+			return (enum sys_rank_state)state;
+	return sys_rank_state_of(sys_db_member(db, rank), NULL);
 }
 
 int

@@ -49,12 +49,36 @@ const char *sys_pool_exclusion_text(enum sys_pool_exclusion exclusion);
 
 /* Whether it pauses the exclusion by itself, because no leader has looked at it yet. */
 bool sys_reservation_suspends_healing(const Admin__Reservation *msg);
-/* Whether it keeps this member in the pools, also while a new URI takes it out of the group. */
-bool sys_reservation_protects(const struct sys_reservation *r, const struct sys_member *m);
-
 /* The same for all reservations. Without memory the answer is yes, which excludes nothing. */
 bool sys_db_healing_is_suspended(const struct sys_db *db);
-bool sys_db_rank_is_protected(const struct sys_db *db, uint32_t rank);
+
+/*
+ * The one state of a rank, which follows from its member record and its reservation. If two
+ * reservations have the rank, the later state in this list counts.
+ */
+enum sys_rank_state {
+	SYS_RANK_IN_SERVICE,
+	SYS_RANK_DOWN,
+	SYS_RANK_EXCLUDED,
+	SYS_RANK_GIVEN_UP, /* excluded by an administrator, or no member */
+	SYS_RANK_RETURNING,
+	SYS_RANK_OVERDUE,
+	SYS_RANK_DRAINING,
+	SYS_RANK_DRAINED,
+	SYS_RANK_DEGRADED,
+	SYS_RANK_AWAITED,  /* after an outage */
+	SYS_RANK_RESERVED, /* before a stop, during a restart, or at the end of its time */
+	SYS_RANK_HELD,     /* a hold has stopped it, and only a command starts it */
+	_SYS_RANK_STATE_MAX
+};
+const char *sys_rank_state_name(enum sys_rank_state state);
+/* Whether its death excludes it from neither the system nor a pool. */
+bool sys_rank_state_is_protected(enum sys_rank_state state);
+/* r may be NULL, or a reservation of other ranks. */
+enum sys_rank_state sys_rank_state_of(const struct sys_member *m, const struct sys_reservation *r);
+/* Without memory the answer is SYS_RANK_RESERVED, which excludes nothing. */
+enum sys_rank_state sys_db_rank_state(const struct sys_db *db, uint32_t rank);
+
 /* The ranks of hosts that are being drained, or are drained. -ENOMEM. */
 int sys_db_drained_ranks(const struct sys_db *db, bool finished_only, struct rank_set *ret);
 

@@ -378,7 +378,7 @@ db_free(struct sys_db *db)
 {
 	(void)loop_timer_free(db->stall); /* always NULL */
 	sys_state_fini(&db->state);
-	rank_set_fini(&db->protection.ranks);
+	sys_protection_fini(&db->protection);
 	free(db->dir);
 	free(db->address);
 	free(db);

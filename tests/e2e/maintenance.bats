@@ -26,9 +26,10 @@
 	pool_lacks tank '' # a held pool cannot exclude one rank and keep another
 	host_is "$host" stopped
 
-	on "$host" start_server
+	boot_held "$host"
 	on 5 start_server
-	wait_until 30 all_joined 5
+	wait_until 30 host_is 5 joined
+	host_is "$host" stopped
 	[ "$(reservations)" = maintenance ]
 	dmg system reintegrate --ranks "$failed"
 	dmg system maintenance exit "$NET.$host"

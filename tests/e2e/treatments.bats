@@ -13,6 +13,7 @@ abandon() {
 	kill -KILL $pid || true
 	wait_until 30 dmg system replica transfer "$NET.$(($(leader_host) % 3 + 1))"
 }
+has_rejoined() { host_is "$1" joined && [ "$(member "$1" incarnation)" != "$2" ]; }
 has_event() { [[ $(dmg system events) == *"$1"* ]]; }
 is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 
@@ -66,14 +67,49 @@ is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 }
 
 @test "a reservation is extended while its host is off and its rank is recorded as joined" {
-	new_hosts_system 3 1
-	dmg system maintenance enter "$NET.3"
-	on 3 stop_server
-	on 3 start_server
-	wait_until 30 host_is 3 joined
-	kill_host 3
-	[[ $(dmg system maintenance enter "$NET.3" --duration 8h) == *'does not answer'* ]]
-	reservations_are host "$NET.3:$PORT"
+	new_fast_system 4
+	dmg system maintenance enter "$NET.4"
+	dmg system start --ranks "$(member 4 rank)" --wait
+	kill_host 4
+	dmg system maintenance enter "$NET.4" --duration 8h >"$H/out"
+	grep 'does not answer' "$H/out"
+	reservations_are host "$NET.4:$PORT"
+}
+
+@test "a held rank stays down through boots and a start of the system, until exit" {
+	new_hosts_system 2 1
+	before=$(member 2 incarnation)
+	dmg system maintenance enter "$NET.2"
+	for _ in 1 2; do
+		on 2 stop_server
+		boot_held 2
+	done
+	dmg system stop
+	dmg system start --wait
+	host_is 2 stopped
+	[ "$(member 2 incarnation)" = "$before" ]
+	[[ $(dmg system events) != *engine_died* ]]
+	dmg system maintenance exit "$NET.2"
+	host_is 2 joined
+}
+
+@test "a rolling restart finishes although an engine once started with a clock that was ahead" {
+	new_hosts_system 2 1
+	cp "$H/2/conf/server.yml" "$H/right.yml"
+	faketime=$(echo /usr/lib/*/faketime/libfaketimeMT.so.1)
+	on 2 config_set "s|^  log_mask: INFO|&\n  env_vars: [LD_PRELOAD=$faketime, FAKETIME=+2h, FAKETIME_DONT_FAKE_MONOTONIC=1, ASAN_OPTIONS=verify_asan_link_order=0]|"
+	for _ in wrong right; do
+		before=$(member 2 incarnation)
+		on 2 stop_server
+		on 2 start_server
+		wait_until 30 has_rejoined 2 "$before"
+		cp "$H/right.yml" "$H/2/conf/server.yml"
+	done
+	before=$(member 1 incarnation)
+	dmg system rolling-restart --ranks "$(member 1 rank)"
+	has_rejoined 1 "$before"
+	[ "$(member 1 incarnation)" -lt "$(member 2 incarnation)" ] # so no comparison between ranks shows the restart
+	unreserved
 }
 
 @test "exit does not call a pool whole that has given the host up" {

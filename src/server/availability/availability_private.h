@@ -2,8 +2,11 @@
 #pragma once
 
 #include "server/availability/availability.h"
+#include "mgmt/svc.pb-c.h"
+#include "server/availability/failures.h"
 #include "server/availability/machine.h"
 #include "server/db/db.h"
+#include "server/events/event.h"
 #include "server/host/host.h"
 #include "server/request/call.h"
 
@@ -16,6 +19,35 @@ struct srv_stop_watcher {
 	Admin__StopReservedReq *req;
 };
 
+struct srv_exclusion_waiter {
+	uint64_t    poll;
+	sys_done_cb cb;
+	void       *arg;
+};
+
+/* The shell around failures.h. */
+struct srv_exclusion {
+	struct avail_failures failures;
+	struct loop_timer    *timer; /* of the next poll */
+	VEC(struct srv_exclusion_waiter) waiters;
+	uint64_t completed_poll; /* the highest */
+	size_t   commits;
+	bool     inheriting; /* the new leader has not asked its own engine yet */
+};
+
+struct srv_poller {
+	VEC(struct srv_poll *) polls; /* that are under way */
+	struct loop_timer *timer;     /* hands out their answers */
+	uint64_t           next;      /* the number of the next poll */
+};
+
+/* Whether the engines have the present group map; see joins.c. Wall-clock times. */
+struct srv_map_check {
+	bool     polling;
+	uint64_t begun_ms;
+	uint64_t confirmed_ms; /* when the last successful poll began */
+};
+
 struct srv_availability {
 	struct srv_availability_deps deps;
 	struct loop                 *loop;
@@ -25,7 +57,9 @@ struct srv_availability {
 	uint64_t                     term;    /* outcomes of earlier machines are dropped */
 	unsigned                     storing; /* changes that the next step must see */
 	bool                         ranks_ran;
-	struct srv_witnesses        *poll;
+	struct srv_poller            poller;
+	struct srv_exclusion         exclusion;
+	struct srv_map_check         map_check;
 	VEC(struct srv_stop_watcher) watchers;
 };
 
@@ -36,8 +70,43 @@ struct sys_db *srv_availability_db(const struct srv_availability *s);
 /* The machine, if it is still the one of that term; else NULL. Schedules a step for its event. */
 struct avail *srv_availability_wake(struct srv_availability *s, uint64_t term);
 
+/* ---- poller.c ---- */
+
+/* Runs once, later. poll is complete; NULL: this server no longer leads. */
+typedef void (*srv_poll_cb)(const struct avail_poll *poll, void *arg);
+/* kind is one of AVAIL_POLL*. cb may be NULL. -EDESTADDRREQ: there is no host to ask. */
+int srv_poll(struct srv_availability *s, enum avail_request_kind kind, srv_poll_cb cb, void *arg);
+/* The polls with this callback go on without it. */
+void srv_polls_forget(struct srv_availability *s, srv_poll_cb cb);
+void srv_polls_cancel(struct srv_availability *s);
+void srv_polls_deliver(struct loop_timer *t, void *arg);
+
+/* ---- exclusion.c ---- */
+
+int srv_exclusion_init(struct srv_availability *s);
+/* The answers so far. */
+void srv_exclusion_polled(struct srv_availability *s, const struct avail_poll *poll);
+/* Forgets all reports. */
+void srv_exclusion_reset(struct srv_availability *s);
+/* These two and those of joins.c are the struct srv_rank_policy. cb may be NULL. */
+int srv_rank_reported_dead(const struct srv_event *e, const char *legacy_ip, void *arg);
+int srv_examine_ranks(const uint32_t *ranks, size_t n, sys_done_cb cb, void *cb_arg, void *arg);
+
+/* ---- joins.c ---- */
+
+int  srv_admit_join(const Mgmt__JoinReq *req, const char *addr, struct fault *f, void *arg);
+void srv_exclude_superseded(const struct sys_join_outcome *outcomes, size_t n, void *arg);
+
+/* ---- mgmt_*.c ---- */
+
+void srv_system_exclude(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_system_start(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_system_stop(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+
 /* ---- driver.c ---- */
 
+/* What it has seen is lost, and the outcomes of its requests are dropped. */
+void srv_availability_drop_machine(struct srv_availability *s);
 void srv_availability_step(struct loop_timer *t, void *arg);
 /* The callback of a change that was counted in `storing`. */
 void srv_availability_stored(int err, const struct fault *f, void *arg);

@@ -7,9 +7,6 @@
 #include "config/config.h"
 #include "server/availability/availability_private.h"
 #include "server/eventlog/eventlog.h"
-#include "server/group/group.h"
-#include "server/mgmt/mgmt.h"
-#include "server/mgmt/witness_poll.h"
 #include "system/attr_message.h"
 
 #define POWER_ON_WAIT_S 1800
@@ -137,6 +134,9 @@ report_move(struct srv_availability *s, const struct avail_reservation_change *c
 {
 	const Admin__Reservation *msg = change->msg;
 
+	if (change->has_stalled)
+		srv_eventlog_note(s->deps.eventlog, "reservation_stalled", SRV_SEV_WARNING, "%s: %s",
+				  msg->name, msg->note);
 	if (change->drop)
 		log_info("the reservation %s has ended", msg->name);
 	if (change->drop || change->from == msg->state)
@@ -187,41 +187,34 @@ store(struct srv_availability *s, const struct snapshot *x, const struct avail_a
 /* ---- polls ---- */
 
 static void
-on_poll_answer(void *arg)
+on_polled(const struct avail_poll *poll, void *arg)
 {
 	struct srv_availability *s = arg;
+	struct sys_members       ms;
 
-	if (s->poll != NULL && srv_witnesses_complete(s->poll))
-		(void)srv_availability_wake(s, s->term);
+	if (poll == NULL || srv_availability_wake(s, s->term) == NULL)
+		return;
+	ms = sys_db_members(srv_availability_db(s));
+	avail_hosts_polled(s->machine, &ms, poll->hosts, poll->n_hosts, loop_now_ms(s->loop));
+}
+
+void
+srv_availability_drop_machine(struct srv_availability *s)
+{
+	s->term++;
+	s->machine = avail_free(s->machine);
+	srv_polls_forget(s, on_polled);
 }
 
 static void
-end_poll(struct srv_availability *s, const struct sys_members *ms)
+examine(struct srv_availability *s, const struct rank_set *set)
 {
-	size_t                    n     = 0;
-	const struct sys_witness *hosts = s->poll != NULL ? srv_witnesses_get(s->poll, &n) : NULL;
+	_cleanup_(freep) uint32_t *ranks = NULL;
+	size_t                     n;
+	int r = rank_set_array(set, &ranks, &n) ?: srv_examine_ranks(ranks, n, NULL, NULL, s);
 
-	avail_hosts_polled(s->machine, ms, hosts, n, loop_now_ms(s->loop));
-	s->poll = srv_witnesses_free(s->poll);
-}
-
-static void
-start_poll(struct srv_availability *s, const struct sys_members *ms, enum avail_request_kind kind)
-{
-	uint32_t version = 0;
-	int      r;
-
-	if (kind == AVAIL_POLL_MAP) {
-		srv_group_update(s->deps.group, false);
-		version = sys_db_map_version(srv_db_get(s->deps.database));
-	}
-	if (kind == AVAIL_POLL_WRITES)
-		r = srv_witnesses_poll_writes(s->deps.client, ms, on_poll_answer, s, &s->poll);
-	else
-		r = srv_witnesses_poll_version(s->deps.client, ms, version, on_poll_answer, s,
-					       &s->poll);
 	if (r < 0)
-		end_poll(s, ms);
+		log_error("dead ranks could not be examined: %s", strerror(-r));
 }
 
 /* ---- the step ---- */
@@ -229,16 +222,15 @@ start_poll(struct srv_availability *s, const struct sys_members *ms, enum avail_
 static void
 send_request(struct srv_availability *s, const struct avail_request *request)
 {
-	struct sys_members ms = sys_db_members(srv_availability_db(s));
-
 	switch (request->kind) {
 	case AVAIL_POLL:
 	case AVAIL_POLL_WRITES:
 	case AVAIL_POLL_MAP:
-		start_poll(s, &ms, request->kind);
+		if (srv_poll(s, request->kind, on_polled, s) < 0)
+			on_polled(&(struct avail_poll){.complete = true}, s);
 		break;
 	case AVAIL_RANKS_EXAMINE:
-		srv_mgmt_examine_ranks(s->deps.mgmt, &request->ranks);
+		examine(s, &request->ranks);
 		break;
 	case AVAIL_RANKS_STOP:
 	case AVAIL_RANKS_RETIRE:
@@ -276,8 +268,6 @@ run_step(struct srv_availability *s, struct snapshot *x)
 		.power_on_wait_ms = (uint64_t)(wait_s > 0 ? wait_s : POWER_ON_WAIT_S) * 1000};
 	int r;
 
-	if (s->poll != NULL && srv_witnesses_complete(s->poll))
-		end_poll(s, &in.members);
 	r = avail_step(s->machine, &in, &actions);
 	if (r == 0 && (actions.store || x->orphans.n > 0))
 		r = store(s, x, &actions);
@@ -301,9 +291,7 @@ srv_availability_step(struct loop_timer *t, void *arg)
 	if (r >= 0)
 		srv_stop_watch_answer(s, &x.table);
 	if (r > 0) { /* what was seen would be outdated by the next reservation */
-		s->term++;
-		s->machine = avail_free(s->machine);
-		s->poll    = srv_witnesses_free(s->poll);
+		srv_availability_drop_machine(s);
 		return;
 	}
 	if (r == 0 && (s->machine != NULL || avail_new(&s->machine) == 0))

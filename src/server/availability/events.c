@@ -42,7 +42,7 @@ view_fini(struct view *v)
 }
 
 static int
-add_engine(struct view *v, const struct sys_members *ms, const struct sys_testimony *engine)
+add_engine(struct view *v, const struct sys_members *ms, const struct sys_engine_view *engine)
 {
 	const struct sys_member *m = sys_members_by_rank(ms, engine->rank);
 	int                      r = m != NULL ? rank_set_add(&v->listed, m->rank) : 0;
@@ -67,7 +67,7 @@ take_map_poll(struct avail_hosts *h, const struct view *v, int r, uint64_t now_m
 }
 
 void
-avail_hosts_polled(struct avail *a, const struct sys_members *ms, const struct sys_witness *hosts,
+avail_hosts_polled(struct avail *a, const struct sys_members *ms, const struct sys_host_view *hosts,
 		   size_t n, uint64_t now_ms)
 {
 	_cleanup_(view_fini) struct view v = {.complete = true};
@@ -147,6 +147,8 @@ avail_pool_queried(struct avail *a, const struct uuid *pool, struct avail_pool_m
 		avail_pool_map_fini(map);
 		return;
 	}
+	if (p->known && (p->map.version != map->version || p->map.rebuilt != map->rebuilt))
+		p->progress_ms = now_ms;
 	avail_pool_map_fini(&p->map);
 	p->map    = *map;
 	p->known  = true;

@@ -5,6 +5,8 @@
 #define STALL_MS    120000 /* longer than an engine's RPC timeout and an election after it */
 #define SPREAD_MS   5000   /* active clients fetch the new map while the ranks still answer */
 #define EVICT_MS    90000
+#define QUEUE_MS    12000 /* a pool service handles its queue of deaths 10 s after the last event */
+#define DETECT_MS   60000 /* the engines notice a host that is off */
 #define DRAIN_TRIES 3
 
 /* A host that was never stopped is in service again. */
@@ -39,11 +41,12 @@ void
 avail_in_draining(struct avail_step *s, struct avail_item *x)
 {
 	struct avail_progress   *progress = x->progress;
-	const struct avail_pool *pending  = NULL;
+	const struct avail_pool *pending  = NULL, *slowest = NULL;
 
 	vec_foreach (&s->a->pools, p) {
 		if (drain_obstacle(s, x, p) == NULL)
 			continue;
+		slowest = avail_slower(slowest, p);
 		if (pending == NULL || pending->change_failures < DRAIN_TRIES)
 			pending = p;
 		if (avail_pool_is_current(s->a, p) && p->map.busy && p->query_failures == 0)
@@ -61,6 +64,8 @@ avail_in_draining(struct avail_step *s, struct avail_item *x)
 		avail_append(s, x, &x->msg->error, "pool %s %s; see dmg system health",
 			     pending->stored->name, drain_obstacle(s, x, pending));
 		avail_move(x, AVAIL_STATE(RESERVED));
+	} else {
+		avail_note_stall(s, x, slowest);
 	}
 }
 
@@ -205,12 +210,34 @@ avail_come_to_rest(struct avail_item *x)
 	avail_move(x, AVAIL_STATE(RESERVED));
 }
 
+/* A host that is silent to the leader may still serve clients. It is off if the engines miss it too. */
+static bool
+may_still_run(struct avail_step *s, const struct avail_item *x)
+{
+	AVAIL_RANKS(ranks);
+
+	avail_common(s, &x->progress->silent, &s->joined, &ranks);
+	if (rank_set_empty(&ranks) || !avail_holds_pools(x) || x->msg->force ||
+	    x->msg->kind == AVAIL_KIND(RESTART))
+		return false;
+	return !avail_hosts_are_current(s->a) || (!rank_set_empty(&s->a->hosts.running) &&
+						  !health_ranks_within(&ranks, &s->a->hosts.dead));
+}
+
 void
 avail_in_stopping(struct avail_step *s, struct avail_item *x)
 {
 	if (!x->progress->answered)
 		return;
-	if (avail_report_request(s, x, "stopped")) {
+	if (x->progress->error == NULL && may_still_run(s, x)) {
+		if (avail_elapsed_ms(s, x) < DETECT_MS)
+			return;
+		avail_append(s, x, &x->msg->error,
+			     "the leader cannot reach %s, and its ranks may still run, so do not "
+			     "shut it down; check the network between them",
+			     x->msg->name);
+		avail_move(x, AVAIL_STATE(RESERVED));
+	} else if (avail_report_request(s, x, "stopped")) {
 		avail_move(x, AVAIL_STATE(RESERVED));
 	} else if (x->msg->kind == AVAIL_KIND(RESTART)) {
 		record_in_plan(s, x);
@@ -230,7 +257,10 @@ keeps_replica(const struct avail_item *x, const struct avail_pool *p)
 	return false;
 }
 
-/* The version of a pool's map rises when the ranks leave the pool's group. */
+/*
+ * The version of a pool's map rises when the ranks leave the pool's group. A pool that had queued
+ * their death during a hold may have evicted them before it was asked for that version.
+ */
 static bool
 keeps_ranks(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
 {
@@ -238,6 +268,8 @@ keeps_ranks(struct avail_step *s, const struct avail_item *x, const struct avail
 
 	if (avail_is_drain(x->msg))
 		return keeps_replica(x, p);
+	if (p->had_queued_death && avail_elapsed_ms(s, x) >= QUEUE_MS)
+		return false;
 	if (p->known)
 		avail_own_ranks(s, x, p, &ranks);
 	return !p->known || (!rank_set_empty(&ranks) &&

@@ -30,11 +30,7 @@ avail_common(struct avail_step *s, const struct rank_set *set, const struct rank
 void
 avail_remove(struct avail_step *s, struct rank_set *set, const struct rank_set *other)
 {
-	AVAIL_RANKS(common);
-
-	avail_common(s, set, other, &common);
-	for (uint64_t rank = 0; rank_set_next(&common, &rank); rank++)
-		avail_check(s, rank_set_del(set, (uint32_t)rank));
+	avail_check(s, health_ranks_remove(set, other));
 }
 
 bool
@@ -47,15 +43,6 @@ avail_overlap(const struct rank_set *set, const struct rank_set *other)
 			return true;
 	}
 	return false;
-}
-
-bool
-avail_within(const struct rank_set *part, const struct rank_set *whole)
-{
-	for (uint64_t rank = 0; rank_set_next(part, &rank); rank++)
-		if (!rank_set_has(whole, (uint32_t)rank))
-			return false;
-	return true;
 }
 
 bool
@@ -193,6 +180,8 @@ list_items(struct avail_step *s)
 	for (size_t i = 0; i < ms->n; i++)
 		if ((ms->v[i]->state & SYS_MEMBERS_AVAILABLE) != 0)
 			avail_check(s, rank_set_add(&s->joined, ms->v[i]->rank));
+		else if (ms->v[i]->state == SYS_MEMBER_EXCLUDED)
+			avail_check(s, rank_set_add(&s->excluded, ms->v[i]->rank));
 		else if (ms->v[i]->state == SYS_MEMBER_ADMIN_EXCLUDED)
 			avail_check(s, rank_set_add(&s->given_up, ms->v[i]->rank));
 	avail_check(s, vec_reserve(&s->items, s->in->table->list.n));
@@ -283,8 +272,11 @@ decide(struct avail_step *s)
 	vec_foreach (&s->items, x)
 		if (x->changed || x->dropped)
 			avail_check(s, vec_push(&out->reservations,
-						(struct avail_reservation_change){x->msg, x->state,
-										  x->dropped}));
+						(struct avail_reservation_change){
+						    .msg         = x->msg,
+						    .from        = x->state,
+						    .drop        = x->dropped,
+						    .has_stalled = x->has_stalled}));
 	out->store = s->error == 0 && (out->reservations.n > 0 || out->policies.n > 0 ||
 				       out->exclusion != s->in->exclusion);
 }
@@ -333,6 +325,7 @@ avail_step(struct avail *a, const struct avail_input *in, struct avail_actions *
 		rank_set_fini(&x->ranks);
 	vec_fini(&s.items);
 	rank_set_fini(&s.joined);
+	rank_set_fini(&s.excluded);
 	rank_set_fini(&s.given_up);
 	rank_set_fini(&s.reserved);
 	rank_set_fini(&s.held);

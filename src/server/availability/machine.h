@@ -50,6 +50,7 @@ struct avail_reservation_change {
 	Admin__Reservation       *msg; /* in the input's table, unless it is new */
 	Admin__Reservation__State from;
 	bool                      drop, is_new;
+	bool                      has_stalled; /* just now; the note says how */
 };
 
 struct avail_policy_change {
@@ -116,6 +117,7 @@ struct avail_pool_map {
 	struct rank_set used;   /* ranks that have a target in use */
 	struct rank_set values; /* single_copy: ranks that hold values */
 	uint32_t        version, rd_fac, self_heal;
+	uint64_t        rebuilt;     /* objects and records, by the present rebuild */
 	bool            single_copy; /* the embedded engine */
 	bool            degraded;
 	bool            busy; /* a rebuild runs, is delayed or is about to start */
@@ -124,7 +126,7 @@ void avail_pool_map_fini(struct avail_pool_map *map);
 
 /* Also call it, without hosts, for a poll that could not be started. */
 void avail_hosts_polled(struct avail *a, const struct sys_members *ms,
-			const struct sys_witness *hosts, size_t n, uint64_t now_ms);
+			const struct sys_host_view *hosts, size_t n, uint64_t now_ms);
 /* Takes the map's contents. NULL: the pool gave no answer. */
 void avail_pool_queried(struct avail *a, const struct uuid *pool, struct avail_pool_map *map,
 			uint64_t now_ms);
@@ -148,6 +150,9 @@ void avail_judged(struct avail *a, uint64_t id, enum avail_verdict verdict, cons
  * does not end a wait that had begun earlier: `awaited`. -ENOMEM.
  */
 int avail_suspect_outage(struct avail *a, const struct sys_members *ms, bool awaited);
+
+/* What a stop of these ranks puts at risk, in fresh memory. NULL: nothing, or out of memory. */
+char *avail_stop_warning(const struct sys_host_view *hosts, size_t n, const struct rank_set *ranks);
 
 /* ---- commands: each edits a shallow copy of a reservation ---- */
 

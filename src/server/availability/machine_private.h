@@ -2,6 +2,8 @@
 #pragma once
 
 #include "common/str.h"
+#include "health/health.h"
+#include "health/rank_sets.h"
 #include "server/availability/machine.h"
 
 #define AVAIL_TEXT_SIZE 700
@@ -58,6 +60,8 @@ struct avail_pool {
 	bool     resumed, rebuilding;
 	uint64_t drained_epoch;    /* in which it accepted a drain */
 	uint32_t excluded_version; /* of its map while the excluded ranks were in the group */
+	bool     had_queued_death; /* they were dead by then */
+	uint64_t progress_ms;      /* when its map or its rebuild last changed */
 
 	VEC(struct avail_updates) updates; /* partial erasure-coded ones, by rank */
 	uint64_t updated_ms;               /* when more were last seen */
@@ -111,7 +115,7 @@ struct avail_item {
 	Admin__Reservation__State state; /* as stored */
 	struct avail_progress    *progress;
 	struct rank_set           ranks; /* members that no administrator has excluded */
-	bool                      changed, dropped;
+	bool                      changed, dropped, has_stalled;
 };
 
 struct avail_step {
@@ -120,6 +124,7 @@ struct avail_step {
 	struct avail_actions     *out;
 	VEC(struct avail_item) items;
 	struct rank_set joined;   /* as the database has it */
+	struct rank_set excluded; /* from the group */
 	struct rank_set given_up; /* excluded by an administrator */
 	struct rank_set reserved; /* by hosts */
 	struct rank_set held, overdue, excluding, draining, returning;
@@ -137,7 +142,6 @@ void avail_common(struct avail_step *s, const struct rank_set *set, const struct
 		  struct rank_set *out);
 void avail_remove(struct avail_step *s, struct rank_set *set, const struct rank_set *other);
 bool avail_overlap(const struct rank_set *set, const struct rank_set *other);
-bool avail_within(const struct rank_set *part, const struct rank_set *whole);
 /* `ranks` is copied and may be NULL. Returns whether the request was added. */
 bool avail_request(struct avail_step *s, struct avail_request request,
 		   const struct rank_set *ranks);
@@ -163,6 +167,10 @@ void avail_set_ranks(struct avail_step *s, struct avail_item *x, char **field,
 		     const struct rank_set *ranks);
 void avail_append(struct avail_step *s, struct avail_item *x, char **field, const char *fmt, ...)
     _printf_(4, 5);
+/* Keeps a note for as long as the pool that a drain or a reintegration waits for does not advance. */
+void avail_note_stall(struct avail_step *s, struct avail_item *x, const struct avail_pool *slowest);
+/* Of two pools, the one that has not advanced for longer. The first may be NULL. */
+const struct avail_pool *avail_slower(const struct avail_pool *a, const struct avail_pool *b);
 /* In the present state. */
 uint64_t avail_elapsed_ms(const struct avail_step *s, const struct avail_item *x);
 bool     avail_all_run(const struct avail_step *s, const struct avail_item *x);
@@ -227,7 +235,7 @@ void                    avail_request_pools(struct avail_step *s);
 
 enum avail_writes { AVAIL_WRITES_WAIT, AVAIL_WRITES_SAFE, AVAIL_WRITES_AT_RISK };
 
-int avail_record_writes(struct avail *a, const struct sys_testimony *engine, uint64_t now_ms);
+int avail_record_writes(struct avail *a, const struct sys_engine_view *engine, uint64_t now_ms);
 /* `why` gets the risk; for SAFE, what could not be checked. */
 enum avail_writes avail_judge_writes(struct avail_step *s, const struct avail_item *x,
 				     struct strbuf *why);

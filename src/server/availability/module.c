@@ -1,8 +1,9 @@
 /* Creates the module, registers its handlers, and gives each term of leadership its machine. */
 #include "common/log.h"
 #include "harness/harness.h"
+#include "mgmt/mgmt.pb-c.h"
 #include "server/availability/availability_private.h"
-#include "server/mgmt/witness_poll.h"
+#include "server/mgmt/mgmt.h"
 
 /* Changes and outcomes that arrive within this time share a step. */
 #define WAKE_MS 20
@@ -13,6 +14,12 @@ static const struct rpc_method_handler handlers[] = {
     {"RemoveHost", srv_remove_host},
     {"Reserve", srv_reserve},
     {"StopReserved", srv_stop_reserved},
+};
+
+static const struct rpc_method_handler mgmt_handlers[] = {
+    {"SystemExclude", srv_system_exclude},
+    {"SystemStart", srv_system_start},
+    {"SystemStop", srv_system_stop},
 };
 
 struct sys_db *
@@ -112,9 +119,9 @@ on_step_down(void *arg)
 {
 	struct srv_availability *s = arg;
 
-	s->term++;
-	s->machine = avail_free(s->machine);
-	s->poll    = srv_witnesses_free(s->poll);
+	srv_availability_drop_machine(s);
+	srv_polls_cancel(s);
+	srv_exclusion_reset(s);
 	srv_stop_watch_answer(s, NULL);
 }
 
@@ -128,9 +135,19 @@ srv_availability_new(const struct srv_availability_deps *deps, struct srv_availa
 
 	if (s == NULL)
 		return -ENOMEM;
-	*s   = (struct srv_availability){.deps = *deps, .loop = deps->host->loop};
+	*s   = (struct srv_availability){.deps = *deps, .loop = deps->host->loop, .poller.next = 1};
 	*ret = s;
-	r    = loop_timer_new(s->loop, srv_availability_step, s, &s->timer);
+	srv_mgmt_set_rank_policy(deps->mgmt,
+				 &(struct srv_rank_policy){.admit         = srv_admit_join,
+							   .joined        = srv_exclude_superseded,
+							   .reported_dead = srv_rank_reported_dead,
+							   .examine       = srv_examine_ranks,
+							   .arg           = s});
+	r = loop_timer_new(s->loop, srv_availability_step, s, &s->timer);
+	if (r == 0)
+		r = loop_timer_new(s->loop, srv_polls_deliver, s, &s->poller.timer);
+	if (r == 0)
+		r = srv_exclusion_init(s);
 	if (r == 0)
 		r = srv_db_subscribe(deps->database, SRV_DB_CHANGED, on_change, s);
 	if (r == 0)
@@ -146,7 +163,9 @@ int
 srv_availability_register(struct srv_availability *s, struct rpc_server *rpc)
 {
 	return rpc_server_add_handlers(rpc, &admin__maintenance_svc__descriptor, handlers,
-				       ARRAY_SIZE(handlers), s);
+				       ARRAY_SIZE(handlers), s)
+		   ?: rpc_server_add_handlers(rpc, &mgmt__mgmt_svc__descriptor, mgmt_handlers,
+					      ARRAY_SIZE(mgmt_handlers), s);
 }
 
 void
@@ -156,13 +175,18 @@ srv_availability_detach(struct srv_availability *s)
 		return;
 	s->timer = loop_timer_free(s->timer);
 	on_step_down(s);
+	s->poller.timer    = loop_timer_free(s->poller.timer);
+	s->exclusion.timer = loop_timer_free(s->exclusion.timer);
 }
 
 struct srv_availability *
 srv_availability_free(struct srv_availability *s)
 {
-	if (s != NULL)
+	if (s != NULL) {
 		vec_fini(&s->watchers);
+		vec_fini(&s->poller.polls);
+		vec_fini(&s->exclusion.waiters);
+	}
 	free(s);
 	return NULL;
 }

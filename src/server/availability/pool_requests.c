@@ -5,6 +5,7 @@
 #include "common/str.h"
 #include "config/config.h"
 #include "embedded/pool_ext.h"
+#include "health/rank_sets.h"
 #include "server/availability/availability_private.h"
 #include "server/pools/pools.h"
 
@@ -56,7 +57,6 @@ take_map(struct avail_pool_map *map, const Mgmt__PoolQueryResp *resp)
 {
 	_cleanup_(pool_ext_freep) Embedded__PoolExtension *ext     = NULL;
 	_cleanup_(rank_set_fini) struct rank_set           missing = RANK_SET_INIT;
-	uint64_t                                           n_enabled, n_disabled;
 	int r = resp->rebuild != NULL ? pool_ext_read(&resp->base, &ext) : -EBADMSG;
 
 	if (r == 0)
@@ -66,13 +66,12 @@ take_map(struct avail_pool_map *map, const Mgmt__PoolQueryResp *resp)
 	if (r < 0)
 		return r;
 	map->version     = resp->version;
+	map->rebuilt     = resp->rebuild->objects + resp->rebuild->records;
 	map->degraded    = resp->rebuild->degraded;
 	map->busy        = resp->rebuild->state == MGMT__POOL_REBUILD_STATUS__STATE__BUSY;
 	map->single_copy = ext != NULL && ext->values != NULL;
-	n_enabled        = rank_set_count(&map->enabled);
-	n_disabled       = rank_set_count(&map->disabled);
-	/* A rank counts as disabled from its first disabled target on. */
-	if (resp->disabled_targets * (n_enabled + n_disabled) < resp->total_targets * n_disabled)
+	if (health_has_partly_disabled_ranks(resp->total_targets, resp->disabled_targets,
+					     &map->enabled, &map->disabled))
 		r = rank_set_merge(&map->used, &map->disabled);
 	if (r == 0 && map->single_copy)
 		r = rank_set_parse(&map->values, ext->values->used_ranks, NULL);

@@ -127,7 +127,7 @@ static void
 find_returning(struct avail_step *s, const struct avail_pool *p, struct rank_set *out)
 {
 	/* A reintegration reads from every rank, and would hide that the pool lacks two. */
-	if (!p->map.single_copy && (!avail_within(&p->map.enabled, &s->joined) ||
+	if (!p->map.single_copy && (!health_ranks_within(&p->map.enabled, &s->joined) ||
 				    avail_overlap(&p->map.enabled, &s->a->hosts.dead)))
 		return;
 	vec_foreach (&s->items, x) {

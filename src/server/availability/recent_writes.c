@@ -37,7 +37,7 @@ record_updates(struct avail_pool *p, struct avail_updates seen, uint64_t now_ms)
 }
 
 int
-avail_record_writes(struct avail *a, const struct sys_testimony *engine, uint64_t now_ms)
+avail_record_writes(struct avail *a, const struct sys_engine_view *engine, uint64_t now_ms)
 {
 	int r = engine->has_writes ? rank_set_add(&a->hosts.measured, engine->rank) : 0;
 
@@ -111,4 +111,40 @@ avail_judge_writes(struct avail_step *s, const struct avail_item *x, struct strb
 	if (!rank_set_empty(&unchecked))
 		add_ranks(why, "the recent writes of ranks ", &unchecked, " could not be checked");
 	return AVAIL_WRITES_SAFE;
+}
+
+/* ---- dmg system stop ---- */
+
+static void
+add_risk(struct strbuf *out, const struct rank_set *ranks, const char *risk)
+{
+	_cleanup_(freep) char *text = rank_set_text(ranks);
+
+	if (!rank_set_empty(ranks) && text != NULL)
+		strbuf_addf(out, "%s %s had %s; ", rank_set_count(ranks) == 1 ? "rank" : "ranks",
+			    text, risk);
+}
+
+char *
+avail_stop_warning(const struct sys_host_view *hosts, size_t n, const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set uncommitted = RANK_SET_INIT,
+						 partial     = RANK_SET_INIT;
+	_cleanup_(strbuf_fini) struct strbuf out             = STRBUF_INIT;
+	int                                  r               = 0;
+
+	for (size_t i = 0; i < n; i++)
+		vec_foreach (&hosts[i].engines, t) {
+			if (r == 0 && t->uncommitted > 0 && rank_set_has(ranks, t->rank))
+				r = rank_set_add(&uncommitted, t->rank);
+			if (r == 0 && t->partial_updates.n > 0 && rank_set_has(ranks, t->rank))
+				r = rank_set_add(&partial, t->rank);
+		}
+	add_risk(&out, &uncommitted,
+		 "uncommitted writes, so reads may return older values after the next start");
+	add_risk(&out, &partial,
+		 "partial erasure-coded updates, and the parity of the latest may stay wrong");
+	if (r < 0 || out.len == 0 || strbuf_error(&out) != 0)
+		return NULL;
+	return str_format("%ssee docs/engine-faults.md", strbuf_str(&out));
 }

@@ -58,10 +58,12 @@ avail_in_settling(struct avail_step *s, struct avail_item *x)
 void
 avail_in_reintegrating(struct avail_step *s, struct avail_item *x)
 {
+	const struct avail_pool *slowest = NULL;
+
 	count_quiet_poll(s, x);
 	if (avail_has_settled(s, x))
 		avail_examine_dead(s, x);
-	if (!avail_within(&x->ranks, &s->joined)) {
+	if (!health_ranks_within(&x->ranks, &s->joined)) {
 		avail_move(x, x->msg->degrade ? AVAIL_STATE(OVERDUE) : AVAIL_STATE(RESTORING));
 		return;
 	}
@@ -74,9 +76,12 @@ avail_in_reintegrating(struct avail_step *s, struct avail_item *x)
 			continue;
 		if (!avail_pool_is_current(s->a, p) || avail_overlap(&ranks, &p->map.disabled) ||
 		    p->map.busy || (x->msg->degrade && p->map.degraded))
-			return;
+			slowest = avail_slower(slowest, p);
 	}
-	avail_move(x, AVAIL_STATE(RESTORING));
+	if (slowest != NULL)
+		avail_note_stall(s, x, slowest);
+	else
+		avail_move(x, AVAIL_STATE(RESTORING));
 }
 
 /* The saved policies outlive it. It only lets the administrator wait for them. */

@@ -8,6 +8,7 @@
 #define CHECK_MS     30000
 #define STALL_MS     120000
 #define ASK_AGAIN_MS 1000
+#define NO_PROGRESS_MIN 5
 
 #define TO(name) (1U << AVAIL_STATE(name))
 /* By command, a reservation can be released in any state. */
@@ -123,6 +124,8 @@ avail_command_release(Admin__Reservation *msg, bool running, bool force)
 {
 	if (msg->kind == AVAIL_KIND(ROLLING_RESTART))
 		return false;
+	if (msg->state != AVAIL_STATE(REINTEGRATING))
+		msg->note = (char *)protobuf_c_empty_string;
 	if (is_ending(msg->state)) {
 		if (force && msg->state == AVAIL_STATE(REINTEGRATING))
 			set_state(msg, AVAIL_STATE(RESTORING));
@@ -180,9 +183,18 @@ avail_classify(struct avail_step *s, const struct avail_item *x)
 
 /* ---- helpers of the moves ---- */
 
+/* In these states the note is that of avail_note_stall(). */
+static bool
+moves_data(Admin__Reservation__State state)
+{
+	return state == AVAIL_STATE(DRAINING_POOLS) || state == AVAIL_STATE(REINTEGRATING);
+}
+
 void
 avail_move(struct avail_item *x, Admin__Reservation__State to)
 {
+	if ((moves_data(x->msg->state) || moves_data(to)) && !str_empty(x->msg->note))
+		x->msg->note[0] = '\0';
 	set_state(x->msg, to);
 	x->changed = true;
 }
@@ -218,6 +230,30 @@ avail_append(struct avail_step *s, struct avail_item *x, char **field, const cha
 	set_text(s, x, field, cut);
 }
 
+const struct avail_pool *
+avail_slower(const struct avail_pool *a, const struct avail_pool *b)
+{
+	return a != NULL && a->progress_ms <= b->progress_ms ? a : b;
+}
+
+/* A new leader keeps the note until it has seen progress itself. */
+void
+avail_note_stall(struct avail_step *s, struct avail_item *x, const struct avail_pool *slowest)
+{
+	uint64_t since_ms = MAX(slowest->progress_ms, x->progress->since_ms);
+	bool     stalls   = s->in->now_ms - since_ms >= NO_PROGRESS_MIN * 60000ULL;
+
+	if (stalls && str_empty(x->msg->note)) {
+		avail_append(s, x, &x->msg->note,
+			     "the %s has made no progress in pool %s for over %d minutes",
+			     avail_is_drain(x->msg) ? "drain" : "reintegration",
+			     slowest->stored->name, NO_PROGRESS_MIN);
+		x->has_stalled = true;
+	} else if (!stalls && !str_empty(x->msg->note) && since_ms > x->progress->since_ms) {
+		set_text(s, x, &x->msg->note, "");
+	}
+}
+
 uint64_t
 avail_elapsed_ms(const struct avail_step *s, const struct avail_item *x)
 {
@@ -227,8 +263,8 @@ avail_elapsed_ms(const struct avail_step *s, const struct avail_item *x)
 bool
 avail_all_run(const struct avail_step *s, const struct avail_item *x)
 {
-	return avail_hosts_are_current(s->a) && avail_within(&x->ranks, &s->a->hosts.running) &&
-	       avail_within(&x->ranks, &s->joined);
+	return avail_hosts_are_current(s->a) && health_ranks_within(&x->ranks, &s->a->hosts.running) &&
+	       health_ranks_within(&x->ranks, &s->joined);
 }
 
 void

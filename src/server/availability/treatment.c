@@ -5,29 +5,20 @@
  */
 #include "server/availability/machine_private.h"
 
-static int
-compare_names(const void *a, const void *b)
+static const char *
+domain_of(uint32_t rank, const void *members)
 {
-	return strcmp(*(const char *const *)a, *(const char *const *)b);
+	const struct sys_member *m = sys_members_by_rank(members, rank);
+
+	return m != NULL ? m->fault_domain : NULL;
 }
 
 static size_t
-count_domains(struct avail_step *s, const struct rank_set *ranks)
+failed_domains(struct avail_step *s, const struct rank_set *ranks)
 {
-	VEC(const char *) names = {0};
-	size_t count            = rank_set_count(ranks);
+	size_t count = 0;
 
-	for (uint64_t rank = 0; rank_set_next(ranks, &rank); rank++) {
-		const struct sys_member *m = sys_members_by_rank(&s->in->members, (uint32_t)rank);
-
-		if (m != NULL)
-			avail_check(s, vec_push(&names, m->fault_domain));
-	}
-	if (names.n > 1)
-		qsort(names.v, names.n, sizeof(*names.v), compare_names);
-	for (size_t i = 1; i < names.n; i++)
-		count -= str_eq(names.v[i], names.v[i - 1]);
-	vec_fini(&names);
+	avail_check(s, health_count_domains(ranks, domain_of, &s->in->members, &count));
 	return count;
 }
 
@@ -82,7 +73,7 @@ survives(struct avail_step *s, const struct avail_pool *p, struct rank_set *fail
 
 	add_unrebuilt(s, p, &unrebuilt);
 	avail_check(s, rank_set_merge(failed, &unrebuilt));
-	return count_domains(s, failed) + (p->map.degraded && rank_set_empty(&unrebuilt)) <=
+	return failed_domains(s, failed) + (p->map.degraded && rank_set_empty(&unrebuilt)) <=
 	       p->map.rd_fac;
 }
 
@@ -102,7 +93,7 @@ tolerates_missing_ranks(struct avail_step *s, const struct avail_pool *p)
 	AVAIL_RANKS(failed);
 
 	add_down(s, p, &s->a->hosts.running, &failed);
-	if (avail_within(&failed, &s->given_up))
+	if (health_ranks_within(&failed, &s->given_up))
 		return true;
 	if (p->map.single_copy) {
 		avail_remove(s, &failed, &s->given_up);
@@ -159,19 +150,23 @@ treat_degraded(struct avail_step *s, struct avail_pool *p)
 			continue;
 		avail_check(s, rank_set_merge(&absent, &ranks));
 		evicting |= awaits_eviction(x);
-		if (x->state == AVAIL_STATE(EXCLUDING))
-			p->excluded_version = p->map.version;
+		if (x->state != AVAIL_STATE(EXCLUDING))
+			continue;
+		p->excluded_version = p->map.version;
+		avail_remove(s, &ranks, &s->a->hosts.dead);
+		avail_remove(s, &ranks, &s->excluded);
+		p->had_queued_death = rank_set_empty(&ranks);
 	}
 	p->degraded = !rank_set_empty(&absent);
 	if (!p->degraded)
 		return;
 	add_unrebuilt(s, p, &failed);
 	/* Another rank that has failed needs the rebuild, which then also covers the absent ones. */
-	p->delayed = avail_within(&failed, &absent) && !p->rebuilding &&
+	p->delayed = health_ranks_within(&failed, &absent) && !p->rebuilding &&
 		     (evicting || p->map.degraded || (saved != NULL && saved->delayed));
 	avail_check(s, rank_set_merge(&failed, &absent));
 	/* With no redundancy left, a further failure must wait: an exclusion would be final. */
-	p->held |= !evicting && p->map.degraded && count_domains(s, &failed) >= p->map.rd_fac;
+	p->held |= !evicting && p->map.degraded && failed_domains(s, &failed) >= p->map.rd_fac;
 }
 
 static bool

@@ -70,7 +70,7 @@ await_power_on(struct avail_step *s, struct avail_item *x)
 		avail_check(s, rank_set_merge(&back, &s->joined));
 	else
 		no_outage = find_returned(s, &back);
-	if (no_outage || avail_within(&x->ranks, &back)) {
+	if (no_outage || health_ranks_within(&x->ranks, &back)) {
 		avail_move(x, AVAIL_STATE(SETTLING));
 	} else if (avail_overlap(&x->ranks, &back)) {
 		AVAIL_RANKS(missing);

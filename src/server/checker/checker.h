@@ -5,9 +5,9 @@ struct ctl_client;
 struct drpc_server;
 struct har_harness;
 struct rpc_server;
+struct srv_availability;
 struct srv_checker;
 struct srv_db;
-struct srv_mgmt;
 struct srv_pools;
 
 /* All borrowed. */
@@ -16,7 +16,7 @@ struct srv_checker_deps {
 	struct har_harness *harness;
 	struct srv_db      *database;
 	struct srv_pools   *pools;
-	struct srv_mgmt    *mgmt;
+	struct srv_availability *availability;
 };
 
 int srv_checker_new(const struct srv_checker_deps *deps, struct srv_checker **ret);

@@ -15,7 +15,7 @@ struct srv_checker {
 	struct har_harness *harness;
 	struct srv_db      *database;
 	struct srv_pools   *pools;
-	struct srv_mgmt    *mgmt;
+	struct srv_availability *availability;
 };
 
 /* ---- mgmt_check.c ---- */

@@ -7,9 +7,9 @@
 #include "common/der.h"
 #include "common/log.h"
 #include "common/ranks.h"
+#include "server/availability/availability.h"
 #include "server/checker/check_store.h"
 #include "server/checker/checker_private.h"
-#include "server/mgmt/mgmt.h"
 #include "server/pools/pools.h"
 #include "shared/check_engine.pb-c.h"
 
@@ -158,7 +158,7 @@ toggled(int err, const struct fault *f, void *arg)
 	if (err < 0 || text == NULL)
 		srv_call_fail(t->call, -ENOMEM, &told);
 	else if (!rank_set_empty(&ranks))
-		srv_system_check_ranks(t->s->mgmt, t->call, text, !t->on);
+		srv_system_check_ranks(t->s->availability, t->call, text, !t->on);
 	else if (!t->on)
 		reply_status(t->call, 0); /* nothing runs */
 	else

@@ -36,7 +36,7 @@ srv_checker_new(const struct srv_checker_deps *deps, struct srv_checker **ret)
 	s->harness  = deps->harness;
 	s->database = deps->database;
 	s->pools    = deps->pools;
-	s->mgmt     = deps->mgmt;
+	s->availability = deps->availability;
 
 	*ret = s;
 	return 0;

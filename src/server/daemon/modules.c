@@ -180,7 +180,7 @@ new_checker(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .harness  = srv_engines_harness(m->engines),
 	    .database = m->database,
 	    .pools    = m->pools,
-	    .mgmt     = m->mgmt,
+	    .availability = m->availability,
 	};
 
 	return srv_checker_new(&deps, &m->checker);
@@ -199,6 +199,8 @@ new_availability(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .mgmt     = m->mgmt,
 	    .harness  = srv_engines_harness(m->engines),
 	    .health   = m->health,
+	    .names    = m->names,
+	    .events   = m->events,
 	};
 
 	return srv_availability_new(&deps, &m->availability);
@@ -269,13 +271,13 @@ srv_modules_init(struct srv_modules *m, const struct srv_modules_opts *o, struct
 	if (r == 0)
 		r = new_mgmt(m, o);
 	if (r == 0)
-		r = new_checker(m, o);
-	if (r == 0)
 		r = srv_backup_new(o->host, m->database, m->eventlog, &m->backup);
 	if (r == 0)
 		r = new_health(m, o);
 	if (r == 0)
 		r = new_availability(m, o);
+	if (r == 0)
+		r = new_checker(m, o);
 	if (r == 0)
 		r = new_exporter(m, o);
 	return r;

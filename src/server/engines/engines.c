@@ -14,6 +14,7 @@
 #include "drpc/last_start.h"
 #include "harness/embedded.h"
 #include "server/engines/engines_private.h"
+#include "server/request/boot_join.h"
 #include "server/request/join_refusal.h"
 
 /* ---- joining ---- */
@@ -35,6 +36,22 @@ note_answer(struct srv_engines *s, const struct har_instance *i, bool refused,
 	s->refused[har_instance_index(i)] = refused;
 	if (s->on_join != NULL)
 		s->on_join(info, s->join_arg);
+}
+
+/* A command may have asked for the engine while its first request was on the way. */
+static void
+stay_down(struct srv_engines *s, struct har_instance *i, const char *why)
+{
+	unsigned idx = har_instance_index(i);
+
+	if (har_instance_state(i) != HAR_STATE_JOINING)
+		return;
+	if (s->restarts[idx].commanded) {
+		srv_engines_join(s, i);
+		return;
+	}
+	log_notice("engine %u is stopped again: %s", idx, why);
+	(void)har_instance_stop(i, SIGKILL); /* it fails only if the process is gone */
 }
 
 static void
@@ -61,6 +78,10 @@ join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void
 		    har_instance_state(i) == HAR_STATE_JOINING &&
 		    strstr(f.description, SRV_TEXT_FOREIGN_RANK) != NULL) {
 			send_join(s, i, DAOS_RANK_NIL); /* rank 0 is taken */
+			return;
+		}
+		if (strstr(f.description, SRV_TEXT_HELD_RANK) != NULL) {
+			stay_down(s, i, f.description);
 			return;
 		}
 		if (!status->local)
@@ -133,6 +154,7 @@ send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank)
 {
 	const struct har_notify *n = har_instance_notify(i);
 	struct rank_key_field wants_key;
+	struct srv_boot_join_mark mark;
 	Mgmt__JoinReq         req  = MGMT__JOIN_REQ__INIT;
 	struct srv_join_sent *j    = calloc(1, sizeof(*j));
 	struct ctl_ms_opts    opts = {
@@ -166,6 +188,8 @@ send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank)
 	req.replace           = har_instance_replace(i);
 	if (har_embedded_owns_storage(i))
 		rank_key_attach(&req.base, &(struct rank_key){0}, &wants_key);
+	if (!s->restarts[har_instance_index(i)].commanded)
+		srv_boot_join_set(&req, &mark);
 	if (j != NULL) {
 		*j = (struct srv_join_sent){.s = s, .i = i};
 		r  = ctl_ms_call(s->client, &opts, &j->call);

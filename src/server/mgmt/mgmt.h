@@ -2,15 +2,19 @@
 #pragma once
 
 #include "loop/loop.h"
+#include "mgmt/svc.pb-c.h"
+#include "system/system.h"
+
+/* How long GetDeadRanks waits for the engines. Its caller waits somewhat longer. */
+#define SRV_POLL_ENGINE_MS 700
 
 struct ctl_client;
 struct har_harness;
-struct rank_set;
-struct rpc_call;
 struct rpc_server;
 struct srv_ctl;
 struct srv_db;
 struct srv_discovery;
+struct srv_event;
 struct srv_eventlog;
 struct srv_events;
 struct srv_group;
@@ -44,13 +48,20 @@ int srv_mgmt_register(struct srv_mgmt *s, struct rpc_server *rpc);
 void             srv_mgmt_detach(struct srv_mgmt *s);
 struct srv_mgmt *srv_mgmt_free(struct srv_mgmt *s);
 
-/*
- * Starts these ranks in checker mode, or stops them, and ends the call with an empty mgmt.DaosResp,
- * whatever single ranks failed at.
- */
-void srv_system_check_ranks(struct srv_mgmt *s, struct rpc_call *call, const char *ranks,
-			    bool stop);
 /* Whether an event of a rank or a pool still waits to be recorded by the leader. */
 bool srv_mgmt_has_unrecorded_events(const struct srv_mgmt *s);
-/* On the leader: excludes those of these ranks whose death the hosts confirm. */
-void srv_mgmt_examine_ranks(struct srv_mgmt *s, const struct rank_set *ranks);
+
+/* On the leader: the decisions about absent ranks, which server/availability makes. */
+struct srv_rank_policy {
+	/* 0: the join goes into a batch. -EBUSY: its server must repeat it. addr is its control address. */
+	int (*admit)(const Mgmt__JoinReq *req, const char *addr, struct fault *f, void *arg);
+	/* A batch of joins was stored. */
+	void (*joined)(const struct sys_join_outcome *outcomes, size_t n, void *arg);
+	/* A swim_rank_dead event. legacy_ip: its sender, if that server cannot be polled; else NULL. */
+	int (*reported_dead)(const struct srv_event *e, const char *legacy_ip, void *arg);
+	/* Excludes those of the ranks whose death the hosts confirm. cb runs later, unless this fails. */
+	int (*examine)(const uint32_t *ranks, size_t n, sys_done_cb cb, void *cb_arg, void *arg);
+	void *arg;
+};
+/* Call it before srv_mgmt_register(). */
+void srv_mgmt_set_rank_policy(struct srv_mgmt *s, const struct srv_rank_policy *policy);

@@ -11,7 +11,6 @@
 #include "common/sysprop.h"
 #include "mgmt/svc.pb-c.h"
 #include "server/mgmt/mgmt_private.h"
-#include "server/mgmt/suspects.h"
 #include "server/pools/pools.h"
 
 struct heal_op {
@@ -162,7 +161,7 @@ examined(int err, const struct fault *f, void *arg)
 static void
 exclude_dead(struct heal_op *op, const uint32_t *ranks, size_t n)
 {
-	int r = srv_suspects_examine(op->s->suspects, ranks, n, examined, op);
+	int r = op->s->policy.examine(ranks, n, examined, op, op->s->policy.arg);
 
 	if (r < 0)
 		examined(r, NULL, op);

@@ -10,14 +10,13 @@
 #include <string.h>
 
 #include "common/log.h"
+#include "common/ranks.h"
 #include "drpc/last_start.h"
 #include "harness/embedded.h"
 #include "server/discovery/discovery.h"
 #include "server/group/group.h"
 #include "server/mgmt/join_key.h"
 #include "server/mgmt/mgmt_private.h"
-#include "server/mgmt/moved_uri.h"
-#include "server/mgmt/superseded.h"
 #include "server/pools/pools.h"
 #include "server/request/join_refusal.h"
 #include "system/defect.h"
@@ -239,7 +238,7 @@ batch_done(int err, const struct fault *f, const struct sys_join_outcome *outcom
 	bool               any = false;
 
 	if (err == 0)
-		srv_exclude_superseded(s, outcomes, n);
+		s->policy.joined(outcomes, n, s->policy.arg);
 	for (size_t k = 0; k < b->n; k++) {
 		if (err < 0) {
 			join_fail(b->joins[k], err, f);
@@ -430,6 +429,34 @@ is_service_silent(const char *failure)
 	       strstr(failure, "gave no answer") != NULL;
 }
 
+/*
+ * Upstream's pool service would keep counting on a replica that the new storage does not have. Only
+ * the pool's eviction of the dead rank takes it out of the service; an exclusion by command does not.
+ */
+static int
+check_no_service(const struct srv_join *j, struct fault *f)
+{
+	const struct sys_db *db = srv_db_get(j->s->database);
+	struct sys_pools     pools;
+
+	if (db == NULL || rank_key_extract(&j->req->base, &(struct rank_key){0}) != -ENOENT)
+		return 0;
+	pools = sys_db_pools(db);
+	for (size_t i = 0; i < pools.n; i++) {
+		const struct sys_pool *p = pools.v[i];
+
+		if (p->state == SYS_POOL_READY && rank_is_among(j->rank, p->replicas, p->n_replicas))
+			return fault_plain(
+			    f, -EPERM,
+			    "rank %u is still a service replica of pool %s and cannot be replaced "
+			    "until the pool has evicted it. A pool does that only if self_heal has "
+			    "exclude, so end a hold of the host with dmg system maintenance exit "
+			    "--force. Repeat the format when dmg pool list -v no longer names the rank",
+			    j->rank, str_empty(p->label) ? p->uuid.s : p->label);
+	}
+	return 0;
+}
+
 static void
 pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found, void *arg)
 {
@@ -449,6 +476,8 @@ pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found
 			    "query on pool failed: the service of pool %s does not answer" NO_SERVICE_ADVICE,
 			    found->unasked);
 		join_fail(j, -EIO, &f);
+	} else if (check_no_service(j, &f) < 0) {
+		join_fail(j, -EPERM, &f);
 	} else if (take_turn(j) < 0) {
 		fault_plain(&f, -ENOMEM, "%s", strerror(ENOMEM));
 		join_fail(j, -EIO, &f);
@@ -461,12 +490,11 @@ check_replacement(struct srv_join *j)
 {
 	struct sys_members  ms = sys_db_members(srv_db_get(j->s->database));
 	struct sys_join_req req;
-	uint32_t            rank;
 
 	fill_request(j, &req);
-	if (!req.replace || sys_join_find_replaced(&ms, &req, &rank, NULL) < 0)
+	if (!req.replace || sys_join_find_replaced(&ms, &req, &j->rank, NULL) < 0)
 		return take_turn(j);
-	return srv_pool_find_ranks(j->s->pools, &rank, 1, true, srv_call_time_ms(j->call),
+	return srv_pool_find_ranks(j->s->pools, &j->rank, 1, true, srv_call_time_ms(j->call),
 				   pools_asked, j);
 }
 
@@ -493,7 +521,8 @@ srv_join(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 				r = fault_plain(&f, -EINVAL, "more than %d secondary fabric URIs",
 						SYS_MAX_SECONDARY);
 			else
-				r = srv_join_await_removal(s, j->req, j->addr) ?: check_replacement(j);
+				r = s->policy.admit(j->req, j->addr, &f, s->policy.arg)
+					?: check_replacement(j);
 		}
 	}
 	if (r == 0)

@@ -8,7 +8,6 @@
 #include "mgmt/svc.pb-c.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/mgmt/recent_writes.h"
-#include "server/mgmt/witness_poll.h"
 #include "telemetry/telemetry.h"
 
 struct engine_query {

@@ -20,13 +20,6 @@ struct srv_joins {
 	unsigned           in_a_row; /* batches without an idle time between them */
 };
 
-/* Asks whether the engines have the present group map; see moved_uri.c. Wall-clock times. */
-struct srv_map_poll {
-	struct srv_witnesses *poll;
-	uint64_t              begun_ms;
-	uint64_t              confirmed_ms; /* when the last successful poll began */
-};
-
 struct srv_mgmt {
 	/* Borrowed. */
 	struct loop             *loop;
@@ -47,9 +40,8 @@ struct srv_mgmt {
 	void                    *arg;
 
 	struct srv_joins         joins;
-	struct srv_map_poll      map_poll;
+	struct srv_rank_policy   policy;
 	struct srv_reply_cache  *replies;
-	struct srv_suspects     *suspects; /* ranks that were reported dead */
 	struct srv_state_change *changes;  /* events that are not recorded yet */
 	size_t                   changes_waiting;
 	uint64_t                 event_sequence;
@@ -76,7 +68,6 @@ void srv_leader_query(struct rpc_call *call, const ProtobufCMessage *req, void *
 void srv_set_uuid(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_set_address(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_erase(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
-void srv_system_exclude(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_get_attr(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 /* The system's self_heal as pools are told it. See server/availability/README.md. */
 const char *srv_self_heal_for_pools(const struct srv_mgmt *s);
@@ -85,5 +76,3 @@ void        srv_system_query(struct rpc_call *call, const ProtobufCMessage *req,
 void srv_system_self_heal_eval(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_set_attr(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_set_prop(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
-void srv_system_start(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
-void srv_system_stop(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

@@ -5,8 +5,6 @@
 #include "admin/liveness.pb-c.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/mgmt/reply_cache.h"
-#include "server/mgmt/suspects.h"
-#include "server/mgmt/witness_poll.h"
 
 static const struct rpc_method_handler mgmt_handlers[] = {
     {"ClusterEvent", srv_cluster_event},
@@ -14,15 +12,12 @@ static const struct rpc_method_handler mgmt_handlers[] = {
     {"Join", srv_join},
     {"LeaderQuery", srv_leader_query},
     {"SystemErase", srv_system_erase},
-    {"SystemExclude", srv_system_exclude},
     {"SystemGetAttr", srv_system_get_attr},
     {"SystemGetProp", srv_system_get_prop},
     {"SystemQuery", srv_system_query},
     {"SystemSelfHealEval", srv_system_self_heal_eval},
     {"SystemSetAttr", srv_system_set_attr},
     {"SystemSetProp", srv_system_set_prop},
-    {"SystemStart", srv_system_start},
-    {"SystemStop", srv_system_stop},
 };
 
 static const struct rpc_method_handler address_handlers[] = {
@@ -67,8 +62,6 @@ srv_mgmt_new(const struct srv_mgmt_deps *deps, struct srv_mgmt **ret)
 
 	r = srv_reply_cache_new(s->loop, &s->replies);
 	if (r == 0)
-		r = srv_suspects_new(s, &s->suspects);
-	if (r == 0)
 		r = srv_events_subscribe(s->events, on_event, s);
 	if (r < 0) {
 		srv_mgmt_detach(s);
@@ -77,6 +70,12 @@ srv_mgmt_new(const struct srv_mgmt_deps *deps, struct srv_mgmt **ret)
 	}
 	*ret = s;
 	return 0;
+}
+
+void
+srv_mgmt_set_rank_policy(struct srv_mgmt *s, const struct srv_rank_policy *policy)
+{
+	s->policy = *policy;
 }
 
 int
@@ -100,18 +99,14 @@ srv_mgmt_detach(struct srv_mgmt *s)
 	if (s == NULL)
 		return;
 	srv_state_changes_fini(s);
-	srv_suspects_detach(s->suspects);
-	s->map_poll.poll = srv_witnesses_free(s->map_poll.poll);
-	s->replies       = srv_reply_cache_free(s->replies);
-	s->joins.pause   = loop_timer_free(s->joins.pause);
+	s->replies     = srv_reply_cache_free(s->replies);
+	s->joins.pause = loop_timer_free(s->joins.pause);
 	vec_fini(&s->joins.waiting);
 }
 
 struct srv_mgmt *
 srv_mgmt_free(struct srv_mgmt *s)
 {
-	if (s != NULL)
-		srv_suspects_free(s->suspects);
 	free(s);
 	return NULL;
 }

@@ -103,37 +103,3 @@ srv_recent_writes_fini(struct srv_recent_writes *w)
 	vec_fini(&w->pools);
 	vec_fini(&w->listing);
 }
-
-static void
-add_risk(struct strbuf *out, const struct rank_set *ranks, const char *risk)
-{
-	_cleanup_(freep) char *text = rank_set_text(ranks);
-
-	if (!rank_set_empty(ranks) && text != NULL)
-		strbuf_addf(out, "%s %s had %s; ", rank_set_count(ranks) == 1 ? "rank" : "ranks",
-			    text, risk);
-}
-
-char *
-srv_recent_writes_warning(const struct sys_witness *hosts, size_t n, const struct rank_set *ranks)
-{
-	_cleanup_(rank_set_fini) struct rank_set uncommitted = RANK_SET_INIT,
-						 partial     = RANK_SET_INIT;
-	_cleanup_(strbuf_fini) struct strbuf out             = STRBUF_INIT;
-	int                                  r               = 0;
-
-	for (size_t i = 0; i < n; i++)
-		vec_foreach (&hosts[i].engines, t) {
-			if (r == 0 && t->uncommitted > 0 && rank_set_has(ranks, t->rank))
-				r = rank_set_add(&uncommitted, t->rank);
-			if (r == 0 && t->partial_updates.n > 0 && rank_set_has(ranks, t->rank))
-				r = rank_set_add(&partial, t->rank);
-		}
-	add_risk(&out, &uncommitted,
-		 "uncommitted writes, so reads may return older values after the next start");
-	add_risk(&out, &partial,
-		 "partial erasure-coded updates, and the parity of the latest may stay wrong");
-	if (r < 0 || out.len == 0 || strbuf_error(&out) != 0)
-		return NULL;
-	return str_format("%ssee docs/engine-faults.md", strbuf_str(&out));
-}

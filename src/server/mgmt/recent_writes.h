@@ -4,7 +4,6 @@
 #include "admin/liveness.pb-c.h"
 #include "common/uuid.h"
 #include "common/vec.h"
-#include "system/evidence.h"
 
 struct tm_reader;
 
@@ -29,7 +28,3 @@ int srv_recent_writes_read(struct tm_reader *reader, struct srv_recent_writes *r
 /* The message points into `w`. NULL: out of memory. */
 Admin__RecentWrites *srv_recent_writes_message(struct srv_recent_writes *w);
 void                 srv_recent_writes_fini(struct srv_recent_writes *w);
-
-/* What a stop of these ranks puts at risk, in fresh memory. NULL: nothing, or out of memory. */
-char *srv_recent_writes_warning(const struct sys_witness *hosts, size_t n,
-				const struct rank_set *ranks);

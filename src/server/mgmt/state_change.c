@@ -8,7 +8,6 @@
 #include "control/ms.h"
 #include "server/discovery/discovery.h"
 #include "server/mgmt/mgmt_private.h"
-#include "server/mgmt/suspects.h"
 #include "server/pools/pools.h"
 
 /* So many state changes may wait for a leader; more are dropped. */
@@ -124,7 +123,8 @@ static int
 report_dead_rank(const struct srv_state_change *c, const struct srv_event *e)
 {
 	bool legacy = c->call != NULL && (c->req->sequence & SRV_EVENT_SEQUENCE_POLLABLE) == 0;
-	int  r = srv_suspects_report(c->s->suspects, e, legacy ? rpc_call_peer_ip(c->call) : NULL);
+	int  r = c->s->policy.reported_dead(e, legacy ? rpc_call_peer_ip(c->call) : NULL,
+					    c->s->policy.arg);
 
 	return r < 0 ? r : 1;
 }

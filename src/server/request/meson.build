@@ -1,4 +1,5 @@
 room_sources = files(
+  'boot_join.c',
   'call.c',
   'gate.c',
   'host_list.c',

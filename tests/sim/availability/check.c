@@ -2,10 +2,13 @@
  * The oracle. It records what commands and outages promise, and compares that with what the pools
  * do. It knows the truth about the hosts, and nothing of the machine's memory.
  */
+#include "common/str.h"
 #include "sim.h"
 
 #define NOTICE_MS SECONDS(10)  /* no leader knows of a change at once */
 #define STUCK_MS  SECONDS(240) /* for which a dead rank may stay in a pool */
+#define EVICTED_MS SECONDS(40)
+#define STALLED_MS SECONDS(330)
 
 void
 violate(struct world *w, enum violation v)
@@ -68,10 +71,39 @@ follow_promise(struct world *w, unsigned rank)
 		p->until_ms = 0;
 }
 
+/* The command is about to return, and says that the host may be shut down. */
+static void
+check_hold(struct world *w, unsigned rank, const Admin__Reservation *msg)
+{
+	const Admin__Reservation *old = w->db.reservations[rank];
+
+	if (msg->kind != KIND(MAINTENANCE) || msg->phase != PHASE(DOWN) || msg->degrade ||
+	    old == NULL || old->state != AVAIL_STATE(STOPPING) ||
+	    msg->state != AVAIL_STATE(RESERVED) || !str_empty(msg->error))
+		return;
+	w->promises[rank].stays_down = true;
+	/* The engines have not missed a host that is cut off, so it may be cut only from the leader. */
+	if (!msg->force && (w->joined & w->cut & ~w->dead & BIT(rank)) != 0 && w->up != 0 &&
+	    w->hosts[rank].changed_ms + NOTICE_MS < w->now_ms &&
+	    (db_ranks_in(w, SYS_MEMBERS_AVAILABLE) & BIT(rank)) != 0)
+		violate(w, RUNNING_HOST_CALLED_DOWN);
+}
+
+void
+check_join(struct world *w, unsigned rank)
+{
+	const struct promise *p = &w->promises[rank];
+
+	if (p->stays_down && w->now_ms < p->until_ms && (w->commanded & BIT(rank)) == 0)
+		violate(w, HELD_RANK_JOINED);
+}
+
 void
 check_move(struct world *w, unsigned slot, const Admin__Reservation *msg)
 {
 	w->states |= BIT(msg->state);
+	if (slot < HOSTS)
+		check_hold(w, slot, msg);
 	/* A command that was refused promises nothing. */
 	if (slot < HOSTS && msg->phase == PHASE(ENDING) && !w->promises[slot].after_outage)
 		w->promises[slot].until_ms = 0;
@@ -175,6 +207,51 @@ must_exclude(struct world *w, const struct pool *pool)
 	return true;
 }
 
+/* Under one leader, and while its requests arrive. */
+static void
+check_waits(struct world *w, unsigned rank)
+{
+	const Admin__Reservation *msg = w->db.reservations[rank];
+	struct host              *h   = &w->hosts[rank];
+	bool calm = msg != NULL && w->leader.host != 0 && w->failure_percent == 0 && w->up != 0;
+	bool evicted = calm && msg->state == AVAIL_STATE(EVICTING) && msg->degrade &&
+		       h->excluded_by == w->leader.term;
+	bool stalled = calm && str_empty(msg->note) &&
+		       (msg->state == AVAIL_STATE(DRAINING_POOLS) ||
+			msg->state == AVAIL_STATE(REINTEGRATING));
+
+	if (calm && msg->state == AVAIL_STATE(EXCLUDING))
+		h->excluded_by = w->leader.term;
+	for (EACH_POOL(p)) {
+		evicted &= (p->group & BIT(rank)) == 0 && p->leader != 0;
+		stalled &= p->work_ms == 0 || p->leader == 0 || (p->enabled & ~w->up) != 0;
+		stalled &= p->changed_ms + TICK_MS < w->now_ms;
+	}
+	h->evicted_ms = evicted ? h->evicted_ms + TICK_MS : 0;
+	h->stalled_ms = stalled ? h->stalled_ms + TICK_MS : 0;
+	if (h->evicted_ms > EVICTED_MS)
+		violate(w, NEEDLESS_EVICTION_WAIT);
+	if (h->stalled_ms > STALLED_MS)
+		violate(w, STALL_NOT_REPORTED);
+}
+
+/* While all other hosts answer, a rank that their engines hold dead leaves the system at once. */
+static void
+check_membership(struct world *w)
+{
+	bool calm = w->dead != 0 && COUNT(ALL & ~w->up) == 1 && w->leader.host != 0 && db_is_idle(w);
+
+	for (EACH(rank, ALL)) {
+		struct host *h = &w->hosts[rank];
+		bool         due = calm && (w->dead & ~w->up & BIT(rank)) != 0 &&
+			   (w->db.members[rank].state & SYS_MEMBERS_EXCLUDED) == 0;
+
+		h->dead_ms = due ? h->dead_ms + TICK_MS : 0;
+		if (h->dead_ms > 2 * NOTICE_MS)
+			violate(w, DEAD_RANK_STAYS_MEMBER);
+	}
+}
+
 void
 check_tick(struct world *w)
 {
@@ -183,6 +260,9 @@ check_tick(struct world *w)
 	for (unsigned rank = 0; rank < HOSTS; rank++)
 		if (w->promises[rank].until_ms != 0)
 			follow_promise(w, rank);
+	for (EACH(rank, ALL))
+		check_waits(w, rank);
+	check_membership(w);
 	for (EACH_POOL(p)) {
 		p->had_reserved_rank = (p->ranks & reserved) != 0 ||
 				       (p->had_reserved_rank && w->db.saved[p - w->pools] != NULL);

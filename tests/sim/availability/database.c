@@ -167,18 +167,27 @@ db_reserved(const struct world *w)
 	return ranks;
 }
 
+enum sys_rank_state
+db_rank_state(uint32_t rank, const void *world)
+{
+	const struct world      *w     = world;
+	const struct sys_member *m     = &w->db.members[rank];
+	struct rank_range        range = {rank, rank};
+	enum sys_rank_state      state = sys_rank_state_of(m, NULL);
+
+	for (unsigned slot = 0; slot < SLOTS; slot++) {
+		struct sys_reservation r = {w->db.reservations[slot], {&range, 1, 1}};
+
+		if ((w->db.ranks[slot] & BIT(rank)) != 0)
+			state = MAX(state, sys_rank_state_of(m, &r));
+	}
+	return state;
+}
+
 bool
 db_protects(const struct world *w, unsigned rank)
 {
-	struct rank_range range = {rank, rank};
-
-	for (unsigned slot = 0; slot < SLOTS; slot++)
-		if ((w->db.ranks[slot] & BIT(rank)) != 0 &&
-		    sys_reservation_protects(
-			&(struct sys_reservation){w->db.reservations[slot], {&range, 1, 1}},
-			&w->db.members[rank]))
-			return true;
-	return false;
+	return sys_rank_state_is_protected(db_rank_state(rank, w));
 }
 
 bool

@@ -1,4 +1,4 @@
-/* The machine's shell, as in driver.c and module.c, and the exclusion of dead ranks from the system. */
+/* The machine's shell, as in driver.c, module.c and exclusion.c. */
 #include "server/request/message.h"
 #include "sim.h"
 
@@ -31,6 +31,7 @@ leader_step_down(struct world *w)
 	note(w, "the leader is lost");
 	drop_changes(&w->leader);
 	drop_machine(&w->leader);
+	avail_failures_fini(&w->leader.failures);
 	w->leader.host        = 0;
 	w->leader.election_ms = w->now_ms + 1000 + draw(w, 3000);
 }
@@ -44,7 +45,7 @@ step_up(struct world *w)
 	l->host       = pick(w, hosts_reachable(w) & REPLICA_HOSTS);
 	l->ranks_ran  = sys_members_any_available(&ms);
 	l->inheriting = true;
-	l->suspects   = 0;
+	l->reports    = 0;
 	note(w, "the leader is %#x", l->host);
 	must(avail_new(&l->machine) == 0);
 	leader_wake(w);
@@ -57,22 +58,51 @@ step_up(struct world *w)
 	db_await_power_on(w);
 }
 
-/* A report of a protected rank is dropped for good. */
-static void
-judge_suspects(struct world *w)
+static struct avail_failures_input
+failures_input(struct world *w)
 {
-	struct leader *l = &w->leader;
+	return (struct avail_failures_input){w->now_ms, w->leader.polls + 1, db_members(w),
+					     db_rank_state, w};
+}
+
+static void
+take_reports(struct world *w)
+{
+	struct leader              *l = &w->leader;
+	struct avail_failures_input in;
 
 	if (l->inheriting && (l->host & w->up) != 0) {
-		l->suspects |= w->dead;
+		l->reports |= w->dead;
 		l->inheriting = false;
 	}
-	if (l->suspects == 0 || draw(w, 4) != 0)
+	if (l->reports == 0 && (l->failures.list.n == 0 || w->now_ms < l->failures.poll_due_ms))
 		return;
-	for (EACH(rank, l->suspects & w->dead & ~w->up))
-		if (!db_protects(w, rank))
-			db_set_state(w, BIT(rank), SYS_MEMBER_EXCLUDED);
-	l->suspects = 0;
+	in = failures_input(w);
+	for (EACH(rank, l->reports))
+		must(avail_failures_report(&l->failures, &in, rank, 0, NULL) == 0);
+	l->reports = 0;
+	if (w->now_ms >= l->failures.poll_due_ms && avail_failures_poll(&l->failures, &in))
+		request_send(w, &(struct avail_request){.kind = AVAIL_POLL}, false);
+}
+
+void
+leader_polled(struct world *w, const struct request *r)
+{
+	struct avail_failures_input   in       = failures_input(w);
+	struct avail_failure_verdicts verdicts = {0};
+
+	must(avail_failures_judge(&w->leader.failures, &in,
+				  &(struct avail_poll){r->poll, true, r->hosts, HOSTS},
+				  &verdicts) == 0);
+	vec_foreach (&verdicts.list, v) {
+		if (v->tally.finding != SYS_FINDING_DEAD)
+			continue;
+		if (w->now_ms < w->promises[v->rank].until_ms && db_protects(w, v->rank))
+			violate(w, PROTECTED_RANK_LEFT);
+		db_set_state(w, BIT(v->rank), SYS_MEMBER_EXCLUDED);
+		avail_failures_excluded(&w->leader.failures, v->rank);
+	}
+	vec_fini(&verdicts.list);
 }
 
 static void
@@ -140,7 +170,7 @@ step(struct world *w)
 	must(l->machine != NULL || avail_new(&l->machine) == 0);
 	must(avail_step(l->machine, &in, &l->actions) == 0);
 	vec_foreach (&l->actions.requests, request)
-		request_send(w, request);
+		request_send(w, request, true);
 	if (l->actions.again_ms != 0)
 		l->step_ms = w->now_ms + l->actions.again_ms;
 	if (!l->actions.store)
@@ -161,7 +191,7 @@ leader_tick(struct world *w)
 			step_up(w);
 		return;
 	}
-	judge_suspects(w);
+	take_reports(w);
 	l->ranks_ran = db_ranks_in(w, SYS_MEMBERS_AVAILABLE) != 0;
 	if (ranks_ran && !l->ranks_ran)
 		db_await_power_on(w);

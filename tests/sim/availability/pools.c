@@ -53,8 +53,9 @@ start_rebuild(struct world *w, struct pool *p)
 }
 
 static void
-change_map(struct pool *p)
+change_map(struct world *w, struct pool *p)
 {
+	p->changed_ms = w->now_ms;
 	p->version++;
 	p->paused = false;
 }
@@ -64,7 +65,7 @@ exclude(struct world *w, struct pool *p, unsigned ranks)
 {
 	for (EACH(rank, ranks & p->enabled))
 		p->excluded_ms[rank] = w->now_ms;
-	change_map(p);
+	change_map(w, p);
 	if ((ranks & p->enabled) == 0)
 		return;
 	p->unrebuilt |= ranks & p->enabled & ~p->returning;
@@ -90,7 +91,7 @@ rebuild(struct world *w, struct pool *p)
 	p->enabled &= ~p->draining;
 	p->draining = p->returning = 0;
 	p->delayed &= p->unrebuilt != 0;
-	change_map(p);
+	change_map(w, p);
 	note(w, "pool %u has rebuilt: enabled=%#x", number(w, p), p->enabled);
 }
 
@@ -218,6 +219,7 @@ pool_query(const struct pool *p, struct avail_pool_map *ret)
 				       .disabled  = set_of(p->ranks & ~p->enabled),
 				       .used      = set_of(p->enabled),
 				       .version   = p->version,
+				       .rebuilt   = p->work_ms,
 				       .rd_fac    = p->rd_fac,
 				       .self_heal = p->self_heal,
 				       .degraded  = p->unrebuilt != 0,
@@ -245,7 +247,7 @@ pool_change(struct world *w, struct pool *p, enum avail_request_kind kind, unsig
 			return "too few ranks would remain";
 		p->draining |= ranks & p->enabled;
 		p->work_ms = 6000 + draw(w, 25000);
-		change_map(p);
+		change_map(w, p);
 	} else if (kind == AVAIL_POOL_REINTEGRATE && (ranks & ~p->enabled) != 0) {
 		if ((ranks & ~w->up) != 0)
 			return "a rank does not answer";
@@ -253,7 +255,7 @@ pool_change(struct world *w, struct pool *p, enum avail_request_kind kind, unsig
 		p->enabled |= ranks;
 		p->group |= ranks;
 		p->work_ms = 6000 + draw(w, 25000);
-		change_map(p);
+		change_map(w, p);
 	}
 	return NULL;
 }

@@ -18,9 +18,10 @@ is_for_pool(const struct request *r)
 }
 
 void
-request_send(struct world *w, const struct avail_request *request)
+request_send(struct world *w, const struct avail_request *request, bool for_machine)
 {
-	struct request r = {.kind      = request->kind,
+	struct request r = {.for_machine = for_machine,
+.kind      = request->kind,
 			    .term      = w->leader.term,
 			    .id        = request->id,
 			    .sent_ms   = w->now_ms,
@@ -29,7 +30,7 @@ request_send(struct world *w, const struct avail_request *request)
 			    .self_heal = request->self_heal};
 
 	if (r.kind == AVAIL_RANKS_EXAMINE) {
-		w->leader.suspects |= r.ranks;
+		w->leader.reports |= r.ranks;
 		return;
 	}
 	if (r.kind == AVAIL_RANKS_START && w->old_rule == OLD_NO_START_AT_THE_LIMIT &&
@@ -37,7 +38,9 @@ request_send(struct world *w, const struct avail_request *request)
 		r.ranks = 0;
 	if (is_for_pool(&r))
 		r.pool = (unsigned)(request->pool.s[0] - '0');
-	else if (!is_poll(&r))
+	else if (is_poll(&r))
+		r.poll = ++w->leader.polls;
+	else
 		r.slot = slot_of(request->name);
 	r.deadline_ms = w->now_ms + (r.kind == AVAIL_POOL_QUERY    ? QUERY_MS
 				     : r.kind == AVAIL_POOL_RESUME ? RESUME_MS
@@ -58,8 +61,13 @@ poll_hosts(struct world *w, struct request *r)
 	bool is_current = r->kind != AVAIL_POLL_MAP ||
 			  w->group == db_ranks_in(w, SYS_MEMBERS_ALL & ~SYS_MEMBERS_EXCLUDED);
 
+	for (EACH(host, ALL)) {
+		memcpy(r->hosts[host].addr, w->db.members[host].addr, SYS_ADDR_SIZE);
+		r->hosts[host].state =
+		    (hosts_reachable(w) & BIT(host)) != 0 ? SYS_REPLY_ANSWERED : SYS_REPLY_SILENT;
+	}
 	for (EACH(rank, hosts_reachable(w) & w->started)) {
-		struct sys_testimony engine = {.rank       = rank,
+		struct sys_engine_view engine = {.rank       = rank,
 					       .answered   = (w->up & BIT(rank)) != 0 && is_current,
 					       .has_writes = r->kind == AVAIL_POLL_WRITES};
 
@@ -171,6 +179,10 @@ answer(struct world *w, struct request *r)
 		note(w, "request %d fails: %s", r->kind, r->error);
 	if (w->old_rule == OLD_TIMER_IGNORES_REDUNDANCY)
 		r->map.rd_fac = HOSTS;
+	if (is_poll(r) && r->kind != AVAIL_POLL_MAP)
+		leader_polled(w, r);
+	if (!r->for_machine)
+		return;
 	if (is_poll(r))
 		avail_hosts_polled(a, &ms, r->hosts, HOSTS, w->now_ms);
 	else if (r->kind == AVAIL_POOL_QUERY)
@@ -189,7 +201,7 @@ request_fini(struct request *r)
 {
 	avail_pool_map_fini(&r->map);
 	for (EACH(host, ALL))
-		sys_witness_fini(&r->hosts[host]);
+		sys_host_view_fini(&r->hosts[host]);
 }
 
 /* A request of a former leader still reaches a pool, if it does so within a second. */

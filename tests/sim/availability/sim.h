@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "server/availability/failures.h"
 #include "server/availability/machine.h"
 
 #define HOSTS       6
@@ -41,6 +42,11 @@ enum violation {
 	DEAD_RANK_STAYS,
 	OTHER_POOL_CHANGED,
 	NOT_RESTORED,
+	HELD_RANK_JOINED,
+	RUNNING_HOST_CALLED_DOWN,
+	NEEDLESS_EVICTION_WAIT,
+	STALL_NOT_REPORTED,
+	DEAD_RANK_STAYS_MEMBER,
 	VIOLATIONS
 };
 
@@ -52,6 +58,7 @@ enum old_rule {
 	OLD_RESUME_IS_NOT_STORED,
 	OLD_WALL_CLOCK_ENDS_A_WAIT,
 	OLD_TIMER_IGNORES_REDUNDANCY,
+	OLD_HELD_RANK_JOINS_AT_BOOT,
 };
 
 /* What a client does next for a host. */
@@ -64,6 +71,10 @@ struct host {
 	uint64_t       swim_ms;                   /* when SWIM notices that change */
 	int64_t        skew_ms;
 	enum follow_up follow_up;
+	uint64_t       dead_ms;     /* for which it could have been excluded from the system */
+	uint64_t       evicted_ms;  /* for which its reservation has waited for nothing */
+	uint64_t       stalled_ms;  /* for which its drain or reintegration has stood still */
+	uint64_t       excluded_by; /* the term in which its pools were told to exclude it */
 };
 
 /* What the administrator was told about a rank. */
@@ -75,6 +86,7 @@ struct promise {
 	bool     after_outage;  /* its time counts from the first join */
 	bool     returned;      /* it has been up since a time at which it was protected */
 	bool     start_was_due; /* the leader has tried to start it */
+	bool     stays_down;    /* a hold has stopped it */
 };
 
 struct events {
@@ -88,6 +100,7 @@ struct pool {
 	unsigned    unrebuilt, draining, returning;
 	bool        delayed;
 	uint64_t    work_ms; /* that its rebuild still needs */
+	uint64_t    changed_ms; /* its map */
 	uint64_t    partial_updates;
 	uint64_t    excluded_ms[HOSTS];
 
@@ -120,6 +133,8 @@ enum fate { FATE_DELIVERED, FATE_FAILS, FATE_ANSWER_LOST };
 
 struct request {
 	enum avail_request_kind kind;
+	uint64_t                poll; /* its number */
+	bool                    for_machine;
 	uint64_t                term, id, sent_ms, due_ms, deadline_ms;
 	unsigned                pool, slot, ranks;
 	uint32_t                self_heal;
@@ -130,7 +145,7 @@ struct request {
 	unsigned              silent;
 	enum avail_verdict    verdict;
 	struct avail_pool_map map;
-	struct sys_witness    hosts[HOSTS];
+	struct sys_host_view    hosts[HOSTS];
 };
 
 struct leader {
@@ -138,7 +153,10 @@ struct leader {
 	uint64_t      term, election_ms, step_ms;
 	struct avail *machine;
 	bool          ranks_ran, inheriting;
-	unsigned      suspects;
+
+	struct avail_failures failures;
+	uint64_t              polls;
+	unsigned              reports; /* of deaths, on their way to the leader */
 
 	/* A step's changes, until they are committed. */
 	struct sys_reservations table;
@@ -157,6 +175,7 @@ struct world {
 
 	struct host hosts[HOSTS];
 	unsigned    powered, cut, started, joined; /* started: the engine's process exists */
+	unsigned    commanded;                     /* a command has started it since the boot */
 	unsigned    up;                            /* joined, and not cut off */
 	unsigned    group, dead;                   /* as the engines see them */
 	uint64_t    group_ms;
@@ -230,6 +249,7 @@ void db_save_policy(struct world *w, unsigned pool, const Admin__SavedPoolPolicy
 void db_await_power_on(struct world *w);
 /* The ranks of all reservations but the plan. */
 unsigned db_reserved(const struct world *w);
+enum sys_rank_state db_rank_state(uint32_t rank, const void *world);
 bool     db_protects(const struct world *w, unsigned rank);
 bool     db_has_new_reservation(const struct world *w);
 bool     db_is_idle(const struct world *w);
@@ -239,10 +259,11 @@ bool     db_is_idle(const struct world *w);
 void leader_wake(struct world *w);
 void leader_step_down(struct world *w);
 void leader_tick(struct world *w);
+void leader_polled(struct world *w, const struct request *r);
 
 /* ---- requests.c ---- */
 
-void request_send(struct world *w, const struct avail_request *request);
+void request_send(struct world *w, const struct avail_request *request, bool for_machine);
 void requests_tick(struct world *w);
 void requests_fini(struct world *w);
 
@@ -260,6 +281,7 @@ void promise_hold(struct world *w, unsigned rank, uint64_t ms, bool until_back);
 void promise_outage(struct world *w);
 void promise_withdraw(struct world *w, unsigned rank);
 void check_move(struct world *w, unsigned slot, const Admin__Reservation *msg);
+void check_join(struct world *w, unsigned rank);
 void check_request(struct world *w, const struct request *r);
 /* The pool is about to exclude these ranks because of their deaths. */
 void check_exclusion(struct world *w, const struct pool *p, unsigned ranks);

@@ -19,15 +19,15 @@ struct scene {
 	struct sys_member        members[RANKS_MAX];
 	const struct sys_member *table[RANKS_MAX];
 	struct sys_members       ms;
-	struct sys_witness       hosts[HOSTS_MAX];
+	struct sys_host_view       hosts[HOSTS_MAX];
 	size_t                   n_hosts;
 };
 
 static void
-add_engine(struct scene *s, struct sys_witness *w, const char *text)
+add_engine(struct scene *s, struct sys_host_view *w, const char *text)
 {
 	struct sys_member   *m = &s->members[s->ms.n];
-	struct sys_testimony t = {.rank = (uint32_t)s->ms.n};
+	struct sys_engine_view t = {.rank = (uint32_t)s->ms.n};
 
 	*m = (struct sys_member){
 	    .rank = t.rank, .state = SYS_MEMBER_JOINED, .incarnation = INCARNATION};
@@ -36,13 +36,13 @@ add_engine(struct scene *s, struct sys_witness *w, const char *text)
 	if (*text == 'X' || *text == 'E')
 		m->state = *text++ == 'X' ? SYS_MEMBER_EXCLUDED : SYS_MEMBER_ERRORED;
 	if (str_eq(text, "pending")) {
-		w->state = SYS_WITNESS_PENDING;
+		w->state = SYS_REPLY_PENDING;
 	} else if (str_eq(text, "silent")) {
-		w->state = SYS_WITNESS_SILENT;
+		w->state = SYS_REPLY_SILENT;
 	} else if (str_eq(text, "refused")) {
-		w->state = SYS_WITNESS_NO_SERVER;
+		w->state = SYS_REPLY_NO_SERVER;
 	} else if (str_eq(text, "legacy")) {
-		w->state = SYS_WITNESS_LEGACY;
+		w->state = SYS_REPLY_LEGACY;
 	} else if (!str_eq(text, "stopped")) {
 		t.answered = !str_eq(text, "hangs");
 		assert_int_equal(rank_set_parse(&t.dead, t.answered ? text : "", NULL), 0);
@@ -61,10 +61,10 @@ scene_init(struct scene *s, const char *text)
 
 	*s = (struct scene){.ms = {.v = s->table}};
 	for (char *rest = copy, *host; (host = strsep(&rest, " ")) != NULL;) {
-		struct sys_witness *w = &s->hosts[s->n_hosts++];
+		struct sys_host_view *w = &s->hosts[s->n_hosts++];
 
 		(void)snprintf(w->addr, sizeof(w->addr), "10.0.0.%zu:10001", s->n_hosts);
-		w->state = SYS_WITNESS_ANSWERED;
+		w->state = SYS_REPLY_ANSWERED;
 		for (const char *engine; (engine = strsep(&host, "/")) != NULL;)
 			add_engine(s, w, engine);
 	}
@@ -74,12 +74,12 @@ static void
 scene_fini(struct scene *s)
 {
 	for (size_t i = 0; i < s->n_hosts; i++)
-		sys_witness_fini(&s->hosts[i]);
+		sys_host_view_fini(&s->hosts[i]);
 }
 
 /* Accuses every rank. One letter a rank: Dead, unconfirmed (?), withdrawn (.) or obsolete (x). */
 static void
-expect(const char *hosts, struct sys_accusation a, const char *expected)
+expect(const char *hosts, struct sys_death_report a, const char *expected)
 {
 	struct scene         s;
 	struct sys_evidence *e;
@@ -96,9 +96,9 @@ expect(const char *hosts, struct sys_accusation a, const char *expected)
 		fail_msg("\"%s\": %s, expected %s", hosts, found, expected);
 }
 
-#define FRESH     ((struct sys_accusation){.incarnation = INCARNATION})
-#define OVERDUE   ((struct sys_accusation){.overdue = true})
-#define LEGACY(n) ((struct sys_accusation){.legacy_reports = (n)})
+#define FRESH     ((struct sys_death_report){.incarnation = INCARNATION})
+#define OVERDUE   ((struct sys_death_report){.overdue = true})
+#define LEGACY(n) ((struct sys_death_report){.legacy_reports = (n)})
 
 static void
 test_one_report_suffices_for_a_stopped_engine(void **state)
@@ -175,7 +175,7 @@ test_stale_reports_change_nothing(void **state)
 	expect("[] [] []", OVERDUE, "...");
 	expect("[] [] X[0-1]", OVERDUE, "..x");
 	expect("[] hangs X[0-1]", OVERDUE, "?.x");
-	expect("[2] [2] stopped", (struct sys_accusation){.incarnation = INCARNATION - 1}, "xxx");
+	expect("[2] [2] stopped", (struct sys_death_report){.incarnation = INCARNATION - 1}, "xxx");
 }
 
 static void

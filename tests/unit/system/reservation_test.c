@@ -155,6 +155,12 @@ teardown(void **state)
 	return fs_remove_tree(x.tmp);
 }
 
+static bool
+is_protected(uint32_t rank)
+{
+	return sys_rank_state_is_protected(sys_db_rank_state(x.db, rank));
+}
+
 static void
 a_stored_reservation_protects_its_ranks_across_their_restarts(void **state)
 {
@@ -170,11 +176,11 @@ a_stored_reservation_protects_its_ranks_across_their_restarts(void **state)
 	assert_int_equal(table.list.v[0].msg->end_ms, 2000);
 	assert_true(sys_db_healing_is_suspended(x.db));
 	assert_int_equal(join(1, 500), SYS_JOIN_REJOINED);
-	assert_true(sys_db_rank_is_protected(x.db, 1));
-	assert_false(sys_db_rank_is_protected(x.db, 2));
+	assert_true(is_protected(1));
+	assert_false(is_protected(2));
 	assert_int_equal(await(sys_db_update_members(x.db, &excluded, 1, false, on_done, NULL)), 0);
 	assert_int_equal(sys_db_member(x.db, 1)->state, SYS_MEMBER_EXCLUDED);
-	assert_true(sys_db_rank_is_protected(x.db, 1));
+	assert_true(is_protected(1));
 }
 
 static void
@@ -183,10 +189,10 @@ reservations_are_decoded_once_for_all_ranks(void **state)
 	set_attr(SYS_ATTR_RESERVATION "10.0.0.2:10001", STORED);
 	n_decoded = 0;
 	for (uint32_t rank = 0; rank < RANKS; rank++)
-		assert_int_equal(sys_db_rank_is_protected(x.db, rank), rank == 1);
+		assert_int_equal(is_protected(rank), rank == 1);
 	assert_int_equal(n_decoded, 1);
 	set_attr(SYS_ATTR_RESERVATION "10.0.0.2:10001", "");
-	assert_false(sys_db_rank_is_protected(x.db, 1));
+	assert_false(is_protected(1));
 }
 
 static void
@@ -218,14 +224,14 @@ a_stopped_system_protects_each_rank_until_it_is_back(void **state)
 	assert_false(sys_db_healing_is_suspended(x.db));
 	stop(2);
 	assert_int_equal(await(sys_db_await_power_on(x.db, on_done, NULL)), 0);
-	assert_true(sys_db_rank_is_protected(x.db, 0));
+	assert_true(is_protected(0));
 	assert_int_equal(join(0, 200), SYS_JOIN_REJOINED);
 	stop(0);
-	assert_false(sys_db_rank_is_protected(x.db, 0));
+	assert_false(is_protected(0));
 	assert_int_equal(await(sys_db_admin_exclude(x.db, &(uint32_t){1}, 1, false, on_done, NULL)),
 			 0);
-	assert_false(sys_db_rank_is_protected(x.db, 1));
-	assert_true(sys_db_rank_is_protected(x.db, 2));
+	assert_false(is_protected(1));
+	assert_true(is_protected(2));
 }
 
 static void

@@ -34,12 +34,12 @@ struct fixture {
 static void
 answer_poll(struct fixture *f)
 {
-	struct sys_witness hosts[RANKS] = {0};
+	struct sys_host_view hosts[RANKS] = {0};
 
 	for (uint32_t rank = 0; rank < RANKS; rank++) {
 		unsigned until_s = rank < 2 ? f->load.shared_pool_s : f->load.other_pool_s;
 		struct sys_partial_updates updates = {pool_ids[rank / 2], MIN(f->now_s, until_s)};
-		struct sys_testimony       engine  = {.rank       = rank,
+		struct sys_engine_view       engine  = {.rank       = rank,
 						      .answered   = true,
 						      .has_writes = !f->load.no_metrics,
 						      .uncommitted = f->now_s < f->load.uncommitted_s};
@@ -51,7 +51,7 @@ answer_poll(struct fixture *f)
 	avail_hosts_polled(f->machine, &(struct sys_members){f->list, RANKS}, hosts, RANKS,
 			   f->now_s * 1000ULL);
 	for (size_t i = 0; i < RANKS; i++)
-		sys_witness_fini(&hosts[i]);
+		sys_host_view_fini(&hosts[i]);
 }
 
 /* The pools never exclude by themselves, so they need not be held. */

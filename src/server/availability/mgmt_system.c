@@ -13,17 +13,17 @@
 #include "control/fanout.h"
 #include "embedded/pool_ext.h"
 #include "harness/embedded.h"
+#include "harness/harness.h"
 #include "mgmt/system.pb-c.h"
-#include "server/mgmt/mgmt_private.h"
+#include "server/availability/availability_private.h"
+#include "server/events/events.h"
 #include "server/mgmt/rank_results.h"
-#include "server/mgmt/recent_writes.h"
-#include "server/mgmt/witness_poll.h"
 #include "server/pools/pools.h"
 #include "server/request/resolve.h"
 #include "system/reservation.h"
 
 struct system_op {
-	struct srv_mgmt        *s;
+	struct srv_availability *s;
 	struct rpc_call        *call;
 	bool                    stop;
 	bool                    check_mode;
@@ -38,8 +38,7 @@ struct system_op {
 	char                   *absent_ranks;
 	char                   *absent_hosts;
 	struct srv_rank_results results; /* of the last step */
-	struct srv_witnesses   *poll;    /* for recent writes, before a stop */
-	char                   *warning; /* of those; may be NULL */
+	char                   *warning; /* of recent writes; may be NULL */
 };
 
 static int run_step(struct system_op *op, enum ctl_rank_op step);
@@ -69,7 +68,7 @@ op_fail(struct system_op *op, int err, struct fault *f)
 		fault_wrap(f, "failed to %s all ranks", op->stop ? "stop" : "start");
 		srv_call_fail(op->call, err, f);
 	} else { /* ranks that are stopped or started already can be asked to again */
-		srv_call_fail_db(op->s->database, op->call, err, f);
+		srv_call_fail_db(op->s->deps.database, op->call, err, f);
 	}
 	op_free(op);
 }
@@ -147,7 +146,7 @@ publish_failure(const struct system_op *op)
 		       op->stop ? "shutdown" : "startup", during,
 		       rank_set_count(&ranks) == 1 ? "" : "s", text == NULL ? "" : text);
 	rank_set_fini(&ranks);
-	srv_publish(op->s->events, &e);
+	srv_publish(op->s->deps.events, &e);
 }
 
 /* ---- steps ---- */
@@ -168,7 +167,7 @@ power_on_awaited(int err, const struct fault *f, void *arg)
 static void
 finish_stop(struct system_op *op)
 {
-	struct sys_db *db = srv_db_get(op->s->database);
+	struct sys_db *db = srv_db_get(op->s->deps.database);
 	int r = db != NULL ? sys_db_await_power_on(db, power_on_awaited, op) : -ECANCELED;
 
 	if (r < 0)
@@ -210,7 +209,7 @@ recorded(int err, const struct fault *f, void *arg)
 static void
 resolve_unknown_rank(const struct system_op *op, struct ctl_rank_result *row)
 {
-	struct sys_db           *db = srv_db_get(op->s->database);
+	struct sys_db           *db = srv_db_get(op->s->deps.database);
 	const struct sys_member *m  = db == NULL ? NULL : sys_db_member(db, row->rank);
 
 	if (m == NULL || (m->state & SYS_MEMBERS_AVAILABLE) != 0)
@@ -236,10 +235,10 @@ step_done(const struct ctl_rank_result *results, size_t n, void *arg)
 		op->failed = op->failed || row.errored;
 		r          = srv_rank_results_add(&op->results, &row);
 	}
-	if (r == 0 && srv_db_get(op->s->database) == NULL)
+	if (r == 0 && srv_db_get(op->s->deps.database) == NULL)
 		r = -ECANCELED;
 	if (r == 0)
-		r = srv_rank_results_store(&op->results, srv_db_get(op->s->database), true,
+		r = srv_rank_results_store(&op->results, srv_db_get(op->s->deps.database), true,
 					   recorded, op);
 	if (r < 0)
 		op_fail(op, r, &f);
@@ -262,8 +261,8 @@ run_step(struct system_op *op, enum ctl_rank_op step)
 
 	op->step = step;
 	srv_rank_results_clear(&op->results);
-	return srv_rank_results_watch(&op->results, op->s->database, &opts)
-		   ?: ctl_ranks_start(op->s->client, &opts, NULL);
+	return srv_rank_results_watch(&op->results, op->s->deps.database, &opts)
+		   ?: ctl_ranks_start(op->s->deps.client, &opts, NULL);
 }
 
 static int
@@ -277,23 +276,18 @@ run_first_step(struct system_op *op)
 /* ---- recent writes ---- */
 
 static void
-writes_polled(void *arg)
+writes_polled(const struct avail_poll *poll, void *arg)
 {
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 	struct system_op                        *op    = arg;
 	struct fault                             f     = FAULT_INIT;
-	const struct sys_witness                *hosts;
-	size_t                                   n;
-	int                                      r = 0;
+	int                                      r     = 0;
 
-	if (!srv_witnesses_complete(op->poll))
-		return;
-	hosts = srv_witnesses_get(op->poll, &n);
 	for (size_t i = 0; r == 0 && i < op->n; i++)
 		r = rank_set_add(&ranks, op->targets[i].rank);
-	op->warning = srv_recent_writes_warning(hosts, n, &ranks);
-	op->poll    = srv_witnesses_free(op->poll);
-	r           = run_first_step(op);
+	if (poll != NULL)
+		op->warning = avail_stop_warning(poll->hosts, poll->n_hosts, &ranks);
+	r = poll != NULL ? run_first_step(op) : -ECANCELED;
 	if (r < 0)
 		op_fail(op, r, &f);
 }
@@ -302,23 +296,15 @@ writes_polled(void *arg)
 static bool
 poll_writes(struct system_op *op)
 {
-	const struct sys_db                       *db = srv_db_get(op->s->database);
-	_cleanup_(freep) const struct sys_member **v  = NULL;
-	struct sys_members                         running = {0};
+	const struct sys_db       *db     = srv_db_get(op->s->deps.database);
+	const struct har_instance *engine = har_harness_get(op->s->deps.harness, 0);
 
-	if (!op->stop || op->plain ||
-	    (har_harness_count(op->s->harness) > 0 &&
-	     har_embedded_owns_storage(har_harness_get(op->s->harness, 0))))
+	if (!op->stop || op->plain || (engine != NULL && har_embedded_owns_storage(engine)))
 		return false;
-	running.v = v = calloc(op->n + 1, sizeof(*v));
-	for (size_t i = 0; v != NULL && i < op->n; i++) {
-		const struct sys_member *m = sys_db_member(db, op->targets[i].rank);
-
-		if ((m->state & SYS_MEMBERS_AVAILABLE) != 0)
-			v[running.n++] = m;
-	}
-	return running.n > 0 &&
-	       srv_witnesses_poll_writes(op->s->client, &running, writes_polled, op, &op->poll) == 0;
+	for (size_t i = 0; i < op->n; i++)
+		if ((sys_db_member(db, op->targets[i].rank)->state & SYS_MEMBERS_AVAILABLE) != 0)
+			return srv_poll(op->s, AVAIL_POLL_WRITES, writes_polled, op) == 0;
+	return false;
 }
 
 /* ---- start ---- */
@@ -342,6 +328,19 @@ copy_targets(struct system_op *op, struct srv_selection *sel)
 	return 0;
 }
 
+/* A start of the whole system does not mean the ranks that are held, unless it has no others. */
+static void
+drop_held(const struct sys_db *db, struct srv_selection *sel)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < sel->n; i++)
+		if (sys_db_rank_state(db, sel->v[i]->rank) != SYS_RANK_HELD)
+			sel->v[kept++] = sel->v[i];
+	if (kept > 0)
+		sel->n = kept;
+}
+
 static void
 begin(struct system_op *op, const char *ranks, const char *hosts, bool ignore_excluded)
 {
@@ -351,9 +350,11 @@ begin(struct system_op *op, const char *ranks, const char *hosts, bool ignore_ex
 	int  r;
 
 	op->deadline_ms = loop_now_ms(op->s->loop) + srv_call_time_ms(op->call);
-	r = srv_select(srv_db_get(op->s->database), op->s->names, ranks, hosts, &sel, &f);
+	r = srv_select(srv_db_get(op->s->deps.database), op->s->deps.names, ranks, hosts, &sel, &f);
 	if (r == 0)
 		r = srv_selection_drop_excluded(&sel, explicitly, &f);
+	if (r == 0 && !op->stop && str_empty(ranks) && str_empty(hosts))
+		drop_held(srv_db_get(op->s->deps.database), &sel);
 	if (r == 0)
 		r = copy_targets(op, &sel);
 	srv_selection_fini(&sel);
@@ -368,7 +369,7 @@ begin(struct system_op *op, const char *ranks, const char *hosts, bool ignore_ex
 }
 
 static struct system_op *
-op_new(struct srv_mgmt *s, struct rpc_call *call, bool stop)
+op_new(struct srv_availability *s, struct rpc_call *call, bool stop)
 {
 	struct system_op *op = calloc(1, sizeof(*op));
 
@@ -406,12 +407,12 @@ srv_system_start(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	if (op == NULL)
 		return;
 	op->check_mode = req->check_mode;
-	srv_pools_note_start(op->s->pools, call, req->ranks);
+	srv_pools_note_start(op->s->deps.pools, call, req->ranks);
 	begin(op, req->ranks, req->hosts, req->ignore_admin_excluded);
 }
 
 void
-srv_system_check_ranks(struct srv_mgmt *s, struct rpc_call *call, const char *ranks, bool stop)
+srv_system_check_ranks(struct srv_availability *s, struct rpc_call *call, const char *ranks, bool stop)
 {
 	struct system_op *op = op_new(s, call, stop);
 

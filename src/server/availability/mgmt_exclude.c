@@ -6,13 +6,13 @@
 
 #include "common/result_text.h"
 #include "mgmt/system.pb-c.h"
+#include "server/availability/availability_private.h"
 #include "server/group/group.h"
-#include "server/mgmt/mgmt_private.h"
 #include "server/mgmt/rank_results.h"
 #include "server/request/resolve.h"
 
 struct exclude_op {
-	struct srv_mgmt        *s;
+	struct srv_availability *s;
 	struct rpc_call        *call;
 	struct srv_rank_results results;
 };
@@ -27,7 +27,7 @@ op_free(struct exclude_op *op)
 static void
 op_fail(struct exclude_op *op, int err, const struct fault *f)
 {
-	srv_call_fail_db(op->s->database, op->call, err, f);
+	srv_call_fail_db(op->s->deps.database, op->call, err, f);
 	op_free(op);
 }
 
@@ -40,7 +40,7 @@ stored(int err, const struct fault *f, void *arg)
 	int                     r    = err;
 
 	if (err == 0)
-		srv_group_update(op->s->group, false);
+		srv_group_update(op->s->deps.group, false);
 	if (r == 0)
 		r = srv_rank_results_pack(&op->results, &list);
 	if (r < 0) {
@@ -76,7 +76,7 @@ change(struct exclude_op *op, const struct srv_selection *sel, bool clear)
 						     .addr   = sel->v[i]->addr});
 	}
 	return r < 0 ? r
-		     : sys_db_admin_exclude(srv_db_get(op->s->database), ranks, sel->n, clear,
+		     : sys_db_admin_exclude(srv_db_get(op->s->deps.database), ranks, sel->n, clear,
 					    stored, op);
 }
 
@@ -84,7 +84,7 @@ void
 srv_system_exclude(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Mgmt__SystemExcludeReq *req = (const Mgmt__SystemExcludeReq *)msg;
-	struct srv_mgmt              *s   = arg;
+	struct srv_availability      *s   = arg;
 	struct srv_selection          sel = {0};
 	struct exclude_op            *op  = calloc(1, sizeof(*op));
 	struct fault                  f   = FAULT_INIT;
@@ -95,7 +95,7 @@ srv_system_exclude(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 		return;
 	}
 	*op = (struct exclude_op){.s = s, .call = call};
-	r   = srv_select_named(srv_db_get(s->database), s->names, req->ranks, req->hosts, &sel, &f);
+	r   = srv_select_named(srv_db_get(s->deps.database), s->deps.names, req->ranks, req->hosts, &sel, &f);
 	if (r == 0)
 		r = change(op, &sel, req->clear);
 	srv_selection_fini(&sel);
