@@ -225,11 +225,12 @@ struct inherit_plan {
 };
 
 /*
- * A duplicate has a higher number than its original. The kernel then releases the files of a killed
- * process in the same order as without the plan.
+ * With `above`, a duplicate has a higher number than its original. The kernel then releases the files
+ * of a killed process in the same order as without the plan. Inherited descriptors take the lowest
+ * free numbers instead, or these would grow with each exec() in a row.
  */
 static int
-add_duplicates(struct table *to, const struct table *from)
+add_duplicates(struct table *to, const struct table *from, bool above)
 {
 	for (size_t i = 0; i < from->n; i++) {
 		const struct entry *e = &from->v[i];
@@ -239,7 +240,8 @@ add_duplicates(struct table *to, const struct table *from)
 			continue;
 		if (to->n == INHERIT_MAX)
 			return -ENOSPC;
-		fd = e->lasting ? e->fd : fcntl(e->fd, F_DUPFD_CLOEXEC, e->fd);
+		fd = e->lasting ? e->fd
+				: fcntl(e->fd, F_DUPFD_CLOEXEC, above ? e->fd : STDERR_FILENO + 1);
 		if (fd < 0)
 			return -errno;
 		(void)put(to, e->name, fd, e->lasting); /* it was accepted before */
@@ -297,10 +299,10 @@ inherit_plan_new(char *const *argv, struct inherit_plan **ret)
 	_cleanup_(strbuf_fini) struct strbuf list = STRBUF_INIT;
 	struct table                         fds  = {0};
 	char                               **envp = NULL;
-	int                                  r    = add_duplicates(&fds, &offered);
+	int                                  r    = add_duplicates(&fds, &offered, true);
 
 	if (r == 0)
-		r = add_duplicates(&fds, &inherited);
+		r = add_duplicates(&fds, &inherited, false);
 	if (r == 0) {
 		envp = environment_for(&fds, &list);
 		r    = envp == NULL ? -ENOMEM : map_plan(&fds, argv, envp, ret);
