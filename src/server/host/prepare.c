@@ -237,8 +237,8 @@ use_control_iface(const struct cfg_server *cfg, const struct hw_netifs *ifs, str
 }
 
 /*
- * Whether an entry of the replica list is this server, and its address. With control_addr the entry
- * must be exactly ours: servers that share a machine, or even an address, are not each other.
+ * Whether an entry of the replica list is this server, and its address. The entry must have our port,
+ * and our control_addr if there is one: servers that share a machine are not each other.
  */
 static bool
 is_own_entry(const struct cfg_server *cfg, const struct hw_netifs *ifs, const char *entry,
@@ -249,13 +249,13 @@ is_own_entry(const struct cfg_server *cfg, const struct hw_netifs *ifs, const ch
 
 	(void)snprintf(ip, INET_ADDRSTRLEN, "%.*s", (int)MIN(len, (size_t)INET_ADDRSTRLEN - 1),
 		       entry);
-	if (str_empty(cfg->control_addr) && srv_net_is_local(ifs, ip))
-		return true;
+	if (entry[len] != ':' || str_to_u32(entry + len + 1, 10, &port) < 0 || port != cfg->port)
+		return false;
+	if (!str_empty(cfg->control_addr))
+		return str_eq(ip, cfg->control_addr);
 	/* Debian maps the host's name to 127.0.1.1, which is local but on no interface. */
-	return (str_empty(cfg->control_addr) ? srv_ip_is_loopback(ip) && cfg->mgmt_svc_replicas.n == 1
-					     : str_eq(ip, cfg->control_addr)) &&
-	       entry[len] == ':' &&
-	       str_to_u32(entry + len + 1, 10, &port) == 0 && port == cfg->port;
+	return srv_net_is_local(ifs, ip) ||
+	       (srv_ip_is_loopback(ip) && cfg->mgmt_svc_replicas.n == 1);
 }
 
 /* Context before the code of the fault, as upstream prints it; fault_wrap() would put it into the
@@ -356,6 +356,19 @@ srv_net_fini(struct srv_net *net)
 	vec_fini(&net->aliases);
 }
 
+/* An offline command does not know the port that `start --port` gives the server. */
+static void
+accept_any_port(struct srv_net *net, const struct hw_netifs *ifs)
+{
+	vec_foreach (&net->replicas, entry) {
+		char ip[INET_ADDRSTRLEN];
+
+		(void)snprintf(ip, sizeof(ip), "%.*s", (int)strcspn(*entry, ":"), *entry);
+		if (str_empty(net->replica_addr) && srv_net_is_local(ifs, ip))
+			(void)snprintf(net->replica_addr, sizeof(net->replica_addr), "%s", *entry);
+	}
+}
+
 int
 srv_replica_addresses(const struct cfg_server *cfg, char **ret_local, char **ret_peers,
 		      struct fault *f)
@@ -368,6 +381,8 @@ srv_replica_addresses(const struct cfg_server *cfg, char **ret_local, char **ret
 	r = hw_netifs_read(NULL, &ifs);
 	if (r == 0)
 		r = srv_net_init(&net, cfg, &ifs, f);
+	if (r == 0 && str_empty(cfg->control_addr))
+		accept_any_port(&net, &ifs);
 	for (size_t i = 0; r == 0 && i < net.replicas.n; i++)
 		if (!str_eq(net.replicas.v[i], net.replica_addr))
 			strbuf_addf(&peers, "%s%s", peers.len == 0 ? "" : ",", net.replicas.v[i]);
