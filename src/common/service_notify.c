@@ -7,6 +7,7 @@
 
 #include <errno.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -54,4 +55,18 @@ service_notify(const char *state)
 	r = send_datagram(path, state);
 	if (r < 0)
 		log_error("cannot notify the service manager at %s: %s", path, strerror(-r));
+}
+
+void
+service_notify_status(const char *what, const char *why)
+{
+	char text[1024] = "STATUS=";
+
+	if (what != NULL)
+		(void)snprintf(text, sizeof(text), "STATUS=%s: %s", what, why);
+	/* A newline would begin another assignment, and systemd drops text that is not UTF-8. */
+	for (char *c = text; *c != '\0'; c++)
+		if (*c < ' ' || *c > '~')
+			*c = ' ';
+	service_notify(text);
 }

@@ -6,3 +6,5 @@
  * variable is not set. A failure is logged: the service runs on without the notification.
  */
 void service_notify(const char *state);
+/* Sets the line that `systemctl status` shows: "what: why". Without a `what` it removes the line. */
+void service_notify_status(const char *what, const char *why);

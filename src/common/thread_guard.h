@@ -4,7 +4,7 @@
 #include <signal.h>
 
 /* The signals by which a program crashes. */
-#define CRASH_SIGNALS {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV}
+#define CRASH_SIGNALS {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP}
 
 /* Guards the main thread, and makes thread_guard() take effect. Call it before threads start. */
 void thread_guard_enable(void);

@@ -86,7 +86,7 @@ har_embedded_make_room(const struct har_instance *i)
 	if (dir == NULL || reserve_release(dir, RESERVE_START_BYTES) == 0)
 		return;
 	mount = reserve_mount_point(dir);
-	log_error("file system %s is full: engine %u starts on its reserve; free some space",
+	log_error("file system %s is full: the reserve of engine %u is in use; free some space",
 		  mount != NULL ? mount : dir, i->idx);
 }
 

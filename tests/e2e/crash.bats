@@ -202,7 +202,52 @@ inject_and_call() { inject "$1" && { dmg system query || true; }; }
 	[ "$(on 1 recoveries)" = 0 ]
 }
 
-@test "a crash leaves a core file" {
+@test "stray signals are ignored, also during a reexec and after a crash" {
+	send_stray() { for signal in USR1 USR2 ALRM VTALRM PROF IO PWR STKFLT XCPU XFSZ RTMIN RTMAX; do send "$signal"; done; }
+	new_host
+	use_installed_programs
+	start_installed --auto-format
+	await_ranks 1
+	remember
+	send_stray
+	survives send TRAP
+	send_stray
+	enter_gap
+	send_stray
+	leave_gap
+	finish_reexec 0 ''
+	send_stray
+	survives send SYS
+	is_unharmed
+}
+
+@test "a recovery needs no name service and no free space, and the service manager hears of a failing one" {
+	new_host
+	mount -t tmpfs -o size=128m tmpfs "$H/scm0" || skip "cannot mount a file system"
+	config_set "s/^mgmt_svc_replicas.*/mgmt_svc_replicas: [localhost]/"
+	python3 -c 'import socket, sys
+manager = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+manager.bind(sys.argv[1])
+while True:
+    print(manager.recv(2000).decode(), flush=True)' "$H/notify" >"$H/states" 3>&- &
+	# shellcheck disable=SC2034 # end_host reads it
+	EXTRA_PIDS=$!
+	wait_until 20 test -S "$H/notify"
+	NOTIFY_SOCKET=$H/notify start_with_injector --auto-format
+	await_ranks 1
+	remember
+	wait_until 20 test -s "$H/scm0/daos_sys/reserve"
+	run ! cp /dev/zero "$H/scm0/fill"
+	touch "$H/fail.dns"
+	mv "$H/certs/server.key" "$H/key"
+	send SEGV
+	wait_until 30 grep -q '^STATUS=Cannot start after a crash.*server.key' "$H/states"
+	survives mv "$H/key" "$H/certs/server.key"
+	wait_until 20 grep -qx 'STATUS=' "$H/states"
+	is_unharmed
+}
+
+@test "a crash leaves a core file, and the next one keeps it" {
 	local core
 	[ "$(cat /proc/sys/kernel/core_pattern)" = core ] || skip "kernel.core_pattern is not 'core'"
 	[ "$(ulimit -H -c)" = unlimited ] || skip "core files are limited"
@@ -215,4 +260,9 @@ inject_and_call() { inject "$1" && { dmg system query || true; }; }
 	core=$(sed -n 's/.*; core file \([^;]*\);.*/\1/p' "$H/log/server.log" | head -n 1)
 	[[ $core == "$H"/core* ]]
 	readelf -h "$core" | grep -q CORE
+
+	: >"$core"
+	survives send ABRT
+	logged "SIGABRT.*no new core dump after that of .*(core file $core)"
+	[ -z "$(find "$H" -maxdepth 1 -name 'core*' ! -empty)" ]
 }

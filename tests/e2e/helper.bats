@@ -55,6 +55,36 @@ without_iommu() {
 	await_ranks 1
 }
 
+@test "a format is refused while the helper of a crashed server still runs" {
+	export CRASHES_EXPECTED=1
+	ulimit -c 0
+	mkdir "$H/real"
+	mv "$H/bin/daos_server_helper" "$H/real/"
+	mkfifo -m 0666 "$H/release"
+	install /dev/stdin "$H/bin/daos_server_helper" <<-END
+		#!/bin/sh
+		[ -e "$H/hold" ] || exec "$H/real/daos_server_helper"
+		echo \$\$ >"$H/held"
+		read -r _ <"$H/release"
+	END
+	start_as_nobody
+	wait_until 20 await_format
+	touch "$H/hold"
+	dmg storage format >/dev/null 2>&1 3>&- &
+	wait_until 20 test -s "$H/held"
+	EXTRA_PIDS=$(cat "$H/held")
+	rm "$H/hold"
+	kill -SEGV "$SERVER_PID"
+	wait_until 60 grep -q 'it recovered' "$H/log/server.log"
+	run dmg storage format
+	[[ $output == *"still running (pid $EXTRA_PIDS)"* ]]
+	echo >"$H/release"
+	wait_until 20 test ! -e "/proc/$EXTRA_PIDS"
+	EXTRA_PIDS=
+	dmg storage format
+	await_ranks 1
+}
+
 @test "a helper without its rights is named, with what to do" {
 	install_programs 0755
 	start_as_nobody

@@ -4,8 +4,13 @@
  *
  * PLACE is "loop" (the state loop), "io" (an I/O thread) or "sync" (any thread in fsync).
  * FAILURE is a name in the table below.
+ *
+ * While $CRASH_TRIGGER.dns exists, no host name resolves.
  */
+#include <ctype.h>
+#include <dlfcn.h>
 #include <limits.h>
+#include <netdb.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -102,5 +107,18 @@ fsync(int fd)
 {
 	maybe_fail("sync");
 	return (int)syscall(SYS_fsync, fd);
+}
+
+int
+getaddrinfo(const char *host, const char *port, const struct addrinfo *hints, struct addrinfo **ret)
+{
+	__typeof__(getaddrinfo) *real    = (__typeof__(real))dlsym(RTLD_NEXT, "getaddrinfo");
+	const char              *trigger = getenv("CRASH_TRIGGER");
+	char                     path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s.dns", trigger != NULL ? trigger : "");
+	if (host != NULL && isalpha((unsigned char)host[0]) && access(path, F_OK) == 0)
+		return EAI_AGAIN;
+	return real(host, port, hints, ret);
 }
 /* NOLINTEND(readability-inconsistent-declaration-parameter-name) */

@@ -13,6 +13,7 @@
 #include "loop/job.h"
 #include "server/ctl/ctl_private.h"
 #include "server/db/db.h"
+#include "server/host/orphans.h"
 #include "storage/replacement.h"
 
 struct srv_format {
@@ -316,6 +317,9 @@ format_start(struct srv_ctl *s, struct rpc_call *call, bool reformat, bool repla
 
 	if (s->format != NULL)
 		return fault_plain(f, -EBUSY, "a storage format is already running on this host");
+	r = srv_check_orphaned_helpers(f);
+	if (r < 0)
+		return r;
 	op = calloc(1, sizeof(*op));
 	if (op == NULL)
 		return -ENOMEM;

@@ -78,10 +78,15 @@ prepare_dump(void)
 static bool
 record(int signum)
 {
-	pid_t pid = (pid_t)syscall(SYS_clone, SIGCHLD, NULL, NULL, NULL, NULL);
+	struct timespec now = {0};
+	pid_t           pid = 0;
 
-	if (pid == 0)
-		return false;
+	(void)clock_gettime(CLOCK_MONOTONIC, &now); /* the clock exists */
+	if (now.tv_sec >= guard.note->next_dump_s) {
+		pid = (pid_t)syscall(SYS_clone, SIGCHLD, NULL, NULL, NULL, NULL);
+		if (pid == 0)
+			return false;
+	}
 	guard.note->hung     = guard.hung;
 	guard.note->dump_pid = pid;
 	guard.note->signum   = signum;

@@ -15,7 +15,10 @@ struct srv_crash_note {
 	/* Written by the handler. */
 	int   signum; /* 0: no crash since the note was last read */
 	bool  hung;
-	pid_t dump_pid; /* the copy; negative: there is none */
+	pid_t dump_pid; /* the copy; negative: it could not be made; 0: none was wanted */
+
+	time_t next_dump_s; /* no core dump before; CLOCK_MONOTONIC */
+	char   dump[400];   /* the time and place of the latest one */
 
 	uint32_t           attempts;   /* recoveries in a row */
 	uint64_t           attempt_ms; /* when the latest one began; CLOCK_MONOTONIC */

@@ -11,6 +11,7 @@
 
 #include "common/inherit.h"
 #include "common/log.h"
+#include "common/service_notify.h"
 #include "server/daemon/crash.h"
 #include "server/daemon/recovery.h"
 #include "server/daemon/reexec_socket.h"
@@ -21,7 +22,8 @@
 /* Between attempts when the previous program cannot start either. */
 #define RETRY_S 2
 
-static const int fatal_signals[] = {SIGABRT, SIGALRM, SIGBUS, SIGFPE, SIGILL, SIGSEGV};
+static const int fatal_signals[] = {SIGABRT, SIGALRM, SIGBUS, SIGFPE,
+				    SIGILL,  SIGSEGV, SIGSYS, SIGTRAP};
 
 static struct {
 	char *const     *argv; /* NULL: not armed */
@@ -61,6 +63,7 @@ static int
 execute_previous(const char *reason)
 {
 	(void)alarm(0);
+	(void)signal(SIGALRM, SIG_IGN); /* the exec would reset a handler to the default */
 	if (!fallback.is_previous && write(fallback.failure_fd, reason, strlen(reason)) <= 0)
 		return -EIO;
 	srv_resume_block_signals(NULL);
@@ -68,8 +71,10 @@ execute_previous(const char *reason)
 }
 
 static void
-on_fatal_signal(int signum)
+on_fatal_signal(int signum, siginfo_t *info, void *context)
 {
+	if (signum == SIGALRM && info->si_code != SI_KERNEL && info->si_pid != getpid())
+		return; /* not the time limit */
 	/* An exec() by another thread would end the main thread, and with it the engines. */
 	if (gettid() != getpid()) {
 		(void)tgkill(getpid(), getpid(), signum); /* the main thread exists */
@@ -84,7 +89,8 @@ on_fatal_signal(int signum)
 void
 srv_fallback_arm(char *const *argv)
 {
-	const struct sigaction action = {.sa_handler = on_fatal_signal, .sa_flags = SA_ONSTACK};
+	const struct sigaction action = {.sa_sigaction = on_fatal_signal,
+					 .sa_flags     = SA_SIGINFO | SA_ONSTACK | SA_RESTART};
 	struct stat            st;
 
 	fallback.argv        = argv;
@@ -116,7 +122,7 @@ disarm(void)
 		struct sigaction now; /* the crash handler may have taken the signal */
 
 		if (sigaction(fatal_signals[i], NULL, &now) == 0 &&
-		    now.sa_handler == on_fatal_signal)
+		    now.sa_sigaction == on_fatal_signal)
 			(void)sigaction(fatal_signals[i], &fallback.actions[i], NULL); /* valid */
 	}
 	closep(&fallback.previous_fd);
@@ -129,6 +135,8 @@ srv_resume_commit(void)
 {
 	sigset_t set;
 
+	if (fallback.is_previous)
+		service_notify_status(NULL, NULL);
 	if (fallback.argv != NULL)
 		disarm();
 	inherit_release();
@@ -149,6 +157,7 @@ wait_for_retry(const char *reason)
 			  reason);
 	fault_resolve(&f, "fix the cause; the engines keep running and the server tries again");
 	log_error("%s; %s", f.description, f.resolution);
+	service_notify_status("Cannot start after a reexec, engines keep running", reason);
 	srv_reexec_reply_failure(requester, &f);
 	srv_resume_stop_signals(&stop);
 	return sigtimedwait(&stop, NULL, &delay) < 0;

@@ -1,6 +1,7 @@
 /* The state is one protobuf message in a memfd, so it needs no disk space and leaves no file. */
 #include "server/daemon/handover.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -54,7 +55,40 @@ struct draft {
 	Handover__Identity       identity;
 	Handover__Database       database;
 	struct srv_engines_saved engines;
+	char                   **aliases; /* the replicas, then the addresses */
 };
+
+static void
+draft_fini(struct draft *d)
+{
+	srv_engines_saved_fini(&d->engines);
+	free((void *)d->aliases);
+}
+
+static int
+draft_addresses(struct draft *d, const struct srv_net *net)
+{
+	Handover__Identity *id = &d->identity;
+	size_t              n  = net->aliases.n;
+
+	d->aliases = (char **)calloc((2 * n) + 1, sizeof(*d->aliases));
+	if (d->aliases == NULL)
+		return -ENOMEM;
+	id->control_address  = (char *)net->control_addr;
+	id->replica_address  = (char *)net->replica_addr;
+	id->bind_ip          = (char *)net->bind_ip;
+	id->replicas         = net->configured.v;
+	id->n_replicas       = net->configured.n;
+	id->alias_replicas   = d->aliases;
+	id->alias_ips        = d->aliases + n;
+	id->n_alias_replicas = n;
+	id->n_alias_ips      = n;
+	for (size_t i = 0; i < n; i++) {
+		id->alias_replicas[i] = net->aliases.v[i].replica;
+		id->alias_ips[i]      = net->aliases.v[i].ip;
+	}
+	return 0;
+}
 
 static int
 draft_init(struct draft *d, const struct srv_opts *opts, const struct srv_host *host,
@@ -62,22 +96,20 @@ draft_init(struct draft *d, const struct srv_opts *opts, const struct srv_host *
 {
 	Handover__State *state = &d->state;
 
-	*d                          = (struct draft){.state    = HANDOVER__STATE__INIT,
-						     .identity = HANDOVER__IDENTITY__INIT,
-						     .database = HANDOVER__DATABASE__INIT};
-	d->identity.control_address = (char *)host->net.control_addr;
-	d->identity.replica_address = (char *)host->net.replica_addr;
-	d->identity.fault_domain    = host->fault_domain;
-	state->program              = (char *)opts->program;
-	state->executable           = (char *)opts->executable;
-	state->config_path          = host->cfg->path;
-	state->config_text.data = (uint8_t *)cfg_server_text(host->cfg, &state->config_text.len);
-	state->identity         = &d->identity;
-	state->database         = &d->database;
-	state->engines          = d->engines.list;
-	state->n_engines        = har_harness_count(srv_engines_harness(modules->engines));
+	*d                       = (struct draft){.state    = HANDOVER__STATE__INIT,
+						  .identity = HANDOVER__IDENTITY__INIT,
+						  .database = HANDOVER__DATABASE__INIT};
+	d->identity.fault_domain = host->fault_domain;
+	state->program           = (char *)opts->program;
+	state->executable        = (char *)opts->executable;
+	state->config_path       = host->cfg->path;
+	state->config_text.data  = (uint8_t *)cfg_server_text(host->cfg, &state->config_text.len);
+	state->identity          = &d->identity;
+	state->database          = &d->database;
+	state->engines           = d->engines.list;
+	state->n_engines         = har_harness_count(srv_engines_harness(modules->engines));
 	srv_eventlog_save(modules->eventlog, state);
-	return srv_engines_save(modules->engines, &d->engines);
+	return draft_addresses(d, &host->net) ?: srv_engines_save(modules->engines, &d->engines);
 }
 
 int
@@ -91,7 +123,7 @@ srv_handover_write(const struct srv_opts *opts, const struct srv_host *host,
 	d.state.version = needed_version(&d.engines);
 	if (r == 0)
 		r = write_message(&d.state, NULL);
-	srv_engines_saved_fini(&d.engines);
+	draft_fini(&d);
 	return r;
 }
 
@@ -139,7 +171,7 @@ srv_handover_write_checkpoint(const struct srv_opts *opts, const struct srv_host
 		adapt_to_crash(&d, modules, again);
 		r = write_message(&d.state, checksum);
 	}
-	srv_engines_saved_fini(&d.engines);
+	draft_fini(&d);
 	return r;
 }
 
@@ -194,6 +226,35 @@ srv_handover_read(int fd, Handover__State **ret, struct fault *f)
 	else if (state != NULL)
 		handover__state__free_unpacked(state, NULL);
 	return r;
+}
+
+int
+srv_handover_restore_net(const Handover__State *state, struct srv_net *net)
+{
+	const Handover__Identity *id = state->identity;
+
+	(void)snprintf(net->bind_ip, sizeof(net->bind_ip), "%s", id->bind_ip);
+	(void)snprintf(net->control_addr, sizeof(net->control_addr), "%s", id->control_address);
+	(void)snprintf(net->replica_addr, sizeof(net->replica_addr), "%s", id->replica_address);
+	net->is_replica   = !str_empty(net->replica_addr);
+	net->is_bootstrap = id->n_replicas > 0 && str_eq(id->replicas[0], net->replica_addr);
+	for (size_t i = 0; i < id->n_replicas; i++) {
+		char *copy = strdup(id->replicas[i]);
+
+		if (copy == NULL || vec_push(&net->configured, copy) < 0) {
+			free(copy);
+			return -ENOMEM;
+		}
+	}
+	for (size_t i = 0; i < MIN(id->n_alias_replicas, id->n_alias_ips); i++) {
+		struct srv_alias alias;
+
+		(void)snprintf(alias.replica, sizeof(alias.replica), "%s", id->alias_replicas[i]);
+		(void)snprintf(alias.ip, sizeof(alias.ip), "%s", id->alias_ips[i]);
+		if (vec_push(&net->aliases, alias) < 0)
+			return -ENOMEM;
+	}
+	return srv_net_learn_replicas(net, NULL, 0);
 }
 
 int

@@ -36,3 +36,5 @@ int srv_handover_read(int fd, Handover__State **ret, struct fault *f);
 /* -EINVAL if the system would know this host by other addresses or another fault domain. */
 int srv_handover_check_identity(const Handover__State *state, const struct srv_host *host,
 				struct fault *f);
+/* In place of srv_net_init(), for the program that wrote the state. It resolves no name. */
+int srv_handover_restore_net(const Handover__State *state, struct srv_net *net);

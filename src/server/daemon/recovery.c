@@ -17,21 +17,24 @@
 #include "common/fs.h"
 #include "common/inherit.h"
 #include "common/log.h"
+#include "common/service_notify.h"
 #include "common/timestamp.h"
 #include "harness/handover.h"
 #include "server/daemon/crash.h"
 #include "server/daemon/resume_private.h"
 #include "server/daemon/watchdog.h"
+#include "server/host/orphans.h"
 
 #define DELAY_MAX_S  30
 #define STABLE_MS    (5 * 60 * 1000ULL) /* a server that ran this long recovers without delay */
 #define DUMP_WAIT_MS 2000
 #define DUMP_STEP_MS 2
-#define CHILDREN_MAX 256
+/* Further cores would fill the disk, or overwrite the one that the health warning names. */
+#define DUMP_INTERVAL_S (24 * 60 * 60)
 
 static struct {
-	bool   active;                 /* from the beginning until the server has taken over */
-	pid_t  children[CHILDREN_MAX]; /* of the crashed program */
+	bool   active;                     /* from the beginning until the server has taken over */
+	pid_t  children[SRV_CHILDREN_MAX]; /* of the crashed program */
 	size_t n_children;
 } recovery;
 
@@ -72,8 +75,8 @@ describe_core_file(const struct srv_crash_note *note, struct strbuf *b)
 		strbuf_addf(b, " of pid %d", (int)note->dump_pid);
 }
 
-/* The wait also gives the copy time to close its descriptors. */
-static void
+/* The wait also gives the copy time to close its descriptors. False: there is no core. */
+static bool
 describe_dump(const struct srv_crash_note *note, struct strbuf *b)
 {
 	const struct timespec step   = {.tv_nsec = DUMP_STEP_MS * 1000000L};
@@ -86,13 +89,29 @@ describe_dump(const struct srv_crash_note *note, struct strbuf *b)
 			break;
 		(void)nanosleep(&step, NULL);
 	}
-	if (reaped == 0)
+	if (reaped == 0) {
 		strbuf_addf(b, "pid %d was still dumping core", (int)note->dump_pid);
-	else if (reaped > 0 && WIFSIGNALED(status) && WCOREDUMP(status))
+		return true;
+	}
+	if (reaped > 0 && WIFSIGNALED(status) && WCOREDUMP(status)) {
 		describe_core_file(note, b);
-	else
-		strbuf_add(b,
-			   "no core file was written (see ulimit -H -c and kernel.core_pattern)");
+		return true;
+	}
+	strbuf_add(b, "no core file was written (see ulimit -H -c and kernel.core_pattern)");
+	return false;
+}
+
+static void
+note_dump(struct srv_crash_note *note, const char *time, struct strbuf *b)
+{
+	size_t start = b->len;
+
+	if (note->dump_pid == 0) {
+		strbuf_addf(b, "no new core dump after that of %s", note->dump);
+	} else if (describe_dump(note, b) && strbuf_error(b) == 0) {
+		note->next_dump_s = (time_t)(note->crashes.last_ms / 1000) + DUMP_INTERVAL_S;
+		(void)snprintf(note->dump, sizeof(note->dump), "%s (%s)", time, b->s + start);
+	}
 }
 
 static void
@@ -113,26 +132,10 @@ count_crash(struct srv_crash_note *note)
 	else
 		strbuf_addf(&text, "daos_server crashed with SIG%s at %s; ",
 			    name != NULL ? name : "", time);
-	describe_dump(note, &text);
+	note_dump(note, time, &text);
 	if (crashes->count > 1)
 		strbuf_addf(&text, "; %u crashes so far", crashes->count);
 	(void)snprintf(crashes->last, sizeof(crashes->last), "%s", strbuf_str(&text));
-}
-
-static void
-list_children(void)
-{
-	_cleanup_(freep) char *text = NULL;
-	char                  *rest;
-
-	if (fs_read_file("/proc/thread-self/children", MIB, &text, NULL) < 0)
-		return;
-	for (rest = text; rest != NULL && recovery.n_children < CHILDREN_MAX;) {
-		uint32_t pid;
-
-		if (str_to_u32(strsep(&rest, " "), 10, &pid) == 0)
-			recovery.children[recovery.n_children++] = (pid_t)pid;
-	}
 }
 
 /* ---- the back-off ---- */
@@ -181,6 +184,7 @@ srv_recovery_begin(char *const *argv)
 	struct srv_crash_note *note = fd >= 0 ? srv_crash_note() : NULL;
 	bool                   crashed;
 	uint32_t               delay_s;
+	int                    r;
 
 	if (note == NULL)
 		return false;
@@ -193,11 +197,16 @@ srv_recovery_begin(char *const *argv)
 	crashed          = note->signum != 0;
 	if (crashed)
 		count_crash(note);
-	(void)srv_crash_arm(argv); /* the first checkpoint tries again */
+	r = srv_crash_arm(argv);
+	if (r < 0) /* the first checkpoint tries again */
+		log_error("daos_server exits if this recovery fails: cannot prepare another: %s",
+			  strerror(-r));
 	srv_resume_block_signals(NULL);
 	exit_if_stopped_within(0);
 	(void)srv_watchdog_start(NULL); /* the server's start reports a failure */
-	list_children();
+	recovery.n_children = srv_list_children(recovery.children);
+	if (crashed)
+		service_notify_status("Recovering, engines keep running", note->crashes.last);
 	if (delay_s > 0 && crashed)
 		log_error("%s", note->crashes.last);
 	if (delay_s > 0)
@@ -215,6 +224,7 @@ srv_recovery_try_again(const char *reason)
 	log_error("daos_server cannot start again after its crash: %s; fix the cause; the engines "
 		  "keep running and the server tries again",
 		  reason);
+	service_notify_status("Cannot start after a crash, engines keep running", reason);
 	r = srv_crash_try_again();
 	log_error("daos_server cannot be executed: %s", strerror(-r));
 	recovery.active = false;
@@ -238,6 +248,7 @@ srv_recovery_finish(const struct srv_modules *m)
 	if (!recovery.active)
 		return;
 	recovery.active = false;
+	service_notify_status(NULL, NULL);
 	for (size_t e = 0; e < n; e++) {
 		const struct har_instance *engine = har_harness_get(harness, e);
 

@@ -6,6 +6,7 @@
 
 #include "common/inherit.h"
 #include "common/thread_guard.h"
+#include "harness/embedded.h"
 #include "security/security.h"
 #include "server/daemon/fallback.h"
 #include "server/daemon/recovery.h"
@@ -13,6 +14,7 @@
 #include "server/engines/handover.h"
 #include "server/eventlog/handover.h"
 #include "server/exporter/export.h"
+#include "server/host/orphans.h"
 #include "server/host/preflight.h"
 
 int
@@ -28,6 +30,22 @@ srv_resume_open(int state_fd, struct srv_resume **ret, struct fault *f)
 	return err;
 }
 
+/*
+ * These would end the server, and with it the engines, for which SIGUSR1 and SIGUSR2 are meant.
+ * An ignored signal stays ignored across exec().
+ */
+static void
+ignore_stray_signals(void)
+{
+	static const int signals[] = {SIGALRM, SIGIO,   SIGPROF,   SIGPWR,  SIGSTKFLT,
+				      SIGUSR1, SIGUSR2, SIGVTALRM, SIGXCPU, SIGXFSZ};
+
+	for (size_t i = 0; i < ARRAY_SIZE(signals); i++)
+		(void)signal(signals[i], SIG_IGN); /* the arguments are valid */
+	for (int signum = SIGRTMIN; signum <= SIGRTMAX; signum++)
+		(void)signal(signum, SIG_IGN); /* valgrind keeps one for itself */
+}
+
 int
 srv_resume_begin(char *const *argv, struct srv_resume **ret, struct fault *f)
 {
@@ -35,6 +53,7 @@ srv_resume_begin(char *const *argv, struct srv_resume **ret, struct fault *f)
 	bool                  after_crash;
 	int                   err;
 
+	ignore_stray_signals();
 	thread_guard_enable();
 	inherit_init();
 	fd = inherit_claim(SRV_FD_STATE);
@@ -120,12 +139,15 @@ srv_resume_prepare_host(const struct srv_resume *r, struct srv_host *host, struc
 		err = -errno;
 	if (err == 0)
 		err = srv_prepare_config(host->cfg, &host->ifs, false, f);
+	if (err == 0 && r->state->start_anew) /* it would prepare drives, and perhaps format them */
+		err = srv_check_orphaned_helpers(f);
 	if (err == 0 && srv_resume_is_same_program(r)) {
 		host->fault_domain = strdup(r->state->identity->fault_domain);
-		err                = host->fault_domain == NULL ? -ENOMEM : 0;
-	} else if (err == 0) {
-		err = srv_prepare_fault_domain(host->cfg, host->hostname, &host->fault_domain, f);
+		return host->fault_domain == NULL ? -ENOMEM
+						  : srv_handover_restore_net(r->state, &host->net);
 	}
+	if (err == 0)
+		err = srv_prepare_fault_domain(host->cfg, host->hostname, &host->fault_domain, f);
 	if (err == 0)
 		err = srv_net_init(&host->net, host->cfg, &host->ifs, f);
 	return err < 0 ? err : srv_handover_check_identity(r->state, host, f);
@@ -174,6 +196,8 @@ srv_resume_modules(const struct srv_resume *r, struct srv_modules *m, struct fau
 	srv_eventlog_restore(m->eventlog, r->state);
 	if (r->after_crash)
 		database.serving = false; /* it is compared with the others, as after a restart */
+	if (database.mounted && r->state->n_engines > 0) /* opening the database needs space */
+		har_embedded_make_room(har_harness_get(srv_engines_harness(m->engines), 0));
 	err = srv_db_restore(m->database, &database, f);
 	/* Going back helps only if the previous program could use the database. */
 	if (err < 0 && (!database.serving || srv_resume_is_same_program(r))) {
