@@ -17,6 +17,10 @@ teardown() { [ -z "${H:-}" ] || end_host; }
 	grep -q "^d /run/daos_server .* $user " "$INSTALLED"/lib/tmpfiles.d/*.conf
 }
 
+@test "the unit keeps the server running when the OOM killer ends an engine" {
+	grep -qx OOMPolicy=continue "$INSTALLED/lib/systemd/system/daos_server.service"
+}
+
 @test "the agent has a unit, a user and a sample that is valid with every key uncommented" {
 	grep -qx "ExecStart=$PREFIX/bin/daos_agent start" "$INSTALLED/lib/systemd/system/daos_agent.service"
 	grep -q "^u daos_agent " "$INSTALLED"/lib/sysusers.d/*-agent.conf
