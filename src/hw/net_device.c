@@ -1,12 +1,14 @@
 /*
  * Follows stacked interfaces down to the hardware, and names that hardware as fabric libraries do.
- * An InfiniBand partition names its parent in the file `parent`. Every other stacked interface has
- * a link `lower_NAME` for each interface directly below it. A software RDMA device (rxe, siw) is no
- * part of an adapter: it names the interface that it was added to, which may be a bond.
+ * An InfiniBand partition names its parent in the file `parent`, or only by its index in `iflink` if
+ * it was made through netlink. Every other stacked interface has a link `lower_NAME` for each
+ * interface directly below it. A software RDMA device (rxe, siw) is no part of an adapter: it names
+ * the interface that it was added to, which may be a bond.
  */
 #include "hw/net_device.h"
 
 #include <dirent.h>
+#include <net/if_arp.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -25,6 +27,7 @@ enum hardware { HARDWARE_NONE, HARDWARE_PLAIN, HARDWARE_FABRIC };
 /* An interface and those below it, each once. */
 struct stack {
 	char   names[STACK_MAX][IFNAMSIZ];
+	bool   standby[STACK_MAX]; /* it is, or is below, an inactive member of a bond */
 	size_t n;
 };
 
@@ -55,27 +58,79 @@ hardware_of(const struct hw_env *env, const char *name)
 }
 
 static void
-stack_add(struct stack *stack, const char *name)
+stack_add(struct stack *stack, const char *name, bool standby)
 {
 	for (size_t i = 0; i < stack->n; i++)
 		if (str_eq(stack->names[i], name))
 			return;
-	if (stack->n < STACK_MAX)
-		(void)snprintf(stack->names[stack->n++], IFNAMSIZ, "%.*s", IFNAMSIZ - 1, name);
+	if (stack->n == STACK_MAX)
+		return;
+	stack->standby[stack->n] = standby;
+	(void)snprintf(stack->names[stack->n++], IFNAMSIZ, "%.*s", IFNAMSIZ - 1, name);
 }
 
-/* Adds the interfaces directly below one. False when there is none. */
-static bool
-stack_add_lower(struct stack *stack, const struct hw_env *env, const char *name)
+/* In fresh memory; NULL if the interface has no such file. */
+static char *
+read_attribute(const struct hw_env *env, const char *name, const char *file)
 {
-	_cleanup_(freep) char *parent = NULL;
+	char  path[HW_PATH_MAX];
+	char *text = NULL;
+
+	if (hw_path(env, path, sizeof(path), "/sys/class/net/%s/%s", name, file) < 0 ||
+	    hw_read_text(path, &text) < 0)
+		return NULL;
+	return text;
+}
+
+/* `ifindex` or `iflink` of an InfiniBand interface; 0 for any other. */
+static uint32_t
+infiniband_index(const struct hw_env *env, const char *name, const char *file)
+{
+	_cleanup_(freep) char *type = read_attribute(env, name, "type");
+	_cleanup_(freep) char *text = read_attribute(env, name, file);
+	uint32_t               number;
+
+	if (type == NULL || str_to_u32(type, 10, &number) < 0 || number != ARPHRD_INFINIBAND ||
+	    text == NULL || str_to_u32(text, 10, &number) < 0)
+		return 0;
+	return number;
+}
+
+/* The parent of an InfiniBand partition, in fresh memory; otherwise NULL or empty. */
+static char *
+partition_parent(const struct hw_env *env, const char *name)
+{
+	char    *parent = read_attribute(env, name, "parent");
+	uint32_t link   = parent == NULL ? infiniband_index(env, name, "iflink") : 0;
+	char     path[HW_PATH_MAX];
+	DIR     *dir;
+
+	if (link == 0 || link == infiniband_index(env, name, "ifindex") ||
+	    hw_path(env, path, sizeof(path), "/sys/class/net") < 0)
+		return parent;
+	dir = opendir(path);
+	if (dir == NULL)
+		return NULL;
+	for (const struct dirent *d = readdir(dir); d != NULL && parent == NULL; d = readdir(dir))
+		if (infiniband_index(env, d->d_name, "ifindex") == link)
+			parent = strdup(d->d_name);
+	(void)closedir(dir); /* only read */
+	return parent;
+}
+
+/* Adds the interfaces directly below entry `at`. False when there is none. */
+static bool
+stack_add_lower(struct stack *stack, const struct hw_env *env, size_t at)
+{
+	const char            *name   = stack->names[at];
+	_cleanup_(freep) char *parent = partition_parent(env, name);
+	_cleanup_(freep) char *active = read_attribute(env, name, "bonding/active_slave");
 	char                   path[HW_PATH_MAX];
 	DIR                   *dir;
 	bool                   found = false;
 
-	if (hw_path(env, path, sizeof(path), "/sys/class/net/%s/parent", name) == 0 &&
-	    hw_read_text(path, &parent) == 0 && !str_empty(parent)) {
-		stack_add(stack, parent);
+	if (!str_empty(parent)) {
+		stack_add(stack, parent, stack->standby[at]);
 		return true;
 	}
 	if (hw_path(env, path, sizeof(path), "/sys/class/net/%s", name) < 0)
@@ -84,9 +139,13 @@ stack_add_lower(struct stack *stack, const struct hw_env *env, const char *name)
 	if (dir == NULL)
 		return false;
 	for (const struct dirent *d = readdir(dir); d != NULL; d = readdir(dir)) {
+		const char *lower;
+
 		if (!str_starts(d->d_name, LOWER_PREFIX))
 			continue;
-		stack_add(stack, d->d_name + strlen(LOWER_PREFIX));
+		lower = d->d_name + strlen(LOWER_PREFIX);
+		stack_add(stack, lower,
+			  stack->standby[at] || (!str_empty(active) && !str_eq(active, lower)));
 		found = true;
 	}
 	(void)closedir(dir); /* only read */
@@ -96,23 +155,26 @@ stack_add_lower(struct stack *stack, const struct hw_env *env, const char *name)
 void
 hw_net_backing(const struct hw_env *env, const char *name, char ret[IFNAMSIZ])
 {
-	struct stack  stack = {.n = 1};
-	const char   *best  = stack.names[0];
-	enum hardware most  = HARDWARE_NONE;
+	struct stack stack = {.n = 1};
+	const char  *best  = stack.names[0];
+	unsigned     most  = 0;
 
 	(void)snprintf(stack.names[0], IFNAMSIZ, "%.*s", (int)strcspn(name, ":"), name);
 	for (size_t i = 0; i < stack.n; i++) {
 		const char   *candidate = stack.names[i];
 		enum hardware hardware;
+		unsigned      score;
 
-		if (stack_add_lower(&stack, env, candidate))
+		if (stack_add_lower(&stack, env, i))
 			continue;
+		/* The hardware counts first: a bond of two ports has its RDMA device on only one. */
 		hardware = hardware_of(env, candidate);
-		if (hardware == HARDWARE_NONE || hardware < most)
+		score    = (2U * hardware) + !stack.standby[i];
+		if (hardware == HARDWARE_NONE || score < most)
 			continue;
-		if (hardware > most || strcmp(candidate, best) < 0)
+		if (score > most || strcmp(candidate, best) < 0)
 			best = candidate;
-		most = hardware;
+		most = score;
 	}
 	memcpy(ret, best, IFNAMSIZ);
 }
@@ -127,7 +189,7 @@ stands_on(const struct hw_env *env, const char *name, const char *lower)
 	for (size_t i = 0; i < stack.n; i++) {
 		if (str_eq(stack.names[i], lower))
 			return true;
-		(void)stack_add_lower(&stack, env, stack.names[i]);
+		(void)stack_add_lower(&stack, env, i);
 	}
 	return false;
 }

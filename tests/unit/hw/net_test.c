@@ -215,7 +215,10 @@ stacked_interfaces_have_the_domain_and_node_of_their_adapter(void **state)
 	    {"br0", "lower_a-veth", ""},         {"a-veth", "mtu", ""},
 	    {"eth0.7", "lower_eth0", ""},        {"hsn0.5", "lower_hsn0", ""},
 	    {"loop0", "lower_loop1", ""},        {"loop1", "lower_loop0", ""},
-	    {"orphan", "parent", "missing\n"},
+	    {"orphan", "parent", "missing\n"},   {"ib1.8002", "iflink", "12\n"},
+	    {"bond2", "lower_ib0", ""},          {"bond2", "lower_ib1.8002", ""},
+	    {"bond3", "lower_ib0", ""},          {"bond3", "lower_ib1", ""},
+	    {"veth1", "iflink", "12\n"},
 	};
 	static const struct {
 		const char *provider, *name, *domain;
@@ -233,6 +236,11 @@ stacked_interfaces_have_the_domain_and_node_of_their_adapter(void **state)
 	    {"ofi+cxi", "hsn0.5", "cxi0", 4},
 	    {"ofi+verbs", "loop0", "loop0", 0},
 	    {"ofi+verbs", "orphan", "orphan", 0},
+	    {"ofi+verbs", "ib1.8002", "mlx5_2", 5}, /* made through netlink */
+	    {"ofi+verbs", "ib1", "mlx5_2", 5},
+	    {"ofi+verbs", "veth1", "veth1", 0}, /* its peer is in another namespace */
+	    {"ofi+verbs", "bond2", "mlx5_2", 5}, /* the active member */
+	    {"ofi+verbs", "bond3", "mlx5_0", 2}, /* none is active */
 	};
 	struct machine   m;
 	struct hw_netifs n;
@@ -256,6 +264,15 @@ stacked_interfaces_have_the_domain_and_node_of_their_adapter(void **state)
 			       links[i].file);
 		machine_file(&m, text, links[i].text);
 	}
+	netif(&m, "ib1", "32\n", "up\n", "0x1003\n", "5\n");
+	machine_file(&m, "/sys/class/net/ib1/device/infiniband/mlx5_2/node_guid", "");
+	machine_file(&m, "/sys/class/net/ib1/ifindex", "12\n");
+	machine_file(&m, "/sys/class/net/ib1/iflink", "12\n");
+	machine_file(&m, "/sys/class/net/ib1.8002/type", "32\n");
+	machine_file(&m, "/sys/class/net/ib1.8002/ifindex", "13\n");
+	machine_file(&m, "/sys/class/net/bond0/bonding/active_slave", "eth1\n");
+	machine_file(&m, "/sys/class/net/bond2/bonding/active_slave", "ib1.8002\n");
+	machine_file(&m, "/sys/class/net/bond3/bonding/active_slave", "\n");
 	assert_int_equal(hw_netifs_read(&m.env, &n), 0);
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
 		const struct hw_netif *nif = hw_netifs_find(&n, rows[i].name);
