@@ -34,7 +34,8 @@ struct health_finding {
 	const struct rank_set *ranks;
 	const Health__Pool    *pool;
 	/* For a summary with changing numbers: above 0, and higher when it is worse. A mute then holds
-	 * up to its level; otherwise it holds while the summary stays the same. */
+	 * up to its level; otherwise it holds while the summary stays the same up to its
+	 * first ": " or ", but ". Put a cause that may change behind that. */
 	uint32_t level;
 };
 

@@ -28,11 +28,35 @@ address_of(const struct health_item *item)
 	return item->host != NULL ? item->host->address : "";
 }
 
+/*
+ * The length of the part of a summary that names the problem. The rest gives the latest cause, which
+ * changes while the problem lasts. The summaries of some checks are nothing but that cause.
+ */
+static size_t
+subject_length(const char *check, const char *summary)
+{
+	size_t len = 0;
+
+	if (str_eq(check, health_check_id(HEALTH_SERVER_UNREACHABLE)) ||
+	    str_eq(check, health_check_id(HEALTH_BACKUP_FAILED)))
+		return 0;
+	while (summary[len] != '\0' && !str_starts(summary + len, ": ") &&
+	       !str_starts(summary + len, ", but "))
+		len++;
+	return len;
+}
+
 /* Where a check has levels, they stand for the numbers in its summary. */
 static bool
-same_summary(const char *a, const char *b, uint32_t level)
+same_summary(const Health__Mute *mute, const char *summary)
 {
-	return level != 0 ? health_texts_similar(a, b) : str_eq(a, b);
+	size_t len;
+
+	if (mute->level != 0)
+		return health_texts_similar(mute->summary, summary);
+	len = subject_length(mute->check, summary);
+	return len == subject_length(mute->check, mute->summary) &&
+	       memcmp(mute->summary, summary, len) == 0;
 }
 
 static bool
@@ -40,8 +64,7 @@ hides(const Health__Mute *mute, const struct rank_set *ranks, const struct healt
 {
 	return str_eq(mute->check, item->id) && str_eq(mute->pool_id, item->pool_uuid) &&
 	       str_eq(mute->host, address_of(item)) && item->level <= mute->level &&
-	       same_summary(mute->summary, item->summary, mute->level) &&
-	       health_ranks_within(&item->ranks, ranks);
+	       same_summary(mute, item->summary) && health_ranks_within(&item->ranks, ranks);
 }
 
 void
@@ -81,7 +104,7 @@ health_mute_same(const Health__Mute *a, const Health__Mute *b)
 {
 	return str_eq(a->check, b->check) && str_eq(a->pool_id, b->pool_id) &&
 	       str_eq(a->host, b->host) && (!str_empty(a->pool_id) || str_eq(a->ranks, b->ranks)) &&
-	       same_summary(a->summary, b->summary, a->level);
+	       same_summary(a, b->summary);
 }
 
 int
@@ -112,7 +135,7 @@ hash_mute(const Health__Mute *mute, bool has_levels)
 	if (str_empty(mute->pool_id))
 		hash = hash_text(hash, mute->ranks);
 	if (!has_levels)
-		return hash_text(hash, mute->summary);
+		return crc32c(hash, mute->summary, subject_length(mute->check, mute->summary));
 	for (const char *c = mute->summary; *c != '\0'; c++)
 		if (*c < '0' || *c > '9')
 			hash = hash * 31 + (uint8_t)*c;

@@ -297,6 +297,40 @@ a_change_replaces_its_mutes_and_drops_expired_ones(void **state)
 }
 
 static void
+a_mute_outlasts_a_change_of_the_cause(void **state)
+{
+	Health__ChangeMutesReq req = HEALTH__CHANGE_MUTES_REQ__INIT;
+
+	kill_host(3);
+	s.pools[0].status = NULL;
+	s.pools[0].error  = TEXT("timed out");
+	mute(HEALTH_SERVER_UNREACHABLE);
+	mute(HEALTH_POOL_UNCHECKED);
+	s.hosts[3].failure = HEALTH__HOST__FAILURE__TIMED_OUT;
+	s.pools[0].error   = TEXT("no leader");
+	assert_string_equal(describe(), "OK (SERVER_UNREACHABLE) "
+					"(RANK_UNRESPONSIVE<SERVER_UNREACHABLE) (POOL_UNCHECKED)");
+
+	mute(HEALTH_SERVER_UNREACHABLE);
+	req.lift    = true;
+	req.mutes   = &s.mute_list[2];
+	req.n_mutes = 1;
+	assert_int_equal(count_after(&req, NOW_MS), 1);
+}
+
+static void
+a_mute_of_a_rank_holds_for_one_state(void **state)
+{
+	s.facts.n_pools = 0;
+	stop_rank(3);
+	mute(HEALTH_RANK_NOT_JOINED);
+	s.engines[3].cause = TEXT("killed");
+	assert_string_equal(describe(), "OK (RANK_NOT_JOINED)");
+	s.ranks[3].state = TEXT("excluded");
+	assert_string_equal(describe(), "WARN RANK_NOT_JOINED");
+}
+
+static void
 the_duration_and_the_size_are_limited(void **state)
 {
 	static char            large[HEALTH_MUTES_MAX_BYTES + 1];
@@ -353,6 +387,8 @@ main(void)
 	    CASE(a_muted_cause_hides_its_warnings_and_no_error),
 	    CASE(no_mute_changes_ok_to_stop),
 	    CASE(a_change_replaces_its_mutes_and_drops_expired_ones),
+	    CASE(a_mute_outlasts_a_change_of_the_cause),
+	    CASE(a_mute_of_a_rank_holds_for_one_state),
 	    CASE(the_duration_and_the_size_are_limited),
 	};
 
