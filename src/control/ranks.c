@@ -101,6 +101,15 @@ set_failed(struct ctl_ranks_call *call, size_t i, const char *state, const char 
 	};
 }
 
+/* A server that hangs reads the request when it continues, also after the connection was closed. */
+static bool
+may_be_pending(const struct rpc_status *status)
+{
+	return status->code == RPC_DEADLINE_EXCEEDED ||
+	       (status->local && status->message != NULL &&
+		strstr(status->message, "deadline exceeded") != NULL);
+}
+
 static void
 host_failed(struct ctl_ranks_call *call, const struct rank_host *h, const struct rpc_status *status)
 {
@@ -112,6 +121,9 @@ host_failed(struct ctl_ranks_call *call, const struct rank_host *h, const struct
 			       status->fault.resolution);
 	else
 		(void)rpc_status_format(status, text, sizeof(text));
+	if (may_be_pending(status))
+		(void)snprintf(text + strlen(text), sizeof(text) - strlen(text),
+			       "; the host may still carry out the request");
 	msg = ctl_arena_text(call->arena, text);
 	for (size_t i = h->first; i < h->first + h->n; i++)
 		set_failed(call, i, STATE_UNRESPONSIVE, msg);

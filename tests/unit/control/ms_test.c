@@ -504,6 +504,48 @@ test_ranks_of_a_host_that_fails_are_unresponsive(void **state)
 	fixture_stop(&f);
 }
 
+static void
+keep_message(const struct ctl_rank_result *results, size_t n, void *arg)
+{
+	struct ranks_outcome *o = arg;
+
+	o->text = strdup(results[0].msg);
+	o->n++;
+}
+
+static void
+test_a_stop_without_an_answer_may_still_happen(void **state)
+{
+	struct sockaddr_in     bound = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
+	socklen_t              len   = sizeof(bound);
+	int                    hung  = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	char                   address[32];
+	struct ctl_rank_target target = {0, address};
+	struct fixture         f      = {0};
+	struct ranks_outcome   o      = {0};
+	struct ctl_ranks_opts  opts   = {.op          = CTL_RANKS_STOP,
+					 .targets     = &target,
+					 .n_targets   = 1,
+					 .deadline_ms = 100,
+					 .on_done     = keep_message,
+					 .arg         = &o};
+	struct ctl_client     *c;
+
+	assert_int_equal(bind(hung, (struct sockaddr *)&bound, len), 0);
+	assert_int_equal(listen(hung, 1), 0);
+	assert_int_equal(getsockname(hung, (struct sockaddr *)&bound, &len), 0);
+	(void)snprintf(address, sizeof(address), "127.0.0.1:%u", ntohs(bound.sin_port));
+	fixture_start(&f, 0, false, NULL);
+	c = client_of(&f, address);
+	assert_int_equal(ctl_ranks_start(c, &opts, NULL), 0);
+	fixture_wait(&f, &o.n, 1);
+	assert_non_null(strstr(o.text, "may still carry out"));
+	free(o.text);
+	(void)ctl_client_free(c);
+	fixture_stop(&f);
+	assert_int_equal(close(hung), 0);
+}
+
 int
 main(void)
 {
@@ -517,6 +559,7 @@ main(void)
 	    cmocka_unit_test(test_a_try_has_its_own_limit),
 	    cmocka_unit_test(test_cancelling_ends_without_callback),
 	    cmocka_unit_test(test_no_host_is_refused_at_the_start),
+	    cmocka_unit_test(test_a_stop_without_an_answer_may_still_happen),
 	    cmocka_unit_test(test_ranks_of_a_host_that_fails_are_unresponsive),
 	};
 
