@@ -158,7 +158,13 @@ look_for_leftovers(const struct stor_host *h, const struct stor_format_req *req,
 	r = stor_leftovers_find(h, j->e, &left, &j->look_fault);
 	if (r < 0)
 		return r;
-	/* --replace is no consent: the leader can still refuse it after the format. */
+	/*
+	 * With control metadata, deleting the superblock and formatting with --replace is upstream's
+	 * procedure for a failed system SSD. The engine's other files show that the disk is mounted.
+	 * Elsewhere --replace is no consent: the leader can still refuse it after the format.
+	 */
+	if (left == STOR_LEFTOVERS_AT_RISK && req->replace && h->meta_path != NULL)
+		left = STOR_LEFTOVERS_ERASED;
 	j->at_risk = left == STOR_LEFTOVERS_AT_RISK;
 	j->purge   = left == STOR_LEFTOVERS_ERASED;
 	return 0;

@@ -47,6 +47,31 @@ add_file_device() {
 	wait_until 20 logged 'ramdisk .* was lost'
 }
 
+@test "with control metadata a rank is replaced after its superblock or its directory was deleted" {
+	local path
+	[ "$(id -u)" = 0 ] || skip "needs root"
+	use_metadata() {
+		config_set 's/class: dir/class: ram\n    scm_size: 4/'
+		config_line "control_metadata: {path: $H/meta}"
+		add_file_device
+		echo '    bdev_roles: [wal, meta, data]' >>"$H/conf/server.yml"
+	}
+	new_hosts 2 1
+	on 2 use_metadata
+	each_host start_server --auto-format
+	await_ranks 2
+	for path in engine0/superblock engine0; do
+		on 2 stop_server
+		umount "$H/2/scm0"
+		rm -r "$H/2/meta/daos_control/$path"
+		on 2 start_server
+		on 2 wait_until 20 await_format
+		dmg storage format --replace -l "$NET.2"
+		on 2 wait_until 30 logged 'is ready: rank=1'
+		await_ranks 2
+	done
+}
+
 @test "a refused forced format and an empty rank list stop no engine" {
 	new_hosts 2 1
 	on 2 add_file_device

@@ -69,7 +69,7 @@ a_lost_superblock_needs_consent(void **state)
 
 		make_used(&x, layout);
 		assert_int_equal(unlink(x.host.engines[0].superblock), 0);
-		for (int replace = 0; replace <= 1; replace++) {
+		for (int replace = 0; replace <= (layout != LAYOUT_METADATA); replace++) {
 			format(&x, replace ? &replace_req : &plain_req, &resp);
 			assert_row(&resp.scm.v[0], "scm0", STOR_STATUS_ERR_SCM, ".erased", "");
 			assert_false(resp.ready[0]);
@@ -81,6 +81,19 @@ a_lost_superblock_needs_consent(void **state)
 		assert_purged(&x, layout);
 		fix_fini(&x);
 	}
+}
+
+/* The procedure for a failed system SSD. */
+static void
+with_control_metadata_replace_is_consent(void **state)
+{
+	struct fix x;
+
+	make_used(&x, LAYOUT_METADATA);
+	assert_int_equal(unlink(x.host.engines[0].superblock), 0);
+	assert_formatted(&x, &replace_req);
+	assert_purged(&x, LAYOUT_METADATA);
+	fix_fini(&x);
 }
 
 static void
@@ -119,6 +132,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(a_format_after_an_erase_removes_the_data),
 	    cmocka_unit_test(a_lost_superblock_needs_consent),
+	    cmocka_unit_test(with_control_metadata_replace_is_consent),
 	    cmocka_unit_test(a_damaged_marker_is_no_consent),
 	    cmocka_unit_test(devices_are_checked_before_control_metadata_is_removed),
 	};
