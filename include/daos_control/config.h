@@ -38,6 +38,14 @@ int daosctl_config_generate(struct daosctl *c, const struct daosctl_generate_req
 			    struct daosctl_generated *ret, struct daosctl_host_errors *ret_errors,
 			    struct daosctl_error *e);
 
+/* The engines share all drives equally, whatever their NUMA node. */
+#define DAOSCTL_GENERATE_NUMA_IMBALANCE 1U
+
+/* The same, with DAOSCTL_GENERATE_ flags. An unknown flag gives -EINVAL. */
+int daosctl_config_generate_flags(struct daosctl *c, const struct daosctl_generate_req *req,
+				  uint32_t flags, struct daosctl_generated *ret,
+				  struct daosctl_host_errors *ret_errors, struct daosctl_error *e);
+
 #ifdef __cplusplus
 }
 #endif

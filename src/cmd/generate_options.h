@@ -13,6 +13,7 @@ struct generate_args {
 	struct daosctl_generate_req req;
 	const char                 *access_points; /* former name of replicas */
 	const char                 *net_class;
+	bool                        numa_imbalance;
 };
 
 static const char *const generate_classes[] = {"ethernet", "infiniband", NULL};
@@ -43,6 +44,8 @@ generate_request(const struct generate_args *a)
 			"not given"),                                                              \
 	    GENERATE_OPTION(type_, member_, 'a', "access-points", CLI_STRING, access_points,       \
 			    "Same as --ms-replicas (deprecated)"),                                 \
+	    GENERATE_OPTION(type_, member_, 'n', "allow-numa-imbalance", CLI_BOOL, numa_imbalance, \
+			    "Share all drives equally among the engines, across NUMA nodes"),      \
 	    GENERATE_HARDWARE_OPTIONS(type_, member_)
 #define GENERATE_HARDWARE_OPTIONS(type_, member_)                                                  \
 	    GENERATE_OPTION(type_, member_, 'e', "num-engines", CLI_U32, req.engines,              \

@@ -18,6 +18,7 @@ static const char *const live_keys[] = {
     "engine_ready_timeout",
     "firmware_helper_log_file",
     "helper_log_file",
+    "kernel_config_path",
     "mgmt_svc_replicas",
     "ms_backup_dir",
     "ms_backup_interval",

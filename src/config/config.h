@@ -187,6 +187,7 @@ struct cfg_server {
 	bool                 disable_hugepages;
 	bool                 allow_numa_imbalance;
 	bool                 allow_thp;
+	char                *kernel_config_path;
 	int64_t              system_ram_reserved; /* GiB */
 	enum log_level       control_log_mask;
 	char                *control_log_file;

@@ -234,6 +234,8 @@ static const struct cfg_field server_fields[] = {
 	.help  = "true: NUMA nodes may have different numbers of engines"),
     ROW(cfg_server, allow_thp, "allow_thp", BOOL, .def = "false", .flags = CFG_FIELD_ALWAYS,
 	.help = "true: transparent hugepages of the host are tolerated"),
+    ROW(cfg_server, kernel_config_path, "kernel_config_path", STRING,
+	.help = "of releases after DAOS 2.8; accepted and not used"),
     ROW(cfg_server, control_log_mask, "control_log_mask", LOG_LEVEL, .def = "INFO",
 	.range = "DISABLED, TRACE, DEBUG, INFO, NOTICE or ERROR", .flags = CFG_FIELD_ALWAYS,
 	.help = "how much daos_server logs"),

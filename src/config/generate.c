@@ -37,6 +37,7 @@ struct plan {
 	struct node                nodes[NODES_MAX]; /* that have SCM, by number */
 	size_t                     n;
 	unsigned                   engines;
+	struct pci_set             all_ssds;
 	/* the choice */
 	uint32_t    set; /* bits of places in nodes */
 	const char *provider;
@@ -103,11 +104,13 @@ find_ssds(struct plan *p, struct fault *f)
 		if (str_empty(d->name)) /* a file or block device that a running engine uses */
 			continue;
 		r = pci_addr_parse(d->name, &a, f);
+		if (r == 0)
+			r = pci_set_add(&p->all_ssds, &a);
 		if (r == 0 && n != NULL)
 			r = pci_set_add(&n->ssds, &a);
 		if (r < 0)
 			return r;
-		if (n == NULL && p->notes != NULL)
+		if (n == NULL && p->notes != NULL && !p->opts->numa_imbalance)
 			strbuf_addf(p->notes, "drive %s is left out: its NUMA node %u has no SCM\n",
 				    d->name, d->numa_node);
 	}
@@ -157,7 +160,7 @@ drop_poor_nodes(struct plan *p, struct fault *f)
 				   "%u engines need %s on as many NUMA nodes, but %zu ha%s some",
 				   p->engines, p->opts->tmpfs ? "memory" : "prepared PMem", p->n,
 				   p->n == 1 ? "s" : "ve");
-	if (p->opts->scm_only)
+	if (p->opts->scm_only || p->opts->numa_imbalance)
 		return 0;
 	for (size_t i = p->n; i > 0; i--)
 		if (p->nodes[i - 1].ssds.n == 0)
@@ -324,6 +327,71 @@ level_ssds(struct plan *p, struct fault *f)
 		n->ssds.n = p->ssds;
 	}
 	return 0;
+}
+
+/* Moves the first entries of `from` that are still in `spare` to `to`, until it has `count`. */
+static int
+take_units(const struct pci_set *from, size_t count, struct pci_set *spare, struct pci_set *to)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < from->n && to->n < count; i++)
+		if (pci_set_has(spare, &from->v[i]))
+			r = pci_set_add(to, &from->v[i]);
+	return r < 0 ? r : pci_set_difference(spare, to, spare);
+}
+
+/* Gives a node the drives that are among the units, or behind one of them. */
+static int
+assign_units(const struct plan *p, const struct pci_set *units, struct node *n)
+{
+	int r = 0;
+
+	n->ssds.n = 0;
+	for (size_t i = 0; r == 0 && i < p->all_ssds.n; i++) {
+		const struct pci_addr *drive = &p->all_ssds.v[i];
+		struct pci_addr        vmd;
+
+		if (pci_set_has(units, pci_addr_vmd(drive, &vmd) ? &vmd : drive))
+			r = pci_set_add(&n->ssds, drive);
+	}
+	return r;
+}
+
+/*
+ * Gives each engine equally many units, which are drives and whole VMDs: first those of its own node,
+ * then those that the others have left.
+ */
+static int
+share_ssds(struct plan *p, struct fault *f)
+{
+	_cleanup_(pci_set_fini) struct pci_set spare            = PCI_SET_INIT;
+	struct pci_set                         units[NODES_MAX] = {0};
+	int    r     = pci_set_backing_to_vmd(&p->all_ssds, &spare);
+	size_t count = spare.n / p->engines;
+
+	if (r == 0 && count == 0)
+		return fault_plain(f, -ENODEV,
+				   "there are %zu NVMe drives or VMDs for %u engine%s; try --scm-only%s",
+				   spare.n, p->engines, p->engines == 1 ? "" : "s", or_fewer(p));
+	for (size_t i = 0; r == 0 && i < p->n; i++) {
+		_cleanup_(pci_set_fini) struct pci_set own = PCI_SET_INIT;
+
+		if (p->set >> i & 1)
+			r = pci_set_backing_to_vmd(&p->nodes[i].ssds, &own)
+				?: take_units(&own, count, &spare, &units[i]);
+	}
+	for (size_t i = 0; i < p->n; i++) {
+		if (r == 0 && (p->set >> i & 1))
+			r = take_units(&spare, count, &spare, &units[i])
+				?: assign_units(p, &units[i], &p->nodes[i]);
+		pci_set_fini(&units[i]);
+	}
+	if (r == 0 && spare.n > 0 && p->notes != NULL)
+		strbuf_addf(p->notes, "drives or VMDs left out, so that each engine has %zu: %zu\n",
+			    count, spare.n);
+	p->ssds = least_ssds(p, p->set);
+	return r;
 }
 
 /* ---- threads ---- */
@@ -643,6 +711,8 @@ write_config(const struct plan *p, struct cfg_server **ret, struct fault *f)
 		add_quoted(&out, p->opts->metadata_path, strlen(p->opts->metadata_path));
 		strbuf_add_char(&out, '\n');
 	}
+	if (p->opts->numa_imbalance)
+		strbuf_add(&out, "allow_numa_imbalance: true\n");
 	strbuf_add(&out, "engines:\n");
 	for (size_t i = 0; r == 0 && i < p->n; i++)
 		if (p->set >> i & 1)
@@ -661,6 +731,7 @@ plan_fini(struct plan *p)
 {
 	for (size_t i = 0; i < NODES_MAX; i++)
 		pci_set_fini(&p->nodes[i].ssds);
+	pci_set_fini(&p->all_ssds);
 }
 
 static int
@@ -677,7 +748,7 @@ try_engines(const struct cfg_gen_host *host, const struct cfg_gen_opts *opts, un
 	if (r == 0)
 		r = choose_nodes(&p, f);
 	if (r == 0)
-		r = level_ssds(&p, f);
+		r = opts->numa_imbalance && !opts->scm_only ? share_ssds(&p, f) : level_ssds(&p, f);
 	if (r == 0 && notes != NULL)
 		note_unused(&p);
 	if (r == 0)

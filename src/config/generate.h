@@ -41,6 +41,7 @@ struct cfg_gen_opts {
 	const char *metadata_path; /* metadata on SSDs; needs tmpfs; NULL: not */
 	const char
 	    *ports; /* fabric ports of the engines, separated by commas; NULL: 31416, 32416, … */
+	bool numa_imbalance; /* engines share all drives equally, whatever their NUMA node */
 };
 
 /*

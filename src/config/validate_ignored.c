@@ -123,6 +123,8 @@ cfg_check_ignored(struct cfg_check *c)
 	const struct cfg_server *cfg    = c->cfg;
 	const struct ignorable   rows[] = {
             {"hyperthreads", cfg->hyperthreads, "engines choose their cores themselves"},
+            {"kernel_config_path", !str_empty(cfg->kernel_config_path),
+	       "the server does not read the kernel's configuration"},
             {"bypass_health_chk", cfg->fabric.bypass_health_chk == CFG_TRUE,
 	       "set it in each entry of engines"},
             {"control_log_mask", cfg->control_log_mask == LOG_LEVEL_DISABLED,

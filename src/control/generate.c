@@ -79,7 +79,7 @@ take_pieces(struct ctl_arena *a, const struct daosctl_host_fabric *fabric,
 
 static int
 decide(struct ctl_arena *a, const struct cfg_gen_host *host, const struct daosctl_generate_req *req,
-       struct daosctl_generated *ret, struct daosctl_error *e)
+       bool numa_imbalance, struct daosctl_generated *ret, struct daosctl_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf notes = STRBUF_INIT;
 	_cleanup_(freep) char               *yaml  = NULL;
@@ -96,7 +96,8 @@ decide(struct ctl_arena *a, const struct cfg_gen_host *host, const struct daosct
 						.provider      = req->provider,
 						.tmpfs         = req->tmpfs_scm,
 						.metadata_path = req->metadata_path,
-						.ports         = req->fabric_ports},
+						.ports         = req->fabric_ports,
+						.numa_imbalance = numa_imbalance},
 			 &cfg, &notes, &f);
 	if (r < 0) {
 		if (!f.set)
@@ -169,6 +170,14 @@ daosctl_config_generate(struct daosctl *c, const struct daosctl_generate_req *re
 			struct daosctl_generated *ret, struct daosctl_host_errors *ret_errors,
 			struct daosctl_error *e)
 {
+	return daosctl_config_generate_flags(c, req, 0, ret, ret_errors, e);
+}
+
+int
+daosctl_config_generate_flags(struct daosctl *c, const struct daosctl_generate_req *req,
+			      uint32_t flags, struct daosctl_generated *ret,
+			      struct daosctl_host_errors *ret_errors, struct daosctl_error *e)
+{
 	struct daosctl_network_resp network = {0};
 	struct daosctl_storage_resp storage = {0};
 	struct ctl_arena           *a       = NULL;
@@ -180,6 +189,8 @@ daosctl_config_generate(struct daosctl *c, const struct daosctl_generate_req *re
 		*ret_errors = (struct daosctl_host_errors){0};
 	if (r != 0)
 		return ctl_error_set(e, r, "out of memory");
+	if ((flags & ~DAOSCTL_GENERATE_NUMA_IMBALANCE) != 0)
+		return ctl_error_set(e, -EINVAL, "unknown flags: %#x", flags);
 	r = daosctl_network_scan(c, "all", &network, e);
 	if (r == 0)
 		r = network.errors.n > 0 ? keep_errors(a, &network.errors, ret_errors, e)
@@ -192,7 +203,9 @@ daosctl_config_generate(struct daosctl *c, const struct daosctl_generate_req *re
 					 : check_storage(&storage, e);
 	if (r == 0) {
 		r = take_pieces(a, &network.hosts[0], &storage.hosts[0].storage, &host);
-		r = r != 0 ? ctl_error_set(e, r, "out of memory") : decide(a, &host, req, ret, e);
+		r = r != 0 ? ctl_error_set(e, r, "out of memory")
+			   : decide(a, &host, req, (flags & DAOSCTL_GENERATE_NUMA_IMBALANCE) != 0,
+				    ret, e);
 	}
 	daosctl_network_resp_fini(&network);
 	daosctl_storage_resp_fini(&storage);

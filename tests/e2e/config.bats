@@ -177,13 +177,13 @@ print('ready', flush=True); signal.pause()" >"$H/holder" 3>&- &
 }
 
 @test "settings without effect get a notice" {
-	config_line 'hyperthreads: true\nbypass_health_chk: true'
+	config_line 'hyperthreads: true\nkernel_config_path: /boot/config\nbypass_health_chk: true'
 	config_set 's/^  log_mask.*/&\n  modules: vos\n  provider: ofi+verbs\n  env_vars: [A, CRT_TIMEOUT=30, B=1, B=2]/'
 	printf '    %s\n' 'scm_size: 8' 'bdev_list: [/dev/sdx]' >>"$H/conf/server.yml"
 	run daos_server config check -o "$H/conf/server.yml"
 	[ "$status" = 0 ]
 	[ "$(grep -o '[^ .]* has no effect' <<<"$output" | cut -d' ' -f1 | xargs)" = \
-		"hyperthreads bypass_health_chk modules provider env_vars[0] env_vars[1] env_vars[3] scm_size bdev_list" ]
+		"hyperthreads kernel_config_path bypass_health_chk modules provider env_vars[0] env_vars[1] env_vars[3] scm_size bdev_list" ]
 	start_server
 	grep -q 'crt_timeout replaces it' "$H/log/server.out"
 }

@@ -103,8 +103,8 @@ describe(struct found *h, struct cfg_gen_host *ret)
 }
 
 static int
-generate(const struct daosctl_generate_req *req, const struct cfg_gen_host *host,
-	 struct cfg_server **ret, struct cli_error *e)
+generate(const struct daosctl_generate_req *req, bool numa_imbalance,
+	 const struct cfg_gen_host *host, struct cfg_server **ret, struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf notes = STRBUF_INIT;
 	struct fault                         f     = FAULT_INIT;
@@ -118,7 +118,8 @@ generate(const struct daosctl_generate_req *req, const struct cfg_gen_host *host
 						.provider      = req->provider,
 						.tmpfs         = req->tmpfs_scm,
 						.metadata_path = req->metadata_path,
-						.ports         = req->fabric_ports},
+						.ports         = req->fabric_ports,
+						.numa_imbalance = numa_imbalance},
 			 ret, &notes, &f);
 	if (r < 0)
 		return ds_error_from_fault(e, r, &f);
@@ -138,7 +139,7 @@ ds_generate(struct ds_generate_args *a, struct cfg_server **ret, struct cli_erro
 	if (r == 0)
 		r = describe(&h, &host);
 	if (r == 0)
-		r = generate(&req, &host, ret, e);
+		r = generate(&req, a->generate.numa_imbalance, &host, ret, e);
 	found_fini(&h);
 	return r;
 }

@@ -30,7 +30,8 @@ dmg_config_generate(struct cli_call *call, void *args, struct cli_error *e)
 	struct daosctl_host_errors      errors;
 	struct daosctl_generated        g;
 	struct daosctl_error            error;
-	int r = daosctl_config_generate(dmg_control(call), &req, &g, &errors, &error);
+	uint32_t flags = a->generate.numa_imbalance ? DAOSCTL_GENERATE_NUMA_IMBALANCE : 0;
+	int r = daosctl_config_generate_flags(dmg_control(call), &req, flags, &g, &errors, &error);
 
 	if (r != 0) {
 		if (!call->json)

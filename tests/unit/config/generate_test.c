@@ -11,6 +11,7 @@
 #include <jansson.h>
 
 #include "common/str.h"
+#include "common/vec.h"
 #include "config/generate.h"
 
 #define DEVICES_MAX 32
@@ -392,6 +393,59 @@ a_node_without_drives_is_passed_over(void **state)
 	(void)cfg_server_free(cfg);
 }
 
+static void
+engines_can_share_the_drives_of_all_nodes(void **state)
+{
+	static const struct {
+		struct cfg_gen_device ssds[5];
+		const char           *lists[2]; /* of the engines; none: it is refused */
+		const char           *note;
+	} cases[] = {
+	    {{{"0000:01:00.0", 1}, {"0000:02:00.0", 1}}, {"0000:02:00.0", "0000:01:00.0"}, ""},
+	    {{{"0000:01:00.0", 0}, {"0000:02:00.0", 1}, {"0000:03:00.0", 0}, {"0000:04:00.0", 0},
+	      {"0000:05:00.0", 0}},
+	     {"0000:01:00.0 0000:03:00.0", "0000:02:00.0 0000:04:00.0"},
+	     "drives or VMDs left out, so that each engine has 2: 1\n"},
+	    {{{"5d0505:01:00.0", 0}, {"5d0505:03:00.0", 0}, {"d70505:01:00.0", 0}},
+	     {"0000:5d:05.5", "0000:d7:05.5"},
+	     ""},
+	    {{{"5d0505:01:00.0", 0}, {"5d0505:03:00.0", 0}}},
+	};
+	const struct cfg_gen_if ifs[] = {
+	    {.provider = "ofi+tcp", .device = "eth0", .net_class = 1},
+	    {.provider = "ofi+tcp", .device = "eth1", .net_class = 1, .numa_node = 1}};
+	const struct cfg_gen_opts opts = {
+	    .net_class = 1, .tmpfs = true, .engines = 2, .numa_imbalance = true};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		_cleanup_(strbuf_fini) struct strbuf notes = STRBUF_INIT;
+		struct cfg_server                   *cfg   = NULL;
+		struct cfg_gen_host                  host  = {.ifs            = ifs,
+							      .n_ifs          = 2,
+							      .ssds           = cases[i].ssds,
+							      .n_ssds = ARRAY_SIZE(cases[i].ssds),
+							      .numa_count     = 2,
+							      .cores_per_numa = 12,
+							      .hugepage_kib   = 2048,
+							      .mem_total_kib  = 256 << 20};
+
+		assert_int_equal(cfg_generate(&host, &opts, &cfg, &notes, NULL),
+				 cases[i].lists[0] != NULL ? 0 : -ENODEV);
+		if (cfg == NULL)
+			continue;
+		assert_true(cfg->allow_numa_imbalance);
+		assert_string_equal(strbuf_str(&notes), cases[i].note);
+		for (size_t e = 0; e < 2; e++) {
+			_cleanup_(strbuf_fini) struct strbuf list = STRBUF_INIT;
+
+			vec_foreach (&cfg->engines[e].storage[1].bdev_list, drive)
+				strbuf_addf(&list, "%s%s", list.len > 0 ? " " : "", *drive);
+			assert_string_equal(strbuf_str(&list), cases[i].lists[e]);
+		}
+		(void)cfg_server_free(cfg);
+	}
+}
+
 /* Drives behind a VMD: the VMD is configured, and they cannot be left out. */
 static void
 drives_behind_a_vmd_go_together(void **state)
@@ -462,6 +516,7 @@ main(void)
 	    cmocka_unit_test(topologies_become_configurations),
 	    cmocka_unit_test(threads_follow_cores_and_drives),
 	    cmocka_unit_test(a_node_without_drives_is_passed_over),
+	    cmocka_unit_test(engines_can_share_the_drives_of_all_nodes),
 	    cmocka_unit_test(drives_behind_a_vmd_go_together),
 	    cmocka_unit_test(emulated_drives_are_passed_over),
 	};
