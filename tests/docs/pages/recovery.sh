@@ -42,6 +42,8 @@ lose_storage host3
 daos_server ms recover --force
 systemctl start daos_server
 ssh host2 systemctl start daos_server
+dmg system exclude --ranks 1
+dmg system clear-exclude --ranks 1
 dmg storage format --replace -l host2 --wait
 dmg system exclude --rank-hosts host3
 for host in host1 host2 host4; do

@@ -25,6 +25,8 @@ joined 4
 dmg pool extend tank --ranks 3
 lose_storage host4
 block replace-a-rank
+eventually holds '.disabled_targets == 1' pool query tank
+block replace-a-rank 2
 joined 4
 holds '.active_targets == 4' pool query tank
 
