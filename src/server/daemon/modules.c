@@ -207,21 +207,48 @@ new_availability(struct srv_modules *m, const struct srv_modules_opts *o)
 }
 
 static int
+new_poolquery(struct srv_modules *m, const struct srv_modules_opts *o)
+{
+	struct srv_poolquery_deps deps = {
+	    .client   = o->client,
+	    .harness  = srv_engines_harness(m->engines),
+	    .database = m->database,
+	};
+
+	return srv_poolquery_new(&deps, &m->poolquery);
+}
+
+static int
+new_poolhistory(struct srv_modules *m, const struct srv_modules_opts *o)
+{
+	struct srv_poolhistory_deps deps = {
+	    .host      = o->host,
+	    .harness   = srv_engines_harness(m->engines),
+	    .database  = m->database,
+	    .pools     = m->pools,
+	    .poolquery = m->poolquery,
+	};
+
+	return srv_poolhistory_new(&deps, &m->poolhistory);
+}
+
+static int
 new_health(struct srv_modules *m, const struct srv_modules_opts *o)
 {
 	struct srv_health_deps deps = {
-	    .host      = o->host,
-	    .client    = o->client,
-	    .tls       = o->tls,
-	    .storage   = o->storage,
-	    .harness   = srv_engines_harness(m->engines),
-	    .events    = m->events,
-	    .database  = m->database,
-	    .discovery = m->discovery,
-	    .pools     = m->pools,
-	    .ctl       = m->ctl,
-	    .backup    = m->backup,
-	    .crashes   = srv_recovery_crashes(),
+	    .host        = o->host,
+	    .client      = o->client,
+	    .tls         = o->tls,
+	    .storage     = o->storage,
+	    .harness     = srv_engines_harness(m->engines),
+	    .events      = m->events,
+	    .database    = m->database,
+	    .discovery   = m->discovery,
+	    .poolquery   = m->poolquery,
+	    .poolhistory = m->poolhistory,
+	    .ctl         = m->ctl,
+	    .backup      = m->backup,
+	    .crashes     = srv_recovery_crashes(),
 	};
 
 	return srv_health_new(&deps, &m->health);
@@ -273,6 +300,10 @@ srv_modules_init(struct srv_modules *m, const struct srv_modules_opts *o, struct
 	if (r == 0)
 		r = srv_backup_new(o->host, m->database, m->eventlog, &m->backup);
 	if (r == 0)
+		r = new_poolquery(m, o);
+	if (r == 0)
+		r = new_poolhistory(m, o);
+	if (r == 0)
 		r = new_health(m, o);
 	if (r == 0)
 		r = new_availability(m, o);
@@ -310,6 +341,10 @@ srv_modules_register(struct srv_modules *m, struct rpc_server *rpc, struct drpc_
 	if (r == 0)
 		r = srv_backup_register(m->backup, rpc);
 	if (r == 0)
+		r = srv_poolquery_register(m->poolquery, rpc);
+	if (r == 0)
+		r = srv_poolhistory_register(m->poolhistory, rpc);
+	if (r == 0)
 		r = srv_health_register(m->health, rpc);
 	return r;
 }
@@ -319,6 +354,8 @@ srv_modules_detach(struct srv_modules *m)
 {
 	srv_export_detach(m->exporter);
 	srv_health_detach(m->health);
+	srv_poolhistory_detach(m->poolhistory);
+	srv_poolquery_detach(m->poolquery);
 	srv_backup_detach(m->backup);
 	srv_revocation_detach(m->revocation);
 	srv_availability_detach(m->availability);
@@ -338,8 +375,11 @@ srv_modules_fini(struct srv_modules *m)
 {
 	m->availability = srv_availability_free(m->availability);
 
-	m->exporter   = srv_export_free(m->exporter);
-	m->health     = srv_health_free(m->health);
+	m->exporter    = srv_export_free(m->exporter);
+	m->health      = srv_health_free(m->health);
+	m->poolhistory = srv_poolhistory_free(m->poolhistory);
+	m->poolquery   = srv_poolquery_free(m->poolquery);
+
 	m->backup     = srv_backup_free(m->backup);
 	m->checker    = srv_checker_free(m->checker);
 	m->mgmt       = srv_mgmt_free(m->mgmt);

@@ -17,6 +17,8 @@
 #include "server/host/host.h"
 #include "server/availability/availability.h"
 #include "server/mgmt/mgmt.h"
+#include "server/poolhistory/poolhistory.h"
+#include "server/poolquery/poolquery.h"
 #include "server/pools/pools.h"
 #include "server/request/names.h"
 #include "server/revocation/revocation.h"
@@ -53,6 +55,8 @@ struct srv_modules {
 	struct srv_health     *health;
 	struct srv_export     *exporter;
 
+	struct srv_poolquery    *poolquery;
+	struct srv_poolhistory  *poolhistory;
 	struct srv_availability *availability;
 };
 

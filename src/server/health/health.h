@@ -15,7 +15,8 @@ struct srv_discovery;
 struct srv_events;
 struct srv_health;
 struct srv_host;
-struct srv_pools;
+struct srv_poolhistory;
+struct srv_poolquery;
 struct stor_host;
 
 /* All borrowed. */
@@ -28,7 +29,8 @@ struct srv_health_deps {
 	struct srv_events        *events;
 	struct srv_db            *database;
 	struct srv_discovery     *discovery;
-	struct srv_pools         *pools;
+	struct srv_poolquery     *poolquery;
+	struct srv_poolhistory   *poolhistory;
 	struct srv_ctl           *ctl;
 	struct srv_backup        *backup;
 	const struct srv_crashes *crashes;

@@ -13,9 +13,10 @@
 #include "server/events/events.h"
 #include "server/health/health.h"
 #include "server/host/host.h"
+#include "server/poolhistory/poolhistory.h"
+#include "server/poolquery/poolquery.h"
 
-#define SRV_HEALTH_CERT_KINDS      3
-#define SRV_HEALTH_POOL_REQUEST_MS 8000
+#define SRV_HEALTH_CERT_KINDS 3
 
 /* The probes of the hosts, or of the pools. A probe that ends must not cost a pass over the table. */
 struct srv_check_queue {
@@ -65,21 +66,6 @@ struct srv_health_host {
 	struct srv_inventory   inventory;
 };
 
-struct srv_health_pool;
-
-/* A probe on its way. */
-struct srv_pool_query {
-	struct srv_health_pool   *pool;
-	struct health_pool_probe *probe; /* NULL: none runs */
-	void (*done)(struct srv_health_pool *pool);
-	struct har_call *call;
-	/* While no engine runs here, the requests go through the hosts of the service ranks. */
-	struct ctl_call *relay;
-	char             relay_method[32];
-	size_t           relay_index;    /* in the service ranks; stays with a host that answers */
-	size_t           relay_failures; /* of the current request */
-};
-
 struct srv_health_pool {
 	struct srv_health *owner;
 	struct uuid        uuid;
@@ -91,16 +77,6 @@ struct srv_health_pool {
 	struct srv_pool_query     query;
 	struct health_pool_probe *result;
 	bool                      counts_containers; /* the next probe */
-
-	/* pool_watch.c */
-	struct srv_pool_query watch;
-	uint64_t              looked_ms;
-	bool                  looks_closer; /* the map has changed */
-	bool                  single_copy;
-
-	/* pool_history.c */
-	char    *unwritten; /* the attribute's value until latest_write has ended; else NULL */
-	uint64_t latest_write;
 };
 
 /* The earliest expiry in client_cert_dir, and the agents there. */
@@ -153,17 +129,9 @@ struct srv_health {
 	struct srv_failed_pools failed_pools[HAR_INSTANCES_MAX];
 	uint64_t pools_version, pools_generation; /* of the database, for that checksum */
 
-	/* pool_history.c, pool_watch.c */
-	uint64_t           history_writes;
-	struct loop_timer *watch_tick;
-	bool               knows_engine, is_embedded;
-
 	/* mutes.c */
 	struct rpc_call *mute_call; /* whose change is being stored, or NULL */
 	uint64_t         mute_until_ms;
-
-	/* relay.c */
-	VEC(struct srv_relay *) relays;
 
 	/* schedule.c */
 	VEC(struct srv_facts_request) requests;
@@ -208,36 +176,6 @@ void srv_pool_probe(struct srv_health_pool *pool);
 /* The running probe, or else the next one, also counts the pool's containers. */
 void srv_pool_count_containers(struct srv_health_pool *pool);
 void srv_health_pools_clear(struct srv_health *s);
-/* NULL: it is not in the table. */
-struct srv_health_pool *srv_health_find_pool(const struct srv_health *s, const struct uuid *uuid);
-
-/* ---- pool_query.c ---- */
-
-/* done runs when no request is left, possibly before this returns. The probe is NULL without memory. */
-void srv_pool_query_start(struct srv_pool_query *q, struct srv_health_pool *pool, unsigned facts,
-			  void (*done)(struct srv_health_pool *pool));
-/* Sends what was added to the probe; done runs again. */
-void srv_pool_query_continue(struct srv_pool_query *q);
-/* Frees the probe, without a callback. */
-void                  srv_pool_query_cancel(struct srv_pool_query *q);
-enum drpc_mgmt_method srv_pool_query_method(const ProtobufCMessage *request);
-
-/* ---- pool_history.c ---- */
-
-/* The caller frees it. NULL without memory. */
-Health__PoolHistory *srv_history_read(const struct srv_health_pool *pool);
-bool srv_history_differs(const struct srv_health_pool *pool, const Health__PoolHistory *history);
-/* Reads return it at once. If the commit fails, they return the stored one again. */
-int srv_history_write(struct srv_health_pool *pool, const Health__PoolHistory *history);
-/* Removes the histories of pools that the database no longer has. */
-void srv_history_prune(struct sys_db *db);
-void srv_acknowledge_pool(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
-
-/* ---- pool_watch.c ---- */
-
-int srv_watch_init(struct srv_health *s);
-/* Call it after every change of the database or of leadership. */
-void srv_watch_wake(struct srv_health *s);
 
 /* ---- mutes.c ---- */
 
@@ -306,13 +244,6 @@ bool srv_inventory_lacks(const struct srv_health *s, const struct sys_pool *reco
 /* *ret must be zeroed before and finalized afterwards, also on failure. */
 int  srv_inventory_unlisted(const struct srv_health *s, struct srv_unlisted_pools *ret);
 void srv_unlisted_pools_fini(struct srv_unlisted_pools *pools);
-
-/* ---- relay.c ---- */
-
-/* The handler of the methods Relay*. */
-void srv_relay_pool_request(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
-/* Fails the requests that wait for an engine. */
-void srv_relays_clear(struct srv_health *s);
 
 /* ---- schedule.c ---- */
 

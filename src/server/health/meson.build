@@ -7,11 +7,7 @@ room_sources = files(
   'pools.c',
   'pool_defects.c',
   'pool_dirs.c',
-  'pool_history.c',
   'pool_inventory.c',
-  'pool_query.c',
-  'pool_watch.c',
-  'relay.c',
   'schedule.c',
   'system_facts.c',
 )

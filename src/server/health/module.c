@@ -41,7 +41,6 @@ on_changed(void *arg)
 	s->listed_version = 0; /* a repaired copy may differ at the same version */
 	srv_inventory_watch(s);
 	srv_schedule_background(s);
-	srv_watch_wake(s);
 }
 
 int
@@ -60,8 +59,6 @@ srv_health_new(const struct srv_health_deps *deps, struct srv_health **ret)
 
 	r = srv_schedule_init(s);
 	if (r == 0)
-		r = srv_watch_init(s);
-	if (r == 0)
 		r = srv_db_subscribe(deps->database, SRV_DB_CHANGED, on_changed, s);
 	if (r == 0)
 		r = srv_db_subscribe(deps->database, SRV_DB_LEADING, on_changed, s);
@@ -74,13 +71,8 @@ int
 srv_health_register(struct srv_health *s, struct rpc_server *rpc)
 {
 	static const struct rpc_method_handler handlers[] = {
-	    {"AcknowledgePool", srv_acknowledge_pool},
 	    {"GetHostFacts", get_host_facts},
 	    {"GetSystemFacts", srv_get_system_facts},
-	    {"RelayPoolQuery", srv_relay_pool_request},
-	    {"RelayPoolGetProp", srv_relay_pool_request},
-	    {"RelayPoolQueryTarget", srv_relay_pool_request},
-	    {"RelayListContainers", srv_relay_pool_request},
 	};
 	static const struct rpc_method_handler change_mutes = {"ChangeMutes", srv_change_mutes};
 	int r = rpc_server_add_handlers(rpc, &health__mute_svc__descriptor, &change_mutes, 1, s);
@@ -99,10 +91,8 @@ srv_health_detach(struct srv_health *s)
 	s->detached = true;
 	srv_local_finish(s);
 	srv_schedule_fini(s);
-	s->watch_tick = loop_timer_free(s->watch_tick);
 	srv_hosts_clear(s);
 	srv_health_pools_clear(s);
-	srv_relays_clear(s);
 }
 
 struct srv_health *

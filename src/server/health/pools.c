@@ -7,9 +7,7 @@ pool_free(struct srv_health_pool *pool)
 {
 	srv_check_dequeue(&pool->check);
 	srv_pool_query_cancel(&pool->query);
-	srv_pool_query_cancel(&pool->watch);
 	health_pool_probe_free(pool->result);
-	free(pool->unwritten);
 	free(pool);
 }
 
@@ -65,27 +63,11 @@ srv_health_pools_update(struct srv_health *s)
 	return 0;
 }
 
-static int
-compare_uuid(const void *key, const void *element)
-{
-	return strcmp(((const struct uuid *)key)->s,
-		      (*(struct srv_health_pool *const *)element)->uuid.s);
-}
-
-struct srv_health_pool *
-srv_health_find_pool(const struct srv_health *s, const struct uuid *uuid)
-{
-	struct srv_health_pool **found =
-	    s->pools.n > 0 ? bsearch(uuid, s->pools.v, s->pools.n, sizeof(struct srv_health_pool *),
-				     compare_uuid)
-			   : NULL;
-
-	return found != NULL ? *found : NULL;
-}
-
 static void
-on_probed(struct srv_health_pool *pool)
+on_probed(void *arg)
 {
+	struct srv_health_pool *pool = arg;
+
 	health_pool_probe_free(pool->result);
 	pool->result            = TAKE_PTR(pool->query.probe);
 	pool->counts_containers = false;
@@ -102,10 +84,10 @@ void
 srv_pool_probe(struct srv_health_pool *pool)
 {
 	srv_check_begin(pool->owner, &pool->check);
-	srv_pool_query_start(&pool->query, pool,
+	srv_pool_query_start(&pool->query, pool->owner->deps.poolquery, &pool->uuid,
 			     HEALTH_POOL_PROPERTIES | HEALTH_POOL_SPACE |
 				 (pool->counts_containers ? HEALTH_POOL_CONTAINERS : 0),
-			     on_probed);
+			     on_probed, pool);
 }
 
 void

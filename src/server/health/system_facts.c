@@ -78,7 +78,7 @@ describe_pool(const struct srv_health *s, const struct sys_pool *record,
 	} else if (pool->result != NULL && srv_check_is_current(s, &pool->check)) {
 		health_pool_probe_result(pool->result, ret);
 	}
-	ret->history           = srv_history_read(pool);
+	ret->history           = srv_poolhistory_read(s->deps.poolhistory, &pool->uuid);
 	ret->held              = sys_pool_is_held(record);
 	ret->policy_overridden = is_overridden(srv_health_db(s), record);
 	if (ret->held || (pool->ready && !pool->has_answered && ret->status == NULL))

@@ -1,11 +1,11 @@
 /* Passes the pool requests of a server that has no running engine to an engine of this host. */
-#include "server/health/health_private.h"
+#include "server/poolquery/poolquery_private.h"
 #include "server/request/call.h"
 
 #define RELAYS_MAX 64
 
 struct srv_relay {
-	struct srv_health                *owner;
+	struct srv_poolquery             *owner;
 	struct rpc_call                  *call;
 	struct har_call                  *engine_call;
 	const ProtobufCMessageDescriptor *response;
@@ -15,7 +15,7 @@ static void
 on_reply(int err, const struct fault *f, const void *body, size_t len, void *arg)
 {
 	_cleanup_(freep) struct srv_relay *relay = arg;
-	struct srv_health                 *s     = relay->owner;
+	struct srv_poolquery              *s     = relay->owner;
 	struct fault                       cause = err < 0 ? *f : (struct fault)FAULT_INIT;
 	ProtobufCMessage                  *resp =
             err == 0 ? protobuf_c_message_unpack(relay->response, NULL, len, body) : NULL;
@@ -31,7 +31,7 @@ on_reply(int err, const struct fault *f, const void *body, size_t len, void *arg
 }
 
 static int
-start(struct srv_health *s, struct rpc_call *call, const ProtobufCMessage *req)
+start(struct srv_poolquery *s, struct rpc_call *call, const ProtobufCMessage *req)
 {
 	const ProtobufCMethodDescriptor *method = protobuf_c_service_descriptor_get_method_by_name(
 	    &health__facts_svc__descriptor, rpc_call_method(call)->name);
@@ -46,7 +46,7 @@ start(struct srv_health *s, struct rpc_call *call, const ProtobufCMessage *req)
 	*relay = (struct srv_relay){.owner = s, .call = call, .response = method->output};
 
 	r = har_harness_call(s->deps.harness, srv_pool_query_method(req), req,
-			     SRV_HEALTH_POOL_REQUEST_MS, on_reply, relay, &relay->engine_call);
+			     SRV_POOL_QUERY_REQUEST_MS, on_reply, relay, &relay->engine_call);
 	if (r < 0)
 		s->relays.n--;
 	else
@@ -65,7 +65,7 @@ srv_relay_pool_request(struct rpc_call *call, const ProtobufCMessage *req, void 
 }
 
 void
-srv_relays_clear(struct srv_health *s)
+srv_relays_clear(struct srv_poolquery *s)
 {
 	vec_foreach (&s->relays, relay) {
 		struct fault f = FAULT_INIT;

@@ -4,11 +4,12 @@
  * another server relays them.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "common/str.h"
 #include "control/call.h"
 #include "control/client.h"
-#include "server/health/health_private.h"
+#include "server/poolquery/poolquery_private.h"
 
 #define RELAY_KEEP_MS 1000 /* the requests of one probe share a connection */
 
@@ -27,11 +28,20 @@ srv_pool_query_method(const ProtobufCMessage *request)
 }
 
 static const struct sys_pool *
-find_record(const struct srv_health_pool *pool)
+find_record(const struct srv_pool_query *q)
 {
-	struct sys_db *db = srv_health_db(pool->owner);
+	const struct srv_db *database = q->owner->deps.database;
 
-	return db != NULL ? sys_db_pool(db, &pool->uuid) : NULL;
+	return srv_db_state(database) == SRV_DB_RUNNING
+		   ? sys_db_pool(srv_db_get(database), &q->pool)
+		   : NULL;
+}
+
+/* Only for a pool that find_record() has just found. */
+static const struct sys_member *
+find_member(const struct srv_pool_query *q, uint32_t rank)
+{
+	return sys_db_member(srv_db_get(q->owner->deps.database), rank);
 }
 
 static void
@@ -59,12 +69,12 @@ start_relay(struct srv_pool_query *q, const struct sys_member *member)
 	    !health_pool_probe_next(q->probe, &request))
 		return false;
 	(void)snprintf(q->relay_method, sizeof(q->relay_method), "Relay%s", request.method);
-	return ctl_call_start(q->pool->owner->deps.client,
+	return ctl_call_start(q->owner->deps.client,
 			      &(struct ctl_call_opts){.address  = member->addr,
 						      .service  = &health__facts_svc__descriptor,
 						      .method   = q->relay_method,
 						      .req      = request.message,
-						      .limit_ms = SRV_HEALTH_POOL_REQUEST_MS,
+						      .limit_ms = SRV_POOL_QUERY_REQUEST_MS,
 						      .keep_ms  = RELAY_KEEP_MS,
 						      .cb       = on_relayed,
 						      .arg      = q},
@@ -74,13 +84,13 @@ start_relay(struct srv_pool_query *q, const struct sys_member *member)
 static void
 relay_next(struct srv_pool_query *q)
 {
-	const struct sys_pool *record = find_record(q->pool);
+	const struct sys_pool *record = find_record(q);
 
 	for (; record != NULL && q->relay_failures < record->n_replicas;
 	     q->relay_failures++, q->relay_index++) {
 		uint32_t rank = record->replicas[q->relay_index % record->n_replicas];
 
-		if (start_relay(q, sys_db_member(srv_health_db(q->pool->owner), rank)))
+		if (start_relay(q, find_member(q, rank)))
 			return;
 	}
 	health_pool_probe_fail(q->probe, "no engine runs on the server that was asked, and no "
@@ -118,36 +128,38 @@ srv_pool_query_continue(struct srv_pool_query *q)
 	struct health_pool_request request;
 
 	while (q->probe != NULL && health_pool_probe_next(q->probe, &request)) {
-		int r = har_harness_call(q->pool->owner->deps.harness,
+		int r = har_harness_call(q->owner->deps.harness,
 					 srv_pool_query_method(request.message), request.message,
-					 SRV_HEALTH_POOL_REQUEST_MS, on_reply, q, &q->call);
+					 SRV_POOL_QUERY_REQUEST_MS, on_reply, q, &q->call);
 
 		if (r == 0)
 			return;
 		health_pool_probe_fail(q->probe, strerror(-r));
 	}
-	q->done(q->pool);
+	q->done(q->arg);
 }
 
 void
-srv_pool_query_start(struct srv_pool_query *q, struct srv_health_pool *pool, unsigned facts,
-		     void (*done)(struct srv_health_pool *pool))
+srv_pool_query_start(struct srv_pool_query *q, struct srv_poolquery *s, const struct uuid *pool,
+		     unsigned facts, srv_pool_query_cb done, void *arg)
 {
-	struct srv_health     *s      = pool->owner;
-	const struct sys_pool *record = find_record(pool);
+	const struct sys_pool *record;
 	uint32_t               joined[SYS_POOL_REPLICAS_MAX];
 	size_t                 n = 0;
 
-	q->pool = pool;
-	q->done = done;
+	q->owner = s;
+	q->pool  = *pool;
+	q->done  = done;
+	q->arg   = arg;
+	record   = find_record(q);
 	for (size_t i = 0; record != NULL && i < MIN(record->n_replicas, ARRAY_SIZE(joined)); i++) {
-		const struct sys_member *m = sys_db_member(srv_health_db(s), record->replicas[i]);
+		const struct sys_member *m = find_member(q, record->replicas[i]);
 
 		if (m != NULL && (m->state & SYS_MEMBERS_AVAILABLE) != 0)
 			joined[n++] = m->rank;
 	}
-	if (record != NULL && health_pool_probe_new(ctl_client_sys(s->deps.client), pool->uuid.s,
-						    joined, n, &q->probe) == 0) {
+	if (record != NULL && health_pool_probe_new(ctl_client_sys(s->deps.client), pool->s, joined,
+						    n, &q->probe) == 0) {
 		health_pool_probe_want(q->probe, facts);
 		if (n <= record->n_replicas / 2)
 			health_pool_probe_fail(q->probe, "its service has no quorum");

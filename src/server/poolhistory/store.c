@@ -1,9 +1,10 @@
 /* Keeps each pool's history in an attribute of the system database, and serves AcknowledgePool. */
 #include <stdio.h>
+#include <string.h>
 
 #include "common/log.h"
 #include "common/str.h"
-#include "server/health/health_private.h"
+#include "server/poolhistory/poolhistory_private.h"
 #include "server/pools/pools.h"
 #include "server/request/call.h"
 #include "system/attr_message.h"
@@ -16,53 +17,54 @@ struct key {
 };
 
 struct write {
-	struct srv_health *owner;
-	struct uuid        pool;
-	uint64_t           number;
-	struct rpc_call   *call; /* of AcknowledgePool, or NULL */
-	bool               acknowledged;
+	struct srv_poolhistory *owner;
+	struct uuid             pool;
+	uint64_t                number;
+	struct rpc_call        *call; /* of AcknowledgePool, or NULL */
+	bool                    acknowledged;
 };
 
 static struct key
-key_of(const struct srv_health_pool *pool)
+key_of(const struct uuid *pool)
 {
 	struct key key;
 
-	(void)snprintf(key.s, sizeof(key.s), PREFIX "%s", pool->uuid.s);
+	(void)snprintf(key.s, sizeof(key.s), PREFIX "%s", pool->s);
 	return key;
 }
 
 /* With the changes that are not committed yet. */
 static const char *
-current_text(const struct srv_health_pool *pool)
+current_text(const struct srv_poolhistory *s, const struct uuid *uuid)
 {
-	struct sys_db *db = srv_health_db(pool->owner);
+	const struct srv_watched_pool *pool = srv_poolhistory_find(s, uuid);
+	struct sys_db                 *db   = srv_poolhistory_db(s);
 
-	if (pool->unwritten != NULL)
+	if (pool != NULL && pool->unwritten != NULL)
 		return pool->unwritten;
-	return (db != NULL ? sys_db_attr(db, key_of(pool).s) : NULL) ?: "";
+	return (db != NULL ? sys_db_attr(db, key_of(uuid).s) : NULL) ?: "";
 }
 
 Health__PoolHistory *
-srv_history_read(const struct srv_health_pool *pool)
+srv_poolhistory_read(const struct srv_poolhistory *s, const struct uuid *pool)
 {
 	return (Health__PoolHistory *)sys_attr_to_message(&health__pool_history__descriptor,
-							  current_text(pool));
+							  current_text(s, pool));
 }
 
 bool
-srv_history_differs(const struct srv_health_pool *pool, const Health__PoolHistory *history)
+srv_poolhistory_differs(const struct srv_watched_pool *pool, const Health__PoolHistory *history)
 {
 	_cleanup_(freep) char *text = sys_attr_from_message(&history->base);
 
-	return text == NULL || !str_eq(text, current_text(pool));
+	return text == NULL || !str_eq(text, current_text(pool->owner, &pool->uuid));
 }
 
 static void
 on_written(int err, const struct fault *f, void *arg)
 {
 	_cleanup_(freep) struct write *w    = arg;
-	struct srv_health_pool        *pool = srv_health_find_pool(w->owner, &w->pool);
+	struct srv_watched_pool       *pool = srv_poolhistory_find(w->owner, &w->pool);
 	Health__AcknowledgePoolResp    resp = HEALTH__ACKNOWLEDGE_POOL_RESP__INIT;
 
 	if (pool != NULL && pool->latest_write == w->number)
@@ -77,23 +79,24 @@ on_written(int err, const struct fault *f, void *arg)
 }
 
 static int
-submit(struct srv_health_pool *pool, const Health__PoolHistory *history, struct write how)
+submit(struct srv_watched_pool *pool, const Health__PoolHistory *history, struct write how)
 {
-	struct srv_health             *s    = pool->owner;
-	struct key                     key  = key_of(pool);
+	struct srv_poolhistory        *s    = pool->owner;
+	struct key                     key  = key_of(&pool->uuid);
 	_cleanup_(freep) char         *text = sys_attr_from_message(&history->base);
 	_cleanup_(freep) struct write *w    = malloc(sizeof(*w));
 	int                            r;
 
 	if (text == NULL || w == NULL)
 		return -ENOMEM;
-	if (srv_health_db(s) == NULL)
+	if (srv_poolhistory_db(s) == NULL)
 		return -ECANCELED;
 	*w        = how;
 	w->owner  = s;
 	w->pool   = pool->uuid;
-	w->number = ++s->history_writes;
-	r = sys_db_set_attrs(srv_health_db(s), &(struct sys_attr){key.s, text}, 1, on_written, w);
+	w->number = ++s->writes;
+	r = sys_db_set_attrs(srv_poolhistory_db(s), &(struct sys_attr){key.s, text}, 1, on_written,
+			     w);
 	if (r < 0)
 		return r;
 	pool->latest_write = TAKE_PTR(w)->number;
@@ -103,9 +106,10 @@ submit(struct srv_health_pool *pool, const Health__PoolHistory *history, struct 
 }
 
 int
-srv_history_write(struct srv_health_pool *pool, const Health__PoolHistory *history)
+srv_poolhistory_write(struct srv_watched_pool *pool, const Health__PoolHistory *history)
 {
-	return srv_history_differs(pool, history) ? submit(pool, history, (struct write){0}) : 0;
+	return srv_poolhistory_differs(pool, history) ? submit(pool, history, (struct write){0})
+						      : 0;
 }
 
 /* ---- pools that are gone ---- */
@@ -135,7 +139,7 @@ on_pruned(int err, const struct fault *f, void *arg)
 }
 
 void
-srv_history_prune(struct sys_db *db)
+srv_poolhistory_prune(struct sys_db *db)
 {
 	struct orphans o = {.db = db};
 
@@ -148,18 +152,18 @@ srv_history_prune(struct sys_db *db)
 /* ---- AcknowledgePool ---- */
 
 static int
-acknowledge(struct srv_health *s, struct rpc_call *call, const struct uuid *uuid)
+acknowledge(struct srv_poolhistory *s, struct rpc_call *call, const struct uuid *uuid)
 {
 	_cleanup_(health_history_freep) Health__PoolHistory *history = NULL;
-	struct srv_health_pool                              *pool;
-	int r = s->detached ? -ECANCELED : srv_health_pools_update(s);
+	struct srv_watched_pool                             *pool;
+	int r = s->detached ? -ECANCELED : srv_poolhistory_update(s);
 
 	if (r < 0)
 		return r;
-	pool = srv_health_find_pool(s, uuid);
+	pool = srv_poolhistory_find(s, uuid);
 	if (pool == NULL)
 		return -ENOENT;
-	history = srv_history_read(pool);
+	history = srv_poolhistory_read(s, uuid);
 	if (history == NULL)
 		return -ENOMEM;
 	return submit(
@@ -170,10 +174,10 @@ acknowledge(struct srv_health *s, struct rpc_call *call, const struct uuid *uuid
 void
 srv_acknowledge_pool(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 {
-	struct srv_health *s      = arg;
-	const char        *id     = ((const Health__AcknowledgePoolReq *)req)->id;
-	struct rpc_status  status = RPC_STATUS_INIT;
-	struct uuid        uuid;
+	struct srv_poolhistory *s      = arg;
+	const char             *id     = ((const Health__AcknowledgePoolReq *)req)->id;
+	struct rpc_status       status = RPC_STATUS_INIT;
+	struct uuid             uuid;
 
 	if (srv_pool_resolve(s->deps.pools, id, &uuid, &status) == 0) {
 		int r = acknowledge(s, call, &uuid);

@@ -1,0 +1,5 @@
+room_sources = files(
+  'module.c',
+  'store.c',
+  'watch.c',
+)

@@ -1,0 +1,5 @@
+room_sources = files(
+  'module.c',
+  'query.c',
+  'relay.c',
+)

@@ -1,0 +1,24 @@
+/* The state of the module, and what its files offer each other. */
+#pragma once
+
+#include "common/vec.h"
+#include "harness/harness.h"
+#include "server/db/db.h"
+#include "server/poolquery/poolquery.h"
+
+struct srv_poolquery {
+	struct srv_poolquery_deps deps;
+	bool                      detached;
+	VEC(struct srv_relay *) relays;
+};
+
+/* ---- query.c ---- */
+
+enum drpc_mgmt_method srv_pool_query_method(const ProtobufCMessage *request);
+
+/* ---- relay.c ---- */
+
+/* The handler of the methods Relay*. */
+void srv_relay_pool_request(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+/* Fails the requests that wait for an engine. */
+void srv_relays_clear(struct srv_poolquery *s);
