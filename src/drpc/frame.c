@@ -113,18 +113,6 @@ drpc_output_parts(const struct drpc_output *o, struct drpc_chunk_header *ret_hea
 	    (struct iovec){n > head ? o->tail->data + (o->sent + head - own) : NULL, n - head};
 }
 
-const uint8_t *
-drpc_output_chunk(const struct drpc_output *o, struct drpc_chunk_header *ret_header,
-		  size_t *ret_len)
-{
-	struct iovec parts[2];
-
-	assert(o->tail == NULL);
-	drpc_output_parts(o, ret_header, parts);
-	*ret_len = parts[0].iov_len;
-	return o->data + o->sent;
-}
-
 void
 drpc_output_advance(struct drpc_output *o)
 {

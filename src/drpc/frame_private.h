@@ -61,9 +61,6 @@ void drpc_output_begin_with_tail(struct drpc_output *o, uint8_t *data, size_t le
 /* The next chunk of any message: its header, and its bytes from `data` and from the tail. */
 void drpc_output_parts(const struct drpc_output *o, struct drpc_chunk_header *ret_header,
 		       struct iovec ret_parts[2]);
-/* Header and data (borrowed, *ret_len bytes) of the next chunk. */
-const uint8_t *drpc_output_chunk(const struct drpc_output *o, struct drpc_chunk_header *ret_header,
-				 size_t *ret_len);
 /* The chunk has been sent; ends the message with its last one. */
 void drpc_output_advance(struct drpc_output *o);
 void drpc_output_reset(struct drpc_output *o);

@@ -166,10 +166,10 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 		refuse(run, pool, &loss.no_shard, "these ranks run without the pool's storage",
 		       "first repair the pool as dmg system health says");
 	else if (!rank_set_empty(&loss.down))
-		refuse(run, pool, &loss.down,
-		       "a drain needs these ranks, which are down or reserved",
-		       "start them. Only if they are gone for good, wait for the rebuild after: dmg "
-		       "system exclude --ranks {ranks}");
+		refuse(
+		    run, pool, &loss.down, "a drain needs these ranks, which are down or reserved",
+		    "start them. Only if they are gone for good, wait for the rebuild after: dmg "
+		    "system exclude --ranks {ranks}");
 	else if (!status->single_copy && (!status->has_rd_fac || status->n_tiers == 0))
 		refuse_silent(run, pool);
 	else
@@ -215,22 +215,6 @@ health_check_drain(struct health_run *run, const struct health_stop *stop)
 		    run, "STOP_LAST_RANKS",
 		    (struct health_finding){.summary = "no rank would remain",
 					    .fix     = "keep a host, or first add another"});
-}
-
-int
-health_ok_to_drain(const Health__SystemFacts *facts, const bool *hosts, bool removal,
-		   struct health_report *ret)
-{
-	_cleanup_(health_stop_fini) struct health_stop stop = {0};
-	struct health_run                              run;
-	int                                            r = health_run_init(&run, facts);
-
-	if (r < 0)
-		return r;
-	health_stop_init(&stop, &run, hosts, removal ? HEALTH_FOR_REMOVAL : HEALTH_FOR_DRAIN);
-	health_assume_reserved_down(&run);
-	health_check_drain(&run, &stop);
-	return health_run_finish(&run, ret);
 }
 
 /* ---- progress ---- */

@@ -34,13 +34,6 @@ enum health_override {
 enum health_override health_reason_override(enum health_purpose          purpose,
 					    const struct health_problem *reason);
 
-/*
- * Whether the pools can move their data off the hosts with hosts[i] set. For a removal, also whether
- * the system can do without those hosts. Report and errors as for health_ok_to_stop().
- */
-int health_ok_to_drain(const Health__SystemFacts *facts, const bool *hosts, bool removal,
-		       struct health_report *ret);
-
 enum health_goal {
 	HEALTH_GOAL_WHOLE,    /* the ranks serve their pools, which have their full redundancy */
 	HEALTH_GOAL_DRAINED,  /* no pool has data on the ranks */

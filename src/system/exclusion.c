@@ -1,4 +1,4 @@
-/* Exclusion and removal of ranks by an administrator. A large exclusion takes several log entries. */
+/* Exclusion of ranks by an administrator. A large exclusion takes several log entries. */
 #include <string.h>
 
 #include "common/ranks.h"
@@ -62,18 +62,6 @@ exclude_has_more(const struct sys_op *op)
 	return x->judged < x->n;
 }
 
-static int
-remove_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
-{
-	struct ranks_op   *x  = (struct ranks_op *)op;
-	struct sys_members ms = sys_state_members(&t->scratch);
-	int                r  = refuse_absent(&ms, x, f);
-
-	for (size_t i = 0; i < x->n && r == 0; i++)
-		r = sys_txn_remove_member(t, x->ranks[i]);
-	return r;
-}
-
 static void
 ranks_finish(struct sys_op *op, int err, const struct fault *f)
 {
@@ -98,20 +86,16 @@ static const struct sys_op_type clear_type   = {.action   = "clear exclusion",
 						.has_more = exclude_has_more,
 						.finish   = ranks_finish,
 						.release  = ranks_release};
-static const struct sys_op_type remove_type  = {.action   = "remove member",
-						.evaluate = remove_evaluate,
-						.finish   = ranks_finish,
-						.release  = ranks_release};
 
-static int
-submit_ranks(struct sys_db *db, const struct sys_op_type *type, const uint32_t *ranks, size_t n,
-	     sys_done_cb cb, void *arg)
+int
+sys_db_admin_exclude(struct sys_db *db, const uint32_t *ranks, size_t n, bool clear, sys_done_cb cb,
+		     void *arg)
 {
-	struct ranks_op *x = op_new(type, sizeof(*x));
+	struct ranks_op *x = op_new(clear ? &clear_type : &exclude_type, sizeof(*x));
 
 	if (x == NULL)
 		return -ENOMEM;
-	x->clear = type == &clear_type;
+	x->clear = clear;
 	x->cb    = cb;
 	x->arg   = arg;
 	x->n     = n;
@@ -121,17 +105,4 @@ submit_ranks(struct sys_db *db, const struct sys_op_type *type, const uint32_t *
 	if (n > 0)
 		memcpy(x->ranks, ranks, n * sizeof(*ranks));
 	return sys_db_submit_take(db, &x->op);
-}
-
-int
-sys_db_admin_exclude(struct sys_db *db, const uint32_t *ranks, size_t n, bool clear, sys_done_cb cb,
-		     void *arg)
-{
-	return submit_ranks(db, clear ? &clear_type : &exclude_type, ranks, n, cb, arg);
-}
-
-int
-sys_db_remove_member(struct sys_db *db, uint32_t rank, sys_done_cb cb, void *arg)
-{
-	return submit_ranks(db, &remove_type, &rank, 1, cb, arg);
 }

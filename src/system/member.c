@@ -133,12 +133,6 @@ same_text(const char *a, const char *b)
 }
 
 bool
-sys_member_equal(const struct sys_member *a, const struct sys_member *b)
-{
-	return a->last_update_ns == b->last_update_ns && sys_member_same(a, b);
-}
-
-bool
 sys_member_same(const struct sys_member *a, const struct sys_member *b)
 {
 	if (a->rank != b->rank || a->state != b->state || a->incarnation != b->incarnation ||

@@ -78,8 +78,7 @@ void sys_member_fini(struct sys_member *m);
 /* Deep copy into uninitialised *ret. -ENOMEM. */
 int                sys_member_dup(const struct sys_member *m, struct sys_member *ret);
 struct sys_member *sys_member_free(struct sys_member *m);
-/* Whether two records agree in every field; sys_member_same() does not look at last_update_ns. */
-bool sys_member_equal(const struct sys_member *a, const struct sys_member *b);
+/* Whether two records agree in every field but last_update_ns. */
 bool sys_member_same(const struct sys_member *a, const struct sys_member *b);
 
 struct sys_uuid_index;

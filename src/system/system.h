@@ -228,8 +228,6 @@ int sys_db_rank_dead(struct sys_db *db, uint32_t rank, uint64_t incarnation, sys
  */
 int sys_db_admin_exclude(struct sys_db *db, const uint32_t *ranks, size_t n, bool clear,
 			 sys_done_cb cb, void *arg);
-/* Removes a member; its rank number is not given out again. -ENOENT. */
-int sys_db_remove_member(struct sys_db *db, uint32_t rank, sys_done_cb cb, void *arg);
 
 struct sys_attr {
 	const char *key;   /* with name space */

@@ -11,18 +11,6 @@
 
 #define IN(state) (1U << (state))
 
-static const char *const state_names[_PS_TARGET_STATE_MAX] = {
-    [PS_TARGET_UNKNOWN] = "unknown", [PS_TARGET_DOWN_OUT] = "down_out", [PS_TARGET_DOWN] = "down",
-    [PS_TARGET_UP] = "up",           [PS_TARGET_UP_IN] = "up_in",       [PS_TARGET_NEW] = "new",
-    [PS_TARGET_DRAIN] = "drain",
-};
-
-const char *
-ps_target_state_name(enum ps_target_state s)
-{
-	return (unsigned)s < _PS_TARGET_STATE_MAX ? state_names[s] : NULL;
-}
-
 void
 ps_map_fini(struct ps_map *m)
 {

@@ -23,9 +23,6 @@ enum ps_target_state {
 	_PS_TARGET_STATE_MAX
 };
 
-/* "up_in"; NULL for a number outside the enum. */
-const char *ps_target_state_name(enum ps_target_state s);
-
 struct ps_target {
 	enum ps_target_state state;
 	uint32_t             fail_version; /* map version in which it failed or began to drain */

@@ -119,12 +119,16 @@ round_trip(size_t size)
 	drpc_output_begin_take(&out, message, size);
 	while (out.active) {
 		struct drpc_chunk_header h;
+		struct iovec             parts[2];
 		size_t                   len;
-		const uint8_t           *data = drpc_output_chunk(&out, &h, &len);
 
+		drpc_output_parts(&out, &h, parts);
+		len = parts[0].iov_len;
+		assert_int_equal(parts[1].iov_len, 0);
 		assert_false(complete);
 		memcpy(buf, &h, sizeof(h));
-		memcpy(buf + sizeof(h), data, len);
+		if (len > 0)
+			memcpy(buf + sizeof(h), parts[0].iov_base, len);
 		assert_int_equal(drpc_assembler_add(&in, buf, sizeof(h) + len, &complete), 0);
 		chunks++;
 		drpc_output_advance(&out);
@@ -156,10 +160,10 @@ test_header_bytes(void **state)
 							    0,  0, 0, 0, 0, 0, 0, 0, 1,  0, 0, 0};
 	struct drpc_output       out                     = {0};
 	struct drpc_chunk_header h;
-	size_t                   len;
+	struct iovec             parts[2];
 
 	drpc_output_begin_take(&out, calloc(1, 89), 89);
-	(void)drpc_output_chunk(&out, &h, &len);
+	drpc_output_parts(&out, &h, parts);
 	assert_memory_equal(&h, want, sizeof(want));
 	drpc_output_reset(&out);
 }

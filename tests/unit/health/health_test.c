@@ -261,7 +261,9 @@ drain_reasons(uint64_t hosts, bool removal)
 	for (unsigned i = 0; i < HOSTS; i++)
 		stop[i] = (hosts & HOST(i)) != 0;
 	health_report_fini(&report);
-	assert_int_equal(health_ok_to_drain(&s.facts, stop, removal, &report), 0);
+	assert_int_equal(health_may_stop(&s.facts, stop,
+					 removal ? HEALTH_FOR_REMOVAL : HEALTH_FOR_DRAIN, &report),
+			 0);
 	return ids();
 }
 

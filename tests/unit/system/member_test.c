@@ -86,13 +86,14 @@ copies_are_equal_and_independent(void **state)
 	uuid_new(&m.uuid);
 	assert_int_equal(sys_member_dup(&m, &a), 0);
 	assert_int_equal(sys_member_dup(&a, &b), 0);
-	assert_true(sys_member_equal(&a, &m));
+	assert_true(sys_member_same(&a, &m));
+	assert_int_equal(a.last_update_ns, m.last_update_ns);
 	b.secondary_uris[1][0] = 'x';
-	assert_false(sys_member_equal(&a, &b));
+	assert_false(sys_member_same(&a, &b));
 	b.secondary_uris[1][0] = 'o';
-	assert_true(sys_member_equal(&a, &b));
+	assert_true(sys_member_same(&a, &b));
 	b.secondary_nctxs[0] = 9;
-	assert_false(sys_member_equal(&a, &b));
+	assert_false(sys_member_same(&a, &b));
 	sys_member_fini(&a);
 	sys_member_fini(&b);
 	sys_member_fini(&b);

@@ -20,6 +20,7 @@
 #include "sysdb/sysdb.pb-c.h"
 #include "system/ms_recover.h"
 #include "system/ms_status.h"
+#include "system/reservation.h"
 #include "system/restore.h"
 #include "system/stale_state_private.h"
 #include "system/system.h"
@@ -378,23 +379,34 @@ large_batch_is_cut(void **state)
 }
 
 static void
+remove_rank(struct fixture *x, uint32_t rank)
+{
+	Admin__Reservation msg = ADMIN__RESERVATION__INIT;
+	struct sys_reservation reservation = {.msg = &msg};
+
+	msg.name = (char *)"host";
+	assert_int_equal(rank_set_add(&reservation.ranks, rank), 0);
+	wait_answer(x, sys_db_admin_exclude(x->db, &rank, 1, false, on_done, x));
+	wait_answer(x, sys_db_remove_reserved(x->db, &reservation, on_done, x));
+	assert_int_equal(x->err, 0);
+	assert_null(sys_db_member(x->db, rank));
+	rank_set_fini(&reservation.ranks);
+}
+
+static void
 rank_numbers_are_never_reused(void **state)
 {
 	struct fixture *x = *state;
 
 	join(x, 0, 3, DAOS_RANK_NIL);
-	wait_answer(x, sys_db_remove_member(x->db, 3, on_done, x));
-	assert_int_equal(x->err, 0);
-	assert_null(sys_db_member(x->db, 3));
+	remove_rank(x, 3);
 	join(x, 9, 1, DAOS_RANK_NIL);
 	assert_int_equal(x->outcomes[0].rank, 4);
 	join(x, 10, 1, 20);
 	assert_int_equal(x->outcomes[0].rank, 20);
-	wait_answer(x, sys_db_remove_member(x->db, 20, on_done, x));
+	remove_rank(x, 20);
 	join(x, 11, 1, DAOS_RANK_NIL);
 	assert_int_equal(x->outcomes[0].rank, 21);
-	wait_answer(x, sys_db_remove_member(x->db, 99, on_done, x));
-	assert_int_equal(x->err, -ENOENT);
 }
 
 static void
@@ -522,7 +534,8 @@ restart_brings_everything_back(void **state)
 	open_db(x);
 	assert_int_equal(sys_db_data_version(x->db), data_version);
 	assert_int_equal(sys_db_next_rank(x->db), 11);
-	assert_true(sys_member_equal(sys_db_member(x->db, 5), &before));
+	assert_true(sys_member_same(sys_db_member(x->db, 5), &before));
+	assert_int_equal(sys_db_member(x->db, 5)->last_update_ns, before.last_update_ns);
 	assert_int_equal(sys_db_domains(x->db)->n_children, 10);
 	sys_member_fini(&before);
 }

@@ -120,8 +120,7 @@ changes_follow_the_table(void **state)
 		t->state = rows[i].from;
 		r        = ps_map_change(&m, rows[i].op, &sel);
 		if ((r < 0 ? r : (int)t->state) != rows[i].want)
-			fail_msg("row %zu: status %d, state %s", i, r,
-				 ps_target_state_name(t->state));
+			fail_msg("row %zu: status %d, state %d", i, r, (int)t->state);
 		assert_int_equal(m.version, 1 + rows[i].versions);
 		ps_map_fini(&m);
 	}
