@@ -47,10 +47,13 @@ use_engine() {
 }
 
 # launch DIR: upstream allows one daos_server among the processes that it sees, so each has a PID namespace.
+# With NO_FORMAT set, blank storage waits for dmg.
 launch() {
+	local options=(--auto-format)
+	[ -z "${NO_FORMAT:-}" ] || options=()
 	rm -f "$H"/log/*
 	PATH=$PROGRAMS:$UPSTREAM_BIN:$PATH unshare --ipc --pid --fork --mount-proc --propagation unchanged \
-		"$1/daos_server" start --auto-format -o "$H/conf/server.yml" >"$H/log/server.out" 2>&1 3>&- &
+		"$1/daos_server" start "${options[@]}" -o "$H/conf/server.yml" >"$H/log/server.out" 2>&1 3>&- &
 	SERVER_PID=$(wait_until 10 pgrep -P $!)
 }
 
