@@ -99,7 +99,7 @@ const struct rpc_policy rpc_policies[] = {
 	MGMT(SystemStop,                ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("system_stop")),
 
 	CTL(CheckEngineRepair,          SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
-	CTL(CollectLog,                 ADMIN,          HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+	CTL(CollectLog,                 ADMIN,          HOST,    ALLOWED, DIRECT,   0, AUDIT_HOST("support_collect_log")),
 	CTL(FirmwareQuery,              READER,         HOST,    ALLOWED, DIRECT,   RPC_POLICY_SCAN, NO_AUDIT),
 	CTL(FirmwareUpdate,             ADMIN,          HOST,    ALLOWED, DIRECT,   0, AUDIT_HOST("firmware_update")),
 	CTL(NetworkScan,                READER,         HOST,    ALLOWED, DIRECT,   RPC_POLICY_SCAN, NO_AUDIT),
@@ -119,7 +119,7 @@ const struct rpc_policy rpc_policies[] = {
 	ADDRESS(SetAddress,             ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("system_set_address")),
 	ADDRESS(SetUuid,                ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("system_set_uuid")),
 
-	BACKUP(BackupRead,              ADMIN,          LEADER,  ALLOWED, SERIAL,   0, NO_AUDIT),
+	BACKUP(BackupRead,              ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("system_backup")),
 
 	DISCOVER(Announce,              SERVER,         HOST,    ALLOWED, DIRECT,   RPC_POLICY_NO_WARMUP, NO_AUDIT),
 	DISCOVER(CheckIn,               SERVER,         LEADER,  ALLOWED, SERIAL,   RPC_POLICY_ANY_SYSTEM, NO_AUDIT),

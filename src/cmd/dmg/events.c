@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "common/escape.h"
+#include "common/field.h"
 #include "common/log.h"
 #include "common/time_parse.h"
 #include "common/timestamp.h"
@@ -151,13 +152,6 @@ add_json_line(const struct daosctl_events *events, struct strbuf *out)
 /* ---- text ---- */
 
 static void
-add_field(struct strbuf *out, const char *name, const char *value)
-{
-	if (!str_empty(value))
-		escape_addf(out, " %s=%s", name, value);
-}
-
-static void
 add_line(const struct daosctl_event *e, struct daosctl_event_author author, struct strbuf *out)
 {
 	time_t    seconds  = (time_t)(e->time_ms / 1000);
@@ -167,17 +161,17 @@ add_line(const struct daosctl_event *e, struct daosctl_event_author author, stru
 	if (localtime_r(&seconds, &tm) != NULL)
 		(void)strftime(time, sizeof(time), "%Y-%m-%dT%H:%M:%S%z", &tm);
 	escape_addf(out, "%s %-7s %-6s %s", time, e->severity, e->kind, e->id);
-	add_field(out, "result", e->result);
+	field_add(out, "result", e->result);
 	if (e->count > 1)
 		strbuf_addf(out, " count=%" PRIu64, e->count);
-	add_field(out, "ranks", e->ranks);
-	add_field(out, "pool", str_empty(e->pool_label) ? e->pool_uuid : e->pool_label);
-	add_field(out, "host", e->host);
-	add_field(out, "address", e->address);
-	add_field(out, "caller", e->caller);
-	add_field(out, "role", e->role);
-	add_field(out, "name", author.name);
-	add_field(out, "serial", author.serial);
+	field_add(out, "ranks", e->ranks);
+	field_add(out, "pool", str_empty(e->pool_label) ? e->pool_uuid : e->pool_label);
+	field_add(out, "host", e->host);
+	field_add(out, "address", e->address);
+	field_add(out, "caller", e->caller);
+	field_add(out, "role", e->role);
+	field_add(out, "name", author.name);
+	field_add(out, "serial", author.serial);
 	if (!str_empty(e->message))
 		escape_addf(out, ": %s", e->message);
 	if (!str_empty(e->error))

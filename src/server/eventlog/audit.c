@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/crc.h"
+#include "common/field.h"
 #include "control/retry.h"
 #include "rpc/auditor.h"
 #include "rpc/caller.h"
@@ -235,15 +236,17 @@ static Admin__Event *
 add_result(const Admin__Event *request, enum rpc_audit_scope scope, const struct rpc_status *status,
 	   const ProtobufCMessage *resp)
 {
-	_cleanup_(strbuf_fini) struct strbuf     error = STRBUF_INIT;
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
-	_cleanup_(freep) char                   *named = NULL;
-	Admin__Event                             e     = *request;
+	_cleanup_(strbuf_fini) struct strbuf     error   = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf     message = STRBUF_INIT;
+	_cleanup_(rank_set_fini) struct rank_set ranks   = RANK_SET_INIT;
+	_cleanup_(freep) char                   *named   = NULL;
+	Admin__Event                             e       = *request;
 	char                                     text[1200];
 	size_t                                   failed = 1;
 
+	strbuf_add(&message, request->message);
 	if (status == NULL)
-		failed = srv_change_check_response(resp, &ranks, &error);
+		failed = srv_change_check_response(resp, &ranks, &error, &message);
 	else if (status->detail == RPC_DETAIL_FAULT)
 		strbuf_add(&error, status->fault.description);
 	else if (status->detail == RPC_DETAIL_NONE && status->message != NULL)
@@ -258,17 +261,11 @@ add_result(const Admin__Event *request, enum rpc_audit_scope scope, const struct
 	}
 	e.failed   = failed > 0;
 	e.severity = e.failed ? SRV_SEV_WARNING : SRV_SEV_NOTICE;
+	e.message  = srv_record_text(strbuf_str(&message));
 	e.error    = srv_record_text(strbuf_str(&error));
 	if (scope == RPC_AUDIT_REPLICAS)
 		e.uid = shared_uid(&e);
 	return srv_record_new(&e);
-}
-
-static void
-add_field(struct strbuf *b, const char *name, const char *value)
-{
-	if (!str_empty(value))
-		strbuf_addf(b, " %s=%s", name, value);
 }
 
 /* In the form of dmg system events. */
@@ -278,13 +275,13 @@ log_change(const struct srv_eventlog *s, const Admin__Event *e)
 	_cleanup_(strbuf_fini) struct strbuf b = STRBUF_INIT;
 
 	strbuf_add(&b, e->id);
-	add_field(&b, "result", e->failed ? "failed" : "ok");
-	add_field(&b, "ranks", e->ranks);
-	add_field(&b, "pool", str_empty(e->pool_label) ? e->pool_uuid : e->pool_label);
-	add_field(&b, "caller", e->caller);
-	add_field(&b, "role", e->role);
-	add_field(&b, "name", e->name);
-	add_field(&b, "serial", e->serial);
+	field_add(&b, "result", e->failed ? "failed" : "ok");
+	field_add(&b, "ranks", e->ranks);
+	field_add(&b, "pool", str_empty(e->pool_label) ? e->pool_uuid : e->pool_label);
+	field_add(&b, "caller", e->caller);
+	field_add(&b, "role", e->role);
+	field_add(&b, "name", e->name);
+	field_add(&b, "serial", e->serial);
 	if (!str_empty(e->message))
 		strbuf_addf(&b, ": %s", e->message);
 	if (!str_empty(e->error))
@@ -334,6 +331,10 @@ on_answer(const void *note, const struct rpc_status *status, const ProtobufCMess
 	(void)srv_record_free(request);
 	if (e == NULL)
 		return;
+	if (srv_effect_continues(&s->audit.effects, e, resp, loop_now_ms(s->loop))) {
+		(void)srv_record_free(e);
+		return;
+	}
 	weigh(s, n, e, status, resp);
 	if (status != NULL && n->scope != RPC_AUDIT_HOST && may_be_retried(status) &&
 	    keep_attempt(s, e))

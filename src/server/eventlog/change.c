@@ -5,12 +5,18 @@
 #include "server/eventlog/change.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
+#include "admin/backup.pb-c.h"
+#include "admin/revocation.pb-c.h"
 #include "common/der.h"
+#include "common/field.h"
 #include "common/pool_prop.h"
 #include "common/rank_text.h"
+#include "ctl/common.pb-c.h"
 #include "ctl/smd.pb-c.h"
+#include "ctl/support.pb-c.h"
 #include "mgmt/pool.pb-c.h"
 #include "mgmt/system.pb-c.h"
 
@@ -81,13 +87,22 @@ is_default(const ProtobufCFieldDescriptor *f, const void *value)
 /* ---- requests ---- */
 
 static void
+add_text(struct strbuf *b, const char *text)
+{
+	char cut[ARGUMENTS_MAX + 1];
+
+	(void)snprintf(cut, sizeof(cut), "%.*s", ARGUMENTS_MAX, text);
+	field_add_value(b, cut);
+}
+
+static void
 add_value(struct strbuf *b, const ProtobufCFieldDescriptor *f, const void *value)
 {
 	const ProtobufCEnumValue *named;
 
 	switch (f->type) {
 	case PROTOBUF_C_TYPE_STRING:
-		strbuf_addf(b, "%.*s", ARGUMENTS_MAX, as_text(value));
+		add_text(b, as_text(value));
 		break;
 	case PROTOBUF_C_TYPE_ENUM:
 		named = protobuf_c_enum_descriptor_get_value(f->descriptor, *(const int *)value);
@@ -117,6 +132,16 @@ static void
 begin_argument(struct srv_change *c, const char *name)
 {
 	strbuf_addf(&c->arguments, "%s%.*s", c->arguments.len > 0 ? " " : "", ARGUMENTS_MAX, name);
+}
+
+static void
+add_argument(struct srv_change *c, const char *name, const char *value)
+{
+	if (str_empty(value))
+		return;
+	begin_argument(c, name);
+	strbuf_add_char(&c->arguments, '=');
+	add_text(&c->arguments, value);
 }
 
 static void
@@ -151,14 +176,22 @@ add_special(struct srv_change *c, const ProtobufCMessage *m)
 	} else if (m->descriptor == &mgmt__system_set_attr_req__attributes_entry__descriptor) {
 		const Mgmt__SystemSetAttrReq__AttributesEntry *e = (const void *)m;
 
-		begin_argument(c, str_empty(e->value) ? "delete" : "set");
-		strbuf_addf(&c->arguments, "=%.*s", ARGUMENTS_MAX, e->key);
+		add_argument(c, str_empty(e->value) ? "delete" : "set", e->key);
 	} else if (m->descriptor == &mgmt__system_set_prop_req__properties_entry__descriptor) {
 		const Mgmt__SystemSetPropReq__PropertiesEntry *e = (const void *)m;
 
 		begin_argument(c, e->key);
 		strbuf_addf(&c->arguments, "=%.*s", ARGUMENTS_MAX, e->value);
-	} else {
+	} else if (m->descriptor == &admin__certificate_id__descriptor) {
+		/* The event's own name and serial are the caller's. */
+		add_argument(c, "holder", ((const Admin__CertificateId *)m)->name);
+		add_argument(c, "certificate", ((const Admin__CertificateId *)m)->serial);
+	} else if (m->descriptor == &ctl__collect_log_req__descriptor) {
+		/* The other fields differ between the requests of one collection. */
+		add_argument(c, "folder", ((const Ctl__CollectLogReq *)m)->targetfolder);
+		add_argument(c, "extra_logs_dir", ((const Ctl__CollectLogReq *)m)->extralogsdir);
+		add_argument(c, "transfer", ((const Ctl__CollectLogReq *)m)->filetransferexecargs);
+	} else if (m->descriptor != &admin__backup_read_req__descriptor) {
 		return false;
 	}
 	return true;
@@ -173,8 +206,7 @@ take_field(struct srv_change *c, const ProtobufCMessage *m, const ProtobufCField
 
 	if (value == NULL || f->type == PROTOBUF_C_TYPE_BYTES || str_eq(f->name, "sys") ||
 	    str_eq(f->name, "svc_ranks") || str_eq(f->name, "fault_domains") ||
-	    str_eq(f->name, "handles") || str_eq(f->name, "key_id") ||
-	    str_eq(f->name, "not_a_server"))
+	    str_eq(f->name, "handles"))
 		return true;
 	if (str_eq(f->name, "id") || str_eq(f->name, "pool_id") ||
 	    (str_eq(f->name, "uuid") && m->descriptor == &mgmt__pool_create_req__descriptor)) {
@@ -289,6 +321,7 @@ srv_change_fini(struct srv_change *c)
 struct outcome {
 	struct rank_set *ranks;
 	struct strbuf   *error;
+	struct strbuf   *message;
 	size_t           failed;
 };
 
@@ -339,13 +372,29 @@ count_part(struct outcome *o, const struct part *p)
 	strbuf_addf(o->error, "%.*s", ARGUMENTS_MAX, p->cause != NULL ? p->cause : text);
 }
 
+/* The status decides. The error text of a part that succeeded is a note. */
+static bool
+take_success(struct outcome *o, const ProtobufCMessage *m)
+{
+	const Ctl__ResponseState *state = (const Ctl__ResponseState *)m;
+
+	if (m->descriptor != &ctl__response_state__descriptor ||
+	    state->status != CTL__RESPONSE_STATUS__CTL_SUCCESS)
+		return false;
+	if (!str_empty(state->error))
+		strbuf_addf(o->message, "%s%.*s", o->message->len > 0 ? ": " : "", ARGUMENTS_MAX,
+			    state->error);
+	return true;
+}
+
 // NOLINTBEGIN(misc-no-recursion): as above
 static void
 check_message(struct outcome *o, const ProtobufCMessage *m, unsigned depth)
 {
 	struct part part = {0};
 
-	if (m == NULL || depth > DEPTH_MAX || m->descriptor == &ctl__smd_device__descriptor)
+	if (m == NULL || depth > DEPTH_MAX || m->descriptor == &ctl__smd_device__descriptor ||
+	    take_success(o, m))
 		return;
 	for (unsigned k = 0; k < m->descriptor->n_fields; k++) {
 		const ProtobufCFieldDescriptor *f = &m->descriptor->fields[k];
@@ -364,9 +413,9 @@ check_message(struct outcome *o, const ProtobufCMessage *m, unsigned depth)
 
 size_t
 srv_change_check_response(const ProtobufCMessage *resp, struct rank_set *ranks,
-			  struct strbuf *error)
+			  struct strbuf *error, struct strbuf *message)
 {
-	struct outcome o = {.ranks = ranks, .error = error};
+	struct outcome o = {.ranks = ranks, .error = error, .message = message};
 
 	check_message(&o, resp, 0);
 	return o.failed;

@@ -21,7 +21,7 @@ bool srv_change_describe(const char *method, const ProtobufCMessage *req, struct
 void srv_change_fini(struct srv_change *c);
 /*
  * Adds the ranks that a response names. Returns the number of its parts that failed, such as ranks
- * or devices, and appends the first cause to error.
+ * or devices, and appends the first cause to error. Notes of parts that succeeded go to message.
  */
 size_t srv_change_check_response(const ProtobufCMessage *resp, struct rank_set *ranks,
-				 struct strbuf *error);
+				 struct strbuf *error, struct strbuf *message);

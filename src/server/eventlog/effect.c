@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "admin/backup.pb-c.h"
 #include "common/crc.h"
 #include "common/der.h"
 #include "common/str.h"
@@ -14,7 +15,8 @@
 #include "mgmt/pool.pb-c.h"
 #include "mgmt/system.pb-c.h"
 
-#define WHOLE_MESSAGE_MAX 400 /* a longer one may have been cut */
+#define WHOLE_MESSAGE_MAX 400   /* a longer one may have been cut */
+#define COLLECTION_MS     60000 /* the requests of one collection within this time are one event */
 
 /* Whatever these change, they also change in the system database. */
 static const char *const shown_by_database[] = {
@@ -158,4 +160,25 @@ srv_effect_judge(struct srv_effects *effects, const struct srv_outcome *o)
 	if (type == &mgmt__system_cleanup_resp__descriptor)
 		return has_evicted((const Mgmt__SystemCleanupResp *)o->resp);
 	return is_new(effects, o) || (!o->event->failed && is_among(o->event->id, never_repeated));
+}
+
+bool
+srv_effect_continues(struct srv_effects *effects, const Admin__Event *e,
+		     const ProtobufCMessage *resp, uint64_t now_ms)
+{
+	const char *parts[] = {e->caller, e->serial, e->message, e->error};
+	uint32_t    sum     = 0;
+
+	/* The answer decides, because a request for a backup that is unknown starts a new one. */
+	if (resp != NULL && resp->descriptor == &admin__backup_read_resp__descriptor)
+		return ((const Admin__BackupReadResp *)resp)->offset > 0;
+	if (!str_eq(e->id, "support_collect_log"))
+		return false;
+	for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
+		sum = crc32c(sum, parts[i], strlen(parts[i]) + 1);
+	if (sum == effects->collection && now_ms < effects->collection_ms + COLLECTION_MS)
+		return true;
+	effects->collection    = sum;
+	effects->collection_ms = now_ms;
+	return false;
 }

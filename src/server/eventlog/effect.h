@@ -11,6 +11,8 @@
 struct srv_effects {
 	uint32_t last[SRV_EFFECT_SUBJECTS];
 	uint32_t settings[SRV_EFFECT_SETTINGS]; /* the ACL and each property of a pool */
+	uint32_t collection; /* the caller, arguments and result of the last support_collect_log */
+	uint64_t collection_ms; /* its time */
 };
 
 struct srv_outcome {
@@ -24,3 +26,6 @@ struct srv_outcome {
 uint32_t srv_effect_checksum(const ProtobufCMessage *m);
 /* True in doubt. */
 bool srv_effect_judge(struct srv_effects *effects, const struct srv_outcome *o);
+/* Whether the request is a later one of a command that copies data out, and is recorded already. */
+bool srv_effect_continues(struct srv_effects *effects, const Admin__Event *e,
+			  const ProtobufCMessage *resp, uint64_t now_ms);

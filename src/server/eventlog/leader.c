@@ -10,6 +10,7 @@
 
 #include "server/eventlog/eventlog_private.h"
 #include "server/request/call.h"
+#include "system/membership.h"
 
 #define WAITERS_MAX    256
 #define RETRY_MS       1000
@@ -435,8 +436,19 @@ void
 srv_events_report(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Admin__EventsReportReq *req = (const Admin__EventsReportReq *)msg;
-	int r = srv_event_leader_submit(arg, req->events, req->n_events, report_stored, call);
+	size_t                        n   = MIN(req->n_events, (size_t)SRV_BATCH_MAX);
+	Admin__Event                  events[SRV_BATCH_MAX], *list[SRV_BATCH_MAX];
+	char                          addresses[SRV_BATCH_MAX][SYS_ADDR_SIZE];
+	int                           r;
 
+	/* A host that listens on all its addresses is known by the one that it calls from. */
+	for (size_t i = 0; i < n; i++) {
+		events[i] = *req->events[i];
+		list[i]   = &events[i];
+		if (sys_join_addr(events[i].address, rpc_call_peer_ip(call), addresses[i]) == 0)
+			events[i].address = addresses[i];
+	}
+	r = n < req->n_events ? -E2BIG : srv_event_leader_submit(arg, list, n, report_stored, call);
 	if (r < 0)
 		report_stored(arg, r, call);
 }

@@ -8,6 +8,8 @@
 
 #include <cmocka.h>
 
+#include "admin/backup.pb-c.h"
+#include "admin/revocation.pb-c.h"
 #include "ctl/ctl.pb-c.h"
 #include "mgmt/mgmt.pb-c.h"
 #include "server/eventlog/record.h"
@@ -46,6 +48,37 @@ test_arguments(void **state)
 	system.ranks = TEXT("0-65535");
 	system.clear = true;
 	assert_change("SystemExclude", &system.base, "system_clear_exclude||0-65535|clear");
+}
+
+static void
+test_a_revoked_certificate_does_not_pass_for_the_callers(void **state)
+{
+	Admin__RevokeReq      req = ADMIN__REVOKE_REQ__INIT;
+	Admin__CertificateId  id  = ADMIN__CERTIFICATE_ID__INIT;
+	Admin__CertificateId *ids = &id;
+
+	id.name            = TEXT("Bob serial=01");
+	id.serial          = TEXT("0A");
+	id.key_id          = TEXT("FF");
+	req.certificates   = &ids;
+	req.n_certificates = 1;
+	assert_change("Revoke", &req.base,
+		      "system_revoke|||holder=\"Bob serial=01\" certificate=0A");
+}
+
+static void
+test_copies_of_data_are_recorded(void **state)
+{
+	Admin__BackupReadReq backup = ADMIN__BACKUP_READ_REQ__INIT;
+	Ctl__CollectLogReq   logs   = CTL__COLLECT_LOG_REQ__INIT;
+
+	backup.id = 7;
+	assert_change("BackupRead", &backup.base, "system_backup|||");
+	logs.targetfolder = TEXT("/tmp/logs");
+	logs.extralogsdir = TEXT("/etc");
+	logs.logcmd       = TEXT("dmesg");
+	assert_change("CollectLog", &logs.base,
+		      "support_collect_log|||folder=/tmp/logs extra_logs_dir=/etc");
 }
 
 static void
@@ -92,10 +125,13 @@ assert_result(const ProtobufCMessage *resp, size_t failed, size_t n_ranks, const
 {
 	struct rank_set ranks = RANK_SET_INIT;
 	struct strbuf   error = STRBUF_INIT;
+	struct strbuf   notes = STRBUF_INIT;
 
-	assert_int_equal(srv_change_check_response(resp, &ranks, &error), failed);
+	assert_int_equal(srv_change_check_response(resp, &ranks, &error, &notes), failed);
 	assert_int_equal(rank_set_count(&ranks), n_ranks);
-	assert_string_equal(strbuf_str(&error), cause);
+	assert_string_equal(strbuf_str(&error), failed > 0 ? cause : "");
+	assert_string_equal(strbuf_str(&notes), failed > 0 ? "" : cause);
+	strbuf_fini(&notes);
 	rank_set_fini(&ranks);
 	strbuf_fini(&error);
 }
@@ -124,6 +160,8 @@ test_a_failed_part_is_found(void **state)
 	format.mrets   = &mounts;
 	format.n_mrets = 1;
 	assert_result(&format.base, 0, 0, "");
+	outcome.error = TEXT("destroyed rank 5");
+	assert_result(&format.base, 0, 0, "destroyed rank 5");
 	outcome.status = CTL__RESPONSE_STATUS__CTL_ERR_SCM;
 	outcome.error  = TEXT("in use");
 	assert_result(&format.base, 1, 0, "in use");
@@ -134,6 +172,8 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_arguments),
+	    cmocka_unit_test(test_a_revoked_certificate_does_not_pass_for_the_callers),
+	    cmocka_unit_test(test_copies_of_data_are_recorded),
 	    cmocka_unit_test(test_values_of_attributes_are_left_out),
 	    cmocka_unit_test(test_reading_an_led_is_no_change),
 	    cmocka_unit_test(test_a_failed_part_is_found),
