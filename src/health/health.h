@@ -30,6 +30,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(ENGINE_REFUSED, ERROR)                                                                   \
 	X(STORAGE_FAILED, ERROR)                                                                   \
 	X(FABRIC_SPLIT, ERROR)                                                                     \
+	X(FABRIC_LOOPBACK, ERROR)                                                                  \
 	X(SYSTEM_STOPPED, ERROR)                                                                   \
 	X(POOL_RD_FAC_EXCEEDED, ERROR)                                                             \
 	X(POOL_UNAVAILABLE, ERROR)                                                                 \

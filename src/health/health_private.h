@@ -197,6 +197,7 @@ void health_check_unlisted_ranks(struct health_run *run);
 /* Returns false if the client's host list names a host of another system. */
 bool health_check_hostlist(struct health_run *run);
 void health_check_certificates(struct health_run *run);
+void health_check_fabric(struct health_run *run);
 /* The fix for a host that could not be asked because of a revoked certificate; otherwise NULL. */
 const char *health_revocation_fix(const struct health_run *run, const Health__Host *host);
 void        health_check_ranks(struct health_run *run);

@@ -4,6 +4,7 @@ room_sources = files(
   'causes.c',
   'certificates.c',
   'eviction.c',
+  'fabric.c',
   'failures.c',
   'health.c',
   'hosts.c',

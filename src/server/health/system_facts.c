@@ -50,6 +50,8 @@ describe_rank(const struct srv_health *s, const struct sys_member *member, Healt
 	ret->host         = (uint32_t)srv_hosts_position(s, member->addr);
 	ret->state        = TEXT(state != NULL ? state : "unknown");
 	ret->fault_domain = member->fault_domain;
+
+	ret->loopback_fabric = member->uri != NULL && strstr(member->uri, "://127.") != NULL;
 }
 
 static bool
