@@ -58,6 +58,7 @@ room_sources = files(
   'replicas.c',
   'retry.c',
   'revocation.c',
+  'round.c',
   'scout.c',
   'rolling_restart.c',
   'server.c',

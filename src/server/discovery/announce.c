@@ -1,11 +1,7 @@
 /*
- * The leader's side. A round tells every member's host, in batches. The next round has only the hosts
- * that failed. A new leader does not know what its predecessor has done, so it begins with a full one.
+ * The leader's side. A round tells every member's host. A new leader does not know what its
+ * predecessor has done, so it begins with one.
  */
-#include <stdio.h>
-#include <string.h>
-
-#include "common/log.h"
 #include "server/discovery/discovery_private.h"
 #include "system/membership.h"
 
@@ -14,8 +10,7 @@
 #define BATCH_PAUSE_MS 1000
 #define CALL_MS        3000
 #define KEEP_MS        1 /* uses a connection that is open anyway */
-#define REPEAT_MIN_MS  1000ULL
-#define REPEAT_DOUBLES 6U
+#define REPEAT_MAX_MS  64000
 
 Admin__SystemInfo
 srv_discovery_describe(const struct srv_discovery *s)
@@ -57,68 +52,6 @@ srv_handle_check_in(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 
 /* ---- rounds ---- */
 
-static int
-compare_addresses(const void *a, const void *b)
-{
-	return strcmp(a, b);
-}
-
-static void
-sort_unique(struct srv_addresses *a)
-{
-	size_t n = 0;
-
-	if (a->list.n == 0)
-		return;
-	qsort(a->list.v, a->list.n, sizeof(*a->list.v), compare_addresses);
-	for (size_t i = 0; i < a->list.n; i++)
-		if (n == 0 || !str_eq(a->list.v[i].s, a->list.v[n - 1].s))
-			a->list.v[n++] = a->list.v[i];
-	a->list.n = n;
-}
-
-static void
-add_address(struct srv_addresses *a, const char *text)
-{
-	struct srv_address address;
-
-	(void)snprintf(address.s, sizeof(address.s), "%s", text);
-	if (vec_push(&a->list, address) < 0)
-		log_error("the replicas are not announced to %s: out of memory", text);
-}
-
-/* The members' hosts, or those among them that are in `only`. Retired hosts are left alone. */
-static void
-plan_round(struct srv_discovery *s, const struct srv_addresses *only)
-{
-	struct srv_announcer *a       = &s->announcer;
-	struct sys_members    members = sys_db_members(srv_db_get(s->deps.database));
-
-	a->round.list.n = 0;
-	a->next         = 0;
-	for (size_t i = 0; i < members.n; i++)
-		if (members.v[i]->state != SYS_MEMBER_ADMIN_EXCLUDED &&
-		    (only == NULL || bsearch(members.v[i]->addr, only->list.v, only->list.n,
-					     sizeof(*only->list.v), compare_addresses) != NULL))
-			add_address(&a->round, members.v[i]->addr);
-	sort_unique(&a->round);
-}
-
-static void
-stop(void *discovery)
-{
-	struct srv_announcer *a = &((struct srv_discovery *)discovery)->announcer;
-
-	a->batch               = ctl_fanout_cancel(a->batch);
-	a->announced.system_id = 0;
-	a->repeats             = 0;
-	a->next                = 0;
-	vec_fini(&a->round.list);
-	vec_fini(&a->failed.list);
-	if (a->pace != NULL)
-		loop_timer_stop(a->pace);
-}
-
 static bool
 is_leading(const struct srv_discovery *s)
 {
@@ -126,69 +59,62 @@ is_leading(const struct srv_discovery *s)
 	       !s->deps.host->stopping;
 }
 
-/* An older server checks in after its reexec, and a host of another system stays one. */
+/* Retired hosts are left alone. */
 static void
-on_result(size_t index, const char *host, const struct rpc_status *status,
-	  const ProtobufCMessage *resp, void *arg)
+list_hosts(bool is_first_pass, void *arg)
+{
+	struct srv_discovery *s       = arg;
+	struct sys_members    members = {0};
+
+	if (is_leading(s))
+		members = sys_db_members(srv_db_get(s->deps.database));
+	for (size_t i = 0; i < members.n; i++)
+		if (members.v[i]->state != SYS_MEMBER_ADMIN_EXCLUDED)
+			ctl_round_add(s->announcer.round, members.v[i]->addr);
+}
+
+static size_t
+prepare_batch(unsigned step, struct ctl_fanout_opts *batch, void *arg)
 {
 	struct srv_discovery *s = arg;
 
-	if (status->code != RPC_OK && status->code != RPC_UNIMPLEMENTED &&
-	    status->fault.code != FAULT_SERVER_OTHER_SYSTEM)
-		add_address(&s->announcer.failed, host);
+	*batch = (struct ctl_fanout_opts){.service     = &admin__discovery_svc__descriptor,
+					  .method      = "Announce",
+					  .req         = &s->announcer.req.base,
+					  .deadline_ms = CALL_MS,
+					  .keep_ms     = KEEP_MS};
+	return is_leading(s) ? BATCH_HOSTS : 0;
+}
+
+/* An older server checks in after its reexec, and a host of another system stays one. */
+static void
+on_result(struct ctl_round_host *host, const struct rpc_status *status,
+	  const ProtobufCMessage *resp, void *arg)
+{
+	if (status->code == RPC_OK)
+		host->state = CTL_ROUND_DONE;
+	else if (status->code == RPC_UNIMPLEMENTED ||
+		 status->fault.code == FAULT_SERVER_OTHER_SYSTEM)
+		host->state = CTL_ROUND_REFUSED;
+}
+
+static bool
+on_pass_end(unsigned passes, void *arg)
+{
+	struct srv_discovery *s = arg;
+
+	if (!is_leading(s))
+		s->announcer.announced.system_id = 0;
+	return is_leading(s);
 }
 
 static void
-on_batch_done(void *arg)
+stop(void *discovery)
 {
-	struct srv_announcer *a = &((struct srv_discovery *)arg)->announcer;
+	struct srv_announcer *a = &((struct srv_discovery *)discovery)->announcer;
 
-	a->batch = NULL;
-	if (a->next < a->round.list.n) {
-		loop_timer_start(a->pace, BATCH_PAUSE_MS, 0);
-		return;
-	}
-	vec_fini(&a->round.list);
-	if (a->failed.list.n == 0)
-		return;
-	loop_timer_start(a->pace, REPEAT_MIN_MS << MIN(a->repeats, REPEAT_DOUBLES), 0);
-	a->repeats++;
-}
-
-static void
-send_batch(struct loop_timer *timer, void *arg)
-{
-	struct srv_discovery  *s = arg;
-	struct srv_announcer  *a = &s->announcer;
-	const char            *hosts[BATCH_HOSTS];
-	struct ctl_fanout_opts opts = {.service     = &admin__discovery_svc__descriptor,
-				       .method      = "Announce",
-				       .req         = &a->req.base,
-				       .hosts       = hosts,
-				       .deadline_ms = CALL_MS,
-				       .keep_ms     = KEEP_MS,
-				       .on_result   = on_result,
-				       .on_done     = on_batch_done,
-				       .arg         = s};
-
-	if (!is_leading(s)) {
-		stop(s);
-		return;
-	}
-	if (a->round.list.n == 0 && a->failed.list.n > 0) {
-		sort_unique(&a->failed);
-		plan_round(s, &a->failed);
-		vec_fini(&a->failed.list);
-	}
-	for (; opts.n_hosts < BATCH_HOSTS && a->next + opts.n_hosts < a->round.list.n;
-	     opts.n_hosts++)
-		hosts[opts.n_hosts] = a->round.list.v[a->next + opts.n_hosts].s;
-	if (opts.n_hosts == 0)
-		return;
-	if (ctl_fanout_start(s->deps.client, &opts, &a->batch, NULL) == 0)
-		a->next += opts.n_hosts;
-	else
-		loop_timer_start(timer, BATCH_PAUSE_MS, 0);
+	a->announced.system_id = 0;
+	ctl_round_stop(a->round);
 }
 
 static void
@@ -208,8 +134,7 @@ review(struct loop_timer *timer, void *arg)
 		a->replicas[i] = a->announced.replicas[i];
 	a->req          = info;
 	a->req.replicas = a->replicas;
-	plan_round(s, NULL);
-	send_batch(a->pace, s);
+	ctl_round_start(a->round, 0);
 }
 
 static void
@@ -232,10 +157,19 @@ on_leading(void *arg)
 int
 srv_announcer_init(struct srv_discovery *s)
 {
-	int r = loop_timer_new(s->loop, review, s, &s->announcer.review);
+	const struct ctl_round_opts round = {.loop          = s->loop,
+					     .client        = s->deps.client,
+					     .pause_ms      = BATCH_PAUSE_MS,
+					     .repeat_max_ms = REPEAT_MAX_MS,
+					     .list_hosts    = list_hosts,
+					     .prepare       = prepare_batch,
+					     .on_result     = on_result,
+					     .on_pass_end   = on_pass_end,
+					     .arg           = s};
+	int                         r = loop_timer_new(s->loop, review, s, &s->announcer.review);
 
 	if (r == 0)
-		r = loop_timer_new(s->loop, send_batch, s, &s->announcer.pace);
+		r = ctl_round_new(&round, &s->announcer.round);
 	if (r == 0)
 		r = srv_db_subscribe(s->deps.database, SRV_DB_CHANGED, on_changed, s);
 	if (r == 0)
@@ -250,5 +184,5 @@ srv_announcer_fini(struct srv_discovery *s)
 {
 	stop(s);
 	s->announcer.review = loop_timer_free(s->announcer.review);
-	s->announcer.pace   = loop_timer_free(s->announcer.pace);
+	s->announcer.round  = ctl_round_free(s->announcer.round);
 }

@@ -1,8 +1,8 @@
 /* State of the discovery module, and what its files offer each other. */
 #pragma once
 
-#include "control/fanout.h"
 #include "control/ms.h"
+#include "control/round.h"
 #include "harness/harness.h"
 #include "server/db/db.h"
 #include "server/discovery/discovery.h"
@@ -27,23 +27,12 @@ struct srv_check_in {
 	unsigned            failures;
 };
 
-struct srv_address {
-	char s[SYS_ADDR_SIZE];
-};
-
-struct srv_addresses {
-	VEC(struct srv_address) list; /* sorted */
-};
-
 struct srv_announcer {
-	struct loop_timer   *review, *pace;
-	struct srv_memo      announced; /* system_id 0: nothing since the election */
-	char                *replicas[SRV_MEMO_REPLICAS_MAX];
-	Admin__SystemInfo    req;
-	struct srv_addresses round, failed;
-	size_t               next; /* in round */
-	unsigned             repeats;
-	struct ctl_fanout   *batch;
+	struct loop_timer *review;
+	struct srv_memo    announced; /* system_id 0: nothing since the election */
+	char              *replicas[SRV_MEMO_REPLICAS_MAX];
+	Admin__SystemInfo  req;
+	struct ctl_round  *round;
 };
 
 struct srv_refused_host {
