@@ -22,6 +22,7 @@ install_headers(
   'system.h',
   'system_health.h',
   'telemetry.h',
+  'trust.h',
   subdir: 'daos_control')
 control_map = meson.project_source_root() / 'src' / 'control' / 'libdaos_control.map'
 control_api_deps = [room_link['control'].as_link_whole()]

@@ -32,7 +32,8 @@ struct daosctl_revoke_resp {
 /*
  * Returns once the system database and all hosts that answer have the change. It refuses the
  * caller's own certificate and those that replicas use. -EINVAL: a bad file or serial number;
- * -EOPNOTSUPP: the leader has no revocation.
+ * -EOPNOTSUPP: the leader has no revocation. Unless the context has a timeout, it gives up after about
+ * 20 seconds; some hosts may have the change then.
  */
 int  daosctl_system_revoke(struct daosctl *c, const struct daosctl_revoke_req *req,
 			   struct daosctl_revoke_resp *ret, struct daosctl_error *e);

@@ -21,7 +21,7 @@ ELECTION = Floor("election timeout", 1)
 # These change what the others would find, so they come last, in this order.
 LAST = ("Reserve", "ListReservations", "StopReserved", "RemoveHost", "Release", "Revoke", "SyncRevoked",
         "ListRevoked", "SystemStart", "SystemStop", "SystemExclude", "SystemCheck", "SystemErase")
-NEED_TLS = ("Revoke", "SyncRevoked", "ListRevoked")
+NEED_TLS = ("GetTrust", "Revoke", "SyncRevoked", "ListRevoked")
 
 
 class Hold(NamedTuple):

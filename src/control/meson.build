@@ -68,5 +68,6 @@ room_sources = files(
   'survey.c',
   'system.c',
   'telemetry.c',
+  'trust.c',
   'wait.c',
 )

@@ -7,10 +7,24 @@
 #include "control/control_private.h"
 #include "security/trust.h"
 
+/* Without a quorum, waiting longer would only keep the administrator from a local revocation. */
+#define REVOKE_MS          20000
+#define REVOKE_MS_PER_ITEM 10
+
 struct named {
 	struct sec_identity  identity;
 	Admin__CertificateId id;
 };
+
+/* The leader puts a change in force before the database has it. */
+static void
+explain_timeout(const Admin__RevokeReq *req, struct daosctl_error *e)
+{
+	ctl_error_append(e, req->undo ? "some hosts may have the change; without a quorum, run "
+					"daos_server cert unrevoke as root on a replica"
+				      : "some hosts may have the change; without a quorum, run "
+					"daos_server cert revoke as root on a replica");
+}
 
 static int
 call(struct daosctl *c, struct ctl_sync_opts opts, void **arena, struct daosctl_error *e)
@@ -28,6 +42,9 @@ call(struct daosctl *c, struct ctl_sync_opts opts, void **arena, struct daosctl_
 	if (status.code == RPC_UNIMPLEMENTED)
 		r = ctl_error_set(e, -EOPNOTSUPP,
 				  "the server does not support revocation: upgrade all servers");
+	else if (r != 0 && e != NULL && status.fault.code == FAULT_CLIENT_RPC_TIMEOUT &&
+		 opts.req->descriptor == &admin__revoke_req__descriptor)
+		explain_timeout((const Admin__RevokeReq *)opts.req, e);
 	rpc_status_fini(&status);
 	if (r != 0)
 		*arena = ctl_arena_free(*arena);
@@ -98,8 +115,12 @@ daosctl_system_revoke(struct daosctl *c, const struct daosctl_revoke_req *req,
 	}
 	if (r == 0)
 		r = call(c,
-			 (struct ctl_sync_opts){
-			     .method = "Revoke", .req = &m.base, .take = take_result, .arg = &resp},
+			 (struct ctl_sync_opts){.method   = "Revoke",
+						.req      = &m.base,
+						.total_ms = REVOKE_MS +
+							    REVOKE_MS_PER_ITEM * m.n_certificates,
+						.take = take_result,
+						.arg  = &resp},
 			 &resp.memory, e);
 	if (r == 0)
 		*ret = resp;

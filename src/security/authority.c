@@ -17,6 +17,7 @@
 #include "authority_private.h"
 #include "common/fs.h"
 #include "common/str.h"
+#include "security/revocation.h"
 
 #define NAME_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-@"
 
@@ -50,6 +51,7 @@ struct authority {
 	char                            *cert_dir;
 	ASN1_TIME                       *end;
 	struct entry                     entries[N_ENTRIES];
+	struct sec_revocations           revoked;
 };
 
 static void
@@ -68,6 +70,7 @@ authority_fini(struct authority *a)
 		entry_fini(e);
 	free(a->cert_dir);
 	ASN1_TIME_free(a->end);
+	sec_revocations_fini(&a->revoked);
 	closep(&a->lock_fd);
 	ERR_clear_error();
 }
@@ -161,7 +164,24 @@ load(struct authority *a, struct fault *f)
 		return no_memory(f);
 	for (int i = 0; r == 0 && i < N_ENTRIES; i++)
 		r = load_entry(a, i, f);
-	return r;
+	return r ?: sec_revocations_of_directory(a->cert_dir, &a->revoked, f);
+}
+
+static int
+check_not_revoked(const struct authority *a, const struct entry *e, struct fault *f)
+{
+	struct sec_cert_info info;
+
+	sec_inspect_cert(e->cert, &info);
+	if (!sec_revocations_cover(&a->revoked, info.serial, info.key_id))
+		return 0;
+	(void)fault_plain(f, -EKEYREVOKED, "nothing was written: the key for %s is revoked",
+			  e->cert_path);
+	fault_resolve(f,
+		      "put the certificate and the key that replaced it under that name, or move "
+		      "both files away to get a new key. If the revocation was a mistake: dmg "
+		      "system revoke --undo FILE");
+	return -EKEYREVOKED;
 }
 
 /* Also selects the certificate of that key, since daosCA.crt may be a bundle. */
@@ -258,7 +278,7 @@ store(const struct authority *a, const char *action, struct fault *f)
 
 	for (int i = SERVER; r == 0 && i < N_ENTRIES; i++)
 		if (a->entries[i].cert != NULL)
-			r = check_key(&a->entries[i], f);
+			r = check_key(&a->entries[i], f) ?: check_not_revoked(a, &a->entries[i], f);
 	for (int i = 0; r == 0 && i < N_ENTRIES; i++) {
 		const struct entry *e    = &a->entries[i];
 		const char         *kept = fs_exists(e->key_path) ? "kept" : "key missing";
@@ -291,8 +311,10 @@ create_entry(struct authority *a, int i, struct fault *f)
 	struct entry *ca = &a->entries[CA], *e = &a->entries[i];
 	int           r = i != CA && ca->key == NULL ? load_ca_key(ca, f) : 0;
 
-	if (r < 0)
+	if (r < 0) {
+		fault_wrap(f, "%s is missing", e->cert_path);
 		return r;
+	}
 	e->key_is_new = !fs_exists(e->key_path);
 	r             = e->key_is_new ? sec_issue_key(a->opts->key_type, &e->key, f)
 				      : sec_pem_read_key(e->key_path, &e->key, f);
@@ -475,7 +497,7 @@ sec_authority_issue(const struct sec_authority_opts *opts, const struct sec_issu
 		r = e.key_is_new ? sec_issue_key(opts->key_type, &e.key, f)
 				 : sec_pem_read_request(holder->request, &e.key, f);
 	if (r == 0)
-		r = sign_holder(&a, holder, &e, f);
+		r = sign_holder(&a, holder, &e, f) ?: check_not_revoked(&a, &e, f);
 	if (r == 0 && e.key_is_new)
 		r = sec_pem_write_key(e.key_path, e.key, f);
 	if (r == 0)

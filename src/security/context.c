@@ -8,6 +8,7 @@
 
 #include "common/log.h"
 #include "security/openssl_init.h"
+#include "security/revocation.h"
 #include "security/signer.h"
 #include "security/tls.h"
 #include "session_private.h"
@@ -304,6 +305,16 @@ sec_log_client_expiry(const struct cfg_transport *t)
 		sec_warn_of_client_expiry(t, &(struct sec_report){.cb = log_notices});
 }
 
+static int
+check_not_revoked(struct sec_tls *tls, struct fault *f)
+{
+	struct sec_identity own;
+
+	if (sec_tls_identity(tls, &own) == 0 && sec_denylist_has(&own))
+		return sec_fault_revoked(f, tls->paths.cert, own.serial);
+	return 0;
+}
+
 /* Loads the files into *tls, replacing what is there only when all of it is good. */
 static int
 load_into(struct sec_tls *tls, struct fault *f)
@@ -314,6 +325,8 @@ load_into(struct sec_tls *tls, struct fault *f)
 	struct sec_report report = {.first = f, .cb = daemon ? log_notices : NULL};
 
 	load(&fresh, &report);
+	if (report.error == 0 && tls->server != NULL) /* a reload of a server */
+		report.error = check_not_revoked(&fresh, f);
 	if (report.error < 0) {
 		unload(&fresh);
 		return report.error;

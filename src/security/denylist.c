@@ -37,3 +37,16 @@ sec_denylist_has(const struct sec_identity *id)
 	pthread_mutex_unlock(&lock);
 	return found;
 }
+
+int
+sec_fault_revoked(struct fault *f, const char *path, const char *serial)
+{
+	int r = fault_set(f, FAULT_SECURITY_INVALID_CERT,
+			  "certificate file %s is not usable: it is revoked (serial %s), so other "
+			  "servers would refuse this one",
+			  path, serial);
+
+	fault_resolve(f, "install the certificate and the key that replaced it; see dmg system "
+			 "revoke --list");
+	return r;
+}

@@ -16,6 +16,9 @@
 #define SERIAL_BYTES ((SEC_SERIAL_SIZE - 1) / 2)
 #define KEY_ID_BYTES ((SEC_KEY_ID_SIZE - 1) / 2)
 
+#define SERIAL_PREFIX     "serial="
+#define SERIAL_DIGITS_MIN 16
+
 /* The index of the subject's last entry of a type before `end`, or -1. */
 static int
 last_entry(const X509_NAME *subject, int nid, int end)
@@ -140,18 +143,33 @@ sec_identity_of_file(const char *path, struct sec_identity *ret, struct fault *f
 	return r;
 }
 
+/* Names such as "face" and "db01" consist of hexadecimal digits too. */
+static bool
+may_be_a_name(const char *text)
+{
+	return isalpha((unsigned char)text[0]) && strchr(text, ':') == NULL &&
+	       strlen(text) < SERIAL_DIGITS_MIN;
+}
+
 int
 sec_identity_of_argument(const char *text, struct sec_identity *ret, struct fault *f)
 {
-	struct sec_identity id = {.role = SEC_COMPONENT_UNDEFINED};
+	struct sec_identity id   = {.role = SEC_COMPONENT_UNDEFINED};
+	size_t              skip = str_starts(text, SERIAL_PREFIX) ? strlen(SERIAL_PREFIX) : 0;
 
 	if (user_file_is_stdin(text) || fs_exists(text))
 		return sec_identity_of_file(text, ret, f);
-	if (sec_serial_parse(text, id.serial) < 0)
+	if (sec_serial_parse(text + skip, id.serial) < 0)
 		return fault_plain(f, -EINVAL,
 				   "\"%.200s\" is neither a file nor a serial number of up to 40 "
 				   "hexadecimal digits",
 				   text);
+	if (skip == 0 && may_be_a_name(text))
+		return fault_plain(
+		    f, -EINVAL,
+		    "\"%s\" is no file; name the certificate's file, or write " SERIAL_PREFIX
+		    "%s if this is a serial number",
+		    text, text);
 	*ret = id;
 	return 0;
 }

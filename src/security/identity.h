@@ -19,7 +19,8 @@ struct sec_identity {
 
 /* Of the one certificate in a file that is no CA's. Nothing is verified. The fault is plain. */
 int sec_identity_of_file(const char *path, struct sec_identity *ret, struct fault *f);
-/* The same if `text` names a file. Otherwise it is a serial number, and all else stays empty. */
+/* The same if `text` names a file. Otherwise it is a serial number, and all else stays empty.
+ * A short one that begins with a letter needs the prefix "serial=". */
 int sec_identity_of_argument(const char *text, struct sec_identity *ret, struct fault *f);
 /* Of the program's own certificate as of the last load. -ENOENT: NULL, or files cannot be loaded. */
 int sec_tls_identity(struct sec_tls *tls, struct sec_identity *ret);

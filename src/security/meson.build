@@ -15,6 +15,7 @@ room_sources = files(
   'pem_file.c',
   'policy.c',
   'revocation.c',
+  'revocation_file.c',
   'session.c',
   'session_cache.c',
   'session_file.c',

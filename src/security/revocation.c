@@ -7,6 +7,7 @@
 #define N_FIELDS       6
 #define LINE_MAX_BYTES 1024
 #define TIME_MAX_MS    (1ULL << 53)
+#define CENTURY_MS     (36525ULL * 24 * 60 * 60 * 1000)
 
 /* ---- one entry ---- */
 
@@ -314,6 +315,25 @@ sec_revocations_merge(struct sec_revocations *l, const struct sec_revocations *f
 	*l               = merged;
 	merged.entries.v = NULL;
 	return 0;
+}
+
+/* The limit moves with the clock, so the successor of an accepted entry is soon accepted too. */
+size_t
+sec_revocations_limit_times(struct sec_revocations *l, uint64_t now_ms)
+{
+	size_t found = 0, n = 0;
+
+	vec_foreach (&l->entries, e) {
+		if (e->time_ms > now_ms + CENTURY_MS) {
+			found++;
+			if (e->undone)
+				continue;
+			e->time_ms = 0;
+		}
+		l->entries.v[n++] = *e;
+	}
+	l->entries.n = n;
+	return found;
 }
 
 /* ---- text ---- */

@@ -57,14 +57,35 @@ int sec_revocations_plan(const struct sec_revocations *l, const struct sec_revoc
 int sec_revocations_merge(struct sec_revocations *l, const struct sec_revocations *from,
 			  struct sec_revocations *news);
 
+/*
+ * For a list that was read or received. An entry more than a century ahead could never be outdated,
+ * so an undone one is dropped and a revocation gets the time 0. Returns the number of such entries.
+ */
+size_t sec_revocations_limit_times(struct sec_revocations *l, uint64_t now_ms);
+
 void sec_revocations_format(const struct sec_revocations *l, struct strbuf *out);
 /* Appends the entries of a text and sorts. -EBADMSG: a line was skipped. -ENOMEM. */
 int sec_revocations_parse(const char *text, size_t len, struct sec_revocations *l);
 /* Equal for equal lists; 0 for an empty one. */
 uint64_t sec_revocations_digest(const struct sec_revocations *l);
 
+/* ---- revocation_file.c: these block ---- */
+
+/* In a server's state directory, and beside the certificates in the directory of a CA. */
+#define SEC_REVOCATIONS_FILE "revoked_certificates"
+
+/* Appends the entries of a file and sorts. A missing file has none. -EBADMSG: some are left out. */
+int sec_revocations_read(const char *path, struct sec_revocations *l);
+int sec_revocations_write(const char *path, const struct sec_revocations *l, unsigned mode);
+/* Reads the file of a CA's directory. The fault is plain. */
+int sec_revocations_of_directory(const char *cert_dir, struct sec_revocations *l, struct fault *f);
+/* If cert_path is a file in the directory of a CA, records the change there. The fault is plain. */
+int sec_revocations_record(const char *cert_path, bool undo, struct fault *f);
+
 /* ---- denylist.c: the certificates that this process refuses; any thread ---- */
 
 /* Replaces them by those that the list covers. 0 or -ENOMEM, which an empty list never gives. */
 int  sec_denylist_set(const struct sec_revocations *l);
 bool sec_denylist_has(const struct sec_identity *id);
+/* Raises SECURITY_INVALID_CERT for a server's own certificate. */
+int sec_fault_revoked(struct fault *f, const char *path, const char *serial);

@@ -136,6 +136,9 @@ set_up(struct da_setup *s, const struct da_globals *g, enum da_purpose purpose, 
 		cli_error_wrap(e, "Unable to load Certificate Data");
 		return r;
 	}
+	if (s->tls == NULL && purpose == DA_SERVICE)
+		log_notice("TLS is off (allow_insecure): servers are not verified, and credentials "
+			   "are not signed");
 	if (s->path != NULL && purpose == DA_SERVICE)
 		log_info("loaded agent config from path: %s", s->path);
 	return 0;

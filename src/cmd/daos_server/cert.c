@@ -1,5 +1,5 @@
 /*
- * `daos_server cert`: options and output. All commands but `unrevoke` print the same listing, read
+ * `daos_server cert`: options and output. All commands but `revoke` and `unrevoke` print the same listing, read
  * from the files, also after a failure. The security module does the work.
  */
 #include "cert.h"
@@ -83,7 +83,7 @@ const struct cli_word ds_cert_show_words[] = {
     {0},
 };
 
-const struct cli_word ds_cert_unrevoke_words[] = {
+const struct cli_word ds_cert_revoke_words[] = {
     {.name     = "CERT",
      .offset   = offsetof(struct ds_cert_args, path),
      .required = true,
@@ -95,13 +95,15 @@ struct row {
 	char                *path;
 	const char          *action;
 	struct sec_cert_info info;
+	bool                 revoked;
 };
 
 struct listing {
 	VEC(struct row) rows;
-	const char       *action; /* of the file being added; NULL for `cert show` */
-	struct cli_error *error;
-	int               status;
+	const char            *action; /* of the file being added; NULL for `cert show` */
+	struct cli_error      *error;
+	int                    status;
+	struct sec_revocations revoked; /* as this host or the directory knows them */
 };
 
 static void
@@ -110,6 +112,13 @@ listing_fini(struct listing *l)
 	for (size_t i = 0; i < l->rows.n; i++)
 		free(l->rows.v[i].path);
 	vec_fini(&l->rows);
+	sec_revocations_fini(&l->revoked);
+}
+
+static const char *
+state_name(const struct row *row)
+{
+	return row->revoked ? "revoked" : sec_validity_name(row->info.validity);
 }
 
 /* The first failure becomes the error of the command. Later ones are printed at once. */
@@ -134,7 +143,9 @@ static void
 add_row(const char *path, const struct sec_cert_info *info, void *arg)
 {
 	struct listing *l   = arg;
-	struct row      row = {strdup(path), l->action, *info};
+	struct row      row = {strdup(path), l->action, *info,
+			       !info->is_ca &&
+				   sec_revocations_cover(&l->revoked, info->serial, info->key_id)};
 	struct fault    f   = FAULT_INIT;
 	char            text[sizeof(f.description)];
 
@@ -177,10 +188,13 @@ add_dir(struct listing *l, const char *base, const char *subdir)
 {
 	_cleanup_(freep) char           *dir     = str_format("%s%s", base, subdir);
 	_cleanup_(freep) struct dirent **entries = NULL;
-	int n = dir != NULL ? scandir(dir, &entries, is_certificate, alphasort) : -1;
+	int          n = dir != NULL ? scandir(dir, &entries, is_certificate, alphasort) : -1;
+	struct fault f = FAULT_INIT;
 
 	if (n < 0 && (errno != ENOENT || str_empty(subdir)))
 		fail_path(l, -errno, dir != NULL ? dir : base);
+	if (n > 0 && sec_revocations_of_directory(dir, &l->revoked, &f) < 0)
+		cli_print_notice(f.description);
 	for (int i = 0; i < n; i++) {
 		_cleanup_(freep) char *path = str_format("%s/%s", dir, entries[i]->d_name);
 
@@ -197,6 +211,7 @@ add_configured(struct listing *l, const struct ds_config_args *args)
 {
 	struct cfg_server          *cfg = NULL;
 	const struct cfg_transport *t;
+	struct fault                f = FAULT_INIT;
 
 	l->status = ds_load_config(args, &cfg, l->error);
 	if (l->status < 0)
@@ -207,6 +222,9 @@ add_configured(struct listing *l, const struct ds_config_args *args)
 		    cli_error_set(l->error, -ENOENT,
 				  "%s uses no certificates; name a file or directory", cfg->path);
 	} else {
+		srv_revocation_read_copies(cfg, &l->revoked);
+		if (srv_revocation_check_file(cfg, t->cert, &f) < 0)
+			fail(l, -EKEYREVOKED, &f);
 		add_file(t->ca_cert, NULL, l);
 		add_file(t->cert, NULL, l);
 		if (!str_empty(t->client_cert_dir))
@@ -232,13 +250,14 @@ write_json(struct cli_json *j, const void *data)
 		cli_json_set_string(j, "issuer", row->info.issuer);
 		cli_json_set_string(j, "name", row->info.name);
 		cli_json_set_string(j, "serial", row->info.serial);
+		cli_json_set_string(j, "key_id", row->info.key_id);
 		cli_json_set_bool(j, "is_ca", row->info.is_ca);
 		cli_json_set_string(j, "key_type", row->info.key_type);
 		cli_json_set_string(j, "sha256", row->info.sha256);
 		cli_json_set_string(j, "not_before", row->info.not_before);
 		cli_json_set_string(j, "not_after", row->info.not_after);
 		cli_json_set_i64(j, "days_left", row->info.days_left);
-		cli_json_set_string(j, "state", sec_validity_name(row->info.validity));
+		cli_json_set_string(j, "state", state_name(row));
 		if (row->action != NULL)
 			cli_json_set_string(j, "action", row->action);
 		cli_json_object_end(j);
@@ -265,9 +284,7 @@ print_listing(struct cli_call *call, const struct listing *l)
 		cli_table_cell(t, 1, "%s", row->info.subject);
 		cli_table_cell(t, 2, "%s", row->info.key_type);
 		cli_table_cell(t, 3, "%s", row->info.not_after);
-		cli_table_cell(t, 4, "%s",
-			       row->action != NULL ? row->action
-						   : sec_validity_name(row->info.validity));
+		cli_table_cell(t, 4, "%s", row->action != NULL ? row->action : state_name(row));
 	}
 	if (t == NULL || cli_table_print(t, 0, &out) < 0)
 		return cli_error_set(l->error, -ENOMEM, "out of memory");
@@ -334,29 +351,48 @@ ds_cert_issue(struct cli_call *call, void *args, struct cli_error *e)
 	return r;
 }
 
-int
-ds_cert_unrevoke(struct cli_call *call, void *args, struct cli_error *e)
+static int
+change_locally(struct cli_call *call, const struct ds_cert_args *a, bool undo, struct cli_error *e)
 {
-	const struct ds_cert_args *a       = args;
-	struct cfg_server         *cfg     = NULL;
-	struct fault               f       = FAULT_INIT;
-	uint32_t                   changed = 0;
-	struct sec_identity        id;
-	int                        r = ds_load_config(&a->config, &cfg, e);
+	struct cfg_server  *cfg     = NULL;
+	struct fault        f       = FAULT_INIT;
+	uint32_t            changed = 0;
+	struct sec_identity id;
+	char                line[256];
+	int                 r = cli_refuse_extra(call, e) ?: ds_load_config(&a->config, &cfg, e);
 
-	if (r < 0)
+	if (r < 0 || cfg == NULL)
 		return r;
 	r = sec_identity_of_argument(a->path, &id, &f)
-		?: srv_revocation_undo_locally(cfg->socket_dir, &id, &changed, &f);
+		?: srv_revocation_change_locally(cfg->socket_dir, &id, undo, &changed, &f);
 	(void)cfg_server_free(cfg); /* always NULL */
 	if (r < 0)
 		return ds_error_from_fault(e, r, &f);
-	if (changed == 0)
+	if (sec_revocations_record(a->path, undo, &f) < 0)
+		cli_print_notice(f.description);
+	if (undo && changed == 0)
 		return cli_error_set(e, -ENOENT, "the certificate %s is not revoked on this host",
 				     id.serial);
-	cli_print(call,
-		  "This host accepts the certificate again, and passes that on to the replicas.\n");
+	(void)snprintf(line, sizeof(line),
+		       "This host refuses the certificate %s, and passes that on to the replicas.\n"
+		       "Check the other hosts with dmg system certificates.\n",
+		       id.serial);
+	cli_print(call, undo ? "This host accepts the certificate again, and passes that on to the "
+			       "replicas.\n"
+			     : line);
 	return 0;
+}
+
+int
+ds_cert_revoke(struct cli_call *call, void *args, struct cli_error *e)
+{
+	return change_locally(call, args, false, e);
+}
+
+int
+ds_cert_unrevoke(struct cli_call *call, void *args, struct cli_error *e)
+{
+	return change_locally(call, args, true, e);
 }
 
 int

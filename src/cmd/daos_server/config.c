@@ -12,6 +12,7 @@
 #include "ms_upstream.h"
 #include "security/check.h"
 #include "server/host/steps.h"
+#include "server/revocation/local.h"
 
 const struct cli_option ds_config_options[] = {
     DS_OPTION_CONFIG,
@@ -148,6 +149,16 @@ add_certificate_problem(enum sec_problem kind, const char *key, const struct fau
 		c->error = -ENOMEM;
 }
 
+static void
+check_certificates(struct certificate_check *c)
+{
+	struct fault f = FAULT_INIT;
+
+	sec_tls_check(&c->cfg->transport_config, add_certificate_problem, c);
+	if (srv_revocation_check_file(c->cfg, c->cfg->transport_config.cert, &f) < 0)
+		add_certificate_problem(SEC_PROBLEM_INVALID, "cert", &f, c);
+}
+
 /* Adds an error for each engine program of this host that is too old, and a notice for a doubtful one. */
 static int
 check_engine_versions(const struct cfg_server *cfg, struct cfg_problems *problems)
@@ -207,7 +218,7 @@ ds_config_check(struct cli_call *call, void *args, struct cli_error *e)
 	r = cfg_server_check(path, &cfg, &problems);
 	if (r == 0) {
 		certs.cfg = cfg;
-		sec_tls_check(&cfg->transport_config, add_certificate_problem, &certs);
+		check_certificates(&certs);
 		r = check_engine_versions(cfg, &problems);
 		r = certs.error < 0 ? certs.error : r;
 		n_before     = problems.n;

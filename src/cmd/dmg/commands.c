@@ -8,6 +8,7 @@
 #include "../bundle_command.h"
 #include "address.h"
 #include "backup.h"
+#include "certificates.h"
 #include "check_commands.h"
 #include "mutes.h"
 #include "pool_commands.h"
@@ -422,6 +423,13 @@ const struct cli_command dmg_commands[] = {
      .words     = dmg_maintenance_words,
      .args_size = sizeof(struct daosctl_maintenance_req),
      .run       = dmg_system_remove},
+    {.path      = "system certificates",
+     .help      = "Show the CAs, certificates and revocations that each server has loaded",
+     .addition  = true,
+     .options   = dmg_certificates_options,
+     .args_size = sizeof(struct dmg_certificates_args),
+     .run       = dmg_system_certificates,
+     .data      = &with_hosts},
     {.path      = "system revoke",
      .help      = "Revoke certificates on all servers, undo that, or list them",
      .addition  = true,

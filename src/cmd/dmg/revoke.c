@@ -12,7 +12,7 @@
 #include "common/log.h"
 #include "common/timestamp.h"
 #include "common/user_file.h"
-#include "security/identity.h"
+#include "security/revocation.h"
 
 #define NS_PER_MS 1000000ULL
 #define MS_PER_S  1000
@@ -258,6 +258,19 @@ describe_arguments(const struct arguments *list, struct strbuf *out)
 	return bare;
 }
 
+/* So that the directory of a CA does not renew or package a revoked key. */
+static void
+record_arguments(const struct arguments *list, bool undo)
+{
+	for (size_t i = 0; i < list->n; i++) {
+		struct fault f = FAULT_INIT;
+
+		if (sec_revocations_record(list->v[i], undo, &f) < 0)
+			log_notice("the directory of the CA has no record of this change: %s",
+				   f.description);
+	}
+}
+
 static int
 change(struct cli_call *call, const struct dmg_revoke_args *a, const struct arguments *list,
        struct cli_error *e)
@@ -272,6 +285,7 @@ change(struct cli_call *call, const struct dmg_revoke_args *a, const struct argu
 		name_original(a, list, &error);
 		return fail(e, r, &error);
 	}
+	record_arguments(list, a->undo);
 	if (resp.changed == 0)
 		strbuf_addf(&out, "Nothing changed: %s.\n",
 			    a->undo ? "no such certificate is revoked" : "already revoked");

@@ -16,6 +16,7 @@
 #include "server/exporter/export.h"
 #include "server/host/orphans.h"
 #include "server/host/preflight.h"
+#include "server/revocation/local.h"
 
 int
 srv_resume_open(int state_fd, struct srv_resume **ret, struct fault *f)
@@ -175,6 +176,8 @@ srv_resume_check(const struct srv_resume *r, struct cfg_server *cfg, struct faul
 
 	if (err == 0)
 		err = sec_tls_load(&cfg->transport_config, SEC_ROLE_SERVER, &tls, f);
+	if (err == 0)
+		err = srv_revocation_check_file(cfg, cfg->transport_config.cert, f);
 	if (err == 0)
 		err = check_telemetry_port(r, &host, f);
 	(void)sec_tls_free(tls); /* always NULL */

@@ -280,6 +280,9 @@ open_network(struct srv_server *s, struct fault *f)
 		return fault_plain(f, -EINVAL,
 				   "unable to listen on %s:%lld: the port is above 65535",
 				   s->host.net.bind_ip, (long long)s->host.cfg->port);
+	if (s->tls == NULL)
+		log_notice("TLS is off (allow_insecure): anyone who reaches the control port is an "
+			   "administrator");
 	opts.tls = s->tls;
 	r = rpc_io_new(s->host.loop, (unsigned)MIN(MAX(cores, 1), RPC_IO_THREADS_MAX), &s->io);
 	if (r == 0)

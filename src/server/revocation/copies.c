@@ -7,14 +7,14 @@
 
 #include "common/fs.h"
 #include "common/log.h"
+#include "server/revocation/local.h"
 #include "server/revocation/revocation_private.h"
 #include "storage/storage.h"
 
-#define STATE_NAME     "revoked_certificates"
 #define STORAGE_SUFFIX ".revoked"
-#define HEADER         "version: 1\n"
 #define FILE_MODE      0660
-#define FILE_MAX_BYTES (16 * MIB)
+/* STATE_DIRECTORY of the unit, for commands that run outside it. */
+#define SERVICE_STATE_DIR "/var/lib/daos_server"
 
 struct save {
 	struct srv_revocation *s;
@@ -28,31 +28,19 @@ struct save {
 static void
 load(struct srv_revocation *s, const char *path)
 {
-	_cleanup_(freep) char *text = NULL;
-	size_t                 len  = 0;
-	int                    r    = fs_read_file(path, FILE_MAX_BYTES, &text, &len);
+	_cleanup_(sec_revocations_fini) struct sec_revocations from = {0};
 
-	if (r == 0 && str_starts(text, HEADER))
-		srv_revocation_merge_text(s, text + strlen(HEADER), len - strlen(HEADER), path);
-	else if (r != -ENOENT && r != -ENOTDIR)
-		log_error("%s is not used: %s; this host gets the revoked certificates from the "
-			  "replicas",
-			  path, r == 0 ? "it is damaged or of a newer release" : strerror(-r));
+	srv_revocation_merge_read(s, &from, sec_revocations_read(path, &from), path);
 }
 
 static void
 write_files(void *arg)
 {
-	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
-	struct save                         *w    = arg;
+	struct save *w = arg;
 
-	strbuf_add(&text, HEADER);
-	sec_revocations_format(&w->list, &text);
 	for (size_t i = 0; i < ARRAY_SIZE(w->paths); i++)
 		if (w->paths[i] != NULL)
-			w->errors[i] =
-			    strbuf_error(&text)
-				?: fs_write_atomic(w->paths[i], text.s, text.len, FILE_MODE);
+			w->errors[i] = sec_revocations_write(w->paths[i], &w->list, FILE_MODE);
 }
 
 static void
@@ -126,19 +114,45 @@ srv_copies_advance(struct srv_revocation *s)
 		save(s);
 }
 
+static char *
+state_path(const struct cfg_server *cfg)
+{
+	const char *dir = getenv("STATE_DIRECTORY");
+
+	if (str_empty(dir))
+		dir = cfg->socket_dir;
+	/* systemd separates several directories by colons. */
+	return str_format("%.*s/" SEC_REVOCATIONS_FILE,
+			  (int)(fs_is_dir(dir) ? strlen(dir) : strcspn(dir, ":")), dir);
+}
+
+void
+srv_revocation_read_copies(const struct cfg_server *cfg, struct sec_revocations *list)
+{
+	struct stor_host_opts  opts       = {.cfg = cfg, .uid = geteuid(), .gid = getegid()};
+	struct stor_host      *storage    = NULL;
+	struct fault           f          = FAULT_INIT;
+	_cleanup_(freep) char *in_state   = state_path(cfg);
+	_cleanup_(freep) char *on_storage = NULL;
+
+	if (stor_host_new(&opts, &storage, &f) == 0 && stor_raft_dir(storage) != NULL)
+		on_storage = str_format("%s" STORAGE_SUFFIX, stor_raft_dir(storage));
+	(void)stor_host_free(storage); /* always NULL */
+	/* The server reports a damaged file, and this user may not be allowed to read one. */
+	(void)sec_revocations_read(SERVICE_STATE_DIR "/" SEC_REVOCATIONS_FILE, list);
+	if (in_state != NULL)
+		(void)sec_revocations_read(in_state, list);
+	if (on_storage != NULL)
+		(void)sec_revocations_read(on_storage, list);
+}
+
 int
 srv_copies_init(struct srv_revocation *s)
 {
 	struct srv_copies *c        = &s->copies;
-	const char        *state    = getenv("STATE_DIRECTORY");
 	const char        *raft_dir = stor_raft_dir(s->deps.storage);
 
-	if (str_empty(state))
-		state = s->deps.host->cfg->socket_dir;
-	/* systemd separates several directories by colons. */
-	c->state_path =
-	    str_format("%.*s/" STATE_NAME,
-		       (int)(fs_is_dir(state) ? strlen(state) : strcspn(state, ":")), state);
+	c->state_path = state_path(s->deps.host->cfg);
 	if (raft_dir != NULL)
 		c->storage_path = str_format("%s" STORAGE_SUFFIX, raft_dir);
 	if (c->state_path == NULL || (raft_dir != NULL && c->storage_path == NULL))

@@ -5,4 +5,5 @@ room_sources = files(
   'module.c',
   'requests.c',
   'spread.c',
+  'trust.c',
 )

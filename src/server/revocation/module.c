@@ -51,18 +51,40 @@ srv_revocation_merge(struct srv_revocation *s, const struct sec_revocations *fro
 }
 
 void
+srv_revocation_merge_read(struct srv_revocation *s, struct sec_revocations *from, int result,
+			  const char *source)
+{
+	size_t too_late = sec_revocations_limit_times(from, loop_wall_ms(s->loop));
+	int    r        = srv_revocation_merge(s, from) ?: result;
+
+	if (too_late > 0)
+		log_error("%zu revoked certificates of %s are dated more than a century ahead; of "
+			  "these, only the revocations count",
+			  too_late, source);
+	if (r < 0)
+		log_error("revoked certificates of %s were left out: %s", source,
+			  r == -EBADMSG ? "the list is damaged or of a newer release"
+			  : r == -E2BIG ? "the list would be too long"
+					: strerror(-r));
+}
+
+void
 srv_revocation_merge_text(struct srv_revocation *s, const void *text, size_t len,
 			  const char *source)
 {
 	_cleanup_(sec_revocations_fini) struct sec_revocations from = {0};
-	int parsed = sec_revocations_parse(text, len, &from);
-	int r      = srv_revocation_merge(s, &from) ?: parsed;
 
-	if (r < 0)
-		log_error("revoked certificates of %s were left out: %s", source,
-			  r == -EBADMSG ? "some lines are damaged"
-			  : r == -E2BIG ? "the list would be too long"
-					: strerror(-r));
+	srv_revocation_merge_read(s, &from, sec_revocations_parse(text, len, &from), source);
+}
+
+int
+srv_revocation_require_tls(const struct srv_revocation *s, struct fault *f)
+{
+	if (s->deps.tls != NULL)
+		return 0;
+	(void)fault_plain(f, -ENOTSUP, "this system uses no certificates");
+	fault_resolve(f, "set allow_insecure: false in transport_config");
+	return -ENOTSUP;
 }
 
 /* A host that has just joined was in none of the leader's rounds. */
@@ -120,7 +142,11 @@ on_leading(void *arg)
 static void
 on_stepped_down(void *arg)
 {
-	srv_requests_fail_changes(arg, -EAGAIN, NULL);
+	struct srv_revocation *s = arg;
+
+	srv_requests_fail_changes(s, -EAGAIN, NULL);
+	if (!s->detached)
+		srv_spread_request(s, FOLLOWER_DELAY_MS); /* it polls from now on */
 }
 
 static int
@@ -175,6 +201,7 @@ srv_revocation_detach(struct srv_revocation *s)
 		return;
 	s->detached = true;
 	srv_requests_fini(s);
+	srv_trust_calls_fini(s);
 	srv_spread_fini(s);
 	s->advance = loop_timer_free(s->advance);
 }

@@ -13,7 +13,7 @@
 
 enum wait {
 	WAIT_SYNC,    /* a peer's entries, for the files */
-	WAIT_LOCAL,   /* an undo by root, for the files */
+	WAIT_LOCAL,   /* a change by root, for the files */
 	WAIT_SERVERS, /* a revocation, for the certificates that the other servers use */
 	WAIT_CHANGE,  /* a change, for the database, the files and the other hosts */
 };
@@ -21,7 +21,7 @@ enum wait {
 struct srv_waiting_call {
 	enum wait              wait;
 	struct rpc_call       *call;
-	struct drpc_call      *local;
+	struct drpc_call      *local;   /* instead of call, from root on this host */
 	uint64_t               changes; /* that the files must hold */
 	uint64_t               digest;  /* of the peer */
 	struct sec_revocations asked;
@@ -56,14 +56,24 @@ start_waiting_take(struct srv_revocation *s, struct srv_waiting_call *w)
 	srv_revocation_wake(s);
 }
 
-static int
-require_tls(const struct srv_revocation *s, struct fault *f)
+static void
+fail_waiting(const struct srv_waiting_call *w, int err, struct fault *f)
 {
-	if (s->deps.tls != NULL)
-		return 0;
-	(void)fault_plain(f, -ENOTSUP, "this system uses no certificates");
-	fault_resolve(f, "set allow_insecure: false in transport_config");
-	return -ENOTSUP;
+	_cleanup_(freep) char *text = NULL;
+	Admin__RevokeResp      resp = ADMIN__REVOKE_RESP__INIT;
+
+	if (w->local == NULL) {
+		srv_call_fail(w->call, err, f);
+		return;
+	}
+	if (f->set)
+		text = str_format("%s%s%s", f->description, fault_has_resolution(f) ? "; " : "",
+				  fault_has_resolution(f) ? f->resolution : "");
+	resp.refusal = text;
+	if (text != NULL)
+		drpc_call_reply(w->local, &resp.base);
+	else
+		drpc_call_fail(w->local, DRPC__STATUS__FAILURE);
 }
 
 /* ---- changes ---- */
@@ -115,13 +125,32 @@ apply(struct srv_revocation *s, struct srv_waiting_call *w, struct fault *f)
 	return 0;
 }
 
+static void
+log_local_change(struct srv_revocation *s, const struct srv_waiting_call *w)
+{
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+
+	strbuf_add(&text, w->undo ? "a revocation was undone on this host:"
+				  : "a certificate was revoked on this host:");
+	for (size_t i = 0; i < MIN(w->asked.entries.n, (size_t)8); i++)
+		strbuf_addf(&text, " serial=%s", w->asked.entries.v[i].serial);
+	srv_events_log_change(s->deps.events, SRV_SEV_WARNING, strbuf_str(&text));
+	srv_eventlog_note(s->deps.eventlog,
+			  w->undo ? "revocation_undone_locally" : "revocation_made_locally",
+			  SRV_SEV_WARNING, "%s", strbuf_str(&text));
+}
+
 static int
 begin_change(struct srv_revocation *s, struct srv_waiting_call *w, struct fault *f)
 {
 	int r = apply(s, w, f);
 
-	w->wait = WAIT_CHANGE;
-	s->stored.commanded |= w->changed > 0;
+	w->wait = w->local != NULL ? WAIT_LOCAL : WAIT_CHANGE;
+	if (w->changed > 0 && w->local != NULL)
+		log_local_change(s, w);
+	else if (w->changed > 0)
+		s->stored.commanded = true;
+	srv_revocation_wake(s);
 	return r;
 }
 
@@ -132,39 +161,58 @@ refuse_server(const char *address, const char *serial, bool is_replica, struct f
 			  is_replica ? "replica" : "server", address, serial);
 	fault_resolve(f, "first install another certificate and key there and reload; %s",
 		      is_replica ? "if the host was stolen, run dmg system replica remove"
-				 : "or cut that host off with --force");
+				 : "to cut that host off instead, stop and exclude its ranks, and "
+				   "then run dmg system revoke --force");
+	return -EBADE;
+}
+
+static int
+check_caller(const struct srv_waiting_call *w, struct fault *f)
+{
+	const struct sec_identity *caller = rpc_call_identity(w->call);
+
+	if (!sec_revocations_cover(&w->asked, caller->serial, caller->key_id))
+		return 0;
+	(void)fault_plain(f, -EBADE,
+			  "nothing was revoked: this command itself uses the certificate %s of %s",
+			  caller->serial, caller->name);
+	fault_resolve(f, "run it with another administrator's certificate, which daos_server cert "
+			 "issue makes");
 	return -EBADE;
 }
 
 static int
 check_lockout(const struct srv_revocation *s, const struct srv_waiting_call *w, struct fault *f)
 {
-	const struct sec_identity *caller = rpc_call_identity(w->call);
-	struct sec_identity        own;
+	struct sec_identity own;
 
-	if (sec_revocations_cover(&w->asked, caller->serial, caller->key_id)) {
-		(void)fault_plain(f, -EBADE,
-				  "nothing was revoked: this command itself uses the certificate "
-				  "%s of %s",
-				  caller->serial, caller->name);
-		fault_resolve(f, "run it with another administrator's certificate, which "
-				 "daos_server cert issue makes");
-		return -EBADE;
-	}
 	if (sec_tls_identity(s->deps.tls, &own) < 0)
 		return -ENOMEM;
+	if (w->call != NULL && check_caller(w, f) < 0)
+		return -EBADE;
 	if (sec_revocations_cover(&w->asked, own.serial, own.key_id))
-		return refuse_server(s->deps.host->net.control_addr, own.serial, true, f);
+		return refuse_server(w->call != NULL ? s->deps.host->net.control_addr
+						     : "on this host",
+				     own.serial, srv_db_is_replica(s->deps.database), f);
 	return 0;
+}
+
+static bool
+is_replica(const struct srv_revocation *s, const char *address)
+{
+	vec_foreach (&s->deps.host->net.replicas, replica)
+		if (str_eq(*replica, address))
+			return true;
+	return false;
 }
 
 static int
 check_peers(const struct srv_revocation *s, const struct srv_waiting_call *w, struct fault *f)
 {
-	vec_foreach (&s->spread.peers, p)
-		if ((p->is_replica || !w->force) &&
-		    sec_revocations_cover(&w->asked, p->serial, p->key_id))
-			return refuse_server(p->address, p->serial, p->is_replica, f);
+	vec_foreach (&s->spread.certificates, p)
+		if (sec_revocations_cover(&w->asked, p->serial, p->key_id) &&
+		    (!w->force || is_replica(s, p->address)))
+			return refuse_server(p->address, p->serial, is_replica(s, p->address), f);
 	return 0;
 }
 
@@ -178,20 +226,12 @@ may_name_a_server(const Admin__RevokeReq *req)
 }
 
 static void
-handle_revoke(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+start_change_take(struct srv_revocation *s, struct srv_waiting_call *w, const Admin__RevokeReq *req,
+		  const char *by)
 {
-	const Admin__RevokeReq  *req = (const Admin__RevokeReq *)msg;
-	struct srv_revocation   *s   = arg;
-	struct srv_waiting_call *w   = waiting_new(s, WAIT_SERVERS);
-	struct fault             f   = FAULT_INIT;
-	int                      r;
+	struct fault f = FAULT_INIT;
+	int          r = srv_revocation_require_tls(s, &f) ?: read_request(req, by, w, &f);
 
-	if (w == NULL) {
-		srv_call_fail(call, -ENOMEM, &f);
-		return;
-	}
-	w->call = call;
-	r       = require_tls(s, &f) ?: read_request(req, rpc_call_identity(call)->name, w, &f);
 	if (r == 0 && !req->undo)
 		r = check_lockout(s, w, &f);
 	if (r == 0 && !req->undo && may_name_a_server(req))
@@ -202,69 +242,67 @@ handle_revoke(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 		start_waiting_take(s, w);
 		return;
 	}
-	srv_call_fail(call, r, &f);
+	fail_waiting(w, r, &f);
 	waiting_free(w);
+}
+
+static void
+handle_revoke(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+{
+	struct srv_waiting_call *w = waiting_new(arg, WAIT_SERVERS);
+
+	if (w == NULL) {
+		srv_call_fail(call, -ENOMEM, &(struct fault)FAULT_INIT);
+		return;
+	}
+	w->call = call;
+	start_change_take(arg, w, (const Admin__RevokeReq *)msg, rpc_call_identity(call)->name);
 }
 
 static void
 reply_changed(const struct srv_revocation *s, const struct srv_waiting_call *w)
 {
-	size_t                 n    = s->spread.peers.n + 1;
-	_cleanup_(freep) void *room = calloc(2 * n, sizeof(char *));
-	Admin__RevokeResp      resp = ADMIN__REVOKE_RESP__INIT;
+	VEC(const char *) unreached = {0}, unsupported = {0};
+	Admin__RevokeResp            resp = ADMIN__REVOKE_RESP__INIT;
+	const struct ctl_round_host *host;
+	int                          r = 0;
 
-	if (room == NULL) {
-		srv_call_fail(w->call, -ENOMEM, &(struct fault)FAULT_INIT);
-		return;
+	for (size_t i = 0; r == 0 && (host = ctl_round_host(s->spread.round, i)) != NULL; i++) {
+		if (host->state == CTL_ROUND_REFUSED)
+			r = vec_push(&unsupported, host->address);
+		else if (host->state != CTL_ROUND_DONE)
+			r = vec_push(&unreached, host->address);
 	}
-	resp.changed     = w->changed;
-	resp.unreached   = (char **)room;
-	resp.unsupported = resp.unreached + n;
-	vec_foreach (&s->spread.peers, p) {
-		if (p->state == SRV_PEER_UNSUPPORTED)
-			resp.unsupported[resp.n_unsupported++] = p->address;
-		else if (p->state != SRV_PEER_CURRENT)
-			resp.unreached[resp.n_unreached++] = p->address;
-	}
-	rpc_call_reply(w->call, &resp.base);
+	resp.changed       = w->changed;
+	resp.unreached     = (char **)(uintptr_t)unreached.v;
+	resp.n_unreached   = unreached.n;
+	resp.unsupported   = (char **)(uintptr_t)unsupported.v;
+	resp.n_unsupported = unsupported.n;
+	if (r < 0)
+		srv_call_fail(w->call, r, &(struct fault)FAULT_INIT);
+	else
+		rpc_call_reply(w->call, &resp.base);
+	vec_fini(&unreached);
+	vec_fini(&unsupported);
 }
 
 /* ---- root on this host ---- */
 
 static void
-log_local_undo(struct srv_revocation *s, const struct srv_waiting_call *w)
+handle_local_change(struct drpc_call *call, void *arg)
 {
-	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
-
-	strbuf_add(&text, "a revocation was undone on this host:");
-	for (size_t i = 0; i < MIN(w->asked.entries.n, (size_t)8); i++)
-		strbuf_addf(&text, " serial=%s", w->asked.entries.v[i].serial);
-	srv_events_log_change(s->deps.events, SRV_SEV_WARNING, strbuf_str(&text));
-	srv_eventlog_note(s->deps.eventlog, "revocation_undone_locally", SRV_SEV_WARNING, "%s",
-			  strbuf_str(&text));
-}
-
-static void
-handle_local_undo(struct drpc_call *call, void *arg)
-{
-	struct srv_revocation *s = arg;
-	Admin__RevokeReq      *req =
+	Admin__RevokeReq *req =
 	    (Admin__RevokeReq *)drpc_call_unpack(call, &admin__revoke_req__descriptor);
 	struct srv_waiting_call *w;
-	struct fault             f = FAULT_INIT;
 
 	if (req == NULL)
 		return;
-	w = req->undo && s->deps.tls != NULL ? waiting_new(s, WAIT_LOCAL) : NULL;
-	if (w != NULL && read_request(req, "root", w, &f) == 0 && apply(s, w, &f) == 0) {
+	w = waiting_new(arg, WAIT_SERVERS);
+	if (w != NULL) {
 		w->local = call;
-		if (w->changed > 0)
-			log_local_undo(s, w);
-		start_waiting_take(s, w);
+		start_change_take(arg, w, req, "root");
 	} else {
 		drpc_call_fail(call, DRPC__STATUS__FAILURE);
-		if (w != NULL)
-			waiting_free(w);
 	}
 	admin__revoke_req__free_unpacked(req, NULL);
 }
@@ -287,7 +325,7 @@ handle_list(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	struct srv_revocation               *s    = arg;
 	Admin__ListRevokedResp               resp = ADMIN__LIST_REVOKED_RESP__INIT;
 	struct fault                         f    = FAULT_INIT;
-	int                                  r    = require_tls(s, &f);
+	int                                  r    = srv_revocation_require_tls(s, &f);
 
 	if (r == 0) {
 		srv_stored_list_read(s);
@@ -307,7 +345,7 @@ handle_sync(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	const Admin__SyncRevokedReq *req = (const Admin__SyncRevokedReq *)msg;
 	struct srv_revocation       *s   = arg;
 	struct fault                 f   = FAULT_INIT;
-	int                          r   = require_tls(s, &f);
+	int                          r   = srv_revocation_require_tls(s, &f);
 	struct srv_waiting_call     *w   = r == 0 ? waiting_new(s, WAIT_SYNC) : NULL;
 
 	if (w == NULL) {
@@ -340,6 +378,7 @@ reply_sync(const struct srv_revocation *s, const struct srv_waiting_call *w)
 	id.key_id        = own.key_id;
 	resp.certificate = &id;
 	resp.digest      = s->digest;
+	resp.poll_ms     = srv_spread_poll_ms(s);
 	resp.entries     = (ProtobufCBinaryData){text.len, (uint8_t *)text.s};
 	rpc_call_reply(w->call, &resp.base);
 }
@@ -366,11 +405,12 @@ advance_call(struct srv_revocation *s, struct srv_waiting_call *w)
 		if (!s->spread.settled)
 			return false;
 		/* Another administrator may have revoked the caller meanwhile. */
-		r = srv_call_is_abandoned(w->call) ? -ECANCELED : check_peers(s, w, &f);
+		r = w->call != NULL && srv_call_is_abandoned(w->call) ? -ECANCELED
+								      : check_peers(s, w, &f);
 		if (r == 0)
 			r = begin_change(s, w, &f);
 		if (r < 0)
-			srv_call_fail(w->call, r, &f);
+			fail_waiting(w, r, &f);
 		return r < 0;
 	case WAIT_CHANGE:
 		if (!s->spread.settled || s->stored.dirty)
@@ -403,7 +443,7 @@ srv_requests_fail_changes(struct srv_revocation *s, int err, const struct fault 
 	for (size_t i = 0; i < s->waiting.n; i++) {
 		struct srv_waiting_call *w = s->waiting.v[i];
 
-		if (w->wait == WAIT_SERVERS || w->wait == WAIT_CHANGE) {
+		if (w->call != NULL && w->wait != WAIT_SYNC) {
 			srv_call_fail_db(s->deps.database, w->call, err, f);
 			waiting_free(w);
 		} else {
@@ -417,10 +457,7 @@ void
 srv_requests_fini(struct srv_revocation *s)
 {
 	vec_foreach (&s->waiting, w) {
-		if ((*w)->local != NULL)
-			drpc_call_fail((*w)->local, DRPC__STATUS__FAILURE);
-		else
-			srv_call_fail((*w)->call, -ESHUTDOWN, &(struct fault)FAULT_INIT);
+		fail_waiting(*w, -ESHUTDOWN, &(struct fault)FAULT_INIT);
 		waiting_free(*w);
 	}
 	vec_fini(&s->waiting);
@@ -430,11 +467,12 @@ int
 srv_requests_register(struct srv_revocation *s, struct rpc_server *rpc, struct drpc_server *drpc)
 {
 	static const struct rpc_method_handler handlers[] = {
+	    {"GetTrust", srv_handle_get_trust},
 	    {"ListRevoked", handle_list},
 	    {"Revoke", handle_revoke},
 	    {"SyncRevoked", handle_sync},
 	};
-	static const struct drpc_method local[] = {{SRV_DRPC_UNREVOKE, handle_local_undo}};
+	static const struct drpc_method local[] = {{SRV_DRPC_REVOKE, handle_local_change}};
 
 	return rpc_server_add_handlers(rpc, &admin__revocation_svc__descriptor, handlers,
 				       ARRAY_SIZE(handlers), s)

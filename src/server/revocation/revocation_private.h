@@ -3,7 +3,7 @@
 
 #include "admin/revocation.pb-c.h"
 #include "common/uuid.h"
-#include "control/fanout.h"
+#include "control/round.h"
 #include "drpc/drpc.h"
 #include "harness/harness.h"
 #include "security/revocation.h"
@@ -27,38 +27,29 @@ struct srv_stored_list {
 	size_t n_written; /* since it was last complete */
 };
 
-enum srv_peer_state {
-	SRV_PEER_PENDING,
-	SRV_PEER_NEEDS_LIST,
-	SRV_PEER_CURRENT,
-	SRV_PEER_FAILED,
-	SRV_PEER_UNSUPPORTED,
-};
-
-struct srv_peer {
-	char                address[SYS_ADDR_SIZE];
-	enum srv_peer_state state;
-	bool                is_replica;
-	char serial[SEC_SERIAL_SIZE]; /* of its certificate; empty without an answer */
+/* The certificate that another server uses. */
+struct srv_peer_certificate {
+	char address[SYS_ADDR_SIZE];
+	char serial[SEC_SERIAL_SIZE];
 	char key_id[SEC_KEY_ID_SIZE];
 };
 
 struct srv_spread {
-	VEC(struct srv_peer) peers;
-	struct sec_revocations news;   /* for the next round */
-	struct strbuf          recent; /* the news of this round */
-	bool                   wanted;
-	bool                   settled; /* each peer was asked since the last request for a round */
-	unsigned               repeats;
-	struct loop_timer     *timer;
+	struct ctl_round *round;
+	VEC(struct srv_peer_certificate)
+	certificates;                   /* of the hosts that answered in this round */
+	struct sec_revocations news;    /* for the next round */
+	struct strbuf          recent;  /* the news of this round */
+	bool                   settled; /* each host was asked since the last request for a round */
+	uint64_t poll_ms; /* as a replica has asked for in this round; 0: none has answered */
 
 	/* The running batch. */
-	struct ctl_fanout *batch;
-	VEC(size_t) asked;           /* indexes of peers */
 	struct strbuf         whole; /* empty unless the batch sends the whole list */
-	Admin__SyncRevokedReq req;
+	Admin__SyncRevokedReq sync;
+	Admin__ListRevokedReq fetch;
 };
 
+struct srv_trust_call;
 struct srv_waiting_call;
 
 struct srv_revocation {
@@ -76,6 +67,7 @@ struct srv_revocation {
 	struct srv_stored_list stored;
 	struct srv_spread      spread;
 	VEC(struct srv_waiting_call *) waiting;
+	VEC(struct srv_trust_call *) trust_calls;
 };
 
 /* ---- module.c ---- */
@@ -84,9 +76,13 @@ struct srv_revocation {
 void srv_revocation_wake(void *revocation);
 /* Merges entries into the list and puts them in force. 0, -E2BIG or -ENOMEM. */
 int srv_revocation_merge(struct srv_revocation *s, const struct sec_revocations *from);
-/* The same for a text. Problems are logged with the name of the source. */
+/* The same for a list that was read with this result. Problems are logged with the source. */
+void srv_revocation_merge_read(struct srv_revocation *s, struct sec_revocations *from, int result,
+			       const char *source);
 void srv_revocation_merge_text(struct srv_revocation *s, const void *text, size_t len,
 			       const char *source);
+/* Fails with a fault if this server uses no certificates. */
+int srv_revocation_require_tls(const struct srv_revocation *s, struct fault *f);
 /* Whether this host is the leader and its database is open. */
 bool srv_revocation_leads(const struct srv_revocation *s);
 
@@ -107,7 +103,14 @@ void srv_stored_list_advance(struct srv_revocation *s);
 int srv_spread_init(struct srv_revocation *s);
 /* Starts a new round after that time, instead of the one that runs. */
 void srv_spread_request(struct srv_revocation *s, uint64_t delay_ms);
-void srv_spread_fini(struct srv_revocation *s);
+/* The pause that this host asks of those that poll it. */
+uint32_t srv_spread_poll_ms(const struct srv_revocation *s);
+void     srv_spread_fini(struct srv_revocation *s);
+
+/* ---- trust.c ---- */
+
+void srv_handle_get_trust(struct rpc_call *call, const ProtobufCMessage *msg, void *arg);
+void srv_trust_calls_fini(struct srv_revocation *s);
 
 /* ---- requests.c ---- */
 

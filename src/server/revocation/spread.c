@@ -1,7 +1,6 @@
 /*
- * A round brings the lists of this host and its peers into agreement. Each peer first gets the
- * digest and the latest changes, and answers with its whole list if the digests differ. If they
- * still differ after the merge, it gets the whole list too.
+ * A round brings the lists of this host and its peers into agreement. The leader has one with all
+ * hosts that it knows. Every other host polls the replicas, because the leader may not know it.
  */
 #include <stdio.h>
 
@@ -12,76 +11,39 @@
 #define BYTES_PER_MS  128 /* longer lists get more time */
 #define CONNECT_MS    2000
 #define KEEP_MS       1 /* uses a connection that is open anyway */
-#define BATCH_HOSTS   2048U
 #define BATCH_BYTES   (32 * MIB)
-#define REPEAT_MS     1000ULL
-#define REPEAT_MAX_MS 5000ULL
-#define EMPTY_REPEATS 6
+#define REPEAT_MAX_MS 5000
+#define EMPTY_PASSES  6
 
-static void send_batch(struct srv_revocation *s);
+#define POLL_MIN_MS      5000ULL
+#define POLL_MAX_MS      600000ULL
+#define POLL_MS_PER_RANK 20ULL /* so the members of a large system poll 50 times a second at most */
+#define POLL_UNPACED_MS  60000ULL /* for a replica that names no pause */
+
+enum step {
+	STEP_NEWS,  /* the digest and the latest changes; the peer sends its list if it differs */
+	STEP_WHOLE, /* the digests still differ */
+	STEP_FETCH, /* a replica of another system takes nothing, but says what it has revoked */
+};
 
 /* ---- the peers ---- */
 
-static bool
-asks_all(const struct srv_revocation *s)
+static void
+add_peer(struct srv_revocation *s, const char *address)
 {
-	return srv_db_is_replica(s->deps.database);
+	const struct srv_net *net = &s->deps.host->net;
+
+	if (!str_eq(address, net->control_addr) && !str_eq(address, net->replica_addr))
+		ctl_round_add(s->spread.round, address);
 }
 
 static void
-add_peer(struct srv_revocation *s, const char *address, bool is_replica)
+begin_round(struct srv_revocation *s)
 {
-	const struct srv_net *net  = &s->deps.host->net;
-	struct srv_peer       peer = {.is_replica = is_replica};
+	struct srv_spread *p = &s->spread;
 
-	if (str_eq(address, net->control_addr) || str_eq(address, net->replica_addr))
-		return;
-	(void)snprintf(peer.address, sizeof(peer.address), "%s", address);
-	(void)vec_push(&s->spread.peers, peer); /* else it asks after its next start */
-}
-
-static int
-compare_peers(const void *left, const void *right)
-{
-	const struct srv_peer *a = left;
-	const struct srv_peer *b = right;
-
-	return strcmp(a->address, b->address) ?: b->is_replica - a->is_replica;
-}
-
-static void
-add_members(struct srv_revocation *s)
-{
-	struct sys_members members = sys_db_members(srv_db_get(s->deps.database));
-	struct srv_peer   *v;
-	size_t             n = 0;
-
-	for (size_t i = 0; i < members.n; i++)
-		add_peer(s, members.v[i]->addr, false);
-	v = s->spread.peers.v;
-	if (s->spread.peers.n > 0)
-		qsort(v, s->spread.peers.n, sizeof(*v), compare_peers);
-	for (size_t i = 0; i < s->spread.peers.n; i++)
-		if (n == 0 || !str_eq(v[i].address, v[n - 1].address))
-			v[n++] = v[i];
-	s->spread.peers.n = n;
-}
-
-/* Hosts begin with different replicas. */
-static void
-plan_round(struct srv_revocation *s)
-{
-	const struct srv_net *net   = &s->deps.host->net;
-	struct srv_spread    *p     = &s->spread;
-	size_t                first = crc32c(0, net->control_addr, strlen(net->control_addr));
-
-	p->batch   = ctl_fanout_cancel(p->batch);
-	p->wanted  = false;
-	p->peers.n = 0;
-	for (size_t i = 0; i < net->replicas.n; i++)
-		add_peer(s, net->replicas.v[(first + i) % net->replicas.n], true);
-	if (srv_revocation_leads(s))
-		add_members(s);
+	p->certificates.n = 0;
+	p->poll_ms        = 0;
 	strbuf_fini(&p->recent);
 	sec_revocations_sort(&p->news);
 	/* What a host has read from its files is news to nobody else. */
@@ -90,170 +52,189 @@ plan_round(struct srv_revocation *s)
 	sec_revocations_fini(&p->news);
 }
 
-static size_t
-count_peers(const struct srv_spread *p, enum srv_peer_state state)
+static void
+list_peers(bool is_first_pass, void *arg)
 {
-	size_t n = 0;
+	struct srv_revocation *s       = arg;
+	struct sys_members     members = {0};
 
-	vec_foreach (&p->peers, peer)
-		n += peer->state == state;
-	return n;
+	if (is_first_pass)
+		begin_round(s);
+	vec_foreach (&s->deps.host->net.replicas, replica)
+		add_peer(s, *replica);
+	if (srv_revocation_leads(s))
+		members = sys_db_members(srv_db_get(s->deps.database));
+	for (size_t i = 0; i < members.n; i++)
+		add_peer(s, members.v[i]->addr);
 }
 
 /* ---- a batch ---- */
 
-static void
-take_answer(struct srv_revocation *s, struct srv_peer *peer, const Admin__SyncRevokedResp *resp)
+/* A replica asks all its peers. Any other host asks one replica after the other, until one answers. */
+static size_t
+batch_size(const struct srv_revocation *s, size_t request_bytes)
 {
-	if (resp->certificate != NULL) {
-		(void)snprintf(peer->serial, sizeof(peer->serial), "%s", resp->certificate->serial);
-		(void)snprintf(peer->key_id, sizeof(peer->key_id), "%s", resp->certificate->key_id);
-	}
+	if (s->deps.host->stopping)
+		return 0;
+	if (srv_db_is_replica(s->deps.database))
+		return (size_t)BATCH_BYTES / (request_bytes + 1);
+	return ctl_round_count(s->spread.round, CTL_ROUND_DONE) == 0;
+}
+
+static size_t
+prepare_batch(unsigned step, struct ctl_fanout_opts *batch, void *arg)
+{
+	struct srv_revocation *s       = arg;
+	struct srv_spread     *p       = &s->spread;
+	const struct strbuf   *entries = step == STEP_NEWS ? &p->recent : &p->whole;
+
+	strbuf_fini(&p->whole);
+	if (step == STEP_WHOLE)
+		sec_revocations_format(&s->list, &p->whole);
+	admin__sync_revoked_req__init(&p->sync);
+	admin__list_revoked_req__init(&p->fetch);
+	p->sync.sys = p->fetch.sys = s->deps.host->cfg->name;
+	p->sync.digest             = s->digest;
+	if (strbuf_error(entries) == 0) /* else the digests stay different, and the peer fails */
+		p->sync.entries = (ProtobufCBinaryData){entries->len, (uint8_t *)entries->s};
+	*batch =
+	    (struct ctl_fanout_opts){.service = &admin__revocation_svc__descriptor,
+				     .method  = step == STEP_FETCH ? "ListRevoked" : "SyncRevoked",
+				     .req     = step == STEP_FETCH ? &p->fetch.base : &p->sync.base,
+				     .deadline_ms = CALL_MS + entries->len / BYTES_PER_MS,
+				     .connect_ms  = CONNECT_MS,
+				     .keep_ms     = KEEP_MS};
+	return batch_size(s, entries->len);
+}
+
+static void
+ask_next(struct ctl_round_host *peer, enum step step)
+{
+	peer->state = CTL_ROUND_PENDING;
+	peer->step  = step;
+}
+
+static void
+note_certificate(struct srv_spread *p, const char *address, const Admin__CertificateId *id)
+{
+	struct srv_peer_certificate c;
+
+	(void)snprintf(c.address, sizeof(c.address), "%s", address);
+	(void)snprintf(c.serial, sizeof(c.serial), "%s", id->serial);
+	(void)snprintf(c.key_id, sizeof(c.key_id), "%s", id->key_id);
+	(void)vec_push(&p->certificates, c); /* else it is like a host that is down */
+}
+
+static void
+take_answer(struct srv_revocation *s, struct ctl_round_host *peer,
+	    const Admin__SyncRevokedResp *resp)
+{
+	if (resp->certificate != NULL && !s->spread.settled)
+		note_certificate(&s->spread, peer->address, resp->certificate);
 	srv_revocation_merge_text(s, resp->entries.data, resp->entries.len, peer->address);
+	s->spread.poll_ms = resp->poll_ms ?: POLL_UNPACED_MS;
 	if (resp->digest == s->digest)
-		peer->state = SRV_PEER_CURRENT;
-	else
-		peer->state = s->spread.whole.len > 0 ? SRV_PEER_FAILED : SRV_PEER_NEEDS_LIST;
+		peer->state = CTL_ROUND_DONE;
+	else if (peer->step == STEP_NEWS)
+		ask_next(peer, STEP_WHOLE);
 }
 
+/* Another system with the same certificates may lock a key out of this host, but let none in. */
 static void
-on_result(size_t index, const char *host, const struct rpc_status *status,
-	  const ProtobufCMessage *resp, void *arg)
+take_foreign_list(struct srv_revocation *s, const char *address, const Admin__ListRevokedResp *resp)
 {
-	struct srv_revocation *s    = arg;
-	struct srv_peer       *peer = &s->spread.peers.v[s->spread.asked.v[index]];
+	_cleanup_(sec_revocations_fini) struct sec_revocations from = {0};
+	int r = sec_revocations_parse((const char *)resp->entries.data, resp->entries.len, &from);
+	size_t n = 0;
 
-	if (status->code == RPC_OK)
-		take_answer(s, peer, (const Admin__SyncRevokedResp *)resp);
-	else if (status->code == RPC_UNIMPLEMENTED) /* it asks after its upgrade */
-		peer->state = SRV_PEER_UNSUPPORTED;
+	vec_foreach (&from.entries, e)
+		if (!e->undone)
+			from.entries.v[n++] = *e;
+	from.entries.n = n;
+	srv_revocation_merge_read(s, &from, r, address);
 }
 
 static void
-on_batch_done(void *arg)
+on_result(struct ctl_round_host *peer, const struct rpc_status *status,
+	  const ProtobufCMessage *resp, void *arg)
 {
 	struct srv_revocation *s = arg;
 
-	s->spread.batch = NULL;
-	strbuf_fini(&s->spread.whole);
-	if (!s->spread.wanted)
-		send_batch(s);
-}
-
-/* The chosen peers count as failed until they answer. */
-static int
-start_batch(struct srv_revocation *s, enum srv_peer_state state, const struct strbuf *entries)
-{
-	struct srv_spread *p = &s->spread;
-	size_t             max =
-            asks_all(s) ? MIN((size_t)BATCH_HOSTS, (size_t)BATCH_BYTES / (entries->len + 1)) : 1;
-	const char            *hosts[BATCH_HOSTS];
-	struct ctl_fanout_opts opts = {.service     = &admin__revocation_svc__descriptor,
-				       .method      = "SyncRevoked",
-				       .req         = &p->req.base,
-				       .hosts       = hosts,
-				       .deadline_ms = CALL_MS + entries->len / BYTES_PER_MS,
-				       .connect_ms  = CONNECT_MS,
-				       .keep_ms     = KEEP_MS,
-				       .on_result   = on_result,
-				       .on_done     = on_batch_done,
-				       .arg         = s};
-
-	p->req         = (Admin__SyncRevokedReq)ADMIN__SYNC_REVOKED_REQ__INIT;
-	p->req.sys     = s->deps.host->cfg->name;
-	p->req.digest  = s->digest;
-	p->req.entries = (ProtobufCBinaryData){entries->len, (uint8_t *)entries->s};
-	p->asked.n     = 0;
-	for (size_t i = 0; i < p->peers.n && p->asked.n < max; i++) {
-		if (p->peers.v[i].state != state)
-			continue;
-		p->peers.v[i].state = SRV_PEER_FAILED;
-		if (vec_push(&p->asked, i) == 0)
-			hosts[opts.n_hosts++] = p->peers.v[i].address;
-	}
-	if (opts.n_hosts == 0 || strbuf_error(entries) < 0)
-		return -ENOMEM;
-	return ctl_fanout_start(s->deps.client, &opts, &p->batch, NULL);
+	if (status->code == RPC_UNIMPLEMENTED) /* it asks after its upgrade */
+		peer->state = CTL_ROUND_REFUSED;
+	else if (status->code == RPC_OK && peer->step == STEP_FETCH)
+		take_foreign_list(s, peer->address, (const Admin__ListRevokedResp *)resp);
+	else if (status->code == RPC_OK)
+		take_answer(s, peer, (const Admin__SyncRevokedResp *)resp);
+	else if (status->fault.code == FAULT_SERVER_OTHER_SYSTEM && peer->step != STEP_FETCH &&
+		 !srv_revocation_leads(s))
+		ask_next(peer, STEP_FETCH);
 }
 
 /* ---- the round ---- */
 
+uint32_t
+srv_spread_poll_ms(const struct srv_revocation *s)
+{
+	const struct sys_db *db    = srv_db_get(s->deps.database);
+	uint64_t             ranks = db != NULL ? sys_db_members(db).n : 0;
+
+	return (uint32_t)MIN(MAX(ranks * POLL_MS_PER_RANK, POLL_MIN_MS), POLL_MAX_MS);
+}
+
+/* The leader tells its members at once, so their polls may be rare. */
+static uint64_t
+next_poll_ms(const struct srv_revocation *s)
+{
+	if (srv_db_is_replica(s->deps.database) || !har_harness_has_rank(s->deps.harness))
+		return POLL_MIN_MS;
+	return MIN(MAX(s->spread.poll_ms, POLL_MIN_MS), POLL_MAX_MS);
+}
+
 static bool
-has_enough(const struct srv_revocation *s)
-{
-	return !asks_all(s) && count_peers(&s->spread, SRV_PEER_CURRENT) > 0;
-}
-
-static void
-end_round(struct srv_revocation *s)
-{
-	struct srv_spread *p = &s->spread;
-	bool gives_up        = asks_all(s) && s->list.entries.n == 0 && p->repeats >= EMPTY_REPEATS;
-
-	p->settled = true;
-	p->repeats++;
-	strbuf_fini(&p->recent);
-	srv_revocation_wake(s);
-	if (count_peers(p, SRV_PEER_FAILED) > 0 && !has_enough(s) && !gives_up)
-		loop_timer_start(p->timer, MIN(REPEAT_MS * p->repeats, REPEAT_MAX_MS), 0);
-	else if (!asks_all(s) && !har_harness_has_rank(s->deps.harness))
-		srv_spread_request(s, REPEAT_MAX_MS); /* the leader does not know this host */
-}
-
-static void
-send_batch(struct srv_revocation *s)
-{
-	struct srv_spread *p = &s->spread;
-
-	while (!has_enough(s)) {
-		bool pending = count_peers(p, SRV_PEER_PENDING) > 0;
-		bool behind  = count_peers(p, SRV_PEER_NEEDS_LIST) > 0;
-
-		if (!pending && !behind)
-			break;
-		strbuf_fini(&p->whole);
-		if (behind)
-			sec_revocations_format(&s->list, &p->whole);
-		if (behind ? start_batch(s, SRV_PEER_NEEDS_LIST, &p->whole) == 0
-			   : start_batch(s, SRV_PEER_PENDING, &p->recent) == 0)
-			return;
-	}
-	end_round(s);
-}
-
-static void
-on_timer(struct loop_timer *timer, void *arg)
+on_pass_end(unsigned passes, void *arg)
 {
 	struct srv_revocation *s = arg;
+	struct srv_spread     *p = &s->spread;
 
 	if (s->deps.host->stopping)
-		return;
-	if (s->spread.wanted)
-		s->spread.repeats = 0;
-	/* A host that is no replica may have learned other replicas since its last attempt. */
-	if (s->spread.wanted || !asks_all(s))
-		plan_round(s);
-	vec_foreach (&s->spread.peers, peer)
-		if (peer->state == SRV_PEER_FAILED)
-			peer->state = SRV_PEER_PENDING;
-	send_batch(s);
+		return false;
+	p->settled = true;
+	strbuf_fini(&p->recent);
+	strbuf_fini(&p->whole);
+	srv_revocation_wake(s);
+	if (srv_revocation_leads(s))
+		return s->list.entries.n > 0 || passes < EMPTY_PASSES;
+	ctl_round_start(p->round, next_poll_ms(s));
+	return false;
 }
 
 void
 srv_spread_request(struct srv_revocation *s, uint64_t delay_ms)
 {
-	struct srv_spread *p = &s->spread;
-
-	if (!p->wanted || delay_ms == 0)
-		loop_timer_start(p->timer, delay_ms, 0);
-	p->wanted  = true;
-	p->settled = false;
+	s->spread.settled = false;
+	if (s->spread.round != NULL)
+		ctl_round_start(s->spread.round, delay_ms);
 }
 
 int
 srv_spread_init(struct srv_revocation *s)
 {
-	return loop_timer_new(s->loop, on_timer, s, &s->spread.timer);
+	const struct srv_host      *host = s->deps.host;
+	const struct ctl_round_opts opts = {
+	    .loop          = s->loop,
+	    .client        = s->deps.client,
+	    .repeat_max_ms = REPEAT_MAX_MS,
+	    /* Hosts begin with different replicas. */
+	    .offset      = crc32c(crc32c(0, host->hostname, strlen(host->hostname)),
+				  host->net.control_addr, strlen(host->net.control_addr)),
+	    .list_hosts  = list_peers,
+	    .prepare     = prepare_batch,
+	    .on_result   = on_result,
+	    .on_pass_end = on_pass_end,
+	    .arg         = s};
+
+	return ctl_round_new(&opts, &s->spread.round);
 }
 
 void
@@ -261,10 +242,8 @@ srv_spread_fini(struct srv_revocation *s)
 {
 	struct srv_spread *p = &s->spread;
 
-	p->batch = ctl_fanout_cancel(p->batch);
-	p->timer = loop_timer_free(p->timer);
-	vec_fini(&p->peers);
-	vec_fini(&p->asked);
+	p->round = ctl_round_free(p->round);
+	vec_fini(&p->certificates);
 	sec_revocations_fini(&p->news);
 	strbuf_fini(&p->recent);
 	strbuf_fini(&p->whole);

@@ -135,6 +135,46 @@ test_the_later_change_wins_in_any_order_and_with_any_clock(void **state)
 }
 
 static void
+test_an_entry_of_the_far_future_can_be_outdated(void **state)
+{
+	static const char text[] = "9007199254740992\tundone\t01\t\t\t\n"
+				   "9007199254740992\trevoked\t02\t\t\t\n"
+				   "1900000000000\tundone\t03\t\t\t\n";
+	const uint64_t    now_ms = 1790000000000;
+	LIST(host);
+	LIST(other);
+
+	assert_int_equal(sec_revocations_parse(text, strlen(text), &host), 0);
+	assert_int_equal(sec_revocations_limit_times(&host, now_ms), 2);
+	assert_true(sec_revocations_cover(&host, "02", ""));
+	assert_int_equal(change(&host, "01", "", false, now_ms), 1);
+	assert_int_equal(change(&host, "02", "", true, now_ms), 1);
+	assert_int_equal(change(&host, "03", "", false, now_ms), 1);
+	assert_int_equal(send_list(&host, &other), 0);
+	assert_int_equal(sec_revocations_limit_times(&other, now_ms), 0);
+	assert_true(sec_revocations_cover(&other, "01", "") &&
+		    sec_revocations_cover(&other, "03", ""));
+	assert_false(sec_revocations_cover(&other, "02", ""));
+}
+
+static void
+test_a_name_does_not_pass_for_a_serial_number(void **state)
+{
+	static const char *const good[][2] = {{"serial=face", "FACE"}, {"serial=0A1B:", "0A1B"},
+					      {"fa:ce", "FACE"},       {"0xface", "FACE"},
+					      {"1face", "01FACE"},     {KEY_A, KEY_A}};
+	static const char *const bad[]     = {"face", "db01", "Ada", "serial=", "serial=bob"};
+	struct sec_identity      id;
+
+	for (size_t i = 0; i < ARRAY_SIZE(good); i++) {
+		assert_int_equal(sec_identity_of_argument(good[i][0], &id, NULL), 0);
+		assert_string_equal(id.serial, good[i][1]);
+	}
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
+		assert_int_equal(sec_identity_of_argument(bad[i], &id, NULL), -EINVAL);
+}
+
+static void
 test_a_full_list_gives_up_only_undone_entries(void **state)
 {
 	static const char long_text[] = KEY_A KEY_A KEY_A;
@@ -226,6 +266,8 @@ main(void)
 	    cmocka_unit_test(test_a_damaged_line_costs_no_other),
 	    cmocka_unit_test(test_an_undo_finds_the_entry_by_file_or_by_number),
 	    cmocka_unit_test(test_the_later_change_wins_in_any_order_and_with_any_clock),
+	    cmocka_unit_test(test_an_entry_of_the_far_future_can_be_outdated),
+	    cmocka_unit_test(test_a_name_does_not_pass_for_a_serial_number),
 	    cmocka_unit_test(test_a_full_list_gives_up_only_undone_entries),
 	    cmocka_unit_test(test_a_revoked_key_signs_no_credential),
 	    cmocka_unit_test(test_another_role_does_not_pass_for_an_agent),
