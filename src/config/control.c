@@ -125,6 +125,22 @@ load_file(const char *path, struct cfg_control **ret, struct cfg_problems *probl
 	return r;
 }
 
+/* Only one file is read, so a user's own that names just a certificate loses the site's hosts. */
+static int
+warn_of_hidden_hosts(const struct cfg_control *cfg, const char *hidden, struct cfg_problems *problems)
+{
+	struct fault f = FAULT_INIT;
+	unsigned     line, column;
+
+	cfg_source_find(cfg->source, "hostlist", &line, &column);
+	if (line != 0)
+		return 0;
+	(void)fault_plain(&f, -EINVAL, "no hostlist, so only localhost is asked; %s is not read",
+			  hidden);
+	fault_resolve(&f, "copy hostlist, name and port from that file");
+	return cfg_problems_add_at(problems, cfg->source, "", CFG_NOTICE, &f);
+}
+
 int
 cfg_control_load(const char *option, const char *home, struct cfg_control **ret,
 		 struct cfg_problems *problems)
@@ -143,8 +159,19 @@ cfg_control_load(const char *option, const char *home, struct cfg_control **ret,
 	}
 	candidates[n++] = CFG_CONF_DIR "/daos_control.yml";
 	candidates[n++] = "/etc/daos/daos_control.yml";
-	for (size_t i = 0; i < n; i++)
-		if (fs_exists(candidates[i]))
-			return load_file(candidates[i], ret, problems);
+	for (size_t i = 0; i < n; i++) {
+		int r;
+
+		if (!fs_exists(candidates[i]))
+			continue;
+		r = load_file(candidates[i], ret, problems);
+		for (size_t k = 1; r == 0 && candidates[i] == own && k < n; k++) {
+			if (fs_exists(candidates[k])) {
+				(void)warn_of_hidden_hosts(*ret, candidates[k], problems); /* a notice */
+				break;
+			}
+		}
+		return r;
+	}
 	return cfg_control_new(ret);
 }

@@ -27,7 +27,8 @@ cfg_find_in_config_dirs(const char *name, const char *option, char **ret_path, s
 		path = str_format("%s/%s", dirs[i], name);
 		if (path == NULL)
 			return -ENOMEM;
-		if (fs_exists(path)) {
+		/* Reading a file in a closed directory reports that cause. */
+		if (access(path, F_OK) == 0 || errno == EACCES) {
 			*ret_path = path;
 			return 0;
 		}
