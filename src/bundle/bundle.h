@@ -32,10 +32,14 @@ struct bundle_layout {
 struct bundle {
 	enum bundle_role role;
 	char            *texts[_BUNDLE_PART_MAX];
+	char *servers; /* of a server's bundle, as a host list; NULL from release 0.3.0 */
 };
 
 /* Reports a file or directory, and what was done with it. */
 typedef void (*bundle_report_cb)(const char *path, const char *action, void *arg);
+
+/* Reports something that the user should know. The command goes on. */
+typedef void (*bundle_notice_cb)(const char *text);
 
 /* ---- contents.c ---- */
 

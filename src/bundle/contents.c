@@ -50,6 +50,7 @@ bundle_fini(struct bundle *b)
 {
 	for (size_t i = 0; i < _BUNDLE_PART_MAX; i++)
 		bundle_erasep(&b->texts[i]);
+	free(TAKE_PTR(b->servers));
 }
 
 char *

@@ -4,18 +4,22 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "bundle/hosts.h"
+#include "bundle/previous.h"
 #include "bundle/server_config.h"
 #include "common/fs.h"
-#include "common/hostlist.h"
 #include "common/private_file.h"
 #include "common/str.h"
+#include "common/version.h"
 #include "security/authority.h"
+#include "security/trust.h"
 
 #define DEFAULT_REPLICAS 3
 #define CERTS            BUNDLE_DEFAULT_DIR "/certs/"
 
 struct creation {
 	const struct bundle_create_opts *opts;
+	struct bundle_previous           previous;
 	struct cfg_list                  servers, replicas;
 	char                            *server_text; /* folded */
 	char                            *cert_dir;
@@ -28,6 +32,7 @@ struct creation {
 static void
 creation_fini(struct creation *c)
 {
+	bundle_previous_fini(&c->previous);
 	cfg_list_fini(&c->servers);
 	cfg_list_fini(&c->replicas);
 	free(c->server_text);
@@ -42,35 +47,35 @@ creation_fini(struct creation *c)
 /* ---- hosts ---- */
 
 static int
-add_host(const char *host, void *arg)
-{
-	static const char allowed[] =
-	    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-";
-
-	return host[strspn(host, allowed)] == '\0' ? cfg_list_add(arg, host) : -EINVAL;
-}
-
-static int
 parse_hosts(const char *option, const char *text, struct cfg_list *list, char **ret_folded,
 	    struct fault *f)
 {
-	struct hostset *set = NULL;
-	int             r   = hostset_parse(text, &set, f);
+	int r = bundle_hosts_parse(text, list, ret_folded, f);
 
-	if (r == 0)
-		r = hostset_each(set, add_host, list);
-	if (r == -EINVAL && set != NULL)
-		(void)fault_plain(f, r,
-				  "give host names or IPv4 addresses; set the port with --port");
-	if (r == 0 && list->n == 0)
-		r = fault_plain(f, -EINVAL, "the list is empty");
-	if (r == 0 && ret_folded != NULL) {
-		*ret_folded = hostset_text(set);
-		r           = *ret_folded != NULL ? 0 : -ENOMEM;
-	}
-	(void)hostset_free(set);
 	if (r < 0)
 		fault_wrap(f, "%s", option);
+	return r;
+}
+
+/* Other replicas would make a host that is formatted later the first of a second system. */
+static int
+keep_replicas(struct creation *c, struct fault *f)
+{
+	const struct cfg_list *old = &c->previous.server->mgmt_svc_replicas;
+	int                    r   = 0;
+
+	for (size_t i = 0; r == 0 && i < old->n; i++) {
+		if (!cfg_list_has(&c->servers, old->v[i])) {
+			r = fault_plain(
+			    f, -EINVAL,
+			    "the replica %s of the existing bundles is not in --servers",
+			    old->v[i]);
+			fault_resolve(f,
+				      "list all servers, not only new ones; if the replicas have "
+				      "changed, name them with --replicas");
+		}
+		r = r ?: cfg_list_add(&c->replicas, old->v[i]);
+	}
 	return r;
 }
 
@@ -81,9 +86,12 @@ choose_hosts(struct creation *c, struct fault *f)
 
 	if (r == 0 && c->opts->replicas != NULL)
 		r = parse_hosts("--replicas", c->opts->replicas, &c->replicas, NULL, f);
-	while (r == 0 && c->opts->replicas == NULL &&
-	       c->replicas.n < (c->servers.n < DEFAULT_REPLICAS ? 1 : DEFAULT_REPLICAS))
-		r = cfg_list_add(&c->replicas, c->servers.v[c->replicas.n]);
+	else if (r == 0 && c->previous.server != NULL)
+		r = keep_replicas(c, f);
+	else
+		while (r == 0 &&
+		       c->replicas.n < (c->servers.n < DEFAULT_REPLICAS ? 1 : DEFAULT_REPLICAS))
+			r = cfg_list_add(&c->replicas, c->servers.v[c->replicas.n]);
 	for (size_t i = 0; r == 0 && i < c->replicas.n; i++)
 		if (!cfg_list_has(&c->servers, c->replicas.v[i]))
 			r = fault_plain(f, -EINVAL, "the replica %s is not in --servers",
@@ -95,19 +103,24 @@ choose_hosts(struct creation *c, struct fault *f)
 
 /* ---- configurations ---- */
 
+struct system_name {
+	const char *name;
+	int64_t     port;
+};
+
 /* The three programs have these keys in common. The list comes last, so a line can be appended. */
 static char *
-print_config(const struct bundle_create_opts *opts, const struct cfg_server *base, const char *cert,
-	     const char *key, char *const *hosts, size_t n_hosts)
+print_config(struct system_name system, const char *cert, const char *key, char *const *hosts,
+	     size_t n_hosts)
 {
 	struct strbuf out = STRBUF_INIT;
 
 	strbuf_add(&out, "name: ");
-	strbuf_add_json(&out, opts->name != NULL ? opts->name : base->name);
+	strbuf_add_json(&out, system.name);
 	strbuf_addf(&out,
 		    "\nport: %" PRId64 "\ntransport_config:\n  ca_cert: " CERTS "daosCA.crt\n"
 		    "  cert: " CERTS "%s.crt\n  key: " CERTS "%s.key\n",
-		    opts->port != 0 ? opts->port : base->port, cert, cert);
+		    system.port, cert, cert);
 	if (str_eq(cert, "server"))
 		strbuf_add(&out, "  client_cert_dir: " CERTS "clients\n");
 	strbuf_addf(&out, "%s:\n", key);
@@ -141,7 +154,26 @@ load_template(const struct creation *c, struct cfg_server **ret, struct fault *f
 				   "%s: all servers would have the same control_addr; use "
 				   "control_iface",
 				   path);
-	return 0;
+	if (!str_empty((*ret)->fault_path) && c->servers.n > 1) {
+		r = fault_plain(
+		    f, -EINVAL,
+		    "%s: all servers would have the same fault_path, so one failed host "
+		    "could take every copy of a value",
+		    path);
+		fault_resolve(f, "remove it to make each host a fault domain, or use fault_cb");
+	}
+	return r;
+}
+
+/* An option goes first, then the template unless it has the default, then the existing bundles. */
+static struct system_name
+choose_name(const struct creation *c, const struct cfg_server *base)
+{
+	const struct cfg_server *old = c->previous.server != NULL ? c->previous.server : base;
+
+	return (struct system_name){
+	    c->opts->name ?: (str_eq(base->name, DAOS_DEFAULT_SYSTEM) ? old : base)->name,
+	    c->opts->port ?: (base->port == DAOS_DEFAULT_PORT ? old : base)->port};
 }
 
 /* Validates it as a host would, with any interface and provider where a host chooses them. */
@@ -171,11 +203,11 @@ make_configs(struct creation *c, struct fault *f)
 
 	if (r < 0)
 		return r;
-	*admin = print_config(c->opts, base, "admin", "hostlist", &c->server_text, 1);
-	*client =
-	    print_config(c->opts, base, "agent", "access_points", c->replicas.v, c->replicas.n);
-	text = print_config(c->opts, base, "server", "mgmt_svc_replicas", c->replicas.v,
-			    c->replicas.n);
+	*admin  = print_config(choose_name(c, base), "admin", "hostlist", &c->server_text, 1);
+	*client = print_config(choose_name(c, base), "agent", "access_points", c->replicas.v,
+			       c->replicas.n);
+	text    = print_config(choose_name(c, base), "server", "mgmt_svc_replicas", c->replicas.v,
+			       c->replicas.n);
 	if (*admin == NULL || *client == NULL || text == NULL)
 		return -ENOMEM;
 	r = bundle_server_parse("daos_server.yml", text, &system, f);
@@ -188,15 +220,59 @@ make_configs(struct creation *c, struct fault *f)
 	return r ?: check_template(c->opts->template ?: "daos_server.yml", base, f);
 }
 
+static int
+keep_configs(struct creation *c, struct fault *f)
+{
+	const struct bundle_create_opts *o = c->opts;
+
+	if (o->replicas != NULL || o->template != NULL || o->name != NULL || o->port != 0)
+		return fault_plain(f, -EINVAL,
+				   "--replicas, --template, --name and --port need --servers");
+	for (enum bundle_role i = 0; i < _BUNDLE_ROLE_MAX; i++) {
+		char **text = &c->previous.bundles[i].texts[BUNDLE_CONFIG];
+
+		if (*text == NULL)
+			return fault_plain(f, -ENOENT,
+					   "give --servers: %s has no %s.bundle to take the "
+					   "settings from",
+					   o->dir, bundle_layout(i)->name);
+		c->bundles[i].texts[BUNDLE_CONFIG] = TAKE_PTR(*text);
+	}
+	c->server_text = TAKE_PTR(c->previous.servers);
+	return 0;
+}
+
 /* ---- bundles ---- */
+
+/* A directory that is offline looks like a new one. */
+static int
+check_ca_exists(const char *dir, struct fault *f)
+{
+	static const char *const places[] = {"daosCA.crt", "certs/daosCA.crt"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(places); i++) {
+		_cleanup_(freep) char *path = fs_join(dir, places[i]);
+
+		if (path == NULL || fs_exists(path))
+			return path != NULL ? 0 : -ENOMEM;
+	}
+	(void)fault_plain(f, -ENOENT, "%s has no daosCA.crt, and --force creates no CA", dir);
+	fault_resolve(f,
+		      "bring the directory of the system's CA back. Only for a new system, leave "
+		      "out --force");
+	return -ENOENT;
+}
 
 static void
 on_certificate(const char *path, const char *action, void *arg)
 {
 	struct creation *c = arg;
 
-	if (c->cert_dir == NULL)
+	/* The CA comes first. No bundle needs its key, and a company's CA keeps it. */
+	if (c->cert_dir == NULL) {
 		c->cert_dir = strndup(path, (size_t)(strrchr(path, '/') - path));
+		action      = str_eq(action, "key missing") ? "kept" : action;
+	}
 	c->opts->cb(path, action, c->opts->arg);
 }
 
@@ -252,8 +328,57 @@ prepare_bundle(struct creation *c, enum bundle_role role, struct fault *f)
 	return 0;
 }
 
+static void
+warn_of_root(const struct creation *c)
+{
+	_cleanup_(freep) char *text = NULL;
+	struct sec_cert_info   ca;
+
+	for (size_t i = 0; text == NULL && i < _BUNDLE_ROLE_MAX; i++)
+		if (sec_cas_exceed_issuer(c->bundles[i].texts[BUNDLE_CA],
+					  c->bundles[i].texts[BUNDLE_CERT], &ca))
+			text = str_format("%s/daosCA.crt holds %s, so every CA below that one can "
+					  "issue an administrator's certificate; keep only the CA "
+					  "that issues DAOS certificates in the file",
+					  c->cert_dir, ca.subject);
+	if (text != NULL)
+		c->opts->notice(text);
+}
+
+static int
+summarize(const struct creation *c, struct bundle_summary *ret, struct fault *f)
+{
+	_cleanup_(bundle_server_freep) struct cfg_server *cfg      = NULL;
+	struct strbuf                                     replicas = STRBUF_INIT;
+	struct bundle_summary                             s;
+	int                                               r = bundle_server_parse("daos_server.yml",
+										  c->bundles[BUNDLE_SERVER].texts[BUNDLE_CONFIG], &cfg, f);
+
+	if (r != 0)
+		return r;
+	for (size_t i = 0; i < cfg->mgmt_svc_replicas.n; i++)
+		strbuf_addf(&replicas, "%s%s", i > 0 ? "," : "", cfg->mgmt_svc_replicas.v[i]);
+	s = (struct bundle_summary){strdup(cfg->name), (uint32_t)cfg->port, strdup(c->server_text),
+				    strbuf_take(&replicas)};
+	if (s.name == NULL || s.servers == NULL || s.replicas == NULL) {
+		bundle_summary_fini(&s);
+		return -ENOMEM;
+	}
+	*ret = s;
+	return 0;
+}
+
+void
+bundle_summary_fini(struct bundle_summary *s)
+{
+	free(s->name);
+	free(s->servers);
+	free(s->replicas);
+	*s = (struct bundle_summary){0};
+}
+
 int
-bundle_create(const struct bundle_create_opts *opts, struct fault *f)
+bundle_create(const struct bundle_create_opts *opts, struct bundle_summary *ret, struct fault *f)
 {
 	_cleanup_(creation_fini) struct creation c         = {.opts = opts};
 	const struct sec_authority_opts          authority = {.dir      = opts->dir,
@@ -261,9 +386,18 @@ bundle_create(const struct bundle_create_opts *opts, struct fault *f)
 							      .days     = opts->days,
 							      .cb       = on_certificate,
 							      .arg      = &c};
-	int                                      r         = choose_hosts(&c, f);
+	int r = opts->force ? check_ca_exists(opts->dir, f) : 0;
 
-	r = r ?: make_configs(&c, f);
+	r = r ?: bundle_previous_read(opts->dir, &c.previous, f);
+	if (r == 0 && opts->servers != NULL)
+		r = choose_hosts(&c, f) ?: make_configs(&c, f);
+	else if (r == 0)
+		r = keep_configs(&c, f);
+	if (r == 0) {
+		c.bundles[BUNDLE_SERVER].servers =
+		    c.server_text != NULL ? strdup(c.server_text) : NULL;
+		r = c.bundles[BUNDLE_SERVER].servers != NULL ? 0 : -ENOMEM;
+	}
 	for (enum bundle_role i = 0; r == 0 && i < _BUNDLE_ROLE_MAX; i++) {
 		c.bundles[i].role = i;
 		r                 = bundle_check_config(&c.bundles[i], f);
@@ -276,5 +410,7 @@ bundle_create(const struct bundle_create_opts *opts, struct fault *f)
 		if (r == 0)
 			opts->cb(c.paths[i], c.actions[i], opts->arg);
 	}
-	return r;
+	if (r == 0)
+		warn_of_root(&c);
+	return r ?: summarize(&c, ret, f);
 }

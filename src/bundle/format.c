@@ -1,6 +1,7 @@
 /*
  * A bundle as a file: {"daos_bundle": 1, "role": NAME, "files": {PATH: TEXT}, "crc32c": N}. The
  * checksum covers the texts in the order of the role's layout, each with its terminating NUL.
+ * A server's bundle also has "servers": HOSTS, which release 0.3.0 neither writes nor reads.
  */
 #include <string.h>
 
@@ -36,8 +37,8 @@ bundle_encode(const struct bundle *b, char **ret, struct fault *f)
 		if (layout->paths[i] != NULL &&
 		    json_object_set_new(files, layout->paths[i], json_string(b->texts[i])) != 0)
 			return fault_plain(f, -EINVAL, "%s is not UTF-8 text", layout->paths[i]);
-	root = json_pack("{si ss sO sI}", "daos_bundle", VERSION, "role", layout->name, "files",
-			 files, "crc32c", (json_int_t)checksum(b));
+	root = json_pack("{si ss ss* sO sI}", "daos_bundle", VERSION, "role", layout->name,
+			 "servers", b->servers, "files", files, "crc32c", (json_int_t)checksum(b));
 	text = root != NULL ? json_dumps(root, JSON_INDENT(1)) : NULL;
 	if (text == NULL)
 		return fault_plain(f, -ENOMEM, "out of memory");
@@ -84,6 +85,7 @@ bundle_decode(const char *data, size_t len, struct bundle *ret, struct fault *f)
 	json_auto_t *root    = json_loadb(data, len, JSON_REJECT_DUPLICATES, NULL);
 	json_int_t   version = json_integer_value(json_object_get(root, "daos_bundle"));
 	const char  *role    = json_string_value(json_object_get(root, "role"));
+	const char  *servers = json_string_value(json_object_get(root, "servers"));
 	int          r;
 
 	if (root == NULL)
@@ -103,6 +105,9 @@ bundle_decode(const char *data, size_t len, struct bundle *ret, struct fault *f)
 		return r;
 	if (json_integer_value(json_object_get(root, "crc32c")) != checksum(&b))
 		return damaged(f, "its checksum is wrong");
+	b.servers = servers != NULL ? strdup(servers) : NULL;
+	if (servers != NULL && b.servers == NULL)
+		return fault_plain(f, -ENOMEM, "out of memory");
 	*ret = b;
 	b    = (struct bundle){0};
 	return 0;

@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "bundle/usable.h"
 #include "common/file_replace.h"
 #include "common/fs.h"
 #include "common/safe_path.h"
@@ -20,6 +21,9 @@ enum action { KEEP, CREATE, CORRECT, REPLACE };
 
 static const char *const action_names[] = {"kept", "created", "corrected", "replaced"};
 
+/* Below the configuration directory. The service's user must be able to read them. */
+static const char *const cert_dirs[] = {"certs", "certs/clients"};
+
 struct owner {
 	uid_t uid;
 	gid_t gid;
@@ -30,6 +34,7 @@ struct target {
 	char        *old;  /* its present text */
 	size_t       old_len;
 	mode_t       old_mode;
+	bool         old_is_readable; /* by the service's user */
 	struct owner owner;
 	enum action  action;
 };
@@ -132,15 +137,65 @@ choose_action(const struct plan *p, enum bundle_part part, struct target *t, str
 	r = fs_read_file(path_of_fd(fd, via), BUNDLE_MAX_BYTES, &t->old, &t->old_len);
 	if (r < 0)
 		return path_fault(f, r, "read", t->path);
-	t->old_mode = st.st_mode & 07777;
+	t->old_mode        = st.st_mode & 07777;
+	t->old_is_readable = bundle_user_can_read(p->service.uid, &st);
 	if (part == BUNDLE_CONFIG && p->opts->keep_config)
 		t->action = KEEP;
 	else if (t->old_len != strlen(text) || !str_eq(t->old, text))
 		t->action = REPLACE;
-	else if (part != BUNDLE_CONFIG &&
-		 (st.st_uid != t->owner.uid || t->old_mode != bundle_part_mode(part)))
+	else if (part == BUNDLE_CONFIG
+		     ? !t->old_is_readable
+		     : st.st_uid != t->owner.uid || t->old_mode != bundle_part_mode(part))
 		t->action = CORRECT;
 	return 0;
+}
+
+/* Every renewal needs --force, so that cannot be what allows another CA. */
+static int
+check_ca(const struct plan *p, struct fault *f)
+{
+	const struct target *t = &p->targets[BUNDLE_CA];
+	int r = t->action == REPLACE ? bundle_changes_ca(p->bundle, t->old, t->old_len) : 0;
+
+	if (r <= 0 || p->opts->replace_ca)
+		return MIN(r, 0);
+	(void)fault_plain(f, -EEXIST,
+			  "nothing was installed: the bundle has another CA than %s, so it may "
+			  "belong to another system",
+			  t->path);
+	fault_resolve(f,
+		      "use a bundle from the directory of this system's CA. Only if this host is "
+		      "to trust other CAs from now on, give --force --replace-ca");
+	return -EEXIST;
+}
+
+static int
+refuse_unreadable(const char *path, mode_t mode, const char *wanted, struct fault *f)
+{
+	(void)fault_plain(f, -EPERM,
+			  "nothing was installed: the owner of the key cannot read %s, whose mode "
+			  "is %04o",
+			  path, (unsigned)(mode & 07777));
+	fault_resolve(f, "chmod %s %s", wanted, path);
+	return -EPERM;
+}
+
+/* The directory and a configuration that stays are the user's own, so they are not corrected. */
+static int
+check_kept(const struct plan *p, struct fault *f)
+{
+	const struct target *config = &p->targets[BUNDLE_CONFIG];
+	struct stat          st;
+
+	if (stat(p->opts->dir, &st) == 0 && !bundle_user_can_read(p->service.uid, &st) &&
+	    (st.st_mode & S_IXOTH) == 0)
+		return refuse_unreadable(p->opts->dir, st.st_mode, "a+rx", f);
+	if (config->path == NULL || config->action != KEEP)
+		return 0;
+	if (!config->old_is_readable)
+		return refuse_unreadable(config->path, config->old_mode, "a+r", f);
+	return bundle_check_kept_config(p->bundle, p->opts->dir, config->path, config->old,
+					p->opts->notice, f);
 }
 
 static int
@@ -156,10 +211,7 @@ check_conflicts(const struct plan *p, struct fault *f)
 	(void)fault_plain(f, -EEXIST,
 			  "nothing was installed, because these files differ from the bundle's: %s",
 			  strbuf_str(&list));
-	fault_resolve(f, "%s--force replaces them%s",
-		      p->targets[BUNDLE_CA].action == REPLACE
-			  ? "the CA differs, so this host may belong to another system; "
-			  : "",
+	fault_resolve(f, "--force replaces them%s",
 		      p->targets[BUNDLE_CONFIG].action == REPLACE
 			  ? ", and --keep-config leaves the configuration as it is"
 			  : "");
@@ -176,7 +228,7 @@ make_plan(struct plan *p, struct fault *f)
 		const char    *name = bundle_layout(p->bundle->role)->paths[i];
 		struct target *t    = &p->targets[i];
 
-		if (name == NULL)
+		if (name == NULL || (i == BUNDLE_CONFIG && opts->skip_config))
 			continue;
 		t->owner = i == BUNDLE_KEY ? p->service : (struct owner){geteuid(), getegid()};
 		t->path  = fs_join(opts->dir, name);
@@ -190,7 +242,7 @@ make_plan(struct plan *p, struct fault *f)
 				? path_fault(f, -ENOTDIR, "use", opts->data_dirs[i])
 				: check_writable(opts->data_dirs[i], f);
 	if (r == 0)
-		r = check_conflicts(p, f);
+		r = check_ca(p, f) ?: check_conflicts(p, f) ?: check_kept(p, f);
 	if (r == 0 && opts->check_host != NULL && p->targets[BUNDLE_CONFIG].action != KEEP)
 		r = opts->check_host(opts->arg, f);
 	return r;
@@ -234,6 +286,24 @@ make_parents(const char *path)
 }
 
 static int
+open_up_dir(const struct plan *p, const char *name, struct fault *f)
+{
+	_cleanup_(freep) char *path = fs_join(p->opts->dir, name);
+	_cleanup_(closep) int  fd   = path != NULL ? path_resolve(path, PATH_OWN_LINKS) : -ENOMEM;
+	char                   via[PATH_OF_FD_MAX];
+	struct stat            st;
+
+	/* Writing the files reports a directory that is unusable. */
+	if (fd < 0 || fstat(fd, &st) < 0 || !S_ISDIR(st.st_mode) ||
+	    bundle_user_can_read(p->service.uid, &st))
+		return 0;
+	if (!p->opts->dry_run && chmod(path_of_fd(fd, via), (st.st_mode & 07777) | 0555) < 0)
+		return path_fault(f, -errno, "correct the mode of", path);
+	p->opts->cb(path, action_names[CORRECT], p->opts->arg);
+	return 0;
+}
+
+static int
 set_owner(int fd, void *arg)
 {
 	const struct owner *owner = arg;
@@ -252,19 +322,21 @@ write_file(const char *path, const char *text, size_t len, struct file_replace_o
 	return dir < 0 ? dir : file_replace(dir, name, text, len, &opts);
 }
 
+/* The name does not end in .crt, so a server accepts no credential for a saved certificate. */
 static int
-save_config(const struct plan *p, const struct target *t, struct fault *f)
+save_file(const struct plan *p, enum bundle_part part, struct fault *f)
 {
-	int r = -EEXIST;
+	const struct target *t = &p->targets[part];
+	mode_t mode            = part == BUNDLE_KEY ? bundle_part_mode(part) : t->old_mode & 0666;
+	int    r               = -EEXIST;
 
 	for (unsigned i = 1; r == -EEXIST && i <= BACKUPS_MAX; i++) {
 		_cleanup_(freep) char *path = str_format("%s.old-%u", t->path, i);
 
 		if (path == NULL)
 			return -ENOMEM;
-		r = write_file(
-		    path, t->old, t->old_len,
-		    (struct file_replace_opts){.mode = t->old_mode & 0666, .keep_existing = true});
+		r = write_file(path, t->old, t->old_len,
+			       (struct file_replace_opts){.mode = mode, .keep_existing = true});
 		if (r == 0)
 			p->opts->cb(path, "saved", p->opts->arg);
 	}
@@ -276,15 +348,12 @@ install_part(struct plan *p, enum bundle_part part, struct fault *f)
 {
 	struct target *t    = &p->targets[part];
 	const char    *text = p->bundle->texts[part];
-	int            r = part == BUNDLE_CONFIG && t->action == REPLACE ? save_config(p, t, f) : 0;
+	int            r    = write_file(t->path, text, strlen(text),
+					 (struct file_replace_opts){.mode = bundle_part_mode(part),
+								    .keep_existing = t->action == CREATE,
+								    .prepare = set_owner,
+								    .arg     = &t->owner});
 
-	if (r < 0)
-		return r;
-	r = write_file(t->path, text, strlen(text),
-		       (struct file_replace_opts){.mode          = bundle_part_mode(part),
-						  .keep_existing = t->action == CREATE,
-						  .prepare       = set_owner,
-						  .arg           = &t->owner});
 	return r < 0 ? path_fault(f, r, "write", t->path) : 0;
 }
 
@@ -304,6 +373,12 @@ bundle_install(const struct bundle *b, const struct bundle_install_opts *opts, s
 			return path_fault(f, r, "create", dir);
 		opts->cb(dir, action_names[CREATE], opts->arg);
 	}
+	for (size_t i = 0; r == 0 && i < (b->role == BUNDLE_SERVER ? ARRAY_SIZE(cert_dirs) : 1);
+	     i++)
+		r = open_up_dir(&p, cert_dirs[i], f);
+	for (enum bundle_part i = 0; r == 0 && !opts->dry_run && i < _BUNDLE_PART_MAX; i++)
+		if (p.targets[i].action == REPLACE)
+			r = save_file(&p, i, f);
 	for (enum bundle_part i = 0; r == 0 && i < _BUNDLE_PART_MAX; i++) {
 		const struct target *t = &p.targets[i];
 

@@ -7,7 +7,9 @@ struct bundle_install_opts {
 	const char *dir;   /* absolute */
 	const char *owner; /* of the key; NULL: the role's user if root installs, else the caller */
 	bool        force; /* replace files that differ */
+	bool        replace_ca;  /* with force: also if the host then trusts other CAs */
 	bool        keep_config; /* leave an existing configuration as it is */
+	bool        skip_config; /* do not look at the configuration at all */
 	bool        dry_run;
 	/* Directories to create for the owner if they are missing. */
 	char *const *data_dirs;
@@ -16,10 +18,11 @@ struct bundle_install_opts {
 	int (*check_host)(void *arg, struct fault *f);
 	bundle_report_cb cb;
 	void            *arg;
+	bundle_notice_cb notice; /* may be NULL */
 };
 
 /*
  * Reports each file as "created", "replaced", "corrected" (its owner or mode) or "kept". A replaced
- * configuration is "saved" under another name. -EEXIST: files differ. Nothing is written then.
+ * file is "saved" under another name. -EEXIST: files differ. Nothing is written then.
  */
 int bundle_install(const struct bundle *b, const struct bundle_install_opts *opts, struct fault *f);

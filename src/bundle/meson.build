@@ -3,6 +3,9 @@ room_sources = files(
   'contents.c',
   'create.c',
   'format.c',
+  'hosts.c',
   'install.c',
+  'previous.c',
   'server_config.c',
+  'usable.c',
 )

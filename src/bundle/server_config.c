@@ -137,24 +137,67 @@ bundle_server_print(const struct cfg_server *cfg, char **ret)
 
 /* ---- the fabric interface ---- */
 
+static uint32_t
+address_of(const struct addrinfo *info)
+{
+	return ntohl(((const struct sockaddr_in *)info->ai_addr)->sin_addr.s_addr);
+}
+
+static bool
+is_loopback(uint32_t address)
+{
+	return address >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+}
+
+/* As a server chooses it: the lowest, and loopback addresses last. Returns getaddrinfo()'s code. */
+static int
+resolve(const char *host, uint32_t *ret)
+{
+	const struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_DGRAM};
+	struct addrinfo      *found = NULL;
+	int                   r     = getaddrinfo(host, NULL, &hints, &found);
+
+	if (r != 0)
+		return r;
+	*ret = address_of(found);
+	for (const struct addrinfo *i = found; i != NULL; i = i->ai_next)
+		if (is_loopback(address_of(i)) == is_loopback(*ret) ? address_of(i) < *ret
+								    : is_loopback(*ret))
+			*ret = address_of(i);
+	freeaddrinfo(found);
+	return 0;
+}
+
+bool
+bundle_server_all_loopback(const struct cfg_list *hosts)
+{
+	uint32_t address = 0;
+
+	for (size_t i = 0; i < hosts->n; i++)
+		if (resolve(hosts->v[i], &address) != 0 || !is_loopback(address))
+			return false;
+	return true;
+}
+
 /* Connecting a datagram socket only looks up the route. No packet is sent. */
 static int
 find_source_address(const char *host, struct sockaddr_in *ret, struct fault *f)
 {
-	const struct addrinfo hints = {.ai_family = AF_INET, .ai_socktype = SOCK_DGRAM};
-	_cleanup_(closep) int fd    = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	struct addrinfo      *found = NULL;
-	socklen_t             len   = sizeof(*ret);
-	int                   r     = getaddrinfo(host, "1", &hints, &found);
+	_cleanup_(closep) int fd      = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	struct sockaddr_in    to      = {.sin_family = AF_INET, .sin_port = htons(1)};
+	socklen_t             len     = sizeof(*ret);
+	uint32_t              address = 0;
+	int                   r       = resolve(host, &address);
 
 	if (r != 0)
 		return fault_plain(f, -ENOENT, "cannot resolve the replica %s: %s", host,
 				   gai_strerror(r));
-	if (fd < 0 || connect(fd, found->ai_addr, found->ai_addrlen) < 0 ||
+	to.sin_addr.s_addr = htonl(address);
+	if (fd < 0 || connect(fd, (struct sockaddr *)&to, sizeof(to)) < 0 ||
 	    getsockname(fd, (struct sockaddr *)ret, &len) < 0)
-		r = fault_plain(f, -errno, "no route to the replica %s: %s", host, strerror(errno));
-	freeaddrinfo(found);
-	return r;
+		return fault_plain(f, -errno, "no route to the replica %s: %s", host,
+				   strerror(errno));
+	return 0;
 }
 
 static int

@@ -14,6 +14,8 @@ bool bundle_server_same_system(const struct cfg_server *a, const struct cfg_serv
 int bundle_server_set_system(struct cfg_server *cfg, const struct cfg_server *system);
 /* Gives the interface to the engines that have none; NULL: the one that leads to the first replica. */
 int bundle_server_set_iface(struct cfg_server *cfg, const char *iface, struct fault *f);
+/* Whether all hosts have only loopback addresses here, and so run on this machine. */
+bool bundle_server_all_loopback(const struct cfg_list *hosts);
 /*
  * Makes upstream's engine commit synchronously. Engines that set the variable, or pass it through,
  * stay as they are. So do those of class dir, which is for development. 0 or -ENOMEM.

@@ -64,6 +64,12 @@ write_listing(struct cli_json *j, const void *data)
 		cli_json_object_end(j);
 	}
 	cli_json_array_end(j);
+	if (l->summary != NULL) {
+		cli_json_set_string(j, "name", l->summary->name);
+		cli_json_set_u64(j, "port", l->summary->port);
+		cli_json_set_string(j, "servers", l->summary->servers);
+		cli_json_set_string(j, "replicas", l->summary->replicas);
+	}
 	cli_json_object_end(j);
 }
 
@@ -79,6 +85,10 @@ bundle_listing_finish(struct bundle_listing *l, struct cli_call *call, int err,
 	vec_foreach (&l->files, file)
 		escape_addf(&out, "%s%s %s\n", l->dry_run ? "would be " : "", file->action,
 			    file->path);
+	if (l->summary != NULL)
+		escape_addf(&out, "System %s, port %u\nServers: %s\nReplicas: %s\n",
+			    l->summary->name, l->summary->port, l->summary->servers,
+			    l->summary->replicas);
 	if (l->files.n > 0) {
 		cli_print(call, strbuf_str(&out));
 		cli_print_envelope(call, write_listing, l, r < 0 ? e : NULL);
@@ -181,6 +191,22 @@ advise(const struct bundle_listing *l, const char *dir, enum bundle_role role)
 		       layout->program);
 }
 
+/* Another configuration may have other certificates, or none. */
+static int
+check_service_config(const char *dir, enum bundle_role role, struct fault *f)
+{
+	_cleanup_(freep) char *ours  = fs_join(dir, bundle_layout(role)->paths[BUNDLE_CONFIG]);
+	_cleanup_(freep) char *found = find_config(role);
+
+	if (ours == NULL || found == NULL || str_eq(found, ours))
+		return 0;
+	(void)fault_plain(
+	    f, -EEXIST,
+	    "the files are installed, but the service was not started: it would read %s", found);
+	fault_resolve(f, "move that file away, and repeat the command");
+	return -EEXIST;
+}
+
 /* What systemctl prints goes to standard error, so that JSON stays valid. */
 static int
 start_service(const char *unit, struct fault *f)
@@ -216,13 +242,15 @@ bundle_command_install(struct cli_call *call, struct bundle_args *a, const struc
 	struct fault               f    = FAULT_INIT;
 	int                        r;
 
-	opts.cb  = bundle_listing_add;
-	opts.arg = &l;
-	r        = bundle_install(b, &opts, &f);
+	opts.cb     = bundle_listing_add;
+	opts.arg    = &l;
+	opts.notice = cli_print_notice;
+	r           = bundle_install(b, &opts, &f);
 	if (r == 0 && !opts.dry_run)
 		advise(&l, opts.dir, b->role);
 	if (r == 0 && !opts.dry_run && a->start)
-		r = start_service(bundle_layout(b->role)->user, &f);
+		r = check_service_config(opts.dir, b->role, &f)
+			?: start_service(bundle_layout(b->role)->user, &f);
 	return bundle_listing_finish(&l, call, r, &f, e);
 }
 

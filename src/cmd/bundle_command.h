@@ -3,6 +3,7 @@
 
 #include <limits.h>
 
+#include "bundle/create.h"
 #include "bundle/install.h"
 #include "cli/cli.h"
 #include "common/vec.h"
@@ -21,6 +22,7 @@ struct bundle_args {
 // clang-format off
 #define BUNDLE_INSTALL_OPTIONS \
     BUNDLE_OPTION(0, "force", CLI_BOOL, opts.force, .help = "Replace files that differ"), \
+    BUNDLE_OPTION(0, "replace-ca", CLI_BOOL, opts.replace_ca, .help = "With --force: also if this host then trusts other CAs"), \
     BUNDLE_OPTION(0, "keep-config", CLI_BOOL, opts.keep_config, .help = "Leave an existing configuration as it is"), \
     BUNDLE_OPTION(0, "dry-run", CLI_BOOL, opts.dry_run, .help = "Check, and show what would be done"), \
     BUNDLE_OPTION(0, "dir", CLI_STRING, opts.dir, .value_name = "DIR", .help = "Install here instead of in " BUNDLE_DEFAULT_DIR), \
@@ -40,9 +42,10 @@ struct bundle_file {
 
 struct bundle_listing {
 	VEC(struct bundle_file) files;
-	bool  dry_run;
-	int   error;
-	void *context; /* the command's own */
+	bool                         dry_run;
+	int                          error;
+	void                        *context; /* the command's own */
+	const struct bundle_summary *summary; /* may be NULL */
 };
 
 /* A bundle_report_cb. */

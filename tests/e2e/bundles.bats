@@ -33,7 +33,7 @@ refuses() {
 		jq -j ".files[\"certs/${pair#*:}.key\"]" "ca/${pair%:*}.bundle" | cmp - "ca/${pair#*:}.key"
 	done
 	cat ca/private/daosCA.key >>ca/daosCA.crt
-	refuses 'also holds a private key' create ca --servers a --force
+	refuses 'also holds a private key' create ca --force
 }
 
 @test "create checks its arguments first, and replaces bundles only when asked" {
@@ -47,13 +47,17 @@ refuses() {
 	refuses 'target' create new --servers a --template bad.yml
 	sed '1i control_addr: 127.0.0.1' template.yml >bad.yml
 	refuses 'same control_addr' create new --servers a,b --template bad.yml
+	sed '1i fault_path: /rack0/a' template.yml >bad.yml
+	refuses 'same fault_path' create new --servers a,b --template bad.yml
+	refuses 'creates no CA' create new --servers a --force
+	refuses 'give --servers' create new
 	[ ! -e new ]
 
 	run create ca --servers 127.0.0.1 --template template.yml
 	[[ $status = 0 && $output == *"kept ca/server.bundle"* && $output != *created* ]]
-	refuses 'give --force' create ca --servers 'n[001-100]' --name lab --port 10002
+	refuses 'give --force' create ca --servers 'n[001-100]' --replicas 'n[001-003]' --name lab --port 10002
 	cmp ca/admin.bundle "$BATS_FILE_TMPDIR/ca/admin.bundle"
-	create ca --servers 'n[001-100]' --name lab --port 10002 --force
+	create ca --servers 'n[001-100]' --replicas 'n[001-003]' --name lab --port 10002 --force
 	put dmg ca/admin.bundle
 	put daos_agent ca/client.bundle
 	grep -Fx -- "- 'n[001-100]'" etc/daos_control.yml
@@ -165,4 +169,150 @@ commits() {
 @test "a bundle of version 1 is read, and its certificates are checked" {
 	refuses 'certs/daosCA.crt is not usable' put dmg "$TOP/tests/stored/admin-1.bundle"
 	[ ! -e etc ]
+}
+
+@test "bundles and records of revocations in stored formats are read" {
+	refuses 'certs/daosCA.crt is not usable' put daos_server "$TOP/tests/stored/server-1.bundle"
+	jq 'del(.servers)' ca/server.bundle | put daos_server -
+	cp "$TOP/tests/stored/server-1.bundle" ca/server.bundle
+	cp "$TOP/tests/stored/revoked-1" ca/revoked_certificates
+	create ca --force --servers 'node[1-3]' -j | jq -e '.response | .name == "lab" and .replicas == "node2"'
+	echo damaged >ca/revoked_certificates
+	refuses 'revoked_certificates: it is damaged' create ca --force
+}
+
+@test "create takes host names as people paste them, and names a wrong one" {
+	servers() { create ca --force -j --replicas a --servers "$1" | jq -r .response.servers; }
+	for text in $'a\nb\nc\n' $'\xef\xbb\xbfa\r\nb\r\n\r\nc\r\n' 'a;b; c;' $'# servers\n a, # first\n\tb,c,a' $'a\xc2\xa0b c'; do
+		[ "$(servers "$text")" = a,b,c ]
+	done
+	[ "$(servers 'a n[1, 2]')" = 'a,n[1-2]' ]
+	[ "$(servers 'a rack[1-2]n[1-2]')" = 'a,rack[1-2]n1,rack[1-2]n2' ]
+	refuses '"root@b" is no host name' create new --servers a,root@b
+	refuses '"b:10002"' create new --servers a,b:10002
+	refuses 'unbalanced' create new --servers 'a[1-2]b[1'
+	refuses 'list is empty' create new --servers '# none'
+}
+
+@test "bundles that are created again belong to the same system" {
+	create new --servers node2 --name lab --port 10002 --template template.yml | grep -x 'Replicas: node2'
+	create new --servers 'node[1-3]' --template template.yml --force -j |
+		jq -e '.response | [.name, .port, .servers, .replicas] == ["lab", 10002, "node[1-3]", "node2"]'
+	refuses 'replica node2 of the existing bundles' create new --servers node4 --force
+	refuses 'need --servers' create new --force --name other
+
+	configs() { jq -r '.servers, (.files | to_entries[] | select(.key | endswith(".yml")).value)' new/*.bundle; }
+	before=$(configs)
+	"$BIN/daos_server" cert renew new
+	create new --force | grep -x 'replaced new/server.bundle'
+	[ "$(configs)" = "$before" ]
+}
+
+@test "only --replace-ca changes the CAs of a host, and replaced files are saved" {
+	put daos_server ca/server.bundle
+	"$BIN/daos_server" cert renew --days 2000 ca
+	create ca --force
+	put daos_server --force --keep-config ca/server.bundle | grep -x "replaced $ETC/certs/daosCA.crt"
+
+	create other --servers 127.0.0.1 --template template.yml
+	cp -a ca both
+	cat other/daosCA.crt >>both/daosCA.crt
+	create both --force
+	before=$(state etc)
+	refuses 'another CA' put daos_server --force --keep-config other/server.bundle
+	refuses 'another CA' put daos_server --force both/server.bundle
+	refuses 'another CA' put daos_agent --force other/client.bundle
+	[ "$(state etc)" = "$before" ]
+	put daos_server --force --replace-ca other/server.bundle
+	cmp other/server.key etc/certs/server.key
+	cmp ca/server.key etc/certs/server.key.old-1
+	cmp ca/daosCA.crt etc/certs/daosCA.crt.old-2
+	[ "$(stat -c %a etc/certs/server.key.old-1)" = 400 ]
+
+	echo damaged >etc/certs/daosCA.crt
+	put daos_server --force other/server.bundle
+}
+
+@test "a configuration that stays must use TLS, and is told of other certificates" {
+	mkdir etc
+	sed '1i transport_config: {allow_insecure: true}' template.yml | sed '1i fabric_iface: lo\nmgmt_svc_replicas: [127.0.0.1]' >etc/daos_server.yml
+	echo 'transport_config: {allow_insecure: true}' | tee etc/daos_agent.yml >etc/daos_control.yml
+	refuses 'TLS would stay off' put daos_server --keep-config ca/server.bundle
+	refuses 'TLS would stay off' put daos_agent --keep-config --force ca/client.bundle
+	refuses 'TLS would stay off' put dmg --keep-config ca/admin.bundle
+	[ ! -e etc/certs ]
+	echo 'hostlist: [a]' >etc/daos_control.yml
+	put dmg --keep-config ca/admin.bundle 2>&1 | grep "does not use the installed $ETC/certs/admin.key"
+}
+
+@test "install opens the directories of certificates to the service's user" {
+	[ "$(id -u)" = 0 ] || skip "needs root"
+	put daos_server --owner nobody ca/server.bundle
+	chmod 0700 etc/certs etc/certs/clients
+	put daos_server --owner nobody ca/server.bundle | grep -x "corrected $ETC/certs/clients"
+	[ "$(stat -c %a etc/certs etc/certs/clients | xargs)" = "755 755" ]
+	chmod 0600 etc/daos_server.yml
+	refuses 'chmod a+r ' put daos_server --owner nobody --keep-config ca/server.bundle
+	chmod 0700 etc
+	refuses "chmod a+rx $ETC" put daos_server --owner nobody ca/server.bundle
+}
+
+# on_host1 HOSTS_FILE COMMAND...: in a network of its own, where eth0 has the address 192.0.2.1.
+on_host1() {
+	printf '%b' "$1" >hosts
+	# shellcheck disable=SC2016
+	unshare --net --mount sh -ec 'mount --bind hosts /etc/hosts; mount -t sysfs sysfs /sys
+		ip link add eth0 type veth peer name eth1; ip address add 192.0.2.1/24 dev eth0
+		for link in lo eth0 eth1; do ip link set $link up; done; exec "$@"' - "${@:2}"
+}
+
+@test "a server among several gets no loopback address" {
+	on_host1 '' true || skip "needs namespaces"
+	install=("$BIN/daos_server" bundle install --dir "$ETC" --owner root --force)
+	create new --servers 'host[1-2]' --template template.yml
+	refuses 'loopback address' on_host1 '127.0.1.1 host1\n192.0.2.2 host2\n' "${install[@]}" new/server.bundle
+	on_host1 '127.0.1.1 host1\n192.0.2.1 host1\n192.0.2.2 host2\n' "${install[@]}" new/server.bundle
+	grep 'fabric_iface: eth0' etc/daos_server.yml
+	sed '1i fabric_iface: lo' template.yml >lo.yml
+	create new --servers 'host[1-2]' --template lo.yml --force
+	refuses 'fabric_iface: lo' on_host1 '192.0.2.1 host1\n192.0.2.2 host2\n' "${install[@]}" new/server.bundle
+	create new --servers host1 --template template.yml --force
+	on_host1 '127.0.1.1 host1\n' "${install[@]}" new/server.bundle
+}
+
+@test "create names what a company's CA has left out, and warns of its root" {
+	mkdir company
+	# sign NAME ISSUER EXTENSION
+	sign() {
+		openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -noenc -keyout "$1.key" -out "$1.crt" \
+			-subj "/CN=$1" ${2:+-CA "$2.crt" -CAkey "$2.key"} -config /dev/null -addext "basicConstraints=CA:$3"
+	}
+	sign root '' TRUE
+	sign issuer root TRUE
+	for role in server admin agent; do
+		sign $role issuer FALSE
+		cat issuer.crt >>$role.crt
+	done
+	cp server.* admin.* company
+	cp issuer.crt company/daosCA.crt
+	refuses 'company/agent.crt is missing' create company --servers a
+	cp agent.* company
+	run create company --servers a
+	[[ $status = 0 && $output == *"kept company/daosCA.crt"* && $output != *"every CA below"* ]]
+	cp root.crt company/daosCA.crt
+	create company --force 2>&1 | grep 'holds /CN=root, so every CA below'
+}
+
+@test "a closed configuration directory, and a file that hides its host list, are named" {
+	unshare --mount true || skip "needs namespaces"
+	mkdir -p root-etc/daos home
+	cp /etc/{passwd,group,ld.so.cache} root-etc
+	echo 'hostlist: [a]' >root-etc/daos/daos_control.yml
+	echo 'transport_config: {cert: missing.crt}' >home/.daos_control.yml
+	# shellcheck disable=SC2016
+	with_etc() { unshare --mount sh -c 'mount --bind root-etc /etc && exec "$@"' - "$@"; }
+	refuses 'no hostlist, so only localhost' with_etc env HOME="$PWD/home" "$BIN/dmg" -i system revoke
+	chown nobody root-etc/daos
+	chmod 0700 root-etc/daos
+	refuses 'ermission denied' with_etc setpriv --bounding-set -all "$BIN/daos_server" config check
 }

@@ -125,7 +125,7 @@ use() {
 		accepts "$host" alice # leaves a session
 	done
 	on 3 stop_server
-	"$DMG" -o "$H/conf/alice.yml" system events --follow >"$H/followed" 2>&1 3>&- &
+	"$DMG" -o "$H/conf/alice.yml" system events --follow --count all >"$H/followed" 2>&1 3>&- &
 	FOLLOWER=$!
 	wait_until 20 grep -q leader_elected "$H/followed"
 
@@ -314,4 +314,113 @@ replicates() {
 	cat "$H/new/daosCA.crt" >>"$H/2/certs/daosCA.crt" # a repetition does not count
 	on 2 reload
 	wait_until 20 reports ''
+}
+
+@test "a revocation reaches a removed host, also when the system has a new identity" {
+	new_hosts_system 2 1
+	issue admin bob
+	issue admin carol
+	dmg system remove "$NET.2:$PORT"
+	accepts 2 bob
+	revoke bob
+	wait_until 20 refuses 2 bob
+
+	on 1 dmg system stop
+	on 1 dmg system erase
+	wait_until 30 on 1 dmg storage format --wait
+	on 1 dmg system revoke "$H/certs/carol.crt"
+	wait_until 20 refuses 2 carol
+}
+
+@test "root revokes without a quorum, and other hosts follow" {
+	new_hosts_system 4
+	issue admin bob
+	on 1 stop_server
+	on 3 stop_server
+	"$DMG" -o "$H/conf/control.yml" system revoke --undo 01 >"$H/gave-up" 2>&1 3>&- &
+	FOLLOWER=$!
+	fails 'uses the certificate' daos_server cert revoke -o "$H/2/conf/server.yml" "$H/certs/server.crt"
+	daos_server cert revoke -o "$H/2/conf/server.yml" "$H/certs/bob.crt"
+	refuses 2 bob
+	wait_until 20 refuses 4 bob
+	dmg system certificates -l "$NET.2,$NET.4" | grep -x '  Revoked certificates: 1, the complete list'
+	wait_until 60 grep 'without a quorum, run daos_server cert unrevoke' "$H/gave-up"
+	on 1 start_server
+	wait_until 30 refuses 1 bob
+	wait_until 30 holds 'length == 1' --id revocation_made_locally
+}
+
+@test "a revoked key of the servers is neither loaded again, nor renewed, nor packaged" {
+	new_system
+	cp -a "$H/certs" "$H/ca"
+	daos_server bundle create "$H/ca" --servers 127.0.0.1 --port "$PORT" --template "$H/conf/server.yml"
+	issue server second
+	use "$H/certs/second"
+	dmg system revoke "$H/ca/server.crt"
+	fails 'ca/server.crt is revoked' daos_server cert renew "$H/ca"
+	fails 'ca/server.crt is revoked' daos_server bundle create "$H/ca" --force
+	daos_server cert show "$H/ca" | grep 'server.crt .* revoked'
+	cp -a "$H/conf/server.yml" "$H/daos_server.yml"
+	fails 'server.crt is revoked' daos_server bundle install --dir "$H" --owner "$(id -un)" --force --keep-config "$H/ca/server.bundle"
+
+	cp -p --remove-destination "$H"/ca/server.{crt,key} "$H/certs"
+	fails 'it is revoked' daos_server config check -o "$H/conf/server.yml"
+	fails 'it is revoked' daos_server cert show -o "$H/conf/server.yml"
+	fails 'it is revoked' daos_server reexec -o "$H/conf/server.yml"
+	kill -HUP "$SERVER_PID"
+	wait_until 20 grep 'old ones stay in use.*it is revoked' "$H/log/server.log"
+	fails 'Problem: certificates were not reloaded' dmg system certificates
+	[[ $output == *"$(serial second)"* ]]
+
+	mv "$H/ca/server.crt" "$H/ca/old.crt"
+	fails 'is revoked' daos_server bundle create "$H/ca" --force # the key is still there
+	dmg system revoke --undo "$H/ca/old.crt"
+	daos_server bundle create "$H/ca" --force
+}
+
+@test "system certificates shows what each server trusts, and fails for a CA or signer too many" {
+	new_hosts_system 2 1
+	issue viewer eve
+	as eve -j system certificates --ca "$H/certs/daosCA.crt" | jq -e --arg serial "$(serial server)" \
+		--argjson ca "$(daos_server cert show -j "$H/certs/daosCA.crt")" '.response.servers | length == 1 and (.[0] |
+		.has_all_revocations and (.certificates | map(.use) == ["ca", "server", "signer", "signer"]
+		and .[1].serial == $serial and all(.ca_key_id == $ca.response.certificates[0].key_id)))'
+
+	daos_server cert create --key ec:P-256 "$H/new"
+	fails 'is not loaded' dmg system certificates --ca "$H/new/daosCA.crt"
+	fails 'holds no certificate' dmg system certificates --ca "$H/certs/admin.key"
+	cp "$H/new/agent.crt" "$H/2/certs/clients/stray.crt"
+	fails 'stray.crt in client_cert_dir can sign' on 1 dmg system certificates # host 2 is found as a member
+	dmg system certificates -l "$NET.1"
+	cat "$H/new/daosCA.crt" >>"$H/2/certs/daosCA.crt"
+	on 2 reload
+	dmg system certificates
+	fails 'is trusted, but is not in' dmg system certificates --ca "$H/certs/daosCA.crt"
+
+	# Host 2 cannot reach the replica, and is no member any more.
+	dmg system remove "$NET.2:$PORT"
+	on 2 stop_server
+	on 2 config_set "s/^mgmt_svc_replicas.*/mgmt_svc_replicas: ['$NET.9:$PORT']/"
+	revoke eve
+	fails '1 host had errors' dmg system certificates
+	on 2 start_server
+	fails "differ from a replica's" dmg system certificates
+}
+
+@test "the history has a reformat as a success, and one event for each copy of data" {
+	new_hosts_system 2 1
+	dmg storage format --force --wait -l "$NET.2"
+	wait_until 20 holds 'map(select(.message | test("^reformat: destroyed rank")).result) == ["ok"]' --id storage_format
+	dmg system backup "$H/backup"
+	dmg support collect-log -l "$NET.1" --target-folder "$H/support" || true # this machine may lack its tools
+	dmg system set-attr 'a key:value'
+	wait_until 20 holds 'any(.message == "set=\"a key\"")'
+	holds 'map([.name, .result]) == [["admin", "ok"]]' --id system_backup
+	holds "map(select(.result == \"ok\").message) | length > 0 and length < 4 and all(. == \"folder=$H/support\")" --id support_collect_log
+}
+
+@test "a server says when it starts without TLS" {
+	new_host
+	start_server --insecure
+	grep 'TLS is off' "$H/log/server.log"
 }

@@ -3,26 +3,32 @@
 
 #include <stdio.h>
 
+#include "bundle/hosts.h"
 #include "bundle/server_config.h"
 #include "common/fs.h"
 #include "security/authority.h"
+#include "security/trust.h"
 #include "server/host/preflight.h"
+#include "server/revocation/local.h"
 
 #define CREATE_OPTION(name, type, member, ...)                                                     \
 	{0, name, type, offsetof(struct ds_bundle_create_args, member), __VA_ARGS__}
 
 const struct cli_option ds_bundle_create_options[] = {
-    CREATE_OPTION("servers", CLI_STRING, opts.servers, .required = true, .value_name = "HOSTS",
-		  .help = "all servers, as in node[1-100]"),
-    CREATE_OPTION("replicas", CLI_STRING, opts.replicas, .value_name = "HOSTS",
-		  .help = "replicas of the management service (default: the first three servers)"),
+    CREATE_OPTION(
+	"servers", CLI_STRING, opts.servers, .value_name = "HOSTS",
+	.help = "all servers, as in node[1-100] (default: keep all settings of DIR's bundles)"),
+    CREATE_OPTION(
+	"replicas", CLI_STRING, opts.replicas, .value_name = "HOSTS",
+	.help = "replicas of the management service (default: as before, or the first three)"),
     CREATE_OPTION("template", CLI_STRING, opts.template, .value_name = "PATH",
 		  .help = "configuration for all servers (default: each generates its own)"),
     CREATE_OPTION("name", CLI_STRING, opts.name, .value_name = "NAME",
 		  .help = "of the system (default: the template's, or daos_server)"),
     CREATE_OPTION("port", CLI_U32, opts.port, .value_name = "N",
 		  .help = "control port (default: the template's, or 10001)"),
-    CREATE_OPTION("force", CLI_BOOL, opts.force, .help = "replace bundles that differ"),
+    CREATE_OPTION("force", CLI_BOOL, opts.force,
+		  .help = "replace bundles that differ; DIR must have its CA"),
     CREATE_OPTION("key", CLI_STRING, cert.key_type, .value_name = "TYPE",
 		  .help = "of new keys, as for cert create"),
     CREATE_OPTION("days", CLI_CUSTOM, cert.days, .value_name = "N", .kind = "number",
@@ -44,19 +50,27 @@ const struct cli_option ds_bundle_install_options[] = {
 int
 ds_bundle_create(struct cli_call *call, void *args, struct cli_error *e)
 {
-	const struct ds_bundle_create_args *a    = args;
-	struct bundle_create_opts           opts = a->opts;
-	struct bundle_listing               l    = {0};
-	struct fault                        f    = FAULT_INIT;
+	const struct ds_bundle_create_args                  *a       = args;
+	struct bundle_create_opts                            opts    = a->opts;
+	struct bundle_listing                                l       = {0};
+	struct fault                                         f       = FAULT_INIT;
+	_cleanup_(bundle_summary_fini) struct bundle_summary summary = {0};
+	int                                                  r;
 
 	opts.dir      = a->cert.path;
 	opts.key_type = a->cert.key_type != NULL ? a->cert.key_type : SEC_AUTHORITY_DEFAULT_KEY;
 	opts.days     = a->cert.days != 0 ? a->cert.days : SEC_AUTHORITY_DEFAULT_DAYS;
 	opts.cb       = bundle_listing_add;
 	opts.arg      = &l;
+	opts.notice   = cli_print_notice;
 	if (str_empty(opts.dir))
 		return cli_error_set(e, -EINVAL, "the directory's name is empty");
-	return bundle_listing_finish(&l, call, bundle_create(&opts, &f), &f, e);
+	r = cli_refuse_extra(call, e);
+	if (r < 0)
+		return r;
+	r         = bundle_create(&opts, &summary, &f);
+	l.summary = r == 0 ? &summary : NULL;
+	return bundle_listing_finish(&l, call, r, &f, e);
 }
 
 /* ---- install ---- */
@@ -107,7 +121,7 @@ check_other_files(const struct installation *x, struct cli_error *e)
 	struct fault               f    = FAULT_INIT;
 	int                        r;
 
-	opts.dry_run = opts.keep_config = true;
+	opts.dry_run = opts.skip_config = true;
 	opts.cb                         = ignore_file;
 	r                               = bundle_install(&x->bundle, &opts, &f);
 	return r < 0 ? bundle_command_fail(e, r, &f) : 0;
@@ -224,6 +238,42 @@ list_data_dirs(struct installation *x)
 	return r;
 }
 
+/* What of this server only its own machine can reach; NULL: nothing. */
+static const char *
+find_loopback(const struct cfg_server *cfg)
+{
+	_cleanup_(freep) char *local = NULL, *peers = NULL;
+
+	if (srv_replica_addresses(cfg, &local, &peers, NULL) == 0 &&
+	    (str_starts(local, "127.") || str_starts(peers, "127.")))
+		return "a replica has a loopback address on this host";
+	for (size_t i = 0; i < cfg->n_engines; i++)
+		if (str_eq(cfg->engines[i].fabric.fabric_iface, "lo"))
+			return "an engine has fabric_iface: lo";
+	return NULL;
+}
+
+static int
+check_reachable(const struct installation *x, struct fault *f)
+{
+	_cleanup_(cfg_list_fini) struct cfg_list servers  = {0};
+	const struct cfg_list                   *hosts    = &x->system->mgmt_svc_replicas;
+	const char                              *loopback = find_loopback(x->result);
+	int                                      r;
+
+	if (x->bundle.servers != NULL &&
+	    bundle_hosts_parse(x->bundle.servers, &servers, NULL, NULL) == 0)
+		hosts = &servers;
+	if (loopback == NULL || hosts->n < 2 || bundle_server_all_loopback(hosts))
+		return 0;
+	r = fault_plain(f, -ENETUNREACH,
+			"nothing was installed: %s, which servers on other machines cannot reach",
+			loopback);
+	fault_resolve(f, "give the replicas' names their network addresses in /etc/hosts, in place "
+			 "of Debian's 127.0.1.1, and leave lo out of the template");
+	return r;
+}
+
 static int
 check_host(void *listing, struct fault *f)
 {
@@ -235,10 +285,37 @@ check_host(void *listing, struct fault *f)
 	if (r < 0)
 		return fault_plain(f, r, "cannot look at this host: %s", strerror(-r));
 	if (n == 0)
-		return 0;
+		return check_reachable(x, f);
 	(void)fputs(strbuf_str(&out), stderr);
 	r = fault_plain(f, -ENODEV, "nothing was installed: a server would not start on this host");
 	fault_resolve(f, "correct the errors above, or give --skip-host-check");
+	return r;
+}
+
+/* A reload would refuse the key, but the next start would take it. */
+static int
+check_not_revoked(const struct installation *x, struct cli_error *e)
+{
+	static const enum bundle_part parts[] = {BUNDLE_CERT, BUNDLE_AGENT_CERT};
+	_cleanup_(sec_revocations_fini) struct sec_revocations revoked = {0};
+	int                                                    r       = 0;
+
+	srv_revocation_read_copies(x->result, &revoked);
+	for (size_t i = 0; r == 0 && i < ARRAY_SIZE(parts); i++) {
+		const char           *text  = x->bundle.texts[parts[i]];
+		struct sec_identities chain = {0};
+
+		r = sec_identities_of_text(text, strlen(text), &chain);
+		vec_foreach (&chain.list, id)
+			if (r == 0 && sec_revocations_cover(&revoked, id->serial, id->key_id))
+				r = cli_error_set(
+				    e, -EKEYREVOKED,
+				    "nothing was installed: the bundle's %s is revoked "
+				    "(serial %s); use a bundle with the key that "
+				    "replaced it",
+				    bundle_layout(BUNDLE_SERVER)->paths[parts[i]], id->serial);
+		vec_fini(&chain.list);
+	}
 	return r;
 }
 
@@ -256,7 +333,7 @@ ds_bundle_install(struct cli_call *call, void *args, struct cli_error *e)
 				: -ENOMEM;
 	if (r < 0 && r != -ENOENT)
 		return cli_error_set(e, r, "cannot read %s: %s", x.path, strerror(-r));
-	r = complete_config(&x, e) ?: list_data_dirs(&x);
+	r = complete_config(&x, e) ?: check_not_revoked(&x, e) ?: list_data_dirs(&x);
 	if (r != 0)
 		return r;
 	x.result->path      = TAKE_PTR(x.path); /* fault_cb must be in its directory */
