@@ -53,7 +53,7 @@ health_check_fabric(struct health_run *run)
 			.summary = "the fabric address is a loopback address, which the other "
 				   "hosts cannot reach",
 			.fix  = "on these hosts, set fabric_iface in daos_server.yml to a network "
-				"interface, and restart daos_server",
+				"interface; then " HEALTH_FIX_RESTART,
 			.host = health_rank_host(run, rank),
 			.rank = &rank->rank});
 	}

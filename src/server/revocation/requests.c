@@ -161,8 +161,8 @@ refuse_server(const char *address, const char *serial, bool is_replica, struct f
 			  is_replica ? "replica" : "server", address, serial);
 	fault_resolve(f, "first install another certificate and key there and reload; %s",
 		      is_replica ? "if the host was stolen, run dmg system replica remove"
-				 : "to cut that host off instead, stop and exclude its ranks, and "
-				   "then run dmg system revoke --force");
+				 : "only if that host is to be cut off, stop and exclude its "
+				   "ranks, and then run dmg system revoke --force");
 	return -EBADE;
 }
 

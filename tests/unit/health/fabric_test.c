@@ -23,6 +23,7 @@ is_reported(const char *first, const char *second, const char *second_state)
 
 	hosts[0].address         = TEXT(first);
 	hosts[1].address         = TEXT(second);
+	hosts[0].role            = HEALTH__HOST__ROLE__VOTER;
 	ranks[0].state           = TEXT("joined");
 	ranks[0].loopback_fabric = true;
 	ranks[1].state           = TEXT(second_state);

@@ -75,12 +75,18 @@ is_named_like_a_read(const char *name)
 	return false;
 }
 
+static bool
+copies_data_out(const char *name)
+{
+	return str_eq(name, "BackupRead") || str_eq(name, "CollectLog");
+}
+
 static void
 test_every_change_by_an_administrator_is_audited(void **state)
 {
 	for (const struct rpc_policy *p = rpc_policies; p < rpc_policies + rpc_policy_count; p++) {
-		bool changes =
-		    rpc_policy_allows(p, SEC_COMPONENT_ADMIN) && !is_named_like_a_read(p->name);
+		bool changes = rpc_policy_allows(p, SEC_COMPONENT_ADMIN) &&
+			       (!is_named_like_a_read(p->name) || copies_data_out(p->name));
 
 		if ((p->audit.id != NULL) != changes)
 			fail_msg("%s %s an audit id", p->path, changes ? "lacks" : "has");
