@@ -83,36 +83,34 @@ separate_networks() {
 	done
 }
 
-# configure N: certificates and configurations for all hosts. The first N are the replicas and the host list.
+# configure N: all hosts install the three bundles. The first N are the replicas and the host list.
 configure() {
 	local replicas i root
 	replicas=$(seq -s, -f host%g "$1")
 	daos_server cert create --key ec:P-256 /var/lib/daos-ca >/dev/null
 	rm /var/lib/daos-ca/agent.* # credentials are signed with RSA
-	daos_server cert create --key rsa:2048 /var/lib/daos-ca >/dev/null
+	daos_server bundle create /var/lib/daos-ca --key rsa:2048 --servers 'host[1-4]' --replicas "$replicas" --template /dev/stdin >/dev/null <<-END
+		control_log_file: /var/log/daos/daos_server.log
+		provider: ofi+tcp
+		disable_hugepages: true
+		engines:
+		- targets: 1
+		  nr_xs_helpers: 0
+		  fabric_iface_port: 31016
+		  log_file: /var/log/daos/daos_engine.0.log
+		  storage:
+		  - class: dir
+		    scm_mount: /mnt/daos0
+	END
 	for i in 1 2 3 4; do
 		root=$HOSTS/host$i
-		mkdir "$root/etc/daos/certs" "$root/mnt/daos0"
-		cp -a /var/lib/daos-ca/{*.crt,*.key,clients} "$root/etc/daos/certs"
-		chown daos_server: "$root/etc/daos/certs/server.key" "$root/mnt/daos0"
-		echo "hostlist: [$replicas]" >"$root/etc/daos/daos_control.yml"
+		ssh "host$i" daos_server bundle install - </var/lib/daos-ca/server.bundle >/dev/null
+		ssh "host$i" dmg bundle install - </var/lib/daos-ca/admin.bundle >/dev/null
+		ssh "host$i" daos_agent bundle install - </var/lib/daos-ca/client.bundle >/dev/null
+		sed -i "s/'host\[1-4\]'/'host[1-$1]'/" "$root/etc/daos/daos_control.yml"
 		sed "s/'host1'/$replicas/" /usr/local/share/doc/daos/examples/daos_kv.yml >"$root/etc/daos/daos_kv.yml"
-		cat >"$root/etc/daos/daos_server.yml" <<-END
-			mgmt_svc_replicas: [$replicas]
-			control_addr: 127.0.0.$i
-			control_log_file: /var/log/daos/daos_server.log
-			provider: ofi+tcp
-			disable_hugepages: true
-			engines:
-			- targets: 1
-			  nr_xs_helpers: 0
-			  fabric_iface: lo
-			  fabric_iface_port: 31${i}16
-			  log_file: /var/log/daos/daos_engine.0.log
-			  storage:
-			  - class: dir
-			    scm_mount: /mnt/daos0
-		END
+		# The hosts share one network stack.
+		sed -i -e "1i control_addr: 127.0.0.$i" -e "s/31016/31${i}16/" "$root/etc/daos/daos_server.yml"
 	done
 }
 

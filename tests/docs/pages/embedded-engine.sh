@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 configure 1
-sed -i 's/^disable_hugepages.*/allow_thp: true/' /etc/daos/daos_server.yml
-echo '  - {class: file, bdev_list: [/var/lib/daos/aio0], bdev_size: 1}' >>/etc/daos/daos_server.yml
+sed -i -e '/^disable_hugepages/d; s/^allow_thp.*/allow_thp: true/' \
+	-e '/scm_mount/a\  - {class: file, bdev_list: [/var/lib/daos/aio0], bdev_size: 1}' /etc/daos/daos_server.yml
 start_system 1
 dmg pool create --scm-size 64MB --nvme-size 1GiB tank
 

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # set_replicas HOST LIST
-set_replicas() { sed -i "s/^mgmt_svc_replicas:.*/mgmt_svc_replicas: [$2]/" "$HOSTS/$1/etc/daos/daos_server.yml"; }
+set_replicas() { sed -i "/^- host/d; s/^mgmt_svc_replicas:.*/mgmt_svc_replicas: [$2]/" "$HOSTS/$1/etc/daos/daos_server.yml"; }
 
 configure 1
 start_system 1
