@@ -19,22 +19,25 @@ as() {
 }
 block issue-a-certificate-for-each-person
 block issue-a-certificate-for-each-person 2
+dmg system set-attr by:bob
+rm ~/.daos_control.yml
+eventually holds '.events[0].name == "bob"' system events --id system_set_attr
 as alice system set-attr by:alice
 as monitoring system query
 block revoke-a-certificate
 printed ' bob +key '
-dmg system revoke /var/lib/daos-ca/bob.crt
-block if-you-are-locked-out
-holds '.revoked == []' system revoke --list
+block without-a-quorum-or-a-key
+printed 'This host refuses'
+eventually holds '.revoked == []' system revoke --list
 
-block watch-for-expiry
-printed '"state": "valid"'
+eventually dmg system certificates
+block see-what-the-servers-trust
+printed 'the complete list'
 
 cp /var/lib/daos-ca/server.crt old.crt
 engines=$(pgrep -x daos_engine)
 block renew
 fails cmp -s old.crt /var/lib/daos-ca/server.crt
-block renew 2
 for host in host{1..4}; do
 	eventually serves "$host" /var/lib/daos-ca/server.crt
 done
@@ -49,28 +52,25 @@ all_serve() {
 	eventually replicas_agree 3
 	value_is_intact
 }
-# use_agent PATH: this client host gets PATH.crt and PATH.key.
-use_agent() {
-	cp "$1.crt" /etc/daos/certs/agent.crt
-	cp "$1.key" /etc/daos/certs/agent.key
-	value_is_intact
-}
 new_value
 block replace-a-stolen-key
-value_is_intact
-use_agent /var/lib/daos-ca/agent2
+all_serve /var/lib/daos-ca/server.crt
+daos_agent bundle install --force --keep-config /var/lib/daos-ca/client.bundle
 block replace-a-stolen-key 2
-block replace-a-stolen-key 3
-all_serve /var/lib/daos-ca/server2.crt
-block replace-a-stolen-key 4
+value_is_intact
+holds '.revoked | map(.name) | sort == ["agent", "server"]' system revoke --list
 
 block replace-the-ca
 block replace-the-ca 2
 all_serve /var/lib/daos-ca2/server.crt
-use_agent /var/lib/daos-ca2/agent
+cp /var/lib/daos-ca2/agent.{crt,key} /etc/daos/certs
+value_is_intact
 as alice system query
+fails block replace-the-ca 4
+printed 'is trusted, but is not in'
 block replace-the-ca 3
 all_serve /var/lib/daos-ca2/server.crt
+eventually block replace-the-ca 4
 is_refused() { [[ $(as alice storage scan 2>&1) == *"refuses this program's certificate"* ]]; }
 eventually is_refused
 

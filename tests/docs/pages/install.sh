@@ -34,8 +34,6 @@ block add-a-host
 joined 4
 holds '[.HostStorage[].hosts] | join(",") | contains("4")' storage scan
 
-block replace-certificates-or-settings
-printed 'replaced /etc/daos/certs/server.crt'
 eventually dmg system health
 
 systemctl stop daos_agent
