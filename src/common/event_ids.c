@@ -62,6 +62,7 @@ const char *const event_server_ids[] = {
     "rank_unresponsive",
     "reservation_expired",
     "reservation_stalled",
+    "revocation_made_locally",
     "revocation_undone_locally",
     "revocations_merged",
     "server_crashed",
