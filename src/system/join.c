@@ -487,10 +487,12 @@ count_mismatches(const struct sys_member *m, const struct sys_join_req *req, con
 	       (unsigned)(strcmp(m->fault_domain, domain) != 0);
 }
 
+/* A host that was formatted again matches its former ranks too. The one that started last counts. */
 static const struct sys_member *
 find_replaced(const struct sys_members *ms, const struct parsed *p, struct sys_join_outcome *out)
 {
-	unsigned fewest = UINT32_MAX;
+	const struct sys_member *newest = NULL;
+	unsigned                 fewest = UINT32_MAX;
 
 	if (p->req->rank != DAOS_RANK_NIL) {
 		(void)refuse(out, SYS_JOIN_BAD_REQUEST, "unexpected rank in replace-rank request");
@@ -504,10 +506,12 @@ find_replaced(const struct sys_members *ms, const struct parsed *p, struct sys_j
 		unsigned mismatches = count_mismatches(ms->v[i], p->req, p->domain_text);
 
 		fewest = MIN(fewest, mismatches);
-		if (mismatches > 0)
-			continue;
-		if (strcmp(ms->v[i]->uuid.s, p->uuid.s) != 0)
-			return ms->v[i];
+		if (mismatches == 0 && (newest == NULL || ms->v[i]->incarnation >= newest->incarnation))
+			newest = ms->v[i];
+	}
+	if (newest != NULL) {
+		if (strcmp(newest->uuid.s, p->uuid.s) != 0)
+			return newest;
 		(void)refuse(out, SYS_JOIN_UUID_EXISTS, "member with uuid %s already exists",
 			     p->uuid.s);
 		return NULL;
@@ -553,9 +557,10 @@ replace(const struct sys_join_env *env, const struct parsed *p, struct sys_join_
 	r = sys_member_dup(cur, ret);
 	if (r < 0)
 		return r;
-	ret->uuid    = p->uuid;
-	ret->state   = SYS_MEMBER_JOINED;
-	ret->info[0] = '\0';
+	ret->uuid        = p->uuid;
+	ret->incarnation = p->req->incarnation;
+	ret->state       = SYS_MEMBER_JOINED;
+	ret->info[0]     = '\0';
 	admit(out, SYS_JOIN_REPLACED, ret, cur->state);
 	return 0;
 }

@@ -440,7 +440,7 @@ primary_provider_counts(void **state)
 }
 
 static void
-replaced_member_keeps_rank_and_incarnation(void **state)
+replaced_member_keeps_its_rank_and_records_its_start(void **state)
 {
 	struct sys_join_req     req = request(NIL, UUID9, ADDR1, URI(3), "/host2");
 	struct sys_join_outcome out;
@@ -450,7 +450,8 @@ replaced_member_keeps_rank_and_incarnation(void **state)
 	struct sys_members      ms = {.v = rows, .n = 3};
 	struct fault            f  = FAULT_INIT;
 
-	req.replace = true;
+	req.replace     = true;
+	req.incarnation = 3; /* its clock is behind */
 	assert_int_equal(sys_join_find_replaced(&ms, &req, &rank, &f), 0);
 	assert_int_equal(rank, 2);
 	decide_ok(&usual, &req, &out, &m, &next, &labels);
@@ -458,13 +459,31 @@ replaced_member_keeps_rank_and_incarnation(void **state)
 	assert_int_equal(m.rank, 2);
 	assert_string_equal(m.uuid.s, UUID9);
 	assert_int_equal(m.state, SYS_MEMBER_JOINED);
-	assert_int_equal(m.incarnation, 6);
+	assert_int_equal(m.incarnation, 3);
 	assert_int_equal(next, usual.next);
 	sys_member_fini(&m);
 	free(labels);
 	req.nctxs = 3;
 	assert_int_equal(sys_join_find_replaced(&ms, &req, &rank, &f), -ENOENT);
 	assert_int_equal(f.code, 403);
+}
+
+static void
+a_replacement_takes_the_rank_that_started_last(void **state)
+{
+	struct sys_join_req      req    = request(NIL, UUID9, ADDR1, URI(3), "/host2");
+	struct sys_member        former = table[1];
+	const struct sys_member *both[] = {&former, &table[2]};
+	struct sys_members       ms     = {.v = both, .n = 2};
+	uint32_t                 rank;
+
+	req.replace = true;
+	former.uri  = table[2].uri;
+	assert_int_equal(sys_join_find_replaced(&ms, &req, &rank, NULL), 0);
+	assert_int_equal(rank, 2);
+	former.incarnation = 7; /* its storage had only been absent */
+	assert_int_equal(sys_join_find_replaced(&ms, &req, &rank, NULL), 0);
+	assert_int_equal(rank, 1);
 }
 
 static void
@@ -554,7 +573,8 @@ main(void)
 	    cmocka_unit_test(one_labelled_host_locks_nobody_out),
 	    cmocka_unit_test(first_member_sets_the_labels),
 	    cmocka_unit_test(primary_provider_counts),
-	    cmocka_unit_test(replaced_member_keeps_rank_and_incarnation),
+	    cmocka_unit_test(replaced_member_keeps_its_rank_and_records_its_start),
+	    cmocka_unit_test(a_replacement_takes_the_rank_that_started_last),
 	    cmocka_unit_test(oversized_requests),
 	    cmocka_unit_test(addresses),
 	    cmocka_unit_test(reasons_with_events),
