@@ -87,6 +87,23 @@ begun() {
 	[ -z "$(others calls PoolDestroy)" ]
 }
 
+@test "a leader that returns leaves the pool alone that its successor has created" {
+	each_host script_engine
+	bring_up
+	on "$was" answer PoolCreate "{\"_wait\": \"$H/late\", \"status\": -1007}"
+	"$LIB/mgmt_call" "$H/conf/control.yml" PoolCreate "$(create_request $U1 tank)" 3>&- &
+	client=$!
+	wait_until 20 asked_to_create
+	kill -KILL "$client"
+	dmg system replica transfer "$NET.$((was % 3 + 1))"
+	create $U1 tank
+	dmg system replica transfer "$NET.$was"
+	touch "$H/late"
+	wait_until 20 grep -q 'tank.* was not created' "$H/$was/log/server.log"
+	pool_ready
+	[ -z "$(on "$was" calls PoolDestroy)" ]
+}
+
 @test "the leader is killed while real engines make a pool: the client's next try gets it on those that are left" {
 	each_host config_set 's/^  log_mask: INFO/&\n  env_vars: ["SWIM_SUSPECT_TIMEOUT=5000"]/'
 	bring_up

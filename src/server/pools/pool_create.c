@@ -26,10 +26,12 @@ struct srv_create {
 	Mgmt__PoolCreateReq  *req;
 	struct uuid           pool;
 	bool                  locked;
+	uint64_t              term; /* in which it began */
 	Mgmt__PoolCreateResp *resp; /* while its record is being completed */
 };
 
-static void next_create(struct srv_pools *s);
+static void     next_create(struct srv_pools *s);
+static uint64_t current_term(const struct srv_pools *s);
 
 static struct srv_pool_name
 name_of(const struct srv_create *c)
@@ -53,6 +55,8 @@ finish(struct srv_create *c, const struct rpc_status *failed, const Mgmt__PoolCr
 
 	if (c->locked)
 		srv_pool_unlock(s, &c->pool);
+	if (c->term != 0 && c->term != current_term(s))
+		srv_pools_check(s, true); /* it has skipped the locked record */
 	srv_pool_check_left(s);
 	if (failed != NULL) {
 		log_notice("pool %s was not created: %s", name_of(c).s,
@@ -429,6 +433,23 @@ make_record(const struct srv_create *c, const char *label, struct sys_pool *ret)
 
 /* ---- the engines' part ---- */
 
+static uint64_t
+current_term(const struct srv_pools *s)
+{
+	struct rep_info info = {0};
+
+	if (srv_db_get(s->database) != NULL)
+		sys_db_info(srv_db_get(s->database), &info);
+	return info.term;
+}
+
+/* After another leader, the record may be that of a pool which the other has created. */
+static bool
+owns_record(const struct srv_create *c)
+{
+	return srv_db_is_elected(c->s->database) && current_term(c->s) == c->term;
+}
+
 static void
 undone(const struct rpc_status *failed, void *arg)
 {
@@ -450,7 +471,7 @@ undo(struct srv_create *c)
 					  .time_ms   = SRV_POOL_TIME_MS,
 					  .cb        = undone};
 
-	if (srv_db_get(c->s->database) == NULL || !srv_db_is_elected(c->s->database))
+	if (!owns_record(c))
 		return;                  /* the next leader does it */
 	srv_pool_unlock(c->s, &c->pool); /* the clean-up has it from here on */
 	c->locked = false;
@@ -569,6 +590,10 @@ engine_answered(int err, const struct fault *f, ProtobufCMessage *msg, void *arg
 	Mgmt__PoolCreateResp  *resp = (Mgmt__PoolCreateResp *)msg;
 	struct sys_pool_change ready;
 
+	if (!owns_record(c)) {
+		finish_db_error(c, -ECANCELED, NULL);
+		return;
+	}
 	if (err == -EAGAIN) { /* nobody was there to begin */
 		bool starts = !fault_is_coded(f);
 
@@ -632,7 +657,8 @@ begin(struct srv_create *c)
 		finish_db_error(c, -EAGAIN, NULL);
 		return;
 	}
-	r = add_system_properties(c);
+	c->term = current_term(c->s);
+	r       = add_system_properties(c);
 	if (r == 0 && uuid_read(c->req->uuid, &c->pool) < 0)
 		r = strlen(c->req->uuid) == UUID_TEXT_LEN
 			? fault_plain(&f, -EINVAL,
