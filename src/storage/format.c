@@ -264,7 +264,7 @@ check_before_metadata(const struct stor_host *h, const struct stor_format_req *r
 	bool       blank;
 	int        r;
 
-	if (h->meta_path == NULL || !req->reformat ||
+	if (h->meta_path == NULL ||
 	    (stor_meta_needs_format(h, &blank, why, sizeof(why), NULL) == 0 && blank))
 		return 0;
 	look(h, req, false, jobs);
@@ -514,7 +514,7 @@ stor_format(const struct stor_host *h, const struct stor_format_req *req,
 {
 	struct run run = {.exec = {.host = h, .req = req}};
 	struct job jobs[STOR_MAX_ENGINES];
-	int        r = check_before_metadata(h, req, f);
+	int        r = req->reformat ? check_before_metadata(h, req, f) : stor_refuse_absent(h, f);
 
 	if (r == 0 && h->n_engines > 0) {
 		r = format_metadata(&run.exec, &run.resp.metadata_formatted, f);
@@ -752,6 +752,8 @@ stor_format_dry_run(const struct stor_host *h, const struct stor_format_req *req
 	bool                  needs;
 	int                   r = stor_meta_needs_format(h, &needs, why, sizeof(why), f);
 
+	if (r == 0 && !req->reformat)
+		r = stor_refuse_absent(h, f);
 	if (r == 0 && h->meta_path != NULL && (needs || req->reformat)) {
 		r = stor_meta_plan(h, &p, f);
 		if (r == 0)

@@ -1,4 +1,5 @@
 room_sources = files(
+  'absent.c',
   'bdev_file.c',
   'bdev_kdev.c',
   'bdev_nvme.c',

@@ -10,9 +10,8 @@
 #include "common/str.h"
 #include "storage_private.h"
 
-/* "\040" and friends; the result is cut at size. */
-static void
-unescape(const char *s, char *buf, size_t size)
+void
+stor_mount_unescape(const char *s, char *buf, size_t size)
 {
 	size_t n = 0;
 
@@ -73,8 +72,8 @@ parse_line(char *line, struct stor_mount *ret)
 	*colon = '\0';
 	if (str_to_u32(fields[2], 10, &maj) < 0 || str_to_u32(colon + 1, 10, &min) < 0)
 		return false;
-	unescape(fields[4], ret->target, sizeof(ret->target));
-	unescape(source, ret->source, sizeof(ret->source));
+	stor_mount_unescape(fields[4], ret->target, sizeof(ret->target));
+	stor_mount_unescape(source, ret->source, sizeof(ret->source));
 	(void)snprintf(ret->fstype, sizeof(ret->fstype), "%s",
 		       type); /* longer names do not exist */
 	ret->dev       = makedev(maj, min);

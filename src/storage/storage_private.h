@@ -108,7 +108,15 @@ struct stor_host {
 	unsigned               n_engines;
 };
 
+/* ---- absent.c ---- */
+
+/* -ENOMEDIUM if storage that looks blank is on a file system of /etc/fstab that is not mounted. */
+int stor_refuse_absent(const struct stor_host *h, struct fault *f);
+
 /* ---- mount table (mountinfo.c) ---- */
+
+/* "\040" and friends; the result is cut at size. */
+void stor_mount_unescape(const char *s, char *buf, size_t size);
 
 struct stor_mount {
 	char  target[1024];

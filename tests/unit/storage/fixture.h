@@ -260,6 +260,11 @@ fix_write_file(const struct stor_ops *o, const char *path, const void *data, siz
 static int
 fix_read_file(const struct stor_ops *o, const char *path, size_t max, char **ret, size_t *ret_len)
 {
+	if (str_eq(path, "/etc/fstab")) {
+		_cleanup_(freep) char *own = fix_path((struct fix *)(uintptr_t)o, "fstab");
+
+		return fs_read_file(own, max, ret, ret_len);
+	}
 	return stor_ops_system.read_file(o, path, max, ret, ret_len);
 }
 

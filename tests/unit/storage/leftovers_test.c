@@ -126,6 +126,35 @@ devices_are_checked_before_control_metadata_is_removed(void **state)
 	fix_fini(&x);
 }
 
+static void
+a_file_system_that_is_not_mounted_is_not_blank(void **state)
+{
+	static const enum layout layouts[] = {LAYOUT_DIR, LAYOUT_METADATA};
+
+	for (size_t i = 0; i < ARRAY_SIZE(layouts); i++) {
+		struct stor_format_resp resp = {0};
+		struct stor_plan_text   plan = {0};
+		struct fault            f    = FAULT_INIT;
+		struct fix              x;
+		char                    text[1024];
+
+		make_layout(&x, layouts[i]);
+		(void)snprintf(text, sizeof(text), "\n# x %s\nx / ext4\nx %s/scm\nLABEL=daos\t%s/ xfs nofail\n",
+			       x.dir, x.dir, x.dir);
+		fix_write(&x, "fstab", text);
+		assert_int_equal(stor_format(&x.host, &plain_req, &resp, &f), -ENOMEDIUM);
+		assert_non_null(strstr(f.description, "not mounted"));
+		assert_int_equal(stor_format(&x.host, &replace_req, &resp, &f), -ENOMEDIUM);
+		assert_int_equal(stor_format_dry_run(&x.host, &plain_req, &plan, &f), -ENOMEDIUM);
+		assert_string_equal(strbuf_str(&x.log), "");
+
+		(void)snprintf(text, sizeof(text), "22 1 8:1 / %s rw - xfs /dev/sda1 rw\n", x.dir);
+		fix_write(&x, "mountinfo", text);
+		assert_formatted(&x, &plain_req);
+		fix_fini(&x);
+	}
+}
+
 int
 main(void)
 {
@@ -133,6 +162,7 @@ main(void)
 	    cmocka_unit_test(a_format_after_an_erase_removes_the_data),
 	    cmocka_unit_test(a_lost_superblock_needs_consent),
 	    cmocka_unit_test(with_control_metadata_replace_is_consent),
+	    cmocka_unit_test(a_file_system_that_is_not_mounted_is_not_blank),
 	    cmocka_unit_test(a_damaged_marker_is_no_consent),
 	    cmocka_unit_test(devices_are_checked_before_control_metadata_is_removed),
 	};
