@@ -56,6 +56,15 @@ add_is_refused() {
 	[[ $output == *value6* ]]
 }
 
+@test "replica add names the format that a host lacks" {
+	new_hosts 2 1
+	on 2 config_set "/^mgmt_svc_replicas:/s/$NET.1/$NET.2/"
+	each_host start_server
+	each_host wait_until 20 await_format
+	on 1 dmg storage format --wait
+	add_is_refused 'its storage is not formatted'
+}
+
 @test "a follower finds a pool as soon as it has been created" {
 	local i
 	new_hosts_system 3

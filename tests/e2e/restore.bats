@@ -273,3 +273,37 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	start_server
 	[ "$(served_identity) $(identity)" = "$spare $spare" ]
 }
+
+@test "health advises no format when only the members remember the system" {
+	new_hosts_system 2 1
+	on 1 stop_server
+	mv "$H/1/scm0" "$H/disk"
+	on 1 start_server
+	wait_until 20 health_says 'SYSTEM_UNFORMATTED.*is mounted.*ms restore'
+	[[ $(cat "$H/report") != *'storage format'* ]]
+}
+
+@test "health reports an engine that a replica has forgotten with its snapshot" {
+	new_hosts 2 1
+	on 1 start_server --auto-format
+	await_ranks 1
+	on 1 stop_server
+	cp -a "$H/1/scm0" "$H/snapshot"
+	on 1 start_server
+	on 2 start_server
+	dmg storage format --wait -l "$NET.2"
+	on 1 stop_server
+	rm -r "$H/1/scm0"
+	mv "$H/snapshot" "$H/1/scm0"
+	on 1 start_server
+	wait_until 20 health_says "^\\[ERROR\\] RANK_UNLISTED (ranks 1, hosts $NET.2:"
+}
+
+@test "health finds the database after the engines were reordered" {
+	new_system 2
+	stop_server
+	config_set 's/scm0$/scm2/; s/scm1$/scm0/; s/scm2$/scm1/'
+	start_server
+	wait_until 20 health_says "another of its engines has one: $H/scm0/control_raft"
+	[[ $(grep -o 'Fix: .*' "$H/report") != *restore* ]]
+}
