@@ -109,3 +109,15 @@ har_embedded_set_last_start(struct har_instance *i, uint64_t incarnation)
 {
 	i->last_start = incarnation;
 }
+
+void
+har_embedded_set_starts(struct har_instance *i, const struct start_history *starts)
+{
+	i->starts = *starts;
+}
+
+const struct start_history *
+har_embedded_starts(const struct har_instance *i)
+{
+	return &i->starts;
+}

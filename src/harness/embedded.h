@@ -6,6 +6,7 @@
 #pragma once
 
 #include "common/fault.h"
+#include "drpc/last_start.h"
 #include "drpc/rank_key.h"
 
 struct har_instance;
@@ -25,3 +26,6 @@ int har_embedded_stored_key(const struct har_instance *i, struct rank_key *ret);
 void har_embedded_set_key(struct har_instance *i, const struct rank_key *key);
 /* The rank's previous incarnation in the system database, for the next SetRank. 0 is left out. */
 void har_embedded_set_last_start(struct har_instance *i, uint64_t incarnation);
+/* The starts that the engine has reported with its ready message, for its join. */
+void har_embedded_set_starts(struct har_instance *i, const struct start_history *starts);
+const struct start_history *har_embedded_starts(const struct har_instance *i);

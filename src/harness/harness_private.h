@@ -61,6 +61,7 @@ struct har_instance {
 	struct har_set_up     *set_up; /* of this process, set_up.c */
 	struct rank_key        rank_key; /* see har_embedded_set_key() */
 	uint64_t               last_start; /* see har_embedded_set_last_start() */
+	struct start_history   starts;
 	struct har_join_result joined;
 	char                   last_error[1024];
 

@@ -32,17 +32,54 @@ roll_back() {
 	mv "$H/snapshot" "$H/2/scm0"
 }
 
-@test "a rank that was rolled back is empty until its loss is accepted" {
+# is_refused: host 2 starts, and its engine does not.
+is_refused() {
+	on 2 start_server
+	wait_until 30 grep -q 'older than the last start' "$H/2/log/server.out"
+}
+
+@test "storage that was rolled back is refused and untouched, until the newest is back" {
+	dmg pool create --scm-size 32M --ranks 1 tank
+	uuid=$(dmg_json pool query tank | jq -r .response.uuid)
+	roll_back a
+	is_refused
+	run ! dmg system start --ranks 1
+	run ! dmg system health
+	[[ $output == *ENGINE_REFUSED*'return to the newest storage'* && $output != *destroy* ]]
+	[ -d "$H/2/scm0/$uuid" ]
+
+	on 2 stop_server
+	rm -r "$H/2/scm0"
+	mv "$H/newest" "$H/2/scm0"
+	start_rank
+	[ "$(kv get tank box a)" = new ]
+}
+
+@test "a start that does not join hides no rollback, and an administrator can accept it" {
+	dmg pool create --scm-size 32M --ranks 1 tank
+	roll_back a
+	on 1 stop_server
+	on 2 start_server
+	wait_until 30 grep -q 'cannot join yet' "$H/2/log/server.out"
+	on 2 stop_server
+	on 1 start_server
+	is_refused
+
+	touch "$H/2/scm0/daos_sys/accept_outdated"
+	dmg system start --ranks 1 --wait
+	[ "$(kv get tank box a)" = old ]
+	[ ! -e "$H/2/scm0/daos_sys/accept_outdated" ]
+}
+
+@test "a rank that was rolled back and replaced is empty until its loss is accepted" {
 	dmg pool create --scm-size 32M --ranks 0 --nsvc 1 tank
 	dmg pool extend tank --ranks 1
 	roll_back a b c d
-	start_rank
-	for key in a b c d; do
-		run kv get tank box "$key"
-		[ "$output" != old ]
-	done
+	dmg pool exclude tank --ranks 1 --force
+	rm -r "$H/2/scm0"
+	on 2 start_server
+	dmg storage format --replace -l "$NET.2" --wait
 	wait_until 30 lost_ranks_are '[1]'
-	wait_until 10 grep -q 'pool_corruption_detected.*older than the last start' "$H/2/log/server.log"
 	run ! dmg system health
 	[[ $output == *'reintegrate tank --force --ranks 1'* ]]
 
@@ -53,26 +90,25 @@ roll_back() {
 	dmg system health --ignore SELF_HEAL_DISABLED
 }
 
-@test "a start that does not join hides no rollback, and both copies can be put back" {
+@test "a host that returns from maintenance without its disk does not cost its rank" {
 	dmg pool create --scm-size 32M --ranks 1 tank
-	roll_back a
-	on 1 stop_server
+	kv cont create tank box
+	kv put -v kept tank box a
+	dmg system maintenance enter "$NET.2" --force
+	on 2 stop_server
+	mv "$H/2/scm0" "$H/disk"
 	on 2 start_server
-	wait_until 30 grep -q 'cannot join yet' "$H/2/log/server.out"
-	on 2 stop_server
-	on 1 start_server
-	start_rank
-	grep -q 'older than the last start' "$H/2/log/server.log"
+	on 2 wait_until 20 await_format
+	run ! dmg system health -v
+	[[ $output == *'is mounted'* && $output != *'storage format -l'* ]]
+	run ! dmg storage format -l "$NET.2" --wait
+	[[ $output == *'rank 1 is in maintenance at this address'* ]]
+	rank_is 1 stopped
 
 	on 2 stop_server
-	cp -a "$H"/2/scm0/daos_sys/outdated-*/. "$H/2/scm0"
-	start_rank
-	[ "$(kv get tank box a)" = old ]
-
-	on 2 stop_server
-	cp -a "$H/2/scm0/daos_sys/sys_db" "$H/newest/daos_sys"
 	rm -r "$H/2/scm0"
-	mv "$H/newest" "$H/2/scm0"
-	start_rank
-	[ "$(kv get tank box a)" = new ]
+	mv "$H/disk" "$H/2/scm0"
+	on 2 start_server
+	dmg system maintenance exit "$NET.2"
+	[ "$(kv get tank box a)" = kept ]
 }

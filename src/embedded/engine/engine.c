@@ -332,7 +332,7 @@ open_log(struct engine *e, struct fault *f)
 typedef int (*step_fn)(struct engine *e, struct fault *f);
 
 static const step_fn steps[] = {
-    open_log,         check_storage, open_state,     open_devices,  make_loop, eng_rollback_resume,
+    open_log,         check_storage, open_state,     open_devices,  make_loop, eng_rollback_open,
     eng_storage_open, open_fabric,   eng_pools_open, open_listener, announce,
 };
 

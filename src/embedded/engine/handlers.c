@@ -35,7 +35,6 @@ reply_status(struct drpc_call *call, int32_t status)
 
 /* ---- rank and set-up ---- */
 
-/* The engine cannot go on after a failure: its store may be closed. */
 static int
 check_rollback(struct engine *e, const Mgmt__SetRankReq *req)
 {

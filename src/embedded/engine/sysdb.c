@@ -240,16 +240,23 @@ eng_sysdb_add_start(struct eng_sysdb *db, uint64_t incarnation)
 	db->incarnation = incarnation;
 }
 
-/* The last start alone does not tell: one that never joined may have followed the rollback. */
+struct start_history
+eng_sysdb_starts(const struct eng_sysdb *db)
+{
+	struct start_history h = {.n = db->n_earlier + 1};
+
+	static_assert(ENG_SYSDB_EARLIER_MAX < START_HISTORY_MAX, "the last start fits too");
+	memcpy(h.v, db->earlier, db->n_earlier * sizeof(*h.v));
+	h.v[db->n_earlier] = db->incarnation;
+	return h;
+}
+
 bool
 eng_sysdb_missed_start(const struct eng_sysdb *db, uint64_t incarnation)
 {
-	if (db->n_earlier == 0 || incarnation < db->earlier[0] || incarnation == db->incarnation)
-		return false;
-	for (size_t i = 0; i < db->n_earlier; i++)
-		if (db->earlier[i] == incarnation)
-			return false;
-	return true;
+	struct start_history h = eng_sysdb_starts(db);
+
+	return start_history_lacks(&h, incarnation);
 }
 
 int

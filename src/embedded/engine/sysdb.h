@@ -10,6 +10,7 @@
 #include "common/fault.h"
 #include "common/uuid.h"
 #include "common/vec.h"
+#include "drpc/last_start.h"
 
 /* A rollback is noticed unless so many starts fail to join after it. */
 #define ENG_SYSDB_EARLIER_MAX 64
@@ -40,6 +41,7 @@ int  eng_sysdb_save(const struct eng_sysdb *db, struct fault *f);
 void eng_sysdb_close(struct eng_sysdb *db);
 /* Records a start, whose incarnation is above the last one. */
 void eng_sysdb_add_start(struct eng_sysdb *db, uint64_t incarnation);
+struct start_history eng_sysdb_starts(const struct eng_sysdb *db);
 /* Whether the rank once started with this incarnation, later than this storage, but not on it. */
 bool eng_sysdb_missed_start(const struct eng_sysdb *db, uint64_t incarnation);
 /* Appends the record of a new device, with a fresh UUID. -ENOMEM. */

@@ -9,6 +9,7 @@
 
 #include "engine/elog.h"
 #include "engine/engine_private.h"
+#include "engine/rollback.h"
 #include "shared/event.pb-c.h"
 #include "srv/srv.pb-c.h"
 
@@ -71,6 +72,8 @@ eng_notify_ready(struct engine *e, eng_upcall_cb cb)
 	Srv__NotifyReadyReq   req  = SRV__NOTIFY_READY_REQ__INIT;
 	struct drpc_call_opts opts = {
 	    .method = DRPC_SRV_NOTIFY_READY, .body = &req.base, .timeout_ms = NOTIFY_TIMEOUT_MS};
+	struct start_history       starts = eng_rollback_starts(e);
+	struct start_history_field field;
 
 	req.uri              = (char *)fab_node_uri(e->fabric);
 	req.nctxs            = eng_contexts(&e->opts);
@@ -79,6 +82,7 @@ eng_notify_ready(struct engine *e, eng_upcall_cb cb)
 	req.ntgts            = e->opts.targets;
 	req.incarnation      = e->incarnation;
 	req.check_mode       = e->opts.check_mode;
+	start_history_attach(&req.base, &starts, &field);
 	return start(e, &opts, cb, &e->notify);
 }
 

@@ -155,6 +155,7 @@ send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank)
 	const struct har_notify *n = har_instance_notify(i);
 	struct rank_key_field wants_key;
 	struct srv_boot_join_mark mark;
+	struct start_history_field starts;
 	Mgmt__JoinReq         req  = MGMT__JOIN_REQ__INIT;
 	struct srv_join_sent *j    = calloc(1, sizeof(*j));
 	struct ctl_ms_opts    opts = {
@@ -190,6 +191,7 @@ send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank)
 		rank_key_attach(&req.base, &(struct rank_key){0}, &wants_key);
 	if (!s->restarts[har_instance_index(i)].commanded)
 		srv_boot_join_set(&req, &mark);
+	start_history_attach(&req.base, har_embedded_starts(i), &starts);
 	if (j != NULL) {
 		*j = (struct srv_join_sent){.s = s, .i = i};
 		r  = ctl_ms_call(s->client, &opts, &j->call);

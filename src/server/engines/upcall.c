@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "common/uuid.h"
 #include "drpc/public.h"
+#include "harness/embedded.h"
 #include "harness/engine_version.h"
 #include "harness/handover.h"
 #include "server/engines/engines_private.h"
@@ -54,6 +55,9 @@ notify_ready(struct drpc_call *call, void *arg)
 			  f.set ? f.description : strerror(-r));
 		drpc_call_fail(call, DRPC__STATUS__FAILURE);
 	} else {
+		struct start_history starts = start_history_extract(&req->base);
+
+		har_embedded_set_starts(i, &starts);
 		drpc_call_reply(call, NULL);
 	}
 	srv__notify_ready_req__free_unpacked(req, NULL);

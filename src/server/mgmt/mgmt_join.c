@@ -16,6 +16,7 @@
 #include "server/discovery/discovery.h"
 #include "server/group/group.h"
 #include "server/mgmt/join_key.h"
+#include "server/mgmt/join_storage.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/pools/pools.h"
 #include "server/request/join_refusal.h"
@@ -521,7 +522,8 @@ srv_join(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 				r = fault_plain(&f, -EINVAL, "more than %d secondary fabric URIs",
 						SYS_MAX_SECONDARY);
 			else
-				r = s->policy.admit(j->req, j->addr, &f, s->policy.arg)
+				r = srv_join_check_storage(s, j->req, j->addr, &f)
+					?: s->policy.admit(j->req, j->addr, &f, s->policy.arg)
 					?: check_replacement(j);
 		}
 	}

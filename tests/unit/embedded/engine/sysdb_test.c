@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "common/fs.h"
+#include "mgmt/svc.pb-c.h"
 
 static char dir[64], path[96];
 
@@ -124,6 +125,30 @@ test_missed_starts(void **state)
 }
 
 static void
+test_starts_travel_in_a_join(void **state)
+{
+	struct eng_sysdb db = {0};
+
+	for (uint64_t i = 1; i <= ENG_SYSDB_EARLIER_MAX + 2; i++) {
+		Mgmt__JoinReq              req = MGMT__JOIN_REQ__INIT, *got;
+		struct start_history       sent, received;
+		struct start_history_field field;
+		uint8_t                    packed[1024];
+
+		eng_sysdb_add_start(&db, i << 40);
+		sent = eng_sysdb_starts(&db);
+		start_history_attach(&req.base, &sent, &field);
+		got = mgmt__join_req__unpack(NULL, mgmt__join_req__pack(&req, packed), packed);
+		assert_non_null(got);
+		received = start_history_extract(&got->base);
+		assert_memory_equal(&sent, &received, sizeof(sent));
+		got->base.unknown_fields[0].len -= 3;
+		assert_int_equal(start_history_extract(&got->base).n, 0);
+		mgmt__join_req__free_unpacked(got, NULL);
+	}
+}
+
+static void
 test_stored_starts(void **state)
 {
 	_cleanup_(freep) char *fixture = fs_join(getenv("TEST_DATA_DIR"), "../stored/sys_db-starts");
@@ -147,6 +172,7 @@ main(void)
 	    cmocka_unit_test_setup_teardown(test_flipped_bits, set_up, tear_down),
 	    cmocka_unit_test_setup_teardown(test_truncated_foreign_and_newer, set_up, tear_down),
 	    cmocka_unit_test(test_missed_starts),
+	    cmocka_unit_test(test_starts_travel_in_a_join),
 	    cmocka_unit_test(test_stored_starts),
 	};
 
