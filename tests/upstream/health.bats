@@ -63,6 +63,35 @@ bats_require_minimum_version 1.5.0
 	[ -d "$H/1/scm0/$new" ]
 }
 
+@test "after a restore, pool import lists a pool of upstream's engine again" {
+	new_site 2 upstream
+	start_site ours
+	dmg pool create --scm-size 256M --ranks 0 -P rd_fac:0 tank
+	dmg system backup "$H/backup"
+	dmg pool set-prop tank label:retired
+	new=$(dmg_json pool create --scm-size 256M --ranks 1 -P rd_fac:0 tank | jq -r .response.uuid)
+	start_agent
+	fill tank box SX
+	stop_site
+	ms_on 1 restore -f -p "$H/backup"
+	start_site ours
+
+	expect "POOL_UNLISTED.*dmg pool import $new" health
+	expect 'POOL_LABEL_MISMATCH (pool tank).* is retired' health
+	old=$(sed -n 's/.*POOL_LABEL_MISMATCH.*dmg pool import //p' "$H/report")
+	[ "$(dmg pool import "$new")" = "Pool $new is listed as tank" ]
+	[ "$(dmg pool import "$old")" = "Pool $old is listed as retired" ]
+	is_intact tank/box
+	run ! dmg pool import 11111111-0000-4000-8000-000000000001
+	[[ $output == *'do not serve this pool'* ]]
+
+	size=$(dmg_json pool query tank | jq '.response.tier_stats[0].total')
+	dmg pool extend tank --ranks 0
+	expect '^OK$' health
+	[ "$(dmg_json pool query tank | jq '.response.tier_stats[0].total')" = $((2 * size)) ]
+	is_intact tank/box
+}
+
 @test "upstream's engine works with the rank numbers and the map version that a restore skips to" {
 	new_site 3 upstream
 	N_HOSTS=2 start_site ours
