@@ -47,7 +47,8 @@ report_down(struct health_run *run, const Health__Rank *rank)
 		detail = "no engine of the host has this rank";
 		finding.fix =
 		    "on these hosts: " HEALTH_FIX_MOUNT ". Only if that storage is lost for good: dmg "
-		    "storage format --replace -l {hosts}, or to retire the ranks: dmg system exclude "
+		    "storage format --replace -l {hosts} as the last step of \"Replace a rank\" in "
+		    "docs/repair.md; or to retire the ranks: dmg system exclude "
 		    "--ranks {ranks}";
 	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__READY) {
 		check  = joined ? HEALTH_RANK_UNRESPONSIVE : check;

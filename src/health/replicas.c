@@ -8,7 +8,7 @@
 #define SPACE_FIX         "on these hosts: free space on the file system of control_raft"
 #define RESTORE_FIX                                                                                \
 	"on the replicas: " HEALTH_FIX_MOUNT ". Only if the database is lost or beyond repair on " \
-	"all of them: daos_server ms restore, as \"Restore a backup\" in docs/backup.md says"
+	"all of them: daos_server ms restore, as \"Restore a backup\" in docs/recovery.md says"
 
 static bool
 is_unformatted(const Health__Host *host)
