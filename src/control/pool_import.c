@@ -34,7 +34,8 @@ daosctl_pool_import(struct daosctl *c, const char *uuid, const char *label, char
 	m.label = ctl_readonly(label != NULL ? label : "");
 	r       = ctl_ms_sync(c, &opts, e);
 	if (status.code == RPC_UNIMPLEMENTED)
-		r = ctl_error_set(e, -EOPNOTSUPP, "the leader cannot import pools: upgrade all servers");
+		r = ctl_error_set(e, -EOPNOTSUPP,
+				  "the leader cannot import pools: upgrade all servers");
 	rpc_status_fini(&status);
 	return r;
 }

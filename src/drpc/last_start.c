@@ -26,10 +26,10 @@ last_start_attach(ProtobufCMessage *msg, uint64_t incarnation, struct last_start
 		return;
 	mem->value = htole64(incarnation);
 	add_field(msg, mem->fields,
-	    (ProtobufCMessageUnknownField){.tag       = FIELD_NUMBER,
-					   .wire_type = PROTOBUF_C_WIRE_TYPE_64BIT,
-					   .len       = sizeof(mem->value),
-					   .data      = (uint8_t *)&mem->value});
+		  (ProtobufCMessageUnknownField){.tag       = FIELD_NUMBER,
+						 .wire_type = PROTOBUF_C_WIRE_TYPE_64BIT,
+						 .len       = sizeof(mem->value),
+						 .data      = (uint8_t *)&mem->value});
 }
 
 uint64_t
@@ -90,8 +90,9 @@ start_history_extract(const ProtobufCMessage *msg)
 		size_t                              prefix = u->len % sizeof(*h.v);
 
 		if (u->tag != HISTORY_FIELD_NUMBER ||
-		    u->wire_type != PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED || u->len - prefix > sizeof(h.v) ||
-		    prefix == 0 || prefix != ((u->data[0] & 0x80) != 0 ? 2U : 1U))
+		    u->wire_type != PROTOBUF_C_WIRE_TYPE_LENGTH_PREFIXED ||
+		    u->len - prefix > sizeof(h.v) || prefix == 0 ||
+		    prefix != ((u->data[0] & 0x80) != 0 ? 2U : 1U))
 			continue;
 		h.n = u->len / sizeof(*h.v);
 		memcpy(h.v, u->data + prefix, u->len - prefix);

@@ -23,7 +23,7 @@ uint64_t last_start_extract(const ProtobufCMessage *msg);
 
 #define LAST_START_ACCEPT_FILE "daos_sys/accept_outdated"
 #define LAST_START_MISSED                                                                          \
-	"the storage is older than the last start of this rank, so it is a snapshot or a copy "   \
+	"the storage is older than the last start of this rank, so it is a snapshot or a copy "    \
 	"and its values may be outdated"
 #define LAST_START_ADVICE                                                                          \
 	"return to the newest storage; only if this is the newest that is left, accept it: "       \

@@ -81,9 +81,9 @@ static bool
 all_ranks_run(const struct health_run *run)
 {
 	for (size_t i = 0; i < run->facts->n_ranks; i++) {
-		const Health__Rank *rank = run->facts->ranks[i];
-		bool                retired =
-		    str_eq(rank->state, "adminexcluded") && !rank_set_has(&run->degraded_ranks, rank->rank);
+		const Health__Rank *rank    = run->facts->ranks[i];
+		bool                retired = str_eq(rank->state, "adminexcluded") &&
+			       !rank_set_has(&run->degraded_ranks, rank->rank);
 
 		if (!retired && !health_rank_is_up(run, rank))
 			return false;
@@ -132,10 +132,12 @@ static const char *
 what_to_check(unsigned unknown)
 {
 	if ((unknown & CURRENT_DATABASE) != 0)
-		return "change nothing until one leader serves the database that all hosts follow: see "
+		return "change nothing until one leader serves the database that all hosts follow: "
+		       "see "
 		       "dmg system replica list, and the errors of dmg system health";
 	if ((unknown & ALL_RANKS) != 0)
-		return "bring back or retire the ranks that are down, then run dmg system health again";
+		return "bring back or retire the ranks that are down, then run dmg system health "
+		       "again";
 	if ((unknown & NO_SYSTEM) != 0)
 		return "start daos_server on all hosts of the host list, since one may belong to a "
 		       "system; then run dmg system health again";

@@ -39,13 +39,15 @@ health_check_refused_engines(struct health_run *run, const Health__Host *host)
 			continue;
 		(void)snprintf(summary, sizeof(summary), "the join of engine %u was refused: %s",
 			       engine->index, engine->cause);
-		health_add(run, HEALTH_ENGINE_REFUSED,
-			   (struct health_finding){
-			       .summary = summary,
-			       .host    = host,
-			       .fix     = is_member(run, host, engine)
-					      ? "remove the cause; then start the ranks as RANK_NOT_JOINED says"
-					      : "remove the cause; then for these hosts " HEALTH_FIX_RESTART});
+		health_add(
+		    run, HEALTH_ENGINE_REFUSED,
+		    (struct health_finding){
+			.summary = summary,
+			.host    = host,
+			.fix =
+			    is_member(run, host, engine)
+				? "remove the cause; then start the ranks as RANK_NOT_JOINED says"
+				: "remove the cause; then for these hosts " HEALTH_FIX_RESTART});
 	}
 }
 
@@ -115,17 +117,22 @@ check_running_engines(struct health_run *run, const Health__Host *host)
 	for (size_t i = 0; i < facts->n_engines; i++) {
 		const Health__Engine *engine = facts->engines[i];
 
-		if (engine->state != HEALTH__ENGINE__STATE__READY || !is_unlisted(run, facts, engine))
+		if (engine->state != HEALTH__ENGINE__STATE__READY ||
+		    !is_unlisted(run, facts, engine))
 			continue;
-		health_add(run, HEALTH_RANK_UNLISTED,
-			   (struct health_finding){
-			       .summary = "these engines run, but the system database does not list "
-					  "them at these hosts: it is older than they are, or they are clones",
-			       .host    = host,
-			       .rank    = &engine->rank,
-			       .fix = "add no host, since it could get the same rank. If the replicas were "
-				      "set back to a snapshot, return to their newest storage; or, to let the "
-				      "engines join this database, " HEALTH_FIX_RESTART});
+		health_add(
+		    run, HEALTH_RANK_UNLISTED,
+		    (struct health_finding){
+			.summary =
+			    "these engines run, but the system database does not list "
+			    "them at these hosts: it is older than they are, or they are clones",
+			.host = host,
+			.rank = &engine->rank,
+			.fix =
+			    "add no host, since it could get the same rank. If the replicas were "
+			    "set back to a snapshot, return to their newest storage; or, to let "
+			    "the "
+			    "engines join this database, " HEALTH_FIX_RESTART});
 	}
 }
 
@@ -197,8 +204,7 @@ report_outdated_list(struct health_run *run, const Health__Host *host)
 	/* A reexec cannot change whether a server is a replica. */
 	bool needs_restart =
 	    is_configured(host->facts, host->address) != (host->role != HEALTH__HOST__ROLE__MEMBER);
-	const char *command =
-	    needs_restart ? HEALTH_FIX_RESTART : "daos_server reexec";
+	const char *command = needs_restart ? HEALTH_FIX_RESTART : "daos_server reexec";
 
 	vec_foreach (&run->replicas, replica)
 		strbuf_addf(&list, "%s%s", list.len > 0 ? ", " : "", (*replica)->address);

@@ -126,7 +126,8 @@ void health_pool_loss_init(struct health_pool_loss *loss, struct health_run *run
 			   const Health__Pool *pool, const bool *stop);
 void health_pool_loss_fini(struct health_pool_loss *loss);
 /* For a pool that does not answer: if it was last seen degraded, the other ranks that are down. */
-void   health_find_needed_ranks(struct health_run *run, const Health__Pool *pool, struct rank_set *ret);
+void   health_find_needed_ranks(struct health_run *run, const Health__Pool *pool,
+				struct rank_set *ret);
 size_t health_domains_of(struct health_run *run, const struct rank_set *ranks);
 
 /* ---- pool_space.c ---- */

@@ -3,9 +3,9 @@
 
 #include "health/health_private.h"
 
-#define FIX_UPGRADE \
+#define FIX_UPGRADE                                                                                \
 	"install the same release on all hosts; then daos_server reexec, or " HEALTH_FIX_RESTART
-#define WRONG_NAME  "request system does not match" /* fault 603, which gives both names */
+#define WRONG_NAME "request system does not match" /* fault 603, which gives both names */
 
 const char *
 health_refusal_fix(const struct health_run *run, const Health__Host *host)
@@ -48,8 +48,8 @@ check_engine_without_rank(struct health_run *run, const Health__Host *host,
 			  const Health__Engine *engine, bool lacks_rank)
 {
 	const char *fix = "remove the cause; then for these hosts " HEALTH_FIX_RESTART;
-	char summary[HEALTH_TEXT_SIZE];
-	bool unformatted = engine->state == HEALTH__ENGINE__STATE__UNFORMATTED;
+	char        summary[HEALTH_TEXT_SIZE];
+	bool        unformatted = engine->state == HEALTH__ENGINE__STATE__UNFORMATTED;
 
 	if (engine->rank != DAOS_RANK_NIL || engine->refused || !run->facts->has_database)
 		return;
@@ -112,9 +112,10 @@ check_storage(struct health_run *run, const Health__Host *host, const Health__Ho
 			       .summary = summary,
 			       .host    = host,
 			       .rank    = &error->rank,
-			       .fix =
-				   "on these hosts: read dmesg; to repair the file system while the server "
-				   "is stopped, " HEALTH_FIX_RESTART ". Only if it is beyond repair, replace the ranks"});
+			       .fix = "on these hosts: read dmesg; to repair the file system while "
+				      "the server "
+				      "is stopped, " HEALTH_FIX_RESTART
+				      ". Only if it is beyond repair, replace the ranks"});
 	}
 }
 

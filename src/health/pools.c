@@ -97,13 +97,14 @@ report_lost_values(const struct pool_check *c)
 {
 	_cleanup_(rank_set_fini) struct rank_set lost = RANK_SET_INIT, empty = RANK_SET_INIT,
 						 accepted = RANK_SET_INIT;
-	int r = rank_set_parse(&lost, c->pool->status->lost_ranks, NULL) < 0 ? -EBADMSG : 0;
+	int  r = rank_set_parse(&lost, c->pool->status->lost_ranks, NULL) < 0 ? -EBADMSG : 0;
 	char fix[HEALTH_TEXT_SIZE];
 
-	(void)snprintf(fix, sizeof(fix),
-		       "bring back the newest storage of the ranks. Only if it is lost for good, accept "
-		       "the loss: dmg pool reintegrate %s --force --ranks {ranks}",
-		       health_pool_name(c->pool));
+	(void)snprintf(
+	    fix, sizeof(fix),
+	    "bring back the newest storage of the ranks. Only if it is lost for good, accept "
+	    "the loss: dmg pool reintegrate %s --force --ranks {ranks}",
+	    health_pool_name(c->pool));
 	rank_set_foreach(&lost, rank)
 	{
 		bool disabled = rank_set_has(&c->loss.disabled, (uint32_t)rank);
@@ -114,7 +115,8 @@ report_lost_values(const struct pool_check *c)
 	if (r < 0)
 		health_note_error(c->run, r);
 	if (!rank_set_empty(&empty))
-		report(c, HEALTH_POOL_UNAVAILABLE, "values on these ranks are lost", &empty, fix, NULL);
+		report(c, HEALTH_POOL_UNAVAILABLE, "values on these ranks are lost", &empty, fix,
+		       NULL);
 	if (!rank_set_empty(&accepted))
 		report(c, HEALTH_POOL_UNAVAILABLE,
 		       "containers have lost their values on these ranks", &accepted,
@@ -290,10 +292,12 @@ report_silent(const struct pool_check *c)
 	if (rank_set_empty(&needed))
 		report_unchecked(c, "targets and space were");
 	else
-		report(c, HEALTH_POOL_UNAVAILABLE,
-		       "the pool does not answer, and was degraded before these ranks went down, so "
-		       "they may hold the last copies of its data",
-		       &needed, "bring the ranks back as their own lines say; do not exclude them", NULL);
+		report(
+		    c, HEALTH_POOL_UNAVAILABLE,
+		    "the pool does not answer, and was degraded before these ranks went down, so "
+		    "they may hold the last copies of its data",
+		    &needed, "bring the ranks back as their own lines say; do not exclude them",
+		    NULL);
 }
 
 static void
@@ -388,11 +392,11 @@ report_unfinished(const struct pool_check *c)
 		report(c, HEALTH_POOL_NOT_READY, "its destruction has not finished", NULL,
 		       "if it lasts: dmg pool destroy --force --recursive ", "");
 	else
-		report(
-		    c, HEALTH_POOL_NOT_READY, "its creation has not finished", NULL,
-		    "wait, and start its ranks if they are down. If it is not needed: dmg pool destroy "
-		    "--force --recursive ",
-		    "");
+		report(c, HEALTH_POOL_NOT_READY, "its creation has not finished", NULL,
+		       "wait, and start its ranks if they are down. If it is not needed: dmg pool "
+		       "destroy "
+		       "--force --recursive ",
+		       "");
 }
 
 static void
@@ -458,7 +462,8 @@ check_label(const struct pool_check *c)
 	if (str_empty(own) || str_eq(own, c->pool->label))
 		return;
 	(void)snprintf(summary, sizeof(summary),
-		       "the pool's own label is %s, so clients that name it may reach another pool", own);
+		       "the pool's own label is %s, so clients that name it may reach another pool",
+		       own);
 	(void)snprintf(fix, sizeof(fix), "list it with its own label: dmg pool import %.36s",
 		       c->pool->uuid);
 	report(c, HEALTH_POOL_LABEL_MISMATCH, summary, NULL, fix, NULL);
@@ -470,12 +475,15 @@ check_pool(struct pool_check *c)
 	const Health__PoolStatus *status = c->pool->status;
 
 	if (c->pool->missing) {
-		report(c, HEALTH_POOL_MISSING,
-		       "the system database lists the pool, but no engine holds it", NULL,
-		       "check that the ranks have their newest storage: not a snapshot, and not "
-		       "with the pool in daos_sys/outdated-*. Only if the pool was destroyed after the "
-		       "restored backup, or its storage is lost for good, remove its record: dmg pool "
-		       "destroy --force --recursive ", "");
+		report(
+		    c, HEALTH_POOL_MISSING,
+		    "the system database lists the pool, but no engine holds it", NULL,
+		    "check that the ranks have their newest storage: not a snapshot, and not "
+		    "with the pool in daos_sys/outdated-*. Only if the pool was destroyed after "
+		    "the "
+		    "restored backup, or its storage is lost for good, remove its record: dmg pool "
+		    "destroy --force --recursive ",
+		    "");
 		return;
 	}
 	if (!str_eq(c->pool->state, "Ready")) {

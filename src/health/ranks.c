@@ -46,14 +46,16 @@ report_down(struct health_run *run, const Health__Rank *rank)
 	} else if (engine == NULL && health_host_facts(host) != NULL) {
 		detail = "no engine of the host has this rank";
 		finding.fix =
-		    "on these hosts: " HEALTH_FIX_MOUNT ". Only if that storage is lost for good: dmg "
+		    "on these hosts: " HEALTH_FIX_MOUNT
+		    ". Only if that storage is lost for good: dmg "
 		    "storage format --replace -l {hosts} as the last step of \"Replace a rank\" in "
 		    "docs/repair.md; or to retire the ranks: dmg system exclude "
 		    "--ranks {ranks}";
 	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__READY) {
 		check  = joined ? HEALTH_RANK_UNRESPONSIVE : check;
 		detail = joined ? "the engine does not answer its server" : "the engine still runs";
-		finding.fix = "wait a minute. If it lasts: dmg system stop --force --ranks {ranks}; " FIX_START;
+		finding.fix = "wait a minute. If it lasts: dmg system stop --force --ranks "
+			      "{ranks}; " FIX_START;
 	} else if (joined && str_empty(detail)) {
 		detail = "the engine is not ready";
 	}

@@ -59,9 +59,10 @@ static bool
 check_unformatted(struct health_run *run)
 {
 	const Health__SystemFacts *facts   = run->facts;
-	struct health_finding      finding = {.summary = "no replica has a system database",
-					      .fix = "if these hosts have had a system, check that their storage is mounted. "
-"Only if the system is new: dmg storage format --wait"};
+	struct health_finding      finding = {
+		 .summary = "no replica has a system database",
+		 .fix = "if these hosts have had a system, check that their storage is mounted. "
+			"Only if the system is new: dmg storage format --wait"};
 
 	if (facts->has_database || run->n_voters == 0)
 		return false;
@@ -206,19 +207,21 @@ report_stopped_database(struct health_run *run, const Health__Host *host,
 		finding.fix = "if the engines were reordered in daos_server.yml, list the one "
 			      "with that scm_mount first again; then " HEALTH_FIX_RESTART;
 	} else if (db->state == HEALTH__DATABASE__STATE__EMPTY) {
-		state       = "has no database";
-		finding.fix = is_database_lost(run)
-				  ? RESTORE_FIX
-				  : "on these hosts: " HEALTH_FIX_MOUNT ". Only if their storage is new or "
-				    "lost for good: dmg storage format -l {hosts}, with --replace if they "
-				    "had ranks; the leader then sends the database";
+		state = "has no database";
+		finding.fix =
+		    is_database_lost(run)
+			? RESTORE_FIX
+			: "on these hosts: " HEALTH_FIX_MOUNT ". Only if their storage is new or "
+			  "lost for good: dmg storage format -l {hosts}, with --replace if they "
+			  "had ranks; the leader then sends the database";
 	} else if (db->state == HEALTH__DATABASE__STATE__FAILED) {
 		state       = "cannot open its database";
 		finding.fix = "remove the cause; then for these hosts " HEALTH_FIX_RESTART;
 	} else if (db->state == HEALTH__DATABASE__STATE__NO_REPLICA) {
-		state       = "is not configured as one";
-		finding.fix = "name each of these hosts in its own mgmt_svc_replicas, and " HEALTH_FIX_RESTART
-			      ". If it is to be no replica: dmg system replica remove {host}";
+		state = "is not configured as one";
+		finding.fix =
+		    "name each of these hosts in its own mgmt_svc_replicas, and " HEALTH_FIX_RESTART
+		    ". If it is to be no replica: dmg system replica remove {host}";
 	}
 	(void)snprintf(summary, sizeof(summary), "the replica %s%s%s", state,
 		       str_empty(cause) ? "" : ": ", cause);
@@ -300,8 +303,9 @@ check_replica(struct health_run *run, const Health__Host *host)
 	check_disk(run, host);
 	if (db == NULL) {
 		finding.summary = "the replica does not answer";
-		finding.fix = "bring these hosts back as SERVER_UNREACHABLE says. Only if {host} is "
-			      "lost for good: dmg system replica remove {host}";
+		finding.fix =
+		    "bring these hosts back as SERVER_UNREACHABLE says. Only if {host} is "
+		    "lost for good: dmg system replica remove {host}";
 		health_add(run, HEALTH_REPLICA_DOWN, finding);
 	} else if (!health_replica_runs(host)) {
 		report_stopped_database(run, host, db);
@@ -317,8 +321,9 @@ check_replica(struct health_run *run, const Health__Host *host)
 		finding.summary = host->role == HEALTH__HOST__ROLE__NON_VOTER
 				      ? "the replica does not vote yet"
 				      : "the replica is behind the leader or does not hear from it";
-		finding.fix     = "if it lasts, check the disk and network of these hosts. If both work, "
-				  "run daos_server reexec there, which keeps the engines running";
+		finding.fix =
+		    "if it lasts, check the disk and network of these hosts. If both work, "
+		    "run daos_server reexec there, which keeps the engines running";
 		health_add(run, HEALTH_REPLICA_LAGGING, finding);
 	}
 }

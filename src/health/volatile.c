@@ -41,8 +41,9 @@ check_pool(struct health_run *run, const Health__Pool *pool, const struct rank_s
 	struct health_finding finding = {
 	    .pool  = pool,
 	    .ranks = erased,
-	    .fix   = "do not reboot these hosts together or with the pool on them: drain them "
-		     "(dmg system maintenance enter {rank_hosts} --drain), or copy the data elsewhere"};
+	    .fix =
+		"do not reboot these hosts together or with the pool on them: drain them "
+		"(dmg system maintenance enter {rank_hosts} --drain), or copy the data elsewhere"};
 
 	if (loses_data(run, pool, erased))
 		finding.summary =

@@ -40,10 +40,11 @@ check_entry(const struct stor_host *h, char *line, const char *path, struct faul
 	resolved = realpath(target, NULL); /* the mount table has no links */
 	if (stor_find_mount(h, resolved != NULL ? resolved : target, &m) != -ENOENT)
 		return 0;
-	return fault_plain(f, -ENOMEDIUM,
-			   "nothing was changed: %s is on the file system %s of " FSTAB
-			   ", which is not mounted; mount it or, if it is gone for good, take it out of " FSTAB,
-			   path, target);
+	return fault_plain(
+	    f, -ENOMEDIUM,
+	    "nothing was changed: %s is on the file system %s of " FSTAB
+	    ", which is not mounted; mount it or, if it is gone for good, take it out of " FSTAB,
+	    path, target);
 }
 
 static int
@@ -57,7 +58,7 @@ check_path(const struct stor_host *h, const char *path, struct fault *f)
 		return r == -ENOMEM ? r : 0;
 	for (char *line = strtok_r(text, "\n", &save); r == 0 && line != NULL;
 	     line       = strtok_r(NULL, "\n", &save))
-		r = check_entry(h, line, path, f);
+                r = check_entry(h, line, path, f);
 	return r;
 }
 

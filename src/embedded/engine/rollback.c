@@ -28,16 +28,18 @@ eng_rollback_open(struct engine *e, struct fault *f)
 	if (moved == NULL || accepted == NULL)
 		return fault_plain(f, -ENOMEM, "out of memory");
 	if (fs_exists(moved))
-		return fault_plain(f, -ESTALE,
-				   "%s holds a part of this rank's outdated pools; return to the newest "
-				   "storage, or copy its contents back to %s and remove it",
-				   moved, e->opts.storage);
+		return fault_plain(
+		    f, -ESTALE,
+		    "%s holds a part of this rank's outdated pools; return to the newest "
+		    "storage, or copy its contents back to %s and remove it",
+		    moved, e->opts.storage);
 	if (!fs_exists(accepted))
 		return 0;
 	eng_log(server, WARN, "%s exists: the storage is used even if it is outdated", accepted);
 	r = forget_earlier_starts(e, f);
 	if (r == 0 && unlink(accepted) != 0)
-		return fault_plain(f, -errno, "%s cannot be removed: %s", accepted, strerror(errno));
+		return fault_plain(f, -errno, "%s cannot be removed: %s", accepted,
+				   strerror(errno));
 	return r;
 }
 

@@ -14,7 +14,8 @@ check_rollback(const struct srv_mgmt *s, const Mgmt__JoinReq *req, struct fault 
 
 	if (!start_history_lacks(&starts, srv_join_last_start(s, req)))
 		return 0;
-	return fault_plain(f, -EPERM, "rank %u: " LAST_START_MISSED "; " LAST_START_ADVICE, req->rank);
+	return fault_plain(f, -EPERM, "rank %u: " LAST_START_MISSED "; " LAST_START_ADVICE,
+			   req->rank);
 }
 
 /* A new rank at the same fabric address would exclude the reserved one. */
@@ -23,7 +24,7 @@ check_reserved(const struct sys_db *db, const Mgmt__JoinReq *req, const char *ad
 {
 	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
 	const struct sys_reservation                            *reserved;
-	int                                                      r = sys_reservations_read(db, &table);
+	int r = sys_reservations_read(db, &table);
 
 	reserved = r == 0 ? sys_reservations_find(&table, addr) : NULL;
 	if (reserved == NULL)
@@ -37,7 +38,8 @@ check_reserved(const struct sys_db *db, const Mgmt__JoinReq *req, const char *ad
 			return fault_plain(
 			    f, -EPERM,
 			    "rank %u is in maintenance at this address, and this engine has other "
-			    "storage; check that the rank's storage is mounted. Only if it is lost for "
+			    "storage; check that the rank's storage is mounted. Only if it is lost "
+			    "for "
 			    "good: dmg system maintenance exit --force %s; then dmg storage format "
 			    "--replace -l %s",
 			    m->rank, addr, addr);

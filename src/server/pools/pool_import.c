@@ -72,9 +72,10 @@ database_after_answer(struct import *x, int err, const struct fault *f, Protobuf
 
 	if (err < 0 || srv_pool_status(resp) == 0)
 		return database_after(x, err, f);
-	rpc_status_from_daos_reason(&failed, srv_pool_status(resp),
-				    "the running ranks do not serve this pool; start all ranks, and "
-				    "compare the UUID with POOL_UNLISTED in dmg system health");
+	rpc_status_from_daos_reason(
+	    &failed, srv_pool_status(resp),
+	    "the running ranks do not serve this pool; start all ranks, and "
+	    "compare the UUID with POOL_UNLISTED in dmg system health");
 	finish(x, &failed);
 	rpc_status_fini(&failed);
 	return NULL;
@@ -148,19 +149,19 @@ on_stored(int err, const struct fault *f, void *arg)
 static void
 store(int err, const struct fault *f, void *arg)
 {
-	struct import         *x      = arg;
-	struct sys_db         *db     = database_after(x, err, f);
+	struct import         *x  = arg;
+	struct sys_db         *db = database_after(x, err, f);
 	struct sys_pool_change change;
 	int                    r;
 
 	if (db == NULL)
 		return;
 	change = (struct sys_pool_change){.label      = x->record.label,
-					 .replicas   = x->record.replicas,
-					 .n_replicas = x->record.n_replicas};
-	r = sys_db_pool(db, &x->record.uuid) != NULL
-		? sys_db_pool_update(db, &x->record.uuid, &change, on_stored, x)
-		: sys_db_pool_add(db, &x->record, on_stored, x);
+					  .replicas   = x->record.replicas,
+					  .n_replicas = x->record.n_replicas};
+	r      = sys_db_pool(db, &x->record.uuid) != NULL
+		     ? sys_db_pool_update(db, &x->record.uuid, &change, on_stored, x)
+		     : sys_db_pool_add(db, &x->record, on_stored, x);
 	if (r < 0)
 		fail(x, r, NULL);
 }
@@ -179,13 +180,16 @@ on_holder_label(const struct rpc_status *failed, ProtobufCMessage *resp, void *a
 
 	if (db == NULL)
 		return;
-	if (str_empty(own) || str_eq(own, x->record.label) || srv_pool_is_locked(x->s, &x->holder)) {
-		r = fault_plain(&f, -EEXIST,
-				"pool %s is listed with the label %s already; rename that pool, or add "
-				"--label with a new label for this one",
-				x->holder.s, x->record.label);
+	if (str_empty(own) || str_eq(own, x->record.label) ||
+	    srv_pool_is_locked(x->s, &x->holder)) {
+		r = fault_plain(
+		    &f, -EEXIST,
+		    "pool %s is listed with the label %s already; rename that pool, or add "
+		    "--label with a new label for this one",
+		    x->holder.s, x->record.label);
 	} else {
-		r = sys_db_pool_update(db, &x->holder, &(struct sys_pool_change){.label = ""}, store, x);
+		r = sys_db_pool_update(db, &x->holder, &(struct sys_pool_change){.label = ""},
+				       store, x);
 	}
 	if (r < 0)
 		fail(x, r, &f);
@@ -196,7 +200,7 @@ claim_label(struct import *x, const struct sys_db *db)
 {
 	const struct sys_pool *holder = sys_db_pool_by_label(db, x->record.label);
 	Mgmt__PoolGetPropReq   req    = MGMT__POOL_GET_PROP_REQ__INIT;
-	Mgmt__PoolProperty     label  = property(POOL_PROP_LABEL), *list = &label;
+	Mgmt__PoolProperty     label = property(POOL_PROP_LABEL), *list = &label;
 
 	if (holder == NULL || str_eq(holder->uuid.s, x->record.uuid.s)) {
 		store(0, NULL, x);
@@ -221,13 +225,16 @@ take_layout(struct sys_pool *p, const Mgmt__PoolQueryResp *resp, struct fault *f
 
 	if (resp->active_targets == 0 || resp->total_engines == 0 ||
 	    resp->n_tier_stats < SYS_POOL_TIERS)
-		return fault_plain(f, -ENODATA, "no target of pool %s reports its size; start its ranks",
+		return fault_plain(f, -ENODATA,
+				   "no target of pool %s reports its size; start its ranks",
 				   p->uuid.s);
 	for (; p->n_tiers < SYS_POOL_TIERS; p->n_tiers++)
-		p->tier_bytes[p->n_tiers] = resp->tier_stats[p->n_tiers]->total / resp->active_targets *
+		p->tier_bytes[p->n_tiers] = resp->tier_stats[p->n_tiers]->total /
+					    resp->active_targets *
 					    (resp->total_targets / resp->total_engines);
 	if (resp->md_on_ssd_active && resp->tier_stats[0]->total > 0)
-		p->mem_ratio = (float)MIN((double)resp->mem_file_bytes / (double)resp->tier_stats[0]->total, 1.0);
+		p->mem_ratio = (float)MIN(
+		    (double)resp->mem_file_bytes / (double)resp->tier_stats[0]->total, 1.0);
 	r = rank_set_parse(&ranks, resp->enabled_ranks, f)
 		?: rank_set_parse(&disabled, resp->disabled_ranks, f)
 		?: rank_set_merge(&ranks, &disabled);
@@ -265,8 +272,8 @@ ask_layout(struct import *x)
 	req.n_svc_ranks = x->record.n_replicas;
 	req.query_mask  = QUERY_SPACE_AND_RANKS;
 	return srv_engine_call(x->s, DRPC_MGMT_POOL_QUERY, &req.base,
-			       &mgmt__pool_query_resp__descriptor, srv_call_time_ms(x->call), on_layout,
-			       x, NULL);
+			       &mgmt__pool_query_resp__descriptor, srv_call_time_ms(x->call),
+			       on_layout, x, NULL);
 }
 
 static int
@@ -316,8 +323,8 @@ find_service(struct import *x, struct sys_members members)
 {
 	_cleanup_(freep) uint32_t *ranks = calloc(members.n + 1, sizeof(*ranks));
 	Mgmt__PoolGetPropReq       req   = MGMT__POOL_GET_PROP_REQ__INIT;
-	Mgmt__PoolProperty         label = property(POOL_PROP_LABEL), service = property("svc_list");
-	Mgmt__PoolProperty        *list[] = {&label, &service};
+	Mgmt__PoolProperty  label = property(POOL_PROP_LABEL), service = property("svc_list");
+	Mgmt__PoolProperty *list[] = {&label, &service};
 
 	if (ranks == NULL)
 		return -ENOMEM;
@@ -343,17 +350,20 @@ check_request(const struct srv_pools *s, const Admin__PoolImportReq *req, struct
 	const struct sys_pool *listed;
 
 	if (uuid_read(req->id, ret) < 0)
-		return fault_plain(f, -EINVAL, "\"%.64s\" is not a UUID; dmg system health names the pools to import",
-				   req->id);
+		return fault_plain(
+		    f, -EINVAL,
+		    "\"%.64s\" is not a UUID; dmg system health names the pools to import",
+		    req->id);
 	if (!str_empty(req->label) && !label_is_valid(req->label))
 		return fault_plain(f, -EINVAL, "invalid label \"%.200s\"", req->label);
 	listed = sys_db_pool(srv_db_get(s->database), ret);
 	if (listed != NULL && listed->state != SYS_POOL_READY)
-		return fault_plain(f, -EEXIST, "pool %s is listed in state %s; see dmg system health",
-				   ret->s, sys_pool_state_name(listed->state));
+		return fault_plain(f, -EEXIST,
+				   "pool %s is listed in state %s; see dmg system health", ret->s,
+				   sys_pool_state_name(listed->state));
 	if (srv_pool_is_left(s, ret))
-		return fault_plain(f, -EEXIST, "pool %s was destroyed, and its remains are being removed",
-				   ret->s);
+		return fault_plain(
+		    f, -EEXIST, "pool %s was destroyed, and its remains are being removed", ret->s);
 	return 0;
 }
 

@@ -139,8 +139,9 @@ a_file_system_that_is_not_mounted_is_not_blank(void **state)
 		char                    text[1024];
 
 		make_layout(&x, layouts[i]);
-		(void)snprintf(text, sizeof(text), "\n# x %s\nx / ext4\nx %s/scm\nLABEL=daos\t%s/ xfs nofail\n",
-			       x.dir, x.dir, x.dir);
+		(void)snprintf(text, sizeof(text),
+			       "\n# x %s\nx / ext4\nx %s/scm\nLABEL=daos\t%s/ xfs nofail\n", x.dir,
+			       x.dir, x.dir);
 		fix_write(&x, "fstab", text);
 		assert_int_equal(stor_format(&x.host, &plain_req, &resp, &f), -ENOMEDIUM);
 		assert_non_null(strstr(f.description, "not mounted"));
