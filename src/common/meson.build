@@ -3,6 +3,7 @@ room_sources = files(
   'acl_check.c',
   'acl_file.c',
   'crc.c',
+  'db_ref.c',
   'der.c',
   'escape.c',
   'event_ids.c',
