@@ -141,7 +141,7 @@ FAULT_CODE(CLIENT_CONNECTION_CLOSED, 507, "client", ECONNRESET,
 FAULT_CODE(CLIENT_CONNECTION_TIMED_OUT, 508, "client", ETIMEDOUT,
 	   "check that daos_server runs on that host and that no firewall drops its port (default 10001)")
 FAULT_CODE(CLIENT_FORMAT_RUNNING_SYSTEM, 509, "client", EBUSY,
-	   "stop and erase the system first: dmg system stop, then dmg system erase")
+	   "if a host is new, name it alone: dmg storage format -l HOST")
 FAULT_CODE(CLIENT_RPC_TIMEOUT, 510, "client", ETIMEDOUT,
 	   "repeat the command; if it times out again, look in control_log_file of the host that is named")
 FAULT_CODE(CLIENT_CONFIG_VMD_IMBALANCE, 511, "client", EINVAL,

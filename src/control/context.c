@@ -10,6 +10,7 @@
 #include "control/fanout_progress.h"
 #include "control/hung_replicas.h"
 #include "control/monitor.h"
+#include "control/one_system.h"
 #include "control/pool_notes.h"
 #include "rpc/policy.h"
 #include "security/security.h"
@@ -314,8 +315,8 @@ ms_answered(const struct rpc_status *status, const ProtobufCMessage *resp, void 
 		ctl_monitor_explain_timeout(&w->monitor, w->e);
 }
 
-int
-ctl_ms_sync(struct daosctl *c, const struct ctl_sync_opts *opts, struct daosctl_error *e)
+static int
+call_and_wait(struct daosctl *c, const struct ctl_sync_opts *opts, struct daosctl_error *e)
 {
 	struct ms_wait w = {
 	    .c = c, .opts = opts, .e = e, .monitor = {.context = c, .method = opts->method}};
@@ -353,6 +354,23 @@ ctl_ms_sync(struct daosctl *c, const struct ctl_sync_opts *opts, struct daosctl_
 	if (opts->ret_repeats != NULL)
 		*opts->ret_repeats = w.repeats;
 	return w.r;
+}
+
+int
+ctl_ms_sync(struct daosctl *c, const struct ctl_sync_opts *opts, struct daosctl_error *e)
+{
+	struct rpc_system_id id;
+	int                  r;
+
+	if (!rpc_policy_has(rpc_policy_by_name(opts->method), RPC_POLICY_DISRUPTIVE))
+		return call_and_wait(c, opts, e);
+	r = ctl_check_one_system(c, CTL_EVIDENCE_STORED, &id, e);
+	if (r != 0)
+		return r;
+	ctl_pin_system(c, &id);
+	r = call_and_wait(c, opts, e);
+	ctl_pin_system(c, NULL);
+	return r;
 }
 
 /* ---- hosts ---- */

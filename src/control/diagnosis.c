@@ -164,6 +164,9 @@ ctl_diagnose(const struct ctl_survey *s, enum ctl_need need, struct ctl_diagnosi
 	count_replicas(s, &t);
 	if (s->n_replicas == 0) {
 		ret->outlook = explain_silence(s, &text);
+	} else if (t.led != NULL && t.led->is_deserted) {
+		ret->outlook = CTL_OUTLOOK_PERMANENT;
+		strbuf_addf(&text, "%s: %s", t.led->host, t.led->db_cause);
 	} else if (t.led == NULL) {
 		ret->outlook = explain_no_leader(&t, s->n_replicas, &text);
 		if (t.broken != NULL)

@@ -6,6 +6,8 @@
 #include <daos_control/system.h>
 
 #include "control/control_private.h"
+#include "control/one_system.h"
+#include "control/wipe_check.h"
 #include "ctl/ctl.pb-c.h"
 #include "health/health.pb-c.h"
 #include "mgmt/mgmt.pb-c.h"
@@ -20,9 +22,7 @@ running_error(struct daosctl_error *e)
 	int          r = fault_set(&f, FAULT_CLIENT_FORMAT_RUNNING_SYSTEM,
 				   "storage format invoked on a running system");
 
-	fault_resolve(&f, "to add hosts, name only the new ones: dmg storage format -l HOST; to start "
-			  "again and lose all data, stop and erase the system, then retry the format "
-			  "operation");
+	fault_resolve(&f, "if hosts are new, name only those: dmg storage format -l HOST");
 	ctl_error_from_fault(e, &f);
 	return r;
 }
@@ -167,14 +167,25 @@ check_named_hosts(struct daosctl *c, struct host_check *check)
 
 /*
  * Decides whether the format may go on. Hosts that are no replicas may be added to a running system.
- * A forced format would destroy its ranks, so it needs hosts that were named explicitly.
+ * A forced format would destroy its ranks, so it needs hosts that were named explicitly, and a replica
+ * must be named alone.
  */
 static int
 check_format(struct daosctl *c, bool named, struct host_check *check)
 {
-	struct system_probe probe = {0};
-	int                 r     = named ? 0 : probe_system(c, NULL, 0, &probe, check->e);
+	struct system_probe  probe = {0};
+	struct rpc_system_id id;
+	int r = check->reformat ? ctl_check_one_system(c, CTL_EVIDENCE_RUNNING, &id, check->e) : 0;
 
+	c->format_adds_hosts = false;
+	if (r != 0)
+		return r;
+	if (check->reformat && named && daosctl_host_count(c) == 1) {
+		r = ctl_check_wipe(c, check->e);
+		if (r != -ENOTSUP)
+			return r;
+	}
+	r                    = named ? 0 : probe_system(c, NULL, 0, &probe, check->e);
 	c->format_adds_hosts = probe.running;
 	if (probe.running && (check->reformat || !probe.elsewhere))
 		return running_error(check->e);

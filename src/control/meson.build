@@ -39,6 +39,7 @@ room_sources = files(
   'ms.c',
   'mutes.c',
   'network.c',
+  'one_system.c',
   'own_identity.c',
   'plan.c',
   'planned_work.c',
@@ -70,4 +71,5 @@ room_sources = files(
   'telemetry.c',
   'trust.c',
   'wait.c',
+  'wipe_check.c',
 )

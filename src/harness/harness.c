@@ -169,6 +169,40 @@ har_harness_system_id(const struct har_harness *h)
 	return 0;
 }
 
+struct db_ref
+har_harness_database(const struct har_harness *h)
+{
+	uint64_t      system = har_harness_system_id(h);
+	struct db_ref newest = {0};
+
+	if (system != 0 && system == h->followed_system)
+		return h->followed;
+	for (size_t i = 0; system != 0 && i < h->n; i++) {
+		const struct har_instance *engine = &h->instances[i];
+
+		if (har_instance_system_id(engine) == system && engine->sb.database.id != 0 &&
+		    (newest.id == 0 || engine->sb.database.number > newest.number))
+			newest = engine->sb.database;
+	}
+	return newest;
+}
+
+void
+har_harness_follow(struct har_harness *h, uint64_t system_id, struct db_ref database)
+{
+	struct db_ref before = har_harness_database(h);
+
+	if (database.id == 0)
+		return;
+	/* A replica may not have heard of a higher number yet, and earlier releases send none. */
+	if (before.id == database.id)
+		database.number = MAX(database.number, before.number);
+	h->followed        = database;
+	h->followed_system = system_id;
+	for (size_t i = 0; i < h->n; i++)
+		har_instance_record_database(&h->instances[i]);
+}
+
 bool
 har_harness_has_rank(const struct har_harness *h)
 {

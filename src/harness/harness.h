@@ -15,6 +15,7 @@
  */
 #pragma once
 
+#include "common/db_ref.h"
 #include "common/fault.h"
 #include "common/uuid.h"
 #include "common/version.h"
@@ -84,6 +85,7 @@ struct har_join_result {
 	uint32_t            map_version;
 	bool local_join; /* har_instance_set_up() has been done by the join handler */
 	uint64_t system_id; /* stored with the rank; 0: the leader named none */
+	struct db_ref database; /* the leader's, likewise */
 };
 
 /* How a process ended. */
@@ -161,6 +163,13 @@ struct har_instance *har_harness_find_rank(const struct har_harness *h, uint32_t
  * superblocks read so far count; an engine's is read before on_storage_ready.
  */
 uint64_t har_harness_system_id(const struct har_harness *h);
+/* The database that this host follows: the last one that it was given, else the newest in a superblock. */
+struct db_ref har_harness_database(const struct har_harness *h);
+/*
+ * From now on the host follows this database of its system. The superblocks of ready engines record it
+ * at once, and the others at their next join.
+ */
+void har_harness_follow(struct har_harness *h, uint64_t system_id, struct db_ref database);
 /* Whether a superblock read so far has a valid rank. */
 bool har_harness_has_rank(const struct har_harness *h);
 

@@ -96,11 +96,15 @@ struct har_harness {
 	void                *stop_arg;
 	struct har_watch    *watches;
 	unsigned             notifying; /* depth of watch calls; removed watches are freed at 0 */
+	struct db_ref        followed; /* counts while the superblocks name followed_system */
+	uint64_t             followed_system;
 };
 
 /* instance.c */
 int  har_instance_init(struct har_harness *h, unsigned idx, struct har_instance *i);
 void har_instance_fini(struct har_instance *i);
+/* Writes what the host follows into the superblock of a ready engine, unless it has that. */
+void har_instance_record_database(struct har_instance *i);
 /* Kills the process, gives up waits; a worker that is busy ends later. */
 void har_instance_shut(struct har_instance *i);
 /* Watches a process that the previous program started. Takes its pipes, also on failure. n may be NULL. */

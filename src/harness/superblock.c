@@ -21,6 +21,7 @@
 #include "common/version.h"
 
 #define SUPERBLOCK_MAX_BYTES 8192
+#define DATABASE_PREFIX      "# database: "
 #define SYSTEM_ID_PREFIX     "# system_id: "
 #define SYSTEM_ID_DIGITS     16
 
@@ -82,6 +83,8 @@ add_scalar(struct strbuf *b, const char *key, const char *value)
 void
 har_superblock_format(const struct har_superblock *sb, struct strbuf *b)
 {
+	char database[DB_REF_TEXT_SIZE];
+
 	strbuf_addf(b, "version: %d\n", HAR_SUPERBLOCK_VERSION);
 	strbuf_addf(b, "uuid: %s\n", sb->uuid.s);
 	add_scalar(b, "system", sb->system);
@@ -95,6 +98,8 @@ har_superblock_format(const struct har_superblock *sb, struct strbuf *b)
 	strbuf_addf(b, "incarnation: %" PRIu64 "\n", sb->incarnation);
 	if (sb->system_id != 0)
 		strbuf_addf(b, SYSTEM_ID_PREFIX "%016" PRIx64 "\n", sb->system_id);
+	if (sb->database.id != 0)
+		strbuf_addf(b, DATABASE_PREFIX "%s\n", db_ref_text(sb->database, database));
 }
 
 /* ---- parsing ---- */
@@ -288,30 +293,55 @@ parse_document(struct parse *p, yaml_document_t *doc)
 	return 0;
 }
 
-/* libyaml skips comments, so the line is looked for in the text, which ends in a newline. */
 static int
-parse_system_id(struct parse *p, const char *text, size_t len)
+parse_system_id(struct parse *p, size_t line, const char *value, size_t len)
 {
-	const size_t prefix_len = strlen(SYSTEM_ID_PREFIX);
-	const char  *end;
+	char digits[SYSTEM_ID_DIGITS + 1] = "";
 
-	for (size_t at = 0, line = 1; at < len; at = (size_t)(end - text) + 1, line++) {
-		char   digits[SYSTEM_ID_DIGITS + 1] = "";
+	if (p->sb->system_id != 0)
+		return damaged(p, line, "a key stands twice");
+	if (len == SYSTEM_ID_DIGITS)
+		memcpy(digits, value, SYSTEM_ID_DIGITS);
+	if (strspn(digits, "0123456789abcdef") != SYSTEM_ID_DIGITS ||
+	    str_to_u64(digits, 16, &p->sb->system_id) < 0 || p->sb->system_id == 0)
+		return damaged(p, line, "system_id is not 16 hexadecimal digits above 0");
+	return 0;
+}
+
+static int
+parse_database(struct parse *p, size_t line, const char *value, size_t len)
+{
+	if (p->sb->database.id != 0)
+		return damaged(p, line, "a key stands twice");
+	if (db_ref_parse(value, len, &p->sb->database) < 0)
+		return damaged(p, line, "database is not 16 hexadecimal digits, a dot and a number");
+	return 0;
+}
+
+/* libyaml skips comments, so the lines are looked for in the text, which ends in a newline. */
+static int
+parse_comments(struct parse *p, const char *text, size_t len)
+{
+	static const struct {
+		const char *prefix;
+		int (*parse)(struct parse *p, size_t line, const char *value, size_t len);
+	} keys[] = {{SYSTEM_ID_PREFIX, parse_system_id}, {DATABASE_PREFIX, parse_database}};
+	const char *end;
+	int         r = 0;
+
+	for (size_t at = 0, line = 1; r == 0 && at < len; at = (size_t)(end - text) + 1, line++) {
 		size_t line_len;
 
 		end      = memchr(text + at, '\n', len - at);
 		line_len = (size_t)(end - text) - at;
-		if (line_len < prefix_len || memcmp(text + at, SYSTEM_ID_PREFIX, prefix_len) != 0)
-			continue;
-		if (p->sb->system_id != 0)
-			return damaged(p, line, "a key stands twice");
-		if (line_len == prefix_len + SYSTEM_ID_DIGITS)
-			memcpy(digits, text + at + prefix_len, SYSTEM_ID_DIGITS);
-		if (strspn(digits, "0123456789abcdef") != SYSTEM_ID_DIGITS ||
-		    str_to_u64(digits, 16, &p->sb->system_id) < 0 || p->sb->system_id == 0)
-			return damaged(p, line, "system_id is not 16 hexadecimal digits above 0");
+		for (size_t i = 0; r == 0 && i < ARRAY_SIZE(keys); i++) {
+			size_t n = strlen(keys[i].prefix);
+
+			if (line_len >= n && memcmp(text + at, keys[i].prefix, n) == 0)
+				r = keys[i].parse(p, line, text + at + n, line_len - n);
+		}
 	}
-	return 0;
+	return r;
 }
 
 int
@@ -341,7 +371,7 @@ har_superblock_parse(const char *path, const char *text, size_t len, struct har_
 	yaml_document_delete(&doc);
 	yaml_parser_delete(&parser);
 	if (r == 0)
-		r = parse_system_id(&p, text, len);
+		r = parse_comments(&p, text, len);
 	if (r < 0)
 		return r;
 	*ret = sb;

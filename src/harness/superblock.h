@@ -6,11 +6,13 @@
  * `trusted.daos.crc32`): a file written by another control plane has none and is accepted by its
  * form alone. One written by DAOS 2.6 has no incarnation; it reads as 0.
  *
- * The identity of the system is an added last line, `# system_id: HEX`. It is a YAML comment because
- * earlier releases refuse unknown keys. They and upstream drop it when they rewrite the file.
+ * Two added lines name the system and the database that the host follows: `# system_id: HEX` and
+ * `# database: HEX.NUMBER`. They are YAML comments because earlier releases refuse unknown keys. Those and
+ * upstream drop them when they rewrite the file.
  */
 #pragma once
 
+#include "common/db_ref.h"
 #include "common/fault.h"
 #include "common/str.h"
 #include "common/uuid.h"
@@ -28,6 +30,7 @@ struct har_superblock {
 	char        fault_domain[512];
 	uint64_t    incarnation;
 	uint64_t    system_id; /* 0: none recorded */
+	struct db_ref database;
 };
 
 /* A fresh one with a new random UUID and no rank. An empty system name becomes `daos_engine`. */

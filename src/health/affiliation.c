@@ -86,7 +86,7 @@ health_check_hostlist(struct health_run *run)
 			       .host    = host,
 			       .fix =
 				   "correct hostlist in daos_control.yml to name one system; until "
-				   "then dmg commands go to whichever system answers"});
+				   "then commands that destroy or stop are refused"});
 	}
 	return ok;
 }
@@ -257,6 +257,8 @@ health_check_affiliation(struct health_run *run, const Health__Host *host)
 	if (health_host_is_foreign(run, host)) {
 		if (!report_listed_by_mistake(run, host))
 			report_other_system(run, host, OTHER_SYSTEM_FIX);
+	} else if (health_host_follows_other(run, host)) {
+		health_check_followed_database(run, host);
 	} else if (facts != NULL && facts->n_configured_replicas > 0 && run->facts->has_database &&
 		   run->leader != NULL && !is_list_current(run, facts)) {
 		report_outdated_list(run, host);

@@ -27,6 +27,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(REPLICA_DIVERGED, ERROR)                                                                 \
 	X(HOST_OTHER_SYSTEM, ERROR)                                                                \
 	X(RANK_UNLISTED, ERROR)                                                                    \
+	X(HOST_OTHER_DATABASE, ERROR)                                                              \
 	X(ENGINE_REFUSED, ERROR)                                                                   \
 	X(STORAGE_FAILED, ERROR)                                                                   \
 	X(FABRIC_SPLIT, ERROR)                                                                     \

@@ -80,6 +80,12 @@ int health_run_init(struct health_run *run, const Health__SystemFacts *facts);
 const Health__HostFacts *health_host_facts(const Health__Host *host);
 /* Whether the host's superblocks record another identity than the system's. */
 bool health_host_is_foreign(const struct health_run *run, const Health__Host *host);
+/* Whether a host of this system follows another database than the examined one. */
+bool health_host_follows_other(const struct health_run *run, const Health__Host *host);
+/* Whether some hosts follow a database that they will not leave for the examined one. */
+bool health_database_is_contested(const struct health_run *run);
+void health_check_followed_database(struct health_run *run, const Health__Host *host);
+void health_check_contradicted(struct health_run *run);
 /* Whether such a host also runs a database of its own. It may as well hold this system's. */
 bool health_copy_is_foreign(const struct health_run *run, const Health__Host *host);
 /* NULL unless the host answered and described its database. */

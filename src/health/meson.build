@@ -6,6 +6,7 @@ room_sources = files(
   'eviction.c',
   'fabric.c',
   'failures.c',
+  'followed_database.c',
   'health.c',
   'hosts.c',
   'may_stop.c',

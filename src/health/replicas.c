@@ -351,6 +351,7 @@ health_check_replicas(struct health_run *run)
 		return;
 	if (health_find_conflict(run) != NULL)
 		report_conflict(run, health_find_conflict(run));
+	health_check_contradicted(run);
 	check_quorum(run);
 	for (size_t i = 0; i < facts->n_hosts; i++)
 		if (facts->hosts[i]->role != HEALTH__HOST__ROLE__MEMBER)

@@ -171,7 +171,7 @@ mig_export(const struct mig_export *req, struct mig_exported *ret, struct fault 
 		return fault_plain(f, -EEXIST, "\"%s\" must be a new or empty directory", req->to);
 	r = build(req, &img, fresh, ret, f);
 	if (r == 0)
-		r = rep_dir_replace(to, fresh, MIG_EXPORT_BACKUP, ret->backup.path,
+		r = rep_dir_replace(to, fresh, REP_EXPORT_BACKUP, ret->backup.path,
 				    sizeof(ret->backup.path), f);
 	if (r < 0)
 		(void)fs_remove_tree(fresh); /* the first error is the one to report */

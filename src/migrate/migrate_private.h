@@ -6,7 +6,6 @@
 
 #define MIG_STATE_FILE    "state.bin"
 #define MIG_META_FILE     "meta.json"
-#define MIG_EXPORT_BACKUP "exported"
 #define MIG_FILE_MAX      (2 * GIB)
 #define MIG_NS_PER_MS     1000000ULL
 

@@ -28,7 +28,7 @@ bool
 mig_dir_has_backup(const char *dir)
 {
 	_cleanup_(freep) char *taken    = str_format("%s." REP_UPSTREAM_BACKUP, dir);
-	_cleanup_(freep) char *exported = str_format("%s." MIG_EXPORT_BACKUP, dir);
+	_cleanup_(freep) char *exported = str_format("%s." REP_EXPORT_BACKUP, dir);
 
 	return taken == NULL || exported == NULL || fs_exists(taken) || fs_exists(exported);
 }

@@ -284,6 +284,10 @@ snapshot_conflict(const struct rep_node *n, const struct raft_install_snapshot *
 		first = MIN(first, s->last_index);
 	for (uint64_t i = MIN(last, s->last_index); term_at(n, i) > s->last_term; i--)
 		first = MIN(first, i);
+	/* The terms say nothing once the leader's log begins after this one. */
+	if (first > last && n->user.contradicts != NULL &&
+	    n->user.contradicts(n->user.arg, s->data.base, s->data.len))
+		return last;
 	return first <= last ? first : 0;
 }
 

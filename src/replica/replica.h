@@ -40,6 +40,8 @@ struct rep_fsm {
 	 */
 	int (*check)(void *arg, bool is_snapshot, const void *data, size_t len, struct fault *f);
 	void *arg;
+	/* Whether a leader's snapshot lacks a command that this replica has. May be NULL. */
+	bool (*contradicts)(void *arg, const void *snapshot, size_t len);
 };
 
 /* fd (taken) is a connected stream socket when err is 0. */

@@ -267,7 +267,7 @@ rpc_call_header(const struct rpc_call *c, const char *name)
 	return NULL;
 }
 
-uint64_t
+struct rpc_system_id
 rpc_call_system_id(const struct rpc_call *c)
 {
 	return c->system_id;

@@ -48,7 +48,7 @@ struct rpc_request {
 	char                            *path;
 	SSL_CTX                         *ctx; /* for a connection that has to be made; owned */
 	uint64_t                         deadline_ms; /* UINT64_MAX: none */
-	uint64_t                         system_id;   /* 0: none is sent */
+	struct rpc_system_id             system_id;   /* zero: none is sent */
 
 	/* state loop */
 	struct rpc_request *prev, *next;

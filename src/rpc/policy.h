@@ -65,6 +65,10 @@ enum rpc_policy_flag {
 	RPC_POLICY_WARN_STALE = 1U << 8,
 	/* It is answered also when the caller belongs to a system with another identity. */
 	RPC_POLICY_ANY_SYSTEM = 1U << 9,
+	/* A host takes it also from a leader of its system whose database it does not follow. */
+	RPC_POLICY_ANY_DATABASE = 1U << 20,
+	/* It destroys or stops something, so a client first checks that its hosts are of one system. */
+	RPC_POLICY_DISRUPTIVE = 1U << 21,
 };
 
 struct rpc_policy {

@@ -56,10 +56,10 @@ const struct rpc_policy rpc_policies[] = {
 	MGMT(ListPools,                 READER,         REPLICA, ALLOWED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
 	MGMT(PoolCreate,                ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_create")),
 	MGMT(PoolDeleteACL,             ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_delete_acl")),
-	MGMT(PoolDestroy,               ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_destroy")),
-	MGMT(PoolDrain,                 ADMIN | SERVER, LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_drain")),
-	MGMT(PoolEvict,                 ADMIN | AGENT,  LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_evict")),
-	MGMT(PoolExclude,               ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_exclude")),
+	MGMT(PoolDestroy,               ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("pool_destroy")),
+	MGMT(PoolDrain,                 ADMIN | SERVER, LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("pool_drain")),
+	MGMT(PoolEvict,                 ADMIN | AGENT,  LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("pool_evict")),
+	MGMT(PoolExclude,               ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("pool_exclude")),
 	MGMT(PoolExtend,                ADMIN,          LEADER,  REFUSED, ONCE,     0, AUDIT("pool_extend")),
 	MGMT(PoolGetACL,                READER,         REPLICA, REFUSED, PARALLEL, 0, NO_AUDIT),
 	MGMT(PoolGetProp,               READER,         REPLICA, REFUSED, PARALLEL, 0, NO_AUDIT),
@@ -78,15 +78,15 @@ const struct rpc_policy rpc_policies[] = {
 	MGMT(SystemCheckEngineReport,   SERVER,         LEADER,  ALLOWED, SERIAL,   0, NO_AUDIT),
 	MGMT(SystemCheckGetPolicy,      READER,         LEADER,  ALLOWED, SERIAL,   0, NO_AUDIT),
 	MGMT(SystemCheckQuery,          READER,         LEADER,  ALLOWED, SERIAL,   0, NO_AUDIT),
-	MGMT(SystemCheckRepair,         ADMIN,          LEADER,  ALLOWED, ONCE,     0, AUDIT("check_repair")),
+	MGMT(SystemCheckRepair,         ADMIN,          LEADER,  ALLOWED, ONCE,     RPC_POLICY_DISRUPTIVE, AUDIT("check_repair")),
 	MGMT(SystemCheckSetPolicy,      ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("check_set_policy")),
-	MGMT(SystemCheckStart,          ADMIN,          LEADER,  ALLOWED, ONCE,     0, AUDIT("check_start")),
+	MGMT(SystemCheckStart,          ADMIN,          LEADER,  ALLOWED, ONCE,     RPC_POLICY_DISRUPTIVE, AUDIT("check_start")),
 	MGMT(SystemCheckStop,           ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("check_stop")),
-	MGMT(SystemCleanup,             ADMIN | AGENT,  LEADER,  REFUSED, SERIAL,   0, AUDIT("system_cleanup")),
-	MGMT(SystemDrain,               ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT_OR("system_drain", "reint", "system_reintegrate")),
+	MGMT(SystemCleanup,             ADMIN | AGENT,  LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("system_cleanup")),
+	MGMT(SystemDrain,               ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT_OR("system_drain", "reint", "system_reintegrate")),
 	/* An erase must not wait for a leader. The leader erases the other replicas. */
-	MGMT(SystemErase,               ADMIN | SERVER, REPLICA, REFUSED, ONCE,     RPC_POLICY_NO_BARRIER | RPC_POLICY_RELAYED, AUDIT("system_erase")),
-	MGMT(SystemExclude,             ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT_OR("system_exclude", "clear", "system_clear_exclude")),
+	MGMT(SystemErase,               ADMIN | SERVER, REPLICA, REFUSED, ONCE,     RPC_POLICY_NO_BARRIER | RPC_POLICY_RELAYED | RPC_POLICY_DISRUPTIVE, AUDIT("system_erase")),
+	MGMT(SystemExclude,             ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT_OR("system_exclude", "clear", "system_clear_exclude")),
 	/* Sites keep anything in attributes, so a viewer does not get them. */
 	MGMT(SystemGetAttr,             ADMIN,          REPLICA, REFUSED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
 	MGMT(SystemGetProp,             READER | SERVER, REPLICA, ALLOWED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
@@ -96,7 +96,7 @@ const struct rpc_policy rpc_policies[] = {
 	MGMT(SystemSetAttr,             ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("system_set_attr")),
 	MGMT(SystemSetProp,             ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("system_set_prop")),
 	MGMT(SystemStart,               ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("system_start")),
-	MGMT(SystemStop,                ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("system_stop")),
+	MGMT(SystemStop,                ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("system_stop")),
 
 	CTL(CheckEngineRepair,          SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 	CTL(CollectLog,                 ADMIN,          HOST,    ALLOWED, DIRECT,   0, AUDIT_HOST("support_collect_log")),
@@ -121,7 +121,7 @@ const struct rpc_policy rpc_policies[] = {
 
 	BACKUP(BackupRead,              ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("system_backup")),
 
-	DISCOVER(Announce,              SERVER,         HOST,    ALLOWED, DIRECT,   RPC_POLICY_NO_WARMUP, NO_AUDIT),
+	DISCOVER(Announce,              SERVER,         HOST,    ALLOWED, DIRECT,   RPC_POLICY_NO_WARMUP | RPC_POLICY_ANY_DATABASE, NO_AUDIT),
 	DISCOVER(CheckIn,               SERVER,         LEADER,  ALLOWED, SERIAL,   RPC_POLICY_ANY_SYSTEM, NO_AUDIT),
 
 	RECORDS(PoolImport,             ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_import")),
@@ -150,16 +150,16 @@ const struct rpc_policy rpc_policies[] = {
 	MUTES(ChangeMutes,              ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT_OR("system_mute", "lift", "system_unmute")),
 	RESERVE(ListReservations,       READER,         REPLICA, ALLOWED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
 	RESERVE(Release,                ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("reservation_release")),
-	RESERVE(RemoveHost,             ADMIN | SERVER, LEADER,  REFUSED, SERIAL,   0, AUDIT("system_remove")),
-	RESERVE(Reserve,                ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT_OR("reservation_set", "rolling_restart", "system_rolling_restart")),
-	RESERVE(StopReserved,           ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("reservation_stop_ranks")),
+	RESERVE(RemoveHost,             ADMIN | SERVER, LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("system_remove")),
+	RESERVE(Reserve,                ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT_OR("reservation_set", "rolling_restart", "system_rolling_restart")),
+	RESERVE(StopReserved,           ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("reservation_stop_ranks")),
 
 	PLAN(StorageFormatPlan,         ADMIN,          HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 
 	REPLICAS(ReplicaAdd,            ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_add")),
 	/* The chosen replica may be one that accepts nothing else. */
 	REPLICAS(ReplicaChoose,         ADMIN,          SYSTEM,  ALLOWED, DIRECT,   0, AUDIT_HOST("replica_choose")),
-	REPLICAS(ReplicaRemove,         ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_remove")),
+	REPLICAS(ReplicaRemove,         ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("replica_remove")),
 	REPLICAS(ReplicaTransfer,       ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("replica_transfer")),
 	/* The other replicas need this answer, and it does not depend on a leader. */
 	REPLICAS(ReplicaStatus,         READER | SERVER, SYSTEM,  ALLOWED, PARALLEL, RPC_POLICY_NO_WARMUP | RPC_POLICY_ANY_SYSTEM, NO_AUDIT),

@@ -222,8 +222,8 @@ keep_system_id(struct rpc_call *c, const uint8_t *value, size_t len)
 	char text[17];
 
 	keep(text, sizeof(text), value, len);
-	if (len != sizeof(text) - 1 || str_to_u64(text, 16, &c->system_id) < 0)
-		c->system_id = UINT64_MAX;
+	if (len != sizeof(text) - 1 || str_to_u64(text, 16, &c->system_id.system) < 0)
+		c->system_id.system = UINT64_MAX;
 }
 
 static bool
@@ -263,6 +263,9 @@ keep_header(struct rpc_call *c, const uint8_t *name, size_t name_len, const uint
 		c->has_version = true;
 	} else if (is_name(name, name_len, RPC_SYSTEM_ID_HEADER)) {
 		keep_system_id(c, value, len);
+	} else if (is_name(name, name_len, RPC_DATABASE_HEADER)) {
+		if (db_ref_parse((const char *)value, len, &c->system_id.database) < 0)
+			c->system_id.database = (struct db_ref){UINT64_MAX, UINT32_MAX};
 	}
 }
 

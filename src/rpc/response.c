@@ -53,7 +53,8 @@ rpc_connection_submit(struct rpc_connection *c, struct rpc_request *r)
 	const char           *role     = sec_component_name(c->ch->component);
 	nghttp2_data_provider provider = {.read_callback = read_request};
 	char                  authority[300], timeout[RPC_TIMEOUT_TEXT_SIZE], system_id[17];
-	nghttp2_nv            nv[13];
+	char                  database[DB_REF_TEXT_SIZE];
+	nghttp2_nv            nv[14];
 	size_t                n   = 0;
 	uint64_t              now = rpc_now_ms();
 
@@ -69,9 +70,13 @@ rpc_connection_submit(struct rpc_connection *c, struct rpc_request *r)
 		nv[n++] = RPC_NV("x-daos-component", role, strlen(role));
 		nv[n++] = RPC_NV_LITERAL("x-daos-version", DAOS_VERSION);
 	}
-	if (r->system_id != 0) {
-		(void)snprintf(system_id, sizeof(system_id), "%016" PRIx64, r->system_id);
+	if (r->system_id.system != 0) {
+		(void)snprintf(system_id, sizeof(system_id), "%016" PRIx64, r->system_id.system);
 		nv[n++] = RPC_NV(RPC_SYSTEM_ID_HEADER, system_id, strlen(system_id));
+	}
+	if (r->system_id.database.id != 0) {
+		(void)db_ref_text(r->system_id.database, database);
+		nv[n++] = RPC_NV(RPC_DATABASE_HEADER, database, strlen(database));
 	}
 	if (accepts_gzip(c->ch))
 		nv[n++] = RPC_NV_LITERAL("grpc-accept-encoding", "gzip");

@@ -128,7 +128,7 @@ struct rpc_call {
 	char                      component[16];
 	char                      version[32];
 	bool                      has_component, has_version;
-	uint64_t                  system_id;
+	struct rpc_system_id      system_id;
 	bool                      accepts_gzip;
 	ProtobufCMessage         *req;
 	struct rpc_arena         *arena;

@@ -36,6 +36,7 @@ pack_without_secrets(const struct sys_state *state, void **ret, size_t *ret_len)
 		return r;
 	r                      = sys_txn_set_attr(&t, SYS_ATTR_RANK_KEY, "");
 	t.scratch.data_version = state->data_version;
+	t.scratch.admin_ns     = MAX(state->admin_ns, (uint64_t)1); /* see take_file() */
 	if (r == 0)
 		r = sys_snapshot_pack(&t.scratch, ret, ret_len);
 	sys_txn_end(&t);
@@ -111,6 +112,8 @@ compressor_of(const char *data)
 static int
 take_file(const Admin__BackupFile *file, struct sys_backup *b, struct fault *f)
 {
+	int r;
+
 	if (file == NULL || file->format != FORMAT)
 		return fault_plain(f, -EPROTO, "unknown format: use the release that wrote it");
 	b->system  = strdup(file->system);
@@ -122,7 +125,10 @@ take_file(const Admin__BackupFile *file, struct sys_backup *b, struct fault *f)
 	else
 		b->generation.lineage = file->lineage;
 	b->has_identity = file->generation != NULL && b->generation.lineage != 0;
-	return sys_snapshot_unpack(file->snapshot.data, file->snapshot.len, &b->state, f);
+	r = sys_snapshot_unpack(file->snapshot.data, file->snapshot.len, &b->state, f);
+	if (r == 0 && b->state.admin_ns == 0) /* earlier releases recorded only the time */
+		b->state.admin_ns = file->time_ns;
+	return r;
 }
 
 static int

@@ -414,6 +414,8 @@ sys_snapshot_pack(const struct sys_state *s, void **ret, size_t *ret_len)
 	head.map_version  = s->map_version;
 	head.next_rank    = s->next_rank;
 	tail.admin_ns     = s->admin_ns;
+	tail.n_admin_gaps = s->admin_gaps.n;
+	tail.admin_gaps   = (uint64_t *)(uintptr_t)s->admin_gaps.bounds; /* only packed */
 	/* About the size, so that a large buffer is not copied as it grows. */
 	(void)has_room(&out, 256 * (s->members.n + s->pools.n) + s->user_attrs.bytes + 16 * s->attrs.n);
 	put_message(&out, 0, &head.base);
@@ -595,6 +597,9 @@ sys_snapshot_unpack(const void *data, size_t len, struct sys_state *ret, struct 
 		s.map_version  = snap->map_version;
 		s.next_rank    = snap->next_rank;
 		s.admin_ns     = snap->admin_ns;
+		s.admin_gaps.n = MIN(snap->n_admin_gaps & ~(size_t)1, ARRAY_SIZE(s.admin_gaps.bounds));
+		for (size_t i = 0; i < s.admin_gaps.n; i++)
+			s.admin_gaps.bounds[i] = snap->admin_gaps[i];
 		r              = load_members(snap, &s, f);
 		if (r == 0)
 			r = load_domains(snap, &s, f);

@@ -16,8 +16,9 @@ sys_db_checksum(struct sys_db *db, uint32_t *ret)
 	int                    r;
 
 	if (!db->checksum_valid) {
-		state.admin_ns = 0; /* snapshots of earlier releases do not have it */
-		r              = sys_snapshot_pack(&state, &buf, &len);
+		state.admin_ns     = 0; /* snapshots of earlier releases have neither */
+		state.admin_gaps.n = 0;
+		r                  = sys_snapshot_pack(&state, &buf, &len);
 		if (r < 0)
 			return r;
 		db->checksum       = crc32c(0, buf, len);
@@ -53,10 +54,4 @@ uint64_t
 sys_db_admin_ns(const struct sys_db *db)
 {
 	return MAX(db->state.admin_ns, db->stored_admin_ns);
-}
-
-uint64_t
-sys_db_admin_changes(const struct sys_db *db)
-{
-	return db->admin_changes;
 }

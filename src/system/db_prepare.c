@@ -66,7 +66,9 @@ sys_db_look(const struct sys_db_opts *opts, enum sys_db_found *ret, struct rep_i
 		else
 			others += strcmp(address, opts->address) != 0;
 	}
-	*ret = strangers > 0 && others == 0 && !has_added_replica(opts, ret_stored)
+	/* Recorded changes count only on a host that the group or the configuration ties to them. */
+	*ret = strangers > 0 && others == 0 &&
+		       (strangers == ret_stored->n_servers || !has_added_replica(opts, ret_stored))
 		   ? SYS_DB_STRANGERS
 		   : SYS_DB_GROUP;
 	return 0;
@@ -91,9 +93,10 @@ sys_db_stranded_fault(const char *dir, const struct rep_info *stored, struct fau
 		strbuf_addf(&group, "%s%s", i == 0 ? "" : ", ", stored->servers[i].address);
 	(void)fault_plain(f, -EINVAL,
 			  "the system database in %s has the replicas %s; mgmt_svc_replicas names "
-			  "none of the others, and none of them runs",
+			  "none of the others, so this host neither serves nor forwards requests",
 			  dir, strbuf_str(&group));
-	fault_resolve(f, "correct mgmt_svc_replicas; if the other replicas are lost for good, stop "
+	fault_resolve(f, "if this host is one of them, correct mgmt_svc_replicas; if it is a clone, "
+			 "keep it stopped or wipe it; only if those replicas are lost for good, stop "
 			 "this server and run daos_server ms recover");
 	return -EINVAL;
 }
@@ -101,7 +104,8 @@ sys_db_stranded_fault(const char *dir, const struct rep_info *stored, struct fau
 int
 sys_db_prepare(const struct sys_db_opts *opts, struct fault *f)
 {
-	struct sys_seed      seed = {.dir = opts->dir, .address = opts->address};
+	struct sys_seed      seed = {
+		 .dir = opts->dir, .address = opts->address, .followed_number = opts->followed_number};
 	struct sys_ms_backup backup;
 	enum sys_db_found    found;
 	struct rep_info      stored;

@@ -66,7 +66,7 @@ struct sys_db {
 	void              *done_arg;
 
 	struct sys_generation generation;
-	uint64_t              admin_changes;
+	uint64_t              own_admin_ns; /* the last stamp that it gave out as the leader */
 	uint64_t              stored_admin_ns; /* of the log as it was opened, applied or not */
 	uint32_t              checksum;
 	bool                  checksum_valid;

@@ -89,34 +89,41 @@ sys_generation_replaces(const struct sys_generation *g, uint64_t id)
 	return false;
 }
 
-void
-sys_generation_set_replaces(struct sys_generation *g, uint64_t id, bool replaces)
+bool
+sys_generation_covers(const struct sys_generation *g, uint64_t id, uint64_t admin_ns)
 {
-	uint32_t kept = 0;
-
-	if (replaces) {
-		if (id != g->id && !sys_generation_replaces(g, id) &&
-		    g->n_replaces < SYS_REPLACES_MAX)
-			g->replaces[g->n_replaces++] = id;
-		return;
-	}
+	/* An unchanged generation has the stamp of the one that it was made from. */
 	for (uint32_t i = 0; i < g->n_replaces; i++)
-		if (g->replaces[i] != id)
-			g->replaces[kept++] = g->replaces[i];
-	g->n_replaces = kept;
+		if (g->replaces[i] == id ? admin_ns <= g->seen_ns[i] : admin_ns == g->seen_ns[i])
+			return sys_generation_replaces(g, id);
+	return false;
+}
+
+void
+sys_generation_add_replaced(struct sys_generation *g, uint64_t id, uint64_t seen_ns)
+{
+	uint32_t i = 0;
+
+	while (i < g->n_replaces && g->replaces[i] != id)
+		i++;
+	if (id == g->id || i == SYS_REPLACES_MAX)
+		return;
+	g->replaces[i] = id;
+	g->seen_ns[i]  = i < g->n_replaces ? MAX(g->seen_ns[i], seen_ns) : seen_ns;
+	g->n_replaces  = MAX(g->n_replaces, i + 1);
 }
 
 /* Makes g a successor of old and of all that old replaces. Its name then sorts after theirs. */
 static void
-succeed(struct sys_generation *g, const struct sys_generation *old)
+succeed(struct sys_generation *g, const struct sys_generation *old, uint64_t seen_ns)
 {
 	/* Names have whole seconds. */
 	g->started_ns = MAX(g->started_ns, (old->started_ns / NS_PER_S + 1) * NS_PER_S);
 	g->number     = MAX(g->number, old->number + 1);
-	sys_generation_set_replaces(g, old->id, true);
+	sys_generation_add_replaced(g, old->id, seen_ns);
 	for (uint32_t i = 0; i < old->n_replaces; i++)
 		if (old->replaces[i] != SYS_GENERATION_UPSTREAM)
-			sys_generation_set_replaces(g, old->replaces[i], true);
+			sys_generation_add_replaced(g, old->replaces[i], old->seen_ns[i]);
 }
 
 static uint64_t
@@ -135,21 +142,23 @@ void
 sys_generation_descend(struct sys_generation *g, const struct sys_descent *d)
 {
 	g->lineage = choose_identity(d, g->id);
+	g->number  = MAX(g->number, d->number_floor + 1);
 	if (g->origin == SYS_ORIGIN_FORMAT || g->origin == SYS_ORIGIN_TAKEOVER || d->is_copy) {
-		/* No administrator made these to replace anything, but their names sort last. */
+		/* They replace only what an export has read, but their names sort last. */
 		if (d->parent != NULL)
-			succeed(g, d->parent);
-		g->n_replaces = 0;
+			succeed(g, d->parent, d->parent_ns);
+		if (g->origin != SYS_ORIGIN_TAKEOVER || !d->is_parent_exported)
+			g->n_replaces = 0;
 		return;
 	}
 	if (!d->is_over_own)
-		sys_generation_set_replaces(g, SYS_GENERATION_UPSTREAM, true);
+		sys_generation_add_replaced(g, SYS_GENERATION_UPSTREAM, 0);
 	/* The first generation of a system has the identity as its id. */
-	sys_generation_set_replaces(g, g->lineage, true);
+	sys_generation_add_replaced(g, g->lineage, 0);
 	if (d->parent != NULL && (d->parent->lineage == 0 || d->parent->lineage == g->lineage))
-		succeed(g, d->parent);
+		succeed(g, d->parent, d->parent_ns);
 	if (d->source != NULL && d->source->lineage == g->lineage)
-		succeed(g, d->source);
+		succeed(g, d->source, d->source_ns);
 }
 
 void
@@ -163,6 +172,8 @@ sys_generation_to_pb(const struct sys_generation *g, Sysdb__Generation *ret)
 	ret->number     = g->number;
 	ret->n_replaces = g->n_replaces;
 	ret->replaces   = (uint64_t *)(uintptr_t)g->replaces; /* only packed */
+	ret->n_seen_ns  = g->n_replaces;
+	ret->seen_ns    = (uint64_t *)(uintptr_t)g->seen_ns;
 }
 
 void
@@ -173,12 +184,14 @@ sys_generation_from_pb(const Sysdb__Generation *pb, struct sys_generation *ret)
 				       .started_ns = pb->started_ns,
 				       .origin     = (enum sys_origin)pb->origin,
 				       .number     = pb->number};
+	/* Earlier releases recorded only when the command ran, which is after all that it saw. */
 	for (size_t i = 0; i < pb->n_replaces; i++)
-		sys_generation_set_replaces(ret, pb->replaces[i], true);
+		sys_generation_add_replaced(ret, pb->replaces[i],
+					    i < pb->n_seen_ns ? pb->seen_ns[i] : pb->started_ns);
 	if (pb->number > 0 || pb->id == 0)
 		return;
 	/* Release 0.2 recorded only the first generation that a recovery or restore descends from. */
-	sys_generation_set_replaces(ret, pb->lineage, true);
+	sys_generation_add_replaced(ret, pb->lineage, pb->started_ns);
 	ret->number = 1 + ret->n_replaces;
 }
 
@@ -273,7 +286,7 @@ sys_generation_adopt(const char *dir, const struct sys_generation *g, struct fau
 static bool
 is_equal(const struct sys_generation *a, const struct sys_generation *b)
 {
-	return a->id == b->id && a->lineage == b->lineage && a->n_replaces == b->n_replaces;
+	return a->id == b->id && a->lineage == b->lineage && a->number == b->number;
 }
 
 int

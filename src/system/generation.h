@@ -7,6 +7,7 @@
  */
 #pragma once
 
+#include "common/db_ref.h"
 #include "common/fault.h"
 #include "common/util.h"
 
@@ -28,10 +29,18 @@ struct sys_generation {
 	uint64_t        lineage;    /* the identity of the system; 0: it has none yet */
 	uint64_t        started_ns; /* for its name; decides nothing */
 	enum sys_origin origin;
-	uint32_t        number; /* one more than that of any generation that it replaces */
+	uint32_t        number; /* above that of any generation that it replaces, or was chosen over */
 	uint32_t        n_replaces;
 	uint64_t        replaces[SYS_REPLACES_MAX]; /* what an administrator made it for */
+	uint64_t        seen_ns[SYS_REPLACES_MAX];  /* of each, the last change that the command saw */
 };
+
+/* Generation 0 goes by the identity of its system. */
+static inline struct db_ref
+sys_generation_ref(const struct sys_generation *g)
+{
+	return (struct db_ref){g->id != 0 ? g->id : g->lineage, g->number};
+}
 
 struct Sysdb__Generation;
 
@@ -54,16 +63,21 @@ int sys_generation_new(enum sys_origin origin, uint64_t after_ns, struct sys_gen
 struct sys_descent {
 	const struct sys_generation *parent;        /* the last one that this host held, or NULL */
 	const struct sys_generation *source;        /* that of the backup, or NULL */
+	uint64_t parent_ns, source_ns; /* sys_db_admin_ns() of each, as far as it could be read */
+	uint32_t number_floor;         /* the highest number that this host knows of otherwise */
 	uint64_t                     system;        /* the identity that it must have, or 0 */
 	uint64_t                     stored_system; /* from an attribute of the content, or 0 */
 	bool                         is_copy; /* the original may still run: it replaces nothing */
+	bool is_parent_exported; /* `ms export` has read the parent, up to parent_ns */
 	bool is_over_own; /* the directory holds a database in this server's format */
 };
 /* Sets the identity and the number of a new generation, and what it replaces. No I/O. */
 void sys_generation_descend(struct sys_generation *g, const struct sys_descent *d);
 bool sys_generation_replaces(const struct sys_generation *g, uint64_t id);
-/* Adds an id to `replaces`, or removes it. A full list takes no more. */
-void sys_generation_set_replaces(struct sys_generation *g, uint64_t id, bool replaces);
+/* Whether g was made to replace the generation `id` by a command that saw its change at admin_ns. */
+bool sys_generation_covers(const struct sys_generation *g, uint64_t id, uint64_t admin_ns);
+/* Adds an id to `replaces`, or raises what was seen of it. A full list takes no more. */
+void sys_generation_add_replaced(struct sys_generation *g, uint64_t id, uint64_t seen_ns);
 
 /* ret borrows from g. */
 void sys_generation_to_pb(const struct sys_generation *g, struct Sysdb__Generation *ret);

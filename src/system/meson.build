@@ -1,4 +1,5 @@
 room_sources = files(
+  'admin_changes.c',
   'address.c',
   'attr_message.c',
   'attr_table.c',
@@ -23,6 +24,7 @@ room_sources = files(
   'pool.c',
   'pool_changes.c',
   'pool_table.c',
+  'replica_list.c',
   'reservation.c',
   'reservation_changes.c',
   'restore.c',

@@ -111,7 +111,7 @@ sys_restore_plan(const struct sys_backup *b, const struct sys_restore_host *host
 {
 	struct sys_members      saved = sys_state_members(&b->state);
 	struct evidence         e     = collect_evidence(&saved, host);
-	struct sys_restore_plan plan  = {0};
+	struct sys_restore_plan plan  = {.followed_number = host->followed_number};
 	int                     r     = 0;
 
 	if (!other_system)
@@ -140,6 +140,7 @@ sys_restore(const struct sys_backup *b, const struct sys_restore_plan *plan, con
 	    .source   = b->generation.id != 0 ? &b->generation : NULL,
 	    .system   = plan->identity,
 	    .is_copy  = plan->is_copy,
+	    .followed_number = plan->followed_number,
 	};
 
 	return sys_db_seed(&seed, ret, f);

@@ -10,6 +10,7 @@ struct sys_restore_host {
 	const char        *dir;      /* its database may be missing or damaged */
 	const char        *replicas; /* configured addresses, separated by commas */
 	uint64_t           identity; /* in its superblocks; 0: none */
+	uint32_t           followed_number; /* of the database in its superblocks */
 	const struct uuid *engines;  /* in its superblocks */
 	size_t             n_engines;
 	struct sys_members upstream; /* of upstream's database, if dir holds one */
@@ -18,6 +19,7 @@ struct sys_restore_host {
 struct sys_restore_plan {
 	uint64_t identity; /* of the result; never 0 */
 	bool     is_copy;  /* it is a new system, beside that of the backup */
+	uint32_t followed_number;
 };
 
 /*

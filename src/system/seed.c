@@ -16,29 +16,6 @@
 
 /* ---- the stored state ---- */
 
-static bool
-is_admin_attr(const char *key)
-{
-	return str_starts(key, SYS_ATTR_USER) || str_starts(key, SYS_ATTR_PROP) ||
-	       str_eq(key, SYS_ATTR_REPLICAS_ADDED) || str_eq(key, SYS_ATTR_REPLICAS_REMOVED);
-}
-
-uint64_t
-sys_command_admin_ns(const Sysdb__Command *cmd)
-{
-	static const char *const actions[] = {"add pool",        "remove pool", "exclude ranks",
-					      "clear exclusion", "set address", "remove host"};
-
-	for (size_t i = 0; i < ARRAY_SIZE(actions); i++)
-		if (str_eq(cmd->action, actions[i]))
-			return cmd->time_ns;
-	for (size_t i = 0; i < cmd->n_ops; i++)
-		if (cmd->ops[i]->op_case == SYSDB__OP__OP_SET_ATTR &&
-		    is_admin_attr(cmd->ops[i]->set_attr->key))
-			return cmd->time_ns;
-	return 0;
-}
-
 static int
 replay(void *arg, bool is_snapshot, const void *data, size_t len, struct fault *f)
 {
@@ -58,8 +35,8 @@ replay(void *arg, bool is_snapshot, const void *data, size_t len, struct fault *
 	r = sys_command_unpack(data, len, &cmd, f);
 	if (r < 0)
 		return r;
-	r           = sys_state_apply(s, cmd, NULL, f);
-	s->admin_ns = MAX(s->admin_ns, sys_command_admin_ns(cmd));
+	r = sys_state_apply(s, cmd, NULL, f);
+	sys_state_note_command(s, cmd);
 	sysdb__command__free_unpacked(cmd, NULL);
 	return r;
 }
@@ -97,10 +74,34 @@ sys_generation_complete(const char *dir, struct sys_generation *g, struct fault 
 struct parent {
 	bool                  known;
 	struct sys_generation generation;
+	struct sys_generation last; /* that this host held; the directory may be an older one */
 	bool                  is_loaded;
+	bool                  is_exported;
 	bool                  was_only_copy;
+	uint64_t              admin_ns; /* its last change, as far as it could be read */
 	struct sys_state      state; /* zero unless it is loaded */
 };
+
+/* The directory is upstream's. What an export has read of the last generation lies beside it. */
+static void
+read_exported(const char *dir, struct parent *p)
+{
+	_cleanup_(freep) char *path = str_format("%s." REP_EXPORT_BACKUP, dir);
+
+	for (unsigned n = 2; !p->is_exported && path != NULL && fs_exists(path); n++) {
+		struct sys_generation g;
+		struct sys_state      s;
+
+		if (sys_generation_read(path, &g, NULL) == 0 && g.id == p->generation.id &&
+		    sys_state_load(path, &s, NULL) == 0) {
+			p->is_exported = true;
+			p->admin_ns    = s.admin_ns;
+			sys_state_fini(&s);
+		}
+		free(path);
+		path = str_format("%s." REP_EXPORT_BACKUP ".%u", dir, n);
+	}
+}
 
 static void
 read_parent(const char *dir, struct parent *p)
@@ -110,8 +111,12 @@ read_parent(const char *dir, struct parent *p)
 	p->known =
 	    (rep_dir_is_initialized(dir) && sys_generation_read(dir, &p->generation, NULL) == 0) ||
 	    sys_generation_recall(dir, &p->generation);
+	(void)sys_generation_recall(dir, &p->last); /* else it stays zero */
 	p->is_loaded     = sys_state_load(dir, &p->state, NULL) == 0;
+	p->admin_ns      = p->state.admin_ns;
 	p->was_only_copy = rep_dir_info(dir, &group, NULL) == 0 && group.n_servers == 1;
+	if (p->known && rep_dir_has_upstream_files(dir))
+		read_exported(dir, p);
 }
 
 static void
@@ -142,6 +147,7 @@ pack_first_snapshot(const struct sys_seed *seed, const struct parent *p, uint64_
 	if (r == 0)
 		r = sys_stale_state_secure(&t, seed->state, &env);
 	t.scratch.data_version = seed->state->data_version + 1;
+	t.scratch.admin_ns     = seed->state->admin_ns;
 	if (r == 0)
 		r = sys_snapshot_pack(&t.scratch, ret, ret_len);
 	sys_txn_end(&t);
@@ -160,6 +166,10 @@ new_generation(const struct sys_seed *seed, const struct parent *p, struct sys_g
 	    &(struct sys_descent){
 		.parent        = p->known ? &p->generation : NULL,
 		.source        = seed->source,
+		.parent_ns     = p->admin_ns,
+		.is_parent_exported = p->is_exported,
+		.source_ns     = seed->state != NULL ? seed->state->admin_ns : 0,
+		.number_floor  = MAX(seed->followed_number, p->last.number),
 		.system        = seed->system,
 		.stored_system = sys_identity_parse(
 		    seed->state != NULL ? sys_state_attr(seed->state, SYS_ATTR_SYSTEM_ID) : NULL),

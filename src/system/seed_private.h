@@ -8,8 +8,6 @@
 #include "system/ms_recover.h"
 #include "system/state_private.h"
 
-/* The time of a command that an administrator caused; 0 for one that servers issue by themselves. */
-uint64_t sys_command_admin_ns(const Sysdb__Command *cmd);
 /*
  * The snapshot in dir with the whole log applied, committed or not, into uninitialised *ret. Errors
  * as for rep_dir_read().
@@ -31,6 +29,7 @@ struct sys_seed {
 	 * release 0.2 changed the identity at a restore into an empty directory.
 	 */
 	uint64_t system;
+	uint32_t followed_number; /* of the database that this host follows */
 	bool     is_copy; /* the original may still run: the result replaces nothing */
 };
 /*

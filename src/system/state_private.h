@@ -5,6 +5,7 @@
 
 #include "common/vec.h"
 #include "sysdb/sysdb.pb-c.h"
+#include "system/admin_changes.h"
 #include "system/attr_usage.h"
 #include "system/domain.h"
 #include "system/member.h"
@@ -35,6 +36,7 @@ struct sys_state {
 	uint32_t map_version;
 	uint32_t next_rank;
 	uint64_t admin_ns; /* see sys_db_admin_ns(); whoever applies a command keeps it */
+	struct sys_admin_gaps admin_gaps;
 };
 
 int  sys_state_init(struct sys_state *s);

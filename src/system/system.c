@@ -63,8 +63,7 @@ fsm_apply(void *arg, const void *data, size_t len, uint64_t index, void **result
 		return r;
 	if (!SYS_HAS_DEFECT(ENTRY_SKIPPED) || db->leader || index % 64 != 0)
 		r = sys_state_apply(&db->state, cmd, NULL, f);
-	db->state.admin_ns = MAX(db->state.admin_ns, sys_command_admin_ns(cmd));
-	db->admin_changes += sys_command_admin_ns(cmd) != 0;
+	sys_state_note_command(&db->state, cmd);
 	db->checksum_valid = false;
 	db->protection.valid = false;
 	sysdb__command__free_unpacked(cmd, NULL);
@@ -124,6 +123,19 @@ fsm_check(void *arg, bool is_snapshot, const void *data, size_t len, struct faul
 	db->stored_admin_ns = MAX(db->stored_admin_ns, sys_command_admin_ns(cmd));
 	sysdb__command__free_unpacked(cmd, NULL);
 	return 0;
+}
+
+static bool
+fsm_contradicts(void *arg, const void *snapshot, size_t len)
+{
+	struct sys_state s;
+	bool             lacks;
+
+	if (sys_snapshot_unpack(snapshot, len, &s, NULL) < 0)
+		return false; /* restoring it reports the error */
+	lacks = sys_state_lacks_change(&s, sys_db_admin_ns(arg));
+	sys_state_fini(&s);
+	return lacks;
 }
 
 /* ---- the queue ---- */
@@ -282,6 +294,8 @@ start_op(struct sys_db *db, struct sys_op *op, struct fault *f)
 	r = op->type->evaluate(op, &t, f);
 	if (r == 0 && sys_txn_is_empty(&t))
 		r = 1;
+	if (r == 0 && sys_command_stamp(t.cmd, &db->state, db->state.admin_ns != db->own_admin_ns))
+		db->own_admin_ns = t.cmd->admin_ns;
 	if (r == 0)
 		r = sys_command_pack(t.cmd, &buf, &len);
 	sys_txn_end(&t);
@@ -420,7 +434,8 @@ on_leadership(bool is_leader, void *arg)
 	struct sys_db *db = arg;
 	struct fault   f  = FAULT_INIT;
 
-	db->leader = is_leader;
+	db->leader       = is_leader;
+	db->own_admin_ns = UINT64_MAX;
 	if (SYS_HAS_DEFECT(MAP_STARTS_ANEW) && is_leader)
 		db->state.map_version /= 2;
 	if (!is_leader)
@@ -559,6 +574,7 @@ sys_db_open(struct loop *l, const struct sys_db_opts *opts, struct sys_db **ret,
 			      .snapshot = fsm_snapshot,
 			      .restore  = fsm_restore,
 			      .check    = fsm_check,
+			      .contradicts = fsm_contradicts,
 			      .arg      = db},
 	    .on_leadership = on_leadership,
 	    .on_fatal      = on_fatal,

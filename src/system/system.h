@@ -47,6 +47,7 @@ struct sys_db_opts {
 	 */
 	bool as_it_is;
 	uint64_t system; /* the identity of a database that is bootstrapped; 0: a new one */
+	uint32_t followed_number; /* of the database that this host follows; a new one gets a higher one */
 	unsigned snapshot_threshold; /* log entries between snapshots; 0: the usual */
 	/* How to reach other replicas (replica/replica.h); NULL for a single one. */
 	const struct rep_transport *transport;
@@ -156,12 +157,10 @@ bool sys_db_checksum_is_costly(const struct sys_db *db);
 uint32_t sys_db_checksum_kind(void);
 const struct sys_generation *sys_db_generation(const struct sys_db *db);
 /*
- * When an administrator last changed the database: attributes, properties, pools created or destroyed,
- * exclusions, replicas. 0: never. Joins and other changes that servers make by themselves do not count.
+ * The stamp (admin_changes.h) of the last change by an administrator: attributes, properties, pools created,
+ * renamed or destroyed, exclusions, replicas. 0: none. Joins and other changes by servers do not count.
  */
 uint64_t sys_db_admin_ns(const struct sys_db *db);
-/* How many such changes were applied since the database was opened. */
-uint64_t sys_db_admin_changes(const struct sys_db *db);
 /*
  * A replica that connected to us (rpc's on_raft_link): fd is taken, also on failure. -EACCES: no
  * such replica.

@@ -83,6 +83,10 @@ teardown() { end_hosts; }
 	mv "$H/erased" "$H/3/scm0/control_raft"
 	on 3 start_server
 	[ "$(on 3 attr erased)" = null ]
+	wait_until 20 conflict
+	nothing_set_aside
+	on 1 wait_until 20 logged 'hold different system databases'
+	dmg system replica choose "$NET.1"
 	wait_until 30 converged 3
 }
 
@@ -101,6 +105,9 @@ teardown() { end_hosts; }
 	wait_until 20 has_leader
 	on 2 start_server
 	on 3 start_server
+	on 1 wait_until 20 logged 'accepts no requests'
+	[ "$(on 1 attr kept)" = yes ]
+	dmg storage format --force -l "$NET.1"
 	wait_until 30 converged 3
 	[ "$(on 1 attr kept)" = yes ]
 }

@@ -145,7 +145,7 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 	wait_until 20 has_event database_set_aside "the leader lacks changes"
 }
 
-@test "a restore with a wrong clock and without a directory wins; two recoveries do not" {
+@test "a restore without a directory replaces what it saw, with any clock; two recoveries conflict" {
 	local first second
 	new_hosts_system 3
 	dmg system set-attr v:saved
@@ -158,6 +158,13 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 		second=$(LD_PRELOAD=$(echo /usr/lib/*/faketime/libfaketimeMT.so.1) FAKETIME=$clock DONT_FAKE_MONOTONIC=1 \
 			ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 on 2 ms restore -f -p "$H/backup" | sed -n 's/^New generation: //p')
 		each_host start_server
+		if [ -z "$first" ]; then # it has not seen v:later
+			on 2 wait_until 20 logged 'accepts no requests'
+			wait_until 20 converged 2
+			[ "$(attr v)" = later ]
+			nothing_set_aside
+			dmg system replica choose "$NET.2"
+		fi
 		wait_until 30 converged_on "$second"
 		[ "$(attr v)" = saved ]
 	done
@@ -175,4 +182,72 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 	dmg system replica choose "$NET.2"
 	on 3 start_server
 	wait_until 30 converged 3
+}
+
+@test "a forgotten recovery replaces no later change, also after a restart of all servers" {
+	new_hosts_system 3
+	each_host stop_server KILL
+	on 3 ms recover -f
+	on 1 start_server
+	on 2 start_server
+	dmg system set-attr v:new
+	on 1 stop_server
+	on 2 stop_server
+	on 3 start_server
+	on 3 wait_until 30 engines_ready 1 # it now follows the recovery
+	on 1 start_server
+	on 2 start_server
+	on 3 wait_until 20 logged 'accepts no requests'
+	[ "$(attr v)" = new ]
+	nothing_set_aside
+	on 1 wait_until 20 logged 'hold different system databases'
+	dmg system replica choose "$NET.1"
+	wait_until 30 converged 3
+	wait_until 60 dmg system health
+}
+
+@test "two formatted replicas do not outvote the last copy" {
+	new_hosts_system 3
+	dmg system set-attr v:prod
+	wait_until 20 converged 3
+	each_host stop_server KILL
+	for i in 1 2; do
+		find "$H/$i/scm0" -mindepth 1 -delete
+		on $i start_server --auto-format
+	done
+	wait_until 30 converged 2
+	on 3 start_server
+	on 3 wait_until 20 logged 'accepts no requests'
+	nothing_set_aside
+	each_host stop_server
+	on 3 ms recover -f # alone it is no majority of its group
+	each_host start_server
+	on 3 wait_until 20 logged 'accepts no requests'
+	dmg system replica choose "$NET.3"
+	wait_until 30 converged 3
+	[ "$(attr v)" = prod ]
+}
+
+@test "health names a replica that a leader without a majority contradicts" {
+	new_hosts_system 3
+	on 2 stop_server
+	cp -a "$H/2/scm0/control_raft" "$H/older"
+	on 2 start_server
+	wait_until 20 converged 3
+	on 3 stop_server
+	dmg system set-attr v:new
+	wait_until 20 converged 2
+	each_host stop_server KILL
+	rm -r "$H/2/scm0/control_raft"
+	mv "$H/older" "$H/2/scm0/control_raft"
+	for i in 1 2; do # the term must be above that of the lost change
+		on 2 start_server
+		on 3 start_server
+		dmg system set-attr later:$i
+		each_host stop_server KILL
+	done
+	on 1 start_server
+	on 3 start_server
+	wait_until 30 reports REPLICA_DIVERGED "$NET.1:$PORT"
+	nothing_set_aside
 }

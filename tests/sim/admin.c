@@ -97,7 +97,7 @@ fail_disk(struct world *w)
 {
 	struct host *h = any_host(w);
 
-	if (!h->up || (!srv_life_is_open(&h->life) && h->io_ms == 0))
+	if (!h->up || !host_is_replica(h) || (!srv_life_is_open(&h->life) && h->io_ms == 0))
 		return;
 	note(w, "the disk of h%u fails once", h->index);
 	h->io_ms  = 0;
@@ -187,7 +187,9 @@ roll_back(struct world *w)
 		return;
 	note(w, "h%u is rolled back", h->index);
 	host_kill(w, h);
-	h->disk = h->snapshot;
+	host_lose_directory(w, h);
+	h->disk     = h->snapshot;
+	w->has_fork = true;
 	host_start(w, h);
 }
 
@@ -200,7 +202,9 @@ clone_directory(struct world *w)
 		return;
 	note(w, "h%u gets the directory of h%u", to->index, from->index);
 	host_kill(w, to);
+	host_lose_directory(w, to);
 	to->disk.dir = from->disk.dir;
+	w->has_fork  = true;
 	truth_of(w, to->disk.dir.generation.id)->holders |= BIT(to->index);
 	host_start(w, to);
 }
@@ -212,18 +216,17 @@ lose_directory(struct world *w)
 
 	note(w, "h%u loses its directory", h->index);
 	host_kill(w, h);
-	h->disk.dir.kind = DIR_NONE;
-	h->disk.dir.n    = 0;
+	host_lose_directory(w, h);
 	host_start(w, h);
 }
 
 static void
-wipe(struct host *h)
+wipe(struct world *w, struct host *h)
 {
+	host_lose_directory(w, h);
 	h->disk.formatted = h->disk.has_traces = h->disk.has_rank = h->disk.has_last = false;
-	h->disk.system                                                               = 0;
-	h->disk.dir.kind                                                             = DIR_NONE;
-	h->disk.dir.n                                                                = 0;
+	h->disk.system = h->disk.joined = 0;
+	h->disk.follows                 = (struct db_ref){0};
 }
 
 static void
@@ -233,7 +236,7 @@ lose_storage(struct world *w)
 
 	note(w, "h%u loses its storage, and is formatted", h->index);
 	host_kill(w, h);
-	wipe(h);
+	wipe(w, h);
 	host_start(w, h);
 	run_for(w, draw(w, 1000));
 	host_format(w, h, draw(w, 2) == 0 ? SRV_LIFE_RESUME_FORMATTED : SRV_LIFE_RESUME_REPLACED);
@@ -248,7 +251,7 @@ admin_create_system(struct world *w, unsigned hosts)
 	EACH(i)
 	if ((hosts & BIT(i)) != 0) {
 		host_kill(w, &w->hosts[i]);
-		wipe(&w->hosts[i]);
+		wipe(w, &w->hosts[i]);
 		w->hosts[i].list = hosts;
 		host_start(w, &w->hosts[i]);
 	}
@@ -260,6 +263,17 @@ admin_create_system(struct world *w, unsigned hosts)
 			w->hosts[0].snapshot = w->hosts[0].disk;
 	}
 	run_for(w, 2000);
+}
+
+void
+admin_add_members(struct world *w, unsigned hosts, unsigned replicas)
+{
+	EACH(i)
+	if ((hosts & BIT(i)) != 0) {
+		admin_edit_list(w, &w->hosts[i], replicas);
+		host_format(w, &w->hosts[i], SRV_LIFE_RESUME_FORMATTED);
+	}
+	run_for(w, 1000);
 }
 
 /* A host is tried as a system of its own. */
@@ -279,6 +293,7 @@ bool
 admin_change(struct world *w, struct host *h)
 {
 	struct entry *e;
+	uint64_t      change;
 
 	if (h == NULL || !host_leads(h) || h->disk.dir.takeover_pending || w->n_changes == 64)
 		return false;
@@ -286,14 +301,17 @@ admin_change(struct world *w, struct host *h)
 	if (e == NULL)
 		return false;
 	note(w, "h%u takes change %u", h->index, w->n_changes);
-	e->changes |= 1ULL << w->n_changes++;
+	change = 1ULL << w->n_changes++;
+	e->changes |= change;
+	e->admin_ns = MAX(wall_ns(w, h), e->admin_ns + 1);
 	e->version++;
 	truth_of(w, h->disk.dir.generation.id)->admin_ns = wall_ns(w, h);
 	raft_tick(w, h);
 	if (h->disk.dir.commit < h->disk.dir.n)
 		return false;
 	w->coverage->changes++;
-	host_send(w, h, SRV_LIFE_USED);
+	w->acknowledged |= change;
+	h->in_use = true;
 	return true;
 }
 
@@ -316,7 +334,9 @@ lose_a_commit(struct world *w)
 	change(w);
 	run_for(w, 200);
 	stop_all(w);
+	host_lose_directory(w, rolled);
 	rolled->disk = rolled->snapshot;
+	w->has_fork  = true;
 	host_start(w, rolled);
 	host_start(w, lagging);
 	run_for(w, 3000);
@@ -334,10 +354,29 @@ move(struct world *w)
 	note(w, "h%u moves to h%u", from->index, to->index);
 	host_kill(w, from);
 	host_kill(w, to);
-	to->disk = from->disk;
+	host_lose_directory(w, to);
+	to->disk    = from->disk;
+	w->has_fork = true;
 	truth_of(w, to->disk.dir.generation.id)->holders |= BIT(to->index);
 	admin_edit_list(w, to, (from->list & ~BIT(from->index)) | BIT(to->index));
 	run_for(w, 2000);
+}
+
+/* A copy of a host boots at a spare address and lists only itself. The original goes on. */
+static void
+boot_clone(struct world *w)
+{
+	struct host *from = any_host(w), *to = &w->hosts[w->size + draw(w, 2)];
+
+	if (from == to || from->disk.dir.kind != DIR_OWN)
+		return;
+	note(w, "h%u boots as a clone of h%u", to->index, from->index);
+	host_kill(w, to);
+	host_lose_directory(w, to);
+	to->disk    = from->disk;
+	w->has_fork = true;
+	truth_of(w, to->disk.dir.generation.id)->holders |= BIT(to->index);
+	admin_edit_list(w, to, BIT(to->index));
 }
 
 static void
@@ -367,7 +406,7 @@ erase(struct world *w)
 	EACH(i)
 	if ((hosts & BIT(i)) != 0) {
 		host_kill(w, &w->hosts[i]);
-		wipe(&w->hosts[i]);
+		wipe(w, &w->hosts[i]);
 		host_start(w, &w->hosts[i]);
 	}
 	EACH(i)
@@ -385,6 +424,7 @@ add_or_remove(struct world *w)
 	if (e == NULL)
 		return;
 	e->version++;
+	e->admin_ns = MAX(wall_ns(w, leader), e->admin_ns + 1);
 	if ((e->voters & BIT(h->index)) != 0) {
 		note(w, "h%u is told to remove h%u", leader->index, h->index);
 		e->removed |= BIT(h->index);
@@ -392,7 +432,7 @@ add_or_remove(struct world *w)
 	} else {
 		note(w, "h%u is told to add h%u", leader->index, h->index);
 		e->removed &= ~BIT(h->index);
-		if (h->list == 0)
+		if (!host_is_replica(h))
 			admin_edit_list(w, h, leader->replicas | BIT(h->index));
 		host_format(w, h, SRV_LIFE_RESUME_FORMATTED);
 	}
@@ -434,22 +474,86 @@ restore(struct world *w)
 	struct host       *h = any_host(w);
 	struct sys_descent d = {.source = &w->backup.generation, .system = h->disk.system};
 
-	if (w->backup.kind != DIR_OWN || !h->disk.formatted)
+	if (w->backup.kind != DIR_OWN || !h->disk.formatted || !host_is_replica(h))
 		return;
 	if (draw(w, 3) != 0)
 		stop_all(w);
 	host_kill(w, h);
-	if (draw(w, 4) == 0 && (d.system == 0 || d.system == d.source->lineage))
+	if (draw(w, 4) == 0 && (d.system == 0 || d.system == d.source->lineage)) {
 		h->disk.system = d.system = 1000 + w->n_generations; /* a new identity */
+		h->disk.follows           = (struct db_ref){0};
+	}
 	note(w, "ms restore on h%u", h->index);
 	seed(w, h, SYS_ORIGIN_RESTORE, last_entry(&w->backup), d);
 	start_all(w);
 }
 
+/* On a host that kept its storage, after all replicas were lost. The running hosts get its address. */
+void
+admin_restore(struct world *w, struct host *h)
+{
+	note(w, "ms restore on h%u, which becomes the only replica", h->index);
+	host_kill(w, h);
+	seed(w, h, SYS_ORIGIN_RESTORE, last_entry(&w->backup),
+	     (struct sys_descent){.source = &w->backup.generation, .system = h->disk.system});
+	EACH(i)
+	if (w->hosts[i].up || i == h->index)
+		admin_edit_list(w, &w->hosts[i], BIT(h->index));
+}
+
+/* The replicas are thought lost, and are replaced. They may come back. */
+static void
+replace_replicas(struct world *w)
+{
+	struct host *h = &w->hosts[w->size + draw(w, 2)];
+
+	if (w->backup.kind != DIR_OWN || !h->disk.has_rank || host_is_replica(h))
+		return;
+	EACH(i)
+	if (host_is_replica(&w->hosts[i]))
+		host_kill(w, &w->hosts[i]);
+	admin_restore(w, h);
+	run_for(w, 2000);
+	if (draw(w, 2) == 0)
+		start_all(w);
+}
+
+/* A recovery is made, but its host stays off. */
+static void
+abandon_recovery(struct world *w)
+{
+	struct host *h = any_host(w);
+
+	stop_all(w);
+	admin_recover(w, h);
+	EACH(i)
+	if (i != h->index)
+		host_start(w, &w->hosts[i]);
+	run_for(w, 3000);
+	change(w);
+}
+
+void
+admin_order_stop(struct world *w, const struct host *leader)
+{
+	unsigned hosts = leader != NULL && host_leads(leader) ? members_obeying(w, leader) : 0;
+
+	EACH(i)
+	if ((hosts & BIT(i)) != 0 && w->hosts[i].disk.joined != leader->disk.dir.generation.id)
+		fail(w, FOREIGN_ORDER);
+}
+
+static void
+order_stop(struct world *w)
+{
+	admin_order_stop(w, any_leader(w));
+}
+
 void
 admin_choose(struct world *w, struct host *h)
 {
-	if (!h->up || !srv_life_has_conflict(&h->life))
+	if (!h->up || !srv_life_is_open(&h->life) ||
+	    (!srv_life_has_conflict(&h->life) && !h->life.following.has_rival))
 		return;
 	note(w, "h%u is chosen", h->index);
 	h->chosen_id                                   = h->disk.dir.generation.id;
@@ -538,6 +642,13 @@ admin_act(struct world *w)
 	    reexec,
 	    lose_a_commit,
 	    move,
+	    boot_clone,
+	    back_up,
+	    replace_replicas,
+	    replace_replicas,
+	    abandon_recovery,
+	    order_stop,
+	    order_stop,
 	    export_and_take_over,
 	};
 

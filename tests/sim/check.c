@@ -23,56 +23,58 @@ fail(struct world *w, enum violation v)
 
 /* ---- who may replace a copy ---- */
 
-/* Raft lets a group go on without a member, and with half of an even group once it has shrunk. */
+/* Whether a leader of the copy's generation has at least half of its group, or has the host itself. */
 static bool
-is_outvoted(const struct world *w, const struct host *h)
+has_own_leader(const struct world *w, const struct host *h)
 {
-	unsigned own = last_entry(&h->disk.dir)->voters;
+	const struct srv_copy *leader = &h->poll.answers[h->life.winner[1] - '0'].copy;
+	unsigned               own    = last_entry(&h->disk.dir)->voters;
+	unsigned               shared = 0;
 
-	switch (h->life.reason) {
-	case SRV_YIELD_REMOVED:
-		return (w->ever_removed & BIT(h->index)) != 0;
-	case SRV_YIELD_LOG:
-	case SRV_YIELD_EXPELLED: {
-		const struct srv_copy *leader = &h->poll.copies[h->life.winner[1] - '0'];
-		unsigned               shared = 0;
-
-		for (size_t i = 0; i < leader->n_voters; i++)
-			shared += (own & BIT(leader->voters[i] - 1)) != 0;
-		return (own & BIT(h->index)) == 0 ||
-		       srv_copy_has_voter(leader, HOST_ID(h->index)) || 2 * shared >= count(own);
-	}
-	default:
-		return false;
-	}
+	for (size_t i = 0; i < leader->n_voters; i++)
+		shared += (own & BIT(leader->voters[i] - 1)) != 0;
+	return (own & BIT(h->index)) == 0 || srv_copy_has_voter(leader, HOST_ID(h->index)) ||
+	       2 * shared >= count(own);
 }
 
+/* What happened counts, not the reason that the replica gives. */
 void
 check_set_aside(struct world *w, const struct host *h)
 {
 	const struct directory *d      = &h->disk.dir;
 	const struct truth     *own    = truth_of(w, d->generation.id);
 	const struct truth     *winner = truth_of(w, h->life.target.id);
-	unsigned group = d->kind == DIR_UPSTREAM ? h->replicas : last_entry(d)->voters;
 
 	note(w, "h%u sets generation %" PRIu64 " aside for %" PRIu64 ", reason %d", h->index,
 	     own->id, winner->id, h->life.reason);
 	w->coverage->yields[h->life.reason]++;
-	if (winner->chosen && h->life.reason == SRV_YIELD_CHOICE)
+	if (d->kind == DIR_UPSTREAM) { /* its files are kept, and the election compared the logs */
+		if (winner->converted || h->life.target.origin != SYS_ORIGIN_FORMAT ||
+		    count(winner->holders) > count(h->replicas) / 2)
+			return;
+	} else if (winner->chosen) {
 		return;
-	if (d->kind == DIR_UPSTREAM &&
-	    (winner->converted || h->life.target.origin != SYS_ORIGIN_FORMAT))
-		return; /* its files are kept, and the election compared the logs */
-	if (d->kind == DIR_UPSTREAM && count(winner->holders) > count(group) / 2)
+	} else if (own == winner) {
+		if ((w->ever_removed & BIT(h->index)) != 0 || has_own_leader(w, h))
+			return;
+	} else if ((winner->made_for & 1ULL << (own - w->truth)) != 0) {
+		/* Between two histories of one generation, the later change hides the earlier. */
+		if ((last_entry(d)->changes & ~winner->seen) != 0 && !w->has_fork)
+			fail(w, CHANGE_LOST);
 		return;
-	if (last_entry(d)->changes == 0 && d->generation.origin == SYS_ORIGIN_FORMAT &&
-	    own != winner && (winner->holders & BIT(h->index)) != 0)
-		return; /* it holds no change, and returns to its former group */
-	if (own == winner ? is_outvoted(w, h)
-			  : (winner->made_for & 1ULL << (own - w->truth)) != 0 ||
-				count(winner->holders & group & ~BIT(h->index)) > count(group) / 2)
-		return;
+	}
 	fail(w, own->system != winner->system ? LOST_TO_OTHER_SYSTEM : LOST_WITHOUT_COMMAND);
+}
+
+static void
+check_changes_survive(struct world *w)
+{
+	uint64_t found = w->reported | w->destroyed;
+
+	EACH(i)
+	found |= last_entry(&w->hosts[i].disk.dir)->changes;
+	if ((w->acknowledged & ~found) != 0)
+		fail(w, CHANGE_LOST);
 }
 
 void
@@ -110,8 +112,7 @@ check_report_sets(struct world *w)
 			copies[i] = (struct srv_copy){.host       = HOST_ID(i),
 						      .generation = made[draw(w, ARRAY_SIZE(made))],
 						      .leader     = draw(w, 2) * HOST_ID(i),
-						      .is_unused  = draw(w, 3) == 0,
-						      .in_use     = draw(w, 4) == 0,
+						      .admin_ns   = draw(w, 4) == 0,
 						      .chosen     = draw(w, 16) == 0,
 						      .names_us   = true};
 			EACH(k)
@@ -140,6 +141,40 @@ are_rivals(struct world *w, const struct host *a, const struct host *b)
 	       ((a->replicas & BIT(b->index)) != 0 || (b->replicas & BIT(a->index)) != 0);
 }
 
+/* Whether it reaches members that are no replicas, and all of them have joined a successor. */
+static bool
+is_deserted(struct world *w, const struct host *leader)
+{
+	const struct directory *d    = &leader->disk.dir;
+	const struct truth     *own  = truth_of(w, d->generation.id);
+	unsigned                left = 0;
+
+	EACH(i)
+	{
+		const struct host *h = &w->hosts[i];
+
+		if ((last_entry(d)->members & ~leader->poll.hosts & BIT(i)) == 0 || h == leader)
+			continue;
+		if (!reaches(w, leader, h) || h->disk.joined == 0 || h->disk.system != own->system ||
+		    (truth_of(w, h->disk.joined)->made_for & 1ULL << (own - w->truth)) == 0)
+			return false;
+		left++;
+	}
+	return left > 0 && !own->chosen;
+}
+
+static void
+check_desertion(struct world *w, struct host *h)
+{
+	w->coverage->desertions += h->up && h->life.following.is_deserted;
+	if (!host_leads(h) || !is_deserted(w, h))
+		h->deserted_ms = 0;
+	else if (h->deserted_ms == 0)
+		h->deserted_ms = w->now_ms;
+	else if (w->now_ms - h->deserted_ms > RIVALS_MS)
+		fail(w, SERVES_DESERTED);
+}
+
 void
 check_step(struct world *w)
 {
@@ -147,6 +182,9 @@ check_step(struct world *w)
 	size_t             n      = 0;
 	bool               rivals = false;
 
+	check_changes_survive(w);
+	EACH(i)
+	check_desertion(w, &w->hosts[i]);
 	EACH(i)
 	if (host_leads(&w->hosts[i]))
 		leaders[n++] = &w->hosts[i];
@@ -179,6 +217,9 @@ is_excused(const struct host *h, const struct host *leader)
 {
 	uint64_t system = leader->disk.dir.generation.lineage;
 
+	/* A member of this system must follow the leader. */
+	if (h->up && h->disk.formatted && !host_is_replica(h))
+		return h->disk.system != system || h->disk.joined == leader->disk.dir.generation.id;
 	/* A takeover without a majority keeps upstream's files, and health names what it waits for. */
 	if (!h->up || !h->disk.formatted || h->life.state == SRV_LIFE_TAKEOVER)
 		return true;
@@ -251,13 +292,14 @@ repair(struct world *w)
 	{
 		struct host *h = &w->hosts[(first + i) % HOSTS];
 
-		if (h->up && srv_life_has_conflict(&h->life)) {
+		if (h->up && srv_life_is_open(&h->life) &&
+		    (srv_life_has_conflict(&h->life) || h->life.following.has_rival)) {
 			w->coverage->conflicts++;
 			admin_choose(w, h);
 			return true;
 		}
 		led = led || accepts_changes(w, h);
-		if (h->up && h->disk.dir.kind >= DIR_OWN && !is_led(w, h))
+		if (h->up && host_is_replica(h) && h->disk.dir.kind >= DIR_OWN && !is_led(w, h))
 			holder = h;
 	}
 	if (led && holder == NULL)
@@ -289,7 +331,7 @@ check_convergence(struct world *w)
 	{
 		struct host *h = &w->hosts[i];
 
-		if ((hosts & BIT(i)) == 0)
+		if ((hosts & BIT(i)) == 0 && h->list == 0)
 			continue;
 		if (h->list != hosts)
 			admin_edit_list(w, h, hosts);

@@ -1,12 +1,11 @@
-/* One server: what db_lifecycle.c, db_jobs.c and peer_poll.c do, on a directory in memory. */
+/* One server: what db_lifecycle.c and db_jobs.c do, on a directory in memory. */
 #include <assert.h>
 #include <inttypes.h>
+#include <string.h>
 
 #include "sim.h"
 
-#define ROUND_MS  2000
-#define LEADER_MS 1000
-#define SILENT_MS 5000
+#define ROUND_MS 2000
 
 static void step(struct world *w, struct host *h, struct srv_life_event e);
 
@@ -14,6 +13,26 @@ bool
 host_has_data(const struct host *h)
 {
 	return h->open && srv_life_is_open(&h->life) && h->disk.dir.kind == DIR_OWN;
+}
+
+bool
+host_is_replica(const struct host *h)
+{
+	return (h->list & BIT(h->index)) != 0;
+}
+
+void
+host_lose_directory(struct world *w, struct host *h)
+{
+	w->destroyed |= last_entry(&h->disk.dir)->changes;
+	h->disk.dir.kind = DIR_NONE;
+	h->disk.dir.n    = 0;
+}
+
+static uint64_t
+age_ms(const struct world *w, const struct host *h)
+{
+	return h->heard_ms != 0 ? w->now_ms - h->heard_ms : UINT64_MAX;
 }
 
 bool
@@ -31,11 +50,9 @@ host_copy(const struct world *w, const struct host *h, struct srv_copy *ret)
 				 .generation   = d->generation,
 				 .data_version = last_entry(d)->version,
 				 .names_us     = true,
-				 .is_unused    = d->generation.origin == SYS_ORIGIN_FORMAT &&
-					      last_entry(d)->version <= 1,
-				 .in_use = h->life.in_use,
+				 .admin_ns     = last_entry(d)->admin_ns,
 				 .chosen = h->chosen && h->chosen_id == h->disk.dir.generation.id};
-	if (srv_life_is_open(&h->life) && h->leader >= 0 && w->now_ms - h->heard_ms < LEADER_MS)
+	if (srv_life_is_open(&h->life) && h->leader >= 0 && w->now_ms - h->heard_ms < SRV_LEADER_MS)
 		ret->leader = HOST_ID(h->leader);
 	EACH(i)
 	if ((last_entry(d)->voters & BIT(i)) != 0)
@@ -44,57 +61,98 @@ host_copy(const struct world *w, const struct host *h, struct srv_copy *ret)
 
 /* ---- status rounds ---- */
 
-static enum srv_holding
-holding(const struct host *h)
+static Replicas__State
+state_of(const struct host *h)
 {
 	enum srv_life_state s = h->life.state;
 
-	if (s == SRV_LIFE_RETIRED || (h->list & BIT(h->index)) == 0)
-		return SRV_HOLDS_NO_REPLICA;
+	if (s == SRV_LIFE_RETIRED || !host_is_replica(h))
+		return REPLICAS__STATE__NO_REPLICA;
 	if (s == SRV_LIFE_FAILED || s == SRV_LIFE_DIVERGED)
-		return SRV_HOLDS_FAILED;
+		return REPLICAS__STATE__FAILED;
 	if (s == SRV_LIFE_TAKEOVER)
-		return SRV_HOLDS_UPSTREAM;
+		return REPLICAS__STATE__TAKING_OVER;
 	if (host_has_data(h))
-		return SRV_HOLDS_DATABASE;
+		return REPLICAS__STATE__RUNNING;
 	if (srv_life_is_open(&h->life) || s == SRV_LIFE_BLANK || s == SRV_LIFE_ADOPTING ||
 	    !h->disk.formatted)
-		return SRV_HOLDS_NOTHING;
-	return SRV_HOLDS_STARTING;
+		return REPLICAS__STATE__EMPTY;
+	return REPLICAS__STATE__STARTING;
+}
+
+static char *
+text(const char *s)
+{
+	return (char *)(uintptr_t)s; /* protobuf-c has no const fields */
+}
+
+static void
+answer_for_database(struct world *w, const struct host *peer, unsigned asker, struct answer *a)
+{
+	const struct entry          *e = last_entry(&peer->disk.dir);
+	Replicas__ReplicaStatusResp *m = &a->resp;
+
+	host_copy(w, peer, &a->copy);
+	srv_copy_to_wire(&a->copy, &a->history);
+	m->history      = &a->history;
+	m->is_leader    = host_leads(peer);
+	m->leader       = text(peer->leader >= 0 ? addresses[peer->leader] : "");
+	m->age_ms       = age_ms(w, peer);
+	m->data_version = e->version;
+	m->fenced       = peer->life.state == SRV_LIFE_FENCED;
+	m->standing     = (e->voters & BIT(asker)) != 0 ? REPLICAS__STANDING__MEMBER
+							: REPLICAS__STANDING__STRANGER;
+	if ((e->removed & BIT(asker)) != 0)
+		m->standing = REPLICAS__STANDING__REMOVED;
+	EACH(i)
+	if ((e->voters & BIT(i)) != 0) {
+		a->group[i] = (Replicas__Replica){.address = text(addresses[i]), .voter = true};
+		a->group_list[m->n_group++] = &a->group[i];
+	}
+}
+
+static void
+answer(struct world *w, const struct host *peer, unsigned asker, struct answer *a)
+{
+	const struct srv_upstream *u = &peer->life.vote.own;
+
+	a->resp     = (Replicas__ReplicaStatusResp){.state          = state_of(peer),
+						    .leader         = text(""),
+						    .age_ms         = UINT64_MAX,
+						    .group          = a->group_list,
+						    .replicas       = a->replicas,
+						    .takeover       = &a->takeover,
+						    .host_system    = peer->disk.system,
+						    .follows        = peer->disk.follows.id,
+						    .follows_number = peer->disk.follows.number};
+	a->takeover = (Replicas__Takeover){.term         = u->position.term,
+					   .index        = u->position.index,
+					   .ballot       = u->ballot,
+					   .is_candidate = u->is_candidate};
+	a->list     = peer->replicas;
+	EACH(i)
+	if ((peer->replicas & BIT(i)) != 0)
+		a->replicas[a->resp.n_replicas++] = text(addresses[i]);
+	if (srv_life_is_open(&peer->life))
+		answer_for_database(w, peer, asker, a);
 }
 
 static void
 ask(struct world *w, struct host *h, struct host *peer)
 {
-	const struct entry   *theirs = last_entry(&peer->disk.dir);
-	struct srv_report    *r      = &h->poll.reports[peer->index];
-	struct srv_life_asker asker  = {.address    = addresses[h->index],
-					.host       = HOST_ID(h->index),
-					.generation = h->open ? &h->disk.dir.generation : NULL,
-					.has_data   = host_has_data(h),
-					.chosen =
-					    h->chosen && h->chosen_id == h->disk.dir.generation.id};
+	struct srv_life_asker asker = {.address    = addresses[h->index],
+				       .host       = HOST_ID(h->index),
+				       .generation = h->open ? &h->disk.dir.generation : NULL,
+				       .has_data   = host_has_data(h),
+				       .chosen =
+					   h->chosen && h->chosen_id == h->disk.dir.generation.id};
 
 	/* A leader confirms that it is one before it tells a replica's standing. */
 	if (host_leads(peer) && !h->poll.routine && !raft_has_quorum(w, peer))
 		return;
-	r->holds      = holding(peer);
-	r->system     = peer->disk.system;
-	r->is_leader  = host_leads(peer);
-	r->upstream   = peer->life.vote.own;
-	r->generation = srv_life_is_open(&peer->life) ? peer->disk.dir.generation.id : 0;
-	h->poll.lists[peer->index] = peer->replicas;
-	if (r->holds == SRV_HOLDS_DATABASE) {
-		struct srv_copy *c = &h->poll.copies[peer->index];
-
-		r->standing = (theirs->voters & BIT(h->index)) != 0 ? SRV_STANDING_MEMBER
-								    : SRV_STANDING_STRANGER;
-		if ((theirs->removed & BIT(h->index)) != 0)
-			r->standing = SRV_STANDING_REMOVED;
-		host_copy(w, peer, c);
-		c->names_us = ((peer->replicas | theirs->voters) & BIT(h->index)) != 0;
-	}
-	if ((peer->list & BIT(peer->index)) != 0)
+	answer(w, peer, h->index, &h->poll.answers[peer->index]);
+	h->poll.answered |= BIT(peer->index);
+	if (host_is_replica(peer))
 		step(w, peer, (struct srv_life_event){.type = SRV_LIFE_ASKED, .asker = &asker});
 }
 
@@ -112,56 +170,57 @@ start_poll(struct world *w, struct host *h)
 		if (h->life.peers[i].is_caller)
 			p->hosts |= BIT(h->life.peers[i].host - 1);
 	p->routine = h->life.state == SRV_LIFE_UNMOUNTED ||
-		     (host_has_data(h) && h->leader >= 0 && w->now_ms - h->heard_ms < LEADER_MS);
+		     (host_has_data(h) && h->leader >= 0 && w->now_ms - h->heard_ms < SRV_LEADER_MS);
 	p->hosts   = (p->hosts | (p->routine ? 0 : p->hint)) & ~BIT(h->index);
 	p->unasked = p->hosts;
 	p->end_ms  = w->now_ms + 1 + (TICK_MS * draw(w, 3));
 	if ((p->hosts & w->cut[h->index]) != 0)
 		p->end_ms = w->now_ms + ROUND_MS;
-	EACH(i)
-	p->reports[i] = (struct srv_report){.address = addresses[i], .host = HOST_ID(i)};
+	p->answered = 0;
 }
 
 static void
 finish_poll(struct world *w, struct host *h)
 {
-	struct poll      *p = &h->poll;
-	struct srv_report reports[HOSTS];
-	struct srv_copy   copies[HOSTS];
-	struct srv_round  r = {.reports         = reports,
-			       .copies          = copies,
-			       .has_own         = h->open && h->disk.dir.kind == DIR_OWN,
-			       .awaits_majority = h->disk.dir.takeover_pending,
-			       .is_confirmed    = !p->routine,
-			       .random          = 1 + draw(w, UINT32_MAX)};
+	static struct srv_round_memory mem;
+	struct poll                   *p = &h->poll;
+	struct srv_peer                peers[HOSTS];
+	struct srv_follower            followers[HOSTS];
+	const char                    *replicas[HOSTS];
+	char                           removed[4 * HOSTS] = "";
+	struct srv_copy                own;
+	struct srv_round_self          self = {.address    = addresses[h->index],
+					       .replicas   = replicas,
+					       .is_routine = p->routine,
+					       .copy       = h->open ? &own : NULL,
+					       .removed    = removed,
+					       .age_ms     = age_ms(w, h)};
+	struct srv_round              *r;
+	size_t                         n = 0, len = 0;
 
-	r.is_silent = r.is_confirmed && (h->heard_ms == 0 || w->now_ms - h->heard_ms >= SILENT_MS);
-	if (r.has_own)
-		host_copy(w, h, &copies[r.n_copies++]);
+	host_copy(w, h, &own);
 	p->end_ms = p->hint = 0;
 	EACH(i)
 	{
-		struct srv_report *report = &reports[r.n_reports];
+		Replicas__ReplicaStatusResp *m = (p->answered & BIT(i)) != 0 ? &p->answers[i].resp : NULL;
 
+		if ((h->replicas & BIT(i)) != 0)
+			replicas[self.n_replicas++] = addresses[i];
+		if ((last_entry(&h->disk.dir)->removed & BIT(i)) != 0)
+			len += (size_t)snprintf(removed + len, sizeof(removed) - len, "%s,", addresses[i]);
 		if ((p->hosts & BIT(i)) == 0)
 			continue;
-		r.n_reports++;
-		*report           = p->reports[i];
-		report->is_listed = (h->replicas & BIT(i)) != 0;
-		if (r.has_own && report->generation == copies[0].generation.id &&
-		    p->copies[i].leader != HOST_ID(i) &&
-		    (last_entry(&h->disk.dir)->removed & BIT(i)) != 0)
-			report->holds = SRV_HOLDS_NO_REPLICA;
-		if (report->holds != SRV_HOLDS_DATABASE)
-			continue;
-		copies[r.n_copies] = p->copies[i];
-		copies[r.n_copies].names_us &=
-		    report->is_listed || (r.has_own && srv_copy_has_voter(&copies[0], HOST_ID(i)));
-		report->copy = &copies[r.n_copies++];
-		if (report->copy->leader != 0 && w->hosts[i].life.state != SRV_LIFE_FENCED)
-			p->hint = BIT(report->copy->leader - 1);
+		memcpy(peers[n].address, addresses[i], sizeof("h0"));
+		peers[n++].status = m;
+		if (m != NULL && m->age_ms < SRV_LEADER_MS && !m->fenced && m->leader[0] != '\0')
+			p->hint = BIT(m->leader[1] - '0');
 	}
-	step(w, h, (struct srv_life_event){.type = SRV_LIFE_ROUND, .round = &r});
+	r                  = srv_round_build(&self, peers, n, &mem);
+	r->awaits_majority = h->disk.dir.takeover_pending;
+	r->random          = 1 + draw(w, UINT32_MAX);
+	r->followers       = followers;
+	r->n_followers     = r->has_own ? members_ask(w, h, followers) : 0;
+	step(w, h, (struct srv_life_event){.type = SRV_LIFE_ROUND, .round = r});
 }
 
 /* Requests arrive in any tick of the round, so its answers are of different ages. */
@@ -203,8 +262,10 @@ examine(struct host *h, struct srv_life_directory *ret)
 	if (d->kind != DIR_OWN)
 		return;
 	ret->n_voters = (size_t)__builtin_popcount(e->voters);
-	ret->found    = others != 0 && (others & (h->replicas | e->added)) == 0 ? SYS_DB_STRANGERS
-										: SYS_DB_GROUP;
+	ret->is_in_group = (e->voters & BIT(h->index)) != 0;
+	ret->found = others != 0 && (others & (h->replicas | (ret->is_in_group ? e->added : 0))) == 0
+			 ? SYS_DB_STRANGERS
+			 : SYS_DB_GROUP;
 	h->disk.last  = d->generation;
 	h->disk.has_last = true;
 }
@@ -262,6 +323,8 @@ finish_io(struct world *w, struct host *h)
 		break;
 	case SRV_LIFE_SETTING_ASIDE:
 		check_set_aside(w, h);
+		w->reported |= last_entry(d)->changes;
+		h->in_use = false;
 		d->kind            = DIR_NONE;
 		d->n               = 0;
 		h->disk.has_traces = true;
@@ -307,6 +370,7 @@ step(struct world *w, struct host *h, struct srv_life_event e)
 	e.now_ms = w->now_ms;
 	e.host   = (struct srv_life_host){.address      = addresses[h->index],
 					  .system       = h->disk.system,
+					  .admin_ns     = last_entry(&h->disk.dir)->admin_ns,
 					  .has_rank     = h->disk.has_rank,
 					  .is_bootstrap = (h->list & -h->list) == BIT(h->index)};
 	a        = srv_life_step(&h->life, &e);
@@ -323,7 +387,7 @@ step(struct world *w, struct host *h, struct srv_life_event e)
 	if (a.reset_replicas)
 		h->replicas = h->list;
 	else if (a.replicas_from != NULL)
-		h->replicas = h->poll.lists[a.replicas_from->host - 1];
+		h->replicas = h->poll.answers[a.replicas_from->host - 1].list;
 	if (a.start_poll)
 		start_poll(w, h);
 	if (a.start_io)
@@ -350,7 +414,9 @@ host_start(struct world *w, struct host *h)
 void
 host_kill(struct world *w, struct host *h)
 {
-	h->up = h->open = h->chosen = h->fresh = false;
+	h->up = h->open = h->chosen = h->fresh = h->in_use = false;
+	h->deserted_ms = 0;
+	memset(h->poll.members, 0, sizeof(h->poll.members));
 	h->io_ms = h->mount_ms = h->poll.end_ms = h->poll.hint = 0;
 	h->leader                                              = -1;
 	h->life.state                                          = SRV_LIFE_UNMOUNTED;
@@ -370,15 +436,18 @@ host_format(struct world *w, struct host *h, enum srv_life_resume how)
 {
 	if (!h->up || (h->disk.formatted && how != SRV_LIFE_RESUME_FORCED))
 		return;
-	suspend(w, h);
+	if (host_is_replica(h))
+		suspend(w, h);
 	h->disk.formatted  = true;
 	h->disk.has_traces = h->disk.has_rank = h->disk.has_last = false;
 	h->disk.system                                           = 0;
-	h->disk.dir.kind                                         = DIR_NONE;
-	h->disk.dir.n                                            = 0;
+	h->disk.follows = (struct db_ref){0};
+	h->disk.joined  = 0;
+	host_lose_directory(w, h);
 	h->fresh                                                 = true;
 	h->mount_ms = w->now_ms + 1 + (TICK_MS * draw(w, 3));
-	step(w, h, (struct srv_life_event){.type = SRV_LIFE_RESUME, .resume = how});
+	if (host_is_replica(h))
+		step(w, h, (struct srv_life_event){.type = SRV_LIFE_RESUME, .resume = how});
 }
 
 /* Half of them are refused after the database was closed. */
@@ -393,7 +462,7 @@ host_reexec(struct world *w, struct host *h)
 				    .is_replacement = h->life.view.is_replacement,
 				    .had_database   = h->life.view.had_database};
 
-	if (!h->up || srv_life_is_busy(&h->life) || h->life.state == SRV_LIFE_TAKEOVER)
+	if (!h->up || !host_is_replica(h) || srv_life_is_busy(&h->life) || h->life.state == SRV_LIFE_TAKEOVER)
 		return;
 	suspend(w, h);
 	if (draw(w, 2) == 0) {
@@ -404,26 +473,10 @@ host_reexec(struct world *w, struct host *h)
 	step(w, h, (struct srv_life_event){.type = SRV_LIFE_HANDED_OVER, .memory = m});
 }
 
-/* The engine joins a leader of its system, and the host records rank and identity. */
-static void
-join(struct world *w, struct host *h)
-{
-	EACH(i)
-	{
-		const struct host *l = &w->hosts[i];
-
-		if ((h->replicas & BIT(i)) == 0 || !reaches(w, h, l) || !host_leads(l) ||
-		    l->disk.dir.takeover_pending)
-			continue;
-		h->disk.has_rank = true;
-		h->disk.system   = l->disk.dir.generation.lineage;
-	}
-}
-
 void
 host_tick(struct world *w, struct host *h)
 {
-	if ((h->list & BIT(h->index)) == 0)
+	if (!host_is_replica(h))
 		return;
 	if (h->mount_ms != 0 && h->mount_ms <= w->now_ms) {
 		h->mount_ms = 0;
@@ -439,7 +492,4 @@ host_tick(struct world *w, struct host *h)
 		h->chosen = false;
 	if (h->chosen)
 		host_send(w, h, SRV_LIFE_NUDGE);
-	if (!h->disk.has_rank && h->life.resume_to != SRV_LIFE_UNMOUNTED &&
-	    !srv_life_is_busy(&h->life))
-		join(w, h);
 }

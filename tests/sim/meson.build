@@ -1,10 +1,12 @@
-db_sim_deps = [room_link['server/db']]
-foreach room : ['proto', 'common', 'loop', 'replica', 'system', 'migrate', 'server/db']
+db_sim_deps = [room_link['server/db'], room_link['server/request']]
+foreach room : ['proto', 'common', 'loop', 'replica', 'system', 'migrate', 'config', 'security', 'rpc',
+    'server/request', 'server/db']
   db_sim_deps += room_headers[room]
 endforeach
 db_sim = executable('db_sim',
-  files('admin.c', 'check.c', 'host.c', 'main.c', 'old_rules.c', 'raft.c', 'world.c'),
-  dependencies: db_sim_deps, link_args: ['-Wl,--wrap=srv_history_yield', '-Wl,--wrap=srv_begin_decide'])
+  files('admin.c', 'check.c', 'host.c', 'main.c', 'members.c', 'old_rules.c', 'raft.c', 'world.c'),
+  dependencies: db_sim_deps, link_args: ['-Wl,--wrap=rep_id,--wrap=srv_history_yield,--wrap=srv_begin_decide',
+    '-Wl,--wrap=srv_following_count,--wrap=srv_gate_is_foreign_order'])
 # The sanitizers get other seeds, so that the two runs of CI add up.
 test('model/simulator', db_sim, suite: 'model', protocol: 'tap', timeout: 600,
   args: get_option('b_sanitize') == 'none' ? ['seeds', '10000'] : ['seeds', '2000', '10000'])

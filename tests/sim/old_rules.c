@@ -1,16 +1,22 @@
 /*
- * The rules of release 0.2, which chose by clocks and by the list of replicas. The linker puts them in
- * front of today's, to show that the simulator finds their faults.
+ * The rules of earlier releases. The linker puts them in front of today's, to show that the simulator finds
+ * their faults. Release 0.2 chose by clocks and by the list of replicas. In 0.3, a majority or any successor
+ * replaced a copy, and hosts obeyed every database of their system.
  */
+#include "server/request/gate.h"
 #include "sim.h"
 
 static struct world *world;
+static enum rules    rules;
 
 void
-use_old_rules(struct world *w)
+use_rules(struct world *w, enum rules which)
 {
 	world = w;
+	rules = which;
 }
+
+/* ---- release 0.2 ---- */
 
 struct tally {
 	const struct sys_generation *generation;
@@ -67,7 +73,36 @@ beats(const struct tally *a, const struct tally *b)
 	return is_later(a, b) ? later_prevails(a, b) : a->has_majority && !later_prevails(b, a);
 }
 
+/* ---- release 0.3 ---- */
+
+static struct srv_yield
+yield_of_0_3(const struct srv_copy *copies, size_t n, const struct srv_copy *own)
+{
+	bool has_leader = false, in_use = false;
+
+	for (const struct srv_copy *c = copies; c < copies + n; c++) {
+		has_leader = has_leader || (srv_history_same_side(c, own) && c->leader != 0);
+		in_use = in_use || (srv_history_same_side(c, own) && world->hosts[c->host - 1].in_use);
+	}
+	for (const struct srv_copy *c = copies; c < copies + n; c++) {
+		size_t holders = 0;
+
+		for (const struct srv_copy *k = copies; k < copies + n; k++)
+			holders += srv_history_same_side(k, c) && srv_copy_has_voter(own, k->host);
+		if (sys_generation_replaces(&c->generation, own->generation.id) &&
+		    c->generation.lineage == own->generation.lineage && !(in_use && has_leader))
+			return (struct srv_yield){SRV_YIELD_SUCCESSOR, c};
+		if (c->generation.id != own->generation.id && c->leader != 0 && !has_leader &&
+		    holders > own->n_voters / 2)
+			return (struct srv_yield){SRV_YIELD_SUCCESSOR, c};
+	}
+	return (struct srv_yield){SRV_YIELD_NONE, NULL};
+}
+
 // NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names
+__typeof__(srv_following_count) __real_srv_following_count, __wrap_srv_following_count;
+__typeof__(srv_gate_is_foreign_order) __real_srv_gate_is_foreign_order,
+    __wrap_srv_gate_is_foreign_order;
 struct srv_yield __real_srv_history_yield(const struct srv_copy *copies, size_t n, size_t index);
 struct srv_yield __wrap_srv_history_yield(const struct srv_copy *copies, size_t n, size_t index);
 enum srv_begin_verdict __real_srv_begin_decide(const struct srv_begin_view *v);
@@ -78,8 +113,10 @@ __wrap_srv_history_yield(const struct srv_copy *copies, size_t n, size_t index)
 {
 	struct tally own;
 
-	if (world == NULL)
+	if (rules == RULES_TODAY)
 		return __real_srv_history_yield(copies, n, index);
+	if (rules == RULES_0_3)
+		return yield_of_0_3(copies, n, &copies[index]);
 	own = count(copies, n, &copies[index]);
 	for (size_t i = 0; i < n; i++) {
 		struct tally other = count(copies, n, &copies[i]);
@@ -96,10 +133,23 @@ __wrap_srv_begin_decide(const struct srv_begin_view *v)
 {
 	struct srv_begin_view old = *v;
 
-	if (world != NULL) {
+	if (rules == RULES_0_2) {
 		old.has_rank = false;
 		old.n_voters = 1;
 	}
 	return __real_srv_begin_decide(&old);
+}
+
+struct srv_following
+__wrap_srv_following_count(const struct srv_follower *hosts, size_t n,
+			   const struct sys_generation *own, uint64_t running_rival)
+{
+	return __real_srv_following_count(hosts, rules == RULES_TODAY ? n : 0, own, running_rival);
+}
+
+bool
+__wrap_srv_gate_is_foreign_order(const struct srv_gate_request *q, const struct srv_gate_self *self)
+{
+	return rules == RULES_TODAY && __real_srv_gate_is_foreign_order(q, self);
 }
 // NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)

@@ -5,7 +5,7 @@
 
 #include "server/db/lifecycle.h"
 
-#define HOSTS       7 /* up to five replicas, and two spare hosts */
+#define HOSTS       8 /* up to five replicas, two spare hosts and a member */
 #define LOG_MAX     160
 #define GENERATIONS 64
 #define TICK_MS     100
@@ -19,9 +19,10 @@
 /* A log entry, with the state of the database after it. */
 struct entry {
 	uint64_t changes; /* one bit for each change by an administrator */
+	uint64_t admin_ns;
 	uint16_t term;
 	uint16_t version;
-	uint8_t  voters, added, removed;
+	uint8_t  voters, added, removed, members;
 };
 
 struct directory {
@@ -36,19 +37,31 @@ struct directory {
 struct storage {
 	bool                  formatted, has_traces, has_rank, has_last;
 	uint64_t              system; /* in the superblock */
+	struct db_ref         follows;
+	uint64_t              joined; /* ground truth: the generation that its engine runs in */
 	struct sys_generation last;   /* the copy beside the directory */
 	struct directory      dir;
 };
 
+/* An answer to a status request, with the memory that it points to. */
+struct answer {
+	Replicas__ReplicaStatusResp resp;
+	Replicas__History           history;
+	Replicas__Takeover          takeover;
+	Replicas__Replica           group[HOSTS], *group_list[HOSTS];
+	char                       *replicas[HOSTS];
+	struct srv_copy             copy;
+	unsigned                    list;
+};
+
 /* A status round in flight. */
 struct poll {
-	uint64_t          end_ms; /* 0: none runs */
-	unsigned          hosts, unasked;
-	bool              routine;
-	struct srv_report reports[HOSTS];
-	struct srv_copy   copies[HOSTS];
-	unsigned          lists[HOSTS];
-	unsigned          hint; /* the leader that the last round named */
+	uint64_t            end_ms; /* 0: none runs */
+	unsigned            hosts, unasked, answered;
+	bool                routine;
+	struct answer       answers[HOSTS];
+	struct srv_follower members[HOSTS]; /* their last answers */
+	unsigned            hint;           /* the leader that the last round named */
 };
 
 struct host {
@@ -67,12 +80,16 @@ struct host {
 	int                 leader; /* an index; -1: none */
 	uint64_t            heard_ms, election_ms;
 	uint64_t            chosen_id;
+	uint64_t            join_ms;     /* its next join or check-in */
+	uint64_t            deserted_ms; /* since when it leads members that have left; 0: it does not */
+	bool                in_use;      /* for the old rules */
 };
 
 /* What really happened to a generation, recorded without the code under test. */
 struct truth {
 	uint64_t id, system;
 	uint64_t made_for; /* the generations that an administrator made it to replace */
+	uint64_t seen;     /* the changes in what those commands read */
 	unsigned holders;  /* hosts that have held it */
 	bool     chosen, converted, provisional;
 	uint64_t admin_ns; /* for the old rules */
@@ -82,6 +99,9 @@ enum violation {
 	NO_VIOLATION,
 	LOST_TO_OTHER_SYSTEM,
 	LOST_WITHOUT_COMMAND,
+	CHANGE_LOST,
+	FOREIGN_ORDER,
+	SERVES_DESERTED,
 	SECOND_DATABASE,
 	ALL_YIELD,
 	TWO_LEADERS,
@@ -92,6 +112,7 @@ enum violation {
 /* What a run has covered. */
 struct coverage {
 	uint64_t steps, states[_SRV_LIFE_STATE_MAX], yields[_SRV_YIELD_MAX], changes, conflicts;
+	uint64_t desertions, refused_orders;
 };
 
 struct world {
@@ -102,6 +123,9 @@ struct world {
 	struct truth truth[GENERATIONS];
 	unsigned     n_generations, n_changes;
 	unsigned     ever_removed;
+	/* Changes: acknowledged; in a copy that was set aside; on storage that a fault or a format took. */
+	uint64_t acknowledged, reported, destroyed;
+	bool     has_fork; /* storage was rolled back or copied, so one generation may have two histories */
 	uint64_t rivals_ms; /* since when two leaders of one system see each other; 0: none do */
 
 	struct directory backup;
@@ -133,8 +157,18 @@ void host_reexec(struct world *w, struct host *h);
 void host_tick(struct world *w, struct host *h);
 void host_copy(const struct world *w, const struct host *h, struct srv_copy *ret);
 bool host_has_data(const struct host *h);
+/* A fault or a command takes the directory. */
+void host_lose_directory(struct world *w, struct host *h);
+bool host_is_replica(const struct host *h);
 /* Whether it leads and has stepped up. */
 bool host_leads(const struct host *h);
+
+/* ---- members.c: every host's engine, and whom it follows ---- */
+void members_tick(struct world *w, struct host *h);
+/* What h learns from its members in a round. Returns how many it has written. */
+size_t members_ask(struct world *w, struct host *h, struct srv_follower *ret);
+/* The hosts that would carry out an order of that leader. */
+unsigned members_obeying(struct world *w, const struct host *leader);
 
 /* ---- raft.c ---- */
 void raft_tick(struct world *w, struct host *h);
@@ -147,6 +181,9 @@ void admin_create_system(struct world *w, unsigned hosts);
 void admin_act(struct world *w);
 bool admin_change(struct world *w, struct host *h);
 void admin_recover(struct world *w, struct host *h);
+void admin_add_members(struct world *w, unsigned hosts, unsigned replicas);
+void admin_restore(struct world *w, struct host *h);
+void admin_order_stop(struct world *w, const struct host *leader);
 void admin_choose(struct world *w, struct host *h);
 void admin_edit_list(struct world *w, struct host *h, unsigned list);
 
@@ -162,5 +199,6 @@ bool check_converged(struct world *w);
 void check_convergence(struct world *w);
 
 /* ---- old_rules.c ---- */
-/* Puts the rules of release 0.2 back, for this world. NULL: today's rules. */
-void use_old_rules(struct world *w);
+enum rules { RULES_TODAY, RULES_0_2, RULES_0_3 };
+/* Puts the rules of that release back, for this world. */
+void use_rules(struct world *w, enum rules rules);

@@ -8,7 +8,7 @@
 #define NS_PER_MS 1000000ULL
 #define EPOCH_MS  1800000000000ULL
 
-const char *const addresses[HOSTS] = {"h0", "h1", "h2", "h3", "h4", "h5", "h6"};
+const char *const addresses[HOSTS] = {"h0", "h1", "h2", "h3", "h4", "h5", "h6", "h7"};
 
 /* SplitMix64. */
 uint64_t
@@ -88,14 +88,27 @@ seed(struct world *w, struct host *h, enum sys_origin origin, const struct entry
 	descent.is_over_own = d->kind == DIR_OWN;
 	if (origin != SYS_ORIGIN_FORMAT && (d->kind == DIR_OWN || h->disk.has_last))
 		descent.parent = d->kind == DIR_OWN ? &d->generation : &h->disk.last;
+	descent.is_parent_exported = d->kind == DIR_UPSTREAM && descent.parent != NULL &&
+				     descent.parent->id == d->generation.id;
+	if (d->kind == DIR_OWN || descent.is_parent_exported)
+		descent.parent_ns = last_entry(d)->admin_ns;
+	descent.source_ns    = first.admin_ns;
+	descent.number_floor = origin != SYS_ORIGIN_FORMAT && h->disk.has_last ? h->disk.last.number : 0;
+	if (origin == SYS_ORIGIN_RESTORE || descent.is_copy)
+		descent.number_floor = MAX(descent.number_floor, h->disk.follows.number);
 	sys_generation_descend(&g, &descent);
+	w->reported |= last_entry(d)->changes; /* the command keeps the directory, and says where */
 	*t = (struct truth){.id        = g.id,
 			    .system    = g.lineage,
 			    .holders   = BIT(h->index),
 			    .converted = origin == SYS_ORIGIN_TAKEOVER};
-	if ((origin == SYS_ORIGIN_RECOVER || origin == SYS_ORIGIN_RESTORE) && !descent.is_copy) {
+	if (origin == SYS_ORIGIN_TAKEOVER ? descent.is_parent_exported
+					  : origin != SYS_ORIGIN_FORMAT && !descent.is_copy) {
 		t->made_for = with_forebears(w, descent.parent, g.lineage) |
 			      with_forebears(w, descent.source, g.lineage);
+		t->seen = first.changes | last_entry(d)->changes |
+			  (descent.parent != NULL ? truth_of(w, descent.parent->id)->seen : 0) |
+			  (descent.source != NULL ? truth_of(w, descent.source->id)->seen : 0);
 		if (g.lineage != g.id)
 			t->made_for |= 1ULL << (g.lineage - 1000);
 	}
@@ -105,6 +118,8 @@ seed(struct world *w, struct host *h, enum sys_origin origin, const struct entry
 	d->term             = 1;
 	d->n = d->commit = 1;
 	d->log[0]        = (struct entry){.changes = first.changes,
+					  .admin_ns = first.admin_ns,
+					  .members = first.members,
 					  .term    = 1,
 					  .version = first.version + 1,
 					  .voters  = BIT(h->index)};
@@ -127,7 +142,18 @@ run_for(struct world *w, uint64_t ms)
 				continue;
 			host_tick(w, h);
 			raft_tick(w, h);
+			members_tick(w, h);
 		}
 		check_step(w);
 	}
 }
+
+// NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names
+uint64_t __wrap_rep_id(const char *address);
+
+uint64_t
+__wrap_rep_id(const char *address)
+{
+	return HOST_ID(address[1] - '0');
+}
+// NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp)

@@ -104,6 +104,7 @@ forget(const struct cfg_server *cfg, const struct stor_host *storage, bool force
 		if (superblocks[i].system_id == 0)
 			continue;
 		superblocks[i].system_id = 0;
+		superblocks[i].database  = (struct db_ref){0};
 
 		r = rewrite(stor_superblock_path(storage, i), &superblocks[i], &f);
 	}

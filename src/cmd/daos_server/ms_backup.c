@@ -100,6 +100,7 @@ make_plan(const struct ds_ms *ms, const struct stor_host *storage, const struct 
 			engines[host.n_engines++] = sb.uuid;
 		if (host.identity == 0)
 			host.identity = sb.system_id;
+		host.followed_number = MAX(host.followed_number, sb.database.number);
 	}
 	return sys_restore_plan(backup, &host, other_system, ret, f);
 }
@@ -153,6 +154,7 @@ rewrite_superblock(const struct ds_ms *ms, const char *path, uint64_t identity, 
 	if (har_superblock_read(path, &sb, NULL) < 0 || sb.system_id == identity)
 		return 0;
 	sb.system_id = identity;
+	sb.database  = (struct db_ref){0};
 	r            = copy != NULL ? har_superblock_write(path, &sb, f) : -ENOMEM;
 	if (r < 0)
 		return r;

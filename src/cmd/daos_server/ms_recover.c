@@ -142,7 +142,7 @@ report(const struct ds_ms *ms, const char *what, bool is_copy,
 	strbuf_add(&b,
 		   is_copy ? OTHERS_CONFLICT :
 		   "Start daos_server here first, then on the other hosts. Their databases are set aside.\n"
-		   "If they run without this server and accept a later change by an administrator, both\n"
+		   "If one has a change by an administrator that this command has not seen, both\n"
 		   "are kept until you run dmg system replica choose. Then check dmg system query and\n"
 		   "dmg pool list; ranks that were excluded from pools need dmg system reintegrate.\n");
 	r = ds_ms_add_precautions(ms, &b, f);
@@ -165,8 +165,9 @@ ds_ms_recover(struct cli_call *call, void *args, struct cli_error *e)
 		return r;
 	warn_of_dropped_replicas(&ms);
 	if (!a->force &&
-	    ask_user("\nThe management service is recovered with the database of this server. What other "
-		     "replicas know and this\none does not is lost. They must be stopped.\n\n" AFTERWARDS
+	    ask_user("\nThe management service is recovered with the database of this server. A replica "
+		     "with changes that\nthis one lacks keeps them, as a conflict. The other replicas must be "
+		     "stopped.\n\n" AFTERWARDS
 		     "\n", e) != 0) {
 		ds_ms_close(&ms);
 		return -ECANCELED;
@@ -241,8 +242,9 @@ restore(const struct ds_ms *ms, const struct ds_ms_recover_args *a, struct cli_e
 		warn_of_other_system(&plan);
 	strbuf_addf(&text, "\nThe database of this server is replaced by that of a snapshot. %s\n%s\n",
 		    plan.is_copy ? "The other replicas must be stopped.\n\n" OTHERS_CONFLICT
-				 : "All that happened since it was taken is\nforgotten, on all replicas. "
-				   "They must be stopped.\n\n" AFTERWARDS,
+				 : "All that happened since it was taken is\nforgotten. A replica with changes "
+				   "that this server's database lacks keeps them, as a\nconflict. The "
+				   "other replicas must be stopped.\n\n" AFTERWARDS,
 		    strbuf_str(&contents));
 	if (!a->force)
 		r = ask_user(strbuf_str(&text), e);

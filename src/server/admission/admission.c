@@ -50,8 +50,16 @@ srv_admit(struct srv_admission *s, struct rpc_call *call, const ProtobufCMessage
 
 	self.host_id     = srv_discovery_host_id(s->discovery);
 	self.database_id = srv_discovery_database_id(s->discovery);
-	q.system_id      = rpc_call_system_id(call);
+	self.is_outsider = self.is_outsider && !srv_discovery_knows_replicas(s->discovery);
+	q.system_id      = rpc_call_system_id(call).system;
+	q.database       = rpc_call_system_id(call).database;
 	q.has_sys        = get_text(req, "sys", &q.sys);
+	/* After a restore or a choice, an order can overtake the news. */
+	if (srv_gate_is_foreign_order(&q, &self) && db_ref_may_follow(self.followed, q.database) &&
+	    !rpc_call_was_deferred(call) && srv_discovery_hold_for_check_in(s->discovery, call)) {
+		rpc_call_defer(call);
+		return false;
+	}
 	if (srv_gate_check(&q, &self, &status)) {
 		struct fault f = FAULT_INIT;
 

@@ -59,6 +59,7 @@ static void
 describe_database(struct srv_ctl *s, Health__Database *db, struct rep_info *group)
 {
 	db->leader_age_ms = UINT64_MAX;
+	db->contradicted  = srv_db_is_contradicted(s->database);
 	if (!srv_db_is_replica(s->database)) {
 		db->state = HEALTH__DATABASE__STATE__NO_REPLICA;
 	} else if (srv_db_state(s->database) != SRV_DB_RUNNING) {
@@ -70,6 +71,8 @@ describe_database(struct srv_ctl *s, Health__Database *db, struct rep_info *grou
 		db->is_leader     = sys_db_is_leader(srv_db_get(s->database));
 		db->leader_age_ms = sys_db_age_ms(srv_db_get(s->database));
 		db->conflict      = (char *)(uintptr_t)srv_db_conflict(s->database);
+		db->cause         = (char *)(uintptr_t)srv_db_desertion(s->database);
+		db->deserted      = !str_empty(db->cause);
 		db->members       = sys_db_members(srv_db_get(s->database)).n;
 	}
 }

@@ -15,6 +15,7 @@ struct srv_begin_view {
 	bool     is_replacement; /* that format replaces a rank of an existing system */
 	bool     had_database;   /* since the server's start, or one lies set aside */
 	bool     has_rank;       /* an engine of this host has been a member of a system */
+	bool     is_in_group;    /* the stored group has this host's address */
 	size_t   n_voters;       /* of the stored group */
 	unsigned rounds;     /* how often the others were asked before */
 	size_t   n_running;  /* others that have a database, or had one when they last answered */

@@ -82,6 +82,8 @@ void srv_db_resume(struct srv_db *s, enum srv_db_format format);
 enum srv_db_state srv_db_state(const struct srv_db *s);
 /* NULL while the database is closed. Do not keep the pointer across a callback. */
 struct sys_db *srv_db_get(const struct srv_db *s);
+/* The open database; zero while it is closed. */
+struct db_ref srv_db_ref(const struct srv_db *s);
 /* Whether raft has elected this replica. The step-up may still be running. */
 bool srv_db_is_elected(const struct srv_db *s);
 /* Whether this replica is the leader and has completed its step-up. */
@@ -96,6 +98,10 @@ bool srv_db_has_failed(const struct srv_db *s);
 const char *srv_db_cause(const struct srv_db *s);
 /* What each side of a conflict holds, for people; empty when there is none. */
 const char *srv_db_conflict(const struct srv_db *s);
+/* Whether a leader lacks changes that were committed here, and that is not settled yet. */
+bool srv_db_is_contradicted(const struct srv_db *s);
+/* Why it accepts no requests if its members follow another database; else empty. */
+const char *srv_db_desertion(const struct srv_db *s);
 /* What the takeover of upstream's database waits for; NULL when none is pending. */
 const char *srv_db_takeover_status(const struct srv_db *s);
 /* What the gate needs to know about this server. Its strings are borrowed. */

@@ -6,6 +6,7 @@
 
 #include "migrate/migrate.h"
 #include "server/db/db_private.h"
+#include "system/image.h"
 
 void
 srv_db_job_init(struct srv_db_job *job, struct srv_db *s, struct srv_takeover *takeover)
@@ -21,6 +22,8 @@ srv_db_job_init(struct srv_db_job *job, struct srv_db *s, struct srv_takeover *t
 				   .dir      = stor_raft_dir(s->storage),
 				   .address  = net->replica_addr,
 				   .system   = har_harness_system_id(s->harness),
+				   .followed = har_harness_database(s->harness),
+				   .was_serving = s->life.next == SRV_LIFE_SERVING,
 				   .target   = s->life.target,
 				   .reason   = s->life.reason,
 				   .vote     = s->life.vote,
@@ -50,6 +53,7 @@ options(const struct srv_db_job *job)
 	return (struct sys_db_opts){.dir        = job->dir,
 				    .address    = job->address,
 				    .system     = job->system,
+				    .followed_number = job->followed.number,
 				    .replicas   = (const char *const *)job->replicas.v,
 				    .n_replicas = job->replicas.n};
 }
@@ -59,6 +63,18 @@ static void
 remember(struct srv_db_job *job, const struct sys_generation *g)
 {
 	(void)sys_generation_remember(job->dir, g, NULL);
+}
+
+/* They are asked before the database serves, and so before its log is applied. */
+static void
+read_members(struct srv_db_job *job)
+{
+	struct sys_image image;
+
+	if (sys_image_load(job->dir, &image, NULL) < 0)
+		return; /* opening reports the error */
+	srv_member_sample_pick(sys_image_members(&image), &job->members);
+	sys_image_fini(&image);
 }
 
 static int
@@ -74,6 +90,8 @@ examine(struct srv_db_job *job)
 	if (r < 0)
 		return r;
 	d->n_voters   = sys_group_voters(&job->group);
+	for (size_t i = 0; i < job->group.n_servers; i++)
+		d->is_in_group = d->is_in_group || str_eq(job->group.servers[i].address, job->address);
 	d->has_traces = rep_dir_was_set_aside(job->dir) || mig_dir_has_backup(job->dir);
 	if (job->takeover != NULL) {
 		srv_takeover_describe(job->takeover, d);
@@ -90,6 +108,8 @@ examine(struct srv_db_job *job)
 	(void)sys_generation_complete(job->dir, &d->generation, NULL); /* the attribute stays */
 	job->is_first_open = !sys_generation_recall(job->dir, &last) || last.id != d->generation.id;
 	remember(job, &d->generation);
+	if (!job->was_serving)
+		read_members(job);
 	return 0;
 }
 

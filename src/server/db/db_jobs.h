@@ -4,6 +4,7 @@
 #include "common/vec.h"
 #include "replica/replica.h"
 #include "server/db/lifecycle.h"
+#include "server/db/member_poll.h"
 #include "system/ms_recover.h"
 
 struct srv_db;
@@ -16,6 +17,8 @@ struct srv_db_job {
 	const char         *dir;
 	const char         *address;
 	uint64_t system; /* of engines that a format has left alone; they must be able to join */
+	struct db_ref followed;
+	bool was_serving; /* before a reexec */
 	VEC(char *) replicas;
 	struct sys_generation target;
 	enum srv_yield_reason reason;
@@ -27,6 +30,7 @@ struct srv_db_job {
 	struct fault              fault;
 	struct srv_life_directory directory;
 	struct rep_info           group;
+	struct srv_member_sample members;
 	bool                      is_first_open; /* of this generation on this host */
 	struct sys_ms_backup      kept;          /* where a copy was set aside */
 	char                      summary[256];  /* of a converted database */

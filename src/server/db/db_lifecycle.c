@@ -39,7 +39,6 @@ struct srv_db_shell {
 	struct rep_info     stored; /* the group in the directory */
 	struct close_waiter waiters[MAX_WAITERS];
 	size_t              n_waiters;
-	uint64_t            admin_changes; /* when it was last looked at */
 	int                 err;           /* why the state is FAILED */
 	struct fault        fault;
 };
@@ -67,27 +66,13 @@ fail(struct srv_db *s, int err, const struct fault *f)
 static void
 on_change(uint32_t map_version, void *arg)
 {
-	struct srv_db *s       = arg;
-	uint64_t       changes = sys_db_admin_changes(s->db);
+	struct srv_db *s = arg;
 
-	if (s->leader.ready && changes != s->shell->admin_changes)
-		srv_shell_send(s, SRV_LIFE_USED);
-	s->shell->admin_changes = changes;
 	if (s->life.state == SRV_LIFE_RECEIVING)
 		srv_shell_send(s, SRV_LIFE_FILLED);
 	srv_replicas_update(s);
 	srv_voters_update(s);
 	srv_subscribers_notify(&s->subscribers[SRV_DB_CHANGED]);
-}
-
-static void
-on_leadership(bool is_leader, void *arg)
-{
-	struct srv_db *s = arg;
-
-	if (is_leader) /* what was applied until now is old */
-		s->shell->admin_changes = sys_db_admin_changes(s->db);
-	srv_leadership_changed(is_leader, s);
 }
 
 static void
@@ -119,7 +104,7 @@ open_database(struct srv_db *s)
 	    .address         = s->host->net.replica_addr,
 	    .as_it_is        = true,
 	    .transport       = srv_raft_transport(s),
-	    .on_leadership   = on_leadership,
+	    .on_leadership   = srv_leadership_changed,
 	    .on_fatal        = on_fatal,
 	    .on_diverged     = on_diverged,
 	    .on_change       = on_change,
@@ -128,12 +113,10 @@ open_database(struct srv_db *s)
 	};
 	int r = sys_db_open(s->loop, &opts, &s->db, &f);
 
-	if (r < 0) {
+	if (r < 0)
 		fail(s, r, &f);
-	} else {
-		s->shell->admin_changes = 0;
+	else
 		srv_notice_opened(s);
-	}
 	srv_shell_send(s, r < 0 ? SRV_LIFE_ERROR : SRV_LIFE_DONE);
 }
 
@@ -154,6 +137,7 @@ job_done(void *arg)
 	srv_notice_job(s, job);
 	if (s->life.state == SRV_LIFE_EXAMINING && job->err == 0) {
 		s->shell->stored = job->group;
+		srv_member_poll_set_sample(s->members, &job->members);
 		s->takeover      = TAKE_PTR(job->takeover);
 	}
 	srv_db_job_fini(job);
@@ -193,8 +177,23 @@ is_ending(const struct srv_db *s)
 static void
 round_done(void *arg)
 {
-	if (!is_ending(arg))
-		srv_shell_send(arg, SRV_LIFE_ROUND);
+	struct srv_db *s = arg;
+
+	/* Only a replica that serves does without the newest answers of its members. */
+	if (!is_ending(s) && s->poll.running == NULL &&
+	    (s->life.state == SRV_LIFE_SERVING || !srv_member_poll_is_running(s->members)))
+		srv_shell_send(s, SRV_LIFE_ROUND);
+}
+
+static void
+members_answered(void *arg)
+{
+	struct srv_db *s = arg;
+
+	if (s->life.poll != SRV_POLL_IDLE)
+		round_done(s);
+	else if (!is_ending(s) && srv_member_poll_has_news(s->members))
+		srv_shell_send(s, SRV_LIFE_NUDGE);
 }
 
 static void
@@ -202,8 +201,12 @@ start_poll(struct srv_db *s)
 {
 	if (s->db != NULL)
 		sys_db_info(s->db, &s->shell->stored);
-	if (!is_ending(s) && !srv_poll_start(&s->poll, s, &s->shell->stored))
-		srv_shell_send(s, SRV_LIFE_ROUND);
+	if (is_ending(s))
+		return;
+	(void)srv_poll_start(&s->poll, s, &s->shell->stored); /* round_done() looks at that */
+	if (srv_life_is_open(&s->life) && s->shell->stored.n_servers > 0)
+		srv_member_poll_start(s->members);
+	round_done(s);
 }
 
 static void
@@ -235,7 +238,8 @@ static void
 update_replicas(struct srv_db *s, const struct srv_life_actions *a)
 {
 	if (a->reset_replicas) {
-		s->shell->stored = (struct rep_info){0};
+		s->shell->stored  = (struct rep_info){0};
+		s->poll.leader[0] = '\0';
 		(void)srv_replicas_set(s, (const char *const *)s->host->net.configured.v,
 				       s->host->net.configured.n);
 	} else if (a->replicas_from != NULL) {
@@ -287,6 +291,7 @@ step(struct srv_db *s, struct srv_life_event *e)
 	e->now_ms = loop_now_ms(s->loop);
 	e->host   = (struct srv_life_host){.address      = s->host->net.replica_addr,
 					   .system       = har_harness_system_id(s->harness),
+					   .admin_ns     = s->db != NULL ? sys_db_admin_ns(s->db) : 0,
 					   .has_rank     = har_harness_has_rank(s->harness),
 					   .is_bootstrap = s->host->net.is_bootstrap};
 	a         = srv_life_step(&s->life, e);
@@ -454,7 +459,9 @@ srv_shell_init(struct srv_db *s)
 		return -ENOMEM;
 	s->poll.done = round_done;
 	s->poll.arg  = s;
-	r            = loop_timer_new(s->loop, on_timer, s, &s->shell->timer);
+	r            = srv_member_poll_new(s, members_answered, s, &s->members);
+	if (r == 0)
+		r = loop_timer_new(s->loop, on_timer, s, &s->shell->timer);
 	if (r == 0 && s->host->net.is_replica)
 		loop_timer_start(s->shell->timer, 0, 0);
 	return r;
@@ -468,6 +475,7 @@ srv_shell_fini(struct srv_db *s)
 	if (h == NULL)
 		return;
 	srv_poll_reset(&s->poll);
+	s->members  = srv_member_poll_free(s->members);
 	s->takeover = srv_takeover_free(s->takeover);
 	(void)loop_timer_free(h->timer); /* always NULL */
 	free(h);

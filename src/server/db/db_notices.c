@@ -22,7 +22,9 @@ struct srv_db_notices {
 	char            takeover[400]; /* what it waits for */
 	uint64_t        takeover_ms;   /* since when */
 	struct strbuf   conflict;
+	struct strbuf   desertion;
 	VEC(struct sys_lost_entry) lost; /* that a leader contradicts */
+	bool is_contradicted; /* until the copy is set aside, or has a leader again */
 	enum { SOUND, FAILING } condition;
 };
 
@@ -143,6 +145,43 @@ srv_db_conflict(const struct srv_db *s)
 	return srv_life_has_conflict(&s->life) ? strbuf_str(&s->notices->conflict) : "";
 }
 
+static void
+describe_desertion(struct srv_db *s, const struct srv_round *r)
+{
+	const struct srv_following *following = &s->life.following;
+	struct strbuf              *b         = &s->notices->desertion;
+	bool                        was_one   = b->len > 0;
+	char                        own[DB_REF_TEXT_SIZE], theirs[DB_REF_TEXT_SIZE];
+
+	strbuf_reset(b);
+	for (const struct srv_follower *h = r->followers; h < r->followers + r->n_followers; h++) {
+		if (!following->is_deserted || h->is_replica || b->len > 0 ||
+		    !srv_follows_rival(h, &s->life.generation, following->running_rival))
+			continue;
+		strbuf_addf(b,
+			    "this replica holds database %s, but members such as %s follow database "
+			    "%s, so it accepts no requests; see dmg system health",
+			    db_ref_text(srv_db_ref(s), own), h->address,
+			    db_ref_text(h->follows, theirs));
+	}
+	if (!was_one && b->len > 0)
+		report(s, "database_conflict", true, "%s", strbuf_str(b));
+	else if (was_one && b->len == 0)
+		log_notice("the members no longer follow another database");
+}
+
+bool
+srv_db_is_contradicted(const struct srv_db *s)
+{
+	return s->notices->is_contradicted;
+}
+
+const char *
+srv_db_desertion(const struct srv_db *s)
+{
+	return s->life.state == SRV_LIFE_FENCED ? strbuf_str(&s->notices->desertion) : "";
+}
+
 /* ---- copies that are given up ---- */
 
 static void
@@ -150,7 +189,6 @@ describe_loss(struct srv_db *s)
 {
 	static const char *const reasons[_SRV_YIELD_MAX] = {
 	    [SRV_YIELD_SUCCESSOR] = "a recovery or restore has replaced it",
-	    [SRV_YIELD_MAJORITY]  = "a majority of its replicas holds another database",
 	    [SRV_YIELD_CHOICE]    = "an administrator chose another database",
 	    [SRV_YIELD_CONTENT]   = "it differs from that of the majority at the same log index",
 	    [SRV_YIELD_LOG]       = "the leader lacks changes that were committed here",
@@ -178,7 +216,8 @@ srv_notice_lost_entries(struct srv_db *s, const struct sys_lost_entry *entries, 
 		log_error(
 		    "a leader contradicts entries that this replica has committed; it keeps them "
 		    "until its own group has a leader with a quorum");
-	s->notices->lost.n = 0;
+	s->notices->is_contradicted = true;
+	s->notices->lost.n          = 0;
 	for (size_t i = 0; i < n; i++)
 		(void)vec_push(&s->notices->lost, entries[i]); /* the set-aside copy has them all */
 }
@@ -226,6 +265,7 @@ srv_notice_job(struct srv_db *s, const struct srv_db_job *job)
 		report_first_open(s, job);
 	if (str_empty(job->kept.path))
 		return;
+	s->notices->is_contradicted = false;
 	if (job->state == SRV_LIFE_SETTING_ASIDE && job->reason == SRV_YIELD_LOG)
 		report_lost_entries(s);
 	if (job->state == SRV_LIFE_CONVERTING)
@@ -354,6 +394,8 @@ report_round(struct srv_db *s, const struct srv_life_event *e, const struct srv_
 
 	switch (a->notice) {
 	case SRV_NOTICE_ALL_WELL:
+		if (e->round->copies[0].leader != 0 && sys_db_data_version(s->db) > 0)
+			s->notices->is_contradicted = false;
 		s->notices->logged[0] = '\0';
 		break;
 	case SRV_NOTICE_NO_LEADER:
@@ -415,8 +457,10 @@ srv_notice_step(struct srv_db *s, enum srv_life_state from, const struct srv_lif
 {
 	if (e->type == SRV_LIFE_ROUND && a->notice != SRV_NOTICE_NONE)
 		report_round(s, e, a);
-	if (a->sides_known)
+	if (a->sides_known) {
 		describe_conflict(s, e->round);
+		describe_desertion(s, e->round);
+	}
 	if (s->life.state != from)
 		report_move(s, from);
 }
@@ -440,6 +484,7 @@ srv_notices_fini(struct srv_db *s)
 {
 	if (s->notices != NULL) {
 		strbuf_fini(&s->notices->conflict);
+		strbuf_fini(&s->notices->desertion);
 		vec_fini(&s->notices->lost);
 	}
 	free(TAKE_PTR(s->notices));

@@ -6,11 +6,13 @@
 #include "server/db/db.h"
 #include "server/db/db_takeover.h"
 #include "server/db/lifecycle.h"
+#include "server/db/member_poll.h"
 #include "server/db/peer_poll.h"
 #include "server/host/cause.h"
 #include "server/host/host.h"
 #include "server/host/subscribers.h"
 #include "storage/storage.h"
+#include "system/replica_list.h"
 
 /* What only the leader does. */
 struct srv_leader {
@@ -43,6 +45,7 @@ struct srv_db {
 	struct srv_life        life;
 	struct srv_db_shell   *shell;    /* of db_lifecycle.c */
 	struct srv_poll        poll;     /* what the other replicas last reported */
+	struct srv_member_poll *members; /* and some other hosts */
 	struct srv_takeover   *takeover; /* while the directory holds upstream's database */
 	bool                   erasing;  /* it is being removed: no request is accepted */
 	struct srv_cause       cause;
@@ -73,8 +76,6 @@ void srv_replicas_update(struct srv_db *s);
  */
 int srv_replicas_record(struct srv_db *s, const char *address, bool add, sys_done_cb done,
 			void *arg);
-/* Whether a list in an attribute, "a,b", has an address. */
-bool srv_list_has(const char *list, const char *address);
 
 /* ---- leadership.c ---- */
 int  srv_leader_init(struct srv_db *s);

@@ -1,19 +1,16 @@
 /*
  * The rule for giving up a copy, and the vote on checksums.
  *
- * A side is the set of replicas with one generation and one raft group. A side yields to a successor,
- * and successors form no cycle. It yields to a majority only while it has no leader or is unused, and only
- * if that majority has a leader and no successor. Every chain therefore ends at a side that stays.
+ * A side is the set of replicas with one generation and one raft group. It yields only to a command: to
+ * a successor, or to a choice. Successors form no cycle, so every chain ends at a side that stays.
  */
 #include "server/db/history.h"
 
 /* One side, summed up over the replicas that report it. */
 struct side {
-	size_t holders;
-	bool   has_leader;
-	bool   was_changed;
-	bool   in_use;
-	bool   chosen;
+	size_t   holders;
+	uint64_t admin_ns; /* the latest change */
+	bool     chosen;
 };
 
 bool
@@ -66,65 +63,24 @@ side_of(const struct srv_copy *copies, size_t n, const struct srv_copy *of)
 		if (!srv_history_same_side(c, of))
 			continue;
 		s.holders++;
-		s.has_leader  = s.has_leader || c->leader != 0;
-		s.was_changed = s.was_changed || !c->is_unused;
-		s.in_use      = s.in_use || c->in_use;
-		s.chosen      = s.chosen || c->chosen;
+		s.admin_ns = MAX(s.admin_ns, c->admin_ns);
+		s.chosen   = s.chosen || c->chosen;
 	}
-	s.in_use = s.in_use && s.has_leader;
 	return s;
 }
 
-static bool
-was_made_to_replace(const struct srv_copy *c, const struct srv_copy *old)
-{
-	return sys_generation_replaces(&c->generation, old->generation.id) &&
-	       srv_history_same_system(c->generation.lineage, old->generation.lineage);
-}
-
-/* Recoveries and restores are made while the servers are stopped. A side in use came after that. */
 static const struct srv_copy *
 find_successor(const struct srv_copy *copies, size_t n, const struct srv_copy *of)
 {
-	const struct srv_copy *found = NULL;
+	uint64_t               admin_ns = side_of(copies, n, of).admin_ns;
+	const struct srv_copy *found    = NULL;
 
 	for (const struct srv_copy *c = copies; c < copies + n; c++)
-		if (was_made_to_replace(c, of) && (found == NULL || was_made_to_replace(c, found)))
+		if (srv_history_same_system(c->generation.lineage, of->generation.lineage) &&
+		    sys_generation_covers(&c->generation, of->generation.id, admin_ns) &&
+		    (found == NULL || c->generation.number > found->generation.number))
 			found = c;
-	return found != NULL && !side_of(copies, n, of).in_use ? found : NULL;
-}
-
-/* Whether the side of `other` is a majority of the group of `group`. */
-static bool
-is_majority(const struct srv_copy *copies, size_t n, const struct srv_copy *other,
-	    const struct srv_copy *group)
-{
-	size_t holders = 0;
-
-	for (const struct srv_copy *c = copies; c < copies + n; c++)
-		holders += srv_history_same_side(c, other) && srv_copy_has_voter(group, c->host);
-	return holders > group->n_voters / 2;
-}
-
-/* A voter that was formatted on its own still belongs to its group, until its new database is used. */
-static bool
-is_outvoted(const struct srv_copy *copies, size_t n, const struct srv_copy *own,
-	    const struct srv_copy *other)
-{
-	struct side ours   = side_of(copies, n, own);
-	struct side theirs = side_of(copies, n, other);
-
-	/* Raft compares the logs of one generation. */
-	if (own->generation.id == other->generation.id &&
-	    srv_history_same_system(own->generation.lineage, other->generation.lineage))
-		return false;
-	if (!theirs.has_leader || was_made_to_replace(own, other) ||
-	    find_successor(copies, n, other) != NULL)
-		return false;
-	if (!ours.has_leader && is_majority(copies, n, other, own))
-		return true;
-	return !ours.was_changed && theirs.was_changed && srv_copy_has_voter(other, own->host) &&
-	       is_majority(copies, n, other, other);
+	return found;
 }
 
 /*
@@ -151,12 +107,8 @@ srv_history_yield(const struct srv_copy *copies, size_t n, size_t index)
 		if (c->chosen && has_say(c, own, index))
 			return (struct srv_yield){SRV_YIELD_CHOICE, c};
 	successor = find_successor(copies, n, own);
-	if (successor != NULL)
-		return (struct srv_yield){SRV_YIELD_SUCCESSOR, successor};
-	for (const struct srv_copy *c = copies; c < copies + n; c++)
-		if (has_say(c, own, index) && is_outvoted(copies, n, own, c))
-			return (struct srv_yield){SRV_YIELD_MAJORITY, c};
-	return (struct srv_yield){SRV_YIELD_NONE, NULL};
+	return (struct srv_yield){successor != NULL ? SRV_YIELD_SUCCESSOR : SRV_YIELD_NONE,
+				  successor};
 }
 
 bool
@@ -186,15 +138,6 @@ srv_history_may_serve(const struct srv_copy *copies, size_t n, size_t n_replicas
 		     side_of(copies, n, &copies[i]).holders > n_replicas / 2))
 			return false;
 	return true;
-}
-
-const struct srv_copy *
-srv_history_outlived_by(const struct srv_copy *copies, size_t n)
-{
-	for (const struct srv_copy *c = copies + 1; c < copies + n; c++)
-		if (was_made_to_replace(&copies[0], c) && side_of(copies, n, c).in_use)
-			return c;
-	return NULL;
 }
 
 static bool

@@ -1,6 +1,6 @@
 /*
  * Which copy of the system database counts when replicas disagree. Pure functions over what the
- * replicas report; docs/replicas.md explains the rule. No clock and no configuration decides.
+ * replicas report; docs/recovery.md explains the rule. No clock and no configuration decides.
  */
 #pragma once
 
@@ -14,11 +14,10 @@ struct srv_copy {
 	uint64_t leader; /* the one that it has heard from lately, or itself; 0: none */
 	uint64_t applied_index;
 	uint64_t data_version;
+	uint64_t admin_ns; /* see sys_db_admin_ns() */
 	uint32_t checksum;
 	uint32_t checksum_kind; /* 0: it reports no checksum */
 	bool     names_us;      /* it and the asking host count each other as replicas */
-	bool     is_unused;     /* formatted, and never changed by an administrator */
-	bool in_use; /* an administrator has changed it since its replicas were last all stopped */
 	bool chosen; /* an administrator is running `dmg system replica choose` for it */
 	size_t                n_voters;
 	uint64_t              voters[SRV_GROUP_MAX]; /* its raft group */
@@ -29,8 +28,7 @@ bool srv_copy_has_voter(const struct srv_copy *c, uint64_t host);
 
 enum srv_yield_reason {
 	SRV_YIELD_NONE,
-	SRV_YIELD_SUCCESSOR, /* a recovery or restore was made to replace it */
-	SRV_YIELD_MAJORITY,  /* a majority of its group holds another database */
+	SRV_YIELD_SUCCESSOR, /* a recovery or restore that saw all its changes replaces it */
 	SRV_YIELD_CHOICE,    /* an administrator chose another copy */
 	/* Within one generation: */
 	SRV_YIELD_CONTENT,  /* a majority of its group has other content at the same index */
@@ -65,8 +63,6 @@ bool srv_history_conflict(const struct srv_copy *copies, size_t n, size_t index)
  * the copies and all other replicas that are known.
  */
 bool srv_history_may_serve(const struct srv_copy *copies, size_t n, size_t n_replicas);
-/* A copy that copies[0] was made to replace, but that has been in use since; or NULL. */
-const struct srv_copy *srv_history_outlived_by(const struct srv_copy *copies, size_t n);
 
 enum srv_content {
 	SRV_CONTENT_GOOD,     /* nobody contradicts it, or a majority has the same */

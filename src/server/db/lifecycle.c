@@ -75,8 +75,9 @@ start_poll(struct srv_life_turn *t)
 static void
 forget_copy(struct srv_life *l)
 {
-	l->has_served = false;
-	l->in_use     = false;
+	l->has_served   = false;
+	l->following    = (struct srv_following){0};
+	l->rival_number = 0;
 }
 
 void
@@ -92,6 +93,7 @@ srv_life_enter(struct srv_life_turn *t, enum srv_life_state to)
 	if (to == SRV_LIFE_COMPARING || to == SRV_LIFE_SERVING || to == SRV_LIFE_TAKEOVER) {
 		l->view.had_database = true;
 		l->view.is_fresh     = false;
+		l->is_forced         = false;
 	}
 	l->has_served = l->has_served || to == SRV_LIFE_SERVING;
 	if (was_open && is(l, OPEN))
@@ -141,6 +143,7 @@ on_examined(struct srv_life_turn *t, const struct srv_life_directory *d)
 
 	l->view.found        = d->found;
 	l->view.n_voters     = d->n_voters;
+	l->view.is_in_group  = d->is_in_group;
 	l->view.had_database = l->view.had_database || d->has_traces;
 	if (d->generation.id != l->generation.id || d->found == SYS_DB_NOTHING)
 		forget_copy(l);
@@ -233,8 +236,10 @@ on_resume(struct srv_life_turn *t)
 		t->actions.reset_replicas = true;
 	}
 	/* The others were probably formatted too, so what they held says nothing. */
-	if (how == SRV_LIFE_RESUME_FORCED)
-		l->n_peers = 0;
+	if (how == SRV_LIFE_RESUME_FORCED) {
+		l->n_peers   = 0;
+		l->is_forced = true;
+	}
 	l->resume_to = SRV_LIFE_UNMOUNTED;
 	srv_life_enter(t, SRV_LIFE_UNMOUNTED);
 }
@@ -303,9 +308,6 @@ srv_life_step(struct srv_life *l, const struct srv_life_event *e)
 	case SRV_LIFE_FILLED:
 		if (l->state == SRV_LIFE_RECEIVING)
 			srv_life_enter(&t, SRV_LIFE_SERVING);
-		break;
-	case SRV_LIFE_USED:
-		l->in_use = true;
 		break;
 	case SRV_LIFE_SUSPEND:
 		if (l->state != SRV_LIFE_SUSPENDED)

@@ -24,14 +24,14 @@ enum srv_life_state {
 	SRV_LIFE_CONVERTING,    /* converts upstream's database */
 	SRV_LIFE_SETTING_ASIDE, /* renames the directory, and adopts `target` */
 	SRV_LIFE_ADOPTING,      /* prepares the directory to receive `target` */
-	SRV_LIFE_AMENDING,      /* stores `target` as the directory's generation */
+	SRV_LIFE_AMENDING,      /* stores `target`, which has a higher number */
 	SRV_LIFE_OPENING,
 	SRV_LIFE_CLOSING, /* closes the database, or waits for other I/O; then goes to `next` */
 	/* The database is open. */
 	SRV_LIFE_RECEIVING, /* it is empty, and a leader sends it */
 	SRV_LIFE_COMPARING, /* it serves after a round has shown no reason against that */
 	SRV_LIFE_SERVING,
-	SRV_LIFE_FENCED, /* in a conflict, and not the side that goes on */
+	SRV_LIFE_FENCED, /* in a conflict and not the side that goes on, or deserted by its members */
 	/* It has stopped, or could not be opened. */
 	SRV_LIFE_DIVERGED, /* a leader contradicts its log; a round shows whether that one may */
 	SRV_LIFE_FAILED,
@@ -49,7 +49,6 @@ enum srv_life_event_type {
 	SRV_LIFE_ERROR,        /* of the I/O, or the open database has stopped */
 	SRV_LIFE_CONTRADICTED, /* the open database has stopped before it lost committed entries */
 	SRV_LIFE_FILLED,       /* the open database holds a log */
-	SRV_LIFE_USED,         /* this leader has committed an administrator's change */
 	SRV_LIFE_SUSPEND,
 	SRV_LIFE_RESUME,
 	SRV_LIFE_HANDED_OVER, /* the first event after a reexec */
@@ -59,6 +58,7 @@ enum srv_life_event_type {
 struct srv_life_directory {
 	enum sys_db_found     found;
 	size_t                n_voters;
+	bool                  is_in_group; /* the stored group has this host's address */
 	struct sys_generation generation; /* also of an empty one that was prepared for it */
 	bool                  has_traces; /* of an earlier database */
 	bool                  is_upstream;
@@ -70,6 +70,7 @@ struct srv_life_directory {
 struct srv_life_host {
 	const char *address;
 	uint64_t    system; /* 0: they record none */
+	uint64_t    admin_ns; /* of the open database */
 	bool        has_rank;
 	bool        is_bootstrap;
 };
@@ -166,6 +167,7 @@ struct srv_life {
 	uint64_t             polled_ms;
 	struct srv_life_peer peers[SRV_PEERS_MAX];
 	size_t               n_peers;
+	bool is_forced; /* since a forced format, only the configuration counts */
 	bool all_blank; /* every other replica has reported that it has no database */
 
 	struct srv_begin_view view;
@@ -179,7 +181,8 @@ struct srv_life {
 	uint64_t catch_up_index; /* reads are served from this log index on */
 	unsigned mismatches;     /* rounds in a row in which checksums differed */
 	bool     has_served;
-	bool     in_use; /* see struct srv_copy */
+	struct srv_following following;
+	uint32_t             rival_number; /* the highest that a copy or a host was seen with */
 };
 
 void srv_life_init(struct srv_life *l);

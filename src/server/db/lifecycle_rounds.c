@@ -294,8 +294,50 @@ note_sides(struct srv_life *l, const struct srv_round *r)
 		p->is_other_group = c->generation.id == r->copies[0].generation.id &&
 				    !srv_history_same_side(c, &r->copies[0]);
 		p->is_left_out = srv_history_leaves_out(&r->copies[0], c);
-		l->in_use = l->in_use || (c->in_use && srv_history_same_side(c, &r->copies[0]));
 	}
+}
+
+/* A database that a replica holds is compared by the rules for copies, whether it runs or not. */
+static void
+note_followers(struct srv_life *l, const struct srv_round *r)
+{
+	const struct sys_generation *own = &r->copies[0].generation;
+	uint64_t                     running = l->following.running_rival;
+
+	for (size_t i = 1; i < r->n_copies; i++) {
+		struct db_ref other = sys_generation_ref(&r->copies[i].generation);
+
+		running = other.id == running ? 0 : running;
+		if (r->copies[i].generation.lineage == own->lineage &&
+		    db_ref_differs(other, sys_generation_ref(own)))
+			l->rival_number = MAX(l->rival_number, other.number);
+	}
+	l->following    = srv_following_count(r->followers, r->n_followers, own, running);
+	l->rival_number = MAX(l->rival_number, l->following.rival_number);
+}
+
+/* A choice raises the number above every rival's, so that hosts change over. The others copy it. */
+static uint32_t
+due_number(const struct srv_life *l, const struct srv_round *r)
+{
+	const struct srv_copy *own    = &r->copies[0];
+	uint32_t               number = own->generation.number;
+
+	if (own->chosen && l->rival_number > 0)
+		number = MAX(number, l->rival_number + 1);
+	for (size_t i = 1; i < r->n_copies; i++)
+		if (srv_history_same_side(&r->copies[i], own))
+			number = MAX(number, r->copies[i].generation.number);
+	return number;
+}
+
+static bool
+is_side_chosen(const struct srv_round *r)
+{
+	for (size_t i = 0; i < r->n_copies; i++)
+		if (r->copies[i].chosen && srv_history_same_side(&r->copies[i], &r->copies[0]))
+			return true;
+	return false;
 }
 
 /* Returns whether the copy is given up or amended. */
@@ -305,7 +347,6 @@ settle(struct srv_life_turn *t, const struct srv_report *leader, enum srv_conten
 	struct srv_life        *l        = t->l;
 	const struct srv_round *r        = t->e->round;
 	struct srv_yield        yield    = srv_history_yield(r->copies, r->n_copies, 0);
-	const struct srv_copy  *survivor = srv_history_outlived_by(r->copies, r->n_copies);
 	/* A replica that still gets the log may be needed to confirm its own removal. */
 	const struct srv_report *distant = r->copies[0].leader == 0 ? leader : NULL;
 
@@ -318,10 +359,9 @@ settle(struct srv_life_turn *t, const struct srv_report *leader, enum srv_conten
 		give_up(t, SRV_YIELD_EXPELLED, leader);
 	} else if (content == SRV_CONTENT_OUTVOTED && l->mismatches > 1) {
 		give_up(t, SRV_YIELD_CONTENT, NULL);
-	} else if (survivor != NULL) {
-		/* Stored, so that no restart of the other side settles the conflict. */
-		l->target = l->generation;
-		sys_generation_set_replaces(&l->target, survivor->generation.id, false);
+	} else if (due_number(l, r) > l->generation.number) {
+		l->target        = l->generation;
+		l->target.number = due_number(l, r);
 		srv_life_close(t, SRV_LIFE_AMENDING);
 	}
 	return l->state == SRV_LIFE_CLOSING;
@@ -343,12 +383,17 @@ judge_copy(struct srv_life_turn *t)
 		srv_life_enter(t, SRV_LIFE_SERVING);
 	/* A checksum counts from the second round on: one may be taken while a snapshot is installed. */
 	l->mismatches = content == SRV_CONTENT_GOOD ? 0 : l->mismatches + 1;
+	if (is_side_chosen(r))
+		l->following.running_rival = 0;
+	note_followers(l, r);
 	if (settle(t, leader, content))
 		return;
 	note_sides(l, r);
 	t->actions.sides_known = true;
 	/* An unconfirmed takeover accepts no changes, and must be able to win a majority. */
-	if (!r->awaits_majority && !srv_history_may_serve(r->copies, r->n_copies, r->n_reports + 1))
+	if ((!r->awaits_majority &&
+	     !srv_history_may_serve(r->copies, r->n_copies, r->n_reports + 1)) ||
+	    (l->following.is_deserted && !is_side_chosen(r)))
 		to = SRV_LIFE_FENCED;
 	else if (content == SRV_CONTENT_OUTVOTED)
 		to = l->state == SRV_LIFE_FENCED ? SRV_LIFE_FENCED : SRV_LIFE_COMPARING;
@@ -365,7 +410,9 @@ judge_copy(struct srv_life_turn *t)
 		t->actions.notice = SRV_NOTICE_NO_LEADER;
 	if (l->mismatches == 1)
 		srv_life_wake_in(t, SRV_LIFE_QUICK_MS);
-	srv_life_wake_in(t, srv_life_has_conflict(l) ? SRV_LIFE_WAITING_MS : SRV_LIFE_ROUTINE_MS);
+	srv_life_wake_in(t, srv_life_has_conflict(l) || l->following.has_rival
+				? SRV_LIFE_WAITING_MS
+				: SRV_LIFE_ROUTINE_MS);
 }
 
 /* Committed entries are given up only to this replica's own group. Another group loses its link. */
@@ -431,7 +478,7 @@ srv_life_on_asked(struct srv_life_turn *t)
 	assert(!a->has_data || a->generation != NULL);
 	/* A replica of this system is heard even if no list here names it. */
 	if (srv_life_find(l, a->host) != NULL ||
-	    (a->has_data && srv_history_same_system(system, a->generation->lineage)))
+	    (a->has_data && !l->is_forced && srv_history_same_system(system, a->generation->lineage)))
 		p = find_or_add(l, a->host, a->address);
 	/* The leader asks a retired replica before it takes it back. */
 	if (l->state == SRV_LIFE_RETIRED ||
@@ -441,7 +488,7 @@ srv_life_on_asked(struct srv_life_turn *t)
 		l->wake_ms = MIN(l->wake_ms, l->polled_ms + SRV_LIFE_QUICK_MS);
 	if (p == NULL || !a->has_data)
 		return;
-	p->is_caller = srv_history_same_system(system, a->generation->lineage);
+	p->is_caller = !l->is_forced && srv_history_same_system(system, a->generation->lineage);
 	if (p->had_data && p->generation == generation)
 		return;
 	/* It has a database that the last round did not show. */
@@ -452,7 +499,7 @@ srv_life_on_asked(struct srv_life_turn *t)
 	if (l->poll == SRV_POLL_RUNNING)
 		l->poll = SRV_POLL_STALE;
 	srv_life_wake_in(t, 0);
-	if (l->state == SRV_LIFE_SERVING && !l->in_use &&
-	    sys_generation_replaces(a->generation, l->generation.id))
+	if (l->state == SRV_LIFE_SERVING &&
+	    sys_generation_covers(a->generation, l->generation.id, t->e->host.admin_ns))
 		srv_life_enter(t, SRV_LIFE_COMPARING);
 }

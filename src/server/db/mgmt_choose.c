@@ -52,6 +52,13 @@ has_yielded(const struct choice *c, const char *address)
 		(p->holds == SRV_HOLDS_DATABASE && p->generation == c->generation));
 }
 
+static bool
+is_settled(const struct srv_life *l)
+{
+	return l->state == SRV_LIFE_SERVING && !l->following.is_deserted &&
+	       (l->rival_number == 0 || l->generation.number > l->rival_number);
+}
+
 static void
 check(struct loop_timer *t, void *arg)
 {
@@ -66,8 +73,14 @@ check(struct loop_timer *t, void *arg)
 	if (s->host->stopping || s->life.generation.id != c->generation) {
 		finish(c, fault_plain(&f, -ECANCELED, "the chosen database was closed meanwhile"),
 		       &f);
-	} else if (left.len == 0 && srv_life_is_open(&s->life)) {
+	} else if (left.len == 0 && is_settled(&s->life)) {
 		finish(c, 0, NULL);
+	} else if (left.len == 0 && loop_now_ms(s->loop) >= c->end_ms) {
+		(void)fault_plain(&f, -ETIMEDOUT,
+				  "members still follow another database, which has a leader");
+		fault_resolve(&f, "stop daos_server on the replicas of that database, then repeat "
+				  "the command; dmg system health names the hosts");
+		finish(c, -ETIMEDOUT, &f);
 	} else if (loop_now_ms(s->loop) >= c->end_ms) {
 		(void)fault_plain(&f, -ETIMEDOUT, "not seen to set its database aside: %s",
 				  strbuf_str(&left));
@@ -89,7 +102,8 @@ srv_replica_choose(struct rpc_call *call, const ProtobufCMessage *req, void *arg
 	struct fault   f = FAULT_INIT;
 	struct choice *c;
 
-	if (!srv_life_has_conflict(&s->life)) {
+	if (!srv_life_has_conflict(&s->life) &&
+	    !(srv_life_is_open(&s->life) && s->life.following.has_rival)) {
 		(void)fault_plain(&f, -ENOENT, "this host %s, so nothing was changed",
 				  srv_life_is_open(&s->life) && !srv_db_is_blank(s)
 				      ? "knows of no conflict between the replicas"

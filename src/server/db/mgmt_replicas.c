@@ -74,13 +74,25 @@ standing_of(const struct srv_db *s, const char *address)
 
 	if (str_empty(address) || s->db == NULL)
 		return REPLICAS__STANDING__UNKNOWN;
-	if (srv_list_has(sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED), address))
+	if (sys_list_has(sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED), address))
 		return REPLICAS__STANDING__REMOVED;
 	sys_db_info(s->db, &info);
 	for (size_t i = 0; i < info.n_servers; i++)
 		if (str_eq(info.servers[i].address, address))
 			return REPLICAS__STANDING__MEMBER;
 	return REPLICAS__STANDING__STRANGER;
+}
+
+static void
+describe_host(const struct srv_db *s, Replicas__ReplicaStatusResp *resp)
+{
+	resp->follows        = har_harness_database(s->harness).id;
+	resp->follows_number = har_harness_database(s->harness).number;
+	resp->has_no_followers = s->members != NULL && srv_life_is_open(&s->life) &&
+				 !srv_member_poll_has_followers(s->members);
+	for (size_t i = 0; i < har_harness_count(s->harness); i++)
+		if (har_instance_state(har_harness_get(s->harness, i)) == HAR_STATE_READY)
+			resp->has_ready_engine = true;
 }
 
 void
@@ -109,6 +121,7 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	resp.awaits_format = har_harness_count(s->harness) > 0 &&
 			     har_instance_is_unformatted(har_harness_get(s->harness, 0));
 	resp.standing    = standing_of(s, req->address);
+	describe_host(s, &resp);
 	if (resp.state == REPLICAS__STATE__TAKING_OVER) {
 		const struct srv_upstream *u = &s->life.vote.own;
 
@@ -130,7 +143,7 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 		if (req->with_checksum)
 			(void)sys_db_checksum(s->db, &own.checksum); /* now the copy gets it */
 		srv_copy_of_server(s, &own);
-		srv_copy_to_wire(s, &own, &history);
+		srv_copy_to_wire(&own, &history);
 		(void)sys_generation_text(&own.generation, generation);
 		resp.history    = &history;
 		resp.generation = generation;
@@ -578,7 +591,7 @@ check_change(const struct srv_db *s, const struct change *c, struct fault *f)
 				   c->address);
 	if (!c->add && !srv_replicas_have(&s->host->net, c->address) &&
 	    !srv_is_voter(&info, c->address) &&
-	    !srv_list_has(sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED), c->address))
+	    !sys_list_has(sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED), c->address))
 		return fault_plain(f, -ENOENT, "%s is no replica of the management service",
 				   c->address);
 	return 0;

@@ -10,21 +10,10 @@
 
 #include "control/fanout.h"
 #include "server/db/db_private.h"
-#include "sysdb/sysdb.pb-c.h"
 
 #define ROUND_MS 2000
-/* A replica that heard from a leader within this time has one. */
-#define LEADER_MS 1000
-#define SILENT_MS 5000
 
 /* ---- copies ---- */
-
-/* Databases from before generations do not record when they were changed. */
-static bool
-is_unused(const struct sys_generation *g, uint64_t admin_ns)
-{
-	return g->id != 0 && g->origin == SYS_ORIGIN_FORMAT && admin_ns == 0;
-}
 
 void
 srv_copy_of_server(const struct srv_db *s, struct srv_copy *ret)
@@ -39,10 +28,9 @@ srv_copy_of_server(const struct srv_db *s, struct srv_copy *ret)
 	    .applied_index = info.last_applied,
 	    .data_version  = sys_db_data_version(s->db),
 	    .names_us      = true,
-	    .is_unused     = is_unused(sys_db_generation(s->db), sys_db_admin_ns(s->db)),
-	    .in_use        = s->life.in_use,
+	    .admin_ns      = sys_db_admin_ns(s->db),
 	    .chosen        = s->n_choices > 0 && s->chosen == sys_db_generation(s->db)->id};
-	if (srv_life_is_open(&s->life) && !str_empty(leader) && sys_db_age_ms(s->db) < LEADER_MS)
+	if (srv_life_is_open(&s->life) && !str_empty(leader) && sys_db_age_ms(s->db) < SRV_LEADER_MS)
 		ret->leader = rep_id(leader);
 	for (size_t i = 0; i < info.n_servers && ret->n_voters < SRV_GROUP_MAX; i++)
 		if (info.servers[i].voter)
@@ -53,147 +41,28 @@ srv_copy_of_server(const struct srv_db *s, struct srv_copy *ret)
 		ret->checksum_kind = sys_db_checksum_kind();
 }
 
-void
-srv_copy_to_wire(const struct srv_db *s, const struct srv_copy *c, Replicas__History *ret)
-{
-	replicas__history__init(ret);
-	ret->id            = c->generation.id;
-	ret->lineage       = c->generation.lineage;
-	ret->started_ns    = c->generation.started_ns;
-	ret->origin        = c->generation.origin;
-	ret->number        = c->generation.number;
-	ret->n_replaces    = c->generation.n_replaces;
-	ret->replaces      = (uint64_t *)(uintptr_t)c->generation.replaces; /* only packed */
-	ret->admin_ns      = sys_db_admin_ns(s->db);
-	ret->applied_index = c->applied_index;
-	ret->checksum      = c->checksum;
-	ret->checksum_kind = c->checksum_kind;
-	ret->voters        = (uint32_t)c->n_voters;
-	ret->in_use        = c->in_use;
-	ret->chosen        = c->chosen;
-}
-
-void
-srv_generation_from_wire(const Replicas__History *h, struct sys_generation *ret)
-{
-	sys_generation_from_pb(&(Sysdb__Generation){.id         = h->id,
-						    .lineage    = h->lineage,
-						    .started_ns = h->started_ns,
-						    .origin     = h->origin,
-						    .number     = h->number,
-						    .n_replaces = h->n_replaces,
-						    .replaces   = h->replaces},
-			       ret);
-}
-
-static void
-copy_of_peer(const struct srv_peer *peer, const char *own_address, struct srv_copy *ret)
-{
-	const Replicas__ReplicaStatusResp *m = peer->status;
-	const Replicas__History           *h = m->history;
-
-	*ret = (struct srv_copy){.host = rep_id(peer->address), .data_version = m->data_version};
-	if (!str_empty(m->leader) && m->age_ms < LEADER_MS)
-		ret->leader = rep_id(m->leader);
-	for (size_t i = 0; i < m->n_group && ret->n_voters < SRV_GROUP_MAX; i++)
-		if (m->group[i]->voter)
-			ret->voters[ret->n_voters++] = rep_id(m->group[i]->address);
-	ret->names_us = srv_copy_has_voter(ret, rep_id(own_address));
-	for (size_t i = 0; i < m->n_replicas; i++)
-		ret->names_us = ret->names_us || str_eq(m->replicas[i], own_address);
-	if (h == NULL) /* it is of a release that has only generation 0 */
-		return;
-	srv_generation_from_wire(h, &ret->generation);
-	ret->applied_index = h->applied_index;
-	ret->checksum      = h->checksum;
-	ret->checksum_kind = h->checksum_kind;
-	ret->is_unused     = is_unused(&ret->generation, h->admin_ns);
-	ret->in_use        = h->in_use;
-	ret->chosen        = h->chosen;
-}
-
-static enum srv_holding
-holding_of(const Replicas__ReplicaStatusResp *m)
-{
-	switch (m->state) {
-	case REPLICAS__STATE__EMPTY:
-		return SRV_HOLDS_NOTHING;
-	case REPLICAS__STATE__NO_REPLICA:
-	case REPLICAS__STATE__RETIRED:
-		return SRV_HOLDS_NO_REPLICA;
-	case REPLICAS__STATE__RUNNING:
-		return SRV_HOLDS_DATABASE;
-	case REPLICAS__STATE__FAILED:
-		return SRV_HOLDS_FAILED;
-	case REPLICAS__STATE__TAKING_OVER:
-		return m->takeover != NULL ? SRV_HOLDS_UPSTREAM : SRV_HOLDS_STARTING;
-	default:
-		return SRV_HOLDS_STARTING;
-	}
-}
-
-static struct srv_report
-report_of(const struct srv_db *s, const struct srv_peer *peer)
-{
-	const Replicas__ReplicaStatusResp *m = peer->status;
-	struct srv_report                  r = {.address = peer->address,
-						.host    = rep_id(peer->address),
-						.is_listed = srv_replicas_have(&s->host->net, peer->address)};
-
-	if (m == NULL)
-		return r;
-	r.holds      = holding_of(m);
-	r.system     = m->host_system;
-	r.is_leader  = m->is_leader;
-	r.standing   = (enum srv_standing)m->standing; /* the same numbers */
-	r.generation = m->history != NULL ? m->history->id : 0;
-	if (r.holds == SRV_HOLDS_UPSTREAM)
-		r.upstream = (struct srv_upstream){
-		    {m->takeover->term, m->takeover->index, m->takeover->written_ns},
-		    m->takeover->ballot,
-		    m->takeover->is_candidate};
-	/* A removed replica is about to learn that. Its copy contradicts nothing. */
-	if (s->db != NULL && r.generation == sys_db_generation(s->db)->id &&
-	    !str_eq(m->leader, peer->address) &&
-	    srv_list_has(sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED), peer->address))
-		r.holds = SRV_HOLDS_NO_REPLICA;
-	return r;
-}
-
-static bool
-is_voter(const struct srv_round *r, uint64_t host)
-{
-	return r->has_own && srv_copy_has_voter(&r->copies[0], host);
-}
-
 const struct srv_round *
 srv_poll_result(struct srv_poll *p, const struct srv_db *s)
 {
-	struct srv_round *r = &p->round;
+	struct srv_round_self self = {.address    = s->host->net.replica_addr,
+				      .replicas   = (const char *const *)s->host->net.replicas.v,
+				      .n_replicas = s->host->net.replicas.n,
+				      .is_routine = p->req.routine};
+	struct srv_copy       own;
+	struct srv_round     *r;
 
-	*r = (struct srv_round){.reports      = p->reports,
-				.n_reports    = p->n,
-				.copies       = p->copies,
-				.is_confirmed = !p->req.routine,
-				.random       = rep_id(s->host->net.replica_addr)};
+	if (s->db != NULL) {
+		srv_copy_of_server(s, &own);
+		self.copy    = &own;
+		self.removed = sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED);
+		self.age_ms  = sys_db_age_ms(s->db);
+	}
+	r                  = srv_round_build(&self, p->peers, p->n, &p->result);
+	r->awaits_majority = s->db != NULL && srv_takeover_is_pending(s->db);
+	r->followers       = srv_member_poll_result(s->members, &r->n_followers);
+	r->random          = rep_id(s->host->net.replica_addr);
 	if (s->life.state == SRV_LIFE_TAKEOVER)
 		(void)sys_identity_new(&r->random); /* else the ballot is still this host's own */
-	if (s->db != NULL) {
-		srv_copy_of_server(s, &p->copies[0]);
-		r->has_own         = p->copies[0].n_voters > 0;
-		r->n_copies        = r->has_own;
-		r->awaits_majority = srv_takeover_is_pending(s->db);
-		r->is_silent       = r->is_confirmed && sys_db_age_ms(s->db) >= SILENT_MS;
-	}
-	for (size_t i = 0; i < p->n; i++) {
-		p->reports[i] = report_of(s, &p->peers[i]);
-		if (p->reports[i].holds != SRV_HOLDS_DATABASE)
-			continue;
-		p->reports[i].copy = &p->copies[r->n_copies];
-		copy_of_peer(&p->peers[i], s->host->net.replica_addr, &p->copies[r->n_copies]);
-		p->copies[r->n_copies++].names_us &=
-		    p->reports[i].is_listed || is_voter(r, p->reports[i].host);
-	}
 	return r;
 }
 
@@ -334,7 +203,7 @@ is_routine(const struct srv_db *s, const struct rep_info *group)
 {
 	return s->life.state == SRV_LIFE_UNMOUNTED ||
 	       (srv_life_is_open(&s->life) && group->n_servers > 0 &&
-		sys_db_age_ms(s->db) < LEADER_MS);
+		sys_db_age_ms(s->db) < SRV_LEADER_MS);
 }
 
 bool
@@ -375,7 +244,7 @@ srv_poll_start(struct srv_poll *p, struct srv_db *s, const struct rep_info *grou
 		hosts[i] = p->peers[i].address;
 	if (s->db != NULL) {
 		srv_copy_of_server(s, &p->own);
-		srv_copy_to_wire(s, &p->own, &p->history);
+		srv_copy_to_wire(&p->own, &p->history);
 		p->req.history = &p->history;
 	}
 	if (ctl_fanout_start(s->client, &opts, &p->running, NULL) == 0)

@@ -5,17 +5,10 @@
 
 #include "common/str.h"
 #include "loop/loop.h"
-#include "replicas/replicas.pb-c.h"
 #include "server/db/round.h"
 
 struct rep_info;
 struct srv_db;
-
-struct srv_peer {
-	char                         address[SYS_ADDR_SIZE];
-	Replicas__ReplicaStatusResp *status;     /* NULL: it did not answer */
-	char                         error[200]; /* why not */
-};
 
 struct srv_poll {
 	struct srv_peer    peers[SRV_PEERS_MAX];
@@ -29,9 +22,7 @@ struct srv_poll {
 	loop_fn                    done;
 	void                      *arg;
 
-	struct srv_round  round;
-	struct srv_report reports[SRV_PEERS_MAX];
-	struct srv_copy   copies[SRV_PEERS_MAX + 1];
+	struct srv_round_memory result;
 };
 
 /*
@@ -52,6 +43,3 @@ bool srv_poll_is_other_replica(const struct srv_db *s, const char *address);
 
 /* The copy of this server, whose database must be open. */
 void srv_copy_of_server(const struct srv_db *s, struct srv_copy *ret);
-/* ret borrows from c. */
-void srv_copy_to_wire(const struct srv_db *s, const struct srv_copy *c, Replicas__History *ret);
-void srv_generation_from_wire(const Replicas__History *h, struct sys_generation *ret);

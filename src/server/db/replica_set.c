@@ -11,39 +11,6 @@
 #include "server/db/db_private.h"
 
 bool
-srv_list_has(const char *list, const char *address)
-{
-	size_t len = strlen(address);
-
-	for (const char *p = list; p != NULL && *p != '\0'; p += strcspn(p, ",")) {
-		p += *p == ',';
-		if (strncmp(p, address, len) == 0 && (p[len] == ',' || p[len] == '\0'))
-			return true;
-	}
-	return false;
-}
-
-/* A list with or without an address; NULL without memory. */
-static char *
-edit_list(const char *list, const char *address, bool with)
-{
-	struct strbuf b = STRBUF_INIT;
-
-	strbuf_add(&b, "");
-	for (const char *p = list; p != NULL && *p != '\0'; p += strcspn(p, ",")) {
-		size_t len;
-
-		p += *p == ',';
-		len = strcspn(p, ",");
-		if (len != strlen(address) || strncmp(p, address, len) != 0)
-			strbuf_addf(&b, "%s%.*s", b.len == 0 ? "" : ",", (int)len, p);
-	}
-	if (with)
-		strbuf_addf(&b, "%s%s", b.len == 0 ? "" : ",", address);
-	return strbuf_take(&b);
-}
-
-bool
 srv_replicas_have(const struct srv_net *net, const char *address)
 {
 	vec_foreach (&net->replicas, a) {
@@ -113,7 +80,7 @@ srv_replicas_update(struct srv_db *s)
 	struct rep_info        group;
 
 	for (size_t i = 0; r == 0 && i < s->host->net.configured.n; i++)
-		if (!srv_list_has(removed, s->host->net.configured.v[i]))
+		if (!sys_list_has(removed, s->host->net.configured.v[i]))
 			r = vec_push(&all, s->host->net.configured.v[i]);
 	for (char *a = r == 0 ? strtok_r(text, ",", &rest) : NULL; r == 0 && a != NULL;
 	     a       = strtok_r(NULL, ",", &rest))
@@ -123,8 +90,8 @@ srv_replicas_update(struct srv_db *s)
 	for (size_t i = 0; r == 0 && i < group.n_servers; i++) {
 		const char *a = group.servers[i].address;
 
-		if (!is_configured(&s->host->net, a) && !srv_list_has(added, a) &&
-		    !srv_list_has(removed, a))
+		if (!is_configured(&s->host->net, a) && !sys_list_has(added, a) &&
+		    !sys_list_has(removed, a))
 			r = vec_push(&all, a);
 	}
 	if (r == 0)
@@ -155,21 +122,21 @@ srv_replicas_record(struct srv_db *s, const char *address, bool add, sys_done_cb
 	struct rep_info group;
 	char           *list;
 
-	if (srv_list_has(added, address) == add && srv_list_has(removed, address) == !add)
+	if (sys_list_has(added, address) == add && sys_list_has(removed, address) == !add)
 		return 1;
 	/* All voters are recorded, because the next leader's configuration may lack any of them. */
-	list = edit_list(added, address, add);
+	list = sys_list_edit(added, address, add);
 	sys_db_info(s->db, &group);
 	for (size_t i = 0; list != NULL && i < group.n_servers; i++) {
 		const char *a   = group.servers[i].address;
 		char       *old = list;
 
-		if (!group.servers[i].voter || str_eq(a, address) || srv_list_has(removed, a))
+		if (!group.servers[i].voter || str_eq(a, address) || sys_list_has(removed, a))
 			continue;
-		list = edit_list(old, a, true);
+		list = sys_list_edit(old, a, true);
 		free(old);
 	}
-	return store_lists(s, list, edit_list(removed, address, !add), done, arg);
+	return store_lists(s, list, sys_list_edit(removed, address, !add), done, arg);
 }
 
 bool

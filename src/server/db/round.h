@@ -2,10 +2,14 @@
 #pragma once
 
 #include "migrate/election.h"
+#include "replicas/replicas.pb-c.h"
+#include "server/db/followers.h"
 #include "server/db/history.h"
 #include "system/member.h"
 
 #define SRV_PEERS_MAX 32
+#define SRV_LEADER_MS 1000 /* a replica that heard from a leader within this time has one */
+#define SRV_SILENT_MS 5000
 
 enum srv_holding {
 	SRV_HOLDS_UNKNOWN,  /* it did not answer */
@@ -51,8 +55,40 @@ struct srv_round {
 	const struct srv_copy   *copies; /* this replica's comes first, if it has one */
 	size_t                   n_copies;
 	bool                     has_own;
+	const struct srv_follower *followers; /* this host, the other replicas and some members */
+	size_t                     n_followers;
 	bool     is_confirmed;    /* a leader confirmed its leadership before it answered */
 	bool     is_silent;       /* this replica has long heard from no leader */
 	bool     awaits_majority; /* this replica has converted upstream's database */
 	uint64_t random;          /* not 0 */
 };
+
+struct srv_peer {
+	char                         address[SYS_ADDR_SIZE];
+	Replicas__ReplicaStatusResp *status;     /* NULL: it did not answer */
+	char                         error[200]; /* why not */
+};
+
+/* The replica that has asked. */
+struct srv_round_self {
+	const char            *address;
+	const char *const     *replicas;
+	size_t                 n_replicas;
+	bool                   is_routine;
+	const struct srv_copy *copy;    /* NULL: its database is closed, and the rest is unset */
+	const char            *removed; /* the replicas that were removed by command; may be NULL */
+	uint64_t               age_ms;  /* since it heard from a leader */
+};
+
+struct srv_round_memory {
+	struct srv_round  round;
+	struct srv_report reports[SRV_PEERS_MAX];
+	struct srv_copy   copies[SRV_PEERS_MAX + 1];
+};
+
+/* The result is in mem, and borrows from peers. The caller adds followers, awaits_majority and random. */
+struct srv_round *srv_round_build(const struct srv_round_self *self, const struct srv_peer *peers,
+				  size_t n, struct srv_round_memory *mem);
+/* ret borrows from c. */
+void srv_copy_to_wire(const struct srv_copy *c, Replicas__History *ret);
+void srv_generation_from_wire(const Replicas__History *h, struct sys_generation *ret);

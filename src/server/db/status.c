@@ -25,6 +25,12 @@ srv_db_get(const struct srv_db *s)
 	return s->db;
 }
 
+struct db_ref
+srv_db_ref(const struct srv_db *s)
+{
+	return s->db != NULL ? sys_generation_ref(sys_db_generation(s->db)) : (struct db_ref){0};
+}
+
 bool
 srv_db_is_elected(const struct srv_db *s)
 {
@@ -87,6 +93,12 @@ has_serving_rival(const struct srv_db *s)
 	return false;
 }
 
+static bool
+is_clone(const struct srv_life *l)
+{
+	return l->view.found == SYS_DB_STRANGERS && !l->view.is_in_group;
+}
+
 /* Corrects what the gate knows of the database by what the other replicas have reported. */
 static void
 restrict_gate(const struct srv_db *s, struct srv_gate_self *self)
@@ -105,10 +117,21 @@ restrict_gate(const struct srv_db *s, struct srv_gate_self *self)
 	if (self->db != SRV_DB_NONE || !s->life.all_blank)
 		self->db = SRV_DB_NOT_RUNNING;
 	self->db_fenced  = state == SRV_LIFE_FENCED;
-	self->all_fenced = self->db_fenced && !has_serving_rival(s);
+	self->all_fenced =
+	    self->db_fenced && srv_life_has_conflict(&s->life) && !has_serving_rival(s);
 	/* A copy that has not been compared yet may be one that replaces the leader's. */
-	if (state != SRV_LIFE_COMPARING && state != SRV_LIFE_EXAMINING)
+	if (state != SRV_LIFE_COMPARING && state != SRV_LIFE_EXAMINING && !is_clone(&s->life))
 		self->leader_hint = s->poll.leader;
+}
+
+/* A host that lost its database is still in the list of the leader that sends it. */
+static bool
+is_outsider(const struct srv_net *net)
+{
+	vec_foreach (&net->configured, address)
+		if (srv_replicas_have(net, *address))
+			return false;
+	return net->is_replica;
 }
 
 struct srv_gate_self
@@ -122,6 +145,9 @@ srv_db_describe(const struct srv_db *s)
 	    .n_replicas   = s->host->net.replicas.n,
 	    .address      = s->host->net.replica_addr,
 	    .db           = s->host->net.is_replica ? srv_db_state(s) : SRV_DB_NONE,
+	    .followed     = har_harness_database(s->harness),
+	    .database     = srv_db_ref(s),
+	    .is_outsider  = is_outsider(&s->host->net),
 	    .is_leader    = s->leader.elected,
 	    .leader_ready = s->leader.ready,
 	};

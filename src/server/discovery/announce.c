@@ -20,6 +20,7 @@ srv_discovery_describe(const struct srv_discovery *s)
 
 	info.system_id  = srv_discovery_database_id(s);
 	info.generation = db != NULL ? sys_db_generation(db)->id : 0;
+	info.number     = srv_db_ref(s->deps.database).number;
 	info.replicas   = s->deps.host->net.replicas.v;
 	info.n_replicas = MIN(s->deps.host->net.replicas.n, (size_t)SRV_MEMO_REPLICAS_MAX);
 	return info;

@@ -7,8 +7,10 @@
 
 #include "common/log.h"
 #include "server/discovery/discovery_private.h"
+#include "server/request/leader_info.h"
 
 #define CALL_MS       15000
+#define HOLD_MS       3000
 #define RETRY_MIN_MS  1000ULL
 #define RETRY_DOUBLES 8U /* about four minutes, for a leader that never has the method */
 #define TEXT(s)       ((char *)(uintptr_t)(s)) /* protobuf-c has no const fields */
@@ -60,16 +62,34 @@ take_answer(struct srv_discovery *s, const Admin__CheckInResp *resp)
 	uint64_t        own = srv_discovery_host_id(s);
 	struct srv_memo memo;
 
-	if (resp->system == NULL || resp->n_member_uuids == 0 ||
-	    srv_memo_from_info(resp->system, &memo) < 0 || (own != 0 && own != memo.system_id))
+	if (resp->system == NULL || srv_memo_from_info(resp->system, &memo) < 0 ||
+	    (own != 0 ? own != memo.system_id : resp->n_member_uuids == 0) ||
+	    !db_ref_may_follow(har_harness_database(s->harness), srv_leader_database(resp->system)))
 		return;
-	srv_known_set(s, &memo);
+	/* A restored database may not know this host's engines yet. */
+	har_harness_follow(s->harness, memo.system_id, srv_leader_database(resp->system));
+	if (resp->n_member_uuids > 0)
+		srv_known_set(s, &memo);
 	for (size_t k = 0; k < har_harness_count(s->harness); k++) {
 		struct har_instance *i = har_harness_get(s->harness, k);
 
 		if (lacks_identity(i) && is_member(resp, i)) /* else its next join brings it */
 			(void)har_instance_set_system_id(i, memo.system_id);
 	}
+}
+
+void
+srv_check_in_release(struct loop_timer *timer, void *discovery)
+{
+	struct srv_check_in *c    = &((struct srv_discovery *)discovery)->check_in;
+	__typeof__(c->held)  held = c->held;
+
+	c->held = (__typeof__(c->held)){0};
+	if (c->held_limit != NULL)
+		loop_timer_stop(c->held_limit);
+	vec_foreach (&held, call)
+		rpc_call_resume(*call);
+	vec_fini(&held);
 }
 
 static void
@@ -84,6 +104,7 @@ on_answer(const struct rpc_status *status, const ProtobufCMessage *resp, void *a
 	if (status->code == RPC_OK) {
 		c->failures = 0;
 		take_answer(s, (const Admin__CheckInResp *)resp);
+		srv_check_in_release(NULL, s);
 		if (!c->wanted && has_refused_engine(s))
 			loop_timer_start(c->pause, SRV_REFUSED_CHECK_IN_MS, 0);
 		srv_discovery_wake(s);
@@ -144,6 +165,22 @@ srv_check_in_advance(struct srv_discovery *s)
 		loop_timer_start(c->pause, RETRY_MIN_MS, 0);
 }
 
+bool
+srv_discovery_hold_for_check_in(struct srv_discovery *s, struct rpc_call *call)
+{
+	struct srv_check_in *c = &s->check_in;
+
+	if (s->detached || s->deps.host->stopping)
+		return false;
+	if (c->held.n == 0) {
+		c->call = ctl_ms_cancel(c->call); /* it may be in a long pause */
+		if (send_check_in(s) < 0)
+			return false;
+		loop_timer_start(c->held_limit, HOLD_MS, 0);
+	}
+	return vec_push(&c->held, call) == 0;
+}
+
 void
 srv_check_in_on_join(const Admin__SystemInfo *info, void *discovery)
 {
@@ -160,6 +197,8 @@ srv_handle_announce(struct rpc_call *call, const ProtobufCMessage *req, void *ar
 {
 	struct srv_discovery  *s     = arg;
 	const struct srv_memo *known = &s->known.memo;
+	struct db_ref          own   = har_harness_database(s->harness);
+	struct db_ref          offer = srv_leader_database((const Admin__SystemInfo *)req);
 	Admin__AnnounceResp    resp  = ADMIN__ANNOUNCE_RESP__INIT;
 	struct srv_memo        memo;
 	struct fault           f = FAULT_INIT;
@@ -171,7 +210,7 @@ srv_handle_announce(struct rpc_call *call, const ProtobufCMessage *req, void *ar
 		return;
 	}
 	if (!srv_memo_equal(known, &memo) || any_engine(s, lacks_identity) ||
-	    has_refused_engine(s)) {
+	    has_refused_engine(s) || own.id != offer.id || own.number < offer.number) {
 		s->check_in.wanted = true;
 		loop_timer_stop(s->check_in.pause);
 		srv_discovery_wake(s);

@@ -5,6 +5,7 @@
 #include "common/util.h"
 
 struct ctl_client;
+struct rpc_call;
 struct rpc_io;
 struct rpc_server;
 struct srv_db;
@@ -35,6 +36,13 @@ struct srv_discovery *srv_discovery_free(struct srv_discovery *s);
 uint64_t srv_discovery_host_id(const struct srv_discovery *s);
 /* The identity of this host's database; 0: it is closed or has none. */
 uint64_t srv_discovery_database_id(const struct srv_discovery *s);
+/* Whether a leader has told this host its replicas, as a member and under the present configuration. */
+bool srv_discovery_knows_replicas(const struct srv_discovery *s);
+/*
+ * Asks the leader that this host's configuration leads to. If it returns true, the caller defers the call,
+ * which is resumed after the answer, or after a short wait.
+ */
+bool srv_discovery_hold_for_check_in(struct srv_discovery *s, struct rpc_call *call);
 /* What a leader tells hosts. It borrows until the loop runs again. */
 Admin__SystemInfo srv_discovery_describe(const struct srv_discovery *s);
 /* The address of host idx among those that lately reported a refused engine; NULL after the last. */

@@ -25,6 +25,8 @@ struct srv_check_in {
 	struct loop_timer  *pause;
 	bool                wanted;
 	unsigned            failures;
+	VEC(struct rpc_call *) held; /* orders that wait for its answer */
+	struct loop_timer *held_limit;
 };
 
 struct srv_announcer {
@@ -69,6 +71,7 @@ void srv_known_set(struct srv_discovery *s, const struct srv_memo *memo);
 /* ---- check_in.c ---- */
 
 void srv_check_in_advance(struct srv_discovery *s);
+void srv_check_in_release(struct loop_timer *timer, void *discovery);
 void srv_check_in_on_join(const Admin__SystemInfo *info, void *discovery);
 void srv_handle_announce(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 

@@ -29,19 +29,26 @@ id_of_join(const struct srv_discovery *s, const Mgmt__JoinReq *req)
 }
 
 /* A server calls the management service for its engines, and other servers for its database. */
-static uint64_t
+static struct rpc_system_id
 id_of_call(const char *path, const ProtobufCMessage *req, void *arg)
 {
-	const struct srv_discovery *s           = arg;
-	const struct rpc_policy    *p           = rpc_policy_by_path(path);
+	const struct srv_discovery *s  = arg;
+	const struct rpc_policy    *p  = rpc_policy_by_path(path);
+	struct rpc_system_id        id = {srv_discovery_host_id(s), har_harness_database(s->harness)};
 	bool                        for_engines = p != NULL && p->admission >= RPC_ADMIT_REPLICA &&
 			   !rpc_policy_has(p, RPC_POLICY_RELAYED);
 
 	if (req->descriptor == &mgmt__join_req__descriptor)
-		return id_of_join(s, (const Mgmt__JoinReq *)req);
+		id.system = id_of_join(s, (const Mgmt__JoinReq *)req);
 	if (for_engines || srv_discovery_database_id(s) == 0)
-		return srv_discovery_host_id(s);
-	return srv_discovery_database_id(s);
+		return id;
+	return (struct rpc_system_id){srv_discovery_database_id(s), srv_db_ref(s->deps.database)};
+}
+
+bool
+srv_discovery_knows_replicas(const struct srv_discovery *s)
+{
+	return s->known.memo.system_id != 0;
 }
 
 static void
@@ -90,6 +97,8 @@ srv_discovery_new(const struct srv_discovery_deps *deps, struct srv_discovery **
 	if (r == 0)
 		r = loop_timer_new(s->loop, advance, s, &s->check_in.pause);
 	if (r == 0)
+		r = loop_timer_new(s->loop, srv_check_in_release, s, &s->check_in.held_limit);
+	if (r == 0)
 		r = har_watch_add(s->harness, on_engine_state, s, &watch);
 	if (r == 0)
 		r = srv_announcer_init(s);
@@ -121,6 +130,8 @@ srv_discovery_detach(struct srv_discovery *s)
 	s->detached = true;
 	rpc_io_set_system_id(s->deps.io, NULL, NULL);
 	srv_announcer_fini(s);
+	s->check_in.held_limit = loop_timer_free(s->check_in.held_limit);
+	srv_check_in_release(NULL, s);
 	s->check_in.call  = ctl_ms_cancel(s->check_in.call);
 	s->check_in.pause = loop_timer_free(s->check_in.pause);
 	s->advance        = loop_timer_free(s->advance);

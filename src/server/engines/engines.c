@@ -16,6 +16,7 @@
 #include "server/engines/engines_private.h"
 #include "server/request/boot_join.h"
 #include "server/request/join_refusal.h"
+#include "server/request/leader_info.h"
 
 /* ---- joining ---- */
 
@@ -103,6 +104,7 @@ join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void
 		   .map_version = resp->map_version,
 		   .local_join  = resp->localjoin,
 		   .system_id   = info != NULL ? info->system_id : 0,
+		   .database    = info != NULL ? srv_leader_database(info) : (struct db_ref){0},
 	       });
 	admin__system_info__free_unpacked(info, NULL);
 }

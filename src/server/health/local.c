@@ -315,6 +315,8 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 		add_misplaced_database(round->pools, &m);
 	}
 	m.facts.system_id             = srv_discovery_host_id(s->deps.discovery);
+	m.facts.follows               = srv_db_describe(s->deps.database).followed.id;
+	m.facts.follows_number        = srv_db_describe(s->deps.database).followed.number;
 	m.facts.configured_replicas   = s->deps.host->net.configured.v;
 	m.facts.n_configured_replicas = s->deps.host->net.configured.n;
 	m.facts.backup_error          = TEXT(srv_backup_error(s->deps.backup));

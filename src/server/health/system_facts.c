@@ -143,6 +143,8 @@ srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, 
 	facts.has_database     = db != NULL;
 	facts.checker_enabled  = db != NULL && srv_check_is_enabled(s->deps.database);
 	facts.system_id        = db != NULL ? srv_discovery_database_id(s->deps.discovery) : 0;
+	facts.database         = srv_db_ref(s->deps.database).id;
+	facts.database_number  = srv_db_ref(s->deps.database).number;
 	facts.self_heal        = TEXT(db != NULL ? srv_self_heal_policy(s->deps.database) : "");
 	facts.hosts            = hosts;
 	facts.n_hosts          = s->hosts.n;

@@ -163,6 +163,51 @@ check_identity(const struct srv_gate_request *q, const struct rpc_policy *p,
 	return false;
 }
 
+/* ---- database ---- */
+
+bool
+srv_gate_is_foreign_order(const struct srv_gate_request *q, const struct srv_gate_self *self)
+{
+	const struct rpc_policy *p = rpc_policy_by_path(q->path);
+
+	if (p == NULL || rpc_policy_has(p, RPC_POLICY_ANY_SYSTEM) ||
+	    rpc_policy_has(p, RPC_POLICY_ANY_DATABASE) || differs(self->host_id, q->system_id))
+		return false;
+	return (p->admission == RPC_ADMIT_HOST || rpc_policy_has(p, RPC_POLICY_RELAYED)) &&
+	       db_ref_differs(self->followed, q->database);
+}
+
+/* A host obeys only the database that it follows. A database admits hosts that may follow it. */
+static bool
+check_database(const struct srv_gate_request *q, const struct rpc_policy *p,
+	       const struct srv_gate_self *self, struct rpc_status *ret)
+{
+	bool         is_order = rpc_policy_has(p, RPC_POLICY_RELAYED);
+	char         own[DB_REF_TEXT_SIZE], theirs[DB_REF_TEXT_SIZE];
+	struct fault f = FAULT_INIT;
+
+	if (srv_gate_is_foreign_order(q, self)) {
+		fault_set(&f, FAULT_SERVER_OTHER_SYSTEM,
+			  SRV_TEXT_OTHER_SYSTEM ": the host follows database %s, but the request came "
+						"from database %s",
+			  db_ref_text(self->followed, own), db_ref_text(q->database, theirs));
+	} else if (p->admission >= RPC_ADMIT_REPLICA && !rpc_policy_has(p, RPC_POLICY_ANY_SYSTEM) &&
+		   (is_order ? db_ref_differs(q->database, self->database)
+			     : !db_ref_may_follow(q->database, self->database))) {
+		fault_set(&f, FAULT_SERVER_OTHER_SYSTEM,
+			  SRV_TEXT_OTHER_SYSTEM ": the request is for database %s, but %s holds "
+						"database %s",
+			  db_ref_text(q->database, theirs), self->address,
+			  db_ref_text(self->database, own));
+	} else {
+		return true;
+	}
+	fault_resolve(&f, "the host was left unchanged; dmg system health shows which database each "
+			  "host follows");
+	rpc_status_from_fault(ret, &f);
+	return false;
+}
+
 /* ---- management service ---- */
 
 static bool
@@ -275,6 +320,21 @@ refuse_in_conflict(struct rpc_status *ret)
 }
 
 static bool
+refuse_as_outsider(const struct srv_gate_self *self, struct rpc_status *ret)
+{
+	struct fault f = FAULT_INIT;
+
+	(void)fault_plain(&f, -EXDEV,
+			  "%s was a replica of a system whose replicas its mgmt_svc_replicas does "
+			  "not name, so it neither serves nor forwards requests",
+			  self->address);
+	fault_resolve(&f, "to reach that system, name its replicas in hostlist; to keep this host in "
+			  "it, name them in mgmt_svc_replicas there");
+	srv_error_status(-EXDEV, &f, ret);
+	return false;
+}
+
+static bool
 is_from_server(const struct srv_gate_request *q)
 {
 	if (q->secure)
@@ -301,6 +361,8 @@ check_admission(const struct srv_gate_request *q, const struct rpc_policy *p,
 		       check_system_name(q, self, ret);
 	if (!check_system_name(q, self, ret))
 		return false;
+	if (self->is_outsider && !is_from_server(q) && !rpc_policy_has(p, RPC_POLICY_ANY_SYSTEM))
+		return refuse_as_outsider(self, ret);
 	if (access == RPC_ADMIT_SYSTEM)
 		return true;
 	/* The leader erases the other replicas in whatever state they are. */
@@ -350,7 +412,7 @@ srv_gate_check(const struct srv_gate_request *q, const struct srv_gate_self *sel
 	if (!check_ending(p, self, ret))
 		return false;
 	if (!check_version(q, ret) || !check_permission(q, p, ret) ||
-	    !check_identity(q, p, self, ret))
+	    !check_identity(q, p, self, ret) || !check_database(q, p, self, ret))
 		return false;
 	return check_admission(q, p, self, ret);
 }

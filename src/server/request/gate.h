@@ -5,6 +5,7 @@
  */
 #pragma once
 
+#include "common/db_ref.h"
 #include "rpc/rpc.h"
 
 /* Texts other programs recognise (wire-grpc.md §5). */
@@ -24,6 +25,7 @@ struct srv_gate_request {
 	bool               has_sys; /* the message has a field `sys` */
 	const char        *sys;
 	uint64_t           system_id; /* of the caller; 0: it sent none */
+	struct db_ref      database;  /* that the caller leads or follows; zero: it sent none */
 };
 
 enum srv_db_state {
@@ -37,6 +39,8 @@ struct srv_gate_self {
 	bool               ending; /* stopping, or being erased */
 	const char        *system;
 	uint64_t           host_id, database_id; /* identities of the system; 0: none */
+	struct db_ref      followed, database;   /* by this host; open on this host */
+	bool               is_outsider; /* nothing but memory ties it to the replicas that it knows */
 	bool               checker_enabled;
 	bool               is_replica;
 	const char *const *replicas;
@@ -62,6 +66,8 @@ bool srv_gate_needs_leader(const char *path);
 bool srv_gate_needs_current_data(const char *path);
 /* What is refused while the system checker is enabled; returns a negative errno. */
 int srv_gate_checker_fault(struct fault *f);
+/* Whether the request is an order from the leader of a database that this host does not follow. */
+bool srv_gate_is_foreign_order(const struct srv_gate_request *q, const struct srv_gate_self *self);
 /* Returns whether the request may go on; otherwise *ret is the answer (rpc_status_fini() it). */
 bool srv_gate_check(const struct srv_gate_request *q, const struct srv_gate_self *self,
 		    struct rpc_status *ret);

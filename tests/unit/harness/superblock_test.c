@@ -116,6 +116,29 @@ test_stored_superblock_with_a_system_id(void **state)
 }
 
 static void
+test_the_followed_database_is_a_comment(void **state)
+{
+	static const char        text[] = GOOD "# system_id: 0f3a5c7e9b1d2468\n# database: 00000000000000a7.12\n";
+	static const char *const bad[]  = {
+            GOOD "# database: 00000000000000a7\n",
+            GOOD "# database: 00000000000000a7.\n",
+            GOOD "# database: 0000000000000000.1\n",
+            GOOD "# database: 00000000000000a7.4294967296\n",
+            GOOD "# database: 00000000000000a7.1\n# database: 00000000000000a7.1\n",
+        };
+	struct har_superblock sb;
+	struct strbuf         b = STRBUF_INIT;
+
+	assert_int_equal(har_superblock_parse("p", text, strlen(text), &sb, NULL), 0);
+	assert_true(sb.database.id == 0xa7 && sb.database.number == 12);
+	har_superblock_format(&sb, &b);
+	assert_string_equal(strbuf_str(&b), text);
+	strbuf_fini(&b);
+	for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
+		assert_true(har_superblock_parse("p", bad[i], strlen(bad[i]), &sb, NULL) < 0);
+}
+
+static void
 test_bad_system_id_is_refused(void **state)
 {
 	static const char *const texts[] = {
@@ -293,6 +316,7 @@ main(void)
 	    cmocka_unit_test(test_values_that_yaml_would_misread_are_quoted),
 	    cmocka_unit_test(test_parse_returns_what_was_written),
 	    cmocka_unit_test(test_stored_superblock_with_a_system_id),
+	    cmocka_unit_test(test_the_followed_database_is_a_comment),
 	    cmocka_unit_test(test_bad_system_id_is_refused),
 	    cmocka_unit_test(test_superblock_of_daos_2_6_has_no_incarnation),
 	    cmocka_unit_test(test_every_truncation_is_refused),

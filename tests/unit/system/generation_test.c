@@ -68,7 +68,8 @@ number_and_replaces_are_read_from_both_copies(void **state)
 		assert_int_equal(g->number, 3);
 		assert_int_equal(g->n_replaces, 2);
 		assert_true(sys_generation_replaces(g, SYSTEM_ID));
-		assert_true(sys_generation_replaces(g, SECOND_ID));
+		assert_true(sys_generation_covers(g, SECOND_ID, g->started_ns));
+		assert_false(sys_generation_covers(g, SECOND_ID, g->started_ns + 1));
 	}
 }
 
@@ -102,6 +103,40 @@ a_recovery_by_release_0_2_replaces_the_first_generation(void **state)
 	assert_true(sys_generation_replaces(&g, SYSTEM_ID));
 }
 
+static void
+what_a_recovery_saw_is_read(void **state)
+{
+	_cleanup_(freep) char *dir = stored("generation-seen");
+	struct sys_generation  g;
+
+	assert_int_equal(sys_generation_read(dir, &g, NULL), 0);
+	assert_true(sys_generation_covers(&g, g.lineage, 0x18f51639ffec3bc0ULL));
+	assert_false(sys_generation_covers(&g, g.lineage, 0x18f51639ffec3bc1ULL));
+}
+
+static void
+a_successor_covers_only_what_its_command_saw(void **state)
+{
+	struct sys_generation first = {.id = 1, .lineage = 1, .number = 1};
+	struct sys_generation second = {.id = 2, .origin = SYS_ORIGIN_RECOVER};
+	struct sys_generation third  = {.id = 3, .origin = SYS_ORIGIN_RESTORE}, stored;
+
+	sys_generation_descend(&second, &(struct sys_descent){.parent = &first, .parent_ns = 20});
+	sys_generation_descend(&third, &(struct sys_descent){.parent       = &second,
+							     .parent_ns    = 40,
+							     .source       = &first,
+							     .source_ns    = 10,
+							     .number_floor = 7});
+	assert_int_equal(sys_generation_write(*state, &third, NULL), 0);
+	assert_int_equal(sys_generation_read(*state, &stored, NULL), 0);
+	assert_int_equal(stored.number, 8);
+	assert_true(sys_generation_covers(&stored, first.id, 20));
+	assert_false(sys_generation_covers(&stored, first.id, 30));
+	assert_true(sys_generation_covers(&stored, second.id, 40));
+	assert_false(sys_generation_covers(&stored, second.id, 41));
+	assert_false(sys_generation_covers(&stored, 9, 20));
+}
+
 int
 main(void)
 {
@@ -110,6 +145,9 @@ main(void)
 	    cmocka_unit_test_setup_teardown(a_format_by_release_0_2_is_number_1, make_dir,
 					    remove_dir),
 	    cmocka_unit_test(a_recovery_by_release_0_2_replaces_the_first_generation),
+	    cmocka_unit_test(what_a_recovery_saw_is_read),
+	    cmocka_unit_test_setup_teardown(a_successor_covers_only_what_its_command_saw, make_dir,
+					    remove_dir),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,2 +1,3 @@
-unit_tests = ['address', 'attr_table', 'codec', 'domain', 'evidence', 'generation', 'group', 'join', 'member', 'membership', 'pool_changes', 'reservation', 'stale_state', 'state', 'system', 'uuid_index']
+unit_tests = [
+  'admin_changes','address', 'attr_table', 'codec', 'domain', 'evidence', 'generation', 'group', 'join', 'member', 'membership', 'pool_changes', 'reservation', 'stale_state', 'state', 'system', 'uuid_index']
 unit_wraps = {'reservation': ['sys_attr_to_message']}

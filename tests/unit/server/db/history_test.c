@@ -12,7 +12,9 @@
 #define N 3
 
 enum { OLD = 1, NEW, SIBLING, FOREIGN };
-enum { LEADS = 1, IN_USE = 2, CHOSEN = 4, STRANGER = 8, UNUSED = 16 };
+enum { LEADS = 1, CHANGED = 2, CHOSEN = 4, STRANGER = 8, UNUSED = 16 };
+
+#define SEEN_NS 50 /* the last change that the recoveries saw */
 
 struct row {
 	uint64_t    generation;
@@ -26,16 +28,15 @@ copy(uint64_t host, struct row r)
 {
 	struct srv_copy c = {.host   = host,
 			     .leader = (r.flags & LEADS) != 0 ? (uint64_t)(r.voters[0] - '0') : 0,
-			     .is_unused = (r.flags & UNUSED) != 0,
-			     .in_use    = (r.flags & IN_USE) != 0,
+			     .admin_ns = (r.flags & UNUSED) != 0 ? 0 : SEEN_NS + ((r.flags & CHANGED) != 0),
 			     .chosen    = (r.flags & CHOSEN) != 0,
 			     .names_us  = (r.flags & STRANGER) == 0};
 
 	c.generation = (struct sys_generation){.id      = r.generation,
 					       .lineage = r.generation == FOREIGN ? FOREIGN : OLD,
 					       .started_ns = 100 - r.generation};
-	sys_generation_set_replaces(&c.generation, OLD,
-				    r.generation == NEW || r.generation == SIBLING);
+	if (r.generation == NEW || r.generation == SIBLING)
+		sys_generation_add_replaced(&c.generation, OLD, SEEN_NS);
 	for (const char *v = r.voters; *v != '\0'; v++)
 		c.voters[c.n_voters++] = (uint64_t)(*v - '0');
 	return c;
@@ -63,7 +64,7 @@ static void
 the_right_copies_are_set_aside(void **state)
 {
 	const struct row old = {OLD, "123", 0}, led = {OLD, "123", LEADS};
-	const struct row used = {OLD, "123", LEADS | IN_USE};
+	const struct row used = {OLD, "123", LEADS | CHANGED}, restarted = {OLD, "123", CHANGED};
 	const struct {
 		const char *name;
 		const char *want;
@@ -73,6 +74,8 @@ the_right_copies_are_set_aside(void **state)
 	    {"a recovery", "xxs", {old, old, {NEW, "3", LEADS}}},
 	    {"the old replicas have elected a leader", "xxs", {led, led, {NEW, "3", LEADS}}},
 	    {"they have been changed since", "ccf", {used, used, {NEW, "3", LEADS}}},
+	    {"and restarted", "ccf", {restarted, restarted, {NEW, "3", LEADS}}},
+	    {"only one of them has the change", "ccf", {old, restarted, {NEW, "3", LEADS}}},
 	    {"the recovery is chosen", "xxf", {used, used, {NEW, "3", LEADS | CHOSEN}}},
 	    {"two recoveries", "ff", {{NEW, "1", LEADS}, {SIBLING, "2", LEADS}}},
 	    {"both are chosen", "ff", {{NEW, "1", LEADS | CHOSEN}, {SIBLING, "2", LEADS | CHOSEN}}},
@@ -80,10 +83,10 @@ the_right_copies_are_set_aside(void **state)
 	    {"a former test host", "cc", {{OLD, "1", LEADS}, {FOREIGN, "2", LEADS}}},
 	    {"a format while the others were down", "ccf", {led, led, {FOREIGN, "3", LEADS}}},
 	    {"nothing was done with that format",
-	     "ssx",
+	     "ccf",
 	     {led, led, {FOREIGN, "3", LEADS | UNUSED}}},
 	    {"a replica missed the format",
-	     "ssx",
+	     "ccf",
 	     {{FOREIGN, "12", LEADS}, {FOREIGN, "12", LEADS}, old}},
 	    {"the new majority has no leader",
 	     "ccf",

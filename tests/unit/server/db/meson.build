@@ -1,5 +1,6 @@
 unit_tests = [
   'begin',
+  'followers',
   'history',
   'properties',
   'raft_links',

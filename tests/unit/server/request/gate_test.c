@@ -308,6 +308,43 @@ test_identity(void **state)
 	}
 }
 
+static void
+test_database(void **state)
+{
+	static const struct {
+		const char   *path;
+		struct db_ref caller, followed, database;
+		const char   *refusal; /* NULL: the call passes */
+	} rows[] = {
+	    {CTL("StopRanks"), {5, 1}, {5, 2}, {0}, NULL},
+	    {CTL("StopRanks"), {4, 1}, {5, 2}, {0}, "follows database 0000000000000005.2"},
+	    {CTL("ResetFormatRanks"), {6, 3}, {5, 2}, {0}, "from database 0000000000000006.3"},
+	    {CTL("StartRanks"), {0}, {5, 2}, {0}, NULL},
+	    {CTL("StartRanks"), {4, 1}, {0}, {0}, NULL},
+	    {MGMT("SystemErase"), {6, 3}, {5, 2}, {6, 3}, "follows database"},
+	    {MGMT("SystemErase"), {5, 2}, {5, 2}, {6, 3}, "holds database"},
+	    {MGMT("Join"), {4, 1}, {0}, {5, 2}, NULL},
+	    {MGMT("Join"), {5, 3}, {0}, {5, 2}, NULL},
+	    {MGMT("Join"), {6, 2}, {0}, {5, 2}, "holds database 0000000000000005.2"},
+	    {"/admin.DiscoverySvc/Announce", {6, 3}, {5, 2}, {0}, NULL},
+	    {"/admin.DiscoverySvc/CheckIn", {6, 3}, {0}, {5, 2}, NULL},
+	    {"/health.FactsSvc/GetHostFacts", {6, 3}, {5, 2}, {0}, NULL},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		struct srv_gate_request q    = admin(rows[i].path);
+		struct srv_gate_self    self = leader();
+
+		q.cert             = SEC_COMPONENT_SERVER;
+		q.header_component = "server";
+		q.system_id = self.host_id = self.database_id = 1;
+		q.database                                    = rows[i].caller;
+		self.followed                                 = rows[i].followed;
+		self.database                                 = rows[i].database;
+		expect(rows[i].path, &q, &self, RPC_INTERNAL, rows[i].refusal);
+	}
+}
+
 int
 main(void)
 {
@@ -317,6 +354,7 @@ main(void)
 	    cmocka_unit_test(test_permission),
 	    cmocka_unit_test(test_system_name),
 	    cmocka_unit_test(test_identity),
+	    cmocka_unit_test(test_database),
 	    cmocka_unit_test(test_replica_and_leader),
 	    cmocka_unit_test(test_who_asks_a_server_that_ends_is_told_to_try_again),
 	    cmocka_unit_test(test_what_servers_repeat_is_not_refused_for_a_passing_reason),

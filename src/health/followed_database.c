@@ -1,0 +1,85 @@
+/* Checks that the hosts follow the database that was examined. */
+#include <stdio.h>
+
+#include "common/db_ref.h"
+#include "health/health_private.h"
+
+static struct db_ref
+examined(const struct health_run *run)
+{
+	return (struct db_ref){run->facts->database, run->facts->database_number};
+}
+
+static struct db_ref
+followed(const Health__Host *host)
+{
+	return (struct db_ref){host->facts->follows, host->facts->follows_number};
+}
+
+bool
+health_host_follows_other(const struct health_run *run, const Health__Host *host)
+{
+	return health_host_facts(host) != NULL && !health_host_is_foreign(run, host) &&
+	       db_ref_differs(followed(host), examined(run));
+}
+
+bool
+health_database_is_contested(const struct health_run *run)
+{
+	for (size_t i = 0; i < run->facts->n_hosts; i++) {
+		const Health__Host     *host = run->facts->hosts[i];
+		const Health__Database *db   = health_host_database(host);
+
+		if (health_host_follows_other(run, host) &&
+		    (!db_ref_may_follow(followed(host), examined(run)) || run->leader == NULL))
+			return true;
+		if (db != NULL && db->deserted && (host == run->leader || run->leader == NULL))
+			return true;
+	}
+	return false;
+}
+
+void
+health_check_followed_database(struct health_run *run, const Health__Host *host)
+{
+	char summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
+	char own[DB_REF_TEXT_SIZE], theirs[DB_REF_TEXT_SIZE];
+	bool is_contested = health_database_is_contested(run);
+
+	(void)snprintf(summary, sizeof(summary),
+		       "these hosts follow %sdatabase %s, and take no orders from database %s at %s",
+		       is_contested ? "" : "the earlier ", db_ref_text(followed(host), theirs),
+		       db_ref_text(examined(run), own), run->facts->source);
+	if (is_contested)
+		(void)snprintf(fix, sizeof(fix),
+			       "compare both sides, each with a hostlist of its own; only if the "
+			       "database at %s is the one to keep: dmg system replica choose %s; see "
+			       "\"Settle a conflict\" in docs/recovery.md",
+			       run->facts->source, run->facts->source);
+	else
+		(void)snprintf(fix, sizeof(fix),
+			       "they change over when their mgmt_svc_replicas leads to %s; see \"A "
+			       "replaced replica returns\" in docs/recovery.md",
+			       run->facts->source);
+	health_add(run, HEALTH_HOST_OTHER_DATABASE,
+		   (struct health_finding){.summary = summary, .host = host, .fix = fix});
+}
+
+/* It stops again whenever that leader is elected, so its state alone says little. */
+void
+health_check_contradicted(struct health_run *run)
+{
+	for (size_t i = 0; i < run->facts->n_hosts; i++) {
+		const Health__Database *db = health_host_database(run->facts->hosts[i]);
+
+		if (db != NULL && db->contradicted)
+			health_add(
+			    run, HEALTH_REPLICA_DIVERGED,
+			    (struct health_finding){
+				.summary = "the replica has committed changes that the elected leader "
+					   "lacks, and keeps them while that leader has no majority",
+				.host    = run->facts->hosts[i],
+				.fix = "start the other replicas; it then sets its copy aside, and the "
+				       "event history names the changes"});
+	}
+}

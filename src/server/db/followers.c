@@ -1,0 +1,39 @@
+#include "server/db/followers.h"
+
+bool
+srv_follows_rival(const struct srv_follower *host, const struct sys_generation *own,
+		  uint64_t running_rival)
+{
+	struct db_ref ref = sys_generation_ref(own);
+
+	if (host->system != own->lineage || !db_ref_differs(host->follows, ref))
+		return false;
+	return !db_ref_may_follow(host->follows, ref) || host->is_led_elsewhere ||
+	       host->follows.id == running_rival;
+}
+
+struct srv_following
+srv_following_count(const struct srv_follower *hosts, size_t n, const struct sys_generation *own,
+		    uint64_t running_rival)
+{
+	struct db_ref        ref    = sys_generation_ref(own);
+	struct srv_following sum    = {0};
+	size_t               n_gone = 0;
+
+	for (const struct srv_follower *h = hosts; h < hosts + n; h++) {
+		bool is_foreign = !srv_history_same_system(h->system, own->lineage) ||
+				  db_ref_differs(h->follows, ref);
+
+		sum.n_own += !h->is_replica && !is_foreign && h->system != 0;
+		sum.n_foreign += !h->is_replica && is_foreign;
+		if (!srv_follows_rival(h, own, running_rival))
+			continue;
+		n_gone += !h->is_replica;
+		sum.has_rival    = true;
+		sum.rival_number = MAX(sum.rival_number, h->follows.number);
+		if (db_ref_may_follow(h->follows, ref))
+			sum.running_rival = h->follows.id;
+	}
+	sum.is_deserted = n_gone > 0 && n_gone >= sum.n_own;
+	return sum;
+}

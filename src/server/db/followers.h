@@ -1,0 +1,31 @@
+/* Which database the hosts of a system follow, and what that means for one copy. A pure function. */
+#pragma once
+
+#include "server/db/history.h"
+
+/* What one host has answered. */
+struct srv_follower {
+	const char   *address;
+	uint64_t      system; /* in its superblocks; 0: none */
+	struct db_ref follows;
+	bool          is_replica;     /* of the copy; the rules of history.h apply between those */
+	bool          is_led_elsewhere; /* a leader of `follows` accepts changes */
+};
+
+struct srv_following {
+	size_t   n_own;        /* hosts that are no replicas, and follow the copy */
+	size_t   n_foreign;    /* those that follow another database or system, for any reason */
+	bool     has_rival;    /* some host follows a rival */
+	bool     is_deserted;  /* of the hosts that are no replicas, no more follow the copy than a rival */
+	uint32_t rival_number; /* the highest one */
+	uint64_t running_rival; /* one that is a rival only because it runs; 0: none */
+};
+
+/*
+ * A rival is another database of the system that hosts will not leave for this one: its number is not lower,
+ * or it still runs. running_rival is the last result: a restart of that database must not hand its hosts over.
+ */
+bool srv_follows_rival(const struct srv_follower *host, const struct sys_generation *own,
+		       uint64_t running_rival);
+struct srv_following srv_following_count(const struct srv_follower *hosts, size_t n,
+					 const struct sys_generation *own, uint64_t running_rival);

@@ -1,0 +1,287 @@
+/*
+ * A poll has two steps. The first asks the sample. If a host follows another database, the second asks the
+ * replicas that it names whether that database has a leader.
+ */
+#include "server/db/member_poll.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "control/fanout.h"
+#include "server/db/db_private.h"
+
+#define STEP_MS    1000
+#define KEEP_MS    12000 /* the connection lasts until the next routine round */
+#define RIVALS_MAX 7
+
+struct member {
+	char          address[SYS_ADDR_SIZE];
+	uint64_t      system;
+	struct db_ref follows;
+};
+
+struct srv_member_poll {
+	struct srv_db             *s;
+	loop_fn                    done;
+	void                      *arg;
+	struct ctl_fanout         *running;
+	Replicas__ReplicaStatusReq req;
+	struct srv_member_sample   sample;
+	struct member              members[SRV_SAMPLE_HOSTS]; /* the sample without the replicas */
+	size_t                     n_members;
+	char                       rivals[RIVALS_MAX][SYS_ADDR_SIZE]; /* their replicas */
+	size_t                     n_rivals;
+	uint64_t                   led, led_now; /* another database that has a leader; 0: none */
+	bool                       has_news;
+	struct srv_follower        result[1 + SRV_PEERS_MAX + SRV_SAMPLE_HOSTS];
+};
+
+void
+srv_member_sample_pick(struct sys_members members, struct srv_member_sample *ret)
+{
+	size_t step = MAX(members.n / SRV_SAMPLE_HOSTS, (size_t)1);
+
+	ret->n = 0;
+	for (size_t i = 0; i < members.n && ret->n < SRV_SAMPLE_HOSTS; i++) {
+		bool is_new = members.v[i]->state != SYS_MEMBER_ADMIN_EXCLUDED;
+
+		for (size_t k = 0; is_new && k < ret->n; k++)
+			is_new = !str_eq(ret->hosts[k], members.v[i]->addr);
+		if (!is_new)
+			continue;
+		(void)snprintf(ret->hosts[ret->n++], SYS_ADDR_SIZE, "%s", members.v[i]->addr);
+		i += step - 1;
+	}
+}
+
+static bool
+is_replica(const struct srv_db *s, const char *address)
+{
+	return str_eq(address, s->host->net.replica_addr) ||
+	       str_eq(address, s->host->net.control_addr) ||
+	       srv_poll_find(&s->poll, address) != NULL;
+}
+
+/* ---- the steps ---- */
+
+static bool
+ask(struct srv_member_poll *p, struct ctl_fanout_opts opts)
+{
+	opts.service     = &replicas__replica_svc__descriptor;
+	opts.method      = "ReplicaStatus";
+	opts.req         = &p->req.base;
+	opts.deadline_ms = STEP_MS;
+	opts.keep_ms     = KEEP_MS;
+	opts.arg         = p;
+	return opts.n_hosts > 0 && ctl_fanout_start(p->s->client, &opts, &p->running, NULL) == 0;
+}
+
+static void
+finish(void *arg)
+{
+	struct srv_member_poll *p = arg;
+
+	p->running  = NULL;
+	p->has_news = p->has_news || p->led != p->led_now;
+	p->led      = p->led_now;
+	p->done(p->arg);
+}
+
+static void
+rival_answered(size_t index, const char *host, const struct rpc_status *status,
+	       const ProtobufCMessage *resp, void *arg)
+{
+	const Replicas__ReplicaStatusResp *m = (const Replicas__ReplicaStatusResp *)resp;
+	struct srv_member_poll            *p = arg;
+	struct sys_generation              g;
+
+	if (status->code != RPC_OK || !m->is_leader || m->history == NULL)
+		return;
+	srv_generation_from_wire(m->history, &g);
+	if (db_ref_differs(sys_generation_ref(&g), srv_db_ref(p->s)))
+		p->led_now = sys_generation_ref(&g).id;
+}
+
+static void
+add_rival(struct srv_member_poll *p, const char *address)
+{
+	for (size_t i = 0; i < p->n_rivals; i++)
+		if (str_eq(p->rivals[i], address))
+			return;
+	if (p->n_rivals < RIVALS_MAX && srv_poll_is_other_replica(p->s, address) &&
+	    !is_replica(p->s, address))
+		(void)snprintf(p->rivals[p->n_rivals++], SYS_ADDR_SIZE, "%s", address);
+}
+
+static void
+member_answered(size_t index, const char *host, const struct rpc_status *status,
+		const ProtobufCMessage *resp, void *arg)
+{
+	const Replicas__ReplicaStatusResp *m      = (const Replicas__ReplicaStatusResp *)resp;
+	struct srv_member_poll            *p      = arg;
+	struct member                     *member = &p->members[index];
+
+	if (status->code != RPC_OK)
+		return;
+	p->has_news     = p->has_news || member->follows.id != m->follows;
+	member->system  = m->host_system;
+	member->follows = (struct db_ref){m->follows, m->follows_number};
+	if (m->host_system != p->s->life.generation.lineage ||
+	    !db_ref_differs(member->follows, srv_db_ref(p->s)))
+		return;
+	for (size_t i = 0; i < m->n_replicas; i++)
+		add_rival(p, m->replicas[i]);
+}
+
+static void
+members_done(void *arg)
+{
+	struct srv_member_poll *p = arg;
+	const char             *hosts[RIVALS_MAX];
+
+	p->running = NULL;
+	for (size_t i = 0; i < p->n_rivals; i++)
+		hosts[i] = p->rivals[i];
+	if (p->s->host->stopping ||
+	    !ask(p, (struct ctl_fanout_opts){.hosts     = hosts,
+					     .n_hosts   = p->n_rivals,
+					     .on_result = rival_answered,
+					     .on_done   = finish}))
+		finish(p);
+}
+
+/* What is known about a host that stays in the sample is kept. */
+static void
+update_members(struct srv_member_poll *p)
+{
+	struct member fresh[SRV_SAMPLE_HOSTS] = {0};
+	size_t        n                       = 0;
+
+	for (size_t i = 0; i < p->sample.n; i++) {
+		if (is_replica(p->s, p->sample.hosts[i]))
+			continue;
+		memcpy(fresh[n].address, p->sample.hosts[i], SYS_ADDR_SIZE);
+		for (size_t k = 0; k < p->n_members; k++)
+			if (str_eq(p->members[k].address, fresh[n].address))
+				fresh[n] = p->members[k];
+		n++;
+	}
+	memcpy(p->members, fresh, sizeof(fresh));
+	p->n_members = n;
+}
+
+void
+srv_member_poll_start(struct srv_member_poll *p)
+{
+	const char *hosts[SRV_SAMPLE_HOSTS];
+
+	if (p->running != NULL)
+		return;
+	/* Until a leader has been heard, the log may be applied only in part. */
+	if (sys_db_age_ms(p->s->db) != UINT64_MAX && sys_db_members(p->s->db).n > 0 &&
+	    p->s->life.state != SRV_LIFE_COMPARING)
+		srv_member_sample_pick(sys_db_members(p->s->db), &p->sample);
+	update_members(p);
+	for (size_t i = 0; i < p->n_members; i++)
+		hosts[i] = p->members[i].address;
+	p->n_rivals = 0;
+	p->led_now  = 0;
+	(void)ask(p, (struct ctl_fanout_opts){.hosts     = hosts, /* else the old answers stay */
+					      .n_hosts   = p->n_members,
+					      .on_result = member_answered,
+					      .on_done   = members_done});
+}
+
+/* ---- results ---- */
+
+const struct srv_follower *
+srv_member_poll_result(struct srv_member_poll *p, size_t *ret_n)
+{
+	const struct srv_db *s = p->s;
+	size_t               n = 0;
+
+	p->result[n++] = (struct srv_follower){.address    = s->host->net.replica_addr,
+					       .system     = har_harness_system_id(s->harness),
+					       .follows    = har_harness_database(s->harness),
+					       .is_replica = true};
+	for (const struct srv_peer *peer = s->poll.peers; peer < s->poll.peers + s->poll.n; peer++)
+		if (peer->status != NULL)
+			p->result[n++] = (struct srv_follower){
+			    .address    = peer->address,
+			    .system     = peer->status->host_system,
+			    .follows    = {peer->status->follows, peer->status->follows_number},
+			    .is_replica = true};
+	for (const struct member *m = p->members; m < p->members + p->n_members; m++)
+		p->result[n++] =
+		    (struct srv_follower){.address          = m->address,
+					  .system           = m->system,
+					  .follows          = m->follows,
+					  .is_led_elsewhere = p->led != 0 && m->follows.id == p->led};
+	p->has_news = false;
+	*ret_n      = n;
+	return p->result;
+}
+
+bool
+srv_member_poll_has_followers(const struct srv_member_poll *p)
+{
+	const struct srv_following *seen   = &p->s->life.following;
+	struct srv_member_sample    sample = p->sample;
+
+	if (seen->n_own == 0 && seen->n_foreign > 0)
+		return false;
+	if (sys_db_members(p->s->db).n > 0)
+		srv_member_sample_pick(sys_db_members(p->s->db), &sample);
+	for (size_t i = 0; i < sample.n; i++)
+		if (!str_eq(sample.hosts[i], p->s->host->net.control_addr) &&
+		    !str_eq(sample.hosts[i], p->s->host->net.replica_addr))
+			return true;
+	return false;
+}
+
+bool
+srv_member_poll_is_running(const struct srv_member_poll *p)
+{
+	return p->running != NULL;
+}
+
+bool
+srv_member_poll_has_news(const struct srv_member_poll *p)
+{
+	return p->has_news;
+}
+
+void
+srv_member_poll_set_sample(struct srv_member_poll *p, const struct srv_member_sample *sample)
+{
+	p->running = ctl_fanout_cancel(p->running);
+	p->sample  = *sample;
+	if (sample->n == 0)
+		p->n_members = 0;
+}
+
+int
+srv_member_poll_new(struct srv_db *s, loop_fn done, void *arg, struct srv_member_poll **ret)
+{
+	struct srv_member_poll *p = calloc(1, sizeof(*p));
+
+	if (p == NULL)
+		return -ENOMEM;
+	p->s    = s;
+	p->done = done;
+	p->arg  = arg;
+	replicas__replica_status_req__init(&p->req);
+	p->req.sys     = s->cfg->name;
+	p->req.routine = true;
+	*ret           = p;
+	return 0;
+}
+
+struct srv_member_poll *
+srv_member_poll_free(struct srv_member_poll *p)
+{
+	if (p != NULL)
+		(void)ctl_fanout_cancel(p->running); /* always NULL */
+	free(p);
+	return NULL;
+}

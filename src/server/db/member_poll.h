@@ -1,0 +1,37 @@
+/*
+ * Asks some members' hosts which database they follow. The request names no caller, so a host that is a
+ * replica of another copy does not take it for an offer.
+ */
+#pragma once
+
+#include "loop/loop.h"
+#include "server/db/followers.h"
+#include "system/member.h"
+
+#define SRV_SAMPLE_HOSTS 12
+
+struct srv_db;
+struct srv_member_poll;
+
+/* The same hosts as long as the members are the same, so that the verdict is stable. */
+struct srv_member_sample {
+	size_t n;
+	char   hosts[SRV_SAMPLE_HOSTS][SYS_ADDR_SIZE];
+};
+
+void srv_member_sample_pick(struct sys_members members, struct srv_member_sample *ret);
+
+/* done runs at the end of each poll. */
+int srv_member_poll_new(struct srv_db *s, loop_fn done, void *arg, struct srv_member_poll **ret);
+struct srv_member_poll *srv_member_poll_free(struct srv_member_poll *p);
+/* For a database that is about to be opened. */
+void srv_member_poll_set_sample(struct srv_member_poll *p, const struct srv_member_sample *sample);
+/* Does nothing while one runs, or with nobody to ask. The database must be open. */
+void srv_member_poll_start(struct srv_member_poll *p);
+bool srv_member_poll_is_running(const struct srv_member_poll *p);
+/* Whether an answer has changed since the last result. */
+bool srv_member_poll_has_news(const struct srv_member_poll *p);
+/* This host, the other replicas and the sample. A silent member counts with its last answer. */
+const struct srv_follower *srv_member_poll_result(struct srv_member_poll *p, size_t *ret_n);
+/* Whether the database has members on other hosts that are not known to follow another one. */
+bool srv_member_poll_has_followers(const struct srv_member_poll *p);

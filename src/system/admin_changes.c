@@ -1,0 +1,96 @@
+#include "system/admin_changes.h"
+
+#include <string.h>
+
+#include "common/str.h"
+#include "system/state_private.h"
+#include "system/system.h"
+
+static bool
+is_admin_attr(const char *key)
+{
+	return str_starts(key, SYS_ATTR_USER) || str_starts(key, SYS_ATTR_PROP) ||
+	       str_eq(key, SYS_ATTR_REPLICAS_ADDED) || str_eq(key, SYS_ATTR_REPLICAS_REMOVED);
+}
+
+/* What can be told from the command alone. */
+static bool
+is_admin_command(const Sysdb__Command *cmd)
+{
+	static const char *const actions[] = {"add pool",        "remove pool", "exclude ranks",
+					      "clear exclusion", "set address", "set uuid",
+					      "remove host"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(actions); i++)
+		if (str_eq(cmd->action, actions[i]))
+			return true;
+	for (size_t i = 0; i < cmd->n_ops; i++)
+		if (cmd->ops[i]->op_case == SYSDB__OP__OP_SET_ATTR &&
+		    is_admin_attr(cmd->ops[i]->set_attr->key))
+			return true;
+	return false;
+}
+
+static bool
+renames_pool(const Sysdb__Command *cmd, const struct sys_state *s)
+{
+	struct sys_pools pools = sys_state_pools(s);
+
+	for (size_t i = 0; i < cmd->n_ops; i++) {
+		bool is_known = cmd->ops[i]->op_case != SYSDB__OP__OP_PUT_POOL;
+
+		for (size_t k = 0; !is_known && k < pools.n; k++)
+			is_known = str_eq(pools.v[k]->label, cmd->ops[i]->put_pool->label);
+		if (!is_known)
+			return true;
+	}
+	return false;
+}
+
+bool
+sys_command_stamp(Sysdb__Command *cmd, const struct sys_state *s, bool is_first_of_leader)
+{
+	if (!is_admin_command(cmd) && !renames_pool(cmd, s))
+		return false;
+	cmd->admin_ns           = MAX(cmd->time_ns, s->admin_ns + 1);
+	cmd->is_first_of_leader = is_first_of_leader;
+	return true;
+}
+
+uint64_t
+sys_command_admin_ns(const Sysdb__Command *cmd)
+{
+	if (cmd->admin_ns != 0)
+		return cmd->admin_ns;
+	return is_admin_command(cmd) ? cmd->time_ns : 0; /* from an earlier release */
+}
+
+void
+sys_state_note_command(struct sys_state *s, const Sysdb__Command *cmd)
+{
+	struct sys_admin_gaps *g     = &s->admin_gaps;
+	uint64_t               stamp = sys_command_admin_ns(cmd);
+
+	if (stamp <= s->admin_ns)
+		return;
+	if (cmd->is_first_of_leader) {
+		if (g->n == ARRAY_SIZE(g->bounds)) {
+			g->n -= 2;
+			memmove(g->bounds, g->bounds + 2, g->n * sizeof(*g->bounds));
+		}
+		g->bounds[g->n++] = s->admin_ns;
+		g->bounds[g->n++] = stamp;
+	}
+	s->admin_ns = stamp;
+}
+
+bool
+sys_state_lacks_change(const struct sys_state *s, uint64_t admin_ns)
+{
+	const struct sys_admin_gaps *g = &s->admin_gaps;
+
+	for (size_t i = 0; i + 1 < g->n; i += 2)
+		if (g->bounds[i] < admin_ns && admin_ns < g->bounds[i + 1])
+			return true;
+	return s->admin_ns != 0 && admin_ns > s->admin_ns;
+}

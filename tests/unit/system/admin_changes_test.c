@@ -1,0 +1,65 @@
+/* Stamps of an administrator's changes, and what a snapshot tells about a change that it lacks. */
+#include "system/admin_changes.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+#include "system/state_private.h"
+
+static uint64_t
+apply(struct sys_state *s, const char *action, uint64_t time_ns, bool is_first_of_leader)
+{
+	Sysdb__Command cmd = SYSDB__COMMAND__INIT;
+
+	cmd.action  = (char *)(uintptr_t)action;
+	cmd.time_ns = time_ns;
+	(void)sys_command_stamp(&cmd, s, is_first_of_leader);
+	sys_state_note_command(s, &cmd);
+	return sys_command_admin_ns(&cmd);
+}
+
+static void
+stamps_rise_whatever_the_clock_says(void **state)
+{
+	_cleanup_(sys_state_fini) struct sys_state s;
+
+	assert_int_equal(sys_state_init(&s), 0);
+	assert_int_equal(apply(&s, "add pool", 100, true), 100);
+	assert_int_equal(apply(&s, "join members", 200, false), 0);
+	assert_int_equal(apply(&s, "remove pool", 50, false), 101);
+	assert_int_equal(s.admin_ns, 101);
+}
+
+static void
+a_snapshot_shows_that_a_leader_began_without_a_change(void **state)
+{
+	_cleanup_(sys_state_fini) struct sys_state s, loaded = {0};
+	_cleanup_(freep) void                     *snapshot = NULL;
+	size_t                                     len;
+
+	assert_int_equal(sys_state_init(&s), 0);
+	(void)apply(&s, "add pool", 100, true);
+	(void)apply(&s, "add pool", 110, false);
+	for (uint64_t time_ns = 200; time_ns < 5000; time_ns++)
+		(void)apply(&s, "add pool", time_ns, time_ns == 200);
+	assert_int_equal(sys_snapshot_pack(&s, &snapshot, &len), 0);
+	assert_int_equal(sys_snapshot_unpack(snapshot, len, &loaded, NULL), 0);
+	assert_true(sys_state_lacks_change(&loaded, 120));
+	assert_true(sys_state_lacks_change(&loaded, 5000));
+	for (uint64_t *kept = (uint64_t[]){100, 110, 200, 300, 4999, 0}; *kept != 0; kept++)
+		assert_false(sys_state_lacks_change(&loaded, *kept));
+	assert_false(sys_state_lacks_change(&loaded, 0));
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(stamps_rise_whatever_the_clock_says),
+	    cmocka_unit_test(a_snapshot_shows_that_a_leader_began_without_a_change),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
