@@ -1,0 +1,162 @@
+#!/usr/bin/env bats
+# A host obeys one database, and dmg reaches only the one that was meant.
+bats_require_minimum_version 1.5.0
+load lib
+load generations
+load identity
+
+teardown() { end_hosts; }
+
+follows() { sed -n 's/^# database: //p' "$H/scm0/superblock"; }
+list_hosts() { sed -i "s/^hostlist:.*/hostlist: ['$NET.[$1]:$PORT']/" "$H/conf/control.yml"; }
+
+# start_system N: host 1 is the only replica of the first N hosts. There is one more.
+start_system() {
+	local i
+	new_hosts $(($1 + 1)) 1
+	for i in $(seq "$1"); do on "$i" start_server --auto-format; done
+	on 1 wait_until 30 all_joined "$1"
+	for i in $(seq "$1"); do on "$i" wait_until 30 engines_ready 1; done
+}
+
+# Host 1 dies after a last change, host 2 restores the backup, and host 1 is repaired.
+replace_the_replica() {
+	start_system 2
+	on 1 dmg system backup "$H/backup"
+	on 1 dmg system set-attr v:old
+	on 1 stop_server KILL
+	on 2 stop_server
+	on 2 list_replicas 2
+	on 2 ms restore -f -p "$H/backup"
+	on 2 start_server
+	on 2 wait_until 30 engines_ready 1
+	on 1 start_server
+}
+
+@test "a replaced replica serves nothing, gives no orders and is wiped alone" {
+	local engine
+	replace_the_replica
+	engine=$(on 2 engine_pids)
+	run -1 on 1 dmg system set-attr v:lost
+	[[ $output == *"members such as $NET.2:$PORT follow database $(on 2 follows)"* ]]
+	on 1 reports HOST_OTHER_DATABASE "$NET.2:$PORT"
+	on 2 wait_until 20 reports HOST_OTHER_DATABASE "$NET.1:$PORT"
+	[ -z "$(on 1 problems REPLICA_LIST_OUTDATED fix)" ]
+
+	on 1 list_hosts 1-2
+	for i in 1 2 3 4 5 6; do on 1 dmg system set-attr "k$i:1"; done
+	[ "$(on 2 dmg_json system get-attr | jq '.response.attributes | length')" = 6 ]
+	run -1 on 1 dmg system stop
+	[[ $output == *"nothing was changed: the host list names two databases"* ]]
+
+	on 1 dmg storage format --force -l "$NET.1"
+	[ "$(on 2 engine_pids)" = "$engine" ]
+	[ "$(on 2 attr k1)" = 1 ]
+}
+
+@test "a replaced replica can be chosen, and its hosts return to it" {
+	replace_the_replica
+	on 1 wait_until 20 logged 'so it accepts no requests'
+	on 2 stop_server
+	on 2 list_replicas 1
+	on 2 start_server
+	on 2 wait_until 30 logged 'but .* holds database'
+	on 1 dmg system replica choose "$NET.1"
+	[ "$(on 1 attr v)" = old ]
+	on 1 dmg system start --ranks "$(rank_of 2)" --wait
+	on 1 wait_until 30 engines_ready 1
+	[ "$(on 2 follows)" = "$(on 1 follows)" ]
+}
+
+@test "a copy on another host has no power, as a clone or after a restore" {
+	local engines
+	start_system 2
+	on 1 dmg pool create --scm-size 32MB tank
+	cp -a "$H/1/scm0/." "$H/3/scm0"
+	engines=$(on 1 engine_pids && on 2 engine_pids)
+	on 3 list_replicas 3
+	on 3 start_server
+	run -1 on 3 dmg pool destroy --recursive tank
+	[[ $output == *"neither serves nor forwards"* ]]
+
+	on 3 stop_server
+	on 1 dmg system backup "$H/backup"
+	rm -r "$H/3/scm0/control_raft"
+	on 3 ms restore -f -p "$H/backup"
+	on 3 start_server
+	run -1 on 3 dmg system stop --force
+	[[ $output == *"follow database $(on 1 follows)"* ]]
+	on 1 dmg system health
+	on 3 dmg storage format --force -l "$NET.3" --wait
+	[ "$(on 1 engine_pids && on 2 engine_pids)" = "$engines" ]
+	[[ $(on 1 dmg pool list -n) == *tank* ]]
+}
+
+@test "a host refuses the orders of a moved copy until its own list leads there" {
+	local engine
+	start_system 2
+	engine=$(on 2 engine_pids)
+	on 1 stop_server KILL
+	cp -a "$H/1/scm0/." "$H/3/scm0"
+	on 3 list_replicas 3
+	on 3 start_server
+	on 3 dmg system set-attr moved:1
+	run -1 on 3 dmg system stop --force --ranks "$(rank_of 2)"
+	[[ $output == *"the host follows database $(on 2 follows)"* ]]
+	[ "$(on 2 engine_pids)" = "$engine" ]
+	on 2 list_replicas 3
+	"$BIN/daos_server" reexec -o "$H/2/conf/server.yml"
+	on 3 dmg system stop --force --ranks "$(rank_of 2)"
+}
+
+@test "commands that destroy or stop refuse a host list with two systems" {
+	start_system 1
+	on 2 list_replicas 2
+	on 2 start_server --auto-format
+	on 2 await_ranks 1
+	for i in 1 2; do on "$i" dmg pool create --scm-size 32MB tank; done
+	on 1 list_hosts 1-3
+	for command in 'pool destroy tank' 'pool evict tank' 'system stop' 'system exclude --ranks 0' \
+		'storage format --force'; do
+		# shellcheck disable=SC2086 # its words
+		run -1 on 1 dmg $command
+		[[ $output == *"the host list names two systems"* ]]
+	done
+	on 1 dmg pool list
+}
+
+@test "one replica is wiped while the others keep a majority" {
+	new_hosts_system 3
+	dmg system set-attr v:prod
+	wait_until 20 converged 3
+	on 3 stop_server
+	run -1 dmg storage format --force -l "$NET.1"
+	[[ $output == *"code = 509"*"no majority"* && $output != *erase* ]]
+	on 3 start_server
+	wait_until 20 converged 3
+	dmg storage format --force -l "$NET.1"
+	wait_until 60 converged 3
+	[ "$(on 1 attr v)" = prod ]
+}
+
+@test "the only replica of other hosts is not wiped" {
+	start_system 2
+	run -1 on 1 dmg storage format --force -l "$NET.1"
+	[[ $output == *"code = 509"*"the only copy"* && $output != *erase* ]]
+}
+
+@test "a removed replica that lists only itself forwards nothing, and a format makes it a system" {
+	new_hosts_system 3
+	dmg system set-attr v:prod
+	on 3 stop_server
+	wait_until 20 dmg system exclude --ranks "$(rank_of 3)"
+	dmg system remove "$NET.3:$PORT"
+	on 3 list_replicas 3
+	on 3 start_server
+	on 3 wait_until 20 logged 'no longer a replica'
+	run -1 on 3 dmg system set-attr v:lab
+	[[ $output == *"neither serves nor forwards"* ]]
+	on 3 dmg storage format --force -l "$NET.3" --wait
+	on 3 dmg system set-attr v:lab
+	[ "$(on 1 attr v)" = prod ]
+}
