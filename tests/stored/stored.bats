@@ -76,6 +76,10 @@ ends_its_hold() {
 	ends_its_hold hold
 }
 
+@test "a system whose hosts record their database" {
+	opens_whole followed
+}
+
 @test "a backup that records its generation" {
 	"$BIN/daos_server" ms verify - <"$BATS_TEST_DIRNAME/generation.backup" | diff "$BATS_TEST_DIRNAME/generation.backup.txt" -
 }
