@@ -120,9 +120,9 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 	else if (r->kind == ADMIN__RESERVATION__KIND__RESTART)
 		finding.fix = "if the command has ended: dmg system maintenance exit {hosts}";
 	else if (runs_again(run, r))
-		finding.fix =
-		    "a command has started its ranks, so before another reboot: dmg system maintenance enter "
-		    "{hosts}; afterwards: dmg system maintenance exit {hosts}";
+		finding.fix = "a command has started its ranks, so before another reboot: dmg "
+			      "system maintenance enter "
+			      "{hosts}; afterwards: dmg system maintenance exit {hosts}";
 	(void)snprintf(summary, sizeof(summary), "%s until %s, by %s%s%s%s%s", describe_phase(r),
 		       end, r->owner, str_empty(r->reason) ? "" : ": ", r->reason,
 		       str_empty(r->error) ? "" : "; the last step failed: ", r->error);
@@ -162,9 +162,9 @@ check_stall(struct health_run *run, const Admin__Reservation *r)
 {
 	struct health_finding finding = {
 	    .summary = health_reservation_stall(r),
-	    .fix     = "bring back any rank of the pool that is down, and look for the cause in the "
-		       "engine logs; the work goes on by itself",
-	    .host    = host_of(run->facts, r)};
+	    .fix  = "bring back any rank of the pool that is down, and look for the cause in the "
+		    "engine logs; the work goes on by itself",
+	    .host = host_of(run->facts, r)};
 
 	if (finding.summary != NULL && finding.host != NULL)
 		health_add(run, HEALTH_MAINTENANCE_OVERDUE, finding);
@@ -203,9 +203,10 @@ check_power_on(struct health_run *run, const Admin__Reservation *r, const char *
 	(void)snprintf(summary, sizeof(summary),
 		       "not back since no rank was running; no pool excludes a rank until %s", end);
 	if (r->end_ms != 0)
-		report_absent(run, r, HEALTH_POWER_ON_WAIT, summary,
-			      "boot the hosts, or: dmg system start --ranks {ranks}. When the wait ends, "
-			      "the pools that tolerate it give the ranks up");
+		report_absent(
+		    run, r, HEALTH_POWER_ON_WAIT, summary,
+		    "boot the hosts, or: dmg system start --ranks {ranks}. When the wait ends, "
+		    "the pools that tolerate it give the ranks up");
 }
 
 static void

@@ -29,12 +29,12 @@ struct votes {
 };
 
 struct sys_evidence {
-	struct sys_members        ms;
+	struct sys_members          ms;
 	const struct sys_host_view *hosts;
-	size_t                    n_hosts;
-	enum role                *roles; /* by host */
-	size_t                    n_with_role[_ROLE_MAX];
-	struct votes             *votes; /* by member */
+	size_t                      n_hosts;
+	enum role                  *roles; /* by host */
+	size_t                      n_with_role[_ROLE_MAX];
+	struct votes               *votes; /* by member */
 };
 
 bool
@@ -78,7 +78,8 @@ host_of(const struct sys_evidence *e, const struct sys_member *m)
 }
 
 static bool
-may_vote(const struct sys_evidence *e, const struct sys_host_view *w, const struct sys_engine_view *t)
+may_vote(const struct sys_evidence *e, const struct sys_host_view *w,
+	 const struct sys_engine_view *t)
 {
 	const struct sys_member *m = sys_members_by_rank(&e->ms, t->rank);
 
@@ -86,7 +87,8 @@ may_vote(const struct sys_evidence *e, const struct sys_host_view *w, const stru
 }
 
 static bool
-has_vote(const struct sys_evidence *e, const struct sys_host_view *w, const struct sys_engine_view *t)
+has_vote(const struct sys_evidence *e, const struct sys_host_view *w,
+	 const struct sys_engine_view *t)
 {
 	return t->answered && may_vote(e, w, t);
 }
@@ -125,7 +127,7 @@ assign_roles(struct sys_evidence *e)
 }
 
 typedef void (*death_fn)(struct sys_evidence *e, const struct sys_host_view *w,
-			  const struct sys_engine_view *t, uint32_t rank);
+			 const struct sys_engine_view *t, uint32_t rank);
 
 /* Calls fn for each member that a voting engine holds dead. */
 static void
@@ -145,8 +147,8 @@ each_death(struct sys_evidence *e, death_fn fn)
 }
 
 static void
-mark_held_dead(struct sys_evidence *e, const struct sys_host_view *w, const struct sys_engine_view *t,
-	       uint32_t rank)
+mark_held_dead(struct sys_evidence *e, const struct sys_host_view *w,
+	       const struct sys_engine_view *t, uint32_t rank)
 {
 	votes_of(e, rank)->held_dead = true;
 }
@@ -232,7 +234,7 @@ presence_of(const struct sys_member *m, const struct sys_host_view *home)
 	if ((m->state & NOT_RUNNING) != 0)
 		return PRESENCE_STOPPED;
 	return state == SYS_REPLY_SILENT || state == SYS_REPLY_NO_SERVER ? PRESENCE_SILENT
-									     : PRESENCE_UNTOLD;
+									 : PRESENCE_UNTOLD;
 }
 
 static struct sys_tally
@@ -242,8 +244,8 @@ count_hosts(const struct sys_evidence *e, const struct sys_death_report *a,
 	const struct votes *v      = votes_of(e, a->rank);
 	enum role           role   = home != NULL ? e->roles[home - e->hosts] : ROLE_NONE;
 	size_t              legacy = e->n_with_role[ROLE_LEGACY] - (role == ROLE_LEGACY);
-	struct sys_tally   r      = {.dead_votes = v->hosts + MIN(a->legacy_reports, legacy),
-				      .unknown  = e->n_with_role[ROLE_UNKNOWN]};
+	struct sys_tally    r      = {.dead_votes = v->hosts + MIN(a->legacy_reports, legacy),
+				      .unknown    = e->n_with_role[ROLE_UNKNOWN]};
 
 	r.alive_votes = e->n_with_role[ROLE_VOTER] + legacy - r.dead_votes;
 	/* An engine that answers votes "alive", whatever the other engines of its host say. */
@@ -273,11 +275,11 @@ is_dead(const struct sys_tally *r, const struct votes *v, enum presence presence
 struct sys_tally
 sys_evidence_judge(const struct sys_evidence *e, const struct sys_death_report *a)
 {
-	const struct sys_member  *m    = sys_members_by_rank(&e->ms, a->rank);
+	const struct sys_member    *m    = sys_members_by_rank(&e->ms, a->rank);
 	const struct sys_host_view *home = host_of(e, m);
-	const struct votes       *v    = votes_of(e, a->rank);
-	enum presence             presence;
-	struct sys_tally         r;
+	const struct votes         *v    = votes_of(e, a->rank);
+	enum presence               presence;
+	struct sys_tally            r;
 
 	if (m == NULL || sys_event_rank_dead(&e->ms, a->rank, a->incarnation) != SYS_EVENT_APPLY)
 		return (struct sys_tally){.finding = SYS_FINDING_OBSOLETE};

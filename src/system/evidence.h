@@ -36,7 +36,7 @@ enum sys_host_reply {
 
 /* A host. */
 struct sys_host_view {
-	char                   addr[SYS_ADDR_SIZE];
+	char                addr[SYS_ADDR_SIZE];
 	enum sys_host_reply state;
 	VEC(struct sys_engine_view) engines;
 };

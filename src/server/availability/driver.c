@@ -135,8 +135,8 @@ report_move(struct srv_availability *s, const struct avail_reservation_change *c
 	const Admin__Reservation *msg = change->msg;
 
 	if (change->has_stalled)
-		srv_eventlog_note(s->deps.eventlog, "reservation_stalled", SRV_SEV_WARNING, "%s: %s",
-				  msg->name, msg->note);
+		srv_eventlog_note(s->deps.eventlog, "reservation_stalled", SRV_SEV_WARNING,
+				  "%s: %s", msg->name, msg->note);
 	if (change->drop)
 		log_info("the reservation %s has ended", msg->name);
 	if (change->drop || change->from == msg->state)

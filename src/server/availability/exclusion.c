@@ -121,9 +121,10 @@ exclude(struct srv_availability *s, const struct avail_failure_verdict *v)
 		report_failure(&s->exclusion, v->rank, r, NULL);
 		return;
 	}
-	log_notice("excluding dead rank %u, which was %s: dead_votes=%zu alive_votes=%zu unknown=%zu",
-		   v->rank, sys_rank_state_name(sys_db_rank_state(db, v->rank)),
-		   v->tally.dead_votes, v->tally.alive_votes, v->tally.unknown);
+	log_notice(
+	    "excluding dead rank %u, which was %s: dead_votes=%zu alive_votes=%zu unknown=%zu",
+	    v->rank, sys_rank_state_name(sys_db_rank_state(db, v->rank)), v->tally.dead_votes,
+	    v->tally.alive_votes, v->tally.unknown);
 	s->exclusion.commits++;
 }
 

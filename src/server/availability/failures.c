@@ -104,8 +104,8 @@ avail_failures_poll(struct avail_failures *f, const struct avail_failures_input 
 			drop(f, i);
 	if (f->list.n == 0)
 		return false;
-	f->polled_ms = in->now_ms;
-	f->poll_due_ms     = in->now_ms + MAX(pause_ms, (uint64_t)REPEAT_MIN_MS);
+	f->polled_ms   = in->now_ms;
+	f->poll_due_ms = in->now_ms + MAX(pause_ms, (uint64_t)REPEAT_MIN_MS);
 	return true;
 }
 

@@ -217,8 +217,8 @@ host_hash(const struct sys_member *m)
 
 /* One pass over the members serves the whole batch. */
 static int
-exclude_predecessors(struct srv_availability *s, struct sys_db *db, const struct successor *successors,
-		     size_t n)
+exclude_predecessors(struct srv_availability *s, struct sys_db *db,
+		     const struct successor *successors, size_t n)
 {
 	struct sys_members members       = sys_db_members(db);
 	VEC(struct sys_rank_result) rows = {0};
@@ -256,7 +256,7 @@ exclude_predecessors(struct srv_availability *s, struct sys_db *db, const struct
 void
 srv_exclude_superseded(const struct sys_join_outcome *outcomes, size_t n, void *arg)
 {
-	struct srv_availability *s = arg;
+	struct srv_availability           *s          = arg;
 	_cleanup_(freep) struct successor *successors = calloc(n + 1, sizeof(*successors));
 	struct sys_db                     *db         = srv_db_get(s->deps.database);
 	int                                r          = -ENOMEM;

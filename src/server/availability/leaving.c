@@ -5,7 +5,7 @@
 #define STALL_MS    120000 /* longer than an engine's RPC timeout and an election after it */
 #define SPREAD_MS   5000   /* active clients fetch the new map while the ranks still answer */
 #define EVICT_MS    90000
-#define QUEUE_MS    12000 /* a pool service handles its queue of deaths 10 s after the last event */
+#define QUEUE_MS    15000 /* a pool service handles its queue of deaths 10 s after the last event */
 #define DETECT_MS   60000 /* the engines notice a host that is off */
 #define DRAIN_TRIES 3
 
@@ -41,7 +41,7 @@ void
 avail_in_draining(struct avail_step *s, struct avail_item *x)
 {
 	struct avail_progress   *progress = x->progress;
-	const struct avail_pool *pending  = NULL, *slowest = NULL;
+	const struct avail_pool *pending = NULL, *slowest = NULL;
 
 	vec_foreach (&s->a->pools, p) {
 		if (drain_obstacle(s, x, p) == NULL)
@@ -134,6 +134,7 @@ avail_in_excluding(struct avail_step *s, struct avail_item *x)
 {
 	const struct avail_pool *pending = NULL;
 	bool                     used    = false;
+	uint64_t                 wait_ms = SPREAD_MS;
 
 	vec_foreach (&s->a->pools, p) {
 		bool current = avail_pool_is_current(s->a, p) && avail_hosts_are_current(s->a);
@@ -150,6 +151,8 @@ avail_in_excluding(struct avail_step *s, struct avail_item *x)
 		if (!current || avail_overlap(&x->ranks, &p->map.enabled))
 			pending = p;
 		used |= p->degraded;
+		if (p->degraded && p->had_queued_death)
+			wait_ms = QUEUE_MS;
 	}
 	if (pending != NULL && avail_elapsed_ms(s, x) >= STALL_MS) {
 		avail_append(s, x, &x->msg->error,
@@ -159,7 +162,7 @@ avail_in_excluding(struct avail_step *s, struct avail_item *x)
 	} else if (pending == NULL && x->progress->excluded_ms == 0 && used) {
 		x->progress->excluded_ms = s->in->now_ms;
 	} else if (pending == NULL &&
-		   (!used || s->in->now_ms - x->progress->excluded_ms >= SPREAD_MS)) {
+		   (!used || s->in->now_ms - x->progress->excluded_ms >= wait_ms)) {
 		avail_move(x, AVAIL_STATE(STOPPING));
 	}
 }
@@ -259,7 +262,7 @@ keeps_replica(const struct avail_item *x, const struct avail_pool *p)
 
 /*
  * The version of a pool's map rises when the ranks leave the pool's group. A pool that had queued
- * their death during a hold may have evicted them before it was asked for that version.
+ * their death during a hold has evicted them before the stop.
  */
 static bool
 keeps_ranks(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
@@ -268,7 +271,7 @@ keeps_ranks(struct avail_step *s, const struct avail_item *x, const struct avail
 
 	if (avail_is_drain(x->msg))
 		return keeps_replica(x, p);
-	if (p->had_queued_death && avail_elapsed_ms(s, x) >= QUEUE_MS)
+	if (p->had_queued_death)
 		return false;
 	if (p->known)
 		avail_own_ranks(s, x, p, &ranks);

@@ -271,12 +271,12 @@ decide(struct avail_step *s)
 	}
 	vec_foreach (&s->items, x)
 		if (x->changed || x->dropped)
-			avail_check(s, vec_push(&out->reservations,
-						(struct avail_reservation_change){
-						    .msg         = x->msg,
-						    .from        = x->state,
-						    .drop        = x->dropped,
-						    .has_stalled = x->has_stalled}));
+			avail_check(
+			    s, vec_push(&out->reservations, (struct avail_reservation_change){
+								.msg         = x->msg,
+								.from        = x->state,
+								.drop        = x->dropped,
+								.has_stalled = x->has_stalled}));
 	out->store = s->error == 0 && (out->reservations.n > 0 || out->policies.n > 0 ||
 				       out->exclusion != s->in->exclusion);
 }

@@ -60,7 +60,7 @@ struct avail_pool {
 	bool     resumed, rebuilding;
 	uint64_t drained_epoch;    /* in which it accepted a drain */
 	uint32_t excluded_version; /* of its map while the excluded ranks were in the group */
-	bool     had_queued_death; /* they were dead by then */
+	bool     had_queued_death; /* they were dead when it excluded them */
 	uint64_t progress_ms;      /* when its map or its rebuild last changed */
 
 	VEC(struct avail_updates) updates; /* partial erasure-coded ones, by rank */

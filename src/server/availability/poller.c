@@ -52,7 +52,7 @@ take_answer(struct sys_host_view *w, const Admin__GetDeadRanksResp *resp)
 
 	for (size_t i = 0; r == 0 && i < resp->n_engines; i++) {
 		const Admin__EngineView *view = resp->engines[i];
-		struct sys_engine_view    *t    = &w->engines.v[w->engines.n++];
+		struct sys_engine_view  *t    = &w->engines.v[w->engines.n++];
 
 		*t = (struct sys_engine_view){.rank = view->rank, .answered = view->answered};
 		for (size_t k = 0; r == 0 && k < view->n_dead_ranks; k++)
@@ -77,8 +77,8 @@ static void
 on_result(size_t index, const char *host, const struct rpc_status *status,
 	  const ProtobufCMessage *resp, void *arg)
 {
-	struct srv_poll *p = arg;
-	struct sys_host_view   *w = &p->hosts[index];
+	struct srv_poll      *p = arg;
+	struct sys_host_view *w = &p->hosts[index];
 
 	if (status->code == RPC_OK && take_answer(w, (const Admin__GetDeadRanksResp *)resp) == 0)
 		w->state = SYS_REPLY_ANSWERED;
@@ -97,7 +97,7 @@ on_done(void *arg)
 {
 	struct srv_poll *p = arg;
 
-	p->fanout = NULL;
+	p->fanout          = NULL;
 	p->result.complete = true;
 	note_news(p);
 }
@@ -120,8 +120,8 @@ list_hosts(const struct sys_members *ms, const char **ret, size_t *ret_n)
 int
 srv_poll(struct srv_availability *s, enum avail_request_kind kind, srv_poll_cb cb, void *arg)
 {
-	const struct sys_db          *db    = srv_availability_db(s);
-	struct sys_members            ms    = db != NULL ? sys_db_members(db) : (struct sys_members){0};
+	const struct sys_db *db = srv_availability_db(s);
+	struct sys_members   ms = db != NULL ? sys_db_members(db) : (struct sys_members){0};
 	_cleanup_(freep) const char **addrs = calloc(ms.n + 1, sizeof(*addrs));
 	struct ctl_fanout_opts        opts  = {.service   = &admin__liveness_svc__descriptor,
 					       .method    = "GetDeadRanks",

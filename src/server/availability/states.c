@@ -5,9 +5,9 @@
 #include "server/availability/machine_private.h"
 #include "server/request/message.h"
 
-#define CHECK_MS     30000
-#define STALL_MS     120000
-#define ASK_AGAIN_MS 1000
+#define CHECK_MS        30000
+#define STALL_MS        120000
+#define ASK_AGAIN_MS    1000
 #define NO_PROGRESS_MIN 5
 
 #define TO(name) (1U << AVAIL_STATE(name))
@@ -263,7 +263,8 @@ avail_elapsed_ms(const struct avail_step *s, const struct avail_item *x)
 bool
 avail_all_run(const struct avail_step *s, const struct avail_item *x)
 {
-	return avail_hosts_are_current(s->a) && health_ranks_within(&x->ranks, &s->a->hosts.running) &&
+	return avail_hosts_are_current(s->a) &&
+	       health_ranks_within(&x->ranks, &s->a->hosts.running) &&
 	       health_ranks_within(&x->ranks, &s->joined);
 }
 

@@ -153,6 +153,8 @@ treat_degraded(struct avail_step *s, struct avail_pool *p)
 		if (x->state != AVAIL_STATE(EXCLUDING))
 			continue;
 		p->excluded_version = p->map.version;
+		if (x->progress->excluded_ms != 0)
+			continue;
 		avail_remove(s, &ranks, &s->a->hosts.dead);
 		avail_remove(s, &ranks, &s->excluded);
 		p->had_queued_death = rank_set_empty(&ranks);

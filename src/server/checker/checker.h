@@ -12,10 +12,10 @@ struct srv_pools;
 
 /* All borrowed. */
 struct srv_checker_deps {
-	struct ctl_client  *client;
-	struct har_harness *harness;
-	struct srv_db      *database;
-	struct srv_pools   *pools;
+	struct ctl_client       *client;
+	struct har_harness      *harness;
+	struct srv_db           *database;
+	struct srv_pools        *pools;
 	struct srv_availability *availability;
 };
 

@@ -11,10 +11,10 @@
 
 struct srv_checker {
 	/* Borrowed. */
-	struct ctl_client  *client;
-	struct har_harness *harness;
-	struct srv_db      *database;
-	struct srv_pools   *pools;
+	struct ctl_client       *client;
+	struct har_harness      *harness;
+	struct srv_db           *database;
+	struct srv_pools        *pools;
 	struct srv_availability *availability;
 };
 

@@ -32,10 +32,10 @@ srv_checker_new(const struct srv_checker_deps *deps, struct srv_checker **ret)
 
 	if (s == NULL)
 		return -ENOMEM;
-	s->client   = deps->client;
-	s->harness  = deps->harness;
-	s->database = deps->database;
-	s->pools    = deps->pools;
+	s->client       = deps->client;
+	s->harness      = deps->harness;
+	s->database     = deps->database;
+	s->pools        = deps->pools;
 	s->availability = deps->availability;
 
 	*ret = s;

@@ -176,10 +176,10 @@ static int
 new_checker(struct srv_modules *m, const struct srv_modules_opts *o)
 {
 	struct srv_checker_deps deps = {
-	    .client   = o->client,
-	    .harness  = srv_engines_harness(m->engines),
-	    .database = m->database,
-	    .pools    = m->pools,
+	    .client       = o->client,
+	    .harness      = srv_engines_harness(m->engines),
+	    .database     = m->database,
+	    .pools        = m->pools,
 	    .availability = m->availability,
 	};
 

@@ -51,7 +51,7 @@ stay_down(struct srv_engines *s, struct har_instance *i, const char *why)
 		srv_engines_join(s, i);
 		return;
 	}
-	log_notice("engine %u is stopped again: %s", idx, why);
+	log_notice("engine %u is stopped again: %s", idx, strstr(why, "rank ") ?: why);
 	(void)har_instance_stop(i, SIGKILL); /* it fails only if the process is gone */
 }
 

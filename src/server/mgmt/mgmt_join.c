@@ -450,9 +450,8 @@ check_no_service(const struct srv_join *j, struct fault *f)
 			return fault_plain(
 			    f, -EPERM,
 			    "rank %u is still a service replica of pool %s and cannot be replaced "
-			    "until the pool has evicted it. A pool does that only if self_heal has "
-			    "exclude, so end a hold of the host with dmg system maintenance exit "
-			    "--force. Repeat the format when dmg pool list -v no longer names the rank",
+			    "until the pool has evicted it, which needs exclude in self_heal. Repeat "
+			    "the format when dmg pool list -v no longer names the rank",
 			    j->rank, str_empty(p->label) ? p->uuid.s : p->label);
 	}
 	return 0;

@@ -42,7 +42,7 @@ struct srv_mgmt {
 	struct srv_joins         joins;
 	struct srv_rank_policy   policy;
 	struct srv_reply_cache  *replies;
-	struct srv_state_change *changes;  /* events that are not recorded yet */
+	struct srv_state_change *changes; /* events that are not recorded yet */
 	size_t                   changes_waiting;
 	uint64_t                 event_sequence;
 	/* Every attempt submits the same rank key: one that timed out may still be committed. */

@@ -308,6 +308,17 @@ admin_race_with_pause(struct world *w)
 	run_for(w, SECONDS(300));
 }
 
+/* The pools have queued the rank's death when they get `exclude` back. */
+void
+admin_degrade_after_hold(struct world *w)
+{
+	for (unsigned i = 0; i < 2 && w->leader.host != 0; i++) {
+		enter(w, HOSTS - 1,
+		      (struct order){KIND(MAINTENANCE), .degrade = i == 1, .drive = true});
+		run_for(w, SECONDS(10 + draw(w, 80)));
+	}
+}
+
 static bool
 is_drained(struct world *w, unsigned rank)
 {

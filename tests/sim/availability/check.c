@@ -5,8 +5,8 @@
 #include "common/str.h"
 #include "sim.h"
 
-#define NOTICE_MS SECONDS(10)  /* no leader knows of a change at once */
-#define STUCK_MS  SECONDS(240) /* for which a dead rank may stay in a pool */
+#define NOTICE_MS  SECONDS(10)  /* no leader knows of a change at once */
+#define STUCK_MS   SECONDS(240) /* for which a dead rank may stay in a pool */
 #define EVICTED_MS SECONDS(40)
 #define STALLED_MS SECONDS(330)
 
@@ -104,6 +104,8 @@ check_move(struct world *w, unsigned slot, const Admin__Reservation *msg)
 	w->states |= BIT(msg->state);
 	if (slot < HOSTS)
 		check_hold(w, slot, msg);
+	if (slot < HOSTS && msg->state == AVAIL_STATE(EXCLUDING))
+		w->hosts[slot].excluded_by = (w->dead & BIT(slot)) != 0 ? w->leader.term : NEVER;
 	/* A command that was refused promises nothing. */
 	if (slot < HOSTS && msg->phase == PHASE(ENDING) && !w->promises[slot].after_outage)
 		w->promises[slot].until_ms = 0;
@@ -213,15 +215,15 @@ check_waits(struct world *w, unsigned rank)
 {
 	const Admin__Reservation *msg = w->db.reservations[rank];
 	struct host              *h   = &w->hosts[rank];
-	bool calm = msg != NULL && w->leader.host != 0 && w->failure_percent == 0 && w->up != 0;
+	bool calm    = msg != NULL && w->leader.host != 0 && w->failure_percent == 0 && w->up != 0;
 	bool evicted = calm && msg->state == AVAIL_STATE(EVICTING) && msg->degrade &&
 		       h->excluded_by == w->leader.term;
-	bool stalled = calm && str_empty(msg->note) &&
-		       (msg->state == AVAIL_STATE(DRAINING_POOLS) ||
-			msg->state == AVAIL_STATE(REINTEGRATING));
+	bool stalled =
+	    calm && str_empty(msg->note) &&
+	    (msg->state == AVAIL_STATE(DRAINING_POOLS) || msg->state == AVAIL_STATE(REINTEGRATING));
 
-	if (calm && msg->state == AVAIL_STATE(EXCLUDING))
-		h->excluded_by = w->leader.term;
+	if ((w->up & BIT(rank)) != 0)
+		h->excluded_by = NEVER;
 	for (EACH_POOL(p)) {
 		evicted &= (p->group & BIT(rank)) == 0 && p->leader != 0;
 		stalled &= p->work_ms == 0 || p->leader == 0 || (p->enabled & ~w->up) != 0;
@@ -239,10 +241,11 @@ check_waits(struct world *w, unsigned rank)
 static void
 check_membership(struct world *w)
 {
-	bool calm = w->dead != 0 && COUNT(ALL & ~w->up) == 1 && w->leader.host != 0 && db_is_idle(w);
+	bool calm =
+	    w->dead != 0 && COUNT(ALL & ~w->up) == 1 && w->leader.host != 0 && db_is_idle(w);
 
 	for (EACH(rank, ALL)) {
-		struct host *h = &w->hosts[rank];
+		struct host *h   = &w->hosts[rank];
 		bool         due = calm && (w->dead & ~w->up & BIT(rank)) != 0 &&
 			   (w->db.members[rank].state & SYS_MEMBERS_EXCLUDED) == 0;
 

@@ -10,21 +10,21 @@
 #define OLD_SEEDS    3000
 
 static const char *const violations[VIOLATIONS] = {
-    [NO_VIOLATION]        = "none",
-    [PROTECTED_RANK_LEFT] = "a protected rank left a pool",
-    [RETURNED_RANK_LEFT]  = "a rank that had returned in time left a pool",
-    [LIVE_HOST_GIVEN_UP]  = "a timer gave up a rank whose host answers",
-    [BEYOND_REDUNDANCY]   = "a timer took a pool beyond its redundancy",
-    [DEGRADED_TOO_FAR]    = "the leader took a pool beyond its redundancy",
-    [WAIT_ENDED_EARLY]    = "a wait ended early",
-    [DEAD_RANK_STAYS]     = "a dead rank stays in a pool",
-    [OTHER_POOL_CHANGED]  = "a pool without reserved ranks got another self_heal",
-    [NOT_RESTORED]        = "a reservation, a saved policy or a delayed rebuild remains",
-    [HELD_RANK_JOINED] = "a held rank joined without a command",
+    [NO_VIOLATION]             = "none",
+    [PROTECTED_RANK_LEFT]      = "a protected rank left a pool",
+    [RETURNED_RANK_LEFT]       = "a rank that had returned in time left a pool",
+    [LIVE_HOST_GIVEN_UP]       = "a timer gave up a rank whose host answers",
+    [BEYOND_REDUNDANCY]        = "a timer took a pool beyond its redundancy",
+    [DEGRADED_TOO_FAR]         = "the leader took a pool beyond its redundancy",
+    [WAIT_ENDED_EARLY]         = "a wait ended early",
+    [DEAD_RANK_STAYS]          = "a dead rank stays in a pool",
+    [OTHER_POOL_CHANGED]       = "a pool without reserved ranks got another self_heal",
+    [NOT_RESTORED]             = "a reservation, a saved policy or a delayed rebuild remains",
+    [HELD_RANK_JOINED]         = "a held rank joined without a command",
     [RUNNING_HOST_CALLED_DOWN] = "a hold succeeded although the rank may still run",
-    [NEEDLESS_EVICTION_WAIT] = "a degraded stop waits for an eviction that has happened",
-    [STALL_NOT_REPORTED] = "a drain or a reintegration stalls without a note",
-    [DEAD_RANK_STAYS_MEMBER] = "a dead rank stays in the system",
+    [NEEDLESS_EVICTION_WAIT]   = "a degraded stop waits for an eviction that has happened",
+    [STALL_NOT_REPORTED]       = "a drain or a reintegration stalls without a note",
+    [DEAD_RANK_STAYS_MEMBER]   = "a dead rank stays in the system",
 };
 
 struct outcome {
@@ -124,6 +124,8 @@ run_seed(uint64_t seed, enum old_rule old_rule, FILE *trace)
 	run_for(&w, SECONDS(10));
 	if (draw(&w, 8) == 0)
 		admin_race_with_pause(&w);
+	else if (draw(&w, 8) == 0)
+		admin_degrade_after_hold(&w);
 	for (unsigned n = 2 + draw(&w, 10); n > 0 && w.violation == NO_VIOLATION; n--) {
 		admin_act(&w);
 		pause_inputs(&w);

@@ -21,13 +21,13 @@ void
 request_send(struct world *w, const struct avail_request *request, bool for_machine)
 {
 	struct request r = {.for_machine = for_machine,
-.kind      = request->kind,
-			    .term      = w->leader.term,
-			    .id        = request->id,
-			    .sent_ms   = w->now_ms,
-			    .due_ms    = w->now_ms + draw(w, 600),
-			    .ranks     = mask_of(&request->ranks),
-			    .self_heal = request->self_heal};
+			    .kind        = request->kind,
+			    .term        = w->leader.term,
+			    .id          = request->id,
+			    .sent_ms     = w->now_ms,
+			    .due_ms      = w->now_ms + draw(w, 600),
+			    .ranks       = mask_of(&request->ranks),
+			    .self_heal   = request->self_heal};
 
 	if (r.kind == AVAIL_RANKS_EXAMINE) {
 		w->leader.reports |= r.ranks;
@@ -67,9 +67,9 @@ poll_hosts(struct world *w, struct request *r)
 		    (hosts_reachable(w) & BIT(host)) != 0 ? SYS_REPLY_ANSWERED : SYS_REPLY_SILENT;
 	}
 	for (EACH(rank, hosts_reachable(w) & w->started)) {
-		struct sys_engine_view engine = {.rank       = rank,
-					       .answered   = (w->up & BIT(rank)) != 0 && is_current,
-					       .has_writes = r->kind == AVAIL_POLL_WRITES};
+		struct sys_engine_view engine = {.rank     = rank,
+						 .answered = (w->up & BIT(rank)) != 0 && is_current,
+						 .has_writes = r->kind == AVAIL_POLL_WRITES};
 
 		if (engine.answered)
 			engine.dead = set_of(w->dead & ~BIT(rank));

@@ -74,7 +74,7 @@ struct host {
 	uint64_t       dead_ms;     /* for which it could have been excluded from the system */
 	uint64_t       evicted_ms;  /* for which its reservation has waited for nothing */
 	uint64_t       stalled_ms;  /* for which its drain or reintegration has stood still */
-	uint64_t       excluded_by; /* the term in which its pools were told to exclude it */
+	uint64_t       excluded_by; /* the term that began a degraded stop of its dead rank */
 };
 
 /* What the administrator was told about a rank. */
@@ -99,7 +99,7 @@ struct pool {
 	unsigned    ranks, enabled, group, service;
 	unsigned    unrebuilt, draining, returning;
 	bool        delayed;
-	uint64_t    work_ms; /* that its rebuild still needs */
+	uint64_t    work_ms;    /* that its rebuild still needs */
 	uint64_t    changed_ms; /* its map */
 	uint64_t    partial_updates;
 	uint64_t    excluded_ms[HOSTS];
@@ -145,7 +145,7 @@ struct request {
 	unsigned              silent;
 	enum avail_verdict    verdict;
 	struct avail_pool_map map;
-	struct sys_host_view    hosts[HOSTS];
+	struct sys_host_view  hosts[HOSTS];
 };
 
 struct leader {
@@ -248,11 +248,11 @@ void db_put(struct world *w, unsigned slot, const Admin__Reservation *msg);
 void db_save_policy(struct world *w, unsigned pool, const Admin__SavedPoolPolicy *saved);
 void db_await_power_on(struct world *w);
 /* The ranks of all reservations but the plan. */
-unsigned db_reserved(const struct world *w);
+unsigned            db_reserved(const struct world *w);
 enum sys_rank_state db_rank_state(uint32_t rank, const void *world);
-bool     db_protects(const struct world *w, unsigned rank);
-bool     db_has_new_reservation(const struct world *w);
-bool     db_is_idle(const struct world *w);
+bool                db_protects(const struct world *w, unsigned rank);
+bool                db_has_new_reservation(const struct world *w);
+bool                db_is_idle(const struct world *w);
 
 /* ---- leader.c ---- */
 
@@ -271,6 +271,7 @@ void requests_fini(struct world *w);
 
 void admin_act(struct world *w);
 void admin_race_with_pause(struct world *w);
+void admin_degrade_after_hold(struct world *w);
 void admin_tick(struct world *w);
 /* Ends the faults, and then the reservations that do not end by themselves. */
 void admin_finish(struct world *w);

@@ -237,8 +237,8 @@ find_problem(const struct health_report *report, const char *id)
 static void
 a_late_host_beside_a_degraded_one_is_an_error(void **state)
 {
-	_cleanup_(health_report_fini) struct health_report report   = {0};
-	Admin__Reservation                                *degraded = reserve(5), *late = reserve(4);
+	_cleanup_(health_report_fini) struct health_report report = {0};
+	Admin__Reservation *degraded = reserve(5), *late = reserve(4);
 
 	degraded->degrade = degraded->stopped = true;
 	degraded->state = late->state = ADMIN__RESERVATION__STATE__RESERVED;

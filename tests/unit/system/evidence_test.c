@@ -19,14 +19,14 @@ struct scene {
 	struct sys_member        members[RANKS_MAX];
 	const struct sys_member *table[RANKS_MAX];
 	struct sys_members       ms;
-	struct sys_host_view       hosts[HOSTS_MAX];
+	struct sys_host_view     hosts[HOSTS_MAX];
 	size_t                   n_hosts;
 };
 
 static void
 add_engine(struct scene *s, struct sys_host_view *w, const char *text)
 {
-	struct sys_member   *m = &s->members[s->ms.n];
+	struct sys_member     *m = &s->members[s->ms.n];
 	struct sys_engine_view t = {.rank = (uint32_t)s->ms.n};
 
 	*m = (struct sys_member){

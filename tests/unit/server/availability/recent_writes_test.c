@@ -39,7 +39,7 @@ answer_poll(struct fixture *f)
 	for (uint32_t rank = 0; rank < RANKS; rank++) {
 		unsigned until_s = rank < 2 ? f->load.shared_pool_s : f->load.other_pool_s;
 		struct sys_partial_updates updates = {pool_ids[rank / 2], MIN(f->now_s, until_s)};
-		struct sys_engine_view       engine  = {.rank       = rank,
+		struct sys_engine_view     engine  = {.rank       = rank,
 						      .answered   = true,
 						      .has_writes = !f->load.no_metrics,
 						      .uncommitted = f->now_s < f->load.uncommitted_s};
