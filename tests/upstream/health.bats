@@ -118,6 +118,7 @@ three_hosts_with_pool() {
 	rank=$(rank_of 3)
 	expect '^OK$' health
 }
+has_left_service() { dmg_json pool list --no-query | jq -e ".response.pools[0].svc_reps | index($1) == null" >/dev/null; }
 is_disabled() { dmg_json pool query --health-only tank | jq -e ".response.disabled_ranks == [$1]" >/dev/null; }
 
 @test "a rank that runs without a pool's storage is an error until it is repaired" {
@@ -154,5 +155,25 @@ is_disabled() { dmg_json pool query --health-only tank | jq -e ".response.disabl
 	dmg system maintenance enter 127.0.1.3 --drain
 	dmg system maintenance exit 127.0.1.3
 	expect '^OK$' health
+	[ -e "$H/3/scm0/$uuid/rdb-pool" ]
+}
+
+@test "a wiped rank is replaced only after the pool has taken it out of its service" {
+	three_hosts_with_pool
+	dmg pool set-prop tank self_heal:rebuild # as during a hold
+	on 3 stop_server
+	umount "$H/3/scm0"
+	dmg pool exclude tank --force --ranks "$rank"
+	NO_FORMAT=1 start_host ours 3
+	on 3 wait_until 60 logged 'format required'
+	run dmg storage format --replace -l "$(address 3)"
+	on 3 wait_until 120 logged "rank $rank is still a service replica of pool tank"
+
+	dmg pool set-prop tank 'self_heal:exclude;rebuild'
+	wait_until 180 has_left_service "$rank"
+	dmg storage format --replace -l "$(address 3)"
+	wait_until 120 all_joined 3
+	wait_until 120 dmg system reintegrate --ranks "$rank"
+	wait_until 180 dmg system health --ignore CONTAINERS_UNCHECKED
 	[ -e "$H/3/scm0/$uuid/rdb-pool" ]
 }

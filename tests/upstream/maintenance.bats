@@ -1,13 +1,15 @@
 #!/usr/bin/env bats
 # Planned downtime with upstream's engine, under a libdaos client that reads, writes and verifies.
 # DOWN_S (120) is how long a host stays down.
+bats_require_minimum_version 1.5.0
 # shellcheck source=reservations.bash
 . "$BATS_TEST_DIRNAME/reservations.bash"
 
-# new_site_with_data HOSTS: the pool tank has rd_fac 1; its container `single` has no redundancy.
+# new_site_with_data HOSTS [synchronous]: the pool tank has rd_fac 1; its container `single` has no redundancy.
+# With the engine's default commits, a restart under steady writes makes reads stale.
 new_site_with_data() {
 	new_site "$1" upstream
-	each_host config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=0, /' # or reads can be stale after a restart
+	[ -z "${2:-}" ] || each_host config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=0, /'
 	start_site ours
 	dmg pool create --scm-size 512M -P rd_fac:1,svc_rf:1 tank
 	start_agent
@@ -17,7 +19,7 @@ new_site_with_data() {
 }
 
 @test "a host is down in maintenance: no rebuild, no failed I/O, all data equal" {
-	new_site_with_data 3
+	new_site_with_data 3 synchronous
 	dmg pool create --scm-size 256M -P rd_fac:0 bare
 	store bare box --file-oclass SX
 	daos container create tank load
@@ -42,7 +44,7 @@ new_site_with_data() {
 }
 
 @test "a rolling restart of all hosts: no failed I/O, no rebuild" {
-	new_site_with_data 3
+	new_site_with_data 3 synchronous
 	daos container create tank load
 	start_load tank load
 	dmg system rolling-restart
@@ -50,6 +52,33 @@ new_site_with_data() {
 	never_rebuilt tank
 	is_intact tank single
 	wait_until 60 dmg system health
+}
+
+@test "with default commits, a hold and a rolling restart wait for a pause in the writes" {
+	new_site_with_data 3
+	daos container create tank load
+	start_load tank load
+	run -1 dmg system rolling-restart
+	[[ $output == *'nothing was stopped'*'uncommitted writes'* ]]
+	kill -STOP "$LOAD_PID"
+	dmg system rolling-restart
+	kill -CONT "$LOAD_PID"
+	is_intact tank mirrored
+
+	kill -STOP "$LOAD_PID"
+	dmg system maintenance enter 127.0.1.3 --force >"$H/out"
+	run -1 grep 'uncommitted writes' "$H/out"
+	kill -CONT "$LOAD_PID"
+	for _ in 1 2; do
+		on 3 stop_server
+		start_host ours 3
+		on 3 wait_until 120 logged 'is held for maintenance'
+	done
+	host_is 3 stopped
+	dmg system maintenance exit 127.0.1.3
+	is_intact tank single
+	stop_load
+	never_rebuilt tank
 }
 
 @test "a host that boots late after a stop of the system is not excluded" {
