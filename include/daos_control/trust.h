@@ -32,7 +32,7 @@ struct daosctl_host_trust {
 	const struct daosctl_trusted *certificates;
 	size_t                        n_certificates;
 	uint32_t                      n_revoked;
-	bool                          has_all_revocations; /* its list equals that of a replica */
+	bool                          has_all_revocations; /* as a replica that has a leader */
 	const char *const            *problems;
 	size_t                        n_problems;
 };
@@ -41,11 +41,11 @@ struct daosctl_trust_resp {
 	struct daosctl_host_errors       errors;
 	const struct daosctl_host_trust *hosts;
 	size_t                           n_hosts;
-	const char *unchecked; /* what no replica could say, and why; else "" */
+	const char *unchecked; /* what no replica could say for sure, and why; else "" */
 	void       *memory;
 };
 
-/* It needs no quorum. All is well if there are no errors and no problems, and nothing is unchecked. */
+/* All is well if there are no errors and no problems, and nothing is unchecked, as without a quorum. */
 int  daosctl_system_trust(struct daosctl *c, const struct daosctl_trust_req *req,
 			  struct daosctl_trust_resp *ret, struct daosctl_error *e);
 void daosctl_trust_resp_fini(struct daosctl_trust_resp *resp);

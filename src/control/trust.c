@@ -1,6 +1,7 @@
 /* Asks hosts what they trust, compares that with the replicas' list and a CA file, and folds it. */
 #include "security/trust.h"
 
+#include <daos_control/health.h>
 #include <daos_control/trust.h>
 
 #include "admin/revocation.pb-c.h"
@@ -18,9 +19,10 @@ struct survey {
 	struct ctl_fold                *fold;
 	struct sec_identities           expected_cas;
 	bool                            has_digest;
-	uint64_t                        digest; /* of a replica's list */
-	struct rank_set                 ranks;  /* of the hosts that have answered */
-	VEC(const char *) others;               /* addresses of the other ranks */
+	bool                            is_stale; /* that replica has no leader */
+	uint64_t                        digest;   /* of a replica's list */
+	struct rank_set                 ranks;    /* of the hosts that have answered */
+	VEC(const char *) others;                 /* addresses of the other ranks */
 	const char *unchecked;
 };
 
@@ -125,9 +127,9 @@ fold_answer(struct survey *s, const char *host, const Admin__GetTrustResp *m)
 {
 	struct judgement          j   = {.memory = ctl_fold_memory(s->fold)};
 	struct strbuf             key = STRBUF_INIT;
-	struct daosctl_host_trust h   = {.n_revoked = m->revoked,
-					 .has_all_revocations =
-					     s->has_digest && m->revoked_digest == s->digest};
+	struct daosctl_host_trust h   = {.n_revoked           = m->revoked,
+					 .has_all_revocations = s->has_digest && !s->is_stale &&
+								m->revoked_digest == s->digest};
 
 	find_problems(s, m, &j);
 	copy_certificates(j.memory, m, &h);
@@ -199,16 +201,31 @@ take_members(const ProtobufCMessage *message, void *arg)
 }
 
 static void
+on_stale(const char *text, void *arg)
+{
+	struct survey *s = arg;
+
+	s->is_stale  = true;
+	s->unchecked = ctl_arena_text(ctl_fold_memory(s->fold), text);
+}
+
+static void
 ask_replica(struct daosctl *c, struct survey *s, struct ctl_sync_opts opts, const char *subject)
 {
-	struct daosctl_error e = {0};
+	daosctl_stale_fn     own_fn  = c->on_stale;
+	void                *own_arg = c->on_stale_arg;
+	struct daosctl_error e       = {0};
 
+	if (!str_empty(s->unchecked) && !s->is_stale)
+		return;
 	opts.total_ms = REPLICA_MS;
 	opts.arg      = s;
-	if (str_empty(s->unchecked) && ctl_ms_sync(c, &opts, &e) != 0)
+	daosctl_on_stale_answer(c, on_stale, s);
+	if (ctl_ms_sync(c, &opts, &e) != 0)
 		s->unchecked =
 		    ctl_arena_take(ctl_fold_memory(s->fold),
 				   str_format("no replica has listed %s: %s", subject, e.text));
+	daosctl_on_stale_answer(c, own_fn, own_arg);
 }
 
 /* ---- all hosts ---- */

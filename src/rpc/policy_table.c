@@ -127,7 +127,7 @@ const struct rpc_policy rpc_policies[] = {
 	RECORDS(PoolImport,             ADMIN,          LEADER,  REFUSED, SERIAL,   0, AUDIT("pool_import")),
 
 	REVOKED(GetTrust,               READER,         HOST,    ALLOWED, DIRECT,   RPC_POLICY_SCAN, NO_AUDIT),
-	REVOKED(ListRevoked,            READER | SERVER, REPLICA, ALLOWED, PARALLEL, RPC_POLICY_ANY_SYSTEM, NO_AUDIT),
+	REVOKED(ListRevoked,            READER | SERVER, REPLICA, ALLOWED, PARALLEL, RPC_POLICY_ANY_SYSTEM | RPC_POLICY_WARN_STALE, NO_AUDIT),
 	REVOKED(Revoke,                 ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT_OR("system_revoke", "undo", "system_revoke_undo")),
 	REVOKED(SyncRevoked,            SERVER,         SYSTEM,  ALLOWED, DIRECT,   RPC_POLICY_NO_WARMUP, NO_AUDIT),
 

@@ -343,11 +343,13 @@ replicates() {
 	daos_server cert revoke -o "$H/2/conf/server.yml" "$H/certs/bob.crt"
 	refuses 2 bob
 	wait_until 20 refuses 4 bob
-	dmg system certificates -l "$NET.2,$NET.4" | grep -x '  Revoked certificates: 1, the complete list'
+	fails 'may be stale' dmg system certificates -l "$NET.2,$NET.4"
+	grep -x '  Revoked certificates: 1' <<<"$output"
 	wait_until 60 grep 'without a quorum, run daos_server cert unrevoke' "$H/gave-up"
 	on 1 start_server
 	wait_until 30 refuses 1 bob
 	wait_until 30 holds 'length == 1' --id revocation_made_locally
+	wait_until 30 dmg system certificates -l "$NET.[1-2]"
 }
 
 @test "a revoked key of the servers is neither loaded again, nor renewed, nor packaged" {
@@ -417,6 +419,15 @@ replicates() {
 	wait_until 20 holds 'any(.message == "set=\"a key\"")'
 	holds 'map([.name, .result]) == [["admin", "ok"]]' --id system_backup
 	holds "map(select(.result == \"ok\").message) | length > 0 and length < 4 and all(. == \"folder=$H/support\")" --id support_collect_log
+}
+
+@test "a stored entry with the largest time does not block a revocation" {
+	new_host
+	printf 'version: 1\n9007199254740992\tundone\t01\t\t\t\n' >"$H/run/revoked_certificates"
+	start_server --auto-format
+	await_ranks 1
+	dmg system revoke 01
+	dmg system revoke --list | grep '^01 '
 }
 
 @test "a server says when it starts without TLS" {
