@@ -119,3 +119,8 @@ signal_during_read() {
 	signal_during_read server.yml "$H/conf/server.yml" HUP
 	wait_until 20 grep -q 'certificates reloaded' out
 }
+
+@test "a start without TLS is logged" {
+	run daos_agent -i -o agent.yml -s none
+	[[ $output == *"TLS is off"* ]]
+}

@@ -11,8 +11,13 @@ small_keys() {
 	rm -r /var/lib/daos-ca/{*.crt,clients}
 }
 
+for host in host1 host2 host3 host4; do # as Debian sets them up
+	sed -i "1i 127.0.1.1 $host" "$HOSTS/$host/etc/hosts"
+	echo 'multi on' >"$HOSTS/$host/etc/host.conf"
+done
 small_keys
 block set-up-a-cluster
+grep -x '  fabric_iface: eth0' /etc/daos/daos_server.yml
 [ "$(daos_kv get tank box greeting)" = hello ]
 [ "$(grep -c '^[a-z]' "$BLOCKS/set-up-a-cluster.1")" -le 8 ]
 joined 3
@@ -32,11 +37,19 @@ fails ssh host4 daos_server bundle install - </var/lib/daos-ca/server.bundle
 cp /tmp/hosts "$HOSTS/host4/etc/hosts"
 block add-a-host
 joined 4
+eventually holds '.events | length == 1' system events --id storage_format --hosts 192.0.2.4
 holds '[.HostStorage[].hosts] | join(",") | contains("4")' storage scan
 
 eventually dmg system health
 
 systemctl stop daos_agent
+# A configuration below the prefix would take precedence.
+if grep -qF /usr/local/etc/daos /usr/local/bin/daos_agent; then
+	install -D /dev/null /usr/local/etc/daos/daos_agent.yml
+	fails daos_agent bundle install --start /var/lib/daos-ca/client.bundle 2>refusal
+	grep 'service was not started' refusal
+	rm /usr/local/etc/daos/daos_agent.yml
+fi
 for host in host1 host2 host3 host4; do
 	ssh "$host" systemctl stop daos_server
 done
