@@ -133,9 +133,8 @@ static const char *
 what_to_check(unsigned unknown)
 {
 	if ((unknown & CURRENT_DATABASE) != 0)
-		return "change nothing until one leader serves the database that all hosts follow: "
-		       "see "
-		       "dmg system replica list, and the errors of dmg system health";
+		return "further steps must wait until one leader serves the database that all hosts "
+		       "follow: see dmg system replica list, and the errors of dmg system health";
 	if ((unknown & ALL_RANKS) != 0)
 		return "bring back or retire the ranks that are down, then run dmg system health "
 		       "again";
@@ -143,8 +142,8 @@ what_to_check(unsigned unknown)
 		return "start daos_server on all hosts of the host list, since one may belong to a "
 		       "system; then run dmg system health again";
 	if ((unknown & (NO_COPY | A_COPY)) != 0)
-		return "bring back every replica, since one may have the database; see dmg system "
-		       "replica list";
+		return "any replica may still have the database, so all must answer first; see dmg "
+		       "system replica list";
 	return "see docs/troubleshooting.md";
 }
 
