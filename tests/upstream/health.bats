@@ -64,7 +64,7 @@ bats_require_minimum_version 1.5.0
 }
 
 @test "after a restore, pool import lists a pool of upstream's engine again" {
-	new_site 2 upstream
+	new_site 3 upstream
 	start_site ours
 	dmg pool create --scm-size 256M --ranks 0 -P rd_fac:0 tank
 	dmg system backup "$H/backup"
@@ -81,6 +81,7 @@ bats_require_minimum_version 1.5.0
 	old=$(sed -n 's/.*POOL_LABEL_MISMATCH.*dmg pool import //p' "$H/report")
 	[ "$(dmg pool import "$new")" = "Pool $new is listed as tank" ]
 	[ "$(dmg pool import "$old")" = "Pool $old is listed as retired" ]
+	start_agent
 	is_intact tank/box
 	run ! dmg pool import 11111111-0000-4000-8000-000000000001
 	[[ $output == *'do not serve this pool'* ]]
