@@ -378,8 +378,11 @@ check_system(struct change *c, const Replicas__ReplicaStatusResp *m)
 	fault_plain(&c->fault, -EEXIST, "%s %s: it is of system %s, and this is system %s",
 		    c->address, leads ? "leads a system of its own" : "belongs to another system",
 		    sys_identity_text(theirs, their_text), sys_identity_text(ours, our_text));
-	fault_resolve(&c->fault, "check the address; if that system is no longer needed, erase it "
-				 "(dmg system erase, sent to that host), then repeat the command");
+	fault_resolve(&c->fault,
+		      "check the address; only if that host's data is not needed, name this system's "
+		      "replicas in its mgmt_svc_replicas, wipe it with dmg storage format --force -l "
+		      "%s, and repeat the command",
+		      c->address);
 }
 
 static void
