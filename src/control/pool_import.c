@@ -23,6 +23,7 @@ daosctl_pool_import(struct daosctl *c, const char *uuid, const char *label, char
 	struct ctl_sync_opts opts   = {.service    = &admin__pool_record_svc__descriptor,
 				       .method     = "PoolImport",
 				       .req        = &m.base,
+				       .retry      = CTL_RETRY_POOL,
 				       .take       = take_label,
 				       .arg        = ret_label,
 				       .ret_status = &status};
