@@ -25,9 +25,7 @@ static const struct rpc_method_handler mgmt_handlers[] = {
 struct sys_db *
 srv_availability_db(const struct srv_availability *s)
 {
-	return s->timer != NULL && !s->deps.host->stopping && srv_db_is_leading(s->deps.database)
-		   ? srv_db_get(s->deps.database)
-		   : NULL;
+	return s->timer != NULL ? srv_db_if_leading(s->deps.database) : NULL;
 }
 
 struct avail *

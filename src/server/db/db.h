@@ -88,6 +88,8 @@ struct db_ref srv_db_ref(const struct srv_db *s);
 bool srv_db_is_elected(const struct srv_db *s);
 /* Whether this replica is the leader and has completed its step-up. */
 bool srv_db_is_leading(const struct srv_db *s);
+/* The database while this replica leads and the server is not stopping; else NULL. As srv_db_get(). */
+struct sys_db *srv_db_if_leading(const struct srv_db *s);
 /* Whether this host is configured as a replica and was not removed by command. */
 bool srv_db_is_replica(const struct srv_db *s);
 bool srv_db_is_closing(const struct srv_db *s);

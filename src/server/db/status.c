@@ -43,6 +43,12 @@ srv_db_is_leading(const struct srv_db *s)
 	return s->leader.ready;
 }
 
+struct sys_db *
+srv_db_if_leading(const struct srv_db *s)
+{
+	return s->leader.ready && !s->host->stopping ? s->db : NULL;
+}
+
 bool
 srv_db_is_replica(const struct srv_db *s)
 {

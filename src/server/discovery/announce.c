@@ -53,13 +53,6 @@ srv_handle_check_in(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 
 /* ---- rounds ---- */
 
-static bool
-is_leading(const struct srv_discovery *s)
-{
-	return srv_db_is_leading(s->deps.database) && srv_db_get(s->deps.database) != NULL &&
-	       !s->deps.host->stopping;
-}
-
 /* Retired hosts are left alone. */
 static void
 list_hosts(bool is_first_pass, void *arg)
@@ -84,7 +77,7 @@ prepare_batch(unsigned step, struct ctl_fanout_opts *batch, void *arg)
 					  .req         = &s->announcer.req.base,
 					  .deadline_ms = CALL_MS,
 					  .keep_ms     = KEEP_MS};
-	return is_leading(s) ? BATCH_HOSTS : 0;
+	return srv_db_if_leading(s->deps.database) != NULL ? BATCH_HOSTS : 0;
 }
 
 /* An older server checks in after its reexec, and a host of another system stays one. */
@@ -104,9 +97,9 @@ on_pass_end(unsigned passes, void *arg)
 {
 	struct srv_discovery *s = arg;
 
-	if (!is_leading(s))
+	if (srv_db_if_leading(s->deps.database) == NULL)
 		s->announcer.announced.system_id = 0;
-	return is_leading(s);
+	return srv_db_if_leading(s->deps.database) != NULL;
 }
 
 static void
@@ -126,7 +119,7 @@ review(struct loop_timer *timer, void *arg)
 	Admin__SystemInfo     info = srv_discovery_describe(s);
 	struct srv_memo       memo;
 
-	if (!is_leading(s) || srv_memo_from_info(&info, &memo) < 0 ||
+	if (srv_db_if_leading(s->deps.database) == NULL || srv_memo_from_info(&info, &memo) < 0 ||
 	    srv_memo_equal(&memo, &a->announced))
 		return;
 	stop(s);

@@ -103,10 +103,9 @@ compare(struct srv_eventlog *s, const struct sys_db *db, bool record)
 static const struct sys_db *
 changed_database(const struct srv_eventlog *s)
 {
-	const struct sys_db *db = s->detached ? NULL : srv_db_get(s->database);
+	const struct sys_db *db = s->detached ? NULL : srv_db_if_leading(s->database);
 
-	return db != NULL && s->ranks.active && srv_db_is_leading(s->database) &&
-		       sys_db_map_version(db) != s->ranks.map_version
+	return db != NULL && s->ranks.active && sys_db_map_version(db) != s->ranks.map_version
 		   ? db
 		   : NULL;
 }

@@ -294,7 +294,7 @@ bumped(int err, const struct fault *f, void *arg)
 static void
 run_update(struct srv_group *s)
 {
-	if (!srv_db_is_leading(s->database) || s->update_running || s->host->stopping ||
+	if (srv_db_if_leading(s->database) == NULL || s->update_running ||
 	    (!s->update_wanted && !s->update_forced) || srv_group_update_paused(s))
 		return;
 	/* The version counts from the first member on. */

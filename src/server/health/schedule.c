@@ -411,8 +411,7 @@ refresh_oldest_pool(struct srv_health *s)
 static bool
 may_need_background(const struct srv_health *s)
 {
-	struct sys_db *db =
-	    srv_db_is_leading(s->deps.database) ? srv_db_get(s->deps.database) : NULL;
+	struct sys_db *db = srv_db_if_leading(s->deps.database);
 
 	return db != NULL && !s->deps.host->stopping &&
 	       (s->keep_current || sys_db_members(db).n > SMALL_HOSTS ||

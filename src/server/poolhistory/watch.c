@@ -157,8 +157,8 @@ next_due(struct srv_poolhistory *s, bool *ret_any_watched)
 static bool
 may_watch(const struct srv_poolhistory *s)
 {
-	return !s->detached && !s->deps.host->stopping && srv_db_is_leading(s->deps.database) &&
-	       srv_poolhistory_db(s) != NULL && !srv_check_is_enabled(s->deps.database);
+	return !s->detached && srv_db_if_leading(s->deps.database) != NULL &&
+	       !srv_check_is_enabled(s->deps.database);
 }
 
 static void

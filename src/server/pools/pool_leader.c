@@ -160,8 +160,7 @@ service_sought(int err, const struct fault *f, ProtobufCMessage *msg, void *arg)
 	bool                       same_record, same_ranks;
 
 	forget_search(arg);
-	if (p == NULL || p->state == SYS_POOL_READY || !srv_db_is_leading(s->database) ||
-	    s->host->stopping)
+	if (p == NULL || p->state == SYS_POOL_READY || srv_db_if_leading(s->database) == NULL)
 		return;
 	same_record = p->last_update_ns == search.record_ns && !srv_pool_is_locked(s, &p->uuid);
 	same_ranks  = sys_db_map_version(db) == search.map_version;
@@ -234,8 +233,7 @@ srv_pools_check(struct srv_pools *s, bool all)
 	struct sys_pools pools;
 	bool             waits = false;
 
-	if (!srv_db_is_leading(s->database) || s->host->stopping ||
-	    srv_db_get(s->database) == NULL || (!all && !s->orphans) || srv_ready_engine(s) == NULL)
+	if (srv_db_if_leading(s->database) == NULL || (!all && !s->orphans) || srv_ready_engine(s) == NULL)
 		return;
 	pools = sys_db_pools(srv_db_get(s->database));
 	for (size_t i = 0; i < pools.n; i++) {

@@ -319,8 +319,7 @@ srv_pool_check_left(struct srv_pools *s)
 	struct srv_left *l;
 
 	/* Engines have to know the ranks first: the end of a group update asks again. */
-	if (!srv_db_is_leading(s->database) || s->host->stopping ||
-	    srv_db_get(s->database) == NULL || s->left != NULL ||
+	if (srv_db_if_leading(s->database) == NULL || s->left != NULL ||
 	    srv_group_update_pending(s->group) || srv_ready_engine(s) == NULL)
 		return;
 	l = calloc(1, sizeof(*l));

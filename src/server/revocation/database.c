@@ -134,7 +134,7 @@ srv_stored_list_advance(struct srv_revocation *s)
 	struct sys_db                     *db = srv_db_get(s->deps.database);
 	int                                r;
 
-	if (!s->stored.dirty || s->stored.busy || !srv_revocation_leads(s))
+	if (!s->stored.dirty || s->stored.busy || srv_db_if_leading(s->deps.database) == NULL)
 		return;
 	add_missing(&b, db);
 	if (s->list.entries.n == SEC_REVOCATIONS_MAX)

@@ -8,12 +8,6 @@
 /* A follower lets the leader's round go first. */
 #define FOLLOWER_DELAY_MS 1000
 
-bool
-srv_revocation_leads(const struct srv_revocation *s)
-{
-	return srv_db_is_leading(s->deps.database) && srv_db_get(s->deps.database) != NULL;
-}
-
 static void
 log_own_revocation(const struct srv_revocation *s, const struct sec_revocations *news)
 {
@@ -39,7 +33,7 @@ srv_revocation_merge(struct srv_revocation *s, const struct sec_revocations *fro
 	s->stored.dirty = true;
 	vec_foreach (&news.entries, e)
 		(void)vec_push(&s->spread.news.entries, *e); /* else the whole list is sent */
-	if (srv_revocation_leads(s))
+	if (srv_db_if_leading(s->deps.database) != NULL)
 		srv_spread_request(s, 0);
 	else if (srv_db_is_replica(s->deps.database))
 		srv_spread_request(s, FOLLOWER_DELAY_MS);

@@ -83,8 +83,6 @@ void srv_revocation_merge_text(struct srv_revocation *s, const void *text, size_
 			       const char *source);
 /* Fails with a fault if this server uses no certificates. */
 int srv_revocation_require_tls(const struct srv_revocation *s, struct fault *f);
-/* Whether this host is the leader and its database is open. */
-bool srv_revocation_leads(const struct srv_revocation *s);
 
 /* ---- copies.c ---- */
 

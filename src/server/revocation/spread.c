@@ -62,7 +62,7 @@ list_peers(bool is_first_pass, void *arg)
 		begin_round(s);
 	vec_foreach (&s->deps.host->net.replicas, replica)
 		add_peer(s, *replica);
-	if (srv_revocation_leads(s))
+	if (srv_db_if_leading(s->deps.database) != NULL)
 		members = sys_db_members(srv_db_get(s->deps.database));
 	for (size_t i = 0; i < members.n; i++)
 		add_peer(s, members.v[i]->addr);
@@ -167,7 +167,7 @@ on_result(struct ctl_round_host *peer, const struct rpc_status *status,
 	else if (status->code == RPC_OK)
 		take_answer(s, peer, (const Admin__SyncRevokedResp *)resp);
 	else if (status->fault.code == FAULT_SERVER_OTHER_SYSTEM && peer->step != STEP_FETCH &&
-		 !srv_revocation_leads(s))
+		 srv_db_if_leading(s->deps.database) == NULL)
 		ask_next(peer, STEP_FETCH);
 }
 
@@ -203,7 +203,7 @@ on_pass_end(unsigned passes, void *arg)
 	strbuf_fini(&p->recent);
 	strbuf_fini(&p->whole);
 	srv_revocation_wake(s);
-	if (srv_revocation_leads(s))
+	if (srv_db_if_leading(s->deps.database) != NULL)
 		return s->list.entries.n > 0 || passes < EMPTY_PASSES;
 	ctl_round_start(p->round, next_poll_ms(s));
 	return false;
