@@ -9,6 +9,7 @@
 #include "common/hostlist.h"
 #include "common/ranks.h"
 #include "control/control_private.h"
+#include "rpc/policy.h"
 
 #define LIMIT_MS    5000
 #define INTERVAL_MS 20000
@@ -16,21 +17,11 @@
 enum ctl_absence_scope
 ctl_absence_scope_of(const char *method)
 {
-	static const struct {
-		const char            *prefix;
-		enum ctl_absence_scope scope;
-	} scopes[] = {
-	    {"Pool", CTL_ABSENCE_RANKS},           {"Cont", CTL_ABSENCE_RANKS},
-	    {"ListContainers", CTL_ABSENCE_RANKS}, {"SystemCheck", CTL_ABSENCE_SERVERS},
-	    {"SystemCleanup", CTL_ABSENCE_RANKS},  {"SystemDrain", CTL_ABSENCE_RANKS},
-	    {"SystemRebuild", CTL_ABSENCE_RANKS},  {"SystemSelfHeal", CTL_ABSENCE_RANKS},
-	    {"SystemStart", CTL_ABSENCE_SERVERS},  {"SystemStop", CTL_ABSENCE_SERVERS},
-	};
+	const struct rpc_policy *p = rpc_policy_by_name(method);
 
-	for (size_t i = 0; i < ARRAY_SIZE(scopes); i++)
-		if (str_starts(method, scopes[i].prefix))
-			return scopes[i].scope;
-	return CTL_ABSENCE_NONE;
+	if (rpc_policy_has(p, RPC_POLICY_CALLS_RANKS))
+		return CTL_ABSENCE_RANKS;
+	return rpc_policy_has(p, RPC_POLICY_CALLS_SERVERS) ? CTL_ABSENCE_SERVERS : CTL_ABSENCE_NONE;
 }
 
 static void

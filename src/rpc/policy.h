@@ -66,9 +66,18 @@ enum rpc_policy_flag {
 	/* It is answered also when the caller belongs to a system with another identity. */
 	RPC_POLICY_ANY_SYSTEM = 1U << 9,
 	/* A host takes it also from a leader of its system whose database it does not follow. */
-	RPC_POLICY_ANY_DATABASE = 1U << 20,
+	RPC_POLICY_ANY_DATABASE = 1U << 10,
 	/* It destroys or stops something, so a client first checks that its hosts are of one system. */
-	RPC_POLICY_DISRUPTIVE = 1U << 21,
+	RPC_POLICY_DISRUPTIVE = 1U << 11,
+	/* It waits for ranks, or for their servers. If it is late, the client names those that are down. */
+	RPC_POLICY_CALLS_RANKS   = 1U << 12,
+	RPC_POLICY_CALLS_SERVERS = 1U << 13,
+	/* With RPC_ADMIT_HOST: every client sends the system's name, so the host checks it. */
+	RPC_POLICY_NAMES_SYSTEM = 1U << 14,
+	/* For the event history: whatever it changes shows in the system database. */
+	RPC_POLICY_EFFECT_IN_DB = 1U << 15,
+	/* For the event history: it acts each time that it succeeds. */
+	RPC_POLICY_ALWAYS_ACTS = 1U << 16,
 };
 
 struct rpc_policy {

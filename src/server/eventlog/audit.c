@@ -18,6 +18,7 @@
 #define SHARED_MS    5000  /* replicas that get the same request within this time record it once */
 
 struct note {
+	const struct rpc_policy *policy;
 	enum rpc_audit_scope scope;
 	uint32_t             request_crc;
 	uint64_t             data_version; /* of the database at the request */
@@ -129,6 +130,7 @@ on_request(const struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 	note = note_change(s, call, &change);
 	srv_change_fini(&change);
 	if (note != NULL) {
+		note->policy       = rpc_policy_by_path(rpc_call_path(call));
 		note->request_crc  = srv_effect_checksum(req);
 		note->data_version = data_version(s);
 	}
@@ -294,7 +296,8 @@ static void
 weigh(struct srv_eventlog *s, const struct note *n, Admin__Event *e,
       const struct rpc_status *status, const ProtobufCMessage *resp)
 {
-	struct srv_outcome outcome = {.event       = e,
+	struct srv_outcome outcome = {.policy      = n->policy,
+				      .event       = e,
 				      .request_crc = n->request_crc,
 				      .db_changed  = data_version(s) != n->data_version,
 				      .status      = status,

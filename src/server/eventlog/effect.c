@@ -18,27 +18,6 @@
 #define WHOLE_MESSAGE_MAX 400   /* a longer one may have been cut */
 #define COLLECTION_MS     60000 /* the requests of one collection within this time are one event */
 
-/* Whatever these change, they also change in the system database. */
-static const char *const shown_by_database[] = {
-    "check_disable",      "check_enable",         "check_set_policy", "pool_create",
-    "pool_destroy",       "system_clear_exclude", "system_exclude",   "system_revoke",
-    "system_revoke_undo", "system_set_address",   "system_set_attr",  "system_set_prop",
-    "system_set_uuid",    "system_del_attr",      "system_mute",      "system_unmute",
-    "pool_acknowledge",   "system_start",         "system_stop",      NULL,
-};
-
-/* These act each time that they succeed. */
-static const char *const never_repeated[] = {"firmware_update", "storage_format", "system_erase",
-					     NULL};
-
-static bool
-is_among(const char *id, const char *const *ids)
-{
-	while (*ids != NULL && !str_eq(*ids, id))
-		ids++;
-	return *ids != NULL;
-}
-
 struct crc_buffer {
 	ProtobufCBuffer base;
 	uint32_t        crc;
@@ -145,7 +124,7 @@ srv_effect_judge(struct srv_effects *effects, const struct srv_outcome *o)
 {
 	const ProtobufCMessageDescriptor *type = o->resp != NULL ? o->resp->descriptor : NULL;
 
-	if (is_among(o->event->id, shown_by_database)) {
+	if (rpc_policy_has(o->policy, RPC_POLICY_EFFECT_IN_DB)) {
 		/* A refused creation adds a record and removes it again. */
 		if (!o->db_changed || (o->status != NULL && !is_outcome_unknown(o->status) &&
 				       str_eq(o->event->id, "pool_create")))
@@ -159,7 +138,7 @@ srv_effect_judge(struct srv_effects *effects, const struct srv_outcome *o)
 		return ((const Mgmt__PoolEvictResp *)o->resp)->count > 0;
 	if (type == &mgmt__system_cleanup_resp__descriptor)
 		return has_evicted((const Mgmt__SystemCleanupResp *)o->resp);
-	return is_new(effects, o) || (!o->event->failed && is_among(o->event->id, never_repeated));
+	return is_new(effects, o) || (!o->event->failed && rpc_policy_has(o->policy, RPC_POLICY_ALWAYS_ACTS));
 }
 
 bool

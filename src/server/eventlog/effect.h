@@ -2,6 +2,7 @@
 #pragma once
 
 #include "admin/events.pb-c.h"
+#include "rpc/policy.h"
 #include "rpc/rpc.h"
 
 #define SRV_EFFECT_SUBJECTS 256
@@ -16,6 +17,7 @@ struct srv_effects {
 };
 
 struct srv_outcome {
+	const struct rpc_policy *policy;      /* of its method */
 	const Admin__Event      *event;       /* with its result */
 	uint32_t                 request_crc; /* from srv_effect_checksum() */
 	bool                     db_changed;  /* between request and answer; true in doubt */

@@ -355,9 +355,8 @@ check_admission(const struct srv_gate_request *q, const struct rpc_policy *p,
 		rpc_status_from_fault(ret, &f);
 		return false;
 	}
-	/* Of the methods for a host, only this one gets the system's name from every dmg. */
 	if (access == RPC_ADMIT_HOST)
-		return !str_ends(q->path, "/SetEngineLogMasks") || str_empty(q->sys) ||
+		return !rpc_policy_has(p, RPC_POLICY_NAMES_SYSTEM) || str_empty(q->sys) ||
 		       check_system_name(q, self, ret);
 	if (!check_system_name(q, self, ret))
 		return false;

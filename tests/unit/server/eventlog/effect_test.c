@@ -3,6 +3,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -20,6 +21,9 @@ judge(struct srv_effects *effects, const char *id, struct srv_outcome o)
 	e.id     = (char *)id;
 	e.failed = o.status != NULL;
 	o.event  = &e;
+	for (size_t i = 0; i < rpc_policy_count; i++)
+		if (rpc_policies[i].audit.id != NULL && strcmp(rpc_policies[i].audit.id, id) == 0)
+			o.policy = &rpc_policies[i];
 	if (o.status == NULL && o.resp == NULL)
 		o.resp = &plain.base;
 	return srv_effect_judge(effects, &o);
