@@ -12,6 +12,7 @@
 #define VOTERS_MAX 32
 
 enum step {
+	STEP_HOST_STATUS,
 	STEP_FACTS,
 	STEP_REPLICA_STATUS,
 	STEP_SYSTEM_QUERY, /* upstream's LeaderQuery also succeeds without a database */
@@ -24,6 +25,8 @@ struct ctl_host_probe {
 	enum step                  step;
 	struct ctl_call           *request;
 	uint64_t                   sent_wall_ms;
+	bool                       has_responded;
+	Health__HostStatusReq      host_req;
 	Health__HostFactsReq       facts_req;
 	Replicas__ReplicaStatusReq status_req;
 	Mgmt__LeaderQueryReq       leader_req;
@@ -158,7 +161,10 @@ describe(const struct ctl_host_probe *p, const struct rpc_status *status,
 {
 	bool answered = resp != NULL;
 
-	a->reply        = (struct ctl_host_reply){.host = &a->host, .leader = ""};
+	a->reply = (struct ctl_host_reply){
+	    .host = &a->host, .has_responded = p->has_responded, .leader = ""};
+	if (p->step == STEP_HOST_STATUS)
+		a->reply.status = (const Health__HostStatusResp *)resp;
 	a->host.address = ctl_readonly(p->address);
 	a->host.contact = HEALTH__HOST__CONTACT__UNSUPPORTED;
 	if (status->code == RPC_UNIMPLEMENTED)
@@ -180,6 +186,8 @@ static int send_request(struct ctl_host_probe *p);
 static bool
 needs_next_step(const struct ctl_host_probe *p, const struct rpc_status *status)
 {
+	if (p->step == STEP_HOST_STATUS)
+		return p->has_responded && status->code != RPC_OK;
 	if (p->step == STEP_SYSTEM_QUERY)
 		return status->code == RPC_OK || !status->local;
 	return status->code == RPC_UNIMPLEMENTED && p->opts.question != CTL_ASK_FACTS &&
@@ -195,14 +203,15 @@ on_reply(const struct rpc_status *status, const ProtobufCMessage *resp, void *ar
 				    .database = HEALTH__DATABASE__INIT,
 				    .copy     = HEALTH__DATABASE_COPY__INIT};
 
-	p->request = NULL;
+	p->request       = NULL;
+	p->has_responded = p->has_responded || ctl_status_weight(status) > CTL_WEIGHT_SLOW;
 	if (p->step == STEP_SYSTEM_QUERY)
 		p->database = ctl_status_is_uninitialized(status) ? HEALTH__DATABASE__STATE__EMPTY
 			      : ctl_status_is_unavailable(status)
 				  ? HEALTH__DATABASE__STATE__STARTING
 				  : HEALTH__DATABASE__STATE__RUNNING;
 	if (needs_next_step(p, status)) {
-		p->step++;
+		p->step = p->step == STEP_HOST_STATUS ? STEP_LEADER_QUERY : p->step + 1;
 		if (send_request(p) == 0)
 			return;
 	}
@@ -223,7 +232,11 @@ send_request(struct ctl_host_probe *p)
 				     .cb       = on_reply,
 				     .arg      = p};
 
-	if (p->step == STEP_REPLICA_STATUS) {
+	if (p->step == STEP_HOST_STATUS) {
+		opts.service = &health__health_svc__descriptor;
+		opts.method  = "HostStatus";
+		opts.req     = &p->host_req.base;
+	} else if (p->step == STEP_REPLICA_STATUS) {
 		opts.service = &replicas__replica_svc__descriptor;
 		opts.method  = "ReplicaStatus";
 		opts.req     = &p->status_req.base;
@@ -254,6 +267,9 @@ ctl_host_probe_start(struct ctl_client *c, const struct ctl_host_probe_opts *opt
 	p->client = c;
 	p->opts   = *opts;
 	p->step   = opts->question == CTL_ASK_DATABASE ? STEP_REPLICA_STATUS : STEP_FACTS;
+	if (opts->question == CTL_ASK_STATUS)
+		p->step = STEP_HOST_STATUS;
+	health__host_status_req__init(&p->host_req);
 	health__host_facts_req__init(&p->facts_req);
 	replicas__replica_status_req__init(&p->status_req);
 	mgmt__leader_query_req__init(&p->leader_req);

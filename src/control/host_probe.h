@@ -1,17 +1,21 @@
 /*
  * Asks one host for its health facts. A replica without FactsSvc is asked ReplicaStatus and, failing
- * that, LeaderQuery, so that the quorum can be judged with servers of any release.
+ * that, LeaderQuery, so that the quorum can be judged with servers of any release. LeaderQuery also
+ * stands in for HostStatus.
  */
 #pragma once
 
 #include "control/client.h"
 #include "health/facts.pb-c.h"
+#include "health/health.pb-c.h"
 
 struct ctl_host_probe;
 
 /* Valid during the callback. */
 struct ctl_host_reply {
 	const Health__Host *host; /* without a role */
+	const Health__HostStatusResp *status; /* CTL_ASK_STATUS; NULL if the host did not give it */
+	bool                          has_responded; /* with anything, also a refusal */
 	/* From ReplicaStatus or LeaderQuery only. */
 	const char  *leader; /* "": not known */
 	char *const *voters;
@@ -25,6 +29,7 @@ enum ctl_host_question {
 	CTL_ASK_FACTS,
 	CTL_ASK_FACTS_OR_DATABASE, /* the database's state if the host has no FactsSvc */
 	CTL_ASK_DATABASE,          /* answered from memory; contact is UNSUPPORTED on success */
+	CTL_ASK_STATUS,            /* likewise, with the causes of failures */
 };
 
 struct ctl_host_probe_opts {

@@ -5,15 +5,14 @@
 #include "control/survey.h"
 
 #include "control/control_private.h"
-#include "mgmt/mgmt.pb-c.h"
+#include "control/host_probe.h"
 
 #define PROBE_MS 1800 /* a diagnosis that starts after 1 s is ready after 3 s */
 
 struct probe {
 	struct run             *run;
 	struct ctl_host_health *health;
-	struct ctl_fanout      *fanout;
-	bool                    needs_fallback;
+	struct ctl_host_probe  *request;
 };
 
 /* Whose replica list counts most. */
@@ -26,8 +25,6 @@ struct run {
 	struct probe                  probes[CTL_SURVEY_HOSTS_MAX];
 	size_t                        n_active;
 	enum authority                authority;
-	Health__HostStatusReq         status_req;
-	Mgmt__LeaderQueryReq          leader_req;
 };
 
 const char *
@@ -102,64 +99,20 @@ take_status(struct probe *p, const Health__HostStatusResp *m)
 	take_replicas(p->run, authority, m->replicas, m->n_replicas);
 }
 
-static void
-on_host_status(size_t index, const char *host, const struct rpc_status *status,
-	       const ProtobufCMessage *resp, void *arg)
-{
-	struct probe *p = arg;
-
-	if (ctl_status_weight(status) <= CTL_WEIGHT_SLOW)
-		return;
-	p->health->db     = CTL_DB_UNKNOWN;
-	p->needs_fallback = resp == NULL;
-	if (resp != NULL)
-		take_status(p, (const Health__HostStatusResp *)resp);
-}
-
-static void
-on_leader_query(size_t index, const char *host, const struct rpc_status *status,
-		const ProtobufCMessage *resp, void *arg)
-{
-	const Mgmt__LeaderQueryResp *m = (const Mgmt__LeaderQueryResp *)resp;
-	struct probe                *p = arg;
-
-	p->needs_fallback = false;
-	if (m == NULL) {
-		take_replicas(p->run, AUTHORITY_CONFIG, status->replicas, status->n_replicas);
-		return;
-	}
-	if (!str_empty(m->current_leader))
-		p->health->leader_age_ms = 0;
-	take_replicas(p->run, AUTHORITY_CONFIG, m->replicas, m->n_replicas);
-}
-
-static void on_probe_done(void *arg);
+static void on_reply(const struct ctl_host_reply *reply, void *arg);
 
 static void
 start_probe(struct probe *p)
 {
-	struct run            *run  = p->run;
-	struct ctl_fanout_opts opts = {
-	    .service     = &health__health_svc__descriptor,
-	    .method      = "HostStatus",
-	    .req         = &run->status_req.base,
-	    .hosts       = &p->health->host,
-	    .n_hosts     = 1,
-	    .deadline_ms = PROBE_MS,
-	    .keep_ms     = ctl_client_keep_ms(run->client),
-	    .on_result   = on_host_status,
-	    .on_done     = on_probe_done,
-	    .arg         = p,
-	};
+	struct ctl_host_probe_opts opts = {.address  = p->health->host,
+					   .question = CTL_ASK_STATUS,
+					   .limit_ms = PROBE_MS,
+					   .keep_ms  = ctl_client_keep_ms(p->run->client),
+					   .cb       = on_reply,
+					   .arg      = p};
 
-	if (p->needs_fallback) {
-		opts.service   = &mgmt__mgmt_svc__descriptor;
-		opts.method    = "LeaderQuery";
-		opts.req       = &run->leader_req.base;
-		opts.on_result = on_leader_query;
-	}
-	if (ctl_fanout_start(run->client, &opts, &p->fanout, NULL) == 0)
-		run->n_active++;
+	if (ctl_host_probe_start(p->run->client, &opts, &p->request) == 0)
+		p->run->n_active++;
 }
 
 static void
@@ -178,15 +131,20 @@ add_host(struct run *run, const char *host)
 }
 
 static void
-on_probe_done(void *arg)
+on_reply(const struct ctl_host_reply *reply, void *arg)
 {
 	struct probe *p   = arg;
 	struct run   *run = p->run;
 
-	p->fanout = NULL;
+	p->request = NULL;
 	run->n_active--;
-	if (p->needs_fallback)
-		start_probe(p);
+	if (reply->has_responded)
+		p->health->db = CTL_DB_UNKNOWN;
+	if (reply->status != NULL)
+		take_status(p, reply->status);
+	if (!str_empty(reply->leader))
+		p->health->leader_age_ms = 0;
+	take_replicas(run, AUTHORITY_CONFIG, reply->voters, reply->n_voters);
 	if (run->opts->only_if_leaderless && ctl_host_has_leader(&run->survey->hosts[0]))
 		return;
 	for (size_t i = 0; i < run->survey->n_replicas; i++)
@@ -196,16 +154,11 @@ on_probe_done(void *arg)
 void
 ctl_survey_run(struct ctl_client *c, const struct ctl_survey_opts *opts, struct ctl_survey *ret)
 {
-	struct run run = {.client     = c,
-			  .opts       = opts,
-			  .survey     = ret,
-			  .status_req = HEALTH__HOST_STATUS_REQ__INIT,
-			  .leader_req = MGMT__LEADER_QUERY_REQ__INIT};
+	struct run run = {.client = c, .opts = opts, .survey = ret};
 
 	*ret = (struct ctl_survey){0};
 	if (ctl_arena_new(&ret->memory) != 0)
 		return;
-	run.leader_req.sys = ctl_readonly(ctl_client_sys(c));
 	add_host(&run, opts->first);
 	if (!opts->only_if_leaderless)
 		add_host(&run, ctl_client_preferred(c));
@@ -214,7 +167,7 @@ ctl_survey_run(struct ctl_client *c, const struct ctl_survey_opts *opts, struct 
 	while (run.n_active > 0 && (opts->stop == NULL || !*opts->stop))
 		(void)loop_run_once(ctl_client_loop(c), true);
 	for (size_t i = 0; i < ret->n_hosts; i++)
-		ctl_fanout_cancel(run.probes[i].fanout);
+		ctl_host_probe_cancel(run.probes[i].request);
 	if (ctl_arena_error(ret->memory) != 0)
 		ctl_survey_fini(ret);
 }
