@@ -13,7 +13,7 @@
 #include "control/control_private.h"
 #include "control/leader_watch.h"
 #include "control/message.h"
-#include "control/scout.h"
+#include "control/host_search.h"
 #include "rpc/policy.h"
 #include "rpc/reuse.h"
 
@@ -21,7 +21,7 @@
 #define STRAGGLER_MS  150 /* how much slower than the best answer a better one may be */
 #define REPEAT_MIN_MS 250
 #define REPEAT_MAX_MS 2000
-#define SCOUT_MS      500 /* of silence, before the whole host list is searched */
+#define SEARCH_MS     500 /* of silence, before the whole host list is searched */
 
 enum target_state {
 	TARGET_SPARE,
@@ -54,8 +54,8 @@ struct ctl_attempt {
 	size_t                   n_targets;
 	struct loop_timer       *timer;
 	struct ctl_leader_watch *watch; /* while a change is at a host */
-	struct ctl_scout        *scout;
-	bool                     scouted, all_down;
+	struct ctl_host_search        *host_search;
+	bool                     has_searched, all_down;
 	bool                     found_server; /* a host is up, whatever it has answered */
 	uint64_t                 begin_ms, hedge_ms, repeat_ms;
 	struct target           *final;  /* its answer ends the attempt at once */
@@ -536,11 +536,11 @@ start_due(struct ctl_attempt *a, uint64_t now)
 }
 
 static void
-on_scouted(const char *host, void *arg)
+on_host_found(const char *host, void *arg)
 {
 	struct ctl_attempt *a = arg;
 
-	a->scout    = NULL;
+	a->host_search    = NULL;
 	a->all_down = host == NULL;
 	if (host != NULL && !a->found_server) {
 		ctl_client_prefer(a->client, host);
@@ -551,17 +551,17 @@ on_scouted(const char *host, void *arg)
 
 /* Starts or stops the search of the whole host list. Returns when it is due, if that is later. */
 static uint64_t
-steer_scout(struct ctl_attempt *a, uint64_t now)
+steer_host_search(struct ctl_attempt *a, uint64_t now)
 {
 	if (a->found_server || a->winner != NULL || a->final != NULL ||
 	    now >= a->begin_ms + a->opts.limit_ms) {
-		a->scout = ctl_scout_cancel(a->scout);
-	} else if (a->opts.scouts && !a->scouted) {
-		if (now < a->begin_ms + SCOUT_MS && end_of_waiting(a) != 0)
-			return a->begin_ms + SCOUT_MS;
-		a->scouted = true;
-		(void)ctl_scout_start(a->client, on_scouted, a,
-				      &a->scout); /* else it ends without */
+		a->host_search = ctl_host_search_cancel(a->host_search);
+	} else if (a->opts.searches && !a->has_searched) {
+		if (now < a->begin_ms + SEARCH_MS && end_of_waiting(a) != 0)
+			return a->begin_ms + SEARCH_MS;
+		a->has_searched = true;
+		(void)ctl_host_search_start(a->client, on_host_found, a,
+				      &a->host_search); /* else it ends without */
 	}
 	return UINT64_MAX;
 }
@@ -575,9 +575,9 @@ advance(struct ctl_attempt *a)
 		expire_pending(a);
 	else if (a->final == NULL)
 		next = start_due(a, now);
-	end  = steer_scout(a, now);
+	end  = steer_host_search(a, now);
 	next = MIN(next, end);
-	end  = a->final != NULL ? 0 : a->scout != NULL ? UINT64_MAX : end_of_waiting(a);
+	end  = a->final != NULL ? 0 : a->host_search != NULL ? UINT64_MAX : end_of_waiting(a);
 	if (end <= now)
 		finish(a, a->resp);
 	else
@@ -596,7 +596,7 @@ ctl_attempt_cancel(struct ctl_attempt *a)
 	if (a == NULL)
 		return NULL;
 	ctl_leader_watch_free(a->watch);
-	ctl_scout_cancel(a->scout);
+	ctl_host_search_cancel(a->host_search);
 	for (size_t i = 0; i < a->n_targets; i++) {
 		struct target *t = a->targets[i];
 

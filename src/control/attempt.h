@@ -35,7 +35,7 @@ struct ctl_attempt_opts {
 	size_t                            n_spares;
 	uint64_t                          limit_ms;
 	/* If none of these hosts answers, all hosts of the client are searched. */
-	bool scouts;
+	bool searches;
 	bool impatient; /* CTL_RETRY_NOT_UNAVAILABLE */
 	/* A host is silent, and the others are asked again. Must not cancel the attempt. */
 	void (*on_repeat)(const struct rpc_status *best, const char *host, void *arg);

@@ -7,7 +7,7 @@
 
 #include "control/call.h"
 #include "control/host_probe.h"
-#include "control/scout.h"
+#include "control/host_search.h"
 
 #define LIMIT_MS         2700
 #define REFRESH_LIMIT_MS 30000
@@ -37,8 +37,8 @@ struct search {
 	size_t                 n_contacts;
 	size_t                 n_listed; /* hosts taken from the host list */
 	uint64_t               widened_ms;
-	struct ctl_scout      *scout; /* when none of those answers */
-	bool                   scouted;
+	struct ctl_host_search      *host_search; /* when none of those answers */
+	bool                   has_searched;
 	Health__SystemFactsReq req;
 	Health__SystemFacts   *facts;
 	bool                   from_leader;
@@ -137,11 +137,11 @@ add_contact(struct search *s, const char *address)
 }
 
 static void
-on_scouted(const char *host, void *arg)
+on_host_found(const char *host, void *arg)
 {
 	struct search *s = arg;
 
-	s->scout   = NULL;
+	s->host_search   = NULL;
 	s->changed = true;
 	add_contact(s, host);
 }
@@ -156,9 +156,9 @@ widen(struct search *s)
 	size_t             goal   = MIN(most, MAX(s->n_listed * 4, (size_t)1));
 	size_t             known  = s->n_contacts;
 
-	if (s->n_listed == most && most < n && !s->scouted) {
-		s->scouted = true;
-		(void)ctl_scout_start(client, on_scouted, s, &s->scout); /* else it ends without */
+	if (s->n_listed == most && most < n && !s->has_searched) {
+		s->has_searched = true;
+		(void)ctl_host_search_start(client, on_host_found, s, &s->host_search); /* else it ends without */
 	}
 	/* A pick may have been tried already, as the host that answered last time. */
 	for (; s->n_listed < goal || (s->n_listed < most && s->n_contacts == known);
@@ -179,7 +179,7 @@ is_probing(const struct search *s)
 	for (size_t i = 0; i < s->n_contacts; i++)
 		if (s->contacts[i].probe != NULL)
 			return true;
-	return s->scout != NULL;
+	return s->host_search != NULL;
 }
 
 /* Follows the answers to the leader, and to all replicas if that does not help. */
@@ -230,7 +230,7 @@ on_facts(const struct rpc_status *status, const ProtobufCMessage *resp, void *ar
 
 /* Higher is better; 0: it cannot be asked. */
 static unsigned
-merit(const struct contact *c)
+preference(const struct contact *c)
 {
 	const Health__Database *db = database_of(c);
 
@@ -277,7 +277,7 @@ advance(struct search *s)
 		return true;
 	follow_answers(s);
 	for (size_t i = 0; i < s->n_contacts; i++)
-		if (merit(&s->contacts[i]) > (best != NULL ? merit(best) : 0))
+		if (preference(&s->contacts[i]) > (best != NULL ? preference(best) : 0))
 			best = &s->contacts[i];
 	if (best == NULL)
 		return asking || is_probing(s);
@@ -329,7 +329,7 @@ ctl_collect_facts(struct ctl_collection *x, Health__SystemFacts **ret)
 		(void)ctl_run_for(c, MIN(ctl_collection_left_ms(x), (uint64_t)TICK_MS), &s.changed);
 		s.changed = false;
 	}
-	ctl_scout_cancel(s.scout);
+	ctl_host_search_cancel(s.host_search);
 	if (s.facts == NULL && s.unsupported == NULL)
 		s.facts = describe_silence(&s);
 	for (size_t i = 0; i < s.n_contacts; i++) {

@@ -1,5 +1,5 @@
 /*
- * A short wait alone would report a busy replica as down. So the leader is a second witness: it
+ * A short wait alone would report a busy replica as down. So the leader is a second source: it
  * exchanges heartbeats with each replica ten times a second.
  */
 #include "control/hung_replicas.h"
@@ -9,7 +9,7 @@
 #define REPLICAS_MAX 32
 #define SILENT_MS    400 /* four heartbeats */
 
-struct witnesses {
+struct leader_reports {
 	const char *const *hosts;
 	size_t             n;
 	bool               alive[REPLICAS_MAX];
@@ -22,7 +22,7 @@ on_status(size_t index, const char *host, const struct rpc_status *status,
 	  const ProtobufCMessage *resp, void *arg)
 {
 	const Replicas__ReplicaStatusResp *m = (const Replicas__ReplicaStatusResp *)resp;
-	struct witnesses                  *w = arg;
+	struct leader_reports                  *w = arg;
 
 	w->alive[index] = !status->local;
 	for (size_t k = 0; m != NULL && k < m->n_group; k++)
@@ -35,7 +35,7 @@ on_status(size_t index, const char *host, const struct rpc_status *status,
 static void
 on_done(void *arg)
 {
-	((struct witnesses *)arg)->fanout = NULL;
+	((struct leader_reports *)arg)->fanout = NULL;
 }
 
 bool
@@ -43,7 +43,7 @@ ctl_replicas_are_hung(struct daosctl *c, const char *const *hosts, const bool *a
 		      uint64_t patience_ms, const bool *done)
 {
 	Replicas__ReplicaStatusReq req = REPLICAS__REPLICA_STATUS_REQ__INIT;
-	struct witnesses           w   = {.hosts = hosts, .n = n};
+	struct leader_reports           w   = {.hosts = hosts, .n = n};
 
 	req.sys     = ctl_readonly(ctl_client_sys(c->client));
 	req.routine = true;

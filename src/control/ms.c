@@ -253,7 +253,7 @@ try_start(struct ctl_ms_call *call)
 		.spares    = (const char *const *)call->plan.start,
 		.n_spares  = call->plan.n_start,
 		.limit_ms  = call->opts.try_ms ? MIN(call->opts.try_ms, left) : left,
-		.scouts    = plain && ctl_client_host_count(call->client) > call->plan.n_start,
+		.searches    = plain && ctl_client_host_count(call->client) > call->plan.n_start,
 		.impatient = (call->opts.retry & CTL_RETRY_NOT_UNAVAILABLE) != 0,
 		.on_repeat = try_repeats,
 		.on_done   = try_end,

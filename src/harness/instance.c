@@ -641,7 +641,7 @@ har_instance_reset(struct har_instance *i, har_done_cb cb, void *arg)
 }
 
 static void
-affiliation_written(struct har_instance *i, struct har_work *w)
+identity_written(struct har_instance *i, struct har_work *w)
 {
 	char text[1200];
 
@@ -657,7 +657,7 @@ affiliation_written(struct har_instance *i, struct har_work *w)
 
 /* The new values count once they are on disk. */
 static int
-write_affiliation(struct har_instance *i, uint64_t system_id)
+write_identity(struct har_instance *i, uint64_t system_id)
 {
 	struct har_superblock before = i->sb;
 	int                   r;
@@ -665,7 +665,7 @@ write_affiliation(struct har_instance *i, uint64_t system_id)
 	i->sb.system_id = system_id; /* only for the worker's copy */
 	if (i->h->followed_system == system_id)
 		i->sb.database = i->h->followed;
-	r     = har_work_start(i, WORK_SUPERBLOCK, affiliation_written);
+	r     = har_work_start(i, WORK_SUPERBLOCK, identity_written);
 	i->sb = before;
 	return r;
 }
@@ -676,7 +676,7 @@ har_instance_set_system_id(struct har_instance *i, uint64_t system_id)
 	assert(system_id != 0);
 	if (i->state != HAR_STATE_READY)
 		return -EBUSY;
-	return i->sb.system_id != 0 ? -EEXIST : write_affiliation(i, system_id);
+	return i->sb.system_id != 0 ? -EEXIST : write_identity(i, system_id);
 }
 
 void
@@ -684,7 +684,7 @@ har_instance_record_database(struct har_instance *i)
 {
 	if (i->state == HAR_STATE_READY && i->sb.system_id != 0 &&
 	    i->sb.system_id == i->h->followed_system && !records_followed(i))
-		(void)write_affiliation(i, i->sb.system_id); /* else its next join does it */
+		(void)write_identity(i, i->sb.system_id); /* else its next join does it */
 }
 
 /* ---- life of the object, getters ---- */

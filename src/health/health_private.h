@@ -197,7 +197,7 @@ void health_check_hosts(struct health_run *run);
 const char *health_refusal_fix(const struct health_run *run, const Health__Host *host);
 /* Called by health_check_hosts(): the first for every host, the second for those in use. */
 void health_check_refused_engines(struct health_run *run, const Health__Host *host);
-void health_check_affiliation(struct health_run *run, const Health__Host *host);
+void health_check_membership(struct health_run *run, const Health__Host *host);
 void health_check_failures(struct health_run *run, const Health__Host *host);
 /* Engines that run with a rank that the database does not give to their host. */
 void health_check_unlisted_ranks(struct health_run *run);

@@ -159,7 +159,7 @@ check_host(struct health_run *run, const Health__Host *host, bool lacks_rank)
 		check_backups(run, host, facts);
 		health_check_failures(run, host);
 		check_crash(run, host, facts);
-		health_check_affiliation(run, host);
+		health_check_membership(run, host);
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {
 		report_unreachable(run, host);
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNSUPPORTED) {

@@ -1,6 +1,5 @@
 room_sources = files(
   'advice.c',
-  'affiliation.c',
   'causes.c',
   'certificates.c',
   'eviction.c',
@@ -10,6 +9,7 @@ room_sources = files(
   'health.c',
   'hosts.c',
   'may_stop.c',
+  'membership.c',
   'mutes.c',
   'ok_to_stop.c',
   'planned.c',

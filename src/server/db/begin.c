@@ -17,7 +17,7 @@ majority_is_unknown(const struct srv_begin_view *v)
 
 /* Only `ms recover` shrinks a group. A group of one may have moved to this address. */
 static enum srv_begin_verdict
-decide_for_strangers(const struct srv_begin_view *v)
+decide_for_unlisted_group(const struct srv_begin_view *v)
 {
 	if (v->n_away + v->n_starting > 0 && v->rounds < GONE_ROUNDS)
 		return SRV_BEGIN_ASK;
@@ -33,7 +33,7 @@ srv_begin_decide(const struct srv_begin_view *v)
 	if (v->found == SYS_DB_GROUP || v->n_running > 0)
 		return SRV_BEGIN_AS_IT_IS;
 	if (v->found == SYS_DB_STRANGERS)
-		return decide_for_strangers(v);
+		return decide_for_unlisted_group(v);
 	if (!v->is_bootstrap)
 		return SRV_BEGIN_AS_IT_IS;
 	if (v->n_starting > 0 && !(v->is_fresh && v->rounds >= FRESH_ROUNDS))

@@ -192,7 +192,7 @@ members_answered(void *arg)
 
 	if (s->life.poll != SRV_POLL_IDLE)
 		round_done(s);
-	else if (!is_ending(s) && srv_member_poll_has_news(s->members))
+	else if (!is_ending(s) && srv_member_poll_has_changed(s->members))
 		srv_shell_send(s, SRV_LIFE_NUDGE);
 }
 
@@ -253,7 +253,7 @@ update_replicas(struct srv_db *s, const struct srv_life_actions *a)
 static void
 carry_out(struct srv_db *s, const struct srv_life_actions *a)
 {
-	if (a->notice == SRV_NOTICE_STRANDED) {
+	if (a->notice == SRV_NOTICE_UNLISTED) {
 		struct fault f = FAULT_INIT;
 
 		fail(s, sys_db_stranded_fault(stor_raft_dir(s->storage), &s->shell->stored, &f),
@@ -307,7 +307,7 @@ step(struct srv_db *s, struct srv_life_event *e)
 static bool
 is_opening(const struct srv_db *s)
 {
-	return srv_life_is_busy(&s->life) || s->life.state == SRV_LIFE_STRANDED;
+	return srv_life_is_busy(&s->life) || s->life.state == SRV_LIFE_UNLISTED;
 }
 
 static int

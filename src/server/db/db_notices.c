@@ -29,7 +29,7 @@ struct srv_db_notices {
 };
 
 static bool
-is_news(struct srv_db *s, const char *text)
+is_new_message(struct srv_db *s, const char *text)
 {
 	char *logged = s->notices->logged;
 
@@ -212,7 +212,7 @@ describe_loss(struct srv_db *s)
 void
 srv_notice_lost_entries(struct srv_db *s, const struct sys_lost_entry *entries, size_t n)
 {
-	if (is_news(s, "contradicted"))
+	if (is_new_message(s, "contradicted"))
 		log_error(
 		    "a leader contradicts entries that this replica has committed; it keeps them "
 		    "until its own group has a leader with a quorum");
@@ -308,7 +308,7 @@ srv_notice_failure(struct srv_db *s, struct fault *f)
 	srv_cause_set_fault(&s->cause, f);
 	if (srv_life_is_open(&s->life))
 		log_fault("the system database has stopped", f);
-	else if (is_news(s, f->description))
+	else if (is_new_message(s, f->description))
 		log_fault("the system database cannot be opened, retrying", f);
 }
 
@@ -348,7 +348,7 @@ report_dead_end(struct srv_db *s, const struct srv_life_event *e, const struct s
 			      "and its data is not needed, run dmg storage format --force on it");
 	}
 	srv_cause_set_fault(&s->cause, &f);
-	if (is_news(s, f.description))
+	if (is_new_message(s, f.description))
 		log_fault("this replica has no system database", &f);
 }
 
@@ -376,7 +376,7 @@ report_takeover(struct srv_db *s, const struct mig_decision *d, uint64_t now_ms)
 		(void)snprintf(n->takeover, sizeof(n->takeover), "%s", strbuf_str(&text));
 		n->takeover_ms = now_ms;
 	}
-	if (now_ms - n->takeover_ms >= TAKEOVER_NOTICE_MS && is_news(s, n->takeover))
+	if (now_ms - n->takeover_ms >= TAKEOVER_NOTICE_MS && is_new_message(s, n->takeover))
 		log_notice("%s (%s)", n->takeover, strbuf_str(&s->poll.summary));
 }
 
@@ -399,11 +399,11 @@ report_round(struct srv_db *s, const struct srv_life_event *e, const struct srv_
 		s->notices->logged[0] = '\0';
 		break;
 	case SRV_NOTICE_NO_LEADER:
-		if (is_news(s, answers))
+		if (is_new_message(s, answers))
 			log_notice("the management service has no leader: %s", answers);
 		break;
 	case SRV_NOTICE_DISPUTED:
-		if (is_news(s, "disputed"))
+		if (is_new_message(s, "disputed"))
 			log_error(
 			    "the replicas have different system databases at the same log index; "
 			    "compare them with dmg system replica list, stop all servers and run "
@@ -411,7 +411,7 @@ report_round(struct srv_db *s, const struct srv_life_event *e, const struct srv_
 		break;
 	case SRV_NOTICE_WAITING:
 		srv_cause_set_fault(&s->cause, NULL);
-		if (is_news(s, answers))
+		if (is_new_message(s, answers))
 			log_notice("this replica has no system database and waits for a leader: %s",
 				   answers);
 		break;

@@ -88,7 +88,7 @@ find_successor(const struct srv_copy *copies, size_t n, const struct srv_copy *o
  * they name the asking host, copies[0].
  */
 static bool
-has_say(const struct srv_copy *c, const struct srv_copy *own, size_t own_index)
+is_relevant(const struct srv_copy *c, const struct srv_copy *own, size_t own_index)
 {
 	return c->names_us || own_index > 0 ||
 	       srv_history_same_system(c->generation.lineage, own->generation.lineage);
@@ -104,7 +104,7 @@ srv_history_yield(const struct srv_copy *copies, size_t n, size_t index)
 	if (side.chosen || side.holders == n)
 		return (struct srv_yield){SRV_YIELD_NONE, NULL};
 	for (const struct srv_copy *c = copies; c < copies + n; c++)
-		if (c->chosen && has_say(c, own, index))
+		if (c->chosen && is_relevant(c, own, index))
 			return (struct srv_yield){SRV_YIELD_CHOICE, c};
 	successor = find_successor(copies, n, own);
 	return (struct srv_yield){successor != NULL ? SRV_YIELD_SUCCESSOR : SRV_YIELD_NONE,
@@ -118,7 +118,7 @@ srv_history_conflict(const struct srv_copy *copies, size_t n, size_t index)
 	const struct srv_copy *other = &copies[index];
 	enum srv_yield_reason  reason;
 
-	if (srv_history_same_side(own, other) || !has_say(other, own, 0))
+	if (srv_history_same_side(own, other) || !is_relevant(other, own, 0))
 		return false;
 	/* A choice ends the conflict when the other side has followed it. */
 	reason = srv_history_yield(copies, n, index).reason;

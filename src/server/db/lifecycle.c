@@ -25,11 +25,11 @@ static const struct {
 } states[_SRV_LIFE_STATE_MAX] = {
 	[SRV_LIFE_UNMOUNTED]     = {"unmounted",     POLLS, TO(CLOSING) | TO(EXAMINING) | TO(RETIRED)},
 	[SRV_LIFE_BLANK]         = {"blank",         POLLS, TO(CLOSING) | TO(BOOTSTRAPPING) | TO(ADOPTING) | TO(RETIRED)},
-	[SRV_LIFE_STRANDED]      = {"stranded",      POLLS, TO(CLOSING) | TO(MOVING) | TO(OPENING) | TO(FAILED)},
+	[SRV_LIFE_UNLISTED]      = {"unlisted",      POLLS, TO(CLOSING) | TO(MOVING) | TO(OPENING) | TO(FAILED)},
 	[SRV_LIFE_TAKEOVER]      = {"takeover",      POLLS, TO(CLOSING) | TO(CONVERTING) | TO(SETTING_ASIDE)},
 	[SRV_LIFE_RETIRED]       = {"retired",       POLLS, TO(CLOSING) | TO(EXAMINING)},
 	[SRV_LIFE_SUSPENDED]     = {"suspended",     0,     TO(UNMOUNTED) | TO(EXAMINING)},
-	[SRV_LIFE_EXAMINING]     = {"examining",     BUSY,  FROM_IO | TO(BLANK) | TO(STRANDED) | TO(TAKEOVER) | TO(OPENING)},
+	[SRV_LIFE_EXAMINING]     = {"examining",     BUSY,  FROM_IO | TO(BLANK) | TO(UNLISTED) | TO(TAKEOVER) | TO(OPENING)},
 	[SRV_LIFE_BOOTSTRAPPING] = {"bootstrapping", BUSY,  FROM_IO | TO(EXAMINING)},
 	[SRV_LIFE_MOVING]        = {"moving",        BUSY,  FROM_IO | TO(EXAMINING)},
 	[SRV_LIFE_CONVERTING]    = {"converting",    BUSY,  FROM_IO | TO(EXAMINING)},
@@ -156,7 +156,7 @@ on_examined(struct srv_life_turn *t, const struct srv_life_directory *d)
 	} else if (d->found == SYS_DB_GROUP) {
 		srv_life_enter(t, SRV_LIFE_OPENING);
 	} else {
-		srv_life_enter(t, d->found == SYS_DB_NOTHING ? SRV_LIFE_BLANK : SRV_LIFE_STRANDED);
+		srv_life_enter(t, d->found == SYS_DB_NOTHING ? SRV_LIFE_BLANK : SRV_LIFE_UNLISTED);
 	}
 }
 

@@ -13,7 +13,7 @@ enum srv_life_state {
 	/* The database is closed. */
 	SRV_LIFE_UNMOUNTED, /* the storage is not there, or waits for a format */
 	SRV_LIFE_BLANK,     /* no database: it waits for a leader, or bootstraps */
-	SRV_LIFE_STRANDED,  /* the configuration names no other member of the stored group */
+	SRV_LIFE_UNLISTED,  /* the configuration names no other member of the stored group */
 	SRV_LIFE_TAKEOVER,  /* upstream's database: the replicas elect one to convert it */
 	SRV_LIFE_RETIRED,   /* removed by command */
 	SRV_LIFE_SUSPENDED, /* for a format, an erase, a reexec, an export or the shutdown */
@@ -124,7 +124,7 @@ enum srv_life_notice {
 	SRV_NOTICE_WAITING,      /* for a leader to send the database */
 	SRV_NOTICE_LOST,         /* no replica has the database that there was */
 	SRV_NOTICE_OTHER_SYSTEM, /* the leader, `peer`, is not of this host's system */
-	SRV_NOTICE_STRANDED,
+	SRV_NOTICE_UNLISTED,
 	SRV_NOTICE_TAKEOVER, /* see `election` */
 };
 

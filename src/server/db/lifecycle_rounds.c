@@ -112,12 +112,12 @@ keep_asking(struct srv_life_turn *t)
 
 /* Whether a confirmed leader has answered that. Its list of replicas counts then. */
 static bool
-leader_says(struct srv_life_turn *t, const struct srv_report *leader, enum srv_standing standing)
+leader_says(struct srv_life_turn *t, const struct srv_report *leader, enum srv_membership membership)
 {
 	if (leader == NULL || !t->e->round->is_confirmed)
 		return false;
 	t->actions.replicas_from = leader;
-	return leader->standing == standing;
+	return leader->membership == membership;
 }
 
 static void
@@ -131,7 +131,7 @@ aim_at(struct srv_life *l, const struct srv_report *holder)
 
 /* How much speaks for getting the database from that replica; 0: it cannot or must not send it. */
 static unsigned
-merit(struct srv_life_turn *t, const struct srv_report *p)
+preference(struct srv_life_turn *t, const struct srv_report *p)
 {
 	const struct srv_round *r = t->e->round;
 	bool                    adopted;
@@ -158,7 +158,7 @@ leader_to_join(struct srv_life_turn *t)
 	unsigned                 most = 0;
 
 	for (const struct srv_report *p = r->reports; p < r->reports + r->n_reports; p++) {
-		unsigned m = merit(t, p);
+		unsigned m = preference(t, p);
 
 		if (m > most)
 			best = p;
@@ -176,7 +176,7 @@ judge_blank(struct srv_life_turn *t)
 {
 	struct srv_life         *l       = t->l;
 	const struct srv_report *leader  = leader_to_join(t);
-	bool                     removed = leader_says(t, leader, SRV_STANDING_REMOVED);
+	bool                     removed = leader_says(t, leader, SRV_MEMBERSHIP_REMOVED);
 	bool                     anew    = srv_begin_decide(&l->view) == SRV_BEGIN_ANEW;
 
 	keep_asking(t);
@@ -208,7 +208,7 @@ judge_blank(struct srv_life_turn *t)
 }
 
 static void
-judge_stranded(struct srv_life_turn *t)
+judge_unlisted(struct srv_life_turn *t)
 {
 	switch (srv_begin_decide(&t->l->view)) {
 	case SRV_BEGIN_AS_IT_IS:
@@ -218,7 +218,7 @@ judge_stranded(struct srv_life_turn *t)
 		srv_life_enter(t, SRV_LIFE_MOVING);
 		break;
 	case SRV_BEGIN_REFUSE:
-		t->actions.notice = SRV_NOTICE_STRANDED;
+		t->actions.notice = SRV_NOTICE_UNLISTED;
 		srv_life_enter(t, SRV_LIFE_FAILED);
 		break;
 	default:
@@ -277,7 +277,7 @@ own_leader(const struct srv_round *r)
 	for (const struct srv_report *p = r->reports; p < r->reports + r->n_reports; p++)
 		if (p->holds == SRV_HOLDS_DATABASE && p->is_leader &&
 		    (srv_history_same_side(p->copy, &r->copies[0]) ||
-		     (p->standing == SRV_STANDING_REMOVED && p->generation != 0 &&
+		     (p->membership == SRV_MEMBERSHIP_REMOVED && p->generation != 0 &&
 		      p->generation == r->copies[0].generation.id)))
 			return p;
 	return NULL;
@@ -342,7 +342,7 @@ is_side_chosen(const struct srv_round *r)
 
 /* Returns whether the copy is given up or amended. */
 static bool
-settle(struct srv_life_turn *t, const struct srv_report *leader, enum srv_content content)
+resolve_conflict(struct srv_life_turn *t, const struct srv_report *leader, enum srv_content content)
 {
 	struct srv_life        *l        = t->l;
 	const struct srv_round *r        = t->e->round;
@@ -352,10 +352,10 @@ settle(struct srv_life_turn *t, const struct srv_report *leader, enum srv_conten
 
 	if (yield.to != NULL) {
 		give_up(t, yield.reason, report_of(r, yield.to));
-	} else if (leader_says(t, distant, SRV_STANDING_REMOVED)) {
+	} else if (leader_says(t, distant, SRV_MEMBERSHIP_REMOVED)) {
 		give_up(t, SRV_YIELD_REMOVED, leader);
 	} else if (r->is_silent && l->has_served &&
-		   leader_says(t, distant, SRV_STANDING_STRANGER)) {
+		   leader_says(t, distant, SRV_MEMBERSHIP_NONE)) {
 		give_up(t, SRV_YIELD_EXPELLED, leader);
 	} else if (content == SRV_CONTENT_OUTVOTED && l->mismatches > 1) {
 		give_up(t, SRV_YIELD_CONTENT, NULL);
@@ -386,7 +386,7 @@ judge_copy(struct srv_life_turn *t)
 	if (is_side_chosen(r))
 		l->following.running_rival = 0;
 	note_followers(l, r);
-	if (settle(t, leader, content))
+	if (resolve_conflict(t, leader, content))
 		return;
 	note_sides(l, r);
 	t->actions.sides_known = true;
@@ -454,8 +454,8 @@ srv_life_on_round(struct srv_life_turn *t)
 		srv_life_wake_in(t, SRV_LIFE_WAITING_MS);
 	else if (l->state == SRV_LIFE_UNMOUNTED)
 		keep_asking(t);
-	else if (l->state == SRV_LIFE_STRANDED)
-		judge_stranded(t);
+	else if (l->state == SRV_LIFE_UNLISTED)
+		judge_unlisted(t);
 	else if (l->state == SRV_LIFE_TAKEOVER)
 		judge_takeover(t);
 	else if (l->state == SRV_LIFE_DIVERGED)

@@ -32,7 +32,7 @@ struct srv_member_poll {
 	char                       rivals[RIVALS_MAX][SYS_ADDR_SIZE]; /* their replicas */
 	size_t                     n_rivals;
 	uint64_t                   led, led_now; /* another database that has a leader; 0: none */
-	bool                       has_news;
+	bool                       has_changed;
 	struct srv_follower        result[1 + SRV_PEERS_MAX + SRV_SAMPLE_HOSTS];
 };
 
@@ -82,7 +82,7 @@ finish(void *arg)
 	struct srv_member_poll *p = arg;
 
 	p->running  = NULL;
-	p->has_news = p->has_news || p->led != p->led_now;
+	p->has_changed = p->has_changed || p->led != p->led_now;
 	p->led      = p->led_now;
 	p->done(p->arg);
 }
@@ -123,7 +123,7 @@ member_answered(size_t index, const char *host, const struct rpc_status *status,
 
 	if (status->code != RPC_OK)
 		return;
-	p->has_news     = p->has_news || member->follows.id != m->follows;
+	p->has_changed     = p->has_changed || member->follows.id != m->follows;
 	member->system  = m->host_system;
 	member->follows = (struct db_ref){m->follows, m->follows_number};
 	if (m->host_system != p->s->life.generation.lineage ||
@@ -217,7 +217,7 @@ srv_member_poll_result(struct srv_member_poll *p, size_t *ret_n)
 					  .system           = m->system,
 					  .follows          = m->follows,
 					  .is_led_elsewhere = p->led != 0 && m->follows.id == p->led};
-	p->has_news = false;
+	p->has_changed = false;
 	*ret_n      = n;
 	return p->result;
 }
@@ -246,9 +246,9 @@ srv_member_poll_is_running(const struct srv_member_poll *p)
 }
 
 bool
-srv_member_poll_has_news(const struct srv_member_poll *p)
+srv_member_poll_has_changed(const struct srv_member_poll *p)
 {
-	return p->has_news;
+	return p->has_changed;
 }
 
 void

@@ -30,7 +30,7 @@ void srv_member_poll_set_sample(struct srv_member_poll *p, const struct srv_memb
 void srv_member_poll_start(struct srv_member_poll *p);
 bool srv_member_poll_is_running(const struct srv_member_poll *p);
 /* Whether an answer has changed since the last result. */
-bool srv_member_poll_has_news(const struct srv_member_poll *p);
+bool srv_member_poll_has_changed(const struct srv_member_poll *p);
 /* This host, the other replicas and the sample. A silent member counts with its last answer. */
 const struct srv_follower *srv_member_poll_result(struct srv_member_poll *p, size_t *ret_n);
 /* Whether the database has members on other hosts that are not known to follow another one. */

@@ -102,7 +102,7 @@ report_of(const struct srv_round_self *self, const struct srv_peer *peer)
 	r.holds      = holding_of(m);
 	r.system     = m->host_system;
 	r.is_leader  = m->is_leader;
-	r.standing   = (enum srv_standing)m->standing; /* the same numbers */
+	r.membership   = (enum srv_membership)m->standing; /* the same numbers */
 	r.generation = m->history != NULL ? m->history->id : 0;
 	if (r.holds == SRV_HOLDS_UPSTREAM)
 		r.upstream = (struct srv_upstream){

@@ -22,11 +22,11 @@ enum srv_holding {
 };
 
 /* What a leader's group knows of the replica that asks. */
-enum srv_standing {
-	SRV_STANDING_UNKNOWN,
-	SRV_STANDING_MEMBER,
-	SRV_STANDING_STRANGER,
-	SRV_STANDING_REMOVED,
+enum srv_membership {
+	SRV_MEMBERSHIP_UNKNOWN,
+	SRV_MEMBERSHIP_MEMBER,
+	SRV_MEMBERSHIP_NONE,
+	SRV_MEMBERSHIP_REMOVED,
 };
 
 /* A database of upstream's server, and its holder's part in the election of a takeover. */
@@ -42,7 +42,7 @@ struct srv_report {
 	enum srv_holding  holds;
 	bool              is_listed; /* among this host's replicas */
 	bool              is_leader; /* it accepts changes, or collects the votes of a takeover */
-	enum srv_standing standing;
+	enum srv_membership membership;
 	uint64_t          generation;    /* of its database, also of one that is still empty */
 	uint64_t          system;        /* in its superblocks; 0: none */
 	const struct srv_copy *copy;     /* SRV_HOLDS_DATABASE: points into the round's copies */

@@ -22,7 +22,7 @@ srv_discovery_describe(const struct srv_discovery *s)
 	info.generation = db != NULL ? sys_db_generation(db)->id : 0;
 	info.number     = srv_db_ref(s->deps.database).number;
 	info.replicas   = s->deps.host->net.replicas.v;
-	info.n_replicas = MIN(s->deps.host->net.replicas.n, (size_t)SRV_MEMO_REPLICAS_MAX);
+	info.n_replicas = MIN(s->deps.host->net.replicas.n, (size_t)SRV_LEARNED_REPLICAS_MAX);
 	return info;
 }
 
@@ -60,7 +60,7 @@ list_hosts(bool is_first_pass, void *arg)
 	struct srv_discovery *s       = arg;
 	struct sys_members    members = {0};
 
-	if (is_leading(s))
+	if (srv_db_if_leading(s->deps.database) != NULL)
 		members = sys_db_members(srv_db_get(s->deps.database));
 	for (size_t i = 0; i < members.n; i++)
 		if (members.v[i]->state != SYS_MEMBER_ADMIN_EXCLUDED)
@@ -117,14 +117,14 @@ review(struct loop_timer *timer, void *arg)
 	struct srv_discovery *s    = arg;
 	struct srv_announcer *a    = &s->announcer;
 	Admin__SystemInfo     info = srv_discovery_describe(s);
-	struct srv_memo       memo;
+	struct srv_learned       learned;
 
-	if (srv_db_if_leading(s->deps.database) == NULL || srv_memo_from_info(&info, &memo) < 0 ||
-	    srv_memo_equal(&memo, &a->announced))
+	if (srv_db_if_leading(s->deps.database) == NULL || srv_learned_from_info(&info, &learned) < 0 ||
+	    srv_learned_equal(&learned, &a->announced))
 		return;
 	stop(s);
-	a->announced = memo;
-	for (size_t i = 0; i < memo.n_replicas; i++)
+	a->announced = learned;
+	for (size_t i = 0; i < learned.n_replicas; i++)
 		a->replicas[i] = a->announced.replicas[i];
 	a->req          = info;
 	a->req.replicas = a->replicas;

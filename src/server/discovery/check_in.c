@@ -60,28 +60,28 @@ static void
 take_answer(struct srv_discovery *s, const Admin__CheckInResp *resp)
 {
 	uint64_t        own = srv_discovery_host_id(s);
-	struct srv_memo memo;
+	struct srv_learned learned;
 
-	if (resp->system == NULL || srv_memo_from_info(resp->system, &memo) < 0 ||
-	    (own != 0 ? own != memo.system_id : resp->n_member_uuids == 0) ||
+	if (resp->system == NULL || srv_learned_from_info(resp->system, &learned) < 0 ||
+	    (own != 0 ? own != learned.system_id : resp->n_member_uuids == 0) ||
 	    !db_ref_may_follow(har_harness_database(s->harness), srv_leader_database(resp->system)))
 		return;
 	/* A restored database may not know this host's engines yet. */
-	har_harness_follow(s->harness, memo.system_id, srv_leader_database(resp->system));
+	har_harness_follow(s->harness, learned.system_id, srv_leader_database(resp->system));
 	if (resp->n_member_uuids > 0)
-		srv_known_set(s, &memo);
+		srv_known_set(s, &learned);
 	for (size_t k = 0; k < har_harness_count(s->harness); k++) {
 		struct har_instance *i = har_harness_get(s->harness, k);
 
 		if (lacks_identity(i) && is_member(resp, i)) /* else its next join brings it */
-			(void)har_instance_set_system_id(i, memo.system_id);
+			(void)har_instance_set_system_id(i, learned.system_id);
 	}
 }
 
 void
-srv_check_in_release(struct loop_timer *timer, void *discovery)
+srv_checkin_release(struct loop_timer *timer, void *discovery)
 {
-	struct srv_check_in *c    = &((struct srv_discovery *)discovery)->check_in;
+	struct srv_checkin *c    = &((struct srv_discovery *)discovery)->check_in;
 	__typeof__(c->held)  held = c->held;
 
 	c->held = (__typeof__(c->held)){0};
@@ -96,7 +96,7 @@ static void
 on_answer(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
 {
 	struct srv_discovery *s = arg;
-	struct srv_check_in  *c = &s->check_in;
+	struct srv_checkin  *c = &s->check_in;
 	uint64_t              delay_ms;
 	char                  text[1200];
 
@@ -104,7 +104,7 @@ on_answer(const struct rpc_status *status, const ProtobufCMessage *resp, void *a
 	if (status->code == RPC_OK) {
 		c->failures = 0;
 		take_answer(s, (const Admin__CheckInResp *)resp);
-		srv_check_in_release(NULL, s);
+		srv_checkin_release(NULL, s);
 		if (!c->wanted && has_refused_engine(s))
 			loop_timer_start(c->pause, SRV_REFUSED_CHECK_IN_MS, 0);
 		srv_discovery_wake(s);
@@ -150,9 +150,9 @@ send_check_in(struct srv_discovery *s)
 }
 
 void
-srv_check_in_advance(struct srv_discovery *s)
+srv_checkin_advance(struct srv_discovery *s)
 {
-	struct srv_check_in *c = &s->check_in;
+	struct srv_checkin *c = &s->check_in;
 
 	if (c->call != NULL || loop_timer_active(c->pause))
 		return;
@@ -168,7 +168,7 @@ srv_check_in_advance(struct srv_discovery *s)
 bool
 srv_discovery_hold_for_check_in(struct srv_discovery *s, struct rpc_call *call)
 {
-	struct srv_check_in *c = &s->check_in;
+	struct srv_checkin *c = &s->check_in;
 
 	if (s->detached || s->deps.host->stopping)
 		return false;
@@ -182,13 +182,13 @@ srv_discovery_hold_for_check_in(struct srv_discovery *s, struct rpc_call *call)
 }
 
 void
-srv_check_in_on_join(const Admin__SystemInfo *info, void *discovery)
+srv_checkin_on_join(const Admin__SystemInfo *info, void *discovery)
 {
 	struct srv_discovery *s = discovery;
-	struct srv_memo       memo;
+	struct srv_learned       learned;
 
-	if (info != NULL && srv_memo_from_info(info, &memo) == 0)
-		srv_known_set(s, &memo);
+	if (info != NULL && srv_learned_from_info(info, &learned) == 0)
+		srv_known_set(s, &learned);
 	srv_discovery_wake(s);
 }
 
@@ -196,26 +196,26 @@ void
 srv_handle_announce(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 {
 	struct srv_discovery  *s     = arg;
-	const struct srv_memo *known = &s->known.memo;
+	const struct srv_learned *known = &s->known.learned;
 	struct db_ref          own   = har_harness_database(s->harness);
 	struct db_ref          offer = srv_leader_database((const Admin__SystemInfo *)req);
 	Admin__AnnounceResp    resp  = ADMIN__ANNOUNCE_RESP__INIT;
-	struct srv_memo        memo;
+	struct srv_learned        learned;
 	struct fault           f = FAULT_INIT;
 
-	if (srv_memo_from_info((const Admin__SystemInfo *)req, &memo) < 0) {
+	if (srv_learned_from_info((const Admin__SystemInfo *)req, &learned) < 0) {
 		(void)fault_plain(&f, -EINVAL,
 				  "the announcement names no valid system or replicas");
 		rpc_call_fail_fault(call, &f);
 		return;
 	}
-	if (!srv_memo_equal(known, &memo) || any_engine(s, lacks_identity) ||
+	if (!srv_learned_equal(known, &learned) || any_engine(s, lacks_identity) ||
 	    has_refused_engine(s) || own.id != offer.id || own.number < offer.number) {
 		s->check_in.wanted = true;
 		loop_timer_stop(s->check_in.pause);
 		srv_discovery_wake(s);
 	}
-	if (memo.system_id == known->system_id && memo.generation == known->generation)
-		srv_known_set(s, &memo);
+	if (learned.system_id == known->system_id && learned.generation == known->generation)
+		srv_known_set(s, &learned);
 	rpc_call_reply(call, &resp.base);
 }

@@ -6,7 +6,7 @@
 #include "harness/harness.h"
 #include "server/db/db.h"
 #include "server/discovery/discovery.h"
-#include "server/discovery/memo.h"
+#include "server/discovery/learned.h"
 #include "server/engines/engines.h"
 #include "server/host/host.h"
 
@@ -14,13 +14,13 @@
 #define SRV_REFUSED_CHECK_IN_MS 20000ULL
 
 struct srv_known {
-	struct srv_memo memo; /* system_id 0: nothing is known */
+	struct srv_learned learned; /* system_id 0: nothing is known */
 	bool            loaded;
 	bool            unsaved;
 	bool            busy; /* a worker has the file */
 };
 
-struct srv_check_in {
+struct srv_checkin {
 	struct ctl_ms_call *call;
 	struct loop_timer  *pause;
 	bool                wanted;
@@ -31,8 +31,8 @@ struct srv_check_in {
 
 struct srv_announcer {
 	struct loop_timer *review;
-	struct srv_memo    announced; /* system_id 0: nothing since the election */
-	char              *replicas[SRV_MEMO_REPLICAS_MAX];
+	struct srv_learned    announced; /* system_id 0: nothing since the election */
+	char              *replicas[SRV_LEARNED_REPLICAS_MAX];
 	Admin__SystemInfo  req;
 	struct ctl_round  *round;
 };
@@ -51,7 +51,7 @@ struct srv_discovery {
 	/* As a host. */
 	struct loop_timer  *advance;
 	struct srv_known    known;
-	struct srv_check_in check_in;
+	struct srv_checkin check_in;
 
 	/* As the leader. */
 	struct srv_announcer announcer;
@@ -66,13 +66,13 @@ void srv_discovery_wake(void *discovery);
 /* ---- known.c ---- */
 
 void srv_known_advance(struct srv_discovery *s);
-void srv_known_set(struct srv_discovery *s, const struct srv_memo *memo);
+void srv_known_set(struct srv_discovery *s, const struct srv_learned *learned);
 
 /* ---- check_in.c ---- */
 
-void srv_check_in_advance(struct srv_discovery *s);
-void srv_check_in_release(struct loop_timer *timer, void *discovery);
-void srv_check_in_on_join(const Admin__SystemInfo *info, void *discovery);
+void srv_checkin_advance(struct srv_discovery *s);
+void srv_checkin_release(struct loop_timer *timer, void *discovery);
+void srv_checkin_on_join(const Admin__SystemInfo *info, void *discovery);
 void srv_handle_announce(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 
 /* ---- announce.c ---- */

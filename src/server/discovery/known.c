@@ -21,28 +21,28 @@ struct file_work {
 };
 
 static void
-apply(struct srv_discovery *s, const struct srv_memo *memo)
+apply(struct srv_discovery *s, const struct srv_learned *learned)
 {
 	struct srv_net *net = &s->deps.host->net;
-	const char     *replicas[SRV_MEMO_REPLICAS_MAX];
+	const char     *replicas[SRV_LEARNED_REPLICAS_MAX];
 	int             r;
 
-	s->known.memo = *memo;
-	for (size_t i = 0; i < memo->n_replicas; i++)
-		replicas[i] = memo->replicas[i];
-	r = ctl_client_set_learned_hosts(s->deps.client, replicas, memo->n_replicas);
+	s->known.learned = *learned;
+	for (size_t i = 0; i < learned->n_replicas; i++)
+		replicas[i] = learned->replicas[i];
+	r = ctl_client_set_learned_hosts(s->deps.client, replicas, learned->n_replicas);
 	if (r == 0 && !net->is_replica)
-		r = srv_net_learn_replicas(net, replicas, memo->n_replicas);
+		r = srv_net_learn_replicas(net, replicas, learned->n_replicas);
 	if (r < 0)
 		log_error("the list of replicas could not be updated: %s", strerror(-r));
 }
 
 void
-srv_known_set(struct srv_discovery *s, const struct srv_memo *memo)
+srv_known_set(struct srv_discovery *s, const struct srv_learned *learned)
 {
-	if (srv_memo_equal(&s->known.memo, memo))
+	if (srv_learned_equal(&s->known.learned, learned))
 		return;
-	apply(s, memo);
+	apply(s, learned);
 	s->known.loaded  = true; /* the file is older */
 	s->known.unsaved = true;
 	srv_discovery_wake(s);
@@ -64,20 +64,20 @@ read_file(void *arg)
 {
 	struct file_work *w = arg;
 
-	w->err = fs_read_file(w->path, SRV_MEMO_MAX_BYTES, &w->text, NULL);
+	w->err = fs_read_file(w->path, SRV_LEARNED_MAX_BYTES, &w->text, NULL);
 }
 
 static void
 take_file(struct srv_discovery *s, const struct file_work *w)
 {
 	const struct srv_net *net = &s->deps.host->net;
-	struct srv_memo       memo;
+	struct srv_learned       learned;
 	int                   r = w->err;
 
 	if (r == 0)
-		r = srv_memo_parse(w->text, net->configured.v, net->configured.n, &memo);
-	if (r == 0 && memo.system_id == srv_discovery_host_id(s))
-		apply(s, &memo);
+		r = srv_learned_parse(w->text, net->configured.v, net->configured.n, &learned);
+	if (r == 0 && learned.system_id == srv_discovery_host_id(s))
+		apply(s, &learned);
 	else if (r == -ESTALE)
 		log_info("mgmt_svc_replicas has changed, so the replicas in %s are not used",
 			 w->path);
@@ -150,7 +150,7 @@ save(struct srv_discovery *s)
 	const struct srv_net                *net  = &s->deps.host->net;
 	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
 
-	srv_memo_format(&s->known.memo, net->configured.v, net->configured.n, &text);
+	srv_learned_format(&s->known.learned, net->configured.v, net->configured.n, &text);
 	if (strbuf_error(&text) == 0 && start_work(s, strbuf_str(&text)))
 		s->known.unsaved = false;
 }
@@ -168,8 +168,8 @@ has_storage(const struct srv_discovery *s)
 void
 srv_known_advance(struct srv_discovery *s)
 {
-	if (s->known.memo.system_id != 0 && !har_harness_has_rank(s->harness)) {
-		apply(s, &(struct srv_memo){0}); /* erased or formatted */
+	if (s->known.learned.system_id != 0 && !har_harness_has_rank(s->harness)) {
+		apply(s, &(struct srv_learned){0}); /* erased or formatted */
 		s->known.unsaved = false;
 	}
 	if (s->known.busy || !has_storage(s))

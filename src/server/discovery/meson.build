@@ -2,7 +2,7 @@ room_sources = files(
   'announce.c',
   'check_in.c',
   'known.c',
-  'memo.c',
+  'learned.c',
   'module.c',
   'refused.c',
 )

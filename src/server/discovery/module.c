@@ -48,7 +48,7 @@ id_of_call(const char *path, const ProtobufCMessage *req, void *arg)
 bool
 srv_discovery_knows_replicas(const struct srv_discovery *s)
 {
-	return s->known.memo.system_id != 0;
+	return s->known.learned.system_id != 0;
 }
 
 static void
@@ -59,7 +59,7 @@ advance(struct loop_timer *timer, void *arg)
 	if (s->deps.host->stopping)
 		return;
 	srv_known_advance(s);
-	srv_check_in_advance(s);
+	srv_checkin_advance(s);
 }
 
 void
@@ -97,14 +97,14 @@ srv_discovery_new(const struct srv_discovery_deps *deps, struct srv_discovery **
 	if (r == 0)
 		r = loop_timer_new(s->loop, advance, s, &s->check_in.pause);
 	if (r == 0)
-		r = loop_timer_new(s->loop, srv_check_in_release, s, &s->check_in.held_limit);
+		r = loop_timer_new(s->loop, srv_checkin_release, s, &s->check_in.held_limit);
 	if (r == 0)
 		r = har_watch_add(s->harness, on_engine_state, s, &watch);
 	if (r == 0)
 		r = srv_announcer_init(s);
 	if (r < 0)
 		return r;
-	srv_engines_on_join(deps->engines, srv_check_in_on_join, s);
+	srv_engines_on_join(deps->engines, srv_checkin_on_join, s);
 	rpc_io_set_system_id(deps->io, id_of_call, s);
 	srv_discovery_wake(s);
 	return 0;
@@ -131,7 +131,7 @@ srv_discovery_detach(struct srv_discovery *s)
 	rpc_io_set_system_id(s->deps.io, NULL, NULL);
 	srv_announcer_fini(s);
 	s->check_in.held_limit = loop_timer_free(s->check_in.held_limit);
-	srv_check_in_release(NULL, s);
+	srv_checkin_release(NULL, s);
 	s->check_in.call  = ctl_ms_cancel(s->check_in.call);
 	s->check_in.pause = loop_timer_free(s->check_in.pause);
 	s->advance        = loop_timer_free(s->advance);

@@ -1,3 +1,3 @@
 unit_tests = [
-  'memo',
+  'learned',
 ]

@@ -250,7 +250,7 @@ report_listed_by_mistake(struct health_run *run, const Health__Host *host)
 }
 
 void
-health_check_affiliation(struct health_run *run, const Health__Host *host)
+health_check_membership(struct health_run *run, const Health__Host *host)
 {
 	const Health__HostFacts *facts = health_host_facts(host);
 

@@ -1,18 +1,18 @@
 /* A fan-out of connection checks that ends with the first success. */
-#include "control/scout.h"
+#include "control/host_search.h"
 
 #include "control/control_private.h"
 
 #define CONNECT_MS 5000
 
-struct ctl_scout {
+struct ctl_host_search {
 	struct ctl_fanout *fanout;
-	ctl_scout_cb       cb;
+	ctl_host_search_cb       cb;
 	void              *arg;
 };
 
-struct ctl_scout *
-ctl_scout_cancel(struct ctl_scout *s)
+struct ctl_host_search *
+ctl_host_search_cancel(struct ctl_host_search *s)
 {
 	if (s != NULL)
 		ctl_fanout_cancel(s->fanout);
@@ -24,27 +24,27 @@ static void
 on_result(size_t index, const char *host, const struct rpc_status *status,
 	  const ProtobufCMessage *resp, void *arg)
 {
-	struct ctl_scout *s = arg;
+	struct ctl_host_search *s = arg;
 
 	if (status->code != RPC_OK)
 		return;
 	s->cb(host, s->arg);
-	ctl_scout_cancel(s);
+	ctl_host_search_cancel(s);
 }
 
 static void
 on_done(void *arg)
 {
-	struct ctl_scout *s = arg;
+	struct ctl_host_search *s = arg;
 
 	s->cb(NULL, s->arg);
 	free(s);
 }
 
 int
-ctl_scout_start(struct ctl_client *c, ctl_scout_cb cb, void *arg, struct ctl_scout **ret)
+ctl_host_search_start(struct ctl_client *c, ctl_host_search_cb cb, void *arg, struct ctl_host_search **ret)
 {
-	struct ctl_scout      *s    = calloc(1, sizeof(*s));
+	struct ctl_host_search      *s    = calloc(1, sizeof(*s));
 	struct ctl_fanout_opts opts = {
 	    .connect_ms = CONNECT_MS, .on_result = on_result, .on_done = on_done, .arg = s};
 	int r;

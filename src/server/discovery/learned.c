@@ -2,7 +2,7 @@
  * Five lines in a fixed order: version, system_id, generation, replicas and configured. The file is
  * a cache, so anything that is not understood is ignored as a whole.
  */
-#include "server/discovery/memo.h"
+#include "server/discovery/learned.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -10,17 +10,17 @@
 #include "system/membership.h"
 
 static int
-add_replica(struct srv_memo *m, const char *address)
+add_replica(struct srv_learned *m, const char *address)
 {
-	if (m->n_replicas == SRV_MEMO_REPLICAS_MAX)
+	if (m->n_replicas == SRV_LEARNED_REPLICAS_MAX)
 		return 0;
 	return sys_join_addr(address, "", m->replicas[m->n_replicas++]);
 }
 
 int
-srv_memo_from_info(const Admin__SystemInfo *info, struct srv_memo *ret)
+srv_learned_from_info(const Admin__SystemInfo *info, struct srv_learned *ret)
 {
-	struct srv_memo m = {.system_id = info->system_id, .generation = info->generation};
+	struct srv_learned m = {.system_id = info->system_id, .generation = info->generation};
 
 	for (size_t i = 0; i < info->n_replicas; i++)
 		if (add_replica(&m, info->replicas[i]) < 0)
@@ -32,7 +32,7 @@ srv_memo_from_info(const Admin__SystemInfo *info, struct srv_memo *ret)
 }
 
 static bool
-has_replica(const struct srv_memo *m, const char *address)
+has_replica(const struct srv_learned *m, const char *address)
 {
 	for (size_t i = 0; i < m->n_replicas; i++)
 		if (str_eq(m->replicas[i], address))
@@ -42,7 +42,7 @@ has_replica(const struct srv_memo *m, const char *address)
 
 /* Leaders list the same replicas in different orders. */
 bool
-srv_memo_equal(const struct srv_memo *a, const struct srv_memo *b)
+srv_learned_equal(const struct srv_learned *a, const struct srv_learned *b)
 {
 	if (a->system_id != b->system_id || a->generation != b->generation ||
 	    a->n_replicas != b->n_replicas)
@@ -63,7 +63,7 @@ format_configured(char *const *configured, size_t n, struct strbuf *b)
 }
 
 void
-srv_memo_format(const struct srv_memo *m, char *const *configured, size_t n, struct strbuf *b)
+srv_learned_format(const struct srv_learned *m, char *const *configured, size_t n, struct strbuf *b)
 {
 	strbuf_addf(b, "version: 1\nsystem_id: %016" PRIx64 "\ngeneration: %016" PRIx64 "\n",
 		    m->system_id, m->generation);
@@ -85,12 +85,12 @@ take_value(char **rest, const char *key)
 }
 
 int
-srv_memo_parse(const char *text, char *const *configured, size_t n, struct srv_memo *ret)
+srv_learned_parse(const char *text, char *const *configured, size_t n, struct srv_learned *ret)
 {
 	_cleanup_(strbuf_fini) struct strbuf expected = STRBUF_INIT;
 	_cleanup_(freep) char               *copy     = strdup(text);
 	char                                *rest     = copy;
-	struct srv_memo                      m        = {0};
+	struct srv_learned                      m        = {0};
 
 	format_configured(configured, n, &expected);
 	if (copy == NULL || strbuf_error(&expected) < 0)

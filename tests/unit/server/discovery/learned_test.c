@@ -1,5 +1,5 @@
 /* The learned replicas: the stored file, what makes it void, and the field of a join's answer. */
-#include "server/discovery/memo.h"
+#include "server/discovery/learned.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -21,7 +21,7 @@ read_fixture(void **state)
 {
 	_cleanup_(freep) char *path = fs_join(getenv("TEST_DATA_DIR"), "../stored/replicas-1");
 
-	return fs_read_file(path, SRV_MEMO_MAX_BYTES, (char **)state, NULL);
+	return fs_read_file(path, SRV_LEARNED_MAX_BYTES, (char **)state, NULL);
 }
 
 static int
@@ -34,14 +34,14 @@ free_fixture(void **state)
 static void
 version_1_is_read_and_written(void **state)
 {
-	struct srv_memo memo;
+	struct srv_learned learned;
 	struct strbuf   text = STRBUF_INIT;
 
-	assert_int_equal(srv_memo_parse(*state, configured, 1, &memo), 0);
-	assert_true(memo.system_id == 0x0f3a5c7e9b1d2468ULL && memo.generation == 0xa7);
-	assert_int_equal(memo.n_replicas, 3);
-	assert_string_equal(memo.replicas[2], "10.0.0.4:10001");
-	srv_memo_format(&memo, configured, 1, &text);
+	assert_int_equal(srv_learned_parse(*state, configured, 1, &learned), 0);
+	assert_true(learned.system_id == 0x0f3a5c7e9b1d2468ULL && learned.generation == 0xa7);
+	assert_int_equal(learned.n_replicas, 3);
+	assert_string_equal(learned.replicas[2], "10.0.0.4:10001");
+	srv_learned_format(&learned, configured, 1, &text);
 	assert_string_equal(strbuf_str(&text), *state);
 	strbuf_fini(&text);
 }
@@ -49,24 +49,24 @@ version_1_is_read_and_written(void **state)
 static void
 another_configured_list_makes_it_void(void **state)
 {
-	struct srv_memo memo;
+	struct srv_learned learned;
 
-	assert_int_equal(srv_memo_parse(*state, configured, 2, &memo), -ESTALE);
-	assert_int_equal(srv_memo_parse(*state, configured + 1, 1, &memo), -ESTALE);
+	assert_int_equal(srv_learned_parse(*state, configured, 2, &learned), -ESTALE);
+	assert_int_equal(srv_learned_parse(*state, configured + 1, 1, &learned), -ESTALE);
 }
 
 static void
 a_truncated_or_newer_file_is_refused(void **state)
 {
 	_cleanup_(freep) char *text = strdup(*state);
-	struct srv_memo        memo;
+	struct srv_learned        learned;
 
 	text[strlen("version: ")] = '2';
-	assert_int_equal(srv_memo_parse(text, configured, 1, &memo), -EINVAL);
+	assert_int_equal(srv_learned_parse(text, configured, 1, &learned), -EINVAL);
 	text[strlen("version: ")] = '1';
 	for (size_t len = strlen(text); len-- > 0;) {
 		text[len] = '\0';
-		assert_int_equal(srv_memo_parse(text, configured, 1, &memo), -EINVAL);
+		assert_int_equal(srv_learned_parse(text, configured, 1, &learned), -EINVAL);
 	}
 }
 
@@ -76,24 +76,24 @@ only_numeric_addresses_of_a_system_are_taken(void **state)
 	char              bad[]  = "10.0.0.1:1\nversion: 2";
 	char             *list[] = {first, second, first, bad};
 	Admin__SystemInfo info   = ADMIN__SYSTEM_INFO__INIT;
-	struct srv_memo   a, b;
+	struct srv_learned   a, b;
 
 	info.replicas   = list;
 	info.n_replicas = 2;
-	assert_int_equal(srv_memo_from_info(&info, &a), -EINVAL);
+	assert_int_equal(srv_learned_from_info(&info, &a), -EINVAL);
 	info.system_id = 1;
-	assert_int_equal(srv_memo_from_info(&info, &a), 0);
+	assert_int_equal(srv_learned_from_info(&info, &a), 0);
 	info.replicas = list + 1;
-	assert_int_equal(srv_memo_from_info(&info, &b), 0);
-	assert_true(srv_memo_equal(&a, &b));
+	assert_int_equal(srv_learned_from_info(&info, &b), 0);
+	assert_true(srv_learned_equal(&a, &b));
 	info.replicas = list + 2;
-	assert_int_equal(srv_memo_from_info(&info, &b), -EINVAL);
+	assert_int_equal(srv_learned_from_info(&info, &b), -EINVAL);
 }
 
 static void
 the_answer_to_a_join_has_room_for_key_and_system(void **state)
 {
-	char                    *list[SRV_MEMO_REPLICAS_MAX];
+	char                    *list[SRV_LEARNED_REPLICAS_MAX];
 	Admin__SystemInfo        info = ADMIN__SYSTEM_INFO__INIT, *got;
 	Mgmt__JoinResp           resp = MGMT__JOIN_RESP__INIT, *back;
 	struct rank_key          key, key_back;
