@@ -10,8 +10,7 @@
 struct wipe {
 	struct ctl_arena *memory;
 	bool              tells;
-	bool              serves; /* it holds a database that has a leader, and is not fenced */
-	bool              has_followers;
+	bool              is_needed; /* other hosts depend on its database */
 	uint64_t          generation;
 	const char       *voters[GROUP_MAX];
 	size_t            n_voters;
@@ -35,9 +34,9 @@ take_host(const char *host, const struct rpc_status *status, const ProtobufCMess
 	for (size_t i = 0; i < m->n_group && w->n_voters < GROUP_MAX; i++)
 		if (m->group[i]->voter)
 			w->voters[w->n_voters++] = ctl_arena_text(w->memory, m->group[i]->address);
-	w->serves = m->state == REPLICAS__STATE__RUNNING && !m->fenced &&
-		    (w->n_voters == 1 || m->age_ms < LEADER_MS);
-	w->has_followers = !m->has_no_followers;
+	/* Without a leader, only a host that answers shows that the system still exists. */
+	w->is_needed = m->state == REPLICAS__STATE__RUNNING && !m->has_no_followers &&
+		       (m->is_followed || (!m->fenced && (w->n_voters == 1 || m->age_ms < LEADER_MS)));
 	w->generation    = generation_of(m);
 	w->tells         = true;
 }
@@ -67,7 +66,7 @@ refuse(const struct wipe *w, const char *host, struct daosctl_error *e)
 	else
 		fault_resolve(&f,
 			      "without %s, %zu of %zu replicas would run, which is no majority; first "
-			      "start the others, or add one; see dmg system replica list",
+			      "bring the others back; see dmg system replica list",
 			      host, MAX(w->n_holders, (size_t)1) - 1, w->n_voters);
 	ctl_error_from_fault(e, &f);
 	return r;
@@ -92,7 +91,7 @@ ctl_check_wipe(struct daosctl *c, struct daosctl_error *e)
 		return r != 0 ? r : -ENOTSUP;
 	if (ctl_arena_error(memory) != 0)
 		return ctl_error_set(e, -ENOMEM, "out of memory");
-	if (!w.serves || (w.n_voters <= 1 && !w.has_followers))
+	if (!w.is_needed)
 		return 0;
 	if (w.n_voters > 1)
 		r = ctl_hosts_sync_within(c, LIMIT_MS, "ReplicaStatus",

@@ -136,6 +136,7 @@ replace_the_replica() {
 	wait_until 20 converged 3
 	dmg storage format --force -l "$NET.1"
 	wait_until 60 converged 3
+	on 1 wait_until 30 engines_ready 1
 	[ "$(on 1 attr v)" = prod ]
 }
 
@@ -159,4 +160,17 @@ replace_the_replica() {
 	on 3 dmg storage format --force -l "$NET.3" --wait
 	on 3 dmg system set-attr v:lab
 	[ "$(on 1 attr v)" = prod ]
+}
+
+@test "the last copy is not wiped while a member follows it" {
+	new_hosts_system 3
+	for i in 1 2; do
+		on "$i" stop_server
+		mv "$H/$i/scm0/control_raft" "$H/$i/lost"
+	done
+	on 3 stop_server
+	each_host start_server
+	on 3 wait_until 20 logged 'has no leader'
+	run -1 dmg storage format --force -l "$NET.3"
+	[[ $output == *"code = 509"*"no majority"* ]]
 }

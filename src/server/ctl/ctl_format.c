@@ -13,6 +13,7 @@
 #include "loop/job.h"
 #include "server/ctl/ctl_private.h"
 #include "server/db/db.h"
+#include "server/engines/engines.h"
 #include "server/host/orphans.h"
 #include "storage/replacement.h"
 
@@ -180,8 +181,10 @@ format_done(void *arg)
 		format_fail(op, op->err);
 		return;
 	}
-	if (op->req.reformat)
+	if (op->req.reformat) {
 		note_destroyed_ranks(op);
+		srv_engines_note_wipe(s->engines);
+	}
 	log_rows(op->resp.scm.v, op->resp.scm.n);
 	log_rows(op->resp.bdev.v, op->resp.bdev.n);
 	resume_database(op, op->resp.ready[0]);

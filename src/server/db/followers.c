@@ -18,14 +18,15 @@ srv_following_count(const struct srv_follower *hosts, size_t n, const struct sys
 {
 	struct db_ref        ref    = sys_generation_ref(own);
 	struct srv_following sum    = {0};
-	size_t               n_gone = 0;
+	size_t               n_gone = 0, n_stay = 0;
 
 	for (const struct srv_follower *h = hosts; h < hosts + n; h++) {
 		bool is_foreign = !srv_history_same_system(h->system, own->lineage) ||
 				  db_ref_differs(h->follows, ref);
 
-		sum.n_own += !h->is_replica && !is_foreign && h->system != 0;
-		sum.n_foreign += !h->is_replica && is_foreign;
+		sum.n_own += !h->is_self && !is_foreign && h->system != 0;
+		sum.n_foreign += !h->is_self && is_foreign;
+		n_stay += !h->is_replica && !is_foreign && h->system != 0;
 		if (!srv_follows_rival(h, own, running_rival))
 			continue;
 		n_gone += !h->is_replica;
@@ -34,6 +35,6 @@ srv_following_count(const struct srv_follower *hosts, size_t n, const struct sys
 		if (db_ref_may_follow(h->follows, ref))
 			sum.running_rival = h->follows.id;
 	}
-	sum.is_deserted = n_gone > 0 && n_gone >= sum.n_own;
+	sum.is_deserted = n_gone > 0 && n_gone >= n_stay;
 	return sum;
 }

@@ -8,12 +8,13 @@ struct srv_follower {
 	const char   *address;
 	uint64_t      system; /* in its superblocks; 0: none */
 	struct db_ref follows;
+	bool          is_self;
 	bool          is_replica;     /* of the copy; the rules of history.h apply between those */
 	bool          is_led_elsewhere; /* a leader of `follows` accepts changes */
 };
 
 struct srv_following {
-	size_t   n_own;        /* hosts that are no replicas, and follow the copy */
+	size_t   n_own;        /* other hosts that follow the copy */
 	size_t   n_foreign;    /* those that follow another database or system, for any reason */
 	bool     has_rival;    /* some host follows a rival */
 	bool     is_deserted;  /* of the hosts that are no replicas, no more follow the copy than a rival */

@@ -203,6 +203,7 @@ srv_member_poll_result(struct srv_member_poll *p, size_t *ret_n)
 	p->result[n++] = (struct srv_follower){.address    = s->host->net.replica_addr,
 					       .system     = har_harness_system_id(s->harness),
 					       .follows    = har_harness_database(s->harness),
+					       .is_self    = true,
 					       .is_replica = true};
 	for (const struct srv_peer *peer = s->poll.peers; peer < s->poll.peers + s->poll.n; peer++)
 		if (peer->status != NULL)
@@ -228,7 +229,7 @@ srv_member_poll_has_followers(const struct srv_member_poll *p)
 	const struct srv_following *seen   = &p->s->life.following;
 	struct srv_member_sample    sample = p->sample;
 
-	if (seen->n_own == 0 && seen->n_foreign > 0)
+	if (seen->is_deserted || (seen->n_own == 0 && seen->n_foreign > 0))
 		return false;
 	if (sys_db_members(p->s->db).n > 0)
 		srv_member_sample_pick(sys_db_members(p->s->db), &sample);

@@ -88,6 +88,7 @@ describe_host(const struct srv_db *s, Replicas__ReplicaStatusResp *resp)
 {
 	resp->follows        = har_harness_database(s->harness).id;
 	resp->follows_number = har_harness_database(s->harness).number;
+	resp->is_followed = srv_life_is_open(&s->life) && s->life.following.n_own > 0;
 	resp->has_no_followers = s->members != NULL && srv_life_is_open(&s->life) &&
 				 !srv_member_poll_has_followers(s->members);
 	for (size_t i = 0; i < har_harness_count(s->harness); i++)

@@ -77,7 +77,8 @@ join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void
 			fault_plain(&f, -EIO, "%s", rpc_status_format(status, text, sizeof(text)));
 		if (har_instance_rank(i) == DAOS_RANK_NIL &&
 		    har_instance_state(i) == HAR_STATE_JOINING &&
-		    strstr(f.description, SRV_TEXT_FOREIGN_RANK) != NULL) {
+		    (strstr(f.description, SRV_TEXT_FOREIGN_RANK) != NULL ||
+		     (s->is_wiped && strstr(f.description, "with rank 0: uuid changed") != NULL))) {
 			send_join(s, i, DAOS_RANK_NIL); /* rank 0 is taken */
 			return;
 		}
@@ -205,6 +206,12 @@ send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank)
 	free(j);
 	fault_plain(&f, r, "%s", strerror(-r));
 	har_instance_join_failed(i, &f);
+}
+
+void
+srv_engines_note_wipe(struct srv_engines *s)
+{
+	s->is_wiped = true;
 }
 
 void
