@@ -65,8 +65,7 @@ static const enum health_check doubts[] = {
 static bool
 is_database_current(const struct health_run *run)
 {
-	if (!run->facts->has_database || run->leader == NULL || health_find_conflict(run) != NULL ||
-	    health_database_is_contested(run))
+	if (!run->facts->has_database || run->leader == NULL || health_database_is_contested(run))
 		return false;
 	for (size_t i = 0; i < run->facts->n_unknown_hosts; i++)
 		if (health_host_is_foreign(run, run->facts->unknown_hosts[i]))

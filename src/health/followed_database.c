@@ -26,6 +26,8 @@ health_host_follows_other(const struct health_run *run, const Health__Host *host
 bool
 health_database_is_contested(const struct health_run *run)
 {
+	if (health_find_conflict(run) != NULL)
+		return true;
 	for (size_t i = 0; i < run->facts->n_hosts; i++) {
 		const Health__Host     *host = run->facts->hosts[i];
 		const Health__Database *db   = health_host_database(host);

@@ -82,7 +82,7 @@ const Health__HostFacts *health_host_facts(const Health__Host *host);
 bool health_host_is_foreign(const struct health_run *run, const Health__Host *host);
 /* Whether a host of this system follows another database than the examined one. */
 bool health_host_follows_other(const struct health_run *run, const Health__Host *host);
-/* Whether some hosts follow a database that they will not leave for the examined one. */
+/* Whether replicas are in conflict, or some hosts follow a database that they will not leave for the examined one. */
 bool health_database_is_contested(const struct health_run *run);
 void health_check_followed_database(struct health_run *run, const Health__Host *host);
 void health_check_contradicted(struct health_run *run);

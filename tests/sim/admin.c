@@ -566,6 +566,8 @@ static void
 choose(struct world *w)
 {
 	admin_choose(w, any_host(w));
+	if (draw(w, 4) == 0) /* two administrators at once */
+		admin_choose(w, any_host(w));
 }
 
 static void

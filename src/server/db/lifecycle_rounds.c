@@ -316,6 +316,23 @@ note_followers(struct srv_life *l, const struct srv_round *r)
 	l->rival_number = MAX(l->rival_number, l->following.rival_number);
 }
 
+static bool
+is_chosen(const struct srv_round *r, bool own_side)
+{
+	for (size_t i = 0; i < r->n_copies; i++)
+		if (r->copies[i].chosen &&
+		    srv_history_same_side(&r->copies[i], &r->copies[0]) == own_side)
+			return true;
+	return false;
+}
+
+/* Two choices at once cancel each other. */
+static bool
+is_side_chosen(const struct srv_round *r)
+{
+	return is_chosen(r, true) && !is_chosen(r, false);
+}
+
 /* A choice raises the number above every rival's, so that hosts change over. The others copy it. */
 static uint32_t
 due_number(const struct srv_life *l, const struct srv_round *r)
@@ -323,21 +340,12 @@ due_number(const struct srv_life *l, const struct srv_round *r)
 	const struct srv_copy *own    = &r->copies[0];
 	uint32_t               number = own->generation.number;
 
-	if (own->chosen && l->rival_number > 0)
+	if (own->chosen && is_side_chosen(r) && l->rival_number > 0)
 		number = MAX(number, l->rival_number + 1);
 	for (size_t i = 1; i < r->n_copies; i++)
 		if (srv_history_same_side(&r->copies[i], own))
 			number = MAX(number, r->copies[i].generation.number);
 	return number;
-}
-
-static bool
-is_side_chosen(const struct srv_round *r)
-{
-	for (size_t i = 0; i < r->n_copies; i++)
-		if (r->copies[i].chosen && srv_history_same_side(&r->copies[i], &r->copies[0]))
-			return true;
-	return false;
 }
 
 /* Returns whether the copy is given up or amended. */
