@@ -15,6 +15,8 @@
 	"the only copies of some data. First bring back any rank that is down, and restore or "    \
 	"destroy the damaged containers"
 
+#define FIX_NEEDED "bring the ranks back as their own lines say; do not exclude them"
+
 struct pool_check {
 	struct health_run      *run;
 	const Health__Pool     *pool;
@@ -148,6 +150,12 @@ check_availability(const struct pool_check *c)
 		else
 			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.unrebuilt, FIX_KEEP,
 			       NULL);
+	} else if (!status->has_rd_fac && !rank_set_empty(&c->loss.unrebuilt) &&
+		   !health_ranks_within(&c->loss.down, &c->loss.unrebuilt)) {
+		report(c, HEALTH_POOL_UNAVAILABLE,
+		       "the pool is degraded and does not report its rd_fac, so these ranks, which "
+		       "are down, may hold the last copies of its data",
+		       &c->loss.down, FIX_NEEDED, NULL);
 	}
 }
 
@@ -296,8 +304,7 @@ report_silent(const struct pool_check *c)
 		    c, HEALTH_POOL_UNAVAILABLE,
 		    "the pool does not answer, and was degraded before these ranks went down, so "
 		    "they may hold the last copies of its data",
-		    &needed, "bring the ranks back as their own lines say; do not exclude them",
-		    NULL);
+		    &needed, FIX_NEEDED, NULL);
 }
 
 static void

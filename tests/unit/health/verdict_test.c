@@ -258,8 +258,24 @@ a_late_host_beside_a_degraded_one_is_an_error(void **state)
 		assert_null(strstr(p->fix, "reintegrate"));
 	}
 
+	/* The service gives its map, but no properties. */
+	health_report_fini(&report);
+	s.pool.status             = &s.status;
+	s.status.enabled_ranks    = TEXT("1-4");
+	s.status.disabled_ranks   = TEXT("5");
+	s.status.disabled_targets = 1;
+	s.status.degraded         = true;
+	s.status.has_rd_fac       = false;
+	assert_int_equal(health_evaluate(&s.facts, &report), 0);
+	assert_non_null(find_problem(&report, "POOL_UNAVAILABLE"));
+	assert_string_equal(find_problem(&report, "POOL_UNAVAILABLE")->ranks, "4");
+
 	health_report_fini(&report);
 	s.hosts[4].contact = HEALTH__HOST__CONTACT__ANSWERED;
+	assert_int_equal(health_evaluate(&s.facts, &report), 0);
+	assert_null(find_problem(&report, "POOL_UNAVAILABLE"));
+	health_report_fini(&report);
+	s.pool.status = NULL;
 	assert_int_equal(health_evaluate(&s.facts, &report), 0);
 	assert_null(find_problem(&report, "POOL_UNAVAILABLE"));
 }
