@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/str.h"
+#include "system/reservation.h"
 #include "system/state_private.h"
 #include "system/system.h"
 
@@ -32,25 +33,46 @@ is_admin_command(const Sysdb__Command *cmd)
 }
 
 static bool
-renames_pool(const Sysdb__Command *cmd, const struct sys_state *s)
+has_label(const struct sys_state *s, const char *label)
 {
 	struct sys_pools pools = sys_state_pools(s);
 
-	for (size_t i = 0; i < cmd->n_ops; i++) {
-		bool is_known = cmd->ops[i]->op_case != SYSDB__OP__OP_PUT_POOL;
-
-		for (size_t k = 0; !is_known && k < pools.n; k++)
-			is_known = str_eq(pools.v[k]->label, cmd->ops[i]->put_pool->label);
-		if (!is_known)
+	for (size_t i = 0; i < pools.n; i++)
+		if (str_eq(pools.v[i]->label, label))
 			return true;
-	}
 	return false;
+}
+
+/* Servers issue such effects too, but only an administrator brings a label, a storage or a host's reservation. */
+static bool
+is_new(const Sysdb__Op *op, const struct sys_state *s)
+{
+	struct sys_members       members = sys_state_members(s);
+	const struct sys_member *known;
+
+	switch (op->op_case) {
+	case SYSDB__OP__OP_PUT_POOL:
+		return !has_label(s, op->put_pool->label);
+	case SYSDB__OP__OP_PUT_MEMBER:
+		known = sys_members_by_rank(&members, op->put_member->rank);
+		return known == NULL || !str_eq(known->uuid.s, op->put_member->uuid);
+	case SYSDB__OP__OP_SET_ATTR:
+		return str_starts(op->set_attr->key, SYS_ATTR_RESERVATION) &&
+		       !str_eq(op->set_attr->key, SYS_ATTR_RESERVATION SYS_RESERVATION_POWER_ON) &&
+		       sys_state_attr(s, op->set_attr->key) == NULL;
+	default:
+		return false;
+	}
 }
 
 bool
 sys_command_stamp(Sysdb__Command *cmd, const struct sys_state *s, bool is_first_of_leader)
 {
-	if (!is_admin_command(cmd) && !renames_pool(cmd, s))
+	bool by_admin = is_admin_command(cmd);
+
+	for (size_t i = 0; !by_admin && i < cmd->n_ops; i++)
+		by_admin = is_new(cmd->ops[i], s);
+	if (!by_admin)
 		return false;
 	cmd->admin_ns           = MAX(cmd->time_ns, s->admin_ns + 1);
 	cmd->is_first_of_leader = is_first_of_leader;

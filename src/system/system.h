@@ -158,7 +158,8 @@ uint32_t sys_db_checksum_kind(void);
 const struct sys_generation *sys_db_generation(const struct sys_db *db);
 /*
  * The stamp (admin_changes.h) of the last change by an administrator: attributes, properties, pools created,
- * renamed or destroyed, exclusions, replicas. 0: none. Joins and other changes by servers do not count.
+ * renamed or destroyed, new and replaced ranks, exclusions, maintenance, replicas. 0: none. Rejoins and
+ * other changes by servers do not count.
  */
 uint64_t sys_db_admin_ns(const struct sys_db *db);
 /*

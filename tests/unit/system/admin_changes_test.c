@@ -32,6 +32,34 @@ stamps_rise_whatever_the_clock_says(void **state)
 	assert_int_equal(s.admin_ns, 101);
 }
 
+static bool
+is_stamped(const struct sys_state *s, Sysdb__Op op)
+{
+	Sysdb__Command cmd = SYSDB__COMMAND__INIT;
+	Sysdb__Op     *ops = &op;
+
+	cmd.ops   = &ops;
+	cmd.n_ops = 1;
+	return sys_command_stamp(&cmd, s, false);
+}
+
+static void
+new_ranks_and_maintenance_count_but_a_power_failure_does_not(void **state)
+{
+	_cleanup_(sys_state_fini) struct sys_state s;
+	Sysdb__Member                              member = SYSDB__MEMBER__INIT;
+	Sysdb__Attr                                attr   = SYSDB__ATTR__INIT;
+	Sysdb__Op set = {.op_case = SYSDB__OP__OP_SET_ATTR, .set_attr = &attr};
+
+	assert_int_equal(sys_state_init(&s), 0);
+	assert_true(
+	    is_stamped(&s, (Sysdb__Op){.op_case = SYSDB__OP__OP_PUT_MEMBER, .put_member = &member}));
+	attr.key = (char *)"mgmt.reservation.10.0.0.1:10001";
+	assert_true(is_stamped(&s, set));
+	attr.key = (char *)"mgmt.reservation.power_on";
+	assert_false(is_stamped(&s, set));
+}
+
 static void
 a_snapshot_shows_that_a_leader_began_without_a_change(void **state)
 {
@@ -58,6 +86,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(stamps_rise_whatever_the_clock_says),
+	    cmocka_unit_test(new_ranks_and_maintenance_count_but_a_power_failure_does_not),
 	    cmocka_unit_test(a_snapshot_shows_that_a_leader_began_without_a_change),
 	};
 
