@@ -52,6 +52,7 @@ host_copy(const struct world *w, const struct host *h, struct srv_copy *ret)
 				 .names_us     = true,
 				 .admin_ns     = last_entry(d)->admin_ns,
 				 .chosen = h->chosen && h->chosen_id == h->disk.dir.generation.id};
+	ret->is_abandoned = srv_history_is_abandoned(&d->generation, h->disk.system, h->disk.follows);
 	if (srv_life_is_open(&h->life) && h->leader >= 0 && w->now_ms - h->heard_ms < SRV_LEADER_MS)
 		ret->leader = HOST_ID(h->leader);
 	EACH(i)

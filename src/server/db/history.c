@@ -9,6 +9,7 @@
 /* One side, summed up over the replicas that report it. */
 struct side {
 	size_t   holders;
+	size_t   abandoned; /* among those */
 	uint64_t admin_ns; /* the latest change */
 	bool     chosen;
 };
@@ -26,6 +27,12 @@ srv_copy_has_voter(const struct srv_copy *c, uint64_t host)
 		if (c->voters[i] == host)
 			return true;
 	return false;
+}
+
+bool
+srv_history_is_abandoned(const struct sys_generation *g, uint64_t system, struct db_ref follows)
+{
+	return system == g->lineage && !db_ref_may_follow(follows, sys_generation_ref(g));
 }
 
 bool
@@ -63,6 +70,7 @@ side_of(const struct srv_copy *copies, size_t n, const struct srv_copy *of)
 		if (!srv_history_same_side(c, of))
 			continue;
 		s.holders++;
+		s.abandoned += c->is_abandoned;
 		s.admin_ns = MAX(s.admin_ns, c->admin_ns);
 		s.chosen   = s.chosen || c->chosen;
 	}
@@ -128,11 +136,14 @@ srv_history_conflict(const struct srv_copy *copies, size_t n, size_t index)
 bool
 srv_history_may_serve(const struct srv_copy *copies, size_t n, size_t n_replicas)
 {
-	if (side_of(copies, n, &copies[0]).holders > n_replicas / 2)
+	struct side own = side_of(copies, n, &copies[0]);
+
+	if (own.holders - own.abandoned > n_replicas / 2)
 		return true;
-	/* A minority of another system cannot stop this one. */
+	/* Neither a copy that its own host has left nor a minority of another system can stop this one. */
 	for (size_t i = 1; i < n; i++)
 		if (srv_history_conflict(copies, n, i) &&
+		    (!copies[i].is_abandoned || own.abandoned > 0) &&
 		    (srv_history_same_system(copies[0].generation.lineage,
 					     copies[i].generation.lineage) ||
 		     side_of(copies, n, &copies[i]).holders > n_replicas / 2))

@@ -30,6 +30,8 @@ srv_copy_of_server(const struct srv_db *s, struct srv_copy *ret)
 	    .names_us      = true,
 	    .admin_ns      = sys_db_admin_ns(s->db),
 	    .chosen        = s->n_choices > 0 && s->chosen == sys_db_generation(s->db)->id};
+	ret->is_abandoned = srv_history_is_abandoned(
+	    &ret->generation, har_harness_system_id(s->harness), har_harness_database(s->harness));
 	if (srv_life_is_open(&s->life) && !str_empty(leader) && sys_db_age_ms(s->db) < SRV_LEADER_MS)
 		ret->leader = rep_id(leader);
 	for (size_t i = 0; i < info.n_servers && ret->n_voters < SRV_GROUP_MAX; i++)

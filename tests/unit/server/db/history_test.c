@@ -12,7 +12,7 @@
 #define N 3
 
 enum { OLD = 1, NEW, SIBLING, FOREIGN };
-enum { LEADS = 1, CHANGED = 2, CHOSEN = 4, STRANGER = 8, UNUSED = 16 };
+enum { LEADS = 1, CHANGED = 2, CHOSEN = 4, STRANGER = 8, UNUSED = 16, ABANDONED = 32 };
 
 #define SEEN_NS 50 /* the last change that the recoveries saw */
 
@@ -29,6 +29,7 @@ copy(uint64_t host, struct row r)
 	struct srv_copy c = {.host   = host,
 			     .leader = (r.flags & LEADS) != 0 ? (uint64_t)(r.voters[0] - '0') : 0,
 			     .admin_ns = (r.flags & UNUSED) != 0 ? 0 : SEEN_NS + ((r.flags & CHANGED) != 0),
+			     .is_abandoned = (r.flags & ABANDONED) != 0,
 			     .chosen    = (r.flags & CHOSEN) != 0,
 			     .names_us  = (r.flags & STRANGER) == 0};
 
@@ -77,6 +78,9 @@ the_right_copies_are_set_aside(void **state)
 	    {"and restarted", "ccf", {restarted, restarted, {NEW, "3", LEADS}}},
 	    {"only one of them has the change", "ccf", {old, restarted, {NEW, "3", LEADS}}},
 	    {"the recovery is chosen", "xxf", {used, used, {NEW, "3", LEADS | CHOSEN}}},
+	    {"a replaced replica is listed again",
+	     "fc",
+	     {{OLD, "1", LEADS | CHANGED | ABANDONED}, {NEW, "2", LEADS}}},
 	    {"two recoveries", "ff", {{NEW, "1", LEADS}, {SIBLING, "2", LEADS}}},
 	    {"both are chosen", "ff", {{NEW, "1", LEADS | CHOSEN}, {SIBLING, "2", LEADS | CHOSEN}}},
 	    {"a majority is rolled back", "xxs", {led, led, {NEW, "123", 0}}},
