@@ -186,21 +186,22 @@ is_probing(const struct search *s)
 static void
 follow_answers(struct search *s)
 {
-	bool late = now_ms(s->x) - s->widened_ms >= WIDEN_MS, has_voters = false;
+	bool late = now_ms(s->x) - s->widened_ms >= WIDEN_MS;
+	size_t known;
 
 	for (size_t i = 0; i < s->n_contacts; i++)
 		if (is_leader(&s->contacts[i]) && !s->contacts[i].asked)
 			return;
-	for (size_t i = 0; i < s->n_contacts; i++) {
+	for (size_t i = 0; i < s->n_contacts; i++)
 		add_contact(s, s->contacts[i].leader);
-		has_voters |= s->contacts[i].n_voters > 0;
-	}
 	if (is_probing(s) && !late)
 		return;
+	known = s->n_contacts;
 	for (size_t i = 0; i < s->n_contacts; i++)
 		for (size_t k = 0; k < s->contacts[i].n_voters; k++)
 			add_contact(s, s->contacts[i].voters[k]);
-	if (!has_voters)
+	/* The replicas that were named may be former ones, or a side that does not serve. */
+	if (s->n_contacts == known)
 		widen(s);
 }
 

@@ -46,6 +46,7 @@ replace_the_replica() {
 	on 1 list_hosts 1-2
 	for i in 1 2 3 4 5 6; do on 1 dmg system set-attr "k$i:1"; done
 	[ "$(on 2 dmg_json system get-attr | jq '.response.attributes | length')" = 6 ]
+	for i in 1 2 3 4; do on 1 reports HOST_OTHER_DATABASE "$NET.1:$PORT"; done # from the side that serves
 	run -1 on 1 dmg system stop
 	[[ $output == *"nothing was changed: the host list names two databases"* ]]
 
