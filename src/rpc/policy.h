@@ -78,6 +78,8 @@ enum rpc_policy_flag {
 	RPC_POLICY_EFFECT_IN_DB = 1U << 15,
 	/* For the event history: it acts each time that it succeeds. */
 	RPC_POLICY_ALWAYS_ACTS = 1U << 16,
+	/* It erases, so a host that records its database refuses a leader that names none. */
+	RPC_POLICY_ERASES = 1U << 17,
 };
 
 struct rpc_policy {

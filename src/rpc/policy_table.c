@@ -85,7 +85,7 @@ const struct rpc_policy rpc_policies[] = {
 	MGMT(SystemCleanup,             ADMIN | AGENT,  LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_RANKS, AUDIT("system_cleanup")),
 	MGMT(SystemDrain,               ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_RANKS, AUDIT_OR("system_drain", "reint", "system_reintegrate")),
 	/* An erase must not wait for a leader. The leader erases the other replicas. */
-	MGMT(SystemErase,               ADMIN | SERVER, REPLICA, REFUSED, ONCE,     RPC_POLICY_NO_BARRIER | RPC_POLICY_RELAYED | RPC_POLICY_DISRUPTIVE | RPC_POLICY_ALWAYS_ACTS, AUDIT("system_erase")),
+	MGMT(SystemErase,               ADMIN | SERVER, REPLICA, REFUSED, ONCE,     RPC_POLICY_NO_BARRIER | RPC_POLICY_RELAYED | RPC_POLICY_DISRUPTIVE | RPC_POLICY_ALWAYS_ACTS | RPC_POLICY_ERASES, AUDIT("system_erase")),
 	MGMT(SystemExclude,             ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_EFFECT_IN_DB, AUDIT_OR("system_exclude", "clear", "system_clear_exclude")),
 	/* Sites keep anything in attributes, so a viewer does not get them. */
 	MGMT(SystemGetAttr,             ADMIN,          REPLICA, REFUSED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
@@ -104,7 +104,7 @@ const struct rpc_policy rpc_policies[] = {
 	CTL(FirmwareUpdate,             ADMIN,          HOST,    ALLOWED, DIRECT,   RPC_POLICY_ALWAYS_ACTS, AUDIT_HOST("firmware_update")),
 	CTL(NetworkScan,                READER,         HOST,    ALLOWED, DIRECT,   RPC_POLICY_SCAN, NO_AUDIT),
 	CTL(PrepShutdownRanks,          SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
-	CTL(ResetFormatRanks,           SERVER,         HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
+	CTL(ResetFormatRanks,           SERVER,         HOST,    ALLOWED, DIRECT,   RPC_POLICY_ERASES, NO_AUDIT),
 	CTL(SetEngineLogMasks,          ADMIN,          HOST,    ALLOWED, DIRECT,   RPC_POLICY_NAMES_SYSTEM, AUDIT_HOST("server_set_logmasks")),
 	/* The operation in the request may select another audit id. */
 	CTL(SmdManage,                  ADMIN,          HOST,    ALLOWED, DIRECT,   0, AUDIT_HOST("storage_led")),

@@ -165,6 +165,14 @@ check_identity(const struct srv_gate_request *q, const struct rpc_policy *p,
 
 /* ---- database ---- */
 
+static bool
+is_from_server(const struct srv_gate_request *q)
+{
+	if (q->secure)
+		return q->cert == SEC_COMPONENT_SERVER;
+	return q->header_component != NULL && str_eq(q->header_component, "server");
+}
+
 bool
 srv_gate_is_foreign_order(const struct srv_gate_request *q, const struct srv_gate_self *self)
 {
@@ -191,6 +199,12 @@ check_database(const struct srv_gate_request *q, const struct rpc_policy *p,
 			  SRV_TEXT_OTHER_SYSTEM ": the host follows database %s, but the request came "
 						"from database %s",
 			  db_ref_text(self->followed, own), db_ref_text(q->database, theirs));
+	} else if (rpc_policy_has(p, RPC_POLICY_ERASES) && is_from_server(q) && q->system_id != 0 &&
+		   q->database.id == 0 && self->followed.number > 0) {
+		fault_set(&f, FAULT_SERVER_OTHER_SYSTEM,
+			  SRV_TEXT_OTHER_SYSTEM ": the host follows database %s, and a leader of an "
+						"earlier release does not say which one it holds",
+			  db_ref_text(self->followed, own));
 	} else if (p->admission >= RPC_ADMIT_REPLICA && !rpc_policy_has(p, RPC_POLICY_ANY_SYSTEM) &&
 		   (is_order ? db_ref_differs(q->database, self->database)
 			     : !db_ref_may_follow(q->database, self->database))) {
@@ -332,14 +346,6 @@ refuse_as_outsider(const struct srv_gate_self *self, struct rpc_status *ret)
 			  "it, name them in mgmt_svc_replicas there");
 	srv_error_status(-EXDEV, &f, ret);
 	return false;
-}
-
-static bool
-is_from_server(const struct srv_gate_request *q)
-{
-	if (q->secure)
-		return q->cert == SEC_COMPONENT_SERVER;
-	return q->header_component != NULL && str_eq(q->header_component, "server");
 }
 
 static bool

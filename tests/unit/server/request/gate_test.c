@@ -320,6 +320,8 @@ test_database(void **state)
 	    {CTL("StopRanks"), {4, 1}, {5, 2}, {0}, "follows database 0000000000000005.2"},
 	    {CTL("ResetFormatRanks"), {6, 3}, {5, 2}, {0}, "from database 0000000000000006.3"},
 	    {CTL("StartRanks"), {0}, {5, 2}, {0}, NULL},
+	    {CTL("ResetFormatRanks"), {0}, {5, 2}, {0}, "earlier release"},
+	    {CTL("ResetFormatRanks"), {0}, {5, 0}, {0}, NULL},
 	    {CTL("StartRanks"), {4, 1}, {0}, {0}, NULL},
 	    {MGMT("SystemErase"), {6, 3}, {5, 2}, {6, 3}, "follows database"},
 	    {MGMT("SystemErase"), {5, 2}, {5, 2}, {6, 3}, "holds database"},
