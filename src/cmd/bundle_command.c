@@ -187,7 +187,7 @@ advise(const struct bundle_listing *l, const char *dir, enum bundle_role role)
 		replaced |= str_eq(file->action, "replaced");
 	if (replaced && layout->user != NULL)
 		notice("a running %s needs a reload for new certificates, and a restart for a new "
-		       "configuration",
+		       "configuration; a server's restart stops its engines (docs/maintenance.md)",
 		       layout->program);
 }
 

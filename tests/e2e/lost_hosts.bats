@@ -25,7 +25,7 @@ replace() { dmg storage format --replace -l "$NET.$1" --wait; }
 	on 2 start_server
 	on 2 wait_until 20 await_format
 	run replace 2
-	[[ $status = 1 && $output == *"dmg pool exclude"* ]]
+	[[ $status = 1 && $output == *"Replace a rank"*"excludes the rank from its pools"* ]]
 	dmg pool exclude tank --ranks "$rank" --force
 	replace 2
 	rank_is "$rank" joined

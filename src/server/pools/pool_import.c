@@ -184,8 +184,8 @@ on_holder_label(const struct rpc_status *failed, ProtobufCMessage *resp, void *a
 	    srv_pool_is_locked(x->s, &x->holder)) {
 		r = fault_plain(
 		    &f, -EEXIST,
-		    "pool %s is listed with the label %s already; rename that pool, or add "
-		    "--label with a new label for this one",
+		    "pool %s is listed with the label %s already; add --label with a new label for "
+		    "this one, and see whether dmg system health reports that pool as missing",
 		    x->holder.s, x->record.label);
 	} else {
 		r = sys_db_pool_update(db, &x->holder, &(struct sys_pool_change){.label = ""},

@@ -67,7 +67,7 @@ srv_resolve_peer_failure(struct fault *f, const char *address, const struct rpc_
 		fault_resolve(
 		    f,
 		    "%s has another system name: check the address, or correct name in its "
-		    "configuration and restart it",
+		    "configuration and restart it safely (docs/maintenance.md)",
 		    address);
 	else if (is_transport_mismatch(status))
 		fault_resolve(
