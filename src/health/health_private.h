@@ -167,6 +167,8 @@ bool health_check_known(struct health_run *run);
 void health_check_quorum(struct health_run *run, const struct health_stop *stop);
 /* The management service and the pools. Returns false if the pools could not be judged. */
 bool health_check_stop(struct health_run *run, const struct health_stop *stop);
+/* Adds a reason with this id for each pool on these ranks that the database does not list. */
+void health_check_unlisted(struct health_run *run, const char *id, const struct rank_set *ranks);
 
 /* ---- planned.c ---- */
 

@@ -97,6 +97,7 @@ check_purpose(struct health_run *run, const struct health_stop *stop)
 {
 	if (stop->purpose == HEALTH_FOR_RESTART) {
 		check_no_maintenance(run);
+		health_check_unlisted(run, "STOP_UNKNOWN", &stop->ranks);
 		return;
 	}
 	health_assume_reserved_down(run);

@@ -301,6 +301,8 @@ check_pools(struct health_run *run, const struct health_stop *stop)
 	for (size_t i = 0; i < facts->n_ranks; i++)
 		stops_ranks |=
 		    stop->hosts[facts->ranks[i]->host] && str_eq(facts->ranks[i]->state, "joined");
+	if (stops_ranks)
+		health_check_unlisted(run, "STOP_UNKNOWN", &stop->ranks);
 	if (!stops_ranks || facts->n_pools == 0)
 		return;
 	for (size_t i = 0; i < facts->n_ranks; i++) {

@@ -176,20 +176,27 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 		check_remainder(run, pool, &leaving);
 }
 
-/* No command reaches a pool that the database does not list, so nothing can move its data. */
-static void
-check_unlisted(struct health_run *run, const Health__UnlistedPool *unlisted,
-	       const struct rank_set *ranks)
+/* No command reaches a pool that the database does not list, so nothing can hold it or move its data. */
+void
+health_check_unlisted(struct health_run *run, const char *id, const struct rank_set *ranks)
 {
-	_cleanup_(rank_set_fini) struct rank_set holders = RANK_SET_INIT;
-	Health__Pool                             pool    = HEALTH__POOL__INIT;
+	for (size_t i = 0; i < run->facts->n_unlisted_pools; i++) {
+		_cleanup_(rank_set_fini) struct rank_set holders = RANK_SET_INIT;
+		const Health__UnlistedPool              *unlisted = run->facts->unlisted_pools[i];
+		Health__Pool                             pool     = HEALTH__POOL__INIT;
 
-	pool.uuid = unlisted->uuid;
-	health_note_error(run, health_ranks_among(unlisted->ranks, ranks, &holders));
-	if (!rank_set_empty(&holders))
-		refuse(run, &pool, &holders,
-		       "these ranks hold a pool that the system database does not list",
-		       "first list it again; see POOL_UNLISTED in dmg system health");
+		pool.uuid = unlisted->uuid;
+		health_note_error(run, health_ranks_among(unlisted->ranks, ranks, &holders));
+		if (!rank_set_empty(&holders))
+			health_add_reason(
+			    run, id,
+			    (struct health_finding){
+				.summary =
+				    "these ranks hold a pool that the system database does not list",
+				.fix  = "first list it again; see POOL_UNLISTED in dmg system health",
+				.pool = &pool,
+				.ranks = &holders});
+	}
 }
 
 void
@@ -204,8 +211,7 @@ health_check_drain(struct health_run *run, const struct health_stop *stop)
 	for (size_t i = 0; n > 0 && i < facts->n_pools; i++)
 		if (!str_eq(facts->pools[i]->state, "Destroying"))
 			check_pool_drain(run, facts->pools[i], stop);
-	for (size_t i = 0; i < facts->n_unlisted_pools; i++)
-		check_unlisted(run, facts->unlisted_pools[i], &stop->ranks);
+	health_check_unlisted(run, "STOP_POOL_DRAIN", &stop->ranks);
 	if (stop->purpose != HEALTH_FOR_REMOVAL)
 		return;
 	before = run->items.n;

@@ -484,6 +484,10 @@ a_host_with_an_unlisted_pool_is_not_given_up(void **state)
 	s.facts.n_unlisted_pools = 1;
 	assert_string_equal(verdict(HOST(20), HEALTH_FOR_REMOVAL), "STOP_POOL_DRAIN(-)");
 	assert_string_equal(verdict(HOST(21), HEALTH_FOR_REMOVAL), "");
+	assert_non_null(strstr(verdict(HOST(20), HEALTH_FOR_HOLD), "STOP_UNKNOWN"));
+	assert_string_equal(verdict(HOST(20), HEALTH_FOR_DEGRADE), "STOP_UNKNOWN(-)");
+	assert_string_equal(verdict(HOST(20), HEALTH_FOR_RESTART), "STOP_UNKNOWN(-)");
+	assert_string_equal(verdict(HOST(21), HEALTH_FOR_HOLD), "");
 }
 
 static int
