@@ -26,6 +26,7 @@ srv_following_count(const struct srv_follower *hosts, size_t n, const struct sys
 
 		sum.n_own += !h->is_self && !is_foreign && h->system != 0;
 		sum.n_foreign += !h->is_self && is_foreign;
+		sum.n_unknown += !h->is_self && h->system == 0;
 		n_stay += !h->is_replica && !is_foreign && h->system != 0;
 		if (!srv_follows_rival(h, own, running_rival))
 			continue;

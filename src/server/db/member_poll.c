@@ -205,13 +205,16 @@ srv_member_poll_result(struct srv_member_poll *p, size_t *ret_n)
 					       .follows    = har_harness_database(s->harness),
 					       .is_self    = true,
 					       .is_replica = true};
-	for (const struct srv_peer *peer = s->poll.peers; peer < s->poll.peers + s->poll.n; peer++)
-		if (peer->status != NULL)
-			p->result[n++] = (struct srv_follower){
-			    .address    = peer->address,
-			    .system     = peer->status->host_system,
-			    .follows    = {peer->status->follows, peer->status->follows_number},
-			    .is_replica = true};
+	for (size_t i = 0; i < s->poll.n; i++) {
+		const Replicas__ReplicaStatusResp *m = s->poll.peers[i].status;
+
+		p->result[n++] = (struct srv_follower){
+		    .address    = s->poll.peers[i].address,
+		    .system     = m != NULL ? m->host_system : 0,
+		    .follows    = m != NULL ? (struct db_ref){m->follows, m->follows_number}
+					    : (struct db_ref){0},
+		    .is_replica = true};
+	}
 	for (const struct member *m = p->members; m < p->members + p->n_members; m++)
 		p->result[n++] =
 		    (struct srv_follower){.address          = m->address,
@@ -229,7 +232,7 @@ srv_member_poll_has_followers(const struct srv_member_poll *p)
 	const struct srv_following *seen   = &p->s->life.following;
 	struct srv_member_sample    sample = p->sample;
 
-	if (seen->is_deserted || (seen->n_own == 0 && seen->n_foreign > 0))
+	if (seen->is_deserted || (seen->n_own == 0 && seen->n_foreign > seen->n_unknown))
 		return false;
 	if (sys_db_members(p->s->db).n > 0)
 		srv_member_sample_pick(sys_db_members(p->s->db), &sample);

@@ -79,12 +79,21 @@ a_restart_of_the_rival_hands_nothing_over(void **state)
 	assert_int_equal(count("Oo", rival).running_rival, 0);
 }
 
+static void
+silent_hosts_are_counted_apart(void **state)
+{
+	struct srv_following got = count("x??", 0);
+
+	assert_true(got.n_own == 0 && got.n_foreign == 1 && got.n_unknown == 2);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(members_that_follow_a_rival_stop_a_copy),
 	    cmocka_unit_test(a_restart_of_the_rival_hands_nothing_over),
+	    cmocka_unit_test(silent_hosts_are_counted_apart),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
