@@ -44,6 +44,7 @@ struct srv_join {
 	uint32_t map_version;
 	struct rank_key key;
 	uint64_t        last_start; /* see srv_join_last_start() */
+	bool check_mode;
 };
 
 struct batch {
@@ -81,7 +82,6 @@ static void
 join_reply(struct srv_join *j, bool local)
 {
 	Mgmt__JoinResp resp    = MGMT__JOIN_RESP__INIT;
-	const char    *checker = sys_db_attr(srv_db_get(j->s->database), SYS_ATTR_CHECKER_ENABLED);
 	struct rank_key_field key;
 	struct last_start_field last_start;
 	Admin__SystemInfo        info = srv_discovery_describe(j->s->discovery);
@@ -94,8 +94,7 @@ join_reply(struct srv_join *j, bool local)
 	resp.rank        = j->rank;
 	resp.map_version = j->map_version;
 	resp.localjoin   = local;
-	resp.state = checker != NULL && str_eq(checker, "true") ? MGMT__JOIN_RESP__STATE__CHECK
-								: MGMT__JOIN_RESP__STATE__IN;
+	resp.state = j->check_mode ? MGMT__JOIN_RESP__STATE__CHECK : MGMT__JOIN_RESP__STATE__IN;
 	rpc_call_reply(j->call, &resp.base);
 	join_free(j);
 }
@@ -145,6 +144,8 @@ joined(struct srv_join *j, const struct sys_join_outcome *o, uint32_t map_versio
 	}
 	j->rank        = o->rank;
 	j->map_version = map_version;
+	/* The database may be closed by the time that the local engine is set up. */
+	j->check_mode = srv_db_get(j->s->database) != NULL && srv_check_is_enabled(j->s->database);
 	log_info("rank %u joined: addr=%s uuid=%s uri=%s", o->rank, j->addr, j->req->uuid,
 		 j->req->uri);
 	if (i == NULL) {
