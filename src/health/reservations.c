@@ -85,7 +85,7 @@ describe_phase(const Admin__Reservation *r)
 							      : "in maintenance";
 }
 
-/* A command has started them. Clients write again then, and only enter waits until those writes are safe. */
+/* After a boot clients write again, and only enter waits until those writes are safe. */
 static bool
 runs_again(const struct health_run *run, const Admin__Reservation *r)
 {
@@ -120,7 +120,7 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 	else if (r->kind == ADMIN__RESERVATION__KIND__RESTART)
 		finding.fix = "if the command has ended: dmg system maintenance exit {hosts}";
 	else if (runs_again(run, r))
-		finding.fix = "a command has started its ranks, so before another reboot: dmg "
+		finding.fix = "its ranks run again, so before another reboot: dmg "
 			      "system maintenance enter "
 			      "{hosts}; afterwards: dmg system maintenance exit {hosts}";
 	(void)snprintf(summary, sizeof(summary), "%s until %s, by %s%s%s%s%s", describe_phase(r),

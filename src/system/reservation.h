@@ -68,7 +68,7 @@ enum sys_rank_state {
 	SYS_RANK_DEGRADED,
 	SYS_RANK_AWAITED,  /* after an outage */
 	SYS_RANK_RESERVED, /* before a stop, during a restart, or at the end of its time */
-	SYS_RANK_HELD,     /* a hold has stopped it, and only a command starts it */
+	SYS_RANK_HELD,     /* a hold has stopped it */
 	_SYS_RANK_STATE_MAX
 };
 const char *sys_rank_state_name(enum sys_rank_state state);

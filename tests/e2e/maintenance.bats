@@ -26,10 +26,9 @@
 	pool_lacks tank '' # a held pool cannot exclude one rank and keep another
 	host_is "$host" stopped
 
-	boot_held "$host"
+	on "$host" start_server
 	on 5 start_server
-	wait_until 30 host_is 5 joined
-	host_is "$host" stopped
+	wait_until 30 all_joined 5
 	[ "$(reservations)" = maintenance ]
 	dmg system reintegrate --ranks "$failed"
 	dmg system maintenance exit "$NET.$host"

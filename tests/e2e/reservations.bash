@@ -26,15 +26,6 @@ problem() { dmg_json system health 2>/dev/null | jq -r ".response.problems[] | s
 reports() { [ "$(problem "$1" hosts)" = "$2" ]; }
 # The other engines have reported the rank of this host dead.
 reported_dead() { grep -qs "swim_rank_dead.*rank: \[$1\]" "$H"/*/log/server.log; }
-# boot_held HOST: its server comes up, and the leader keeps its rank down.
-boot_held() {
-	local before
-	before=$(held_boots "$1")
-	on "$1" start_server
-	wait_until 30 held_boots_exceed "$1" "$before"
-}
-held_boots() { grep -c 'is stopped again: .*held for maintenance' "$H/$1/log/server.log" || true; }
-held_boots_exceed() { [ "$(held_boots "$1")" -gt "$2" ]; }
 # fails PATTERN ARGUMENT...
 fails() {
 	run dmg system "${@:2}"

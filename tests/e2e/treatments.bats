@@ -76,14 +76,10 @@ is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 	reservations_are host "$NET.4:$PORT"
 }
 
-@test "a held rank stays down through boots and a start of the system, until exit" {
+@test "a held rank is left out of a start of the system" {
 	new_hosts_system 2 1
 	before=$(member 2 incarnation)
 	dmg system maintenance enter "$NET.2"
-	for _ in 1 2; do
-		on 2 stop_server
-		boot_held 2
-	done
 	dmg system stop
 	dmg system start --wait
 	host_is 2 stopped

@@ -44,7 +44,7 @@ class PlanningAdministrator(CarelessAdministrator):
         if [one["host"] for one in self.reservations()] != [host.address]:
             raise Violation(f"the reservation of {host} is gone")
         host.start()
-        host.await_output("is held for maintenance")
+        host.await_output("is ready: rank=")
         # Values that were lost earlier keep the pool degraded for good.
         self.dmg("system", "maintenance", "exit", host.address, *["--force"] * self.is_degraded())
         self.check_nothing_excluded()

@@ -10,10 +10,8 @@ replicas_agree() {
 	dmg_json system replica list | jq -e '[.response.replicas[].checksum] | length == 3 and (unique | length == 1)'
 }
 
-# start_and_compare FIXTURE [FUNCTION]: the function runs once the servers do.
 start_and_compare() {
 	each_host start_server
-	[ -z "${2:-}" ] || "$2"
 	await_ranks 3
 	wait_until 60 replicas_agree
 	wait_until 60 kv list tank box
@@ -61,14 +59,9 @@ opens_whole() {
 
 self_heal_is() { [ "$(dmg_json pool get-prop tank self_heal | jq -r '.response[0].value')" = "$1" ]; }
 
-start_held_rank() {
-	wait_until 60 grep -q 'is held for maintenance' "$H/3/log/server.log"
-	dmg system start --rank-hosts "$NET.3:$PORT"
-}
-
 ends_its_hold() {
 	tar -C "$H" --no-same-owner -xzf "$BATS_TEST_DIRNAME/$1.tar.gz"
-	start_and_compare "$@"
+	start_and_compare "$1"
 	[[ $(dmg system maintenance list) == *"$NET.3:$PORT"*maintenance*reserved*stored* ]]
 	wait_until 60 self_heal_is rebuild
 	dmg system maintenance exit "$NET.3"
@@ -80,7 +73,7 @@ ends_its_hold() {
 }
 
 @test "a reservation with a state, and a saved pool policy" {
-	ends_its_hold hold start_held_rank
+	ends_its_hold hold
 }
 
 @test "a system whose hosts record their database" {

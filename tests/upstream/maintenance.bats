@@ -69,12 +69,9 @@ new_site_with_data() {
 	dmg system maintenance enter 127.0.1.3 --force >"$H/out"
 	run -1 grep 'uncommitted writes' "$H/out"
 	kill -CONT "$LOAD_PID"
-	for _ in 1 2; do
-		on 3 stop_server
-		start_host ours 3
-		on 3 wait_until 120 logged 'is held for maintenance'
-	done
-	host_is 3 stopped
+	on 3 stop_server
+	start_host ours 3
+	wait_until 120 host_is 3 joined
 	dmg system maintenance exit 127.0.1.3
 	is_intact tank single
 	stop_load

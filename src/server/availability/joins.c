@@ -1,5 +1,5 @@
 /*
- * What a join means for absent ranks: a held rank stays down, a rank at a new fabric URI first leaves
+ * What a join means for absent ranks: a rank at a new fabric URI first leaves
  * the group map, and a rank whose engine has joined under another number is excluded.
  */
 #include <stdio.h>
@@ -11,7 +11,6 @@
 #include "harness/harness.h"
 #include "server/availability/availability_private.h"
 #include "server/group/group.h"
-#include "server/request/boot_join.h"
 #include "server/request/join_refusal.h"
 
 /* An engine passes a map on only after the previous one, which may wait for the absent rank. */
@@ -133,12 +132,6 @@ srv_admit_join(const Mgmt__JoinReq *req, const char *addr, struct fault *f, void
 	if (m == NULL || !str_eq(m->uuid.s, req->uuid) || !str_eq(m->addr, addr) ||
 	    m->state == SYS_MEMBER_ADMIN_EXCLUDED)
 		return 0;
-	/* Clients would write again, and nothing would make those writes safe before the next reboot. */
-	if (srv_boot_join_is_set(req) && sys_db_rank_state(db, m->rank) == SYS_RANK_HELD)
-		return fault_plain(f, -EPERM,
-				   "rank %u " SRV_TEXT_HELD_RANK
-				   "; dmg system maintenance exit %s starts it",
-				   m->rank, m->addr);
 	return await_removal(s, m, req->uri);
 }
 

@@ -14,7 +14,6 @@
 #include "drpc/last_start.h"
 #include "harness/embedded.h"
 #include "server/engines/engines_private.h"
-#include "server/request/boot_join.h"
 #include "server/request/join_refusal.h"
 #include "server/request/leader_info.h"
 
@@ -37,22 +36,6 @@ note_answer(struct srv_engines *s, const struct har_instance *i, bool refused,
 	s->refused[har_instance_index(i)] = refused;
 	if (s->on_join != NULL)
 		s->on_join(info, s->join_arg);
-}
-
-/* A command may have asked for the engine while its first request was on the way. */
-static void
-stay_down(struct srv_engines *s, struct har_instance *i, const char *why)
-{
-	unsigned idx = har_instance_index(i);
-
-	if (har_instance_state(i) != HAR_STATE_JOINING)
-		return;
-	if (s->restarts[idx].commanded) {
-		srv_engines_join(s, i);
-		return;
-	}
-	log_notice("engine %u is stopped again: %s", idx, strstr(why, "rank ") ?: why);
-	(void)har_instance_stop(i, SIGKILL); /* it fails only if the process is gone */
 }
 
 static void
@@ -80,10 +63,6 @@ join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void
 		    (strstr(f.description, SRV_TEXT_FOREIGN_RANK) != NULL ||
 		     (s->is_wiped && strstr(f.description, "with rank 0: uuid changed") != NULL))) {
 			send_join(s, i, DAOS_RANK_NIL); /* rank 0 is taken */
-			return;
-		}
-		if (strstr(f.description, SRV_TEXT_HELD_RANK) != NULL) {
-			stay_down(s, i, f.description);
 			return;
 		}
 		if (!status->local)
@@ -157,7 +136,6 @@ send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank)
 {
 	const struct har_notify *n = har_instance_notify(i);
 	struct rank_key_field wants_key;
-	struct srv_boot_join_mark mark;
 	struct start_history_field starts;
 	Mgmt__JoinReq         req  = MGMT__JOIN_REQ__INIT;
 	struct srv_join_sent *j    = calloc(1, sizeof(*j));
@@ -192,8 +170,6 @@ send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank)
 	req.replace           = har_instance_replace(i);
 	if (har_embedded_owns_storage(i))
 		rank_key_attach(&req.base, &(struct rank_key){0}, &wants_key);
-	if (!s->restarts[har_instance_index(i)].commanded)
-		srv_boot_join_set(&req, &mark);
 	start_history_attach(&req.base, har_embedded_starts(i), &starts);
 	if (j != NULL) {
 		*j = (struct srv_join_sent){.s = s, .i = i};

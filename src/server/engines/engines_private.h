@@ -16,7 +16,6 @@ struct srv_restart {
 	struct srv_engines *s;
 	unsigned            idx;
 	bool                was_ready; /* since the start of the server */
-	bool                commanded; /* a command has stopped or started it since then */
 	bool                early;     /* it ended itself before all engines had been ready */
 	bool                restarted;
 	uint64_t            last_ms;

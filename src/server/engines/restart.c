@@ -107,7 +107,6 @@ srv_restart_self_terminated(struct srv_engines *s, uint32_t rank)
 void
 srv_restart_forget(struct srv_engines *s, unsigned idx)
 {
-	s->restarts[idx].commanded = true;
 	s->restarts[idx].restarted = false;
 	s->restarts[idx].early     = false;
 	loop_timer_stop(s->restarts[idx].timer);

@@ -8,5 +8,3 @@
 #define SRV_TEXT_FOREIGN_RANK "belongs to another host"
 /* The host belongs to another system. It reports no failure under its rank either. */
 #define SRV_TEXT_OTHER_SYSTEM "system identity mismatch"
-/* The rank stays down during maintenance. The joining server stops the engine, which is no failure. */
-#define SRV_TEXT_HELD_RANK "is held for maintenance"

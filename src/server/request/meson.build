@@ -1,5 +1,4 @@
 room_sources = files(
-  'boot_join.c',
   'call.c',
   'gate.c',
   'host_list.c',

@@ -81,21 +81,11 @@ check_hold(struct world *w, unsigned rank, const Admin__Reservation *msg)
 	    old == NULL || old->state != AVAIL_STATE(STOPPING) ||
 	    msg->state != AVAIL_STATE(RESERVED) || !str_empty(msg->error))
 		return;
-	w->promises[rank].stays_down = true;
 	/* The engines have not missed a host that is cut off, so it may be cut only from the leader. */
 	if (!msg->force && (w->joined & w->cut & ~w->dead & BIT(rank)) != 0 && w->up != 0 &&
 	    w->hosts[rank].changed_ms + NOTICE_MS < w->now_ms &&
 	    (db_ranks_in(w, SYS_MEMBERS_AVAILABLE) & BIT(rank)) != 0)
 		violate(w, RUNNING_HOST_CALLED_DOWN);
-}
-
-void
-check_join(struct world *w, unsigned rank)
-{
-	const struct promise *p = &w->promises[rank];
-
-	if (p->stays_down && w->now_ms < p->until_ms && (w->commanded & BIT(rank)) == 0)
-		violate(w, HELD_RANK_JOINED);
 }
 
 void

@@ -37,7 +37,6 @@ update_up(struct world *w)
 void
 engines_start(struct world *w, unsigned ranks)
 {
-	w->commanded |= ranks & w->powered;
 	for (EACH(rank, ranks & w->powered & ~w->started & ~w->db.removed)) {
 		w->started |= BIT(rank);
 		w->hosts[rank].join_ms = w->now_ms + 2000 + draw(w, 12000);
@@ -70,13 +69,10 @@ join(struct world *w, unsigned rank)
 {
 	struct sys_member *m = &w->db.members[rank];
 
-	if (m->state == SYS_MEMBER_ADMIN_EXCLUDED || (w->db.removed & BIT(rank)) != 0 ||
-	    ((w->commanded & BIT(rank)) == 0 && db_rank_state(rank, w) == SYS_RANK_HELD &&
-	     w->old_rule != OLD_HELD_RANK_JOINS_AT_BOOT)) {
+	if (m->state == SYS_MEMBER_ADMIN_EXCLUDED || (w->db.removed & BIT(rank)) != 0) {
 		engines_kill(w, BIT(rank));
 		return;
 	}
-	check_join(w, rank);
 	m->incarnation = MAX(m->incarnation + 1, host_wall_ms(w, rank));
 	w->joined |= BIT(rank);
 	db_set_state(w, BIT(rank), SYS_MEMBER_JOINED);
@@ -131,7 +127,6 @@ hosts_tick(struct world *w)
 			note(w, "host %u boots", host);
 			w->powered |= BIT(host);
 			engines_start(w, BIT(host));
-			w->commanded &= ~BIT(host);
 		} else if ((w->cut & BIT(host)) != 0 && w->now_ms >= h->heal_ms) {
 			note(w, "host %u is connected again", host);
 			w->cut &= ~BIT(host);

@@ -20,7 +20,6 @@ static const char *const violations[VIOLATIONS] = {
     [DEAD_RANK_STAYS]          = "a dead rank stays in a pool",
     [OTHER_POOL_CHANGED]       = "a pool without reserved ranks got another self_heal",
     [NOT_RESTORED]             = "a reservation, a saved policy or a delayed rebuild remains",
-    [HELD_RANK_JOINED]         = "a held rank joined without a command",
     [RUNNING_HOST_CALLED_DOWN] = "a hold succeeded although the rank may still run",
     [NEEDLESS_EVICTION_WAIT]   = "a degraded stop waits for an eviction that has happened",
     [STALL_NOT_REPORTED]       = "a drain or a reintegration stalls without a note",
@@ -202,8 +201,6 @@ main(int argc, char **argv)
 		       WAIT_ENDED_EARLY);
 		search(OLD_TIMER_IGNORES_REDUNDANCY, "without a look at rd_fac, ",
 		       BEYOND_REDUNDANCY);
-		search(OLD_HELD_RANK_JOINS_AT_BOOT, "if every boot starts the ranks, ",
-		       HELD_RANK_JOINED);
 	}
 	printf("1..%u\n", n_tests);
 	return n_failed > 0;

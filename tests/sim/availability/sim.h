@@ -42,7 +42,6 @@ enum violation {
 	DEAD_RANK_STAYS,
 	OTHER_POOL_CHANGED,
 	NOT_RESTORED,
-	HELD_RANK_JOINED,
 	RUNNING_HOST_CALLED_DOWN,
 	NEEDLESS_EVICTION_WAIT,
 	STALL_NOT_REPORTED,
@@ -58,7 +57,6 @@ enum old_rule {
 	OLD_RESUME_IS_NOT_STORED,
 	OLD_WALL_CLOCK_ENDS_A_WAIT,
 	OLD_TIMER_IGNORES_REDUNDANCY,
-	OLD_HELD_RANK_JOINS_AT_BOOT,
 };
 
 /* What a client does next for a host. */
@@ -86,7 +84,6 @@ struct promise {
 	bool     after_outage;  /* its time counts from the first join */
 	bool     returned;      /* it has been up since a time at which it was protected */
 	bool     start_was_due; /* the leader has tried to start it */
-	bool     stays_down;    /* a hold has stopped it */
 };
 
 struct events {
@@ -175,7 +172,6 @@ struct world {
 
 	struct host hosts[HOSTS];
 	unsigned    powered, cut, started, joined; /* started: the engine's process exists */
-	unsigned    commanded;                     /* a command has started it since the boot */
 	unsigned    up;                            /* joined, and not cut off */
 	unsigned    group, dead;                   /* as the engines see them */
 	uint64_t    group_ms;
@@ -282,7 +278,6 @@ void promise_hold(struct world *w, unsigned rank, uint64_t ms, bool until_back);
 void promise_outage(struct world *w);
 void promise_withdraw(struct world *w, unsigned rank);
 void check_move(struct world *w, unsigned slot, const Admin__Reservation *msg);
-void check_join(struct world *w, unsigned rank);
 void check_request(struct world *w, const struct request *r);
 /* The pool is about to exclude these ranks because of their deaths. */
 void check_exclusion(struct world *w, const struct pool *p, unsigned ranks);
