@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The server recovers from a crash or a hang, and its engines keep running.
-# shellcheck disable=SC2030,SC2031 # each case has its own variables
+# shellcheck disable=SC2030,SC2031,SC2153 # each case has its own variables, and lib.bash sets PORT
 bats_require_minimum_version 1.5.0
 load lib
 load reexec
@@ -135,6 +135,19 @@ inject_and_call() { inject "$1" && { dmg system query || true; }; }
 	stop_server
 	[ "$SERVER_STATUS" = 0 ]
 	wait_until 20 has_ended "$ENGINES"
+}
+
+@test "it serves requests after a crash during the back-off" {
+	new_system
+	survives send ABRT
+	mv "$H/certs/server.key" "$H/key"
+	send ABRT
+	wait_until 30 printed 'tries again in 2 s'
+	port_is_closed() { ! (: <>"/dev/tcp/127.0.0.1/$PORT") 2>/dev/null; }
+	wait_until 30 port_is_closed
+	mv "$H/key" "$H/certs/server.key"
+	survives send ABRT
+	wait_until 20 dmg storage scan
 }
 
 @test "a format and an engine's start that a crash interrupts can be completed" {

@@ -158,6 +158,15 @@ exit_if_stopped_within(time_t seconds)
 		_exit(0);
 }
 
+static bool
+is_listening(int port)
+{
+	int       listens = 0;
+	socklen_t len     = sizeof(listens);
+
+	return getsockopt(port, SOL_SOCKET, SO_ACCEPTCONN, &listens, &len) == 0 && listens != 0;
+}
+
 /* The port refuses connections meanwhile, so that clients turn to other servers at once. */
 static void
 back_off(uint32_t delay_s)
@@ -166,7 +175,9 @@ back_off(uint32_t delay_s)
 
 	log_notice("daos_server tries again in %u s; the engines keep running", delay_s);
 	har_enlarge_inherited_pipes();
-	(void)shutdown(port, SHUT_RD); /* without it, clients wait in the backlog */
+	/* A second shutdown would outlast listen(), and every accepted socket would inherit it. */
+	if (is_listening(port))
+		(void)shutdown(port, SHUT_RD); /* without it, clients wait in the backlog */
 	for (uint32_t s = 0; s < delay_s; s++) {
 		srv_watchdog_beat();
 		exit_if_stopped_within(1);
