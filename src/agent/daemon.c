@@ -15,6 +15,7 @@
 #include "common/open_files.h"
 #include "common/service_notify.h"
 #include "common/signal_mask.h"
+#include "common/stray_signals.h"
 #include "common/version.h"
 #include "drpc/public.h"
 #include "drpc/server_socket.h"
@@ -256,6 +257,8 @@ agent_fini(struct agent *a)
 void
 agent_hold_signals(bool hold)
 {
+	if (hold)
+		signal_ignore_stray();
 	signal_set_blocked(SIGHUP, hold);
 	signal_set_blocked(SIGUSR1, hold);
 	signal_set_blocked(SIGUSR2, hold);

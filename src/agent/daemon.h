@@ -8,7 +8,7 @@
 
 #define AGENT_NAME "DAOS Agent"
 
-/* Keeps the signals that must not end the agent pending. agent_run() releases them once it serves. */
+/* Ignores stray signals, and keeps the agent's own pending until agent_run() serves. */
 void agent_hold_signals(bool hold);
 /*
  * Serves local clients until SIGTERM or SIGINT. `tls` is NULL when certificates are off. Returns 0,

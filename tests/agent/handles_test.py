@@ -46,6 +46,14 @@ class Handles(AgentTest):
         self.expect((1, 12))
         self.assertFalse(self.socket.exists())
 
+    def test_stray_signals_are_ignored(self) -> None:
+        self.start()
+        for stray in (signal.SIGALRM, signal.SIGIO, signal.SIGPWR, signal.SIGXCPU, signal.SIGRTMIN):
+            self.agent.send_signal(stray)
+        self.ask(CONNECT, handle(1, 12))
+        self.stop()
+        self.expect((1, 12))
+
     def test_eviction_at_start_and_none_at_stop(self):
         config = LOOPBACK + "enable_evict_on_start: true\ndisable_auto_evict: true"
         self.start(config)

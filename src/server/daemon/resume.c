@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/inherit.h"
+#include "common/stray_signals.h"
 #include "common/thread_guard.h"
 #include "harness/embedded.h"
 #include "security/security.h"
@@ -31,22 +32,6 @@ srv_resume_open(int state_fd, struct srv_resume **ret, struct fault *f)
 	return err;
 }
 
-/*
- * These would end the server, and with it the engines, for which SIGUSR1 and SIGUSR2 are meant.
- * An ignored signal stays ignored across exec().
- */
-static void
-ignore_stray_signals(void)
-{
-	static const int signals[] = {SIGALRM, SIGIO,   SIGPROF,   SIGPWR,  SIGSTKFLT,
-				      SIGUSR1, SIGUSR2, SIGVTALRM, SIGXCPU, SIGXFSZ};
-
-	for (size_t i = 0; i < ARRAY_SIZE(signals); i++)
-		(void)signal(signals[i], SIG_IGN); /* the arguments are valid */
-	for (int signum = SIGRTMIN; signum <= SIGRTMAX; signum++)
-		(void)signal(signum, SIG_IGN); /* valgrind keeps one for itself */
-}
-
 int
 srv_resume_begin(char *const *argv, struct srv_resume **ret, struct fault *f)
 {
@@ -54,7 +39,7 @@ srv_resume_begin(char *const *argv, struct srv_resume **ret, struct fault *f)
 	bool                  after_crash;
 	int                   err;
 
-	ignore_stray_signals();
+	signal_ignore_stray(); /* SIGUSR1 and SIGUSR2 are meant for the engines */
 	thread_guard_enable();
 	inherit_init();
 	fd = inherit_claim(SRV_FD_STATE);
