@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "admin/backup.pb-c.h"
+#include "admin/maintenance.pb-c.h"
 #include "admin/revocation.pb-c.h"
 #include "common/der.h"
 #include "common/field.h"
@@ -207,6 +208,9 @@ take_field(struct srv_change *c, const ProtobufCMessage *m, const ProtobufCField
 	if (value == NULL || f->type == PROTOBUF_C_TYPE_BYTES || str_eq(f->name, "sys") ||
 	    str_eq(f->name, "svc_ranks") || str_eq(f->name, "fault_domains") ||
 	    str_eq(f->name, "handles"))
+		return true;
+	/* The state of the pools before the request, not the ranks that it concerns. */
+	if (m->descriptor == &admin__reserve_req__descriptor && str_eq(f->name, "disabled"))
 		return true;
 	if (str_eq(f->name, "id") || str_eq(f->name, "pool_id") ||
 	    (str_eq(f->name, "uuid") && m->descriptor == &mgmt__pool_create_req__descriptor)) {

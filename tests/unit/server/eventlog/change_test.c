@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "admin/backup.pb-c.h"
+#include "admin/maintenance.pb-c.h"
 #include "admin/revocation.pb-c.h"
 #include "ctl/ctl.pb-c.h"
 #include "mgmt/mgmt.pb-c.h"
@@ -167,12 +168,31 @@ test_a_failed_part_is_found(void **state)
 	assert_result(&format.base, 1, 0, "in use");
 }
 
+static void
+test_a_reservation_does_not_name_the_disabled_ranks_of_a_pool(void **state)
+{
+	Admin__ReserveReq req  = ADMIN__RESERVE_REQ__INIT;
+	Admin__PoolRanks  pool = ADMIN__POOL_RANKS__INIT;
+	Admin__PoolRanks *list = &pool;
+	char             *host = TEXT("10.0.0.3:10001");
+
+	pool.uuid       = TEXT("99ae2a8a-6489-46e3-a264-a727d208307e");
+	pool.ranks      = TEXT("2");
+	req.disabled    = &list;
+	req.n_disabled  = 1;
+	req.addresses   = &host;
+	req.n_addresses = 1;
+	assert_change("Reserve", &req.base,
+		      "reservation_set|||kind=MAINTENANCE phase=DOWN addresses=10.0.0.3:10001");
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_arguments),
 	    cmocka_unit_test(test_a_revoked_certificate_does_not_pass_for_the_callers),
+	    cmocka_unit_test(test_a_reservation_does_not_name_the_disabled_ranks_of_a_pool),
 	    cmocka_unit_test(test_copies_of_data_are_recorded),
 	    cmocka_unit_test(test_values_of_attributes_are_left_out),
 	    cmocka_unit_test(test_reading_an_led_is_no_change),
