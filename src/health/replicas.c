@@ -192,6 +192,15 @@ check_quorum(struct health_run *run)
 				       .summary = summary, .host = facts->hosts[i], .fix = fix});
 }
 
+static bool
+first_engine_is_unformatted(const Health__Host *host)
+{
+	const Health__HostFacts *facts = health_host_facts(host);
+
+	return facts != NULL && facts->n_engines > 0 &&
+	       facts->engines[0]->state == HEALTH__ENGINE__STATE__UNFORMATTED;
+}
+
 static void
 report_stopped_database(struct health_run *run, const Health__Host *host,
 			const Health__Database *db)
@@ -222,6 +231,10 @@ report_stopped_database(struct health_run *run, const Health__Host *host,
 		finding.fix =
 		    "name each of these hosts in its own mgmt_svc_replicas, and " HEALTH_FIX_RESTART
 		    ". If it is to be no replica: dmg system replica remove {host}";
+	} else if (first_engine_is_unformatted(host)) {
+		state       = "does not open its database while engine 0 is not formatted";
+		finding.fix = "on these hosts: " HEALTH_FIX_MOUNT
+			      ". Otherwise follow \"A lost superblock\" in docs/repair.md";
 	}
 	(void)snprintf(summary, sizeof(summary), "the replica %s%s%s", state,
 		       str_empty(cause) ? "" : ": ", cause);

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Hosts that lost their storage, were formatted again, or are gone for good.
+# shellcheck disable=SC2030,SC2031 # each case has its own variables
 load lib
 
 setup_file() { export AGENT_KEY=rsa:2048; }
@@ -71,6 +72,52 @@ replace() { dmg storage format --replace -l "$NET.$1" --wait; }
 	on 2 wait_until 20 await_format
 	run replace 2
 	[[ $status = 1 && $output == *"dmg pool destroy --force --recursive"* ]]
+}
+
+# Rank 0 is excluded and has lost its superblock. Rank 1, on the same host, has pool keep and is held.
+lose_engine_0_in_maintenance() {
+	new_hosts 2 1
+	on 1 write_host 2 "$REPLICAS"
+	on 1 config_line "control_addr: $NET.1"
+	on 1 start_server --auto-format
+	await_ranks 2
+	on 2 start_server --auto-format
+	await_ranks 3
+	dmg pool create --scm-size 64M --ranks 1 keep
+	dmg system stop --ranks 0
+	dmg system exclude --ranks 0
+	dmg system maintenance enter "$NET.1" --force
+	on 1 stop_server
+	rm "$H/1/scm0/superblock"
+	touch "$H/1/scm0/superblock.erased"
+	on 1 start_server
+	on 1 wait_until 20 await_format
+	run dmg system health
+	[[ $output == *"REPLICA_DOWN"*"engine 0 is not formatted"*"A lost superblock"* ]]
+	run replace 1
+	[ "$status" = 1 ]
+}
+
+@test "the only replica replaces its engine 0 after a maintenance" {
+	lose_engine_0_in_maintenance
+	dmg system maintenance exit "$NET.1"
+	dmg system clear-exclude --ranks 0
+	replace 1
+	all_joined 3
+	dmg pool query keep
+}
+
+@test "a replacement that a held pool blocks does not offer to destroy the pool" {
+	lose_engine_0_in_maintenance
+	dmg system clear-exclude --ranks 0
+	refused() { grep 'pool keep does not answer' "$H/1/log/server.out" || { replace 1 && false; }; }
+	run wait_until 30 refused
+	echo "$output"
+	[[ $status = 0 && $output == *"dmg system start --ranks 1 --wait"* && $output != *destroy* ]]
+	dmg system start --ranks 1 --wait
+	wait_until 30 replace 1
+	dmg system maintenance exit "$NET.1"
+	all_joined 3
 }
 
 @test "a pool that lost its quorum fails clients, and is destroyed after a recovery" {

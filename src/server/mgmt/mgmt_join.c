@@ -21,6 +21,7 @@
 #include "server/pools/pools.h"
 #include "server/request/join_refusal.h"
 #include "system/defect.h"
+#include "system/reservation.h"
 
 /* Between batches that follow each other: grows by a step each, and this many joins end it. */
 #define PAUSE_STEP_MS 10
@@ -458,6 +459,48 @@ check_no_service(const struct srv_join *j, struct fault *f)
 	return 0;
 }
 
+/* The other ranks that a reservation keeps down. */
+static int
+find_reserved_ranks(const struct srv_join *j, struct rank_set *ret)
+{
+	const struct sys_db *db      = srv_db_get(j->s->database);
+	struct sys_members   members = db != NULL ? sys_db_members(db) : (struct sys_members){0};
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+	int r = db != NULL ? sys_reservations_read(db, &table) : 0;
+
+	for (size_t i = 0; i < members.n; i++) {
+		const struct sys_member *m = members.v[i];
+
+		if (m->rank == j->rank || m->state != SYS_MEMBER_STOPPED)
+			continue;
+		vec_foreach (&table.list, reserved)
+			if (r == 0 && rank_set_has(&reserved->ranks, m->rank))
+				r = rank_set_add(ret, m->rank);
+	}
+	return r;
+}
+
+/* While ranks are down on purpose, silence is no sign that a pool is lost. */
+static void
+refuse_for_silence(struct srv_join *j, const char *cause)
+{
+	_cleanup_(rank_set_fini) struct rank_set reserved = RANK_SET_INIT;
+	int                                      r        = find_reserved_ranks(j, &reserved);
+	_cleanup_(freep) char                   *ranks    = rank_set_text(&reserved);
+	struct fault                             f        = FAULT_INIT;
+
+	if (r < 0 || ranks == NULL)
+		fault_plain(&f, -EIO, "query on pool failed: %s", cause);
+	else if (rank_set_empty(&reserved))
+		fault_plain(&f, -EIO, "query on pool failed: %s" NO_SERVICE_ADVICE, cause);
+	else
+		fault_plain(&f, -EIO,
+			    "query on pool failed: %s; ranks %s are stopped for maintenance: run dmg "
+			    "system start --ranks %s --wait, then repeat the format",
+			    cause, ranks, ranks);
+	join_fail(j, -EIO, &f);
+}
+
 static void
 pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found, void *arg)
 {
@@ -465,18 +508,19 @@ pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found
 	struct fault     f = FAULT_INIT;
 	char             text[1200];
 
-	if (failed != NULL) {
+	if (failed != NULL)
 		(void)rpc_status_format(failed, text, sizeof(text));
-		fault_plain(&f, -EIO, "query on pool failed: %s%s", text,
-			    is_service_silent(text) ? NO_SERVICE_ADVICE : "");
+	if (failed != NULL && is_service_silent(text)) {
+		refuse_for_silence(j, text);
+	} else if (failed != NULL) {
+		fault_plain(&f, -EIO, "query on pool failed: %s", text);
 		join_fail(j, -EIO, &f);
 	} else if (found->list.n > 0) {
 		refuse_replacement(j, found);
 	} else if (found->unasked[0] != '\0') {
-		fault_plain(&f, -EIO,
-			    "query on pool failed: the service of pool %s does not answer" NO_SERVICE_ADVICE,
-			    found->unasked);
-		join_fail(j, -EIO, &f);
+		(void)snprintf(text, sizeof(text), "the service of pool %s does not answer",
+			       found->unasked);
+		refuse_for_silence(j, text);
 	} else if (check_no_service(j, &f) < 0) {
 		join_fail(j, -EPERM, &f);
 	} else if (take_turn(j) < 0) {
