@@ -87,7 +87,7 @@ rooms = [
   ['server/group', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'drpc', 'replica', 'system',
     'harness', 'server/host', 'server/request', 'server/engines', 'server/db'], []],
   ['server/admission', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'replica', 'system',
-    'server/host', 'server/request', 'server/db', 'server/discovery'], []],
+    'server/host', 'server/request', 'server/db', 'server/discovery', 'server/revocation'], []],
   ['server/pools', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'drpc', 'replica', 'system',
     'harness', 'control', 'server/host', 'server/request', 'server/events', 'server/engines', 'server/db',
     'server/group'], []],

@@ -75,12 +75,30 @@ compare_cas(const struct survey *s, const Admin__GetTrustResp *m, struct judgeme
 						       ca->key_id, s->req->ca_path));
 }
 
+static bool
+has_only_revoked_agents(const Admin__GetTrustResp *m)
+{
+	bool found = false;
+
+	for (size_t i = 0; i < m->n_signers; i++) {
+		if (strstr(m->signers[i]->subject, "/CN=agent") == NULL)
+			continue;
+		if (!m->signers[i]->revoked)
+			return false;
+		found = true;
+	}
+	return found;
+}
+
 static void
 find_problems(const struct survey *s, const Admin__GetTrustResp *m, struct judgement *j)
 {
 	compare_cas(s, m, j);
 	if (m->certificate->revoked)
 		add_problem_take(j, strdup("the server's own certificate is revoked"));
+	if (has_only_revoked_agents(m))
+		add_problem_take(j,
+				 strdup("all agent certificates in client_cert_dir are revoked"));
 	for (size_t i = 0; i < m->n_signers; i++)
 		if (str_empty(m->signers[i]->ca_key_id) && !m->signers[i]->revoked)
 			add_problem_take(

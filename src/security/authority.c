@@ -274,7 +274,7 @@ store_client_copy(const struct authority *a, int i, struct fault *f)
 static int
 store(const struct authority *a, const char *action, struct fault *f)
 {
-	int r = make_dir(a->opts->dir, "private", 0700, f);
+	int r = a->entries[CA].key_is_new ? make_dir(a->opts->dir, "private", 0700, f) : 0;
 
 	for (int i = SERVER; r == 0 && i < N_ENTRIES; i++)
 		if (a->entries[i].cert != NULL)

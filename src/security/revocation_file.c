@@ -51,12 +51,13 @@ sec_revocations_of_directory(const char *cert_dir, struct sec_revocations *l, st
 	return r;
 }
 
-/* Upstream's gen_certificates.sh puts certs/ beside private/. */
+/* private/ may be offline. Upstream's gen_certificates.sh puts certs/ beside it. */
 static bool
 is_ca_directory(int dir)
 {
 	return faccessat(dir, "daosCA.crt", F_OK, 0) == 0 &&
 	       (faccessat(dir, "private", F_OK, 0) == 0 ||
+		faccessat(dir, "server.bundle", F_OK, 0) == 0 ||
 		faccessat(dir, "../private/daosCA.key", F_OK, 0) == 0);
 }
 

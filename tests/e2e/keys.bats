@@ -212,6 +212,24 @@ use() {
 	[ "$(revoked)" = server ]
 }
 
+@test "a host that missed the revocation of its own certificate refuses changes until it has another" {
+	new_hosts 2 1
+	on 1 start_server --auto-format
+	await_ranks 1
+	issue admin alice
+	issue server second
+	on 1 use "$H/certs/second"
+	dmg system revoke "$H"/certs/{server,alice}.crt
+	on 2 start_server
+	on 2 wait_until 30 grep -q 'learns no revocations' "$H/2/log/server.log"
+	fails 'learns no revocations' as alice storage format -l "$NET.2"
+	fails 'learns no revocations' dmg system certificates
+	[ ! -e "$H/2/scm0/superblock" ]
+	on 2 use "$H/certs/second"
+	wait_until 30 refuses 2 alice
+	dmg storage format -l "$NET.2" --wait
+}
+
 @test "old and new agent keys sign credentials side by side, until one is revoked" {
 	new_system
 	dmg pool create --scm-size 32M tank
@@ -228,6 +246,20 @@ use() {
 	revoke agent
 	fails 'has been revoked' daos_kv -o "$H/conf/agent.yml" cont list tank
 	daos_kv -o "$H/conf/two.yml" cont list tank
+	dmg system certificates
+	dmg system revoke "$H"/certs/{two,three}.crt
+	fails 'all agent certificates in client_cert_dir are revoked' dmg system certificates
+}
+
+@test "a CA's directory records a revocation while the CA's key is offline" {
+	new_system
+	cp -rp "$H/certs" "$H/ca"
+	rm -r "$H/ca/private"
+	daos_server cert create "$H/ca"
+	[ ! -e "$H/ca/private" ]
+	touch "$H/ca/server.bundle"
+	dmg system revoke "$H/ca/agent.crt"
+	fails 'ca/agent.crt is revoked' daos_server cert create "$H/ca"
 }
 
 # On a quarter of the clock's speed, a busy machine causes no election, while all timers keep their proportions.

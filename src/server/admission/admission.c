@@ -11,6 +11,7 @@
 #include "server/admission/admission_private.h"
 #include "server/discovery/discovery.h"
 #include "server/request/request_limits.h"
+#include "server/revocation/revocation.h"
 
 /* A string field of a message, when its type has one of that name. */
 static bool
@@ -51,6 +52,7 @@ srv_admit(struct srv_admission *s, struct rpc_call *call, const ProtobufCMessage
 	self.host_id     = srv_discovery_host_id(s->discovery);
 	self.database_id = srv_discovery_database_id(s->discovery);
 	self.is_outsider = self.is_outsider && !srv_discovery_knows_replicas(s->discovery);
+	self.is_cut_off  = srv_revocation_is_cut_off(s->revocation);
 	q.system_id      = rpc_call_system_id(call).system;
 	q.database       = rpc_call_system_id(call).database;
 	q.has_sys        = get_text(req, "sys", &q.sys);
@@ -97,6 +99,7 @@ srv_admission_new(const struct srv_admission_deps *deps, struct srv_admission **
 	s->names     = deps->names;
 	s->database  = deps->database;
 	s->discovery = deps->discovery;
+	s->revocation = deps->revocation;
 
 	r = srv_holds_init(s);
 	if (r < 0) {

@@ -8,6 +8,7 @@ struct srv_db;
 struct srv_discovery;
 struct srv_host;
 struct srv_names;
+struct srv_revocation;
 
 /* All borrowed. */
 struct srv_admission_deps {
@@ -15,6 +16,7 @@ struct srv_admission_deps {
 	struct srv_names      *names;
 	struct srv_db         *database;
 	struct srv_discovery  *discovery;
+	struct srv_revocation *revocation;
 };
 
 int srv_admission_new(const struct srv_admission_deps *deps, struct srv_admission **ret);

@@ -16,10 +16,11 @@ struct srv_holds {
 
 struct srv_admission {
 	/* Borrowed. */
-	struct loop          *loop;
-	struct srv_names     *names;
-	struct srv_db        *database;
-	struct srv_discovery *discovery;
+	struct loop           *loop;
+	struct srv_names      *names;
+	struct srv_db         *database;
+	struct srv_discovery  *discovery;
+	struct srv_revocation *revocation;
 
 	struct srv_holds holds;
 };

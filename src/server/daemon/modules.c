@@ -105,10 +105,11 @@ static int
 new_admission(struct srv_modules *m, const struct srv_modules_opts *o)
 {
 	struct srv_admission_deps deps = {
-	    .host      = o->host,
-	    .names     = m->names,
-	    .database  = m->database,
-	    .discovery = m->discovery,
+	    .host       = o->host,
+	    .names      = m->names,
+	    .database   = m->database,
+	    .discovery  = m->discovery,
+	    .revocation = m->revocation,
 	};
 
 	return srv_admission_new(&deps, &m->admission);

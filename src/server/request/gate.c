@@ -404,6 +404,19 @@ check_ending(const struct rpc_policy *p, const struct srv_gate_self *self,
 	return false;
 }
 
+/* Such a server cannot tell whether the caller's certificate is revoked too. */
+static bool
+check_cut_off(const struct rpc_policy *p, const struct srv_gate_self *self, struct rpc_status *ret)
+{
+	if (!self->is_cut_off || rpc_policy_allows(p, SEC_COMPONENT_VIEWER))
+		return true;
+	/* Another replica can answer in its place. */
+	rpc_status_set(ret, RPC_UNKNOWN, "%s",
+		       p->admission == RPC_ADMIT_REPLICA ? SRV_TEXT_RAFT_UNAVAILABLE
+							 : SRV_TEXT_CUT_OFF);
+	return false;
+}
+
 bool
 srv_gate_check(const struct srv_gate_request *q, const struct srv_gate_self *self,
 	       struct rpc_status *ret)
@@ -419,5 +432,5 @@ srv_gate_check(const struct srv_gate_request *q, const struct srv_gate_self *sel
 	if (!check_version(q, ret) || !check_permission(q, p, ret) ||
 	    !check_identity(q, p, self, ret) || !check_database(q, p, self, ret))
 		return false;
-	return check_admission(q, p, self, ret);
+	return check_admission(q, p, self, ret) && check_cut_off(p, self, ret);
 }

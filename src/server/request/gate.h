@@ -34,6 +34,10 @@ enum srv_db_state {
 	SRV_DB_RUNNING,
 };
 
+#define SRV_TEXT_CUT_OFF                                                                           \
+	"this server's certificate is revoked, so it learns no revocations and refuses changes: "  \
+	"install the current server.bundle on it and reload"
+
 /* What the server is. */
 struct srv_gate_self {
 	bool               ending; /* stopping, or being erased */
@@ -41,6 +45,7 @@ struct srv_gate_self {
 	uint64_t           host_id, database_id; /* identities of the system; 0: none */
 	struct db_ref      followed, database;   /* by this host; open on this host */
 	bool               is_outsider; /* nothing but memory ties it to the replicas that it knows */
+	bool               is_cut_off;  /* the replicas refuse its certificate as revoked */
 	bool               checker_enabled;
 	bool               is_replica;
 	const char *const *replicas;

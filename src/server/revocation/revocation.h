@@ -33,6 +33,8 @@ struct srv_revocation_deps {
 int srv_revocation_new(const struct srv_revocation_deps *deps, struct srv_revocation **ret);
 int srv_revocation_register(struct srv_revocation *s, struct rpc_server *rpc,
 			    struct drpc_server *drpc);
+/* Whether the replicas refuse the loaded certificate as revoked, so that the list here is stale. */
+bool srv_revocation_is_cut_off(const struct srv_revocation *s);
 /* Call it before the loop is freed, and srv_revocation_free() after. Both accept NULL. */
 void                   srv_revocation_detach(struct srv_revocation *s);
 struct srv_revocation *srv_revocation_free(struct srv_revocation *s);

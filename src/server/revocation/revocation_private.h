@@ -42,6 +42,7 @@ struct srv_spread {
 	struct strbuf          recent;  /* the news of this round */
 	bool                   settled; /* each host was asked since the last request for a round */
 	uint64_t poll_ms; /* as a replica has asked for in this round; 0: none has answered */
+	char refused[SEC_SERIAL_SIZE]; /* own certificate that the replicas call revoked, or "" */
 
 	/* The running batch. */
 	struct strbuf         whole; /* empty unless the batch sends the whole list */

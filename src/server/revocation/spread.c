@@ -3,8 +3,11 @@
  * hosts that it knows. Every other host polls the replicas, because the leader may not know it.
  */
 #include <stdio.h>
+#include <string.h>
 
 #include "common/crc.h"
+#include "common/log.h"
+#include "server/request/gate.h"
 #include "server/revocation/revocation_private.h"
 
 #define CALL_MS       3000ULL
@@ -154,12 +157,42 @@ take_foreign_list(struct srv_revocation *s, const char *address, const Admin__Li
 	srv_revocation_merge_read(s, &from, r, address);
 }
 
+/* ---- a host whose certificate the replicas refuse ---- */
+
+bool
+srv_revocation_is_cut_off(const struct srv_revocation *s)
+{
+	struct sec_identity own;
+
+	return s->spread.refused[0] != '\0' && srv_db_if_leading(s->deps.database) == NULL &&
+	       sec_tls_identity(s->deps.tls, &own) == 0 && str_eq(own.serial, s->spread.refused);
+}
+
+/* One replica that answers outweighs those that refuse: their lists may be old. */
+static void
+note_refusal(struct srv_revocation *s, const char *address, const struct rpc_status *status)
+{
+	struct srv_spread  *p = &s->spread;
+	struct sec_identity own;
+
+	if (status->code == RPC_OK)
+		p->refused[0] = '\0';
+	if (status->message == NULL ||
+	    strstr(status->message, "certificate has been revoked") == NULL || p->poll_ms != 0 ||
+	    srv_db_if_leading(s->deps.database) != NULL ||
+	    sec_tls_identity(s->deps.tls, &own) < 0 || str_eq(own.serial, p->refused))
+		return;
+	(void)snprintf(p->refused, sizeof(p->refused), "%s", own.serial);
+	log_error("replica %s: " SRV_TEXT_CUT_OFF, address);
+}
+
 static void
 on_result(struct ctl_round_host *peer, const struct rpc_status *status,
 	  const ProtobufCMessage *resp, void *arg)
 {
 	struct srv_revocation *s = arg;
 
+	note_refusal(s, peer->address, status);
 	if (status->code == RPC_UNIMPLEMENTED) /* it asks after its upgrade */
 		peer->state = CTL_ROUND_REFUSED;
 	else if (status->code == RPC_OK && peer->step == STEP_FETCH)
