@@ -11,10 +11,11 @@ openssl verify -CAfile /var/lib/daos-ca/daosCA.crt /var/lib/daos-ca/{server,admi
 new_system 3
 ssh host4 systemctl start daos_server
 
+issuer=/var/lib/daos-ca
 # as NAME DMG_ARGUMENTS...
 as() {
 	cat /var/lib/daos-ca*/daosCA.crt >trusted.crt
-	echo "transport_config: {ca_cert: $PWD/trusted.crt, cert: /var/lib/daos-ca/$1.crt, key: /var/lib/daos-ca/$1.key}" >"$1.yml"
+	echo "transport_config: {ca_cert: $PWD/trusted.crt, cert: $issuer/$1.crt, key: $issuer/$1.key}" >"$1.yml"
 	dmg -o "$1.yml" "${@:2}"
 }
 block issue-a-certificate-for-each-person
@@ -53,30 +54,48 @@ all_serve() {
 	value_is_intact
 }
 new_value
+mkdir thief
+cp /var/lib/daos-ca/{server,agent}.crt thief
 block replace-a-stolen-key
+block replace-a-stolen-key
+value_is_intact
 all_serve /var/lib/daos-ca/server.crt
 daos_agent bundle install --force --keep-config /var/lib/daos-ca/client.bundle
 block replace-a-stolen-key 2
 value_is_intact
-holds '.revoked | map(.name) | sort == ["agent", "server"]' system revoke --list
+block replace-a-stolen-key 2
+holds '.revoked | map(.name) | sort == ["agent", "agent", "server", "server"]' system revoke --list
+for file in thief/*; do
+	dmg system revoke --list | grep "$(openssl x509 -noout -serial -in "$file" | cut -d= -f2)"
+done
 
 block replace-the-ca
+block replace-the-ca
 block replace-the-ca 2
-all_serve /var/lib/daos-ca2/server.crt
-cp /var/lib/daos-ca2/agent.{crt,key} /etc/daos/certs
+all_serve /var/lib/daos-ca.new/server.crt
+cp /var/lib/daos-ca.new/agent.{crt,key} /etc/daos/certs
 value_is_intact
 as alice system query
 fails block replace-the-ca 4
 printed 'is trusted, but is not in'
 block replace-the-ca 3
-all_serve /var/lib/daos-ca2/server.crt
+all_serve /var/lib/daos-ca.new/server.crt
 eventually block replace-the-ca 4
+fails block replace-the-ca 4
+issuer=/var/lib/daos-ca.~1~
 is_refused() { [[ $(as alice storage scan 2>&1) == *"refuses this program's certificate"* ]]; }
 eventually is_refused
 
+# The other procedures, and the next replacement, start from the new CA.
+block renew
+all_serve /var/lib/daos-ca/server.crt
+block replace-the-ca
+fails cmp -s /var/lib/daos-ca{,.new}/daosCA.crt
+fails block replace-the-ca 4
+
 block use-a-company-ca
 openssl x509 -req -in server.csr -copy_extensions copy -days 90 -out /etc/daos/certs/server.crt \
-	-CA /var/lib/daos-ca2/daosCA.crt -CAkey /var/lib/daos-ca2/private/daosCA.key
+	-CA /var/lib/daos-ca/daosCA.crt -CAkey /var/lib/daos-ca/private/daosCA.key
 install -m 0400 -o daos_server server.key /etc/daos/certs
 block check-and-reload
 eventually serves host1 /etc/daos/certs/server.crt
