@@ -100,11 +100,16 @@ struct har_harness {
 	uint64_t             followed_system;
 };
 
+/* identity.c */
+/* Writes what the host follows into the superblock of a ready engine, unless it has that. */
+void har_instance_record_database(struct har_instance *i);
+bool har_instance_records_followed(const struct har_instance *i);
+
 /* instance.c */
 int  har_instance_init(struct har_harness *h, unsigned idx, struct har_instance *i);
 void har_instance_fini(struct har_instance *i);
-/* Writes what the host follows into the superblock of a ready engine, unless it has that. */
-void har_instance_record_database(struct har_instance *i);
+/* After work that began while the engine ran: completes a stop that has waited for it. */
+void har_instance_work_ended(struct har_instance *i);
 /* Kills the process, gives up waits; a worker that is busy ends later. */
 void har_instance_shut(struct har_instance *i);
 /* Watches a process that the previous program started. Takes its pipes, also on failure. n may be NULL. */

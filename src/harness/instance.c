@@ -485,13 +485,6 @@ joined_done(struct har_instance *i, struct har_work *w)
 	go_on_joined(i);
 }
 
-static bool
-records_followed(const struct har_instance *i)
-{
-	return i->sb.database.id == i->h->followed.id &&
-	       i->sb.database.number == i->h->followed.number;
-}
-
 void
 har_instance_joined(struct har_instance *i, const struct har_join_result *res)
 {
@@ -523,7 +516,7 @@ har_instance_joined(struct har_instance *i, const struct har_join_result *res)
 	har_harness_follow(i->h, res->system_id, res->database);
 	if (i->sb.valid_rank && i->sb.rank == res->rank && str_eq(i->sb.uri, i->notify.uri) &&
 	    (res->system_id == 0 || res->system_id == i->sb.system_id) &&
-	    (res->database.id == 0 || records_followed(i))) {
+	    (res->database.id == 0 || har_instance_records_followed(i))) {
 		go_on_joined(i);
 		return;
 	}
@@ -640,51 +633,10 @@ har_instance_reset(struct har_instance *i, har_done_cb cb, void *arg)
 	return 0;
 }
 
-static void
-identity_written(struct har_instance *i, struct har_work *w)
-{
-	char text[1200];
-
-	if (w->err == 0) {
-		i->sb.system_id = w->sb.system_id;
-		i->sb.database  = w->sb.database;
-		har_instance_record_database(i); /* it may have changed meanwhile */
-	} else {
-		log_error("engine %u: %s", i->idx, fault_format(&w->f, text, sizeof(text)));
-	}
-	end_stopping(i); /* the process may have ended meanwhile */
-}
-
-/* The new values count once they are on disk. */
-static int
-write_identity(struct har_instance *i, uint64_t system_id)
-{
-	struct har_superblock before = i->sb;
-	int                   r;
-
-	i->sb.system_id = system_id; /* only for the worker's copy */
-	if (i->h->followed_system == system_id)
-		i->sb.database = i->h->followed;
-	r     = har_work_start(i, WORK_SUPERBLOCK, identity_written);
-	i->sb = before;
-	return r;
-}
-
-int
-har_instance_set_system_id(struct har_instance *i, uint64_t system_id)
-{
-	assert(system_id != 0);
-	if (i->state != HAR_STATE_READY)
-		return -EBUSY;
-	return i->sb.system_id != 0 ? -EEXIST : write_identity(i, system_id);
-}
-
 void
-har_instance_record_database(struct har_instance *i)
+har_instance_work_ended(struct har_instance *i)
 {
-	if (i->state == HAR_STATE_READY && i->sb.system_id != 0 &&
-	    i->sb.system_id == i->h->followed_system && !records_followed(i))
-		(void)write_identity(i, i->sb.system_id); /* else its next join does it */
+	end_stopping(i);
 }
 
 /* ---- life of the object, getters ---- */

@@ -5,6 +5,7 @@ room_sources = files(
   'engine_version.c',
   'handover.c',
   'harness.c',
+  'identity.c',
   'instance.c',
   'instance_work.c',
   'launch.c',
