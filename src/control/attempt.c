@@ -54,7 +54,7 @@ struct ctl_attempt {
 	size_t                   n_targets;
 	struct loop_timer       *timer;
 	struct ctl_leader_watch *watch; /* while a change is at a host */
-	struct ctl_host_search        *host_search;
+	struct ctl_host_search  *host_search;
 	bool                     has_searched, all_down;
 	bool                     found_server; /* a host is up, whatever it has answered */
 	uint64_t                 begin_ms, hedge_ms, repeat_ms;
@@ -540,8 +540,8 @@ on_host_found(const char *host, void *arg)
 {
 	struct ctl_attempt *a = arg;
 
-	a->host_search    = NULL;
-	a->all_down = host == NULL;
+	a->host_search = NULL;
+	a->all_down    = host == NULL;
 	if (host != NULL && !a->found_server) {
 		ctl_client_prefer(a->client, host);
 		(void)follow(a, host); /* or it has just been asked */
@@ -561,7 +561,7 @@ steer_host_search(struct ctl_attempt *a, uint64_t now)
 			return a->begin_ms + SEARCH_MS;
 		a->has_searched = true;
 		(void)ctl_host_search_start(a->client, on_host_found, a,
-				      &a->host_search); /* else it ends without */
+					    &a->host_search); /* else it ends without */
 	}
 	return UINT64_MAX;
 }

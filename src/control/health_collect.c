@@ -31,19 +31,19 @@ struct contact {
 };
 
 struct search {
-	struct ctl_collection *x;
-	uint64_t               start_ms;
-	struct contact         contacts[CONTACTS_MAX];
-	size_t                 n_contacts;
-	size_t                 n_listed; /* hosts taken from the host list */
-	uint64_t               widened_ms;
-	struct ctl_host_search      *host_search; /* when none of those answers */
-	bool                   has_searched;
-	Health__SystemFactsReq req;
-	Health__SystemFacts   *facts;
-	bool                   from_leader;
-	struct contact        *unsupported; /* it has no FactsSvc */
-	bool                   changed;
+	struct ctl_collection  *x;
+	uint64_t                start_ms;
+	struct contact          contacts[CONTACTS_MAX];
+	size_t                  n_contacts;
+	size_t                  n_listed; /* hosts taken from the host list */
+	uint64_t                widened_ms;
+	struct ctl_host_search *host_search; /* when none of those answers */
+	bool                    has_searched;
+	Health__SystemFactsReq  req;
+	Health__SystemFacts    *facts;
+	bool                    from_leader;
+	struct contact         *unsupported; /* it has no FactsSvc */
+	bool                    changed;
 };
 
 static uint64_t
@@ -141,8 +141,8 @@ on_host_found(const char *host, void *arg)
 {
 	struct search *s = arg;
 
-	s->host_search   = NULL;
-	s->changed = true;
+	s->host_search = NULL;
+	s->changed     = true;
 	add_contact(s, host);
 }
 
@@ -158,7 +158,8 @@ widen(struct search *s)
 
 	if (s->n_listed == most && most < n && !s->has_searched) {
 		s->has_searched = true;
-		(void)ctl_host_search_start(client, on_host_found, s, &s->host_search); /* else it ends without */
+		(void)ctl_host_search_start(client, on_host_found, s,
+					    &s->host_search); /* else it ends without */
 	}
 	/* A pick may have been tried already, as the host that answered last time. */
 	for (; s->n_listed < goal || (s->n_listed < most && s->n_contacts == known);
@@ -186,7 +187,7 @@ is_probing(const struct search *s)
 static void
 follow_answers(struct search *s)
 {
-	bool late = now_ms(s->x) - s->widened_ms >= WIDEN_MS;
+	bool   late = now_ms(s->x) - s->widened_ms >= WIDEN_MS;
 	size_t known;
 
 	for (size_t i = 0; i < s->n_contacts; i++)

@@ -13,7 +13,7 @@ struct ctl_host_probe;
 
 /* Valid during the callback. */
 struct ctl_host_reply {
-	const Health__Host *host; /* without a role */
+	const Health__Host           *host;   /* without a role */
 	const Health__HostStatusResp *status; /* CTL_ASK_STATUS; NULL if the host did not give it */
 	bool                          has_responded; /* with anything, also a refusal */
 	/* From ReplicaStatus or LeaderQuery only. */

@@ -7,7 +7,7 @@
 
 struct ctl_host_search {
 	struct ctl_fanout *fanout;
-	ctl_host_search_cb       cb;
+	ctl_host_search_cb cb;
 	void              *arg;
 };
 
@@ -42,11 +42,12 @@ on_done(void *arg)
 }
 
 int
-ctl_host_search_start(struct ctl_client *c, ctl_host_search_cb cb, void *arg, struct ctl_host_search **ret)
+ctl_host_search_start(struct ctl_client *c, ctl_host_search_cb cb, void *arg,
+		      struct ctl_host_search **ret)
 {
-	struct ctl_host_search      *s    = calloc(1, sizeof(*s));
-	struct ctl_fanout_opts opts = {
-	    .connect_ms = CONNECT_MS, .on_result = on_result, .on_done = on_done, .arg = s};
+	struct ctl_host_search *s    = calloc(1, sizeof(*s));
+	struct ctl_fanout_opts  opts = {
+	     .connect_ms = CONNECT_MS, .on_result = on_result, .on_done = on_done, .arg = s};
 	int r;
 
 	if (s == NULL)

@@ -22,7 +22,7 @@ on_status(size_t index, const char *host, const struct rpc_status *status,
 	  const ProtobufCMessage *resp, void *arg)
 {
 	const Replicas__ReplicaStatusResp *m = (const Replicas__ReplicaStatusResp *)resp;
-	struct leader_reports                  *w = arg;
+	struct leader_reports             *w = arg;
 
 	w->alive[index] = !status->local;
 	for (size_t k = 0; m != NULL && k < m->n_group; k++)
@@ -43,7 +43,7 @@ ctl_replicas_are_hung(struct daosctl *c, const char *const *hosts, const bool *a
 		      uint64_t patience_ms, const bool *done)
 {
 	Replicas__ReplicaStatusReq req = REPLICAS__REPLICA_STATUS_REQ__INIT;
-	struct leader_reports           w   = {.hosts = hosts, .n = n};
+	struct leader_reports      w   = {.hosts = hosts, .n = n};
 
 	req.sys     = ctl_readonly(ctl_client_sys(c->client));
 	req.routine = true;

@@ -15,8 +15,8 @@
 #define PATIENCE_MS 250 /* after the latest answer; a slow network adds to it */
 #define TICK_MS     25
 /* Replicas and hosts need a moment to change over after a restore or a choice. */
-#define ATTEMPTS    6
-#define PAUSE_MS    500
+#define ATTEMPTS 6
+#define PAUSE_MS 500
 
 struct claim {
 	uint64_t value;
@@ -94,18 +94,19 @@ take_census(struct census *x, struct daosctl_error *e)
 	req.routine = true;
 	(void)loop_run_once(x->c->loop, false); /* the clock may have stood still */
 	x->begin_ms = loop_now_ms(x->c->loop);
-	r           = ctl_fanout_start(x->c->client,
-				       &(struct ctl_fanout_opts){
-					   .service     = &replicas__replica_svc__descriptor,
-					   .method      = "ReplicaStatus",
-					   .req         = &req.base,
-					   .deadline_ms = MIN(x->c->timeout_ms ?: LIMIT_MS, (uint64_t)LIMIT_MS),
-					   .keep_ms     = ctl_client_keep_ms(x->c->client),
-					   .on_result   = on_result,
-					   .on_done     = on_done,
-					   .arg         = x,
-                             },
-				       &fanout, &f);
+	r           = ctl_fanout_start(
+            x->c->client,
+            &(struct ctl_fanout_opts){
+			  .service     = &replicas__replica_svc__descriptor,
+			  .method      = "ReplicaStatus",
+			  .req         = &req.base,
+			  .deadline_ms = MIN(x->c->timeout_ms ?: LIMIT_MS, (uint64_t)LIMIT_MS),
+			  .keep_ms     = ctl_client_keep_ms(x->c->client),
+			  .on_result   = on_result,
+			  .on_done     = on_done,
+			  .arg         = x,
+            },
+            &fanout, &f);
 	if (r != 0) {
 		ctl_error_from_fault(e, &f);
 		return r;
@@ -127,7 +128,8 @@ refuse(const struct claims *claims, const char *what, const char *advice, struct
 			" at %s and %016" PRIx64 " at %s",
 			what, claims->first.value, claims->first.host, claims->other.value,
 			claims->other.host);
-	fault_resolve(&f, "name only hosts of the %s that you mean, in hostlist of daos_control.yml%s",
+	fault_resolve(&f,
+		      "name only hosts of the %s that you mean, in hostlist of daos_control.yml%s",
 		      what, advice);
 	ctl_error_from_fault(e, &f);
 	return -EXDEV;

@@ -24,7 +24,8 @@ generation_of(const Replicas__ReplicaStatusResp *m)
 }
 
 static void
-take_host(const char *host, const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
+take_host(const char *host, const struct rpc_status *status, const ProtobufCMessage *resp,
+	  void *arg)
 {
 	const Replicas__ReplicaStatusResp *m = (const Replicas__ReplicaStatusResp *)resp;
 	struct wipe                       *w = arg;
@@ -35,14 +36,16 @@ take_host(const char *host, const struct rpc_status *status, const ProtobufCMess
 		if (m->group[i]->voter)
 			w->voters[w->n_voters++] = ctl_arena_text(w->memory, m->group[i]->address);
 	/* Without a leader, only a host that answers shows that the system still exists. */
-	w->is_needed = m->state == REPLICAS__STATE__RUNNING && !m->has_no_followers &&
-		       (m->is_followed || (!m->fenced && (w->n_voters == 1 || m->age_ms < LEADER_MS)));
-	w->generation    = generation_of(m);
-	w->tells         = true;
+	w->is_needed =
+	    m->state == REPLICAS__STATE__RUNNING && !m->has_no_followers &&
+	    (m->is_followed || (!m->fenced && (w->n_voters == 1 || m->age_ms < LEADER_MS)));
+	w->generation = generation_of(m);
+	w->tells      = true;
 }
 
 static void
-take_voter(const char *host, const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
+take_voter(const char *host, const struct rpc_status *status, const ProtobufCMessage *resp,
+	   void *arg)
 {
 	const Replicas__ReplicaStatusResp *m = (const Replicas__ReplicaStatusResp *)resp;
 	struct wipe                       *w = arg;
@@ -59,15 +62,17 @@ refuse(const struct wipe *w, const char *host, struct daosctl_error *e)
 				   "storage format invoked on a running system");
 
 	if (w->n_voters == 1)
-		fault_resolve(&f,
-			      "%s holds the only copy of the database of other hosts; first give it to "
-			      "one of them with dmg system replica add",
-			      host);
+		fault_resolve(
+		    &f,
+		    "%s holds the only copy of the database of other hosts; first give it to "
+		    "one of them with dmg system replica add",
+		    host);
 	else
-		fault_resolve(&f,
-			      "without %s, %zu of %zu replicas would run, which is no majority; first "
-			      "bring the others back; see dmg system replica list",
-			      host, MAX(w->n_holders, (size_t)1) - 1, w->n_voters);
+		fault_resolve(
+		    &f,
+		    "without %s, %zu of %zu replicas would run, which is no majority; first "
+		    "bring the others back; see dmg system replica list",
+		    host, MAX(w->n_holders, (size_t)1) - 1, w->n_voters);
 	ctl_error_from_fault(e, &f);
 	return r;
 }

@@ -132,7 +132,8 @@ static const char *
 what_to_check(unsigned unknown)
 {
 	if ((unknown & CURRENT_DATABASE) != 0)
-		return "further steps must wait until one leader serves the database that all hosts "
+		return "further steps must wait until one leader serves the database that all "
+		       "hosts "
 		       "follow: see dmg system replica list, and the errors of dmg system health";
 	if ((unknown & ALL_RANKS) != 0)
 		return "bring back or retire the ranks that are down, then run dmg system health "

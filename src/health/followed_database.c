@@ -48,16 +48,18 @@ health_check_followed_database(struct health_run *run, const Health__Host *host)
 	char own[DB_REF_TEXT_SIZE], theirs[DB_REF_TEXT_SIZE];
 	bool is_contested = health_database_is_contested(run);
 
-	(void)snprintf(summary, sizeof(summary),
-		       "these hosts follow %sdatabase %s, and take no orders from database %s at %s",
-		       is_contested ? "" : "the earlier ", db_ref_text(followed(host), theirs),
-		       db_ref_text(examined(run), own), run->facts->source);
+	(void)snprintf(
+	    summary, sizeof(summary),
+	    "these hosts follow %sdatabase %s, and take no orders from database %s at %s",
+	    is_contested ? "" : "the earlier ", db_ref_text(followed(host), theirs),
+	    db_ref_text(examined(run), own), run->facts->source);
 	if (is_contested)
-		(void)snprintf(fix, sizeof(fix),
-			       "compare both sides, each with a hostlist of its own; only if the "
-			       "database at %s is the one to keep: dmg system replica choose %s; see "
-			       "\"Settle a conflict\" in docs/recovery.md",
-			       run->facts->source, run->facts->source);
+		(void)snprintf(
+		    fix, sizeof(fix),
+		    "compare both sides, each with a hostlist of its own; only if the "
+		    "database at %s is the one to keep: dmg system replica choose %s; see "
+		    "\"Settle a conflict\" in docs/recovery.md",
+		    run->facts->source, run->facts->source);
 	else
 		(void)snprintf(fix, sizeof(fix),
 			       "they change over when their mgmt_svc_replicas leads to %s; see \"A "
@@ -78,10 +80,12 @@ health_check_contradicted(struct health_run *run)
 			health_add(
 			    run, HEALTH_REPLICA_DIVERGED,
 			    (struct health_finding){
-				.summary = "the replica has committed changes that the elected leader "
-					   "lacks, and keeps them while that leader has no majority",
-				.host    = run->facts->hosts[i],
-				.fix = "start the other replicas; it then sets its copy aside, and the "
+				.summary =
+				    "the replica has committed changes that the elected leader "
+				    "lacks, and keeps them while that leader has no majority",
+				.host = run->facts->hosts[i],
+				.fix = "start the other replicas; it then sets its copy aside, and "
+				       "the "
 				       "event history names the changes"});
 	}
 }

@@ -181,7 +181,7 @@ void
 health_check_unlisted(struct health_run *run, const char *id, const struct rank_set *ranks)
 {
 	for (size_t i = 0; i < run->facts->n_unlisted_pools; i++) {
-		_cleanup_(rank_set_fini) struct rank_set holders = RANK_SET_INIT;
+		_cleanup_(rank_set_fini) struct rank_set holders  = RANK_SET_INIT;
 		const Health__UnlistedPool              *unlisted = run->facts->unlisted_pools[i];
 		Health__Pool                             pool     = HEALTH__POOL__INIT;
 
@@ -191,10 +191,11 @@ health_check_unlisted(struct health_run *run, const char *id, const struct rank_
 			health_add_reason(
 			    run, id,
 			    (struct health_finding){
-				.summary =
-				    "these ranks hold a pool that the system database does not list",
-				.fix  = "first list it again; see POOL_UNLISTED in dmg system health",
-				.pool = &pool,
+				.summary = "these ranks hold a pool that the system database does "
+					   "not list",
+				.fix =
+				    "first list it again; see POOL_UNLISTED in dmg system health",
+				.pool  = &pool,
 				.ranks = &holders});
 	}
 }

@@ -4,10 +4,10 @@
 #include "migrate/json_private.h"
 #include "migrate/migrate.h"
 
-#define MIG_STATE_FILE    "state.bin"
-#define MIG_META_FILE     "meta.json"
-#define MIG_FILE_MAX      (2 * GIB)
-#define MIG_NS_PER_MS     1000000ULL
+#define MIG_STATE_FILE "state.bin"
+#define MIG_META_FILE  "meta.json"
+#define MIG_FILE_MAX   (2 * GIB)
+#define MIG_NS_PER_MS  1000000ULL
 
 /* ---- records.c ---- */
 

@@ -9,7 +9,7 @@
 #define REP_UPSTREAM_LOG       "daos_system.db"
 #define REP_UPSTREAM_SNAPSHOTS "snapshots"
 #define REP_UPSTREAM_BACKUP    "upstream" /* suffix of the directory that a takeover keeps */
-#define REP_EXPORT_BACKUP   "exported" /* likewise, of the database that was exported */
+#define REP_EXPORT_BACKUP      "exported" /* likewise, of the database that was exported */
 
 /* Whether dir holds a log or a snapshot of upstream's server. */
 bool rep_dir_has_upstream_files(const char *dir);

@@ -95,17 +95,18 @@ sys_db_stranded_fault(const char *dir, const struct rep_info *stored, struct fau
 			  "the system database in %s has the replicas %s; mgmt_svc_replicas names "
 			  "none of the others, so this host neither serves nor forwards requests",
 			  dir, strbuf_str(&group));
-	fault_resolve(f, "if this host is one of them, correct mgmt_svc_replicas; if it is a clone, "
-			 "keep it stopped or wipe it; only if those replicas are lost for good, stop "
-			 "this server and run daos_server ms recover");
+	fault_resolve(f,
+		      "if this host is one of them, correct mgmt_svc_replicas; if it is a clone, "
+		      "keep it stopped or wipe it; only if those replicas are lost for good, stop "
+		      "this server and run daos_server ms recover");
 	return -EINVAL;
 }
 
 int
 sys_db_prepare(const struct sys_db_opts *opts, struct fault *f)
 {
-	struct sys_seed      seed = {
-		 .dir = opts->dir, .address = opts->address, .followed_number = opts->followed_number};
+	struct sys_seed seed = {
+	    .dir = opts->dir, .address = opts->address, .followed_number = opts->followed_number};
 	struct sys_ms_backup backup;
 	enum sys_db_found    found;
 	struct rep_info      stored;

@@ -29,10 +29,10 @@ struct sys_generation {
 	uint64_t        lineage;    /* the identity of the system; 0: it has none yet */
 	uint64_t        started_ns; /* for its name; decides nothing */
 	enum sys_origin origin;
-	uint32_t        number; /* above that of any generation that it replaces, or was chosen over */
-	uint32_t        n_replaces;
-	uint64_t        replaces[SYS_REPLACES_MAX]; /* what an administrator made it for */
-	uint64_t        seen_ns[SYS_REPLACES_MAX];  /* of each, the last change that the command saw */
+	uint32_t number; /* above that of any generation that it replaces, or was chosen over */
+	uint32_t n_replaces;
+	uint64_t replaces[SYS_REPLACES_MAX]; /* what an administrator made it for */
+	uint64_t seen_ns[SYS_REPLACES_MAX];  /* of each, the last change that the command saw */
 };
 
 /* Generation 0 goes by the identity of its system. */
@@ -61,15 +61,15 @@ int sys_generation_new(enum sys_origin origin, uint64_t after_ns, struct sys_gen
 
 /* What a new generation is made from. */
 struct sys_descent {
-	const struct sys_generation *parent;        /* the last one that this host held, or NULL */
-	const struct sys_generation *source;        /* that of the backup, or NULL */
+	const struct sys_generation *parent; /* the last one that this host held, or NULL */
+	const struct sys_generation *source; /* that of the backup, or NULL */
 	uint64_t parent_ns, source_ns; /* sys_db_admin_ns() of each, as far as it could be read */
 	uint32_t number_floor;         /* the highest number that this host knows of otherwise */
-	uint64_t                     system;        /* the identity that it must have, or 0 */
-	uint64_t                     stored_system; /* from an attribute of the content, or 0 */
-	bool                         is_copy; /* the original may still run: it replaces nothing */
-	bool is_parent_exported; /* `ms export` has read the parent, up to parent_ns */
-	bool is_over_own; /* the directory holds a database in this server's format */
+	uint64_t system;               /* the identity that it must have, or 0 */
+	uint64_t stored_system;        /* from an attribute of the content, or 0 */
+	bool     is_copy;              /* the original may still run: it replaces nothing */
+	bool     is_parent_exported;   /* `ms export` has read the parent, up to parent_ns */
+	bool     is_over_own;          /* the directory holds a database in this server's format */
 };
 /* Sets the identity and the number of a new generation, and what it replaces. No I/O. */
 void sys_generation_descend(struct sys_generation *g, const struct sys_descent *d);

@@ -132,14 +132,14 @@ sys_restore(const struct sys_backup *b, const struct sys_restore_plan *plan, con
 	    const char *address, struct sys_ms_backup *ret, struct fault *f)
 {
 	struct sys_seed seed = {
-	    .dir      = dir,
-	    .address  = address,
-	    .state    = &b->state,
-	    .origin   = SYS_ORIGIN_RESTORE,
-	    .after_ns = b->state.admin_ns,
-	    .source   = b->generation.id != 0 ? &b->generation : NULL,
-	    .system   = plan->identity,
-	    .is_copy  = plan->is_copy,
+	    .dir             = dir,
+	    .address         = address,
+	    .state           = &b->state,
+	    .origin          = SYS_ORIGIN_RESTORE,
+	    .after_ns        = b->state.admin_ns,
+	    .source          = b->generation.id != 0 ? &b->generation : NULL,
+	    .system          = plan->identity,
+	    .is_copy         = plan->is_copy,
 	    .followed_number = plan->followed_number,
 	};
 

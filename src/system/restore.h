@@ -6,12 +6,12 @@
 
 /* What identifies the system of the host that is to be restored. */
 struct sys_restore_host {
-	const char        *system;   /* its name */
-	const char        *dir;      /* its database may be missing or damaged */
-	const char        *replicas; /* configured addresses, separated by commas */
-	uint64_t           identity; /* in its superblocks; 0: none */
+	const char        *system;          /* its name */
+	const char        *dir;             /* its database may be missing or damaged */
+	const char        *replicas;        /* configured addresses, separated by commas */
+	uint64_t           identity;        /* in its superblocks; 0: none */
 	uint32_t           followed_number; /* of the database in its superblocks */
-	const struct uuid *engines;  /* in its superblocks */
+	const struct uuid *engines;         /* in its superblocks */
 	size_t             n_engines;
 	struct sys_members upstream; /* of upstream's database, if dir holds one */
 };

@@ -79,7 +79,7 @@ struct parent {
 	bool                  is_exported;
 	bool                  was_only_copy;
 	uint64_t              admin_ns; /* its last change, as far as it could be read */
-	struct sys_state      state; /* zero unless it is loaded */
+	struct sys_state      state;    /* zero unless it is loaded */
 };
 
 /* The directory is upstream's. What an export has read of the last generation lies beside it. */
@@ -164,15 +164,15 @@ new_generation(const struct sys_seed *seed, const struct parent *p, struct sys_g
 	sys_generation_descend(
 	    g,
 	    &(struct sys_descent){
-		.parent        = p->known ? &p->generation : NULL,
-		.source        = seed->source,
-		.parent_ns     = p->admin_ns,
+		.parent             = p->known ? &p->generation : NULL,
+		.source             = seed->source,
+		.parent_ns          = p->admin_ns,
 		.is_parent_exported = p->is_exported,
-		.source_ns     = seed->state != NULL ? seed->state->admin_ns : 0,
-		.number_floor  = MAX(seed->followed_number, p->last.number),
-		.system        = seed->system,
-		.stored_system = sys_identity_parse(
-		    seed->state != NULL ? sys_state_attr(seed->state, SYS_ATTR_SYSTEM_ID) : NULL),
+		.source_ns          = seed->state != NULL ? seed->state->admin_ns : 0,
+		.number_floor       = MAX(seed->followed_number, p->last.number),
+		.system             = seed->system,
+		.stored_system      = sys_identity_parse(
+                    seed->state != NULL ? sys_state_attr(seed->state, SYS_ATTR_SYSTEM_ID) : NULL),
 		.is_copy = seed->is_copy,
 		.is_over_own =
 		    rep_dir_is_initialized(seed->dir) && !rep_dir_has_upstream_files(seed->dir)});

@@ -30,7 +30,7 @@ struct sys_seed {
 	 */
 	uint64_t system;
 	uint32_t followed_number; /* of the database that this host follows */
-	bool     is_copy; /* the original may still run: the result replaces nothing */
+	bool     is_copy;         /* the original may still run: the result replaces nothing */
 };
 /*
  * Starts a new generation; nothing else does. A database in dir is kept beside it, at ret->path.

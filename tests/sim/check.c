@@ -155,7 +155,8 @@ is_deserted(struct world *w, const struct host *leader)
 
 		if ((last_entry(d)->members & ~leader->poll.hosts & BIT(i)) == 0 || h == leader)
 			continue;
-		if (!reaches(w, leader, h) || h->disk.joined == 0 || h->disk.system != own->system ||
+		if (!reaches(w, leader, h) || h->disk.joined == 0 ||
+		    h->disk.system != own->system ||
 		    (truth_of(w, h->disk.joined)->made_for & 1ULL << (own - w->truth)) == 0)
 			return false;
 		left++;

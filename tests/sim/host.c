@@ -52,7 +52,8 @@ host_copy(const struct world *w, const struct host *h, struct srv_copy *ret)
 				 .names_us     = true,
 				 .admin_ns     = last_entry(d)->admin_ns,
 				 .chosen = h->chosen && h->chosen_id == h->disk.dir.generation.id};
-	ret->is_abandoned = srv_history_is_abandoned(&d->generation, h->disk.system, h->disk.follows);
+	ret->is_abandoned =
+	    srv_history_is_abandoned(&d->generation, h->disk.system, h->disk.follows);
 	if (srv_life_is_open(&h->life) && h->leader >= 0 && w->now_ms - h->heard_ms < SRV_LEADER_MS)
 		ret->leader = HOST_ID(h->leader);
 	EACH(i)
@@ -170,8 +171,9 @@ start_poll(struct world *w, struct host *h)
 	for (size_t i = 0; i < h->life.n_peers; i++)
 		if (h->life.peers[i].is_caller)
 			p->hosts |= BIT(h->life.peers[i].host - 1);
-	p->routine = h->life.state == SRV_LIFE_UNMOUNTED ||
-		     (host_has_data(h) && h->leader >= 0 && w->now_ms - h->heard_ms < SRV_LEADER_MS);
+	p->routine =
+	    h->life.state == SRV_LIFE_UNMOUNTED ||
+	    (host_has_data(h) && h->leader >= 0 && w->now_ms - h->heard_ms < SRV_LEADER_MS);
 	p->hosts   = (p->hosts | (p->routine ? 0 : p->hint)) & ~BIT(h->index);
 	p->unasked = p->hosts;
 	p->end_ms  = w->now_ms + 1 + (TICK_MS * draw(w, 3));
@@ -203,12 +205,14 @@ finish_poll(struct world *w, struct host *h)
 	p->end_ms = p->hint = 0;
 	EACH(i)
 	{
-		Replicas__ReplicaStatusResp *m = (p->answered & BIT(i)) != 0 ? &p->answers[i].resp : NULL;
+		Replicas__ReplicaStatusResp *m =
+		    (p->answered & BIT(i)) != 0 ? &p->answers[i].resp : NULL;
 
 		if ((h->replicas & BIT(i)) != 0)
 			replicas[self.n_replicas++] = addresses[i];
 		if ((last_entry(&h->disk.dir)->removed & BIT(i)) != 0)
-			len += (size_t)snprintf(removed + len, sizeof(removed) - len, "%s,", addresses[i]);
+			len += (size_t)snprintf(removed + len, sizeof(removed) - len, "%s,",
+						addresses[i]);
 		if ((p->hosts & BIT(i)) == 0)
 			continue;
 		memcpy(peers[n].address, addresses[i], sizeof("h0"));
@@ -262,12 +266,13 @@ examine(struct host *h, struct srv_life_directory *ret)
 		ret->generation = d->generation;
 	if (d->kind != DIR_OWN)
 		return;
-	ret->n_voters = (size_t)__builtin_popcount(e->voters);
+	ret->n_voters    = (size_t)__builtin_popcount(e->voters);
 	ret->is_in_group = (e->voters & BIT(h->index)) != 0;
-	ret->found = others != 0 && (others & (h->replicas | (ret->is_in_group ? e->added : 0))) == 0
-			 ? SYS_DB_STRANGERS
-			 : SYS_DB_GROUP;
-	h->disk.last  = d->generation;
+	ret->found =
+	    others != 0 && (others & (h->replicas | (ret->is_in_group ? e->added : 0))) == 0
+		? SYS_DB_STRANGERS
+		: SYS_DB_GROUP;
+	h->disk.last     = d->generation;
 	h->disk.has_last = true;
 }
 
@@ -325,7 +330,7 @@ finish_io(struct world *w, struct host *h)
 	case SRV_LIFE_SETTING_ASIDE:
 		check_set_aside(w, h);
 		w->reported |= last_entry(d)->changes;
-		h->in_use = false;
+		h->in_use          = false;
 		d->kind            = DIR_NONE;
 		d->n               = 0;
 		h->disk.has_traces = true;
@@ -416,7 +421,7 @@ void
 host_kill(struct world *w, struct host *h)
 {
 	h->up = h->open = h->chosen = h->fresh = h->in_use = false;
-	h->deserted_ms = 0;
+	h->deserted_ms                                     = 0;
 	memset(h->poll.members, 0, sizeof(h->poll.members));
 	h->io_ms = h->mount_ms = h->poll.end_ms = h->poll.hint = 0;
 	h->leader                                              = -1;
@@ -442,10 +447,10 @@ host_format(struct world *w, struct host *h, enum srv_life_resume how)
 	h->disk.formatted  = true;
 	h->disk.has_traces = h->disk.has_rank = h->disk.has_last = false;
 	h->disk.system                                           = 0;
-	h->disk.follows = (struct db_ref){0};
-	h->disk.joined  = 0;
+	h->disk.follows                                          = (struct db_ref){0};
+	h->disk.joined                                           = 0;
 	host_lose_directory(w, h);
-	h->fresh                                                 = true;
+	h->fresh    = true;
 	h->mount_ms = w->now_ms + 1 + (TICK_MS * draw(w, 3));
 	if (host_is_replica(h))
 		step(w, h, (struct srv_life_event){.type = SRV_LIFE_RESUME, .resume = how});
@@ -463,7 +468,8 @@ host_reexec(struct world *w, struct host *h)
 				    .is_replacement = h->life.view.is_replacement,
 				    .had_database   = h->life.view.had_database};
 
-	if (!h->up || !host_is_replica(h) || srv_life_is_busy(&h->life) || h->life.state == SRV_LIFE_TAKEOVER)
+	if (!h->up || !host_is_replica(h) || srv_life_is_busy(&h->life) ||
+	    h->life.state == SRV_LIFE_TAKEOVER)
 		return;
 	suspend(w, h);
 	if (draw(w, 2) == 0) {

@@ -84,8 +84,9 @@ members_ask(struct world *w, struct host *h, struct srv_follower *ret)
 		if (reaches(w, h, other))
 			*last = (struct srv_follower){.system  = other->disk.system,
 						      .follows = other->disk.follows,
-						      .is_led_elsewhere = (members & BIT(i)) != 0 &&
-									  is_led_elsewhere(w, h, other)};
+						      .is_led_elsewhere =
+							  (members & BIT(i)) != 0 &&
+							  is_led_elsewhere(w, h, other)};
 		last->is_replica = (members & BIT(i)) == 0;
 		ret[n++]         = *last;
 	}
@@ -104,12 +105,12 @@ members_obeying(struct world *w, const struct host *leader)
 	{
 		const struct host *h = &w->hosts[i];
 
-		if ((last_entry(&leader->disk.dir)->members & BIT(i)) == 0 || !reaches(w, leader, h) ||
-		    h->disk.system != order.system_id)
+		if ((last_entry(&leader->disk.dir)->members & BIT(i)) == 0 ||
+		    !reaches(w, leader, h) || h->disk.system != order.system_id)
 			continue;
-		if (srv_gate_is_foreign_order(&order, &(struct srv_gate_self){
-							  .host_id  = h->disk.system,
-							  .followed = h->disk.follows}))
+		if (srv_gate_is_foreign_order(&order,
+					      &(struct srv_gate_self){.host_id  = h->disk.system,
+								      .followed = h->disk.follows}))
 			w->coverage->refused_orders++;
 		else
 			hosts |= BIT(i);

@@ -82,7 +82,8 @@ yield_of_0_3(const struct srv_copy *copies, size_t n, const struct srv_copy *own
 
 	for (const struct srv_copy *c = copies; c < copies + n; c++) {
 		has_leader = has_leader || (srv_history_same_side(c, own) && c->leader != 0);
-		in_use = in_use || (srv_history_same_side(c, own) && world->hosts[c->host - 1].in_use);
+		in_use =
+		    in_use || (srv_history_same_side(c, own) && world->hosts[c->host - 1].in_use);
 	}
 	for (const struct srv_copy *c = copies; c < copies + n; c++) {
 		size_t holders = 0;
@@ -100,7 +101,7 @@ yield_of_0_3(const struct srv_copy *copies, size_t n, const struct srv_copy *own
 }
 
 // NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names
-__typeof__(srv_following_count) __real_srv_following_count, __wrap_srv_following_count;
+__typeof__(srv_following_count)       __real_srv_following_count, __wrap_srv_following_count;
 __typeof__(srv_gate_is_foreign_order) __real_srv_gate_is_foreign_order,
     __wrap_srv_gate_is_foreign_order;
 struct srv_yield __real_srv_history_yield(const struct srv_copy *copies, size_t n, size_t index);

@@ -80,9 +80,9 @@ struct host {
 	int                 leader; /* an index; -1: none */
 	uint64_t            heard_ms, election_ms;
 	uint64_t            chosen_id;
-	uint64_t            join_ms;     /* its next join or check-in */
-	uint64_t            deserted_ms; /* since when it leads members that have left; 0: it does not */
-	bool                in_use;      /* for the old rules */
+	uint64_t            join_ms; /* its next join or check-in */
+	uint64_t deserted_ms; /* since when it leads members that have left; 0: it does not */
+	bool     in_use;      /* for the old rules */
 };
 
 /* What really happened to a generation, recorded without the code under test. */
@@ -125,7 +125,8 @@ struct world {
 	unsigned     ever_removed;
 	/* Changes: acknowledged; in a copy that was set aside; on storage that a fault or a format took. */
 	uint64_t acknowledged, reported, destroyed;
-	bool     has_fork; /* storage was rolled back or copied, so one generation may have two histories */
+	bool
+	    has_fork; /* storage was rolled back or copied, so one generation may have two histories */
 	uint64_t rivals_ms; /* since when two leaders of one system see each other; 0: none do */
 
 	struct directory backup;

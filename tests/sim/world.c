@@ -92,8 +92,9 @@ seed(struct world *w, struct host *h, enum sys_origin origin, const struct entry
 				     descent.parent->id == d->generation.id;
 	if (d->kind == DIR_OWN || descent.is_parent_exported)
 		descent.parent_ns = last_entry(d)->admin_ns;
-	descent.source_ns    = first.admin_ns;
-	descent.number_floor = origin != SYS_ORIGIN_FORMAT && h->disk.has_last ? h->disk.last.number : 0;
+	descent.source_ns = first.admin_ns;
+	descent.number_floor =
+	    origin != SYS_ORIGIN_FORMAT && h->disk.has_last ? h->disk.last.number : 0;
 	if (origin == SYS_ORIGIN_RESTORE || descent.is_copy)
 		descent.number_floor = MAX(descent.number_floor, h->disk.follows.number);
 	sys_generation_descend(&g, &descent);
@@ -117,12 +118,12 @@ seed(struct world *w, struct host *h, enum sys_origin origin, const struct entry
 	d->takeover_pending = false;
 	d->term             = 1;
 	d->n = d->commit = 1;
-	d->log[0]        = (struct entry){.changes = first.changes,
+	d->log[0]        = (struct entry){.changes  = first.changes,
 					  .admin_ns = first.admin_ns,
-					  .members = first.members,
-					  .term    = 1,
-					  .version = first.version + 1,
-					  .voters  = BIT(h->index)};
+					  .members  = first.members,
+					  .term     = 1,
+					  .version  = first.version + 1,
+					  .voters   = BIT(h->index)};
 	note(w, "h%u starts generation %" PRIu64 " of system %" PRIu64 ", origin %d", h->index,
 	     g.id, g.lineage, origin);
 }

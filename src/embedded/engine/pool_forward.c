@@ -34,7 +34,7 @@ struct search {
 	uint64_t           give_up_ms;
 	uint64_t           pause_ms;
 	struct loop_timer *pause;
-	struct search     *next; /* of this engine */
+	struct search     *next;    /* of this engine */
 	uint32_t           ranks[]; /* may be all ranks, if the service is not known */
 };
 

@@ -46,9 +46,9 @@ load_device(struct eng_sysdb *db, const json_t *entry)
 	if (name == NULL || path == NULL || uuid == NULL || uuid_from_text(uuid, &d.uuid) < 0)
 		return -EBADMSG;
 	d.labelled = json_is_true(json_object_get(entry, "labelled"));
-	d.name = strdup(name);
-	d.path = strdup(path);
-	r      = d.name != NULL && d.path != NULL ? vec_push(&db->devices, d) : -ENOMEM;
+	d.name     = strdup(name);
+	d.path     = strdup(path);
+	r          = d.name != NULL && d.path != NULL ? vec_push(&db->devices, d) : -ENOMEM;
 	if (r < 0) {
 		free(d.name);
 		free(d.path);
@@ -119,8 +119,9 @@ eng_sysdb_decode(struct eng_sysdb *db, const void *data, size_t len, struct faul
 	if (h.length == len - sizeof(h) && h.crc == crc32c(0, json, h.length))
 		r = load(db, json, h.length);
 	if (r == -EBADMSG)
-		return fault_plain(f, r, "%s is damaged; restore it from a copy or, if the rank's "
-					 "pools are not needed, format the storage",
+		return fault_plain(f, r,
+				   "%s is damaged; restore it from a copy or, if the rank's "
+				   "pools are not needed, format the storage",
 				   db->path);
 	return r < 0 ? fault_plain(f, r, "%s: %s", db->path, strerror(-r)) : 0;
 }
@@ -181,9 +182,9 @@ to_json(const struct eng_sysdb *db)
 	}
 	r |= json_object_set_new(root, "earlier", earlier);
 	vec_foreach (&db->devices, d)
-		r |= json_array_append_new(
-		    devices, json_pack("{s:s, s:s, s:s, s:b}", "name", d->name, "path", d->path,
-				       "uuid", d->uuid.s, "labelled", d->labelled));
+		r |= json_array_append_new(devices, json_pack("{s:s, s:s, s:s, s:b}", "name",
+							      d->name, "path", d->path, "uuid",
+							      d->uuid.s, "labelled", d->labelled));
 	r |= json_object_set_new(root, "devices", devices);
 	if (r != 0) {
 		json_decref(root);

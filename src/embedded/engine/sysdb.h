@@ -24,10 +24,10 @@ struct eng_sysdb_device {
 
 struct eng_sysdb {
 	char    *path;
-	uint64_t incarnation; /* of the last start; 0: never started */
+	uint64_t incarnation;                    /* of the last start; 0: never started */
 	uint64_t earlier[ENG_SYSDB_EARLIER_MAX]; /* of the starts before it, oldest first */
 	size_t   n_earlier;
-	bool     existed;     /* the file, when it was opened */
+	bool     existed; /* the file, when it was opened */
 	VEC(struct eng_sysdb_device) devices;
 };
 
@@ -40,7 +40,7 @@ int  eng_sysdb_open(const char *dir, struct eng_sysdb *ret, struct fault *f);
 int  eng_sysdb_save(const struct eng_sysdb *db, struct fault *f);
 void eng_sysdb_close(struct eng_sysdb *db);
 /* Records a start, whose incarnation is above the last one. */
-void eng_sysdb_add_start(struct eng_sysdb *db, uint64_t incarnation);
+void                 eng_sysdb_add_start(struct eng_sysdb *db, uint64_t incarnation);
 struct start_history eng_sysdb_starts(const struct eng_sysdb *db);
 /* Whether the rank once started with this incarnation, later than this storage, but not on it. */
 bool eng_sysdb_missed_start(const struct eng_sysdb *db, uint64_t incarnation);

@@ -228,7 +228,8 @@ static const struct {
     [PS_MAP_DRAIN]       = {.from  = IN(PS_TARGET_UP_IN),
 			    .keeps = IN(PS_TARGET_DOWN) | IN(PS_TARGET_DOWN_OUT) | IN(PS_TARGET_DRAIN),
 			    .to    = PS_TARGET_DRAIN},
-    [PS_MAP_REINTEGRATE] = {.from  = IN(PS_TARGET_DOWN) | IN(PS_TARGET_DOWN_OUT) | IN(PS_TARGET_DRAIN),
+    [PS_MAP_REINTEGRATE] = {.from =
+				IN(PS_TARGET_DOWN) | IN(PS_TARGET_DOWN_OUT) | IN(PS_TARGET_DRAIN),
 			    .keeps = IN(PS_TARGET_UP) | IN(PS_TARGET_UP_IN),
 			    .to    = PS_TARGET_UP_IN},
 };

@@ -395,8 +395,9 @@ smd_open(const struct store_opts *o, struct smd **ret, struct fault *f)
 	if (r == -EBUSY)
 		(void)fault_plain(f, r, "%s/smd is in use by another engine", sys_dir);
 	else if (r == -EBADMSG)
-		(void)fault_plain(f, r, "%s/smd is damaged; restore it from a copy or, if the "
-					"rank's pools are not needed, format the storage",
+		(void)fault_plain(f, r,
+				  "%s/smd is damaged; restore it from a copy or, if the "
+				  "rank's pools are not needed, format the storage",
 				  sys_dir);
 	else
 		(void)fault_plain(f, r, "%s/smd: %s", sys_dir, strerror(-r));

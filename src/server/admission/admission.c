@@ -95,10 +95,10 @@ srv_admission_new(const struct srv_admission_deps *deps, struct srv_admission **
 
 	if (s == NULL)
 		return -ENOMEM;
-	s->loop      = deps->host->loop;
-	s->names     = deps->names;
-	s->database  = deps->database;
-	s->discovery = deps->discovery;
+	s->loop       = deps->host->loop;
+	s->names      = deps->names;
+	s->database   = deps->database;
+	s->discovery  = deps->discovery;
 	s->revocation = deps->revocation;
 
 	r = srv_holds_init(s);

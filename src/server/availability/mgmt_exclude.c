@@ -13,8 +13,8 @@
 
 struct exclude_op {
 	struct srv_availability *s;
-	struct rpc_call        *call;
-	struct srv_rank_results results;
+	struct rpc_call         *call;
+	struct srv_rank_results  results;
 };
 
 static void
@@ -66,14 +66,13 @@ change(struct exclude_op *op, const struct srv_selection *sel, bool clear)
 
 		ranks[i] = sel->v[i]->rank;
 		r        = srv_rank_results_add(
-			   &op->results,
-			   &(struct ctl_rank_result){.rank   = ranks[i],
-						     .action = clear ? "clear admin-excluded state"
-								     : "set admin-excluded state",
-						     .state  = sys_member_state_name(
-							 unchanged ? sel->v[i]->state : state),
-						     .msg    = unchanged ? RESULT_TEXT_UNCHANGED : "",
-						     .addr   = sel->v[i]->addr});
+                    &op->results,
+                    &(struct ctl_rank_result){
+			       .rank   = ranks[i],
+			       .action = clear ? "clear admin-excluded state" : "set admin-excluded state",
+			       .state  = sys_member_state_name(unchanged ? sel->v[i]->state : state),
+			       .msg    = unchanged ? RESULT_TEXT_UNCHANGED : "",
+			       .addr   = sel->v[i]->addr});
 	}
 	return r < 0 ? r
 		     : sys_db_admin_exclude(srv_db_get(op->s->deps.database), ranks, sel->n, clear,
@@ -95,7 +94,8 @@ srv_system_exclude(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 		return;
 	}
 	*op = (struct exclude_op){.s = s, .call = call};
-	r   = srv_select_named(srv_db_get(s->deps.database), s->deps.names, req->ranks, req->hosts, &sel, &f);
+	r   = srv_select_named(srv_db_get(s->deps.database), s->deps.names, req->ranks, req->hosts,
+			       &sel, &f);
 	if (r == 0)
 		r = change(op, &sel, req->clear);
 	srv_selection_fini(&sel);

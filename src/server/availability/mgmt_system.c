@@ -24,21 +24,21 @@
 
 struct system_op {
 	struct srv_availability *s;
-	struct rpc_call        *call;
-	bool                    stop;
-	bool                    check_mode;
-	bool                    plain;  /* the call wants a status, not the ranks' results */
-	bool                    failed; /* some rank */
-	enum ctl_rank_op        step;
-	bool                    force;
-	uint64_t                deadline_ms; /* loop time */
-	struct ctl_rank_target *targets;
-	char                  **addrs;
-	size_t                  n;
-	char                   *absent_ranks;
-	char                   *absent_hosts;
-	struct srv_rank_results results; /* of the last step */
-	char                   *warning; /* of recent writes; may be NULL */
+	struct rpc_call         *call;
+	bool                     stop;
+	bool                     check_mode;
+	bool                     plain;  /* the call wants a status, not the ranks' results */
+	bool                     failed; /* some rank */
+	enum ctl_rank_op         step;
+	bool                     force;
+	uint64_t                 deadline_ms; /* loop time */
+	struct ctl_rank_target  *targets;
+	char                   **addrs;
+	size_t                   n;
+	char                    *absent_ranks;
+	char                    *absent_hosts;
+	struct srv_rank_results  results; /* of the last step */
+	char                    *warning; /* of recent writes; may be NULL */
 };
 
 static int run_step(struct system_op *op, enum ctl_rank_op step);
@@ -87,10 +87,11 @@ op_reply(struct system_op *op)
 		vec_foreach (&op->results.list, row) {
 			if (!row->errored)
 				continue;
-			r = fault_plain(&f, -EIO,
-					"the checker is %s, but rank %u failed: %s; dmg system query -v "
-					"shows all ranks",
-					op->stop ? "disabled" : "enabled", row->rank, row->msg);
+			r = fault_plain(
+			    &f, -EIO,
+			    "the checker is %s, but rank %u failed: %s; dmg system query -v "
+			    "shows all ranks",
+			    op->stop ? "disabled" : "enabled", row->rank, row->msg);
 			op_fail(op, r, &f);
 			return;
 		}
@@ -123,8 +124,8 @@ op_reply(struct system_op *op)
 static void
 publish_failure(const struct system_op *op)
 {
-	struct rank_set        ranks = RANK_SET_INIT;
-	_cleanup_(freep) char *text  = NULL;
+	struct rank_set        ranks      = RANK_SET_INIT;
+	_cleanup_(freep) char *text       = NULL;
 	char                   during[64] = "";
 	char                   msg[512];
 	struct srv_event       e = {.id       = op->stop ? SRV_EVENT_SYSTEM_STOP_FAILED
@@ -412,7 +413,8 @@ srv_system_start(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 }
 
 void
-srv_system_check_ranks(struct srv_availability *s, struct rpc_call *call, const char *ranks, bool stop)
+srv_system_check_ranks(struct srv_availability *s, struct rpc_call *call, const char *ranks,
+		       bool stop)
 {
 	struct system_op *op = op_new(s, call, stop);
 

@@ -46,10 +46,9 @@ srv_check_ready(const struct srv_checker *s, struct fault *f)
 	r = check_states(s, SYS_MEMBER_ADMIN_EXCLUDED | SYS_MEMBER_CHECKER_STARTED,
 			 "AdminExcluded|CheckerStarted", f);
 	if (r < 0 && f->set)
-		fault_resolve(f,
-			      "wait until dmg system query shows these ranks as checkerstarted "
-			      "or, if they are lost for good, exclude them with dmg system "
-			      "exclude");
+		fault_resolve(f, "wait until dmg system query shows these ranks as checkerstarted "
+				 "or, if they are lost for good, exclude them with dmg system "
+				 "exclude");
 	return r;
 }
 
@@ -57,8 +56,8 @@ srv_check_ready(const struct srv_checker *s, struct fault *f)
 
 struct commit {
 	struct srv_checker *s;
-	struct rpc_call   *call;
-	ProtobufCMessage  *resp;
+	struct rpc_call    *call;
+	ProtobufCMessage   *resp;
 };
 
 static void
@@ -113,8 +112,8 @@ reply_status(struct rpc_call *call, int32_t status)
 
 struct toggle {
 	struct srv_checker *s;
-	struct rpc_call   *call;
-	bool               on;
+	struct rpc_call    *call;
+	bool                on;
 };
 
 /* Who is started: the group. Who is stopped: those the checker runs on. */
@@ -192,8 +191,8 @@ void
 srv_check_enable(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	struct srv_checker *s = arg;
-	struct fault       f = FAULT_INIT;
-	int                r;
+	struct fault        f = FAULT_INIT;
+	int                 r;
 
 	if (srv_check_is_enabled(s->database)) {
 		reply_status(call, -DER_ALREADY);
@@ -291,9 +290,9 @@ void
 srv_check_set_policy(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	struct srv_checker *s  = arg;
-	struct fault       f  = FAULT_INIT;
-	int                r  = srv_check_ready(s, &f);
-	struct set_policy *sp = r == 0 ? calloc(1, sizeof(*sp)) : NULL;
+	struct fault        f  = FAULT_INIT;
+	int                 r  = srv_check_ready(s, &f);
+	struct set_policy  *sp = r == 0 ? calloc(1, sizeof(*sp)) : NULL;
 
 	if (r == 0 && sp == NULL)
 		r = -ENOMEM;

@@ -54,9 +54,9 @@ static void
 format_fail(struct srv_format *op, int err)
 {
 	struct srv_ctl *s           = op->s;
-	struct fault       f           = op->f;
-	bool               auto_format = op->call == NULL;
-	char               text[1200];
+	struct fault    f           = op->f;
+	bool            auto_format = op->call == NULL;
+	char            text[1200];
 
 	if (!f.set)
 		fault_plain(&f, err, "%s", strerror(-err));
@@ -175,7 +175,7 @@ static void
 format_done(void *arg)
 {
 	struct srv_format *op = arg;
-	struct srv_ctl *s  = op->s;
+	struct srv_ctl    *s  = op->s;
 
 	if (op->err < 0) {
 		format_fail(op, op->err);
@@ -306,14 +306,14 @@ proceed(void *arg)
 		return;
 	}
 	for (size_t k = 0, n = op->req.reformat ? har_harness_count(s->harness) : 0; k < n; k++)
-		(void)har_instance_stop(har_harness_get(s->harness, k), SIGKILL); /* it may have exited */
-	if (s->format == op) /* the last stop may have started it */
+		(void)har_instance_stop(har_harness_get(s->harness, k),
+					SIGKILL); /* it may have exited */
+	if (s->format == op)                      /* the last stop may have started it */
 		try_format(op);
 }
 
 static int
-format_start(struct srv_ctl *s, struct rpc_call *call, bool reformat, bool replace,
-	     struct fault *f)
+format_start(struct srv_ctl *s, struct rpc_call *call, bool reformat, bool replace, struct fault *f)
 {
 	struct srv_format *op;
 	int                r;

@@ -51,13 +51,13 @@ struct srv_server {
 	struct srv_modules modules;
 	int                lock_fd;
 
-	struct sec_tls     *tls; /* NULL: plaintext */
-	struct rpc_io      *io;
-	struct rpc_server  *rpc;
-	struct drpc_server *drpc;
-	struct ctl_client  *client; /* to the management service and to other hosts */
-	struct stor_host   *storage;
-	struct srv_reexec  *reexec;
+	struct sec_tls        *tls; /* NULL: plaintext */
+	struct rpc_io         *io;
+	struct rpc_server     *rpc;
+	struct drpc_server    *drpc;
+	struct ctl_client     *client; /* to the management service and to other hosts */
+	struct stor_host      *storage;
+	struct srv_reexec     *reexec;
 	struct srv_checkpoint *checkpoint;
 
 	struct loop_signal *signals[4];
@@ -345,8 +345,8 @@ refuse_old_engines(const struct srv_server *s, struct fault *f)
 		_cleanup_(freep) char *program = NULL;
 
 		/* a missing program is reported when its engine starts */
-		if (har_launch_find_binary(cfg, &cfg->engines[i], s->opts.executable, getenv("PATH"),
-					   &program, NULL) == 0 &&
+		if (har_launch_find_binary(cfg, &cfg->engines[i], s->opts.executable,
+					   getenv("PATH"), &program, NULL) == 0 &&
 		    har_engine_version_refuse_old(program, f) < 0)
 			return -EPROTONOSUPPORT;
 	}

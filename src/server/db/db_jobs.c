@@ -17,18 +17,18 @@ srv_db_job_init(struct srv_db_job *job, struct srv_db *s, struct srv_takeover *t
 	char *const *replicas = first ? net->configured.v : net->replicas.v;
 	size_t       n        = first ? net->configured.n : net->replicas.n;
 
-	*job = (struct srv_db_job){.arg      = s,
-				   .state    = s->life.state,
-				   .dir      = stor_raft_dir(s->storage),
-				   .address  = net->replica_addr,
-				   .system   = har_harness_system_id(s->harness),
-				   .followed = har_harness_database(s->harness),
+	*job = (struct srv_db_job){.arg         = s,
+				   .state       = s->life.state,
+				   .dir         = stor_raft_dir(s->storage),
+				   .address     = net->replica_addr,
+				   .system      = har_harness_system_id(s->harness),
+				   .followed    = har_harness_database(s->harness),
 				   .was_serving = s->life.next == SRV_LIFE_SERVING,
-				   .target   = s->life.target,
-				   .reason   = s->life.reason,
-				   .vote     = s->life.vote,
-				   .takeover = takeover,
-				   .fault    = FAULT_INIT};
+				   .target      = s->life.target,
+				   .reason      = s->life.reason,
+				   .vote        = s->life.vote,
+				   .takeover    = takeover,
+				   .fault       = FAULT_INIT};
 	for (size_t i = 0; job->err == 0 && i < n; i++) {
 		char *copy = strdup(replicas[i]);
 
@@ -50,12 +50,12 @@ srv_db_job_fini(struct srv_db_job *job)
 static struct sys_db_opts
 options(const struct srv_db_job *job)
 {
-	return (struct sys_db_opts){.dir        = job->dir,
-				    .address    = job->address,
-				    .system     = job->system,
+	return (struct sys_db_opts){.dir             = job->dir,
+				    .address         = job->address,
+				    .system          = job->system,
 				    .followed_number = job->followed.number,
-				    .replicas   = (const char *const *)job->replicas.v,
-				    .n_replicas = job->replicas.n};
+				    .replicas        = (const char *const *)job->replicas.v,
+				    .n_replicas      = job->replicas.n};
 }
 
 /* A full disk must not keep the database closed. The copy only spares a later restore a conflict. */
@@ -89,9 +89,10 @@ examine(struct srv_db_job *job)
 		r = sys_db_look(&opts, &d->found, &job->group, &job->fault);
 	if (r < 0)
 		return r;
-	d->n_voters   = sys_group_voters(&job->group);
+	d->n_voters = sys_group_voters(&job->group);
 	for (size_t i = 0; i < job->group.n_servers; i++)
-		d->is_in_group = d->is_in_group || str_eq(job->group.servers[i].address, job->address);
+		d->is_in_group =
+		    d->is_in_group || str_eq(job->group.servers[i].address, job->address);
 	d->has_traces = rep_dir_was_set_aside(job->dir) || mig_dir_has_backup(job->dir);
 	if (job->takeover != NULL) {
 		srv_takeover_describe(job->takeover, d);

@@ -18,7 +18,7 @@ struct srv_db_job {
 	const char         *address;
 	uint64_t system; /* of engines that a format has left alone; they must be able to join */
 	struct db_ref followed;
-	bool was_serving; /* before a reexec */
+	bool          was_serving; /* before a reexec */
 	VEC(char *) replicas;
 	struct sys_generation target;
 	enum srv_yield_reason reason;
@@ -30,7 +30,7 @@ struct srv_db_job {
 	struct fault              fault;
 	struct srv_life_directory directory;
 	struct rep_info           group;
-	struct srv_member_sample members;
+	struct srv_member_sample  members;
 	bool                      is_first_open; /* of this generation on this host */
 	struct sys_ms_backup      kept;          /* where a copy was set aside */
 	char                      summary[256];  /* of a converted database */

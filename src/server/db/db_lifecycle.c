@@ -39,7 +39,7 @@ struct srv_db_shell {
 	struct rep_info     stored; /* the group in the directory */
 	struct close_waiter waiters[MAX_WAITERS];
 	size_t              n_waiters;
-	int                 err;           /* why the state is FAILED */
+	int                 err; /* why the state is FAILED */
 	struct fault        fault;
 };
 
@@ -138,7 +138,7 @@ job_done(void *arg)
 	if (s->life.state == SRV_LIFE_EXAMINING && job->err == 0) {
 		s->shell->stored = job->group;
 		srv_member_poll_set_sample(s->members, &job->members);
-		s->takeover      = TAKE_PTR(job->takeover);
+		s->takeover = TAKE_PTR(job->takeover);
 	}
 	srv_db_job_fini(job);
 	if (job->err < 0)

@@ -24,7 +24,7 @@ struct srv_db_notices {
 	struct strbuf   conflict;
 	struct strbuf   desertion;
 	VEC(struct sys_lost_entry) lost; /* that a leader contradicts */
-	bool is_contradicted; /* until the copy is set aside, or has a leader again */
+	bool is_contradicted;            /* until the copy is set aside, or has a leader again */
 	enum { SOUND, FAILING } condition;
 };
 
@@ -158,11 +158,11 @@ describe_desertion(struct srv_db *s, const struct srv_round *r)
 		if (!following->is_deserted || h->is_replica || b->len > 0 ||
 		    !srv_follows_rival(h, &s->life.generation, following->running_rival))
 			continue;
-		strbuf_addf(b,
-			    "this replica holds database %s, but members such as %s follow database "
-			    "%s, so it accepts no requests; see dmg system health",
-			    db_ref_text(srv_db_ref(s), own), h->address,
-			    db_ref_text(h->follows, theirs));
+		strbuf_addf(
+		    b,
+		    "this replica holds database %s, but members such as %s follow database "
+		    "%s, so it accepts no requests; see dmg system health",
+		    db_ref_text(srv_db_ref(s), own), h->address, db_ref_text(h->follows, theirs));
 	}
 	if (!was_one && b->len > 0)
 		report(s, "database_conflict", true, "%s", strbuf_str(b));

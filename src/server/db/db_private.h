@@ -41,21 +41,21 @@ struct srv_db {
 	struct srv_events       *events;
 	struct har_harness      *harness;
 
-	struct sys_db         *db; /* NULL while it is closed */
-	struct srv_life        life;
-	struct srv_db_shell   *shell;    /* of db_lifecycle.c */
-	struct srv_poll        poll;     /* what the other replicas last reported */
-	struct srv_member_poll *members; /* and some other hosts */
-	struct srv_takeover   *takeover; /* while the directory holds upstream's database */
-	bool                   erasing;  /* it is being removed: no request is accepted */
-	struct srv_cause       cause;
-	struct srv_db_notices *notices;   /* of db_notices.c */
-	unsigned               n_choices; /* running calls of ReplicaChoose */
-	uint64_t               chosen;    /* the generation that they are for */
-	struct srv_leader      leader;
-	struct rep_transport   raft_transport;
-	struct srv_dial       *raft_dials; /* links to other replicas that are coming up */
-	struct srv_subscribers subscribers[_SRV_DB_TOPIC_MAX];
+	struct sys_db          *db; /* NULL while it is closed */
+	struct srv_life         life;
+	struct srv_db_shell    *shell;    /* of db_lifecycle.c */
+	struct srv_poll         poll;     /* what the other replicas last reported */
+	struct srv_member_poll *members;  /* and some other hosts */
+	struct srv_takeover    *takeover; /* while the directory holds upstream's database */
+	bool                    erasing;  /* it is being removed: no request is accepted */
+	struct srv_cause        cause;
+	struct srv_db_notices  *notices;   /* of db_notices.c */
+	unsigned                n_choices; /* running calls of ReplicaChoose */
+	uint64_t                chosen;    /* the generation that they are for */
+	struct srv_leader       leader;
+	struct rep_transport    raft_transport;
+	struct srv_dial        *raft_dials; /* links to other replicas that are coming up */
+	struct srv_subscribers  subscribers[_SRV_DB_TOPIC_MAX];
 
 	struct srv_read_barrier *reads;
 };

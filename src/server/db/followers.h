@@ -9,17 +9,18 @@ struct srv_follower {
 	uint64_t      system; /* in its superblocks; 0: none */
 	struct db_ref follows;
 	bool          is_self;
-	bool          is_replica;     /* of the copy; the rules of history.h apply between those */
+	bool          is_replica; /* of the copy; the rules of history.h apply between those */
 	bool          is_led_elsewhere; /* a leader of `follows` accepts changes */
 };
 
 struct srv_following {
-	size_t   n_own;        /* other hosts that follow the copy */
-	size_t   n_foreign;    /* those that follow another database or system, for any reason */
-	size_t   n_unknown;    /* those that are silent, or have no system */
-	bool     has_rival;    /* some host follows a rival */
-	bool     is_deserted;  /* of the hosts that are no replicas, no more follow the copy than a rival */
-	uint32_t rival_number; /* the highest one */
+	size_t n_own;     /* other hosts that follow the copy */
+	size_t n_foreign; /* those that follow another database or system, for any reason */
+	size_t n_unknown; /* those that are silent, or have no system */
+	bool   has_rival; /* some host follows a rival */
+	bool
+	    is_deserted; /* of the hosts that are no replicas, no more follow the copy than a rival */
+	uint32_t rival_number;  /* the highest one */
 	uint64_t running_rival; /* one that is a rival only because it runs; 0: none */
 };
 

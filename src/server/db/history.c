@@ -10,7 +10,7 @@
 struct side {
 	size_t   holders;
 	size_t   abandoned; /* among those */
-	uint64_t admin_ns; /* the latest change */
+	uint64_t admin_ns;  /* the latest change */
 	bool     chosen;
 };
 

@@ -18,10 +18,10 @@ struct srv_copy {
 	uint32_t checksum;
 	uint32_t checksum_kind; /* 0: it reports no checksum */
 	bool     names_us;      /* it and the asking host count each other as replicas */
-	bool is_abandoned; /* its own host follows a later database */
-	bool chosen; /* an administrator is running `dmg system replica choose` for it */
-	size_t                n_voters;
-	uint64_t              voters[SRV_GROUP_MAX]; /* its raft group */
+	bool     is_abandoned;  /* its own host follows a later database */
+	bool     chosen;        /* an administrator is running `dmg system replica choose` for it */
+	size_t   n_voters;
+	uint64_t voters[SRV_GROUP_MAX]; /* its raft group */
 	struct sys_generation generation;
 };
 

@@ -59,8 +59,8 @@ struct srv_life_directory {
 	enum sys_db_found     found;
 	size_t                n_voters;
 	bool                  is_in_group; /* the stored group has this host's address */
-	struct sys_generation generation; /* also of an empty one that was prepared for it */
-	bool                  has_traces; /* of an earlier database */
+	struct sys_generation generation;  /* also of an empty one that was prepared for it */
+	bool                  has_traces;  /* of an earlier database */
 	bool                  is_upstream;
 	struct mig_position   position; /* of upstream's log */
 	uint64_t              data_version;
@@ -69,7 +69,7 @@ struct srv_life_directory {
 /* What the superblocks and the configuration say. */
 struct srv_life_host {
 	const char *address;
-	uint64_t    system; /* 0: they record none */
+	uint64_t    system;   /* 0: they record none */
 	uint64_t    admin_ns; /* of the open database */
 	bool        has_rank;
 	bool        is_bootstrap;
@@ -167,7 +167,7 @@ struct srv_life {
 	uint64_t             polled_ms;
 	struct srv_life_peer peers[SRV_PEERS_MAX];
 	size_t               n_peers;
-	bool is_forced; /* since a forced format, only the configuration counts */
+	bool                 is_forced; /* since a forced format, only the configuration counts */
 	bool all_blank; /* every other replica has reported that it has no database */
 
 	struct srv_begin_view view;
@@ -178,9 +178,9 @@ struct srv_life {
 	char                  winner[SYS_ADDR_SIZE]; /* who holds `target`; may be empty */
 
 	/* Of the database since it was opened. */
-	uint64_t catch_up_index; /* reads are served from this log index on */
-	unsigned mismatches;     /* rounds in a row in which checksums differed */
-	bool     has_served;
+	uint64_t             catch_up_index; /* reads are served from this log index on */
+	unsigned             mismatches;     /* rounds in a row in which checksums differed */
+	bool                 has_served;
 	struct srv_following following;
 	uint32_t             rival_number; /* the highest that a copy or a host was seen with */
 };

@@ -112,7 +112,8 @@ keep_asking(struct srv_life_turn *t)
 
 /* Whether a confirmed leader has answered that. Its list of replicas counts then. */
 static bool
-leader_says(struct srv_life_turn *t, const struct srv_report *leader, enum srv_membership membership)
+leader_says(struct srv_life_turn *t, const struct srv_report *leader,
+	    enum srv_membership membership)
 {
 	if (leader == NULL || !t->e->round->is_confirmed)
 		return false;
@@ -301,7 +302,7 @@ note_sides(struct srv_life *l, const struct srv_round *r)
 static void
 note_followers(struct srv_life *l, const struct srv_round *r)
 {
-	const struct sys_generation *own = &r->copies[0].generation;
+	const struct sys_generation *own     = &r->copies[0].generation;
 	uint64_t                     running = l->following.running_rival;
 
 	for (size_t i = 1; i < r->n_copies; i++) {
@@ -352,9 +353,9 @@ due_number(const struct srv_life *l, const struct srv_round *r)
 static bool
 resolve_conflict(struct srv_life_turn *t, const struct srv_report *leader, enum srv_content content)
 {
-	struct srv_life        *l        = t->l;
-	const struct srv_round *r        = t->e->round;
-	struct srv_yield        yield    = srv_history_yield(r->copies, r->n_copies, 0);
+	struct srv_life        *l     = t->l;
+	const struct srv_round *r     = t->e->round;
+	struct srv_yield        yield = srv_history_yield(r->copies, r->n_copies, 0);
 	/* A replica that still gets the log may be needed to confirm its own removal. */
 	const struct srv_report *distant = r->copies[0].leader == 0 ? leader : NULL;
 
@@ -362,8 +363,7 @@ resolve_conflict(struct srv_life_turn *t, const struct srv_report *leader, enum 
 		give_up(t, yield.reason, report_of(r, yield.to));
 	} else if (leader_says(t, distant, SRV_MEMBERSHIP_REMOVED)) {
 		give_up(t, SRV_YIELD_REMOVED, leader);
-	} else if (r->is_silent && l->has_served &&
-		   leader_says(t, distant, SRV_MEMBERSHIP_NONE)) {
+	} else if (r->is_silent && l->has_served && leader_says(t, distant, SRV_MEMBERSHIP_NONE)) {
 		give_up(t, SRV_YIELD_EXPELLED, leader);
 	} else if (content == SRV_CONTENT_OUTVOTED && l->mismatches > 1) {
 		give_up(t, SRV_YIELD_CONTENT, NULL);
@@ -486,7 +486,8 @@ srv_life_on_asked(struct srv_life_turn *t)
 	assert(!a->has_data || a->generation != NULL);
 	/* A replica of this system is heard even if no list here names it. */
 	if (srv_life_find(l, a->host) != NULL ||
-	    (a->has_data && !l->is_forced && srv_history_same_system(system, a->generation->lineage)))
+	    (a->has_data && !l->is_forced &&
+	     srv_history_same_system(system, a->generation->lineage)))
 		p = find_or_add(l, a->host, a->address);
 	/* The leader asks a retired replica before it takes it back. */
 	if (l->state == SRV_LIFE_RETIRED ||

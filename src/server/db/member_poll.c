@@ -81,9 +81,9 @@ finish(void *arg)
 {
 	struct srv_member_poll *p = arg;
 
-	p->running  = NULL;
+	p->running     = NULL;
 	p->has_changed = p->has_changed || p->led != p->led_now;
-	p->led      = p->led_now;
+	p->led         = p->led_now;
 	p->done(p->arg);
 }
 
@@ -123,7 +123,7 @@ member_answered(size_t index, const char *host, const struct rpc_status *status,
 
 	if (status->code != RPC_OK)
 		return;
-	p->has_changed     = p->has_changed || member->follows.id != m->follows;
+	p->has_changed  = p->has_changed || member->follows.id != m->follows;
 	member->system  = m->host_system;
 	member->follows = (struct db_ref){m->follows, m->follows_number};
 	if (m->host_system != p->s->life.generation.lineage ||
@@ -142,11 +142,10 @@ members_done(void *arg)
 	p->running = NULL;
 	for (size_t i = 0; i < p->n_rivals; i++)
 		hosts[i] = p->rivals[i];
-	if (p->s->host->stopping ||
-	    !ask(p, (struct ctl_fanout_opts){.hosts     = hosts,
-					     .n_hosts   = p->n_rivals,
-					     .on_result = rival_answered,
-					     .on_done   = finish}))
+	if (p->s->host->stopping || !ask(p, (struct ctl_fanout_opts){.hosts     = hosts,
+								     .n_hosts   = p->n_rivals,
+								     .on_result = rival_answered,
+								     .on_done   = finish}))
 		finish(p);
 }
 
@@ -216,13 +215,13 @@ srv_member_poll_result(struct srv_member_poll *p, size_t *ret_n)
 		    .is_replica = true};
 	}
 	for (const struct member *m = p->members; m < p->members + p->n_members; m++)
-		p->result[n++] =
-		    (struct srv_follower){.address          = m->address,
-					  .system           = m->system,
-					  .follows          = m->follows,
-					  .is_led_elsewhere = p->led != 0 && m->follows.id == p->led};
+		p->result[n++] = (struct srv_follower){.address = m->address,
+						       .system  = m->system,
+						       .follows = m->follows,
+						       .is_led_elsewhere =
+							   p->led != 0 && m->follows.id == p->led};
 	p->has_changed = false;
-	*ret_n      = n;
+	*ret_n         = n;
 	return p->result;
 }
 

@@ -86,9 +86,9 @@ standing_of(const struct srv_db *s, const char *address)
 static void
 describe_host(const struct srv_db *s, Replicas__ReplicaStatusResp *resp)
 {
-	resp->follows        = har_harness_database(s->harness).id;
-	resp->follows_number = har_harness_database(s->harness).number;
-	resp->is_followed = srv_life_is_open(&s->life) && s->life.following.n_own > 0;
+	resp->follows          = har_harness_database(s->harness).id;
+	resp->follows_number   = har_harness_database(s->harness).number;
+	resp->is_followed      = srv_life_is_open(&s->life) && s->life.following.n_own > 0;
 	resp->has_no_followers = s->members != NULL && srv_life_is_open(&s->life) &&
 				 !srv_member_poll_has_followers(s->members);
 	for (size_t i = 0; i < har_harness_count(s->harness); i++)
@@ -116,12 +116,12 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	resp.state = state_of(s);
 	if (str_empty(req->address) && failed_to_open(s))
 		resp.state = REPLICAS__STATE__FAILED;
-	resp.age_ms      = UINT64_MAX;
-	resp.fenced      = s->life.state == SRV_LIFE_FENCED;
-	resp.host_system = har_harness_system_id(s->harness);
+	resp.age_ms        = UINT64_MAX;
+	resp.fenced        = s->life.state == SRV_LIFE_FENCED;
+	resp.host_system   = har_harness_system_id(s->harness);
 	resp.awaits_format = har_harness_count(s->harness) > 0 &&
 			     har_instance_is_unformatted(har_harness_get(s->harness, 0));
-	resp.standing    = standing_of(s, req->address);
+	resp.standing = standing_of(s, req->address);
 	describe_host(s, &resp);
 	if (resp.state == REPLICAS__STATE__TAKING_OVER) {
 		const struct srv_upstream *u = &s->life.vote.own;
@@ -184,11 +184,11 @@ struct change {
 	bool                       recorded;
 	bool                       removing; /* its removal is in the log */
 	uint64_t                   end_ms;
-	uint64_t                   index;       /* the change is committed once this is applied */
-	struct fault               fault;       /* of asking the host */
-	size_t                     n_remaining; /* voters after a removal */
-	size_t                     n_down;      /* of those */
-	struct strbuf              down;        /* their addresses */
+	uint64_t                   index;        /* the change is committed once this is applied */
+	struct fault               fault;        /* of asking the host */
+	size_t                     n_remaining;  /* voters after a removal */
+	size_t                     n_down;       /* of those */
+	struct strbuf              down;         /* their addresses */
 	bool                       has_reserved; /* one of those is in maintenance */
 };
 
@@ -379,11 +379,12 @@ check_system(struct change *c, const Replicas__ReplicaStatusResp *m)
 	fault_plain(&c->fault, -EEXIST, "%s %s: it is of system %s, and this is system %s",
 		    c->address, leads ? "leads a system of its own" : "belongs to another system",
 		    sys_identity_text(theirs, their_text), sys_identity_text(ours, our_text));
-	fault_resolve(&c->fault,
-		      "check the address; only if that host's data is not needed, name this system's "
-		      "replicas in its mgmt_svc_replicas, wipe it with dmg storage format --force -l "
-		      "%s, and repeat the command",
-		      c->address);
+	fault_resolve(
+	    &c->fault,
+	    "check the address; only if that host's data is not needed, name this system's "
+	    "replicas in its mgmt_svc_replicas, wipe it with dmg storage format --force -l "
+	    "%s, and repeat the command",
+	    c->address);
 }
 
 static void
@@ -406,13 +407,14 @@ host_answered(size_t index, const char *host, const struct rpc_status *status,
 		    "there in maintenance (docs/maintenance.md), then repeat the command",
 		    c->address);
 	} else if (m->awaits_format) {
-		fault_plain(&c->fault, -EINVAL, "%s cannot be a replica: its storage is not formatted",
-			    c->address);
-		fault_resolve(&c->fault,
-			      "check that its storage is mounted; if it is new or was wiped, run dmg "
-			      "storage format -l %s, with --replace if the host had ranks; then repeat "
-			      "the command",
-			      c->address);
+		fault_plain(&c->fault, -EINVAL,
+			    "%s cannot be a replica: its storage is not formatted", c->address);
+		fault_resolve(
+		    &c->fault,
+		    "check that its storage is mounted; if it is new or was wiped, run dmg "
+		    "storage format -l %s, with --replace if the host had ranks; then repeat "
+		    "the command",
+		    c->address);
 	} else if (c->s->db != NULL) {
 		check_system(c, m);
 	}
@@ -486,8 +488,9 @@ voters_asked(void *arg)
 			    "must be available; unavailable: %s",
 			    c->address, quorum, c->n_remaining, strbuf_str(&c->down));
 		if (c->has_reserved)
-			fault_resolve(&c->fault, "a reserved host may be shut down at any time: run "
-						 "dmg system maintenance exit first");
+			fault_resolve(&c->fault,
+				      "a reserved host may be shut down at any time: run "
+				      "dmg system maintenance exit first");
 		else
 			fault_resolve(&c->fault, "start or remove the unavailable replicas first");
 	}
@@ -525,7 +528,8 @@ ask_remaining_voters(struct change *c)
 			continue;
 		c->n_remaining++;
 		if (srv_replica_is_reserved(&reserved, address)) {
-			strbuf_addf(&c->down, "%s%s (reserved)", c->n_down++ == 0 ? "" : ", ", address);
+			strbuf_addf(&c->down, "%s%s (reserved)", c->n_down++ == 0 ? "" : ", ",
+				    address);
 			c->has_reserved = true;
 		} else if (!str_eq(address, c->s->host->net.replica_addr)) {
 			hosts[opts.n_hosts++] = address;
@@ -547,7 +551,8 @@ ask_remaining_voters(struct change *c)
 /* ---- handlers ---- */
 
 int
-srv_replica_address(const struct srv_db *s, const char *hosts, char ret[SYS_ADDR_SIZE], struct fault *f)
+srv_replica_address(const struct srv_db *s, const char *hosts, char ret[SYS_ADDR_SIZE],
+		    struct fault *f)
 {
 	char      **list = NULL;
 	size_t      n    = 0;

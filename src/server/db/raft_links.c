@@ -124,7 +124,8 @@ srv_raft_peer_ok(const struct srv_net *net, const struct hw_netifs *ifs, uint64_
 		    from_replica || (strlen(peer_ip) == len && strncmp(r, peer_ip, len) == 0);
 	}
 	vec_foreach (&net->aliases, a)
-		from_replica = from_replica || (str_eq(a->replica, address) && str_eq(a->ip, peer_ip));
+		from_replica =
+		    from_replica || (str_eq(a->replica, address) && str_eq(a->ip, peer_ip));
 	return named && from_replica && !str_eq(address, net->replica_addr) &&
 	       id == rep_id(address);
 }
@@ -159,7 +160,8 @@ srv_raft_accept(struct srv_db *s, int fd, uint64_t id, const char *address, cons
 	if (!srv_raft_peer_ok(&s->host->net, &s->host->ifs, id, address, peer_ip) &&
 	    !is_group_peer(s, id, address, peer_ip)) {
 		(void)close(fd); /* nothing was written to it */
-		if (s->db != NULL && sys_list_has(sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED), address))
+		if (s->db != NULL &&
+		    sys_list_has(sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED), address))
 			return true; /* it will learn that it was removed */
 		log_error("%s (%.64s) wanted to take part in the system database, but is no "
 			  "replica of mgmt_svc_replicas",

@@ -33,7 +33,7 @@ int
 srv_replicas_set(struct srv_db *s, const char *const *replicas, size_t n)
 {
 	__typeof__(s->host->net.replicas) fresh = {0};
-	int                         r     = 0;
+	int                               r     = 0;
 
 	if (n == 0 || is_same(&s->host->net, replicas, n))
 		return 0;
@@ -50,7 +50,7 @@ srv_replicas_set(struct srv_db *s, const char *const *replicas, size_t n)
 		__typeof__(fresh) old = s->host->net.replicas;
 
 		s->host->net.replicas = fresh;
-		fresh           = old;
+		fresh                 = old;
 	}
 	vec_foreach (&fresh, a)
 		free(*a);
@@ -71,9 +71,9 @@ is_configured(const struct srv_net *net, const char *address)
 void
 srv_replicas_update(struct srv_db *s)
 {
-	const char *added   = sys_db_attr(s->db, SYS_ATTR_REPLICAS_ADDED);
-	const char *removed = sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED);
-	VEC(const char *) all          = {0};
+	const char *added           = sys_db_attr(s->db, SYS_ATTR_REPLICAS_ADDED);
+	const char *removed         = sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED);
+	VEC(const char *) all       = {0};
 	_cleanup_(freep) char *text = strdup(added == NULL ? "" : added);
 	int                    r    = text == NULL ? -ENOMEM : 0;
 	char                  *rest = NULL;
@@ -84,8 +84,8 @@ srv_replicas_update(struct srv_db *s)
 			r = vec_push(&all, s->host->net.configured.v[i]);
 	for (char *a = r == 0 ? strtok_r(text, ",", &rest) : NULL; r == 0 && a != NULL;
 	     a       = strtok_r(NULL, ",", &rest))
-		if (!is_configured(&s->host->net, a))
-			r = vec_push(&all, a);
+                if (!is_configured(&s->host->net, a))
+                        r = vec_push(&all, a);
 	sys_db_info(s->db, &group);
 	for (size_t i = 0; r == 0 && i < group.n_servers; i++) {
 		const char *a = group.servers[i].address;
@@ -106,8 +106,8 @@ store_lists(struct srv_db *s, char *added, char *removed, sys_done_cb done, void
 {
 	const struct sys_attr attrs[] = {{SYS_ATTR_REPLICAS_ADDED, added},
 					 {SYS_ATTR_REPLICAS_REMOVED, removed}};
-	int r = added == NULL || removed == NULL ? -ENOMEM
-						 : sys_db_set_attrs(s->db, attrs, 2, done, arg);
+	int                   r       = added == NULL || removed == NULL ? -ENOMEM
+									 : sys_db_set_attrs(s->db, attrs, 2, done, arg);
 
 	free(added);
 	free(removed);
@@ -117,8 +117,8 @@ store_lists(struct srv_db *s, char *added, char *removed, sys_done_cb done, void
 int
 srv_replicas_record(struct srv_db *s, const char *address, bool add, sys_done_cb done, void *arg)
 {
-	const char *added      = sys_db_attr(s->db, SYS_ATTR_REPLICAS_ADDED);
-	const char *removed    = sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED);
+	const char     *added   = sys_db_attr(s->db, SYS_ATTR_REPLICAS_ADDED);
+	const char     *removed = sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED);
 	struct rep_info group;
 	char           *list;
 

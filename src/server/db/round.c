@@ -67,8 +67,8 @@ copy_of_peer(const struct srv_peer *peer, const char *own_address, struct srv_co
 	ret->checksum_kind = h->checksum_kind;
 	ret->admin_ns      = h->admin_ns;
 	ret->chosen        = h->chosen;
-	ret->is_abandoned  = srv_history_is_abandoned(&ret->generation, m->host_system,
-						      (struct db_ref){m->follows, m->follows_number});
+	ret->is_abandoned  = srv_history_is_abandoned(
+            &ret->generation, m->host_system, (struct db_ref){m->follows, m->follows_number});
 }
 
 static enum srv_holding
@@ -104,7 +104,7 @@ report_of(const struct srv_round_self *self, const struct srv_peer *peer)
 	r.holds      = holding_of(m);
 	r.system     = m->host_system;
 	r.is_leader  = m->is_leader;
-	r.membership   = (enum srv_membership)m->standing; /* the same numbers */
+	r.membership = (enum srv_membership)m->standing; /* the same numbers */
 	r.generation = m->history != NULL ? m->history->id : 0;
 	if (r.holds == SRV_HOLDS_UPSTREAM)
 		r.upstream = (struct srv_upstream){

@@ -37,24 +37,24 @@ struct srv_upstream {
 };
 
 struct srv_report {
-	const char       *address;
-	uint64_t          host; /* its raft id */
-	enum srv_holding  holds;
-	bool              is_listed; /* among this host's replicas */
-	bool              is_leader; /* it accepts changes, or collects the votes of a takeover */
+	const char         *address;
+	uint64_t            host; /* its raft id */
+	enum srv_holding    holds;
+	bool                is_listed; /* among this host's replicas */
+	bool                is_leader; /* it accepts changes, or collects the votes of a takeover */
 	enum srv_membership membership;
-	uint64_t          generation;    /* of its database, also of one that is still empty */
-	uint64_t          system;        /* in its superblocks; 0: none */
+	uint64_t            generation;  /* of its database, also of one that is still empty */
+	uint64_t            system;      /* in its superblocks; 0: none */
 	const struct srv_copy *copy;     /* SRV_HOLDS_DATABASE: points into the round's copies */
 	struct srv_upstream    upstream; /* SRV_HOLDS_UPSTREAM */
 };
 
 struct srv_round {
-	const struct srv_report *reports;
-	size_t                   n_reports;
-	const struct srv_copy   *copies; /* this replica's comes first, if it has one */
-	size_t                   n_copies;
-	bool                     has_own;
+	const struct srv_report   *reports;
+	size_t                     n_reports;
+	const struct srv_copy     *copies; /* this replica's comes first, if it has one */
+	size_t                     n_copies;
+	bool                       has_own;
 	const struct srv_follower *followers; /* this host, the other replicas and some members */
 	size_t                     n_followers;
 	bool     is_confirmed;    /* a leader confirmed its leadership before it answered */

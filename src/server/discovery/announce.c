@@ -117,9 +117,10 @@ review(struct loop_timer *timer, void *arg)
 	struct srv_discovery *s    = arg;
 	struct srv_announcer *a    = &s->announcer;
 	Admin__SystemInfo     info = srv_discovery_describe(s);
-	struct srv_learned       learned;
+	struct srv_learned    learned;
 
-	if (srv_db_if_leading(s->deps.database) == NULL || srv_learned_from_info(&info, &learned) < 0 ||
+	if (srv_db_if_leading(s->deps.database) == NULL ||
+	    srv_learned_from_info(&info, &learned) < 0 ||
 	    srv_learned_equal(&learned, &a->announced))
 		return;
 	stop(s);

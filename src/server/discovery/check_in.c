@@ -59,7 +59,7 @@ is_member(const Admin__CheckInResp *resp, const struct har_instance *i)
 static void
 take_answer(struct srv_discovery *s, const Admin__CheckInResp *resp)
 {
-	uint64_t        own = srv_discovery_host_id(s);
+	uint64_t           own = srv_discovery_host_id(s);
 	struct srv_learned learned;
 
 	if (resp->system == NULL || srv_learned_from_info(resp->system, &learned) < 0 ||
@@ -82,7 +82,7 @@ void
 srv_checkin_release(struct loop_timer *timer, void *discovery)
 {
 	struct srv_checkin *c    = &((struct srv_discovery *)discovery)->check_in;
-	__typeof__(c->held)  held = c->held;
+	__typeof__(c->held) held = c->held;
 
 	c->held = (__typeof__(c->held)){0};
 	if (c->held_limit != NULL)
@@ -96,7 +96,7 @@ static void
 on_answer(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
 {
 	struct srv_discovery *s = arg;
-	struct srv_checkin  *c = &s->check_in;
+	struct srv_checkin   *c = &s->check_in;
 	uint64_t              delay_ms;
 	char                  text[1200];
 
@@ -185,7 +185,7 @@ void
 srv_checkin_on_join(const Admin__SystemInfo *info, void *discovery)
 {
 	struct srv_discovery *s = discovery;
-	struct srv_learned       learned;
+	struct srv_learned    learned;
 
 	if (info != NULL && srv_learned_from_info(info, &learned) == 0)
 		srv_known_set(s, &learned);
@@ -195,13 +195,13 @@ srv_checkin_on_join(const Admin__SystemInfo *info, void *discovery)
 void
 srv_handle_announce(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 {
-	struct srv_discovery  *s     = arg;
+	struct srv_discovery     *s     = arg;
 	const struct srv_learned *known = &s->known.learned;
-	struct db_ref          own   = har_harness_database(s->harness);
-	struct db_ref          offer = srv_leader_database((const Admin__SystemInfo *)req);
-	Admin__AnnounceResp    resp  = ADMIN__ANNOUNCE_RESP__INIT;
+	struct db_ref             own   = har_harness_database(s->harness);
+	struct db_ref             offer = srv_leader_database((const Admin__SystemInfo *)req);
+	Admin__AnnounceResp       resp  = ADMIN__ANNOUNCE_RESP__INIT;
 	struct srv_learned        learned;
-	struct fault           f = FAULT_INIT;
+	struct fault              f = FAULT_INIT;
 
 	if (srv_learned_from_info((const Admin__SystemInfo *)req, &learned) < 0) {
 		(void)fault_plain(&f, -EINVAL,

@@ -15,9 +15,9 @@
 
 struct srv_known {
 	struct srv_learned learned; /* system_id 0: nothing is known */
-	bool            loaded;
-	bool            unsaved;
-	bool            busy; /* a worker has the file */
+	bool               loaded;
+	bool               unsaved;
+	bool               busy; /* a worker has the file */
 };
 
 struct srv_checkin {
@@ -31,7 +31,7 @@ struct srv_checkin {
 
 struct srv_announcer {
 	struct loop_timer *review;
-	struct srv_learned    announced; /* system_id 0: nothing since the election */
+	struct srv_learned announced; /* system_id 0: nothing since the election */
 	char              *replicas[SRV_LEARNED_REPLICAS_MAX];
 	Admin__SystemInfo  req;
 	struct ctl_round  *round;
@@ -49,8 +49,8 @@ struct srv_discovery {
 	bool                      detached;
 
 	/* As a host. */
-	struct loop_timer  *advance;
-	struct srv_known    known;
+	struct loop_timer *advance;
+	struct srv_known   known;
 	struct srv_checkin check_in;
 
 	/* As the leader. */

@@ -71,7 +71,7 @@ static void
 take_file(struct srv_discovery *s, const struct file_work *w)
 {
 	const struct srv_net *net = &s->deps.host->net;
-	struct srv_learned       learned;
+	struct srv_learned    learned;
 	int                   r = w->err;
 
 	if (r == 0)

@@ -90,7 +90,7 @@ srv_learned_parse(const char *text, char *const *configured, size_t n, struct sr
 	_cleanup_(strbuf_fini) struct strbuf expected = STRBUF_INIT;
 	_cleanup_(freep) char               *copy     = strdup(text);
 	char                                *rest     = copy;
-	struct srv_learned                      m        = {0};
+	struct srv_learned                   m        = {0};
 
 	format_configured(configured, n, &expected);
 	if (copy == NULL || strbuf_error(&expected) < 0)

@@ -19,6 +19,7 @@ struct srv_learned {
 int  srv_learned_from_info(const Admin__SystemInfo *info, struct srv_learned *ret);
 bool srv_learned_equal(const struct srv_learned *a, const struct srv_learned *b);
 /* configured is the host's resolved mgmt_svc_replicas. */
-void srv_learned_format(const struct srv_learned *m, char *const *configured, size_t n, struct strbuf *b);
+void srv_learned_format(const struct srv_learned *m, char *const *configured, size_t n,
+			struct strbuf *b);
 /* -ESTALE: it was written under another configured list. -EINVAL: damaged, or of another version. */
 int srv_learned_parse(const char *text, char *const *configured, size_t n, struct srv_learned *ret);

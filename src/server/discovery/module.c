@@ -32,10 +32,10 @@ id_of_join(const struct srv_discovery *s, const Mgmt__JoinReq *req)
 static struct rpc_system_id
 id_of_call(const char *path, const ProtobufCMessage *req, void *arg)
 {
-	const struct srv_discovery *s  = arg;
-	const struct rpc_policy    *p  = rpc_policy_by_path(path);
-	struct rpc_system_id        id = {srv_discovery_host_id(s), har_harness_database(s->harness)};
-	bool                        for_engines = p != NULL && p->admission >= RPC_ADMIT_REPLICA &&
+	const struct srv_discovery *s = arg;
+	const struct rpc_policy    *p = rpc_policy_by_path(path);
+	struct rpc_system_id id = {srv_discovery_host_id(s), har_harness_database(s->harness)};
+	bool                 for_engines = p != NULL && p->admission >= RPC_ADMIT_REPLICA &&
 			   !rpc_policy_has(p, RPC_POLICY_RELAYED);
 
 	if (req->descriptor == &mgmt__join_req__descriptor)

@@ -118,7 +118,9 @@ join_repeats(const struct rpc_status *status, const char *host, uint64_t delay_m
 	/* A redirection is no cause: the join now waits for the leader. */
 	srv_cause_set(&j->s->causes[har_instance_index(j->i)],
 		      ctl_status_weight(status) == CTL_WEIGHT_LEADER ||
-			      ctl_status_weight(status) == CTL_WEIGHT_REPLICAS ? "" : text);
+			      ctl_status_weight(status) == CTL_WEIGHT_REPLICAS
+			  ? ""
+			  : text);
 	if (ctl_status_is_other_system(status))
 		srv_cause_set_fault(&j->s->causes[har_instance_index(j->i)], &status->fault);
 	note_answer(j->s, j->i, ctl_status_is_other_system(status), NULL);
@@ -134,20 +136,20 @@ join_repeats(const struct rpc_status *status, const char *host, uint64_t delay_m
 static void
 send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank)
 {
-	const struct har_notify *n = har_instance_notify(i);
-	struct rank_key_field wants_key;
+	const struct har_notify   *n = har_instance_notify(i);
+	struct rank_key_field      wants_key;
 	struct start_history_field starts;
-	Mgmt__JoinReq         req  = MGMT__JOIN_REQ__INIT;
-	struct srv_join_sent *j    = calloc(1, sizeof(*j));
-	struct ctl_ms_opts    opts = {
-	       .method   = "Join",
-	       .req      = &req.base,
-	       .try_ms   = CTL_JOIN_TRY_MS,
-	       .total_ms = CTL_JOIN_TOTAL_MS,
-	       .retry    = CTL_JOIN_RETRY,
-	       .cb       = join_answered,
-	       .on_retry = join_repeats,
-	       .arg      = j,
+	Mgmt__JoinReq              req  = MGMT__JOIN_REQ__INIT;
+	struct srv_join_sent      *j    = calloc(1, sizeof(*j));
+	struct ctl_ms_opts         opts = {
+		    .method   = "Join",
+		    .req      = &req.base,
+		    .try_ms   = CTL_JOIN_TRY_MS,
+		    .total_ms = CTL_JOIN_TOTAL_MS,
+		    .retry    = CTL_JOIN_RETRY,
+		    .cb       = join_answered,
+		    .on_retry = join_repeats,
+		    .arg      = j,
         };
 	struct fault f = FAULT_INIT;
 	int          r = -ENOMEM;
@@ -214,12 +216,12 @@ static void
 on_await_format(struct har_instance *i, const char *type, void *arg)
 {
 	struct srv_engines *s = arg;
-	char               msg[128];
-	struct srv_event   e = {.id       = SRV_EVENT_ENGINE_FORMAT_REQUIRED,
-				.type     = SRV_EVENT_INFO,
-				.severity = SRV_SEV_NOTICE,
-				.msg      = msg,
-				.rank     = DAOS_RANK_NIL};
+	char                msg[128];
+	struct srv_event    e = {.id       = SRV_EVENT_ENGINE_FORMAT_REQUIRED,
+				 .type     = SRV_EVENT_INFO,
+				 .severity = SRV_SEV_NOTICE,
+				 .msg      = msg,
+				 .rank     = DAOS_RANK_NIL};
 
 	log_info("%s format required on instance %u", type, har_instance_index(i));
 	(void)snprintf(msg, sizeof(msg), "DAOS engine %u requires a %s format",
@@ -272,9 +274,9 @@ static void
 on_start_failed(struct har_instance *i, const struct fault *f, void *arg)
 {
 	struct srv_engines *s = arg;
-	char             text[1400];
-	struct srv_event e = {.rank        = har_instance_rank(i),
-			      .incarnation = har_instance_incarnation(i)};
+	char                text[1400];
+	struct srv_event    e = {.rank        = har_instance_rank(i),
+				 .incarnation = har_instance_incarnation(i)};
 
 	srv_cause_set_fault(&s->causes[har_instance_index(i)], f);
 	log_error("%s", fault_format(f, text, sizeof(text)));
@@ -301,12 +303,12 @@ static void
 on_engine_exit(struct har_instance *i, const struct har_exit *x, void *arg)
 {
 	struct srv_engines *s        = arg;
-	char               rank[16] = "none";
-	char               error[640];
-	struct srv_event   e = {.rank         = x->rank,
-				.incarnation  = x->incarnation,
-				.proc_id      = (uint64_t)x->pid,
-				.engine_error = error};
+	char                rank[16] = "none";
+	char                error[640];
+	struct srv_event    e = {.rank         = x->rank,
+				 .incarnation  = x->incarnation,
+				 .proc_id      = (uint64_t)x->pid,
+				 .engine_error = error};
 
 	join_cancel(s, har_instance_index(i));
 	if (x->rank != DAOS_RANK_NIL)

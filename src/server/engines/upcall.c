@@ -101,12 +101,11 @@ srv_engines_register(struct srv_engines *s, struct drpc_server *drpc)
 {
 	int r;
 
-	r = drpc_server_add_methods(drpc, DRPC_MODULE_SRV, srv_methods, ARRAY_SIZE(srv_methods),
-				   s);
+	r = drpc_server_add_methods(drpc, DRPC_MODULE_SRV, srv_methods, ARRAY_SIZE(srv_methods), s);
 	if (r == 0)
 		r = drpc_server_add_methods(drpc, DRPC_MODULE_MGMT, NULL, 0, s);
 	if (r == 0)
-		r = drpc_server_add_methods(drpc, DRPC_MODULE_SECURITY_SERVER,
-					   security_methods, ARRAY_SIZE(security_methods), s);
+		r = drpc_server_add_methods(drpc, DRPC_MODULE_SECURITY_SERVER, security_methods,
+					    ARRAY_SIZE(security_methods), s);
 	return r;
 }

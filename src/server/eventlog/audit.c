@@ -19,11 +19,11 @@
 
 struct note {
 	const struct rpc_policy *policy;
-	enum rpc_audit_scope scope;
-	uint32_t             request_crc;
-	uint64_t             data_version; /* of the database at the request */
-	size_t               len;
-	uint8_t              event[]; /* packed */
+	enum rpc_audit_scope     scope;
+	uint32_t                 request_crc;
+	uint64_t                 data_version; /* of the database at the request */
+	size_t                   len;
+	uint8_t                  event[]; /* packed */
 };
 
 static struct note *

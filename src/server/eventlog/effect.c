@@ -138,7 +138,8 @@ srv_effect_judge(struct srv_effects *effects, const struct srv_outcome *o)
 		return ((const Mgmt__PoolEvictResp *)o->resp)->count > 0;
 	if (type == &mgmt__system_cleanup_resp__descriptor)
 		return has_evicted((const Mgmt__SystemCleanupResp *)o->resp);
-	return is_new(effects, o) || (!o->event->failed && rpc_policy_has(o->policy, RPC_POLICY_ALWAYS_ACTS));
+	return is_new(effects, o) ||
+	       (!o->event->failed && rpc_policy_has(o->policy, RPC_POLICY_ALWAYS_ACTS));
 }
 
 bool

@@ -127,7 +127,8 @@ engine_is_starting(const struct srv_group *s)
 		enum har_state state = har_instance_state(har_harness_get(s->harness, i));
 
 		/* One that is being set up can be asked soon, or hangs. */
-		if (state >= HAR_STATE_CHECKING && state < HAR_STATE_SETTING_UP && state != HAR_STATE_AWAIT_FORMAT)
+		if (state >= HAR_STATE_CHECKING && state < HAR_STATE_SETTING_UP &&
+		    state != HAR_STATE_AWAIT_FORMAT)
 			return true;
 	}
 	return false;
@@ -144,7 +145,8 @@ pass_on(struct srv_group *s, const struct fault *f)
 		return false;
 	r = resign_to_engine(s);
 	if (r == 0)
-		log_notice("no engine of this host can be asked: leadership goes to another replica");
+		log_notice(
+		    "no engine of this host can be asked: leadership goes to another replica");
 	else
 		log_debug("leadership stays here: %s", strerror(-r));
 	return r == 0;
@@ -200,8 +202,7 @@ update_done(int err, const struct fault *f, const void *body, size_t len, void *
 }
 
 static int
-send_update(struct srv_group *s, uint32_t version, const struct sys_group_member *members,
-	    size_t n)
+send_update(struct srv_group *s, uint32_t version, const struct sys_group_member *members, size_t n)
 {
 	Mgmt__GroupUpdateReq           req     = MGMT__GROUP_UPDATE_REQ__INIT;
 	Mgmt__GroupUpdateReq__Engine  *engines = calloc(n, sizeof(*engines));
@@ -278,7 +279,7 @@ static void
 bumped(int err, const struct fault *f, void *arg)
 {
 	struct srv_group *s = arg;
-	char               text[1200];
+	char              text[1200];
 
 	s->update_running = false;
 	if (err < 0) {
@@ -311,7 +312,6 @@ run_update(struct srv_group *s)
 	s->update_wanted = false;
 	tell_group(s);
 }
-
 
 void
 srv_group_update(struct srv_group *s, bool forced)

@@ -332,7 +332,7 @@ srv_net_learn_replicas(struct srv_net *net, const char *const *replicas, size_t 
 	r = vec_reserve(&fresh.replicas, n);
 	for (size_t i = 0; r == 0 && i < n; i++) {
 		fresh.replicas.v[fresh.replicas.n++] = strdup(replicas[i]);
-		r = fresh.replicas.v[i] != NULL ? 0 : -ENOMEM;
+		r                                    = fresh.replicas.v[i] != NULL ? 0 : -ENOMEM;
 	}
 	if (r == 0) {
 		__typeof__(net->replicas) old = net->replicas;

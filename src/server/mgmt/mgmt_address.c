@@ -143,10 +143,11 @@ submit(struct address_op *op)
 	if (r < 0)
 		return r;
 	if (must_remove_replica(op) && !op->configured_replica[NEW])
-		return fault_plain(&op->fault, -EINVAL,
-				   "%s is a replica: replace it by %s in that host's "
-				   "mgmt_svc_replicas and restart its server safely (docs/maintenance.md)",
-				   op->move.from.address, op->move.to.address);
+		return fault_plain(
+		    &op->fault, -EINVAL,
+		    "%s is a replica: replace it by %s in that host's "
+		    "mgmt_svc_replicas and restart its server safely (docs/maintenance.md)",
+		    op->move.from.address, op->move.to.address);
 	return sys_db_move_host(db, &op->move, on_stored, op);
 }
 

@@ -26,7 +26,7 @@ struct erase_op {
 	struct rpc_call        *call;
 	uint64_t                deadline_ms; /* loop time */
 	struct srv_rank_results results;
-	bool                    failed; /* some rank */
+	bool                    failed;    /* some rank */
 	bool                    all_ranks; /* are being reset, not only those that seem to run */
 	struct fault            missed;    /* a voter that was not reached */
 	struct rep_info         group;
@@ -87,7 +87,8 @@ remove_database(void *arg)
 	if (dir != NULL)
 		(void)sys_generation_forget(dir); /* the next system overwrites it */
 	/* Renamed first, so that a crash cannot leave half a database. */
-	if (dir == NULL || (fs_exists(dir) && rep_dir_set_aside(dir, kept, sizeof(kept), &op->fault) < 0))
+	if (dir == NULL ||
+	    (fs_exists(dir) && rep_dir_set_aside(dir, kept, sizeof(kept), &op->fault) < 0))
 		return;
 	(void)rep_dir_remove_set_aside(dir, &op->fault); /* the fault tells */
 }
@@ -95,7 +96,7 @@ remove_database(void *arg)
 static void
 database_removed(void *arg)
 {
-	struct erase_op   *op = arg;
+	struct erase_op *op = arg;
 	struct srv_mgmt *s  = op->s;
 
 	if (op->fault.set) {
@@ -156,12 +157,14 @@ erase_database(struct erase_op *op)
 	struct srv_mgmt *s = op->s;
 
 	if (srv_db_is_erasing(s->database) || srv_ctl_is_formatting(s->ctl)) {
-		op_fail(op, fault_plain(&op->fault, -EALREADY, "%s is being erased or formatted already",
+		op_fail(op, fault_plain(&op->fault, -EALREADY,
+					"%s is being erased or formatted already",
 					s->host->net.replica_addr));
 		return;
 	}
 	for (size_t i = 0; i < har_harness_count(s->harness); i++)
-		(void)har_instance_stop(har_harness_get(s->harness, i), SIGKILL); /* it may have exited */
+		(void)har_instance_stop(har_harness_get(s->harness, i),
+					SIGKILL); /* it may have exited */
 	if (har_watch_add(s->harness, engine_changed, op, &op->watch) < 0) {
 		op_fail(op, -ENOMEM);
 		return;
@@ -186,10 +189,12 @@ peer_answered(size_t index, const char *host, const struct rpc_status *status,
 	log_notice("replica %s was not erased: %s", host, text);
 	if (ctl_status_is_connection(status) && !srv_is_voter(&op->group, host))
 		return;
-	(void)fault_plain(&op->missed, -EHOSTUNREACH, "the system is erased, except for replica %s: %s",
-			  host, text);
-	fault_resolve(&op->missed, "start its server; if its data is to go too, run dmg storage format --force -l %s",
-		      host);
+	(void)fault_plain(&op->missed, -EHOSTUNREACH,
+			  "the system is erased, except for replica %s: %s", host, text);
+	fault_resolve(
+	    &op->missed,
+	    "start its server; if its data is to go too, run dmg storage format --force -l %s",
+	    host);
 }
 
 static void
@@ -269,7 +274,9 @@ ranks_reset(const struct ctl_rank_result *results, size_t n, void *arg)
 		struct ctl_rank_result row = results[i];
 
 		row.action = ctl_rank_op_action(CTL_RANKS_RESET_FORMAT);
-		if (row.errored && str_eq(row.state, "unknown")) { /* reset before, when that could not be recorded */
+		if (row.errored &&
+		    str_eq(row.state,
+			   "unknown")) { /* reset before, when that could not be recorded */
 			row.errored = false;
 			row.state   = "awaitformat";
 		}
@@ -327,7 +334,8 @@ reset_ranks(struct erase_op *op)
 	op->all_ranks = opts.n_targets == 0;
 	/* What an erasure before this one has reset is not known to its host as a rank any more. */
 	for (size_t i = 0; op->all_ranks && i < ms.n; i++)
-		if (ms.v[i]->state != SYS_MEMBER_AWAIT_FORMAT && !rank_set_has(&done, ms.v[i]->rank))
+		if (ms.v[i]->state != SYS_MEMBER_AWAIT_FORMAT &&
+		    !rank_set_has(&done, ms.v[i]->rank))
 			targets[opts.n_targets++] =
 			    (struct ctl_rank_target){ms.v[i]->rank, ms.v[i]->addr};
 	if (opts.n_targets == 0)
@@ -350,7 +358,8 @@ hosts_checked(int err, void *arg)
 		op_fail(op, -EHOSTUNREACH);
 		return;
 	}
-	if (err == 0 && (srv_db_get(op->s->database) == NULL || !srv_db_is_leading(op->s->database)))
+	if (err == 0 &&
+	    (srv_db_get(op->s->database) == NULL || !srv_db_is_leading(op->s->database)))
 		err = -ECANCELED;
 	if (err == 0)
 		err = reset_ranks(op);
@@ -390,9 +399,9 @@ void
 srv_system_erase(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	struct srv_mgmt *s = arg;
-	struct fault       f = FAULT_INIT;
-	struct erase_op   *op;
-	int                r;
+	struct fault     f = FAULT_INIT;
+	struct erase_op *op;
+	int              r;
 
 	if (!srv_db_is_elected(s->database) && !asked_by_server(call)) {
 		redirect(s, call);

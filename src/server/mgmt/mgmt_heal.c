@@ -15,13 +15,13 @@
 
 struct heal_op {
 	struct srv_mgmt *s;
-	struct rpc_call   *call;
-	struct strbuf      failures; /* pools that were not told, "a, b" */
-	unsigned           n_failures;
-	int                err;
-	int32_t            status; /* the engine's, when err is due to it */
-	bool               by_db;  /* err is the system database's */
-	struct fault       fault;
+	struct rpc_call *call;
+	struct strbuf    failures; /* pools that were not told, "a, b" */
+	unsigned         n_failures;
+	int              err;
+	int32_t          status; /* the engine's, when err is due to it */
+	bool             by_db;  /* err is the system database's */
+	struct fault     fault;
 };
 
 static void

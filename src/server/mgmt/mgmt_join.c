@@ -32,26 +32,26 @@
 #define WAITING_MAX 16384
 
 #define NO_SERVICE_ADVICE                                                                          \
-	"; start its service ranks or, if most of them lost their storage for good, give up the " \
+	"; start its service ranks or, if most of them lost their storage for good, give up the "  \
 	"pool and its data with dmg pool destroy --force --recursive; then repeat the format"
 
 struct srv_join {
 	struct srv_mgmt *s;
-	struct rpc_call   *call;
-	Mgmt__JoinReq     *req; /* a copy of our own */
-	char               addr[SYS_ADDR_SIZE];
+	struct rpc_call *call;
+	Mgmt__JoinReq   *req; /* a copy of our own */
+	char             addr[SYS_ADDR_SIZE];
 	/* the outcome */
-	uint32_t rank;
-	uint32_t map_version;
+	uint32_t        rank;
+	uint32_t        map_version;
 	struct rank_key key;
 	uint64_t        last_start; /* see srv_join_last_start() */
-	bool check_mode;
+	bool            check_mode;
 };
 
 struct batch {
-	struct srv_mgmt *s;
-	size_t             n;
-	struct srv_join  **joins;
+	struct srv_mgmt  *s;
+	size_t            n;
+	struct srv_join **joins;
 };
 
 static void next_batch(struct srv_mgmt *s);
@@ -82,9 +82,9 @@ join_fail(struct srv_join *j, int err, const struct fault *f)
 static void
 join_reply(struct srv_join *j, bool local)
 {
-	Mgmt__JoinResp resp    = MGMT__JOIN_RESP__INIT;
-	struct rank_key_field key;
-	struct last_start_field last_start;
+	Mgmt__JoinResp           resp = MGMT__JOIN_RESP__INIT;
+	struct rank_key_field    key;
+	struct last_start_field  last_start;
 	Admin__SystemInfo        info = srv_discovery_describe(j->s->discovery);
 	struct system_info_field field;
 
@@ -175,7 +175,8 @@ foreign_member(const struct srv_join *j)
 	if (!str_eq(m->uuid.s, j->req->uuid) || !str_eq(m->fault_domain, j->req->srvfaultdomain))
 		return m;
 	/* An exact clone must not get a running rank marked as errored. The leader is no clone. */
-	if ((m->state & SYS_MEMBERS_AVAILABLE) != 0 && !str_eq(j->addr, j->s->host->net.control_addr))
+	if ((m->state & SYS_MEMBERS_AVAILABLE) != 0 &&
+	    !str_eq(j->addr, j->s->host->net.control_addr))
 		return m;
 	return NULL;
 }
@@ -195,11 +196,12 @@ refused(struct srv_join *j, const struct sys_join_outcome *o)
 		srv_publish(j->s->events, &e);
 	}
 	if (o->reason == SYS_JOIN_WRONG_PROVIDER)
-		(void)fault_plain(&f, -EPERM,
-				  "%s, which leader %s has in its configuration; correct `provider` on "
-				  "the host where it is wrong and restart that server "
-				  "in maintenance (docs/maintenance.md)",
-				  o->fault.description, j->s->host->net.replica_addr);
+		(void)fault_plain(
+		    &f, -EPERM,
+		    "%s, which leader %s has in its configuration; correct `provider` on "
+		    "the host where it is wrong and restart that server "
+		    "in maintenance (docs/maintenance.md)",
+		    o->fault.description, j->s->host->net.replica_addr);
 	if (owner != NULL)
 		fault_wrap(&f, "rank %u " SRV_TEXT_FOREIGN_RANK " (%s)", owner->rank, owner->addr);
 	join_fail(j, -EPERM, &f);
@@ -211,7 +213,7 @@ static void
 resumed(int err, const struct fault *f, void *arg)
 {
 	struct srv_mgmt *s = arg;
-	char               text[1200];
+	char             text[1200];
 
 	if (err < 0)
 		log_error("group updates could not be resumed: %s",
@@ -236,9 +238,9 @@ static void
 batch_done(int err, const struct fault *f, const struct sys_join_outcome *outcomes, size_t n,
 	   uint32_t map_version, void *arg)
 {
-	struct batch      *b   = arg;
+	struct batch    *b   = arg;
 	struct srv_mgmt *s   = b->s;
-	bool               any = false;
+	bool             any = false;
 
 	if (err == 0)
 		s->policy.joined(outcomes, n, s->policy.arg);
@@ -398,7 +400,7 @@ static int
 take_turn(struct srv_join *j)
 {
 	struct srv_mgmt *s = j->s;
-	int                r = srv_join_key_ensure(s, j->req);
+	int              r = srv_join_key_ensure(s, j->req);
 
 	j->last_start = srv_join_last_start(s, j->req);
 	if (r == 0)
@@ -448,11 +450,13 @@ check_no_service(const struct srv_join *j, struct fault *f)
 	for (size_t i = 0; i < pools.n; i++) {
 		const struct sys_pool *p = pools.v[i];
 
-		if (p->state == SYS_POOL_READY && rank_is_among(j->rank, p->replicas, p->n_replicas))
+		if (p->state == SYS_POOL_READY &&
+		    rank_is_among(j->rank, p->replicas, p->n_replicas))
 			return fault_plain(
 			    f, -EPERM,
 			    "rank %u is still a service replica of pool %s and cannot be replaced "
-			    "until the pool has evicted it, which needs exclude in self_heal. Repeat "
+			    "until the pool has evicted it, which needs exclude in self_heal. "
+			    "Repeat "
 			    "the format when dmg pool list -v no longer names the rank",
 			    j->rank, str_empty(p->label) ? p->uuid.s : p->label);
 	}
@@ -494,10 +498,11 @@ refuse_for_silence(struct srv_join *j, const char *cause)
 	else if (rank_set_empty(&reserved))
 		fault_plain(&f, -EIO, "query on pool failed: %s" NO_SERVICE_ADVICE, cause);
 	else
-		fault_plain(&f, -EIO,
-			    "query on pool failed: %s; ranks %s are stopped for maintenance: run dmg "
-			    "system start --ranks %s --wait, then repeat the format",
-			    cause, ranks, ranks);
+		fault_plain(
+		    &f, -EIO,
+		    "query on pool failed: %s; ranks %s are stopped for maintenance: run dmg "
+		    "system start --ranks %s --wait, then repeat the format",
+		    cause, ranks, ranks);
 	join_fail(j, -EIO, &f);
 }
 
@@ -547,14 +552,15 @@ void
 srv_join(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	struct srv_mgmt *s = arg;
-	struct srv_join   *j = calloc(1, sizeof(*j));
-	struct fault       f = FAULT_INIT;
-	int                r = -ENOMEM;
+	struct srv_join *j = calloc(1, sizeof(*j));
+	struct fault     f = FAULT_INIT;
+	int              r = -ENOMEM;
 
 	if (s->joins.waiting.n >= WAITING_MAX) {
 		r = -EBUSY;
 	} else if (j != NULL) {
-		*j = (struct srv_join){.s = s, .call = call, .req = (Mgmt__JoinReq *)srv_dup_message(msg)};
+		*j = (struct srv_join){
+		    .s = s, .call = call, .req = (Mgmt__JoinReq *)srv_dup_message(msg)};
 		if (j->req != NULL) {
 			r = sys_join_addr(j->req->addr, rpc_call_peer_ip(call), j->addr);
 			if (r < 0)

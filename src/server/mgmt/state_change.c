@@ -123,8 +123,8 @@ static int
 report_dead_rank(const struct srv_state_change *c, const struct srv_event *e)
 {
 	bool legacy = c->call != NULL && (c->req->sequence & SRV_EVENT_SEQUENCE_POLLABLE) == 0;
-	int  r = c->s->policy.reported_dead(e, legacy ? rpc_call_peer_ip(c->call) : NULL,
-					    c->s->policy.arg);
+	int  r      = c->s->policy.reported_dead(e, legacy ? rpc_call_peer_ip(c->call) : NULL,
+						 c->s->policy.arg);
 
 	return r < 0 ? r : 1;
 }
@@ -133,8 +133,8 @@ static void
 act_as_leader(struct srv_state_change *c)
 {
 	struct srv_mgmt *s = c->s;
-	struct srv_event   e;
-	int                r = 1;
+	struct srv_event e;
+	int              r = 1;
 
 	srv_event_from_pb(c->req->event, &e);
 	if (e.id == SRV_EVENT_ENGINE_DIED && e.rank != DAOS_RANK_NIL)
@@ -225,9 +225,10 @@ srv_submit_event(struct srv_mgmt *s, const struct srv_event *e)
 	    (e->id == SRV_EVENT_ENGINE_DIED && e->rank == DAOS_RANK_NIL))
 		return;
 	srv_event_to_pb(e, &pb, &info);
-	req.sequence = ++s->event_sequence | SRV_EVENT_SEQUENCE_REPORTED | SRV_EVENT_SEQUENCE_POLLABLE;
-	req.event    = &pb;
-	c            = change_new(s, NULL, &req);
+	req.sequence =
+	    ++s->event_sequence | SRV_EVENT_SEQUENCE_REPORTED | SRV_EVENT_SEQUENCE_POLLABLE;
+	req.event = &pb;
+	c         = change_new(s, NULL, &req);
 	if (c == NULL)
 		log_error("event %s of rank %u was dropped: too many wait for a leader",
 			  srv_event_name(e->id), e->rank);

@@ -108,7 +108,8 @@ srv_pools_register(struct srv_pools *s, struct rpc_server *rpc, struct drpc_serv
 					ARRAY_SIZE(mgmt_handlers), s);
 
 	if (r == 0)
-		r = rpc_server_add_handlers(rpc, &admin__pool_record_svc__descriptor, &record_handler, 1, s);
+		r = rpc_server_add_handlers(rpc, &admin__pool_record_svc__descriptor,
+					    &record_handler, 1, s);
 	if (r == 0)
 		r = drpc_server_add_methods(drpc, DRPC_MODULE_SRV, upcalls, ARRAY_SIZE(upcalls), s);
 	return r;

@@ -56,7 +56,7 @@ static void
 cleaned(const struct rpc_status *failed, void *arg)
 {
 	struct srv_pools *s = arg;
-	char               text[1200];
+	char              text[1200];
 
 	if (failed == NULL || s->host->stopping)
 		return;
@@ -198,10 +198,10 @@ seek_service(struct srv_pools *s, const struct sys_pool *p)
 		free(search);
 		return r;
 	}
-	*search = (struct srv_search){.s           = s,
-				      .pool        = p->uuid,
-				      .record_ns   = p->last_update_ns,
-				      .map_version = sys_db_map_version(srv_db_get(s->database))};
+	*search       = (struct srv_search){.s           = s,
+					    .pool        = p->uuid,
+					    .record_ns   = p->last_update_ns,
+					    .map_version = sys_db_map_version(srv_db_get(s->database))};
 	req.sys       = s->cfg->name;
 	req.id        = (char *)(uintptr_t)p->uuid.s;
 	req.svc_ranks = list;
@@ -233,7 +233,8 @@ srv_pools_check(struct srv_pools *s, bool all)
 	struct sys_pools pools;
 	bool             waits = false;
 
-	if (srv_db_if_leading(s->database) == NULL || (!all && !s->orphans) || srv_ready_engine(s) == NULL)
+	if (srv_db_if_leading(s->database) == NULL || (!all && !s->orphans) ||
+	    srv_ready_engine(s) == NULL)
 		return;
 	pools = sys_db_pools(srv_db_get(s->database));
 	for (size_t i = 0; i < pools.n; i++) {

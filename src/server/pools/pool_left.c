@@ -237,8 +237,8 @@ find_group(const struct srv_pools *s, struct rank_set *ret)
 {
 	struct sys_members                        ms    = sys_db_members(srv_db_get(s->database));
 	_cleanup_(freep) struct sys_group_member *group = calloc(ms.n + 1, sizeof(*group));
-	size_t                                    n = group != NULL ? srv_pool_reachable(s, group) : 0;
-	int                                       r = group != NULL ? 0 : -ENOMEM;
+	size_t n = group != NULL ? srv_pool_reachable(s, group) : 0;
+	int    r = group != NULL ? 0 : -ENOMEM;
 
 	for (size_t i = 0; i < n && r == 0; i++)
 		r = rank_set_add(ret, group[i].rank);

@@ -109,8 +109,9 @@ static void
 refuse_command(const char *own, const char *caller, struct fault *f)
 {
 	fault_set(f, FAULT_SERVER_OTHER_SYSTEM,
-		  SRV_TEXT_OTHER_SYSTEM ": the host belongs to system %s, but the request came from "
-					"system %s",
+		  SRV_TEXT_OTHER_SYSTEM
+		  ": the host belongs to system %s, but the request came from "
+		  "system %s",
 		  own, caller);
 	fault_resolve(f, "the host was left unchanged; check that dmg talks to the system that you "
 			 "mean, then see dmg system health");
@@ -120,12 +121,14 @@ static void
 refuse_host(const char *own, const char *caller, const char *address, struct fault *f)
 {
 	fault_set(f, FAULT_SERVER_OTHER_SYSTEM,
-		  SRV_TEXT_OTHER_SYSTEM ": the calling host belongs to system %s, but %s to system %s",
+		  SRV_TEXT_OTHER_SYSTEM
+		  ": the calling host belongs to system %s, but %s to system %s",
 		  caller, str_empty(address) ? "the server that it asked" : address, own);
-	fault_resolve(f,
-		      "name the replicas of system %s in mgmt_svc_replicas of the calling host; only "
-		      "if its data belong to system %s, run daos_server forget-system there",
-		      caller, own);
+	fault_resolve(
+	    f,
+	    "name the replicas of system %s in mgmt_svc_replicas of the calling host; only "
+	    "if its data belong to system %s, run daos_server forget-system there",
+	    caller, own);
 }
 
 static bool
@@ -196,14 +199,16 @@ check_database(const struct srv_gate_request *q, const struct rpc_policy *p,
 
 	if (srv_gate_is_foreign_order(q, self)) {
 		fault_set(&f, FAULT_SERVER_OTHER_SYSTEM,
-			  SRV_TEXT_OTHER_SYSTEM ": the host follows database %s, but the request came "
-						"from database %s",
+			  SRV_TEXT_OTHER_SYSTEM
+			  ": the host follows database %s, but the request came "
+			  "from database %s",
 			  db_ref_text(self->followed, own), db_ref_text(q->database, theirs));
 	} else if (rpc_policy_has(p, RPC_POLICY_ERASES) && is_from_server(q) && q->system_id != 0 &&
 		   q->database.id == 0 && self->followed.number > 0) {
 		fault_set(&f, FAULT_SERVER_OTHER_SYSTEM,
-			  SRV_TEXT_OTHER_SYSTEM ": the host follows database %s, and a leader of an "
-						"earlier release does not say which one it holds",
+			  SRV_TEXT_OTHER_SYSTEM
+			  ": the host follows database %s, and a leader of an "
+			  "earlier release does not say which one it holds",
 			  db_ref_text(self->followed, own));
 	} else if (p->admission >= RPC_ADMIT_REPLICA && !rpc_policy_has(p, RPC_POLICY_ANY_SYSTEM) &&
 		   (is_order ? db_ref_differs(q->database, self->database)
@@ -216,8 +221,9 @@ check_database(const struct srv_gate_request *q, const struct rpc_policy *p,
 	} else {
 		return true;
 	}
-	fault_resolve(&f, "the host was left unchanged; dmg system health shows which database each "
-			  "host follows");
+	fault_resolve(&f,
+		      "the host was left unchanged; dmg system health shows which database each "
+		      "host follows");
 	rpc_status_from_fault(ret, &f);
 	return false;
 }
@@ -342,8 +348,9 @@ refuse_as_outsider(const struct srv_gate_self *self, struct rpc_status *ret)
 			  "%s was a replica of a system whose replicas its mgmt_svc_replicas does "
 			  "not name, so it neither serves nor forwards requests",
 			  self->address);
-	fault_resolve(&f, "to reach that system, name its replicas in hostlist; to keep this host in "
-			  "it, name them in mgmt_svc_replicas there");
+	fault_resolve(&f,
+		      "to reach that system, name its replicas in hostlist; to keep this host in "
+		      "it, name them in mgmt_svc_replicas there");
 	srv_error_status(-EXDEV, &f, ret);
 	return false;
 }
@@ -392,8 +399,7 @@ check_admission(const struct srv_gate_request *q, const struct rpc_policy *p,
 
 /* Who asks the management service, an engine that joins first of all, asks again where it goes on. */
 static bool
-check_ending(const struct rpc_policy *p, const struct srv_gate_self *self,
-	     struct rpc_status *ret)
+check_ending(const struct rpc_policy *p, const struct srv_gate_self *self, struct rpc_status *ret)
 {
 	if (!self->ending)
 		return true;

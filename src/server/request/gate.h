@@ -40,20 +40,20 @@ enum srv_db_state {
 
 /* What the server is. */
 struct srv_gate_self {
-	bool               ending; /* stopping, or being erased */
-	const char        *system;
-	uint64_t           host_id, database_id; /* identities of the system; 0: none */
-	struct db_ref      followed, database;   /* by this host; open on this host */
-	bool               is_outsider; /* nothing but memory ties it to the replicas that it knows */
-	bool               is_cut_off;  /* the replicas refuse its certificate as revoked */
-	bool               checker_enabled;
-	bool               is_replica;
+	bool          ending; /* stopping, or being erased */
+	const char   *system;
+	uint64_t      host_id, database_id; /* identities of the system; 0: none */
+	struct db_ref followed, database;   /* by this host; open on this host */
+	bool          is_outsider; /* nothing but memory ties it to the replicas that it knows */
+	bool          is_cut_off;  /* the replicas refuse its certificate as revoked */
+	bool          checker_enabled;
+	bool          is_replica;
 	const char *const *replicas;
 	size_t             n_replicas;
 	const char        *address; /* our own entry among the replicas */
 	enum srv_db_state  db;
-	bool               db_behind; /* open, but too far behind to answer reads */
-	bool               db_fenced; /* not running because of a conflict between the replicas */
+	bool               db_behind;  /* open, but too far behind to answer reads */
+	bool               db_fenced;  /* not running because of a conflict between the replicas */
 	bool               all_fenced; /* so is every other side of that conflict */
 	bool               is_leader;
 	bool               leader_ready; /* step-up complete */

@@ -52,8 +52,8 @@ new_ranks_and_maintenance_count_but_a_power_failure_does_not(void **state)
 	Sysdb__Op set = {.op_case = SYSDB__OP__OP_SET_ATTR, .set_attr = &attr};
 
 	assert_int_equal(sys_state_init(&s), 0);
-	assert_true(
-	    is_stamped(&s, (Sysdb__Op){.op_case = SYSDB__OP__OP_PUT_MEMBER, .put_member = &member}));
+	assert_true(is_stamped(
+	    &s, (Sysdb__Op){.op_case = SYSDB__OP__OP_PUT_MEMBER, .put_member = &member}));
 	attr.key = (char *)"mgmt.reservation.10.0.0.1:10001";
 	assert_true(is_stamped(&s, set));
 	attr.key = (char *)"mgmt.reservation.power_on";

@@ -117,7 +117,7 @@ what_a_recovery_saw_is_read(void **state)
 static void
 a_successor_covers_only_what_its_command_saw(void **state)
 {
-	struct sys_generation first = {.id = 1, .lineage = 1, .number = 1};
+	struct sys_generation first  = {.id = 1, .lineage = 1, .number = 1};
 	struct sys_generation second = {.id = 2, .origin = SYS_ORIGIN_RECOVER};
 	struct sys_generation third  = {.id = 3, .origin = SYS_ORIGIN_RESTORE}, stored;
 

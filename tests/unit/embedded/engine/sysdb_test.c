@@ -151,9 +151,10 @@ test_starts_travel_in_a_join(void **state)
 static void
 test_stored_starts(void **state)
 {
-	_cleanup_(freep) char *fixture = fs_join(getenv("TEST_DATA_DIR"), "../stored/sys_db-starts");
-	_cleanup_(freep) char *data    = NULL;
-	struct eng_sysdb       db      = {0};
+	_cleanup_(freep) char *fixture =
+	    fs_join(getenv("TEST_DATA_DIR"), "../stored/sys_db-starts");
+	_cleanup_(freep) char *data = NULL;
+	struct eng_sysdb       db   = {0};
 	size_t                 len;
 
 	assert_int_equal(fs_read_file(fixture, MIB, &data, &len), 0);

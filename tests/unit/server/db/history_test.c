@@ -28,10 +28,11 @@ copy(uint64_t host, struct row r)
 {
 	struct srv_copy c = {.host   = host,
 			     .leader = (r.flags & LEADS) != 0 ? (uint64_t)(r.voters[0] - '0') : 0,
-			     .admin_ns = (r.flags & UNUSED) != 0 ? 0 : SEEN_NS + ((r.flags & CHANGED) != 0),
+			     .admin_ns =
+				 (r.flags & UNUSED) != 0 ? 0 : SEEN_NS + ((r.flags & CHANGED) != 0),
 			     .is_abandoned = (r.flags & ABANDONED) != 0,
-			     .chosen    = (r.flags & CHOSEN) != 0,
-			     .names_us  = (r.flags & STRANGER) == 0};
+			     .chosen       = (r.flags & CHOSEN) != 0,
+			     .names_us     = (r.flags & STRANGER) == 0};
 
 	c.generation = (struct sys_generation){.id      = r.generation,
 					       .lineage = r.generation == FOREIGN ? FOREIGN : OLD,

@@ -35,7 +35,7 @@ static void
 version_1_is_read_and_written(void **state)
 {
 	struct srv_learned learned;
-	struct strbuf   text = STRBUF_INIT;
+	struct strbuf      text = STRBUF_INIT;
 
 	assert_int_equal(srv_learned_parse(*state, configured, 1, &learned), 0);
 	assert_true(learned.system_id == 0x0f3a5c7e9b1d2468ULL && learned.generation == 0xa7);
@@ -59,7 +59,7 @@ static void
 a_truncated_or_newer_file_is_refused(void **state)
 {
 	_cleanup_(freep) char *text = strdup(*state);
-	struct srv_learned        learned;
+	struct srv_learned     learned;
 
 	text[strlen("version: ")] = '2';
 	assert_int_equal(srv_learned_parse(text, configured, 1, &learned), -EINVAL);
@@ -73,10 +73,10 @@ a_truncated_or_newer_file_is_refused(void **state)
 static void
 only_numeric_addresses_of_a_system_are_taken(void **state)
 {
-	char              bad[]  = "10.0.0.1:1\nversion: 2";
-	char             *list[] = {first, second, first, bad};
-	Admin__SystemInfo info   = ADMIN__SYSTEM_INFO__INIT;
-	struct srv_learned   a, b;
+	char               bad[]  = "10.0.0.1:1\nversion: 2";
+	char              *list[] = {first, second, first, bad};
+	Admin__SystemInfo  info   = ADMIN__SYSTEM_INFO__INIT;
+	struct srv_learned a, b;
 
 	info.replicas   = list;
 	info.n_replicas = 2;
