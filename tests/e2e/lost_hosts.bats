@@ -74,7 +74,7 @@ replace() { dmg storage format --replace -l "$NET.$1" --wait; }
 	[[ $status = 1 && $output == *"dmg pool destroy --force --recursive"* ]]
 }
 
-# Rank 0 is excluded and has lost its superblock. Rank 1, on the same host, has pool keep and is held.
+# Rank 0 is excluded and has lost its superblock. Rank 1, on the same host, has pool keep and is reserved.
 lose_engine_0_in_maintenance() {
 	new_hosts 2 1
 	on 1 write_host 2 "$REPLICAS"
@@ -109,6 +109,8 @@ lose_engine_0_in_maintenance() {
 
 @test "a replacement that a held pool blocks does not offer to destroy the pool" {
 	lose_engine_0_in_maintenance
+	wait_until 30 rank_is 1 joined
+	dmg system maintenance enter "$NET.1" --force
 	dmg system clear-exclude --ranks 0
 	refused() { grep 'pool keep does not answer' "$H/1/log/server.out" || { replace 1 && false; }; }
 	run wait_until 30 refused
