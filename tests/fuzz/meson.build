@@ -7,7 +7,7 @@ foreach p : [
   ['drpc_call', ['proto', 'drpc', 'common', 'loop'], ['protobuf-c']],
   ['drpc_frame', ['proto', 'drpc', 'common', 'loop'], []],
   ['engine_conf', ['engine', 'hw', 'common'], ['jansson']],
-  ['engine_sysdb', ['engine', 'common'], ['jansson']],
+  ['engine_sysdb', ['proto', 'drpc', 'engine', 'common'], ['jansson', 'protobuf-c']],
   ['event_file', ['proto', 'server/eventlog', 'server/events', 'common'], ['protobuf-c']],
   ['fabric', ['fabric', 'loop', 'common'], []],
   ['fault_domain', ['common'], []],
