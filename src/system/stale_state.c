@@ -2,6 +2,8 @@
 #include <stdio.h>
 
 #include "common/str.h"
+#include "system/attr_message.h"
+#include "system/reservation.h"
 #include "system/stale_state_private.h"
 #include "system/system.h"
 
@@ -85,6 +87,28 @@ keep_replacements(struct sys_txn *t, const struct sys_state *state, const struct
 	return r;
 }
 
+/* It may have been undone since. Its command continues it. */
+static int
+pause_removal(struct sys_txn *t, const struct sys_kv *attr)
+{
+	Admin__Reservation *msg =
+	    (Admin__Reservation *)sys_attr_to_message(&admin__reservation__descriptor, attr->value);
+	_cleanup_(freep) char *text = NULL;
+	int                    r    = 0;
+
+	if (msg != NULL && msg->kind == ADMIN__RESERVATION__KIND__REMOVAL) {
+		msg->drive = false;
+		if (msg->state == ADMIN__RESERVATION__STATE__RESIGNING ||
+		    msg->state == ADMIN__RESERVATION__STATE__REMOVING)
+			msg->state = ADMIN__RESERVATION__STATE__RESERVED;
+		text = sys_attr_from_message(&msg->base);
+		r    = text != NULL ? sys_txn_set_attr(t, attr->key, text) : -ENOMEM;
+	}
+	if (msg != NULL)
+		admin__reservation__free_unpacked(msg, NULL);
+	return r;
+}
+
 /* Half of the range is left for ordinary use. */
 static uint32_t
 skip(uint32_t counter, uint64_t gap)
@@ -102,6 +126,9 @@ sys_stale_state_secure(struct sys_txn *t, const struct sys_state *state,
 	uint32_t rank = MAX(sys_state_first_new_rank(state), sys_state_first_new_rank(old));
 	int      r    = cancel_deletions(t, state);
 
+	for (size_t i = 0; r == 0 && i < state->attrs.n; i++)
+		if (str_starts(state->attrs.v[i].key, SYS_ATTR_RESERVATION))
+			r = pause_removal(t, &state->attrs.v[i]);
 	if (r == 0 && continued)
 		r = keep_replacements(t, state, old);
 	if (!env->is_current && !(continued && env->was_only_copy)) {

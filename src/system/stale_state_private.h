@@ -23,7 +23,8 @@ struct sys_stale_env {
 };
 
 /*
- * Holds unfinished pools and forgets pending deletions. Keeps the UUIDs of ranks that were replaced
+ * Holds unfinished pools, forgets pending deletions and pauses removals of hosts.
+ * Keeps the UUIDs of ranks that were replaced
  * later. Moves the first new rank and the map version beyond all that engines may have seen.
  */
 int sys_stale_state_secure(struct sys_txn *t, const struct sys_state *state,

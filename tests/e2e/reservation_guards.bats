@@ -119,3 +119,10 @@ ms() { "$BIN/daos_server" ms "$1" -o "$H/conf/server.yml" "${@:2}"; }
 	grep -F "dmg pool set-prop $U1 'self_heal:exclude;rebuild'" "$H/out"
 	[[ $(cat "$H"/export/snapshots/*/state.bin) != *mgmt.pool_* ]]
 }
+
+@test "a drained host takes no data on the ranks that a format gives it" {
+	new_hosts_system 2 1
+	dmg system maintenance enter "$NET.2" --drain
+	dmg storage format --force -l "$NET.2" --wait
+	refused drained pool create --scm-size 32M --ranks 2 tank
+}
