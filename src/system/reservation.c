@@ -4,7 +4,6 @@
 #include <stdio.h>
 
 #include "common/crc.h"
-#include "common/str.h"
 #include "system/attr_message.h"
 #include "system/db_private.h"
 #include "system/reservation_private.h"
@@ -238,19 +237,6 @@ sys_db_rank_state(const struct sys_db *db, uint32_t rank)
 	return sys_rank_state_of(sys_db_member(db, rank), NULL);
 }
 
-/* A format can give a reserved host new ranks. */
-static int
-add_ranks_at(const struct sys_db *db, const char *address, struct rank_set *ret)
-{
-	struct sys_members members = sys_db_members(db);
-	int                r       = 0;
-
-	for (size_t i = 0; r == 0 && i < members.n; i++)
-		if (str_eq(members.v[i]->addr, address))
-			r = rank_set_add(ret, members.v[i]->rank);
-	return r;
-}
-
 int
 sys_db_drained_ranks(const struct sys_db *db, bool finished_only, struct rank_set *ret)
 {
@@ -261,8 +247,7 @@ sys_db_drained_ranks(const struct sys_db *db, bool finished_only, struct rank_se
 		if (err == 0 &&
 		    (r->msg->phase == ADMIN__RESERVATION__PHASE__DRAINED ||
 		     (r->msg->phase == ADMIN__RESERVATION__PHASE__DRAINING && !finished_only)))
-			err = rank_set_merge(ret, &r->ranks)
-				  ?: (finished_only ? 0 : add_ranks_at(db, r->msg->name, ret));
+			err = rank_set_merge(ret, &r->ranks);
 	return err;
 }
 

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "common/str.h"
 #include "system/reservation.h"
 
 typedef bool (*applies_fn)(const Admin__Reservation *msg);
@@ -51,11 +52,25 @@ refuse(const Admin__Reservation *msg, uint32_t rank, const char *effect, struct 
 
 /* ---- new data ---- */
 
+/* A format can give a reserved host ranks that its reservation does not name. */
+static int
+read_with_new_ranks(const struct sys_db *db, struct sys_reservations *table)
+{
+	struct sys_members members = sys_db_members(db);
+	int                r       = sys_reservations_read(db, table);
+
+	vec_foreach (&table->list, reserved)
+		for (size_t i = 0; r == 0 && is_drain(reserved->msg) && i < members.n; i++)
+			if (str_eq(members.v[i]->addr, reserved->msg->name))
+				r = rank_set_add(&reserved->ranks, members.v[i]->rank);
+	return r;
+}
+
 int
 srv_guard_closed_ranks(const struct sys_db *db, struct rank_set *ret)
 {
 	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
-	int r = sys_reservations_read(db, &table);
+	int r = read_with_new_ranks(db, &table);
 
 	vec_foreach (&table.list, reserved)
 		if (r == 0 && is_closed(reserved->msg))
@@ -68,7 +83,7 @@ guard_ranks(const struct sys_db *db, applies_fn applies, const uint32_t *ranks, 
 	    struct fault *f)
 {
 	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
-	int r = sys_reservations_read(db, &table);
+	int r = read_with_new_ranks(db, &table);
 
 	vec_foreach (&table.list, reserved)
 		for (size_t i = 0; r == 0 && i < n && applies(reserved->msg); i++)
