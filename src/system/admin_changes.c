@@ -58,8 +58,7 @@ is_new(const Sysdb__Op *op, const struct sys_state *s)
 		return known == NULL || !str_eq(known->uuid.s, op->put_member->uuid);
 	case SYSDB__OP__OP_SET_ATTR:
 		return str_starts(op->set_attr->key, SYS_ATTR_RESERVATION) &&
-		       !str_eq(op->set_attr->key, SYS_ATTR_RESERVATION SYS_RESERVATION_POWER_ON) &&
-		       sys_state_attr(s, op->set_attr->key) == NULL;
+		       !str_eq(op->set_attr->key, SYS_ATTR_RESERVATION SYS_RESERVATION_POWER_ON);
 	default:
 		return false;
 	}

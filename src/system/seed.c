@@ -133,6 +133,7 @@ pack_first_snapshot(const struct sys_seed *seed, const struct parent *p, uint64_
 	struct sys_stale_env env = {.replaced      = p->is_loaded ? &p->state : NULL,
 				    .was_only_copy = p->was_only_copy,
 				    .is_current    = seed->origin == SYS_ORIGIN_TAKEOVER,
+				    .is_backup     = seed->origin == SYS_ORIGIN_RESTORE,
 				    .random        = random};
 	struct sys_txn       t;
 	int                  r = sys_txn_begin(&t, seed->state, 0, "seed");

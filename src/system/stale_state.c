@@ -87,25 +87,30 @@ keep_replacements(struct sys_txn *t, const struct sys_state *state, const struct
 	return r;
 }
 
-/* It may have been undone since. Its command continues it. */
+/*
+ * A drain may have been undone since the backup. Continuing it would take ranks with data out of the group,
+ * or remove their host. Without it they are awaited like all others.
+ */
 static int
-pause_removal(struct sys_txn *t, const struct sys_kv *attr)
+drop_drains(struct sys_txn *t, const struct sys_state *state)
 {
-	Admin__Reservation *msg =
-	    (Admin__Reservation *)sys_attr_to_message(&admin__reservation__descriptor, attr->value);
-	_cleanup_(freep) char *text = NULL;
-	int                    r    = 0;
+	int r = 0;
 
-	if (msg != NULL && msg->kind == ADMIN__RESERVATION__KIND__REMOVAL) {
-		msg->drive = false;
-		if (msg->state == ADMIN__RESERVATION__STATE__RESIGNING ||
-		    msg->state == ADMIN__RESERVATION__STATE__REMOVING)
-			msg->state = ADMIN__RESERVATION__STATE__RESERVED;
-		text = sys_attr_from_message(&msg->base);
-		r    = text != NULL ? sys_txn_set_attr(t, attr->key, text) : -ENOMEM;
-	}
-	if (msg != NULL)
+	for (size_t i = 0; r == 0 && i < state->attrs.n; i++) {
+		const struct sys_kv *attr = &state->attrs.v[i];
+		Admin__Reservation  *msg  = NULL;
+
+		if (str_starts(attr->key, SYS_ATTR_RESERVATION))
+			msg = (Admin__Reservation *)sys_attr_to_message(
+			    &admin__reservation__descriptor, attr->value);
+		if (msg == NULL)
+			continue;
+		if (msg->kind == ADMIN__RESERVATION__KIND__REMOVAL ||
+		    msg->phase == ADMIN__RESERVATION__PHASE__DRAINING ||
+		    msg->phase == ADMIN__RESERVATION__PHASE__DRAINED)
+			r = sys_txn_set_attr(t, attr->key, "");
 		admin__reservation__free_unpacked(msg, NULL);
+	}
 	return r;
 }
 
@@ -126,9 +131,8 @@ sys_stale_state_secure(struct sys_txn *t, const struct sys_state *state,
 	uint32_t rank = MAX(sys_state_first_new_rank(state), sys_state_first_new_rank(old));
 	int      r    = cancel_deletions(t, state);
 
-	for (size_t i = 0; r == 0 && i < state->attrs.n; i++)
-		if (str_starts(state->attrs.v[i].key, SYS_ATTR_RESERVATION))
-			r = pause_removal(t, &state->attrs.v[i]);
+	if (r == 0 && env->is_backup)
+		r = drop_drains(t, state);
 	if (r == 0 && continued)
 		r = keep_replacements(t, state, old);
 	if (!env->is_current && !(continued && env->was_only_copy)) {

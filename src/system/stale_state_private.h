@@ -19,11 +19,12 @@ struct sys_stale_env {
 	const struct sys_state *replaced;      /* this host's database; NULL: it is not readable */
 	bool                    was_only_copy; /* its group had no other replica */
 	bool                    is_current;    /* the state is known to lack no change */
+	bool                    is_backup;
 	uint64_t                random;
 };
 
 /*
- * Holds unfinished pools, forgets pending deletions and pauses removals of hosts.
+ * Holds unfinished pools, and forgets pending deletions and the drains of a backup.
  * Keeps the UUIDs of ranks that were replaced
  * later. Moves the first new rank and the map version beyond all that engines may have seen.
  */
