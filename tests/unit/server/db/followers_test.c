@@ -7,7 +7,8 @@
 
 #include <cmocka.h>
 
-enum { SYSTEM = 1, OWN = 10, EARLIER, LATER, SIBLING };
+enum { SYSTEM = 1 };
+enum { OWN = 10, EARLIER, LATER, SIBLING };
 
 /* A capital letter is a replica. */
 static struct srv_follower
