@@ -189,7 +189,7 @@ FAULT_CODE(SERVER_POOL_MEM_RATIO_NO_ROLES, 619, "server", EINVAL,
 FAULT_CODE(SERVER_BAD_FAULT_DOMAIN_LABELS, 620, "server", EINVAL,
 	   "use the same labels in fault_path (or in the output of fault_cb) on all servers")
 FAULT_CODE(SERVER_JOIN_REPLACE_ENABLED_POOL_RANK, 621, "server", EBUSY,
-	   "check that the rank's storage is mounted; only if it is lost for good, follow \"Replace a rank\" in docs/repair.md: it excludes the rank from its pools and waits for the rebuild")
+	   "check that the rank's storage is mounted; only if it is lost for good, follow \"Replace a rank\" in docs/repair.md, where dmg system exclude first excludes the rank from its pools")
 FAULT_CODE(SERVER_RANK_ADMIN_EXCLUDED, 622, "server", EINVAL,
 	   "leave the excluded ranks out, or bring them back with dmg system clear-exclude")
 FAULT_CODE(SERVER_TRANSPARENT_HUGEPAGE_ENABLED, 623, "server", EBUSY,
