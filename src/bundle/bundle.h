@@ -62,6 +62,18 @@ int bundle_read(const char *path, struct bundle *ret, struct fault *f);
 
 /* ---- check.c ---- */
 
+/* A decoded configuration. Only the member of its role is set. */
+struct bundle_config {
+	struct cfg_server          *server;
+	struct cfg_control         *control;
+	struct cfg_agent           *agent;
+	const struct cfg_transport *transport; /* of that member */
+};
+
+/* Fills a zeroed *c. `name` is for messages. */
+int  bundle_config_load(enum bundle_role role, const char *name, const char *text,
+			struct bundle_config *c, struct fault *f);
+void bundle_config_fini(struct bundle_config *c);
 /* Whether the role's program would accept the certificates and the configuration. */
 int bundle_check(const struct bundle *b, struct fault *f);
 /* Only the configuration. A server's is only decoded, because a host has yet to complete it. */

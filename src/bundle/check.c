@@ -101,26 +101,42 @@ bundle_config_fault(struct cfg_problems *problems, int err, struct fault *f)
 }
 
 int
-bundle_check_config(const struct bundle *b, struct fault *f)
+bundle_config_load(enum bundle_role role, const char *name, const char *text,
+		   struct bundle_config *c, struct fault *f)
 {
-	const char         *name     = bundle_layout(b->role)->paths[BUNDLE_CONFIG];
-	const char         *text     = b->texts[BUNDLE_CONFIG];
 	struct cfg_problems problems = CFG_PROBLEMS_INIT;
-	struct cfg_server  *server   = NULL;
-	struct cfg_control *control  = NULL;
-	struct cfg_agent   *agent    = NULL;
+	size_t              len      = strlen(text);
 	int                 r;
 
-	if (b->role == BUNDLE_SERVER)
-		r = cfg_server_load_text(name, text, strlen(text), &server, &problems);
-	else if (b->role == BUNDLE_ADMIN)
-		r = cfg_control_load_text(name, text, strlen(text), &control, &problems);
+	if (role == BUNDLE_SERVER)
+		r = cfg_server_load_text(name, text, len, &c->server, &problems);
+	else if (role == BUNDLE_ADMIN)
+		r = cfg_control_load_text(name, text, len, &c->control, &problems);
 	else
-		r = cfg_agent_load_text(name, text, strlen(text), &agent, &problems);
-	(void)cfg_server_free(server);
-	(void)cfg_control_free(control);
-	(void)cfg_agent_free(agent);
+		r = cfg_agent_load_text(name, text, len, &c->agent, &problems);
+	if (r == 0)
+		c->transport = role == BUNDLE_SERVER  ? &c->server->transport_config
+			       : role == BUNDLE_ADMIN ? &c->control->transport_config
+						      : &c->agent->transport_config;
 	return bundle_config_fault(&problems, r, f);
+}
+
+void
+bundle_config_fini(struct bundle_config *c)
+{
+	(void)cfg_server_free(c->server);
+	(void)cfg_control_free(c->control);
+	(void)cfg_agent_free(c->agent);
+	*c = (struct bundle_config){0};
+}
+
+int
+bundle_check_config(const struct bundle *b, struct fault *f)
+{
+	_cleanup_(bundle_config_fini) struct bundle_config config = {0};
+
+	return bundle_config_load(b->role, bundle_layout(b->role)->paths[BUNDLE_CONFIG],
+				  b->texts[BUNDLE_CONFIG], &config, f);
 }
 
 int

@@ -28,17 +28,15 @@ read_bundle(const char *dir, enum bundle_role role, struct bundle *ret, struct f
 static int
 read_servers(struct bundle_previous *p, struct fault *f)
 {
-	const char         *text     = p->bundles[BUNDLE_ADMIN].texts[BUNDLE_CONFIG];
-	struct cfg_problems problems = CFG_PROBLEMS_INIT;
-	struct cfg_control *control  = NULL;
-	struct strbuf       list     = STRBUF_INIT;
-	int r = cfg_control_load_text("admin.bundle", text, strlen(text), &control, &problems);
+	_cleanup_(bundle_config_fini) struct bundle_config config = {0};
+	const char   *text = p->bundles[BUNDLE_ADMIN].texts[BUNDLE_CONFIG];
+	struct strbuf list = STRBUF_INIT;
+	int           r    = bundle_config_load(BUNDLE_ADMIN, "admin.bundle", text, &config, f);
 
-	for (size_t i = 0; r == 0 && i < control->hostlist.n; i++)
-		strbuf_addf(&list, "%s%s", i > 0 ? "," : "", control->hostlist.v[i]);
+	for (size_t i = 0; r == 0 && i < config.control->hostlist.n; i++)
+		strbuf_addf(&list, "%s%s", i > 0 ? "," : "", config.control->hostlist.v[i]);
 	p->servers = strbuf_take(&list);
-	(void)cfg_control_free(control);
-	return bundle_config_fault(&problems, r, f);
+	return r;
 }
 
 int

@@ -7,7 +7,7 @@
 
 #include "common/fs.h"
 #include "common/str.h"
-#include "config/agent.h"
+#include "config/transport.h"
 #include "security/trust.h"
 
 #define GROUPS_MAX 1024
@@ -76,29 +76,10 @@ int
 bundle_check_kept_config(const struct bundle *b, const char *dir, const char *path,
 			 const char *text, bundle_notice_cb notice, struct fault *f)
 {
-	struct cfg_problems problems = CFG_PROBLEMS_INIT;
-	struct cfg_server  *server   = NULL;
-	struct cfg_control *control  = NULL;
-	struct cfg_agent   *agent    = NULL;
-	int                 r;
+	_cleanup_(bundle_config_fini) struct bundle_config config = {0};
 
-	if (b->role == BUNDLE_SERVER)
-		r = cfg_server_load_text(path, text, strlen(text), &server, &problems);
-	else if (b->role == BUNDLE_ADMIN)
-		r = cfg_control_load_text(path, text, strlen(text), &control, &problems);
-	else
-		r = cfg_agent_load_text(path, text, strlen(text), &agent, &problems);
-	r = bundle_config_fault(&problems, r, f);
-	if (server != NULL)
-		r = check_transport(b, dir, path, &server->transport_config, notice, f);
-	else if (control != NULL)
-		r = check_transport(b, dir, path, &control->transport_config, notice, f);
-	else if (agent != NULL)
-		r = check_transport(b, dir, path, &agent->transport_config, notice, f);
-	(void)cfg_server_free(server);
-	(void)cfg_control_free(control);
-	(void)cfg_agent_free(agent);
-	return r;
+	return bundle_config_load(b->role, path, text, &config, f)
+		   ?: check_transport(b, dir, path, config.transport, notice, f);
 }
 
 static bool
