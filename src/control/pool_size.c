@@ -326,7 +326,7 @@ pool_size_announcement(const struct pool_size_request *r)
 }
 
 const char *
-pool_size_notice(const struct pool_size_request *r)
+pool_size_notice(const struct pool_size_request *r, bool md_on_ssd)
 {
 	bool   total  = r->style == POOL_SIZE_TOTAL;
 	double first  = total ? r->tier_ratio.v[0] : (double)r->tier_bytes[0];
@@ -336,7 +336,7 @@ pool_size_notice(const struct pool_size_request *r)
 		return NULL;
 	if (second <= 0)
 		return "Creating DAOS pool with only a single tier of storage";
-	return first_tier_percent(first, second) < FIRST_TIER_SMALL
+	return !md_on_ssd && first_tier_percent(first, second) < FIRST_TIER_SMALL
 		   ? "storage tier ratio is less than 1.00%, DAOS performance will suffer!"
 		   : NULL;
 }

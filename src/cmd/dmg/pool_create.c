@@ -191,11 +191,8 @@ complete_owner(const char *text, char **owned, const char **ret, struct cli_erro
 static void
 announce(const struct cli_call *call, const struct pool_size_request *s)
 {
-	_cleanup_(freep) char *line   = pool_size_announcement(s);
-	const char            *notice = pool_size_notice(s);
+	_cleanup_(freep) char *line = pool_size_announcement(s);
 
-	if (notice != NULL)
-		cli_print_notice(notice);
 	if (line != NULL)
 		cli_print(call, line);
 }
@@ -231,12 +228,17 @@ warn_of_unused_nsvc(const struct dmg_pool_create_args *a)
 
 static int
 create(struct cli_call *call, const struct dmg_pool_create_args *a,
-       const struct daosctl_pool_create_req *req, struct cli_error *e)
+       const struct pool_size_request *size, const struct daosctl_pool_create_req *req,
+       struct cli_error *e)
 {
 	struct daosctl_pool_created created;
 	struct daosctl_error        error;
 	int r = daosctl_pool_create(dmg_control(call), req, &created, &error);
+	/* Only the answer tells whether the system uses MD-on-SSD, where a low ratio is usual. */
+	const char *notice = pool_size_notice(size, r == 0 && created.md_on_ssd);
 
+	if (notice != NULL)
+		cli_print_notice(notice);
 	if (r != 0)
 		return dmg_error(e, r, &error);
 	warn_of_unused_nsvc(a);
@@ -304,5 +306,5 @@ dmg_pool_create(struct cli_call *call, void *args, struct cli_error *e)
 	req.n_properties = a->properties.n;
 	req.acl          = (const char *const *)acl.entries.v;
 	req.n_acl        = acl.entries.n;
-	return create(call, a, &req, e);
+	return create(call, a, &size, &req, e);
 }

@@ -108,13 +108,35 @@ write_rebuild(struct cli_json *j, const void *data)
 	cli_json_object_end(j);
 }
 
+/* DER_BUSY: the rebuild only reclaims space by now. The answer has no status beside its text. */
+static bool
+is_idle(const struct daosctl_pool_result *p)
+{
+	return p->errored && p->op == DAOSCTL_REBUILD_STOP &&
+	       (strstr(p->msg, "DER_NONEXIST") != NULL || strstr(p->msg, "DER_BUSY") != NULL);
+}
+
+/* A stop that has stopped nothing fails, because scripts repeat it until the rebuild has begun. */
+static size_t
+count_idle_beside_stopped(const struct daosctl_pool_results *r)
+{
+	size_t idle = 0, done = 0;
+
+	for (size_t i = 0; i < r->n; i++) {
+		idle += is_idle(&r->v[i]);
+		done += !r->v[i].errored;
+	}
+	return done > 0 ? idle : 0;
+}
+
 static int
-rebuild_error(struct cli_error *e, const char *op, const struct daosctl_pool_results *r)
+rebuild_error(struct cli_error *e, const char *op, const struct daosctl_pool_results *r,
+	      bool skip_idle)
 {
 	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
 
 	for (size_t i = 0; i < r->n; i++)
-		if (r->v[i].errored)
+		if (r->v[i].errored && !(skip_idle && is_idle(&r->v[i])))
 			strbuf_addf(&text, "%spool-rebuild %s failed on pool %s: %s",
 				    text.len > 0 ? ", " : "", op, r->v[i].pool, r->v[i].msg);
 	return text.len == 0 ? 0 : cli_error_set(e, -EREMOTEIO, "%s", strbuf_str(&text));
@@ -122,7 +144,7 @@ rebuild_error(struct cli_error *e, const char *op, const struct daosctl_pool_res
 
 static void
 print_rebuild(struct cli_call *call, const char *op, bool verbose,
-	      const struct daosctl_pool_results *r)
+	      const struct daosctl_pool_results *r, size_t n_idle)
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 	_cleanup_(strbuf_fini) struct strbuf ids = STRBUF_INIT;
@@ -137,6 +159,10 @@ print_rebuild(struct cli_call *call, const char *op, bool verbose,
 	dmg_add_count(&out, n, "pool");
 	if (verbose)
 		strbuf_addf(&out, " [%s]", strbuf_str(&ids));
+	if (n_idle > 0) {
+		strbuf_add(&out, "\nNo rebuild to stop on ");
+		dmg_add_count(&out, n_idle, "pool");
+	}
 	strbuf_add_char(&out, '\n');
 	cli_print(call, strbuf_str(&out));
 }
@@ -148,14 +174,16 @@ rebuild(struct cli_call *call, const struct dmg_rebuild_args *a, enum daosctl_re
 	const char                 *name = op == DAOSCTL_REBUILD_START ? "start" : "stop";
 	struct daosctl_pool_results resp;
 	struct daosctl_error        error;
+	size_t                      n_idle;
 	int                         r;
 
 	r = daosctl_system_rebuild(dmg_control(call), op, a->force, &resp, &error);
 	if (r != 0)
 		return failed(e, r, &error, call->command->path);
-	r = rebuild_error(e, name, &resp);
+	n_idle = call->json ? 0 : count_idle_beside_stopped(&resp);
+	r      = rebuild_error(e, name, &resp, n_idle > 0);
 	cli_print_envelope(call, write_rebuild, &resp, e);
-	print_rebuild(call, name, a->verbose, &resp);
+	print_rebuild(call, name, a->verbose, &resp, n_idle);
 	daosctl_pool_results_fini(&resp);
 	return r == 0 ? 0 : failed(e, r, NULL, call->command->path);
 }

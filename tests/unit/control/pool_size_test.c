@@ -71,7 +71,7 @@ test_notices(void **state)
 		const char              *notice;
 
 		assert_int_equal(pool_size_request_make(&cases[i].o, &r, NULL), 0);
-		notice = pool_size_notice(&r);
+		notice = pool_size_notice(&r, false);
 		if (cases[i].part == NULL)
 			assert_null(notice);
 		else
