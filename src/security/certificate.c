@@ -14,7 +14,6 @@
 #include "certificate_private.h"
 #include "common/str.h"
 
-#define MAX_PEM_BYTES   (1 * MIB)
 #define MAX_CA_CERTS    1024
 #define MAX_CHAIN_CERTS 16
 #define CERT_MODE       0664
@@ -125,7 +124,7 @@ read_contents(struct file *file, int fd, size_t size)
 	struct fault why = FAULT_INIT;
 	ssize_t      n;
 
-	if (size > MAX_PEM_BYTES) {
+	if (size > SEC_FILE_MAX_BYTES) {
 		(void)fault_plain(&why, -EFBIG, "it is larger than 1 MiB");
 		invalid_cert(file, &why);
 		return false;

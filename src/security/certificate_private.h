@@ -9,6 +9,8 @@
 #include "security/identity.h"
 #include "security/security.h"
 
+#define SEC_FILE_MAX_BYTES (1 * MIB)
+
 struct sec_files {
 	X509_STORE *ca;            /* trusted certificates */
 	STACK_OF(X509) * ca_certs; /* the same, for the list a server sends */
@@ -104,6 +106,17 @@ int64_t sec_chain_expiry(STACK_OF(X509) * chain);
  */
 int sec_chain_check_own(struct sec_files *files, const char *ca_path, enum sec_role role,
 			int level, struct fault *f);
+
+/* ---- snapshot.c ---- */
+
+/* A new memfd, or a negative errno. */
+int  sec_file_bytes_save(const struct sec_file_bytes *bytes);
+bool sec_file_bytes_restore(int fd, struct sec_file_bytes *ret);
+
+/* ---- trust.c ---- */
+
+/* Whether the CAs of `a` accept the certificate of `b`. Dates do not count. */
+bool sec_files_trust(const struct sec_files *a, const struct sec_files *b);
 
 /* ---- inspect.c ---- */
 

@@ -10,6 +10,7 @@
 #include "security/openssl_init.h"
 #include "security/revocation.h"
 #include "security/signer.h"
+#include "security/snapshot.h"
 #include "security/tls.h"
 #include "session_private.h"
 
@@ -27,6 +28,7 @@ struct sec_tls {
 	struct sec_files     files;
 	SSL_CTX             *server; /* of a server */
 	SSL_CTX             *client; /* of an agent: may be NULL until the first connection */
+	int                  snapshot_fd; /* of a server */
 
 	struct sec_session_file *session_file; /* may be NULL */
 	struct sec_file_bytes    unparsed;     /* with a session file, until a handshake needs them */
@@ -143,6 +145,7 @@ unload(struct sec_tls *tls)
 	SSL_CTX_free(tls->client);
 	sec_session_file_free(tls->session_file);
 	sec_file_bytes_fini(&tls->unparsed);
+	closep(&tls->snapshot_fd);
 }
 
 static bool
@@ -255,7 +258,10 @@ load_with_sessions(struct sec_tls *tls, const char *dir, struct sec_report *repo
 static void
 check_role(const struct cfg_transport *t, enum sec_role role, sec_problem_cb cb, void *arg)
 {
-	struct sec_tls tls = {.paths = *t, .role = role, .is_daos_agent = role == SEC_ROLE_AGENT};
+	struct sec_tls tls = {.paths         = *t,
+			      .role          = role,
+			      .is_daos_agent = role == SEC_ROLE_AGENT,
+			      .snapshot_fd   = -EBADF};
 
 	if (t->allow_insecure)
 		return;
@@ -315,18 +321,53 @@ check_not_revoked(struct sec_tls *tls, struct fault *f)
 	return 0;
 }
 
-/* Loads the files into *tls, replacing what is there only when all of it is good. */
+/* Each step of a change of CA leaves the old and the new files some trust in each other. */
 static int
-load_into(struct sec_tls *tls, struct fault *f)
+check_same_ca(const struct sec_tls *tls, const struct sec_tls *fresh, struct fault *f)
 {
-	struct sec_tls fresh = {
-	    .paths = tls->paths, .role = tls->role, .is_daos_agent = tls->is_daos_agent};
+	int r;
+
+	if (sec_files_trust(&tls->files, &fresh->files) ||
+	    sec_files_trust(&fresh->files, &tls->files))
+		return 0;
+	r = fault_set(f, FAULT_SECURITY_INVALID_CERT,
+		      "certificate file %s is not usable: it has another CA in place of the loaded "
+		      "one, so this host would lose all that still use that one",
+		      tls->paths.ca_cert);
+	fault_resolve(f, "put the previous files back. Only to replace the CA, keep the old and the "
+			 "new one in that file for one systemctl reload daos_server "
+			 "(docs/certificates.md)");
+	return r;
+}
+
+/* If the files cannot be read here, parsing them reports why. */
+static void
+take_snapshot(struct sec_tls *tls, int from_fd)
+{
+	if (from_fd >= 0 ? sec_file_bytes_restore(from_fd, &tls->unparsed)
+			 : sec_file_bytes_read(&tls->paths, tls->role, &tls->unparsed))
+		tls->snapshot_fd = sec_file_bytes_save(&tls->unparsed);
+}
+
+/*
+ * Loads the files, or a snapshot unless that is negative, into *tls. It replaces what is there only
+ * when all of it is good.
+ */
+static int
+load_into(struct sec_tls *tls, int snapshot_fd, struct fault *f)
+{
+	struct sec_tls    fresh  = {.paths         = tls->paths,
+				    .role          = tls->role,
+				    .is_daos_agent = tls->is_daos_agent,
+				    .snapshot_fd   = -EBADF};
 	bool              daemon = tls->role == SEC_ROLE_SERVER || tls->is_daos_agent;
 	struct sec_report report = {.first = f, .cb = daemon ? log_notices : NULL};
 
+	if (tls->role == SEC_ROLE_SERVER)
+		take_snapshot(&fresh, snapshot_fd);
 	load(&fresh, &report);
 	if (report.error == 0 && tls->server != NULL) /* a reload of a server */
-		report.error = check_not_revoked(&fresh, f);
+		report.error = check_not_revoked(&fresh, f) ?: check_same_ca(tls, &fresh, f);
 	if (report.error < 0) {
 		unload(&fresh);
 		return report.error;
@@ -361,7 +402,8 @@ tls_new(const struct cfg_transport *t, enum sec_role role)
 
 	if (tls == NULL)
 		return NULL;
-	tls->role = role;
+	tls->role        = role;
+	tls->snapshot_fd = -EBADF;
 	return copy_paths(&tls->paths, t) < 0 ? sec_tls_free(tls) : tls;
 }
 
@@ -408,7 +450,7 @@ sec_tls_load_agent(const struct cfg_transport *t, struct sec_tls **ret, struct f
 	if (load_without_context(tls))
 		sec_agent_check(t, &tls->files, &report);
 	else
-		report.error = load_into(tls, f);
+		report.error = load_into(tls, -EBADF, f);
 	if (report.error < 0)
 		sec_tls_free(tls);
 	else
@@ -435,7 +477,7 @@ sec_tls_load_cached(const struct cfg_transport *t, enum sec_role role, const cha
 		load_with_sessions(tls, dir, &report);
 		r = report.error;
 	} else {
-		r = load_into(tls, f);
+		r = load_into(tls, -EBADF, f);
 	}
 	if (r < 0) {
 		sec_tls_free(tls);
@@ -446,9 +488,31 @@ sec_tls_load_cached(const struct cfg_transport *t, enum sec_role role, const cha
 }
 
 int
+sec_tls_load_snapshot(const struct cfg_transport *t, int fd, struct sec_tls **ret, struct fault *f)
+{
+	struct sec_tls *tls = tls_new(t, SEC_ROLE_SERVER);
+	int             r;
+
+	if (tls == NULL)
+		return fault_plain(f, -ENOMEM, "certificates: out of memory");
+	r = load_into(tls, fd, f);
+	if (r < 0)
+		sec_tls_free(tls);
+	else
+		*ret = tls;
+	return r;
+}
+
+int
+sec_tls_snapshot_fd(const struct sec_tls *tls)
+{
+	return tls != NULL ? tls->snapshot_fd : -EBADF;
+}
+
+int
 sec_tls_reload(struct sec_tls *tls, struct fault *f)
 {
-	return tls != NULL ? load_into(tls, f) : 0;
+	return tls != NULL ? load_into(tls, -EBADF, f) : 0;
 }
 
 struct sec_tls *

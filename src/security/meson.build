@@ -19,6 +19,7 @@ room_sources = files(
   'session.c',
   'session_cache.c',
   'session_file.c',
+  'snapshot.c',
   'token.c',
   'trust.c',
 )

@@ -68,6 +68,15 @@ find_anchor(X509_STORE *cas, X509 *cert, STACK_OF(X509) * intermediates)
 }
 
 bool
+sec_files_trust(const struct sec_files *a, const struct sec_files *b)
+{
+	bool trusted = find_anchor(a->ca, b->leaf, b->chain) != NULL;
+
+	ERR_clear_error();
+	return trusted;
+}
+
+bool
 sec_tls_is_foreign(struct sec_tls *tls, const char *path)
 {
 	const struct sec_files *files = tls != NULL ? sec_tls_files(tls) : NULL;

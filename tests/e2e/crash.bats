@@ -122,11 +122,11 @@ inject_and_call() { inject "$1" && { dmg system query || true; }; }
 	survives send BUS
 	is_unharmed
 
-	mv "$H/certs/server.key" "$H/key"
+	mv "$H/certs/clients" "$H/clients"
 	send ABRT
 	wait_until 30 printed 'tries again in 2 s'
-	logged 'cannot start again after its crash: .*server.key'
-	survives mv "$H/key" "$H/certs/server.key"
+	logged 'cannot start again after its crash: .*certs/clients'
+	survives mv "$H/clients" "$H/certs/clients"
 	logged 'SIGABRT.*2 crashes so far.*took over 1 of 2 engines'
 	is_unharmed
 
@@ -137,15 +137,28 @@ inject_and_call() { inject "$1" && { dmg system query || true; }; }
 	wait_until 20 has_ended "$ENGINES"
 }
 
+@test "it keeps the certificates that were in use, also those of a reload" {
+	new_system
+	daos_server cert renew "$H/certs"
+	send HUP
+	wait_until 20 logged 'certificates reloaded'
+	renewed=$(openssl x509 -noout -serial -in "$H/certs/server.crt" | cut -d= -f2)
+	rm "$H/certs/server.key"
+	survives send ABRT
+	survives send ABRT
+	run -1 dmg system certificates
+	[[ $output == *"$renewed"*"certificates were not reloaded"*server.key* ]]
+}
+
 @test "it serves requests after a crash during the back-off" {
 	new_system
 	survives send ABRT
-	mv "$H/certs/server.key" "$H/key"
+	mv "$H/certs/clients" "$H/clients"
 	send ABRT
 	wait_until 30 printed 'tries again in 2 s'
 	port_is_closed() { ! (: <>"/dev/tcp/127.0.0.1/$PORT") 2>/dev/null; }
 	wait_until 30 port_is_closed
-	mv "$H/key" "$H/certs/server.key"
+	mv "$H/clients" "$H/certs/clients"
 	survives send ABRT
 	wait_until 20 dmg storage scan
 }
@@ -252,10 +265,10 @@ while True:
 	wait_until 20 test -s "$H/scm0/daos_sys/reserve"
 	run ! cp /dev/zero "$H/scm0/fill"
 	touch "$H/fail.dns"
-	mv "$H/certs/server.key" "$H/key"
+	mv "$H/certs/clients" "$H/clients"
 	send SEGV
-	wait_until 30 grep -q '^STATUS=Cannot start after a crash.*server.key' "$H/states"
-	survives mv "$H/key" "$H/certs/server.key"
+	wait_until 30 grep -q '^STATUS=Cannot start after a crash.*certs/clients' "$H/states"
+	survives mv "$H/clients" "$H/certs/clients"
 	wait_until 20 grep -qx 'STATUS=' "$H/states"
 	is_unharmed
 }

@@ -212,7 +212,7 @@ use() {
 	[ "$(revoked)" = server ]
 }
 
-@test "a host that missed the revocation of its own certificate refuses changes until it has another" {
+@test "a host that missed the revocation of its own certificate serves nobody until it has another" {
 	new_hosts 2 1
 	on 1 start_server --auto-format
 	await_ranks 1
@@ -223,11 +223,33 @@ use() {
 	on 2 start_server
 	on 2 wait_until 30 grep -q 'learns no revocations' "$H/2/log/server.log"
 	fails 'learns no revocations' as alice storage format -l "$NET.2"
+	fails 'learns no revocations' as alice storage scan -l "$NET.2"
+	fails 'no server collected anything' dmg support collect-log -l "$NET.2" --target-folder "$H/support"
 	fails 'learns no revocations' dmg system certificates
 	[ ! -e "$H/2/scm0/superblock" ]
 	on 2 use "$H/certs/second"
 	wait_until 30 refuses 2 alice
 	dmg storage format -l "$NET.2" --wait
+}
+
+@test "replicas that all start with a revoked key say so, and root gets them back" {
+	new_hosts_system 3
+	issue server second
+	revoke second
+	each_host stop_server
+	for host in 1 2 3; do
+		install -m 0400 "$H/certs/second.key" "$H/$host/certs/server.key"
+		cp "$H/certs/second.crt" "$H/$host/certs/server.crt"
+	done
+	each_host start_server
+	for host in 1 2 3; do
+		wait_until 30 grep -q 'revoked' "$H/$host/log/server.log"
+	done
+	fails 'that are not revoked' dmg system health
+	for host in 1 2 3; do
+		daos_server cert unrevoke -o "$H/$host/conf/server.yml" "$H/certs/second.crt" || [ "$host" != 1 ]
+	done
+	wait_until 60 dmg system certificates
 }
 
 @test "old and new agent keys sign credentials side by side, until one is revoked" {
@@ -305,14 +327,31 @@ replicates() {
 	[ "$(dmg system events --id leader_elected)" = "$before" ]
 }
 
+@test "a reload takes another CA only after both were loaded" {
+	new_system
+	daos_server cert create --key ec:P-256 "$H/new"
+	cp -a "$H/certs" "$H/old"
+	sed -i "s|$H/certs|$H/old|" "$H/conf/control.yml"
+	sed "s|$H/old|$H/new|" "$H/conf/control.yml" >"$H/conf/new.yml"
+	cp -p --remove-destination "$H"/new/{daosCA.crt,server.crt,server.key} "$H/certs"
+	kill -HUP "$SERVER_PID"
+	wait_until 20 grep -E 'certificates reloaded|old ones stay' "$H/log/server.log"
+	fails 'another CA in place of the loaded one' dmg system certificates
+
+	trust "$H"/{old,new}/daosCA.crt
+	trust "$H/new/daosCA.crt"
+	as new system query
+}
+
 @test "a replica that keeps a replaced CA gets no change after the others have reloaded" {
 	new_hosts_system 3
 	leader=$(leader_host)
 	left=$((leader % 3 + 1))
 	daos_server cert create --key ec:P-256 "$H/new"
 	for host in "$leader" $((left % 3 + 1)); do
-		cp "$H/new/daosCA.crt" "$H/$host/certs"
+		cat "$H/new/daosCA.crt" >>"$H/$host/certs/daosCA.crt"
 		on "$host" use "$H/new/server"
+		on "$host" trust "$H/new/daosCA.crt"
 	done
 	sed "s|$H/certs|$H/new|; s|^hostlist.*|hostlist: [$NET.$leader, $NET.$((left % 3 + 1))]|" "$H/conf/control.yml" >"$H/conf/new.yml"
 	as new system set-attr after:the-new-secret
@@ -403,6 +442,12 @@ replicates() {
 	fails 'it is revoked' daos_server reexec -o "$H/conf/server.yml"
 	kill -HUP "$SERVER_PID"
 	wait_until 20 grep 'old ones stay in use.*it is revoked' "$H/log/server.log"
+	fails 'Problem: certificates were not reloaded' dmg system certificates
+	[[ $output == *"$(serial second)"* ]]
+	prlimit --core=0 --pid "$SERVER_PID"
+	CRASHES_EXPECTED=1
+	kill -ABRT "$SERVER_PID"
+	wait_until 60 grep 'it recovered and took over' "$H/log/server.log"
 	fails 'Problem: certificates were not reloaded' dmg system certificates
 	[[ $output == *"$(serial second)"* ]]
 

@@ -155,12 +155,12 @@ go_astray_and_back() {
 	mv "$H/copy.yml" "$H/conf/server.yml"
 	is_unharmed
 
-	# Neither program can start until the key is back.
+	# Neither program can start until the directory is back.
 	enter_gap
-	mv "$H/certs/server.key" "$H/key"
+	mv "$H/certs/clients" "$H/clients"
 	leave_gap
 	finish_reexec 1 'neither the new nor the previous program can start'
-	mv "$H/key" "$H/certs/server.key"
+	mv "$H/clients" "$H/certs/clients"
 	is_unharmed
 
 	upgrade

@@ -244,6 +244,10 @@ corrupt_memory() {
 	wait_until 20 grep -q CERT_UNCHECKED "$H/watch"
 	[[ $(<"$H/watch") != *SYSTEM_UNREACHABLE* ]]
 	daos_server cert create --key ec:P-256 --days 5 "$H/short"
+	cat "$H/short/daosCA.crt" >>"$H/certs/daosCA.crt"
+	kill -HUP "$SERVER_PID"
+	trusts_both() { [ "$(dmg_json system certificates | jq '[.response.servers[0].certificates[] | select(.use == "ca")] | length')" = 2 ]; }
+	wait_until 20 trusts_both
 	rm -rf "$H/certs"
 	mv "$H/short" "$H/certs"
 	kill -HUP "$SERVER_PID"

@@ -27,6 +27,7 @@
 #include "rpc/recheck.h"
 #include "rpc/reuse.h"
 #include "security/check.h"
+#include "security/snapshot.h"
 #include "server/daemon/checkpoint.h"
 #include "server/daemon/crash.h"
 #include "server/daemon/modules.h"
@@ -169,16 +170,22 @@ on_end_signal(int signum, void *arg)
 }
 
 static void
-on_hangup(int signum, void *arg)
+offer_certificates(const struct srv_server *s)
 {
-	struct srv_server *s = arg;
-	struct fault       f = FAULT_INIT;
-	char               text[1200];
+	int fd = sec_tls_snapshot_fd(s->tls);
 
-	srv_failure_clear(SRV_FAILURE_LOG_FILE);
+	inherit_withdraw(SRV_FD_TLS);
+	if (fd >= 0)
+		(void)inherit_offer(SRV_FD_TLS, fd); /* without it, a recovery reads the files */
+}
+
+static void
+reload_certificates(struct srv_server *s)
+{
+	struct fault f = FAULT_INIT;
+	char         text[1200];
+
 	srv_failure_clear(SRV_FAILURE_CERTIFICATES);
-	if (log_reopen() < 0)
-		srv_failure_log(SRV_FAILURE_LOG_FILE, "the log file could not be opened again");
 	if (s->tls == NULL)
 		return;
 	if (sec_tls_reload(s->tls, &f) < 0) {
@@ -187,10 +194,21 @@ on_hangup(int signum, void *arg)
 				fault_format(&f, text, sizeof(text)));
 		return;
 	}
+	offer_certificates(s);
+	srv_checkpoint_write(s->checkpoint);
 	rpc_server_retire_peers(s->rpc);
 	rpc_io_close_outgoing_links(s->io);
 	sec_log_client_expiry(&s->host.cfg->transport_config);
 	log_info("certificates reloaded");
+}
+
+static void
+on_hangup(int signum, void *arg)
+{
+	srv_failure_clear(SRV_FAILURE_LOG_FILE);
+	if (log_reopen() < 0)
+		srv_failure_log(SRV_FAILURE_LOG_FILE, "the log file could not be opened again");
+	reload_certificates(arg);
 }
 
 /* ---- start ---- */
@@ -260,6 +278,26 @@ on_raft_link(int fd, uint64_t id, const char *address, const char *peer_ip, void
 	srv_db_accept_link(s->modules.database, fd, id, address, peer_ip);
 }
 
+static bool
+resumes_same_program(const struct srv_server *s)
+{
+	return s->opts.resume != NULL && srv_resume_is_same_program(s->opts.resume);
+}
+
+/* Nobody asked for this start, so it begins with what was in use, and takes the files by a reload. */
+static int
+load_certificates(struct srv_server *s, struct fault *f)
+{
+	const struct cfg_transport *t  = &s->host.cfg->transport_config;
+	_cleanup_(closep) int       fd = resumes_same_program(s) ? inherit_claim(SRV_FD_TLS) : -ENOENT;
+	int                         r  = 0;
+
+	if (fd < 0 || sec_tls_load_snapshot(t, fd, &s->tls, &(struct fault)FAULT_INIT) < 0)
+		r = sec_tls_load(t, SEC_ROLE_SERVER, &s->tls, f);
+	offer_certificates(s);
+	return r;
+}
+
 static int
 open_network(struct srv_server *s, struct fault *f)
 {
@@ -273,7 +311,7 @@ open_network(struct srv_server *s, struct fault *f)
         };
 	int r;
 
-	r = sec_tls_load(&s->host.cfg->transport_config, SEC_ROLE_SERVER, &s->tls, f);
+	r = load_certificates(s, f);
 	if (r < 0)
 		return r;
 	if (s->host.cfg->port > UINT16_MAX)
@@ -453,6 +491,8 @@ bring_up(struct srv_server *s, struct fault *f)
 		r = open_client(s, f);
 	if (r == 0)
 		r = open_modules(s, f);
+	if (r == 0 && resumes_same_program(s)) /* the revocations are known now */
+		reload_certificates(s);
 	if (r == 0)
 		r = open_reexec(s, f);
 	if (r == 0 && s->opts.resume == NULL)
@@ -495,6 +535,7 @@ take_down(struct srv_server *s)
 	srv_modules_fini(&s->modules);
 	s->storage = stor_host_free(s->storage);
 	s->tls     = sec_tls_free(s->tls);
+	inherit_withdraw(SRV_FD_TLS);
 	if (s->lock_fd >= 0)
 		srv_remove_sockets(s->host.cfg->socket_dir);
 	closep(&s->lock_fd);

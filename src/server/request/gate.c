@@ -414,12 +414,13 @@ check_ending(const struct rpc_policy *p, const struct srv_gate_self *self, struc
 static bool
 check_cut_off(const struct rpc_policy *p, const struct srv_gate_self *self, struct rpc_status *ret)
 {
-	if (!self->is_cut_off || rpc_policy_allows(p, SEC_COMPONENT_VIEWER))
+	if (!self->is_cut_off)
 		return true;
-	/* Another replica can answer in its place. */
-	rpc_status_set(ret, RPC_UNKNOWN, "%s",
-		       p->admission == RPC_ADMIT_REPLICA ? SRV_TEXT_RAFT_UNAVAILABLE
-							 : SRV_TEXT_CUT_OFF);
+	if (p->retry == RPC_RETRY_DIRECT)
+		rpc_status_set(ret, RPC_UNKNOWN, "%s", SRV_TEXT_CUT_OFF);
+	else if (check_replica(self, ret)) /* another replica can answer in its place */
+		rpc_status_set(ret, RPC_UNKNOWN, "%s: %s", SRV_TEXT_RAFT_UNAVAILABLE,
+			       SRV_TEXT_CUT_OFF);
 	return false;
 }
 

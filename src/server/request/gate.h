@@ -35,7 +35,7 @@ enum srv_db_state {
 };
 
 #define SRV_TEXT_CUT_OFF                                                                           \
-	"this server's certificate is revoked, so it learns no revocations and refuses changes: "  \
+	"this server's certificate is revoked, so it learns no revocations and serves nobody: "    \
 	"install the current server.bundle on it and reload"
 
 /* What the server is. */

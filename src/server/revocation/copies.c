@@ -157,6 +157,10 @@ srv_copies_init(struct srv_revocation *s)
 		c->storage_path = str_format("%s" STORAGE_SUFFIX, raft_dir);
 	if (c->state_path == NULL || (raft_dir != NULL && c->storage_path == NULL))
 		return -ENOMEM;
+	/* The directory of the CA gets a copy before each renewal, also of an empty list. */
+	if (!fs_exists(c->state_path))
+		(void)sec_revocations_write(c->state_path, &s->list,
+					    FILE_MODE); /* save() reports */
 	load(s, c->state_path);
 	if (c->storage_path != NULL)
 		load(s, c->storage_path);

@@ -3,7 +3,6 @@
 
 #include "server/host/failures.h"
 #include "server/request/call.h"
-#include "server/request/gate.h"
 #include "server/revocation/revocation_private.h"
 
 #define CALLS_MAX 64
@@ -40,7 +39,7 @@ reply(struct srv_trust_call *t)
 	_cleanup_(freep) Admin__TrustedCertificate **list = calloc(n, sizeof(void *));
 	Admin__GetTrustResp                          resp = ADMIN__GET_TRUST_RESP__INIT;
 	uint32_t                                     ranks[HAR_INSTANCES_MAX];
-	char                                        *errors[3];
+	char                                        *errors[2];
 
 	if (rows == NULL || list == NULL || t->error == -ENOMEM) {
 		srv_call_fail(t->call, -ENOMEM, &(struct fault)FAULT_INIT);
@@ -64,8 +63,6 @@ reply(struct srv_trust_call *t)
 		ranks[resp.n_ranks++] = har_instance_rank(har_harness_get(s->deps.harness, i));
 	if (!str_empty(srv_failure_text(SRV_FAILURE_CERTIFICATES)))
 		errors[resp.n_errors++] = TEXT(srv_failure_text(SRV_FAILURE_CERTIFICATES));
-	if (srv_revocation_is_cut_off(s))
-		errors[resp.n_errors++] = TEXT(SRV_TEXT_CUT_OFF);
 	if (t->error < 0)
 		errors[resp.n_errors++] = t->fault.description;
 	rpc_call_reply(t->call, &resp.base);

@@ -37,6 +37,19 @@ printed 'the complete list'
 
 cp /var/lib/daos-ca/server.crt old.crt
 engines=$(pgrep -x daos_engine)
+# Neither without the CA's directory, nor for a key that was revoked meanwhile.
+mv /var/lib/daos-ca /var/lib/offline
+fails block renew
+[ ! -e /var/lib/daos-ca ]
+issuer=/var/lib/offline
+echo "transport_config: {ca_cert: $issuer/daosCA.crt, cert: $issuer/alice.crt, key: $issuer/alice.key}" >offline.yml
+dmg -o offline.yml system revoke /etc/daos/certs/admin.crt
+issuer=/var/lib/daos-ca
+(umask 077 && cp -r /var/lib/offline $issuer)
+fails block renew
+printed 'admin.crt is revoked'
+cmp old.crt /var/lib/daos-ca/server.crt
+as alice system revoke --undo /etc/daos/certs/admin.crt
 block renew
 fails cmp -s old.crt /var/lib/daos-ca/server.crt
 for host in host{1..4}; do
