@@ -7,6 +7,38 @@
 #include "system/state_private.h"
 #include "system/system.h"
 
+#define RUN_MODULUS 65521 /* a prime, because clocks count in powers of ten */
+
+uint64_t
+sys_stamp_next(uint64_t last_ns, uint64_t now_ns, bool is_first_of_leader)
+{
+	uint64_t stamp     = MAX(now_ns, last_ns + 1);
+	uint64_t remainder = (is_first_of_leader ? now_ns : last_ns) % RUN_MODULUS;
+
+	return stamp + ((remainder + RUN_MODULUS - (stamp % RUN_MODULUS)) % RUN_MODULUS);
+}
+
+bool
+sys_stamp_is_in_run(uint64_t stamp_ns, uint64_t first_ns, uint64_t last_ns)
+{
+	if (stamp_ns < first_ns || stamp_ns > last_ns)
+		return false;
+	/* A leader of an earlier release continues a run without rounding. */
+	return first_ns == 0 || (last_ns - first_ns) % RUN_MODULUS != 0 ||
+	       (stamp_ns - first_ns) % RUN_MODULUS == 0;
+}
+
+void
+sys_admin_gaps_add(struct sys_admin_gaps *g, uint64_t last_ns, uint64_t stamp_ns)
+{
+	if (g->n == ARRAY_SIZE(g->bounds)) {
+		g->n -= 2;
+		memmove(g->bounds, g->bounds + 2, g->n * sizeof(*g->bounds));
+	}
+	g->bounds[g->n++] = last_ns;
+	g->bounds[g->n++] = stamp_ns;
+}
+
 static bool
 is_admin_attr(const char *key)
 {
@@ -73,7 +105,7 @@ sys_command_stamp(Sysdb__Command *cmd, const struct sys_state *s, bool is_first_
 		by_admin = is_new(cmd->ops[i], s);
 	if (!by_admin)
 		return false;
-	cmd->admin_ns           = MAX(cmd->time_ns, s->admin_ns + 1);
+	cmd->admin_ns           = sys_stamp_next(s->admin_ns, cmd->time_ns, is_first_of_leader);
 	cmd->is_first_of_leader = is_first_of_leader;
 	return true;
 }
@@ -89,19 +121,12 @@ sys_command_admin_ns(const Sysdb__Command *cmd)
 void
 sys_state_note_command(struct sys_state *s, const Sysdb__Command *cmd)
 {
-	struct sys_admin_gaps *g     = &s->admin_gaps;
-	uint64_t               stamp = sys_command_admin_ns(cmd);
+	uint64_t stamp = sys_command_admin_ns(cmd);
 
 	if (stamp <= s->admin_ns)
 		return;
-	if (cmd->is_first_of_leader) {
-		if (g->n == ARRAY_SIZE(g->bounds)) {
-			g->n -= 2;
-			memmove(g->bounds, g->bounds + 2, g->n * sizeof(*g->bounds));
-		}
-		g->bounds[g->n++] = s->admin_ns;
-		g->bounds[g->n++] = stamp;
-	}
+	if (cmd->is_first_of_leader)
+		sys_admin_gaps_add(&s->admin_gaps, s->admin_ns, stamp);
 	s->admin_ns = stamp;
 }
 

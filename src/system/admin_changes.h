@@ -1,6 +1,9 @@
 /*
  * The changes of a database that an administrator has caused. Each has a stamp: the leader's time, but
- * always above the stamp before. Within a generation, a higher stamp therefore means a later change.
+ * always above the stamp before. Within one history, a higher stamp therefore means a later change.
+ *
+ * A rollback or a clone gives a generation a second history. So that their stamps can be told apart, a leader
+ * rounds the stamps of a run of changes up until they leave the same remainder as its first one.
  */
 #pragma once
 
@@ -19,6 +22,13 @@ struct sys_admin_gaps {
 };
 
 struct sys_state;
+
+/* The stamp of a change after the one at last_ns. */
+uint64_t sys_stamp_next(uint64_t last_ns, uint64_t now_ns, bool is_first_of_leader);
+/* Whether the run of changes with that first and last stamp may have this one. first_ns 0: any run. */
+bool sys_stamp_is_in_run(uint64_t stamp_ns, uint64_t first_ns, uint64_t last_ns);
+/* For the first change of a leader. The oldest gap makes room. */
+void sys_admin_gaps_add(struct sys_admin_gaps *g, uint64_t last_ns, uint64_t stamp_ns);
 
 /* Leader: stamps a command for the state s if an administrator caused it, and returns whether so. */
 bool sys_command_stamp(Sysdb__Command *cmd, const struct sys_state *s, bool is_first_of_leader);

@@ -37,6 +37,7 @@ pack_without_secrets(const struct sys_state *state, void **ret, size_t *ret_len)
 	r                      = sys_txn_set_attr(&t, SYS_ATTR_RANK_KEY, "");
 	t.scratch.data_version = state->data_version;
 	t.scratch.admin_ns     = MAX(state->admin_ns, (uint64_t)1); /* see take_file() */
+	t.scratch.admin_gaps   = state->admin_gaps;
 	if (r == 0)
 		r = sys_snapshot_pack(&t.scratch, ret, ret_len);
 	sys_txn_end(&t);

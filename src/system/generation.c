@@ -13,9 +13,11 @@
 #include "common/fs.h"
 #include "common/str.h"
 #include "replica/replica.h"
+#include "system/admin_changes.h"
 #include "system/state_private.h"
 
 #define MAX_BYTES 1024
+#define RUN_WORDS (sizeof(struct sys_seen_run) / sizeof(uint64_t))
 #define NS_PER_S  1000000000ULL
 
 const char *
@@ -89,12 +91,29 @@ sys_generation_replaces(const struct sys_generation *g, uint64_t id)
 	return false;
 }
 
+static bool
+is_in_seen_history(const struct sys_generation *g, uint64_t id, uint64_t admin_ns)
+{
+	bool has_runs = false;
+
+	for (const struct sys_seen_run *run = g->runs; run < g->runs + g->n_runs; run++) {
+		if (run->generation != id)
+			continue;
+		if (sys_stamp_is_in_run(admin_ns, run->first_ns, run->last_ns))
+			return true;
+		has_runs = true;
+	}
+	return !has_runs;
+}
+
 bool
 sys_generation_covers(const struct sys_generation *g, uint64_t id, uint64_t admin_ns)
 {
 	/* An unchanged generation has the stamp of the one that it was made from. */
 	for (uint32_t i = 0; i < g->n_replaces; i++)
-		if (g->replaces[i] == id ? admin_ns <= g->seen_ns[i] : admin_ns == g->seen_ns[i])
+		if (g->replaces[i] == id
+			? admin_ns <= g->seen_ns[i] && is_in_seen_history(g, id, admin_ns)
+			: admin_ns == g->seen_ns[i])
 			return sys_generation_replaces(g, id);
 	return false;
 }
@@ -126,6 +145,67 @@ succeed(struct sys_generation *g, const struct sys_generation *old, uint64_t see
 			sys_generation_add_replaced(g, old->replaces[i], old->seen_ns[i]);
 }
 
+/* A full list takes no more. That can only cause a conflict, or leave a generation without runs. */
+static void
+add_run(struct sys_generation *g, struct sys_seen_run run)
+{
+	for (struct sys_seen_run *known = g->runs; known < g->runs + g->n_runs; known++)
+		if (known->generation == run.generation && known->first_ns == run.first_ns) {
+			known->last_ns = MAX(known->last_ns, run.last_ns);
+			return;
+		}
+	if (g->n_runs < SYS_SEEN_RUNS_MAX)
+		g->runs[g->n_runs++] = run;
+}
+
+/* The latest runs of a database that the command has read. One more stands for all before them. */
+static void
+add_read_runs(struct sys_generation *g, uint64_t id, uint64_t last_ns,
+	      const struct sys_admin_gaps *gaps)
+{
+	size_t end = gaps != NULL ? gaps->n : 0;
+
+	for (size_t n = 1; end > 0 && n < SYS_SEEN_RUNS_MAX / 2; n++, end -= 2) {
+		add_run(g, (struct sys_seen_run){id, gaps->bounds[end - 1], last_ns});
+		/* Snapshots of earlier releases have changes, but no stamp. */
+		last_ns = gaps->bounds[end - 2] ?: gaps->bounds[end - 1];
+	}
+	add_run(g, (struct sys_seen_run){id, 0, last_ns});
+}
+
+static void
+inherit_runs(struct sys_generation *g, const struct sys_generation *old)
+{
+	for (uint32_t i = 0; i < old->n_replaces; i++) {
+		bool has_runs = false;
+
+		for (uint32_t k = 0; k < old->n_runs; k++)
+			if (old->runs[k].generation == old->replaces[i]) {
+				add_run(g, old->runs[k]);
+				has_runs = true;
+			}
+		if (!has_runs && old->seen_ns[i] != 0)
+			add_run(g, (struct sys_seen_run){old->replaces[i], 0, old->seen_ns[i]});
+	}
+}
+
+/* For the parent and the source, if g replaces them. */
+static void
+record_runs(struct sys_generation *g, const struct sys_descent *d)
+{
+	bool has_parent = d->parent != NULL && sys_generation_replaces(g, d->parent->id);
+	bool has_source = d->source != NULL && sys_generation_replaces(g, d->source->id);
+
+	if (has_parent)
+		add_read_runs(g, d->parent->id, d->parent_ns, d->parent_gaps);
+	if (has_source)
+		add_read_runs(g, d->source->id, d->source_ns, d->source_gaps);
+	if (has_parent)
+		inherit_runs(g, d->parent);
+	if (has_source)
+		inherit_runs(g, d->source);
+}
+
 static uint64_t
 choose_identity(const struct sys_descent *d, uint64_t fresh)
 {
@@ -149,6 +229,7 @@ sys_generation_descend(struct sys_generation *g, const struct sys_descent *d)
 			succeed(g, d->parent, d->parent_ns);
 		if (g->origin != SYS_ORIGIN_TAKEOVER || !d->is_parent_exported)
 			g->n_replaces = 0;
+		record_runs(g, d);
 		return;
 	}
 	if (!d->is_over_own)
@@ -159,21 +240,24 @@ sys_generation_descend(struct sys_generation *g, const struct sys_descent *d)
 		succeed(g, d->parent, d->parent_ns);
 	if (d->source != NULL && d->source->lineage == g->lineage)
 		succeed(g, d->source, d->source_ns);
+	record_runs(g, d);
 }
 
 void
 sys_generation_to_pb(const struct sys_generation *g, Sysdb__Generation *ret)
 {
 	sysdb__generation__init(ret);
-	ret->id         = g->id;
-	ret->lineage    = g->lineage;
-	ret->started_ns = g->started_ns;
-	ret->origin     = g->origin;
-	ret->number     = g->number;
-	ret->n_replaces = g->n_replaces;
-	ret->replaces   = (uint64_t *)(uintptr_t)g->replaces; /* only packed */
-	ret->n_seen_ns  = g->n_replaces;
-	ret->seen_ns    = (uint64_t *)(uintptr_t)g->seen_ns;
+	ret->id          = g->id;
+	ret->lineage     = g->lineage;
+	ret->started_ns  = g->started_ns;
+	ret->origin      = g->origin;
+	ret->number      = g->number;
+	ret->n_replaces  = g->n_replaces;
+	ret->replaces    = (uint64_t *)(uintptr_t)g->replaces; /* only packed */
+	ret->n_seen_ns   = g->n_replaces;
+	ret->seen_ns     = (uint64_t *)(uintptr_t)g->seen_ns;
+	ret->n_seen_runs = g->n_runs * RUN_WORDS;
+	ret->seen_runs   = (uint64_t *)(uintptr_t)g->runs;
 }
 
 void
@@ -188,6 +272,9 @@ sys_generation_from_pb(const Sysdb__Generation *pb, struct sys_generation *ret)
 	for (size_t i = 0; i < pb->n_replaces; i++)
 		sys_generation_add_replaced(ret, pb->replaces[i],
 					    i < pb->n_seen_ns ? pb->seen_ns[i] : pb->started_ns);
+	for (size_t i = 0; i + RUN_WORDS <= pb->n_seen_runs; i += RUN_WORDS)
+		add_run(ret, (struct sys_seen_run){pb->seen_runs[i], pb->seen_runs[i + 1],
+						   pb->seen_runs[i + 2]});
 	if (pb->number > 0 || pb->id == 0)
 		return;
 	/* Release 0.2 recorded only the first generation that a recovery or restore descends from. */
@@ -258,7 +345,8 @@ sys_generation_read(const char *dir, struct sys_generation *ret, struct fault *f
 		fault_resolve(
 		    f,
 		    "stop the server and move %s away if other replicas have the database; "
-		    "otherwise run daos_server ms recover",
+		    "otherwise run daos_server ms recover"
+		    "; see dmg system replica list first",
 		    dir);
 	return r;
 }

@@ -15,6 +15,7 @@
 /* In `replaces`: a database in the format of upstream's server. */
 #define SYS_GENERATION_UPSTREAM UINT64_MAX
 #define SYS_REPLACES_MAX        32
+#define SYS_SEEN_RUNS_MAX       16
 
 /* The numbers are stored and sent. */
 enum sys_origin {
@@ -22,6 +23,11 @@ enum sys_origin {
 	SYS_ORIGIN_RECOVER,
 	SYS_ORIGIN_RESTORE,
 	SYS_ORIGIN_TAKEOVER, /* from upstream's server */
+};
+
+/* Changes that one leader of a generation made in a row; see admin_changes.h. Stored and sent as three numbers. */
+struct sys_seen_run {
+	uint64_t generation, first_ns, last_ns;
 };
 
 struct sys_generation {
@@ -33,6 +39,9 @@ struct sys_generation {
 	uint32_t n_replaces;
 	uint64_t replaces[SYS_REPLACES_MAX]; /* what an administrator made it for */
 	uint64_t seen_ns[SYS_REPLACES_MAX];  /* of each, the last change that the command saw */
+	/* The history that led there. Of a generation without runs, every earlier change counts as seen. */
+	uint32_t            n_runs;
+	struct sys_seen_run runs[SYS_SEEN_RUNS_MAX];
 };
 
 /* Generation 0 goes by the identity of its system. */
@@ -43,6 +52,7 @@ sys_generation_ref(const struct sys_generation *g)
 }
 
 struct Sysdb__Generation;
+struct sys_admin_gaps;
 
 #define SYS_GENERATION_TEXT_SIZE 40
 /* "20260131T235959Z-1a2b3c4d", or "0". Returns buf. */
@@ -64,12 +74,13 @@ struct sys_descent {
 	const struct sys_generation *parent; /* the last one that this host held, or NULL */
 	const struct sys_generation *source; /* that of the backup, or NULL */
 	uint64_t parent_ns, source_ns; /* sys_db_admin_ns() of each, as far as it could be read */
-	uint32_t number_floor;         /* the highest number that this host knows of otherwise */
-	uint64_t system;               /* the identity that it must have, or 0 */
-	uint64_t stored_system;        /* from an attribute of the content, or 0 */
-	bool     is_copy;              /* the original may still run: it replaces nothing */
-	bool     is_parent_exported;   /* `ms export` has read the parent, up to parent_ns */
-	bool     is_over_own;          /* the directory holds a database in this server's format */
+	const struct sys_admin_gaps *parent_gaps, *source_gaps; /* NULL: none are known */
+	uint32_t number_floor;       /* the highest number that this host knows of otherwise */
+	uint64_t system;             /* the identity that it must have, or 0 */
+	uint64_t stored_system;      /* from an attribute of the content, or 0 */
+	bool     is_copy;            /* the original may still run: it replaces nothing */
+	bool     is_parent_exported; /* `ms export` has read the parent, up to parent_ns */
+	bool     is_over_own;        /* the directory holds a database in this server's format */
 };
 /* Sets the identity and the number of a new generation, and what it replaces. No I/O. */
 void sys_generation_descend(struct sys_generation *g, const struct sys_descent *d);

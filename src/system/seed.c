@@ -79,7 +79,8 @@ struct parent {
 	bool                  is_exported;
 	bool                  was_only_copy;
 	uint64_t              admin_ns; /* its last change, as far as it could be read */
-	struct sys_state      state;    /* zero unless it is loaded */
+	struct sys_admin_gaps gaps;
+	struct sys_state      state; /* zero unless it is loaded */
 };
 
 /* The directory is upstream's. What an export has read of the last generation lies beside it. */
@@ -96,6 +97,7 @@ read_exported(const char *dir, struct parent *p)
 		    sys_state_load(path, &s, NULL) == 0) {
 			p->is_exported = true;
 			p->admin_ns    = s.admin_ns;
+			p->gaps        = s.admin_gaps;
 			sys_state_fini(&s);
 		}
 		free(path);
@@ -114,6 +116,7 @@ read_parent(const char *dir, struct parent *p)
 	(void)sys_generation_recall(dir, &p->last); /* else it stays zero */
 	p->is_loaded     = sys_state_load(dir, &p->state, NULL) == 0;
 	p->admin_ns      = p->state.admin_ns;
+	p->gaps          = p->state.admin_gaps;
 	p->was_only_copy = rep_dir_info(dir, &group, NULL) == 0 && group.n_servers == 1;
 	if (p->known && rep_dir_has_upstream_files(dir))
 		read_exported(dir, p);
@@ -168,6 +171,8 @@ new_generation(const struct sys_seed *seed, const struct parent *p, struct sys_g
 		.parent             = p->known ? &p->generation : NULL,
 		.source             = seed->source,
 		.parent_ns          = p->admin_ns,
+		.parent_gaps        = &p->gaps,
+		.source_gaps        = seed->state != NULL ? &seed->state->admin_gaps : NULL,
 		.is_parent_exported = p->is_exported,
 		.source_ns          = seed->state != NULL ? seed->state->admin_ns : 0,
 		.number_floor       = MAX(seed->followed_number, p->last.number),

@@ -8,10 +8,9 @@
 
 /* One side, summed up over the replicas that report it. */
 struct side {
-	size_t   holders;
-	size_t   abandoned; /* among those */
-	uint64_t admin_ns;  /* the latest change */
-	bool     chosen;
+	size_t holders;
+	size_t abandoned; /* among those */
+	bool   chosen;
 };
 
 bool
@@ -71,21 +70,33 @@ side_of(const struct srv_copy *copies, size_t n, const struct srv_copy *of)
 			continue;
 		s.holders++;
 		s.abandoned += c->is_abandoned;
-		s.admin_ns = MAX(s.admin_ns, c->admin_ns);
-		s.chosen   = s.chosen || c->chosen;
+		s.chosen = s.chosen || c->chosen;
 	}
 	return s;
+}
+
+/* Each holder counts, because they may have different histories. */
+static bool
+covers_side(const struct sys_generation *g, const struct srv_copy *copies, size_t n,
+	    const struct srv_copy *of)
+{
+	if (!sys_generation_replaces(g, of->generation.id))
+		return false;
+	for (const struct srv_copy *c = copies; c < copies + n; c++)
+		if (srv_history_same_side(c, of) &&
+		    !sys_generation_covers(g, of->generation.id, c->admin_ns))
+			return false;
+	return true;
 }
 
 static const struct srv_copy *
 find_successor(const struct srv_copy *copies, size_t n, const struct srv_copy *of)
 {
-	uint64_t               admin_ns = side_of(copies, n, of).admin_ns;
-	const struct srv_copy *found    = NULL;
+	const struct srv_copy *found = NULL;
 
 	for (const struct srv_copy *c = copies; c < copies + n; c++)
 		if (srv_history_same_system(c->generation.lineage, of->generation.lineage) &&
-		    sys_generation_covers(&c->generation, of->generation.id, admin_ns) &&
+		    covers_side(&c->generation, copies, n, of) &&
 		    (found == NULL || c->generation.number > found->generation.number))
 			found = c;
 	return found;

@@ -11,6 +11,9 @@
 void
 srv_copy_to_wire(const struct srv_copy *c, Replicas__History *ret)
 {
+	Sysdb__Generation stored;
+
+	sys_generation_to_pb(&c->generation, &stored);
 	replicas__history__init(ret);
 	ret->id            = c->generation.id;
 	ret->lineage       = c->generation.lineage;
@@ -21,6 +24,8 @@ srv_copy_to_wire(const struct srv_copy *c, Replicas__History *ret)
 	ret->replaces      = (uint64_t *)(uintptr_t)c->generation.replaces; /* only packed */
 	ret->n_seen_ns     = c->generation.n_replaces;
 	ret->seen_ns       = (uint64_t *)(uintptr_t)c->generation.seen_ns;
+	ret->n_seen_runs   = stored.n_seen_runs;
+	ret->seen_runs     = stored.seen_runs;
 	ret->admin_ns      = c->admin_ns;
 	ret->applied_index = c->applied_index;
 	ret->checksum      = c->checksum;
@@ -32,15 +37,17 @@ srv_copy_to_wire(const struct srv_copy *c, Replicas__History *ret)
 void
 srv_generation_from_wire(const Replicas__History *h, struct sys_generation *ret)
 {
-	sys_generation_from_pb(&(Sysdb__Generation){.id         = h->id,
-						    .lineage    = h->lineage,
-						    .started_ns = h->started_ns,
-						    .origin     = h->origin,
-						    .number     = h->number,
-						    .n_replaces = h->n_replaces,
-						    .replaces   = h->replaces,
-						    .n_seen_ns  = h->n_seen_ns,
-						    .seen_ns    = h->seen_ns},
+	sys_generation_from_pb(&(Sysdb__Generation){.id          = h->id,
+						    .lineage     = h->lineage,
+						    .started_ns  = h->started_ns,
+						    .origin      = h->origin,
+						    .number      = h->number,
+						    .n_replaces  = h->n_replaces,
+						    .replaces    = h->replaces,
+						    .n_seen_ns   = h->n_seen_ns,
+						    .seen_ns     = h->seen_ns,
+						    .n_seen_runs = h->n_seen_runs,
+						    .seen_runs   = h->seen_runs},
 			       ret);
 }
 

@@ -8,16 +8,18 @@
 
 #include "system/state_private.h"
 
+#define TICK_NS 65521ULL /* stamps of such times need no rounding */
+
 static uint64_t
-apply(struct sys_state *s, const char *action, uint64_t time_ns, bool is_first_of_leader)
+apply(struct sys_state *s, const char *action, uint64_t ticks, bool is_first_of_leader)
 {
 	Sysdb__Command cmd = SYSDB__COMMAND__INIT;
 
 	cmd.action  = (char *)(uintptr_t)action;
-	cmd.time_ns = time_ns;
+	cmd.time_ns = ticks * TICK_NS;
 	(void)sys_command_stamp(&cmd, s, is_first_of_leader);
 	sys_state_note_command(s, &cmd);
-	return sys_command_admin_ns(&cmd);
+	return sys_command_admin_ns(&cmd) / TICK_NS;
 }
 
 static void
@@ -29,7 +31,7 @@ stamps_rise_whatever_the_clock_says(void **state)
 	assert_int_equal(apply(&s, "add pool", 100, true), 100);
 	assert_int_equal(apply(&s, "join members", 200, false), 0);
 	assert_int_equal(apply(&s, "remove pool", 50, false), 101);
-	assert_int_equal(s.admin_ns, 101);
+	assert_int_equal(s.admin_ns, 101 * TICK_NS);
 }
 
 static bool
@@ -70,14 +72,14 @@ a_snapshot_shows_that_a_leader_began_without_a_change(void **state)
 	assert_int_equal(sys_state_init(&s), 0);
 	(void)apply(&s, "add pool", 100, true);
 	(void)apply(&s, "add pool", 110, false);
-	for (uint64_t time_ns = 200; time_ns < 5000; time_ns++)
-		(void)apply(&s, "add pool", time_ns, time_ns == 200);
+	for (uint64_t ticks = 200; ticks < 5000; ticks++)
+		(void)apply(&s, "add pool", ticks, ticks == 200);
 	assert_int_equal(sys_snapshot_pack(&s, &snapshot, &len), 0);
 	assert_int_equal(sys_snapshot_unpack(snapshot, len, &loaded, NULL), 0);
-	assert_true(sys_state_lacks_change(&loaded, 120));
-	assert_true(sys_state_lacks_change(&loaded, 5000));
+	assert_true(sys_state_lacks_change(&loaded, 120 * TICK_NS));
+	assert_true(sys_state_lacks_change(&loaded, 5000 * TICK_NS));
 	for (uint64_t *kept = (uint64_t[]){100, 110, 200, 300, 4999, 0}; *kept != 0; kept++)
-		assert_false(sys_state_lacks_change(&loaded, *kept));
+		assert_false(sys_state_lacks_change(&loaded, *kept * TICK_NS));
 	assert_false(sys_state_lacks_change(&loaded, 0));
 }
 

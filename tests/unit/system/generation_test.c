@@ -11,6 +11,7 @@
 
 #include "common/fs.h"
 #include "common/str.h"
+#include "system/admin_changes.h"
 #include "system/generation.h"
 
 #define SYSTEM_ID 0x358f6d4cb3885b9dULL
@@ -115,6 +116,19 @@ what_a_recovery_saw_is_read(void **state)
 }
 
 static void
+the_history_that_a_recovery_saw_is_read(void **state)
+{
+	_cleanup_(freep) char *dir = stored("generation-runs");
+	struct sys_generation  g;
+
+	assert_int_equal(sys_generation_read(dir, &g, NULL), 0);
+	assert_int_equal(g.n_runs, 3);
+	assert_true(sys_generation_covers(&g, g.lineage, 0x18f520ca6185abc1ULL));
+	assert_true(sys_generation_covers(&g, g.lineage, 0x18f520c93d8586ebULL));
+	assert_false(sys_generation_covers(&g, g.lineage, 0x18f520c93d8686dcULL));
+}
+
+static void
 a_successor_covers_only_what_its_command_saw(void **state)
 {
 	struct sys_generation first  = {.id = 1, .lineage = 1, .number = 1};
@@ -137,6 +151,37 @@ a_successor_covers_only_what_its_command_saw(void **state)
 	assert_false(sys_generation_covers(&stored, 9, 20));
 }
 
+static void
+a_successor_does_not_cover_another_history(void **state)
+{
+	const uint64_t        second = 1000000000;
+	struct sys_generation first  = {.id = 1, .lineage = 1, .number = 1};
+	struct sys_generation next   = {.id = 2, .origin = SYS_ORIGIN_RECOVER};
+	struct sys_generation last   = {.id = 3, .origin = SYS_ORIGIN_RECOVER};
+	struct sys_admin_gaps gaps   = {0};
+	/* Both histories have `shared`. The command reads the one with `early` and `late`. */
+	uint64_t shared = sys_stamp_next(0, second, true);
+	uint64_t before = sys_stamp_next(shared, 2 * second, false);
+	uint64_t early  = sys_stamp_next(shared, 3 * second, true);
+	uint64_t among  = sys_stamp_next(before, 4 * second, false);
+	uint64_t middle = sys_stamp_next(early, 5 * second, false);
+	uint64_t late   = sys_stamp_next(middle, 6 * second, false);
+
+	sys_admin_gaps_add(&gaps, 0, shared);
+	sys_admin_gaps_add(&gaps, shared, early);
+	sys_generation_descend(
+	    &next,
+	    &(struct sys_descent){.parent = &first, .parent_ns = late, .parent_gaps = &gaps});
+	sys_generation_descend(&last, &(struct sys_descent){.parent = &next, .parent_ns = late});
+	for (const struct sys_generation *g = &next; g != NULL; g = g == &next ? &last : NULL) {
+		assert_true(sys_generation_covers(g, first.id, shared));
+		assert_true(sys_generation_covers(g, first.id, middle));
+		assert_true(sys_generation_covers(g, first.id, late));
+		assert_false(sys_generation_covers(g, first.id, before));
+		assert_false(sys_generation_covers(g, first.id, among));
+	}
+}
+
 int
 main(void)
 {
@@ -146,8 +191,10 @@ main(void)
 					    remove_dir),
 	    cmocka_unit_test(a_recovery_by_release_0_2_replaces_the_first_generation),
 	    cmocka_unit_test(what_a_recovery_saw_is_read),
+	    cmocka_unit_test(the_history_that_a_recovery_saw_is_read),
 	    cmocka_unit_test_setup_teardown(a_successor_covers_only_what_its_command_saw, make_dir,
 					    remove_dir),
+	    cmocka_unit_test(a_successor_does_not_cover_another_history),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
