@@ -109,6 +109,8 @@ examine(struct srv_db_job *job)
 	(void)sys_generation_complete(job->dir, &d->generation, NULL); /* the attribute stays */
 	job->is_first_open = !sys_generation_recall(job->dir, &last) || last.id != d->generation.id;
 	remember(job, &d->generation);
+	sys_desertion_read(job->dir, &d->generation, &job->desertion);
+	d->running_rival = job->desertion.running_rival;
 	if (!job->was_serving)
 		read_members(job);
 	return 0;

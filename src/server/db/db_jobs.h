@@ -31,6 +31,7 @@ struct srv_db_job {
 	struct srv_life_directory directory;
 	struct rep_info           group;
 	struct srv_member_sample  members;
+	struct sys_desertion      desertion;
 	bool                      is_first_open; /* of this generation on this host */
 	struct sys_ms_backup      kept;          /* where a copy was set aside */
 	char                      summary[256];  /* of a converted database */

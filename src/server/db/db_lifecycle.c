@@ -137,7 +137,7 @@ job_done(void *arg)
 	srv_notice_job(s, job);
 	if (s->life.state == SRV_LIFE_EXAMINING && job->err == 0) {
 		s->shell->stored = job->group;
-		srv_member_poll_set_sample(s->members, &job->members);
+		srv_member_poll_set_sample(s->members, &job->members, &job->desertion);
 		s->takeover = TAKE_PTR(job->takeover);
 	}
 	srv_db_job_fini(job);
@@ -298,6 +298,8 @@ step(struct srv_db *s, struct srv_life_event *e)
 	if (s->life.state != from)
 		log_debug("system database: %s -> %s", srv_life_state_name(from),
 			  srv_life_state_name(s->life.state));
+	if (a.sides_known)
+		srv_member_poll_store(s->members);
 	srv_notice_step(s, from, e, &a);
 	carry_out(s, &a);
 	if (e->type == SRV_LIFE_ROUND)

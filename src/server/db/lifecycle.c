@@ -145,8 +145,10 @@ on_examined(struct srv_life_turn *t, const struct srv_life_directory *d)
 	l->view.n_voters     = d->n_voters;
 	l->view.is_in_group  = d->is_in_group;
 	l->view.had_database = l->view.had_database || d->has_traces;
-	if (d->generation.id != l->generation.id || d->found == SYS_DB_NOTHING)
+	if (d->generation.id != l->generation.id || d->found == SYS_DB_NOTHING) {
 		forget_copy(l);
+		l->following.running_rival = d->running_rival;
+	}
 	l->generation = d->generation;
 	if (d->is_upstream) {
 		l->vote = (struct srv_vote){.own.position = d->position,
@@ -360,6 +362,12 @@ srv_life_has_conflict(const struct srv_life *l)
 		if (l->peers[i].in_conflict)
 			return true;
 	return false;
+}
+
+bool
+srv_life_is_followed(const struct srv_life *l)
+{
+	return l->state == SRV_LIFE_COMPARING || (is(l, OPEN) && l->following.n_own > 0);
 }
 
 const struct srv_life_peer *

@@ -61,9 +61,10 @@ struct srv_life_directory {
 	bool                  is_in_group; /* the stored group has this host's address */
 	struct sys_generation generation;  /* also of an empty one that was prepared for it */
 	bool                  has_traces;  /* of an earlier database */
-	bool                  is_upstream;
-	struct mig_position   position; /* of upstream's log */
-	uint64_t              data_version;
+	uint64_t            running_rival; /* that its members followed before a restart; 0: none */
+	bool                is_upstream;
+	struct mig_position position; /* of upstream's log */
+	uint64_t            data_version;
 };
 
 /* What the superblocks and the configuration say. */
@@ -195,6 +196,8 @@ bool srv_life_is_busy(const struct srv_life *l);
 /* Whether the database is open and runs. */
 bool srv_life_is_open(const struct srv_life *l);
 bool srv_life_has_conflict(const struct srv_life *l);
+/* Whether another host has said that it follows the open database, or none has been asked yet. */
+bool srv_life_is_followed(const struct srv_life *l);
 /* NULL when that host is not polled. */
 const struct srv_life_peer *srv_life_find(const struct srv_life *l, uint64_t host);
 /* Whether a leader may make that host a voter: it waits for this database, or holds it already. */

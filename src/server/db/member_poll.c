@@ -7,18 +7,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/log.h"
 #include "control/fanout.h"
 #include "server/db/db_private.h"
 
 #define STEP_MS    1000
 #define KEEP_MS    12000 /* the connection lasts until the next routine round */
 #define RIVALS_MAX 7
-
-struct member {
-	char          address[SYS_ADDR_SIZE];
-	uint64_t      system;
-	struct db_ref follows;
-};
 
 struct srv_member_poll {
 	struct srv_db             *s;
@@ -27,12 +22,13 @@ struct srv_member_poll {
 	struct ctl_fanout         *running;
 	Replicas__ReplicaStatusReq req;
 	struct srv_member_sample   sample;
-	struct member              members[SRV_SAMPLE_HOSTS]; /* the sample without the replicas */
+	struct sys_follower        members[SRV_SAMPLE_HOSTS]; /* the sample without the replicas */
 	size_t                     n_members;
 	char                       rivals[RIVALS_MAX][SYS_ADDR_SIZE]; /* their replicas */
 	size_t                     n_rivals;
 	uint64_t                   led, led_now; /* another database that has a leader; 0: none */
 	bool                       has_changed;
+	struct sys_desertion       stored;
 	struct srv_follower        result[1 + SRV_PEERS_MAX + SRV_SAMPLE_HOSTS];
 };
 
@@ -119,7 +115,7 @@ member_answered(size_t index, const char *host, const struct rpc_status *status,
 {
 	const Replicas__ReplicaStatusResp *m      = (const Replicas__ReplicaStatusResp *)resp;
 	struct srv_member_poll            *p      = arg;
-	struct member                     *member = &p->members[index];
+	struct sys_follower               *member = &p->members[index];
 
 	if (status->code != RPC_OK)
 		return;
@@ -153,8 +149,8 @@ members_done(void *arg)
 static void
 update_members(struct srv_member_poll *p)
 {
-	struct member fresh[SRV_SAMPLE_HOSTS] = {0};
-	size_t        n                       = 0;
+	struct sys_follower fresh[SRV_SAMPLE_HOSTS] = {0};
+	size_t              n                       = 0;
 
 	for (size_t i = 0; i < p->sample.n; i++) {
 		if (is_replica(p->s, p->sample.hosts[i]))
@@ -214,7 +210,7 @@ srv_member_poll_result(struct srv_member_poll *p, size_t *ret_n)
 					    : (struct db_ref){0},
 		    .is_replica = true};
 	}
-	for (const struct member *m = p->members; m < p->members + p->n_members; m++)
+	for (const struct sys_follower *m = p->members; m < p->members + p->n_members; m++)
 		p->result[n++] = (struct srv_follower){.address = m->address,
 						       .system  = m->system,
 						       .follows = m->follows,
@@ -255,12 +251,39 @@ srv_member_poll_has_changed(const struct srv_member_poll *p)
 }
 
 void
-srv_member_poll_set_sample(struct srv_member_poll *p, const struct srv_member_sample *sample)
+srv_member_poll_store(struct srv_member_poll *p)
+{
+	const struct srv_life *l = &p->s->life;
+	struct sys_desertion   d = {0};
+	int                    r;
+
+	if (l->following.is_deserted) {
+		d.running_rival = l->following.running_rival;
+		d.n             = p->n_members;
+		memcpy(d.hosts, p->members, d.n * sizeof(*d.hosts));
+	}
+	if (sys_desertion_is_equal(&d, &p->stored))
+		return;
+	r = sys_desertion_write(stor_raft_dir(p->s->storage), &l->generation, &d);
+	if (r < 0)
+		log_debug("the members' answers were not stored: %s", strerror(-r));
+	else
+		p->stored = d;
+}
+
+void
+srv_member_poll_set_sample(struct srv_member_poll *p, const struct srv_member_sample *sample,
+			   const struct sys_desertion *stored)
 {
 	p->running = ctl_fanout_cancel(p->running);
 	p->sample  = *sample;
 	if (sample->n == 0)
 		p->n_members = 0;
+	p->stored = *stored;
+	if (p->n_members == 0) {
+		p->n_members = stored->n;
+		memcpy(p->members, stored->hosts, sizeof(p->members));
+	}
 }
 
 int

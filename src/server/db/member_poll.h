@@ -6,9 +6,9 @@
 
 #include "loop/loop.h"
 #include "server/db/followers.h"
-#include "system/member.h"
+#include "system/desertion.h"
 
-#define SRV_SAMPLE_HOSTS 12
+#define SRV_SAMPLE_HOSTS SYS_DESERTION_HOSTS
 
 struct srv_db;
 struct srv_member_poll;
@@ -24,8 +24,11 @@ void srv_member_sample_pick(struct sys_members members, struct srv_member_sample
 /* done runs at the end of each poll. */
 int srv_member_poll_new(struct srv_db *s, loop_fn done, void *arg, struct srv_member_poll **ret);
 struct srv_member_poll *srv_member_poll_free(struct srv_member_poll *p);
-/* For a database that is about to be opened. */
-void srv_member_poll_set_sample(struct srv_member_poll *p, const struct srv_member_sample *sample);
+/* For a database that is about to be opened. The stored answers count until there are newer ones. */
+void srv_member_poll_set_sample(struct srv_member_poll *p, const struct srv_member_sample *sample,
+				const struct sys_desertion *stored);
+/* After a round: stores the answers while the open database is deserted. It blocks if they have changed. */
+void srv_member_poll_store(struct srv_member_poll *p);
 /* Does nothing while one runs, or with nobody to ask. The database must be open. */
 void srv_member_poll_start(struct srv_member_poll *p);
 bool srv_member_poll_is_running(const struct srv_member_poll *p);

@@ -1,0 +1,30 @@
+/*
+ * What the members of a database had answered when it stopped serving because they follow another one. The
+ * record lies beside the directory, so that a restart while they are off does not make it serve again.
+ * All functions block.
+ */
+#pragma once
+
+#include "system/generation.h"
+#include "system/member.h"
+
+#define SYS_DESERTION_HOSTS 12
+
+struct sys_follower {
+	char          address[SYS_ADDR_SIZE];
+	uint64_t      system; /* 0: it has not answered, or has none */
+	struct db_ref follows;
+};
+
+struct sys_desertion {
+	uint64_t            running_rival; /* see server/db/followers.h */
+	size_t              n;
+	struct sys_follower hosts[SYS_DESERTION_HOSTS];
+};
+
+/* Removes the record if d has no host. */
+int sys_desertion_write(const char *dir, const struct sys_generation *g,
+			const struct sys_desertion *d);
+/* Without a good record of that generation, *ret has no host. */
+void sys_desertion_read(const char *dir, const struct sys_generation *g, struct sys_desertion *ret);
+bool sys_desertion_is_equal(const struct sys_desertion *a, const struct sys_desertion *b);
