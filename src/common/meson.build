@@ -32,6 +32,7 @@ room_sources = files(
   'self_heal.c',
   'service_notify.c',
   'size.c',
+  'state_dir.c',
   'str.c',
   'sysprop.c',
   'thread_guard.c',

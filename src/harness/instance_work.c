@@ -11,6 +11,7 @@
 #include "config/config.h"
 #include "harness/harness_private.h"
 #include "loop/job.h"
+#include "storage/absent.h"
 #include "storage/replacement.h"
 #include "storage/storage.h"
 
@@ -49,7 +50,8 @@ check_system_name(struct har_work *w)
 		    w->superblock_path, w->sb.system, w->system);
 	fault_resolve(&w->f,
 		      "set name: %s in the configuration or, if that system's pools are not "
-		      "needed, format the storage of engine %u",
+		      "needed, format the storage of engine %u"
+		      "; see dmg system health first",
 		      w->sb.system, w->idx);
 	return -EINVAL;
 }
@@ -111,6 +113,7 @@ run(void *arg)
 		break;
 	case WORK_PREPARE:
 		w->err = run_prepare(w);
+		stor_record_mount_point(w->storage, w->idx);
 		break;
 	case WORK_SUPERBLOCK:
 		w->err = har_superblock_write(w->superblock_path, &w->sb, &w->f);

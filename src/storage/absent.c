@@ -1,15 +1,24 @@
 /*
  * A file system that is not mounted looks like blank storage, and a format would erase the block
- * devices that belong to it. /etc/fstab tells the two apart.
+ * devices that belong to it. Two things tell them apart: /etc/fstab, and a record of where the storage
+ * was mounted. That lies in the server's state directory, and has two lines: the configured path and
+ * its mount point.
  */
+#include "storage/absent.h"
+
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "common/fs.h"
 #include "common/str.h"
 #include "storage_private.h"
 
-#define FSTAB     "/etc/fstab"
-#define FSTAB_MAX (4 * MIB)
+#define FSTAB      "/etc/fstab"
+#define FSTAB_MAX  (4 * MIB)
+#define RECORD_MAX (16 * KIB)
+
+/* ---- /etc/fstab ---- */
 
 static bool
 is_within(const char *path, const char *dir)
@@ -48,7 +57,7 @@ check_entry(const struct stor_host *h, char *line, const char *path, struct faul
 }
 
 static int
-check_path(const struct stor_host *h, const char *path, struct fault *f)
+check_fstab(const struct stor_host *h, const char *path, struct fault *f)
 {
 	_cleanup_(freep) char *text = NULL;
 	char                  *save = NULL;
@@ -62,24 +71,112 @@ check_path(const struct stor_host *h, const char *path, struct fault *f)
 	return r;
 }
 
+/* ---- the record ---- */
+
+/* NULL if the server mounts the storage itself: a ramdisk, persistent memory or control_metadata.device. */
+static const char *
+site_mounted_path(const struct stor_host *h, const struct stor_engine *e)
+{
+	if (h->meta_path != NULL)
+		return h->meta_device == NULL ? h->meta_path : NULL;
+	return e->scm_class == STOR_CLASS_DIR ? e->scm_mount : NULL;
+}
+
+static char *
+record_path(const struct stor_host *h, const struct stor_engine *e)
+{
+	return str_format("%s/mount_point.%u", h->state_dir, h->meta_path != NULL ? 0 : e->idx);
+}
+
+static int
+check_record(const struct stor_host *h, const struct stor_engine *e, const char *path,
+	     struct fault *f)
+{
+	_cleanup_(freep) char *record = record_path(h, e);
+	_cleanup_(freep) char *text   = NULL;
+	struct stor_mount      m;
+	char                  *target;
+	int r = record != NULL ? fs_read_file(record, RECORD_MAX, &text, NULL) : -ENOMEM;
+
+	if (r < 0)
+		return r == -ENOMEM ? r : 0;
+	target = str_starts(text, path) ? text + strlen(path) : NULL;
+	if (target == NULL || !str_starts(target++, "\n/") || !str_ends(target, "\n"))
+		return 0; /* it is about storage that is no longer configured */
+	target[strlen(target) - 1] = '\0';
+	if (stor_find_mount(h, target, &m) != -ENOENT)
+		return 0;
+	return fault_plain(f, -ENOMEDIUM,
+			   "nothing was changed: %s was on a file system at %s, which is not "
+			   "mounted; mount it or, if it is gone for good, delete %s",
+			   path, target, record);
+}
+
+/* Cuts a path without links down to its mount point; to "" on the root file system. */
+static int
+cut_to_mount_point(const struct stor_host *h, char *path)
+{
+	struct stor_mount m;
+
+	for (char *slash; (slash = strrchr(path, '/')) != NULL; *slash = '\0') {
+		int r = stor_find_mount(h, path, &m);
+
+		if (r != -ENOENT)
+			return r;
+	}
+	return 0;
+}
+
+void
+stor_record_mount_point(const struct stor_host *h, unsigned idx)
+{
+	const struct stor_engine *e      = &h->engines[idx];
+	const char               *path   = site_mounted_path(h, e);
+	_cleanup_(freep) char    *target = path != NULL ? realpath(path, NULL) : NULL;
+	_cleanup_(freep) char    *record = NULL;
+	_cleanup_(freep) char    *text   = NULL;
+	_cleanup_(freep) char    *old    = NULL;
+
+	if (h->state_dir == NULL || target == NULL || !fs_exists(e->superblock) ||
+	    cut_to_mount_point(h, target) < 0)
+		return;
+	record = record_path(h, e);
+	text   = str_format("%s\n%s\n", path, target);
+	if (record == NULL || text == NULL)
+		return;
+	if (target[0] == '\0')
+		(void)unlink(record); /* there is none as a rule */
+	else if (fs_read_file(record, RECORD_MAX, &old, NULL) < 0 || !str_eq(old, text))
+		(void)fs_write_atomic(record, text, strlen(text),
+				      STOR_CONF_MODE); /* see the header */
+}
+
+static bool
+looks_blank(const struct stor_host *h, const struct stor_engine *e)
+{
+	struct stor_scm_state state;
+	char                  why[256];
+	bool                  blank = false;
+
+	if (h->meta_path != NULL)
+		return stor_meta_needs_format(h, &blank, why, sizeof(why), NULL) == 0 && blank;
+	return stor_scm_dir.look(h, e, &state, NULL) == 0 && stor_scm_needs_format(&state);
+}
+
 int
 stor_refuse_absent(const struct stor_host *h, struct fault *f)
 {
-	char why[256];
-	bool blank = false;
-	int  r     = 0;
+	int r = 0;
 
-	/* The server mounts ramdisks, persistent memory and control_metadata.device itself. */
-	if (h->meta_path != NULL && h->meta_device == NULL &&
-	    stor_meta_needs_format(h, &blank, why, sizeof(why), NULL) == 0 && blank)
-		r = check_path(h, h->meta_path, f);
 	for (unsigned i = 0; r == 0 && i < h->n_engines; i++) {
-		const struct stor_engine *e = &h->engines[i];
-		struct stor_scm_state     state;
+		const struct stor_engine *e    = &h->engines[i];
+		const char               *path = site_mounted_path(h, e);
 
-		if (e->scm_class == STOR_CLASS_DIR && stor_scm_dir.look(h, e, &state, NULL) == 0 &&
-		    stor_scm_needs_format(&state))
-			r = check_path(h, e->scm_mount, f);
+		if (path == NULL || !looks_blank(h, e))
+			continue;
+		r = check_fstab(h, path, f);
+		if (r == 0 && h->state_dir != NULL)
+			r = check_record(h, e, path, f);
 	}
 	return r;
 }

@@ -48,6 +48,7 @@ stor_host_free(struct stor_host *h)
 	free(h->meta_staging);
 	free(h->meta_retired);
 	free(h->raft_dir);
+	free(h->state_dir);
 	free(h->prep.nodes);
 	free(h->prep.block_list);
 	free(h);

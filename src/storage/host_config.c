@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/state_dir.h"
 #include "common/str.h"
 #include "config/config.h"
 #include "storage_private.h"
@@ -274,6 +275,10 @@ stor_host_new(const struct stor_host_opts *opts, struct stor_host **ret, struct 
 	if (r == 0 && raft_base != NULL) {
 		h->raft_dir = str_format("%s/control_raft", raft_base);
 		r           = h->raft_dir ? 0 : -ENOMEM;
+	}
+	if (r == 0 && cfg->socket_dir != NULL) {
+		h->state_dir = state_dir_dup(cfg->socket_dir);
+		r            = h->state_dir ? 0 : -ENOMEM;
 	}
 	if (r < 0) {
 		(void)stor_host_free(h); /* always NULL */

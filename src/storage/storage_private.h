@@ -103,6 +103,7 @@ struct stor_host {
 	bool                   keep_conf;    /* allow_spdk_conf_override */
 	bool                   no_hugepages; /* disable_hugepages */
 	char                  *raft_dir;
+	char                  *state_dir; /* of the server; may be NULL */
 	struct stor_prep       prep;
 	struct stor_engine     engines[STOR_MAX_ENGINES];
 	unsigned               n_engines;
@@ -110,7 +111,7 @@ struct stor_host {
 
 /* ---- absent.c ---- */
 
-/* -ENOMEDIUM if storage that looks blank is on a file system of /etc/fstab that is not mounted. */
+/* -ENOMEDIUM if storage that looks blank is known to be on a file system that is not mounted. */
 int stor_refuse_absent(const struct stor_host *h, struct fault *f);
 
 /* ---- mount table (mountinfo.c) ---- */

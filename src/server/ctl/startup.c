@@ -8,6 +8,7 @@
 #include "common/log.h"
 #include "loop/job.h"
 #include "server/ctl/ctl_private.h"
+#include "storage/absent.h"
 #include "storage/device.h"
 
 struct preparation {
@@ -90,6 +91,8 @@ void
 srv_ctl_resume(struct srv_ctl *s)
 {
 	(void)select_driver(s); /* they were prepared at the start */
+	for (unsigned i = 0; i < stor_host_n_engines(s->storage); i++)
+		stor_record_mount_point(s->storage, i); /* an earlier release has not */
 }
 
 void

@@ -7,6 +7,7 @@
 
 #include "common/fs.h"
 #include "common/log.h"
+#include "common/state_dir.h"
 #include "server/revocation/local.h"
 #include "server/revocation/revocation_private.h"
 #include "storage/storage.h"
@@ -117,13 +118,9 @@ srv_copies_advance(struct srv_revocation *s)
 static char *
 state_path(const struct cfg_server *cfg)
 {
-	const char *dir = getenv("STATE_DIRECTORY");
+	_cleanup_(freep) char *dir = state_dir_dup(cfg->socket_dir);
 
-	if (str_empty(dir))
-		dir = cfg->socket_dir;
-	/* systemd separates several directories by colons. */
-	return str_format("%.*s/" SEC_REVOCATIONS_FILE,
-			  (int)(fs_is_dir(dir) ? strlen(dir) : strcspn(dir, ":")), dir);
+	return dir != NULL ? str_format("%s/" SEC_REVOCATIONS_FILE, dir) : NULL;
 }
 
 void

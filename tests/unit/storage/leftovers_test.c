@@ -1,5 +1,6 @@
 /* Formats of storage without a superblock, for every layout: what is removed, and on whose word. */
 #include "format_fixture.h"
+#include "storage/absent.h"
 
 #define POOL "11111111-0000-4000-8000-000000000000"
 
@@ -156,6 +157,57 @@ a_file_system_that_is_not_mounted_is_not_blank(void **state)
 	}
 }
 
+/* The record of version 1, for this fixture's directory. */
+static char *
+stored_record(const struct fix *x)
+{
+	_cleanup_(freep) char *path =
+	    str_format("%s/../stored/mount_point-1", getenv("TEST_DATA_DIR"));
+	_cleanup_(freep) char *text = NULL;
+	struct strbuf          b    = STRBUF_INIT;
+	const char            *at;
+
+	assert_int_equal(fs_read_file(path, 4096, &text, NULL), 0);
+	for (at = text; str_starts(at, "@DIR@"); at = strchr(at, '\n') + 1)
+		strbuf_addf(&b, "%s%.*s\n", x->dir, (int)strcspn(at + 5, "\n"), at + 5);
+	return strbuf_take(&b);
+}
+
+static void
+a_recorded_mount_point_is_not_blank(void **state)
+{
+	struct stor_format_resp resp = {0};
+	struct fault            f    = FAULT_INIT;
+	struct fix              x;
+	char                    mounts[1024];
+	_cleanup_(freep) char  *record   = NULL;
+	_cleanup_(freep) char  *expected = NULL;
+	_cleanup_(freep) char  *text     = NULL;
+
+	make_used(&x, LAYOUT_DIR);
+	x.host.state_dir = x.dir;
+	record           = fix_path(&x, "mount_point.0");
+	expected         = stored_record(&x);
+	(void)snprintf(mounts, sizeof(mounts), "22 1 8:1 / %s rw - xfs /dev/sda1 rw\n", x.dir);
+	fix_write(&x, "mountinfo", mounts);
+	stor_record_mount_point(&x.host, 0);
+	assert_int_equal(fs_read_file(record, 4096, &text, NULL), 0);
+	assert_string_equal(text, expected);
+
+	fix_write(&x, "mountinfo", "");
+	assert_int_equal(fs_remove_tree(x.host.engines[0].scm_mount), 0);
+	stor_record_mount_point(&x.host, 0);
+	assert_int_equal(stor_format(&x.host, &plain_req, &resp, &f), -ENOMEDIUM);
+	assert_non_null(strstr(f.description, record));
+	assert_int_equal(stor_format(&x.host, &replace_req, &resp, &f), -ENOMEDIUM);
+	assert_string_equal(strbuf_str(&x.log), "");
+
+	fix_write(&x, "mountinfo", mounts); /* a new disk */
+	assert_formatted(&x, &plain_req);
+	x.host.state_dir = NULL;
+	fix_fini(&x);
+}
+
 int
 main(void)
 {
@@ -166,6 +218,7 @@ main(void)
 	    cmocka_unit_test(a_file_system_that_is_not_mounted_is_not_blank),
 	    cmocka_unit_test(a_damaged_marker_is_no_consent),
 	    cmocka_unit_test(devices_are_checked_before_control_metadata_is_removed),
+	    cmocka_unit_test(a_recorded_mount_point_is_not_blank),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
