@@ -19,6 +19,7 @@ daosctl_system_set_attrs(struct daosctl *c, const struct daosctl_pair *pairs, si
 	Mgmt__SystemSetAttrReq                          m    = MGMT__SYSTEM_SET_ATTR_REQ__INIT;
 	_cleanup_(freep) entry                         *rows = calloc(n + 1, sizeof(*rows));
 	_cleanup_(freep) entry                        **list = calloc(n + 1, sizeof(*list));
+	bool                                            deletes = false;
 
 	if (n == 0)
 		return ctl_error_set(e, -EINVAL, "attributes cannot be empty");
@@ -29,12 +30,15 @@ daosctl_system_set_attrs(struct daosctl *c, const struct daosctl_pair *pairs, si
 		rows[i].key   = ctl_readonly(pairs[i].key);
 		rows[i].value = ctl_readonly(pairs[i].value);
 		list[i]       = &rows[i];
+		deletes       = deletes || str_empty(pairs[i].value);
 	}
 	m.n_attributes = n;
 	m.attributes   = list;
 	return ctl_ms_sync(c,
-			   &(struct ctl_sync_opts){
-			       .method = "SystemSetAttr", .req = &m.base, .plain_contact = true},
+			   &(struct ctl_sync_opts){.method        = "SystemSetAttr",
+						   .req           = &m.base,
+						   .plain_contact = true,
+						   .is_disruptive = deletes},
 			   e);
 }
 

@@ -362,7 +362,8 @@ ctl_ms_sync(struct daosctl *c, const struct ctl_sync_opts *opts, struct daosctl_
 	struct rpc_system_id id;
 	int                  r;
 
-	if (!rpc_policy_has(rpc_policy_by_name(opts->method), RPC_POLICY_DISRUPTIVE))
+	if (!opts->is_disruptive &&
+	    !rpc_policy_has(rpc_policy_by_name(opts->method), RPC_POLICY_DISRUPTIVE))
 		return call_and_wait(c, opts, e);
 	r = ctl_check_one_system(c, CTL_EVIDENCE_STORED, &id, e);
 	if (r != 0)

@@ -91,6 +91,7 @@ struct daosctl {
 	void (*pool_warning)(const char *text, void *arg); /* may be NULL */
 	void *pool_warning_arg;
 	bool  format_adds_hosts; /* the last format found a running system */
+	bool  has_silent_hosts;  /* the last check for one system has waited for some in vain */
 };
 /* Runs the loop until *done, telling how it goes. */
 void ctl_wait(struct daosctl *c, const bool *done);
@@ -129,6 +130,7 @@ struct ctl_sync_opts {
 	const char *what;
 	/* A host that cannot be reached is told by its fault alone, with the resolution. */
 	bool      plain_contact;
+	bool      is_disruptive; /* this request is, although its method is not always */
 	unsigned *ret_repeats; /* tries after ones that may have had an effect; may be NULL */
 };
 /* The same error for a request that was made in another way. */

@@ -1,6 +1,6 @@
 /*
- * Hosts that are silent or slow are not waited for. The request that follows names what the others have
- * said, so such a host cannot take it to another system.
+ * A silent host delays the command by a few seconds, but cannot prevent it. The request that follows names
+ * what the others have said, so such a host cannot take it to another system.
  */
 #include "control/one_system.h"
 
@@ -12,7 +12,8 @@
 #include "rpc/policy.h"
 
 #define LIMIT_MS    5000
-#define PATIENCE_MS 250 /* after the latest answer; a slow network adds to it */
+#define PATIENCE_MS 3000 /* after the latest answer; a slow network adds to it */
+#define REPEAT_MS   250  /* the same, once the context has waited in vain */
 #define TICK_MS     25
 /* Replicas and hosts need a moment to change over after a restore or a choice. */
 #define ATTEMPTS 6
@@ -33,7 +34,7 @@ struct census {
 	enum ctl_evidence evidence;
 	struct claims     systems, databases;
 	uint64_t          begin_ms, answered_ms; /* 0: nobody has answered */
-	bool              done;
+	bool              done, has_timeout;
 };
 
 static void
@@ -56,6 +57,7 @@ on_result(size_t index, const char *host, const struct rpc_status *status,
 
 	if (!status->local)
 		x->answered_ms = loop_now_ms(x->c->loop);
+	x->has_timeout = x->has_timeout || status->fault.code == FAULT_CLIENT_RPC_TIMEOUT;
 	if (status->code != RPC_OK)
 		return;
 	if (m->state == REPLICAS__STATE__RUNNING && m->history != NULL) {
@@ -78,8 +80,10 @@ on_done(void *arg)
 static bool
 is_patient(const struct census *x)
 {
+	uint64_t patience_ms = x->c->has_silent_hosts ? REPEAT_MS : PATIENCE_MS;
+
 	return x->answered_ms == 0 || loop_now_ms(x->c->loop) - x->answered_ms <
-					  PATIENCE_MS + (4 * (x->answered_ms - x->begin_ms));
+					  patience_ms + (4 * (x->answered_ms - x->begin_ms));
 }
 
 static int
@@ -113,6 +117,7 @@ take_census(struct census *x, struct daosctl_error *e)
 	}
 	while (!ctl_run_for(x->c, TICK_MS, &x->done) && is_patient(x))
 		continue;
+	x->c->has_silent_hosts = !x->done || x->has_timeout;
 	if (!x->done)
 		(void)ctl_fanout_cancel(fanout); /* always NULL */
 	return 0;
@@ -169,8 +174,8 @@ pinned_id(const char *path, const ProtobufCMessage *req, void *arg)
 	const struct rpc_policy *p = rpc_policy_by_path(path);
 
 	/* Surveys must see all hosts. */
-	return rpc_policy_has(p, RPC_POLICY_DISRUPTIVE) ? *(const struct rpc_system_id *)arg
-							: (struct rpc_system_id){0};
+	return p != NULL && p->audit.scope != RPC_AUDIT_NONE ? *(const struct rpc_system_id *)arg
+							     : (struct rpc_system_id){0};
 }
 
 void

@@ -148,6 +148,35 @@ test_the_columns_of_a_row_agree(void **state)
 	}
 }
 
+/* They add, start or set something. A deletion by SystemSetAttr is marked by its caller. */
+static bool
+is_harmless(const char *name)
+{
+	static const char *const names[] = {
+	    "AcknowledgePool", "BackupRead",    "ChangeMutes",          "ContSetOwner",
+	    "PoolCreate",      "PoolExtend",    "PoolImport",           "PoolRebuildStart",
+	    "PoolSetProp",     "PoolUpdateACL", "ReplicaTransfer",      "SystemCheckDisable",
+	    "SystemSetAttr",   "SystemSetProp", "SystemCheckSetPolicy", "SystemStart"};
+
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
+		if (strcmp(name, names[i]) == 0)
+			return true;
+	return false;
+}
+
+static void
+test_a_change_is_disruptive_unless_it_is_known_to_be_harmless(void **state)
+{
+	for (const struct rpc_policy *p = rpc_policies; p < rpc_policies + rpc_policy_count; p++) {
+		bool changes_system = p->audit.id != NULL && p->audit.scope != RPC_AUDIT_HOST;
+
+		require(p,
+			rpc_policy_has(p, RPC_POLICY_DISRUPTIVE) ==
+			    (changes_system && !is_harmless(p->name)),
+			"a change of the system needs DISRUPTIVE, unless it is harmless");
+	}
+}
+
 int
 main(void)
 {
@@ -157,6 +186,7 @@ main(void)
 	    cmocka_unit_test(test_every_change_by_an_administrator_is_audited),
 	    cmocka_unit_test(test_a_viewer_may_read_what_is_no_secret_and_nothing_else),
 	    cmocka_unit_test(test_the_columns_of_a_row_agree),
+	    cmocka_unit_test(test_a_change_is_disruptive_unless_it_is_known_to_be_harmless),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
