@@ -82,6 +82,7 @@ probe_system(struct daosctl *c, const char *const *hosts, size_t n, struct syste
 struct host_check {
 	struct daosctl       *c;
 	bool                  reformat, replace;
+	bool                  is_wipe; /* one named host has passed ctl_check_wipe() */
 	bool                  running; /* a named host is a replica of a running system */
 	struct ctl_fold      *fold;
 	const char          **passed; /* NULL: the hosts were not checked one by one */
@@ -181,7 +182,8 @@ check_format(struct daosctl *c, bool named, struct host_check *check)
 	if (r != 0)
 		return r;
 	if (check->reformat && named && daosctl_host_count(c) == 1) {
-		r = ctl_check_wipe(c, check->e);
+		r              = ctl_check_wipe(c, check->e);
+		check->is_wipe = r == 0;
 		if (r != -ENOTSUP)
 			return r;
 	}
@@ -334,6 +336,8 @@ daosctl_storage_format(struct daosctl *c, const struct daosctl_storage_format_re
 	check.c    = c;
 	check.fold = fold;
 	r          = check_format(c, req->check_hosts, &check);
+	if (check.is_wipe)
+		ctl_wipe_mark_request(&m.base);
 	if (r == 0 && (check.passed == NULL || check.n_passed > 0))
 		r = ctl_hosts_sync(c, "StorageFormat", &ctl__ctl_svc__descriptor, &m.base,
 				   check.passed, check.n_passed, take_format, &check, e);

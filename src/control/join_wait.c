@@ -51,6 +51,7 @@ struct join_wait {
 	struct daosctl_rank_filter filter;
 	size_t                     min_members;
 	unsigned                   permanent_diagnoses;
+	bool                       skips_stopped; /* ranks; the command has not started them */
 
 	/* The current poll. */
 	enum host_phase   phase;
@@ -135,6 +136,9 @@ take_engines(struct join_wait *w, struct host *h, const Health__HostStatusResp *
 		const Health__Engine *engine = m->engines[i];
 
 		if (engine->state == HEALTH__ENGINE__STATE__READY || !is_awaited(w, engine->rank))
+			continue;
+		if (w->skips_stopped && engine->state == HEALTH__ENGINE__STATE__STOPPED &&
+		    engine->rank != DAOSCTL_RANK_NIL)
 			continue;
 		if (down == NULL)
 			down = ctl_engine_down_cause(engine);
@@ -374,6 +378,7 @@ daosctl_storage_format_wait(struct daosctl *c, const struct daosctl_storage_form
 	struct join_wait w;
 	int              r = wait_init(&w, c);
 
+	w.skips_stopped = req->replace && !req->reformat;
 	for (size_t i = 0; r == 0 && i < resp->n_hosts; i++)
 		r = add_formatted_hosts(&w, &resp->hosts[i]);
 	r = r != 0 ? ctl_error_set(e, r, "unable to wait: %s", strerror(-r))

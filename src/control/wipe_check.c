@@ -1,21 +1,13 @@
 #include "control/wipe_check.h"
 
+#include <stdio.h>
+
 #include "control/control_private.h"
-#include "replicas/replicas.pb-c.h"
 
-#define LIMIT_MS  5000
-#define LEADER_MS 5000 /* a replica that has heard of no leader for so long has none */
-#define GROUP_MAX 16
+#define LEADER_MS    5000 /* a replica that has heard of no leader for so long has none */
+#define FIELD_NUMBER 1040
 
-struct wipe {
-	struct ctl_arena *memory;
-	bool              tells;
-	bool              is_needed; /* other hosts depend on its database */
-	uint64_t          generation;
-	const char       *voters[GROUP_MAX];
-	size_t            n_voters;
-	size_t            n_holders; /* voters that run with this database, the host among them */
-};
+/* ---- the rule ---- */
 
 static uint64_t
 generation_of(const Replicas__ReplicaStatusResp *m)
@@ -23,86 +15,151 @@ generation_of(const Replicas__ReplicaStatusResp *m)
 	return m->history != NULL ? m->history->id : 0;
 }
 
+void
+ctl_wipe_init(struct ctl_wipe *w, const Replicas__ReplicaStatusResp *own)
+{
+	*w = (struct ctl_wipe){.generation = generation_of(own), .is_old = str_empty(own->address)};
+	for (size_t i = 0; i < MIN(own->n_group, (size_t)CTL_WIPE_VOTERS_MAX); i++) {
+		const Replicas__Replica *replica = own->group[i];
+
+		w->n_voters += replica->voter;
+		if (!replica->voter || str_eq(replica->address, own->address))
+			continue;
+		if (replica->reserved)
+			w->n_reserved++;
+		else
+			(void)snprintf(w->others[w->n_others++], sizeof(*w->others), "%s",
+				       replica->address);
+	}
+	/* Without a leader, only a host that answers shows that the system still exists. */
+	w->is_needed =
+	    own->state == REPLICAS__STATE__RUNNING && !own->has_no_followers &&
+	    (own->is_followed || (!own->fenced && (w->n_voters == 1 || own->age_ms < LEADER_MS)));
+	if (!w->is_needed || w->is_old)
+		w->n_others = 0;
+}
+
+void
+ctl_wipe_count(struct ctl_wipe *w, size_t index, const Replicas__ReplicaStatusResp *m)
+{
+	if (m->state != REPLICAS__STATE__RUNNING || m->is_being_wiped ||
+	    generation_of(m) != w->generation)
+		return;
+	/* One that was wiped before votes again only when it has caught up. */
+	for (size_t i = 0; i < m->n_group; i++)
+		if (m->group[i]->voter && str_eq(m->group[i]->address, w->others[index])) {
+			w->n_holders++;
+			return;
+		}
+}
+
+int
+ctl_wipe_decide(const struct ctl_wipe *w, const char *host, struct fault *f)
+{
+	int r;
+
+	if (!w->is_needed || w->n_holders > w->n_voters / 2)
+		return 0;
+	r = fault_set(f, FAULT_CLIENT_FORMAT_RUNNING_SYSTEM,
+		      "storage format invoked on a running system");
+	if (w->is_old)
+		fault_resolve(f,
+			      "%s runs an earlier release, which cannot check whether other hosts "
+			      "need its database; upgrade it first (docs/upgrade.md)",
+			      host);
+	else if (w->n_voters == 1)
+		fault_resolve(
+		    f,
+		    "%s holds the only copy of the database of other hosts; first give it to "
+		    "one of them with dmg system replica add",
+		    host);
+	else
+		fault_resolve(
+		    f,
+		    "without %s, %zu of %zu replicas would run, which is no majority; first "
+		    "bring the others back%s, and wipe one at a time; see dmg system replica list",
+		    host, w->n_holders, w->n_voters, w->n_reserved > 0 ? " from maintenance" : "");
+	return r;
+}
+
+/* ---- dmg ---- */
+
+struct check {
+	struct ctl_wipe wipe;
+	bool            tells;
+	size_t          n_answers;
+};
+
 static void
 take_host(const char *host, const struct rpc_status *status, const ProtobufCMessage *resp,
 	  void *arg)
 {
-	const Replicas__ReplicaStatusResp *m = (const Replicas__ReplicaStatusResp *)resp;
-	struct wipe                       *w = arg;
+	struct check *x = arg;
 
-	if (status->code != RPC_OK)
-		return;
-	for (size_t i = 0; i < m->n_group && w->n_voters < GROUP_MAX; i++)
-		if (m->group[i]->voter)
-			w->voters[w->n_voters++] = ctl_arena_text(w->memory, m->group[i]->address);
-	/* Without a leader, only a host that answers shows that the system still exists. */
-	w->is_needed =
-	    m->state == REPLICAS__STATE__RUNNING && !m->has_no_followers &&
-	    (m->is_followed || (!m->fenced && (w->n_voters == 1 || m->age_ms < LEADER_MS)));
-	w->generation = generation_of(m);
-	w->tells      = true;
+	x->tells = status->code == RPC_OK;
+	if (x->tells)
+		ctl_wipe_init(&x->wipe, (const Replicas__ReplicaStatusResp *)resp);
 }
 
 static void
 take_voter(const char *host, const struct rpc_status *status, const ProtobufCMessage *resp,
 	   void *arg)
 {
-	const Replicas__ReplicaStatusResp *m = (const Replicas__ReplicaStatusResp *)resp;
-	struct wipe                       *w = arg;
+	struct check *x     = arg;
+	size_t        index = x->n_answers++;
 
-	w->n_holders += status->code == RPC_OK && m->state == REPLICAS__STATE__RUNNING &&
-			generation_of(m) == w->generation;
-}
-
-static int
-refuse(const struct wipe *w, const char *host, struct daosctl_error *e)
-{
-	struct fault f = FAULT_INIT;
-	int          r = fault_set(&f, FAULT_CLIENT_FORMAT_RUNNING_SYSTEM,
-				   "storage format invoked on a running system");
-
-	if (w->n_voters == 1)
-		fault_resolve(
-		    &f,
-		    "%s holds the only copy of the database of other hosts; first give it to "
-		    "one of them with dmg system replica add",
-		    host);
-	else
-		fault_resolve(
-		    &f,
-		    "without %s, %zu of %zu replicas would run, which is no majority; first "
-		    "bring the others back; see dmg system replica list",
-		    host, MAX(w->n_holders, (size_t)1) - 1, w->n_voters);
-	ctl_error_from_fault(e, &f);
-	return r;
+	if (status->code == RPC_OK)
+		ctl_wipe_count(&x->wipe, index, (const Replicas__ReplicaStatusResp *)resp);
 }
 
 int
 ctl_check_wipe(struct daosctl *c, struct daosctl_error *e)
 {
-	_cleanup_(ctl_arena_freep) struct ctl_arena *memory = NULL;
-	Replicas__ReplicaStatusReq                   req    = REPLICAS__REPLICA_STATUS_REQ__INIT;
-	struct wipe                                  w      = {0};
-	int                                          r      = ctl_arena_new(&memory);
+	Replicas__ReplicaStatusReq req = REPLICAS__REPLICA_STATUS_REQ__INIT;
+	struct check               x   = {0};
+	struct fault               f   = FAULT_INIT;
+	const char                *others[CTL_WIPE_VOTERS_MAX];
+	int                        r;
 
-	if (r != 0)
-		return ctl_error_set(e, r, "out of memory");
-	w.memory    = memory;
 	req.sys     = ctl_readonly(ctl_client_sys(c->client));
 	req.routine = true;
-	r = ctl_hosts_sync_within(c, LIMIT_MS, "ReplicaStatus", &replicas__replica_svc__descriptor,
-				  &req.base, NULL, 0, take_host, &w, e);
-	if (r != 0 || !w.tells)
+	r           = ctl_hosts_sync_within(c, CTL_WIPE_LIMIT_MS, "ReplicaStatus",
+					    &replicas__replica_svc__descriptor, &req.base, NULL, 0, take_host,
+					    &x, e);
+	if (r != 0 || !x.tells)
 		return r != 0 ? r : -ENOTSUP;
-	if (ctl_arena_error(memory) != 0)
-		return ctl_error_set(e, -ENOMEM, "out of memory");
-	if (!w.is_needed)
-		return 0;
-	if (w.n_voters > 1)
-		r = ctl_hosts_sync_within(c, LIMIT_MS, "ReplicaStatus",
-					  &replicas__replica_svc__descriptor, &req.base, w.voters,
-					  w.n_voters, take_voter, &w, e);
+	for (size_t i = 0; i < x.wipe.n_others; i++)
+		others[i] = x.wipe.others[i];
+	if (x.wipe.n_others > 0)
+		r = ctl_hosts_sync_within(c, CTL_WIPE_LIMIT_MS, "ReplicaStatus",
+					  &replicas__replica_svc__descriptor, &req.base, others,
+					  x.wipe.n_others, take_voter, &x, e);
 	if (r != 0)
 		return r;
-	return w.n_holders > (w.n_voters / 2) + 1 ? 0 : refuse(&w, daosctl_host(c, 0), e);
+	r = ctl_wipe_decide(&x.wipe, daosctl_host(c, 0), &f);
+	if (r != 0)
+		ctl_error_from_fault(e, &f);
+	return r;
+}
+
+/* ---- the request ---- */
+
+void
+ctl_wipe_mark_request(ProtobufCMessage *req)
+{
+	static uint8_t                      yes   = 1;
+	static ProtobufCMessageUnknownField field = {
+	    .tag = FIELD_NUMBER, .wire_type = PROTOBUF_C_WIRE_TYPE_VARINT, .len = 1, .data = &yes};
+
+	req->unknown_fields   = &field;
+	req->n_unknown_fields = 1;
+}
+
+bool
+ctl_wipe_is_marked(const ProtobufCMessage *req)
+{
+	for (unsigned i = 0; i < req->n_unknown_fields; i++)
+		if (req->unknown_fields[i].tag == FIELD_NUMBER)
+			return true;
+	return false;
 }

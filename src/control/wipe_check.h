@@ -1,10 +1,41 @@
-/* Whether a forced format of one named host leaves all other hosts as they are. */
+/*
+ * Whether a forced format of one named host leaves all other hosts as they are. dmg checks that first, also
+ * for a dry run. The server checks it again after it has begun to report that it is being wiped, so that of
+ * two such formats at least one sees the other.
+ */
 #pragma once
 
-#include <daos_control/control.h>
+#include "common/fault.h"
+#include "replicas/replicas.pb-c.h"
+
+#define CTL_WIPE_VOTERS_MAX 16
+#define CTL_WIPE_LIMIT_MS   5000
+
+struct daosctl;
+struct daosctl_error;
+
+struct ctl_wipe {
+	bool     is_needed; /* other hosts depend on its database */
+	bool     is_old;    /* its server does not check */
+	uint64_t generation;
+	size_t   n_voters, n_reserved;
+	size_t   n_others; /* the voters to ask */
+	char     others[CTL_WIPE_VOTERS_MAX][64];
+	size_t   n_holders; /* those of them that keep the database */
+};
+
+/* These three are pure. own is the status of the host to wipe, and m that of others[index]. */
+void ctl_wipe_init(struct ctl_wipe *w, const Replicas__ReplicaStatusResp *own);
+void ctl_wipe_count(struct ctl_wipe *w, size_t index, const Replicas__ReplicaStatusResp *m);
+/* Fault 509: other hosts would lose their database or its quorum. */
+int ctl_wipe_decide(const struct ctl_wipe *w, const char *host, struct fault *f);
+
+/* For the only host of the context. -ENOTSUP, without an error: it does not tell. */
+int ctl_check_wipe(struct daosctl *c, struct daosctl_error *e);
 
 /*
- * For the only host of the context. 0: it may be formatted. -ENOTSUP, without an error: it does not
- * tell. Otherwise fault 509: other hosts would lose their database or its quorum.
+ * Marks a StorageFormatReq as one for a single host, by a field that DAOS 2.8 does not declare. The request
+ * must have no other such field.
  */
-int ctl_check_wipe(struct daosctl *c, struct daosctl_error *e);
+void ctl_wipe_mark_request(ProtobufCMessage *req);
+bool ctl_wipe_is_marked(const ProtobufCMessage *req);

@@ -160,8 +160,8 @@ look_for_leftovers(const struct stor_host *h, const struct stor_format_req *req,
 		return r;
 	/*
 	 * With control metadata, deleting the superblock and formatting with --replace is upstream's
-	 * procedure for a failed system SSD. The engine's other files show that the disk is mounted.
-	 * Elsewhere --replace is no consent: the leader can still refuse it after the format.
+	 * procedure for a failed system SSD. The engine's other files show that the disk is mounted,
+	 * and the server has asked the leader. Elsewhere --replace is no consent.
 	 */
 	if (left == STOR_LEFTOVERS_AT_RISK && req->replace && h->meta_path != NULL)
 		left = STOR_LEFTOVERS_ERASED;
@@ -222,7 +222,8 @@ check_request(const struct stor_host *h, const struct stor_format_req *req, cons
 		    "but no engines need format");
 		fault_resolve(
 		    f, "check the host: each of its engines has a rank; only if the data of one "
-		       "is not needed, erase the storage of that engine");
+		       "is not needed, erase the storage of that engine"
+		       "; see dmg system health first");
 		return r;
 	}
 	if (n_need < h->n_engines || ram_bytes == 0)

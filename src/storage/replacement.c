@@ -36,3 +36,13 @@ stor_replacement_is_pending(const struct stor_host *h, unsigned idx)
 
 	return fs_exists(marker_path(h, idx, buf));
 }
+
+bool
+stor_replacement_discards(const struct stor_host *h, unsigned idx)
+{
+	enum stor_leftovers left;
+
+	/* The format itself refuses an engine that cannot be examined. */
+	return h->meta_path != NULL && stor_leftovers_find(h, &h->engines[idx], &left, NULL) == 0 &&
+	       left == STOR_LEFTOVERS_AT_RISK;
+}

@@ -9,3 +9,5 @@
 /* Records whether the engine is to replace a rank. An engine that has a rank never is. */
 int  stor_replacement_set(const struct stor_host *h, unsigned idx, bool replace, struct fault *f);
 bool stor_replacement_is_pending(const struct stor_host *h, unsigned idx);
+/* Whether a format with --replace, and only such a one, would remove data that the engine may still hold. */
+bool stor_replacement_discards(const struct stor_host *h, unsigned idx);

@@ -4,6 +4,7 @@
 #include "common/fault.h"
 #include "health/health.pb-c.h"
 
+struct ctl_client;
 struct har_harness;
 struct rpc_server;
 struct srv_ctl;
@@ -19,6 +20,7 @@ typedef void (*srv_fatal_cb)(int err, const struct fault *f, void *arg);
 struct srv_ctl_deps {
 	const struct srv_host *host;
 	struct stor_host      *storage;
+	struct ctl_client     *client;
 	struct srv_events     *events;
 	struct srv_engines    *engines;
 	struct har_harness    *harness;

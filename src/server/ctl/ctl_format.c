@@ -6,16 +6,20 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "admin/address.pb-c.h"
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/str.h"
+#include "control/ms.h"
+#include "control/wipe_check.h"
 #include "ctl/storage.pb-c.h"
 #include "loop/job.h"
 #include "server/ctl/ctl_private.h"
 #include "server/db/db.h"
-#include "server/engines/engines.h"
 #include "server/host/orphans.h"
 #include "storage/replacement.h"
+
+#define LEADER_MS 30000 /* for its consent to a replacement; it queries the pools */
 
 struct srv_format {
 	struct srv_ctl         *s;
@@ -26,7 +30,9 @@ struct srv_format {
 	struct fault            f;
 	struct har_watch       *watch;
 	bool                    running;
-	bool                    db_closed; /* for this format */
+	bool                    db_closed;              /* for this format */
+	bool                    lost[STOR_MAX_ENGINES]; /* --replace would remove its data */
+	unsigned                n_lost;
 };
 
 static void
@@ -34,6 +40,7 @@ format_free(struct srv_format *op)
 {
 	op->watch = har_watch_remove(op->watch);
 	stor_format_resp_fini(&op->resp);
+	srv_db_end_wipe(op->s->database);
 	if (op->s->format == op)
 		op->s->format = NULL;
 	free(op);
@@ -181,10 +188,8 @@ format_done(void *arg)
 		format_fail(op, op->err);
 		return;
 	}
-	if (op->req.reformat) {
+	if (op->req.reformat)
 		note_destroyed_ranks(op);
-		srv_engines_note_wipe(s->engines);
-	}
 	log_rows(op->resp.scm.v, op->resp.scm.n);
 	log_rows(op->resp.bdev.v, op->resp.bdev.n);
 	resume_database(op, op->resp.ready[0]);
@@ -312,8 +317,92 @@ proceed(void *arg)
 		try_format(op);
 }
 
+/* ---- what is checked before anything is changed ---- */
+
+static void
+leader_answered(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
+{
+	struct srv_format *op = arg;
+	char               text[700];
+
+	if (status->code != RPC_OK) {
+		op->err = fault_plain(
+		    &op->f, -EPERM,
+		    "nothing was changed: an engine without a superblock may still hold pool "
+		    "data, and the leader has not agreed to replace its rank: %s; see \"A lost "
+		    "superblock\" in docs/repair.md",
+		    rpc_status_format(status, text, sizeof(text)));
+	}
+	proceed(op);
+}
+
+static void
+ask_leader(void *arg)
+{
+	struct srv_format         *op  = arg;
+	struct srv_ctl            *s   = op->s;
+	Admin__CheckReplacementReq req = ADMIN__CHECK_REPLACEMENT_REQ__INIT;
+	uint32_t                   kept[HAR_INSTANCES_MAX];
+
+	req.address    = (char *)(uintptr_t)s->host->net.control_addr; /* only packed */
+	req.engines    = op->n_lost;
+	req.kept_ranks = kept;
+	for (size_t k = 0; k < har_harness_count(s->harness); k++) {
+		const struct har_instance *i = har_harness_get(s->harness, k);
+
+		if (!op->lost[k] && har_instance_rank(i) != DAOS_RANK_NIL)
+			kept[req.n_kept_ranks++] = har_instance_rank(i);
+	}
+	if (op->n_lost > 0 && !s->host->stopping) {
+		op->err =
+		    ctl_ms_call(s->client,
+				&(struct ctl_ms_opts){.service  = &admin__address_svc__descriptor,
+						      .method   = "CheckReplacement",
+						      .req      = &req.base,
+						      .total_ms = LEADER_MS,
+						      .retry    = CTL_RETRY_NOT_UNAVAILABLE,
+						      .cb       = leader_answered,
+						      .arg      = op},
+				NULL);
+		if (op->err == 0)
+			return;
+	}
+	proceed(op);
+}
+
+static void
+find_lost(void *arg)
+{
+	struct srv_format *op = arg;
+
+	for (unsigned k = 0; k < stor_host_n_engines(op->s->storage); k++) {
+		op->lost[k] = !op->req.running[k] && stor_replacement_discards(op->s->storage, k);
+		op->n_lost += op->lost[k];
+	}
+}
+
+static void
+check_storage(int err, const struct fault *f, void *arg)
+{
+	struct srv_format *op      = arg;
+	bool               running = note_running(op);
+
+	if (err < 0)
+		op->f = *f;
+	else if (op->req.reformat && running)
+		err = loop_job_submit(op->s->loop, precheck_work, proceed, op);
+	else if (!op->req.reformat && op->req.replace)
+		err = loop_job_submit(op->s->loop, find_lost, ask_leader, op);
+	else
+		proceed(op);
+	if (err < 0)
+		format_fail(op, err);
+}
+
+/* is_wipe: it is a forced format of this host alone. */
 static int
-format_start(struct srv_ctl *s, struct rpc_call *call, bool reformat, bool replace, struct fault *f)
+format_start(struct srv_ctl *s, struct rpc_call *call, bool reformat, bool replace, bool is_wipe,
+	     struct fault *f)
 {
 	struct srv_format *op;
 	int                r;
@@ -332,11 +421,11 @@ format_start(struct srv_ctl *s, struct rpc_call *call, bool reformat, bool repla
 	op->req.no_hugepages = s->cfg->disable_hugepages;
 	op->call             = call;
 	s->format            = op;
-	if (!reformat || !note_running(op)) {
-		proceed(op);
+	if (!is_wipe) {
+		check_storage(0, NULL, op);
 		return 0;
 	}
-	r = loop_job_submit(s->loop, precheck_work, proceed, op);
+	r = srv_db_begin_wipe(s->database, check_storage, op);
 	if (r < 0)
 		format_free(op);
 	return r;
@@ -357,7 +446,8 @@ srv_storage_format(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	}
 	log_info("storage format requested: reformat=%s replace=%s",
 		 req->reformat ? "true" : "false", req->replace ? "true" : "false");
-	r = format_start(s, call, req->reformat, req->replace, &f);
+	r = format_start(s, call, req->reformat, req->replace,
+			 req->reformat && ctl_wipe_is_marked(msg), &f);
 	if (r == 0)
 		return;
 	if (!f.set)
@@ -369,7 +459,7 @@ void
 srv_auto_format(struct srv_ctl *s)
 {
 	struct fault f = FAULT_INIT;
-	int          r = format_start(s, NULL, false, false, &f);
+	int          r = format_start(s, NULL, false, false, false, &f);
 
 	if (r < 0) {
 		if (!f.set)

@@ -14,6 +14,7 @@ struct srv_ctl {
 	const struct cfg_server *cfg;
 	const struct srv_host   *host;
 	struct stor_host        *storage;
+	struct ctl_client       *client;
 	struct srv_events       *events;
 	struct srv_engines      *engines;
 	struct har_harness      *harness;

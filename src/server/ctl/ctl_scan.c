@@ -276,7 +276,8 @@ check_usage(const struct srv_ctl *s, struct fault *f)
 		return 0;
 	fault_plain(f, -ENODEV, "no engine runs that could tell the usage of its block devices");
 	fault_resolve(f, "start the ranks with `dmg system start`, after a `dmg storage format` "
-			 "if the storage is new");
+			 "if the storage is new"
+			 "; see dmg system health first");
 	return -ENODEV;
 }
 

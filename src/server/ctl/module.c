@@ -43,6 +43,7 @@ srv_ctl_new(const struct srv_ctl_deps *deps, struct srv_ctl **ret)
 	s->cfg         = deps->host->cfg;
 	s->host        = deps->host;
 	s->storage     = deps->storage;
+	s->client      = deps->client;
 	s->events      = deps->events;
 	s->engines     = deps->engines;
 	s->harness     = deps->harness;

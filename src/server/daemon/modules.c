@@ -137,6 +137,7 @@ new_ctl(struct srv_modules *m, const struct srv_modules_opts *o)
 	struct srv_ctl_deps deps = {
 	    .host        = o->host,
 	    .storage     = o->storage,
+	    .client      = o->client,
 	    .events      = m->events,
 	    .engines     = m->engines,
 	    .harness     = srv_engines_harness(m->engines),

@@ -58,6 +58,13 @@ void srv_db_accept_link(struct srv_db *s, int fd, uint64_t id, const char *addre
 /* From now on all requests are refused and the database is not reopened. */
 void srv_db_begin_erase(struct srv_db *s);
 
+/*
+ * For a forced format of this host alone. Until srv_db_end_wipe(), no other check counts on this replica.
+ * If it returns 0, cb runs once, possibly inside this call; with an error if other hosts need the replica.
+ */
+int  srv_db_begin_wipe(struct srv_db *s, sys_done_cb cb, void *arg);
+void srv_db_end_wipe(struct srv_db *s);
+
 /* ---- closing ---- */
 
 /*
@@ -100,6 +107,8 @@ bool srv_db_has_failed(const struct srv_db *s);
 const char *srv_db_cause(const struct srv_db *s);
 /* What each side of a conflict holds, for people; empty when there is none. */
 const char *srv_db_conflict(const struct srv_db *s);
+/* Whether it is served under a leader, and no replica or member is known to contradict it. */
+bool srv_db_is_uncontested(const struct srv_db *s);
 /* Whether a leader lacks changes that were committed here, and that is not settled yet. */
 bool srv_db_is_contradicted(const struct srv_db *s);
 /* Why it accepts no requests if its members follow another database; else empty. */

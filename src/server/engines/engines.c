@@ -24,7 +24,8 @@ struct srv_join_sent {
 	struct ctl_ms_call  *call;
 	struct srv_engines  *s;
 	struct har_instance *i;
-	char                 last[256]; /* failure logged last */
+	bool                 is_preference; /* it names a rank that the engine does not have */
+	char                 last[256];     /* failure logged last */
 };
 
 static void send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank);
@@ -41,11 +42,12 @@ note_answer(struct srv_engines *s, const struct har_instance *i, bool refused,
 static void
 join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_join_sent *j    = arg;
-	const Mgmt__JoinResp *resp = (const Mgmt__JoinResp *)msg;
-	struct har_instance  *i    = j->i;
-	struct srv_engines   *s    = j->s;
-	struct rank_key       key  = {0};
+	struct srv_join_sent *j              = arg;
+	const Mgmt__JoinResp *resp           = (const Mgmt__JoinResp *)msg;
+	struct har_instance  *i              = j->i;
+	struct srv_engines   *s              = j->s;
+	struct rank_key       key            = {0};
+	bool                  was_preference = j->is_preference;
 	Admin__SystemInfo    *info;
 
 	j->s->joins_sent[har_instance_index(i)] = NULL;
@@ -58,11 +60,10 @@ join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void
 			f = status->fault;
 		else
 			fault_plain(&f, -EIO, "%s", rpc_status_format(status, text, sizeof(text)));
-		if (har_instance_rank(i) == DAOS_RANK_NIL &&
-		    har_instance_state(i) == HAR_STATE_JOINING &&
-		    (strstr(f.description, SRV_TEXT_FOREIGN_RANK) != NULL ||
-		     (s->is_wiped && strstr(f.description, "with rank 0: uuid changed") != NULL))) {
-			send_join(s, i, DAOS_RANK_NIL); /* rank 0 is taken */
+		/* Rank 0 may be taken, also by this host's former engine. Any other cause comes again. */
+		if (was_preference && !status->local &&
+		    har_instance_state(i) == HAR_STATE_JOINING) {
+			send_join(s, i, DAOS_RANK_NIL);
 			return;
 		}
 		if (!status->local)
@@ -174,8 +175,9 @@ send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank)
 		rank_key_attach(&req.base, &(struct rank_key){0}, &wants_key);
 	start_history_attach(&req.base, har_embedded_starts(i), &starts);
 	if (j != NULL) {
-		*j = (struct srv_join_sent){.s = s, .i = i};
-		r  = ctl_ms_call(s->client, &opts, &j->call);
+		*j = (struct srv_join_sent){
+		    .s = s, .i = i, .is_preference = rank != har_instance_rank(i)};
+		r = ctl_ms_call(s->client, &opts, &j->call);
 	}
 	if (r == 0) {
 		s->joins_sent[har_instance_index(i)] = j;
@@ -187,17 +189,11 @@ send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank)
 }
 
 void
-srv_engines_note_wipe(struct srv_engines *s)
-{
-	s->is_wiped = true;
-}
-
-void
 srv_engines_join(struct srv_engines *s, struct har_instance *i)
 {
 	uint32_t rank = har_instance_rank(i);
 
-	/* The first engine of the bootstrap replica is rank 0. */
+	/* The first engine of the bootstrap replica is rank 0, if that is free. */
 	if (rank == DAOS_RANK_NIL && s->host->net.is_bootstrap && har_instance_index(i) == 0 &&
 	    !har_instance_replace(i))
 		rank = 0;

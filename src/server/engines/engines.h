@@ -56,5 +56,3 @@ bool srv_engines_all_were_ready(const struct srv_engines *s);
 void srv_restart_forget(struct srv_engines *s, unsigned idx);
 /* Gives up the joins on their way. */
 void srv_joins_cancel(struct srv_engines *s);
-/* After a forced format. If the system still has this host's former rank 0, engine 0 takes a new rank. */
-void srv_engines_note_wipe(struct srv_engines *s);

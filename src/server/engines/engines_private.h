@@ -39,7 +39,6 @@ struct srv_engines {
 	srv_storage_cb         on_storage;
 	void                  *storage_arg;
 	bool                   refused[HAR_INSTANCES_MAX];
-	bool                   is_wiped; /* a forced format has destroyed this host's ranks */
 	srv_join_cb            on_join;
 	void                  *join_arg;
 

@@ -11,6 +11,7 @@ room_sources = files(
   'mgmt_liveness.c',
   'mgmt_prop.c',
   'mgmt_query.c',
+  'mgmt_replace.c',
   'mgmt_uuid.c',
   'module.c',
   'rank_results.c',

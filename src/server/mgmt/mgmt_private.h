@@ -65,6 +65,7 @@ void srv_get_attach_info(struct rpc_call *call, const ProtobufCMessage *req, voi
 void srv_get_dead_ranks(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_join(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_leader_query(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_confirm_replacement(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_set_uuid(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_set_address(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_erase(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

@@ -21,6 +21,7 @@ static const struct rpc_method_handler mgmt_handlers[] = {
 };
 
 static const struct rpc_method_handler address_handlers[] = {
+    {"CheckReplacement", srv_confirm_replacement},
     {"SetAddress", srv_set_address},
     {"SetUuid", srv_set_uuid},
 };

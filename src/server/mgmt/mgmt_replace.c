@@ -1,0 +1,92 @@
+/* AddressSvc.CheckReplacement: a host asks before a format with --replace removes data. */
+#include "admin/address.pb-c.h"
+#include "common/ranks.h"
+#include "server/mgmt/mgmt_private.h"
+#include "server/pools/pools.h"
+
+struct check {
+	struct rpc_call *call;
+	VEC(uint32_t) ranks;
+};
+
+static void
+finish(struct check *c, int err, struct fault *f)
+{
+	Admin__CheckReplacementResp resp = ADMIN__CHECK_REPLACEMENT_RESP__INIT;
+
+	if (err < 0)
+		srv_call_fail(c->call, err, f);
+	else
+		rpc_call_reply(c->call, &resp.base);
+	vec_fini(&c->ranks);
+	free(c);
+}
+
+static void
+pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found, void *arg)
+{
+	struct fault f = FAULT_INIT;
+	char         text[600];
+	int          r = 0;
+
+	if (failed != NULL)
+		r = fault_plain(&f, -EIO, "query on pool failed: %s",
+				rpc_status_format(failed, text, sizeof(text)));
+	else if (found->list.n > 0)
+		r = fault_set(&f, FAULT_SERVER_JOIN_REPLACE_ENABLED_POOL_RANK,
+			      "rank %u is enabled on pool %s and cannot be replaced until excluded "
+			      "on all pools",
+			      found->list.v[0].ranks[0], found->list.v[0].pool);
+	else if (found->unasked[0] != '\0')
+		r = fault_plain(&f, -EIO, "the service of pool %s does not answer", found->unasked);
+	finish(arg, r, &f);
+}
+
+/* The host cannot tell which of its ranks an engine had, so no pool may use any that it has lost. */
+static int
+find_lost_ranks(const struct sys_db *db, const Admin__CheckReplacementReq *req, struct check *c,
+		struct fault *f)
+{
+	struct sys_members members       = sys_db_members(db);
+	size_t             n_replaceable = 0;
+	char               address[SYS_ADDR_SIZE];
+	int                r = sys_join_addr(req->address, rpc_call_peer_ip(c->call), address);
+
+	for (size_t i = 0; r == 0 && i < members.n; i++) {
+		const struct sys_member *m = members.v[i];
+
+		if (!str_eq(m->addr, address) ||
+		    rank_is_among(m->rank, req->kept_ranks, req->n_kept_ranks))
+			continue;
+		n_replaceable += m->state != SYS_MEMBER_ADMIN_EXCLUDED;
+		r = vec_push(&c->ranks, m->rank);
+	}
+	if (r == 0 && n_replaceable < MAX(req->engines, 1U))
+		r = fault_plain(f, -ENOENT,
+				"%s has %zu lost ranks that are not administratively excluded, and "
+				"needs %u; see dmg system query -v",
+				address, n_replaceable, req->engines);
+	return r;
+}
+
+void
+srv_confirm_replacement(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+{
+	struct srv_mgmt *s = arg;
+	struct check    *c = calloc(1, sizeof(*c));
+	struct fault     f = FAULT_INIT;
+	int              r;
+
+	if (c == NULL) {
+		srv_call_fail(call, -ENOMEM, &f);
+		return;
+	}
+	c->call = call;
+	r = find_lost_ranks(srv_db_get(s->database), (const Admin__CheckReplacementReq *)msg, c,
+			    &f);
+	if (r == 0)
+		r = srv_pool_find_ranks(s->pools, c->ranks.v, c->ranks.n, true,
+					srv_call_time_ms(call), pools_asked, c);
+	if (r < 0)
+		finish(c, r, &f);
+}
