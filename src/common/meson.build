@@ -2,6 +2,7 @@ room_sources = files(
   'acl.c',
   'acl_check.c',
   'acl_file.c',
+  'advice.c',
   'crc.c',
   'db_ref.c',
   'der.c',

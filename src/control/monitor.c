@@ -283,7 +283,8 @@ take_rankless_cause(const char *host, const struct rpc_status *status, const Pro
 		if (m->engines[i]->rank == DAOSCTL_RANK_NIL)
 			cause = ctl_engine_down_cause(m->engines[i]);
 	if (m != NULL && cause == NULL)
-		cause = "if its storage was formatted again, retire it with dmg system exclude";
+		cause = "if its storage was formatted again, retire it with dmg system exclude"
+			"; see dmg system health first";
 	for (size_t i = 0; cause != NULL && i < results->n; i++)
 		if (str_eq(v[i].addr, host) && str_eq(v[i].msg, CTL_TEXT_NO_RESULT))
 			v[i].msg =

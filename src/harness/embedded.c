@@ -73,7 +73,8 @@ har_embedded_check_program(const struct har_instance *i, struct fault *f)
 	    "the embedded engine wrote this storage, but engine_path selects another program: %s",
 	    i->binary);
 	fault_resolve(f, "set engine_path to the embedded daos_engine or, if its pools are not "
-			 "needed, format the storage");
+			 "needed, format the storage"
+			 "; see dmg system health first");
 	return -EINVAL;
 }
 

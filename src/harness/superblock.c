@@ -144,7 +144,8 @@ damaged(const struct parse *p, size_t line, const char *what)
 		fault_resolve(p->f,
 			      "restore %s from a copy; only if there is none, give up the "
 			      "engine's data: exclude the rank and format the storage of this "
-			      "engine again",
+			      "engine again"
+			      "; see dmg system health first",
 			      p->path);
 	return r;
 }

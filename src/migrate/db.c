@@ -246,7 +246,8 @@ mig_db_read(const char *dir, struct mig_db **ret, struct fault *f)
 		fault_resolve(f,
 			      "if other replicas are intact, stop this server, move %s away and "
 			      "start it again; otherwise run daos_server ms restore -p with a "
-			      "backup or an intact snapshot",
+			      "backup or an intact snapshot"
+			      "; see dmg system replica list first",
 			      dir);
 	return r;
 }

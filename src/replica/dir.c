@@ -101,7 +101,8 @@ rep_advise(struct fault *f, const char *dir)
 	fault_resolve(
 	    f,
 	    "if other replicas have the database: stop the server, move %s away and start it, and the "
-	    "leader sends the database; otherwise restore a backup with daos_server ms restore",
+	    "leader sends the database; otherwise restore a backup with daos_server ms restore"
+	    "; see dmg system replica list first",
 	    dir);
 }
 

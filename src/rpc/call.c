@@ -58,6 +58,13 @@ rpc_server_observe(struct rpc_server *s, rpc_observer_fn fn, void *arg)
 }
 
 void
+rpc_server_filter_errors(struct rpc_server *s, rpc_error_filter_fn fn, void *arg)
+{
+	s->error_filter     = fn;
+	s->error_filter_arg = arg;
+}
+
+void
 rpc_server_audit(struct rpc_server *s, const struct rpc_auditor *auditor)
 {
 	s->auditor = *auditor;
@@ -353,12 +360,18 @@ rpc_call_reply_encoded(struct rpc_call *c, struct rpc_encoded *resp)
 void
 rpc_call_fail(struct rpc_call *c, const struct rpc_status *s)
 {
+	struct rpc_status filtered = RPC_STATUS_INIT;
+
 	assert(!c->replied);
 	assert(s->code != RPC_OK);
+	if (c->server->error_filter != NULL &&
+	    c->server->error_filter(c, s, &filtered, c->server->error_filter_arg))
+		s = &filtered;
 	rpc_status_encode(s, &c->status);
 	if (c->note != NULL)
 		c->server->auditor.on_answer(c->note, s, NULL, c->server->auditor.arg);
 	send_back(c, s);
+	rpc_status_fini(&filtered);
 }
 
 void

@@ -13,6 +13,7 @@
 #include "h2_private.h"
 #include "rpc/auditor.h"
 #include "rpc/caller.h"
+#include "rpc/error_filter.h"
 #include "rpc/observer.h"
 #include "status_private.h"
 
@@ -69,6 +70,9 @@ struct rpc_server {
 	bool            reads_current;
 	rpc_observer_fn observer; /* may be NULL */
 	void           *observer_arg;
+
+	rpc_error_filter_fn error_filter; /* may be NULL */
+	void               *error_filter_arg;
 	struct rpc_auditor auditor; /* its functions may be NULL */
 	/* counted by all threads */
 	atomic_bool          paused;

@@ -169,7 +169,8 @@ stor_engine_check_nvme_conf(const struct stor_host *h, unsigned idx, bool *ret_r
 				e->idx, strerror(-r));
 		fault_resolve(f,
 			      "bring the file back; only if the data of engine %u is not needed, "
-			      "format with --force, which writes it anew",
+			      "format with --force, which writes it anew"
+			      "; see dmg system health first",
 			      e->idx);
 		return r;
 	}

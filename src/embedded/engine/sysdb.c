@@ -98,7 +98,8 @@ refuse_foreign(const struct eng_sysdb *db, int err, struct fault *f)
 {
 	return fault_plain(f, err,
 			   "set engine_path to the engine that owns this storage or, if its pools "
-			   "are not needed, format it: %s was not written by this engine",
+			   "are not needed, format it: %s was not written by this engine"
+			   "; see dmg system health first",
 			   db->path);
 }
 
@@ -121,7 +122,8 @@ eng_sysdb_decode(struct eng_sysdb *db, const void *data, size_t len, struct faul
 	if (r == -EBADMSG)
 		return fault_plain(f, r,
 				   "%s is damaged; restore it from a copy or, if the rank's "
-				   "pools are not needed, format the storage",
+				   "pools are not needed, format the storage"
+				   "; see dmg system health first",
 				   db->path);
 	return r < 0 ? fault_plain(f, r, "%s: %s", db->path, strerror(-r)) : 0;
 }

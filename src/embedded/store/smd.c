@@ -397,7 +397,8 @@ smd_open(const struct store_opts *o, struct smd **ret, struct fault *f)
 	else if (r == -EBADMSG)
 		(void)fault_plain(f, r,
 				  "%s/smd is damaged; restore it from a copy or, if the "
-				  "rank's pools are not needed, format the storage",
+				  "rank's pools are not needed, format the storage"
+				  "; see dmg system health first",
 				  sys_dir);
 	else
 		(void)fault_plain(f, r, "%s/smd: %s", sys_dir, strerror(-r));

@@ -7,9 +7,12 @@
 #include "common/log.h"
 #include "replicas/replicas.pb-c.h"
 #include "rpc/deferred.h"
+#include "rpc/error_filter.h"
+#include "rpc/policy.h"
 #include "rpc/system_id.h"
 #include "server/admission/admission_private.h"
 #include "server/discovery/discovery.h"
+#include "server/request/error_advice.h"
 #include "server/request/request_limits.h"
 #include "server/revocation/revocation.h"
 
@@ -85,6 +88,23 @@ srv_admit(struct srv_admission *s, struct rpc_call *call, const ProtobufCMessage
 	rpc_call_fail(call, &status);
 	rpc_status_fini(&status);
 	return false;
+}
+
+static bool
+filter_error(const struct rpc_call *call, const struct rpc_status *status, struct rpc_status *ret,
+	     void *arg)
+{
+	const struct srv_admission *s = arg;
+	const struct rpc_policy    *p = rpc_policy_by_path(rpc_call_path(call));
+
+	return p != NULL && p->admission >= RPC_ADMIT_REPLICA &&
+	       !srv_db_is_uncontested(s->database) && srv_withhold_advice(status, ret);
+}
+
+void
+srv_admission_register(struct srv_admission *s, struct rpc_server *rpc)
+{
+	rpc_server_filter_errors(rpc, filter_error, s);
 }
 
 int

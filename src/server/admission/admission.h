@@ -20,6 +20,8 @@ struct srv_admission_deps {
 };
 
 int srv_admission_new(const struct srv_admission_deps *deps, struct srv_admission **ret);
+/* From now on, errors of the management service give risky advice only if the database is uncontested. */
+void srv_admission_register(struct srv_admission *s, struct rpc_server *rpc);
 /* Call it before the loop is freed, and srv_admission_free() after. Both accept NULL. */
 void                  srv_admission_detach(struct srv_admission *s);
 struct srv_admission *srv_admission_free(struct srv_admission *s);

@@ -322,6 +322,7 @@ srv_modules_register(struct srv_modules *m, struct rpc_server *rpc, struct drpc_
 	int r = srv_engines_register(m->engines, drpc);
 
 	srv_export_register(m->exporter, rpc);
+	srv_admission_register(m->admission, rpc);
 	if (r == 0)
 		r = srv_db_register(m->database, rpc);
 	if (r == 0)

@@ -345,7 +345,8 @@ report_dead_end(struct srv_db *s, const struct srv_life_event *e, const struct s
 				  sys_identity_text(a->peer->copy->generation.lineage, theirs));
 		fault_resolve(&f,
 			      "correct mgmt_svc_replicas on this host; if it is to change systems "
-			      "and its data is not needed, run dmg storage format --force on it");
+			      "and its data is not needed, run dmg storage format --force on it"
+			      "; see dmg system health first");
 	}
 	srv_cause_set_fault(&s->cause, &f);
 	if (is_new_message(s, f.description))

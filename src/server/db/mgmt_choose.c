@@ -108,7 +108,9 @@ srv_replica_choose(struct rpc_call *call, const ProtobufCMessage *req, void *arg
 				  srv_life_is_open(&s->life) && !srv_db_is_blank(s)
 				      ? "knows of no conflict between the replicas"
 				      : "has no system database open");
-		fault_resolve(&f, "dmg system health names the hosts of each side");
+		fault_resolve(
+		    &f, "dmg system health names the hosts of each side; for hosts that the "
+			"database does not list, see \"Settle a conflict\" in docs/recovery.md");
 		srv_call_fail(call, -ENOENT, &f);
 		return;
 	}

@@ -73,6 +73,14 @@ srv_db_has_failed(const struct srv_db *s)
 	return s->life.state == SRV_LIFE_FAILED || s->life.state == SRV_LIFE_DIVERGED;
 }
 
+bool
+srv_db_is_uncontested(const struct srv_db *s)
+{
+	return s->life.state == SRV_LIFE_SERVING && s->db != NULL &&
+	       !str_empty(sys_db_leader(s->db)) && !srv_life_has_conflict(&s->life) &&
+	       !s->life.following.has_rival;
+}
+
 const char *
 srv_db_cause(const struct srv_db *s)
 {

@@ -118,7 +118,7 @@ srv_pool_refuse_held(const struct sys_pool *p, struct fault *f)
 {
 	return fault_plain(f, -EEXIST,
 			   "pool %s was in state %s in the restored or recovered database and may "
-			   "hold data by now: start all its ranks or, if that data is not "
+			   "hold data by now; start all its ranks or, if that data is not "
 			   "needed, delete it with dmg pool destroy --force --recursive %s",
 			   p->uuid.s, sys_pool_state_name(p->state), p->uuid.s);
 }

@@ -1,4 +1,5 @@
 unit_tests = [
+  'error_advice',
   'gate',
   'names',
   'resolve',
