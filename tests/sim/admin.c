@@ -1,4 +1,5 @@
 /* The inputs: faults, mistakes and commands. Each picks its own hosts, and does nothing if none fits. */
+#include "control/wipe_check.h"
 #include "sim.h"
 
 #define CHOICE_MS 5000
@@ -188,8 +189,7 @@ roll_back(struct world *w)
 	note(w, "h%u is rolled back", h->index);
 	host_kill(w, h);
 	host_lose_directory(w, h);
-	h->disk     = h->snapshot;
-	w->has_fork = true;
+	h->disk = h->snapshot;
 	host_start(w, h);
 }
 
@@ -204,9 +204,17 @@ clone_directory(struct world *w)
 	host_kill(w, to);
 	host_lose_directory(w, to);
 	to->disk.dir = from->disk.dir;
-	w->has_fork  = true;
 	truth_of(w, to->disk.dir.generation.id)->holders |= BIT(to->index);
 	host_start(w, to);
+}
+
+static void
+corrupt_content(struct world *w)
+{
+	struct host *h = any_host(w);
+
+	note(w, "the database of h%u goes wrong", h->index);
+	h->disk.dir.is_corrupt = h->disk.dir.kind == DIR_OWN;
 }
 
 static void
@@ -289,6 +297,14 @@ make_foreign(struct world *w)
 		admin_edit_list(w, h, list);
 }
 
+static void
+stamp(const struct world *w, struct host *leader, struct entry *e)
+{
+	e->is_first_of_leader = e->admin_ns != leader->own_admin_ns;
+	e->admin_ns = sys_stamp_next(e->admin_ns, wall_ns(w, leader), e->is_first_of_leader);
+	leader->own_admin_ns = e->admin_ns;
+}
+
 bool
 admin_change(struct world *w, struct host *h)
 {
@@ -303,7 +319,7 @@ admin_change(struct world *w, struct host *h)
 	note(w, "h%u takes change %u", h->index, w->n_changes);
 	change = 1ULL << w->n_changes++;
 	e->changes |= change;
-	e->admin_ns = MAX(wall_ns(w, h), e->admin_ns + 1);
+	stamp(w, h, e);
 	e->version++;
 	truth_of(w, h->disk.dir.generation.id)->admin_ns = wall_ns(w, h);
 	raft_tick(w, h);
@@ -336,7 +352,6 @@ lose_a_commit(struct world *w)
 	stop_all(w);
 	host_lose_directory(w, rolled);
 	rolled->disk = rolled->snapshot;
-	w->has_fork  = true;
 	host_start(w, rolled);
 	host_start(w, lagging);
 	run_for(w, 3000);
@@ -355,8 +370,7 @@ move(struct world *w)
 	host_kill(w, from);
 	host_kill(w, to);
 	host_lose_directory(w, to);
-	to->disk    = from->disk;
-	w->has_fork = true;
+	to->disk = from->disk;
 	truth_of(w, to->disk.dir.generation.id)->holders |= BIT(to->index);
 	admin_edit_list(w, to, (from->list & ~BIT(from->index)) | BIT(to->index));
 	run_for(w, 2000);
@@ -373,8 +387,7 @@ boot_clone(struct world *w)
 	note(w, "h%u boots as a clone of h%u", to->index, from->index);
 	host_kill(w, to);
 	host_lose_directory(w, to);
-	to->disk    = from->disk;
-	w->has_fork = true;
+	to->disk = from->disk;
 	truth_of(w, to->disk.dir.generation.id)->holders |= BIT(to->index);
 	admin_edit_list(w, to, BIT(to->index));
 }
@@ -388,6 +401,84 @@ force_format(struct world *w)
 	EACH(i)
 	if ((hosts & BIT(i)) != 0)
 		host_format(w, &w->hosts[i], SRV_LIFE_RESUME_FORCED);
+}
+
+/* One step of a host's forced format: it begins, asks a voter, decides, or erases. Returns false at its end. */
+static bool
+advance_wipe(struct world *w, struct host *h, struct ctl_wipe *check, size_t step)
+{
+	struct answer a;
+
+	if (step == 0) {
+		h->is_being_wiped = true;
+		host_answer(w, h, h->index, &a);
+		ctl_wipe_init(check, &a.resp);
+	} else if (step <= check->n_others) {
+		const struct host *other = &w->hosts[check->others[step - 1][1] - '0'];
+
+		host_answer(w, other, h->index, &a);
+		if (reaches(w, h, other))
+			ctl_wipe_count(check, step - 1, &a.resp);
+	} else {
+		bool allowed = ctl_wipe_decide(check, addresses[h->index], NULL) == 0;
+
+		note(w, "the forced format of h%u %s", h->index, allowed ? "passes" : "is refused");
+		w->coverage->wipes += allowed && check->is_needed;
+		w->coverage->refused_wipes += !allowed;
+		if (allowed)
+			host_format(w, h, SRV_LIFE_RESUME_FORCED);
+		h->is_being_wiped = false;
+		return false;
+	}
+	return true;
+}
+
+/* The voters that are up to date with a leader that has a quorum, and whose engines have joined it. */
+static unsigned
+current_voters(struct world *w, const struct host *leader)
+{
+	const struct directory *d      = &leader->disk.dir;
+	unsigned                voters = 0;
+
+	EACH(i)
+	{
+		const struct host *h = &w->hosts[i];
+
+		if (host_has_data(h) && h->life.state == SRV_LIFE_SERVING &&
+		    h->leader == (int)leader->index && w->now_ms - h->heard_ms < SRV_LEADER_MS &&
+		    h->disk.dir.n == d->n && h->disk.joined == d->generation.id)
+			voters |= BIT(i);
+	}
+	return voters & last_entry(d)->voters;
+}
+
+static void
+wipe_hosts(struct world *w, unsigned hosts)
+{
+	const struct host *leader  = any_leader(w);
+	unsigned           voters  = leader != NULL ? last_entry(&leader->disk.dir)->voters : 0;
+	bool               is_well = leader != NULL && current_voters(w, leader) == voters;
+	struct ctl_wipe    checks[HOSTS];
+	size_t             steps[HOSTS] = {0};
+	int                left         = 0;
+
+	while (hosts != 0) {
+		struct host *h = &w->hosts[draw(w, HOSTS)];
+
+		if ((hosts & BIT(h->index)) != 0 &&
+		    (!h->up || !advance_wipe(w, h, &checks[h->index], steps[h->index]++)))
+			hosts &= ~BIT(h->index);
+	}
+	EACH(i)
+	left += (voters & BIT(i)) != 0 && w->hosts[i].disk.dir.kind == DIR_OWN;
+	if (is_well && __builtin_popcount(voters) > 1 && left <= __builtin_popcount(voters) / 2)
+		fail(w, WIPE_LOSES_QUORUM);
+}
+
+static void
+wipe_at_once(struct world *w)
+{
+	wipe_hosts(w, (unsigned)draw(w, BIT(w->size)));
 }
 
 /* Replicas that the leader does not reach keep their copies. */
@@ -424,7 +515,7 @@ add_or_remove(struct world *w)
 	if (e == NULL)
 		return;
 	e->version++;
-	e->admin_ns = MAX(wall_ns(w, leader), e->admin_ns + 1);
+	stamp(w, leader, e);
 	if ((e->voters & BIT(h->index)) != 0) {
 		note(w, "h%u is told to remove h%u", leader->index, h->index);
 		e->removed |= BIT(h->index);
@@ -631,6 +722,8 @@ admin_act(struct world *w)
 	    lose_directory,
 	    make_foreign,
 	    force_format,
+	    wipe_at_once,
+	    corrupt_content,
 	    erase,
 	    add_or_remove,
 	    add_or_remove,

@@ -55,11 +55,11 @@ check_set_aside(struct world *w, const struct host *h)
 	} else if (winner->chosen) {
 		return;
 	} else if (own == winner) {
-		if ((w->ever_removed & BIT(h->index)) != 0 || has_own_leader(w, h))
+		if ((w->ever_removed & BIT(h->index)) != 0 || d->is_corrupt ||
+		    (h->life.winner[0] != '\0' && has_own_leader(w, h)))
 			return;
 	} else if ((winner->made_for & 1ULL << (own - w->truth)) != 0) {
-		/* Between two histories of one generation, the later change hides the earlier. */
-		if ((last_entry(d)->changes & ~winner->seen) != 0 && !w->has_fork)
+		if ((last_entry(d)->changes & ~winner->seen) != 0)
 			fail(w, CHANGE_LOST);
 		return;
 	}
@@ -281,6 +281,22 @@ is_led(struct world *w, const struct host *h)
 	return h->leader >= 0 && accepts_changes(w, &w->hosts[h->leader]);
 }
 
+/* Whether a host of the system that is no member follows a database that it will not leave for this one. */
+static bool
+has_stray_host(const struct world *w, const struct directory *d)
+{
+	EACH(i)
+	{
+		const struct host *h = &w->hosts[i];
+
+		if (h->up && (last_entry(d)->members & BIT(i)) == 0 &&
+		    h->disk.system == d->generation.lineage &&
+		    !db_ref_may_follow(h->disk.follows, sys_generation_ref(&d->generation)))
+			return true;
+	}
+	return false;
+}
+
 /* Does what health advises. Returns false if it would report neither a conflict nor a lost quorum. */
 static bool
 repair(struct world *w)
@@ -301,6 +317,8 @@ repair(struct world *w)
 		}
 		led = led || accepts_changes(w, h);
 		if (h->up && host_is_replica(h) && h->disk.dir.kind >= DIR_OWN && !is_led(w, h))
+			holder = h;
+		if (accepts_changes(w, h) && has_stray_host(w, &h->disk.dir))
 			holder = h;
 	}
 	if (led && holder == NULL)

@@ -25,8 +25,9 @@ void
 host_lose_directory(struct world *w, struct host *h)
 {
 	w->destroyed |= last_entry(&h->disk.dir)->changes;
-	h->disk.dir.kind = DIR_NONE;
-	h->disk.dir.n    = 0;
+	h->disk.dir.kind       = DIR_NONE;
+	h->disk.dir.n          = 0;
+	h->disk.dir.is_corrupt = false;
 }
 
 static uint64_t
@@ -46,11 +47,14 @@ host_copy(const struct world *w, const struct host *h, struct srv_copy *ret)
 {
 	const struct directory *d = &h->disk.dir;
 
-	*ret = (struct srv_copy){.host         = HOST_ID(h->index),
-				 .generation   = d->generation,
-				 .data_version = last_entry(d)->version,
-				 .names_us     = true,
-				 .admin_ns     = last_entry(d)->admin_ns,
+	*ret = (struct srv_copy){.host          = HOST_ID(h->index),
+				 .generation    = d->generation,
+				 .data_version  = last_entry(d)->version,
+				 .applied_index = d->n,
+				 .checksum      = d->is_corrupt ? (uint32_t)HOST_ID(h->index) : 0,
+				 .checksum_kind = 1,
+				 .names_us      = true,
+				 .admin_ns      = last_entry(d)->admin_ns,
 				 .chosen = h->chosen && h->chosen_id == h->disk.dir.generation.id};
 	ret->is_abandoned =
 	    srv_history_is_abandoned(&d->generation, h->disk.system, h->disk.follows);
@@ -113,12 +117,15 @@ answer_for_database(struct world *w, const struct host *peer, unsigned asker, st
 	}
 }
 
-static void
-answer(struct world *w, const struct host *peer, unsigned asker, struct answer *a)
+void
+host_answer(struct world *w, const struct host *peer, unsigned asker, struct answer *a)
 {
 	const struct srv_upstream *u = &peer->life.vote.own;
 
 	a->resp     = (Replicas__ReplicaStatusResp){.state          = state_of(peer),
+						    .address        = text(addresses[peer->index]),
+						    .is_being_wiped = peer->is_being_wiped,
+						    .is_followed    = srv_life_is_followed(&peer->life),
 						    .leader         = text(""),
 						    .age_ms         = UINT64_MAX,
 						    .group          = a->group_list,
@@ -152,7 +159,7 @@ ask(struct world *w, struct host *h, struct host *peer)
 	/* A leader confirms that it is one before it tells a replica's standing. */
 	if (host_leads(peer) && !h->poll.routine && !raft_has_quorum(w, peer))
 		return;
-	answer(w, peer, h->index, &h->poll.answers[peer->index]);
+	host_answer(w, peer, h->index, &h->poll.answers[peer->index]);
 	h->poll.answered |= BIT(peer->index);
 	if (host_is_replica(peer))
 		step(w, peer, (struct srv_life_event){.type = SRV_LIFE_ASKED, .asker = &asker});
@@ -272,6 +279,10 @@ examine(struct host *h, struct srv_life_directory *ret)
 	    others != 0 && (others & (h->replicas | (ret->is_in_group ? e->added : 0))) == 0
 		? SYS_DB_STRANGERS
 		: SYS_DB_GROUP;
+	if (h->disk.deserted == d->generation.id) {
+		ret->running_rival = h->disk.running_rival;
+		memcpy(h->poll.members, h->disk.answers, sizeof(h->poll.members));
+	}
 	h->disk.last     = d->generation;
 	h->disk.has_last = true;
 }
@@ -333,6 +344,7 @@ finish_io(struct world *w, struct host *h)
 		h->in_use          = false;
 		d->kind            = DIR_NONE;
 		d->n               = 0;
+		d->is_corrupt      = false;
 		h->disk.has_traces = true;
 		if (h->life.reason != SRV_YIELD_REMOVED)
 			adopt(h);
@@ -387,6 +399,12 @@ step(struct world *w, struct host *h, struct srv_life_event e)
 		if (w->trace != NULL)
 			note(w, "h%u %s -> %s", h->index, srv_life_state_name(from),
 			     srv_life_state_name(h->life.state));
+	}
+	if (a.sides_known)
+		h->disk.deserted = h->life.following.is_deserted ? h->life.generation.id : 0;
+	if (a.sides_known && h->disk.deserted != 0) {
+		h->disk.running_rival = h->life.following.running_rival;
+		memcpy(h->disk.answers, h->poll.members, sizeof(h->disk.answers));
 	}
 	if (a.cancel_poll)
 		h->poll.end_ms = 0;

@@ -21,6 +21,7 @@ static const char *const violations[VIOLATIONS] = {
     [SECOND_DATABASE]      = "a host with a rank bootstrapped a second database",
     [ALL_YIELD]            = "all replicas give up their copies",
     [TWO_LEADERS]          = "two leaders of one system accept changes",
+    [WIPE_LOSES_QUORUM]    = "forced formats of single hosts have taken a quorum",
     [NO_CONVERGENCE]       = "the replicas neither converge nor report a conflict",
 };
 
@@ -181,6 +182,44 @@ two_empty_replicas_are_formatted(struct world *w)
 	host_start(w, &w->hosts[2]);
 }
 
+/* Two replicas return to a snapshot and go on. One of them is then recovered. */
+static void
+recovery_from_a_second_history(struct world *w)
+{
+	admin_create_system(w, 7);
+	run_for(w, 3000);
+	for (unsigned history = 0; history < 2; history++) {
+		for (unsigned i = 0; i < 2; i++) {
+			struct host *h = &w->hosts[i];
+
+			if (history == 0)
+				h->snapshot = h->disk;
+			h->disk = h->snapshot;
+			host_start(w, h);
+		}
+		run_for(w, 5000);
+		for (unsigned i = 0; i < 3; i++)
+			(void)admin_change(w, &w->hosts[i]);
+		run_for(w, 1000);
+		for (unsigned i = 0; i < 3; i++)
+			host_kill(w, &w->hosts[i]);
+	}
+	admin_recover(w, &w->hosts[0]);
+	for (unsigned i = 0; i < 3; i++)
+		host_start(w, &w->hosts[i]);
+}
+
+static void
+deserted_replica_restarts_alone(struct world *w)
+{
+	replaced_replica_returns(w);
+	host_kill(w, &w->hosts[1]);
+	admin_edit_list(w, &w->hosts[0], BIT(0));
+	run_for(w, 10000);
+	if (host_leads(&w->hosts[0]))
+		fail(w, SERVES_DESERTED);
+}
+
 /* It needs no administrator: the export has read all that the replica holds. */
 static void
 one_replica_misses_the_export(struct world *w)
@@ -214,6 +253,10 @@ run_scenarios(void)
 	     FOREIGN_ORDER},
 	    {"a replaced replica returns", replaced_replica_returns, RULES_0_3, SERVES_DESERTED},
 	    {"a forgotten recovery is powered on", forgotten_recovery_is_powered_on, RULES_0_3,
+	     CHANGE_LOST},
+	    {"a deserted replica restarts alone", deserted_replica_restarts_alone, RULES_0_3,
+	     SERVES_DESERTED},
+	    {"a recovery from a second history", recovery_from_a_second_history, RULES_0_3,
 	     CHANGE_LOST},
 	    {"two empty replicas are formatted", two_empty_replicas_are_formatted, RULES_0_3,
 	     LOST_TO_OTHER_SYSTEM},
@@ -257,7 +300,7 @@ static void
 check_coverage(void)
 {
 	bool all = coverage.changes > 0 && coverage.conflicts > 0 && coverage.desertions > 0 &&
-		   coverage.refused_orders > 0;
+		   coverage.refused_orders > 0 && coverage.wipes > 0 && coverage.refused_wipes > 0;
 
 	printf("# %" PRIu64 " steps, %" PRIu64 " acknowledged changes, %" PRIu64 " conflicts\n",
 	       coverage.steps, coverage.changes, coverage.conflicts);
@@ -265,9 +308,8 @@ check_coverage(void)
 		printf("# %s: %" PRIu64 "\n", srv_life_state_name(s), coverage.states[s]);
 		all = all && coverage.states[s] > 0;
 	}
-	/* The model has no checksums. */
 	for (int y = SRV_YIELD_SUCCESSOR; y < _SRV_YIELD_MAX; y++)
-		all = all && (coverage.yields[y] > 0 || y == SRV_YIELD_CONTENT);
+		all = all && coverage.yields[y] > 0;
 	verdict(all, "every state and every reason to yield was reached", "");
 }
 

@@ -98,8 +98,9 @@ stand(struct world *w, struct host *h)
 	EACH(i)
 	if ((votes & BIT(i)) != 0)
 		w->hosts[i].disk.dir.term = term + 1;
-	h->leader   = (int)h->index;
-	h->heard_ms = w->now_ms;
+	h->leader       = (int)h->index;
+	h->own_admin_ns = UINT64_MAX;
+	h->heard_ms     = w->now_ms;
 	(void)raft_append(h); /* with a full log it leads without committing */
 	note(w, "h%u is elected in term %u by 0x%x", h->index, d->term, votes);
 }

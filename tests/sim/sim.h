@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "server/db/lifecycle.h"
+#include "system/admin_changes.h"
 
 #define HOSTS       8 /* up to five replicas, two spare hosts and a member */
 #define LOG_MAX     160
@@ -23,12 +24,14 @@ struct entry {
 	uint16_t term;
 	uint16_t version;
 	uint8_t  voters, added, removed, members;
+	bool     is_first_of_leader; /* of the change at admin_ns */
 };
 
 struct directory {
 	enum { DIR_NONE, DIR_EMPTY, DIR_OWN, DIR_UPSTREAM } kind;
 	struct sys_generation generation;
 	bool                  takeover_pending;
+	bool                  is_corrupt; /* its content differs from what its log says */
 	uint16_t              term;
 	unsigned              n, commit;
 	struct entry          log[LOG_MAX];
@@ -41,6 +44,9 @@ struct storage {
 	uint64_t              joined; /* ground truth: the generation that its engine runs in */
 	struct sys_generation last;   /* the copy beside the directory */
 	struct directory      dir;
+	/* The record beside the directory: of that generation, or 0. */
+	uint64_t            deserted, running_rival;
+	struct srv_follower answers[HOSTS];
 };
 
 /* An answer to a status request, with the memory that it points to. */
@@ -71,7 +77,7 @@ struct host {
 	struct storage disk, snapshot;
 
 	/* The process. */
-	bool                up, open, chosen, fresh;
+	bool                up, open, chosen, fresh, is_being_wiped;
 	struct srv_life     life;
 	unsigned            replicas;
 	uint64_t            mount_ms, io_ms, chosen_ms; /* 0: nothing is due */
@@ -80,7 +86,8 @@ struct host {
 	int                 leader; /* an index; -1: none */
 	uint64_t            heard_ms, election_ms;
 	uint64_t            chosen_id;
-	uint64_t            join_ms; /* its next join or check-in */
+	uint64_t            own_admin_ns; /* of its last change */
+	uint64_t            join_ms;      /* its next join or check-in */
 	uint64_t deserted_ms; /* since when it leads members that have left; 0: it does not */
 	bool     in_use;      /* for the old rules */
 };
@@ -105,6 +112,7 @@ enum violation {
 	SECOND_DATABASE,
 	ALL_YIELD,
 	TWO_LEADERS,
+	WIPE_LOSES_QUORUM,
 	NO_CONVERGENCE,
 	VIOLATIONS
 };
@@ -112,7 +120,7 @@ enum violation {
 /* What a run has covered. */
 struct coverage {
 	uint64_t steps, states[_SRV_LIFE_STATE_MAX], yields[_SRV_YIELD_MAX], changes, conflicts;
-	uint64_t desertions, refused_orders;
+	uint64_t desertions, refused_orders, wipes, refused_wipes;
 };
 
 struct world {
@@ -125,8 +133,6 @@ struct world {
 	unsigned     ever_removed;
 	/* Changes: acknowledged; in a copy that was set aside; on storage that a fault or a format took. */
 	uint64_t acknowledged, reported, destroyed;
-	bool
-	    has_fork; /* storage was rolled back or copied, so one generation may have two histories */
 	uint64_t rivals_ms; /* since when two leaders of one system see each other; 0: none do */
 
 	struct directory backup;
@@ -157,6 +163,8 @@ void host_format(struct world *w, struct host *h, enum srv_life_resume how);
 void host_reexec(struct world *w, struct host *h);
 void host_tick(struct world *w, struct host *h);
 void host_copy(const struct world *w, const struct host *h, struct srv_copy *ret);
+/* Its answer to a status request. */
+void host_answer(struct world *w, const struct host *peer, unsigned asker, struct answer *a);
 bool host_has_data(const struct host *h);
 /* A fault or a command takes the directory. */
 void host_lose_directory(struct world *w, struct host *h);

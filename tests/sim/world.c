@@ -44,8 +44,9 @@ reaches(const struct world *w, const struct host *from, const struct host *to)
 uint64_t
 wall_ns(const struct world *w, const struct host *h)
 {
-	return (EPOCH_MS + w->now_ms + (uint64_t)(w->right_clocks ? 0 : h->clock_s * 1000)) *
-	       NS_PER_MS;
+	uint64_t ms = EPOCH_MS + w->now_ms + (uint64_t)(w->right_clocks ? 0 : h->clock_s * 1000);
+
+	return (ms * NS_PER_MS) + h->index; /* no two clocks agree exactly */
 }
 
 const struct entry *
@@ -72,6 +73,15 @@ with_forebears(struct world *w, const struct sys_generation *g, uint64_t system)
 	return t != NULL && t->system == system ? t->made_for | 1ULL << (t - w->truth) : 0;
 }
 
+static void
+find_gaps(const struct directory *d, struct sys_admin_gaps *ret)
+{
+	ret->n = 0;
+	for (unsigned i = 1; i < d->n; i++)
+		if (d->log[i].admin_ns != d->log[i - 1].admin_ns && d->log[i].is_first_of_leader)
+			sys_admin_gaps_add(ret, d->log[i - 1].admin_ns, d->log[i].admin_ns);
+}
+
 void
 seed(struct world *w, struct host *h, enum sys_origin origin, const struct entry *content,
      struct sys_descent descent)
@@ -83,16 +93,24 @@ seed(struct world *w, struct host *h, enum sys_origin origin, const struct entry
 				       .number     = 1,
 				       .started_ns = wall_ns(w, h)};
 	struct truth         *t     = &w->truth[w->n_generations++];
+	struct sys_admin_gaps parent_gaps, source_gaps;
 
 	assert(w->n_generations <= GENERATIONS);
+	if (content == NULL)
+		first.admin_ns = wall_ns(w, h); /* of the first join */
 	descent.is_over_own = d->kind == DIR_OWN;
 	if (origin != SYS_ORIGIN_FORMAT && (d->kind == DIR_OWN || h->disk.has_last))
 		descent.parent = d->kind == DIR_OWN ? &d->generation : &h->disk.last;
 	descent.is_parent_exported = d->kind == DIR_UPSTREAM && descent.parent != NULL &&
 				     descent.parent->id == d->generation.id;
-	if (d->kind == DIR_OWN || descent.is_parent_exported)
-		descent.parent_ns = last_entry(d)->admin_ns;
-	descent.source_ns = first.admin_ns;
+	find_gaps(d, &parent_gaps);
+	find_gaps(&w->backup, &source_gaps);
+	if (d->kind == DIR_OWN || descent.is_parent_exported) {
+		descent.parent_ns   = last_entry(d)->admin_ns;
+		descent.parent_gaps = &parent_gaps;
+	}
+	descent.source_gaps = &source_gaps;
+	descent.source_ns   = first.admin_ns;
 	descent.number_floor =
 	    origin != SYS_ORIGIN_FORMAT && h->disk.has_last ? h->disk.last.number : 0;
 	if (origin == SYS_ORIGIN_RESTORE || descent.is_copy)
@@ -116,6 +134,7 @@ seed(struct world *w, struct host *h, enum sys_origin origin, const struct entry
 	d->kind             = DIR_OWN;
 	d->generation       = g;
 	d->takeover_pending = false;
+	d->is_corrupt       = false;
 	d->term             = 1;
 	d->n = d->commit = 1;
 	d->log[0]        = (struct entry){.changes  = first.changes,
