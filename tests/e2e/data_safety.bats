@@ -47,7 +47,7 @@ add_file_device() {
 	wait_until 20 logged 'ramdisk .* was lost'
 }
 
-@test "with control metadata a rank is replaced after its superblock or its directory was deleted" {
+@test "with control metadata a rank is replaced after its superblock or its directory was deleted, unless a pool uses it" {
 	local path
 	[ "$(id -u)" = 0 ] || skip "needs root"
 	use_metadata() {
@@ -60,6 +60,19 @@ add_file_device() {
 	on 2 use_metadata
 	each_host start_server --auto-format
 	await_ranks 2
+	dmg pool create --scm-size 64M --ranks 1 tank
+	on 2 stop_server
+	mv "$H/2/meta/daos_control/engine0/superblock" "$H/superblock"
+	on 2 start_server
+	on 2 wait_until 20 await_format
+	run -1 dmg storage format --replace -l "$NET.2"
+	[[ $output == *"nothing was changed"*"the leader has not agreed"* ]]
+	on 2 stop_server
+	mv "$H/superblock" "$H/2/meta/daos_control/engine0"
+	on 2 start_server
+	await_ranks 2
+	dmg pool query tank
+	dmg pool destroy tank
 	for path in engine0/superblock engine0; do
 		on 2 stop_server
 		umount "$H/2/scm0"
@@ -70,6 +83,37 @@ add_file_device() {
 		on 2 wait_until 30 logged 'is ready: rank=1'
 		await_ranks 2
 	done
+}
+
+@test "the place of a disk that is not mounted is not formatted" {
+	[ "$(id -u)" = 0 ] || skip "needs root"
+	new_host
+	mount -t tmpfs disk "$H/scm0"
+	start_server --auto-format
+	await_ranks 1
+	stop_server
+	umount "$H/scm0"
+	run_server --auto-format
+	[[ $status != 0 && $output == *"was on a file system at $H/scm0, which is not mounted"* ]]
+	start_server
+	run -1 dmg storage format
+	[ -z "$(ls -A "$H/scm0")" ]
+	rm "$H/run/mount_point.0"
+	dmg storage format --wait
+}
+
+@test "a replacement is awaited while the host's other rank is stopped" {
+	local rank
+	new_system 2
+	rank=$(sed -n 's/^rank: //p' "$H/scm1/superblock")
+	stop_server
+	find "$H/scm1" -mindepth 1 -delete
+	start_server
+	wait_until 20 engines_ready 1
+	dmg system stop --ranks 0
+	dmg storage format --replace -l 127.0.0.1 --wait
+	rank_is "$rank" joined
+	rank_is 0 stopped
 }
 
 @test "a refused forced format and an empty rank list stop no engine" {

@@ -9,6 +9,8 @@ teardown() { end_hosts; }
 
 follows() { sed -n 's/^# database: //p' "$H/scm0/superblock"; }
 list_hosts() { sed -i "s/^hostlist:.*/hostlist: ['$NET.[$1]:$PORT']/" "$H/conf/control.yml"; }
+# has_waiting_connections N: N servers have connections that they have not accepted.
+has_waiting_connections() { [ "$(ss -Hltn "sport = :$PORT" | awk '$2 > 0' | wc -l)" -ge "$1" ]; }
 
 # start_system N: host 1 is the only replica of the first N hosts. There is one more.
 start_system() {
@@ -55,10 +57,14 @@ replace_the_replica() {
 	[ "$(on 2 attr k1)" = 1 ]
 }
 
-@test "a replaced replica can be chosen, and its hosts return to it" {
+@test "a replaced replica stays fenced while its members are off; it can be chosen, and they return" {
 	replace_the_replica
 	on 1 wait_until 20 logged 'so it accepts no requests'
 	on 2 stop_server
+	on 1 stop_server
+	on 1 start_server
+	run -1 on 1 dmg system set-attr v:lost
+	[[ $output == *"members such as $NET.2:$PORT follow database"* ]]
 	on 2 list_replicas 1
 	on 2 start_server
 	on 2 wait_until 30 logged 'but .* holds database'
@@ -67,6 +73,7 @@ replace_the_replica() {
 	on 1 dmg system start --ranks "$(rank_of 2)" --wait
 	on 1 wait_until 30 engines_ready 1
 	[ "$(on 2 follows)" = "$(on 1 follows)" ]
+	[ ! -e "$H/1/scm0/control_raft.deserted" ]
 }
 
 @test "a copy on another host has no power, as a clone or after a restore" {
@@ -118,12 +125,21 @@ replace_the_replica() {
 	for i in 1 2; do on "$i" dmg pool create --scm-size 32MB tank; done
 	on 1 list_hosts 1-3
 	for command in 'pool destroy tank' 'pool evict tank' 'system stop' 'system exclude --ranks 0' \
-		'storage format --force'; do
+		'storage format --force' 'system del-attr v' 'pool delete-acl tank --principal OWNER@' \
+		"system replica add $NET.3" 'system set-uuid 0 11111111-0000-4000-8000-000000000000'; do
 		# shellcheck disable=SC2086 # its words
 		run -1 on 1 dmg $command
 		[[ $output == *"the host list names two systems"* ]]
 	done
 	on 1 dmg pool list
+
+	# The other system answers only when dmg has given up waiting for a quick answer.
+	kill -STOP "${HOSTS[2]}"
+	on 1 dmg pool destroy tank >"$H/destroy.out" 2>&1 3>&- &
+	run timeout 1 tail --pid $! -f /dev/null
+	kill -CONT "${HOSTS[2]}"
+	wait $! || true
+	grep -q 'the host list names two systems' "$H/destroy.out"
 }
 
 @test "one replica is wiped while the others keep a majority" {
@@ -139,6 +155,41 @@ replace_the_replica() {
 	wait_until 60 converged 3
 	on 1 wait_until 30 engines_ready 1
 	[ "$(on 1 attr v)" = prod ]
+}
+
+@test "of forced formats at the same time at most one passes, and none beside a maintenance" {
+	local pids=() pid passed=0
+	new_hosts_system 3
+	dmg system set-attr v:prod
+	dmg system maintenance enter "$NET.3"
+	wait_until 20 converged 3
+	run -1 dmg storage format --force -l "$NET.2"
+	[[ $output == *"no majority"*"from maintenance"* ]]
+	dmg system maintenance exit "$NET.3"
+	wait_until 20 converged 3
+
+	# Each dmg gets its first answer when the servers continue, so all checks overlap.
+	kill -STOP "${HOSTS[@]}"
+	for i in 1 2 3; do
+		dmg storage format --force -l "$NET.$i" 3>&- &
+		pids+=($!)
+	done
+	wait_until 20 has_waiting_connections 3
+	kill -CONT "${HOSTS[@]}"
+	for pid in "${pids[@]}"; do
+		if wait "$pid"; then passed=$((passed + 1)); fi
+	done
+	[ "$passed" -le 1 ]
+	wait_until 60 converged 3
+	[ "$(attr v)" = prod ]
+}
+
+@test "a first replica with new storage gets a new rank, also if no format by dmg precedes its start" {
+	new_hosts_system 3
+	on 1 stop_server
+	find "$H/1/scm0" -mindepth 1 -delete
+	on 1 start_server --auto-format
+	on 1 wait_until 30 logged 'is ready: rank=3'
 }
 
 @test "the only replica of other hosts is not wiped" {

@@ -26,6 +26,20 @@ lose_power() { for ((host = 1; host <= N_HOSTS; host++)); do kill_host $host; do
 	wait_until 60 pool_lacks tank "$rank"
 }
 
+@test "after a restore a late host is awaited, although the backup lacks its maintenance" {
+	new_pool_system 4
+	dmg system backup "$H/backup"
+	dmg system maintenance enter "$NET.4" --allow-unavailable
+	rank=$(member 4 rank)
+	lose_power
+	"$BIN/daos_server" ms restore -f -p "$H/backup" -o "$H/1/conf/server.yml"
+	for host in 1 2 3; do on $host start_server; done
+	wait_until 30 reports POWER_ON_WAIT "$NET.4:$PORT"
+	wait_until 60 reported_dead "$rank"
+	dmg system self-heal eval
+	pool_lacks tank ''
+}
+
 @test "the end of the wait starts the ranks of hosts that answer" {
 	SERVER_LINE='power_on_wait: 2' new_pool_system 3
 	dmg system stop

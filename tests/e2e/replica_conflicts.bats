@@ -110,6 +110,8 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 	on 1 wait_until 20 logged 'accepts no requests'
 	[ "$(on 1 attr v)" = prod ]
 	on 3 wait_until 20 logged 'hold different system databases'
+	run -1 on 1 dmg system health
+	[[ $output == *REPLICA_DIVERGED* && $output != *"set mgmt_svc_replicas"* ]]
 	dmg system replica choose "$NET.3"
 	wait_until 30 converged 3
 
@@ -250,4 +252,40 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 	on 3 start_server
 	wait_until 30 reports REPLICA_DIVERGED "$NET.1:$PORT"
 	nothing_set_aside
+}
+
+withholds_format() { [[ $(dmg system replica add "$1" 2>&1) == *"is not formatted; further steps must wait"* ]]; }
+
+@test "a recovery from a rolled-back replica does not replace the other history" {
+	new_hosts 4
+	for i in 1 2 3; do on "$i" start_server --auto-format; done
+	await_ranks 3
+	dmg system set-attr v:shared
+	wait_until 20 converged 3
+	each_host stop_server
+	for i in 1 2; do cp -a "$H/$i/scm0" "$H/$i/snapshot"; done
+	for i in 1 2 3; do on "$i" start_server; done
+	dmg system set-attr v:first
+	wait_until 20 converged 3
+	each_host stop_server
+	for i in 1 2; do
+		rm -r "$H/$i/scm0/control_raft"
+		mv "$H/$i/snapshot/control_raft" "$H/$i/scm0"
+		on "$i" start_server
+	done
+	on 1 dmg system set-attr v:second
+	on 1 wait_until 20 converged 2
+	for i in 1 2; do on "$i" stop_server; done
+	on 1 ms recover -f
+	for i in 1 2; do on "$i" start_server; done
+	on 1 wait_until 30 converged 2
+	on 3 start_server
+	on 1 wait_until 30 conflict
+	[ ! -e "$H/3/scm0/control_raft.old" ]
+
+	# The majority goes on, but its errors withhold risky advice.
+	on 4 config_set "s/^mgmt_svc_replicas:.*/mgmt_svc_replicas: ['$NET.1:$PORT', '$NET.2:$PORT', '$NET.4:$PORT']/"
+	on 4 start_server
+	on 4 wait_until 20 await_format
+	on 1 wait_until 30 withholds_format "$NET.4"
 }
