@@ -3,12 +3,15 @@
 
 #include "server/availability/availability.h"
 #include "mgmt/svc.pb-c.h"
+#include "server/availability/commands.h"
 #include "server/availability/failures.h"
 #include "server/availability/machine.h"
 #include "server/db/db.h"
 #include "server/events/event.h"
 #include "server/host/host.h"
+#include "server/pools/pools.h"
 #include "server/request/call.h"
+#include "server/request/resolve.h"
 
 #define TEXT(s) ((char *)(uintptr_t)(s)) /* protobuf-c has no const fields */
 
@@ -110,6 +113,14 @@ void srv_availability_drop_machine(struct srv_availability *s);
 void srv_availability_step(struct loop_timer *t, void *arg);
 /* The callback of a change that was counted in `storing`. */
 void srv_availability_stored(int err, const struct fault *f, void *arg);
+/* Both run avail_command_step() on the database; the second for the members of a selection. */
+int srv_command_step(const struct srv_availability *s, const struct avail_command_event *e,
+		     struct avail_command_actions *ret, struct fault *f);
+int srv_command_step_on(const struct srv_availability *s, struct avail_command_event e,
+			const struct srv_selection *sel, struct avail_command_actions *ret,
+			struct fault *f);
+/* The srv_pool_admit_fn. */
+int srv_admit_pool_move(enum srv_pool_move move, struct rank_set *ranks, struct fault *f, void *arg);
 
 /* ---- *_requests.c: the machine gets each outcome, also a failed start ---- */
 

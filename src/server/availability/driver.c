@@ -301,3 +301,54 @@ srv_availability_step(struct loop_timer *t, void *arg)
 		loop_timer_start(t, again_ms, 0);
 	}
 }
+
+/* ---- commands that make no reservation ---- */
+
+int
+srv_command_step(const struct srv_availability *s, const struct avail_command_event *e,
+		 struct avail_command_actions *ret, struct fault *f)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+	const struct sys_db                                     *db = srv_db_get(s->deps.database);
+	struct sys_members                                       ms;
+
+	*ret = (struct avail_command_actions){0};
+	if (db == NULL)
+		return -ECANCELED;
+	ms = sys_db_members(db);
+	return sys_reservations_read(db, &table) ?: avail_command_step(&ms, &table, e, ret, f);
+}
+
+int
+srv_command_step_on(const struct srv_availability *s, struct avail_command_event e,
+		    const struct srv_selection *sel, struct avail_command_actions *ret,
+		    struct fault *f)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	int                                      r     = 0;
+
+	*ret = (struct avail_command_actions){0};
+	for (size_t i = 0; r == 0 && i < sel->n; i++)
+		r = rank_set_add(&ranks, sel->v[i]->rank);
+	e.ranks = &ranks;
+	return r ?: srv_command_step(s, &e, ret, f);
+}
+
+int
+srv_admit_pool_move(enum srv_pool_move move, struct rank_set *ranks, struct fault *f, void *arg)
+{
+	static const enum avail_command commands[] = {
+	    [SRV_POOL_PLACE]            = AVAIL_CMD_POOL_PLACE,
+	    [SRV_POOL_PLACE_ANYWHERE]   = AVAIL_CMD_POOL_PLACE,
+	    [SRV_POOL_LEAVE]            = AVAIL_CMD_POOL_LEAVE,
+	    [SRV_POOL_REINTEGRATE]      = AVAIL_CMD_POOL_REINTEGRATE,
+	    [SRV_ALL_POOLS_DRAIN]       = AVAIL_CMD_DRAIN,
+	    [SRV_ALL_POOLS_REINTEGRATE] = AVAIL_CMD_REINTEGRATE};
+	struct avail_command_event   e = {commands[move], ranks, move == SRV_POOL_PLACE_ANYWHERE};
+	struct avail_command_actions actions;
+	int                          r = srv_command_step(arg, &e, &actions, f);
+
+	rank_set_fini(ranks);
+	*ranks = actions.ranks;
+	return r;
+}

@@ -121,6 +121,32 @@ await_removal(struct srv_availability *s, const struct sys_member *m, const char
 
 /* ---- admission ---- */
 
+/* A new rank would exclude the one that has its fabric URI. Only a reservation can forbid that. */
+static int
+admit_new_storage(const struct srv_availability *s, const struct sys_db *db,
+		  const Mgmt__JoinReq *req, const char *addr, struct fault *f)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks   = RANK_SET_INIT;
+	struct sys_members                       members = sys_db_members(db);
+	struct avail_command_actions             actions = {0};
+	char                                     key[sizeof(SYS_ATTR_RESERVATION) + SYS_ADDR_SIZE];
+	int                                      r = 0;
+
+	(void)snprintf(key, sizeof(key), SYS_ATTR_RESERVATION "%s", addr);
+	if (sys_db_attr(db, key) == NULL)
+		return 0;
+	for (size_t i = 0; r == 0 && i < members.n; i++)
+		if (str_eq(members.v[i]->uri, req->uri) && !str_eq(members.v[i]->uuid.s, req->uuid))
+			r = rank_set_add(&ranks, members.v[i]->rank);
+	if (r == 0)
+		r = srv_command_step(s, &(struct avail_command_event){AVAIL_CMD_SUPERSEDE, &ranks},
+				     &actions, f);
+	rank_set_fini(&actions.ranks);
+	if (r == -EPERM)
+		log_error("join of engine %u at %s refused: %s", req->idx, addr, f->description);
+	return r;
+}
+
 int
 srv_admit_join(const Mgmt__JoinReq *req, const char *addr, struct fault *f, void *arg)
 {
@@ -128,6 +154,8 @@ srv_admit_join(const Mgmt__JoinReq *req, const char *addr, struct fault *f, void
 	const struct sys_db     *db = srv_db_get(s->deps.database);
 	const struct sys_member *m  = db != NULL ? sys_db_member(db, req->rank) : NULL;
 
+	if (db != NULL && req->rank == DAOS_RANK_NIL && !req->replace)
+		return admit_new_storage(s, db, req, addr, f);
 	/* Such requests are judged in their batch. */
 	if (m == NULL || !str_eq(m->uuid.s, req->uuid) || !str_eq(m->addr, addr) ||
 	    m->state == SYS_MEMBER_ADMIN_EXCLUDED)

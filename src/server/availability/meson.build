@@ -1,4 +1,5 @@
 room_sources = files(
+  'commands.c',
   'driver.c',
   'events.c',
   'exclusion.c',

@@ -55,28 +55,29 @@ stored(int err, const struct fault *f, void *arg)
 }
 
 static int
-change(struct exclude_op *op, const struct srv_selection *sel, bool clear)
+change(struct exclude_op *op, const struct srv_selection *sel,
+       const struct avail_command_actions *actions)
 {
-	_cleanup_(freep) uint32_t *ranks = calloc(sel->n + 1, sizeof(*ranks));
-	enum sys_member_state      state = clear ? SYS_MEMBER_EXCLUDED : SYS_MEMBER_ADMIN_EXCLUDED;
-	int                        r     = ranks == NULL ? -ENOMEM : 0;
+	_cleanup_(freep) uint32_t *ranks = NULL;
+	bool                       clear = actions->stores != SYS_MEMBER_ADMIN_EXCLUDED;
+	size_t                     n;
+	int                        r = rank_set_array(&actions->ranks, &ranks, &n);
 
 	for (size_t i = 0; r == 0 && i < sel->n; i++) {
-		bool unchanged = clear && sel->v[i]->state != SYS_MEMBER_ADMIN_EXCLUDED;
+		const struct sys_member *m    = sel->v[i];
+		bool                     acts = rank_set_has(&actions->ranks, m->rank);
 
-		ranks[i] = sel->v[i]->rank;
-		r        = srv_rank_results_add(
-                    &op->results,
-                    &(struct ctl_rank_result){
-			       .rank   = ranks[i],
-			       .action = clear ? "clear admin-excluded state" : "set admin-excluded state",
-			       .state  = sys_member_state_name(unchanged ? sel->v[i]->state : state),
-			       .msg    = unchanged ? RESULT_TEXT_UNCHANGED : "",
-			       .addr   = sel->v[i]->addr});
+		r = srv_rank_results_add(
+		    &op->results,
+		    &(struct ctl_rank_result){
+			.rank   = m->rank,
+			.action = clear ? "clear admin-excluded state" : "set admin-excluded state",
+			.state  = sys_member_state_name(acts ? actions->stores : m->state),
+			.msg    = acts ? "" : RESULT_TEXT_UNCHANGED,
+			.addr   = m->addr});
 	}
-	return r < 0 ? r
-		     : sys_db_admin_exclude(srv_db_get(op->s->deps.database), ranks, sel->n, clear,
-					    stored, op);
+	return r ?: sys_db_admin_exclude(srv_db_get(op->s->deps.database), ranks, n, clear, stored,
+					 op);
 }
 
 void
@@ -87,6 +88,8 @@ srv_system_exclude(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	struct srv_selection          sel = {0};
 	struct exclude_op            *op  = calloc(1, sizeof(*op));
 	struct fault                  f   = FAULT_INIT;
+	struct avail_command_event    e   = {req->clear ? AVAIL_CMD_CLEAR_EXCLUDE : AVAIL_CMD_EXCLUDE};
+	struct avail_command_actions  actions = {0};
 	int                           r;
 
 	if (op == NULL) {
@@ -97,7 +100,8 @@ srv_system_exclude(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	r   = srv_select_named(srv_db_get(s->deps.database), s->deps.names, req->ranks, req->hosts,
 			       &sel, &f);
 	if (r == 0)
-		r = change(op, &sel, req->clear);
+		r = srv_command_step_on(s, e, &sel, &actions, &f) ?: change(op, &sel, &actions);
+	rank_set_fini(&actions.ranks);
 	srv_selection_fini(&sel);
 	if (r < 0)
 		op_fail(op, r, &f);

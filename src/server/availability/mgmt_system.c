@@ -329,17 +329,25 @@ copy_targets(struct system_op *op, struct srv_selection *sel)
 	return 0;
 }
 
-/* A start of the whole system does not mean the ranks that are held, unless it has no others. */
-static void
-drop_held(const struct sys_db *db, struct srv_selection *sel)
+/* Leaves in the selection the ranks that the command acts on. */
+static int
+decide(const struct system_op *op, struct srv_selection *sel, bool named, bool ignore_excluded,
+       struct fault *f)
 {
-	size_t kept = 0;
+	struct avail_command_event   e = {.command = op->stop ? AVAIL_CMD_STOP
+						     : named  ? AVAIL_CMD_START
+							      : AVAIL_CMD_START_SYSTEM,
+					  .lenient = ignore_excluded || !named};
+	struct avail_command_actions actions;
+	size_t                       kept = 0;
+	int                          r    = srv_command_step_on(op->s, e, sel, &actions, f);
 
 	for (size_t i = 0; i < sel->n; i++)
-		if (sys_db_rank_state(db, sel->v[i]->rank) != SYS_RANK_HELD)
+		if (rank_set_has(&actions.ranks, sel->v[i]->rank))
 			sel->v[kept++] = sel->v[i];
-	if (kept > 0)
-		sel->n = kept;
+	sel->n = kept;
+	rank_set_fini(&actions.ranks);
+	return r;
 }
 
 static void
@@ -347,15 +355,12 @@ begin(struct system_op *op, const char *ranks, const char *hosts, bool ignore_ex
 {
 	struct srv_selection sel = {0};
 	struct fault         f   = FAULT_INIT;
-	bool explicitly          = !ignore_excluded && (!str_empty(ranks) || !str_empty(hosts));
-	int  r;
+	int                  r;
 
 	op->deadline_ms = loop_now_ms(op->s->loop) + srv_call_time_ms(op->call);
 	r = srv_select(srv_db_get(op->s->deps.database), op->s->deps.names, ranks, hosts, &sel, &f);
 	if (r == 0)
-		r = srv_selection_drop_excluded(&sel, explicitly, &f);
-	if (r == 0 && !op->stop && str_empty(ranks) && str_empty(hosts))
-		drop_held(srv_db_get(op->s->deps.database), &sel);
+		r = decide(op, &sel, !str_empty(ranks) || !str_empty(hosts), ignore_excluded, &f);
 	if (r == 0)
 		r = copy_targets(op, &sel);
 	srv_selection_fini(&sel);

@@ -50,7 +50,8 @@ avail_store_policy(struct avail_step *s, struct avail_pool *p)
 	if (!avail_pool_is_current(s->a, p) || p->waiting)
 		return;
 	if (saved == NULL ? p->wanted != p->own || p->delayed
-			  : p->delayed && (!saved->delayed || has_outdated_record(s, p))) {
+			  : saved->self_heal != p->own ||
+				(p->delayed && (!saved->delayed || has_outdated_record(s, p)))) {
 		AVAIL_RANKS(rebuilt);
 
 		if (!p->map.degraded)

@@ -181,6 +181,26 @@ has_quorum(const struct avail_step *s, const struct avail_stored_pool *pool)
 	return up > pool->n_service_ranks / 2;
 }
 
+static uint32_t
+treated(uint32_t own, bool delayed, bool held)
+{
+	uint32_t value = delayed ? (own & ~AVAIL_HEAL_REBUILD) | AVAIL_HEAL_DELAY : own;
+
+	return held ? value & ~AVAIL_HEAL_EXCLUDE : value;
+}
+
+/* A value that no treatment gives was set after the saved one, which a restore has brought back. */
+static uint32_t
+own_policy(const struct avail_pool *p)
+{
+	const Admin__SavedPoolPolicy *saved = p->stored->saved;
+
+	for (unsigned i = 0; saved != NULL && i < 4; i++)
+		if (p->map.self_heal == treated(saved->self_heal, (i & 1) != 0, (i & 2) != 0))
+			return saved->self_heal;
+	return p->map.self_heal;
+}
+
 void
 avail_treat(struct avail_step *s, struct avail_pool *p)
 {
@@ -206,12 +226,8 @@ avail_treat(struct avail_step *s, struct avail_pool *p)
 	p->held = p->awaits || avail_overlap(&s->held, &p->map.used);
 	treat_degraded(s, p);
 
-	p->own    = saved != NULL ? saved->self_heal : p->map.self_heal;
-	p->wanted = p->own;
-	if (p->delayed)
-		p->wanted = (p->wanted & ~AVAIL_HEAL_REBUILD) | AVAIL_HEAL_DELAY;
-	if (p->held)
-		p->wanted &= ~AVAIL_HEAL_EXCLUDE;
+	p->own    = own_policy(p);
+	p->wanted = treated(p->own, p->delayed, p->held);
 }
 
 bool

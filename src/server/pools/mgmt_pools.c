@@ -282,20 +282,19 @@ srv_system_drain(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	}
 	op->reint = req->reint;
 	r = srv_select_named(srv_db_get(s->database), s->names, req->ranks, req->hosts, &sel, &f);
-	if (r == 0)
-		r = srv_selection_drop_excluded(&sel, true, &f);
-	/* The method itself is allowed then, but pools are not asked. */
-	if (r == 0 && srv_check_is_enabled(s->database) &&
-	    sys_db_pools(srv_db_get(s->database)).n > 0)
-		r = srv_gate_checker_fault(&f);
 	if (r == 0) {
 		ranks = calloc(sel.n + 1, sizeof(*ranks));
 		r     = ranks == NULL ? -ENOMEM : 0;
 	}
 	for (size_t i = 0; r == 0 && i < sel.n; i++)
 		ranks[i] = sel.v[i]->rank;
-	if (r == 0 && req->reint)
-		r = srv_guard_reintegration(srv_db_get(s->database), ranks, sel.n, &f);
+	if (r == 0)
+		r = srv_pool_admit(s, req->reint ? SRV_ALL_POOLS_REINTEGRATE : SRV_ALL_POOLS_DRAIN,
+				   ranks, sel.n, &f);
+	/* The method itself is allowed then, but pools are not asked. */
+	if (r == 0 && srv_check_is_enabled(s->database) &&
+	    sys_db_pools(srv_db_get(s->database)).n > 0)
+		r = srv_gate_checker_fault(&f);
 	/* What is to be drained is enabled now, what comes back is disabled. */
 	if (r == 0)
 		r = srv_pool_find_drain_ranks(s, ranks, sel.n, req->reint, srv_call_time_ms(call),

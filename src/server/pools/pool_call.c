@@ -480,21 +480,46 @@ srv_pools_note_start(struct srv_pools *s, const struct rpc_call *call, const cha
 			       ranks);
 }
 
-static int
-check_reservations(const struct srv_pools *s, const struct rpc_call *call,
-		   const ProtobufCMessage *req, struct rpc_status *ret)
+void
+srv_pools_set_admission(struct srv_pools *s, srv_pool_admit_fn fn, void *arg)
 {
-	const struct sys_db       *db     = srv_db_get(s->database);
+	s->admit     = fn;
+	s->admit_arg = arg;
+}
+
+/* The request itself refuses a rank that is no member. */
+int
+srv_pool_admit(const struct srv_pools *s, enum srv_pool_move move, const uint32_t *ranks, size_t n,
+	       struct fault *f)
+{
+	_cleanup_(rank_set_fini) struct rank_set set = RANK_SET_INIT;
+	int                                      r   = 0;
+
+	for (size_t i = 0; r == 0 && i < n; i++)
+		if (sys_db_member(srv_db_get(s->database), ranks[i]) != NULL)
+			r = rank_set_add(&set, ranks[i]);
+	return r ?: s->admit(move, &set, f, s->admit_arg);
+}
+
+static int
+check_ranks(const struct srv_pools *s, const struct rpc_call *call, const ProtobufCMessage *req,
+	    struct rpc_status *ret)
+{
 	const Mgmt__PoolExtendReq *extend = (const Mgmt__PoolExtendReq *)req;
 	const Mgmt__PoolReintReq  *reint  = (const Mgmt__PoolReintReq *)req;
 	struct fault               f      = FAULT_INIT;
 	int                        r      = 0;
 
 	if (req->descriptor == &mgmt__pool_extend_req__descriptor)
-		r = srv_guard_placement(db, extend->ranks, extend->n_ranks, &f);
+		r = srv_pool_admit(s, SRV_POOL_PLACE, extend->ranks, extend->n_ranks, &f);
+	else if (req->descriptor == &mgmt__pool_drain_req__descriptor)
+		r = srv_pool_admit(s, SRV_POOL_LEAVE, &((const Mgmt__PoolDrainReq *)req)->rank, 1, &f);
+	else if (req->descriptor == &mgmt__pool_exclude_req__descriptor)
+		r = srv_pool_admit(s, SRV_POOL_LEAVE, &((const Mgmt__PoolExcludeReq *)req)->rank, 1,
+				   &f);
 	else if (req->descriptor == &mgmt__pool_reint_req__descriptor &&
 		 !srv_returns_has(&s->returns, rpc_call_connection(call), reint->rank))
-		r = srv_guard_reintegration(db, &reint->rank, 1, &f);
+		r = srv_pool_admit(s, SRV_POOL_REINTEGRATE, &reint->rank, 1, &f);
 	if (r < 0)
 		srv_error_status(r, &f, ret);
 	return r;
@@ -511,7 +536,7 @@ srv_pool_forward(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 				       .cb      = reply,
 				       .arg     = call};
 
-	if (check_acl(req, &failed) < 0 || check_reservations(arg, call, req, &failed) < 0 ||
+	if (check_acl(req, &failed) < 0 || check_ranks(arg, call, req, &failed) < 0 ||
 	    srv_pool_call(arg, &o, &failed) < 0)
 		rpc_call_fail(call, &failed);
 	rpc_status_fini(&failed);

@@ -355,18 +355,16 @@ take_any(Mgmt__PoolCreateReq *req, const struct rank_set *up, struct fault *f)
 static int
 choose_ranks(const struct srv_pools *s, Mgmt__PoolCreateReq *req, struct fault *f)
 {
-	struct sys_members                       ms     = sys_db_members(srv_db_get(s->database));
-	struct rank_set                          up     = RANK_SET_INIT;
-	_cleanup_(rank_set_fini) struct rank_set closed = RANK_SET_INIT;
-	int r = srv_guard_closed_ranks(srv_db_get(s->database), &closed);
+	struct sys_members ms = sys_db_members(srv_db_get(s->database));
+	struct rank_set    up = RANK_SET_INIT;
+	int                r  = srv_pool_admit(s, SRV_POOL_PLACE, req->ranks, req->n_ranks, f);
 
 	for (size_t i = 0; r == 0 && i < ms.n; i++) {
-		if ((ms.v[i]->state & SYS_MEMBERS_AVAILABLE) != 0 &&
-		    !rank_set_has(&closed, ms.v[i]->rank))
+		if ((ms.v[i]->state & SYS_MEMBERS_AVAILABLE) != 0)
 			r = rank_set_add(&up, ms.v[i]->rank);
 	}
 	if (r == 0)
-		r = srv_guard_placement(srv_db_get(s->database), req->ranks, req->n_ranks, f);
+		r = s->admit(SRV_POOL_PLACE_ANYWHERE, &up, f, s->admit_arg);
 	if (r == 0)
 		r = req->n_ranks > 0 ? take_named(req, &up, f) : take_any(req, &up, f);
 	rank_set_fini(&up);

@@ -6,16 +6,7 @@
 #include "common/str.h"
 #include "system/reservation.h"
 
-typedef bool (*applies_fn)(const Admin__Reservation *msg);
-
-/* ---- the treatments ---- */
-
-static bool
-is_drain(const Admin__Reservation *msg)
-{
-	return msg->phase == ADMIN__RESERVATION__PHASE__DRAINING ||
-	       msg->phase == ADMIN__RESERVATION__PHASE__DRAINED;
-}
+/* ---- holds ---- */
 
 static bool
 is_of_host(const Admin__Reservation *msg)
@@ -29,12 +20,6 @@ is_hold(const Admin__Reservation *msg)
 	return is_of_host(msg) && !msg->degrade && msg->phase == ADMIN__RESERVATION__PHASE__DOWN;
 }
 
-static bool
-is_closed(const Admin__Reservation *msg)
-{
-	return is_drain(msg) || is_hold(msg) || (is_of_host(msg) && msg->degrade);
-}
-
 static int
 refuse(const Admin__Reservation *msg, uint32_t rank, const char *effect, struct fault *f)
 {
@@ -44,65 +29,12 @@ refuse(const Admin__Reservation *msg, uint32_t rank, const char *effect, struct 
 		    "rank %u is being restarted, so %s: let dmg system rolling-restart "
 		    "finish first",
 		    rank, effect);
-	return fault_plain(f, -EINVAL,
-			   "rank %u is %s, so %s: run dmg system maintenance exit %s first", rank,
-			   is_drain(msg) ? "drained for maintenance or removal" : "in maintenance",
-			   effect, msg->name);
+	return fault_plain(
+	    f, -EINVAL, "rank %u is in maintenance, so %s: run dmg system maintenance exit %s first",
+	    rank, effect, msg->name);
 }
 
-/* ---- new data ---- */
-
-/* A format can give a reserved host ranks that its reservation does not name. */
-static int
-read_with_new_ranks(const struct sys_db *db, struct sys_reservations *table)
-{
-	struct sys_members members = sys_db_members(db);
-	int                r       = sys_reservations_read(db, table);
-
-	vec_foreach (&table->list, reserved)
-		for (size_t i = 0; r == 0 && is_drain(reserved->msg) && i < members.n; i++)
-			if (str_eq(members.v[i]->addr, reserved->msg->name))
-				r = rank_set_add(&reserved->ranks, members.v[i]->rank);
-	return r;
-}
-
-int
-srv_guard_closed_ranks(const struct sys_db *db, struct rank_set *ret)
-{
-	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
-	int r = read_with_new_ranks(db, &table);
-
-	vec_foreach (&table.list, reserved)
-		if (r == 0 && is_closed(reserved->msg))
-			r = rank_set_merge(ret, &reserved->ranks);
-	return r;
-}
-
-static int
-guard_ranks(const struct sys_db *db, applies_fn applies, const uint32_t *ranks, size_t n,
-	    struct fault *f)
-{
-	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
-	int r = read_with_new_ranks(db, &table);
-
-	vec_foreach (&table.list, reserved)
-		for (size_t i = 0; r == 0 && i < n && applies(reserved->msg); i++)
-			if (rank_set_has(&reserved->ranks, ranks[i]))
-				r = refuse(reserved->msg, ranks[i], "it takes no data", f);
-	return r;
-}
-
-int
-srv_guard_placement(const struct sys_db *db, const uint32_t *ranks, size_t n, struct fault *f)
-{
-	return guard_ranks(db, is_closed, ranks, n, f);
-}
-
-int
-srv_guard_reintegration(const struct sys_db *db, const uint32_t *ranks, size_t n, struct fault *f)
-{
-	return guard_ranks(db, is_drain, ranks, n, f);
-}
+/* ---- the end of a drain by dmg 0.3.0 ---- */
 
 int
 srv_returns_note(struct srv_returns *returns, const struct sys_db *db, uint64_t connection,

@@ -28,15 +28,10 @@ int  srv_returns_note(struct srv_returns *returns, const struct sys_db *db, uint
 bool srv_returns_has(const struct srv_returns *returns, uint64_t connection, uint32_t rank);
 void srv_returns_fini(struct srv_returns *returns);
 
-/* Adds the ranks that no pool may be placed on: those of reserved hosts. -ENOMEM. */
-int srv_guard_closed_ranks(const struct sys_db *db, struct rank_set *ret);
 /* Adds the ranks that are held and down, or late. They are still in the engines' group. -ENOMEM. */
 int srv_guard_absent_ranks(const struct sys_db *db, struct rank_set *ret);
 
 /* Each returns 0, -ENOMEM, or -EINVAL with the refusal in f. */
-int srv_guard_placement(const struct sys_db *db, const uint32_t *ranks, size_t n, struct fault *f);
-int srv_guard_reintegration(const struct sys_db *db, const uint32_t *ranks, size_t n,
-			    struct fault *f);
 /* For upstream's engine, which waits for every rank of the pool. */
 int srv_guard_destruction(const struct sys_db *db, const struct sys_pool *p, struct fault *f);
 int srv_guard_self_heal(const struct sys_db *db, const struct uuid *pool, struct fault *f);

@@ -51,8 +51,17 @@ struct srv_pools {
 	struct ctl_ms_call *props_request;
 	srv_pool_map_fn     on_map_request;
 	void               *on_map_request_arg;
+	srv_pool_admit_fn   admit;
+	void               *admit_arg;
 	struct srv_returns  returns;
 };
+
+/* ---- pool_call.c ---- */
+
+/* Whether the request may use all of these ranks: 0, or a negative errno with the refusal in f. */
+int srv_pool_admit(const struct srv_pools *s, enum srv_pool_move move, const uint32_t *ranks,
+		   size_t n, struct fault *f);
+
 /* ---- pool_engine.c ---- */
 
 /* The first engine of this host that is ready, or NULL. */

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "common/pool_prop.h"
+#include "common/ranks.h"
 #include "common/uuid.h"
 #include "common/vec.h"
 #include "drpc/drpc.h"
@@ -47,6 +48,20 @@ int srv_pool_resolve(const struct srv_pools *s, const char *id, struct uuid *uui
 /* fn runs when a pool has accepted the drain, exclusion or reintegration of a rank. One subscriber. */
 typedef void (*srv_pool_map_fn)(const struct uuid *pool, uint32_t rank, bool is_drain, void *arg);
 void srv_pools_on_map_request(struct srv_pools *s, srv_pool_map_fn fn, void *arg);
+/* What an administrator's request does with its ranks. */
+enum srv_pool_move {
+	SRV_POOL_PLACE,
+	SRV_POOL_PLACE_ANYWHERE, /* the ranks are candidates */
+	SRV_POOL_LEAVE,
+	SRV_POOL_REINTEGRATE,
+	SRV_ALL_POOLS_DRAIN,
+	SRV_ALL_POOLS_REINTEGRATE,
+};
+/* Leaves in *ranks those that the request may use, or fails with the refusal in f. */
+typedef int (*srv_pool_admit_fn)(enum srv_pool_move move, struct rank_set *ranks, struct fault *f,
+				 void *arg);
+/* server/availability decides that. Call it before a request can arrive. */
+void srv_pools_set_admission(struct srv_pools *s, srv_pool_admit_fn fn, void *arg);
 /* `call` is a SystemStart of these ranks. Its connection may reintegrate those that are drained. */
 void srv_pools_note_start(struct srv_pools *s, const struct rpc_call *call, const char *ranks);
 /* A pool's service tells its ranks. */

@@ -143,27 +143,3 @@ srv_selection_fini(struct srv_selection *sel)
 	free(sel->absent_hosts);
 	*sel = (struct srv_selection){0};
 }
-
-int
-srv_selection_drop_excluded(struct srv_selection *sel, bool explicitly, struct fault *f)
-{
-	_cleanup_(strbuf_fini) struct strbuf excluded = STRBUF_INIT;
-	size_t                               kept = 0, n = 0;
-
-	for (size_t i = 0; i < sel->n; i++) {
-		if (sel->v[i]->state != SYS_MEMBER_ADMIN_EXCLUDED)
-			sel->v[kept++] = sel->v[i];
-		else
-			strbuf_addf(&excluded, "%s%u", n++ > 0 ? "," : "", sel->v[i]->rank);
-	}
-	if (explicitly && n > 0)
-		return fault_set(
-		    f, FAULT_SERVER_RANK_ADMIN_EXCLUDED,
-		    "rank%s [%s] %s administratively excluded and cannot be operated on by "
-		    "this command",
-		    n == 1 ? "" : "s", strbuf_str(&excluded), n == 1 ? "is" : "are");
-	sel->n = kept;
-	if (kept == 0 && !explicitly)
-		return fault_plain(f, -ENOENT, "all requested ranks are administratively excluded");
-	return 0;
-}

@@ -20,5 +20,3 @@ int srv_select(const struct sys_db *db, const struct srv_names *names, const cha
 int  srv_select_named(const struct sys_db *db, const struct srv_names *names, const char *ranks,
 		      const char *hosts, struct srv_selection *ret, struct fault *f);
 void srv_selection_fini(struct srv_selection *sel);
-/* Drops admin-excluded members, or raises fault 622 when they were asked for by name. */
-int srv_selection_drop_excluded(struct srv_selection *sel, bool explicitly, struct fault *f);

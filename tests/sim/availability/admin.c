@@ -145,7 +145,7 @@ leave(struct world *w, unsigned host, bool force)
 		return;
 	note(w, "dmg: exit h%u", host);
 	if (answers)
-		engines_start(w, BIT(host));
+		engines_start(w, leader_command(w, AVAIL_CMD_START, BIT(host), true));
 	w->hosts[host].follow_up = answers && !force ? FOLLOW_RELEASE : FOLLOW_NOTHING;
 	if (force)
 		release(w, host, true);
@@ -174,14 +174,20 @@ rolling_restart(struct world *w)
 }
 
 static void
+stop_ranks(struct world *w, unsigned ranks)
+{
+	engines_kill(w, ranks & ~w->cut);
+	db_set_state(w, ranks & hosts_reachable(w), SYS_MEMBER_STOPPED);
+	db_set_state(w, ranks & ~hosts_reachable(w), SYS_MEMBER_UNRESPONSIVE);
+}
+
+static void
 system_stop(struct world *w)
 {
 	if (w->cut != 0 || w->joined == 0)
 		return;
 	note(w, "dmg: system stop");
-	engines_kill(w, ALL);
-	db_set_state(w, w->powered, SYS_MEMBER_STOPPED);
-	db_set_state(w, ALL & ~w->powered, SYS_MEMBER_UNRESPONSIVE);
+	stop_ranks(w, leader_command(w, AVAIL_CMD_STOP, ALL, true));
 	promise_outage(w);
 	for (EACH(host, w->powered))
 		if (draw(w, 3) != 0)
@@ -193,26 +199,66 @@ system_exclude(struct world *w, unsigned rank)
 {
 	note(w, "dmg: system exclude %u", rank);
 	promise_withdraw(w, rank);
-	db_set_state(w, BIT(rank), SYS_MEMBER_ADMIN_EXCLUDED);
+	(void)leader_command(w, AVAIL_CMD_EXCLUDE, BIT(rank), false);
+}
+
+/* The ranks that the pool and the engines take for alive. */
+static unsigned
+usable_ranks(const struct world *w, const struct pool *p)
+{
+	if (p->leader == 0 || w->db.saved[p - w->pools] != NULL)
+		return 0;
+	return w->up & ~w->dead & ~p->queued.dead & ~p->taken.dead & ~w->db.ranks[SLOT_POWER_ON] &
+	       db_ranks_in(w, SYS_MEMBERS_AVAILABLE);
+}
+
+static void
+fill(struct world *w, struct pool *p, enum avail_command command, unsigned rank)
+{
+	unsigned ranks = leader_command(w, command, BIT(rank), false);
+
+	check_filling(w, ranks, command == AVAIL_CMD_POOL_PLACE);
+	p->ranks |= ranks;
+	(void)pool_change(w, p, AVAIL_POOL_REINTEGRATE, ranks, 0);
 }
 
 static void
 repair(struct world *w)
 {
 	note(w, "dmg: system start, and reintegrate");
-	engines_start(w, hosts_reachable(w) & ~(db_reserved(w) & ~w->db.ranks[SLOT_POWER_ON]));
+	engines_start(w, hosts_reachable(w) & leader_command(w, AVAIL_CMD_START_SYSTEM, ALL, true));
 	for (EACH_POOL(p))
-		if (p->leader != 0 && w->db.saved[p - w->pools] == NULL)
-			(void)pool_change(w, p, AVAIL_POOL_REINTEGRATE,
-					  p->ranks & w->up & ~w->dead & ~p->queued.dead &
-					      ~p->taken.dead & ~db_reserved(w),
-					  0);
+		for (EACH(rank, p->ranks & ~p->enabled & usable_ranks(w, p)))
+			fill(w, p, draw(w, 2) == 0 ? AVAIL_CMD_REINTEGRATE : AVAIL_CMD_POOL_REINTEGRATE,
+			     rank);
+}
+
+/* Commands for one rank that make no reservation. */
+static void
+rank_command(struct world *w, unsigned rank)
+{
+	struct pool *p      = &w->pools[draw(w, POOLS)];
+	unsigned     choice = draw(w, 6), usable = usable_ranks(w, p) & BIT(rank);
+
+	note(w, "dmg: command %u for rank %u", choice, rank);
+	if (choice == 0 && COUNT(w->joined) > 1 && (hosts_reachable(w) & BIT(rank)) != 0)
+		stop_ranks(w, leader_command(w, AVAIL_CMD_STOP, BIT(rank), false));
+	else if (choice == 1)
+		engines_start(w, hosts_reachable(w) &
+				     leader_command(w, AVAIL_CMD_START, BIT(rank), false));
+	else if (choice == 2)
+		(void)leader_command(w, AVAIL_CMD_CLEAR_EXCLUDE, BIT(rank), false);
+	else if (choice == 3 && usable != 0)
+		(void)pool_change(w, p, AVAIL_POOL_DRAIN,
+				  leader_command(w, AVAIL_CMD_POOL_LEAVE, usable, false), 0);
+	else if (choice > 3 && (usable & ~p->ranks) != 0)
+		fill(w, p, AVAIL_CMD_POOL_PLACE, rank);
 }
 
 static void
 command(struct world *w, unsigned host, unsigned reserved)
 {
-	unsigned choice = draw(w, 24);
+	unsigned choice = draw(w, 28);
 
 	if (choice < 5)
 		enter(w, host, (struct order){KIND(MAINTENANCE), .drive = choice < 3});
@@ -233,6 +279,8 @@ command(struct world *w, unsigned host, unsigned reserved)
 		system_stop(w);
 	else if (choice == 20 && (w->up & BIT(host)) == 0)
 		system_exclude(w, host);
+	else if (choice >= 24)
+		rank_command(w, choice == 24 ? reserved : host);
 	else
 		repair(w);
 }
@@ -403,8 +451,7 @@ admin_finish(struct world *w)
 	run_for(w, SECONDS(draw(w, 2) == 0 ? 400 : 20));
 	for (EACH(host, ALL & ~gone))
 		w->hosts[host].boot_ms = w->hosts[host].heal_ms = 0;
-	for (EACH(rank, db_ranks_in(w, SYS_MEMBER_ADMIN_EXCLUDED) & ~gone))
-		w->db.members[rank].state = SYS_MEMBER_EXCLUDED; /* clear-exclude */
+	(void)leader_command(w, AVAIL_CMD_CLEAR_EXCLUDE, ALL & ~gone, false);
 	do {
 		run_for(w, SECONDS(40));
 		if (w->leader.host != 0)

@@ -129,6 +129,10 @@ check_request(struct world *w, const struct request *r)
 
 	if (r->kind == AVAIL_POOL_SET_POLICY && !p->had_reserved_rank)
 		violate(w, OTHER_POOL_CHANGED);
+	/* A pool excludes all ranks of a mass failure or none. A command would take them one by one. */
+	for (EACH(rank, r->kind == AVAIL_POOL_EXCLUDE ? r->ranks : 0))
+		if (w->db.reservations[rank] == NULL || !w->db.reservations[rank]->degrade)
+			violate(w, LEADER_EXCLUDED_RANK);
 	for (EACH(rank, r->kind == AVAIL_RANKS_START ? r->ranks : 0))
 		w->promises[rank].start_was_due = true;
 	/* The step of a rolling restart is a hold that the leader has made. */
@@ -139,6 +143,17 @@ check_request(struct world *w, const struct request *r)
 		out |= p->excluded_ms[rank] + NOTICE_MS < w->now_ms ? BIT(rank) : 0;
 	if (r->kind == AVAIL_POOL_EXCLUDE && COUNT(out) > p->rd_fac)
 		violate(w, DEGRADED_TOO_FAR);
+}
+
+void
+check_filling(struct world *w, unsigned ranks, bool are_new)
+{
+	for (EACH(rank, ranks)) {
+		const Admin__Reservation *msg = w->db.reservations[rank];
+
+		if (msg != NULL && (are_new ? msg->phase != PHASE(ENDING) : avail_is_drain(msg)))
+			violate(w, RESERVED_RANK_GOT_DATA);
+	}
 }
 
 /* ---- exclusions ---- */

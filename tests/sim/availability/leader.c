@@ -133,9 +133,31 @@ read_table(struct world *w, struct sys_reservations *ret)
 		r.ranks = set_of(w->db.ranks[slot]);
 		must(r.msg != NULL && vec_push(&ret->list, r) == 0);
 		if (w->old_rule == OLD_WALL_CLOCK_ENDS_A_WAIT && msg->end_ms != 0 &&
+		    w->leader.host != 0 &&
 		    host_wall_ms(w, next_rank(w->leader.host, 0)) >= msg->end_ms)
 			r.msg->left_ms = 1;
 	}
+}
+
+unsigned
+leader_command(struct world *w, enum avail_command command, unsigned ranks, bool lenient)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+	_cleanup_(rank_set_fini) struct rank_set                 set   = set_of(ranks);
+	struct sys_members                                       ms    = db_members(w);
+	struct avail_command_actions                             actions;
+
+	read_table(w, &table);
+	must(avail_command_step(&ms, &table, &(struct avail_command_event){command, &set, lenient},
+				&actions, NULL) != -ENOMEM);
+	ranks = mask_of(&actions.ranks);
+	rank_set_fini(&actions.ranks);
+	for (EACH(rank, actions.stores != 0 ? ranks : 0)) {
+		w->db.members[rank].state = actions.stores;
+		note(w, "rank %u is %s", rank, sys_member_state_name(actions.stores));
+		leader_wake(w);
+	}
+	return ranks;
 }
 
 static void

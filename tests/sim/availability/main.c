@@ -24,6 +24,8 @@ static const char *const violations[VIOLATIONS] = {
     [NEEDLESS_EVICTION_WAIT]   = "a degraded stop waits for an eviction that has happened",
     [STALL_NOT_REPORTED]       = "a drain or a reintegration stalls without a note",
     [DEAD_RANK_STAYS_MEMBER]   = "a dead rank stays in the system",
+    [RESERVED_RANK_GOT_DATA]   = "a command gave data to a reserved rank",
+    [LEADER_EXCLUDED_RANK]     = "the leader excluded a rank in the place of a pool",
 };
 
 struct outcome {

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "server/availability/commands.h"
 #include "server/availability/failures.h"
 #include "server/availability/machine.h"
 
@@ -46,6 +47,8 @@ enum violation {
 	NEEDLESS_EVICTION_WAIT,
 	STALL_NOT_REPORTED,
 	DEAD_RANK_STAYS_MEMBER,
+	RESERVED_RANK_GOT_DATA,
+	LEADER_EXCLUDED_RANK,
 	VIOLATIONS
 };
 
@@ -255,6 +258,8 @@ bool                db_is_idle(const struct world *w);
 void leader_wake(struct world *w);
 void leader_step_down(struct world *w);
 void leader_tick(struct world *w);
+/* Runs a command through its step. Returns the ranks that it acts on; none if it is refused. */
+unsigned leader_command(struct world *w, enum avail_command command, unsigned ranks, bool lenient);
 void leader_polled(struct world *w, const struct request *r);
 
 /* ---- requests.c ---- */
@@ -279,6 +284,8 @@ void promise_outage(struct world *w);
 void promise_withdraw(struct world *w, unsigned rank);
 void check_move(struct world *w, unsigned slot, const Admin__Reservation *msg);
 void check_request(struct world *w, const struct request *r);
+/* A command is about to give these ranks data: as new ranks of a pool, or as former ones. */
+void check_filling(struct world *w, unsigned ranks, bool are_new);
 /* The pool is about to exclude these ranks because of their deaths. */
 void check_exclusion(struct world *w, const struct pool *p, unsigned ranks);
 void check_tick(struct world *w);

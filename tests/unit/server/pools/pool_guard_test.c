@@ -129,42 +129,6 @@ teardown(void **state)
 }
 
 static void
-reserved_hosts_take_no_data(void **state)
-{
-	static const struct {
-		Admin__Reservation__Kind  kind;
-		Admin__Reservation__Phase phase;
-		bool                      degrade;
-		bool                      placed, reintegrated;
-	} cases[] = {
-	    {KIND(MAINTENANCE), PHASE(DOWN), false, false, true},
-	    {KIND(MAINTENANCE), PHASE(DOWN), true, false, true},
-	    {KIND(MAINTENANCE), PHASE(DRAINING), false, false, false},
-	    {KIND(MAINTENANCE), PHASE(DRAINED), false, false, false},
-	    {KIND(MAINTENANCE), PHASE(ENDING), false, true, true},
-	    {KIND(MAINTENANCE), PHASE(ENDING), true, false, true},
-	    {KIND(REMOVAL), PHASE(DRAINED), false, false, false},
-	    {KIND(RESTART), PHASE(DOWN), false, false, true},
-	    {KIND(POWER_ON), PHASE(DOWN), false, true, true},
-	    {KIND(ROLLING_RESTART), PHASE(DOWN), true, true, true},
-	};
-	static const uint32_t ranks[] = {0, 1};
-
-	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		_cleanup_(rank_set_fini) struct rank_set closed = RANK_SET_INIT;
-
-		reserve(cases[i].kind, cases[i].phase, cases[i].degrade);
-		assert_int_equal(srv_guard_placement(x.db, ranks, 1, NULL), 0);
-		assert_int_equal(srv_guard_placement(x.db, ranks, 2, NULL),
-				 cases[i].placed ? 0 : -EINVAL);
-		assert_int_equal(srv_guard_reintegration(x.db, ranks, 2, NULL),
-				 cases[i].reintegrated ? 0 : -EINVAL);
-		assert_int_equal(srv_guard_closed_ranks(x.db, &closed), 0);
-		assert_int_equal(rank_set_count(&closed), cases[i].placed ? 0 : 1);
-	}
-}
-
-static void
 only_the_connection_that_started_a_drained_rank_returns_it(void **state)
 {
 	_cleanup_(srv_returns_fini) struct srv_returns returns = {0};
@@ -234,7 +198,6 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    TEST(reserved_hosts_take_no_data),
 	    TEST(only_the_connection_that_started_a_drained_rank_returns_it),
 	    TEST(a_pool_with_a_held_rank_that_is_down_is_not_destroyed),
 	    TEST(a_held_rank_is_absent_while_it_is_down),

@@ -192,48 +192,11 @@ test_selection(void **state)
 	}
 }
 
-static void
-test_excluded_ranks_are_dropped_or_refused_by_name(void **state)
-{
-	static const struct {
-		const char *ranks;
-		bool        explicitly;
-		int         r;
-		const char *hit, *text;
-	} rows[] = {
-	    {"", false, 0, "0,1,2", NULL},
-	    {"1,3", false, 0, "1", NULL},
-	    {"3", false, -ENOENT, "", "all requested ranks are administratively excluded"},
-	    {"1,3", true, -EINVAL, "", "server: code = 622 description = \"rank [3] is administratively excluded"},
-	    {"1,2", true, 0, "1,2", NULL},
-	    {"9", true, 0, "", NULL},
-	};
-	struct fixture *fx = *state;
-
-	for (size_t k = 0; k < ARRAY_SIZE(rows); k++) {
-		struct srv_selection sel = {0};
-		struct fault         f   = FAULT_INIT;
-		char                 text[1200];
-
-		assert_int_equal(srv_select(fx->db, NULL, rows[k].ranks, "", &sel, &f), 0);
-		assert_int_equal(srv_selection_drop_excluded(&sel, rows[k].explicitly, &f),
-				 rows[k].r);
-		if (rows[k].r == 0) {
-			ranks_text(&sel, text, sizeof(text));
-			assert_string_equal(text, rows[k].hit);
-		} else if (strstr(fault_format(&f, text, sizeof(text)), rows[k].text) == NULL) {
-			fail_msg("row %zu: %s", k, text);
-		}
-		srv_selection_fini(&sel);
-	}
-}
-
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_selection),
-	    cmocka_unit_test(test_excluded_ranks_are_dropped_or_refused_by_name),
 	};
 
 	return cmocka_run_group_tests_name("resolve", tests, set_up, tear_down);

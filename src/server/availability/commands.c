@@ -1,0 +1,196 @@
+/* The table of what each command may do in each state of a rank, and the words of its refusals. */
+#include "server/availability/commands.h"
+
+#include <assert.h>
+#include <stdio.h>
+
+#include "common/str.h"
+#include "server/availability/machine.h"
+
+#define IN(state) (1U << SYS_RANK_##state)
+#define DRAIN     (IN(DRAINING) | IN(DRAINED))
+#define AWAY      (IN(RESERVED) | IN(HELD) | IN(DEGRADED))
+
+/* In every other state the command acts. */
+static const struct move {
+	unsigned              refused;
+	unsigned              skipped;
+	unsigned              spared; /* skipped, unless the command would then do nothing */
+	enum sys_member_state stores;
+} moves[_AVAIL_CMD_MAX] = {
+    [AVAIL_CMD_STOP]             = {.refused = IN(GIVEN_UP)},
+    [AVAIL_CMD_START]            = {.refused = IN(GIVEN_UP)},
+    [AVAIL_CMD_START_SYSTEM]     = {.refused = IN(GIVEN_UP), .spared = IN(HELD)},
+    [AVAIL_CMD_EXCLUDE]          = {.stores = SYS_MEMBER_ADMIN_EXCLUDED},
+    [AVAIL_CMD_CLEAR_EXCLUDE]    = {.skipped = ~IN(GIVEN_UP), .stores = SYS_MEMBER_EXCLUDED},
+    [AVAIL_CMD_DRAIN]            = {.refused = IN(GIVEN_UP)},
+    [AVAIL_CMD_REINTEGRATE]      = {.refused = IN(GIVEN_UP) | DRAIN},
+    [AVAIL_CMD_POOL_LEAVE]       = {0}, /* it is how an administrator overrides a protection */
+    [AVAIL_CMD_POOL_REINTEGRATE] = {.refused = DRAIN},
+    [AVAIL_CMD_POOL_PLACE]       = {.refused = AWAY | IN(OVERDUE) | DRAIN},
+    [AVAIL_CMD_SUPERSEDE]        = {.refused = AWAY},
+};
+
+/* ---- the state of a rank ---- */
+
+static bool
+is_of_host(const struct sys_reservation *r)
+{
+	return r->msg->kind <= ADMIN__RESERVATION__KIND__RESTART;
+}
+
+/*
+ * A format can give a reserved host ranks that its reservation does not name, and a host can get
+ * another address. `named` has the ranks that the reservations of hosts name.
+ */
+static const struct sys_reservation *
+reservation_of(const struct sys_reservations *table, const struct rank_set *named,
+	       const struct sys_member *m)
+{
+	const struct sys_reservation *own = sys_reservations_find(table, m->addr);
+
+	if (own != NULL && !is_of_host(own))
+		own = NULL;
+	if (!rank_set_has(named, m->rank))
+		return own != NULL && own->msg->kind != ADMIN__RESERVATION__KIND__RESTART ? own
+											  : NULL;
+	if (own != NULL && rank_set_has(&own->ranks, m->rank))
+		return own;
+	vec_foreach (&table->list, r)
+		if (is_of_host(r) && rank_set_has(&r->ranks, m->rank))
+			return r;
+	return NULL;
+}
+
+/* A rank has not returned while its pools are degraded, or its restart is still judged. */
+static enum sys_rank_state
+state_of(const struct sys_member *m, const struct sys_reservation *r)
+{
+	struct rank_range   range = {m->rank, m->rank};
+	enum sys_rank_state state;
+
+	if (r == NULL)
+		return sys_rank_state_of(m, NULL);
+	state = sys_rank_state_of(m, &(struct sys_reservation){r->msg, {&range, 1, 1}});
+	if (state != SYS_RANK_RETURNING)
+		return state;
+	if (r->msg->degrade)
+		return SYS_RANK_DEGRADED;
+	return r->msg->phase == ADMIN__RESERVATION__PHASE__DOWN ? SYS_RANK_RESERVED : state;
+}
+
+/* ---- refusals ---- */
+
+static int
+refuse_given_up(const struct rank_set *ranks, struct fault *f)
+{
+	_cleanup_(strbuf_fini) struct strbuf list = STRBUF_INIT;
+	bool                                 one  = rank_set_count(ranks) == 1;
+
+	rank_set_foreach(ranks, rank)
+	    strbuf_addf(&list, "%s%u", list.len > 0 ? "," : "", (uint32_t)rank);
+	return fault_set(f, FAULT_SERVER_RANK_ADMIN_EXCLUDED,
+			 "rank%s [%s] %s administratively excluded and cannot be operated on by "
+			 "this command",
+			 one ? "" : "s", strbuf_str(&list), one ? "is" : "are");
+}
+
+/* The pools of a degraded rank have let it go, so it can be replaced before the maintenance ends. */
+static int
+refuse_new_storage(const struct sys_member *m, enum sys_rank_state state, struct fault *f)
+{
+	char first[SYS_ADDR_SIZE + 64] = "";
+
+	if (state != SYS_RANK_DEGRADED)
+		(void)snprintf(first, sizeof(first), "dmg system maintenance exit --force %s; then ",
+			       m->addr);
+	return fault_plain(f, -EPERM,
+			   "rank %u is in maintenance at this address, and this engine has other "
+			   "storage; check that the rank's storage is mounted. Only if it is lost "
+			   "for good: %sdmg storage format --replace -l %s",
+			   m->rank, first, m->addr);
+}
+
+static int
+refuse_data(const struct sys_member *m, const Admin__Reservation *msg, struct fault *f)
+{
+	if (msg->kind == ADMIN__RESERVATION__KIND__RESTART)
+		return fault_plain(f, -EINVAL,
+				   "rank %u is being restarted, so it takes no data: let dmg system "
+				   "rolling-restart finish first",
+				   m->rank);
+	return fault_plain(
+	    f, -EINVAL, "rank %u is %s, so it takes no data: run dmg system maintenance exit %s first",
+	    m->rank, avail_is_drain(msg) ? "drained for maintenance or removal" : "in maintenance",
+	    msg->name);
+}
+
+/* ---- the step ---- */
+
+struct sorted {
+	struct rank_set named; /* by the reservations of hosts */
+	struct rank_set given_up, spared;
+};
+
+static void
+sorted_fini(struct sorted *x)
+{
+	rank_set_fini(&x->named);
+	rank_set_fini(&x->given_up);
+	rank_set_fini(&x->spared);
+}
+
+static int
+sort_rank(struct sorted *x, const struct sys_reservations *table,
+	  const struct avail_command_event *e, const struct sys_member *m, struct rank_set *acts,
+	  struct fault *f)
+{
+	const struct move            *move  = &moves[e->command];
+	const struct sys_reservation *r     = reservation_of(table, &x->named, m);
+	enum sys_rank_state           state = state_of(m, r);
+	unsigned                      bit   = 1U << state;
+
+	if ((move->skipped & bit) != 0 || ((move->refused & bit) != 0 && e->lenient))
+		return 0;
+	if ((move->refused & bit) == 0)
+		return rank_set_add((move->spared & bit) != 0 ? &x->spared : acts, m->rank);
+	if (state == SYS_RANK_GIVEN_UP)
+		return rank_set_add(&x->given_up, m->rank);
+	assert(r != NULL); /* only a reservation gives a rank another state that is refused */
+	return e->command == AVAIL_CMD_SUPERSEDE ? refuse_new_storage(m, state, f)
+						 : refuse_data(m, r->msg, f);
+}
+
+int
+avail_command_step(const struct sys_members *ms, const struct sys_reservations *table,
+		   const struct avail_command_event *e, struct avail_command_actions *ret,
+		   struct fault *f)
+{
+	_cleanup_(sorted_fini) struct sorted x = {0};
+	const struct move                   *move;
+	int                                  r = 0;
+
+	assert((unsigned)e->command < _AVAIL_CMD_MAX);
+	move = &moves[e->command];
+	assert((move->refused & (move->skipped | move->spared)) == 0);
+	*ret = (struct avail_command_actions){.stores = move->stores};
+	vec_foreach (&table->list, reserved)
+		if (r == 0 && is_of_host(reserved))
+			r = rank_set_merge(&x.named, &reserved->ranks);
+	for (uint64_t rank = 0; r == 0 && rank_set_next(e->ranks, &rank); rank++) {
+		const struct sys_member *m = sys_members_by_rank(ms, (uint32_t)rank);
+
+		if (m != NULL)
+			r = sort_rank(&x, table, e, m, &ret->ranks, f);
+	}
+	if (r == 0 && !rank_set_empty(&x.given_up))
+		r = refuse_given_up(&x.given_up, f);
+	if (r == 0 && rank_set_empty(&ret->ranks))
+		r = rank_set_merge(&ret->ranks, &x.spared);
+	if (r == 0 && rank_set_empty(&ret->ranks) && e->lenient &&
+	    (move->refused & IN(GIVEN_UP)) != 0)
+		r = fault_plain(f, -ENOENT, "all requested ranks are administratively excluded");
+	if (r < 0)
+		rank_set_fini(&ret->ranks);
+	return r;
+}
