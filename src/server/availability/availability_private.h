@@ -120,7 +120,8 @@ int srv_command_step_on(const struct srv_availability *s, struct avail_command_e
 			const struct srv_selection *sel, struct avail_command_actions *ret,
 			struct fault *f);
 /* The srv_pool_admit_fn. */
-int srv_admit_pool_move(enum srv_pool_move move, struct rank_set *ranks, struct fault *f, void *arg);
+int srv_admit_pool_move(enum srv_pool_move move, struct rank_set *ranks, struct fault *f,
+			void *arg);
 
 /* ---- *_requests.c: the machine gets each outcome, also a failed start ---- */
 

@@ -102,8 +102,8 @@ refuse_new_storage(const struct sys_member *m, enum sys_rank_state state, struct
 	char first[SYS_ADDR_SIZE + 64] = "";
 
 	if (state != SYS_RANK_DEGRADED)
-		(void)snprintf(first, sizeof(first), "dmg system maintenance exit --force %s; then ",
-			       m->addr);
+		(void)snprintf(first, sizeof(first),
+			       "dmg system maintenance exit --force %s; then ", m->addr);
 	return fault_plain(f, -EPERM,
 			   "rank %u is in maintenance at this address, and this engine has other "
 			   "storage; check that the rank's storage is mounted. Only if it is lost "
@@ -115,13 +115,15 @@ static int
 refuse_data(const struct sys_member *m, const Admin__Reservation *msg, struct fault *f)
 {
 	if (msg->kind == ADMIN__RESERVATION__KIND__RESTART)
-		return fault_plain(f, -EINVAL,
-				   "rank %u is being restarted, so it takes no data: let dmg system "
-				   "rolling-restart finish first",
-				   m->rank);
+		return fault_plain(
+		    f, -EINVAL,
+		    "rank %u is being restarted, so it takes no data: let dmg system "
+		    "rolling-restart finish first",
+		    m->rank);
 	return fault_plain(
-	    f, -EINVAL, "rank %u is %s, so it takes no data: run dmg system maintenance exit %s first",
-	    m->rank, avail_is_drain(msg) ? "drained for maintenance or removal" : "in maintenance",
+	    f, -EINVAL,
+	    "rank %u is %s, so it takes no data: run dmg system maintenance exit %s first", m->rank,
+	    avail_is_drain(msg) ? "drained for maintenance or removal" : "in maintenance",
 	    msg->name);
 }
 

@@ -229,7 +229,8 @@ repair(struct world *w)
 	engines_start(w, hosts_reachable(w) & leader_command(w, AVAIL_CMD_START_SYSTEM, ALL, true));
 	for (EACH_POOL(p))
 		for (EACH(rank, p->ranks & ~p->enabled & usable_ranks(w, p)))
-			fill(w, p, draw(w, 2) == 0 ? AVAIL_CMD_REINTEGRATE : AVAIL_CMD_POOL_REINTEGRATE,
+			fill(w, p,
+			     draw(w, 2) == 0 ? AVAIL_CMD_REINTEGRATE : AVAIL_CMD_POOL_REINTEGRATE,
 			     rank);
 }
 

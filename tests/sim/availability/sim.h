@@ -260,7 +260,7 @@ void leader_step_down(struct world *w);
 void leader_tick(struct world *w);
 /* Runs a command through its step. Returns the ranks that it acts on; none if it is refused. */
 unsigned leader_command(struct world *w, enum avail_command command, unsigned ranks, bool lenient);
-void leader_polled(struct world *w, const struct request *r);
+void     leader_polled(struct world *w, const struct request *r);
 
 /* ---- requests.c ---- */
 
