@@ -10,6 +10,7 @@
 #include "common/ranks.h"
 #include "common/sysprop.h"
 #include "rpc/caller.h"
+#include "embedded/pool_ext.h"
 #include "server/pools/pool_private.h"
 
 /* Bits of query_mask. */
@@ -461,6 +462,32 @@ reply(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
 		rpc_call_reply(arg, resp);
 }
 
+static void
+reply_waiting(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
+{
+	Embedded__PoolExtension ext = EMBEDDED__POOL_EXTENSION__INIT;
+	char *warning = (char *)"a host of the pool is reserved, so data may not move before that "
+				"ends; see dmg system maintenance list";
+
+	ext.warnings   = &warning;
+	ext.n_warnings = 1;
+	if (failed == NULL && srv_pool_status(resp) == 0)
+		(void)pool_ext_add(resp, &ext); /* the answer matters more */
+	reply(failed, resp, arg);
+}
+
+/* A rebuild needs every rank of the pool. */
+static bool
+must_wait(const struct srv_pools *s, const ProtobufCMessage *req)
+{
+	_cleanup_(rpc_status_fini) struct rpc_status unknown = RPC_STATUS_INIT;
+	struct uuid                                  pool;
+
+	return req->descriptor == &mgmt__pool_extend_req__descriptor &&
+	       srv_pool_resolve(s, ((const Mgmt__PoolExtendReq *)req)->id, &pool, &unknown) == 0 &&
+	       srv_guard_is_overridden(srv_db_get(s->database), &pool);
+}
+
 /* Before the request is copied or the pool is locked. */
 static int
 check_acl(const ProtobufCMessage *req, struct rpc_status *ret)
@@ -533,7 +560,7 @@ srv_pool_forward(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 				       .req     = req,
 				       .time_ms = srv_call_time_ms(call),
 				       .caller  = call,
-				       .cb      = reply,
+				       .cb      = must_wait(arg, req) ? reply_waiting : reply,
 				       .arg     = call};
 
 	if (check_acl(req, &failed) < 0 || check_ranks(arg, call, req, &failed) < 0 ||

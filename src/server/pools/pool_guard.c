@@ -30,8 +30,9 @@ refuse(const Admin__Reservation *msg, uint32_t rank, const char *effect, struct 
 		    "finish first",
 		    rank, effect);
 	return fault_plain(
-	    f, -EINVAL, "rank %u is in maintenance, so %s: run dmg system maintenance exit %s first",
-	    rank, effect, msg->name);
+	    f, -EINVAL,
+	    "rank %u is in maintenance, so %s: run dmg system maintenance exit %s first", rank,
+	    effect, msg->name);
 }
 
 /* ---- the end of a drain by dmg 0.3.0 ---- */
@@ -77,8 +78,8 @@ srv_returns_fini(struct srv_returns *returns)
 
 /* ---- pools of a reserved host ---- */
 
-static bool
-is_overridden(const struct sys_db *db, const struct uuid *pool)
+bool
+srv_guard_is_overridden(const struct sys_db *db, const struct uuid *pool)
 {
 	char key[sizeof(SYS_ATTR_POOL_POLICY) + sizeof(pool->s)];
 
@@ -119,7 +120,7 @@ srv_guard_destruction(const struct sys_db *db, const struct sys_pool *p, struct 
 	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
 	_cleanup_(rank_set_fini) struct rank_set                 own   = RANK_SET_INIT;
 	/* The record lacks the ranks of extensions, but the leader overrides only the pools of reserved ranks. */
-	bool overridden = is_overridden(db, &p->uuid);
+	bool overridden = srv_guard_is_overridden(db, &p->uuid);
 	int  r          = sys_reservations_read(db, &table);
 
 	if (r == 0 && table.list.n > 0)
@@ -139,7 +140,7 @@ srv_guard_destruction(const struct sys_db *db, const struct sys_pool *p, struct 
 int
 srv_guard_self_heal(const struct sys_db *db, const struct uuid *pool, struct fault *f)
 {
-	if (!is_overridden(db, pool))
+	if (!srv_guard_is_overridden(db, pool))
 		return 0;
 	return fault_plain(
 	    f, -EINVAL,

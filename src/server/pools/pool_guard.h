@@ -31,6 +31,9 @@ void srv_returns_fini(struct srv_returns *returns);
 /* Adds the ranks that are held and down, or late. They are still in the engines' group. -ENOMEM. */
 int srv_guard_absent_ranks(const struct sys_db *db, struct rank_set *ret);
 
+/* Whether the leader has changed the pool's self_heal for a reservation. */
+bool srv_guard_is_overridden(const struct sys_db *db, const struct uuid *pool);
+
 /* Each returns 0, -ENOMEM, or -EINVAL with the refusal in f. */
 /* For upstream's engine, which waits for every rank of the pool. */
 int srv_guard_destruction(const struct sys_db *db, const struct sys_pool *p, struct fault *f);
