@@ -170,3 +170,37 @@ survives_a_crash() {
 	on 2 wait_until 60 has_system_id
 	[ "$(on 2 system_id)" = "$identity" ]
 }
+
+reserved() { dmg_json system maintenance list | jq -r '[.response.reservations[] | "\(.kind)/\(.state)"] | sort | join(" ")'; }
+is_reserved() { [ "$(reserved)" = "$1" ]; }
+rank_at() { dmg_json system query | jq ".response.members[] | select(.addr == \"$NET.$1:$PORT\") | .rank"; }
+incarnations() { dmg_json system query | jq -c '[.response.members | sort_by(.addr)[].incarnation]'; }
+
+@test "0.3.0: a hold, a drain and half a rolling restart move by reexec, and all three finish" {
+	local before
+	use_release 0.3.0
+	new_previous_system 4 1
+	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
+	previous_dmg pool create --scm-size 32M -P svc_rf:0 --ranks 0 tank
+	previous_dmg pool extend tank --ranks "$(rank_at 3)"
+	kv cont create tank box
+	kv put -v kept tank box old
+	previous_dmg pool extend tank --ranks "$(rank_at 4)"
+	before=$(incarnations)
+	previous_dmg system maintenance enter "$NET.4" --drain
+	ln -sf /bin/false "$H/2/bin/daos_engine" # until the upgrade
+	run -1 previous_dmg system rolling-restart --ranks "$(rank_at 1),$(rank_at 2)"
+	echo "$output"
+	previous_dmg system maintenance enter "$NET.3" --force
+	is_reserved 'maintenance/drained maintenance/reserved restart/reserved rolling_restart/reserved'
+
+	each_host move_to "$BIN"
+	dmg system maintenance exit "$NET.3"
+	dmg system rolling-restart
+	dmg system maintenance exit "$NET.4"
+	wait_until 60 is_reserved ''
+	[ "$(incarnations | jq --argjson b "$before" '[range(4) as $i | .[$i] != $b[$i]] | all')" = true ]
+	[ "$(kv get tank box old)" = kept ]
+	[ "$(dmg_json pool query tank | jq -c .response.disabled_ranks)" = '[]' ]
+	[ "$(dmg_json pool get-prop tank self_heal | jq -r '.response[0].value')" = 'exclude;rebuild' ]
+}
