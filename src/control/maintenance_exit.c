@@ -120,6 +120,67 @@ start_ranks(struct exit_work *x)
 	return ctl_work_start(&x->w, &x->reserved_ranks);
 }
 
+/* Whether a host whose pools have let its ranks go has an engine without storage. */
+static bool
+needs_replacement(const struct ctl_work *w)
+{
+	for (size_t i = 0; i < w->facts->n_hosts; i++) {
+		const Health__HostFacts  *host = w->facts->hosts[i]->facts;
+		const Admin__Reservation *r =
+		    w->chosen[i] ? health_host_reservation(w->facts, i) : NULL;
+
+		if (r == NULL || host == NULL ||
+		    (!r->degrade && r->phase != ADMIN__RESERVATION__PHASE__DRAINED))
+			continue;
+		for (size_t k = 0; k < host->n_engines; k++)
+			if (host->engines[k]->state == HEALTH__ENGINE__STATE__UNFORMATTED)
+				return true;
+	}
+	return false;
+}
+
+static void
+advise_on_failed_start(const struct ctl_work *w)
+{
+	if (needs_replacement(w))
+		ctl_error_append(
+		    w->e, "the hosts stay in maintenance: check that their storage is mounted. "
+			  "If it is lost for good, as after a reboot with class ram, run dmg "
+			  "storage format --replace -l HOST --wait and repeat the command");
+	else
+		ctl_error_append(
+		    w->e, "the hosts stay in maintenance: repair the ranks as dmg system health "
+			  "--verbose says, and repeat the command. --force gives the ranks up, "
+			  "with any data that has no other copy");
+}
+
+/* The pools wait for those ranks too, and this command does not start them. */
+static int
+note_awaited_ranks(struct exit_work *x)
+{
+	_cleanup_(rank_set_fini) struct rank_set awaited = RANK_SET_INIT, down = RANK_SET_INIT;
+	const Health__SystemFacts               *facts = x->w.facts;
+	int                                      r     = 0;
+
+	for (size_t i = 0; r == 0 && i < facts->n_reservations; i++)
+		if (facts->reservations[i]->kind == ADMIN__RESERVATION__KIND__POWER_ON)
+			r = rank_set_parse(&awaited, facts->reservations[i]->ranks, NULL);
+	for (size_t i = 0; r == 0 && i < facts->n_ranks; i++) {
+		const Health__Rank *rank = facts->ranks[i];
+
+		if (!x->w.chosen[rank->host] && rank_set_has(&awaited, rank->rank) &&
+		    str_eq(rank->state, "stopped"))
+			r = rank_set_add(&down, rank->rank);
+	}
+	if (r == 0 && !rank_set_empty(&down))
+		ctl_work_say(
+		    &x->w,
+		    "The system was stopped: the pools of ranks %s are not whole before dmg "
+		    "system start",
+		    ctl_work_ranks_text(&x->w, &down));
+	return ctl_work_errno(&x->w, r);
+}
+
 static int
 release(struct exit_work *x, bool force)
 {
@@ -204,15 +265,12 @@ daosctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req
 	int r = ctl_work_begin(&x.w, req->hosts != NULL ? req->hosts : "", false);
 
 	if (r == 0)
-		r = find_reservations(&x, req->force);
+		r = find_reservations(&x, req->force) ?: note_awaited_ranks(&x);
 	if (r != 0)
 		return r;
 	r = start_ranks(&x);
 	if (r != 0 && !req->force) {
-		ctl_error_append(
-		    e, "the hosts stay in maintenance: check that their storage is mounted, "
-		       "restart daos_server there and repeat the command. --force gives the ranks "
-		       "up, with any data that has no other copy");
+		advise_on_failed_start(&x.w);
 		return r;
 	}
 	r = release(&x, req->force);

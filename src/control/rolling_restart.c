@@ -289,7 +289,7 @@ watch_plan(const Admin__ReservationsResp *list, void *arg)
 	if (rank_set_parse(&x->restarted, plan->restarted, NULL) < 0)
 		return ctl_work_errno(&x->w, -ENOMEM);
 	follow_steps(x, list);
-	ctl_progress_set(x->w.c, "waiting until the pools are whole");
+	ctl_progress_set(x->w.c, "waiting until the ranks run and the pools are whole");
 	for (size_t i = 0; i < list->n_reservations; i++) {
 		const Admin__Reservation *step = list->reservations[i];
 

@@ -100,11 +100,17 @@ const Health__Rank *health_find_rank(const struct health_run *run, uint32_t rank
 const Health__Host *health_rank_host(const struct health_run *run, const Health__Rank *rank);
 /* NULL when its host did not report it. */
 const Health__Engine *health_rank_engine(const struct health_run *run, const Health__Rank *rank);
+/* Whether its host has reported its engines, and none has the rank. */
+bool health_rank_lacks_engine(const struct health_run *run, const Health__Rank *rank);
+/* The same, and none can get it: all have other ranks. */
+bool health_rank_is_superseded(const struct health_run *run, const Health__Rank *rank);
 /* Whether the rank is joined and nothing that its host says, or its silence, contradicts that. */
 bool        health_rank_is_up(const struct health_run *run, const Health__Rank *rank);
 const char *health_pool_name(const Health__Pool *pool);
 /* Whether the pool's rebuild shows as busy only because the leader delays it for a reservation. */
 bool health_rebuild_is_delayed(struct health_run *run, const Health__Pool *pool);
+/* The same where the pool's own self_heal delays it, so that only a command starts it. */
+bool health_rebuild_awaits_command(const Health__Pool *pool);
 /* Whether a pool that does not answer is known to have nothing on these ranks. */
 bool health_pool_avoids(struct health_run *run, const Health__Pool *pool,
 			const struct rank_set *ranks);
@@ -124,6 +130,7 @@ struct health_pool_loss {
 	size_t          failed_ranks;
 	size_t          failed_domains;
 	size_t          tolerated_domains;
+	bool            counts_unnamed_rank; /* both counts have one more, for a rebuild */
 	bool            stop_affects_service, stop_affects_data;
 };
 
@@ -146,6 +153,8 @@ unsigned health_tier_used_percent(const Health__PoolStatus *status, const Health
 /* For the answers about planned work: a reserved host may go down at any time. */
 void health_assume_reserved_down(struct health_run *run);
 void health_check_reservations(struct health_run *run);
+/* For a host in maintenance that has lost the storage of a rank; NULL for any other host. */
+const char *health_reserved_storage_fix(const struct health_run *run, const Health__Host *host);
 
 /* ---- ok_to_stop.c ---- */
 

@@ -57,7 +57,10 @@ check_engine_without_rank(struct health_run *run, const Health__Host *host,
 		       unformatted ? "is not formatted" : "has not joined",
 		       str_empty(engine->cause) ? "" : ": ", engine->cause);
 	if (unformatted && lacks_rank)
-		fix = "these hosts have had ranks: see RANK_NOT_JOINED";
+		fix = health_reserved_storage_fix(run, host)
+			  ?: "these hosts have had ranks: " HEALTH_FIX_MOUNT
+			     ". Only if that storage is lost for good, follow \"Replace a rank\" "
+			     "in docs/repair.md";
 	else if (unformatted)
 		fix = "if the engine is new: dmg storage format -l {hosts}";
 	health_add(run, HEALTH_ENGINE_WITHOUT_RANK,
@@ -193,9 +196,7 @@ check_hosts_in_use(struct health_run *run)
 	for (size_t i = 0; i < facts->n_ranks; i++) {
 		const Health__Rank *rank = facts->ranks[i];
 
-		if (str_eq(rank->state, "adminexcluded"))
-			continue;
-		hosts[rank->host].in_use = true;
+		hosts[rank->host].in_use |= !str_eq(rank->state, "adminexcluded");
 		hosts[rank->host].lacks_rank |= health_rank_engine(run, rank) == NULL;
 	}
 	for (size_t i = 0; i < facts->n_hosts; i++) {

@@ -197,9 +197,10 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 			       rebuilding ? " or not yet rebuilt" : "", loss->tolerated_domains,
 			       status->rd_fac);
 		(void)snprintf(fix, sizeof(fix), "%s, or first: dmg pool drain %s --ranks RANKS%s",
-			       health_rebuild_is_delayed(run, pool) ? "end the other maintenance"
-			       : rebuilding                         ? "wait for the rebuild"
-								    : "stop fewer hosts at once",
+			       health_rebuild_is_delayed(run, pool)  ? "end the other maintenance"
+			       : health_rebuild_awaits_command(pool) ? "start the delayed rebuild"
+			       : rebuilding                          ? "wait for the rebuild"
+								     : "stop fewer hosts at once",
 			       health_pool_name(pool), alternative(stop));
 	}
 	health_add_reason(run, "STOP_POOL_REDUNDANCY",
@@ -257,6 +258,32 @@ report_service(struct health_run *run, const Health__Pool *pool,
 		.summary = summary, .fix = fix, .pool = pool, .ranks = &loss->service_down});
 }
 
+/*
+ * A reintegration or an extension does not name its rank, which may be one of those that stop.
+ * Upstream's engine does not finish the work then, so the pool would be more than unavailable.
+ */
+static void
+check_rebuild(struct health_run *run, const Health__Pool *pool, struct health_pool_loss *loss,
+	      const struct health_stop *stop)
+{
+	char fix[HEALTH_TEXT_SIZE];
+
+	if (stop->purpose != HEALTH_FOR_HOLD || stop->is_question || !loss->stop_affects_data ||
+	    !loss->counts_unnamed_rank || pool->status->single_copy ||
+	    pool->status->rebuild != HEALTH__POOL_STATUS__REBUILD__BUSY)
+		return;
+	(void)snprintf(fix, sizeof(fix), "wait; follow it with dmg pool query %s",
+		       health_pool_name(pool));
+	health_add_reason(run, "STOP_POOL_REBUILDING",
+			  (struct health_finding){
+			      .summary = "a reintegration, an extension or a drain is moving data, "
+					 "and may not finish if these ranks restart",
+			      .fix     = fix,
+			      .pool    = pool,
+			      .ranks   = &loss->down});
+	loss->failed_domains--;
+}
+
 static void
 check_pool(struct health_run *run, const Health__Pool *pool, const struct health_stop *stop)
 {
@@ -279,6 +306,7 @@ check_pool(struct health_run *run, const Health__Pool *pool, const struct health
 		return; /* health_check_drain() has judged its data */
 	if (status == NULL && health_pool_avoids(run, pool, &stop->ranks))
 		return;
+	check_rebuild(run, pool, &loss, stop);
 	if (status == NULL || (data && !status->has_rd_fac && !status->single_copy)) {
 		(void)snprintf(summary, sizeof(summary), "its redundancy is not known: %s",
 			       !str_eq(pool->state, "Ready") ? "it is being created"

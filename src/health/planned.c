@@ -93,7 +93,8 @@ check_excluded(struct health_run *run, const Health__Pool *pool, const struct ra
 	health_note_error(run, unrebuilt != NULL ? 0 : -ENOMEM);
 	if ((exceeded != NULL && health_ranks_overlap(run, exceeded->ranks, ranks)) ||
 	    (unrebuilt != NULL && health_ranks_overlap(run, unrebuilt, ranks) &&
-	     pool->status->rebuild != HEALTH__POOL_STATUS__REBUILD__BUSY))
+	     (pool->status->rebuild != HEALTH__POOL_STATUS__REBUILD__BUSY ||
+	      health_rebuild_awaits_command(pool))))
 		refuse(run, pool, ranks, "the data of these ranks has not been rebuilt elsewhere",
 		       "first repair the pool as dmg system health says");
 }
@@ -253,6 +254,9 @@ rebuild_obstacle(struct health_run *run, const Health__Pool *pool, const struct 
 
 	if (pool->status->rebuild != HEALTH__POOL_STATUS__REBUILD__BUSY)
 		return stalled("has a rebuild that failed or was stopped");
+	if (health_rebuild_awaits_command(pool))
+		return (struct obstacle){.progress = HEALTH_BLOCKED,
+					 .text     = "has a rebuild that its self_heal delays"};
 	if (!health_rebuild_is_delayed(run, pool))
 		return (struct obstacle){.progress = HEALTH_UNDER_WAY, .text = "is rebuilding"};
 	health_note_error(
@@ -353,8 +357,11 @@ judge_progress(struct health_run *run, const struct rank_set *ranks, enum health
 	for (size_t i = 0; goal == HEALTH_GOAL_WHOLE && i < facts->n_ranks; i++)
 		if (rank_set_has(ranks, facts->ranks[i]->rank) &&
 		    !health_rank_is_up(run, facts->ranks[i])) {
-			strbuf_addf(why, "rank %u does not run", facts->ranks[i]->rank);
-			return HEALTH_STALLED;
+			bool is_gone = health_rank_is_superseded(run, facts->ranks[i]);
+
+			strbuf_addf(why, "rank %u does not run%s", facts->ranks[i]->rank,
+				    is_gone ? ", and its host no longer has it" : "");
+			return is_gone ? HEALTH_BLOCKED : HEALTH_STALLED;
 		}
 	for (size_t i = 0; i < facts->n_pools; i++) {
 		const Health__Pool *pool = facts->pools[i];

@@ -20,6 +20,7 @@
 /* Bits of the pool property self_heal. */
 #define HEAL_EXCLUDE 0x1U
 #define HEAL_REBUILD 0x6U /* at once or delayed */
+#define HEAL_DELAY   0x4U
 
 #define RANK_TARGETS_MAX 1024
 
@@ -305,6 +306,7 @@ take_properties(struct health_pool_probe *p, const Mgmt__PoolGetPropResp *resp)
 		} else if (prop->number == p->properties[SELF_HEAL].number) {
 			p->status.self_heal_off = (prop->numval & HEAL_EXCLUDE) == 0 ||
 						  (prop->numval & HEAL_REBUILD) == 0;
+			p->status.delays_rebuild = (prop->numval & HEAL_DELAY) != 0;
 		}
 	}
 }

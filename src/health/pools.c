@@ -61,7 +61,7 @@ exceeds_redundancy(const struct pool_check *c)
 	       c->loss.failed_domains > c->loss.tolerated_domains;
 }
 
-/* A start does nothing for a rank that is recorded as joined, and fails for an excluded one. */
+/* A start does nothing for a rank that is recorded as joined, and fails for an excluded or wiped one. */
 static const char *
 fix_for_down(const struct pool_check *c, const struct rank_set *down)
 {
@@ -73,6 +73,7 @@ fix_for_down(const struct pool_check *c, const struct rank_set *down)
 
 		if (rank == NULL || str_eq(rank->state, "joined") ||
 		    str_eq(rank->state, "adminexcluded") ||
+		    health_rank_lacks_engine(c->run, rank) ||
 		    rank_set_has(&c->run->maintained_ranks, rank->rank))
 			return FIX_RANKS;
 	}
@@ -237,16 +238,36 @@ check_rebuild(const struct pool_check *c)
 {
 	Health__PoolStatus__Rebuild state = c->pool->status->rebuild;
 	int32_t                     error = c->pool->status->rebuild_error;
-	char                        summary[HEALTH_TEXT_SIZE];
+	char                        summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
 
 	if (health_rebuild_is_delayed(c->run, c->pool))
 		return;
+	if (health_rebuild_awaits_command(c->pool)) {
+		(void)snprintf(fix, sizeof(fix),
+			       "dmg pool set-prop %s 'self_heal:exclude;rebuild'; dmg pool rebuild "
+			       "start ",
+			       health_pool_name(c->pool));
+		report(
+		    c, HEALTH_POOL_REBUILDING,
+		    "the rebuild is delayed by the pool property self_heal, and does not start by "
+		    "itself",
+		    NULL, fix, "");
+		return;
+	}
+	/* The pool shows it as running also after delay_rebuild has left its self_heal. */
+	(void)snprintf(fix, sizeof(fix),
+		       "wait; follow it with dmg pool query %s. If it stays at 0 objects, it was "
+		       "delayed earlier: dmg pool rebuild start ",
+		       health_pool_name(c->pool));
 	(void)snprintf(summary, sizeof(summary), "%s%s%s",
 		       state != HEALTH__POOL_STATUS__REBUILD__BUSY ? "the rebuild has failed"
 		       : error != 0 ? "the engine retries a rebuild that failed"
 				    : "a rebuild is running",
 		       error != 0 ? " with " : "", error != 0 ? der_name(error) : "");
-	if (state == HEALTH__POOL_STATUS__REBUILD__BUSY)
+	if (state == HEALTH__POOL_STATUS__REBUILD__BUSY && error == 0 &&
+	    !rank_set_empty(&c->loss.unrebuilt) && !c->pool->policy_overridden)
+		report(c, HEALTH_POOL_REBUILDING, summary, NULL, fix, "");
+	else if (state == HEALTH__POOL_STATUS__REBUILD__BUSY)
 		report(c, HEALTH_POOL_REBUILDING, summary, NULL,
 		       "wait; follow it with dmg pool query ", "");
 	else if (state == HEALTH__POOL_STATUS__REBUILD__STOPPED)

@@ -7,6 +7,17 @@
 #define FIX_START "dmg system start --ranks {ranks}"
 #define FIX_EXIT  "afterwards: dmg system maintenance exit {hosts}"
 
+static const char *
+fix_for_given_up(const struct health_run *run, const Health__Rank *rank)
+{
+	if (health_rank_lacks_engine(run, rank))
+		return "no engine of the host has these ranks; to give them back, go on with "
+		       "\"Replace a rank\" in docs/repair.md";
+	return rank_set_has(&run->degraded_ranks, rank->rank)
+		   ? FIX_EXIT
+		   : "dmg system clear-exclude --ranks {ranks}";
+}
+
 static void
 report_down(struct health_run *run, const Health__Rank *rank)
 {
@@ -24,9 +35,7 @@ report_down(struct health_run *run, const Health__Rank *rank)
 	if (str_eq(rank->state, "adminexcluded")) {
 		check       = HEALTH_RANK_ADMIN_EXCLUDED;
 		detail      = "";
-		finding.fix = rank_set_has(&run->degraded_ranks, rank->rank)
-				  ? FIX_EXIT
-				  : "dmg system clear-exclude --ranks {ranks}";
+		finding.fix = fix_for_given_up(run, rank);
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {
 		check       = joined ? HEALTH_RANK_UNRESPONSIVE : check;
 		detail      = "the server does not answer";
@@ -43,14 +52,21 @@ report_down(struct health_run *run, const Health__Rank *rank)
 		finding.fix = fix;
 	} else if (engine != NULL && engine->refused) {
 		finding.fix = "remove the cause; then: " FIX_START;
-	} else if (engine == NULL && health_host_facts(host) != NULL) {
-		detail = "no engine of the host has this rank";
+	} else if (health_rank_is_superseded(run, rank)) {
+		detail = "the engines of the host have other ranks";
 		finding.fix =
 		    "on these hosts: " HEALTH_FIX_MOUNT
-		    ". Only if that storage is lost for good: dmg "
-		    "storage format --replace -l {hosts} as the last step of \"Replace a rank\" in "
-		    "docs/repair.md; or to retire the ranks: dmg system exclude "
-		    "--ranks {ranks}";
+		    ". Only if that storage was formatted or is lost for good, retire the "
+		    "ranks: dmg system exclude --ranks {ranks}";
+	} else if (health_rank_lacks_engine(run, rank)) {
+		detail      = "no engine of the host has this rank";
+		finding.fix = health_reserved_storage_fix(run, host)
+				  ?: "on these hosts: " HEALTH_FIX_MOUNT
+				     ". Only if that storage is lost for good: dmg "
+				     "storage format --replace -l {hosts} as the last step of "
+				     "\"Replace a rank\" in "
+				     "docs/repair.md; or to retire the ranks: dmg system exclude "
+				     "--ranks {ranks}";
 	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__READY) {
 		check  = joined ? HEALTH_RANK_UNRESPONSIVE : check;
 		detail = joined ? "the engine does not answer its server" : "the engine still runs";
@@ -116,6 +132,9 @@ health_check_ranks(struct health_run *run)
 			up++;
 			continue;
 		}
+		/* It is retired, and no engine could take it back. */
+		if (str_eq(rank->state, "adminexcluded") && health_rank_is_superseded(run, rank))
+			continue;
 		report_down(run, rank);
 		away += health_rank_host(run, rank)->contact == HEALTH__HOST__CONTACT__UNREACHABLE;
 	}

@@ -263,6 +263,7 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run, const Hea
 	loss->failed_domains = count_failed_domains(run, &failed);
 	/* The pool does not say where it rebuilds, so assume that it is another domain. */
 	if (stop != NULL && rebuilding && rank_set_empty(&loss->unrebuilt)) {
+		loss->counts_unnamed_rank = true;
 		loss->failed_ranks++;
 		loss->failed_domains++;
 	}

@@ -70,6 +70,31 @@ health_assume_reserved_down(struct health_run *run)
 	}
 }
 
+/* A held rank must leave its pools before it can be replaced. Any other has left them. */
+const char *
+health_reserved_storage_fix(const struct health_run *run, const Health__Host *host)
+{
+	for (size_t i = 0; i < run->facts->n_reservations; i++) {
+		const Admin__Reservation *r = run->facts->reservations[i];
+
+		if (r->phase == ADMIN__RESERVATION__PHASE__ENDING ||
+		    r->state == ADMIN__RESERVATION__STATE__OVERDUE ||
+		    host_of(run->facts, r) != host)
+			continue;
+		if (r->degrade || r->phase == ADMIN__RESERVATION__PHASE__DRAINED)
+			return "on these hosts: " HEALTH_FIX_MOUNT
+			       ". If that storage is lost for good, as after a reboot with class "
+			       "ram: "
+			       "dmg storage format --replace -l {hosts} --wait; dmg system "
+			       "maintenance exit {hosts}";
+		return "on these hosts: " HEALTH_FIX_MOUNT
+		       ". Only if that storage is lost for good: dmg system maintenance exit "
+		       "--force "
+		       "{hosts}, then follow \"Replace a rank\" in docs/repair.md";
+	}
+	return NULL;
+}
+
 static const char *
 describe_phase(const Admin__Reservation *r)
 {

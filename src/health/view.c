@@ -28,7 +28,8 @@ note_reservation(struct health_run *run, const Admin__Reservation *r)
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 
 	if (r->kind > ADMIN__RESERVATION__KIND__RESTART ||
-	    r->phase == ADMIN__RESERVATION__PHASE__ENDING)
+	    r->phase == ADMIN__RESERVATION__PHASE__ENDING ||
+	    r->state == ADMIN__RESERVATION__STATE__OVERDUE)
 		return;
 	health_note_error(run, rank_set_parse(&ranks, r->ranks, NULL) < 0 ? -EBADMSG : 0);
 	health_note_error(run, rank_set_merge(&run->maintained_ranks, &ranks));
@@ -179,6 +180,28 @@ health_rank_engine(const struct health_run *run, const Health__Rank *rank)
 }
 
 bool
+health_rank_lacks_engine(const struct health_run *run, const Health__Rank *rank)
+{
+	const Health__Host *host = health_rank_host(run, rank);
+
+	return health_host_facts(host) != NULL && !health_host_is_foreign(run, host) &&
+	       health_rank_engine(run, rank) == NULL;
+}
+
+bool
+health_rank_is_superseded(const struct health_run *run, const Health__Rank *rank)
+{
+	const Health__HostFacts *facts = health_host_facts(health_rank_host(run, rank));
+
+	if (!health_rank_lacks_engine(run, rank))
+		return false;
+	for (size_t i = 0; i < facts->n_engines; i++)
+		if (facts->engines[i]->rank == DAOS_RANK_NIL)
+			return false;
+	return facts->n_engines > 0;
+}
+
+bool
 health_rank_is_up(const struct health_run *run, const Health__Rank *rank)
 {
 	const Health__Host      *host   = health_rank_host(run, rank);
@@ -217,6 +240,17 @@ health_rebuild_is_delayed(struct health_run *run, const Health__Pool *pool)
 	    run, rank_set_parse(&unrebuilt, status->unrebuilt_ranks, NULL) < 0 ? -EBADMSG : 0);
 	return health_ranks_overlap(run, status->disabled_ranks, &run->degraded_ranks) &&
 	       health_ranks_within(&unrebuilt, &run->degraded_ranks);
+}
+
+/* A restore leaves such a pool if it forgets a maintenance with --degrade. */
+bool
+health_rebuild_awaits_command(const Health__Pool *pool)
+{
+	const Health__PoolStatus *status = pool->status;
+
+	return !pool->policy_overridden && status != NULL && status->delays_rebuild &&
+	       status->rebuild == HEALTH__POOL_STATUS__REBUILD__BUSY &&
+	       !str_empty(status->unrebuilt_ranks);
 }
 
 bool

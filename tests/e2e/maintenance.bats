@@ -151,6 +151,7 @@
 	dmg system stop
 	dmg system maintenance enter "$NET.3" --force
 	fails 'which is stopped' maintenance exit "$NET.3"
+	[[ $output == *'The system was stopped'*'dmg system start'* ]]
 	dmg system start --wait
 	wait_until 30 unreserved
 

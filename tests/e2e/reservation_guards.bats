@@ -126,3 +126,54 @@ ms() { "$BIN/daos_server" ms "$1" -o "$H/conf/server.yml" "${@:2}"; }
 	dmg storage format --force -l "$NET.2" --wait
 	refused drained pool create --scm-size 32M --ranks 2 tank
 }
+
+@test "a drained host that has lost its storage is replaced before the exit" {
+	new_hosts_system 2 1
+	dmg pool create --scm-size 32M -P svc_rf:0 --ranks 0 tank
+	dmg pool extend tank --ranks 1
+	dmg system maintenance enter "$NET.2" --drain
+	on 2 stop_server
+	find "$H/2/scm0" -mindepth 1 -delete
+	on 2 start_server
+	on 2 wait_until 20 await_format
+	refused "format --replace -l $NET.2:$PORT --wait; dmg system maintenance exit" system health --refresh
+	refused 'format --replace' system maintenance exit "$NET.2"
+	dmg storage format --replace -l "$NET.2" --wait
+	dmg system maintenance exit "$NET.2"
+	[ "$(ranks_of tank)" = 0,1 ]
+}
+
+@test "a host that moves during its maintenance has one reservation" {
+	new_hosts_system 2 1
+	dmg system maintenance enter "$NET.2"
+	on 2 stop_server
+	on 2 config_set "s/^control_addr:.*/control_addr: $NET.9/"
+	write_control "'$NET.1','$NET.9'"
+	on 2 start_server
+	dmg system set-address "$NET.2" "$NET.9"
+	dmg system maintenance enter "$NET.9" --duration 8h
+	[ "$(dmg_json system maintenance list | jq -r '.response.reservations[].host')" = "$NET.9:$PORT" ]
+	dmg system maintenance exit "$NET.9"
+	[ "$(dmg_json system maintenance list | jq '.response.reservations | length')" = 0 ]
+}
+
+@test "after a restore a late host is awaited, and a hold that is back keeps the self_heal that was set since" {
+	new_hosts_system 3 1
+	dmg pool create --scm-size 32M -P svc_rf:0 --ranks 0 tank
+	dmg pool extend tank --ranks "$(member 2 rank)"
+	dmg system maintenance enter "$NET.2" --allow-unavailable
+	dmg system backup "$H/backup"
+	[[ $(dmg pool extend tank --ranks "$(member 3 rank)" 2>&1) == *'data may not move'* ]]
+	dmg system maintenance exit "$NET.2"
+	dmg pool set-prop tank self_heal:none
+	late=$(member 3 rank)
+	each_host stop_server
+	on 1 ms restore --force -p "$H/backup"
+	for host in 1 2; do on $host start_server; done
+	wait_until 30 refused "POWER_ON_WAIT (ranks $late," system health
+	on 3 start_server
+	await_ranks 3
+	wait_until 30 dmg system maintenance enter "$NET.2" --allow-unavailable
+	dmg system maintenance exit "$NET.2"
+	[ "$(dmg_json pool get-prop tank self_heal | jq -r '.response[0].value')" = none ]
+}

@@ -77,6 +77,14 @@ bats_require_minimum_version 1.5.0
 	start_site ours
 
 	expect "POOL_UNLISTED.*dmg pool import $new" health
+	holder=$(for host in 1 2 3; do [ ! -d "$H/$host/scm0/$new" ] || address $host; done)
+	for command in ok-to-stop 'maintenance enter --allow-unavailable' 'maintenance enter --degrade --force' 'maintenance enter --drain --force' remove; do
+		# shellcheck disable=SC2086 # several words
+		run -1 dmg system $command "$holder"
+		[[ $output == *'hold a pool that the system database does not list'* ]]
+	done
+	run -1 dmg system rolling-restart
+	all_joined 3
 	expect 'POOL_LABEL_MISMATCH (pool tank).* is retired' health
 	old=$(sed -n 's/.*POOL_LABEL_MISMATCH.*dmg pool import //p' "$H/report")
 	[ "$(dmg pool import "$new")" = "Pool $new is listed as tank" ]

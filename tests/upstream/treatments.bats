@@ -62,6 +62,10 @@ start_six() {
 	on 6 stop_server KILL
 	wait_until 120 has_refused
 	timed 'a new client of the other pool' is_intact other mirrored
+	# A rank that returns gets the pool's map, although the death of host 6 is still queued.
+	dmg system maintenance enter "$(member 4 addr)"
+	dmg system maintenance exit "$(member 4 addr)"
+	is_intact other mirrored
 	failed=$(member 5 rank)
 	on 5 stop_server KILL
 	timed 'the rebuild of the other pool' wait_until 240 is_rebuilt other "$failed"
@@ -125,4 +129,57 @@ start_six() {
 	lacks_rank tank ''
 	has_policy tank 'exclude;rebuild'
 	is_intact tank coded
+}
+
+three_hosts_with_data() {
+	new_site_of 3
+	each_host config_line 'crt_timeout: 10'
+	start_site ours
+	start_agent
+	pool_of tank rd_fac:1,svc_rf:1 1 2 3
+	store tank mirrored --file-oclass RP_2GX --dir-oclass RP_2G1
+}
+
+@test "a host with a ramdisk is degraded, rebooted and replaced, and its data moves once" {
+	three_hosts_with_data
+	rank=$(member 3 rank)
+	dmg system maintenance enter "$(address 3)" --degrade
+	on 3 stop_server KILL
+	umount "$H/3/scm0"
+	NO_FORMAT=1 start_host ours 3
+	wait_until 60 reports "dmg storage format --replace -l $(address 3) --wait; dmg system maintenance exit"
+	run dmg system maintenance exit "$(address 3)"
+	[[ $status = 1 && $output == *'format --replace'* ]]
+	dmg storage format --replace -l "$(address 3)" --wait
+	[ "$(member 3 rank) $(pool tank .rebuild.objects)" = "$rank 0" ]
+	dmg system maintenance exit "$(address 3)"
+	lacks_rank tank ''
+	has_policy tank 'exclude;rebuild'
+	wait_until 60 dmg system health
+
+	dmg system maintenance enter "$(address 2)" --degrade
+	is_intact tank mirrored
+}
+
+@test "a restore forgets --degrade, and health names the commands that start the rebuild" {
+	three_hosts_with_data
+	rank=$(member 3 rank)
+	dmg system backup "$H/backup"
+	dmg system maintenance enter "$(address 3)" --degrade
+	stop_site
+	ms_on 1 restore -f -p "$H/backup"
+	start_site ours
+	wait_until 120 reports "dmg pool set-prop tank 'self_heal:exclude;rebuild'; dmg pool rebuild start tank"
+	run dmg system maintenance exit "$(address 3)"
+	[[ $status = 1 && $output == *'a rebuild that its self_heal delays'* ]]
+	dmg pool set-prop tank 'self_heal:exclude;rebuild'
+	dmg pool rebuild start tank
+	wait_until 180 is_rebuilt tank "$rank"
+
+	wait_until 60 dmg pool reintegrate tank --ranks "$rank"
+	wait_until 60 reports POOL_REBUILDING
+	run dmg system maintenance enter "$(address 3)" --allow-unavailable
+	[[ $status = 1 && $output == *STOP_POOL_REBUILDING* ]]
+	start_agent
+	is_intact tank mirrored
 }

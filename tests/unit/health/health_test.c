@@ -1184,6 +1184,104 @@ absent_storage_is_not_formatted_as_new(void **state)
 	assert_false(advises("dmg storage format -l"));
 }
 
+static const char *
+fix_of(const char *id)
+{
+	(void)problems();
+	vec_foreach (&report.problems, p)
+		if (str_eq(p->id, id))
+			return p->fix;
+	fail_msg("%s is not reported", id);
+	return "";
+}
+
+static void
+a_host_that_lost_its_ramdisk_in_maintenance_is_replaced_before_the_exit(void **state)
+{
+	Admin__Reservation *r = reserve(7, "14-15");
+
+	lose_storage(7);
+	s.ranks[14].state = s.ranks[15].state = TEXT("stopped");
+	assert_non_null(strstr(fix_of("ENGINE_WITHOUT_RANK"), "maintenance exit --force"));
+	assert_false(advises("format --replace"));
+	r->degrade = true;
+	exclude_last_host();
+	assert_non_null(strstr(fix_of("ENGINE_WITHOUT_RANK"),
+			       "dmg storage format --replace -l node7:10001 --wait; dmg system "
+			       "maintenance exit node7:10001"));
+	assert_false(advises("system exclude"));
+	r->degrade = false;
+	r->phase   = ADMIN__RESERVATION__PHASE__DRAINED;
+	assert_non_null(strstr(fix_of("ENGINE_WITHOUT_RANK"), "format --replace"));
+}
+
+static void
+a_rank_that_is_being_replaced_is_not_formatted_as_new(void **state)
+{
+	lose_storage(2);
+	s.ranks[4].state = s.ranks[5].state = TEXT("adminexcluded");
+	assert_non_null(strstr(fix_of("RANK_ADMIN_EXCLUDED"), "Replace a rank"));
+	assert_non_null(strstr(fix_of("ENGINE_WITHOUT_RANK"), "Replace a rank"));
+}
+
+static void
+the_old_rank_of_a_formatted_engine_is_retired_for_good(void **state)
+{
+	s.ranks[14].state  = TEXT("excluded");
+	s.engines[14].rank = 15;
+	assert_non_null(strstr(fix_of("RANK_NOT_JOINED"), "dmg system exclude --ranks 14"));
+	assert_false(advises("--replace"));
+	assert_false(advises("system start"));
+	assert_int_equal(progress_of("14", HEALTH_GOAL_WHOLE,
+				     "rank 14 does not run, and its host no longer has it"),
+			 HEALTH_BLOCKED);
+	s.ranks[14].state      = TEXT("adminexcluded");
+	s.status.enabled_ranks = TEXT("6-13,15");
+	assert_string_equal(problems(), "");
+}
+
+static void
+an_overdue_host_is_booted_and_needs_no_exit(void **state)
+{
+	reserve(7, "14-15")->state = ADMIN__RESERVATION__STATE__OVERDUE;
+	stop_host(7);
+	s.status.rd_fac = 0;
+	assert_non_null(strstr(fix_of("POOL_UNAVAILABLE"), "dmg system start"));
+	assert_false(advises("maintenance exit"));
+}
+
+static void
+nobody_waits_for_a_rebuild_that_only_a_command_starts(void **state)
+{
+	exclude_last_host();
+	s.status.rebuild  = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	s.status.degraded = s.status.has_unrebuilt_ranks = s.status.delays_rebuild = true;
+	s.status.unrebuilt_ranks                                                   = TEXT("14-15");
+	assert_string_equal(
+	    fix_of("POOL_REBUILDING"),
+	    "dmg pool set-prop tank 'self_heal:exclude;rebuild'; dmg pool rebuild start tank");
+	assert_int_equal(progress_of("14", HEALTH_GOAL_WHOLE,
+				     "pool tank has a rebuild that its self_heal delays"),
+			 HEALTH_BLOCKED);
+	assert_string_equal(drain_reasons(HOST(7), true), "STOP_POOL_DRAIN");
+	s.status.delays_rebuild = false;
+	assert_non_null(strstr(fix_of("POOL_REBUILDING"), "0 objects"));
+	assert_non_null(strstr(fix_of("POOL_REBUILDING"), "dmg pool rebuild start tank"));
+}
+
+static void
+a_hold_waits_for_a_reintegration(void **state)
+{
+	s.status.rebuild = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD), "STOP_POOL_REBUILDING(f)");
+	assert_null(strstr(report.problems.v[0].fix, "--allow-unavailable"));
+	assert_string_equal(verdict(HOST(20), HEALTH_FOR_HOLD), "");
+	s.status.rd_fac = 0;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD),
+			    "STOP_POOL_REBUILDING(f) STOP_POOL_REDUNDANCY(u)");
+	assert_non_null(strstr(report.problems.v[1].summary, "1 fault domain would"));
+}
+
 static void
 a_missing_pool_is_not_given_up_while_a_rank_is_away(void **state)
 {
@@ -1363,6 +1461,12 @@ main(void)
 	    CASE(a_member_shows_that_the_database_is_lost),
 	    CASE(a_database_under_another_engine_is_not_restored),
 	    CASE(absent_storage_is_not_formatted_as_new),
+	    CASE(a_host_that_lost_its_ramdisk_in_maintenance_is_replaced_before_the_exit),
+	    CASE(a_rank_that_is_being_replaced_is_not_formatted_as_new),
+	    CASE(the_old_rank_of_a_formatted_engine_is_retired_for_good),
+	    CASE(an_overdue_host_is_booted_and_needs_no_exit),
+	    CASE(nobody_waits_for_a_rebuild_that_only_a_command_starts),
+	    CASE(a_hold_waits_for_a_reintegration),
 	    CASE(a_missing_pool_is_not_given_up_while_a_rank_is_away),
 	    CASE(running_engines_that_are_no_members_are_reported),
 	    CASE(a_label_that_is_not_the_pools_own_is_an_error),
