@@ -21,6 +21,12 @@ def samples() -> defaultdict[str, list[float]]:
     return defaultdict(list)
 
 
+def summary(values: Sequence[float]) -> str:
+    """The median, and the range if the values differ."""
+    spread = f" ({min(values):.3g}–{max(values):.3g})" if min(values) < max(values) else ""
+    return f"{statistics.median(values):.4g}{spread}"
+
+
 class Table:
     def __init__(self, wanted: Sequence[str]) -> None:
         self.wanted = wanted
@@ -28,17 +34,17 @@ class Table:
         self.rows = 0
 
     def header(self) -> None:
-        self.line("figure", "median", "reference", "ratio", "goal", "verdict", "how")
+        self.line("figure", "median (range)", "reference", "ratio", "goal", "verdict", "how")
 
     @staticmethod
     def line(name: str, median: str, reference: str, ratio: str, goal: str, verdict: str, how: str) -> None:
-        print(f"{name:<56} {median:>9}  {reference:<34} {ratio:>13} {goal:>7}  {verdict:<7}  {how}", flush=True)
+        print(f"{name:<56} {median:>22}  {reference:<34} {ratio:>13} {goal:>7}  {verdict:<7}  {how}", flush=True)
 
     def wants(self, *names: str) -> bool:
         """Whether a selected row may have one of these texts in its name."""
         return not self.wanted or any(word in name or name in word for word in self.wanted for name in names)
 
-    def add(self, name: str, unit: str, median: float, reference: str, ratio: str, judged: float,
+    def add(self, name: str, unit: str, values: Sequence[float], reference: str, ratio: str, judged: float,
             at_most: Optional[float], at_least: Optional[float], how: str) -> None:
         if self.wanted and not any(word in name for word in self.wanted):
             return
@@ -49,16 +55,16 @@ class Table:
             verdict = "ok" if good else "MISSED"
             self.missed += not good
         self.rows += 1
-        self.line(f"{name} ({unit})", f"{median:.4g}", reference, ratio, goal, verdict, how)
+        self.line(f"{name} ({unit})", summary(values), reference, ratio, goal, verdict, how)
 
     def value(self, name: str, values: Sequence[float], unit: str, how: str, *, at_most: Optional[float] = None,
               at_least: Optional[float] = None, upstream: Sequence[float] = ()) -> None:
         """A figure that does not depend on the machine's speed: memory, a count or a ratio."""
         median = statistics.median(values)
         theirs = statistics.median(upstream) if upstream else 0
-        reference = f"{theirs:.4g} upstream" if upstream else "-"
+        reference = f"{summary(upstream)} upstream" if upstream else "-"
         ratio = f"{theirs / median:.1f} × less" if theirs > 0 and median > 0 else "-"
-        self.add(name, unit, median, reference, ratio, median, at_most, at_least, how)
+        self.add(name, unit, values, reference, ratio, median, at_most, at_least, how)
 
     def time(self, name: str, values: Sequence[float], unit: str, how: str, floor: Floor, *,
              at_most: Optional[float] = None, upstream: Sequence[float] = (), lead: Optional[float] = None) -> None:
@@ -66,9 +72,9 @@ class Table:
         median = statistics.median(values)
         if upstream:
             theirs = statistics.median(upstream)
-            self.add(name, unit, median, f"{theirs:.4g} upstream", f"{theirs / median:.1f} × faster",
+            self.add(name, unit, values, f"{summary(upstream)} upstream", f"{theirs / median:.1f} × faster",
                      theirs / median, None, lead, how)
         if not upstream or at_most is not None:
             base = floor.seconds / SECONDS_PER_UNIT[unit]
-            self.add(name, unit, median, f"{base:.4g} {floor.name}", f"{median / base:.2f} ×", median / base,
+            self.add(name, unit, values, f"{base:.4g} {floor.name}", f"{median / base:.2f} ×", median / base,
                      at_most, None, how)
