@@ -155,6 +155,9 @@ check_ready(struct restart *x)
 	Admin__Reservation                   hold = x->like;
 	int                                  r;
 
+	for (size_t i = 0; i < x->w.facts->n_ranks; i++)
+		x->w.chosen[x->w.facts->ranks[i]->host] |=
+		    rank_set_has(&x->w.ranks, x->w.facts->ranks[i]->rank);
 	hold.degrade = false;
 	r            = ctl_work_judge(&x->w, &hold, NULL);
 	if (r == 0)

@@ -126,6 +126,7 @@ deletions_are_not_resumed() {
 	grep "^\[WARN\] POOL_UNLISTED (.*$new" "$H/report" | grep 'ranks 0-1'
 	fails '--force --recursive' dmg pool destroy old
 	dmg pool destroy --force --recursive old
+	fails 'does not list' dmg system rolling-restart --dry-run
 	fails "$new" dmg system health
 	[[ $output != *POOL_MISSING* && -d $H/scm0/$new ]]
 }

@@ -84,6 +84,7 @@ bats_require_minimum_version 1.5.0
 		[[ $output == *'hold a pool that the system database does not list'* ]]
 	done
 	run -1 dmg system rolling-restart
+	[[ $output == *'does not list'* && $output != *Restarting* ]]
 	all_joined 3
 	expect 'POOL_LABEL_MISMATCH (pool tank).* is retired' health
 	old=$(sed -n 's/.*POOL_LABEL_MISMATCH.*dmg pool import //p' "$H/report")
