@@ -107,7 +107,8 @@ may_be_pending(const struct rpc_status *status)
 {
 	return status->code == RPC_DEADLINE_EXCEEDED ||
 	       (status->local && status->message != NULL &&
-		strstr(status->message, "deadline exceeded") != NULL);
+		(strstr(status->message, "deadline exceeded") != NULL ||
+		 strstr(status->message, "does not answer") != NULL));
 }
 
 static void
