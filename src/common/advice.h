@@ -9,6 +9,9 @@
 
 #include "common/util.h"
 
+/* For the storage of one engine, after its condition. A forced format would destroy all of the host. */
+#define ADVICE_DISCARD_ENGINE "follow \"Discard the data of one engine\" in docs/repair.md"
+
 enum advice_need {
 	/* Facts that a program can establish. */
 	ADVICE_CURRENT_DATABASE = 1U << 0, /* a leader serves it, and no host contradicts it */

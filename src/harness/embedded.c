@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/engine_mark.h"
 #include "common/fs.h"
 #include "common/log.h"
@@ -12,6 +13,7 @@
 #include "config/config.h"
 #include "harness/harness_private.h"
 #include "harness/launch.h"
+#include "harness/starts.h"
 #include "storage/storage.h"
 
 /* The directory above daos_sys: that of daos_nvme.conf, or else the SCM mount. */
@@ -73,8 +75,7 @@ har_embedded_check_program(const struct har_instance *i, struct fault *f)
 	    "the embedded engine wrote this storage, but engine_path selects another program: %s",
 	    i->binary);
 	fault_resolve(f, "set engine_path to the embedded daos_engine or, if its pools are not "
-			 "needed, format the storage"
-			 "; see dmg system health first");
+			 "needed, " ADVICE_DISCARD_ENGINE);
 	return -EINVAL;
 }
 
@@ -117,8 +118,10 @@ har_embedded_set_starts(struct har_instance *i, const struct start_history *star
 	i->starts = *starts;
 }
 
-const struct start_history *
-har_embedded_starts(const struct har_instance *i)
+struct start_history
+har_instance_starts(const struct har_instance *i)
 {
-	return &i->starts;
+	return har_embedded_owns_storage(i)
+		   ? i->starts
+		   : har_starts_read(i->superblock_path, i->sb.incarnation);
 }

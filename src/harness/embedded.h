@@ -28,4 +28,5 @@ void har_embedded_set_key(struct har_instance *i, const struct rank_key *key);
 void har_embedded_set_last_start(struct har_instance *i, uint64_t incarnation);
 /* The starts that the engine has reported with its ready message, for its join. */
 void har_embedded_set_starts(struct har_instance *i, const struct start_history *starts);
-const struct start_history *har_embedded_starts(const struct har_instance *i);
+/* Those that the embedded engine reported; for another engine, those of starts.h. */
+struct start_history har_instance_starts(const struct har_instance *i);

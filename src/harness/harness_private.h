@@ -124,6 +124,7 @@ bool har_instance_is_idle(const struct har_instance *i);
 enum work_kind {
 	WORK_CHECK,      /* what does the storage need? */
 	WORK_PREPARE,    /* mount, memory, superblock */
+	WORK_START,      /* record a start in superblock.starts, and write the superblock */
 	WORK_SUPERBLOCK, /* write the superblock */
 	WORK_RESET,      /* remove the superblock */
 	WORK_AFTER_EXIT, /* clean up, unmount what does not outlive an engine */

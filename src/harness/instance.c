@@ -13,6 +13,7 @@
 #include "common/log.h"
 #include "common/str.h"
 #include "config/config.h"
+#include "harness/embedded.h"
 #include "harness/engine_version.h"
 #include "harness/harness_private.h"
 #include "harness/launch.h"
@@ -210,6 +211,10 @@ check_done(struct har_instance *i, struct har_work *w)
 {
 	const struct har_callbacks *cb = &i->h->opts.cb;
 
+	if (w->has_superblock) {
+		i->sb             = w->sb;
+		i->has_superblock = true;
+	}
 	if (!still_starting(i, w))
 		return;
 	if (!w->need_format) {
@@ -420,7 +425,7 @@ har_instance_notify_ready(struct har_instance *i, const struct har_notify *n, st
 		return r;
 	i->sb.incarnation = n->incarnation;
 	(void)snprintf(i->sb.fault_domain, sizeof(i->sb.fault_domain), "%s", i->h->fault_domain);
-	r = har_work_start(i, WORK_SUPERBLOCK, notified_done);
+	r = har_work_start(i, har_embedded_owns_storage(i) ? WORK_SUPERBLOCK : WORK_START, notified_done);
 	if (r < 0)
 		return r; /* the limit goes on: the engine cannot become ready any more */
 	loop_timer_stop(i->limit);

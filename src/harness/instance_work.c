@@ -6,10 +6,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "config/config.h"
 #include "harness/harness_private.h"
+#include "harness/starts.h"
 #include "loop/job.h"
 #include "storage/absent.h"
 #include "storage/replacement.h"
@@ -31,8 +33,11 @@ run_check(struct har_work *w)
 	int              r;
 
 	r = stor_engine_check(w->storage, w->idx, &need, &w->f);
-	if (r < 0)
+	if (r < 0) { /* the failure is reported with the rank, if there is one */
+		w->has_superblock = har_superblock_read(w->superblock_path, &w->sb, NULL) == 0 &&
+				    str_eq(w->sb.system, w->system);
 		return r;
+	}
 	w->need_format = need.metadata || need.scm || need.superblock;
 	w->need_scm    = need.scm;
 	w->doubt       = need.doubt;
@@ -50,9 +55,8 @@ check_system_name(struct har_work *w)
 		    w->superblock_path, w->sb.system, w->system);
 	fault_resolve(&w->f,
 		      "set name: %s in the configuration or, if that system's pools are not "
-		      "needed, format the storage of engine %u"
-		      "; see dmg system health first",
-		      w->sb.system, w->idx);
+		      "needed, " ADVICE_DISCARD_ENGINE,
+ w->sb.system);
 	return -EINVAL;
 }
 
@@ -102,6 +106,20 @@ run_prepare(struct har_work *w)
 	return r;
 }
 
+/* A start that is not recorded only shortens the list. */
+static void
+record_start(const struct har_work *w)
+{
+	struct har_superblock before;
+	int                   r = har_superblock_read(w->superblock_path, &before, NULL);
+
+	if (r == 0)
+		r = har_starts_add(w->superblock_path, before.incarnation, w->sb.incarnation);
+	if (r < 0)
+		log_error("engine %u: its start is not recorded in %s.starts: %s", w->idx,
+			  w->superblock_path, strerror(-r));
+}
+
 static void
 run(void *arg)
 {
@@ -115,7 +133,10 @@ run(void *arg)
 		w->err = run_prepare(w);
 		stor_record_mount_point(w->storage, w->idx);
 		break;
+	case WORK_START:
 	case WORK_SUPERBLOCK:
+		if (w->kind == WORK_START)
+			record_start(w);
 		w->err = har_superblock_write(w->superblock_path, &w->sb, &w->f);
 		if (w->err == 0 && w->sb.valid_rank) /* beside a rank, a leftover record is ignored */
 			(void)stor_replacement_set(w->storage, w->idx, false, NULL);

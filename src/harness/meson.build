@@ -10,6 +10,7 @@ room_sources = files(
   'instance_work.c',
   'launch.c',
   'set_up.c',
+  'starts.c',
   'state.c',
   'superblock.c',
 )

@@ -199,3 +199,25 @@ signal.pause()' "$H/devices/0" >"$H/lease" 3>&- &
 	each_host start_server --auto-format
 	on 2 wait_until 20 logged "does not match system provider.*leader $NET.1:$PORT"
 }
+
+@test "storage of another engine than the embedded one is refused if it lacks the rank's last start" {
+	new_hosts 2 1
+	on 2 config_line "engine_path: $LIB/fake_engine"
+	on 2 config_set 's/^  log_mask: INFO/&\n  env_vars: ["FAKE_ENGINE=listen;notify;pools"]/'
+	each_host start_server --auto-format
+	await_ranks 2
+	on 2 stop_server KILL
+	cp -a "$H/2/scm0" "$H/older"
+	on 2 start_server
+	on 2 wait_until 30 logged 'is ready: rank=1'
+	on 2 stop_server
+	rm -r "$H/2/scm0"
+	mv "$H/older" "$H/2/scm0"
+	on 2 start_server
+	on 2 wait_until 30 logged 'older than the last start'
+	run ! dmg system start --ranks 1
+	[[ $output == *'older than the last start'* ]]
+
+	rm "$H/2/scm0/superblock.starts"
+	dmg system start --ranks 1 --wait
+}

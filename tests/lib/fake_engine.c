@@ -129,6 +129,16 @@ send_message(int fd, const uint8_t *message, size_t len)
 	(void)!send(fd, buf, HEADER_BYTES + len, MSG_NOSIGNAL); /* the peer may be gone */
 }
 
+/* As the engine's clock: sixteenths of a nanosecond since 2021. */
+static uint64_t
+hlc_time(void)
+{
+	struct timespec now;
+
+	(void)clock_gettime(CLOCK_REALTIME, &now);
+	return (((uint64_t)now.tv_sec - 1609459200) * 1000000000 + (uint64_t)now.tv_nsec) * 16;
+}
+
 static void
 notify(int wait)
 {
@@ -148,7 +158,7 @@ notify(int wait)
 	req.instanceidx      = instance;
 	req.ntgts            = targets;
 	req.check_mode       = check_mode;
-	req.incarnation      = ((uint64_t)time(NULL) - 1609459200) * 16000000000ULL;
+	req.incarnation      = hlc_time();
 	call.module          = 3;
 	call.method          = 301;
 	call.body.data       = body;

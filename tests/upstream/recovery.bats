@@ -35,3 +35,27 @@ is_whole() { dmg_json pool query tank 2>/dev/null | jq -e '.response | .disabled
 	dmg pool acknowledge tank
 	expect '^OK$' health
 }
+
+restart_is_ready() {
+	start_host ours 3
+	on 3 wait_until 240 engine_is_up
+}
+
+@test "recovery: storage from an older copy is refused, and that of a crash is not" {
+	new_site 3 upstream
+	start_site ours
+	on 3 stop_server KILL
+	cp -a --sparse=always "$H/3/scm0" "$H/older"
+	restart_is_ready
+	on 3 stop_server KILL
+
+	mount -t tmpfs -o size=4g tmpfs "$H/3/scm0"
+	cp -a --sparse=always "$H/older/." "$H/3/scm0"
+	start_host ours 3
+	on 3 wait_until 240 logged 'older than the last start'
+	expect 'ENGINE_REFUSED.*older copy' health
+
+	on 3 stop_server KILL
+	umount "$H/3/scm0"
+	restart_is_ready
+}

@@ -139,6 +139,7 @@ send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank)
 {
 	const struct har_notify   *n = har_instance_notify(i);
 	struct rank_key_field      wants_key;
+	struct start_history       history = har_instance_starts(i);
 	struct start_history_field starts;
 	Mgmt__JoinReq              req  = MGMT__JOIN_REQ__INIT;
 	struct srv_join_sent      *j    = calloc(1, sizeof(*j));
@@ -173,7 +174,7 @@ send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank)
 	req.replace           = har_instance_replace(i);
 	if (har_embedded_owns_storage(i))
 		rank_key_attach(&req.base, &(struct rank_key){0}, &wants_key);
-	start_history_attach(&req.base, har_embedded_starts(i), &starts);
+	start_history_attach(&req.base, &history, &starts);
 	if (j != NULL) {
 		*j = (struct srv_join_sent){
 		    .s = s, .i = i, .is_preference = rank != har_instance_rank(i)};

@@ -7,13 +7,22 @@
 #include "server/mgmt/mgmt_private.h"
 
 static int
-check_rollback(const struct srv_mgmt *s, const Mgmt__JoinReq *req, struct fault *f)
+check_rollback(const struct sys_db *db, const Mgmt__JoinReq *req, struct fault *f)
 {
-	struct start_history starts = start_history_extract(&req->base);
+	const struct sys_member *m      = db != NULL ? sys_db_member(db, req->rank) : NULL;
+	struct start_history     starts = start_history_extract(&req->base);
+	struct rank_key          key;
 
-	if (!start_history_lacks(&starts, srv_join_last_start(s, req)))
+	if (m == NULL || !str_eq(m->uuid.s, req->uuid) ||
+	    !start_history_lacks(&starts, m->incarnation))
 		return 0;
-	return fault_plain(f, -EPERM, "rank %u: " LAST_START_MISSED "; " LAST_START_ADVICE,
+	if (rank_key_extract(&req->base, &key) != -ENOENT) /* the embedded engine */
+		return fault_plain(f, -EPERM, "rank %u: " LAST_START_MISSED "; " LAST_START_ADVICE,
+				   req->rank);
+	return fault_plain(f, -EPERM,
+			   "rank %u: " LAST_START_MISSED
+			   "; return to the newest storage or, if it is "
+			   "lost, see \"Storage from an older copy\" in docs/repair.md",
 			   req->rank);
 }
 
@@ -21,7 +30,7 @@ int
 srv_join_check_storage(const struct srv_mgmt *s, const Mgmt__JoinReq *req, const char *addr,
 		       struct fault *f)
 {
-	int r = check_rollback(s, req, f);
+	int r = check_rollback(srv_db_get(s->database), req, f);
 
 	if (r == -EPERM)
 		log_error("join of engine %u at %s refused: %s", req->idx, addr, f->description);

@@ -1,2 +1,2 @@
-unit_tests = ['engine_version', 'instance', 'launch', 'state', 'superblock']
+unit_tests = ['engine_version', 'instance', 'launch', 'starts', 'state', 'superblock']
 unit_rooms = ['hw']
