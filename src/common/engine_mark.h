@@ -11,3 +11,8 @@
 
 /* The first bytes of daos_sys/sys_db when the embedded engine wrote it. */
 #define ENGINE_SYSDB_MAGIC "DAOSCENG"
+
+/* The label in the first sector of its devices, and the file in scm_mount that it has for each UUID. */
+#define ENGINE_LABEL_MAGIC       "DAOSCDEV"
+#define ENGINE_LABEL_UUID_OFFSET 12
+#define ENGINE_LABEL_BLOCK       "daos_sys/block0-"

@@ -15,6 +15,7 @@
 
 #include <yaml.h>
 
+#include "common/advice.h"
 #include "common/file_replace.h"
 #include "common/fs.h"
 #include "common/log.h"
@@ -142,10 +143,7 @@ damaged(const struct parse *p, size_t line, const char *what)
 
 	if (p->f != NULL)
 		fault_resolve(p->f,
-			      "restore %s from a copy; only if there is none, give up the "
-			      "engine's data: exclude the rank and format the storage of this "
-			      "engine again"
-			      "; see dmg system health first",
+			      "restore %s from a copy; only if there is none, " ADVICE_DISCARD_ENGINE,
 			      p->path);
 	return r;
 }

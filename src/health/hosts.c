@@ -77,9 +77,12 @@ check_devices(struct health_run *run, const Health__Host *host, const Health__Ho
 
 		(void)snprintf(summary, sizeof(summary), "device %s is %s", device->uuid,
 			       device->unplugged ? "unplugged" : "faulty");
-		(void)snprintf(fix, sizeof(fix),
-			       "dmg storage replace nvme -l %s --old-uuid %s --new-uuid NEW_UUID",
-			       host->address, device->uuid);
+		(void)snprintf(
+		    fix, sizeof(fix),
+		    "%sfollow \"Replace a drive\" in docs/repair.md. With upstream's engine, it "
+		    "leads to dmg storage replace nvme -l %s --old-uuid %s --new-uuid NEW_UUID",
+		    device->unplugged ? "attach the device again; only if it is lost, " : "",
+		    host->address, device->uuid);
 		health_add(
 		    run, HEALTH_DEVICE_FAULTY,
 		    (struct health_finding){

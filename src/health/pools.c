@@ -135,9 +135,11 @@ check_availability(const struct pool_check *c)
 	char                      summary[HEALTH_TEXT_SIZE];
 
 	if (status->single_copy) {
-		report_values(c, status->unavailable_ranks, "values on these ranks cannot be read",
-			      "start the ranks. If they were excluded: dmg pool reintegrate ",
-			      " --ranks {ranks}");
+		report_values(
+		    c, status->unavailable_ranks, "values on these ranks cannot be read",
+		    "start the ranks; if they run, their server's log names a missing device. "
+		    "If they were excluded: dmg pool reintegrate ",
+		    " --ranks {ranks}");
 		report_lost_values(c);
 	} else if (exceeds_redundancy(c)) {
 		(void)snprintf(summary, sizeof(summary),

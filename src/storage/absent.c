@@ -2,16 +2,16 @@
  * A file system that is not mounted looks like blank storage, and a format would erase the block
  * devices that belong to it. Two things tell them apart: /etc/fstab, and a record of where the storage
  * was mounted. That lies in the server's state directory, and has two lines: the configured path and
- * its mount point.
+ * its mount point, which is empty on the root file system.
  */
 #include "storage/absent.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/fs.h"
 #include "common/str.h"
+#include "path.h"
 #include "storage_private.h"
 
 #define FSTAB      "/etc/fstab"
@@ -19,16 +19,6 @@
 #define RECORD_MAX (16 * KIB)
 
 /* ---- /etc/fstab ---- */
-
-static bool
-is_within(const char *path, const char *dir)
-{
-	size_t len = strlen(dir);
-
-	while (len > 0 && dir[len - 1] == '/')
-		len--;
-	return len > 0 && strncmp(path, dir, len) == 0 && (path[len] == '/' || path[len] == '\0');
-}
 
 /* The line is changed. */
 static int
@@ -44,7 +34,7 @@ check_entry(const struct stor_host *h, char *line, const char *path, struct faul
 	if (field == NULL || source[0] == '#')
 		return 0;
 	stor_mount_unescape(field, target, sizeof(target));
-	if (!is_within(path, target))
+	if (!stor_path_is_within(path, target))
 		return 0;
 	resolved = realpath(target, NULL); /* the mount table has no links */
 	if (stor_find_mount(h, resolved != NULL ? resolved : target, &m) != -ENOENT)
@@ -112,6 +102,18 @@ check_record(const struct stor_host *h, const struct stor_engine *e, const char 
 			   path, target, record);
 }
 
+char *
+stor_recorded_path(const struct stor_host *h, const struct stor_engine *e)
+{
+	bool                   has_one = h->state_dir != NULL && site_mounted_path(h, e) != NULL;
+	_cleanup_(freep) char *record  = has_one ? record_path(h, e) : NULL;
+	char                  *text    = NULL;
+
+	if (record != NULL && fs_read_file(record, RECORD_MAX, &text, NULL) == 0)
+		text[strcspn(text, "\n")] = '\0';
+	return text;
+}
+
 /* Cuts a path without links down to its mount point; to "" on the root file system. */
 static int
 cut_to_mount_point(const struct stor_host *h, char *path)
@@ -144,9 +146,7 @@ stor_record_mount_point(const struct stor_host *h, unsigned idx)
 	text   = str_format("%s\n%s\n", path, target);
 	if (record == NULL || text == NULL)
 		return;
-	if (target[0] == '\0')
-		(void)unlink(record); /* there is none as a rule */
-	else if (fs_read_file(record, RECORD_MAX, &old, NULL) < 0 || !str_eq(old, text))
+	if (fs_read_file(record, RECORD_MAX, &old, NULL) < 0 || !str_eq(old, text))
 		(void)fs_write_atomic(record, text, strlen(text),
 				      STOR_CONF_MODE); /* see the header */
 }

@@ -1,10 +1,12 @@
 /*
  * Block devices of class file: a regular file of the configured size. Old content is lost; a file
- * of another kind, or one that would not fit, is refused before anything is touched.
+ * of another kind, one in use, or one that would not fit, is refused before anything is touched.
  */
+#include <fcntl.h>
 #include <libgen.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 
 #include "common/size.h"
 #include "common/str.h"
@@ -62,6 +64,15 @@ check_space(const struct stor_host *h, const struct stor_tier *t, const char *de
 	return 0;
 }
 
+/* The embedded engine locks its files. */
+static bool
+is_locked(const char *device)
+{
+	_cleanup_(closep) int fd = open(device, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+
+	return fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
+
 static int
 file_check(const struct stor_host *h, const struct stor_tier *t, const char *device,
 	   struct fault *f)
@@ -86,7 +97,12 @@ file_check(const struct stor_host *h, const struct stor_tier *t, const char *dev
 		have_bytes = (uint64_t)st.st_blocks * 512;
 	else if (r != -ENOENT)
 		return failed(f, device, r, strerror(-r));
-	return check_space(h, t, device, have_bytes, f);
+	r = check_space(h, t, device, have_bytes, f);
+	if (r < 0 || !is_locked(device))
+		return r;
+	r = failed(f, device, -EBUSY, "it is in use: a process has locked it");
+	fault_resolve(f, "correct bdev_list; lslocks shows which process has %s", device);
+	return r;
 }
 
 static int

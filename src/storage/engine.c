@@ -7,6 +7,7 @@
 
 #include "common/str.h"
 #include "leftovers.h"
+#include "nvme_conf_compare.h"
 #include "ramdisk.h"
 #include "storage_private.h"
 
@@ -56,13 +57,15 @@ static int
 prepare_ramdisk(const struct stor_host *h, const struct stor_engine *e, struct fault *f)
 {
 	struct stor_scm_state s = {0};
-	int                   r;
+	int                   r = stor_scm_provider(e->scm_class)->look(h, e, &s, f);
 
-	if (!stor_ramdisk_is_only_copy(e))
-		return recreate_ramdisk(h, e, f);
-	r = stor_scm_provider(e->scm_class)->look(h, e, &s, f);
-	if (r < 0 || (s.mounted && !s.foreign && !s.interrupted))
+	if (r == 0)
+		r = stor_ramdisk_check_owner(h, e, &s, f);
+	if (r < 0)
 		return r;
+	if (stor_ramdisk_is_only_copy(e) && s.mounted && !s.foreign &&
+	    (!s.interrupted || stor_scm_has_pools(e)))
+		return 0;
 	stor_ramdisk_report_loss(h, e, &s);
 	return recreate_ramdisk(h, e, f);
 }
@@ -90,6 +93,8 @@ check_metadata(const struct stor_host *h, const struct stor_engine *e, struct st
 	/* an engine that was added to the configuration after the format has no directory yet */
 	dir = str_format("%s/engine%u", h->meta_dir, e->idx);
 	r   = dir ? stor_mkdir_owned(h, dir, f) : -ENOMEM;
+	if (r == 0)
+		r = stor_nvme_conf_check_devices(h, e, f);
 	return r < 0 ? r : prepare_ramdisk(h, e, f);
 }
 
@@ -118,7 +123,7 @@ check_scm(const struct stor_host *h, const struct stor_engine *e, struct stor_ne
 		n->scm = true;
 	if (n->scm)
 		add_reason(n, s.what);
-	return 0;
+	return n->scm ? 0 : stor_nvme_conf_check_devices(h, e, f);
 }
 
 int
@@ -167,11 +172,8 @@ stor_engine_check_nvme_conf(const struct stor_host *h, unsigned idx, bool *ret_r
 	if (r < 0 && r != -EFBIG) {
 		r = fault_plain(f, r, "cannot read device file %s of engine %u: %s", e->nvme_conf,
 				e->idx, strerror(-r));
-		fault_resolve(f,
-			      "bring the file back; only if the data of engine %u is not needed, "
-			      "format with --force, which writes it anew"
-			      "; see dmg system health first",
-			      e->idx);
+		fault_resolve(f, "restore the file. If bdev_list is the same as at the format, an "
+				 "empty file will do: the next start fills it");
 		return r;
 	}
 	if (r == 0 && stor_nvme_conf_check(text, len, &why) == 0)

@@ -7,8 +7,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/advice.h"
+#include "common/fs.h"
 #include "common/str.h"
+#include "format_row.h"
 #include "leftovers.h"
+#include "ownership.h"
 #include "predict.h"
 #include "ramdisk.h"
 #include "storage_private.h"
@@ -17,6 +21,7 @@ struct job {
 	const struct stor_engine *e;
 	struct stor_scm_state     state;
 	struct fault              look_fault; /* set: the SCM could not be examined */
+	struct fault              refusal;    /* set: see ownership.h */
 	bool                      needs;
 	bool                      purge;   /* no superblock, and the old data is to be removed */
 	bool                      at_risk; /* no superblock, and no consent to remove the data */
@@ -33,65 +38,11 @@ struct run {
 
 /* ---- rows ---- */
 
-static void
-row_fini(struct stor_format_row *row)
-{
-	free(row->name);
-	free(row->error);
-	free(row->info);
-}
-
-void
-stor_format_resp_fini(struct stor_format_resp *r)
-{
-	vec_foreach (&r->scm, row)
-		row_fini(row);
-	vec_foreach (&r->bdev, row)
-		row_fini(row);
-	vec_fini(&r->scm);
-	vec_fini(&r->bdev);
-}
-
-static char *
-fault_info(const struct fault *f)
-{
-	char buf[1024];
-
-	if (!fault_has_resolution(f))
-		return strdup("");
-	return strdup(fault_is_coded(f) ? fault_format_resolution(f, buf, sizeof(buf))
-					: f->resolution);
-}
-
-/* f NULL or unset: success, with an optional remark. */
-static int
-make_row(const struct stor_engine *e, const char *name, enum stor_status failure,
-	 const struct fault *f, const char *info, uint32_t role_bits, struct stor_format_row *ret)
-{
-	bool                   bad = f != NULL && f->set;
-	char                   text[1400];
-	struct stor_format_row row = {
-	    .engine_idx = e->idx,
-	    .name       = strdup(name),
-	    .status     = bad ? failure : STOR_STATUS_SUCCESS,
-	    .error      = strdup(bad ? fault_format(f, text, sizeof(text)) : ""),
-	    .info       = bad ? fault_info(f) : strdup(info ? info : ""),
-	    .role_bits  = role_bits,
-	};
-
-	if (row.name == NULL || row.error == NULL || row.info == NULL) {
-		row_fini(&row);
-		return -ENOMEM;
-	}
-	*ret = row;
-	return 0;
-}
-
 static int
 add_scm_row(struct run *run, struct job *j, const struct fault *f, const char *info)
 {
 	struct stor_format_row row;
-	int r = make_row(j->e, j->e->scm_mount, STOR_STATUS_ERR_SCM, f, info, 0, &row);
+	int r = stor_format_row_make(j->e, j->e->scm_mount, STOR_STATUS_ERR_SCM, f, info, 0, &row);
 
 	j->failed = j->failed || (f != NULL && f->set);
 	if (r == 0)
@@ -104,7 +55,7 @@ add_bdev_row(struct run *run, struct job *j, const char *name, const struct faul
 	     const char *info, uint32_t role_bits)
 {
 	struct stor_format_row row;
-	int r = make_row(j->e, name, STOR_STATUS_ERR_NVME, f, info, role_bits, &row);
+	int r = stor_format_row_make(j->e, name, STOR_STATUS_ERR_NVME, f, info, role_bits, &row);
 
 	j->failed = j->failed || (f != NULL && f->set);
 	if (r == 0)
@@ -174,7 +125,26 @@ look_for_leftovers(const struct stor_host *h, const struct stor_format_req *req,
 static bool
 has_work(const struct stor_format_req *req, const struct job *j)
 {
-	return j->needs || req->reformat || j->purge || j->at_risk;
+	return j->needs || req->reformat || j->purge || j->at_risk || j->refusal.set;
+}
+
+/*
+ * Whether an engine whose SCM stays as it is still gets its bdevs done. A ramdisk that is mounted and
+ * empty comes from a format that was stopped early, or from an engine start with control metadata.
+ */
+static bool
+has_bdev_work(const struct stor_format_req *req, const struct job *j, bool new_metadata)
+{
+	return !req->running[j->e->idx] &&
+	       (new_metadata ||
+		(j->e->scm_class == STOR_CLASS_RAM && j->state.mounted && j->state.empty));
+}
+
+/* Beside a superblock, daos_nvme.conf is the record of the devices that hold the engine's data. */
+static bool
+keeps_conf(const struct stor_engine *e, bool has_superblock)
+{
+	return has_superblock && fs_exists(e->nvme_conf);
 }
 
 static void
@@ -195,6 +165,18 @@ look(const struct stor_host *h, const struct stor_format_req *req, bool inside, 
 					  strerror(-r)); /* r is kept in the text */
 		j->needs = r < 0 || stor_scm_needs_format(&j->state);
 	}
+	/* Only now is the SCM of all engines mounted. */
+	for (unsigned i = 0; !req->reformat && i < h->n_engines; i++)
+		if (!jobs[i].look_fault.set && !jobs[i].state.foreign && !req->running[i])
+			(void)stor_ownership_check(h, jobs[i].e, &jobs[i].state,
+						   &jobs[i].refusal); /* plan_scm() reports it */
+}
+
+/* What a format without force refuses for the whole host. */
+static int
+check_host(const struct stor_host *h, struct fault *f)
+{
+	return stor_refuse_absent(h, f) ?: stor_ownership_check_metadata(h, f);
 }
 
 static int
@@ -221,9 +203,8 @@ check_request(const struct stor_host *h, const struct stor_format_req *req, cons
 		    "format replace option only valid if at least one engine requires format "
 		    "but no engines need format");
 		fault_resolve(
-		    f, "check the host: each of its engines has a rank; only if the data of one "
-		       "is not needed, erase the storage of that engine"
-		       "; see dmg system health first");
+		    f, "check the host: each of its engines has a superblock; only if the data of one is "
+"not needed, " ADVICE_DISCARD_ENGINE);
 		return r;
 	}
 	if (n_need < h->n_engines || ram_bytes == 0)
@@ -301,11 +282,15 @@ plan_scm(const struct stor_host *h, const struct stor_format_req *req, const str
 	if (req->running[j->e->idx])
 		return fault_plain(
 		    f, -EBUSY, "instance %u: can't format storage of running instance", j->e->idx);
+	if (j->refusal.set) {
+		*f = j->refusal;
+		return -ENOTEMPTY;
+	}
 	if (j->at_risk)
 		return fault_plain(f, -ENOTEMPTY,
 				   "engine %u may still hold pool data, but %s is missing: restore that "
 				   "file to keep the data. To discard the data, create the empty file "
-				   "%s.erased and format again (--replace keeps the rank), or use --force",
+				   "%s.erased and format again (--replace keeps the rank)",
 				   j->e->idx, j->e->superblock, j->e->superblock);
 	/* data is about to be destroyed: be sure first */
 	if ((!j->needs || j->purge) && !req->no_hugepages) {
@@ -443,7 +428,7 @@ format_bdevs(struct run *run, struct job *j)
 		return add_bdev_row(run, j, STOR_NIL_NAME, &f, NULL, 0);
 	for (size_t t = 0; r == 0 && !superblock && t < e->n_bdevs; t++)
 		r = format_tier(run, j, &e->bdevs[t]);
-	if (r == 0 && !j->failed)
+	if (r == 0 && !j->failed && !keeps_conf(e, superblock))
 		r = write_conf(run, j);
 	return r;
 }
@@ -466,11 +451,7 @@ seal(struct run *run, struct job *j)
 	return add_scm_row(run, j, &f, NULL);
 }
 
-/*
- * A formatted engine that is not to be formatted again. A ramdisk that is mounted and empty comes
- * from a format that was stopped early, or from an engine start with control metadata: its bdevs
- * are still to be done.
- */
+/* A formatted engine that is not to be formatted again. */
 static int
 keep_scm(struct run *run, struct job *j)
 {
@@ -479,8 +460,7 @@ keep_scm(struct run *run, struct job *j)
 	bool empty_ram = j->e->scm_class == STOR_CLASS_RAM && j->state.mounted && j->state.empty;
 	int  r         = 0;
 
-	j->skipped =
-	    run->exec.req->running[j->e->idx] || (!empty_ram && !run->resp.metadata_formatted);
+	j->skipped = !has_bdev_work(run->exec.req, j, run->resp.metadata_formatted);
 	if (j->state.foreign)
 		(void)fault_plain(&f, -EBUSY, "cannot use %s for engine %u: %s", j->e->scm_mount,
 				  j->e->idx, j->state.what);
@@ -515,7 +495,7 @@ stor_format(const struct stor_host *h, const struct stor_format_req *req,
 {
 	struct run run = {.exec = {.host = h, .req = req}};
 	struct job jobs[STOR_MAX_ENGINES];
-	int        r = req->reformat ? check_before_metadata(h, req, f) : stor_refuse_absent(h, f);
+	int        r = req->reformat ? check_before_metadata(h, req, f) : check_host(h, f);
 
 	if (r == 0 && h->n_engines > 0) {
 		r = format_metadata(&run.exec, &run.resp.metadata_formatted, f);
@@ -675,17 +655,18 @@ say_plan(const struct stor_host *h, const struct stor_plan *p, struct stor_plan_
 }
 
 static int
-plan_bdevs(const struct job *j, struct stor_plan *p)
+plan_bdevs(const struct stor_format_req *req, const struct job *j, struct stor_plan *p)
 {
+	bool superblock = !req->reformat && fs_exists(j->e->superblock);
 	int r = 0;
 
-	for (size_t t = 0; t < j->e->n_bdevs; t++) {
+	for (size_t t = 0; !superblock && t < j->e->n_bdevs; t++) {
 		const struct stor_tier *tier = &j->e->bdevs[t];
 
 		for (size_t i = 0; r == 0 && i < tier->n_devices; i++)
 			r = stor_plan_add(p, STOR_STEP_BDEV_FORMAT, j->e, tier, tier->devices[i]);
 	}
-	if (r == 0 && j->e->n_bdevs > 0)
+	if (r == 0 && j->e->n_bdevs > 0 && !keeps_conf(j->e, superblock))
 		r = stor_plan_add(p, STOR_STEP_NVME_CONF, j->e, NULL, j->e->nvme_conf);
 	return r;
 }
@@ -714,29 +695,43 @@ say_found(const struct stor_host *h, const struct job *j, struct stor_plan_text 
 	return r;
 }
 
+/* The steps that format_engine() would do. busy: the engine runs, and a forced format stops it first. */
+static int
+plan_engine(const struct stor_host *h, const struct stor_format_req *req, const struct job *j,
+	    bool new_metadata, bool busy, struct stor_plan *p, struct fault *f)
+{
+	struct stor_format_req scm_only = *req;
+	bool                   scm      = has_work(req, j);
+	int                    r;
+
+	scm_only.no_hugepages = true;
+	r                     = scm ? plan_scm(h, &scm_only, j, p, f) : 0;
+	if (r == 0 && !req->no_hugepages &&
+	    (scm || (!j->state.foreign && has_bdev_work(req, j, new_metadata)))) {
+		r = plan_bdevs(req, j, p);
+		if (r == 0 && (req->reformat || !fs_exists(j->e->superblock)))
+			r = busy ? check_bdevs_except_nvme(h, j->e, true, f) : check_bdevs(h, j->e, f);
+	}
+	return r == 0 && scm ? stor_plan_add(p, STOR_STEP_SCM_SEAL, j->e, NULL, j->e->marker) : r;
+}
+
 static int
 dry_run_engine(const struct stor_host *h, const struct stor_format_req *req, const struct job *j,
-	       struct stor_plan_text *t)
+	       bool new_metadata, bool busy, struct stor_plan_text *t)
 {
 	struct stor_plan p = {0};
 	struct fault     f = FAULT_INIT;
 	char             text[1400];
 	int              r = say_found(h, j, t);
 
-	if (r == 0 && !has_work(req, j))
-		return say(t, str_format("engine %u: nothing to do", j->e->idx));
 	if (r == 0)
-		r = plan_scm(h, req, j, &p, &f);
-	if (r == 0 && !req->no_hugepages)
-		r = check_bdevs(h, j->e, &f);
+		r = plan_engine(h, req, j, new_metadata, busy, &p, &f);
 	if (r < 0 && f.set)
 		r = say(t, str_format("engine %u: refused: %s", j->e->idx,
 				      fault_format(&f, text, sizeof(text))));
-	else if (r == 0 && !req->no_hugepages)
-		r = plan_bdevs(j, &p);
-	if (r == 0 && !f.set)
-		r = stor_plan_add(&p, STOR_STEP_SCM_SEAL, j->e, NULL, j->e->marker);
-	if (r == 0 && !f.set)
+	else if (r == 0 && p.steps.n == 0)
+		r = say(t, str_format("engine %u: nothing to do", j->e->idx));
+	else if (r == 0)
 		r = say_plan(h, &p, t);
 	stor_plan_fini(&p);
 	return r;
@@ -746,6 +741,7 @@ int
 stor_format_dry_run(const struct stor_host *h, const struct stor_format_req *req,
 		    struct stor_plan_text *ret, struct fault *f)
 {
+	struct stor_format_req stopped = *req;
 	struct stor_plan_text t = {0};
 	struct stor_plan      p = {0};
 	struct job            jobs[STOR_MAX_ENGINES];
@@ -754,17 +750,19 @@ stor_format_dry_run(const struct stor_host *h, const struct stor_format_req *req
 	int                   r = stor_meta_needs_format(h, &needs, why, sizeof(why), f);
 
 	if (r == 0 && !req->reformat)
-		r = stor_refuse_absent(h, f);
+		r = check_host(h, f);
 	if (r == 0 && h->meta_path != NULL && (needs || req->reformat)) {
 		r = stor_meta_plan(h, &p, f);
 		if (r == 0)
 			r = say_plan(h, &p, &t);
 	}
 	stor_plan_fini(&p);
+	if (req->reformat)
+		memset(stopped.running, 0, sizeof(stopped.running));
 	if (r == 0)
-		look(h, req, false, jobs);
+		look(h, &stopped, false, jobs);
 	for (unsigned i = 0; r == 0 && i < h->n_engines; i++)
-		r = dry_run_engine(h, req, &jobs[i], &t);
+		r = dry_run_engine(h, &stopped, &jobs[i], needs, req->running[i], &t);
 	if (r < 0) {
 		stor_plan_text_fini(&t);
 		return r;

@@ -7,6 +7,7 @@
 
 #include "common/size.h"
 #include "common/str.h"
+#include "ownership.h"
 #include "storage_private.h"
 
 #define SUPERBLOCK_MAX 65536
@@ -102,6 +103,7 @@ stor_found_on(const struct stor_host *h, const struct stor_tier *t, const char *
 		const struct stor_host *h;
 		struct strbuf           text;
 	} all = {.h = h};
+	_cleanup_(freep) char *label = NULL;
 	struct stat st;
 	char        size[SIZE_TEXT_MAX];
 	int         r;
@@ -120,5 +122,8 @@ stor_found_on(const struct stor_host *h, const struct stor_tier *t, const char *
 		return strdup("nothing");
 	if (r < 0)
 		return str_format("unknown: %s", strerror(-r));
-	return str_format("a file of %s", size_format_iec((uint64_t)st.st_size, size));
+	label = stor_ownership_label_text(device);
+	return label == NULL
+		   ? NULL
+		   : str_format("a file of %s%s", size_format_iec((uint64_t)st.st_size, size), label);
 }

@@ -6,8 +6,11 @@
 #include "leftovers.h"
 
 #include <dirent.h>
+#include <limits.h>
+#include <stdio.h>
 #include <string.h>
 
+#include "common/fs.h"
 #include "common/str.h"
 #include "common/uuid.h"
 
@@ -63,6 +66,21 @@ count_entries(const char *dir, int (*matches)(const struct dirent *))
 		free(entries[i]);
 	free((void *)entries);
 	return n;
+}
+
+bool
+stor_scm_has(const struct stor_engine *e, const char *name)
+{
+	char path[PATH_MAX];
+
+	return snprintf(path, sizeof(path), "%s/%s", e->scm_mount, name) < PATH_MAX &&
+	       fs_exists(path);
+}
+
+bool
+stor_scm_has_pools(const struct stor_engine *e)
+{
+	return count_entries(e->scm_mount, is_pool) != 0;
 }
 
 int

@@ -13,6 +13,10 @@ enum stor_leftovers {
 	STOR_LEFTOVERS_AT_RISK /* the superblock was lost, and there may be pools */
 };
 
+/* Whether scm_mount has this file, or the directory of a pool. One that cannot be read may have pools. */
+bool stor_scm_has(const struct stor_engine *e, const char *name);
+bool stor_scm_has_pools(const struct stor_engine *e);
+
 /* Reads only. */
 int stor_leftovers_find(const struct stor_host *h, const struct stor_engine *e,
 			enum stor_leftovers *ret, struct fault *f);

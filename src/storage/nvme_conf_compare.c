@@ -4,17 +4,37 @@
 #include <jansson.h>
 #include <stdlib.h>
 
+#include "common/fs.h"
 #include "common/str.h"
 #include "config/config.h"
+#include "path.h"
 #include "storage_private.h"
 
-static bool
-is_same_path(const char *a, const char *b)
+/* The entries of the subsystem bdev, to be released; NULL if the file cannot be read. */
+static json_t *
+load_entries(const char *path)
 {
-	_cleanup_(freep) char *real_a = realpath(a, NULL);
-	_cleanup_(freep) char *real_b = realpath(b, NULL);
+	json_t *root       = path == NULL ? NULL : json_load_file(path, 0, NULL);
+	json_t *subsystems = json_object_get(root, "subsystems");
+	json_t *entries    = NULL;
 
-	return str_eq(real_a != NULL ? real_a : a, real_b != NULL ? real_b : b);
+	for (size_t i = 0; entries == NULL && i < json_array_size(subsystems); i++) {
+		json_t     *subsystem = json_array_get(subsystems, i);
+		const char *name      = json_string_value(json_object_get(subsystem, "subsystem"));
+
+		if (name != NULL && str_eq(name, "bdev"))
+			entries = json_incref(json_object_get(subsystem, "config"));
+	}
+	json_decref(root);
+	return entries;
+}
+
+static const char *
+drive_address(const json_t *entries, size_t i)
+{
+	const json_t *params = json_object_get(json_array_get(entries, i), "params");
+
+	return json_string_value(json_object_get(params, "traddr"));
 }
 
 static const char *
@@ -29,7 +49,7 @@ static bool
 remove_entry(json_t *entries, const char *path)
 {
 	for (size_t i = 0; i < json_array_size(entries); i++)
-		if (file_name(entries, i) != NULL && is_same_path(file_name(entries, i), path))
+		if (file_name(entries, i) != NULL && stor_path_is_same(file_name(entries, i), path))
 			return json_array_remove(entries, i) == 0;
 	return false;
 }
@@ -53,29 +73,87 @@ find_difference(json_t *entries, const struct cfg_engine *cfg)
 	return NULL;
 }
 
+static int
+refuse_difference(const char *path, const char *device, struct fault *f)
+{
+	(void)fault_plain(f, -EINVAL, "bdev_list differs from %s: only one of them names %s", path,
+			  device);
+	fault_resolve(f, "the engine reads only that file: restore bdev_list and the order of the "
+			 "engines, or correct the path in both if the device has moved");
+	return -EINVAL;
+}
+
 int
 stor_nvme_conf_compare(const struct stor_host *h, unsigned idx, const struct cfg_engine *cfg,
 		       struct fault *f)
 {
-	const char *path = stor_nvme_conf_path(h, idx);
-	json_t     *root = path == NULL || h->keep_conf ? NULL : json_load_file(path, 0, NULL);
-	json_t     *subsystems = json_object_get(root, "subsystems");
-	const char *device     = NULL;
-	int         r          = 0;
+	const char *path    = stor_nvme_conf_path(h, idx);
+	json_t     *entries = h->keep_conf ? NULL : load_entries(path);
+	const char *device  = entries != NULL ? find_difference(entries, cfg) : NULL;
+	int         r       = device != NULL ? refuse_difference(path, device, f) : 0;
 
-	for (size_t i = 0; device == NULL && i < json_array_size(subsystems); i++) {
-		json_t     *subsystem = json_array_get(subsystems, i);
-		const char *name      = json_string_value(json_object_get(subsystem, "subsystem"));
+	json_decref(entries);
+	return r ?: stor_nvme_conf_check_devices(h, &h->engines[idx], f);
+}
 
-		if (name != NULL && str_eq(name, "bdev"))
-			device = find_difference(json_object_get(subsystem, "config"), cfg);
+static bool
+entry_is(const json_t *entries, size_t i, const char *device)
+{
+	if (file_name(entries, i) != NULL)
+		return stor_path_is_same(file_name(entries, i), device);
+	return drive_address(entries, i) != NULL &&
+	       stor_drive_is(device, drive_address(entries, i));
+}
+
+bool
+stor_nvme_conf_names(const char *path, const char *device)
+{
+	json_t *entries = load_entries(path);
+	bool    found   = false;
+
+	for (size_t i = 0; !found && i < json_array_size(entries); i++)
+		found = entry_is(entries, i, device);
+	json_decref(entries);
+	return found;
+}
+
+static bool
+is_listed(const json_t *entries, size_t i, const struct stor_engine *e)
+{
+	for (size_t t = 0; t < e->n_bdevs; t++)
+		for (size_t d = 0; d < e->bdevs[t].n_devices; d++)
+			if (entry_is(entries, i, e->bdevs[t].devices[d]))
+				return true;
+	return false;
+}
+
+/* A drive that no engine lists is accepted: a replaced one stays in the file. */
+static const char *
+unassigned_device(const struct stor_host *h, const struct stor_engine *e, const json_t *entries,
+		  size_t i)
+{
+	if (is_listed(entries, i, e))
+		return NULL;
+	for (unsigned k = 0; drive_address(entries, i) != NULL && k < h->n_engines; k++)
+		if (is_listed(entries, i, &h->engines[k]))
+			return drive_address(entries, i);
+	return file_name(entries, i);
+}
+
+int
+stor_nvme_conf_check_devices(const struct stor_host *h, const struct stor_engine *e,
+			     struct fault *f)
+{
+	bool    is_used = !h->keep_conf && fs_exists(e->superblock);
+	json_t *entries = is_used ? load_entries(e->nvme_conf) : NULL;
+	int     r       = 0;
+
+	for (size_t i = 0; r == 0 && i < json_array_size(entries); i++) {
+		const char *device = unassigned_device(h, e, entries, i);
+
+		if (device != NULL)
+			r = refuse_difference(e->nvme_conf, device, f);
 	}
-	if (device != NULL) {
-		r = fault_plain(f, -EINVAL, "bdev_list differs from %s: only one of them names %s",
-				path, device);
-		fault_resolve(f, "the engine reads only that file: restore bdev_list, or correct "
-				 "the path in both if the device has moved");
-	}
-	json_decref(root);
+	json_decref(entries);
 	return r;
 }

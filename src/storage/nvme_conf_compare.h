@@ -4,6 +4,7 @@
 #include "common/fault.h"
 
 struct cfg_engine;
+struct stor_engine;
 struct stor_host;
 
 /*
@@ -12,3 +13,11 @@ struct stor_host;
  */
 int stor_nvme_conf_compare(const struct stor_host *h, unsigned idx, const struct cfg_engine *cfg,
 			   struct fault *f);
+/*
+ * BLOCKING. For the start of an engine with a superblock: -EINVAL if its daos_nvme.conf would make it
+ * use a device that the configuration does not give to it. A device that only bdev_list has does no harm.
+ */
+int stor_nvme_conf_check_devices(const struct stor_host *h, const struct stor_engine *e,
+				 struct fault *f);
+/* BLOCKING. Whether a daos_nvme.conf names this entry of a bdev_list. path may be NULL. */
+bool stor_nvme_conf_names(const char *path, const char *device);

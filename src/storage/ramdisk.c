@@ -1,4 +1,4 @@
-/* Recognizes the embedded engine by its files beside daos_nvme.conf. */
+/* Recognizes the embedded engine by its files, and a ramdisk that the control metadata does not know. */
 #include "ramdisk.h"
 
 #include <fcntl.h>
@@ -7,6 +7,7 @@
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/str.h"
+#include "leftovers.h"
 
 bool
 stor_ramdisk_is_only_copy(const struct stor_engine *e)
@@ -17,6 +18,8 @@ stor_ramdisk_is_only_copy(const struct stor_engine *e)
 
 	if (e->nvme_conf == NULL)
 		return false;
+	if (stor_scm_has(e, "daos_sys/smd"))
+		return true;
 	db  = fs_join(e->nvme_conf, "../daos_sys/sys_db");
 	key = fs_join(e->nvme_conf, "../daos_sys/rank_key");
 	/* The key decides when sys_db is damaged. Without memory, keeping the data is safer. */
@@ -25,6 +28,38 @@ stor_ramdisk_is_only_copy(const struct stor_engine *e)
 	fd = open(db, O_RDONLY | O_CLOEXEC);
 	return fd >= 0 && read(fd, magic, sizeof(magic) - 1) > 0 &&
 	       str_eq(magic, ENGINE_SYSDB_MAGIC);
+}
+
+/* Whether the control metadata shows that this engine has run, or was erased. */
+static bool
+has_run(const struct stor_host *h, const struct stor_engine *e)
+{
+	enum stor_leftovers left;
+
+	return fs_exists(e->superblock) ||
+	       (stor_leftovers_find(h, e, &left, NULL) == 0 && left != STOR_LEFTOVERS_NONE);
+}
+
+int
+stor_ramdisk_check_owner(const struct stor_host *h, const struct stor_engine *e,
+			 const struct stor_scm_state *s, struct fault *f)
+{
+	bool has_superblock;
+
+	if (h->meta_path == NULL || !s->mounted || s->foreign)
+		return 0;
+	has_superblock = stor_scm_has(e, "superblock");
+	if (!has_superblock &&
+	    (!stor_scm_has_pools(e) || stor_scm_has(e, "superblock.erased") || has_run(h, e)))
+		return 0;
+	return fault_plain(
+	    f, -ENOTEMPTY,
+	    "nothing was changed: the ramdisk at %s holds %s, but %s/engine%u has no "
+	    "record of that; restore control_metadata and the order of the engines in "
+	    "the configuration. Only if the data of that ramdisk and its devices is not "
+	    "needed, unmount it",
+	    e->scm_mount, has_superblock ? "an engine with its superblock" : "pools", h->meta_dir,
+	    e->idx);
 }
 
 void

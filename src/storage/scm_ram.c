@@ -179,9 +179,7 @@ ram_plan(const struct stor_host *h, const struct stor_engine *e, const struct st
 		    f, -ENOTEMPTY,
 		    "%s of engine %u is not mounted but holds files, which a mount would hide",
 		    e->scm_mount, e->idx);
-		fault_resolve(f, "move the files away or, if they are not needed, format with "
-				 "--force, which removes them"
-				 "; see dmg system health first");
+		fault_resolve(f, "move the files away");
 		return r;
 	}
 	r = check_rights(h, e, f);

@@ -103,7 +103,8 @@ struct stor_need {
  * and intact, the ramdisk is re-created here (it holds nothing that outlives an engine) and
  * need->scm is false. Mounts control metadata when it has a device, so that the superblock can be
  * read; it stays mounted. Errors: fault 106, 312, 317, not supported classes, and failures of the
- * re-creation. Doubt about a check counts as "needs format" with the doubt in `reason`.
+ * re-creation. A ramdisk with data of another engine is an error and stays as it is; so is a
+ * daos_nvme.conf with a device that the configuration does not give to this engine. Doubt about a check counts as "needs format" with the doubt in `reason`.
  */
 int stor_engine_check(const struct stor_host *h, unsigned idx, struct stor_need *ret,
 		      struct fault *f);
@@ -208,7 +209,7 @@ int stor_format_precheck(const struct stor_host *h, const struct stor_format_req
 /*
  * BLOCKING (reads only). What is there now and what stor_format() would do, in lines for a person
  * ("engine 0: found on /dev/sdb: xfs", "engine 0: mount a tmpfs at /mnt/daos of 6 GiB"). Nothing is
- * changed.
+ * changed. With reformat, req->running names the engines that the format would stop first.
  */
 struct stor_plan_text {
 	VEC(char *) lines;

@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/crc.h"
 #include "common/engine_mark.h"
 #include "common/fs.h"
@@ -97,9 +98,8 @@ static int
 refuse_foreign(const struct eng_sysdb *db, int err, struct fault *f)
 {
 	return fault_plain(f, err,
-			   "set engine_path to the engine that owns this storage or, if its pools "
-			   "are not needed, format it: %s was not written by this engine"
-			   "; see dmg system health first",
+			   "%s was not written by this engine; set engine_path to the engine that "
+			   "owns this storage or, if its pools are not needed, " ADVICE_DISCARD_ENGINE,
 			   db->path);
 }
 
@@ -122,8 +122,7 @@ eng_sysdb_decode(struct eng_sysdb *db, const void *data, size_t len, struct faul
 	if (r == -EBADMSG)
 		return fault_plain(f, r,
 				   "%s is damaged; restore it from a copy or, if the rank's "
-				   "pools are not needed, format the storage"
-				   "; see dmg system health first",
+				   "pools are not needed, " ADVICE_DISCARD_ENGINE,
 				   db->path);
 	return r < 0 ? fault_plain(f, r, "%s: %s", db->path, strerror(-r)) : 0;
 }

@@ -7,11 +7,12 @@
 #include <uuid/uuid.h>
 
 #include "common/crc.h"
+#include "common/engine_mark.h"
 #include "common/fs.h"
 #include "common/str.h"
 #include "store/bulk.h"
 
-#define MAGIC     "DAOSCDEV"
+#define MAGIC     ENGINE_LABEL_MAGIC
 #define FORMAT    1
 #define FILE_MODE 0660
 
@@ -25,6 +26,7 @@ struct label {
 };
 
 static_assert(sizeof(struct label) == 512, "one sector");
+static_assert(offsetof(struct label, uuid) == ENGINE_LABEL_UUID_OFFSET, "the server reads it");
 
 static uint32_t
 label_crc(const struct label *l)
@@ -69,7 +71,7 @@ store_label_read(int fd, struct uuid *ret)
 char *
 store_label_block_path(const char *dir, const struct uuid *device)
 {
-	return str_format("%s/daos_sys/block0-%s", dir, device->s);
+	return str_format("%s/" ENGINE_LABEL_BLOCK "%s", dir, device->s);
 }
 
 int

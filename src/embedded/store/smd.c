@@ -9,6 +9,7 @@
 #include <sys/file.h>
 #include <uuid/uuid.h>
 
+#include "common/advice.h"
 #include "common/crc.h"
 #include "common/fs.h"
 #include "common/str.h"
@@ -397,8 +398,7 @@ smd_open(const struct store_opts *o, struct smd **ret, struct fault *f)
 	else if (r == -EBADMSG)
 		(void)fault_plain(f, r,
 				  "%s/smd is damaged; restore it from a copy or, if the "
-				  "rank's pools are not needed, format the storage"
-				  "; see dmg system health first",
+				  "rank's pools are not needed, " ADVICE_DISCARD_ENGINE,
 				  sys_dir);
 	else
 		(void)fault_plain(f, r, "%s/smd: %s", sys_dir, strerror(-r));

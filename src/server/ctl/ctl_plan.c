@@ -55,8 +55,7 @@ srv_storage_format_plan(struct rpc_call *call, const ProtobufCMessage *msg, void
 		op->req.reformat     = req->reformat;
 		op->req.replace      = req->replace;
 		op->req.no_hugepages = s->cfg->disable_hugepages;
-		/* with --force engines are ended first */
-		for (size_t k = 0; !req->reformat && k < har_harness_count(s->harness); k++)
+		for (size_t k = 0; k < har_harness_count(s->harness); k++)
 			op->req.running[k] = har_state_has_process(
 			    har_instance_state(har_harness_get(s->harness, k)));
 		r = loop_job_submit(s->loop, plan_work, plan_done, op);

@@ -186,7 +186,7 @@ files_below_an_unmounted_ramdisk_need_force(void **state)
 	dir = fix_path(&x, "scm0/sub");
 	assert_int_equal(fs_mkdir_all(dir, 0755), 0);
 	format(&x, &plain_req, &resp);
-	assert_row(&resp.scm.v[0], "/scm0", STOR_STATUS_ERR_SCM, "holds files", "--force");
+	assert_row(&resp.scm.v[0], "/scm0", STOR_STATUS_ERR_SCM, "holds files", "move the files");
 	assert_true(fix_exists(&x, "scm0/sub"));
 	stor_format_resp_fini(&resp);
 	assert_formatted(&x, &force_req);

@@ -9,6 +9,7 @@ unit_tests = [
   'mountinfo',
   'nvme_conf',
   'ops_system',
+  'ownership',
   'scan',
   'serve',
   'usable',
