@@ -12,7 +12,7 @@
 #include "common/str.h"
 #include "security/tls.h"
 
-#define MEMO "expiry" /* in the session file, which belongs to these very files */
+#define CACHE_KEY "expiry" /* in the session file, which belongs to these very files */
 
 /* A date that cannot be read counts as long past. */
 static int64_t
@@ -53,7 +53,7 @@ expiry_of_files(const struct sec_files *files, struct sec_expiry *ret)
 static bool
 recall_expiry(struct sec_tls *tls, struct sec_expiry *ret)
 {
-	_cleanup_(freep) char *text = sec_tls_recall(tls, MEMO);
+	_cleanup_(freep) char *text = sec_tls_recall(tls, CACHE_KEY);
 	char                  *ca   = text != NULL ? strchr(text, ' ') : NULL;
 
 	if (ca == NULL)
@@ -78,7 +78,7 @@ sec_tls_expiry(struct sec_tls *tls, struct sec_expiry *ret)
 		return -ENOMEM;
 	if (unparsed) {
 		(void)snprintf(text, sizeof(text), "%" PRId64 " %" PRId64, ret->own, ret->ca);
-		sec_tls_remember(tls, MEMO, text);
+		sec_tls_remember(tls, CACHE_KEY, text);
 	}
 	return 0;
 }

@@ -294,7 +294,7 @@ holds(const struct sec_revocations *l, const struct sec_revocation *e)
 
 int
 sec_revocations_merge(struct sec_revocations *l, const struct sec_revocations *from,
-		      struct sec_revocations *news)
+		      struct sec_revocations *added)
 {
 	_cleanup_(sec_revocations_fini) struct sec_revocations merged = {0};
 	int                                                    r;
@@ -308,7 +308,7 @@ sec_revocations_merge(struct sec_revocations *l, const struct sec_revocations *f
 	r = trim(&merged);
 	for (size_t i = 0; r == 0 && i < from->entries.n; i++)
 		if (!holds(l, &from->entries.v[i]) && holds(&merged, &from->entries.v[i]))
-			r = vec_push(&news->entries, from->entries.v[i]);
+			r = vec_push(&added->entries, from->entries.v[i]);
 	if (r < 0)
 		return r;
 	sec_revocations_fini(l);

@@ -51,11 +51,11 @@ bool sec_revocations_cover(const struct sec_revocations *l, const char *serial, 
 int sec_revocations_plan(const struct sec_revocations *l, const struct sec_revocations *asked,
 			 bool undo, uint64_t now_ms, struct sec_revocations *changes);
 /*
- * Takes what is new or later in `from`, and appends it to *news. Beyond SEC_REVOCATIONS_MAX the
+ * Takes what is new or later in `from`, and appends it to *added. Beyond SEC_REVOCATIONS_MAX the
  * oldest undone entries are dropped. After -E2BIG and -ENOMEM the list is unchanged.
  */
 int sec_revocations_merge(struct sec_revocations *l, const struct sec_revocations *from,
-			  struct sec_revocations *news);
+			  struct sec_revocations *added);
 
 /*
  * For a list that was read or received. An entry more than a century ahead could never be outdated,

@@ -65,7 +65,7 @@ static int
 record(const char *dir, const struct sec_identity *id, bool undo, struct fault *f)
 {
 	_cleanup_(sec_revocations_fini) struct sec_revocations list = {0}, changes = {0},
-							       news = {0};
+							       added = {0};
 	_cleanup_(freep) char *path = fs_join(dir, SEC_REVOCATIONS_FILE);
 	struct sec_revocation  e;
 	struct sec_revocations asked = {{&e, 1, 1}};
@@ -75,8 +75,8 @@ record(const char *dir, const struct sec_identity *id, bool undo, struct fault *
 		return r;
 	r = path != NULL ? sec_revocation_init(&e, id->serial, id->key_id, id->name, "") : -ENOMEM;
 	r = r ?: sec_revocations_plan(&list, &asked, undo, (uint64_t)time(NULL) * 1000, &changes);
-	r = r ?: sec_revocations_merge(&list, &changes, &news);
-	if (r == 0 && news.entries.n > 0)
+	r = r ?: sec_revocations_merge(&list, &changes, &added);
+	if (r == 0 && added.entries.n > 0)
 		r = sec_revocations_write(path, &list, RECORD_MODE);
 	return r < 0 ? fault_plain(f, r, "cannot write %s/" SEC_REVOCATIONS_FILE ": %s", dir,
 				   strerror(-r))

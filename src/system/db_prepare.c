@@ -40,7 +40,7 @@ int
 sys_db_look(const struct sys_db_opts *opts, enum sys_db_found *ret, struct rep_info *ret_stored,
 	    struct fault *f)
 {
-	size_t strangers = 0, others = 0;
+	size_t unlisted = 0, others = 0;
 	int    r;
 
 	*ret        = SYS_DB_NOTHING;
@@ -62,14 +62,14 @@ sys_db_look(const struct sys_db_opts *opts, enum sys_db_found *ret, struct rep_i
 		const char *address = ret_stored->servers[i].address;
 
 		if (!is_configured(opts, address))
-			strangers++;
+			unlisted++;
 		else
 			others += strcmp(address, opts->address) != 0;
 	}
 	/* Recorded changes count only on a host that the group or the configuration ties to them. */
-	*ret = strangers > 0 && others == 0 &&
-		       (strangers == ret_stored->n_servers || !has_added_replica(opts, ret_stored))
-		   ? SYS_DB_STRANGERS
+	*ret = unlisted > 0 && others == 0 &&
+		       (unlisted == ret_stored->n_servers || !has_added_replica(opts, ret_stored))
+		   ? SYS_DB_UNLISTED
 		   : SYS_DB_GROUP;
 	return 0;
 }
@@ -85,7 +85,7 @@ sys_group_voters(const struct rep_info *group)
 }
 
 int
-sys_db_stranded_fault(const char *dir, const struct rep_info *stored, struct fault *f)
+sys_db_unlisted_fault(const char *dir, const struct rep_info *stored, struct fault *f)
 {
 	_cleanup_(strbuf_fini) struct strbuf group = STRBUF_INIT;
 
@@ -122,7 +122,7 @@ sys_db_prepare(const struct sys_db_opts *opts, struct fault *f)
 		return sys_db_seed(&seed, &backup, f);
 	}
 	if (sys_group_voters(&stored) > 1)
-		return sys_db_stranded_fault(opts->dir, &stored, f);
+		return sys_db_unlisted_fault(opts->dir, &stored, f);
 	r = sys_state_load(opts->dir, &state, f);
 	if (r < 0)
 		return r;

@@ -45,9 +45,10 @@ struct sys_db_opts {
 	 * Neither begin a database nor take one over, whatever is in the directory: an empty one waits
 	 * for the leader to add this replica.
 	 */
-	bool as_it_is;
+	bool     as_it_is;
 	uint64_t system; /* the identity of a database that is bootstrapped; 0: a new one */
-	uint32_t followed_number; /* of the database that this host follows; a new one gets a higher one */
+	uint32_t
+	    followed_number; /* of the database that this host follows; a new one gets a higher one */
 	unsigned snapshot_threshold; /* log entries between snapshots; 0: the usual */
 	/* How to reach other replicas (replica/replica.h); NULL for a single one. */
 	const struct rep_transport *transport;
@@ -79,9 +80,9 @@ struct sys_db_opts {
 
 /* What a replica's directory holds. */
 enum sys_db_found {
-	SYS_DB_NOTHING,   /* no database: never begun, or gone */
-	SYS_DB_GROUP,     /* one whose group has another configured replica, or only configured ones */
-	SYS_DB_STRANGERS, /* one whose other replicas are all no longer configured */
+	SYS_DB_NOTHING, /* no database: never begun, or gone */
+	SYS_DB_GROUP, /* one whose group has another configured replica, or only configured ones */
+	SYS_DB_UNLISTED, /* one whose other replicas are all no longer configured */
 	_SYS_DB_FOUND_MAX
 };
 /*
@@ -92,8 +93,8 @@ int sys_db_look(const struct sys_db_opts *opts, enum sys_db_found *ret, struct r
 		struct fault *f);
 
 size_t sys_group_voters(const struct rep_info *group);
-/* The error for SYS_DB_STRANGERS when the stored group has several voters. Returns -EINVAL. */
-int sys_db_stranded_fault(const char *dir, const struct rep_info *stored, struct fault *f);
+/* The error for SYS_DB_UNLISTED when the stored group has several voters. Returns -EINVAL. */
+int sys_db_unlisted_fault(const char *dir, const struct rep_info *stored, struct fault *f);
 /*
  * Bootstraps a database when this is the bootstrap replica and there is none. Gives a database with one
  * voter this address when the stored one is no longer configured. Blocking.
@@ -137,11 +138,12 @@ struct sys_pools       sys_db_pools(const struct sys_db *db);
 const struct sys_pool *sys_db_pool(const struct sys_db *db, const struct uuid *uuid);
 const struct sys_pool *sys_db_pool_by_label(const struct sys_db *db, const char *label);
 /* Attributes. Keys begin with their name space. NULL when not stored. */
-#define SYS_ATTR_USER "attr." /* attributes of users */
-#define SYS_ATTR_PROP "prop." /* system properties */
-#define SYS_ATTR_MGMT "mgmt." /* the service's own */
+#define SYS_ATTR_USER    "attr."         /* attributes of users */
+#define SYS_ATTR_PROP    "prop."         /* system properties */
+#define SYS_ATTR_MGMT    "mgmt."         /* the service's own */
 #define SYS_ATTR_FINDING "mgmt.finding." /* what the checker found, by number */
-#define SYS_ATTR_POOL_LEFT "mgmt.pool_left." /* by UUID of a pool that is gone: ranks that may keep parts */
+#define SYS_ATTR_POOL_LEFT                                                                         \
+	"mgmt.pool_left." /* by UUID of a pool that is gone: ranks that may keep parts */
 const char *sys_db_attr(const struct sys_db *db, const char *key);
 /* The same for many keys in ascending order. *position starts as 0. */
 const char *sys_db_attr_from(const struct sys_db *db, const char *key, size_t *position);
@@ -154,7 +156,7 @@ int sys_db_checksum(struct sys_db *db, uint32_t *ret);
 /* Whether the database is large and has changed since a recent checksum. Routine callers then do without. */
 bool sys_db_checksum_is_costly(const struct sys_db *db);
 /* Checksums cover the release and the format: only those of the same kind can be compared. */
-uint32_t sys_db_checksum_kind(void);
+uint32_t                     sys_db_checksum_kind(void);
 const struct sys_generation *sys_db_generation(const struct sys_db *db);
 /*
  * The stamp (admin_changes.h) of the last change by an administrator: attributes, properties, pools created,
@@ -187,7 +189,7 @@ int sys_db_resign(struct sys_db *db, const char *address);
 #define SYS_ATTR_GROUP_UPDATE_PAUSED "mgmt.group_update_paused" /* "true" or absent */
 #define SYS_ATTR_DOMAIN_LABELS       "mgmt.domain_labels"
 #define SYS_ATTR_CHECKER_ENABLED     "mgmt.checker_enabled"
-#define SYS_ATTR_REPLICAS_ADDED      "mgmt.replicas_added"   /* beside the configured ones; commas */
+#define SYS_ATTR_REPLICAS_ADDED      "mgmt.replicas_added" /* beside the configured ones; commas */
 #define SYS_ATTR_REPLICAS_REMOVED    "mgmt.replicas_removed" /* though configured */
 #define SYS_ATTR_RANK_KEY            "mgmt.rank_key"         /* secret */
 #define SYS_ATTR_SYSTEM_ID           "mgmt.system_id"        /* where no generation file has it */

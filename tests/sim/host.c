@@ -1,4 +1,4 @@
-/* One server: what db_lifecycle.c and db_jobs.c do, on a directory in memory. */
+/* One server: what driver.c and db_jobs.c do, on a directory in memory. */
 #include <assert.h>
 #include <inttypes.h>
 #include <string.h>
@@ -277,7 +277,7 @@ examine(struct host *h, struct srv_life_directory *ret)
 	ret->is_in_group = (e->voters & BIT(h->index)) != 0;
 	ret->found =
 	    others != 0 && (others & (h->replicas | (ret->is_in_group ? e->added : 0))) == 0
-		? SYS_DB_STRANGERS
+		? SYS_DB_UNLISTED
 		: SYS_DB_GROUP;
 	if (h->disk.deserted == d->generation.id) {
 		ret->running_rival = h->disk.running_rival;

@@ -63,7 +63,7 @@ const struct cli_option ds_start_options[] = {
      .type      = CLI_BOOL,
      .offset    = offsetof(struct ds_start_args, auto_format),
      .help      = "format unformatted storage without waiting for dmg"},
-    {.long_name = SRV_CHECK_OPTION,
+    {.long_name = SRV_REEXEC_CHECK_OPTION,
      .type      = CLI_U32,
      .offset    = offsetof(struct ds_start_args, check_fd),
      .help      = "used by reexec",
@@ -269,7 +269,7 @@ check(const struct ds_start_args *a, struct cli_error *e)
 	if (r == 0)
 		r = check_log_file(cfg, &f);
 	if (r == 0)
-		(void)puts(SRV_CHECK_PASSED);
+		(void)puts(SRV_REEXEC_CHECK_PASSED);
 	(void)cfg_server_free(cfg);
 	(void)srv_resume_free(resume);
 	return r < 0 && !e->set ? ds_error_from_fault(e, r, &f) : r;

@@ -49,7 +49,7 @@ static bool
 has_data_at_risk(const struct srv_availability *s, const struct sys_db *db)
 {
 	return sys_db_pools(db).n > 0 && sys_db_members(db).n > 1 &&
-	       !srv_check_is_enabled(s->deps.database);
+	       !srv_checker_is_enabled(s->deps.database);
 }
 
 static bool

@@ -10,7 +10,7 @@
 
 /* Texts are taken; NULL: no memory. */
 static int
-add_take(struct srv_check_change *c, char *key, char *value)
+add_take(struct srv_checker_change *c, char *key, char *value)
 {
 	struct sys_attr a = {.key = key, .value = value};
 
@@ -22,7 +22,7 @@ add_take(struct srv_check_change *c, char *key, char *value)
 }
 
 int
-srv_check_put(struct srv_check_change *c, const Chk__CheckReport *r)
+srv_checker_put(struct srv_checker_change *c, const Chk__CheckReport *r)
 {
 	if (protobuf_c_message_get_packed_size(&r->base) > SRV_FINDING_MAX)
 		return -E2BIG;
@@ -30,13 +30,14 @@ srv_check_put(struct srv_check_change *c, const Chk__CheckReport *r)
 }
 
 int
-srv_check_remove(struct srv_check_change *c, uint64_t seq)
+srv_checker_remove(struct srv_checker_change *c, uint64_t seq)
 {
 	return add_take(c, sys_attr_finding_key(seq), strdup(""));
 }
 
 int
-srv_check_put_policies(struct srv_check_change *c, const char *key, const struct srv_policies *p)
+srv_checker_put_policies(struct srv_checker_change *c, const char *key,
+			 const struct srv_policies *p)
 {
 	Mgmt__CheckSetPolicyReq msg = MGMT__CHECK_SET_POLICY_REQ__INIT;
 
@@ -46,7 +47,7 @@ srv_check_put_policies(struct srv_check_change *c, const char *key, const struct
 }
 
 void
-srv_check_change_fini(struct srv_check_change *c)
+srv_checker_change_fini(struct srv_checker_change *c)
 {
 	vec_foreach (&c->attrs, a) {
 		free((char *)(uintptr_t)a->key);

@@ -20,14 +20,14 @@ int  srv_findings_load(const struct sys_db *db, const uint64_t *seqs, size_t n,
 void srv_findings_fini(struct srv_findings *l);
 
 /* Attributes to be written together. */
-struct srv_check_change {
+struct srv_checker_change {
 	VEC(struct sys_attr) attrs; /* owned texts */
 };
-int  srv_check_put(struct srv_check_change *c, const Chk__CheckReport *r);
-int  srv_check_remove(struct srv_check_change *c, uint64_t seq);
-int  srv_check_put_policies(struct srv_check_change *c, const char *key,
-			    const struct srv_policies *p);
-void srv_check_change_fini(struct srv_check_change *c);
+int  srv_checker_put(struct srv_checker_change *c, const Chk__CheckReport *r);
+int  srv_checker_remove(struct srv_checker_change *c, uint64_t seq);
+int  srv_checker_put_policies(struct srv_checker_change *c, const char *key,
+			      const struct srv_policies *p);
+void srv_checker_change_fini(struct srv_checker_change *c);
 
 /* Those stored under that key over the defaults; false when none are. */
 bool srv_policies_load(const struct sys_db *db, const char *key, struct srv_policies *p);

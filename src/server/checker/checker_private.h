@@ -21,20 +21,20 @@ struct srv_checker {
 /* ---- mgmt_check.c ---- */
 
 /* Fault 1102 unless the checker is enabled, 1101 unless all members run in its mode or are set aside. */
-int srv_check_ready(const struct srv_checker *s, struct fault *f);
+int srv_checker_ready(const struct srv_checker *s, struct fault *f);
 /* Writes c, then ends the call with resp, which is copied. c stays the caller's. */
-void srv_check_commit(struct srv_checker *s, struct rpc_call *call,
-		      const struct srv_check_change *c, const ProtobufCMessage *resp);
+void srv_checker_commit(struct srv_checker *s, struct rpc_call *call,
+			const struct srv_checker_change *c, const ProtobufCMessage *resp);
 
 /* ---- handlers ---- */
-void srv_check_engine_repair(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
-void srv_check_disable(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
-void srv_check_enable(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
-void srv_check_engine_report(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
-void srv_check_get_policy(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
-void srv_check_query(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
-void srv_check_repair(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
-void srv_check_set_policy(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
-void srv_check_start(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
-void srv_check_stop(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_checker_engine_repair(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_checker_disable(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_checker_enable(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_checker_engine_report(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_checker_get_policy(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_checker_query(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_checker_repair(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_checker_set_policy(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_checker_start(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_checker_stop(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_upcall_check_report(struct drpc_call *call, void *arg);

@@ -55,7 +55,7 @@ find_rank(const struct srv_checker *s, uint32_t rank)
 }
 
 void
-srv_check_engine_repair(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+srv_checker_engine_repair(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Ctl__CheckEngineActReq *req    = (const Ctl__CheckEngineActReq *)msg;
 	struct har_instance          *engine = find_rank(arg, req->rank);

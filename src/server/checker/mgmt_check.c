@@ -36,11 +36,11 @@ check_states(const struct srv_checker *s, uint32_t mask, const char *names, stru
 }
 
 int
-srv_check_ready(const struct srv_checker *s, struct fault *f)
+srv_checker_ready(const struct srv_checker *s, struct fault *f)
 {
 	int r;
 
-	if (!srv_check_is_enabled(s->database))
+	if (!srv_checker_is_enabled(s->database))
 		return fault_set(f, FAULT_SYSTEM_CHECKER_NOT_ENABLED,
 				 "system checker is not enabled");
 	r = check_states(s, SYS_MEMBER_ADMIN_EXCLUDED | SYS_MEMBER_CHECKER_STARTED,
@@ -74,8 +74,8 @@ committed(int err, const struct fault *f, void *arg)
 }
 
 void
-srv_check_commit(struct srv_checker *s, struct rpc_call *call,
-		 const struct srv_check_change *change, const ProtobufCMessage *resp)
+srv_checker_commit(struct srv_checker *s, struct rpc_call *call,
+		   const struct srv_checker_change *change, const ProtobufCMessage *resp)
 {
 	struct commit *c = malloc(sizeof(*c));
 	struct fault   f = FAULT_INIT;
@@ -188,13 +188,13 @@ toggle(struct srv_checker *s, struct rpc_call *call, bool on)
 }
 
 void
-srv_check_enable(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+srv_checker_enable(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	struct srv_checker *s = arg;
 	struct fault        f = FAULT_INIT;
 	int                 r;
 
-	if (srv_check_is_enabled(s->database)) {
+	if (srv_checker_is_enabled(s->database)) {
 		reply_status(call, -DER_ALREADY);
 		return;
 	}
@@ -207,11 +207,11 @@ srv_check_enable(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 }
 
 void
-srv_check_disable(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+srv_checker_disable(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	struct srv_checker *s = arg;
 
-	if (srv_check_is_enabled(s->database))
+	if (srv_checker_is_enabled(s->database))
 		toggle(s, call, false);
 	else
 		reply_status(call, -DER_ALREADY);
@@ -220,14 +220,14 @@ srv_check_disable(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 /* ---- policies ---- */
 
 void
-srv_check_get_policy(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+srv_checker_get_policy(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Mgmt__CheckGetPolicyReq *req  = (const Mgmt__CheckGetPolicyReq *)msg;
 	Mgmt__CheckGetPolicyResp       resp = MGMT__CHECK_GET_POLICY_RESP__INIT;
 	struct srv_checker            *s    = arg;
 	struct srv_policies            p;
 	struct fault                   f = FAULT_INIT;
-	int                            r = srv_check_ready(s, &f);
+	int                            r = srv_checker_ready(s, &f);
 
 	if (r < 0) {
 		srv_call_fail(call, r, &f);
@@ -253,18 +253,18 @@ struct set_policy {
 static int
 store_policies(struct set_policy *sp)
 {
-	struct srv_check_change change = {0};
-	Mgmt__DaosResp          resp   = MGMT__DAOS_RESP__INIT;
-	struct srv_policies     p;
-	int                     r;
+	struct srv_checker_change change = {0};
+	Mgmt__DaosResp            resp   = MGMT__DAOS_RESP__INIT;
+	struct srv_policies       p;
+	int                       r;
 
 	(void)srv_policies_load(srv_db_get(sp->s->database), SYS_ATTR_CHECKER_POLICIES,
 				&p); /* else defaults */
 	srv_policies_merge(&p, sp->req->policies, sp->req->n_policies);
-	r = srv_check_put_policies(&change, SYS_ATTR_CHECKER_POLICIES, &p);
+	r = srv_checker_put_policies(&change, SYS_ATTR_CHECKER_POLICIES, &p);
 	if (r == 0)
-		srv_check_commit(sp->s, sp->call, &change, &resp.base);
-	srv_check_change_fini(&change);
+		srv_checker_commit(sp->s, sp->call, &change, &resp.base);
+	srv_checker_change_fini(&change);
 	return r;
 }
 
@@ -287,11 +287,11 @@ policy_set(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 }
 
 void
-srv_check_set_policy(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+srv_checker_set_policy(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	struct srv_checker *s  = arg;
 	struct fault        f  = FAULT_INIT;
-	int                 r  = srv_check_ready(s, &f);
+	int                 r  = srv_checker_ready(s, &f);
 	struct set_policy  *sp = r == 0 ? calloc(1, sizeof(*sp)) : NULL;
 
 	if (r == 0 && sp == NULL)
@@ -330,27 +330,27 @@ add_label(const struct srv_checker *s, Chk__CheckReport *r)
 }
 
 static int
-put_finding(const struct srv_checker *s, Chk__CheckReport *r, struct srv_check_change *change)
+put_finding(const struct srv_checker *s, Chk__CheckReport *r, struct srv_checker_change *change)
 {
 	int err = r == NULL ? -EINVAL : add_label(s, r);
 
 	if (err == 0)
 		err = srv_finding_annotate(r);
-	return err == 0 ? srv_check_put(change, r) : err;
+	return err == 0 ? srv_checker_put(change, r) : err;
 }
 
 void
-srv_check_engine_report(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+srv_checker_engine_report(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_checker     *s      = arg;
-	Shared__CheckReportReq *req    = (void *)srv_dup_message(msg);
-	Shared__CheckReportResp resp   = SHARED__CHECK_REPORT_RESP__INIT;
-	struct srv_check_change change = {0};
-	struct fault            f      = FAULT_INIT;
-	int                     r      = req == NULL ? -ENOMEM : 0;
+	struct srv_checker       *s      = arg;
+	Shared__CheckReportReq   *req    = (void *)srv_dup_message(msg);
+	Shared__CheckReportResp   resp   = SHARED__CHECK_REPORT_RESP__INIT;
+	struct srv_checker_change change = {0};
+	struct fault              f      = FAULT_INIT;
+	int                       r      = req == NULL ? -ENOMEM : 0;
 
 	if (r == 0 && req->report != NULL)
-		r = srv_check_ready(s, &f);
+		r = srv_checker_ready(s, &f);
 	if (r == 0)
 		r = put_finding(s, req->report, &change);
 	if (r == -EINVAL && !f.set) { /* the engine is to know that its report is at fault */
@@ -358,10 +358,10 @@ srv_check_engine_report(struct rpc_call *call, const ProtobufCMessage *msg, void
 		r           = 0;
 	}
 	if (r == 0)
-		srv_check_commit(s, call, &change, &resp.base);
+		srv_checker_commit(s, call, &change, &resp.base);
 	else
 		srv_call_fail(call, r, &f);
-	srv_check_change_fini(&change);
+	srv_checker_change_fini(&change);
 	if (req != NULL)
 		shared__check_report_req__free_unpacked(req, NULL);
 }

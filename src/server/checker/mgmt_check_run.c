@@ -15,8 +15,8 @@
 /* A request that waits for an engine. */
 struct check_op {
 	struct srv_checker *s;
-	struct rpc_call   *call;
-	ProtobufCMessage  *req; /* a copy, with pools by UUID */
+	struct rpc_call    *call;
+	ProtobufCMessage   *req; /* a copy, with pools by UUID */
 };
 
 static void
@@ -85,7 +85,7 @@ ask_engine(struct check_op *op, enum drpc_mgmt_method method, const ProtobufCMes
 	   const ProtobufCMessageDescriptor *resp, srv_engine_cb cb)
 {
 	struct fault f = FAULT_INIT;
-	int          r = srv_check_ready(op->s, &f);
+	int          r = srv_checker_ready(op->s, &f);
 
 	if (r == 0)
 		r = srv_engine_call(op->s->pools, method, req, resp, srv_call_time_ms(op->call), cb,
@@ -111,7 +111,7 @@ is_named(char *const *uuids, size_t n, const char *pool)
  */
 static int
 settle(const struct sys_db *db, char *const *uuids, size_t n, bool reset,
-       struct srv_check_change *change)
+       struct srv_checker_change *change)
 {
 	struct srv_findings found;
 	int                 r = srv_findings_load(db, NULL, 0, &found, NULL);
@@ -123,11 +123,11 @@ settle(const struct sys_db *db, char *const *uuids, size_t n, bool reset,
 		bool open = interact || f->action == CHK__CHECK_INCONSIST_ACTION__CIA_STALE;
 
 		if (checked && (reset || open)) {
-			r = srv_check_remove(change, f->seq);
+			r = srv_checker_remove(change, f->seq);
 		} else if (!checked && interact) {
 			r = srv_finding_set_stale(f);
 			if (r == 0)
-				r = srv_check_put(change, f);
+				r = srv_checker_put(change, f);
 		}
 	}
 	srv_findings_fini(&found);
@@ -140,7 +140,7 @@ started(int err, const struct fault *f, ProtobufCMessage *msg, void *arg)
 	struct check_op           *op     = arg;
 	const Mgmt__CheckStartReq *req    = (const Mgmt__CheckStartReq *)op->req;
 	Mgmt__CheckStartResp      *resp   = (Mgmt__CheckStartResp *)msg;
-	struct srv_check_change    change = {0};
+	struct srv_checker_change  change = {0};
 
 	if (err == 0 && srv_db_get(op->s->database) == NULL)
 		err = -ECANCELED;
@@ -152,10 +152,10 @@ started(int err, const struct fault *f, ProtobufCMessage *msg, void *arg)
 		op_fail(op, err, f);
 	} else {
 		resp->status = resp->status > 0 ? 0 : resp->status;
-		srv_check_commit(op->s, op->call, &change, &resp->base);
+		srv_checker_commit(op->s, op->call, &change, &resp->base);
 		op_free(op);
 	}
-	srv_check_change_fini(&change);
+	srv_checker_change_fini(&change);
 }
 
 static void
@@ -169,19 +169,19 @@ policies_kept(int err, const struct fault *f, void *arg)
 static void
 keep_policies(const struct srv_checker *s, const struct srv_policies *p)
 {
-	struct srv_check_change change = {0};
-	int                     r = srv_check_put_policies(&change, SYS_ATTR_CHECKER_LATEST, p);
+	struct srv_checker_change change = {0};
+	int                       r = srv_checker_put_policies(&change, SYS_ATTR_CHECKER_LATEST, p);
 
 	if (r == 0)
 		r = sys_db_set_attrs(srv_db_get(s->database), change.attrs.v, change.attrs.n,
 				     policies_kept, NULL);
 	if (r < 0)
 		policies_kept(r, NULL, NULL);
-	srv_check_change_fini(&change);
+	srv_checker_change_fini(&change);
 }
 
 void
-srv_check_start(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+srv_checker_start(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	struct check_op    *op = op_new(arg, call, msg);
 	struct sys_members  ms;
@@ -231,7 +231,7 @@ stopped(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 }
 
 void
-srv_check_stop(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+srv_checker_stop(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	struct check_op    *op = op_new(arg, call, msg);
 	Mgmt__CheckStopReq *req;
@@ -323,7 +323,7 @@ queried(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 }
 
 void
-srv_check_query(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+srv_checker_query(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	struct check_op     *op    = op_new(arg, call, msg);
 	Mgmt__CheckQueryResp empty = MGMT__CHECK_QUERY_RESP__INIT;
@@ -387,11 +387,11 @@ repair_answered(size_t index, const char *host, const struct rpc_status *status,
 static void
 repair_done(void *arg)
 {
-	struct repair          *r      = arg;
-	Chk__CheckReport       *found  = r->finding.list.v[0];
-	struct srv_check_change change = {0};
-	struct fault            f      = FAULT_INIT;
-	int                     err    = 0;
+	struct repair            *r      = arg;
+	Chk__CheckReport         *found  = r->finding.list.v[0];
+	struct srv_checker_change change = {0};
+	struct fault              f      = FAULT_INIT;
+	int                       err    = 0;
 
 	if (!r->answered) {
 		rpc_call_fail(r->call, &r->failed);
@@ -399,14 +399,14 @@ repair_done(void *arg)
 		if (r->resp.status == 0) {
 			srv_finding_resolve(found, r->act.act);
 			err = srv_db_get(r->s->database) == NULL ? -ECANCELED
-								 : srv_check_put(&change, found);
+								 : srv_checker_put(&change, found);
 		}
 		if (err == 0)
-			srv_check_commit(r->s, r->call, &change, &r->resp.base);
+			srv_checker_commit(r->s, r->call, &change, &r->resp.base);
 		else
 			srv_call_fail(r->call, err, &f);
 	}
-	srv_check_change_fini(&change);
+	srv_checker_change_fini(&change);
 	repair_free(r);
 }
 
@@ -431,13 +431,13 @@ repair_send(struct repair *r, struct fault *f)
 }
 
 void
-srv_check_repair(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+srv_checker_repair(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Mgmt__CheckActReq *req = (const Mgmt__CheckActReq *)msg;
 	struct srv_checker      *s   = arg;
 	struct repair           *r   = calloc(1, sizeof(*r));
 	struct fault             f   = FAULT_INIT;
-	int                      err = r == NULL ? -ENOMEM : srv_check_ready(s, &f);
+	int                      err = r == NULL ? -ENOMEM : srv_checker_ready(s, &f);
 
 	if (err == 0)
 		err = srv_findings_load(srv_db_get(s->database), &req->seq, 1, &r->finding, &f);

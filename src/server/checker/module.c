@@ -6,19 +6,19 @@
 #include "server/checker/checker_private.h"
 
 static const struct rpc_method_handler ctl_handlers[] = {
-    {"CheckEngineRepair", srv_check_engine_repair},
+    {"CheckEngineRepair", srv_checker_engine_repair},
 };
 
 static const struct rpc_method_handler mgmt_handlers[] = {
-    {"SystemCheckDisable", srv_check_disable},
-    {"SystemCheckEnable", srv_check_enable},
-    {"SystemCheckEngineReport", srv_check_engine_report},
-    {"SystemCheckGetPolicy", srv_check_get_policy},
-    {"SystemCheckQuery", srv_check_query},
-    {"SystemCheckRepair", srv_check_repair},
-    {"SystemCheckSetPolicy", srv_check_set_policy},
-    {"SystemCheckStart", srv_check_start},
-    {"SystemCheckStop", srv_check_stop},
+    {"SystemCheckDisable", srv_checker_disable},
+    {"SystemCheckEnable", srv_checker_enable},
+    {"SystemCheckEngineReport", srv_checker_engine_report},
+    {"SystemCheckGetPolicy", srv_checker_get_policy},
+    {"SystemCheckQuery", srv_checker_query},
+    {"SystemCheckRepair", srv_checker_repair},
+    {"SystemCheckSetPolicy", srv_checker_set_policy},
+    {"SystemCheckStart", srv_checker_start},
+    {"SystemCheckStop", srv_checker_stop},
 };
 
 static const struct drpc_method upcalls[] = {

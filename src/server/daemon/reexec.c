@@ -47,7 +47,7 @@ finish(struct srv_reexec *x)
 {
 	srv_warmup_end(&x->warmup);
 	srv_contact_reset(&x->contact);
-	srv_check_run_fini(&x->check);
+	srv_reexec_check_fini(&x->check);
 	closep(&x->requester_fd);
 	srv_reexec_set_phase(x, SRV_REEXEC_IDLE);
 }

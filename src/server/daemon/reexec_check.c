@@ -14,10 +14,10 @@
 static void
 on_line(struct loop_child *c, bool is_stderr, const char *line, void *arg)
 {
-	struct srv_check_run *run = arg;
+	struct srv_reexec_check *run = arg;
 
 	if (!is_stderr) {
-		run->passed = run->passed || str_eq(line, SRV_CHECK_PASSED);
+		run->passed = run->passed || str_eq(line, SRV_REEXEC_CHECK_PASSED);
 		return;
 	}
 	if (str_starts(line, "NOTICE") || str_starts(line, "DEBUG") || str_starts(line, "TRACE") ||
@@ -32,11 +32,11 @@ on_line(struct loop_child *c, bool is_stderr, const char *line, void *arg)
 static void
 on_exited(struct loop_child *c, const struct loop_exit *e, void *arg)
 {
-	struct srv_check_run *run    = arg;
-	const char           *errors = strbuf_str(&run->errors);
-	char                  status[128];
+	struct srv_reexec_check *run    = arg;
+	const char              *errors = strbuf_str(&run->errors);
+	char                     status[128];
 
-	if (!run->passed && (e->code == 0 || strstr(errors, SRV_CHECK_OPTION) != NULL)) {
+	if (!run->passed && (e->code == 0 || strstr(errors, SRV_REEXEC_CHECK_OPTION) != NULL)) {
 		(void)fault_plain(&run->fault, -ENOTSUP, "the new program does not support reexec");
 		fault_resolve(&run->fault, "to go back to an older release, restart daos_server in "
 					   "maintenance (docs/maintenance.md)");
@@ -49,7 +49,7 @@ on_exited(struct loop_child *c, const struct loop_exit *e, void *arg)
 }
 
 static int
-spawn(struct srv_check_run *run, struct loop *l, const char *program, char *const *argv,
+spawn(struct srv_reexec_check *run, struct loop *l, const char *program, char *const *argv,
       int state_fd)
 {
 	struct loop_child_opts opts = {.path            = program,
@@ -62,7 +62,7 @@ spawn(struct srv_check_run *run, struct loop *l, const char *program, char *cons
 	char option[64];
 	int  r = 0;
 
-	(void)snprintf(option, sizeof(option), "--" SRV_CHECK_OPTION "=%d", state_fd);
+	(void)snprintf(option, sizeof(option), "--" SRV_REEXEC_CHECK_OPTION "=%d", state_fd);
 	for (size_t i = 0; r == 0 && argv[i] != NULL; i++)
 		if (!str_eq(argv[i], "--")) /* the option would be taken for a word */
 			r = vec_push(&args, argv[i]);
@@ -80,12 +80,12 @@ spawn(struct srv_check_run *run, struct loop *l, const char *program, char *cons
 }
 
 int
-srv_check_run_start(struct srv_check_run *run, struct loop *l, const char *program,
-		    char *const *argv, int state_fd, struct fault *f)
+srv_reexec_check_start(struct srv_reexec_check *run, struct loop *l, const char *program,
+		       char *const *argv, int state_fd, struct fault *f)
 {
 	int r;
 
-	srv_check_run_fini(run);
+	srv_reexec_check_fini(run);
 	r = stat(program, &run->file) == 0 ? spawn(run, l, program, argv, state_fd) : -errno;
 	if (r == 0)
 		return 0;
@@ -95,7 +95,7 @@ srv_check_run_start(struct srv_check_run *run, struct loop *l, const char *progr
 }
 
 bool
-srv_check_run_is_current(const struct srv_check_run *run, const char *program)
+srv_reexec_check_is_current(const struct srv_reexec_check *run, const char *program)
 {
 	struct stat now;
 
@@ -105,9 +105,9 @@ srv_check_run_is_current(const struct srv_check_run *run, const char *program)
 }
 
 void
-srv_check_run_fini(struct srv_check_run *run)
+srv_reexec_check_fini(struct srv_reexec_check *run)
 {
 	(void)loop_child_free(run->child); /* always NULL */
 	strbuf_fini(&run->errors);
-	*run = (struct srv_check_run){0};
+	*run = (struct srv_reexec_check){0};
 }

@@ -6,7 +6,7 @@
 #include "common/str.h"
 #include "loop/loop.h"
 
-struct srv_check_run {
+struct srv_reexec_check {
 	struct loop_child *child; /* NULL: not running */
 	struct stat        file;  /* of the program, before it ran */
 	bool               passed;
@@ -15,9 +15,9 @@ struct srv_check_run {
 };
 
 /* Executes `program` with the arguments of argv and the check option. state_fd is borrowed. */
-int srv_check_run_start(struct srv_check_run *run, struct loop *l, const char *program,
-			char *const *argv, int state_fd, struct fault *f);
+int srv_reexec_check_start(struct srv_reexec_check *run, struct loop *l, const char *program,
+			   char *const *argv, int state_fd, struct fault *f);
 /* Whether the program on disk is still the one that was checked. */
-bool srv_check_run_is_current(const struct srv_check_run *run, const char *program);
+bool srv_reexec_check_is_current(const struct srv_reexec_check *run, const char *program);
 /* Kills the child if it still runs. */
-void srv_check_run_fini(struct srv_check_run *run);
+void srv_reexec_check_fini(struct srv_reexec_check *run);

@@ -34,15 +34,15 @@ struct srv_reexec {
 	uint32_t        timeout_s;
 	uint64_t        deadline_ms;
 
-	struct srv_check_run check;
-	uint64_t             checked_ms;
-	uint64_t             paused_ms;     /* when the last attempt began */
-	char                 obstacle[160]; /* what the request last waited for */
-	Handover__Database   database;      /* as it was before it was closed */
-	bool                 database_closed;
-	struct fault         exec_fault;
-	struct srv_warmup    warmup;
-	struct srv_contact   contact;
+	struct srv_reexec_check check;
+	uint64_t                checked_ms;
+	uint64_t                paused_ms;     /* when the last attempt began */
+	char                    obstacle[160]; /* what the request last waited for */
+	Handover__Database      database;      /* as it was before it was closed */
+	bool                    database_closed;
+	struct fault            exec_fault;
+	struct srv_warmup       warmup;
+	struct srv_contact      contact;
 
 	bool     found_no_leader; /* after the exec that started this program */
 	uint64_t resumed_index;   /* what the previous program had applied */

@@ -133,7 +133,7 @@ srv_reexec_start_check(struct srv_reexec *x)
 	if (fd < 0)
 		(void)fault_plain(&f, fd, "its state cannot be saved: %s", strerror(-fd));
 	else if (srv_db_check_reopen(x->deps.modules->database, &f) == 0)
-		(void)srv_check_run_start(&x->check, x->loop, opts->program, opts->argv, fd, &f);
+		(void)srv_reexec_check_start(&x->check, x->loop, opts->program, opts->argv, fd, &f);
 	if (f.set)
 		srv_reexec_refuse(x, &f);
 	else
@@ -179,7 +179,7 @@ await_idle(struct srv_reexec *x)
 	     elapsed_ms(x, x->paused_ms) < (has_calls(x) ? BUSY_RETRY_MS : RETRY_MS)))
 		return;
 	if (elapsed_ms(x, x->checked_ms) > CHECK_VALID_MS ||
-	    !srv_check_run_is_current(&x->check, x->deps.opts->program)) {
+	    !srv_reexec_check_is_current(&x->check, x->deps.opts->program)) {
 		srv_reexec_start_check(x);
 		return;
 	}
@@ -290,7 +290,7 @@ await_close(struct srv_reexec *x)
 		obstacle = find_obstacle(x); /* an engine may have exited meanwhile */
 	else if (elapsed_ms(x, x->phase_ms) < CLOSE_MS)
 		return;
-	if (obstacle == NULL && !srv_check_run_is_current(&x->check, x->deps.opts->program))
+	if (obstacle == NULL && !srv_reexec_check_is_current(&x->check, x->deps.opts->program))
 		obstacle = "the program changed after it was checked";
 	if (obstacle != NULL) {
 		note_obstacle(x, obstacle);

@@ -9,9 +9,9 @@
 #include "config/config.h"
 
 /* The option of `start` by which a running server has a program check its state. */
-#define SRV_CHECK_OPTION "reexec-check"
+#define SRV_REEXEC_CHECK_OPTION "reexec-check"
 /* The line that a program prints when the check has passed. */
-#define SRV_CHECK_PASSED "reexec check passed"
+#define SRV_REEXEC_CHECK_PASSED "reexec check passed"
 
 struct srv_resume;
 

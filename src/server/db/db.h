@@ -158,4 +158,4 @@ const char *srv_system_property(const struct srv_db *s, const struct sysprop *p)
 const char *srv_self_heal_policy(const struct srv_db *s);
 /* NULL when the property was never set. */
 const char *srv_stored_property(const struct srv_db *s, const struct sysprop *p);
-bool        srv_check_is_enabled(const struct srv_db *s);
+bool        srv_checker_is_enabled(const struct srv_db *s);

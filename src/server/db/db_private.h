@@ -43,7 +43,7 @@ struct srv_db {
 
 	struct sys_db          *db; /* NULL while it is closed */
 	struct srv_life         life;
-	struct srv_db_shell    *shell;    /* of db_lifecycle.c */
+	struct srv_db_shell    *shell;    /* of driver.c */
 	struct srv_poll         poll;     /* what the other replicas last reported */
 	struct srv_member_poll *members;  /* and some other hosts */
 	struct srv_takeover    *takeover; /* while the directory holds upstream's database */

@@ -3,7 +3,7 @@
 
 #include "common/str.h"
 #include "replica/replica.h"
-#include "server/db/db_lifecycle.h"
+#include "server/db/driver.h"
 #include "server/db/db_private.h"
 #include "storage/storage.h"
 

@@ -1,6 +1,6 @@
 /*
  * The life of this host's replica of the system database, as a pure state machine. srv_life_step() takes
- * one event and returns what to do. It reads no clock and no file: db_lifecycle.c does that for the
+ * one event and returns what to do. It reads no clock and no file: driver.c does that for the
  * server, and tests/sim for the simulator. README.md has the diagram.
  */
 #pragma once

@@ -1,9 +1,9 @@
 room_sources = files(
   'begin.c',
   'db_jobs.c',
-  'db_lifecycle.c',
   'db_notices.c',
   'db_takeover.c',
+  'driver.c',
   'followers.c',
   'handover.c',
   'history.c',

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "server/db/db_lifecycle.h"
+#include "server/db/driver.h"
 #include "server/db/db_private.h"
 #include "server/request/call.h"
 

@@ -15,7 +15,7 @@
 #include "replica/progress.h"
 #include "system/reservation.h"
 #include "system/stats.h"
-#include "server/db/db_lifecycle.h"
+#include "server/db/driver.h"
 #include "server/db/db_notices.h"
 #include "server/db/db_private.h"
 #include "server/request/host_list.h"

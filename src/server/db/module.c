@@ -1,7 +1,7 @@
 /* Creates the db module and connects it to engine 0, whose storage holds the database. */
 #include <stdlib.h>
 
-#include "server/db/db_lifecycle.h"
+#include "server/db/driver.h"
 #include "server/db/db_notices.h"
 #include "server/db/db_private.h"
 #include "server/engines/engines.h"

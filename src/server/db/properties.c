@@ -32,7 +32,7 @@ srv_self_heal_policy(const struct srv_db *s)
 }
 
 bool
-srv_check_is_enabled(const struct srv_db *s)
+srv_checker_is_enabled(const struct srv_db *s)
 {
 	return str_eq(sys_db_attr(s->db, SYS_ATTR_CHECKER_ENABLED), "true");
 }

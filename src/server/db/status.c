@@ -110,7 +110,7 @@ has_serving_rival(const struct srv_db *s)
 static bool
 is_clone(const struct srv_life *l)
 {
-	return l->view.found == SYS_DB_STRANGERS && !l->view.is_in_group;
+	return l->view.found == SYS_DB_UNLISTED && !l->view.is_in_group;
 }
 
 /* Corrects what the gate knows of the database by what the other replicas have reported. */

@@ -19,16 +19,16 @@
 #define SRV_HEALTH_CERT_KINDS 3
 
 /* The probes of the hosts, or of the pools. A probe that ends must not cost a pass over the table. */
-struct srv_check_queue {
-	TAILQ_HEAD(, srv_check_state) waiting; /* awaited, and not running */
-	TAILQ_HEAD(, srv_check_state) running;
+struct srv_refresh_queue {
+	TAILQ_HEAD(, srv_refresh_state) waiting; /* awaited, and not running */
+	TAILQ_HEAD(, srv_refresh_state) running;
 	size_t n_running;
 };
 
 /* When a host or a pool was examined. Times are the loop's. */
-struct srv_check_state {
-	struct srv_check_queue *queue;
-	TAILQ_ENTRY(srv_check_state) link;
+struct srv_refresh_state {
+	struct srv_refresh_queue *queue;
+	TAILQ_ENTRY(srv_refresh_state) link;
 
 	uint64_t started_ms;  /* of the latest probe */
 	uint64_t finished_ms; /* 0: never */
@@ -59,11 +59,11 @@ struct srv_health_host {
 	char               address[SYS_ADDR_SIZE];
 	Health__Host__Role role;
 	bool in_use; /* it has a replica, a refused engine or a rank that is not AdminExcluded */
-	struct srv_check_state check;
-	struct ctl_host_probe *probe;
-	Health__Host          *result;      /* NULL: none */
-	uint64_t               probe_epoch; /* pools_epoch when the latest probe started */
-	struct srv_inventory   inventory;
+	struct srv_refresh_state check;
+	struct ctl_host_probe   *probe;
+	Health__Host            *result;      /* NULL: none */
+	uint64_t                 probe_epoch; /* pools_epoch when the latest probe started */
+	struct srv_inventory     inventory;
 };
 
 struct srv_health_pool {
@@ -73,7 +73,7 @@ struct srv_health_pool {
 	bool               has_answered; /* so it exists, whatever the directories show */
 	uint64_t           since_epoch;  /* pools_epoch since which it is ready, or is not */
 	uint64_t record_ns, changed_ms;  /* the record's last update, and when that was noticed */
-	struct srv_check_state    check;
+	struct srv_refresh_state  check;
 	struct srv_pool_query     query;
 	struct health_pool_probe *result;
 	bool                      counts_containers; /* the next probe */
@@ -135,10 +135,10 @@ struct srv_health {
 
 	/* schedule.c */
 	VEC(struct srv_facts_request) requests;
-	struct srv_check_queue host_queue, pool_queue;
-	struct loop_timer     *tick, *dispatch;
-	uint64_t               recheck_ms;
-	bool                   keep_current;
+	struct srv_refresh_queue host_queue, pool_queue;
+	struct loop_timer       *tick, *dispatch;
+	uint64_t                 recheck_ms;
+	bool                     keep_current;
 };
 
 /* NULL unless the database runs and has been received. */
@@ -252,12 +252,12 @@ void srv_schedule_fini(struct srv_health *s);
 void srv_schedule_soon(struct srv_health *s);
 /* Starts the background refresh if this server needs one. */
 void srv_schedule_background(struct srv_health *s);
-void srv_check_begin(struct srv_health *s, struct srv_check_state *check);
-void srv_check_end(struct srv_health *s, struct srv_check_state *check);
+void srv_refresh_begin(struct srv_health *s, struct srv_refresh_state *check);
+void srv_refresh_end(struct srv_health *s, struct srv_refresh_state *check);
 /* Takes it out of its queue, before it is freed. */
-void srv_check_dequeue(struct srv_check_state *check);
+void srv_refresh_dequeue(struct srv_refresh_state *check);
 /* Whether a result may be reported. */
-bool srv_check_is_current(const struct srv_health *s, const struct srv_check_state *check);
+bool srv_refresh_is_current(const struct srv_health *s, const struct srv_refresh_state *check);
 void srv_get_system_facts(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 
 /* ---- system_facts.c ---- */

@@ -61,7 +61,7 @@ list_host(struct srv_health *s, const char *address)
 static void
 host_free(struct srv_health_host *host)
 {
-	srv_check_dequeue(&host->check);
+	srv_refresh_dequeue(&host->check);
 	ctl_host_probe_cancel(host->probe);
 	health__host__free_unpacked(host->result, NULL);
 	srv_inventory_fini(&host->inventory);
@@ -183,7 +183,7 @@ store_result(struct srv_health_host *host, const Health__Host *result)
 	host->result = result != NULL ? (Health__Host *)srv_dup_message(&result->base) : NULL;
 	host->probe  = NULL;
 	srv_inventory_store(host);
-	srv_check_end(host->owner, &host->check);
+	srv_refresh_end(host->owner, &host->check);
 }
 
 static void
@@ -221,7 +221,7 @@ srv_host_probe(struct srv_health_host *host)
 	bool               replica = host->role != HEALTH__HOST__ROLE__MEMBER;
 	int                r;
 
-	srv_check_begin(s, &host->check);
+	srv_refresh_begin(s, &host->check);
 	srv_inventory_watch(s);
 	host->probe_epoch = s->pools_epoch;
 	if (is_this_host(host))

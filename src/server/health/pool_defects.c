@@ -34,7 +34,7 @@ srv_defects_init(struct srv_defects *d, const struct srv_health *s, struct sys_m
 		struct srv_listing *l = &d->listings[i];
 
 		if (members.v[i]->state != SYS_MEMBER_JOINED ||
-		    !srv_check_is_current(s, &host->check))
+		    !srv_refresh_is_current(s, &host->check))
 			continue;
 		l->inventory = &host->inventory;
 		for (size_t k = 0; k < host->inventory.n_engines; k++) {

@@ -120,7 +120,7 @@ rank_lacks(const struct srv_health *s, const struct sys_member *member, const ui
 {
 	const struct srv_health_host *host = s->hosts.v[srv_hosts_position(s, member->addr)];
 
-	if (host->inventory.epoch < since_epoch || !srv_check_is_current(s, &host->check))
+	if (host->inventory.epoch < since_epoch || !srv_refresh_is_current(s, &host->check))
 		return false;
 	for (size_t i = 0; i < host->inventory.n_engines; i++) {
 		const Health__EnginePools *engine = host->inventory.engines[i];
@@ -197,7 +197,7 @@ srv_inventory_unlisted(const struct srv_health *s, struct srv_unlisted_pools *re
 	int r                              = 0;
 
 	vec_foreach (&s->hosts, host) {
-		if (db == NULL || !(*host)->in_use || !srv_check_is_current(s, &(*host)->check))
+		if (db == NULL || !(*host)->in_use || !srv_refresh_is_current(s, &(*host)->check))
 			continue;
 		vec_foreach (&(*host)->inventory.strays, shard)
 			if (r == 0 && !is_accounted_for(db, &shard->pool))

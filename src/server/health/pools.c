@@ -5,7 +5,7 @@
 static void
 pool_free(struct srv_health_pool *pool)
 {
-	srv_check_dequeue(&pool->check);
+	srv_refresh_dequeue(&pool->check);
 	srv_pool_query_cancel(&pool->query);
 	health_pool_probe_free(pool->result);
 	free(pool);
@@ -77,13 +77,13 @@ on_probed(void *arg)
 		health_pool_probe_result(pool->result, &facts);
 		pool->has_answered = pool->has_answered || facts.status != NULL;
 	}
-	srv_check_end(pool->owner, &pool->check);
+	srv_refresh_end(pool->owner, &pool->check);
 }
 
 void
 srv_pool_probe(struct srv_health_pool *pool)
 {
-	srv_check_begin(pool->owner, &pool->check);
+	srv_refresh_begin(pool->owner, &pool->check);
 	srv_pool_query_start(&pool->query, pool->owner->deps.poolquery, &pool->uuid,
 			     HEALTH_POOL_PROPERTIES | HEALTH_POOL_SPACE |
 				 (pool->counts_containers ? HEALTH_POOL_CONTAINERS : 0),

@@ -33,7 +33,7 @@ interval_ms(const struct srv_health *s)
 }
 
 static uint64_t
-age_ms(const struct srv_health *s, const struct srv_check_state *check)
+age_ms(const struct srv_health *s, const struct srv_refresh_state *check)
 {
 	if (check->finished_ms == 0 || check->version != check->probed_version)
 		return UINT64_MAX;
@@ -41,13 +41,13 @@ age_ms(const struct srv_health *s, const struct srv_check_state *check)
 }
 
 bool
-srv_check_is_current(const struct srv_health *s, const struct srv_check_state *check)
+srv_refresh_is_current(const struct srv_health *s, const struct srv_refresh_state *check)
 {
 	return age_ms(s, check) < STALE_INTERVALS * interval_ms(s);
 }
 
 void
-srv_check_dequeue(struct srv_check_state *check)
+srv_refresh_dequeue(struct srv_refresh_state *check)
 {
 	if (check->running) {
 		TAILQ_REMOVE(&check->queue->running, check, link);
@@ -58,10 +58,10 @@ srv_check_dequeue(struct srv_check_state *check)
 }
 
 static void
-await_check(struct srv_check_state *check, bool first)
+await_check(struct srv_refresh_state *check, bool first)
 {
 	if (!check->running && (first || !check->awaited)) {
-		srv_check_dequeue(check);
+		srv_refresh_dequeue(check);
 		if (first)
 			TAILQ_INSERT_HEAD(&check->queue->waiting, check, link);
 		else
@@ -77,9 +77,9 @@ await_host(struct srv_health_host *host)
 }
 
 void
-srv_check_begin(struct srv_health *s, struct srv_check_state *check)
+srv_refresh_begin(struct srv_health *s, struct srv_refresh_state *check)
 {
-	srv_check_dequeue(check);
+	srv_refresh_dequeue(check);
 	TAILQ_INSERT_TAIL(&check->queue->running, check, link);
 	check->queue->n_running++;
 	if (check->probed_version != check->version)
@@ -90,9 +90,9 @@ srv_check_begin(struct srv_health *s, struct srv_check_state *check)
 }
 
 void
-srv_check_end(struct srv_health *s, struct srv_check_state *check)
+srv_refresh_end(struct srv_health *s, struct srv_refresh_state *check)
 {
-	srv_check_dequeue(check);
+	srv_refresh_dequeue(check);
 	check->running     = false;
 	check->awaited     = false;
 	check->finished_ms = loop_now_ms(s->loop);
@@ -145,7 +145,7 @@ queue_for_request(struct srv_health *s, bool all, bool hosts_only)
 
 		if (host->in_use &&
 		    (all || s->hosts.n <= SMALL_HOSTS || host->role != HEALTH__HOST__ROLE__MEMBER ||
-		     !srv_check_is_current(s, &host->check) ||
+		     !srv_refresh_is_current(s, &host->check) ||
 		     (host_has_problem(host) && age_ms(s, &host->check) > RETRY_MS &&
 		      retries++ < SMALL_HOSTS)))
 			await_host(host);
@@ -160,7 +160,7 @@ queue_for_request(struct srv_health *s, bool all, bool hosts_only)
 			srv_pool_count_containers(pool);
 		if (pool->ready &&
 		    (all || (s->pools.n <= SMALL_POOLS && s->hosts.n <= SMALL_HOSTS) ||
-		     !srv_check_is_current(s, &pool->check) ||
+		     !srv_refresh_is_current(s, &pool->check) ||
 		     (pool_has_problem(pool) && age_ms(s, &pool->check) > RETRY_MS &&
 		      retries++ < SMALL_POOLS)))
 			await_check(&pool->check, false);
@@ -168,7 +168,7 @@ queue_for_request(struct srv_health *s, bool all, bool hosts_only)
 }
 
 static bool
-is_outdated(const struct srv_check_state *check)
+is_outdated(const struct srv_refresh_state *check)
 {
 	return check->version != check->probed_version;
 }
@@ -210,11 +210,11 @@ queue_outdated(struct srv_health *s, bool is_waiting)
 
 /* The time of the oldest result that is awaited, or of any that is older than all requests. */
 static uint64_t
-oldest_awaited_ms(const struct srv_health *s, const struct srv_check_queue *queue)
+oldest_awaited_ms(const struct srv_health *s, const struct srv_refresh_queue *queue)
 {
 	uint64_t first_ms  = s->requests.n > 0 ? s->requests.v[0].start_ms : UINT64_MAX;
 	uint64_t oldest_ms = UINT64_MAX;
-	const struct srv_check_state *check;
+	const struct srv_refresh_state *check;
 
 	for (check = TAILQ_FIRST(&queue->running); check != NULL; check = TAILQ_NEXT(check, link))
 		if (check->awaited)
@@ -356,7 +356,7 @@ srv_health_collect(struct srv_health *s, srv_health_facts_fn fn, void *arg)
 /* ---- the background ---- */
 
 static bool
-is_due(const struct srv_health *s, const struct srv_check_state *check, uint64_t interval)
+is_due(const struct srv_health *s, const struct srv_refresh_state *check, uint64_t interval)
 {
 	return !check->running && age_ms(s, check) >= interval;
 }

@@ -13,7 +13,7 @@ static void
 describe_host(const struct srv_health *s, struct srv_health_host *host, uint64_t since_ms,
 	      Health__Host *ret)
 {
-	const struct srv_check_state *check = &host->check;
+	const struct srv_refresh_state *check = &host->check;
 
 	health__host__init(ret);
 	if (check->awaited && check->finished_ms < since_ms) {
@@ -21,7 +21,7 @@ describe_host(const struct srv_health *s, struct srv_health_host *host, uint64_t
 			ret->contact = HEALTH__HOST__CONTACT__UNREACHABLE;
 			ret->failure = HEALTH__HOST__FAILURE__TIMED_OUT;
 		}
-	} else if (host->in_use && host->result != NULL && srv_check_is_current(s, check)) {
+	} else if (host->in_use && host->result != NULL && srv_refresh_is_current(s, check)) {
 		*ret = *host->result;
 	}
 	ret->address = host->address;
@@ -77,7 +77,7 @@ describe_pool(const struct srv_health *s, const struct sys_pool *record,
 		ret->error = TEXT("no answer in time");
 		if (pool->query.probe != NULL)
 			health_pool_probe_result(pool->query.probe, ret);
-	} else if (pool->result != NULL && srv_check_is_current(s, &pool->check)) {
+	} else if (pool->result != NULL && srv_refresh_is_current(s, &pool->check)) {
 		health_pool_probe_result(pool->result, ret);
 	}
 	ret->history           = srv_poolhistory_read(s->deps.poolhistory, &pool->uuid);
@@ -141,7 +141,7 @@ srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, 
 	facts.time_ms          = loop_wall_ms(s->loop);
 	facts.source           = TEXT(s->deps.host->net.control_addr);
 	facts.has_database     = db != NULL;
-	facts.checker_enabled  = db != NULL && srv_check_is_enabled(s->deps.database);
+	facts.checker_enabled  = db != NULL && srv_checker_is_enabled(s->deps.database);
 	facts.system_id        = db != NULL ? srv_discovery_database_id(s->deps.discovery) : 0;
 	facts.database         = srv_db_ref(s->deps.database).id;
 	facts.database_number  = srv_db_ref(s->deps.database).number;

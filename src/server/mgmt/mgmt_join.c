@@ -146,7 +146,8 @@ joined(struct srv_join *j, const struct sys_join_outcome *o, uint32_t map_versio
 	j->rank        = o->rank;
 	j->map_version = map_version;
 	/* The database may be closed by the time that the local engine is set up. */
-	j->check_mode = srv_db_get(j->s->database) != NULL && srv_check_is_enabled(j->s->database);
+	j->check_mode =
+	    srv_db_get(j->s->database) != NULL && srv_checker_is_enabled(j->s->database);
 	log_info("rank %u joined: addr=%s uuid=%s uri=%s", o->rank, j->addr, j->req->uuid,
 		 j->req->uri);
 	if (i == NULL) {

@@ -158,7 +158,7 @@ static bool
 may_watch(const struct srv_poolhistory *s)
 {
 	return !s->detached && srv_db_if_leading(s->deps.database) != NULL &&
-	       !srv_check_is_enabled(s->deps.database);
+	       !srv_checker_is_enabled(s->deps.database);
 }
 
 static void

@@ -61,10 +61,10 @@ struct result {
 
 struct all_op {
 	struct srv_pools *s;
-	struct rpc_call   *call;
-	bool               reint;
-	uint32_t           op_code;
-	char              *machine;
+	struct rpc_call  *call;
+	bool              reint;
+	uint32_t          op_code;
+	char             *machine;
 	VEC(struct result) results; /* in the order of the steps */
 	ProtobufCMessage warnings;  /* only holds the extensions of the pools' answers */
 	void (*reply)(struct all_op *op);
@@ -218,10 +218,11 @@ add_unknown_pools(struct all_op *op, const struct srv_found_ranks *found)
 
 	vec_foreach (&found->unknown, p)
 		for (size_t i = 0; r == 0 && i < p->n; i++)
-			r = add_result(op, &(struct srv_walk_step){.pool = p->pool, .rank = p->ranks[i]},
-				       &(struct result){.errored = true},
-				       "the pool cannot be queried, so it was not changed; "
-				       "see `dmg pool query`");
+			r = add_result(
+			    op, &(struct srv_walk_step){.pool = p->pool, .rank = p->ranks[i]},
+			    &(struct result){.errored = true},
+			    "the pool cannot be queried, so it was not changed; "
+			    "see `dmg pool query`");
 	return r;
 }
 
@@ -292,7 +293,7 @@ srv_system_drain(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 		r = srv_pool_admit(s, req->reint ? SRV_ALL_POOLS_REINTEGRATE : SRV_ALL_POOLS_DRAIN,
 				   ranks, sel.n, &f);
 	/* The method itself is allowed then, but pools are not asked. */
-	if (r == 0 && srv_check_is_enabled(s->database) &&
+	if (r == 0 && srv_checker_is_enabled(s->database) &&
 	    sys_db_pools(srv_db_get(s->database)).n > 0)
 		r = srv_gate_checker_fault(&f);
 	/* What is to be drained is enabled now, what comes back is disabled. */
@@ -442,10 +443,10 @@ static int
 cleaned(const struct srv_walk_step *step, const struct rpc_status *failed,
 	const ProtobufCMessage *resp, void *arg)
 {
-	struct all_op       *op        = arg;
-	struct result       *last      = op->results.n > 0 ? &op->results.v[op->results.n - 1] : NULL;
-	struct result        r         = {0};
-	char                 text[768] = "";
+	struct all_op *op        = arg;
+	struct result *last      = op->results.n > 0 ? &op->results.v[op->results.n - 1] : NULL;
+	struct result  r         = {0};
+	char           text[768] = "";
 
 	if (failed != NULL && failed->detail != RPC_DETAIL_DAOS_STATUS)
 		return -EIO;
@@ -479,7 +480,8 @@ add_evictions(struct srv_walk *w, Mgmt__PoolEvictReq req)
 {
 	_cleanup_(freep) char *name    = strndup(req.machine, strcspn(req.machine, "."));
 	bool                   changed = false;
-	int r = name != NULL ? srv_walk_add(w, "PoolEvict", req.id, DAOS_RANK_NIL, &req.base) : -ENOMEM;
+	int                    r =
+            name != NULL ? srv_walk_add(w, "PoolEvict", req.id, DAOS_RANK_NIL, &req.base) : -ENOMEM;
 
 	/* An empty name would evict every handle, and an address has no domain. */
 	if (r < 0 || name[0] == '\0' || req.machine[strspn(req.machine, "0123456789.")] == '\0')
@@ -493,7 +495,8 @@ add_evictions(struct srv_walk *w, Mgmt__PoolEvictReq req)
 		changed = changed || isupper((unsigned char)*c);
 		*c      = (char)tolower((unsigned char)*c);
 	}
-	return r == 0 && changed ? srv_walk_add(w, "PoolEvict", req.id, DAOS_RANK_NIL, &req.base) : r;
+	return r == 0 && changed ? srv_walk_add(w, "PoolEvict", req.id, DAOS_RANK_NIL, &req.base)
+				 : r;
 }
 
 static int

@@ -9,12 +9,12 @@
 #define FOLLOWER_DELAY_MS 1000
 
 static void
-log_own_revocation(const struct srv_revocation *s, const struct sec_revocations *news)
+log_own_revocation(const struct srv_revocation *s, const struct sec_revocations *added)
 {
 	struct sec_identity own;
 
 	if (sec_tls_identity(s->deps.tls, &own) == 0 &&
-	    sec_revocations_cover(news, own.serial, own.key_id))
+	    sec_revocations_cover(added, own.serial, own.key_id))
 		log_error("the certificate of this server (serial %s) is revoked, so other servers "
 			  "refuse it: install a new one and reload",
 			  own.serial);
@@ -23,22 +23,22 @@ log_own_revocation(const struct srv_revocation *s, const struct sec_revocations 
 int
 srv_revocation_merge(struct srv_revocation *s, const struct sec_revocations *from)
 {
-	_cleanup_(sec_revocations_fini) struct sec_revocations news = {0};
-	int r = sec_revocations_merge(&s->list, from, &news);
+	_cleanup_(sec_revocations_fini) struct sec_revocations added = {0};
+	int r = sec_revocations_merge(&s->list, from, &added);
 
-	if (r < 0 || news.entries.n == 0)
+	if (r < 0 || added.entries.n == 0)
 		return r;
 	s->digest = sec_revocations_digest(&s->list);
 	s->changes++;
 	s->stored.dirty = true;
-	vec_foreach (&news.entries, e)
-		(void)vec_push(&s->spread.news.entries, *e); /* else the whole list is sent */
+	vec_foreach (&added.entries, e)
+		(void)vec_push(&s->spread.added.entries, *e); /* else the whole list is sent */
 	if (srv_db_if_leading(s->deps.database) != NULL)
 		srv_spread_request(s, 0);
 	else if (srv_db_is_replica(s->deps.database))
 		srv_spread_request(s, FOLLOWER_DELAY_MS);
 	srv_revocation_wake(s);
-	log_own_revocation(s, &news);
+	log_own_revocation(s, &added);
 	r = sec_denylist_set(&s->list);
 	rpc_io_close_revoked(s->deps.io);
 	return r;

@@ -48,11 +48,11 @@ begin_round(struct srv_revocation *s)
 	p->certificates.n = 0;
 	p->poll_ms        = 0;
 	strbuf_fini(&p->recent);
-	sec_revocations_sort(&p->news);
-	/* What a host has read from its files is news to nobody else. */
-	if (p->news.entries.n < s->list.entries.n)
-		sec_revocations_format(&p->news, &p->recent);
-	sec_revocations_fini(&p->news);
+	sec_revocations_sort(&p->added);
+	/* What a host has read from its files is added to nobody else. */
+	if (p->added.entries.n < s->list.entries.n)
+		sec_revocations_format(&p->added, &p->recent);
+	sec_revocations_fini(&p->added);
 }
 
 static void
@@ -277,7 +277,7 @@ srv_spread_fini(struct srv_revocation *s)
 
 	p->round = ctl_round_free(p->round);
 	vec_fini(&p->certificates);
-	sec_revocations_fini(&p->news);
+	sec_revocations_fini(&p->added);
 	strbuf_fini(&p->recent);
 	strbuf_fini(&p->whole);
 }

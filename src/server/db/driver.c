@@ -4,7 +4,7 @@
  *
  * Callbacks can arrive inside an action. Their events are queued and handled after it.
  */
-#include "server/db/db_lifecycle.h"
+#include "server/db/driver.h"
 
 #include <assert.h>
 #include <signal.h>
@@ -256,7 +256,7 @@ carry_out(struct srv_db *s, const struct srv_life_actions *a)
 	if (a->notice == SRV_NOTICE_UNLISTED) {
 		struct fault f = FAULT_INIT;
 
-		fail(s, sys_db_stranded_fault(stor_raft_dir(s->storage), &s->shell->stored, &f),
+		fail(s, sys_db_unlisted_fault(stor_raft_dir(s->storage), &s->shell->stored, &f),
 		     &f);
 	}
 	if (a->cancel_poll)
