@@ -126,3 +126,15 @@ test_cert_write(const struct test_cert *c, const char *cert_path, const char *ke
 		chmod(key_path, 0400);
 	}
 }
+
+/* Adds the certificate to a file of CAs. */
+static inline void
+test_cert_append(const struct test_cert *c, const char *path)
+{
+	FILE *f = fopen(path, "a");
+
+	if (f == NULL)
+		abort();
+	PEM_write_X509(f, c->cert);
+	fclose(f);
+}

@@ -228,9 +228,11 @@ test_a_reload_shows_from_the_next_connection_on(void **state)
 	fixture_echo_call(&f, f.ch, "before", &r);
 	assert_int_equal(r.status.code, RPC_OK);
 	/* the server moves to another CA */
+	path = fixture_path(&f, "ca.crt");
+	test_cert_append(&other, path);
+	assert_int_equal(sec_tls_reload(f.server_tls, &fault), 0);
 	c = test_cert_new(&(struct test_cert_opts){.cn = "server"}, &other);
 	fixture_write_cert(&f, "server", &c);
-	path = fixture_path(&f, "ca.crt");
 	test_cert_write(&other, path, NULL);
 	free(path);
 	assert_int_equal(sec_tls_reload(f.server_tls, &fault), 0);

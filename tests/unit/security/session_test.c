@@ -325,6 +325,8 @@ test_a_new_ca_locks_out_old_sessions(void **state)
 {
 	struct test_cert other = test_cert_new(&(struct test_cert_opts){.cn = "other"}, NULL);
 
+	test_cert_append(&other, "ca.crt");
+	assert_int_equal(sec_tls_reload(world.server, NULL), 0);
 	assert_false(run_resumes("cache"));
 	assert_true(run_resumes("cache"));
 	test_cert_write(&other, "ca.crt", NULL);
