@@ -144,9 +144,10 @@ advise_on_failed_start(const struct ctl_work *w)
 {
 	if (needs_replacement(w))
 		ctl_error_append(
-		    w->e, "the hosts stay in maintenance: check that their storage is mounted. "
-			  "If it is lost for good, as after a reboot with class ram, run dmg "
-			  "storage format --replace -l HOST --wait and repeat the command");
+		    w->e, "the hosts stay in maintenance: see dmg system health, and check that "
+			  "their storage is mounted. If it is lost for good, as after a reboot "
+			  "with class ram, run dmg storage format --replace -l HOST --wait and "
+			  "repeat the command");
 	else
 		ctl_error_append(
 		    w->e, "the hosts stay in maintenance: repair the ranks as dmg system health "
