@@ -4,6 +4,7 @@ usage: dfs_client.py LIBDFS POOL CONTAINER:BLOCK_BYTES...
 
 Each update adds 1 to the bytes that it has read, so a stale read leaves a wrong block for good.
 Each call prints a line: ok, failed or wrong, its start on the monotonic clock, and its seconds.
+Standard error gets the place and the phase of each wrong read. A block that stays wrong counts at each read.
 A line on standard input ends the updates. At the end of the input, it reads all blocks and exits.
 """
 import itertools
@@ -32,9 +33,11 @@ def report(result: str, begin: float) -> None:
 
 
 class File:
-    def __init__(self, dfs: CDLL, mount: c_void_p, name: str, block_bytes: int) -> None:
+    def __init__(self, dfs: CDLL, mount: c_void_p, container: str, name: str, block_bytes: int) -> None:
         self.dfs = dfs
         self.mount = mount
+        self.path = container + name
+        self.created = time.monotonic()
         self.handle = c_void_p()
         self.block_bytes = block_bytes
         self.offsets = range(0, FILE_BYTES, block_bytes)
@@ -57,15 +60,17 @@ class File:
         require(error, verb)
         return buffer.raw
 
-    def verified(self, offset: int) -> bytes:
+    def verified(self, offset: int, phase: str) -> bytes:
         data = self.transfer("read", offset, bytes(self.block_bytes))
         if data != self.model[offset:offset + len(data)]:
             report("wrong", time.monotonic())
+            print(f"# wrong: {self.path}, block {offset // self.block_bytes}, {phase}, "
+                  f"{time.monotonic() - self.created:.0f} s after the file was created", file=sys.stderr, flush=True)
         return data
 
     def update(self) -> None:
         offset = random.choice(self.offsets)
-        self.transfer("write", offset, self.verified(offset).translate(PLUS_ONE))
+        self.transfer("write", offset, self.verified(offset, "during the updates").translate(PLUS_ONE))
         block = slice(offset, offset + self.block_bytes)
         self.model[block] = self.model[block].translate(PLUS_ONE)
 
@@ -78,7 +83,7 @@ def main(library: str, pool: str, *containers: str) -> None:
         mount = c_void_p()
         require(dfs.dfs_sys_connect(pool.encode(), None, label.encode(), os.O_RDWR, 0, None, byref(mount)),
                 f"open {label}")
-        files += [File(dfs, mount, f"/file{number}", int(block_bytes)) for number in range(FILES)]
+        files += [File(dfs, mount, f"{pool}/{label}", f"/file{number}", int(block_bytes)) for number in range(FILES)]
     report("running", time.monotonic())
     for file in itertools.cycle(files):
         if select.select([sys.stdin], [], [], PAUSE_S)[0]:
@@ -87,7 +92,7 @@ def main(library: str, pool: str, *containers: str) -> None:
     sys.stdin.read()
     for file in files:
         for offset in file.offsets:
-            file.verified(offset)
+            file.verified(offset, "in the final read")
     os._exit(0)  # libdaos would complain of the open handles
 
 
