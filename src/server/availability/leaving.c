@@ -114,7 +114,7 @@ avail_in_flushing(struct avail_step *s, struct avail_item *x)
 		return;
 	if (writes == AVAIL_WRITES_AT_RISK && !x->msg->force) {
 		refuse(s, x, strbuf_str(&why),
-		       ". --degrade is safe under such writes, and --force accepts the damage");
+		       ". --degrade only lowers the risk, and --force accepts the damage");
 		return;
 	}
 	if (why.len > 0)
