@@ -115,7 +115,7 @@ take_check(const char *host, const struct rpc_status *status, const ProtobufCMes
 	}
 }
 
-/* A replica gets the database even if its engine's join is refused. That format may be repeated. */
+/* A running replica may have an engine that is new, or whose join was refused after its format. */
 static void
 allow_rankless_engine(const char *host, const struct rpc_status *status,
 		      const ProtobufCMessage *resp, void *arg)
@@ -124,8 +124,10 @@ allow_rankless_engine(const char *host, const struct rpc_status *status,
 	struct host_check            *check = arg;
 
 	for (size_t i = 0; m != NULL && i < m->n_engines; i++) {
-		if (m->engines[i]->rank != DAOSCTL_RANK_NIL ||
-		    (!check->replace && m->engines[i]->state != HEALTH__ENGINE__STATE__FAILED))
+		bool waits = m->engines[i]->state == HEALTH__ENGINE__STATE__UNFORMATTED ||
+			     m->engines[i]->state == HEALTH__ENGINE__STATE__FAILED;
+
+		if (m->engines[i]->rank != DAOSCTL_RANK_NIL || (!check->replace && !waits))
 			continue;
 		check->passed[check->n_passed++] = ctl_arena_text(ctl_fold_memory(check->fold), host);
 		check->r                         = 0;

@@ -60,3 +60,20 @@ lose_superblock() {
 	[[ $output == *"superblock is missing"*superblock.erased* ]]
 	[ -d "$H/2/scm0/$pool" ]
 }
+
+@test "an engine that is added to a replica is formatted by the command that health names" {
+	new_system
+	pool=$(create_pool)
+	stop_server
+	write_host 2 "'127.0.0.1:$PORT'"
+	start_server
+	wait_until 20 await_format
+	wait_until 20 rank_is 0 joined
+	run dmg system health --refresh
+	[[ $output == *"dmg storage format -l 127.0.0.1:$PORT"* ]]
+	dmg storage format -l "127.0.0.1:$PORT" --wait
+	wait_until 20 rank_is 1 joined
+	[ -d "$H/scm0/$pool" ]
+	run dmg storage format -l "127.0.0.1:$PORT"
+	[[ $status = 1 && $output == *"running system"* ]]
+}
