@@ -63,8 +63,8 @@ report_down(struct health_run *run, const Health__Rank *rank)
 		finding.fix = health_reserved_storage_fix(run, host)
 				  ?: "on these hosts: " HEALTH_FIX_MOUNT
 				     ". Only if that storage is lost for good: dmg "
-				     "storage format --replace -l {hosts} as the last step of "
-				     "\"Replace a rank\" in "
+				     "storage format --replace -l {hosts}, one host at a time, as "
+				     "the last step of \"Replace a rank\" in "
 				     "docs/repair.md; or to retire the ranks: dmg system exclude "
 				     "--ranks {ranks}";
 	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__READY) {

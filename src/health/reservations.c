@@ -84,9 +84,8 @@ health_reserved_storage_fix(const struct health_run *run, const Health__Host *ho
 		if (r->degrade || r->phase == ADMIN__RESERVATION__PHASE__DRAINED)
 			return "on these hosts: " HEALTH_FIX_MOUNT
 			       ". If that storage is lost for good, as after a reboot with class "
-			       "ram: "
-			       "dmg storage format --replace -l {hosts} --wait; dmg system "
-			       "maintenance exit {hosts}";
+			       "ram: dmg storage format --replace -l {hosts} --wait; dmg system "
+			       "maintenance exit {hosts} (one host at a time)";
 		return "on these hosts: " HEALTH_FIX_MOUNT
 		       ". Only if that storage is lost for good: dmg system maintenance exit "
 		       "--force "

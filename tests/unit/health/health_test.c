@@ -1181,6 +1181,7 @@ absent_storage_is_not_formatted_as_new(void **state)
 	lose_storage(20);
 	assert_true(advises("is mounted"));
 	assert_true(advises("lost for good: dmg storage format --replace -l node20:10001"));
+	assert_true(advises("one host at a time"));
 	assert_false(advises("dmg storage format -l"));
 }
 
