@@ -56,7 +56,7 @@ check_system_name(struct har_work *w)
 	fault_resolve(&w->f,
 		      "set name: %s in the configuration or, if that system's pools are not "
 		      "needed, " ADVICE_DISCARD_ENGINE,
- w->sb.system);
+		      w->sb.system);
 	return -EINVAL;
 }
 
