@@ -102,10 +102,18 @@ def restart_held(system: System) -> Figures:
 
 
 def restart_degraded(system: System) -> Figures:
-    seconds = seconds_of(lambda: system.cluster.dmg("system", "rolling-restart", "--degrade"))
+    """Starts under partial overwrites, and follows the refusal's advice."""
+    command = ("system", "rolling-restart", "--degrade")
+    try:
+        system.cluster.dmg(*command)
+    except BenchError as refusal:
+        if "parts of erasure-coded stripes" not in str(refusal):
+            raise
+    else:
+        raise BenchError("the rolling restart did not refuse under partial overwrites")
     system.near.stop_updates()
     system.far.stop_updates()
-    time.sleep(AGGREGATION_S)
+    seconds = seconds_of(lambda: system.cluster.dmg(*command))
     host = system.cluster.hosts[0]  # in both pools
     rank = rank_of(host)
     rebuild_seconds(system, host)

@@ -99,12 +99,8 @@ avail_in_flushing(struct avail_step *s, struct avail_item *x)
 	const struct avail_pool             *silent = NULL;
 	enum avail_writes                    writes;
 
-	if (x->msg->degrade) {
-		avail_move(x, AVAIL_STATE(EXCLUDING));
-		return;
-	}
 	vec_foreach (&s->a->pools, p)
-		if (!avail_pool_is_secured(s, p))
+		if (!x->msg->degrade && !avail_pool_is_secured(s, p))
 			silent = p;
 	if (silent != NULL && avail_elapsed_ms(s, x) < SECURE_MS &&
 	    avail_overlap(&x->ranks, &s->joined) && avail_overlap(&x->ranks, &s->a->hosts.running))
@@ -113,8 +109,7 @@ avail_in_flushing(struct avail_step *s, struct avail_item *x)
 	if (writes == AVAIL_WRITES_WAIT)
 		return;
 	if (writes == AVAIL_WRITES_AT_RISK && !x->msg->force) {
-		refuse(s, x, strbuf_str(&why),
-		       ". --degrade only lowers the risk, and --force accepts the damage");
+		refuse(s, x, strbuf_str(&why), ", and --force accepts the damage");
 		return;
 	}
 	if (why.len > 0)
@@ -126,7 +121,7 @@ avail_in_flushing(struct avail_step *s, struct avail_item *x)
 		    s, x, &x->msg->note,
 		    "pool %s could not be held; until it is, no pool excludes a failed rank",
 		    silent->stored->name);
-	avail_move(x, AVAIL_STATE(STOPPING));
+	avail_move(x, x->msg->degrade ? AVAIL_STATE(EXCLUDING) : AVAIL_STATE(STOPPING));
 }
 
 void

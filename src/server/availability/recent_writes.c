@@ -1,7 +1,7 @@
 /*
- * Whether a kill would damage recent writes. Upstream's engine hides transactions that it had not
- * committed, and leaves wrong parity for partial erasure-coded updates that it had not aggregated.
- * docs/engine-faults.md describes both.
+ * Whether a kill or an exclusion would damage recent writes. After a kill, upstream's engine hides
+ * transactions that it had not committed. Both can damage partial erasure-coded updates that it had
+ * not aggregated. See docs/engine-faults.md.
  */
 #include "server/availability/machine_private.h"
 
@@ -83,7 +83,7 @@ avail_judge_writes(struct avail_step *s, const struct avail_item *x, struct strb
 			written = p;
 	}
 	avail_remove(s, &unchecked, &h->measured);
-	if (avail_overlap(&x->ranks, &h->uncommitted))
+	if (!x->msg->degrade && avail_overlap(&x->ranks, &h->uncommitted))
 		x->progress->uncommitted_ms = now;
 	uncommitted =
 	    x->progress->uncommitted_ms != 0 && now - x->progress->uncommitted_ms < LULL_MS;
@@ -92,9 +92,9 @@ avail_judge_writes(struct avail_step *s, const struct avail_item *x, struct strb
 	if (written != NULL) {
 		strbuf_addf(
 		    why,
-		    "clients keep updating parts of erasure-coded stripes in pool %s, and a "
-		    "restart would leave wrong parity; the remedy is a pause of %d s in "
-		    "those writes",
+		    "clients keep updating parts of erasure-coded stripes in pool %s, which a "
+		    "restart can damage, with or without --degrade; the remedy is a pause in "
+		    "those writes, from %d s before until the ranks are back",
 		    written->stored->name, AGGREGATION_MS / 1000);
 		return AVAIL_WRITES_AT_RISK;
 	}
@@ -104,7 +104,7 @@ avail_judge_writes(struct avail_step *s, const struct avail_item *x, struct strb
 	if (uncommitted) {
 		add_ranks(why, "ranks ", &x->ranks,
 			  " keep having uncommitted writes, and reads after a restart could miss "
-			  "them; the remedy is a pause in the writes, or "
+			  "them; the remedy is a pause in the writes, --degrade, or "
 			  "DAOS_DTX_BATCHED_ULT_MAX=0 for the engines");
 		return AVAIL_WRITES_AT_RISK;
 	}

@@ -1,4 +1,4 @@
-/* What a hold waits for before it stops a rank. The machine runs on virtual time, in steps of a second. */
+/* What maintenance waits for before it stops a rank. The machine runs on virtual time, in steps of a second. */
 #include "server/availability/machine.h"
 
 #include <setjmp.h>
@@ -18,7 +18,7 @@ static const struct uuid pool_ids[] = {{"shared"}, {"other"}};
 struct load {
 	unsigned shared_pool_s, other_pool_s; /* partial updates */
 	unsigned uncommitted_s;
-	bool     no_metrics, force;
+	bool     no_metrics, force, degrade;
 };
 
 struct fixture {
@@ -106,6 +106,7 @@ flush(void **state, struct load load)
 	msg.name  = (char *)"host";
 	msg.state = AVAIL_STATE(FLUSHING);
 	msg.force = load.force;
+	msg.degrade = load.degrade;
 	f->msg = stored.msg = (Admin__Reservation *)srv_dup_message(&msg.base);
 	assert_non_null(f->msg);
 	assert_int_equal(rank_set_add(&stored.ranks, 0), 0);
@@ -138,7 +139,8 @@ assert_stops(const struct fixture *f, unsigned from_s, unsigned to_s)
 static void
 assert_refused(const struct fixture *f, const char *reason)
 {
-	assert_int_equal(f->msg->state, AVAIL_STATE(SETTLING));
+	assert_int_equal(f->msg->state,
+			 f->load.degrade ? AVAIL_STATE(REINTEGRATING) : AVAIL_STATE(SETTLING));
 	assert_non_null(strstr(f->msg->error, reason));
 	assert_non_null(strstr(f->msg->error, "the remedy"));
 	assert_non_null(strstr(f->msg->error, "--degrade"));
@@ -187,6 +189,32 @@ test_refuses_under_steady_uncommitted_writes(void **state)
 }
 
 static void
+test_degrade_waits_for_aggregation(void **state)
+{
+	const struct fixture *f = flush(state, (struct load){.shared_pool_s = 20, .degrade = true});
+
+	assert_int_equal(f->msg->state, AVAIL_STATE(EXCLUDING));
+	assert_in_range(f->now_s, 80, 82);
+}
+
+static void
+test_degrade_refuses_under_steady_updates(void **state)
+{
+	assert_refused(flush(state, (struct load){.shared_pool_s = FOR_EVER, .degrade = true}),
+		       "stripes in pool shared");
+}
+
+static void
+test_degrade_needs_no_commits(void **state)
+{
+	const struct fixture *f =
+	    flush(state, (struct load){.uncommitted_s = FOR_EVER, .degrade = true});
+
+	assert_int_equal(f->msg->state, AVAIL_STATE(EXCLUDING));
+	assert_in_range(f->now_s, 1, 3);
+}
+
+static void
 test_force_passes_and_names_the_risk(void **state)
 {
 	const struct fixture *f =
@@ -215,6 +243,9 @@ main(void)
 	    cmocka_unit_test_teardown(test_waits_for_commits_and_a_lull, teardown),
 	    cmocka_unit_test_teardown(test_refuses_under_steady_updates, teardown),
 	    cmocka_unit_test_teardown(test_refuses_under_steady_uncommitted_writes, teardown),
+	    cmocka_unit_test_teardown(test_degrade_waits_for_aggregation, teardown),
+	    cmocka_unit_test_teardown(test_degrade_refuses_under_steady_updates, teardown),
+	    cmocka_unit_test_teardown(test_degrade_needs_no_commits, teardown),
 	    cmocka_unit_test_teardown(test_force_passes_and_names_the_risk, teardown),
 	    cmocka_unit_test_teardown(test_says_what_it_could_not_check, teardown),
 	};
