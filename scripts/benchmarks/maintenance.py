@@ -10,7 +10,7 @@ from pathlib import Path
 
 from .bench import OURS, Bench, Side, measures
 from .cluster import Host
-from .process import seconds_of, wait_until
+from .process import BenchError, seconds_of, wait_until
 from .table import Floor, samples
 from .two_pools import CODED, CODED_IN_PARTS, PLAIN, REPLICATED, Container, System, member_of, rank_of, two_pools
 
