@@ -73,16 +73,21 @@ site_mounted_path(const struct stor_host *h, const struct stor_engine *e)
 }
 
 static char *
+record_at(const struct stor_host *h, unsigned idx)
+{
+	return str_format("%s/mount_point.%u", h->state_dir, idx);
+}
+
+static char *
 record_path(const struct stor_host *h, const struct stor_engine *e)
 {
-	return str_format("%s/mount_point.%u", h->state_dir, h->meta_path != NULL ? 0 : e->idx);
+	return record_at(h, h->meta_path != NULL ? 0 : e->idx);
 }
 
 static int
-check_record(const struct stor_host *h, const struct stor_engine *e, const char *path,
-	     struct fault *f)
+check_record(const struct stor_host *h, unsigned idx, const char *path, struct fault *f)
 {
-	_cleanup_(freep) char *record = record_path(h, e);
+	_cleanup_(freep) char *record = record_at(h, idx);
 	_cleanup_(freep) char *text   = NULL;
 	struct stor_mount      m;
 	char                  *target;
@@ -90,11 +95,12 @@ check_record(const struct stor_host *h, const struct stor_engine *e, const char 
 
 	if (r < 0)
 		return r == -ENOMEM ? r : 0;
-	target = str_starts(text, path) ? text + strlen(path) : NULL;
-	if (target == NULL || !str_starts(target++, "\n/") || !str_ends(target, "\n"))
-		return 0; /* it is about storage that is no longer configured */
+	target = strchr(text, '\n');
+	if (target == NULL || !str_starts(target, "\n/") || !str_ends(target, "\n"))
+		return 0;
+	*target++                  = '\0';
 	target[strlen(target) - 1] = '\0';
-	if (stor_find_mount(h, target, &m) != -ENOENT)
+	if (!stor_path_is_same(text, path) || stor_find_mount(h, target, &m) != -ENOENT)
 		return 0;
 	return fault_plain(f, -ENOMEDIUM,
 			   "nothing was changed: %s was on a file system at %s, which is not "
@@ -175,8 +181,9 @@ stor_refuse_absent(const struct stor_host *h, struct fault *f)
 		if (path == NULL || !looks_blank(h, e))
 			continue;
 		r = check_fstab(h, path, f);
-		if (r == 0 && h->state_dir != NULL)
-			r = check_record(h, e, path, f);
+		/* The engine may have had another place in the configuration. */
+		for (unsigned k = 0; r == 0 && h->state_dir != NULL && k < STOR_MAX_ENGINES; k++)
+			r = check_record(h, k, path, f);
 	}
 	return r;
 }

@@ -202,6 +202,10 @@ a_recorded_mount_point_is_not_blank(void **state)
 	assert_int_equal(stor_format(&x.host, &replace_req, &resp, &f), -ENOMEDIUM);
 	assert_string_equal(strbuf_str(&x.log), "");
 
+	fix_write(&x, "mount_point.1", text); /* it was the second engine */
+	assert_int_equal(fs_remove_tree(record), 0);
+	assert_int_equal(stor_format(&x.host, &plain_req, &resp, &f), -ENOMEDIUM);
+
 	fix_write(&x, "mountinfo", mounts); /* a new disk */
 	assert_formatted(&x, &plain_req);
 	x.host.state_dir = NULL;
