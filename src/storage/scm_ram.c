@@ -8,6 +8,7 @@
 
 #include "by_helper.h"
 #include "common/str.h"
+#include "leftovers.h"
 #include "storage_private.h"
 
 #define TMPFS "tmpfs"
@@ -141,6 +142,16 @@ refuse_foreign(const struct stor_engine *e, const struct stor_scm_state *s, stru
 	return r;
 }
 
+/* Once an engine's files are gone, a format erases its devices. */
+static const char *
+advice_for_hidden_files(const struct stor_engine *e)
+{
+	return stor_scm_has(e, "superblock") || stor_scm_has_pools(e)
+		   ? "they are an engine's data: restore the class and scm_mount of that engine in "
+		     "the configuration"
+		   : "move the files away";
+}
+
 static int
 add_mount_steps(const struct stor_host *h, const struct stor_engine *e,
 		const struct stor_scm_state *s, struct stor_plan *p)
@@ -179,7 +190,7 @@ ram_plan(const struct stor_host *h, const struct stor_engine *e, const struct st
 		    f, -ENOTEMPTY,
 		    "%s of engine %u is not mounted but holds files, which a mount would hide",
 		    e->scm_mount, e->idx);
-		fault_resolve(f, "move the files away");
+		fault_resolve(f, "%s", advice_for_hidden_files(e));
 		return r;
 	}
 	r = check_rights(h, e, f);
@@ -204,9 +215,8 @@ stor_ram_plan_recreate(const struct stor_host *h, const struct stor_engine *e, s
 	if (!s.mounted && s.exists && !s.empty)
 		return fault_plain(
 		    f, -ENOTEMPTY,
-		    "%s of engine %u is not mounted but holds files, which a mount would hide: "
-		    "move them away",
-		    e->scm_mount, e->idx);
+		    "%s of engine %u is not mounted but holds files, which a mount would hide: %s",
+		    e->scm_mount, e->idx, advice_for_hidden_files(e));
 	r = check_rights(h, e, f);
 	return r < 0 ? r : add_mount_steps(h, e, &s, p);
 }

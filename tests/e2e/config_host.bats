@@ -89,4 +89,7 @@ use_upstream_engine() {
 	touch "$H/scm0/notes"
 	run -1 check
 	[[ $output == *"a format would fail: "*"which a mount would hide"* ]]
+	touch "$H/scm0/superblock"
+	run -1 check
+	[[ $output == *"an engine's data"* && $output != *"move the files"* ]]
 }
