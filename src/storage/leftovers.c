@@ -13,6 +13,7 @@
 #include "common/fs.h"
 #include "common/str.h"
 #include "common/uuid.h"
+#include "replacement.h"
 
 #define ERASED_NAME "superblock.erased"
 
@@ -81,6 +82,36 @@ bool
 stor_scm_has_pools(const struct stor_engine *e)
 {
 	return count_entries(e->scm_mount, is_pool) != 0;
+}
+
+static int
+list_pools(const char *dir, struct stor_pool_names *names)
+{
+	struct dirent **entries = NULL;
+	int             n       = scandir(dir, &entries, is_pool, NULL);
+	int             r       = n < 0 && errno != ENOENT ? -errno : 0;
+
+	for (int i = 0; i < n; i++) {
+		char *name = r == 0 ? strdup(entries[i]->d_name) : NULL;
+
+		if (r == 0)
+			r = name != NULL ? vec_push(&names->uuids, name) : -ENOMEM;
+		if (r < 0)
+			free(name);
+		free(entries[i]);
+	}
+	free((void *)entries);
+	return r;
+}
+
+int
+stor_replacement_list_pools(const struct stor_host *h, unsigned idx, struct stor_pool_names *names)
+{
+	_cleanup_(freep) char *dir = engine_dir(&h->engines[idx]);
+
+	if (dir == NULL)
+		return -ENOMEM;
+	return list_pools(h->engines[idx].scm_mount, names) ?: list_pools(dir, names);
 }
 
 int

@@ -73,6 +73,15 @@ add_file_device() {
 	await_ranks 2
 	dmg pool query tank
 	dmg pool destroy tank
+	on 2 stop_server
+	unlisted=$H/2/scm0/11111111-2222-4333-8444-555555555555
+	mkdir "$unlisted"
+	mv "$H/2/meta/daos_control/engine0/superblock" "$H"
+	on 2 start_server
+	on 2 wait_until 20 await_format
+	run -1 dmg storage format --replace -l "$NET.2"
+	[[ $output == *"nothing was changed"*"does not list"* && -d $unlisted ]]
+	mv "$H/superblock" "$H/2/meta/daos_control/engine0"
 	for path in engine0/superblock engine0; do
 		on 2 stop_server
 		umount "$H/2/scm0"

@@ -33,6 +33,7 @@ struct srv_format {
 	bool                    db_closed;              /* for this format */
 	bool                    lost[STOR_MAX_ENGINES]; /* --replace would remove its data */
 	unsigned                n_lost;
+	struct stor_pool_names  lost_pools;
 };
 
 static void
@@ -40,6 +41,9 @@ format_free(struct srv_format *op)
 {
 	op->watch = har_watch_remove(op->watch);
 	stor_format_resp_fini(&op->resp);
+	vec_foreach (&op->lost_pools.uuids, uuid)
+		free(*uuid);
+	vec_fini(&op->lost_pools.uuids);
 	srv_db_end_wipe(op->s->database);
 	if (op->s->format == op)
 		op->s->format = NULL;
@@ -347,13 +351,15 @@ ask_leader(void *arg)
 	req.address    = (char *)(uintptr_t)s->host->net.control_addr; /* only packed */
 	req.engines    = op->n_lost;
 	req.kept_ranks = kept;
+	req.pools      = op->lost_pools.uuids.v;
+	req.n_pools    = op->lost_pools.uuids.n;
 	for (size_t k = 0; k < har_harness_count(s->harness); k++) {
 		const struct har_instance *i = har_harness_get(s->harness, k);
 
 		if (!op->lost[k] && har_instance_rank(i) != DAOS_RANK_NIL)
 			kept[req.n_kept_ranks++] = har_instance_rank(i);
 	}
-	if (op->n_lost > 0 && !s->host->stopping) {
+	if (op->err == 0 && op->n_lost > 0 && !s->host->stopping) {
 		op->err =
 		    ctl_ms_call(s->client,
 				&(struct ctl_ms_opts){.service  = &admin__address_svc__descriptor,
@@ -378,6 +384,8 @@ find_lost(void *arg)
 	for (unsigned k = 0; k < stor_host_n_engines(op->s->storage); k++) {
 		op->lost[k] = !op->req.running[k] && stor_replacement_discards(op->s->storage, k);
 		op->n_lost += op->lost[k];
+		if (op->lost[k] && op->err == 0)
+			op->err = stor_replacement_list_pools(op->s->storage, k, &op->lost_pools);
 	}
 }
 

@@ -69,6 +69,22 @@ find_lost_ranks(const struct sys_db *db, const Admin__CheckReplacementReq *req, 
 	return r;
 }
 
+/* Only listed pools can be asked whether they use a rank. */
+static int
+check_listed(const struct sys_db *db, const Admin__CheckReplacementReq *req, struct fault *f)
+{
+	struct uuid uuid;
+
+	for (size_t i = 0; i < req->n_pools; i++)
+		if (uuid_from_text(req->pools[i], &uuid) != 0 || sys_db_pool(db, &uuid) == NULL)
+			return fault_plain(
+			    f, -ENOENT,
+			    "the storage holds pool %.36s, which the system database "
+			    "does not list",
+			    req->pools[i]);
+	return 0;
+}
+
 void
 srv_confirm_replacement(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
@@ -84,6 +100,9 @@ srv_confirm_replacement(struct rpc_call *call, const ProtobufCMessage *msg, void
 	c->call = call;
 	r = find_lost_ranks(srv_db_get(s->database), (const Admin__CheckReplacementReq *)msg, c,
 			    &f);
+	if (r == 0)
+		r = check_listed(srv_db_get(s->database), (const Admin__CheckReplacementReq *)msg,
+				 &f);
 	if (r == 0)
 		r = srv_pool_find_ranks(s->pools, c->ranks.v, c->ranks.n, true,
 					srv_call_time_ms(call), pools_asked, c);
