@@ -27,6 +27,22 @@ running_error(struct daosctl_error *e)
 	return r;
 }
 
+/* A system runs as long as its engines do, also while no replica answers. */
+static int
+running_engine_error(const char *host, struct daosctl_error *e)
+{
+	struct fault f = FAULT_INIT;
+	int          r = fault_set(&f, FAULT_CLIENT_FORMAT_RUNNING_SYSTEM,
+				   "storage format invoked on a running system");
+
+	fault_resolve(&f,
+		      "an engine runs on %s, although its management service does not answer; "
+		      "check hostlist in daos_control.yml, and see dmg system health",
+		      host);
+	ctl_error_from_fault(e, &f);
+	return r;
+}
+
 /* Whether the outcome of a SystemQuery allows a format. */
 static bool
 shows_no_system(const struct rpc_status *s)
@@ -176,9 +192,9 @@ check_named_hosts(struct daosctl *c, struct host_check *check)
 static int
 check_format(struct daosctl *c, bool named, struct host_check *check)
 {
-	struct system_probe  probe = {0};
-	struct rpc_system_id id;
-	int r = check->reformat ? ctl_check_one_system(c, CTL_EVIDENCE_RUNNING, &id, check->e) : 0;
+	struct system_probe probe                             = {0};
+	char                engine_host[CTL_CENSUS_HOST_SIZE] = "";
+	int r = check->reformat ? ctl_find_running_engine(c, engine_host, check->e) : 0;
 
 	c->format_adds_hosts = false;
 	if (r != 0)
@@ -193,6 +209,8 @@ check_format(struct daosctl *c, bool named, struct host_check *check)
 	c->format_adds_hosts = probe.running;
 	if (probe.running && (check->reformat || !probe.elsewhere))
 		return running_error(check->e);
+	if (r == 0 && !named && !str_empty(engine_host))
+		return running_engine_error(engine_host, check->e);
 	return named || probe.running ? check_named_hosts(c, check) : r;
 }
 

@@ -21,7 +21,7 @@
 
 struct claim {
 	uint64_t value;
-	char     host[320];
+	char     host[CTL_CENSUS_HOST_SIZE];
 };
 
 /* The first value that a host has named, and one that differs. */
@@ -32,7 +32,7 @@ struct claims {
 struct census {
 	struct daosctl   *c;
 	enum ctl_evidence evidence;
-	struct claims     systems, databases;
+	struct claims     systems, databases, engines;
 	uint64_t          begin_ms, answered_ms; /* 0: nobody has answered */
 	bool              done, has_timeout;
 };
@@ -60,6 +60,7 @@ on_result(size_t index, const char *host, const struct rpc_status *status,
 	x->has_timeout = x->has_timeout || status->fault.code == FAULT_CLIENT_RPC_TIMEOUT;
 	if (status->code != RPC_OK)
 		return;
+	add_claim(&x->engines, m->has_ready_engine, host);
 	if (m->state == REPLICAS__STATE__RUNNING && m->history != NULL) {
 		add_claim(&x->systems, m->history->lineage, host);
 		add_claim(&x->databases, m->history->id ?: m->history->lineage, host);
@@ -140,9 +141,9 @@ refuse(const struct claims *claims, const char *what, const char *advice, struct
 	return -EXDEV;
 }
 
-int
-ctl_check_one_system(struct daosctl *c, enum ctl_evidence evidence, struct rpc_system_id *ret,
-		     struct daosctl_error *e)
+static int
+check_hosts(struct daosctl *c, enum ctl_evidence evidence, struct census *ret,
+	    struct daosctl_error *e)
 {
 	static const bool never;
 	struct census     x = {0};
@@ -163,6 +164,30 @@ ctl_check_one_system(struct daosctl *c, enum ctl_evidence evidence, struct rpc_s
 	if (x.databases.other.value != 0)
 		return refuse(&x.databases, "database",
 			      "; dmg system health shows which one each host follows", e);
+	*ret = x;
+	return 0;
+}
+
+int
+ctl_find_running_engine(struct daosctl *c, char ret_host[CTL_CENSUS_HOST_SIZE],
+			struct daosctl_error *e)
+{
+	struct census x = {0};
+	int           r = check_hosts(c, CTL_EVIDENCE_RUNNING, &x, e);
+
+	(void)snprintf(ret_host, CTL_CENSUS_HOST_SIZE, "%s", x.engines.first.host);
+	return r;
+}
+
+int
+ctl_check_one_system(struct daosctl *c, enum ctl_evidence evidence, struct rpc_system_id *ret,
+		     struct daosctl_error *e)
+{
+	struct census x = {0};
+	int           r = check_hosts(c, evidence, &x, e);
+
+	if (r != 0)
+		return r;
 	/* No number is higher, so no other database admits the request. */
 	*ret = (struct rpc_system_id){x.systems.first.value, {x.databases.first.value, UINT32_MAX}};
 	return 0;

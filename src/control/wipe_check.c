@@ -15,26 +15,36 @@ generation_of(const Replicas__ReplicaStatusResp *m)
 	return m->history != NULL ? m->history->id : 0;
 }
 
+static void
+add_voter(struct ctl_wipe *w, const Replicas__ReplicaStatusResp *own, const char *address,
+	  bool is_reserved)
+{
+	if (w->n_voters == CTL_WIPE_VOTERS_MAX)
+		return;
+	w->n_voters++;
+	if (str_eq(address, own->address))
+		return;
+	if (is_reserved)
+		w->n_reserved++;
+	else
+		(void)snprintf(w->others[w->n_others++], sizeof(*w->others), "%s", address);
+}
+
 void
 ctl_wipe_init(struct ctl_wipe *w, const Replicas__ReplicaStatusResp *own)
 {
 	*w = (struct ctl_wipe){.generation = generation_of(own), .is_old = str_empty(own->address)};
-	for (size_t i = 0; i < MIN(own->n_group, (size_t)CTL_WIPE_VOTERS_MAX); i++) {
-		const Replicas__Replica *replica = own->group[i];
-
-		w->n_voters += replica->voter;
-		if (!replica->voter || str_eq(replica->address, own->address))
-			continue;
-		if (replica->reserved)
-			w->n_reserved++;
-		else
-			(void)snprintf(w->others[w->n_others++], sizeof(*w->others), "%s",
-				       replica->address);
-	}
+	w->is_closed = own->is_followed && own->history == NULL;
+	for (size_t i = 0; w->is_closed && i < own->n_replicas; i++)
+		add_voter(w, own, own->replicas[i], false);
+	for (size_t i = 0; i < own->n_group; i++)
+		if (own->group[i]->voter)
+			add_voter(w, own, own->group[i]->address, own->group[i]->reserved);
 	/* Without a leader, only a host that answers shows that the system still exists. */
 	w->is_needed =
-	    own->state == REPLICAS__STATE__RUNNING && !own->has_no_followers &&
-	    (own->is_followed || (!own->fenced && (w->n_voters == 1 || own->age_ms < LEADER_MS)));
+	    w->is_closed ||
+	    (own->state == REPLICAS__STATE__RUNNING && !own->has_no_followers &&
+	     (own->is_followed || (!own->fenced && (w->n_voters == 1 || own->age_ms < LEADER_MS))));
 	if (!w->is_needed || w->is_old)
 		w->n_others = 0;
 }
@@ -43,7 +53,7 @@ void
 ctl_wipe_count(struct ctl_wipe *w, size_t index, const Replicas__ReplicaStatusResp *m)
 {
 	if (m->state != REPLICAS__STATE__RUNNING || m->is_being_wiped ||
-	    generation_of(m) != w->generation)
+	    (!w->is_closed && generation_of(m) != w->generation))
 		return;
 	/* One that was wiped before votes again only when it has caught up. */
 	for (size_t i = 0; i < m->n_group; i++)
@@ -67,6 +77,13 @@ ctl_wipe_decide(const struct ctl_wipe *w, const char *host, struct fault *f)
 			      "%s runs an earlier release, which cannot check whether other hosts "
 			      "need its database; upgrade it first (docs/upgrade.md)",
 			      host);
+	else if (w->is_closed)
+		fault_resolve(
+		    f,
+		    "%s has not opened its copy of the system database, which other hosts "
+		    "may need; see dmg system health. Only if no host needs that copy, "
+		    "move its directory control_raft away",
+		    host);
 	else if (w->n_voters == 1)
 		fault_resolve(
 		    f,

@@ -17,6 +17,7 @@ struct daosctl_error;
 struct ctl_wipe {
 	bool     is_needed; /* other hosts depend on its database */
 	bool     is_old;    /* its server does not check */
+	bool     is_closed; /* it has not opened its copy, so only its list is known */
 	uint64_t generation;
 	size_t   n_voters, n_reserved;
 	size_t   n_others; /* the voters to ask */

@@ -198,6 +198,42 @@ replace_the_replica() {
 	[[ $output == *"code = 509"*"the only copy"* && $output != *erase* ]]
 }
 
+@test "the only replica is not wiped while its database is closed" {
+	start_system 2
+	dmg system set-attr v:kept
+	on 1 stop_server
+	mv "$H/1/scm0/superblock" "$H/1/superblock"
+	on 1 start_server
+	on 1 wait_until 20 await_format
+	run -1 dmg storage format --force -l "$NET.1"
+	[[ $output == *"code = 509"*"has not opened its copy"* ]]
+	on 1 stop_server
+	mv "$H/1/superblock" "$H/1/scm0/superblock"
+	on 1 start_server
+	wait_until 20 has_leader
+	[ "$(on 1 attr v)" = kept ]
+}
+
+@test "a replica whose database is closed is wiped while the others have a majority" {
+	new_hosts_system 3
+	on 3 stop_server
+	rm "$H/3/scm0/superblock"
+	on 3 start_server
+	on 3 wait_until 20 await_format
+	dmg storage format --force -l "$NET.3"
+	wait_until 30 converged 3
+}
+
+@test "a forced format of the host list spares running engines while no replica answers" {
+	start_system 2
+	engine=$(on 2 engine_pids)
+	on 1 stop_server
+	on 2 list_hosts 1-2
+	run -1 on 2 dmg storage format --force
+	[[ $output == *"code = 509"*"an engine runs on $NET.2"* ]]
+	kill -0 "$engine"
+}
+
 @test "a removed replica that lists only itself forwards nothing, and a format makes it a system" {
 	new_hosts_system 3
 	dmg system set-attr v:prod

@@ -84,6 +84,15 @@ standing_of(const struct srv_db *s, const char *address)
 	return REPLICAS__STANDING__STRANGER;
 }
 
+/* Engine 0 has not started, so no host was asked whether it follows this copy. */
+static bool
+has_unopened_copy(const struct srv_db *s)
+{
+	return s->host->net.is_replica && s->life.state == SRV_LIFE_UNMOUNTED &&
+	       s->storage != NULL && stor_raft_dir(s->storage) != NULL &&
+	       sys_db_exists(stor_raft_dir(s->storage));
+}
+
 static void
 describe_host(const struct srv_db *s, Replicas__ReplicaStatusResp *resp)
 {
@@ -91,7 +100,7 @@ describe_host(const struct srv_db *s, Replicas__ReplicaStatusResp *resp)
 	resp->follows_number   = har_harness_database(s->harness).number;
 	resp->address          = (char *)(uintptr_t)s->host->net.replica_addr; /* only packed */
 	resp->is_being_wiped   = s->is_being_wiped;
-	resp->is_followed      = srv_life_is_followed(&s->life);
+	resp->is_followed      = srv_life_is_followed(&s->life) || has_unopened_copy(s);
 	resp->has_no_followers = s->members != NULL && srv_life_is_open(&s->life) &&
 				 !srv_member_poll_has_followers(s->members);
 	for (size_t i = 0; i < har_harness_count(s->harness); i++)
