@@ -103,9 +103,9 @@ flush(void **state, struct load load)
 		f->members[rank] = (struct sys_member){.rank = rank, .state = SYS_MEMBER_JOINED};
 		f->list[rank]    = &f->members[rank];
 	}
-	msg.name  = (char *)"host";
-	msg.state = AVAIL_STATE(FLUSHING);
-	msg.force = load.force;
+	msg.name    = (char *)"host";
+	msg.state   = AVAIL_STATE(FLUSHING);
+	msg.force   = load.force;
 	msg.degrade = load.degrade;
 	f->msg = stored.msg = (Admin__Reservation *)srv_dup_message(&msg.base);
 	assert_non_null(f->msg);
