@@ -365,7 +365,7 @@ ctl_ms_sync(struct daosctl *c, const struct ctl_sync_opts *opts, struct daosctl_
 	if (!opts->is_disruptive &&
 	    !rpc_policy_has(rpc_policy_by_name(opts->method), RPC_POLICY_DISRUPTIVE))
 		return call_and_wait(c, opts, e);
-	r = ctl_check_one_system(c, CTL_EVIDENCE_STORED, &id, e);
+	r = ctl_check_one_system(c, &id, e);
 	if (r != 0)
 		return r;
 	ctl_pin_system(c, &id);

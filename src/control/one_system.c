@@ -30,11 +30,10 @@ struct claims {
 };
 
 struct census {
-	struct daosctl   *c;
-	enum ctl_evidence evidence;
-	struct claims     systems, databases, engines;
-	uint64_t          begin_ms, answered_ms; /* 0: nobody has answered */
-	bool              done, has_timeout;
+	struct daosctl *c;
+	struct claims   systems, databases, engines;
+	uint64_t        begin_ms, answered_ms; /* 0: nobody has answered */
+	bool            done, has_timeout;
 };
 
 static void
@@ -67,7 +66,7 @@ on_result(size_t index, const char *host, const struct rpc_status *status,
 	} else if (m->has_ready_engine) {
 		add_claim(&x->systems, m->host_system, host);
 		add_claim(&x->databases, m->follows, host);
-	} else if (x->evidence == CTL_EVIDENCE_STORED) {
+	} else {
 		add_claim(&x->systems, m->host_system, host);
 	}
 }
@@ -142,8 +141,7 @@ refuse(const struct claims *claims, const char *what, const char *advice, struct
 }
 
 static int
-check_hosts(struct daosctl *c, enum ctl_evidence evidence, struct census *ret,
-	    struct daosctl_error *e)
+check_hosts(struct daosctl *c, struct census *ret, struct daosctl_error *e)
 {
 	static const bool never;
 	struct census     x = {0};
@@ -152,7 +150,7 @@ check_hosts(struct daosctl *c, enum ctl_evidence evidence, struct census *ret,
 	for (unsigned i = 0; r == 0 && daosctl_host_count(c) > 1 && i < ATTEMPTS; i++) {
 		if (i > 0)
 			(void)ctl_run_for(c, PAUSE_MS, &never);
-		x = (struct census){.c = c, .evidence = evidence};
+		x = (struct census){.c = c};
 		r = take_census(&x, e);
 		if (x.systems.other.value != 0 || x.databases.other.value == 0)
 			break;
@@ -173,18 +171,17 @@ ctl_find_running_engine(struct daosctl *c, char ret_host[CTL_CENSUS_HOST_SIZE],
 			struct daosctl_error *e)
 {
 	struct census x = {0};
-	int           r = check_hosts(c, CTL_EVIDENCE_RUNNING, &x, e);
+	int           r = check_hosts(c, &x, e);
 
 	(void)snprintf(ret_host, CTL_CENSUS_HOST_SIZE, "%s", x.engines.first.host);
 	return r;
 }
 
 int
-ctl_check_one_system(struct daosctl *c, enum ctl_evidence evidence, struct rpc_system_id *ret,
-		     struct daosctl_error *e)
+ctl_check_one_system(struct daosctl *c, struct rpc_system_id *ret, struct daosctl_error *e)
 {
 	struct census x = {0};
-	int           r = check_hosts(c, evidence, &x, e);
+	int           r = check_hosts(c, &x, e);
 
 	if (r != 0)
 		return r;

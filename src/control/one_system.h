@@ -5,21 +5,15 @@
 
 #include "rpc/system_id.h"
 
-/* What of a host counts. */
-enum ctl_evidence {
-	CTL_EVIDENCE_STORED,  /* also the identity on the storage of a host where nothing runs */
-	CTL_EVIDENCE_RUNNING, /* only a database or an engine that runs */
-};
-
 /*
  * Asks all hosts of the context, unless there is only one. -EXDEV if they are of two systems, or hold or
- * follow two databases. *ret is what they agree on; zero if none has said. It runs the loop.
+ * follow two databases. The identity on the storage of a host counts also while nothing runs there.
+ * *ret is what they agree on; zero if none has said. It runs the loop.
  */
-int ctl_check_one_system(struct daosctl *c, enum ctl_evidence evidence, struct rpc_system_id *ret,
-			 struct daosctl_error *e);
+int ctl_check_one_system(struct daosctl *c, struct rpc_system_id *ret, struct daosctl_error *e);
 
 #define CTL_CENSUS_HOST_SIZE 320
-/* The same with CTL_EVIDENCE_RUNNING. ret_host is one whose engine runs, or empty. */
+/* The same check. ret_host is one whose engine runs, or empty. */
 int ctl_find_running_engine(struct daosctl *c, char ret_host[CTL_CENSUS_HOST_SIZE],
 			    struct daosctl_error *e);
 /* Until it is called with NULL, servers of another system or database refuse the context's requests. */

@@ -4,8 +4,12 @@
 
 #include "control/control_private.h"
 
-#define LEADER_MS    5000 /* a replica that has heard of no leader for so long has none */
 #define FIELD_NUMBER 1040
+/* A server cannot know that silent hosts are gone for good. */
+#define UNLESS_UNNEEDED                                                                            \
+	". Only if no host needs this copy: stop that server, move its directory control_raft "    \
+	"away, "                                                                                   \
+	"and start it"
 
 /* ---- the rule ---- */
 
@@ -40,11 +44,10 @@ ctl_wipe_init(struct ctl_wipe *w, const Replicas__ReplicaStatusResp *own)
 	for (size_t i = 0; i < own->n_group; i++)
 		if (own->group[i]->voter)
 			add_voter(w, own, own->group[i]->address, own->group[i]->reserved);
-	/* Without a leader, only a host that answers shows that the system still exists. */
+	/* Silence does not release a copy: only hosts that follow another database do. */
 	w->is_needed =
-	    w->is_closed ||
-	    (own->state == REPLICAS__STATE__RUNNING && !own->has_no_followers &&
-	     (own->is_followed || (!own->fenced && (w->n_voters == 1 || own->age_ms < LEADER_MS))));
+	    w->is_closed || (own->state == REPLICAS__STATE__RUNNING && !own->has_no_followers &&
+			     (own->is_followed || !own->fenced));
 	if (!w->is_needed || w->is_old)
 		w->n_others = 0;
 }
@@ -81,20 +84,20 @@ ctl_wipe_decide(const struct ctl_wipe *w, const char *host, struct fault *f)
 		fault_resolve(
 		    f,
 		    "%s has not opened its copy of the system database, which other hosts "
-		    "may need; see dmg system health. Only if no host needs that copy, "
-		    "move its directory control_raft away",
+		    "may need; see dmg system health" UNLESS_UNNEEDED,
 		    host);
 	else if (w->n_voters == 1)
 		fault_resolve(
 		    f,
 		    "%s holds the only copy of the database of other hosts; first give it to "
-		    "one of them with dmg system replica add",
+		    "one of them with dmg system replica add" UNLESS_UNNEEDED,
 		    host);
 	else
 		fault_resolve(
 		    f,
 		    "without %s, %zu of %zu replicas would run, which is no majority; first "
-		    "bring the others back%s, and wipe one at a time; see dmg system replica list",
+		    "bring the others back%s, and wipe one at a time; see dmg system replica "
+		    "list" UNLESS_UNNEEDED,
 		    host, w->n_holders, w->n_voters, w->n_reserved > 0 ? " from maintenance" : "");
 	return r;
 }

@@ -67,7 +67,7 @@ enum rpc_policy_flag {
 	RPC_POLICY_ANY_SYSTEM = 1U << 9,
 	/* A host takes it also from a leader of its system whose database it does not follow. */
 	RPC_POLICY_ANY_DATABASE = 1U << 10,
-	/* It destroys or stops something, so a client first checks that its hosts are of one system. */
+	/* It destroys, stops or backs up something, so a client first checks that its hosts are of one system. */
 	RPC_POLICY_DISRUPTIVE = 1U << 11,
 	/* It waits for ranks, or for their servers. If it is late, the client names those that are down. */
 	RPC_POLICY_CALLS_RANKS   = 1U << 12,

@@ -120,7 +120,7 @@ const struct rpc_policy rpc_policies[] = {
 	ADDRESS(SetAddress,             ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_EFFECT_IN_DB, AUDIT("system_set_address")),
 	ADDRESS(SetUuid,                ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_EFFECT_IN_DB, AUDIT("system_set_uuid")),
 
-	BACKUP(BackupRead,              ADMIN,          LEADER,  ALLOWED, SERIAL,   0, AUDIT("system_backup")),
+	BACKUP(BackupRead,              ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("system_backup")),
 
 	DISCOVER(Announce,              SERVER,         HOST,    ALLOWED, DIRECT,   RPC_POLICY_NO_WARMUP | RPC_POLICY_ANY_DATABASE, NO_AUDIT),
 	DISCOVER(CheckIn,               SERVER,         LEADER,  ALLOWED, SERIAL,   RPC_POLICY_ANY_SYSTEM, NO_AUDIT),

@@ -125,7 +125,8 @@ replace_the_replica() {
 	for i in 1 2; do on "$i" dmg pool create --scm-size 32MB tank; done
 	on 1 list_hosts 1-3
 	for command in 'pool destroy tank' 'pool evict tank' 'system stop' 'system exclude --ranks 0' \
-		'storage format --force' 'system del-attr v' 'pool delete-acl tank --principal OWNER@' \
+		"system backup $H/backup" 'storage format --force' 'system del-attr v' \
+		'pool delete-acl tank --principal OWNER@' \
 		"system replica add $NET.3" 'system set-uuid 0 11111111-0000-4000-8000-000000000000'; do
 		# shellcheck disable=SC2086 # its words
 		run -1 on 1 dmg $command
@@ -261,4 +262,62 @@ replace_the_replica() {
 	on 3 wait_until 20 logged 'has no leader'
 	run -1 dmg storage format --force -l "$NET.3"
 	[[ $output == *"code = 509"*"no majority"* ]]
+}
+
+@test "a copy without a leader is not wiped while all other hosts are off" {
+	new_hosts_system 3
+	each_host stop_server
+	on 3 start_server
+	on 3 wait_until 20 logged 'has no leader'
+	run -1 dmg storage format --force -l "$NET.3"
+	[[ $output == *"code = 509"*"no majority"*"move its directory control_raft away"* ]]
+	on 3 stop_server
+	mv "$H/3/scm0/control_raft" "$H/3/kept"
+	on 3 start_server
+	dmg storage format --force -l "$NET.3"
+}
+
+@test "the only copy is not wiped while it is damaged" {
+	start_system 2
+	on 1 stop_server
+	find "$H/1/scm0/control_raft" -type f -exec shred -n 1 -x {} +
+	on 1 start_server
+	on 1 wait_until 20 logged 'ERROR.*system database'
+	run -1 on 1 dmg storage format --force -l "$NET.1"
+	[[ $output == *"code = 509"*"has not opened its copy"* ]]
+}
+
+@test "a forced format of the host list spares a stopped member of another system" {
+	start_system 2
+	on 3 list_replicas 3
+	on 3 start_server --auto-format
+	on 3 await_ranks 1
+	on 1 dmg system stop
+	on 1 stop_server
+	on 3 stop_server
+	rm -r "$H/3/scm0/control_raft"
+	on 3 start_server
+	on 3 list_hosts 2-3
+	run -1 on 3 dmg storage format --force
+	[[ $output == *"the host list names two systems"* ]]
+}
+
+@test "a forced format of all hosts finishes an erase that has missed a replica" {
+	new_hosts_system 3
+	dmg system set-attr v:old
+	dmg system stop
+	wait_until 20 converged 3
+	on 3 stop_server
+	cp -a "$H/3/scm0" "$H/3/missed"
+	on 3 start_server
+	wait_until 20 converged 3
+	dmg system stop
+	dmg system erase
+	on 3 stop_server
+	rm -r "$H/3/scm0"
+	mv "$H/3/missed" "$H/3/scm0"
+	on 3 start_server
+	dmg storage format --force --wait
+	all_joined 3
+	[ "$(dmg_json system get-attr | jq '.response.attributes | length')" = 0 ]
 }

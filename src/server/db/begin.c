@@ -36,12 +36,12 @@ srv_begin_decide(const struct srv_begin_view *v)
 		return decide_for_unlisted_group(v);
 	if (!v->is_bootstrap)
 		return SRV_BEGIN_AS_IT_IS;
+	if (v->is_replacement)
+		return SRV_BEGIN_ASK;
 	if (v->n_starting > 0 && !(v->is_fresh && v->rounds >= FRESH_ROUNDS))
 		return SRV_BEGIN_ASK;
 	/* There has been a system. Only a format of most of its replicas ends it. */
 	if ((v->had_database || v->has_rank) && (!v->is_fresh || majority_is_unknown(v)))
-		return SRV_BEGIN_ASK;
-	if (v->is_replacement && v->n_away + v->n_starting > 0)
 		return SRV_BEGIN_ASK;
 	/* Formatted storage without a database or a rank: the first start was cut off. */
 	return v->n_away > 0 && !v->is_fresh ? SRV_BEGIN_ASK : SRV_BEGIN_ANEW;

@@ -201,8 +201,9 @@ judge_blank(struct srv_life_turn *t)
 		l->catch_up_index = leader->copy->applied_index;
 		srv_life_enter(t, SRV_LIFE_ADOPTING);
 	} else if (t->actions.notice == SRV_NOTICE_NONE && l->view.rounds >= NOTICE_ROUND) {
-		bool lost = l->view.rounds >= LOST_ROUND && l->all_blank && !l->view.is_fresh &&
-			    (l->view.had_database || l->view.has_rank);
+		bool lost = l->view.rounds >= LOST_ROUND && l->all_blank &&
+			    (l->view.is_fresh ? l->view.is_replacement
+					      : l->view.had_database || l->view.has_rank);
 
 		t->actions.notice = lost ? SRV_NOTICE_LOST : SRV_NOTICE_WAITING;
 	}

@@ -84,11 +84,13 @@ standing_of(const struct srv_db *s, const char *address)
 	return REPLICAS__STANDING__STRANGER;
 }
 
-/* Engine 0 has not started, so no host was asked whether it follows this copy. */
+/* Engine 0 has not started, or the copy is damaged, so no host was asked whether it follows this copy. */
 static bool
 has_unopened_copy(const struct srv_db *s)
 {
-	return s->host->net.is_replica && s->life.state == SRV_LIFE_UNMOUNTED &&
+	bool has_failed = s->life.state == SRV_LIFE_FAILED && s->life.view.found != SYS_DB_UNLISTED;
+
+	return s->host->net.is_replica && (s->life.state == SRV_LIFE_UNMOUNTED || has_failed) &&
 	       s->storage != NULL && stor_raft_dir(s->storage) != NULL &&
 	       sys_db_exists(stor_raft_dir(s->storage));
 }

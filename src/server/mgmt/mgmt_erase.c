@@ -191,10 +191,8 @@ peer_answered(size_t index, const char *host, const struct rpc_status *status,
 		return;
 	(void)fault_plain(&op->missed, -EHOSTUNREACH,
 			  "the system is erased, except for replica %s: %s", host, text);
-	fault_resolve(
-	    &op->missed,
-	    "start its server; if its data is to go too, run dmg storage format --force -l %s",
-	    host);
+	fault_resolve(&op->missed, "start its server; if its data is to go too, format all hosts "
+				   "with dmg storage format --force");
 }
 
 static void

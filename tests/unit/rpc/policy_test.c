@@ -153,10 +153,10 @@ static bool
 is_harmless(const char *name)
 {
 	static const char *const names[] = {
-	    "AcknowledgePool", "BackupRead",    "ChangeMutes",          "ContSetOwner",
-	    "PoolCreate",      "PoolExtend",    "PoolImport",           "PoolRebuildStart",
-	    "PoolSetProp",     "PoolUpdateACL", "ReplicaTransfer",      "SystemCheckDisable",
-	    "SystemSetAttr",   "SystemSetProp", "SystemCheckSetPolicy", "SystemStart"};
+	    "AcknowledgePool", "ChangeMutes",          "ContSetOwner",       "PoolCreate",
+	    "PoolExtend",      "PoolImport",           "PoolRebuildStart",   "PoolSetProp",
+	    "PoolUpdateACL",   "ReplicaTransfer",      "SystemCheckDisable", "SystemSetAttr",
+	    "SystemSetProp",   "SystemCheckSetPolicy", "SystemStart"};
 
 	for (size_t i = 0; i < ARRAY_SIZE(names); i++)
 		if (strcmp(name, names[i]) == 0)
