@@ -150,6 +150,19 @@ avail_holds_pools(const struct avail_item *x)
 							 x->state == AVAIL_STATE(FLUSHING)));
 }
 
+/* Whether the ranks may stay away. Until then the command can be refused, or pools need their data. */
+static bool
+is_established(const struct avail_item *x)
+{
+	if (x->msg->phase == ADMIN__RESERVATION__PHASE__ENDING ||
+	    x->msg->phase == ADMIN__RESERVATION__PHASE__DRAINING)
+		return false;
+	if (x->state == AVAIL_STATE(RESERVED))
+		return !x->msg->drive;
+	return x->state != AVAIL_STATE(NEW) && x->state != AVAIL_STATE(CHECKING) &&
+	       x->state != AVAIL_STATE(FLUSHING) && x->state != AVAIL_STATE(OVERDUE);
+}
+
 void
 avail_classify(struct avail_step *s, const struct avail_item *x)
 {
@@ -161,8 +174,7 @@ avail_classify(struct avail_step *s, const struct avail_item *x)
 		s->watching |= x->msg->drive && x->msg->degrade;
 		return;
 	}
-	if (!power_on && x->msg->phase != ADMIN__RESERVATION__PHASE__ENDING &&
-	    x->state != AVAIL_STATE(OVERDUE))
+	if (!power_on && is_established(x))
 		avail_check(s, rank_set_merge(&s->reserved, &x->ranks));
 	/* After an outage the pools cannot be asked, so none may exclude. */
 	s->pausing |= avail_holds_pools(x) && (power_on || x->state == AVAIL_STATE(NEW));

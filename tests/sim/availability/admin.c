@@ -87,9 +87,9 @@ reserve(struct world *w, unsigned slot, struct order o)
 		w->hosts[slot].follow_up = FOLLOW_NOTHING;
 		if (msg.degrade || avail_is_drain(&msg) ||
 		    (old != NULL && avail_is_drain(old) && (w->up & BIT(slot)) == 0))
-			promise_withdraw(w, slot);
+			promise_reservation(w, slot, 0, false);
 		else
-			promise_hold(w, slot, msg.left_ms, o.kind == KIND(RESTART));
+			promise_reservation(w, slot, msg.left_ms, o.kind == KIND(RESTART));
 	}
 	store(w, slot, &msg);
 	return true;

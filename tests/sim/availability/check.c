@@ -30,26 +30,32 @@ violate(struct world *w, enum violation v)
 void
 promise_withdraw(struct world *w, unsigned rank)
 {
-	w->promises[rank] = (struct promise){0};
+	w->promises[rank] = w->displaced[rank] = (struct promise){0};
 }
 
 void
-promise_hold(struct world *w, unsigned rank, uint64_t ms, bool until_back)
+promise_reservation(struct world *w, unsigned rank, uint64_t ms, bool until_back)
 {
-	if (w->db.members[rank].state != SYS_MEMBER_ADMIN_EXCLUDED)
+	struct promise outage =
+	    w->promises[rank].after_outage ? w->promises[rank] : w->displaced[rank];
+
+	promise_withdraw(w, rank);
+	if (ms != 0 && w->db.members[rank].state != SYS_MEMBER_ADMIN_EXCLUDED)
 		w->promises[rank] = (struct promise){.until_ms     = w->now_ms + ms,
 						     .protected_ms = w->now_ms,
 						     .until_back   = until_back};
+	if (outage.until_ms != NEVER && (w->up & BIT(rank)) == 0)
+		w->displaced[rank] = outage;
 }
 
-/* A host's own reservation goes first. */
+/* A host's own reservation goes first, unless its data is still to be drained. */
 void
 promise_outage(struct world *w)
 {
 	for (EACH(rank, db_ranks_in(w, SYS_MEMBERS_ALL & ~SYS_MEMBERS_EXCLUDED))) {
 		const Admin__Reservation *own = w->db.reservations[rank];
 
-		if (own == NULL || own->phase == PHASE(ENDING))
+		if (own == NULL || own->phase == PHASE(ENDING) || own->phase == PHASE(DRAINING))
 			w->promises[rank] = (struct promise){
 			    .until_ms = NEVER, .until_back = true, .after_outage = true};
 	}
@@ -61,6 +67,8 @@ follow_promise(struct world *w, unsigned rank)
 	struct promise *p     = &w->promises[rank];
 	bool            is_up = (w->up & BIT(rank)) != 0;
 
+	if (is_up)
+		w->displaced[rank] = (struct promise){0};
 	if (p->until_ms == NEVER && w->up != 0)
 		p->until_ms = w->now_ms + POWER_ON_MS;
 	if (w->now_ms < p->until_ms || db_protects(w, rank))
@@ -88,18 +96,40 @@ check_hold(struct world *w, unsigned rank, const Admin__Reservation *msg)
 		violate(w, RUNNING_HOST_CALLED_DOWN);
 }
 
+/* A command that was refused leaves what an outage has promised. */
+static void
+follow_displaced(struct world *w, unsigned rank, const Admin__Reservation *msg)
+{
+	if (msg->state == AVAIL_STATE(NEW) || msg->state == AVAIL_STATE(CHECKING) ||
+	    msg->state == AVAIL_STATE(FLUSHING) ||
+	    (msg->state == AVAIL_STATE(RESERVED) && msg->drive))
+		return;
+	if (msg->phase == PHASE(ENDING) && !str_empty(msg->error) &&
+	    w->now_ms < w->displaced[rank].until_ms)
+		w->promises[rank] = w->displaced[rank];
+	w->displaced[rank] = (struct promise){0};
+}
+
 void
 check_move(struct world *w, unsigned slot, const Admin__Reservation *msg)
 {
 	w->states |= BIT(msg->state);
-	if (slot < HOSTS)
+	if (slot < HOSTS) {
 		check_hold(w, slot, msg);
+		follow_displaced(w, slot, msg);
+		/* The time without progress counts for each state anew. */
+		if (w->db.reservations[slot] != NULL &&
+		    w->db.reservations[slot]->state != msg->state)
+			w->hosts[slot].stalled_ms = 0;
+	}
 	if (slot < HOSTS && msg->state == AVAIL_STATE(EXCLUDING))
 		w->hosts[slot].excluded_by = (w->dead & BIT(slot)) != 0 ? w->leader.term : NEVER;
 	/* A command that was refused promises nothing. */
 	if (slot < HOSTS && msg->phase == PHASE(ENDING) && !w->promises[slot].after_outage)
 		w->promises[slot].until_ms = 0;
 	if (slot < HOSTS && msg->degrade && msg->state == AVAIL_STATE(NEW))
+		promise_reservation(w, slot, 0, false);
+	if (slot < HOSTS && msg->phase == PHASE(DRAINED))
 		promise_withdraw(w, slot);
 	for (EACH(rank, msg->state == AVAIL_STATE(EXPIRED) ? w->db.ranks[slot] : 0))
 		if (w->promises[rank].after_outage == (slot == SLOT_POWER_ON) &&
@@ -138,7 +168,7 @@ check_request(struct world *w, const struct request *r)
 	/* The step of a rolling restart is a hold that the leader has made. */
 	if (r->kind == AVAIL_RANKS_STOP && msg->kind == KIND(RESTART) && !msg->degrade &&
 	    w->promises[r->slot].until_ms == 0 && msg->left_ms > SECONDS(3600))
-		promise_hold(w, r->slot, SECONDS(3600), true);
+		promise_reservation(w, r->slot, SECONDS(3600), true);
 	for (EACH(rank, known_unrebuilt(w, p)))
 		out |= p->excluded_ms[rank] + NOTICE_MS < w->now_ms ? BIT(rank) : 0;
 	if (r->kind == AVAIL_POOL_EXCLUDE && COUNT(out) > p->rd_fac)

@@ -185,6 +185,7 @@ struct world {
 	VEC(struct request) requests;
 
 	struct promise promises[HOSTS];
+	struct promise displaced[HOSTS]; /* of an outage, by a command that may still be refused */
 	enum violation violation;
 	unsigned       states; /* a mask of those that were reached */
 };
@@ -279,7 +280,8 @@ void admin_finish(struct world *w);
 
 /* ---- check.c ---- */
 
-void promise_hold(struct world *w, unsigned rank, uint64_t ms, bool until_back);
+/* For a command that reserves the rank. With 0 ms it is not protected. */
+void promise_reservation(struct world *w, unsigned rank, uint64_t ms, bool until_back);
 void promise_outage(struct world *w);
 void promise_withdraw(struct world *w, unsigned rank);
 void check_move(struct world *w, unsigned slot, const Admin__Reservation *msg);
