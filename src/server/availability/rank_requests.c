@@ -24,6 +24,7 @@ struct job {
 	enum avail_request_kind  kind;
 	struct srv_rank_results  results;
 	struct rank_set          silent;
+	struct rank_set          ran;        /* as recorded when the request was sent */
 	char                     error[400]; /* of the first rank that failed */
 };
 
@@ -44,6 +45,7 @@ finish(int err, const struct fault *f, void *arg)
 	}
 	srv_rank_results_fini(&j->results);
 	rank_set_fini(&j->silent);
+	rank_set_fini(&j->ran);
 	free(j);
 }
 
@@ -63,6 +65,19 @@ add_result(struct job *j, struct ctl_rank_result row)
 	return srv_rank_results_add(&j->results, &row);
 }
 
+/*
+ * Every host is asked to stop, since an engine may start or hang whatever its record says. Only the
+ * result for a rank that is recorded as running counts.
+ */
+static bool
+counts(const struct job *j, const struct sys_db *db, uint32_t rank)
+{
+	const struct sys_member *m = sys_db_member(db, rank);
+
+	return j->kind == AVAIL_RANKS_START || rank_set_has(&j->ran, rank) ||
+	       (m != NULL && (m->state & MAY_RUN) != 0);
+}
+
 static void
 on_results(const struct ctl_rank_result *results, size_t n, void *arg)
 {
@@ -71,7 +86,8 @@ on_results(const struct ctl_rank_result *results, size_t n, void *arg)
 	int            r  = db != NULL ? 0 : -ECANCELED;
 
 	for (size_t i = 0; r == 0 && i < n; i++)
-		r = add_result(j, results[i]);
+		if (counts(j, db, results[i].rank))
+			r = add_result(j, results[i]);
 	if (r == 0)
 		r = srv_rank_results_store(&j->results, db, false, finish, j);
 	if (r < 0)
@@ -96,8 +112,11 @@ ask_hosts(struct job *j, struct sys_db *db, const struct rank_set *ranks)
 	for (uint64_t rank = 0; rank_set_next(ranks, &rank); rank++) {
 		const struct sys_member *m = sys_db_member(db, (uint32_t)rank);
 
-		if (m != NULL && (starts || (m->state & MAY_RUN) != 0))
-			targets[opts.n_targets++] = (struct ctl_rank_target){m->rank, m->addr};
+		if (m == NULL)
+			continue;
+		targets[opts.n_targets++] = (struct ctl_rank_target){m->rank, m->addr};
+		if ((m->state & MAY_RUN) != 0 && rank_set_add(&j->ran, m->rank) < 0)
+			return -ENOMEM;
 	}
 	if (opts.n_targets == 0)
 		return srv_rank_results_store(&j->results, db, false, finish, j);
