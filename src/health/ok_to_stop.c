@@ -320,6 +320,24 @@ check_pool(struct health_run *run, const Health__Pool *pool, const struct health
 	}
 }
 
+/* After a power failure, a rank that is not back is still recorded as joined. */
+static bool
+is_late(struct health_run *run, const Health__Rank *rank)
+{
+	struct rank_range range = {rank->rank, rank->rank};
+
+	if (health_rank_host(run, rank)->contact != HEALTH__HOST__CONTACT__UNREACHABLE)
+		return false;
+	for (size_t i = 0; i < run->facts->n_reservations; i++) {
+		const Admin__Reservation *r = run->facts->reservations[i];
+
+		if (r->kind == ADMIN__RESERVATION__KIND__POWER_ON)
+			return health_ranks_overlap(run, r->ranks,
+						    &(struct rank_set){&range, 1, 1});
+	}
+	return false;
+}
+
 static void
 check_pools(struct health_run *run, const struct health_stop *stop)
 {
@@ -327,8 +345,9 @@ check_pools(struct health_run *run, const struct health_stop *stop)
 	bool stops_ranks = stop->purpose == HEALTH_FOR_DEGRADE && !rank_set_empty(&stop->ranks);
 
 	for (size_t i = 0; i < facts->n_ranks; i++)
-		stops_ranks |=
-		    stop->hosts[facts->ranks[i]->host] && str_eq(facts->ranks[i]->state, "joined");
+		stops_ranks |= stop->hosts[facts->ranks[i]->host] &&
+			       str_eq(facts->ranks[i]->state, "joined") &&
+			       (stop->purpose != HEALTH_FOR_HOLD || !is_late(run, facts->ranks[i]));
 	if (stops_ranks)
 		health_check_unlisted(run, "STOP_UNKNOWN", &stop->ranks);
 	if (!stops_ranks || facts->n_pools == 0)
