@@ -62,8 +62,8 @@ find_reservations(struct exit_work *x, bool force)
 			return ctl_error_set(
 			    x->w.e, -EHOSTUNREACH,
 			    "%s does not answer and stays in maintenance: start its "
-			    "daos_server. --force gives the host up, with any data that has no "
-			    "other copy",
+			    "daos_server, or see dmg system health --verbose if that runs. --force "
+			    "gives the host up, with any data that has no other copy",
 			    facts->hosts[i]->address);
 		r = add_reservation(x, reserved);
 	}
@@ -238,6 +238,15 @@ check_still_in_pools(struct exit_work *x)
 		_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 		const Health__Pool                      *pool  = w->facts->pools[i];
 
+		/* Nothing has waited for the pools of the ranks that are given up. */
+		if (pool->status == NULL && !rank_set_empty(&x->given_up) &&
+		    !str_eq(pool->state, "Destroying"))
+			return ctl_error_set(
+			    w->e, -EREMOTEIO,
+			    "pool %s does not answer, and may need ranks %s; see dmg "
+			    "system health",
+			    str_empty(pool->label) ? pool->uuid : pool->label,
+			    ctl_work_ranks_text(w, &x->given_up));
 		/* The pool is about to exclude those. */
 		if (pool->status != NULL)
 			r = ctl_work_errno(w, health_ranks_among(pool->status->enabled_ranks,

@@ -18,6 +18,7 @@
 	wait_until 60 reported_dead "$rank"
 	reports HOST_MAINTENANCE "$NET.$host:$PORT"
 	fails 'does not answer and stays in maintenance' maintenance exit "$NET.$host"
+	[[ $output == *'health --verbose'* ]]
 
 	dmg system replica transfer "$NET.$((6 - host - $(leader_host)))"
 	kill_host 5

@@ -116,6 +116,38 @@ is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 	[[ $output == *clear-exclude* ]]
 }
 
+@test "exit does not call a pool whole whose only service rank is given up" {
+	new_hosts_system 2 1
+	dmg pool create --scm-size 32M --ranks "$(member 2 rank)" tank
+	dmg system maintenance enter "$NET.2" --allow-unavailable
+	dmg system exclude --ranks "$(member 2 rank)"
+	fails 'pool tank does not answer' maintenance exit "$NET.2"
+}
+
+@test "a hold also stops an engine whose rank is recorded as excluded" {
+	new_fast_system 4
+	engine=$(pgrep -f "daos_engine .* -d $H/4/run")
+	kill -STOP "$engine"
+	wait_until 60 host_is 4 excluded
+	dmg system maintenance enter "$NET.4"
+	if kill -KILL "$engine"; then false; fi
+	host_is 4 excluded
+	dmg system maintenance exit "$NET.4"
+	host_is 4 joined
+}
+
+@test "a host that is late after a power failure can be held, although its pool does not answer" {
+	new_fast_system 4
+	dmg pool create --scm-size 32M --ranks "$(member 4 rank)" tank
+	for host in 1 2 3 4; do kill_host "$host"; done
+	for host in 1 2 3; do on "$host" start_server; done
+	wait_until 60 reports POWER_ON_WAIT "$NET.4:$PORT"
+	dmg system maintenance enter "$NET.4"
+	wait_until 60 reservations_are kind maintenance
+	on 4 start_server
+	dmg system maintenance exit "$NET.4"
+}
+
 @test "a new leader finishes a rolling restart and a removal without dmg" {
 	new_fast_system 4
 	pool_of tank 1 2 3 4
