@@ -29,6 +29,8 @@ revoked() { dmg_json system revoke --list | jq -r '[.response.revoked[].name] | 
 # accepts HOST NAME and refuses HOST NAME: a request that needs no replica.
 accepts() { as "$2" -l "$NET.$1" storage scan >/dev/null; }
 refuses() { [[ $(as "$2" -l "$NET.$1" storage scan 2>&1) == *"certificate has been revoked"* ]]; }
+# has_backlog HOST N: so many connections wait for the server to accept them.
+has_backlog() { [ "$(ss -Hltn "sport = :$PORT" src "$NET.$1" | awk '{print $2}')" -ge "$2" ]; }
 holds() { [ "$(dmg_json system events --count all "${@:2}" | jq ".response.events // empty | $1")" = true ]; }
 reloads() { grep -c 'certificates reloaded' "$H/log/server.log" || true; }
 has_reloaded() { [ "$(reloads)" -gt "$1" ]; }
@@ -226,6 +228,22 @@ use() {
 	fails 'learns no revocations' as alice storage scan -l "$NET.2"
 	fails 'no server collected anything' dmg support collect-log -l "$NET.2" --target-folder "$H/support"
 	fails 'learns no revocations' dmg system certificates
+	# These connections wait in the listening socket, so they are ahead of the next process's poll.
+	prlimit --core=0 --pid "${HOSTS[2]}"
+	CRASHES_EXPECTED=1
+	kill -STOP "${HOSTS[2]}"
+	callers=()
+	for _ in 1 2 3 4; do
+		accepts 2 alice &
+		callers+=($!)
+	done
+	wait_until 30 has_backlog 2 4
+	kill -ABRT "${HOSTS[2]}"
+	kill -CONT "${HOSTS[2]}"
+	for caller in "${callers[@]}"; do
+		if wait "$caller"; then false; fi
+	done
+	wait_until 60 grep 'it recovered and took over' "$H/2/log/server.log"
 	[ ! -e "$H/2/scm0/superblock" ]
 	on 2 use "$H/certs/second"
 	wait_until 30 refuses 2 alice

@@ -59,6 +59,11 @@ srv_admit(struct srv_admission *s, struct rpc_call *call, const ProtobufCMessage
 	q.system_id      = rpc_call_system_id(call).system;
 	q.database       = rpc_call_system_id(call).database;
 	q.has_sys        = get_text(req, "sys", &q.sys);
+	if (q.secure && (q.cert == SEC_COMPONENT_ADMIN || q.cert == SEC_COMPONENT_VIEWER) &&
+	    srv_revocation_hold_for_first_poll(s->revocation, call)) {
+		rpc_call_postpone(call);
+		return false;
+	}
 	/* After a restore or a choice, an order can overtake the news. */
 	if (srv_gate_is_foreign_order(&q, &self) && db_ref_may_follow(self.followed, q.database) &&
 	    !rpc_call_was_deferred(call) && srv_discovery_hold_for_check_in(s->discovery, call)) {

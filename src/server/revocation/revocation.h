@@ -6,6 +6,7 @@
 struct ctl_client;
 struct drpc_server;
 struct har_harness;
+struct rpc_call;
 struct rpc_io;
 struct rpc_server;
 struct sec_tls;
@@ -35,6 +36,11 @@ int srv_revocation_register(struct srv_revocation *s, struct rpc_server *rpc,
 			    struct drpc_server *drpc);
 /* Whether the replicas refuse the loaded certificate as revoked, so that the list here is stale. */
 bool srv_revocation_is_cut_off(const struct srv_revocation *s);
+/*
+ * A server that has just started may have missed revocations. Returns whether it keeps the call, and
+ * resumes it after it has asked the replicas.
+ */
+bool srv_revocation_hold_for_first_poll(struct srv_revocation *s, struct rpc_call *call);
 /* Call it before the loop is freed, and srv_revocation_free() after. Both accept NULL. */
 void                   srv_revocation_detach(struct srv_revocation *s);
 struct srv_revocation *srv_revocation_free(struct srv_revocation *s);

@@ -44,6 +44,9 @@ struct srv_spread {
 	uint64_t poll_ms; /* as a replica has asked for in this round; 0: none has answered */
 	char refused[SEC_SERIAL_SIZE]; /* own certificate that the replicas call revoked, or "" */
 
+	struct loop_timer *first_poll; /* runs from the start until the replicas were asked */
+	VEC(struct rpc_call *) held;   /* until then */
+
 	/* The running batch. */
 	struct strbuf         whole; /* empty unless the batch sends the whole list */
 	Admin__SyncRevokedReq sync;

@@ -17,6 +17,7 @@
 #define BATCH_BYTES   (32 * MIB)
 #define REPEAT_MAX_MS 5000
 #define EMPTY_PASSES  6
+#define FIRST_POLL_MS 5000
 
 #define POLL_MIN_MS      5000ULL
 #define POLL_MAX_MS      600000ULL
@@ -157,6 +158,27 @@ take_foreign_list(struct srv_revocation *s, const char *address, const Admin__Li
 	srv_revocation_merge_read(s, &from, r, address);
 }
 
+/* ---- calls that arrive before the first poll has ended ---- */
+
+bool
+srv_revocation_hold_for_first_poll(struct srv_revocation *s, struct rpc_call *call)
+{
+	struct srv_spread *p = &s->spread;
+
+	return p->first_poll != NULL && vec_push(&p->held, call) == 0;
+}
+
+static void
+end_first_poll(struct loop_timer *timer, void *arg)
+{
+	struct srv_spread *p = arg;
+
+	p->first_poll = loop_timer_free(p->first_poll);
+	vec_foreach (&p->held, call)
+		rpc_call_resume(*call);
+	vec_fini(&p->held);
+}
+
 /* ---- a host whose certificate the replicas refuse ---- */
 
 bool
@@ -202,6 +224,8 @@ on_result(struct ctl_round_host *peer, const struct rpc_status *status,
 	else if (status->fault.code == FAULT_SERVER_OTHER_SYSTEM && peer->step != STEP_FETCH &&
 		 srv_db_if_leading(s->deps.database) == NULL)
 		ask_next(peer, STEP_FETCH);
+	if (status->code == RPC_OK || srv_revocation_is_cut_off(s))
+		end_first_poll(NULL, &s->spread);
 }
 
 /* ---- the round ---- */
@@ -233,6 +257,7 @@ on_pass_end(unsigned passes, void *arg)
 	if (s->deps.host->stopping)
 		return false;
 	p->settled = true;
+	end_first_poll(NULL, p);
 	strbuf_fini(&p->recent);
 	strbuf_fini(&p->whole);
 	srv_revocation_wake(s);
@@ -266,7 +291,11 @@ srv_spread_init(struct srv_revocation *s)
 	    .on_result   = on_result,
 	    .on_pass_end = on_pass_end,
 	    .arg         = s};
+	int r = loop_timer_new(s->loop, end_first_poll, &s->spread, &s->spread.first_poll);
 
+	if (r < 0)
+		return r;
+	loop_timer_start(s->spread.first_poll, FIRST_POLL_MS, 0);
 	return ctl_round_new(&opts, &s->spread.round);
 }
 
@@ -276,6 +305,7 @@ srv_spread_fini(struct srv_revocation *s)
 	struct srv_spread *p = &s->spread;
 
 	p->round = ctl_round_free(p->round);
+	end_first_poll(NULL, p);
 	vec_fini(&p->certificates);
 	sec_revocations_fini(&p->added);
 	strbuf_fini(&p->recent);
