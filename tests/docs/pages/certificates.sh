@@ -50,6 +50,12 @@ fails block renew
 printed 'admin.crt is revoked'
 cmp old.crt /var/lib/daos-ca/server.crt
 as alice system revoke --undo /etc/daos/certs/admin.crt
+# The directory keeps its list if that of the replica cannot be read.
+cp /var/lib/daos-ca/revoked_certificates list
+mv /var/lib/daos_server/revoked_certificates{,.away}
+fails block renew
+cmp list /var/lib/daos-ca/revoked_certificates
+mv /var/lib/daos_server/revoked_certificates{.away,}
 block renew
 fails cmp -s old.crt /var/lib/daos-ca/server.crt
 for host in host{1..4}; do
