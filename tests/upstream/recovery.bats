@@ -56,6 +56,6 @@ restart_is_ready() {
 	expect 'ENGINE_REFUSED.*older copy' health
 
 	on 3 stop_server KILL
-	umount "$H/3/scm0"
+	wait_until 60 umount "$H/3/scm0"
 	restart_is_ready
 }

@@ -145,7 +145,7 @@ three_hosts_with_data() {
 	rank=$(member 3 rank)
 	dmg system maintenance enter "$(address 3)" --degrade
 	on 3 stop_server KILL
-	umount "$H/3/scm0"
+	wait_until 60 umount "$H/3/scm0" # the threads of a killed process close its files last
 	NO_FORMAT=1 start_host ours 3
 	wait_until 60 reports "dmg storage format --replace -l $(address 3) --wait; dmg system maintenance exit"
 	run dmg system maintenance exit "$(address 3)"
