@@ -138,6 +138,10 @@
 	values_are_intact
 }
 
+ranks_for_clients() {
+	sed 's/^hostlist:/access_points:/' "$H/conf/kv.yml" | "$BIN/daos_agent" -o - -j dump-attachinfo | jq '.response.rank_uris | length'
+}
+
 @test "a drained host comes back, and a removed one does not" {
 	new_hosts_system 4 3
 	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
@@ -165,8 +169,10 @@
 	[ "$(reservations state)" = drained ]
 	pool_lacks tank "$(member 4 rank)"
 	values_are_intact
+	[ "$(ranks_for_clients)" = 3 ]
 	dmg system maintenance exit "$NET.4"
 	pool_lacks tank ''
+	[ "$(ranks_for_clients)" = 4 ]
 
 	[[ $(dmg system remove "$NET.[3-4]") == *'2 replicas remain'* ]]
 	[ "$(dmg_json system query | jq '.response.members | length')" = 2 ]

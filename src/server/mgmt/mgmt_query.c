@@ -13,6 +13,7 @@
 #include "server/mgmt/mgmt_private.h"
 #include "server/mgmt/reply_cache.h"
 #include "server/request/resolve.h"
+#include "system/reservation.h"
 
 /* protobuf-c has `char *` for strings it only reads when packing. */
 #define TEXT(s) ((char *)(uintptr_t)(s))
@@ -187,6 +188,14 @@ in_group(const struct sys_member *m)
 	       m->rank != DAOS_RANK_NIL && !str_empty(m->uri);
 }
 
+/* libdaos begins with a request to a random rank, and waits 10 s or more for each stopped one. */
+static bool
+is_for_clients(const struct sys_db *db, const struct sys_member *m)
+{
+	return in_group(m) && ((m->state & SYS_MEMBERS_AVAILABLE) != 0 ||
+			       sys_db_rank_state(db, m->rank) != SYS_RANK_DRAINED);
+}
+
 struct attach {
 	Mgmt__GetAttachInfoResp__RankUri  *uris;
 	Mgmt__GetAttachInfoResp__RankUri **list;
@@ -201,7 +210,7 @@ fill_ranks(const struct srv_mgmt *s, bool all, const struct sys_members *ms, str
 		const struct sys_member *m     = ms->v[i];
 		bool                     is_ms = at_replica(s, m->addr);
 
-		if (!in_group(m))
+		if (!is_for_clients(srv_db_get(s->database), m))
 			continue;
 		if (is_ms)
 			a->ms_ranks[resp->n_ms_ranks++] = m->rank;
@@ -235,7 +244,7 @@ build_attach_info(struct srv_mgmt *s, struct rpc_call *call, enum srv_reply_kind
 	int          r       = 0;
 
 	for (size_t i = 0; i < ms.n; i++)
-		members = members || in_group(ms.v[i]);
+		members = members || is_for_clients(srv_db_get(s->database), ms.v[i]);
 	if (a.uris == NULL || a.list == NULL || a.ms_ranks == NULL)
 		r = -ENOMEM;
 	else if (s->cfg->n_engines == 0)
