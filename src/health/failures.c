@@ -28,7 +28,9 @@ static const struct {
 	{HEALTH_GROUP_UPDATE_FAILED, true,
 	 "read the engine logs of this host; if it lasts, " HEALTH_FIX_RESTART},
     [HEALTH__SERVER_FAILURE__KIND__FABRIC_SPLIT] =
-	{HEALTH_FABRIC_SPLIT, true, "repair the fabric; the log of this host names the ranks"},
+	{HEALTH_FABRIC_SPLIT, true,
+	 "check the fabric, and that each fabric_iface is on it; the log of this host names the "
+	 "ranks"},
 };
 
 void

@@ -70,8 +70,10 @@ report_down(struct health_run *run, const Health__Rank *rank)
 	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__READY) {
 		check  = joined ? HEALTH_RANK_UNRESPONSIVE : check;
 		detail = joined ? "the engine does not answer its server" : "the engine still runs";
-		finding.fix = "wait a minute. If it lasts: dmg system stop --force --ranks "
-			      "{ranks}; " FIX_START;
+		finding.fix =
+		    "wait a minute. If it lasts, check that the other hosts can reach the "
+		    "engine's fabric_iface; then: dmg system stop --force --ranks "
+		    "{ranks}; " FIX_START;
 	} else if (joined && str_empty(detail)) {
 		detail = "the engine is not ready";
 	}

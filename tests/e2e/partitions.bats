@@ -19,8 +19,7 @@ teardown() {
 	close_networks
 }
 
-# routed_system HOSTS REPLICAS [HOST WITH TWO ENGINES]
-routed_system() {
+routed_hosts() {
 	open_networks "$1"
 	new_hosts "$1" "$2"
 	if [ -n "${3:-}" ]; then
@@ -33,6 +32,10 @@ routed_system() {
 	each_host config_line 'disable_engine_auto_restart: true'
 	each_host start_server
 	each_host wait_until 20 await_format
+}
+# routed_system HOSTS REPLICAS [HOST WITH TWO ENGINES]
+routed_system() {
+	routed_hosts "$@"
 	dmg storage format
 	RANKS=$(($1 + ($# > 2)))
 	await_ranks "$RANKS"
@@ -161,6 +164,16 @@ has_event() { [[ $(dmg system events --severity error) == *"$1"* ]]; }
 	excluded_are ''
 	dmg system stop --force --ranks "$(ranks_of 3),$(ranks_of 4)"
 	wait_until 60 is_not_split
+}
+
+@test "a fabric address that was never reachable is an error" {
+	routed_hosts 3 1
+	spare_control_network
+	cut_off 1
+	dmg storage format
+	await_ranks 3
+	wait_until 60 is_split
+	excluded_are ''
 }
 
 @test "a new leader excludes a rank whose death was reported to the previous one" {

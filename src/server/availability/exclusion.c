@@ -12,8 +12,8 @@
 #define OWN_ENGINE_MS 10000
 
 #define SPLIT_TEXT                                                                                 \
-	"the fabric has split into equal halves, whose engines hold each other dead; no rank is "  \
-	"excluded, and pools with ranks in both halves are unavailable"
+	"the fabric does not connect all engines: some hold others dead, but too few to exclude "  \
+	"them, so pools with ranks on both sides are unavailable"
 
 struct commit {
 	struct srv_availability *s;
@@ -169,7 +169,7 @@ srv_exclusion_polled(struct srv_availability *s, const struct avail_poll *poll)
 	}
 	in = read_input(s);
 	r  = avail_failures_judge(&x->failures, &in, poll, &verdicts);
-	report_split(s, avail_failures_are_tied(&x->failures, &in.members));
+	report_split(s, avail_failures_are_disputed(&x->failures));
 	vec_foreach (&verdicts.list, verdict)
 		apply(s, verdict);
 	vec_fini(&verdicts.list);

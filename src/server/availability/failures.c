@@ -1,7 +1,6 @@
 /* Each report asks for a new poll, also while an earlier one waits for a silent host. */
 #include "server/availability/failures.h"
 
-#include "common/str.h"
 #include "system/membership.h"
 
 #define GAP_MS           50 /* between the starts of two polls */
@@ -27,7 +26,7 @@ struct avail_failure {
 	uint64_t        since_ms;
 	struct rank_set legacy_senders;
 	uint64_t        legacy_ms; /* of the latest of their reports */
-	bool            tied;      /* all hosts answer, and exactly half of them vote "dead" */
+	bool            disputed;  /* all hosts answer, and some but too few keep voting "dead" */
 };
 
 static bool
@@ -131,9 +130,8 @@ judge(struct avail_failure *x, const struct avail_failures_input *in, const stru
 		return false;
 	withdrawn = tally.finding == SYS_FINDING_WITHDRAWN && poll->number >= x->last_poll;
 	if (poll->complete)
-		x->tied = tally.finding == SYS_FINDING_UNCONFIRMED && tally.unknown == 0 &&
-			  tally.dead_votes > 0 && tally.dead_votes == tally.alive_votes &&
-			  age_ms >= NOTICE_MS;
+		x->disputed = tally.finding == SYS_FINDING_UNCONFIRMED && tally.unknown == 0 &&
+			      tally.dead_votes > 0 && report.overdue;
 	if (tally.finding == SYS_FINDING_DEAD)
 		x->stage = STAGE_EXCLUDING;
 	else if (tally.finding == SYS_FINDING_UNCONFIRMED && poll->complete && age_ms >= NOTICE_MS)
@@ -172,19 +170,11 @@ avail_failures_excluded(struct avail_failures *f, uint32_t rank)
 		x->stage = STAGE_REPORTED;
 }
 
-/* The ranks of a single host can be tied for a moment while the news of its death spreads. */
 bool
-avail_failures_are_tied(const struct avail_failures *f, const struct sys_members *ms)
+avail_failures_are_disputed(const struct avail_failures *f)
 {
-	const char *first = NULL;
-
-	vec_foreach (&f->list, x) {
-		const struct sys_member *m = x->tied ? sys_members_by_rank(ms, x->rank) : NULL;
-
-		if (m != NULL && first != NULL && !str_eq(m->addr, first))
+	vec_foreach (&f->list, x)
+		if (x->disputed)
 			return true;
-		if (m != NULL)
-			first = m->addr;
-	}
 	return false;
 }

@@ -58,5 +58,5 @@ int avail_failures_judge(struct avail_failures *f, const struct avail_failures_i
 			 const struct avail_poll *poll, struct avail_failure_verdicts *out);
 /* Also after an exclusion that failed: the next poll tries again. */
 void avail_failures_excluded(struct avail_failures *f, uint32_t rank);
-/* Whether the fabric has split into equal halves. */
-bool avail_failures_are_tied(const struct avail_failures *f, const struct sys_members *ms);
+/* Whether the hosts keep disagreeing about a rank, as they do if the fabric does not connect them all. */
+bool avail_failures_are_disputed(const struct avail_failures *f);
