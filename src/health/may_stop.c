@@ -82,9 +82,11 @@ is_reserved_for(const Admin__Reservation *r, enum health_purpose purpose)
 static bool
 is_renewal(const Health__SystemFacts *facts, const struct health_stop *stop)
 {
+	_cleanup_(freep) const Admin__Reservation **reserved = health_reservations_by_host(facts);
+
 	for (size_t i = 0; i < facts->n_hosts; i++)
-		if (stop->hosts[i] &&
-		    !is_reserved_for(health_host_reservation(facts, i), stop->purpose))
+		if (reserved == NULL ||
+		    (stop->hosts[i] && !is_reserved_for(reserved[i], stop->purpose)))
 			return false;
 	for (size_t i = 0; i < facts->n_ranks; i++)
 		if (stop->hosts[facts->ranks[i]->host] && str_eq(facts->ranks[i]->state, "joined"))

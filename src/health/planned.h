@@ -6,6 +6,8 @@
 
 /* The reservation of facts->hosts[index]; NULL: it has none. */
 const Admin__Reservation *health_host_reservation(const Health__SystemFacts *facts, size_t index);
+/* The same for all hosts at once. The caller frees the array. NULL: out of memory. */
+const Admin__Reservation **health_reservations_by_host(const Health__SystemFacts *facts);
 
 enum health_purpose {
 	HEALTH_FOR_HOLD,    /* the pools keep the ranks, and wait for them */

@@ -17,9 +17,9 @@ compare_address(const void *address, const void *element)
 	return strcmp(address, (*(Health__Host *const *)element)->address);
 }
 
-/* By its ranks if the host's address has changed meanwhile. */
-static const Health__Host *
-host_of(const Health__SystemFacts *facts, const Admin__Reservation *r)
+/* Its place in facts->hosts; by its ranks if the host's address has changed meanwhile. */
+static Health__Host *const *
+find_host(const Health__SystemFacts *facts, const Admin__Reservation *r)
 {
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 	Health__Host *const                     *found;
@@ -30,17 +30,39 @@ host_of(const Health__SystemFacts *facts, const Admin__Reservation *r)
 	found =
 	    bsearch(r->name, facts->hosts, facts->n_hosts, sizeof(Health__Host *), compare_address);
 	if (found != NULL)
-		return *found;
+		return found;
 	for (size_t i = 0; i < facts->n_hosts; i++)
 		if (str_eq(facts->hosts[i]->address, r->name))
-			return facts->hosts[i];
+			return &facts->hosts[i];
 	if (rank_set_parse(&ranks, r->ranks, NULL) < 0)
 		return NULL;
 	for (size_t i = 0; i < facts->n_ranks; i++)
 		if (rank_set_has(&ranks, facts->ranks[i]->rank) &&
 		    facts->ranks[i]->host < facts->n_hosts)
-			return facts->hosts[facts->ranks[i]->host];
+			return &facts->hosts[facts->ranks[i]->host];
 	return NULL;
+}
+
+static const Health__Host *
+host_of(const Health__SystemFacts *facts, const Admin__Reservation *r)
+{
+	Health__Host *const *found = find_host(facts, r);
+
+	return found != NULL ? *found : NULL;
+}
+
+const Admin__Reservation **
+health_reservations_by_host(const Health__SystemFacts *facts)
+{
+	const Admin__Reservation **all = calloc(facts->n_hosts + 1, sizeof(Admin__Reservation *));
+
+	for (size_t i = facts->n_reservations; all != NULL && i-- > 0;) {
+		Health__Host *const *found = find_host(facts, facts->reservations[i]);
+
+		if (found != NULL)
+			all[found - facts->hosts] = facts->reservations[i];
+	}
+	return all;
 }
 
 const Admin__Reservation *

@@ -128,18 +128,21 @@ int
 health_judge_stop(const Health__SystemFacts *facts, const char *name, const struct rank_set *next,
 		  struct strbuf *why)
 {
-	_cleanup_(freep) bool    *hosts = calloc(facts->n_hosts + 1, sizeof(*hosts));
-	const Admin__Reservation *r     = NULL;
+	_cleanup_(freep) bool *hosts = calloc(facts->n_hosts + 1, sizeof(*hosts));
+	_cleanup_(freep) const Admin__Reservation **reserved = health_reservations_by_host(facts);
+	const Admin__Reservation                   *r        = NULL;
 
+	if (hosts == NULL || reserved == NULL)
+		return -ENOMEM;
 	for (size_t i = 0; i < facts->n_reservations; i++)
 		if (str_eq(facts->reservations[i]->name, name))
 			r = facts->reservations[i];
-	if (hosts == NULL || r == NULL)
-		return hosts == NULL ? -ENOMEM : -ENOENT;
+	if (r == NULL)
+		return -ENOENT;
 	if (is_plan(r))
 		return judge_step(facts, r, next, hosts, why);
 	for (size_t i = 0; i < facts->n_hosts; i++) {
-		const Admin__Reservation *other = health_host_reservation(facts, i);
+		const Admin__Reservation *other = reserved[i];
 
 		hosts[i] = other != NULL && health_purpose_of(other) == health_purpose_of(r) &&
 			   (other->drive || other->state == ADMIN__RESERVATION__STATE__CHECKING);
