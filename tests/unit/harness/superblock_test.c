@@ -271,6 +271,7 @@ test_flipped_digit_is_refused_where_attributes_exist(void **state)
 	(void)close(fd);
 	assert_int_equal(har_superblock_read(path, &back, &f), -EINVAL);
 	assert_non_null(strstr(f.description, "checksum"));
+	assert_non_null(strstr(f.resolution, "rename"));
 }
 
 static void
