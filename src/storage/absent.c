@@ -2,7 +2,8 @@
  * A file system that is not mounted looks like blank storage, and a format would erase the block
  * devices that belong to it. Two things tell them apart: /etc/fstab, and a record of where the storage
  * was mounted. That lies in the server's state directory, and has two lines: the configured path and
- * its mount point, which is empty on the root file system.
+ * its mount point, which is empty on the root file system. There is one record for each path, because
+ * engines change their places in the configuration, or leave it for a while.
  */
 #include "storage/absent.h"
 
@@ -73,21 +74,47 @@ site_mounted_path(const struct stor_host *h, const struct stor_engine *e)
 }
 
 static char *
-record_at(const struct stor_host *h, unsigned idx)
+record_at(const struct stor_host *h, unsigned slot)
 {
-	return str_format("%s/mount_point.%u", h->state_dir, idx);
+	return str_format("%s/mount_point.%u", h->state_dir, slot);
 }
 
-static char *
-record_path(const struct stor_host *h, const struct stor_engine *e)
+char *
+stor_recorded_path(const struct stor_host *h, unsigned slot)
 {
-	return record_at(h, h->meta_path != NULL ? 0 : e->idx);
+	_cleanup_(freep) char *record = h->state_dir != NULL ? record_at(h, slot) : NULL;
+	char                  *text   = NULL;
+
+	if (record != NULL && fs_read_file(record, RECORD_MAX, &text, NULL) == 0)
+		text[strcspn(text, "\n")] = '\0';
+	return text;
+}
+
+/* The record of that path, or else a free one. The engines of a host start at the same time, so each has its own to try. */
+static char *
+record_for(const struct stor_host *h, unsigned idx, const char *path)
+{
+	unsigned slot = idx;
+
+	for (unsigned k = 0; k < STOR_MAX_RECORDS; k++) {
+		_cleanup_(freep) char *recorded = stor_recorded_path(h, k);
+
+		if (recorded != NULL && stor_path_is_same(recorded, path))
+			return record_at(h, k);
+	}
+	for (; slot + STOR_MAX_ENGINES < STOR_MAX_RECORDS; slot += STOR_MAX_ENGINES) {
+		_cleanup_(freep) char *recorded = stor_recorded_path(h, slot);
+
+		if (recorded == NULL)
+			break;
+	}
+	return record_at(h, slot);
 }
 
 static int
-check_record(const struct stor_host *h, unsigned idx, const char *path, struct fault *f)
+check_record(const struct stor_host *h, unsigned slot, const char *path, struct fault *f)
 {
-	_cleanup_(freep) char *record = record_at(h, idx);
+	_cleanup_(freep) char *record = record_at(h, slot);
 	_cleanup_(freep) char *text   = NULL;
 	struct stor_mount      m;
 	char                  *target;
@@ -106,18 +133,6 @@ check_record(const struct stor_host *h, unsigned idx, const char *path, struct f
 			   "nothing was changed: %s was on a file system at %s, which is not "
 			   "mounted; mount it or, if it is gone for good, delete %s",
 			   path, target, record);
-}
-
-char *
-stor_recorded_path(const struct stor_host *h, const struct stor_engine *e)
-{
-	bool                   has_one = h->state_dir != NULL && site_mounted_path(h, e) != NULL;
-	_cleanup_(freep) char *record  = has_one ? record_path(h, e) : NULL;
-	char                  *text    = NULL;
-
-	if (record != NULL && fs_read_file(record, RECORD_MAX, &text, NULL) == 0)
-		text[strcspn(text, "\n")] = '\0';
-	return text;
 }
 
 /* Cuts a path without links down to its mount point; to "" on the root file system. */
@@ -148,7 +163,7 @@ stor_record_mount_point(const struct stor_host *h, unsigned idx)
 	if (h->state_dir == NULL || target == NULL || !fs_exists(e->superblock) ||
 	    cut_to_mount_point(h, target) < 0)
 		return;
-	record = record_path(h, e);
+	record = record_for(h, h->meta_path != NULL ? 0 : idx, path);
 	text   = str_format("%s\n%s\n", path, target);
 	if (record == NULL || text == NULL)
 		return;
@@ -181,8 +196,7 @@ stor_refuse_absent(const struct stor_host *h, struct fault *f)
 		if (path == NULL || !looks_blank(h, e))
 			continue;
 		r = check_fstab(h, path, f);
-		/* The engine may have had another place in the configuration. */
-		for (unsigned k = 0; r == 0 && h->state_dir != NULL && k < STOR_MAX_ENGINES; k++)
+		for (unsigned k = 0; r == 0 && h->state_dir != NULL && k < STOR_MAX_RECORDS; k++)
 			r = check_record(h, k, path, f);
 	}
 	return r;

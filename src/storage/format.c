@@ -495,8 +495,10 @@ stor_format(const struct stor_host *h, const struct stor_format_req *req,
 {
 	struct run run = {.exec = {.host = h, .req = req}};
 	struct job jobs[STOR_MAX_ENGINES];
-	int        r = req->reformat ? check_before_metadata(h, req, f) : check_host(h, f);
+	int        r = req->reformat ? stor_ownership_check_unused(h, req, f) : check_host(h, f);
 
+	if (r == 0 && req->reformat)
+		r = check_before_metadata(h, req, f);
 	if (r == 0 && h->n_engines > 0) {
 		r = format_metadata(&run.exec, &run.resp.metadata_formatted, f);
 		if (r < 0)
@@ -749,8 +751,8 @@ stor_format_dry_run(const struct stor_host *h, const struct stor_format_req *req
 	bool                  needs;
 	int                   r = stor_meta_needs_format(h, &needs, why, sizeof(why), f);
 
-	if (r == 0 && !req->reformat)
-		r = check_host(h, f);
+	if (r == 0)
+		r = req->reformat ? stor_ownership_check_unused(h, req, f) : check_host(h, f);
 	if (r == 0 && h->meta_path != NULL && (needs || req->reformat)) {
 		r = stor_meta_plan(h, &p, f);
 		if (r == 0)

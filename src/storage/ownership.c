@@ -1,6 +1,6 @@
 /*
  * The signs that storage belongs to something else: paths inside each other, another engine's
- * database, daos_nvme.conf or device labels, a superblock at the path of the last start, and data beside the marker of an unfinished format.
+ * database, daos_nvme.conf or device labels, a superblock at the path of an earlier start, and data beside the marker of an unfinished format.
  *
  * A label that no engine of this host knows is no such sign. The devices of an engine whose ramdisk
  * was lost have one, and a plain format must take them.
@@ -9,6 +9,7 @@
 
 #include <fcntl.h>
 #include <string.h>
+#include <sys/file.h>
 
 #include "common/engine_mark.h"
 #include "common/fs.h"
@@ -184,9 +185,10 @@ check_former_dir(const struct stor_engine *e, const char *dir, struct fault *f)
 }
 
 static int
-check_former_path(const struct stor_host *h, const struct stor_engine *e, struct fault *f)
+check_former_path(const struct stor_host *h, const struct stor_engine *e, unsigned slot,
+		  struct fault *f)
 {
-	_cleanup_(freep) char *path = h->no_hugepages ? NULL : stor_recorded_path(h, e);
+	_cleanup_(freep) char *path = h->no_hugepages ? NULL : stor_recorded_path(h, slot);
 	int                    r    = path != NULL ? check_former_dir(e, path, f) : 0;
 
 	for (unsigned i = 0; r == 0 && path != NULL && i < STOR_MAX_ENGINES; i++) {
@@ -223,7 +225,36 @@ stor_ownership_check(const struct stor_host *h, const struct stor_engine *e,
 	for (unsigned i = 0; r == 0 && i < h->n_engines; i++)
 		if (i != e->idx)
 			r = check_other(h, e, &h->engines[i], f);
-	return r ?: check_former_path(h, e, f);
+	for (unsigned slot = 0; r == 0 && slot < STOR_MAX_RECORDS; slot++)
+		r = check_former_path(h, e, slot, f);
+	return r;
+}
+
+/* The embedded engine locks this file. The ramdisk of upstream's cannot be unmounted while it runs. */
+static bool
+is_in_use(const struct stor_engine *e)
+{
+	int                    dir_len = (int)(strrchr(e->superblock, '/') - e->superblock);
+	_cleanup_(freep) char *path    = str_format("%.*s/daos_sys/smd", dir_len, e->superblock);
+	_cleanup_(closep) int  fd =
+            path != NULL ? open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
+
+	return fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+}
+
+int
+stor_ownership_check_unused(const struct stor_host *h, const struct stor_format_req *req,
+			    struct fault *f)
+{
+	for (unsigned i = 0; i < h->n_engines; i++)
+		if (!req->running[i] && is_in_use(&h->engines[i]))
+			return fault_plain(
+			    f, -EBUSY,
+			    "nothing was changed: an engine of another server runs on "
+			    "the storage of engine %u, with %s; correct scm_mount or "
+			    "control_metadata in the configuration",
+			    i, h->engines[i].superblock);
+	return 0;
 }
 
 int

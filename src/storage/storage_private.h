@@ -113,8 +113,9 @@ struct stor_host {
 
 /* -ENOMEDIUM if storage that looks blank is known to be on a file system that is not mounted. */
 int stor_refuse_absent(const struct stor_host *h, struct fault *f);
-/* control_metadata.path, or scm_mount of class dir, at the engine's last start. Fresh memory or NULL. */
-char *stor_recorded_path(const struct stor_host *h, const struct stor_engine *e);
+#define STOR_MAX_RECORDS (4 * STOR_MAX_ENGINES)
+/* A control_metadata.path, or scm_mount of class dir, with which an engine has started. Fresh memory or NULL. */
+char *stor_recorded_path(const struct stor_host *h, unsigned slot);
 
 /* ---- mount table (mountinfo.c) ---- */
 

@@ -212,6 +212,31 @@ a_recorded_mount_point_is_not_blank(void **state)
 	fix_fini(&x);
 }
 
+static void
+another_engine_does_not_overwrite_a_record(void **state)
+{
+	static const char      other[] = "/mnt/other/scm\n/mnt/other\n";
+	struct fix             x;
+	_cleanup_(freep) char *record = NULL;
+	_cleanup_(freep) char *text   = NULL;
+	_cleanup_(freep) char *own    = NULL;
+
+	make_used(&x, LAYOUT_DIR);
+	x.host.state_dir = x.dir;
+	record           = fix_path(&x, "mount_point.0");
+	fix_write(&x, "mountinfo", "");
+	fix_write(&x, "mount_point.0", other);
+	stor_record_mount_point(&x.host, 0);
+	stor_record_mount_point(&x.host, 0);
+	assert_int_equal(fs_read_file(record, 4096, &text, NULL), 0);
+	assert_string_equal(text, other);
+	own = stor_recorded_path(&x.host, STOR_MAX_ENGINES);
+	assert_string_equal(own, x.host.engines[0].scm_mount);
+	assert_null(stor_recorded_path(&x.host, 2 * STOR_MAX_ENGINES));
+	x.host.state_dir = NULL;
+	fix_fini(&x);
+}
+
 int
 main(void)
 {
@@ -220,6 +245,7 @@ main(void)
 	    cmocka_unit_test(a_lost_superblock_needs_consent),
 	    cmocka_unit_test(with_control_metadata_replace_is_consent),
 	    cmocka_unit_test(a_file_system_that_is_not_mounted_is_not_blank),
+	    cmocka_unit_test(another_engine_does_not_overwrite_a_record),
 	    cmocka_unit_test(a_damaged_marker_is_no_consent),
 	    cmocka_unit_test(devices_are_checked_before_control_metadata_is_removed),
 	    cmocka_unit_test(a_recorded_mount_point_is_not_blank),
