@@ -507,6 +507,16 @@ refuse_for_silence(struct srv_join *j, const char *cause)
 	join_fail(j, -EIO, &f);
 }
 
+/* The leader asks the pools through an engine of its own, and there is no replica to take over. */
+static bool
+has_nobody_to_ask(const struct srv_join *j)
+{
+	const struct srv_net *net = &j->s->host->net;
+
+	return net->replicas.n == 1 && har_harness_count(j->s->harness) == 1 &&
+	       str_eq(j->addr, net->control_addr);
+}
+
 static void
 pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found, void *arg)
 {
@@ -516,7 +526,14 @@ pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found
 
 	if (failed != NULL)
 		(void)rpc_status_format(failed, text, sizeof(text));
-	if (failed != NULL && is_service_silent(text)) {
+	if (failed != NULL && has_nobody_to_ask(j)) {
+		fault_plain(&f, -EPERM,
+			    "rank %u cannot be replaced: the only replica has no other engine to ask "
+			    "the pools; only if its storage is lost for good, repeat the format without "
+			    "--replace, which gives the engine a new rank",
+			    j->rank);
+		join_fail(j, -EPERM, &f);
+	} else if (failed != NULL && is_service_silent(text)) {
 		refuse_for_silence(j, text);
 	} else if (failed != NULL) {
 		fault_plain(&f, -EIO, "query on pool failed: %s", text);
