@@ -98,7 +98,7 @@ probe_system(struct daosctl *c, const char *const *hosts, size_t n, struct syste
 struct host_check {
 	struct daosctl       *c;
 	bool                  reformat, replace;
-	bool                  is_wipe; /* one named host has passed ctl_check_wipe() */
+	bool                  is_wipe; /* the named hosts have passed ctl_check_wipe() */
 	bool                  running; /* a named host is a replica of a running system */
 	struct ctl_fold      *fold;
 	const char          **passed; /* NULL: the hosts were not checked one by one */
@@ -199,10 +199,10 @@ check_format(struct daosctl *c, bool named, struct host_check *check)
 	c->format_adds_hosts = false;
 	if (r != 0)
 		return r;
-	if (check->reformat && named && daosctl_host_count(c) == 1) {
+	if (check->reformat && named) {
 		r              = ctl_check_wipe(c, check->e);
 		check->is_wipe = r == 0;
-		if (r != -ENOTSUP)
+		if (r != -ENOTSUP && (r != 0 || daosctl_host_count(c) == 1))
 			return r;
 	}
 	r                    = named ? 0 : probe_system(c, NULL, 0, &probe, check->e);

@@ -2,7 +2,9 @@
 
 #include <stdio.h>
 
+#include "common/vec.h"
 #include "control/control_private.h"
+#include "control/one_system.h"
 
 #define FIELD_NUMBER 1040
 /* A server cannot know that silent hosts are gone for good. */
@@ -37,26 +39,36 @@ add_voter(struct ctl_wipe *w, const Replicas__ReplicaStatusResp *own, const char
 void
 ctl_wipe_init(struct ctl_wipe *w, const Replicas__ReplicaStatusResp *own)
 {
-	*w = (struct ctl_wipe){.generation = generation_of(own), .is_old = str_empty(own->address)};
-	w->is_closed = own->is_followed && own->history == NULL;
-	for (size_t i = 0; w->is_closed && i < own->n_replicas; i++)
+	*w           = (struct ctl_wipe){.generation = generation_of(own)};
+	w->is_closed = own->has_closed_copy;
+	w->is_old    = !w->is_closed && str_empty(own->address);
+	w->is_fenced = own->fenced;
+	w->system    = own->host_system;
+	for (size_t i = 0; w->is_closed && own->n_group == 0 && i < own->n_replicas; i++)
 		add_voter(w, own, own->replicas[i], false);
 	for (size_t i = 0; i < own->n_group; i++)
 		if (own->group[i]->voter)
 			add_voter(w, own, own->group[i]->address, own->group[i]->reserved);
-	/* Silence does not release a copy: only hosts that follow another database do. */
+	/* A copy is needed until the other hosts are known to have left it. */
 	w->is_needed =
-	    w->is_closed || (own->state == REPLICAS__STATE__RUNNING && !own->has_no_followers &&
-			     (own->is_followed || !own->fenced));
+	    w->is_closed || (own->state == REPLICAS__STATE__RUNNING && !own->has_no_followers);
 	if (!w->is_needed || w->is_old)
 		w->n_others = 0;
+}
+
+/* Of a closed copy only the system is known, and not even that without a superblock. */
+static bool
+has_same_database(const struct ctl_wipe *w, const Replicas__ReplicaStatusResp *m)
+{
+	if (!w->is_closed)
+		return generation_of(m) == w->generation;
+	return w->system == 0 || m->history == NULL || m->history->lineage == w->system;
 }
 
 void
 ctl_wipe_count(struct ctl_wipe *w, size_t index, const Replicas__ReplicaStatusResp *m)
 {
-	if (m->state != REPLICAS__STATE__RUNNING || m->is_being_wiped ||
-	    (!w->is_closed && generation_of(m) != w->generation))
+	if (m->state != REPLICAS__STATE__RUNNING || m->is_being_wiped || !has_same_database(w, m))
 		return;
 	/* One that was wiped before votes again only when it has caught up. */
 	for (size_t i = 0; i < m->n_group; i++)
@@ -86,6 +98,11 @@ ctl_wipe_decide(const struct ctl_wipe *w, const char *host, struct fault *f)
 		    "%s has not opened its copy of the system database, which other hosts "
 		    "may need; see dmg system health" UNLESS_UNNEEDED,
 		    host);
+	else if (w->is_fenced)
+		fault_resolve(f,
+			      "%s holds one side of a conflict between databases; settle that "
+			      "first, as dmg system health says" UNLESS_UNNEEDED,
+			      host);
 	else if (w->n_voters == 1)
 		fault_resolve(
 		    f,
@@ -104,62 +121,89 @@ ctl_wipe_decide(const struct ctl_wipe *w, const char *host, struct fault *f)
 
 /* ---- dmg ---- */
 
-struct check {
+struct needed_host {
+	char            name[CTL_CENSUS_HOST_SIZE];
 	struct ctl_wipe wipe;
-	bool            tells;
 	size_t          n_answers;
+};
+
+struct check {
+	VEC(struct needed_host) hosts;
+	bool tells;
+	int  r;
 };
 
 static void
 take_host(const char *host, const struct rpc_status *status, const ProtobufCMessage *resp,
 	  void *arg)
 {
-	struct check *x = arg;
+	struct check      *x = arg;
+	struct needed_host h = {0};
 
-	x->tells = status->code == RPC_OK;
-	if (x->tells)
-		ctl_wipe_init(&x->wipe, (const Replicas__ReplicaStatusResp *)resp);
+	if (status->code != RPC_OK)
+		return;
+	x->tells = true;
+	ctl_wipe_init(&h.wipe, (const Replicas__ReplicaStatusResp *)resp);
+	(void)snprintf(h.name, sizeof(h.name), "%s", host);
+	if (h.wipe.is_needed && vec_push(&x->hosts, h) < 0)
+		x->r = -ENOMEM;
 }
 
 static void
 take_voter(const char *host, const struct rpc_status *status, const ProtobufCMessage *resp,
 	   void *arg)
 {
-	struct check *x     = arg;
-	size_t        index = x->n_answers++;
+	struct needed_host *h     = arg;
+	size_t              index = h->n_answers++;
 
 	if (status->code == RPC_OK)
-		ctl_wipe_count(&x->wipe, index, (const Replicas__ReplicaStatusResp *)resp);
+		ctl_wipe_count(&h->wipe, index, (const Replicas__ReplicaStatusResp *)resp);
+}
+
+static int
+ask(struct daosctl *c, const char *const *hosts, size_t n, ctl_take_host_fn take, void *arg,
+    struct daosctl_error *e)
+{
+	Replicas__ReplicaStatusReq req = REPLICAS__REPLICA_STATUS_REQ__INIT;
+
+	req.sys              = ctl_readonly(ctl_client_sys(c->client));
+	req.routine          = true;
+	req.with_closed_copy = true;
+	return ctl_hosts_sync_within(c, CTL_WIPE_LIMIT_MS, "ReplicaStatus",
+				     &replicas__replica_svc__descriptor, &req.base, hosts, n, take,
+				     arg, e);
+}
+
+static int
+check_host(struct daosctl *c, struct needed_host *h, struct daosctl_error *e)
+{
+	struct fault f = FAULT_INIT;
+	const char  *others[CTL_WIPE_VOTERS_MAX];
+	int          r;
+
+	for (size_t i = 0; i < h->wipe.n_others; i++)
+		others[i] = h->wipe.others[i];
+	r = h->wipe.n_others > 0 ? ask(c, others, h->wipe.n_others, take_voter, h, e) : 0;
+	if (r != 0)
+		return r;
+	r = ctl_wipe_decide(&h->wipe, h->name, &f);
+	if (r != 0)
+		ctl_error_from_fault(e, &f);
+	return r;
 }
 
 int
 ctl_check_wipe(struct daosctl *c, struct daosctl_error *e)
 {
-	Replicas__ReplicaStatusReq req = REPLICAS__REPLICA_STATUS_REQ__INIT;
-	struct check               x   = {0};
-	struct fault               f   = FAULT_INIT;
-	const char                *others[CTL_WIPE_VOTERS_MAX];
-	int                        r;
+	struct check x = {0};
+	int          r = ask(c, NULL, 0, take_host, &x, e);
 
-	req.sys     = ctl_readonly(ctl_client_sys(c->client));
-	req.routine = true;
-	r           = ctl_hosts_sync_within(c, CTL_WIPE_LIMIT_MS, "ReplicaStatus",
-					    &replicas__replica_svc__descriptor, &req.base, NULL, 0, take_host,
-					    &x, e);
-	if (r != 0 || !x.tells)
-		return r != 0 ? r : -ENOTSUP;
-	for (size_t i = 0; i < x.wipe.n_others; i++)
-		others[i] = x.wipe.others[i];
-	if (x.wipe.n_others > 0)
-		r = ctl_hosts_sync_within(c, CTL_WIPE_LIMIT_MS, "ReplicaStatus",
-					  &replicas__replica_svc__descriptor, &req.base, others,
-					  x.wipe.n_others, take_voter, &x, e);
-	if (r != 0)
-		return r;
-	r = ctl_wipe_decide(&x.wipe, daosctl_host(c, 0), &f);
-	if (r != 0)
-		ctl_error_from_fault(e, &f);
-	return r;
+	if (r == 0 && x.r != 0)
+		r = ctl_error_set(e, x.r, "out of memory");
+	for (size_t i = 0; r == 0 && i < x.hosts.n; i++)
+		r = check_host(c, &x.hosts.v[i], e);
+	vec_fini(&x.hosts);
+	return r == 0 && !x.tells ? -ENOTSUP : r;
 }
 
 /* ---- the request ---- */

@@ -1,5 +1,5 @@
 /*
- * Whether a forced format of one named host leaves all other hosts as they are. dmg checks that first, also
+ * Whether a forced format of a named host leaves all other hosts as they are. dmg checks that first, also
  * for a dry run. The server checks it again after it has begun to report that it is being wiped, so that of
  * two such formats at least one sees the other.
  */
@@ -15,10 +15,13 @@ struct daosctl;
 struct daosctl_error;
 
 struct ctl_wipe {
-	bool     is_needed; /* other hosts depend on its database */
-	bool     is_old;    /* its server does not check */
-	bool     is_closed; /* it has not opened its copy, so only its list is known */
+	bool is_needed; /* other hosts depend on its database */
+	bool is_old;    /* its server does not check */
+	bool
+	    is_closed; /* it has not opened its copy, so only its list or its stored group is known */
+	bool     is_fenced; /* its copy is in a conflict */
 	uint64_t generation;
+	uint64_t system; /* in its superblocks; 0: none */
 	size_t   n_voters, n_reserved;
 	size_t   n_others; /* the voters to ask */
 	char     others[CTL_WIPE_VOTERS_MAX][64];
@@ -31,11 +34,11 @@ void ctl_wipe_count(struct ctl_wipe *w, size_t index, const Replicas__ReplicaSta
 /* Fault 509: other hosts would lose their database or its quorum. */
 int ctl_wipe_decide(const struct ctl_wipe *w, const char *host, struct fault *f);
 
-/* For the only host of the context. -ENOTSUP, without an error: it does not tell. */
+/* For each host of the context. -ENOTSUP, without an error: none of them tells. */
 int ctl_check_wipe(struct daosctl *c, struct daosctl_error *e);
 
 /*
- * Marks a StorageFormatReq as one for a single host, by a field that DAOS 2.8 does not declare. The request
+ * Marks a StorageFormatReq as one for named hosts, by a field that DAOS 2.8 does not declare. The request
  * must have no other such field.
  */
 void ctl_wipe_mark_request(ProtobufCMessage *req);

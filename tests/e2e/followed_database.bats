@@ -321,3 +321,96 @@ replace_the_replica() {
 	all_joined 3
 	[ "$(dmg_json system get-attr | jq '.response.attributes | length')" = 0 ]
 }
+
+@test "the only copy is not wiped on a host that its list no longer makes a replica" {
+	start_system 2
+	on 1 stop_server
+	on 1 list_replicas 2
+	on 1 start_server
+	run -1 on 1 dmg storage format --force -l "$NET.1"
+	[[ $output == *"code = 509"*"has not opened its copy"* ]]
+
+	on 3 list_replicas 3 # nor do the replicas of another system stand in for it
+	on 3 start_server --auto-format
+	on 3 await_ranks 1
+	on 1 stop_server
+	on 1 list_replicas 3
+	on 1 start_server
+	run -1 on 1 dmg storage format --force -l "$NET.1"
+	[[ $output == *"code = 509"*"has not opened its copy"* ]]
+}
+
+@test "a clone that is no replica is wiped while the replicas run" {
+	start_system 2
+	cp -a "$H/1/scm0/." "$H/3/scm0"
+	on 3 start_server
+	on 3 dmg storage format --force -l "$NET.3"
+	[ ! -e "$H/3/scm0/control_raft" ]
+}
+
+@test "a moved copy is not wiped before its members have come over" {
+	start_system 3
+	on 1 stop_server KILL
+	cp -a "$H/1/scm0/." "$H/4/scm0"
+	on 4 list_replicas 4
+	on 4 start_server
+	on 4 dmg system set-attr moved:1
+	run -1 on 4 dmg storage format --force -l "$NET.4"
+	[[ $output == *"code = 509"*"the only copy"* ]]
+}
+
+@test "a copy that its list leaves out is wiped only while its group runs" {
+	new_hosts_system 3
+	each_host stop_server
+	on 3 list_replicas 3
+	on 3 start_server
+	on 3 wait_until 30 logged 'neither serves nor forwards'
+	run -1 on 3 dmg storage format --force -l "$NET.3"
+	[[ $output == *"code = 509"*"has not opened its copy"* ]]
+}
+
+@test "the only copy is not wiped together with another host" {
+	start_system 2
+	on 3 start_server
+	on 1 stop_server
+	rm "$H/1/scm0/superblock"
+	on 1 start_server
+	run -1 on 1 dmg storage format --force -l "$NET.1,$NET.3"
+	[[ $output == *"code = 509"*"has not opened its copy"* ]]
+	[ ! -e "$H/3/scm0/superblock" ]
+}
+
+@test "a replacement begins no database, also after a restart" {
+	start_system 2
+	on 1 stop_server
+	find "$H/1/scm0" -mindepth 1 -delete
+	on 1 start_server
+	on 1 dmg storage format --replace -l "$NET.1"
+	on 1 wait_until 20 test -e "$H/1/scm0/superblock"
+	on 1 stop_server
+	on 1 start_server
+	on 1 wait_until 60 logged 'no replica that it knows has the system database'
+	[ ! -e "$H/1/scm0/control_raft" ]
+}
+
+@test "a forced format spares storage on which an engine of another server runs" {
+	start_system 2
+	on 3 list_replicas 3
+	sed -i "s,$H/3/scm0,$H/2/scm0," "$H/3/conf/server.yml"
+	on 3 start_server
+	run -1 on 3 dmg storage format --force -l "$NET.3"
+	[[ $output == *"an engine of another server runs"* ]]
+	[ -e "$H/2/scm0/daos_sys/smd" ]
+}
+
+@test "the only engine of the only replica is told to take a new rank" {
+	start_system 2
+	on 1 dmg pool create --scm-size 32MB --ranks 1 tank
+	on 1 stop_server
+	mv "$H/1/scm0/superblock" "$H/1/scm0/superblock.erased"
+	on 1 start_server
+	run -1 on 1 dmg storage format --replace -l "$NET.1" --wait
+	[[ $output == *"repeat the format without --replace"* ]]
+	on 1 dmg storage format -l "$NET.1" --wait
+	on 1 dmg pool query tank
+}

@@ -308,3 +308,12 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	wait_until 20 health_says "another of its engines has one: $H/scm0/control_raft"
 	[[ $(grep -o 'Fix: .*' "$H/report") != *restore* ]]
 }
+
+@test "a forced format keeps the database after the engines were reordered" {
+	new_system 2
+	stop_server
+	config_set 's/scm0$/scm2/; s/scm1$/scm0/; s/scm2$/scm1/'
+	start_server
+	run -1 dmg storage format --force -l 127.0.0.1
+	[[ $output == *"code = 509"*"has not opened its copy"* ]]
+}

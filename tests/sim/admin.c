@@ -3,6 +3,7 @@
 #include "sim.h"
 
 #define CHOICE_MS 5000
+#define ASKED_MS  10000 /* by then a replica has asked a new member */
 #define YEAR_S    (365LL * 86400)
 
 static struct host *
@@ -233,6 +234,7 @@ wipe(struct world *w, struct host *h)
 {
 	host_lose_directory(w, h);
 	h->disk.formatted = h->disk.has_traces = h->disk.has_rank = h->disk.has_last = false;
+	h->disk.replaces_rank                                                        = false;
 	h->disk.system = h->disk.joined = 0;
 	h->disk.follows                 = (struct db_ref){0};
 }
@@ -452,6 +454,46 @@ current_voters(struct world *w, const struct host *leader)
 	return voters & last_entry(d)->voters;
 }
 
+static bool
+is_newest(const struct world *w, const struct sys_generation *g)
+{
+	for (size_t i = w->n_generations; i-- > 0;)
+		if (w->truth[i].system == g->lineage)
+			return w->truth[i].id == g->id;
+	return false;
+}
+
+/* The members of the newest database of a system. One that has just joined may not have been asked yet. */
+static unsigned
+hosts_with_a_database(const struct world *w)
+{
+	unsigned hosts = 0;
+
+	for (const struct host *h = w->hosts; h < w->hosts + HOSTS; h++)
+		EACH(i)
+		{
+			const struct directory *d      = &h->disk.dir;
+			const struct storage   *member = &w->hosts[i].disk;
+
+			if (d->kind == DIR_OWN && is_newest(w, &d->generation) &&
+			    (last_entry(d)->members & BIT(i)) != 0 &&
+			    member->system == d->generation.lineage &&
+			    w->now_ms - member->ranked_ms > ASKED_MS)
+				hosts |= BIT(i);
+		}
+	return hosts;
+}
+
+static bool
+has_copy_of(const struct world *w, uint64_t system)
+{
+	EACH(i)
+	if (w->hosts[i].disk.dir.kind >= DIR_OWN &&
+	    w->hosts[i].disk.dir.generation.lineage == system)
+		return true;
+	return false;
+}
+
 static void
 wipe_hosts(struct world *w, unsigned hosts)
 {
@@ -461,6 +503,7 @@ wipe_hosts(struct world *w, unsigned hosts)
 	struct ctl_wipe    checks[HOSTS];
 	size_t             steps[HOSTS] = {0};
 	int                left         = 0;
+	unsigned           served       = hosts_with_a_database(w);
 
 	while (hosts != 0) {
 		struct host *h = &w->hosts[draw(w, HOSTS)];
@@ -473,12 +516,16 @@ wipe_hosts(struct world *w, unsigned hosts)
 	left += (voters & BIT(i)) != 0 && w->hosts[i].disk.dir.kind == DIR_OWN;
 	if (is_well && __builtin_popcount(voters) > 1 && left <= __builtin_popcount(voters) / 2)
 		fail(w, WIPE_LOSES_QUORUM);
+	EACH(i)
+	if ((served & BIT(i)) != 0 && w->hosts[i].disk.has_rank &&
+	    !has_copy_of(w, w->hosts[i].disk.system))
+		fail(w, WIPE_LOSES_DATABASE);
 }
 
 static void
 wipe_at_once(struct world *w)
 {
-	wipe_hosts(w, (unsigned)draw(w, BIT(w->size)));
+	wipe_hosts(w, (unsigned)draw(w, BIT(draw(w, 2) == 0 ? w->size : HOSTS)));
 }
 
 /* Replicas that the leader does not reach keep their copies. */

@@ -93,6 +93,16 @@ text(const char *s)
 }
 
 static void
+answer_with_group(const struct host *peer, struct answer *a)
+{
+	EACH(i)
+	if ((last_entry(&peer->disk.dir)->voters & BIT(i)) != 0) {
+		a->group[i] = (Replicas__Replica){.address = text(addresses[i]), .voter = true};
+		a->group_list[a->resp.n_group++] = &a->group[i];
+	}
+}
+
+static void
 answer_for_database(struct world *w, const struct host *peer, unsigned asker, struct answer *a)
 {
 	const struct entry          *e = last_entry(&peer->disk.dir);
@@ -110,11 +120,7 @@ answer_for_database(struct world *w, const struct host *peer, unsigned asker, st
 							: REPLICAS__STANDING__STRANGER;
 	if ((e->removed & BIT(asker)) != 0)
 		m->standing = REPLICAS__STANDING__REMOVED;
-	EACH(i)
-	if ((e->voters & BIT(i)) != 0) {
-		a->group[i] = (Replicas__Replica){.address = text(addresses[i]), .voter = true};
-		a->group_list[m->n_group++] = &a->group[i];
-	}
+	answer_with_group(peer, a);
 }
 
 void
@@ -122,18 +128,20 @@ host_answer(struct world *w, const struct host *peer, unsigned asker, struct ans
 {
 	const struct srv_upstream *u = &peer->life.vote.own;
 
-	a->resp     = (Replicas__ReplicaStatusResp){.state          = state_of(peer),
-						    .address        = text(addresses[peer->index]),
-						    .is_being_wiped = peer->is_being_wiped,
-						    .is_followed    = srv_life_is_followed(&peer->life),
-						    .leader         = text(""),
-						    .age_ms         = UINT64_MAX,
-						    .group          = a->group_list,
-						    .replicas       = a->replicas,
-						    .takeover       = &a->takeover,
-						    .host_system    = peer->disk.system,
-						    .follows        = peer->disk.follows.id,
-						    .follows_number = peer->disk.follows.number};
+	a->resp = (Replicas__ReplicaStatusResp){
+	    .state            = state_of(peer),
+	    .address          = text(addresses[peer->index]),
+	    .is_being_wiped   = peer->is_being_wiped,
+	    .has_closed_copy  = peer->disk.dir.kind != DIR_NONE && !srv_life_is_open(&peer->life),
+	    .has_no_followers = srv_life_is_open(&peer->life) && peer->life.following.is_released,
+	    .leader           = text(""),
+	    .age_ms           = UINT64_MAX,
+	    .group            = a->group_list,
+	    .replicas         = a->replicas,
+	    .takeover         = &a->takeover,
+	    .host_system      = peer->disk.system,
+	    .follows          = peer->disk.follows.id,
+	    .follows_number   = peer->disk.follows.number};
 	a->takeover = (Replicas__Takeover){.term         = u->position.term,
 					   .index        = u->position.index,
 					   .ballot       = u->ballot,
@@ -144,6 +152,9 @@ host_answer(struct world *w, const struct host *peer, unsigned asker, struct ans
 		a->replicas[a->resp.n_replicas++] = text(addresses[i]);
 	if (srv_life_is_open(&peer->life))
 		answer_for_database(w, peer, asker, a);
+	else if (asker == peer->index && a->resp.has_closed_copy && host_is_replica(peer) &&
+		 peer->life.resume_to != SRV_LIFE_UNMOUNTED)
+		answer_with_group(peer, a);
 }
 
 static void
@@ -307,7 +318,7 @@ bootstrap(struct world *w, struct host *h)
 {
 	const struct srv_begin_view *v = &h->life.view;
 
-	if (h->disk.has_rank && !h->fresh)
+	if ((h->disk.has_rank && !h->fresh) || h->disk.replaces_rank)
 		fail(w, SECOND_DATABASE);
 	seed(w, h, SYS_ORIGIN_FORMAT, NULL, (struct sys_descent){0});
 	w->truth[w->n_generations - 1].provisional = v->n_away + v->n_starting > v->n_blank;
@@ -386,11 +397,12 @@ step(struct world *w, struct host *h, struct srv_life_event e)
 	struct srv_life_actions a;
 
 	e.now_ms = w->now_ms;
-	e.host   = (struct srv_life_host){.address      = addresses[h->index],
-					  .system       = h->disk.system,
-					  .admin_ns     = last_entry(&h->disk.dir)->admin_ns,
-					  .has_rank     = h->disk.has_rank,
-					  .is_bootstrap = (h->list & -h->list) == BIT(h->index)};
+	e.host   = (struct srv_life_host){.address       = addresses[h->index],
+					  .system        = h->disk.system,
+					  .admin_ns      = last_entry(&h->disk.dir)->admin_ns,
+					  .has_rank      = h->disk.has_rank,
+					  .replaces_rank = h->disk.replaces_rank,
+					  .is_bootstrap  = (h->list & -h->list) == BIT(h->index)};
 	a        = srv_life_step(&h->life, &e);
 	w->coverage->steps++;
 	w->trace_hash = (w->trace_hash * 1099511628211ULL) ^ (w->now_ms + h->life.state + h->index);
@@ -468,8 +480,9 @@ host_format(struct world *w, struct host *h, enum srv_life_resume how)
 	h->disk.follows                                          = (struct db_ref){0};
 	h->disk.joined                                           = 0;
 	host_lose_directory(w, h);
-	h->fresh    = true;
-	h->mount_ms = w->now_ms + 1 + (TICK_MS * draw(w, 3));
+	h->disk.replaces_rank = how == SRV_LIFE_RESUME_REPLACED;
+	h->fresh              = true;
+	h->mount_ms           = w->now_ms + 1 + (TICK_MS * draw(w, 3));
 	if (host_is_replica(h))
 		step(w, h, (struct srv_life_event){.type = SRV_LIFE_RESUME, .resume = how});
 }

@@ -22,7 +22,8 @@ static const char *const violations[VIOLATIONS] = {
     [ALL_YIELD]            = "all replicas give up their copies",
     [TWO_LEADERS]          = "two leaders of one system accept changes",
     [WIPE_LOSES_QUORUM]    = "forced formats of single hosts have taken a quorum",
-    [NO_CONVERGENCE]       = "the replicas neither converge nor report a conflict",
+    [WIPE_LOSES_DATABASE] = "forced formats of single hosts have taken the last copy from a member",
+    [NO_CONVERGENCE]      = "the replicas neither converge nor report a conflict",
 };
 
 static struct world    world;

@@ -32,10 +32,13 @@ join(struct world *w, struct host *h, struct host *leader)
 		ref.number = MAX(ref.number, h->disk.follows.number);
 	else
 		note(w, "h%u follows h%u", h->index, leader->index);
-	h->disk.has_rank = true;
-	h->disk.system   = leader->disk.dir.generation.lineage;
-	h->disk.follows  = ref;
-	h->disk.joined   = leader->disk.dir.generation.id;
+	if (!h->disk.has_rank)
+		h->disk.ranked_ms = w->now_ms;
+	h->disk.replaces_rank = false;
+	h->disk.has_rank      = true;
+	h->disk.system        = leader->disk.dir.generation.lineage;
+	h->disk.follows       = ref;
+	h->disk.joined        = leader->disk.dir.generation.id;
 }
 
 /* A join and a check-in have the same effect here. */

@@ -38,8 +38,9 @@ struct directory {
 };
 
 struct storage {
-	bool                  formatted, has_traces, has_rank, has_last;
-	uint64_t              system; /* in the superblock */
+	bool                  formatted, has_traces, has_rank, has_last, replaces_rank;
+	uint64_t              system;    /* in the superblock */
+	uint64_t              ranked_ms; /* when its engine got a rank */
 	struct db_ref         follows;
 	uint64_t              joined; /* ground truth: the generation that its engine runs in */
 	struct sys_generation last;   /* the copy beside the directory */
@@ -113,6 +114,7 @@ enum violation {
 	ALL_YIELD,
 	TWO_LEADERS,
 	WIPE_LOSES_QUORUM,
+	WIPE_LOSES_DATABASE,
 	NO_CONVERGENCE,
 	VIOLATIONS
 };

@@ -281,20 +281,23 @@ carry_out(struct srv_db *s, const struct srv_life_actions *a)
 static void
 step(struct srv_db *s, struct srv_life_event *e)
 {
-	enum srv_life_state     from = s->life.state;
-	struct srv_life_actions a;
+	const struct har_instance *first = har_harness_get(s->harness, 0);
+	enum srv_life_state        from  = s->life.state;
+	struct srv_life_actions    a;
 
 	if (e->type == SRV_LIFE_ROUND && s->life.poll == SRV_POLL_IDLE)
 		return; /* cancelled while it was queued */
 	if (e->type == SRV_LIFE_ROUND)
 		e->round = srv_poll_result(&s->poll, s);
 	e->now_ms = loop_now_ms(s->loop);
-	e->host   = (struct srv_life_host){.address      = s->host->net.replica_addr,
-					   .system       = har_harness_system_id(s->harness),
-					   .admin_ns     = s->db != NULL ? sys_db_admin_ns(s->db) : 0,
-					   .has_rank     = har_harness_has_rank(s->harness),
-					   .is_bootstrap = s->host->net.is_bootstrap};
-	a         = srv_life_step(&s->life, e);
+	e->host =
+	    (struct srv_life_host){.address       = s->host->net.replica_addr,
+				   .system        = har_harness_system_id(s->harness),
+				   .admin_ns      = s->db != NULL ? sys_db_admin_ns(s->db) : 0,
+				   .has_rank      = har_harness_has_rank(s->harness),
+				   .replaces_rank = first != NULL && har_instance_replace(first),
+				   .is_bootstrap  = s->host->net.is_bootstrap};
+	a = srv_life_step(&s->life, e);
 	if (s->life.state != from)
 		log_debug("system database: %s -> %s", srv_life_state_name(from),
 			  srv_life_state_name(s->life.state));
@@ -368,6 +371,12 @@ send_event(struct srv_db *s, struct srv_life_event e)
 }
 
 /* ---- what other files ask for ---- */
+
+struct rep_info
+srv_shell_stored_group(const struct srv_db *s)
+{
+	return s->shell != NULL ? s->shell->stored : (struct rep_info){0};
+}
 
 int
 srv_shell_mounted(struct srv_db *s, struct fault *f)

@@ -14,10 +14,8 @@ struct srv_follower {
 };
 
 struct srv_following {
-	size_t n_own;     /* other hosts that follow the copy */
-	size_t n_foreign; /* those that follow another database or system, for any reason */
-	size_t n_unknown; /* those that are silent, or have no system */
-	bool   has_rival; /* some host follows a rival */
+	bool is_released; /* no other host needs the copy */
+	bool has_rival;   /* some host follows a rival */
 	bool
 	    is_deserted; /* of the hosts that are no replicas, no more follow the copy than a rival */
 	uint32_t rival_number;  /* the highest one */

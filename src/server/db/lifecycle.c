@@ -364,12 +364,6 @@ srv_life_has_conflict(const struct srv_life *l)
 	return false;
 }
 
-bool
-srv_life_is_followed(const struct srv_life *l)
-{
-	return l->state == SRV_LIFE_COMPARING || (is(l, OPEN) && l->following.n_own > 0);
-}
-
 const struct srv_life_peer *
 srv_life_find(const struct srv_life *l, uint64_t host)
 {

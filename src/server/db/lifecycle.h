@@ -73,7 +73,8 @@ struct srv_life_host {
 	uint64_t    system;   /* 0: they record none */
 	uint64_t    admin_ns; /* of the open database */
 	bool        has_rank;
-	bool        is_bootstrap;
+	bool replaces_rank; /* engine 0 was formatted to get a rank back, and has not joined yet */
+	bool is_bootstrap;
 };
 
 enum srv_life_resume {
@@ -196,8 +197,6 @@ bool srv_life_is_busy(const struct srv_life *l);
 /* Whether the database is open and runs. */
 bool srv_life_is_open(const struct srv_life *l);
 bool srv_life_has_conflict(const struct srv_life *l);
-/* Whether another host has said that it follows the open database, or none has been asked yet. */
-bool srv_life_is_followed(const struct srv_life *l);
 /* NULL when that host is not polled. */
 const struct srv_life_peer *srv_life_find(const struct srv_life *l, uint64_t host);
 /* Whether a leader may make that host a voter: it waits for this database, or holds it already. */

@@ -99,7 +99,7 @@ take_stock(struct srv_life *l, const struct srv_life_event *e)
 			v->n_blank++;
 	}
 	v->is_bootstrap = e->host.is_bootstrap;
-	v->has_rank     = e->host.has_rank;
+	v->has_rank     = e->host.has_rank || e->host.replaces_rank;
 	l->all_blank    = v->n_blank == r->n_reports;
 }
 

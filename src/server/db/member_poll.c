@@ -224,10 +224,9 @@ srv_member_poll_result(struct srv_member_poll *p, size_t *ret_n)
 bool
 srv_member_poll_has_followers(const struct srv_member_poll *p)
 {
-	const struct srv_following *seen   = &p->s->life.following;
-	struct srv_member_sample    sample = p->sample;
+	struct srv_member_sample sample = p->sample;
 
-	if (seen->is_deserted || (seen->n_own == 0 && seen->n_foreign > seen->n_unknown))
+	if (p->s->life.following.is_released)
 		return false;
 	if (sys_db_members(p->s->db).n > 0)
 		srv_member_sample_pick(sys_db_members(p->s->db), &sample);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/fs.h"
 #include "common/hostlist.h"
 #include "common/log.h"
 #include "control/fanout.h"
@@ -84,15 +85,20 @@ standing_of(const struct srv_db *s, const char *address)
 	return REPLICAS__STANDING__STRANGER;
 }
 
-/* Engine 0 has not started, or the copy is damaged, so no host was asked whether it follows this copy. */
+/* An edited configuration may have left a copy with another engine, or on a host that is no replica. */
 static bool
-has_unopened_copy(const struct srv_db *s)
+has_closed_copy(const struct srv_db *s)
 {
-	bool has_failed = s->life.state == SRV_LIFE_FAILED && s->life.view.found != SYS_DB_UNLISTED;
+	if (s->storage == NULL || srv_life_is_open(&s->life))
+		return false;
+	for (size_t i = 0; i < s->cfg->n_engines; i++) {
+		const struct cfg_tier *scm = cfg_engine_scm(&s->cfg->engines[i]);
+		_cleanup_(freep) char *dir = scm != NULL ? fs_join(scm->scm_mount, "control_raft") : NULL;
 
-	return s->host->net.is_replica && (s->life.state == SRV_LIFE_UNMOUNTED || has_failed) &&
-	       s->storage != NULL && stor_raft_dir(s->storage) != NULL &&
-	       sys_db_exists(stor_raft_dir(s->storage));
+		if (scm != NULL && (dir == NULL || sys_db_exists(dir)))
+			return true;
+	}
+	return stor_raft_dir(s->storage) != NULL && sys_db_exists(stor_raft_dir(s->storage));
 }
 
 static void
@@ -102,7 +108,6 @@ describe_host(const struct srv_db *s, Replicas__ReplicaStatusResp *resp)
 	resp->follows_number   = har_harness_database(s->harness).number;
 	resp->address          = (char *)(uintptr_t)s->host->net.replica_addr; /* only packed */
 	resp->is_being_wiped   = s->is_being_wiped;
-	resp->is_followed      = srv_life_is_followed(&s->life) || has_unopened_copy(s);
 	resp->has_no_followers = s->members != NULL && srv_life_is_open(&s->life) &&
 				 !srv_member_poll_has_followers(s->members);
 	for (size_t i = 0; i < har_harness_count(s->harness); i++)
@@ -148,6 +153,7 @@ describe(struct srv_db *s, const Replicas__ReplicaStatusReq                     
 	resp.awaits_format = har_harness_count(s->harness) > 0 &&
 			     har_instance_is_unformatted(har_harness_get(s->harness, 0));
 	resp.standing = standing_of(s, req->address);
+	resp.has_closed_copy = req->with_closed_copy && has_closed_copy(s);
 	describe_host(s, &resp);
 	if (resp.state == REPLICAS__STATE__TAKING_OVER) {
 		const struct srv_upstream *u = &s->life.vote.own;
@@ -180,6 +186,8 @@ describe(struct srv_db *s, const Replicas__ReplicaStatusReq                     
 			resp.checksum = checksum;
 		}
 	}
+	if (resp.has_closed_copy)
+		info = srv_shell_stored_group(s);
 	for (size_t i = 0; i < info.n_servers; i++) {
 		replicas__replica__init(&group[i]);
 		group[i].address = info.servers[i].address;
@@ -192,7 +200,7 @@ describe(struct srv_db *s, const Replicas__ReplicaStatusReq                     
 	resp.group      = list;
 	resp.n_replicas = s->host->net.replicas.n;
 	resp.replicas   = s->host->net.replicas.v;
-	if (str_empty(req->address) && resp.n_group > 1)
+	if (str_empty(req->address) && resp.history != NULL && resp.n_group > 1)
 		note_reservations(s, &resp);
 	srv_shell_asked(s, req);
 	take(&resp, arg);
@@ -241,7 +249,7 @@ wipe_decide(void *arg)
 	_cleanup_(freep) struct wipe *w = arg;
 	struct fault                  f = FAULT_INIT;
 
-	w->cb(ctl_wipe_decide(&w->check, w->s->host->net.replica_addr, &f), &f, w->arg);
+	w->cb(ctl_wipe_decide(&w->check, w->s->host->net.control_addr, &f), &f, w->arg);
 }
 
 int
@@ -262,6 +270,7 @@ srv_db_begin_wipe(struct srv_db *s, sys_done_cb cb, void *arg)
 	*w = (struct wipe){.s = s, .req = REPLICAS__REPLICA_STATUS_REQ__INIT, .cb = cb, .arg = arg};
 	w->req.sys        = s->cfg->name;
 	w->req.routine    = true;
+	w->req.with_closed_copy = true;
 	opts.req          = &w->req.base;
 	s->is_being_wiped = true;
 	describe(s, &w->req, wipe_begin, w);

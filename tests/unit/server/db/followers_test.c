@@ -81,11 +81,16 @@ a_restart_of_the_rival_hands_nothing_over(void **state)
 }
 
 static void
-silent_hosts_are_counted_apart(void **state)
+a_copy_is_released_only_by_hosts_that_have_left(void **state)
 {
-	struct srv_following got = count("x??", 0);
+	static const char *const needed[]   = {"", "o", "e", "Ee", "xx?", "xe", "S?", "SSe"};
+	static const char *const released[] = {"x", "xx", "l?", "r", "LL", "Lx"};
 
-	assert_true(got.n_own == 0 && got.n_foreign == 1 && got.n_unknown == 2);
+	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
+		assert_false(count(needed[i], 0).is_released);
+	for (size_t i = 0; i < ARRAY_SIZE(released); i++)
+		assert_true(count(released[i], 0).is_released);
+	assert_false(count("Ee", EARLIER).is_released);
 }
 
 int
@@ -94,7 +99,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(members_that_follow_a_rival_stop_a_copy),
 	    cmocka_unit_test(a_restart_of_the_rival_hands_nothing_over),
-	    cmocka_unit_test(silent_hosts_are_counted_apart),
+	    cmocka_unit_test(a_copy_is_released_only_by_hosts_that_have_left),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
