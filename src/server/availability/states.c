@@ -321,6 +321,17 @@ request_verdict(struct avail_step *s, struct avail_item *x, const struct rank_se
 	x->progress->request_epoch = s->a->epoch;
 }
 
+/* For all that shared the request, so that they share the next one too. */
+static void
+forget_verdict(struct avail_step *s, uint64_t request)
+{
+	vec_foreach (&s->items, x)
+		if (x->progress->request == request) {
+			x->progress->answered = false;
+			x->progress->request  = 0;
+		}
+}
+
 enum avail_verdict
 avail_ask(struct avail_step *s, struct avail_item *x, const struct rank_set *ranks)
 {
@@ -337,10 +348,8 @@ avail_ask(struct avail_step *s, struct avail_item *x, const struct rank_set *ran
 		if (s->in->now_ms - p->answered_ms < ASK_AGAIN_MS)
 			return AVAIL_WAIT;
 	}
-	if (p->answered) {
-		p->answered = false;
-		p->request  = 0;
-	}
+	if (p->answered)
+		forget_verdict(s, p->request);
 	if (p->request == 0)
 		request_verdict(s, x, ranks);
 	return AVAIL_WAIT;

@@ -1,1 +1,1 @@
-unit_tests = ['commands', 'recent_writes']
+unit_tests = ['commands', 'recent_writes', 'verdicts']
