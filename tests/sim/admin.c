@@ -611,18 +611,22 @@ restore(struct world *w)
 {
 	struct host       *h = any_host(w);
 	struct sys_descent d = {.source = &w->backup.generation, .system = h->disk.system};
+	bool               has_new_identity;
 
 	if (w->backup.kind != DIR_OWN || !h->disk.formatted || !host_is_replica(h))
 		return;
 	if (draw(w, 3) != 0)
 		stop_all(w);
 	host_kill(w, h);
-	if (draw(w, 4) == 0 && (d.system == 0 || d.system == d.source->lineage)) {
-		h->disk.system = d.system = 1000 + w->n_generations; /* a new identity */
+	has_new_identity = draw(w, 4) == 0 && (d.system == 0 || d.system == d.source->lineage);
+	if (has_new_identity) {
+		h->disk.system = d.system = 1000 + w->n_generations;
 		h->disk.follows           = (struct db_ref){0};
 	}
 	note(w, "ms restore on h%u", h->index);
 	seed(w, h, SYS_ORIGIN_RESTORE, last_entry(&w->backup), d);
+	if (has_new_identity) /* the command has made the host a member */
+		h->disk.joined = h->disk.dir.generation.id;
 	start_all(w);
 }
 
