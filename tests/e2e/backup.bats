@@ -203,3 +203,10 @@ has_failed_twice() { [ "$(grep -c 'periodic backup in' "$H/log/server.out")" -ge
 	on 2 start_server
 	[ "$(on 2 attr k32)" = "$value" ]
 }
+
+@test "config check names a backup directory that a format would empty" {
+	new_host 1
+	mkdir -p "$H/scm0"
+	config_line "ms_backup_dir: $H/scm0/saved"
+	fails 'set ms_backup_dir to a path outside' "$BIN/daos_server" config check -o "$H/conf/server.yml" --with-hardware
+}

@@ -186,6 +186,7 @@ srv_check_resources(const struct cfg_server *cfg, bool this_host, struct cfg_pro
 	check_outside_storage(&c, "control_log_file", cfg->control_log_file);
 	check_outside_storage(&c, "helper_log_file", cfg->helper_log_file);
 	check_outside_storage(&c, "socket_dir", cfg->socket_dir);
+	check_outside_storage(&c, "ms_backup_dir", cfg->ms_backup_dir);
 	for (size_t i = 0; i < cfg->n_engines; i++)
 		check_engine(&c, i);
 	check_metadata(&c);
