@@ -414,3 +414,19 @@ replace_the_replica() {
 	on 1 dmg storage format -l "$NET.1" --wait
 	on 1 dmg pool query tank
 }
+
+@test "a replaced replica serves nothing before the engine of its successor has joined" {
+	start_system 2
+	on 1 dmg system backup "$H/backup"
+	on 1 stop_server KILL
+	on 2 stop_server
+	on 2 list_replicas 2
+	on 2 ms restore -f -p "$H/backup"
+	on 2 config_line "engine_path: $BUILD_DIR/tests/lib/fake_engine"
+	on 2 config_set 's/^  log_mask: INFO/&\n  env_vars: [FAKE_ENGINE=listen]/'
+	on 2 start_server
+	on 2 wait_until 20 dmg system set-attr v:new
+	on 1 start_server
+	run -1 on 1 dmg system set-attr v:lost
+	[[ $output == *"members such as $NET.2:$PORT follow database"* ]]
+}

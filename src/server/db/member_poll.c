@@ -109,6 +109,20 @@ add_rival(struct srv_member_poll *p, const char *address)
 		(void)snprintf(p->rivals[p->n_rivals++], SYS_ADDR_SIZE, "%s", address);
 }
 
+/* A host records a database only when its engine has joined. One that it leads counts before that. */
+static struct db_ref
+followed_by(const Replicas__ReplicaStatusResp *m)
+{
+	struct db_ref         recorded = {m->follows, m->follows_number};
+	struct sys_generation g;
+
+	if (!m->is_leader || m->history == NULL || m->history->lineage != m->host_system)
+		return recorded;
+	srv_generation_from_wire(m->history, &g);
+	return db_ref_may_follow(recorded, sys_generation_ref(&g)) ? sys_generation_ref(&g)
+								   : recorded;
+}
+
 static void
 member_answered(size_t index, const char *host, const struct rpc_status *status,
 		const ProtobufCMessage *resp, void *arg)
@@ -119,9 +133,9 @@ member_answered(size_t index, const char *host, const struct rpc_status *status,
 
 	if (status->code != RPC_OK)
 		return;
-	p->has_changed  = p->has_changed || member->follows.id != m->follows;
+	p->has_changed  = p->has_changed || member->follows.id != followed_by(m).id;
 	member->system  = m->host_system;
-	member->follows = (struct db_ref){m->follows, m->follows_number};
+	member->follows = followed_by(m);
 	if (m->host_system != p->s->life.generation.lineage ||
 	    !db_ref_differs(member->follows, srv_db_ref(p->s)))
 		return;
