@@ -8,6 +8,7 @@
 #define REPEAT_MIN_MS    1000 /* without new reports */
 #define REPEAT_MAX_MS    10000
 #define NOTICE_MS        3000
+#define DISPUTE_MS       6000 /* until then the news of a death may still be spreading */
 #define OVERDUE_MS       10000
 #define LEGACY_REPORT_MS 60000 /* such a report counts for this long */
 
@@ -131,7 +132,7 @@ judge(struct avail_failure *x, const struct avail_failures_input *in, const stru
 	withdrawn = tally.finding == SYS_FINDING_WITHDRAWN && poll->number >= x->last_poll;
 	if (poll->complete)
 		x->disputed = tally.finding == SYS_FINDING_UNCONFIRMED && tally.unknown == 0 &&
-			      tally.dead_votes > 0 && report.overdue;
+			      tally.dead_votes > 0 && age_ms >= DISPUTE_MS;
 	if (tally.finding == SYS_FINDING_DEAD)
 		x->stage = STAGE_EXCLUDING;
 	else if (tally.finding == SYS_FINDING_UNCONFIRMED && poll->complete && age_ms >= NOTICE_MS)
