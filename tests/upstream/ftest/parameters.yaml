@@ -11,9 +11,8 @@ all:
     pattern_timeout: 40
 
 # Pools and files that are sized for drives, reduced to fit a ramdisk.
-control/engine_auto_restart_advanced: &small_pool
+control/engine_auto_restart_disabled: &small_pool
   pool: {size: 1G}
-control/engine_auto_restart_disabled: *small_pool
 pool/autotest: {pool: {size: 3G}}
 rebuild/auto_recovery_policy: *small_pool
 recovery/check_start_corner_case: *small_pool
@@ -56,13 +55,14 @@ pool/create_all_vm:
 server/daos_server_dump: {hosts: {test_servers: 1}}
 pool/management_race: {boundary_test: {num_pools: 4, test_loop: 10}}
 
-# The test clears an exclusion after 2 s, and expects that the restarted engine has not asked to join by then.
-control/engine_auto_restart:
+# These tests clear an exclusion after 2 s, and expect that the restarted engine has not asked to join by then.
+control/engine_auto_restart: &slow_engines
   <<: *small_pool
   server_config:
     engines:
       0: &slow_start {env_vars: [LAB_START_DELAY_S=5]}
       1: *slow_start
+control/engine_auto_restart_advanced: *slow_engines
 
 harness/config:
   setup: {mgmt_svc_replicas_suffix: .lab.test}
