@@ -430,3 +430,17 @@ replace_the_replica() {
 	run -1 on 1 dmg system set-attr v:lost
 	[[ $output == *"members such as $NET.2:$PORT follow database"* ]]
 }
+
+@test "a host that has just started names its system although its replicas are silent" {
+	new_hosts 5 3
+	on 5 list_replicas 5
+	each_host start_server --auto-format
+	on 4 wait_until 30 engines_ready 1
+	on 5 wait_until 30 engines_ready 1
+	on 4 stop_server
+	kill -STOP "${HOSTS[1]}" "${HOSTS[2]}" "${HOSTS[3]}"
+	on 4 start_server
+	run on 5 dmg storage format --force -l "$NET.[4-5]"
+	kill -CONT "${HOSTS[1]}" "${HOSTS[2]}" "${HOSTS[3]}"
+	[[ $status = 1 && $output == *"the host list names two systems"* ]]
+}

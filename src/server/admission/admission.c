@@ -59,7 +59,9 @@ srv_admit(struct srv_admission *s, struct rpc_call *call, const ProtobufCMessage
 	q.system_id      = rpc_call_system_id(call).system;
 	q.database       = rpc_call_system_id(call).database;
 	q.has_sys        = get_text(req, "sys", &q.sys);
+	/* dmg gives a host only seconds to say which system it belongs to. */
 	if (q.secure && (q.cert == SEC_COMPONENT_ADMIN || q.cert == SEC_COMPONENT_VIEWER) &&
+	    !rpc_policy_has(rpc_policy_by_path(q.path), RPC_POLICY_NO_WARMUP) &&
 	    srv_revocation_hold_for_first_poll(s->revocation, call)) {
 		rpc_call_postpone(call);
 		return false;
