@@ -200,6 +200,7 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 	on 1 start_server
 	on 2 start_server
 	on 3 wait_until 20 logged 'accepts no requests'
+	wait_until 20 dmg system get-attr # until both have started, no side has a majority
 	[ "$(attr v)" = new ]
 	nothing_set_aside
 	on 1 wait_until 20 logged 'hold different system databases'
