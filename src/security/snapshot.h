@@ -1,11 +1,11 @@
-/* Carries the files that a server has loaded across an exec() of the same program. */
+/* Carries the files that a server has loaded across an exec(). */
 #pragma once
 
 #include "security/security.h"
 
 /*
  * A file in memory with the CAs, certificate and key that are in use; borrowed until the next
- * reload. It is no stable format. Negative if there is none.
+ * reload. Later releases read it. Negative if there is none.
  */
 int sec_tls_snapshot_fd(const struct sec_tls *tls);
 /* sec_tls_load() for a server, from such a file. A reload reads the files that t names. */

@@ -45,6 +45,7 @@ has_descriptors() { [ "$(descriptors)" -le "$1" ]; }
 go_astray_and_back() {
 	local i # bats' run changes it
 	"$TOP/scripts/make-certificates" --key ec:P-256 "$H/other"
+	cat "$H/certs/daosCA.crt" >>"$H/other/daosCA.crt" # a step of a change of CA that the others have missed
 	config_set "s|$H/certs/|$H/other/|"
 	run -1 reexec
 	[[ $output == *'has found no leader'* ]]
@@ -168,6 +169,44 @@ go_astray_and_back() {
 	runs_installed_file
 	is_unharmed
 	dmg system events | grep -q 'server_reexec_failed.*it crashed'
+}
+
+@test "certificates that a reload refuses are refused, and those in use stay" {
+	new_host
+	new_installed_system 1
+	cp -a "$H/certs" "$H/good"
+	sed -i "s|$H/certs|$H/good|" "$H/conf/control.yml"
+	"$TOP/scripts/make-certificates" --key ec:P-256 "$H/other"
+	use() { cp -p --remove-destination "$1.crt" "$H/certs/server.crt" && cp -p --remove-destination "$1.key" "$H/certs/server.key"; }
+
+	config_set "s|$H/certs/|$H/other/|"
+	run -1 reexec
+	[[ $output == *'the previous one runs again: '*'another CA in place of the loaded one'* ]]
+	is_unharmed
+	config_set "s|$H/other/|$H/certs/|"
+
+	cp "$H/other/daosCA.crt" "$H/certs"
+	use "$H/other/server"
+	run -1 reexec
+	[[ $output == *'another CA in place of the loaded one'* ]]
+	is_unharmed
+	cp "$H/good/daosCA.crt" "$H/certs"
+	use "$H/good/server"
+
+	# The revoked key arrives after the check.
+	"$BIN/daos_server" cert issue "$H/good" --role server --name stolen --key ec:P-256
+	dmg system revoke "$H/good/stolen.crt"
+	enter_gap
+	use "$H/good/stolen"
+	leave_gap
+	finish_reexec 1 'the previous one runs again: .*it is revoked'
+	is_unharmed
+
+	"$BIN/daos_server" cert issue "$H/good" --role server --name second --key ec:P-256
+	use "$H/good/second"
+	upgrade
+	reexec
+	dmg system certificates | grep "$(openssl x509 -noout -serial -in "$H/good/second.crt" | cut -d= -f2)"
 }
 
 @test "what happens between the two programs is not lost" {
@@ -372,6 +411,7 @@ while True:
 	engine=$(on 2 engine_pids)
 	mv "$H/2/certs" "$H/2/good"
 	"$TOP/scripts/make-certificates" --key ec:P-256 "$H/2/certs"
+	cat "$H/2/good/daosCA.crt" >>"$H/2/certs/daosCA.crt"
 	run -1 on 2 reexec
 	[[ $output == *"was replaced, but cannot call the management service: "*certificate* ]]
 

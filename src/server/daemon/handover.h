@@ -16,7 +16,7 @@
 #define SRV_FD_FAILURE   "failure"   /* empty, or why the new program gave up */
 #define SRV_FD_REQUESTER "requester" /* the connection of the reexec command */
 #define SRV_FD_CRASH     "crash"     /* only after a crash: a struct srv_crash_note */
-#define SRV_FD_TLS       "tls"       /* only the same program reads it: security/snapshot.h */
+#define SRV_FD_TLS       "tls"       /* the certificates in use: security/snapshot.h */
 #define SRV_FD_LOCK      "lock"
 #define SRV_FD_GRPC      "grpc"
 #define SRV_FD_DRPC      "drpc"

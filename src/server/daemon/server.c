@@ -179,6 +179,21 @@ offer_certificates(const struct srv_server *s)
 		(void)inherit_offer(SRV_FD_TLS, fd); /* without it, a recovery reads the files */
 }
 
+/* Replaces the certificates in use by the files, or changes nothing. */
+static int
+take_certificate_files(struct srv_server *s, struct fault *f)
+{
+	int r = sec_tls_reload(s->tls, f);
+
+	if (r < 0)
+		return r;
+	offer_certificates(s);
+	srv_checkpoint_write(s->checkpoint);
+	rpc_server_retire_peers(s->rpc);
+	rpc_io_close_outgoing_links(s->io);
+	return 0;
+}
+
 static void
 reload_certificates(struct srv_server *s)
 {
@@ -188,16 +203,12 @@ reload_certificates(struct srv_server *s)
 	srv_failure_clear(SRV_FAILURE_CERTIFICATES);
 	if (s->tls == NULL)
 		return;
-	if (sec_tls_reload(s->tls, &f) < 0) {
+	if (take_certificate_files(s, &f) < 0) {
 		srv_failure_log(SRV_FAILURE_CERTIFICATES,
 				"certificates were not reloaded, the old ones stay in use: %s",
 				fault_format(&f, text, sizeof(text)));
 		return;
 	}
-	offer_certificates(s);
-	srv_checkpoint_write(s->checkpoint);
-	rpc_server_retire_peers(s->rpc);
-	rpc_io_close_outgoing_links(s->io);
 	sec_log_client_expiry(&s->host.cfg->transport_config);
 	log_info("certificates reloaded");
 }
@@ -278,24 +289,31 @@ on_raft_link(int fd, uint64_t id, const char *address, const char *peer_ip, void
 	srv_db_accept_link(s->modules.database, fd, id, address, peer_ip);
 }
 
-static bool
-resumes_same_program(const struct srv_server *s)
-{
-	return s->opts.resume != NULL && srv_resume_is_same_program(s->opts.resume);
-}
-
-/* Nobody asked for this start, so it begins with what was in use, and takes the files by a reload. */
+/* A server that takes over begins with what was in use; see resume_certificates(). */
 static int
 load_certificates(struct srv_server *s, struct fault *f)
 {
 	const struct cfg_transport *t  = &s->host.cfg->transport_config;
-	_cleanup_(closep) int       fd = resumes_same_program(s) ? inherit_claim(SRV_FD_TLS) : -ENOENT;
+	_cleanup_(closep) int       fd = s->opts.resume != NULL ? inherit_claim(SRV_FD_TLS) : -ENOENT;
 	int                         r  = 0;
 
 	if (fd < 0 || sec_tls_load_snapshot(t, fd, &s->tls, &(struct fault)FAULT_INIT) < 0)
 		r = sec_tls_load(t, SEC_ROLE_SERVER, &s->tls, f);
 	offer_certificates(s);
 	return r;
+}
+
+/*
+ * Takes the files by the rules of a reload, which need the revocations. If they are refused, a new
+ * program gives way to the previous one, and that one goes on with what was in use.
+ */
+static int
+resume_certificates(struct srv_server *s, struct fault *f)
+{
+	if (!srv_resume_is_same_program(s->opts.resume))
+		return s->tls != NULL ? take_certificate_files(s, f) : 0;
+	reload_certificates(s);
+	return 0;
 }
 
 static int
@@ -491,8 +509,8 @@ bring_up(struct srv_server *s, struct fault *f)
 		r = open_client(s, f);
 	if (r == 0)
 		r = open_modules(s, f);
-	if (r == 0 && resumes_same_program(s)) /* the revocations are known now */
-		reload_certificates(s);
+	if (r == 0 && s->opts.resume != NULL)
+		r = resume_certificates(s, f);
 	if (r == 0)
 		r = open_reexec(s, f);
 	if (r == 0 && s->opts.resume == NULL)
