@@ -7,11 +7,18 @@ healthy() {
 	eventually value_is_intact
 }
 
+# reports REGEX: health prints it.
+reports() { [[ $(dmg system health --refresh) =~ $1 ]]; }
+
 new_system 3
 new_value
 dmg system set-attr note:first
 dmg system backup /var/tmp/daos.backup
 dmg system set-attr note:second
+uuid=$(dmg -j pool create --scm-size 32MB pond | jq -r .response.uuid) # the backup lacks it
+export uuid
+kv cont create pond box
+kv put -v later pond box greeting
 eventually replicas_agree 3
 
 block stop-the-whole-system
@@ -29,6 +36,24 @@ healthy second
 block stop-the-whole-system
 rm -r /mnt/daos0/control_raft # the new directory must still get the service user as its owner
 block restore-a-backup
+healthy first
+
+eventually reports "POOL_UNLISTED.*$uuid"
+fails kv get pond box greeting
+block list-a-pool-again
+[ "$(kv get pond box greeting)" = later ]
+dmg pool destroy --recursive pond
+
+# Two recoveries that know nothing of each other.
+block stop-the-whole-system
+daos_server ms recover --force
+ssh host2 daos_server ms recover --force
+for host in host1 host2 host3; do
+	ssh $host systemctl start daos_server
+done
+eventually reports REPLICA_DIVERGED
+block settle-a-conflict
+printed '127.0.0.2:10001 has set its database aside'
 healthy first
 
 # "Finish the repair": host2 comes back with empty storage, and host3 is gone for good.
