@@ -69,12 +69,6 @@ is_led_elsewhere(const struct world *w, const struct host *asker, const struct h
 	return false;
 }
 
-static struct db_ref
-followed_by(const struct host *h)
-{
-	return admits(h, h) ? ref_of(h) : h->disk.follows;
-}
-
 size_t
 members_ask(struct world *w, struct host *h, struct srv_follower *ret)
 {
@@ -89,14 +83,14 @@ members_ask(struct world *w, struct host *h, struct srv_follower *ret)
 
 		if (((replicas | members) & BIT(i)) == 0)
 			continue;
-		last->is_led_elsewhere = false;
-		if (reaches(w, h, other))
-			*last = (struct srv_follower){
-			    .system = other->disk.system,
-			    .follows =
-				(members & BIT(i)) != 0 ? followed_by(other) : other->disk.follows,
-			    .is_led_elsewhere =
-				(members & BIT(i)) != 0 && is_led_elsewhere(w, h, other)};
+		last->is_led_elsewhere = last->holds_followed = false;
+		if (reaches(w, h, other)) {
+			struct answer a;
+
+			host_answer(w, other, h->index, &a);
+			*last = srv_follower_from_status(&a.resp, (members & BIT(i)) == 0);
+			last->is_led_elsewhere = !last->is_replica && is_led_elsewhere(w, h, other);
+		}
 		last->is_replica = (members & BIT(i)) == 0;
 		ret[n++]         = *last;
 	}

@@ -1,5 +1,7 @@
 #include "server/db/followers.h"
 
+#include "server/db/round.h"
+
 bool
 srv_follows_rival(const struct srv_follower *host, const struct sys_generation *own,
 		  uint64_t running_rival)
@@ -12,25 +14,23 @@ srv_follows_rival(const struct srv_follower *host, const struct sys_generation *
 	       host->follows.id == running_rival;
 }
 
-/*
- * A host that is silent, or has yet to come over from an earlier database, has not left. Nor has one whose
- * earlier database ran only in the past: that may have yielded to this one since.
- */
-static bool
-is_released(const struct srv_follower *hosts, size_t n, const struct sys_generation *own,
-	    size_t n_stay)
+/* A host records a database only when its engine has joined. One that a member leads counts before that. */
+struct srv_follower
+srv_follower_from_status(const Replicas__ReplicaStatusResp *m, bool is_replica)
 {
-	size_t n_others = 0, n_left = 0, n_gone = 0;
+	struct srv_follower   h = {.system     = m->host_system,
+				   .follows    = {m->follows, m->follows_number},
+				   .is_replica = is_replica};
+	struct sys_generation g;
 
-	for (const struct srv_follower *h = hosts; h < hosts + n; h++) {
-		bool has_rival = srv_follows_rival(h, own, 0);
-
-		n_others += !h->is_self;
-		n_left +=
-		    !h->is_self && (has_rival || !srv_history_same_system(h->system, own->lineage));
-		n_gone += !h->is_replica && has_rival;
-	}
-	return (n_gone > 0 && n_gone >= n_stay) || (n_left > 0 && n_left == n_others);
+	if (m->history == NULL || m->history->lineage != m->host_system)
+		return h;
+	srv_generation_from_wire(m->history, &g);
+	if (!is_replica && m->is_leader && db_ref_may_follow(h.follows, sys_generation_ref(&g)))
+		h.follows = sys_generation_ref(&g);
+	h.holds_followed = is_replica && m->state == REPLICAS__STATE__RUNNING &&
+			   !m->is_being_wiped && h.follows.id == sys_generation_ref(&g).id;
+	return h;
 }
 
 struct srv_following
@@ -39,22 +39,29 @@ srv_following_count(const struct srv_follower *hosts, size_t n, const struct sys
 {
 	struct db_ref        ref    = sys_generation_ref(own);
 	struct srv_following sum    = {0};
-	size_t               n_gone = 0, n_stay = 0;
+	size_t               n_gone = 0, n_stay = 0, n_others = 0, n_left = 0;
+	bool                 rival_exists = false;
 
 	for (const struct srv_follower *h = hosts; h < hosts + n; h++) {
 		bool is_stranger = !srv_history_same_system(h->system, own->lineage);
+		bool has_rival   = srv_follows_rival(h, own, running_rival);
 
+		n_others += !h->is_self;
+		n_left += !h->is_self && (has_rival || is_stranger);
 		n_stay += !h->is_replica && !is_stranger && !db_ref_differs(h->follows, ref) &&
 			  h->system != 0;
-		if (!srv_follows_rival(h, own, running_rival))
+		if (!has_rival)
 			continue;
 		n_gone += !h->is_replica;
+		rival_exists     = rival_exists || h->is_led_elsewhere || h->holds_followed;
 		sum.has_rival    = true;
 		sum.rival_number = MAX(sum.rival_number, h->follows.number);
 		if (db_ref_may_follow(h->follows, ref))
 			sum.running_rival = h->follows.id;
 	}
 	sum.is_deserted = n_gone > 0 && n_gone >= n_stay;
-	sum.is_released = is_released(hosts, n, own, n_stay);
+	/* A host that is silent, or has yet to come over, has not left. A rival that was not seen may be lost. */
+	sum.is_released = (sum.is_deserted || (n_left > 0 && n_left == n_others)) &&
+			  (rival_exists || !sum.has_rival);
 	return sum;
 }

@@ -1,6 +1,7 @@
-/* Which database the hosts of a system follow, and what that means for one copy. A pure function. */
+/* Which database the hosts of a system follow, and what that means for one copy. Pure functions. */
 #pragma once
 
+#include "replicas/replicas.pb-c.h"
 #include "server/db/history.h"
 
 /* What one host has answered. */
@@ -11,7 +12,10 @@ struct srv_follower {
 	bool          is_self;
 	bool          is_replica; /* of the copy; the rules of history.h apply between those */
 	bool          is_led_elsewhere; /* a leader of `follows` accepts changes */
+	bool          holds_followed;   /* a replica with an open copy of `follows` */
 };
+
+struct srv_follower srv_follower_from_status(const Replicas__ReplicaStatusResp *m, bool is_replica);
 
 struct srv_following {
 	bool is_released; /* no other host needs the copy */

@@ -109,20 +109,6 @@ add_rival(struct srv_member_poll *p, const char *address)
 		(void)snprintf(p->rivals[p->n_rivals++], SYS_ADDR_SIZE, "%s", address);
 }
 
-/* A host records a database only when its engine has joined. One that it leads counts before that. */
-static struct db_ref
-followed_by(const Replicas__ReplicaStatusResp *m)
-{
-	struct db_ref         recorded = {m->follows, m->follows_number};
-	struct sys_generation g;
-
-	if (!m->is_leader || m->history == NULL || m->history->lineage != m->host_system)
-		return recorded;
-	srv_generation_from_wire(m->history, &g);
-	return db_ref_may_follow(recorded, sys_generation_ref(&g)) ? sys_generation_ref(&g)
-								   : recorded;
-}
-
 static void
 member_answered(size_t index, const char *host, const struct rpc_status *status,
 		const ProtobufCMessage *resp, void *arg)
@@ -130,12 +116,14 @@ member_answered(size_t index, const char *host, const struct rpc_status *status,
 	const Replicas__ReplicaStatusResp *m      = (const Replicas__ReplicaStatusResp *)resp;
 	struct srv_member_poll            *p      = arg;
 	struct sys_follower               *member = &p->members[index];
+	struct db_ref                      follows;
 
 	if (status->code != RPC_OK)
 		return;
-	p->has_changed  = p->has_changed || member->follows.id != followed_by(m).id;
+	follows         = srv_follower_from_status(m, false).follows;
+	p->has_changed  = p->has_changed || member->follows.id != follows.id;
 	member->system  = m->host_system;
-	member->follows = followed_by(m);
+	member->follows = follows;
 	if (m->host_system != p->s->life.generation.lineage ||
 	    !db_ref_differs(member->follows, srv_db_ref(p->s)))
 		return;
@@ -217,12 +205,9 @@ srv_member_poll_result(struct srv_member_poll *p, size_t *ret_n)
 	for (size_t i = 0; i < s->poll.n; i++) {
 		const Replicas__ReplicaStatusResp *m = s->poll.peers[i].status;
 
-		p->result[n++] = (struct srv_follower){
-		    .address    = s->poll.peers[i].address,
-		    .system     = m != NULL ? m->host_system : 0,
-		    .follows    = m != NULL ? (struct db_ref){m->follows, m->follows_number}
-					    : (struct db_ref){0},
-		    .is_replica = true};
+		p->result[n]           = m != NULL ? srv_follower_from_status(m, true)
+						   : (struct srv_follower){.is_replica = true};
+		p->result[n++].address = s->poll.peers[i].address;
 	}
 	for (const struct sys_follower *m = p->members; m < p->members + p->n_members; m++)
 		p->result[n++] = (struct srv_follower){.address = m->address,

@@ -14,7 +14,7 @@ enum { OWN = 10, EARLIER, LATER, SIBLING };
 static struct srv_follower
 host(char kind)
 {
-	static const char                kinds[] = "oelsrx?";
+	static const char                kinds[] = "oelsrxnh?";
 	static const struct srv_follower hosts[] = {
 	    {.system = SYSTEM, .follows = {OWN, 2}},
 	    {.system = SYSTEM, .follows = {EARLIER, 1}},
@@ -22,6 +22,8 @@ host(char kind)
 	    {.system = SYSTEM, .follows = {SIBLING, 2}},
 	    {.system = SYSTEM, .follows = {EARLIER, 1}, .is_led_elsewhere = true},
 	    {.system = SYSTEM + 1, .follows = {LATER, 3}},
+	    {.system = SYSTEM, .follows = {LATER, 3}, .is_led_elsewhere = true},
+	    {.system = SYSTEM, .follows = {LATER, 3}, .holds_followed = true},
 	    {0},
 	};
 	bool                is_replica = kind >= 'A' && kind <= 'Z';
@@ -83,8 +85,9 @@ a_restart_of_the_rival_hands_nothing_over(void **state)
 static void
 a_copy_is_released_only_by_hosts_that_have_left(void **state)
 {
-	static const char *const needed[]   = {"", "o", "e", "Ee", "xx?", "xe", "S?", "SSe"};
-	static const char *const released[] = {"x", "xx", "l?", "r", "LL", "Lx"};
+	static const char *const needed[]   = {"",   "o",   "e",  "Ee", "xx?", "xe",
+					       "S?", "SSe", "l?", "LL", "Lx"};
+	static const char *const released[] = {"x", "xx", "n?", "r", "HL", "Hx"};
 
 	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
 		assert_false(count(needed[i], 0).is_released);
