@@ -77,3 +77,12 @@ lose_superblock() {
 	run dmg storage format -l "127.0.0.1:$PORT"
 	[[ $status = 1 && $output == *"running system"* ]]
 }
+
+@test "a replica that has lost one of two engines begins no database with --auto-format" {
+	new_system 2
+	stop_server
+	find "$H/scm0" -mindepth 1 -delete
+	start_server --auto-format
+	wait_until 60 logged 'no replica that it knows has the system database'
+	[ ! -e "$H/scm0/control_raft" ]
+}

@@ -249,7 +249,8 @@ lose_storage(struct world *w)
 	wipe(w, h);
 	host_start(w, h);
 	run_for(w, draw(w, 1000));
-	host_format(w, h, draw(w, 2) == 0 ? SRV_LIFE_RESUME_FORMATTED : SRV_LIFE_RESUME_REPLACED);
+	host_format(w, h, SRV_LIFE_RESUME_FORMATTED);
+	h->disk.replaces_rank = draw(w, 2) != 0 && h->disk.formatted;
 }
 
 /* ---- commands ---- */

@@ -480,7 +480,7 @@ host_format(struct world *w, struct host *h, enum srv_life_resume how)
 	h->disk.follows                                          = (struct db_ref){0};
 	h->disk.joined                                           = 0;
 	host_lose_directory(w, h);
-	h->disk.replaces_rank = how == SRV_LIFE_RESUME_REPLACED;
+	h->disk.replaces_rank = false;
 	h->fresh              = true;
 	h->mount_ms           = w->now_ms + 1 + (TICK_MS * draw(w, 3));
 	if (host_is_replica(h))
@@ -494,10 +494,9 @@ host_reexec(struct world *w, struct host *h)
 	struct srv_life_memory m = {.was_mounted = h->life.resume_to != SRV_LIFE_UNMOUNTED,
 				    .was_serving =
 					h->life.state == SRV_LIFE_SERVING && h->leader >= 0,
-				    .was_retired    = h->life.state == SRV_LIFE_RETIRED,
-				    .is_fresh       = h->life.view.is_fresh,
-				    .is_replacement = h->life.view.is_replacement,
-				    .had_database   = h->life.view.had_database};
+				    .was_retired  = h->life.state == SRV_LIFE_RETIRED,
+				    .is_fresh     = h->life.view.is_fresh,
+				    .had_database = h->life.view.had_database};
 
 	if (!h->up || !host_is_replica(h) || srv_life_is_busy(&h->life) ||
 	    h->life.state == SRV_LIFE_TAKEOVER)

@@ -31,6 +31,7 @@ struct srv_format {
 	struct har_watch       *watch;
 	bool                    running;
 	bool                    db_closed;              /* for this format */
+	bool                    kept_engine;            /* --auto-format has found one formatted */
 	bool                    lost[STOR_MAX_ENGINES]; /* --replace would remove its data */
 	unsigned                n_lost;
 	struct stor_pool_names  lost_pools;
@@ -55,8 +56,6 @@ resume_database(struct srv_format *op, bool formatted)
 {
 	enum srv_db_format format = op->req.reformat ? SRV_DB_FORMAT_FORCED : SRV_DB_FORMAT_PLAIN;
 
-	if (op->req.replace)
-		format = SRV_DB_FORMAT_REPLACE;
 	if (op->db_closed)
 		srv_db_resume(op->s->database, formatted ? format : SRV_DB_FORMAT_NONE);
 }
@@ -162,6 +161,7 @@ format_work(void *arg)
 		/* --auto-format runs at every start, and must not cancel a replacement. */
 		bool keep = op->call == NULL && fs_exists(stor_superblock_path(op->s->storage, k));
 
+		op->kept_engine = op->kept_engine || keep;
 		if (op->resp.ready[k] && !op->req.running[k] && !keep)
 			op->err = stor_replacement_set(op->s->storage, k, op->req.replace, &op->f);
 	}
@@ -199,6 +199,8 @@ format_done(void *arg)
 	resume_database(op, op->resp.ready[0]);
 	if (op->call != NULL)
 		format_reply(op);
+	else if (op->resp.ready[0] && !op->kept_engine)
+		srv_db_note_auto_format(s->database);
 	for (size_t k = 0; k < har_harness_count(s->harness); k++) {
 		struct har_instance *i = har_harness_get(s->harness, k);
 

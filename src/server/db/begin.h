@@ -12,7 +12,7 @@ struct srv_begin_view {
 	enum sys_db_found found;
 	bool              is_bootstrap;   /* this replica begins the database of a new system */
 	bool              is_fresh;       /* its storage was formatted since the server's start */
-	bool              is_replacement; /* that format replaces a rank of an existing system */
+	bool              is_replacement; /* engine 0 was formatted to get a rank back */
 	bool              had_database;   /* since the server's start, or one lies set aside */
 	bool              has_rank;       /* an engine of this host has been a member of a system */
 	bool              is_in_group;    /* the stored group has this host's address */

@@ -77,11 +77,12 @@ enum srv_db_format {
 	SRV_DB_FORMAT_NONE, /* the format failed */
 	SRV_DB_FORMAT_PLAIN,
 	SRV_DB_FORMAT_FORCED,
-	SRV_DB_FORMAT_REPLACE,
 };
 
 /* After a format: reopens the database if it is still there. */
 void srv_db_resume(struct srv_db *s, enum srv_db_format format);
+/* --auto-format has formatted all engines, so this host may begin a system. */
+void srv_db_note_auto_format(struct srv_db *s);
 
 /* ---- state ---- */
 

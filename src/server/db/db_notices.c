@@ -337,7 +337,11 @@ report_dead_end(struct srv_db *s, const struct srv_life_event *e, const struct s
 		    "has the system database");
 		fault_resolve(&f,
 			      "check mgmt_svc_replicas and start the replicas; if the database is "
-			      "lost, stop all servers and run daos_server ms restore");
+			      "lost, stop all servers and run daos_server ms restore%s",
+			      e->host.has_rank || s->life.view.had_database
+				  ? ""
+				  : ". Only if the system is new, and --replace was a mistake: "
+				    "name this host in dmg storage format --force -l");
 	} else {
 		(void)fault_plain(&f, -EXDEV,
 				  "this host belongs to system %s, and %s leads system %s",

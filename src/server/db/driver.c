@@ -278,6 +278,19 @@ carry_out(struct srv_db *s, const struct srv_life_actions *a)
 		start_poll(s);
 }
 
+/* The first engine opens the database, while the superblocks of the others may not have been read yet. */
+static bool
+may_have_rank(const struct srv_db *s)
+{
+	for (size_t i = 1; i < har_harness_count(s->harness); i++) {
+		enum har_state state = har_instance_state(har_harness_get(s->harness, i));
+
+		if (state == HAR_STATE_CHECKING || state == HAR_STATE_PREPARING)
+			return true;
+	}
+	return har_harness_has_rank(s->harness);
+}
+
 static void
 step(struct srv_db *s, struct srv_life_event *e)
 {
@@ -294,7 +307,7 @@ step(struct srv_db *s, struct srv_life_event *e)
 	    (struct srv_life_host){.address       = s->host->net.replica_addr,
 				   .system        = har_harness_system_id(s->harness),
 				   .admin_ns      = s->db != NULL ? sys_db_admin_ns(s->db) : 0,
-				   .has_rank      = har_harness_has_rank(s->harness),
+				   .has_rank      = may_have_rank(s),
 				   .replaces_rank = first != NULL && har_instance_replace(first),
 				   .is_bootstrap  = s->host->net.is_bootstrap};
 	a = srv_life_step(&s->life, e);
@@ -426,10 +439,9 @@ void
 srv_db_resume(struct srv_db *s, enum srv_db_format format)
 {
 	static const enum srv_life_resume without_directory[] = {
-	    [SRV_DB_FORMAT_NONE]    = SRV_LIFE_RESUME_GONE,
-	    [SRV_DB_FORMAT_PLAIN]   = SRV_LIFE_RESUME_FORMATTED,
-	    [SRV_DB_FORMAT_FORCED]  = SRV_LIFE_RESUME_FORCED,
-	    [SRV_DB_FORMAT_REPLACE] = SRV_LIFE_RESUME_REPLACED,
+	    [SRV_DB_FORMAT_NONE]   = SRV_LIFE_RESUME_GONE,
+	    [SRV_DB_FORMAT_PLAIN]  = SRV_LIFE_RESUME_FORMATTED,
+	    [SRV_DB_FORMAT_FORCED] = SRV_LIFE_RESUME_FORCED,
 	};
 
 	if (s->host->net.is_replica)

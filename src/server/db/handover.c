@@ -94,7 +94,7 @@ srv_db_save(const struct srv_db *s, Handover__Database *ret)
 	ret->serving        = srv_db_is_serving(s);
 	ret->applied_index  = info.last_applied;
 	ret->is_fresh       = s->life.view.is_fresh && info.n_servers == 0;
-	ret->is_replacement = s->life.view.is_replacement;
+	ret->is_replacement = s->life.view.is_replacement; /* for release 0.3.0 */
 	ret->had_database   = s->life.view.had_database || info.n_servers > 0;
 	ret->retired        = s->life.state == SRV_LIFE_RETIRED;
 }
@@ -102,13 +102,12 @@ srv_db_save(const struct srv_db *s, Handover__Database *ret)
 static struct srv_life_memory
 memory_of(const Handover__Database *saved)
 {
-	return (struct srv_life_memory){.was_serving    = saved->serving,
-					.applied_index  = saved->applied_index,
-					.is_fresh       = saved->is_fresh,
-					.is_replacement = saved->is_replacement,
-					.had_database   = saved->had_database,
-					.was_retired    = saved->retired,
-					.was_mounted    = saved->mounted};
+	return (struct srv_life_memory){.was_serving   = saved->serving,
+					.applied_index = saved->applied_index,
+					.is_fresh      = saved->is_fresh,
+					.had_database  = saved->had_database,
+					.was_retired   = saved->retired,
+					.was_mounted   = saved->mounted};
 }
 
 int

@@ -234,7 +234,6 @@ on_resume(struct srv_life_turn *t)
 	}
 	if (how != SRV_LIFE_RESUME_KEPT && how != SRV_LIFE_RESUME_GONE) {
 		l->view.is_fresh          = true;
-		l->view.is_replacement    = how == SRV_LIFE_RESUME_REPLACED;
 		t->actions.reset_replicas = true;
 	}
 	/* The others were probably formatted too, so what they held says nothing. */
@@ -252,9 +251,8 @@ on_handed_over(struct srv_life_turn *t, const struct srv_life_memory *memory)
 	struct srv_life *l = t->l;
 
 	assert(l->state == SRV_LIFE_UNMOUNTED);
-	l->view.is_fresh       = memory->is_fresh;
-	l->view.is_replacement = memory->is_replacement;
-	l->view.had_database   = memory->had_database;
+	l->view.is_fresh     = memory->is_fresh;
+	l->view.had_database = memory->had_database;
 	if (memory->was_retired) {
 		l->resume_to = SRV_LIFE_EXAMINING;
 		srv_life_enter(t, SRV_LIFE_RETIRED);

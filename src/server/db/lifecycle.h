@@ -44,7 +44,7 @@ enum srv_life_event_type {
 	SRV_LIFE_ASKED,     /* another replica has asked for the status */
 	SRV_LIFE_NUDGE,     /* something suggests an early round */
 	SRV_LIFE_MOUNTED,   /* the storage is there */
-	SRV_LIFE_FORMATTED, /* the storage has been formatted */
+	SRV_LIFE_FORMATTED, /* --auto-format has found all storage blank */
 	SRV_LIFE_DONE,
 	SRV_LIFE_ERROR,        /* of the I/O, or the open database has stopped */
 	SRV_LIFE_CONTRADICTED, /* the open database has stopped before it lost committed entries */
@@ -82,7 +82,6 @@ enum srv_life_resume {
 	SRV_LIFE_RESUME_GONE, /* it is not, and no format has succeeded */
 	SRV_LIFE_RESUME_FORMATTED,
 	SRV_LIFE_RESUME_FORCED,
-	SRV_LIFE_RESUME_REPLACED,
 };
 
 struct srv_life_asker {
@@ -99,7 +98,7 @@ struct srv_life_memory {
 	bool     was_serving; /* it need not be compared again */
 	bool     was_retired;
 	uint64_t applied_index;
-	bool     is_fresh, is_replacement, had_database; /* see begin.h */
+	bool     is_fresh, had_database; /* see begin.h */
 };
 
 struct srv_life_event {

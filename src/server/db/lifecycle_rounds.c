@@ -98,9 +98,10 @@ take_stock(struct srv_life *l, const struct srv_life_event *e)
 		else
 			v->n_blank++;
 	}
-	v->is_bootstrap = e->host.is_bootstrap;
-	v->has_rank     = e->host.has_rank || e->host.replaces_rank;
-	l->all_blank    = v->n_blank == r->n_reports;
+	v->is_bootstrap   = e->host.is_bootstrap;
+	v->has_rank       = e->host.has_rank;
+	v->is_replacement = e->host.replaces_rank;
+	l->all_blank      = v->n_blank == r->n_reports;
 }
 
 static void
@@ -202,8 +203,8 @@ judge_blank(struct srv_life_turn *t)
 		srv_life_enter(t, SRV_LIFE_ADOPTING);
 	} else if (t->actions.notice == SRV_NOTICE_NONE && l->view.rounds >= NOTICE_ROUND) {
 		bool lost = l->view.rounds >= LOST_ROUND && l->all_blank &&
-			    (l->view.is_fresh ? l->view.is_replacement
-					      : l->view.had_database || l->view.has_rank);
+			    (l->view.is_replacement ||
+			     (!l->view.is_fresh && (l->view.had_database || l->view.has_rank)));
 
 		t->actions.notice = lost ? SRV_NOTICE_LOST : SRV_NOTICE_WAITING;
 	}

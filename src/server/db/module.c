@@ -18,24 +18,10 @@ on_storage(struct fault *f, void *arg)
 	return srv_shell_mounted(arg, f);
 }
 
-static void
-on_engine_state(struct har_instance *i, enum har_state from, enum har_state to, void *arg)
+void
+srv_db_note_auto_format(struct srv_db *s)
 {
-	struct srv_db *s = arg;
-
-	if (har_instance_index(i) == 0 && from == HAR_STATE_AWAIT_FORMAT)
-		srv_shell_send(s, SRV_LIFE_FORMATTED);
-}
-
-static int
-watch_engines(struct srv_db *s, struct srv_engines *engines)
-{
-	struct har_watch *w; /* freed with the harness */
-	int               r = har_watch_add(s->harness, on_engine_state, s, &w);
-
-	if (r == 0)
-		srv_engines_on_storage(engines, on_storage, s);
-	return r;
+	srv_shell_send(s, SRV_LIFE_FORMATTED);
 }
 
 int
@@ -67,7 +53,7 @@ srv_db_new(const struct srv_db_deps *deps, struct srv_db **ret)
 	if (r == 0)
 		r = srv_read_barrier_init(s);
 	if (r == 0)
-		r = watch_engines(s, deps->engines);
+		srv_engines_on_storage(deps->engines, on_storage, s);
 	if (r < 0) {
 		srv_db_detach(s);
 		(void)srv_db_free(s); /* always NULL */
