@@ -12,6 +12,7 @@ static const struct action {
     {"format the ", ADVICE_CONDITION | ADVICE_CURRENT_DATABASE},
     {"format it", ADVICE_CONDITION | ADVICE_CURRENT_DATABASE},
     {"format with ", ADVICE_CONDITION | ADVICE_CURRENT_DATABASE},
+    {"--discard-database", ADVICE_CONDITION | ADVICE_CURRENT_DATABASE},
     {"dmg system erase", ADVICE_NEVER},
     {"erase the system", ADVICE_NEVER},
     {"erase the ", ADVICE_CONDITION | ADVICE_CURRENT_DATABASE},

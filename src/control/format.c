@@ -184,10 +184,20 @@ check_named_hosts(struct daosctl *c, struct host_check *check)
 	return r != 0 ? r : check->r;
 }
 
+/* -ENOTSUP, without an error: the hosts cannot tell. */
+static int
+check_wipe(struct daosctl *c, struct host_check *check)
+{
+	int r = c->discards_database ? 0 : ctl_check_wipe(c, check->e);
+
+	check->is_wipe = r == 0 && !c->discards_database;
+	return r;
+}
+
 /*
  * Decides whether the format may go on. Hosts that are no replicas may be added to a running system.
  * A forced format would destroy its ranks, so it needs hosts that were named explicitly, and a replica
- * must be named alone.
+ * must be named alone. A configured list of several hosts stands for a whole system.
  */
 static int
 check_format(struct daosctl *c, bool named, struct host_check *check)
@@ -197,21 +207,27 @@ check_format(struct daosctl *c, bool named, struct host_check *check)
 	int r = check->reformat ? ctl_find_running_engine(c, engine_host, check->e) : 0;
 
 	c->format_adds_hosts = false;
-	if (r != 0)
-		return r;
-	if (check->reformat && named) {
-		r              = ctl_check_wipe(c, check->e);
-		check->is_wipe = r == 0;
-		if (r != -ENOTSUP && (r != 0 || daosctl_host_count(c) == 1))
-			return r;
-	}
-	r                    = named ? 0 : probe_system(c, NULL, 0, &probe, check->e);
+	if (r == 0 && !named)
+		r = probe_system(c, NULL, 0, &probe, check->e);
 	c->format_adds_hosts = probe.running;
 	if (probe.running && (check->reformat || !probe.elsewhere))
 		return running_error(check->e);
-	if (r == 0 && !named && !str_empty(engine_host))
+	if (r != 0)
+		return r;
+	if (!named && !str_empty(engine_host))
 		return running_engine_error(engine_host, check->e);
-	return named || probe.running ? check_named_hosts(c, check) : r;
+	if (check->reformat && (named || daosctl_host_count(c) == 1)) {
+		r = check_wipe(c, check);
+		if (r != -ENOTSUP && (r != 0 || daosctl_host_count(c) == 1))
+			return r;
+	}
+	return named || probe.running ? check_named_hosts(c, check) : 0;
+}
+
+void
+daosctl_set_discard_database(struct daosctl *c, bool discard)
+{
+	c->discards_database = discard;
 }
 
 int

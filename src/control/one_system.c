@@ -158,7 +158,7 @@ check_hosts(struct daosctl *c, struct census *ret, struct daosctl_error *e)
 	if (r != 0)
 		return r;
 	if (x.systems.other.value != 0)
-		return refuse(&x.systems, "system", "", e);
+		return refuse(&x.systems, "system", ", or with -l if the command has it", e);
 	if (x.databases.other.value != 0)
 		return refuse(&x.databases, "database",
 			      "; dmg system health shows which one each host follows", e);

@@ -9,9 +9,8 @@
 #define FIELD_NUMBER 1040
 /* A server cannot know that silent hosts are gone for good. */
 #define UNLESS_UNNEEDED                                                                            \
-	". Only if no host needs this copy: stop that server, move its directory control_raft "    \
-	"away, "                                                                                   \
-	"and start it"
+	". Only if all pools of that system are given up, or dmg system health shows its "         \
+	"database on another host: add --discard-database"
 
 /* ---- the rule ---- */
 

@@ -270,11 +270,48 @@ replace_the_replica() {
 	on 3 start_server
 	on 3 wait_until 20 logged 'has no leader'
 	run -1 dmg storage format --force -l "$NET.3"
-	[[ $output == *"code = 509"*"no majority"*"move its directory control_raft away"* ]]
-	on 3 stop_server
-	mv "$H/3/scm0/control_raft" "$H/3/kept"
-	on 3 start_server
-	dmg storage format --force -l "$NET.3"
+	[[ $output == *"code = 509"*"no majority"*"add --discard-database"* ]]
+	run -1 dmg storage format --discard-database -l "$NET.3"
+	[[ $output == *"needs --force"* ]]
+	dmg storage format --force --discard-database --dry-run -l "$NET.3"
+	[ -e "$H/3/scm0/control_raft" ]
+	dmg storage format --force --discard-database -l "$NET.3"
+	[ ! -e "$H/3/scm0/control_raft" ]
+	[ -e "$H/1/scm0/control_raft" ]
+}
+
+@test "a host list of one host is checked like a named host" {
+	start_system 2
+	on 1 stop_server
+	rm "$H/1/scm0/superblock"
+	on 1 start_server
+	on 1 wait_until 20 await_format
+	on 1 list_hosts 1
+	run -1 on 1 dmg storage format --force
+	[[ $output == *"code = 509"*"has not opened its copy"* ]]
+	on 1 dmg storage format --force --discard-database
+}
+
+@test "a replaced replica is not wiped once its successor is lost" {
+	replace_the_replica
+	run -1 on 1 dmg system set-attr v:lost
+	on 2 stop_server
+	rm -r "$H/2/scm0/control_raft"
+	on 2 start_server
+	on 1 stop_server
+	on 1 start_server
+	on 1 wait_until 20 reports HOST_OTHER_DATABASE "$NET.2:$PORT"
+	run -1 on 1 dmg storage format --force -l "$NET.1"
+	[[ $output == *"code = 509"* ]]
+}
+
+@test "the advice undoes a mistaken replacement in a new system" {
+	new_hosts 1 1
+	on 1 start_server
+	on 1 dmg storage format --replace -l "$NET.1"
+	on 1 wait_until 60 logged 'Only if the system is new.*dmg storage format --force -l'
+	on 1 dmg storage format --force -l "$NET.1" --wait
+	on 1 all_joined 1
 }
 
 @test "the only copy is not wiped while it is damaged" {

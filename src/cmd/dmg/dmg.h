@@ -125,7 +125,7 @@ struct dmg_network_args {
 
 struct dmg_format_args {
 	const char *hosts;
-	bool        verbose, force, replace, dry_run, wait;
+	bool        verbose, force, replace, dry_run, wait, discard_database;
 };
 
 struct dmg_leader_args {
