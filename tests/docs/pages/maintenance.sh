@@ -12,6 +12,10 @@ block reboot-a-host
 printed 'new kernel'
 ssh host3 systemctl restart daos_server
 block reboot-a-host 2
+# No pool of the embedded engine can be degraded. tests/upstream/treatments.bats has pools that can.
+block keep-the-pools-open
+dmg system maintenance list | grep -i '127.0.0.4.*degrade'
+dmg system maintenance exit host4
 block long-repairs
 block upgrade-the-engines
 printed '^The rolling restart has finished'
