@@ -73,6 +73,11 @@ mlx5_1" ]
 	cmp "$H/generated.yml" "$H/local.yml"
 	"$BIN/daos_server" config check -o "$H/generated.yml"
 	grep -q 'fabric_iface: eth9' "$H/generated.yml"
+
+	dmg config generate "${options[@]}" --allow-numa-imbalance >"$H/generated.yml"
+	"$BIN/daos_server" config generate "${options[@]}" --allow-numa-imbalance | cmp - "$H/generated.yml"
+	"$BIN/daos_server" config check -o "$H/generated.yml"
+	grep -x 'allow_numa_imbalance: true' "$H/generated.yml"
 }
 
 @test "a bundle without a template generates the engines on the host" {
