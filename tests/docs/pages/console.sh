@@ -8,6 +8,7 @@ fails dmg system set-attr by:eve
 
 # The block serves until it is interrupted, and its output is needed before that.
 bash -e "$BLOCKS/open-the-console.1" >printed &
+# shellcheck disable=SC2034 # all_blocks_ran reads it
 ran["open-the-console.1"]=1
 eventually grep -q 'http://.*#token=' printed
 link=$(grep -o 'http://[^ ]*' printed)
