@@ -52,7 +52,8 @@ launch() {
 	local options=(--auto-format)
 	[ -z "${NO_FORMAT:-}" ] || options=()
 	rm -f "$H"/log/*
-	PATH=$PROGRAMS:$UPSTREAM_BIN:$PATH unshare --ipc --pid --fork --mount-proc --propagation unchanged \
+	PATH=$PROGRAMS:$UPSTREAM_BIN:$PATH ${HOST_NS:+nsenter --target "$HOST_NS" --net --mount --root --wd} \
+		unshare --ipc --pid --fork --mount-proc --propagation unchanged \
 		"$1/daos_server" start "${options[@]}" -o "$H/conf/server.yml" >"$H/log/server.out" 2>&1 3>&- &
 	SERVER_PID=$(wait_until 10 pgrep -P $!)
 }

@@ -1,0 +1,71 @@
+#!/usr/bin/env bats
+# Health reports a fabric address of upstream's engine that other hosts cannot reach. Each host has a network of its own.
+# shellcheck disable=SC2119
+# shellcheck source=health.bash
+. "$BATS_TEST_DIRNAME/health.bash"
+# shellcheck source=../fault/network.bash
+. "$BATS_TEST_DIRNAME/../fault/network.bash"
+
+address() { echo "$NET.$1:1000$1"; }
+
+# routed_site N: the first three hosts are the replicas.
+routed_site() {
+	open_networks "$1"
+	new_site "$1" upstream
+	each_host config_set "s/fabric_iface: lo/fabric_iface: eth0/; s/,'$(address 4)'//"
+	# Cuts affect only the fabric.
+	ip rule add pref 2 ipproto tcp dport 10001-10004 lookup main
+	ip rule add pref 2 ipproto tcp sport 10001-10004 lookup main
+}
+
+teardown() {
+	local host
+	each_host stop_server KILL
+	umount --lazy "$H"
+	end_hosts
+	connect_all
+	while ip rule delete pref 2 2>/dev/null; do :; done
+	for host in "${!NAMESPACES[@]}"; do
+		ip link delete "host$host"
+	done
+	close_networks
+}
+
+start_hosts() {
+	each_host launch "$PROGRAMS"
+	wait_until 240 all_joined "$N_HOSTS"
+}
+
+@test "unreachable: a sound fabric is not reported" {
+	routed_site 3
+	start_hosts
+	each_host wait_until 240 engine_is_up
+	dmg pool create --scm-size 256M -P svc_rf:1 tank # takes some rounds of probes
+	settles
+}
+
+@test "unreachable: an address that was never reachable is excluded, and the advice names the fabric" {
+	routed_site 3
+	cut_off 3
+	start_hosts
+	expect "RANK_NOT_JOINED.*$(address 3).*can reach the engine's fabric_iface" health --refresh
+}
+
+@test "unreachable: halves that never reached each other are an error" {
+	routed_site 4
+	for a in 1 2; do
+		for b in 3 4; do
+			cut_from $a $b
+			cut_from $b $a
+		done
+	done
+	start_hosts
+	expect '^\[ERROR\] FABRIC_SPLIT' health --refresh
+}
+
+@test "unreachable: a loopback address is an error" {
+	routed_site 3
+	on 1 config_set 's/fabric_iface: eth0/fabric_iface: lo/'
+	start_hosts
+	expect '^\[ERROR\] FABRIC_LOOPBACK' health --refresh
+}
