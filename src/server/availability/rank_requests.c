@@ -13,6 +13,7 @@
 
 #define STOP_MS  30000
 #define START_MS 180000
+#define DOWN_MS  1500 /* for a stop of ranks that are all recorded as down: no answer is needed */
 
 #define MAY_RUN                                                                                    \
 	(SYS_MEMBERS_AVAILABLE | SYS_MEMBER_STARTING | SYS_MEMBER_STOPPING |                       \
@@ -118,6 +119,8 @@ ask_hosts(struct job *j, struct sys_db *db, const struct rank_set *ranks)
 		if ((m->state & MAY_RUN) != 0 && rank_set_add(&j->ran, m->rank) < 0)
 			return -ENOMEM;
 	}
+	if (!starts && rank_set_empty(&j->ran))
+		opts.deadline_ms = DOWN_MS;
 	if (opts.n_targets == 0)
 		return srv_rank_results_store(&j->results, db, false, finish, j);
 	return srv_rank_results_watch(&j->results, j->s->deps.database, &opts)
