@@ -89,6 +89,19 @@ is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 	host_is 2 joined
 }
 
+@test "a stop of the system does not need a held host that is off" {
+	new_hosts_system 2 1
+	dmg system maintenance enter "$NET.2"
+	on 2 stop_server
+	dmg system stop
+	host_is 1 stopped
+	host_is 2 stopped
+	on 2 start_server # its engine joins, so silence no longer means that it is down
+	wait_until 30 host_is 2 joined
+	kill_host 2
+	fails 'failed rank' stop
+}
+
 @test "a rolling restart finishes although an engine once started with a clock that was ahead" {
 	new_hosts_system 2 1
 	cp "$H/2/conf/server.yml" "$H/right.yml"

@@ -203,21 +203,36 @@ recorded(int err, const struct fault *f, void *arg)
 	op_reply(op);
 }
 
+/* Maintenance has stopped the rank, it has not joined since, and its host may be switched off. */
+static bool
+is_off_on_purpose(const struct sys_db *db, const struct sys_member *m)
+{
+	enum sys_rank_state state = sys_db_rank_state(db, m->rank);
+
+	return (m->state & (SYS_MEMBER_STOPPED | SYS_MEMBER_EXCLUDED | SYS_MEMBER_ERRORED)) != 0 &&
+	       (state == SYS_RANK_HELD || state == SYS_RANK_DEGRADED || state == SYS_RANK_DRAINED);
+}
+
 /*
- * The host has no engine with this rank, so there is nothing to stop. A rank that is recorded as
- * running stays an error: its server may not have read the superblock yet.
+ * A failure is none if there is nothing to stop. A rank that is recorded as running stays an error:
+ * its server may not have read the superblock yet.
  */
 static void
-resolve_unknown_rank(const struct system_op *op, struct ctl_rank_result *row)
+resolve_absent_rank(const struct system_op *op, struct ctl_rank_result *row)
 {
 	struct sys_db           *db = srv_db_get(op->s->deps.database);
 	const struct sys_member *m  = db == NULL ? NULL : sys_db_member(db, row->rank);
 
 	if (m == NULL || (m->state & SYS_MEMBERS_AVAILABLE) != 0)
 		return;
+	if (str_eq(row->state, "unknown"))
+		row->msg = "its host no longer has this rank";
+	else if (str_eq(row->state, "unresponsive") && is_off_on_purpose(db, m))
+		row->msg = "in maintenance; its host did not answer";
+	else
+		return;
 	row->errored = false;
 	row->state   = sys_member_state_name(m->state);
-	row->msg     = "its host no longer has this rank";
 }
 
 static void
@@ -231,8 +246,8 @@ step_done(const struct ctl_rank_result *results, size_t n, void *arg)
 		struct ctl_rank_result row = results[i];
 
 		row.action = ctl_rank_op_action(op->step);
-		if (op->stop && row.errored && str_eq(row.state, "unknown"))
-			resolve_unknown_rank(op, &row);
+		if (op->stop && row.errored)
+			resolve_absent_rank(op, &row);
 		op->failed = op->failed || row.errored;
 		r          = srv_rank_results_add(&op->results, &row);
 	}
