@@ -9,11 +9,15 @@
 #define DETECT_MS   60000 /* the engines notice a host that is off */
 #define DRAIN_TRIES 3
 
-/* A host that was never stopped is in service again. */
+/* A host that was never stopped is in service again, and one that was held stays held. */
 static void
 refuse(struct avail_step *s, struct avail_item *x, const char *why, const char *advice)
 {
 	avail_append(s, x, &x->msg->error, "nothing was stopped: %s%s", why, advice);
+	if (x->msg->was_held) {
+		x->msg->was_held = x->msg->degrade = false;
+		x->msg->stopped                    = true;
+	}
 	if (x->msg->stopped || avail_is_drain(x->msg))
 		avail_move(x, AVAIL_STATE(RESERVED));
 	else

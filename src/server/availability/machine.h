@@ -166,6 +166,7 @@ int avail_command_stop(Admin__Reservation *msg);
 /* `running`: all its ranks run. Returns false if the reservation is to be deleted instead. */
 bool avail_command_release(Admin__Reservation *msg, bool running, bool force);
 void avail_command_renew(Admin__Reservation *msg);
+void avail_command_degrade(Admin__Reservation *msg);
 /* Whether a drain, stop, restart or removal is under way. */
 bool        avail_is_stopping(const Admin__Reservation *msg);
 bool        avail_is_drain(const Admin__Reservation *msg);

@@ -299,12 +299,12 @@ set_treatment(Admin__Reservation *msg, const Admin__ReserveReq *req, const Admin
 		msg->disabled_before   = req->disabled;
 		msg->n_disabled_before = req->n_disabled;
 	}
-	if (req->degrade && !msg->degrade)
-		msg->stopped = false;
 	/* A host stays degraded until it returns. A plan's next steps do as they are told. */
-	msg->degrade =
-	    req->degrade || (msg->degrade && req->phase == ADMIN__RESERVATION__PHASE__DOWN &&
-			     req->kind != ADMIN__RESERVATION__KIND__ROLLING_RESTART);
+	if (req->degrade)
+		avail_command_degrade(msg);
+	else if (req->phase != ADMIN__RESERVATION__PHASE__DOWN ||
+		 req->kind == ADMIN__RESERVATION__KIND__ROLLING_RESTART)
+		msg->degrade = false;
 	msg->force             = req->force;
 	msg->allow_unavailable = req->allow_unavailable;
 	msg->known_errors      = req->known_errors;

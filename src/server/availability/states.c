@@ -77,6 +77,9 @@ set_state(Admin__Reservation *msg, Admin__Reservation__State to)
 	/* What the leader drives ends with a return to rest, for a failure too. */
 	if (is_ending(to) || (to == AVAIL_STATE(RESERVED) && msg->state != AVAIL_STATE(NEW)))
 		msg->drive = false;
+	/* From here on the pools may lack the ranks, so the hold cannot come back. */
+	if (to == AVAIL_STATE(EXCLUDING) || to == AVAIL_STATE(OVERDUE) || avail_is_drain(msg))
+		msg->was_held = false;
 	msg->state = to;
 }
 
@@ -100,6 +103,17 @@ avail_command_renew(Admin__Reservation *msg)
 {
 	if (msg->state == AVAIL_STATE(EXPIRED) || msg->state == AVAIL_STATE(OVERDUE))
 		set_state(msg, AVAIL_STATE(NEW));
+}
+
+void
+avail_command_degrade(Admin__Reservation *msg)
+{
+	if (msg->degrade)
+		return;
+	msg->was_held =
+	    msg->stopped && msg->kind == AVAIL_KIND(MAINTENANCE) && !avail_is_drain(msg);
+	msg->stopped = false;
+	msg->degrade = true;
 }
 
 int

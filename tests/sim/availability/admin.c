@@ -29,9 +29,10 @@ is_refused(const Admin__Reservation *old, struct order o)
 static void
 set_treatment(Admin__Reservation *msg, struct order o)
 {
-	msg->stopped &= !o.degrade || msg->degrade;
-	msg->degrade = o.degrade ||
-		       (msg->degrade && o.phase == PHASE(DOWN) && o.kind != KIND(ROLLING_RESTART));
+	if (o.degrade)
+		avail_command_degrade(msg);
+	else if (o.phase != PHASE(DOWN) || o.kind == KIND(ROLLING_RESTART))
+		msg->degrade = false;
 	msg->force = o.force;
 	msg->drive = o.drive || (msg->drive && avail_is_stopping(msg));
 	if (avail_is_stopping(msg))

@@ -18,7 +18,7 @@ static const struct uuid pool_ids[] = {{"shared"}, {"other"}};
 struct load {
 	unsigned shared_pool_s, other_pool_s; /* partial updates */
 	unsigned uncommitted_s;
-	bool     no_metrics, force, degrade;
+	bool     no_metrics, force, degrade, held;
 };
 
 struct fixture {
@@ -103,10 +103,13 @@ flush(void **state, struct load load)
 		f->members[rank] = (struct sys_member){.rank = rank, .state = SYS_MEMBER_JOINED};
 		f->list[rank]    = &f->members[rank];
 	}
-	msg.name    = (char *)"host";
-	msg.state   = AVAIL_STATE(FLUSHING);
-	msg.force   = load.force;
-	msg.degrade = load.degrade;
+	msg.name        = (char *)"host";
+	msg.state       = AVAIL_STATE(FLUSHING);
+	msg.force       = load.force;
+	msg.incarnation = UINT64_MAX;
+	msg.stopped     = load.held;
+	if (load.degrade)
+		avail_command_degrade(&msg);
 	f->msg = stored.msg = (Admin__Reservation *)srv_dup_message(&msg.base);
 	assert_non_null(f->msg);
 	assert_int_equal(rank_set_add(&stored.ranks, 0), 0);
@@ -205,6 +208,17 @@ test_degrade_refuses_under_steady_updates(void **state)
 }
 
 static void
+test_a_refused_degrade_leaves_the_hold(void **state)
+{
+	const struct fixture *f =
+	    flush(state, (struct load){.shared_pool_s = FOR_EVER, .degrade = true, .held = true});
+
+	assert_non_null(strstr(f->msg->error, "nothing was stopped"));
+	assert_int_equal(f->msg->state, AVAIL_STATE(RESERVED));
+	assert_int_equal(sys_rank_state_of(&f->members[0], &f->table.list.v[0]), SYS_RANK_HELD);
+}
+
+static void
 test_degrade_needs_no_commits(void **state)
 {
 	const struct fixture *f =
@@ -245,6 +259,7 @@ main(void)
 	    cmocka_unit_test_teardown(test_refuses_under_steady_uncommitted_writes, teardown),
 	    cmocka_unit_test_teardown(test_degrade_waits_for_aggregation, teardown),
 	    cmocka_unit_test_teardown(test_degrade_refuses_under_steady_updates, teardown),
+	    cmocka_unit_test_teardown(test_a_refused_degrade_leaves_the_hold, teardown),
 	    cmocka_unit_test_teardown(test_degrade_needs_no_commits, teardown),
 	    cmocka_unit_test_teardown(test_force_passes_and_names_the_risk, teardown),
 	    cmocka_unit_test_teardown(test_says_what_it_could_not_check, teardown),
