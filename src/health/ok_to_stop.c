@@ -170,6 +170,18 @@ alternative(const struct health_stop *stop)
 		   : "";
 }
 
+static const char *
+first_remedy(struct health_run *run, const Health__Pool *pool, bool rebuilding)
+{
+	if (health_rebuild_is_delayed(run, pool))
+		return "end the other maintenance";
+	if (health_rebuild_awaits_command(pool))
+		return "start the delayed rebuild";
+	if (pool->status->rebuild == HEALTH__POOL_STATUS__REBUILD__BUSY)
+		return "wait for the rebuild";
+	return rebuilding ? "repair the pool as " FIX_HEALTH " says" : "stop fewer hosts at once";
+}
+
 static void
 report_redundancy(struct health_run *run, const Health__Pool *pool,
 		  const struct health_pool_loss *loss, const struct health_stop *stop)
@@ -197,11 +209,8 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 			       rebuilding ? " or not yet rebuilt" : "", loss->tolerated_domains,
 			       status->rd_fac);
 		(void)snprintf(fix, sizeof(fix), "%s, or first: dmg pool drain %s --ranks RANKS%s",
-			       health_rebuild_is_delayed(run, pool)  ? "end the other maintenance"
-			       : health_rebuild_awaits_command(pool) ? "start the delayed rebuild"
-			       : rebuilding                          ? "wait for the rebuild"
-								     : "stop fewer hosts at once",
-			       health_pool_name(pool), alternative(stop));
+			       first_remedy(run, pool, rebuilding), health_pool_name(pool),
+			       alternative(stop));
 	}
 	health_add_reason(run, "STOP_POOL_REDUNDANCY",
 			  (struct health_finding){
@@ -261,6 +270,7 @@ report_service(struct health_run *run, const Health__Pool *pool,
 /*
  * A reintegration or an extension does not name its rank, which may be one of those that stop.
  * Upstream's engine does not finish the work then, so the pool would be more than unavailable.
+ * The engine reports the same state for any queued task, such as the cleanup after a rebuild.
  */
 static void
 check_rebuild(struct health_run *run, const Health__Pool *pool, struct health_pool_loss *loss,
@@ -272,15 +282,22 @@ check_rebuild(struct health_run *run, const Health__Pool *pool, struct health_po
 	    !loss->counts_unnamed_rank || pool->status->single_copy ||
 	    pool->status->rebuild != HEALTH__POOL_STATUS__REBUILD__BUSY)
 		return;
-	(void)snprintf(fix, sizeof(fix), "wait; follow it with dmg pool query %s",
-		       health_pool_name(pool));
-	health_add_reason(run, "STOP_POOL_REBUILDING",
-			  (struct health_finding){
-			      .summary = "a reintegration, an extension or a drain is moving data, "
-					 "and may not finish if these ranks restart",
-			      .fix     = fix,
-			      .pool    = pool,
-			      .ranks   = &loss->down});
+	if (health_rebuild_is_delayed(run, pool))
+		(void)snprintf(fix, sizeof(fix),
+			       "first end the other maintenance; see dmg system maintenance list");
+	else
+		(void)snprintf(fix, sizeof(fix), "wait; follow it with dmg pool query %s",
+			       health_pool_name(pool));
+	health_add_reason(
+	    run, "STOP_POOL_REBUILDING",
+	    (struct health_finding){
+		.summary =
+		    "the pool reports a running or queued task, which may be only a cleanup; "
+		    "a reintegration, an extension or a drain may not finish if these ranks "
+		    "restart",
+		.fix   = fix,
+		.pool  = pool,
+		.ranks = &loss->down});
 	loss->failed_domains--;
 }
 

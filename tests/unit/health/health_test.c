@@ -1276,11 +1276,16 @@ a_hold_waits_for_a_reintegration(void **state)
 	s.status.rebuild = HEALTH__POOL_STATUS__REBUILD__BUSY;
 	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD), "STOP_POOL_REBUILDING(f)");
 	assert_null(strstr(report.problems.v[0].fix, "--allow-unavailable"));
+	assert_non_null(strstr(report.problems.v[0].summary, "may be only a cleanup"));
 	assert_string_equal(verdict(HOST(20), HEALTH_FOR_HOLD), "");
 	s.status.rd_fac = 0;
 	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD),
 			    "STOP_POOL_REBUILDING(f) STOP_POOL_REDUNDANCY(u)");
 	assert_non_null(strstr(report.problems.v[1].summary, "1 fault domain would"));
+
+	s.status.rebuild = HEALTH__POOL_STATUS__REBUILD__STOPPED;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD), "STOP_POOL_REDUNDANCY(u)");
+	assert_null(strstr(report.problems.v[0].fix, "wait for the rebuild"));
 }
 
 static void
