@@ -3,6 +3,7 @@
 
 #include <sys/queue.h>
 
+#include "common/ranks.h"
 #include "control/host_probe.h"
 #include "harness/harness.h"
 #include "health/pool_history.h"
@@ -214,10 +215,19 @@ bool srv_uuids_have(const ProtobufCBinaryData *uuids, const uint8_t *uuid);
 
 /* ---- pool_defects.c ---- */
 
+/* The pools whose since_epoch and changed_ms are in these ranges. The ends are not included. */
+struct srv_validity {
+	uint64_t min_epoch, end_epoch, min_ms, end_ms;
+};
+
 /* For one message of facts. Zero it first, and finalize it also after a failure. */
 struct srv_defects {
-	struct sys_members  members;
-	struct srv_listing *listings; /* indexed like the members */
+	const struct srv_health *owner;
+	struct sys_members       members;
+	struct srv_listing      *listings; /* indexed like the members */
+	VEC(struct srv_shards) shards;     /* like the pools; empty until a pool needs them */
+	struct rank_set     valid; /* the ranks whose listing counts for the pools of valid_for */
+	struct srv_validity valid_for;
 	VEC(char *) texts;
 };
 

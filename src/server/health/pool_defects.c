@@ -11,19 +11,19 @@
 struct srv_listing {
 	const Health__EnginePools  *pools; /* NULL: nothing that is current */
 	const struct srv_inventory *inventory;
-	bool                        repeats; /* the directories are those of the member before it */
 };
 
-static bool
-same_directories(const Health__EnginePools *a, const Health__EnginePools *b)
-{
-	return a != NULL && b != NULL && a->uuids.len == b->uuids.len &&
-	       (a->uuids.len == 0 || memcmp(a->uuids.data, b->uuids.data, a->uuids.len) == 0);
-}
+/* What the listings say about a pool. The sets also cover ranks without a listing. */
+struct srv_shards {
+	uint8_t         uuid[UUID_BYTES];
+	uint64_t        next; /* the rank after the last one with its directory */
+	struct rank_set absent, failed;
+};
 
 int
 srv_defects_init(struct srv_defects *d, const struct srv_health *s, struct sys_members members)
 {
+	d->owner    = s;
 	d->members  = members;
 	d->listings = calloc(members.n + 1, sizeof(*d->listings));
 	if (d->listings == NULL)
@@ -43,7 +43,6 @@ srv_defects_init(struct srv_defects *d, const struct srv_health *s, struct sys_m
 			if (pools->rank == members.v[i]->rank && pools->in_use)
 				l->pools = pools;
 		}
-		l->repeats = i > 0 && same_directories(l->pools, l[-1].pools);
 	}
 	return 0;
 }
@@ -54,6 +53,12 @@ srv_defects_fini(struct srv_defects *d)
 	vec_foreach (&d->texts, text)
 		free(*text);
 	vec_fini(&d->texts);
+	vec_foreach (&d->shards, x) {
+		rank_set_fini(&x->absent);
+		rank_set_fini(&x->failed);
+	}
+	vec_fini(&d->shards);
+	rank_set_fini(&d->valid);
 	free(d->listings);
 }
 
@@ -82,27 +87,114 @@ keep_ranks(struct srv_defects *d, const struct rank_set *ranks, char **field)
 }
 
 static int
+compare_shards(const void *uuid, const void *element)
+{
+	return memcmp(uuid, ((const struct srv_shards *)element)->uuid, UUID_BYTES);
+}
+
+static struct srv_shards *
+shards_of(const struct srv_defects *d, const uint8_t *uuid)
+{
+	return bsearch(uuid, d->shards.v, d->shards.n, sizeof(*d->shards.v), compare_shards);
+}
+
+static bool
+same_uuids(const ProtobufCBinaryData *a, const ProtobufCBinaryData *b)
+{
+	return a->len == b->len && (a->len == 0 || memcmp(a->data, b->data, a->len) == 0);
+}
+
+/* All ranks from lo to hi that have a listing have this one. */
+static int
+index_listing(struct srv_defects *d, const Health__EnginePools *pools, uint32_t lo, uint32_t hi)
+{
+	int r = 0;
+
+	for (size_t at = 0; r == 0 && at + UUID_BYTES <= pools->uuids.len; at += UUID_BYTES) {
+		struct srv_shards *x = shards_of(d, pools->uuids.data + at);
+
+		if (x == NULL)
+			continue;
+		if (x->next < lo)
+			r = rank_set_add_range(&x->absent, (uint32_t)x->next, lo - 1);
+		if (r == 0 && srv_uuids_have(&pools->failed_uuids, x->uuid))
+			r = rank_set_add_range(&x->failed, lo, hi);
+		x->next = (uint64_t)hi + 1;
+	}
+	return r;
+}
+
+/* One pass over the listings serves all pools. The table of pools is in the order of their UUIDs. */
+static int
+index_shards(struct srv_defects *d)
+{
+	const Health__EnginePools *run = NULL;
+	int                        r   = vec_reserve(&d->shards, d->owner->pools.n);
+
+	for (size_t i = 0; r == 0 && i < d->owner->pools.n; i++) {
+		d->shards.v[d->shards.n++] = (struct srv_shards){0};
+		uuid_to_bytes(&d->owner->pools.v[i]->uuid, d->shards.v[i].uuid);
+	}
+	for (size_t i = 0; r == 0 && i < d->members.n; i++) {
+		const Health__EnginePools *pools = d->listings[i].pools;
+
+		if (pools == NULL || (run != NULL && same_uuids(&run->uuids, &pools->uuids) &&
+				      same_uuids(&run->failed_uuids, &pools->failed_uuids)))
+			continue;
+		if (run != NULL)
+			r = index_listing(d, run, run->rank, pools->rank - 1);
+		run = pools;
+	}
+	if (r == 0 && run != NULL)
+		r = index_listing(d, run, run->rank, RANK_MAX);
+	vec_foreach (&d->shards, x)
+		if (r == 0 && x->next <= RANK_MAX)
+			r = rank_set_add_range(&x->absent, (uint32_t)x->next, RANK_MAX);
+	return r;
+}
+
+/* Pools differ in this only if they have changed while the hosts were asked. */
+static int
+find_valid(struct srv_defects *d, const struct srv_health_pool *pool)
+{
+	struct srv_validity *v = &d->valid_for;
+	int                  r = 0;
+
+	if (pool->since_epoch >= v->min_epoch && pool->since_epoch < v->end_epoch &&
+	    pool->changed_ms >= v->min_ms && pool->changed_ms < v->end_ms)
+		return 0;
+	rank_set_fini(&d->valid);
+	*v = (struct srv_validity){.end_epoch = UINT64_MAX, .end_ms = UINT64_MAX};
+	for (size_t i = 0; r == 0 && i < d->members.n; i++) {
+		const struct srv_listing *l = &d->listings[i];
+
+		if (is_valid_for(l, pool)) {
+			v->end_epoch = MIN(v->end_epoch, l->inventory->epoch + 1);
+			v->end_ms    = MIN(v->end_ms, l->inventory->asked_ms + 1);
+			r            = rank_set_add(&d->valid, l->pools->rank);
+		} else if (l->pools != NULL && l->inventory->epoch < pool->since_epoch) {
+			v->min_epoch = MAX(v->min_epoch, l->inventory->epoch + 1);
+		} else if (l->pools != NULL) {
+			v->min_ms = MAX(v->min_ms, l->inventory->asked_ms + 1);
+		}
+	}
+	return r;
+}
+
+static int
 find_shards(struct srv_defects *d, const struct srv_health_pool *pool, const uint8_t *uuid,
 	    Health__Pool *ret)
 {
 	_cleanup_(rank_set_fini) struct rank_set absent = RANK_SET_INIT, failed = RANK_SET_INIT;
-	bool                                     has = false;
-	int                                      r   = 0;
+	int r = (d->shards.n == 0 ? index_shards(d) : 0) ?: find_valid(d, pool);
+	const struct srv_shards *x = r == 0 ? shards_of(d, uuid) : NULL;
 
-	for (size_t i = 0; r == 0 && i < d->members.n; i++) {
-		const struct srv_listing *l = &d->listings[i];
-
-		if (l->pools != NULL && !l->repeats)
-			has = srv_uuids_have(&l->pools->uuids, uuid);
-		if (!is_valid_for(l, pool))
-			continue;
-		if (!has)
-			r = rank_set_add(&absent, l->pools->rank);
-		else if (srv_uuids_have(&l->pools->failed_uuids, uuid))
-			r = rank_set_add(&failed, l->pools->rank);
-	}
-	return r ?: keep_ranks(d, &absent, &ret->ranks_without_directory)
-		    ?: keep_ranks(d, &failed, &ret->ranks_not_started);
+	if (x == NULL)
+		return r;
+	return rank_set_intersect(&d->valid, &x->absent, &absent)
+		   ?: rank_set_intersect(&d->valid, &x->failed, &failed)
+		   ?: keep_ranks(d, &absent, &ret->ranks_without_directory)
+		   ?: keep_ranks(d, &failed, &ret->ranks_not_started);
 }
 
 static int
