@@ -42,6 +42,7 @@ har_harness_new(struct loop *l, const struct har_opts *opts, struct har_harness 
 			h->n++; /* half-made, freed below */
 			goto fail;
 		}
+		stor_claim(opts->storage, (unsigned)h->n); /* no start may follow a reexec */
 	}
 	*ret = h;
 	return 0;

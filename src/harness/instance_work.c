@@ -132,6 +132,7 @@ run(void *arg)
 	case WORK_PREPARE:
 		w->err = run_prepare(w);
 		stor_record_mount_point(w->storage, w->idx);
+		stor_claim(w->storage, w->idx);
 		break;
 	case WORK_START:
 	case WORK_SUPERBLOCK:

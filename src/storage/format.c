@@ -548,8 +548,10 @@ stor_format_precheck(const struct stor_host *h, const struct stor_format_req *re
 	    .reformat = true, .replace = req->replace, .no_hugepages = true};
 	struct stor_plan p = {0};
 	struct job       jobs[STOR_MAX_ENGINES];
-	int              r;
+	int              r = stor_ownership_check_unused(h, req, f);
 
+	if (r < 0)
+		return r;
 	look(h, &scm_only, false, jobs);
 	r = check_request(h, &scm_only, jobs, f);
 	if (r == 0 && h->meta_path != NULL)

@@ -2,6 +2,8 @@
  * A stor_host once it is made: names, paths and properties, and its end. How it is made is in
  * host_config.c.
  */
+#include <unistd.h>
+
 #include "storage_private.h"
 
 static const char *const class_names[_STOR_CLASS_MAX] = {
@@ -41,6 +43,8 @@ stor_host_free(struct stor_host *h)
 		return NULL;
 	for (unsigned i = 0; i < h->n_engines; i++)
 		engine_fini(&h->engines[i]);
+	if (h->claim_fd > 0)
+		(void)close(h->claim_fd); /* it was only read */
 	free(h->hostname);
 	free(h->meta_path);
 	free(h->meta_device);

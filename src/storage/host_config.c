@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "claim.h"
 #include "common/state_dir.h"
 #include "common/str.h"
 #include "config/config.h"
@@ -284,6 +285,7 @@ stor_host_new(const struct stor_host_opts *opts, struct stor_host **ret, struct 
 		(void)stor_host_free(h); /* always NULL */
 		return r;
 	}
+	h->claim_fd = stor_claim_open();
 	*ret = h;
 	return 0;
 }

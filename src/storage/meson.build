@@ -5,6 +5,7 @@ room_sources = files(
   'bdev_nvme.c',
   'by_helper.c',
   'checked_call.c',
+  'claim.c',
   'device.c',
   'engine.c',
   'format.c',

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/file.h>
 
+#include "claim.h"
 #include "common/engine_mark.h"
 #include "common/fs.h"
 #include "common/str.h"
@@ -221,7 +222,7 @@ stor_ownership_check(const struct stor_host *h, const struct stor_engine *e,
 
 	if (r < 0 || fs_exists(e->superblock))
 		return r; /* with a superblock, the format keeps the engine's data and devices */
-	r = stor_ramdisk_check_owner(h, e, s, f);
+	r = stor_ramdisk_check_owner(h, e, s, f) ?: stor_claim_check(h, e, f);
 	for (unsigned i = 0; r == 0 && i < h->n_engines; i++)
 		if (i != e->idx)
 			r = check_other(h, e, &h->engines[i], f);
@@ -246,6 +247,8 @@ int
 stor_ownership_check_unused(const struct stor_host *h, const struct stor_format_req *req,
 			    struct fault *f)
 {
+	int r = 0;
+
 	for (unsigned i = 0; i < h->n_engines; i++)
 		if (!req->running[i] && is_in_use(&h->engines[i]))
 			return fault_plain(
@@ -254,7 +257,9 @@ stor_ownership_check_unused(const struct stor_host *h, const struct stor_format_
 			    "the storage of engine %u, with %s; correct scm_mount or "
 			    "control_metadata in the configuration",
 			    i, h->engines[i].superblock);
-	return 0;
+	for (unsigned i = 0; r == 0 && i < h->n_engines; i++)
+		r = stor_claim_check(h, &h->engines[i], f);
+	return r;
 }
 
 int

@@ -16,6 +16,6 @@ int stor_ownership_check(const struct stor_host *h, const struct stor_engine *e,
 int stor_ownership_check_metadata(const struct stor_host *h, struct fault *f);
 /* For a dry run, in fresh memory: ", with the label of device …", or "". NULL: no memory. */
 char *stor_ownership_label_text(const char *device);
-/* What a forced format refuses too: storage on which an engine runs that this server has not started. */
+/* What a forced format refuses too: storage of another server that runs, or whose engine does. */
 int stor_ownership_check_unused(const struct stor_host *h, const struct stor_format_req *req,
 				struct fault *f);

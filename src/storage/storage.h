@@ -139,6 +139,12 @@ int stor_engine_after_exit(const struct stor_host *h, unsigned idx, struct fault
  */
 int stor_engine_check_memory(const struct stor_host *h, unsigned idx, struct fault *f);
 
+/*
+ * BLOCKING. If the engine has a superblock, no other server of this machine formats its storage for as
+ * long as h exists.
+ */
+void stor_claim(const struct stor_host *h, unsigned idx);
+
 struct stor_mount_usage {
 	uint64_t total_bytes;
 	uint64_t avail_bytes;

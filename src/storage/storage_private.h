@@ -104,6 +104,7 @@ struct stor_host {
 	bool                   no_hugepages; /* disable_hugepages */
 	char                  *raft_dir;
 	char                  *state_dir; /* of the server; may be NULL */
+	int                    claim_fd;  /* see claim.c; none unless it is positive */
 	struct stor_prep       prep;
 	struct stor_engine     engines[STOR_MAX_ENGINES];
 	unsigned               n_engines;

@@ -438,6 +438,11 @@ replace_the_replica() {
 	run -1 on 3 dmg storage format --force -l "$NET.3"
 	[[ $output == *"an engine of another server runs"* ]]
 	[ -e "$H/2/scm0/daos_sys/smd" ]
+
+	on 1 dmg system stop --ranks 1
+	run -1 on 3 dmg storage format --force -l "$NET.3"
+	[[ $output == *"that server runs on this machine"* ]]
+	[ -e "$H/2/scm0/daos_sys/smd" ]
 }
 
 @test "the only engine of the only replica is told to take a new rank" {

@@ -4,6 +4,7 @@
 #include "common/engine_mark.h"
 #include "format_fixture.h"
 #include "storage/absent.h"
+#include "storage/claim.h"
 #include "storage/predict.h"
 
 #define POOL   "11111111-0000-4000-8000-000000000000"
@@ -437,6 +438,45 @@ advice_about_one_engine_names_no_forced_format(void **state)
 	fix_fini(&x);
 }
 
+static void
+storage_of_another_server_is_refused_while_it_runs(void **state)
+{
+	static const char       reason[] = "that server runs on this machine";
+	struct stor_format_req  forced   = {.reformat = true};
+	struct stor_format_resp resp     = {0};
+	struct fault            f        = FAULT_INIT;
+	struct stor_host        other;
+	struct fix              x;
+
+	make_layout(&x, LAYOUT_DIR);
+	assert_int_equal(stor_format(&x.host, &plain_req, &resp, &f), 0);
+	stor_format_resp_fini(&resp);
+	assert_int_equal(
+	    fs_write_atomic(x.host.engines[0].superblock, RANKED, strlen(RANKED), 0600), 0);
+	other           = x.host;
+	other.claim_fd  = stor_claim_open();
+	x.host.claim_fd = stor_claim_open();
+	stor_claim(&x.host, 0);
+	assert_int_equal(stor_format_precheck(&x.host, &forced, &f), 0);
+
+	stor_claim(&other, 0);
+	assert_int_equal(stor_format_precheck(&x.host, &forced, &f), -EBUSY);
+	assert_int_equal(stor_format(&x.host, &forced, &resp, &f), -EBUSY);
+	assert_has(f.description, reason);
+	assert_true(fs_exists(x.host.engines[0].superblock));
+
+	/* Only the device is shared, and this server has no superblock. */
+	set_path(&x, &x.host.engines[0].scm_mount, "blank");
+	set_path(&x, &x.host.engines[0].superblock, "blank/superblock");
+	set_path(&x, &x.host.engines[0].marker, "blank/" STOR_MARKER);
+	assert_refused(&x, 0, reason);
+
+	assert_int_equal(close(other.claim_fd), 0);
+	assert_int_equal(stor_format_precheck(&x.host, &forced, &f), 0);
+	assert_int_equal(close(x.host.claim_fd), 0);
+	fix_fini(&x);
+}
+
 int
 main(void)
 {
@@ -449,6 +489,7 @@ main(void)
 	    cmocka_unit_test(a_device_in_the_file_of_another_engine_is_refused),
 	    cmocka_unit_test(drives_may_change_but_not_between_engines),
 	    cmocka_unit_test(only_the_label_of_another_engine_is_refused),
+	    cmocka_unit_test(storage_of_another_server_is_refused_while_it_runs),
 	    cmocka_unit_test(a_locked_file_is_in_use),
 	    cmocka_unit_test(storage_within_another_scm_mount_is_refused),
 	    cmocka_unit_test(a_link_does_not_hide_an_absent_file_system),
