@@ -166,6 +166,7 @@ probe_unknown(struct survey *s)
 	for (size_t i = 0; i < s->n_unknown; i++) {
 		struct ctl_host_probe_opts opts = {.address  = s->unknown[i],
 						   .question = CTL_ASK_FACTS,
+						   .unlisted = s->facts->has_database,
 						   .limit_ms = limit_ms,
 						   .keep_ms  = ctl_client_keep_ms(client),
 						   .cb       = on_probed,

@@ -274,8 +274,9 @@ ctl_host_probe_start(struct ctl_client *c, const struct ctl_host_probe_opts *opt
 	replicas__replica_status_req__init(&p->status_req);
 	mgmt__leader_query_req__init(&p->leader_req);
 	mgmt__system_query_req__init(&p->query_req);
-	p->query_req.sys   = ctl_readonly(ctl_client_sys(c));
-	p->query_req.ranks = ctl_readonly("0");
+	p->facts_req.unlisted = opts->unlisted;
+	p->query_req.sys      = ctl_readonly(ctl_client_sys(c));
+	p->query_req.ranks    = ctl_readonly("0");
 	p->status_req.sys = p->leader_req.sys = ctl_readonly(ctl_client_sys(c));
 	p->status_req.routine                 = true;
 

@@ -35,6 +35,7 @@ enum ctl_host_question {
 struct ctl_host_probe_opts {
 	const char            *address; /* copied */
 	enum ctl_host_question question;
+	bool                   unlisted; /* as in HostFactsReq */
 	uint64_t               limit_ms; /* for each request */
 	uint64_t               keep_ms;  /* of the connection */
 	ctl_host_probe_cb      cb;

@@ -2,7 +2,9 @@
 #include <stdio.h>
 
 #include "common/str.h"
+#include "health/facts.pb-c.h"
 #include "system/attr_message.h"
+#include "system/db_private.h"
 #include "system/reservation.h"
 #include "system/stale_state_private.h"
 #include "system/system.h"
@@ -31,6 +33,17 @@ set_first_rank(struct sys_txn *t, uint32_t rank)
 	if (rank > t->scratch.next_rank)
 		(void)snprintf(text, sizeof(text), "%u", rank);
 	return sys_txn_set_attr(t, SYS_ATTR_FIRST_RANK, text);
+}
+
+int
+sys_db_skip_ranks(struct sys_db *db, uint32_t rank, sys_done_cb cb, void *arg)
+{
+	char text[sizeof("4294967295")];
+
+	if (rank < sys_state_first_new_rank(&db->state) || rank > INT32_MAX)
+		return -EALREADY;
+	(void)snprintf(text, sizeof(text), "%u", rank + 1 + SYS_RANK_GAP_MIN);
+	return sys_db_set_attrs(db, &(struct sys_attr){SYS_ATTR_FIRST_RANK, text}, 1, cb, arg);
 }
 
 /* A creation may have succeeded since, and a repeated one may have used a destroyed pool's UUID. */

@@ -238,6 +238,11 @@ struct sys_attr {
 /* Stores several attributes as one entry; unchanged ones write nothing. */
 int sys_db_set_attrs(struct sys_db *db, const struct sys_attr *attrs, size_t n, sys_done_cb cb,
 		     void *arg);
+/*
+ * An engine has this rank, although it is no member. Makes new ranks start well above it, since others
+ * may be forgotten too. -EALREADY: no new rank would get it.
+ */
+int sys_db_skip_ranks(struct sys_db *db, uint32_t rank, sys_done_cb cb, void *arg);
 /* Raises the map version without a change of members (forced group update). */
 int sys_db_bump_map(struct sys_db *db, sys_done_cb cb, void *arg);
 

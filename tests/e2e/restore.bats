@@ -284,8 +284,8 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	[[ $(cat "$H/report") != *'storage format'* ]]
 }
 
-@test "health reports an engine that a replica has forgotten with its snapshot" {
-	new_hosts 2 1
+@test "health reports an engine that a replica has forgotten with its snapshot, and no new host gets its rank" {
+	new_hosts 3 1
 	on 1 start_server --auto-format
 	await_ranks 1
 	on 1 stop_server
@@ -298,6 +298,33 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	mv "$H/snapshot" "$H/1/scm0"
 	on 1 start_server
 	wait_until 20 health_says "^\\[ERROR\\] RANK_UNLISTED (ranks 1, hosts $NET.2:"
+	wait_until 20 grep -q 'new ranks skip numbers' "$H/1/log/server.log"
+	on 3 start_server --auto-format
+	on 3 wait_until 30 engines_ready 1
+	[ "$(rank_of 3)" -gt 1 ]
+	on 2 stop_server
+	on 2 start_server
+	await_ranks 3
+	[ "$(rank_of 2)" = 1 ]
+}
+
+@test "a host that saw the replica die reports the rank that the replica has forgotten" {
+	new_hosts 2 1
+	each_host config_set 's/^  log_mask: INFO/&\n  env_vars: [SWIM_PROTOCOL_PERIOD_LEN=500, SWIM_PING_TIMEOUT=500, SWIM_SUSPECT_TIMEOUT=2000]/'
+	on 1 start_server --auto-format
+	await_ranks 1
+	on 1 stop_server
+	cp -a "$H/1/scm0" "$H/snapshot"
+	on 1 start_server
+	on 2 start_server --auto-format
+	await_ranks 2
+	dmg pool create --scm-size 32M tank # both engines have the group map
+	on 1 stop_server KILL
+	wait_until 30 grep -q swim_rank_dead "$H/2/log/server.log"
+	rm -r "$H/1/scm0"
+	mv "$H/snapshot" "$H/1/scm0"
+	on 1 start_server
+	wait_until 60 grep -q 'new ranks skip numbers' "$H/1/log/server.log"
 }
 
 @test "health finds the database after the engines were reordered" {

@@ -2,6 +2,8 @@
  * The leader's side. A round tells every member's host. A new leader does not know what its
  * predecessor has done, so it begins with one.
  */
+#include "common/log.h"
+#include "rpc/system_id.h"
 #include "server/discovery/discovery_private.h"
 #include "system/membership.h"
 
@@ -26,6 +28,36 @@ srv_discovery_describe(const struct srv_discovery *s)
 	return info;
 }
 
+static void
+on_ranks_skipped(int err, const struct fault *f, void *arg)
+{
+	if (err < 0)
+		log_error("new ranks may get numbers that engines have: %s", strerror(-err));
+	else
+		log_notice(
+		    "a host has a rank that this database has not given out, so the database "
+		    "was set back; new ranks skip numbers");
+}
+
+/* A replica that was set back to a snapshot has forgotten the ranks that it gave out since. */
+static void
+skip_forgotten_ranks(struct srv_discovery *s, struct rpc_call *call, const Admin__CheckInReq *req)
+{
+	struct sys_db *db      = srv_db_get(s->deps.database);
+	uint64_t       system  = rpc_call_system_id(call).system;
+	uint32_t       highest = 0;
+	int            r;
+
+	if (system == 0 || system != srv_discovery_database_id(s))
+		return;
+	for (size_t i = 0; i < req->n_engines; i++)
+		if (sys_db_member(db, req->engines[i]->rank) == NULL)
+			highest = MAX(highest, req->engines[i]->rank);
+	r = highest > 0 ? sys_db_skip_ranks(db, highest, on_ranks_skipped, NULL) : -EALREADY;
+	if (r < 0 && r != -EALREADY)
+		on_ranks_skipped(r, NULL, NULL);
+}
+
 void
 srv_handle_check_in(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
@@ -43,6 +75,7 @@ srv_handle_check_in(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 		if (m != NULL && str_eq(m->uuid.s, req->engines[i]->uuid))
 			members[resp.n_member_uuids++] = req->engines[i]->uuid;
 	}
+	skip_forgotten_ranks(s, call, req);
 	if (req->has_refused_engine &&
 	    sys_join_addr(req->address, rpc_call_peer_ip(call), address) == 0)
 		srv_refused_note(s, address);

@@ -165,6 +165,16 @@ srv_checkin_advance(struct srv_discovery *s)
 		loop_timer_start(c->pause, RETRY_MIN_MS, 0);
 }
 
+void
+srv_discovery_check_in(struct srv_discovery *s)
+{
+	if (s->detached)
+		return;
+	s->check_in.wanted = true;
+	loop_timer_stop(s->check_in.pause);
+	srv_discovery_wake(s);
+}
+
 bool
 srv_discovery_hold_for_check_in(struct srv_discovery *s, struct rpc_call *call)
 {
@@ -210,11 +220,8 @@ srv_handle_announce(struct rpc_call *call, const ProtobufCMessage *req, void *ar
 		return;
 	}
 	if (!srv_learned_equal(known, &learned) || any_engine(s, lacks_identity) ||
-	    has_refused_engine(s) || own.id != offer.id || own.number < offer.number) {
-		s->check_in.wanted = true;
-		loop_timer_stop(s->check_in.pause);
-		srv_discovery_wake(s);
-	}
+	    has_refused_engine(s) || own.id != offer.id || own.number < offer.number)
+		srv_discovery_check_in(s);
 	if (learned.system_id == known->system_id && learned.generation == known->generation)
 		srv_known_set(s, &learned);
 	rpc_call_reply(call, &resp.base);

@@ -43,6 +43,8 @@ bool srv_discovery_knows_replicas(const struct srv_discovery *s);
  * which is resumed after the answer, or after a short wait.
  */
 bool srv_discovery_hold_for_check_in(struct srv_discovery *s, struct rpc_call *call);
+/* Tells the leader the ranks of this host, if it has any. For a sign that the database lacks them. */
+void srv_discovery_check_in(struct srv_discovery *s);
 /* What a leader tells hosts. It borrows until the loop runs again. */
 Admin__SystemInfo srv_discovery_describe(const struct srv_discovery *s);
 /* The address of host idx among those that lately reported a refused engine; NULL after the last. */

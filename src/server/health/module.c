@@ -14,8 +14,21 @@ get_host_facts(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 	struct fault f = FAULT_INIT;
 	int          r = srv_local_examine(arg, reply_with_host_facts, call);
 
+	if (((const Health__HostFactsReq *)req)->unlisted)
+		srv_discovery_check_in(((struct srv_health *)arg)->deps.discovery);
 	if (r < 0)
 		srv_call_fail(call, r, &f);
+}
+
+/* The ranks of a database that has forgotten this host no longer answer its engines. */
+static void
+on_event(const struct srv_event *e, void *arg)
+{
+	struct srv_health *s = arg;
+
+	if (e->id == SRV_EVENT_SWIM_RANK_DEAD && !srv_db_is_leading(s->deps.database))
+		srv_discovery_check_in(s->deps.discovery);
+	srv_pool_dirs_on_event(e, s);
 }
 
 struct sys_db *
@@ -63,7 +76,7 @@ srv_health_new(const struct srv_health_deps *deps, struct srv_health **ret)
 	if (r == 0)
 		r = srv_db_subscribe(deps->database, SRV_DB_LEADING, on_changed, s);
 	if (r == 0)
-		r = srv_events_subscribe(deps->events, srv_pool_dirs_on_event, s);
+		r = srv_events_subscribe(deps->events, on_event, s);
 	return r;
 }
 
