@@ -67,7 +67,8 @@ int daosctl_system_ok_to_stop(struct daosctl *c, const char *hosts,
 
 /*
  * Clears POOL_RD_FAC_EXCEEDED and CONTAINERS_UNCHECKED of a pool, given by label or UUID, until it
- * loses another rank. It repairs nothing. *ret_any (may be NULL) tells whether either was reported.
+ * loses another rank, and the POOL_UNCHECKED that follows a restore. It repairs nothing. *ret_any
+ * (may be NULL) tells whether any was reported.
  */
 int daosctl_pool_acknowledge(struct daosctl *c, const char *pool, bool *ret_any,
 			     struct daosctl_error *e);

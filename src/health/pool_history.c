@@ -147,8 +147,9 @@ bool
 health_history_acknowledge(Health__PoolHistory *history)
 {
 	Health__PoolFailure **slots[] = {&history->exceeded, &history->tolerated, &history->unseen};
-	bool                  any     = false;
+	bool                  any     = history->restored;
 
+	history->restored = false;
 	for (size_t i = 0; i < ARRAY_SIZE(slots); i++) {
 		if (*slots[i] == NULL)
 			continue;

@@ -79,8 +79,9 @@ continues(const struct sys_state *later, const struct sys_state *state)
 	return members.n == 0 && later->members.n == 0;
 }
 
+/* With its last start, the leader can refuse a rank's outdated storage. */
 static int
-keep_replacements(struct sys_txn *t, const struct sys_state *state, const struct sys_state *later)
+keep_later_storage(struct sys_txn *t, const struct sys_state *state, const struct sys_state *later)
 {
 	struct sys_members saved = sys_state_members(state);
 	struct sys_members known = sys_state_members(later);
@@ -92,10 +93,13 @@ keep_replacements(struct sys_txn *t, const struct sys_state *state, const struct
 
 		if (current == NULL || !str_eq(current->addr, member.addr) ||
 		    current->incarnation < member.incarnation ||
-		    sys_members_by_uuid(&saved, &current->uuid) != NULL)
+		    (str_eq(current->uuid.s, member.uuid.s)
+			 ? current->incarnation == member.incarnation
+			 : sys_members_by_uuid(&saved, &current->uuid) != NULL))
 			continue;
-		member.uuid = current->uuid;
-		r           = sys_txn_put_member(t, &member);
+		member.uuid        = current->uuid;
+		member.incarnation = current->incarnation;
+		r                  = sys_txn_put_member(t, &member);
 	}
 	return r;
 }
@@ -127,6 +131,28 @@ drop_drains(struct sys_txn *t, const struct sys_state *state)
 	return r;
 }
 
+/*
+ * The leader knows outdated storage by a start that it lacks, and a backup lacks the later starts too.
+ * The replaced database is no proof, since it may be on the very host that was set back.
+ */
+static int
+mark_restored(struct sys_txn *t, const struct sys_state *state, const struct sys_pool *pool)
+{
+	_cleanup_(freep) char *text = NULL;
+	Health__PoolHistory   *history;
+	char                   key[sizeof(SYS_ATTR_POOL_HISTORY) + sizeof(pool->uuid.s)];
+
+	(void)snprintf(key, sizeof(key), SYS_ATTR_POOL_HISTORY "%s", pool->uuid.s);
+	history = (Health__PoolHistory *)sys_attr_to_message(&health__pool_history__descriptor,
+							     sys_state_attr(state, key) ?: "");
+	if (history == NULL)
+		return -ENOMEM;
+	history->restored = true;
+	text              = sys_attr_from_message(&history->base);
+	health__pool_history__free_unpacked(history, NULL);
+	return text != NULL ? sys_txn_set_attr(t, key, text) : -ENOMEM;
+}
+
 /* Half of the range is left for ordinary use. */
 static uint32_t
 skip(uint32_t counter, uint64_t gap)
@@ -146,8 +172,10 @@ sys_stale_state_secure(struct sys_txn *t, const struct sys_state *state,
 
 	if (r == 0 && env->is_backup)
 		r = drop_drains(t, state);
+	for (size_t i = 0; r == 0 && env->is_backup && i < state->pools.n; i++)
+		r = mark_restored(t, state, state->pools.v[i]);
 	if (r == 0 && continued)
-		r = keep_replacements(t, state, old);
+		r = keep_later_storage(t, state, old);
 	if (!env->is_current && !(continued && env->was_only_copy)) {
 		map = skip(map, SYS_MAP_VERSION_GAP);
 		/* The random part separates two restores of one backup. Engines need memory for the gap. */

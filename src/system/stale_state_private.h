@@ -24,9 +24,9 @@ struct sys_stale_env {
 };
 
 /*
- * Holds unfinished pools, and forgets pending deletions and the drains of a backup.
- * Keeps the UUIDs of ranks that were replaced
- * later. Moves the first new rank and the map version beyond all that engines may have seen.
+ * Holds unfinished pools, and forgets pending deletions. Of a backup it forgets the drains, and marks the
+ * pools as restored. Keeps the later UUIDs and starts of ranks from the replaced database. Moves the
+ * first new rank and the map version beyond all that engines may have seen.
  */
 int sys_stale_state_secure(struct sys_txn *t, const struct sys_state *state,
 			   const struct sys_stale_env *env);

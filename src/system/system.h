@@ -144,6 +144,7 @@ const struct sys_pool *sys_db_pool_by_label(const struct sys_db *db, const char 
 #define SYS_ATTR_FINDING "mgmt.finding." /* what the checker found, by number */
 #define SYS_ATTR_POOL_LEFT                                                                         \
 	"mgmt.pool_left." /* by UUID of a pool that is gone: ranks that may keep parts */
+#define SYS_ATTR_POOL_HISTORY "mgmt.pool_history." /* by UUID: a health.PoolHistory */
 const char *sys_db_attr(const struct sys_db *db, const char *key);
 /* The same for many keys in ascending order. *position starts as 0. */
 const char *sys_db_attr_from(const struct sys_db *db, const char *key, size_t *position);

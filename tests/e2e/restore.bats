@@ -181,6 +181,8 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	dmg pool import "$new_pond" --label lake
 	leads_to lake "$new_pond"
 	dmg pool destroy --force --recursive pond
+	dmg pool acknowledge tank
+	dmg pool acknowledge staging
 	wait_until 20 health_says '^OK'
 }
 
@@ -325,6 +327,21 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	mv "$H/snapshot" "$H/1/scm0"
 	on 1 start_server
 	wait_until 60 grep -q 'new ranks skip numbers' "$H/1/log/server.log"
+}
+
+@test "after a restore health does not vouch for storage that may be as old as the backup" {
+	some_hosts 2
+	filled_pool tank --ranks 1
+	dmg system backup "$H/backup"
+	each_host stop_server
+	rm -r "$H/1/scm0/control_raft"
+	on 1 ms restore -p "$H/backup"
+	each_host start_server
+	await_ranks 2
+	wait_until 20 dmg system health --ignore POOL_UNCHECKED
+	fails 'newest storage: dmg pool acknowledge tank' dmg system health
+	dmg pool acknowledge tank
+	wait_until 20 health_says '^OK'
 }
 
 @test "health finds the database after the engines were reordered" {

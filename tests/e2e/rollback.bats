@@ -55,6 +55,16 @@ is_refused() {
 	[ "$(kv get tank box a)" = new ]
 }
 
+@test "a restore keeps the starts that the replaced database knows" {
+	dmg pool create --scm-size 32M --ranks 1 tank
+	dmg system backup "$H/backup"
+	roll_back a
+	on 1 stop_server
+	"$BIN/daos_server" ms restore -f -p "$H/backup" -o "$H/1/conf/server.yml"
+	on 1 start_server
+	is_refused
+}
+
 @test "a start that does not join hides no rollback, and an administrator can accept it" {
 	dmg pool create --scm-size 32M --ranks 1 tank
 	roll_back a

@@ -9,7 +9,7 @@
 #include "server/request/call.h"
 #include "system/attr_message.h"
 
-#define PREFIX    SYS_ATTR_MGMT "pool_history."
+#define PREFIX    SYS_ATTR_POOL_HISTORY
 #define PRUNE_MAX 64
 
 struct key {
