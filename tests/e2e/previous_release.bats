@@ -204,3 +204,29 @@ incarnations() { dmg_json system query | jq -c '[.response.members | sort_by(.ad
 	[ "$(dmg_json pool query tank | jq -c .response.disabled_ranks)" = '[]' ]
 	[ "$(dmg_json pool get-prop tank self_heal | jq -r '.response[0].value')" = 'exclude;rebuild' ]
 }
+
+@test "0.3.0: its bundles install, and its revocations hold after a reexec and a restart" {
+	local pair
+	use_release 0.3.0
+	new_previous_system 1 1
+	sed "s|/var/lib/daos|$H/data|; s|/var/log/daos|$H|" "$TOP/packaging/examples/server-template.yml" >"$H/template.yml"
+	"$PREVIOUS_BIN/daos_server" bundle create "$H/ca" --key ec:P-256 --servers 127.0.0.1 --template "$H/template.yml"
+	for pair in daos_server:server dmg:admin daos_agent:client; do
+		"$BIN/${pair%:*}" bundle install --dir "$H/etc" --owner "$(id -un)" "$H/ca/${pair#*:}.bundle"
+	done
+	for pair in server admin agent; do
+		cmp "$H/ca/$pair.key" "$H/etc/certs/$pair.key"
+	done
+	"$BIN/daos_server" config check -o "$H/etc/daos_server.yml"
+
+	"$PREVIOUS_BIN/daos_server" cert issue "$H/certs" --role admin --name bob --key ec:P-256
+	sed 's/admin\./bob./' "$H/conf/control.yml" >"$H/conf/bob.yml"
+	is_refused() { [[ $("$DMG" -o "$H/conf/bob.yml" storage scan 2>&1) == *'certificate has been revoked'* ]]; }
+	previous_dmg system revoke "$H/certs/bob.crt"
+	on 1 move_to "$BIN"
+	is_refused
+	on 1 stop_server
+	on 1 start_again
+	is_refused
+	dmg system revoke --list | grep ' bob '
+}
