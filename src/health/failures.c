@@ -29,8 +29,7 @@ static const struct {
 	 "read the engine logs of this host; if it lasts, " HEALTH_FIX_RESTART},
     [HEALTH__SERVER_FAILURE__KIND__FABRIC_SPLIT] =
 	{HEALTH_FABRIC_SPLIT, true,
-	 "check the fabric, and that each fabric_iface is on it; the log of this host names the "
-	 "ranks"},
+	 "check the fabric, and that each fabric_iface is on it; see also the log of this host"},
 };
 
 void

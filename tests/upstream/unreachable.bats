@@ -51,6 +51,16 @@ start_hosts() {
 	expect "RANK_NOT_JOINED.*$(address 3).*can reach the engine's fabric_iface" health --refresh
 }
 
+@test "unreachable: a leader's engine that nobody has reached is an error until the fabric is repaired" {
+	routed_site 3
+	each_host config_line 'crt_timeout: 10'
+	cut_off 1
+	start_hosts
+	expect '^\[ERROR\] FABRIC_SPLIT' health --refresh
+	connect_all
+	wait_until 240 reports_only
+}
+
 @test "unreachable: halves that never reached each other are an error" {
 	routed_site 4
 	for a in 1 2; do

@@ -33,9 +33,12 @@ struct srv_exclusion {
 	struct avail_failures failures;
 	struct loop_timer    *timer; /* of the next poll */
 	VEC(struct srv_exclusion_waiter) waiters;
-	uint64_t completed_poll; /* the highest */
-	size_t   commits;
-	bool     inheriting; /* the new leader has not asked its own engine yet */
+	uint64_t           completed_poll; /* the highest */
+	size_t             commits;
+	struct loop_timer *map_timer;
+	bool map_has_left; /* in this term; a later cut makes the other engines report a death */
+	unsigned isolated_polls; /* in a row, that found the group map only on this host */
+	bool     inheriting;     /* the new leader has not asked its own engine yet */
 };
 
 struct srv_poller {

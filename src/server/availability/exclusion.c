@@ -10,10 +10,17 @@
 #include "server/host/failures.h"
 
 #define OWN_ENGINE_MS 10000
+#define CRT_TIMEOUT_S 60 /* the engine's default */
+/* Half a timeout apart. A broadcast that waits for a dead rank delays the next by one timeout. */
+#define ISOLATION_POLLS 5
 
 #define SPLIT_TEXT                                                                                 \
 	"the fabric does not connect all engines: some hold others dead, but too few to exclude "  \
 	"them, so pools with ranks on both sides are unavailable"
+
+#define ISOLATION_TEXT                                                                             \
+	"the fabric does not connect the leader's engine with the others: no engine of another "   \
+	"host has got the group map from it"
 
 struct commit {
 	struct srv_availability *s;
@@ -58,11 +65,28 @@ wake_waiters(struct srv_exclusion *x, uint64_t poll, int err, const struct fault
 	}
 }
 
+static void
+report_split(struct srv_availability *s)
+{
+	const char *text = avail_failures_are_disputed(&s->exclusion.failures) ? SPLIT_TEXT : NULL;
+
+	if (s->exclusion.isolated_polls >= ISOLATION_POLLS)
+		text = ISOLATION_TEXT;
+	if (text == NULL) {
+		srv_failure_clear(SRV_FAILURE_FABRIC_SPLIT);
+	} else if (!str_eq(srv_failure_text(SRV_FAILURE_FABRIC_SPLIT), text)) {
+		srv_failure_log(SRV_FAILURE_FABRIC_SPLIT, "%s", text);
+		srv_eventlog_note(s->deps.eventlog, "fabric_split", SRV_SEV_ERROR, "%s", text);
+	}
+}
+
 void
 srv_exclusion_reset(struct srv_availability *s)
 {
 	avail_failures_fini(&s->exclusion.failures);
-	srv_failure_clear(SRV_FAILURE_FABRIC_SPLIT);
+	if (srv_availability_db(s) == NULL)
+		s->exclusion.isolated_polls = 0;
+	report_split(s);
 	wake_waiters(&s->exclusion, UINT64_MAX, srv_availability_db(s) != NULL ? 0 : -ECANCELED,
 		     NULL);
 }
@@ -144,17 +168,6 @@ apply(struct srv_availability *s, const struct avail_failure_verdict *v)
 			   v->rank);
 }
 
-static void
-report_split(struct srv_availability *s, bool split)
-{
-	if (!split) {
-		srv_failure_clear(SRV_FAILURE_FABRIC_SPLIT);
-	} else if (str_empty(srv_failure_text(SRV_FAILURE_FABRIC_SPLIT))) {
-		srv_failure_log(SRV_FAILURE_FABRIC_SPLIT, SPLIT_TEXT);
-		srv_eventlog_note(s->deps.eventlog, "fabric_split", SRV_SEV_ERROR, SPLIT_TEXT);
-	}
-}
-
 void
 srv_exclusion_polled(struct srv_availability *s, const struct avail_poll *poll)
 {
@@ -169,7 +182,7 @@ srv_exclusion_polled(struct srv_availability *s, const struct avail_poll *poll)
 	}
 	in = read_input(s);
 	r  = avail_failures_judge(&x->failures, &in, poll, &verdicts);
-	report_split(s, avail_failures_are_disputed(&x->failures));
+	report_split(s);
 	vec_foreach (&verdicts.list, verdict)
 		apply(s, verdict);
 	vec_fini(&verdicts.list);
@@ -276,6 +289,60 @@ srv_examine_ranks(const uint32_t *ranks, size_t n, sys_done_cb cb, void *cb_arg,
 	return r;
 }
 
+/* ---- an engine that nobody has ever reached reports no death, and others do not know of it ---- */
+
+static void
+schedule_map_poll(struct srv_availability *s)
+{
+	uint64_t timeout_s = s->deps.host->cfg->fabric.crt_timeout ?: CRT_TIMEOUT_S;
+
+	if (!s->exclusion.map_has_left && !loop_timer_active(s->exclusion.map_timer))
+		loop_timer_start(s->exclusion.map_timer, MAX(timeout_s * 500, (uint64_t)5000), 0);
+}
+
+static bool
+is_isolated(struct srv_availability *s, const struct avail_poll *poll)
+{
+	size_t n_here = 0, n_elsewhere = 0, n_without = 0;
+
+	for (size_t i = 0; i < poll->n_hosts; i++)
+		vec_foreach (&poll->hosts[i].engines, engine) {
+			const struct sys_member *m =
+			    sys_db_member(srv_availability_db(s), engine->rank);
+
+			if (har_harness_find_rank(s->deps.harness, engine->rank) != NULL)
+				n_here += engine->answered;
+			else if (engine->answered)
+				n_elsewhere++;
+			else
+				n_without += m != NULL && m->state == SYS_MEMBER_JOINED;
+		}
+	s->exclusion.map_has_left = n_elsewhere > 0;
+	return n_here > 0 && n_elsewhere == 0 && n_without > 0;
+}
+
+static void
+on_map_polled(const struct avail_poll *poll, void *arg)
+{
+	struct srv_availability *s = arg;
+
+	if (poll != NULL && is_isolated(s, poll)) {
+		s->exclusion.isolated_polls++;
+		schedule_map_poll(s);
+	} else {
+		s->exclusion.isolated_polls = 0;
+	}
+	report_split(s);
+}
+
+static void
+on_map_poll_due(struct loop_timer *t, void *arg)
+{
+	if (srv_availability_db(arg) == NULL ||
+	    srv_poll(arg, AVAIL_POLL_MAP, on_map_polled, arg) < 0)
+		on_map_polled(NULL, arg);
+}
+
 /* ---- a new leader ---- */
 
 static void
@@ -302,7 +369,10 @@ on_group_updated(void *arg)
 	struct srv_availability *s   = arg;
 	Mgmt__GetGroupStatusReq  req = MGMT__GET_GROUP_STATUS_REQ__INIT;
 
-	if (s->exclusion.inheriting && srv_availability_db(s) != NULL)
+	if (srv_availability_db(s) == NULL)
+		return;
+	schedule_map_poll(s);
+	if (s->exclusion.inheriting)
 		s->exclusion.inheriting =
 		    har_harness_call(s->deps.harness, DRPC_MGMT_GROUP_STATUS_GET, &req.base,
 				     OWN_ENGINE_MS, on_own_view, s, NULL) < 0;
@@ -313,13 +383,15 @@ on_step_up(void *arg)
 {
 	struct srv_availability *s = arg;
 
-	s->exclusion.inheriting = true;
+	s->exclusion.inheriting   = true;
+	s->exclusion.map_has_left = false;
 }
 
 int
 srv_exclusion_init(struct srv_availability *s)
 {
 	return loop_timer_new(s->loop, on_poll_due, s, &s->exclusion.timer)
+		   ?: loop_timer_new(s->loop, on_map_poll_due, s, &s->exclusion.map_timer)
 		   ?: srv_db_subscribe(s->deps.database, SRV_DB_STEPPED_UP, on_step_up, s)
 		   ?: srv_group_subscribe(s->deps.group, on_group_updated, s);
 }

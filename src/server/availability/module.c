@@ -174,8 +174,9 @@ srv_availability_detach(struct srv_availability *s)
 		return;
 	s->timer = loop_timer_free(s->timer);
 	on_step_down(s);
-	s->poller.timer    = loop_timer_free(s->poller.timer);
-	s->exclusion.timer = loop_timer_free(s->exclusion.timer);
+	s->poller.timer        = loop_timer_free(s->poller.timer);
+	s->exclusion.timer     = loop_timer_free(s->exclusion.timer);
+	s->exclusion.map_timer = loop_timer_free(s->exclusion.map_timer);
 }
 
 struct srv_availability *
