@@ -128,6 +128,7 @@ run(void *arg)
 	switch (w->kind) {
 	case WORK_CHECK:
 		w->err = run_check(w);
+		stor_claim(w->storage, w->idx);
 		break;
 	case WORK_PREPARE:
 		w->err = run_prepare(w);

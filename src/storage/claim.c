@@ -1,6 +1,6 @@
 /*
- * A claim is a read lock on one byte of the root directory, whose offset is a hash of a file's path and
- * inode. The storage itself cannot carry it: an open file there would prevent an unmount, and a mark would
+ * A claim is a read lock on one byte of the root directory, whose offset is a hash of a file's
+ * identity. The storage itself cannot carry it: an open file there would prevent an unmount, and a mark would
  * be copied to a clone. A claim ends with its server.
  */
 #include "claim.h"
@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 
 #include "common/fs.h"
+#include "leftovers.h"
 
 typedef int (*path_fn)(const struct stor_host *h, const char *path, struct fault *f);
 
@@ -24,23 +25,28 @@ stor_claim_open(void)
 
 /* FNV-1a. */
 static uint64_t
-mix(uint64_t hash, const void *data, size_t len)
+mix(uint64_t hash, uint64_t value)
 {
-	for (size_t i = 0; i < len; i++)
-		hash = (hash ^ ((const uint8_t *)data)[i]) * 0x100000001b3ULL;
+	for (unsigned shift = 0; shift < 64; shift += 8)
+		hash = (hash ^ ((value >> shift) & 0xff)) * 0x100000001b3ULL;
 	return hash;
 }
 
-/* path has no links. */
+/* The same through every mount. The birth time, or else the path, tells a reused inode apart. */
 static bool
 lock_for(const char *path, short type, struct flock *ret)
 {
-	uint64_t    hash = mix(0xcbf29ce484222325ULL, path, strlen(path));
-	struct stat st;
+	struct statx st;
+	uint64_t     hash = 0xcbf29ce484222325ULL;
 
-	if (stat(path, &st) < 0)
+	if (statx(AT_FDCWD, path, 0, STATX_INO | STATX_BTIME, &st) < 0)
 		return false;
-	hash = mix(mix(hash, &st.st_dev, sizeof(st.st_dev)), &st.st_ino, sizeof(st.st_ino));
+	hash = mix(mix(mix(hash, st.stx_dev_major), st.stx_dev_minor), st.stx_ino);
+	if ((st.stx_mask & STATX_BTIME) != 0)
+		hash = mix(mix(hash, (uint64_t)st.stx_btime.tv_sec), st.stx_btime.tv_nsec);
+	else
+		for (const char *c = path; *c != '\0'; c++)
+			hash = mix(hash, (uint8_t)*c);
 	*ret = (struct flock){
 	    .l_type = type, .l_whence = SEEK_SET, .l_start = (off_t)(hash >> 2), .l_len = 1};
 	return true;
@@ -93,7 +99,7 @@ each_path(const struct stor_host *h, const struct stor_engine *e, path_fn fn, st
 void
 stor_claim(const struct stor_host *h, unsigned idx)
 {
-	if (h->claim_fd > 0 && fs_exists(h->engines[idx].superblock))
+	if (h->claim_fd > 0 && stor_engine_has_data(h, &h->engines[idx]))
 		(void)each_path(h, &h->engines[idx], claim, NULL); /* always 0 */
 }
 

@@ -285,7 +285,7 @@ stor_host_new(const struct stor_host_opts *opts, struct stor_host **ret, struct 
 		(void)stor_host_free(h); /* always NULL */
 		return r;
 	}
-	h->claim_fd = stor_claim_open();
+	h->claim_fd = opts->is_server ? stor_claim_open() : -EBADF;
 	*ret = h;
 	return 0;
 }

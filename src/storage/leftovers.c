@@ -207,3 +207,12 @@ stor_superblock_remove(const struct stor_host *h, unsigned idx, struct fault *f)
 				   strerror(-r));
 	return 0;
 }
+
+bool
+stor_engine_has_data(const struct stor_host *h, const struct stor_engine *e)
+{
+	enum stor_leftovers left;
+
+	return fs_exists(e->superblock) || stor_leftovers_find(h, e, &left, NULL) < 0 ||
+	       left == STOR_LEFTOVERS_AT_RISK;
+}

@@ -20,6 +20,8 @@ bool stor_scm_has_pools(const struct stor_engine *e);
 /* Reads only. */
 int stor_leftovers_find(const struct stor_host *h, const struct stor_engine *e,
 			enum stor_leftovers *ret, struct fault *f);
+/* Whether it has a superblock, or may hold pools without one. */
+bool stor_engine_has_data(const struct stor_host *h, const struct stor_engine *e);
 /*
  * Removes the engine's files from its SCM and its control metadata directory. The system database
  * stays, because it may be open and may be the only copy.

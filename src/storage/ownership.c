@@ -21,16 +21,6 @@
 #include "path.h"
 #include "ramdisk.h"
 
-/* Whether the engine has a superblock or pools, and was not erased. In doubt it has. */
-static bool
-has_data(const struct stor_host *h, const struct stor_engine *e)
-{
-	enum stor_leftovers left;
-
-	return fs_exists(e->superblock) || stor_leftovers_find(h, e, &left, NULL) < 0 ||
-	       left == STOR_LEFTOVERS_AT_RISK;
-}
-
 /* ---- directories ---- */
 
 static int
@@ -209,7 +199,7 @@ check_other(const struct stor_host *h, const struct stor_engine *e, const struct
 {
 	int r = check_nesting(e, other, f) ?: check_nesting(other, e, f);
 
-	if (r < 0 || !has_data(h, other))
+	if (r < 0 || !stor_engine_has_data(h, other))
 		return r;
 	return check_database(h, e, other, f) ?: check_devices(h, e, other, f);
 }

@@ -61,6 +61,7 @@ struct stor_host_opts {
 	gid_t       gid;
 	const struct stor_ops *ops; /* NULL: the real system */
 	const struct hw_env   *hw;  /* NULL: the machine */
+	bool is_server; /* it makes claims, and respects those of others; see stor_claim() */
 };
 
 /*
@@ -140,7 +141,7 @@ int stor_engine_after_exit(const struct stor_host *h, unsigned idx, struct fault
 int stor_engine_check_memory(const struct stor_host *h, unsigned idx, struct fault *f);
 
 /*
- * BLOCKING. If the engine has a superblock, no other server of this machine formats its storage for as
+ * BLOCKING. If the engine has data, no other server of this machine formats its storage for as
  * long as h exists.
  */
 void stor_claim(const struct stor_host *h, unsigned idx);

@@ -445,6 +445,24 @@ replace_the_replica() {
 	[ -e "$H/2/scm0/daos_sys/smd" ]
 }
 
+@test "a forced format spares another server's pools behind a bind mount, also without their superblock" {
+	start_system 2
+	on 1 dmg pool create --scm-size 32MB --ranks 1 tank
+	on 2 stop_server
+	rm "$H/2/scm0/superblock"
+	on 2 start_server
+	on 2 wait_until 20 await_format
+	run "$BIN/daos_server" config check --with-hardware -o "$H/2/conf/server.yml"
+	[[ $output == *superblock* && $output != *"another server"* ]]
+	mount --bind "$H/2/scm0" "$H/3/scm0" || skip "cannot make a bind mount"
+	on 3 list_replicas 3
+	on 3 start_server
+	run on 3 dmg storage format --force -l "$NET.3"
+	umount --lazy "$H/3/scm0"
+	[[ $status = 1 && $output == *"that server runs on this machine"* ]]
+	[ -e "$H/2/scm0/daos_sys/smd" ]
+}
+
 @test "the only engine of the only replica is told to take a new rank" {
 	start_system 2
 	on 1 dmg pool create --scm-size 32MB --ranks 1 tank

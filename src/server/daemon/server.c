@@ -358,6 +358,7 @@ open_local(struct srv_server *s, struct fault *f)
 		.hostname = s->host.hostname,
 		.uid      = geteuid(),
 		.gid      = getegid(),
+		.is_server = true,
         };
 	int fd, r;
 
