@@ -20,7 +20,8 @@ static const struct move {
 } moves[_AVAIL_CMD_MAX] = {
     [AVAIL_CMD_STOP]             = {.refused = IN(GIVEN_UP)},
     [AVAIL_CMD_START]            = {.refused = IN(GIVEN_UP)},
-    [AVAIL_CMD_START_SYSTEM]     = {.refused = IN(GIVEN_UP), .spared = IN(HELD)},
+    [AVAIL_CMD_START_SYSTEM]     = {.refused = IN(GIVEN_UP),
+				    .spared  = IN(HELD) | IN(DEGRADED) | IN(DRAINED)},
     [AVAIL_CMD_EXCLUDE]          = {.stores = SYS_MEMBER_ADMIN_EXCLUDED},
     [AVAIL_CMD_CLEAR_EXCLUDE]    = {.skipped = ~IN(GIVEN_UP), .stores = SYS_MEMBER_EXCLUDED},
     [AVAIL_CMD_DRAIN]            = {.refused = IN(GIVEN_UP)},

@@ -124,6 +124,8 @@ a_start_of_the_system_spares_held_ranks_unless_it_has_no_others(void **state)
 	assert_string_equal(acts_on(AVAIL_CMD_START_SYSTEM, "0-3", true), "0,2");
 	assert_string_equal(acts_on(AVAIL_CMD_START_SYSTEM, "1,3", true), "1");
 	assert_string_equal(acts_on(AVAIL_CMD_START, "0-1", false), "0-1");
+	reserve(KIND(MAINTENANCE), PHASE(DOWN), true);
+	assert_string_equal(acts_on(AVAIL_CMD_START_SYSTEM, "0-3", true), "0,2");
 }
 
 static void
