@@ -459,15 +459,15 @@ check_history(const struct pool_check *c)
 	if (history == NULL)
 		return;
 	if (history->restored)
-		report(
-		    c, HEALTH_POOL_UNCHECKED,
-		    "the system database was restored, so a rank whose storage was set back to a "
-		    "snapshot or a copy is not noticed, and would serve outdated data",
-		    NULL,
-		    "if a host was set back, keep clients away and see \"Storage from an older "
-		    "copy\" in docs/repair.md. Only if all ranks have their newest storage: dmg "
-		    "pool acknowledge ",
-		    "");
+		report(c, HEALTH_POOL_UNCHECKED,
+		       "its record was restored or imported, so a rank whose storage was set back "
+		       "to a "
+		       "snapshot or a copy is not noticed, and would serve outdated data",
+		       NULL,
+		       "if a host was set back, keep clients away and see \"Storage from an older "
+		       "copy\" in docs/repair.md. Only if all ranks have their newest storage: dmg "
+		       "pool acknowledge ",
+		       "");
 	if (history->exceeded != NULL) {
 		(void)snprintf(
 		    what, sizeof(what),

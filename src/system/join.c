@@ -500,6 +500,7 @@ find_replaced(const struct sys_members *ms, const struct parsed *p, struct sys_j
 	}
 	if (ms->n == 0) {
 		(void)refuse(out, SYS_JOIN_NOTHING_TO_REPLACE, "empty system membership");
+		fault_resolve(&out->fault, "see dmg system query -v; only if the host never had a rank, run dmg storage format without --replace");
 		return NULL;
 	}
 	for (size_t i = 0; i < ms->n; i++) {

@@ -6,8 +6,9 @@
 #include "common/str.h"
 
 #include "system/db_private.h"
+#include "system/stale_state_private.h"
 
-enum kind { POOL_ADD, POOL_UPDATE, POOL_REMOVE };
+enum kind { POOL_ADD, POOL_IMPORT, POOL_UPDATE, POOL_REMOVE };
 
 struct pool_op {
 	struct sys_op          op;
@@ -72,9 +73,12 @@ pool_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 
 	switch (o->kind) {
 	case POOL_ADD:
+	case POOL_IMPORT:
 		if (old != NULL)
 			return fault_plain(f, -EEXIST, "pool %s already exists", old->uuid.s);
 		r = check_label(&all, &o->p, f);
+		if (r == 0 && o->kind == POOL_IMPORT)
+			r = sys_stale_state_mark_pool(t, &t->scratch, &o->p);
 		return r < 0 ? r : sys_txn_put_pool(t, &o->p);
 	case POOL_UPDATE:
 		if (old == NULL)
@@ -103,6 +107,10 @@ pool_release(struct sys_op *op)
 
 static const struct sys_op_type types[] = {
     [POOL_ADD]    = {.action   = "add pool",
+		     .evaluate = pool_evaluate,
+		     .finish   = pool_finish,
+		     .release  = pool_release},
+    [POOL_IMPORT] = {.action   = "import pool",
 		     .evaluate = pool_evaluate,
 		     .finish   = pool_finish,
 		     .release  = pool_release},
@@ -156,6 +164,14 @@ sys_db_pool_add(struct sys_db *db, const struct sys_pool *p, sys_done_cb cb, voi
 	int r = check_sizes(p->label, p->n_replicas);
 
 	return r < 0 ? r : submit(db, POOL_ADD, p, NULL, cb, arg);
+}
+
+int
+sys_db_pool_import(struct sys_db *db, const struct sys_pool *p, sys_done_cb cb, void *arg)
+{
+	int r = check_sizes(p->label, p->n_replicas);
+
+	return r < 0 ? r : submit(db, POOL_IMPORT, p, NULL, cb, arg);
 }
 
 int

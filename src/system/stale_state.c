@@ -1,5 +1,6 @@
 /* A restore or a recovery takes the database back in time, but not the engines. */
 #include <stdio.h>
+#include <sys/random.h>
 
 #include "common/str.h"
 #include "health/facts.pb-c.h"
@@ -38,11 +39,15 @@ set_first_rank(struct sys_txn *t, uint32_t rank)
 int
 sys_db_skip_ranks(struct sys_db *db, uint32_t rank, sys_done_cb cb, void *arg)
 {
-	char text[sizeof("4294967295")];
+	char     text[sizeof("4294967295")];
+	uint32_t random = 0; /* separates two returns to one snapshot */
 
 	if (rank < sys_state_first_new_rank(&db->state) || rank > INT32_MAX)
 		return -EALREADY;
-	(void)snprintf(text, sizeof(text), "%u", rank + 1 + SYS_RANK_GAP_MIN);
+	if (getrandom(&random, sizeof(random), 0) < 0)
+		return -errno;
+	(void)snprintf(text, sizeof(text), "%u",
+		       rank + 1 + SYS_RANK_GAP_MIN + (random % SYS_RANK_GAP_SPREAD));
 	return sys_db_set_attrs(db, &(struct sys_attr){SYS_ATTR_FIRST_RANK, text}, 1, cb, arg);
 }
 
@@ -135,8 +140,9 @@ drop_drains(struct sys_txn *t, const struct sys_state *state)
  * The leader knows outdated storage by a start that it lacks, and a backup lacks the later starts too.
  * The replaced database is no proof, since it may be on the very host that was set back.
  */
-static int
-mark_restored(struct sys_txn *t, const struct sys_state *state, const struct sys_pool *pool)
+int
+sys_stale_state_mark_pool(struct sys_txn *t, const struct sys_state *state,
+			  const struct sys_pool *pool)
 {
 	_cleanup_(freep) char *text = NULL;
 	Health__PoolHistory   *history;
@@ -173,7 +179,7 @@ sys_stale_state_secure(struct sys_txn *t, const struct sys_state *state,
 	if (r == 0 && env->is_backup)
 		r = drop_drains(t, state);
 	for (size_t i = 0; r == 0 && env->is_backup && i < state->pools.n; i++)
-		r = mark_restored(t, state, state->pools.v[i]);
+		r = sys_stale_state_mark_pool(t, state, state->pools.v[i]);
 	if (r == 0 && continued)
 		r = keep_later_storage(t, state, old);
 	if (!env->is_current && !(continued && env->was_only_copy)) {

@@ -30,3 +30,6 @@ struct sys_stale_env {
  */
 int sys_stale_state_secure(struct sys_txn *t, const struct sys_state *state,
 			   const struct sys_stale_env *env);
+/* Makes health withhold its OK for the pool until an administrator acknowledges it. */
+int sys_stale_state_mark_pool(struct sys_txn *t, const struct sys_state *state,
+			      const struct sys_pool *pool);

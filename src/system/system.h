@@ -266,6 +266,8 @@ int sys_db_check_providers(struct sys_db *db, const char *providers, sys_provide
 /* ---- pools (pool_changes.c) ---- */
 /* Adds a record, copied. -EEXIST: the UUID is known; fault 609: another pool has the label. */
 int sys_db_pool_add(struct sys_db *db, const struct sys_pool *p, sys_done_cb cb, void *arg);
+/* The same for a pool that engines hold. It counts as restored, since its ranks may have been forgotten too. */
+int sys_db_pool_import(struct sys_db *db, const struct sys_pool *p, sys_done_cb cb, void *arg);
 
 struct sys_pool_change {
 	bool                set_state;

@@ -183,6 +183,9 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	dmg pool destroy --force --recursive pond
 	dmg pool acknowledge tank
 	dmg pool acknowledge staging
+	wait_until 20 health_says 'POOL_UNCHECKED.*dmg pool acknowledge lake'
+	dmg pool acknowledge lake
+	dmg pool acknowledge late
 	wait_until 20 health_says '^OK'
 }
 
@@ -308,6 +311,27 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	on 2 start_server
 	await_ranks 3
 	[ "$(rank_of 2)" = 1 ]
+}
+
+@test "a forgotten host that joins keeps new hosts from the ranks of others" {
+	new_hosts 4 1
+	on 1 start_server --auto-format
+	await_ranks 1
+	on 1 stop_server
+	cp -a "$H/1/scm0" "$H/snapshot"
+	on 1 start_server
+	for i in 2 3; do
+		on "$i" start_server --auto-format
+		await_ranks "$i"
+	done
+	for i in 1 2 3; do on "$i" stop_server KILL; done
+	rm -r "$H/1/scm0"
+	mv "$H/snapshot" "$H/1/scm0"
+	for i in 1 2; do on "$i" start_server; done
+	await_ranks 2
+	on 4 start_server --auto-format
+	await_ranks 3
+	[ "$(rank_of 4)" -gt 2 ]
 }
 
 @test "a host that saw the replica die reports the rank that the replica has forgotten" {

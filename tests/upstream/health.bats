@@ -98,6 +98,7 @@ bats_require_minimum_version 1.5.0
 	size=$(dmg_json pool query tank | jq '.response.tier_stats[0].total')
 	dmg pool extend tank --ranks 0
 	dmg pool acknowledge retired
+	dmg pool acknowledge tank
 	expect '^OK$' health
 	[ "$(dmg_json pool query tank | jq '.response.tier_stats[0].total')" = $((2 * size)) ]
 	is_intact tank/box

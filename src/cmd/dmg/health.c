@@ -257,8 +257,7 @@ dmg_pool_acknowledge(struct cli_call *call, void *args, struct cli_error *e)
 		return request_failed(call, r, &error, e);
 	if (any)
 		escape_addf(&out,
-			    "The failures of pool %s are acknowledged. Damaged containers stay "
-			    "damaged.\n",
+			    "The reports on pool %s are acknowledged. That repairs nothing.\n",
 			    a->pool);
 	else
 		escape_addf(&out, "Pool %s has no failure to acknowledge.\n", a->pool);

@@ -39,21 +39,17 @@ on_ranks_skipped(int err, const struct fault *f, void *arg)
 		    "was set back; new ranks skip numbers");
 }
 
-/* A replica that was set back to a snapshot has forgotten the ranks that it gave out since. */
-static void
-skip_forgotten_ranks(struct srv_discovery *s, struct rpc_call *call, const Admin__CheckInReq *req)
+void
+srv_discovery_note_rank(struct srv_discovery *s, struct rpc_call *call, uint32_t rank)
 {
-	struct sys_db *db      = srv_db_get(s->deps.database);
-	uint64_t       system  = rpc_call_system_id(call).system;
-	uint32_t       highest = 0;
+	struct sys_db *db     = srv_db_get(s->deps.database);
+	uint64_t       system = rpc_call_system_id(call).system;
 	int            r;
 
-	if (system == 0 || system != srv_discovery_database_id(s))
+	if (system == 0 || system != srv_discovery_database_id(s) || rank == 0 ||
+	    sys_db_member(db, rank) != NULL)
 		return;
-	for (size_t i = 0; i < req->n_engines; i++)
-		if (sys_db_member(db, req->engines[i]->rank) == NULL)
-			highest = MAX(highest, req->engines[i]->rank);
-	r = highest > 0 ? sys_db_skip_ranks(db, highest, on_ranks_skipped, NULL) : -EALREADY;
+	r = sys_db_skip_ranks(db, rank, on_ranks_skipped, NULL);
 	if (r < 0 && r != -EALREADY)
 		on_ranks_skipped(r, NULL, NULL);
 }
@@ -74,8 +70,8 @@ srv_handle_check_in(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 
 		if (m != NULL && str_eq(m->uuid.s, req->engines[i]->uuid))
 			members[resp.n_member_uuids++] = req->engines[i]->uuid;
+		srv_discovery_note_rank(s, call, req->engines[i]->rank);
 	}
-	skip_forgotten_ranks(s, call, req);
 	if (req->has_refused_engine &&
 	    sys_join_addr(req->address, rpc_call_peer_ip(call), address) == 0)
 		srv_refused_note(s, address);

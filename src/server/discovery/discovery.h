@@ -45,6 +45,11 @@ bool srv_discovery_knows_replicas(const struct srv_discovery *s);
 bool srv_discovery_hold_for_check_in(struct srv_discovery *s, struct rpc_call *call);
 /* Tells the leader the ranks of this host, if it has any. For a sign that the database lacks them. */
 void srv_discovery_check_in(struct srv_discovery *s);
+/*
+ * On the leader: the caller has an engine with this rank. If the database has not given it out, it was set
+ * back to a snapshot, and new ranks skip numbers.
+ */
+void srv_discovery_note_rank(struct srv_discovery *s, struct rpc_call *call, uint32_t rank);
 /* What a leader tells hosts. It borrows until the loop runs again. */
 Admin__SystemInfo srv_discovery_describe(const struct srv_discovery *s);
 /* The address of host idx among those that lately reported a refused engine; NULL after the last. */

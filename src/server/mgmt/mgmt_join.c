@@ -580,6 +580,7 @@ srv_join(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 		*j = (struct srv_join){
 		    .s = s, .call = call, .req = (Mgmt__JoinReq *)srv_dup_message(msg)};
 		if (j->req != NULL) {
+			srv_discovery_note_rank(s->discovery, call, j->req->rank);
 			r = sys_join_addr(j->req->addr, rpc_call_peer_ip(call), j->addr);
 			if (r < 0)
 				fault_plain(&f, r,

@@ -161,7 +161,7 @@ store(int err, const struct fault *f, void *arg)
 					  .n_replicas = x->record.n_replicas};
 	r      = sys_db_pool(db, &x->record.uuid) != NULL
 		     ? sys_db_pool_update(db, &x->record.uuid, &change, on_stored, x)
-		     : sys_db_pool_add(db, &x->record, on_stored, x);
+		     : sys_db_pool_import(db, &x->record, on_stored, x);
 	if (r < 0)
 		fail(x, r, NULL);
 }
