@@ -58,7 +58,7 @@ struct rpc_wire {
 	struct rpc_wire           *dirty_next;
 	bool                       out_of_memory;
 	bool                       queued;    /* its handshake waits for the processor */
-	uint64_t                   queued_ms; /* since when */
+	uint64_t                   queued_ms; /* since when it is queued or resumed; 0: it has had its turn */
 	uint64_t                   waited_ms; /* total of the finished waits */
 	LIST_ENTRY(rpc_wire)       queue_link;
 	LIST_ENTRY(rpc_wire)       loop_link;
