@@ -7,16 +7,12 @@
  * clients that are about to time out, and an administrator would wait behind all of them.
  *
  * Outgoing connections have a budget and a queue of their own. A leader must reach its followers
- * however many clients arrive, and must accept clients while it dials every host. A fan-out starts a
- * new handshake for each one that ends, so the oldest would wait until its server gives up. An outgoing
- * handshake that is overdue therefore continues whatever the budget.
+ * however many clients arrive, and must accept clients while it dials every host.
  */
 #include "wire_private.h"
 
-#define BUDGET_NS     (UINT64_C(10) * 1000 * 1000)
-#define RESUME_BATCH  16   /* those that exceed the budget return to the queue */
-#define OVERDUE_MS    1000 /* a server waits for 10 s */
-#define OVERDUE_BATCH 4
+#define BUDGET_NS    (UINT64_C(10) * 1000 * 1000)
+#define RESUME_BATCH 16 /* those that exceed the budget return to the queue */
 
 static struct rpc_handshakes *
 queue_of(const struct rpc_wire *w)
@@ -69,33 +65,11 @@ resume_batch(struct rpc_handshakes *queue)
 }
 
 static void
-resume_overdue(struct rpc_handshakes *queue)
-{
-	uint64_t now = rpc_now_ms();
-
-	for (int i = 0; i < OVERDUE_BATCH; i++) {
-		struct rpc_wire *oldest     = NULL, *w;
-		uint64_t         longest_ms = OVERDUE_MS;
-
-		LIST_FOREACH(w, &queue->waiting, queue_link)
-		if (w->waited_ms + (now - w->queued_ms) >= longest_ms) {
-			longest_ms = w->waited_ms + (now - w->queued_ms);
-			oldest     = w;
-		}
-		if (oldest == NULL)
-			return;
-		rpc_handshake_dequeue(oldest);
-		rpc_wire_resume(oldest);
-	}
-}
-
-static void
 renew_budget(struct rpc_msg *m)
 {
 	struct rpc_loop *l = container_of(m, struct rpc_loop, renewal);
 
 	l->renewal_posted = false;
-	resume_overdue(&l->outgoing);
 	resume_batch(&l->outgoing);
 	resume_batch(&l->incoming);
 	if (LIST_EMPTY(&l->outgoing.waiting) && LIST_EMPTY(&l->incoming.waiting))
@@ -108,8 +82,7 @@ bool
 rpc_handshake_must_wait(const struct rpc_wire *w)
 {
 	return w->state == RPC_WIRE_HANDSHAKE && rpc_tls_next_is_costly(w) &&
-	       queue_of(w)->spent_ns >= BUDGET_NS &&
-	       (SSL_is_server(w->ssl) || w->waited_ms < OVERDUE_MS);
+	       queue_of(w)->spent_ns >= BUDGET_NS;
 }
 
 void

@@ -284,25 +284,6 @@ test_own_connection_does_not_wait_behind_clients(void **state)
 	fixture_stop(&f);
 }
 
-static void
-test_own_handshake_that_is_overdue_passes_the_budget(void **state)
-{
-	SSL_CTX         *ctx  = SSL_CTX_new(TLS_method());
-	struct rpc_loop *loop = calloc(1, sizeof(*loop));
-	struct rpc_wire  w    = {.loop = loop, .ssl = SSL_new(ctx), .state = RPC_WIRE_HANDSHAKE};
-
-	loop->incoming.spent_ns = loop->outgoing.spent_ns = UINT64_MAX;
-	SSL_set_connect_state(w.ssl);
-	assert_true(rpc_handshake_must_wait(&w));
-	w.waited_ms = 5000;
-	assert_false(rpc_handshake_must_wait(&w));
-	SSL_set_accept_state(w.ssl); /* clients that have waited long may be gone */
-	assert_true(rpc_handshake_must_wait(&w));
-	SSL_free(w.ssl);
-	SSL_CTX_free(ctx);
-	free(loop);
-}
-
 /* What a server says last comes together with its end. */
 static void *
 refuse_client(void *arg)
@@ -352,7 +333,6 @@ main(void)
 	    cmocka_unit_test(test_waiting_for_the_server_is_no_timeout),
 	    cmocka_unit_test(test_newest_client_is_served_before_the_queue),
 	    cmocka_unit_test(test_own_connection_does_not_wait_behind_clients),
-	    cmocka_unit_test(test_own_handshake_that_is_overdue_passes_the_budget),
 	    cmocka_unit_test(test_a_server_that_refuses_is_heard),
 	};
 
