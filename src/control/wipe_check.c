@@ -9,8 +9,8 @@
 #define FIELD_NUMBER 1040
 /* A server cannot know that silent hosts are gone for good. */
 #define UNLESS_UNNEEDED                                                                            \
-	". Only if all pools of that system are given up, or dmg system health shows its "         \
-	"database on another host: add --discard-database"
+	". Only if that system is given up with all its pools (see dmg system health): add "       \
+	"--discard-database"
 
 /* ---- the rule ---- */
 

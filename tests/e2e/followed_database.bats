@@ -270,7 +270,8 @@ replace_the_replica() {
 	on 3 start_server
 	on 3 wait_until 20 logged 'has no leader'
 	run -1 dmg storage format --force -l "$NET.3"
-	[[ $output == *"code = 509"*"no majority"*"add --discard-database"* ]]
+	[[ $output == *"code = 509"*"no majority"*"is given up"*"add --discard-database"* ]]
+	[[ $output != *"on another host"* ]] # a second copy is no quorum
 	run -1 dmg storage format --discard-database -l "$NET.3"
 	[[ $output == *"needs --force"* ]]
 	dmg storage format --force --discard-database --dry-run -l "$NET.3"
