@@ -56,6 +56,17 @@ is_member(const Admin__CheckInResp *resp, const struct har_instance *i)
 	return false;
 }
 
+/* A host that went ahead of its copy would make that count as abandoned, with all that only it holds. */
+static bool
+keeps_other_copy(const struct srv_discovery *s, struct db_ref offer)
+{
+	const struct srv_db *db = s->deps.database;
+
+	return db_ref_differs(har_harness_database(s->harness), offer) && srv_db_is_replica(db) &&
+	       srv_db_state(db) != SRV_DB_NONE && !srv_db_is_blank(db) && !srv_db_has_failed(db) &&
+	       srv_db_ref(db).id != offer.id;
+}
+
 static void
 take_answer(struct srv_discovery *s, const Admin__CheckInResp *resp)
 {
@@ -64,7 +75,8 @@ take_answer(struct srv_discovery *s, const Admin__CheckInResp *resp)
 
 	if (resp->system == NULL || srv_learned_from_info(resp->system, &learned) < 0 ||
 	    (own != 0 ? own != learned.system_id : resp->n_member_uuids == 0) ||
-	    !db_ref_may_follow(har_harness_database(s->harness), srv_leader_database(resp->system)))
+	    !db_ref_may_follow(har_harness_database(s->harness), srv_leader_database(resp->system)) ||
+	    keeps_other_copy(s, srv_leader_database(resp->system)))
 		return;
 	/* A restored database may not know this host's engines yet. */
 	har_harness_follow(s->harness, learned.system_id, srv_leader_database(resp->system));
