@@ -75,7 +75,8 @@ take_answer(struct srv_discovery *s, const Admin__CheckInResp *resp)
 
 	if (resp->system == NULL || srv_learned_from_info(resp->system, &learned) < 0 ||
 	    (own != 0 ? own != learned.system_id : resp->n_member_uuids == 0) ||
-	    !db_ref_may_follow(har_harness_database(s->harness), srv_leader_database(resp->system)) ||
+	    !db_ref_may_follow(har_harness_database(s->harness),
+			       srv_leader_database(resp->system)) ||
 	    keeps_other_copy(s, srv_leader_database(resp->system)))
 		return;
 	/* A restored database may not know this host's engines yet. */
