@@ -176,6 +176,7 @@ static void
 list_items(struct avail_step *s)
 {
 	const struct sys_members *ms = &s->in->members;
+	AVAIL_RANKS(members);
 
 	for (size_t i = 0; i < ms->n; i++)
 		if ((ms->v[i]->state & SYS_MEMBERS_AVAILABLE) != 0)
@@ -184,6 +185,9 @@ list_items(struct avail_step *s)
 			avail_check(s, rank_set_add(&s->excluded, ms->v[i]->rank));
 		else if (ms->v[i]->state == SYS_MEMBER_ADMIN_EXCLUDED)
 			avail_check(s, rank_set_add(&s->given_up, ms->v[i]->rank));
+	for (size_t i = 0; i < ms->n; i++)
+		if (ms->v[i]->state != SYS_MEMBER_ADMIN_EXCLUDED)
+			avail_check(s, rank_set_add(&members, ms->v[i]->rank));
 	avail_check(s, vec_reserve(&s->items, s->in->table->list.n));
 	for (size_t i = 0; s->error == 0 && i < s->in->table->list.n; i++) {
 		const struct sys_reservation *stored = &s->in->table->list.v[i];
@@ -192,10 +196,8 @@ list_items(struct avail_step *s)
 		*x = (struct avail_item){.msg      = stored->msg,
 					 .state    = stored->msg->state,
 					 .progress = &s->a->progress.v[i]};
-		for (uint64_t rank = 0; rank_set_next(&stored->ranks, &rank); rank++)
-			if (sys_members_by_rank(ms, (uint32_t)rank) != NULL &&
-			    !rank_set_has(&s->given_up, (uint32_t)rank))
-				avail_check(s, rank_set_add(&x->ranks, (uint32_t)rank));
+		avail_common(s, &members, &stored->ranks, &x->ranks);
+		avail_check(s, rank_set_merge(&s->named, &x->ranks));
 		avail_classify(s, x);
 	}
 }
@@ -327,6 +329,7 @@ avail_step(struct avail *a, const struct avail_input *in, struct avail_actions *
 	rank_set_fini(&s.joined);
 	rank_set_fini(&s.excluded);
 	rank_set_fini(&s.given_up);
+	rank_set_fini(&s.named);
 	rank_set_fini(&s.reserved);
 	rank_set_fini(&s.held);
 	rank_set_fini(&s.overdue);

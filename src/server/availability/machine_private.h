@@ -126,6 +126,7 @@ struct avail_step {
 	struct rank_set joined;   /* as the database has it */
 	struct rank_set excluded; /* from the group */
 	struct rank_set given_up; /* excluded by an administrator */
+	struct rank_set named;    /* by any reservation */
 	struct rank_set reserved; /* by hosts, so that no outage waits for them */
 	struct rank_set held, overdue, excluding, draining, returning;
 	bool            pausing;  /* a reservation keeps all pools from excluding */

@@ -127,6 +127,8 @@ send(struct avail_step *s, struct avail_pool *p, enum avail_request_kind kind,
 static void
 find_returning(struct avail_step *s, const struct avail_pool *p, struct rank_set *out)
 {
+	if (!avail_overlap(&p->map.disabled, &s->named))
+		return;
 	/* A reintegration reads from every rank, and would hide that the pool lacks two. */
 	if (!p->map.single_copy && (!health_ranks_within(&p->map.enabled, &s->joined) ||
 				    avail_overlap(&p->map.enabled, &s->a->hosts.dead)))

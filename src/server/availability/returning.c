@@ -55,6 +55,20 @@ avail_in_settling(struct avail_step *s, struct avail_item *x)
 			  : AVAIL_STATE(RESTORING));
 }
 
+/* Whether the pool may still lack ranks of the reservation, or their data. */
+static bool
+is_behind(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
+{
+	AVAIL_RANKS(ranks);
+
+	if (!p->known)
+		return true;
+	avail_own_ranks(s, x, p, &ranks);
+	return !rank_set_empty(&ranks) &&
+	       (!avail_pool_is_current(s->a, p) || avail_overlap(&ranks, &p->map.disabled) ||
+		p->map.busy || (x->msg->degrade && p->map.degraded));
+}
+
 void
 avail_in_reintegrating(struct avail_step *s, struct avail_item *x)
 {
@@ -67,17 +81,10 @@ avail_in_reintegrating(struct avail_step *s, struct avail_item *x)
 		avail_move(x, x->msg->degrade ? AVAIL_STATE(OVERDUE) : AVAIL_STATE(RESTORING));
 		return;
 	}
-	vec_foreach (&s->a->pools, p) {
-		AVAIL_RANKS(ranks);
-
-		if (p->known)
-			avail_own_ranks(s, x, p, &ranks);
-		if (p->known && rank_set_empty(&ranks))
-			continue;
-		if (!avail_pool_is_current(s->a, p) || avail_overlap(&ranks, &p->map.disabled) ||
-		    p->map.busy || (x->msg->degrade && p->map.degraded))
-			slowest = avail_slower(slowest, p);
-	}
+	vec_foreach (&s->a->pools, p)
+		if ((slowest == NULL || p->progress_ms < slowest->progress_ms) &&
+		    is_behind(s, x, p))
+			slowest = p;
 	if (slowest != NULL)
 		avail_note_stall(s, x, slowest);
 	else

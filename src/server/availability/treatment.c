@@ -138,6 +138,9 @@ treat_degraded(struct avail_step *s, struct avail_pool *p)
 	AVAIL_RANKS(absent);
 	AVAIL_RANKS(failed);
 
+	if (!avail_overlap(&p->map.disabled, &s->named) && rank_set_empty(&s->excluding) &&
+	    rank_set_empty(&s->returning))
+		return;
 	vec_foreach (&s->items, x) {
 		AVAIL_RANKS(ranks);
 
@@ -217,9 +220,8 @@ avail_treat(struct avail_step *s, struct avail_pool *p)
 		p->rebuilding = false;
 	if (!p->known)
 		return;
-	vec_foreach (&s->items, x)
-		p->involved = p->involved || avail_overlap(&x->ranks, &p->map.enabled) ||
-			      avail_overlap(&x->ranks, &p->map.disabled);
+	p->involved =
+	    avail_overlap(&p->map.enabled, &s->named) || avail_overlap(&p->map.disabled, &s->named);
 	p->awaits = (avail_overlap(&s->overdue, &p->map.enabled) ||
 		     avail_overlap(&s->overdue, &p->map.disabled)) &&
 		    !tolerates_missing_ranks(s, p);
