@@ -98,7 +98,7 @@ probe_system(struct daosctl *c, const char *const *hosts, size_t n, struct syste
 struct host_check {
 	struct daosctl       *c;
 	bool                  reformat, replace;
-	bool                  is_wipe; /* the named hosts have passed ctl_check_wipe() */
+	bool                  is_wipe; /* each host must check that its copy is spare */
 	bool                  running; /* a named host is a replica of a running system */
 	struct ctl_fold      *fold;
 	const char          **passed; /* NULL: the hosts were not checked one by one */
@@ -184,14 +184,12 @@ check_named_hosts(struct daosctl *c, struct host_check *check)
 	return r != 0 ? r : check->r;
 }
 
-/* -ENOTSUP, without an error: the hosts cannot tell. */
+/* -ENOTSUP, without an error: no host has told. One that was only slow still checks for itself. */
 static int
 check_wipe(struct daosctl *c, struct host_check *check)
 {
-	int r = c->discards_database ? 0 : ctl_check_wipe(c, check->e);
-
-	check->is_wipe = r == 0 && !c->discards_database;
-	return r;
+	check->is_wipe = !c->discards_database;
+	return check->is_wipe ? ctl_check_wipe(c, check->e) : 0;
 }
 
 /*

@@ -108,6 +108,11 @@ ctl_wipe_decide(const struct ctl_wipe *w, const char *host, struct fault *f)
 		    "%s holds the only copy of the database of other hosts; first give it to "
 		    "one of them with dmg system replica add" UNLESS_UNNEEDED,
 		    host);
+	else if (w->n_holders + 1 == w->n_voters)
+		fault_resolve(f,
+			      "the other replica has no majority without %s; first add a third, or "
+			      "take this one out with dmg system replica remove %s" UNLESS_UNNEEDED,
+			      host, host);
 	else
 		fault_resolve(
 		    f,

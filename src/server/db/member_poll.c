@@ -51,11 +51,16 @@ srv_member_sample_pick(struct sys_members members, struct srv_member_sample *ret
 }
 
 static bool
-is_replica(const struct srv_db *s, const char *address)
+is_this_host(const struct srv_db *s, const char *address)
 {
 	return str_eq(address, s->host->net.replica_addr) ||
-	       str_eq(address, s->host->net.control_addr) ||
-	       srv_poll_find(&s->poll, address) != NULL;
+	       str_eq(address, s->host->net.control_addr);
+}
+
+static bool
+is_replica(const struct srv_db *s, const char *address)
+{
+	return is_this_host(s, address) || srv_poll_find(&s->poll, address) != NULL;
 }
 
 /* ---- the steps ---- */
@@ -220,18 +225,19 @@ srv_member_poll_result(struct srv_member_poll *p, size_t *ret_n)
 	return p->result;
 }
 
+/* An excluded member counts too: it can be taken back with its data. */
 bool
 srv_member_poll_has_followers(const struct srv_member_poll *p)
 {
-	struct srv_member_sample sample = p->sample;
+	struct sys_members members = sys_db_members(p->s->db);
 
 	if (p->s->life.following.is_released)
 		return false;
-	if (sys_db_members(p->s->db).n > 0)
-		srv_member_sample_pick(sys_db_members(p->s->db), &sample);
-	for (size_t i = 0; i < sample.n; i++)
-		if (!str_eq(sample.hosts[i], p->s->host->net.control_addr) &&
-		    !str_eq(sample.hosts[i], p->s->host->net.replica_addr))
+	for (size_t i = 0; i < members.n; i++)
+		if (!is_this_host(p->s, members.v[i]->addr))
+			return true;
+	for (size_t i = 0; members.n == 0 && i < p->sample.n; i++)
+		if (!is_this_host(p->s, p->sample.hosts[i]))
 			return true;
 	return false;
 }
