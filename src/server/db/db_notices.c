@@ -155,7 +155,7 @@ describe_desertion(struct srv_db *s, const struct srv_round *r)
 
 	strbuf_reset(b);
 	for (const struct srv_follower *h = r->followers; h < r->followers + r->n_followers; h++) {
-		if (!following->is_deserted || h->is_replica || b->len > 0 ||
+		if (!following->is_deserted || (h->is_replica && !h->is_self) || b->len > 0 ||
 		    !srv_follows_rival(h, &s->life.generation, following->running_rival))
 			continue;
 		strbuf_addf(

@@ -40,7 +40,7 @@ srv_following_count(const struct srv_follower *hosts, size_t n, const struct sys
 	struct db_ref        ref    = sys_generation_ref(own);
 	struct srv_following sum    = {0};
 	size_t               n_gone = 0, n_stay = 0, n_others = 0, n_left = 0;
-	bool                 rival_exists = false;
+	bool                 rival_exists = false, is_abandoned = false;
 
 	for (const struct srv_follower *h = hosts; h < hosts + n; h++) {
 		bool is_stranger = !srv_history_same_system(h->system, own->lineage);
@@ -53,8 +53,9 @@ srv_following_count(const struct srv_follower *hosts, size_t n, const struct sys
 		if (!has_rival)
 			continue;
 		n_gone += !h->is_replica;
-		rival_exists     = rival_exists || h->is_led_elsewhere || h->holds_followed;
-		sum.has_rival    = true;
+		is_abandoned  = is_abandoned || (h->is_self && !db_ref_may_follow(h->follows, ref));
+		rival_exists  = rival_exists || h->is_led_elsewhere || h->holds_followed;
+		sum.has_rival = true;
 		sum.rival_number = MAX(sum.rival_number, h->follows.number);
 		if (db_ref_may_follow(h->follows, ref))
 			sum.running_rival = h->follows.id;
@@ -63,5 +64,6 @@ srv_following_count(const struct srv_follower *hosts, size_t n, const struct sys
 	/* A host that is silent, or has yet to come over, has not left. A rival that was not seen may be lost. */
 	sum.is_released = (sum.is_deserted || (n_left > 0 && n_left == n_others)) &&
 			  (rival_exists || !sum.has_rival);
+	sum.is_deserted = sum.is_deserted || is_abandoned;
 	return sum;
 }

@@ -20,8 +20,7 @@ struct srv_follower srv_follower_from_status(const Replicas__ReplicaStatusResp *
 struct srv_following {
 	bool is_released; /* no other host needs the copy */
 	bool has_rival;   /* some host follows a rival */
-	bool
-	    is_deserted; /* of the hosts that are no replicas, no more follow the copy than a rival */
+	bool is_deserted; /* its own host, or half of those that are no replicas, follow a rival */
 	uint32_t rival_number;  /* the highest one */
 	uint64_t running_rival; /* one that is a rival only because it runs; 0: none */
 };

@@ -83,6 +83,19 @@ a_restart_of_the_rival_hands_nothing_over(void **state)
 }
 
 static void
+a_copy_stops_when_its_own_host_has_left(void **state)
+{
+	const struct sys_generation own     = {.id = OWN, .lineage = SYSTEM, .number = 2};
+	struct srv_follower         hosts[] = {host('L'), host('H'), host('o')};
+
+	hosts[0].is_self = true;
+	assert_true(srv_following_count(hosts, ARRAY_SIZE(hosts), &own, 0).is_deserted);
+	assert_false(srv_following_count(hosts, ARRAY_SIZE(hosts), &own, 0).is_released);
+	hosts[0].follows = host('E').follows;
+	assert_false(srv_following_count(hosts, ARRAY_SIZE(hosts), &own, EARLIER).is_deserted);
+}
+
+static void
 a_copy_is_released_only_by_hosts_that_have_left(void **state)
 {
 	static const char *const needed[]   = {"",   "o",   "e",  "Ee", "xx?", "xe",
@@ -102,6 +115,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(members_that_follow_a_rival_stop_a_copy),
 	    cmocka_unit_test(a_restart_of_the_rival_hands_nothing_over),
+	    cmocka_unit_test(a_copy_stops_when_its_own_host_has_left),
 	    cmocka_unit_test(a_copy_is_released_only_by_hosts_that_have_left),
 	};
 
