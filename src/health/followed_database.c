@@ -23,6 +23,16 @@ health_host_follows_other(const struct health_run *run, const Health__Host *host
 	       db_ref_differs(followed(host), examined(run));
 }
 
+/* Such a copy may have later changes than the database that the host follows. */
+static bool
+holds_deserted_copy(const struct health_run *run, const Health__Host *host)
+{
+	const Health__Database *db = health_host_database(host);
+
+	return db != NULL && db->deserted && !health_host_is_foreign(run, host) &&
+	       !health_host_follows_other(run, host);
+}
+
 bool
 health_database_is_contested(const struct health_run *run)
 {
@@ -35,7 +45,8 @@ health_database_is_contested(const struct health_run *run)
 		if (health_host_follows_other(run, host) &&
 		    (!db_ref_may_follow(followed(host), examined(run)) || run->leader == NULL))
 			return true;
-		if (db != NULL && db->deserted && (host == run->leader || run->leader == NULL))
+		if (db != NULL && db->deserted &&
+		    (host == run->leader || run->leader == NULL || holds_deserted_copy(run, host)))
 			return true;
 	}
 	return false;
@@ -67,6 +78,25 @@ health_check_followed_database(struct health_run *run, const Health__Host *host)
 			       run->facts->source);
 	health_add(run, HEALTH_HOST_OTHER_DATABASE,
 		   (struct health_finding){.summary = summary, .host = host, .fix = fix});
+}
+
+bool
+health_check_deserted_copy(struct health_run *run, const Health__Host *host)
+{
+	char fix[HEALTH_TEXT_SIZE];
+
+	if (!holds_deserted_copy(run, host))
+		return false;
+	(void)snprintf(fix, sizeof(fix),
+		       "compare both sides; only if the database at %s is the one to keep: dmg "
+		       "system replica choose %s; see \"Settle a conflict\" in docs/recovery.md",
+		       host->address, host->address);
+	health_add(run, HEALTH_REPLICA_DIVERGED,
+		   (struct health_finding){.summary = "the replica's database accepts no requests, "
+						      "because its members follow another one",
+					   .host    = host,
+					   .fix     = fix});
+	return true;
 }
 
 /* It stops again whenever that leader is elected, so its state alone says little. */

@@ -505,3 +505,96 @@ replace_the_replica() {
 	kill -CONT "${HOSTS[1]}" "${HOSTS[2]}" "${HOSTS[3]}"
 	[[ $status = 1 && $output == *"the host list names two systems"* ]]
 }
+
+@test "the only copy is not wiped when its host answers the check too late" {
+	local format
+	start_system 2
+	on 2 stop_server
+	on 1 stop_server
+	mv "$H/1/scm0/superblock" "$H/1/superblock"
+	on 1 start_server
+	on 1 wait_until 20 await_format
+	kill -STOP "${HOSTS[1]}"
+	on 1 dmg storage format --force -l "$NET.1" >"$H/format.out" 2>&1 3>&- &
+	format=$!
+	has_connected_again() { ss -Hltn "src $NET.1:$PORT" | awk '$2 > 1 { found = 1 } END { exit !found }'; }
+	run wait_until 40 has_connected_again
+	kill -CONT "${HOSTS[1]}"
+	[ "$status" = 0 ]
+	status=0
+	wait $format || status=$?
+	[ "$status" = 1 ]
+	grep -q 'invoked on a running system' "$H/format.out"
+	[ -d "$H/1/scm0/control_raft" ]
+}
+
+@test "the only copy is not wiped while the other host is excluded" {
+	local rank
+	start_system 2
+	rank=$(rank_of 2)
+	on 1 dmg system stop --force --ranks "$rank"
+	on 1 dmg system exclude --ranks "$rank"
+	run -1 on 1 dmg storage format --force -l "$NET.1"
+	[[ $output == *"code = 509"*"the only copy"* ]]
+}
+
+@test "the advice for one of two replicas leads to its wipe" {
+	new_hosts 3 3
+	each_host start_server --auto-format
+	on 1 wait_until 30 all_joined 3
+	on 1 dmg system set-attr v:kept
+	on 1 wait_until 30 dmg system replica remove "$NET.3"
+	is_refused_with() { [[ $(on 1 dmg storage format --force --dry-run -l "$NET.2" 2>&1) == *"$1"* ]]; }
+	wait_until 30 is_refused_with "dmg system replica remove $NET.2"
+	on 1 dmg system replica remove "$NET.2:$PORT"
+	on 1 wait_until 30 dmg storage format --force -l "$NET.2"
+	[ "$(on 1 attr v)" = kept ]
+}
+
+@test "a copy that its own host has left serves nothing while the successor is off" {
+	replace_the_replica
+	on 1 stop_server
+	on 1 list_replicas 2
+	on 1 start_server
+	on 1 wait_until 30 engines_ready 1
+	on 1 stop_server
+	on 2 stop_server
+	rm -f "$H/1/scm0/control_raft.deserted" # as if it had never met its successor
+	on 1 list_replicas 1
+	on 1 start_server
+	run -1 on 1 dmg system set-attr v:lost
+	[[ $output == *"so it accepts no requests"* ]]
+	on 1 dmg system replica choose "$NET.1"
+	[ "$(on 1 attr v)" = old ]
+}
+
+@test "health reports a restored database that its members have not reached" {
+	start_system 2
+	on 1 dmg system backup "$H/backup"
+	on 1 stop_server KILL
+	on 2 stop_server
+	on 2 list_replicas 2
+	on 2 ms restore -f -p "$H/backup"
+	on 1 start_server
+	on 1 wait_until 30 engines_ready 1
+	on 2 start_server
+	on 2 wait_until 30 logged 'so it accepts no requests'
+	on 1 wait_until 30 reports REPLICA_DIVERGED "$NET.2:$PORT"
+	[[ $(on 1 problems REPLICA_DIVERGED fix) == *"dmg system replica choose $NET.2:$PORT"* ]]
+	[ -z "$(on 1 problems REPLICA_LIST_OUTDATED fix)" ]
+}
+
+@test "health names the choice for a successor that the replaced replica has stopped" {
+	replace_the_replica
+	on 1 stop_server
+	on 2 stop_server
+	rm -f "$H/1/scm0/control_raft.deserted" # as if it had never met its successor
+	on 1 start_server
+	on 1 wait_until 30 engines_ready 1
+	on 2 start_server
+	on 2 wait_until 30 logged 'so it accepts no requests'
+	on 1 stop_server
+	on 2 wait_until 30 reports REPLICA_DIVERGED "$NET.2:$PORT"
+	on 2 dmg system replica choose "$NET.2"
+	on 2 dmg system set-attr v:new
+}
