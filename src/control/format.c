@@ -188,8 +188,7 @@ check_named_hosts(struct daosctl *c, struct host_check *check)
 static int
 check_wipe(struct daosctl *c, struct host_check *check)
 {
-	check->is_wipe = !c->discards_database;
-	return check->is_wipe ? ctl_check_wipe(c, check->e) : 0;
+	return c->discards_database ? 0 : ctl_check_wipe(c, &check->is_wipe, check->e);
 }
 
 /*

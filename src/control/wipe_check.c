@@ -133,7 +133,7 @@ struct needed_host {
 
 struct check {
 	VEC(struct needed_host) hosts;
-	bool tells;
+	bool tells, may_check;
 	int  r;
 };
 
@@ -144,6 +144,7 @@ take_host(const char *host, const struct rpc_status *status, const ProtobufCMess
 	struct check      *x = arg;
 	struct needed_host h = {0};
 
+	x->may_check = x->may_check || status->code != RPC_UNIMPLEMENTED;
 	if (status->code != RPC_OK)
 		return;
 	x->tells = true;
@@ -197,7 +198,7 @@ check_host(struct daosctl *c, struct needed_host *h, struct daosctl_error *e)
 }
 
 int
-ctl_check_wipe(struct daosctl *c, struct daosctl_error *e)
+ctl_check_wipe(struct daosctl *c, bool *ret_may_check, struct daosctl_error *e)
 {
 	struct check x = {0};
 	int          r = ask(c, NULL, 0, take_host, &x, e);
@@ -207,6 +208,7 @@ ctl_check_wipe(struct daosctl *c, struct daosctl_error *e)
 	for (size_t i = 0; r == 0 && i < x.hosts.n; i++)
 		r = check_host(c, &x.hosts.v[i], e);
 	vec_fini(&x.hosts);
+	*ret_may_check = x.may_check;
 	return r == 0 && !x.tells ? -ENOTSUP : r;
 }
 

@@ -34,8 +34,11 @@ void ctl_wipe_count(struct ctl_wipe *w, size_t index, const Replicas__ReplicaSta
 /* Fault 509: other hosts would lose their database or its quorum. */
 int ctl_wipe_decide(const struct ctl_wipe *w, const char *host, struct fault *f);
 
-/* For each host of the context. -ENOTSUP, without an error: none of them tells. */
-int ctl_check_wipe(struct daosctl *c, struct daosctl_error *e);
+/*
+ * For each host of the context. -ENOTSUP, without an error: none of them tells.
+ * *ret_may_check is false only if all hosts are known to lack the check.
+ */
+int ctl_check_wipe(struct daosctl *c, bool *ret_may_check, struct daosctl_error *e);
 
 /*
  * Marks a StorageFormatReq as one for named hosts, by a field that DAOS 2.8 does not declare. The request
