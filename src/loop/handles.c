@@ -19,17 +19,37 @@ close_handle(uv_handle_t *h, void *owner)
 
 /* ---- timers ---- */
 
+#define LONG_ITERATION_MS 10
+#define YIELDS_MAX	  8
+
 struct loop_timer {
 	uv_timer_t    uv;
 	loop_timer_cb cb;
 	void	     *arg;
+	bool	      is_background;
+	unsigned      yields; /* since it last ran */
 };
+
+static bool
+must_yield(const struct loop_timer *t)
+{
+	const struct loop *l = container_of(t->uv.loop, struct loop, uv);
+
+	return t->is_background && t->yields < YIELDS_MAX &&
+	       uv_hrtime() / 1000000 > l->polled_ms + LONG_ITERATION_MS;
+}
 
 static void
 timer_fired(uv_timer_t *uv)
 {
 	struct loop_timer *t = container_of(uv, struct loop_timer, uv);
 
+	if (must_yield(t)) {
+		t->yields++;
+		loop_timer_start(t, 1, uv_timer_get_repeat(uv)); /* 0 would fire before the poll */
+		return;
+	}
+	t->yields = 0;
 	t->cb(t, t->arg);
 }
 
@@ -45,6 +65,16 @@ loop_timer_new(struct loop *l, loop_timer_cb cb, void *arg, struct loop_timer **
 	(void)uv_timer_init(&l->uv, &t->uv); /* cannot fail */
 	*ret = t;
 	return 0;
+}
+
+int
+loop_background_timer_new(struct loop *l, loop_timer_cb cb, void *arg, struct loop_timer **ret)
+{
+	int r = loop_timer_new(l, cb, arg, ret);
+
+	if (r == 0)
+		(*ret)->is_background = true;
+	return r;
 }
 
 void

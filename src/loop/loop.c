@@ -40,6 +40,13 @@ run_posts(uv_async_t *async)
 	}
 }
 
+/* libuv's clock still has the time at which the poll returned. */
+static void
+note_poll(uv_check_t *check)
+{
+	container_of(check, struct loop, check)->polled_ms = uv_now(check->loop);
+}
+
 int
 loop_new(struct loop **ret)
 {
@@ -60,6 +67,9 @@ loop_new(struct loop **ret)
 		goto fail;
 	}
 	uv_unref((uv_handle_t *)&l->async); /* waiting for posts alone does not keep the loop alive */
+	(void)uv_check_init(&l->uv, &l->check); /* neither can fail */
+	(void)uv_check_start(&l->check, note_poll);
+	uv_unref((uv_handle_t *)&l->check);
 	*ret = l;
 	return 0;
 fail:
@@ -78,6 +88,7 @@ loop_free(struct loop *l)
 	pthread_mutex_unlock(&l->lock);
 	run_posts(&l->async);
 	uv_close((uv_handle_t *)&l->async, NULL);
+	uv_close((uv_handle_t *)&l->check, NULL);
 	while (uv_loop_close(&l->uv) == UV_EBUSY)
 		uv_run(&l->uv, UV_RUN_ONCE);
 	pthread_mutex_destroy(&l->lock);

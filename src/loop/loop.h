@@ -39,6 +39,8 @@ int loop_post(struct loop *l, loop_fn fn, void *arg);
 struct loop_timer;
 typedef void (*loop_timer_cb)(struct loop_timer *t, void *arg);
 int		   loop_timer_new(struct loop *l, loop_timer_cb cb, void *arg, struct loop_timer **ret);
+/* For long callbacks. After other long work it lets a poll go first, at most 8 times in a row. */
+int loop_background_timer_new(struct loop *l, loop_timer_cb cb, void *arg, struct loop_timer **ret);
 /* (Re)arms: first after `after_ms`, then every `repeat_ms` unless 0. */
 void		   loop_timer_start(struct loop_timer *t, uint64_t after_ms, uint64_t repeat_ms);
 void		   loop_timer_stop(struct loop_timer *t);

@@ -11,6 +11,8 @@ struct loop_post_item;
 struct loop {
 	uv_loop_t	       uv;
 	uv_async_t	       async;
+	uv_check_t	       check;
+	uint64_t	       polled_ms; /* when the latest poll returned */
 	pthread_mutex_t	       lock; /* guards the list of posts */
 	struct loop_post_item *posts_head, **posts_tail;
 	bool		       closing;

@@ -142,7 +142,7 @@ srv_availability_new(const struct srv_availability_deps *deps, struct srv_availa
 							   .examine       = srv_examine_ranks,
 							   .arg           = s});
 	srv_pools_set_admission(deps->pools, srv_admit_pool_move, s);
-	r = loop_timer_new(s->loop, srv_availability_step, s, &s->timer);
+	r = loop_background_timer_new(s->loop, srv_availability_step, s, &s->timer);
 	if (r == 0)
 		r = loop_timer_new(s->loop, srv_polls_deliver, s, &s->poller.timer);
 	if (r == 0)

@@ -453,7 +453,7 @@ srv_schedule_init(struct srv_health *s)
 	TAILQ_INIT(&s->host_queue.running);
 	TAILQ_INIT(&s->pool_queue.waiting);
 	TAILQ_INIT(&s->pool_queue.running);
-	return r < 0 ? r : loop_timer_new(s->loop, on_dispatch, s, &s->dispatch);
+	return r < 0 ? r : loop_background_timer_new(s->loop, on_dispatch, s, &s->dispatch);
 }
 
 void

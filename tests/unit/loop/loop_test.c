@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <setjmp.h>
 #include <stdarg.h>
+#include <time.h>
 
 #include <cmocka.h>
 
@@ -101,12 +102,58 @@ test_work_runs_elsewhere_and_ends_here(void **state)
 	loop_free(c.loop);
 }
 
+struct busy {
+	struct counter	   posts;
+	struct loop_timer *hog;
+	int		   posts_seen;
+};
+
+/* Computes for longer than a background timer tolerates, and leaves work for the next poll. */
+static void
+hog_cb(struct loop_timer *t, void *arg)
+{
+	struct busy *b	 = arg;
+	clock_t	     end = clock() + CLOCKS_PER_SEC / 50;
+
+	while (clock() < end)
+		continue;
+	assert_int_equal(loop_post(b->posts.loop, count_to_end, &b->posts), 0);
+}
+
+static void
+background_cb(struct loop_timer *t, void *arg)
+{
+	struct busy *b = arg;
+
+	b->posts_seen = b->posts.n;
+	loop_stop(b->posts.loop);
+}
+
+static void
+test_a_background_timer_lets_a_poll_go_first_and_is_not_starved(void **state)
+{
+	struct busy	   b = {0};
+	struct loop_timer *background;
+
+	assert_int_equal(loop_new(&b.posts.loop), 0);
+	assert_int_equal(loop_timer_new(b.posts.loop, hog_cb, &b, &b.hog), 0);
+	assert_int_equal(loop_background_timer_new(b.posts.loop, background_cb, &b, &background), 0);
+	loop_timer_start(b.hog, 0, 1);
+	loop_timer_start(background, 0, 0);
+	loop_run(b.posts.loop);
+	assert_in_range(b.posts_seen, 1, 8);
+	loop_timer_free(background);
+	loop_timer_free(b.hog);
+	loop_free(b.posts.loop);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_posts_from_a_thread_all_run),
 	    cmocka_unit_test(test_timer_repeats_and_may_free_itself),
+	    cmocka_unit_test(test_a_background_timer_lets_a_poll_go_first_and_is_not_starved),
 	    cmocka_unit_test(test_work_runs_elsewhere_and_ends_here),
 	};
 
