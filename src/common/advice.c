@@ -85,7 +85,7 @@ advice_objection(const char *text, unsigned known, size_t *ret_kept)
 		return NULL;
 	*ret_kept = 0;
 	for (const char *at = text; at < unsafe; at++)
-		if (str_starts(at, ". "))
+		if (at[0] == '.' && at[1] == ' ')
 			*ret_kept = (size_t)(at - text);
 	return what_to_check(unknown);
 }

@@ -296,6 +296,10 @@ on_dispatch(struct loop_timer *timer, void *arg)
 		}
 		vec_remove(&s->requests, i);
 		finish_request(s, request);
+		if (i > 0) { /* each report can take long */
+			srv_schedule_soon(s);
+			return;
+		}
 	}
 	if (next != UINT64_MAX && !loop_timer_active(timer))
 		loop_timer_start(timer, MIN(next - now, (uint64_t)RECHECK_MS), 0);
