@@ -287,7 +287,7 @@ on_dispatch(struct loop_timer *timer, void *arg)
 			queue_outdated(s, oldest_ms < s->requests.v[s->requests.n - 1].start_ms);
 		oldest_ms = run_queue(s);
 	}
-	for (size_t i = s->requests.n; i-- > 0;) {
+	for (size_t i = 0; i < s->requests.n; i++) {
 		struct srv_facts_request request = s->requests.v[i];
 
 		if (oldest_ms < request.start_ms && request.end_ms > now) {
@@ -296,7 +296,7 @@ on_dispatch(struct loop_timer *timer, void *arg)
 		}
 		vec_remove(&s->requests, i);
 		finish_request(s, request);
-		if (i > 0) { /* each report can take long */
+		if (i < s->requests.n) { /* each report can take long */
 			srv_schedule_soon(s);
 			return;
 		}
