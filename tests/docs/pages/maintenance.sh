@@ -17,7 +17,7 @@ block keep-the-pools-open
 dmg system maintenance list | grep -i '127.0.0.4.*degrade'
 dmg system maintenance exit host4
 block long-repairs
-block upgrade-the-engines
+block rolling-restart
 printed '^The rolling restart has finished'
 block power-the-system-off-and-on
 block power-the-system-off-and-on 2
