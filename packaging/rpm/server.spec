@@ -26,7 +26,7 @@ fi
 # Not in %%post: the libraries of the new release are complete only at the end of the transaction.
 if [ "$(/usr/sbin/daos_switch status)" = control-plane ] && [ -S /run/daos_server/daos_server.sock ]; then
 	/opt/%{name}/bin/daos_server reexec --if-running --socket_dir /run/daos_server ||
-		echo "WARNING: fix the cause and run 'daos_server reexec', or restart the service" >&2
+		echo "WARNING: fix the cause and run 'daos_server reexec', or restart the server safely (docs/maintenance.md)" >&2
 fi
 
 %preun server

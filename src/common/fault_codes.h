@@ -23,7 +23,7 @@ FAULT_CODE(PRIVILEGED_HELPER_NOT_AVAILABLE, 4, "pbin", EPERM,
 FAULT_CODE(PRIVILEGED_HELPER_REQUEST_FAILED, 5, "pbin", EPERM,
 	   "the description holds the helper's own error; helper_log_file in the server configuration gives its log")
 FAULT_CODE(SOCKET_FILE_IN_USE, 6, "drpc", EADDRINUSE,
-	   "stop the other daos_server or daos_agent that listens there, or set another socket_dir; delete the socket file if no process listens")
+	   "stop the other daos_server or daos_agent that listens there (a server safely: docs/maintenance.md), or set another socket_dir; delete the socket file if no process listens")
 FAULT_CODE(STORAGE_UNKNOWN, 100, "unknown", EINVAL,
 	   "name the storage that failed in the report; dmg storage scan shows the state of all devices")
 FAULT_CODE(STORAGE_ALREADY_FORMATTED, 101, "scm", EEXIST,

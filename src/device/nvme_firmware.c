@@ -130,8 +130,9 @@ download(const struct dev_session *c, uint8_t fwug, char *image, size_t len)
 static char *
 staged(const struct dev_drive *d, const char *why, const char *detail)
 {
-	return str_format("firmware on %s is staged but not active: %s%s; reboot the host", d->text,
-			  why, detail);
+	return str_format("firmware on %s is staged but not active: %s%s; reboot the host safely "
+			  "(docs/maintenance.md)",
+			  d->text, why, detail);
 }
 
 /* Resets the controller and checks that the new firmware runs. Returns the error text. */

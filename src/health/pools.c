@@ -369,7 +369,7 @@ check_storage(const struct pool_check *c)
 	    exceeds_redundancy(c)
 		? "the pool cannot rebuild their data: bring back any rank that is down; or "
 		  "restore the pool's directory below scm_mount, and restart the ranks in "
-		  "maintenance"
+		  "maintenance (docs/maintenance.md)"
 		: fix);
 	health_note_error(c->run, rank_set_copy(&no_replica, &c->loss.no_replica)
 				      ?: health_ranks_remove(&no_replica, &c->loss.no_shard));

@@ -86,7 +86,7 @@ mig_log_lock(const char *dir, int *ret_fd, struct fault *f)
 	if (errno != EWOULDBLOCK)
 		return mig_file_fault(f, -errno, path);
 	(void)fault_plain(f, -EBUSY, "%s is in use: upstream's daos_server is still running", path);
-	fault_resolve(f, "stop that server first");
+	fault_resolve(f, "stop that server first (docs/migration.md)");
 	return -EBUSY;
 }
 
@@ -244,7 +244,8 @@ mig_db_read(const char *dir, struct mig_db **ret, struct fault *f)
 		fault_resolve(f, "run daos_server as the user that owns %s", dir);
 	else if (r == -EPROTO || r == -ENOENT || r == -EIO)
 		fault_resolve(f,
-			      "if other replicas are intact, stop this server, move %s away and "
+			      "if other replicas are intact, stop this server safely "
+			      "(docs/maintenance.md), move %s away and "
 			      "start it again; otherwise run daos_server ms restore -p with a "
 			      "backup or an intact snapshot"
 			      "; see dmg system replica list first",

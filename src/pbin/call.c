@@ -281,7 +281,7 @@ replaced_caller(const struct run *run, const char *method, struct fault *f)
 	/* The cure is in the description too: the result for a drive has no resolution. */
 	int r = fault_set(f, FAULT_PRIVILEGED_HELPER_REQUEST_FAILED,
 			  "%s refuses %s because the program file of the running daos_server was "
-			  "replaced; it needs a daos_server reexec or a restart",
+			  "replaced; it needs a daos_server reexec",
 			  run->program, method);
 
 	fault_resolve(f, "run daos_server reexec on that host");

@@ -100,8 +100,9 @@ rep_advise(struct fault *f, const char *dir)
 		return;
 	fault_resolve(
 	    f,
-	    "if other replicas have the database: stop the server, move %s away and start it, and the "
-	    "leader sends the database; otherwise restore a backup with daos_server ms restore"
+	    "if other replicas have the database: stop the server safely (docs/maintenance.md), "
+	    "move %s away and start it, and the leader sends the database; "
+	    "otherwise restore a backup with daos_server ms restore"
 	    "; see dmg system replica list first",
 	    dir);
 }
@@ -211,7 +212,8 @@ rep_dir_lock(const char *dir, int *ret_fd, struct fault *f)
 				  "system database directory %s is in use by another process", dir);
 		fault_resolve(
 		    f,
-		    "stop the other server that uses %s, or give this one a directory of its own",
+		    "stop the other server that uses %s safely (docs/maintenance.md), "
+		    "or give this one a directory of its own",
 		    dir);
 		return err;
 	}
@@ -420,7 +422,8 @@ refuse_filled(const char *dir, struct fault *f)
 				  "system database directory %s holds a database of upstream's "
 				  "daos_server",
 				  dir);
-		fault_resolve(f, "restart daos_server, which then takes that database over");
+		fault_resolve(f, "restart daos_server safely (docs/maintenance.md), which then takes "
+				 "that database over");
 		return -EEXIST;
 	}
 	(void)fault_plain(f, -EEXIST, "system database directory %s is not empty", dir);

@@ -77,7 +77,8 @@ refuse_claimed(const struct stor_host *h, const char *path, struct fault *f)
 	return fault_plain(f, -EBUSY,
 			   "nothing was changed: an engine of another server runs or is stopped on "
 			   "%s, and that server runs on this machine; give each server paths and "
-			   "devices of its own, and restart the one whose configuration was wrong",
+			   "devices of its own, and restart the one whose configuration was wrong "
+			   "(safely: docs/maintenance.md)",
 			   path);
 }
 

@@ -32,7 +32,8 @@ check_marker(const struct stor_engine *e, const struct stor_scm_state *s, struct
 	    f, -ENOTEMPTY,
 	    "nothing was changed: %s of engine %u has a superblock or pools beside "
 	    "the marker of an unfinished format. If you restored them, delete %s and "
-	    "restart the server. If a forced format was interrupted, repeat it",
+	    "restart the server safely (docs/maintenance.md). If a forced format was interrupted, "
+	    "repeat it",
 	    e->scm_mount, e->idx, e->marker);
 }
 

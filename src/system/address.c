@@ -38,11 +38,11 @@ check_down(const struct sys_move *move, const struct sys_member *m, struct fault
 	const struct sys_engine_report *engine = find_engine(&move->from, m->rank);
 
 	if (engine != NULL && engine->running)
-		return fault_plain(
-		    f, -EPERM,
-		    "rank %u is running at %s; stop that server first, or, if %s is a clone, "
-		    "format the clone with --force",
-		    m->rank, m->addr, move->to.address);
+		return fault_plain(f, -EPERM,
+				   "rank %u is running at %s; stop that server first "
+				   "(docs/maintenance.md), or, if %s is a clone, "
+				   "format the clone with --force",
+				   m->rank, m->addr, move->to.address);
 	if (!counts_as_running(m))
 		return 0;
 	if (m->last_update_ns > move->asked_ns)

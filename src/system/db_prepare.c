@@ -98,7 +98,7 @@ sys_db_unlisted_fault(const char *dir, const struct rep_info *stored, struct fau
 	fault_resolve(f,
 		      "if this host is one of them, correct mgmt_svc_replicas; if it is a clone, "
 		      "keep it stopped or wipe it; only if those replicas are lost for good, stop "
-		      "this server and run daos_server ms recover");
+		      "this server and run daos_server ms recover (docs/recovery.md)");
 	return -EINVAL;
 }
 

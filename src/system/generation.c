@@ -342,12 +342,12 @@ sys_generation_read(const char *dir, struct sys_generation *ret, struct fault *f
 				   strerror(-r));
 	fault_wrap(f, "system database file %s", path);
 	if (!fault_has_resolution(f))
-		fault_resolve(
-		    f,
-		    "stop the server and move %s away if other replicas have the database; "
-		    "otherwise run daos_server ms recover"
-		    "; see dmg system replica list first",
-		    dir);
+		fault_resolve(f,
+			      "stop the server safely (docs/maintenance.md) and move %s away if "
+			      "other replicas have the database; "
+			      "otherwise run daos_server ms recover"
+			      "; see dmg system replica list first",
+			      dir);
 	return r;
 }
 

@@ -330,7 +330,8 @@ note_missing(struct matching *m, struct eng_sysdb_device *known)
 	}
 	(void)eng_device_roles(known->name, &d.roles); /* on failure none are shown */
 	eng_log(bio, CRIT, "device %s is missing (last seen at %s): %s", d.uuid.s, known->path,
-		used ? "its values are unavailable; attach it and restart the engine"
+		used ? "its values are unavailable; attach it and restart the engine safely "
+		       "(docs/maintenance.md)"
 		     : "no pool has space on it");
 	return vec_push(&m->devices->missing, d);
 }

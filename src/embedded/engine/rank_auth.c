@@ -17,7 +17,7 @@ log_rejection(enum fab_rejection why, const char *from, void *arg)
 	else if (why == FAB_REJECT_WRONG_KEY)
 		eng_log(server, CRIT,
 			"dropped a message from %s: its rank key is not this engine's; if it is a "
-			"rank of this system, restart both ranks",
+			"rank of this system, restart both ranks safely (docs/maintenance.md)",
 			from);
 	else
 		eng_log(server, CRIT,

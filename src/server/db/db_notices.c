@@ -335,13 +335,14 @@ report_dead_end(struct srv_db *s, const struct srv_life_event *e, const struct s
 		    &f, -ENOENT,
 		    "this host has been part of a system, but no replica that it knows "
 		    "has the system database");
-		fault_resolve(&f,
-			      "check mgmt_svc_replicas and start the replicas; if the database is "
-			      "lost, stop all servers and run daos_server ms restore%s",
-			      e->host.has_rank || s->life.view.had_database
-				  ? ""
-				  : ". Only if the system is new, and --replace was a mistake: "
-				    "name this host in dmg storage format --force -l");
+		fault_resolve(
+		    &f,
+		    "check mgmt_svc_replicas and start the replicas; if the database is "
+		    "lost, stop all servers and run daos_server ms restore (docs/recovery.md)%s",
+		    e->host.has_rank || s->life.view.had_database
+			? ""
+			: ". Only if the system is new, and --replace was a mistake: "
+			  "name this host in dmg storage format --force -l");
 	} else {
 		(void)fault_plain(&f, -EXDEV,
 				  "this host belongs to system %s, and %s leads system %s",
@@ -373,7 +374,7 @@ report_takeover(struct srv_db *s, const struct mig_decision *d, uint64_t now_ms)
 	else if (v->own.ballot != 0 && !v->own.is_candidate)
 		strbuf_addf(&text,
 			    "%s, which was elected to convert it; if that host is lost, restart "
-			    "this server",
+			    "this server safely (docs/maintenance.md)",
 			    v->candidate);
 	else
 		strbuf_add(&text, d->peer != NULL ? d->peer : "the other replicas");
@@ -412,7 +413,8 @@ report_round(struct srv_db *s, const struct srv_life_event *e, const struct srv_
 			log_error(
 			    "the replicas have different system databases at the same log index; "
 			    "compare them with dmg system replica list, stop all servers and run "
-			    "daos_server ms recover on the one whose copy is right");
+			    "daos_server ms recover on the one whose copy is right "
+			    "(docs/recovery.md)");
 		break;
 	case SRV_NOTICE_WAITING:
 		srv_cause_set_fault(&s->cause, NULL);

@@ -31,7 +31,7 @@ separate(const char *dir, struct sys_ms_backup *kept, struct fault *f)
 	if (db != NULL && db->image.pools.n > 0)
 		log_error("the unused database has pools; if it is the right one, stop all servers "
 			  "and run daos_server ms restore -p %s"
-			  "; compare its pools with dmg pool list first",
+			  "; compare its pools with dmg pool list first, and see docs/recovery.md",
 			  kept->path);
 	return 0;
 }

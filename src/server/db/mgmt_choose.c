@@ -79,7 +79,8 @@ check(struct loop_timer *t, void *arg)
 		(void)fault_plain(&f, -ETIMEDOUT,
 				  "members still follow another database, which has a leader");
 		fault_resolve(&f, "stop daos_server on the replicas of that database, then repeat "
-				  "the command; dmg system health names the hosts");
+				  "the command; dmg system health names the hosts. That kills "
+				  "their engines: see docs/maintenance.md");
 		finish(c, -ETIMEDOUT, &f);
 	} else if (loop_now_ms(s->loop) >= c->end_ms) {
 		(void)fault_plain(&f, -ETIMEDOUT, "not seen to set its database aside: %s",

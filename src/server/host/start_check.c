@@ -72,7 +72,8 @@ in_use(const char *dir, pid_t holder, struct fault *f)
 	fault_set(f, FAULT_SOCKET_FILE_IN_USE,
 		  "another daos_server process is already running (pid: %d) on socket directory %s",
 		  (int)holder, dir);
-	fault_resolve(f, "stop the other daos_server, or set another socket_dir than %s", dir);
+	fault_resolve(f, "stop the other daos_server safely (docs/maintenance.md), or set another "
+			 "socket_dir than %s", dir);
 	return -EADDRINUSE;
 }
 
@@ -134,7 +135,8 @@ srv_check_idle(const char *socket_dir, struct fault *f)
 	if (try_lock(fd) != -EWOULDBLOCK)
 		return 0;
 	(void)in_use(socket_dir, read_holder(fd), f);
-	fault_resolve(f, "stop daos_server on this host, then repeat the command");
+	fault_resolve(f, "stop daos_server on this host, then repeat the command; that kills "
+			 "its engines: see docs/maintenance.md, or docs/recovery.md for a recovery");
 	return -EADDRINUSE;
 }
 
