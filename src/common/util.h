@@ -24,6 +24,9 @@
 
 #define container_of(ptr, type, member) ((type *)((char *)(ptr)-offsetof(type, member)))
 
+/* For fields that are only read but are not const, as those of protobuf-c. */
+#define TEXT(s) ((char *)(uintptr_t)(s))
+
 static inline void
 freep(void *pp)
 {

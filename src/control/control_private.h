@@ -28,7 +28,7 @@ struct cfg_control;
 static inline char *
 ctl_readonly(const char *s)
 {
-	return (char *)(uintptr_t)(s ? s : "");
+	return TEXT(s ? s : "");
 }
 
 /* ---- client ---- */

@@ -9,8 +9,6 @@
 #include "common/str.h"
 #include "sysfs.h"
 
-#define TEXT(s) ((char *)(uintptr_t)(s))
-
 static const char *const bad_versions[] = {"02.00.00.3809", "02.00.00.3814", "02.00.00.3816"};
 
 int

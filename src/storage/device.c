@@ -12,8 +12,6 @@
 #include "storage/checked_call.h"
 #include "storage_private.h"
 
-#define TEXT(s) ((char *)(uintptr_t)(s))
-
 static int
 ask(const struct stor_host *h, const char *method, const struct pbin_message *req_type,
     const void *req, const struct pbin_message *resp_type, void *resp, struct fault *f)

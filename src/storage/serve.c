@@ -12,8 +12,6 @@
 #include "common/str.h"
 #include "storage_private.h"
 
-#define TEXT(s) ((char *)(uintptr_t)(s))
-
 static struct stor_host
 host_of(const struct stor_ops *ops, int64_t uid, int64_t gid)
 {

@@ -85,23 +85,23 @@ parse_settings(const char *value, void *target, struct strbuf *why)
 	return r;
 }
 
-#define TEXT(letter, name, field)                                                                  \
+#define TEXT_FIELD(letter, name, field)                                                                  \
 	{                                                                                          \
 		letter, name, CLI_STRING, offsetof(struct create_args, field), "text"              \
 	}
 
 static const struct cli_option create_options[] = {
-    TEXT('z', "size", size.size),
-    TEXT('t', "tier-ratio", size.tier_ratio),
-    TEXT('s', "scm-size", size.scm_size),
-    TEXT('n', "nvme-size", size.nvme_size),
-    TEXT(0, "meta-size", size.meta_size),
-    TEXT(0, "data-size", size.data_size),
-    TEXT(0, "mem-ratio", size.mem_ratio),
-    TEXT('u', "user", user),
-    TEXT('g', "group", group),
-    TEXT('r', "ranks", ranks),
-    TEXT('a', "acl-file", acl_file),
+    TEXT_FIELD('z', "size", size.size),
+    TEXT_FIELD('t', "tier-ratio", size.tier_ratio),
+    TEXT_FIELD('s', "scm-size", size.scm_size),
+    TEXT_FIELD('n', "nvme-size", size.nvme_size),
+    TEXT_FIELD(0, "meta-size", size.meta_size),
+    TEXT_FIELD(0, "data-size", size.data_size),
+    TEXT_FIELD(0, "mem-ratio", size.mem_ratio),
+    TEXT_FIELD('u', "user", user),
+    TEXT_FIELD('g', "group", group),
+    TEXT_FIELD('r', "ranks", ranks),
+    TEXT_FIELD('a', "acl-file", acl_file),
     {'k', "nranks", CLI_U32, offsetof(struct create_args, size.n_ranks), "text"},
     {'v', "nsvc", CLI_U32, offsetof(struct create_args, n_svc), "text"},
     {'P', "properties", CLI_CUSTOM, offsetof(struct create_args, has_settings), "text",

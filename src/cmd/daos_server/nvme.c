@@ -14,8 +14,6 @@
 #include "hw/hw.h"
 #include "storage.h"
 
-#define TEXT(s) ((char *)(uintptr_t)(s))
-
 #define OPTION_BLOCK_LIST                                                                          \
 	{                                                                                          \
 		.long_name = "pci-block-list", .type = CLI_STRING,                                 \

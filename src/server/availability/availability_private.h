@@ -13,8 +13,6 @@
 #include "server/request/call.h"
 #include "server/request/resolve.h"
 
-#define TEXT(s) ((char *)(uintptr_t)(s)) /* protobuf-c has no const fields */
-
 #define SRV_NOT_RESERVED "%.64s is not reserved, so its ranks keep running"
 
 struct srv_stop_watcher {

@@ -14,8 +14,6 @@
 #include "server/ctl/hw_scan.h"
 #include "server/ctl/smd.h"
 
-#define TEXT(s) ((char *)(uintptr_t)(s))
-
 struct scan_op {
 	struct srv_ctl          *s;
 	struct rpc_call         *call;

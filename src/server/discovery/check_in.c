@@ -13,7 +13,6 @@
 #define HOLD_MS       3000
 #define RETRY_MIN_MS  1000ULL
 #define RETRY_DOUBLES 8U /* about four minutes, for a leader that never has the method */
-#define TEXT(s)       ((char *)(uintptr_t)(s)) /* protobuf-c has no const fields */
 
 static bool
 lacks_identity(const struct har_instance *i)

@@ -24,7 +24,6 @@
 #define WAITERS_MAX    256
 #define PEERS_MAX      32
 #define BUILD_PREFIX   "build:"
-#define TEXT(s)        ((char *)(uintptr_t)(s)) /* protobuf-c has no const fields */
 
 struct engine_query {
 	struct srv_health *owner;

@@ -7,7 +7,6 @@
 #include "system/reservation.h"
 
 #define SILENT_MS 1200 /* a host answers within a second, also when its engines hang */
-#define TEXT(s)   ((char *)(uintptr_t)(s)) /* protobuf-c has no const fields */
 
 static void
 describe_host(const struct srv_health *s, struct srv_health_host *host, uint64_t since_ms,

@@ -15,9 +15,6 @@
 #include "server/request/resolve.h"
 #include "system/reservation.h"
 
-/* protobuf-c has `char *` for strings it only reads when packing. */
-#define TEXT(s) ((char *)(uintptr_t)(s))
-
 /* ---- LeaderQuery ---- */
 
 void

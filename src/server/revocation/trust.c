@@ -6,7 +6,6 @@
 #include "server/revocation/revocation_private.h"
 
 #define CALLS_MAX 64
-#define TEXT(s)   ((char *)(uintptr_t)(s)) /* protobuf-c has no const fields */
 
 struct srv_trust_call {
 	struct srv_revocation *s;

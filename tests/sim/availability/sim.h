@@ -28,9 +28,8 @@
 	struct pool *p = w->pools;                                                                 \
 	(p) < w->pools + POOLS;                                                                    \
 	(p)++
-#define KIND(name)     ADMIN__RESERVATION__KIND__##name
-#define PHASE(name)    ADMIN__RESERVATION__PHASE__##name
-#define TEXT(constant) ((char *)(uintptr_t)(constant))
+#define KIND(name)  ADMIN__RESERVATION__KIND__##name
+#define PHASE(name) ADMIN__RESERVATION__PHASE__##name
 
 enum violation {
 	NO_VIOLATION,

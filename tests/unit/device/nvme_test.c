@@ -9,7 +9,6 @@
 
 #define ADDR    "0000:81:00.0"
 #define NS_SIZE (8 * MIB)
-#define TEXT(s) ((char *)(uintptr_t)(s))
 
 static struct {
 	bool            no_discard;  /* the drive refuses a discard */

@@ -97,8 +97,6 @@ a_prepare_is_verified(void **state)
 	assert_true(dev_pmem_verify(&left, 2, 2, NULL) < 0);
 }
 
-#define TEXT(s) ((char *)(uintptr_t)(s))
-
 static void
 modules_are_selected_for_firmware(void **state)
 {

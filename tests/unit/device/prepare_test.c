@@ -2,7 +2,6 @@
 #include "fixture.h"
 
 #define PAGES   "/sys/devices/system/node/node0/hugepages/hugepages-2048kB/nr_hugepages"
-#define TEXT(s) ((char *)(uintptr_t)(s))
 
 static int
 ask(struct machine *m, const struct pbin_bdev_prepare_req *req, struct fault *f)

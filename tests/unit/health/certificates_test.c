@@ -7,8 +7,7 @@
 
 #include <cmocka.h>
 
-#define HOSTS   3
-#define TEXT(s) ((char *)(uintptr_t)(s))
+#define HOSTS 3
 
 static Health__SystemFacts  facts;
 static Health__Host         hosts[HOSTS], *host_list[HOSTS];

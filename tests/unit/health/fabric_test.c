@@ -7,8 +7,6 @@
 
 #include <cmocka.h>
 
-#define TEXT(s) ((char *)(uintptr_t)(s))
-
 /* Rank 0 has a loopback address. */
 static bool
 is_reported(const char *first, const char *second, const char *second_state)

@@ -8,9 +8,8 @@
 #include "health/health_private.h"
 #include "health/mutes.h"
 
-#define SMALL   250
-#define LARGE   (4 * SMALL)
-#define TEXT(s) ((char *)(uintptr_t)(s))
+#define SMALL 250
+#define LARGE (4 * SMALL)
 
 static size_t calls;
 

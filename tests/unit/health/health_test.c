@@ -15,7 +15,6 @@
 #define RANKS   (2 * HOSTS)
 #define NOW_S   1800000000
 #define DAY_S   86400
-#define TEXT(s) ((char *)(uintptr_t)(s))
 #define HOST(i) (1ULL << (i))
 
 /* Hosts 0 to 2 are the replicas. Host i has ranks 2i and 2i+1. The pool is on hosts 3 to 7. */

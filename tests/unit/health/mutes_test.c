@@ -9,10 +9,9 @@
 
 #include "common/str.h"
 
-#define HOSTS   6
-#define POOLS   2000
-#define NOW_MS  1800000000000ULL
-#define TEXT(s) ((char *)(uintptr_t)(s))
+#define HOSTS  6
+#define POOLS  2000
+#define NOW_MS 1800000000000ULL
 
 /* Hosts 0 to 2 are the replicas. Host i has rank i. The pools are on all ranks. */
 static struct {

@@ -6,8 +6,6 @@
 
 #include <cmocka.h>
 
-#define TEXT(s) ((char *)(uintptr_t)(s))
-
 static Health__PoolHistory *history;
 static Health__PoolStatus   status;
 static struct rank_set      vouched;

@@ -8,8 +8,6 @@
 
 #include "common/der.h"
 
-#define TEXT(s) ((char *)(uintptr_t)(s))
-
 static struct health_pool_probe *probe;
 static Mgmt__PoolRebuildStatus   rebuild;
 

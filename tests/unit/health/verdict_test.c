@@ -6,8 +6,7 @@
 
 #include <cmocka.h>
 
-#define HOSTS   6
-#define TEXT(s) ((char *)(uintptr_t)(s))
+#define HOSTS 6
 
 static const char *const addresses[HOSTS] = {"a:1", "b:1", "c:1", "d:1", "e:1", "f:1"};
 static const char *const numbers[HOSTS]   = {"0", "1", "2", "3", "4", "5"};

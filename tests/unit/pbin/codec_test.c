@@ -10,8 +10,6 @@
 #include "pbin/codec_private.h"
 #include "pbin/messages.h"
 
-#define TEXT(s) ((char *)(uintptr_t)(s))
-
 static void
 assert_json(const struct pbin_message *m, const void *data, const char *want)
 {

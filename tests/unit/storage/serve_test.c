@@ -1,8 +1,6 @@
 /* The helper's side of SCM, control metadata and device files: requests as a server sends them. */
 #include "fixture.h"
 
-#define TEXT(s) ((char *)(uintptr_t)(s))
-
 static void
 malformed_formats_have_their_faults(void **state)
 {

@@ -12,7 +12,6 @@
 
 #define ADDRESS "127.0.0.1:10001"
 #define RANKS   3
-#define TEXT(s) ((char *)(uintptr_t)(s))
 
 /* As release 0.3.0 stores it: host 10.0.0.2:10001 with rank 1 is in maintenance. */
 #define STORED                                                                                     \

@@ -8,8 +8,6 @@
 
 #include "system/stale_state_private.h"
 
-#define TEXT(s) ((char *)(uintptr_t)(s))
-
 /* A state whose ranks have these digits in their UUIDs. */
 static void
 make_state(struct sys_state *s, const char *digits, uint32_t map_version)

@@ -15,7 +15,7 @@
 #include "mgmt/mgmt.pb-c.h"
 #include "server/eventlog/record.h"
 
-#define TEXT srv_record_text
+#define RECORD_TEXT srv_record_text
 
 static void
 assert_change(const char *method, const ProtobufCMessage *req, const char *expected)
@@ -26,7 +26,7 @@ assert_change(const char *method, const ProtobufCMessage *req, const char *expec
 
 	assert_true(srv_change_describe(method, req, &c));
 	ranks = rank_set_text(&c.ranks);
-	(void)snprintf(text, sizeof(text), "%s|%s|%s|%s", c.id, TEXT(c.pool), ranks,
+	(void)snprintf(text, sizeof(text), "%s|%s|%s|%s", c.id, RECORD_TEXT(c.pool), ranks,
 		       strbuf_str(&c.arguments));
 	assert_string_equal(text, expected);
 	free(ranks);
@@ -40,13 +40,13 @@ test_arguments(void **state)
 	Mgmt__PoolExcludeReq   pool      = MGMT__POOL_EXCLUDE_REQ__INIT;
 	Mgmt__SystemExcludeReq system    = MGMT__SYSTEM_EXCLUDE_REQ__INIT;
 
-	pool.sys          = TEXT("daos_server");
-	pool.id           = TEXT("tank");
+	pool.sys          = RECORD_TEXT("daos_server");
+	pool.id           = RECORD_TEXT("tank");
 	pool.target_idx   = targets;
 	pool.n_target_idx = ARRAY_SIZE(targets);
 	pool.force        = true;
 	assert_change("PoolExclude", &pool.base, "pool_exclude|tank|0|target_idx=0,2 force");
-	system.ranks = TEXT("0-65535");
+	system.ranks = RECORD_TEXT("0-65535");
 	system.clear = true;
 	assert_change("SystemExclude", &system.base, "system_clear_exclude||0-65535|clear");
 }
@@ -58,9 +58,9 @@ test_a_revoked_certificate_does_not_pass_for_the_callers(void **state)
 	Admin__CertificateId  id  = ADMIN__CERTIFICATE_ID__INIT;
 	Admin__CertificateId *ids = &id;
 
-	id.name            = TEXT("Bob serial=01");
-	id.serial          = TEXT("0A");
-	id.key_id          = TEXT("FF");
+	id.name            = RECORD_TEXT("Bob serial=01");
+	id.serial          = RECORD_TEXT("0A");
+	id.key_id          = RECORD_TEXT("FF");
 	req.certificates   = &ids;
 	req.n_certificates = 1;
 	assert_change("Revoke", &req.base,
@@ -75,9 +75,9 @@ test_copies_of_data_are_recorded(void **state)
 
 	backup.id = 7;
 	assert_change("BackupRead", &backup.base, "system_backup|||");
-	logs.targetfolder = TEXT("/tmp/logs");
-	logs.extralogsdir = TEXT("/etc");
-	logs.logcmd       = TEXT("dmesg");
+	logs.targetfolder = RECORD_TEXT("/tmp/logs");
+	logs.extralogsdir = RECORD_TEXT("/etc");
+	logs.logcmd       = RECORD_TEXT("dmesg");
 	assert_change("CollectLog", &logs.base,
 		      "support_collect_log|||folder=/tmp/logs extra_logs_dir=/etc");
 }
@@ -91,9 +91,9 @@ test_values_of_attributes_are_left_out(void **state)
 	Mgmt__SystemSetAttrReq__AttributesEntry  del    = set;
 	Mgmt__SystemSetAttrReq__AttributesEntry *list[] = {&set, &del};
 
-	set.key          = TEXT("password");
-	set.value        = TEXT("secret");
-	del.key          = TEXT("old");
+	set.key          = RECORD_TEXT("password");
+	set.value        = RECORD_TEXT("secret");
+	del.key          = RECORD_TEXT("old");
 	req.attributes   = list;
 	req.n_attributes = ARRAY_SIZE(list);
 	assert_change("SystemSetAttr", &req.base, "system_set_attr|||set=password delete=old");
@@ -117,7 +117,7 @@ test_reading_an_led_is_no_change(void **state)
 	assert_change("SmdManage", &req.base, "storage_led|||led_action=RESET led_state=NA");
 	req.op_case = CTL__SMD_MANAGE_REQ__OP_FAULTY;
 	req.faulty  = &faulty;
-	faulty.uuid = TEXT("1234");
+	faulty.uuid = RECORD_TEXT("1234");
 	assert_change("SmdManage", &req.base, "storage_set_faulty|||uuid=1234");
 }
 
@@ -150,7 +150,7 @@ test_a_failed_part_is_found(void **state)
 	Ctl__ResponseState     outcome   = CTL__RESPONSE_STATE__INIT;
 
 	bad.rank       = 5;
-	bad.msg        = TEXT("no answer");
+	bad.msg        = RECORD_TEXT("no answer");
 	stop.results   = results;
 	stop.n_results = ARRAY_SIZE(results);
 	assert_result(&stop.base, 0, 2, "");
@@ -161,10 +161,10 @@ test_a_failed_part_is_found(void **state)
 	format.mrets   = &mounts;
 	format.n_mrets = 1;
 	assert_result(&format.base, 0, 0, "");
-	outcome.error = TEXT("destroyed rank 5");
+	outcome.error = RECORD_TEXT("destroyed rank 5");
 	assert_result(&format.base, 0, 0, "destroyed rank 5");
 	outcome.status = CTL__RESPONSE_STATUS__CTL_ERR_SCM;
-	outcome.error  = TEXT("in use");
+	outcome.error  = RECORD_TEXT("in use");
 	assert_result(&format.base, 1, 0, "in use");
 }
 
@@ -174,10 +174,10 @@ test_a_reservation_does_not_name_the_disabled_ranks_of_a_pool(void **state)
 	Admin__ReserveReq req  = ADMIN__RESERVE_REQ__INIT;
 	Admin__PoolRanks  pool = ADMIN__POOL_RANKS__INIT;
 	Admin__PoolRanks *list = &pool;
-	char             *host = TEXT("10.0.0.3:10001");
+	char             *host = RECORD_TEXT("10.0.0.3:10001");
 
-	pool.uuid       = TEXT("99ae2a8a-6489-46e3-a264-a727d208307e");
-	pool.ranks      = TEXT("2");
+	pool.uuid       = RECORD_TEXT("99ae2a8a-6489-46e3-a264-a727d208307e");
+	pool.ranks      = RECORD_TEXT("2");
 	req.disabled    = &list;
 	req.n_disabled  = 1;
 	req.addresses   = &host;
