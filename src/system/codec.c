@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/crc.h"
+#include "common/record_frame.h"
 #include "common/str.h"
 #include "common/version.h"
 
@@ -18,49 +18,6 @@
 
 #define MAX_MEMBERS      (1U << 20)
 #define MAX_DOMAIN_DEPTH 64
-
-static uint32_t
-record_crc(uint32_t format, const char *writer, const void *body, size_t len)
-{
-	uint8_t  le[4] = {(uint8_t)format, (uint8_t)(format >> 8), (uint8_t)(format >> 16),
-			  (uint8_t)(format >> 24)};
-	uint32_t crc   = crc32c(0, le, sizeof(le));
-
-	crc = crc32c(crc, writer, strlen(writer));
-	return crc32c(crc, body, len);
-}
-
-/* protobuf-c answers NULL for garbage and for no memory alike; its allocator knows which. */
-static void *
-noting_alloc(void *out_of_memory, size_t size)
-{
-	void *p = malloc(size);
-
-	if (p == NULL)
-		*(bool *)out_of_memory = true;
-	return p;
-}
-
-static void
-noting_free(void *out_of_memory, void *p)
-{
-	(void)out_of_memory;
-	free(p);
-}
-
-/* A message that any allocator of this process frees. -EPROTO without f, -ENOMEM. */
-static int
-unpack(const ProtobufCMessageDescriptor *type, const void *data, size_t len, ProtobufCMessage **ret)
-{
-	bool               out_of_memory = false;
-	ProtobufCAllocator allocator     = {
-		.alloc = noting_alloc, .free = noting_free, .allocator_data = &out_of_memory};
-
-	*ret = protobuf_c_message_unpack(type, &allocator, len, data);
-	if (*ret != NULL)
-		return 0;
-	return out_of_memory ? -ENOMEM : -EPROTO;
-}
 
 int
 sys_record_pack(const void *body, size_t len, void **ret, size_t *ret_len)
@@ -88,7 +45,7 @@ int
 sys_record_unpack(const void *data, size_t len, Sysdb__Record **ret, struct fault *f)
 {
 	Sysdb__Record *rec;
-	int            r = unpack(&sysdb__record__descriptor, data, len, (ProtobufCMessage **)&rec);
+	int            r = record_unpack(&sysdb__record__descriptor, data, len, &rec);
 
 	if (r == -EPROTO)
 		return fault_plain(f, r, "a record of %zu bytes cannot be decoded", len);
@@ -274,8 +231,7 @@ sys_command_unpack(const void *data, size_t len, Sysdb__Command **ret, struct fa
 
 	if (r < 0)
 		return r;
-	r = unpack(&sysdb__command__descriptor, rec->body.data, rec->body.len,
-		   (ProtobufCMessage **)&cmd);
+	r = record_unpack(&sysdb__command__descriptor, rec->body.data, rec->body.len, &cmd);
 	sysdb__record__free_unpacked(rec, NULL);
 	if (r == -EPROTO)
 		return fault_plain(f, r, "a command cannot be decoded");
@@ -584,8 +540,7 @@ sys_snapshot_unpack(const void *data, size_t len, struct sys_state *ret, struct 
 
 	if (r < 0)
 		return r;
-	r = unpack(&sysdb__snapshot__descriptor, rec->body.data, rec->body.len,
-		   (ProtobufCMessage **)&snap);
+	r = record_unpack(&sysdb__snapshot__descriptor, rec->body.data, rec->body.len, &snap);
 	sysdb__record__free_unpacked(rec, NULL);
 	if (r == -EPROTO)
 		return fault_plain(f, r, "a snapshot cannot be decoded");

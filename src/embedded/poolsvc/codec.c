@@ -6,52 +6,9 @@
  */
 #include <inttypes.h>
 
-#include "common/crc.h"
+#include "common/record_frame.h"
 #include "common/version.h"
 #include "poolsvc/record.h"
-
-static uint32_t
-record_crc(uint32_t format, const char *writer, const void *body, size_t len)
-{
-	uint8_t  le[4] = {(uint8_t)format, (uint8_t)(format >> 8), (uint8_t)(format >> 16),
-			  (uint8_t)(format >> 24)};
-	uint32_t crc   = crc32c(0, le, sizeof(le));
-
-	crc = crc32c(crc, writer, strlen(writer));
-	return crc32c(crc, body, len);
-}
-
-/* protobuf-c answers NULL for garbage and for no memory alike; its allocator knows which. */
-static void *
-noting_alloc(void *out_of_memory, size_t size)
-{
-	void *p = malloc(size);
-
-	if (p == NULL)
-		*(bool *)out_of_memory = true;
-	return p;
-}
-
-static void
-noting_free(void *out_of_memory, void *p)
-{
-	(void)out_of_memory;
-	free(p);
-}
-
-static int
-unpack(const ProtobufCMessageDescriptor *type, const void *data, size_t len, void *ret)
-{
-	bool               out_of_memory = false;
-	ProtobufCAllocator allocator     = {
-		.alloc = noting_alloc, .free = noting_free, .allocator_data = &out_of_memory};
-	ProtobufCMessage *m = protobuf_c_message_unpack(type, &allocator, len, data);
-
-	memcpy(ret, &m, sizeof(m));
-	if (m != NULL)
-		return 0;
-	return out_of_memory ? -ENOMEM : -EPROTO;
-}
 
 int
 ps_command_pack(const Pooldb__Command *cmd, void **ret, size_t *ret_len)
@@ -103,7 +60,7 @@ ps_command_unpack(const void *data, size_t len, Pooldb__Command **ret, struct fa
 {
 	Pooldb__Record  *rec;
 	Pooldb__Command *cmd;
-	int              r = unpack(&pooldb__record__descriptor, data, len, &rec);
+	int              r = record_unpack(&pooldb__record__descriptor, data, len, &rec);
 
 	if (r == -EPROTO)
 		return fault_plain(f, r, "a record of %zu bytes cannot be decoded", len);
@@ -111,7 +68,7 @@ ps_command_unpack(const void *data, size_t len, Pooldb__Command **ret, struct fa
 		return r;
 	r = check_record(rec, f);
 	if (r == 0) {
-		r = unpack(&pooldb__command__descriptor, rec->body.data, rec->body.len, &cmd);
+		r = record_unpack(&pooldb__command__descriptor, rec->body.data, rec->body.len, &cmd);
 		if (r == -EPROTO)
 			(void)fault_plain(f, r, "a command cannot be decoded");
 	}
