@@ -94,7 +94,7 @@ struct sys_db *srv_db_get(const struct srv_db *s);
 struct db_ref srv_db_ref(const struct srv_db *s);
 /* Whether raft has elected this replica. The step-up may still be running. */
 bool srv_db_is_elected(const struct srv_db *s);
-/* Whether this replica is the leader and has completed its step-up. */
+/* Whether this replica is the leader and has completed its step-up. Its database is then open. */
 bool srv_db_is_leading(const struct srv_db *s);
 /* The database while this replica leads and the server is not stopping; else NULL. As srv_db_get(). */
 struct sys_db *srv_db_if_leading(const struct srv_db *s);

@@ -40,13 +40,13 @@ srv_db_is_elected(const struct srv_db *s)
 bool
 srv_db_is_leading(const struct srv_db *s)
 {
-	return s->leader.ready;
+	return s->leader.ready && s->db != NULL;
 }
 
 struct sys_db *
 srv_db_if_leading(const struct srv_db *s)
 {
-	return s->leader.ready && !s->host->stopping ? s->db : NULL;
+	return srv_db_is_leading(s) && !s->host->stopping ? s->db : NULL;
 }
 
 bool

@@ -14,7 +14,7 @@
 
 #define WAITERS_MAX    256
 #define RETRY_MS       1000
-#define CHECK_MS       500 /* a closed database does not announce the end of leadership */
+#define CHECK_MS       500 /* while calls, a summary or a retry of the start wait */
 #define LIMIT_BURST    256
 #define LIMIT_INTERVAL 2000
 

@@ -140,8 +140,8 @@ pass_on(struct srv_group *s, const struct fault *f)
 {
 	int r;
 
-	if (f->code != FAULT_SERVER_DATA_PLANE_NOT_STARTED || !srv_db_is_leading(s->database) ||
-	    srv_db_get(s->database) == NULL || s->host->stopping || engine_is_starting(s))
+	if (f->code != FAULT_SERVER_DATA_PLANE_NOT_STARTED ||
+	    srv_db_if_leading(s->database) == NULL || engine_is_starting(s))
 		return false;
 	r = resign_to_engine(s);
 	if (r == 0)

@@ -356,8 +356,7 @@ hosts_checked(int err, void *arg)
 		op_fail(op, -EHOSTUNREACH);
 		return;
 	}
-	if (err == 0 &&
-	    (srv_db_get(op->s->database) == NULL || !srv_db_is_leading(op->s->database)))
+	if (err == 0 && !srv_db_is_leading(op->s->database))
 		err = -ECANCELED;
 	if (err == 0)
 		err = reset_ranks(op);

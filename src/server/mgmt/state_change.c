@@ -199,7 +199,7 @@ leads_own_engines(const struct srv_mgmt *s)
 	uint64_t engines  = srv_discovery_host_id(s->discovery);
 	uint64_t database = srv_discovery_database_id(s->discovery);
 
-	return srv_db_get(s->database) != NULL && srv_db_is_leading(s->database) &&
+	return srv_db_is_leading(s->database) &&
 	       (engines == 0 || database == 0 || engines == database);
 }
 

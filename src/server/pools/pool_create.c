@@ -652,7 +652,7 @@ begin(struct srv_create *c)
 	struct fault           f     = FAULT_INIT;
 	int                    r;
 
-	if (srv_db_get(c->s->database) == NULL || !srv_db_is_leading(c->s->database)) {
+	if (!srv_db_is_leading(c->s->database)) {
 		finish_db_error(c, -EAGAIN, NULL);
 		return;
 	}

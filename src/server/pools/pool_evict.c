@@ -80,7 +80,7 @@ start(struct srv_eviction *e)
 				       .arg     = e};
 
 	e->running = true;
-	if (srv_db_get(e->s->database) == NULL || !srv_db_is_leading(e->s->database))
+	if (!srv_db_is_leading(e->s->database))
 		srv_db_status(e->s->database, -EAGAIN, NULL, &failed);
 	else
 		(void)srv_pool_call(e->s, &o, &failed); /* failed tells */

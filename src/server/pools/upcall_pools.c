@@ -242,7 +242,7 @@ begin(struct registration *x, const char *uuid)
 {
 	if (uuid_from_text(uuid, &x->pool) < 0)
 		return -DER_INVAL;
-	if (srv_db_get(x->s->database) == NULL || !srv_db_is_leading(x->s->database) ||
+	if (!srv_db_is_leading(x->s->database) ||
 	    srv_pool_lock(x->s, &x->pool, NULL) < 0)
 		return -DER_MISC;
 	x->locked = true;
