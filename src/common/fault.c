@@ -13,13 +13,12 @@
 struct fault_row {
 	uint32_t    code;
 	int	    err;
-	const char *name;
 	const char *domain;
 	const char *resolution;
 };
 
 static const struct fault_row catalogue[] = {
-#define FAULT_CODE(name, number, domain, err, resolution) {number, err, #name, domain, resolution},
+#define FAULT_CODE(name, number, domain, err, resolution) {number, err, domain, resolution},
 #include "common/fault_codes.h"
 #undef FAULT_CODE
 };
@@ -193,28 +192,4 @@ fault_format_resolution(const struct fault *f, char *buf, size_t size)
 		       f->code);
 	add_quoted(buf, size, f->resolution[0] ? f->resolution : NO_RESOLUTION);
 	return buf;
-}
-
-const char *
-fault_code_name(uint32_t code)
-{
-	const struct fault_row *row = find_row(code);
-
-	return row ? row->name : NULL;
-}
-
-const char *
-fault_code_domain(uint32_t code)
-{
-	const struct fault_row *row = find_row(code);
-
-	return row ? row->domain : NULL;
-}
-
-const char *
-fault_code_resolution(uint32_t code)
-{
-	const struct fault_row *row = find_row(code);
-
-	return row ? row->resolution : NULL;
 }

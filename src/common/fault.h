@@ -66,8 +66,3 @@ bool	    fault_has_resolution(const struct fault *f);
 char	   *fault_format(const struct fault *f, char *buf, size_t size);
 /* `<domain>: code = <n> resolution = "<text>"`. */
 char	   *fault_format_resolution(const struct fault *f, char *buf, size_t size);
-/* The constant's name without FAULT_, or NULL for an unknown number. */
-const char *fault_code_name(uint32_t code);
-/* Catalogue defaults; NULL for an unknown number. */
-const char *fault_code_domain(uint32_t code);
-const char *fault_code_resolution(uint32_t code);

@@ -529,19 +529,6 @@ sec_tls_free(struct sec_tls *tls)
 	return NULL;
 }
 
-int64_t
-sec_tls_seconds_left(const struct sec_tls *tls)
-{
-	int days = 0, seconds = 0;
-
-	/* NULL stands for now; fails only on a date that cannot be parsed, and such a certificate
-	 * is not loaded */
-	if (tls->files.leaf == NULL ||
-	    ASN1_TIME_diff(&days, &seconds, NULL, X509_get0_notAfter(tls->files.leaf)) != 1)
-		return 0;
-	return (int64_t)days * 86400 + seconds;
-}
-
 SSL_CTX *
 sec_tls_server_ctx(struct sec_tls *tls)
 {

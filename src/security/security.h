@@ -54,7 +54,7 @@ int sec_tls_load(const struct cfg_transport *t, enum sec_role role, struct sec_t
 /*
  * The same for a short-lived client without threads, which keeps its TLS sessions in a private file
  * in `dir` (NULL: nowhere). Files that passed all checks minutes ago are parsed only for a full
- * handshake. The result must outlive its connections, and sec_tls_seconds_left() is not for it.
+ * handshake. The result must outlive its connections.
  */
 int sec_tls_load_cached(const struct cfg_transport *t, enum sec_role role, const char *dir,
 			struct sec_tls **ret, struct fault *f);
@@ -68,8 +68,6 @@ char *sec_tls_recall(struct sec_tls *tls, const char *name);
  * anything is wrong. */
 int             sec_tls_reload(struct sec_tls *tls, struct fault *f);
 struct sec_tls *sec_tls_free(struct sec_tls *tls);
-/* Seconds until the own certificate expires, negative when it has. */
-int64_t sec_tls_seconds_left(const struct sec_tls *tls);
 
 /* ---- tokens ---- */
 /*

@@ -719,12 +719,6 @@ sys_db_data_version(const struct sys_db *db)
 	return db->state.data_version;
 }
 
-uint32_t
-sys_db_next_rank(const struct sys_db *db)
-{
-	return db->state.next_rank;
-}
-
 struct sys_pools
 sys_db_pools(const struct sys_db *db)
 {

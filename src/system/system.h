@@ -132,7 +132,6 @@ const struct sys_domain *sys_db_domains(const struct sys_db *db);
 uint32_t sys_db_map_version(const struct sys_db *db);
 /* Rises with every change. */
 uint64_t sys_db_data_version(const struct sys_db *db);
-uint32_t sys_db_next_rank(const struct sys_db *db);
 /* All pools, in every state, sorted by UUID. */
 struct sys_pools       sys_db_pools(const struct sys_db *db);
 const struct sys_pool *sys_db_pool(const struct sys_db *db, const struct uuid *uuid);

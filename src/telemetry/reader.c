@@ -301,20 +301,6 @@ tm_reader_free(struct tm_reader *r)
 	return NULL;
 }
 
-bool
-tm_reader_is_stale(const struct tm_reader *r)
-{
-	struct tm_header h;
-	struct shmid_ds  ds;
-
-	memcpy(&h, r->region.p, sizeof(h));
-	if ((h.flags & TM_HEADER_DELETED) != 0)
-		return true;
-	if (r->shmid < 0)
-		return false;
-	return shmctl(r->shmid, IPC_STAT, &ds) != 0 || (ds.shm_perm.mode & SHM_DEST) != 0;
-}
-
 int
 tm_reader_walk(struct tm_reader *r, tm_sample_cb cb, void *arg)
 {

@@ -93,8 +93,6 @@ int tm_reader_open(unsigned instance, struct tm_reader **ret, struct fault *f);
 /* A segment in memory, for tests and files. Borrowed. */
 int               tm_reader_open_memory(const void *segment, size_t bytes, struct tm_reader **ret);
 struct tm_reader *tm_reader_free(struct tm_reader *r);
-/* Whether the producer has removed the segment: an engine that starts again makes a new one. */
-bool tm_reader_is_stale(const struct tm_reader *r);
 /*
  * Calls back for each metric, those of linked segments (pools) too. Everything in the segment is
  * checked before it is used: what points outside, or in circles, ends the walk with -EBADMSG after

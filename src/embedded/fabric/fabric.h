@@ -96,8 +96,6 @@ const char *fab_request_from(const struct fab_request *req); /* URI of the calle
 uint32_t    fab_request_group_version(const struct fab_request *req);
 /* Whether the caller is a member, see fab_node_set_key(). If not, a rejection is reported. */
 bool fab_request_check_member(const struct fab_request *req);
-/* How long the caller will still wait. */
-uint64_t fab_request_remaining_ms(const struct fab_request *req);
 
 /*
  * Answers and ends req, whatever is returned. -EMSGSIZE: data is too long, -ENOMEM: the caller gets

@@ -14,7 +14,6 @@ struct fab_request {
 	struct fab_peer *peer;
 	uint64_t         sequence, instance;
 	uint32_t         group_version;
-	uint64_t         end_ms;
 	bool             is_signed, is_member;
 	char             from[FAB_URI_MAX];
 };
@@ -110,7 +109,6 @@ request_new(struct fab_node *n, const struct fab_message *m, struct fab_request 
 	req->sequence      = m->sequence;
 	req->instance      = m->instance;
 	req->group_version = m->group_version;
-	req->end_ms        = loop_now_ms(n->loop) + m->remaining_ms;
 	req->is_signed     = m->is_signed;
 	req->is_member     = fab_auth_is_member(n, m);
 	memcpy(req->from, m->from, m->from_len);
@@ -209,14 +207,6 @@ uint32_t
 fab_request_group_version(const struct fab_request *req)
 {
 	return req->group_version;
-}
-
-uint64_t
-fab_request_remaining_ms(const struct fab_request *req)
-{
-	uint64_t now = req->node != NULL ? loop_now_ms(req->node->loop) : UINT64_MAX;
-
-	return now < req->end_ms ? req->end_ms - now : 0;
 }
 
 static void

@@ -17,6 +17,15 @@ struct row {
 	char *code, *identifier, *domain, *raised;
 };
 
+/* By code. A number that is not in the catalogue has no texts. */
+static const struct {
+	const char *name, *domain, *resolution;
+} catalogue[2000] = {
+#define FAULT_CODE(name, number, domain, err, resolution) [number] = {#name, domain, resolution},
+#include "common/fault_codes.h"
+#undef FAULT_CODE
+};
+
 typedef void (*row_fn)(const struct row *row);
 
 /* Calls fn for each row of tests/data/faults.tsv; returns how many there were. */
@@ -74,8 +83,8 @@ same_letters(const char *identifier, const char *name)
 static void
 check_identity(const struct row *row)
 {
-	const char *name   = fault_code_name(code_of(row));
-	const char *domain = fault_code_domain(code_of(row));
+	const char *name   = catalogue[code_of(row)].name;
+	const char *domain = catalogue[code_of(row)].domain;
 
 	if (name == NULL || !same_letters(row->identifier, name))
 		fail_msg("code %s is %s, not %s", row->code, name ? name : "absent",
@@ -92,7 +101,7 @@ test_numbers_names_and_domains(void **state)
 	unsigned n = each_row(check_identity);
 
 	for (uint32_t code = 0; code < 2000; code++)
-		n_catalogue += fault_code_name(code) != NULL;
+		n_catalogue += catalogue[code].name != NULL;
 	assert_int_equal(n + 1, n_catalogue); /* only SERVER_OTHER_SYSTEM is our own */
 }
 
@@ -117,7 +126,7 @@ check_resolution(const struct row *row)
 	static const char *const empty_words[] = {"no known resolution", "check the log",
 						  "inspect server log",  "contact support",
 						  "admin guide",         "see documentation"};
-	const char              *text          = fault_code_resolution(code_of(row));
+	const char              *text          = catalogue[code_of(row)].resolution;
 
 	if (code_of(row) == FAULT_UNKNOWN)
 		return; /* an error that is not in the catalogue: nothing is known about it */
@@ -143,8 +152,8 @@ test_resolutions_fit(void **state)
 	struct fault f = FAULT_INIT;
 
 	for (uint32_t code = 0; code < 2000; code++)
-		if (fault_code_resolution(code) != NULL)
-			assert_true(strlen(fault_code_resolution(code)) < sizeof(f.resolution));
+		if (catalogue[code].resolution != NULL)
+			assert_true(strlen(catalogue[code].resolution) < sizeof(f.resolution));
 }
 
 int

@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "rpc/reuse.h"
+#include "security/expiry.h"
 
 static time_t clock_offset_s;
 
@@ -141,14 +142,16 @@ test_a_retired_connection_finishes_its_calls(void **state)
 static void
 test_a_connection_ends_with_its_certificates(void **state)
 {
-	struct fixture f = {0};
+	struct sec_expiry expiry;
+	struct fixture    f = {0};
 
 	fixture_start(&f, 0, true, NULL);
 	fixture_connect(&f);
 	echo(&f);
 	f.ch = rpc_channel_free(f.ch);
 	await_open(&f, 0);
-	clock_offset_s = sec_tls_seconds_left(f.server_tls) - 3;
+	assert_int_equal(sec_tls_expiry(f.server_tls, &expiry), 0);
+	clock_offset_s = expiry.own - time(NULL) - 3;
 	fixture_connect(&f);
 	rpc_channel_connect(f.ch);
 	await_open(&f, 1);

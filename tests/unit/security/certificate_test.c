@@ -11,7 +11,17 @@
 #include "common/fs.h"
 #include "common/str.h"
 #include "config/transport.h"
+#include "security/expiry.h"
 #include "security/tls.h"
+
+static int64_t
+seconds_left(struct sec_tls *tls)
+{
+	struct sec_expiry expiry;
+
+	assert_int_equal(sec_tls_expiry(tls, &expiry), 0);
+	return expiry.own - time(NULL);
+}
 
 struct files {
 	char                 dir[64];
@@ -90,7 +100,7 @@ expect_good(struct files *f, enum sec_role role)
 	assert_non_null(tls);
 	assert_non_null(sec_tls_client_ctx(tls));
 	assert_int_equal(sec_tls_server_ctx(tls) != NULL, role == SEC_ROLE_SERVER);
-	assert_in_range(sec_tls_seconds_left(tls), 86000, 86400);
+	assert_in_range(seconds_left(tls), 86000, 86400);
 	sec_tls_free(tls);
 }
 
@@ -289,11 +299,11 @@ test_reload_keeps_what_works(void **state)
 	assert_true(sec_tls_reload(tls, &fault) < 0);
 	assert_int_equal(fault.code, FAULT_SECURITY_INVALID_CERT);
 	assert_ptr_equal(sec_tls_server_ctx(tls), before);
-	assert_true(sec_tls_seconds_left(tls) > 0);
+	assert_true(seconds_left(tls) > 0);
 	write_leaf(f, &(struct test_cert_opts){.cn = "server", .from_s = -60, .to_s = 1000},
 		   &f->ca_cert);
 	assert_int_equal(sec_tls_reload(tls, &fault), 0);
-	assert_in_range(sec_tls_seconds_left(tls), 900, 1000);
+	assert_in_range(seconds_left(tls), 900, 1000);
 	sec_tls_free(tls);
 }
 

@@ -18,6 +18,7 @@
 #include "common/version.h"
 #include "rep_counter.h"
 #include "sysdb/sysdb.pb-c.h"
+#include "system/db_private.h"
 #include "system/ms_recover.h"
 #include "system/ms_status.h"
 #include "system/reservation.h"
@@ -533,7 +534,7 @@ restart_brings_everything_back(void **state)
 	sys_ms_status_fini(&st);
 	open_db(x);
 	assert_int_equal(sys_db_data_version(x->db), data_version);
-	assert_int_equal(sys_db_next_rank(x->db), 11);
+	assert_int_equal(x->db->state.next_rank, 11);
 	assert_true(sys_member_same(sys_db_member(x->db, 5), &before));
 	assert_int_equal(sys_db_member(x->db, 5)->last_update_ns, before.last_update_ns);
 	assert_int_equal(sys_db_domains(x->db)->n_children, 10);
@@ -645,11 +646,11 @@ recover_and_restore(void **state)
 	assert_non_null(sys_db_member(x->db, 3));
 	join(x, 6, 1, 4); /* a rank that the backup lacks returns */
 	assert_int_equal(x->outcomes[0].rank, 4);
-	assert_int_equal(sys_db_next_rank(x->db), 4);
+	assert_int_equal(x->db->state.next_rank, 4);
 	join(x, 7, 1, DAOS_RANK_NIL);
 	next = x->outcomes[0].rank; /* one gap, from the first restore */
 	assert_in_range(next, 4 + SYS_RANK_GAP_MIN, 4 + SYS_RANK_GAP_MIN + SYS_RANK_GAP_SPREAD);
-	assert_int_equal(sys_db_next_rank(x->db), next + 1);
+	assert_int_equal(x->db->state.next_rank, next + 1);
 }
 
 static void

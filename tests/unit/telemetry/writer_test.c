@@ -1,6 +1,8 @@
 /* What is written is found again by a reader, in the layout that other DAOS programs expect. */
 #include "telemetry_fixture.h"
 
+#include "metrics_segment.h"
+
 static void
 test_round_trip(void **state)
 {
@@ -9,7 +11,7 @@ test_round_trip(void **state)
 	struct found      f = {0};
 	struct tm_metric *rank, *started, *calls, *depth, *took, *mem, *shot;
 	unsigned          id = unique_instance();
-	int               i;
+	int               i, shmid;
 
 	assert_int_equal(tm_writer_new(id, tm_segment_bytes(1), &w, NULL), 0);
 	assert_int_equal(tm_add(w, TM_TIMESTAMP, "when", "ignored", &started, "started_at"), 0);
@@ -66,9 +68,10 @@ test_round_trip(void **state)
 	assert_int_equal(f.sample[index_of(&f, "shot")].value, 3000000000);
 	(void)index_of(&f, "mem/meminfo/xs_0"); /* its value is the allocator's business */
 
-	assert_false(tm_reader_is_stale(r));
+	shmid = segment_of(id);
+	assert_false(segment_is_removed(shmid));
 	tm_writer_free(w);
-	assert_true(tm_reader_is_stale(r));
+	assert_true(segment_is_removed(shmid));
 	tm_reader_free(r);
 	assert_int_equal(tm_reader_open(id, &r, NULL), -ENOENT);
 }
@@ -139,7 +142,7 @@ test_leftovers_are_removed(void **state)
 	d->next         = h->base + offsetof(struct tm_header, regions_next);
 	assert_int_equal(tm_reader_open(id, &r, NULL), 0);
 	assert_int_equal(tm_writer_new(id, 65536, &w, NULL), 0);
-	assert_true(tm_reader_is_stale(r)); /* so that its reader opens the new one */
+	assert_true(segment_is_removed(shmid)); /* so that its reader opens the new one */
 	assert_int_equal(h->flags, TM_HEADER_DELETED);
 	assert_int_equal(shmget(child_key, 0, 0), -1);
 	tm_reader_free(r);

@@ -9,6 +9,7 @@
 #include "ctl/server.pb-c.h"
 #include "ctl/smd.pb-c.h"
 #include "engine_fixture.h"
+#include "metrics_segment.h"
 #include "telemetry/telemetry.h"
 
 static void
@@ -383,6 +384,7 @@ test_metrics(void **state)
 	struct tm_reader *r, *again;
 	struct values     v;
 	pid_t             pid;
+	int               shmid;
 
 	host_start_serving(h, "", "");
 	assert_int_equal(host_call(h, 2, DRPC_MGMT_KILL_RANK, NULL).status,
@@ -399,14 +401,17 @@ test_metrics(void **state)
 	pid = loop_child_pid(h->child);
 	assert_int_equal(loop_child_kill(h->child, SIGKILL), 0);
 	turn_until(h, h->exited);
-	assert_false(tm_reader_is_stale(r));
+	shmid = segment_of(unique_instance());
+	assert_true(shmid >= 0);
+	assert_false(segment_is_removed(shmid));
 	host_start_serving(h, "", "");
 	assert_int_not_equal(loop_child_pid(h->child), pid);
-	assert_true(tm_reader_is_stale(r));
+	assert_true(segment_is_removed(shmid));
 	assert_int_equal(tm_reader_open(unique_instance(), &again, NULL), 0);
 	turn_until(h, read_values(again).calls == 2);
+	shmid = segment_of(unique_instance());
 	host_stop(h);
-	assert_true(tm_reader_is_stale(again));
+	assert_true(segment_is_removed(shmid));
 	tm_reader_free(again);
 	assert_int_equal(tm_reader_open(unique_instance(), &again, NULL), -ENOENT);
 	tm_reader_free(r);

@@ -206,7 +206,6 @@ test_late_answer(void **state)
 	turn_until(x->l, req != NULL);
 	assert_string_equal(fab_request_from(req), fab_node_uri(x->a));
 	assert_int_equal(fab_request_group_version(req), 3);
-	assert_in_range(fab_request_remaining_ms(req), 1, GIVE_UP_MS);
 	assert_int_equal(r.n, 0);
 	assert_int_equal(fab_request_reply(req, -5, NULL, 0), 0);
 	turn_until(x->l, r.n > 0);
@@ -264,7 +263,6 @@ test_closing(void **state)
 	assert_int_equal(r.n, 1);
 	assert_int_equal(r.err, -ECANCELED);
 	x->b = fab_node_close(x->b);
-	assert_int_equal(fab_request_remaining_ms(req), 0);
 	assert_int_equal(fab_request_reply(req, 0, NULL, 0), -ECANCELED);
 }
 
