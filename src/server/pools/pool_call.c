@@ -26,6 +26,7 @@ struct method {
 	bool                  hurries; /* does not wait for a service that cannot have a leader */
 	bool                  grows;   /* not with ranks that have parts of an earlier pool */
 	bool                  reads;   /* nothing else: without the caller it need not end */
+	bool                  needs_running_rank;
 	/* Before the pool is looked up. */
 	int (*check)(const struct srv_pools *s, ProtobufCMessage *req, struct fault *f);
 	/* What the engine needs and the client does not know. */
@@ -161,7 +162,7 @@ static const struct method methods[] = {
     {"PoolRebuildStart", DRPC_MGMT_POOL_REBUILD_START, true},
     {"PoolRebuildStop", DRPC_MGMT_POOL_REBUILD_STOP, true},
     {"PoolReintegrate", DRPC_MGMT_POOL_REINTEGRATE, true, .check = check_reintegrate,
-     .fill = fill_reintegrate},
+     .fill = fill_reintegrate, .needs_running_rank = true},
     {"PoolSelfHealEval", DRPC_MGMT_POOL_SELF_HEAL_EVAL, true},
     {"PoolSetProp", DRPC_MGMT_POOL_SET_PROP, false},
     {"PoolUpdateACL", DRPC_MGMT_POOL_UPDATE_ACL, true},
@@ -411,6 +412,14 @@ find_method(const char *name)
 	while (i < ARRAY_SIZE(methods) && !str_eq(methods[i].name, name))
 		i++;
 	return i < ARRAY_SIZE(methods) ? &methods[i] : NULL;
+}
+
+bool
+srv_pool_method_needs_running_rank(const char *name)
+{
+	const struct method *m = find_method(name);
+
+	return m != NULL && m->needs_running_rank;
 }
 
 int

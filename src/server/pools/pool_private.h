@@ -101,6 +101,8 @@ struct srv_pool_opts {
  * *ret says why and cb never runs.
  */
 int srv_pool_call(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret);
+/* Whether the method can only time out unless the rank that it names runs. */
+bool srv_pool_method_needs_running_rank(const char *name);
 /* Fails if most service ranks are down, which an engine notices only after a long wait. */
 int srv_pool_check_quorum(const struct srv_pools *s, const struct sys_pool *p,
 			  struct rpc_status *ret);

@@ -151,7 +151,7 @@ check_step(const struct srv_walk *w, const struct srv_walk_step *step, struct rp
 	if (srv_pool_resolve(w->s, step->pool, &uuid, ret) == 0)
 		p = sys_db_pool(srv_db_get(w->s->database), &uuid);
 	rpc_status_fini(ret); /* the call reports a pool that has gone */
-	if (str_eq(step->method, "PoolReintegrate"))
+	if (srv_pool_method_needs_running_rank(step->method))
 		r = check_rank_runs(w->s, step->rank, ret);
 	if (r == 0 && p != NULL && p->state == SYS_POOL_READY)
 		r = srv_pool_check_quorum(w->s, p, ret);
