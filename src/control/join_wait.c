@@ -266,7 +266,7 @@ poll_hosts(struct join_wait *w, struct daosctl_error *e)
 static int
 poll_members(struct join_wait *w, struct daosctl_error *e)
 {
-	const uint32_t settled =
+	const uint32_t final_states =
 	    DAOSCTL_STATE_JOINED | DAOSCTL_STATE_CHECKER_STARTED | DAOSCTL_STATE_ADMIN_EXCLUDED;
 	struct daosctl_system_query_req  req = {.filter = w->filter, .await_format = true};
 	struct daosctl_system_query_resp resp;
@@ -278,7 +278,7 @@ poll_members(struct join_wait *w, struct daosctl_error *e)
 	for (size_t i = 0; r == 0 && i < resp.n_members; i++) {
 		const struct daosctl_member *m = &resp.members[i];
 
-		if ((m->state & settled) != 0 || !is_awaited(w, m->rank))
+		if ((m->state & final_states) != 0 || !is_awaited(w, m->rank))
 			continue;
 		if (m->state == DAOSCTL_STATE_ERRORED)
 			r = ctl_error_set(e, -EREMOTEIO, "rank %u is Errored%s%s", m->rank,

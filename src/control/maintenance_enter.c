@@ -149,7 +149,7 @@ reserve(struct entry *x)
 	int r = -ESTALE;
 
 	for (unsigned i = 0; r == -ESTALE && i < TRIES; i++) {
-		r = i > 0 ? ctl_work_look(&x->w, true) : 0;
+		r = i > 0 ? ctl_work_poll(&x->w, true) : 0;
 		if (r == 0)
 			r = ctl_work_judge(&x->w, &x->like, x->reasons);
 		if (r == 0)
@@ -402,7 +402,7 @@ daosctl_system_remove(struct daosctl *c, const struct daosctl_maintenance_req *r
 	size_t voters = r == 0 ? count_remaining_voters(&x.w) : 0;
 
 	if (r == 0)
-		r = take_out(&x) ?: ctl_work_look(&x.w, false) ?: check_removed(&x.w);
+		r = take_out(&x) ?: ctl_work_poll(&x.w, false) ?: check_removed(&x.w);
 	if (r == 0)
 		r = remove_replicas_without_ranks(&x.w, false)
 			?: remove_replicas_without_ranks(&x.w, true);

@@ -226,7 +226,7 @@ ctl_check_database(struct daosctl *c, struct daosctl_error *e)
 		return 0;
 	if (diagnosis.outlook == CTL_OUTLOOK_PERMANENT)
 		return ctl_error_set(e, -EREMOTEIO, "%s", diagnosis.text);
-	warn_if_stale(c, &diagnosis, 0); /* an election alone is no news here */
+	warn_if_stale(c, &diagnosis, 0); /* an election alone is not reported here */
 	return 0;
 }
 

@@ -72,7 +72,7 @@ pause_for(struct ctl_work *w, uint64_t ms)
 /* ---- views ---- */
 
 int
-ctl_work_look(struct ctl_work *w, bool refresh)
+ctl_work_poll(struct ctl_work *w, bool refresh)
 {
 	struct ctl_collection x = {.context = w->c, .refresh = refresh};
 	int                   r;
@@ -172,7 +172,7 @@ ctl_work_begin(struct ctl_work *w, const char *hosts, bool refresh)
 	if (r == 0)
 		r = daosctl_load_hosts(w->c, w->e);
 	if (r == 0)
-		r = ctl_work_look(w, refresh);
+		r = ctl_work_poll(w, refresh);
 	if (r == 0)
 		r = check_service(w);
 	w->hosts = hosts;
@@ -351,7 +351,7 @@ ctl_reservation_activity(const Admin__Reservation *r)
 	    [ADMIN__RESERVATION__STATE__STOPPING]       = "waiting until the ranks are down",
 	    [ADMIN__RESERVATION__STATE__EVICTING]       = "the pools are letting the ranks go",
 	    [ADMIN__RESERVATION__STATE__RESTARTING]     = "the ranks are starting",
-	    [ADMIN__RESERVATION__STATE__SETTLING]       = "waiting until all engines see the ranks",
+	    [ADMIN__RESERVATION__STATE__CONVERGING]     = "waiting until all engines see the ranks",
 	    [ADMIN__RESERVATION__STATE__REINTEGRATING]  = "the pools are reintegrating the ranks"};
 
 	return health_reservation_stall(r)
@@ -421,7 +421,7 @@ watch_release(const Admin__ReservationsResp *list, void *arg)
 		int progress;
 
 		strbuf_reset(&x->why);
-		progress     = ctl_work_look(w, false)
+		progress     = ctl_work_poll(w, false)
 				   ?: health_progress(w->facts, &w->ranks, HEALTH_GOAL_WHOLE, &x->why);
 		x->looked_ms = loop_now_ms(w->c->loop);
 		if (progress == HEALTH_UNDER_WAY)
@@ -483,7 +483,7 @@ ctl_work_await(struct ctl_work *w, const struct rank_set *ranks, enum health_goa
 	ctl_progress_begin(w->c);
 	for (uint64_t pause_ms = POLL_MIN_MS;; pause_ms = pause_for(w, pause_ms)) {
 		strbuf_reset(&why);
-		r = ctl_work_look(w, true);
+		r = ctl_work_poll(w, true);
 		if (r == 0)
 			r = ctl_work_errno(w, health_progress(w->facts, ranks, goal, &why));
 		if (r <= HEALTH_REACHED)

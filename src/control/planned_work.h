@@ -30,7 +30,7 @@ struct ctl_work {
 int  ctl_work_begin(struct ctl_work *w, const char *hosts, bool refresh);
 void ctl_work_fini(struct ctl_work *w);
 /* Replaces the view. */
-int  ctl_work_look(struct ctl_work *w, bool refresh);
+int  ctl_work_poll(struct ctl_work *w, bool refresh);
 void ctl_work_say(struct ctl_work *w, const char *fmt, ...) _printf_(2, 3);
 /* Whether all replicas can drive the work. Those of release 0.3.0 only hold, for the whole system. */
 bool ctl_work_is_driven(const struct ctl_work *w);

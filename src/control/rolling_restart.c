@@ -234,7 +234,7 @@ submit(struct restart *x, bool continues)
 	int r = send_plan(x);
 
 	for (unsigned i = 0; r == -ESTALE && i < TRIES; i++) {
-		r = ctl_work_look(&x->w, false);
+		r = ctl_work_poll(&x->w, false);
 		if (r == 0 && continues != (find_kind(x->w.facts, x->like.kind) != NULL))
 			return continues
 				   ? 0

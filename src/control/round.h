@@ -1,5 +1,5 @@
 /*
- * A round takes one piece of news to many hosts. A pass asks them in batches, and later passes ask
+ * A round takes one update to many hosts. A pass asks them in batches, and later passes ask
  * only those that failed. A host may need several requests in a pass, which are numbered steps.
  */
 #pragma once

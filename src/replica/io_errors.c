@@ -37,7 +37,7 @@ rio_of(struct raft_io *io)
 	return container_of(io, struct rep_io, io);
 }
 
-/* Records a libraft status. Returns what libraft is told. */
+/* Records a libraft status. Returns the status to pass to libraft. */
 static int
 absorb(struct rep_io *rio, int status)
 {

@@ -46,7 +46,7 @@ is_admin_attr(const char *key)
 	       str_eq(key, SYS_ATTR_REPLICAS_ADDED) || str_eq(key, SYS_ATTR_REPLICAS_REMOVED);
 }
 
-/* What can be told from the command alone. */
+/* What can be derived from the command alone. */
 static bool
 is_admin_command(const Sysdb__Command *cmd)
 {

@@ -37,8 +37,8 @@ has_added_replica(const struct sys_db_opts *opts, const struct rep_info *group)
 }
 
 int
-sys_db_look(const struct sys_db_opts *opts, enum sys_db_found *ret, struct rep_info *ret_stored,
-	    struct fault *f)
+sys_db_inspect(const struct sys_db_opts *opts, enum sys_db_found *ret, struct rep_info *ret_stored,
+	       struct fault *f)
 {
 	size_t unlisted = 0, others = 0;
 	int    r;
@@ -111,7 +111,7 @@ sys_db_prepare(const struct sys_db_opts *opts, struct fault *f)
 	enum sys_db_found    found;
 	struct rep_info      stored;
 	struct sys_state     state;
-	int                  r = sys_db_look(opts, &found, &stored, f);
+	int                  r = sys_db_inspect(opts, &found, &stored, f);
 
 	if (r < 0 || found == SYS_DB_GROUP)
 		return r;

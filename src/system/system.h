@@ -89,7 +89,7 @@ enum sys_db_found {
  * Looks at the directory of opts without changing it. *ret_stored has the group stored there, all zeros when
  * there is none. Errors as for sys_db_open().
  */
-int sys_db_look(const struct sys_db_opts *opts, enum sys_db_found *ret, struct rep_info *ret_stored,
+int sys_db_inspect(const struct sys_db_opts *opts, enum sys_db_found *ret, struct rep_info *ret_stored,
 		struct fault *f);
 
 size_t sys_group_voters(const struct rep_info *group);

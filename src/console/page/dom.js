@@ -31,7 +31,7 @@ export function el(selector, ...children) {
 }
 
 /**
- * Replaces the children of `parent` if they differ, so that an update without news keeps the text
+ * Replaces the children of `parent` if they differ, so that an update without changes keeps the text
  * selection. The keyboard focus returns to the control with the same data-key.
  */
 export function fill(parent, ...children) {

@@ -52,7 +52,7 @@ const overview = new Section('overview', createOverview(byId('overview')));
 const capacity = new Section('capacity', createCapacity(byId('capacity')));
 const sections = [overview, capacity, health, ranks, pools, devices, new Section('events', createEvents(byId('events')))];
 
-// News in one section probably means news in these, so they are read early.
+// A change in one section probably means changes in these, so they are read early.
 const followers = new Map([[ranks, [health, pools, capacity]], [health, [ranks, pools, devices, overview]]]);
 const outdated = new Set();
 

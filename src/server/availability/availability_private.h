@@ -40,9 +40,9 @@ struct srv_exclusion {
 };
 
 struct srv_poller {
-	VEC(struct srv_poll *) polls; /* that are under way */
-	struct loop_timer *timer;     /* hands out their answers */
-	uint64_t           next;      /* the number of the next poll */
+	VEC(struct srv_rank_poll *) polls; /* that are under way */
+	struct loop_timer *timer;          /* hands out their answers */
+	uint64_t           next;           /* the number of the next poll */
 };
 
 /* Whether the engines have the present group map; see joins.c. Wall-clock times. */
@@ -77,13 +77,14 @@ struct avail *srv_availability_wake(struct srv_availability *s, uint64_t term);
 /* ---- poller.c ---- */
 
 /* Runs once, later. poll is complete; NULL: this server no longer leads. */
-typedef void (*srv_poll_cb)(const struct avail_poll *poll, void *arg);
+typedef void (*srv_rank_poll_cb)(const struct avail_poll *poll, void *arg);
 /* kind is one of AVAIL_POLL*. cb may be NULL. -EDESTADDRREQ: there is no host to ask. */
-int srv_poll(struct srv_availability *s, enum avail_request_kind kind, srv_poll_cb cb, void *arg);
+int srv_rank_poll(struct srv_availability *s, enum avail_request_kind kind, srv_rank_poll_cb cb,
+		  void *arg);
 /* The polls with this callback go on without it. */
-void srv_polls_forget(struct srv_availability *s, srv_poll_cb cb);
-void srv_polls_cancel(struct srv_availability *s);
-void srv_polls_deliver(struct loop_timer *t, void *arg);
+void srv_rank_polls_forget(struct srv_availability *s, srv_rank_poll_cb cb);
+void srv_rank_polls_cancel(struct srv_availability *s);
+void srv_rank_polls_deliver(struct loop_timer *t, void *arg);
 
 /* ---- exclusion.c ---- */
 

@@ -203,7 +203,7 @@ srv_availability_drop_machine(struct srv_availability *s)
 {
 	s->term++;
 	s->machine = avail_free(s->machine);
-	srv_polls_forget(s, on_polled);
+	srv_rank_polls_forget(s, on_polled);
 }
 
 static void
@@ -226,7 +226,7 @@ send_request(struct srv_availability *s, const struct avail_request *request)
 	case AVAIL_POLL:
 	case AVAIL_POLL_WRITES:
 	case AVAIL_POLL_MAP:
-		if (srv_poll(s, request->kind, on_polled, s) < 0)
+		if (srv_rank_poll(s, request->kind, on_polled, s) < 0)
 			on_polled(&(struct avail_poll){.complete = true}, s);
 		break;
 	case AVAIL_RANKS_EXAMINE:

@@ -218,7 +218,7 @@ on_poll_due(struct loop_timer *t, void *arg)
 		srv_exclusion_reset(s);
 		return;
 	}
-	r = srv_poll(s, AVAIL_POLL, NULL, NULL);
+	r = srv_rank_poll(s, AVAIL_POLL, NULL, NULL);
 	if (r < 0) {
 		log_error("the hosts cannot be asked for dead ranks: %s", strerror(-r));
 		wake_waiters(&s->exclusion, UINT64_MAX, r, NULL);
@@ -339,7 +339,7 @@ static void
 on_map_poll_due(struct loop_timer *t, void *arg)
 {
 	if (srv_availability_db(arg) == NULL ||
-	    srv_poll(arg, AVAIL_POLL_MAP, on_map_polled, arg) < 0)
+	    srv_rank_poll(arg, AVAIL_POLL_MAP, on_map_polled, arg) < 0)
 		on_map_polled(NULL, arg);
 }
 

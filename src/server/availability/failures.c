@@ -8,7 +8,7 @@
 #define REPEAT_MIN_MS    1000 /* without new reports */
 #define REPEAT_MAX_MS    10000
 #define NOTICE_MS        3000
-#define DISPUTE_MS       6000 /* until then the news of a death may still be spreading */
+#define DISPUTE_MS       6000 /* until then the report of a death may still be spreading */
 #define OVERDUE_MS       10000
 #define LEGACY_REPORT_MS 60000 /* such a report counts for this long */
 

@@ -86,7 +86,7 @@ map_has_spread(struct srv_availability *s, uint64_t since_ms)
 		return true;
 	if (!x->polling) { /* if it does not start, the repeated join tries again */
 		x->begun_ms = loop_wall_ms(s->loop);
-		x->polling  = srv_poll(s, AVAIL_POLL_MAP, on_map_polled, s) == 0;
+		x->polling  = srv_rank_poll(s, AVAIL_POLL_MAP, on_map_polled, s) == 0;
 	}
 	return false;
 }

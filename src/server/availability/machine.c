@@ -229,23 +229,23 @@ forget_hosts(struct avail *a, bool known)
 static void
 request_poll(struct avail_step *s)
 {
-	struct avail_hosts     *h        = &s->a->hosts;
-	enum avail_request_kind kind     = AVAIL_POLL;
-	uint64_t                gap      = POLL_PER_MEMBER_MS * s->in->members.n;
-	bool                    settling = false;
+	struct avail_hosts     *h          = &s->a->hosts;
+	enum avail_request_kind kind       = AVAIL_POLL;
+	uint64_t                gap        = POLL_PER_MEMBER_MS * s->in->members.n;
+	bool                    converging = false;
 
 	vec_foreach (&s->items, x) {
 		if (x->state == AVAIL_STATE(FLUSHING))
 			kind = AVAIL_POLL_WRITES;
-		settling |=
-		    (x->state == AVAIL_STATE(SETTLING) || x->state == AVAIL_STATE(REINTEGRATING)) &&
-		    !avail_has_settled(s, x);
+		converging |= (x->state == AVAIL_STATE(CONVERGING) ||
+			       x->state == AVAIL_STATE(REINTEGRATING)) &&
+			      !avail_has_converged(s, x);
 	}
 	if (avail_hosts_are_current(s->a))
 		gap += s->moving ? POLL_MOVING_MS : POLL_STEADY_MS;
 	if (h->waiting || (h->known && s->in->now_ms - h->ended_ms < gap))
 		return;
-	if (settling && h->request != AVAIL_POLL_MAP && s->in->now_ms - h->map_ms >= MAP_POLL_MS)
+	if (converging && h->request != AVAIL_POLL_MAP && s->in->now_ms - h->map_ms >= MAP_POLL_MS)
 		kind = AVAIL_POLL_MAP;
 	if (avail_request(s, (struct avail_request){.kind = kind}, NULL)) {
 		h->waiting       = true;

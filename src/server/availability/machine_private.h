@@ -6,9 +6,9 @@
 #include "health/rank_sets.h"
 #include "server/availability/machine.h"
 
-#define AVAIL_TEXT_SIZE 700
-#define AVAIL_START_MS  180000
-#define AVAIL_SETTLE_MS 90000
+#define AVAIL_TEXT_SIZE   700
+#define AVAIL_START_MS    180000
+#define AVAIL_CONVERGE_MS 90000
 
 #define AVAIL_KIND(name)  ADMIN__RESERVATION__KIND__##name
 #define AVAIL_RANKS(name) _cleanup_(rank_set_fini) struct rank_set name = RANK_SET_INIT
@@ -206,10 +206,10 @@ void avail_come_to_rest(struct avail_item *x);
 /* ---- returning.c ---- */
 
 void avail_in_restarting(struct avail_step *s, struct avail_item *x);
-void avail_in_settling(struct avail_step *s, struct avail_item *x);
+void avail_in_converging(struct avail_step *s, struct avail_item *x);
 void avail_in_reintegrating(struct avail_step *s, struct avail_item *x);
 void avail_in_restoring(struct avail_step *s, struct avail_item *x);
-bool avail_has_settled(const struct avail_step *s, const struct avail_item *x);
+bool avail_has_converged(const struct avail_step *s, const struct avail_item *x);
 
 /* ---- rolling.c ---- */
 

@@ -319,7 +319,7 @@ poll_writes(struct system_op *op)
 		return false;
 	for (size_t i = 0; i < op->n; i++)
 		if ((sys_db_member(db, op->targets[i].rank)->state & SYS_MEMBERS_AVAILABLE) != 0)
-			return srv_poll(op->s, AVAIL_POLL_WRITES, writes_polled, op) == 0;
+			return srv_rank_poll(op->s, AVAIL_POLL_WRITES, writes_polled, op) == 0;
 	return false;
 }
 

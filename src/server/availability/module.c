@@ -118,7 +118,7 @@ on_step_down(void *arg)
 	struct srv_availability *s = arg;
 
 	srv_availability_drop_machine(s);
-	srv_polls_cancel(s);
+	srv_rank_polls_cancel(s);
 	srv_exclusion_reset(s);
 	srv_stop_watch_answer(s, NULL);
 }
@@ -144,7 +144,7 @@ srv_availability_new(const struct srv_availability_deps *deps, struct srv_availa
 	srv_pools_set_admission(deps->pools, srv_admit_pool_move, s);
 	r = loop_background_timer_new(s->loop, srv_availability_step, s, &s->timer);
 	if (r == 0)
-		r = loop_timer_new(s->loop, srv_polls_deliver, s, &s->poller.timer);
+		r = loop_timer_new(s->loop, srv_rank_polls_deliver, s, &s->poller.timer);
 	if (r == 0)
 		r = srv_exclusion_init(s);
 	if (r == 0)

@@ -17,13 +17,13 @@
 #define KEEP_MS              5000
 #define DELIVER_MS           5 /* answers that arrive within this time are handed out together */
 
-struct srv_poll {
+struct srv_rank_poll {
 	struct srv_poller     *poller;
 	struct ctl_fanout     *fanout;
 	Admin__GetDeadRanksReq req;
 	struct avail_poll      result;
-	bool                   has_news;
-	srv_poll_cb            cb;
+	bool                   has_replies;
+	srv_rank_poll_cb       cb;
 	void                  *arg;
 	struct sys_host_view   hosts[];
 };
@@ -66,9 +66,9 @@ take_answer(struct sys_host_view *w, const Admin__GetDeadRanksResp *resp)
 }
 
 static void
-note_news(struct srv_poll *p)
+note_reply(struct srv_rank_poll *p)
 {
-	p->has_news = true;
+	p->has_replies = true;
 	if (!loop_timer_active(p->poller->timer))
 		loop_timer_start(p->poller->timer, DELIVER_MS, 0);
 }
@@ -77,7 +77,7 @@ static void
 on_result(size_t index, const char *host, const struct rpc_status *status,
 	  const ProtobufCMessage *resp, void *arg)
 {
-	struct srv_poll      *p = arg;
+	struct srv_rank_poll *p = arg;
 	struct sys_host_view *w = &p->hosts[index];
 
 	if (status->code == RPC_OK && take_answer(w, (const Admin__GetDeadRanksResp *)resp) == 0)
@@ -89,17 +89,17 @@ on_result(size_t index, const char *host, const struct rpc_status *status,
 		w->state = SYS_REPLY_NO_SERVER;
 	else
 		w->state = SYS_REPLY_SILENT;
-	note_news(p);
+	note_reply(p);
 }
 
 static void
 on_done(void *arg)
 {
-	struct srv_poll *p = arg;
+	struct srv_rank_poll *p = arg;
 
 	p->fanout          = NULL;
 	p->result.complete = true;
-	note_news(p);
+	note_reply(p);
 }
 
 /* The sorted addresses of the members that are not excluded. -ENOMEM. */
@@ -118,7 +118,8 @@ list_hosts(const struct sys_members *ms, const char **ret, size_t *ret_n)
 }
 
 int
-srv_poll(struct srv_availability *s, enum avail_request_kind kind, srv_poll_cb cb, void *arg)
+srv_rank_poll(struct srv_availability *s, enum avail_request_kind kind, srv_rank_poll_cb cb,
+	      void *arg)
 {
 	const struct sys_db *db = srv_availability_db(s);
 	struct sys_members   ms = db != NULL ? sys_db_members(db) : (struct sys_members){0};
@@ -129,8 +130,8 @@ srv_poll(struct srv_availability *s, enum avail_request_kind kind, srv_poll_cb c
 					       .keep_ms   = KEEP_MS,
 					       .on_result = on_result,
 					       .on_done   = on_done};
-	int              r = addrs != NULL ? list_hosts(&ms, addrs, &opts.n_hosts) : -ENOMEM;
-	struct srv_poll *p;
+	int                   r = addrs != NULL ? list_hosts(&ms, addrs, &opts.n_hosts) : -ENOMEM;
+	struct srv_rank_poll *p;
 
 	if (r < 0)
 		return r;
@@ -139,7 +140,7 @@ srv_poll(struct srv_availability *s, enum avail_request_kind kind, srv_poll_cb c
 		free(p);
 		return -ENOMEM;
 	}
-	*p = (struct srv_poll){
+	*p = (struct srv_rank_poll){
 	    .poller = &s->poller,
 	    .req    = ADMIN__GET_DEAD_RANKS_REQ__INIT,
 	    .result = {.number = s->poller.next++, .hosts = p->hosts, .n_hosts = opts.n_hosts},
@@ -167,7 +168,7 @@ srv_poll(struct srv_availability *s, enum avail_request_kind kind, srv_poll_cb c
 static void
 finish(struct srv_poller *poller, size_t index, bool cancelled)
 {
-	struct srv_poll *p = poller->polls.v[index];
+	struct srv_rank_poll *p = poller->polls.v[index];
 
 	vec_remove(&poller->polls, index);
 	ctl_fanout_cancel(p->fanout);
@@ -180,24 +181,24 @@ finish(struct srv_poller *poller, size_t index, bool cancelled)
 
 /* The newest first. A callback may append polls. */
 void
-srv_polls_deliver(struct loop_timer *t, void *arg)
+srv_rank_polls_deliver(struct loop_timer *t, void *arg)
 {
 	struct srv_availability *s = arg;
 
 	for (size_t i = s->poller.polls.n; i-- > 0 && i < s->poller.polls.n;) {
-		struct srv_poll *p = s->poller.polls.v[i];
+		struct srv_rank_poll *p = s->poller.polls.v[i];
 
 		/* An engine that lacks the map is not silent, so such a poll says nothing about deaths. */
-		if (p->has_news && p->req.map_version == 0)
+		if (p->has_replies && p->req.map_version == 0)
 			srv_exclusion_polled(s, &p->result);
-		p->has_news = false;
+		p->has_replies = false;
 		if (p->result.complete)
 			finish(&s->poller, i, srv_availability_db(s) == NULL);
 	}
 }
 
 void
-srv_polls_forget(struct srv_availability *s, srv_poll_cb cb)
+srv_rank_polls_forget(struct srv_availability *s, srv_rank_poll_cb cb)
 {
 	vec_foreach (&s->poller.polls, p)
 		if ((*p)->cb == cb)
@@ -205,7 +206,7 @@ srv_polls_forget(struct srv_availability *s, srv_poll_cb cb)
 }
 
 void
-srv_polls_cancel(struct srv_availability *s)
+srv_rank_polls_cancel(struct srv_availability *s)
 {
 	while (s->poller.polls.n > 0)
 		finish(&s->poller, s->poller.polls.n - 1, true);

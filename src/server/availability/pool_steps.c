@@ -136,7 +136,7 @@ find_returning(struct avail_step *s, const struct avail_pool *p, struct rank_set
 	vec_foreach (&s->items, x) {
 		AVAIL_RANKS(ranks);
 
-		if (x->state != AVAIL_STATE(REINTEGRATING) || !avail_has_settled(s, x) ||
+		if (x->state != AVAIL_STATE(REINTEGRATING) || !avail_has_converged(s, x) ||
 		    (p->map.busy && !p->delayed))
 			continue;
 		avail_own_ranks(s, x, p, &ranks);

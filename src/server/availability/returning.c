@@ -35,18 +35,19 @@ count_quiet_poll(const struct avail_step *s, struct avail_item *x)
 }
 
 bool
-avail_has_settled(const struct avail_step *s, const struct avail_item *x)
+avail_has_converged(const struct avail_step *s, const struct avail_item *x)
 {
-	return x->progress->quiet_polls >= QUIET_POLLS || avail_elapsed_ms(s, x) >= AVAIL_SETTLE_MS;
+	return x->progress->quiet_polls >= QUIET_POLLS ||
+	       avail_elapsed_ms(s, x) >= AVAIL_CONVERGE_MS;
 }
 
 void
-avail_in_settling(struct avail_step *s, struct avail_item *x)
+avail_in_converging(struct avail_step *s, struct avail_item *x)
 {
 	AVAIL_RANKS(running);
 
 	count_quiet_poll(s, x);
-	if (!avail_has_settled(s, x) && !rank_set_empty(&s->joined))
+	if (!avail_has_converged(s, x) && !rank_set_empty(&s->joined))
 		return;
 	avail_common(s, &x->ranks, &s->a->hosts.running, &running);
 	avail_move(x, x->progress->quiet_polls < QUIET_POLLS &&
@@ -75,7 +76,7 @@ avail_in_reintegrating(struct avail_step *s, struct avail_item *x)
 	const struct avail_pool *slowest = NULL;
 
 	count_quiet_poll(s, x);
-	if (avail_has_settled(s, x))
+	if (avail_has_converged(s, x))
 		avail_examine_dead(s, x);
 	if (!health_ranks_within(&x->ranks, &s->joined)) {
 		avail_move(x, x->msg->degrade ? AVAIL_STATE(OVERDUE) : AVAIL_STATE(RESTORING));

@@ -12,7 +12,7 @@
 
 #define TO(name) (1U << AVAIL_STATE(name))
 /* By command, a reservation can be released in any state. */
-#define RELEASE (TO(SETTLING) | TO(REINTEGRATING) | TO(RESTORING))
+#define RELEASE (TO(CONVERGING) | TO(REINTEGRATING) | TO(RESTORING))
 #define STOP                                                                                       \
 	(TO(DRAINING_POOLS) | TO(CHECKING) | TO(FLUSHING) | TO(EXCLUDING) | TO(RESIGNING) |        \
 	 TO(STOPPING) | TO(EVICTING) | TO(REMOVING) | TO(RESTARTING))
@@ -40,7 +40,7 @@ static const struct {
     STATE(RESTARTING, "restarting", avail_in_restarting, TO(EVICTING) | TO(RESERVED) | RELEASE),
     STATE(EXPIRED, "expired", avail_in_expired, TO(OVERDUE) | TO(CHECKING) | TO(NEW) | RELEASE),
     STATE(OVERDUE, "overdue", avail_in_overdue, TO(NEW) | RELEASE),
-    STATE(SETTLING, "settling", avail_in_settling, TO(OVERDUE) | TO(RESTORING)),
+    STATE(CONVERGING, "converging", avail_in_converging, TO(OVERDUE) | TO(RESTORING)),
     STATE(REINTEGRATING, "reintegrating", avail_in_reintegrating, TO(OVERDUE) | TO(RESTORING)),
     STATE(RESTORING, "restoring", avail_in_restoring, 0),
 #undef STATE
@@ -144,7 +144,7 @@ avail_command_release(Admin__Reservation *msg, bool running, bool force)
 		if (force && msg->state == AVAIL_STATE(REINTEGRATING))
 			set_state(msg, AVAIL_STATE(RESTORING));
 	} else if (!msg->degrade && !avail_is_drain(msg)) {
-		set_state(msg, AVAIL_STATE(SETTLING));
+		set_state(msg, AVAIL_STATE(CONVERGING));
 	} else {
 		set_state(msg, running ? AVAIL_STATE(REINTEGRATING) : AVAIL_STATE(RESTORING));
 	}
@@ -297,7 +297,7 @@ avail_all_run(const struct avail_step *s, const struct avail_item *x)
 void
 avail_take_back(struct avail_item *x)
 {
-	avail_move(x, x->msg->degrade ? AVAIL_STATE(REINTEGRATING) : AVAIL_STATE(SETTLING));
+	avail_move(x, x->msg->degrade ? AVAIL_STATE(REINTEGRATING) : AVAIL_STATE(CONVERGING));
 }
 
 bool

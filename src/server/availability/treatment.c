@@ -119,7 +119,7 @@ static bool
 is_degrading(const struct avail_item *x)
 {
 	return x->msg->degrade && x->msg->kind != AVAIL_KIND(ROLLING_RESTART) &&
-	       x->state != AVAIL_STATE(OVERDUE) && x->state != AVAIL_STATE(SETTLING) &&
+	       x->state != AVAIL_STATE(OVERDUE) && x->state != AVAIL_STATE(CONVERGING) &&
 	       x->state != AVAIL_STATE(RESTORING);
 }
 

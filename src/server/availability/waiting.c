@@ -71,7 +71,7 @@ await_power_on(struct avail_step *s, struct avail_item *x)
 	else
 		no_outage = find_returned(s, &back);
 	if (no_outage || health_ranks_within(&x->ranks, &back)) {
-		avail_move(x, AVAIL_STATE(SETTLING));
+		avail_move(x, AVAIL_STATE(CONVERGING));
 	} else if (avail_overlap(&x->ranks, &back)) {
 		AVAIL_RANKS(missing);
 
@@ -169,6 +169,6 @@ avail_in_overdue(struct avail_step *s, struct avail_item *x)
 			return;
 	/* Ranks that have just been started must not be excluded with the missing ones. */
 	if (!avail_overlap(&s->a->hosts.running, &s->a->hosts.dead) ||
-	    avail_elapsed_ms(s, x) >= AVAIL_SETTLE_MS)
+	    avail_elapsed_ms(s, x) >= AVAIL_CONVERGE_MS)
 		avail_move(x, AVAIL_STATE(RESTORING));
 }

@@ -142,7 +142,7 @@ bool srv_db_catch_up(struct srv_db *s, loop_fn fn, void *arg);
 
 /* ---- failed changes ---- */
 
-/* The error of a database change that did not happen, as a client is told. */
+/* The error of a database change that did not happen, as a client receives it. */
 void srv_db_status(const struct srv_db *s, int err, const struct fault *f, struct rpc_status *ret);
 /*
  * Ends a call whose change the system database did not make. One that lost its leader is sent to the next: the

@@ -86,7 +86,7 @@ examine(struct srv_db_job *job)
 	int r = srv_takeover_new(job->dir, &job->takeover, &job->kept, &job->fault);
 
 	if (r == 0)
-		r = sys_db_look(&opts, &d->found, &job->group, &job->fault);
+		r = sys_db_inspect(&opts, &d->found, &job->group, &job->fault);
 	if (r < 0)
 		return r;
 	d->n_voters = sys_group_voters(&job->group);

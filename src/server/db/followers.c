@@ -43,12 +43,12 @@ srv_following_count(const struct srv_follower *hosts, size_t n, const struct sys
 	bool                 rival_exists = false, is_abandoned = false;
 
 	for (const struct srv_follower *h = hosts; h < hosts + n; h++) {
-		bool is_stranger = !srv_history_same_system(h->system, own->lineage);
-		bool has_rival   = srv_follows_rival(h, own, running_rival);
+		bool is_other_system = !srv_history_same_system(h->system, own->lineage);
+		bool has_rival       = srv_follows_rival(h, own, running_rival);
 
 		n_others += !h->is_self;
-		n_left += !h->is_self && (has_rival || is_stranger);
-		n_stay += !h->is_replica && !is_stranger && !db_ref_differs(h->follows, ref) &&
+		n_left += !h->is_self && (has_rival || is_other_system);
+		n_stay += !h->is_replica && !is_other_system && !db_ref_differs(h->follows, ref) &&
 			  h->system != 0;
 		if (!has_rival)
 			continue;

@@ -1,5 +1,5 @@
 /*
- * What the state machine does with news from the other replicas. The rules are elsewhere: begin.c for
+ * What the state machine does with replies from the other replicas. The rules are elsewhere: begin.c for
  * a replica without a database, history.c for one with a copy, takeover_vote.c for upstream's.
  */
 #include <assert.h>

@@ -200,7 +200,7 @@ srv_poll_is_other_replica(const struct srv_db *s, const char *address)
 	       port > 0 && port <= UINT16_MAX && !str_eq(address, s->host->net.replica_addr);
 }
 
-/* Whether the round needs no confirmed word of a leader on this replica's standing. */
+/* Whether the round needs no leader to confirm this replica's membership. */
 static bool
 is_routine(const struct srv_db *s, const struct rep_info *group)
 {

@@ -14,7 +14,7 @@ struct srv_poll {
 	struct srv_peer    peers[SRV_PEERS_MAX];
 	size_t             n;
 	struct strbuf      summary;               /* of the answers, for the log */
-	char               leader[SYS_ADDR_SIZE]; /* as the others last told; may be empty */
+	char               leader[SYS_ADDR_SIZE]; /* as the others last reported; may be empty */
 	struct ctl_fanout *running;
 	Replicas__ReplicaStatusReq req;
 	Replicas__History          history;

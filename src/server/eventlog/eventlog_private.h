@@ -73,7 +73,7 @@ struct srv_event_peer {
 	struct srv_store_state reported; /* by its last answer to a fetch */
 	struct srv_position    next;     /* it is sent what follows this */
 	uint64_t               match;    /* it has the leader's events up to here */
-	uint64_t               commit;   /* as it was told */
+	uint64_t               commit;   /* as last sent to it */
 	uint64_t               sent_ms;  /* 0: nothing was sent since it became ready */
 	uint64_t               retry_ms; /* nothing is sent before then */
 	unsigned               failures;
@@ -134,7 +134,7 @@ bool srv_event_leader_is_current(const struct srv_eventlog *s);
 /* Copies and stores events. cb runs later unless this fails; -EAGAIN: not the active leader. */
 int  srv_event_leader_submit(struct srv_eventlog *s, Admin__Event *const *events, size_t n,
 			     srv_stored_cb cb, void *arg);
-void srv_events_report(struct rpc_call *call, const ProtobufCMessage *msg, void *arg);
+void srv_eventlog_handle_report(struct rpc_call *call, const ProtobufCMessage *msg, void *arg);
 
 /* Sends what the peer needs. Returns the time at which to call again; UINT64_MAX: no need. */
 uint64_t srv_peer_step(struct srv_event_peer *p);
@@ -143,8 +143,8 @@ void srv_peer_adopt(struct srv_event_peer *p);
 void srv_peer_cancel(struct srv_event_peer *p);
 
 /* ---- follower.c ---- */
-void srv_events_fetch(struct rpc_call *call, const ProtobufCMessage *msg, void *arg);
-void srv_events_append(struct rpc_call *call, const ProtobufCMessage *msg, void *arg);
+void srv_eventlog_handle_fetch(struct rpc_call *call, const ProtobufCMessage *msg, void *arg);
+void srv_eventlog_handle_append(struct rpc_call *call, const ProtobufCMessage *msg, void *arg);
 
 /* ---- reads.c ---- */
 
@@ -156,7 +156,7 @@ struct srv_reads {
 int  srv_reads_init(struct srv_eventlog *s);
 void srv_reads_fini(struct srv_eventlog *s);
 void srv_reads_release(struct srv_eventlog *s);
-void srv_events_read(struct rpc_call *call, const ProtobufCMessage *msg, void *arg);
+void srv_eventlog_handle_read(struct rpc_call *call, const ProtobufCMessage *msg, void *arg);
 /* Fails a call that needs the leader or a replica, so that its client looks further. */
 void srv_eventlog_redirect(const struct srv_eventlog *s, struct rpc_call *call);
 

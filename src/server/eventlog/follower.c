@@ -90,7 +90,7 @@ state_read(struct srv_eventlog *s, struct srv_disk_op *op)
 }
 
 void
-srv_events_fetch(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+srv_eventlog_handle_fetch(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Admin__EventsFetchReq *req = (const Admin__EventsFetchReq *)msg;
 	struct follower_op          *o   = accept_call(arg, call, req->generation, req->term);
@@ -135,7 +135,7 @@ merged(struct srv_eventlog *s, struct srv_disk_op *op)
 }
 
 void
-srv_events_append(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+srv_eventlog_handle_append(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Admin__EventsAppendReq *req = (const Admin__EventsAppendReq *)msg;
 	struct follower_op           *o   = accept_call(arg, call, req->generation, req->term);

@@ -433,7 +433,7 @@ report_stored(struct srv_eventlog *s, int err, void *arg)
 }
 
 void
-srv_events_report(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+srv_eventlog_handle_report(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Admin__EventsReportReq *req = (const Admin__EventsReportReq *)msg;
 	size_t                        n   = MIN(req->n_events, (size_t)SRV_BATCH_MAX);

@@ -7,10 +7,10 @@
 #include "storage/storage.h"
 
 static const struct rpc_method_handler handlers[] = {
-    {"EventsAppend", srv_events_append},
-    {"EventsFetch", srv_events_fetch},
-    {"EventsRead", srv_events_read},
-    {"EventsReport", srv_events_report},
+    {"EventsAppend", srv_eventlog_handle_append},
+    {"EventsFetch", srv_eventlog_handle_fetch},
+    {"EventsRead", srv_eventlog_handle_read},
+    {"EventsReport", srv_eventlog_handle_report},
 };
 
 static void

@@ -157,7 +157,7 @@ hold(struct srv_eventlog *s, struct srv_read *r)
 }
 
 void
-srv_events_read(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+srv_eventlog_handle_read(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Admin__EventsReadReq *req = (const Admin__EventsReadReq *)msg;
 	struct srv_eventlog        *s   = arg;

@@ -53,7 +53,7 @@ srv_events_log_change(struct srv_events *s, uint32_t severity, const char *text)
 	escape_addf(&line, "audit: %s", text);
 	log_info("%s", strbuf_str(&line));
 	(void)send_to_syslog(s, severity,
-			     strbuf_str(&line)); /* the start has told if there is none */
+			     strbuf_str(&line)); /* the start has logged if there is none */
 }
 
 void

@@ -26,7 +26,7 @@ int srv_wait_fabric(const struct cfg_server *cfg, struct hw_netifs *ifs, struct 
 int srv_check_idle(const char *socket_dir, struct fault *f);
 
 /* ---- prepare.c ---- */
-/* Completes the configuration and logs what is worth telling; checked: not what cfg_server_check() told already. */
+/* Completes the configuration and logs its notices; with checked, not those of cfg_server_check(). */
 int srv_prepare_config(struct cfg_server *cfg, const struct hw_netifs *ifs, bool checked,
 		       struct fault *f);
 int srv_prepare_fault_domain(const struct cfg_server *cfg, const char *hostname, char **ret,
@@ -48,6 +48,6 @@ int srv_check_devices(const struct cfg_server *cfg, struct fault *f);
 /*
  * What this host lacks for a configuration: interfaces, memory, settings of the kernel, devices. A line or two each in out, and how
  * many. The configuration is completed as for a start; it was
- * checked before, and what that noticed is not told again.
+ * checked before, and what that noticed is not logged again.
  */
 int srv_check_hardware(struct cfg_server *cfg, struct strbuf *out, size_t *ret_n);

@@ -70,7 +70,7 @@ void srv_set_uuid(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 void srv_set_address(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_erase(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_system_get_attr(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
-/* The system's self_heal as pools are told it. See server/availability/README.md. */
+/* The system's self_heal as pools receive it. See server/availability/README.md. */
 const char *srv_self_heal_for_pools(const struct srv_mgmt *s);
 void        srv_system_get_prop(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void        srv_system_query(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

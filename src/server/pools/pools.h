@@ -75,7 +75,7 @@ int srv_pool_prop_make(const struct pool_prop *prop, const char *value, Mgmt__Po
 
 /*
  * err 0: resp is the engine's answer, borrowed and writable; its status may be a failure all the same.
- * Otherwise f says why; -EAGAIN: no engine of this host could take it, so nothing was begun.
+ * Otherwise f says why; -EAGAIN: no engine of this host could take it, so nothing was started.
  */
 typedef void (*srv_engine_cb)(int err, const struct fault *f, ProtobufCMessage *resp, void *arg);
 struct srv_engine_request;
@@ -86,7 +86,7 @@ struct srv_engine_request;
 int srv_engine_call(struct srv_pools *s, enum drpc_mgmt_method method, const ProtobufCMessage *req,
 		    const ProtobufCMessageDescriptor *resp, uint64_t time_ms, srv_engine_cb cb,
 		    void *arg, struct srv_engine_request **ret);
-/* Ends it without the callback. What the engine has begun it may go on with. */
+/* Ends it without the callback. The engine may continue what it has started. */
 void srv_engine_cancel(struct srv_engine_request *r);
 /* Field `status` of an answer; 0 when it has none. */
 int32_t srv_pool_status(const ProtobufCMessage *resp);

@@ -93,7 +93,7 @@ props_known(const struct rpc_status *status, const ProtobufCMessage *resp, void 
 
 	s->props_request = NULL;
 	if (status->code != RPC_OK)
-		log_notice("an engine was not told system properties: %s",
+		log_notice("an engine did not receive the system properties: %s",
 			   rpc_status_format(status, text, sizeof(text)));
 	answer_asked(s, (const Mgmt__SystemGetPropResp *)resp);
 	ask_for_oldest(s);

@@ -402,7 +402,7 @@ advance_call(struct srv_revocation *s, struct srv_waiting_call *w)
 		reply_local(w);
 		return true;
 	case WAIT_SERVERS:
-		if (!s->spread.settled)
+		if (!s->spread.pass_done)
 			return false;
 		/* Another administrator may have revoked the caller meanwhile. */
 		r = w->call != NULL && srv_call_is_abandoned(w->call) ? -ECANCELED
@@ -413,7 +413,7 @@ advance_call(struct srv_revocation *s, struct srv_waiting_call *w)
 			fail_waiting(w, r, &f);
 		return r < 0;
 	case WAIT_CHANGE:
-		if (!s->spread.settled || s->stored.dirty)
+		if (!s->spread.pass_done || s->stored.dirty)
 			return false;
 		reply_changed(s, w);
 		return true;

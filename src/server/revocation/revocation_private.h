@@ -37,10 +37,10 @@ struct srv_peer_certificate {
 struct srv_spread {
 	struct ctl_round *round;
 	VEC(struct srv_peer_certificate)
-	certificates;                   /* of the hosts that answered in this round */
-	struct sec_revocations added;   /* for the next round */
-	struct strbuf          recent;  /* the added of this round */
-	bool                   settled; /* each host was asked since the last request for a round */
+	certificates;                  /* of the hosts that answered in this round */
+	struct sec_revocations added;  /* for the next round */
+	struct strbuf          recent; /* the added of this round */
+	bool     pass_done;            /* each host was asked since the last request for a round */
 	uint64_t poll_ms; /* as a replica has asked for in this round; 0: none has answered */
 	char refused[SEC_SERIAL_SIZE]; /* own certificate that the replicas call revoked, or "" */
 

@@ -25,7 +25,7 @@
 #define POLL_UNPACED_MS  60000ULL /* for a replica that names no pause */
 
 enum step {
-	STEP_NEWS,  /* the digest and the latest changes; the peer sends its list if it differs */
+	STEP_DELTA, /* the digest and the latest changes; the peer sends its list if it differs */
 	STEP_WHOLE, /* the digests still differ */
 	STEP_FETCH, /* a replica of another system takes nothing, but says what it has revoked */
 };
@@ -90,7 +90,7 @@ prepare_batch(unsigned step, struct ctl_fanout_opts *batch, void *arg)
 {
 	struct srv_revocation *s       = arg;
 	struct srv_spread     *p       = &s->spread;
-	const struct strbuf   *entries = step == STEP_NEWS ? &p->recent : &p->whole;
+	const struct strbuf   *entries = step == STEP_DELTA ? &p->recent : &p->whole;
 
 	strbuf_fini(&p->whole);
 	if (step == STEP_WHOLE)
@@ -133,13 +133,13 @@ static void
 take_answer(struct srv_revocation *s, struct ctl_round_host *peer,
 	    const Admin__SyncRevokedResp *resp)
 {
-	if (resp->certificate != NULL && !s->spread.settled)
+	if (resp->certificate != NULL && !s->spread.pass_done)
 		note_certificate(&s->spread, peer->address, resp->certificate);
 	srv_revocation_merge_text(s, resp->entries.data, resp->entries.len, peer->address);
 	s->spread.poll_ms = resp->poll_ms ?: POLL_UNPACED_MS;
 	if (resp->digest == s->digest)
 		peer->state = CTL_ROUND_DONE;
-	else if (peer->step == STEP_NEWS)
+	else if (peer->step == STEP_DELTA)
 		ask_next(peer, STEP_WHOLE);
 }
 
@@ -256,7 +256,7 @@ on_pass_end(unsigned passes, void *arg)
 
 	if (s->deps.host->stopping)
 		return false;
-	p->settled = true;
+	p->pass_done = true;
 	end_first_poll(NULL, p);
 	strbuf_fini(&p->recent);
 	strbuf_fini(&p->whole);
@@ -270,7 +270,7 @@ on_pass_end(unsigned passes, void *arg)
 void
 srv_spread_request(struct srv_revocation *s, uint64_t delay_ms)
 {
-	s->spread.settled = false;
+	s->spread.pass_done = false;
 	if (s->spread.round != NULL)
 		ctl_round_start(s->spread.round, delay_ms);
 }

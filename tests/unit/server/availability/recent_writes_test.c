@@ -143,7 +143,7 @@ static void
 assert_refused(const struct fixture *f, const char *reason)
 {
 	assert_int_equal(f->msg->state,
-			 f->load.degrade ? AVAIL_STATE(REINTEGRATING) : AVAIL_STATE(SETTLING));
+			 f->load.degrade ? AVAIL_STATE(REINTEGRATING) : AVAIL_STATE(CONVERGING));
 	assert_non_null(strstr(f->msg->error, reason));
 	assert_non_null(strstr(f->msg->error, "the remedy"));
 	assert_non_null(strstr(f->msg->error, "--degrade"));
