@@ -19,7 +19,7 @@
 
 /* The last event that was examined. */
 struct cursor {
-	uint64_t lineage;
+	uint64_t system_id;
 	uint64_t seq;
 	uint64_t uid;
 	uint64_t time_ms;
@@ -51,7 +51,7 @@ struct reader {
 static int
 parse_cursor(const char *text, struct cursor *ret, struct daosctl_error *e)
 {
-	uint64_t   *parts[] = {&ret->lineage, &ret->seq, &ret->uid, &ret->time_ms};
+	uint64_t   *parts[] = {&ret->system_id, &ret->seq, &ret->uid, &ret->time_ms};
 	const char *rest    = text;
 
 	for (size_t i = 0; i < ARRAY_SIZE(parts); i++) {
@@ -109,7 +109,7 @@ add_event(struct reader *r, const Admin__Event *m)
 static bool
 check_history(struct reader *r, const Admin__EventsReadResp *m)
 {
-	bool same_system = m->lineage == r->cursor.lineage;
+	bool same_system = m->lineage == r->cursor.system_id;
 
 	if (same_system && !m->diverged)
 		return true;
@@ -118,7 +118,7 @@ check_history(struct reader *r, const Admin__EventsReadResp *m)
 		return false;
 	r->result.reset = true;
 	r->replay_ms    = same_system ? r->cursor.time_ms : 0;
-	r->cursor       = (struct cursor){.lineage = m->lineage};
+	r->cursor       = (struct cursor){.system_id = m->lineage};
 	return false;
 }
 
@@ -132,8 +132,8 @@ take_page(struct reader *r, const Admin__EventsReadResp *m)
 	r->result.replica = ctl_arena_text(r->arena, m->replica);
 	if (forward && !check_history(r, m))
 		return;
-	r->cursor.lineage = m->lineage;
-	r->more           = m->more && m->n_events > 0;
+	r->cursor.system_id = m->lineage;
+	r->more             = m->more && m->n_events > 0;
 	for (size_t i = 0; i < m->n_events && !is_full(r); i++) {
 		const Admin__Event *e = m->events[i];
 
@@ -278,7 +278,7 @@ finish(struct reader *r, struct daosctl_events *ret, struct daosctl_error *e)
 	ret->n      = n;
 	ret->memory = TAKE_PTR(r->arena);
 	(void)snprintf(ret->cursor, sizeof(ret->cursor),
-		       "%" PRIx64 "-%" PRIx64 "-%" PRIx64 "-%" PRIx64, r->cursor.lineage,
+		       "%" PRIx64 "-%" PRIx64 "-%" PRIx64 "-%" PRIx64, r->cursor.system_id,
 		       r->cursor.seq, r->cursor.uid, r->cursor.time_ms);
 	return 0;
 }

@@ -42,7 +42,7 @@ ctl_wipe_init(struct ctl_wipe *w, const Replicas__ReplicaStatusResp *own)
 	w->is_closed = own->has_closed_copy;
 	w->is_old    = !w->is_closed && str_empty(own->address);
 	w->is_fenced = own->fenced;
-	w->system    = own->host_system;
+	w->system_id = own->host_system;
 	for (size_t i = 0; w->is_closed && own->n_group == 0 && i < own->n_replicas; i++)
 		add_voter(w, own, own->replicas[i], false);
 	for (size_t i = 0; i < own->n_group; i++)
@@ -61,7 +61,7 @@ has_same_database(const struct ctl_wipe *w, const Replicas__ReplicaStatusResp *m
 {
 	if (!w->is_closed)
 		return generation_of(m) == w->generation;
-	return w->system == 0 || m->history == NULL || m->history->lineage == w->system;
+	return w->system_id == 0 || m->history == NULL || m->history->lineage == w->system_id;
 }
 
 void

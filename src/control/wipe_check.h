@@ -21,7 +21,7 @@ struct ctl_wipe {
 	    is_closed; /* it has not opened its copy, so only its list or its stored group is known */
 	bool     is_fenced; /* its copy is in a conflict */
 	uint64_t generation;
-	uint64_t system; /* in its superblocks; 0: none */
+	uint64_t system_id; /* in its superblocks; 0: none */
 	size_t   n_voters, n_reserved;
 	size_t   n_others; /* the voters to ask */
 	char     others[CTL_WIPE_VOTERS_MAX][64];

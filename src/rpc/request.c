@@ -222,8 +222,8 @@ keep_system_id(struct rpc_call *c, const uint8_t *value, size_t len)
 	char text[17];
 
 	keep(text, sizeof(text), value, len);
-	if (len != sizeof(text) - 1 || str_to_u64(text, 16, &c->system_id.system) < 0)
-		c->system_id.system = UINT64_MAX;
+	if (len != sizeof(text) - 1 || str_to_u64(text, 16, &c->system_id.system_id) < 0)
+		c->system_id.system_id = UINT64_MAX;
 }
 
 static bool

@@ -70,8 +70,8 @@ rpc_connection_submit(struct rpc_connection *c, struct rpc_request *r)
 		nv[n++] = RPC_NV("x-daos-component", role, strlen(role));
 		nv[n++] = RPC_NV_LITERAL("x-daos-version", DAOS_VERSION);
 	}
-	if (r->system_id.system != 0) {
-		(void)snprintf(system_id, sizeof(system_id), "%016" PRIx64, r->system_id.system);
+	if (r->system_id.system_id != 0) {
+		(void)snprintf(system_id, sizeof(system_id), "%016" PRIx64, r->system_id.system_id);
 		nv[n++] = RPC_NV(RPC_SYSTEM_ID_HEADER, system_id, strlen(system_id));
 	}
 	if (r->system_id.database.id != 0) {

@@ -12,7 +12,7 @@
 #define RPC_DATABASE_HEADER  "x-daos-database"
 
 struct rpc_system_id {
-	uint64_t      system;
+	uint64_t      system_id;
 	struct db_ref database;
 };
 

@@ -62,7 +62,7 @@ sys_backup_pack(const struct sys_db *db, const char *system, uint8_t **ret, size
 	file.format        = FORMAT;
 	file.system        = (char *)(uintptr_t)system; /* only packed */
 	file.time_ns       = loop_wall_ms(db->l) * 1000000;
-	file.lineage       = db->generation.lineage;
+	file.lineage       = db->generation.system_id;
 	file.snapshot.data = snapshot;
 
 	len = admin__backup_file__get_packed_size(&file);
@@ -124,8 +124,8 @@ take_file(const Admin__BackupFile *file, struct sys_backup *b, struct fault *f)
 	if (file->generation != NULL)
 		sys_generation_from_pb(file->generation, &b->generation);
 	else
-		b->generation.lineage = file->lineage;
-	b->has_identity = file->generation != NULL && b->generation.lineage != 0;
+		b->generation.system_id = file->lineage;
+	b->has_identity = file->generation != NULL && b->generation.system_id != 0;
 	r = sys_snapshot_unpack(file->snapshot.data, file->snapshot.len, &b->state, f);
 	if (r == 0 && b->state.admin_ns == 0) /* earlier releases recorded only the time */
 		b->state.admin_ns = file->time_ns;
@@ -197,8 +197,8 @@ sys_backup_read(const char *path, struct sys_backup **ret, struct fault *f)
 	}
 	if (r < 0)
 		return r;
-	if (b->generation.lineage == 0)
-		b->generation.lineage =
+	if (b->generation.system_id == 0)
+		b->generation.system_id =
 		    sys_identity_parse(sys_state_attr(&b->state, SYS_ATTR_SYSTEM_ID));
 	*ret = TAKE_PTR(b);
 	return 0;
@@ -242,9 +242,9 @@ sys_backup_describe(const struct sys_backup *b, bool members, struct strbuf *out
 	timestamp_utc(b->time_ns, taken);
 	if (b->kind == SYS_BACKUP_FILE)
 		escape_addf(out, "  System: %s\n  Taken: %s\n", b->system, taken);
-	if (b->generation.lineage != 0)
+	if (b->generation.system_id != 0)
 		strbuf_addf(out, "  Identity: %s\n",
-			    sys_identity_text(b->generation.lineage, identity));
+			    sys_identity_text(b->generation.system_id, identity));
 	if (b->generation.id != 0)
 		strbuf_addf(out, "  Generation: %s\n",
 			    sys_generation_text(&b->generation, generation));

@@ -10,7 +10,7 @@ struct sys_backup {
 	uint64_t              time_ns;
 	struct sys_generation generation; /* what is not known is zero */
 	/*
-	 * Whether generation.lineage is certain to be the system's identity. In release 0.2, a restore
+	 * Whether generation.system_id is certain to be the system's identity. In release 0.2, a restore
 	 * into an empty directory changed it.
 	 */
 	bool             has_identity;

@@ -118,7 +118,7 @@ sys_db_prepare(const struct sys_db_opts *opts, struct fault *f)
 	if (found == SYS_DB_NOTHING) {
 		if (opts->n_replicas == 0 || !str_eq(opts->replicas[0], opts->address))
 			return 0; /* the leader will add it */
-		seed.system = opts->system;
+		seed.system_id = opts->system_id;
 		return sys_db_seed(&seed, &backup, f);
 	}
 	if (sys_group_voters(&stored) > 1)

@@ -30,7 +30,7 @@ sys_desertion_write(const char *dir, const struct sys_generation *g, const struc
 	strbuf_addf(&text, "1 %016" PRIx64 " %016" PRIx64 "\n", sys_generation_ref(g).id,
 		    d->running_rival);
 	for (const struct sys_follower *h = d->hosts; h < d->hosts + d->n; h++)
-		strbuf_addf(&text, "%s %016" PRIx64 " %s\n", h->address, h->system,
+		strbuf_addf(&text, "%s %016" PRIx64 " %s\n", h->address, h->system_id,
 			    db_ref_text(h->follows, ref));
 	return strbuf_error(&text)
 		   ?: fs_write_atomic(path, strbuf_str(&text), text.len, REP_FILE_MODE);
@@ -62,8 +62,8 @@ sys_desertion_read(const char *dir, const struct sys_generation *g, struct sys_d
 		const char          *ref;
 
 		(void)snprintf(h->address, sizeof(h->address), "%s", next_word(&rest));
-		h->system = sys_identity_parse(next_word(&rest));
-		ref       = next_word(&rest);
+		h->system_id = sys_identity_parse(next_word(&rest));
+		ref          = next_word(&rest);
 		(void)db_ref_parse(ref, strlen(ref), &h->follows); /* else it follows none */
 	}
 }
@@ -74,7 +74,7 @@ sys_desertion_is_equal(const struct sys_desertion *a, const struct sys_desertion
 	for (size_t i = 0; i < MIN(a->n, b->n); i++) {
 		const struct sys_follower *x = &a->hosts[i], *y = &b->hosts[i];
 
-		if (!str_eq(x->address, y->address) || x->system != y->system ||
+		if (!str_eq(x->address, y->address) || x->system_id != y->system_id ||
 		    x->follows.id != y->follows.id || x->follows.number != y->follows.number)
 			return false;
 	}

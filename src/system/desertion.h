@@ -12,7 +12,7 @@
 
 struct sys_follower {
 	char          address[SYS_ADDR_SIZE];
-	uint64_t      system; /* 0: it has not answered, or has none */
+	uint64_t      system_id; /* 0: it has not answered, or has none */
 	struct db_ref follows;
 };
 

@@ -77,7 +77,7 @@ sys_generation_new(enum sys_origin origin, uint64_t after_ns, struct sys_generat
 		return r;
 	(void)clock_gettime(CLOCK_REALTIME, &now); /* cannot fail */
 	g.started_ns = MAX((uint64_t)now.tv_sec * NS_PER_S + (uint64_t)now.tv_nsec, after_ns + 1);
-	g.lineage    = g.id;
+	g.system_id  = g.id;
 	*ret         = g;
 	return 0;
 }
@@ -209,8 +209,8 @@ record_runs(struct sys_generation *g, const struct sys_descent *d)
 static uint64_t
 choose_identity(const struct sys_descent *d, uint64_t fresh)
 {
-	const uint64_t known[] = {d->system, d->parent != NULL ? d->parent->lineage : 0,
-				  d->source != NULL ? d->source->lineage : 0, d->stored_system};
+	const uint64_t known[] = {d->system_id, d->parent != NULL ? d->parent->system_id : 0,
+				  d->source != NULL ? d->source->system_id : 0, d->stored_system};
 
 	for (size_t i = 0; i < ARRAY_SIZE(known); i++)
 		if (known[i] != 0)
@@ -221,8 +221,8 @@ choose_identity(const struct sys_descent *d, uint64_t fresh)
 void
 sys_generation_descend(struct sys_generation *g, const struct sys_descent *d)
 {
-	g->lineage = choose_identity(d, g->id);
-	g->number  = MAX(g->number, d->number_floor + 1);
+	g->system_id = choose_identity(d, g->id);
+	g->number    = MAX(g->number, d->number_floor + 1);
 	if (g->origin == SYS_ORIGIN_FORMAT || g->origin == SYS_ORIGIN_TAKEOVER || d->is_copy) {
 		/* They replace only what an export has read, but their names sort last. */
 		if (d->parent != NULL)
@@ -235,10 +235,11 @@ sys_generation_descend(struct sys_generation *g, const struct sys_descent *d)
 	if (!d->is_over_own)
 		sys_generation_add_replaced(g, SYS_GENERATION_UPSTREAM, 0);
 	/* The first generation of a system has the identity as its id. */
-	sys_generation_add_replaced(g, g->lineage, 0);
-	if (d->parent != NULL && (d->parent->lineage == 0 || d->parent->lineage == g->lineage))
+	sys_generation_add_replaced(g, g->system_id, 0);
+	if (d->parent != NULL &&
+	    (d->parent->system_id == 0 || d->parent->system_id == g->system_id))
 		succeed(g, d->parent, d->parent_ns);
-	if (d->source != NULL && d->source->lineage == g->lineage)
+	if (d->source != NULL && d->source->system_id == g->system_id)
 		succeed(g, d->source, d->source_ns);
 	record_runs(g, d);
 }
@@ -248,7 +249,7 @@ sys_generation_to_pb(const struct sys_generation *g, Sysdb__Generation *ret)
 {
 	sysdb__generation__init(ret);
 	ret->id          = g->id;
-	ret->lineage     = g->lineage;
+	ret->lineage     = g->system_id;
 	ret->started_ns  = g->started_ns;
 	ret->origin      = g->origin;
 	ret->number      = g->number;
@@ -264,7 +265,7 @@ void
 sys_generation_from_pb(const Sysdb__Generation *pb, struct sys_generation *ret)
 {
 	*ret = (struct sys_generation){.id         = pb->id,
-				       .lineage    = pb->lineage,
+				       .system_id  = pb->lineage,
 				       .started_ns = pb->started_ns,
 				       .origin     = (enum sys_origin)pb->origin,
 				       .number     = pb->number};
@@ -374,7 +375,7 @@ sys_generation_adopt(const char *dir, const struct sys_generation *g, struct fau
 static bool
 is_equal(const struct sys_generation *a, const struct sys_generation *b)
 {
-	return a->id == b->id && a->lineage == b->lineage && a->number == b->number;
+	return a->id == b->id && a->system_id == b->system_id && a->number == b->number;
 }
 
 int

@@ -32,7 +32,7 @@ struct sys_seen_run {
 
 struct sys_generation {
 	uint64_t        id;         /* random */
-	uint64_t        lineage;    /* the identity of the system; 0: it has none yet */
+	uint64_t        system_id;  /* the identity of the system; 0: it has none yet */
 	uint64_t        started_ns; /* for its name; decides nothing */
 	enum sys_origin origin;
 	uint32_t number; /* above that of any generation that it replaces, or was chosen over */
@@ -48,7 +48,7 @@ struct sys_generation {
 static inline struct db_ref
 sys_generation_ref(const struct sys_generation *g)
 {
-	return (struct db_ref){g->id != 0 ? g->id : g->lineage, g->number};
+	return (struct db_ref){g->id != 0 ? g->id : g->system_id, g->number};
 }
 
 struct Sysdb__Generation;
@@ -76,7 +76,7 @@ struct sys_descent {
 	uint64_t parent_ns, source_ns; /* sys_db_admin_ns() of each, as far as it could be read */
 	const struct sys_admin_gaps *parent_gaps, *source_gaps; /* NULL: none are known */
 	uint32_t number_floor;       /* the highest number that this host knows of otherwise */
-	uint64_t system;             /* the identity that it must have, or 0 */
+	uint64_t system_id;          /* the identity that it must have, or 0 */
 	uint64_t stored_system;      /* from an attribute of the content, or 0 */
 	bool     is_copy;            /* the original may still run: it replaces nothing */
 	bool     is_parent_exported; /* `ms export` has read the parent, up to parent_ns */

@@ -35,7 +35,7 @@ collect_evidence(const struct sys_members *saved, const struct sys_restore_host 
 	if (sys_state_load(host->dir, &local, NULL) == 0)
 		listed = sys_state_members(&local);
 	(void)sys_generation_read(host->dir, &generation, NULL); /* else the superblocks tell */
-	e.identity      = generation.lineage != 0 ? generation.lineage : host->identity;
+	e.identity      = generation.system_id != 0 ? generation.system_id : host->identity;
 	e.knows_engines = host->n_engines + listed.n > 0;
 	e.lists_engine  = have_common_engine(saved, &listed);
 	e.has_pools     = local.pools.n > 0;
@@ -64,8 +64,8 @@ refuse(const struct sys_backup *b, const struct evidence *e, struct fault *f)
 {
 	char theirs[SYS_IDENTITY_TEXT_SIZE] = "unknown", ours[SYS_IDENTITY_TEXT_SIZE] = "unknown";
 
-	if (b->generation.lineage != 0)
-		(void)sys_identity_text(b->generation.lineage, theirs);
+	if (b->generation.system_id != 0)
+		(void)sys_identity_text(b->generation.system_id, theirs);
 	if (e->identity != 0)
 		(void)sys_identity_text(e->identity, ours);
 	return fault_plain(
@@ -81,7 +81,7 @@ choose_identity(const struct sys_backup *b, const struct sys_restore_host *host,
 		const struct evidence *e, uint64_t *ret, struct fault *f)
 {
 	struct sys_members saved    = sys_state_members(&b->state);
-	uint64_t           theirs   = b->generation.lineage;
+	uint64_t           theirs   = b->generation.system_id;
 	bool               conflict = theirs != 0 && e->identity != 0 && theirs != e->identity;
 
 	if (b->system != NULL && !str_eq(b->system, host->system))
@@ -116,7 +116,7 @@ sys_restore_plan(const struct sys_backup *b, const struct sys_restore_host *host
 
 	if (!other_system)
 		r = choose_identity(b, host, &e, &plan.identity, f);
-	else if (e.identity != b->generation.lineage && (b->has_identity || !e.has_engine))
+	else if (e.identity != b->generation.system_id && (b->has_identity || !e.has_engine))
 		plan.identity = e.identity;
 	if (r == 0 && plan.identity == 0) {
 		plan.is_copy = other_system;
@@ -138,7 +138,7 @@ sys_restore(const struct sys_backup *b, const struct sys_restore_plan *plan, con
 	    .origin          = SYS_ORIGIN_RESTORE,
 	    .after_ns        = b->state.admin_ns,
 	    .source          = b->generation.id != 0 ? &b->generation : NULL,
-	    .system          = plan->identity,
+	    .system_id       = plan->identity,
 	    .is_copy         = plan->is_copy,
 	    .followed_number = plan->followed_number,
 	};

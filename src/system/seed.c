@@ -61,11 +61,11 @@ sys_generation_complete(const char *dir, struct sys_generation *g, struct fault 
 {
 	struct sys_state s;
 
-	if (g->lineage != 0 || sys_state_load(dir, &s, NULL) < 0)
+	if (g->system_id != 0 || sys_state_load(dir, &s, NULL) < 0)
 		return 0; /* opening reports the error */
-	g->lineage = sys_identity_parse(sys_state_attr(&s, SYS_ATTR_SYSTEM_ID));
+	g->system_id = sys_identity_parse(sys_state_attr(&s, SYS_ATTR_SYSTEM_ID));
 	sys_state_fini(&s);
-	return g->lineage != 0 ? sys_generation_write(dir, g, f) : 0;
+	return g->system_id != 0 ? sys_generation_write(dir, g, f) : 0;
 }
 
 /* ---- a new generation ---- */
@@ -176,7 +176,7 @@ new_generation(const struct sys_seed *seed, const struct parent *p, struct sys_g
 		.is_parent_exported = p->is_exported,
 		.source_ns          = seed->state != NULL ? seed->state->admin_ns : 0,
 		.number_floor       = MAX(seed->followed_number, p->last.number),
-		.system             = seed->system,
+		.system_id          = seed->system_id,
 		.stored_system      = sys_identity_parse(
                     seed->state != NULL ? sys_state_attr(seed->state, SYS_ATTR_SYSTEM_ID) : NULL),
 		.is_copy = seed->is_copy,

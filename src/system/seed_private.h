@@ -28,7 +28,7 @@ struct sys_seed {
 	 * therefore keep the identity that the hosts have now, even if the backup has another:
 	 * release 0.2 changed the identity at a restore into an empty directory.
 	 */
-	uint64_t system;
+	uint64_t system_id;
 	uint32_t followed_number; /* of the database that this host follows */
 	bool     is_copy;         /* the original may still run: the result replaces nothing */
 };

@@ -47,8 +47,8 @@ post_turn(struct sys_db *db)
 static void
 learn_identity(struct sys_db *db)
 {
-	if (db->generation.lineage == 0)
-		db->generation.lineage = sys_identity_parse(sys_state_attr(&db->state, SYS_ATTR_SYSTEM_ID));
+	if (db->generation.system_id == 0)
+		db->generation.system_id = sys_identity_parse(sys_state_attr(&db->state, SYS_ATTR_SYSTEM_ID));
 }
 
 static int

@@ -46,7 +46,7 @@ struct sys_db_opts {
 	 * for the leader to add this replica.
 	 */
 	bool     as_it_is;
-	uint64_t system; /* the identity of a database that is bootstrapped; 0: a new one */
+	uint64_t system_id; /* the identity of a database that is bootstrapped; 0: a new one */
 	uint32_t
 	    followed_number; /* of the database that this host follows; a new one gets a higher one */
 	unsigned snapshot_threshold; /* log entries between snapshots; 0: the usual */

@@ -459,7 +459,7 @@ static bool
 is_newest(const struct world *w, const struct sys_generation *g)
 {
 	for (size_t i = w->n_generations; i-- > 0;)
-		if (w->truth[i].system == g->lineage)
+		if (w->truth[i].system == g->system_id)
 			return w->truth[i].id == g->id;
 	return false;
 }
@@ -478,7 +478,7 @@ hosts_with_a_database(const struct world *w)
 
 			if (d->kind == DIR_OWN && is_newest(w, &d->generation) &&
 			    (last_entry(d)->members & BIT(i)) != 0 &&
-			    member->system == d->generation.lineage &&
+			    member->system == d->generation.system_id &&
 			    w->now_ms - member->ranked_ms > ASKED_MS)
 				hosts |= BIT(i);
 		}
@@ -490,7 +490,7 @@ has_copy_of(const struct world *w, uint64_t system)
 {
 	EACH(i)
 	if (w->hosts[i].disk.dir.kind >= DIR_OWN &&
-	    w->hosts[i].disk.dir.generation.lineage == system)
+	    w->hosts[i].disk.dir.generation.system_id == system)
 		return true;
 	return false;
 }
@@ -611,7 +611,7 @@ static void
 restore(struct world *w)
 {
 	struct host       *h = any_host(w);
-	struct sys_descent d = {.source = &w->backup.generation, .system = h->disk.system};
+	struct sys_descent d = {.source = &w->backup.generation, .system_id = h->disk.system};
 	bool               has_new_identity;
 
 	if (w->backup.kind != DIR_OWN || !h->disk.formatted || !host_is_replica(h))
@@ -619,10 +619,11 @@ restore(struct world *w)
 	if (draw(w, 3) != 0)
 		stop_all(w);
 	host_kill(w, h);
-	has_new_identity = draw(w, 4) == 0 && (d.system == 0 || d.system == d.source->lineage);
+	has_new_identity =
+	    draw(w, 4) == 0 && (d.system_id == 0 || d.system_id == d.source->system_id);
 	if (has_new_identity) {
-		h->disk.system = d.system = 1000 + w->n_generations;
-		h->disk.follows           = (struct db_ref){0};
+		h->disk.system = d.system_id = 1000 + w->n_generations;
+		h->disk.follows              = (struct db_ref){0};
 	}
 	note(w, "ms restore on h%u", h->index);
 	seed(w, h, SYS_ORIGIN_RESTORE, last_entry(&w->backup), d);
@@ -638,7 +639,7 @@ admin_restore(struct world *w, struct host *h)
 	note(w, "ms restore on h%u, which becomes the only replica", h->index);
 	host_kill(w, h);
 	seed(w, h, SYS_ORIGIN_RESTORE, last_entry(&w->backup),
-	     (struct sys_descent){.source = &w->backup.generation, .system = h->disk.system});
+	     (struct sys_descent){.source = &w->backup.generation, .system_id = h->disk.system});
 	EACH(i)
 	if (w->hosts[i].up || i == h->index)
 		admin_edit_list(w, &w->hosts[i], BIT(h->index));

@@ -136,7 +136,7 @@ accepts_changes(struct world *w, const struct host *h)
 static bool
 are_rivals(struct world *w, const struct host *a, const struct host *b)
 {
-	return a->disk.dir.generation.lineage == b->disk.dir.generation.lineage &&
+	return a->disk.dir.generation.system_id == b->disk.dir.generation.system_id &&
 	       reaches(w, a, b) && reaches(w, b, a) &&
 	       ((a->replicas & BIT(b->index)) != 0 || (b->replicas & BIT(a->index)) != 0);
 }
@@ -216,7 +216,7 @@ check_step(struct world *w)
 static bool
 is_excused(const struct host *h, const struct host *leader)
 {
-	uint64_t system = leader->disk.dir.generation.lineage;
+	uint64_t system = leader->disk.dir.generation.system_id;
 
 	/* A member of this system must follow the leader. */
 	if (h->up && h->disk.formatted && !host_is_replica(h))
@@ -225,7 +225,7 @@ is_excused(const struct host *h, const struct host *leader)
 	if (!h->up || !h->disk.formatted || h->life.state == SRV_LIFE_TAKEOVER)
 		return true;
 	if ((last_entry(&leader->disk.dir)->removed & BIT(h->index)) != 0)
-		return !host_has_data(h) || h->disk.dir.generation.lineage != system;
+		return !host_has_data(h) || h->disk.dir.generation.system_id != system;
 	/* The host belongs to another system, and says so. */
 	return (h->life.state == SRV_LIFE_BLANK || h->life.state == SRV_LIFE_RETIRED) &&
 	       !srv_history_same_system(h->disk.system, system);
@@ -290,7 +290,7 @@ has_stray_host(const struct world *w, const struct directory *d)
 		const struct host *h = &w->hosts[i];
 
 		if (h->up && (last_entry(d)->members & BIT(i)) == 0 &&
-		    h->disk.system == d->generation.lineage &&
+		    h->disk.system == d->generation.system_id &&
 		    !db_ref_may_follow(h->disk.follows, sys_generation_ref(&d->generation)))
 			return true;
 	}

@@ -345,7 +345,7 @@ finish_io(struct world *w, struct host *h)
 		break;
 	case SRV_LIFE_CONVERTING:
 		seed(w, h, SYS_ORIGIN_TAKEOVER, last_entry(d),
-		     (struct sys_descent){.stored_system = h->life.vote.system});
+		     (struct sys_descent){.stored_system = h->life.vote.system_id});
 		d->takeover_pending = h->life.vote.needs_majority;
 		h->disk.has_traces  = true;
 		break;
@@ -398,7 +398,7 @@ step(struct world *w, struct host *h, struct srv_life_event e)
 
 	e.now_ms = w->now_ms;
 	e.host   = (struct srv_life_host){.address       = addresses[h->index],
-					  .system        = h->disk.system,
+					  .system_id     = h->disk.system,
 					  .admin_ns      = last_entry(&h->disk.dir)->admin_ns,
 					  .has_rank      = h->disk.has_rank,
 					  .replaces_rank = h->disk.replaces_rank,

@@ -14,7 +14,7 @@ static bool
 admits(const struct host *leader, const struct host *h)
 {
 	return host_leads(leader) && !leader->disk.dir.takeover_pending &&
-	       srv_history_same_system(h->disk.system, leader->disk.dir.generation.lineage) &&
+	       srv_history_same_system(h->disk.system, leader->disk.dir.generation.system_id) &&
 	       db_ref_may_follow(h->disk.follows, ref_of(leader));
 }
 
@@ -36,7 +36,7 @@ join(struct world *w, struct host *h, struct host *leader)
 		h->disk.ranked_ms = w->now_ms;
 	h->disk.replaces_rank = false;
 	h->disk.has_rank      = true;
-	h->disk.system        = leader->disk.dir.generation.lineage;
+	h->disk.system        = leader->disk.dir.generation.system_id;
 	h->disk.follows       = ref;
 	h->disk.joined        = leader->disk.dir.generation.id;
 }
@@ -101,7 +101,7 @@ unsigned
 members_obeying(struct world *w, const struct host *leader)
 {
 	struct srv_gate_request order = {.path      = "/ctl.CtlSvc/StopRanks",
-					 .system_id = leader->disk.dir.generation.lineage,
+					 .system_id = leader->disk.dir.generation.system_id,
 					 .database  = ref_of(leader)};
 	unsigned                hosts = 0;
 

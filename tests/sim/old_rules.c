@@ -68,7 +68,7 @@ beats(const struct tally *a, const struct tally *b)
 {
 	if (a->provisional != b->provisional)
 		return b->provisional;
-	if (a->generation->lineage == b->generation->lineage)
+	if (a->generation->system_id == b->generation->system_id)
 		return is_later(a, b);
 	return is_later(a, b) ? later_prevails(a, b) : a->has_majority && !later_prevails(b, a);
 }
@@ -91,7 +91,7 @@ yield_of_0_3(const struct srv_copy *copies, size_t n, const struct srv_copy *own
 		for (const struct srv_copy *k = copies; k < copies + n; k++)
 			holders += srv_history_same_side(k, c) && srv_copy_has_voter(own, k->host);
 		if (sys_generation_replaces(&c->generation, own->generation.id) &&
-		    c->generation.lineage == own->generation.lineage && !(in_use && has_leader))
+		    c->generation.system_id == own->generation.system_id && !(in_use && has_leader))
 			return (struct srv_yield){SRV_YIELD_SUCCESSOR, c};
 		if (c->generation.id != own->generation.id && c->leader != 0 && !has_leader &&
 		    holders > own->n_voters / 2)

@@ -118,18 +118,18 @@ seed(struct world *w, struct host *h, enum sys_origin origin, const struct entry
 	sys_generation_descend(&g, &descent);
 	w->reported |= last_entry(d)->changes; /* the command keeps the directory, and says where */
 	*t = (struct truth){.id        = g.id,
-			    .system    = g.lineage,
+			    .system    = g.system_id,
 			    .holders   = BIT(h->index),
 			    .converted = origin == SYS_ORIGIN_TAKEOVER};
 	if (origin == SYS_ORIGIN_TAKEOVER ? descent.is_parent_exported
 					  : origin != SYS_ORIGIN_FORMAT && !descent.is_copy) {
-		t->made_for = with_forebears(w, descent.parent, g.lineage) |
-			      with_forebears(w, descent.source, g.lineage);
+		t->made_for = with_forebears(w, descent.parent, g.system_id) |
+			      with_forebears(w, descent.source, g.system_id);
 		t->seen = first.changes | last_entry(d)->changes |
 			  (descent.parent != NULL ? truth_of(w, descent.parent->id)->seen : 0) |
 			  (descent.source != NULL ? truth_of(w, descent.source->id)->seen : 0);
-		if (g.lineage != g.id)
-			t->made_for |= 1ULL << (g.lineage - 1000);
+		if (g.system_id != g.id)
+			t->made_for |= 1ULL << (g.system_id - 1000);
 	}
 	d->kind             = DIR_OWN;
 	d->generation       = g;
@@ -144,7 +144,7 @@ seed(struct world *w, struct host *h, enum sys_origin origin, const struct entry
 					  .version  = first.version + 1,
 					  .voters   = BIT(h->index)};
 	note(w, "h%u starts generation %" PRIu64 " of system %" PRIu64 ", origin %d", h->index,
-	     g.id, g.lineage, origin);
+	     g.id, g.system_id, origin);
 }
 
 void

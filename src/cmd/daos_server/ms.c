@@ -119,7 +119,7 @@ format_status(const struct sys_ms_status *st, const struct mig_db *upstream, con
 			    "\n    Generation Number: %" PRIu32 "\n    System: %s\n",
 			    sys_generation_text(&st->generation, generation), st->data_version,
 			    st->generation.number,
-			    st->generation.lineage != 0 ? sys_identity_text(st->generation.lineage, identity) : "none yet");
+			    st->generation.system_id != 0 ? sys_identity_text(st->generation.system_id, identity) : "none yet");
 	if (st->last_entry.index == 0) {
 		strbuf_add(b, "  No log entries found\n");
 	} else {

@@ -56,7 +56,7 @@ srv_admit(struct srv_admission *s, struct rpc_call *call, const ProtobufCMessage
 	self.database_id = srv_discovery_database_id(s->discovery);
 	self.is_outsider = self.is_outsider && !srv_discovery_knows_replicas(s->discovery);
 	self.is_cut_off  = srv_revocation_is_cut_off(s->revocation);
-	q.system_id      = rpc_call_system_id(call).system;
+	q.system_id      = rpc_call_system_id(call).system_id;
 	q.database       = rpc_call_system_id(call).database;
 	q.has_sys        = get_text(req, "sys", &q.sys);
 	/* dmg gives a host only seconds to say which system it belongs to. */

@@ -1,6 +1,6 @@
 /*
  * Periodic backups. Every replica that has ms_backup_dir saves its own copy, so the files do not
- * move with leadership. A file is named SYSTEM-HOST-LINEAGE-nNUMBER-TIME.backup. The number orders
+ * move with leadership. A file is named SYSTEM-HOST-ID-nNUMBER-TIME.backup. The number orders
  * the files; those of earlier releases have none and count as older.
  */
 #include <dirent.h>
@@ -189,7 +189,7 @@ start_job(struct job *j, struct srv_backup *s)
 	j->dir  = cfg->ms_backup_dir;
 	j->keep = cfg->ms_backup_keep > 0 ? cfg->ms_backup_keep : DEFAULT_KEEP;
 	(void)snprintf(j->prefix, sizeof(j->prefix), "%s-%s-%08" PRIx32 "-", cfg->name,
-		       s->host->hostname, (uint32_t)sys_db_generation(db)->lineage);
+		       s->host->hostname, (uint32_t)sys_db_generation(db)->system_id);
 	if (gmtime_r(&now, &tm) == NULL ||
 	    strftime(j->suffix, sizeof(j->suffix), SUFFIX_FORMAT, &tm) == 0)
 		return -ERANGE;

@@ -21,7 +21,7 @@ srv_db_job_init(struct srv_db_job *job, struct srv_db *s, struct srv_takeover *t
 				   .state       = s->life.state,
 				   .dir         = stor_raft_dir(s->storage),
 				   .address     = net->replica_addr,
-				   .system      = har_harness_system_id(s->harness),
+				   .system_id   = har_harness_system_id(s->harness),
 				   .followed    = har_harness_database(s->harness),
 				   .was_serving = s->life.next == SRV_LIFE_SERVING,
 				   .target      = s->life.target,
@@ -52,7 +52,7 @@ options(const struct srv_db_job *job)
 {
 	return (struct sys_db_opts){.dir             = job->dir,
 				    .address         = job->address,
-				    .system          = job->system,
+				    .system_id       = job->system_id,
 				    .followed_number = job->followed.number,
 				    .replicas        = (const char *const *)job->replicas.v,
 				    .n_replicas      = job->replicas.n};

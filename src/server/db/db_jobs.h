@@ -16,7 +16,7 @@ struct srv_db_job {
 	enum srv_life_state state;
 	const char         *dir;
 	const char         *address;
-	uint64_t system; /* of engines that a format has left alone; they must be able to join */
+	uint64_t system_id; /* of engines that a format has left alone; they must be able to join */
 	struct db_ref followed;
 	bool          was_serving; /* before a reexec */
 	VEC(char *) replicas;

@@ -82,7 +82,7 @@ add_copy(struct strbuf *b, const struct srv_copy *c, const char *content)
 
 	strbuf_addf(b, "generation %s of system %s",
 		    sys_generation_text(&c->generation, generation),
-		    sys_identity_text(c->generation.lineage, system));
+		    sys_identity_text(c->generation.system_id, system));
 	/* Nothing is applied before there is a leader. */
 	if (c->data_version > 0)
 		strbuf_addf(b, " (version %" PRIu64 "%s%.159s)", c->data_version,
@@ -346,8 +346,8 @@ report_dead_end(struct srv_db *s, const struct srv_life_event *e, const struct s
 	} else {
 		(void)fault_plain(&f, -EXDEV,
 				  "this host belongs to system %s, and %s leads system %s",
-				  sys_identity_text(e->host.system, ours), a->peer->address,
-				  sys_identity_text(a->peer->copy->generation.lineage, theirs));
+				  sys_identity_text(e->host.system_id, ours), a->peer->address,
+				  sys_identity_text(a->peer->copy->generation.system_id, theirs));
 		fault_resolve(&f,
 			      "correct mgmt_svc_replicas on this host; if it is to change systems "
 			      "and its data is not needed, run dmg storage format --force on it"

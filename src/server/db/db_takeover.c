@@ -100,9 +100,9 @@ srv_takeover_convert(struct srv_takeover *t, const char *address, const struct s
 
 	/* Release 0.2 recognises the new generation by a date after its own last write. */
 	t->db->image.admin_ns = MAX(t->db->image.admin_ns, vote->written_ns);
-	if (r == 0 && vote->system != 0)
+	if (r == 0 && vote->system_id != 0)
 		r = sys_image_set_attr(&t->db->image, SYS_ATTR_SYSTEM_ID,
-				       sys_identity_text(vote->system, identity));
+				       sys_identity_text(vote->system_id, identity));
 	if (r == 0)
 		r = mig_take_over(t->db, t->dir, address, ret_kept, f);
 	if (r < 0)

@@ -305,7 +305,7 @@ step(struct srv_db *s, struct srv_life_event *e)
 	e->now_ms = loop_now_ms(s->loop);
 	e->host =
 	    (struct srv_life_host){.address       = s->host->net.replica_addr,
-				   .system        = har_harness_system_id(s->harness),
+				   .system_id     = har_harness_system_id(s->harness),
 				   .admin_ns      = s->db != NULL ? sys_db_admin_ns(s->db) : 0,
 				   .has_rank      = may_have_rank(s),
 				   .replaces_rank = first != NULL && har_instance_replace(first),

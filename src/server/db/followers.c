@@ -8,7 +8,7 @@ srv_follows_rival(const struct srv_follower *host, const struct sys_generation *
 {
 	struct db_ref ref = sys_generation_ref(own);
 
-	if (host->system != own->lineage || !db_ref_differs(host->follows, ref))
+	if (host->system_id != own->system_id || !db_ref_differs(host->follows, ref))
 		return false;
 	return !db_ref_may_follow(host->follows, ref) || host->is_led_elsewhere ||
 	       host->follows.id == running_rival;
@@ -18,7 +18,7 @@ srv_follows_rival(const struct srv_follower *host, const struct sys_generation *
 struct srv_follower
 srv_follower_from_status(const Replicas__ReplicaStatusResp *m, bool is_replica)
 {
-	struct srv_follower   h = {.system     = m->host_system,
+	struct srv_follower   h = {.system_id  = m->host_system,
 				   .follows    = {m->follows, m->follows_number},
 				   .is_replica = is_replica};
 	struct sys_generation g;
@@ -43,13 +43,13 @@ srv_following_count(const struct srv_follower *hosts, size_t n, const struct sys
 	bool                 rival_exists = false, is_abandoned = false;
 
 	for (const struct srv_follower *h = hosts; h < hosts + n; h++) {
-		bool is_other_system = !srv_history_same_system(h->system, own->lineage);
+		bool is_other_system = !srv_history_same_system(h->system_id, own->system_id);
 		bool has_rival       = srv_follows_rival(h, own, running_rival);
 
 		n_others += !h->is_self;
 		n_left += !h->is_self && (has_rival || is_other_system);
 		n_stay += !h->is_replica && !is_other_system && !db_ref_differs(h->follows, ref) &&
-			  h->system != 0;
+			  h->system_id != 0;
 		if (!has_rival)
 			continue;
 		n_gone += !h->is_replica;

@@ -7,7 +7,7 @@
 /* What one host has answered. */
 struct srv_follower {
 	const char   *address;
-	uint64_t      system; /* in its superblocks; 0: none */
+	uint64_t      system_id; /* in its superblocks; 0: none */
 	struct db_ref follows;
 	bool          is_self;
 	bool          is_replica; /* of the copy; the rules of history.h apply between those */

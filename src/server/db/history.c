@@ -29,9 +29,9 @@ srv_copy_has_voter(const struct srv_copy *c, uint64_t host)
 }
 
 bool
-srv_history_is_abandoned(const struct sys_generation *g, uint64_t system, struct db_ref follows)
+srv_history_is_abandoned(const struct sys_generation *g, uint64_t system_id, struct db_ref follows)
 {
-	return system == g->lineage && !db_ref_may_follow(follows, sys_generation_ref(g));
+	return system_id == g->system_id && !db_ref_may_follow(follows, sys_generation_ref(g));
 }
 
 bool
@@ -56,7 +56,7 @@ bool
 srv_history_same_side(const struct srv_copy *a, const struct srv_copy *b)
 {
 	return a->generation.id == b->generation.id &&
-	       srv_history_same_system(a->generation.lineage, b->generation.lineage) &&
+	       srv_history_same_system(a->generation.system_id, b->generation.system_id) &&
 	       !bypasses(a, b) && !bypasses(b, a);
 }
 
@@ -95,7 +95,7 @@ find_successor(const struct srv_copy *copies, size_t n, const struct srv_copy *o
 	const struct srv_copy *found = NULL;
 
 	for (const struct srv_copy *c = copies; c < copies + n; c++)
-		if (srv_history_same_system(c->generation.lineage, of->generation.lineage) &&
+		if (srv_history_same_system(c->generation.system_id, of->generation.system_id) &&
 		    covers_side(&c->generation, copies, n, of) &&
 		    (found == NULL || c->generation.number > found->generation.number))
 			found = c;
@@ -110,7 +110,7 @@ static bool
 is_relevant(const struct srv_copy *c, const struct srv_copy *own, size_t own_index)
 {
 	return c->names_us || own_index > 0 ||
-	       srv_history_same_system(c->generation.lineage, own->generation.lineage);
+	       srv_history_same_system(c->generation.system_id, own->generation.system_id);
 }
 
 struct srv_yield
@@ -155,8 +155,8 @@ srv_history_may_serve(const struct srv_copy *copies, size_t n, size_t n_replicas
 	for (size_t i = 1; i < n; i++)
 		if (srv_history_conflict(copies, n, i) &&
 		    (!copies[i].is_abandoned || own.abandoned > 0) &&
-		    (srv_history_same_system(copies[0].generation.lineage,
-					     copies[i].generation.lineage) ||
+		    (srv_history_same_system(copies[0].generation.system_id,
+					     copies[i].generation.system_id) ||
 		     side_of(copies, n, &copies[i]).holders > n_replicas / 2))
 			return false;
 	return true;

@@ -56,7 +56,7 @@ bool srv_history_same_system(uint64_t a, uint64_t b);
  */
 bool srv_history_leaves_out(const struct srv_copy *a, const struct srv_copy *b);
 /* Whether a host of that system, which follows that database, would refuse the copy. */
-bool srv_history_is_abandoned(const struct sys_generation *g, uint64_t system,
+bool srv_history_is_abandoned(const struct sys_generation *g, uint64_t system_id,
 			      struct db_ref follows);
 /* Whether two copies are of one generation and one raft group. */
 bool srv_history_same_side(const struct srv_copy *a, const struct srv_copy *b);

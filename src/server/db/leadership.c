@@ -39,7 +39,7 @@ make_identity(struct srv_db *s)
 	struct sys_attr attr = {SYS_ATTR_SYSTEM_ID, text};
 	uint64_t        identity;
 
-	if (sys_db_generation(s->db)->lineage != 0 || sys_identity_new(&identity) < 0)
+	if (sys_db_generation(s->db)->system_id != 0 || sys_identity_new(&identity) < 0)
 		return;
 	(void)sys_identity_text(identity, text);
 	(void)sys_db_set_attrs(s->db, &attr, 1, identity_stored, s);

@@ -153,7 +153,7 @@ on_examined(struct srv_life_turn *t, const struct srv_life_directory *d)
 	if (d->is_upstream) {
 		l->vote = (struct srv_vote){.own.position = d->position,
 					    .data_version = d->data_version,
-					    .system       = t->e->host.system};
+					    .system_id    = t->e->host.system_id};
 		srv_life_enter(t, SRV_LIFE_TAKEOVER);
 	} else if (d->found == SYS_DB_GROUP) {
 		srv_life_enter(t, SRV_LIFE_OPENING);
@@ -387,7 +387,7 @@ srv_life_may_link(const struct srv_life *l, uint64_t host)
 	const struct srv_life_peer *p = srv_life_find(l, host);
 
 	/* Many systems have generation 0. Only a round tells their identities apart. */
-	if (l->state == SRV_LIFE_COMPARING && l->generation.id == 0 && l->generation.lineage != 0)
+	if (l->state == SRV_LIFE_COMPARING && l->generation.id == 0 && l->generation.system_id != 0)
 		return false;
 	return is(l, OPEN) && (p == NULL || !p->is_other_group);
 }

@@ -70,8 +70,8 @@ struct srv_life_directory {
 /* What the superblocks and the configuration say. */
 struct srv_life_host {
 	const char *address;
-	uint64_t    system;   /* 0: they record none */
-	uint64_t    admin_ns; /* of the open database */
+	uint64_t    system_id; /* 0: they record none */
+	uint64_t    admin_ns;  /* of the open database */
 	bool        has_rank;
 	bool replaces_rank; /* engine 0 was formatted to get a rank back, and has not joined yet */
 	bool is_bootstrap;

@@ -143,7 +143,8 @@ preference(struct srv_life_turn *t, const struct srv_report *p)
 		return 0;
 	/* A copy that was set aside for this generation has settled which system the replica serves. */
 	adopted = t->l->generation.id == p->generation && p->generation != 0;
-	if (!adopted && !srv_history_same_system(t->e->host.system, p->copy->generation.lineage)) {
+	if (!adopted &&
+	    !srv_history_same_system(t->e->host.system_id, p->copy->generation.system_id)) {
 		t->actions.notice = SRV_NOTICE_OTHER_SYSTEM;
 		t->actions.peer   = p;
 		return 0;
@@ -311,7 +312,7 @@ note_followers(struct srv_life *l, const struct srv_round *r)
 		struct db_ref other = sys_generation_ref(&r->copies[i].generation);
 
 		running = other.id == running ? 0 : running;
-		if (r->copies[i].generation.lineage == own->lineage &&
+		if (r->copies[i].generation.system_id == own->system_id &&
 		    db_ref_differs(other, sys_generation_ref(own)))
 			l->rival_number = MAX(l->rival_number, other.number);
 	}
@@ -481,15 +482,16 @@ srv_life_on_asked(struct srv_life_turn *t)
 {
 	struct srv_life             *l = t->l;
 	const struct srv_life_asker *a = t->e->asker;
-	uint64_t system = l->generation.lineage != 0 ? l->generation.lineage : t->e->host.system;
-	uint64_t generation     = a->generation != NULL ? a->generation->id : 0;
-	struct srv_life_peer *p = NULL;
+	uint64_t                     system_id =
+            l->generation.system_id != 0 ? l->generation.system_id : t->e->host.system_id;
+	uint64_t              generation = a->generation != NULL ? a->generation->id : 0;
+	struct srv_life_peer *p          = NULL;
 
 	assert(!a->has_data || a->generation != NULL);
 	/* A replica of this system is heard even if no list here names it. */
 	if (srv_life_find(l, a->host) != NULL ||
 	    (a->has_data && !l->is_forced &&
-	     srv_history_same_system(system, a->generation->lineage)))
+	     srv_history_same_system(system_id, a->generation->system_id)))
 		p = find_or_add(l, a->host, a->address);
 	/* The leader asks a retired replica before it takes it back. */
 	if (l->state == SRV_LIFE_RETIRED ||
@@ -499,7 +501,8 @@ srv_life_on_asked(struct srv_life_turn *t)
 		l->wake_ms = MIN(l->wake_ms, l->polled_ms + SRV_LIFE_QUICK_MS);
 	if (p == NULL || !a->has_data)
 		return;
-	p->is_caller = !l->is_forced && srv_history_same_system(system, a->generation->lineage);
+	p->is_caller =
+	    !l->is_forced && srv_history_same_system(system_id, a->generation->system_id);
 	if (p->had_data && p->generation == generation)
 		return;
 	/* It has a database that the last round did not show. */

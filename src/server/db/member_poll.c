@@ -125,11 +125,11 @@ member_answered(size_t index, const char *host, const struct rpc_status *status,
 
 	if (status->code != RPC_OK)
 		return;
-	follows         = srv_follower_from_status(m, false).follows;
-	p->has_changed  = p->has_changed || member->follows.id != follows.id;
-	member->system  = m->host_system;
-	member->follows = follows;
-	if (m->host_system != p->s->life.generation.lineage ||
+	follows           = srv_follower_from_status(m, false).follows;
+	p->has_changed    = p->has_changed || member->follows.id != follows.id;
+	member->system_id = m->host_system;
+	member->follows   = follows;
+	if (m->host_system != p->s->life.generation.system_id ||
 	    !db_ref_differs(member->follows, srv_db_ref(p->s)))
 		return;
 	for (size_t i = 0; i < m->n_replicas; i++)
@@ -203,7 +203,7 @@ srv_member_poll_result(struct srv_member_poll *p, size_t *ret_n)
 	size_t               n = 0;
 
 	p->result[n++] = (struct srv_follower){.address    = s->host->net.replica_addr,
-					       .system     = har_harness_system_id(s->harness),
+					       .system_id  = har_harness_system_id(s->harness),
 					       .follows    = har_harness_database(s->harness),
 					       .is_self    = true,
 					       .is_replica = true};
@@ -215,9 +215,9 @@ srv_member_poll_result(struct srv_member_poll *p, size_t *ret_n)
 		p->result[n++].address = s->poll.peers[i].address;
 	}
 	for (const struct sys_follower *m = p->members; m < p->members + p->n_members; m++)
-		p->result[n++] = (struct srv_follower){.address = m->address,
-						       .system  = m->system,
-						       .follows = m->follows,
+		p->result[n++] = (struct srv_follower){.address   = m->address,
+						       .system_id = m->system_id,
+						       .follows   = m->follows,
 						       .is_led_elsewhere =
 							   p->led != 0 && m->follows.id == p->led};
 	p->has_changed = false;

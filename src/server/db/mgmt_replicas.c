@@ -486,7 +486,7 @@ hand_over(struct loop_timer *t, void *arg)
 static void
 check_system(struct change *c, const Replicas__ReplicaStatusResp *m)
 {
-	uint64_t ours   = sys_db_generation(c->s->db)->lineage;
+	uint64_t ours   = sys_db_generation(c->s->db)->system_id;
 	uint64_t theirs = m->history != NULL ? m->history->lineage : m->host_system;
 	char     our_text[SYS_IDENTITY_TEXT_SIZE], their_text[SYS_IDENTITY_TEXT_SIZE];
 	bool     leads = m->is_leader && !str_eq(c->address, c->s->host->net.replica_addr);

@@ -16,7 +16,7 @@ srv_copy_to_wire(const struct srv_copy *c, Replicas__History *ret)
 	sys_generation_to_pb(&c->generation, &stored);
 	replicas__history__init(ret);
 	ret->id            = c->generation.id;
-	ret->lineage       = c->generation.lineage;
+	ret->lineage       = c->generation.system_id;
 	ret->started_ns    = c->generation.started_ns;
 	ret->origin        = c->generation.origin;
 	ret->number        = c->generation.number;
@@ -109,7 +109,7 @@ report_of(const struct srv_round_self *self, const struct srv_peer *peer)
 	if (m == NULL)
 		return r;
 	r.holds      = holding_of(m);
-	r.system     = m->host_system;
+	r.system_id  = m->host_system;
 	r.is_leader  = m->is_leader;
 	r.membership = (enum srv_membership)m->standing; /* the same numbers */
 	r.generation = m->history != NULL ? m->history->id : 0;

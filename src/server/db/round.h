@@ -44,7 +44,7 @@ struct srv_report {
 	bool                is_leader; /* it accepts changes, or collects the votes of a takeover */
 	enum srv_membership membership;
 	uint64_t            generation;  /* of its database, also of one that is still empty */
-	uint64_t            system;      /* in its superblocks; 0: none */
+	uint64_t            system_id;   /* in its superblocks; 0: none */
 	const struct srv_copy *copy;     /* SRV_HOLDS_DATABASE: points into the round's copies */
 	struct srv_upstream    upstream; /* SRV_HOLDS_UPSTREAM */
 };

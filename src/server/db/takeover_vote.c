@@ -87,8 +87,8 @@ srv_vote_step(struct srv_vote *v, const char *address, const struct srv_round *r
 		if (!r->reports[i].is_listed)
 			continue;
 		view[n++] = view_of(v, &r->reports[i]);
-		if (v->system == 0 && r->reports[i].holds == SRV_HOLDS_UPSTREAM)
-			v->system = r->reports[i].system;
+		if (v->system_id == 0 && r->reports[i].holds == SRV_HOLDS_UPSTREAM)
+			v->system_id = r->reports[i].system_id;
 	}
 	view[0] = (struct mig_replica){.address      = address,
 				       .holds        = MIG_HOLDS_UPSTREAM,

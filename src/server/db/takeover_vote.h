@@ -14,8 +14,8 @@ struct srv_vote {
 	uint64_t            majority_ms;    /* since when a majority answers; 0: none does */
 	size_t              n_replicas;     /* in the last round, with this one */
 	bool                needs_majority; /* to accept changes after the conversion */
-	uint64_t            system; /* the identity that hosts had before upstream ran; 0: none */
-	uint64_t            written_ns; /* the latest write that any replica reported */
+	uint64_t system_id;  /* the identity that hosts had before upstream ran; 0: none */
+	uint64_t written_ns; /* the latest write that any replica reported */
 };
 
 /* Decides the next step of the replica at `address`, and updates its vote. ret.peer borrows from r. */

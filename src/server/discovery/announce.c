@@ -42,11 +42,11 @@ on_ranks_skipped(int err, const struct fault *f, void *arg)
 void
 srv_discovery_note_rank(struct srv_discovery *s, struct rpc_call *call, uint32_t rank)
 {
-	struct sys_db *db     = srv_db_get(s->deps.database);
-	uint64_t       system = rpc_call_system_id(call).system;
+	struct sys_db *db        = srv_db_get(s->deps.database);
+	uint64_t       system_id = rpc_call_system_id(call).system_id;
 	int            r;
 
-	if (system == 0 || system != srv_discovery_database_id(s) || rank == 0 ||
+	if (system_id == 0 || system_id != srv_discovery_database_id(s) || rank == 0 ||
 	    sys_db_member(db, rank) != NULL)
 		return;
 	r = sys_db_skip_ranks(db, rank, on_ranks_skipped, NULL);

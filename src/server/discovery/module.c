@@ -15,7 +15,7 @@ srv_discovery_database_id(const struct srv_discovery *s)
 {
 	const struct sys_db *db = srv_db_get(s->deps.database);
 
-	return db != NULL ? sys_db_generation(db)->lineage : 0;
+	return db != NULL ? sys_db_generation(db)->system_id : 0;
 }
 
 /* An engine without an identity of its own must not join another system than its neighbours. */
@@ -39,7 +39,7 @@ id_of_call(const char *path, const ProtobufCMessage *req, void *arg)
 			   !rpc_policy_has(p, RPC_POLICY_RELAYED);
 
 	if (req->descriptor == &mgmt__join_req__descriptor)
-		id.system = id_of_join(s, (const Mgmt__JoinReq *)req);
+		id.system_id = id_of_join(s, (const Mgmt__JoinReq *)req);
 	if (for_engines || srv_discovery_database_id(s) == 0)
 		return id;
 	return (struct rpc_system_id){srv_discovery_database_id(s), srv_db_ref(s->deps.database)};

@@ -30,11 +30,11 @@ run_first(void *arg)
 	struct srv_disk_op *op = d->first;
 	int                 r  = 0;
 
-	if (d->lineage != d->wanted_lineage)
+	if (d->system_id != d->wanted_system_id)
 		d->store = srv_store_free(d->store);
-	d->lineage = d->wanted_lineage;
+	d->system_id = d->wanted_system_id;
 	if (d->store == NULL) {
-		r         = srv_store_open(d->path, d->lineage, &d->store, &d->report);
+		r         = srv_store_open(d->path, d->system_id, &d->store, &d->report);
 		d->opened = r == 0;
 		/* A leader must not go on with a file that may have lost events. */
 		if (r == 0 && d->wanted_commit != 0)
@@ -92,8 +92,8 @@ start_first(struct srv_eventlog *s)
 
 	if (db == NULL)
 		return -EAGAIN;
-	s->disk.wanted_lineage = sys_db_generation(db)->lineage;
-	s->disk.wanted_commit  = s->leader.commit;
+	s->disk.wanted_system_id = sys_db_generation(db)->system_id;
+	s->disk.wanted_commit    = s->leader.commit;
 	return loop_work_submit(s->loop, run_first, finish_first, s);
 }
 

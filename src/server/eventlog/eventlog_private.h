@@ -30,8 +30,8 @@ struct srv_disk {
 	char *path;
 	/* These belong to the worker while an operation runs. */
 	struct srv_store       *store; /* NULL: not open */
-	uint64_t                lineage;
-	uint64_t                wanted_lineage;
+	uint64_t                system_id;
+	uint64_t                wanted_system_id;
 	uint64_t                wanted_commit;
 	struct srv_store_report report;
 	bool                    opened; /* by this operation */

@@ -95,7 +95,7 @@ page_read(struct srv_eventlog *s, struct srv_disk_op *op)
 	resp.events       = op->batch->events;
 	resp.n_events     = op->batch->n_events;
 	resp.more         = !op->batch->complete;
-	resp.lineage      = s->disk.lineage;
+	resp.lineage      = s->disk.system_id;
 	resp.diverged     = r->diverged;
 	resp.stale        = !r->from_leader;
 	resp.replica      = srv_record_text(s->host->net.replica_addr);

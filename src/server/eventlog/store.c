@@ -40,7 +40,7 @@ struct srv_store {
 	const char            *path;
 	ino_t                  inode;
 	off_t                  size;
-	uint64_t               lineage;
+	uint64_t               system_id;
 	struct srv_store_state state;
 	uint64_t               next_ordinal[ARRAY_SIZE(rings)];
 	struct srv_position    index[SLOTS];
@@ -51,8 +51,8 @@ struct srv_store {
 static uint32_t
 checksum(const struct srv_store *st, size_t i, const struct slot *slot)
 {
-	uint64_t lineage = htole64(st->lineage);
-	uint32_t seed    = i == NO_SLOT ? 0 : crc32c(0, &lineage, sizeof(lineage));
+	uint64_t system_id = htole64(st->system_id);
+	uint32_t seed      = i == NO_SLOT ? 0 : crc32c(0, &system_id, sizeof(system_id));
 
 	return crc32c(seed, &slot->len, sizeof(slot->len) + le32toh(slot->len));
 }
@@ -148,7 +148,7 @@ write_header(struct srv_store *st, int fd)
 	Admin__EventFileHeader h = ADMIN__EVENT_FILE_HEADER__INIT;
 
 	h.version = SRV_STORE_VERSION;
-	h.lineage = st->lineage;
+	h.lineage = st->system_id;
 	h.commit  = st->state.commit;
 	return write_slot(st, fd, NO_SLOT, &h.base);
 }
@@ -290,8 +290,8 @@ load_header(struct srv_store *st, int fd)
 	if (h == NULL)
 		return true; /* the checksums of the events decide */
 	if (h->lineage == 0) /* written before the system had an identity */
-		st->lineage = 0;
-	ours             = h->version == SRV_STORE_VERSION && h->lineage == st->lineage;
+		st->system_id = 0;
+	ours             = h->version == SRV_STORE_VERSION && h->lineage == st->system_id;
 	st->state.commit = ours ? h->commit : 0;
 	admin__event_file_header__free_unpacked(h, NULL);
 	return ours;
@@ -344,7 +344,7 @@ load(struct srv_store *st, struct srv_store_report *report)
 }
 
 int
-srv_store_open(const char *path, uint64_t lineage, struct srv_store **ret,
+srv_store_open(const char *path, uint64_t system_id, struct srv_store **ret,
 	       struct srv_store_report *ret_report)
 {
 	/* Unlike with calloc(), the index of unused slots takes no memory. */
@@ -355,9 +355,9 @@ srv_store_open(const char *path, uint64_t lineage, struct srv_store **ret,
 	*ret_report = (struct srv_store_report){0};
 	if (st == MAP_FAILED)
 		return -ENOMEM;
-	st->path    = path;
-	st->lineage = lineage;
-	r           = load(st, ret_report);
+	st->path      = path;
+	st->system_id = system_id;
+	r             = load(st, ret_report);
 	if (r < 0)
 		(void)srv_store_free(st);
 	else

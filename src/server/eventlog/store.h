@@ -4,7 +4,7 @@
  *
  * The file is an array of 1 KiB slots: a header, a ring of protected events, and a ring of the
  * others. A slot holds a CRC32C (4 bytes, little endian) of what follows, a length (likewise) and an
- * admin.EventFileHeader or admin.Event. The checksum of an event also covers the lineage. An event's
+ * admin.EventFileHeader or admin.Event. The checksum of an event also covers the system identity. An event's
  * slot follows from its ordinal, so it is the same on all replicas. A damaged slot counts as empty.
  *
  * Errors are negative errnos. -ESTALE: the file was removed or replaced; open it again.
@@ -43,11 +43,11 @@ struct srv_store_state {
 /* What srv_store_open() found. */
 struct srv_store_report {
 	unsigned damaged;   /* slots */
-	bool     set_aside; /* the file had another lineage or version */
+	bool     set_aside; /* the file had another system identity or version */
 };
 
 /* Creates the file if there is none. Damage is not an error. path must outlive the store. */
-int                    srv_store_open(const char *path, uint64_t lineage, struct srv_store **ret,
+int                    srv_store_open(const char *path, uint64_t system_id, struct srv_store **ret,
 				      struct srv_store_report *ret_report);
 struct srv_store      *srv_store_free(struct srv_store *st);
 struct srv_store_state srv_store_state(const struct srv_store *st);

@@ -8,5 +8,5 @@ static inline struct db_ref
 srv_leader_database(const Admin__SystemInfo *info)
 {
 	return sys_generation_ref(&(struct sys_generation){
-	    .id = info->generation, .lineage = info->system_id, .number = info->number});
+	    .id = info->generation, .system_id = info->system_id, .number = info->number});
 }

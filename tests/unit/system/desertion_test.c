@@ -13,7 +13,7 @@
 #define SYSTEM_ID 0x358f6d4cb3885b9dULL
 #define RIVAL_ID  0x6b7717f2049bc6ceULL
 
-static const struct sys_generation own      = {.id = SYSTEM_ID, .lineage = SYSTEM_ID, .number = 1};
+static const struct sys_generation own = {.id = SYSTEM_ID, .system_id = SYSTEM_ID, .number = 1};
 static const struct sys_desertion  expected = {
      .running_rival = RIVAL_ID,
      .n             = 2,
@@ -28,7 +28,7 @@ version_1_is_read_only_for_its_generation(void **state)
 
 	sys_desertion_read(dir, &own, &d);
 	assert_true(sys_desertion_is_equal(&d, &expected));
-	sys_desertion_read(dir, &(struct sys_generation){.id = 7, .lineage = SYSTEM_ID}, &d);
+	sys_desertion_read(dir, &(struct sys_generation){.id = 7, .system_id = SYSTEM_ID}, &d);
 	assert_int_equal(d.n, 0);
 }
 

@@ -64,7 +64,7 @@ number_and_replaces_are_read_from_both_copies(void **state)
 	assert_true(sys_generation_recall(dir, &copies[1]));
 	for (const struct sys_generation *g = copies; g < copies + ARRAY_SIZE(copies); g++) {
 		assert_int_equal(g->id, THIRD_ID);
-		assert_int_equal(g->lineage, SYSTEM_ID);
+		assert_int_equal(g->system_id, SYSTEM_ID);
 		assert_int_equal(g->origin, SYS_ORIGIN_RECOVER);
 		assert_int_equal(g->number, 3);
 		assert_int_equal(g->n_replaces, 2);
@@ -83,7 +83,7 @@ a_format_by_release_0_2_is_number_1(void **state)
 	extract("labels.tar.gz", *state);
 	assert_int_equal(sys_generation_read(dir, &g, NULL), 0);
 	assert_int_equal(g.id, 0x9ab45042887ca0c7ULL);
-	assert_int_equal(g.lineage, g.id);
+	assert_int_equal(g.system_id, g.id);
 	assert_int_equal(g.origin, SYS_ORIGIN_FORMAT);
 	assert_int_equal(g.number, 1);
 	assert_int_equal(g.n_replaces, 0);
@@ -97,7 +97,7 @@ a_recovery_by_release_0_2_replaces_the_first_generation(void **state)
 
 	assert_int_equal(sys_generation_read(dir, &g, NULL), 0);
 	assert_int_equal(g.id, SECOND_ID);
-	assert_int_equal(g.lineage, SYSTEM_ID);
+	assert_int_equal(g.system_id, SYSTEM_ID);
 	assert_int_equal(g.origin, SYS_ORIGIN_RECOVER);
 	assert_int_equal(g.number, 2);
 	assert_int_equal(g.n_replaces, 1);
@@ -111,8 +111,8 @@ what_a_recovery_saw_is_read(void **state)
 	struct sys_generation  g;
 
 	assert_int_equal(sys_generation_read(dir, &g, NULL), 0);
-	assert_true(sys_generation_covers(&g, g.lineage, 0x18f51639ffec3bc0ULL));
-	assert_false(sys_generation_covers(&g, g.lineage, 0x18f51639ffec3bc1ULL));
+	assert_true(sys_generation_covers(&g, g.system_id, 0x18f51639ffec3bc0ULL));
+	assert_false(sys_generation_covers(&g, g.system_id, 0x18f51639ffec3bc1ULL));
 }
 
 static void
@@ -123,15 +123,15 @@ the_history_that_a_recovery_saw_is_read(void **state)
 
 	assert_int_equal(sys_generation_read(dir, &g, NULL), 0);
 	assert_int_equal(g.n_runs, 3);
-	assert_true(sys_generation_covers(&g, g.lineage, 0x18f520ca6185abc1ULL));
-	assert_true(sys_generation_covers(&g, g.lineage, 0x18f520c93d8586ebULL));
-	assert_false(sys_generation_covers(&g, g.lineage, 0x18f520c93d8686dcULL));
+	assert_true(sys_generation_covers(&g, g.system_id, 0x18f520ca6185abc1ULL));
+	assert_true(sys_generation_covers(&g, g.system_id, 0x18f520c93d8586ebULL));
+	assert_false(sys_generation_covers(&g, g.system_id, 0x18f520c93d8686dcULL));
 }
 
 static void
 a_successor_covers_only_what_its_command_saw(void **state)
 {
-	struct sys_generation first  = {.id = 1, .lineage = 1, .number = 1};
+	struct sys_generation first  = {.id = 1, .system_id = 1, .number = 1};
 	struct sys_generation second = {.id = 2, .origin = SYS_ORIGIN_RECOVER};
 	struct sys_generation third  = {.id = 3, .origin = SYS_ORIGIN_RESTORE}, stored;
 
@@ -155,7 +155,7 @@ static void
 a_successor_does_not_cover_another_history(void **state)
 {
 	const uint64_t        second = 1000000000;
-	struct sys_generation first  = {.id = 1, .lineage = 1, .number = 1};
+	struct sys_generation first  = {.id = 1, .system_id = 1, .number = 1};
 	struct sys_generation next   = {.id = 2, .origin = SYS_ORIGIN_RECOVER};
 	struct sys_generation last   = {.id = 3, .origin = SYS_ORIGIN_RECOVER};
 	struct sys_admin_gaps gaps   = {0};

@@ -637,7 +637,7 @@ recover_and_restore(void **state)
 		assert_int_equal(backup.path[0] != '\0', i > 0);
 		assert_int_equal(sys_generation_read(other, &after, &f), 0);
 		assert_true(after.id != before.id && after.started_ns > before.started_ns);
-		assert_int_equal(after.lineage, i > 0 ? before.lineage : plan.identity);
+		assert_int_equal(after.system_id, i > 0 ? before.system_id : plan.identity);
 	}
 	sys_backup_freep(&saved);
 	assert_int_equal(sys_backup_read(x->tmp, &saved, &f), -EISDIR);

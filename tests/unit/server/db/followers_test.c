@@ -16,14 +16,14 @@ host(char kind)
 {
 	static const char                kinds[] = "oelsrxnh?";
 	static const struct srv_follower hosts[] = {
-	    {.system = SYSTEM, .follows = {OWN, 2}},
-	    {.system = SYSTEM, .follows = {EARLIER, 1}},
-	    {.system = SYSTEM, .follows = {LATER, 3}},
-	    {.system = SYSTEM, .follows = {SIBLING, 2}},
-	    {.system = SYSTEM, .follows = {EARLIER, 1}, .is_led_elsewhere = true},
-	    {.system = SYSTEM + 1, .follows = {LATER, 3}},
-	    {.system = SYSTEM, .follows = {LATER, 3}, .is_led_elsewhere = true},
-	    {.system = SYSTEM, .follows = {LATER, 3}, .holds_followed = true},
+	    {.system_id = SYSTEM, .follows = {OWN, 2}},
+	    {.system_id = SYSTEM, .follows = {EARLIER, 1}},
+	    {.system_id = SYSTEM, .follows = {LATER, 3}},
+	    {.system_id = SYSTEM, .follows = {SIBLING, 2}},
+	    {.system_id = SYSTEM, .follows = {EARLIER, 1}, .is_led_elsewhere = true},
+	    {.system_id = SYSTEM + 1, .follows = {LATER, 3}},
+	    {.system_id = SYSTEM, .follows = {LATER, 3}, .is_led_elsewhere = true},
+	    {.system_id = SYSTEM, .follows = {LATER, 3}, .holds_followed = true},
 	    {0},
 	};
 	bool                is_replica = kind >= 'A' && kind <= 'Z';
@@ -36,7 +36,7 @@ host(char kind)
 static struct srv_following
 count(const char *kinds, uint64_t running_rival)
 {
-	const struct sys_generation own = {.id = OWN, .lineage = SYSTEM, .number = 2};
+	const struct sys_generation own = {.id = OWN, .system_id = SYSTEM, .number = 2};
 	struct srv_follower         hosts[8];
 
 	for (size_t i = 0; kinds[i] != '\0'; i++)
@@ -85,7 +85,7 @@ a_restart_of_the_rival_hands_nothing_over(void **state)
 static void
 a_copy_stops_when_its_own_host_has_left(void **state)
 {
-	const struct sys_generation own     = {.id = OWN, .lineage = SYSTEM, .number = 2};
+	const struct sys_generation own     = {.id = OWN, .system_id = SYSTEM, .number = 2};
 	struct srv_follower         hosts[] = {host('L'), host('H'), host('o')};
 
 	hosts[0].is_self = true;

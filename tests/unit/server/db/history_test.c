@@ -34,8 +34,8 @@ copy(uint64_t host, struct row r)
 			     .chosen       = (r.flags & CHOSEN) != 0,
 			     .names_us     = (r.flags & STRANGER) == 0};
 
-	c.generation = (struct sys_generation){.id      = r.generation,
-					       .lineage = r.generation == FOREIGN ? FOREIGN : OLD,
+	c.generation = (struct sys_generation){.id        = r.generation,
+					       .system_id = r.generation == FOREIGN ? FOREIGN : OLD,
 					       .started_ns = 100 - r.generation};
 	if (r.generation == NEW || r.generation == SIBLING)
 		sys_generation_add_replaced(&c.generation, OLD, SEEN_NS);

@@ -11,7 +11,7 @@
 
 #include "common/fs.h"
 
-#define LINEAGE 7
+#define SYSTEM_ID 7
 
 static char                    dir[256];
 static char                    paths[2][300];
@@ -20,10 +20,10 @@ static uint64_t                next_uid;
 static struct srv_store_report report;
 
 static void
-reopen(size_t i, uint64_t lineage)
+reopen(size_t i, uint64_t system_id)
 {
 	stores[i] = srv_store_free(stores[i]);
-	assert_int_equal(srv_store_open(paths[i], lineage, &stores[i], &report), 0);
+	assert_int_equal(srv_store_open(paths[i], system_id, &stores[i], &report), 0);
 }
 
 static int
@@ -33,7 +33,7 @@ setup(void **state)
 	assert_non_null(mkdtemp(dir));
 	for (size_t i = 0; i < ARRAY_SIZE(stores); i++) {
 		(void)snprintf(paths[i], sizeof(paths[i]), "%s/%zu", dir, i);
-		reopen(i, LINEAGE);
+		reopen(i, SYSTEM_ID);
 	}
 	next_uid = 1;
 	return 0;
@@ -136,7 +136,7 @@ test_other_events_never_evict_protected_ones(void **state)
 	append(0, SRV_OTHER_SLOTS + 10, false, 1);
 	assert_uids(0, "1-3,14-4109");
 	append(0, SRV_PROTECTED_SLOTS - 1, true, 1);
-	reopen(0, LINEAGE);
+	reopen(0, SYSTEM_ID);
 	assert_false(srv_store_state(stores[0]).has_holes);
 	replicate(1);
 	assert_uids(1, "3-3,14-6156");
@@ -147,7 +147,7 @@ static void
 test_a_repeated_event_is_stored_once(void **state)
 {
 	append(0, 2, true, 1);
-	reopen(0, LINEAGE);
+	reopen(0, SYSTEM_ID);
 	next_uid = 2;
 	append(0, 2, true, 2);
 	assert_uids(0, "1-3");
@@ -169,7 +169,7 @@ test_the_tail_of_a_deposed_leader_is_replaced(void **state)
 	new = srv_store_state(stores[0]);
 	assert_true(srv_store_compare(&new, &old) > 0);
 	replicate(2);
-	reopen(1, LINEAGE);
+	reopen(1, SYSTEM_ID);
 	assert_uids(1, "1-70,76-77");
 	assert_int_equal(srv_store_state(stores[1]).commit, 70);
 	assert_true(srv_store_contradicts(stores[1], (struct srv_position){71, 71}));
@@ -191,7 +191,7 @@ test_a_late_batch_undoes_nothing(void **state)
 	assert_int_equal(srv_store_merge(stores[1], late, (struct srv_epoch){0}), -EPROTO);
 	assert_int_equal(truncate(paths[1], SRV_SLOT_BYTES), 0);
 	assert_int_equal(try_append(1, true, 1), -ESTALE);
-	reopen(1, LINEAGE);
+	reopen(1, SYSTEM_ID);
 	(void)srv_batch_free(late);
 	late = srv_batch_new();
 	assert_int_equal(srv_store_export(stores[0], (struct srv_position){2, 2}, late), 0);
@@ -206,7 +206,7 @@ test_damage_costs_one_event_until_it_is_sent_again(void **state)
 	replicate(1);
 	damage(1, 0);
 	damage(1, 3);
-	reopen(1, LINEAGE);
+	reopen(1, SYSTEM_ID);
 	assert_int_equal(report.damaged, 1);
 	assert_uids(1, "1-2,4-5");
 	replicate(2);
@@ -215,7 +215,7 @@ test_damage_costs_one_event_until_it_is_sent_again(void **state)
 	assert_int_equal(srv_store_commit(stores[1], 5), 0);
 	damage(0, 2);
 	damage(1, 4);
-	reopen(1, LINEAGE);
+	reopen(1, SYSTEM_ID);
 	replicate(3);
 	assert_uids(0, "1-1,3-5");
 	assert_uids(1, "1-5");
@@ -228,12 +228,12 @@ test_the_history_of_another_system_is_set_aside(void **state)
 
 	append(0, 2, true, 1);
 	append(1, 2, true, 1);
-	reopen(0, LINEAGE + 1);
+	reopen(0, SYSTEM_ID + 1);
 	(void)snprintf(aside, sizeof(aside), "%s" SRV_STORE_ASIDE, paths[0]);
 	assert_true(report.set_aside && fs_exists(aside));
 	assert_uids(0, "");
 	damage(1, 0);
-	reopen(1, LINEAGE + 1);
+	reopen(1, SYSTEM_ID + 1);
 	assert_uids(1, "");
 }
 
@@ -242,7 +242,7 @@ test_the_history_stays_when_its_system_gets_an_identity(void **state)
 {
 	reopen(0, 0);
 	append(0, 2, true, 1);
-	reopen(0, LINEAGE);
+	reopen(0, SYSTEM_ID);
 	assert_false(report.set_aside);
 	assert_int_equal(srv_store_state(stores[0]).last.seq, 2);
 }
