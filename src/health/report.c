@@ -274,7 +274,10 @@ expand_fix(const struct health_run *run, const struct line *line,
 				return NULL;
 			add_hosts(&out, hosts);
 		} else {
-			strbuf_add_char(&out, *fix++);
+			size_t len = 1 + strcspn(fix + 1, "{");
+
+			strbuf_add_len(&out, fix, len);
+			fix += len;
 		}
 	}
 	return strbuf_take(&out);

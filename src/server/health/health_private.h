@@ -58,6 +58,7 @@ struct srv_inventory {
 struct srv_health_host {
 	struct srv_health *owner;
 	char               address[SYS_ADDR_SIZE];
+	uint32_t           index; /* in the table */
 	Health__Host__Role role;
 	bool in_use; /* it has a replica, a refused engine or a rank that is not AdminExcluded */
 	struct srv_refresh_state check;
@@ -118,8 +119,9 @@ struct srv_health {
 	bool                    scanning;
 
 	/* hosts.c, pools.c */
-	VEC(struct srv_health_host *) hosts; /* by address */
-	uint64_t listed_version;             /* of the database that the hosts are from; 0: none */
+	VEC(struct srv_health_host *) hosts;        /* by address */
+	VEC(struct srv_health_host *) member_hosts; /* indexed like the database's members */
+	uint64_t listed_version; /* of the database that the hosts are from; 0: none */
 	uint32_t listed_replicas;
 	VEC(struct srv_health_pool *) pools; /* by UUID, like the database's */
 
@@ -166,11 +168,9 @@ void srv_local_finish(struct srv_health *s);
 /* ---- hosts.c and pools.c; a probe that ends calls srv_schedule_soon() ---- */
 
 /* Brings the table in line with the database and the replica list. */
-int srv_hosts_update(struct srv_health *s);
-/* The position of an address in the table, or where it belongs. */
-size_t srv_hosts_position(const struct srv_health *s, const char *address);
-void   srv_host_probe(struct srv_health_host *host);
-void   srv_hosts_clear(struct srv_health *s);
+int  srv_hosts_update(struct srv_health *s);
+void srv_host_probe(struct srv_health_host *host);
+void srv_hosts_clear(struct srv_health *s);
 
 int  srv_health_pools_update(struct srv_health *s);
 void srv_pool_probe(struct srv_health_pool *pool);
@@ -249,8 +249,8 @@ void srv_inventory_watch(struct srv_health *s);
 void srv_inventory_store(struct srv_health_host *host);
 void srv_inventory_fini(struct srv_inventory *inventory);
 /* True only if every rank that may hold the pool has listed its pools without it. */
-bool srv_inventory_lacks(const struct srv_health *s, const struct sys_pool *record,
-			 const struct srv_health_pool *pool);
+bool srv_inventory_lacks(const struct srv_health *s, struct sys_members members,
+			 const struct sys_pool *record, const struct srv_health_pool *pool);
 /* *ret must be zeroed before and finalized afterwards, also on failure. */
 int  srv_inventory_unlisted(const struct srv_health *s, struct srv_unlisted_pools *ret);
 void srv_unlisted_pools_fini(struct srv_unlisted_pools *pools);

@@ -9,8 +9,9 @@
 #define PROBE_MS        3000
 #define REPLICA_KEEP_MS 15000 /* longer than the background interval */
 
-size_t
-srv_hosts_position(const struct srv_health *s, const char *address)
+/* Of an address in the table, or where it belongs. */
+static size_t
+position(const struct srv_health *s, const char *address)
 {
 	size_t low = 0, high = s->hosts.n;
 
@@ -25,23 +26,14 @@ srv_hosts_position(const struct srv_health *s, const char *address)
 	return low;
 }
 
-static struct srv_health_host *
-find_host(const struct srv_health *s, const char *address)
-{
-	size_t at = srv_hosts_position(s, address);
-
-	return at < s->hosts.n && str_eq(s->hosts.v[at]->address, address) ? s->hosts.v[at] : NULL;
-}
-
 /* Marks the host as listed, and adds it if it is new. NULL without memory. */
 static struct srv_health_host *
 list_host(struct srv_health *s, const char *address)
 {
-	struct srv_health_host *host = find_host(s, address);
+	size_t                  at   = position(s, address);
+	struct srv_health_host *host = at < s->hosts.n ? s->hosts.v[at] : NULL;
 
-	if (host == NULL) {
-		size_t at = srv_hosts_position(s, address);
-
+	if (host == NULL || !str_eq(host->address, address)) {
 		host = calloc(1, sizeof(*host));
 		if (host == NULL || vec_push(&s->hosts, host) < 0) {
 			free(host);
@@ -115,7 +107,7 @@ list_all(struct srv_health *s)
 		const struct sys_member *member = members.v[i];
 		struct srv_health_host  *host   = list_host(s, member->addr);
 
-		if (host == NULL)
+		if (host == NULL || vec_push(&s->member_hosts, host) < 0)
 			return -ENOMEM;
 		host->in_use |= member->state != SYS_MEMBER_ADMIN_EXCLUDED;
 		host->check.version += member->last_update_ns + member->state;
@@ -152,9 +144,11 @@ srv_hosts_update(struct srv_health *s)
 	size_t         kept     = 0;
 	int            r;
 
-	if (version != 0 && version == s->listed_version && checksum == s->listed_replicas)
+	if (version != 0 && version == s->listed_version && checksum == s->listed_replicas &&
+	    sys_db_members(db).n == s->member_hosts.n)
 		return 0;
 	s->listed_version = 0;
+	s->member_hosts.n = 0;
 	vec_foreach (&s->hosts, host) {
 		(*host)->role          = HEALTH__HOST__ROLE__MEMBER;
 		(*host)->in_use        = false;
@@ -165,6 +159,7 @@ srv_hosts_update(struct srv_health *s)
 	if (r < 0)
 		return r;
 	vec_foreach (&s->hosts, host) {
+		(*host)->index = (uint32_t)kept;
 		if ((*host)->check.listed)
 			s->hosts.v[kept++] = *host;
 		else
@@ -247,5 +242,6 @@ srv_hosts_clear(struct srv_health *s)
 	vec_foreach (&s->hosts, host)
 		host_free(*host);
 	vec_fini(&s->hosts);
+	vec_fini(&s->member_hosts);
 	s->listed_version = 0;
 }

@@ -29,9 +29,8 @@ srv_defects_init(struct srv_defects *d, const struct srv_health *s, struct sys_m
 	if (d->listings == NULL)
 		return -ENOMEM;
 	for (size_t i = 0; i < members.n; i++) {
-		const struct srv_health_host *host =
-		    s->hosts.v[srv_hosts_position(s, members.v[i]->addr)];
-		struct srv_listing *l = &d->listings[i];
+		const struct srv_health_host *host = s->member_hosts.v[i];
+		struct srv_listing           *l    = &d->listings[i];
 
 		if (members.v[i]->state != SYS_MEMBER_JOINED ||
 		    !srv_refresh_is_current(s, &host->check))

@@ -115,17 +115,16 @@ srv_inventory_fini(struct srv_inventory *inventory)
 /* ---- pools that only the database knows ---- */
 
 static bool
-rank_lacks(const struct srv_health *s, const struct sys_member *member, const uint8_t *uuid,
+rank_lacks(const struct srv_health_host *host, uint32_t rank, const uint8_t *uuid,
 	   uint64_t since_epoch)
 {
-	const struct srv_health_host *host = s->hosts.v[srv_hosts_position(s, member->addr)];
-
-	if (host->inventory.epoch < since_epoch || !srv_refresh_is_current(s, &host->check))
+	if (host->inventory.epoch < since_epoch ||
+	    !srv_refresh_is_current(host->owner, &host->check))
 		return false;
 	for (size_t i = 0; i < host->inventory.n_engines; i++) {
 		const Health__EnginePools *engine = host->inventory.engines[i];
 
-		if (engine->rank == member->rank)
+		if (engine->rank == rank)
 			return !srv_uuids_have(&engine->uuids, uuid);
 	}
 	return false;
@@ -133,11 +132,10 @@ rank_lacks(const struct srv_health *s, const struct sys_member *member, const ui
 
 /* The record does not name the ranks that a pool was extended to, so all ranks of the group count. */
 bool
-srv_inventory_lacks(const struct srv_health *s, const struct sys_pool *record,
-		    const struct srv_health_pool *pool)
+srv_inventory_lacks(const struct srv_health *s, struct sys_members members,
+		    const struct sys_pool *record, const struct srv_health_pool *pool)
 {
-	_cleanup_(rank_set_fini) struct rank_set known   = RANK_SET_INIT;
-	struct sys_members                       members = sys_db_members(srv_health_db(s));
+	_cleanup_(rank_set_fini) struct rank_set known = RANK_SET_INIT;
 	uint8_t                                  uuid[UUID_BYTES];
 	size_t                                   asked = 0;
 
@@ -153,7 +151,7 @@ srv_inventory_lacks(const struct srv_health *s, const struct sys_pool *record,
 		if ((member->state & SYS_MEMBERS_EXCLUDED) != 0 &&
 		    !rank_set_has(&known, member->rank))
 			continue;
-		if (!rank_lacks(s, member, uuid, pool->since_epoch))
+		if (!rank_lacks(s->member_hosts.v[i], member->rank, uuid, pool->since_epoch))
 			return false;
 		asked++;
 	}

@@ -40,13 +40,14 @@ compare_uuid(const Health__HostFacts *host, const struct sys_member *member, Hea
 }
 
 static void
-describe_rank(const struct srv_health *s, const struct sys_member *member, Health__Rank *ret)
+describe_rank(const struct srv_health_host *host, const struct sys_member *member,
+	      Health__Rank *ret)
 {
 	const char *state = sys_member_state_name(member->state);
 
 	health__rank__init(ret);
 	ret->rank         = member->rank;
-	ret->host         = (uint32_t)srv_hosts_position(s, member->addr);
+	ret->host         = host->index;
 	ret->state        = TEXT(state != NULL ? state : "unknown");
 	ret->fault_domain = member->fault_domain;
 
@@ -63,7 +64,7 @@ is_overridden(const struct sys_db *db, const struct sys_pool *pool)
 }
 
 static void
-describe_pool(const struct srv_health *s, const struct sys_pool *record,
+describe_pool(const struct srv_health *s, const struct sys_db *db, const struct sys_pool *record,
 	      const struct srv_health_pool *pool, uint64_t since_ms, Health__Pool *ret)
 {
 	health__pool__init(ret);
@@ -81,9 +82,9 @@ describe_pool(const struct srv_health *s, const struct sys_pool *record,
 	}
 	ret->history           = srv_poolhistory_read(s->deps.poolhistory, &pool->uuid);
 	ret->held              = sys_pool_is_held(record);
-	ret->policy_overridden = is_overridden(srv_health_db(s), record);
+	ret->policy_overridden = is_overridden(db, record);
 	if (ret->held || (pool->ready && !pool->has_answered && ret->status == NULL))
-		ret->missing = srv_inventory_lacks(s, record, pool);
+		ret->missing = srv_inventory_lacks(s, sys_db_members(db), record, pool);
 }
 
 static int
@@ -128,11 +129,11 @@ srv_with_system_facts(struct srv_health *s, uint64_t since_ms, srv_facts_fn fn, 
 	for (size_t i = 0; i < s->hosts.n; i++)
 		describe_host(s, s->hosts.v[i], since_ms, hosts[i]);
 	for (size_t i = 0; i < members.n; i++) {
-		describe_rank(s, members.v[i], ranks[i]);
+		describe_rank(s->member_hosts.v[i], members.v[i], ranks[i]);
 		compare_uuid(hosts[ranks[i]->host]->facts, members.v[i], ranks[i]);
 	}
 	for (size_t i = 0; i < records.n; i++)
-		describe_pool(s, records.v[i], s->pools.v[i], since_ms, pools[i]);
+		describe_pool(s, db, records.v[i], s->pools.v[i], since_ms, pools[i]);
 	if (mutes != NULL) {
 		facts.mutes   = mutes->mutes;
 		facts.n_mutes = mutes->n_mutes;

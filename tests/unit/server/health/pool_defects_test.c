@@ -92,10 +92,12 @@ make_world(struct world *w)
 		rank += draw(w, 2);
 		add_host(w, i, rank++, has, failed);
 	}
-	w->health.hosts.v = w->host_table;
-	w->health.hosts.n = HOSTS;
-	w->health.pools.v = w->pool_table;
-	w->health.pools.n = POOLS;
+	w->health.hosts.v        = w->host_table;
+	w->health.hosts.n        = HOSTS;
+	w->health.member_hosts.v = w->host_table;
+	w->health.member_hosts.n = HOSTS;
+	w->health.pools.v        = w->pool_table;
+	w->health.pools.n        = POOLS;
 }
 
 static void
