@@ -75,7 +75,7 @@ padding(uint32_t n, uint8_t width)
 static bool
 widths_fit(const struct rank_range *a, const struct rank_range *b, uint8_t *ret)
 {
-	if (padding(b->lo, a->width) == padding(b->lo, b->width))
+	if (a->width == b->width || padding(b->lo, a->width) == padding(b->lo, b->width))
 		*ret = a->width;
 	else if (padding(a->lo, b->width) == padding(a->lo, a->width))
 		*ret = b->width;

@@ -529,12 +529,15 @@ srv_pool_admit(const struct srv_pools *s, enum srv_pool_move move, const uint32_
 	       struct fault *f)
 {
 	_cleanup_(rank_set_fini) struct rank_set set = RANK_SET_INIT;
-	int                                      r   = 0;
+	_cleanup_(freep) uint32_t               *members = calloc(n + 1, sizeof(*members));
+	size_t                                   count   = 0;
 
-	for (size_t i = 0; r == 0 && i < n; i++)
+	if (members == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < n; i++)
 		if (sys_db_member(srv_db_get(s->database), ranks[i]) != NULL)
-			r = rank_set_add(&set, ranks[i]);
-	return r ?: s->admit(move, &set, f, s->admit_arg);
+			members[count++] = ranks[i];
+	return rank_set_add_array(&set, members, count) ?: s->admit(move, &set, f, s->admit_arg);
 }
 
 static int
