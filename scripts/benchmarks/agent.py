@@ -140,7 +140,7 @@ def measure_burst(bench: Bench, agents: list[Agent]) -> None:
 
 def measure_growth(bench: Bench, agents: list[Agent]) -> None:
     growth, after = samples(), samples()
-    for agent in agents:
+    for agent in agents * bench.few_runs:
         agent.restart()
         resident = []
         for count in (1000, CALLS):

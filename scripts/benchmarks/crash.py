@@ -5,10 +5,11 @@ import sys
 import time
 from pathlib import Path
 
-from .bench import OURS, Bench, Side, measures
+from .bench import OURS, UPSTREAM, Bench, Side, measures
 from .cluster import Cluster
 from .load import under_load
 from .process import BenchError, wait_until
+from .table import samples
 
 HOSTS = int(os.environ.get("CRASH_HOSTS", "3"))  # each of upstream's engines keeps a processor busy
 RESTART_S = 10  # RestartSec of upstream's systemd unit
@@ -48,10 +49,15 @@ def server_crash(bench: Bench) -> None:
     if bench.peer is None:
         print("# server crash: needs --peer, for its engine and libdaos", file=sys.stderr)
         return
-    ours, theirs = (crash_under_load(bench, side, bench.peer.bin) for side in bench.sides)
-    bench.table.value("server crash, failed I/O", [failed(ours)], "count",
-                      f"of {ours['io_operations']:,.0f} puts and verified gets of libdaos; {HOSTS} hosts", at_most=0,
-                      upstream=[failed(theirs)])
-    bench.table.time("server crash, longest stall", [ours["io_longest"]], "s",
-                     f"SIGSEGV on the leader's host; upstream's server is restarted after {RESTART_S} s; one run",
-                     bench.floors.process, upstream=[theirs["io_longest"]], lead=30)
+    failures, stalls, operations = samples(), samples(), samples()
+    for side in bench.sides * bench.few_runs:
+        seen = crash_under_load(bench, side, bench.peer.bin)
+        failures[side.name].append(failed(seen))
+        stalls[side.name].append(seen["io_longest"])
+        operations[side.name].append(seen["io_operations"])
+    bench.table.value("server crash, failed I/O", [sum(failures[OURS])], "count",
+                      f"of {sum(operations[OURS]):,.0f} puts and verified gets of libdaos in all runs; {HOSTS} hosts",
+                      at_most=0, upstream=[sum(failures[UPSTREAM])])
+    bench.table.time("server crash, longest stall", stalls[OURS], "s",
+                     f"SIGSEGV on the leader's host; upstream's server is restarted after {RESTART_S} s",
+                     bench.floors.process, upstream=stalls[UPSTREAM], lead=30)

@@ -58,22 +58,28 @@ def write_after_loss(bench: Bench) -> None:
                      Floor("after kill -9", statistics.median(killed[OURS])), at_most=1.5, upstream=stopped[UPSTREAM])
 
 
+def worst_delay(cluster: Cluster, args: tuple[str, ...]) -> float:
+    def run() -> float:
+        return seconds_of(lambda: cluster.dmg(*args))
+
+    healthy, worst = statistics.median(run() for _ in range(5)), 1e-3
+    leader = cluster.leader()
+    for follower in (host for host in cluster.hosts if host is not leader):
+        with follower.hung():
+            worst = max(worst, run() - healthy, run() - healthy)
+        cluster.settle()
+    return worst
+
+
 @measures("delay by a hung follower")
 def hung_follower(bench: Bench) -> None:
     with on_all_sides(bench, 3) as clusters:
         for args in WITHOUT_FOLLOWER:
             added = samples()
-            # Upstream's dmg can fail a write while a follower hangs, and takes 20 s for a query.
-            for cluster in clusters if args == WITHOUT_FOLLOWER[0] else clusters[:1]:
-                def run() -> float:
-                    return seconds_of(lambda: cluster.dmg(*args))
-
-                healthy = statistics.median(run() for _ in range(5))
-                leader = cluster.leader()
-                for follower in (host for host in cluster.hosts if host is not leader):
-                    with follower.hung():
-                        added[cluster.side.name] += [max(run() - healthy, 1e-3) for _ in range(2)]
-                    cluster.settle()
-            bench.table.time(f"delay by a hung follower, {' '.join(args[:3]).split(' bench')[0]}", [max(added[OURS])],
+            for _ in range(bench.few_runs):
+                # Upstream's dmg can fail a write while a follower hangs, and takes 20 s for a query.
+                for cluster in clusters if args == WITHOUT_FOLLOWER[0] else clusters[:1]:
+                    added[cluster.side.name].append(worst_delay(cluster, args))
+            bench.table.time(f"delay by a hung follower, {' '.join(args[:3]).split(' bench')[0]}", added[OURS],
                              "s", "worst of two calls with each follower under SIGSTOP", ELECTION_TIMEOUT, at_most=0.3,
-                             upstream=[max(added[UPSTREAM])] if added[UPSTREAM] else [])
+                             upstream=added[UPSTREAM])

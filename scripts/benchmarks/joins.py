@@ -46,7 +46,7 @@ def three_replicas(bench: Bench) -> None:
     table = bench.table
     for key, ranks, label in ((PLAINTEXT, 2048, "plain"), (RSA, 2048, "TLS"), (RSA, 8192, "TLS")):
         joins, rejoins, lost = samples(), samples(), samples()
-        for _ in range(bench.few_runs if ranks == 2048 else 1):
+        for _ in range(bench.few_runs):
             for side in bench.sides if ranks == 2048 else [bench.ours]:
                 with Cluster(bench, 3, key, side=side) as cluster:
                     joins[side.name].append(cluster.add_ranks(ranks)["join_seconds"])

@@ -12,12 +12,12 @@ LARGEST = 65536
 HOSTS_AT_ONCE = ("--window", "1024")
 
 
-def attach(bench: Bench, clients: int, runs: int, label: str, floor: Floor) -> None:
+def attach(bench: Bench, clients: int, label: str, floor: Floor) -> None:
     name = f"10,000 GetAttachInfo calls, {label}"
     if not bench.table.wants(name):
         return
     cpu, peak, lost = samples(), samples(), samples()
-    for _ in range(runs):
+    for _ in range(bench.few_runs):
         for side in bench.sides:
             with Cluster(bench, 3, side=side) as cluster:
                 cluster.add_ranks(2048, *QUICK_JOINS)
@@ -35,8 +35,8 @@ def attach(bench: Bench, clients: int, runs: int, label: str, floor: Floor) -> N
 
 @measures("10,000 GetAttachInfo calls")
 def job_start(bench: Bench) -> None:
-    attach(bench, 100, bench.few_runs, "100 connections", bench.floors.round_trip.times(CALLS))
-    attach(bench, CALLS, 1, "a new connection each", bench.floors.signature.times(CALLS))
+    attach(bench, 100, "100 connections", bench.floors.round_trip.times(CALLS))
+    attach(bench, CALLS, "a new connection each", bench.floors.signature.times(CALLS))
 
 
 def ranks_in_engine(cluster: Cluster) -> int:
@@ -46,23 +46,27 @@ def ranks_in_engine(cluster: Cluster) -> int:
 
 @measures("65,536 ranks")
 def largest_system(bench: Bench) -> None:
-    small, table = [], bench.table
+    small, values, table = [], samples(), bench.table
     for _ in range(bench.few_runs):
         with Cluster(bench, 1, PLAINTEXT) as cluster:
             small.append(cluster.add_ranks(2048, *HOSTS_AT_ONCE)["server_cpu_per_join"])
-    with Cluster(bench, 1, PLAINTEXT) as cluster:
-        cluster.storm("join", "--hosts", "1", "--engines", "1", "--base", "127.2.0.1", "--host-prefix", "odd")
-        join = cluster.add_ranks(LARGEST - 2, *HOSTS_AT_ONCE)
-        wait_until(60, "the engine has all ranks", lambda: ranks_in_engine(cluster) == LARGEST, 0.2)
-        query = accounted(bench.build, 2 * bench.runs, cluster.dmg_argv("system", "query"))
-        info = cluster.storm("attach", "--calls", "10")
-        if info["attach_ranks"] != LARGEST:
-            raise BenchError(f"attach information has {info['attach_ranks']:.0f} ranks")
-    table.time("server CPU per join, 65,536 ranks", [join["server_cpu_per_join"]], "ms",
+        with Cluster(bench, 1, PLAINTEXT) as cluster:
+            cluster.storm("join", "--hosts", "1", "--engines", "1", "--base", "127.2.0.1", "--host-prefix", "odd")
+            join = cluster.add_ranks(LARGEST - 2, *HOSTS_AT_ONCE)
+            wait_until(60, "the engine has all ranks", lambda: ranks_in_engine(cluster) == LARGEST, 0.2)
+            query = accounted(bench.build, 2 * bench.runs, cluster.dmg_argv("system", "query"))
+            info = cluster.storm("attach", "--calls", "10")
+            if info["attach_ranks"] != LARGEST:
+                raise BenchError(f"attach information has {info['attach_ranks']:.0f} ranks")
+        values["join"].append(join["server_cpu_per_join"])
+        values["peak"].append(info["server_peak"])
+        values["query"] += [run.wall_ms for run in query]
+        values["attach"].append(info["attach_seconds"] / 10 * 1e3)
+    table.time("server CPU per join, 65,536 ranks", values["join"], "ms",
                "1,024 hosts at a time, plain; the engine has the whole group",
                Floor("at 2,048 ranks", statistics.median(small) / 1e3), at_most=1.5)
-    table.value("server memory at 65,536 ranks, peak", [info["server_peak"]], "MiB", "VmHWM")
-    table.time("dmg system query, 65,536 ranks", [run.wall_ms for run in query], "ms", "whole process, plain",
+    table.value("server memory at 65,536 ranks, peak", values["peak"], "MiB", "VmHWM")
+    table.time("dmg system query, 65,536 ranks", values["query"], "ms", "whole process, plain",
                bench.floors.process)
-    table.time("GetAttachInfo, 65,536 ranks", [info["attach_seconds"] / 10 * 1e3], "ms", "one call, decoded",
+    table.time("GetAttachInfo, 65,536 ranks", values["attach"], "ms", "one call, decoded",
                bench.floors.process)

@@ -87,13 +87,18 @@ def create(bench: Bench) -> None:
 
 @measures("death of an engine noticed", "idle engine")
 def engine_death(bench: Bench) -> None:
-    with Cluster(bench, 3) as cluster:
-        cluster.dmg("system", "set-prop", "self_heal:exclude")
-        engine = cluster.hosts[2].engine_pid()
-        bench.table.value("idle engine, processor", [idle_percent(engine, 10)], "%", "CPU time of 10 s", at_most=1)
-        bench.table.value("idle engine, resident memory", [memory_mib(engine)], "MiB", "Rss", at_most=20)
-        os.kill(engine, signal.SIGKILL)
-        seconds = seconds_of(lambda: wait_until(5 * SUSPICION.seconds, "the killed rank is excluded",
-                                                lambda: "'excluded'" in str(cluster.response("system", "query")), 0.2))
-    bench.table.time("death of an engine noticed", [seconds], "s", "kill -9 until excluded; 3 hosts", SUSPICION,
+    values = samples()
+    for _ in range(bench.few_runs):
+        with Cluster(bench, 3) as cluster:
+            cluster.dmg("system", "set-prop", "self_heal:exclude")
+            engine = cluster.hosts[2].engine_pid()
+            values["idle"].append(idle_percent(engine, 10))
+            values["memory"].append(memory_mib(engine))
+            os.kill(engine, signal.SIGKILL)
+            values["noticed"].append(seconds_of(lambda: wait_until(
+                5 * SUSPICION.seconds, "the killed rank is excluded",
+                lambda: "'excluded'" in str(cluster.response("system", "query")), 0.2)))
+    bench.table.value("idle engine, processor", values["idle"], "%", "CPU time of 10 s", at_most=1)
+    bench.table.value("idle engine, resident memory", values["memory"], "MiB", "Rss", at_most=20)
+    bench.table.time("death of an engine noticed", values["noticed"], "s", "kill -9 until excluded; 3 hosts", SUSPICION,
                      at_most=1.5)

@@ -72,8 +72,8 @@ def memory_mib(pid: int, kind: str = "Rss") -> float:
 
 
 def cpu_seconds(pid: int) -> float:
-    fields = Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+    """From the process's clock, as clock_getcpuclockid() numbers it. /proc counts only in ticks of 10 ms."""
+    return time.clock_gettime(~pid << 3 | 2)
 
 
 def idle_percent(pid: int, seconds: float) -> float:

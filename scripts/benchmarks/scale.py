@@ -2,6 +2,7 @@
 import json
 import os
 import resource
+import statistics
 import subprocess
 import sys
 from contextlib import contextmanager
@@ -10,7 +11,7 @@ from typing import Iterator, NamedTuple
 from .bench import Bench, measures
 from .cluster import PLAINTEXT, Cluster
 from .process import BenchError, cpu_seconds, free_port, output, wait_until
-from .table import Floor
+from .table import Floor, summary
 
 HOSTS = 10000
 POOLS = 2000
@@ -99,10 +100,7 @@ def turn(method: str) -> int:
     return next((i + 1 for i, prefix in enumerate(LAST) if method.startswith(prefix)), 0)
 
 
-@measures("longest hold of the state loop")
-def holds(bench: Bench) -> None:
-    methods = sorted((line.split()[0] for line in output([bench.tool("largest"), "list"]).splitlines()), key=turn)
-    methods = [method for method in methods if method in os.environ.get("BENCH_METHODS", method).split(",")]
+def send_all(bench: Bench, methods: list[str]) -> list[Hold]:
     checks = [method for method in methods if method.startswith("SystemCheck") and "able" not in method]
     found: list[Hold] = []
     system = LargeSystem(bench)
@@ -120,10 +118,19 @@ def holds(bench: Bench) -> None:
                     found += [hold for check in checks for hold in system.send(check)]
             elif method not in checks:
                 found += system.send(method)
+    return found
+
+
+@measures("longest hold of the state loop")
+def holds(bench: Bench) -> None:
+    methods = sorted((line.split()[0] for line in output([bench.tool("largest"), "list"]).splitlines()), key=turn)
+    methods = [method for method in methods if method in os.environ.get("BENCH_METHODS", method).split(",")]
+    runs = [send_all(bench, methods) for _ in range(bench.few_runs)]
+    longest, found = [max(run).ms for run in runs], max(runs, key=max)
     worst = max(found)
-    if worst.ms == 0:
+    if min(longest) == 0:
         raise BenchError("the probe was not loaded")
-    bench.table.time("longest hold of the state loop", [worst.ms], "ms",
+    bench.table.time("longest hold of the state loop", longest, "ms",
                      f"thread CPU time; {len(found)} requests of {len(methods)} methods; {worst.request}", ELECTION,
                      at_most=0.1)
     refused = sorted(set(methods) - {hold.succeeded_method for hold in found})
@@ -131,20 +138,22 @@ def holds(bench: Bench) -> None:
                       " ".join(refused))
 
 
-def command_cpu(cluster: Cluster, *args: str) -> float:
-    """Seconds of dmg and the server together. The command may report problems."""
+def command_cpu(cluster: Cluster, *args: str) -> list[float]:
+    """Seconds of dmg and the server together, for each run. The command may report problems."""
     def used() -> float:
         children = resource.getrusage(resource.RUSAGE_CHILDREN)
         return children.ru_utime + children.ru_stime + cpu_seconds(cluster.hosts[0].pid)
 
-    before = used()
+    seconds = []
     for _ in range(cluster.bench.runs):
+        before = used()
         if subprocess.run(cluster.dmg_argv(*args), capture_output=True, check=False).returncode not in (0, 1):
             raise BenchError(f"dmg {' '.join(args)} crashed")
-    return (used() - before) / cluster.bench.runs
+        seconds.append(used() - before)
+    return seconds
 
 
-def costs(bench: Bench, hosts: int, pools: int) -> dict[str, float]:
+def costs(bench: Bench, hosts: int, pools: int) -> dict[str, list[float]]:
     port = free_port()
     refusing = ",".join(f"127.2.{i}.[1-250]:{port}" for i in range(hosts // 250))
     system = LargeSystem(bench)
@@ -163,5 +172,6 @@ def costs(bench: Bench, hosts: int, pools: int) -> dict[str, float]:
 def growth(bench: Bench) -> None:
     small, large = costs(bench, HOSTS // 10, POOLS // 10), costs(bench, HOSTS, POOLS)
     for name, seconds in large.items():
-        bench.table.time(f"CPU at 10,000 hosts, {name}", [seconds], "s", "dmg and server; 2,000 pools",
-                         Floor("at a tenth of the size", small[name]), at_most=15)
+        bench.table.time(f"CPU at 10,000 hosts, {name}", seconds, "s",
+                         f"dmg and server; 2,000 pools; at a tenth: {summary(small[name])}",
+                         Floor("at a tenth of the size", statistics.median(small[name])), at_most=15)
