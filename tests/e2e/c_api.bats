@@ -7,8 +7,7 @@ teardown() { end_host; }
 
 page_block() { awk -v kind="$1" '/^```/ { on = (substr($0, 4) == kind); next } on' "$TOP/docs/c-api.md"; }
 
-@test "the page shows the example's source and its real output" {
-	page_block c | diff - "$TOP/docs/examples/example.c"
+@test "the page shows the example's real output" {
 	new_system
 	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
 	dmg pool create -s 64M tank

@@ -30,8 +30,28 @@ is_list_of_maps(const struct cfg_field *f)
 	return f->schema != NULL && f->type != CFG_TYPE_MAP && f->type != CFG_TYPE_KEYED_RECORDS;
 }
 
+/* A row that the server's table already has is only named, in `shared`. */
 static void
-add_rows(struct strbuf *out, const struct cfg_schema *schema, const char *prefix)
+add_row(struct strbuf *out, struct strbuf *shared, const struct cfg_field *f, const char *prefix)
+{
+	_cleanup_(strbuf_fini) struct strbuf row  = STRBUF_INIT;
+	const char                          *mark = (f->flags & CFG_FIELD_OURS) != 0 ? " †" : "";
+	const char                          *end  = strstr(strbuf_str(out), "\n### "), *found;
+
+	strbuf_addf(&row, "| `%s%s`%s | ", prefix, f->name, mark);
+	cfg_field_add_values(f, &row);
+	strbuf_addf(&row, " | %s | %s |\n", cfg_field_default(f), f->help);
+	found = strstr(strbuf_str(out), strbuf_str(&row));
+	if (found != NULL && end != NULL && found < end)
+		strbuf_addf(shared, "%s`%s%s`%s", shared->len > 0 ? ", " : "", prefix, f->name,
+			    mark);
+	else
+		strbuf_add(out, strbuf_str(&row));
+}
+
+static void
+add_rows(struct strbuf *out, struct strbuf *shared, const struct cfg_schema *schema,
+	 const char *prefix)
 {
 	for (size_t i = 0; i < schema->n; i++) {
 		const struct cfg_field *f     = &schema->fields[i];
@@ -39,26 +59,28 @@ add_rows(struct strbuf *out, const struct cfg_schema *schema, const char *prefix
 
 		if ((f->flags & CFG_FIELD_DEPRECATED) != 0)
 			continue;
-		if (f->type != CFG_TYPE_MAP) {
-			strbuf_addf(out, "| `%s%s`%s | ", prefix, f->name,
-				    (f->flags & CFG_FIELD_OURS) != 0 ? " †" : "");
-			cfg_field_add_values(f, out);
-			strbuf_addf(out, " | %s | %s |\n", cfg_field_default(f), f->help);
-		}
+		if (f->type != CFG_TYPE_MAP)
+			add_row(out, shared, f, prefix);
 		if (f->schema == NULL || f->type == CFG_TYPE_ENGINES || f->type == CFG_TYPE_TIERS)
 			continue; /* engines and tiers have their own tables */
 		inner = str_format("%s%s%s%s.", prefix, f->name, is_list_of_maps(f) ? "[]" : "",
 				   f->type == CFG_TYPE_KEYED_RECORDS ? ".UID" : "");
-		add_rows(out, f->schema, inner);
+		add_rows(out, shared, f->schema, inner);
 	}
 }
 
 static void
 add_table(struct strbuf *out, const char *heading, const struct cfg_schema *schema)
 {
+	_cleanup_(strbuf_fini) struct strbuf shared = STRBUF_INIT;
+
 	strbuf_addf(out, "\n%s\n\n| Key | Values | Default | Meaning |\n|---|---|---|---|\n",
 		    heading);
-	add_rows(out, schema, "");
+	add_rows(out, &shared, schema, "");
+	if (shared.len > 0)
+		strbuf_addf(
+		    out, "\nIt also takes these keys of the [first table](#daos_serveryml): %s.\n",
+		    strbuf_str(&shared));
 }
 
 static void
