@@ -290,3 +290,32 @@ withholds_format() { [[ $(dmg system replica add "$1" 2>&1) == *"is not formatte
 	on 4 wait_until 20 await_format
 	on 1 wait_until 30 withholds_format "$NET.4"
 }
+
+@test "the chosen side keeps its event history, also against a later generation" {
+	new_hosts_system 3
+	wait_until 20 converged 3
+	each_host stop_server KILL
+	on 3 ms recover -f
+	on 3 start_server
+	on 3 dmg system set-attr rejected:1
+	wait_until 20 grep -q rejected "$H/3/scm0/control_raft.events"
+	on 3 stop_server KILL
+	cp "$H/3/scm0/control_raft.events" "$H/rejected.events"
+	on 1 start_server
+	on 2 start_server
+	dmg system set-attr chosen:1
+	wait_until 20 has_event system_set_attr chosen
+	on 3 start_server
+	wait_until 20 conflict
+	dmg system replica choose "$NET.1"
+	wait_until 30 converged 3
+
+	# An election before host 3 has received the chosen side's history.
+	each_host stop_server KILL
+	cp "$H/rejected.events" "$H/3/scm0/control_raft.events"
+	on 1 start_server
+	on 3 start_server
+	dmg system set-attr later:1
+	wait_until 20 has_event system_set_attr later
+	has_event system_set_attr chosen
+}

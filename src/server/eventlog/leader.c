@@ -329,8 +329,9 @@ has_recovery_quorum(const struct srv_event_leader *l)
 static void
 recover(struct srv_eventlog *s)
 {
-	struct srv_event_leader *l    = &s->leader;
-	struct srv_event_peer   *best = NULL;
+	struct srv_event_leader *l       = &s->leader;
+	struct srv_event_peer   *best    = NULL;
+	uint64_t                 present = l->epoch.generation_ns;
 	int                      order;
 
 	if (l->adopting || !has_recovery_quorum(l))
@@ -339,10 +340,10 @@ recover(struct srv_eventlog *s)
 		struct srv_event_peer *p = &l->peers[i];
 
 		if (p->state == SRV_PEER_READY &&
-		    (best == NULL || srv_store_compare(&p->reported, &best->reported) > 0))
+		    (best == NULL || srv_store_compare(&p->reported, &best->reported, present) > 0))
 			best = p;
 	}
-	order = best != NULL ? srv_store_compare(&best->reported, &s->disk.state) : -1;
+	order = best != NULL ? srv_store_compare(&best->reported, &s->disk.state, present) : -1;
 	if (l->adopted || order < 0 || (order == 0 && !s->disk.state.has_holes))
 		activate(s);
 	else if (!best->busy)

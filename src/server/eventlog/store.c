@@ -392,9 +392,10 @@ compare_epochs(struct srv_epoch a, struct srv_epoch b)
 }
 
 int
-srv_store_compare(const struct srv_store_state *a, const struct srv_store_state *b)
+srv_store_compare(const struct srv_store_state *a, const struct srv_store_state *b,
+		  uint64_t generation_ns)
 {
-	return compare_epochs(a->epoch, b->epoch) ?: compare_numbers(a->last.seq, b->last.seq);
+	return compare_numbers(a->epoch.generation_ns == generation_ns, b->epoch.generation_ns == generation_ns) ?: compare_epochs(a->epoch, b->epoch) ?: compare_numbers(a->last.seq, b->last.seq);
 }
 
 /* ---- writing ---- */

@@ -51,8 +51,12 @@ int                    srv_store_open(const char *path, uint64_t system_id, stru
 				      struct srv_store_report *ret_report);
 struct srv_store      *srv_store_free(struct srv_store *st);
 struct srv_store_state srv_store_state(const struct srv_store *st);
-/* Negative, zero or positive: a has an older, the same or a newer history than b. */
-int srv_store_compare(const struct srv_store_state *a, const struct srv_store_state *b);
+/*
+ * Negative, zero or positive: a has an older, the same or a newer history than b. That of the present
+ * generation is newer than any other: an administrator may have chosen it over a later one.
+ */
+int srv_store_compare(const struct srv_store_state *a, const struct srv_store_state *b,
+		      uint64_t generation_ns);
 
 /* Numbers and stores new events. One whose uid is stored already is skipped. */
 int srv_store_append(struct srv_store *st, const Admin__EventBatch *events, struct srv_epoch epoch);

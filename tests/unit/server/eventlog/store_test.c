@@ -167,7 +167,7 @@ test_the_tail_of_a_deposed_leader_is_replaced(void **state)
 	append(0, 2, false, 2);
 	old = srv_store_state(stores[1]);
 	new = srv_store_state(stores[0]);
-	assert_true(srv_store_compare(&new, &old) > 0);
+	assert_true(srv_store_compare(&new, &old, 0) > 0);
 	replicate(2);
 	reopen(1, SYSTEM_ID);
 	assert_uids(1, "1-70,76-77");
