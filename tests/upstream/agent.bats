@@ -61,7 +61,8 @@ clients_work_with() {
 	wait_until 30 dmg pool destroy --recursive tank
 
 	diff <("$BIN/daos_agent" -j -o "$H/conf/agent.yml" dump-attachinfo) <("$UPSTREAM_BIN/daos_agent" -j -o "$H/conf/agent.yml" dump-attachinfo)
-	diff <("$BIN/daos_agent" -o "$H/conf/agent.yml" server-version) <("$UPSTREAM_BIN/daos_agent" -o "$H/conf/agent.yml" server-version)
+	# Upstream's agent writes two log lines to standard output before the result.
+	diff <("$BIN/daos_agent" -o "$H/conf/agent.yml" server-version) <("$UPSTREAM_BIN/daos_agent" -o "$H/conf/agent.yml" server-version | tail -n 1)
 	umount /etc/passwd /etc/group
 }
 
