@@ -311,6 +311,19 @@ begin(struct entry *x, unsigned flags)
 	return r ?: list_names(x) ?: choose_treatment(x, flags);
 }
 
+static int
+report_conditions(struct entry *x)
+{
+	_cleanup_(health_report_fini) struct health_report report = {0};
+	int                                                r      = 0;
+
+	if (health_purpose_of(&x->like) == HEALTH_FOR_HOLD)
+		r = health_may_reboot(x->w.facts, x->w.chosen, &report);
+	if (r == 0 && report.problems.n > 0)
+		r = ctl_export_report(&report, NULL, x->reasons);
+	return ctl_work_errno(&x->w, r);
+}
+
 int
 daosctl_maintenance_enter_with(struct daosctl *c, const struct daosctl_maintenance_req *req,
 			       unsigned flags, struct daosctl_health_report *ret_reasons,
@@ -319,7 +332,7 @@ daosctl_maintenance_enter_with(struct daosctl *c, const struct daosctl_maintenan
 	_cleanup_(entry_fini) struct entry x = {
 	    .w = {.c = c, .e = e}, .req = req, .reasons = ret_reasons};
 
-	return begin(&x, flags) ?: take_out(&x);
+	return begin(&x, flags) ?: take_out(&x) ?: report_conditions(&x);
 }
 
 int

@@ -220,9 +220,12 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 /* A container may have any rd_fac. The engine tells the control plane only its UUID. */
 static void
 report_containers(struct health_run *run, const Health__Pool *pool,
-		  const struct health_pool_loss *loss)
+		  const struct health_pool_loss *loss, const struct health_stop *stop)
 {
 	char summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE], by_rank[64] = "";
+	bool is_volatile =
+	    !rank_set_empty(&stop->volatile_ranks) &&
+	    health_ranks_overlap(run, pool->status->enabled_ranks, &stop->volatile_ranks);
 
 	if (pool->status->has_containers && pool->status->containers == 0)
 		return;
@@ -237,8 +240,9 @@ report_containers(struct health_run *run, const Health__Pool *pool,
 	    loss->failed_domains, by_rank);
 	(void)snprintf(
 	    fix, sizeof(fix),
-	    "stop the hosts without an exclusion: dmg system maintenance enter {rank_hosts}; or "
+	    "stop the hosts without an exclusion: dmg system maintenance enter {rank_hosts}%s; or "
 	    "check each container: daos container get-prop %s CONTAINER",
+	    is_volatile ? " (for a reboot add --drain, because it erases their ramdisks)" : "",
 	    health_pool_name(pool));
 	health_add_condition(
 	    run, HEALTH_STOP_CONTAINERS,
@@ -333,7 +337,7 @@ check_pool(struct health_run *run, const Health__Pool *pool, const struct health
 	} else if (data && loss.failed_domains > loss.tolerated_domains) {
 		report_redundancy(run, pool, &loss, stop);
 	} else if (data && stop->is_question) {
-		report_containers(run, pool, &loss);
+		report_containers(run, pool, &loss, stop);
 	}
 }
 

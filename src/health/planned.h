@@ -25,6 +25,13 @@ enum health_purpose {
 int health_may_stop(const Health__SystemFacts *facts, const bool *hosts,
 		    enum health_purpose purpose, struct health_report *ret);
 
+/*
+ * Whether held hosts may also be rebooted. The report is OK, or WARN with a condition if that
+ * would erase ramdisks that pools use. Errors as for health_evaluate().
+ */
+int health_may_reboot(const Health__SystemFacts *facts, const bool *hosts,
+		      struct health_report *ret);
+
 /* What passes a reason. --force also passes those of the first kind. */
 enum health_override {
 	HEALTH_OVERRIDE_UNAVAILABLE, /* --allow-unavailable */

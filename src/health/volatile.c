@@ -1,6 +1,6 @@
 /*
  * What a reboot of hosts with ramdisks would erase. It is a reason against a stop only where the
- * copies on other hosts do not suffice.
+ * copies on other hosts do not suffice. Otherwise it is a condition: a container may have fewer.
  */
 #include "health/health_private.h"
 
@@ -100,4 +100,40 @@ health_check_volatile(struct health_run *run, const struct health_stop *stop)
 			check_pool(run, run->facts->pools[i], &stop->volatile_ranks);
 	if (stop->purpose != HEALTH_FOR_REMOVAL)
 		check_database(run, stop);
+}
+
+static bool
+pools_may_use(struct health_run *run, const struct rank_set *ranks)
+{
+	for (size_t i = 0; !rank_set_empty(ranks) && i < run->facts->n_pools; i++) {
+		const Health__Pool *pool = run->facts->pools[i];
+
+		if (pool->status != NULL
+			? health_ranks_overlap(run, pool->status->enabled_ranks, ranks)
+			: !health_pool_avoids(run, pool, ranks))
+			return true;
+	}
+	return false;
+}
+
+int
+health_may_reboot(const Health__SystemFacts *facts, const bool *hosts, struct health_report *ret)
+{
+	_cleanup_(health_stop_fini) struct health_stop stop = {0};
+	struct health_run                              run;
+	int                                            r = health_run_init(&run, facts);
+
+	if (r < 0)
+		return r;
+	health_stop_init(&stop, &run, hosts, HEALTH_FOR_HOLD);
+	if (pools_may_use(&run, &stop.volatile_ranks))
+		health_add_condition(
+		    &run, HEALTH_STOP_CONTAINERS,
+		    (struct health_finding){
+			.summary = "these ranks store pools on a ramdisk, so a reboot erases their "
+				   "data and destroys containers without redundancy",
+			.ranks   = &stop.volatile_ranks,
+			.fix     = "before a reboot: dmg system maintenance exit {rank_hosts}; dmg "
+				   "system maintenance enter {rank_hosts} --drain"});
+	return health_run_finish(&run, ret);
 }

@@ -462,10 +462,17 @@ corrupt_memory() {
 	await_ranks 2
 	dmg system ok-to-stop --strict "$NET.2"
 	refuses "$NET.1" STOP_MS_QUORUM STOP_VOLATILE_STORAGE
+	[[ $(dmg system maintenance enter "$NET.2") == *"the hosts may be shut down" ]]
+	dmg system maintenance exit "$NET.2"
 	rank=$(dmg_json system query | jq ".response.members[] | select(.addr == \"$NET.2:$PORT\").rank")
 	dmg pool create --scm-size 16MiB --ranks "$rank" tank
 	refuses "$NET.2" STOP_POOL_REDUNDANCY STOP_POOL_SERVICE STOP_VOLATILE_STORAGE
 	[ "$(field STOP_VOLATILE_STORAGE pool) $(field STOP_VOLATILE_STORAGE ranks)" = "tank $rank" ]
+	for _ in first repeated; do
+		output=$(dmg system maintenance enter "$NET.2" --force)
+		[[ $output == *"ranks $rank"*ramdisk*--drain*"do not reboot"* && $output != *"may be shut down"* ]]
+	done
+	dmg_json system maintenance enter "$NET.2" | jq -e '.response | .reasons == [] and .conditions[0].id == "STOP_CONTAINER_REDUNDANCY"'
 }
 
 @test "a wrong system name in the client's configuration is named" {

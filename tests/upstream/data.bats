@@ -88,6 +88,7 @@ bats_require_minimum_version 1.5.0
 	dmg_json system ok-to-stop 127.0.1.3 |
 		jq -e '.response | .ok_to_stop and .reasons == [] and .conditions[0].pool == "mirrored"'
 	expect '^No$' ok-to-stop --strict 127.0.1.3
+	expect 'for a reboot add --drain' ok-to-stop 127.0.1.3
 	dmg pool create --scm-size 256M -P rd_fac:0,svc_rf:1 single
 	fill single box SX
 	expect '^STOP_POOL_REDUNDANCY (pool single' ok-to-stop 127.0.1.3

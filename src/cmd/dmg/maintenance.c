@@ -99,17 +99,21 @@ failed(const struct cli_call *call, int r, const struct daosctl_error *error, st
 
 struct outcome {
 	const char                  *hosts;
-	struct daosctl_health_report reasons;
+	struct daosctl_health_report reasons; /* of a refusal, or the conditions of a success */
 };
 
 static void
 write_outcome(struct cli_json *j, const void *data)
 {
-	const struct outcome *o = data;
+	const struct outcome *o              = data;
+	bool                  has_conditions = o->reasons.status == DAOSCTL_HEALTH_WARN;
 
 	cli_json_object(j);
 	cli_json_set_string(j, "hosts", o->hosts);
-	dmg_json_problems(j, "reasons", &o->reasons);
+	dmg_json_problems(j, "reasons",
+			  has_conditions ? &(struct daosctl_health_report){0} : &o->reasons);
+	if (has_conditions)
+		dmg_json_problems(j, "conditions", &o->reasons);
 	cli_json_object_end(j);
 }
 
@@ -119,10 +123,10 @@ finish(struct cli_call *call, int r, const struct daosctl_error *error, struct o
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 
+	if (r == 0 || r == -EBUSY)
+		dmg_add_problems(&out, &o->reasons, true, false);
 	if (r == 0)
 		escape_addf(&out, "%s: %s\n", o->hosts, result);
-	else if (r == -EBUSY)
-		dmg_add_problems(&out, &o->reasons, true, false);
 	r = dmg_print_text(call, &out, e) ?: r != 0 ? failed(call, r, error, e) : 0;
 	cli_print_envelope(call, write_outcome, o, e);
 	daosctl_health_report_fini(&o->reasons);
@@ -155,6 +159,10 @@ dmg_maintenance_enter(struct cli_call *call, void *args, struct cli_error *e)
 	    (a->degrade ? DAOSCTL_DEGRADE : 0U) |
 		(a->allow_unavailable ? DAOSCTL_ALLOW_UNAVAILABLE : 0U),
 	    &o.reasons, &error);
+	if (o.reasons.status == DAOSCTL_HEALTH_WARN)
+		return finish(
+		    call, r, &error, &o,
+		    "in maintenance; the servers may be restarted, but do not reboot the hosts", e);
 	return finish(call, r, &error, &o,
 		      req->drain ? "drained and in maintenance; the hosts may be shut down"
 				 : "in maintenance; the hosts may be shut down",
