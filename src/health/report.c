@@ -54,6 +54,8 @@ health_ranks_within(const struct rank_set *part, const struct rank_set *whole)
 bool
 health_texts_similar(const char *a, const char *b)
 {
+	if (str_eq(a, b))
+		return true;
 	for (;; a++, b++) {
 		a += strspn(a, DIGITS);
 		b += strspn(b, DIGITS);
