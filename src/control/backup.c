@@ -61,9 +61,10 @@ read_chunk(struct daosctl *c, struct download *d, struct daosctl_error *e)
 
 	r = ctl_ms_sync(c, &opts, e);
 	if (status.code == RPC_UNIMPLEMENTED)
-		r = ctl_error_set(e, -EOPNOTSUPP,
-				  "the server does not support backups: upgrade all servers, or "
-				  "stop a replica and copy its control_raft directory");
+		r = ctl_error_set(
+		    e, -EOPNOTSUPP,
+		    "the server does not support backups: upgrade all servers, or "
+		    "stop a replica and copy its control_raft directory (docs/maintenance.md)");
 	rpc_status_fini(&status);
 	return r;
 }

@@ -109,8 +109,8 @@ explain_no_quorum(const struct tally *t, size_t n, struct strbuf *text)
 	if (answers < n)
 		strbuf_addf(text, "; start daos_server on %s", strbuf_str(&t->unreachable));
 	if (answers > lacking)
-		strbuf_add(text, "; if the majority is lost for good, stop a surviving replica and "
-				 "run daos_server ms recover there");
+		strbuf_add(text, "; if the majority is lost for good, run daos_server ms recover "
+				 "by the steps in docs/recovery.md");
 }
 
 static enum ctl_outlook

@@ -157,8 +157,8 @@ check_quorum(struct health_run *run)
 	char                       summary[HEALTH_TEXT_SIZE];
 	size_t                     running = 0, unchecked = 0;
 	const char                *fix =
-	    "bring these replicas back as REPLICA_DOWN says. Only if they are lost for good, on a "
-	    "replica that has the database: daos_server ms recover";
+	    "bring these replicas back as REPLICA_DOWN says. Only if they or their databases are "
+	    "lost for good: daos_server ms recover, by the steps in docs/recovery.md";
 
 	for (size_t i = 0; i < facts->n_hosts; i++) {
 		if (facts->hosts[i]->role != HEALTH__HOST__ROLE__VOTER)
@@ -327,8 +327,8 @@ check_replica(struct health_run *run, const Health__Host *host)
 	} else if (has_diverged(run, host)) {
 		finding.summary = "the replica's database differs from the others'";
 		finding.fix =
-		    "wait: a majority repairs it within seconds. If none agrees, stop the replicas "
-		    "and, on the one to keep: daos_server ms recover";
+		    "wait: a majority repairs it within seconds. If none agrees, on the one to "
+		    "keep: daos_server ms recover, by the steps in docs/recovery.md";
 		health_add(run, HEALTH_REPLICA_DIVERGED, finding);
 	} else if (health_replica_lags(run, host) || host->role == HEALTH__HOST__ROLE__NON_VOTER) {
 		finding.summary = host->role == HEALTH__HOST__ROLE__NON_VOTER

@@ -166,8 +166,8 @@ ds_ms_recover(struct cli_call *call, void *args, struct cli_error *e)
 	warn_of_dropped_replicas(&ms);
 	if (!a->force &&
 	    ask_user("\nThe management service is recovered with the database of this server. A replica "
-		     "with changes that\nthis one lacks keeps them, as a conflict. The other replicas must be "
-		     "stopped.\n\n" AFTERWARDS
+		     "with changes that\nthis one lacks keeps them, as a conflict. All other servers must be "
+		     "stopped\n(docs/recovery.md).\n\n" AFTERWARDS
 		     "\n", e) != 0) {
 		ds_ms_close(&ms);
 		return -ECANCELED;
@@ -243,8 +243,8 @@ restore(const struct ds_ms *ms, const struct ds_ms_recover_args *a, struct cli_e
 	strbuf_addf(&text, "\nThe database of this server is replaced by that of a snapshot. %s\n%s\n",
 		    plan.is_copy ? "The other replicas must be stopped.\n\n" OTHERS_CONFLICT
 				 : "All that happened since it was taken is\nforgotten. A replica with changes "
-				   "that this server's database lacks keeps them, as a\nconflict. The "
-				   "other replicas must be stopped.\n\n" AFTERWARDS,
+				   "that this server's database lacks keeps them, as a\nconflict. All "
+				   "other servers must be stopped (docs/recovery.md).\n\n" AFTERWARDS,
 		    strbuf_str(&contents));
 	if (!a->force)
 		r = ask_user(strbuf_str(&text), e);
