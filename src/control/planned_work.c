@@ -356,7 +356,7 @@ ctl_reservation_activity(const Admin__Reservation *r)
 
 	return health_reservation_stall(r)
 		   ?: ((size_t)r->state < ARRAY_SIZE(texts) ? texts[r->state] : NULL)
-		   ?: "waiting for the leader";
+		   ?: "the leader is checking the system";
 }
 
 static int
