@@ -445,7 +445,7 @@ report_failure(const struct pool_check *c, enum health_check check,
 	(void)snprintf(summary, sizeof(summary), "%s (noticed at %s)", what, when);
 	(void)snprintf(fix, sizeof(fix),
 		       "restore or destroy each container for which daos container get-prop %s "
-		       "CONTAINER shows UNCLEAN or fails with DER_RF; then dmg pool acknowledge ",
+		       "CONTAINER --properties status shows UNCLEAN; then dmg pool acknowledge ",
 		       health_pool_name(c->pool));
 	report(c, check, summary, &ranks, fix, "");
 }

@@ -104,7 +104,10 @@ bats_require_minimum_version 1.5.0
 	expect "^.WARN. CONTAINERS_UNCHECKED (pool mirrored, ranks $rank).*rd_fac below 1" health
 	is_intact mirrored/safe
 	is_damaged single/box
-	[[ $(daos container get-prop mirrored bare 2>&1) =~ UNCLEAN|DER_RF ]]
+	expect 'get-prop mirrored CONTAINER --properties status shows UNCLEAN' health
+	[[ $(daos container get-prop mirrored bare --properties status) == *UNCLEAN* ]]
+	[[ $(daos container get-prop single box --properties status) == *UNCLEAN* ]]
+	[[ $(daos container get-prop mirrored safe --properties status) == *HEALTHY* ]]
 	dmg pool acknowledge single
 	dmg pool acknowledge mirrored
 	expect '^OK$' health
