@@ -66,7 +66,9 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	run -0 scripts/test --quick unit
 	[[ $output != *history* ]]
 	git init --quiet
-	run -0 scripts/test --quick old
+	CI=true run -1 scripts/test --quick old
+	[[ $output == *"names a commit that the history does not have"* ]]
+	CI='' run -0 scripts/test --quick old
 	[[ $output == *"cannot build release 0.3.0: this tree's git history lacks commit 70e7f8b"* ]]
 	: >tests/releases.txt
 	run -1 scripts/test --quick old
