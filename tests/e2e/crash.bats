@@ -52,7 +52,7 @@ inject_and_call() { inject "$1" && { dmg system query || true; }; }
 
 	first=$(leader_host)
 	on "$first" survives send SEGV
-	has_event() { dmg system events | grep -q 'server_crashed.*crashed with SIGSEGV.*took over 1 of 1 engines'; }
+	has_event() { dmg system events --count all | grep -q 'server_crashed.*crashed with SIGSEGV.*took over 1 of 1 engines'; }
 	wait_until 60 has_event
 	kill "$load"
 	wait "$load"

@@ -19,5 +19,5 @@ conflict() {
 		select(.id == "REPLICA_DIVERGED" and .severity == "ERROR" and (.fix | startswith("dmg system replica choose"))) | .summary'
 }
 # has_event ID TEXT
-has_event() { dmg_json system events | jq -e --arg id "$1" --arg text "$2" 'any(.response.events[]; .id == $id and (.message | contains($text)))' >/dev/null; }
+has_event() { dmg_json system events --count all | jq -e --arg id "$1" --arg text "$2" 'any(.response.events[]; .id == $id and (.message | contains($text)))' >/dev/null; }
 nothing_set_aside() { [ -z "$(find "$H" -name 'control_raft.old*')" ]; }

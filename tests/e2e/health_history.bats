@@ -10,7 +10,7 @@ teardown() { if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi; }
 
 health_has() { [[ $(dmg system health 2>&1) == *"$1"* ]]; }
 is_logged() { grep -qs "$1" "$H"/*/log/server.log; }
-was_excluded() { dmg system events | grep -qi 'excluded.*its fabric address has changed'; }
+was_excluded() { dmg system events --count all | grep -qi 'excluded.*its fabric address has changed'; }
 # pool_map DISABLED_TARGETS DISABLED_RANKS DEGRADED
 pool_map() {
 	each_host answer PoolQuery "{\"total_targets\": 3, \"total_engines\": 3, \"disabled_targets\": $1, \"disabled_ranks\": \"$2\",

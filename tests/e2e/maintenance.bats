@@ -74,7 +74,7 @@
 	dmg system exclude --ranks "$rank"
 	wait_until 60 pool_lacks tank "$rank"
 	wait_until 30 unreserved
-	[[ $(dmg system events) == *reservation_expired* ]]
+	[[ $(dmg system events --count all) == *reservation_expired* ]]
 }
 
 @test "a rolling restart stops at an engine that fails, and continues where it was" {

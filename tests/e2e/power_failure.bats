@@ -79,5 +79,5 @@ lose_power() { for ((host = 1; host <= N_HOSTS; host++)); do kill_host $host; do
 	dmg system maintenance exit "$NET.$other" --force
 	reservations_are state reserved
 	host_is 4 stopped
-	[[ $(dmg system events) != *reservation_expired* ]]
+	[[ $(dmg system events --count all) != *reservation_expired* ]]
 }

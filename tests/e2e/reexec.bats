@@ -35,7 +35,7 @@ refused_config() {
 }
 
 upcall() { "$LIB/srv_upcall" "$H/run/daos_server.sock" "$@"; }
-has_events() { [ "$(dmg system events | grep -cw "$2")" = "$1" ]; }
+has_events() { [ "$(dmg system events --count all | grep -cw "$2")" = "$1" ]; }
 is_zombie() { grep -q '^State:.Z' "/proc/$1/status"; }
 has_ended() { [ ! -e "/proc/$1/exe" ]; }
 # Without the files of the database, whose number depends on the moment.
@@ -168,7 +168,7 @@ go_astray_and_back() {
 	reexec
 	runs_installed_file
 	is_unharmed
-	dmg system events | grep -q 'server_reexec_failed.*it crashed'
+	dmg system events --count all | grep -q 'server_reexec_failed.*it crashed'
 }
 
 @test "certificates that a reload refuses are refused, and those in use stay" {

@@ -14,7 +14,7 @@ abandon() {
 	wait_until 30 dmg system replica transfer "$NET.$(($(leader_host) % 3 + 1))"
 }
 has_rejoined() { host_is "$1" joined && [ "$(member "$1" incarnation)" != "$2" ]; }
-has_event() { [[ $(dmg system events) == *"$1"* ]]; }
+has_event() { [[ $(dmg system events --count all) == *"$1"* ]]; }
 is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 
 @test "a hold changes only the pools of the host, and gives them their own self_heal back" {
@@ -84,7 +84,7 @@ is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 	dmg system start --wait
 	host_is 2 stopped
 	[ "$(member 2 incarnation)" = "$before" ]
-	[[ $(dmg system events) != *engine_died* ]]
+	[[ $(dmg system events --count all) != *engine_died* ]]
 	dmg system maintenance exit "$NET.2"
 	host_is 2 joined
 }
