@@ -15,7 +15,6 @@
 /* A survey is not atomic, and a restart passes through states that look permanent. */
 #define CONFIRMATIONS  2
 #define HOST_ANSWER_MS 3000
-#define STALE_MS       3000 /* longer than an ordinary election */
 
 static void
 report(void *arg)
@@ -195,7 +194,7 @@ warn_if_stale(struct daosctl *c, const struct ctl_diagnosis *diagnosis, uint64_t
 	char text[sizeof(diagnosis->text) + 320];
 
 	if (c->on_stale == NULL ||
-	    (diagnosis->outlook < CTL_OUTLOOK_NO_QUORUM && age_ms < STALE_MS))
+	    (diagnosis->outlook < CTL_OUTLOOK_NO_QUORUM && age_ms < RPC_STALE_MS))
 		return;
 	(void)snprintf(text, sizeof(text), "the answer from %s may be stale: %s",
 		       ctl_client_preferred(c->client),

@@ -7,6 +7,12 @@
 
 #include "security/security.h"
 
+/*
+ * Longer than an ordinary election. For so long after it last heard a leader, a replica holds reads.
+ * Then it answers from its own copy, and clients warn of that.
+ */
+#define RPC_STALE_MS 3000U
+
 /* Which servers may answer. Each level includes the checks of the one before. */
 enum rpc_admission {
 	RPC_ADMIT_HOST = 1, /* any server; the method is about that host */

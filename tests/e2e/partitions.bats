@@ -188,3 +188,18 @@ has_event() { [[ $(dmg system events --severity error) == *"$1"* ]]; }
 	on "$(leader_host)" stop_server
 	wait_until 30 rank_is "$lost" excluded
 }
+
+@test "a follower that missed a write waits for the next leader, or warns" {
+	routed_system 3 3
+	dmg system set-attr colour:before
+	leader=$(leader_host)
+	follower=$((leader % 3 + 1))
+	[[ $(on "$follower" dmg system get-attr colour) == *before* ]]
+	cut_from "$leader" "$follower"
+	on "$leader" dmg system set-attr colour:after
+	kill_host "$leader"
+	run on "$follower" dmg system get-attr colour
+	echo "$output"
+	[ "$status" = 0 ]
+	[[ $output == *colour*after* || $output == *'may be stale'* ]]
+}

@@ -1,16 +1,19 @@
 /*
  * Lets a follower's reads show all completed writes. The follower asks the leader for its applied
  * index and holds the reads until it has applied that index too. No log entry is written.
+ * Without a leader it waits for the election, and answers from its own copy only if that takes long.
  */
 #include <stdio.h>
 
 #include "common/str.h"
 #include "control/fanout.h"
+#include "rpc/policy.h"
 #include "server/db/db_private.h"
 #include "server/db/peer_poll.h"
 
 #define LEADER_MS   1000 /* the election timeout */
 #define SEARCH_MS   300  /* for the other replicas, when no leader is known */
+#define RETRY_MS    50   /* between two searches */
 #define CATCH_UP_MS 1000
 #define CHECK_MS    5
 #define KEEP_MS     30000
@@ -35,6 +38,7 @@ struct srv_read_barrier {
 	uint64_t                   index;
 	uint64_t                   data_version; /* an older release reports no index */
 	uint64_t                   end_ms;
+	uint64_t                   retry_ms;
 	uint64_t                   search_end_ms;
 };
 
@@ -144,40 +148,58 @@ await_index(struct srv_read_barrier *b)
 		loop_timer_start(b->timer, CHECK_MS, 0);
 }
 
+static void
+search(struct srv_read_barrier *b)
+{
+	const struct sys_db *db = b->s->db;
+
+	b->retry_ms = loop_now_ms(b->s->loop) + RETRY_MS;
+	if (!ask(b, sys_db_age_ms(db) < LEADER_MS ? sys_db_leader(db) : ""))
+		finish_round(b, false);
+}
+
 /*
- * The local copy is the best answer. It comes late enough for the client to ask other replicas too,
- * which may have a leader that this one cannot reach.
+ * The search lasts until clients would call the local copy stale. It always leaves them time to ask
+ * other replicas too, which may have a leader that this one cannot reach.
  */
 static void
-answer_without_leader(struct srv_read_barrier *b)
+start_round(struct srv_read_barrier *b)
+{
+	uint64_t age_ms = MIN(sys_db_age_ms(b->s->db), RPC_STALE_MS - SEARCH_MS);
+
+	b->n_covered     = b->calls.n;
+	b->search_end_ms = loop_now_ms(b->s->loop) + RPC_STALE_MS - age_ms;
+	search(b);
+}
+
+static void
+await_leader(struct srv_read_barrier *b)
 {
 	uint64_t now = loop_now_ms(b->s->loop);
 
-	if (now < b->search_end_ms)
-		loop_timer_start(b->timer, b->search_end_ms - now, 0);
-	else
+	if (now >= b->search_end_ms)
 		finish_round(b, false);
+	else if (now < b->retry_ms)
+		loop_timer_start(b->timer, b->retry_ms - now, 0);
+	else
+		search(b);
 }
 
 static void
 step(struct loop_timer *t, void *arg)
 {
-	struct srv_read_barrier *b  = arg;
-	const struct sys_db     *db = b->s->db;
+	struct srv_read_barrier *b = arg;
 
 	b->fanout = ctl_fanout_cancel(b->fanout);
 	if (!is_follower(b->s)) {
 		b->n_covered = b->calls.n;
 		finish_round(b, false);
 	} else if (b->n_covered == 0) {
-		b->n_covered     = b->calls.n;
-		b->search_end_ms = loop_now_ms(b->s->loop) + SEARCH_MS;
-		if (!ask(b, sys_db_age_ms(db) < LEADER_MS ? sys_db_leader(db) : ""))
-			finish_round(b, false);
+		start_round(b);
 	} else if (!str_empty(b->leader)) {
 		await_index(b);
 	} else if (b->asked_all || !ask(b, "")) {
-		answer_without_leader(b);
+		await_leader(b);
 	}
 }
 
