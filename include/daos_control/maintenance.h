@@ -39,7 +39,7 @@ enum daosctl_maintenance_flags {
 /*
  * Reserves the hosts, moves the leadership away and stops their ranks. -EBUSY: the system cannot
  * spare them. *ret_reasons then says why. Release it with daosctl_health_report_fini() in any case.
- * After a success it has a warning if a reboot of the hosts would erase pool data.
+ * After a success it has a warning if a reboot of the hosts may erase pool data.
  */
 int daosctl_maintenance_enter(struct daosctl *c, const struct daosctl_maintenance_req *req,
 			      struct daosctl_health_report *ret_reasons, struct daosctl_error *e);

@@ -27,7 +27,7 @@ int health_may_stop(const Health__SystemFacts *facts, const bool *hosts,
 
 /*
  * Whether held hosts may also be rebooted. The report is OK, or WARN with a condition if that
- * would erase ramdisks that pools use. Errors as for health_evaluate().
+ * may erase ramdisks that pools use. Errors as for health_evaluate().
  */
 int health_may_reboot(const Health__SystemFacts *facts, const bool *hosts,
 		      struct health_report *ret);

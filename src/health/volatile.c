@@ -116,6 +116,29 @@ pools_may_use(struct health_run *run, const struct rank_set *ranks)
 	return false;
 }
 
+/* Only a host itself knows the class of its storage. */
+static void
+check_silent_hosts(struct health_run *run, const bool *hosts)
+{
+	_cleanup_(rank_set_fini) struct rank_set silent = RANK_SET_INIT;
+
+	for (size_t i = 0; i < run->facts->n_ranks; i++) {
+		const Health__Rank *rank = run->facts->ranks[i];
+
+		if (hosts[rank->host] && health_host_facts(health_rank_host(run, rank)) == NULL)
+			health_note_error(run, rank_set_add(&silent, rank->rank));
+	}
+	if (pools_may_use(run, &silent))
+		health_add_condition(
+		    run, HEALTH_STOP_CONTAINERS,
+		    (struct health_finding){
+			.summary = "the servers of these ranks do not answer, so it is not known "
+				   "whether they store pools on a ramdisk, which a reboot erases",
+			.ranks   = &silent,
+			.fix = "if their SCM has class ram, start daos_server on {rank_hosts} and "
+			       "repeat this command before a reboot"});
+}
+
 int
 health_may_reboot(const Health__SystemFacts *facts, const bool *hosts, struct health_report *ret)
 {
@@ -135,5 +158,6 @@ health_may_reboot(const Health__SystemFacts *facts, const bool *hosts, struct he
 			.ranks   = &stop.volatile_ranks,
 			.fix     = "before a reboot: dmg system maintenance exit {rank_hosts}; dmg "
 				   "system maintenance enter {rank_hosts} --drain"});
+	check_silent_hosts(&run, hosts);
 	return health_run_finish(&run, ret);
 }

@@ -160,9 +160,10 @@ dmg_maintenance_enter(struct cli_call *call, void *args, struct cli_error *e)
 		(a->allow_unavailable ? DAOSCTL_ALLOW_UNAVAILABLE : 0U),
 	    &o.reasons, &error);
 	if (o.reasons.status == DAOSCTL_HEALTH_WARN)
-		return finish(
-		    call, r, &error, &o,
-		    "in maintenance; the servers may be restarted, but do not reboot the hosts", e);
+		return finish(call, r, &error, &o,
+			      "in maintenance; the servers may be restarted, but do not reboot a "
+			      "host with a ramdisk",
+			      e);
 	return finish(call, r, &error, &o,
 		      req->drain ? "drained and in maintenance; the hosts may be shut down"
 				 : "in maintenance; the hosts may be shut down",

@@ -445,6 +445,26 @@ a_ramdisk_is_a_reason_where_no_other_copy_suffices(void **state)
 }
 
 static void
+a_silent_host_may_have_a_ramdisk(void **state)
+{
+	bool held[HOSTS] = {[7] = true};
+
+	kill_host(6);
+	health_report_fini(&report);
+	assert_int_equal(health_may_reboot(&s.facts, held, &report), 0);
+	assert_int_equal(report.problems.n, 0);
+	kill_host(7);
+	health_report_fini(&report);
+	assert_int_equal(health_may_reboot(&s.facts, held, &report), 0);
+	assert_int_equal(report.problems.n, 1);
+	assert_non_null(strstr(report.problems.v[0].summary, "not known"));
+	s.facts.n_pools = 0;
+	health_report_fini(&report);
+	assert_int_equal(health_may_reboot(&s.facts, held, &report), 0);
+	assert_int_equal(report.problems.n, 0);
+}
+
+static void
 a_drain_needs_pools_that_evict(void **state)
 {
 	Admin__Reservation *power_on;
@@ -1424,6 +1444,7 @@ main(void)
 	    CASE(a_degraded_stop_needs_a_whole_pool_that_excludes),
 	    CASE(a_repeated_stop_passes),
 	    CASE(a_held_host_is_degraded_only_if_the_pool_tolerates_it),
+	    CASE(a_silent_host_may_have_a_ramdisk),
 	    CASE(a_ramdisk_is_a_reason_where_no_other_copy_suffices),
 	    CASE(a_drain_needs_pools_that_evict),
 	    CASE(a_host_with_an_unlisted_pool_is_not_given_up),
