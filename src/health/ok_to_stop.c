@@ -410,7 +410,8 @@ health_check_stop(struct health_run *run, const struct health_stop *stop)
 int
 health_ok_to_stop(const Health__SystemFacts *facts, const bool *hosts, struct health_report *ret)
 {
-	_cleanup_(health_stop_fini) struct health_stop stop = {0};
+	_cleanup_(health_stop_fini) struct health_stop stop     = {0};
+	_cleanup_(rank_set_fini) struct rank_set       reserved = RANK_SET_INIT;
 	struct health_run                              run;
 	int                                            r = health_run_init(&run, facts);
 
@@ -420,5 +421,9 @@ health_ok_to_stop(const Health__SystemFacts *facts, const bool *hosts, struct he
 	stop.is_question = true;
 	health_assume_reserved_down(&run);
 	(void)health_check_stop(&run, &stop);
+	/* Reserved ranks count as down already, so no pool has named a condition for them. */
+	health_note_error(&run, rank_set_intersect(&stop.ranks, &run.reserved_ranks, &reserved));
+	if (!rank_set_empty(&reserved))
+		health_check_reboot(&run, &stop);
 	return health_run_finish(&run, ret);
 }

@@ -165,6 +165,11 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 			      "hosts: dmg system maintenance exit {hosts}";
 	else if (r->kind == ADMIN__RESERVATION__KIND__RESTART)
 		finding.fix = "if the command has ended: dmg system maintenance exit {hosts}";
+	else if (r->phase == ADMIN__RESERVATION__PHASE__DRAINING && !r->degrade &&
+		 finding.host->contact == HEALTH__HOST__CONTACT__UNREACHABLE)
+		finding.fix =
+		    "the drain needs these hosts: start daos_server on {hosts}, and do not "
+		    "reboot a host with a ramdisk";
 	else if (runs_again(run, r))
 		finding.fix = "its ranks run again, so before another reboot: dmg "
 			      "system maintenance enter "

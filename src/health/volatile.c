@@ -136,7 +136,22 @@ check_silent_hosts(struct health_run *run, const bool *hosts)
 				   "whether they store pools on a ramdisk, which a reboot erases",
 			.ranks   = &silent,
 			.fix = "if their SCM has class ram, start daos_server on {rank_hosts} and "
-			       "repeat this command before a reboot"});
+			       "run dmg system maintenance enter {rank_hosts} before a reboot"});
+}
+
+void
+health_check_reboot(struct health_run *run, const struct health_stop *stop)
+{
+	if (pools_may_use(run, &stop->volatile_ranks))
+		health_add_condition(
+		    run, HEALTH_STOP_CONTAINERS,
+		    (struct health_finding){
+			.summary = "these ranks store pools on a ramdisk, so a reboot erases their "
+				   "data and destroys containers without redundancy",
+			.ranks   = &stop->volatile_ranks,
+			.fix     = "before a reboot: dmg system maintenance exit {rank_hosts}; dmg "
+				   "system maintenance enter {rank_hosts} --drain"});
+	check_silent_hosts(run, stop->hosts);
 }
 
 int
@@ -149,15 +164,6 @@ health_may_reboot(const Health__SystemFacts *facts, const bool *hosts, struct he
 	if (r < 0)
 		return r;
 	health_stop_init(&stop, &run, hosts, HEALTH_FOR_HOLD);
-	if (pools_may_use(&run, &stop.volatile_ranks))
-		health_add_condition(
-		    &run, HEALTH_STOP_CONTAINERS,
-		    (struct health_finding){
-			.summary = "these ranks store pools on a ramdisk, so a reboot erases their "
-				   "data and destroys containers without redundancy",
-			.ranks   = &stop.volatile_ranks,
-			.fix     = "before a reboot: dmg system maintenance exit {rank_hosts}; dmg "
-				   "system maintenance enter {rank_hosts} --drain"});
-	check_silent_hosts(&run, hosts);
+	health_check_reboot(&run, &stop);
 	return health_run_finish(&run, ret);
 }

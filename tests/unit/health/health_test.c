@@ -465,6 +465,32 @@ a_silent_host_may_have_a_ramdisk(void **state)
 }
 
 static void
+a_held_ramdisk_is_a_condition_of_a_stop(void **state)
+{
+	reserve(7, "14-15");
+	s.ranks[14].state = s.ranks[15].state = TEXT("stopped");
+	assert_string_equal(reasons(HOST(7)), "");
+	use_ramdisk(7);
+	assert_non_null(strstr(reasons(HOST(7)), "STOP_CONTAINER_REDUNDANCY"));
+	assert_non_null(strstr(report.problems.v[0].fix, "--drain"));
+	kill_host(7);
+	assert_non_null(strstr(reasons(HOST(7)), "STOP_CONTAINER_REDUNDANCY"));
+}
+
+static void
+a_drain_needs_its_server(void **state)
+{
+	size_t n = 0;
+
+	reserve(7, "14-15")->phase = ADMIN__RESERVATION__PHASE__DRAINING;
+	kill_host(7);
+	assert_non_null(strstr(problems(), "HOST_"));
+	vec_foreach (&report.problems, p)
+		n += strstr(p->fix, "the drain needs") != NULL;
+	assert_int_equal(n, 1);
+}
+
+static void
 a_drain_needs_pools_that_evict(void **state)
 {
 	Admin__Reservation *power_on;
@@ -1445,6 +1471,8 @@ main(void)
 	    CASE(a_repeated_stop_passes),
 	    CASE(a_held_host_is_degraded_only_if_the_pool_tolerates_it),
 	    CASE(a_silent_host_may_have_a_ramdisk),
+	    CASE(a_held_ramdisk_is_a_condition_of_a_stop),
+	    CASE(a_drain_needs_its_server),
 	    CASE(a_ramdisk_is_a_reason_where_no_other_copy_suffices),
 	    CASE(a_drain_needs_pools_that_evict),
 	    CASE(a_host_with_an_unlisted_pool_is_not_given_up),
