@@ -193,6 +193,12 @@ explain_first_error(struct queries *q)
 	}
 }
 
+static void
+keep_warning(const char *text, void *arg)
+{
+	strbuf_add(arg, text);
+}
+
 int
 daosctl_pool_list(struct daosctl *c, bool query, struct daosctl_pool_list *ret,
 		  struct daosctl_error *e)
@@ -203,11 +209,15 @@ daosctl_pool_list(struct daosctl *c, bool query, struct daosctl_pool_list *ret,
 	struct ctl_sync_opts     request = {
 		.method = "ListPools", .req = &m.base, .take = take_list, .arg = &list};
 	daosctl_stale_fn on_stale = c->on_stale;
+	void            *arg      = c->on_stale_arg;
 	int              r;
 
-	c->on_stale = NULL; /* the errors of the pools may name the same cause */
-	r           = ctl_ms_sync(c, &request, e);
-	c->on_stale = on_stale;
+	_cleanup_(strbuf_fini) struct strbuf warning = STRBUF_INIT;
+
+	/* The warning waits, because the errors of the pools may name the same cause. */
+	daosctl_on_stale_answer(c, on_stale != NULL ? keep_warning : NULL, &warning);
+	r = ctl_ms_sync(c, &request, e);
+	daosctl_on_stale_answer(c, on_stale, arg);
 	if (r != 0)
 		return r;
 	q = (struct queries){.c     = c,
@@ -222,8 +232,8 @@ daosctl_pool_list(struct daosctl *c, bool query, struct daosctl_pool_list *ret,
 		for (struct query *x = q.started; x != NULL; x = x->next)
 			if (x->call != NULL)
 				ctl_ms_abort(x->call, &q.cause);
-	if (q.cause.code == RPC_OK)
-		ctl_check_stale(c, &request);
+	if (q.cause.code == RPC_OK && warning.len > 0)
+		on_stale(strbuf_str(&warning), arg);
 	rpc_status_fini(&q.cause);
 	explain_first_error(&q);
 	if (ctl_arena_error(list.memory) != 0) {

@@ -203,3 +203,25 @@ has_event() { [[ $(dmg system events --severity error) == *"$1"* ]]; }
 	[ "$status" = 0 ]
 	[[ $output == *colour*after* || $output == *'may be stale'* ]]
 }
+
+answers_stale() { [[ $(dmg system get-attr 2>&1) == *'may be stale'* ]]; }
+
+@test "a stale list of pools has its warning, also if the leader is back before the pools answer" {
+	routed_system 3 3
+	leader=$(leader_host)
+	follower=$((leader % 3 + 1)) rank=$(ranks_of "$leader")
+	dmg pool create --scm-size 32M --ranks "$rank" first
+	on "$follower" dmg pool query first
+	cut_off "$follower"
+	on "$leader" dmg pool create --scm-size 32M --ranks "$rank" second
+	on "$follower" wait_until 20 answers_stale
+	on "$follower" dmg pool list >"$H/list" 2>&1 3>&- &
+	list=$!
+	# A follower answers reads in order.
+	on "$follower" wait_until 20 answers_stale
+	on "$follower" wait_until 20 answers_stale
+	connect_all
+	wait "$list" || true # the follower's engine may have been excluded
+	cat "$H/list"
+	grep -Eq '^second |may be stale' "$H/list"
+}
