@@ -191,7 +191,7 @@ void health_check_drain(struct health_run *run, const struct health_stop *stop);
 
 /* Adds reasons if a reboot of the hosts would erase what a pool or the database cannot spare. */
 void health_check_volatile(struct health_run *run, const struct health_stop *stop);
-/* Adds conditions if a reboot of held hosts may erase any pool data. */
+/* Adds conditions if a reboot of the hosts may erase any pool data. */
 void health_check_reboot(struct health_run *run, const struct health_stop *stop);
 
 /* ---- eviction.c ---- */

@@ -407,11 +407,28 @@ health_check_stop(struct health_run *run, const struct health_stop *stop)
 	return known;
 }
 
+/* The pools name no condition for ranks that count as down already, but a reboot may erase them. */
+static bool
+needs_reboot_check(const struct health_run *run, const struct health_stop *stop)
+{
+	bool is_plain_yes = run->items.n == 0;
+
+	for (size_t i = 0; i < run->facts->n_ranks; i++) {
+		const Health__Rank *rank = run->facts->ranks[i];
+
+		if (stop->hosts[rank->host] && rank_set_has(&run->reserved_ranks, rank->rank))
+			return true;
+		if (is_plain_yes && rank_set_has(&stop->volatile_ranks, rank->rank) &&
+		    !health_rank_is_up(run, rank))
+			return true;
+	}
+	return false;
+}
+
 int
 health_ok_to_stop(const Health__SystemFacts *facts, const bool *hosts, struct health_report *ret)
 {
-	_cleanup_(health_stop_fini) struct health_stop stop     = {0};
-	_cleanup_(rank_set_fini) struct rank_set       reserved = RANK_SET_INIT;
+	_cleanup_(health_stop_fini) struct health_stop stop = {0};
 	struct health_run                              run;
 	int                                            r = health_run_init(&run, facts);
 
@@ -421,9 +438,7 @@ health_ok_to_stop(const Health__SystemFacts *facts, const bool *hosts, struct he
 	stop.is_question = true;
 	health_assume_reserved_down(&run);
 	(void)health_check_stop(&run, &stop);
-	/* Reserved ranks count as down already, so no pool has named a condition for them. */
-	health_note_error(&run, rank_set_intersect(&stop.ranks, &run.reserved_ranks, &reserved));
-	if (!rank_set_empty(&reserved))
+	if (needs_reboot_check(&run, &stop))
 		health_check_reboot(&run, &stop);
 	return health_run_finish(&run, ret);
 }

@@ -149,8 +149,9 @@ health_check_reboot(struct health_run *run, const struct health_stop *stop)
 			.summary = "these ranks store pools on a ramdisk, so a reboot erases their "
 				   "data and destroys containers without redundancy",
 			.ranks   = &stop->volatile_ranks,
-			.fix     = "before a reboot: dmg system maintenance exit {rank_hosts}; dmg "
-				   "system maintenance enter {rank_hosts} --drain"});
+			.fix = "before a reboot: dmg system maintenance exit {rank_hosts} (outside "
+			       "maintenance: dmg system start); dmg "
+			       "system maintenance enter {rank_hosts} --drain"});
 	check_silent_hosts(run, stop->hosts);
 }
 

@@ -478,6 +478,17 @@ a_held_ramdisk_is_a_condition_of_a_stop(void **state)
 }
 
 static void
+a_stopped_ramdisk_is_a_condition_of_a_stop(void **state)
+{
+	s.ranks[14].state = s.ranks[15].state = TEXT("stopped");
+	assert_string_equal(reasons(HOST(7)), "");
+	use_ramdisk(7);
+	assert_string_equal(reasons(HOST(7)), "STOP_CONTAINER_REDUNDANCY");
+	s.facts.pools[0]->status = NULL; /* as in a stopped system */
+	assert_string_equal(reasons(HOST(7)), "STOP_CONTAINER_REDUNDANCY");
+}
+
+static void
 a_drain_needs_its_server(void **state)
 {
 	size_t n = 0;
@@ -1472,6 +1483,7 @@ main(void)
 	    CASE(a_held_host_is_degraded_only_if_the_pool_tolerates_it),
 	    CASE(a_silent_host_may_have_a_ramdisk),
 	    CASE(a_held_ramdisk_is_a_condition_of_a_stop),
+	    CASE(a_stopped_ramdisk_is_a_condition_of_a_stop),
 	    CASE(a_drain_needs_its_server),
 	    CASE(a_ramdisk_is_a_reason_where_no_other_copy_suffices),
 	    CASE(a_drain_needs_pools_that_evict),
