@@ -5,7 +5,6 @@
 
 #include <dirent.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <libgen.h>
 #include <limits.h>
 #include <poll.h>
@@ -17,7 +16,6 @@
 #include "common/file_replace.h"
 #include "common/str.h"
 
-#define REMOVE_TREE_FDS 16
 #define FIFO_WAIT_MS	2000
 
 /*
@@ -145,22 +143,6 @@ fs_mkdir_all(const char *path, mode_t mode)
 		if (saved == '\0')
 			return 0;
 	}
-}
-
-static int
-remove_entry(const char *path, const struct stat *st, int type, struct FTW *ftw)
-{
-	return remove(path) == 0 || errno == ENOENT ? 0 : -errno;
-}
-
-int
-fs_remove_tree(const char *path)
-{
-	int r = nftw(path, remove_entry, REMOVE_TREE_FDS, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
-
-	if (r == -1)
-		return errno == ENOENT ? 0 : -errno;
-	return r;
 }
 
 char *

@@ -13,6 +13,7 @@ room_sources = files(
   'fd_io.c',
   'file_replace.c',
   'fs.c',
+  'fs_tree.c',
   'histogram.c',
   'host_range.c',
   'hostset.c',

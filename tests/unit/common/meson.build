@@ -9,6 +9,7 @@ unit_tests = [
   'fd_io',
   'file_replace',
   'fs',
+  'fs_tree',
   'hostset',
   'inherit', 'keyval',
   'log',
@@ -26,3 +27,4 @@ unit_tests = [
   'timestamp',
   'uuid',
 ]
+unit_wraps = {'fs_tree': ['statx']}
