@@ -47,6 +47,12 @@ int blk_check_open(int fd, const char *path, enum blk_protect protect, struct fa
  */
 int blk_check_writers(const char *root, const char *name, struct fault *f);
 
+/*
+ * Names all signatures on a device, its partition table, and each partition with its contents, in
+ * fresh memory. *ret is NULL when nothing is recognised. The device may be in use.
+ */
+int blk_describe(const char *path, char **ret);
+
 /* Raises the fault for a check that failed on `what` with errno -err. Returns -EBUSY. */
 int blk_use_unknown(const char *name, const char *what, int err, struct fault *f);
 

@@ -3,10 +3,12 @@
  * an array that is not assembled, a pool that is not imported.
  */
 #include <blkid/blkid.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "blockdev_private.h"
+#include "common/size.h"
 #include "common/str.h"
 
 #define SECTOR_BYTES    512
@@ -40,24 +42,57 @@ is_volume(blkid_probe p)
 	       !(str_eq(lookup(p, "USAGE"), "filesystem") || str_eq(type, "swap"));
 }
 
+/* How much of a partition lies on the device: the table may come from a larger disk. */
+static blkid_loff_t
+bytes_present(int fd, blkid_partition part)
+{
+	blkid_loff_t rest = blkid_get_dev_size(fd) - blkid_partition_get_start(part) * SECTOR_BYTES;
+
+	return MAX(0, MIN(rest, blkid_partition_get_size(part) * SECTOR_BYTES));
+}
+
+/*
+ * Prepares the search for signatures in a partition, or with `part` NULL on the whole device.
+ * Returns libblkid's status: 0, 1 when there is nothing to search, or -1.
+ */
+static int
+aim_at(blkid_probe p, int fd, blkid_partition part)
+{
+	blkid_loff_t start = part ? blkid_partition_get_start(part) * SECTOR_BYTES : 0;
+	blkid_loff_t size  = part ? bytes_present(fd, part) : 0;
+
+	if (part != NULL && size == 0)
+		return 1;
+	if (p == NULL || blkid_probe_set_device(p, fd, start, size) != 0)
+		return -1;
+	return blkid_probe_set_superblocks_flags(p, BLKID_SUBLKS_TYPE | BLKID_SUBLKS_USAGE |
+							BLKID_SUBLKS_LABEL);
+}
+
+/* Returns libblkid's status: 0, 1 when there is no partition table, or -1. */
+static int
+find_table(blkid_probe p, int fd)
+{
+	if (p == NULL || blkid_probe_set_device(p, fd, 0, 0) != 0)
+		return -1;
+	(void)blkid_probe_enable_superblocks(p, 0);
+	(void)blkid_probe_enable_partitions(p, 1);
+	return blkid_do_fullprobe(p);
+}
+
 /* `part` NULL: the whole device. */
 static int
 check_superblocks(int fd, const char *name, blkid_partition part, enum blk_protect protect,
 		  struct fault *f)
 {
-	blkid_loff_t start     = part ? blkid_partition_get_start(part) * SECTOR_BYTES : 0;
-	blkid_loff_t size      = part ? blkid_partition_get_size(part) * SECTOR_BYTES : 0;
-	blkid_probe  p         = blkid_new_probe();
-	char         place[32] = "";
-	int          status    = p ? blkid_probe_set_device(p, fd, start, size) : -1;
-	int          r         = 0;
+	blkid_probe p         = blkid_new_probe();
+	char        place[32] = "";
+	int         status    = aim_at(p, fd, part);
+	int         r         = 0;
 
 	if (part != NULL)
 		(void)snprintf(place, sizeof(place), "partition %d of ",
 			       blkid_partition_get_partno(part));
-	if (status == 0)
-		status =
-		    blkid_probe_set_superblocks_flags(p, BLKID_SUBLKS_TYPE | BLKID_SUBLKS_USAGE);
 	while (r == 0 && status == 0) {
 		status = blkid_do_probe(p);
 		if (status == 0 && (protect == BLK_PROTECT_ALL || is_volume(p)))
@@ -71,14 +106,9 @@ static int
 check_partitions(int fd, const char *name, enum blk_protect protect, struct fault *f)
 {
 	blkid_probe p      = blkid_new_probe();
-	int         status = p ? blkid_probe_set_device(p, fd, 0, 0) : -1;
+	int         status = find_table(p, fd);
 	int         r      = 0;
 
-	if (status == 0) {
-		(void)blkid_probe_enable_superblocks(p, 0);
-		(void)blkid_probe_enable_partitions(p, 1);
-		status = blkid_do_fullprobe(p);
-	}
 	if (status == 0 && protect == BLK_PROTECT_ALL) {
 		r = has_data(name, "", lookup(p, "PTTYPE"), "partition table", f);
 	} else if (status == 0) {
@@ -110,4 +140,90 @@ blk_check_signatures(int fd, const char *name, enum blk_protect protect, struct 
 		return 0;
 	r = check_superblocks(fd, name, NULL, protect, f);
 	return r < 0 ? r : check_partitions(fd, name, protect, f);
+}
+
+static const char *
+separator(const struct strbuf *text)
+{
+	return text->len > 0 ? " and " : "";
+}
+
+static int
+describe_superblocks(int fd, blkid_partition part, struct strbuf *text)
+{
+	blkid_probe p      = blkid_new_probe();
+	int         status = aim_at(p, fd, part);
+
+	while (status == 0 && (status = blkid_do_probe(p)) == 0) {
+		strbuf_addf(text, "%s%s", separator(text), lookup(p, "TYPE"));
+		if (blkid_probe_has_value(p, "LABEL"))
+			strbuf_addf(text, ", label %s", lookup(p, "LABEL"));
+	}
+	blkid_free_probe(p);
+	return status < 0 ? -EIO : 0;
+}
+
+static int
+describe_partition(int fd, blkid_partition part, struct strbuf *text)
+{
+	_cleanup_(strbuf_fini) struct strbuf contents = STRBUF_INIT;
+	blkid_loff_t                         bytes = blkid_partition_get_size(part) * SECTOR_BYTES;
+	const char                          *name  = blkid_partition_get_name(part);
+	char                                 size[SIZE_TEXT_MAX];
+	int                                  r = describe_superblocks(fd, part, &contents);
+
+	strbuf_addf(text, ", partition %d (%s", blkid_partition_get_partno(part),
+		    size_format_iec((uint64_t)bytes, size));
+	if (name != NULL)
+		strbuf_addf(text, ", name %s", name);
+	if (bytes_present(fd, part) < bytes)
+		strbuf_addf(text, ", ends beyond the device");
+	strbuf_addf(text, ": %s)",
+		    contents.len > 0                    ? strbuf_str(&contents)
+		    : blkid_partition_is_extended(part) ? "extended"
+							: "unknown contents");
+	return r;
+}
+
+static int
+describe_table(int fd, struct strbuf *text)
+{
+	blkid_probe p      = blkid_new_probe();
+	int         status = find_table(p, fd);
+	int         r      = status < 0 ? -EIO : 0;
+
+	if (status == 0) {
+		blkid_partlist list;
+
+		strbuf_addf(text, "%spartition table of type %s", separator(text),
+			    lookup(p, "PTTYPE"));
+		list = blkid_probe_get_partitions(p);
+		for (int i = 0; r == 0 && list && i < blkid_partlist_numof_partitions(list); i++)
+			r = describe_partition(fd, blkid_partlist_get_partition(list, i), text);
+	}
+	blkid_free_probe(p);
+	return r;
+}
+
+int
+blk_describe(const char *path, char **ret)
+{
+	_cleanup_(closep) int                fd   = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	char                                 magic[sizeof(BLOBSTORE_MAGIC)] = "";
+	ssize_t n = fd < 0 ? -1 : pread(fd, magic, sizeof(magic) - 1, 0);
+	int     r = n < 0 ? -errno : 0;
+
+	if (str_eq(magic, BLOBSTORE_MAGIC))
+		strbuf_addf(&text, "SPDK blobstore");
+	if (n > 0)
+		r = describe_superblocks(fd, NULL, &text) ?: describe_table(fd, &text);
+	if (r < 0)
+		return r;
+	if (text.len == 0 && text.error == 0) {
+		*ret = NULL;
+		return 0;
+	}
+	*ret = strbuf_take(&text);
+	return *ret != NULL ? 0 : -ENOMEM;
 }

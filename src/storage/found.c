@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "blockdev/blockdev.h"
 #include "common/size.h"
 #include "common/str.h"
 #include "ownership.h"
@@ -61,25 +62,21 @@ stor_lacks_rank(const struct stor_host *h, const struct stor_engine *e)
 	return valid != NULL && str_eq(valid, "false");
 }
 
-static char *
-found_on_block(const struct stor_host *h, const char *device)
+char *
+stor_found_on_block(const struct stor_host *h, const char *device)
 {
-	struct stor_fs_probe probe = {0};
-	struct stor_mount    m;
-	struct stat          st;
-	int                  r = h->ops->stat(h->ops, device, &st);
+	struct stor_mount m;
+	struct stat       st;
+	char             *text = NULL;
+	int               r    = h->ops->stat(h->ops, device, &st);
 
 	if (r == 0 && stor_find_mount_of_dev(h, st.st_rdev, NULL, &m) == 0)
 		return str_format("%s, mounted at %s", m.fstype, m.target);
 	if (r == 0)
-		r = h->ops->fs_probe(h->ops, device, &probe);
-	if (r == -EMEDIUMTYPE)
-		return strdup("data of several kinds");
+		r = blk_describe(device, &text);
 	if (r < 0)
 		return str_format("unknown: %s", strerror(-r));
-	if (probe.type[0] == '\0')
-		return strdup("no file system");
-	return str_format("%s%s%s", probe.type, probe.label[0] ? ", label " : "", probe.label);
+	return text != NULL ? text : strdup("no file system");
 }
 
 static int
@@ -89,7 +86,7 @@ add_block(const char *path, unsigned namespace_id, void *arg)
 		const struct stor_host *h;
 		struct strbuf           text;
 	} *all                       = arg;
-	_cleanup_(freep) char *found = found_on_block(all->h, path);
+	_cleanup_(freep) char *found = stor_found_on_block(all->h, path);
 
 	strbuf_addf(&all->text, "%s%s: %s", all->text.len > 0 ? "; " : "", path,
 		    found ? found : "out of memory");
@@ -109,7 +106,7 @@ stor_found_on(const struct stor_host *h, const struct stor_tier *t, const char *
 	int         r;
 
 	if (t->class == STOR_CLASS_KDEV)
-		return found_on_block(h, device);
+		return stor_found_on_block(h, device);
 	if (t->class == STOR_CLASS_NVME) {
 		r = hw_nvme_each_block(h->hw, device, add_block, &all);
 		if (r == 0 && all.text.len > 0)

@@ -62,7 +62,7 @@ mount_device(const struct stor_host *h, struct fault *f)
 
 	if (r < 0)
 		return fault_plain(f, r, "cannot mount control_metadata.device %s at %s: %s",
-				   h->meta_device, h->meta_path, strerror(-r));
+				   h->meta_device, h->meta_path, stor_mount_strerror(r));
 	return 0;
 }
 

@@ -157,3 +157,10 @@ stor_find_mount_of_dev(const struct stor_host *h, dev_t dev, const char *except,
 		return r;
 	return stor_mountinfo_find_dev(text, dev, except, ret) ? 0 : -ENOENT;
 }
+
+const char *
+stor_mount_strerror(int r)
+{
+	return r == -EROFS ? "the device is write-protected; make it writable and try again"
+			   : strerror(-r);
+}

@@ -32,16 +32,18 @@ struct stor_fs_info {
 	uint64_t magic; /* f_type */
 };
 
-/* What libblkid finds on a device. */
+/* What libblkid finds on a device. Only a device with neither `type` nor `table` can be blank. */
 struct stor_fs_probe {
 	char type[32];  /* "ext4"; empty when nothing is recognised */
 	char label[64]; /* empty when there is none */
+	char table[16]; /* type of the partition table: "gpt", "dos"; empty when there is none */
 };
 
 struct stor_ops {
 	bool (*is_root)(const struct stor_ops *o);
 	/* Contents of /proc/self/mountinfo in fresh memory. */
 	int (*read_mounts)(const struct stor_ops *o, char **ret);
+	/* Always for writing: -EROFS when the device is write-protected. */
 	int (*mount)(const struct stor_ops *o, const struct stor_mount_args *args);
 	int (*unmount)(const struct stor_ops *o, const char *target);
 	int (*stat)(const struct stor_ops *o, const char *path, struct stat *ret);
@@ -64,10 +66,10 @@ struct stor_ops {
 	int (*chown)(const struct stor_ops *o, const char *path, uid_t uid, gid_t gid);
 	int (*rename)(const struct stor_ops *o, const char *from, const char *to);
 	int (*fsync_dir)(const struct stor_ops *o, const char *path);
-	/* Removes a file or tree without crossing mounts; missing is success. */
+	/* Removes a file or tree; missing is success. -EBUSY when it is or contains a mount point. */
 	int (*remove_tree)(const struct stor_ops *o, const char *path);
-	/* Removes what is in a directory but the entry `except` (may be NULL), without crossing
-	 * mounts. */
+	/* Removes what is in a directory but the entry `except` (may be NULL). The directory may
+	 * be a mount point; -EBUSY when there is one below it. */
 	int (*clear_dir)(const struct stor_ops *o, const char *path, const char *except);
 	/* Creates or truncates a regular file and allocates its blocks. */
 	int (*make_file)(const struct stor_ops *o, const char *path, uint64_t size_bytes,

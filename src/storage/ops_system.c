@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/statfs.h>
 #include <sys/statvfs.h>
@@ -17,6 +18,7 @@
 
 #include "blockdev/blockdev.h"
 #include "common/fs.h"
+#include "common/fs_tree.h"
 #include "common/str.h"
 #include "ops.h"
 #include "pbin/pbin.h"
@@ -37,6 +39,15 @@ sys_read_mounts(const struct stor_ops *o, char **ret)
 	return fs_read_file("/proc/self/mountinfo", MOUNTINFO_MAX, ret, NULL);
 }
 
+static bool
+is_write_protected(const char *device)
+{
+	_cleanup_(closep) int fd = open(device, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	int                   read_only;
+
+	return fd >= 0 && ioctl(fd, BLKROGET, &read_only) == 0 && read_only != 0;
+}
+
 static int
 sys_mount(const struct stor_ops *o, const struct stor_mount_args *args)
 {
@@ -48,6 +59,7 @@ sys_mount(const struct stor_ops *o, const struct stor_mount_args *args)
 	(void)mnt_context_disable_helpers(cxt, 1); /* no mount.tmpfs of somebody else's */
 	(void)mnt_context_disable_mtab(cxt, 1);
 	(void)mnt_context_disable_canonicalize(cxt, 1);
+	(void)mnt_context_enable_rwonly_mount(cxt, 1); /* no second attempt with "ro" */
 	r = mnt_context_set_source(cxt, args->source);
 	if (r == 0)
 		r = mnt_context_set_target(cxt, args->target);
@@ -65,7 +77,7 @@ sys_mount(const struct stor_ops *o, const struct stor_mount_args *args)
 			r = -EIO;
 	}
 	mnt_free_context(cxt);
-	return r;
+	return r == -EACCES && is_write_protected(args->source) ? -EROFS : r;
 }
 
 static int
@@ -126,10 +138,13 @@ sys_fs_probe(const struct stor_ops *o, const char *device, struct stor_fs_probe 
 	if (r == 0)
 		r = blkid_probe_set_superblocks_flags(p, BLKID_SUBLKS_TYPE | BLKID_SUBLKS_LABEL);
 	if (r == 0)
+		r = blkid_probe_enable_partitions(p, 1);
+	if (r == 0)
 		r = blkid_do_safeprobe(p);
 	if (r == 0) {
 		probe_value(p, "TYPE", ret->type, sizeof(ret->type));
 		probe_value(p, "LABEL", ret->label, sizeof(ret->label));
+		probe_value(p, "PTTYPE", ret->table, sizeof(ret->table));
 	} else if (r == 1) { /* nothing found */
 		memset(ret, 0, sizeof(*ret));
 		r = 0;
@@ -244,22 +259,7 @@ sys_remove_tree(const struct stor_ops *o, const char *path)
 static int
 sys_clear_dir(const struct stor_ops *o, const char *path, const char *except)
 {
-	DIR           *dir = opendir(path);
-	struct dirent *d;
-	int            r = 0;
-
-	if (dir == NULL)
-		return -errno;
-	while (r == 0 && (d = readdir(dir)) != NULL) {
-		_cleanup_(freep) char *full = NULL;
-
-		if (str_eq(d->d_name, ".") || str_eq(d->d_name, "..") || str_eq(d->d_name, except))
-			continue;
-		full = str_format("%s/%s", path, d->d_name);
-		r    = full ? fs_remove_tree(full) : -ENOMEM;
-	}
-	(void)closedir(dir); /* nothing is left to do when it fails */
-	return r;
+	return fs_clear_dir(path, except);
 }
 
 static int

@@ -259,7 +259,7 @@ dcpm_mount(const struct stor_host *h, const struct stor_engine *e, struct fault 
 	r = h->ops->mount(h->ops, &args);
 	if (r < 0)
 		return fault_plain(f, r, "cannot mount %s with dax at %s: %s", e->scm_device,
-				   e->scm_mount, strerror(-r));
+				   e->scm_mount, stor_mount_strerror(r));
 	return 0;
 }
 

@@ -141,6 +141,8 @@ bool stor_mountinfo_find_dev(const char *text, dev_t dev, const char *except,
 int stor_find_mount(const struct stor_host *h, const char *target, struct stor_mount *ret);
 int stor_find_mount_of_dev(const struct stor_host *h, dev_t dev, const char *except,
 			   struct stor_mount *ret);
+/* What the error of a mount of a device means. */
+const char *stor_mount_strerror(int r);
 
 /* ---- SCM (scm_*.c) ---- */
 
@@ -211,6 +213,8 @@ char *stor_step_text(const struct stor_host *h, const struct stor_step *s);
  * holds. NULL: no memory. */
 char *stor_found_rank(const struct stor_host *h, const struct stor_engine *e);
 char *stor_found_on(const struct stor_host *h, const struct stor_tier *t, const char *device);
+/* The same for any block device, such as persistent memory or control_metadata.device. */
+char *stor_found_on_block(const struct stor_host *h, const char *device);
 
 /* Whether the superblock is missing, or says that the engine has not been given a rank. */
 bool stor_lacks_rank(const struct stor_host *h, const struct stor_engine *e);

@@ -176,6 +176,11 @@ struct bytes {
 #define SWAP(at)        BYTES((at) + 1024, "\1\0\0\0\xff"), BYTES((at) + 4086, "SWAPSPACE2")
 /* One partition of 2 MiB that starts at 1 MiB. */
 #define TABLE BYTES(446, "\0\0\0\0\x83\0\0\0\0\x08\0\0\0\x10\0\0"), BYTES(510, "\x55\xaa")
+/* The table of a larger disk: partition 1 has 32 MiB from 1 MiB, partition 2 starts at 64 MiB. */
+#define LARGE_TABLE                                                                                \
+	BYTES(446, "\0\0\0\0\x83\0\0\0\0\x08\0\0\0\0\1\0"                                          \
+		   "\0\0\0\0\x05\0\0\0\0\0\2\0\0\x10\0\0"),                                        \
+	    BYTES(510, "\x55\xaa")
 
 static void
 idle_data_is_protected(void **state)
@@ -188,6 +193,8 @@ idle_data_is_protected(void **state)
 	    {{TABLE, LUKS(MIB)}, "partition 1 of nvme0n1"},
 	    {{TABLE, SWAP(MIB)}, "partition 1 of nvme0n1"},
 	    {{TABLE}, NULL},
+	    {{LARGE_TABLE}, NULL},
+	    {{LARGE_TABLE, LUKS(MIB)}, "partition 1 of nvme0n1"},
 	    {{SWAP(0)}, NULL},
 	    {{BYTES(0, "SPDKBLOB"), TABLE, LUKS(MIB)}, NULL},
 	};

@@ -301,6 +301,22 @@ a_read_only_kdev_is_refused(void **state)
 }
 
 static void
+assert_protected_device_is_not_mounted(struct fix *x, const struct loop_dev *dev)
+{
+	struct fault      f = FAULT_INIT;
+	struct stor_mount m;
+	int               r;
+
+	assert_int_equal(ioctl(dev->fd, BLKROSET, &(int){1}), 0);
+	r = stor_meta_mount(&x->host, &f);
+	assert_int_equal(ioctl(dev->fd, BLKROSET, &(int){0}), 0); /* the flag outlives the test */
+	assert_int_equal(r, -EROFS);
+	assert_non_null(strstr(f.description, dev->path));
+	assert_non_null(strstr(f.description, "write-protected"));
+	assert_int_equal(stor_find_mount(&x->host, x->host.meta_path, &m), -ENOENT);
+}
+
+static void
 control_metadata_on_a_device(void **state)
 {
 	struct fix          x;
@@ -335,6 +351,7 @@ control_metadata_on_a_device(void **state)
 	/* after a reboot nothing is mounted; the check mounts what it needs */
 	assert_int_equal(stor_engine_unmount(&x.host, 0, NULL), 0);
 	assert_int_equal(umount2(x.host.meta_path, 0), 0);
+	assert_protected_device_is_not_mounted(&x, &dev);
 	assert_int_equal(stor_engine_check(&x.host, 0, &need, NULL), 0);
 	assert_true(!need.metadata && !need.scm && !need.superblock);
 	assert_all_well(&x, &force_req);
@@ -375,6 +392,54 @@ a_full_file_system_is_reported(void **state)
 }
 
 static void
+put(const char *path, off_t at, const char *data, size_t len)
+{
+	_cleanup_(closep) int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+
+	assert_int_equal(ftruncate(fd, 8 * (off_t)MIB), 0);
+	assert_int_equal(pwrite(fd, data, len, at), len);
+}
+
+#define PUT(path, at, text) put(path, at, text, sizeof(text) - 1)
+
+static void
+assert_found(struct fix *x, const char *device, const char *table, const char *want)
+{
+	struct stor_tier       t     = {.class = STOR_CLASS_KDEV};
+	_cleanup_(freep) char *found = stor_found_on(&x->host, &t, device);
+	struct stor_fs_probe   probe;
+
+	assert_string_equal(found, want);
+	assert_int_equal(stor_ops_system.fs_probe(&stor_ops_system, device, &probe), 0);
+	assert_string_equal(probe.table, table);
+}
+
+static void
+all_contents_of_a_device_are_named(void **state)
+{
+	struct fix             x;
+	_cleanup_(freep) char *disk = NULL;
+
+	fix_init(&x);
+	disk = fix_path(&x, "disk");
+	PUT(disk, 0, "SPDKBLOB");
+	assert_found(&x, disk, "", "SPDK blobstore");
+	PUT(disk, 0, "\0");
+	assert_found(&x, disk, "", "no file system");
+	PUT(disk, 510, "\x55\xaa");
+	assert_found(&x, disk, "dos", "partition table of type dos");
+	PUT(disk, 446, "\0\0\0\0\x83\0\0\0\0\x08\0\0\0\x10\0\0");
+	assert_found(&x, disk, "dos",
+		     "partition table of type dos, partition 1 (2.0 MiB: unknown contents)");
+	PUT(disk, 462, "\0\0\0\0\x83\0\0\0\0\x20\0\0\0\0\1\0");
+	PUT(disk, 4 * MIB, "LUKS\xba\xbe\0\1");
+	assert_found(&x, disk, "dos",
+		     "partition table of type dos, partition 1 (2.0 MiB: unknown contents), "
+		     "partition 2 (32 MiB, ends beyond the device: crypto_LUKS)");
+	fix_fini(&x);
+}
+
+static void
 a_failing_program_says_why(void **state)
 {
 	char *fails[]   = {(char *)"/bin/sh", (char *)"-c",
@@ -408,6 +473,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(all_contents_of_a_device_are_named),
 	    cmocka_unit_test(a_failing_program_says_why),
 	    cmocka_unit_test(a_failed_allocation_gives_space_back),
 	    cmocka_unit_test(a_tmpfs_has_the_configured_options),
