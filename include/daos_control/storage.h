@@ -224,10 +224,7 @@ struct daosctl_storage_format_req {
 int daosctl_storage_format(struct daosctl *c, const struct daosctl_storage_format_req *req,
 			   struct daosctl_storage_resp *ret, struct daosctl_error *e);
 
-/*
- * A forced format of named hosts, or of the only host of the context, refuses a copy of the system
- * database that other hosts may need. With discard set, the following formats destroy it.
- */
+/* Has no effect: a forced format saves the system database instead of refusing to destroy it. */
 void daosctl_set_discard_database(struct daosctl *c, bool discard);
 
 /* What a format would find and do on hosts where it is the same. */

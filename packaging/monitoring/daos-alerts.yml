@@ -83,6 +83,18 @@ groups:
       summary: Changes to the system database of {{ $labels.job }} fail.
       description: Read the leader's log. The file system of the system database may be full.
 
+  # The timestamp is 0 for a minute after each start. A replica without a leader saves nothing.
+  - alert: DaosBackupOld
+    expr: >-
+      time() - daos_mgmt_last_backup_timestamp_seconds > 2 * (daos_mgmt_backup_interval_seconds > 0) + 120
+      and daos_mgmt_has_leader == 1
+    for: 10m
+    labels:
+      severity: warning
+    annotations:
+      summary: Replica {{ $labels.instance }} has no recent backup of the system database.
+      description: Run dmg system health, and check the directory of the backups on that host.
+
   # The range bridges a change of leader. The alert ends two minutes after the rank is back.
   - alert: DaosRankFailed
     expr: >-

@@ -14,6 +14,7 @@ static const char *const live_keys[] = {
     "control_log_mask",
     "core_dump_filter",
     "disable_engine_auto_restart",
+    "disable_ms_backup",
     "engine_auto_restart_min_delay",
     "engine_ready_timeout",
     "firmware_helper_log_file",

@@ -216,6 +216,7 @@ struct cfg_server {
 	    engine_ready_timeout; /* our addition: seconds; 0 stands for the harness's own limit */
 
 	/* Our additions: periodic backups of the system database. 0 stands for the default. */
+	bool    disable_ms_backup;
 	char   *ms_backup_dir;
 	int64_t ms_backup_interval; /* seconds */
 	int64_t ms_backup_keep;

@@ -196,13 +196,10 @@ check_backup_number(struct cfg_check *c, const char *key, int64_t value)
 {
 	struct fault f = FAULT_INIT;
 
-	if (value < 0 || value > INT32_MAX)
-		(void)fault_plain(&f, -EINVAL, "%s must be 0 to %d (got %" PRId64 ")", key,
-				  INT32_MAX, value);
-	else if (value > 0 && str_empty(c->cfg->ms_backup_dir))
-		(void)fault_plain(&f, -EINVAL, "%s needs ms_backup_dir", key);
-	if (f.set)
-		cfg_check_report(c, key, NULL, &f);
+	if (value >= 0 && value <= INT32_MAX)
+		return;
+	(void)fault_plain(&f, -EINVAL, "%s must be 0 to %d (got %" PRId64 ")", key, INT32_MAX, value);
+	cfg_check_report(c, key, NULL, &f);
 }
 
 static void

@@ -164,7 +164,7 @@ ctl_diagnose(const struct ctl_survey *s, enum ctl_need need, struct ctl_diagnosi
 	count_replicas(s, &t);
 	if (s->n_replicas == 0) {
 		ret->outlook = explain_silence(s, &text);
-	} else if (t.led != NULL && t.led->is_deserted) {
+	} else if (t.led != NULL && t.led->is_superseded) {
 		ret->outlook = CTL_OUTLOOK_PERMANENT;
 		strbuf_addf(&text, "%s: %s", t.led->host, t.led->db_cause);
 	} else if (t.led == NULL) {

@@ -19,8 +19,8 @@ struct ctl_host_health {
 	const char       *host;    /* as it was dialed */
 	const char       *address; /* its name in the replica list, or NULL */
 	enum ctl_db_state db;
-	const char       *db_cause;    /* may be NULL */
-	bool              is_deserted; /* its members follow another database; see db_cause */
+	const char       *db_cause;      /* may be NULL */
+	bool              is_superseded; /* its members follow another database; see db_cause */
 	bool              is_leader;
 	uint64_t          leader_age_ms; /* UINT64_MAX: no contact with a leader */
 	uint64_t          members;

@@ -7,38 +7,28 @@
 
 #include "control/control_private.h"
 #include "control/one_system.h"
-#include "control/wipe_check.h"
 #include "ctl/ctl.pb-c.h"
 #include "health/health.pb-c.h"
 #include "mgmt/mgmt.pb-c.h"
 #include "mgmt/system.pb-c.h"
+#include "replicas/replicas.pb-c.h"
 
 #define RESULT_GOOD "CTL_SUCCESS"
 
-static int
-running_error(struct daosctl_error *e)
-{
-	struct fault f = FAULT_INIT;
-	int          r = fault_set(&f, FAULT_CLIENT_FORMAT_RUNNING_SYSTEM,
-				   "storage format invoked on a running system");
+#define WIPE_HOST "to wipe one host with its pool data, run dmg storage format --force -l "
 
-	fault_resolve(&f, "if hosts are new, name only those: dmg storage format -l HOST");
-	ctl_error_from_fault(e, &f);
-	return r;
-}
-
-/* A system runs as long as its engines do, also while no replica answers. */
+/* why and the step for single hosts are one sentence about the subject. */
 static int
-running_engine_error(const char *host, struct daosctl_error *e)
+refuse_running(const char *subject, const char *why, struct daosctl_error *e)
 {
 	struct fault f = FAULT_INIT;
 	int          r = fault_set(&f, FAULT_CLIENT_FORMAT_RUNNING_SYSTEM,
 				   "storage format invoked on a running system");
 
 	fault_resolve(&f,
-		      "an engine runs on %s, although its management service does not answer; "
-		      "check hostlist in daos_control.yml, and see dmg system health",
-		      host);
+		      "%.100s %s. To start again with a blank system, which loses all pools and their "
+		      "data, run dmg system stop and dmg system erase, then retry the format operation",
+		      subject, why);
 	ctl_error_from_fault(e, &f);
 	return r;
 }
@@ -98,8 +88,7 @@ probe_system(struct daosctl *c, const char *const *hosts, size_t n, struct syste
 struct host_check {
 	struct daosctl       *c;
 	bool                  reformat, replace;
-	bool                  is_wipe; /* each host must check that its copy is spare */
-	bool                  running; /* a named host is a replica of a running system */
+	const char           *replica; /* the first named host that serves a running system */
 	struct ctl_fold      *fold;
 	const char          **passed; /* NULL: the hosts were not checked one by one */
 	size_t                n_passed;
@@ -116,11 +105,10 @@ take_check(const char *host, const struct rpc_status *status, const ProtobufCMes
 	bool               bad_address =
 	    ctl_status_is_connection(status) && !ctl_status_is_retryable_connection(status);
 
-	if (check->r != 0)
+	if (check->r != 0 || check->replica != NULL)
 		return;
 	if (status->code == RPC_OK) {
-		check->running = true;
-		check->r       = running_error(check->e);
+		check->replica = ctl_arena_text(ctl_fold_memory(check->fold), host);
 	} else if (!shows_no_system(status) && (answered || bad_address || check->reformat)) {
 		check->r = -EREMOTEIO;
 		ctl_error_from_ms(check->e, status, &(struct ctl_sync_opts){0});
@@ -146,9 +134,29 @@ allow_rankless_engine(const char *host, const struct rpc_status *status,
 		if (m->engines[i]->rank != DAOSCTL_RANK_NIL || (!check->replace && !waits))
 			continue;
 		check->passed[check->n_passed++] = ctl_arena_text(ctl_fold_memory(check->fold), host);
-		check->r                         = 0;
+		check->replica                   = NULL;
 		return;
 	}
+}
+
+static int
+refuse_replica(const struct host_check *check)
+{
+	const char *why;
+
+	if (daosctl_host_count(check->c) > 1)
+		why = "is a running replica, which must be named alone. To add hosts, name only the new "
+		      "ones with -l; " WIPE_HOST "HOST";
+	else if (check->reformat)
+		why = "is a running replica, and its server has not confirmed that it saves the "
+		      "database first. To wipe it alone, upgrade that server (docs/upgrade.md)";
+	else if (check->replace)
+		why = "is a running replica whose engines all have their ranks. With --replace, name a "
+		      "host with an engine that has lost its rank; " WIPE_HOST "HOST";
+	else
+		why = "is a running replica, and none of its engines awaits a format. To add a host, "
+		      "name that one instead; " WIPE_HOST "HOST";
+	return refuse_running(check->replica, why, check->e);
 }
 
 static int
@@ -167,64 +175,71 @@ check_named_hosts(struct daosctl *c, struct host_check *check)
 	m.state_mask = DAOSCTL_STATE_ALL;
 	r = ctl_hosts_sync(c, "SystemQuery", &mgmt__mgmt_svc__descriptor, &m.base, NULL, 0,
 			   take_check, check, check->e);
-	if (r == 0 && check->running && !check->reformat && daosctl_host_count(c) == 1) {
+	if (r == 0 && check->replica != NULL && !check->reformat && daosctl_host_count(c) == 1) {
 		Health__HostStatusReq req = HEALTH__HOST_STATUS_REQ__INIT;
 
 		(void)ctl_hosts_sync(c, "HostStatus", &health__health_svc__descriptor, &req.base, NULL,
 				     0, allow_rankless_engine, check, NULL); /* the refusal stays */
-		if (check->r != 0 && check->replace) {
-			struct fault f = FAULT_INIT;
-
-			(void)fault_set(&f, FAULT_CLIENT_FORMAT_RUNNING_SYSTEM,
-					"storage format invoked on a running system");
-			fault_resolve(&f, "name a host with an engine that has lost its rank");
-			ctl_error_from_fault(check->e, &f);
-		}
 	}
+	if (r == 0 && check->replica != NULL)
+		return refuse_replica(check);
 	return r != 0 ? r : check->r;
 }
 
-/* -ENOTSUP, without an error: no host has told. One that was only slow still checks for itself. */
-static int
-check_wipe(struct daosctl *c, struct host_check *check)
+/* Servers up to release 0.4 do not save the database, so another replica must have it. */
+static void
+take_survival(const char *host, const struct rpc_status *status, const ProtobufCMessage *resp,
+	      void *arg)
 {
-	return c->discards_database ? 0 : ctl_check_wipe(c, &check->is_wipe, check->e);
+	const Replicas__ReplicaStatusResp *m = (const Replicas__ReplicaStatusResp *)resp;
+
+	*(bool *)arg = status->code == RPC_OK && (m->has_no_followers || m->n_group > 1);
+}
+
+/* Whether the database survives a forced format of the only host of the context. */
+static bool
+database_survives(struct daosctl *c)
+{
+	Replicas__ReplicaStatusReq req      = REPLICAS__REPLICA_STATUS_REQ__INIT;
+	bool                       survives = false;
+
+	req.sys     = ctl_readonly(ctl_client_sys(c->client));
+	req.routine = true;
+	(void)ctl_hosts_sync(c, "ReplicaStatus", &replicas__replica_svc__descriptor, &req.base, NULL, 0,
+			     take_survival, &survives, NULL); /* the next check reports a failure */
+	return survives;
 }
 
 /*
- * Decides whether the format may go on. Hosts that are no replicas may be added to a running system.
- * A forced format would destroy its ranks, so it needs hosts that were named explicitly, and a replica
- * must be named alone. A configured list of several hosts stands for a whole system.
+ * Refuses to format a running system, or two systems by force; each host decides all else. Hosts that are
+ * no replicas may be added to a running system. A forced format would destroy its ranks, so it needs hosts
+ * that were named explicitly, and a replica must be named alone.
  */
 static int
 check_format(struct daosctl *c, bool named, struct host_check *check)
 {
-	struct system_probe probe                             = {0};
-	char                engine_host[CTL_CENSUS_HOST_SIZE] = "";
-	int r = check->reformat ? ctl_find_running_engine(c, engine_host, check->e) : 0;
+	struct system_probe  probe = {0};
+	struct rpc_system_id id;
+	int                  r = check->reformat ? ctl_check_one_system(c, &id, check->e) : 0;
 
-	c->format_adds_hosts = false;
 	if (r == 0 && !named)
 		r = probe_system(c, NULL, 0, &probe, check->e);
 	c->format_adds_hosts = probe.running;
 	if (probe.running && (check->reformat || !probe.elsewhere))
-		return running_error(check->e);
-	if (r != 0)
+		return refuse_running("the configured host list",
+				      "belongs to a system whose management service runs. To add hosts, "
+				      "name only the new ones: dmg storage format -l HOST; " WIPE_HOST "HOST",
+				      check->e);
+	if (r != 0 || (!named && !probe.running))
 		return r;
-	if (!named && !str_empty(engine_host))
-		return running_engine_error(engine_host, check->e);
-	if (check->reformat && (named || daosctl_host_count(c) == 1)) {
-		r = check_wipe(c, check);
-		if (r != -ENOTSUP && (r != 0 || daosctl_host_count(c) == 1))
-			return r;
-	}
-	return named || probe.running ? check_named_hosts(c, check) : 0;
+	if (check->reformat && daosctl_host_count(c) == 1 && database_survives(c))
+		return 0;
+	return check_named_hosts(c, check);
 }
 
 void
 daosctl_set_discard_database(struct daosctl *c, bool discard)
 {
-	c->discards_database = discard;
 }
 
 int
@@ -369,8 +384,6 @@ daosctl_storage_format(struct daosctl *c, const struct daosctl_storage_format_re
 	check.c    = c;
 	check.fold = fold;
 	r          = check_format(c, req->check_hosts, &check);
-	if (check.is_wipe)
-		ctl_wipe_mark_request(&m.base);
 	if (r == 0 && (check.passed == NULL || check.n_passed > 0))
 		r = ctl_hosts_sync(c, "StorageFormat", &ctl__ctl_svc__descriptor, &m.base,
 				   check.passed, check.n_passed, take_format, &check, e);

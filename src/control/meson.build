@@ -71,5 +71,4 @@ room_sources = files(
   'telemetry.c',
   'trust.c',
   'wait.c',
-  'wipe_check.c',
 )

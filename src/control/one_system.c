@@ -21,7 +21,7 @@
 
 struct claim {
 	uint64_t value;
-	char     host[CTL_CENSUS_HOST_SIZE];
+	char     host[320];
 };
 
 /* The first value that a host has named, and one that differs. */
@@ -31,7 +31,7 @@ struct claims {
 
 struct census {
 	struct daosctl *c;
-	struct claims   systems, databases, engines;
+	struct claims   systems, databases;
 	uint64_t        begin_ms, answered_ms; /* 0: nobody has answered */
 	bool            done, has_timeout;
 };
@@ -59,7 +59,6 @@ on_result(size_t index, const char *host, const struct rpc_status *status,
 	x->has_timeout = x->has_timeout || status->fault.code == FAULT_CLIENT_RPC_TIMEOUT;
 	if (status->code != RPC_OK)
 		return;
-	add_claim(&x->engines, m->has_ready_engine, host);
 	if (m->state == REPLICAS__STATE__RUNNING && m->history != NULL) {
 		add_claim(&x->systems, m->history->lineage, host);
 		add_claim(&x->databases, m->history->id ?: m->history->lineage, host);
@@ -164,17 +163,6 @@ check_hosts(struct daosctl *c, struct census *ret, struct daosctl_error *e)
 			      "; dmg system health shows which one each host follows", e);
 	*ret = x;
 	return 0;
-}
-
-int
-ctl_find_running_engine(struct daosctl *c, char ret_host[CTL_CENSUS_HOST_SIZE],
-			struct daosctl_error *e)
-{
-	struct census x = {0};
-	int           r = check_hosts(c, &x, e);
-
-	(void)snprintf(ret_host, CTL_CENSUS_HOST_SIZE, "%s", x.engines.first.host);
-	return r;
 }
 
 int

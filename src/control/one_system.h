@@ -12,9 +12,5 @@
  */
 int ctl_check_one_system(struct daosctl *c, struct rpc_system_id *ret, struct daosctl_error *e);
 
-#define CTL_CENSUS_HOST_SIZE 320
-/* The same check. ret_host is one whose engine runs, or empty. */
-int ctl_find_running_engine(struct daosctl *c, char ret_host[CTL_CENSUS_HOST_SIZE],
-			    struct daosctl_error *e);
 /* Until it is called with NULL, servers of another system or database refuse the context's requests. */
 void ctl_pin_system(struct daosctl *c, const struct rpc_system_id *id);

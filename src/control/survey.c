@@ -89,7 +89,7 @@ take_status(struct probe *p, const Health__HostStatusResp *m)
 	h->address       = ctl_arena_text(memory, m->address);
 	h->db            = states[db->state];
 	h->db_cause      = ctl_arena_text(memory, db->cause);
-	h->is_deserted   = db->deserted;
+	h->is_superseded = db->deserted;
 	h->is_leader     = db->is_leader;
 	h->leader_age_ms = db->leader_age_ms;
 	h->members       = db->members;

@@ -15,6 +15,7 @@
 #include "common/user_file.h"
 #include "system/backup_private.h"
 #include "system/db_private.h"
+#include "system/seed_private.h"
 
 #define MAGIC    "DAOSBKUP"
 #define FORMAT   1
@@ -44,8 +45,9 @@ pack_without_secrets(const struct sys_state *state, void **ret, size_t *ret_len)
 	return r;
 }
 
-int
-sys_backup_pack(const struct sys_db *db, const char *system, uint8_t **ret, size_t *ret_len)
+static int
+pack(const struct sys_state *state, const struct sys_generation *g, const char *system,
+     uint64_t time_ms, uint8_t **ret, size_t *ret_len)
 {
 	Admin__BackupFile      file     = ADMIN__BACKUP_FILE__INIT;
 	struct header          header   = {.magic = MAGIC};
@@ -53,16 +55,16 @@ sys_backup_pack(const struct sys_db *db, const char *system, uint8_t **ret, size
 	Sysdb__Generation      generation;
 	uint8_t               *data;
 	size_t                 len;
-	int                    r = pack_without_secrets(&db->state, &snapshot, &file.snapshot.len);
+	int                    r = pack_without_secrets(state, &snapshot, &file.snapshot.len);
 
 	if (r < 0)
 		return r;
-	sys_generation_to_pb(&db->generation, &generation);
+	sys_generation_to_pb(g, &generation);
 	file.generation    = &generation;
 	file.format        = FORMAT;
 	file.system        = (char *)(uintptr_t)system; /* only packed */
-	file.time_ns       = loop_wall_ms(db->l) * 1000000;
-	file.lineage       = db->generation.system_id;
+	file.time_ns       = time_ms * 1000000;
+	file.lineage       = g->system_id;
 	file.snapshot.data = snapshot;
 
 	len = admin__backup_file__get_packed_size(&file);
@@ -77,6 +79,19 @@ sys_backup_pack(const struct sys_db *db, const char *system, uint8_t **ret, size
 	*ret     = data;
 	*ret_len = sizeof(header) + len;
 	return 0;
+}
+
+int
+sys_backup_pack(const struct sys_db *db, const char *system, uint8_t **ret, size_t *ret_len)
+{
+	return pack(&db->state, &db->generation, system, loop_wall_ms(db->l), ret, ret_len);
+}
+
+int
+sys_backup_repack(const struct sys_backup *b, const char *system, uint64_t time_ms, uint8_t **ret,
+		  size_t *ret_len)
+{
+	return pack(&b->state, &b->generation, system, time_ms, ret, ret_len);
 }
 
 /* Unlike fs_read_file(), it waits for the writer of a pipe. */
@@ -197,6 +212,23 @@ sys_backup_read(const char *path, struct sys_backup **ret, struct fault *f)
 	}
 	if (r < 0)
 		return r;
+	if (b->generation.system_id == 0)
+		b->generation.system_id =
+		    sys_identity_parse(sys_state_attr(&b->state, SYS_ATTR_SYSTEM_ID));
+	*ret = TAKE_PTR(b);
+	return 0;
+}
+
+int
+sys_backup_from_dir(const char *dir, struct sys_backup **ret, struct fault *f)
+{
+	_cleanup_(sys_backup_freep) struct sys_backup *b = calloc(1, sizeof(*b));
+	int r = b != NULL ? sys_state_load(dir, &b->state, f) : -ENOMEM;
+
+	if (r < 0)
+		return r;
+	b->kind = SYS_BACKUP_SNAPSHOT;
+	(void)sys_generation_read(dir, &b->generation, NULL); /* else it is not known */
 	if (b->generation.system_id == 0)
 		b->generation.system_id =
 		    sys_identity_parse(sys_state_attr(&b->state, SYS_ATTR_SYSTEM_ID));

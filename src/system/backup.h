@@ -27,8 +27,14 @@ enum sys_backup_kind {
  * -EPROTO: it is damaged, compressed or too new; f names it.
  */
 int sys_backup_read(const char *path, struct sys_backup **ret, struct fault *f);
+/* Reads a closed database with its whole log applied. -ENOENT: dir holds none. */
+int sys_backup_from_dir(const char *dir, struct sys_backup **ret, struct fault *f);
 int sys_backup_from_upstream(const struct sys_image *img, struct sys_backup **ret, struct fault *f);
 void sys_backup_freep(struct sys_backup **b);
+
+/* As sys_backup_pack(), for what has been read. */
+int sys_backup_repack(const struct sys_backup *b, const char *system, uint64_t time_ms,
+		      uint8_t **ret, size_t *ret_len);
 
 enum sys_backup_kind sys_backup_kind(const struct sys_backup *b);
 /* Appends indented lines for the administrator; with `members`, also one for each rank. */

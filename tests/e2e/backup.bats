@@ -153,10 +153,27 @@ has_failed_twice() { [ "$(grep -c 'periodic backup in' "$H/log/server.out")" -ge
 	[ "$(last_backup)" -ge "$(stat -c %Y "$H/notices")" ]
 }
 
+@test "periodic backups go to the state directory unless a key turns them off" {
+	new_host
+	TELEMETRY_PORT=$(free_port)
+	config_line "telemetry_port: $TELEMETRY_PORT"
+	config_line 'ms_backup_interval: 1'
+	export STATE_DIRECTORY=$H/state
+	start_server --auto-format
+	wait_until 20 has_saved 1
+	[[ $(saved | head -n 1) == "$H"/state/backups/*.backup ]]
+	http_get /metrics | grep -x 'daos_mgmt_backup_interval_seconds 1'
+	stop_server
+	config_line 'disable_ms_backup: true'
+	start_server
+	await_ranks 1
+	http_get /metrics | grep -x 'daos_mgmt_backup_interval_seconds 0'
+	dmg system health
+}
+
 @test "a periodic backup brings the system back after the only replica lost its storage" {
 	new_hosts 2 1
 	on 1 config_line 'ms_backup_keep: 2'
-	fails 'needs ms_backup_dir' "$BIN/daos_server" config check -o "$H/1/conf/server.yml"
 	on 1 config_line "ms_backup_dir: $H/saved"
 	on 1 config_line 'ms_backup_interval: 1'
 	mkdir "$H/saved"

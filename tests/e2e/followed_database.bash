@@ -3,8 +3,6 @@
 
 follows() { sed -n 's/^# database: //p' "$H/scm0/superblock"; }
 list_hosts() { sed -i "s/^hostlist:.*/hostlist: ['$NET.[$1]:$PORT']/" "$H/conf/control.yml"; }
-# has_waiting_connections N: N servers have connections that they have not accepted.
-has_waiting_connections() { [ "$(ss -Hltn "sport = :$PORT" | awk '$2 > 0' | wc -l)" -ge "$1" ]; }
 
 # start_system N: host 1 is the only replica of the first N hosts. There is one more.
 start_system() {

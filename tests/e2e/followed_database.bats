@@ -140,16 +140,15 @@ teardown() { end_hosts; }
 	[ "$(on 1 attr v)" = prod ]
 }
 
-@test "a host list of one host is checked like a named host" {
+@test "a host list of one host is formatted by force like a named host" {
 	start_system 2
 	on 1 stop_server
 	rm "$H/1/scm0/superblock"
 	on 1 start_server
 	on 1 wait_until 20 await_format
 	on 1 list_hosts 1
-	run -1 on 1 dmg storage format --force
-	[[ $output == *"code = 509"*"has not opened its copy"* ]]
-	on 1 dmg storage format --force --discard-database
+	run -0 on 1 dmg storage format --force
+	[[ $output == *"saved the system database as"* ]]
 }
 
 @test "the advice undoes a mistaken replacement in a new system" {

@@ -377,11 +377,12 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	[[ $(grep -o 'Fix: .*' "$H/report") != *restore* ]]
 }
 
-@test "a forced format keeps the database after the engines were reordered" {
+@test "a forced format saves the database after the engines were reordered" {
 	new_system 2
 	stop_server
 	config_set 's/scm0$/scm2/; s/scm1$/scm0/; s/scm2$/scm1/'
 	start_server
-	run -1 dmg storage format --force -l 127.0.0.1
-	[[ $output == *"code = 509"*"has not opened its copy"* ]]
+	run -0 dmg storage format --force -l 127.0.0.1
+	[[ $output == *"saved the system database as $H/run/backups/"* ]]
+	"$BIN/daos_server" ms verify "$H"/run/backups/*.backup | grep 'Ranks: 2'
 }

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# A forced format spares what other hosts need.
+# An erase and a forced format save the system database, and no refusal of them is a dead end.
+# shellcheck disable=SC2030,SC2031 # each case has its own variables
 bats_require_minimum_version 1.5.0
 load lib
 load generations
@@ -8,141 +9,166 @@ load followed_database
 
 teardown() { end_hosts; }
 
-@test "one replica is wiped while the others keep a majority" {
+# saved_by I: the file that $output names for host I.
+saved_by() { sed -n "s/.*$NET.$1:$PORT: .*saved the system database as \([^ ;]*\).*/\1/p" <<<"$output"; }
+# wipe I [OPTION…]: the host says where it has saved a backup that has all ranks.
+wipe() {
+	run -0 on "$1" dmg storage format --force -l "$NET.$1" "${@:2}"
+	echo "$output"
+	"$BIN/daos_server" ms verify "$(saved_by "$1")" | grep -E 'Ranks: [1-9]'
+	grep -F "$(saved_by "$1")" "$H/$1/log/server.log"
+}
+names_both_ways() { [[ $output == *"code = 509"*"$1"*"--force -l"*"loses all pools"*"dmg system stop"*"dmg system erase"* ]]; }
+
+@test "a running system is refused with the reason and both ways on; one replica is wiped" {
 	new_hosts_system 3
 	dmg system set-attr v:prod
+	run -1 dmg storage format --force
+	names_both_ways 'the configured host list'
+	run -1 dmg storage format -l "$NET.2"
+	names_both_ways "$NET.2:$PORT is a running replica, and none of its engines"
+	[[ $output != *"format -l"* ]]
+	run -1 dmg storage format --force -l "$NET.[1-3]"
+	names_both_ways 'must be named alone'
+	run -1 dmg storage format --discard-database -l "$NET.3"
+	[[ $output == *"needs --force"* ]]
+	dmg storage format --force --dry-run -l "$NET.1"
+	[ ! -e "$H/1/run/backups" ]
+
 	wait_until 20 converged 3
-	on 3 stop_server
-	run -1 dmg storage format --force -l "$NET.1"
-	[[ $output == *"code = 509"*"no majority"* && $output != *erase* ]]
-	on 3 start_server
-	wait_until 20 converged 3
-	dmg storage format --force -l "$NET.1"
+	wipe 1 --discard-database
 	wait_until 60 converged 3
 	on 1 wait_until 30 engines_ready 1
 	[ "$(on 1 attr v)" = prod ]
 }
 
-@test "of forced formats at the same time at most one passes, and none beside a maintenance" {
-	local pids=() pid passed=0
-	new_hosts_system 3
-	dmg system set-attr v:prod
-	dmg system maintenance enter "$NET.3"
-	wait_until 20 converged 3
-	run -1 dmg storage format --force -l "$NET.2"
-	[[ $output == *"no majority"*"from maintenance"* ]]
-	dmg system maintenance exit "$NET.3"
-	wait_until 20 converged 3
-
-	# Each dmg gets its first answer when the servers continue, so all checks overlap.
-	kill -STOP "${HOSTS[@]}"
-	for i in 1 2 3; do
-		dmg storage format --force -l "$NET.$i" 3>&- &
-		pids+=($!)
-	done
-	wait_until 20 has_waiting_connections 3
-	kill -CONT "${HOSTS[@]}"
-	for pid in "${pids[@]}"; do
-		if wait "$pid"; then passed=$((passed + 1)); fi
-	done
-	[ "$passed" -le 1 ]
-	wait_until 60 converged 3
-	[ "$(attr v)" = prod ]
-}
-
-@test "the only replica of other hosts is not wiped" {
+@test "the only replica is wiped, and another host restores what it has saved" {
 	start_system 2
-	run -1 on 1 dmg storage format --force -l "$NET.1"
-	[[ $output == *"code = 509"*"the only copy"* && $output != *erase* ]]
-}
-
-@test "the only replica is not wiped while its database is closed" {
-	start_system 2
-	dmg system set-attr v:kept
+	on 1 dmg pool create --scm-size 32MB --ranks "$(rank_of 2)" tank
+	on 1 dmg system set-attr v:last
+	on 2 stop_server
+	wipe 1
 	on 1 stop_server
-	mv "$H/1/scm0/superblock" "$H/1/superblock"
-	on 1 start_server
-	on 1 wait_until 20 await_format
-	run -1 dmg storage format --force -l "$NET.1"
-	[[ $output == *"code = 509"*"has not opened its copy"* ]]
-	on 1 stop_server
-	mv "$H/1/superblock" "$H/1/scm0/superblock"
-	on 1 start_server
-	wait_until 20 has_leader
-	[ "$(on 1 attr v)" = kept ]
+	on 2 list_replicas 2
+	on 2 ms restore -f -p "$(saved_by 1)"
+	on 2 start_server
+	on 2 wait_until 30 engines_ready 1
+	[ "$(on 2 attr v)" = last ]
+	on 2 dmg pool query tank
 }
 
-@test "a replica whose database is closed is wiped while the others have a majority" {
-	new_hosts_system 3
-	on 3 stop_server
-	rm "$H/3/scm0/superblock"
-	on 3 start_server
-	on 3 wait_until 20 await_format
-	dmg storage format --force -l "$NET.3"
-	wait_until 30 converged 3
-}
-
-@test "a forced format of the host list spares running engines while no replica answers" {
-	start_system 2
-	engine=$(on 2 engine_pids)
-	on 1 stop_server
-	on 2 list_hosts 1-2
-	run -1 on 2 dmg storage format --force
-	[[ $output == *"code = 509"*"an engine runs on $NET.2"* ]]
-	kill -0 "$engine"
-}
-
-@test "the last copy is not wiped while a member follows it" {
-	new_hosts_system 3
-	for i in 1 2; do
-		on "$i" stop_server
-		mv "$H/$i/scm0/control_raft" "$H/$i/lost"
-	done
-	on 3 stop_server
-	each_host start_server
-	on 3 wait_until 20 logged 'has no leader'
-	run -1 dmg storage format --force -l "$NET.3"
-	[[ $output == *"code = 509"*"no majority"* ]]
-}
-
-@test "a copy without a leader is not wiped while all other hosts are off" {
+@test "a copy is saved without a quorum, closed, on a host that is no replica, and damaged" {
 	new_hosts_system 3
 	each_host stop_server
+	cp -a "$H/1/scm0" "$H/1/damaged"
 	on 3 start_server
 	on 3 wait_until 20 logged 'has no leader'
-	run -1 dmg storage format --force -l "$NET.3"
-	[[ $output == *"code = 509"*"no majority"*"is given up"*"add --discard-database"* ]]
-	[[ $output != *"on another host"* ]] # a second copy is no quorum
-	run -1 dmg storage format --discard-database -l "$NET.3"
-	[[ $output == *"needs --force"* ]]
-	dmg storage format --force --discard-database --dry-run -l "$NET.3"
-	[ -e "$H/3/scm0/control_raft" ]
-	dmg storage format --force --discard-database -l "$NET.3"
+	wipe 3
 	[ ! -e "$H/3/scm0/control_raft" ]
-	[ -e "$H/1/scm0/control_raft" ]
-}
+	on 3 stop_server
 
-@test "a replaced replica is not wiped once its successor is lost" {
-	replace_the_replica
-	run -1 on 1 dmg system set-attr v:lost
-	on 2 stop_server
-	rm -r "$H/2/scm0/control_raft"
+	rm "$H/2/scm0/superblock"
+	cp -a "$H/2/scm0/control_raft" "$H/2/scm0/control_raft.old"
 	on 2 start_server
-	on 1 stop_server
-	on 1 start_server
-	on 1 wait_until 20 reports HOST_OTHER_DATABASE "$NET.2:$PORT"
-	run -1 on 1 dmg storage format --force -l "$NET.1"
-	[[ $output == *"code = 509"* ]]
-}
+	wipe 2
+	[[ $output == *"saved the older database $H/2/scm0/control_raft.old as"* ]]
+	on 2 stop_server
 
-@test "the only copy is not wiped while it is damaged" {
-	start_system 2
+	on 1 list_replicas 2
+	on 1 start_server
+	wipe 1
 	on 1 stop_server
-	find "$H/1/scm0/control_raft" -type f -exec shred -n 1 -x {} +
+
+	rm -r "$H/1/scm0"
+	find "$H/1/damaged/control_raft" -type f -exec shred -n 1 -x {} +
+	cp -a "$H/1/damaged" "$H/1/scm0"
+	on 1 list_replicas 1
 	on 1 start_server
 	on 1 wait_until 20 logged 'ERROR.*system database'
-	run -1 on 1 dmg storage format --force -l "$NET.1"
-	[[ $output == *"code = 509"*"has not opened its copy"* ]]
+	run -0 on 1 dmg storage format --force -l "$NET.1"
+	[[ $output =~ "the system database is damaged; saved its files in "([^[:space:]]*) ]]
+	cmp "$H/1/damaged/control_raft/generation" "${BASH_REMATCH[1]}/generation"
+}
+
+@test "a save avoids the storage, is bounded, and does not stop the format if it fails" {
+	local i
+	start_system 1
+	on 1 stop_server
+	ln -s scm0 "$H/1/link"
+	on 1 config_line "ms_backup_dir: $H/1/link/new/saved"
+	mkdir -p "$H/state/backups"
+	for i in {10..49}; do
+		touch "$H/state/backups/daos_server-$HOSTNAME-final-n00000000$i-20000101T000000Z.backup"
+	done
+	STATE_DIRECTORY=$H/state on 1 start_server
+	wipe 1 --wait
+	[[ $(saved_by 1) == "$H"/state/backups/*-n0000000050-* && $output == *"inside the storage"* ]]
+	[ "$(find "$H/state/backups" -name '*-final-*' | wc -l)" = 32 ]
+
+	rm -r "$H/state/backups"
+	touch "$H/state/backups" "$H/1/run/backups"
+	run -0 on 1 dmg storage format --force -l "$NET.1" --wait
+	[[ $output == *"could not save the system database"*"$H/state/backups: Not a directory"* ]]
+}
+
+@test "an erase saves every copy, and a restore undoes it" {
+	local erase i
+	new_hosts_system 4
+	dmg pool create --scm-size 32MB tank
+	dmg system set-attr v:last
+	dmg system stop
+	cp -a "$H/1/scm0/control_raft" "$H/4/scm0"
+	run -0 dmg system erase
+	echo "$output"
+	for i in 1 2 3 4; do
+		"$BIN/daos_server" ms verify "$(saved_by $i)" | grep ' tank$'
+	done
+	erase=$(saved_by 1)
+	each_host stop_server
+	for i in 1 2 3 4; do mv "$H/$i/scm0/superblock"{.erased,}; done
+	on 1 ms restore -f -p "$erase"
+	each_host start_server
+	await_ranks 4
+	[ "$(attr v)" = last ]
+	dmg pool query tank
+}
+
+@test "after an erase without the first replica, the messages name the list to edit" {
+	local format i
+	new_hosts_system 3
+	dmg system stop
+	kill_host 1
+	list_hosts 2-3
+	wait_until 20 has_leader 1
+	dmg system exclude --ranks "$(rank_of 1)"
+	dmg system replica remove "$NET.1"
+	run -0 dmg system erase
+	[[ $output == *"$NET.1:$PORT"*mgmt_svc_replicas* ]]
+	for i in 2 3; do on $i wait_until 20 await_format; done
+	"$DMG" -o "$H/conf/control.yml" storage format --wait &>"$H/format.out" 3>&- &
+	format=$!
+	run wait_until 40 grep "$NET.1:$PORT.*mgmt_svc_replicas" "$H/format.out"
+	kill "$format"
+	[ "$status" = 0 ]
+	run -1 dmg system health
+	[[ $output == *mgmt_svc_replicas* ]]
+	for i in 2 3; do
+		on $i stop_server
+		on $i list_replicas 2
+		on $i start_server
+	done
+	wait_until 30 all_joined 2
+}
+
+@test "a forced format of the host list starts again while no replica has a database" {
+	start_system 2
+	on 1 stop_server KILL
+	find "$H/1/scm0" -mindepth 1 -delete
+	on 1 start_server
+	list_hosts 1-2
+	run -0 dmg storage format --force --wait
+	[[ $output == *"destroyed rank"* && $output != *saved* ]]
+	all_joined 2
 }
 
 @test "a forced format of the host list spares a stopped member of another system" {
@@ -180,62 +206,12 @@ teardown() { end_hosts; }
 	[ "$(dmg_json system get-attr | jq '.response.attributes | length')" = 0 ]
 }
 
-@test "the only copy is not wiped on a host that its list no longer makes a replica" {
-	start_system 2
-	on 1 stop_server
-	on 1 list_replicas 2
-	on 1 start_server
-	run -1 on 1 dmg storage format --force -l "$NET.1"
-	[[ $output == *"code = 509"*"has not opened its copy"* ]]
-
-	on 3 list_replicas 3 # nor do the replicas of another system stand in for it
-	on 3 start_server --auto-format
-	on 3 await_ranks 1
-	on 1 stop_server
-	on 1 list_replicas 3
-	on 1 start_server
-	run -1 on 1 dmg storage format --force -l "$NET.1"
-	[[ $output == *"code = 509"*"has not opened its copy"* ]]
-}
-
 @test "a clone that is no replica is wiped while the replicas run" {
 	start_system 2
 	cp -a "$H/1/scm0/." "$H/3/scm0"
 	on 3 start_server
 	on 3 dmg storage format --force -l "$NET.3"
 	[ ! -e "$H/3/scm0/control_raft" ]
-}
-
-@test "a moved copy is not wiped before its members have come over" {
-	start_system 3
-	on 1 stop_server KILL
-	cp -a "$H/1/scm0/." "$H/4/scm0"
-	on 4 list_replicas 4
-	on 4 start_server
-	on 4 dmg system set-attr moved:1
-	run -1 on 4 dmg storage format --force -l "$NET.4"
-	[[ $output == *"code = 509"*"the only copy"* ]]
-}
-
-@test "a copy that its list leaves out is wiped only while its group runs" {
-	new_hosts_system 3
-	each_host stop_server
-	on 3 list_replicas 3
-	on 3 start_server
-	on 3 wait_until 30 logged 'neither serves nor forwards'
-	run -1 on 3 dmg storage format --force -l "$NET.3"
-	[[ $output == *"code = 509"*"has not opened its copy"* ]]
-}
-
-@test "the only copy is not wiped together with another host" {
-	start_system 2
-	on 3 start_server
-	on 1 stop_server
-	rm "$H/1/scm0/superblock"
-	on 1 start_server
-	run -1 on 1 dmg storage format --force -l "$NET.1,$NET.3"
-	[[ $output == *"code = 509"*"has not opened its copy"* ]]
-	[ ! -e "$H/3/scm0/superblock" ]
 }
 
 @test "a forced format spares storage on which an engine of another server runs" {
@@ -269,49 +245,4 @@ teardown() { end_hosts; }
 	umount --lazy "$H/3/scm0"
 	[[ $status = 1 && $output == *"that server runs on this machine"* ]]
 	[ -e "$H/2/scm0/daos_sys/smd" ]
-}
-
-@test "the only copy is not wiped when its host answers the check too late" {
-	local format
-	start_system 2
-	on 2 stop_server
-	on 1 stop_server
-	mv "$H/1/scm0/superblock" "$H/1/superblock"
-	on 1 start_server
-	on 1 wait_until 20 await_format
-	kill -STOP "${HOSTS[1]}"
-	on 1 dmg storage format --force -l "$NET.1" >"$H/format.out" 2>&1 3>&- &
-	format=$!
-	has_connected_again() { ss -Hltn "src $NET.1:$PORT" | awk '$2 > 1 { found = 1 } END { exit !found }'; }
-	run wait_until 40 has_connected_again
-	kill -CONT "${HOSTS[1]}"
-	[ "$status" = 0 ]
-	status=0
-	wait $format || status=$?
-	[ "$status" = 1 ]
-	grep -q 'invoked on a running system' "$H/format.out"
-	[ -d "$H/1/scm0/control_raft" ]
-}
-
-@test "the only copy is not wiped while the other host is excluded" {
-	local rank
-	start_system 2
-	rank=$(rank_of 2)
-	on 1 dmg system stop --force --ranks "$rank"
-	on 1 dmg system exclude --ranks "$rank"
-	run -1 on 1 dmg storage format --force -l "$NET.1"
-	[[ $output == *"code = 509"*"the only copy"* ]]
-}
-
-@test "the advice for one of two replicas leads to its wipe" {
-	new_hosts 3 3
-	each_host start_server --auto-format
-	on 1 wait_until 30 all_joined 3
-	on 1 dmg system set-attr v:kept
-	on 1 wait_until 30 dmg system replica remove "$NET.3"
-	is_refused_with() { [[ $(on 1 dmg storage format --force --dry-run -l "$NET.2" 2>&1) == *"$1"* ]]; }
-	wait_until 30 is_refused_with "dmg system replica remove $NET.2"
-	on 1 dmg system replica remove "$NET.2:$PORT"
-	on 1 wait_until 30 dmg storage format --force -l "$NET.2"
-	[ "$(on 1 attr v)" = kept ]
 }

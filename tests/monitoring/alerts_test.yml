@@ -22,6 +22,24 @@ tests:
   promql_expr_test:
   - {expr: 'max_over_time(ALERTS{alertstate="firing"}[30m])', eval_time: 30m, exp_samples: []}
 
+- name: backups have stopped on a; b has restarted; they are off on c
+  interval: 1m
+  input_series:
+  - {series: 'daos_mgmt_has_leader{job="daos",instance="a"}', values: 1x60}
+  - {series: 'daos_mgmt_backup_interval_seconds{job="daos",instance="a"}', values: 600x60}
+  - {series: 'daos_mgmt_last_backup_timestamp_seconds{job="daos",instance="a"}', values: 1x60}
+  - {series: 'daos_mgmt_has_leader{job="daos",instance="b"}', values: 1x60}
+  - {series: 'daos_mgmt_backup_interval_seconds{job="daos",instance="b"}', values: 600x60}
+  - {series: 'daos_mgmt_last_backup_timestamp_seconds{job="daos",instance="b"}', values: 0+60x37 0 0 0 2460+60x19}
+  - {series: 'daos_mgmt_has_leader{job="daos",instance="c"}', values: 1x60}
+  - {series: 'daos_mgmt_backup_interval_seconds{job="daos",instance="c"}', values: 0x60}
+  - {series: 'daos_mgmt_last_backup_timestamp_seconds{job="daos",instance="c"}', values: 0x60}
+  promql_expr_test:
+  - {expr: 'count(ALERTS{alertname="DaosBackupOld"})', eval_time: 20m, exp_samples: []}
+  - expr: count by (instance) (ALERTS{alertname="DaosBackupOld",alertstate="firing"})
+    eval_time: 40m
+    exp_samples: [{labels: '{instance="a"}', value: 1}]
+
 - name: a crash is reported for an hour
   interval: 1m
   input_series:

@@ -1,9 +1,7 @@
 /* The inputs: faults, mistakes and commands. Each picks its own hosts, and does nothing if none fits. */
-#include "control/wipe_check.h"
 #include "sim.h"
 
 #define CHOICE_MS 5000
-#define ASKED_MS  10000 /* by then a replica has asked a new member */
 #define YEAR_S    (365LL * 86400)
 
 static struct host *
@@ -406,127 +404,14 @@ force_format(struct world *w)
 		host_format(w, &w->hosts[i], SRV_LIFE_RESUME_FORCED);
 }
 
-/* One step of a host's forced format: it begins, asks a voter, decides, or erases. Returns false at its end. */
-static bool
-advance_wipe(struct world *w, struct host *h, struct ctl_wipe *check, size_t step)
-{
-	struct answer a;
-
-	if (step == 0) {
-		h->is_being_wiped = true;
-		host_answer(w, h, h->index, &a);
-		ctl_wipe_init(check, &a.resp);
-	} else if (step <= check->n_others) {
-		const struct host *other = &w->hosts[check->others[step - 1][1] - '0'];
-
-		host_answer(w, other, h->index, &a);
-		if (reaches(w, h, other))
-			ctl_wipe_count(check, step - 1, &a.resp);
-	} else {
-		bool allowed = ctl_wipe_decide(check, addresses[h->index], NULL) == 0;
-
-		note(w, "the forced format of h%u %s", h->index, allowed ? "passes" : "is refused");
-		w->coverage->wipes += allowed && check->is_needed;
-		w->coverage->refused_wipes += !allowed;
-		if (allowed)
-			host_format(w, h, SRV_LIFE_RESUME_FORCED);
-		h->is_being_wiped = false;
-		return false;
-	}
-	return true;
-}
-
-/* The voters that are up to date with a leader that has a quorum, and whose engines have joined it. */
-static unsigned
-current_voters(struct world *w, const struct host *leader)
-{
-	const struct directory *d      = &leader->disk.dir;
-	unsigned                voters = 0;
-
-	EACH(i)
-	{
-		const struct host *h = &w->hosts[i];
-
-		if (host_has_data(h) && h->life.state == SRV_LIFE_SERVING &&
-		    h->leader == (int)leader->index && w->now_ms - h->heard_ms < SRV_LEADER_MS &&
-		    h->disk.dir.n == d->n && h->disk.joined == d->generation.id)
-			voters |= BIT(i);
-	}
-	return voters & last_entry(d)->voters;
-}
-
-static bool
-is_newest(const struct world *w, const struct sys_generation *g)
-{
-	for (size_t i = w->n_generations; i-- > 0;)
-		if (w->truth[i].system == g->system_id)
-			return w->truth[i].id == g->id;
-	return false;
-}
-
-/* The members of the newest database of a system. One that has just joined may not have been asked yet. */
-static unsigned
-hosts_with_a_database(const struct world *w)
-{
-	unsigned hosts = 0;
-
-	for (const struct host *h = w->hosts; h < w->hosts + HOSTS; h++)
-		EACH(i)
-		{
-			const struct directory *d      = &h->disk.dir;
-			const struct storage   *member = &w->hosts[i].disk;
-
-			if (d->kind == DIR_OWN && is_newest(w, &d->generation) &&
-			    (last_entry(d)->members & BIT(i)) != 0 &&
-			    member->system == d->generation.system_id &&
-			    w->now_ms - member->ranked_ms > ASKED_MS)
-				hosts |= BIT(i);
-		}
-	return hosts;
-}
-
-static bool
-has_copy_of(const struct world *w, uint64_t system)
-{
-	EACH(i)
-	if (w->hosts[i].disk.dir.kind >= DIR_OWN &&
-	    w->hosts[i].disk.dir.generation.system_id == system)
-		return true;
-	return false;
-}
-
+/* Any host may hold a copy, also one that is no replica. */
 static void
-wipe_hosts(struct world *w, unsigned hosts)
+force_format_one(struct world *w)
 {
-	const struct host *leader  = any_leader(w);
-	unsigned           voters  = leader != NULL ? last_entry(&leader->disk.dir)->voters : 0;
-	bool               is_well = leader != NULL && current_voters(w, leader) == voters;
-	struct ctl_wipe    checks[HOSTS];
-	size_t             steps[HOSTS] = {0};
-	int                left         = 0;
-	unsigned           served       = hosts_with_a_database(w);
+	struct host *h = &w->hosts[draw(w, HOSTS)];
 
-	while (hosts != 0) {
-		struct host *h = &w->hosts[draw(w, HOSTS)];
-
-		if ((hosts & BIT(h->index)) != 0 &&
-		    (!h->up || !advance_wipe(w, h, &checks[h->index], steps[h->index]++)))
-			hosts &= ~BIT(h->index);
-	}
-	EACH(i)
-	left += (voters & BIT(i)) != 0 && w->hosts[i].disk.dir.kind == DIR_OWN;
-	if (is_well && __builtin_popcount(voters) > 1 && left <= __builtin_popcount(voters) / 2)
-		fail(w, WIPE_LOSES_QUORUM);
-	EACH(i)
-	if ((served & BIT(i)) != 0 && w->hosts[i].disk.has_rank &&
-	    !has_copy_of(w, w->hosts[i].disk.system))
-		fail(w, WIPE_LOSES_DATABASE);
-}
-
-static void
-wipe_at_once(struct world *w)
-{
-	wipe_hosts(w, (unsigned)draw(w, BIT(draw(w, 2) == 0 ? w->size : HOSTS)));
+	note(w, "h%u is formatted by force", h->index);
+	host_format(w, h, SRV_LIFE_RESUME_FORCED);
 }
 
 /* Replicas that the leader does not reach keep their copies. */
@@ -545,6 +430,7 @@ erase(struct world *w)
 	EACH(i)
 	if ((hosts & BIT(i)) != 0) {
 		host_kill(w, &w->hosts[i]);
+		host_save_directory(w, &w->hosts[i]);
 		wipe(w, &w->hosts[i]);
 		host_start(w, &w->hosts[i]);
 	}
@@ -775,7 +661,7 @@ admin_act(struct world *w)
 	    lose_directory,
 	    make_foreign,
 	    force_format,
-	    wipe_at_once,
+	    force_format_one,
 	    corrupt_content,
 	    erase,
 	    add_or_remove,

@@ -69,7 +69,7 @@ check_set_aside(struct world *w, const struct host *h)
 static void
 check_changes_survive(struct world *w)
 {
-	uint64_t found = w->reported | w->destroyed;
+	uint64_t found = w->reported | w->saved | w->destroyed;
 
 	EACH(i)
 	found |= last_entry(&w->hosts[i].disk.dir)->changes;
@@ -143,7 +143,7 @@ are_rivals(struct world *w, const struct host *a, const struct host *b)
 
 /* Whether it reaches members that are no replicas, and all of them have joined a successor. */
 static bool
-is_deserted(struct world *w, const struct host *leader)
+is_superseded(struct world *w, const struct host *leader)
 {
 	const struct directory *d    = &leader->disk.dir;
 	const struct truth     *own  = truth_of(w, d->generation.id);
@@ -167,13 +167,13 @@ is_deserted(struct world *w, const struct host *leader)
 static void
 check_desertion(struct world *w, struct host *h)
 {
-	w->coverage->desertions += h->up && h->life.following.is_deserted;
-	if (!host_leads(h) || !is_deserted(w, h))
-		h->deserted_ms = 0;
-	else if (h->deserted_ms == 0)
-		h->deserted_ms = w->now_ms;
-	else if (w->now_ms - h->deserted_ms > RIVALS_MS)
-		fail(w, SERVES_DESERTED);
+	w->coverage->superseded += h->up && h->life.following.is_superseded;
+	if (!host_leads(h) || !is_superseded(w, h))
+		h->superseded_ms = 0;
+	else if (h->superseded_ms == 0)
+		h->superseded_ms = w->now_ms;
+	else if (w->now_ms - h->superseded_ms > RIVALS_MS)
+		fail(w, SERVES_SUPERSEDED);
 }
 
 void

@@ -21,13 +21,31 @@ host_is_replica(const struct host *h)
 	return (h->list & BIT(h->index)) != 0;
 }
 
+static void
+remove_directory(struct host *h)
+{
+	h->disk.dir.kind       = DIR_NONE;
+	h->disk.dir.n          = 0;
+	h->disk.dir.is_corrupt = false;
+}
+
 void
 host_lose_directory(struct world *w, struct host *h)
 {
 	w->destroyed |= last_entry(&h->disk.dir)->changes;
-	h->disk.dir.kind       = DIR_NONE;
-	h->disk.dir.n          = 0;
-	h->disk.dir.is_corrupt = false;
+	remove_directory(h);
+}
+
+void
+host_save_directory(struct world *w, struct host *h)
+{
+	if (h->disk.dir.kind >= DIR_OWN && h->disk.dir.n > 0) {
+		w->coverage->saves++;
+		w->saved |= last_entry(&h->disk.dir)->changes;
+	}
+	if (h->disk.dir.kind == DIR_OWN && h->disk.dir.n > 0 && !h->disk.dir.is_corrupt)
+		w->backup = h->disk.dir;
+	remove_directory(h);
 }
 
 static uint64_t
@@ -56,8 +74,8 @@ host_copy(const struct world *w, const struct host *h, struct srv_copy *ret)
 				 .names_us      = true,
 				 .admin_ns      = last_entry(d)->admin_ns,
 				 .chosen = h->chosen && h->chosen_id == h->disk.dir.generation.id};
-	ret->is_abandoned =
-	    srv_history_is_abandoned(&d->generation, h->disk.system, h->disk.follows);
+	ret->is_superseded =
+	    srv_history_is_superseded(&d->generation, h->disk.system, h->disk.follows);
 	if (srv_life_is_open(&h->life) && h->leader >= 0 && w->now_ms - h->heard_ms < SRV_LEADER_MS)
 		ret->leader = HOST_ID(h->leader);
 	EACH(i)
@@ -128,20 +146,15 @@ host_answer(struct world *w, const struct host *peer, unsigned asker, struct ans
 {
 	const struct srv_upstream *u = &peer->life.vote.own;
 
-	a->resp = (Replicas__ReplicaStatusResp){
-	    .state            = state_of(peer),
-	    .address          = text(addresses[peer->index]),
-	    .is_being_wiped   = peer->is_being_wiped,
-	    .has_closed_copy  = peer->disk.dir.kind != DIR_NONE && !srv_life_is_open(&peer->life),
-	    .has_no_followers = srv_life_is_open(&peer->life) && peer->life.following.is_released,
-	    .leader           = text(""),
-	    .age_ms           = UINT64_MAX,
-	    .group            = a->group_list,
-	    .replicas         = a->replicas,
-	    .takeover         = &a->takeover,
-	    .host_system      = peer->disk.system,
-	    .follows          = peer->disk.follows.id,
-	    .follows_number   = peer->disk.follows.number};
+	a->resp     = (Replicas__ReplicaStatusResp){.state          = state_of(peer),
+						    .leader         = text(""),
+						    .age_ms         = UINT64_MAX,
+						    .group          = a->group_list,
+						    .replicas       = a->replicas,
+						    .takeover       = &a->takeover,
+						    .host_system    = peer->disk.system,
+						    .follows        = peer->disk.follows.id,
+						    .follows_number = peer->disk.follows.number};
 	a->takeover = (Replicas__Takeover){.term         = u->position.term,
 					   .index        = u->position.index,
 					   .ballot       = u->ballot,
@@ -152,9 +165,6 @@ host_answer(struct world *w, const struct host *peer, unsigned asker, struct ans
 		a->replicas[a->resp.n_replicas++] = text(addresses[i]);
 	if (srv_life_is_open(&peer->life))
 		answer_for_database(w, peer, asker, a);
-	else if (asker == peer->index && a->resp.has_closed_copy && host_is_replica(peer) &&
-		 peer->life.resume_to != SRV_LIFE_UNMOUNTED)
-		answer_with_group(peer, a);
 }
 
 static void
@@ -413,7 +423,7 @@ step(struct world *w, struct host *h, struct srv_life_event e)
 			     srv_life_state_name(h->life.state));
 	}
 	if (a.sides_known)
-		h->disk.deserted = h->life.following.is_deserted ? h->life.generation.id : 0;
+		h->disk.deserted = h->life.following.is_superseded ? h->life.generation.id : 0;
 	if (a.sides_known && h->disk.deserted != 0) {
 		h->disk.running_rival = h->life.following.running_rival;
 		memcpy(h->disk.answers, h->poll.members, sizeof(h->disk.answers));
@@ -451,7 +461,7 @@ void
 host_kill(struct world *w, struct host *h)
 {
 	h->up = h->open = h->chosen = h->fresh = h->in_use = false;
-	h->deserted_ms                                     = 0;
+	h->superseded_ms                                   = 0;
 	memset(h->poll.members, 0, sizeof(h->poll.members));
 	h->io_ms = h->mount_ms = h->poll.end_ms = h->poll.hint = 0;
 	h->leader                                              = -1;
@@ -479,7 +489,7 @@ host_format(struct world *w, struct host *h, enum srv_life_resume how)
 	h->disk.system                                           = 0;
 	h->disk.follows                                          = (struct db_ref){0};
 	h->disk.joined                                           = 0;
-	host_lose_directory(w, h);
+	host_save_directory(w, h);
 	h->disk.replaces_rank = false;
 	h->fresh              = true;
 	h->mount_ms           = w->now_ms + 1 + (TICK_MS * draw(w, 3));

@@ -17,13 +17,11 @@ static const char *const violations[VIOLATIONS] = {
     [LOST_WITHOUT_COMMAND] = "a copy was given up without a command",
     [CHANGE_LOST]          = "an acknowledged change was dropped unseen",
     [FOREIGN_ORDER]        = "a host obeyed a database that it had not joined",
-    [SERVES_DESERTED]      = "a leader serves although its members have left",
+    [SERVES_SUPERSEDED]    = "a leader serves although its members have left",
     [SECOND_DATABASE]      = "a host with a rank bootstrapped a second database",
     [ALL_YIELD]            = "all replicas give up their copies",
     [TWO_LEADERS]          = "two leaders of one system accept changes",
-    [WIPE_LOSES_QUORUM]    = "forced formats of single hosts have taken a quorum",
-    [WIPE_LOSES_DATABASE] = "forced formats of single hosts have taken the last copy from a member",
-    [NO_CONVERGENCE]      = "the replicas neither converge nor report a conflict",
+    [NO_CONVERGENCE]       = "the replicas neither converge nor report a conflict",
 };
 
 static struct world    world;
@@ -218,7 +216,7 @@ deserted_replica_restarts_alone(struct world *w)
 	admin_edit_list(w, &w->hosts[0], BIT(0));
 	run_for(w, 10000);
 	if (host_leads(&w->hosts[0]))
-		fail(w, SERVES_DESERTED);
+		fail(w, SERVES_SUPERSEDED);
 }
 
 /* It needs no administrator: the export has read all that the replica holds. */
@@ -252,11 +250,11 @@ run_scenarios(void)
 	    {"three generations meet", three_generations_meet, RULES_0_2, ALL_YIELD},
 	    {"a replaced replica gives orders", replaced_replica_gives_orders, RULES_0_3,
 	     FOREIGN_ORDER},
-	    {"a replaced replica returns", replaced_replica_returns, RULES_0_3, SERVES_DESERTED},
+	    {"a replaced replica returns", replaced_replica_returns, RULES_0_3, SERVES_SUPERSEDED},
 	    {"a forgotten recovery is powered on", forgotten_recovery_is_powered_on, RULES_0_3,
 	     CHANGE_LOST},
 	    {"a deserted replica restarts alone", deserted_replica_restarts_alone, RULES_0_3,
-	     SERVES_DESERTED},
+	     SERVES_SUPERSEDED},
 	    {"a recovery from a second history", recovery_from_a_second_history, RULES_0_3,
 	     CHANGE_LOST},
 	    {"two empty replicas are formatted", two_empty_replicas_are_formatted, RULES_0_3,
@@ -300,8 +298,8 @@ search_old_rules(enum rules rules, const enum violation *expected, size_t n)
 static void
 check_coverage(void)
 {
-	bool all = coverage.changes > 0 && coverage.conflicts > 0 && coverage.desertions > 0 &&
-		   coverage.refused_orders > 0 && coverage.wipes > 0 && coverage.refused_wipes > 0;
+	bool all = coverage.changes > 0 && coverage.conflicts > 0 && coverage.superseded > 0 &&
+		   coverage.refused_orders > 0 && coverage.saves > 0;
 
 	printf("# %" PRIu64 " steps, %" PRIu64 " acknowledged changes, %" PRIu64 " conflicts\n",
 	       coverage.steps, coverage.changes, coverage.conflicts);
@@ -341,7 +339,7 @@ main(int argc, char **argv)
 {
 	static const enum violation of_0_2[] = {LOST_TO_OTHER_SYSTEM, LOST_WITHOUT_COMMAND,
 						SECOND_DATABASE, ALL_YIELD};
-	static const enum violation of_0_3[] = {FOREIGN_ORDER, SERVES_DESERTED, CHANGE_LOST,
+	static const enum violation of_0_3[] = {FOREIGN_ORDER, SERVES_SUPERSEDED, CHANGE_LOST,
 						LOST_TO_OTHER_SYSTEM};
 	uint64_t                    n = 0, first = 0;
 

@@ -32,8 +32,6 @@ join(struct world *w, struct host *h, struct host *leader)
 		ref.number = MAX(ref.number, h->disk.follows.number);
 	else
 		note(w, "h%u follows h%u", h->index, leader->index);
-	if (!h->disk.has_rank)
-		h->disk.ranked_ms = w->now_ms;
 	h->disk.replaces_rank = false;
 	h->disk.has_rank      = true;
 	h->disk.system        = leader->disk.dir.generation.system_id;
@@ -83,7 +81,7 @@ members_ask(struct world *w, struct host *h, struct srv_follower *ret)
 
 		if (((replicas | members) & BIT(i)) == 0)
 			continue;
-		last->is_led_elsewhere = last->holds_followed = false;
+		last->is_led_elsewhere = false;
 		if (reaches(w, h, other)) {
 			struct answer a;
 

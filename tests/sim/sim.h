@@ -39,8 +39,7 @@ struct directory {
 
 struct storage {
 	bool                  formatted, has_traces, has_rank, has_last, replaces_rank;
-	uint64_t              system;    /* in the superblock */
-	uint64_t              ranked_ms; /* when its engine got a rank */
+	uint64_t              system; /* in the superblock */
 	struct db_ref         follows;
 	uint64_t              joined; /* ground truth: the generation that its engine runs in */
 	struct sys_generation last;   /* the copy beside the directory */
@@ -78,7 +77,7 @@ struct host {
 	struct storage disk, snapshot;
 
 	/* The process. */
-	bool                up, open, chosen, fresh, is_being_wiped;
+	bool                up, open, chosen, fresh;
 	struct srv_life     life;
 	unsigned            replicas;
 	uint64_t            mount_ms, io_ms, chosen_ms; /* 0: nothing is due */
@@ -89,8 +88,8 @@ struct host {
 	uint64_t            chosen_id;
 	uint64_t            own_admin_ns; /* of its last change */
 	uint64_t            join_ms;      /* its next join or check-in */
-	uint64_t deserted_ms; /* since when it leads members that have left; 0: it does not */
-	bool     in_use;      /* for the old rules */
+	uint64_t superseded_ms; /* since when it leads members that have left; 0: it does not */
+	bool     in_use;        /* for the old rules */
 };
 
 /* What really happened to a generation, recorded without the code under test. */
@@ -109,12 +108,10 @@ enum violation {
 	LOST_WITHOUT_COMMAND,
 	CHANGE_LOST,
 	FOREIGN_ORDER,
-	SERVES_DESERTED,
+	SERVES_SUPERSEDED,
 	SECOND_DATABASE,
 	ALL_YIELD,
 	TWO_LEADERS,
-	WIPE_LOSES_QUORUM,
-	WIPE_LOSES_DATABASE,
 	NO_CONVERGENCE,
 	VIOLATIONS
 };
@@ -122,7 +119,7 @@ enum violation {
 /* What a run has covered. */
 struct coverage {
 	uint64_t steps, states[_SRV_LIFE_STATE_MAX], yields[_SRV_YIELD_MAX], changes, conflicts;
-	uint64_t desertions, refused_orders, wipes, refused_wipes;
+	uint64_t superseded, refused_orders, saves;
 };
 
 struct world {
@@ -133,8 +130,8 @@ struct world {
 	struct truth truth[GENERATIONS];
 	unsigned     n_generations, n_changes;
 	unsigned     ever_removed;
-	/* Changes: acknowledged; in a copy that was set aside; on storage that a fault or a format took. */
-	uint64_t acknowledged, reported, destroyed;
+	/* Changes: acknowledged; in a copy that was set aside; in a saved copy; on storage that a fault took. */
+	uint64_t acknowledged, reported, saved, destroyed;
 	uint64_t rivals_ms; /* since when two leaders of one system see each other; 0: none do */
 
 	struct directory backup;
@@ -168,8 +165,10 @@ void host_copy(const struct world *w, const struct host *h, struct srv_copy *ret
 /* Its answer to a status request. */
 void host_answer(struct world *w, const struct host *peer, unsigned asker, struct answer *a);
 bool host_has_data(const struct host *h);
-/* A fault or a command takes the directory. */
+/* A fault takes the directory. */
 void host_lose_directory(struct world *w, struct host *h);
+/* A format or an erase takes it. A later restore may use what was saved. */
+void host_save_directory(struct world *w, struct host *h);
 bool host_is_replica(const struct host *h);
 /* Whether it leads and has stepped up. */
 bool host_leads(const struct host *h);

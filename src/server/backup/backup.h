@@ -1,4 +1,4 @@
-/* Backups of the system database, on request and periodically. */
+/* Backups of the system database, on request, periodically and before it is destroyed. */
 #pragma once
 
 #include <stdbool.h>
@@ -19,7 +19,16 @@ void               srv_backup_detach(struct srv_backup *s);
 struct srv_backup *srv_backup_free(struct srv_backup *s);
 /* Whether a client has read part of a backup and may ask for the rest. */
 bool srv_backup_is_being_read(const struct srv_backup *s);
-/* Why the latest periodic backup failed; empty if it did not. */
+/* Why the latest periodic backup failed, or that it is overdue; empty if neither. */
 const char *srv_backup_error(const struct srv_backup *s);
 /* Wall time of the last periodic backup that this process saved; 0: none. */
 uint64_t srv_backup_saved_ms(const struct srv_backup *s);
+/* Seconds between periodic backups; 0: this server saves none. */
+uint64_t srv_backup_interval_s(const struct srv_backup *s);
+
+/*
+ * Saves every copy of the database on this host outside its storage, and logs the outcome. The
+ * database must be closed. It blocks, and may run on any thread. raft_dir may be NULL.
+ * Returns a sentence that says where they are, or why not; the caller frees it. NULL: there was none.
+ */
+char *srv_backup_save_copies(const struct srv_host *host, const char *raft_dir);

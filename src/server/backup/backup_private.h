@@ -20,14 +20,31 @@ struct srv_backup {
 	struct srv_db         *database;
 	struct srv_eventlog   *eventlog;
 	struct srv_transfer    transfers[SRV_TRANSFERS_MAX];
-	struct loop_timer     *periodic; /* NULL: not configured, or detached */
+	struct loop_timer     *periodic; /* NULL: turned off, or detached */
+	char                  *dir;      /* of the periodic backups */
 	uint64_t               saved_ms;
+	uint64_t               fresh_ms; /* loop time at which no backup was missing */
 	char                   error[512];
 };
 
 /* ---- transfer.c ---- */
 void srv_backup_read(struct rpc_call *call, const ProtobufCMessage *msg, void *arg);
 void srv_transfer_fini(struct srv_transfer *t);
+
+/* ---- series.c; these functions block ---- */
+
+/* The files DIR/PREFIXnNUMBER-TIME.backup, and the directories that end in .damaged instead. */
+struct srv_series {
+	const char *dir;
+	char        prefix[320];
+};
+
+/* The default directory, below the state directory or else fallback. NULL: there is none. */
+char *srv_series_default_dir(const char *fallback);
+/* Creates the directory, and returns the path for the next backup. */
+int srv_series_next(const struct srv_series *s, bool is_damaged, char **ret);
+/* Removes all but the newest. */
+int srv_series_prune(const struct srv_series *s, int64_t keep, struct fault *f);
 
 /* ---- periodic.c ---- */
 int srv_backup_start_periodic(struct srv_backup *s);

@@ -23,6 +23,8 @@ srv_backup_new(const struct srv_host *host, struct srv_db *database, struct srv_
 	r = srv_backup_start_periodic(s);
 	if (r == 0)
 		*ret = TAKE_PTR(s);
+	else
+		free(s->dir);
 	return r;
 }
 
@@ -46,6 +48,8 @@ srv_backup_detach(struct srv_backup *s)
 struct srv_backup *
 srv_backup_free(struct srv_backup *s)
 {
+	if (s != NULL)
+		free(s->dir);
 	free(s);
 	return NULL;
 }

@@ -11,9 +11,9 @@
 #include "common/log.h"
 #include "common/str.h"
 #include "control/ms.h"
-#include "control/wipe_check.h"
 #include "ctl/storage.pb-c.h"
 #include "loop/job.h"
+#include "server/backup/backup.h"
 #include "server/ctl/ctl_private.h"
 #include "server/db/db.h"
 #include "server/host/orphans.h"
@@ -35,6 +35,7 @@ struct srv_format {
 	bool                    lost[STOR_MAX_ENGINES]; /* --replace would remove its data */
 	unsigned                n_lost;
 	struct stor_pool_names  lost_pools;
+	char                   *saved; /* what became of the database; may be NULL */
 };
 
 static void
@@ -45,7 +46,7 @@ format_free(struct srv_format *op)
 	vec_foreach (&op->lost_pools.uuids, uuid)
 		free(*uuid);
 	vec_fini(&op->lost_pools.uuids);
-	srv_db_end_wipe(op->s->database);
+	free(op->saved);
 	if (op->s->format == op)
 		op->s->format = NULL;
 	free(op);
@@ -156,6 +157,8 @@ format_work(void *arg)
 {
 	struct srv_format *op = arg;
 
+	if (op->req.reformat)
+		op->saved = srv_backup_save_copies(op->s->host, stor_raft_dir(op->s->storage));
 	op->err = stor_format(op->s->storage, &op->req, &op->resp, &op->f);
 	for (unsigned k = 0; op->err == 0 && k < stor_host_n_engines(op->s->storage); k++) {
 		/* --auto-format runs at every start, and must not cancel a replacement. */
@@ -179,6 +182,13 @@ note_destroyed_ranks(struct srv_format *op)
 		/* Scripts compare the info. Older clients ignore the error of a successful row. */
 		free(row->error);
 		row->error = str_format("destroyed rank %u and all pool data on it", rank);
+	}
+	if (op->saved != NULL && op->resp.scm.n > 0) {
+		char *old = op->resp.scm.v[0].error;
+
+		op->resp.scm.v[0].error =
+		    str_empty(old) ? strdup(op->saved) : str_format("%s; %s", old, op->saved);
+		free(old);
 	}
 }
 
@@ -392,14 +402,12 @@ find_lost(void *arg)
 }
 
 static void
-check_storage(int err, const struct fault *f, void *arg)
+check_storage(struct srv_format *op)
 {
-	struct srv_format *op      = arg;
-	bool               running = note_running(op);
+	bool running = note_running(op);
+	int  err     = 0;
 
-	if (err < 0)
-		op->f = *f;
-	else if (op->req.reformat && running)
+	if (op->req.reformat && running)
 		err = loop_job_submit(op->s->loop, precheck_work, proceed, op);
 	else if (!op->req.reformat && op->req.replace)
 		err = loop_job_submit(op->s->loop, find_lost, ask_leader, op);
@@ -409,10 +417,8 @@ check_storage(int err, const struct fault *f, void *arg)
 		format_fail(op, err);
 }
 
-/* is_wipe: it is a forced format of this host alone. */
 static int
-format_start(struct srv_ctl *s, struct rpc_call *call, bool reformat, bool replace, bool is_wipe,
-	     struct fault *f)
+format_start(struct srv_ctl *s, struct rpc_call *call, bool reformat, bool replace, struct fault *f)
 {
 	struct srv_format *op;
 	int                r;
@@ -431,14 +437,8 @@ format_start(struct srv_ctl *s, struct rpc_call *call, bool reformat, bool repla
 	op->req.no_hugepages = s->cfg->disable_hugepages;
 	op->call             = call;
 	s->format            = op;
-	if (!is_wipe) {
-		check_storage(0, NULL, op);
-		return 0;
-	}
-	r = srv_db_begin_wipe(s->database, check_storage, op);
-	if (r < 0)
-		format_free(op);
-	return r;
+	check_storage(op);
+	return 0;
 }
 
 void
@@ -456,8 +456,7 @@ srv_storage_format(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	}
 	log_info("storage format requested: reformat=%s replace=%s",
 		 req->reformat ? "true" : "false", req->replace ? "true" : "false");
-	r = format_start(s, call, req->reformat, req->replace,
-			 req->reformat && ctl_wipe_is_marked(msg), &f);
+	r = format_start(s, call, req->reformat, req->replace, &f);
 	if (r == 0)
 		return;
 	if (!f.set)
@@ -469,7 +468,7 @@ void
 srv_auto_format(struct srv_ctl *s)
 {
 	struct fault f = FAULT_INIT;
-	int          r = format_start(s, NULL, false, false, false, &f);
+	int          r = format_start(s, NULL, false, false, &f);
 
 	if (r < 0) {
 		if (!f.set)

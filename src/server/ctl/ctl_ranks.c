@@ -14,7 +14,9 @@
 #include "common/str.h"
 #include "ctl/ranks.pb-c.h"
 #include "mgmt/svc.pb-c.h"
+#include "server/backup/backup.h"
 #include "server/ctl/ctl_private.h"
+#include "server/db/db.h"
 #include "server/engines/engines.h"
 
 enum kind { PREP_SHUTDOWN, STOP, START, RESET_FORMAT };
@@ -46,7 +48,7 @@ struct rank_row {
 };
 
 struct ranks_op {
-	struct srv_ctl *s;
+	struct srv_ctl    *s;
 	struct rpc_call   *call;
 	enum kind          kind;
 	struct rank_row    rows[HAR_INSTANCES_MAX];
@@ -56,6 +58,8 @@ struct ranks_op {
 	bool               starting; /* still inside the handler: no end yet */
 	unsigned           pending;  /* callbacks still to come */
 	bool               ended;
+	bool               saving; /* a copy of the database, on a worker */
+	char              *saved;  /* what became of that copy; may be NULL */
 };
 
 /* ---- end ---- */
@@ -67,6 +71,7 @@ op_release(struct ranks_op *op)
 		return;
 	op->watch = har_watch_remove(op->watch);
 	op->timer = loop_timer_free(op->timer);
+	free(op->saved);
 	free(op);
 }
 
@@ -99,6 +104,8 @@ op_reply(struct ranks_op *op)
 		rows[k].state   = (char *)(uintptr_t)op->rows[k].state;
 		list[k]         = &rows[k];
 	}
+	if (op->saved != NULL && !rows[0].errored)
+		rows[0].msg = op->saved;
 	resp.n_results = op->n;
 	resp.results   = list;
 	op->ended      = true;
@@ -152,7 +159,7 @@ judge(struct rank_row *row)
 static void
 check_end(struct ranks_op *op)
 {
-	if (op->starting || op->ended)
+	if (op->starting || op->saving || op->ended)
 		return;
 	for (size_t k = 0; k < op->n; k++)
 		if (!op->rows[k].done)
@@ -396,6 +403,27 @@ reset_done(int err, void *arg)
 	har_instance_request_start(row->i, false);
 }
 
+static void
+save_database(void *arg)
+{
+	struct ranks_op *op = arg;
+
+	op->saved = srv_backup_save_copies(op->s->host, stor_raft_dir(op->s->storage));
+}
+
+static void
+database_saved(void *arg)
+{
+	struct ranks_op *op = arg;
+
+	op->saving = false;
+	op->pending--;
+	if (op->ended)
+		op_release(op);
+	else
+		check_end(op);
+}
+
 void
 srv_reset_format_ranks(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
@@ -411,6 +439,11 @@ srv_reset_format_ranks(struct rpc_call *call, const ProtobufCMessage *msg, void 
 			  "reset format not supported when rank %u is running", op->rows[k].rank);
 		op_fail(op, -EBUSY, &f);
 		return;
+	}
+	/* A former replica may still hold a copy. A replica saves its own when it is erased. */
+	if (op->n > 0 && !srv_db_is_replica(op->s->database)) {
+		op->saving = loop_work_submit(op->s->loop, save_database, database_saved, op) == 0;
+		op->pending += op->saving;
 	}
 	for (size_t k = 0; k < op->n; k++) {
 		int r = har_instance_reset(op->rows[k].i, reset_done, &op->rows[k]);

@@ -71,10 +71,12 @@ describe_database(struct srv_ctl *s, Health__Database *db, struct rep_info *grou
 		db->is_leader     = sys_db_is_leader(srv_db_get(s->database));
 		db->leader_age_ms = sys_db_age_ms(srv_db_get(s->database));
 		db->conflict      = (char *)(uintptr_t)srv_db_conflict(s->database);
-		db->cause         = (char *)(uintptr_t)srv_db_desertion(s->database);
+		db->cause         = (char *)(uintptr_t)srv_db_superseded_cause(s->database);
 		db->deserted      = !str_empty(db->cause);
 		db->members       = sys_db_members(srv_db_get(s->database)).n;
 	}
+	if (db->state == HEALTH__DATABASE__STATE__EMPTY && str_empty(db->cause))
+		db->cause = (char *)(uintptr_t)srv_db_bootstrap_cause(s->database);
 }
 
 void

@@ -58,13 +58,6 @@ void srv_db_accept_link(struct srv_db *s, int fd, uint64_t id, const char *addre
 /* From now on all requests are refused and the database is not reopened. */
 void srv_db_begin_erase(struct srv_db *s);
 
-/*
- * For a forced format of this host alone. Until srv_db_end_wipe(), no other check counts on this replica.
- * If it returns 0, cb runs once, possibly inside this call; with an error if other hosts need the replica.
- */
-int  srv_db_begin_wipe(struct srv_db *s, sys_done_cb cb, void *arg);
-void srv_db_end_wipe(struct srv_db *s);
-
 /* ---- closing ---- */
 
 /*
@@ -113,7 +106,9 @@ bool srv_db_is_uncontested(const struct srv_db *s);
 /* Whether a leader lacks changes that were committed here, and that is not settled yet. */
 bool srv_db_is_contradicted(const struct srv_db *s);
 /* Why it accepts no requests if its members follow another database; else empty. */
-const char *srv_db_desertion(const struct srv_db *s);
+const char *srv_db_superseded_cause(const struct srv_db *s);
+/* What to do if this blank replica waits for a silent host to start a new system; else empty. */
+const char *srv_db_bootstrap_cause(const struct srv_db *s);
 /* What the takeover of upstream's database waits for; NULL when none is pending. */
 const char *srv_db_takeover_status(const struct srv_db *s);
 /* What the gate needs to know about this server. Its strings are borrowed. */

@@ -22,7 +22,7 @@ struct srv_db_notices {
 	char            takeover[400]; /* what it waits for */
 	uint64_t        takeover_ms;   /* since when */
 	struct strbuf   conflict;
-	struct strbuf   desertion;
+	struct strbuf   superseded;
 	VEC(struct sys_lost_entry) lost; /* that a leader contradicts */
 	bool is_contradicted;            /* until the copy is set aside, or has a leader again */
 	enum { SOUND, FAILING } condition;
@@ -146,16 +146,16 @@ srv_db_conflict(const struct srv_db *s)
 }
 
 static void
-describe_desertion(struct srv_db *s, const struct srv_round *r)
+describe_superseded(struct srv_db *s, const struct srv_round *r)
 {
 	const struct srv_following *following = &s->life.following;
-	struct strbuf              *b         = &s->notices->desertion;
+	struct strbuf              *b         = &s->notices->superseded;
 	bool                        was_one   = b->len > 0;
 	char                        own[DB_REF_TEXT_SIZE], theirs[DB_REF_TEXT_SIZE];
 
 	strbuf_reset(b);
 	for (const struct srv_follower *h = r->followers; h < r->followers + r->n_followers; h++) {
-		if (!following->is_deserted || (h->is_replica && !h->is_self) || b->len > 0 ||
+		if (!following->is_superseded || (h->is_replica && !h->is_self) || b->len > 0 ||
 		    !srv_follows_rival(h, &s->life.generation, following->running_rival))
 			continue;
 		strbuf_addf(
@@ -177,9 +177,9 @@ srv_db_is_contradicted(const struct srv_db *s)
 }
 
 const char *
-srv_db_desertion(const struct srv_db *s)
+srv_db_superseded_cause(const struct srv_db *s)
 {
-	return s->life.state == SRV_LIFE_FENCED ? strbuf_str(&s->notices->desertion) : "";
+	return s->life.state == SRV_LIFE_FENCED ? strbuf_str(&s->notices->superseded) : "";
 }
 
 /* ---- copies that are given up ---- */
@@ -466,7 +466,7 @@ srv_notice_step(struct srv_db *s, enum srv_life_state from, const struct srv_lif
 		report_round(s, e, a);
 	if (a->sides_known) {
 		describe_conflict(s, e->round);
-		describe_desertion(s, e->round);
+		describe_superseded(s, e->round);
 	}
 	if (s->life.state != from)
 		report_move(s, from);
@@ -491,7 +491,7 @@ srv_notices_fini(struct srv_db *s)
 {
 	if (s->notices != NULL) {
 		strbuf_fini(&s->notices->conflict);
-		strbuf_fini(&s->notices->desertion);
+		strbuf_fini(&s->notices->superseded);
 		vec_fini(&s->notices->lost);
 	}
 	free(TAKE_PTR(s->notices));

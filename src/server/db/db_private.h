@@ -48,7 +48,6 @@ struct srv_db {
 	struct srv_member_poll *members;  /* and some other hosts */
 	struct srv_takeover    *takeover; /* while the directory holds upstream's database */
 	bool                    erasing;  /* it is being removed: no request is accepted */
-	bool                    is_being_wiped;
 	struct srv_cause        cause;
 	struct srv_db_notices  *notices;   /* of db_notices.c */
 	unsigned                n_choices; /* running calls of ReplicaChoose */

@@ -385,12 +385,6 @@ send_event(struct srv_db *s, struct srv_life_event e)
 
 /* ---- what other files ask for ---- */
 
-struct rep_info
-srv_shell_stored_group(const struct srv_db *s)
-{
-	return s->shell != NULL ? s->shell->stored : (struct rep_info){0};
-}
-
 int
 srv_shell_mounted(struct srv_db *s, struct fault *f)
 {

@@ -28,5 +28,3 @@ int srv_shell_restore(struct srv_db *s, struct srv_life_memory memory, struct fa
 void srv_shell_resume(struct srv_db *s, enum srv_life_resume how, struct srv_life_memory memory);
 /* Somebody asked for the status of this replica. A replica's request tells what that one has. */
 void srv_shell_asked(struct srv_db *s, const Replicas__ReplicaStatusReq *req);
-/* The group in the directory. It is empty until that has been examined. */
-struct rep_info srv_shell_stored_group(const struct srv_db *s);

@@ -12,15 +12,13 @@ struct srv_follower {
 	bool          is_self;
 	bool          is_replica; /* of the copy; the rules of history.h apply between those */
 	bool          is_led_elsewhere; /* a leader of `follows` accepts changes */
-	bool          holds_followed;   /* a replica with an open copy of `follows` */
 };
 
 struct srv_follower srv_follower_from_status(const Replicas__ReplicaStatusResp *m, bool is_replica);
 
 struct srv_following {
-	bool is_released; /* no other host needs the copy */
-	bool has_rival;   /* some host follows a rival */
-	bool is_deserted; /* its own host, or half of those that are no replicas, follow a rival */
+	bool     has_rival;     /* some host follows a rival */
+	bool     is_superseded; /* for its own host, or for half of those that are no replicas */
 	uint32_t rival_number;  /* the highest one */
 	uint64_t running_rival; /* one that is a rival only because it runs; 0: none */
 };

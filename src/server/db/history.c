@@ -9,7 +9,7 @@
 /* One side, summed up over the replicas that report it. */
 struct side {
 	size_t holders;
-	size_t abandoned; /* among those */
+	size_t superseded; /* among those */
 	bool   chosen;
 };
 
@@ -29,7 +29,7 @@ srv_copy_has_voter(const struct srv_copy *c, uint64_t host)
 }
 
 bool
-srv_history_is_abandoned(const struct sys_generation *g, uint64_t system_id, struct db_ref follows)
+srv_history_is_superseded(const struct sys_generation *g, uint64_t system_id, struct db_ref follows)
 {
 	return system_id == g->system_id && !db_ref_may_follow(follows, sys_generation_ref(g));
 }
@@ -69,7 +69,7 @@ side_of(const struct srv_copy *copies, size_t n, const struct srv_copy *of)
 		if (!srv_history_same_side(c, of))
 			continue;
 		s.holders++;
-		s.abandoned += c->is_abandoned;
+		s.superseded += c->is_superseded;
 		s.chosen = s.chosen || c->chosen;
 	}
 	return s;
@@ -149,12 +149,12 @@ srv_history_may_serve(const struct srv_copy *copies, size_t n, size_t n_replicas
 {
 	struct side own = side_of(copies, n, &copies[0]);
 
-	if (own.holders - own.abandoned > n_replicas / 2)
+	if (own.holders - own.superseded > n_replicas / 2)
 		return true;
 	/* Neither a copy that its own host has left nor a minority of another system can stop this one. */
 	for (size_t i = 1; i < n; i++)
 		if (srv_history_conflict(copies, n, i) &&
-		    (!copies[i].is_abandoned || own.abandoned > 0) &&
+		    (!copies[i].is_superseded || own.superseded > 0) &&
 		    (srv_history_same_system(copies[0].generation.system_id,
 					     copies[i].generation.system_id) ||
 		     side_of(copies, n, &copies[i]).holders > n_replicas / 2))

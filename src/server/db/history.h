@@ -18,7 +18,7 @@ struct srv_copy {
 	uint32_t checksum;
 	uint32_t checksum_kind; /* 0: it reports no checksum */
 	bool     names_us;      /* it and the asking host count each other as replicas */
-	bool     is_abandoned;  /* its own host follows a later database */
+	bool     is_superseded; /* its own host follows a later database */
 	bool     chosen;        /* an administrator is running `dmg system replica choose` for it */
 	size_t   n_voters;
 	uint64_t voters[SRV_GROUP_MAX]; /* its raft group */
@@ -55,9 +55,9 @@ bool srv_history_same_system(uint64_t a, uint64_t b);
  * If a has a leader, the two are different sides.
  */
 bool srv_history_leaves_out(const struct srv_copy *a, const struct srv_copy *b);
-/* Whether a host of that system, which follows that database, would refuse the copy. */
-bool srv_history_is_abandoned(const struct sys_generation *g, uint64_t system_id,
-			      struct db_ref follows);
+/* Whether the copy is superseded for a host of that system, which follows that database. */
+bool srv_history_is_superseded(const struct sys_generation *g, uint64_t system_id,
+			       struct db_ref follows);
 /* Whether two copies are of one generation and one raft group. */
 bool srv_history_same_side(const struct srv_copy *a, const struct srv_copy *b);
 /* Whether copies[0] and copies[index] disagree, and only an administrator can settle it. */

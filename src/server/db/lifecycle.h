@@ -31,7 +31,7 @@ enum srv_life_state {
 	SRV_LIFE_RECEIVING, /* it is empty, and a leader sends it */
 	SRV_LIFE_COMPARING, /* it serves after a round has shown no reason against that */
 	SRV_LIFE_SERVING,
-	SRV_LIFE_FENCED, /* in a conflict and not the side that goes on, or deserted by its members */
+	SRV_LIFE_FENCED, /* in a conflict and not the side that goes on, or superseded */
 	/* It has stopped, or could not be opened. */
 	SRV_LIFE_DIVERGED, /* a leader contradicts its log; a round shows whether that one may */
 	SRV_LIFE_FAILED,

@@ -404,7 +404,7 @@ judge_copy(struct srv_life_turn *t)
 	/* An unconfirmed takeover accepts no changes, and must be able to win a majority. */
 	if ((!r->awaits_majority &&
 	     !srv_history_may_serve(r->copies, r->n_copies, r->n_reports + 1)) ||
-	    (l->following.is_deserted && !is_side_chosen(r)))
+	    (l->following.is_superseded && !is_side_chosen(r)))
 		to = SRV_LIFE_FENCED;
 	else if (content == SRV_CONTENT_OUTVOTED)
 		to = l->state == SRV_LIFE_FENCED ? SRV_LIFE_FENCED : SRV_LIFE_COMPARING;

@@ -225,23 +225,6 @@ srv_member_poll_result(struct srv_member_poll *p, size_t *ret_n)
 	return p->result;
 }
 
-/* An excluded member counts too: it can be taken back with its data. */
-bool
-srv_member_poll_has_followers(const struct srv_member_poll *p)
-{
-	struct sys_members members = sys_db_members(p->s->db);
-
-	if (p->s->life.following.is_released)
-		return false;
-	for (size_t i = 0; i < members.n; i++)
-		if (!is_this_host(p->s, members.v[i]->addr))
-			return true;
-	for (size_t i = 0; members.n == 0 && i < p->sample.n; i++)
-		if (!is_this_host(p->s, p->sample.hosts[i]))
-			return true;
-	return false;
-}
-
 bool
 srv_member_poll_is_running(const struct srv_member_poll *p)
 {
@@ -261,7 +244,7 @@ srv_member_poll_store(struct srv_member_poll *p)
 	struct sys_desertion   d = {0};
 	int                    r;
 
-	if (l->following.is_deserted) {
+	if (l->following.is_superseded) {
 		d.running_rival = l->following.running_rival;
 		d.n             = p->n_members;
 		memcpy(d.hosts, p->members, d.n * sizeof(*d.hosts));

@@ -27,7 +27,7 @@ struct srv_member_poll *srv_member_poll_free(struct srv_member_poll *p);
 /* For a database that is about to be opened. The stored answers count until there are newer ones. */
 void srv_member_poll_set_sample(struct srv_member_poll *p, const struct srv_member_sample *sample,
 				const struct sys_desertion *stored);
-/* After a round: stores the answers while the open database is deserted. It blocks if they have changed. */
+/* After a round: stores the answers while the open database is superseded. It blocks if they have changed. */
 void srv_member_poll_store(struct srv_member_poll *p);
 /* Does nothing while one runs, or with nobody to ask. The database must be open. */
 void srv_member_poll_start(struct srv_member_poll *p);
@@ -36,5 +36,3 @@ bool srv_member_poll_is_running(const struct srv_member_poll *p);
 bool srv_member_poll_has_changed(const struct srv_member_poll *p);
 /* This host, the other replicas and the sample. A silent member counts with its last answer. */
 const struct srv_follower *srv_member_poll_result(struct srv_member_poll *p, size_t *ret_n);
-/* Whether the database has members on other hosts that are not known to follow another one. */
-bool srv_member_poll_has_followers(const struct srv_member_poll *p);

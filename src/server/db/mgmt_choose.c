@@ -55,7 +55,7 @@ has_yielded(const struct choice *c, const char *address)
 static bool
 is_settled(const struct srv_life *l)
 {
-	return l->state == SRV_LIFE_SERVING && !l->following.is_deserted &&
+	return l->state == SRV_LIFE_SERVING && !l->following.is_superseded &&
 	       (l->rival_number == 0 || l->generation.number > l->rival_number);
 }
 

@@ -8,11 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/fs.h"
 #include "common/hostlist.h"
 #include "common/log.h"
 #include "control/fanout.h"
-#include "control/wipe_check.h"
 #include "replica/progress.h"
 #include "system/reservation.h"
 #include "system/stats.h"
@@ -85,64 +83,33 @@ standing_of(const struct srv_db *s, const char *address)
 	return REPLICAS__STANDING__STRANGER;
 }
 
-/* An edited configuration may have left a copy with another engine, or on a host that is no replica. */
-static bool
-has_closed_copy(const struct srv_db *s)
-{
-	if (s->storage == NULL || srv_life_is_open(&s->life))
-		return false;
-	for (size_t i = 0; i < s->cfg->n_engines; i++) {
-		const struct cfg_tier *scm = cfg_engine_scm(&s->cfg->engines[i]);
-		_cleanup_(freep) char *dir = scm != NULL ? fs_join(scm->scm_mount, "control_raft") : NULL;
-
-		if (scm != NULL && (dir == NULL || sys_db_exists(dir)))
-			return true;
-	}
-	return stor_raft_dir(s->storage) != NULL && sys_db_exists(stor_raft_dir(s->storage));
-}
-
 static void
 describe_host(const struct srv_db *s, Replicas__ReplicaStatusResp *resp)
 {
 	resp->follows          = har_harness_database(s->harness).id;
 	resp->follows_number   = har_harness_database(s->harness).number;
-	resp->address          = (char *)(uintptr_t)s->host->net.replica_addr; /* only packed */
-	resp->is_being_wiped   = s->is_being_wiped;
-	resp->has_no_followers = s->members != NULL && srv_life_is_open(&s->life) &&
-				 !srv_member_poll_has_followers(s->members);
+	resp->has_no_followers = true; /* so dmg of release 0.4 allows a forced format */
 	for (size_t i = 0; i < har_harness_count(s->harness); i++)
 		if (har_instance_state(har_harness_get(s->harness, i)) == HAR_STATE_READY)
 			resp->has_ready_engine = true;
 }
 
-/* Without memory, every replica counts as reserved. */
-static void
-note_reservations(const struct srv_db *s, Replicas__ReplicaStatusResp *resp)
+void
+srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
-	int r = sys_reservations_read(s->db, &table);
-
-	for (size_t i = 0; i < resp->n_group; i++)
-		resp->group[i]->reserved =
-		    r < 0 || srv_replica_is_reserved(&table, resp->group[i]->address);
-}
-
-/* The status is valid while take runs. */
-static void
-describe(struct srv_db *s, const Replicas__ReplicaStatusReq                       *req,
-	 void (*take)(const Replicas__ReplicaStatusResp *status, void *arg), void *arg)
-{
-	Replicas__ReplicaStatusResp resp = REPLICAS__REPLICA_STATUS_RESP__INIT;
-	struct rep_info             info = {0};
-	Replicas__Replica           group[ARRAY_SIZE(info.servers)];
-	Replicas__Replica          *list[ARRAY_SIZE(info.servers)];
-	char                        checksum[16];
-	char                        generation[SYS_GENERATION_TEXT_SIZE];
-	char                        content[SRV_CONTENT_TEXT_SIZE];
-	struct srv_copy             own;
-	Replicas__History           history;
-	Replicas__Takeover          takeover;
-	struct rep_progress         progress = {0};
+	const Replicas__ReplicaStatusReq *req  = (const Replicas__ReplicaStatusReq *)msg;
+	struct srv_db                    *s    = arg;
+	Replicas__ReplicaStatusResp       resp = REPLICAS__REPLICA_STATUS_RESP__INIT;
+	struct rep_info                   info = {0};
+	Replicas__Replica                 group[ARRAY_SIZE(info.servers)];
+	Replicas__Replica                *list[ARRAY_SIZE(info.servers)];
+	char                              checksum[16];
+	char                              generation[SYS_GENERATION_TEXT_SIZE];
+	char                              content[SRV_CONTENT_TEXT_SIZE];
+	struct srv_copy                   own;
+	Replicas__History                 history;
+	Replicas__Takeover                takeover;
+	struct rep_progress               progress = {0};
 
 	resp.state = state_of(s);
 	if (str_empty(req->address) && failed_to_open(s))
@@ -153,7 +120,6 @@ describe(struct srv_db *s, const Replicas__ReplicaStatusReq                     
 	resp.awaits_format = har_harness_count(s->harness) > 0 &&
 			     har_instance_is_unformatted(har_harness_get(s->harness, 0));
 	resp.standing = standing_of(s, req->address);
-	resp.has_closed_copy = req->with_closed_copy && has_closed_copy(s);
 	describe_host(s, &resp);
 	if (resp.state == REPLICAS__STATE__TAKING_OVER) {
 		const struct srv_upstream *u = &s->life.vote.own;
@@ -186,8 +152,6 @@ describe(struct srv_db *s, const Replicas__ReplicaStatusReq                     
 			resp.checksum = checksum;
 		}
 	}
-	if (resp.has_closed_copy)
-		info = srv_shell_stored_group(s);
 	for (size_t i = 0; i < info.n_servers; i++) {
 		replicas__replica__init(&group[i]);
 		group[i].address = info.servers[i].address;
@@ -200,91 +164,8 @@ describe(struct srv_db *s, const Replicas__ReplicaStatusReq                     
 	resp.group      = list;
 	resp.n_replicas = s->host->net.replicas.n;
 	resp.replicas   = s->host->net.replicas.v;
-	if (str_empty(req->address) && resp.history != NULL && resp.n_group > 1)
-		note_reservations(s, &resp);
 	srv_shell_asked(s, req);
-	take(&resp, arg);
-}
-
-static void
-reply_status(const Replicas__ReplicaStatusResp *status, void *call)
-{
-	rpc_call_reply(call, &status->base);
-}
-
-void
-srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
-{
-	describe(arg, (const Replicas__ReplicaStatusReq *)msg, reply_status, call);
-}
-
-/* ---- a forced format of this host ---- */
-
-struct wipe {
-	struct srv_db             *s;
-	struct ctl_wipe            check;
-	Replicas__ReplicaStatusReq req;
-	sys_done_cb                cb;
-	void                      *arg;
-};
-
-static void
-wipe_begin(const Replicas__ReplicaStatusResp *status, void *arg)
-{
-	ctl_wipe_init(&((struct wipe *)arg)->check, status);
-}
-
-static void
-wipe_answered(size_t index, const char *host, const struct rpc_status *status,
-	      const ProtobufCMessage *resp, void *arg)
-{
-	if (status->code == RPC_OK)
-		ctl_wipe_count(&((struct wipe *)arg)->check, index,
-			       (const Replicas__ReplicaStatusResp *)resp);
-}
-
-static void
-wipe_decide(void *arg)
-{
-	_cleanup_(freep) struct wipe *w = arg;
-	struct fault                  f = FAULT_INIT;
-
-	w->cb(ctl_wipe_decide(&w->check, w->s->host->net.control_addr, &f), &f, w->arg);
-}
-
-int
-srv_db_begin_wipe(struct srv_db *s, sys_done_cb cb, void *arg)
-{
-	struct wipe           *w = malloc(sizeof(*w));
-	const char            *hosts[CTL_WIPE_VOTERS_MAX];
-	struct ctl_fanout_opts opts = {.service     = &replicas__replica_svc__descriptor,
-				       .method      = "ReplicaStatus",
-				       .hosts       = hosts,
-				       .deadline_ms = CTL_WIPE_LIMIT_MS,
-				       .on_result   = wipe_answered,
-				       .on_done     = wipe_decide,
-				       .arg         = w};
-
-	if (w == NULL)
-		return -ENOMEM;
-	*w = (struct wipe){.s = s, .req = REPLICAS__REPLICA_STATUS_REQ__INIT, .cb = cb, .arg = arg};
-	w->req.sys        = s->cfg->name;
-	w->req.routine    = true;
-	w->req.with_closed_copy = true;
-	opts.req          = &w->req.base;
-	s->is_being_wiped = true;
-	describe(s, &w->req, wipe_begin, w);
-	for (; opts.n_hosts < w->check.n_others; opts.n_hosts++)
-		hosts[opts.n_hosts] = w->check.others[opts.n_hosts];
-	if (opts.n_hosts == 0 || ctl_fanout_start(s->client, &opts, NULL, NULL) != 0)
-		wipe_decide(w);
-	return 0;
-}
-
-void
-srv_db_end_wipe(struct srv_db *s)
-{
-	s->is_being_wiped = false;
+	rpc_call_reply(call, &resp.base);
 }
 
 /* ---- changes ---- */
@@ -589,7 +470,7 @@ voter_answered(size_t index, const char *host, const struct rpc_status *status,
 	struct change                     *c = arg;
 	const Replicas__ReplicaStatusResp *m = (const Replicas__ReplicaStatusResp *)resp;
 
-	if (status->code != RPC_OK || m->state != REPLICAS__STATE__RUNNING || m->is_being_wiped)
+	if (status->code != RPC_OK || m->state != REPLICAS__STATE__RUNNING)
 		strbuf_addf(&c->down, "%s%s", c->n_down++ == 0 ? "" : ", ", host);
 }
 

@@ -22,15 +22,15 @@ srv_copy_of_server(const struct srv_db *s, struct srv_copy *ret)
 	struct rep_info info;
 
 	sys_db_info(s->db, &info);
-	*ret              = (struct srv_copy){.host          = rep_id(s->host->net.replica_addr),
-					      .generation    = *sys_db_generation(s->db),
-					      .applied_index = info.last_applied,
-					      .data_version  = sys_db_data_version(s->db),
-					      .names_us      = true,
-					      .admin_ns      = sys_db_admin_ns(s->db),
-					      .chosen =
-						  s->n_choices > 0 && s->chosen == sys_db_generation(s->db)->id};
-	ret->is_abandoned = srv_history_is_abandoned(
+	*ret               = (struct srv_copy){.host          = rep_id(s->host->net.replica_addr),
+					       .generation    = *sys_db_generation(s->db),
+					       .applied_index = info.last_applied,
+					       .data_version  = sys_db_data_version(s->db),
+					       .names_us      = true,
+					       .admin_ns      = sys_db_admin_ns(s->db),
+					       .chosen =
+						   s->n_choices > 0 && s->chosen == sys_db_generation(s->db)->id};
+	ret->is_superseded = srv_history_is_superseded(
 	    &ret->generation, har_harness_system_id(s->harness), har_harness_database(s->harness));
 	if (srv_life_is_open(&s->life) && !str_empty(leader) &&
 	    sys_db_age_ms(s->db) < SRV_LEADER_MS)

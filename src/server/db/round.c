@@ -74,8 +74,8 @@ copy_of_peer(const struct srv_peer *peer, const char *own_address, struct srv_co
 	ret->checksum_kind = h->checksum_kind;
 	ret->admin_ns      = h->admin_ns;
 	ret->chosen        = h->chosen;
-	ret->is_abandoned  = srv_history_is_abandoned(
-            &ret->generation, m->host_system, (struct db_ref){m->follows, m->follows_number});
+	ret->is_superseded = srv_history_is_superseded(
+	    &ret->generation, m->host_system, (struct db_ref){m->follows, m->follows_number});
 }
 
 static enum srv_holding

@@ -94,6 +94,22 @@ srv_db_is_blank(const struct srv_db *s)
 	       s->life.state == SRV_LIFE_RECEIVING;
 }
 
+const char *
+srv_db_bootstrap_cause(const struct srv_db *s)
+{
+	const struct srv_begin_view *v = &s->life.view;
+	const struct srv_peer       *first =
+            srv_db_is_blank(s) ? srv_poll_find(&s->poll, s->host->net.configured.v[0]) : NULL;
+
+	if (first == NULL || first->status != NULL || v->n_away == 0 || v->n_running > 0 ||
+	    v->has_rank || v->is_replacement)
+		return "";
+	return "a new system is started by the first host of mgmt_svc_replicas, which does not "
+	       "answer. Only if it is gone for good, take it out of that list on all hosts, so "
+	       "that "
+	       "an odd number remains, and restart their servers";
+}
+
 static bool
 has_serving_rival(const struct srv_db *s)
 {

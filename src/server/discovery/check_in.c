@@ -55,7 +55,7 @@ is_member(const Admin__CheckInResp *resp, const struct har_instance *i)
 	return false;
 }
 
-/* A host that went ahead of its copy would make that count as abandoned, with all that only it holds. */
+/* A host that went ahead of its copy would make that count as superseded, with all that only it holds. */
 static bool
 keeps_other_copy(const struct srv_discovery *s, struct db_ref offer)
 {

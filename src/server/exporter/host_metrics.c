@@ -56,5 +56,8 @@ srv_host_metrics_print(const struct srv_export_deps *deps, const struct srv_expo
 		tm_page_gauge(p, "daos_mgmt_last_backup_timestamp_seconds",
 			      "When this server process last saved a periodic backup; 0: never.",
 			      (double)saved_s);
+		tm_page_gauge(p, "daos_mgmt_backup_interval_seconds",
+			      "Time between periodic backups; 0: they are off.",
+			      (double)srv_backup_interval_s(deps->backup));
 	}
 }

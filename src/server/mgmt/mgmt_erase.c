@@ -1,10 +1,11 @@
 /*
  * MgmtSvc.SystemErase. The leader has all engines of the system forget their superblocks, tells the
- * other replicas, removes its own database and, having answered, starts over as a new process. A replica
+ * other replicas, saves and removes its own database and, having answered, starts over as a new process. A replica
  * that does not lead erases only itself, and only when the leader says so.
  */
 #include <limits.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,7 +14,9 @@
 #include "common/ranks.h"
 #include "common/str.h"
 #include "control/retry.h"
+#include "embedded/pool_ext.h"
 #include "mgmt/mgmt.pb-c.h"
+#include "server/backup/backup.h"
 #include "server/ctl/ctl.h"
 #include "server/eventlog/eventlog.h"
 #include "server/mgmt/erase_check.h"
@@ -33,6 +36,7 @@ struct erase_op {
 	struct har_watch       *watch;
 	Mgmt__SystemEraseReq    to_peers;
 	struct fault            fault; /* of a peer or of the removal */
+	VEC(char *) notes;             /* for the administrator; each starts with its host */
 };
 
 /* ---- end ---- */
@@ -40,13 +44,29 @@ struct erase_op {
 static void
 op_free(struct erase_op *op)
 {
+	vec_foreach (&op->notes, note)
+		free(*note);
+	vec_fini(&op->notes);
 	srv_rank_results_fini(&op->results);
 	free(op);
+}
+
+/* It takes the note. One that finds no memory is still in the log of its host. */
+static void
+add_note(struct erase_op *op, char *note)
+{
+	if (note != NULL && vec_push(&op->notes, note) < 0)
+		free(note);
 }
 
 static void
 op_fail(struct erase_op *op, int err)
 {
+	char *text = op->fault.description;
+
+	vec_foreach (&op->notes, note)
+		(void)snprintf(text + strlen(text), sizeof(op->fault.description) - strlen(text),
+			       "; %s", *note);
 	srv_call_fail(op->call, err, &op->fault);
 	op_free(op);
 }
@@ -54,17 +74,24 @@ op_fail(struct erase_op *op, int err)
 static void
 op_reply(struct erase_op *op)
 {
-	Mgmt__SystemEraseResp resp = MGMT__SYSTEM_ERASE_RESP__INIT;
-	Shared__RankResult  **list = NULL;
-	int                   r    = srv_rank_results_pack(&op->results, &list);
+	Mgmt__SystemEraseResp   resp = MGMT__SYSTEM_ERASE_RESP__INIT;
+	Shared__RankResult    **list = NULL;
+	int                     r    = srv_rank_results_pack(&op->results, &list);
+	Embedded__PoolExtension ext  = EMBEDDED__POOL_EXTENSION__INIT;
 
+	ext.warnings   = op->notes.v;
+	ext.n_warnings = op->notes.n;
+	if (r == 0 && ext.n_warnings > 0)
+		r = pool_ext_add(&resp.base, &ext);
 	if (r < 0) {
+		free(list);
 		op_fail(op, r);
 		return;
 	}
 	resp.n_results = op->results.list.n;
 	resp.results   = list;
 	rpc_call_reply(op->call, &resp.base);
+	pool_ext_clear(&resp.base);
 	free(list);
 	op_free(op);
 }
@@ -74,10 +101,13 @@ op_reply(struct erase_op *op)
 static void
 remove_database(void *arg)
 {
-	struct erase_op *op  = arg;
-	const char      *dir = stor_raft_dir(op->s->storage);
-	char             kept[PATH_MAX];
+	struct erase_op       *op  = arg;
+	const char            *dir = stor_raft_dir(op->s->storage);
+	char                   kept[PATH_MAX];
+	_cleanup_(freep) char *saved = srv_backup_save_copies(op->s->host, dir);
 
+	if (saved != NULL)
+		add_note(op, str_format("%s: %s", op->s->host->net.replica_addr, saved));
 	/* Engines that never became members have superblocks too. */
 	for (unsigned i = 0; i < op->s->cfg->n_engines; i++)
 		if (stor_superblock_remove(op->s->storage, i, &op->fault) < 0)
@@ -180,9 +210,13 @@ static void
 peer_answered(size_t index, const char *host, const struct rpc_status *status,
 	      const ProtobufCMessage *resp, void *arg)
 {
-	struct erase_op *op = arg;
-	char             text[1200];
+	struct erase_op                                   *op = arg;
+	char                                               text[1200];
+	_cleanup_(pool_ext_freep) Embedded__PoolExtension *ext = NULL;
 
+	if (status->code == RPC_OK && pool_ext_read(resp, &ext) == 0 && ext != NULL)
+		for (size_t i = 0; i < ext->n_warnings; i++)
+			add_note(op, strdup(ext->warnings[i]));
 	if (status->code == RPC_OK || ctl_status_is_uninitialized(status))
 		return;
 	(void)rpc_status_format(status, text, sizeof(text));
@@ -199,6 +233,21 @@ static void
 peers_done(void *arg)
 {
 	erase_database(arg);
+}
+
+/* Only the first configured replica starts a database. */
+static void
+note_missing_first_replica(struct erase_op *op)
+{
+	const struct srv_net *net = &op->s->host->net;
+
+	if (net->configured.n > 0 && !srv_is_voter(&op->group, net->configured.v[0]))
+		add_note(op, str_format(
+				 "%s is no longer a replica, but a new system waits for it as the "
+				 "first host of mgmt_svc_replicas. If it is gone for good, take "
+				 "it out of that list on all hosts, so that an odd number "
+				 "remains, and restart their servers",
+				 net->configured.v[0]));
 }
 
 static int
@@ -220,6 +269,8 @@ tell_peers(struct erase_op *op)
 
 	if (hosts == NULL)
 		return -ENOMEM;
+	sys_db_info(srv_db_get(op->s->database), &op->group);
+	note_missing_first_replica(op);
 	for (size_t i = 0; i < net->replicas.n; i++)
 		if (!str_eq(net->replicas.v[i], net->replica_addr))
 			hosts[opts.n_hosts++] = net->replicas.v[i];
@@ -227,7 +278,6 @@ tell_peers(struct erase_op *op)
 		erase_database(op);
 		return 0;
 	}
-	sys_db_info(srv_db_get(op->s->database), &op->group);
 	op->to_peers     = (Mgmt__SystemEraseReq)MGMT__SYSTEM_ERASE_REQ__INIT;
 	op->to_peers.sys = op->s->cfg->name;
 	return ctl_fanout_start(op->s->client, &opts, NULL, &op->fault);
@@ -272,6 +322,10 @@ ranks_reset(const struct ctl_rank_result *results, size_t n, void *arg)
 		struct ctl_rank_result row = results[i];
 
 		row.action = ctl_rank_op_action(CTL_RANKS_RESET_FORMAT);
+		if (!row.errored && !str_empty(row.msg)) { /* its host has saved a copy */
+			add_note(op, str_format("%s: %s", row.addr, row.msg));
+			row.msg = "";
+		}
 		if (row.errored &&
 		    str_eq(row.state,
 			   "unknown")) { /* reset before, when that could not be recorded */

@@ -14,7 +14,7 @@ enum { OWN = 10, EARLIER, LATER, SIBLING };
 static struct srv_follower
 host(char kind)
 {
-	static const char                kinds[] = "oelsrxnh?";
+	static const char                kinds[] = "oelsrxn?";
 	static const struct srv_follower hosts[] = {
 	    {.system_id = SYSTEM, .follows = {OWN, 2}},
 	    {.system_id = SYSTEM, .follows = {EARLIER, 1}},
@@ -23,7 +23,6 @@ host(char kind)
 	    {.system_id = SYSTEM, .follows = {EARLIER, 1}, .is_led_elsewhere = true},
 	    {.system_id = SYSTEM + 1, .follows = {LATER, 3}},
 	    {.system_id = SYSTEM, .follows = {LATER, 3}, .is_led_elsewhere = true},
-	    {.system_id = SYSTEM, .follows = {LATER, 3}, .holds_followed = true},
 	    {0},
 	};
 	bool                is_replica = kind >= 'A' && kind <= 'Z';
@@ -49,7 +48,7 @@ members_that_follow_a_rival_stop_a_copy(void **state)
 {
 	static const struct {
 		const char *name, *hosts;
-		bool        has_rival, is_deserted;
+		bool        has_rival, is_superseded;
 	} rows[] = {
 	    {"all follow it", "Ooo", false, false},
 	    {"they have yet to come over", "Eee", false, false},
@@ -66,9 +65,10 @@ members_that_follow_a_rival_stop_a_copy(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
 		struct srv_following got = count(rows[i].hosts, 0);
 
-		if (got.has_rival != rows[i].has_rival || got.is_deserted != rows[i].is_deserted)
-			fail_msg("%s: rival %d, deserted %d", rows[i].name, got.has_rival,
-				 got.is_deserted);
+		if (got.has_rival != rows[i].has_rival ||
+		    got.is_superseded != rows[i].is_superseded)
+			fail_msg("%s: rival %d, superseded %d", rows[i].name, got.has_rival,
+				 got.is_superseded);
 	}
 }
 
@@ -78,7 +78,7 @@ a_restart_of_the_rival_hands_nothing_over(void **state)
 	uint64_t rival = count("Er", 0).running_rival;
 
 	assert_int_equal(rival, EARLIER);
-	assert_true(count("Ee", rival).is_deserted);
+	assert_true(count("Ee", rival).is_superseded);
 	assert_int_equal(count("Oo", rival).running_rival, 0);
 }
 
@@ -86,27 +86,12 @@ static void
 a_copy_stops_when_its_own_host_has_left(void **state)
 {
 	const struct sys_generation own     = {.id = OWN, .system_id = SYSTEM, .number = 2};
-	struct srv_follower         hosts[] = {host('L'), host('H'), host('o')};
+	struct srv_follower         hosts[] = {host('L'), host('L'), host('o')};
 
 	hosts[0].is_self = true;
-	assert_true(srv_following_count(hosts, ARRAY_SIZE(hosts), &own, 0).is_deserted);
-	assert_false(srv_following_count(hosts, ARRAY_SIZE(hosts), &own, 0).is_released);
+	assert_true(srv_following_count(hosts, ARRAY_SIZE(hosts), &own, 0).is_superseded);
 	hosts[0].follows = host('E').follows;
-	assert_false(srv_following_count(hosts, ARRAY_SIZE(hosts), &own, EARLIER).is_deserted);
-}
-
-static void
-a_copy_is_released_only_by_hosts_that_have_left(void **state)
-{
-	static const char *const needed[]   = {"",   "o",   "e",  "Ee", "xx?", "xe",
-					       "S?", "SSe", "l?", "LL", "Lx"};
-	static const char *const released[] = {"x", "xx", "n?", "r", "HL", "Hx"};
-
-	for (size_t i = 0; i < ARRAY_SIZE(needed); i++)
-		assert_false(count(needed[i], 0).is_released);
-	for (size_t i = 0; i < ARRAY_SIZE(released); i++)
-		assert_true(count(released[i], 0).is_released);
-	assert_false(count("Ee", EARLIER).is_released);
+	assert_false(srv_following_count(hosts, ARRAY_SIZE(hosts), &own, EARLIER).is_superseded);
 }
 
 int
@@ -116,7 +101,6 @@ main(void)
 	    cmocka_unit_test(members_that_follow_a_rival_stop_a_copy),
 	    cmocka_unit_test(a_restart_of_the_rival_hands_nothing_over),
 	    cmocka_unit_test(a_copy_stops_when_its_own_host_has_left),
-	    cmocka_unit_test(a_copy_is_released_only_by_hosts_that_have_left),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

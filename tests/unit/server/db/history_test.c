@@ -12,7 +12,7 @@
 #define N 3
 
 enum { OLD = 1, NEW, SIBLING, FOREIGN };
-enum { LEADS = 1, CHANGED = 2, CHOSEN = 4, STRANGER = 8, UNUSED = 16, ABANDONED = 32 };
+enum { LEADS = 1, CHANGED = 2, CHOSEN = 4, STRANGER = 8, UNUSED = 16, SUPERSEDED = 32 };
 
 #define SEEN_NS 50 /* the last change that the recoveries saw */
 
@@ -30,9 +30,9 @@ copy(uint64_t host, struct row r)
 			     .leader = (r.flags & LEADS) != 0 ? (uint64_t)(r.voters[0] - '0') : 0,
 			     .admin_ns =
 				 (r.flags & UNUSED) != 0 ? 0 : SEEN_NS + ((r.flags & CHANGED) != 0),
-			     .is_abandoned = (r.flags & ABANDONED) != 0,
-			     .chosen       = (r.flags & CHOSEN) != 0,
-			     .names_us     = (r.flags & STRANGER) == 0};
+			     .is_superseded = (r.flags & SUPERSEDED) != 0,
+			     .chosen        = (r.flags & CHOSEN) != 0,
+			     .names_us      = (r.flags & STRANGER) == 0};
 
 	c.generation = (struct sys_generation){.id        = r.generation,
 					       .system_id = r.generation == FOREIGN ? FOREIGN : OLD,
@@ -81,7 +81,7 @@ the_right_copies_are_set_aside(void **state)
 	    {"the recovery is chosen", "xxf", {used, used, {NEW, "3", LEADS | CHOSEN}}},
 	    {"a replaced replica is listed again",
 	     "fc",
-	     {{OLD, "1", LEADS | CHANGED | ABANDONED}, {NEW, "2", LEADS}}},
+	     {{OLD, "1", LEADS | CHANGED | SUPERSEDED}, {NEW, "2", LEADS}}},
 	    {"two recoveries", "ff", {{NEW, "1", LEADS}, {SIBLING, "2", LEADS}}},
 	    {"both are chosen", "ff", {{NEW, "1", LEADS | CHOSEN}, {SIBLING, "2", LEADS | CHOSEN}}},
 	    {"a majority is rolled back", "xxs", {led, led, {NEW, "123", 0}}},

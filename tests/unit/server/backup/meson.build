@@ -1,0 +1,2 @@
+unit_tests = ['periodic']
+unit_wraps = {'periodic': ['loop_now_ms']}
