@@ -23,6 +23,7 @@ struct cli_error {
 	int32_t daos_status; /* negative, or 0 */
 	char   *text;        /* owned */
 	char   *resolution;  /* owned; complete line, NULL for none */
+	char   *advice;      /* owned; a list of common/advice.h, NULL for none */
 };
 void cli_error_fini(struct cli_error *e);
 /* Overwrites *e. Returns err. */

@@ -12,6 +12,7 @@ cli_error_fini(struct cli_error *e)
 {
 	free(e->text);
 	free(e->resolution);
+	free(e->advice);
 	*e = (struct cli_error){0};
 }
 
@@ -38,6 +39,8 @@ cli_error_from_fault(struct cli_error *e, int err, const struct fault *f)
 	(void)cli_error_set(e, err, "%s", fault_format(f, text, sizeof(text)));
 	if (fault_has_resolution(f))
 		e->resolution = strdup(fault_format_resolution(f, text, sizeof(text)));
+	if (!str_empty(f->advice))
+		e->advice = strdup(f->advice);
 	return err;
 }
 

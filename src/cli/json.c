@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/der.h"
 #include "common/escape.h"
 
@@ -285,6 +286,29 @@ cli_json_set_strings(struct cli_json *j, const char *key, const char *const *v, 
 }
 
 void
+cli_json_set_actions(struct cli_json *j, const char *key, const char *advice)
+{
+	_cleanup_(freep) char *list   = strdup(advice);
+	char                  *cursor = list;
+	struct advice_step     step;
+
+	if (list == NULL)
+		j->out->error = -ENOMEM;
+	cli_json_key(j, key);
+	cli_json_array(j);
+	while (advice_list_next(&cursor, &step)) {
+		cli_json_object(j);
+		cli_json_set_string(j, "action", advice_name(step.action));
+		cli_json_set_string(j, "hosts", step.hosts);
+		cli_json_set_string(j, "ranks", step.ranks);
+		cli_json_set_string(j, "pool", step.pool);
+		cli_json_set_string(j, "destroys", advice_destroys(step.action));
+		cli_json_object_end(j);
+	}
+	cli_json_array_end(j);
+}
+
+void
 cli_json_envelope(cli_json_fn write, const void *data, const struct cli_error *e,
 		  struct strbuf *out)
 {
@@ -302,6 +326,8 @@ cli_json_envelope(cli_json_fn write, const void *data, const struct cli_error *e
 	cli_json_set_string(&j, "error", failed ? (e->text ? e->text : "out of memory") : NULL);
 	cli_json_set_i64(&j, "status",
 			 !failed ? 0 : (e->daos_status != 0 ? e->daos_status : -DER_MISC));
+	if (failed && !str_empty(e->advice))
+		cli_json_set_actions(&j, "actions", e->advice);
 	cli_json_object_end(&j);
 	strbuf_add_char(out, '\n');
 }

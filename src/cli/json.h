@@ -37,6 +37,8 @@ void cli_json_double(struct cli_json *j, double v);
 
 /* Key and value in one. */
 void cli_json_set_string(struct cli_json *j, const char *key, const char *s);
+/* An array of the steps in a list of common/advice.h. */
+void cli_json_set_actions(struct cli_json *j, const char *key, const char *advice);
 void cli_json_set_u64(struct cli_json *j, const char *key, uint64_t v);
 void cli_json_set_i64(struct cli_json *j, const char *key, int64_t v);
 void cli_json_set_bool(struct cli_json *j, const char *key, bool v);

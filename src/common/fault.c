@@ -49,6 +49,7 @@ fault_set(struct fault *f, enum fault_code code, const char *fmt, ...)
 	if (f != NULL) {
 		f->set	= true;
 		f->code = row->code;
+		f->advice[0] = '\0';
 		copy_text(f->domain, sizeof(f->domain), row->domain);
 		copy_text(f->resolution, sizeof(f->resolution), row->resolution);
 		va_start(ap, fmt);
@@ -66,6 +67,7 @@ fault_resolve(struct fault *f, const char *fmt, ...)
 
 	if (f == NULL)
 		return;
+	f->advice[0] = '\0';
 	va_start(ap, fmt);
 	(void)vsnprintf(f->resolution, sizeof(f->resolution), fmt, ap);
 	va_end(ap);

@@ -22,6 +22,9 @@ enum fault_code {
 	_FAULT_CODE_MAX
 };
 
+#define FAULT_MAX_STEPS   3
+#define FAULT_ADVICE_SIZE 192
+
 struct fault {
 	bool	 set;  /* something was raised */
 	uint32_t code; /* enum fault_code, or a number only the peer knows; 0 for a plain error */
@@ -29,6 +32,9 @@ struct fault {
 	char	 description[1024];
 	char	 reason[256];
 	char	 resolution[512];
+	/* The actions of the resolution, and where the text of each begins: see common/advice.h. */
+	char     advice[FAULT_ADVICE_SIZE];
+	uint16_t advice_at[FAULT_MAX_STEPS];
 };
 
 #define FAULT_INIT                                                                                 \
@@ -41,7 +47,10 @@ struct fault {
  * Returns the catalogue's errno, negated.
  */
 int fault_set(struct fault *f, enum fault_code code, const char *fmt, ...) _printf_(3, 4);
-/* Replaces the resolution of a raised fault by one that names the key, file, device or command. */
+/*
+ * Replaces the resolution of a raised fault by one that names the key, file or device. If it names a
+ * command that changes the system, use fault_advise().
+ */
 void fault_resolve(struct fault *f, const char *fmt, ...) _printf_(2, 3);
 /* Raises a plain error and returns err (negative errno). */
 int fault_plain(struct fault *f, int err, const char *fmt, ...) _printf_(3, 4);

@@ -76,7 +76,7 @@ load_certificates(struct daosctl *c, const char *cache_dir, struct daosctl_error
 	(void)ctl_error_set(e, r, "Unable to load Certificate Data: %s", inner.text);
 	if (e != NULL) {
 		e->fault_code = inner.fault_code;
-		(void)strcpy(e->resolution, inner.resolution);
+		memcpy(e->resolution, inner.resolution, sizeof(e->resolution));
 	}
 	return r;
 }

@@ -7,6 +7,7 @@
 #include <daos_control/storage.h>
 #include <daos_control/system.h>
 
+#include "common/advice.h"
 #include "common/hostlist.h"
 #include "common/str.h"
 #include "control/arena.h"
@@ -107,6 +108,8 @@ struct ctl_progress *ctl_progress_free(struct ctl_progress *p);
 void ctl_error_from_fault(struct daosctl_error *e, const struct fault *f);
 void ctl_error_from_status(struct daosctl_error *e, const struct rpc_status *s);
 void ctl_error_append(struct daosctl_error *e, const char *cause);
+/* Types the advice in the text of an error that is set. A fault has fault_advise() for that. */
+void ctl_error_advise(struct daosctl_error *e, struct advice_step step);
 /* A plain error; returns err. */
 int ctl_error_set(struct daosctl_error *e, int err, const char *fmt, ...) _printf_(3, 4);
 
@@ -187,6 +190,11 @@ struct ctl_fold *ctl_fold_free(struct ctl_fold *f);
 /* Where a host's storage is built. */
 struct ctl_arena *ctl_fold_memory(struct ctl_fold *f);
 void ctl_fold_error(struct ctl_fold *f, const char *host, const char *text, const char *brief);
+/* The same with a list of common/advice.h. */
+void ctl_fold_refusal(struct ctl_fold *f, const char *host, const char *text, const char *brief,
+		      const char *advice);
+/* The value for `brief` of a struct daosctl_host_error. The advice is stored behind its end. */
+const char *ctl_host_error_brief(struct ctl_arena *a, const char *brief, const char *advice);
 void ctl_fold_status(struct ctl_fold *f, const char *host, const struct rpc_status *s);
 /* Adds the host to the group with the same key or makes a new one, with a copy of the value. Empties the key. */
 void ctl_fold_value(struct ctl_fold *f, const char *host, struct strbuf *key, const void *value,

@@ -1,11 +1,28 @@
 /*
  * Errors of the installed API, made from faults and call outcomes.
  */
+#include <daos_control/advice.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "control/control_private.h"
+
+/* The released struct has no field for the advice, so it takes the end of the resolution's buffer. */
+#define ADVICE_OFFSET (sizeof((struct daosctl_error){0}.resolution) - FAULT_ADVICE_SIZE)
+
+const char *
+daosctl_error_advice(const struct daosctl_error *e)
+{
+	return strlen(e->resolution) < ADVICE_OFFSET ? e->resolution + ADVICE_OFFSET : "";
+}
+
+void
+ctl_error_advise(struct daosctl_error *e, struct advice_step step)
+{
+	if (e != NULL && strlen(e->resolution) < ADVICE_OFFSET)
+		(void)advice_list_add_bounded(e->resolution + ADVICE_OFFSET, step);
+}
 
 void
 ctl_error_from_fault(struct daosctl_error *e, const struct fault *f)
@@ -16,7 +33,8 @@ ctl_error_from_fault(struct daosctl_error *e, const struct fault *f)
 	(void)fault_format(f, e->text, sizeof(e->text));
 	(void)snprintf(e->brief, sizeof(e->brief), "%s", f->description);
 	if (fault_has_resolution(f))
-		(void)fault_format_resolution(f, e->resolution, sizeof(e->resolution));
+		(void)fault_format_resolution(f, e->resolution, ADVICE_OFFSET);
+	memcpy(e->resolution + ADVICE_OFFSET, f->advice, FAULT_ADVICE_SIZE);
 }
 
 /* Servers report a certificate of another role as a failed version check, as DAOS 2.8 does. */
@@ -52,6 +70,7 @@ ctl_error_from_status(struct daosctl_error *e, const struct rpc_status *s)
 		e->daos_status = s->daos_status;
 	(void)rpc_status_format(s, e->text, sizeof(e->text));
 	(void)snprintf(e->brief, sizeof(e->brief), "%.*s", (int)sizeof(e->brief) - 1, e->text);
+	memcpy(e->resolution + ADVICE_OFFSET, s->fault.advice, FAULT_ADVICE_SIZE);
 	explain_wrong_role(e, s->message);
 }
 

@@ -1,6 +1,7 @@
 /*
  * Folding: hosts with equal storage share an entry, hosts with the same error share a line.
  */
+#include <daos_control/advice.h>
 #include <inttypes.h>
 #include <search.h>
 #include <string.h>
@@ -114,13 +115,36 @@ ctl_fold_memory(struct ctl_fold *f)
 	return f->arena;
 }
 
+const char *
+ctl_host_error_brief(struct ctl_arena *a, const char *brief, const char *advice)
+{
+	char *both = ctl_arena_alloc(a, strlen(brief) + strlen(advice) + 2, 1);
+
+	if (both != NULL)
+		memcpy(stpcpy(both, brief) + 1, advice, strlen(advice) + 1);
+	return both;
+}
+
+const char *
+daosctl_host_error_advice(const struct daosctl_host_error *e)
+{
+	return e->brief + strlen(e->brief) + 1;
+}
+
 void
-ctl_fold_error(struct ctl_fold *f, const char *host, const char *text, const char *brief)
+ctl_fold_refusal(struct ctl_fold *f, const char *host, const char *text, const char *brief,
+		 const char *advice)
 {
 	struct group *g = add_host(f, &f->errors, text, host);
 
 	if (g != NULL)
-		g->value = ctl_arena_text(f->arena, brief);
+		g->value = ctl_host_error_brief(f->arena, brief, advice);
+}
+
+void
+ctl_fold_error(struct ctl_fold *f, const char *host, const char *text, const char *brief)
+{
+	ctl_fold_refusal(f, host, text, brief, "");
 }
 
 void
@@ -129,7 +153,7 @@ ctl_fold_status(struct ctl_fold *f, const char *host, const struct rpc_status *s
 	struct daosctl_error e = {0};
 
 	ctl_error_from_status(&e, s);
-	ctl_fold_error(f, host, e.text, e.brief);
+	ctl_fold_refusal(f, host, e.text, e.brief, daosctl_error_advice(&e));
 }
 
 /* ---- canonical text ---- */

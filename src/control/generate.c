@@ -1,6 +1,7 @@
 /*
  * Configuration from hardware: network and storage of all hosts, which must be alike, then config's decisions.
  */
+#include <daos_control/advice.h>
 #include <daos_control/config.h>
 #include <daos_control/network.h>
 #include <string.h>
@@ -128,7 +129,7 @@ keep_errors(struct ctl_arena *a, const struct daosctl_host_errors *from,
 		v[i] = (struct daosctl_host_error){.hosts   = ctl_arena_text(a, from->v[i].hosts),
 						   .n_hosts = from->v[i].n_hosts,
 						   .text    = ctl_arena_text(a, from->v[i].text),
-						   .brief   = ctl_arena_text(a, from->v[i].brief)};
+						   .brief   = ctl_host_error_brief(a, from->v[i].brief, daosctl_host_error_advice(&from->v[i]))};
 	if (ret != NULL && v != NULL)
 		*ret = (struct daosctl_host_errors){.v = v, .n = from->n, .n_hosts = from->n_hosts};
 	return ctl_error_set(e, -EREMOTEIO, "%zu host%s had errors", from->n_hosts,

@@ -43,7 +43,7 @@ refuse_for(struct daosctl_error *e, int r, const char *what, const struct daosct
 		return r;
 	e->fault_code  = inner->fault_code;
 	e->daos_status = inner->daos_status;
-	(void)strcpy(e->resolution, inner->resolution);
+	memcpy(e->resolution, inner->resolution, sizeof(e->resolution));
 	return r;
 }
 

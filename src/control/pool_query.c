@@ -201,7 +201,7 @@ add_self_heal(struct daosctl *c, struct daosctl_pool *p, struct daosctl_error *e
 		if (e != NULL) {
 			e->fault_code  = inner.fault_code;
 			e->daos_status = inner.daos_status;
-			strcpy(e->resolution, inner.resolution);
+			memcpy(e->resolution, inner.resolution, sizeof(e->resolution));
 		}
 		return r;
 	}

@@ -75,7 +75,7 @@ har_embedded_check_program(const struct har_instance *i, struct fault *f)
 	    "the embedded engine wrote this storage, but engine_path selects another program: %s",
 	    i->binary);
 	fault_resolve(f, "set engine_path to the embedded daos_engine or, if its pools are not "
-			 "needed, " ADVICE_DISCARD_ENGINE);
+			 "needed, " ADVICE_FOLLOW_DISCARD);
 	return -EINVAL;
 }
 

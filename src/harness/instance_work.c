@@ -55,7 +55,7 @@ check_system_name(struct har_work *w)
 		    w->superblock_path, w->sb.system, w->system);
 	fault_resolve(&w->f,
 		      "set name: %s in the configuration or, if that system's pools are not "
-		      "needed, " ADVICE_DISCARD_ENGINE,
+		      "needed, " ADVICE_FOLLOW_DISCARD,
 		      w->sb.system);
 	return -EINVAL;
 }

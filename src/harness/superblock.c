@@ -143,7 +143,7 @@ damaged(const struct parse *p, size_t line, const char *what)
 
 	if (p->f != NULL)
 		fault_resolve(p->f,
-			      "rename %s and restore it from a copy, because a file that is overwritten keeps its checksum; only if there is no copy, " ADVICE_DISCARD_ENGINE,
+			      "rename %s and restore it from a copy, because a file that is overwritten keeps its checksum; only if there is no copy, " ADVICE_FOLLOW_DISCARD,
 			      p->path);
 	return r;
 }

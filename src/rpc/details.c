@@ -19,7 +19,8 @@
 #define REASON_NOT_REPLICA "proto.system.ErrNotReplica"
 #define REASON_NOT_LEADER  "proto.system.ErrNotLeader"
 #define REASON_NO_POOL     "proto.system.ErrPoolNotFound"
-#define MAX_ENTRIES        5
+#define REASON_ADVICE      "daos_control.Advice" /* a plain error; other peers ignore it */
+#define MAX_ENTRIES        6
 #define MAX_REPLICAS       1024
 
 /* ErrorInfo under construction. Values point to texts that live until it is packed. */
@@ -77,9 +78,12 @@ info_fill(struct info *i, const struct rpc_status *s)
 	google__rpc__error_info__init(&i->msg);
 	i->msg.metadata = i->list;
 	i->msg.domain   = (char *)"DAOS";
+	if (!str_empty(s->fault.advice))
+		info_add(i, "Advice", s->fault.advice);
 	switch (s->detail) {
 	case RPC_DETAIL_NONE:
-		return -ENOENT;
+		i->msg.reason = (char *)REASON_ADVICE;
+		return i->msg.n_metadata > 0 ? 0 : -ENOENT;
 	case RPC_DETAIL_FAULT:
 		(void)snprintf(i->number, sizeof(i->number), "%" PRIu32, s->fault.code);
 		i->msg.reason = (char *)REASON_FAULT;
@@ -282,7 +286,7 @@ decode_info(const Google__Rpc__ErrorInfo *info, struct rpc_status *s)
 		return decode_replicas(info, RPC_DETAIL_NOT_LEADER, s);
 	if (str_eq(info->reason, REASON_NO_POOL))
 		return decode_pool(info, s);
-	return -EINVAL;
+	return str_eq(info->reason, REASON_ADVICE) ? 0 : -EINVAL;
 }
 
 int
@@ -303,6 +307,9 @@ rpc_details_decode(const uint8_t *data, size_t len, struct rpc_status *s)
 		if (info == NULL)
 			continue;
 		r = decode_info(info, s);
+		if (r == 0)
+			(void)snprintf(s->fault.advice, sizeof(s->fault.advice), "%s",
+				       find_value(info, "Advice"));
 		google__rpc__error_info__free_unpacked(info, NULL);
 	}
 	google__rpc__status__free_unpacked(status, NULL);

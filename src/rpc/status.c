@@ -125,7 +125,12 @@ rpc_status_from_fault(struct rpc_status *s, const struct fault *f)
 	char         text[sizeof(copy.description) + 64];
 
 	if (!fault_is_coded(&copy)) {
-		rpc_status_set(s, RPC_UNKNOWN, "%s", copy.description);
+		bool advises = !str_empty(copy.advice);
+
+		rpc_status_set(s, RPC_UNKNOWN, "%s%s%s", copy.description, advises ? "; " : "",
+			       advises ? copy.resolution : "");
+		if (advises)
+			s->fault = copy;
 		return;
 	}
 	rpc_status_set(s, RPC_INTERNAL, "%s", fault_format(&copy, text, sizeof(text)));
@@ -288,8 +293,7 @@ encode_details(const struct rpc_status *s)
 
 	bounded.message    = shorten(s->message, message, sizeof(message));
 	bounded.pool_label = shorten(s->pool_label, label, sizeof(label));
-	if (s->detail == RPC_DETAIL_NONE || rpc_details_encode(&bounded, &data, &len) < 0 ||
-	    len > MAX_DETAILS_BYTES)
+	if (rpc_details_encode(&bounded, &data, &len) < 0 || len > MAX_DETAILS_BYTES)
 		return NULL;
 	rpc_base64_encode(&text, data, len);
 	ret = strbuf_take(&text);

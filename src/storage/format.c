@@ -204,7 +204,7 @@ check_request(const struct stor_host *h, const struct stor_format_req *req, cons
 		    "but no engines need format");
 		fault_resolve(
 		    f, "check the host: each of its engines has a superblock; only if the data of one is "
-"not needed, " ADVICE_DISCARD_ENGINE);
+"not needed, " ADVICE_FOLLOW_DISCARD);
 		return r;
 	}
 	if (n_need < h->n_engines || ram_bytes == 0)

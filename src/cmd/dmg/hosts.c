@@ -1,9 +1,11 @@
 /*
  * Errors by host, as text and as the end of a command.
  */
+#include <daos_control/advice.h>
 #include <string.h>
 
 #include "cli/table.h"
+#include "common/advice.h"
 #include "common/hostlist.h"
 #include "common/vec.h"
 #include "dmg.h"
@@ -126,6 +128,26 @@ dmg_print_host_errors(const struct daosctl_host_errors *errors)
 		cli_print_error(strbuf_str(&out));
 }
 
+/* NULL without memory. */
+static char *
+advice_of_hosts(const struct daosctl_host_errors *errors)
+{
+	_cleanup_(strbuf_fini) struct strbuf all = STRBUF_INIT;
+
+	for (size_t i = 0; i < errors->n; i++) {
+		_cleanup_(freep) char *list   = strdup(daosctl_host_error_advice(&errors->v[i]));
+		char                  *cursor = list;
+		struct advice_step     step;
+
+		while (advice_list_next(&cursor, &step)) {
+			if (str_eq(step.hosts, ADVICE_THIS_HOST))
+				step.hosts = errors->v[i].hosts;
+			advice_list_add(&all, step);
+		}
+	}
+	return strbuf_take(&all);
+}
+
 int
 dmg_host_errors(struct cli_error *e, const struct daosctl_host_errors *errors)
 {
@@ -134,5 +156,7 @@ dmg_host_errors(struct cli_error *e, const struct daosctl_host_errors *errors)
 	if (errors->n == 0)
 		return 0;
 	dmg_add_count(&text, errors->n_hosts, "host");
-	return cli_error_set(e, -EREMOTEIO, "%s had errors", strbuf_str(&text));
+	(void)cli_error_set(e, -EREMOTEIO, "%s had errors", strbuf_str(&text));
+	e->advice = advice_of_hosts(errors);
+	return -EREMOTEIO;
 }

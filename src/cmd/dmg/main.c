@@ -2,6 +2,7 @@
  * dmg: administrator's command of a DAOS system. Global options, the way from a command line to a
  * control context, and main(). Commands are in commands.c.
  */
+#include <daos_control/advice.h>
 #include <limits.h>
 #include <stdio.h>
 #include <string.h>
@@ -48,6 +49,7 @@ dmg_error(struct cli_error *e, int r, const struct daosctl_error *from)
 	e->daos_status = from->daos_status;
 	if (from->resolution[0] != '\0')
 		e->resolution = strdup(from->resolution);
+	e->advice = strdup(daosctl_error_advice(from));
 	return r;
 }
 

@@ -99,7 +99,7 @@ refuse_foreign(const struct eng_sysdb *db, int err, struct fault *f)
 {
 	return fault_plain(f, err,
 			   "%s was not written by this engine; set engine_path to the engine that "
-			   "owns this storage or, if its pools are not needed, " ADVICE_DISCARD_ENGINE,
+			   "owns this storage or, if its pools are not needed, " ADVICE_FOLLOW_DISCARD,
 			   db->path);
 }
 
@@ -122,7 +122,7 @@ eng_sysdb_decode(struct eng_sysdb *db, const void *data, size_t len, struct faul
 	if (r == -EBADMSG)
 		return fault_plain(f, r,
 				   "%s is damaged; restore it from a copy or, if the rank's "
-				   "pools are not needed, " ADVICE_DISCARD_ENGINE,
+				   "pools are not needed, " ADVICE_FOLLOW_DISCARD,
 				   db->path);
 	return r < 0 ? fault_plain(f, r, "%s: %s", db->path, strerror(-r)) : 0;
 }

@@ -398,7 +398,7 @@ smd_open(const struct store_opts *o, struct smd **ret, struct fault *f)
 	else if (r == -EBADMSG)
 		(void)fault_plain(f, r,
 				  "%s/smd is damaged; restore it from a copy or, if the "
-				  "rank's pools are not needed, " ADVICE_DISCARD_ENGINE,
+				  "rank's pools are not needed, " ADVICE_FOLLOW_DISCARD,
 				  sys_dir);
 	else
 		(void)fault_plain(f, r, "%s/smd: %s", sys_dir, strerror(-r));

@@ -27,7 +27,7 @@ srv_error_status(int err, struct fault *f, struct rpc_status *ret)
 	if (!f->set)
 		(void)fault_plain(f, err, "%s", strerror(-err));
 	/* Only faults with a code have a resolution on the wire. */
-	if (!fault_is_coded(f) && fault_has_resolution(f))
+	if (!fault_is_coded(f) && fault_has_resolution(f) && f->advice[0] == '\0')
 		rpc_status_set(ret, RPC_UNKNOWN, "%s; %s", f->description, f->resolution);
 	else
 		rpc_status_from_fault(ret, f);

@@ -1,6 +1,7 @@
 unit_tests = [
   'acl',
   'acl_file',
+  'advice',
   'crc',
   'escape',
   'fault',
