@@ -37,7 +37,8 @@ advice_check_first(enum advice_action action, unsigned known)
 	unsigned unknown = actions[action].needs & ~known;
 
 	if ((unknown & (ADVICE_QUORUM | ADVICE_CURRENT_DATABASE)) != 0)
-		return "further steps must wait until one leader serves the database that all hosts "
+		return "further steps must wait until one leader serves the database that all "
+		       "hosts "
 		       "follow: see dmg system replica list, and the errors of dmg system health";
 	if ((unknown & ADVICE_ALL_RANKS) != 0)
 		return "bring back or retire the ranks that are down, then run dmg system health "
@@ -82,7 +83,8 @@ advice_list_add_bounded(char list[FAULT_ADVICE_SIZE], struct advice_step step)
 	const char *name = advice_name(step.action);
 	size_t      n = count_steps(list), used = strlen(list), size;
 
-	if (n >= FAULT_MAX_STEPS || used + (FAULT_MAX_STEPS - n) * SHORT_STEP_SIZE > FAULT_ADVICE_SIZE)
+	if (n >= FAULT_MAX_STEPS ||
+	    used + (FAULT_MAX_STEPS - n) * SHORT_STEP_SIZE > FAULT_ADVICE_SIZE)
 		return false;
 	size = FAULT_ADVICE_SIZE - used - (FAULT_MAX_STEPS - n - 1) * SHORT_STEP_SIZE;
 	/* Part of a target would be another target. */

@@ -2,6 +2,7 @@
 #include <daos_control/system_health.h>
 
 #include <arpa/inet.h>
+#include <daos_control/advice.h>
 
 #include "config/config.h"
 #include "control/health_collect.h"
@@ -46,12 +47,16 @@ list_has(const char *list, const char *item)
 
 /* What the public struct of a problem has no room for. */
 struct relations {
-	uint64_t muted_until_ms;
-	size_t   cause, similar_to;
+	uint64_t    muted_until_ms;
+	size_t      cause, similar_to;
+	const char *advice;
 };
 
 struct rows {
-	struct relations             *relations;
+	struct relations *relations;
+	struct {
+		const char *text, *advice;
+	} ways[_HEALTH_WAY_MAX];
 	struct daosctl_health_problem v[];
 };
 
@@ -59,7 +64,7 @@ static struct relations
 relations_of(const struct daosctl_health_report *report, size_t index)
 {
 	if (index >= report->n_problems)
-		return (struct relations){0, DAOSCTL_HEALTH_NONE, DAOSCTL_HEALTH_NONE};
+		return (struct relations){0, DAOSCTL_HEALTH_NONE, DAOSCTL_HEALTH_NONE, ""};
 	return container_of(report->problems, struct rows, v)->relations[index];
 }
 
@@ -79,6 +84,27 @@ size_t
 daosctl_health_similar_to(const struct daosctl_health_report *report, size_t index)
 {
 	return relations_of(report, index).similar_to;
+}
+
+const char *
+daosctl_health_advice(const struct daosctl_health_report *report, size_t index)
+{
+	return relations_of(report, index).advice;
+}
+
+const char *
+daosctl_health_next_step(const struct daosctl_health_report *report, enum daosctl_goal goal,
+			 const char **ret_advice)
+{
+	const struct rows *rows;
+
+	if (report->status != DAOSCTL_HEALTH_ERROR || report->n_problems == 0 ||
+	    (unsigned)goal >= _HEALTH_WAY_MAX)
+		return NULL;
+	rows = container_of(report->problems, struct rows, v);
+	if (rows->ways[goal].text != NULL)
+		*ret_advice = rows->ways[goal].advice;
+	return rows->ways[goal].text;
 }
 
 static size_t
@@ -117,7 +143,8 @@ ctl_export_report(const struct health_report *report, const char *ignore,
 		if (p->muted_until_ms == 0)
 			out.status = MAX(out.status, severity);
 		rows->relations[places[i]] = (struct relations){
-		    p->muted_until_ms, place_of(places, p->cause), place_of(places, p->similar_to)};
+		    p->muted_until_ms, place_of(places, p->cause), place_of(places, p->similar_to),
+		    ctl_arena_text(memory, p->advice)};
 		rows->v[places[i]] =
 		    (struct daosctl_health_problem){.id       = p->id,
 						    .severity = severity,
@@ -126,6 +153,10 @@ ctl_export_report(const struct health_report *report, const char *ignore,
 						    .ranks    = ctl_arena_text(memory, p->ranks),
 						    .pool     = ctl_arena_text(memory, p->pool),
 						    .fix      = ctl_arena_text(memory, p->fix)};
+	}
+	for (size_t i = 0; i < _HEALTH_WAY_MAX && report->ways[i].text != NULL; i++) {
+		rows->ways[i].text   = ctl_arena_text(memory, report->ways[i].text);
+		rows->ways[i].advice = ctl_arena_text(memory, report->ways[i].advice);
 	}
 	if (ctl_arena_error(memory) != 0)
 		return -ENOMEM;

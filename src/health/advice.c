@@ -3,27 +3,33 @@
 
 #include "health/health_private.h"
 
-/* While one of these is reported, the database that was read may not be the system's. */
-static const enum health_check doubts[] = {
-    HEALTH_REPLICA_DIVERGED,
-    HEALTH_RANK_UNLISTED,
-    HEALTH_MS_NO_QUORUM,
-    HEALTH_MS_NO_LEADER,
-};
+static bool
+is_reported(const struct health_run *run, enum health_check check)
+{
+	vec_foreach (&run->items, item)
+		if (item->check == check)
+			return true;
+	return false;
+}
 
+static bool
+has_quorum(const struct health_run *run)
+{
+	return run->facts->has_database && !is_reported(run, HEALTH_MS_NO_QUORUM) &&
+	       !is_reported(run, HEALTH_MS_NO_LEADER);
+}
+
+/* Otherwise the database that was read may not be the system's. */
 static bool
 is_database_current(const struct health_run *run)
 {
-	if (!run->facts->has_database || run->leader == NULL || health_database_is_contested(run))
+	if (!has_quorum(run) || run->leader == NULL || health_database_is_contested(run))
 		return false;
 	for (size_t i = 0; i < run->facts->n_unknown_hosts; i++)
 		if (health_host_is_foreign(run, run->facts->unknown_hosts[i]))
 			return false; /* a command may reach the other system */
-	vec_foreach (&run->items, item)
-		for (size_t i = 0; i < ARRAY_SIZE(doubts); i++)
-			if (item->check == doubts[i])
-				return false;
-	return true;
+	return !is_reported(run, HEALTH_REPLICA_DIVERGED) &&
+	       !is_reported(run, HEALTH_RANK_UNLISTED);
 }
 
 static bool
@@ -59,8 +65,8 @@ all_listed_hosts_answer(const struct health_run *run)
 	return true;
 }
 
-static unsigned
-find_known(const struct health_run *run)
+unsigned
+health_known_facts(const struct health_run *run)
 {
 	unsigned known = run->facts->has_database ? 0 : ADVICE_NO_COPY;
 
@@ -73,34 +79,38 @@ find_known(const struct health_run *run)
 	if ((known & ADVICE_NO_COPY) != 0 && !health_had_system(run) &&
 	    all_listed_hosts_answer(run))
 		known |= ADVICE_NO_SYSTEM;
+	if (has_quorum(run))
+		known |= ADVICE_QUORUM;
 	if (is_database_current(run))
 		known |= ADVICE_CURRENT_DATABASE;
 	return known | (all_ranks_run(run) ? ADVICE_ALL_RANKS : 0);
 }
 
-/* The sentences before the unsafe one stay, so a fix should begin with its harmless steps. */
 static int
 withhold(struct health_item *item, unsigned known)
 {
-	size_t      kept  = 0;
-	const char *check = advice_objection(item->fix, known, &kept);
-	char       *fix;
+	for (size_t i = 0; i < HEALTH_MAX_STEPS; i++) {
+		const char *check = advice_check_first(item->steps[i].action, known);
+		int         kept  = item->steps[i].at;
+		char       *fix;
 
-	if (check == NULL)
-		return 0;
-	fix = str_format("%.*s%s%s", (int)kept, item->fix, kept > 0 ? "; " : "", check);
-	if (fix == NULL)
-		return -ENOMEM;
-	free(item->fix);
-	item->fix = fix;
+		if (check == NULL)
+			continue;
+		fix = str_format("%.*s%s%s", kept, item->fix, kept > 0 ? "; " : "", check);
+		if (fix == NULL)
+			return -ENOMEM;
+		free(item->fix);
+		item->fix = fix;
+		memset(&item->steps[i], 0, (HEALTH_MAX_STEPS - i) * sizeof(item->steps[0]));
+		item->steps[i].action = ADVICE_INSPECT;
+		break;
+	}
 	return 0;
 }
 
 void
-health_withhold_unsafe_advice(struct health_run *run)
+health_withhold_unsafe_advice(struct health_run *run, unsigned known)
 {
-	unsigned known = run->items.n > 0 ? find_known(run) : 0;
-
 	vec_foreach (&run->items, item)
 		health_note_error(run, withhold(item, known));
 }

@@ -7,15 +7,17 @@
 #define DAY_S (24 * 60 * 60LL)
 
 #define FIX_REVOKED_SERVER                                                                         \
-	"see dmg system revoke --list; on these hosts, install a server certificate and key that " \
-	"are not revoked (daos_server cert issue), then: systemctl reload daos_server"
+	FIX(RENEW_CERTIFICATES,                                                                    \
+	    "see dmg system revoke --list; on these hosts, install a server certificate and key "  \
+	    "that are not revoked (daos_server cert issue), then: systemctl reload daos_server")
 #define FIX_REVOKED_COLLECTOR                                                                      \
-	"see dmg system revoke --list; the server that made this report, usually the leader, "     \
-	"needs "                                                                                   \
-	"a certificate and key that are not revoked (daos_server cert issue) and a reload"
+	FIX(RENEW_CERTIFICATES, "see dmg system revoke --list; the server that made this report, " \
+				"usually the leader, needs a certificate and key that are not "    \
+				"revoked (daos_server cert issue) and a reload")
 #define FIX_REVOKED_CALLER                                                                         \
-	"your certificate is revoked: ask an administrator for a new one (daos_server cert "       \
-	"issue); dmg system revoke --list shows them who revoked it"
+	FIX(RENEW_CERTIFICATES,                                                                    \
+	    "your certificate is revoked: ask an administrator for a new one (daos_server cert "   \
+	    "issue); dmg system revoke --list shows them who revoked it")
 
 static const char *
 kind_name(Health__Certificate__Kind kind)
@@ -45,7 +47,7 @@ check_certificate(struct health_run *run, const Health__Host *host, const Health
 
 	if (!str_empty(cert->error)) {
 		finding.summary = cert->error;
-		finding.fix     = "on these hosts: daos_server cert show";
+		finding.fix     = FIX(INSPECT, "on these hosts: daos_server cert show");
 		health_add(run, HEALTH_CERT_UNCHECKED, finding);
 		return;
 	}
@@ -55,21 +57,26 @@ check_certificate(struct health_run *run, const Health__Host *host, const Health
 		(void)strftime(date, sizeof(date), "%F %H:%M UTC", &utc);
 	(void)snprintf(summary, sizeof(summary), "%s %s %s %s on %s", host != NULL ? "the" : "your",
 		       kind_name(cert->kind), cert->path, expired ? "expired" : "expires", date);
-	finding.fix = host != NULL ? "daos_server cert renew CA_DIR; install the new file; then on "
-				     "these hosts: systemctl reload daos_server"
-				   : "daos_server cert renew CA_DIR; install the new file here";
+	finding.fix =
+	    host != NULL
+		? FIX(RENEW_CERTIFICATES, "daos_server cert renew CA_DIR; install the new file; "
+					  "then on these hosts: systemctl reload daos_server")
+		: FIX(RENEW_CERTIFICATES,
+		      "daos_server cert renew CA_DIR; install the new file here");
 	health_add(run, expired ? HEALTH_CERT_EXPIRED : HEALTH_CERT_EXPIRING, finding);
 }
 
-const char *
-health_revocation_fix(const struct health_run *run, const Health__Host *host)
+bool
+health_revocation_fix(const struct health_run *run, const Health__Host *host,
+		      struct health_fix *ret)
 {
 	if (str_empty(host->error) || strstr(host->error, "revoked") == NULL)
-		return NULL;
+		return false;
 	if (strstr(host->error, "certificate has been revoked") == NULL)
-		return FIX_REVOKED_SERVER;
-	/* The host has refused whoever collected the facts. */
-	return run->facts->no_answer ? FIX_REVOKED_CALLER : FIX_REVOKED_COLLECTOR;
+		*ret = FIX_REVOKED_SERVER;
+	else /* the host has refused whoever collected the facts */
+		*ret = run->facts->no_answer ? FIX_REVOKED_CALLER : FIX_REVOKED_COLLECTOR;
+	return true;
 }
 
 static void
@@ -86,11 +93,11 @@ check_revoked(struct health_run *run, const Health__Host *host, const Health__Ho
 		finding.summary =
 		    "all agent certificates in client_cert_dir are revoked, so clients "
 		    "cannot open pools";
-		finding.fix =
-		    "daos_server cert issue CA_DIR --role agent --name NAME; copy NAME.crt "
-		    "into client_cert_dir on these hosts; install it with its key on the "
-		    "client hosts and reload daos_agent. After a mistake: dmg system "
-		    "revoke --undo FILE";
+		finding.fix = FIX(
+		    RENEW_CERTIFICATES,
+		    "daos_server cert issue CA_DIR --role agent --name NAME; copy NAME.crt into "
+		    "client_cert_dir on these hosts; install it with its key on the client hosts "
+		    "and reload daos_agent. After a mistake: dmg system revoke --undo FILE");
 		health_add(run, HEALTH_CERT_REVOKED, finding);
 	}
 }
@@ -131,8 +138,9 @@ check_trusted_cas(struct health_run *run)
 			   (struct health_finding){
 			       .summary = summary,
 			       .host    = host,
-			       .fix     = "install the same ca_cert on all servers; then on them: "
-					  "systemctl reload daos_server"});
+			       .fix     = FIX(RENEW_CERTIFICATES,
+					      "install the same ca_cert on all servers; then on them: "
+						  "systemctl reload daos_server")});
 	}
 }
 

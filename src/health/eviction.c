@@ -75,16 +75,19 @@ health_check_eviction(struct health_run *run, const char *id, const Health__Pool
 	if (awaits_power_on(run)) {
 		finding.summary =
 		    "the pool excludes no rank while the system waits for hosts to boot";
-		finding.fix = "first end the wait as dmg system health says";
+		finding.fix = FIX(INSPECT, "first end the wait as dmg system health says");
 	} else if (!rank_set_empty(&held) || (pool->policy_overridden && !own)) {
 		finding.summary =
 		    "the pool excludes no rank while another of its hosts is reserved";
-		finding.fix = "first end that maintenance; see dmg system maintenance list";
+		finding.fix = FIX(EXIT_MAINTENANCE,
+				  "first end that maintenance; see dmg system maintenance list",
+				  .hosts = "?");
 	} else if (system_forbids(run)) {
 		finding.summary = "the system property self_heal lacks pool_exclude, so the pool "
 				  "would wait for the stopped ranks";
 		finding.fix =
-		    "first: dmg system set-prop 'self_heal:exclude;pool_exclude;pool_rebuild'";
+		    FIX(SET_SELF_HEAL,
+			"first: dmg system set-prop 'self_heal:exclude;pool_exclude;pool_rebuild'");
 	} else if (pool->status->self_heal_off && !pool->status->excludes &&
 		   !pool->policy_overridden) {
 		(void)snprintf(fix, sizeof(fix),
@@ -93,7 +96,7 @@ health_check_eviction(struct health_run *run, const char *id, const Health__Pool
 		finding.summary =
 		    "the pool property self_heal lacks exclude, so the pool would wait "
 		    "for the stopped ranks";
-		finding.fix = fix;
+		finding.fix = FIX(SET_SELF_HEAL, fix);
 	} else {
 		return true;
 	}

@@ -52,8 +52,9 @@ health_check_fabric(struct health_run *run)
 		    (struct health_finding){
 			.summary = "the fabric address is a loopback address, which the other "
 				   "hosts cannot reach",
-			.fix  = "on these hosts, set fabric_iface in daos_server.yml to a network "
-				"interface; then " HEALTH_FIX_RESTART,
+			.fix =
+			    FIX(EDIT_CONFIG, "on these hosts, set fabric_iface in daos_server.yml "
+					     "to a network interface; then " HEALTH_FIX_RESTART),
 			.host = health_rank_host(run, rank),
 			.rank = &rank->rank});
 	}

@@ -3,33 +3,37 @@
 
 #include "health/health_private.h"
 
-#define FIX_RELOAD "on these hosts: fix the cause; then systemctl reload daos_server"
+#define FIX_RELOAD                                                                                 \
+	STEP(RELOAD_SERVER, "on these hosts: fix the cause; then systemctl reload daos_server")
 
 static const struct {
 	enum health_check check;
-	bool        of_replica; /* a host that is no replica any more makes no further attempt */
-	const char *fix;
+	bool of_replica; /* a host that is no replica any more makes no further attempt */
+	struct health_step fix;
 } kinds[] = {
     [HEALTH__SERVER_FAILURE__KIND__LOG_FILE]     = {HEALTH_RELOAD_FAILED, false, FIX_RELOAD},
     [HEALTH__SERVER_FAILURE__KIND__CERTIFICATES] = {HEALTH_RELOAD_FAILED, false, FIX_RELOAD},
     [HEALTH__SERVER_FAILURE__KIND__REEXEC] =
-	{HEALTH_RELOAD_FAILED, false, "on these hosts: fix the cause; then daos_server reexec"},
+	{HEALTH_RELOAD_FAILED, false,
+	 STEP(REEXEC_SERVER, "on these hosts: fix the cause; then daos_server reexec")},
     [HEALTH__SERVER_FAILURE__KIND__EVENT_HISTORY] =
 	{HEALTH_EVENT_HISTORY_FAILED, true,
-	 "on these hosts: check the space and permissions of that file; the next event clears "
-	 "this"},
+	 STEP(FREE_SPACE, "on these hosts: check the space and permissions of that file; the next "
+			  "event clears this")},
     [HEALTH__SERVER_FAILURE__KIND__TELEMETRY] =
 	{HEALTH_TELEMETRY_FAILED, false,
-	 "on these hosts: free or change telemetry_port; then daos_server reexec"},
+	 STEP(REEXEC_SERVER,
+	      "on these hosts: free or change telemetry_port; then daos_server reexec")},
     [HEALTH__SERVER_FAILURE__KIND__REPLICA_LIST] =
 	{HEALTH_REPLICA_LIST_UNSAVED, false,
-	 "on these hosts: make that file writable; then daos_server reexec"},
+	 STEP(REEXEC_SERVER, "on these hosts: make that file writable; then daos_server reexec")},
     [HEALTH__SERVER_FAILURE__KIND__GROUP_UPDATE] =
 	{HEALTH_GROUP_UPDATE_FAILED, true,
-	 "read the engine logs of this host; if it lasts, " HEALTH_FIX_RESTART},
+	 STEP(INSPECT, "read the engine logs of this host; if it lasts, " HEALTH_FIX_RESTART)},
     [HEALTH__SERVER_FAILURE__KIND__FABRIC_SPLIT] =
 	{HEALTH_FABRIC_SPLIT, true,
-	 "check the fabric, and that each fabric_iface is on it; see also the log of this host"},
+	 STEP(INSPECT, "check the fabric, and that each fabric_iface is on it; see also the log of "
+		       "this host")},
 };
 
 void
@@ -41,7 +45,7 @@ health_check_failures(struct health_run *run, const Health__Host *host)
 		size_t kind = (size_t)facts->failures[i]->kind;
 		char   summary[HEALTH_TEXT_SIZE];
 
-		if (kind >= ARRAY_SIZE(kinds) || kinds[kind].fix == NULL ||
+		if (kind >= ARRAY_SIZE(kinds) || kinds[kind].fix.text == NULL ||
 		    (kinds[kind].of_replica && host->role == HEALTH__HOST__ROLE__MEMBER))
 			continue;
 		(void)snprintf(summary, sizeof(summary), "%s%s",
@@ -51,6 +55,6 @@ health_check_failures(struct health_run *run, const Health__Host *host)
 			       facts->failures[i]->text);
 		health_add(run, kinds[kind].check,
 			   (struct health_finding){
-			       .summary = summary, .fix = kinds[kind].fix, .host = host});
+			       .summary = summary, .fix = FIXES(kinds[kind].fix), .host = host});
 	}
 }

@@ -77,7 +77,11 @@ health_check_followed_database(struct health_run *run, const Health__Host *host)
 			       "replaced replica returns\" in docs/recovery.md",
 			       run->facts->source);
 	health_add(run, HEALTH_HOST_OTHER_DATABASE,
-		   (struct health_finding){.summary = summary, .host = host, .fix = fix});
+		   (struct health_finding){
+		       .summary = summary,
+		       .host    = host,
+		       .fix = is_contested ? FIX(CHOOSE_REPLICA, fix, .hosts = run->facts->source)
+					   : FIX(EDIT_CONFIG, fix)});
 }
 
 bool
@@ -95,7 +99,7 @@ health_check_deserted_copy(struct health_run *run, const Health__Host *host)
 		   (struct health_finding){.summary = "the replica's database accepts no requests, "
 						      "because its members follow another one",
 					   .host    = host,
-					   .fix     = fix});
+					   .fix     = FIX(CHOOSE_REPLICA, fix)});
 	return true;
 }
 
@@ -114,8 +118,9 @@ health_check_contradicted(struct health_run *run)
 				    "the replica has committed changes that the elected leader "
 				    "lacks, and keeps them while that leader has no majority",
 				.host = run->facts->hosts[i],
-				.fix = "start the other replicas; it then sets its copy aside, and "
-				       "the "
-				       "event history names the changes"});
+				.fix  = FIX(START_SERVER,
+					    "start the other replicas; it then sets its copy aside, "
+					     "and the event history names the changes",
+					    .hosts = "?")});
 	}
 }

@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "common/advice.h"
 #include "common/ranks.h"
 #include "common/vec.h"
 #include "health/facts.pb-c.h"
@@ -97,12 +98,22 @@ const char *health_status_name(enum health_status status);
 const char        *health_check_id(enum health_check check);
 enum health_status health_check_severity(enum health_check check);
 
+#define HEALTH_MAX_STEPS 3
+
+/* A step of a finding's fix; see common/advice.h. */
+struct health_item_step {
+	enum advice_action action; /* ADVICE_NONE: there are no more */
+	uint16_t           at;     /* where the text of the steps before it ends */
+	const char        *hosts;  /* NULL: those of the line */
+};
+
 /* One finding of a check. It points into the facts. Those with equal texts make one problem. */
 struct health_item {
 	const char               *id;    /* static */
 	unsigned                  check; /* _HEALTH_CHECK_MAX for a reason of ok-to-stop */
 	enum health_status        severity;
 	char                     *summary, *fix;
+	struct health_item_step   steps[HEALTH_MAX_STEPS];
 	const Health__Host       *host;             /* may be NULL */
 	const char               *pool, *pool_uuid; /* may be empty */
 	struct rank_set           ranks;
@@ -123,16 +134,25 @@ struct health_problem {
 	char              *ranks; /* "0-3,7" */
 	char              *pool;  /* its label, or else its UUID */
 	char              *fix;
+	char              *advice; /* the actions of the fix, as a list of common/advice.h */
 	uint64_t           muted_until_ms; /* 0: not muted */
 	/* Indexes of other problems, or HEALTH_NO_PROBLEM. Both are muted if this one is. */
 	size_t cause;      /* the root cause */
 	size_t similar_to; /* the first pool that has the same problem, with the same cause */
 };
 
+enum health_way_to { HEALTH_TO_RUNNING, HEALTH_TO_BLANK, _HEALTH_WAY_MAX };
+
+/* The next step towards a goal. Both are NULL while the management service works. */
+struct health_way {
+	char *text, *advice;
+};
+
 struct health_report {
 	enum health_status status;           /* of the problems that are not muted */
 	VEC(struct health_problem) problems; /* errors first */
 	VEC(struct health_item) items;
+	struct health_way ways[_HEALTH_WAY_MAX];
 	/* Problems by check; unused for ok-to-stop. */
 	unsigned counts[_HEALTH_CHECK_MAX], muted_counts[_HEALTH_CHECK_MAX];
 };

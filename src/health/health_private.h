@@ -21,14 +21,30 @@ struct health_run {
 	VEC(const Health__Host *) reserved_hosts;
 };
 
+/* The action's ranks and pool are those of the line, and so are its hosts unless they are given. */
+struct health_step {
+	enum advice_action action;
+	const char        *text;
+	const char        *hosts; /* static, or part of the facts */
+};
+
+/* Alternatives, the harmless one first. Their texts are joined as those of a fault are. */
+struct health_fix {
+	struct health_step steps[HEALTH_MAX_STEPS];
+};
+
+#define STEP(constant, ...) {.action = ADVICE_##constant, .text = __VA_ARGS__}
+#define FIXES(...)          ((struct health_fix){{__VA_ARGS__}})
+#define FIX(constant, ...)  FIXES(STEP(constant, __VA_ARGS__))
+
 /*
- * Only the summary and the fix are required. In a fix, {hosts} and {ranks} stand for those of the
+ * Only the summary and the fix are required. In a fix, {hosts}, {ranks} and {pool} stand for those of the
  * whole line, {host} for its first host, and {rank_hosts} for the hosts of its ranks, or of all
- * ranks if it has none. advice.c withholds the risky steps of a fix unless they are safe.
+ * ranks if it has none. advice.c withholds a step unless the facts that its action needs are known.
  */
 struct health_finding {
 	const char            *summary;
-	const char            *fix;
+	struct health_fix      fix;
 	const Health__Host    *host;
 	const uint32_t        *rank;
 	const struct rank_set *ranks;
@@ -69,9 +85,11 @@ bool health_texts_similar(const char *a, const char *b);
 void health_apply_mutes(struct health_run *run);
 void health_find_causes(struct health_run *run);
 
-/* ---- advice.c: called by health_run_finish() ---- */
+/* ---- advice.c and ways.c: called by health_run_finish() ---- */
 
-void health_withhold_unsafe_advice(struct health_run *run);
+/* Bits of enum advice_need. */
+unsigned health_known_facts(const struct health_run *run);
+void     health_withhold_unsafe_advice(struct health_run *run, unsigned known);
 
 /* ---- view.c ---- */
 
@@ -155,8 +173,9 @@ unsigned health_tier_used_percent(const Health__PoolStatus *status, const Health
 /* For the answers about planned work: a reserved host may go down at any time. */
 void health_assume_reserved_down(struct health_run *run);
 void health_check_reservations(struct health_run *run);
-/* For a host in maintenance that has lost the storage of a rank; NULL for any other host. */
-const char *health_reserved_storage_fix(const struct health_run *run, const Health__Host *host);
+/* For a host that has lost the storage of a rank. Returns `usual` unless it is in maintenance. */
+struct health_fix health_lost_storage_fix(const struct health_run *run, const Health__Host *host,
+					  struct health_fix usual);
 
 /* ---- ok_to_stop.c ---- */
 
@@ -208,19 +227,23 @@ const char *health_find_conflict(const struct health_run *run);
 /* Whether a replica or a host of the client's host list has been part of a system. */
 bool health_had_system(const struct health_run *run);
 void health_check_hosts(struct health_run *run);
-/* The fix for a host that refused the system's name or a certificate; otherwise NULL. */
-const char *health_refusal_fix(const struct health_run *run, const Health__Host *host);
+/* Sets *ret and returns true for a host that refused the system's name or a certificate. */
+bool health_refusal_fix(const struct health_run *run, const Health__Host *host,
+			struct health_fix *ret);
 /* Called by health_check_hosts(): the first for every host, the second for those in use. */
 void health_check_refused_engines(struct health_run *run, const Health__Host *host);
 void health_check_membership(struct health_run *run, const Health__Host *host);
 void health_check_failures(struct health_run *run, const Health__Host *host);
+/* Whether the mgmt_svc_replicas of a host has the address. */
+bool health_host_lists(const Health__HostFacts *facts, const char *address);
 /* Engines that run with a rank that the database does not give to their host. */
 void health_check_unlisted_ranks(struct health_run *run);
 /* Returns false if the client's host list names a host of another system. */
 bool health_check_hostlist(struct health_run *run);
 void health_check_certificates(struct health_run *run);
 void health_check_fabric(struct health_run *run);
-/* The fix for a host that could not be asked because of a revoked certificate; otherwise NULL. */
-const char *health_revocation_fix(const struct health_run *run, const Health__Host *host);
-void        health_check_ranks(struct health_run *run);
-void        health_check_pools(struct health_run *run);
+/* The same for a host that could not be asked because of a revoked certificate. */
+bool health_revocation_fix(const struct health_run *run, const Health__Host *host,
+			   struct health_fix *ret);
+void health_check_ranks(struct health_run *run);
+void health_check_pools(struct health_run *run);

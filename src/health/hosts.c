@@ -4,17 +4,20 @@
 #include "health/health_private.h"
 
 #define FIX_UPGRADE                                                                                \
-	"install the same release on all hosts; then daos_server reexec, or " HEALTH_FIX_RESTART
+	FIX(REEXEC_SERVER, "install the same release on all hosts; then daos_server reexec, "      \
+			   "or " HEALTH_FIX_RESTART)
 #define WRONG_NAME "request system does not match" /* fault 603, which gives both names */
 
-const char *
-health_refusal_fix(const struct health_run *run, const Health__Host *host)
+bool
+health_refusal_fix(const struct health_run *run, const Health__Host *host, struct health_fix *ret)
 {
 	if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE &&
-	    strstr(host->error, WRONG_NAME) != NULL)
-		return "set name in daos_control.yml to the name in daos_server.yml, or correct "
-		       "hostlist";
-	return health_revocation_fix(run, host);
+	    strstr(host->error, WRONG_NAME) != NULL) {
+		*ret = FIX(EDIT_CONFIG, "set name in daos_control.yml to the name in "
+					"daos_server.yml, or correct hostlist");
+		return true;
+	}
+	return health_revocation_fix(run, host, ret);
 }
 
 static void
@@ -25,21 +28,23 @@ report_unreachable(struct health_run *run, const Health__Host *host)
 	switch (host->failure) {
 	case HEALTH__HOST__FAILURE__REFUSED:
 		finding.summary = "nothing listens on the control port";
-		finding.fix     = "on these hosts: systemctl start daos_server";
+		finding.fix     = FIX(START_SERVER, "on these hosts: systemctl start daos_server");
 		break;
 	case HEALTH__HOST__FAILURE__TIMED_OUT:
 		finding.summary = "the server does not answer in time";
-		finding.fix = "check the hosts and their network; their engines may still run. If "
-			      "only the server hangs, " HEALTH_FIX_RESTART;
+		finding.fix     = FIXES(
+                    STEP(INSPECT, "check the hosts and their network; their engines may still run"),
+                    STEP(RESTART_SERVER, "If only the server hangs, " HEALTH_FIX_RESTART));
 		break;
 	case HEALTH__HOST__FAILURE__TLS:
-		finding.fix = "on these hosts: daos_server cert show; check their clocks and "
-			      "allow_insecure";
+		finding.fix = FIX(
+		    INSPECT,
+		    "on these hosts: daos_server cert show; check their clocks and allow_insecure");
 		break;
 	default:
-		finding.fix = "on these hosts: systemctl status daos_server";
+		finding.fix = FIX(INSPECT, "on these hosts: systemctl status daos_server");
 	}
-	finding.fix = health_refusal_fix(run, host) ?: finding.fix;
+	(void)health_refusal_fix(run, host, &finding.fix);
 	health_add(run, HEALTH_SERVER_UNREACHABLE, finding);
 }
 
@@ -47,9 +52,10 @@ static void
 check_engine_without_rank(struct health_run *run, const Health__Host *host,
 			  const Health__Engine *engine, bool lacks_rank)
 {
-	const char *fix = "remove the cause; then for these hosts " HEALTH_FIX_RESTART;
-	char        summary[HEALTH_TEXT_SIZE];
-	bool        unformatted = engine->state == HEALTH__ENGINE__STATE__UNFORMATTED;
+	struct health_fix fix =
+	    FIX(RESTART_SERVER, "remove the cause; then for these hosts " HEALTH_FIX_RESTART);
+	char summary[HEALTH_TEXT_SIZE];
+	bool unformatted = engine->state == HEALTH__ENGINE__STATE__UNFORMATTED;
 
 	if (engine->rank != DAOS_RANK_NIL || engine->refused || !run->facts->has_database)
 		return;
@@ -57,12 +63,13 @@ check_engine_without_rank(struct health_run *run, const Health__Host *host,
 		       unformatted ? "is not formatted" : "has not joined",
 		       str_empty(engine->cause) ? "" : ": ", engine->cause);
 	if (unformatted && lacks_rank)
-		fix = health_reserved_storage_fix(run, host)
-			  ?: "these hosts have had ranks: " HEALTH_FIX_MOUNT
-			     ". Only if that storage is lost for good, follow \"Replace a rank\" "
-			     "in docs/repair.md";
+		fix = health_lost_storage_fix(
+		    run, host,
+		    FIXES(STEP(MOUNT_STORAGE, "these hosts have had ranks: " HEALTH_FIX_MOUNT),
+			  STEP(REPLACE_RANKS, "Only if that storage is lost for good, follow "
+					      "\"Replace a rank\" in docs/repair.md")));
 	else if (unformatted)
-		fix = "if the engine is new: dmg storage format -l {hosts}";
+		fix = FIX(FORMAT_HOSTS, "if the engine is new: dmg storage format -l {hosts}");
 	health_add(run, HEALTH_ENGINE_WITHOUT_RANK,
 		   (struct health_finding){.summary = summary, .host = host, .fix = fix});
 }
@@ -83,10 +90,11 @@ check_devices(struct health_run *run, const Health__Host *host, const Health__Ho
 		    "leads to dmg storage replace nvme -l %s --old-uuid %s --new-uuid NEW_UUID",
 		    device->unplugged ? "attach the device again; only if it is lost, " : "",
 		    host->address, device->uuid);
-		health_add(
-		    run, HEALTH_DEVICE_FAULTY,
-		    (struct health_finding){
-			.summary = summary, .fix = fix, .host = host, .rank = &device->rank});
+		health_add(run, HEALTH_DEVICE_FAULTY,
+			   (struct health_finding){.summary = summary,
+						   .fix     = FIX(REPLACE_DEVICE, fix),
+						   .host    = host,
+						   .rank    = &device->rank});
 	}
 	for (size_t i = 0; i < facts->n_engine_errors; i++) {
 		const Health__EngineError *error = facts->engine_errors[i];
@@ -95,11 +103,12 @@ check_devices(struct health_run *run, const Health__Host *host, const Health__Ho
 			continue; /* RANK_UNRESPONSIVE */
 		(void)snprintf(summary, sizeof(summary), "the engine did not list its devices: %s",
 			       error->cause);
-		health_add(run, HEALTH_DEVICE_UNCHECKED,
-			   (struct health_finding){.summary = summary,
-						   .fix     = "dmg storage query list-devices",
-						   .host    = host,
-						   .rank    = &error->rank});
+		health_add(
+		    run, HEALTH_DEVICE_UNCHECKED,
+		    (struct health_finding){.summary = summary,
+					    .fix  = FIX(INSPECT, "dmg storage query list-devices"),
+					    .host = host,
+					    .rank = &error->rank});
 	}
 }
 
@@ -113,15 +122,17 @@ check_storage(struct health_run *run, const Health__Host *host, const Health__Ho
 
 		(void)snprintf(summary, sizeof(summary),
 			       "the file system of scm_mount has failed: %s", error->cause);
-		health_add(run, HEALTH_STORAGE_FAILED,
-			   (struct health_finding){
-			       .summary = summary,
-			       .host    = host,
-			       .rank    = &error->rank,
-			       .fix = "on these hosts: read dmesg; to repair the file system while "
-				      "the server "
-				      "is stopped, " HEALTH_FIX_RESTART
-				      ". Only if it is beyond repair, replace the ranks"});
+		health_add(
+		    run, HEALTH_STORAGE_FAILED,
+		    (struct health_finding){
+			.summary = summary,
+			.host    = host,
+			.rank    = &error->rank,
+			.fix     = FIXES(STEP(RESTART_SERVER,
+					      "on these hosts: read dmesg; to repair the file system "
+						  "while the server is stopped, " HEALTH_FIX_RESTART),
+					 STEP(REPLACE_RANKS,
+					      "Only if it is beyond repair, replace the ranks"))});
 	}
 }
 
@@ -131,11 +142,13 @@ check_backups(struct health_run *run, const Health__Host *host, const Health__Ho
 {
 	if (str_empty(facts->backup_error) || host->role == HEALTH__HOST__ROLE__MEMBER)
 		return;
-	health_add(run, HEALTH_BACKUP_FAILED,
-		   (struct health_finding){
-		       .summary = facts->backup_error,
-		       .host    = host,
-		       .fix = "on these hosts: check the space and permissions of ms_backup_dir"});
+	health_add(
+	    run, HEALTH_BACKUP_FAILED,
+	    (struct health_finding){
+		.summary = facts->backup_error,
+		.host    = host,
+		.fix     = FIX(FREE_SPACE,
+			       "on these hosts: check the space and permissions of ms_backup_dir")});
 }
 
 static void
@@ -147,8 +160,9 @@ check_crash(struct health_run *run, const Health__Host *host, const Health__Host
 		   (struct health_finding){
 		       .summary = facts->crash,
 		       .host    = host,
-		       .fix = "on these hosts: keep the core file and the log for a bug report; "
-			      "daos_server reexec then clears this warning"});
+		       .fix     = FIX(REEXEC_SERVER,
+				      "on these hosts: keep the core file and the log for a bug "
+					  "report; daos_server reexec then clears this warning")});
 }
 
 static void
@@ -175,7 +189,7 @@ check_host(struct health_run *run, const Health__Host *host, bool lacks_rank)
 		health_add(run, HEALTH_SERVER_UNSUPPORTED, finding);
 	} else {
 		finding.summary = "there are no recent facts about these hosts";
-		finding.fix     = "dmg system health --refresh";
+		finding.fix     = FIX(INSPECT, "dmg system health --refresh");
 		health_add(run, HEALTH_SERVER_UNCHECKED, finding);
 	}
 }
@@ -208,6 +222,10 @@ check_hosts_in_use(struct health_run *run)
 		    facts->hosts[i]->role != HEALTH__HOST__ROLE__MEMBER)
 			check_host(run, facts->hosts[i], hosts[i].lacks_rank);
 	}
+	/* The database does not know the new address of a host that has moved. */
+	for (size_t i = 0; facts->has_database && i < facts->n_unknown_hosts; i++)
+		if (!health_host_is_foreign(run, facts->unknown_hosts[i]))
+			health_check_refused_engines(run, facts->unknown_hosts[i]);
 }
 
 /* ---- clocks ---- */
@@ -280,7 +298,9 @@ check_clocks(struct health_run *run)
 			.summary = summary,
 			.host    = host,
 			.level   = clock_level(skew_ms < 0 ? -skew_ms : skew_ms),
-			.fix = "on these hosts: timedatectl set-ntp true, or chronyc makestep"});
+			.fix =
+			    FIX(INSPECT,
+				"on these hosts: timedatectl set-ntp true, or chronyc makestep")});
 	}
 }
 

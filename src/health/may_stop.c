@@ -22,10 +22,10 @@ check_no_maintenance(struct health_run *run)
 			continue;
 		(void)snprintf(summary, sizeof(summary), "%s is in maintenance by %s", r->name,
 			       r->owner);
-		health_add_reason(
-		    run, "STOP_MAINTENANCE",
-		    (struct health_finding){.summary = summary,
-					    .fix     = "see dmg system maintenance list"});
+		health_add_reason(run, "STOP_MAINTENANCE",
+				  (struct health_finding){
+				      .summary = summary,
+				      .fix     = FIX(INSPECT, "see dmg system maintenance list")});
 	}
 }
 
@@ -33,7 +33,7 @@ check_no_maintenance(struct health_run *run)
 
 static void
 refuse_degrade(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
-	       const char *summary, const char *fix)
+	       const char *summary, struct health_fix fix)
 {
 	health_add_reason(
 	    run, "STOP_POOL_DEGRADE",
@@ -57,11 +57,11 @@ check_pool_degrade(struct health_run *run, const Health__Pool *pool, const struc
 		return;
 	if (!resumes && (status->degraded || status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE))
 		refuse_degrade(run, pool, &loss.unrebuilt, "the pool is degraded or rebuilding",
-			       "wait until dmg system health shows it whole");
+			       FIX(WAIT, "wait until dmg system health shows it whole"));
 	else if (!health_ranks_within(&loss.down, &stop->ranks))
 		refuse_degrade(run, pool, &loss.down,
 			       "other ranks of the pool are down or reserved",
-			       "bring them back first; see dmg system health");
+			       FIX(INSPECT, "bring them back first; see dmg system health"));
 }
 
 /* ---- the rule ---- */

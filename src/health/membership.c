@@ -5,9 +5,12 @@
 #include "health/health_private.h"
 
 #define OTHER_SYSTEM_FIX                                                                           \
-	"check mgmt_svc_replicas on these hosts. If they have left this system: dmg system "       \
-	"exclude --rank-hosts {hosts}, and dmg system replica remove for a replica. Only if "      \
-	"their data are this system's: daos_server forget-system on them"
+	FIXES(                                                                                     \
+	    STEP(EDIT_CONFIG, "check mgmt_svc_replicas on these hosts"),                           \
+	    STEP(EXCLUDE_RANKS, "If they have left this system: dmg system exclude --rank-hosts "  \
+				"{hosts}, and dmg system replica remove for a replica"),           \
+	    STEP(FORGET_SYSTEM,                                                                    \
+		 "Only if their data are this system's: daos_server forget-system on them"))
 
 static bool
 is_member(const struct health_run *run, const Health__Host *host, const Health__Engine *engine)
@@ -26,6 +29,20 @@ is_admin_excluded(const struct health_run *run, const Health__Host *host,
 	       str_eq(health_find_rank(run, engine->rank)->state, "adminexcluded");
 }
 
+static struct health_fix
+fix_for_refused(const struct health_run *run, const Health__Host *host,
+		const Health__Engine *engine)
+{
+	if (is_member(run, host, engine))
+		return FIX(INSPECT,
+			   "remove the cause; then start the ranks as RANK_NOT_JOINED says");
+	if (health_find_rank(run, engine->rank) != NULL &&
+	    host->facts->system_id == run->facts->system_id)
+		return FIX(SET_ADDRESS, "if the host has moved and is no clone: dmg system "
+					"set-address OLD_ADDRESS {host}");
+	return FIX(RESTART_SERVER, "remove the cause; then for these hosts " HEALTH_FIX_RESTART);
+}
+
 void
 health_check_refused_engines(struct health_run *run, const Health__Host *host)
 {
@@ -39,20 +56,15 @@ health_check_refused_engines(struct health_run *run, const Health__Host *host)
 			continue;
 		(void)snprintf(summary, sizeof(summary), "the join of engine %u was refused: %s",
 			       engine->index, engine->cause);
-		health_add(
-		    run, HEALTH_ENGINE_REFUSED,
-		    (struct health_finding){
-			.summary = summary,
-			.host    = host,
-			.fix =
-			    is_member(run, host, engine)
-				? "remove the cause; then start the ranks as RANK_NOT_JOINED says"
-				: "remove the cause; then for these hosts " HEALTH_FIX_RESTART});
+		health_add(run, HEALTH_ENGINE_REFUSED,
+			   (struct health_finding){.summary = summary,
+						   .host    = host,
+						   .fix     = fix_for_refused(run, host, engine)});
 	}
 }
 
 static void
-report_other_system(struct health_run *run, const Health__Host *host, const char *fix)
+report_other_system(struct health_run *run, const Health__Host *host, struct health_fix fix)
 {
 	char summary[HEALTH_TEXT_SIZE];
 
@@ -80,13 +92,14 @@ health_check_hostlist(struct health_run *run)
 			       "these hosts of the host list belong to system %016" PRIx64
 			       ", but the system that was examined is %016" PRIx64 ", at %s",
 			       host->facts->system_id, run->facts->system_id, run->facts->source);
-		health_add(run, HEALTH_HOST_OTHER_SYSTEM,
-			   (struct health_finding){
-			       .summary = summary,
-			       .host    = host,
-			       .fix =
-				   "correct hostlist in daos_control.yml to name one system; until "
-				   "then commands that destroy or stop are refused"});
+		health_add(
+		    run, HEALTH_HOST_OTHER_SYSTEM,
+		    (struct health_finding){
+			.summary = summary,
+			.host    = host,
+			.fix     = FIX(EDIT_CONFIG,
+				       "correct hostlist in daos_control.yml to name one system; until "
+					   "then commands that destroy or stop are refused")});
 	}
 	return ok;
 }
@@ -128,11 +141,12 @@ check_running_engines(struct health_run *run, const Health__Host *host)
 			    "them at these hosts: it is older than they are, or they are clones",
 			.host = host,
 			.rank = &engine->rank,
-			.fix =
-			    "add no host, since it could get the same rank. If the replicas were "
-			    "set back to a snapshot, return to their newest storage; or, to let "
-			    "the "
-			    "engines join this database, " HEALTH_FIX_RESTART});
+			.fix  = FIXES(
+                            STEP(INSPECT,
+				  "add no host, since it could get the same rank. If the replicas "
+				   "were set back to a snapshot, return to their newest storage"),
+                            STEP(RESTART_SERVER, "or, to let the engines join this "
+						   "database, " HEALTH_FIX_RESTART))});
 	}
 }
 
@@ -150,8 +164,8 @@ health_check_unlisted_ranks(struct health_run *run)
 
 /* ---- the configured replicas ---- */
 
-static bool
-is_configured(const Health__HostFacts *facts, const char *address)
+bool
+health_host_lists(const Health__HostFacts *facts, const char *address)
 {
 	for (size_t i = 0; i < facts->n_configured_replicas; i++)
 		if (str_eq(facts->configured_replicas[i], address))
@@ -185,7 +199,7 @@ is_list_current(const struct health_run *run, const Health__HostFacts *facts)
 	vec_foreach (&run->replicas, entry) {
 		const Health__Host *replica = *entry;
 
-		if (is_configured(facts, replica->address))
+		if (health_host_lists(facts, replica->address))
 			n_found++;
 		else if (replica->role == HEALTH__HOST__ROLE__VOTER)
 			return false;
@@ -202,27 +216,25 @@ report_outdated_list(struct health_run *run, const Health__Host *host)
 	_cleanup_(strbuf_fini) struct strbuf list = STRBUF_INIT;
 	char                                 fix[HEALTH_TEXT_SIZE];
 	/* A reexec cannot change whether a server is a replica. */
-	bool needs_restart =
-	    is_configured(host->facts, host->address) != (host->role != HEALTH__HOST__ROLE__MEMBER);
+	bool needs_restart = health_host_lists(host->facts, host->address) !=
+			     (host->role != HEALTH__HOST__ROLE__MEMBER);
 	const char *command = needs_restart ? HEALTH_FIX_RESTART : "daos_server reexec";
 
 	vec_foreach (&run->replicas, replica)
 		strbuf_addf(&list, "%s%s", list.len > 0 ? ", " : "", (*replica)->address);
 	health_note_error(run, strbuf_error(&list));
-	if (run->replicas.n % 2 == 0)
-		(void)snprintf(
-		    fix, sizeof(fix),
-		    "the list needs an odd number of hosts, so first: dmg system replica "
-		    "add or remove");
-	else
-		(void)snprintf(fix, sizeof(fix),
-			       "on these hosts set mgmt_svc_replicas: [%s]; then: %s",
-			       strbuf_str(&list), command);
+	(void)snprintf(fix, sizeof(fix), "on these hosts set mgmt_svc_replicas: [%s]; then: %s",
+		       strbuf_str(&list), command);
 	health_add(run, HEALTH_REPLICA_LIST_OUTDATED,
 		   (struct health_finding){
 		       .summary = "mgmt_svc_replicas differs from the replicas of the system",
 		       .host    = host,
-		       .fix     = fix});
+		       .fix     = run->replicas.n % 2 == 0
+				      ? FIX(ADD_REPLICA,
+					    "the list needs an odd number of hosts, so first: dmg "
+						"system replica add or remove",
+					    .hosts = "?")
+				      : FIX(UPDATE_REPLICA_LIST, fix)});
 }
 
 /* For a host that is no voter here, and that a host of this system names as a replica. */
@@ -237,13 +249,14 @@ report_listed_by_mistake(struct health_run *run, const Health__Host *host)
 		const Health__Host *own = run->facts->hosts[i];
 
 		if (health_host_facts(own) == NULL || health_host_is_foreign(run, own) ||
-		    !is_configured(own->facts, host->address))
+		    !health_host_lists(own->facts, host->address))
 			continue;
 		(void)snprintf(fix, sizeof(fix),
 			       "remove these hosts from mgmt_svc_replicas on %s; then there: "
 			       "daos_server reexec",
 			       own->address);
-		report_other_system(run, host, fix);
+		report_other_system(run, host,
+				    FIX(UPDATE_REPLICA_LIST, fix, .hosts = own->address));
 		return true;
 	}
 	return false;

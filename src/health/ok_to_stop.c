@@ -46,8 +46,9 @@ health_check_known(struct health_run *run)
 	else if (run->facts->checker_enabled)
 		why = "the system checker is enabled";
 	if (why != NULL)
-		health_add_reason(run, "STOP_UNKNOWN",
-				  (struct health_finding){.summary = why, .fix = FIX_HEALTH});
+		health_add_reason(
+		    run, "STOP_UNKNOWN",
+		    (struct health_finding){.summary = why, .fix = FIX(INSPECT, FIX_HEALTH)});
 	return why == NULL;
 }
 
@@ -117,7 +118,8 @@ check_election(struct health_run *run, const bool *stop, size_t voters)
 				    "the remaining replicas do not reach each other, so they "
 				    "could not elect a leader",
 				.host = facts->hosts[i],
-				.fix  = "repair the network between these hosts first"});
+				.fix =
+				    FIX(INSPECT, "repair the network between these hosts first")});
 }
 
 void
@@ -144,12 +146,14 @@ health_check_quorum(struct health_run *run, const struct health_stop *stop)
 		       "the management service would have %zu of %zu replicas and needs %zu; "
 		       "already down, lagging or reserved: %zu",
 		       left, voters, voters / 2 + 1, down);
-	finding.fix = down > 0
-			  ? "bring the other replicas back first; see " FIX_HEALTH
-			  : "stop fewer replicas at once, or first: dmg system replica add HOST";
+	finding.fix =
+	    down > 0 ? FIX(INSPECT, "bring the other replicas back first; see " FIX_HEALTH)
+		     : FIX(ADD_REPLICA,
+			   "stop fewer replicas at once, or first: dmg system replica add HOST",
+			   .hosts = "?");
 	if (voters == 0) {
 		finding.summary = "no replica would remain";
-		finding.fix     = "first: dmg system replica add HOST";
+		finding.fix = FIX(ADD_REPLICA, "first: dmg system replica add HOST", .hosts = "?");
 	}
 	for (size_t i = 0; i < facts->n_hosts; i++) {
 		finding.host = facts->hosts[i];
@@ -213,8 +217,11 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 			       alternative(stop));
 	}
 	health_add_reason(run, "STOP_POOL_REDUNDANCY",
-			  (struct health_finding){
-			      .summary = summary, .fix = fix, .pool = pool, .ranks = &loss->down});
+			  (struct health_finding){.summary = summary,
+						  .fix     = status->single_copy ? FIX(INSPECT, fix)
+										 : FIX(DRAIN_POOL, fix),
+						  .pool    = pool,
+						  .ranks   = &loss->down});
 }
 
 /* A container may have any rd_fac. The engine tells the control plane only its UUID. */
@@ -244,10 +251,11 @@ report_containers(struct health_run *run, const Health__Pool *pool,
 	    "check each container: daos container get-prop %s CONTAINER",
 	    is_volatile ? " (for a reboot add --drain, because it erases their ramdisks)" : "",
 	    health_pool_name(pool));
-	health_add_condition(
-	    run, HEALTH_STOP_CONTAINERS,
-	    (struct health_finding){
-		.summary = summary, .fix = fix, .pool = pool, .ranks = &loss->down});
+	health_add_condition(run, HEALTH_STOP_CONTAINERS,
+			     (struct health_finding){.summary = summary,
+						     .fix     = FIX(ENTER_MAINTENANCE, fix),
+						     .pool    = pool,
+						     .ranks   = &loss->down});
 }
 
 /* The engine does not let svc_rf change. */
@@ -265,10 +273,11 @@ report_service(struct health_run *run, const Health__Pool *pool,
 	    fix, sizeof(fix),
 	    "keep a majority of the service ranks running; dmg pool list -nv shows them%s",
 	    alternative(stop));
-	health_add_reason(
-	    run, "STOP_POOL_SERVICE",
-	    (struct health_finding){
-		.summary = summary, .fix = fix, .pool = pool, .ranks = &loss->service_down});
+	health_add_reason(run, "STOP_POOL_SERVICE",
+			  (struct health_finding){.summary = summary,
+						  .fix     = FIX(INSPECT, fix),
+						  .pool    = pool,
+						  .ranks   = &loss->service_down});
 }
 
 /*
@@ -299,7 +308,7 @@ check_rebuild(struct health_run *run, const Health__Pool *pool, struct health_po
 		    "the pool reports a running or queued task, which may be only a cleanup; "
 		    "a reintegration, an extension or a drain may not finish if these ranks "
 		    "restart",
-		.fix   = fix,
+		.fix   = FIX(WAIT, fix),
 		.pool  = pool,
 		.ranks = &loss->down});
 	loss->failed_domains--;
@@ -311,8 +320,9 @@ check_pool(struct health_run *run, const Health__Pool *pool, const struct health
 	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss   = {0};
 	const Health__PoolStatus                                *status = pool->status;
 	char                                                     summary[HEALTH_TEXT_SIZE];
-	struct health_finding finding = {.summary = summary, .fix = FIX_HEALTH, .pool = pool};
-	bool                  data, service;
+	struct health_finding                                    finding = {
+					       .summary = summary, .fix = FIX(INSPECT, FIX_HEALTH), .pool = pool};
+	bool data, service;
 
 	health_pool_loss_init(&loss, run, pool, stop->hosts);
 	data    = loss.stop_affects_data;
@@ -382,7 +392,7 @@ check_pools(struct health_run *run, const struct health_stop *stop)
 			health_add_reason(run, "STOP_UNKNOWN",
 					  (struct health_finding){
 					      .summary = "it is not known whether these ranks run",
-					      .fix     = FIX_HEALTH " --refresh",
+					      .fix     = FIX(INSPECT, FIX_HEALTH " --refresh"),
 					      .host    = host,
 					      .rank    = &rank->rank});
 	}

@@ -35,7 +35,7 @@ health_ranks_overlap(struct health_run *run, const char *text, const struct rank
 
 static void
 refuse(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
-       const char *summary, const char *fix)
+       const char *summary, struct health_fix fix)
 {
 	health_add_reason(
 	    run, REFUSED,
@@ -75,10 +75,10 @@ check_remainder(struct health_run *run, const Health__Pool *pool, const struct r
 		       "%zu fault domain%s would remain, and its data needs %zu", domains,
 		       domains == 1 ? "" : "s", needed);
 	if (domains < needed)
-		refuse(run, pool, leaving, summary, fix);
+		refuse(run, pool, leaving, summary, FIX(EXTEND_POOL, fix));
 	else if (!status->single_copy && !fits(status, before, rank_set_count(&rest)))
 		refuse(run, pool, leaving, "the remaining ranks have too little space for its data",
-		       fix);
+		       FIX(EXTEND_POOL, fix));
 }
 
 /* A rank that a pool has excluded may hold the only copy of some data. */
@@ -96,7 +96,7 @@ check_excluded(struct health_run *run, const Health__Pool *pool, const struct ra
 	     (pool->status->rebuild != HEALTH__POOL_STATUS__REBUILD__BUSY ||
 	      health_rebuild_awaits_command(pool))))
 		refuse(run, pool, ranks, "the data of these ranks has not been rebuilt elsewhere",
-		       "first repair the pool as dmg system health says");
+		       FIX(INSPECT, "first repair the pool as dmg system health says"));
 }
 
 static bool
@@ -133,7 +133,7 @@ refuse_silent(struct health_run *run, const Health__Pool *pool)
 {
 	health_add_reason(run, "STOP_UNKNOWN",
 			  (struct health_finding){.summary = "the pool does not answer",
-						  .fix     = "dmg system health",
+						  .fix     = FIX(INSPECT, "dmg system health"),
 						  .pool    = pool});
 }
 
@@ -152,9 +152,9 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 	}
 	if (status->single_copy && (health_ranks_overlap(run, status->used_ranks, ranks) ||
 				    health_ranks_overlap(run, status->unavailable_ranks, ranks))) {
-		refuse(run, pool, ranks,
-		       "the embedded engine cannot move the values of these ranks",
-		       "copy the containers to a pool on other ranks, and destroy them");
+		refuse(
+		    run, pool, ranks, "the embedded engine cannot move the values of these ranks",
+		    FIX(INSPECT, "copy the containers to a pool on other ranks, and destroy them"));
 		return;
 	}
 	if (needs_eviction(run, pool, ranks) && !health_check_eviction(run, REFUSED, pool, stop))
@@ -165,12 +165,14 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 		check_excluded(run, pool, ranks, &loss);
 	else if (!rank_set_empty(&loss.no_shard))
 		refuse(run, pool, &loss.no_shard, "these ranks run without the pool's storage",
-		       "first repair the pool as dmg system health says");
+		       FIX(INSPECT, "first repair the pool as dmg system health says"));
 	else if (!rank_set_empty(&loss.down))
-		refuse(
-		    run, pool, &loss.down, "a drain needs these ranks, which are down or reserved",
-		    "start them. Only if they are gone for good, wait for the rebuild after: dmg "
-		    "system exclude --ranks {ranks}");
+		refuse(run, pool, &loss.down,
+		       "a drain needs these ranks, which are down or reserved",
+		       FIXES(STEP(START_RANKS, "start them"),
+			     STEP(EXCLUDE_RANKS,
+				  "Only if they are gone for good, wait for the rebuild after: dmg "
+				  "system exclude --ranks {ranks}")));
 	else if (!status->single_copy && (!status->has_rd_fac || status->n_tiers == 0))
 		refuse_silent(run, pool);
 	else
@@ -194,8 +196,9 @@ health_check_unlisted(struct health_run *run, const char *id, const struct rank_
 			    (struct health_finding){
 				.summary = "these ranks hold a pool that the system database does "
 					   "not list",
-				.fix =
-				    "first list it again; see POOL_UNLISTED in dmg system health",
+				.fix     = FIX(
+                                    INSPECT,
+                                    "first list it again; see POOL_UNLISTED in dmg system health"),
 				.pool  = &pool,
 				.ranks = &holders});
 	}
@@ -219,10 +222,10 @@ health_check_drain(struct health_run *run, const struct health_stop *stop)
 	before = run->items.n;
 	health_check_quorum(run, stop);
 	if (run->items.n == before && n > 0 && n == facts->n_ranks)
-		health_add_reason(
-		    run, "STOP_LAST_RANKS",
-		    (struct health_finding){.summary = "no rank would remain",
-					    .fix     = "keep a host, or first add another"});
+		health_add_reason(run, "STOP_LAST_RANKS",
+				  (struct health_finding){
+				      .summary = "no rank would remain",
+				      .fix = FIX(INSPECT, "keep a host, or first add another")});
 }
 
 /* ---- progress ---- */

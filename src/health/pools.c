@@ -5,17 +5,17 @@
 #include "common/der.h"
 #include "health/health_private.h"
 
-#define FIX_START "once their servers run: dmg system start --ranks {ranks}"
+#define FIX_START FIX(START_RANKS, "once their servers run: dmg system start --ranks {ranks}")
 #define FIX_RANKS                                                                                  \
-	"bring the ranks back as their own lines say; see dmg system query -v --ranks {ranks}"
-#define FIX_EXIT "afterwards: dmg system maintenance exit {rank_hosts}"
+	FIX(INSPECT, "bring the ranks back as their own lines say; see dmg system query -v "       \
+		     "--ranks {ranks}")
+#define FIX_EXIT FIX(EXIT_MAINTENANCE, "afterwards: dmg system maintenance exit {rank_hosts}")
 #define FIX_KEEP                                                                                   \
-	"leave these ranks excluded for now: a reintegration erases their storage, which may "     \
-	"hold "                                                                                    \
-	"the only copies of some data. First bring back any rank that is down, and restore or "    \
-	"destroy the damaged containers"
+	FIX(INSPECT, "leave these ranks excluded for now: a reintegration erases their storage, "  \
+		     "which may hold the only copies of some data. First bring back any rank "     \
+		     "that is down, and restore or destroy the damaged containers")
 
-#define FIX_NEEDED "bring the ranks back as their own lines say; do not exclude them"
+#define FIX_NEEDED FIX(INSPECT, "bring the ranks back as their own lines say; do not exclude them")
 
 struct pool_check {
 	struct health_run      *run;
@@ -23,16 +23,10 @@ struct pool_check {
 	struct health_pool_loss loss;
 };
 
-/* The fix is `before`, the pool's name, and `after`; or `before` alone if `after` is NULL. */
 static void
 report_level(const struct pool_check *c, enum health_check check, uint32_t level,
-	     const char *summary, const struct rank_set *ranks, const char *before,
-	     const char *after)
+	     const char *summary, const struct rank_set *ranks, struct health_fix fix)
 {
-	char fix[HEALTH_TEXT_SIZE];
-
-	(void)snprintf(fix, sizeof(fix), "%s%s%s", before,
-		       after != NULL ? health_pool_name(c->pool) : "", after != NULL ? after : "");
 	health_add(
 	    c->run, check,
 	    (struct health_finding){
@@ -41,9 +35,9 @@ report_level(const struct pool_check *c, enum health_check check, uint32_t level
 
 static void
 report(const struct pool_check *c, enum health_check check, const char *summary,
-       const struct rank_set *ranks, const char *before, const char *after)
+       const struct rank_set *ranks, struct health_fix fix)
 {
-	report_level(c, check, 0, summary, ranks, before, after);
+	report_level(c, check, 0, summary, ranks, fix);
 }
 
 static bool
@@ -62,7 +56,7 @@ exceeds_redundancy(const struct pool_check *c)
 }
 
 /* A start does nothing for a rank that is recorded as joined, and fails for an excluded or wiped one. */
-static const char *
+static struct health_fix
 fix_for_down(const struct pool_check *c, const struct rank_set *down)
 {
 	if (is_maintained(c, down))
@@ -82,16 +76,16 @@ fix_for_down(const struct pool_check *c, const struct rank_set *down)
 
 static void
 report_values(const struct pool_check *c, const char *ranks_text, const char *summary,
-	      const char *before, const char *after)
+	      struct health_fix fix)
 {
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 
 	if (rank_set_parse(&ranks, ranks_text, NULL) < 0)
 		health_note_error(c->run, -EBADMSG);
 	else if (is_maintained(c, &ranks))
-		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, FIX_EXIT, NULL);
+		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, FIX_EXIT);
 	else if (!rank_set_empty(&ranks))
-		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, before, after);
+		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, fix);
 }
 
 /* A query excludes the targets of an empty rank. If they are in use again, the loss was accepted. */
@@ -100,14 +94,8 @@ report_lost_values(const struct pool_check *c)
 {
 	_cleanup_(rank_set_fini) struct rank_set lost = RANK_SET_INIT, empty = RANK_SET_INIT,
 						 accepted = RANK_SET_INIT;
-	int  r = rank_set_parse(&lost, c->pool->status->lost_ranks, NULL) < 0 ? -EBADMSG : 0;
-	char fix[HEALTH_TEXT_SIZE];
+	int r = rank_set_parse(&lost, c->pool->status->lost_ranks, NULL) < 0 ? -EBADMSG : 0;
 
-	(void)snprintf(
-	    fix, sizeof(fix),
-	    "bring back the newest storage of the ranks. Only if it is lost for good, accept "
-	    "the loss: dmg pool reintegrate %s --force --ranks {ranks}",
-	    health_pool_name(c->pool));
 	rank_set_foreach(&lost, rank)
 	{
 		bool disabled = rank_set_has(&c->loss.disabled, (uint32_t)rank);
@@ -118,14 +106,15 @@ report_lost_values(const struct pool_check *c)
 	if (r < 0)
 		health_note_error(c->run, r);
 	if (!rank_set_empty(&empty))
-		report(c, HEALTH_POOL_UNAVAILABLE, "values on these ranks are lost", &empty, fix,
-		       NULL);
+		report(c, HEALTH_POOL_UNAVAILABLE, "values on these ranks are lost", &empty,
+		       FIXES(STEP(MOUNT_STORAGE, "bring back the newest storage of the ranks"),
+			     STEP(REINTEGRATE, "Only if it is lost for good, accept the loss: dmg "
+					       "pool reintegrate {pool} --force --ranks {ranks}")));
 	if (!rank_set_empty(&accepted))
 		report(c, HEALTH_POOL_UNAVAILABLE,
 		       "containers have lost their values on these ranks", &accepted,
-		       "copy the remaining values to new containers and destroy the old ones; to "
-		       "list them: dmg pool query ",
-		       "");
+		       FIX(INSPECT, "copy the remaining values to new containers and destroy the "
+				    "old ones; to list them: dmg pool query {pool}"));
 }
 
 static void
@@ -137,9 +126,12 @@ check_availability(const struct pool_check *c)
 	if (status->single_copy) {
 		report_values(
 		    c, status->unavailable_ranks, "values on these ranks cannot be read",
-		    "start the ranks; if they run, their server's log names a missing device. "
-		    "If they were excluded: dmg pool reintegrate ",
-		    " --ranks {ranks}");
+		    FIXES(
+			STEP(START_RANKS, "start the ranks; if they run, their server's log names "
+					  "a missing device"),
+			STEP(
+			    REINTEGRATE,
+			    "If they were excluded: dmg pool reintegrate {pool} --ranks {ranks}")));
 		report_lost_values(c);
 	} else if (exceeds_redundancy(c)) {
 		(void)snprintf(summary, sizeof(summary),
@@ -149,16 +141,15 @@ check_availability(const struct pool_check *c)
 			       c->loss.tolerated_domains, status->rd_fac);
 		if (!rank_set_empty(&c->loss.down))
 			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.down,
-			       fix_for_down(c, &c->loss.down), NULL);
+			       fix_for_down(c, &c->loss.down));
 		else
-			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.unrebuilt, FIX_KEEP,
-			       NULL);
+			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.unrebuilt, FIX_KEEP);
 	} else if (!status->has_rd_fac && !rank_set_empty(&c->loss.unrebuilt) &&
 		   !health_ranks_within(&c->loss.down, &c->loss.unrebuilt)) {
 		report(c, HEALTH_POOL_UNAVAILABLE,
 		       "the pool is degraded and does not report its rd_fac, so these ranks, which "
 		       "are down, may hold the last copies of its data",
-		       &c->loss.down, FIX_NEEDED, NULL);
+		       &c->loss.down, FIX_NEEDED);
 	}
 }
 
@@ -199,17 +190,19 @@ report_missed(const struct pool_check *c, const char *summary, struct rank_set *
 	_cleanup_(rank_set_fini) struct rank_set reserved = RANK_SET_INIT;
 
 	if (may_hold_last_copies(c, missed)) {
-		report(c, HEALTH_POOL_DEGRADED, summary, missed, FIX_KEEP, NULL);
+		report(c, HEALTH_POOL_DEGRADED, summary, missed, FIX_KEEP);
 		return;
 	}
 	health_note_error(c->run, rank_set_copy(&reserved, missed)
 				      ?: health_ranks_remove(missed, &c->run->maintained_ranks)
 				      ?: health_ranks_remove(&reserved, missed));
 	if (!rank_set_empty(&reserved))
-		report(c, HEALTH_POOL_DEGRADED, summary, &reserved, FIX_EXIT, NULL);
+		report(c, HEALTH_POOL_DEGRADED, summary, &reserved, FIX_EXIT);
 	if (!rank_set_empty(missed))
-		report(c, HEALTH_POOL_DEGRADED, summary, missed,
-		       "once the ranks are joined: dmg pool reintegrate ", " --ranks {ranks}");
+		report(
+		    c, HEALTH_POOL_DEGRADED, summary, missed,
+		    FIX(REINTEGRATE,
+			"once the ranks are joined: dmg pool reintegrate {pool} --ranks {ranks}"));
 }
 
 static void
@@ -222,17 +215,17 @@ check_targets(const struct pool_check *c)
 	find_missed_ranks(c, &missed);
 	if (!health_ranks_within(&c->loss.down, &c->loss.no_shard))
 		report(c, HEALTH_POOL_DEGRADED, "ranks of the pool are not running", &c->loss.down,
-		       fix_for_down(c, &c->loss.down), NULL);
+		       fix_for_down(c, &c->loss.down));
 	(void)snprintf(summary, sizeof(summary), "%u of %u targets are excluded",
 		       status->disabled_targets, status->total_targets);
 	if (!rank_set_empty(&missed))
 		report_missed(c, summary, &missed);
 	else if (status->disabled_targets > 0 && rank_set_empty(&c->loss.disabled))
-		report(c, HEALTH_POOL_DEGRADED, summary, NULL, "dmg pool reintegrate ",
-		       " --ranks RANKS");
+		report(c, HEALTH_POOL_DEGRADED, summary, NULL,
+		       FIX(REINTEGRATE, "dmg pool reintegrate {pool} --ranks RANKS"));
 	else if (status->degraded && !status->single_copy && rank_set_empty(&c->loss.down))
 		report(c, HEALTH_POOL_DEGRADED, "the data redundancy is reduced", NULL,
-		       "dmg pool query ", "");
+		       FIX(INSPECT, "dmg pool query {pool}"));
 }
 
 static void
@@ -240,45 +233,42 @@ check_rebuild(const struct pool_check *c)
 {
 	Health__PoolStatus__Rebuild state = c->pool->status->rebuild;
 	int32_t                     error = c->pool->status->rebuild_error;
-	char                        summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
+	char                        summary[HEALTH_TEXT_SIZE];
 
 	if (health_rebuild_is_delayed(c->run, c->pool))
 		return;
 	if (health_rebuild_awaits_command(c->pool)) {
-		(void)snprintf(fix, sizeof(fix),
-			       "dmg pool set-prop %s 'self_heal:exclude;rebuild'; dmg pool rebuild "
-			       "start ",
-			       health_pool_name(c->pool));
 		report(
 		    c, HEALTH_POOL_REBUILDING,
 		    "the rebuild is delayed by the pool property self_heal, and does not start by "
 		    "itself",
-		    NULL, fix, "");
+		    NULL,
+		    FIX(SET_SELF_HEAL, "dmg pool set-prop {pool} 'self_heal:exclude;rebuild'; dmg "
+				       "pool rebuild start {pool}"));
 		return;
 	}
-	/* The pool shows it as running also after delay_rebuild has left its self_heal. */
-	(void)snprintf(fix, sizeof(fix),
-		       "wait; follow it with dmg pool query %s. If it stays at 0 objects, it was "
-		       "delayed earlier: dmg pool rebuild start ",
-		       health_pool_name(c->pool));
 	(void)snprintf(summary, sizeof(summary), "%s%s%s",
 		       state != HEALTH__POOL_STATUS__REBUILD__BUSY ? "the rebuild has failed"
 		       : error != 0 ? "the engine retries a rebuild that failed"
 				    : "a rebuild is running",
 		       error != 0 ? " with " : "", error != 0 ? der_name(error) : "");
+	/* The pool shows it as running also after delay_rebuild has left its self_heal. */
 	if (state == HEALTH__POOL_STATUS__REBUILD__BUSY && error == 0 &&
 	    !rank_set_empty(&c->loss.unrebuilt) && !c->pool->policy_overridden)
-		report(c, HEALTH_POOL_REBUILDING, summary, NULL, fix, "");
+		report(c, HEALTH_POOL_REBUILDING, summary, NULL,
+		       FIXES(STEP(WAIT, "wait; follow it with dmg pool query {pool}"),
+			     STEP(START_REBUILD, "If it stays at 0 objects, it was delayed "
+						 "earlier: dmg pool rebuild start {pool}")));
 	else if (state == HEALTH__POOL_STATUS__REBUILD__BUSY)
 		report(c, HEALTH_POOL_REBUILDING, summary, NULL,
-		       "wait; follow it with dmg pool query ", "");
+		       FIX(WAIT, "wait; follow it with dmg pool query {pool}"));
 	else if (state == HEALTH__POOL_STATUS__REBUILD__STOPPED)
 		report(c, HEALTH_POOL_REBUILDING, "the rebuild was stopped", NULL,
-		       "dmg pool rebuild start ", "");
+		       FIX(START_REBUILD, "dmg pool rebuild start {pool}"));
 	else if (state != HEALTH__POOL_STATUS__REBUILD__IDLE)
 		report(c, HEALTH_POOL_REBUILD_FAILED, summary, NULL,
-		       "remove the cause that the engine logs name; then dmg pool rebuild start ",
-		       "");
+		       FIX(START_REBUILD, "remove the cause that the engine logs name; then dmg "
+					  "pool rebuild start {pool}"));
 }
 
 /* Writes fail when one target is full, so the fullest target counts. */
@@ -299,9 +289,10 @@ check_tier(const struct pool_check *c, const Health__PoolTier *tier)
 	report_level(c, percent >= HEALTH_FULL_PERCENT ? HEALTH_POOL_FULL : HEALTH_POOL_NEARLY_FULL,
 		     percent / 5, summary, NULL,
 		     c->pool->status->single_copy
-			 ? "delete data; added ranks take only new containers: dmg pool extend "
-			 : "delete data, or add ranks: dmg pool extend ",
-		     " --ranks RANKS");
+			 ? FIX(EXTEND_POOL, "delete data; added ranks take only new containers: "
+					    "dmg pool extend {pool} --ranks RANKS")
+			 : FIX(EXTEND_POOL,
+			       "delete data, or add ranks: dmg pool extend {pool} --ranks RANKS"));
 }
 
 static void
@@ -311,7 +302,7 @@ report_unchecked(const struct pool_check *c, const char *what)
 
 	(void)snprintf(summary, sizeof(summary), "%s not checked: %s", what,
 		       str_empty(c->pool->error) ? "no recent answer" : c->pool->error);
-	report(c, HEALTH_POOL_UNCHECKED, summary, NULL, "dmg pool query ", "");
+	report(c, HEALTH_POOL_UNCHECKED, summary, NULL, FIX(INSPECT, "dmg pool query {pool}"));
 }
 
 static void
@@ -327,12 +318,12 @@ report_silent(const struct pool_check *c)
 		    c, HEALTH_POOL_UNAVAILABLE,
 		    "the pool does not answer, and was degraded before these ranks went down, so "
 		    "they may hold the last copies of its data",
-		    &needed, FIX_NEEDED, NULL);
+		    &needed, FIX_NEEDED);
 }
 
 static void
 report_ranks(const struct pool_check *c, enum health_check check, const struct rank_set *ranks,
-	     const char *summary, const char *fix)
+	     const char *summary, struct health_fix fix)
 {
 	rank_set_foreach(ranks, number)
 	{
@@ -367,19 +358,20 @@ check_storage(const struct pool_check *c)
 	    c, HEALTH_POOL_SHARD_MISSING, &c->loss.no_shard,
 	    "the ranks run, but the pool's storage on them is missing or could not be opened",
 	    exceeds_redundancy(c)
-		? "the pool cannot rebuild their data: bring back any rank that is down; or "
-		  "restore the pool's directory below scm_mount, and restart the ranks in "
-		  "maintenance (docs/maintenance.md)"
-		: fix);
+		? FIX(INSPECT, "the pool cannot rebuild their data: bring back any rank that is "
+			       "down; or restore the pool's directory below scm_mount, and restart "
+			       "the ranks in maintenance (docs/maintenance.md)")
+		: FIX(DELETE_POOL_FILES, fix));
 	health_note_error(c->run, rank_set_copy(&no_replica, &c->loss.no_replica)
 				      ?: health_ranks_remove(&no_replica, &c->loss.no_shard));
 	report_ranks(
 	    c, HEALTH_POOL_REPLICA_MISSING, &no_replica,
 	    "the pool's service counts on these ranks, but they have no replica of it",
 	    c->loss.service_has_quorum
-		? "let the pool evict the ranks and take them back: dmg system maintenance "
-		  "enter {hosts} --drain (or --degrade); dmg system maintenance exit {hosts}"
-		: "first bring back the other service ranks; see dmg pool list -nv");
+		? FIX(ENTER_MAINTENANCE,
+		      "let the pool evict the ranks and take them back: dmg system maintenance "
+		      "enter {hosts} --drain (or --degrade); dmg system maintenance exit {hosts}")
+		: FIX(INSPECT, "first bring back the other service ranks; see dmg pool list -nv"));
 }
 
 /* A space query waits for every rank of the pool's group. */
@@ -403,7 +395,7 @@ check_service(const struct pool_check *c)
 		       rank_set_count(&c->loss.service_down), c->pool->n_service_ranks,
 		       c->loss.service_has_quorum ? "" : ", so the service has no quorum");
 	report(c, c->loss.service_has_quorum ? HEALTH_POOL_DEGRADED : HEALTH_POOL_UNAVAILABLE,
-	       summary, &c->loss.service_down, fix_for_down(c, &c->loss.service_down), NULL);
+	       summary, &c->loss.service_down, fix_for_down(c, &c->loss.service_down));
 	return c->loss.service_has_quorum;
 }
 
@@ -415,18 +407,20 @@ report_unfinished(const struct pool_check *c)
 		       "it was unfinished in the restored or recovered database, and is kept "
 		       "because it may hold data",
 		       NULL,
-		       "start all ranks. Only if its data is not needed: dmg pool destroy --force "
-		       "--recursive ",
-		       "");
+		       FIXES(STEP(START_RANKS, "start all ranks"),
+			     STEP(DESTROY_POOL, "Only if its data is not needed: dmg pool destroy "
+						"--force --recursive {pool}")));
 	else if (str_eq(c->pool->state, "Destroying"))
-		report(c, HEALTH_POOL_NOT_READY, "its destruction has not finished", NULL,
-		       "if it lasts: dmg pool destroy --force --recursive ", "");
+		report(
+		    c, HEALTH_POOL_NOT_READY, "its destruction has not finished", NULL,
+		    FIX(DESTROY_POOL, "if it lasts: dmg pool destroy --force --recursive {pool}"));
 	else
-		report(c, HEALTH_POOL_NOT_READY, "its creation has not finished", NULL,
-		       "wait, and start its ranks if they are down. If it is not needed: dmg pool "
-		       "destroy "
-		       "--force --recursive ",
-		       "");
+		report(
+		    c, HEALTH_POOL_NOT_READY, "its creation has not finished", NULL,
+		    FIXES(
+			STEP(WAIT, "wait, and start its ranks if they are down"),
+			STEP(DESTROY_POOL,
+			     "If it is not needed: dmg pool destroy --force --recursive {pool}")));
 }
 
 static void
@@ -435,19 +429,19 @@ report_failure(const struct pool_check *c, enum health_check check,
 {
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 	time_t                                   time  = (time_t)(failure->time_ms / 1000);
-	char      summary[2 * HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE], when[32] = "";
-	struct tm utc;
+	char                                     summary[2 * HEALTH_TEXT_SIZE], when[32] = "";
+	struct tm                                utc;
 
 	if (rank_set_parse(&ranks, failure->ranks, NULL) < 0)
 		health_note_error(c->run, -EBADMSG);
 	if (gmtime_r(&time, &utc) != NULL)
 		(void)strftime(when, sizeof(when), "%FT%TZ", &utc);
 	(void)snprintf(summary, sizeof(summary), "%s (noticed at %s)", what, when);
-	(void)snprintf(fix, sizeof(fix),
-		       "restore or destroy each container for which daos container get-prop %s "
-		       "CONTAINER --properties status shows UNCLEAN; then dmg pool acknowledge ",
-		       health_pool_name(c->pool));
-	report(c, check, summary, &ranks, fix, "");
+	report(
+	    c, check, summary, &ranks,
+	    FIX(ACKNOWLEDGE_POOL,
+		"restore or destroy each container for which daos container get-prop {pool} "
+		"CONTAINER --properties status shows UNCLEAN; then dmg pool acknowledge {pool}"));
 }
 
 static void
@@ -464,10 +458,10 @@ check_history(const struct pool_check *c)
 		       "to a "
 		       "snapshot or a copy is not noticed, and would serve outdated data",
 		       NULL,
-		       "if a host was set back, keep clients away and see \"Storage from an older "
-		       "copy\" in docs/repair.md. Only if all ranks have their newest storage: dmg "
-		       "pool acknowledge ",
-		       "");
+		       FIXES(STEP(INSPECT, "if a host was set back, keep clients away and see "
+					   "\"Storage from an older copy\" in docs/repair.md"),
+			     STEP(ACKNOWLEDGE_POOL, "Only if all ranks have their newest storage: "
+						    "dmg pool acknowledge {pool}")));
 	if (history->exceeded != NULL) {
 		(void)snprintf(
 		    what, sizeof(what),
@@ -506,7 +500,7 @@ check_label(const struct pool_check *c)
 		       own);
 	(void)snprintf(fix, sizeof(fix), "list it with its own label: dmg pool import %.36s",
 		       c->pool->uuid);
-	report(c, HEALTH_POOL_LABEL_MISMATCH, summary, NULL, fix, NULL);
+	report(c, HEALTH_POOL_LABEL_MISMATCH, summary, NULL, FIX(IMPORT_POOL, fix));
 }
 
 static void
@@ -515,15 +509,15 @@ check_pool(struct pool_check *c)
 	const Health__PoolStatus *status = c->pool->status;
 
 	if (c->pool->missing) {
-		report(
-		    c, HEALTH_POOL_MISSING,
-		    "the system database lists the pool, but no engine holds it", NULL,
-		    "check that the ranks have their newest storage: not a snapshot, and not "
-		    "with the pool in daos_sys/outdated-*. Only if the pool was destroyed after "
-		    "the "
-		    "restored backup, or its storage is lost for good, remove its record: dmg pool "
-		    "destroy --force --recursive ",
-		    "");
+		report(c, HEALTH_POOL_MISSING,
+		       "the system database lists the pool, but no engine holds it", NULL,
+		       FIXES(STEP(MOUNT_STORAGE,
+				  "check that the ranks have their newest storage: not a snapshot, "
+				  "and not with the pool in daos_sys/outdated-*"),
+			     STEP(DESTROY_POOL,
+				  "Only if the pool was destroyed after the restored backup, or "
+				  "its storage is lost for good, remove its record: dmg pool "
+				  "destroy --force --recursive {pool}")));
 		return;
 	}
 	if (!str_eq(c->pool->state, "Ready")) {
@@ -546,7 +540,8 @@ check_pool(struct pool_check *c)
 		report(c, HEALTH_SELF_HEAL_DISABLED,
 		       "the pool property self_heal lacks exclude or rebuild, so the pool does not "
 		       "recover from a failed rank by itself",
-		       NULL, "dmg pool set-prop ", " 'self_heal:exclude;rebuild'");
+		       NULL,
+		       FIX(SET_SELF_HEAL, "dmg pool set-prop {pool} 'self_heal:exclude;rebuild'"));
 	for (size_t i = 0; i < status->n_tiers; i++)
 		check_tier(c, status->tiers[i]);
 	if (status->n_tiers == 0 && !cannot_report_space(c))
@@ -568,7 +563,7 @@ report_unlisted(struct health_run *run, const Health__UnlistedPool *unlisted)
 	}
 	report(&(struct pool_check){.run = run, .pool = &pool}, HEALTH_POOL_UNLISTED,
 	       "engines hold this pool, but the system database does not list it", &ranks,
-	       "list it again: dmg pool import ", "");
+	       FIX(IMPORT_POOL, "list it again: dmg pool import {pool}"));
 }
 
 void

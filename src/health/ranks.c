@@ -4,18 +4,18 @@
 #include "common/self_heal.h"
 #include "health/health_private.h"
 
-#define FIX_START "dmg system start --ranks {ranks}"
-#define FIX_EXIT  "afterwards: dmg system maintenance exit {hosts}"
+#define START_TEXT "dmg system start --ranks {ranks}"
+#define FIX_EXIT   FIX(EXIT_MAINTENANCE, "afterwards: dmg system maintenance exit {hosts}")
 
-static const char *
+static struct health_fix
 fix_for_given_up(const struct health_run *run, const Health__Rank *rank)
 {
 	if (health_rank_lacks_engine(run, rank))
-		return "no engine of the host has these ranks; to give them back, go on with "
-		       "\"Replace a rank\" in docs/repair.md";
+		return FIX(REPLACE_RANKS, "no engine of the host has these ranks; to give them "
+					  "back, go on with \"Replace a rank\" in docs/repair.md");
 	return rank_set_has(&run->degraded_ranks, rank->rank)
 		   ? FIX_EXIT
-		   : "dmg system clear-exclude --ranks {ranks}";
+		   : FIX(CLEAR_EXCLUDE, "dmg system clear-exclude --ranks {ranks}");
 }
 
 static void
@@ -27,8 +27,10 @@ report_down(struct health_run *run, const Health__Rank *rank)
 	enum health_check     check  = HEALTH_RANK_NOT_JOINED;
 	const char           *detail = engine != NULL ? engine->cause : "";
 	char                  summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
-	struct health_finding finding = {
-	    .summary = summary, .fix = FIX_START, .host = host, .rank = &rank->rank};
+	struct health_finding finding = {.summary = summary,
+					 .fix     = FIX(START_RANKS, START_TEXT),
+					 .host    = host,
+					 .rank    = &rank->rank};
 
 	if (rank_set_has(&run->maintained_ranks, rank->rank))
 		finding.fix = FIX_EXIT;
@@ -37,43 +39,47 @@ report_down(struct health_run *run, const Health__Rank *rank)
 		detail      = "";
 		finding.fix = fix_for_given_up(run, rank);
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {
-		check       = joined ? HEALTH_RANK_UNRESPONSIVE : check;
-		detail      = "the server does not answer";
-		finding.fix = "bring these hosts back as SERVER_UNREACHABLE says";
+		check  = joined ? HEALTH_RANK_UNRESPONSIVE : check;
+		detail = "the server does not answer";
+		finding.fix =
+		    FIX(START_SERVER, "bring these hosts back as SERVER_UNREACHABLE says");
 	} else if (health_host_is_foreign(run, host)) {
 		detail      = "the host belongs to another system";
-		finding.fix = "see HOST_OTHER_SYSTEM";
+		finding.fix = FIX(INSPECT, "see HOST_OTHER_SYSTEM");
 	} else if (!str_empty(rank->other_uuid)) {
 		(void)snprintf(fix, sizeof(fix),
 			       "if the rank was replaced after the restored backup: dmg system "
 			       "set-uuid {ranks} %.36s",
 			       rank->other_uuid);
 		detail      = "its storage has another UUID than the system database records";
-		finding.fix = fix;
+		finding.fix = FIX(SET_UUID, fix);
 	} else if (engine != NULL && engine->refused) {
-		finding.fix = "remove the cause; then: " FIX_START;
+		finding.fix = FIX(START_RANKS, "remove the cause; then: " START_TEXT);
 	} else if (health_rank_is_superseded(run, rank)) {
-		detail = "the engines of the host have other ranks";
-		finding.fix =
-		    "on these hosts: " HEALTH_FIX_MOUNT
-		    ". Only if that storage was formatted or is lost for good, retire the "
-		    "ranks: dmg system exclude --ranks {ranks}";
+		detail      = "the engines of the host have other ranks";
+		finding.fix = FIXES(
+		    STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
+		    STEP(EXCLUDE_RANKS, "Only if that storage was formatted or is lost for good, "
+					"retire the ranks: dmg system exclude --ranks {ranks}"));
 	} else if (health_rank_lacks_engine(run, rank)) {
 		detail      = "no engine of the host has this rank";
-		finding.fix = health_reserved_storage_fix(run, host)
-				  ?: "on these hosts: " HEALTH_FIX_MOUNT
-				     ". Only if that storage is lost for good: dmg "
-				     "storage format --replace -l {hosts}, one host at a time, as "
-				     "the last step of \"Replace a rank\" in "
-				     "docs/repair.md; or to retire the ranks: dmg system exclude "
-				     "--ranks {ranks}";
+		finding.fix = health_lost_storage_fix(
+		    run, host,
+		    FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
+			  STEP(REPLACE_RANKS,
+			       "Only if that storage is lost for good: dmg storage format "
+			       "--replace -l {hosts}, one host at a time, as the last step of "
+			       "\"Replace a rank\" in docs/repair.md"),
+			  STEP(EXCLUDE_RANKS,
+			       "or to retire the ranks: dmg system exclude --ranks {ranks}")));
 	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__READY) {
 		check  = joined ? HEALTH_RANK_UNRESPONSIVE : check;
 		detail = joined ? "the engine does not answer its server" : "the engine still runs";
 		finding.fix =
-		    "wait a minute. If it lasts, check that the other hosts can reach the "
-		    "engine's fabric_iface; then: dmg system stop --force --ranks "
-		    "{ranks}; " FIX_START;
+		    FIXES(STEP(WAIT, "wait a minute"),
+			  STEP(KILL_RANKS, "If it lasts, check that the other hosts can reach the "
+					   "engine's fabric_iface; then: dmg system stop --force "
+					   "--ranks {ranks}; " START_TEXT));
 	} else if (joined && str_empty(detail)) {
 		detail = "the engine is not ready";
 	}
@@ -108,8 +114,10 @@ check_self_heal(struct health_run *run)
 	    run, HEALTH_SELF_HEAL_DISABLED,
 	    (struct health_finding){
 		.summary = summary,
-		.fix     = "after the maintenance: dmg system set-prop "
-			   "'self_heal:exclude;pool_exclude;pool_rebuild'; dmg system self-heal eval"});
+		.fix     = FIX(
+                    SET_SELF_HEAL,
+                    "after the maintenance: dmg system set-prop "
+			"'self_heal:exclude;pool_exclude;pool_rebuild'; dmg system self-heal eval")});
 }
 
 void
@@ -124,7 +132,7 @@ health_check_ranks(struct health_run *run)
 		health_add(run, HEALTH_CHECKER_ENABLED,
 			   (struct health_finding){
 			       .summary = "the system checker is enabled; ranks serve no pools",
-			       .fix     = "dmg check disable; dmg system start"});
+			       .fix = FIX(DISABLE_CHECKER, "dmg check disable; dmg system start")});
 		return;
 	}
 	for (size_t i = 0; i < facts->n_ranks; i++) {
@@ -148,6 +156,7 @@ health_check_ranks(struct health_run *run)
 					     : "no rank is running on the hosts that answer",
 			.fix     = facts->n_ranks > 0 &&
                                        rank_set_count(&run->maintained_ranks) == facts->n_ranks
-				       ? "afterwards: dmg system maintenance exit {rank_hosts}"
-				       : "dmg system start --wait"});
+				       ? FIX(EXIT_MAINTENANCE,
+					     "afterwards: dmg system maintenance exit {rank_hosts}")
+				       : FIX(START_RANKS, "dmg system start --wait")});
 }

@@ -5,10 +5,14 @@
 
 #define FREE_MIN_BYTES    (4 * MIB)   /* what a replica needs to start */
 #define RESERVE_MIN_BYTES (512 * KIB) /* what a majority needs for a change */
-#define SPACE_FIX         "on these hosts: free space on the file system of control_raft"
+#define SPACE_FIX         FIX(FREE_SPACE, "on these hosts: free space on the file system of control_raft")
 #define RESTORE_FIX                                                                                \
-	"on the replicas: " HEALTH_FIX_MOUNT ". Only if the database is lost or beyond repair on " \
-	"all of them: daos_server ms restore, as \"Restore a backup\" in docs/recovery.md says"
+	FIXES(STEP(MOUNT_STORAGE, "on the replicas: " HEALTH_FIX_MOUNT),                           \
+	      STEP(RESTORE,                                                                        \
+		   "Only if the database is lost or beyond repair on all of them: daos_server ms " \
+		   "restore, as \"Restore a backup\" in docs/recovery.md says",                    \
+		   .hosts = "?"),                                                                  \
+	      STEP(REBUILD, "without a backup: daos_server ms rebuild", .hosts = "?"))
 
 static bool
 is_unformatted(const Health__Host *host)
@@ -61,8 +65,10 @@ check_unformatted(struct health_run *run)
 	const Health__SystemFacts *facts   = run->facts;
 	struct health_finding      finding = {
 		 .summary = "no replica has a system database",
-		 .fix = "if these hosts have had a system, check that their storage is mounted. "
-			"Only if the system is new: dmg storage format --wait"};
+		 .fix =
+                FIXES(STEP(MOUNT_STORAGE,
+				"if these hosts have had a system, check that their storage is mounted"),
+			   STEP(FORMAT_SYSTEM, "Only if the system is new: dmg storage format --wait"))};
 
 	if (facts->has_database || run->n_voters == 0)
 		return false;
@@ -156,9 +162,12 @@ check_quorum(struct health_run *run)
 	const Health__SystemFacts *facts = run->facts;
 	char                       summary[HEALTH_TEXT_SIZE];
 	size_t                     running = 0, unchecked = 0;
-	const char                *fix =
-	    "bring these replicas back as REPLICA_DOWN says. Only if they or their databases are "
-	    "lost for good: daos_server ms recover, by the steps in docs/recovery.md";
+	struct health_fix          fix =
+	    FIXES(STEP(INSPECT, "bring these replicas back as REPLICA_DOWN says"),
+		  STEP(RECOVER,
+		       "Only if they or their databases are lost for good: daos_server ms recover, "
+		       "by the steps in docs/recovery.md",
+		       .hosts = "?"));
 
 	for (size_t i = 0; i < facts->n_hosts; i++) {
 		if (facts->hosts[i]->role != HEALTH__HOST__ROLE__VOTER)
@@ -170,12 +179,12 @@ check_quorum(struct health_run *run)
 		health_note_error(run, -EBADMSG);
 	if (running + unchecked > run->n_voters / 2) {
 		if (check_space(run, running + unchecked) && run->leader == NULL && unchecked == 0)
-			health_add(run, HEALTH_MS_NO_LEADER,
-				   (struct health_finding){
-				       .summary = "a majority of the replicas runs, but none leads",
-				       .fix =
-					   "wait for the election; if it lasts, let the replicas "
-					   "reach each other's control port"});
+			health_add(
+			    run, HEALTH_MS_NO_LEADER,
+			    (struct health_finding){
+				.summary = "a majority of the replicas runs, but none leads",
+				.fix     = FIX(WAIT, "wait for the election; if it lasts, let the "
+							 "replicas reach each other's control port")});
 		return;
 	}
 	(void)snprintf(summary, sizeof(summary),
@@ -209,32 +218,41 @@ report_stopped_database(struct health_run *run, const Health__Host *host,
 	char                  summary[HEALTH_TEXT_SIZE];
 	const char           *state = "is starting", *cause = db->cause;
 
-	finding.fix = "wait; if it lasts, for these hosts " HEALTH_FIX_RESTART;
+	finding.fix =
+	    FIXES(STEP(WAIT, "wait"),
+		  STEP(RESTART_SERVER, "if it lasts, for these hosts " HEALTH_FIX_RESTART));
 	if (has_misplaced_database(host)) {
 		state       = "has no usable database, but another of its engines has one";
 		cause       = host->facts->misplaced_database;
-		finding.fix = "if the engines were reordered in daos_server.yml, list the one "
-			      "with that scm_mount first again; then " HEALTH_FIX_RESTART;
+		finding.fix = FIX(EDIT_CONFIG,
+				  "if the engines were reordered in daos_server.yml, list the one "
+				  "with that scm_mount first again; then " HEALTH_FIX_RESTART);
 	} else if (db->state == HEALTH__DATABASE__STATE__EMPTY) {
-		state = "has no database";
-		finding.fix =
-		    is_database_lost(run)
-			? RESTORE_FIX
-			: "on these hosts: " HEALTH_FIX_MOUNT ". Only if their storage is new or "
-			  "lost for good: dmg storage format -l {hosts}, with --replace if they "
-			  "had ranks; the leader then sends the database";
+		state       = "has no database";
+		finding.fix = is_database_lost(run)
+				  ? RESTORE_FIX
+				  : FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
+					  STEP(FORMAT_HOSTS,
+					       "Only if their storage is new or lost for good: dmg "
+					       "storage format -l {hosts}, with --replace if they "
+					       "had ranks; the leader then sends the database"));
 	} else if (db->state == HEALTH__DATABASE__STATE__FAILED) {
 		state       = "cannot open its database";
-		finding.fix = "remove the cause; then for these hosts " HEALTH_FIX_RESTART;
+		finding.fix = FIX(RESTART_SERVER,
+				  "remove the cause; then for these hosts " HEALTH_FIX_RESTART);
 	} else if (db->state == HEALTH__DATABASE__STATE__NO_REPLICA) {
 		state = "is not configured as one";
 		finding.fix =
-		    "name each of these hosts in its own mgmt_svc_replicas, and " HEALTH_FIX_RESTART
-		    ". If it is to be no replica: dmg system replica remove {host}";
+		    FIXES(STEP(EDIT_CONFIG, "name each of these hosts in its own "
+					    "mgmt_svc_replicas, and " HEALTH_FIX_RESTART),
+			  STEP(REMOVE_REPLICA,
+			       "If it is to be no replica: dmg system replica remove {host}",
+			       .hosts = host->address));
 	} else if (first_engine_is_unformatted(host)) {
 		state       = "does not open its database while engine 0 is not formatted";
-		finding.fix = "on these hosts: " HEALTH_FIX_MOUNT
-			      ". Otherwise follow \"A lost superblock\" in docs/repair.md";
+		finding.fix = FIXES(
+		    STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
+		    STEP(INSPECT, "Otherwise follow \"A lost superblock\" in docs/repair.md"));
 	}
 	(void)snprintf(summary, sizeof(summary), "the replica %s%s%s", state,
 		       str_empty(cause) ? "" : ": ", cause);
@@ -297,12 +315,13 @@ report_conflict(struct health_run *run, const char *sides)
 
 	(void)snprintf(summary, sizeof(summary), "the replicas hold different databases: %s",
 		       sides);
-	health_add(run, HEALTH_REPLICA_DIVERGED,
-		   (struct health_finding){
-		       .summary = summary,
-		       .fix =
-			   "dmg system replica choose HOST, with a host of the side to keep; the "
-			   "other side sets its copies aside"});
+	health_add(
+	    run, HEALTH_REPLICA_DIVERGED,
+	    (struct health_finding){.summary = summary,
+				    .fix     = FIX(CHOOSE_REPLICA,
+						   "dmg system replica choose HOST, with a host of the "
+						       "side to keep; the other side sets its copies aside",
+						   .hosts = "?")});
 }
 
 static void
@@ -316,9 +335,10 @@ check_replica(struct health_run *run, const Health__Host *host)
 	check_disk(run, host);
 	if (db == NULL) {
 		finding.summary = "the replica does not answer";
-		finding.fix =
-		    "bring these hosts back as SERVER_UNREACHABLE says. Only if {host} is "
-		    "lost for good: dmg system replica remove {host}";
+		finding.fix     = FIXES(
+                    STEP(START_SERVER, "bring these hosts back as SERVER_UNREACHABLE says"),
+                    STEP(REMOVE_REPLICA,
+			     "Only if {host} is lost for good: dmg system replica remove {host}"));
 		health_add(run, HEALTH_REPLICA_DOWN, finding);
 	} else if (!health_replica_runs(host)) {
 		report_stopped_database(run, host, db);
@@ -326,17 +346,20 @@ check_replica(struct health_run *run, const Health__Host *host)
 		return; /* reported elsewhere; it also explains a lag */
 	} else if (has_diverged(run, host)) {
 		finding.summary = "the replica's database differs from the others'";
-		finding.fix =
-		    "wait: a majority repairs it within seconds. If none agrees, on the one to "
-		    "keep: daos_server ms recover, by the steps in docs/recovery.md";
+		finding.fix     = FIXES(STEP(WAIT, "wait: a majority repairs it within seconds"),
+					STEP(RECOVER,
+					     "If none agrees, on the one to keep: daos_server ms "
+						 "recover, by the steps in docs/recovery.md",
+					     .hosts = "?"));
 		health_add(run, HEALTH_REPLICA_DIVERGED, finding);
 	} else if (health_replica_lags(run, host) || host->role == HEALTH__HOST__ROLE__NON_VOTER) {
 		finding.summary = host->role == HEALTH__HOST__ROLE__NON_VOTER
 				      ? "the replica does not vote yet"
 				      : "the replica is behind the leader or does not hear from it";
 		finding.fix =
-		    "if it lasts, check the disk and network of these hosts. If both work, "
-		    "run daos_server reexec there, which keeps the engines running";
+		    FIXES(STEP(INSPECT, "if it lasts, check the disk and network of these hosts"),
+			  STEP(REEXEC_SERVER, "If both work, run daos_server reexec there, which "
+					      "keeps the engines running"));
 		health_add(run, HEALTH_REPLICA_LAGGING, finding);
 	}
 }
@@ -347,17 +370,18 @@ health_check_replicas(struct health_run *run)
 	const Health__SystemFacts *facts = run->facts;
 
 	if (facts->no_answer) {
-		const char *fix = NULL;
+		struct health_fix fix =
+		    FIXES(STEP(START_SERVER, "on the servers: systemctl start daos_server"),
+			  STEP(EDIT_CONFIG, "check hostlist in daos_control.yml"));
 
-		for (size_t i = 0; fix == NULL && i < facts->n_hosts; i++)
-			fix = health_refusal_fix(run, facts->hosts[i]);
+		for (size_t i = 0; i < facts->n_hosts; i++)
+			if (health_refusal_fix(run, facts->hosts[i], &fix))
+				break;
 		health_add(
 		    run, HEALTH_SYSTEM_UNREACHABLE,
 		    (struct health_finding){
 			.summary = "no server reported on the system, so nothing was checked",
-			.fix     = fix
-				       ?: "on the servers: systemctl start daos_server; check "
-					  "hostlist in daos_control.yml"});
+			.fix     = fix});
 		return;
 	}
 	if (check_unformatted(run))
@@ -374,5 +398,5 @@ health_check_replicas(struct health_run *run)
 			   (struct health_finding){
 			       .summary = "ranks and pools were not checked: no system database "
 					  "could be read",
-			       .fix     = "dmg system replica list"});
+			       .fix     = FIX(INSPECT, "dmg system replica list")});
 }

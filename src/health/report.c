@@ -1,4 +1,6 @@
 /* Merges findings into lines, folds their hosts and ranks, and links related lines. */
+#include <assert.h>
+
 #include "common/hostlist.h"
 #include "health/health_private.h"
 
@@ -74,11 +76,26 @@ item_fini(struct health_item *item)
 	rank_set_fini(&item->ranks);
 }
 
+/* NULL without memory. */
+static char *
+join_steps(const struct health_fix *fix, struct health_item_step *ret)
+{
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+
+	assert(fix->steps[0].action != ADVICE_NONE);
+	for (size_t i = 0; i < HEALTH_MAX_STEPS && fix->steps[i].action != ADVICE_NONE; i++) {
+		ret[i] = (struct health_item_step){fix->steps[i].action, (uint16_t)text.len,
+						   fix->steps[i].hosts};
+		advice_text_add(&text, fix->steps[i].text);
+	}
+	return strbuf_take(&text);
+}
+
 static void
 add(struct health_run *run, struct health_item item, const struct health_finding *finding)
 {
 	item.summary   = strdup(finding->summary);
-	item.fix       = strdup(finding->fix);
+	item.fix       = join_steps(&finding->fix, item.steps);
 	item.host      = finding->host;
 	item.pool      = finding->pool != NULL ? health_pool_name(finding->pool) : "";
 	item.pool_uuid = finding->pool != NULL ? finding->pool->uuid : "";
@@ -216,6 +233,7 @@ problem_fini(struct health_problem *problem)
 	free(problem->ranks);
 	free(problem->pool);
 	free(problem->fix);
+	free(problem->advice);
 }
 
 /* A host list with ranges is quoted for the shell. */
@@ -267,6 +285,8 @@ expand_fix(const struct health_run *run, const struct line *line,
 			add_hosts(&out, problem->hosts);
 		} else if (line->first->host != NULL && skip(&fix, "{host}")) {
 			add_hosts(&out, line->first->host->address);
+		} else if (skip(&fix, "{pool}")) {
+			strbuf_add(&out, problem->pool);
 		} else if (skip(&fix, "{ranks}")) {
 			strbuf_add(&out, problem->ranks);
 		} else if (skip(&fix, "{rank_hosts}")) {
@@ -283,6 +303,29 @@ expand_fix(const struct health_run *run, const struct line *line,
 		}
 	}
 	return strbuf_take(&out);
+}
+
+/* NULL without memory. */
+static char *
+list_actions(const struct health_run *run, const struct line *line,
+	     const struct health_problem *problem)
+{
+	_cleanup_(strbuf_fini) struct strbuf list       = STRBUF_INIT;
+	_cleanup_(freep) char               *rank_hosts = NULL;
+	const struct health_item_step       *steps      = line->first->steps;
+
+	if (line->fix != line->first->fix) { /* "further problems of this kind" */
+		advice_list_add(&list, ADVICE(INSPECT));
+		return strbuf_take(&list);
+	}
+	if (strstr(line->fix, "{rank_hosts}") != NULL) {
+		rank_hosts = hosts_of_ranks(run, &line->ranks);
+		if (rank_hosts == NULL)
+			return NULL;
+	}
+	for (size_t i = 0; i < HEALTH_MAX_STEPS && steps[i].action != ADVICE_NONE; i++)
+		advice_list_add(&list, (struct advice_step){steps[i].action, steps[i].hosts ?: rank_hosts ?: problem->hosts, problem->ranks, problem->pool});
+	return strbuf_take(&list);
 }
 
 static int
@@ -302,9 +345,12 @@ add_problem(const struct health_run *run, struct health_report *report, const st
 					     .similar_to = HEALTH_NO_PROBLEM};
 
 	if (problem.summary != NULL && problem.hosts != NULL && problem.ranks != NULL &&
-	    problem.pool != NULL)
-		problem.fix = expand_fix(run, line, &problem);
-	if (problem.fix == NULL || vec_push(&report->problems, problem) < 0) {
+	    problem.pool != NULL) {
+		problem.fix    = expand_fix(run, line, &problem);
+		problem.advice = list_actions(run, line, &problem);
+	}
+	if (problem.fix == NULL || problem.advice == NULL ||
+	    vec_push(&report->problems, problem) < 0) {
 		problem_fini(&problem);
 		return -ENOMEM;
 	}
@@ -354,9 +400,10 @@ health_run_finish(struct health_run *run, struct health_report *ret)
 {
 	struct health_report report = {.items = {run->items.v, run->items.n, run->items.cap}};
 	struct lines         lines  = {0};
+	unsigned             known  = run->items.n > 0 ? health_known_facts(run) : 0;
 	int                  r;
 
-	health_withhold_unsafe_advice(run);
+	health_withhold_unsafe_advice(run, known);
 	r = run->error;
 	for (unsigned check = 0; check <= _HEALTH_CHECK_MAX; check++)
 		vec_foreach (&report.items, item)
@@ -393,5 +440,9 @@ health_report_fini(struct health_report *report)
 	vec_foreach (&report->items, item)
 		item_fini(item);
 	vec_fini(&report->items);
+	for (size_t i = 0; i < _HEALTH_WAY_MAX; i++) {
+		free(report->ways[i].text);
+		free(report->ways[i].advice);
+	}
 	*report = (struct health_report){0};
 }

@@ -93,8 +93,9 @@ health_assume_reserved_down(struct health_run *run)
 }
 
 /* A held rank must leave its pools before it can be replaced. Any other has left them. */
-const char *
-health_reserved_storage_fix(const struct health_run *run, const Health__Host *host)
+struct health_fix
+health_lost_storage_fix(const struct health_run *run, const Health__Host *host,
+			struct health_fix usual)
 {
 	for (size_t i = 0; i < run->facts->n_reservations; i++) {
 		const Admin__Reservation *r = run->facts->reservations[i];
@@ -104,16 +105,19 @@ health_reserved_storage_fix(const struct health_run *run, const Health__Host *ho
 		    host_of(run->facts, r) != host)
 			continue;
 		if (r->degrade || r->phase == ADMIN__RESERVATION__PHASE__DRAINED)
-			return "on these hosts: " HEALTH_FIX_MOUNT
-			       ". If that storage is lost for good, as after a reboot with class "
-			       "ram: dmg storage format --replace -l {hosts} --wait; dmg system "
-			       "maintenance exit {hosts} (one host at a time)";
-		return "on these hosts: " HEALTH_FIX_MOUNT
-		       ". Only if that storage is lost for good: dmg system maintenance exit "
-		       "--force "
-		       "{hosts}, then follow \"Replace a rank\" in docs/repair.md";
+			return FIXES(
+			    STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
+			    STEP(REPLACE_RANKS,
+				 "If that storage is lost for good, as after a reboot with class "
+				 "ram: dmg storage format --replace -l {hosts} --wait; dmg system "
+				 "maintenance exit {hosts} (one host at a time)"));
+		return FIXES(
+		    STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
+		    STEP(EXIT_MAINTENANCE,
+			 "Only if that storage is lost for good: dmg system maintenance exit "
+			 "--force {hosts}, then follow \"Replace a rank\" in docs/repair.md"));
 	}
-	return NULL;
+	return usual;
 }
 
 static const char *
@@ -154,26 +158,29 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 {
 	bool                  overdue = run->facts->time_ms >= r->end_ms;
 	char                  summary[HEALTH_TEXT_SIZE];
-	struct health_finding finding = {.summary = summary,
-					 .fix  = "afterwards: dmg system maintenance exit {hosts}",
-					 .host = host_of(run->facts, r)};
+	struct health_finding finding = {
+	    .summary = summary,
+	    .fix     = FIX(EXIT_MAINTENANCE, "afterwards: dmg system maintenance exit {hosts}"),
+	    .host    = host_of(run->facts, r)};
 
 	if (finding.host == NULL)
 		return;
 	if (r->kind == ADMIN__RESERVATION__KIND__REMOVAL)
-		finding.fix = "if the command has ended: dmg system remove {hosts}, or to keep the "
-			      "hosts: dmg system maintenance exit {hosts}";
+		finding.fix =
+		    FIX(REMOVE_RANKS, "if the command has ended: dmg system remove {hosts}, or to "
+				      "keep the hosts: dmg system maintenance exit {hosts}");
 	else if (r->kind == ADMIN__RESERVATION__KIND__RESTART)
-		finding.fix = "if the command has ended: dmg system maintenance exit {hosts}";
+		finding.fix = FIX(EXIT_MAINTENANCE,
+				  "if the command has ended: dmg system maintenance exit {hosts}");
 	else if (r->phase == ADMIN__RESERVATION__PHASE__DRAINING && !r->degrade &&
 		 finding.host->contact == HEALTH__HOST__CONTACT__UNREACHABLE)
-		finding.fix =
-		    "the drain needs these hosts: start daos_server on {hosts}, and do not "
-		    "reboot a host with a ramdisk";
+		finding.fix = FIX(START_SERVER, "the drain needs these hosts: start daos_server on "
+						"{hosts}, and do not reboot a host with a ramdisk");
 	else if (runs_again(run, r))
-		finding.fix = "its ranks run again, so before another reboot: dmg "
-			      "system maintenance enter "
-			      "{hosts}; afterwards: dmg system maintenance exit {hosts}";
+		finding.fix = FIXES(
+		    STEP(ENTER_MAINTENANCE, "its ranks run again, so before another reboot: dmg "
+					    "system maintenance enter {hosts}"),
+		    STEP(EXIT_MAINTENANCE, "afterwards: dmg system maintenance exit {hosts}"));
 	(void)snprintf(summary, sizeof(summary), "%s until %s, by %s%s%s%s%s", describe_phase(r),
 		       end, r->owner, str_empty(r->reason) ? "" : ": ", r->reason,
 		       str_empty(r->error) ? "" : "; the last step failed: ", r->error);
@@ -190,12 +197,12 @@ report_return(struct health_run *run, const Admin__Reservation *r)
 	const Health__Host *host = host_of(run->facts, r);
 
 	if (host != NULL)
-		health_add(
-		    run, HEALTH_HOST_MAINTENANCE,
-		    (struct health_finding){.summary = "returning; each pool reintegrates the "
-						       "ranks once all its other ranks run",
-					    .fix  = "wait, and bring back the ranks that are down",
-					    .host = host});
+		health_add(run, HEALTH_HOST_MAINTENANCE,
+			   (struct health_finding){
+			       .summary = "returning; each pool reintegrates the "
+					  "ranks once all its other ranks run",
+			       .fix     = FIX(WAIT, "wait, and bring back the ranks that are down"),
+			       .host    = host});
 }
 
 const char *
@@ -213,8 +220,8 @@ check_stall(struct health_run *run, const Admin__Reservation *r)
 {
 	struct health_finding finding = {
 	    .summary = health_reservation_stall(r),
-	    .fix  = "bring back any rank of the pool that is down, and look for the cause in the "
-		    "engine logs; the work goes on by itself",
+	    .fix  = FIX(INSPECT, "bring back any rank of the pool that is down, and look for the "
+				  "cause in the engine logs; the work goes on by itself"),
 	    .host = host_of(run->facts, r)};
 
 	if (finding.summary != NULL && finding.host != NULL)
@@ -224,7 +231,7 @@ check_stall(struct health_run *run, const Admin__Reservation *r)
 /* Reports the reservation's ranks that do not run. */
 static void
 report_absent(struct health_run *run, const Admin__Reservation *r, enum health_check check,
-	      const char *summary, const char *fix)
+	      const char *summary, struct health_fix fix)
 {
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 
@@ -256,18 +263,22 @@ check_power_on(struct health_run *run, const Admin__Reservation *r, const char *
 	if (r->end_ms != 0)
 		report_absent(
 		    run, r, HEALTH_POWER_ON_WAIT, summary,
-		    "boot the hosts, or: dmg system start --ranks {ranks}. When the wait ends, "
-		    "the pools that tolerate it give the ranks up");
+		    FIXES(STEP(START_SERVER, "boot the hosts"),
+			  STEP(START_RANKS, "or: dmg system start --ranks {ranks}. When the wait "
+					    "ends, the pools that tolerate it give the ranks up")));
 }
 
 static void
 check_overdue(struct health_run *run, const Admin__Reservation *r)
 {
-	report_absent(run, r, HEALTH_RANK_AWAITED,
-		      "the reservation has expired, and pools that would lose data without these "
-		      "ranks wait for them",
-		      "boot the hosts, or: dmg system start --ranks {ranks}. Only if their storage "
-		      "is gone for good, and losing that data: dmg system exclude --ranks {ranks}");
+	report_absent(
+	    run, r, HEALTH_RANK_AWAITED,
+	    "the reservation has expired, and pools that would lose data without these "
+	    "ranks wait for them",
+	    FIXES(STEP(START_SERVER, "boot the hosts"),
+		  STEP(START_RANKS, "or: dmg system start --ranks {ranks}"),
+		  STEP(EXCLUDE_RANKS, "Only if their storage is gone for good, and losing that "
+				      "data: dmg system exclude --ranks {ranks}")));
 }
 
 static void
@@ -281,10 +292,12 @@ check_rolling_restart(struct health_run *run, const Admin__Reservation *r)
 	    run, HEALTH_ROLLING_RESTART,
 	    (struct health_finding){
 		.summary = summary,
-		.fix     = r->drive
-			       ? "wait; to end it after this step: dmg system rolling-restart --abort"
-			       : "continue it with dmg system rolling-restart, or forget it with "
-				 "--abort"});
+		.fix =
+		    r->drive
+			? FIX(WAIT,
+			      "wait; to end it after this step: dmg system rolling-restart --abort")
+			: FIX(ROLLING_RESTART, "continue it with dmg system rolling-restart, or "
+					       "forget it with --abort")});
 }
 
 void

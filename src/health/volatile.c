@@ -42,8 +42,9 @@ check_pool(struct health_run *run, const Health__Pool *pool, const struct rank_s
 	    .pool  = pool,
 	    .ranks = erased,
 	    .fix =
-		"do not reboot these hosts together or with the pool on them: drain them "
-		"(dmg system maintenance enter {rank_hosts} --drain), or copy the data elsewhere"};
+		FIX(ENTER_MAINTENANCE,
+		    "do not reboot these hosts together or with the pool on them: drain them (dmg "
+		    "system maintenance enter {rank_hosts} --drain), or copy the data elsewhere")};
 
 	if (loses_data(run, pool, erased))
 		finding.summary =
@@ -84,8 +85,8 @@ check_database(struct health_run *run, const struct health_stop *stop)
 				    "these replicas store the system database on a ramdisk, so "
 				    "a reboot erases its quorum",
 				.host = facts->hosts[i],
-				.fix = "reboot fewer replicas at once, or first save it on a disk: "
-				       "dmg system backup FILE"});
+				.fix  = FIX(BACK_UP, "reboot fewer replicas at once, or first save "
+						      "it on a disk: dmg system backup FILE")});
 }
 
 void
@@ -135,8 +136,10 @@ check_silent_hosts(struct health_run *run, const bool *hosts)
 			.summary = "the servers of these ranks do not answer, so it is not known "
 				   "whether they store pools on a ramdisk, which a reboot erases",
 			.ranks   = &silent,
-			.fix = "if their SCM has class ram, start daos_server on {rank_hosts} and "
-			       "run dmg system maintenance enter {rank_hosts} before a reboot"});
+			.fix =
+			    FIX(START_SERVER,
+				"if their SCM has class ram, start daos_server on {rank_hosts} and "
+				"run dmg system maintenance enter {rank_hosts} before a reboot")});
 }
 
 void
@@ -149,9 +152,10 @@ health_check_reboot(struct health_run *run, const struct health_stop *stop)
 			.summary = "these ranks store pools on a ramdisk, so a reboot erases their "
 				   "data and destroys containers without redundancy",
 			.ranks   = &stop->volatile_ranks,
-			.fix = "before a reboot: dmg system maintenance exit {rank_hosts} (outside "
-			       "maintenance: dmg system start); dmg "
-			       "system maintenance enter {rank_hosts} --drain"});
+			.fix     = FIX(EXIT_MAINTENANCE,
+				       "before a reboot: dmg system maintenance exit {rank_hosts} "
+					   "(outside maintenance: dmg system start); dmg system "
+					   "maintenance enter {rank_hosts} --drain")});
 	check_silent_hosts(run, stop->hosts);
 }
 

@@ -1,6 +1,7 @@
 /* Prints the reports of dmg system health and dmg system ok-to-stop. */
 #include "health.h"
 
+#include <daos_control/advice.h>
 #include <daos_control/system_health.h>
 #include <stdio.h>
 #include <string.h>
@@ -77,9 +78,31 @@ dmg_json_problems(struct cli_json *j, const char *key, const struct daosctl_heal
 				    dmg_mute_end(daosctl_health_muted_until(report, i), until));
 		write_index(j, "caused_by", daosctl_health_cause(report, i));
 		write_index(j, "similar_to", daosctl_health_similar_to(report, i));
+		cli_json_set_actions(j, "actions", daosctl_health_advice(report, i));
 		cli_json_object_end(j);
 	}
 	cli_json_array_end(j);
+}
+
+static void
+write_next_steps(struct cli_json *j, const struct daosctl_health_report *report)
+{
+	static const char *const goals[] = {
+	    [DAOSCTL_GOAL_RUNNING] = "running", [DAOSCTL_GOAL_BLANK] = "blank"};
+	const char *advice;
+
+	if (daosctl_health_next_step(report, DAOSCTL_GOAL_RUNNING, &advice) == NULL)
+		return;
+	cli_json_key(j, "next_steps");
+	cli_json_object(j);
+	for (enum daosctl_goal goal = 0; goal < ARRAY_SIZE(goals); goal++) {
+		cli_json_key(j, goals[goal]);
+		cli_json_object(j);
+		cli_json_set_string(j, "text", daosctl_health_next_step(report, goal, &advice));
+		cli_json_set_actions(j, "actions", advice);
+		cli_json_object_end(j);
+	}
+	cli_json_object_end(j);
 }
 
 void
@@ -90,6 +113,7 @@ dmg_json_health(struct cli_json *j, const void *data)
 	cli_json_object(j);
 	cli_json_set_string(j, "status", daosctl_health_status_name(report->status));
 	dmg_json_problems(j, "problems", report);
+	write_next_steps(j, report);
 	cli_json_object_end(j);
 }
 
@@ -109,8 +133,18 @@ write_verdict(struct cli_json *j, const void *data)
 static void
 add_report(struct strbuf *out, const struct daosctl_health_report *report, bool verbose)
 {
+	const char *advice;
+	const char *running = daosctl_health_next_step(report, DAOSCTL_GOAL_RUNNING, &advice);
+	const char *blank   = daosctl_health_next_step(report, DAOSCTL_GOAL_BLANK, &advice);
+
 	strbuf_addf(out, "%s\n", daosctl_health_status_name(report->status));
 	dmg_add_problems(out, report, false, verbose);
+	if (running == NULL)
+		return;
+	escape_addf(out, "To get the system back: %s", running);
+	strbuf_add_char(out, '\n');
+	escape_addf(out, "Only to give it up, with all its pools: %s", blank);
+	strbuf_add_char(out, '\n');
 }
 
 static int

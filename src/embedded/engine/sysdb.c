@@ -97,10 +97,11 @@ load(struct eng_sysdb *db, const char *text, size_t len)
 static int
 refuse_foreign(const struct eng_sysdb *db, int err, struct fault *f)
 {
-	return fault_plain(f, err,
-			   "%s was not written by this engine; set engine_path to the engine that "
-			   "owns this storage or, if its pools are not needed, " ADVICE_FOLLOW_DISCARD,
-			   db->path);
+	return fault_plain(
+	    f, err,
+	    "%s was not written by this engine; set engine_path to the engine that "
+	    "owns this storage or, if its pools are not needed, " ADVICE_FOLLOW_DISCARD,
+	    db->path);
 }
 
 int
