@@ -69,5 +69,3 @@ void fault_advise(struct fault *f, struct advice_step step, const char *fmt, ...
 bool fault_withhold_advice(struct fault *f, unsigned known);
 /* Appends the text of a step in the same way. */
 void advice_text_add(struct strbuf *text, const char *step);
-
-const char *advice_objection(const char *text, unsigned known, size_t *ret_kept);

@@ -72,7 +72,9 @@ ADVICE_ACTION(DISCARD_ENGINE, "discard-engine", ADVICE_CURRENT_DATABASE,
 	      "all pool data of the engine")
 ADVICE_ACTION(REPLACE_DEVICE, "replace-device", 0, "what is on the new device")
 ADVICE_ACTION(ERASE_DEVICE, "erase-device", ADVICE_CURRENT_DATABASE, "what is on the device")
+ADVICE_ACTION(FORCE_FORMAT_HOSTS, "force-format-hosts", ADVICE_CURRENT_DATABASE,
+	      "all pool data and the database on these hosts")
 /* These serve the way to a blank system, which must be open in every state. */
 ADVICE_ACTION(ERASE_SYSTEM, "erase-system", 0, "all pools and the system database")
-ADVICE_ACTION(FORCE_FORMAT, "force-format", 0, "all pool data and the database on these hosts")
+ADVICE_ACTION(FORCE_FORMAT, "force-format", 0, "all pools and the system database")
 ADVICE_ACTION(WIPE_STORAGE, "wipe-storage", 0, "all pool data and the database on these hosts")

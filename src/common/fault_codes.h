@@ -121,7 +121,7 @@ FAULT_CODE(SYSTEM_BAD_FAULT_DOMAIN_DEPTH, 401, "system", EINVAL,
 FAULT_CODE(SYSTEM_POOL_LOCKED, 402, "system", EBUSY,
 	   "repeat the command once the other change of the pool is done; dmg pool list shows its state")
 FAULT_CODE(SYSTEM_JOIN_REPLACE_RANK_NOT_FOUND, 403, "system", ENOENT,
-	   "compare this host's addresses, fault domain, targets and helpers with dmg system query -v; only if it never had a rank, run dmg storage format without --replace")
+	   "compare this host's addresses, fault domain, targets and helpers with dmg system query -v")
 FAULT_CODE(CLIENT_UNKNOWN, 500, "client", EINVAL,
 	   "dmg --debug shows the requests that were sent")
 FAULT_CODE(CLIENT_CONFIG_BAD_CONTROL_PORT, 501, "client", EINVAL,
@@ -183,7 +183,7 @@ FAULT_CODE(SERVER_INCOMPATIBLE_COMPONENTS, 616, "server", EINVAL,
 FAULT_CODE(SERVER_NO_COMPATIBILITY_INSECURE, 617, "server", EPERM,
 	   "set allow_insecure: false with certificates on both sides, or install exactly the same version")
 FAULT_CODE(SERVER_POOL_HAS_CONTAINERS, 618, "server", EINVAL,
-	   "destroy the containers first or, if none of them is needed, use dmg pool destroy --recursive")
+	   "destroy the containers first")
 FAULT_CODE(SERVER_POOL_MEM_RATIO_NO_ROLES, 619, "server", EINVAL,
 	   "leave --mem-ratio out, or set bdev_roles in the server configuration")
 FAULT_CODE(SERVER_BAD_FAULT_DOMAIN_LABELS, 620, "server", EINVAL,

@@ -71,6 +71,7 @@ refuse_running(struct daosctl *c, struct daosctl_error *e)
 		r     = ctl_error_set(
 			e, -EBUSY, "system erase requires the following %zu rank%s to be stopped: %s",
 			n, n == 1 ? "" : "s", ranks == NULL ? "?" : ranks);
+		ctl_error_advise(e, ADVICE(STOP_RANKS));
 	}
 	rpc_status_fini(&outcome);
 	return r;

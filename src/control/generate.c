@@ -126,10 +126,12 @@ keep_errors(struct ctl_arena *a, const struct daosctl_host_errors *from,
 	struct daosctl_host_error *v = ctl_arena_alloc(a, from->n, sizeof(*v));
 
 	for (size_t i = 0; v != NULL && i < from->n; i++)
-		v[i] = (struct daosctl_host_error){.hosts   = ctl_arena_text(a, from->v[i].hosts),
-						   .n_hosts = from->v[i].n_hosts,
-						   .text    = ctl_arena_text(a, from->v[i].text),
-						   .brief   = ctl_host_error_brief(a, from->v[i].brief, daosctl_host_error_advice(&from->v[i]))};
+		v[i] = (struct daosctl_host_error){
+		    .hosts   = ctl_arena_text(a, from->v[i].hosts),
+		    .n_hosts = from->v[i].n_hosts,
+		    .text    = ctl_arena_text(a, from->v[i].text),
+		    .brief   = ctl_host_error_brief(a, from->v[i].brief,
+						    daosctl_host_error_advice(&from->v[i]))};
 	if (ret != NULL && v != NULL)
 		*ret = (struct daosctl_host_errors){.v = v, .n = from->n, .n_hosts = from->n_hosts};
 	return ctl_error_set(e, -EREMOTEIO, "%zu host%s had errors", from->n_hosts,

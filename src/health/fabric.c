@@ -47,15 +47,15 @@ health_check_fabric(struct health_run *run)
 
 		if (!rank->loopback_fabric || is_retired(rank))
 			continue;
-		health_add(
-		    run, HEALTH_FABRIC_LOOPBACK,
-		    (struct health_finding){
-			.summary = "the fabric address is a loopback address, which the other "
+		health_add(run, HEALTH_FABRIC_LOOPBACK,
+			   (struct health_finding){
+			       .summary =
+				   "the fabric address is a loopback address, which the other "
 				   "hosts cannot reach",
-			.fix =
-			    FIX(EDIT_CONFIG, "on these hosts, set fabric_iface in daos_server.yml "
-					     "to a network interface; then " HEALTH_FIX_RESTART),
-			.host = health_rank_host(run, rank),
-			.rank = &rank->rank});
+			       .fix  = FIX(EDIT_CONFIG,
+					   "on these hosts, set fabric_iface in daos_server.yml "
+					    "to a network interface; then " HEALTH_FIX_RESTART),
+			       .host = health_rank_host(run, rank),
+			       .rank = &rank->rank});
 	}
 }

@@ -5,12 +5,12 @@
 #include "health/health_private.h"
 
 #define OTHER_SYSTEM_FIX                                                                           \
-	FIXES(                                                                                     \
-	    STEP(EDIT_CONFIG, "check mgmt_svc_replicas on these hosts"),                           \
-	    STEP(EXCLUDE_RANKS, "If they have left this system: dmg system exclude --rank-hosts "  \
-				"{hosts}, and dmg system replica remove for a replica"),           \
-	    STEP(FORGET_SYSTEM,                                                                    \
-		 "Only if their data are this system's: daos_server forget-system on them"))
+	FIXES(STEP(EDIT_CONFIG, "check mgmt_svc_replicas on these hosts"),                         \
+	      STEP(EXCLUDE_RANKS,                                                                  \
+		   "If they have left this system: dmg system exclude --rank-hosts "               \
+		   "{hosts}, and dmg system replica remove for a replica"),                        \
+	      STEP(FORGET_SYSTEM,                                                                  \
+		   "Only if their data are this system's: daos_server forget-system on them"))
 
 static bool
 is_member(const struct health_run *run, const Health__Host *host, const Health__Engine *engine)

@@ -57,10 +57,10 @@ report_down(struct health_run *run, const Health__Rank *rank)
 		finding.fix = FIX(START_RANKS, "remove the cause; then: " START_TEXT);
 	} else if (health_rank_is_superseded(run, rank)) {
 		detail      = "the engines of the host have other ranks";
-		finding.fix = FIXES(
-		    STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
-		    STEP(EXCLUDE_RANKS, "Only if that storage was formatted or is lost for good, "
-					"retire the ranks: dmg system exclude --ranks {ranks}"));
+		finding.fix = FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
+				    STEP(EXCLUDE_RANKS,
+					 "Only if that storage was formatted or is lost for good, "
+					 "retire the ranks: dmg system exclude --ranks {ranks}"));
 	} else if (health_rank_lacks_engine(run, rank)) {
 		detail      = "no engine of the host has this rank";
 		finding.fix = health_lost_storage_fix(

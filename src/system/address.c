@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/str.h"
 #include "system/db_private.h"
 
@@ -37,12 +38,14 @@ check_down(const struct sys_move *move, const struct sys_member *m, struct fault
 {
 	const struct sys_engine_report *engine = find_engine(&move->from, m->rank);
 
-	if (engine != NULL && engine->running)
-		return fault_plain(f, -EPERM,
-				   "rank %u is running at %s; stop that server first "
-				   "(docs/maintenance.md), or, if %s is a clone, "
-				   "format the clone with --force",
-				   m->rank, m->addr, move->to.address);
+	if (engine != NULL && engine->running) {
+		(void)fault_plain(f, -EPERM, "rank %u is running at %s", m->rank, m->addr);
+		fault_advise(f, ADVICE(STOP_SERVER, .hosts = m->addr),
+			     "stop that server first (docs/maintenance.md)");
+		fault_advise(f, ADVICE(FORCE_FORMAT_HOSTS, .hosts = move->to.address),
+			     "if %s is a clone, format the clone with --force", move->to.address);
+		return -EPERM;
+	}
 	if (!counts_as_running(m))
 		return 0;
 	if (m->last_update_ns > move->asked_ns)

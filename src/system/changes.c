@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/log.h"
 #include "common/ranks.h"
 #include "common/str.h"
@@ -130,11 +131,12 @@ was_removed(const struct sys_state *s, const struct sys_join_req *req, struct sy
 		return false;
 	*out = (struct sys_join_outcome){
 	    .result = SYS_JOIN_REFUSED, .reason = SYS_JOIN_ADMIN_EXCLUDED, .rank = DAOS_RANK_NIL};
-	(void)fault_plain(&out->fault, -EINVAL,
-			  "rank %s was removed from the system; disable daos_server on its host "
-			  "or, if its data is not needed, add the host anew with dmg storage "
-			  "format --force -l HOST",
-			  rank);
+	(void)fault_plain(&out->fault, -EINVAL, "rank %s was removed from the system", rank);
+	fault_advise(&out->fault, ADVICE(STOP_SERVER, .hosts = "?"),
+		     "disable daos_server on its host");
+	fault_advise(
+	    &out->fault, ADVICE(FORCE_FORMAT_HOSTS, .hosts = "?"),
+	    "if its data is not needed, add the host anew with dmg storage format --force -l HOST");
 	return true;
 }
 

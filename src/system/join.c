@@ -10,6 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/fault_domain.h"
 #include "common/str.h"
 #include "common/version.h"
@@ -381,17 +382,32 @@ static int
 refuse_other_uuid(const struct parsed *p, const struct sys_member *cur,
 		  struct sys_join_outcome *out)
 {
-	char advice[160] = "";
+	char rank[16];
 
+	(void)snprintf(rank, sizeof(rank), "%" PRIu32, cur->rank);
+	(void)refuse(out, SYS_JOIN_UUID_CHANGED,
+		     PREFIX "can't rejoin member with rank %s: uuid changed from %s -> %s", rank,
+		     cur->uuid.s, p->uuid.s);
 	if (str_eq(p->req->addr, cur->addr))
-		(void)snprintf(advice, sizeof(advice),
-			       "; if the rank was replaced after a restored backup, run: dmg system "
-			       "set-uuid %" PRIu32 " %s",
-			       cur->rank, p->uuid.s);
-	return refuse(out, SYS_JOIN_UUID_CHANGED,
-		      PREFIX "can't rejoin member with rank %" PRIu32
-			     ": uuid changed from %s -> %s%s",
-		      cur->rank, cur->uuid.s, p->uuid.s, advice);
+		fault_advise(&out->fault, ADVICE(SET_UUID, .ranks = rank),
+			     "if the rank was replaced after a restored backup, run: dmg system "
+			     "set-uuid %s %s",
+			     rank, p->uuid.s);
+	return -EINVAL;
+}
+
+static int
+refuse_other_address(const char *address, const struct sys_member *cur,
+		     struct sys_join_outcome *out)
+{
+	(void)refuse(out, SYS_JOIN_ADDR_CHANGED,
+		     PREFIX "can't rejoin member %s (rank %" PRIu32
+			    "): control address changed from %s -> %s",
+		     cur->uuid.s, cur->rank, cur->addr, address);
+	fault_advise(&out->fault, ADVICE(SET_ADDRESS, .hosts = address),
+		     "if the host has moved, run: dmg system set-address %s %s", cur->addr,
+		     address);
+	return -EINVAL;
 }
 
 static int
@@ -416,11 +432,7 @@ rejoin(const struct sys_join_env *env, const struct parsed *p, const struct sys_
 	if (strcmp(p->uuid.s, cur->uuid.s) != 0)
 		return refuse_other_uuid(p, cur, out);
 	if (strcmp(req->addr, cur->addr) != 0 && !SYS_HAS_DEFECT(UUID_TWICE))
-		return refuse(out, SYS_JOIN_ADDR_CHANGED,
-			      PREFIX "can't rejoin member %s (rank %" PRIu32
-				     "): control address changed from %s -> %s; if the host has "
-				     "moved, run: dmg system set-address %s %s",
-			      cur->uuid.s, cur->rank, cur->addr, req->addr, cur->addr, req->addr);
+		return refuse_other_address(req->addr, cur, out);
 	r = fill_record(p, cur->rank,
 			req->check_mode ? SYS_MEMBER_CHECKER_STARTED : SYS_MEMBER_JOINED, ret);
 	if (r == 0)
@@ -487,6 +499,13 @@ count_mismatches(const struct sys_member *m, const struct sys_join_req *req, con
 	       (unsigned)(strcmp(m->fault_domain, domain) != 0);
 }
 
+static void
+advise_plain_format(const struct parsed *p, struct fault *f)
+{
+	fault_advise(f, ADVICE(FORMAT_HOSTS, .hosts = p->req->addr),
+		     "only if the host never had a rank, run dmg storage format without --replace");
+}
+
 /* A host that was formatted again matches its former ranks too. The one that started last counts. */
 static const struct sys_member *
 find_replaced(const struct sys_members *ms, const struct parsed *p, struct sys_join_outcome *out)
@@ -500,7 +519,8 @@ find_replaced(const struct sys_members *ms, const struct parsed *p, struct sys_j
 	}
 	if (ms->n == 0) {
 		(void)refuse(out, SYS_JOIN_NOTHING_TO_REPLACE, "empty system membership");
-		fault_resolve(&out->fault, "see dmg system query -v; only if the host never had a rank, run dmg storage format without --replace");
+		fault_advise(&out->fault, ADVICE(INSPECT), "see dmg system query -v");
+		advise_plain_format(p, &out->fault);
 		return NULL;
 	}
 	for (size_t i = 0; i < ms->n; i++) {
@@ -520,19 +540,19 @@ find_replaced(const struct sys_members *ms, const struct parsed *p, struct sys_j
 	(void)refuse_coded(out, SYS_JOIN_NOTHING_TO_REPLACE,
 			   FAULT_SYSTEM_JOIN_REPLACE_RANK_NOT_FOUND,
 			   "system member could not be found from join request fields");
-	if (fewest > 1)
-		fault_resolve(
-		    &out->fault,
-		    "no member record resembles the engines of %s: compare its configuration with "
-		    "dmg system query -v; only if the host never had a rank, run dmg storage "
-		    "format without --replace",
-		    p->req->addr);
-	else
+	if (fewest > 1) {
+		fault_advise(&out->fault, ADVICE(INSPECT),
+			     "no member record resembles the engines of %s: compare its "
+			     "configuration with dmg system query -v",
+			     p->req->addr);
+		advise_plain_format(p, &out->fault);
+	} else {
 		fault_resolve(
 		    &out->fault,
 		    "check that %s is the host whose engine was excluded; its addresses, fault "
 		    "domain, targets and helpers must be as before",
 		    p->req->addr);
+	}
 	return NULL;
 }
 

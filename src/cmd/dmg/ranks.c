@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/ranks.h"
 #include "common/escape.h"
 #include "common/result_text.h"
@@ -116,6 +117,26 @@ print_partial_erase(const struct daosctl_rank_results *resp)
 		cli_print_notice(text);
 }
 
+/* The messages of the ranks have the text. */
+static void
+advise_on_silent_ranks(const struct daosctl_rank_results *resp, struct cli_error *e)
+{
+	_cleanup_(rank_set_fini) struct rank_set set   = RANK_SET_INIT;
+	_cleanup_(freep) char                   *ranks = NULL;
+	struct strbuf                            list  = STRBUF_INIT;
+
+	for (size_t i = 0; i < resp->n; i++)
+		if (resp->v[i].errored && resp->v[i].state == DAOSCTL_STATE_UNRESPONSIVE &&
+		    rank_set_add(&set, resp->v[i].rank) != 0)
+			return;
+	ranks = rank_set_text(&set);
+	if (str_empty(ranks))
+		return;
+	advice_list_add(&list, ADVICE(START_SERVER, .ranks = ranks));
+	advice_list_add(&list, ADVICE(EXCLUDE_RANKS, .ranks = ranks));
+	e->advice = strbuf_take(&list);
+}
+
 int
 dmg_system_erase(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -130,8 +151,10 @@ dmg_system_erase(struct cli_call *call, void *args, struct cli_error *e)
 		if (resp.v[i].errored || resp.v[i].state == DAOSCTL_STATE_ADMIN_EXCLUDED)
 			print_message(&resp.v[i]);
 	r = failed_error(e, &resp);
-	if (r != 0)
+	if (r != 0) {
 		print_partial_erase(&resp);
+		advise_on_silent_ranks(&resp, e);
+	}
 	if (r == 0)
 		cli_print_envelope(call, NULL, NULL, NULL);
 	daosctl_rank_results_fini(&resp);

@@ -4,6 +4,7 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "common/advice.h"
 #include "common/str.h"
 #include "server/availability/machine.h"
 
@@ -105,11 +106,16 @@ refuse_new_storage(const struct sys_member *m, enum sys_rank_state state, struct
 	if (state != SYS_RANK_DEGRADED)
 		(void)snprintf(first, sizeof(first),
 			       "dmg system maintenance exit --force %s; then ", m->addr);
-	return fault_plain(f, -EPERM,
-			   "rank %u is in maintenance at this address, and this engine has other "
-			   "storage; check that the rank's storage is mounted. Only if it is lost "
-			   "for good: %sdmg storage format --replace -l %s",
-			   m->rank, first, m->addr);
+	(void)fault_plain(
+	    f, -EPERM,
+	    "rank %u is in maintenance at this address, and this engine has other storage",
+	    m->rank);
+	fault_advise(f, ADVICE(MOUNT_STORAGE, .hosts = m->addr),
+		     "check that the rank's storage is mounted");
+	fault_advise(f, ADVICE(REPLACE_RANKS, .hosts = m->addr),
+		     "Only if it is lost for good: %sdmg storage format --replace -l %s", first,
+		     m->addr);
+	return -EPERM;
 }
 
 static int

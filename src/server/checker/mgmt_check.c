@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/der.h"
 #include "common/log.h"
 #include "common/ranks.h"
@@ -45,10 +46,12 @@ srv_checker_ready(const struct srv_checker *s, struct fault *f)
 				 "system checker is not enabled");
 	r = check_states(s, SYS_MEMBER_ADMIN_EXCLUDED | SYS_MEMBER_CHECKER_STARTED,
 			 "AdminExcluded|CheckerStarted", f);
-	if (r < 0 && f->set)
-		fault_resolve(f, "wait until dmg system query shows these ranks as checkerstarted "
-				 "or, if they are lost for good, exclude them with dmg system "
-				 "exclude");
+	if (r < 0 && f->set) {
+		fault_advise(f, ADVICE(WAIT),
+			     "wait until dmg system query shows these ranks as checkerstarted");
+		fault_advise(f, ADVICE(EXCLUDE_RANKS, .ranks = "?"),
+			     "if they are lost for good, exclude them with dmg system exclude");
+	}
 	return r;
 }
 

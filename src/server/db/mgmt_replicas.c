@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/hostlist.h"
 #include "common/log.h"
 #include "control/fanout.h"
@@ -377,12 +378,12 @@ check_system(struct change *c, const Replicas__ReplicaStatusResp *m)
 	fault_plain(&c->fault, -EEXIST, "%s %s: it is of system %s, and this is system %s",
 		    c->address, leads ? "leads a system of its own" : "belongs to another system",
 		    sys_identity_text(theirs, their_text), sys_identity_text(ours, our_text));
-	fault_resolve(
-	    &c->fault,
-	    "check the address; only if that host's data is not needed, name this system's "
-	    "replicas in its mgmt_svc_replicas, wipe it with dmg storage format --force -l "
-	    "%s, and repeat the command",
-	    c->address);
+	fault_advise(&c->fault, ADVICE(INSPECT), "check the address");
+	fault_advise(&c->fault, ADVICE(FORCE_FORMAT_HOSTS, .hosts = c->address),
+		     "only if that host's data is not needed, name this system's replicas in its "
+		     "mgmt_svc_replicas, wipe it with dmg storage format --force -l %s, and repeat "
+		     "the command",
+		     c->address);
 }
 
 static void
@@ -407,12 +408,12 @@ host_answered(size_t index, const char *host, const struct rpc_status *status,
 	} else if (m->awaits_format) {
 		fault_plain(&c->fault, -EINVAL,
 			    "%s cannot be a replica: its storage is not formatted", c->address);
-		fault_resolve(
-		    &c->fault,
-		    "check that its storage is mounted; if it is new or was wiped, run dmg "
-		    "storage format -l %s, with --replace if the host had ranks; then repeat "
-		    "the command",
-		    c->address);
+		fault_advise(&c->fault, ADVICE(MOUNT_STORAGE, .hosts = c->address),
+			     "check that its storage is mounted");
+		fault_advise(&c->fault, ADVICE(FORMAT_HOSTS, .hosts = c->address),
+			     "if it is new or was wiped, run dmg storage format -l %s, with "
+			     "--replace if the host had ranks; then repeat the command",
+			     c->address);
 	} else if (c->s->db != NULL) {
 		check_system(c, m);
 	}

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "common/advice.h"
 #include "control/retry.h"
 #include "health/health.pb-c.h"
 
@@ -58,11 +59,11 @@ host_is_down(struct check *c, const struct target *t, const struct rpc_status *s
 
 	(void)rpc_status_format(status, why, sizeof(why));
 	if (t->rank == DAOS_RANK_NIL) {
-		(void)fault_plain(
-		    c->fault, -EHOSTUNREACH,
-		    "nothing was erased: replica %s does not answer; start its server or, if it is "
-		    "gone for good, run dmg system replica remove %s",
-		    t->addr, t->addr);
+		(void)fault_plain(c->fault, -EHOSTUNREACH,
+				  "nothing was erased: replica %s does not answer", t->addr);
+		fault_advise(c->fault, ADVICE(START_SERVER, .hosts = t->addr), "start its server");
+		fault_advise(c->fault, ADVICE(REMOVE_REPLICA, .hosts = t->addr),
+			     "if it is gone for good, run dmg system replica remove %s", t->addr);
 	} else if (t->admin_excluded) {
 		(void)snprintf(
 		    msg, sizeof(msg),
@@ -85,11 +86,10 @@ host_is_foreign(struct check *c, const struct target *t, const struct rpc_status
 	char        msg[1500];
 
 	if (t->rank == DAOS_RANK_NIL) {
-		(void)fault_plain(
-		    c->fault, -EXDEV,
-		    "nothing was erased: replica %s: %s; if it is to be left out, run dmg system "
-		    "replica remove %s",
-		    t->addr, why, t->addr);
+		(void)fault_plain(c->fault, -EXDEV, "nothing was erased: replica %s: %s", t->addr,
+				  why);
+		fault_advise(c->fault, ADVICE(REMOVE_REPLICA, .hosts = t->addr),
+			     "if it is to be left out, run dmg system replica remove %s", t->addr);
 	} else if (t->admin_excluded) {
 		(void)snprintf(msg, sizeof(msg), "skipped: %s", why);
 		add_result(c, t, false, "adminexcluded", msg);

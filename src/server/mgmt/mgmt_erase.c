@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/ranks.h"
@@ -225,8 +226,9 @@ peer_answered(size_t index, const char *host, const struct rpc_status *status,
 		return;
 	(void)fault_plain(&op->missed, -EHOSTUNREACH,
 			  "the system is erased, except for replica %s: %s", host, text);
-	fault_resolve(&op->missed, "start its server; if its data is to go too, format all hosts "
-				   "with dmg storage format --force");
+	fault_advise(&op->missed, ADVICE(START_SERVER, .hosts = host), "start its server");
+	fault_advise(&op->missed, ADVICE(FORCE_FORMAT),
+		     "if its data is to go too, format all hosts with dmg storage format --force");
 }
 
 static void

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/log.h"
 #include "common/ranks.h"
 #include "drpc/last_start.h"
@@ -30,10 +31,6 @@
 #define IDLE_MS       500
 /* More than these do not wait; they are told to try again, which they do after a pause that grows. */
 #define WAITING_MAX 16384
-
-#define NO_SERVICE_ADVICE                                                                          \
-	"; start its service ranks or, if most of them lost their storage for good, give up the "  \
-	"pool and its data with dmg pool destroy --force --recursive; then repeat the format"
 
 struct srv_join {
 	struct srv_mgmt *s;
@@ -416,6 +413,7 @@ refuse_replacement(struct srv_join *j, const struct srv_found_ranks *found)
 {
 	struct strbuf names = STRBUF_INIT;
 	struct fault  f     = FAULT_INIT;
+	char          rank[16];
 
 	vec_foreach (&found->list, p)
 		strbuf_addf(&names, "%s%s", names.len > 0 ? "," : "", p->pool);
@@ -424,6 +422,12 @@ refuse_replacement(struct srv_join *j, const struct srv_found_ranks *found)
 		  found->list.v[0].ranks[0], found->list.n == 1 ? "pool" : "pools",
 		  strbuf_str(&names));
 	strbuf_fini(&names);
+	(void)snprintf(rank, sizeof(rank), "%u", found->list.v[0].ranks[0]);
+	fault_advise(&f, ADVICE(MOUNT_STORAGE, .hosts = j->addr),
+		     "check that the rank's storage is mounted");
+	fault_advise(&f, ADVICE(EXCLUDE_RANKS, .ranks = rank),
+		     "only if it is lost for good, follow \"Replace a rank\" in docs/repair.md, "
+		     "where dmg system exclude first excludes the rank from its pools");
 	join_fail(j, -EPERM, &f);
 }
 
@@ -494,16 +498,19 @@ refuse_for_silence(struct srv_join *j, const char *cause)
 	_cleanup_(freep) char                   *ranks    = rank_set_text(&reserved);
 	struct fault                             f        = FAULT_INIT;
 
-	if (r < 0 || ranks == NULL)
-		fault_plain(&f, -EIO, "query on pool failed: %s", cause);
-	else if (rank_set_empty(&reserved))
-		fault_plain(&f, -EIO, "query on pool failed: %s" NO_SERVICE_ADVICE, cause);
-	else
-		fault_plain(
-		    &f, -EIO,
-		    "query on pool failed: %s; ranks %s are stopped for maintenance: run dmg "
-		    "system start --ranks %s --wait, then repeat the format",
-		    cause, ranks, ranks);
+	fault_plain(&f, -EIO, "query on pool failed: %s", cause);
+	if (r >= 0 && ranks != NULL && rank_set_empty(&reserved)) {
+		fault_advise(&f, ADVICE(START_RANKS, .ranks = "?"), "start its service ranks");
+		fault_advise(
+		    &f, ADVICE(DESTROY_POOL, .pool = "?"),
+		    "if most of them lost their storage for good, give up the pool and its data "
+		    "with dmg pool destroy --force --recursive; then repeat the format");
+	} else if (r >= 0 && ranks != NULL) {
+		fault_advise(&f, ADVICE(START_RANKS, .ranks = ranks),
+			     "ranks %s are stopped for maintenance: run dmg system start --ranks "
+			     "%s --wait, then repeat the format",
+			     ranks, ranks);
+	}
 	join_fail(j, -EIO, &f);
 }
 

@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/der.h"
 #include "common/log.h"
 #include "harness/embedded.h"
@@ -263,6 +264,18 @@ finish_without_service(struct destroy *d)
 	rpc_status_fini(&failed);
 }
 
+static int
+refuse_containers(struct fault *f)
+{
+	int r = fault_set(f, FAULT_SERVER_POOL_HAS_CONTAINERS,
+			  "cannot destroy a pool with existing containers");
+
+	fault_advise(f, ADVICE(INSPECT), "destroy the containers first");
+	fault_advise(f, ADVICE(DESTROY_POOL, .pool = "?"),
+		     "if none of them is needed, use dmg pool destroy --recursive");
+	return r;
+}
+
 static void
 containers_known(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
 {
@@ -275,10 +288,7 @@ containers_known(const struct rpc_status *failed, ProtobufCMessage *resp, void *
 	else if (failed != NULL)
 		finish(d, failed);
 	else if (((Mgmt__ListContResp *)resp)->n_containers > 0)
-		finish_error(d,
-			     fault_set(&f, FAULT_SERVER_POOL_HAS_CONTAINERS,
-				       "cannot destroy a pool with existing containers"),
-			     &f);
+		finish_error(d, refuse_containers(&f), &f);
 	else if (srv_db_get(d->s->database) == NULL)
 		finish_db_error(d, -ECANCELED, NULL);
 	else

@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/acl.h"
 #include "common/der.h"
 #include "common/log.h"
@@ -116,9 +117,14 @@ srv_pool_check_acl(char *const *entries, size_t n, struct rpc_status *ret)
 int
 srv_pool_refuse_held(const struct sys_pool *p, struct fault *f)
 {
-	return fault_plain(f, -EEXIST,
-			   "pool %s was in state %s in the restored or recovered database and may "
-			   "hold data by now; start all its ranks or, if that data is not "
-			   "needed, delete it with dmg pool destroy --force --recursive %s",
-			   p->uuid.s, sys_pool_state_name(p->state), p->uuid.s);
+	(void)fault_plain(f, -EEXIST,
+			  "pool %s was in state %s in the restored or recovered database and may "
+			  "hold data by now",
+			  p->uuid.s, sys_pool_state_name(p->state));
+	fault_advise(f, ADVICE(START_RANKS), "start all its ranks");
+	fault_advise(
+	    f, ADVICE(DESTROY_POOL, .pool = p->uuid.s),
+	    "if that data is not needed, delete it with dmg pool destroy --force --recursive %s",
+	    p->uuid.s);
+	return -EEXIST;
 }

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "common/vec.h"
@@ -124,11 +125,12 @@ refuse_host(const char *own, const char *caller, const char *address, struct fau
 		  SRV_TEXT_OTHER_SYSTEM
 		  ": the calling host belongs to system %s, but %s to system %s",
 		  caller, str_empty(address) ? "the server that it asked" : address, own);
-	fault_resolve(
-	    f,
-	    "name the replicas of system %s in mgmt_svc_replicas of the calling host; only "
-	    "if its data belong to system %s, run daos_server forget-system there",
-	    caller, own);
+	fault_advise(f, ADVICE(EDIT_CONFIG, .hosts = "?"),
+		     "name the replicas of system %s in mgmt_svc_replicas of the calling host",
+		     caller);
+	fault_advise(f, ADVICE(FORGET_SYSTEM, .hosts = "?"),
+		     "only if its data belong to system %s, run daos_server forget-system there",
+		     own);
 }
 
 static bool
@@ -333,8 +335,9 @@ refuse_in_conflict(struct rpc_status *ret)
 
 	(void)fault_plain(&f, -EEXIST,
 			  "the replicas hold different system databases, and none has a majority");
-	fault_resolve(&f, "see what each holds with dmg system health, then run dmg system replica "
-			  "choose HOST");
+	fault_advise(
+	    &f, ADVICE(CHOOSE_REPLICA, .hosts = "?"),
+	    "see what each holds with dmg system health, then run dmg system replica choose HOST");
 	srv_error_status(-EEXIST, &f, ret);
 	return false;
 }

@@ -4,6 +4,7 @@
  */
 #include <string.h>
 
+#include "common/advice.h"
 #include "rpc/caller.h"
 #include "server/eventlog/eventlog.h"
 #include "server/events/events.h"
@@ -159,10 +160,15 @@ refuse_server(const char *address, const char *serial, bool is_replica, struct f
 {
 	(void)fault_plain(f, -EBADE, "nothing was revoked: the %s %s uses the certificate %s",
 			  is_replica ? "replica" : "server", address, serial);
-	fault_resolve(f, "first install another certificate and key there and reload; %s",
-		      is_replica ? "if the host was stolen, run dmg system replica remove"
-				 : "only if that host is to be cut off, stop and exclude its "
-				   "ranks, and then run dmg system revoke --force");
+	fault_advise(f, ADVICE(RENEW_CERTIFICATES, .hosts = address),
+		     "first install another certificate and key there and reload");
+	if (is_replica)
+		fault_advise(f, ADVICE(REMOVE_REPLICA, .hosts = address),
+			     "if the host was stolen, run dmg system replica remove");
+	else
+		fault_advise(f, ADVICE(EXCLUDE_RANKS, .hosts = address),
+			     "only if that host is to be cut off, stop and exclude its ranks, and "
+			     "then run dmg system revoke --force");
 	return -EBADE;
 }
 

@@ -208,7 +208,7 @@ static const struct refusal refusals[] = {
      REPLACE(NIL, UUID9, ADDR1, URI(3), "/host2"),
      SYS_JOIN_NOTHING_TO_REPLACE,
      0,
-     "empty system membership"},
+     "empty system membership; see dmg system query -v; *"},
     {"replace no match",
      {3, 2, "ofi+tcp", NULL},
      REPLACE(NIL, UUID9, ADDR1, URI(8), "/host2"),
@@ -240,6 +240,8 @@ refused(void **state)
 		uint32_t                next;
 		char                   *labels;
 		size_t                  len = strlen(c->text);
+		char                    text[2048];
+		bool                    has_steps;
 
 		assert_int_equal(sys_join_decide(&env, &c->req, &out, &m, &next, &labels), 0);
 		if (out.result != SYS_JOIN_REFUSED || out.reason != c->reason)
@@ -247,9 +249,13 @@ refused(void **state)
 				 out.fault.description);
 		if (out.fault.code != c->code)
 			fail_msg("%s: code %u", c->name, out.fault.code);
-		if (c->text[len - 1] == '*' ? strncmp(out.fault.description, c->text, len - 1) != 0
-					    : strcmp(out.fault.description, c->text) != 0)
-			fail_msg("%s: %s", c->name, out.fault.description);
+		/* The steps of a plain error are sent as part of its text. */
+		has_steps = c->code == 0 && out.fault.advice[0] != '\0';
+		(void)snprintf(text, sizeof(text), "%s%s%s", out.fault.description,
+			       has_steps ? "; " : "", has_steps ? out.fault.resolution : "");
+		if (c->text[len - 1] == '*' ? strncmp(text, c->text, len - 1) != 0
+					    : strcmp(text, c->text) != 0)
+			fail_msg("%s: %s", c->name, text);
 		assert_true(c->code == 0 || fault_has_resolution(&out.fault));
 	}
 }

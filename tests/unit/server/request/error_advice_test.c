@@ -6,31 +6,31 @@
 
 #include <cmocka.h>
 
+#include "common/advice.h"
 #include "server/request/error_advice.h"
 
 static void
 risky_advice_gives_way_to_a_check(void **state)
 {
-	static const struct {
-		const char *error, *kept;
-	} cases[] = {
-	    {"nothing was erased: rank 1; start it or, if it is gone, run dmg system exclude",
-	     "nothing was erased: rank 1; further steps must wait"},
-	    {"other storage; check the mount. Only if it is lost: exit; then dmg storage format",
-	     "other storage; check the mount; further steps must wait"},
-	    {"pool tank does not answer; start its ranks", NULL},
-	};
+	struct rpc_status error = RPC_STATUS_INIT, sent = RPC_STATUS_INIT;
+	struct fault      f = FAULT_INIT;
 
-	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-		struct rpc_status error = RPC_STATUS_INIT, sent = RPC_STATUS_INIT;
+	(void)fault_plain(&f, -EIO, "nothing was erased");
+	fault_advise(&f, ADVICE(START_RANKS, .ranks = "1"), "start rank 1");
+	rpc_status_from_fault(&error, &f);
+	assert_false(srv_withhold_advice(&error, &sent));
 
-		rpc_status_set(&error, RPC_UNKNOWN, "%s", cases[i].error);
-		assert_int_equal(srv_withhold_advice(&error, &sent), cases[i].kept != NULL);
-		if (cases[i].kept != NULL)
-			assert_memory_equal(sent.message, cases[i].kept, strlen(cases[i].kept));
-		rpc_status_fini(&error);
-		rpc_status_fini(&sent);
-	}
+	fault_advise(&f, ADVICE(EXCLUDE_RANKS, .ranks = "1"), "If it is gone, exclude it");
+	rpc_status_from_fault(&error, &f);
+	assert_string_equal(error.message,
+			    "nothing was erased; start rank 1. If it is gone, exclude it");
+	assert_true(srv_withhold_advice(&error, &sent));
+	assert_true(
+	    str_starts(sent.message, "nothing was erased; start rank 1; further steps must wait"));
+	assert_null(strstr(sent.message, "exclude"));
+	assert_null(strstr(sent.fault.advice, "exclude"));
+	rpc_status_fini(&error);
+	rpc_status_fini(&sent);
 }
 
 static void
@@ -40,6 +40,7 @@ a_fault_keeps_its_code_and_description(void **state)
 	struct fault      f = FAULT_INIT;
 
 	(void)fault_set(&f, FAULT_SERVER_JOIN_REPLACE_ENABLED_POOL_RANK, "rank 1 is enabled");
+	fault_advise(&f, ADVICE(EXCLUDE_RANKS, .ranks = "1"), "if it is lost, exclude it");
 	rpc_status_from_fault(&error, &f);
 	assert_true(srv_withhold_advice(&error, &sent));
 	assert_int_equal(sent.fault.code, f.code);
