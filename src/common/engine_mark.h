@@ -12,7 +12,12 @@
 /* The first bytes of daos_sys/sys_db when the embedded engine wrote it. */
 #define ENGINE_SYSDB_MAGIC "DAOSCENG"
 
-/* The label in the first sector of its devices, and the file in scm_mount that it has for each UUID. */
+/*
+ * The label in the first sector of its devices, and the file in scm_mount that it has for each UUID.
+ * The owner is the scm_mount at the time of labelling, padded with zeros; releases up to 0.4.0 leave it empty.
+ */
 #define ENGINE_LABEL_MAGIC       "DAOSCDEV"
 #define ENGINE_LABEL_UUID_OFFSET 12
+#define ENGINE_LABEL_OWNER_OFFSET 28
+#define ENGINE_LABEL_OWNER_SIZE  480
 #define ENGINE_LABEL_BLOCK       "daos_sys/block0-"

@@ -278,7 +278,7 @@ write_labels(struct matching *m, struct fault *f)
 			return fault_plain(f, r, "cannot copy the first block of %s to %s: %s",
 					   c->device->path, m->storage, strerror(-r));
 		if (c->label_err != 0)
-			r = store_label_write(c->device->fd, &known->uuid);
+			r = store_label_write(m->storage, c->device->fd, &known->uuid);
 		if (r < 0)
 			return fault_plain(f, r, "cannot label %s: %s", c->device->path,
 					   strerror(-r));

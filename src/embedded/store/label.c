@@ -21,12 +21,13 @@ struct label {
 	char     magic[8];
 	uint32_t format;
 	uint8_t  uuid[16];
-	uint8_t  zero[480];
+	char     owner[ENGINE_LABEL_OWNER_SIZE];
 	uint32_t crc; /* of all bytes before it */
 };
 
 static_assert(sizeof(struct label) == 512, "one sector");
 static_assert(offsetof(struct label, uuid) == ENGINE_LABEL_UUID_OFFSET, "the server reads it");
+static_assert(offsetof(struct label, owner) == ENGINE_LABEL_OWNER_OFFSET, "the server reads it");
 
 static uint32_t
 label_crc(const struct label *l)
@@ -90,12 +91,14 @@ store_label_relocate(const char *dir, int fd, const struct uuid *device)
 }
 
 int
-store_label_write(int fd, const struct uuid *device)
+store_label_write(const char *dir, int fd, const struct uuid *device)
 {
 	struct label l = {.format = htole32(FORMAT)};
 	ssize_t      n;
 
 	memcpy(l.magic, MAGIC, sizeof(l.magic));
+	if (strlen(dir) < sizeof(l.owner))
+		(void)stpcpy(l.owner, dir);
 	if (uuid_parse(device->s, l.uuid) != 0)
 		return -EINVAL;
 	l.crc = label_crc(&l);

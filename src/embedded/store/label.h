@@ -1,6 +1,6 @@
 /*
  * Device labels. The first sector of a device holds its UUID, so the device is recognised under
- * any path.
+ * any path. It also names the SCM mount, so that the format of another server leaves the device alone.
  *
  * The label takes no capacity: the device's first block is relocated to a file on the SCM, and
  * bulk.c reads and writes it there. A device that is full of values can therefore be labelled.
@@ -18,7 +18,7 @@ int store_label_read(int fd, struct uuid *ret);
  * store_label_write(). Both are durable and can be repeated after a crash.
  */
 int store_label_relocate(const char *dir, int fd, const struct uuid *device);
-int store_label_write(int fd, const struct uuid *device);
+int store_label_write(const char *dir, int fd, const struct uuid *device);
 /* The path of the relocated block, in fresh memory; NULL without memory. */
 char *store_label_block_path(const char *dir, const struct uuid *device);
 /*

@@ -265,7 +265,7 @@ foreign_devices_are_not_written(void **state)
 		fd = open("a", O_RDWR | O_CLOEXEC);
 		if (with_label)
 			assert_int_equal(
-			    store_label_write(fd, &(struct uuid){STORE_FIXTURE_DEVICE}), 0);
+			    store_label_write("", fd, &(struct uuid){STORE_FIXTURE_DEVICE}), 0);
 		else
 			overwrite("a", MIB);
 		before = contents("a");
@@ -339,11 +339,29 @@ an_interrupted_migration_is_completed(void **state)
 	_cleanup_(closep) int a = open("a", O_RDWR | O_CLOEXEC), b = open("b", O_RDWR | O_CLOEXEC);
 
 	assert_int_equal(store_label_relocate(x.dir, a, &uuids[0]), 0);
-	assert_int_equal(store_label_write(a, &uuids[0]), 0);
+	assert_int_equal(store_label_write("", a, &uuids[0]), 0);
 	assert_int_equal(store_label_relocate(x.dir, b, &uuids[1]), 0);
 	overwrite("b", 0);
 	exchange();
 	expect_whole("ab", 2 * VALUES);
+}
+
+static void
+a_label_with_its_owner_is_stored_as_released(void **state)
+{
+	_cleanup_(freep) char *path =
+	    str_format("%s/../stored/label-owner", getenv("TEST_DATA_DIR"));
+	_cleanup_(closep) int stored = open(path, O_RDONLY | O_CLOEXEC);
+	_cleanup_(closep) int a      = open("a", O_RDWR | O_CLOEXEC);
+	uint8_t               want[512], have[512];
+	struct uuid           uuid;
+
+	assert_int_equal(store_label_read(stored, &uuid), 0);
+	assert_string_equal(uuid.s, "61616161-6161-6161-6161-616161616161");
+	assert_int_equal(store_label_write("/mnt/daos0", a, &uuid), 0);
+	assert_int_equal(pread(stored, want, sizeof(want), 0), sizeof(want));
+	assert_int_equal(pread(a, have, sizeof(have), 0), sizeof(have));
+	assert_memory_equal(have, want, sizeof(want));
 }
 
 static void
@@ -369,6 +387,7 @@ main(void)
 	    T(values_outweigh_a_signature, unlabelled),
 	    T(a_copy_serves_only_alone, labelled),
 	    T(a_damaged_label_is_restored, labelled),
+	    T(a_label_with_its_owner_is_stored_as_released, unlabelled),
 	    T(paths_change_while_running, labelled),
 	    T(exchanged_with_equal_values, unlabelled),
 	    T(exchanged_with_an_emptied_device, unlabelled),
