@@ -42,7 +42,7 @@ check_entry(const struct stor_host *h, char *line, const char *path, struct faul
 		return 0;
 	return fault_plain(
 	    f, -ENOMEDIUM,
-	    "nothing was changed: %s is on the file system %s of " FSTAB
+	    "%s is on the file system %s of " FSTAB
 	    ", which is not mounted; mount it or, if it is gone for good, take it out of " FSTAB,
 	    path, target);
 }
@@ -130,7 +130,7 @@ check_record(const struct stor_host *h, unsigned slot, const char *path, struct 
 	if (!stor_path_is_same(text, path) || stor_find_mount(h, target, &m) != -ENOENT)
 		return 0;
 	return fault_plain(f, -ENOMEDIUM,
-			   "nothing was changed: %s was on a file system at %s, which is not "
+			   "%s was on a file system at %s, which is not "
 			   "mounted; mount it or, if it is gone for good, delete %s",
 			   path, target, record);
 }
@@ -172,32 +172,12 @@ stor_record_mount_point(const struct stor_host *h, unsigned idx)
 				      STOR_CONF_MODE); /* see the header */
 }
 
-static bool
-looks_blank(const struct stor_host *h, const struct stor_engine *e)
-{
-	struct stor_scm_state state;
-	char                  why[256];
-	bool                  blank = false;
-
-	if (h->meta_path != NULL)
-		return stor_meta_needs_format(h, &blank, why, sizeof(why), NULL) == 0 && blank;
-	return stor_scm_dir.look(h, e, &state, NULL) == 0 && stor_scm_needs_format(&state);
-}
-
 int
-stor_refuse_absent(const struct stor_host *h, struct fault *f)
+stor_check_mounted(const struct stor_host *h, const char *path, struct fault *f)
 {
-	int r = 0;
+	int r = check_fstab(h, path, f);
 
-	for (unsigned i = 0; r == 0 && i < h->n_engines; i++) {
-		const struct stor_engine *e    = &h->engines[i];
-		const char               *path = site_mounted_path(h, e);
-
-		if (path == NULL || !looks_blank(h, e))
-			continue;
-		r = check_fstab(h, path, f);
-		for (unsigned k = 0; r == 0 && h->state_dir != NULL && k < STOR_MAX_RECORDS; k++)
-			r = check_record(h, k, path, f);
-	}
+	for (unsigned k = 0; r == 0 && h->state_dir != NULL && k < STOR_MAX_RECORDS; k++)
+		r = check_record(h, k, path, f);
 	return r;
 }

@@ -1,25 +1,26 @@
 /*
- * A claim is a read lock on one byte of the root directory, whose offset is a hash of a file's
- * identity. The storage itself cannot carry it: an open file there would prevent an unmount, and a mark would
- * be copied to a clone. A claim ends with its server.
+ * A claim is a read lock on one byte of the time namespace's file, whose offset is a hash of a file's
+ * identity. Containers share that file, unlike the root directory. The storage itself cannot carry the lock:
+ * an open file there would prevent an unmount, and a mark would be copied to a clone. A claim ends with its server.
  */
 #include "claim.h"
 
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 
 #include "common/fs.h"
 #include "leftovers.h"
 
-typedef int (*path_fn)(const struct stor_host *h, const char *path, struct fault *f);
-
 int
 stor_claim_open(void)
 {
-	int fd = open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	int fd = open("/proc/self/ns/time", O_RDONLY | O_CLOEXEC);
 
+	if (fd < 0) /* Linux before 5.6 */
+		fd = open("/proc/self/ns/user", O_RDONLY | O_CLOEXEC);
 	return fd >= 0 ? fd : -errno;
 }
 
@@ -53,8 +54,8 @@ lock_for(const char *path, short type, struct flock *ret)
 }
 
 /* With the directories above it, since a format of one of them would remove or hide it. */
-static int
-claim(const struct stor_host *h, const char *path, struct fault *f)
+static void
+claim(const struct stor_host *h, const char *path)
 {
 	_cleanup_(freep) char *real = realpath(path, NULL);
 	struct flock           lock;
@@ -62,50 +63,65 @@ claim(const struct stor_host *h, const char *path, struct fault *f)
 	for (char *slash; real != NULL && (slash = strrchr(real, '/')) != NULL; *slash = '\0')
 		if (lock_for(real, F_RDLCK, &lock))
 			(void)fcntl(h->claim_fd, F_OFD_SETLK, &lock); /* a start does not need it */
-	return 0;
 }
 
-static int
-refuse_claimed(const struct stor_host *h, const char *path, struct fault *f)
+int
+stor_claim_check(const struct stor_host *h, const char *path, struct fault *f)
 {
 	_cleanup_(freep) char *real = realpath(path, NULL);
 	struct flock           lock;
 
-	if (real == NULL || !lock_for(real, F_WRLCK, &lock) ||
+	if (h->claim_fd <= 0 || real == NULL || !lock_for(real, F_WRLCK, &lock) ||
 	    fcntl(h->claim_fd, F_OFD_GETLK, &lock) < 0 || lock.l_type == F_UNLCK || lock.l_len != 1)
 		return 0;
 	return fault_plain(f, -EBUSY,
-			   "nothing was changed: an engine of another server runs or is stopped on "
+			   "an engine of another server runs or is stopped on "
 			   "%s, and that server runs on this machine; give each server paths and "
 			   "devices of its own, and restart the one whose configuration was wrong "
 			   "(safely: docs/maintenance.md)",
 			   path);
 }
 
-/* With control metadata a ramdisk is only a cache. A PCI address is no file. */
-static int
-each_path(const struct stor_host *h, const struct stor_engine *e, path_fn fn, struct fault *f)
+/* With control metadata a ramdisk is only a cache. */
+static const char *
+home_of(const struct stor_host *h, const struct stor_engine *e)
 {
-	int r = h->meta_dir != NULL ? fn(h, h->meta_dir, f) : 0;
-
-	if (r == 0 && (h->meta_dir == NULL || e->scm_class != STOR_CLASS_RAM))
-		r = fn(h, e->scm_mount, f);
-	for (size_t t = 0; !h->no_hugepages && t < e->n_bdevs; t++)
-		for (size_t i = 0; r == 0 && i < e->bdevs[t].n_devices; i++)
-			if (e->bdevs[t].class != STOR_CLASS_NVME)
-				r = fn(h, e->bdevs[t].devices[i], f);
-	return r;
+	return h->meta_dir != NULL ? h->meta_dir : e->scm_mount;
 }
 
 void
 stor_claim(const struct stor_host *h, unsigned idx)
 {
-	if (h->claim_fd > 0 && stor_engine_has_data(h, &h->engines[idx]))
-		(void)each_path(h, &h->engines[idx], claim, NULL); /* always 0 */
+	const struct stor_engine *e = &h->engines[idx];
+
+	if (h->claim_fd <= 0 || !stor_engine_has_data(h, e))
+		return;
+	claim(h, home_of(h, e));
+	for (size_t t = 0; !h->no_hugepages && t < e->n_bdevs; t++)
+		for (size_t i = 0; i < e->bdevs[t].n_devices; i++)
+			if (e->bdevs[t].class != STOR_CLASS_NVME) /* a PCI address is no file */
+				claim(h, e->bdevs[t].devices[i]);
 }
 
 int
-stor_claim_check(const struct stor_host *h, const struct stor_engine *e, struct fault *f)
+stor_claim_check_scm(const struct stor_host *h, const struct stor_engine *e, struct fault *f)
 {
-	return h->claim_fd > 0 ? each_path(h, e, refuse_claimed, f) : 0;
+	return stor_claim_check(h, home_of(h, e), f);
+}
+
+/* The ramdisk of upstream's engine cannot be unmounted while that runs. */
+int
+stor_check_unlocked(const struct stor_engine *e, struct fault *f)
+{
+	char                   dir[PATH_MAX];
+	_cleanup_(freep) char *path = fs_join(stor_engine_dir(e, dir), "daos_sys/smd");
+	_cleanup_(closep) int  fd =
+            path != NULL ? open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
+
+	if (fd < 0 || flock(fd, LOCK_SH | LOCK_NB) == 0 || errno != EWOULDBLOCK)
+		return 0;
+	return fault_plain(f, -EBUSY,
+			   "an engine of another server runs on the storage of engine %u, with %s; "
+			   "correct scm_mount or control_metadata in the configuration",
+			   e->idx, e->superblock);
 }

@@ -5,5 +5,8 @@
 
 /* For stor_host.claim_fd. Negative if it cannot be opened; nothing is claimed or refused then. */
 int stor_claim_open(void);
-/* Blocks. Refuses if a format of this engine would destroy what another running server has claimed. */
-int stor_claim_check(const struct stor_host *h, const struct stor_engine *e, struct fault *f);
+/* These block. -EBUSY if another running server has claimed the path, or the engine's directory. */
+int stor_claim_check(const struct stor_host *h, const char *path, struct fault *f);
+int stor_claim_check_scm(const struct stor_host *h, const struct stor_engine *e, struct fault *f);
+/* -EBUSY if an embedded engine runs on this storage. */
+int stor_check_unlocked(const struct stor_engine *e, struct fault *f);

@@ -7,6 +7,7 @@
 
 #include "common/str.h"
 #include "leftovers.h"
+#include "names.h"
 #include "nvme_conf_compare.h"
 #include "ramdisk.h"
 #include "storage_private.h"
@@ -64,7 +65,7 @@ prepare_ramdisk(const struct stor_host *h, const struct stor_engine *e, struct f
 	if (r < 0)
 		return r;
 	if (stor_ramdisk_is_only_copy(e) && s.mounted && !s.foreign &&
-	    (!s.interrupted || stor_scm_has_pools(e)))
+	    (!s.interrupted || stor_names_exist(e->scm_mount, STOR_NAME_POOL)))
 		return 0;
 	stor_ramdisk_report_loss(h, e, &s);
 	return recreate_ramdisk(h, e, f);

@@ -1,6 +1,7 @@
 /* The rows of a format's answer. */
 #include "format_row.h"
 
+#include <stdio.h>
 #include <string.h>
 
 static void
@@ -33,18 +34,27 @@ fault_info(const struct fault *f)
 					: f->resolution);
 }
 
+char *
+stor_refusal_text(const struct fault *f, char *buf, size_t size)
+{
+	if (fault_is_coded(f) || !fault_has_resolution(f))
+		return fault_format(f, buf, size);
+	(void)snprintf(buf, size, "%s; %s", f->description, f->resolution);
+	return buf;
+}
+
 int
 stor_format_row_make(const struct stor_engine *e, const char *name, enum stor_status failure,
 		     const struct fault *f, const char *info, uint32_t role_bits,
 		     struct stor_format_row *ret)
 {
 	bool                   bad = f != NULL && f->set;
-	char                   text[1400];
+	char                   text[1600];
 	struct stor_format_row row = {
 	    .engine_idx = e->idx,
 	    .name       = strdup(name),
 	    .status     = bad ? failure : STOR_STATUS_SUCCESS,
-	    .error      = strdup(bad ? fault_format(f, text, sizeof(text)) : ""),
+	    .error      = strdup(bad ? stor_refusal_text(f, text, sizeof(text)) : ""),
 	    .info       = bad ? fault_info(f) : strdup(info ? info : ""),
 	    .role_bits  = role_bits,
 	};

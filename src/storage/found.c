@@ -8,7 +8,7 @@
 #include "blockdev/blockdev.h"
 #include "common/size.h"
 #include "common/str.h"
-#include "ownership.h"
+#include "inventory.h"
 #include "storage_private.h"
 
 #define SUPERBLOCK_MAX 65536
@@ -119,7 +119,7 @@ stor_found_on(const struct stor_host *h, const struct stor_tier *t, const char *
 		return strdup("nothing");
 	if (r < 0)
 		return str_format("unknown: %s", strerror(-r));
-	label = stor_ownership_label_text(device);
+	label = stor_label_text(device);
 	return label == NULL
 		   ? NULL
 		   : str_format("a file of %s%s", size_format_iec((uint64_t)st.st_size, size), label);

@@ -5,22 +5,17 @@
  */
 #pragma once
 
+#include <limits.h>
+
 #include "storage_private.h"
 
-enum stor_leftovers {
-	STOR_LEFTOVERS_NONE,   /* there is a superblock, or nothing of value */
-	STOR_LEFTOVERS_ERASED, /* the next format removes the data */
-	STOR_LEFTOVERS_AT_RISK /* the superblock was lost, and there may be pools */
-};
-
-/* Whether scm_mount has this file, or the directory of a pool. One that cannot be read may have pools. */
-bool stor_scm_has(const struct stor_engine *e, const char *name);
-bool stor_scm_has_pools(const struct stor_engine *e);
-
-/* Reads only. */
-int stor_leftovers_find(const struct stor_host *h, const struct stor_engine *e,
-			enum stor_leftovers *ret, struct fault *f);
-/* Whether it has a superblock, or may hold pools without one. */
+/* The directory of the superblock: scm_mount, or the engine's own in the control metadata. */
+const char *stor_engine_dir(const struct stor_engine *e, char ret[PATH_MAX]);
+bool        stor_dir_has(const char *dir, const char *name);
+bool        stor_is_erased(const struct stor_engine *e);
+/* With MD-on-SSD the pools are on the drives, so any engine that has run may have some. */
+bool stor_may_have_pools(const struct stor_host *h, const struct stor_engine *e);
+/* Whether it has a superblock, or may hold pools without one and was not erased. */
 bool stor_engine_has_data(const struct stor_host *h, const struct stor_engine *e);
 /*
  * Removes the engine's files from its SCM and its control metadata directory. The system database

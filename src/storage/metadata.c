@@ -115,7 +115,9 @@ device_needs_format(const struct stor_host *h, bool *ret, char *why, size_t why_
 	if (!str_eq(probe.type, FS_TYPE)) {
 		*ret = true;
 		(void)snprintf(why, why_size, "device %s holds %s, not " FS_TYPE, h->meta_device,
-			       probe.type[0] ? probe.type : "no file system");
+			       probe.type[0]    ? probe.type
+			       : probe.table[0] ? "a partition table"
+						: "no file system");
 		return 0;
 	}
 	return stor_meta_mount(h, f);

@@ -2,6 +2,7 @@
  * Steps: their names, what they say to a person, and doing one. A format is a list of steps made
  * before the first of them is done; each may be done again after a crash in its middle.
  */
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -9,32 +10,34 @@
 #include "common/size.h"
 #include "common/str.h"
 #include "leftovers.h"
+#include "names.h"
 #include "storage_private.h"
 
 static const struct {
 	const char *name;
 	const char *text;
+	bool        destroys;
 } steps[_STOR_STEP_MAX] = {
     [STOR_STEP_META_UNMOUNT] = {"meta-unmount", "unmount control metadata"},
     [STOR_STEP_META_MKDIR]   = {"meta-mkdir", "make directory"},
-    [STOR_STEP_META_MKFS]    = {"meta-mkfs", "make an ext4 file system on"},
+    [STOR_STEP_META_MKFS]    = {"meta-mkfs", "make an ext4 file system on", true},
     [STOR_STEP_META_MOUNT]   = {"meta-mount", "mount control metadata at"},
-    [STOR_STEP_META_RETIRE]  = {"meta-retire", "set aside"},
+    [STOR_STEP_META_RETIRE]  = {"meta-retire", "set aside", true},
     [STOR_STEP_META_CLEAN]   = {"meta-clean", "remove"},
     [STOR_STEP_META_BUILD]   = {"meta-build", "make the directories of all engines in"},
     [STOR_STEP_META_COMMIT]  = {"meta-commit", "put in place"},
-    [STOR_STEP_META_HELPER]  = {"meta-helper", "have the privileged helper format"},
-    [STOR_STEP_SCM_UNMOUNT]  = {"scm-unmount", "unmount"},
-    [STOR_STEP_SCM_REMOVE]   = {"scm-remove", "remove everything below"},
+    [STOR_STEP_META_HELPER]  = {"meta-helper", "have the privileged helper format", true},
+    [STOR_STEP_SCM_UNMOUNT]  = {"scm-unmount", "unmount", true},
     [STOR_STEP_SCM_MKDIR]    = {"scm-mkdir", "make directory"},
     [STOR_STEP_SCM_MARK]     = {"scm-mark", "note the beginning of a format in"},
-    [STOR_STEP_SCM_CLEAR]    = {"scm-clear", "remove everything in"},
-    [STOR_STEP_SCM_PURGE]    = {"scm-purge", "remove the pools and other engine data of"},
-    [STOR_STEP_SCM_MKFS]     = {"scm-mkfs", "make an ext4 file system on"},
+    [STOR_STEP_SCM_CLEAR]    = {"scm-clear", "remove the files of DAOS in", true},
+    [STOR_STEP_SCM_PURGE]    = {"scm-purge", "remove the pools and other engine data of", true},
+    [STOR_STEP_SCM_MKFS]     = {"scm-mkfs", "make an ext4 file system on", true},
     [STOR_STEP_SCM_MOUNT]    = {"scm-mount", "mount a tmpfs at"},
+    [STOR_STEP_SCM_RESIZE]   = {"scm-resize", "apply scm_size to"},
     [STOR_STEP_SCM_OWN]      = {"scm-own", "set owner and mode of"},
-    [STOR_STEP_SCM_HELPER]   = {"scm-helper", "have the privileged helper make and mount"},
-    [STOR_STEP_BDEV_FORMAT]  = {"bdev-format", "format"},
+    [STOR_STEP_SCM_HELPER]   = {"scm-helper", "have the privileged helper make and mount", true},
+    [STOR_STEP_BDEV_FORMAT]  = {"bdev-format", "format", true},
     [STOR_STEP_NVME_CONF]    = {"nvme-conf", "write"},
     [STOR_STEP_SCM_SEAL]     = {"scm-seal", "note the end of the format in"},
 };
@@ -43,7 +46,8 @@ int
 stor_plan_add(struct stor_plan *p, enum stor_step_kind kind, const struct stor_engine *e,
 	      const struct stor_tier *tier, const char *object)
 {
-	struct stor_step s = {.kind = kind, .engine = e, .tier = tier, .object = object};
+	struct stor_step s = {
+	    .kind = kind, .engine = e, .tier = tier, .object = object, .proof = p->proof};
 
 	return vec_push(&p->steps, s);
 }
@@ -58,6 +62,12 @@ const char *
 stor_step_name(enum stor_step_kind kind)
 {
 	return kind < _STOR_STEP_MAX ? steps[kind].name : "";
+}
+
+bool
+stor_step_destroys(enum stor_step_kind kind)
+{
+	return steps[kind].destroys;
 }
 
 char *
@@ -129,32 +139,38 @@ exec_engine(const struct stor_host *h, const struct stor_step *s, struct fault *
 			return r;
 		return stor_write_mark(
 		    h, e, e->scm_class == STOR_CLASS_DIR ? STOR_MARK_FORMATTED : STOR_MARK_NONE, f);
-	case STOR_STEP_SCM_REMOVE:
-		r = h->ops->clear_dir(h->ops, e->scm_mount, NULL);
-		break;
 	case STOR_STEP_SCM_CLEAR:
-		r = h->ops->clear_dir(h->ops, e->scm_mount, STOR_MARKER);
-		break;
+		assert(s->proof == STOR_PROOF_ORDERED); /* it takes the database too */
+		return stor_names_remove(h, e->scm_mount, STOR_NAME_DAOS, f);
+	case STOR_STEP_SCM_RESIZE:
+		return stor_ram_resize(h, e, f);
 	default:
-		r = -EINVAL;
-		break;
+		return -EINVAL;
 	}
+}
+
+int
+stor_begin_step(const struct stor_exec *x, const struct stor_step *s, struct fault *f)
+{
+	int r = 0;
+
+	assert(!stor_step_destroys(s->kind) || s->proof != STOR_PROOF_NONE);
+	assert(s->proof != STOR_PROOF_ORDERED || x->req == NULL || x->req->reformat);
+	if (x->req != NULL && x->req->on_step != NULL)
+		r = x->req->on_step(stor_step_name(s->kind), s->object, x->req->on_step_arg);
 	if (r < 0)
-		return fault_plain(f, r, "cannot remove the contents of %s: %s", e->scm_mount,
-				   strerror(-r));
+		return fault_plain(f, r, "stopped before %s of %s: %s", stor_step_name(s->kind),
+				   s->object, strerror(-r));
 	return 0;
 }
 
 int
 stor_exec_step(const struct stor_exec *x, const struct stor_step *s, struct fault *f)
 {
-	int r = 0;
+	int r = stor_begin_step(x, s, f);
 
-	if (x->req != NULL && x->req->on_step != NULL)
-		r = x->req->on_step(stor_step_name(s->kind), s->object, x->req->on_step_arg);
 	if (r < 0)
-		return fault_plain(f, r, "stopped before %s of %s: %s", stor_step_name(s->kind),
-				   s->object, strerror(-r));
+		return r;
 	return s->engine ? exec_engine(x->host, s, f) : stor_meta_exec(x, s, f);
 }
 

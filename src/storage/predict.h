@@ -1,15 +1,18 @@
 /*
- * Predicts what a format without force would refuse. The functions block and only read: they mount
- * nothing and leave NVMe drives alone. Storage that needs no format passes.
+ * Predicts what a format without force would refuse, if the leader agrees. The functions block and only
+ * read: they mount nothing and leave NVMe drives alone. Storage that needs no format passes.
  */
 #pragma once
 
-#include "common/fault.h"
+#include "storage/storage.h"
 
-struct stor_host;
+/* A fault that is set is a refusal. */
+struct stor_prediction {
+	struct fault host;
+	struct fault engines[STOR_MAX_ENGINES];
+};
 
 /* Control metadata on a device of its own is not examined, because that takes a mount. */
-int stor_predict_metadata(const struct stor_host *h, struct fault *f);
-int stor_predict_engine(const struct stor_host *h, unsigned idx, struct fault *f);
+void stor_predict(const struct stor_host *h, struct stor_prediction *ret);
 /* Whether the file system that will hold stor_raft_dir() is mounted already. */
 bool stor_raft_dir_is_in_place(const struct stor_host *h);

@@ -8,6 +8,7 @@
 #include "common/log.h"
 #include "common/str.h"
 #include "leftovers.h"
+#include "names.h"
 
 bool
 stor_ramdisk_is_only_copy(const struct stor_engine *e)
@@ -18,7 +19,7 @@ stor_ramdisk_is_only_copy(const struct stor_engine *e)
 
 	if (e->nvme_conf == NULL)
 		return false;
-	if (stor_scm_has(e, "daos_sys/smd"))
+	if (stor_dir_has(e->scm_mount, "daos_sys/smd"))
 		return true;
 	db  = fs_join(e->nvme_conf, "../daos_sys/sys_db");
 	key = fs_join(e->nvme_conf, "../daos_sys/rank_key");
@@ -30,16 +31,6 @@ stor_ramdisk_is_only_copy(const struct stor_engine *e)
 	       str_eq(magic, ENGINE_SYSDB_MAGIC);
 }
 
-/* Whether the control metadata shows that this engine has run, or was erased. */
-static bool
-has_run(const struct stor_host *h, const struct stor_engine *e)
-{
-	enum stor_leftovers left;
-
-	return fs_exists(e->superblock) ||
-	       (stor_leftovers_find(h, e, &left, NULL) == 0 && left != STOR_LEFTOVERS_NONE);
-}
-
 int
 stor_ramdisk_check_owner(const struct stor_host *h, const struct stor_engine *e,
 			 const struct stor_scm_state *s, struct fault *f)
@@ -48,13 +39,14 @@ stor_ramdisk_check_owner(const struct stor_host *h, const struct stor_engine *e,
 
 	if (h->meta_path == NULL || !s->mounted || s->foreign)
 		return 0;
-	has_superblock = stor_scm_has(e, "superblock");
+	has_superblock = stor_dir_has(e->scm_mount, "superblock");
 	if (!has_superblock &&
-	    (!stor_scm_has_pools(e) || stor_scm_has(e, "superblock.erased") || has_run(h, e)))
+	    (!stor_names_exist(e->scm_mount, STOR_NAME_POOL) || stor_engine_has_data(h, e) ||
+	     stor_is_erased(e) || stor_dir_has(e->scm_mount, "superblock.erased")))
 		return 0;
 	return fault_plain(
 	    f, -ENOTEMPTY,
-	    "nothing was changed: the ramdisk at %s holds %s, but %s/engine%u has no "
+	    "the ramdisk at %s holds %s, but %s/engine%u has no "
 	    "record of that; restore control_metadata and the order of the engines in "
 	    "the configuration. Only if the data of that ramdisk and its devices is not "
 	    "needed, unmount it",

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/fs.h"
-#include "leftovers.h"
+#include "storage_private.h"
 
 static const char *
 marker_path(const struct stor_host *h, unsigned idx, char path[PATH_MAX])
@@ -35,14 +35,4 @@ stor_replacement_is_pending(const struct stor_host *h, unsigned idx)
 	char buf[PATH_MAX];
 
 	return fs_exists(marker_path(h, idx, buf));
-}
-
-bool
-stor_replacement_discards(const struct stor_host *h, unsigned idx)
-{
-	enum stor_leftovers left;
-
-	/* The format itself refuses an engine that cannot be examined. */
-	return h->meta_path != NULL && stor_leftovers_find(h, &h->engines[idx], &left, NULL) == 0 &&
-	       left == STOR_LEFTOVERS_AT_RISK;
 }

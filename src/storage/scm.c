@@ -51,6 +51,52 @@ stor_scm_look_inside(const struct stor_host *h, const struct stor_engine *e,
 }
 
 int
+stor_scm_refuse_foreign(const struct stor_engine *e, const struct stor_scm_state *s,
+			struct fault *f)
+{
+	int r;
+
+	if (e->scm_class == STOR_CLASS_DIR) {
+		r = fault_plain(f, -ENOTEMPTY, "cannot use %s for engine %u: %s", e->scm_mount,
+				e->idx, s->what);
+		fault_resolve(f, "name an empty or new directory in scm_mount of engine %u",
+			      e->idx);
+		return r;
+	}
+	r = fault_set(f, FAULT_STORAGE_TARGET_ALREADY_MOUNTED, "cannot use %s for engine %u: %s",
+		      e->scm_mount, e->idx, s->what);
+	fault_resolve(f, "unmount %s, or set another scm_mount for engine %u", e->scm_mount,
+		      e->idx);
+	return r;
+}
+
+int
+stor_scm_check_no_mount_below(const struct stor_host *h, const struct stor_engine *e,
+			      struct fault *f)
+{
+	_cleanup_(freep) char *real = realpath(e->scm_mount, NULL); /* the table has no links */
+	_cleanup_(freep) char *text = NULL;
+	char                  *save = NULL;
+	char                   field[1024], target[1024];
+	int                    r = real != NULL ? h->ops->read_mounts(h->ops, &text) : 0;
+
+	if (r < 0)
+		return fault_plain(f, r, "cannot read the mount table: %s", strerror(-r));
+	for (char *line = text ? strtok_r(text, "\n", &save) : NULL; line != NULL;
+	     line       = strtok_r(NULL, "\n", &save)) {
+		if (sscanf(line, "%*s %*s %*s %*s %1023s", field) != 1)
+			continue;
+		stor_mount_unescape(field, target, sizeof(target));
+		if (str_starts(target, real) && target[strlen(real)] == '/')
+			return fault_plain(f, -EBUSY,
+					   "nothing was changed: a file system is mounted at %s, "
+					   "below scm_mount of engine %u; unmount it",
+					   target, e->idx);
+	}
+	return 0;
+}
+
+int
 stor_scm_unmount(const struct stor_host *h, const struct stor_engine *e, struct fault *f)
 {
 	struct stor_mount m;

@@ -68,10 +68,11 @@ look_device(const struct stor_host *h, const struct stor_engine *e, struct stor_
 		return fault_plain(f, r, "failed to check if %s is formatted: %s", e->scm_device,
 				   strerror(-r));
 	s->mountable  = r == 0 && str_eq(probe.type, FS_TYPE);
-	s->other_data = !s->mountable && (r < 0 || probe.type[0] != '\0');
+	s->other_data = !s->mountable && (r < 0 || probe.type[0] != '\0' || probe.table[0] != '\0');
 	(void)snprintf(s->what, sizeof(s->what), "%.80s holds %s", e->scm_device,
 		       r < 0           ? "data of several kinds"
 		       : probe.type[0] ? probe.type
+		       : probe.table[0] ? "a partition table"
 				       : "no file system");
 	if (s->mountable && !s->exists) {
 		r = fault_set(f, FAULT_STORAGE_DEVICE_WITH_FS_NO_MOUNTPOINT,
@@ -116,17 +117,6 @@ dcpm_look(const struct stor_host *h, const struct stor_engine *e, struct stor_sc
 
 /* ---- formatting ---- */
 
-static int
-refuse_foreign(const struct stor_engine *e, const struct stor_scm_state *s, struct fault *f)
-{
-	int r = fault_set(f, FAULT_STORAGE_TARGET_ALREADY_MOUNTED,
-			  "cannot use %s for engine %u: %s", e->scm_mount, e->idx, s->what);
-
-	fault_resolve(f, "unmount %s, or set another scm_mount for engine %u", e->scm_mount,
-		      e->idx);
-	return r;
-}
-
 /* Modules come with namespaces that have no memory map: they take a file system, but no dax mount. */
 static int
 check_dax(const struct stor_host *h, const struct stor_engine *e, struct fault *f)
@@ -164,7 +154,7 @@ check_free(const struct stor_host *h, const struct stor_engine *e, struct fault 
 
 static int
 dcpm_plan(const struct stor_host *h, const struct stor_engine *e, const struct stor_scm_state *s,
-	  bool force, struct stor_plan *p, struct fault *f)
+	  struct stor_plan *p, struct fault *f)
 {
 	const struct {
 		enum stor_step_kind kind;
@@ -175,13 +165,7 @@ dcpm_plan(const struct stor_host *h, const struct stor_engine *e, const struct s
 		     {STOR_STEP_SCM_OWN, e->scm_mount}};
 	int r;
 
-	if (s->foreign)
-		return refuse_foreign(e, s, f);
-	if (!force && (s->other_data || !stor_scm_needs_format(s)))
-		return fault_set(f, FAULT_STORAGE_ALREADY_FORMATTED,
-				 "SCM of engine %u at %s is already formatted", e->idx,
-				 e->scm_mount);
-	r = check_free(h, e, f);
+	r = stor_scm_check_no_mount_below(h, e, f) ?: check_free(h, e, f);
 	if (r == 0)
 		r = check_dax(h, e, f);
 	if (r == 0 && !h->ops->is_root(h->ops)) {

@@ -1,12 +1,13 @@
 /*
  * SCM of class dir: a directory used as it stands, so that a system runs without root. It is ours
- * once it carries our marker (or a superblock); a directory with anything else in it is never
- * cleared, with or without force.
+ * once it carries our marker (or a superblock); a directory with more than the server's own
+ * files in it is not taken, with or without force.
  */
 #include <stdio.h>
 #include <string.h>
 
 #include "leftovers.h"
+#include "names.h"
 #include "storage_private.h"
 
 static int
@@ -18,14 +19,10 @@ look_existing(const struct stor_host *h, const struct stor_engine *e, struct sto
 	const char    *what = "the directory is empty";
 	int            r;
 
-	enum stor_leftovers left = STOR_LEFTOVERS_NONE;
-
 	s->exists = true;
 	r         = stor_read_mark(h, e, &mark, f);
 	if (r == 0)
 		r = stor_superblock_exists(h, e, &superblock, f);
-	if (r == 0)
-		r = stor_leftovers_find(h, e, &left, f);
 	if (r < 0)
 		return r;
 	r = h->ops->dir_empty(h->ops, e->scm_mount, STOR_MARKER, &s->empty);
@@ -35,12 +32,14 @@ look_existing(const struct stor_host *h, const struct stor_engine *e, struct sto
 	if (mark == STOR_MARK_FORMATTING) {
 		s->interrupted = true;
 		what           = "an earlier format did not end";
-	} else if (mark == STOR_MARK_FORMATTED || superblock || left == STOR_LEFTOVERS_ERASED) {
+	} else if (mark == STOR_MARK_FORMATTED || superblock || stor_is_erased(e)) {
 		s->mounted = true;
 		what       = "the directory is formatted";
-	} else if (!s->empty) {
+	} else if (stor_names_exist(e->scm_mount, STOR_NAME_DATA | STOR_NAME_FOREIGN)) {
 		s->foreign = true;
 		what       = "the directory holds files that are not of a DAOS engine";
+	} else if (!s->empty) {
+		what = "the directory holds only files of the server";
 	}
 	(void)snprintf(s->what, sizeof(s->what), "%s", what); /* fits */
 	return 0;
@@ -72,29 +71,18 @@ dir_look(const struct stor_host *h, const struct stor_engine *e, struct stor_scm
 
 static int
 dir_plan(const struct stor_host *h, const struct stor_engine *e, const struct stor_scm_state *s,
-	 bool force, struct stor_plan *p, struct fault *f)
+	 struct stor_plan *p, struct fault *f)
 {
 	struct stor_fs_info info;
 	int                 r;
 
-	if (s->foreign) {
-		r = fault_plain(f, -ENOTEMPTY, "cannot use %s for engine %u: %s", e->scm_mount,
-				e->idx, s->what);
-		fault_resolve(f, "name an empty or new directory in scm_mount of engine %u",
-			      e->idx);
-		return r;
-	}
-	if (!stor_scm_needs_format(s) && !force)
-		return fault_set(f, FAULT_STORAGE_ALREADY_FORMATTED,
-				 "SCM of engine %u at %s is already formatted", e->idx,
-				 e->scm_mount);
 	if (s->exists && h->ops->fs_info(h->ops, e->scm_mount, &info) == 0 && info.read_only)
 		return fault_plain(f, -EROFS, "%s of engine %u is on a read-only file system",
 				   e->scm_mount, e->idx);
 	r = s->exists ? 0 : stor_plan_add(p, STOR_STEP_SCM_MKDIR, e, NULL, e->scm_mount);
 	if (r == 0)
 		r = stor_plan_add(p, STOR_STEP_SCM_MARK, e, NULL, e->marker);
-	if (r == 0 && s->exists && !s->empty)
+	if (r == 0 && p->proof == STOR_PROOF_ORDERED)
 		r = stor_plan_add(p, STOR_STEP_SCM_CLEAR, e, NULL, e->scm_mount);
 	if (r == 0)
 		r = stor_plan_add(p, STOR_STEP_SCM_OWN, e, NULL, e->scm_mount);

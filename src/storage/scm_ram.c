@@ -7,8 +7,10 @@
 #include <string.h>
 
 #include "by_helper.h"
+#include "common/advice.h"
 #include "common/str.h"
 #include "leftovers.h"
+#include "names.h"
 #include "storage_private.h"
 
 #define TMPFS "tmpfs"
@@ -131,25 +133,22 @@ check_rights(const struct stor_host *h, const struct stor_engine *e, struct faul
 	return r;
 }
 
-static int
-refuse_foreign(const struct stor_engine *e, const struct stor_scm_state *s, struct fault *f)
+int
+stor_ram_check_hidden(const struct stor_engine *e, const struct stor_scm_state *s, struct fault *f)
 {
-	int r = fault_set(f, FAULT_STORAGE_TARGET_ALREADY_MOUNTED,
-			  "cannot use %s for engine %u: %s", e->scm_mount, e->idx, s->what);
-
-	fault_resolve(f, "unmount %s, or set another scm_mount for engine %u", e->scm_mount,
-		      e->idx);
-	return r;
-}
-
-/* Once an engine's files are gone, a format erases its devices. */
-static const char *
-advice_for_hidden_files(const struct stor_engine *e)
-{
-	return stor_scm_has(e, "superblock") || stor_scm_has_pools(e)
-		   ? "they are an engine's data: restore the class and scm_mount of that engine in "
-		     "the configuration"
-		   : "move the files away";
+	if (e->scm_class != STOR_CLASS_RAM || s->mounted || !s->exists || s->empty)
+		return 0;
+	(void)fault_plain(f, -ENOTEMPTY,
+			  "%s of engine %u is not mounted but holds files, which a mount would hide",
+			  e->scm_mount, e->idx);
+	/* Once an engine's files are gone, a format erases its devices. */
+	fault_advise(f, ADVICE(INSPECT), "%s",
+		     stor_dir_has(e->scm_mount, "superblock") ||
+			     stor_names_exist(e->scm_mount, STOR_NAME_POOL)
+			 ? "they are an engine's data: restore the class and scm_mount of that "
+			   "engine in the configuration"
+			 : "move the files away");
+	return -ENOTEMPTY;
 }
 
 static int
@@ -163,7 +162,7 @@ add_mount_steps(const struct stor_host *h, const struct stor_engine *e,
 	if (s->mounted)
 		r = stor_plan_add(p, STOR_STEP_SCM_UNMOUNT, e, NULL, e->scm_mount);
 	if (r == 0 && !s->mounted && s->exists && !s->empty)
-		r = stor_plan_add(p, STOR_STEP_SCM_REMOVE, e, NULL, e->scm_mount);
+		r = stor_plan_add(p, STOR_STEP_SCM_CLEAR, e, NULL, e->scm_mount);
 	if (r == 0)
 		r = stor_plan_add(p, STOR_STEP_SCM_MKDIR, e, NULL, e->scm_mount);
 	if (r == 0)
@@ -175,25 +174,10 @@ add_mount_steps(const struct stor_host *h, const struct stor_engine *e,
 
 static int
 ram_plan(const struct stor_host *h, const struct stor_engine *e, const struct stor_scm_state *s,
-	 bool force, struct stor_plan *p, struct fault *f)
+	 struct stor_plan *p, struct fault *f)
 {
-	int r;
+	int r = stor_scm_check_no_mount_below(h, e, f) ?: check_rights(h, e, f);
 
-	if (s->foreign)
-		return refuse_foreign(e, s, f);
-	if (!stor_scm_needs_format(s) && !force)
-		return fault_set(f, FAULT_STORAGE_ALREADY_FORMATTED,
-				 "SCM of engine %u at %s is already formatted", e->idx,
-				 e->scm_mount);
-	if (!s->mounted && s->exists && !s->empty && !force) {
-		r = fault_plain(
-		    f, -ENOTEMPTY,
-		    "%s of engine %u is not mounted but holds files, which a mount would hide",
-		    e->scm_mount, e->idx);
-		fault_resolve(f, "%s", advice_for_hidden_files(e));
-		return r;
-	}
-	r = check_rights(h, e, f);
 	if (r == 0)
 		r = add_mount_steps(h, e, s, p);
 	if (r == 0)
@@ -211,14 +195,50 @@ stor_ram_plan_recreate(const struct stor_host *h, const struct stor_engine *e, s
 	if (r < 0)
 		return r;
 	if (s.foreign)
-		return refuse_foreign(e, &s, f);
-	if (!s.mounted && s.exists && !s.empty)
-		return fault_plain(
-		    f, -ENOTEMPTY,
-		    "%s of engine %u is not mounted but holds files, which a mount would hide: %s",
-		    e->scm_mount, e->idx, advice_for_hidden_files(e));
-	r = check_rights(h, e, f);
+		return stor_scm_refuse_foreign(e, &s, f);
+	r = stor_ram_check_hidden(e, &s, f);
+	if (r < 0)
+		return r;
+	p->proof = STOR_PROOF_VOLATILE; /* the caller has found it to be a cache */
+	r        = check_rights(h, e, f);
 	return r < 0 ? r : add_mount_steps(h, e, &s, p);
+}
+
+/* Only an erase shows that the ramdisk is the engine's, and not one that the site has mounted. */
+int
+stor_ram_plan_reuse(const struct stor_host *h, const struct stor_engine *e,
+		    const struct stor_scm_state *s, struct stor_plan *p)
+{
+	struct stor_fs_info info;
+
+	if (!h->ops->is_root(h->ops))
+		return 0;
+	if (s->empty)
+		return stor_plan_add(p, STOR_STEP_SCM_OWN, e, NULL, e->scm_mount);
+	if (!stor_is_erased(e) || e->scm_size_bytes == 0 ||
+	    h->ops->fs_info(h->ops, e->scm_mount, &info) < 0 ||
+	    info.total_bytes / GIB == e->scm_size_bytes / GIB)
+		return 0;
+	return stor_plan_add(p, STOR_STEP_SCM_RESIZE, e, NULL, e->scm_mount);
+}
+
+int
+stor_ram_resize(const struct stor_host *h, const struct stor_engine *e, struct fault *f)
+{
+	char                   options[64];
+	struct stor_mount_args args = {
+	    .source = TMPFS, .target = e->scm_mount, .fstype = TMPFS, .options = options};
+	int r;
+
+	(void)snprintf(options, sizeof(options), "remount,noatime,size=%llug",
+		       (unsigned long long)(e->scm_size_bytes / GIB));
+	r = h->ops->mount(h->ops, &args);
+	if (r < 0)
+		return fault_plain(f, r,
+				   "cannot apply scm_size to the ramdisk at %s: %s; set the former "
+				   "size, or move other files out of it",
+				   e->scm_mount, strerror(-r));
+	return 0;
 }
 
 static int
@@ -235,7 +255,7 @@ ram_mount(const struct stor_host *h, const struct stor_engine *e, struct fault *
 		(void)snprintf(s.what, sizeof(s.what),
 			       "%.20s of %.100s is mounted there, not a ramdisk", m.fstype,
 			       m.source);
-		return refuse_foreign(e, &s, f);
+		return stor_scm_refuse_foreign(e, &s, f);
 	}
 	if (r != -ENOENT)
 		return fault_plain(f, r, "cannot read the mount table: %s", strerror(-r));

@@ -10,6 +10,7 @@
 #include "common/fs.h"
 #include "common/pci.h"
 #include "common/str.h"
+#include "inventory.h"
 #include "storage_private.h"
 
 static struct stor_host
@@ -176,13 +177,23 @@ stor_serve_scm_format(const struct stor_ops *ops, const struct pbin_scm_format_r
 {
 	struct stor_host      h = host_of(ops, req->owner_uid, req->owner_gid);
 	struct stor_plan      p = {0};
+	struct fault          why = FAULT_INIT;
 	struct stor_engine    e;
 	struct stor_scm_state s;
 	int                   r = look(&h, req, &e, &s, f);
 
 	if (r < 0)
 		return r;
-	r = stor_scm_provider(e.scm_class)->plan(&h, &e, &s, req->force, &p, f);
+	p.proof = stor_gate(stor_inventory_mount(&e, &s, &why),
+			    &(struct stor_format_req){.reformat = req->force});
+	if (s.foreign) {
+		r = stor_scm_refuse_foreign(&e, &s, f);
+	} else if (p.proof == STOR_PROOF_NONE) {
+		*f = why;
+		r  = -EEXIST;
+	} else {
+		r = stor_scm_provider(e.scm_class)->plan(&h, &e, &s, &p, f);
+	}
 	if (r == 0)
 		r = execute(&h, &p, f);
 	stor_plan_fini(&p);
@@ -246,7 +257,7 @@ int
 stor_serve_meta_format(const struct stor_ops *ops, const struct pbin_meta_format_req *req,
 		       struct fault *f)
 {
-	struct stor_plan p = {0};
+	struct stor_plan p = {.proof = STOR_PROOF_ORDERED}; /* the server has decided */
 	struct stor_host h;
 	int              r = meta_host(ops, req, &h, f);
 

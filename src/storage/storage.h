@@ -157,9 +157,20 @@ int stor_scm_usage(const struct stor_host *h, unsigned idx, struct stor_mount_us
 
 /* ---- format ---- */
 
+/* What the management service has said about the ranks that this host has lost. */
+enum stor_release {
+	STOR_RELEASE_SILENT,    /* it has not answered, or was not asked */
+	STOR_RELEASE_DENIED,    /* a pool may need one */
+	STOR_RELEASE_NO_SYSTEM, /* there is no system, or its leader is too old to be asked */
+	STOR_RELEASE_GRANTED,   /* no pool needs one */
+	_STOR_RELEASE_MAX
+};
+
 struct stor_format_req {
 	bool reformat; /* --force: what is there is destroyed */
 	bool replace;  /* only valid when some engine needs a format */
+	enum stor_release release; /* the answer to stor_format_question() */
+	const char       *release_reason; /* of SILENT or DENIED, for refusals; may be NULL */
 	/* disable_hugepages: bdevs are left alone and each engine gets a row that says so */
 	bool no_hugepages;
 	/*
@@ -194,7 +205,23 @@ struct stor_format_resp {
 	bool metadata_formatted;
 	/* engines without an error row: their wait for a format ends now */
 	bool ready[STOR_MAX_ENGINES];
+	struct fault refusal; /* set: nothing was changed, and this is the first reason */
 };
+
+struct stor_names {
+	VEC(char *) list;
+};
+void stor_names_fini(struct stor_names *names);
+
+/* What a format needs the leader's consent for. */
+struct stor_question {
+	bool              is_needed;
+	unsigned          n_engines; /* whose own files would be removed, and not only their devices */
+	struct stor_names pools;     /* the UUIDs that those have a directory for */
+};
+/* BLOCKING. Changes nothing, except that it mounts formatted storage. Release ret->pools. */
+void stor_format_question(const struct stor_host *h, const struct stor_format_req *req,
+			  struct stor_question *ret);
 
 /*
  * BLOCKING. The whole StorageFormat of a host (storage.md §8): control metadata if needed, SCM of

@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "gate.h"
 #include "hw/hw.h"
 #include "ops.h"
 #include "storage/storage.h"
@@ -112,8 +113,8 @@ struct stor_host {
 
 /* ---- absent.c ---- */
 
-/* -ENOMEDIUM if storage that looks blank is known to be on a file system that is not mounted. */
-int stor_refuse_absent(const struct stor_host *h, struct fault *f);
+/* -ENOMEDIUM if the path is known to be on a file system that is not mounted. */
+int stor_check_mounted(const struct stor_host *h, const char *path, struct fault *f);
 #define STOR_MAX_RECORDS (4 * STOR_MAX_ENGINES)
 /* A control_metadata.path, or scm_mount of class dir, with which an engine has started. Fresh memory or NULL. */
 char *stor_recorded_path(const struct stor_host *h, unsigned slot);
@@ -174,13 +175,13 @@ enum stor_step_kind {
 	STOR_STEP_META_COMMIT,
 	STOR_STEP_META_HELPER,
 	STOR_STEP_SCM_UNMOUNT,
-	STOR_STEP_SCM_REMOVE,
 	STOR_STEP_SCM_MKDIR,
 	STOR_STEP_SCM_MARK,
 	STOR_STEP_SCM_CLEAR,
 	STOR_STEP_SCM_PURGE,
 	STOR_STEP_SCM_MKFS,
 	STOR_STEP_SCM_MOUNT,
+	STOR_STEP_SCM_RESIZE,
 	STOR_STEP_SCM_OWN,
 	STOR_STEP_SCM_HELPER,
 	STOR_STEP_BDEV_FORMAT,
@@ -194,10 +195,12 @@ struct stor_step {
 	const struct stor_engine *engine; /* NULL for control metadata */
 	const struct stor_tier   *tier;   /* BDEV_FORMAT */
 	const char               *object; /* path or device, borrowed */
+	enum stor_proof           proof;  /* a step that destroys is not done without one */
 };
 
 struct stor_plan {
 	VEC(struct stor_step) steps;
+	enum stor_proof proof; /* of the steps that are added next; from stor_gate() */
 };
 
 /* Appends a step; 0 or -ENOMEM. */
@@ -206,6 +209,7 @@ int  stor_plan_add(struct stor_plan *p, enum stor_step_kind kind, const struct s
 void stor_plan_fini(struct stor_plan *p);
 /* "scm-mount" and so on. */
 const char *stor_step_name(enum stor_step_kind kind);
+bool        stor_step_destroys(enum stor_step_kind kind);
 /* A line for a person: "engine 0: mount tmpfs of 6 GiB at /mnt/daos0"; NULL on no memory. */
 char *stor_step_text(const struct stor_host *h, const struct stor_step *s);
 
@@ -225,6 +229,8 @@ struct stor_exec {
 	const struct stor_format_req *req; /* for on_step; may be NULL */
 };
 
+/* Only the first part, for a step that its provider does together with others. */
+int stor_begin_step(const struct stor_exec *x, const struct stor_step *s, struct fault *f);
 int stor_exec_step(const struct stor_exec *x, const struct stor_step *s, struct fault *f);
 int stor_exec_plan(const struct stor_exec *x, const struct stor_plan *p, struct fault *f);
 
@@ -234,13 +240,11 @@ struct stor_scm_provider {
 	int (*look)(const struct stor_host *h, const struct stor_engine *e,
 		    struct stor_scm_state *ret, struct fault *f);
 	/*
-	 * Appends the steps of a format. Refuses (without a step done) what must not be touched:
-	 * fault 101 for a formatted one without force, 104 for a mount that is not ours, plain
-	 * faults for missing rights.
+	 * Appends the steps that make it anew, which p->proof allows. Refuses what is not possible:
+	 * a device that is unfit or in use, a mount in the way, missing rights.
 	 */
 	int (*plan)(const struct stor_host *h, const struct stor_engine *e,
-		    const struct stor_scm_state *state, bool force, struct stor_plan *p,
-		    struct fault *f);
+		    const struct stor_scm_state *state, struct stor_plan *p, struct fault *f);
 	int (*mount)(const struct stor_host *h, const struct stor_engine *e, struct fault *f);
 	int (*unmount)(const struct stor_host *h, const struct stor_engine *e, struct fault *f);
 };
@@ -253,12 +257,25 @@ extern const struct stor_scm_provider stor_scm_dcpm;
 /* Looks, and mounts what can be mounted, so that its contents are known. */
 int stor_scm_look_inside(const struct stor_host *h, const struct stor_engine *e,
 			 struct stor_scm_state *ret, struct fault *f);
+/* The refusal of an SCM whose state is `foreign`. */
+int stor_scm_refuse_foreign(const struct stor_engine *e, const struct stor_scm_state *s,
+			    struct fault *f);
+/* -EBUSY if a file system is mounted below scm_mount. */
+int stor_scm_check_no_mount_below(const struct stor_host *h, const struct stor_engine *e,
+				  struct fault *f);
 /* Unmounts what is mounted at an engine's scm_mount; nothing there is success. */
 int stor_scm_unmount(const struct stor_host *h, const struct stor_engine *e, struct fault *f);
 int stor_dcpm_mkfs(const struct stor_host *h, const struct stor_engine *e, struct fault *f);
 
 /* Mount options of a ramdisk, with or without mpol; fresh memory or NULL. */
 char *stor_ram_options(const struct stor_engine *e, bool with_mpol);
+/* -ENOTEMPTY if the mount of a ramdisk would hide files. */
+int stor_ram_check_hidden(const struct stor_engine *e, const struct stor_scm_state *s,
+			  struct fault *f);
+/* Steps for a ramdisk that stays mounted through a format. */
+int stor_ram_plan_reuse(const struct stor_host *h, const struct stor_engine *e,
+			const struct stor_scm_state *s, struct stor_plan *p);
+int stor_ram_resize(const struct stor_host *h, const struct stor_engine *e, struct fault *f);
 /* Steps that make the ramdisk anew at an engine's start (MD-on-SSD). */
 int stor_ram_plan_recreate(const struct stor_host *h, const struct stor_engine *e,
 			   struct stor_plan *p, struct fault *f);

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Formats of storage that an engine has used before.
+bats_require_minimum_version 1.5.0
 load lib
 
 teardown() {
@@ -57,8 +58,50 @@ lose_superblock() {
 	on 2 lose_superblock
 	run dmg storage format --replace -l "$NET.2"
 	[ "$status" = 1 ]
-	[[ $output == *"superblock is missing"*superblock.erased* ]]
+	[[ $output == *"superblock is missing"*"is enabled on pool tank"* ]]
 	[ -d "$H/2/scm0/$pool" ]
+}
+
+add_file_device() {
+	printf '  - class: file\n    bdev_list: [%s]\n    bdev_size: 1\n' "$H/aio" >>"$H/conf/server.yml"
+	config_set '/disable_hugepages/d'
+}
+is_labelled() { [ "$(head -c 8 "$H/aio")" = DAOSCDEV ]; }
+label() { head -c 512 "$H/aio" | cksum; }
+
+@test "a used device beside blank SCM is erased only when the leader releases it, or there is no system" {
+	local before
+	new_hosts 2 1
+	each_host add_file_device
+	each_host start_server --auto-format
+	await_ranks 2
+	dmg pool create --scm-size 64M --nvme-size 1GiB --ranks 1 tank
+	on 2 stop_server
+	on 2 is_labelled
+	before=$(on 2 label)
+
+	# The operating system is new, and the disk with the SCM is not mounted.
+	mv "$H/2/scm0" "$H/2/disk"
+	rm -f "$H/2/run"/mount_point.*
+	on 2 start_server --auto-format
+	on 2 wait_until 60 logged 'aio may hold pool data, and the leader has not agreed'
+	run dmg storage format --dry-run -l "$NET.2"
+	[[ $output == *refused*"the leader has not agreed"* ]]
+	for option in --verbose --replace; do
+		run -1 dmg storage format "$option" -l "$NET.2"
+		[[ $output == *"nothing was changed"*"pool tank"*"storage is mounted"*--force* ]]
+	done
+	[ "$(on 2 label)" = "$before" ]
+
+	# All SCM is wiped by hand. The host waits for the replica, which has no system any more.
+	each_host stop_server
+	rm -r "$H/1/scm0"/* "$H/2/disk"
+	on 2 start_server --auto-format
+	on 2 wait_until 20 logged 'auto-format waits for the replicas'
+	[ "$(on 2 label)" = "$before" ]
+	on 1 start_server --auto-format
+	await_ranks 2
+	[ "$(on 2 label)" != "$before" ]
 }
 
 @test "an engine that is added to a replica is formatted by the command that health names" {

@@ -166,13 +166,16 @@ check_database_space(const struct cfg_server *cfg, const struct stor_host *stora
 static void
 check_format(const struct cfg_server *cfg, const struct stor_host *storage, struct report *report)
 {
-	struct fault f = FAULT_INIT;
+	struct stor_prediction prediction;
+	struct fault           f;
 
-	if (stor_predict_metadata(storage, &f) < 0 || check_database_space(cfg, storage, &f) < 0)
+	stor_predict(storage, &prediction);
+	f = prediction.host;
+	if (f.set || check_database_space(cfg, storage, &f) < 0)
 		add_error(report, &f);
 	for (unsigned i = 0; i < cfg->n_engines; i++) {
-		f = (struct fault)FAULT_INIT;
-		if (stor_predict_engine(storage, i, &f) < 0) {
+		f = prediction.engines[i];
+		if (f.set) {
 			fault_wrap(&f, "a format would fail");
 			add_engine_error(report, i, &f);
 		} else if (stor_engine_check_memory(storage, i, &f) <

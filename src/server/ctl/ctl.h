@@ -33,7 +33,8 @@ struct srv_ctl_deps {
 
 int srv_ctl_new(const struct srv_ctl_deps *deps, struct srv_ctl **ret);
 int srv_ctl_register(struct srv_ctl *s, struct rpc_server *rpc);
-/* Call it after the loop is freed. Accepts NULL. */
+/* Call it before the loop is freed, and srv_ctl_free() after. Both accept NULL. */
+void            srv_ctl_detach(struct srv_ctl *s);
 struct srv_ctl *srv_ctl_free(struct srv_ctl *s);
 
 /* Prepares drives, then starts the engines, or formats first with --auto-format. */

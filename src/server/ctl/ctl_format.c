@@ -3,23 +3,21 @@
  * time, and engines that have to end for it are ended first.
  */
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "admin/address.pb-c.h"
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/str.h"
-#include "control/ms.h"
 #include "ctl/storage.pb-c.h"
 #include "loop/job.h"
 #include "server/backup/backup.h"
 #include "server/ctl/ctl_private.h"
+#include "server/ctl/release.h"
 #include "server/db/db.h"
 #include "server/host/orphans.h"
 #include "storage/replacement.h"
-
-#define LEADER_MS 30000 /* for its consent to a replacement; it queries the pools */
 
 struct srv_format {
 	struct srv_ctl         *s;
@@ -30,11 +28,9 @@ struct srv_format {
 	struct fault            f;
 	struct har_watch       *watch;
 	bool                    running;
-	bool                    db_closed;              /* for this format */
-	bool                    kept_engine;            /* --auto-format has found one formatted */
-	bool                    lost[STOR_MAX_ENGINES]; /* --replace would remove its data */
-	unsigned                n_lost;
-	struct stor_pool_names  lost_pools;
+	bool                    db_closed;   /* for this format */
+	bool                    kept_engine; /* --auto-format has found one formatted */
+	char                    reason[SRV_RELEASE_REASON_SIZE];
 	char                   *saved; /* what became of the database; may be NULL */
 };
 
@@ -43,9 +39,6 @@ format_free(struct srv_format *op)
 {
 	op->watch = har_watch_remove(op->watch);
 	stor_format_resp_fini(&op->resp);
-	vec_foreach (&op->lost_pools.uuids, uuid)
-		free(*uuid);
-	vec_fini(&op->lost_pools.uuids);
 	free(op->saved);
 	if (op->s->format == op)
 		op->s->format = NULL;
@@ -71,12 +64,14 @@ format_fail(struct srv_format *op, int err)
 
 	if (!f.set)
 		fault_plain(&f, err, "%s", strerror(-err));
-	log_error("storage format failed: %s", fault_format(&f, text, sizeof(text)));
+	log_error("storage format failed: %s%s%s", fault_format(&f, text, sizeof(text)),
+		  fault_has_resolution(&f) ? "; " : "", f.resolution);
 	resume_database(op, false);
 	if (!auto_format)
 		rpc_call_fail_fault(op->call, &f);
 	format_free(op);
-	if (auto_format)
+	/* Once engines run, the others wait for a format by command. */
+	if (auto_format && !har_harness_is_started(s->harness))
 		s->on_fatal(err, &f, s->arg);
 }
 
@@ -198,6 +193,11 @@ format_done(void *arg)
 	struct srv_format *op = arg;
 	struct srv_ctl    *s  = op->s;
 
+	/* The rows have no place for the actions of a refusal. */
+	if (op->err == 0 && op->call != NULL && !str_empty(op->resp.refusal.advice)) {
+		op->f   = op->resp.refusal;
+		op->err = -EPERM;
+	}
 	if (op->err < 0) {
 		format_fail(op, op->err);
 		return;
@@ -224,7 +224,7 @@ format_done(void *arg)
 		     (s->host->net.is_replica && srv_db_get(s->database) == NULL)))
 			har_instance_request_start(i, false);
 	}
-	if (op->call == NULL)
+	if (op->call == NULL && !har_harness_is_started(s->harness))
 		har_harness_start(s->harness);
 	format_free(op);
 }
@@ -253,7 +253,7 @@ submit(void *arg)
 		format_fail(op, r);
 }
 
-/* The database shares its storage with the superblock of engine 0. --auto-format runs before it is opened. */
+/* The database shares its storage with the superblock of engine 0. --auto-format leaves it as it is. */
 static bool
 may_touch_database(const struct srv_format *op)
 {
@@ -336,89 +336,18 @@ proceed(void *arg)
 /* ---- what is checked before anything is changed ---- */
 
 static void
-leader_answered(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
-{
-	struct srv_format *op = arg;
-	char               text[700];
-
-	if (status->code != RPC_OK) {
-		op->err = fault_plain(
-		    &op->f, -EPERM,
-		    "nothing was changed: an engine without a superblock may still hold pool "
-		    "data, and the leader has not agreed to replace its rank: %s; see \"A lost "
-		    "superblock\" in docs/repair.md",
-		    rpc_status_format(status, text, sizeof(text)));
-	}
-	proceed(op);
-}
-
-static void
-ask_leader(void *arg)
-{
-	struct srv_format         *op  = arg;
-	struct srv_ctl            *s   = op->s;
-	Admin__CheckReplacementReq req = ADMIN__CHECK_REPLACEMENT_REQ__INIT;
-	uint32_t                   kept[HAR_INSTANCES_MAX];
-
-	req.address    = (char *)(uintptr_t)s->host->net.control_addr; /* only packed */
-	req.engines    = op->n_lost;
-	req.kept_ranks = kept;
-	req.pools      = op->lost_pools.uuids.v;
-	req.n_pools    = op->lost_pools.uuids.n;
-	for (size_t k = 0; k < har_harness_count(s->harness); k++) {
-		const struct har_instance *i = har_harness_get(s->harness, k);
-
-		if (!op->lost[k] && har_instance_rank(i) != DAOS_RANK_NIL)
-			kept[req.n_kept_ranks++] = har_instance_rank(i);
-	}
-	if (op->err == 0 && op->n_lost > 0 && !s->host->stopping) {
-		op->err =
-		    ctl_ms_call(s->client,
-				&(struct ctl_ms_opts){.service  = &admin__address_svc__descriptor,
-						      .method   = "CheckReplacement",
-						      .req      = &req.base,
-						      .total_ms = LEADER_MS,
-						      .retry    = CTL_RETRY_NOT_UNAVAILABLE,
-						      .cb       = leader_answered,
-						      .arg      = op},
-				NULL);
-		if (op->err == 0)
-			return;
-	}
-	proceed(op);
-}
-
-static void
-find_lost(void *arg)
+released(enum stor_release release, const char *reason, void *arg)
 {
 	struct srv_format *op = arg;
 
-	for (unsigned k = 0; k < stor_host_n_engines(op->s->storage); k++) {
-		op->lost[k] = !op->req.running[k] && stor_replacement_discards(op->s->storage, k);
-		op->n_lost += op->lost[k];
-		if (op->lost[k] && op->err == 0)
-			op->err = stor_replacement_list_pools(op->s->storage, k, &op->lost_pools);
-	}
-}
-
-static void
-check_storage(struct srv_format *op)
-{
-	bool running = note_running(op);
-	int  err     = 0;
-
-	if (op->req.reformat && running)
-		err = loop_job_submit(op->s->loop, precheck_work, proceed, op);
-	else if (!op->req.reformat && op->req.replace)
-		err = loop_job_submit(op->s->loop, find_lost, ask_leader, op);
-	else
-		proceed(op);
-	if (err < 0)
-		format_fail(op, err);
+	(void)snprintf(op->reason, sizeof(op->reason), "%s", reason);
+	op->req.release        = release;
+	op->req.release_reason = op->reason;
+	proceed(op);
 }
 
 static int
-format_start(struct srv_ctl *s, struct rpc_call *call, bool reformat, bool replace, struct fault *f)
+format_new(struct srv_ctl *s, struct rpc_call *call, struct srv_format **ret, struct fault *f)
 {
 	struct srv_format *op;
 	int                r;
@@ -432,13 +361,34 @@ format_start(struct srv_ctl *s, struct rpc_call *call, bool reformat, bool repla
 	if (op == NULL)
 		return -ENOMEM;
 	op->s                = s;
-	op->req.reformat     = reformat;
-	op->req.replace      = replace;
 	op->req.no_hugepages = s->cfg->disable_hugepages;
 	op->call             = call;
 	s->format            = op;
-	check_storage(op);
+	*ret                 = op;
 	return 0;
+}
+
+static int
+format_start(struct srv_ctl *s, struct rpc_call *call, bool reformat, bool replace, struct fault *f)
+{
+	struct srv_format *op = NULL;
+	int                r  = format_new(s, call, &op, f);
+	bool               running;
+
+	if (op == NULL)
+		return r;
+	op->req.reformat = reformat;
+	op->req.replace  = replace;
+	running          = note_running(op);
+	if (!reformat)
+		r = srv_release_ask(s, &op->req, false, released, op);
+	else if (running)
+		r = loop_job_submit(s->loop, precheck_work, proceed, op);
+	else
+		proceed(op);
+	if (r < 0)
+		format_free(op);
+	return r;
 }
 
 void
@@ -464,15 +414,31 @@ srv_storage_format(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	rpc_call_fail_fault(call, &f);
 }
 
-void
-srv_auto_format(struct srv_ctl *s)
+/* A format by command may have overtaken the wait for the replicas. */
+static void
+auto_format_released(enum stor_release release, const char *reason, void *arg)
 {
-	struct fault f = FAULT_INIT;
-	int          r = format_start(s, NULL, false, false, &f);
+	struct srv_ctl    *s  = arg;
+	struct srv_format *op = NULL;
+	struct fault       f  = FAULT_INIT;
+	int r = s->host->stopping || s->format != NULL ? 0 : format_new(s, NULL, &op, &f);
 
-	if (r < 0) {
+	if (op != NULL) {
+		released(release, reason, op);
+	} else if (r < 0) {
 		if (!f.set)
 			fault_plain(&f, r, "%s", strerror(-r));
 		s->on_fatal(r, &f, s->arg);
+	} else if (!s->host->stopping && !har_harness_is_started(s->harness)) {
+		har_harness_start(s->harness);
 	}
+}
+
+void
+srv_auto_format(struct srv_ctl *s)
+{
+	struct stor_format_req req = {.no_hugepages = s->cfg->disable_hugepages};
+
+	if (srv_release_ask(s, &req, true, auto_format_released, s) < 0)
+		auto_format_released(STOR_RELEASE_SILENT, "", s);
 }

@@ -1,17 +1,20 @@
 /*
  * PlanSvc.StorageFormatPlan: what StorageFormat would do, without doing it.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "loop/job.h"
 #include "plan/plan.pb-c.h"
 #include "server/ctl/ctl_private.h"
+#include "server/ctl/release.h"
 
 struct plan_op {
 	struct srv_ctl        *s;
 	struct rpc_call       *call;
 	struct stor_format_req req;
 	struct stor_plan_text  text;
+	char                   reason[SRV_RELEASE_REASON_SIZE];
 	int                    err;
 	struct fault           f;
 };
@@ -40,6 +43,23 @@ plan_done(void *arg)
 	free(op);
 }
 
+static void
+released(enum stor_release release, const char *reason, void *arg)
+{
+	struct plan_op *op = arg;
+	int             r;
+
+	(void)snprintf(op->reason, sizeof(op->reason), "%s", reason);
+	op->req.release        = release;
+	op->req.release_reason = op->reason;
+	r                      = op->s->host->stopping ? -ESHUTDOWN
+						       : loop_job_submit(op->s->loop, plan_work, plan_done, op);
+	if (r < 0) {
+		op->err = r;
+		plan_done(op);
+	}
+}
+
 void
 srv_storage_format_plan(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
@@ -58,7 +78,7 @@ srv_storage_format_plan(struct rpc_call *call, const ProtobufCMessage *msg, void
 		for (size_t k = 0; k < har_harness_count(s->harness); k++)
 			op->req.running[k] = har_state_has_process(
 			    har_instance_state(har_harness_get(s->harness, k)));
-		r = loop_job_submit(s->loop, plan_work, plan_done, op);
+		r = srv_release_ask(s, &op->req, false, released, op);
 	}
 	if (r == 0)
 		return;

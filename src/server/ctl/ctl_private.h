@@ -24,8 +24,9 @@ struct srv_ctl {
 	loop_fn                  on_format;
 	void                    *arg;
 
-	struct srv_format *format; /* the running one, or NULL */
-	struct srv_links   links;  /* of the drives, as last seen */
+	struct srv_format *format;           /* the running one, or NULL */
+	VEC(struct srv_inquiry *) inquiries; /* of release.c */
+	struct srv_links links;              /* of the drives, as last seen */
 };
 
 /* Formats what needs it, without a caller (--auto-format); then starts the engines. */

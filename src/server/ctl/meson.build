@@ -15,6 +15,7 @@ room_sources = files(
   'hw_scan.c',
   'link_watch.c',
   'module.c',
+  'release.c',
   'smd.c',
   'startup.c',
 )

@@ -5,6 +5,7 @@
 #include "health/health.pb-c.h"
 #include "plan/plan.pb-c.h"
 #include "server/ctl/ctl_private.h"
+#include "server/ctl/release.h"
 
 static const struct rpc_method_handler ctl_handlers[] = {
     {"CollectLog", srv_collect_log},
@@ -72,11 +73,19 @@ srv_ctl_register(struct srv_ctl *s, struct rpc_server *rpc)
 	return r;
 }
 
+void
+srv_ctl_detach(struct srv_ctl *s)
+{
+	if (s != NULL)
+		srv_release_end_all(s);
+}
+
 struct srv_ctl *
 srv_ctl_free(struct srv_ctl *s)
 {
 	if (s == NULL)
 		return NULL;
+	vec_fini(&s->inquiries);
 	srv_links_fini(&s->links);
 	free(s);
 	return NULL;

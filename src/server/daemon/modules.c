@@ -355,6 +355,7 @@ srv_modules_register(struct srv_modules *m, struct rpc_server *rpc, struct drpc_
 void
 srv_modules_detach(struct srv_modules *m)
 {
+	srv_ctl_detach(m->ctl);
 	srv_export_detach(m->exporter);
 	srv_health_detach(m->health);
 	srv_poolhistory_detach(m->poolhistory);

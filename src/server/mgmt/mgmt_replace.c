@@ -1,4 +1,4 @@
-/* AddressSvc.CheckReplacement: a host asks before a format with --replace removes data. */
+/* AddressSvc.CheckReplacement: a host asks before a format removes data that no proof of its own covers. */
 #include "admin/address.pb-c.h"
 #include "common/ranks.h"
 #include "server/mgmt/mgmt_private.h"
@@ -61,7 +61,7 @@ find_lost_ranks(const struct sys_db *db, const Admin__CheckReplacementReq *req, 
 		n_replaceable += m->state != SYS_MEMBER_ADMIN_EXCLUDED;
 		r = vec_push(&c->ranks, m->rank);
 	}
-	if (r == 0 && n_replaceable < MAX(req->engines, 1U))
+	if (r == 0 && n_replaceable < req->engines)
 		r = fault_plain(f, -ENOENT,
 				"%s has %zu lost ranks that are not administratively excluded, and "
 				"needs %u; see dmg system query -v",
@@ -103,6 +103,10 @@ srv_confirm_replacement(struct rpc_call *call, const ProtobufCMessage *msg, void
 	if (r == 0)
 		r = check_listed(srv_db_get(s->database), (const Admin__CheckReplacementReq *)msg,
 				 &f);
+	if (r == 0 && c->ranks.n == 0) {
+		finish(c, 0, &f);
+		return;
+	}
 	if (r == 0)
 		r = srv_pool_find_ranks(s->pools, c->ranks.v, c->ranks.n, true,
 					srv_call_time_ms(call), pools_asked, c);

@@ -5,7 +5,7 @@
 
 #include "fixture.h"
 
-static FIX_UNUSED const struct stor_format_req plain_req = {0};
+static FIX_UNUSED const struct stor_format_req plain_req = {.release = STOR_RELEASE_NO_SYSTEM};
 static FIX_UNUSED const struct stor_format_req force_req = {.reformat = true};
 
 /* Formats, expecting the request to be accepted. */

@@ -1,5 +1,6 @@
 /* StorageFormat: rows, what is refused, and what stays untouched. */
 #include "format_fixture.h"
+#include "storage/inventory.h"
 
 static void
 a_new_directory_is_formatted(void **state)
@@ -78,10 +79,10 @@ force_destroys_what_was_there(void **state)
 		fix_engine(&x, classes[i]);
 		assert_formatted(&x, &plain_req);
 		fix_write(&x, "scm0/superblock", "version: 1\n");
-		fix_write(&x, "scm0/data", "precious");
+		fix_write(&x, "scm0/daos_sys", "precious");
 		assert_formatted(&x, &force_req);
 		assert_false(fix_exists(&x, "scm0/superblock"));
-		assert_false(fix_exists(&x, "scm0/data"));
+		assert_false(fix_exists(&x, "scm0/daos_sys"));
 		fix_fini(&x);
 	}
 }
@@ -92,19 +93,15 @@ a_plan_without_force_is_refused_when_formatted(void **state)
 	static const enum stor_class classes[] = {STOR_CLASS_DIR, STOR_CLASS_RAM};
 
 	for (size_t i = 0; i < ARRAY_SIZE(classes); i++) {
-		const struct stor_scm_provider *p    = stor_scm_provider(classes[i]);
-		struct stor_scm_state           s    = {.mounted = true, .exists = true};
-		struct stor_plan                plan = {0};
-		struct fault                    f    = FAULT_INIT;
-		struct fix                      x;
-		struct stor_engine             *e;
+		struct stor_scm_state s = {.mounted = true, .exists = true};
+		struct fault          f = FAULT_INIT;
+		struct fix            x;
 
 		fix_init(&x);
-		e = fix_engine(&x, classes[i]);
-		assert_true(p->plan(&x.host, e, &s, false, &plan, &f) < 0);
+		assert_int_equal(
+		    stor_gate(stor_inventory_mount(fix_engine(&x, classes[i]), &s, &f), &plain_req),
+		    STOR_PROOF_NONE);
 		assert_int_equal(f.code, FAULT_STORAGE_ALREADY_FORMATTED);
-		assert_int_equal(plan.steps.n, 0);
-		stor_plan_fini(&plan);
 		fix_fini(&x);
 	}
 }
@@ -189,8 +186,10 @@ files_below_an_unmounted_ramdisk_need_force(void **state)
 	assert_row(&resp.scm.v[0], "/scm0", STOR_STATUS_ERR_SCM, "holds files", "move the files");
 	assert_true(fix_exists(&x, "scm0/sub"));
 	stor_format_resp_fini(&resp);
+	fix_write(&x, "scm0/superblock", "version: 1\n");
 	assert_formatted(&x, &force_req);
-	assert_false(fix_exists(&x, "scm0/sub"));
+	assert_false(fix_exists(&x, "scm0/superblock"));
+	assert_true(fix_exists(&x, "scm0/sub")); /* the fixture's mounts hide nothing */
 	fix_fini(&x);
 }
 

@@ -4,7 +4,9 @@
 
 #define POOL "11111111-0000-4000-8000-000000000000"
 
-static const struct stor_format_req replace_req = {.replace = true};
+static const struct stor_format_req replace_req  = {.replace = true};
+static const struct stor_format_req released_req = {.replace = true,
+						    .release = STOR_RELEASE_GRANTED};
 
 /* The path of a file beside the superblock, valid until the next call. */
 static const char *
@@ -26,7 +28,27 @@ make_used(struct fix *x, enum layout layout)
 	fix_write(x, beside_superblock(x, "daos_sys"), "pools");
 	fix_write(x, beside_superblock(x, "control_raft"), "database");
 	fix_write(x, "scm0/" POOL, "values");
+	if (layout == LAYOUT_TWO)
+		fix_write(x, "scm1/superblock", "rank: 2\nvalidrank: true\n");
 	strbuf_fini(&x->log);
+}
+
+/* The refusal of the host, or else that of its first engine. */
+static const char *
+refusal(struct fix *x, const struct stor_format_req *req)
+{
+	static struct fault     f;
+	struct stor_format_resp resp    = {0};
+	struct fault            checked = FAULT_INIT;
+
+	if (stor_format(&x->host, req, &resp, &f) == 0)
+		f = resp.refusal;
+	stor_format_resp_fini(&resp);
+	assert_true(f.set);
+	assert_true(stor_format_precheck(&x->host, req, &checked) < 0);
+	assert_string_equal(checked.description, f.description);
+	assert_string_equal(strbuf_str(&x->log), "");
+	return f.description;
 }
 
 static void
@@ -70,9 +92,10 @@ a_lost_superblock_needs_consent(void **state)
 
 		make_used(&x, layout);
 		assert_int_equal(unlink(x.host.engines[0].superblock), 0);
-		for (int replace = 0; replace <= (layout != LAYOUT_METADATA); replace++) {
+		for (int replace = 0; replace <= 1; replace++) {
 			format(&x, replace ? &replace_req : &plain_req, &resp);
-			assert_row(&resp.scm.v[0], "scm0", STOR_STATUS_ERR_SCM, ".erased", "");
+			assert_row(&resp.scm.v[0], "scm0", STOR_STATUS_ERR_SCM,
+				   "superblock is missing", "restore that file");
 			assert_false(resp.ready[0]);
 			assert_string_equal(strbuf_str(&x.log), "");
 			stor_format_resp_fini(&resp);
@@ -84,17 +107,26 @@ a_lost_superblock_needs_consent(void **state)
 	}
 }
 
-/* The procedure for a failed system SSD. */
+/* With control metadata, this is the procedure for a failed system SSD. */
 static void
-with_control_metadata_replace_is_consent(void **state)
+a_replacement_that_the_leader_grants_is_consent(void **state)
 {
-	struct fix x;
+	for (int layout = 0; layout < _LAYOUT_MAX; layout++) {
+		struct stor_question question;
+		struct fix           x;
 
-	make_used(&x, LAYOUT_METADATA);
-	assert_int_equal(unlink(x.host.engines[0].superblock), 0);
-	assert_formatted(&x, &replace_req);
-	assert_purged(&x, LAYOUT_METADATA);
-	fix_fini(&x);
+		make_used(&x, layout);
+		assert_int_equal(unlink(x.host.engines[0].superblock), 0);
+		stor_format_question(&x.host, &replace_req, &question);
+		assert_true(question.is_needed);
+		assert_int_equal(question.n_engines, 1);
+		assert_int_equal(question.pools.list.n, 1);
+		assert_string_equal(question.pools.list.v[0], POOL);
+		stor_names_fini(&question.pools);
+		assert_formatted(&x, &released_req);
+		assert_purged(&x, layout);
+		fix_fini(&x);
+	}
 }
 
 static void
@@ -133,22 +165,16 @@ a_file_system_that_is_not_mounted_is_not_blank(void **state)
 	static const enum layout layouts[] = {LAYOUT_DIR, LAYOUT_METADATA};
 
 	for (size_t i = 0; i < ARRAY_SIZE(layouts); i++) {
-		struct stor_format_resp resp = {0};
-		struct stor_plan_text   plan = {0};
-		struct fault            f    = FAULT_INIT;
-		struct fix              x;
-		char                    text[1024];
+		struct fix x;
+		char       text[1024];
 
 		make_layout(&x, layouts[i]);
 		(void)snprintf(text, sizeof(text),
 			       "\n# x %s\nx / ext4\nx %s/scm\nLABEL=daos\t%s/ xfs nofail\n", x.dir,
 			       x.dir, x.dir);
 		fix_write(&x, "fstab", text);
-		assert_int_equal(stor_format(&x.host, &plain_req, &resp, &f), -ENOMEDIUM);
-		assert_non_null(strstr(f.description, "not mounted"));
-		assert_int_equal(stor_format(&x.host, &replace_req, &resp, &f), -ENOMEDIUM);
-		assert_int_equal(stor_format_dry_run(&x.host, &plain_req, &plan, &f), -ENOMEDIUM);
-		assert_string_equal(strbuf_str(&x.log), "");
+		assert_non_null(strstr(refusal(&x, &plain_req), "not mounted"));
+		assert_non_null(strstr(refusal(&x, &released_req), "not mounted"));
 
 		(void)snprintf(text, sizeof(text), "22 1 8:1 / %s rw - xfs /dev/sda1 rw\n", x.dir);
 		fix_write(&x, "mountinfo", text);
@@ -176,13 +202,11 @@ stored_record(const struct fix *x)
 static void
 a_recorded_mount_point_is_not_blank(void **state)
 {
-	struct stor_format_resp resp = {0};
-	struct fault            f    = FAULT_INIT;
-	struct fix              x;
-	char                    mounts[1024];
-	_cleanup_(freep) char  *record   = NULL;
-	_cleanup_(freep) char  *expected = NULL;
-	_cleanup_(freep) char  *text     = NULL;
+	struct fix             x;
+	char                   mounts[1024];
+	_cleanup_(freep) char *record   = NULL;
+	_cleanup_(freep) char *expected = NULL;
+	_cleanup_(freep) char *text     = NULL;
 
 	make_used(&x, LAYOUT_DIR);
 	x.host.state_dir = x.dir;
@@ -197,14 +221,12 @@ a_recorded_mount_point_is_not_blank(void **state)
 	fix_write(&x, "mountinfo", "");
 	assert_int_equal(fs_remove_tree(x.host.engines[0].scm_mount), 0);
 	stor_record_mount_point(&x.host, 0);
-	assert_int_equal(stor_format(&x.host, &plain_req, &resp, &f), -ENOMEDIUM);
-	assert_non_null(strstr(f.description, record));
-	assert_int_equal(stor_format(&x.host, &replace_req, &resp, &f), -ENOMEDIUM);
-	assert_string_equal(strbuf_str(&x.log), "");
+	assert_non_null(strstr(refusal(&x, &plain_req), record));
+	assert_non_null(strstr(refusal(&x, &released_req), record));
 
 	fix_write(&x, "mount_point.1", text); /* it was the second engine */
 	assert_int_equal(fs_remove_tree(record), 0);
-	assert_int_equal(stor_format(&x.host, &plain_req, &resp, &f), -ENOMEDIUM);
+	assert_non_null(strstr(refusal(&x, &plain_req), "not mounted"));
 
 	fix_write(&x, "mountinfo", mounts); /* a new disk */
 	assert_formatted(&x, &plain_req);
@@ -243,7 +265,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(a_format_after_an_erase_removes_the_data),
 	    cmocka_unit_test(a_lost_superblock_needs_consent),
-	    cmocka_unit_test(with_control_metadata_replace_is_consent),
+	    cmocka_unit_test(a_replacement_that_the_leader_grants_is_consent),
 	    cmocka_unit_test(a_file_system_that_is_not_mounted_is_not_blank),
 	    cmocka_unit_test(another_engine_does_not_overwrite_a_record),
 	    cmocka_unit_test(a_damaged_marker_is_no_consent),

@@ -4,6 +4,7 @@ unit_tests = [
   'engine',
   'format',
   'format_resume',
+  'gate',
   'host_config',
   'leftovers',
   'mountinfo',

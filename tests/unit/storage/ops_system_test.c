@@ -23,7 +23,7 @@ static const char *why_not; /* set: tests that mount are skipped */
 		}                                                                                  \
 	} while (0)
 
-static const struct stor_format_req plain_req = {0};
+static const struct stor_format_req plain_req = {.release = STOR_RELEASE_NO_SYSTEM};
 static const struct stor_format_req force_req = {.reformat = true};
 
 /* A mount namespace that nobody else sees. */

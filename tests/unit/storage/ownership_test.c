@@ -14,7 +14,8 @@
 #define LABEL      ENGINE_LABEL_MAGIC "\1\1\1\1aaaaaaaaaaaaaaaa"
 #define LABEL_UUID "61616161-6161-6161-6161-616161616161"
 
-static const struct stor_format_req replace_req = {.replace = true};
+static const struct stor_format_req replace_req = {.replace = true,
+						   .release = STOR_RELEASE_GRANTED};
 
 static void
 make_dir(struct fix *x, const char *name)
@@ -332,22 +333,25 @@ a_locked_file_is_in_use(void **state)
 }
 
 static void
-storage_within_another_scm_mount_is_refused(void **state)
+storage_within_another_ramdisk_is_refused(void **state)
 {
 	_cleanup_(freep) char *link = NULL;
-	struct fault           f    = FAULT_INIT;
+	struct stor_prediction prediction;
 	struct stor_engine    *e;
 	struct fix             x;
 
-	make_pair(&x);
-	e    = &x.host.engines[1];
+	make_layout(&x, LAYOUT_RAM);
+	assert_formatted(&x, &plain_req);
+	fix_write(&x, "scm0/superblock", RANKED);
+	e    = fix_engine(&x, STOR_CLASS_DIR);
 	link = fix_path(&x, "link");
 	assert_int_equal(symlink("scm0", link), 0);
 	set_path(&x, &e->scm_mount, "link/inner");
 	set_path(&x, &e->superblock, "link/inner/superblock");
 	set_path(&x, &e->marker, "link/inner/" STOR_MARKER);
 	assert_refused(&x, 1, "the scm_mount of engine 0");
-	assert_int_equal(stor_predict_engine(&x.host, 1, &f), -ENOTEMPTY);
+	stor_predict(&x.host, &prediction);
+	assert_has(prediction.engines[1].description, "the scm_mount of engine 0");
 
 	/* An earlier release has formatted it. */
 	make_dir(&x, "scm0/inner");
@@ -355,11 +359,44 @@ storage_within_another_scm_mount_is_refused(void **state)
 	assert_int_equal(stor_superblock_remove(&x.host, 0, NULL), 0);
 	assert_refused(&x, 0, "the scm_mount of engine 0");
 	fix_fini(&x);
+}
+
+static void
+storage_within_another_directory_survives_its_format(void **state)
+{
+	struct stor_engine *e;
+	struct fix          x;
 
 	make_pair(&x);
-	set_path(&x, &x.host.engines[1].bdevs[0].devices[0], "scm0/aio1");
+	e = &x.host.engines[1];
+	set_path(&x, &e->scm_mount, "scm0/inner");
+	set_path(&x, &e->superblock, "scm0/inner/superblock");
+	set_path(&x, &e->marker, "scm0/inner/" STOR_MARKER);
+	set_path(&x, &e->bdevs[0].devices[0], "scm0/aio1");
+	make_dir(&x, "scm0/inner/" POOL);
+	fix_write(&x, "scm0/inner/superblock", RANKED);
+	fix_write(&x, "scm0/aio1", LABEL);
 	assert_int_equal(stor_superblock_remove(&x.host, 0, NULL), 0);
-	assert_refused(&x, 0, "aio1 of engine 1 is within");
+	assert_formatted(&x, &plain_req);
+	assert_true(fix_exists(&x, "scm0/inner/" POOL));
+	assert_true(fix_exists(&x, "scm0/aio1"));
+	fix_fini(&x);
+}
+
+static void
+the_label_of_a_stopped_server_is_refused(void **state)
+{
+	_cleanup_(freep) char *label = NULL;
+	struct fix             x;
+
+	make_layout(&x, LAYOUT_DIR);
+	label = str_format(LABEL "%s/other", x.dir);
+	fix_write(&x, "aio0", label);
+	make_dir(&x, "other/daos_sys");
+	fix_write(&x, "other/" ENGINE_LABEL_BLOCK LABEL_UUID, "");
+	assert_refused(&x, 0, "has the label of a device of the engine in");
+	remove_path(&x, "other/daos_sys");
+	assert_formatted(&x, &plain_req);
 	fix_fini(&x);
 }
 
@@ -433,7 +470,7 @@ advice_about_one_engine_names_no_forced_format(void **state)
 	remove_path(&x, "scm1/superblock");
 	make_dir(&x, "scm1/" POOL);
 	plan = dry_run(&x, &plain_req);
-	assert_has(plan, "superblock.erased");
+	assert_has(plan, "Discard the data of one engine");
 	assert_null(strstr(plan, "force"));
 	fix_fini(&x);
 }
@@ -461,8 +498,10 @@ storage_of_another_server_is_refused_while_it_runs(void **state)
 
 	stor_claim(&other, 0);
 	assert_int_equal(stor_format_precheck(&x.host, &forced, &f), -EBUSY);
-	assert_int_equal(stor_format(&x.host, &forced, &resp, &f), -EBUSY);
 	assert_has(f.description, reason);
+	assert_int_equal(stor_format(&x.host, &forced, &resp, &f), 0);
+	assert_has(resp.refusal.description, reason);
+	stor_format_resp_fini(&resp);
 	assert_true(fs_exists(x.host.engines[0].superblock));
 
 	/* Only the device is shared, and this server has no superblock. */
@@ -491,7 +530,9 @@ main(void)
 	    cmocka_unit_test(only_the_label_of_another_engine_is_refused),
 	    cmocka_unit_test(storage_of_another_server_is_refused_while_it_runs),
 	    cmocka_unit_test(a_locked_file_is_in_use),
-	    cmocka_unit_test(storage_within_another_scm_mount_is_refused),
+	    cmocka_unit_test(storage_within_another_ramdisk_is_refused),
+	    cmocka_unit_test(storage_within_another_directory_survives_its_format),
+	    cmocka_unit_test(the_label_of_a_stopped_server_is_refused),
 	    cmocka_unit_test(a_link_does_not_hide_an_absent_file_system),
 	    cmocka_unit_test(restored_data_outranks_the_marker),
 	    cmocka_unit_test(a_first_engine_is_not_formatted_beside_a_database),

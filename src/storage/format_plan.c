@@ -1,0 +1,306 @@
+/*
+ * One pass over the control metadata, each SCM and each device: the inventory says what it holds, the
+ * gate decides, and the provider of its class adds the steps. An engine with one refusal has no step.
+ */
+#include "format_plan.h"
+
+#include <string.h>
+
+#include "claim.h"
+#include "common/advice.h"
+#include "common/fs.h"
+#include "inventory.h"
+#include "leftovers.h"
+#include "names.h"
+
+struct planner {
+	const struct stor_host       *h;
+	const struct stor_format_req *req;
+	enum stor_plan_mode           mode;
+	struct stor_format_plan      *plan;
+	bool                          destroys_metadata;
+};
+
+/* ---- the gate and its refusals ---- */
+
+/* A forced format takes all engines of the host, so it is advised only where no other has data. */
+static void
+advise_discarding(const struct stor_host *h, const struct stor_engine *e, struct fault *f)
+{
+	for (unsigned i = 0; i < h->n_engines; i++)
+		if (&h->engines[i] != e && stor_engine_has_data(h, &h->engines[i])) {
+			fault_advise(f, ADVICE(DISCARD_ENGINE, .hosts = ADVICE_THIS_HOST),
+				     "Or, only if its data is not needed, " ADVICE_FOLLOW_DISCARD);
+			return;
+		}
+	fault_advise(f, ADVICE(FORCE_FORMAT, .hosts = ADVICE_THIS_HOST),
+		     "Or destroy all pool data on this host: dmg storage format --force -l HOST");
+}
+
+static void
+explain(const struct planner *x, const struct stor_engine *e, enum stor_content content,
+	const char *object, struct fault *f)
+{
+	const char *reason = x->req->release_reason;
+	const char *joint  = str_empty(reason) ? "" : ", and ";
+
+	reason = str_empty(reason) ? "" : reason;
+	if (content == STOR_HOLDS_POOLS) {
+		(void)fault_plain(f, -ENOTEMPTY,
+				  "engine %u may still hold pool data, but %s is missing%s%s",
+				  e->idx, e->superblock, joint, reason);
+		fault_advise(f, ADVICE(INSPECT), "restore that file to keep the data");
+	} else {
+		(void)fault_plain(f, -ENOTEMPTY, "%s may hold pool data%s%s", object, joint,
+				  reason);
+		fault_advise(f, ADVICE(MOUNT_STORAGE, .hosts = ADVICE_THIS_HOST),
+			     "if this host had ranks, check that its storage is mounted");
+	}
+	if (x->req->release == STOR_RELEASE_SILENT)
+		fault_advise(f, ADVICE(INSPECT),
+			     "Start the replicas (see dmg system health), and repeat the format");
+	else
+		fault_advise(f, ADVICE(INSPECT),
+			     "If the data is lost, follow \"Replace a rank\" in docs/repair.md");
+	advise_discarding(x->h, e, f);
+}
+
+/* Sets the proof of the steps that are added to p next, or refuses. */
+static int
+pass_gate(struct planner *x, const struct stor_engine *e, const char *object,
+	  struct stor_facts facts, const struct fault *why, struct stor_plan *p, struct fault *f)
+{
+	struct stor_format_req granted = *x->req;
+
+	granted.release = STOR_RELEASE_GRANTED;
+	p->proof        = stor_gate(facts, &granted);
+	if (p->proof == STOR_PROOF_RELEASED) {
+		x->plan->question.is_needed = true;
+		x->plan->question.n_engines += facts.content == STOR_HOLDS_POOLS;
+		if (facts.content == STOR_HOLDS_POOLS &&
+		    stor_names_list(e->scm_mount, STOR_NAME_POOL, &x->plan->question.pools) < 0)
+			return fault_plain(f, -EIO, "cannot list the pools in %s", e->scm_mount);
+		p->proof = stor_gate(facts, x->req);
+	}
+	if (p->proof != STOR_PROOF_NONE)
+		return 0;
+	if (facts.content < STOR_HOLDS_OWNED)
+		explain(x, e, facts.content, object, f);
+	else
+		*f = *why;
+	fault_wrap(f, "nothing was changed");
+	return facts.content == STOR_HOLDS_IN_USE ? -EBUSY : -ENOTEMPTY;
+}
+
+/* ---- one engine ---- */
+
+static int
+plan_scm(struct planner *x, struct stor_engine_plan *p, struct fault *f)
+{
+	const struct stor_engine *e         = p->e;
+	struct fault              why       = FAULT_INIT;
+	bool                      needs     = stor_scm_needs_format(&p->state);
+	bool                      is_remade = needs || x->req->reformat;
+	struct stor_facts         facts;
+	int                       r;
+
+	facts = stor_inventory_scm(x->h, e, &p->state, &why);
+	if (x->req->reformat && stor_names_exist(e->scm_mount, STOR_NAME_ANY))
+		facts.content = MAX(facts.content, STOR_HOLDS_OWNED); /* more than pools can go */
+	/* The lock may be that of the engine which the format will stop. */
+	if (!x->req->running[e->idx] && stor_check_unlocked(e, &why) < 0)
+		facts.content = STOR_HOLDS_IN_USE;
+	r           = pass_gate(x, e, e->scm_mount, facts, &why, &p->scm, f);
+	p->destroys = x->destroys_metadata || facts.is_erased ||
+		      facts.content != STOR_HOLDS_NOTHING || (x->req->reformat && !needs);
+	if (r == 0 && is_remade)
+		r = stor_scm_provider(e->scm_class)->plan(x->h, e, &p->state, &p->scm, f);
+	if (r == 0 && !x->req->reformat && p->is_unformatted &&
+	    (!needs || p->destroys || stor_names_exist(e->scm_mount, STOR_NAME_DATA)))
+		r = stor_plan_add(&p->scm, STOR_STEP_SCM_PURGE, e, NULL, e->scm_mount);
+	if (r == 0 && !is_remade && e->scm_class == STOR_CLASS_RAM)
+		r = stor_ram_plan_reuse(x->h, e, &p->state, &p->scm);
+	return r;
+}
+
+/* Whether it can be formatted. A running engine keeps its devices busy, and its drives out of reach. */
+static int
+check_device(const struct planner *x, const struct stor_engine *e, const struct stor_tier *t,
+	     const char *device, struct fault *f)
+{
+	bool         is_running = x->req->running[e->idx];
+	struct fault why        = FAULT_INIT;
+	int          r;
+
+	if (t->class == STOR_CLASS_NVME && (is_running || x->mode == STOR_PLAN_OFFLINE))
+		return 0;
+	r = stor_bdev_provider(t->class)->check(x->h, t, device, &why);
+	if (r == 0 || (is_running && r == -EBUSY))
+		return 0;
+	*f = why;
+	fault_wrap(f, "nothing was changed");
+	return r;
+}
+
+static int
+plan_bdevs(struct planner *x, struct stor_engine_plan *p, struct fault *f)
+{
+	const struct stor_engine *e = p->e;
+	int                       r = 0;
+
+	for (size_t k = 0; p->is_unformatted && k < e->n_bdevs; k++) {
+		const struct stor_tier *t = &e->bdevs[k];
+
+		for (size_t i = 0; r == 0 && i < t->n_devices; i++) {
+			const char  *device = t->devices[i];
+			struct fault why    = FAULT_INIT;
+
+			r = pass_gate(x, e, device,
+				      stor_inventory_device(x->h, e, &p->state, t, device, &why),
+				      &why, &p->bdevs, f);
+			/* Where nothing is lost by starting, the format reports each device in its row. */
+			if (r == 0 && (p->destroys || x->mode != STOR_PLAN_FORMAT))
+				r = check_device(x, e, t, device, f);
+			if (r == 0)
+				r = stor_plan_add(&p->bdevs, STOR_STEP_BDEV_FORMAT, e, t, device);
+		}
+	}
+	/* Beside a superblock, daos_nvme.conf is the record of the devices that hold the data. */
+	if (r == 0 && e->n_bdevs > 0 && (p->is_unformatted || !fs_exists(e->nvme_conf)))
+		r = stor_plan_add(&p->bdevs, STOR_STEP_NVME_CONF, e, NULL, e->nvme_conf);
+	return r;
+}
+
+static int
+plan_engine(struct planner *x, struct stor_engine_plan *p, struct fault *f)
+{
+	const struct stor_engine *e          = p->e;
+	bool                      superblock = false;
+	int                       r          = stor_superblock_exists(x->h, e, &superblock, f);
+
+	if (r < 0)
+		return r;
+	if (p->state.foreign)
+		return stor_scm_refuse_foreign(e, &p->state, f);
+	/* With control metadata, a stopped engine lacks its ramdisk. */
+	p->is_unformatted = x->req->reformat || !(superblock || p->state.mountable);
+	if (!p->is_unformatted && !stor_scm_needs_format(&p->state))
+		return 0;
+	if (x->req->running[e->idx] && !(x->req->reformat && x->mode != STOR_PLAN_FORMAT))
+		return fault_plain(f, -EBUSY,
+				   "instance %u: can't format storage of running instance", e->idx);
+	r = plan_scm(x, p, f);
+	return r < 0 || x->req->no_hugepages ? r : plan_bdevs(x, p, f);
+}
+
+/* ---- the host ---- */
+
+static int
+plan_metadata(struct planner *x, struct fault *f)
+{
+	const struct stor_host *h   = x->h;
+	struct fault            why = FAULT_INIT;
+	char                    found[256];
+	bool                    is_blank;
+	int                     r = stor_meta_needs_format(h, &is_blank, found, sizeof(found), f);
+
+	if (r < 0 || h->meta_path == NULL || (!is_blank && !x->req->reformat))
+		return r;
+	x->destroys_metadata = !is_blank;
+	r                    = pass_gate(x, NULL, h->meta_device ?: h->meta_dir,
+					 stor_inventory_metadata(h, is_blank, &why), &why, &x->plan->metadata, f);
+	return r < 0 ? r : stor_meta_plan(h, &x->plan->metadata, f);
+}
+
+static int
+check_request(const struct planner *x, struct fault *f)
+{
+	const struct stor_host *h         = x->h;
+	uint64_t                ram_bytes = 0;
+	unsigned                n_need    = 0;
+	unsigned                n_blank   = 0; /* engines that can take over a rank */
+	struct hw_mem           mem;
+	int                     r;
+
+	for (unsigned i = 0; i < h->n_engines; i++) {
+		const struct stor_engine *e     = &h->engines[i];
+		bool                      needs = stor_scm_needs_format(&x->plan->engines[i].state);
+
+		n_need += needs;
+		n_blank += (needs && h->meta_path == NULL) ||
+			   (!x->req->running[i] && stor_lacks_rank(h, e));
+		ram_bytes += e->scm_class == STOR_CLASS_RAM ? e->scm_size_bytes : 0;
+	}
+	if (x->req->replace && n_blank == 0) {
+		r = fault_plain(f, -EINVAL,
+				"format replace option only valid if at least one engine requires "
+				"format but no engines need format");
+		fault_advise(
+		    f, ADVICE(DISCARD_ENGINE, .hosts = ADVICE_THIS_HOST),
+		    "check the host: each of its engines has a superblock; only if the data "
+		    "of one is not needed, " ADVICE_FOLLOW_DISCARD);
+		return r;
+	}
+	if (n_need < h->n_engines || ram_bytes == 0 || x->mode == STOR_PLAN_OFFLINE)
+		return 0;
+	r = hw_mem_read_totals(h->hw, &mem, f);
+	if (r < 0)
+		return r;
+	r = stor_check_ram_available(ram_bytes, mem.mem_available_kb * KIB, f);
+	hw_mem_fini(&mem);
+	return r;
+}
+
+int
+stor_format_plan(const struct stor_host *h, const struct stor_format_req *req,
+		 enum stor_plan_mode mode, struct stor_format_plan *ret, struct fault *f)
+{
+	struct planner x       = {.h = h, .req = req, .mode = mode, .plan = ret};
+	struct fault   ignored = FAULT_INIT;
+	int            r       = 0;
+
+	*ret = (struct stor_format_plan){0};
+	f    = f ?: &ignored;
+	if (h->n_engines > 0 && (mode != STOR_PLAN_OFFLINE || h->meta_device == NULL))
+		r = plan_metadata(&x, f);
+	/* The inventory of one engine reads the SCM of the others, so all are mounted first. */
+	for (unsigned i = 0; i < h->n_engines; i++) {
+		struct stor_engine_plan *p = &ret->engines[i];
+
+		p->e   = &h->engines[i];
+		p->err = (mode == STOR_PLAN_FORMAT ? stor_scm_look_inside
+						   : stor_scm_provider(p->e->scm_class)->look)(
+		    h, p->e, &p->state, &p->refusal);
+	}
+	if (r == 0)
+		r = check_request(&x, f);
+	for (unsigned i = 0; i < h->n_engines; i++) {
+		struct stor_engine_plan *p = &ret->engines[i];
+
+		p->err = p->err ?: plan_engine(&x, p, &p->refusal);
+		if (p->err == 0)
+			continue;
+		stor_plan_fini(&p->scm);
+		stor_plan_fini(&p->bdevs);
+		if (!p->refusal.set)
+			(void)fault_plain(&p->refusal, p->err, "cannot examine %s: %s",
+					  p->e->scm_mount, strerror(-p->err));
+		/* The control metadata holds the superblocks of all engines. */
+		if (r == 0 && ret->metadata.steps.n > 0) {
+			*f = p->refusal;
+			r  = p->err;
+		}
+	}
+	return r;
+}
+
+void
+stor_format_plan_fini(struct stor_format_plan *p)
+{
+	stor_plan_fini(&p->metadata);
+	for (unsigned i = 0; i < STOR_MAX_ENGINES; i++) {
+		stor_plan_fini(&p->engines[i].scm);
+		stor_plan_fini(&p->engines[i].bdevs);
+	}
+	stor_names_fini(&p->question.pools);
+}

@@ -1,0 +1,285 @@
+/*
+ * An object is owned if a record outside it says so: a superblock, the daos_nvme.conf or the device
+ * labels of an engine that has one, or the record of a mount. Whether it may be written is for gate.c.
+ */
+#include "inventory.h"
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "claim.h"
+#include "common/engine_mark.h"
+#include "common/fs.h"
+#include "common/uuid.h"
+#include "leftovers.h"
+#include "names.h"
+#include "nvme_conf_compare.h"
+#include "path.h"
+#include "ramdisk.h"
+
+#define HOLDS(what) ((struct stor_facts){.content = STOR_HOLDS_##what})
+
+/* ---- directories ---- */
+
+struct stor_facts
+stor_inventory_metadata(const struct stor_host *h, bool is_blank, struct fault *why)
+{
+	struct stor_fs_probe probe = {0};
+
+	if (stor_claim_check(h, h->meta_dir, why) < 0)
+		return HOLDS(IN_USE);
+	if (!is_blank)
+		return HOLDS(OWNED); /* only a forced format asks */
+	if (h->meta_device == NULL)
+		return stor_check_mounted(h, h->meta_path, why) < 0 ? HOLDS(OWNED) : HOLDS(NOTHING);
+	if (h->ops->fs_probe(h->ops, h->meta_device, &probe) < 0)
+		return HOLDS(DATA);
+	return str_empty(probe.type) && str_empty(probe.table) ? HOLDS(NOTHING) : HOLDS(DATA);
+}
+
+static bool
+has_engine_data(const char *dir)
+{
+	return stor_dir_has(dir, "superblock") || stor_names_exist(dir, STOR_NAME_POOL);
+}
+
+struct stor_facts
+stor_inventory_mount(const struct stor_engine *e, const struct stor_scm_state *s, struct fault *why)
+{
+	if (s->other_data || !stor_scm_needs_format(s)) {
+		(void)fault_set(why, FAULT_STORAGE_ALREADY_FORMATTED,
+				"SCM of engine %u at %s is already formatted", e->idx,
+				e->scm_mount);
+		return HOLDS(OWNED);
+	}
+	if (s->interrupted && has_engine_data(e->scm_mount)) {
+		(void)fault_plain(
+		    why, -ENOTEMPTY,
+		    "%s of engine %u has a superblock or pools beside the marker of an "
+		    "unfinished format. If you restored them, delete %s and restart the "
+		    "server safely (docs/maintenance.md). If a forced format was "
+		    "interrupted, repeat it",
+		    e->scm_mount, e->idx, e->marker);
+		return HOLDS(OWNED);
+	}
+	return stor_ram_check_hidden(e, s, why) < 0 ? HOLDS(OWNED) : HOLDS(NOTHING);
+}
+
+/* A mount would hide what is below it, and two engines cannot share a directory. */
+static int
+check_nesting(const struct stor_engine *inner, const struct stor_engine *outer, struct fault *why)
+{
+	if (outer->scm_class == STOR_CLASS_DIR
+		? !stor_path_is_same(inner->scm_mount, outer->scm_mount)
+		: !stor_path_is_within(inner->scm_mount, outer->scm_mount))
+		return 0;
+	return fault_plain(why, -EEXIST,
+			   "%s of engine %u is within %s, the scm_mount of engine %u; move it out, "
+			   "and correct the configuration",
+			   inner->scm_mount, inner->idx, outer->scm_mount, outer->idx);
+}
+
+static int
+check_other_engine(const struct stor_host *h, const struct stor_engine *e,
+		   const struct stor_engine *other, struct fault *why)
+{
+	/* After a format of engine 0, the first replica would create a new, empty database. */
+	if (e->idx == 0 && h->meta_path == NULL && !stor_dir_has(e->scm_mount, "control_raft") &&
+	    stor_dir_has(other->scm_mount, "control_raft") && stor_engine_has_data(h, other))
+		return fault_plain(
+		    why, -EEXIST,
+		    "the system database belongs to the first engine, but engine %u has "
+		    "one in %s/control_raft; list that engine first again or, only if "
+		    "that copy is not needed, move it away",
+		    other->idx, other->scm_mount);
+	return check_nesting(e, other, why) ?: check_nesting(other, e, why);
+}
+
+struct stor_facts
+stor_inventory_scm(const struct stor_host *h, const struct stor_engine *e,
+		   const struct stor_scm_state *s, struct fault *why)
+{
+	bool              has_superblock = fs_exists(e->superblock);
+	bool              needs          = stor_scm_needs_format(s);
+	struct stor_facts facts          = HOLDS(NOTHING);
+
+	if (stor_claim_check_scm(h, e, why) < 0)
+		return HOLDS(IN_USE);
+	if (needs || has_superblock)
+		facts = stor_inventory_mount(e, s, why);
+	if (facts.content != STOR_HOLDS_NOTHING || has_superblock)
+		return facts;
+	if (stor_ramdisk_check_owner(h, e, s, why) < 0)
+		return HOLDS(OWNED);
+	if (needs && e->scm_class == STOR_CLASS_DIR && stor_check_mounted(h, e->scm_mount, why) < 0)
+		return HOLDS(OWNED);
+	for (unsigned i = 0; i < h->n_engines; i++)
+		if (i != e->idx && check_other_engine(h, e, &h->engines[i], why) < 0)
+			return HOLDS(OWNED);
+	facts           = stor_may_have_pools(h, e) ? HOLDS(POOLS) : HOLDS(NOTHING);
+	facts.is_erased = stor_is_erased(e);
+	return facts;
+}
+
+/* ---- devices ---- */
+
+/* The start of a device, where labels, blobstores and most file systems are. */
+struct device_head {
+	bool        is_blank;
+	struct uuid label;                              /* of the embedded engine; "": none */
+	char        owner[ENGINE_LABEL_OWNER_SIZE + 1]; /* the scm_mount in that label */
+};
+
+static struct device_head
+read_head(const char *path)
+{
+	static const uint8_t  zeros[STOR_FILE_ALIGN];
+	uint8_t               start[STOR_FILE_ALIGN] = {0};
+	_cleanup_(closep) int fd   = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	struct device_head    head = {0};
+
+	if (fd < 0 || pread(fd, start, sizeof(start), 0) < 0)
+		return head;
+	head.is_blank = memcmp(start, zeros, sizeof(start)) == 0;
+	if (memcmp(start, ENGINE_LABEL_MAGIC, strlen(ENGINE_LABEL_MAGIC)) == 0) {
+		uuid_from_bytes(start + ENGINE_LABEL_UUID_OFFSET, &head.label);
+		memcpy(head.owner, start + ENGINE_LABEL_OWNER_OFFSET, ENGINE_LABEL_OWNER_SIZE);
+	}
+	return head;
+}
+
+char *
+stor_label_text(const char *device)
+{
+	struct device_head head = read_head(device);
+
+	return str_empty(head.label.s) ? strdup("")
+				       : str_format(", with the label of device %s", head.label.s);
+}
+
+static bool
+has_labelled(const char *scm_mount, const struct uuid *label)
+{
+	char name[sizeof(ENGINE_LABEL_BLOCK) + sizeof(label->s)];
+
+	(void)stpcpy(stpcpy(name, ENGINE_LABEL_BLOCK), label->s);
+	return !str_empty(label->s) && stor_dir_has(scm_mount, name);
+}
+
+struct examination {
+	const struct stor_host   *h;
+	const struct stor_engine *e;
+	struct fault             *why;
+	unsigned                  n_blank, n_used;
+};
+
+/* A hw_nvme_fn. Fails if the label is that of an engine with data, other than x->e. */
+static int
+examine_block(const char *path, unsigned namespace_id, void *arg)
+{
+	struct examination  *x      = arg;
+	struct device_head   head   = read_head(path);
+	struct stor_fs_probe probe  = {0};
+	bool                 is_own = false; /* the label names an engine of this server */
+
+	if (head.is_blank && x->h->ops->fs_probe(x->h->ops, path, &probe) == 0 &&
+	    str_empty(probe.type) && str_empty(probe.table))
+		x->n_blank++;
+	else
+		x->n_used++;
+	for (unsigned i = 0; i < x->h->n_engines; i++) {
+		const struct stor_engine *other = &x->h->engines[i];
+
+		if (!has_labelled(other->scm_mount, &head.label))
+			continue;
+		is_own = true;
+		if (other != x->e && stor_engine_has_data(x->h, other))
+			return fault_plain(x->why, -EEXIST,
+					   "%s has the label of a device of engine %u; check which "
+					   "disk is at that path, and bdev_list",
+					   path, i);
+	}
+	if (is_own || head.owner[0] != '/' || !has_labelled(head.owner, &head.label) ||
+	    stor_dir_has(head.owner, "superblock.erased"))
+		return 0;
+	return fault_plain(
+	    x->why, -EEXIST,
+	    "%s has the label of a device of the engine in %s; correct bdev_list, or "
+	    "restore that scm_mount in the configuration",
+	    path, head.owner);
+}
+
+/* dir is where an engine of this server had its superblock. */
+static int
+check_former_dir(const char *dir, const char *device, struct fault *why)
+{
+	char conf[PATH_MAX];
+
+	(void)snprintf(conf, sizeof(conf), "%s/daos_nvme.conf", dir);
+	if (!stor_dir_has(dir, "superblock") || !stor_nvme_conf_names(conf, device))
+		return 0;
+	return fault_plain(
+	    why, -EEXIST,
+	    "%s belongs to the engine that ran in %s; restore that path in the "
+	    "configuration, or move its files. Only if its data is not needed, delete "
+	    "its superblock",
+	    device, dir);
+}
+
+static int
+check_records(const struct stor_host *h, const struct stor_engine *e, const char *device,
+	      struct fault *why)
+{
+	char dir[PATH_MAX];
+	int  r = 0;
+
+	for (unsigned i = 0; i < h->n_engines; i++)
+		if (i != e->idx && stor_engine_has_data(h, &h->engines[i]) &&
+		    stor_nvme_conf_names(h->engines[i].nvme_conf, device))
+			return fault_plain(why, -EEXIST,
+					   "%s belongs to engine %u, according to %s; correct "
+					   "bdev_list or the order of the engines",
+					   device, i, h->engines[i].nvme_conf);
+	for (unsigned slot = 0; r == 0 && slot < STOR_MAX_RECORDS; slot++) {
+		_cleanup_(freep) char *path = stor_recorded_path(h, slot);
+
+		r = path != NULL ? check_former_dir(path, device, why) : 0;
+		for (unsigned i = 0; r == 0 && path != NULL && i < STOR_MAX_ENGINES; i++) {
+			(void)snprintf(dir, sizeof(dir), "%s/daos_control/engine%u", path, i);
+			r = check_former_dir(dir, device, why);
+		}
+	}
+	return r;
+}
+
+struct stor_facts
+stor_inventory_device(const struct stor_host *h, const struct stor_engine *e,
+		      const struct stor_scm_state *s, const struct stor_tier *t, const char *device,
+		      struct fault *why)
+{
+	struct examination x = {.h = h, .e = e, .why = why};
+	struct stor_facts  facts;
+	int                r = 0;
+
+	if (t->class != STOR_CLASS_NVME && stor_claim_check(h, device, why) < 0)
+		return HOLDS(IN_USE);
+	if (check_records(h, e, device, why) < 0)
+		return HOLDS(OWNED);
+	/* A drive with a user-space driver has no block device, so it is never known to be blank. */
+	if (t->class == STOR_CLASS_NVME)
+		r = hw_nvme_each_block(h->hw, device, examine_block, &x);
+	else if (fs_exists(device) && !fs_is_dir(device))
+		r = examine_block(device, 0, &x);
+	else
+		x.n_blank++;
+	if (r == -EEXIST)
+		return HOLDS(OWNED);
+	facts = r == 0 && x.n_blank > 0 && x.n_used == 0 ? HOLDS(NOTHING) : HOLDS(DATA);
+	/* Empty persistent memory counts as interrupted too, but only the marker is a record. */
+	facts.is_erased = (s->interrupted && fs_exists(e->marker)) ||
+			  (stor_is_erased(e) && stor_nvme_conf_names(e->nvme_conf, device));
+	facts.is_volatile =
+	    e->scm_class == STOR_CLASS_RAM && h->meta_path == NULL && !stor_engine_has_data(h, e);
+	return facts;
+}
