@@ -81,11 +81,14 @@ install(int dir, const char *from, const char *to, bool keep_existing)
 	return -errno;
 }
 
+/* A directory that the caller may not read cannot be synced, but the file system of `file` can. */
 static int
-sync_dir(int dir, const char *path)
+sync_dir(int dir, const char *path, int file)
 {
 	_cleanup_(closep) int fd = openat(dir, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
+	if (fd < 0 && errno == EACCES)
+		return syncfs(file) == 0 ? 0 : -errno;
 	return fd >= 0 && fsync(fd) == 0 ? 0 : -errno;
 }
 
@@ -105,7 +108,7 @@ file_replace(int dir, const char *path, const void *data, size_t len,
 	if (r == 0)
 		r = install(dir, temporary, path, opts->keep_existing);
 	if (r == 0)
-		return opts->no_sync ? 0 : sync_dir(dir, dirname(temporary));
+		return opts->no_sync ? 0 : sync_dir(dir, dirname(temporary), fd);
 	/* A staging file that cannot be opened is a leftover that would block every write. */
 	if (fd >= 0 || !opts->shared_dir)
 		(void)unlinkat(dir, temporary, 0); /* r is the error to report */

@@ -111,6 +111,12 @@ fs_fsync_dir(const char *path)
 {
 	_cleanup_(closep) int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
+	if (fd < 0 && errno == EACCES) { /* the caller may write to it, but not read it */
+		fd = open(path, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+		if (fd < 0)
+			return -EACCES;
+		return syncfs(fd) == 0 ? 0 : -errno;
+	}
 	if (fd < 0)
 		return -errno;
 	return fsync(fd) == 0 ? 0 : -errno;

@@ -118,6 +118,23 @@ test_a_link_in_place_of_the_staging_file_is_not_followed(void **state)
 	assert_only_file("two", 0600);
 }
 
+static void
+test_a_directory_that_cannot_be_listed_takes_a_file(void **state)
+{
+	uid_t uid = geteuid();
+	int   written, synced;
+
+	assert_int_equal(fchmod(dir, 01333), 0);
+	assert_int_equal(seteuid(uid == 0 ? 65534 : uid), 0);
+	written = put("one", (struct file_replace_opts){.shared_dir = true});
+	synced  = fs_fsync_dir(dir_path);
+	assert_int_equal(seteuid(uid), 0);
+	assert_int_equal(fchmod(dir, 0700), 0);
+	assert_int_equal(written, 0);
+	assert_int_equal(synced, 0);
+	assert_only_file("one", 0600);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -125,6 +142,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    TEST(test_the_mode_does_not_depend_on_the_umask_or_the_old_file),
+	    TEST(test_a_directory_that_cannot_be_listed_takes_a_file),
 	    TEST(test_an_existing_file_is_kept_on_request),
 	    TEST(test_a_failure_keeps_the_old_file_and_leaves_nothing_else),
 	    TEST(test_a_link_in_place_of_the_staging_file_is_not_followed),
