@@ -85,6 +85,7 @@ teardown() { end_host; }
 @test "SIGTERM ends the server with status 0 and says so" {
 	new_system
 	stop_server TERM
+	[ ! -e "$H/run/.daos_server.lock" ]
 	[ "$SERVER_STATUS" = 0 ]
 	grep -q 'shutting down' "$H/log/server.out"
 	[ ! -e "$H/run/daos_server.sock" ]

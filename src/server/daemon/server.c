@@ -557,6 +557,8 @@ take_down(struct srv_server *s)
 	inherit_withdraw(SRV_FD_TLS);
 	if (s->lock_fd >= 0)
 		srv_remove_sockets(s->host.cfg->socket_dir);
+	if (s->lock_fd >= 0 && !s->again) /* a recovery from a crash would go on with this lock */
+		srv_remove_lock_file(s->host.cfg->socket_dir);
 	closep(&s->lock_fd);
 	srv_net_fini(&s->host.net);
 	hw_netifs_fini(&s->host.ifs);

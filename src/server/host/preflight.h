@@ -11,6 +11,8 @@
 
 /* ---- start_check.c ---- */
 int srv_lock_socket_dir(const char *dir, int *ret_fd, struct fault *f);
+/* Only for the holder of the lock, before it closes the descriptor. */
+void srv_remove_lock_file(const char *dir);
 /* Removes what servers and engines left in the socket directory. */
 void srv_remove_sockets(const char *dir);
 /* -EAGAIN: nothing is wrong, but an interface that f names is not ready yet. */

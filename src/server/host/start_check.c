@@ -88,6 +88,15 @@ missing_dir(const char *dir, struct fault *f)
 	return r;
 }
 
+/* A server that stops removes the file before it gives up the lock. */
+static bool
+was_removed(int fd)
+{
+	struct stat st;
+
+	return fstat(fd, &st) == 0 && st.st_nlink == 0;
+}
+
 int
 srv_lock_socket_dir(const char *dir, int *ret_fd, struct fault *f)
 {
@@ -100,10 +109,13 @@ srv_lock_socket_dir(const char *dir, int *ret_fd, struct fault *f)
 		return -ENOMEM;
 	if (!fs_is_dir(dir))
 		return missing_dir(dir, f);
-	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-	if (fd < 0)
-		return fault_plain(f, -errno, "cannot open %s: %s", path, strerror(errno));
-	r = try_lock(fd);
+	do {
+		closep(&fd);
+		fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+		if (fd < 0)
+			return fault_plain(f, -errno, "cannot open %s: %s", path, strerror(errno));
+		r = try_lock(fd);
+	} while (r == 0 && was_removed(fd));
 	if (r == -EWOULDBLOCK)
 		return in_use(dir, read_holder(fd), f);
 	if (r < 0)
@@ -119,6 +131,15 @@ srv_lock_socket_dir(const char *dir, int *ret_fd, struct fault *f)
 	return 0;
 }
 
+void
+srv_remove_lock_file(const char *dir)
+{
+	_cleanup_(freep) char *path = str_format("%s/" LOCK_NAME, dir);
+
+	if (path != NULL)
+		(void)unlink(path); /* a file that stays does not hinder the next server */
+}
+
 int
 srv_check_idle(const char *socket_dir, struct fault *f)
 {
@@ -128,7 +149,7 @@ srv_check_idle(const char *socket_dir, struct fault *f)
 	if (path == NULL)
 		return -ENOMEM;
 	fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
-	if (fd < 0) /* no server has ever run there */
+	if (fd < 0) /* no server runs there */
 		return errno == ENOENT
 			   ? 0
 			   : fault_plain(f, -errno, "cannot open %s: %s", path, strerror(errno));
