@@ -19,6 +19,7 @@
 #include "blockdev/blockdev.h"
 #include "common/fs.h"
 #include "common/fs_tree.h"
+#include "common/spawn_unblocked.h"
 #include "common/str.h"
 #include "ops.h"
 #include "pbin/pbin.h"
@@ -317,7 +318,7 @@ spawn(char *const *argv, int err_fd, pid_t *ret)
 	if (r == 0)
 		r = posix_spawn_file_actions_adddup2(&fa, err_fd, 2);
 	if (r == 0)
-		r = posix_spawn(ret, argv[0], &fa, NULL, argv, envp);
+		r = -spawn_unblocked(ret, argv[0], &fa, argv, envp);
 	(void)posix_spawn_file_actions_destroy(&fa); /* cannot fail after a successful init */
 	return -r;
 }

@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 
 #include "common/fs.h"
+#include "common/spawn_unblocked.h"
 #include "support_private.h"
 
 #define TIMEOUT_MS  120000
@@ -100,7 +101,7 @@ sup_run_with(const char *program, char *const *argv, struct sup_run_fds fds, con
 	if (r == 0 && fds.dir >= 0)
 		r = -posix_spawn_file_actions_addfchdir_np(&fa, fds.dir);
 	if (r == 0)
-		r = -posix_spawnp(&pid, program, &fa, NULL, argv, environ);
+		r = spawn_unblocked(&pid, program, &fa, argv, environ);
 	(void)posix_spawn_file_actions_destroy(&fa); /* cannot fail after a successful init */
 	if (r == 0)
 		r = wait_for(pid, &status);

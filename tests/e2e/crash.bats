@@ -228,6 +228,41 @@ inject_and_call() { inject "$1" && { dmg system query || true; }; }
 	[ "$(on 1 recoveries)" = 0 ]
 }
 
+@test "a stop signal ends the server in the moment of an erase, a reexec or a recovery" {
+	ends_cleanly() { wait_until 30 server_dead && wait "$SERVER_PID" && [ ! -e "$H/fail.$1.term" ]; }
+	new_host
+	for place in teardown exec; do
+		start_with_injector --auto-format
+		await_ranks 1
+		dmg system stop
+		inject $place.term
+		dmg system erase
+		ends_cleanly $place
+	done
+
+	start_with_injector --auto-format
+	await_ranks 1
+	inject exec.term
+	reexec || true # the server may end before it answers
+	ends_cleanly exec
+
+	start_with_injector
+	await_ranks 1
+	inject exec.term
+	send SEGV
+	ends_cleanly exec
+
+	# In the middle of an erase, while a call waits for the engine.
+	start_with_injector
+	await_ranks 1
+	dmg system stop
+	inject sync.term
+	"$DMG" -o "$H/conf/control.yml" system erase >/dev/null 2>&1 3>&- &
+	EXTRA_PIDS=$!
+	ends_cleanly sync
+	SERVER_PID=
+}
+
 @test "stray signals are ignored, also during a reexec and after a crash" {
 	send_stray() { for signal in USR1 USR2 ALRM VTALRM PROF IO PWR STKFLT XCPU XFSZ RTMIN RTMAX; do send "$signal"; done; }
 	new_host

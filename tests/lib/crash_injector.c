@@ -2,7 +2,8 @@
  * Preloaded into daos_server, it makes a thread fail when the test creates the file
  * $CRASH_TRIGGER.PLACE.FAILURE. The file is removed first.
  *
- * PLACE is "loop" (the state loop), "io" (an I/O thread) or "sync" (any thread in fsync).
+ * PLACE is "loop" (the state loop), "io" (an I/O thread), "sync" (any thread in fsync), "exec"
+ * (just before the server executes itself) or "teardown" (after its loop has ended).
  * FAILURE is a name in the table below.
  *
  * While $CRASH_TRIGGER.dns exists, no host name resolves.
@@ -11,21 +12,26 @@
 #include <dlfcn.h>
 #include <limits.h>
 #include <netdb.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/syscall.h>
+#include <time.h>
 #include <unistd.h>
 
+static _Atomic pthread_t io_thread;
+static pid_t server_pid;
 static char *heap_start;
 static int *volatile nowhere;
 static volatile int forever = 1;
 
 static __attribute__((constructor)) void
-note_heap(void)
+note_process(void)
 {
+	server_pid = getpid();
 	heap_start = sbrk(0);
 }
 
@@ -67,6 +73,18 @@ block(void)
 		(void)pause();
 }
 
+/* Returns when a handler has taken the signal, or when no thread can take it. */
+static void
+terminate(void)
+{
+	const struct timespec step = {.tv_nsec = 1000000};
+	sigset_t              pending;
+
+	(void)kill(getpid(), SIGTERM);
+	for (int i = 0; i < 100 && sigpending(&pending) == 0 && sigismember(&pending, SIGTERM); i++)
+		(void)nanosleep(&step, NULL);
+}
+
 static void
 maybe_fail(const char *place)
 {
@@ -77,6 +95,7 @@ maybe_fail(const char *place)
 			       {"overflow", overflow},
 			       {"heap", destroy_heap},
 			       {"spin", spin},
+			       {"term", terminate},
 			       {"block", block}};
 	const char *trigger = getenv("CRASH_TRIGGER");
 	char        path[PATH_MAX];
@@ -92,6 +111,8 @@ maybe_fail(const char *place)
 int
 epoll_pwait(int fd, struct epoll_event *events, int n, int timeout_ms, const sigset_t *mask)
 {
+	if (gettid() != getpid())
+		io_thread = pthread_self();
 	maybe_fail(gettid() == getpid() ? "loop" : "io");
 	return (int)syscall(SYS_epoll_pwait, fd, events, n, timeout_ms, mask, _NSIG / 8);
 }
@@ -107,6 +128,31 @@ fsync(int fd)
 {
 	maybe_fail("sync");
 	return (int)syscall(SYS_fsync, fd);
+}
+
+int
+execve(const char *path, char *const argv[], char *const envp[])
+{
+	if (strstr(argv[0], "daos_server") != NULL && getpid() == server_pid)
+		maybe_fail("exec");
+	return (int)syscall(SYS_execve, path, argv, envp);
+}
+
+int
+execv(const char *path, char *const argv[])
+{
+	return execve(path, argv, environ);
+}
+
+/* The shutdown joins the I/O threads. */
+int
+pthread_join(pthread_t thread, void **ret)
+{
+	__typeof__(pthread_join) *real = (__typeof__(real))dlsym(RTLD_NEXT, "pthread_join");
+
+	if (pthread_equal(thread, io_thread))
+		maybe_fail("teardown");
+	return real(thread, ret);
 }
 
 int

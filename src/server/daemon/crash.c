@@ -15,6 +15,7 @@
 #include "common/inherit.h"
 #include "common/thread_guard.h"
 #include "server/daemon/handover.h"
+#include "server/daemon/stop_signals.h"
 
 /* How long the main thread waits for another thread to record its crash. */
 #define RECORD_WAIT_MS 5000
@@ -22,19 +23,16 @@
 #define CLOSE_MAX 65536
 
 static const int crash_signals[] = CRASH_SIGNALS;
-static const int stop_signals[]  = {SIGINT, SIGQUIT, SIGTERM};
 
 static struct {
 	struct srv_crash_note *note;
 	int                    note_fd;
 	pid_t                  pid; /* 0: the handler is not installed */
 	struct inherit_plan *_Atomic plan;
-	atomic_bool      stop_requested;
 	atomic_bool      hung;
 	atomic_bool      claimed; /* by the first thread that crashes */
 	atomic_bool      recorded;
 	struct sigaction sanitizer; /* its handler of SIGSEGV, if there is one */
-	void (*loop_handler)(int signum);
 } guard;
 
 /* ---- async-signal-safe ---- */
@@ -42,7 +40,7 @@ static struct {
 static bool
 is_armed(void)
 {
-	return guard.plan != NULL && !guard.stop_requested && getpid() == guard.pid;
+	return guard.plan != NULL && getpid() == guard.pid;
 }
 
 /* The signal ends the process when the handler returns, so the core shows where it crashed. */
@@ -106,7 +104,7 @@ await_record(void)
 static void
 on_crash(int signum, siginfo_t *info, void *context)
 {
-	if (!is_armed()) {
+	if (!is_armed() || srv_stop_signal_is_pending()) {
 		die_on_return(signum, info);
 		return;
 	}
@@ -121,19 +119,9 @@ on_crash(int signum, siginfo_t *info, void *context)
 			(void)pause();
 	}
 	await_record();
-	/* Another thread would take a stop signal and hand it to a loop that no longer runs. */
-	for (size_t i = 0; i < ARRAY_SIZE(stop_signals); i++)
-		(void)signal(stop_signals[i], SIG_DFL);
 	if (is_armed())
 		(void)inherit_plan_exec(guard.plan);
 	die_on_return(signum, info);
-}
-
-static void
-on_stop_signal(int signum)
-{
-	guard.stop_requested = true;
-	guard.loop_handler(signum);
 }
 
 /* ---- outside the handler ---- */
@@ -194,19 +182,6 @@ void
 srv_crash_disarm(void)
 {
 	inherit_plan_free(atomic_exchange(&guard.plan, NULL));
-}
-
-void
-srv_crash_watch_stop_signals(void)
-{
-	for (size_t i = 0; i < ARRAY_SIZE(stop_signals); i++) {
-		struct sigaction action;
-
-		(void)sigaction(stop_signals[i], NULL, &action); /* the arguments are valid */
-		guard.loop_handler = action.sa_handler;          /* one for all signals */
-		action.sa_handler  = on_stop_signal;
-		(void)sigaction(stop_signals[i], &action, NULL);
-	}
 }
 
 void

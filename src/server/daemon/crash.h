@@ -31,13 +31,11 @@ struct srv_crash_note *srv_crash_note(void);
 
 /*
  * From now on a crash executes this program with argv and the descriptors that inherit_plan_new()
- * finds. After a failure, the previous plan stays.
+ * finds, unless a stop signal is pending. After a failure, the previous plan stays.
  */
 int srv_crash_arm(char *const *argv);
 /* From now on a crash ends the process, and with it the engines. */
 void srv_crash_disarm(void);
-/* A stop signal disarms, even if the loop never gets to it. Call it once the loop watches them. */
-void srv_crash_watch_stop_signals(void);
 /* For the exec of a reexec: no handler exists until the new program has set one. */
 void srv_crash_ignore_signals(bool ignore);
 

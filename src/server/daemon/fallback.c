@@ -12,10 +12,12 @@
 #include "common/inherit.h"
 #include "common/log.h"
 #include "common/service_notify.h"
+#include "common/signal_mask.h"
 #include "server/daemon/crash.h"
 #include "server/daemon/recovery.h"
 #include "server/daemon/reexec_socket.h"
 #include "server/daemon/resume_private.h"
+#include "server/daemon/stop_signals.h"
 
 /* A start that takes longer counts as hung. */
 #define START_LIMIT_S 30
@@ -34,27 +36,12 @@ static struct {
 } fallback;
 
 void
-srv_resume_stop_signals(sigset_t *ret)
-{
-	sigemptyset(ret);
-	sigaddset(ret, SIGINT);
-	sigaddset(ret, SIGQUIT);
-	sigaddset(ret, SIGTERM);
-}
-
-static void
-handled_signals(sigset_t *set)
-{
-	srv_resume_stop_signals(set);
-	sigaddset(set, SIGHUP);
-}
-
-void
 srv_resume_block_signals(sigset_t *ret_before)
 {
 	sigset_t set;
 
-	handled_signals(&set);
+	srv_stop_signals(&set);
+	sigaddset(&set, SIGHUP);
 	(void)sigprocmask(SIG_SETMASK, &set, ret_before); /* the arguments are valid */
 }
 
@@ -133,15 +120,12 @@ disarm(void)
 void
 srv_resume_commit(void)
 {
-	sigset_t set;
-
 	if (fallback.is_previous)
 		service_notify_status(NULL, NULL);
 	if (fallback.argv != NULL)
 		disarm();
 	inherit_release();
-	handled_signals(&set);
-	(void)sigprocmask(SIG_UNBLOCK, &set, NULL); /* the arguments are valid */
+	signal_set_blocked(SIGHUP, false);
 }
 
 /* Tells the command and the log, then pauses. Returns false if the server is to stop. */
@@ -159,7 +143,7 @@ wait_for_retry(const char *reason)
 	log_error("%s; %s", f.description, f.resolution);
 	service_notify_status("Cannot start after a reexec, engines keep running", reason);
 	srv_reexec_reply_failure(requester, &f);
-	srv_resume_stop_signals(&stop);
+	srv_stop_signals(&stop);
 	return sigtimedwait(&stop, NULL, &delay) < 0;
 }
 

@@ -22,6 +22,7 @@
 #include "harness/handover.h"
 #include "server/daemon/crash.h"
 #include "server/daemon/resume_private.h"
+#include "server/daemon/stop_signals.h"
 #include "server/daemon/watchdog.h"
 #include "server/host/orphans.h"
 
@@ -153,7 +154,7 @@ exit_if_stopped_within(time_t seconds)
 	const struct timespec limit = {.tv_sec = seconds};
 	sigset_t              stop;
 
-	srv_resume_stop_signals(&stop);
+	srv_stop_signals(&stop);
 	if (sigtimedwait(&stop, NULL, &limit) > 0)
 		_exit(0);
 }

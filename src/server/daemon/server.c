@@ -34,6 +34,7 @@
 #include "server/daemon/recovery.h"
 #include "server/daemon/reexec.h"
 #include "server/daemon/resume_private.h"
+#include "server/daemon/stop_signals.h"
 #include "server/engines/handover.h"
 #include "server/host/failures.h"
 #include "server/host/preflight.h"
@@ -61,7 +62,9 @@ struct srv_server {
 	struct srv_reexec     *reexec;
 	struct srv_checkpoint *checkpoint;
 
-	struct loop_signal *signals[4];
+	int                 stop_fd; /* readable while a stop signal is pending */
+	struct loop_fd     *stop_watch;
+	struct loop_signal *hangup;
 	struct loop_timer  *shutdown_limit;
 	unsigned            stop_waits; /* parts of the shutdown under way */
 	bool                again;      /* at the end: start over as a new process */
@@ -160,11 +163,12 @@ on_erased(void *arg)
 }
 
 static void
-on_end_signal(int signum, void *arg)
+on_stop_signal(struct loop_fd *w, int fd, int events, int error, void *arg)
 {
 	struct srv_server *s = arg;
 
-	log_debug("caught signal %d", signum);
+	log_debug("caught a stop signal");
+	(void)loop_fd_want(w, 0); /* the signal stays pending */
 	s->again = false; /* also right after an erase */
 	srv_shutdown(s, 0, NULL);
 }
@@ -227,16 +231,15 @@ on_hangup(int signum, void *arg)
 static int
 watch_signals(struct srv_server *s)
 {
-	static const int ends[] = {SIGINT, SIGQUIT, SIGTERM};
-	int              r      = 0;
+	int r;
 
-	for (size_t i = 0; r == 0 && i < ARRAY_SIZE(ends); i++)
-		r = loop_signal_new(s->host.loop, ends[i], on_end_signal, s, &s->signals[i]);
+	s->stop_fd = srv_stop_signals_hold();
+	if (s->stop_fd < 0)
+		return s->stop_fd;
+	r = loop_fd_new(s->host.loop, s->stop_fd, on_stop_signal, s, &s->stop_watch);
 	if (r == 0)
-		srv_crash_watch_stop_signals();
-	return r < 0 ? r
-		     : loop_signal_new(s->host.loop, SIGHUP, on_hangup, s,
-				       &s->signals[ARRAY_SIZE(ends)]);
+		r = loop_fd_want(s->stop_watch, LOOP_READABLE);
+	return r < 0 ? r : loop_signal_new(s->host.loop, SIGHUP, on_hangup, s, &s->hangup);
 }
 
 static void
@@ -545,11 +548,12 @@ take_down(struct srv_server *s)
 	s->drpc   = drpc_server_free(s->drpc, true);
 	s->rpc    = rpc_server_free(s->rpc);
 	s->io     = rpc_io_free(s->io);
-	for (size_t i = 0; i < ARRAY_SIZE(s->signals); i++)
-		s->signals[i] = loop_signal_free(s->signals[i]);
+	s->hangup = loop_signal_free(s->hangup);
+	s->stop_watch = loop_fd_free(s->stop_watch);
 	s->shutdown_limit = loop_timer_free(s->shutdown_limit);
 	if (s->host.loop != NULL)
 		s->host.loop = loop_free(s->host.loop);
+	closep(&s->stop_fd);
 	s->reexec = srv_reexec_free(s->reexec);
 	srv_modules_fini(&s->modules);
 	s->storage = stor_host_free(s->storage);
@@ -571,6 +575,7 @@ srv_run(const struct srv_opts *opts, bool *ret_again, struct fault *f)
 	struct srv_server s = {.host.cfg     = opts->cfg,
 			       .opts         = *opts,
 			       .lock_fd      = -EBADF,
+			       .stop_fd      = -EBADF,
 			       .listen_fd    = -EBADF,
 			       .result_fault = f};
 	int               r;
@@ -600,9 +605,9 @@ srv_run(const struct srv_opts *opts, bool *ret_again, struct fault *f)
 		srv_start_engines(s.modules.ctl);
 	loop_run(s.host.loop);
 	finish_jobs(&s);
-	r          = s.result;
-	*ret_again = s.again;
+	r = s.result;
 	take_down(&s);
+	*ret_again = s.again && !srv_stop_signal_is_pending();
 	if (s.listen_fd >= 0)
 		rpc_listener_pass_take(s.listen_fd);
 	return r;
