@@ -22,6 +22,23 @@ create_pool() { dmg_json pool create --scm-size 64M tank | jq -er .response.uuid
 	create_pool
 }
 
+@test "after an erase all hosts wait for the format, until they start with --auto-format again" {
+	new_hosts 2 1
+	each_host start_server --auto-format
+	await_ranks 2
+	dmg system stop
+	dmg system erase
+	on 1 wait_until 20 logged 'listening on' 2
+	dmg storage format --wait
+	await_ranks 2
+
+	dmg system stop
+	dmg system erase
+	each_host stop_server
+	each_host start_server --auto-format
+	await_ranks 2
+}
+
 lose_superblock() {
 	stop_server
 	rm "$H/scm0/superblock"

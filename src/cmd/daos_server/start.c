@@ -194,7 +194,7 @@ is_running_file(const char *path)
 }
 
 /*
- * Replaces this process by a new one of the same program with the same arguments, pid and environment.
+ * Replaces this process by a new one of the same program with the same pid and environment.
  * Returns only when that fails.
  */
 static int
@@ -203,7 +203,7 @@ start_over(const struct srv_opts *opts, struct cli_error *e)
 	log_info("starting over as %s", opts->program);
 	if (!is_running_file(opts->program))
 		srv_stop_signals_release(); /* another release would never unblock them */
-	(void)execv(opts->program, opts->argv);
+	(void)execv(opts->program, opts->argv_after_erase);
 	return cli_error_set(e, -errno, "cannot start %s again: %s", opts->program, strerror(errno));
 }
 
@@ -316,6 +316,7 @@ static void
 set_program(struct srv_opts *opts, const struct ds_image *image)
 {
 	opts->argv       = image->argv.v;
+	opts->argv_after_erase = image->argv_after_erase.v;
 	opts->executable = image->executable;
 	opts->program    = opts->resume != NULL ? srv_resume_program(opts->resume) : image->program;
 	if (opts->resume == NULL || !srv_resume_is_same_program(opts->resume))

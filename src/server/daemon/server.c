@@ -158,7 +158,8 @@ on_erased(void *arg)
 {
 	struct srv_server *s = arg;
 
-	s->again = !s->host.stopping;
+	s->again     = !s->host.stopping;
+	s->opts.argv = s->opts.argv_after_erase; /* also if it crashes now */
 	srv_shutdown(s, 0, NULL);
 }
 

@@ -14,6 +14,7 @@ struct srv_opts {
 	struct cfg_server *cfg;        /* loaded, command line applied; completed here; borrowed */
 	const char        *executable; /* this program's file, absolute */
 	bool               auto_format;
+	char *const       *argv_after_erase; /* to start over with; borrowed */
 
 	/* For daos_server reexec. All borrowed. */
 	const char              *program;     /* the path to execute */
