@@ -210,3 +210,6 @@ int cfg_replica_port(const char *addr, int64_t *ret);
 /* ---- lists (list.c) ---- */
 /* Replaces a string field; s may be NULL. 0 or -ENOMEM. */
 int cfg_set_string(char **field, const char *s);
+
+/* fs_join() that keeps "..": after a symbolic link, it does not cancel the component before it. */
+char *cfg_path_below(const char *dir, const char *name);

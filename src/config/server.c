@@ -437,6 +437,12 @@ give(char *path, char **ret)
 	return 0;
 }
 
+char *
+cfg_path_below(const char *dir, const char *name)
+{
+	return strstr(dir, "..") != NULL ? str_format("%s/%s", dir, name) : fs_join(dir, name);
+}
+
 int
 cfg_server_engine_metadata_dir(const struct cfg_server *cfg, uint32_t index, char **ret)
 {
@@ -445,7 +451,7 @@ cfg_server_engine_metadata_dir(const struct cfg_server *cfg, uint32_t index, cha
 	if (str_empty(cfg->control_metadata.path))
 		return -ENOENT;
 	(void)snprintf(name, sizeof(name), "daos_control/engine%u", index);
-	return give(fs_join(cfg->control_metadata.path, name), ret);
+	return give(cfg_path_below(cfg->control_metadata.path, name), ret);
 }
 
 int
@@ -454,8 +460,8 @@ cfg_server_database_dir(const struct cfg_server *cfg, char **ret)
 	const struct cfg_tier *scm = cfg->n_engines > 0 ? cfg_engine_scm(&cfg->engines[0]) : NULL;
 
 	if (!str_empty(cfg->control_metadata.path))
-		return give(fs_join(cfg->control_metadata.path, "daos_control/control_raft"), ret);
+		return give(cfg_path_below(cfg->control_metadata.path, "daos_control/control_raft"), ret);
 	if (scm == NULL || str_empty(scm->scm_mount))
 		return -ENOENT;
-	return give(fs_join(scm->scm_mount, "control_raft"), ret);
+	return give(cfg_path_below(scm->scm_mount, "control_raft"), ret);
 }

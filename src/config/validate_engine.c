@@ -480,7 +480,7 @@ derive_paths(struct cfg_server *cfg, struct cfg_engine *e)
 	else
 		r = cfg_server_engine_metadata_dir(cfg, e->index, &dir);
 	if (r == 0 && dir != NULL)
-		e->nvme_conf = fs_join(dir, "daos_nvme.conf");
+		e->nvme_conf = cfg_path_below(dir, "daos_nvme.conf");
 	free(dir);
 	return e->nvme_conf != NULL ? 0 : -ENOMEM;
 }

@@ -1,12 +1,15 @@
 /*
  * What a server without root has the helper do: SCM and control metadata are mounted, formatted and
- * examined there, with the requests of the protocol.
+ * examined there, with the requests of the protocol. The helper follows no link, so paths are
+ * resolved here, with the server's rights.
  */
 #include "by_helper.h"
 
 #include <string.h>
 
+#include "common/fs.h"
 #include "common/str.h"
+#include "path.h"
 #include "pbin/messages.h"
 #include "pbin/pbin.h"
 
@@ -45,12 +48,13 @@ static int
 format_or_check(const struct stor_host *h, const struct stor_engine *e, const char *method,
 		struct pbin_scm_format_resp *resp, struct fault *f)
 {
+	char                       path[PATH_MAX];
 	struct pbin_ramdisk        ram  = ramdisk(e);
 	struct pbin_dcpm           dcpm = {.device = e->scm_device};
 	struct pbin_scm_format_req req  = {
 	     .forwarded  = true,
 	     .force      = true, /* whether it may be destroyed was decided here */
-	     .mountpoint = e->scm_mount,
+	     .mountpoint = stor_path_resolve(e->scm_mount, path),
 	     .owner_uid  = h->uid,
 	     .owner_gid  = h->gid,
 	     .ramdisk    = e->scm_class == STOR_CLASS_RAM ? &ram : NULL,
@@ -89,13 +93,14 @@ static int
 mount_or_unmount(const struct stor_host *h, const struct stor_engine *e, const char *method,
 		 struct fault *f)
 {
+	char                      path[PATH_MAX];
 	struct pbin_ramdisk       ram = ramdisk(e);
 	struct pbin_mount_resp    resp;
 	struct pbin_scm_mount_req req = {
 	    .forwarded = true,
 	    .class     = (char *)(uintptr_t)stor_class_name(e->scm_class),
 	    .device    = e->scm_device,
-	    .target    = e->scm_mount,
+	    .target    = stor_path_resolve(e->scm_mount, path),
 	    .ramdisk   = e->scm_class == STOR_CLASS_RAM ? &ram : NULL,
 	};
 	int r = ask(h, method, &PBIN_SCM_MOUNT_REQ, &req, &PBIN_MOUNT_RESP, &resp, f);
@@ -122,15 +127,17 @@ static int
 meta_format_or_check(const struct stor_host *h, const char *method,
 		     const struct pbin_message *resp_type, void *resp, struct fault *f)
 {
+	char                        root[PATH_MAX];
+	_cleanup_(freep) char      *data = fs_join(stor_path_resolve(h->meta_path, root), "daos_control");
 	struct pbin_meta_format_req req = {
 	    .forwarded = true,
-	    .root_path = h->meta_path,
+	    .root_path = root,
 	    .device    = h->meta_device,
-	    .data_path = h->meta_dir,
+	    .data_path = data,
 	    .owner_uid = h->uid,
 	    .owner_gid = h->gid,
 	};
-	int r = 0;
+	int r = data != NULL ? 0 : -ENOMEM;
 
 	for (unsigned i = 0; r == 0 && i < h->n_engines; i++)
 		r = vec_push(&req.engine_idxs, i);
@@ -162,9 +169,13 @@ stor_helper_meta_check(const struct stor_host *h, bool *ret_needs, struct fault 
 int
 stor_helper_meta_mount(const struct stor_host *h, struct fault *f)
 {
+	char                       root[PATH_MAX];
 	struct pbin_mount_resp     resp;
 	struct pbin_meta_mount_req req = {
-	    .forwarded = true, .root_path = h->meta_path, .device = h->meta_device};
+	    .forwarded = true,
+	    .root_path = stor_path_resolve(h->meta_path, root),
+	    .device    = h->meta_device,
+	};
 	int r = ask(h, PBIN_METADATA_MOUNT, &PBIN_META_MOUNT_REQ, &req, &PBIN_MOUNT_RESP, &resp, f);
 
 	pbin_fini(&PBIN_MOUNT_RESP, &resp);

@@ -6,11 +6,11 @@
 #include <linux/magic.h>
 #include <sys/statfs.h>
 
-#include "common/fs.h"
 #include "common/safe_path.h"
 #include "common/str.h"
 #include "config/config.h"
 #include "guard_private.h"
+#include "path.h"
 
 static bool
 is_conventional(const char *dir)
@@ -39,10 +39,11 @@ written_by_root(int fd)
 static void
 match(struct stor_guard *g, const char *dir, const char *device)
 {
-	_cleanup_(freep) char *normal = str_empty(dir) ? NULL : fs_join("", dir);
-	_cleanup_(freep) char *node   = str_empty(device) ? NULL : realpath(device, NULL);
+	_cleanup_(freep) char *node = str_empty(device) ? NULL : realpath(device, NULL);
+	char                   real[PATH_MAX];
 
-	if (!str_eq(normal, g->dir))
+	/* A relative path would start at a directory that the caller chooses. */
+	if (str_empty(dir) || dir[0] != '/' || !str_eq(stor_path_resolve_trusted(dir, real), g->dir))
 		return;
 	g->dir_assigned = true;
 	if (node != NULL && str_eq(node, g->device))

@@ -7,6 +7,7 @@
 #include <linux/magic.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/statfs.h>
 
 #include "common/fs.h"
@@ -61,13 +62,12 @@ static int
 mount_approved(struct stor_guard *g, struct stor_mount_args args, bool is_new)
 {
 	_cleanup_(closep) int fd = stor_guard_open_mount_point(g);
-	char                  link[PATH_OF_FD_MAX], target[PATH_OF_FD_MAX + 2];
+	char                  link[PATH_OF_FD_MAX];
 	int                   r;
 
 	if (fd < 0)
 		return fd;
-	(void)snprintf(target, sizeof(target), "%s/.", path_of_fd(fd, link)); /* fits */
-	args.target = target;
+	args.target = path_of_fd(fd, link);
 	r           = sys->mount(sys, &args);
 	g->mounted  = r == 0;
 	return r == 0 && is_new ? give_mount(g, fd) : r;
@@ -118,7 +118,7 @@ guard_unmount(const struct stor_ops *o, const char *target)
 		return drop_root(o, parent);
 	(void)snprintf(path, sizeof(path), "%s%s", path_of_fd(parent, link), strrchr(target, '/'));
 	g->mounted = false;
-	return drop_root(o, sys->unmount(sys, path));
+	return drop_root(o, umount2(path, UMOUNT_NOFOLLOW) == 0 ? 0 : -errno);
 }
 
 static int

@@ -47,7 +47,7 @@ copy_text(const char *s, char **ret)
 	return *ret ? 0 : -ENOMEM;
 }
 
-/* A path without slashes at its end, so that it can be compared with the mount table. */
+/* A path without slashes at its end. Links stay: their file system may not be mounted yet. */
 static int
 copy_path(const char *s, char **ret)
 {

@@ -1,13 +1,14 @@
 /*
  * The mount table: /proc/self/mountinfo parsed line by line, with its octal escapes. A mount point
- * matches exactly or not at all; of several mounts stacked on one path the last line is the visible
- * one.
+ * matches exactly or not at all, once the path is resolved; of several mounts stacked on one path
+ * the last line is the visible one.
  */
 #include <stdio.h>
 #include <string.h>
 #include <sys/sysmacros.h>
 
 #include "common/str.h"
+#include "path.h"
 #include "storage_private.h"
 
 void
@@ -139,11 +140,12 @@ int
 stor_find_mount(const struct stor_host *h, const char *target, struct stor_mount *ret)
 {
 	_cleanup_(freep) char *text = NULL;
-	int                    r    = h->ops->read_mounts(h->ops, &text);
+	char                   real[PATH_MAX];
+	int                    r = h->ops->read_mounts(h->ops, &text);
 
 	if (r < 0)
 		return r;
-	return stor_mountinfo_find(text, target, ret) ? 0 : -ENOENT;
+	return stor_mountinfo_find(text, stor_path_resolve(target, real), ret) ? 0 : -ENOENT;
 }
 
 int
@@ -151,10 +153,13 @@ stor_find_mount_of_dev(const struct stor_host *h, dev_t dev, const char *except,
 		       struct stor_mount *ret)
 {
 	_cleanup_(freep) char *text = NULL;
-	int                    r    = h->ops->read_mounts(h->ops, &text);
+	char                   real[PATH_MAX];
+	int                    r = h->ops->read_mounts(h->ops, &text);
 
 	if (r < 0)
 		return r;
+	if (except != NULL)
+		except = stor_path_resolve(except, real);
 	return stor_mountinfo_find_dev(text, dev, except, ret) ? 0 : -ENOENT;
 }
 

@@ -22,6 +22,7 @@
 #include "common/spawn_unblocked.h"
 #include "common/str.h"
 #include "ops.h"
+#include "path.h"
 #include "pbin/pbin.h"
 #include "storage/checked_call.h"
 
@@ -52,7 +53,9 @@ is_write_protected(const char *device)
 static int
 sys_mount(const struct stor_ops *o, const struct stor_mount_args *args)
 {
-	struct libmnt_context *cxt = mnt_new_context();
+	/* The dot makes every mount interface of the kernel follow a link at the end. */
+	_cleanup_(freep) char *target = str_format("%s/.", args->target);
+	struct libmnt_context *cxt    = target != NULL ? mnt_new_context() : NULL;
 	int                    r;
 
 	if (cxt == NULL)
@@ -63,7 +66,7 @@ sys_mount(const struct stor_ops *o, const struct stor_mount_args *args)
 	(void)mnt_context_enable_rwonly_mount(cxt, 1); /* no second attempt with "ro" */
 	r = mnt_context_set_source(cxt, args->source);
 	if (r == 0)
-		r = mnt_context_set_target(cxt, args->target);
+		r = mnt_context_set_target(cxt, target);
 	if (r == 0)
 		r = mnt_context_set_fstype(cxt, args->fstype);
 	if (r == 0)
@@ -84,7 +87,9 @@ sys_mount(const struct stor_ops *o, const struct stor_mount_args *args)
 static int
 sys_unmount(const struct stor_ops *o, const char *target)
 {
-	return umount2(target, UMOUNT_NOFOLLOW) == 0 ? 0 : -errno;
+	char real[PATH_MAX];
+
+	return umount2(stor_path_resolve(target, real), UMOUNT_NOFOLLOW) == 0 ? 0 : -errno;
 }
 
 static int

@@ -44,6 +44,8 @@ without_iommu() {
 }
 
 @test "a ramdisk is mounted, formatted and found again by a server without root" {
+	ln -s . "$H/here"
+	config_set "s|$H/scm0|$H//here/log/../scm0/|"
 	start_as_nobody
 	wait_until 20 await_format
 	dmg storage format

@@ -100,6 +100,14 @@ metadata() { ask "Metadata$1" "\"RootPath\":\"$2\",\"Device\":\"${3:-}\",\"DataP
 	chown root "$M/server.yml"
 	refused refuses format_ram /mnt/system/scm2
 	format_ram /mnt/system/scm
+
+	# A link counts only where the user cannot replace it.
+	ln -s /mnt/system "$M/own/link"
+	ln -s system "$M/link"
+	echo 'engines: [{storage: [{class: ram, scm_mount: /mnt/own/link/scm2}]}]' >"$M/server.yml"
+	refused refuses format_ram /mnt/system/scm2
+	sed -i 's|own/link|link|' "$M/server.yml"
+	format_ram /mnt/system/scm2
 }
 
 @test "a device with other data is neither mounted nor formatted" {

@@ -169,6 +169,11 @@ test_directories(void **state)
 	assert_int_equal(cfg_server_database_dir(cfg, &path), 0);
 	assert_string_equal(path, "/mnt/daos0/control_raft");
 	free(path);
+	cfg->control_metadata.path = strdup("/link/../md");
+	assert_int_equal(cfg_server_database_dir(cfg, &path), 0);
+	assert_string_equal(path, "/link/../md/daos_control/control_raft");
+	free(path);
+	free(cfg->control_metadata.path);
 	cfg->control_metadata.path = strdup("/md");
 	assert_int_equal(cfg_server_database_dir(cfg, &path), 0);
 	assert_string_equal(path, "/md/daos_control/control_raft");

@@ -150,6 +150,45 @@ a_tmpfs_has_the_configured_options(void **state)
 }
 
 static void
+respell(struct fix *x, char **path, const char *name)
+{
+	free(*path);
+	*path = fix_path(x, name);
+}
+
+static void
+a_ramdisk_is_mounted_once_however_its_path_is_written(void **state)
+{
+	static const char *const names[] = {"/scm0",        "./scm0/.", "new/../scm0", "here/scm0/",
+					    "deep/../../scm0", "link"};
+
+	NEED_MOUNTS();
+	for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+		struct fix          x;
+		struct stor_engine *e;
+		struct stor_need    need;
+		struct stor_mount   m;
+
+		real_init(&x);
+		assert_int_equal(chdir(x.dir), 0);
+		assert_int_equal(fs_mkdir_all("a/b", 0700) ?: mkdir("scm0", 0700), 0);
+		assert_int_equal(symlink(x.dir, "here") ?: symlink("a/b", "deep"), 0);
+		assert_int_equal(symlink("here/scm0", "link") ?: chdir("/"), 0);
+		e                 = fix_engine(&x, STOR_CLASS_RAM);
+		e->scm_size_bytes = GIB;
+		respell(&x, &e->scm_mount, names[i]);
+		assert_all_well(&x, &plain_req);
+		assert_int_equal(stor_engine_check(&x.host, 0, &need, NULL), 0);
+		assert_false(need.scm);
+		assert_all_well(&x, &force_req);
+		assert_int_equal(stor_engine_unmount(&x.host, 0, NULL), 0);
+		respell(&x, &e->scm_mount, "scm0");
+		assert_int_equal(stor_find_mount(&x.host, e->scm_mount, &m), -ENOENT);
+		real_fini(&x);
+	}
+}
+
+static void
 a_larger_ramdisk_is_reported(void **state)
 {
 	struct fix          x;
@@ -336,6 +375,7 @@ control_metadata_on_a_device(void **state)
 		skip();
 	}
 	fix_metadata(&x);
+	respell(&x, &x.host.meta_path, "/./meta");
 	x.host.meta_device = strdup(dev.path);
 	e                  = fix_engine(&x, STOR_CLASS_RAM);
 	e->scm_size_bytes  = GIB;
@@ -477,6 +517,7 @@ main(void)
 	    cmocka_unit_test(a_failing_program_says_why),
 	    cmocka_unit_test(a_failed_allocation_gives_space_back),
 	    cmocka_unit_test(a_tmpfs_has_the_configured_options),
+	    cmocka_unit_test(a_ramdisk_is_mounted_once_however_its_path_is_written),
 	    cmocka_unit_test(a_larger_ramdisk_is_reported),
 	    cmocka_unit_test(killed_at_every_step_a_real_ramdisk_recovers),
 	    cmocka_unit_test(a_busy_ramdisk_is_not_lost),
