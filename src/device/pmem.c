@@ -28,13 +28,18 @@ dev_pmem_is_managed(struct ndctl_dimm *d)
 }
 
 int
+dev_pmem_module_socket(struct ndctl_dimm *d)
+{
+	return (int)(ndctl_dimm_get_handle(d) >> 12 & 0xf);
+}
+
+int
 dev_pmem_region_socket(struct ndctl_region *r)
 {
 	struct ndctl_dimm *d = ndctl_region_get_first_dimm(r);
 
 	/* with sub-NUMA clustering a socket has several nodes, so the modules decide */
-	return d != NULL ? (int)(ndctl_dimm_get_handle(d) >> 12 & 0xf)
-			 : MAX(ndctl_region_get_numa_node(r), 0);
+	return d != NULL ? dev_pmem_module_socket(d) : MAX(ndctl_region_get_numa_node(r), 0);
 }
 
 bool
@@ -52,9 +57,7 @@ count_modules_on(struct ndctl_region *r)
 
 	ndctl_dimm_foreach(ndctl_region_get_bus(r), d)
 	{
-		unsigned socket = ndctl_dimm_get_handle(d) >> 12 & 0xf;
-
-		n += (int)socket == dev_pmem_region_socket(r);
+		n += dev_pmem_module_socket(d) == dev_pmem_region_socket(r);
 	}
 	return n;
 }
@@ -64,7 +67,8 @@ module_health(struct ndctl_dimm *d)
 {
 	struct ndctl_cmd *cmd    = ndctl_dimm_cmd_new_smart(d);
 	unsigned          health = 0;
-	bool              known  = cmd != NULL && ndctl_cmd_submit(cmd) >= 0;
+	bool              known  = cmd != NULL && ndctl_cmd_submit(cmd) >= 0 &&
+		     (ndctl_cmd_smart_get_flags(cmd) & ND_SMART_HEALTH_VALID) != 0;
 
 	if (known)
 		health = ndctl_cmd_smart_get_health(cmd);
@@ -72,7 +76,9 @@ module_health(struct ndctl_dimm *d)
 		ndctl_cmd_unref(cmd);
 	if (!known)
 		return "Unknown";
-	return (health & HEALTH_BAD) != 0 ? "Unhealthy" : "Healthy";
+	if ((health & HEALTH_BAD) != 0)
+		return "Unhealthy";
+	return (health & ND_SMART_NON_CRITICAL_HEALTH) != 0 ? "Noncritical" : "Healthy";
 }
 
 void
@@ -103,9 +109,9 @@ dev_pmem_region_describe(struct ndctl_region *r, struct pmem_region *ret)
 
 /* ---- modules ---- */
 
-/* The parts of all regions that a module holds. */
+/* The parts of all regions that a module holds, else the size that the firmware gives. 0: unknown. */
 static uint64_t
-module_capacity(struct ndctl_bus *bus, struct ndctl_dimm *d)
+module_capacity(const struct dev_env *env, struct ndctl_bus *bus, struct ndctl_dimm *d)
 {
 	struct ndctl_region  *r;
 	struct ndctl_mapping *m;
@@ -119,7 +125,7 @@ module_capacity(struct ndctl_bus *bus, struct ndctl_dimm *d)
 				bytes += ndctl_mapping_get_length(m);
 		}
 	}
-	return bytes;
+	return bytes > 0 ? bytes : dev_smbios_size(env, ndctl_dimm_get_phys_id(d));
 }
 
 static int
@@ -140,7 +146,7 @@ add_module(const struct dev_env *env, struct ndctl_bus *bus, struct ndctl_dimm *
 	    .controller_id     = handle >> 8 & 0xf,
 	    .socket_id         = handle >> 12 & 0xf,
 	    .physical_id       = ndctl_dimm_get_phys_id(d),
-	    .capacity          = (int64_t)module_capacity(bus, d),
+	    .capacity          = (int64_t)module_capacity(env, bus, d),
 	    .uid               = strdup(uid ? uid : ndctl_dimm_get_devname(d)),
 	    .part_number       = dev_smbios_part_number(env, ndctl_dimm_get_phys_id(d)),
 	    .firmware_revision = dev_pmem_firmware_revision(d),
@@ -201,25 +207,33 @@ add_namespace(struct ndctl_namespace *ns, struct pbin_scm_scan_resp *resp)
 }
 
 int
-dev_pmem_namespaces_read(struct ndctl_ctx *ctx, const struct pbin_opt_int *socket,
-			 struct pbin_scm_scan_resp *resp)
+dev_pmem_namespaces_read(struct ndctl_region *region, struct pbin_scm_scan_resp *resp)
 {
-	struct ndctl_bus       *bus;
-	struct ndctl_region    *region;
 	struct ndctl_namespace *ns;
 	int                     r = 0;
+
+	ndctl_namespace_foreach(region, ns)
+	{
+		if (r == 0 && ndctl_namespace_is_active(ns))
+			r = add_namespace(ns, resp);
+	}
+	return r;
+}
+
+static int
+read_namespaces(struct ndctl_ctx *ctx, const struct pbin_opt_int *socket,
+		struct pbin_scm_scan_resp *resp)
+{
+	struct ndctl_bus    *bus;
+	struct ndctl_region *region;
+	int                  r = 0;
 
 	ndctl_bus_foreach(ctx, bus)
 	{
 		ndctl_region_foreach(bus, region)
 		{
-			if (!dev_pmem_region_wanted(region, socket))
-				continue;
-			ndctl_namespace_foreach(region, ns)
-			{
-				if (r == 0 && ndctl_namespace_is_active(ns))
-					r = add_namespace(ns, resp);
-			}
+			if (r == 0 && dev_pmem_region_wanted(region, socket))
+				r = dev_pmem_namespaces_read(region, resp);
 		}
 	}
 	return r;
@@ -236,7 +250,7 @@ dev_pmem_scan(const struct dev_env *env, const struct pbin_scm_scan_req *req,
 		return fault_plain(f, r, "cannot look for persistent memory: %s", strerror(-r));
 	r = read_modules(env, ctx, &req->socket_id, resp);
 	if (r == 0 && resp->modules.n > 0)
-		r = dev_pmem_namespaces_read(ctx, &req->socket_id, resp);
+		r = read_namespaces(ctx, &req->socket_id, resp);
 	ndctl_unref(ctx);
 	return r;
 }

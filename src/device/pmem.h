@@ -15,11 +15,11 @@ bool dev_pmem_is_managed(struct ndctl_dimm *d);
 char *dev_pmem_firmware_revision(struct ndctl_dimm *d);
 /* Whether a region is persistent memory on the chosen socket (none set: any). */
 bool dev_pmem_region_wanted(struct ndctl_region *r, const struct pbin_opt_int *socket);
+int  dev_pmem_module_socket(struct ndctl_dimm *d);
 int  dev_pmem_region_socket(struct ndctl_region *r);
 void dev_pmem_region_describe(struct ndctl_region *r, struct pmem_region *ret);
 /* Appends the namespaces that hold something. */
-int dev_pmem_namespaces_read(struct ndctl_ctx *ctx, const struct pbin_opt_int *socket,
-			     struct pbin_scm_scan_resp *resp);
+int dev_pmem_namespaces_read(struct ndctl_region *region, struct pbin_scm_scan_resp *resp);
 
 /* Makes an fsdax namespace; returns 0 or a negative errno. */
 int dev_pmem_namespace_create(struct ndctl_region *r, uint64_t size_bytes);

@@ -14,7 +14,8 @@
 #include "pmem.h"
 #include "sysfs.h"
 
-#define ALIGN (2 * MIB)
+#define ALIGN       (2 * MIB)
+#define SOCKETS_MAX 16 /* a handle has four bits for it */
 
 struct work {
 	const struct dev_env              *env;
@@ -26,6 +27,14 @@ struct work {
 	size_t                             n_modules;
 	struct dev_claim                   claim; /* the namespaces that a reset removes */
 };
+
+/* A region without modules is emulated, or is a second view of the memory of another region. */
+static bool
+is_selected(const struct work *w, struct ndctl_region *region)
+{
+	return ndctl_region_get_mappings(region) > 0 &&
+	       dev_pmem_region_wanted(region, &w->req->socket_id);
+}
 
 /* ---- namespaces ---- */
 
@@ -159,7 +168,7 @@ each_region(const struct work *w, int (*fn)(struct ndctl_region *, unsigned), st
 		{
 			int r;
 
-			if (!dev_pmem_region_wanted(region, &w->req->socket_id))
+			if (!is_selected(w, region))
 				continue;
 			r = fn(region, (unsigned)w->req->namespaces_per_socket);
 			if (r != 0)
@@ -244,7 +253,7 @@ each_active_namespace(struct work *w,
 	{
 		ndctl_region_foreach(bus, region)
 		{
-			if (!dev_pmem_region_wanted(region, &w->req->socket_id))
+			if (!is_selected(w, region))
 				continue;
 			ndctl_namespace_foreach(region, ns)
 			{
@@ -276,7 +285,7 @@ ndctl_region_foreach(bus, region)
 {
 	struct pmem_region one;
 
-	if (r < 0 || !dev_pmem_region_wanted(region, &w->req->socket_id))
+	if (r < 0 || !is_selected(w, region))
 		continue;
 	dev_pmem_region_describe(region, &one);
 	r = vec_push(&w->regions, one);
@@ -286,6 +295,88 @@ ndctl_region_foreach(bus, region)
 if (w->n_modules == 0)
 	w->resp->socket->state = PBIN_SCM_NO_MODULES;
 return r;
+}
+
+static bool
+lacks_region(const struct work *w, int socket)
+{
+	vec_foreach (&w->regions, region) {
+		if (region->socket == socket)
+			return false;
+	}
+	return !w->req->socket_id.set || w->req->socket_id.value == socket;
+}
+
+/* A module on a selected socket that has no region, or NULL. `socket` -1: on any such socket. */
+static struct ndctl_dimm *
+find_without_region(const struct work *w, int socket, bool failed_to_map)
+{
+	struct ndctl_bus  *bus;
+	struct ndctl_dimm *d;
+
+	ndctl_bus_foreach(w->ctx, bus)
+	{
+		ndctl_dimm_foreach(bus, d)
+		{
+			int own = dev_pmem_module_socket(d);
+
+			if ((socket < 0 || socket == own) && lacks_region(w, own) &&
+			    (!failed_to_map || ndctl_dimm_failed_map(d)))
+				return d;
+		}
+	}
+	return NULL;
+}
+
+static struct ndctl_dimm *
+find_unmapped(const struct work *w)
+{
+	return find_without_region(w, -1, true);
+}
+
+static int
+list_bare_sockets(const struct work *w)
+{
+	int r = 0;
+
+	for (int socket = 0; r == 0 && socket < SOCKETS_MAX; socket++)
+		if (find_without_region(w, socket, false) != NULL)
+			r = vec_push(&w->resp->bare_sockets, socket);
+	return r;
+}
+
+static int
+refuse_unmapped(struct ndctl_dimm *d, struct fault *f)
+{
+	int socket = dev_pmem_module_socket(d);
+	int r      = fault_set(f, FAULT_SCM_BAD_REGION,
+			       "PMem region on socket %d is unhealthy: the firmware could not map module %s",
+			       socket, ndctl_dimm_get_unique_id(d) ?: ndctl_dimm_get_devname(d));
+
+	fault_resolve(f,
+		      "check the modules of socket %d (ipmctl show -dimm) and reboot. If their data "
+		      "may be lost, run daos_server scm reset --socket %d and reboot. To prepare "
+		      "only another socket, give it with --socket",
+		      socket, socket);
+	return r;
+}
+
+static int
+read_namespaces(const struct work *w, struct pbin_scm_scan_resp *found)
+{
+	struct ndctl_bus    *bus;
+	struct ndctl_region *region;
+	int                  r = 0;
+
+	ndctl_bus_foreach(w->ctx, bus)
+	{
+		ndctl_region_foreach(bus, region)
+		{
+			if (r == 0 && is_selected(w, region))
+				r = dev_pmem_namespaces_read(region, found);
+		}
+	}
+	return r;
 }
 
 /* libndctl keeps what it read: after a change everything is read anew. */
@@ -303,9 +394,12 @@ reread(struct work *w)
 static int
 reset(struct work *w, struct fault *f)
 {
-	int64_t state = w->resp->socket->state;
-	int     r     = each_active_namespace(w, claim_namespace, f);
+	struct pbin_scm_socket *socket = w->resp->socket;
+	int                     r      = each_active_namespace(w, claim_namespace, f);
 
+	/* The modules have a region that the kernel cannot see. Only a new goal removes it. */
+	if (socket->state == PBIN_SCM_NO_REGIONS && find_unmapped(w) != NULL)
+		socket->state = PBIN_SCM_NOT_HEALTHY;
 	if (r < 0)
 		fault_wrap(f, "nothing was changed");
 	if (r == 0 && w->managed)
@@ -313,7 +407,7 @@ reset(struct work *w, struct fault *f)
 	if (r == 0)
 		r = each_active_namespace(w, disable_namespace, f);
 	dev_claim_release(&w->claim);
-	if (r < 0 || state == PBIN_SCM_NO_REGIONS)
+	if (r < 0 || socket->state == PBIN_SCM_NO_REGIONS)
 		return r;
 	r = each_region(w, clear_region, f);
 	if (r < 0)
@@ -350,7 +444,8 @@ static int
 prepare(struct work *w, struct fault *f)
 {
 	struct pbin_scm_scan_resp found = {0};
-	int                       r     = dev_pmem_state_check(w->resp->socket, f);
+	struct ndctl_dimm        *unmapped = find_unmapped(w);
+	int r = unmapped ? refuse_unmapped(unmapped, f) : dev_pmem_state_check(w->resp->socket, f);
 
 	if (r == 0 && w->managed)
 		r = dev_ipmctl_goal(w->env, &w->req->socket_id, false, f);
@@ -364,7 +459,7 @@ prepare(struct work *w, struct fault *f)
 			r = reread(w);
 	}
 	if (r == 0)
-		r = dev_pmem_namespaces_read(w->ctx, &w->req->socket_id, &found);
+		r = list_bare_sockets(w) ?: read_namespaces(w, &found);
 	if (r == 0)
 		r = dev_pmem_check_dax(w->env, &found, f);
 	w->resp->namespaces.v   = found.namespaces.v;

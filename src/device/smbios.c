@@ -12,7 +12,13 @@
 /* A record of type 17, "memory device" (SMBIOS 2.3 and later): numbers first, then its strings, each with a zero behind it. */
 #define LENGTH_AT      0x01
 #define HANDLE_AT      0x02
+#define SIZE_AT        0x0c
+#define LARGE_SIZE_AT  0x1c /* in MiB, if the size is SIZE_LARGE */
 #define PART_NUMBER_AT 0x1a /* which of its strings */
+
+#define SIZE_LARGE   0x7fff
+#define SIZE_IN_KIB  0x8000
+#define SIZE_UNKNOWN 0xffff
 
 #define RECORD_MAX  4096
 #define MODULES_MAX 1024
@@ -44,22 +50,51 @@ part_number(const uint8_t *record, size_t len)
 	return strndup(text, n);
 }
 
-char *
-dev_smbios_part_number(const struct dev_env *env, uint16_t handle)
+static unsigned
+word_at(const uint8_t *record, size_t at)
+{
+	return record[at] | (unsigned)record[at + 1] << 8;
+}
+
+/* In fresh memory; NULL when the module has none. */
+static char *
+read_record(const struct dev_env *env, uint16_t handle, size_t *ret_len)
 {
 	for (unsigned i = 0; i < MODULES_MAX; i++) {
 		_cleanup_(freep) char *text = NULL;
-		const uint8_t         *record;
 		char                   path[SYSFS_PATH_MAX];
-		size_t                 len;
 
 		(void)dev_sysfs_path(env, path, "/sys/firmware/dmi/entries/17-%u/raw", i);
-		if (fs_read_file(path, RECORD_MAX, &text, &len) < 0)
+		if (fs_read_file(path, RECORD_MAX, &text, ret_len) < 0)
 			break; /* there are no more */
-		record = (const uint8_t *)text;
-		if (len > HANDLE_AT + 1 &&
-		    (record[HANDLE_AT] | record[HANDLE_AT + 1] << 8) == handle)
-			return part_number(record, len);
+		if (*ret_len > HANDLE_AT + 1 && word_at((const uint8_t *)text, HANDLE_AT) == handle)
+			return TAKE_PTR(text);
 	}
-	return strdup("");
+	return NULL;
+}
+
+char *
+dev_smbios_part_number(const struct dev_env *env, uint16_t handle)
+{
+	size_t                 len  = 0;
+	_cleanup_(freep) char *text = read_record(env, handle, &len);
+
+	return text != NULL ? part_number((const uint8_t *)text, len) : strdup("");
+}
+
+uint64_t
+dev_smbios_size(const struct dev_env *env, uint16_t handle)
+{
+	size_t                 len    = 0;
+	_cleanup_(freep) char *text   = read_record(env, handle, &len);
+	const uint8_t         *record = (const uint8_t *)text;
+	unsigned               size;
+
+	len  = record != NULL ? MIN(len, (size_t)record[LENGTH_AT]) : 0;
+	size = len >= SIZE_AT + 2 ? word_at(record, SIZE_AT) : SIZE_UNKNOWN;
+	if (size == SIZE_UNKNOWN || (size == SIZE_LARGE && len < LARGE_SIZE_AT + 4))
+		return 0;
+	if (size == SIZE_LARGE)
+		return (word_at(record, LARGE_SIZE_AT) | word_at(record, LARGE_SIZE_AT + 2) << 16) * MIB;
+	return (size & SIZE_IN_KIB) != 0 ? (size - SIZE_IN_KIB) * KIB : size * MIB;
 }

@@ -175,6 +175,7 @@ static const struct pbin_field scm_prepare_resp_fields[] = {
     NESTED(PBIN_PTR, pbin_scm_prepare_resp, socket, "Socket", socket),
     FIELD(PBIN_BOOL, pbin_scm_prepare_resp, reboot_required, "RebootRequired"),
     NESTED(PBIN_LIST_0, pbin_scm_prepare_resp, namespaces, "Namespaces", namespace),
+    FIELD(PBIN_INTS, pbin_scm_prepare_resp, bare_sockets, "SocketsWithoutRegion"),
 };
 const struct pbin_message PBIN_SCM_PREPARE_RESP =
     MESSAGE(pbin_scm_prepare_resp, "answer to an SCM prepare", scm_prepare_resp_fields);

@@ -181,6 +181,7 @@ struct pbin_scm_prepare_resp {
 	struct pbin_scm_socket *socket;
 	bool                    reboot_required;
 	VEC(struct pbin_scm_namespace) namespaces;
+	VEC(int64_t) bare_sockets; /* with modules but no region; upstream's helper sends none */
 };
 
 /* ---- NVMe ---- */

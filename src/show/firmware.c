@@ -235,7 +235,8 @@ add_device_line(const struct daosctl_firmware *d, const struct kind *k, struct s
 	}
 	escape_addf(
 	    out, "UID:%s PhysicalID:%u Capacity:%s Location:(socket:%u memctrlr:%u chan:%u pos:%u)",
-	    m->uid, m->physical_id, size_format_iec(m->capacity_bytes, size), m->socket,
+	    m->uid, m->physical_id,
+	    m->capacity_bytes > 0 ? size_format_iec(m->capacity_bytes, size) : "unknown", m->socket,
 	    m->controller, m->channel, m->channel_slot);
 	if (!str_empty(m->health))
 		escape_addf(out, " Health:%s", m->health);

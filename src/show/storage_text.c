@@ -58,9 +58,13 @@ scm_summary(const struct daosctl_storage *s, struct strbuf *out)
 	uint64_t sum = 0;
 
 	if (s->n_scm_namespaces == 0) {
-		for (size_t i = 0; i < s->n_scm_modules; i++)
+		bool known = true;
+
+		for (size_t i = 0; i < s->n_scm_modules; i++) {
 			sum += s->scm_modules[i].capacity_bytes;
-		escape_addf(out, "%s (", size_format_iec(sum, size));
+			known = known && s->scm_modules[i].capacity_bytes > 0;
+		}
+		escape_addf(out, "%s (", known ? size_format_iec(sum, size) : "unknown");
 		show_count(out, s->n_scm_modules, "module");
 	} else {
 		for (size_t i = 0; i < s->n_scm_namespaces; i++)
@@ -179,7 +183,9 @@ show_scm_modules(const struct daosctl_storage *s, struct strbuf *out)
 		cli_table_cell(t, 2, "%u", m->controller);
 		cli_table_cell(t, 3, "%u", m->channel);
 		cli_table_cell(t, 4, "%u", m->channel_slot);
-		cli_table_cell(t, 5, "%s", size_format_iec(m->capacity_bytes, size));
+		cli_table_cell(t, 5, "%s",
+			       m->capacity_bytes > 0 ? size_format_iec(m->capacity_bytes, size)
+						     : "unknown");
 		cli_table_cell(t, 6, "%s", m->uid);
 		cli_table_cell(t, 7, "%s", m->part_number);
 		cli_table_cell(t, 8, "%s", m->health);

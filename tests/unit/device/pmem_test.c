@@ -6,7 +6,7 @@
 #include "fixture.h"
 
 static char     object, finish_query; /* their addresses stand for libndctl's opaque objects */
-static unsigned busy_polls;
+static unsigned busy_polls, smart_flags, smart_health;
 static enum ND_FW_STATUS verdict;
 
 #define MOCK(type, name, result, ...)                                                              \
@@ -28,7 +28,9 @@ MOCK(struct ndctl_dimm *, dimm_get_next, NULL, struct ndctl_dimm *dimm)
 MOCK(unsigned, dimm_get_handle, 0x1001, struct ndctl_dimm *dimm)
 MOCK(unsigned short, dimm_get_phys_id, 1, struct ndctl_dimm *dimm)
 MOCK(const char *, dimm_get_unique_id, "8089-a2-1", struct ndctl_dimm *dimm)
-MOCK(struct ndctl_cmd *, dimm_cmd_new_smart, NULL, struct ndctl_dimm *dimm)
+MOCK_NEW(cmd, dimm_cmd_new_smart, struct ndctl_dimm *dimm)
+MOCK(unsigned, cmd_smart_get_flags, smart_flags, struct ndctl_cmd *cmd)
+MOCK(unsigned, cmd_smart_get_health, smart_health, struct ndctl_cmd *cmd)
 MOCK_NEW(cmd, dimm_cmd_new_fw_get_info, struct ndctl_dimm *dimm)
 MOCK_NEW(cmd, dimm_cmd_new_fw_start_update, struct ndctl_dimm *dimm)
 MOCK_NEW(cmd, dimm_cmd_new_fw_send, struct ndctl_cmd *start, unsigned at, unsigned len, void *data)
@@ -92,12 +94,41 @@ a_region_is_on_the_socket_of_its_modules(void **state)
 	assert_int_equal(dev_pmem_region_socket((void *)&object), 1);
 }
 
+static void
+only_a_module_without_a_warning_is_healthy(void **state)
+{
+	static const struct {
+		unsigned    flags, health;
+		const char *want;
+	} rows[] = {
+	    {ND_SMART_HEALTH_VALID, 0, "Healthy"},
+	    {ND_SMART_HEALTH_VALID, ND_SMART_NON_CRITICAL_HEALTH, "Noncritical"},
+	    {ND_SMART_HEALTH_VALID, ND_SMART_CRITICAL_HEALTH, "Unhealthy"},
+	    {0, 0, "Unknown"},
+	};
+	struct machine m;
+
+	mac_init(&m);
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		struct pbin_scm_scan_req  req  = {0};
+		struct pbin_scm_scan_resp resp = {0};
+
+		smart_flags  = rows[i].flags;
+		smart_health = rows[i].health;
+		assert_int_equal(dev_pmem_scan(&m.env, &req, &resp, NULL), 0);
+		assert_string_equal(resp.modules.v[0].health_state, rows[i].want);
+		pbin_fini(&PBIN_SCM_SCAN_RESP, &resp);
+	}
+	mac_fini(&m);
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(an_update_waits_for_the_verification),
 	    cmocka_unit_test(a_revision_matches_with_and_without_dots),
+	    cmocka_unit_test(only_a_module_without_a_warning_is_healthy),
 	    cmocka_unit_test(a_region_is_on_the_socket_of_its_modules),
 	};
 
