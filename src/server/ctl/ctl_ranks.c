@@ -151,6 +151,8 @@ judge(struct rank_row *row)
 			       har_instance_last_error(row->i));
 		row_set(row, true, SYS_MEMBER_ERRORED, msg);
 	}
+	if (!row->done && state == HAR_STATE_STOPPED && op->s->host->stopping)
+		row_set(row, true, SYS_MEMBER_ERRORED, "its server is shutting down");
 	if (state == HAR_STATE_AWAIT_FORMAT && op->kind == START)
 		row_set(row, true, SYS_MEMBER_ERRORED,
 			"system start: rank failed to start: its storage needs a format");
@@ -205,6 +207,16 @@ deadline(struct loop_timer *t, void *arg)
 	op_release(op);
 }
 
+/* A shutdown closes the connection. The timer would keep the process until the deadline. */
+static void
+cancelled(void *arg)
+{
+	struct ranks_op *op = arg;
+
+	if (op->s->host->stopping)
+		op_fail(op, -ESHUTDOWN, NULL);
+}
+
 /* ---- making one ---- */
 
 static int
@@ -251,6 +263,7 @@ op_new(struct srv_ctl *s, struct rpc_call *call, const Ctl__RanksReq *req, enum 
 			r = loop_timer_new(s->loop, deadline, op, &op->timer);
 		if (r == 0) {
 			loop_timer_start(op->timer, srv_call_time_ms(call), 0);
+			rpc_call_on_cancel(call, cancelled, op);
 			return op;
 		}
 		op_fail(op, r, &f);
