@@ -43,7 +43,8 @@ match(struct stor_guard *g, const char *dir, const char *device)
 	char                   real[PATH_MAX];
 
 	/* A relative path would start at a directory that the caller chooses. */
-	if (str_empty(dir) || dir[0] != '/' || !str_eq(stor_path_resolve_trusted(dir, real), g->dir))
+	if (str_empty(dir) || dir[0] != '/' ||
+	    !str_eq(stor_path_resolve_trusted(dir, real), g->dir))
 		return;
 	g->dir_assigned = true;
 	if (node != NULL && str_eq(node, g->device))

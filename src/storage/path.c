@@ -105,8 +105,8 @@ stor_path_is_within(const char *path, const char *dir)
 {
 	char real_path[PATH_MAX], real_dir[PATH_MAX];
 
-	return starts_with_dir(path, dir) ||
-	       starts_with_dir(stor_path_resolve(path, real_path), stor_path_resolve(dir, real_dir));
+	return starts_with_dir(path, dir) || starts_with_dir(stor_path_resolve(path, real_path),
+							     stor_path_resolve(dir, real_dir));
 }
 
 bool

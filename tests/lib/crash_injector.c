@@ -23,8 +23,8 @@
 #include <unistd.h>
 
 static _Atomic pthread_t io_thread;
-static pid_t server_pid;
-static char *heap_start;
+static pid_t             server_pid;
+static char             *heap_start;
 static int *volatile nowhere;
 static volatile int forever = 1;
 
@@ -91,12 +91,8 @@ maybe_fail(const char *place)
 	static const struct {
 		const char *name;
 		void (*run)(void);
-	} failures[]        = {{"fault", fault},
-			       {"overflow", overflow},
-			       {"heap", destroy_heap},
-			       {"spin", spin},
-			       {"term", terminate},
-			       {"block", block}};
+	} failures[]        = {{"fault", fault}, {"overflow", overflow}, {"heap", destroy_heap},
+			       {"spin", spin},   {"term", terminate},    {"block", block}};
 	const char *trigger = getenv("CRASH_TRIGGER");
 	char        path[PATH_MAX];
 

@@ -9,7 +9,7 @@ struct ds_image {
 	VEC(char *) argv; /* ends with NULL */
 	/* Without --auto-format: the other hosts do not start over, and wait for a format. */
 	VEC(char *) argv_after_erase;
-	char *cmdline;    /* holds the strings of argv */
+	char *cmdline; /* holds the strings of argv */
 };
 
 /* *image must be zeroed. Call ds_image_fini() also on failure. */

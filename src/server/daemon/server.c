@@ -170,7 +170,7 @@ on_stop_signal(struct loop_fd *w, int fd, int events, int error, void *arg)
 
 	log_debug("caught a stop signal");
 	(void)loop_fd_want(w, 0); /* the signal stays pending */
-	s->again = false; /* also right after an erase */
+	s->again = false;         /* also right after an erase */
 	srv_shutdown(s, 0, NULL);
 }
 
@@ -297,9 +297,9 @@ on_raft_link(int fd, uint64_t id, const char *address, const char *peer_ip, void
 static int
 load_certificates(struct srv_server *s, struct fault *f)
 {
-	const struct cfg_transport *t  = &s->host.cfg->transport_config;
-	_cleanup_(closep) int       fd = s->opts.resume != NULL ? inherit_claim(SRV_FD_TLS) : -ENOENT;
-	int                         r  = 0;
+	const struct cfg_transport *t = &s->host.cfg->transport_config;
+	_cleanup_(closep) int fd = s->opts.resume != NULL ? inherit_claim(SRV_FD_TLS) : -ENOENT;
+	int                   r  = 0;
 
 	if (fd < 0 || sec_tls_load_snapshot(t, fd, &s->tls, &(struct fault)FAULT_INIT) < 0)
 		r = sec_tls_load(t, SEC_ROLE_SERVER, &s->tls, f);
@@ -358,10 +358,10 @@ open_local(struct srv_server *s, struct fault *f)
 	_cleanup_(freep) char  *socket = str_format("%s/" SRV_SOCKET_NAME, s->host.cfg->socket_dir);
 	struct drpc_server_opts drpc   = {.path = socket};
 	struct stor_host_opts   stor   = {
-		.cfg      = s->host.cfg,
-		.hostname = s->host.hostname,
-		.uid      = geteuid(),
-		.gid      = getegid(),
+		.cfg       = s->host.cfg,
+		.hostname  = s->host.hostname,
+		.uid       = geteuid(),
+		.gid       = getegid(),
 		.is_server = true,
         };
 	int fd, r;
@@ -545,12 +545,12 @@ take_down(struct srv_server *s)
 	s->checkpoint = srv_checkpoint_free(s->checkpoint);
 	srv_reexec_stop(s->reexec);
 	srv_modules_detach(&s->modules);
-	s->client = ctl_client_free(s->client);
-	s->drpc   = drpc_server_free(s->drpc, true);
-	s->rpc    = rpc_server_free(s->rpc);
-	s->io     = rpc_io_free(s->io);
-	s->hangup = loop_signal_free(s->hangup);
-	s->stop_watch = loop_fd_free(s->stop_watch);
+	s->client         = ctl_client_free(s->client);
+	s->drpc           = drpc_server_free(s->drpc, true);
+	s->rpc            = rpc_server_free(s->rpc);
+	s->io             = rpc_io_free(s->io);
+	s->hangup         = loop_signal_free(s->hangup);
+	s->stop_watch     = loop_fd_free(s->stop_watch);
 	s->shutdown_limit = loop_timer_free(s->shutdown_limit);
 	if (s->host.loop != NULL)
 		s->host.loop = loop_free(s->host.loop);

@@ -23,7 +23,8 @@ srv_stop_signals_hold(void)
 
 	for (size_t i = 0; i < ARRAY_SIZE(signals); i++) {
 		signal_set_blocked(signals[i], true);
-		(void)signal(signals[i], SIG_DFL); /* a shell ignores two of them in the background */
+		(void)signal(signals[i],
+			     SIG_DFL); /* a shell ignores two of them in the background */
 	}
 	srv_stop_signals(&set);
 	fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);

@@ -72,8 +72,10 @@ in_use(const char *dir, pid_t holder, struct fault *f)
 	fault_set(f, FAULT_SOCKET_FILE_IN_USE,
 		  "another daos_server process is already running (pid: %d) on socket directory %s",
 		  (int)holder, dir);
-	fault_resolve(f, "stop the other daos_server safely (docs/maintenance.md), or set another "
-			 "socket_dir than %s", dir);
+	fault_resolve(f,
+		      "stop the other daos_server safely (docs/maintenance.md), or set another "
+		      "socket_dir than %s",
+		      dir);
 	return -EADDRINUSE;
 }
 
@@ -156,8 +158,9 @@ srv_check_idle(const char *socket_dir, struct fault *f)
 	if (try_lock(fd) != -EWOULDBLOCK)
 		return 0;
 	(void)in_use(socket_dir, read_holder(fd), f);
-	fault_resolve(f, "stop daos_server on this host, then repeat the command; that kills "
-			 "its engines: see docs/maintenance.md, or docs/recovery.md for a recovery");
+	fault_resolve(f,
+		      "stop daos_server on this host, then repeat the command; that kills "
+		      "its engines: see docs/maintenance.md, or docs/recovery.md for a recovery");
 	return -EADDRINUSE;
 }
 
@@ -170,7 +173,8 @@ srv_remove_sockets(const char *dir)
 	if (d == NULL)
 		return;
 	while ((e = readdir(d)) != NULL) {
-		if (!str_eq(e->d_name, SRV_SOCKET_NAME) && !str_eq(e->d_name, SRV_REEXEC_SOCKET_NAME) &&
+		if (!str_eq(e->d_name, SRV_SOCKET_NAME) &&
+		    !str_eq(e->d_name, SRV_REEXEC_SOCKET_NAME) &&
 		    !(str_starts(e->d_name, "daos_engine") && str_ends(e->d_name, ".sock")))
 			continue;
 		if (unlinkat(dirfd(d), e->d_name, 0) < 0 && errno != ENOENT)
@@ -296,7 +300,8 @@ srv_check_net_class(const struct cfg_server *cfg, const struct hw_netifs *ifs, s
 static void
 extend_start(const char *reason)
 {
-	_cleanup_(freep) char *state = str_format("STATUS=%s\nEXTEND_TIMEOUT_USEC=90000000", reason);
+	_cleanup_(freep) char *state =
+	    str_format("STATUS=%s\nEXTEND_TIMEOUT_USEC=90000000", reason);
 
 	if (state != NULL)
 		service_notify(state);
