@@ -33,7 +33,7 @@ advise_discarding(const struct stor_host *h, const struct stor_engine *e, struct
 				     "Or, only if its data is not needed, " ADVICE_FOLLOW_DISCARD);
 			return;
 		}
-	fault_advise(f, ADVICE(FORCE_FORMAT, .hosts = ADVICE_THIS_HOST),
+	fault_advise(f, ADVICE(FORCE_FORMAT_HOSTS, .hosts = ADVICE_THIS_HOST),
 		     "Or destroy all pool data on this host: dmg storage format --force -l HOST");
 }
 

@@ -64,6 +64,8 @@ format_fail(struct srv_format *op, int err)
 
 	if (!f.set)
 		fault_plain(&f, err, "%s", strerror(-err));
+	if (op->saved != NULL)
+		fault_wrap(&f, "%s, but the format failed", op->saved);
 	log_error("storage format failed: %s%s%s", fault_format(&f, text, sizeof(text)),
 		  fault_has_resolution(&f) ? "; " : "", f.resolution);
 	resume_database(op, false);
