@@ -4,6 +4,7 @@
  */
 #include "format_plan.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "claim.h"
@@ -46,6 +47,7 @@ explain(const struct planner *x, const struct stor_engine *e, enum stor_content 
 
 	reason = str_empty(reason) ? "" : reason;
 	if (content == STOR_HOLDS_POOLS) {
+		assert(e != NULL);
 		(void)fault_plain(f, -ENOTEMPTY,
 				  "engine %u may still hold pool data, but %s is missing%s%s",
 				  e->idx, e->superblock, joint, reason);
@@ -65,7 +67,7 @@ explain(const struct planner *x, const struct stor_engine *e, enum stor_content 
 	advise_discarding(x->h, e, f);
 }
 
-/* Sets the proof of the steps that are added to p next, or refuses. */
+/* Sets the proof of the steps that are added to p next, or refuses. e is NULL for control metadata. */
 static int
 pass_gate(struct planner *x, const struct stor_engine *e, const char *object,
 	  struct stor_facts facts, const struct fault *why, struct stor_plan *p, struct fault *f)
@@ -78,8 +80,8 @@ pass_gate(struct planner *x, const struct stor_engine *e, const char *object,
 		x->plan->question.is_needed = true;
 		x->plan->question.n_engines += facts.content == STOR_HOLDS_POOLS;
 		if (facts.content == STOR_HOLDS_POOLS &&
-		    stor_names_list(e->scm_mount, STOR_NAME_POOL, &x->plan->question.pools) < 0)
-			return fault_plain(f, -EIO, "cannot list the pools in %s", e->scm_mount);
+		    stor_names_list(object, STOR_NAME_POOL, &x->plan->question.pools) < 0)
+			return fault_plain(f, -EIO, "cannot list the pools in %s", object);
 		p->proof = stor_gate(facts, x->req);
 	}
 	if (p->proof != STOR_PROOF_NONE)
@@ -97,26 +99,29 @@ pass_gate(struct planner *x, const struct stor_engine *e, const char *object,
 static int
 plan_scm(struct planner *x, struct stor_engine_plan *p, struct fault *f)
 {
-	const struct stor_engine *e         = p->e;
-	struct fault              why       = FAULT_INIT;
-	bool                      needs     = stor_scm_needs_format(&p->state);
-	bool                      is_remade = needs || x->req->reformat;
-	struct stor_facts         facts;
-	int                       r;
+	const struct stor_engine *e     = p->e;
+	struct fault              why   = FAULT_INIT;
+	bool                      needs = stor_scm_needs_format(&p->state);
+	/* A file system that an interrupted format has completed is used as it is. */
+	bool is_remade =
+	    x->req->reformat ||
+	    (needs && !(p->is_unformatted && p->state.mounted && fs_exists(e->marker)));
+	struct stor_facts facts;
+	int               r;
 
 	facts = stor_inventory_scm(x->h, e, &p->state, &why);
-	if (x->req->reformat && stor_names_exist(e->scm_mount, STOR_NAME_ANY))
+	if (x->req->reformat && (!needs || stor_names_exist(e->scm_mount, STOR_NAME_ANY)))
 		facts.content = MAX(facts.content, STOR_HOLDS_OWNED); /* more than pools can go */
 	/* The lock may be that of the engine which the format will stop. */
 	if (!x->req->running[e->idx] && stor_check_unlocked(e, &why) < 0)
 		facts.content = STOR_HOLDS_IN_USE;
-	r           = pass_gate(x, e, e->scm_mount, facts, &why, &p->scm, f);
-	p->destroys = x->destroys_metadata || facts.is_erased ||
-		      facts.content != STOR_HOLDS_NOTHING || (x->req->reformat && !needs);
+	r = pass_gate(x, e, e->scm_mount, facts, &why, &p->scm, f);
+	p->destroys =
+	    x->destroys_metadata || facts.is_erased || facts.content != STOR_HOLDS_NOTHING;
 	if (r == 0 && is_remade)
 		r = stor_scm_provider(e->scm_class)->plan(x->h, e, &p->state, &p->scm, f);
 	if (r == 0 && !x->req->reformat && p->is_unformatted &&
-	    (!needs || p->destroys || stor_names_exist(e->scm_mount, STOR_NAME_DATA)))
+	    (!is_remade || p->destroys || stor_names_exist(e->scm_mount, STOR_NAME_DATA)))
 		r = stor_plan_add(&p->scm, STOR_STEP_SCM_PURGE, e, NULL, e->scm_mount);
 	if (r == 0 && !is_remade && e->scm_class == STOR_CLASS_RAM)
 		r = stor_ram_plan_reuse(x->h, e, &p->state, &p->scm);
