@@ -2,8 +2,6 @@
  * Removes trees through directory descriptors. A first pass only looks for mount points, so that a
  * refusal leaves the tree whole. The second pass checks each directory again before it enters.
  */
-#include "common/fs_tree.h"
-
 #include <dirent.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -69,7 +67,7 @@ refuse_mount(int fd, bool is_dir)
 static int visit(int parent, const char *name, enum pass pass);
 
 static int
-visit_entries(int dir_fd, const char *except, enum pass pass) /* NOLINT(misc-no-recursion) */
+visit_entries(int dir_fd, enum pass pass) /* NOLINT(misc-no-recursion) */
 {
 	_cleanup_(closep) int fd  = openat(dir_fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	DIR                  *dir = fd < 0 ? NULL : fdopendir(fd);
@@ -87,8 +85,7 @@ visit_entries(int dir_fd, const char *except, enum pass pass) /* NOLINT(misc-no-
 			r = -errno;
 			break;
 		}
-		if (!str_eq(d->d_name, ".") && !str_eq(d->d_name, "..") &&
-		    !str_eq(d->d_name, except))
+		if (!str_eq(d->d_name, ".") && !str_eq(d->d_name, ".."))
 			r = visit(dir_fd, d->d_name, pass);
 	}
 	(void)closedir(dir); /* it was only read */
@@ -106,7 +103,7 @@ visit(int parent, const char *name, enum pass pass) /* NOLINT(misc-no-recursion)
 		return errno == ENOENT ? 0 : -errno;
 	r = refuse_mount(fd, S_ISDIR(st.st_mode));
 	if (r == 0 && S_ISDIR(st.st_mode))
-		r = visit_entries(fd, NULL, pass);
+		r = visit_entries(fd, pass);
 	if (r == -EBUSY || pass == PASS_LOOK)
 		return r == -EBUSY ? r : 0;
 	/* An empty directory can be removed although it cannot be read. */
@@ -126,14 +123,4 @@ fs_remove_tree(const char *path)
 	for (size_t len = strlen(name); len > 1 && name[len - 1] == '/'; len--)
 		name[len - 1] = '\0';
 	return visit(AT_FDCWD, name, PASS_LOOK) ?: visit(AT_FDCWD, name, PASS_REMOVE);
-}
-
-int
-fs_clear_dir(const char *path, const char *except)
-{
-	_cleanup_(closep) int fd = open(path, O_PATH | O_DIRECTORY | O_CLOEXEC);
-
-	if (fd < 0)
-		return -errno;
-	return visit_entries(fd, except, PASS_LOOK) ?: visit_entries(fd, except, PASS_REMOVE);
 }

@@ -68,9 +68,6 @@ struct stor_ops {
 	int (*fsync_dir)(const struct stor_ops *o, const char *path);
 	/* Removes a file or tree; missing is success. -EBUSY when it is or contains a mount point. */
 	int (*remove_tree)(const struct stor_ops *o, const char *path);
-	/* Removes what is in a directory but the entry `except` (may be NULL). The directory may
-	 * be a mount point; -EBUSY when there is one below it. */
-	int (*clear_dir)(const struct stor_ops *o, const char *path, const char *except);
 	/* Creates or truncates a regular file and allocates its blocks. */
 	int (*make_file)(const struct stor_ops *o, const char *path, uint64_t size_bytes,
 			 mode_t mode, uid_t uid, gid_t gid);

@@ -18,7 +18,6 @@
 
 #include "blockdev/blockdev.h"
 #include "common/fs.h"
-#include "common/fs_tree.h"
 #include "common/spawn_unblocked.h"
 #include "common/str.h"
 #include "ops.h"
@@ -263,12 +262,6 @@ sys_remove_tree(const struct stor_ops *o, const char *path)
 }
 
 static int
-sys_clear_dir(const struct stor_ops *o, const char *path, const char *except)
-{
-	return fs_clear_dir(path, except);
-}
-
-static int
 sys_make_file(const struct stor_ops *o, const char *path, uint64_t size_bytes, mode_t mode,
 	      uid_t uid, gid_t gid)
 {
@@ -401,7 +394,6 @@ const struct stor_ops stor_ops_system = {
     .rename      = sys_rename,
     .fsync_dir   = sys_fsync_dir,
     .remove_tree = sys_remove_tree,
-    .clear_dir   = sys_clear_dir,
     .make_file   = sys_make_file,
     .write_file  = sys_write_file,
     .read_file   = sys_read_file,

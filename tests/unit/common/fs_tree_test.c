@@ -1,5 +1,4 @@
 /* Removal of trees stops at mounts. Needs root, for a mount namespace of its own. */
-#include "common/fs_tree.h"
 
 #include <fcntl.h>
 #include <sched.h>
@@ -48,16 +47,9 @@ check_mount(const char *source, const char *type, unsigned long flags)
 	assert_int_equal(fs_remove_tree("top"), -EBUSY);
 	assert_int_equal(fs_remove_tree("top/a/mnt"), -EBUSY);
 	assert_int_equal(fs_remove_tree("top/a/mnt/"), -EBUSY);
-	assert_int_equal(fs_clear_dir("top", NULL), -EBUSY);
-	assert_int_equal(fs_clear_dir("top/a", NULL), -EBUSY);
 	assert_true(fs_exists("top/ours"));
-	assert_int_equal(fs_clear_dir("top", "a"), 0);
-	assert_false(fs_exists("top/ours"));
 	assert_true(fs_exists("top/a/mnt/theirs"));
 
-	/* A caller that names a file system's own directory clears it. */
-	assert_int_equal(fs_clear_dir("top/a/mnt", NULL), 0);
-	assert_false(fs_exists("top/a/mnt/theirs"));
 	assert_int_equal(umount("top/a/mnt"), 0);
 	assert_int_equal(fs_remove_tree("top"), 0);
 	assert_false(fs_exists("top"));

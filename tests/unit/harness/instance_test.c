@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "clear_dir.h"
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/str.h"
@@ -240,7 +241,7 @@ static int
 do_unmount(const struct stor_ops *o, const char *target)
 {
 	ramdisk[0] = '\0';
-	return stor_ops_system.clear_dir(o, target, NULL);
+	return clear_dir(target, NULL);
 }
 
 static int

@@ -18,6 +18,7 @@
 
 #include <cmocka.h>
 
+#include "clear_dir.h"
 #include "common/fs.h"
 #include "common/str.h"
 #include "pbin/messages.h"
@@ -125,7 +126,7 @@ fix_unmount(const struct stor_ops *o, const char *target)
 	if (r == 0)
 		r = fs_read_file(table, MIB, &text, NULL);
 	if (r == 0 && strstr(strstr(text, match), match) && strstr(strstr(text, match), "- tmpfs"))
-		r = stor_ops_system.clear_dir(o, target, NULL);
+		r = clear_dir(target, NULL);
 	if (r < 0)
 		return r;
 	for (char *l = strtok_r(text, "\n", &save); l; l = strtok_r(NULL, "\n", &save)) {
@@ -232,14 +233,6 @@ fix_remove_tree(const struct stor_ops *o, const char *path)
 }
 
 static int
-fix_clear_dir(const struct stor_ops *o, const char *path, const char *except)
-{
-	int r = fix_call(o, "clear", path);
-
-	return r ? r : stor_ops_system.clear_dir(o, path, except);
-}
-
-static int
 fix_make_file(const struct stor_ops *o, const char *path, uint64_t size, mode_t mode, uid_t uid,
 	      gid_t gid)
 {
@@ -282,7 +275,7 @@ fix_run(const struct stor_ops *o, char *const *argv, char *why, size_t size)
 	device = argv[n - 1];
 	for (unsigned i = 0; r == 0 && i < x->host.n_engines; i++) {
 		if (str_eq(x->host.engines[i].scm_device, device))
-			r = stor_ops_system.clear_dir(o, x->host.engines[i].scm_mount, NULL);
+			r = clear_dir(x->host.engines[i].scm_mount, NULL);
 	}
 	return r == 0 && strstr(device, "/pmem") ? fs_write_atomic(device, "ext4", 4, 0600) : r;
 }
@@ -402,7 +395,6 @@ fix_init(struct fix *x)
 	    .rename      = fix_rename,
 	    .fsync_dir   = stor_ops_system.fsync_dir,
 	    .remove_tree = fix_remove_tree,
-	    .clear_dir   = fix_clear_dir,
 	    .make_file   = fix_make_file,
 	    .write_file  = fix_write_file,
 	    .read_file   = fix_read_file,

@@ -188,8 +188,7 @@ a_wipe_by_hand_is_followed_by_a_whole_format(void **state)
 	struct fix x;
 
 	make_used(&x, LAYOUT_DIR);
-	assert_int_equal(stor_ops_system.clear_dir(NULL, x.host.engines->scm_mount, STOR_MARKER),
-			 0);
+	assert_int_equal(clear_dir(x.host.engines->scm_mount, STOR_MARKER), 0);
 	assert_true(is_formatted_with(&x, STOR_RELEASE_NO_SYSTEM, false));
 	assert_non_null(strstr(strbuf_str(&x.log), "make "));
 	assert_true(fix_exists(&x, "scm0/daos_nvme.conf"));
@@ -257,6 +256,16 @@ a_restored_database_survives_the_first_format(void **state)
 	fix_write(&x, "scm0/control_raft", "");
 	assert_formatted(&x, &plain_req);
 	assert_true(fix_exists(&x, "scm0/control_raft"));
+	fix_fini(&x);
+
+	/* Also on the ramdisk of a format that failed. */
+	make_layout(&x, LAYOUT_RAM);
+	assert_formatted(&x, &plain_req);
+	fix_write(&x, "scm0/" STOR_MARKER, "formatting\n");
+	fix_write(&x, "scm0/control_raft", "");
+	assert_formatted(&x, &plain_req);
+	assert_true(fix_exists(&x, "scm0/control_raft"));
+	assert_false(fix_exists(&x, "scm0/" STOR_MARKER));
 	fix_fini(&x);
 }
 
