@@ -65,11 +65,14 @@ class Administrator:
             self.cluster.dmg("system", "query", patience=1)
         self.dmg("storage", "format", *["--force"] * forced)
         self.model.settle()
-        self.model.pool = self.dmg("pool", "create", "--scm-size=32MB", "tank").response["uuid"]
+        self.create_pool()
+        self.set_attribute()
+
+    def create_pool(self, *options):
+        self.model.pool = self.dmg("pool", "create", "--scm-size=32MB", *options, "tank").response["uuid"]
         must(self.cluster.kv("cont", "create", "tank", "box"), "cont create")
         for _ in range(4):
             self.put()
-        self.set_attribute()
 
     @action(2)
     def erase(self, forced=False):

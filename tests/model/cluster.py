@@ -50,6 +50,9 @@ class Host:
         self.number = number
         self.ip, self.prefix = cluster.network.attach(number)
         self.address = f"{self.ip}:{PORT}"
+        self.old_address = None
+        self.lost = False  # dead for good
+        self.wiped = False  # its storage is lost, and not yet formatted
         self.dir = cluster.dir / f"host{number}"
         self.scm = self.dir / "scm"
         self.database = self.scm / "control_raft"
@@ -157,6 +160,17 @@ class Host:
             self.process.send_signal(signal.SIGCONT)
             self.frozen = False
 
+    def restart(self):
+        if self.process:
+            self.stop(kill=self.frozen)
+        self.start()
+
+    def move(self):
+        """Needs the loopback network."""
+        self.old_address = self.address
+        self.ip, _ = self.cluster.network.attach(self.number + 10)
+        self.address = f"{self.ip}:{PORT}"
+
     def wipe(self):
         shutil.rmtree(self.scm)
         self.scm.mkdir()
@@ -169,9 +183,12 @@ class Cluster:
     def __init__(self, bin_dir, certs, directory, size, network):
         self.bin, self.certs, self.dir, self.network = bin_dir, certs, directory, network
         self.hosts = [Host(self, number) for number in range(1, size + 1)]
+        self.configure_clients()
+
+    def configure_clients(self):
         for role in "admin", "agent":
             (self.dir / f"{role}.yml").write_text(json.dumps({
-                "name": "daos_server", "port": PORT, "hostlist": [host.address for host in self.hosts],
+                "name": "daos_server", "port": PORT, "hostlist": [host.address for host in self.hosts if not host.lost],
                 "transport_config": self.transport(role)}))
 
     def transport(self, role):

@@ -33,6 +33,7 @@ class Model:
         self.cluster = cluster
         self.replicas = replicas
         self.writes = 0
+        self.quorum_lost = self.database_lost = False  # for good
         self.forget()
 
     def forget(self):
