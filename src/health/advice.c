@@ -79,6 +79,8 @@ health_known_facts(const struct health_run *run)
 	if ((known & ADVICE_NO_COPY) != 0 && !health_had_system(run) &&
 	    all_listed_hosts_answer(run))
 		known |= ADVICE_NO_SYSTEM;
+	if ((known & ADVICE_NO_COPY) != 0 && health_has_closed_copy(run))
+		known |= ADVICE_A_COPY;
 	if (has_quorum(run))
 		known |= ADVICE_QUORUM;
 	if (is_database_current(run))

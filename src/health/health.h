@@ -98,7 +98,7 @@ const char *health_status_name(enum health_status status);
 const char        *health_check_id(enum health_check check);
 enum health_status health_check_severity(enum health_check check);
 
-#define HEALTH_MAX_STEPS 3
+#define HEALTH_MAX_STEPS 4
 
 /* A step of a finding's fix; see common/advice.h. */
 struct health_item_step {

@@ -224,6 +224,8 @@ bool health_check_eviction(struct health_run *run, const char *id, const Health_
 void health_check_replicas(struct health_run *run);
 /* What the sides hold, if a replica reports a conflict; otherwise NULL. */
 const char *health_find_conflict(const struct health_run *run);
+/* Whether a replica has a database that it cannot open, or may not open at its address. */
+bool health_has_closed_copy(const struct health_run *run);
 /* Whether a replica or a host of the client's host list has been part of a system. */
 bool health_had_system(const struct health_run *run);
 void health_check_hosts(struct health_run *run);

@@ -6,13 +6,20 @@
 #define FREE_MIN_BYTES    (4 * MIB)   /* what a replica needs to start */
 #define RESERVE_MIN_BYTES (512 * KIB) /* what a majority needs for a change */
 #define SPACE_FIX         FIX(FREE_SPACE, "on these hosts: free space on the file system of control_raft")
-#define RESTORE_FIX                                                                                \
-	FIXES(STEP(MOUNT_STORAGE, "on the replicas: " HEALTH_FIX_MOUNT),                           \
-	      STEP(RESTORE,                                                                        \
-		   "Only if the database is lost or beyond repair on all of them: daos_server ms " \
-		   "restore, as \"Restore a backup\" in docs/recovery.md says",                    \
+#define RESTORE_STEPS                                                                              \
+	STEP(RESTORE,                                                                              \
+	     "Only if the database is lost or beyond repair on all of them: daos_server ms "       \
+	     "restore, as \"Restore a backup\" in docs/recovery.md says",                          \
+	     .hosts = "?"),                                                                        \
+	    STEP(REBUILD, "without a backup: daos_server ms rebuild", .hosts = "?")
+#define CLOSED_COPY_FIX                                                                            \
+	FIXES(STEP(INSPECT, "remove the cause that REPLICA_DOWN names"),                           \
+	      STEP(RECOVER,                                                                        \
+		   "If the replicas have new addresses: daos_server ms recover on one of them, "   \
+		   "as \"Change the address of a host\" in docs/operations.md says",               \
 		   .hosts = "?"),                                                                  \
-	      STEP(REBUILD, "without a backup: daos_server ms rebuild", .hosts = "?"))
+	      RESTORE_STEPS)
+#define RESTORE_FIX FIXES(STEP(MOUNT_STORAGE, "on the replicas: " HEALTH_FIX_MOUNT), RESTORE_STEPS)
 
 static bool
 is_unformatted(const Health__Host *host)
@@ -156,6 +163,18 @@ all_voters_lack_database(const struct health_run *run)
 	return true;
 }
 
+bool
+health_has_closed_copy(const struct health_run *run)
+{
+	vec_foreach (&run->replicas, replica) {
+		const Health__Database *db = health_host_database(*replica);
+
+		if (db != NULL && db->state == HEALTH__DATABASE__STATE__FAILED)
+			return true;
+	}
+	return false;
+}
+
 static void
 check_quorum(struct health_run *run)
 {
@@ -192,7 +211,7 @@ check_quorum(struct health_run *run)
 		       "be changed, and rank states are stale",
 		       running, run->n_voters, run->n_voters / 2 + 1);
 	if (is_database_lost(run) && all_voters_lack_database(run))
-		fix = RESTORE_FIX;
+		fix = health_has_closed_copy(run) ? CLOSED_COPY_FIX : RESTORE_FIX;
 	for (size_t i = 0; i < facts->n_hosts; i++)
 		if (facts->hosts[i]->role == HEALTH__HOST__ROLE__VOTER &&
 		    !health_replica_runs(facts->hosts[i]))
