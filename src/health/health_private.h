@@ -90,6 +90,7 @@ void health_find_causes(struct health_run *run);
 /* Bits of enum advice_need. */
 unsigned health_known_facts(const struct health_run *run);
 void     health_withhold_unsafe_advice(struct health_run *run, unsigned known);
+void     health_find_ways(struct health_run *run, unsigned known, struct health_report *report);
 
 /* ---- view.c ---- */
 

@@ -25,4 +25,5 @@ room_sources = files(
   'verdict.c',
   'view.c',
   'volatile.c',
+  'ways.c',
 )

@@ -120,6 +120,18 @@ check_self_heal(struct health_run *run)
 			"'self_heal:exclude;pool_exclude;pool_rebuild'; dmg system self-heal eval")});
 }
 
+static struct health_fix
+fix_for_stopped_system(const struct health_run *run)
+{
+	if (run->facts->n_ranks == 0)
+		return FIX(WAIT,
+			   "wait for the first engine to join; if none does, read the server logs");
+	if (rank_set_count(&run->maintained_ranks) == run->facts->n_ranks)
+		return FIX(EXIT_MAINTENANCE,
+			   "afterwards: dmg system maintenance exit {rank_hosts}");
+	return FIX(START_RANKS, "dmg system start --wait");
+}
+
 void
 health_check_ranks(struct health_run *run)
 {
@@ -149,14 +161,9 @@ health_check_ranks(struct health_run *run)
 		away += health_rank_host(run, rank)->contact == HEALTH__HOST__CONTACT__UNREACHABLE;
 	}
 	if (facts->has_database && up == 0)
-		health_add(
-		    run, HEALTH_SYSTEM_STOPPED,
-		    (struct health_finding){
-			.summary = away == 0 ? "no rank is running"
-					     : "no rank is running on the hosts that answer",
-			.fix     = facts->n_ranks > 0 &&
-                                       rank_set_count(&run->maintained_ranks) == facts->n_ranks
-				       ? FIX(EXIT_MAINTENANCE,
-					     "afterwards: dmg system maintenance exit {rank_hosts}")
-				       : FIX(START_RANKS, "dmg system start --wait")});
+		health_add(run, HEALTH_SYSTEM_STOPPED,
+			   (struct health_finding){
+			       .summary = away == 0 ? "no rank is running"
+						    : "no rank is running on the hosts that answer",
+			       .fix     = fix_for_stopped_system(run)});
 }

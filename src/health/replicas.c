@@ -246,6 +246,12 @@ report_stopped_database(struct health_run *run, const Health__Host *host,
 		finding.fix = FIX(EDIT_CONFIG,
 				  "if the engines were reordered in daos_server.yml, list the one "
 				  "with that scm_mount first again; then " HEALTH_FIX_RESTART);
+	} else if (db->state == HEALTH__DATABASE__STATE__EMPTY && !str_empty(cause)) {
+		/* It is formatted, and the cause names the host that it waits for. */
+		state = "has no database";
+		finding.fix =
+		    FIX(START_SERVER, "start daos_server on the first host of mgmt_svc_replicas",
+			.hosts = "?");
 	} else if (db->state == HEALTH__DATABASE__STATE__EMPTY) {
 		state       = "has no database";
 		finding.fix = is_database_lost(run)

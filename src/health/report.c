@@ -416,6 +416,10 @@ health_run_finish(struct health_run *run, struct health_report *ret)
 		rank_set_fini(&line->ranks);
 	}
 	vec_fini(&lines.list);
+	if (r == 0) {
+		health_find_ways(run, known, &report);
+		r = run->error;
+	}
 	vec_fini(&run->replicas);
 	health_shared_loss_free(run->shared_loss);
 	vec_fini(&run->reserved_hosts);

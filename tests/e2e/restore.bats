@@ -280,13 +280,13 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	[ "$(served_identity) $(identity)" = "$spare $spare" ]
 }
 
-@test "health advises no format when only the members remember the system" {
+@test "health advises no plain format when only the members remember the system" {
 	new_hosts_system 2 1
 	on 1 stop_server
 	mv "$H/1/scm0" "$H/disk"
 	on 1 start_server
 	wait_until 20 health_says 'SYSTEM_UNFORMATTED.*is mounted.*ms restore'
-	[[ $(cat "$H/report") != *'storage format'* ]]
+	[ "$(grep 'storage format' "$H/report")" = 'Or to start again, which destroys all pools: dmg storage format --force' ]
 }
 
 @test "health reports an engine that a replica has forgotten with its snapshot, and no new host gets its rank" {

@@ -143,7 +143,7 @@ add_report(struct strbuf *out, const struct daosctl_health_report *report, bool 
 		return;
 	escape_addf(out, "To get the system back: %s", running);
 	strbuf_add_char(out, '\n');
-	escape_addf(out, "Only to give it up, with all its pools: %s", blank);
+	escape_addf(out, "Or to start again, which destroys all pools: %s", blank);
 	strbuf_add_char(out, '\n');
 }
 

@@ -1463,6 +1463,53 @@ any_doubt_about_the_database_withholds_all_risky_advice(void **state)
 	}
 }
 
+static bool
+way_has(enum health_way_to goal, const char *step)
+{
+	(void)problems();
+	return report.ways[goal].advice != NULL && strstr(report.ways[goal].advice, step) != NULL;
+}
+
+static void
+no_start_is_advised_without_a_quorum(void **state)
+{
+	s.ranks[40].state   = TEXT("stopped");
+	s.engines[40].state = HEALTH__ENGINE__STATE__STOPPED;
+	assert_true(advises("dmg system start"));
+	assert_string_equal(report.problems.v[0].advice, "start-ranks\tnode20:10001\t40\t\n");
+	assert_null(report.ways[HEALTH_TO_BLANK].text);
+	kill_host(1);
+	kill_host(2);
+	assert_false(advises("dmg system start"));
+}
+
+static void
+the_way_to_a_blank_system_begins_with_the_silent_replicas(void **state)
+{
+	configure_replicas(0, 0, 3);
+	kill_host(1);
+	kill_host(2);
+	assert_true(way_has(HEALTH_TO_RUNNING, "start-server"));
+	assert_true(way_has(HEALTH_TO_RUNNING, "recover-database"));
+	assert_true(way_has(HEALTH_TO_BLANK, "unlist-replica\tnode1:10001,node2:10001\t"));
+	assert_false(way_has(HEALTH_TO_BLANK, "force-format"));
+	configure_replicas(0, 0, 1);
+	assert_true(way_has(HEALTH_TO_BLANK, "force-format"));
+}
+
+static void
+a_copy_that_is_not_open_can_be_recovered(void **state)
+{
+	read_no_database(3);
+	for (size_t i = 0; i < 3; i++)
+		s.databases[i] = (Health__Database){.state = HEALTH__DATABASE__STATE__FAILED,
+						    .cause = TEXT("moved")};
+	assert_true(way_has(HEALTH_TO_RUNNING, "recover-database"));
+	assert_true(way_has(HEALTH_TO_RUNNING, "rebuild-database"));
+	kill_host(2); /* it may have a later copy */
+	assert_false(advises("daos_server ms"));
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -1537,6 +1584,9 @@ main(void)
 	    CASE(running_engines_that_are_no_members_are_reported),
 	    CASE(a_label_that_is_not_the_pools_own_is_an_error),
 	    CASE(fixes_name_their_hosts),
+	    CASE(no_start_is_advised_without_a_quorum),
+	    CASE(the_way_to_a_blank_system_begins_with_the_silent_replicas),
+	    CASE(a_copy_that_is_not_open_can_be_recovered),
 	    CASE(any_doubt_about_the_database_withholds_all_risky_advice),
 	    CASE(malformed_facts_are_refused),
 	    CASE(lack_of_memory_is_an_error_and_leaks_nothing),

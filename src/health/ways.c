@@ -1,0 +1,126 @@
+/*
+ * While the management service does not work, a report names the next step back to the running
+ * system, and the next step to a blank one. Otherwise the commands' own refusals name them.
+ */
+#include "health/health_private.h"
+
+/* A conflict comes first, since it also prevents an election. */
+static const enum health_check outages[] = {
+    HEALTH_SYSTEM_UNREACHABLE, HEALTH_SYSTEM_UNFORMATTED, HEALTH_REPLICA_DIVERGED,
+    HEALTH_MS_NO_QUORUM,       HEALTH_MS_NO_LEADER,
+};
+
+struct way {
+	struct strbuf text, advice;
+};
+
+static const struct health_problem *
+find_outage(const struct health_report *report)
+{
+	for (size_t i = 0; i < ARRAY_SIZE(outages); i++)
+		vec_foreach (&report->problems, problem)
+			if (problem->muted_until_ms == 0 &&
+			    str_eq(problem->id, health_check_id(outages[i])))
+				return problem;
+	return NULL;
+}
+
+static void
+add_step(struct way *way, struct advice_step step, const char *text)
+{
+	advice_text_add(&way->text, text);
+	advice_list_add(&way->advice, step);
+}
+
+/* Removing the cause loses nothing, so it comes before the fix of the outage itself. */
+static void
+way_to_running(const struct health_report *report, const struct health_problem *outage,
+	       struct way *way)
+{
+	strbuf_add(&way->text, "follow the fix of ");
+	if (outage->cause != HEALTH_NO_PROBLEM) {
+		const struct health_problem *cause = &report->problems.v[outage->cause];
+
+		strbuf_addf(&way->text, "%s or, if that is not possible, of ", cause->id);
+		strbuf_add(&way->advice, cause->advice);
+	}
+	strbuf_add(&way->text, outage->id);
+	strbuf_add(&way->advice, outage->advice);
+}
+
+static bool
+is_listed_as_replica(const struct health_run *run, const Health__Host *host)
+{
+	vec_foreach (&run->replicas, replica)
+		if (health_host_facts(*replica) != NULL &&
+		    health_host_lists((*replica)->facts, host->address))
+			return true;
+	for (size_t i = 0; i < run->facts->n_unknown_hosts; i++) {
+		const Health__HostFacts *facts = health_host_facts(run->facts->unknown_hosts[i]);
+
+		if (facts != NULL && health_host_lists(facts, host->address))
+			return true;
+	}
+	return false;
+}
+
+/* A new system would wait for such a replica, or meet its old database later. */
+static void
+find_silent_replicas(const struct health_run *run, struct strbuf *ret)
+{
+	vec_foreach (&run->replicas, replica)
+		if ((*replica)->contact == HEALTH__HOST__CONTACT__UNREACHABLE &&
+		    is_listed_as_replica(run, *replica))
+			strbuf_addf(ret, "%s%s", ret->len > 0 ? "," : "", (*replica)->address);
+}
+
+static bool
+lists_other_system(const struct health_run *run)
+{
+	for (size_t i = 0; i < run->facts->n_unknown_hosts; i++)
+		if (health_host_is_foreign(run, run->facts->unknown_hosts[i]))
+			return true;
+	return false;
+}
+
+static void
+way_to_blank(struct health_run *run, struct way *way)
+{
+	_cleanup_(strbuf_fini) struct strbuf silent = STRBUF_INIT;
+
+	find_silent_replicas(run, &silent);
+	health_note_error(run, strbuf_error(&silent));
+	if (run->facts->no_answer) {
+		add_step(way, ADVICE(START_SERVER), "first reach the servers in the same way");
+	} else if (lists_other_system(run)) {
+		add_step(way, ADVICE(EDIT_CONFIG), "first follow the fix of HOST_OTHER_SYSTEM");
+	} else if (silent.len > 0) {
+		add_step(way, ADVICE(START_SERVER, .hosts = strbuf_str(&silent)),
+			 "first start daos_server on ");
+		strbuf_add(&way->text, strbuf_str(&silent));
+		add_step(way, ADVICE(UNLIST_REPLICA, .hosts = strbuf_str(&silent)),
+			 "Take a host that is lost for good out of hostlist and of every "
+			 "mgmt_svc_replicas, which needs an odd number of hosts, and restart the "
+			 "servers");
+	} else {
+		add_step(way, ADVICE(FORCE_FORMAT), "dmg storage format --force");
+	}
+}
+
+void
+health_find_ways(struct health_run *run, unsigned known, struct health_report *report)
+{
+	const struct health_problem *outage                = find_outage(report);
+	struct way                   ways[_HEALTH_WAY_MAX] = {0};
+
+	if (outage == NULL || (known & (ADVICE_QUORUM | ADVICE_NO_SYSTEM)) != 0)
+		return;
+	way_to_running(report, outage, &ways[HEALTH_TO_RUNNING]);
+	way_to_blank(run, &ways[HEALTH_TO_BLANK]);
+	for (size_t i = 0; i < _HEALTH_WAY_MAX; i++) {
+		report->ways[i] =
+		    (struct health_way){strbuf_take(&ways[i].text), strbuf_take(&ways[i].advice)};
+		if (report->ways[i].text == NULL || report->ways[i].advice == NULL)
+			health_note_error(run, -ENOMEM);
+	}
+}
