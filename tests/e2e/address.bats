@@ -90,3 +90,20 @@ refused() {
 	on 3 config_set "/^mgmt_svc_replicas/s/$NET.1/$NET.9/"
 	"$BIN/daos_server" ms export -o "$H/3/conf/server.yml"
 }
+
+@test "all replicas move at once, after a recovery on one" {
+	new_hosts_system 3
+	put_values
+	dmg system stop
+	each_host stop_server
+	for i in 1 2 3; do each_host config_set "s/$NET\.$i\b/$NET.1$i/"; done
+	write_control "'$NET.[11-13]'"
+	on 2 start_server # too early
+	on 1 "$BIN/daos_server" ms recover -f -o "$H/1/conf/server.yml"
+	for i in 1 3; do on $i start_server; done
+	for i in 1 2 3; do dmg system set-address "$NET.$i" "$NET.1$i"; done
+	all_joined 3
+	values_are_intact
+	[ "$(dmg_json system replica list | jq -r '.response.replicas[] | select(.state == "running") | .address' | sort | xargs)" = \
+		"$NET.11:$PORT $NET.12:$PORT $NET.13:$PORT" ]
+}

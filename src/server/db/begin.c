@@ -28,7 +28,7 @@ enum srv_begin_verdict
 srv_begin_decide(const struct srv_begin_view *v)
 {
 	/* A clone: neither its address nor its configuration ties it to a group that runs. */
-	if (v->found == SYS_DB_UNLISTED && !v->is_in_group && v->n_running > 0)
+	if (v->found == SYS_DB_UNLISTED && !v->is_in_group && !v->has_successor && v->n_running > 0)
 		return SRV_BEGIN_REFUSE;
 	if (v->found == SYS_DB_GROUP || v->n_running > 0)
 		return SRV_BEGIN_AS_IT_IS;

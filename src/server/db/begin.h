@@ -16,6 +16,7 @@ struct srv_begin_view {
 	bool              had_database;   /* since the server's start, or one lies set aside */
 	bool              has_rank;       /* an engine of this host has been a member of a system */
 	bool              is_in_group;    /* the stored group has this host's address */
+	bool              has_successor;  /* a configured replica holds a later database of its system */
 	size_t            n_voters;       /* of the stored group */
 	unsigned          rounds;         /* how often the others were asked before */
 	size_t n_running;  /* others that have a database, or had one when they last answered */

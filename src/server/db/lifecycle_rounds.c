@@ -74,6 +74,17 @@ was_polled(const struct srv_round *r, uint64_t host)
 	return false;
 }
 
+static bool
+has_successor(const struct srv_life *l, const struct srv_round *r)
+{
+	for (const struct srv_report *p = r->reports; p < r->reports + r->n_reports; p++)
+		if (p->is_listed && p->copy != NULL &&
+		    p->copy->generation.number > l->generation.number &&
+		    srv_history_same_system(p->copy->generation.system_id, l->generation.system_id))
+			return true;
+	return false;
+}
+
 static void
 take_stock(struct srv_life *l, const struct srv_life_event *e)
 {
@@ -98,6 +109,7 @@ take_stock(struct srv_life *l, const struct srv_life_event *e)
 		else
 			v->n_blank++;
 	}
+	v->has_successor  = has_successor(l, r);
 	v->is_bootstrap   = e->host.is_bootstrap;
 	v->has_rank       = e->host.has_rank;
 	v->is_replacement = e->host.replaces_rank;
