@@ -24,9 +24,9 @@ uuid_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 	if (member == NULL)
 		return fault_plain(f, -ENOENT, "there is no rank %u; see dmg system query -v",
 				   u->rank);
-	if (owner == member)
+	if (owner == member && (member->state & SYS_MEMBERS_AVAILABLE) != 0)
 		return 0;
-	if (owner != NULL)
+	if (owner != NULL && owner != member)
 		return fault_plain(f, -EEXIST, "rank %u has the UUID %s", owner->rank, u->uuid.s);
 	if ((member->state & SYS_MEMBERS_AVAILABLE) != 0)
 		return fault_plain(f, -EPERM,
@@ -35,6 +35,8 @@ uuid_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 				   u->rank, member->uuid.s, u->rank);
 	changed      = *member; /* borrows the strings */
 	changed.uuid = u->uuid;
+	if (owner == member) /* without its last start, an older copy of the storage may join */
+		changed.incarnation = 0;
 	return sys_txn_put_member(t, &changed);
 }
 

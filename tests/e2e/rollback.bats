@@ -55,7 +55,7 @@ is_refused() {
 	[ "$(kv get tank box a)" = new ]
 }
 
-@test "a restore keeps the starts that the replaced database knows" {
+@test "a restore keeps the starts that the replaced database knows, and a command accepts older storage" {
 	dmg pool create --scm-size 32M --ranks 1 tank
 	dmg system backup "$H/backup"
 	roll_back a
@@ -63,6 +63,10 @@ is_refused() {
 	"$BIN/daos_server" ms restore -f -p "$H/backup" -o "$H/1/conf/server.yml"
 	on 1 start_server
 	is_refused
+
+	dmg system set-uuid 1 "$(sed -n 's/.*dmg system set-uuid 1 \([-0-9a-f]*\).*/\1/p;T;q' "$H/2/log/server.out")"
+	wait_until 30 all_joined 2
+	[ "$(kv get tank box a)" = old ]
 }
 
 @test "a start that does not join hides no rollback, and an administrator can accept it" {

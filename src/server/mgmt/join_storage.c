@@ -3,7 +3,6 @@
 
 #include "common/log.h"
 #include "drpc/last_start.h"
-#include "server/mgmt/join_key.h"
 #include "server/mgmt/mgmt_private.h"
 
 static int
@@ -11,19 +10,17 @@ check_rollback(const struct sys_db *db, const Mgmt__JoinReq *req, struct fault *
 {
 	const struct sys_member *m      = db != NULL ? sys_db_member(db, req->rank) : NULL;
 	struct start_history     starts = start_history_extract(&req->base);
-	struct rank_key          key;
 
 	if (m == NULL || !str_eq(m->uuid.s, req->uuid) ||
 	    !start_history_lacks(&starts, m->incarnation))
 		return 0;
-	if (rank_key_extract(&req->base, &key) != -ENOENT) /* the embedded engine */
-		return fault_plain(f, -EPERM, "rank %u: " LAST_START_MISSED "; " LAST_START_ADVICE,
-				   req->rank);
-	return fault_plain(f, -EPERM,
-			   "rank %u: " LAST_START_MISSED
-			   "; return to the newest storage or, if it is "
-			   "lost, see \"Storage from an older copy\" in docs/repair.md",
-			   req->rank);
+	return fault_plain(
+	    f, -EPERM,
+	    "rank %u: " LAST_START_MISSED
+	    "; return to the newest storage; only if this is the newest that is left, "
+	    "accept it: dmg system set-uuid %u %s (\"Storage from an older copy\" in "
+	    "docs/repair.md)",
+	    req->rank, req->rank, m->uuid.s);
 }
 
 int
