@@ -7,6 +7,7 @@
 
 #define FIELD_NUMBER         1010
 #define HISTORY_FIELD_NUMBER 1031
+#define NO_RANK_FIELD_NUMBER 1032
 
 static void
 add_field(ProtobufCMessage *msg, ProtobufCMessageUnknownField fields[4],
@@ -45,6 +46,26 @@ last_start_extract(const ProtobufCMessage *msg)
 			memcpy(&value, u->data, sizeof(value));
 	}
 	return le64toh(value);
+}
+
+void
+no_rank_attach(ProtobufCMessage *msg, struct no_rank_field *mem)
+{
+	mem->value = 1;
+	add_field(msg, mem->fields,
+		  (ProtobufCMessageUnknownField){.tag       = NO_RANK_FIELD_NUMBER,
+						 .wire_type = PROTOBUF_C_WIRE_TYPE_VARINT,
+						 .len       = sizeof(mem->value),
+						 .data      = &mem->value});
+}
+
+bool
+no_rank_extract(const ProtobufCMessage *msg)
+{
+	for (unsigned i = 0; i < msg->n_unknown_fields; i++)
+		if (msg->unknown_fields[i].tag == NO_RANK_FIELD_NUMBER)
+			return true;
+	return false;
 }
 
 /* The last start alone does not tell: one that never joined may have followed the rollback. */

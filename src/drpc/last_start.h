@@ -21,6 +21,15 @@ void last_start_attach(ProtobufCMessage *msg, uint64_t incarnation, struct last_
 /* 0 if the message has none. */
 uint64_t last_start_extract(const ProtobufCMessage *msg);
 
+struct no_rank_field {
+	ProtobufCMessageUnknownField fields[4];
+	uint8_t                      value;
+};
+
+/* In a JoinReq: the storage has never joined, so the rank in the request is only a preference. */
+void no_rank_attach(ProtobufCMessage *msg, struct no_rank_field *mem);
+bool no_rank_extract(const ProtobufCMessage *msg);
+
 #define LAST_START_ACCEPT_FILE "daos_sys/accept_outdated"
 #define LAST_START_MISSED                                                                          \
 	"the storage is older than the last start of this rank, so it is a snapshot or a copy "    \

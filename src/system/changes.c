@@ -140,7 +140,10 @@ was_removed(const struct sys_state *s, const struct sys_join_req *req, struct sy
 	return true;
 }
 
-/* New storage of the first replica asks for rank 0. Its server takes any rank after this text. */
+/*
+ * New storage of the first replica asks for rank 0. Its server takes any rank after this text. Other
+ * storage of this system has had its number before a rollback of the database gave it out again.
+ */
 static bool
 asks_for_removed_rank(const struct sys_state *s, const struct sys_join_req *req,
 		      struct sys_join_outcome *out)
@@ -149,7 +152,8 @@ asks_for_removed_rank(const struct sys_state *s, const struct sys_join_req *req,
 	char               key[sizeof(SYS_ATTR_REMOVED) + RANK_TEXT_MAX];
 
 	(void)snprintf(key, sizeof(key), SYS_ATTR_REMOVED "%u", req->rank);
-	if (sys_members_by_rank(&ms, req->rank) != NULL || sys_state_attr(s, key) == NULL)
+	if (req->had_rank || sys_members_by_rank(&ms, req->rank) != NULL ||
+	    sys_state_attr(s, key) == NULL)
 		return false;
 	*out = (struct sys_join_outcome){
 	    .result = SYS_JOIN_REFUSED, .reason = SYS_JOIN_RANK_EXISTS, .rank = DAOS_RANK_NIL};

@@ -24,6 +24,7 @@ struct sys_join_req {
 	uint64_t           incarnation;
 	bool               check_mode;
 	bool               replace;
+	bool               had_rank; /* its storage got that rank in this system */
 };
 
 enum sys_join_result {

@@ -141,6 +141,7 @@ send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank)
 	struct rank_key_field      wants_key;
 	struct start_history       history = har_instance_starts(i);
 	struct start_history_field starts;
+	struct no_rank_field       no_rank;
 	Mgmt__JoinReq              req  = MGMT__JOIN_REQ__INIT;
 	struct srv_join_sent      *j    = calloc(1, sizeof(*j));
 	struct ctl_ms_opts         opts = {
@@ -175,6 +176,8 @@ send_join(struct srv_engines *s, struct har_instance *i, uint32_t rank)
 	if (har_embedded_owns_storage(i))
 		rank_key_attach(&req.base, &(struct rank_key){0}, &wants_key);
 	start_history_attach(&req.base, &history, &starts);
+	if (rank != har_instance_rank(i))
+		no_rank_attach(&req.base, &no_rank);
 	if (j != NULL) {
 		*j = (struct srv_join_sent){
 		    .s = s, .i = i, .is_preference = rank != har_instance_rank(i)};

@@ -14,6 +14,7 @@
 #include "common/ranks.h"
 #include "drpc/last_start.h"
 #include "harness/embedded.h"
+#include "rpc/system_id.h"
 #include "server/discovery/discovery.h"
 #include "server/group/group.h"
 #include "server/mgmt/join_key.h"
@@ -282,6 +283,7 @@ fill_request(const struct srv_join *j, struct sys_join_req *ret)
 	    .incarnation       = q->incarnation,
 	    .check_mode        = q->check_mode,
 	    .replace           = q->replace,
+	    .had_rank = rpc_call_system_id(j->call).system_id != 0 && !no_rank_extract(&q->base),
 	};
 }
 
