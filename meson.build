@@ -105,7 +105,7 @@ rooms = [
     'health', 'server/host', 'server/request', 'server/events', 'server/db', 'server/pools', 'server/poolquery'], []],
   ['server/health', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'drpc', 'replica', 'system', 'harness',
     'storage', 'health', 'control', 'server/host', 'server/request', 'server/events', 'server/db', 'server/discovery',
-    'server/ctl', 'server/backup', 'server/poolquery', 'server/poolhistory'], []],
+    'server/ctl', 'server/backup', 'server/pools', 'server/poolquery', 'server/poolhistory'], []],
   ['server/availability', ['proto', 'common', 'loop', 'hw', 'config', 'security', 'rpc', 'drpc', 'replica', 'system', 'harness', 'control',
     'server/host', 'server/request', 'server/events', 'server/db', 'server/eventlog', 'server/group', 'server/pools', 'server/mgmt',
     'health', 'server/health'], []],

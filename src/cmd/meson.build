@@ -7,7 +7,7 @@ foreach p : [
   ['daos_engine', ['common', 'engine'], []],
   ['daos_kv', ['common', 'cli', 'show', 'client'], []],
   ['daos_server', ['proto', 'common', 'bundle', 'cli', 'show', 'hw', 'config', 'security', 'pbin', 'loop', 'system', 'migrate', 'storage', 'harness',
-    'replica', 'support', 'server/host',
+    'replica', 'support', 'server/host', 'server/discovery',
     'server/revocation', 'server/daemon'], []],
   ['daos_agent', ['proto', 'common', 'bundle', 'cli', 'show', 'hw', 'config', 'security', 'support', 'agent'], []],
   ['daos_hwprobe', ['common', 'hw'], ['fabric', 'hwloc', 'jansson']],

@@ -101,8 +101,9 @@ rep_advise(struct fault *f, const char *dir)
 	fault_resolve(
 	    f,
 	    "if other replicas have the database: stop the server safely (docs/maintenance.md), "
-	    "move %s away and start it, and the leader sends the database; "
-	    "otherwise restore a backup with daos_server ms restore"
+	    "set %s aside with daos_server ms recover and start it, and the leader sends the "
+	    "database; otherwise restore a backup with daos_server ms restore or, without one, run "
+	    "daos_server ms rebuild"
 	    "; see dmg system replica list first",
 	    dir);
 }

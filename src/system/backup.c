@@ -184,13 +184,12 @@ unpack_snapshot(const char *path, const struct strbuf *data, struct sys_backup *
 	return sys_snapshot_unpack(strbuf_str(data), data->len, &b->state, f);
 }
 
-int
-sys_backup_read(const char *path, struct sys_backup **ret, struct fault *f)
+static int
+read_file(const char *path, struct sys_backup *b, struct fault *f)
 {
-	_cleanup_(sys_backup_freep) struct sys_backup *b    = calloc(1, sizeof(*b));
-	_cleanup_(strbuf_fini) struct strbuf           data = STRBUF_INIT;
-	int         r          = b != NULL ? read_all(path, &data) : -ENOMEM;
-	const char *compressor = compressor_of(strbuf_str(&data));
+	_cleanup_(strbuf_fini) struct strbuf data       = STRBUF_INIT;
+	int                                  r          = read_all(path, &data);
+	const char                          *compressor = compressor_of(strbuf_str(&data));
 
 	if (r < 0)
 		return fault_plain(f, r, "failed to read snapshot file \"%s\": %s", path,
@@ -210,6 +209,27 @@ sys_backup_read(const char *path, struct sys_backup **ret, struct fault *f)
 				   "failed to read snapshot file \"%s\", which is no backup either",
 				   path);
 	}
+	return r;
+}
+
+/* A copy of the database that was set aside. */
+static int
+read_directory(const char *path, struct sys_backup *b, struct fault *f)
+{
+	b->kind = SYS_BACKUP_SNAPSHOT;
+	return sys_generation_read(path, &b->generation, f) ?: sys_state_load(path, &b->state, f);
+}
+
+int
+sys_backup_read(const char *path, struct sys_backup **ret, struct fault *f)
+{
+	_cleanup_(sys_backup_freep) struct sys_backup *b = calloc(1, sizeof(*b));
+	int                                            r;
+
+	if (b == NULL)
+		return -ENOMEM;
+	r = !user_file_is_stdin(path) && rep_dir_is_initialized(path) ? read_directory(path, b, f)
+								      : read_file(path, b, f);
 	if (r < 0)
 		return r;
 	if (b->generation.system_id == 0)

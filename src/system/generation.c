@@ -344,9 +344,8 @@ sys_generation_read(const char *dir, struct sys_generation *ret, struct fault *f
 	fault_wrap(f, "system database file %s", path);
 	if (!fault_has_resolution(f))
 		fault_resolve(f,
-			      "stop the server safely (docs/maintenance.md) and move %s away if "
-			      "other replicas have the database; "
-			      "otherwise run daos_server ms recover"
+			      "stop the server safely (docs/maintenance.md) and run daos_server ms "
+			      "recover, which sets %s aside if the other replicas have a leader"
 			      "; see dmg system replica list first",
 			      dir);
 	return r;

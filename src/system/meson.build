@@ -25,6 +25,7 @@ room_sources = files(
   'pool.c',
   'pool_changes.c',
   'pool_table.c',
+  'rebuild.c',
   'replica_list.c',
   'reservation.c',
   'reservation_changes.c',

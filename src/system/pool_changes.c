@@ -74,10 +74,11 @@ pool_evaluate(struct sys_op *op, struct sys_txn *t, struct fault *f)
 	switch (o->kind) {
 	case POOL_ADD:
 	case POOL_IMPORT:
-		if (old != NULL)
+		/* An import completes a record that lacks the sizes. */
+		if (old != NULL && (o->kind == POOL_ADD || old->n_tiers > 0))
 			return fault_plain(f, -EEXIST, "pool %s already exists", old->uuid.s);
 		r = check_label(&all, &o->p, f);
-		if (r == 0 && o->kind == POOL_IMPORT)
+		if (r == 0 && o->kind == POOL_IMPORT && old == NULL)
 			r = sys_stale_state_mark_pool(t, &t->scratch, &o->p);
 		return r < 0 ? r : sys_txn_put_pool(t, &o->p);
 	case POOL_UPDATE:

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "system/backup_private.h"
+#include "system/rebuild.h"
 #include "system/seed_private.h"
 
 /* What the host knows, compared with the backup. */
@@ -13,6 +14,7 @@ struct evidence {
 	bool     has_engine;   /* one of the backup's runs on this host */
 	bool     lists_engine; /* this host's database has one of the backup's */
 	bool     has_pools;
+	bool     is_new_system; /* a format has started its database, which has no pool */
 };
 
 static bool
@@ -31,6 +33,7 @@ collect_evidence(const struct sys_members *saved, const struct sys_restore_host 
 	struct sys_members                         listed     = host->upstream;
 	struct sys_generation                      generation = {0};
 	struct evidence                            e          = {0};
+	enum sys_copy_kind                         kind;
 
 	if (sys_state_load(host->dir, &local, NULL) == 0)
 		listed = sys_state_members(&local);
@@ -39,6 +42,9 @@ collect_evidence(const struct sys_members *saved, const struct sys_restore_host 
 	e.knows_engines = host->n_engines + listed.n > 0;
 	e.lists_engine  = have_common_engine(saved, &listed);
 	e.has_pools     = local.pools.n > 0;
+	e.is_new_system = sys_copy_classify(host->dir, &kind, NULL) == 0 &&
+			  (kind == SYS_COPY_NEW_SYSTEM ||
+			   (kind == SYS_COPY_EMPTY && generation.origin == SYS_ORIGIN_FORMAT));
 	for (size_t i = 0; i < host->n_engines; i++)
 		e.has_engine |= sys_members_by_uuid(saved, &host->engines[i]) != NULL;
 	return e;
@@ -75,10 +81,10 @@ refuse(const struct sys_backup *b, const struct evidence *e, struct fault *f)
 	    theirs, ours);
 }
 
-/* *ret is 0 if neither side has an identity. */
+/* ret->identity is 0 if neither side has an identity. */
 static int
 choose_identity(const struct sys_backup *b, const struct sys_restore_host *host,
-		const struct evidence *e, uint64_t *ret, struct fault *f)
+		const struct evidence *e, struct sys_restore_plan *ret, struct fault *f)
 {
 	struct sys_members saved    = sys_state_members(&b->state);
 	uint64_t           theirs   = b->generation.system_id;
@@ -88,7 +94,7 @@ choose_identity(const struct sys_backup *b, const struct sys_restore_host *host,
 		return fault_plain(f, -EXDEV,
 				   "the backup is of another system: its name is %.64s, not %s",
 				   b->system, host->system);
-	*ret = b->has_identity || e->identity == 0 ? theirs : e->identity;
+	ret->identity = b->has_identity || e->identity == 0 ? theirs : e->identity;
 	if (e->has_engine || (theirs != 0 && theirs == e->identity))
 		return 0;
 	/* A copy made by --other-system lists the backup's engines, and must stay a copy. */
@@ -96,12 +102,13 @@ choose_identity(const struct sys_backup *b, const struct sys_restore_host *host,
 		return 0;
 	if (!e->knows_engines && !conflict)
 		return 0;
-	/* A snapshot may also be restored after a reformat, while no pool is at stake. */
-	if (b->kind != SYS_BACKUP_SNAPSHOT ||
+	/* After a reformat, while no pool is at stake. */
+	ret->resets_engines = b->kind != SYS_BACKUP_SNAPSHOT;
+	if ((ret->resets_engines && (!e->is_new_system || saved.n == 0)) ||
 	    (saved.n > 0 && (e->has_pools || !has_member_at(&saved, host->replicas))))
 		return refuse(b, e, f);
 	if (theirs != 0 && saved.n > 0)
-		*ret = theirs;
+		ret->identity = theirs;
 	return 0;
 }
 
@@ -115,7 +122,7 @@ sys_restore_plan(const struct sys_backup *b, const struct sys_restore_host *host
 	int                     r     = 0;
 
 	if (!other_system)
-		r = choose_identity(b, host, &e, &plan.identity, f);
+		r = choose_identity(b, host, &e, &plan, f);
 	else if (e.identity != b->generation.system_id && (b->has_identity || !e.has_engine))
 		plan.identity = e.identity;
 	if (r == 0 && plan.identity == 0) {

@@ -20,6 +20,7 @@ struct sys_restore_plan {
 	uint64_t identity; /* of the result; never 0 */
 	bool     is_copy;  /* it is a new system, beside that of the backup */
 	uint32_t followed_number;
+	bool resets_engines; /* this host's ranks are those of an empty system, and are dropped */
 };
 
 /*

@@ -60,13 +60,14 @@ fails() {
 	find "$H/scm0" -mindepth 1 -delete
 	start_server --auto-format
 	await_ranks 1
+	dmg pool create --scm-size 32M pond
 	stop_server
 	before=$(storage_digest)
 	fails 'another system' restore "$H/good"
 	[ "$(storage_digest)" = "$before" ]
 	rm -r "$H/scm0/control_raft"
 	fails 'another system' restore "$H/good"
-	restore "$H/snapshot" # a member has this address, and no pool is at stake
+	restore "$H/snapshot" # a member has this address, and no pool is listed
 	rm -r "$H/scm0/control_raft"
 	restore "$H/good" --other-system
 }
@@ -189,7 +190,6 @@ has_failed_twice() { [ "$(grep -c 'periodic backup in' "$H/log/server.out")" -ge
 	[ "$(echo "$H"/saved/*)" = "$(saved | sort -u | tail -n 2 | xargs)" ]
 
 	find "$H/1/scm0" -mindepth 1 -delete
-	fails 'not formatted' on 1 restore "$(saved | tail -n 1)"
 	each_host config_set "/^mgmt_svc_replicas/s/$NET.1/$NET.2/"
 	on 2 restore "$(saved | tail -n 1)"
 	each_host start_server

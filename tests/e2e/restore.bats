@@ -270,6 +270,7 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	start_server --auto-format
 	await_ranks 1
 	spare=$(served_identity)
+	dmg pool create --scm-size 32M pond # a new system without pools would be replaced
 	stop_server
 	fails "$original, this host's is $spare" ms restore -p "$H/backup"
 	[[ $output == *'another system'*'ms verify'* ]]

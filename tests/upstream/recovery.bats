@@ -59,3 +59,91 @@ restart_is_ready() {
 	wait_until 60 umount "$H/3/scm0"
 	restart_is_ready
 }
+
+is_listed() { dmg pool list --no-query | grep -c "^$1 " >/dev/null; }
+is_untouched() { dmg_json pool query "$1" 2>/dev/null | jq -e '.response.disabled_targets == 0' >/dev/null; }
+# reads_back POOL: through a new agent and client.
+reads_back() {
+	wait_until 240 is_listed "$1"
+	wait_until 240 is_untouched "$1"
+	start_agent
+	is_intact "$1/box"
+	stop_agent
+}
+filled_site() {
+	new_site 3 upstream
+	start_site ours
+	start_agent
+	dmg pool create --scm-size 256M -P rd_fac:1,svc_rf:1 tank
+	fill tank box RP_2GX
+	stop_agent
+}
+# Host 1 loses its ramdisk, and the others their databases.
+lose_every_copy() {
+	each_host stop_server
+	wait_until 60 umount "$H/1/scm0"
+	rm -r "$H"/{2,3}/scm0/control_raft
+}
+format_first_host() {
+	NO_FORMAT=1 start_host ours 1
+	on 1 wait_until 30 logged 'format required'
+	dmg storage format -l "$(address 1)"
+	wait_until 240 all_joined 3
+}
+ranks() { dmg_json system query | jq -c '[.response.members[] | [.rank, .uuid]]'; }
+
+@test "recovery: a rebuilt database lists the pool and waits for a late host; then all replicas move" {
+	filled_site
+	before=$(ranks)
+	each_host stop_server
+	rm -r "$H"/[123]/scm0/control_raft
+	ms_on 1 rebuild --force
+	for i in 1 2; do start_host ours $i; done
+	wait_until 240 is_listed tank
+	start_host ours 3
+	wait_until 240 all_joined 3
+	reads_back tank
+	[ "$(ranks)" = "$before" ]
+	dmg system set-prop 'self_heal:exclude;pool_exclude;pool_rebuild'
+	dmg pool acknowledge tank
+	expect '^OK$' health
+
+	dmg system stop
+	each_host stop_server
+	sed -i 's/\(port: \|:\)1000\([123]\)/\11100\2/g' "$H"/conf/*.yml "$H"/[123]/conf/server.yml
+	ms_on 1 recover --force
+	for i in 1 2 3; do start_host ours $i; done
+	for i in 1 2 3; do dmg system set-address "$(address $i)" "127.0.1.$i:1100$i"; done
+	reads_back tank
+	[ "$(ranks)" = "$before" ]
+}
+
+@test "recovery: a backup is restored on a replica without storage" {
+	filled_site
+	rank=$(rank_of 1)
+	dmg system backup "$H/backup"
+	lose_every_copy
+	ms_on 1 restore --force -p "$H/backup"
+	for i in 2 3; do start_host ours $i; done
+	format_first_host
+	dmg system exclude --ranks "$rank"
+	wait_until 300 is_rebuilt tank 1
+	start_agent
+	is_intact tank/box
+}
+
+@test "recovery: a replica without storage rebuilds the database, and the pool gives up its lost rank" {
+	filled_site
+	rank=$(rank_of 1)
+	lose_every_copy
+	for i in 2 3; do start_host ours $i; done
+	on 2 wait_until 60 logged 'Starting I/O Engine'
+	ms_on 1 rebuild --force -l "$(address 2)"
+	format_first_host
+	wait_until 240 is_listed tank
+	dmg system set-prop 'self_heal:exclude;pool_exclude;pool_rebuild'
+	dmg pool exclude tank --ranks "$rank"
+	wait_until 300 is_rebuilt tank 1
+	start_agent
+	is_intact tank/box
+}

@@ -14,6 +14,7 @@
 #include "forget.h"
 #include "generate.h"
 #include "ms_backup.h"
+#include "ms_rebuild.h"
 #include "ms_upstream.h"
 #include "reexec.h"
 #include "security/openssl_init.h"
@@ -152,6 +153,12 @@ static const struct cli_command commands[] = {
      .options   = ds_ms_export_options,
      .args_size = sizeof(struct ds_ms_export_args),
      .run       = ds_ms_export,
+     .addition  = true},
+    {.path      = "ms rebuild",
+     .help      = "start a database from what the hosts hold when no copy or backup is left",
+     .options   = ds_ms_rebuild_options,
+     .args_size = sizeof(struct ds_ms_rebuild_args),
+     .run       = ds_ms_rebuild,
      .addition  = true},
     {.path      = "ms recover",
      .help      = "go on with the database of this replica when most others are lost",

@@ -6,19 +6,23 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "cli/table.h"
 #include "common/escape.h"
+#include "common/hostlist.h"
 #include "common/str.h"
 #include "daos_server.h"
 #include "server/host/preflight.h"
 #include "ms.h"
 #include "ms_upstream.h"
+#include "storage/storage.h"
 
 void
 ds_ms_close(struct ds_ms *ms)
 {
-	(void)cfg_server_free(ms->cfg); /* always NULL */
+	(void)stor_host_free(ms->storage); /* always NULL */
+	(void)cfg_server_free(ms->cfg);    /* always NULL */
 	free(ms->dir);
 	free(ms->local);
 	free(ms->peers);
@@ -45,6 +49,10 @@ find_database(struct ds_ms *ms, struct cli_error *e)
 	if (r == -ENOENT)
 		return cli_error_set(e, r,
 				     "the configuration names no engine, so there is no database");
+	if (r == 0)
+		r = stor_host_new(
+		    &(struct stor_host_opts){.cfg = ms->cfg, .uid = geteuid(), .gid = getegid()},
+		    &ms->storage, &f);
 	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
 }
 
@@ -64,6 +72,55 @@ ds_ms_open(const struct ds_config_args *args, struct ds_ms *ret, struct cli_erro
 	else
 		*ret = ms;
 	return r;
+}
+
+int
+ds_ms_confirm(const char *text, struct cli_error *e)
+{
+	int r;
+
+	(void)fputs(text, stdout);
+	r = cli_confirm("Are you sure you want to continue?", e);
+	if (r < 0)
+		cli_error_wrap(e, "the database was not changed (answer yes, or use --force)");
+	return r;
+}
+
+int
+ds_ms_ask_others(const struct ds_ms *ms, const char *more, struct ds_ms_others *ret,
+		 struct fault *f)
+{
+	struct sys_ms_status st = {0};
+	const char          *lists[ARRAY_SIZE(st.servers) + 2];
+	size_t               n = 0;
+	int                  r;
+
+	*ret = (struct ds_ms_others){0};
+	if (!str_empty(ms->peers))
+		lists[n++] = ms->peers;
+	if (!str_empty(more))
+		lists[n++] = more;
+	if (sys_ms_status_read(ms->dir, &st, NULL) < 0) /* reported where it matters */
+		st.n_servers = 0;
+	for (size_t i = 0; i < st.n_servers; i++)
+		if (!str_eq(st.servers[i].address, ms->local))
+			lists[n++] = st.servers[i].address;
+	r = n > 0 ? hostlist_with_port(lists, n, (unsigned)ms->cfg->port, &ret->hosts, &ret->n, f)
+		  : 0;
+	sys_ms_status_fini(&st);
+	if (r < 0)
+		return r;
+	ret->answers = calloc(ret->n + 1, sizeof(*ret->answers));
+	if (ret->answers == NULL)
+		return -ENOMEM;
+	return srv_ask_hosts(ms->cfg, (const char *const *)ret->hosts, ret->n, ret->answers, f);
+}
+
+void
+ds_ms_others_fini(struct ds_ms_others *others)
+{
+	hostlist_free_hosts(others->hosts, others->n);
+	free(others->answers);
 }
 
 /* `2025-05-01 10:11:12.13 +0000 UTC`, trailing zeros of the fraction left out. */

@@ -1,15 +1,12 @@
-/* The superblocks identify the system even when its database is lost. */
+/* A backup is a file of ours, a snapshot, or a database directory of either server. */
 #include "ms_backup.h"
 
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/escape.h"
-#include "common/owner.h"
-#include "harness/superblock.h"
 #include "migrate/migrate.h"
-#include "storage/storage.h"
+#include "ms_storage.h"
 
 const struct cli_word ds_ms_verify_words[] = {
     {.name     = "file",
@@ -64,61 +61,28 @@ ds_ms_verify(struct cli_call *call, void *args, struct cli_error *e)
 	return 0;
 }
 
-static void
-storage_freep(struct stor_host **storage)
-{
-	(void)stor_host_free(*storage); /* always NULL */
-}
-
 static int
-open_storage(const struct ds_ms *ms, struct stor_host **ret, struct fault *f)
-{
-	return stor_host_new(
-	    &(struct stor_host_opts){.cfg = ms->cfg, .uid = geteuid(), .gid = getegid()}, ret, f);
-}
-
-static int
-make_plan(const struct ds_ms *ms, const struct stor_host *storage, const struct sys_backup *backup,
-	  bool other_system, struct sys_restore_plan *ret, struct fault *f)
+make_plan(const struct ds_ms *ms, const struct sys_backup *backup, bool other_system,
+	  struct sys_restore_plan *ret, struct fault *f)
 {
 	_cleanup_(mig_db_freep) struct mig_db *local    = NULL;
 	_cleanup_(freep) char                 *replicas = str_format("%s,%s", ms->local, ms->peers);
-	struct uuid                            engines[STOR_MAX_ENGINES];
-	struct sys_restore_host                host = {
-			   .system = ms->cfg->name, .dir = ms->dir, .replicas = replicas, .engines = engines};
+	struct ds_ms_storage                   storage;
+	struct sys_restore_host                host;
 
 	if (replicas == NULL)
 		return -ENOMEM;
+	ds_ms_read_storage(ms, &storage);
+	host = (struct sys_restore_host){.system          = ms->cfg->name,
+					 .dir             = ms->dir,
+					 .replicas        = replicas,
+					 .identity        = storage.identity,
+					 .followed_number = storage.followed_number,
+					 .engines         = storage.engines,
+					 .n_engines       = storage.n_engines};
 	if (mig_dir_kind(ms->dir) == MIG_DIR_UPSTREAM && mig_db_read(ms->dir, &local, NULL) == 0)
 		host.upstream = sys_image_members(&local->image);
-	for (unsigned i = 0; i < stor_host_n_engines(storage); i++) {
-		struct har_superblock sb;
-
-		if (har_superblock_read(stor_superblock_path(storage, i), &sb, NULL) < 0)
-			continue;
-		if (sb.valid_rank)
-			engines[host.n_engines++] = sb.uuid;
-		if (host.identity == 0)
-			host.identity = sb.system_id;
-		host.followed_number = MAX(host.followed_number, sb.database.number);
-	}
 	return sys_restore_plan(backup, &host, other_system, ret, f);
-}
-
-/* A server opens no database on unformatted storage, and the format would remove it. */
-static int
-check_formatted(const struct stor_host *storage, struct fault *f)
-{
-	const char *path =
-	    stor_host_n_engines(storage) > 0 ? stor_superblock_path(storage, 0) : NULL;
-
-	if (path == NULL || access(path, F_OK) == 0 || errno != ENOENT)
-		return 0;
-	return fault_plain(
-	    f, -ENOENT,
-	    "this host's storage is not formatted or not mounted (no %s): restore on "
-	    "a host that has its storage, after naming it in mgmt_svc_replicas",
-	    path);
 }
 
 int
@@ -126,14 +90,11 @@ ds_ms_plan_restore(const struct ds_ms *ms, const struct ds_ms_recover_args *args
 		   const struct sys_backup *backup, struct sys_restore_plan *ret,
 		   struct cli_error *e)
 {
-	_cleanup_(storage_freep) struct stor_host *storage = NULL;
-	struct fault                               f       = FAULT_INIT;
-	int                                        r       = open_storage(ms, &storage, &f);
+	struct fault f = FAULT_INIT;
+	int r = sys_backup_kind(backup) == SYS_BACKUP_FILE ? ds_ms_check_storage(ms, &f) : 0;
 
-	if (r == 0 && sys_backup_kind(backup) == SYS_BACKUP_FILE)
-		r = check_formatted(storage, &f);
 	if (r == 0)
-		r = make_plan(ms, storage, backup, args->other_system, ret, &f);
+		r = make_plan(ms, backup, args->other_system, ret, &f);
 	if (r == -EXDEV)
 		return cli_error_set(
 		    e, r,
@@ -143,43 +104,12 @@ ds_ms_plan_restore(const struct ds_ms *ms, const struct ds_ms_recover_args *args
 	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
 }
 
-static int
-rewrite_superblock(const struct ds_ms *ms, const char *path, uint64_t identity, struct fault *f)
-{
-	_cleanup_(freep) char *copy = strdup(path);
-	struct har_superblock  sb;
-	int                    r;
-
-	/* The server reports a damaged superblock. */
-	if (har_superblock_read(path, &sb, NULL) < 0 || sb.system_id == identity)
-		return 0;
-	sb.system_id = identity;
-	sb.database  = (struct db_ref){0};
-	r            = copy != NULL ? har_superblock_write(path, &sb, f) : -ENOMEM;
-	if (r < 0)
-		return r;
-	r = owner_copy_to_tree(ms->dir, copy);
-	return r < 0 ? fault_plain(f, r, "cannot set the owner of %s: %s", path, strerror(-r)) : 0;
-}
-
-int
-ds_ms_set_identity(const struct ds_ms *ms, uint64_t identity, struct fault *f)
-{
-	_cleanup_(storage_freep) struct stor_host *storage = NULL;
-	int                                        r       = open_storage(ms, &storage, f);
-
-	for (unsigned i = 0; r == 0 && i < stor_host_n_engines(storage); i++)
-		r = rewrite_superblock(ms, stor_superblock_path(storage, i), identity, f);
-	if (r < 0)
-		fault_wrap(f, "the database is restored, but repeat the command");
-	return r;
-}
-
 int
 ds_ms_add_precautions(const struct ds_ms *ms, struct strbuf *out, struct fault *f)
 {
-	struct sys_image image;
-	int              r = sys_image_load(ms->dir, &image, f);
+	struct ds_ms_storage storage;
+	struct sys_image     image;
+	int                  r = sys_image_load(ms->dir, &image, f);
 
 	if (r < 0)
 		return r;
@@ -191,6 +121,17 @@ ds_ms_add_precautions(const struct ds_ms *ms, struct strbuf *out, struct fault *
 			    "Ready if its ranks serve it.\n",
 			    (*p)->label, (*p)->uuid.s, sys_pool_state_name((*p)->state));
 	strbuf_addf(out, "New ranks are numbered from %u.\n", sys_image_first_new_rank(&image));
+	ds_ms_read_storage(ms, &storage);
+	if (storage.is_blank)
+		escape_addf(
+		    out,
+		    "This host's storage is blank, and the database opens only after a format. If "
+		    "it is merely not\nmounted, mount it and repeat the command. Otherwise start "
+		    "daos_server and run\ndmg storage format -l %s\n",
+		    ms->local);
+	if (storage.n_engines == 0)
+		strbuf_add(out, "This host has no rank. For those that it had, see \"Finish the "
+				"repair\" in docs/recovery.md.\n");
 	if (!ms->cfg->transport_config.allow_insecure)
 		strbuf_add(out,
 			   "Later revocations of certificates stay in force only if some host has "

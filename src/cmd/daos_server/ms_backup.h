@@ -19,7 +19,5 @@ int ds_ms_read_backup(const char *path, bool members, struct sys_backup **ret, s
 int ds_ms_plan_restore(const struct ds_ms *ms, const struct ds_ms_recover_args *args,
 		       const struct sys_backup *backup, struct sys_restore_plan *ret,
 		       struct cli_error *e);
-/* Records the identity in this host's superblocks. */
-int ds_ms_set_identity(const struct ds_ms *ms, uint64_t identity, struct fault *f);
-/* Appends what a restore or recovery has done about unfinished pools and rank numbers. */
+/* Appends what a restore or recovery has done about unfinished pools and rank numbers, and what this host needs. */
 int ds_ms_add_precautions(const struct ds_ms *ms, struct strbuf *out, struct fault *f);

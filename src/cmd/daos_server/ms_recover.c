@@ -14,8 +14,10 @@
 #include "daos_server.h"
 #include "ms.h"
 #include "ms_backup.h"
+#include "ms_rebuild.h"
+#include "ms_storage.h"
 #include "ms_upstream.h"
-#include "server/daemon/server.h"
+#include "replica/replica.h"
 #include "system/ms_recover.h"
 
 const struct cli_option ds_ms_recover_options[] = {
@@ -61,45 +63,30 @@ const struct cli_option ds_ms_restore_options[] = {
 	"Other replicas that have a database keep it. If they list this host, a conflict results,\n" \
 	"which dmg system replica choose settles.\n"
 
-/* The other replicas must not serve: configured ones and those of the stored group. */
+/* -EBUSY if the other replicas serve. *ret_has_leader is set also then. */
 static int
-check_others(const struct ds_ms *ms, struct fault *f)
+check_others(const struct ds_ms *ms, bool *ret_has_leader, struct fault *f)
 {
-	struct sys_ms_status         st     = {0};
-	_cleanup_(freep) char       *peers  = strdup(ms->peers);
-	char                        *rest   = NULL;
-	const char                  *others[2 * ARRAY_SIZE(st.servers)];
-	size_t                       n      = 0;
-	int                          r;
+	_cleanup_(ds_ms_others_fini) struct ds_ms_others others  = {0};
+	_cleanup_(strbuf_fini) struct strbuf             who     = STRBUF_INIT;
+	const char                                      *leader  = NULL;
+	size_t                                           running = 0;
+	int r = mig_check_idle(ms->dir, f) ?: ds_ms_ask_others(ms, NULL, &others, f);
 
-	if (peers == NULL)
-		return -ENOMEM;
-	for (char *a = strtok_r(peers, ",", &rest); a != NULL && n < ARRAY_SIZE(st.servers);
-	     a       = strtok_r(NULL, ",", &rest))
-		others[n++] = a;
-	if (sys_ms_status_read(ms->dir, &st, NULL) < 0) /* told of where it matters */
-		st.n_servers = 0;
-	for (size_t i = 0; i < st.n_servers; i++)
-		if (!str_eq(st.servers[i].address, ms->local) &&
-		    strstr(ms->peers, st.servers[i].address) == NULL)
-			others[n++] = st.servers[i].address;
-	r = mig_check_idle(ms->dir, f);
-	if (r == 0)
-		r = srv_check_no_majority(ms->cfg, others, n, f);
-	sys_ms_status_fini(&st);
-	return r;
-}
-
-static int
-ask_user(const char *text, struct cli_error *e)
-{
-	int r;
-
-	(void)fputs(text, stdout);
-	r = cli_confirm("Are you sure you want to continue?", e);
-	if (r < 0)
-		cli_error_wrap(e, "the database was not changed (answer yes, or use --force)");
-	return r;
+	for (size_t i = 0; r == 0 && i < others.n; i++) {
+		if (!others.answers[i].runs_database)
+			continue;
+		strbuf_addf(&who, "%s%s", running++ == 0 ? "" : ", ", others.hosts[i]);
+		leader = others.answers[i].is_leader ? others.hosts[i] : leader;
+	}
+	*ret_has_leader = leader != NULL;
+	if (r < 0 || (leader == NULL && running <= (others.n + 1) / 2))
+		return r;
+	(void)fault_plain(f, -EBUSY, "the management service runs without this replica: %s%s%s",
+			  strbuf_str(&who), leader == NULL ? "" : "; its leader is ", leader ?: "");
+	fault_resolve(f, "start daos_server here, and it gets the database from the "
+			 "others; to go on from this copy, stop the others first");
+	return -EBUSY;
 }
 
 /* The new group consists of the configured replicas. */
@@ -152,33 +139,67 @@ report(const struct ds_ms *ms, const char *what, bool is_copy,
 	return r;
 }
 
+static int
+set_damaged_aside(const struct ds_ms *ms, struct fault *f)
+{
+	struct sys_ms_backup kept;
+	int                  r = rep_dir_set_aside(ms->dir, kept.path, sizeof(kept.path), f);
+
+	if (r == 0)
+		printf("This replica's database is damaged, and was moved to %s.\n"
+		       "Start daos_server here: the leader sends the database.\n",
+		       kept.path);
+	return r;
+}
+
+static int
+recover(const struct ds_ms *ms, enum sys_copy_kind copy, struct fault *f)
+{
+	struct sys_ms_backup backup = {""};
+	bool                 has_leader;
+	int                  r = check_others(ms, &has_leader, f);
+
+	if (has_leader && copy == SYS_COPY_DAMAGED) {
+		*f = (struct fault)FAULT_INIT;
+		return set_damaged_aside(ms, f);
+	}
+	if (r < 0)
+		return r;
+	r = mig_dir_kind(ms->dir) == MIG_DIR_UPSTREAM
+		? ds_ms_recover_upstream(ms, &backup, f)
+		: sys_ms_recover(ms->dir, ms->local, &backup, f);
+	if (r < 0 && copy <= SYS_COPY_DAMAGED)
+		fault_resolve(f, "run the command on a replica that has a good copy. Only if none "
+				 "has one: daos_server ms restore or, without a backup, daos_server "
+				 "ms rebuild (docs/recovery.md)");
+	return r < 0 ? r : report(ms, "recovered", false, &backup, f);
+}
+
 int
 ds_ms_recover(struct cli_call *call, void *args, struct cli_error *e)
 {
-	const struct ds_ms_recover_args *a      = args;
-	struct sys_ms_backup             backup = {""};
-	struct fault                     f      = FAULT_INIT;
-	struct ds_ms                     ms;
-	int                              r = ds_ms_open(&a->config, &ms, e);
+	const struct ds_ms_recover_args    *a  = args;
+	_cleanup_(ds_ms_close) struct ds_ms ms = {0};
+	struct fault                        f  = FAULT_INIT;
+	enum sys_copy_kind                  copy;
+	int                                 r = ds_ms_open(&a->config, &ms, e);
 
 	if (r < 0)
 		return r;
+	r = ds_ms_classify(&ms, &copy, &f);
+	if (r < 0)
+		return ds_error_from_fault(e, r, &f);
+	if (copy == SYS_COPY_NONE && ds_ms_was_only_replica(&ms))
+		return ds_ms_run_rebuild(&ms, NULL, a->force, e);
 	warn_of_dropped_replicas(&ms);
 	if (!a->force &&
-	    ask_user("\nThe management service is recovered with the database of this server. A replica "
+	    ds_ms_confirm(copy == SYS_COPY_DAMAGED ? "\nThe database of this server is damaged. If the other replicas have a leader, it is set aside.\n\n" :
+		     "\nThe management service is recovered with the database of this server. A replica "
 		     "with changes that\nthis one lacks keeps them, as a conflict. All other servers must be "
 		     "stopped\n(docs/recovery.md).\n\n" AFTERWARDS
-		     "\n", e) != 0) {
-		ds_ms_close(&ms);
+		     "\n", e) != 0)
 		return -ECANCELED;
-	}
-	r = check_others(&ms, &f);
-	if (r == 0)
-		r = mig_dir_kind(ms.dir) == MIG_DIR_UPSTREAM ? ds_ms_recover_upstream(&ms, &backup, &f)
-							     : sys_ms_recover(ms.dir, ms.local, &backup, &f);
-	if (r == 0)
-		r = report(&ms, "recovered", false, &backup, &f);
-	ds_ms_close(&ms);
+	r = recover(&ms, copy, &f);
 	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
 }
 
@@ -227,6 +248,7 @@ restore(const struct ds_ms *ms, const struct ds_ms_recover_args *a, struct cli_e
 	struct sys_ms_backup                           kept  = {""};
 	struct fault                                   f     = FAULT_INIT;
 	struct sys_restore_plan                        plan;
+	bool                                           has_leader;
 	int                                            r;
 
 	if (!a->force && is_stdin(a->path))
@@ -240,6 +262,9 @@ restore(const struct ds_ms *ms, const struct ds_ms_recover_args *a, struct cli_e
 		return r;
 	if (a->other_system)
 		warn_of_other_system(&plan);
+	if (plan.resets_engines)
+		cli_print_notice("This host was formatted as a new system, which has no pool. The "
+				 "backup's system replaces it.");
 	strbuf_addf(&text, "\nThe database of this server is replaced by that of a snapshot. %s\n%s\n",
 		    plan.is_copy ? "The other replicas must be stopped.\n\n" OTHERS_CONFLICT
 				 : "All that happened since it was taken is\nforgotten. A replica with changes "
@@ -247,10 +272,14 @@ restore(const struct ds_ms *ms, const struct ds_ms_recover_args *a, struct cli_e
 				   "other servers must be stopped (docs/recovery.md).\n\n" AFTERWARDS,
 		    strbuf_str(&contents));
 	if (!a->force)
-		r = ask_user(strbuf_str(&text), e);
+		r = ds_ms_confirm(strbuf_str(&text), e);
 	if (r < 0)
 		return r;
-	r = check_others(ms, &f);
+	r = check_others(ms, &has_leader, &f);
+	if (r == 0 && sys_backup_kind(saved) == SYS_BACKUP_FILE)
+		r = ds_ms_prepare_storage(ms, &f);
+	if (r == 0 && plan.resets_engines) /* first, so that a repeated command finds the same */
+		r = ds_ms_reset_engines(ms, &f);
 	if (r == 0)
 		r = sys_restore(saved, &plan, ms->dir, ms->local, &kept, &f);
 	if (r == 0)

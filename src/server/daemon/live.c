@@ -1,22 +1,14 @@
-/*
- * Before the database of a stopped server is taken over or replaced: whether the other replicas serve. Then
- * there would be two systems.
- */
-#include <stdio.h>
-#include <string.h>
+/* The caller has no loop, so each call runs one of its own. */
+#include "server/daemon/live.h"
 
 #include "control/fanout.h"
 #include "replicas/replicas.pb-c.h"
-#include "server/daemon/server.h"
-#include "system/member.h"
 
 #define ASK_MS 3000
 
 struct live {
-	struct loop  *l;
-	size_t        running;
-	struct strbuf who;    /* those that run */
-	char          leader[SYS_ADDR_SIZE];
+	struct loop          *l;
+	struct srv_host_answer *answers;
 };
 
 static void
@@ -24,14 +16,18 @@ answered(size_t index, const char *host, const struct rpc_status *status,
 	 const ProtobufCMessage *resp, void *arg)
 {
 	const Replicas__ReplicaStatusResp *m = (const Replicas__ReplicaStatusResp *)resp;
-	struct live                       *x = arg;
+	struct srv_host_answer              *w = &((struct live *)arg)->answers[index];
 
-	if (status->code != RPC_OK || m->state != REPLICAS__STATE__RUNNING)
+	if (status->code != RPC_OK) {
+		(void)rpc_status_format(status, w->error, sizeof(w->error));
 		return;
-	x->running++;
-	strbuf_addf(&x->who, "%s%s", x->who.len == 0 ? "" : ", ", host);
-	if (m->is_leader)
-		(void)snprintf(x->leader, sizeof(x->leader), "%s", host);
+	}
+	*w = (struct srv_host_answer){.runs_database    = m->state == REPLICAS__STATE__RUNNING,
+				    .is_taking_over   = m->state == REPLICAS__STATE__TAKING_OVER,
+				    .is_leader        = m->is_leader,
+				    .has_ready_engine = m->has_ready_engine,
+				    .system_id        = m->host_system,
+				    .followed_number  = m->follows_number};
 }
 
 static void
@@ -80,26 +76,15 @@ ask(struct live *x, const struct cfg_server *cfg, const char *const *others, siz
 }
 
 int
-srv_check_no_majority(const struct cfg_server *cfg, const char *const *others, size_t n, struct fault *f)
+srv_ask_hosts(const struct cfg_server *cfg, const char *const *hosts, size_t n,
+	      struct srv_host_answer *ret, struct fault *f)
 {
-	struct live x = {0};
-	int         r;
+	struct live x = {.answers = ret};
+	int         r = n > 0 ? loop_new(&x.l) : 0;
 
-	if (n == 0)
-		return 0;
-	r = loop_new(&x.l);
-	if (r < 0)
+	if (n == 0 || r < 0)
 		return r;
-	r = ask(&x, cfg, others, n, f);
-	if (r == 0 && (!str_empty(x.leader) || x.running > (n + 1) / 2)) {
-		r = fault_plain(f, -EBUSY, "the management service runs without this replica: %s%s%s",
-				strbuf_str(&x.who), str_empty(x.leader) ? "" : "; its leader is ",
-				x.leader);
-		if (f != NULL)
-			fault_resolve(f, "start daos_server here, and it gets the database from the "
-					 "others; to go on from this copy, stop the others first");
-	}
-	strbuf_fini(&x.who);
+	r = ask(&x, cfg, hosts, n, f);
 	(void)loop_free(x.l); /* always NULL */
 	return r;
 }

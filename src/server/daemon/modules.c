@@ -246,6 +246,7 @@ new_health(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .events      = m->events,
 	    .database    = m->database,
 	    .discovery   = m->discovery,
+	    .pools       = m->pools,
 	    .poolquery   = m->poolquery,
 	    .poolhistory = m->poolhistory,
 	    .ctl         = m->ctl,

@@ -30,10 +30,3 @@ struct srv_opts {
  * over in a fresh process image. Logs through common/log.h; notices of the configuration are logged too.
  */
 int srv_run(const struct srv_opts *opts, bool *ret_again, struct fault *f);
-
-/*
- * -EBUSY when the other replicas (n "ip:port") have a leader or are a majority that runs: f names them. Asks
- * them, and waits some seconds for those that are silent.
- */
-int srv_check_no_majority(const struct cfg_server *cfg, const char *const *others, size_t n,
-			  struct fault *f);

@@ -338,7 +338,8 @@ report_dead_end(struct srv_db *s, const struct srv_life_event *e, const struct s
 		fault_resolve(
 		    &f,
 		    "check mgmt_svc_replicas and start the replicas; if the database is "
-		    "lost, stop all servers and run daos_server ms restore (docs/recovery.md)%s",
+		    "lost, stop all servers and run daos_server ms restore or, without a backup, "
+		    "daos_server ms rebuild (docs/recovery.md)%s",
 		    e->host.has_rank || s->life.view.had_database
 			? ""
 			: ". Only if the system is new, and --replace was a mistake: "

@@ -17,6 +17,7 @@ struct srv_health;
 struct srv_host;
 struct srv_poolhistory;
 struct srv_poolquery;
+struct srv_pools;
 struct stor_host;
 
 /* All borrowed. */
@@ -29,6 +30,7 @@ struct srv_health_deps {
 	struct srv_events        *events;
 	struct srv_db            *database;
 	struct srv_discovery     *discovery;
+	struct srv_pools         *pools;
 	struct srv_poolquery     *poolquery;
 	struct srv_poolhistory   *poolhistory;
 	struct srv_ctl           *ctl;

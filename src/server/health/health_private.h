@@ -107,6 +107,14 @@ struct srv_facts_request {
 	void               *arg;
 };
 
+struct srv_relist {
+	struct loop_timer *timer;
+	VEC(struct uuid) queue; /* of this pass */
+	size_t   n_running;
+	uint64_t pause_ms;    /* before the next pass */
+	uint32_t map_version; /* that the pause has grown since */
+};
+
 struct srv_health {
 	struct srv_health_deps deps;
 	struct loop           *loop;
@@ -131,6 +139,8 @@ struct srv_health {
 	uint32_t              pools_checksum;
 	struct srv_failed_pools failed_pools[HAR_INSTANCES_MAX];
 	uint64_t pools_version, pools_generation; /* of the database, for that checksum */
+
+	struct srv_relist relist;
 
 	/* mutes.c */
 	struct rpc_call *mute_call; /* whose change is being stored, or NULL */
@@ -254,6 +264,13 @@ bool srv_inventory_lacks(const struct srv_health *s, struct sys_members members,
 /* *ret must be zeroed before and finalized afterwards, also on failure. */
 int  srv_inventory_unlisted(const struct srv_health *s, struct srv_unlisted_pools *ret);
 void srv_unlisted_pools_fini(struct srv_unlisted_pools *pools);
+
+/* ---- relist.c ---- */
+
+int  srv_relist_init(struct srv_health *s);
+void srv_relist_fini(struct srv_health *s);
+/* After each change of the database. Does nothing unless this server leads a rebuilt one. */
+void srv_relist_wake(struct srv_health *s);
 
 /* ---- schedule.c ---- */
 

@@ -8,6 +8,7 @@ room_sources = files(
   'pool_defects.c',
   'pool_dirs.c',
   'pool_inventory.c',
+  'relist.c',
   'schedule.c',
   'system_facts.c',
 )

@@ -54,6 +54,7 @@ on_changed(void *arg)
 	s->listed_version = 0; /* a repaired copy may differ at the same version */
 	srv_inventory_watch(s);
 	srv_schedule_background(s);
+	srv_relist_wake(s);
 }
 
 int
@@ -70,7 +71,7 @@ srv_health_new(const struct srv_health_deps *deps, struct srv_health **ret)
 	/* The database keeps its subscribers, so the caller owns s from here on. */
 	*ret = s;
 
-	r = srv_schedule_init(s);
+	r = srv_schedule_init(s) ?: srv_relist_init(s);
 	if (r == 0)
 		r = srv_db_subscribe(deps->database, SRV_DB_CHANGED, on_changed, s);
 	if (r == 0)
@@ -104,6 +105,7 @@ srv_health_detach(struct srv_health *s)
 	s->detached = true;
 	srv_local_finish(s);
 	srv_schedule_fini(s);
+	srv_relist_fini(s);
 	srv_hosts_clear(s);
 	srv_health_pools_clear(s);
 }

@@ -12,6 +12,7 @@
 #include "rpc/caller.h"
 #include "embedded/pool_ext.h"
 #include "server/pools/pool_private.h"
+#include "system/rebuild.h"
 
 /* Bits of query_mask. */
 #define QUERY_ENABLED     0x04U
@@ -50,6 +51,9 @@ check_rank(const struct srv_pools *s, uint32_t rank, struct fault *f)
 static int
 check_exclude(const struct srv_pools *s, ProtobufCMessage *req, struct fault *f)
 {
+	/* A rebuilt database does not know the ranks that were lost with the former one. */
+	if (sys_db_attr(srv_db_get(s->database), SYS_ATTR_REBUILT) != NULL)
+		return 0;
 	return check_rank(s, ((Mgmt__PoolExcludeReq *)req)->rank, f);
 }
 

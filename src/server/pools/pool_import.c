@@ -3,7 +3,7 @@
  * again that a restore or a conflict has dropped, and corrects an outdated label.
  *
  * The steps: find the service, ask a new pool for its sizes, claim the label, store the record, and
- * rename the pool if the request has a label.
+ * rename the pool if the request has a label. The leader of a rebuilt database takes the same steps.
  */
 #include <stdio.h>
 #include <string.h>
@@ -16,14 +16,23 @@
 #include "server/pools/pool_private.h"
 
 #define QUERY_SPACE_AND_RANKS 0x0dU /* bits of query_mask: space, enabled and disabled ranks */
+#define STEP_MS               10000 /* of an import that no client waits for */
 
 struct import {
 	struct srv_pools *s;
-	struct rpc_call  *call;
+	struct rpc_call  *call; /* NULL: done gets the outcome */
+	srv_import_cb     done;
+	void             *arg;
 	struct sys_pool   record;
 	bool              renames;
 	struct uuid       holder; /* the pool whose record has the label */
 };
+
+static uint64_t
+time_ms(const struct import *x)
+{
+	return x->call != NULL ? srv_call_time_ms(x->call) : STEP_MS;
+}
 
 static void
 finish(struct import *x, const struct rpc_status *failed)
@@ -31,13 +40,15 @@ finish(struct import *x, const struct rpc_status *failed)
 	Admin__PoolImportResp resp = ADMIN__POOL_IMPORT_RESP__INIT;
 
 	srv_pool_unlock(x->s, &x->record.uuid);
-	if (failed != NULL) {
-		rpc_call_fail(x->call, failed);
-	} else {
+	resp.label = x->record.label;
+	if (failed == NULL && (x->call != NULL || x->record.n_tiers > 0))
 		log_notice("pool %s was imported as %s", x->record.uuid.s, x->record.label);
-		resp.label = x->record.label;
+	if (x->call == NULL)
+		x->done(&x->record.uuid, failed, x->arg);
+	else if (failed != NULL)
+		rpc_call_fail(x->call, failed);
+	else
 		rpc_call_reply(x->call, &resp.base);
-	}
 	sys_pool_fini(&x->record);
 	free(x);
 }
@@ -109,7 +120,7 @@ call_pool(struct import *x, const char *method, const ProtobufCMessage *req, srv
 {
 	struct rpc_status    failed = RPC_STATUS_INIT;
 	struct srv_pool_opts o      = {
-		 .method = method, .req = req, .time_ms = srv_call_time_ms(x->call), .cb = cb, .arg = x};
+		 .method = method, .req = req, .time_ms = time_ms(x), .cb = cb, .arg = x};
 
 	if (srv_pool_call(x->s, &o, &failed) < 0)
 		cb(&failed, NULL, x);
@@ -159,7 +170,7 @@ store(int err, const struct fault *f, void *arg)
 	change = (struct sys_pool_change){.label      = x->record.label,
 					  .replicas   = x->record.replicas,
 					  .n_replicas = x->record.n_replicas};
-	r      = sys_db_pool(db, &x->record.uuid) != NULL
+	r      = sys_db_pool(db, &x->record.uuid) != NULL && x->record.n_tiers == 0
 		     ? sys_db_pool_update(db, &x->record.uuid, &change, on_stored, x)
 		     : sys_db_pool_import(db, &x->record, on_stored, x);
 	if (r < 0)
@@ -247,15 +258,22 @@ take_layout(struct sys_pool *p, const Mgmt__PoolQueryResp *resp, struct fault *f
 static void
 on_layout(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 {
-	struct import *x   = arg;
-	struct sys_db *db  = database_after_answer(x, err, f, resp);
-	struct fault   why = FAULT_INIT;
-	int            r;
+	struct import *x  = arg;
+	struct sys_db *db = srv_db_get(x->s->database);
+	/* A rank that is no member cannot answer, and only a listed pool can exclude it. */
+	bool is_optional =
+	    db != NULL && (x->call == NULL || sys_db_pool(db, &x->record.uuid) != NULL);
+	struct fault why = FAULT_INIT;
+	int          r;
 
-	if (db == NULL)
+	if (is_optional && (err < 0 || srv_pool_status(resp) != 0)) {
+		claim_label(x, db);
+		return;
+	}
+	if (database_after_answer(x, err, f, resp) == NULL)
 		return;
 	r = take_layout(&x->record, (const Mgmt__PoolQueryResp *)resp, &why);
-	if (r < 0)
+	if (r < 0 && !(is_optional && r == -ENODATA))
 		fail(x, r, &why);
 	else
 		claim_label(x, db);
@@ -272,8 +290,7 @@ ask_layout(struct import *x)
 	req.n_svc_ranks = x->record.n_replicas;
 	req.query_mask  = QUERY_SPACE_AND_RANKS;
 	return srv_engine_call(x->s, DRPC_MGMT_POOL_QUERY, &req.base,
-			       &mgmt__pool_query_resp__descriptor, srv_call_time_ms(x->call),
-			       on_layout, x, NULL);
+			       &mgmt__pool_query_resp__descriptor, time_ms(x), on_layout, x, NULL);
 }
 
 static int
@@ -309,7 +326,8 @@ on_service(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 	if (db == NULL)
 		return;
 	r = take_service(x, resp, &why);
-	if (r == 0 && sys_db_pool(db, &x->record.uuid) != NULL)
+	if (r == 0 && sys_db_pool(db, &x->record.uuid) != NULL &&
+	    sys_db_pool(db, &x->record.uuid)->n_tiers > 0)
 		claim_label(x, db);
 	else if (r == 0)
 		r = ask_layout(x);
@@ -337,8 +355,8 @@ find_service(struct import *x, struct sys_members members)
 	req.properties   = list;
 	req.n_properties = ARRAY_SIZE(list);
 	return srv_engine_call(x->s, DRPC_MGMT_POOL_GET_PROP, &req.base,
-			       &mgmt__pool_get_prop_resp__descriptor, srv_call_time_ms(x->call),
-			       on_service, x, NULL);
+			       &mgmt__pool_get_prop_resp__descriptor, time_ms(x), on_service, x,
+			       NULL);
 }
 
 /* ---- the request ---- */
@@ -367,28 +385,51 @@ check_request(const struct srv_pools *s, const Admin__PoolImportReq *req, struct
 	return 0;
 }
 
+/* If this fails, nobody has been answered. */
+static int
+begin(struct import x, const Admin__PoolImportReq *req, struct fault *f)
+{
+	struct import *copy = malloc(sizeof(*copy));
+	int            r    = copy != NULL ? check_request(x.s, req, &x.record.uuid, f) : -ENOMEM;
+
+	if (r == 0)
+		r = srv_pool_lock(x.s, &x.record.uuid, f);
+	if (r < 0) {
+		free(copy);
+		return r;
+	}
+	x.renames      = !str_empty(req->label);
+	x.record.state = SYS_POOL_READY;
+	x.record.label = x.renames ? strdup(req->label) : NULL;
+	*copy          = x;
+	r              = find_service(copy, sys_db_members(srv_db_get(x.s->database)));
+	if (r < 0) {
+		srv_pool_unlock(x.s, &x.record.uuid);
+		sys_pool_fini(&copy->record);
+		free(copy);
+	}
+	return r;
+}
+
 void
 srv_pool_import(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	const Admin__PoolImportReq *req = (const Admin__PoolImportReq *)msg;
-	struct srv_pools           *s   = arg;
-	struct import              *x   = calloc(1, sizeof(*x));
-	struct fault                f   = FAULT_INIT;
-	int r = x != NULL ? check_request(s, req, &x->record.uuid, &f) : -ENOMEM;
+	struct srv_pools *s = arg;
+	struct fault      f = FAULT_INIT;
+	int r = begin((struct import){.s = s, .call = call}, (const Admin__PoolImportReq *)msg, &f);
 
-	if (r == 0)
-		r = srv_pool_lock(s, &x->record.uuid, &f);
-	if (r < 0) {
-		free(x);
-		srv_call_fail(call, r, &f);
-		return;
-	}
-	x->s            = s;
-	x->call         = call;
-	x->renames      = !str_empty(req->label);
-	x->record.state = SYS_POOL_READY;
-	x->record.label = x->renames ? strdup(req->label) : NULL;
-	r               = find_service(x, sys_db_members(srv_db_get(s->database)));
 	if (r < 0)
-		fail(x, r, NULL);
+		srv_call_fail_db(s->database, call, r, &f);
+}
+
+int
+srv_pool_relist(struct srv_pools *s, struct uuid pool, srv_import_cb cb, void *arg)
+{
+	Admin__PoolImportReq req = ADMIN__POOL_IMPORT_REQ__INIT;
+
+	/* A call without an engine would transfer the leadership. */
+	if (srv_ready_engine(s) == NULL || srv_group_update_pending(s->group))
+		return -EAGAIN;
+	req.id = pool.s;
+	return begin((struct import){.s = s, .done = cb, .arg = arg}, &req, NULL);
 }

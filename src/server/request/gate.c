@@ -128,6 +128,8 @@ refuse_host(const char *own, const char *caller, const char *address, struct fau
 	fault_advise(f, ADVICE(EDIT_CONFIG, .hosts = "?"),
 		     "name the replicas of system %s in mgmt_svc_replicas of the calling host",
 		     caller);
+	fault_advise(f, ADVICE(INSPECT), "if those were formatted, daos_server ms restore or ms "
+					 "rebuild brings it back (docs/recovery.md)");
 	fault_advise(f, ADVICE(FORGET_SYSTEM, .hosts = "?"),
 		     "only if its data belong to system %s, run daos_server forget-system there",
 		     own);

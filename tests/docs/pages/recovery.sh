@@ -56,6 +56,14 @@ block settle-a-conflict
 printed '127.0.0.2:10001 has set its database aside'
 healthy first
 
+block stop-the-whole-system
+rm -r "$HOSTS"/host{1,2,3}/mnt/daos0/control_raft
+block rebuild-the-database
+eventually replicas_agree 3
+eventually joined 3
+eventually value_is_intact
+block rebuild-the-database 2
+
 # "Finish the repair": host2 comes back with empty storage, and host3 is gone for good.
 dmg pool destroy --recursive tank
 dmg pool create --scm-size 64MB --ranks 0 -P svc_rf:0 tank
@@ -85,3 +93,15 @@ dmg system remove host3
 joined 3
 eventually value_is_intact
 eventually dmg system health
+
+# The first replica is installed again, and no other has a database.
+dmg pool destroy --recursive tank
+dmg pool create --scm-size 64MB --ranks 1 -P svc_rf:0 tank
+kv cont create tank box
+kv put -v hello tank box greeting
+block stop-the-whole-system
+ssh host4 systemctl stop daos_server
+lose_storage host1
+rm -r "$HOSTS"/host{2,4}/mnt/daos0/control_raft
+block a-replica-without-storage
+eventually value_is_intact

@@ -3,7 +3,14 @@ new_system 3
 new_value
 dmg system set-attr note:first
 
-safely host1 block repair-one-replica
+damage_database() {
+	systemctl stop daos_server
+	for file in /mnt/daos0/control_raft/metadata*; do echo damaged >"$file"; done
+	systemctl start daos_server
+	block repair-one-replica
+	printed 'the leader sends the database'
+}
+safely host1 damage_database
 eventually replicas_agree 3
 eventually joined 3
 dmg system get-attr note | grep first

@@ -208,7 +208,7 @@ damage_that_looks_alike_is_refused(void **state)
 	assert_int_equal(rep_test_open(x, &f), -EPROTO);
 	assert_non_null(strstr(f.description, "overlaps"));
 	assert_true(fs_exists(path_in(x->dir, removed.v[0])));
-	assert_non_null(strstr(f.resolution, "away"));
+	assert_non_null(strstr(f.resolution, "aside"));
 	assert_non_null(strstr(f.resolution, "daos_server ms restore"));
 }
 
