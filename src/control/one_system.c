@@ -47,6 +47,14 @@ add_claim(struct claims *claims, uint64_t value, const char *host)
 	(void)snprintf(c->host, sizeof(c->host), "%s", host);
 }
 
+/* Such a copy accepts no request, so the host counts for the database that it follows. */
+static bool
+has_superseded_copy(const Replicas__ReplicaStatusResp *m)
+{
+	return m->fenced && m->host_system == m->history->lineage && m->follows != 0 &&
+	       m->follows_number > m->history->number;
+}
+
 static void
 on_result(size_t index, const char *host, const struct rpc_status *status,
 	  const ProtobufCMessage *resp, void *arg)
@@ -59,7 +67,7 @@ on_result(size_t index, const char *host, const struct rpc_status *status,
 	x->has_timeout = x->has_timeout || status->fault.code == FAULT_CLIENT_RPC_TIMEOUT;
 	if (status->code != RPC_OK)
 		return;
-	if (m->state == REPLICAS__STATE__RUNNING && m->history != NULL) {
+	if (m->state == REPLICAS__STATE__RUNNING && m->history != NULL && !has_superseded_copy(m)) {
 		add_claim(&x->systems, m->history->lineage, host);
 		add_claim(&x->databases, m->history->id ?: m->history->lineage, host);
 	} else if (m->has_ready_engine) {

@@ -262,3 +262,20 @@ teardown() { end_hosts; }
 	on 2 dmg system replica choose "$NET.2"
 	on 2 dmg system set-attr v:new
 }
+
+@test "a replaced replica is taken back and added again, and its old copy is kept" {
+	replace_the_replica
+	on 1 stop_server
+	on 1 list_replicas 2
+	on 1 start_server
+	on 1 wait_until 30 engines_ready 1
+	on 1 stop_server
+	on 1 list_replicas 2 1 3
+	on 1 start_server
+	on 1 wait_until 30 engines_ready 1
+	list_hosts 1-2
+	dmg system backup "$H/second" # refused for a host list with two databases
+	dmg system replica add "$NET.1"
+	wait_until 20 converged 2
+	"$BIN/daos_server" ms verify "$H/1/scm0/control_raft.old"
+}

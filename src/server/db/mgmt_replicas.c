@@ -189,11 +189,14 @@ struct change {
 	size_t                     n_down;       /* of those */
 	struct strbuf              down;         /* their addresses */
 	bool                       has_reserved; /* one of those is in maintenance */
+	bool                       supersedes;   /* the host has left its own copy for this one */
+	bool                       is_choosing;
 };
 
 static struct change *
 change_free(struct change *c)
 {
+	c->s->n_choices -= c->is_choosing;
 	(void)loop_timer_free(c->timer); /* always NULL */
 	strbuf_fini(&c->down);
 	free(c);
@@ -290,6 +293,22 @@ recorded(int err, const struct fault *f, void *arg)
 	loop_timer_start(c->timer, 0, 0);
 }
 
+/* The command settles a conflict with the superseded copy of its host, and no other conflict. */
+static void
+update_choice(struct change *c)
+{
+	struct srv_db *s       = c->s;
+	bool           chooses = c->supersedes;
+
+	for (size_t i = 0; i < s->life.n_peers; i++)
+		if (s->life.peers[i].in_conflict && !str_eq(s->life.peers[i].address, c->address))
+			chooses = false;
+	s->n_choices   = s->n_choices - c->is_choosing + chooses;
+	c->is_choosing = chooses;
+	if (chooses)
+		s->chosen = s->life.generation.id;
+}
+
 /* Looks at the group and makes the next step, until it is as it should be. */
 static void
 step(struct loop_timer *t, void *arg)
@@ -325,6 +344,7 @@ step(struct loop_timer *t, void *arg)
 		change_late(c);
 		return;
 	}
+	update_choice(c);
 	if (c->add)
 		srv_shell_send(s, SRV_LIFE_NUDGE); /* it is added after a round has shown it */
 	else if (voter && !s->leader.group_changing)
@@ -416,6 +436,9 @@ host_answered(size_t index, const char *host, const struct rpc_status *status,
 			     c->address);
 	} else if (c->s->db != NULL) {
 		check_system(c, m);
+		c->supersedes = m->fenced && m->history != NULL &&
+				m->follows == srv_db_ref(c->s).id &&
+				m->follows_number > m->history->number;
 	}
 }
 
