@@ -102,8 +102,13 @@ daosctl_system_erase(struct daosctl *c, struct daosctl_rank_results *ret, struct
 							.arg    = &resp,
 							.ret_status = &outcome},
 				e);
-	if (e != NULL && is_down(&outcome))
+	if (e != NULL && is_down(&outcome)) {
 		ctl_explain_unavailable(c, e);
+		(void)snprintf(e->text + strlen(e->text), sizeof(e->text) - strlen(e->text),
+			       ". For a blank system without the management service, which loses "
+			       "all pools, run dmg storage format --force");
+		ctl_error_advise(e, ADVICE(FORCE_FORMAT));
+	}
 	rpc_status_fini(&outcome);
 	if (r == 0)
 		*ret = resp;

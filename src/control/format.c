@@ -5,6 +5,7 @@
 
 #include <daos_control/system.h>
 
+#include "common/advice.h"
 #include "control/control_private.h"
 #include "control/one_system.h"
 #include "ctl/ctl.pb-c.h"
@@ -15,20 +16,22 @@
 
 #define RESULT_GOOD "CTL_SUCCESS"
 
-#define WIPE_HOST "to wipe one host with its pool data, run dmg storage format --force -l "
-
-/* why and the step for single hosts are one sentence about the subject. */
+/* The step `first` has the text "subject why". */
 static int
-refuse_running(const char *subject, const char *why, struct daosctl_error *e)
+refuse_running(const char *subject, struct advice_step first, const char *why,
+	       struct daosctl_error *e)
 {
 	struct fault f = FAULT_INIT;
 	int          r = fault_set(&f, FAULT_CLIENT_FORMAT_RUNNING_SYSTEM,
 				   "storage format invoked on a running system");
 
-	fault_resolve(&f,
-		      "%.100s %s. To start again with a blank system, which loses all pools and their "
-		      "data, run dmg system stop and dmg system erase, then retry the format operation",
-		      subject, why);
+	fault_advise(&f, first, "%.64s %s", subject, why);
+	if (first.action == ADVICE_FORMAT_HOSTS || first.action == ADVICE_REPLACE_RANKS)
+		fault_advise(&f, ADVICE(FORCE_FORMAT_HOSTS, .hosts = "?"),
+			     "to wipe one with its pool data: dmg storage format --force -l HOST");
+	fault_advise(&f, ADVICE(ERASE_SYSTEM),
+		     "For a blank system, which loses all pools, run dmg system stop and dmg system "
+		     "erase, then retry the format operation");
 	ctl_error_from_fault(e, &f);
 	return r;
 }
@@ -142,21 +145,22 @@ allow_rankless_engine(const char *host, const struct rpc_status *status,
 static int
 refuse_replica(const struct host_check *check)
 {
-	const char *why;
+	struct advice_step step = ADVICE(FORMAT_HOSTS, .hosts = "?");
+	const char        *why  = "is a running replica, and none of its engines awaits a format. To add a "
+				  "host, name that one instead";
 
-	if (daosctl_host_count(check->c) > 1)
-		why = "is a running replica, which must be named alone. To add hosts, name only the new "
-		      "ones with -l; " WIPE_HOST "HOST";
-	else if (check->reformat)
-		why = "is a running replica, and its server has not confirmed that it saves the "
-		      "database first. To wipe it alone, upgrade that server (docs/upgrade.md)";
-	else if (check->replace)
-		why = "is a running replica whose engines all have their ranks. With --replace, name a "
-		      "host with an engine that has lost its rank; " WIPE_HOST "HOST";
-	else
-		why = "is a running replica, and none of its engines awaits a format. To add a host, "
-		      "name that one instead; " WIPE_HOST "HOST";
-	return refuse_running(check->replica, why, check->e);
+	if (daosctl_host_count(check->c) > 1) {
+		why = "is a running replica, which must be named alone. To add hosts, name only the new ones";
+	} else if (check->reformat) {
+		step = ADVICE(REEXEC_SERVER, .hosts = check->replica);
+		why  = "is a running replica, and has not confirmed that it saves the database first. "
+		       "To wipe it alone, upgrade its server (docs/upgrade.md)";
+	} else if (check->replace) {
+		step = ADVICE(REPLACE_RANKS, .hosts = "?");
+		why  = "is a running replica whose engines all have their ranks. With --replace, name a "
+		       "host with an engine that has lost its rank";
+	}
+	return refuse_running(check->replica, step, why, check->e);
 }
 
 static int
@@ -226,9 +230,9 @@ check_format(struct daosctl *c, bool named, struct host_check *check)
 		r = probe_system(c, NULL, 0, &probe, check->e);
 	c->format_adds_hosts = probe.running;
 	if (probe.running && (check->reformat || !probe.elsewhere))
-		return refuse_running("the configured host list",
-				      "belongs to a system whose management service runs. To add hosts, "
-				      "name only the new ones: dmg storage format -l HOST; " WIPE_HOST "HOST",
+		return refuse_running("the configured host list", ADVICE(FORMAT_HOSTS, .hosts = "?"),
+				      "is of a system whose management service runs. To add hosts, "
+				      "name only those: dmg storage format -l HOST",
 				      check->e);
 	if (r != 0 || (!named && !probe.running))
 		return r;

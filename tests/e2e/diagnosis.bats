@@ -54,6 +54,7 @@ damage_superblock() { echo '{[' >"$H/scm0/superblock"; }
 	wait_until 20 grep -q 'ERROR.*control_raft' "$H/log/server.out"
 	all_fail_with 'database cannot be opened.*control_raft' 'system query' 'system set-attr a:b' 'pool list' 'system stop' \
 		'system leader-query' 'system erase'
+	all_fail_with 'loses all pools, run dmg storage format --force' 'system erase'
 }
 
 @test "--wait waits for the named hosts and reports a refused join" {

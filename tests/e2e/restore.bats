@@ -383,7 +383,7 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	stop_server
 	config_set 's/scm0$/scm2/; s/scm1$/scm0/; s/scm2$/scm1/'
 	start_server
-	run -0 dmg storage format --force -l 127.0.0.1
-	[[ $output == *"saved the system database as $H/run/backups/"* ]]
+	run dmg storage format --force -l 127.0.0.1
+	[[ $status = 0 && $output == *"saved the system database as $H/run/backups/"* ]]
 	"$BIN/daos_server" ms verify "$H"/run/backups/*.backup | grep 'Ranks: 2'
 }

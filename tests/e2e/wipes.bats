@@ -25,6 +25,8 @@ names_both_ways() { [[ $output == *"code = 509"*"$1"*"--force -l"*"loses all poo
 	dmg system set-attr v:prod
 	run -1 dmg storage format --force
 	names_both_ways 'the configured host list'
+	run -1 dmg_json storage format --force -l "$NET.[1-3]"
+	[[ $output == *force-format-hosts*erase-system* ]]
 	run -1 dmg storage format -l "$NET.2"
 	names_both_ways "$NET.2:$PORT is a running replica, and none of its engines"
 	[[ $output != *"format -l"* ]]
