@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# A running system of an earlier release moves to these programs. scripts/test builds the releases from the repository's history.
+# A running system of an earlier release moves to these programs, and its ways to start again still work.
+# scripts/test builds the releases from the repository's history.
 # shellcheck disable=SC2030,SC2031 # each case has its own variables
 bats_require_minimum_version 1.5.0
 load lib
@@ -118,6 +119,11 @@ survives_a_crash() {
 	moves_under_load
 }
 
+@test "0.4.0: three hosts move by reexec under load, keep their identity, and restore an earlier backup" {
+	use_release 0.4.0
+	moves_under_load
+}
+
 @test "0.2.0: a host that moved by reexec survives a crash" {
 	use_release 0.2.0
 	survives_a_crash
@@ -229,4 +235,146 @@ incarnations() { dmg_json system query | jq -c '[.response.members | sort_by(.ad
 	on 1 start_again
 	is_refused
 	dmg system revoke --list | grep ' bob '
+}
+
+@test "0.4.0: mixed releases wipe a replica and erase, and move by reexec between the erase and its format" {
+	use_release 0.4.0
+	new_previous_system 3 3
+	on 1 move_to "$BIN"
+	previous_dmg system set-attr v:old
+	wait_until 30 converged 3
+	run -0 previous_dmg storage format --force -l "$NET.1"
+	[[ $output == *"saved the system database as"* ]]
+	wait_until 60 converged 3
+	dmg storage format --force -l "$NET.2"
+	wait_until 60 converged 3
+	[ "$(attr v)" = old ]
+
+	each_host stop_server
+	each_host wipe_scm
+	each_host start_again
+	previous_dmg storage format --wait
+	wait_until 60 converged 3
+	previous_dmg pool create --scm-size=32MB tank
+	previous_dmg system stop
+	previous_dmg system erase
+	each_host wait_until 30 is_erased
+	each_host move_to "$BIN"
+	dmg storage format --wait
+	all_joined 3
+	[ -z "$(find "$H"/?/scm0 -name superblock.erased -o -name '????????-????-????-????-????????????')" ]
+}
+
+# ---- ways to start again: each runs with the releases in which it worked, and with these programs ----
+
+# run_programs_of VERSION
+run_programs_of() {
+	use_release "$1"
+	BIN=$PREVIOUS_BIN DMG=$PREVIOUS_BIN/dmg PATH=$PREVIOUS_BIN:$PATH
+}
+wipe_scm() { find "$H/scm0" -mindepth 1 -delete; }
+add_file_device() {
+	printf '  - {class: file, bdev_list: [%s], bdev_size: 1}\n' "$H/device" >>"$H/conf/server.yml"
+	config_set /disable_hugepages/d
+}
+# It has no superblock, and a replica has started over.
+is_erased() { [ ! -e "$H/scm0/superblock" ] && { ! logged 'system is erased' || sed -n '/system is erased/,$p' "$H/log/server.out" | grep -q 'format required'; }; }
+# formats_new_system RANKS [OPTION…]: the attribute of the last system is gone.
+formats_new_system() {
+	dmg storage format --wait "${@:2}" && all_joined "$1" && [ "$(attr v)" = null ] && dmg system set-attr v:old
+}
+two_hosts_with_devices() {
+	new_hosts 2 1
+	each_host add_file_device
+	each_host start_server
+	formats_new_system 2
+}
+
+erase_and_format() {
+	dmg system stop
+	dmg system erase
+	each_host wait_until 30 is_erased
+	formats_new_system 2
+}
+wipe_by_hand_and_format() {
+	each_host stop_server
+	each_host wipe_scm
+	each_host start_server
+	formats_new_system 2
+}
+# The engine of host 2 still runs.
+force_after_replica_lost_storage() {
+	kill_host 1
+	on 1 wipe_scm
+	on 1 start_server
+	formats_new_system 2 --force "$@"
+}
+# Host 1 becomes a system of its own, whose database stays closed because a device was added.
+force_one_host() {
+	on 2 stop_server
+	on 1 stop_server
+	on 1 wipe_scm
+	on 1 config_set '/class: file/d'
+	on 1 start_server
+	on 1 formats_new_system 1
+	on 1 stop_server
+	on 1 add_file_device
+	on 1 start_server
+	on 1 dmg storage format --wait --force "$@"
+	[ "$(on 1 attr v)" = null ]
+}
+
+move_all_replicas() {
+	local i
+	new_hosts_system 3
+	dmg pool create --scm-size=32MB tank
+	dmg system stop
+	each_host stop_server
+	each_host config_set "s/$NET\.\([123]\)\b/$NET.1\1/g"
+	write_control "'$NET.[11-13]'"
+	on 1 ms recover --force
+	each_host start_server
+	for i in 1 2 3; do
+		timeout 60 "$DMG" -o "$H/conf/control.yml" system set-address "$NET.$i" "$NET.1$i"
+	done
+	wait_until 30 all_joined 3
+	wait_until 30 dmg pool query tank
+}
+
+@test "0.3.0: the ways to start again" {
+	run_programs_of 0.3.0
+	two_hosts_with_devices
+	erase_and_format
+	wipe_by_hand_and_format
+	force_after_replica_lost_storage
+	force_one_host
+}
+
+@test "0.4.0: the ways to start again" {
+	run_programs_of 0.4.0
+	two_hosts_with_devices
+	erase_and_format
+	wipe_by_hand_and_format
+	force_after_replica_lost_storage -l "$NET.[1-2]"
+	force_one_host --discard-database
+	on 1 formats_new_system 1 --force -l "$NET.1"
+}
+
+@test "these programs: the ways of each release to start again" {
+	two_hosts_with_devices
+	erase_and_format
+	wipe_by_hand_and_format
+	force_after_replica_lost_storage
+	force_after_replica_lost_storage -l "$NET.[1-2]"
+	force_one_host
+	on 1 formats_new_system 1 --force --discard-database -l "$NET.1"
+}
+
+@test "0.3.0: all replicas get new addresses" {
+	run_programs_of 0.3.0
+	move_all_replicas
+}
+
+@test "these programs: all replicas get new addresses" {
+	move_all_replicas
 }
