@@ -23,12 +23,14 @@ create_pool() { dmg_json pool create --scm-size 64M tank | jq -er .response.uuid
 }
 
 @test "after an erase all hosts wait for the format, until they start with --auto-format again" {
+	logged_since_erase() { sed -n '/starting over/,$p' "$H/log/server.out" | grep "$1"; }
 	new_hosts 2 1
 	each_host start_server --auto-format
 	await_ranks 2
 	dmg system stop
 	dmg system erase
-	on 1 wait_until 20 logged 'listening on' 2
+	on 1 wait_until 20 logged_since_erase 'format required'
+	[ -z "$(on 1 logged_since_erase 'scm0 formatted')" ]
 	dmg storage format --wait
 	await_ranks 2
 
