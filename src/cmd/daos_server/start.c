@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <sys/stat.h>
 
 #include "common/log.h"
 #include "common/names.h"
@@ -17,7 +16,6 @@
 #include "pbin/user.h"
 #include "server/daemon/resume.h"
 #include "server/daemon/server.h"
-#include "server/daemon/stop_signals.h"
 
 int
 ds_parse_u16(const char *value, void *target, struct strbuf *why)
@@ -184,15 +182,6 @@ set_up_helpers(const struct cfg_server *cfg, struct cli_error *e)
 	return 0;
 }
 
-static bool
-is_running_file(const char *path)
-{
-	struct stat file, self;
-
-	return stat(path, &file) == 0 && stat("/proc/self/exe", &self) == 0 &&
-	       file.st_dev == self.st_dev && file.st_ino == self.st_ino;
-}
-
 /*
  * Replaces this process by a new one of the same program with the same pid and environment.
  * Returns only when that fails.
@@ -201,8 +190,6 @@ static int
 start_over(const struct srv_opts *opts, struct cli_error *e)
 {
 	log_info("starting over as %s", opts->program);
-	if (!is_running_file(opts->program))
-		srv_stop_signals_release(); /* another release would never unblock them */
 	(void)execv(opts->program, opts->argv_after_erase);
 	return cli_error_set(e, -errno, "cannot start %s again: %s", opts->program, strerror(errno));
 }

@@ -609,6 +609,8 @@ srv_run(const struct srv_opts *opts, bool *ret_again, struct fault *f)
 	r = s.result;
 	take_down(&s);
 	*ret_again = s.again && !srv_stop_signal_is_pending();
+	if (*ret_again)
+		srv_stop_signals_pass_to(opts->program);
 	if (s.listen_fd >= 0)
 		rpc_listener_pass_take(s.listen_fd);
 	return r;

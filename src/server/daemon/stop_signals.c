@@ -1,6 +1,7 @@
 #include "server/daemon/stop_signals.h"
 
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 
 #include "common/signal_mask.h"
 #include "common/util.h"
@@ -32,8 +33,13 @@ srv_stop_signals_hold(void)
 }
 
 void
-srv_stop_signals_release(void)
+srv_stop_signals_pass_to(const char *program)
 {
+	struct stat file, self;
+
+	if (stat(program, &file) == 0 && stat("/proc/self/exe", &self) == 0 &&
+	    file.st_dev == self.st_dev && file.st_ino == self.st_ino)
+		return;
 	for (size_t i = 0; i < ARRAY_SIZE(signals); i++)
 		signal_set_blocked(signals[i], false);
 }

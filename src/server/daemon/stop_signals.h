@@ -13,7 +13,10 @@ void srv_stop_signals(sigset_t *ret);
  * pending and must not be read, or a negative errno.
  */
 int srv_stop_signals_hold(void);
-/* Before the exec() of a program that may not expect them blocked. A pending one ends the process. */
-void srv_stop_signals_release(void);
+/*
+ * Before the ordinary start of `program` in this process. Unless that is the running file, it
+ * unblocks them, which another release would not do. A pending one then ends the process.
+ */
+void srv_stop_signals_pass_to(const char *program);
 /* Async-signal-safe. */
 bool srv_stop_signal_is_pending(void);
