@@ -3,6 +3,8 @@
  * The names are a public interface: add new ones, never rename one. docs/health.md lists them.
  */
 
+#ifdef ADVICE_ACTION
+
 /* Read a log or a state, or repair something outside DAOS, as the text says. */
 ADVICE_ACTION(INSPECT, "inspect", 0, "")
 ADVICE_ACTION(WAIT, "wait", 0, "")
@@ -78,3 +80,5 @@ ADVICE_ACTION(FORCE_FORMAT_HOSTS, "force-format-hosts", ADVICE_CURRENT_DATABASE,
 ADVICE_ACTION(ERASE_SYSTEM, "erase-system", 0, "all pools and the system database")
 ADVICE_ACTION(FORCE_FORMAT, "force-format", 0, "all pools and the system database")
 ADVICE_ACTION(WIPE_STORAGE, "wipe-storage", 0, "all pool data and the database on these hosts")
+
+#endif

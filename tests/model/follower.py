@@ -85,7 +85,8 @@ class Follower:
             return health["next_steps"]["blank" if self.blank else "running"]["actions"]
         if self.opener:
             return [self.opener]
-        return [step for problem in health["problems"] for step in problem["actions"]]
+        causes_first = sorted(health["problems"], key=lambda problem: problem["caused_by"] is not None)
+        return [step for problem in causes_first for step in problem["actions"]]
 
     def try_steps(self, steps, refusers):
         """Carries out the first step that applies. If it is refused, follows the refusal."""
@@ -213,7 +214,8 @@ class Follower:
         return all(host.lost for host in self.hosts_of(step)) and self.dmg("system", "exclude", step=step)
 
     def plan_reintegrate(self, step):
-        return self.dmg("pool", "reintegrate", step["pool"], step=step)
+        are_back = all(host.up for host in self.hosts_of(step)) and not self.cluster.network.cuts
+        return are_back and self.dmg("pool", "reintegrate", step["pool"], step=step)
 
     def plan_import_pool(self, step):
         return self.dmg("pool", "import", step["pool"])
