@@ -142,17 +142,20 @@ needs_replacement(const struct ctl_work *w)
 static void
 advise_on_failed_start(const struct ctl_work *w)
 {
-	if (needs_replacement(w))
+	if (needs_replacement(w)) {
+		ctl_error_advise(w->e, ADVICE(MOUNT_STORAGE, .hosts = "?"));
+		ctl_error_advise(w->e, ADVICE(REPLACE_RANKS, .hosts = "?"));
 		ctl_error_append(
 		    w->e, "the hosts stay in maintenance: see dmg system health, and check that "
 			  "their storage is mounted. If it is lost for good, as after a reboot "
 			  "with class ram, run dmg storage format --replace -l HOST --wait and "
 			  "repeat the command");
-	else
+	} else {
 		ctl_error_append(
 		    w->e, "the hosts stay in maintenance: repair the ranks as dmg system health "
 			  "--verbose says, and repeat the command. --force gives the ranks up, "
 			  "with any data that has no other copy");
+	}
 }
 
 /* The pools wait for those ranks too, and this command does not start them. */

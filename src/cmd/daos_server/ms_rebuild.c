@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/advice.h"
 #include "common/escape.h"
 #include "common/fs.h"
 #include "migrate/migrate.h"
@@ -131,8 +132,11 @@ take_answer(const char *host, const struct srv_host_answer *a, struct plan *p, s
 	}
 	if (a->runs_database || a->is_taking_over) {
 		(void)fault_plain(f, -EEXIST, "%s has a system database", host);
-		fault_resolve(f, "start daos_server here if that replica leads; otherwise stop it "
-				 "and run daos_server ms recover there (docs/recovery.md)");
+		fault_advise(f, ADVICE(START_SERVER, .hosts = ADVICE_THIS_HOST),
+			     "start daos_server here if that replica leads");
+		fault_advise(
+		    f, ADVICE(RECOVER, .hosts = host),
+		    "otherwise stop it and run daos_server ms recover there (docs/recovery.md)");
 		return -EEXIST;
 	}
 	if (a->has_ready_engine)
@@ -153,13 +157,13 @@ static int
 refuse_own_copy(const struct ds_ms *ms, enum sys_copy_kind copy, struct fault *f)
 {
 	(void)fault_plain(f, -EEXIST, "this replica has a system database, in %s", ms->dir);
-	fault_resolve(f,
-		      "start daos_server or, if the other replicas are lost, run daos_server ms "
-		      "recover%s",
-		      copy == SYS_COPY_NEW_SYSTEM
-			  ? ". If a format has started it in place of the lost one, name a running "
-			    "server of the former system with -l"
-			  : "");
+	fault_advise(f, ADVICE(START_SERVER, .hosts = ADVICE_THIS_HOST), "start daos_server");
+	fault_advise(f, ADVICE(RECOVER, .hosts = ADVICE_THIS_HOST),
+		     "if the other replicas are lost, run daos_server ms recover");
+	if (copy == SYS_COPY_NEW_SYSTEM)
+		fault_advise(f, ADVICE(REBUILD, .hosts = ADVICE_THIS_HOST),
+			     "If a format has started it in place of the lost one, name a running "
+			     "server of the former system with -l");
 	return -EEXIST;
 }
 
@@ -205,9 +209,11 @@ make_plan(const struct ds_ms *ms, const char *hosts, struct plan *p, struct faul
 			  is_answered        ? ", nor does that of the hosts that answered"
 			  : str_empty(hosts) ? ""
 					     : ", and no host of -l answers");
-	fault_resolve(f,
-		      "check that it is mounted. If it is lost, start daos_server on a host that "
-		      "has its storage, and name that host with -l");
+	fault_advise(f, ADVICE(MOUNT_STORAGE, .hosts = ADVICE_THIS_HOST),
+		     "check that it is mounted");
+	fault_advise(f, ADVICE(START_SERVER, .hosts = "?"),
+		     "If it is lost, start daos_server on a host that has its storage, and name "
+		     "that host with -l");
 	return -ENOENT;
 }
 

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/advice.h"
 #include "common/escape.h"
 #include "common/log.h"
 #include "common/str.h"
@@ -84,8 +85,10 @@ check_others(const struct ds_ms *ms, bool *ret_has_leader, struct fault *f)
 		return r;
 	(void)fault_plain(f, -EBUSY, "the management service runs without this replica: %s%s%s",
 			  strbuf_str(&who), leader == NULL ? "" : "; its leader is ", leader ?: "");
-	fault_resolve(f, "start daos_server here, and it gets the database from the "
-			 "others; to go on from this copy, stop the others first");
+	fault_advise(f, ADVICE(START_SERVER, .hosts = ADVICE_THIS_HOST),
+		     "start daos_server here, and it gets the database from the others");
+	fault_advise(f, ADVICE(STOP_SERVER, .hosts = "?"),
+		     "to go on from this copy, stop the others first");
 	return -EBUSY;
 }
 
@@ -168,10 +171,14 @@ recover(const struct ds_ms *ms, enum sys_copy_kind copy, struct fault *f)
 	r = mig_dir_kind(ms->dir) == MIG_DIR_UPSTREAM
 		? ds_ms_recover_upstream(ms, &backup, f)
 		: sys_ms_recover(ms->dir, ms->local, &backup, f);
-	if (r < 0 && copy <= SYS_COPY_DAMAGED)
-		fault_resolve(f, "run the command on a replica that has a good copy. Only if none "
-				 "has one: daos_server ms restore or, without a backup, daos_server "
-				 "ms rebuild (docs/recovery.md)");
+	if (r < 0 && copy <= SYS_COPY_DAMAGED) {
+		fault_advise(f, ADVICE(RECOVER, .hosts = "?"),
+			     "run the command on a replica that has a good copy");
+		fault_advise(f, ADVICE(RESTORE, .hosts = ADVICE_THIS_HOST),
+			     "Only if none has one: daos_server ms restore");
+		fault_advise(f, ADVICE(REBUILD, .hosts = ADVICE_THIS_HOST),
+			     "without a backup, daos_server ms rebuild (docs/recovery.md)");
+	}
 	return r < 0 ? r : report(ms, "recovered", false, &backup, f);
 }
 

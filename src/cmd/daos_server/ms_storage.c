@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/advice.h"
 #include "common/fs.h"
 #include "common/owner.h"
 #include "harness/superblock.h"
@@ -66,10 +67,11 @@ ds_ms_check_storage(const struct ds_ms *ms, struct fault *f)
 		return r;
 	(void)fault_plain(f, -ENOENT, "the device for %s is not formatted: %s", ms->dir,
 			  need.reason);
-	fault_resolve(f,
-		      "start daos_server here. Only if the device is new: run dmg storage format "
-		      "-l %s, stop the server and repeat the command",
-		      ms->local);
+	fault_advise(f, ADVICE(START_SERVER, .hosts = ms->local), "start daos_server here");
+	fault_advise(f, ADVICE(FORMAT_HOSTS, .hosts = ms->local),
+		     "Only if the device is new: run dmg storage format -l %s, stop the server and "
+		     "repeat the command",
+		     ms->local);
 	return -ENOENT;
 }
 

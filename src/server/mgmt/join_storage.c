@@ -1,6 +1,9 @@
 /* A refused join changes no record, so the rank joins as before once its own storage is back. */
+#include <stdio.h>
+
 #include "server/mgmt/join_storage.h"
 
+#include "common/advice.h"
 #include "common/log.h"
 #include "drpc/last_start.h"
 #include "server/mgmt/mgmt_private.h"
@@ -10,17 +13,19 @@ check_rollback(const struct sys_db *db, const Mgmt__JoinReq *req, struct fault *
 {
 	const struct sys_member *m      = db != NULL ? sys_db_member(db, req->rank) : NULL;
 	struct start_history     starts = start_history_extract(&req->base);
+	char                     rank[16];
 
 	if (m == NULL || !str_eq(m->uuid.s, req->uuid) ||
 	    !start_history_lacks(&starts, m->incarnation))
 		return 0;
-	return fault_plain(
-	    f, -EPERM,
-	    "rank %u: " LAST_START_MISSED
-	    "; return to the newest storage; only if this is the newest that is left, "
-	    "accept it: dmg system set-uuid %u %s (\"Storage from an older copy\" in "
-	    "docs/repair.md)",
-	    req->rank, req->rank, m->uuid.s);
+	(void)snprintf(rank, sizeof(rank), "%u", req->rank);
+	(void)fault_plain(f, -EPERM, "rank %s: " LAST_START_MISSED, rank);
+	fault_advise(f, ADVICE(MOUNT_STORAGE, .ranks = rank), "return to the newest storage");
+	fault_advise(f, ADVICE(SET_UUID, .ranks = rank),
+		     "only if this is the newest that is left, accept it: dmg system set-uuid %s "
+		     "%s (\"Storage from an older copy\" in docs/repair.md)",
+		     rank, m->uuid.s);
+	return -EPERM;
 }
 
 int
