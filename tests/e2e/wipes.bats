@@ -49,6 +49,9 @@ names_both_ways() { [[ $output == *"code = 509"*"$1"*"--force -l"*"loses all poo
 	on 1 dmg pool create --scm-size 32MB --ranks "$(rank_of 2)" tank
 	on 1 dmg system set-attr v:last
 	on 2 stop_server
+	on 1 stop_server
+	sed -i 's/^name: .*/name: mistyped/' "$H"/1/conf/{server,control}.yml
+	on 1 start_server
 	wipe 1
 	on 1 stop_server
 	on 2 list_replicas 2
@@ -57,6 +60,20 @@ names_both_ways() { [[ $output == *"code = 509"*"$1"*"--force -l"*"loses all poo
 	on 2 wait_until 30 engines_ready 1
 	[ "$(on 2 attr v)" = last ]
 	on 2 dmg pool query tank
+}
+
+@test "an exported database is saved as a backup that restores" {
+	start_system 1
+	on 1 dmg system set-attr v:last
+	on 1 stop_server
+	on 1 ms export
+	rm "$H/1/scm0/superblock"
+	on 1 start_server
+	wipe 1
+	on 1 stop_server
+	find "$H/1/scm0" -mindepth 1 -delete
+	on 1 ms restore -f -p "$(saved_by 1)"
+	[ -d "$H/1/scm0/control_raft" ]
 }
 
 @test "a copy is saved without a quorum, closed, on a host that is no replica, and damaged" {
@@ -94,7 +111,7 @@ names_both_ways() { [[ $output == *"code = 509"*"$1"*"--force -l"*"loses all poo
 
 @test "a save avoids the storage, is bounded, and does not stop the format if it fails" {
 	local i
-	start_system 1
+	start_system 2
 	on 1 stop_server
 	ln -s scm0 "$H/1/link"
 	on 1 config_line "ms_backup_dir: $H/1/link/new/saved"

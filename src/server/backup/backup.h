@@ -9,6 +9,7 @@ struct srv_backup;
 struct srv_db;
 struct srv_eventlog;
 struct srv_host;
+struct stor_host;
 
 /* host, database and eventlog are borrowed. */
 int srv_backup_new(const struct srv_host *host, struct srv_db *database,
@@ -28,7 +29,7 @@ uint64_t srv_backup_interval_s(const struct srv_backup *s);
 
 /*
  * Saves every copy of the database on this host outside its storage, and logs the outcome. The
- * database must be closed. It blocks, and may run on any thread. raft_dir may be NULL.
+ * database must be closed. It blocks, and may run on any thread.
  * Returns a sentence that says where they are, or why not; the caller frees it. NULL: there was none.
  */
-char *srv_backup_save_copies(const struct srv_host *host, const char *raft_dir);
+char *srv_backup_save_copies(const struct srv_host *host, const struct stor_host *storage);

@@ -8,8 +8,10 @@
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/private_file.h"
+#include "harness/superblock.h"
 #include "migrate/migrate.h"
 #include "server/backup/backup_private.h"
+#include "storage/storage.h"
 #include "system/backup.h"
 
 #define DIR_NAME "control_raft"
@@ -18,6 +20,7 @@
 
 struct saver {
 	const struct cfg_server *cfg;
+	const char              *system; /* its name */
 	struct srv_series        series;
 	const char              *places[3]; /* for the series, the best first; some may be NULL */
 	int64_t                  n_saved;
@@ -169,7 +172,7 @@ save_copy(struct saver *s, const char *dir, bool is_set_aside)
 	_cleanup_(freep) char               *name = str_format("the older database %s", dir);
 	const char *what = is_set_aside && name != NULL ? name : "the system database";
 	struct copy c    = {.dir = dir};
-	int         r    = sys_db_exists(dir) ? read_copy(&c, s->cfg->name) : -ENOENT;
+	int         r    = sys_db_exists(dir) ? read_copy(&c, s->system) : -ENOENT;
 
 	if (r == -ENOENT) /* at most a replica has waited there for the database */
 		return;
@@ -226,15 +229,22 @@ save_copies_in(struct saver *s, const char *parent)
 }
 
 char *
-srv_backup_save_copies(const struct srv_host *host, const char *raft_dir)
+srv_backup_save_copies(const struct srv_host *host, const struct stor_host *storage)
 {
-	const struct cfg_server *cfg     = host->cfg;
-	_cleanup_(freep) char   *state   = srv_series_default_dir("");
-	_cleanup_(freep) char   *sockets = fs_join(cfg->socket_dir, "backups");
-	_cleanup_(freep) char   *own     = raft_dir != NULL ? fs_join(raft_dir, "..") : NULL;
+	const char              *raft_dir = stor_raft_dir(storage);
+	const struct cfg_server *cfg      = host->cfg;
+	_cleanup_(freep) char   *state    = srv_series_default_dir("");
+	_cleanup_(freep) char   *sockets  = fs_join(cfg->socket_dir, "backups");
+	_cleanup_(freep) char   *own      = raft_dir != NULL ? fs_join(raft_dir, "..") : NULL;
 	struct saver             s = {.cfg = cfg, .places = {cfg->ms_backup_dir, state, sockets}};
+	struct har_superblock    sb;
 	char                    *text;
 
+	/* A restore compares the name, and a changed one may be the reason for the format. */
+	s.system = cfg->n_engines > 0 &&
+			   har_superblock_read(stor_superblock_path(storage, 0), &sb, NULL) == 0
+		       ? sb.system
+		       : cfg->name;
 	(void)snprintf(s.series.prefix, sizeof(s.series.prefix), "%s-%s-final-", cfg->name,
 		       host->hostname);
 	/* An edited configuration may have left a copy with any engine. */

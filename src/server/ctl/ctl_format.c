@@ -155,7 +155,7 @@ format_work(void *arg)
 	struct srv_format *op = arg;
 
 	if (op->req.reformat)
-		op->saved = srv_backup_save_copies(op->s->host, stor_raft_dir(op->s->storage));
+		op->saved = srv_backup_save_copies(op->s->host, op->s->storage);
 	op->err = stor_format(op->s->storage, &op->req, &op->resp, &op->f);
 	for (unsigned k = 0; op->err == 0 && k < stor_host_n_engines(op->s->storage); k++) {
 		/* --auto-format runs at every start, and must not cancel a replacement. */

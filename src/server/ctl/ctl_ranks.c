@@ -421,7 +421,7 @@ save_database(void *arg)
 {
 	struct ranks_op *op = arg;
 
-	op->saved = srv_backup_save_copies(op->s->host, stor_raft_dir(op->s->storage));
+	op->saved = srv_backup_save_copies(op->s->host, op->s->storage);
 }
 
 static void

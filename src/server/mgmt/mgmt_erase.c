@@ -105,7 +105,7 @@ remove_database(void *arg)
 	struct erase_op       *op  = arg;
 	const char            *dir = stor_raft_dir(op->s->storage);
 	char                   kept[PATH_MAX];
-	_cleanup_(freep) char *saved = srv_backup_save_copies(op->s->host, dir);
+	_cleanup_(freep) char *saved = srv_backup_save_copies(op->s->host, op->s->storage);
 
 	if (saved != NULL)
 		add_note(op, str_format("%s: %s", op->s->host->net.replica_addr, saved));
