@@ -113,7 +113,7 @@ teardown() { end_host; }
 	dmg system stop
 	run dmg system erase
 	[ "$status" = 0 ]
-	[ -z "$output" ]
+	[[ $output == "NOTICE: warning: "*": saved the system database as "*.backup && ${#lines[@]} = 1 ]]
 	uninitialized() { dmg system query 2>&1 | grep -q 'system is uninitialized'; }
 	wait_until 20 uninitialized
 	server_alive
