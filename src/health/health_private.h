@@ -105,7 +105,7 @@ bool health_host_follows_other(const struct health_run *run, const Health__Host 
 bool health_database_is_contested(const struct health_run *run);
 void health_check_followed_database(struct health_run *run, const Health__Host *host);
 /* Returns whether it reported the host. */
-bool health_check_deserted_copy(struct health_run *run, const Health__Host *host);
+bool health_check_superseded_copy(struct health_run *run, const Health__Host *host);
 void health_check_contradicted(struct health_run *run);
 /* Whether such a host also runs a database of its own. It may as well hold this system's. */
 bool health_copy_is_foreign(const struct health_run *run, const Health__Host *host);

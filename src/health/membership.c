@@ -272,7 +272,7 @@ health_check_membership(struct health_run *run, const Health__Host *host)
 			report_other_system(run, host, OTHER_SYSTEM_FIX);
 	} else if (health_host_follows_other(run, host)) {
 		health_check_followed_database(run, host);
-	} else if (!health_check_deserted_copy(run, host) && facts != NULL &&
+	} else if (!health_check_superseded_copy(run, host) && facts != NULL &&
 		   facts->n_configured_replicas > 0 && run->facts->has_database &&
 		   run->leader != NULL && !is_list_current(run, facts)) {
 		report_outdated_list(run, host);

@@ -165,7 +165,7 @@ is_superseded(struct world *w, const struct host *leader)
 }
 
 static void
-check_desertion(struct world *w, struct host *h)
+check_superseded(struct world *w, struct host *h)
 {
 	w->coverage->superseded += h->up && h->life.following.is_superseded;
 	if (!host_leads(h) || !is_superseded(w, h))
@@ -185,7 +185,7 @@ check_step(struct world *w)
 
 	check_changes_survive(w);
 	EACH(i)
-	check_desertion(w, &w->hosts[i]);
+	check_superseded(w, &w->hosts[i]);
 	EACH(i)
 	if (host_leads(&w->hosts[i]))
 		leaders[n++] = &w->hosts[i];

@@ -209,7 +209,7 @@ recovery_from_a_second_history(struct world *w)
 }
 
 static void
-deserted_replica_restarts_alone(struct world *w)
+superseded_replica_restarts_alone(struct world *w)
 {
 	replaced_replica_returns(w);
 	host_kill(w, &w->hosts[1]);
@@ -253,7 +253,7 @@ run_scenarios(void)
 	    {"a replaced replica returns", replaced_replica_returns, RULES_0_3, SERVES_SUPERSEDED},
 	    {"a forgotten recovery is powered on", forgotten_recovery_is_powered_on, RULES_0_3,
 	     CHANGE_LOST},
-	    {"a deserted replica restarts alone", deserted_replica_restarts_alone, RULES_0_3,
+	    {"a superseded replica restarts alone", superseded_replica_restarts_alone, RULES_0_3,
 	     SERVES_SUPERSEDED},
 	    {"a recovery from a second history", recovery_from_a_second_history, RULES_0_3,
 	     CHANGE_LOST},
