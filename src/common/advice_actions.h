@@ -70,6 +70,8 @@ ADVICE_ACTION(FORMAT_SYSTEM, "format-system", ADVICE_NO_SYSTEM,
 	      "what is on the devices of unformatted engines")
 ADVICE_ACTION(FORMAT_HOSTS, "format-hosts", ADVICE_CURRENT_DATABASE,
 	      "what is on the devices of unformatted engines")
+/* A plain format of a replica that has been given a database, and opens it only after a format. */
+ADVICE_ACTION(FORMAT_REPLICA, "format-replica", 0, "what is on the devices of unformatted engines")
 ADVICE_ACTION(REPLACE_RANKS, "replace-ranks", ADVICE_CURRENT_DATABASE,
 	      "what is on the devices of unformatted engines")
 ADVICE_ACTION(DISCARD_ENGINE, "discard-engine", ADVICE_CURRENT_DATABASE,

@@ -277,8 +277,10 @@ report_stopped_database(struct health_run *run, const Health__Host *host,
 		state       = "does not open its database while engine 0 is not formatted";
 		finding.fix = FIXES(
 		    STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
-		    STEP(INSPECT, "After a restore or rebuild on blank storage, follow \"A replica "
-				  "without storage\" in docs/recovery.md"),
+		    STEP(FORMAT_REPLICA,
+			 "Only after a restore or rebuild on blank storage: dmg storage format -l "
+			 "{host}, as \"A replica without storage\" in docs/recovery.md says",
+			 .hosts = host->address),
 		    STEP(INSPECT, "Otherwise follow \"A lost superblock\" in docs/repair.md"));
 	}
 	(void)snprintf(summary, sizeof(summary), "the replica %s%s%s", state,

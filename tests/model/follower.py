@@ -272,6 +272,9 @@ class Follower:
             return result
         return hosts and not self.opener and command
 
+    def plan_format_replica(self, step):
+        return not self.model.database_lost and self.plan_format_hosts(step)
+
     def plan_replace_ranks(self, step):
         return self.plan_format_hosts(step, "--replace")
 

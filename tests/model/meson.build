@@ -11,9 +11,9 @@ if get_option('b_sanitize') == 'none'
       'overlook_recovery'],
     env: {'BUILD_DIR': meson.project_build_root()})
   # Outage, replicas among three hosts, and goal.
-  foreach way : [['move_all_hosts', '3', 'running'], ['lose_all_databases', '1', 'running'],
+  foreach way : [['move_all_hosts', '3', 'running'], ['lose_replica_storage', '1', 'running'],
     ['lose_replica_storage', '1', 'force-format'], ['lose_first_replica', '3', 'erase-system']]
-    test('model/' + way[0], isolated, suite: 'model', protocol: 'tap', timeout: 900, priority: 5, depends: bin_targets,
+    test('model/' + way[0] + '-' + way[2], isolated, suite: 'model', protocol: 'tap', timeout: 900, priority: 5, depends: bin_targets,
       args: [find_program('run').full_path(), '--bin', bin_dir, '--seed', '0', '--steps', '0', '--shape', '3', way[1],
         '--outage', way[0], '--follow', way[2]],
       env: {'BUILD_DIR': meson.project_build_root()})
