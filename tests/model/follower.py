@@ -108,8 +108,9 @@ class Follower:
         advised = answer.get("actions", [])
         outcome = f"{answer['error']}; advised: {[describe(step) for step in advised]}" if answer else "done"
         self.note(f"{name}: {outcome}")
-        self.outcomes[name, outcome] += 1
-        if self.outcomes[name, outcome] > MAX_REPEATS:
+        key = name, outcome, len(self.done)  # a step that succeeds for the first time is progress
+        self.outcomes[key] += 1
+        if self.outcomes[key] > MAX_REPEATS:
             raise Violation(f"circle: the advice keeps leading to {name}: {outcome}")
         if answer:
             self.refused.add(name)
@@ -227,12 +228,14 @@ class Follower:
         return lost and self.dmg("system", "replica", "remove", lost[0].address)
 
     def offline(self, host, *args, running=()):
-        """Runs `daos_server ms` while the other servers are stopped. An outage calls for that once."""
+        """Stops all servers, starts `running`, and runs `daos_server ms`. An outage calls for that once."""
         def command():
             stopped = [one for one in self.alive() if one not in running]
-            for one in stopped:
+            for one in self.alive():
                 if one.process:
                     one.stop(kill=one.frozen)
+            for one in running:
+                one.start()
             result = host.ms(*args, "--force")
             for one in sorted(stopped, key=lambda one: one is not host):
                 one.start()
