@@ -53,7 +53,10 @@ format_host() {
 	on 1 damage
 	run -1 on 1 ms recover -f
 	[[ $output == *'ms rebuild'* ]]
-	on 1 ms rebuild -f
+	on 1 config_line "ms_backup_dir: $H"
+	touch "$H/daos_server-1.backup"
+	run -0 on 1 ms rebuild -f
+	[[ $output == *"$H holds backups"* ]]
 	on 1 start_server
 	is_back tank
 	[ "$(rank_of 1)" = 0 ]

@@ -4,6 +4,7 @@
  */
 #include "ms_rebuild.h"
 
+#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -15,6 +16,8 @@
 #include "ms_storage.h"
 #include "server/discovery/learned.h"
 #include "system/system.h"
+
+#define SERVICE_BACKUP_DIR "/var/lib/daos_server/backups"
 
 #define WHAT_IS_LOST                                                                               \
 	"The hosts bring their ranks when they join, and the leader then lists their pools. Not\n" \
@@ -217,6 +220,22 @@ make_plan(const struct ds_ms *ms, const char *hosts, struct plan *p, struct faul
 	return -ENOENT;
 }
 
+static void
+warn_of_backups(const struct cfg_server *cfg, struct plan *p)
+{
+	const char *dir = str_empty(cfg->ms_backup_dir) ? SERVICE_BACKUP_DIR : cfg->ms_backup_dir;
+	_cleanup_(freep) char *pattern = str_format("%s/%s-*.backup", dir, cfg->name);
+	glob_t                 found   = {0};
+
+	if (pattern != NULL && glob(pattern, GLOB_NOSORT, NULL, &found) == 0)
+		escape_addf(
+		    &p->warnings,
+		    "%s holds backups, and daos_server ms restore loses less than a "
+		    "rebuild. Copy them\nnow: backups of the new database will displace them.\n",
+		    dir);
+	globfree(&found);
+}
+
 /* ---- the command ---- */
 
 static int
@@ -253,6 +272,7 @@ ds_ms_run_rebuild(const struct ds_ms *ms, const char *hosts, bool force, struct 
 
 	if (r < 0)
 		return ds_error_from_fault(e, r, &f);
+	warn_of_backups(ms->cfg, &plan);
 	(void)fputs(strbuf_str(&plan.warnings), stderr);
 	if (!force &&
 	    ds_ms_confirm("\nThis replica starts a new database for its system. Go on only "
