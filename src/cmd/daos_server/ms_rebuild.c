@@ -179,7 +179,7 @@ make_plan(const struct ds_ms *ms, const char *hosts, struct plan *p, struct faul
 	bool                                             is_answered = false;
 	int r = ds_ms_check_storage(ms, f) ?: ds_ms_classify(ms, &copy, f);
 
-	if (r < 0)
+	if (r != 0)
 		return r;
 	if (copy == SYS_COPY_IN_USE)
 		return refuse_own_copy(ms, copy, f);
@@ -252,7 +252,7 @@ rebuild(const struct ds_ms *ms, const struct plan *p, struct strbuf *out, struct
 		r = sys_rebuild(&p->hosts, ms->dir, ms->local, &kept, f);
 	if (r == 0)
 		r = sys_generation_read(ms->dir, &g, f);
-	if (r < 0)
+	if (r != 0)
 		return r;
 	strbuf_addf(out, "Started a new database for system %s\nNew generation: %s\n",
 		    sys_identity_text(g.system_id, identity), sys_generation_text(&g, name));
