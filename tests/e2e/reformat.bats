@@ -41,6 +41,16 @@ create_pool() { dmg_json pool create --scm-size 64M tank | jq -er .response.uuid
 	await_ranks 2
 }
 
+@test "a system of replicas alone formats itself after an erase, with --auto-format" {
+	new_host
+	start_server --auto-format
+	await_ranks 1
+	dmg system stop
+	dmg system erase
+	wait_until 20 engines_ready 2
+	await_ranks 1
+}
+
 lose_superblock() {
 	stop_server
 	rm "$H/scm0/superblock"

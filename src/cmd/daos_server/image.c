@@ -43,7 +43,7 @@ ds_image_init(struct ds_image *image)
 		r = vec_push(&image->argv, NULL);
 	for (size_t i = 0; r == 0 && i < image->argv.n; i++)
 		if (!str_eq(image->argv.v[i], "--auto-format"))
-			r = vec_push(&image->argv_after_erase, image->argv.v[i]);
+			r = vec_push(&image->argv_to_wait, image->argv.v[i]);
 	if (r < 0)
 		return r;
 	image->executable = realpath("/proc/self/exe", NULL);
@@ -61,5 +61,5 @@ ds_image_fini(struct ds_image *image)
 	free(image->program);
 	free(image->cmdline);
 	vec_fini(&image->argv);
-	vec_fini(&image->argv_after_erase);
+	vec_fini(&image->argv_to_wait);
 }

@@ -7,8 +7,8 @@ struct ds_image {
 	char *executable; /* the running file, links resolved */
 	char *program;    /* the path that was executed: absolute, links not resolved */
 	VEC(char *) argv; /* ends with NULL */
-	/* Without --auto-format: the other hosts do not start over, and wait for a format. */
-	VEC(char *) argv_after_erase;
+	/* Without --auto-format, for the start after an erase beside hosts that wait for a format. */
+	VEC(char *) argv_to_wait;
 	char *cmdline; /* holds the strings of argv */
 };
 

@@ -187,10 +187,10 @@ set_up_helpers(const struct cfg_server *cfg, struct cli_error *e)
  * Returns only when that fails.
  */
 static int
-start_over(const struct srv_opts *opts, struct cli_error *e)
+start_over(const struct srv_opts *opts, char *const *argv, struct cli_error *e)
 {
 	log_info("starting over as %s", opts->program);
-	(void)execv(opts->program, opts->argv_after_erase);
+	(void)execv(opts->program, argv);
 	return cli_error_set(e, -errno, "cannot start %s again: %s", opts->program, strerror(errno));
 }
 
@@ -281,7 +281,7 @@ run(const struct ds_start_args *a, const struct ds_globals *g, struct srv_opts *
 {
 	_cleanup_(freep) char *config_path = NULL;
 	struct fault           f           = FAULT_INIT;
-	bool                   again       = false;
+	char *const           *again       = NULL;
 	int                    r           = load_config(a, opts->resume, &opts->cfg, e);
 
 	if (r == 0)
@@ -296,14 +296,14 @@ run(const struct ds_start_args *a, const struct ds_globals *g, struct srv_opts *
 	if (r < 0)
 		return ds_error_from_fault(e, r, &f);
 	log_info("DAOS Control Server (pid %d) shutting down", (int)getpid());
-	return again ? start_over(opts, e) : 0;
+	return again != NULL ? start_over(opts, again, e) : 0;
 }
 
 static void
 set_program(struct srv_opts *opts, const struct ds_image *image)
 {
 	opts->argv       = image->argv.v;
-	opts->argv_after_erase = image->argv_after_erase.v;
+	opts->argv_to_wait = image->argv_to_wait.v;
 	opts->executable = image->executable;
 	opts->program    = opts->resume != NULL ? srv_resume_program(opts->resume) : image->program;
 	if (opts->resume == NULL || !srv_resume_is_same_program(opts->resume))

@@ -158,8 +158,9 @@ on_erased(void *arg)
 {
 	struct srv_server *s = arg;
 
-	s->again     = !s->host.stopping;
-	s->opts.argv = s->opts.argv_after_erase; /* also if it crashes now */
+	s->again = !s->host.stopping;
+	if (srv_mgmt_erase_left_hosts(s->modules.mgmt))
+		s->opts.argv = s->opts.argv_to_wait; /* also if it crashes now */
 	srv_shutdown(s, 0, NULL);
 }
 
@@ -571,7 +572,7 @@ take_down(struct srv_server *s)
 }
 
 int
-srv_run(const struct srv_opts *opts, bool *ret_again, struct fault *f)
+srv_run(const struct srv_opts *opts, char *const **ret_again, struct fault *f)
 {
 	struct srv_server s = {.host.cfg     = opts->cfg,
 			       .opts         = *opts,
@@ -608,8 +609,8 @@ srv_run(const struct srv_opts *opts, bool *ret_again, struct fault *f)
 	finish_jobs(&s);
 	r = s.result;
 	take_down(&s);
-	*ret_again = s.again && !srv_stop_signal_is_pending();
-	if (*ret_again)
+	*ret_again = s.again && !srv_stop_signal_is_pending() ? s.opts.argv : NULL;
+	if (*ret_again != NULL)
 		srv_stop_signals_pass_to(opts->program);
 	if (s.listen_fd >= 0)
 		rpc_listener_pass_take(s.listen_fd);

@@ -14,7 +14,7 @@ struct srv_opts {
 	struct cfg_server *cfg;        /* loaded, command line applied; completed here; borrowed */
 	const char        *executable; /* this program's file, absolute */
 	bool               auto_format;
-	char *const       *argv_after_erase; /* to start over with; borrowed */
+	char *const       *argv_to_wait; /* argv without --auto-format; borrowed */
 
 	/* For daos_server reexec. All borrowed. */
 	const char              *program;     /* the path to execute */
@@ -27,6 +27,6 @@ struct srv_opts {
  * Makes sure that no other server runs on its socket directory, then serves until SIGINT, SIGQUIT or
  * SIGTERM and returns 0 then; otherwise a negative errno with f saying why the server did not come up
  * or had to end. After an erasure of the system it returns 0 with *ret_again: the program is to start
- * over in a fresh process image. Logs through common/log.h; notices of the configuration are logged too.
+ * over in a fresh process image with those arguments. Logs through common/log.h; notices of the configuration are logged too.
  */
-int srv_run(const struct srv_opts *opts, bool *ret_again, struct fault *f);
+int srv_run(const struct srv_opts *opts, char *const **ret_again, struct fault *f);

@@ -48,6 +48,9 @@ int srv_mgmt_register(struct srv_mgmt *s, struct rpc_server *rpc);
 void             srv_mgmt_detach(struct srv_mgmt *s);
 struct srv_mgmt *srv_mgmt_free(struct srv_mgmt *s);
 
+/* After an erase: whether the system had hosts that are no replicas. Those do not start over. */
+bool srv_mgmt_erase_left_hosts(const struct srv_mgmt *s);
+
 /* Whether an event of a rank or a pool still waits to be recorded by the leader. */
 bool srv_mgmt_has_unrecorded_events(const struct srv_mgmt *s);
 

@@ -181,6 +181,26 @@ engine_changed(struct har_instance *i, enum har_state from, enum har_state to, v
 	srv_db_close(op->s->database, database_closed, op);
 }
 
+static bool
+has_other_hosts(const struct sys_db *db)
+{
+	struct sys_members members = sys_db_members(db);
+	struct rep_info    group;
+
+	sys_db_info(db, &group);
+	for (size_t i = 0; i < members.n; i++)
+		if (members.v[i]->state != SYS_MEMBER_ADMIN_EXCLUDED &&
+		    !srv_is_voter(&group, members.v[i]->addr))
+			return true;
+	return false;
+}
+
+bool
+srv_mgmt_erase_left_hosts(const struct srv_mgmt *s)
+{
+	return s->erase_left_hosts;
+}
+
 /* From here on no request is taken. */
 static void
 erase_database(struct erase_op *op)
@@ -200,6 +220,8 @@ erase_database(struct erase_op *op)
 		op_fail(op, -ENOMEM);
 		return;
 	}
+	s->erase_left_hosts =
+	    srv_db_get(s->database) != NULL && has_other_hosts(srv_db_get(s->database));
 	srv_db_begin_erase(s->database);
 	engine_changed(NULL, HAR_STATE_STOPPED, HAR_STATE_STOPPED, op);
 }

@@ -37,6 +37,7 @@ struct srv_mgmt {
 	struct srv_pools        *pools;
 	struct srv_ctl          *ctl;
 	loop_fn                  on_erased;
+	bool                     erase_left_hosts;
 	void                    *arg;
 
 	struct srv_joins         joins;
