@@ -224,7 +224,10 @@ struct daosctl_storage_format_req {
 int daosctl_storage_format(struct daosctl *c, const struct daosctl_storage_format_req *req,
 			   struct daosctl_storage_resp *ret, struct daosctl_error *e);
 
-/* Has no effect: a forced format saves the system database instead of refusing to destroy it. */
+/*
+ * A forced format saves the system database first. Servers up to release 0.4 do not, so the only
+ * replica of other hosts is wiped there only with discard set.
+ */
 void daosctl_set_discard_database(struct daosctl *c, bool discard);
 
 /* What a format would find and do on hosts where it is the same. */

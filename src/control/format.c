@@ -236,7 +236,8 @@ check_format(struct daosctl *c, bool named, struct host_check *check)
 				      check->e);
 	if (r != 0 || (!named && !probe.running))
 		return r;
-	if (check->reformat && daosctl_host_count(c) == 1 && database_survives(c))
+	if (check->reformat && daosctl_host_count(c) == 1 &&
+	    (c->discards_database || database_survives(c)))
 		return 0;
 	return check_named_hosts(c, check);
 }
@@ -244,6 +245,7 @@ check_format(struct daosctl *c, bool named, struct host_check *check)
 void
 daosctl_set_discard_database(struct daosctl *c, bool discard)
 {
+	c->discards_database = discard;
 }
 
 int

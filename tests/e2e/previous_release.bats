@@ -237,6 +237,14 @@ incarnations() { dmg_json system query | jq -c '[.response.members | sort_by(.ad
 	dmg system revoke --list | grep ' bob '
 }
 
+@test "0.4.0: its only replica saves nothing, so this dmg wipes it only with --discard-database" {
+	use_release 0.4.0
+	new_previous_system 2 1
+	run -1 dmg storage format --force -l "$NET.1"
+	[[ $output == *"upgrade its server"* ]]
+	dmg storage format --force --discard-database -l "$NET.1"
+}
+
 @test "0.4.0: mixed releases wipe a replica and erase, and move by reexec between the erase and its format" {
 	use_release 0.4.0
 	new_previous_system 3 3

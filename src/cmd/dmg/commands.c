@@ -124,7 +124,8 @@ static const struct cli_option format_options[] = {
     {0, "force", CLI_BOOL, offsetof(struct dmg_format_args, force),
      .help = "Format over existing storage and stop running engines first (destroys data)"},
     {0, "discard-database", CLI_BOOL, offsetof(struct dmg_format_args, discard_database),
-     .help = "No effect: --force saves the system database before it destroys it"},
+     .help = "With --force, wipe the only replica although its server is too old to save the "
+	     "system database"},
     {0, "replace", CLI_BOOL, offsetof(struct dmg_format_args, replace),
      .help = "Let the engine take over the rank it had before its metadata was lost; needs one "
 	     "host in -l"},

@@ -93,6 +93,7 @@ dmg_storage_format(struct cli_call *call, void *args, struct cli_error *e)
 		    e, -EINVAL, "command expects a single host in hostlist if replace option used");
 	if (a->discard_database && !a->force)
 		return cli_error_set(e, -EINVAL, "--discard-database needs --force");
+	daosctl_set_discard_database(dmg_control(call), a->discard_database);
 	if (a->dry_run)
 		return show_format_plan(call, &req, e);
 	r = daosctl_storage_format(dmg_control(call), &req, &resp, &error);
