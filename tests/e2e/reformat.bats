@@ -133,6 +133,19 @@ label() { head -c 512 "$H/aio" | cksum; }
 	[ "$(on 2 label)" != "$before" ]
 }
 
+@test "the first replica of a new system erases a used device while the others are not started" {
+	new_hosts 3 3
+	on 1 add_file_device
+	on 2 add_file_device
+	echo used | tee "$H/1/aio" >"$H/2/aio"
+	on 1 start_server
+	run -1 dmg storage format --replace -l "$NET.1"
+	[[ $output == *"does not say whether a pool needs it"* ]]
+	dmg storage format -l "$NET.1" --wait
+	on 2 start_server
+	dmg storage format -l "$NET.2" --wait
+}
+
 @test "an engine that is added to a replica is formatted by the command that health names" {
 	new_system
 	pool=$(create_pool)

@@ -55,6 +55,16 @@ finish(struct srv_inquiry *q, enum stor_release release)
 	free(q);
 }
 
+/* As in server/db/begin.c, a format of the first replica does that while the others are down. */
+static bool
+starts_new_system(const struct srv_inquiry *q)
+{
+	const struct srv_net *net = &q->s->host->net;
+
+	return !q->req.replace && !q->has_database && q->n_blank > 0 && net->configured.n > 0 &&
+	       str_eq(net->configured.v[0], net->replica_addr);
+}
+
 static void
 repeat(struct srv_inquiry *q, const char *why)
 {
@@ -65,8 +75,10 @@ repeat(struct srv_inquiry *q, const char *why)
 	if (q->is_automatic && is_first)
 		log_notice(
 		    "--auto-format waits for the replicas, because a device is not blank: %s", why);
-	if (q->s->host->stopping || (!q->is_automatic && loop_now_ms(q->s->loop) >= q->end_ms))
+	if (q->s->host->stopping)
 		finish(q, STOR_RELEASE_SILENT);
+	else if (!q->is_automatic && loop_now_ms(q->s->loop) >= q->end_ms)
+		finish(q, starts_new_system(q) ? STOR_RELEASE_NO_SYSTEM : STOR_RELEASE_SILENT);
 	else
 		loop_timer_start(q->timer, PAUSE_MS, 0);
 }
