@@ -60,6 +60,9 @@ struct health_finding {
 
 /* A plain restart kills the host's engines, which their pools then exclude. */
 #define HEALTH_FIX_RESTART "follow \"Restart a server safely\" in docs/maintenance.md"
+#define HEALTH_FIX_UNDO_ERASE                                                                      \
+	"a format destroys the pools of an erased host. To keep them, rename each "                \
+	"superblock.erased to superblock, on all hosts; then " HEALTH_FIX_RESTART
 /* A file system that is not mounted looks like blank storage. */
 #define HEALTH_FIX_MOUNT                                                                           \
 	"check that the storage of scm_mount and control_metadata is mounted; after mounting "     \

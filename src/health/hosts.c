@@ -62,7 +62,12 @@ check_engine_without_rank(struct health_run *run, const Health__Host *host,
 	(void)snprintf(summary, sizeof(summary), "engine %u %s%s%s", engine->index,
 		       unformatted ? "is not formatted" : "has not joined",
 		       str_empty(engine->cause) ? "" : ": ", engine->cause);
-	if (unformatted && lacks_rank)
+	if (engine->erased && lacks_rank)
+		fix = FIXES(
+		    STEP(INSPECT, HEALTH_FIX_UNDO_ERASE),
+		    STEP(FORMAT_HOSTS, "Only if their pool data is not needed: dmg storage format "
+				       "-l {hosts}, with --replace to keep the ranks"));
+	else if (unformatted && lacks_rank)
 		fix = health_lost_storage_fix(
 		    run, host,
 		    FIXES(STEP(MOUNT_STORAGE, "these hosts have had ranks: " HEALTH_FIX_MOUNT),

@@ -273,6 +273,9 @@ report_stopped_database(struct health_run *run, const Health__Host *host,
 			  STEP(REMOVE_REPLICA,
 			       "If it is to be no replica: dmg system replica remove {host}",
 			       .hosts = host->address));
+	} else if (first_engine_is_unformatted(host) && host->facts->engines[0]->erased) {
+		state       = "does not open its database while engine 0 is erased";
+		finding.fix = FIX(INSPECT, HEALTH_FIX_UNDO_ERASE);
 	} else if (first_engine_is_unformatted(host)) {
 		state       = "does not open its database while engine 0 is not formatted";
 		finding.fix = FIXES(

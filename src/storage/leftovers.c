@@ -43,6 +43,12 @@ stor_is_erased(const struct stor_engine *e)
 }
 
 bool
+stor_superblock_is_erased(const struct stor_host *h, unsigned idx)
+{
+	return stor_is_erased(&h->engines[idx]);
+}
+
+bool
 stor_may_have_pools(const struct stor_host *h, const struct stor_engine *e)
 {
 	char dir[PATH_MAX];

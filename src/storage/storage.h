@@ -258,6 +258,9 @@ void stor_plan_text_fini(struct stor_plan_text *t);
  */
 int stor_superblock_remove(const struct stor_host *h, unsigned idx, struct fault *f);
 
+/* Whether that has happened, and no format has followed. It looks at two files. */
+bool stor_superblock_is_erased(const struct stor_host *h, unsigned idx);
+
 /* ---- scan (StorageScan) ---- */
 
 /* One namespace of ScanScmResp with its mount. */

@@ -144,8 +144,14 @@ names_both_ways() { [[ $output == *"code = 509"*"$1"*"--force -l"*"loses all poo
 	done
 	erase=$(saved_by 1)
 	each_host stop_server
+	run -0 on 1 ms restore -f -p "$erase"
+	[[ $output == *"rename each superblock.erased"* && $output != *"dmg storage format"* ]]
+	on 1 start_server
+	on 1 wait_until 20 await_format
+	run dmg system health
+	[[ $output == *"rename each superblock.erased"* ]]
+	on 1 stop_server
 	for i in 1 2 3 4; do mv "$H/$i/scm0/superblock"{.erased,}; done
-	on 1 ms restore -f -p "$erase"
 	each_host start_server
 	await_ranks 4
 	[ "$(attr v)" = last ]

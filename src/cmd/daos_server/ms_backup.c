@@ -122,14 +122,16 @@ ds_ms_add_precautions(const struct ds_ms *ms, struct strbuf *out, struct fault *
 			    (*p)->label, (*p)->uuid.s, sys_pool_state_name((*p)->state));
 	strbuf_addf(out, "New ranks are numbered from %u.\n", sys_image_first_new_rank(&image));
 	ds_ms_read_storage(ms, &storage);
-	if (storage.is_blank)
+	if (storage.is_erased)
+		strbuf_addf(out, "%s\n", DS_MS_UNDO_ERASE);
+	else if (storage.is_blank)
 		escape_addf(
 		    out,
 		    "This host's storage is blank, and the database opens only after a format. If "
 		    "it is merely not\nmounted, mount it and repeat the command. Otherwise start "
 		    "daos_server and run\ndmg storage format -l %s\n",
 		    ms->local);
-	if (storage.n_engines == 0)
+	if (storage.n_engines == 0 && !storage.is_erased)
 		strbuf_add(out, "This host has no rank. For those that it had, see \"Finish the "
 				"repair\" in docs/recovery.md.\n");
 	if (!ms->cfg->transport_config.allow_insecure)

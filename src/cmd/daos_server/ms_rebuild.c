@@ -212,6 +212,11 @@ make_plan(const struct ds_ms *ms, const char *hosts, struct plan *p, struct faul
 			  is_answered        ? ", nor does that of the hosts that answered"
 			  : str_empty(hosts) ? ""
 					     : ", and no host of -l answers");
+	if (own.is_erased) {
+		fault_advise(f, ADVICE(INSPECT),
+			     DS_MS_UNDO_ERASE " Then restore the saved database");
+		return -ENOENT;
+	}
 	fault_advise(f, ADVICE(MOUNT_STORAGE, .hosts = ADVICE_THIS_HOST),
 		     "check that it is mounted");
 	fault_advise(f, ADVICE(START_SERVER, .hosts = "?"),

@@ -29,7 +29,8 @@ is_blank(const struct ds_ms *ms)
 void
 ds_ms_read_storage(const struct ds_ms *ms, struct ds_ms_storage *ret)
 {
-	*ret = (struct ds_ms_storage){.is_blank = is_blank(ms)};
+	*ret = (struct ds_ms_storage){.is_blank  = is_blank(ms),
+				      .is_erased = stor_superblock_is_erased(ms->storage, 0)};
 	for (unsigned i = 0; i < stor_host_n_engines(ms->storage); i++) {
 		struct har_superblock sb;
 

@@ -5,10 +5,15 @@
 #include "ms.h"
 #include "storage/storage.h"
 
+#define DS_MS_UNDO_ERASE                                                                           \
+	"This host was erased, and a format destroys its pools. To keep them, rename each "        \
+	"superblock.erased to superblock, on every host, before you start the servers."
+
 /* What the superblocks record. They identify the system even when its database is lost. */
 struct ds_ms_storage {
-	bool        is_blank; /* engine 0 has no superblock */
-	uint64_t    identity; /* 0: none */
+	bool        is_blank;  /* engine 0 has no superblock */
+	bool        is_erased; /* because of an erase; its pools are still there */
+	uint64_t    identity;  /* 0: none */
 	uint32_t    followed_number;
 	struct uuid engines[STOR_MAX_ENGINES]; /* those with a rank */
 	size_t      n_engines;

@@ -92,11 +92,13 @@ srv_ctl_describe_host(struct srv_ctl *s, srv_host_status_fn fn, void *arg)
 
 	for (unsigned i = 0; i < har_harness_count(s->harness); i++) {
 		health__engine__init(&engines[i]);
-		engines[i].index              = i;
-		engines[i].rank               = har_instance_rank(har_harness_get(s->harness, i));
-		engines[i].state              = engine_state(s, i);
-		engines[i].cause              = (char *)(uintptr_t)srv_engines_cause(s->engines, i);
-		engines[i].refused            = srv_engines_is_refused(s->engines, i);
+		engines[i].index   = i;
+		engines[i].rank    = har_instance_rank(har_harness_get(s->harness, i));
+		engines[i].state   = engine_state(s, i);
+		engines[i].cause   = (char *)(uintptr_t)srv_engines_cause(s->engines, i);
+		engines[i].refused = srv_engines_is_refused(s->engines, i);
+		engines[i].erased  = engines[i].state == HEALTH__ENGINE__STATE__UNFORMATTED &&
+				    stor_superblock_is_erased(s->storage, i);
 		engine_list[resp.n_engines++] = &engines[i];
 		if (engines[i].rank != DAOS_RANK_NIL &&
 		    engines[i].state != HEALTH__ENGINE__STATE__READY)
