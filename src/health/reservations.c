@@ -228,22 +228,29 @@ check_stall(struct health_run *run, const Admin__Reservation *r)
 		health_add(run, HEALTH_MAINTENANCE_OVERDUE, finding);
 }
 
-/* Reports the reservation's ranks that do not run. */
+/*
+ * Reports the reservation's ranks that do not run. No boot or start brings back a rank that its host
+ * has no engine for. Without a fix of its own, such a rank is left to RANK_NOT_JOINED.
+ */
 static void
 report_absent(struct health_run *run, const Admin__Reservation *r, enum health_check check,
-	      const char *summary, struct health_fix fix)
+	      const char *summary, struct health_fix fix, const struct health_fix *without_engine)
 {
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 
 	health_note_error(run, rank_set_parse(&ranks, r->ranks, NULL) < 0 ? -EBADMSG : 0);
 	for (size_t i = 0; i < run->facts->n_ranks; i++) {
-		const Health__Rank *rank = run->facts->ranks[i];
+		const Health__Rank      *rank = run->facts->ranks[i];
+		const struct health_fix *own;
 
-		if (rank_set_has(&ranks, rank->rank) && !str_eq(rank->state, "adminexcluded") &&
-		    !health_rank_is_up(run, rank))
+		if (!rank_set_has(&ranks, rank->rank) || str_eq(rank->state, "adminexcluded") ||
+		    health_rank_is_up(run, rank))
+			continue;
+		own = health_rank_lacks_engine(run, rank) ? without_engine : &fix;
+		if (own != NULL)
 			health_add(run, check,
 				   (struct health_finding){.summary = summary,
-							   .fix     = fix,
+							   .fix     = *own,
 							   .host    = health_rank_host(run, rank),
 							   .rank    = &rank->rank});
 	}
@@ -265,20 +272,23 @@ check_power_on(struct health_run *run, const Admin__Reservation *r, const char *
 		    run, r, HEALTH_POWER_ON_WAIT, summary,
 		    FIXES(STEP(START_SERVER, "boot the hosts"),
 			  STEP(START_RANKS, "or: dmg system start --ranks {ranks}. When the wait "
-					    "ends, the pools that tolerate it give the ranks up")));
+					    "ends, the pools that tolerate it give the ranks up")),
+		    NULL);
 }
 
 static void
 check_overdue(struct health_run *run, const Admin__Reservation *r)
 {
-	report_absent(
-	    run, r, HEALTH_RANK_AWAITED,
-	    "the reservation has expired, and pools that would lose data without these "
-	    "ranks wait for them",
-	    FIXES(STEP(START_SERVER, "boot the hosts"),
-		  STEP(START_RANKS, "or: dmg system start --ranks {ranks}"),
-		  STEP(EXCLUDE_RANKS, "Only if their storage is gone for good, and losing that "
-				      "data: dmg system exclude --ranks {ranks}")));
+	const struct health_step give_up =
+	    STEP(EXCLUDE_RANKS, "Only if their storage is gone for good, and losing that "
+				"data: dmg system exclude --ranks {ranks}");
+
+	report_absent(run, r, HEALTH_RANK_AWAITED,
+		      "the reservation has expired, and pools that would lose data without these "
+		      "ranks wait for them",
+		      FIXES(STEP(START_SERVER, "boot the hosts"),
+			    STEP(START_RANKS, "or: dmg system start --ranks {ranks}"), give_up),
+		      &FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT), give_up));
 }
 
 static void

@@ -1510,6 +1510,30 @@ a_copy_that_is_not_open_can_be_recovered(void **state)
 	assert_false(advises("daos_server ms"));
 }
 
+static void
+no_boot_is_advised_for_a_rank_that_no_engine_has(void **state)
+{
+	Admin__Reservation wait = ADMIN__RESERVATION__INIT, *list[] = {&wait};
+
+	wait.kind              = ADMIN__RESERVATION__KIND__POWER_ON;
+	wait.state             = ADMIN__RESERVATION__STATE__RESERVED;
+	wait.ranks             = TEXT("40");
+	wait.end_ms            = 1;
+	s.facts.reservations   = list;
+	s.facts.n_reservations = 1;
+	s.ranks[40].state      = TEXT("excluded");
+	s.engines[40].state    = HEALTH__ENGINE__STATE__STOPPED;
+	assert_string_equal(problems(), "POWER_ON_WAIT RANK_NOT_JOINED");
+
+	s.engines[40].rank = 400;
+	assert_string_equal(problems(), "RANK_NOT_JOINED");
+	assert_true(advises("dmg system exclude --ranks 40"));
+
+	wait.state = ADMIN__RESERVATION__STATE__OVERDUE;
+	assert_true(advises("losing that data"));
+	assert_false(advises("boot the hosts") || advises("dmg system start"));
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -1568,6 +1592,7 @@ main(void)
 	    CASE(the_last_domain_and_the_only_copy_must_stay),
 	    CASE(a_host_of_another_system_does_not_have_our_ranks),
 	    CASE(a_listed_replica_of_another_system_has_not_diverged),
+	    CASE(no_boot_is_advised_for_a_rank_that_no_engine_has),
 	    CASE(a_refused_engine_is_an_error_unless_it_was_excluded),
 	    CASE(outdated_replica_lists_are_folded),
 	    CASE(no_format_is_advised_while_a_silent_replica_may_have_the_database),
