@@ -3,13 +3,17 @@
  * management service knows nothing of an engine that dies early or whose join it refuses.
  * Servers without HealthSvc are covered by the member list or by SmdQuery.
  */
+#include <daos_control/advice.h>
 #include <daos_control/health.h>
+#include <daos_control/system_health.h>
 #include <stdio.h>
 
+#include "common/advice.h"
 #include "common/ranks.h"
 #include "common/vec.h"
 #include "common/version.h"
 #include "control/control_private.h"
+#include "control/one_system.h"
 #include "control/survey.h"
 #include "ctl/ctl.pb-c.h"
 
@@ -371,6 +375,33 @@ needs_fallback(const struct join_wait *w)
 	return false;
 }
 
+/* Engines that have outlived their replicas' storage are ready, but have not joined the new system. */
+static int
+check_former_system(struct daosctl *c, struct daosctl_error *e)
+{
+	struct daosctl_health_report report;
+	struct daosctl_error         ignored;
+	struct rpc_system_id         id;
+	int                          r;
+
+	if (ctl_check_one_system(c, &id, &ignored) != -EXDEV)
+		return 0;
+	r = daosctl_system_health(c, NULL, &report, e);
+	if (r != 0)
+		return r;
+	for (size_t i = 0; r == 0 && i < report.n_problems; i++) {
+		const struct daosctl_health_problem *p = &report.problems[i];
+
+		if (strstr(daosctl_health_advice(&report, i), advice_name(ADVICE_RESTORE)) != NULL)
+			r = ctl_error_set(e, -EREMOTEIO,
+					  "engines cannot join on %.300s: %s; create no pool, and "
+					  "follow dmg system health",
+					  p->hosts, p->summary);
+	}
+	daosctl_health_report_fini(&report);
+	return r;
+}
+
 int
 daosctl_storage_format_wait(struct daosctl *c, const struct daosctl_storage_format_req *req,
 			    const struct daosctl_storage_resp *resp, struct daosctl_error *e)
@@ -391,7 +422,7 @@ daosctl_storage_format_wait(struct daosctl *c, const struct daosctl_storage_form
 		r       = poll_until_done(&w, adds ? poll_hosts : poll_members, e);
 	}
 	wait_fini(&w);
-	return r;
+	return r == 0 && !req->reformat ? check_former_system(c, e) : r;
 }
 
 static int

@@ -165,7 +165,10 @@ check_hosts(struct daosctl *c, struct census *ret, struct daosctl_error *e)
 	if (r != 0)
 		return r;
 	if (x.systems.other.value != 0)
-		return refuse(&x.systems, "system", ", or with -l if the command has it", e);
+		return refuse(&x.systems, "system",
+			      ", or with -l if the command has it. First run dmg system health "
+			      "with both: it tells whether one has lost its database",
+			      e);
 	if (x.databases.other.value != 0)
 		return refuse(&x.databases, "database",
 			      "; dmg system health shows which one each host follows", e);

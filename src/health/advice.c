@@ -81,6 +81,8 @@ health_known_facts(const struct health_run *run)
 		known |= ADVICE_NO_SYSTEM;
 	if ((known & ADVICE_NO_COPY) != 0 && health_has_closed_copy(run))
 		known |= ADVICE_A_COPY;
+	if (run->orphan != NULL) /* of that host's database */
+		known |= ADVICE_NO_COPY;
 	if (has_quorum(run))
 		known |= ADVICE_QUORUM;
 	if (is_database_current(run))

@@ -19,6 +19,8 @@ struct health_run {
 	/* What counts as down although it may run; see health_assume_reserved_down(). */
 	struct rank_set reserved_ranks;
 	VEC(const Health__Host *) reserved_hosts;
+	/* A host whose system a restore or rebuild can put in the place of the examined one. */
+	const Health__Host *orphan;
 };
 
 /* The action's ranks and pool are those of the line, and so are its hosts unless they are given. */
@@ -244,6 +246,8 @@ void health_check_failures(struct health_run *run, const Health__Host *host);
 bool health_host_lists(const Health__HostFacts *facts, const char *address);
 /* Engines that run with a rank that the database does not give to their host. */
 void health_check_unlisted_ranks(struct health_run *run);
+/* Reports a host of another system that expects its database on this one's replicas. Returns whether it did. */
+bool health_check_orphan(struct health_run *run, const Health__Host *host);
 /* Returns false if the client's host list names a host of another system. */
 bool health_check_hostlist(struct health_run *run);
 void health_check_certificates(struct health_run *run);

@@ -226,6 +226,8 @@ check_hosts_in_use(struct health_run *run)
 		if (hosts[i].in_use || facts->no_answer ||
 		    facts->hosts[i]->role != HEALTH__HOST__ROLE__MEMBER)
 			check_host(run, facts->hosts[i], hosts[i].lacks_rank);
+		else
+			(void)health_check_orphan(run, facts->hosts[i]);
 	}
 	/* The database does not know the new address of a host that has moved. */
 	for (size_t i = 0; facts->has_database && i < facts->n_unknown_hosts; i++)

@@ -29,6 +29,23 @@ is_admin_excluded(const struct health_run *run, const Health__Host *host,
 	       str_eq(health_find_rank(run, engine->rank)->state, "adminexcluded");
 }
 
+/* For a host of another system without a copy of its own: how many of its replicas serve this one. */
+static size_t
+count_taken_replicas(const struct health_run *run, const Health__Host *host)
+{
+	const Health__Database *db = health_host_database(host);
+	size_t                  n  = 0;
+
+	if (!health_host_is_foreign(run, host) ||
+	    (db != NULL && db->state == HEALTH__DATABASE__STATE__RUNNING))
+		return 0;
+	vec_foreach (&run->replicas, replica)
+		n += health_host_facts(*replica) != NULL &&
+		     !health_host_is_foreign(run, *replica) &&
+		     health_host_lists(host->facts, (*replica)->address);
+	return n;
+}
+
 static struct health_fix
 fix_for_refused(const struct health_run *run, const Health__Host *host,
 		const Health__Engine *engine)
@@ -36,6 +53,8 @@ fix_for_refused(const struct health_run *run, const Health__Host *host,
 	if (is_member(run, host, engine))
 		return FIX(INSPECT,
 			   "remove the cause; then start the ranks as RANK_NOT_JOINED says");
+	if (count_taken_replicas(run, host) > 0)
+		return FIX(INSPECT, "see HOST_OTHER_SYSTEM");
 	if (health_find_rank(run, engine->rank) != NULL &&
 	    host->facts->system_id == run->facts->system_id)
 		return FIX(SET_ADDRESS, "if the host has moved and is no clone: dmg system "
@@ -76,6 +95,56 @@ report_other_system(struct health_run *run, const Health__Host *host, struct hea
 		   (struct health_finding){.summary = summary, .host = host, .fix = fix});
 }
 
+/* Taking such a host out of the host list would hide its pools. */
+bool
+health_check_orphan(struct health_run *run, const Health__Host *host)
+{
+	const struct health_step elsewhere =
+	    STEP(EDIT_CONFIG,
+		 "if their system runs elsewhere, correct mgmt_svc_replicas on these hosts");
+	size_t            taken = count_taken_replicas(run, host);
+	struct health_fix fix;
+	char              summary[HEALTH_TEXT_SIZE];
+
+	if (taken == 0)
+		return false;
+	if (taken < host->facts->n_configured_replicas) {
+		fix = FIXES(
+		    elsewhere,
+		    STEP(START_SERVER,
+			 "Otherwise start the other hosts of that list, which may have their "
+			 "database; if they run, follow \"Settle a conflict\" in docs/recovery.md",
+			 .hosts = "?"));
+	} else if (run->facts->n_pools > 0) {
+		fix = FIXES(elsewhere,
+			    STEP(INSPECT,
+				 "If their pools are needed, follow \"A replica without "
+				 "storage\" in docs/recovery.md for a new system with pools"),
+			    STEP(FORCE_FORMAT, "Only to destroy their pools: dmg storage format "
+					       "--force -l {hosts}"));
+	} else {
+		run->orphan = run->orphan ?: host;
+		fix =
+		    FIXES(elsewhere,
+			  STEP(RESTORE,
+			       "If a format has replaced their database, on a stopped replica: "
+			       "daos_server ms "
+			       "restore, as \"Restore a backup\" in docs/recovery.md says",
+			       .hosts = "?"),
+			  STEP(REBUILD,
+			       "without a backup: daos_server ms rebuild -l {host}, as \"A replica "
+			       "without storage\" says",
+			       .hosts = "?"));
+	}
+	(void)snprintf(summary, sizeof(summary),
+		       "these hosts belong to system %016" PRIx64 " and may hold its pools, but "
+		       "their mgmt_svc_replicas leads to system %016" PRIx64,
+		       host->facts->system_id, run->facts->system_id);
+	health_add(run, HEALTH_HOST_OTHER_SYSTEM,
+		   (struct health_finding){.summary = summary, .host = host, .fix = fix});
+	return true;
+}
+
 bool
 health_check_hostlist(struct health_run *run)
 {
@@ -88,6 +157,8 @@ health_check_hostlist(struct health_run *run)
 		if (!health_host_is_foreign(run, host))
 			continue;
 		ok = false;
+		if (health_check_orphan(run, host))
+			continue;
 		(void)snprintf(summary, sizeof(summary),
 			       "these hosts of the host list belong to system %016" PRIx64
 			       ", but the system that was examined is %016" PRIx64 ", at %s",

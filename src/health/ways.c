@@ -1,6 +1,6 @@
 /*
- * While the management service does not work, a report names the next step back to the running
- * system, and the next step to a blank one. Otherwise the commands' own refusals name them.
+ * While the management service does not work, or an empty system has taken its place, a report names
+ * the next step back to the running system, and the next step to a blank one. Otherwise the commands' own refusals name them.
  */
 #include "health/health_private.h"
 
@@ -22,6 +22,16 @@ find_outage(const struct health_report *report)
 			if (problem->muted_until_ms == 0 &&
 			    str_eq(problem->id, health_check_id(outages[i])))
 				return problem;
+	return NULL;
+}
+
+static const struct health_problem *
+find_orphans(const struct health_run *run, const struct health_report *report)
+{
+	vec_foreach (&report->items, item)
+		if (item->check == HEALTH_HOST_OTHER_SYSTEM && item->host == run->orphan &&
+		    item->muted_until_ms == 0)
+			return &report->problems.v[item->problem];
 	return NULL;
 }
 
@@ -107,16 +117,29 @@ way_to_blank(struct health_run *run, struct way *way)
 	}
 }
 
+/* The replicas are blank already, and a format of both systems at once is refused. */
+static void
+way_to_blank_orphans(const struct health_problem *orphans, struct way *way)
+{
+	add_step(way, ADVICE(FORCE_FORMAT, .hosts = orphans->hosts),
+		 "dmg storage format --force -l ");
+	strbuf_addf(&way->text, "'%s'", orphans->hosts);
+}
+
 void
 health_find_ways(struct health_run *run, unsigned known, struct health_report *report)
 {
+	const struct health_problem *orphans               = find_orphans(run, report);
 	const struct health_problem *outage                = find_outage(report);
 	struct way                   ways[_HEALTH_WAY_MAX] = {0};
 
-	if (outage == NULL || (known & (ADVICE_QUORUM | ADVICE_NO_SYSTEM)) != 0)
+	if (orphans != NULL)
+		way_to_blank_orphans(orphans, &ways[HEALTH_TO_BLANK]);
+	else if (outage != NULL && (known & (ADVICE_QUORUM | ADVICE_NO_SYSTEM)) == 0)
+		way_to_blank(run, &ways[HEALTH_TO_BLANK]);
+	else
 		return;
-	way_to_running(report, outage, &ways[HEALTH_TO_RUNNING]);
-	way_to_blank(run, &ways[HEALTH_TO_BLANK]);
+	way_to_running(report, orphans ?: outage, &ways[HEALTH_TO_RUNNING]);
 	for (size_t i = 0; i < _HEALTH_WAY_MAX; i++) {
 		report->ways[i] =
 		    (struct health_way){strbuf_take(&ways[i].text), strbuf_take(&ways[i].advice)};

@@ -124,6 +124,20 @@ format_host() {
 	[[ $(rank_of 1) -gt 255 && $(rank_of 2) == 1 ]]
 }
 
+@test "a format of the only replica does not pass for the return of the hosts that run" {
+	new_hosts_system 2 1
+	sed -i "s/^hostlist:.*/hostlist: ['$NET.[1-2]:$PORT']/" "$H/1/conf/control.yml"
+	on 1 stop_server
+	on 1 lose_storage
+	on 1 start_server
+	run -1 on 1 dmg storage format --wait
+	[[ $output == *"cannot join on $NET.2:$PORT"*"dmg system health"* ]]
+	run -1 on 1 dmg system health
+	[[ $output == *"ms rebuild -l $NET.2:$PORT"*"format --force -l '$NET.2:$PORT'"* ]]
+	on 1 dmg storage format --force -l "$NET.2:$PORT" --wait
+	on 1 all_joined 2
+}
+
 @test "an engine that was lost with the database does not become rank 0 again beside its neighbour" {
 	new_hosts 1 1
 	on 1 write_host 2 "$REPLICAS"

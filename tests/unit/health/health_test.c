@@ -1510,6 +1510,64 @@ a_copy_that_is_not_open_can_be_recovered(void **state)
 	assert_false(advises("daos_server ms"));
 }
 
+/* A format has started system 1 on the only replica. Host 39 is still part of system 2. */
+static void
+format_the_only_replica(void)
+{
+	s.facts.n_hosts   = 1;
+	s.facts.n_ranks   = 2;
+	s.facts.n_pools   = 0;
+	s.facts.system_id = s.host_facts[0].system_id = 1;
+	s.host_facts[39].system_id                    = 2;
+	configure_replicas(39, 0, 1);
+	list_unknown_host(39);
+}
+
+static void
+assert_both_ways_for_host_39(void)
+{
+	assert_true(way_has(HEALTH_TO_RUNNING, "restore-database"));
+	assert_true(way_has(HEALTH_TO_RUNNING, "rebuild-database"));
+	assert_false(way_has(HEALTH_TO_RUNNING, "format"));
+	assert_true(way_has(HEALTH_TO_BLANK, "force-format\tnode39:10001\t"));
+	assert_true(advises("ms rebuild -l node39:10001"));
+	assert_false(advises("correct hostlist"));
+}
+
+static void
+hosts_whose_replicas_were_formatted_have_both_ways(void **state)
+{
+	format_the_only_replica();
+	assert_both_ways_for_host_39();
+
+	/* After a restart, the leader lists the host for its refused join. */
+	s.facts.n_unknown_hosts = 0;
+	s.host_list[1]          = &s.hosts[39];
+	s.facts.n_hosts         = 2;
+	s.engines[78].state     = HEALTH__ENGINE__STATE__FAILED;
+	s.engines[78].refused   = true;
+	assert_both_ways_for_host_39();
+	assert_false(advises("Restart a server"));
+}
+
+static void
+no_restore_is_advised_over_pools_or_beside_another_copy(void **state)
+{
+	format_the_only_replica();
+	configure_replicas(39, 0, 3);
+	assert_true(advises("start the other hosts"));
+	assert_false(advises("daos_server ms") || advises("correct hostlist") ||
+		     advises("--force"));
+
+	configure_replicas(39, 0, 1);
+	s.facts.n_pools = 1;
+	assert_true(advises("format --force -l node39:10001"));
+	assert_false(advises("daos_server ms") || advises("correct hostlist"));
+
+	configure_replicas(39, 30, 1);
+	assert_true(advises("correct hostlist"));
+}
+
 static void
 no_boot_is_advised_for_a_rank_that_no_engine_has(void **state)
 {
@@ -1592,6 +1650,8 @@ main(void)
 	    CASE(the_last_domain_and_the_only_copy_must_stay),
 	    CASE(a_host_of_another_system_does_not_have_our_ranks),
 	    CASE(a_listed_replica_of_another_system_has_not_diverged),
+	    CASE(hosts_whose_replicas_were_formatted_have_both_ways),
+	    CASE(no_restore_is_advised_over_pools_or_beside_another_copy),
 	    CASE(no_boot_is_advised_for_a_rank_that_no_engine_has),
 	    CASE(a_refused_engine_is_an_error_unless_it_was_excluded),
 	    CASE(outdated_replica_lists_are_folded),
