@@ -183,7 +183,7 @@ FAULT_CODE(SERVER_INCOMPATIBLE_COMPONENTS, 616, "server", EINVAL,
 FAULT_CODE(SERVER_NO_COMPATIBILITY_INSECURE, 617, "server", EPERM,
 	   "set allow_insecure: false with certificates on both sides, or install exactly the same version")
 FAULT_CODE(SERVER_POOL_HAS_CONTAINERS, 618, "server", EINVAL,
-	   "destroy the containers first")
+	   "destroy the containers first; daos container list, or daos_kv cont list, names them")
 FAULT_CODE(SERVER_POOL_MEM_RATIO_NO_ROLES, 619, "server", EINVAL,
 	   "leave --mem-ratio out, or set bdev_roles in the server configuration")
 FAULT_CODE(SERVER_BAD_FAULT_DOMAIN_LABELS, 620, "server", EINVAL,
