@@ -87,7 +87,7 @@ lose_superblock() {
 	on 2 lose_superblock
 	run dmg storage format --replace -l "$NET.2"
 	[ "$status" = 1 ]
-	[[ $output == *"superblock is missing"*"is enabled on pool tank"* ]]
+	[[ $output == *"superblock is missing"*"the leader has not agreed"*tank* ]]
 	[ -d "$H/2/scm0/$pool" ]
 }
 

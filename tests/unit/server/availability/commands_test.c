@@ -68,7 +68,7 @@ run(enum avail_command command, const char *ranks, bool lenient)
 	x.stores = actions.stores;
 	rank_set_fini(&actions.ranks);
 	if (r < 0)
-		(void)fault_format(&f, x.text, sizeof(x.text));
+		(void)snprintf(x.text, sizeof(x.text), "%s; %s", f.description, f.resolution);
 	else
 		(void)snprintf(x.text, sizeof(x.text), "%s", text);
 	return r;
