@@ -124,6 +124,20 @@ format_host() {
 	[[ $(rank_of 1) -gt 255 && $(rank_of 2) == 1 ]]
 }
 
+@test "a copy that is chosen over a rebuilt majority names its recovery" {
+	new_hosts_system 3
+	each_host stop_server
+	rm -r "$H"/[12]/scm0/control_raft
+	on 1 ms rebuild --force
+	on 1 start_server
+	on 2 start_server
+	on 1 wait_until 60 converged 2
+	on 3 start_server
+	wait_until 60 dmg system replica choose "$NET.3"
+	names_recovery() { dmg system replica choose "$NET.3" 2>&1 | grep "ms recover on $NET.3"; }
+	wait_until 60 names_recovery
+}
+
 @test "a format of the only replica does not pass for the return of the hosts that run" {
 	new_hosts_system 2 1
 	sed -i "s/^hostlist:.*/hostlist: ['$NET.[1-2]:$PORT']/" "$H/1/conf/control.yml"

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/advice.h"
 #include "server/db/driver.h"
 #include "server/db/db_private.h"
 #include "server/request/call.h"
@@ -109,9 +110,21 @@ srv_replica_choose(struct rpc_call *call, const ProtobufCMessage *req, void *arg
 				  srv_life_is_open(&s->life) && !srv_db_is_blank(s)
 				      ? "knows of no conflict between the replicas"
 				      : "has no system database open");
-		fault_resolve(
-		    &f, "dmg system health names the hosts of each side; for hosts that the "
-			"database does not list, see \"Settle a conflict\" in docs/recovery.md");
+		/* The replicas that yielded to this copy have no log, so they cannot elect it. */
+		if (srv_life_is_open(&s->life) && !srv_db_is_blank(s) &&
+		    str_empty(sys_db_leader(s->db)))
+			fault_advise(
+			    &f, ADVICE(RECOVER, .hosts = s->host->net.replica_addr),
+			    "its database has no leader. If it was chosen already, stop all "
+			    "servers and run daos_server ms recover on %s "
+			    "(docs/recovery.md); the other copies stay set aside",
+			    s->host->net.replica_addr);
+		else
+			fault_resolve(
+			    &f,
+			    "dmg system health names the hosts of each side; for hosts that the "
+			    "database does not list, see \"Settle a conflict\" in "
+			    "docs/recovery.md");
 		srv_call_fail(call, -ENOENT, &f);
 		return;
 	}
