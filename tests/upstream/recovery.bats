@@ -142,7 +142,8 @@ ranks() { dmg_json system query | jq -c '[.response.members[] | [.rank, .uuid]]'
 	format_first_host
 	wait_until 240 is_listed tank
 	dmg system set-prop 'self_heal:exclude;pool_exclude;pool_rebuild'
-	dmg pool exclude tank --ranks "$rank"
+	exclusion=$(dmg pool exclude tank --ranks "$rank" 2>&1)
+	[ "$(grep -c 'is locked' <<<"$exclusion")" -le 1 ] # the relisting does not wait for that rank
 	wait_until 300 is_rebuilt tank 1
 	start_agent
 	is_intact tank/box

@@ -15,7 +15,8 @@
 #include "common/ranks.h"
 #include "server/pools/pool_private.h"
 
-#define QUERY_SPACE_AND_RANKS 0x0dU /* bits of query_mask: space, enabled and disabled ranks */
+#define QUERY_RANKS           0x0cU /* bits of query_mask: enabled and disabled ranks */
+#define QUERY_SPACE_AND_RANKS 0x0dU
 #define STEP_MS               10000 /* of an import that no client waits for */
 
 struct import {
@@ -255,16 +256,23 @@ take_layout(struct sys_pool *p, const Mgmt__PoolQueryResp *resp, struct fault *f
 	return p->ranks != NULL ? 0 : -ENOMEM;
 }
 
+/* A rank that is no member cannot answer, and only a listed pool can exclude it. */
+static bool
+is_layout_optional(const struct import *x)
+{
+	const struct sys_db *db = srv_db_get(x->s->database);
+
+	return db != NULL && (x->call == NULL || sys_db_pool(db, &x->record.uuid) != NULL);
+}
+
 static void
 on_layout(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 {
-	struct import *x  = arg;
-	struct sys_db *db = srv_db_get(x->s->database);
-	/* A rank that is no member cannot answer, and only a listed pool can exclude it. */
-	bool is_optional =
-	    db != NULL && (x->call == NULL || sys_db_pool(db, &x->record.uuid) != NULL);
-	struct fault why = FAULT_INIT;
-	int          r;
+	struct import *x           = arg;
+	struct sys_db *db          = srv_db_get(x->s->database);
+	bool           is_optional = is_layout_optional(x);
+	struct fault   why         = FAULT_INIT;
+	int            r;
 
 	if (is_optional && (err < 0 || srv_pool_status(resp) != 0)) {
 		claim_label(x, db);
@@ -280,7 +288,7 @@ on_layout(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 }
 
 static int
-ask_layout(struct import *x)
+query(struct import *x, uint64_t mask, srv_engine_cb cb)
 {
 	Mgmt__PoolQueryReq req = MGMT__POOL_QUERY_REQ__INIT;
 
@@ -288,9 +296,39 @@ ask_layout(struct import *x)
 	req.id          = x->record.uuid.s;
 	req.svc_ranks   = x->record.replicas;
 	req.n_svc_ranks = x->record.n_replicas;
-	req.query_mask  = QUERY_SPACE_AND_RANKS;
+	req.query_mask  = mask;
 	return srv_engine_call(x->s, DRPC_MGMT_POOL_QUERY, &req.base,
-			       &mgmt__pool_query_resp__descriptor, time_ms(x), on_layout, x, NULL);
+			       &mgmt__pool_query_resp__descriptor, time_ms(x), cb, x, NULL);
+}
+
+static bool
+have_joined(const struct sys_db *db, const char *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set set = RANK_SET_INIT;
+
+	if (rank_set_parse(&set, ranks, NULL) < 0)
+		return false;
+	rank_set_foreach(&set, rank)
+	{
+		const struct sys_member *m = sys_db_member(db, (uint32_t)rank);
+
+		if (m == NULL || m->state != SYS_MEMBER_JOINED)
+			return false;
+	}
+	return true;
+}
+
+/* A query of the space waits for every enabled rank, and so would the exclusion of a missing one. */
+static void
+on_ranks(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
+{
+	struct import *x  = arg;
+	struct sys_db *db = database_after(x, 0, NULL);
+
+	if (db != NULL && (err < 0 || srv_pool_status(resp) != 0 ||
+			   !have_joined(db, ((const Mgmt__PoolQueryResp *)resp)->enabled_ranks) ||
+			   query(x, QUERY_SPACE_AND_RANKS, on_layout) < 0))
+		claim_label(x, db);
 }
 
 static int
@@ -330,7 +368,8 @@ on_service(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 	    sys_db_pool(db, &x->record.uuid)->n_tiers > 0)
 		claim_label(x, db);
 	else if (r == 0)
-		r = ask_layout(x);
+		r = is_layout_optional(x) ? query(x, QUERY_RANKS, on_ranks)
+					  : query(x, QUERY_SPACE_AND_RANKS, on_layout);
 	if (r < 0)
 		fail(x, r, &why);
 }
