@@ -55,12 +55,47 @@ exceeds_redundancy(const struct pool_check *c)
 	       c->loss.failed_domains > c->loss.tolerated_domains;
 }
 
+/* A rebuilt database lacks the ranks that have not joined it, so they have no lines of their own. */
+static bool
+are_no_members(const struct pool_check *c, const struct rank_set *ranks)
+{
+	rank_set_foreach(ranks, number)
+	{
+		if (health_find_rank(c->run, (uint32_t)number) != NULL)
+			return false;
+	}
+	return !rank_set_empty(ranks);
+}
+
+/* No rank is given up while a member is down, since that may hold the other copies. */
+static struct health_fix
+fix_for_non_members(const struct pool_check *c, const struct rank_set *ranks)
+{
+	struct health_fix fix =
+	    FIX(START_SERVER, "these ranks are no members: start the servers that had them",
+		.hosts = "?");
+
+	if (c->loss.service_has_quorum && health_ranks_within(ranks, &c->loss.down) &&
+	    are_no_members(c, &c->loss.down))
+		fix.steps[1] = (struct health_step)STEP(
+		    EXCLUDE_RANKS,
+		    "Only if their storage is lost for good, and losing the data that "
+		    "only they had: dmg pool exclude {pool} --ranks {ranks}");
+	else if (health_ranks_within(ranks, &c->loss.disabled) && c->pool->status->single_copy)
+		fix.steps[1] = (struct health_step)STEP(
+		    INSPECT,
+		    "If their storage is lost for good, move the remaining values to a new pool");
+	return fix;
+}
+
 /* A start does nothing for a rank that is recorded as joined, and fails for an excluded or wiped one. */
 static struct health_fix
 fix_for_down(const struct pool_check *c, const struct rank_set *down)
 {
 	if (is_maintained(c, down))
 		return FIX_EXIT;
+	if (are_no_members(c, down))
+		return fix_for_non_members(c, down);
 	rank_set_foreach(down, number)
 	{
 		const Health__Rank *rank = health_find_rank(c->run, (uint32_t)number);
@@ -84,6 +119,8 @@ report_values(const struct pool_check *c, const char *ranks_text, const char *su
 		health_note_error(c->run, -EBADMSG);
 	else if (is_maintained(c, &ranks))
 		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, FIX_EXIT);
+	else if (are_no_members(c, &ranks))
+		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, fix_for_non_members(c, &ranks));
 	else if (!rank_set_empty(&ranks))
 		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, fix);
 }
@@ -198,7 +235,9 @@ report_missed(const struct pool_check *c, const char *summary, struct rank_set *
 				      ?: health_ranks_remove(&reserved, missed));
 	if (!rank_set_empty(&reserved))
 		report(c, HEALTH_POOL_DEGRADED, summary, &reserved, FIX_EXIT);
-	if (!rank_set_empty(missed))
+	if (are_no_members(c, missed))
+		report(c, HEALTH_POOL_DEGRADED, summary, missed, fix_for_non_members(c, missed));
+	else if (!rank_set_empty(missed))
 		report(
 		    c, HEALTH_POOL_DEGRADED, summary, missed,
 		    FIX(REINTEGRATE,

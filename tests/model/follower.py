@@ -212,7 +212,8 @@ class Follower:
         return not any(host.lost for host in self.hosts_of(step)) and self.dmg("system", "clear-exclude", step=step)
 
     def plan_exclude_ranks(self, step):
-        return all(host.lost for host in self.hosts_of(step)) and self.dmg("system", "exclude", step=step)
+        command = ("pool", "exclude", step["pool"]) if step.get("pool") else ("system", "exclude")
+        return all(host.lost for host in self.hosts_of(step)) and self.dmg(*command, step=step)
 
     def plan_reintegrate(self, step):
         are_back = all(host.up for host in self.hosts_of(step)) and not self.cluster.network.cuts

@@ -1592,6 +1592,25 @@ no_boot_is_advised_for_a_rank_that_no_engine_has(void **state)
 	assert_false(advises("boot the hosts") || advises("dmg system start"));
 }
 
+static void
+a_pool_can_give_up_a_rank_that_is_no_member(void **state)
+{
+	s.status.enabled_ranks = TEXT("[6-15,100]");
+	assert_true(advises("dmg pool exclude tank --ranks 100"));
+	assert_string_equal(report.problems.v[0].advice,
+			    "start-server\t?\t100\ttank\nexclude-ranks\t\t100\ttank\n");
+
+	kill_host(7); /* it may hold the other copies */
+	assert_false(advises("dmg pool exclude"));
+
+	(void)setup(state);
+	s.status.single_copy    = true;
+	s.status.disabled_ranks = s.status.unavailable_ranks = TEXT("100");
+	s.status.disabled_targets                            = 4;
+	assert_true(advises("move the remaining values"));
+	assert_false(advises("dmg pool exclude") || advises("reintegrate"));
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -1653,6 +1672,7 @@ main(void)
 	    CASE(hosts_whose_replicas_were_formatted_have_both_ways),
 	    CASE(no_restore_is_advised_over_pools_or_beside_another_copy),
 	    CASE(no_boot_is_advised_for_a_rank_that_no_engine_has),
+	    CASE(a_pool_can_give_up_a_rank_that_is_no_member),
 	    CASE(a_refused_engine_is_an_error_unless_it_was_excluded),
 	    CASE(outdated_replica_lists_are_folded),
 	    CASE(no_format_is_advised_while_a_silent_replica_may_have_the_database),
