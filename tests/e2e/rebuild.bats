@@ -138,6 +138,13 @@ format_host() {
 	wait_until 60 names_recovery
 }
 
+@test "a rebuild that is refused with -l does not advise -l" {
+	new_hosts_system 2 1
+	on 1 stop_server
+	run -1 on 1 ms rebuild --force -l "$NET.2"
+	[[ $output == *"dmg pool import"* && $output != *"with -l"* ]]
+}
+
 @test "a format of the only replica does not pass for the return of the hosts that run" {
 	new_hosts_system 2 1
 	sed -i "s/^hostlist:.*/hostlist: ['$NET.[1-2]:$PORT']/" "$H/1/conf/control.yml"

@@ -192,8 +192,16 @@ make_plan(const struct ds_ms *ms, const char *hosts, struct plan *p, struct faul
 		return r;
 	ds_ms_read_storage(ms, &own);
 	p->resets_engines = copy == SYS_COPY_NEW_SYSTEM;
-	if (p->resets_engines && (p->hosts.identity == 0 || p->hosts.identity == own.identity))
+	if (p->resets_engines && p->hosts.identity == 0)
 		return refuse_own_copy(ms, copy, f);
+	if (p->resets_engines && p->hosts.identity == own.identity) {
+		(void)fault_plain(f, -EEXIST,
+				  "this replica has a database of the other hosts' system");
+		fault_advise(f, ADVICE(START_SERVER, .hosts = ADVICE_THIS_HOST),
+			     "start daos_server. If dmg system health then reports unlisted pools, "
+			     "list them with dmg pool import");
+		return -EEXIST;
+	}
 	if (p->resets_engines) {
 		strbuf_add(&p->warnings, "This host was formatted as a new system, which has no "
 					 "pool. The other hosts' system replaces it.\n");
