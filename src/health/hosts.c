@@ -63,10 +63,10 @@ check_engine_without_rank(struct health_run *run, const Health__Host *host,
 		       unformatted ? "is not formatted" : "has not joined",
 		       str_empty(engine->cause) ? "" : ": ", engine->cause);
 	if (engine->erased && lacks_rank)
-		fix = FIXES(
-		    STEP(INSPECT, HEALTH_FIX_UNDO_ERASE),
-		    STEP(FORMAT_HOSTS, "Only if their pool data is not needed: dmg storage format "
-				       "-l {hosts}, with --replace to keep the ranks"));
+		fix = FIXES(STEP(INSPECT, HEALTH_FIX_UNDO_ERASE),
+			    STEP(FORMAT_HOSTS,
+				 "Only if their pool data is not needed: dmg storage format "
+				 "-l {hosts}, with --replace to keep the ranks"));
 	else if (unformatted && lacks_rank)
 		fix = health_lost_storage_fix(
 		    run, host,
