@@ -18,6 +18,8 @@
 /* Replicas and hosts need a moment to change over after a restore or a choice. */
 #define ATTEMPTS 6
 #define PAUSE_MS 500
+/* A copy that was just opened first waits for the hosts that it knows, which may all have moved. */
+#define UNDECIDED_ATTEMPTS 16
 
 struct claim {
 	uint64_t value;
@@ -34,6 +36,7 @@ struct census {
 	struct claims   systems, databases;
 	uint64_t        begin_ms, answered_ms; /* 0: nobody has answered */
 	bool            done, has_timeout;
+	bool            is_undecided; /* a copy has neither had a leader nor met a conflict */
 };
 
 static void
@@ -68,6 +71,7 @@ on_result(size_t index, const char *host, const struct rpc_status *status,
 	if (status->code != RPC_OK)
 		return;
 	if (m->state == REPLICAS__STATE__RUNNING && m->history != NULL && !has_superseded_copy(m)) {
+		x->is_undecided = x->is_undecided || (!m->fenced && m->age_ms == UINT64_MAX);
 		add_claim(&x->systems, m->history->lineage, host);
 		add_claim(&x->databases, m->history->id ?: m->history->lineage, host);
 	} else if (m->has_ready_engine) {
@@ -154,7 +158,9 @@ check_hosts(struct daosctl *c, struct census *ret, struct daosctl_error *e)
 	struct census     x = {0};
 	int               r = daosctl_load_hosts(c, e);
 
-	for (unsigned i = 0; r == 0 && daosctl_host_count(c) > 1 && i < ATTEMPTS; i++) {
+	for (unsigned i = 0; r == 0 && daosctl_host_count(c) > 1 &&
+			     i < (x.is_undecided ? UNDECIDED_ATTEMPTS : ATTEMPTS);
+	     i++) {
 		if (i > 0)
 			(void)ctl_run_for(c, PAUSE_MS, &never);
 		x = (struct census){.c = c};

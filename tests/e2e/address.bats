@@ -100,7 +100,12 @@ refused() {
 	write_control "'$NET.[11-13]'"
 	on 2 start_server # too early
 	on 1 "$BIN/daos_server" ms recover -f -o "$H/1/conf/server.yml"
+	# The old addresses are silent, as on a real network, until the test's process ends.
+	python3 -c 'import os, select, socket, sys
+held = [socket.create_server((host, int(sys.argv[2]))) for host in sys.argv[3:]]
+select.select([os.pidfd_open(int(sys.argv[1]))], [], [])' $$ "$PORT" "$NET".{1,2,3} >/dev/null 2>&1 3>&- &
 	for i in 1 3; do on $i start_server; done
+	wait_until 30 grep -q 'opening -> comparing' "$H/3/log/server.out"
 	for i in 1 2 3; do dmg system set-address "$NET.$i" "$NET.1$i"; done
 	all_joined 3
 	values_are_intact
