@@ -45,7 +45,12 @@ stor_is_erased(const struct stor_engine *e)
 bool
 stor_superblock_is_erased(const struct stor_host *h, unsigned idx)
 {
-	return stor_is_erased(&h->engines[idx]);
+	char        path[PATH_MAX];
+	struct stat st;
+
+	/* An empty file is an administrator's consent, and cannot become a superblock again. */
+	return stor_is_erased(&h->engines[idx]) &&
+	       stat(erased_path(&h->engines[idx], path), &st) == 0 && st.st_size > 0;
 }
 
 bool
