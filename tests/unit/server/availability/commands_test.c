@@ -59,6 +59,7 @@ run(enum avail_command command, const char *ranks, bool lenient)
 	struct sys_members                       ms   = {.v = x.list, .n = RANKS};
 	struct fault                             f    = FAULT_INIT;
 	struct avail_command_actions             actions;
+	char                                     line[sizeof(x.text) / 2];
 	int                                      r;
 
 	assert_int_equal(rank_set_parse(&set, ranks, NULL), 0);
@@ -68,7 +69,8 @@ run(enum avail_command command, const char *ranks, bool lenient)
 	x.stores = actions.stores;
 	rank_set_fini(&actions.ranks);
 	if (r < 0)
-		(void)snprintf(x.text, sizeof(x.text), "%s; %s", f.description, f.resolution);
+		(void)snprintf(x.text, sizeof(x.text), "%s; %s",
+			       fault_format(&f, line, sizeof(line)), f.resolution);
 	else
 		(void)snprintf(x.text, sizeof(x.text), "%s", text);
 	return r;
