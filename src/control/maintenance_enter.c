@@ -46,11 +46,9 @@ choose_treatment(struct entry *x, unsigned flags)
 		const Admin__Reservation *r =
 		    w->chosen[i] ? health_host_reservation(w->facts, i) : NULL;
 
-		n_drained += r != NULL && (r->phase == ADMIN__RESERVATION__PHASE__DRAINING ||
-					   r->phase == ADMIN__RESERVATION__PHASE__DRAINED);
-		degraded &= !w->chosen[i] || (r != NULL && r->degrade &&
-					      r->phase == ADMIN__RESERVATION__PHASE__DOWN);
-		if (r != NULL && r->state == ADMIN__RESERVATION__STATE__REINTEGRATING)
+		n_drained += r != NULL && reservation_is_drain(r);
+		degraded &= !w->chosen[i] || (r != NULL && reservation_is_degraded(r));
+		if (r != NULL && reservation_is_reintegrating(r))
 			return ctl_error_set(w->e, -EBUSY,
 					     "%s is being reintegrated; wait for that with dmg "
 					     "system maintenance exit",
@@ -167,7 +165,7 @@ announce(struct entry *x)
 
 	if (n == 0)
 		return;
-	if (x->like.phase == ADMIN__RESERVATION__PHASE__DRAINING)
+	if (reservation_is_drain(&x->like))
 		ctl_work_say(&x->w, "Drain: ranks %s leave %s %s",
 			     ctl_work_ranks_text(&x->w, &x->w.ranks), noun, strbuf_str(&pools));
 	else if (x->like.degrade)
@@ -238,7 +236,7 @@ move_leadership(struct ctl_work *w)
 static bool
 is_gone(const Admin__Reservation *r)
 {
-	return r == NULL || (r->phase == ADMIN__RESERVATION__PHASE__ENDING && str_empty(r->error));
+	return r == NULL || (reservation_is_ending(r) && str_empty(r->error));
 }
 
 static int
@@ -266,14 +264,13 @@ watch_hosts(const Admin__ReservationsResp *list, void *arg)
 			    "the reservation of %s has ended meanwhile; see dmg system events",
 			    *name);
 		if (r != NULL && !str_empty(r->error) &&
-		    (failed == NULL || r->phase != ADMIN__RESERVATION__PHASE__ENDING))
+		    (failed == NULL || !reservation_is_ending(r)))
 			failed = r;
 	}
 	if (failed == NULL)
 		return 0;
-	return ctl_error_set(
-	    x->w.e, failed->phase == ADMIN__RESERVATION__PHASE__ENDING ? -EBUSY : -EREMOTEIO, "%s",
-	    failed->error);
+	return ctl_error_set(x->w.e, reservation_is_ending(failed) ? -EBUSY : -EREMOTEIO, "%s",
+			     failed->error);
 }
 
 static int
@@ -287,8 +284,7 @@ take_out(struct entry *x)
 	if (r != 0)
 		return r;
 	r = move_leadership(w);
-	if (r == 0 && !rank_set_empty(&w->ranks) &&
-	    x->like.phase == ADMIN__RESERVATION__PHASE__DOWN)
+	if (r == 0 && !rank_set_empty(&w->ranks) && !reservation_is_drain(&x->like))
 		ctl_work_say(w, "Stopping ranks %s", ctl_work_ranks_text(w, &w->ranks));
 	if (r == 0)
 		r = x->like.drive ? ctl_work_watch(w, watch_hosts, x)

@@ -33,13 +33,6 @@ add_reservation(struct exit_work *x, const Admin__Reservation *from)
 	return r == 0 ? vec_push(&x->reserved, copy) : r;
 }
 
-static bool
-is_drain(const Admin__Reservation *r)
-{
-	return r->phase == ADMIN__RESERVATION__PHASE__DRAINING ||
-	       r->phase == ADMIN__RESERVATION__PHASE__DRAINED;
-}
-
 static int
 find_reservations(struct exit_work *x, bool force)
 {
@@ -56,7 +49,7 @@ find_reservations(struct exit_work *x, bool force)
 			ctl_work_say(&x->w, "%s is not in maintenance", facts->hosts[i]->address);
 			continue;
 		}
-		if (is_drain(reserved) && ctl_work_require_driver(&x->w) != 0)
+		if (reservation_is_drain(reserved) && ctl_work_require_driver(&x->w) != 0)
 			return -EOPNOTSUPP;
 		if (!force && facts->hosts[i]->contact == HEALTH__HOST__CONTACT__UNREACHABLE)
 			return ctl_error_set(
@@ -129,8 +122,7 @@ needs_replacement(const struct ctl_work *w)
 		const Admin__Reservation *r =
 		    w->chosen[i] ? health_host_reservation(w->facts, i) : NULL;
 
-		if (r == NULL || host == NULL ||
-		    (!r->degrade && r->phase != ADMIN__RESERVATION__PHASE__DRAINED))
+		if (r == NULL || host == NULL || !reservation_has_left_pools(r))
 			continue;
 		for (size_t k = 0; k < host->n_engines; k++)
 			if (host->engines[k]->state == HEALTH__ENGINE__STATE__UNFORMATTED)
@@ -167,7 +159,7 @@ note_awaited_ranks(struct exit_work *x)
 	int                                      r     = 0;
 
 	for (size_t i = 0; r == 0 && i < facts->n_reservations; i++)
-		if (facts->reservations[i]->kind == ADMIN__RESERVATION__KIND__POWER_ON)
+		if (reservation_is_power_on(facts->reservations[i]))
 			r = rank_set_parse(&awaited, facts->reservations[i]->ranks, NULL);
 	for (size_t i = 0; r == 0 && i < facts->n_ranks; i++) {
 		const Health__Rank *rank = facts->ranks[i];
@@ -191,7 +183,7 @@ release(struct exit_work *x, bool force)
 	int r = x->names.n > 0 ? ctl_work_release(&x->w, x->names.v, x->names.n, force) : 0;
 
 	vec_foreach (&x->reserved, reserved)
-		if (r == 0 && !force && (is_drain(*reserved) || (*reserved)->degrade) &&
+		if (r == 0 && !force && (reservation_is_drain(*reserved) || (*reserved)->degrade) &&
 		    !str_empty((*reserved)->ranks))
 			ctl_work_say(&x->w, "Reintegrating ranks %s", (*reserved)->ranks);
 	return r ?: ctl_work_await_release(&x->w, x->names.v, x->names.n);
@@ -322,11 +314,10 @@ take_reservations(const ProtobufCMessage *msg, void *arg)
 		const Admin__Reservation *r = resp->reservations[i];
 
 		rows[i] = (struct daosctl_reservation){
-		    .host = ctl_arena_text(
-			memory, r->kind <= ADMIN__RESERVATION__KIND__RESTART ? r->name : ""),
+		    .host     = ctl_arena_text(memory, reservation_is_for_host(r) ? r->name : ""),
 		    .kind     = name_of(kinds, ARRAY_SIZE(kinds), r->kind),
-		    .state    = r->state == ADMIN__RESERVATION__STATE__OVERDUE ? "overdue"
-				: r->degrade && r->phase == ADMIN__RESERVATION__PHASE__DOWN
+		    .state    = reservation_is_overdue(r) ? "overdue"
+				: reservation_is_degraded(r)
 				    ? "degraded"
 				    : name_of(phases, ARRAY_SIZE(phases), r->phase),
 		    .ranks    = ctl_arena_text(memory, r->ranks),

@@ -230,7 +230,7 @@ ctl_work_judge(struct ctl_work *w, const Admin__Reservation *like,
 	vec_foreach (&report.problems, p) {
 		strbuf_reset(&text);
 		describe_reason(&text, p);
-		if (like->kind != ADMIN__RESERVATION__KIND__ROLLING_RESTART)
+		if (!reservation_is_plan(like))
 			ctl_work_say(w, "Overridden by %s: %s",
 				     like->force ? "--force" : "--allow-unavailable",
 				     strbuf_str(&text));
@@ -409,15 +409,14 @@ watch_release(const Admin__ReservationsResp *list, void *arg)
 	for (size_t i = 0; i < x->n; i++) {
 		const Admin__Reservation *r = ctl_find_reservation(list, x->names[i]);
 
-		if (r != NULL && r->phase == ADMIN__RESERVATION__PHASE__ENDING &&
-		    (ending == NULL || r->state == ADMIN__RESERVATION__STATE__REINTEGRATING))
+		if (r != NULL && reservation_is_ending(r) &&
+		    (ending == NULL || reservation_is_reintegrating(r)))
 			ending = r;
 	}
 	if (ending == NULL)
 		return 0;
 	ctl_progress_set(w->c, ctl_reservation_activity(ending));
-	if (ending->state == ADMIN__RESERVATION__STATE__REINTEGRATING &&
-	    now - x->looked_ms >= POLL_MAX_MS) {
+	if (reservation_is_reintegrating(ending) && now - x->looked_ms >= POLL_MAX_MS) {
 		int progress;
 
 		strbuf_reset(&x->why);

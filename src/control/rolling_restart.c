@@ -24,10 +24,10 @@ restart_fini(struct restart *x)
 }
 
 static const Admin__Reservation *
-find_kind(const Health__SystemFacts *facts, Admin__Reservation__Kind kind)
+find(const Health__SystemFacts *facts, bool (*matches)(const Admin__Reservation *r))
 {
 	for (size_t i = 0; i < facts->n_reservations; i++)
-		if (facts->reservations[i]->kind == kind)
+		if (matches(facts->reservations[i]))
 			return facts->reservations[i];
 	return NULL;
 }
@@ -89,7 +89,7 @@ is_in_step(Admin__Reservation *const *list, size_t n, uint32_t rank)
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 
 	for (size_t i = 0; i < n; i++)
-		if (list[i]->kind == ADMIN__RESERVATION__KIND__RESTART &&
+		if (reservation_is_step(list[i]) &&
 		    rank_set_parse(&ranks, list[i]->ranks, NULL) == 0 && rank_set_has(&ranks, rank))
 			return true;
 	return false;
@@ -235,7 +235,7 @@ submit(struct restart *x, bool continues)
 
 	for (unsigned i = 0; r == -ESTALE && i < TRIES; i++) {
 		r = ctl_work_poll(&x->w, false);
-		if (r == 0 && continues != (find_kind(x->w.facts, x->like.kind) != NULL))
+		if (r == 0 && continues != (find(x->w.facts, reservation_is_plan) != NULL))
 			return continues
 				   ? 0
 				   : ctl_error_set(x->w.e, -EEXIST,
@@ -296,7 +296,7 @@ watch_plan(const Admin__ReservationsResp *list, void *arg)
 	for (size_t i = 0; i < list->n_reservations; i++) {
 		const Admin__Reservation *step = list->reservations[i];
 
-		if (step->kind != ADMIN__RESERVATION__KIND__RESTART)
+		if (!reservation_is_step(step))
 			continue;
 		ctl_progress_set(x->w.c, ctl_reservation_activity(step));
 		if (!str_empty(step->note) && x->n_noted < x->n_announced) {
@@ -351,7 +351,7 @@ abort_plan(struct restart *x, const Admin__Reservation *plan)
 
 	if (plan == NULL)
 		return ctl_error_set(x->w.e, -ENOENT, "no rolling restart is unfinished");
-	if (find_kind(x->w.facts, ADMIN__RESERVATION__KIND__RESTART) != NULL)
+	if (find(x->w.facts, reservation_is_step) != NULL)
 		ctl_work_say(&x->w,
 			     "The hosts of the last step stay reserved until their ranks are "
 			     "back; see dmg system maintenance exit");
@@ -362,10 +362,9 @@ static int
 run(struct restart *x)
 {
 	bool named = !str_empty(x->req->filter.ranks) || !str_empty(x->req->filter.hosts);
-	const Admin__Reservation *plan =
-	    find_kind(x->w.facts, ADMIN__RESERVATION__KIND__ROLLING_RESTART);
-	bool checks_steps;
-	int  r;
+	const Admin__Reservation *plan = find(x->w.facts, reservation_is_plan);
+	bool                      checks_steps;
+	int                       r;
 
 	if (x->req->abort)
 		return abort_plan(x, plan);

@@ -26,9 +26,8 @@ awaits_power_on(const struct health_run *run)
 	for (size_t i = 0; i < run->facts->n_reservations; i++) {
 		const Admin__Reservation *r = run->facts->reservations[i];
 
-		if (r->kind == ADMIN__RESERVATION__KIND__POWER_ON && !str_empty(r->ranks) &&
-		    r->phase == ADMIN__RESERVATION__PHASE__DOWN &&
-		    r->state != ADMIN__RESERVATION__STATE__OVERDUE)
+		if (reservation_is_power_on(r) && !str_empty(r->ranks) &&
+		    reservation_is_in_force(r))
 			return true;
 	}
 	return false;
@@ -45,8 +44,7 @@ find_held(struct health_run *run, const Health__Pool *pool, const struct health_
 		_cleanup_(rank_set_fini) struct rank_set all = RANK_SET_INIT, used = RANK_SET_INIT;
 		const Admin__Reservation                *r = run->facts->reservations[i];
 
-		if (r->kind == ADMIN__RESERVATION__KIND__ROLLING_RESTART ||
-		    r->phase != ADMIN__RESERVATION__PHASE__DOWN)
+		if (reservation_is_plan(r) || !reservation_keeps_data(r))
 			continue;
 		own |= health_ranks_overlap(run, r->ranks, &stop->ranks);
 		health_note_error(run, rank_set_parse(&all, r->ranks, NULL) < 0 ? -EBADMSG : 0);

@@ -17,8 +17,8 @@ check_no_maintenance(struct health_run *run)
 	for (size_t i = 0; i < run->facts->n_reservations; i++) {
 		const Admin__Reservation *r = run->facts->reservations[i];
 
-		if (r->kind >= ADMIN__RESERVATION__KIND__RESTART ||
-		    r->phase > ADMIN__RESERVATION__PHASE__DRAINING)
+		if (!reservation_takes_host(r) || reservation_is_drained(r) ||
+		    reservation_is_ending(r))
 			continue;
 		(void)snprintf(summary, sizeof(summary), "%s is in maintenance by %s", r->name,
 			       r->owner);
@@ -72,9 +72,8 @@ is_reserved_for(const Admin__Reservation *r, enum health_purpose purpose)
 	if (r == NULL)
 		return false;
 	if (purpose == HEALTH_FOR_DRAIN)
-		return r->phase == ADMIN__RESERVATION__PHASE__DRAINING ||
-		       r->phase == ADMIN__RESERVATION__PHASE__DRAINED;
-	return purpose != HEALTH_FOR_REMOVAL && r->phase == ADMIN__RESERVATION__PHASE__DOWN &&
+		return reservation_is_drain(r);
+	return purpose != HEALTH_FOR_REMOVAL && reservation_keeps_data(r) &&
 	       (purpose == HEALTH_FOR_HOLD || r->degrade);
 }
 

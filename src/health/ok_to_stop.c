@@ -362,7 +362,7 @@ is_late(struct health_run *run, const Health__Rank *rank)
 	for (size_t i = 0; i < run->facts->n_reservations; i++) {
 		const Admin__Reservation *r = run->facts->reservations[i];
 
-		if (r->kind == ADMIN__RESERVATION__KIND__POWER_ON)
+		if (reservation_is_power_on(r))
 			return health_ranks_overlap(run, r->ranks,
 						    &(struct rank_set){&range, 1, 1});
 	}

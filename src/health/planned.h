@@ -1,6 +1,7 @@
 /* Judgements for planned work: stopping and draining hosts, and waiting for pools. No I/O. */
 #pragma once
 
+#include "admin/reservation.h"
 #include "common/str.h"
 #include "health/health.h"
 

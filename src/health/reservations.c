@@ -5,12 +5,6 @@
 #include "health/health_private.h"
 #include "health/verdict.h"
 
-static bool
-is_for_host(const Admin__Reservation *r)
-{
-	return r->kind <= ADMIN__RESERVATION__KIND__RESTART;
-}
-
 static int
 compare_address(const void *address, const void *element)
 {
@@ -24,7 +18,7 @@ find_host(const Health__SystemFacts *facts, const Admin__Reservation *r)
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 	Health__Host *const                     *found;
 
-	if (!is_for_host(r) || facts->n_hosts == 0)
+	if (!reservation_is_for_host(r) || facts->n_hosts == 0)
 		return NULL;
 	/* A server lists the hosts by address. Facts from elsewhere may have any order. */
 	found =
@@ -82,12 +76,12 @@ health_assume_reserved_down(struct health_run *run)
 		const Admin__Reservation                *r     = run->facts->reservations[i];
 		const Health__Host                      *host  = host_of(run->facts, r);
 
-		if (host == NULL || r->phase == ADMIN__RESERVATION__PHASE__ENDING)
+		if (host == NULL || reservation_is_ending(r))
 			continue;
 		health_note_error(run, rank_set_parse(&ranks, r->ranks, NULL) < 0 ? -EBADMSG : 0);
 		health_note_error(run, rank_set_merge(&run->reserved_ranks, &ranks));
 		/* A restart of engines leaves the server running. */
-		if (r->kind != ADMIN__RESERVATION__KIND__RESTART)
+		if (reservation_takes_host(r))
 			health_note_error(run, vec_push(&run->reserved_hosts, host));
 	}
 }
@@ -100,11 +94,9 @@ health_lost_storage_fix(const struct health_run *run, const Health__Host *host,
 	for (size_t i = 0; i < run->facts->n_reservations; i++) {
 		const Admin__Reservation *r = run->facts->reservations[i];
 
-		if (r->phase == ADMIN__RESERVATION__PHASE__ENDING ||
-		    r->state == ADMIN__RESERVATION__STATE__OVERDUE ||
-		    host_of(run->facts, r) != host)
+		if (!reservation_is_in_force(r) || host_of(run->facts, r) != host)
 			continue;
-		if (r->degrade || r->phase == ADMIN__RESERVATION__PHASE__DRAINED)
+		if (reservation_has_left_pools(r))
 			return FIXES(
 			    STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
 			    STEP(REPLACE_RANKS,
@@ -123,16 +115,15 @@ health_lost_storage_fix(const struct health_run *run, const Health__Host *host,
 static const char *
 describe_phase(const Admin__Reservation *r)
 {
-	if (r->kind == ADMIN__RESERVATION__KIND__REMOVAL)
+	if (reservation_is_removal(r))
 		return "being removed";
-	if (r->kind == ADMIN__RESERVATION__KIND__RESTART)
+	if (reservation_is_step(r))
 		return "restarting its engines";
 	if (r->degrade)
 		return "in maintenance with degraded pools";
-	if (r->phase == ADMIN__RESERVATION__PHASE__DRAINING)
+	if (reservation_is_draining(r))
 		return "being drained for maintenance";
-	return r->phase == ADMIN__RESERVATION__PHASE__DRAINED ? "drained and in maintenance"
-							      : "in maintenance";
+	return reservation_is_drained(r) ? "drained and in maintenance" : "in maintenance";
 }
 
 /* After a boot clients write again, and only enter waits until those writes are safe. */
@@ -141,8 +132,7 @@ runs_again(const struct health_run *run, const Admin__Reservation *r)
 {
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 
-	if (!r->stopped || r->degrade || r->phase != ADMIN__RESERVATION__PHASE__DOWN ||
-	    rank_set_parse(&ranks, r->ranks, NULL) < 0)
+	if (!r->stopped || !reservation_is_hold(r) || rank_set_parse(&ranks, r->ranks, NULL) < 0)
 		return false;
 	for (uint64_t number = 0; rank_set_next(&ranks, &number); number++) {
 		const Health__Rank *rank = health_find_rank(run, (uint32_t)number);
@@ -165,14 +155,14 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 
 	if (finding.host == NULL)
 		return;
-	if (r->kind == ADMIN__RESERVATION__KIND__REMOVAL)
+	if (reservation_is_removal(r))
 		finding.fix =
 		    FIX(REMOVE_RANKS, "if the command has ended: dmg system remove {hosts}, or to "
 				      "keep the hosts: dmg system maintenance exit {hosts}");
-	else if (r->kind == ADMIN__RESERVATION__KIND__RESTART)
+	else if (reservation_is_step(r))
 		finding.fix = FIX(EXIT_MAINTENANCE,
 				  "if the command has ended: dmg system maintenance exit {hosts}");
-	else if (r->phase == ADMIN__RESERVATION__PHASE__DRAINING && !r->degrade &&
+	else if (reservation_is_draining(r) && !r->degrade &&
 		 finding.host->contact == HEALTH__HOST__CONTACT__UNREACHABLE)
 		finding.fix = FIX(START_SERVER, "the drain needs these hosts: start daos_server on "
 						"{hosts}, and do not reboot a host with a ramdisk");
@@ -185,7 +175,7 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 		       end, r->owner, str_empty(r->reason) ? "" : ": ", r->reason,
 		       str_empty(r->error) ? "" : "; the last step failed: ", r->error);
 	health_add(run, HEALTH_HOST_MAINTENANCE, finding);
-	if (!overdue || r->phase == ADMIN__RESERVATION__PHASE__DOWN)
+	if (!overdue || reservation_keeps_data(r))
 		return;
 	finding.summary = "the reservation is past its end, and the pools still lack these hosts";
 	health_add(run, HEALTH_MAINTENANCE_OVERDUE, finding);
@@ -208,11 +198,7 @@ report_return(struct health_run *run, const Admin__Reservation *r)
 const char *
 health_reservation_stall(const Admin__Reservation *r)
 {
-	return (r->state == ADMIN__RESERVATION__STATE__DRAINING_POOLS ||
-		r->state == ADMIN__RESERVATION__STATE__REINTEGRATING) &&
-		       !str_empty(r->note)
-		   ? r->note
-		   : NULL;
+	return reservation_moves_data(r) && !str_empty(r->note) ? r->note : NULL;
 }
 
 static void
@@ -319,15 +305,15 @@ health_check_reservations(struct health_run *run)
 
 		timestamp_utc(r->end_ms / 1000 * 1000000000, end);
 		check_stall(run, r);
-		if (r->state == ADMIN__RESERVATION__STATE__REINTEGRATING)
+		if (reservation_is_reintegrating(r))
 			report_return(run, r);
-		if (r->phase == ADMIN__RESERVATION__PHASE__ENDING)
+		if (reservation_is_ending(r))
 			continue;
-		if (r->state == ADMIN__RESERVATION__STATE__OVERDUE)
+		if (reservation_is_overdue(r))
 			check_overdue(run, r);
-		else if (is_for_host(r))
+		else if (reservation_is_for_host(r))
 			check_host(run, r, end);
-		else if (r->kind == ADMIN__RESERVATION__KIND__POWER_ON)
+		else if (reservation_is_power_on(r))
 			check_power_on(run, r, end);
 		else
 			check_rolling_restart(run, r);

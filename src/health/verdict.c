@@ -3,30 +3,16 @@
 
 #include "common/crc.h"
 
-static bool
-is_drain(const Admin__Reservation *r)
-{
-	return r->phase == ADMIN__RESERVATION__PHASE__DRAINING ||
-	       r->phase == ADMIN__RESERVATION__PHASE__DRAINED;
-}
-
-static bool
-is_plan(const Admin__Reservation *r)
-{
-	return r->kind == ADMIN__RESERVATION__KIND__ROLLING_RESTART;
-}
-
 enum health_purpose
 health_purpose_of(const Admin__Reservation *r)
 {
-	if (r->kind == ADMIN__RESERVATION__KIND__REMOVAL)
+	if (reservation_is_removal(r))
 		return HEALTH_FOR_REMOVAL;
-	if (is_drain(r))
+	if (reservation_is_drain(r))
 		return HEALTH_FOR_DRAIN;
 	if (r->degrade)
 		return HEALTH_FOR_DEGRADE;
-	return r->kind == ADMIN__RESERVATION__KIND__MAINTENANCE ? HEALTH_FOR_HOLD
-								: HEALTH_FOR_RESTART;
+	return reservation_takes_host(r) ? HEALTH_FOR_HOLD : HEALTH_FOR_RESTART;
 }
 
 bool
@@ -37,7 +23,7 @@ health_reason_passes(const Admin__Reservation *r, const struct health_problem *r
 	if (override == HEALTH_OVERRIDE_UNAVAILABLE)
 		return r->force || r->allow_unavailable;
 	/* What --force passes for a degraded stop concerns the servers, and a restart leaves them running. */
-	return override == HEALTH_OVERRIDE_FORCE && (r->force || is_plan(r));
+	return override == HEALTH_OVERRIDE_FORCE && (r->force || reservation_is_plan(r));
 }
 
 uint32_t
@@ -139,13 +125,13 @@ health_judge_stop(const Health__SystemFacts *facts, const char *name, const stru
 			r = facts->reservations[i];
 	if (r == NULL)
 		return -ENOENT;
-	if (is_plan(r))
+	if (reservation_is_plan(r))
 		return judge_step(facts, r, next, hosts, why);
 	for (size_t i = 0; i < facts->n_hosts; i++) {
 		const Admin__Reservation *other = reserved[i];
 
 		hosts[i] = other != NULL && health_purpose_of(other) == health_purpose_of(r) &&
-			   (other->drive || other->state == ADMIN__RESERVATION__STATE__CHECKING);
+			   reservation_is_requested(other);
 	}
 	return check_reasons(facts, r, hosts, why);
 }

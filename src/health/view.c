@@ -27,13 +27,11 @@ note_reservation(struct health_run *run, const Admin__Reservation *r)
 {
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 
-	if (r->kind > ADMIN__RESERVATION__KIND__RESTART ||
-	    r->phase == ADMIN__RESERVATION__PHASE__ENDING ||
-	    r->state == ADMIN__RESERVATION__STATE__OVERDUE)
+	if (!reservation_is_for_host(r) || !reservation_is_in_force(r))
 		return;
 	health_note_error(run, rank_set_parse(&ranks, r->ranks, NULL) < 0 ? -EBADMSG : 0);
 	health_note_error(run, rank_set_merge(&run->maintained_ranks, &ranks));
-	if (r->degrade && r->phase == ADMIN__RESERVATION__PHASE__DOWN)
+	if (reservation_is_degraded(r))
 		health_note_error(run, rank_set_merge(&run->degraded_ranks, &ranks));
 }
 

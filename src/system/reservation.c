@@ -110,10 +110,8 @@ sys_db_pool_exclusion(const struct sys_db *db)
 bool
 sys_reservation_suspends_healing(const Admin__Reservation *msg)
 {
-	return msg->state == ADMIN__RESERVATION__STATE__NEW &&
-	       msg->kind != ADMIN__RESERVATION__KIND__ROLLING_RESTART &&
-	       (msg->phase == ADMIN__RESERVATION__PHASE__DOWN ||
-		msg->phase == ADMIN__RESERVATION__PHASE__ENDING);
+	return msg->state == ADMIN__RESERVATION__STATE__NEW && !reservation_is_plan(msg) &&
+	       (reservation_keeps_data(msg) || reservation_is_ending(msg));
 }
 
 static const struct {
@@ -144,7 +142,7 @@ static bool
 is_back(const struct sys_member *m, const Admin__Reservation *msg)
 {
 	return m->incarnation > msg->incarnation ||
-	       (msg->kind == ADMIN__RESERVATION__KIND__POWER_ON && msg->incarnation != UINT64_MAX &&
+	       (reservation_is_power_on(msg) && msg->incarnation != UINT64_MAX &&
 		(m->state & SYS_MEMBERS_AVAILABLE) != 0);
 }
 
@@ -152,15 +150,15 @@ is_back(const struct sys_member *m, const Admin__Reservation *msg)
 static enum sys_rank_state
 reserved_state(const struct sys_member *m, const Admin__Reservation *msg)
 {
-	if (msg->phase == ADMIN__RESERVATION__PHASE__DRAINING)
+	if (reservation_is_draining(msg))
 		return SYS_RANK_DRAINING;
-	if (msg->phase == ADMIN__RESERVATION__PHASE__DRAINED)
+	if (reservation_is_drained(msg))
 		return SYS_RANK_DRAINED;
-	if (msg->phase != ADMIN__RESERVATION__PHASE__DOWN || is_back(m, msg))
+	if (!reservation_keeps_data(msg) || is_back(m, msg))
 		return SYS_RANK_RETURNING;
-	if (msg->state == ADMIN__RESERVATION__STATE__OVERDUE)
+	if (reservation_is_overdue(msg))
 		return SYS_RANK_OVERDUE;
-	if (msg->kind == ADMIN__RESERVATION__KIND__POWER_ON)
+	if (reservation_is_power_on(msg))
 		return SYS_RANK_AWAITED;
 	if (msg->stopped && msg->degrade)
 		return SYS_RANK_DEGRADED;
@@ -175,8 +173,7 @@ sys_rank_state_of(const struct sys_member *m, const struct sys_reservation *r)
 {
 	if (m == NULL || m->state == SYS_MEMBER_ADMIN_EXCLUDED)
 		return SYS_RANK_GIVEN_UP;
-	if (r != NULL && r->msg->kind != ADMIN__RESERVATION__KIND__ROLLING_RESTART &&
-	    rank_set_has(&r->ranks, m->rank))
+	if (r != NULL && !reservation_is_plan(r->msg) && rank_set_has(&r->ranks, m->rank))
 		return reserved_state(m, r->msg);
 	if (m->state == SYS_MEMBER_EXCLUDED)
 		return SYS_RANK_EXCLUDED;
@@ -237,6 +234,69 @@ sys_db_rank_state(const struct sys_db *db, uint32_t rank)
 	return sys_rank_state_of(sys_db_member(db, rank), NULL);
 }
 
+bool
+sys_db_policy_is_overridden(const struct sys_db *db, const struct uuid *pool)
+{
+	char key[sizeof(SYS_ATTR_POOL_POLICY) + sizeof(pool->s)];
+
+	(void)snprintf(key, sizeof(key), SYS_ATTR_POOL_POLICY "%s", pool->s);
+	return sys_db_attr(db, key) != NULL;
+}
+
+/* The ranks of a hold that are down, and still in the group. */
+static int
+add_held_down(const struct sys_db *db, const struct sys_reservation *r, struct rank_set *ret)
+{
+	int err = 0;
+
+	for (uint64_t rank = 0;
+	     err == 0 && reservation_is_hold(r->msg) && rank_set_next(&r->ranks, &rank); rank++) {
+		const struct sys_member *m = sys_db_member(db, (uint32_t)rank);
+
+		if (m != NULL && (m->state & (SYS_MEMBERS_AVAILABLE | SYS_MEMBERS_EXCLUDED)) == 0)
+			err = rank_set_add(ret, m->rank);
+	}
+	return err;
+}
+
+int
+sys_db_awaited_ranks(const struct sys_db *db, struct rank_set *ret)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+	int err = sys_reservations_read(db, &table);
+
+	vec_foreach (&table.list, r) {
+		/* After a power failure the late ranks are still recorded as joined. */
+		bool late = reservation_is_power_on(r->msg) && reservation_keeps_data(r->msg) &&
+			    r->msg->end_ms != 0;
+
+		if (err == 0)
+			err = late ? rank_set_merge(ret, &r->ranks) : add_held_down(db, r, ret);
+	}
+	return err;
+}
+
+int
+sys_reservation_stalls_pool(const struct sys_db *db, const struct sys_reservation *r,
+			    const struct sys_pool *p, uint32_t *ret_rank)
+{
+	_cleanup_(rank_set_fini) struct rank_set down = RANK_SET_INIT, own = RANK_SET_INIT;
+	int                                      err = add_held_down(db, r, &down);
+
+	if (err < 0 || rank_set_empty(&down))
+		return err;
+	err = rank_set_parse(&own, p->ranks, NULL)
+		  ?: rank_set_add_array(&own, p->replicas, p->n_replicas);
+	/* The record lacks the ranks of extensions, but the leader overrides only the pools of reserved ranks. */
+	for (uint64_t rank = 0; err == 0 && rank_set_next(&down, &rank); rank++)
+		if (rank_set_has(&own, (uint32_t)rank) ||
+		    sys_db_policy_is_overridden(db, &p->uuid)) {
+			*ret_rank = (uint32_t)rank;
+			return 1;
+		}
+	return err;
+}
+
 int
 sys_db_drained_ranks(const struct sys_db *db, bool finished_only, struct rank_set *ret)
 {
@@ -245,8 +305,7 @@ sys_db_drained_ranks(const struct sys_db *db, bool finished_only, struct rank_se
 
 	vec_foreach (&table.list, r)
 		if (err == 0 &&
-		    (r->msg->phase == ADMIN__RESERVATION__PHASE__DRAINED ||
-		     (r->msg->phase == ADMIN__RESERVATION__PHASE__DRAINING && !finished_only)))
+		    (finished_only ? reservation_is_drained(r->msg) : reservation_is_drain(r->msg)))
 			err = rank_set_merge(ret, &r->ranks);
 	return err;
 }

@@ -1,10 +1,11 @@
 /*
  * Reservations: ranks that are down on purpose. docs/maintenance.md describes their effect.
- * Each is one attribute, so replicas of earlier releases store them too.
+ * Each is one attribute, so replicas of earlier releases store them too. admin/reservation.h has the
+ * predicates that need no database.
  */
 #pragma once
 
-#include "admin/maintenance.pb-c.h"
+#include "admin/reservation.h"
 #include "common/ranks.h"
 #include "common/vec.h"
 #include "system/system.h"
@@ -79,6 +80,13 @@ enum sys_rank_state sys_rank_state_of(const struct sys_member *m, const struct s
 /* Without memory the answer is SYS_RANK_RESERVED, which excludes nothing. */
 enum sys_rank_state sys_db_rank_state(const struct sys_db *db, uint32_t rank);
 
+/* Whether the leader has changed the pool's self_heal for a reservation. */
+bool sys_db_policy_is_overridden(const struct sys_db *db, const struct uuid *pool);
+/* Adds the ranks that are held and down, or late. They are still in the engines' group. -ENOMEM. */
+int sys_db_awaited_ranks(const struct sys_db *db, struct rank_set *ret);
+/* 1, with such a rank, if r holds a rank of the pool that is down. Else 0 or -ENOMEM. */
+int sys_reservation_stalls_pool(const struct sys_db *db, const struct sys_reservation *r,
+				const struct sys_pool *p, uint32_t *ret_rank);
 /* The ranks of hosts that are being drained, or are drained. -ENOMEM. */
 int sys_db_drained_ranks(const struct sys_db *db, bool finished_only, struct rank_set *ret);
 

@@ -143,7 +143,7 @@ reserve_all(struct reservation_op *x, struct sys_txn *t, const Admin__Reservatio
 	_cleanup_(freep) char *text    = NULL;
 	bool                   planned = !sys_members_any_available(&ms);
 	/* Overdue ranks have left the group, but a pool may still wait for them. */
-	int r = old != NULL && old->state == ADMIN__RESERVATION__STATE__OVERDUE
+	int r = old != NULL && reservation_is_overdue(old)
 		    ? rank_set_parse(&x->ranks, old->ranks, NULL)
 		    : 0;
 

@@ -127,9 +127,7 @@ drop_drains(struct sys_txn *t, const struct sys_state *state)
 			    &admin__reservation__descriptor, attr->value);
 		if (msg == NULL)
 			continue;
-		if (msg->kind == ADMIN__RESERVATION__KIND__REMOVAL ||
-		    msg->phase == ADMIN__RESERVATION__PHASE__DRAINING ||
-		    msg->phase == ADMIN__RESERVATION__PHASE__DRAINED)
+		if (reservation_is_removal(msg) || reservation_is_drain(msg))
 			r = sys_txn_set_attr(t, attr->key, "");
 		admin__reservation__free_unpacked(msg, NULL);
 	}

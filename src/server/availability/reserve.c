@@ -282,8 +282,7 @@ find_reservation(const struct change *c, const char *name, const struct rank_set
 	if (found != NULL || str_eq(name, SYS_RESERVATION_ROLLING_RESTART) || rank_set_empty(ranks))
 		return found;
 	vec_foreach (&c->table.list, r)
-		if (r->msg->kind <= ADMIN__RESERVATION__KIND__RESTART &&
-		    rank_set_has(&r->ranks, ranks->v[0].lo))
+		if (reservation_is_for_host(r->msg) && rank_set_has(&r->ranks, ranks->v[0].lo))
 			return r;
 	return NULL;
 }

@@ -32,7 +32,7 @@ judge(const Admin__StopReservedReq *req, const struct sys_reservations *table, s
 		if (r == 0 && found != NULL && !str_empty(found->msg->error))
 			r = fault_plain(f, -EIO, "%s", found->msg->error);
 		else if (r == 0 && !req->restart &&
-			 (found == NULL || found->msg->phase == ADMIN__RESERVATION__PHASE__ENDING))
+			 (found == NULL || reservation_is_ending(found->msg)))
 			r = fault_plain(f, -ENOENT, "the reservation of %.64s has ended meanwhile",
 					req->names[i]);
 	}

@@ -482,9 +482,8 @@ srv_replica_is_reserved(const struct sys_reservations *table, const char *addres
 {
 	const struct sys_reservation *r = sys_reservations_find(table, address);
 
-	return r != NULL && r->msg->phase != ADMIN__RESERVATION__PHASE__ENDING &&
-	       (r->msg->kind == ADMIN__RESERVATION__KIND__MAINTENANCE ||
-		r->msg->kind == ADMIN__RESERVATION__KIND__REMOVAL);
+	return r != NULL && !reservation_is_ending(r->msg) &&
+	       reservation_takes_host(r->msg);
 }
 
 static void

@@ -54,15 +54,6 @@ describe_rank(const struct srv_health_host *host, const struct sys_member *membe
 	ret->loopback_fabric = member->uri != NULL && strstr(member->uri, "://127.") != NULL;
 }
 
-static bool
-is_overridden(const struct sys_db *db, const struct sys_pool *pool)
-{
-	char key[sizeof(SYS_ATTR_POOL_POLICY) + sizeof(pool->uuid.s)];
-
-	(void)snprintf(key, sizeof(key), SYS_ATTR_POOL_POLICY "%s", pool->uuid.s);
-	return sys_db_attr(db, key) != NULL;
-}
-
 static void
 describe_pool(const struct srv_health *s, const struct sys_db *db, const struct sys_pool *record,
 	      const struct srv_health_pool *pool, uint64_t since_ms, Health__Pool *ret)
@@ -82,7 +73,7 @@ describe_pool(const struct srv_health *s, const struct sys_db *db, const struct 
 	}
 	ret->history           = srv_poolhistory_read(s->deps.poolhistory, &pool->uuid);
 	ret->held              = sys_pool_is_held(record);
-	ret->policy_overridden = is_overridden(db, record);
+	ret->policy_overridden = sys_db_policy_is_overridden(db, &record->uuid);
 	if (ret->held || (pool->ready && !pool->has_answered && ret->status == NULL))
 		ret->missing = srv_inventory_lacks(s, sys_db_members(db), record, pool);
 }

@@ -498,7 +498,7 @@ must_wait(const struct srv_pools *s, const ProtobufCMessage *req)
 
 	return req->descriptor == &mgmt__pool_extend_req__descriptor &&
 	       srv_pool_resolve(s, ((const Mgmt__PoolExtendReq *)req)->id, &pool, &unknown) == 0 &&
-	       srv_guard_is_overridden(srv_db_get(s->database), &pool);
+	       sys_db_policy_is_overridden(srv_db_get(s->database), &pool);
 }
 
 /* Before the request is copied or the pool is locked. */

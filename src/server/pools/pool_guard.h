@@ -4,8 +4,7 @@
  */
 #pragma once
 
-#include "common/ranks.h"
-#include "system/system.h"
+#include "system/reservation.h"
 
 #define SRV_RETURNS_MAX 8
 
@@ -27,12 +26,6 @@ int  srv_returns_note(struct srv_returns *returns, const struct sys_db *db, uint
 		      const char *ranks);
 bool srv_returns_has(const struct srv_returns *returns, uint64_t connection, uint32_t rank);
 void srv_returns_fini(struct srv_returns *returns);
-
-/* Adds the ranks that are held and down, or late. They are still in the engines' group. -ENOMEM. */
-int srv_guard_absent_ranks(const struct sys_db *db, struct rank_set *ret);
-
-/* Whether the leader has changed the pool's self_heal for a reservation. */
-bool srv_guard_is_overridden(const struct sys_db *db, const struct uuid *pool);
 
 /* Each returns 0, -ENOMEM, or -EINVAL with the refusal in f. */
 /* For upstream's engine, which waits for every rank of the pool. */

@@ -21,7 +21,7 @@ drop_held(const struct sys_db *db, struct sys_group_member *group, size_t n)
 	_cleanup_(rank_set_fini) struct rank_set held = RANK_SET_INIT;
 	size_t                                   kept = 0;
 
-	(void)srv_guard_absent_ranks(db, &held); /* without memory the request waits for them */
+	(void)sys_db_awaited_ranks(db, &held); /* without memory the request waits for them */
 	for (size_t i = 0; i < n; i++)
 		if (!rank_set_has(&held, group[i].rank))
 			group[kept++] = group[i];

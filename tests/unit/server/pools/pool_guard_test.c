@@ -172,10 +172,10 @@ a_held_rank_is_absent_while_it_is_down(void **state)
 	struct sys_rank_result                   stopped = {.rank = 1, .state = SYS_MEMBER_STOPPED};
 
 	reserve(KIND(MAINTENANCE), PHASE(DOWN), false);
-	assert_int_equal(srv_guard_absent_ranks(x.db, &absent), 0);
+	assert_int_equal(sys_db_awaited_ranks(x.db, &absent), 0);
 	assert_true(rank_set_empty(&absent));
 	await(sys_db_update_members(x.db, &stopped, 1, false, on_done, NULL));
-	assert_int_equal(srv_guard_absent_ranks(x.db, &absent), 0);
+	assert_int_equal(sys_db_awaited_ranks(x.db, &absent), 0);
 	assert_true(rank_set_has(&absent, 1));
 }
 
