@@ -137,6 +137,7 @@ const struct rpc_policy rpc_policies[] = {
 	EVENTS(EventsRead,              READER,         SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
 	EVENTS(EventsReport,            SERVER,         SYSTEM,  ALLOWED, SERIAL,   0, NO_AUDIT),
 	LIVENESS(GetDeadRanks,          SERVER,         SYSTEM,  ALLOWED, DIRECT,   0, NO_AUDIT),
+	LIVENESS(SetGroupMap,           SERVER,         SYSTEM,  ALLOWED, DIRECT,   0, NO_AUDIT),
 
 	FACTS(AcknowledgePool,          ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_EFFECT_IN_DB, AUDIT("pool_acknowledge")),
 	FACTS(GetHostFacts,             READER | SERVER, HOST,    ALLOWED, DIRECT,   RPC_POLICY_ANY_SYSTEM, NO_AUDIT),
