@@ -40,6 +40,8 @@ ADVICE_ACTION(REMOVE_RANKS, "remove-ranks", ADVICE_CURRENT_DATABASE,
 
 /* Pools */
 ADVICE_ACTION(SET_SELF_HEAL, "set-self-heal", 0, "")
+ADVICE_ACTION(SET_REINTEGRATION, "set-reintegration", 0, "")
+ADVICE_ACTION(REOPEN_CONTAINERS, "reopen-containers", ADVICE_CURRENT_DATABASE, "")
 ADVICE_ACTION(START_REBUILD, "start-rebuild", 0, "")
 ADVICE_ACTION(EXTEND_POOL, "extend-pool", 0, "")
 ADVICE_ACTION(DRAIN_POOL, "drain-pool", 0, "")

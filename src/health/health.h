@@ -51,6 +51,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(ROLLING_RESTART, WARN)                                                                   \
 	X(SERVER_UNREACHABLE, WARN)                                                                \
 	X(SERVER_CRASHED, WARN)                                                                    \
+	X(ENGINE_CRASHED, WARN)                                                                    \
 	X(REPLICA_DOWN, WARN)                                                                      \
 	X(REPLICA_LAGGING, WARN)                                                                   \
 	X(REPLICA_LIST_OUTDATED, WARN)                                                             \
