@@ -150,6 +150,8 @@ const struct rpc_policy rpc_policies[] = {
 	HEALTH(HostStatus,              READER | SERVER, HOST,    ALLOWED, DIRECT,   0, NO_AUDIT),
 
 	MUTES(ChangeMutes,              ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_EFFECT_IN_DB, AUDIT_OR("system_mute", "lift", "system_unmute")),
+	RESERVE(EnterMaintenance,       ADMIN,          LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("reservation_set")),
+	RESERVE(ExitMaintenance,        ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_DISRUPTIVE | RPC_POLICY_CALLS_SERVERS, AUDIT("reservation_release")),
 	RESERVE(ListReservations,       READER,         REPLICA, ALLOWED, PARALLEL, RPC_POLICY_WARN_STALE, NO_AUDIT),
 	RESERVE(Release,                ADMIN,          LEADER,  ALLOWED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("reservation_release")),
 	RESERVE(RemoveHost,             ADMIN | SERVER, LEADER,  REFUSED, SERIAL,   RPC_POLICY_DISRUPTIVE, AUDIT("system_remove")),
