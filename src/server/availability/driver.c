@@ -264,6 +264,7 @@ run_step(struct srv_availability *s, struct snapshot *x)
 		.exclusion = sys_db_pool_exclusion(x->db),
 		.pools_may_exclude =
                 sysprop_policy_has(srv_self_heal_policy(s->deps.database), "pool_exclude"),
+		.times            = avail_times_of(s->deps.host->cfg),
 		.checker_enabled  = srv_checker_is_enabled(s->deps.database),
 		.power_on_wait_ms = (uint64_t)(wait_s > 0 ? wait_s : POWER_ON_WAIT_S) * 1000};
 	int r;

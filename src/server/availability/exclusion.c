@@ -10,7 +10,6 @@
 #include "server/host/failures.h"
 
 #define OWN_ENGINE_MS 10000
-#define CRT_TIMEOUT_S 60 /* the engine's default */
 /* Half a timeout apart. A broadcast that waits for a dead rank delays the next by one timeout. */
 #define ISOLATION_POLLS 5
 
@@ -294,10 +293,10 @@ srv_examine_ranks(const uint32_t *ranks, size_t n, sys_done_cb cb, void *cb_arg,
 static void
 schedule_map_poll(struct srv_availability *s)
 {
-	uint64_t timeout_s = s->deps.host->cfg->fabric.crt_timeout ?: CRT_TIMEOUT_S;
+	uint64_t rpc_ms = avail_times_of(s->deps.host->cfg).rpc_ms;
 
 	if (!s->exclusion.map_has_left && !loop_timer_active(s->exclusion.map_timer))
-		loop_timer_start(s->exclusion.map_timer, MAX(timeout_s * 500, (uint64_t)5000), 0);
+		loop_timer_start(s->exclusion.map_timer, MAX(rpc_ms / 2, (uint64_t)5000), 0);
 }
 
 static bool

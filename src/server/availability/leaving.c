@@ -1,12 +1,8 @@
 /* The states in which ranks leave service: by a hold, degraded, or by a drain. */
 #include "server/availability/machine_private.h"
 
-#define SECURE_MS   30000  /* for the pools to be held */
-#define STALL_MS    120000 /* longer than an engine's RPC timeout and an election after it */
-#define SPREAD_MS   5000   /* active clients fetch the new map while the ranks still answer */
-#define EVICT_MS    90000
-#define QUEUE_MS    15000 /* a pool service handles its queue of deaths 10 s after the last event */
-#define DETECT_MS   60000 /* the engines notice a host that is off */
+#define SECURE_MS   30000 /* for the pools to be held */
+#define SPREAD_MS   5000  /* active clients fetch the new map while the ranks still answer */
 #define DRAIN_TRIES 3
 
 /* A host that was never stopped is in service again, and one that was held stays held. */
@@ -64,7 +60,7 @@ avail_in_draining(struct avail_step *s, struct avail_item *x)
 		avail_append(s, x, &x->msg->error, "pool %s refuses the drain: %s",
 			     pending->stored->name, pending->error ?: "no reason is known");
 		avail_move(x, AVAIL_STATE(RESERVED));
-	} else if (s->in->now_ms - progress->moved_ms >= STALL_MS) {
+	} else if (s->in->now_ms - progress->moved_ms >= s->in->times.change_ms) {
 		avail_append(s, x, &x->msg->error, "pool %s %s; see dmg system health",
 			     pending->stored->name, drain_obstacle(s, x, pending));
 		avail_move(x, AVAIL_STATE(RESERVED));
@@ -151,9 +147,9 @@ avail_in_excluding(struct avail_step *s, struct avail_item *x)
 			pending = p;
 		used |= p->degraded;
 		if (p->degraded && p->had_queued_death)
-			wait_ms = QUEUE_MS;
+			wait_ms = s->in->times.queue_ms;
 	}
-	if (pending != NULL && avail_elapsed_ms(s, x) >= STALL_MS) {
+	if (pending != NULL && avail_elapsed_ms(s, x) >= s->in->times.change_ms) {
 		avail_append(s, x, &x->msg->error,
 			     "nothing was stopped: pool %s has not excluded the ranks: %s",
 			     pending->stored->name, pending->error ?: "it does not answer");
@@ -232,7 +228,7 @@ avail_in_stopping(struct avail_step *s, struct avail_item *x)
 	if (!x->progress->answered)
 		return;
 	if (x->progress->error == NULL && may_still_run(s, x)) {
-		if (avail_elapsed_ms(s, x) < DETECT_MS)
+		if (avail_elapsed_ms(s, x) < s->in->times.detect_ms)
 			return;
 		avail_append(s, x, &x->msg->error,
 			     "the leader cannot reach %s, and its ranks may still run, so do not "
@@ -288,7 +284,7 @@ avail_in_evicting(struct avail_step *s, struct avail_item *x)
 		if (keeps_ranks(s, x, p))
 			pending = p;
 	if ((pending != NULL || (!drained && !x->progress->answered)) &&
-	    avail_elapsed_ms(s, x) < (drained ? STALL_MS : EVICT_MS))
+	    avail_elapsed_ms(s, x) < (drained ? s->in->times.change_ms : s->in->times.evict_ms))
 		return;
 	if (pending != NULL)
 		avail_append(s, x, &x->msg->note,

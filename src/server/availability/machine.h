@@ -7,6 +7,7 @@
  */
 #pragma once
 
+#include "server/availability/times.h"
 #include "system/evidence.h"
 #include "system/reservation.h"
 
@@ -44,6 +45,7 @@ struct avail_input {
 	bool                            pools_may_exclude; /* by the system's self_heal */
 	bool                            checker_enabled;
 	uint64_t                        power_on_wait_ms;
+	struct avail_times              times;
 };
 
 struct avail_reservation_change {

@@ -6,9 +6,8 @@
 #include "health/rank_sets.h"
 #include "server/availability/machine.h"
 
-#define AVAIL_TEXT_SIZE   700
-#define AVAIL_START_MS    180000
-#define AVAIL_CONVERGE_MS 90000
+#define AVAIL_TEXT_SIZE 700
+#define AVAIL_START_MS  180000
 
 #define AVAIL_KIND(name)  ADMIN__RESERVATION__KIND__##name
 #define AVAIL_RANKS(name) _cleanup_(rank_set_fini) struct rank_set name = RANK_SET_INIT

@@ -22,6 +22,7 @@ room_sources = files(
   'rolling.c',
   'states.c',
   'stop_watch.c',
+  'times.c',
   'treatment.c',
   'waiting.c',
 )

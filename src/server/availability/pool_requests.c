@@ -13,10 +13,6 @@
 #define QUERY_MAP 0x0eU
 
 #define QUERY_MS 8000
-/* Clients that wait for a closed pool keep its service locked for an RPC timeout. */
-#define CHANGE_MS 120000
-/* It takes the server's lock of the pool, which administrators' requests need too. */
-#define RESUME_MS 10000
 
 struct job {
 	struct srv_availability *s;
@@ -152,12 +148,13 @@ on_done(const struct rpc_status *failed, void *arg)
 static struct srv_walk *
 walk_new(struct job *j)
 {
-	struct srv_walk_opts opts = {.time_ms = j->kind == AVAIL_POOL_QUERY    ? QUERY_MS
-						: j->kind == AVAIL_POOL_RESUME ? RESUME_MS
-									       : CHANGE_MS,
-				     .each    = on_answer,
-				     .done    = on_done,
-				     .arg     = j};
+	struct avail_times   times = avail_times_of(j->s->deps.host->cfg);
+	struct srv_walk_opts opts  = {.time_ms = j->kind == AVAIL_POOL_QUERY    ? QUERY_MS
+						 : j->kind == AVAIL_POOL_RESUME ? times.resume_ms
+										: times.change_ms,
+				      .each    = on_answer,
+				      .done    = on_done,
+				      .arg     = j};
 
 	return srv_walk_new(j->s->deps.pools, &opts);
 }

@@ -1,7 +1,6 @@
 /* The states in which ranks return to service. */
 #include "server/availability/machine_private.h"
 
-#define RESTORE_MS  60000
 #define QUIET_POLLS 2
 
 void
@@ -38,7 +37,7 @@ bool
 avail_has_converged(const struct avail_step *s, const struct avail_item *x)
 {
 	return x->progress->quiet_polls >= QUIET_POLLS ||
-	       avail_elapsed_ms(s, x) >= AVAIL_CONVERGE_MS;
+	       avail_elapsed_ms(s, x) >= s->in->times.converge_ms;
 }
 
 void
@@ -99,7 +98,7 @@ avail_in_restoring(struct avail_step *s, struct avail_item *x)
 	avail_examine_dead(s, x);
 	vec_foreach (&s->a->pools, p)
 		if (p->stored->saved != NULL && p->has_quorum && avail_may_use(p, x) && !p->held &&
-		    !p->degraded && avail_elapsed_ms(s, x) < RESTORE_MS)
+		    !p->degraded && avail_elapsed_ms(s, x) < s->in->times.restore_ms)
 			return;
 	x->dropped = true;
 }

@@ -6,7 +6,6 @@
 #include "server/request/message.h"
 
 #define CHECK_MS        30000
-#define STALL_MS        120000
 #define ASK_AGAIN_MS    1000
 #define NO_PROGRESS_MIN 5
 
@@ -349,8 +348,8 @@ forget_verdict(struct avail_step *s, uint64_t request)
 enum avail_verdict
 avail_ask(struct avail_step *s, struct avail_item *x, const struct rank_set *ranks)
 {
-	struct avail_progress *p     = x->progress;
-	uint64_t               limit = x->state == AVAIL_STATE(CHECKING) ? CHECK_MS : STALL_MS;
+	struct avail_progress *p = x->progress;
+	uint64_t limit = x->state == AVAIL_STATE(CHECKING) ? CHECK_MS : s->in->times.change_ms;
 
 	if (p->answered && p->request_epoch == s->a->epoch) {
 		if (p->verdict == AVAIL_UNSURE && s->in->now_ms - p->moved_ms >= limit)

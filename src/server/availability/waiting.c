@@ -169,6 +169,6 @@ avail_in_overdue(struct avail_step *s, struct avail_item *x)
 			return;
 	/* Ranks that have just been started must not be excluded with the missing ones. */
 	if (!avail_overlap(&s->a->hosts.running, &s->a->hosts.dead) ||
-	    avail_elapsed_ms(s, x) >= AVAIL_CONVERGE_MS)
+	    avail_elapsed_ms(s, x) >= s->in->times.converge_ms)
 		avail_move(x, AVAIL_STATE(RESTORING));
 }

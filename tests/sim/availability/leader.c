@@ -174,6 +174,7 @@ step(struct world *w)
 				       .n_pools           = POOLS,
 				       .exclusion         = w->db.exclusion,
 				       .pools_may_exclude = true,
+				       .times             = avail_times_of(NULL),
 				       .power_on_wait_ms  = POWER_ON_MS};
 
 	l->step_ms = NEVER;

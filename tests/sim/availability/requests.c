@@ -1,9 +1,7 @@
 /* The machine's requests. Each takes time on its way out and back, and may fail on either. */
 #include "sim.h"
 
-#define QUERY_MS  8000
-#define RESUME_MS 10000
-#define CHANGE_MS 120000
+#define QUERY_MS 8000
 
 static bool
 is_poll(const struct request *r)
@@ -42,9 +40,10 @@ request_send(struct world *w, const struct avail_request *request, bool for_mach
 		r.poll = ++w->leader.polls;
 	else
 		r.slot = slot_of(request->name);
-	r.deadline_ms = w->now_ms + (r.kind == AVAIL_POOL_QUERY    ? QUERY_MS
-				     : r.kind == AVAIL_POOL_RESUME ? RESUME_MS
-								   : CHANGE_MS);
+	r.deadline_ms =
+	    w->now_ms + (r.kind == AVAIL_POOL_QUERY    ? QUERY_MS
+			 : r.kind == AVAIL_POOL_RESUME ? avail_times_of(NULL).resume_ms
+						       : avail_times_of(NULL).change_ms);
 	if (!is_poll(&r) && draw(w, 100) < w->failure_percent)
 		r.fate = draw(w, 2) == 0 ? FATE_FAILS : FATE_ANSWER_LOST;
 	if (is_for_pool(&r) && draw(w, 100) < w->failure_percent)

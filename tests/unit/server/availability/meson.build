@@ -1,1 +1,1 @@
-unit_tests = ['commands', 'recent_writes', 'verdicts']
+unit_tests = ['commands', 'recent_writes', 'times', 'verdicts']

@@ -76,6 +76,7 @@ step(struct fixture *f)
 						  .members = {f->list, RANKS},
 						  .table   = &f->table,
 						  .pools   = pools,
+						  .times   = avail_times_of(NULL),
 						  .n_pools = ARRAY_SIZE(pools)};
 
 	assert_int_equal(avail_step(f->machine, &in, &actions), 0);

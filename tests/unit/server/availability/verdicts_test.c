@@ -31,9 +31,10 @@ a_repeated_question_is_shared_too(void **state)
 	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
 	struct sys_member                                        members[HOSTS];
 	const struct sys_member                                 *list[HOSTS];
-	struct avail_input in = {.members = {list, HOSTS}, .table = &table};
-	struct avail      *machine;
-	unsigned           total = 0;
+	struct avail_input                                       in = {
+						  .members = {list, HOSTS}, .table = &table, .times = avail_times_of(NULL)};
+	struct avail *machine;
+	unsigned      total = 0;
 
 	for (uint32_t rank = 0; rank < HOSTS; rank++) {
 		members[rank] = (struct sys_member){.rank = rank, .state = SYS_MEMBER_JOINED};
