@@ -28,7 +28,7 @@ routed_hosts() {
 		on "$3" config_line "control_addr: $NET.$3"
 	fi
 	each_host config_set 's/fabric_iface: lo/fabric_iface: eth0/'
-	each_host config_set 's/^  log_mask: INFO/&\n  env_vars: [SWIM_PROTOCOL_PERIOD_LEN=300, SWIM_PING_TIMEOUT=300, SWIM_SUSPECT_TIMEOUT=3000]/'
+	each_host config_set 's/^  log_mask: INFO/&\n  env_vars: [SWIM_PROTOCOL_PERIOD_LEN=300, SWIM_PING_TIMEOUT=300, SWIM_SUSPECT_TIMEOUT='"${SUSPECT_MS:-3000}"']/'
 	each_host config_line 'disable_engine_auto_restart: true'
 	each_host start_server
 	each_host wait_until 20 await_format
@@ -144,6 +144,38 @@ stop_is_refused() { [[ $(dmg system ok-to-stop "$NET.$1" 2>&1) == *'do not reach
 	excluded_are ''
 	kill -KILL "$(on 2 engine_pids)"
 	wait_until 60 excluded_are 1
+}
+
+maps_taken() { grep -c 'group version is' "$H/$1/log/engine0.log" || true; }
+has_new_map() { [ "$(maps_taken "$1")" -gt "$2" ]; }
+has_no_engine() { [ -z "$(on "$1" engine_pids)" ]; }
+
+@test "a returning rank gets the group map that the fabric has lost" {
+	SUSPECT_MS=60000 routed_system 3 1
+	rank=$(ranks_of 3)
+	dmg system stop --force --ranks "$rank"
+	spare_control_network
+	cut_off 3
+	before=$(maps_taken 3)
+	dmg system start --wait --ranks "$rank"
+	wait_until 60 has_new_map 3 "$before"
+	excluded_are ''
+}
+
+@test "an excluded engine that runs on is ended when its host answers, or by a start" {
+	routed_system 3 1
+	rank=$(ranks_of 3)
+	cut_off 3
+	wait_until 60 grep -q "host of excluded rank $rank does not answer" "$H/1/log/server.log"
+	spare_control_network
+	wait_until 60 has_no_engine 3
+	connect_all
+	dmg system start --wait
+
+	kill -STOP "$(on 3 engine_pids)"
+	wait_until 60 excluded_are "$rank"
+	dmg system start
+	rank_is "$rank" joined
 }
 
 is_split() { [[ $(dmg system health 2>&1) == *'[ERROR] FABRIC_SPLIT'* ]]; }

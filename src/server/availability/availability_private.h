@@ -39,6 +39,15 @@ struct srv_exclusion {
 	bool     inheriting;     /* the new leader has not asked its own engine yet */
 };
 
+struct srv_map_delivery {
+	struct srv_map_recipient *recipients; /* by rank */
+	size_t                    n;
+	struct srv_map_round     *round; /* NULL: none is under way */
+	struct loop_timer        *timer; /* of the next round */
+	/* Ranks that lack the map, or were sent it so lately that their fabric may be down unnoticed. */
+	struct rank_set unproven;
+};
+
 struct srv_poller {
 	VEC(struct srv_rank_poll *) polls; /* that are under way */
 	struct loop_timer *timer;          /* hands out their answers */
@@ -64,6 +73,7 @@ struct srv_availability {
 	struct srv_poller            poller;
 	struct srv_exclusion         exclusion;
 	struct srv_map_check         map_check;
+	struct srv_map_delivery      delivery;
 	VEC(struct srv_stop_watcher) watchers;
 };
 
@@ -96,6 +106,17 @@ void srv_exclusion_reset(struct srv_availability *s);
 /* These two and those of joins.c are the struct srv_rank_policy. cb may be NULL. */
 int srv_rank_reported_dead(const struct srv_event *e, const char *legacy_ip, void *arg);
 int srv_examine_ranks(const uint32_t *ranks, size_t n, sys_done_cb cb, void *cb_arg, void *arg);
+
+/* ---- map_delivery.c ---- */
+
+int  srv_map_delivery_init(struct srv_availability *s);
+void srv_map_delivery_reset(struct srv_availability *s);
+
+/* ---- rank_starts.c ---- */
+
+struct ctl_ranks_opts;
+/* As ctl_ranks_start(), with a deadline. A start also restarts running engines that must join again. */
+int srv_change_ranks(struct srv_availability *s, const struct ctl_ranks_opts *opts);
 
 /* ---- joins.c ---- */
 

@@ -49,6 +49,7 @@ read_input(const struct srv_availability *s)
 					     .next_poll = s->poller.next,
 					     .members   = sys_db_members(db),
 					     .state_of  = state_of,
+					     .unproven  = &s->delivery.unproven,
 					     .arg       = db};
 }
 
@@ -316,8 +317,8 @@ is_isolated(struct srv_availability *s, const struct avail_poll *poll)
 			else
 				n_without += m != NULL && m->state == SYS_MEMBER_JOINED;
 		}
-	s->exclusion.map_has_left = n_elsewhere > 0;
-	return n_here > 0 && n_elsewhere == 0 && n_without > 0;
+	s->exclusion.map_has_left |= n_elsewhere > 0;
+	return n_here > 0 && !s->exclusion.map_has_left && n_without > 0;
 }
 
 static void

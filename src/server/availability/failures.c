@@ -37,6 +37,13 @@ is_excludable(const struct avail_failures_input *in, uint32_t rank, uint64_t inc
 	       !sys_rank_state_is_protected(in->state_of(rank, in->arg));
 }
 
+static bool
+is_unproven(const struct avail_failures_input *in, uint32_t rank)
+{
+	return in->unproven != NULL && rank_set_has(in->unproven, rank) &&
+	       sys_members_by_rank(&in->members, rank)->state == SYS_MEMBER_JOINED;
+}
+
 static struct avail_failure *
 find(const struct avail_failures *f, uint32_t rank)
 {
@@ -133,6 +140,8 @@ judge(struct avail_failure *x, const struct avail_failures_input *in, const stru
 	if (poll->complete)
 		x->disputed = tally.finding == SYS_FINDING_UNCONFIRMED && tally.unknown == 0 &&
 			      tally.dead_votes > 0 && age_ms >= DISPUTE_MS;
+	if (tally.finding == SYS_FINDING_DEAD && is_unproven(in, x->rank))
+		return true;
 	if (tally.finding == SYS_FINDING_DEAD)
 		x->stage = STAGE_EXCLUDING;
 	else if (tally.finding == SYS_FINDING_UNCONFIRMED && poll->complete && age_ms >= NOTICE_MS)

@@ -23,6 +23,8 @@ struct avail_failures_input {
 	struct sys_members members;
 	enum sys_rank_state (*state_of)(uint32_t rank, const void *arg);
 	const void *arg;
+	/* Their engines run, but could not refute a suspicion without the group map. May be NULL. */
+	const struct rank_set *unproven;
 };
 
 /* All zeroes: no reports. */

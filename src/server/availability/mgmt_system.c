@@ -278,7 +278,7 @@ run_step(struct system_op *op, enum ctl_rank_op step)
 	op->step = step;
 	srv_rank_results_clear(&op->results);
 	return srv_rank_results_watch(&op->results, op->s->deps.database, &opts)
-		   ?: ctl_ranks_start(op->s->deps.client, &opts, NULL);
+		   ?: srv_change_ranks(op->s, &opts);
 }
 
 static int

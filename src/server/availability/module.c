@@ -120,6 +120,7 @@ on_step_down(void *arg)
 	srv_availability_drop_machine(s);
 	srv_rank_polls_cancel(s);
 	srv_exclusion_reset(s);
+	srv_map_delivery_reset(s);
 	srv_stop_watch_answer(s, NULL);
 }
 
@@ -146,7 +147,7 @@ srv_availability_new(const struct srv_availability_deps *deps, struct srv_availa
 	if (r == 0)
 		r = loop_timer_new(s->loop, srv_rank_polls_deliver, s, &s->poller.timer);
 	if (r == 0)
-		r = srv_exclusion_init(s);
+		r = srv_exclusion_init(s) ?: srv_map_delivery_init(s);
 	if (r == 0)
 		r = srv_db_subscribe(deps->database, SRV_DB_CHANGED, on_change, s);
 	if (r == 0)
@@ -175,6 +176,7 @@ srv_availability_detach(struct srv_availability *s)
 	s->timer = loop_timer_free(s->timer);
 	on_step_down(s);
 	s->poller.timer        = loop_timer_free(s->poller.timer);
+	s->delivery.timer      = loop_timer_free(s->delivery.timer);
 	s->exclusion.timer     = loop_timer_free(s->exclusion.timer);
 	s->exclusion.map_timer = loop_timer_free(s->exclusion.map_timer);
 }

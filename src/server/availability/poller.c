@@ -19,6 +19,7 @@
 
 struct srv_rank_poll {
 	struct srv_poller     *poller;
+	const struct rank_set *unproven;
 	struct ctl_fanout     *fanout;
 	Admin__GetDeadRanksReq req;
 	struct avail_poll      result;
@@ -89,6 +90,10 @@ on_result(size_t index, const char *host, const struct rpc_status *status,
 		w->state = SYS_REPLY_NO_SERVER;
 	else
 		w->state = SYS_REPLY_SILENT;
+	/* Such a poll asks whether the fabric has carried the map. */
+	vec_foreach (&w->engines, t)
+		if (p->req.map_version != 0 && rank_set_has(p->unproven, t->rank))
+			t->answered = false;
 	note_reply(p);
 }
 
@@ -141,11 +146,12 @@ srv_rank_poll(struct srv_availability *s, enum avail_request_kind kind, srv_rank
 		return -ENOMEM;
 	}
 	*p = (struct srv_rank_poll){
-	    .poller = &s->poller,
-	    .req    = ADMIN__GET_DEAD_RANKS_REQ__INIT,
-	    .result = {.number = s->poller.next++, .hosts = p->hosts, .n_hosts = opts.n_hosts},
-	    .cb     = cb,
-	    .arg    = arg};
+	    .poller   = &s->poller,
+	    .unproven = &s->delivery.unproven,
+	    .req      = ADMIN__GET_DEAD_RANKS_REQ__INIT,
+	    .result   = {.number = s->poller.next++, .hosts = p->hosts, .n_hosts = opts.n_hosts},
+	    .cb       = cb,
+	    .arg      = arg};
 	p->req.sys    = TEXT(ctl_client_sys(s->deps.client));
 	p->req.writes = kind == AVAIL_POLL_WRITES;
 	if (kind == AVAIL_POLL_MAP) {

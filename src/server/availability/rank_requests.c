@@ -124,7 +124,7 @@ ask_hosts(struct job *j, struct sys_db *db, const struct rank_set *ranks)
 	if (opts.n_targets == 0)
 		return srv_rank_results_store(&j->results, db, false, finish, j);
 	return srv_rank_results_watch(&j->results, j->s->deps.database, &opts)
-		   ?: ctl_ranks_start(j->s->deps.client, &opts, NULL);
+		   ?: srv_change_ranks(j->s, &opts);
 }
 
 static int

@@ -201,33 +201,6 @@ update_done(int err, const struct fault *f, const void *body, size_t len, void *
 		mgmt__group_update_resp__free_unpacked(resp, NULL);
 }
 
-static int
-send_update(struct srv_group *s, uint32_t version, const struct sys_group_member *members, size_t n)
-{
-	Mgmt__GroupUpdateReq           req     = MGMT__GROUP_UPDATE_REQ__INIT;
-	Mgmt__GroupUpdateReq__Engine  *engines = calloc(n, sizeof(*engines));
-	Mgmt__GroupUpdateReq__Engine **list    = calloc(n, sizeof(*list));
-	int                            r       = -ENOMEM;
-
-	if (engines != NULL && list != NULL) {
-		for (size_t i = 0; i < n; i++) {
-			mgmt__group_update_req__engine__init(&engines[i]);
-			engines[i].rank        = members[i].rank;
-			engines[i].uri         = (char *)(uintptr_t)members[i].uri;
-			engines[i].incarnation = members[i].incarnation;
-			list[i]                = &engines[i];
-		}
-		req.map_version = version;
-		req.n_engines   = n;
-		req.engines     = list;
-		r               = har_harness_call(s->harness, DRPC_MGMT_GROUP_UPDATE, &req.base,
-						   UPDATE_TIMEOUT_MS, update_done, s, NULL);
-	}
-	free(engines);
-	free(list);
-	return r;
-}
-
 /* Stopped ranks that were drained leave the group: engines wait for every member in a broadcast. */
 static size_t
 omit_drained(const struct sys_db *db, struct sys_group_member *group, size_t n)
@@ -244,22 +217,65 @@ omit_drained(const struct sys_db *db, struct sys_group_member *group, size_t n)
 	return kept;
 }
 
+void
+srv_group_map_fini(struct srv_group_map *map)
+{
+	free(map->engines);
+	free(map->req.engines);
+	*map = (struct srv_group_map){0};
+}
+
+static int
+build_map(const struct sys_db *db, struct srv_group_map *ret)
+{
+	struct sys_members                        ms    = sys_db_members(db);
+	_cleanup_(freep) struct sys_group_member *group = calloc(ms.n + 1, sizeof(*group));
+	struct srv_group_map                      map   = {.req = MGMT__GROUP_UPDATE_REQ__INIT};
+
+	map.engines     = calloc(ms.n + 1, sizeof(*map.engines));
+	map.req.engines = calloc(ms.n + 1, sizeof(*map.req.engines));
+	if (group == NULL || map.engines == NULL || map.req.engines == NULL) {
+		srv_group_map_fini(&map);
+		return -ENOMEM;
+	}
+	map.req.map_version = sys_db_map_version(db);
+	map.req.n_engines   = omit_drained(db, group, sys_group_map(&ms, group));
+	for (size_t i = 0; i < map.req.n_engines; i++) {
+		mgmt__group_update_req__engine__init(&map.engines[i]);
+		map.engines[i].rank        = group[i].rank;
+		map.engines[i].uri         = (char *)(uintptr_t)group[i].uri;
+		map.engines[i].incarnation = group[i].incarnation;
+		map.req.engines[i]         = &map.engines[i];
+	}
+	*ret = map;
+	return 0;
+}
+
+int
+srv_group_map_get(const struct srv_group *s, struct srv_group_map *ret)
+{
+	const struct sys_db *db = srv_db_if_leading(s->database);
+
+	if (db == NULL || srv_group_update_pending(s) || sys_db_map_version(db) != s->update_sent)
+		return -EAGAIN;
+	return build_map(db, ret);
+}
+
 static void
 tell_group(struct srv_group *s)
 {
-	struct sys_members       ms      = sys_db_members(srv_db_get(s->database));
-	uint32_t                 version = sys_db_map_version(srv_db_get(s->database));
-	struct sys_group_member *group   = calloc(ms.n + 1, sizeof(*group));
-	size_t                   n;
-	int                      r;
+	_cleanup_(srv_group_map_fini) struct srv_group_map map = {0};
+	int      r       = build_map(srv_db_get(s->database), &map);
+	uint32_t version = map.req.map_version;
+	size_t   n       = map.req.n_engines;
 
-	if (group == NULL) {
+	if (r < 0) {
 		update_failed(s);
 		return;
 	}
-	n = omit_drained(srv_db_get(s->database), group, sys_group_map(&ms, group));
 	if (n > 0 && version > s->update_sent) {
-		r = send_update(s, version, group, n);
+		r = har_harness_call(s->harness, DRPC_MGMT_GROUP_UPDATE, &map.req.base,
+				     UPDATE_TIMEOUT_MS, update_done, s, NULL);
 		if (r == 0) {
 			s->update_running = true;
 			s->update_sent    = version;
@@ -272,7 +288,6 @@ tell_group(struct srv_group *s)
 		log_error("the group map has version %u, engines were told %u already", version,
 			  s->update_sent);
 	}
-	free(group);
 }
 
 static void

@@ -3,6 +3,7 @@
 
 #include "common/fault.h"
 #include "loop/loop.h"
+#include "mgmt/svc.pb-c.h"
 
 struct har_harness;
 struct srv_db;
@@ -29,6 +30,14 @@ void srv_group_update(struct srv_group *s, bool forced);
 bool srv_group_update_paused(const struct srv_group *s);
 /* Whether an update is wanted or running. */
 bool srv_group_update_pending(const struct srv_group *s);
+/* The request of an update. Its URIs are borrowed until the database changes. */
+struct srv_group_map {
+	Mgmt__GroupUpdateReq          req;
+	Mgmt__GroupUpdateReq__Engine *engines;
+};
+/* The map that the leader's engine has accepted. -EAGAIN: an update is due. -ENOMEM. */
+int  srv_group_map_get(const struct srv_group *s, struct srv_group_map *ret);
+void srv_group_map_fini(struct srv_group_map *map);
 /* fn runs each time an engine has accepted an update. */
 int srv_group_subscribe(struct srv_group *s, loop_fn fn, void *arg);
 /* Engines of any host have joined: requests an update. */

@@ -1,14 +1,17 @@
 /*
  * LivenessSvc.GetDeadRanks: asks each engine of this host which ranks it holds dead, and reads
- * its recent writes from its metrics.
+ * its recent writes from its metrics. SetGroupMap: passes the leader's group map to engines.
  */
 #include "admin/liveness.pb-c.h"
+#include "common/der.h"
 #include "common/log.h"
 #include "harness/embedded.h"
 #include "mgmt/svc.pb-c.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/mgmt/recent_writes.h"
 #include "telemetry/telemetry.h"
+
+#define GROUP_UPDATE_MS 10000
 
 struct engine_query {
 	struct host_query        *host;
@@ -57,6 +60,7 @@ engine_answered(int err, const struct fault *f, const void *body, size_t len, vo
 
 	if (err == 0)
 		e->status = mgmt__get_group_status_resp__unpack(NULL, len, body);
+	e->view.other_map = e->status != NULL && e->status->status == -DER_GRPVER;
 	if (e->status != NULL && e->status->status == 0) {
 		e->view.answered     = true;
 		e->view.dead_ranks   = e->status->dead_ranks;
@@ -145,4 +149,39 @@ srv_get_dead_ranks(struct rpc_call *call, const ProtobufCMessage *req, void *arg
 	}
 	if (q->pending == 0)
 		query_finish(q);
+}
+
+/* The leader's next poll shows the outcome. An excluded engine terminates instead of answering. */
+static void
+map_passed(int err, const struct fault *f, const void *body, size_t len, void *arg)
+{
+	if (err < 0)
+		log_debug("group update of an engine: %s", f->description);
+}
+
+void
+srv_set_group_map(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+{
+	const Admin__SetGroupMapReq *req  = (const Admin__SetGroupMapReq *)msg;
+	Admin__SetGroupMapResp       resp = ADMIN__SET_GROUP_MAP_RESP__INIT;
+	struct srv_mgmt             *s    = arg;
+	struct fault                 f    = FAULT_INIT;
+	int                          r    = 0;
+
+	if (req->map == NULL || req->map->n_engines == 0)
+		r = fault_plain(&f, -EINVAL, "the group map is empty");
+	for (size_t idx = 0; r == 0 && idx < har_harness_count(s->harness); idx++) {
+		struct har_instance *i     = har_harness_get(s->harness, idx);
+		bool                 named = false;
+
+		for (size_t k = 0; k < req->n_ranks; k++)
+			named |= req->ranks[k] == har_instance_rank(i);
+		if (named && har_instance_state(i) == HAR_STATE_READY)
+			r = har_instance_call(i, DRPC_MGMT_GROUP_UPDATE, &req->map->base,
+					      GROUP_UPDATE_MS, map_passed, NULL, NULL);
+	}
+	if (r < 0)
+		srv_call_fail(call, r, &f);
+	else
+		rpc_call_reply(call, &resp.base);
 }

@@ -64,6 +64,7 @@ void srv_state_changes_fini(struct srv_mgmt *s);
 void srv_cluster_event(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_get_attach_info(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_get_dead_ranks(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_set_group_map(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_join(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_leader_query(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_confirm_replacement(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

@@ -28,6 +28,7 @@ static const struct rpc_method_handler address_handlers[] = {
 
 static const struct rpc_method_handler liveness_handlers[] = {
     {"GetDeadRanks", srv_get_dead_ranks},
+    {"SetGroupMap", srv_set_group_map},
 };
 
 static void

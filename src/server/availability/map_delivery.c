@@ -1,0 +1,320 @@
+/*
+ * Checks that an engine has got the group map after its rank has joined or was excluded, and
+ * otherwise sends the map through the engine's own server.
+ *
+ * The engines broadcast the map on the fabric. After a power cut, their connections to that host
+ * are half-open and swallow messages for up to two minutes. An engine without a map probes nobody
+ * and cannot refute a suspicion. With the map it opens new connections.
+ *
+ * An excluded engine terminates when it gets the map, and its server restarts it. It learns of its
+ * exclusion only by probing others, and does not probe ranks that it considers dead.
+ */
+#include "admin/liveness.pb-c.h"
+#include "common/log.h"
+#include "common/str.h"
+#include "control/fanout.h"
+#include "harness/harness.h"
+#include "server/availability/availability_private.h"
+#include "server/group/group.h"
+#include "server/request/message.h"
+
+#define ROUND_MS     2000
+#define DEADLINE_MS  2500
+#define KEEP_MS      5000
+#define BROADCAST_MS 5000 /* the leader's engine repeats a failed one after 3 s */
+/* The fabric of a host that answers may still be down, and restarts are limited to one in minutes. */
+#define FABRIC_MS 120000
+/* An engine broadcasts a map that its server gives it, so a few of them reach all others. */
+#define ROUND_RANKS 8
+
+struct srv_map_recipient {
+	uint32_t rank;
+	uint64_t incarnation;
+	bool     excluded;
+	bool     settled;  /* it has the map; if it is excluded, it does not run */
+	bool     lacks;    /* in its latest answer */
+	uint64_t due_ms;   /* from when it is sent the map */
+	uint64_t asked_ms; /* 0: never */
+	uint64_t sent_ms;  /* 0: never */
+};
+
+/* The ranks of the round are indices into the recipients, which change only between rounds. */
+struct srv_map_round {
+	struct ctl_fanout     *fanout;
+	Admin__GetDeadRanksReq probe;
+	Admin__SetGroupMapReq  delivery; /* owns its map */
+	size_t                 n;
+	size_t                 index[ROUND_RANKS];
+	uint32_t               due[ROUND_RANKS];
+};
+
+/* ---- recipients ---- */
+
+/* Both lists are sorted by rank. -ENOMEM. */
+static int
+update_recipients(struct srv_map_delivery *d, const struct sys_members *ms, uint64_t now_ms)
+{
+	struct srv_map_recipient *list = calloc(ms->n + 1, sizeof(*list));
+	size_t                    n = 0, old = 0;
+
+	if (list == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < ms->n; i++) {
+		const struct sys_member        *m        = ms->v[i];
+		bool                            excluded = m->state == SYS_MEMBER_EXCLUDED;
+		const struct srv_map_recipient *was      = NULL;
+
+		if (!excluded && m->state != SYS_MEMBER_JOINED)
+			continue;
+		while (old < d->n && d->recipients[old].rank < m->rank)
+			old++;
+		if (old < d->n && d->recipients[old].rank == m->rank &&
+		    d->recipients[old].incarnation == m->incarnation)
+			was = &d->recipients[old];
+		if (was != NULL && was->excluded == excluded)
+			list[n++] = *was;
+		else
+			list[n++] = (struct srv_map_recipient){
+			    .rank        = m->rank,
+			    .incarnation = m->incarnation,
+			    .excluded    = excluded,
+			    .due_ms      = now_ms + (excluded ? FABRIC_MS : BROADCAST_MS)};
+	}
+	free(d->recipients);
+	d->recipients = list;
+	d->n          = n;
+	return 0;
+}
+
+/* An engine that was sent the map may be cut from the fabric. The others then declare it dead. */
+static void
+update_unproven(struct srv_availability *s)
+{
+	struct srv_map_delivery *d        = &s->delivery;
+	uint64_t                 death_ms = avail_times_of(s->deps.host->cfg).death_ms;
+	uint64_t                 now_ms   = loop_now_ms(s->loop);
+
+	rank_set_fini(&d->unproven);
+	for (const struct srv_map_recipient *x = d->recipients; x < d->recipients + d->n; x++)
+		if (!x->excluded &&
+		    (x->lacks || (x->sent_ms != 0 && now_ms - x->sent_ms < death_ms)))
+			(void)rank_set_add(&d->unproven, x->rank); /* the next round tries again */
+}
+
+/* In turn, and the latest start first. */
+static bool
+goes_before(const struct srv_map_recipient *a, const struct srv_map_recipient *b)
+{
+	return a->asked_ms != b->asked_ms ? a->asked_ms < b->asked_ms
+					  : a->incarnation > b->incarnation;
+}
+
+static void
+choose(struct srv_map_delivery *d, struct srv_map_round *round, uint64_t now_ms)
+{
+	for (round->n = 0; round->n < ROUND_RANKS; round->n++) {
+		struct srv_map_recipient *next = NULL;
+
+		for (struct srv_map_recipient *x = d->recipients; x < d->recipients + d->n; x++)
+			if (!x->settled && x->asked_ms != now_ms &&
+			    (next == NULL || goes_before(x, next)))
+				next = x;
+		if (next == NULL)
+			return;
+		next->asked_ms         = now_ms;
+		round->index[round->n] = (size_t)(next - d->recipients);
+	}
+}
+
+/* ---- a round: the hosts are asked, and then those that need it get the map ---- */
+
+static void
+drop_round(struct srv_map_delivery *d)
+{
+	if (d->round == NULL)
+		return;
+	ctl_fanout_cancel(d->round->fanout);
+	if (d->round->delivery.map != NULL)
+		mgmt__group_update_req__free_unpacked(d->round->delivery.map, NULL);
+	free(TAKE_PTR(d->round));
+}
+
+static void
+end_round(void *arg)
+{
+	struct srv_availability *s = arg;
+
+	s->delivery.round->fanout = NULL;
+	drop_round(&s->delivery);
+	update_unproven(s);
+	loop_timer_start(s->delivery.timer, ROUND_MS, 0);
+}
+
+/* The engines' answers are about the map with which the round began. */
+static bool
+round_is_current(const struct srv_availability *s)
+{
+	const struct sys_db *db = srv_availability_db(s);
+
+	return db != NULL && sys_db_map_version(db) == s->delivery.round->probe.map_version;
+}
+
+static int
+call_hosts(struct srv_availability *s, struct ctl_fanout_opts opts)
+{
+	struct srv_map_round *round = s->delivery.round;
+	const char           *hosts[ROUND_RANKS];
+
+	for (size_t i = 0; i < round->n; i++) {
+		const struct sys_member *m = sys_db_member(
+		    srv_availability_db(s), s->delivery.recipients[round->index[i]].rank);
+
+		if (m == NULL)
+			return -ENOENT;
+		hosts[i] = m->addr;
+	}
+	opts.service     = &admin__liveness_svc__descriptor;
+	opts.hosts       = hosts;
+	opts.n_hosts     = round->n;
+	opts.deadline_ms = DEADLINE_MS;
+	opts.keep_ms     = KEEP_MS;
+	opts.arg         = s;
+	return ctl_fanout_start(s->deps.client, &opts, &round->fanout, NULL);
+}
+
+static void
+on_delivered(size_t index, const char *host, const struct rpc_status *status,
+	     const ProtobufCMessage *resp, void *arg)
+{
+	struct srv_availability  *s = arg;
+	struct srv_map_recipient *x = &s->delivery.recipients[s->delivery.round->index[index]];
+
+	if (x->sent_ms == 0)
+		log_notice("rank %u %s, so it is sent the group map through its server", x->rank,
+			   x->excluded ? "is excluded but still runs"
+				       : "has missed a broadcast on the fabric");
+	x->sent_ms = x->sent_ms ?: loop_now_ms(s->loop);
+}
+
+static void
+on_probed(void *arg)
+{
+	struct srv_availability                           *s     = arg;
+	struct srv_map_round                              *round = s->delivery.round;
+	size_t                                             n     = 0;
+	_cleanup_(srv_group_map_fini) struct srv_group_map map   = {0};
+
+	/* A map that no broadcast has ever spread would hide that the fabric connects nobody. */
+	for (size_t i = 0; i < round->n; i++) {
+		const struct srv_map_recipient *x = &s->delivery.recipients[round->index[i]];
+
+		if (x->lacks && loop_now_ms(s->loop) >= x->due_ms &&
+		    (x->excluded || s->exclusion.map_has_left)) {
+			round->due[n]     = x->rank;
+			round->index[n++] = round->index[i];
+		}
+	}
+	round->n                = n;
+	round->delivery.n_ranks = n;
+	if (n > 0 && round_is_current(s) && srv_group_map_get(s->deps.group, &map) == 0)
+		round->delivery.map = (Mgmt__GroupUpdateReq *)srv_dup_message(&map.req.base);
+	if (round->delivery.map == NULL ||
+	    call_hosts(s, (struct ctl_fanout_opts){.method    = "SetGroupMap",
+						   .req       = &round->delivery.base,
+						   .on_result = on_delivered,
+						   .on_done   = end_round}) < 0)
+		end_round(s);
+}
+
+static void
+on_answer(size_t index, const char *host, const struct rpc_status *status,
+	  const ProtobufCMessage *msg, void *arg)
+{
+	const Admin__GetDeadRanksResp *resp = (const Admin__GetDeadRanksResp *)msg;
+	struct srv_availability       *s    = arg;
+	struct srv_map_recipient      *x = &s->delivery.recipients[s->delivery.round->index[index]];
+	const Admin__EngineView       *view = NULL;
+
+	if (!round_is_current(s))
+		return;
+	for (size_t i = 0; status->code == RPC_OK && i < resp->n_engines; i++)
+		if (resp->engines[i]->rank == x->rank)
+			view = resp->engines[i];
+	x->lacks = view != NULL && view->other_map;
+	if (status->code != RPC_OK) {
+		x->settled = status->code == RPC_UNIMPLEMENTED;
+		if (x->excluded && x->due_ms != 0) {
+			log_info("the host of excluded rank %u does not answer", x->rank);
+			x->due_ms = 0; /* its next answer means that the outage is over */
+		}
+	} else {
+		x->settled = view == NULL || (view->answered && !x->excluded);
+	}
+	if (view != NULL && view->answered &&
+	    har_harness_find_rank(s->deps.harness, x->rank) == NULL)
+		s->exclusion.map_has_left = true;
+}
+
+static void
+begin_round(struct loop_timer *t, void *arg)
+{
+	struct srv_availability *s  = arg;
+	struct srv_map_delivery *d  = &s->delivery;
+	const struct sys_db     *db = srv_availability_db(s);
+	struct srv_map_round    *round;
+	struct sys_members       ms;
+
+	if (db == NULL)
+		return;
+	ms    = sys_db_members(db);
+	round = calloc(1, sizeof(*round));
+	if (round == NULL || update_recipients(d, &ms, loop_now_ms(s->loop)) < 0) {
+		free(round);
+		loop_timer_start(t, ROUND_MS, 0);
+		return;
+	}
+	admin__get_dead_ranks_req__init(&round->probe);
+	admin__set_group_map_req__init(&round->delivery);
+	round->probe.sys = round->delivery.sys = TEXT(ctl_client_sys(s->deps.client));
+	round->probe.map_version               = sys_db_map_version(db);
+	round->delivery.ranks                  = round->due;
+	d->round                               = round;
+	choose(d, round, loop_now_ms(s->loop));
+	if (round->n == 0 && rank_set_empty(&d->unproven))
+		drop_round(d);
+	else if (round->n == 0 || call_hosts(s, (struct ctl_fanout_opts){.method = "GetDeadRanks",
+									 .req = &round->probe.base,
+									 .on_result = on_answer,
+									 .on_done = on_probed}) < 0)
+		end_round(s);
+}
+
+/* ---- lifetime ---- */
+
+static void
+on_group_updated(void *arg)
+{
+	struct srv_availability *s = arg;
+
+	if (srv_availability_db(s) != NULL && s->delivery.round == NULL &&
+	    !loop_timer_active(s->delivery.timer))
+		loop_timer_start(s->delivery.timer, ROUND_MS, 0);
+}
+
+void
+srv_map_delivery_reset(struct srv_availability *s)
+{
+	struct srv_map_delivery *d = &s->delivery;
+
+	drop_round(d);
+	free(TAKE_PTR(d->recipients));
+	d->n = 0;
+	rank_set_fini(&d->unproven);
+}
+
+int
+srv_map_delivery_init(struct srv_availability *s)
+{
+	return loop_background_timer_new(s->loop, begin_round, s, &s->delivery.timer)
+		   ?: srv_group_subscribe(s->deps.group, on_group_updated, s);
+}
