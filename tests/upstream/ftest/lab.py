@@ -47,6 +47,7 @@ def boot_hosts(job: Job, lab: Path, hosts: dict[str, subprocess.Popen[bytes]]) -
             if process.poll() is not None or time.monotonic() > deadline:
                 raise RuntimeError(f"{host} did not boot: {(lab / f'{host}.log').read_text()}")
             time.sleep(0.1)
+        (lab / "root/run/lab" / job.addresses()[host]).symlink_to(host)
 
 
 def python_path(job: Job) -> str:

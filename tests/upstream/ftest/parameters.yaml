@@ -41,6 +41,13 @@ server/cpu_usage:
 telemetry/telemetry_pool_metrics:
   <<: *small_tier
   ior: {block_size: 67108864}
+container/per_server_fault_domain:
+  <<: *small_pool
+  ior: {block_size: 16M}
+osa/offline_reintegration:
+  pool: {scm_size: 600000000, nvme_size: 0}
+  ior: {iorflags: {ior_test_sequence: [[600000000, 0, 500000, 5000000]]}}
+  loop_test: {iterations: 1}
 pool/eviction_metrics:
   pool: {default: {size: 256M}}
   mdtest: {ppn: 1}

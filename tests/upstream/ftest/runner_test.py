@@ -4,6 +4,8 @@
 import contextlib
 import io
 import json
+import socket
+import subprocess
 import sys
 import tempfile
 import traceback
@@ -14,7 +16,7 @@ sys.dont_write_bytecode = True
 
 import plan  # noqa: E402
 import report  # noqa: E402
-from job import FTEST  # noqa: E402
+from job import FTEST, HERE  # noqa: E402
 
 TEST = plan.TestFile("pool/label", {"test_one": ""})
 
@@ -94,6 +96,17 @@ def test_a_load_error_shows_its_cause(top: Path) -> None:
 def test_a_long_failure_keeps_its_start_and_its_end(top: Path) -> None:
     line = reported(top, result("FAIL", f"dmg failed: {'output ' * 200} DER_NOSPACE"))
     assert line.startswith("failed") and "dmg failed" in line and "DER_NOSPACE" in line and len(line) < 400, line
+
+
+def test_ssh_takes_an_address_and_options_after_it(top: Path) -> None:
+    subprocess.run(["cc", "-o", top / "ssh", HERE / "host/ssh.c"], check=True)
+    with socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET) as host:
+        host.bind(str(top / "10.0.0.1"))
+        host.listen()
+        host.settimeout(60)
+        with subprocess.Popen([top / "ssh", "10.0.0.1", "-oBatchMode=yes", "true"], env={"LAB_SOCKETS": str(top)}):
+            with host.accept()[0] as connection:
+                assert connection.recv(100) == b"root\0true"
 
 
 def main() -> None:

@@ -3,6 +3,7 @@
  * lab host, and knows no other host. It is C because the harness calls it thousands of times.
  */
 #define _GNU_SOURCE
+#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -50,8 +51,9 @@ call(const char *host, const char *user, char **words)
 	fputs(user, request);
 	for (; *words != NULL; words++)
 		fprintf(request, "%c%s", '\0', *words);
-	snprintf(address.sun_path, sizeof(address.sun_path), "%.*s", (int)strcspn(host, "./"),
-		 host);
+	/* A host has a socket under its short name, and a link to that under its address. */
+	snprintf(address.sun_path, sizeof(address.sun_path), "%.*s",
+		 (int)strcspn(host, isdigit((unsigned char)host[0]) ? "/" : "./"), host);
 	if (fclose(request) != 0 || fd < 0 || chdir(sockets != NULL ? sockets : "/run/lab") < 0 ||
 	    connect(fd, (struct sockaddr *)&address, sizeof(address)) < 0 ||
 	    send_with_streams(fd, (struct iovec){text, size}) < 0 || read(fd, &status, 1) < 0)
@@ -60,30 +62,39 @@ call(const char *host, const char *user, char **words)
 	return status;
 }
 
+/* Returns the index of the first word from i on that is no option. */
+static int
+skip_options(int argc, char **argv, int i, const char **user)
+{
+	for (; i < argc - 1 && argv[i][0] == '-'; i++) {
+		if (strcmp(argv[i], "-l") == 0)
+			*user = argv[i + 1];
+		if (strlen(argv[i]) == 2 && strchr(OPTIONS_WITH_VALUE, argv[i][1]) != NULL)
+			i++;
+	}
+	return i;
+}
+
 int
 main(int argc, char **argv)
 {
 	const char *user     = getenv("USER");
 	char        self[64] = "";
-	int         i        = 1;
+	int         i;
 
 	if (gethostname(self, sizeof(self) - 1) < 0)
 		return FAILED;
 	if (strcmp(program_invocation_short_name, "systemctl") == 0)
 		return call(self, "", argv + 1);
 
-	for (; i < argc - 1 && argv[i][0] == '-'; i++) {
-		if (strcmp(argv[i], "-l") == 0)
-			user = argv[i + 1];
-		if (strlen(argv[i]) == 2 && strchr(OPTIONS_WITH_VALUE, argv[i][1]) != NULL)
-			i++;
-	}
+	i = skip_options(argc, argv, 1, &user);
 	if (i >= argc)
 		return FAILED;
 	char *host = argv[i];
 
+	i = skip_options(argc, argv, i + 1, &user); /* they may follow the host too */
 	if (strchr(host, '@') != NULL)
 		user = strsep(&host, "@");
 	return call(strcmp(host, "localhost") == 0 ? self : host, user != NULL ? user : "root",
-		    argv + i + 1);
+		    argv + i);
 }
