@@ -23,6 +23,7 @@ struct job {
 	struct srv_availability *s;
 	uint64_t                 term, id;
 	enum avail_request_kind  kind;
+	bool                     leaves_group;
 	struct srv_rank_results  results;
 	struct rank_set          silent;
 	struct rank_set          ran;        /* as recorded when the request was sent */
@@ -40,9 +41,9 @@ finish(int err, const struct fault *f, void *arg)
 			       f != NULL && f->set ? f->description : strerror(-err));
 	if (a != NULL) {
 		avail_ranks_changed(a, j->id, j->error[0] != '\0' ? j->error : NULL, &j->silent);
-		if (j->kind == AVAIL_RANKS_RETIRE || j->kind == AVAIL_RANKS_EVICT)
-			srv_group_update(j->s->deps.group,
-					 true); /* they leave the engines' group */
+		/* A map that still has a stopped rank would delay the next by an RPC timeout. */
+		if (j->leaves_group)
+			srv_group_update(j->s->deps.group, true);
 	}
 	srv_rank_results_fini(&j->results);
 	rank_set_fini(&j->silent);
@@ -116,6 +117,8 @@ ask_hosts(struct job *j, struct sys_db *db, const struct rank_set *ranks)
 		if (m == NULL)
 			continue;
 		targets[opts.n_targets++] = (struct ctl_rank_target){m->rank, m->addr};
+		j->leaves_group |= j->kind == AVAIL_RANKS_RETIRE &&
+				   sys_db_rank_state(db, m->rank) == SYS_RANK_DRAINED;
 		if ((m->state & MAY_RUN) != 0 && rank_set_add(&j->ran, m->rank) < 0)
 			return -ENOMEM;
 	}
@@ -132,6 +135,7 @@ evict(struct job *j, struct sys_db *db, const struct rank_set *ranks)
 {
 	int r = 0;
 
+	j->leaves_group = true;
 	for (uint64_t rank = 0; r == 0 && rank_set_next(ranks, &rank); rank++) {
 		const struct sys_member *m = sys_db_member(db, (uint32_t)rank);
 
