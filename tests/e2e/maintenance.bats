@@ -161,6 +161,7 @@ ranks_for_clients() {
 	wait_until 30 unreserved
 
 	dmg system maintenance enter "$NET.4" --force
+	[ "$(ranks_for_clients)" = 3 ]
 	dmg pool exclude tank --ranks "$(member 4 rank)"
 	fails 'pool tank has excluded ranks' maintenance exit "$NET.4"
 	dmg pool reintegrate tank --ranks "$(member 4 rank)"

@@ -10,6 +10,7 @@
 #include "common/timestamp.h"
 #include "mgmt/svc.pb-c.h"
 #include "mgmt/system.pb-c.h"
+#include "harness/embedded.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/mgmt/reply_cache.h"
 #include "server/request/resolve.h"
@@ -185,12 +186,20 @@ in_group(const struct sys_member *m)
 	       m->rank != DAOS_RANK_NIL && !str_empty(m->uri);
 }
 
-/* libdaos begins with a request to a random rank, and waits 10 s or more for each stopped one. */
+/*
+ * libdaos begins with a request to a random rank, and waits 10 s or more for each stopped one. It asks
+ * the engines for addresses that it lacks. Agents cache the list, so a rank leaves it before its stop.
+ */
 static bool
-is_for_clients(const struct sys_db *db, const struct sys_member *m)
+is_for_clients(const struct srv_mgmt *s, const struct sys_member *m)
 {
-	return in_group(m) && ((m->state & SYS_MEMBERS_AVAILABLE) != 0 ||
-			       sys_db_rank_state(db, m->rank) != SYS_RANK_DRAINED);
+	enum sys_rank_state        state  = sys_db_rank_state(srv_db_get(s->database), m->rank);
+	const struct har_instance *engine = har_harness_get(s->harness, 0);
+
+	if ((m->state & SYS_MEMBERS_AVAILABLE) == 0)
+		return in_group(m) && state == SYS_RANK_DOWN;
+	return in_group(m) &&
+	       (state != SYS_RANK_RESERVED || (engine != NULL && har_embedded_owns_storage(engine)));
 }
 
 struct attach {
@@ -200,14 +209,14 @@ struct attach {
 };
 
 static void
-fill_ranks(const struct srv_mgmt *s, bool all, const struct sys_members *ms, struct attach *a,
-	   Mgmt__GetAttachInfoResp *resp)
+fill_ranks(const struct srv_mgmt *s, bool all, bool whole_group, const struct sys_members *ms,
+	   struct attach *a, Mgmt__GetAttachInfoResp *resp)
 {
 	for (size_t i = 0; i < ms->n; i++) {
 		const struct sys_member *m     = ms->v[i];
 		bool                     is_ms = at_replica(s, m->addr);
 
-		if (!is_for_clients(srv_db_get(s->database), m))
+		if (whole_group ? !in_group(m) : !is_for_clients(s, m))
 			continue;
 		if (is_ms)
 			a->ms_ranks[resp->n_ms_ranks++] = m->rank;
@@ -238,10 +247,13 @@ build_attach_info(struct srv_mgmt *s, struct rpc_call *call, enum srv_reply_kind
         };
 	struct fault f       = FAULT_INIT;
 	bool         members = false;
+	bool         offered = false;
 	int          r       = 0;
 
-	for (size_t i = 0; i < ms.n; i++)
-		members = members || is_for_clients(srv_db_get(s->database), ms.v[i]);
+	for (size_t i = 0; i < ms.n; i++) {
+		members = members || in_group(ms.v[i]);
+		offered = offered || is_for_clients(s, ms.v[i]);
+	}
 	if (a.uris == NULL || a.list == NULL || a.ms_ranks == NULL)
 		r = -ENOMEM;
 	else if (s->cfg->n_engines == 0)
@@ -251,7 +263,7 @@ build_attach_info(struct srv_mgmt *s, struct rpc_call *call, enum srv_reply_kind
 	else if (!members)
 		r = fault_plain(&f, -EAGAIN, "%s", SRV_TEXT_EMPTY_GROUP);
 	if (r == 0) {
-		fill_ranks(s, kind == SRV_REPLY_ATTACH_ALL, &ms, &a, &resp);
+		fill_ranks(s, kind == SRV_REPLY_ATTACH_ALL, !offered, &ms, &a, &resp);
 		fill_hint(s, &hint);
 		build.major          = DAOS_VERSION_MAJOR;
 		build.minor          = DAOS_VERSION_MINOR;
