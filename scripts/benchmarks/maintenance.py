@@ -17,7 +17,9 @@ from .two_pools import CODED, CODED_IN_PARTS, PLAIN, REPLICATED, Container, Syst
 QUIET_S = 10
 LATE_S = (90, 180)
 OFF_S = 120
+DEFAULT_CRT_TIMEOUT_S = 60
 SECOND_FAILURE_S = 50  # after the host went off; its death is known by then
+NEW_CLIENT_S = 5  # one that begins later may meet the second failure
 AGGREGATION_S = 60  # wrong parity shows only after aggregation has passed
 REDUNDANT = (REPLICATED, CODED)
 
@@ -66,8 +68,6 @@ def switch_off(system: System, option: str) -> Figures:
     begin = time.monotonic()
     if ours:
         cluster.dmg("system", "maintenance", "enter", host.address, option)
-    else:
-        cluster.dmg("system", "stop", f"--ranks={rank}")
     host.stop(signal.SIGKILL)
     off = time.monotonic()
     sleep_until(off + SECOND_FAILURE_S)
@@ -87,6 +87,8 @@ def switch_off(system: System, option: str) -> Figures:
     seen = {"rebuild_s": rebuild_s, "off_s": back - off, "map_changes": near.map_changes(), "copies": near.copies()}
     return {**seen, **system.verify_all(), "stall_s": near.longest(begin, end),
             "new_client_s": max(call.seconds for call in near.connects),
+            "far_new_client_s": max(call.seconds for call in far.connects
+                                    if begin <= call.begin < off + SECOND_FAILURE_S - NEW_CLIENT_S),
             "quiet_stall_s": far.longest(begin - QUIET_S, begin),
             # The second failure stalls its pool with or without maintenance, also a call that has just begun.
             "far_stall_s": max(far.longest(begin, off + SECOND_FAILURE_S - 1), far.longest(rebuilt, end))}
@@ -122,11 +124,11 @@ def restart_degraded(system: System) -> Figures:
 
 
 def observe(bench: Bench, side: Side, peer: Path, work: Callable[[System], Figures], near: Sequence[Container],
-            far: Sequence[Container] = REDUNDANT) -> Runs:
+            far: Sequence[Container] = REDUNDANT, crt_timeout_s: int = 10) -> Runs:
     """Each run gets a new system, and prints all its figures."""
     runs = samples()
     for _ in range(bench.few_runs):
-        with two_pools(bench, side, peer, near, far) as system:
+        with two_pools(bench, side, peer, near, far, crt_timeout_s) as system:
             time.sleep(QUIET_S)
             seen = {**work(system), "load": os.getloadavg()[1]}
         print(f"# {side.name}:", ", ".join(f"{key} {value:.5g}" for key, value in seen.items()), flush=True)
@@ -158,7 +160,7 @@ def expect_none(bench: Bench, name: str, runs: Runs, *keys: str) -> None:
 
 @functools.cache
 def usual_rebuild(bench: Bench, peer: Side) -> Floor:
-    runs = observe(bench, bench.ours, peer.bin, fail_alone, REDUNDANT)
+    runs = observe(bench, bench.ours, peer.bin, fail_alone, REDUNDANT, crt_timeout_s=DEFAULT_CRT_TIMEOUT_S)
     return Floor("without maintenance", statistics.median(runs["rebuild_s"]))
 
 
@@ -177,11 +179,11 @@ def power_failure(bench: Bench, peer: Side, name: str) -> None:
 
 @scenario("host off, degraded")
 def host_off_degraded(bench: Bench, peer: Side, name: str) -> None:
-    ours, theirs = (observe(bench, side, peer.bin, lambda system: switch_off(system, "--degrade"), REDUNDANT)
-                    for side in bench.sides)
+    ours, theirs = (observe(bench, side, peer.bin, lambda system: switch_off(system, "--degrade"), REDUNDANT,
+                            crt_timeout_s=DEFAULT_CRT_TIMEOUT_S) for side in bench.sides)
     expect_none(bench, name, ours, "wrong", "failed")
     for key, row, lead in (("stall_s", "longest stall", 10), ("new_client_s", "slowest new client", 1)):
-        bench.table.time(f"{name}, {row}", ours[key], "s", "upstream: system stop, then pool reintegrate",
+        bench.table.time(f"{name}, {row}", ours[key], "s", "upstream: unannounced, then pool reintegrate",
                          bench.floors.process, upstream=theirs[key], lead=lead)
     bench.table.value(f"{name}, copies of the rank's data", ours["copies"], "count", "rebuilds that moved data",
                       at_most=1, upstream=theirs["copies"])
@@ -191,8 +193,11 @@ def host_off_degraded(bench: Bench, peer: Side, name: str) -> None:
 @scenario("host off, held")
 def host_off_held(bench: Bench, peer: Side, name: str) -> None:
     # A real reboot would empty the ramdisk, so a hold needs --force.
-    runs = observe(bench, bench.ours, peer.bin, lambda system: switch_off(system, "--force"), (*REDUNDANT, PLAIN))
+    runs = observe(bench, bench.ours, peer.bin, lambda system: switch_off(system, "--force"), (*REDUNDANT, PLAIN),
+                   crt_timeout_s=DEFAULT_CRT_TIMEOUT_S)
     expect_none(bench, name, runs, "wrong", "map_changes")
+    bench.table.time(f"{name}, other pool, slowest new client", runs["far_new_client_s"], "s", "daos container query",
+                     Floor("second", 1), at_most=2)
     report_other_pool(bench, peer, name, runs)
 
 

@@ -153,10 +153,10 @@ class System(NamedTuple):
 
 @contextmanager
 def two_pools(bench: Bench, side: Side, peer: Path, near: Sequence[Container],
-              far: Sequence[Container]) -> Iterator[System]:
+              far: Sequence[Container], crt_timeout_s: int) -> Iterator[System]:
     with ExitStack() as stack:
         cluster = stack.enter_context(Cluster(bench, 6, side=side, upstream_engine=True, engine_env=ENGINE_ENV,
-                                              extra_config="crt_timeout: 10\n", replicas=3))
+                                              extra_config=f"crt_timeout: {crt_timeout_s}\n", replicas=3))
         env = start_agent(stack, cluster)
         system = System(cluster, Pool(stack, "near", [*cluster.replicas, cluster.hosts[5]], near, peer, env),
                         Pool(stack, "far", cluster.hosts[:5], far, peer, env))
