@@ -18,8 +18,8 @@
 /* Replicas and hosts need a moment to change over after a restore or a choice. */
 #define ATTEMPTS 6
 #define PAUSE_MS 500
-/* A copy that was just opened first waits for the hosts that it knows, which may all have moved. */
-#define UNDECIDED_ATTEMPTS 16
+/* A copy that was just opened waits up to 6 s for hosts that have moved; the next may open then. */
+#define UNDECIDED_ATTEMPTS 30
 
 struct claim {
 	uint64_t value;

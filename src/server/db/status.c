@@ -146,6 +146,8 @@ restrict_gate(const struct srv_db *s, struct srv_gate_self *self)
 	/* Only when no replica can have a database is a format the right advice. */
 	if (self->db != SRV_DB_NONE || !s->life.all_blank)
 		self->db = SRV_DB_NOT_RUNNING;
+	self->db_pending =
+	    srv_life_is_busy(&s->life) || state == SRV_LIFE_UNLISTED || state == SRV_LIFE_COMPARING;
 	self->db_fenced = state == SRV_LIFE_FENCED;
 	self->all_fenced =
 	    self->db_fenced && srv_life_has_conflict(&s->life) && !has_serving_rival(s);

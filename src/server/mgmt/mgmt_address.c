@@ -9,6 +9,7 @@
 #include "common/log.h"
 #include "common/ranks.h"
 #include "control/fanout.h"
+#include "control/retry.h"
 #include "health/health.pb-c.h"
 #include "server/group/group.h"
 #include "server/mgmt/mgmt_private.h"
@@ -24,7 +25,7 @@ struct address_op {
 	struct sys_move       move;
 	Health__HostStatusReq probe;
 	bool                  configured_replica[2]; /* by OLD and NEW */
-	bool                  starting;              /* the new host has superblocks left to read */
+	bool                  starting;              /* the new host is not ready to tell */
 	struct fault          fault;
 };
 
@@ -132,10 +133,10 @@ submit(struct address_op *op)
 
 	if (db == NULL || op->s->host->stopping)
 		return -ECANCELED;
-	if (op->move.to.contact != SYS_CONTACT_ANSWERED)
-		return -EHOSTUNREACH;
 	if (op->starting)
 		return -EBUSY; /* the client retries */
+	if (op->move.to.contact != SYS_CONTACT_ANSWERED)
+		return -EHOSTUNREACH;
 	ms = sys_db_members(db);
 	r  = sys_move_check(&ms, &op->move, &op->fault);
 	if (r == 0)
@@ -190,6 +191,8 @@ on_status(size_t index, const char *host, const struct rpc_status *status,
 
 	if (status->code == RPC_OK)
 		take_status(op, index, (const Health__HostStatusResp *)resp);
+	else if (index == NEW && ctl_status_is_unavailable(status))
+		op->starting = true;
 	else if (index == NEW && status->fault.code == FAULT_SERVER_OTHER_SYSTEM)
 		(void)fault_plain(&op->fault, -EXDEV, "%s: %s", host, status->fault.description);
 	else if (index == NEW) {

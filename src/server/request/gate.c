@@ -202,6 +202,11 @@ check_database(const struct srv_gate_request *q, const struct rpc_policy *p,
 	struct fault f = FAULT_INIT;
 
 	if (srv_gate_is_foreign_order(q, self)) {
+		/* The host changes over once its copy has yielded, so the caller may try again. */
+		if (self->db_pending && db_ref_may_follow(self->followed, q->database)) {
+			rpc_status_set(ret, RPC_UNKNOWN, "%s", SRV_TEXT_RAFT_UNAVAILABLE);
+			return false;
+		}
 		fault_set(&f, FAULT_SERVER_OTHER_SYSTEM,
 			  SRV_TEXT_OTHER_SYSTEM
 			  ": the host follows database %s, but the request came "

@@ -53,6 +53,7 @@ struct srv_gate_self {
 	const char        *address; /* our own entry among the replicas */
 	enum srv_db_state  db;
 	bool               db_behind;  /* open, but too far behind to answer reads */
+	bool               db_pending; /* on its way to being served or set aside */
 	bool               db_fenced;  /* not running because of a conflict between the replicas */
 	bool               all_fenced; /* so is every other side of that conflict */
 	bool               is_leader;

@@ -347,6 +347,24 @@ test_database(void **state)
 	}
 }
 
+static void
+test_a_host_defers_a_successor_until_its_copy_is_compared(void **state)
+{
+	struct srv_gate_request q    = admin("/health.HealthSvc/HostStatus");
+	struct srv_gate_self    self = leader();
+
+	q.cert             = SEC_COMPONENT_SERVER;
+	q.header_component = "server";
+	q.system_id = self.host_id = self.database_id = 1;
+
+	self.followed   = (struct db_ref){5, 2};
+	self.db_pending = true;
+	q.database      = (struct db_ref){6, 3};
+	expect("successor", &q, &self, RPC_UNKNOWN, SRV_TEXT_RAFT_UNAVAILABLE);
+	q.database = (struct db_ref){4, 1};
+	expect("predecessor", &q, &self, RPC_INTERNAL, "follows database");
+}
+
 int
 main(void)
 {
@@ -357,6 +375,7 @@ main(void)
 	    cmocka_unit_test(test_system_name),
 	    cmocka_unit_test(test_identity),
 	    cmocka_unit_test(test_database),
+	    cmocka_unit_test(test_a_host_defers_a_successor_until_its_copy_is_compared),
 	    cmocka_unit_test(test_replica_and_leader),
 	    cmocka_unit_test(test_who_asks_a_server_that_ends_is_told_to_try_again),
 	    cmocka_unit_test(test_what_servers_repeat_is_not_refused_for_a_passing_reason),
