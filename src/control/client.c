@@ -10,6 +10,7 @@
 #include "common/crc.h"
 #include "common/version.h"
 #include "control/control_private.h"
+#include "control/unowned.h"
 #include "rpc/reuse.h"
 
 /* Plus up to as much again at random, so that a restarted replica gets its handshakes spread out. */
@@ -25,6 +26,7 @@ struct ctl_client {
 	size_t                 n_learned;
 	unsigned               hosts_version;
 	struct ctl_kept_list  *kept;
+	struct ctl_unowned    *unowned;
 	uint64_t               linger_ms;
 	char                  *preferred;
 	char                   memo_name[32]; /* of the preferred host in the session file */
@@ -55,6 +57,8 @@ ctl_client_free(struct ctl_client *c)
 {
 	if (c == NULL)
 		return NULL;
+	while (c->unowned != NULL)
+		ctl_unowned_remove(c->unowned);
 	(void)loop_timer_free(c->standby);
 	(void)ctl_kept_list_free(c->kept);
 	free(c->preferred);
@@ -199,6 +203,41 @@ size_t
 ctl_client_candidates_max(const struct ctl_client *c)
 {
 	return c->n_learned > 0 ? CTL_MS_CANDIDATES_MAX : CTL_MS_CANDIDATES;
+}
+
+void
+ctl_unowned_add(struct ctl_client *c, struct ctl_unowned *u)
+{
+	u->next = c->unowned;
+	u->link = &c->unowned;
+	if (u->next != NULL)
+		u->next->link = &u->next;
+	c->unowned = u;
+}
+
+void
+ctl_unowned_remove(struct ctl_unowned *u)
+{
+	if (u->link == NULL)
+		return;
+	*u->link = u->next;
+	if (u->next != NULL)
+		u->next->link = u->link;
+	u->link = NULL;
+}
+
+bool
+ctl_unowned_fail_one(struct ctl_client *c, const char *reason)
+{
+	struct rpc_status status = RPC_STATUS_INIT;
+
+	if (c->unowned == NULL)
+		return false;
+	rpc_status_set(&status, RPC_UNAVAILABLE, "%s", reason);
+	status.local = true;
+	c->unowned->fail(c->unowned, &status);
+	rpc_status_fini(&status);
+	return true;
 }
 
 struct ctl_kept_list *

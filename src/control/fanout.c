@@ -8,6 +8,7 @@
 
 #include "control/control_private.h"
 #include "control/fanout_progress.h"
+#include "control/unowned.h"
 #include "ctl/ctl.pb-c.h"
 #include "rpc/fanout_progress.h"
 
@@ -22,11 +23,14 @@ struct ctl_fanout {
 	char                    **names; /* host part of each address */
 	struct ctl_kept         **kept;
 	size_t                    n;
+	struct ctl_unowned        unowned;
+	bool                      reported[]; /* for each host */
 };
 
 static void
 fanout_free(struct ctl_fanout *fo)
 {
+	ctl_unowned_remove(&fo->unowned);
 	for (size_t i = 0; i < fo->n; i++) {
 		free(fo->addresses[i]);
 		free(fo->names[i]);
@@ -60,6 +64,7 @@ on_result(size_t index, const struct rpc_status *status, const ProtobufCMessage 
 				   fo->opts.deadline_ms, NULL);
 		status = &late;
 	}
+	fo->reported[index] = true;
 	fo->opts.on_result(index, fo->addresses[index], status, resp, fo->opts.arg);
 	rpc_status_fini(&late);
 }
@@ -72,6 +77,18 @@ on_done(void *arg)
 
 	fanout_free(fo);
 	opts.on_done(opts.arg);
+}
+
+static void
+fail_rest(struct ctl_unowned *u, const struct rpc_status *status)
+{
+	struct ctl_fanout *fo = container_of(u, struct ctl_fanout, unowned);
+
+	fo->rpc = rpc_fanout_cancel(fo->rpc);
+	for (size_t i = 0; i < fo->n; i++)
+		if (!fo->reported[i])
+			on_result(i, status, NULL, fo);
+	on_done(fo);
 }
 
 static int
@@ -118,7 +135,7 @@ ctl_fanout_start(struct ctl_client *c, const struct ctl_fanout_opts *opts, struc
 				what);
 		return -EDESTADDRREQ;
 	}
-	fo = calloc(1, sizeof(*fo));
+	fo = calloc(1, sizeof(*fo) + n * sizeof(*fo->reported));
 	if (fo == NULL)
 		return -ENOMEM;
 	fo->client    = c;
@@ -154,8 +171,11 @@ ctl_fanout_start(struct ctl_client *c, const struct ctl_fanout_opts *opts, struc
 			(void)fault_plain(f, r, "unable to send %s: %s", what, strerror(-r));
 		return r;
 	}
+	fo->unowned.fail = fail_rest;
 	if (ret != NULL)
 		*ret = fo;
+	else
+		ctl_unowned_add(c, &fo->unowned);
 	return 0;
 }
 

@@ -10,6 +10,7 @@
 #include "control/attempt.h"
 #include "control/control_private.h"
 #include "control/message.h"
+#include "control/unowned.h"
 #include "mgmt/mgmt.pb-c.h"
 
 struct ctl_ms_call {
@@ -26,6 +27,7 @@ struct ctl_ms_call {
 	unsigned           candidates_version; /* of the client, when the plan was made */
 	unsigned           n_lost;
 	struct rpc_status  last; /* the failure of the previous try */
+	struct ctl_unowned unowned;
 };
 
 static int try_start(struct ctl_ms_call *call);
@@ -36,6 +38,7 @@ static int plan_candidates(struct ctl_client *c, struct ctl_plan *plan, unsigned
 static void
 call_free(struct ctl_ms_call *call)
 {
+	ctl_unowned_remove(&call->unowned);
 	(void)ctl_attempt_cancel(call->attempt);
 	(void)loop_timer_free(call->deadline);
 	(void)loop_timer_free(call->pause);
@@ -72,6 +75,12 @@ void
 ctl_ms_abort(struct ctl_ms_call *call, const struct rpc_status *status)
 {
 	call_finish(call, status, NULL);
+}
+
+static void
+fail_unowned(struct ctl_unowned *u, const struct rpc_status *status)
+{
+	call_finish(container_of(u, struct ctl_ms_call, unowned), status, NULL);
 }
 
 static void
@@ -335,7 +344,10 @@ ctl_ms_call(struct ctl_client *c, const struct ctl_ms_opts *opts, struct ctl_ms_
 		return r;
 	}
 	loop_timer_start(call->deadline, call->opts.total_ms, 0);
+	call->unowned.fail = fail_unowned;
 	if (ret != NULL)
 		*ret = call;
+	else
+		ctl_unowned_add(c, &call->unowned);
 	return 0;
 }

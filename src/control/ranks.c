@@ -42,7 +42,6 @@ struct ctl_ranks_call {
 	const ProtobufCMessage **reqs;
 	size_t                   n_hosts;
 	struct ctl_rank_result  *results; /* as targets; action NULL: none yet */
-	struct ctl_fanout       *fanout;
 };
 
 const char *
@@ -250,7 +249,7 @@ ctl_ranks_start(struct ctl_client *c, const struct ctl_ranks_opts *opts,
 					 .on_done     = on_done,
 					 .arg         = call,
 				     },
-				     &call->fanout, NULL);
+				     NULL, NULL);
 	if (r != 0) {
 		call_free(call);
 		return r;

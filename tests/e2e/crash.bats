@@ -235,6 +235,7 @@ inject_and_call() { inject "$1" && { dmg system query || true; }; }
 		start_with_injector --auto-format
 		await_ranks 1
 		dmg system stop
+		inject $place.hup # must not end it
 		inject $place.term
 		dmg system erase
 		ends_cleanly $place

@@ -86,13 +86,20 @@ terminate(void)
 }
 
 static void
+hang_up(void)
+{
+	(void)kill(getpid(), SIGHUP);
+}
+
+static void
 maybe_fail(const char *place)
 {
 	static const struct {
 		const char *name;
 		void (*run)(void);
 	} failures[]        = {{"fault", fault}, {"overflow", overflow}, {"heap", destroy_heap},
-			       {"spin", spin},   {"term", terminate},    {"block", block}};
+			       {"spin", spin},   {"hup", hang_up},       {"term", terminate},
+			       {"block", block}};
 	const char *trigger = getenv("CRASH_TRIGGER");
 	char        path[PATH_MAX];
 

@@ -18,6 +18,7 @@
 #include "common/str.h"
 #include "common/version.h"
 #include "control/client.h"
+#include "control/unowned.h"
 #include "drpc/server_socket.h"
 #include "harness/engine_version.h"
 #include "harness/harness.h"
@@ -526,7 +527,7 @@ bring_up(struct srv_server *s, struct fault *f)
 	return r < 0 ? r : open_checkpoint(s, f);
 }
 
-/* A job cannot be interrupted, and its callback needs the modules. */
+/* A job cannot be interrupted. Its callback needs the modules, as does that of a request. */
 static void
 finish_jobs(struct srv_server *s)
 {
@@ -534,7 +535,10 @@ finish_jobs(struct srv_server *s)
 	srv_export_detach(s->modules.exporter); /* each scrape would be a new job */
 	if (loop_has_jobs(s->host.loop))
 		log_notice("waiting for running operations, such as a format, before the exit");
-	loop_drain(s->host.loop);
+	do {
+		(void)loop_run_once(s->host.loop, false); /* what a callback has posted */
+		loop_drain(s->host.loop);
+	} while (ctl_unowned_fail_one(s->client, "the server is shutting down"));
 }
 
 /* Everything in reverse; each part may be missing. */
@@ -550,9 +554,10 @@ take_down(struct srv_server *s)
 	s->drpc           = drpc_server_free(s->drpc, true);
 	s->rpc            = rpc_server_free(s->rpc);
 	s->io             = rpc_io_free(s->io);
-	s->hangup         = loop_signal_free(s->hangup);
 	s->stop_watch     = loop_fd_free(s->stop_watch);
 	s->shutdown_limit = loop_timer_free(s->shutdown_limit);
+	s->hangup         = loop_signal_free(s->hangup);
+	(void)signal(SIGHUP, SIG_IGN); /* a reload must not end a server that starts over */
 	if (s->host.loop != NULL)
 		s->host.loop = loop_free(s->host.loop);
 	closep(&s->stop_fd);

@@ -10,6 +10,7 @@
 
 #include "control/fanout.h"
 #include "control/ms.h"
+#include "control/unowned.h"
 
 struct outcome {
 	unsigned          n, retries;
@@ -92,6 +93,57 @@ test_an_answer_arrives_and_the_request_may_go_at_once(void **state)
 	fixture_wait(&f, &o.n, 1);
 	assert_int_equal(o.status.code, RPC_OK);
 	assert_string_equal(o.leader, "echo");
+	outcome_fini(&o);
+	(void)ctl_client_free(c);
+	fixture_stop(&f);
+}
+
+static void
+host_answered_once(size_t index, const char *host, const struct rpc_status *status,
+		   const ProtobufCMessage *resp, void *arg)
+{
+	assert_int_equal(status->code, RPC_UNAVAILABLE);
+	((unsigned *)arg)[index]++;
+}
+
+static void
+hosts_done_once(void *arg)
+{
+	((unsigned *)arg)[2]++;
+}
+
+static void
+test_only_requests_without_a_handle_are_failed_at_the_end(void **state)
+{
+	struct fixture         f         = {0};
+	struct outcome         o         = {0};
+	unsigned               counts[3] = {0};
+	Mgmt__LeaderQueryReq   m         = MGMT__LEADER_QUERY_REQ__INIT;
+	_cleanup_(freep) char *address   = NULL;
+	const char            *hosts[2];
+	struct ctl_ms_opts     ms = {.method = "LeaderQuery", .req = &m.base, .cb = answered, .arg = &o};
+	struct ctl_fanout_opts all = {.hosts     = hosts,
+				      .n_hosts   = ARRAY_SIZE(hosts),
+				      .on_result = host_answered_once,
+				      .on_done   = hosts_done_once,
+				      .arg       = counts};
+	struct ctl_fanout     *owned;
+	struct ctl_client     *c;
+
+	fixture_start(&f, 0, false, NULL);
+	hosts[0] = hosts[1] = address = address_of(&f);
+	c                             = client_of(&f, address);
+	assert_int_equal(ctl_ms_call(c, &ms, NULL), 0);
+	assert_int_equal(ctl_fanout_start(c, &all, &owned, NULL), 0);
+	assert_int_equal(ctl_fanout_start(c, &all, NULL, NULL), 0);
+	assert_true(ctl_unowned_fail_one(c, "the end"));
+	assert_true(ctl_unowned_fail_one(c, "the end"));
+	assert_false(ctl_unowned_fail_one(c, "the end"));
+	assert_int_equal(o.n, 1);
+	assert_string_equal(o.status.message, "the end");
+	for (size_t i = 0; i < ARRAY_SIZE(counts); i++)
+		assert_int_equal(counts[i], 1);
+	(void)ctl_fanout_cancel(owned);
 	outcome_fini(&o);
 	(void)ctl_client_free(c);
 	fixture_stop(&f);
@@ -551,6 +603,7 @@ main(void)
 {
 	static const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_an_answer_arrives_and_the_request_may_go_at_once),
+	    cmocka_unit_test(test_only_requests_without_a_handle_are_failed_at_the_end),
 	    cmocka_unit_test(test_connections_are_kept),
 	    cmocka_unit_test(test_connections_to_hosts_are_kept_for_a_while),
 	    cmocka_unit_test(test_a_leader_at_work_is_waited_for),
