@@ -173,14 +173,16 @@ start_server() {
 
 server_exited() { ! server_alive; }
 
-# stop_server [SIGNAL]: the server must be gone within 20 s; $SERVER_STATUS is its exit status.
+# stop_server [SIGNAL]: the server must be gone within 20 s, or is killed; $SERVER_STATUS is its exit status.
 stop_server() {
+	local late=0
 	[ -n "$SERVER_PID" ] || return 0
 	kill -"${1:-TERM}" "$SERVER_PID" 2>/dev/null
-	wait_until 20 server_exited
+	wait_until 20 server_exited || { late=1 && kill -KILL "$SERVER_PID"; }
 	SERVER_STATUS=0
 	wait "$SERVER_PID" || SERVER_STATUS=$?
 	SERVER_PID=
+	return $late
 }
 
 # Runs the server in the foreground and expects it to end by itself (a refused start).
@@ -226,7 +228,7 @@ end_host() {
 	for pid in ${EXTRA_PIDS:-}; do
 		kill -KILL "$pid" 2>/dev/null || true
 	done
-	[ -z "${SERVER_PID:-}" ] || stop_server TERM || kill -KILL "$SERVER_PID" 2>/dev/null || true
+	[ -z "${SERVER_PID:-}" ] || stop_server TERM || true
 	if [ -n "${H:-}" ]; then
 		# what a failed test leaves for the reader
 		[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 40 "$H/log/server.out" "$H/log/server.log" 2>/dev/null | sed 's/^/# /' >&2
