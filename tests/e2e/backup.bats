@@ -169,7 +169,7 @@ has_failed_twice() { [ "$(grep -c 'periodic backup in' "$H/log/server.out")" -ge
 	start_server
 	await_ranks 1
 	http_get /metrics | grep -x 'daos_mgmt_backup_interval_seconds 0'
-	dmg system health
+	wait_until 30 dmg system health
 }
 
 @test "a periodic backup brings the system back after the only replica lost its storage" {

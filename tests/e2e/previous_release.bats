@@ -332,6 +332,7 @@ force_one_host() {
 	[ "$(on 1 attr v)" = null ]
 }
 
+# move_all_replicas [WRAPPER…]: of each set-address.
 move_all_replicas() {
 	local i
 	new_hosts_system 3
@@ -343,7 +344,7 @@ move_all_replicas() {
 	on 1 ms recover --force
 	each_host start_server
 	for i in 1 2 3; do
-		timeout 60 "$DMG" -o "$H/conf/control.yml" system set-address "$NET.$i" "$NET.1$i"
+		"$@" timeout 60 "$DMG" -o "$H/conf/control.yml" system set-address "$NET.$i" "$NET.1$i"
 	done
 	wait_until 30 all_joined 3
 	wait_until 30 dmg pool query tank
@@ -380,7 +381,7 @@ move_all_replicas() {
 
 @test "0.3.0: all replicas get new addresses" {
 	run_programs_of 0.3.0
-	move_all_replicas
+	move_all_replicas wait_until 30 # it may fail while the other copies change over
 }
 
 @test "these programs: all replicas get new addresses" {
