@@ -14,3 +14,15 @@
 	meson test -C build || true
 	[ "$("$SOURCE_DIR/scripts/count-results" build/meson-logs/testlog.junit.xml)" = "2 2 0" ]
 }
+
+@test "the summary of a long failure keeps its last words" {
+	cd "$BATS_TEST_TMPDIR"
+	cat >meson.build <<-'MESON'
+		project('p')
+		test('long', find_program('sh'), protocol: 'tap',
+		  args: ['-c', 'echo 1..1; echo not ok 1 case; echo "# place"; seq -f "# %g" 50; echo "# error"; echo "# # ==> log <=="'])
+	MESON
+	meson setup build
+	meson test -C build || true
+	[[ $("$SOURCE_DIR/scripts/count-results" build/meson-logs/testlog.junit.xml 2>&1) == *'# place'*'# error'* ]]
+}
