@@ -17,6 +17,13 @@ DMG=${DMG:-$BIN/dmg}
 export CLIENT_LSAN_OPTIONS=${LSAN_OPTIONS:-}:suppressions=$TOP/tests/e2e/leaks.supp
 [ -z "${BATS_FILE_TMPDIR:-}" ] || export DMG_SESSION_CACHE=$BATS_FILE_TMPDIR/sessions
 
+# bats records a stack trace before every command, which is a fifth of what a case computes. Not inside these helpers:
+# a failure names the line that called them.
+if trap_text=$(declare -f bats_debug_trap); then
+	eval "${trap_text/\{/\{ [[ \$1 != */e2e/lib.bash ]] || return 0;}"
+fi
+unset trap_text
+
 # wait_until SECONDS COMMAND… Each turn counts a second at most: a machine that is busy with something else makes all of this slow, and
 # shall fail nothing. bats follows every command, which takes longer than most of these: not while we wait.
 wait_until() {
@@ -173,12 +180,14 @@ start_server() {
 
 server_exited() { ! server_alive; }
 
-# stop_server [SIGNAL]: the server must be gone within 20 s, or is killed; $SERVER_STATUS is its exit status.
+# stop_server [SIGNAL]: the server must be gone within 20 s; $SERVER_STATUS is its exit status.
 stop_server() {
 	local late=0
 	[ -n "$SERVER_PID" ] || return 0
 	kill -"${1:-TERM}" "$SERVER_PID" 2>/dev/null
-	wait_until 20 server_exited || { late=1 && kill -KILL "$SERVER_PID"; }
+	wait_until 20 server_exited
+	# Under `on` and in a teardown, a failure does not end this function.
+	wait_until 40 server_exited || { late=1 && kill -KILL "$SERVER_PID"; }
 	SERVER_STATUS=0
 	wait "$SERVER_PID" || SERVER_STATUS=$?
 	SERVER_PID=

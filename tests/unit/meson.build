@@ -27,6 +27,7 @@ foreach r : rooms
       wraps += '-Wl,--wrap=' + name
     endforeach
     driver = executable('unit_' + room.underscorify() + '_' + t, room_dir[room] / t + '_test.c', dependencies: deps,
+      override_options: ['optimization=0'], # half the time to compile; the modules are optimized
       link_args: wraps, include_directories: [public_include, include_directories('../lib')])
     test(room + '/' + t, tap, args: [driver],
       suite: 'unit', protocol: 'tap', timeout: 240, depends: bin_targets + [played_spdk],

@@ -423,6 +423,17 @@ static const struct cli_app app = {
     .setup        = set_up,
 };
 
+#ifdef __SANITIZE_ADDRESS__
+/* Naming the frames of libfabric's suppressed leak would double the time of each run. */
+const char *__asan_default_options(void);
+
+const char *
+__asan_default_options(void)
+{
+	return "symbolize=0";
+}
+#endif
+
 int
 main(int argc, char **argv)
 {
