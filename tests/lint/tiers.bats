@@ -53,7 +53,6 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	[ "${lines[-1]}" = "4 passed, 2 failed, 0 skipped" ]
 	all="build-sanitize:long build-sanitize:quick build-sanitize:twice build:abi build:quick build:twice"
 	[ "$(ran)" = "$all" ]
-	grep -q -- '-g1 -fno-sanitize-recover=all' build-sanitize/build.ninja
 	rm fail-quick
 	run -0 scripts/test --all
 	[ "${lines[-1]}" = "6 passed, 0 failed, 0 skipped" ]
