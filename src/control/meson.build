@@ -57,6 +57,7 @@ room_sources = files(
   'pool_size_max.c',
   'pools.c',
   'ranks.c',
+  'reintegration.c',
   'replicas.c',
   'retry.c',
   'revocation.c',

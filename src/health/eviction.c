@@ -1,6 +1,7 @@
 /*
- * Whether a pool would evict ranks once they have stopped. Until it does, they stay in its group
- * and its service, and no new client connects. An exclusion by command marks only their targets.
+ * Whether a pool would move the data of ranks that stop, and evict them. Until it does, they stay in
+ * its group and its service, and no new client connects. An exclusion by command marks only their
+ * targets.
  */
 #include <stdio.h>
 
@@ -95,6 +96,34 @@ health_check_eviction(struct health_run *run, const char *id, const Health__Pool
 		    "the pool property self_heal lacks exclude, so the pool would wait "
 		    "for the stopped ranks";
 		finding.fix = FIX(SET_SELF_HEAL, fix);
+	} else {
+		return true;
+	}
+	health_add_reason(run, id, finding);
+	return false;
+}
+
+bool
+health_check_data_movement(struct health_run *run, const char *id, const Health__Pool *pool,
+			   const struct health_stop *stop)
+{
+	struct health_finding finding = {.pool = pool};
+
+	if (pool->status->reintegration == HEALTH__POOL_STATUS__REINTEGRATION__NO_DATA_SYNC) {
+		finding.summary = "the pool property reintegration is no_data_sync, so the pool "
+				  "would move no data";
+		finding.fix     = FIX(SET_REINTEGRATION,
+				      "first: dmg pool set-prop {pool} reintegration:data_sync");
+	} else if (pool->status->reintegration == HEALTH__POOL_STATUS__REINTEGRATION__INCREMENTAL &&
+		   stop->purpose != HEALTH_FOR_REMOVAL) {
+		finding.summary = "the pool property reintegration is incremental, so deleted keys "
+				  "would return with the ranks";
+		/* An engine that has seen this value aborts in a reintegration with data_sync. */
+		finding.fix =
+		    FIXES(STEP(ENTER_MAINTENANCE, "hold the hosts instead", .hosts = "?"),
+			  STEP(SET_REINTEGRATION,
+			       "or first: dmg pool set-prop {pool} reintegration:data_sync; "
+			       "dmg system rolling-restart, without which the engines crash"));
 	} else {
 		return true;
 	}

@@ -169,6 +169,18 @@ void   health_find_needed_ranks(struct health_run *run, const Health__Pool *pool
 				struct rank_set *ret);
 size_t health_domains_of(struct health_run *run, const struct rank_set *ranks);
 
+/* ---- closed_containers.c ---- */
+
+/* Whether more fault domains are down or not yet rebuilt than the pool's rd_fac allows. */
+bool health_exceeds_redundancy(const Health__Pool *pool, const struct health_pool_loss *loss);
+/* Whether these excluded ranks left the pool beyond its rd_fac. */
+bool health_may_hold_last_copies(struct health_run *run, const Health__Pool *pool,
+				 const struct health_pool_loss *loss, const struct rank_set *ranks);
+/* The way back into the pool, which must have a status. */
+struct health_fix health_fix_for_excluded(const Health__Pool *pool, bool hold_last_copies);
+/* Reports the failures in the pool's history. */
+void health_check_closed_containers(struct health_run *run, const Health__Pool *pool);
+
 /* ---- pool_space.c ---- */
 
 /* Of the fullest target; 100 where the engine refuses writes. The tier's size must not be 0. */
@@ -224,6 +236,9 @@ void health_check_reboot(struct health_run *run, const struct health_stop *stop)
 /* Adds a reason and returns false if the pool would not evict the ranks. It must have a status. */
 bool health_check_eviction(struct health_run *run, const char *id, const Health__Pool *pool,
 			   const struct health_stop *stop);
+/* The same if the pool's property reintegration would lose data of the ranks on their way out or back. */
+bool health_check_data_movement(struct health_run *run, const char *id, const Health__Pool *pool,
+				const struct health_stop *stop);
 
 /* ---- the checks ---- */
 

@@ -6,7 +6,8 @@
 #define FIX_UPGRADE                                                                                \
 	FIX(REEXEC_SERVER, "install the same release on all hosts; then daos_server reexec, "      \
 			   "or " HEALTH_FIX_RESTART)
-#define WRONG_NAME "request system does not match" /* fault 603, which gives both names */
+#define WRONG_NAME       "request system does not match" /* fault 603, which gives both names */
+#define CRASHES_REPORTED 3
 
 bool
 health_refusal_fix(const struct health_run *run, const Health__Host *host, struct health_fix *ret)
@@ -170,6 +171,30 @@ check_crash(struct health_run *run, const Health__Host *host, const Health__Host
 					  "report; daos_server reexec then clears this warning")});
 }
 
+/* A rank that is started again each time shows no other problem. */
+static void
+check_engine_crashes(struct health_run *run, const Health__Host *host, const Health__Engine *engine)
+{
+	char summary[HEALTH_TEXT_SIZE];
+
+	if (engine->crashes < CRASHES_REPORTED)
+		return;
+	(void)snprintf(summary, sizeof(summary),
+		       "the engine has exited unexpectedly %u times, less than an hour apart",
+		       engine->crashes);
+	health_add(
+	    run, HEALTH_ENGINE_CRASHED,
+	    (struct health_finding){
+		.summary = summary,
+		.host    = host,
+		.rank    = engine->rank != DAOS_RANK_NIL ? &engine->rank : NULL,
+		.level   = engine->crashes,
+		.fix =
+		    FIX(INSPECT, "find the cause in dmg system events and in the logs of these "
+				 "hosts; a crash can damage recent writes (docs/engine-faults.md). "
+				 "An hour without a crash clears this warning")});
+}
+
 static void
 check_host(struct health_run *run, const Health__Host *host, bool lacks_rank)
 {
@@ -177,8 +202,10 @@ check_host(struct health_run *run, const Health__Host *host, bool lacks_rank)
 	struct health_finding    finding = {.host = host};
 
 	if (facts != NULL) {
-		for (size_t i = 0; i < facts->n_engines; i++)
+		for (size_t i = 0; i < facts->n_engines; i++) {
 			check_engine_without_rank(run, host, facts->engines[i], lacks_rank);
+			check_engine_crashes(run, host, facts->engines[i]);
+		}
 		check_devices(run, host, facts);
 		check_storage(run, host, facts);
 		check_backups(run, host, facts);

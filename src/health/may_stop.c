@@ -53,7 +53,8 @@ check_pool_degrade(struct health_run *run, const Health__Pool *pool, const struc
 	/* An interrupted command has excluded some of the ranks. */
 	resumes = pool->policy_overridden && !rank_set_empty(&loss.unrebuilt) &&
 		  health_ranks_within(&loss.unrebuilt, &stop->ranks);
-	if (!health_check_eviction(run, "STOP_POOL_DEGRADE", pool, stop))
+	if (!health_check_eviction(run, "STOP_POOL_DEGRADE", pool, stop) ||
+	    !health_check_data_movement(run, "STOP_POOL_DEGRADE", pool, stop))
 		return;
 	if (!resumes && (status->degraded || status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE))
 		refuse_degrade(run, pool, &loss.unrebuilt, "the pool is degraded or rebuilding",

@@ -2,6 +2,7 @@ room_sources = files(
   'advice.c',
   'causes.c',
   'certificates.c',
+  'closed_containers.c',
   'eviction.c',
   'fabric.c',
   'failures.c',

@@ -159,8 +159,10 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 	}
 	if (needs_eviction(run, pool, ranks) && !health_check_eviction(run, REFUSED, pool, stop))
 		return;
-	health_pool_loss_init(&loss, run, pool, NULL);
 	health_note_error(run, health_ranks_among(status->enabled_ranks, ranks, &leaving));
+	if (!rank_set_empty(&leaving) && !health_check_data_movement(run, REFUSED, pool, stop))
+		return;
+	health_pool_loss_init(&loss, run, pool, NULL);
 	if (rank_set_empty(&leaving))
 		check_excluded(run, pool, ranks, &loss);
 	else if (!rank_set_empty(&loss.no_shard))
@@ -270,6 +272,16 @@ rebuild_obstacle(struct health_run *run, const Health__Pool *pool, const struct 
 		   : blocked_at("is degraded for the maintenance of rank", &others);
 }
 
+static bool
+is_being_reintegrated(struct health_run *run, const struct rank_set *ranks)
+{
+	for (size_t i = 0; i < run->facts->n_reservations; i++)
+		if (reservation_is_reintegrating(run->facts->reservations[i]) &&
+		    health_ranks_overlap(run, run->facts->reservations[i]->ranks, ranks))
+			return true;
+	return false;
+}
+
 static struct obstacle
 pool_obstacle(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
 	      enum health_goal goal)
@@ -293,6 +305,12 @@ pool_obstacle(struct health_run *run, const Health__Pool *pool, const struct ran
 		return blocked_at("has no usable storage on rank", &loss.no_shard);
 	if (!rank_set_empty(&loss.down) && (uses || whole))
 		return stalled("has ranks that are down");
+	/* Such a pool looks whole as soon as it has accepted the ranks. */
+	if (status->reintegration == HEALTH__POOL_STATUS__REINTEGRATION__NO_DATA_SYNC && uses &&
+	    is_being_reintegrated(run, ranks))
+		return (struct obstacle){
+		    .progress = HEALTH_BLOCKED,
+		    .text     = "moves no data, because of reintegration:no_data_sync"};
 	if (status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE)
 		return rebuild_obstacle(run, pool, ranks);
 	if (status->degraded && (whole || !status->single_copy))

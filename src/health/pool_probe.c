@@ -33,7 +33,7 @@ enum step {
 	STEP_SPACE,
 };
 
-enum { RD_FAC, SPACE_RB, SELF_HEAL, LABEL, PROPERTIES };
+enum { RD_FAC, SPACE_RB, SELF_HEAL, LABEL, REINTEGRATION, PROPERTIES };
 
 struct health_pool_probe {
 	enum step       step;
@@ -69,7 +69,8 @@ int
 health_pool_probe_new(const char *sys, const char *uuid, const uint32_t *service_ranks, size_t n,
 		      struct health_pool_probe **ret)
 {
-	static const char *const  names[PROPERTIES] = {"rd_fac", "space_rb", "self_heal", "label"};
+	static const char *const  names[PROPERTIES] = {"rd_fac", "space_rb", "self_heal", "label",
+						       "reintegration"};
 	struct health_pool_probe *p = calloc(1, sizeof(*p) + n * sizeof(*service_ranks));
 
 	if (p == NULL)
@@ -266,6 +267,8 @@ take_map(struct health_pool_probe *p, const Mgmt__PoolQueryResp *resp)
 	status->rebuild_error    = resp->rebuild->status;
 	status->degraded         = resp->rebuild->degraded;
 	status->single_copy      = values != NULL;
+	status->has_leader       = true;
+	status->leader           = resp->svc_ldr;
 	if (values != NULL)
 		status->used_ranks = keep(p, values->used_ranks);
 	if (values != NULL && values->unavailable != NULL)
@@ -301,6 +304,8 @@ take_properties(struct health_pool_probe *p, const Mgmt__PoolGetPropResp *resp)
 		} else if (prop->number == p->properties[RD_FAC].number) {
 			p->status.has_rd_fac = true;
 			p->status.rd_fac     = (uint32_t)prop->numval;
+		} else if (prop->number == p->properties[REINTEGRATION].number) {
+			p->status.reintegration = (Health__PoolStatus__Reintegration)prop->numval;
 		} else if (prop->number == p->properties[SPACE_RB].number) {
 			p->status.space_rb = (uint32_t)prop->numval;
 		} else if (prop->number == p->properties[SELF_HEAL].number) {

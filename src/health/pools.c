@@ -1,6 +1,5 @@
 /* Checks each pool: its service, its targets, its rebuild and its space. */
 #include <stdio.h>
-#include <time.h>
 
 #include "common/der.h"
 #include "health/health_private.h"
@@ -10,10 +9,7 @@
 	FIX(INSPECT, "bring the ranks back as their own lines say; see dmg system query -v "       \
 		     "--ranks {ranks}")
 #define FIX_EXIT FIX(EXIT_MAINTENANCE, "afterwards: dmg system maintenance exit {rank_hosts}")
-#define FIX_KEEP                                                                                   \
-	FIX(INSPECT, "leave these ranks excluded for now: a reintegration erases their storage, "  \
-		     "which may hold the only copies of some data. First bring back any rank "     \
-		     "that is down, and restore or destroy the damaged containers")
+#define FIX_KEEP health_fix_for_excluded(c->pool, true)
 
 #define FIX_NEEDED FIX(INSPECT, "bring the ranks back as their own lines say; do not exclude them")
 
@@ -49,10 +45,7 @@ is_maintained(const struct pool_check *c, const struct rank_set *ranks)
 static bool
 exceeds_redundancy(const struct pool_check *c)
 {
-	const Health__PoolStatus *status = c->pool->status;
-
-	return status != NULL && !status->single_copy && status->has_rd_fac &&
-	       c->loss.failed_domains > c->loss.tolerated_domains;
+	return health_exceeds_redundancy(c->pool, &c->loss);
 }
 
 /* A rebuilt database lacks the ranks that have not joined it, so they have no lines of their own. */
@@ -210,23 +203,12 @@ find_missed_ranks(const struct pool_check *c, struct rank_set *ret)
 	}
 }
 
-/* The end of the rebuild does not show that the data was found, so the history counts too. */
-static bool
-may_hold_last_copies(const struct pool_check *c, const struct rank_set *ranks)
-{
-	const Health__PoolHistory *history = c->pool->history;
-
-	return (exceeds_redundancy(c) && !rank_set_empty(&c->loss.unrebuilt)) ||
-	       (history != NULL && history->exceeded != NULL &&
-		health_ranks_overlap(c->run, history->exceeded->ranks, ranks));
-}
-
 static void
 report_missed(const struct pool_check *c, const char *summary, struct rank_set *missed)
 {
 	_cleanup_(rank_set_fini) struct rank_set reserved = RANK_SET_INIT;
 
-	if (may_hold_last_copies(c, missed)) {
+	if (health_may_hold_last_copies(c->run, c->pool, &c->loss, missed)) {
 		report(c, HEALTH_POOL_DEGRADED, summary, missed, FIX_KEEP);
 		return;
 	}
@@ -238,10 +220,8 @@ report_missed(const struct pool_check *c, const char *summary, struct rank_set *
 	if (are_no_members(c, missed))
 		report(c, HEALTH_POOL_DEGRADED, summary, missed, fix_for_non_members(c, missed));
 	else if (!rank_set_empty(missed))
-		report(
-		    c, HEALTH_POOL_DEGRADED, summary, missed,
-		    FIX(REINTEGRATE,
-			"once the ranks are joined: dmg pool reintegrate {pool} --ranks {ranks}"));
+		report(c, HEALTH_POOL_DEGRADED, summary, missed,
+		       health_fix_for_excluded(c->pool, false));
 }
 
 static void
@@ -463,35 +443,9 @@ report_unfinished(const struct pool_check *c)
 }
 
 static void
-report_failure(const struct pool_check *c, enum health_check check,
-	       const Health__PoolFailure *failure, const char *what)
+check_restored(const struct pool_check *c)
 {
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
-	time_t                                   time  = (time_t)(failure->time_ms / 1000);
-	char                                     summary[2 * HEALTH_TEXT_SIZE], when[32] = "";
-	struct tm                                utc;
-
-	if (rank_set_parse(&ranks, failure->ranks, NULL) < 0)
-		health_note_error(c->run, -EBADMSG);
-	if (gmtime_r(&time, &utc) != NULL)
-		(void)strftime(when, sizeof(when), "%FT%TZ", &utc);
-	(void)snprintf(summary, sizeof(summary), "%s (noticed at %s)", what, when);
-	report(
-	    c, check, summary, &ranks,
-	    FIX(ACKNOWLEDGE_POOL,
-		"restore or destroy each container for which daos container get-prop {pool} "
-		"CONTAINER --properties status shows UNCLEAN; then dmg pool acknowledge {pool}"));
-}
-
-static void
-check_history(const struct pool_check *c)
-{
-	const Health__PoolHistory *history = c->pool->history;
-	char                       what[HEALTH_TEXT_SIZE];
-
-	if (history == NULL)
-		return;
-	if (history->restored)
+	if (c->pool->history != NULL && c->pool->history->restored)
 		report(c, HEALTH_POOL_UNCHECKED,
 		       "its record was restored or imported, so a rank whose storage was set back "
 		       "to a "
@@ -501,28 +455,6 @@ check_history(const struct pool_check *c)
 					   "\"Storage from an older copy\" in docs/repair.md"),
 			     STEP(ACKNOWLEDGE_POOL, "Only if all ranks have their newest storage: "
 						    "dmg pool acknowledge {pool}")));
-	if (history->exceeded != NULL) {
-		(void)snprintf(
-		    what, sizeof(what),
-		    "%u fault domain%s excluded before a rebuild and the pool tolerates %u, "
-		    "so containers with its rd_fac have lost data",
-		    history->exceeded->domains, history->exceeded->domains == 1 ? " was" : "s were",
-		    history->exceeded->rd_fac);
-		report_failure(c, HEALTH_POOL_RD_FAC_EXCEEDED, history->exceeded, what);
-		return; /* its fix covers the others */
-	}
-	if (history->tolerated != NULL) {
-		(void)snprintf(
-		    what, sizeof(what),
-		    "the pool tolerated the exclusion of these ranks, but a container with an "
-		    "rd_fac below %u, if there is one, has lost data",
-		    history->tolerated->domains);
-		report_failure(c, HEALTH_CONTAINERS_UNCHECKED, history->tolerated, what);
-	}
-	if (history->unseen != NULL)
-		report_failure(c, HEALTH_CONTAINERS_UNCHECKED, history->unseen,
-			       "these ranks left the pool unobserved; unless they were drained, "
-			       "containers may have lost data");
 }
 
 /* Clients find a pool by the label in its record. */
@@ -540,6 +472,72 @@ check_label(const struct pool_check *c)
 	(void)snprintf(fix, sizeof(fix), "list it with its own label: dmg pool import %.36s",
 		       c->pool->uuid);
 	report(c, HEALTH_POOL_LABEL_MISMATCH, summary, NULL, FIX(IMPORT_POOL, fix));
+}
+
+/* Without redundancy an exclusion rebuilds nothing, so waiting for a failed rank is a valid choice. */
+static void
+check_self_heal(const struct pool_check *c)
+{
+	const Health__PoolStatus *status = c->pool->status;
+	bool waits_by_choice = status->has_rd_fac && status->rd_fac == 0 && !status->excludes;
+
+	if (status->self_heal_off && !c->pool->policy_overridden && !waits_by_choice)
+		report(c, HEALTH_SELF_HEAL_DISABLED,
+		       "the pool property self_heal lacks exclude or rebuild, so the pool does not "
+		       "recover from a failed rank by itself",
+		       NULL,
+		       FIX(SET_SELF_HEAL, "dmg pool set-prop {pool} 'self_heal:exclude;rebuild'"));
+	if (status->reintegration == HEALTH__POOL_STATUS__REINTEGRATION__NO_DATA_SYNC)
+		report(
+		    c, HEALTH_SELF_HEAL_DISABLED,
+		    "the pool property reintegration is no_data_sync, so the pool is read-only and "
+		    "never rebuilds",
+		    NULL,
+		    FIX(SET_REINTEGRATION,
+			"once its ranks are back in the pool: dmg pool set-prop {pool} "
+			"reintegration:data_sync; dmg pool rebuild start {pool}"));
+}
+
+static bool
+is_timed_out(const Health__Host *host)
+{
+	return host->contact == HEALTH__HOST__CONTACT__UNREACHABLE &&
+	       host->failure == HEALTH__HOST__FAILURE__TIMED_OUT;
+}
+
+/*
+ * The engine that leads a pool has its server check each new client, and waits for that without a
+ * limit. The pool then answers nobody, so any of its service ranks may be the leader.
+ */
+static void
+check_leader(const struct pool_check *c)
+{
+	_cleanup_(rank_set_fini) struct rank_set hung   = RANK_SET_INIT;
+	const Health__PoolStatus                *status = c->pool->status;
+
+	if (status != NULL && (status->single_copy || !status->has_leader))
+		return;
+	rank_set_foreach(&c->loss.service_down, number)
+	{
+		const Health__Rank *rank = health_find_rank(c->run, (uint32_t)number);
+
+		if (rank != NULL && str_eq(rank->state, "joined") &&
+		    (status == NULL || status->leader == rank->rank) &&
+		    !rank_set_has(&c->run->maintained_ranks, rank->rank) &&
+		    is_timed_out(health_rank_host(c->run, rank)))
+			health_note_error(c->run, rank_set_add(&hung, rank->rank));
+	}
+	if (rank_set_empty(&hung))
+		return;
+	report(c, HEALTH_POOL_UNAVAILABLE,
+	       status != NULL
+		   ? "the server of the pool's leader does not answer; while it hangs, "
+		     "no new client can connect"
+		   : "neither the pool nor the servers of these service ranks answer; while "
+		     "the server of its leader hangs, no new client can connect",
+	       &hung,
+	       FIXES(STEP(INSPECT, "check the hosts {rank_hosts} and their network"),
+		     STEP(RESTART_SERVER, "If only the server hangs, " HEALTH_FIX_RESTART)));
 }
 
 static void
@@ -563,10 +561,12 @@ check_pool(struct pool_check *c)
 		report_unfinished(c);
 		return;
 	}
-	check_history(c);
+	check_restored(c);
+	health_check_closed_containers(c->run, c->pool);
 	check_storage(c);
 	if (!check_service(c))
 		return;
+	check_leader(c);
 	if (status == NULL) {
 		report_silent(c);
 		return;
@@ -575,12 +575,7 @@ check_pool(struct pool_check *c)
 	check_availability(c);
 	check_targets(c);
 	check_rebuild(c);
-	if (status->self_heal_off && !c->pool->policy_overridden)
-		report(c, HEALTH_SELF_HEAL_DISABLED,
-		       "the pool property self_heal lacks exclude or rebuild, so the pool does not "
-		       "recover from a failed rank by itself",
-		       NULL,
-		       FIX(SET_SELF_HEAL, "dmg pool set-prop {pool} 'self_heal:exclude;rebuild'"));
+	check_self_heal(c);
 	for (size_t i = 0; i < status->n_tiers; i++)
 		check_tier(c, status->tiers[i]);
 	if (status->n_tiers == 0 && !cannot_report_space(c))

@@ -46,6 +46,40 @@ pool_map() {
 	[[ $(dmg pool acknowledge "$U1") == *"no failure"* ]]
 }
 
+# on_terminal ANSWER ARGUMENT...
+on_terminal() { script -qec "$(printf '%q ' "$DMG" -o "$H/conf/control.yml" "${@:2}")" /dev/null <<<"$1"; }
+
+@test "on a terminal, a reintegration beyond the pool's rd_fac asks first" {
+	new_host
+	script_engine
+	start_server --auto-format
+	await_ranks 1
+	answer PoolGetProp '{"properties": [{"number": 11, "numval": 0}]}'
+	answer PoolQueryTarget '{"infos": [{"state": "DOWN"}]}'
+	answer PoolQuery '{"total_targets": 1, "total_engines": 1, "disabled_targets": 1, "disabled_ranks": "0", "rebuild": {"degraded": true}}'
+	create "$U1" tank
+	run -1 on_terminal no pool reintegrate tank --ranks 0
+	[[ $output == *"Pool tank has excluded"*"ranks 0 may hold the only copy"*"consent not given"* ]]
+	run -1 on_terminal no system reintegrate --rank-hosts 127.0.0.1
+	[[ $output == *"consent not given"* && -z $(calls PoolReint) ]]
+	on_terminal yes pool reintegrate tank --ranks 0
+	dmg pool reintegrate tank --ranks 0 </dev/null
+	answer PoolGetProp '{"properties": [{"number": 11, "numval": 0}, {"number": 25, "numval": 1}]}'
+	on_terminal no pool reintegrate tank --ranks 0
+	[ "$(calls PoolReint | wc -l)" = 3 ]
+}
+
+@test "an engine that keeps crashing is reported although it runs" {
+	new_system 1
+	for _ in 1 2 3; do
+		run ! health_has ENGINE_CRASHED
+		kill -KILL "$(engine_pids)"
+		wait_until 20 rank_is 0 errored
+		dmg system start --ranks 0 --wait
+	done
+	health_has 'ENGINE_CRASHED (ranks 0'
+}
+
 @test "containers make the yes of ok-to-stop conditional" {
 	new_hosts 2 1
 	each_host script_engine

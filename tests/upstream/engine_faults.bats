@@ -10,14 +10,6 @@ SMALL_BUFFERS=${SMALL_BUFFERS/D_MRECV_BUF=2/D_MRECV_BUF=8 D_MRECV_BUF_COPY=7}
 
 export pool=tank container=box new=copy class=EC_2P1G1 rank=1
 
-# block ANCHOR.N: runs block N below that heading of the page.
-block() {
-	local text
-	text=$(PYTHONPATH=$TOP/tests/docs python3 -Bc 'import blocks, pathlib, sys
-print({b.name: b.text for b in blocks.read_blocks(pathlib.Path(sys.argv[1]))}[sys.argv[2]])' "$TOP/docs/engine-faults.md" "$1") || return
-	eval "$text"
-}
-
 # The pool excludes no rank by itself, however long a restart takes.
 new_pool() {
 	new_site 3 upstream
@@ -58,12 +50,12 @@ new_overwritten_file() {
 	"$BATS_TEST_DIRNAME/dfs_write.py" "$UPSTREAM_BIN/../lib64/libdfs.so" tank box value overwrite "$H/value"
 }
 
-inconsistent_objects() { block check-the-parity.1 | sed -n 's/^inconsistent: //p'; }
+inconsistent_objects() { block engine-faults check-the-parity.1 | sed -n 's/^inconsistent: //p'; }
 is_whole() { dmg_json pool query --health-only tank | jq -e '.response.rebuild | .state == "done" and (.degraded | not)' >/dev/null; }
 
 @test "with synchronous commits, no read is stale after a rank is killed under load" {
 	new_pool
-	[ "$(socket_dir=$H/1/run block check-the-setting.1)" = 1 ]
+	[ "$(socket_dir=$H/1/run block engine-faults check-the-setting.1)" = 1 ]
 	daos container create tank load
 	start_load tank load
 	restart --ranks "$rank"
@@ -86,9 +78,9 @@ is_whole() { dmg_json pool query --health-only tank | jq -e '.response.rebuild |
 	is_intact tank/box
 	[ "$(inconsistent_objects)" = 1 ]
 
-	block repair-by-rebuilding-the-rank.1
+	block engine-faults repair-by-rebuilding-the-rank.1
 	wait_until 120 is_rebuilt tank 1
-	block repair-by-rebuilding-the-rank.2
+	block engine-faults repair-by-rebuilding-the-rank.2
 	wait_until 240 is_whole
 	[ "$(inconsistent_objects)" = 0 ]
 	dmg pool exclude tank --ranks 2
@@ -101,7 +93,7 @@ is_whole() { dmg_json pool query --health-only tank | jq -e '.response.rebuild |
 	await_aggregation
 	[ "$(inconsistent_objects)" = 1 ]
 
-	block repair-by-copying.1
+	block engine-faults repair-by-copying.1
 	[ "$(container=copy inconsistent_objects)" = 0 ]
 	dmg pool exclude tank --ranks 2
 	is_intact tank/copy
@@ -111,20 +103,20 @@ is_whole() { dmg_json pool query --health-only tank | jq -e '.response.rebuild |
 
 @test "the check of redundancy names each container that has less than its pool" {
 	new_pool
-	[ -z "$(block check-the-redundancy-of-containers.1)" ]
+	[ -z "$(block engine-faults check-the-redundancy-of-containers.1)" ]
 	fill tank box "$class" --dir-oclass RP_2G1
 	fill tank single S2 --properties rd_fac:0 --dir-oclass S1
 	daos container create tank by-rank --properties rd_lvl:rank
 	daos container create tank foreign
 	daos container set-owner tank foreign --user nobody@ --group nogroup@
-	diff - <(set +e && block check-the-redundancy-of-containers.1 | LC_ALL=C sort) <<-END
+	diff - <(set +e && block engine-faults check-the-redundancy-of-containers.1 | LC_ALL=C sort) <<-END
 		box: ok
 		by-rank: rd_fac 1, rd_lvl rank
 		foreign: not checked
 		single: rd_fac 0, rd_lvl node
 	END
-	[ "$(container=single block check-the-redundancy-of-containers.2 | xargs)" = 'S1 S2' ]
-	[ "$(block check-the-redundancy-of-containers.2 | xargs)" = 'EC_2P1G1 RP_2G1' ]
+	[ "$(container=single block engine-faults check-the-redundancy-of-containers.2 | xargs)" = 'S1 S2' ]
+	[ "$(block engine-faults check-the-redundancy-of-containers.2 | xargs)" = 'EC_2P1G1 RP_2G1' ]
 
 	# No object can have less redundancy than its container.
 	[[ $(daos filesystem set-attr tank box --dfs-path /new --oclass S1 2>&1) == *'Invalid argument'* ]]

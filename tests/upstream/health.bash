@@ -51,3 +51,11 @@ is_rebuilt() {
 	dmg_json pool query --health-only "$1" 2>/dev/null |
 		jq -e ".response | .disabled_targets == $2 and .rebuild.state == \"done\"" >/dev/null
 }
+
+# block PAGE ANCHOR.N: runs block N below that heading of a page of the manual.
+block() {
+	local text
+	text=$(PYTHONPATH=$TOP/tests/docs python3 -Bc 'import blocks, pathlib, sys
+print({b.name: b.text for b in blocks.read_blocks(pathlib.Path(sys.argv[1]))}[sys.argv[2]])' "$TOP/docs/$1.md" "$2") || return
+	eval "$text"
+}

@@ -227,7 +227,10 @@ dmg_pool_drain(struct cli_call *call, void *args, struct cli_error *e)
 int
 dmg_pool_reintegrate(struct cli_call *call, void *args, struct cli_error *e)
 {
-	return change_ranks(call, args, DAOSCTL_POOL_REINTEGRATE, e);
+	const struct dmg_pool_args *a = args;
+
+	return dmg_confirm_reintegration(call, a->pool.s, (struct daosctl_rank_filter){.ranks = a->ranks}, e)
+		   ?: change_ranks(call, a, DAOSCTL_POOL_REINTEGRATE, e);
 }
 
 /* ---- containers ---- */

@@ -4,9 +4,11 @@
  */
 #include <arpa/inet.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "pool.h"
 #include "common/log.h"
+#include "control/reintegration.h"
 
 /* Ends a command whose request failed. */
 static int
@@ -19,6 +21,23 @@ failed(struct cli_error *e, int r, const struct daosctl_error *error, const char
 }
 
 /* ---- drain and reintegrate ---- */
+
+/* If the check fails, so does the reintegration, which has the better message. */
+int
+dmg_confirm_reintegration(struct cli_call *call, const char *pool,
+			  struct daosctl_rank_filter filter, struct cli_error *e)
+{
+	_cleanup_(strbuf_fini) struct strbuf warning = STRBUF_INIT;
+
+	if (call->json || !isatty(STDIN_FILENO) || !isatty(STDOUT_FILENO))
+		return 0;
+	if (ctl_reintegration_warning(dmg_control(call), pool, filter, &warning) == -ENOMEM)
+		return cli_error_set(e, -ENOMEM, "out of memory");
+	if (str_empty(strbuf_str(&warning)))
+		return 0;
+	cli_print(call, strbuf_str(&warning));
+	return cli_confirm("Are you sure you want to continue?", e);
+}
 
 static void
 write_drain(struct cli_json *j, const void *data)
@@ -62,6 +81,8 @@ drain(struct cli_call *call, const struct dmg_system_args *a, bool reintegrate, 
 
 	if (r == 0 && str_empty(a->ranks) && str_empty(a->rank_hosts))
 		r = cli_error_set(e, -EINVAL, "no ranks or hosts specified");
+	if (r == 0 && reintegrate)
+		r = dmg_confirm_reintegration(call, NULL, dmg_filter(a), e);
 	if (r != 0)
 		return failed(e, r, NULL, what);
 	r = daosctl_system_drain(

@@ -97,6 +97,7 @@ srv_ctl_describe_host(struct srv_ctl *s, srv_host_status_fn fn, void *arg)
 		engines[i].state   = engine_state(s, i);
 		engines[i].cause   = (char *)(uintptr_t)srv_engines_cause(s->engines, i);
 		engines[i].refused = srv_engines_is_refused(s->engines, i);
+		engines[i].crashes = srv_engines_crashes(s->engines, i);
 		engines[i].erased  = engines[i].state == HEALTH__ENGINE__STATE__UNFORMATTED &&
 				    stor_superblock_is_erased(s->storage, i);
 		engine_list[resp.n_engines++] = &engines[i];

@@ -17,6 +17,8 @@
 #include "server/request/join_refusal.h"
 #include "server/request/leader_info.h"
 
+#define CRASH_SERIES_MS (60ULL * 60 * 1000)
+
 /* ---- joining ---- */
 
 /* One join on its way to the management service; an engine has at most one. */
@@ -299,6 +301,21 @@ on_output(struct har_instance *i, bool is_stderr, const char *line, void *arg)
 		log_info("daos_engine:%u %s", har_instance_index(i), line);
 }
 
+uint32_t
+srv_engines_crashes(const struct srv_engines *s, unsigned idx)
+{
+	const struct srv_crash_series *series = &s->crashes[idx];
+
+	return loop_now_ms(s->host->loop) - series->last_ms < CRASH_SERIES_MS ? series->count : 0;
+}
+
+static void
+count_crash(struct srv_engines *s, unsigned idx)
+{
+	s->crashes[idx] = (struct srv_crash_series){.count   = srv_engines_crashes(s, idx) + 1,
+						    .last_ms = loop_now_ms(s->host->loop)};
+}
+
 static void
 on_engine_exit(struct har_instance *i, const struct har_exit *x, void *arg)
 {
@@ -318,8 +335,10 @@ on_engine_exit(struct har_instance *i, const struct har_exit *x, void *arg)
 	if (x->expected || s->host->stopping)
 		return;
 	(void)snprintf(error, sizeof(error), "%.512s exited: %s", x->binary, x->status);
-	if (x->was_ready) /* otherwise on_start_failed() has recorded the cause */
+	if (x->was_ready) { /* otherwise on_start_failed() has recorded the cause */
 		srv_cause_set(&s->causes[har_instance_index(i)], error);
+		count_crash(s, har_instance_index(i));
+	}
 	publish_died(s, i, &e);
 }
 

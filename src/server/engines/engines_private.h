@@ -22,6 +22,11 @@ struct srv_restart {
 	struct loop_timer  *timer; /* of a restart that waits */
 };
 
+struct srv_crash_series {
+	uint32_t count;
+	uint64_t last_ms;
+};
+
 struct srv_engines {
 	/* Borrowed. */
 	struct loop             *loop;
@@ -31,16 +36,17 @@ struct srv_engines {
 	struct sec_tls          *tls;
 	struct srv_events       *events;
 
-	struct har_harness    *harness;
-	struct srv_join_sent  *joins_sent[HAR_INSTANCES_MAX];
-	struct srv_restart     restarts[HAR_INSTANCES_MAX];
-	struct srv_cause       causes[HAR_INSTANCES_MAX];
-	struct srv_subscribers on_ready;
-	srv_storage_cb         on_storage;
-	void                  *storage_arg;
-	bool                   refused[HAR_INSTANCES_MAX];
-	srv_join_cb            on_join;
-	void                  *join_arg;
+	struct har_harness     *harness;
+	struct srv_join_sent   *joins_sent[HAR_INSTANCES_MAX];
+	struct srv_restart      restarts[HAR_INSTANCES_MAX];
+	struct srv_cause        causes[HAR_INSTANCES_MAX];
+	struct srv_crash_series crashes[HAR_INSTANCES_MAX];
+	struct srv_subscribers  on_ready;
+	srv_storage_cb          on_storage;
+	void                   *storage_arg;
+	bool                    refused[HAR_INSTANCES_MAX];
+	srv_join_cb             on_join;
+	void                   *join_arg;
 
 	STAILQ_HEAD(, srv_validation) validations; /* credentials that wait for a worker */
 	unsigned n_verifying;

@@ -9,6 +9,7 @@
 
 #include "alloc_fault.h"
 #include "common/str.h"
+#include "health/closed_containers.h"
 #include "health/planned.h"
 
 #define HOSTS   40
@@ -640,6 +641,148 @@ the_last_copies_are_not_reintegrated(void **state)
 	assert_false(advises("dmg pool reintegrate"));
 	history.exceeded = NULL;
 	assert_true(advises("dmg pool reintegrate"));
+}
+
+static bool
+first_action_is(size_t line, const char *action)
+{
+	return str_starts(report.problems.v[line].advice, action);
+}
+
+static void
+closed_containers_are_reopened_before_any_reintegration(void **state)
+{
+	Health__PoolHistory history = HEALTH__POOL_HISTORY__INIT;
+	Health__PoolFailure failure = HEALTH__POOL_FAILURE__INIT;
+
+	exclude_last_host();
+	assert_string_equal(problems(), "POOL_DEGRADED");
+	assert_string_equal(report.problems.v[0].advice,
+			    "reopen-containers\t\t14-15\ttank\nreintegrate\t\t14-15\ttank\n");
+	failure.ranks     = TEXT("14-15");
+	history.tolerated = &failure;
+	s.pool.history    = &history;
+	assert_string_equal(problems(), "POOL_DEGRADED CONTAINERS_UNCHECKED");
+	assert_true(first_action_is(1, "reopen-containers"));
+
+	history.exceeded = &failure;
+	assert_string_equal(problems(), "POOL_RD_FAC_EXCEEDED POOL_DEGRADED");
+	assert_true(first_action_is(0, "reopen-containers") &&
+		    first_action_is(1, "reopen-containers"));
+	assert_non_null(strstr(report.problems.v[0].summary, "closed"));
+	assert_null(strstr(report.problems.v[0].summary, "lost"));
+	assert_true(advises("status:healthy alone returns wrong bytes"));
+
+	s.status.disabled_ranks   = TEXT("");
+	s.status.disabled_targets = 0;
+	assert_string_equal(problems(), "POOL_RD_FAC_EXCEEDED");
+	assert_false(first_action_is(0, "reopen-containers"));
+}
+
+static bool
+would_erase(const char *pool, const char *ranks_text)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	_cleanup_(strbuf_fini) struct strbuf     why   = STRBUF_INIT;
+
+	assert_int_equal(rank_set_parse(&ranks, ranks_text, NULL), 0);
+	assert_int_equal(health_reintegration_losses(&s.facts, pool, &ranks, &why), 0);
+	return why.len > 0;
+}
+
+static void
+only_a_reintegration_beyond_the_redundancy_is_questioned(void **state)
+{
+	Health__PoolHistory history  = HEALTH__POOL_HISTORY__INIT;
+	Health__PoolFailure exceeded = HEALTH__POOL_FAILURE__INIT;
+
+	exclude_last_host();
+	s.status.degraded = true;
+	assert_false(would_erase(NULL, "14"));
+	s.status.rd_fac = 0;
+	assert_true(would_erase(NULL, "14"));
+	s.status.degraded = false;
+	exceeded.ranks = history.excluded_ranks = TEXT("14-15");
+	history.exceeded                        = &exceeded;
+	s.pool.history                          = &history;
+	assert_true(would_erase("tank", "14"));
+	assert_false(would_erase("pond", "14"));
+	assert_false(would_erase("tank", "13"));
+	s.status.reintegration = HEALTH__POOL_STATUS__REINTEGRATION__NO_DATA_SYNC;
+	assert_false(would_erase("tank", "14"));
+	s.pool.status = NULL;
+	assert_true(would_erase("tank", "14"));
+}
+
+static void
+a_pool_without_redundancy_may_wait_for_failed_ranks(void **state)
+{
+	s.status.self_heal_off = true;
+	assert_string_equal(problems(), "SELF_HEAL_DISABLED");
+	s.status.rd_fac = 0;
+	assert_string_equal(problems(), "");
+	s.status.excludes = true; /* and never rebuilds */
+	assert_string_equal(problems(), "SELF_HEAL_DISABLED");
+}
+
+static void
+a_pool_that_moves_no_data_can_only_be_held(void **state)
+{
+	s.status.reintegration = HEALTH__POOL_STATUS__REINTEGRATION__NO_DATA_SYNC;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DRAIN), "STOP_POOL_DRAIN(-)");
+	assert_string_equal(report.problems.v[0].fix,
+			    "first: dmg pool set-prop tank reintegration:data_sync");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_REMOVAL), "STOP_POOL_DRAIN(-)");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DEGRADE), "STOP_POOL_DEGRADE(-)");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD), "");
+	assert_string_equal(verdict(HOST(20), HEALTH_FOR_DRAIN), "");
+	assert_string_equal(problems(), "SELF_HEAL_DISABLED");
+	assert_int_equal(progress_of("14", HEALTH_GOAL_WHOLE, ""), HEALTH_REACHED);
+	reserve(7, "14-15")->phase     = ADMIN__RESERVATION__PHASE__ENDING;
+	s.facts.reservations[0]->state = ADMIN__RESERVATION__STATE__REINTEGRATING;
+	assert_int_equal(
+	    progress_of("14", HEALTH_GOAL_WHOLE,
+			"pool tank moves no data, because of reintegration:no_data_sync"),
+	    HEALTH_BLOCKED);
+}
+
+static void
+ranks_do_not_return_to_an_incremental_pool(void **state)
+{
+	s.status.reintegration = HEALTH__POOL_STATUS__REINTEGRATION__INCREMENTAL;
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DRAIN), "STOP_POOL_DRAIN(-)");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_DEGRADE), "STOP_POOL_DEGRADE(-)");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_REMOVAL), "");
+	assert_string_equal(verdict(HOST(7), HEALTH_FOR_HOLD), "");
+	assert_string_equal(problems(), "");
+}
+
+static void
+a_hung_server_beside_a_pools_leader_is_an_error(void **state)
+{
+	kill_host(4);
+	s.status.has_leader = true;
+	s.status.leader     = 8;
+	assert_null(strstr(problems(), "POOL_UNAVAILABLE"));
+	s.hosts[4].failure = HEALTH__HOST__FAILURE__TIMED_OUT;
+	assert_true(str_starts(problems(), "POOL_UNAVAILABLE"));
+	assert_string_equal(report.problems.v[0].ranks, "8");
+	s.status.leader = 6;
+	assert_null(strstr(problems(), "POOL_UNAVAILABLE"));
+	s.pool.status = NULL;
+	assert_true(str_starts(problems(), "POOL_UNAVAILABLE"));
+	reserve(4, "8-9");
+	assert_null(strstr(problems(), "POOL_UNAVAILABLE"));
+}
+
+static void
+repeated_crashes_of_an_engine_are_a_warning(void **state)
+{
+	s.engines[7].crashes = 2;
+	assert_string_equal(problems(), "");
+	s.engines[7].crashes = 3;
+	assert_string_equal(problems(), "ENGINE_CRASHED");
+	assert_string_equal(report.problems.v[0].ranks, "7");
 }
 
 static void
@@ -1640,6 +1783,13 @@ main(void)
 	    CASE(a_rank_without_its_shard_counts_as_down),
 	    CASE(a_service_replica_that_does_not_exist_counts_as_down),
 	    CASE(the_last_copies_are_not_reintegrated),
+	    CASE(closed_containers_are_reopened_before_any_reintegration),
+	    CASE(only_a_reintegration_beyond_the_redundancy_is_questioned),
+	    CASE(a_pool_without_redundancy_may_wait_for_failed_ranks),
+	    CASE(a_pool_that_moves_no_data_can_only_be_held),
+	    CASE(ranks_do_not_return_to_an_incremental_pool),
+	    CASE(a_hung_server_beside_a_pools_leader_is_an_error),
+	    CASE(repeated_crashes_of_an_engine_are_a_warning),
 	    CASE(health_does_not_advise_undoing_a_maintenance),
 	    CASE(full_replicas_are_reported_instead_of_the_network),
 	    CASE(failed_backups_of_replicas_are_folded),

@@ -1,0 +1,187 @@
+/*
+ * Upstream's engine closes a container that has lost more fault domains than its rd_fac. The data is
+ * still on the excluded ranks, until an ordinary reintegration erases them.
+ */
+#include "health/closed_containers.h"
+
+#include <stdio.h>
+#include <time.h>
+
+#include "common/escape.h"
+#include "health/health_private.h"
+
+#define ACKNOWLEDGE   "dmg pool acknowledge {pool}"
+#define SHOWS_UNCLEAN "daos container get-prop {pool} CONTAINER --properties status shows UNCLEAN"
+#define RESTORE_OR_DESTROY                                                                         \
+	"restore or destroy each container for which " SHOWS_UNCLEAN "; then " ACKNOWLEDGE
+#define FLAG_ALONE "Setting status:healthy alone returns wrong bytes"
+#define STEP_REOPEN_IF_CLOSED                                                                      \
+	STEP(REOPEN_CONTAINERS, "if " SHOWS_UNCLEAN " for a container, these ranks may hold its "  \
+				"only copy: " HEALTH_FOLLOW_REOPEN)
+
+bool
+health_exceeds_redundancy(const Health__Pool *pool, const struct health_pool_loss *loss)
+{
+	const Health__PoolStatus *status = pool->status;
+
+	return status != NULL && !status->single_copy && status->has_rd_fac &&
+	       loss->failed_domains > loss->tolerated_domains;
+}
+
+/* The end of the rebuild does not show that the data was found, so the history counts too. */
+bool
+health_may_hold_last_copies(struct health_run *run, const Health__Pool *pool,
+			    const struct health_pool_loss *loss, const struct rank_set *ranks)
+{
+	const Health__PoolHistory *history = pool->history;
+
+	return (health_exceeds_redundancy(pool, loss) && !rank_set_empty(&loss->unrebuilt)) ||
+	       (history != NULL && history->exceeded != NULL &&
+		health_ranks_overlap(run, history->exceeded->ranks, ranks));
+}
+
+/* The servers cannot see whether a container has less redundancy than its pool. */
+struct health_fix
+health_fix_for_excluded(const Health__Pool *pool, bool hold_last_copies)
+{
+	if (hold_last_copies)
+		return FIX(REOPEN_CONTAINERS,
+			   "an ordinary reintegration erases these ranks, which may hold the only "
+			   "copy of some data: " HEALTH_FOLLOW_REOPEN);
+	if (pool->status->single_copy)
+		return FIX(
+		    REINTEGRATE,
+		    "once the ranks are joined: dmg pool reintegrate {pool} --ranks {ranks}");
+	return FIXES(STEP_REOPEN_IF_CLOSED,
+		     STEP(REINTEGRATE, "Otherwise, once the ranks are joined: dmg pool reintegrate "
+				       "{pool} --ranks {ranks}"));
+}
+
+/* ---- the failures in a pool's history ---- */
+
+static const char *
+excluded_ranks(const Health__Pool *pool)
+{
+	if (pool->status != NULL)
+		return pool->status->disabled_ranks;
+	return pool->history != NULL ? pool->history->excluded_ranks : "";
+}
+
+/* Whether ranks that are back have kept their data is not known. */
+static struct health_fix
+fix_for_failure(enum health_check check, bool still_excluded)
+{
+	if (!still_excluded)
+		return FIXES(
+		    STEP(INSPECT, "if the ranks came back by \"Reopen closed containers\" in "
+				  "docs/repair.md, finish that procedure"),
+		    STEP(ACKNOWLEDGE_POOL, "An ordinary reintegration has erased them: in that "
+					   "case " RESTORE_OR_DESTROY ". " FLAG_ALONE));
+	if (check == HEALTH_POOL_RD_FAC_EXCEEDED)
+		return FIXES(
+		    STEP(REOPEN_CONTAINERS,
+			 "these ranks may hold the only copy, and an ordinary reintegration "
+			 "erases it: " HEALTH_FOLLOW_REOPEN ". " FLAG_ALONE),
+		    STEP(ACKNOWLEDGE_POOL,
+			 "Only if their storage is gone for good, " RESTORE_OR_DESTROY));
+	return FIXES(STEP_REOPEN_IF_CLOSED, STEP(ACKNOWLEDGE_POOL, "Otherwise: " ACKNOWLEDGE));
+}
+
+static void
+report_failure(struct health_run *run, const Health__Pool *pool, enum health_check check,
+	       const Health__PoolFailure *failure, const char *what)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	time_t                                   time  = (time_t)(failure->time_ms / 1000);
+	char                                     summary[2 * HEALTH_TEXT_SIZE], when[32] = "";
+	struct tm                                utc;
+	bool                                     still_excluded;
+
+	if (rank_set_parse(&ranks, failure->ranks, NULL) < 0)
+		health_note_error(run, -EBADMSG);
+	if (gmtime_r(&time, &utc) != NULL)
+		(void)strftime(when, sizeof(when), "%FT%TZ", &utc);
+	(void)snprintf(summary, sizeof(summary), "%s (noticed at %s)", what, when);
+	still_excluded = health_ranks_overlap(run, excluded_ranks(pool), &ranks);
+	health_add(run, check,
+		   (struct health_finding){.summary = summary,
+					   .fix     = fix_for_failure(check, still_excluded),
+					   .ranks   = &ranks,
+					   .pool    = pool});
+}
+
+void
+health_check_closed_containers(struct health_run *run, const Health__Pool *pool)
+{
+	const Health__PoolHistory *history = pool->history;
+	char                       what[HEALTH_TEXT_SIZE];
+
+	if (history == NULL)
+		return;
+	if (history->exceeded != NULL) {
+		(void)snprintf(
+		    what, sizeof(what),
+		    "%u fault domain%s excluded before a rebuild and the pool tolerates %u, "
+		    "so containers with its rd_fac were closed",
+		    history->exceeded->domains, history->exceeded->domains == 1 ? " was" : "s were",
+		    history->exceeded->rd_fac);
+		report_failure(run, pool, HEALTH_POOL_RD_FAC_EXCEEDED, history->exceeded, what);
+		return; /* its fix covers the others */
+	}
+	if (history->tolerated != NULL) {
+		(void)snprintf(
+		    what, sizeof(what),
+		    "the pool tolerated the exclusion of these ranks, but a container with an "
+		    "rd_fac below %u, if there is one, was closed",
+		    history->tolerated->domains);
+		report_failure(run, pool, HEALTH_CONTAINERS_UNCHECKED, history->tolerated, what);
+	}
+	if (history->unseen != NULL)
+		report_failure(run, pool, HEALTH_CONTAINERS_UNCHECKED, history->unseen,
+			       "these ranks left the pool unobserved; unless they were drained, "
+			       "containers may be closed");
+}
+
+/* ---- before a reintegration ---- */
+
+static void
+add_loss(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
+	 struct strbuf *why)
+{
+	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss     = {0};
+	_cleanup_(rank_set_fini) struct rank_set                 excluded = RANK_SET_INIT;
+	_cleanup_(freep) char                                   *text     = NULL;
+
+	if (pool->status != NULL &&
+	    pool->status->reintegration == HEALTH__POOL_STATUS__REINTEGRATION__NO_DATA_SYNC)
+		return;
+	health_pool_loss_init(&loss, run, pool, NULL);
+	health_note_error(run, health_ranks_among(excluded_ranks(pool), ranks, &excluded));
+	if (rank_set_empty(&excluded) || !health_may_hold_last_copies(run, pool, &loss, &excluded))
+		return;
+	text = rank_set_text(&excluded);
+	if (text == NULL)
+		health_note_error(run, -ENOMEM);
+	else
+		escape_addf(why,
+			    "Pool %s has excluded more than its rd_fac allows: ranks %s may hold "
+			    "the only copy of some data.\n",
+			    health_pool_name(pool), text);
+}
+
+int
+health_reintegration_losses(const Health__SystemFacts *facts, const char *pool,
+			    const struct rank_set *ranks, struct strbuf *why)
+{
+	_cleanup_(health_report_fini) struct health_report unused = {0};
+	struct health_run                                  run;
+	int                                                r = health_run_init(&run, facts);
+
+	if (r < 0)
+		return r;
+	for (size_t i = 0; i < facts->n_pools; i++)
+		if (pool == NULL || str_eq(pool, facts->pools[i]->label) ||
+		    str_eq(pool, facts->pools[i]->uuid))
+			add_loss(&run, facts->pools[i], ranks, why);
+	return health_run_finish(&run, &unused);
+}

@@ -1,0 +1,53 @@
+#!/usr/bin/env bats
+# The procedures of docs/repair.md for containers that an exclusion closes, with upstream's engine.
+bats_require_minimum_version 1.5.0
+# shellcheck source=health.bash
+. "$BATS_TEST_DIRNAME/health.bash"
+
+export pool=tank
+
+start_pool() {
+	new_site "$1" upstream
+	each_host config_set "s/^mgmt_svc_replicas:.*/mgmt_svc_replicas: ['$(address 1)']/"
+	write_control "'$(address 1)'"
+	sed -i "s/^access_points:.*/access_points: ['$(address 1)']/" "$H/conf/agent.yml"
+	start_site ours
+	start_agent
+	dmg pool create --scm-size 256M -P "$2" tank
+}
+
+@test "containers that two exclusions have closed get all their data back" {
+	start_pool 5 rd_fac:1
+	fill tank mirrored RP_2GX
+	fill tank coded EC_2P1GX --dir-oclass RP_2G1
+	fill tank bare SX --properties rd_fac:0 --dir-oclass S1
+	fill tank open RP_3G1 --properties rd_fac:2 --dir-oclass RP_3G1
+	export ranks=3-4
+	dmg pool exclude tank --ranks "$ranks"
+	wait_until 240 is_rebuilt tank 2
+	expect 'POOL_RD_FAC_EXCEEDED.*were closed.*Reopen closed containers' health
+	for container in mirrored coded bare; do is_damaged "tank/$container"; done
+
+	container=open new=copy block repair reopen-closed-containers.1
+	block repair reopen-closed-containers.2
+	wait_until 240 is_rebuilt tank 0
+	for container in mirrored coded bare; do
+		block repair reopen-closed-containers.3
+		is_intact "tank/$container"
+	done
+	is_intact tank/copy
+	expect '^OK$' health
+}
+
+@test "a pool without redundancy can wait for a failed rank" {
+	start_pool 3 rd_fac:0,svc_rf:1
+	fill tank bare SX
+	block repair pools-without-redundancy.1
+	expect '^OK$' health
+	rank=$(rank_of 3)
+	kill -KILL "$(on 3 engine_pids)"
+	wait_until 120 grep -qs "swim_rank_dead.*rank: \[$rank\]" "$H"/*/log/server.out
+	dmg system start --ranks "$rank" --wait
+	is_intact tank/bare
+	expect '^OK$' health
+}
