@@ -1,34 +1,20 @@
-/*
- * What a join means for absent ranks: a rank at a new fabric URI first leaves
- * the group map, and a rank whose engine has joined under another number is excluded.
- */
+/* Admits joins, and stores the exclusions that join_rules.h decides. */
 #include <stdio.h>
 
-#include "common/crc.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "harness/embedded.h"
 #include "harness/harness.h"
 #include "server/availability/availability_private.h"
+#include "server/availability/join_rules.h"
 #include "server/group/group.h"
 #include "server/request/join_refusal.h"
 
 /* An engine passes a map on only after the previous one, which may wait for the absent rank. */
 #define SPREAD_MAX_MS 300000
-#define HOST_HASHES   16384
+#define REASON_SIZE   64
 
 /* ---- a new fabric URI ---- */
-
-static bool
-others_run(const struct sys_db *db, const struct sys_member *moved)
-{
-	struct sys_members members = sys_db_members(db);
-
-	for (size_t i = 0; i < members.n; i++)
-		if (members.v[i] != moved && members.v[i]->state == SYS_MEMBER_JOINED)
-			return true;
-	return false;
-}
 
 static void
 on_stored(int err, const struct fault *f, void *arg)
@@ -91,27 +77,18 @@ map_has_spread(struct srv_availability *s, uint64_t since_ms)
 	return false;
 }
 
-/*
- * Upstream's engine reads the URI of a rank only when a group map adds that rank. Running engines
- * would probe a moved rank at its old URI and declare it dead, so they first get a map without it.
- */
 static int
 await_removal(struct srv_availability *s, const struct sys_member *m, const char *uri)
 {
-	struct har_instance *engine  = har_harness_get(s->deps.harness, 0);
-	uint64_t             left_ms = m->last_update_ns / 1000000;
-	char                 provider[128];
+	struct har_instance    *engine  = har_harness_get(s->deps.harness, 0);
+	struct sys_members      members = sys_db_members(srv_db_get(s->deps.database));
+	uint64_t                left_ms = m->last_update_ns / 1000000;
+	enum avail_move_verdict verdict = avail_judge_move(&members, m, uri);
 
-	/* A request with another provider is refused in its batch. */
-	if (str_empty(m->uri) || str_eq(m->uri, uri) ||
-	    sys_uri_provider(uri, provider, sizeof(provider)) < 0 ||
-	    strncmp(m->uri, uri, strlen(provider) + 1) != 0)
-		return 0;
-	if (srv_group_update_paused(s->deps.group) ||
-	    !others_run(srv_db_get(s->deps.database), m) ||
+	if (verdict == AVAIL_MOVE_ADMIT || srv_group_update_paused(s->deps.group) ||
 	    (engine != NULL && har_embedded_owns_storage(engine)))
 		return 0;
-	if (m->state != SYS_MEMBER_EXCLUDED)
+	if (verdict == AVAIL_MOVE_EXCLUDE)
 		return exclude(s, m, uri);
 	/* The difference is huge for a time in the future. */
 	return loop_wall_ms(s->loop) - left_ms < SPREAD_MAX_MS && !map_has_spread(s, left_ms)
@@ -165,22 +142,6 @@ srv_admit_join(const Mgmt__JoinReq *req, const char *addr, struct fault *f, void
 
 /* ---- superseded ranks ---- */
 
-/* A member that has just got its rank. */
-struct successor {
-	const struct sys_member *member;
-	char                     reason[64];
-};
-
-static int
-by_address(const void *a, const void *b)
-{
-	const struct sys_member *x = ((const struct successor *)a)->member;
-	const struct sys_member *y = ((const struct successor *)b)->member;
-	int                      r = strcmp(x->uri, y->uri);
-
-	return r != 0 ? r : strcmp(x->addr, y->addr);
-}
-
 static void
 stored(int err, const struct fault *f, void *arg)
 {
@@ -193,100 +154,42 @@ stored(int err, const struct fault *f, void *arg)
 		srv_group_update(s->deps.group, false);
 }
 
-/* Of several at one address, the one with the highest rank joined last. */
-static size_t
-keep_newest(struct successor *v, size_t n)
-{
-	size_t kept = 0;
-
-	for (size_t i = 0; i < n; i++) {
-		if (kept == 0 || by_address(&v[kept - 1], &v[i]) != 0)
-			v[kept++] = v[i];
-		else if (v[i].member->rank > v[kept - 1].member->rank)
-			v[kept - 1] = v[i];
-	}
-	return kept;
-}
-
-/* Returns how many there are. ret has room for n and is sorted by address. */
-static size_t
-find_successors(const struct sys_db *db, const struct sys_join_outcome *outcomes, size_t n,
-		struct successor *ret)
-{
-	size_t found = 0;
-
-	for (size_t i = 0; i < n; i++) {
-		const struct sys_join_outcome *o = &outcomes[i];
-		struct successor              *x = &ret[found];
-
-		if (o->result == SYS_JOIN_REFUSED || o->result == SYS_JOIN_REJOINED)
-			continue;
-		x->member = sys_db_member(db, o->rank);
-		(void)snprintf(x->reason, sizeof(x->reason),
-			       "its engine was formatted and is now rank %u", o->rank);
-		found += x->member != NULL;
-	}
-	qsort(ret, found, sizeof(*ret), by_address);
-	return keep_newest(ret, found);
-}
-
-static size_t
-host_hash(const struct sys_member *m)
-{
-	return crc32c(0, m->addr, strlen(m->addr)) % HOST_HASHES;
-}
-
-/* One pass over the members serves the whole batch. */
 static int
-exclude_predecessors(struct srv_availability *s, struct sys_db *db,
-		     const struct successor *successors, size_t n)
+store_superseded(struct srv_availability *s, struct sys_db *db,
+		 const struct avail_superseded_list *found)
 {
-	struct sys_members members       = sys_db_members(db);
-	VEC(struct sys_rank_result) rows = {0};
-	bool may_match[HOST_HASHES]      = {0};
-	int  r                           = 0;
+	_cleanup_(freep) struct sys_rank_result *rows = calloc(found->list.n, sizeof(*rows));
+	_cleanup_(freep) char(*reasons)[REASON_SIZE]  = calloc(found->list.n, REASON_SIZE);
 
-	for (size_t i = 0; i < n; i++)
-		may_match[host_hash(successors[i].member)] = true;
-	for (size_t i = 0; r == 0 && n > 0 && i < members.n; i++) {
-		const struct sys_member *m   = members.v[i];
-		struct sys_rank_result   row = {.rank = m->rank, .state = SYS_MEMBER_EXCLUDED};
-		struct successor         key;
-		const struct successor  *x;
-
-		if (!may_match[host_hash(m)])
-			continue;
-		key.member = m;
-		x          = bsearch(&key, successors, n, sizeof(*successors), by_address);
-		if (x == NULL || x->member == m || (m->state & SYS_MEMBERS_EXCLUDED) != 0)
-			continue;
-		row.msg = x->reason;
-		log_notice("excluding rank %u: %s", m->rank, row.msg);
-		r = vec_push(&rows, row);
+	if (rows == NULL || reasons == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < found->list.n; i++) {
+		(void)snprintf(reasons[i], REASON_SIZE,
+			       "its engine was formatted and is now rank %u",
+			       found->list.v[i].successor);
+		rows[i] = (struct sys_rank_result){
+		    .rank = found->list.v[i].rank, .state = SYS_MEMBER_EXCLUDED, .msg = reasons[i]};
+		log_notice("excluding rank %u: %s", rows[i].rank, rows[i].msg);
 	}
-	if (r == 0 && rows.n > 0)
-		r = sys_db_update_members(db, rows.v, rows.n, false, stored, s);
-	vec_fini(&rows);
-	return r;
+	return sys_db_update_members(db, rows, found->list.n, false, stored, s);
 }
 
-/*
- * Two engines cannot listen on one fabric URI, so the earlier one no longer runs. The engines would
- * never declare it dead, because the new one answers their probes.
- */
 void
 srv_exclude_superseded(const struct sys_join_outcome *outcomes, size_t n, void *arg)
 {
-	struct srv_availability           *s          = arg;
-	_cleanup_(freep) struct successor *successors = calloc(n + 1, sizeof(*successors));
-	struct sys_db                     *db         = srv_db_get(s->deps.database);
-	int                                r          = -ENOMEM;
+	struct srv_availability     *s     = arg;
+	struct sys_db               *db    = srv_db_get(s->deps.database);
+	struct avail_superseded_list found = {0};
+	struct sys_members           members;
+	int                          r;
 
 	if (db == NULL)
 		return;
-	if (successors != NULL)
-		r = exclude_predecessors(s, db, successors,
-					 find_successors(db, outcomes, n, successors));
+	members = sys_db_members(db);
+	r       = avail_find_superseded(&members, outcomes, n, &found);
+	if (r == 0 && found.list.n > 0)
+		r = store_superseded(s, db, &found);
+	vec_fini(&found.list);
 	if (r < 0)
 		stored(r, NULL, s);
 }

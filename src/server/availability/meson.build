@@ -5,6 +5,7 @@ room_sources = files(
   'exclusion.c',
   'failures.c',
   'host_requests.c',
+  'join_rules.c',
   'joins.c',
   'leaving.c',
   'machine.c',
