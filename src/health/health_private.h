@@ -191,6 +191,9 @@ unsigned health_tier_used_percent(const Health__PoolStatus *status, const Health
 /* For the answers about planned work: a reserved host may go down at any time. */
 void health_assume_reserved_down(struct health_run *run);
 void health_check_reservations(struct health_run *run);
+/* The ranks that the leader makes the pool wait for. */
+void health_check_awaited(struct health_run *run, const Health__Pool *pool,
+			  const struct health_pool_loss *loss);
 /* For a host that has lost the storage of a rank. Returns `usual` unless it is in maintenance. */
 struct health_fix health_lost_storage_fix(const struct health_run *run, const Health__Host *host,
 					  struct health_fix usual);

@@ -564,6 +564,7 @@ check_pool(struct pool_check *c)
 	check_restored(c);
 	health_check_closed_containers(c->run, c->pool);
 	check_storage(c);
+	health_check_awaited(c->run, c->pool, &c->loss);
 	if (!check_service(c))
 		return;
 	check_leader(c);

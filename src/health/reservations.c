@@ -215,21 +215,18 @@ check_stall(struct health_run *run, const Admin__Reservation *r)
 }
 
 /*
- * Reports the reservation's ranks that do not run. No boot or start brings back a rank that its host
+ * Reports those of the ranks that do not run. No boot or start brings back a rank that its host
  * has no engine for. Without a fix of its own, such a rank is left to RANK_NOT_JOINED.
  */
 static void
-report_absent(struct health_run *run, const Admin__Reservation *r, enum health_check check,
+report_absent(struct health_run *run, const struct rank_set *ranks, enum health_check check,
 	      const char *summary, struct health_fix fix, const struct health_fix *without_engine)
 {
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
-
-	health_note_error(run, rank_set_parse(&ranks, r->ranks, NULL) < 0 ? -EBADMSG : 0);
 	for (size_t i = 0; i < run->facts->n_ranks; i++) {
 		const Health__Rank      *rank = run->facts->ranks[i];
 		const struct health_fix *own;
 
-		if (!rank_set_has(&ranks, rank->rank) || str_eq(rank->state, "adminexcluded") ||
+		if (!rank_set_has(ranks, rank->rank) || str_eq(rank->state, "adminexcluded") ||
 		    health_rank_is_up(run, rank))
 			continue;
 		own = health_rank_lacks_engine(run, rank) ? without_engine : &fix;
@@ -242,6 +239,12 @@ report_absent(struct health_run *run, const Admin__Reservation *r, enum health_c
 	}
 }
 
+static void
+parse_ranks(struct health_run *run, const char *text, struct rank_set *ret)
+{
+	health_note_error(run, rank_set_parse(ret, text, NULL) < 0 ? -EBADMSG : 0);
+}
+
 /*
  * Nothing is late until the first rank is back: the system is simply stopped. The pools cannot be
  * asked yet, so nobody knows which of the ranks hold last copies.
@@ -249,13 +252,15 @@ report_absent(struct health_run *run, const Admin__Reservation *r, enum health_c
 static void
 check_power_on(struct health_run *run, const Admin__Reservation *r, const char *end)
 {
-	char summary[HEALTH_TEXT_SIZE];
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+	char                                     summary[HEALTH_TEXT_SIZE];
 
+	parse_ranks(run, r->ranks, &ranks);
 	(void)snprintf(summary, sizeof(summary),
 		       "not back since no rank was running; no pool excludes a rank until %s", end);
 	if (r->end_ms != 0)
 		report_absent(
-		    run, r, HEALTH_POWER_ON_WAIT, summary,
+		    run, &ranks, HEALTH_POWER_ON_WAIT, summary,
 		    FIXES(STEP(START_SERVER, "boot the hosts"),
 			  STEP(START_RANKS, "or: dmg system start --ranks {ranks}. When the wait "
 					    "ends, the pools that tolerate it give the ranks up")),
@@ -263,18 +268,61 @@ check_power_on(struct health_run *run, const Admin__Reservation *r, const char *
 }
 
 static void
-check_overdue(struct health_run *run, const Admin__Reservation *r)
+report_awaited(struct health_run *run, const struct rank_set *ranks)
 {
 	const struct health_step give_up =
 	    STEP(EXCLUDE_RANKS, "Only if their storage is gone for good, and losing that "
 				"data: dmg system exclude --ranks {ranks}");
 
-	report_absent(run, r, HEALTH_RANK_AWAITED,
-		      "the reservation has expired, and pools that would lose data without these "
-		      "ranks wait for them",
+	report_absent(run, ranks, HEALTH_RANK_AWAITED,
+		      "pools that would lose data without these ranks wait for them, and go on by "
+		      "themselves when they return",
 		      FIXES(STEP(START_SERVER, "boot the hosts"),
 			    STEP(START_RANKS, "or: dmg system start --ranks {ranks}"), give_up),
 		      &FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT), give_up));
+}
+
+static void
+check_overdue(struct health_run *run, const Admin__Reservation *r)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+	parse_ranks(run, r->ranks, &ranks);
+	report_awaited(run, &ranks);
+}
+
+/* A pool that does not answer may use any rank that it was not seen to exclude. */
+static void
+find_missing(struct health_run *run, const Health__Pool *pool, struct rank_set *ret)
+{
+	_cleanup_(rank_set_fini) struct rank_set excluded = RANK_SET_INIT;
+
+	if (pool->history != NULL)
+		parse_ranks(run, pool->history->excluded_ranks, &excluded);
+	for (size_t i = 0; i < run->facts->n_ranks; i++) {
+		const Health__Rank *rank = run->facts->ranks[i];
+
+		if (!health_rank_is_up(run, rank) && !rank_set_has(&excluded, rank->rank))
+			health_note_error(run, rank_set_add(ret, rank->rank));
+	}
+}
+
+/* A pool that is held for a maintenance waits for its end, and the maintenance has its own line. */
+void
+health_check_awaited(struct health_run *run, const Health__Pool *pool,
+		     const struct health_pool_loss *loss)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT, held = RANK_SET_INIT;
+
+	if (!pool->policy_overridden || (pool->status != NULL && pool->status->excludes))
+		return;
+	if (pool->status != NULL)
+		health_note_error(run, rank_set_copy(&ranks, &loss->down));
+	else
+		find_missing(run, pool, &ranks);
+	health_note_error(run, rank_set_intersect(&ranks, &run->maintained_ranks, &held));
+	if (rank_set_empty(&held))
+		report_awaited(run, &ranks);
 }
 
 static void

@@ -39,6 +39,38 @@
 	[[ $(dmg system maintenance exit "$NET.$host") == *'is not in maintenance'* ]]
 }
 
+@test "a pool waits for two failed hosts that exceed its rd_fac, until they return or are given up" {
+	new_pool_system 5 2
+	dmg pool create --scm-size 32M -P rd_fac:1,svc_rf:2 one
+	dmg pool create --scm-size 32M -P rd_fac:2,svc_rf:2 two
+	dmg pool create --scm-size 32M -P rd_fac:0,svc_rf:2 none
+	ranks=$(printf '%s\n' "$(member 4 rank)" "$(member 5 rank)" | sort -n | paste -sd,)
+	kill_host 4
+	kill_host 5
+	wait_until 90 pool_lacks two "$ranks"
+	wait_until 60 pool_lacks none "$ranks"
+	wait_until 30 reports RANK_AWAITED "$NET.[4-5]:$PORT"
+	[[ $(problem RANK_AWAITED fix) == *'dmg system exclude --ranks '* ]]
+	dmg system replica transfer "$NET.$(($(leader_host) % 3 + 1))"
+	has_policy one rebuild
+	pool_lacks one ''
+
+	# With one host back, the pool tolerates the other.
+	on 4 start_server
+	wait_until 90 pool_lacks one "$(member 5 rank)"
+	wait_until 30 has_policy one 'exclude;rebuild'
+	on 5 start_server
+	wait_until 30 all_joined 5
+	dmg pool reintegrate one --ranks "$(member 5 rank)"
+
+	kill_host 4
+	kill_host 5
+	wait_until 90 reports RANK_AWAITED "$NET.[4-5]:$PORT"
+	pool_lacks one ''
+	dmg system exclude --ranks "$ranks"
+	wait_until 90 pool_lacks one "$ranks"
+}
+
 @test "of two administrators only one gets the last spare replica" {
 	new_hosts_system 3
 	SUDO_USER=first dmg system maintenance enter "$NET.1" >"$H/1.out" 2>&1 &

@@ -52,6 +52,25 @@ start_six() {
 	has_policy bare 'exclude;rebuild'
 }
 
+@test "of two pools that lose two hosts, one rebuilds, and the one with rd_fac:1 waits for them" {
+	start_six
+	pool_of one rd_fac:1 1 2 3 4 5 6
+	pool_of two rd_fac:2 1 2 3 4 5 6
+	store one coded --file-oclass EC_2P1G2 --dir-oclass RP_2G1
+	store two mirrored --file-oclass RP_3G2 --dir-oclass RP_3G1
+	ranks=$(printf '%s\n' "$(member 5 rank)" "$(member 6 rank)" | sort -n | paste -sd,)
+	on 5 stop_server KILL
+	on 6 stop_server KILL
+	timed 'the rebuild' wait_until 240 is_rebuilt two "$ranks"
+	is_intact two mirrored
+	wait_until 60 reports RANK_AWAITED
+	start_host ours 5
+	start_host ours 6
+	wait_until 180 has_policy one 'exclude;rebuild'
+	is_intact one coded
+	never_rebuilt one
+}
+
 @test "during a hold another pool takes new clients and rebuilds a failed rank" {
 	start_six
 	pool_of held rd_fac:0,svc_rf:1 1 2 3 6

@@ -37,11 +37,10 @@ warn_of_overridden_pool(const char *pool, const char *attribute)
 								 .number = saved->self_heal});
 		admin__saved_pool_policy__free_unpacked(saved, NULL);
 	}
-	log_notice(
-	    "the self_heal of pool %s is overridden for a reservation, and upstream's server "
-	    "will not restore it: end the reservation under this server, or afterwards run "
-	    "dmg pool set-prop %s 'self_heal:%s'",
-	    pool, pool, value != NULL ? value : "VALUE");
+	log_notice("the self_heal of pool %s is overridden for absent ranks, and upstream's server "
+		   "will not restore it: bring the ranks back under this server, or afterwards run "
+		   "dmg pool set-prop %s 'self_heal:%s'",
+		   pool, pool, value != NULL ? value : "VALUE");
 }
 
 static void

@@ -134,6 +134,8 @@ void srv_system_stop(struct rpc_call *call, const ProtobufCMessage *req, void *a
 /* What it has seen is lost, and the outcomes of its requests are dropped. */
 void srv_availability_drop_machine(struct srv_availability *s);
 void srv_availability_step(struct loop_timer *t, void *arg);
+/* Of the struct srv_rank_policy. */
+bool srv_pools_may_exclude(void *arg);
 /* The callback of a change that was counted in `storing`. */
 void srv_availability_stored(int err, const struct fault *f, void *arg);
 /* Both run avail_command_step() on the database; the second for the members of a selection. */

@@ -73,7 +73,7 @@ take_snapshot(struct snapshot *x)
 	int              r     = sys_reservations_read(x->db, &x->table);
 
 	sys_db_attrs(x->db, SYS_ATTR_POOL_POLICY, note_policy, x);
-	if (r == 0 && x->table.list.n + x->n_policies == 0 &&
+	if (r == 0 && x->table.list.n + x->n_policies + pools.n == 0 &&
 	    sys_db_pool_exclusion(x->db) == SYS_POOL_EXCLUSION_OPEN)
 		return 1;
 	if (r == 0)
@@ -291,7 +291,7 @@ srv_availability_step(struct loop_timer *t, void *arg)
 	r = take_snapshot(&x);
 	if (r >= 0)
 		srv_stop_watch_answer(s, &x.table);
-	if (r > 0) { /* what was seen would be outdated by the next reservation */
+	if (r > 0) {
 		srv_availability_drop_machine(s);
 		return;
 	}
@@ -301,6 +301,20 @@ srv_availability_step(struct loop_timer *t, void *arg)
 		s->due_ms = loop_now_ms(s->loop) + again_ms;
 		loop_timer_start(t, again_ms, 0);
 	}
+}
+
+bool
+srv_pools_may_exclude(void *arg)
+{
+	struct srv_availability *s = arg;
+	bool                     may_exclude;
+
+	if (srv_availability_db(s) == NULL || s->machine == NULL)
+		return sys_db_pools(srv_db_get(s->deps.database)).n == 0;
+	may_exclude = avail_answer_pool(s->machine);
+	if (!may_exclude)
+		(void)srv_availability_wake(s, s->term);
+	return may_exclude;
 }
 
 /* ---- commands that make no reservation ---- */

@@ -10,6 +10,7 @@ avail_pool_map_fini(struct avail_pool_map *map)
 	rank_set_fini(&map->disabled);
 	rank_set_fini(&map->used);
 	rank_set_fini(&map->values);
+	rank_set_fini(&map->rebuilt_ranks);
 }
 
 static int
@@ -55,6 +56,20 @@ add_engine(struct view *v, const struct sys_members *ms, const struct sys_engine
 	return r;
 }
 
+static int
+find_unpolled(struct rank_set *ret, const struct sys_members *ms, const struct sys_host_view *hosts,
+	      size_t n)
+{
+	int r = 0;
+
+	rank_set_fini(ret);
+	for (size_t i = 0; i < n; i++)
+		for (size_t k = 0; r == 0 && hosts[i].state == SYS_REPLY_LEGACY && k < ms->n; k++)
+			if (str_eq(ms->v[k]->addr, hosts[i].addr))
+				r = rank_set_add(ret, ms->v[k]->rank);
+	return r;
+}
+
 static void
 take_map_poll(struct avail_hosts *h, const struct view *v, int r, uint64_t now_ms)
 {
@@ -96,7 +111,7 @@ avail_hosts_polled(struct avail *a, const struct sys_members *ms, const struct s
 	h->listed     = v.listed;
 	h->running    = v.running;
 	h->dead       = v.dead;
-	h->known      = r == 0;
+	h->known      = r == 0 && find_unpolled(&h->unpolled, ms, hosts, n) == 0;
 	h->has_writes = h->request == AVAIL_POLL_WRITES;
 	h->epoch      = h->request_epoch;
 	v             = (struct view){0};

@@ -261,8 +261,11 @@ srv_rank_reported_dead(const struct srv_event *e, const char *legacy_ip, void *a
 {
 	struct srv_availability *s        = arg;
 	bool                     loopback = legacy_ip != NULL && str_starts(legacy_ip, "127.");
+	struct avail            *machine  = srv_availability_wake(s, s->term);
 	uint32_t                 sender;
 
+	if (machine != NULL)
+		avail_rank_reported(machine, e->rank);
 	if (!may_exclude(s))
 		return 0;
 	if (legacy_ip == NULL || (!loopback && is_excluded_host(s, legacy_ip)))

@@ -188,6 +188,8 @@ list_items(struct avail_step *s)
 	for (size_t i = 0; i < ms->n; i++)
 		if (ms->v[i]->state != SYS_MEMBER_ADMIN_EXCLUDED)
 			avail_check(s, rank_set_add(&members, ms->v[i]->rank));
+	avail_check(s, rank_set_merge(&s->outside, &s->excluded)
+			   ?: rank_set_merge(&s->outside, &s->given_up));
 	avail_check(s, vec_reserve(&s->items, s->in->table->list.n));
 	for (size_t i = 0; s->error == 0 && i < s->in->table->list.n; i++) {
 		const struct sys_reservation *stored = &s->in->table->list.v[i];
@@ -210,7 +212,7 @@ needs_hosts(const struct avail_step *s)
 	vec_foreach (&s->items, x)
 		if (!avail_is_drain(x->msg))
 			return true;
-	return s->moving;
+	return s->moving || avail_absences_need_polls(s);
 }
 
 static void
@@ -221,6 +223,7 @@ forget_hosts(struct avail *a, bool known)
 	rank_set_fini(&h->listed);
 	rank_set_fini(&h->running);
 	rank_set_fini(&h->dead);
+	rank_set_fini(&h->unpolled);
 	h->known      = known;
 	h->epoch      = a->epoch;
 	h->has_writes = false;
@@ -232,14 +235,14 @@ request_poll(struct avail_step *s)
 	struct avail_hosts     *h          = &s->a->hosts;
 	enum avail_request_kind kind       = AVAIL_POLL;
 	uint64_t                gap        = POLL_PER_MEMBER_MS * s->in->members.n;
-	bool                    converging = false;
+	bool                    converging = s->a->absences.is_settling;
 
 	vec_foreach (&s->items, x) {
 		if (x->state == AVAIL_STATE(FLUSHING))
 			kind = AVAIL_POLL_WRITES;
 		converging |= (x->state == AVAIL_STATE(CONVERGING) ||
 			       x->state == AVAIL_STATE(REINTEGRATING)) &&
-			      !avail_has_converged(s, x);
+			      !avail_has_converged(s, x->progress);
 	}
 	if (avail_hosts_are_current(s->a))
 		gap += s->moving ? POLL_MOVING_MS : POLL_STEADY_MS;
@@ -256,14 +259,31 @@ request_poll(struct avail_step *s)
 
 /* ---- the step ---- */
 
+static bool
+has_quorum(const struct avail_step *s, const struct avail_stored_pool *pool)
+{
+	size_t up = 0;
+
+	for (size_t i = 0; i < pool->n_service_ranks; i++)
+		up += rank_set_has(&s->joined, pool->service_ranks[i]);
+	return up > pool->n_service_ranks / 2;
+}
+
 static void
-decide(struct avail_step *s)
+decide(struct avail_step *s, bool polls)
 {
 	struct avail_actions *out = s->out;
 
 	vec_foreach (&s->a->pools, p)
+		p->has_quorum = has_quorum(s, p->stored);
+	if (polls)
+		avail_follow_absences(s);
+	avail_watch_pools(s);
+	vec_foreach (&s->a->pools, p)
 		avail_treat(s, p);
-	out->exclusion = avail_next_exclusion(s);
+	out->exclusion          = avail_next_exclusion(s);
+	s->a->pools_may_exclude = s->error == 0 && out->exclusion != SYS_POOL_EXCLUSION_PAUSED &&
+				  (s->a->absences.is_current || s->in->n_pools == 0);
 	vec_foreach (&s->a->pools, p)
 		if (out->policies.n < CHANGES_MAX)
 			avail_store_policy(s, p);
@@ -283,6 +303,18 @@ decide(struct avail_step *s)
 				       out->exclusion != s->in->exclusion);
 }
 
+/* What was seen of a pool would be outdated when it is needed again. */
+static void
+forget_pools(struct avail *a)
+{
+	vec_foreach (&a->pools, p) {
+		if (p->waiting)
+			continue;
+		pool_fini(p);
+		*p = (struct avail_pool){.uuid = p->uuid, .stored = p->stored};
+	}
+}
+
 static void
 run(struct avail_step *s)
 {
@@ -291,8 +323,10 @@ run(struct avail_step *s)
 	/* A stopped system is not polled. Its first join changes the database. */
 	if (!polls || rank_set_empty(&s->joined))
 		forget_hosts(s->a, polls);
+	if (!polls && !pools && s->items.n == 0)
+		forget_pools(s->a);
 	if (!polls || s->a->hosts.known)
-		decide(s);
+		decide(s, polls);
 	if (s->out->store)
 		return;
 	if (polls && !rank_set_empty(&s->joined))
@@ -302,8 +336,6 @@ run(struct avail_step *s)
 			avail_request_ranks(s, x);
 		avail_request_pools(s);
 	}
-	vec_foreach (&s->a->pools, p)
-		pools |= p->stored->saved != NULL;
 	if (s->moving)
 		s->out->again_ms = MOVING_MS;
 	else if ((polls || pools) && !rank_set_empty(&s->joined))
@@ -329,6 +361,8 @@ avail_step(struct avail *a, const struct avail_input *in, struct avail_actions *
 	rank_set_fini(&s.joined);
 	rank_set_fini(&s.excluded);
 	rank_set_fini(&s.given_up);
+	rank_set_fini(&s.outside);
+	rank_set_fini(&s.down);
 	rank_set_fini(&s.named);
 	rank_set_fini(&s.reserved);
 	rank_set_fini(&s.held);
@@ -375,6 +409,8 @@ avail_free(struct avail *a)
 	rank_set_fini(&a->hosts.measured);
 	rank_set_fini(&a->hosts.uncommitted);
 	rank_set_fini(&a->hosts.map_dead);
+	rank_set_fini(&a->absences.ranks);
+	rank_set_fini(&a->absences.back);
 	vec_fini(&a->progress);
 	vec_fini(&a->pools);
 	vec_fini(&a->before_outage);

@@ -116,8 +116,9 @@ void avail_actions_fini(struct avail_actions *x);
 
 struct avail_pool_map {
 	struct rank_set enabled, disabled;
-	struct rank_set used;   /* ranks that have a target in use */
-	struct rank_set values; /* single_copy: ranks that hold values */
+	struct rank_set used;          /* ranks that have a target in use */
+	struct rank_set values;        /* single_copy: ranks that hold values */
+	struct rank_set rebuilt_ranks; /* disabled, and known to be rebuilt */
 	uint32_t        version, rd_fac, self_heal;
 	uint64_t        rebuilt;     /* objects and records, by the present rebuild */
 	bool            single_copy; /* the embedded engine */
@@ -126,6 +127,13 @@ struct avail_pool_map {
 };
 void avail_pool_map_fini(struct avail_pool_map *map);
 
+/* An engine has reported the rank dead. */
+void avail_rank_reported(struct avail *a, uint32_t rank);
+/*
+ * A pool service asks whether it may exclude dead ranks, and no pause is stored. The answer is no
+ * until this leader knows which ranks are absent. After a no, run a step: it resumes the pools later.
+ */
+bool avail_answer_pool(struct avail *a);
 /* Also call it, without hosts, for a poll that could not be started. */
 void avail_hosts_polled(struct avail *a, const struct sys_members *ms,
 			const struct sys_host_view *hosts, size_t n, uint64_t now_ms);

@@ -65,14 +65,18 @@ struct avail_pool {
 	VEC(struct avail_updates) updates; /* partial erasure-coded ones, by rank */
 	uint64_t updated_ms;               /* when more were last seen */
 
+	/* A rank has gone since the latest answer: a query of this epoch is needed. 0: none is. */
+	uint64_t needed_epoch, needed_ms;
+
 	/* Of the present step; see treatment.c. */
 	const struct avail_stored_pool *stored;
 	bool                            has_quorum;
-	bool                            involved;    /* it has reserved ranks */
-	bool                            held;        /* it must not exclude any rank */
-	bool                            awaits;      /* it does not tolerate the overdue ranks */
-	bool                            degraded;    /* it does without reserved ranks */
-	bool                            delayed;     /* and must not rebuild */
+	bool                            involved;   /* it has reserved ranks */
+	bool                            endangered; /* it has redundancy, and uses an absent rank */
+	bool                            awaits;     /* excluding its absent ranks would lose data */
+	bool                            held;       /* it must not exclude any rank */
+	bool                            degraded;   /* it does without reserved ranks */
+	bool                            delayed;    /* and must not rebuild */
 	uint32_t                        own, wanted; /* self_heal */
 };
 
@@ -80,9 +84,10 @@ struct avail_hosts {
 	bool                    known, waiting;
 	enum avail_request_kind request;
 	uint64_t                epoch, request_epoch, ended_ms;
-	struct rank_set         listed;  /* their hosts have an engine for them */
-	struct rank_set         running; /* it answers, and has joined */
-	struct rank_set         dead;    /* according to any engine */
+	struct rank_set         listed;   /* their hosts have an engine for them */
+	struct rank_set         running;  /* it answers, and has joined */
+	struct rank_set         dead;     /* according to any engine */
+	struct rank_set         unpolled; /* their servers do not know the request */
 
 	bool            has_writes;
 	struct rank_set measured, uncommitted;
@@ -98,12 +103,24 @@ struct avail_incarnation {
 	uint64_t incarnation;
 };
 
+struct avail_absences {
+	struct rank_set       ranks; /* that a pool would exclude, if it used them */
+	struct rank_set       back;  /* those that run again, which the pools may not know yet */
+	struct avail_progress settling;
+	bool                  is_settling; /* until all engines know of the returns */
+	bool                  has_begun;
+	bool                  is_current; /* a poll has followed the latest report of a death */
+	uint64_t              poll_epoch; /* of that report */
+};
+
 struct avail {
 	uint64_t epoch; /* rises when earlier observations no longer suffice for a decision */
 	uint64_t requests;
 	VEC(struct avail_progress) progress; /* by name */
 	VEC(struct avail_pool) pools;        /* by UUID */
-	struct avail_hosts hosts;
+	struct avail_hosts    hosts;
+	struct avail_absences absences;
+	bool                  pools_may_exclude, has_refused; /* see avail_answer_pool() */
 	VEC(struct avail_incarnation) before_outage;
 	bool outage_is_certain;
 };
@@ -125,6 +142,8 @@ struct avail_step {
 	struct rank_set joined;   /* as the database has it */
 	struct rank_set excluded; /* from the group */
 	struct rank_set given_up; /* excluded by an administrator */
+	struct rank_set outside;  /* both of these */
+	struct rank_set down;     /* not joined, or on a host that does not answer */
 	struct rank_set named;    /* by any reservation */
 	struct rank_set reserved; /* by hosts, so that no outage waits for them */
 	struct rank_set held, overdue, excluding, draining, returning;
@@ -208,7 +227,18 @@ void avail_in_restarting(struct avail_step *s, struct avail_item *x);
 void avail_in_converging(struct avail_step *s, struct avail_item *x);
 void avail_in_reintegrating(struct avail_step *s, struct avail_item *x);
 void avail_in_restoring(struct avail_step *s, struct avail_item *x);
-bool avail_has_converged(const struct avail_step *s, const struct avail_item *x);
+/* Counts the latest poll of the group map. `dead`: it has found a rank that matters held dead. */
+void avail_count_quiet_poll(const struct avail_step *s, struct avail_progress *p, bool dead);
+bool avail_has_converged(const struct avail_step *s, const struct avail_progress *p);
+
+/* ---- absences.c ---- */
+
+bool avail_absences_need_polls(const struct avail_step *s);
+/* Only while the hosts are polled. */
+void avail_follow_absences(struct avail_step *s);
+void avail_watch_pools(struct avail_step *s);
+/* Whether the pool has not answered since a rank went, and the other pools still wait for that. */
+bool avail_pool_is_unexamined(const struct avail_step *s, const struct avail_pool *p);
 
 /* ---- rolling.c ---- */
 

@@ -1,4 +1,5 @@
 room_sources = files(
+  'absences.c',
   'commands.c',
   'driver.c',
   'events.c',

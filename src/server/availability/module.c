@@ -136,12 +136,13 @@ srv_availability_new(const struct srv_availability_deps *deps, struct srv_availa
 		return -ENOMEM;
 	*s   = (struct srv_availability){.deps = *deps, .loop = deps->host->loop, .poller.next = 1};
 	*ret = s;
-	srv_mgmt_set_rank_policy(deps->mgmt,
-				 &(struct srv_rank_policy){.admit         = srv_admit_join,
-							   .joined        = srv_exclude_superseded,
-							   .reported_dead = srv_rank_reported_dead,
-							   .examine       = srv_examine_ranks,
-							   .arg           = s});
+	srv_mgmt_set_rank_policy(
+	    deps->mgmt, &(struct srv_rank_policy){.admit             = srv_admit_join,
+						  .joined            = srv_exclude_superseded,
+						  .reported_dead     = srv_rank_reported_dead,
+						  .examine           = srv_examine_ranks,
+						  .pools_may_exclude = srv_pools_may_exclude,
+						  .arg               = s});
 	srv_pools_set_admission(deps->pools, srv_admit_pool_move, s);
 	r = loop_background_timer_new(s->loop, srv_availability_step, s, &s->timer);
 	if (r == 0)

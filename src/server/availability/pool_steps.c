@@ -70,14 +70,18 @@ avail_store_policy(struct avail_step *s, struct avail_pool *p)
 	}
 }
 
-/* Whether the pool is known to be, or may have become, able to exclude a protected rank. */
+/* Whether the pool is known to be, or may have become, able to exclude a rank that it must keep. */
 static bool
 is_exposed(const struct avail_step *s, const struct avail_pool *p)
 {
-	if (!p->has_quorum || (rank_set_empty(&s->held) && rank_set_empty(&s->overdue)))
+	if (!p->has_quorum)
 		return false;
+	if (avail_pool_is_unexamined(s, p))
+		return true;
 	if (p->known)
 		return p->held && (p->map.self_heal & AVAIL_HEAL_EXCLUDE) != 0;
+	if (rank_set_empty(&s->held) && rank_set_empty(&s->overdue))
+		return false;
 	return p->stored->saved == NULL && (p->asked || p->lacked_quorum);
 }
 
@@ -136,8 +140,8 @@ find_returning(struct avail_step *s, const struct avail_pool *p, struct rank_set
 	vec_foreach (&s->items, x) {
 		AVAIL_RANKS(ranks);
 
-		if (x->state != AVAIL_STATE(REINTEGRATING) || !avail_has_converged(s, x) ||
-		    (p->map.busy && !p->delayed))
+		if (x->state != AVAIL_STATE(REINTEGRATING) ||
+		    !avail_has_converged(s, x->progress) || (p->map.busy && !p->delayed))
 			continue;
 		avail_own_ranks(s, x, p, &ranks);
 		avail_common(s, &ranks, &p->map.disabled, out);
@@ -186,7 +190,7 @@ needs_query(const struct avail_step *s, const struct avail_pool *p)
 		return false;
 	if (!avail_pool_is_current(s->a, p))
 		return true;
-	return (p->involved || p->stored->saved != NULL) &&
+	return (p->involved || p->endangered || p->stored->saved != NULL) &&
 	       s->in->now_ms - p->ended_ms >= (s->moving ? QUERY_MOVING_MS : QUERY_STEADY_MS);
 }
 

@@ -19,13 +19,10 @@ avail_in_restarting(struct avail_step *s, struct avail_item *x)
 }
 
 /* A pool drops a queued death when the rank is seen alive. */
-static void
-count_quiet_poll(const struct avail_step *s, struct avail_item *x)
+void
+avail_count_quiet_poll(const struct avail_step *s, struct avail_progress *p, bool dead)
 {
 	const struct avail_hosts *h = &s->a->hosts;
-	struct avail_progress    *p = x->progress;
-	bool dead = x->msg->kind == AVAIL_KIND(POWER_ON) ? !rank_set_empty(&h->map_dead)
-							 : avail_overlap(&x->ranks, &h->map_dead);
 
 	if (p->map_poll == h->map_polls || h->map_epoch < p->epoch || p->quiet_polls >= QUIET_POLLS)
 		return;
@@ -33,11 +30,22 @@ count_quiet_poll(const struct avail_step *s, struct avail_item *x)
 	p->quiet_polls = h->map_has_spread && !dead ? p->quiet_polls + 1 : 0;
 }
 
-bool
-avail_has_converged(const struct avail_step *s, const struct avail_item *x)
+static void
+count_quiet_poll(const struct avail_step *s, struct avail_item *x)
 {
-	return x->progress->quiet_polls >= QUIET_POLLS ||
-	       avail_elapsed_ms(s, x) >= s->in->times.converge_ms;
+	const struct rank_set *dead = &s->a->hosts.map_dead;
+
+	avail_count_quiet_poll(s, x->progress,
+			       x->msg->kind == AVAIL_KIND(POWER_ON)
+				   ? !rank_set_empty(dead)
+				   : avail_overlap(&x->ranks, dead));
+}
+
+bool
+avail_has_converged(const struct avail_step *s, const struct avail_progress *p)
+{
+	return p->quiet_polls >= QUIET_POLLS ||
+	       s->in->now_ms - p->since_ms >= s->in->times.converge_ms;
 }
 
 void
@@ -46,7 +54,7 @@ avail_in_converging(struct avail_step *s, struct avail_item *x)
 	AVAIL_RANKS(running);
 
 	count_quiet_poll(s, x);
-	if (!avail_has_converged(s, x) && !rank_set_empty(&s->joined))
+	if (!avail_has_converged(s, x->progress) && !rank_set_empty(&s->joined))
 		return;
 	avail_common(s, &x->ranks, &s->a->hosts.running, &running);
 	avail_move(x, x->progress->quiet_polls < QUIET_POLLS &&
@@ -75,7 +83,7 @@ avail_in_reintegrating(struct avail_step *s, struct avail_item *x)
 	const struct avail_pool *slowest = NULL;
 
 	count_quiet_poll(s, x);
-	if (avail_has_converged(s, x))
+	if (avail_has_converged(s, x->progress))
 		avail_examine_dead(s, x);
 	if (!health_ranks_within(&x->ranks, &s->joined)) {
 		avail_move(x, x->msg->degrade ? AVAIL_STATE(OVERDUE) : AVAIL_STATE(RESTORING));

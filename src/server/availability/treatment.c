@@ -1,6 +1,7 @@
 /*
  * Which self_heal each pool must have. A pool service excludes all ranks in its queue of deaths or
- * none, so a pool that must keep a rank is held: it loses `exclude`. A pool that does without a rank
+ * none, so a pool that must keep a rank is held: it loses `exclude`. It must keep a rank that is
+ * reserved for a hold, and absent ranks that exceed its redundancy. A pool that does without a rank
  * for a while gets `delay_rebuild`. Every other pool is left alone.
  */
 #include "server/availability/machine_private.h"
@@ -47,7 +48,7 @@ avail_own_ranks(struct avail_step *s, const struct avail_item *x, const struct a
 }
 
 /*
- * The map does not say which excluded ranks are rebuilt. Those from before a delay are. A rank is
+ * An excluded rank is rebuilt if the pool says so, or if it was out before a delay. A rank is
  * enabled from the start of its reintegration, but has its data only at the end.
  */
 static void
@@ -59,6 +60,7 @@ add_unrebuilt(struct avail_step *s, const struct avail_pool *p, struct rank_set 
 	if (!p->map.degraded)
 		return;
 	avail_check(s, rank_set_copy(&ranks, &p->map.disabled));
+	avail_remove(s, &ranks, &p->map.rebuilt_ranks);
 	if (saved != NULL && saved->delayed)
 		remove_text(s, &ranks, saved->disabled);
 	avail_common(s, &s->returning, &p->map.enabled, &ranks);
@@ -70,36 +72,52 @@ static bool
 survives(struct avail_step *s, const struct avail_pool *p, struct rank_set *failed)
 {
 	AVAIL_RANKS(unrebuilt);
+	bool has_unnamed;
 
 	add_unrebuilt(s, p, &unrebuilt);
 	avail_check(s, rank_set_merge(failed, &unrebuilt));
-	return failed_domains(s, failed) + (p->map.degraded && rank_set_empty(&unrebuilt)) <=
-	       p->map.rd_fac;
+	has_unnamed = p->map.degraded && !p->map.single_copy && rank_set_empty(&unrebuilt);
+	return failed_domains(s, failed) + has_unnamed <= p->map.rd_fac;
 }
 
-/* Adds the pool's ranks that are not among `up`, or that an engine holds dead. */
+/* Adds the pool's ranks that are not joined, or that an engine holds dead. */
 static void
-add_down(struct avail_step *s, const struct avail_pool *p, const struct rank_set *up,
-	 struct rank_set *out)
+add_down(struct avail_step *s, const struct avail_pool *p, struct rank_set *out)
 {
-	avail_check(s, rank_set_merge(out, &p->map.used));
-	avail_remove(s, out, up);
+	AVAIL_RANKS(down);
+
+	avail_check(s, rank_set_copy(&down, &p->map.used));
+	avail_remove(s, &down, &s->joined);
+	avail_check(s, rank_set_merge(out, &down));
 	avail_common(s, &p->map.used, &s->a->hosts.dead, out);
 }
 
+/*
+ * Whether the pool would lose data by excluding its absent ranks. A pool without redundancy of its
+ * own may have redundant containers, so it waits only for ranks that were reserved.
+ */
 static bool
-tolerates_missing_ranks(struct avail_step *s, const struct avail_pool *p)
+must_wait(struct avail_step *s, const struct avail_pool *p)
 {
+	bool was_reserved = avail_overlap(&s->overdue, &p->map.enabled) ||
+			    avail_overlap(&s->overdue, &p->map.disabled);
 	AVAIL_RANKS(failed);
 
-	add_down(s, p, &s->a->hosts.running, &failed);
+	if (p->map.rd_fac == 0 && !was_reserved)
+		return false;
+	avail_common(s, &p->map.used, &s->overdue, &failed);
+	avail_remove(s, &failed, &s->a->hosts.running);
+	avail_common(s, &p->map.used, &s->a->absences.ranks, &failed);
 	if (health_ranks_within(&failed, &s->given_up))
-		return true;
-	if (p->map.single_copy) {
+		return false;
+	/* The engines notice a common failure of two hosts many seconds apart. */
+	avail_common(s, &p->map.used, &s->down, &failed);
+	add_down(s, p, &failed);
+	if (p->map.single_copy && was_reserved) {
 		avail_remove(s, &failed, &s->given_up);
-		return !avail_overlap(&failed, &p->map.values);
+		return avail_overlap(&failed, &p->map.values);
 	}
-	return survives(s, p, &failed);
+	return !survives(s, p, &failed);
 }
 
 bool
@@ -109,7 +127,7 @@ avail_pool_can_spare(struct avail_step *s, const struct avail_pool *p)
 
 	if (!avail_overlap(&s->excluding, &p->map.enabled))
 		return true;
-	add_down(s, p, &s->joined, &failed);
+	add_down(s, p, &failed);
 	avail_common(s, &s->excluding, &p->map.enabled, &failed);
 	return !p->map.single_copy && !p->held && (p->own & AVAIL_HEAL_EXCLUDE) != 0 &&
 	       survives(s, p, &failed);
@@ -169,19 +187,6 @@ treat_degraded(struct avail_step *s, struct avail_pool *p)
 	/* Another rank that has failed needs the rebuild, which then also covers the absent ones. */
 	p->delayed = health_ranks_within(&failed, &absent) && !p->rebuilding &&
 		     (evicting || p->map.degraded || (saved != NULL && saved->delayed));
-	avail_check(s, rank_set_merge(&failed, &absent));
-	/* With no redundancy left, a further failure must wait: an exclusion would be final. */
-	p->held |= !evicting && p->map.degraded && failed_domains(s, &failed) >= p->map.rd_fac;
-}
-
-static bool
-has_quorum(const struct avail_step *s, const struct avail_stored_pool *pool)
-{
-	size_t up = 0;
-
-	for (size_t i = 0; i < pool->n_service_ranks; i++)
-		up += rank_set_has(&s->joined, pool->service_ranks[i]);
-	return up > pool->n_service_ranks / 2;
 }
 
 static uint32_t
@@ -213,7 +218,6 @@ avail_treat(struct avail_step *s, struct avail_pool *p)
 		p->known = p->asked = p->unsure = p->lacked_quorum = false;
 	if (s->in->exclusion == SYS_POOL_EXCLUSION_PAUSED || s->pausing)
 		p->resumed = false;
-	p->has_quorum = has_quorum(s, p->stored);
 	p->lacked_quorum |= !p->has_quorum;
 	p->involved = p->held = p->awaits = p->degraded = p->delayed = false;
 	if (saved == NULL || !saved->delayed || !p->map.degraded)
@@ -222,20 +226,24 @@ avail_treat(struct avail_step *s, struct avail_pool *p)
 		return;
 	p->involved =
 	    avail_overlap(&p->map.enabled, &s->named) || avail_overlap(&p->map.disabled, &s->named);
-	p->awaits = (avail_overlap(&s->overdue, &p->map.enabled) ||
-		     avail_overlap(&s->overdue, &p->map.disabled)) &&
-		    !tolerates_missing_ranks(s, p);
-	p->held = p->awaits || avail_overlap(&s->held, &p->map.used);
-	treat_degraded(s, p);
-
 	p->own    = own_policy(p);
+	p->awaits = must_wait(s, p);
+	p->held   = p->awaits || avail_overlap(&s->held, &p->map.used);
+	/* Its queue may still have the deaths of ranks that have just returned. */
+	p->held |=
+	    s->a->absences.is_settling && (p->own & ~p->map.self_heal & AVAIL_HEAL_EXCLUDE) != 0;
+	treat_degraded(s, p);
 	p->wanted = treated(p->own, p->delayed, p->held);
 }
 
 bool
 avail_pool_is_secured(const struct avail_step *s, const struct avail_pool *p)
 {
-	if (!p->has_quorum || (rank_set_empty(&s->held) && rank_set_empty(&s->overdue)))
+	if (!p->has_quorum)
+		return true;
+	if (avail_pool_is_unexamined(s, p))
+		return false;
+	if (!p->held && rank_set_empty(&s->held) && rank_set_empty(&s->overdue))
 		return true;
 	if (p->known && p->held && p->stored->saved != NULL && !p->unsure)
 		return (p->map.self_heal & AVAIL_HEAL_EXCLUDE) == 0;

@@ -80,6 +80,6 @@ srv_guard_self_heal(const struct sys_db *db, const struct uuid *pool, struct fau
 		return 0;
 	return fault_plain(
 	    f, -EINVAL,
-	    "the pool's self_heal is overridden for a reservation, whose end restores "
-	    "the earlier value: set it after that; see dmg system maintenance list");
+	    "the pool's self_heal is overridden while ranks are absent, and gets its earlier value "
+	    "back afterwards: set it then; dmg system health names the ranks");
 }

@@ -296,14 +296,32 @@ downtime_ms(struct world *w)
 }
 
 static void
+power_off(struct world *w, unsigned host)
+{
+	struct host *h      = &w->hosts[host];
+	unsigned     choice = draw(w, 10);
+
+	note(w, "host %u goes off%s", host,
+	     choice == 0   ? ", and gets another fabric address"
+	     : choice == 1 ? ", and boots without its storage"
+			   : "");
+	hosts_power_off(w, BIT(host), w->now_ms + downtime_ms(w));
+	if (choice == 0)
+		(void)snprintf(h->uri, sizeof(h->uri), "ofi+tcp://h%u:%u", host, 2 + draw(w, 1000));
+	h->is_blank = choice == 1;
+}
+
+static void
 fault(struct world *w, unsigned host, unsigned reserved)
 {
-	unsigned choice = draw(w, 14);
+	unsigned choice = draw(w, 16);
 
 	if (choice < 5) {
-		host = choice < 2 ? reserved : host;
-		note(w, "host %u goes off", host);
-		hosts_power_off(w, BIT(host), w->now_ms + downtime_ms(w));
+		power_off(w, choice < 2 ? reserved : host);
+	} else if (choice >= 14) {
+		power_off(w, host);
+		run_for(w, draw(w, 2) * draw(w, 40000));
+		power_off(w, next_rank(pick(w, ALL & ~BIT(host)), 0));
 	} else if (choice < 7 && (w->joined & BIT(host)) != 0) {
 		note(w, "engine %u crashes", host);
 		engines_kill(w, BIT(host));
@@ -409,6 +427,10 @@ admin_tick(struct world *w)
 static void
 end_reservations(struct world *w, unsigned gone, bool force)
 {
+	unsigned awaited = db_reserved(w);
+
+	for (EACH_POOL(p))
+		awaited |= p->self_heal != p->own_self_heal ? p->enabled : 0;
 	if (w->db.reservations[SLOT_PLAN] != NULL &&
 	    (force || !w->db.reservations[SLOT_PLAN]->drive))
 		release(w, SLOT_PLAN, false);
@@ -428,8 +450,8 @@ end_reservations(struct world *w, unsigned gone, bool force)
 			 (msg->state == AVAIL_STATE(REINTEGRATING) ||
 			  msg->state == AVAIL_STATE(DRAINING_POOLS)))
 			leave(w, host, true);
-		if ((gone & db_reserved(w) & db_ranks_in(w, ~SYS_MEMBER_ADMIN_EXCLUDED) &
-		     BIT(host)) != 0 &&
+		if ((gone & awaited & db_ranks_in(w, ~SYS_MEMBER_ADMIN_EXCLUDED) & BIT(host)) !=
+			0 &&
 		    force)
 			system_exclude(w, host);
 	}

@@ -7,6 +7,7 @@
 
 #define NOTICE_MS  SECONDS(10)  /* no leader knows of a change at once */
 #define STUCK_MS   SECONDS(240) /* for which a dead rank may stay in a pool */
+#define RETURN_MS  SECONDS(100) /* for which a rank that has returned may count as absent */
 #define EVICTED_MS SECONDS(40)
 #define STALLED_MS SECONDS(330)
 
@@ -157,7 +158,7 @@ check_request(struct world *w, const struct request *r)
 	const Admin__Reservation *msg = w->db.reservations[r->slot];
 	unsigned                  out = r->ranks;
 
-	if (r->kind == AVAIL_POOL_SET_POLICY && !p->had_reserved_rank)
+	if (r->kind == AVAIL_POOL_SET_POLICY && !p->had_reserved_rank && p->endangered_ms == 0)
 		violate(w, OTHER_POOL_CHANGED);
 	/* A pool excludes all ranks of a mass failure or none. A command would take them one by one. */
 	for (EACH(rank, r->kind == AVAIL_POOL_EXCLUDE ? r->ranks : 0))
@@ -223,6 +224,27 @@ check_exclusion(struct world *w, const struct pool *p, unsigned ranks)
 		else if (promise->until_ms != 0)
 			check_timer(w, p, ranks, rank);
 	}
+	if (p->rd_fac > 0 && COUNT(ranks | known_unrebuilt(w, p)) > p->rd_fac &&
+	    (ranks & ~db_ranks_in(w, SYS_MEMBER_ADMIN_EXCLUDED)) != 0)
+		violate(w, FAILURES_BEYOND_REDUNDANCY);
+}
+
+/* Whether the pool's absent ranks exceed its redundancy, as far as the leader can know. */
+static bool
+is_endangered(const struct world *w, const struct pool *p)
+{
+	unsigned absent = ~w->up | w->dead | ~db_ranks_in(w, SYS_MEMBERS_AVAILABLE);
+
+	for (EACH(rank, w->up))
+		absent |= w->now_ms - w->hosts[rank].changed_ms < RETURN_MS &&
+				  w->hosts[rank].changed_ms != 0
+			      ? BIT(rank)
+			      : 0;
+	absent &= p->enabled;
+	return p->rd_fac > 0 && absent != 0 &&
+	       COUNT(absent | p->unrebuilt) +
+		       ((p->unrebuilt & ~p->returning) == 0 && p->unrebuilt != 0) >
+		   p->rd_fac;
 }
 
 /* Whether nothing excuses the pool from excluding its dead ranks. */
@@ -234,7 +256,8 @@ must_exclude(struct world *w, const struct pool *pool)
 	if (dead == 0 || pool->leader == 0 || w->leader.host == 0 ||
 	    (pool->own_self_heal & AVAIL_HEAL_EXCLUDE) == 0 ||
 	    COUNT(dead | pool->unrebuilt) > w->max_failed || (pool->ranks & db_reserved(w)) != 0 ||
-	    w->db.reservations[SLOT_POWER_ON] != NULL)
+	    w->db.reservations[SLOT_POWER_ON] != NULL ||
+	    (is_endangered(w, pool) && (dead & ~db_ranks_in(w, SYS_MEMBER_ADMIN_EXCLUDED)) != 0))
 		return false;
 	/* A pool that cannot be asked may have a protected rank, so all pools wait for it. */
 	for (EACH_POOL(p))
@@ -304,6 +327,11 @@ check_tick(struct world *w)
 	for (EACH_POOL(p)) {
 		p->had_reserved_rank = (p->ranks & reserved) != 0 ||
 				       (p->had_reserved_rank && w->db.saved[p - w->pools] != NULL);
+		if (is_endangered(w, p))
+			p->endangered_ms = w->now_ms;
+		else if (w->db.saved[p - w->pools] == NULL &&
+			 w->now_ms - p->endangered_ms > RETURN_MS)
+			p->endangered_ms = 0;
 		p->stuck_ms = must_exclude(w, p) ? p->stuck_ms + TICK_MS : 0;
 		if (p->stuck_ms > STUCK_MS)
 			violate(w, DEAD_RANK_STAYS);

@@ -51,7 +51,10 @@ db_create(struct world *w)
 		*m = (struct sys_member){.rank         = rank,
 					 .state        = SYS_MEMBER_JOINED,
 					 .incarnation  = host_wall_ms(w, rank),
+					 .uri          = w->db.uris[rank],
 					 .fault_domain = TEXT(names[rank])};
+		(void)snprintf(m->uri, sizeof(w->db.uris[rank]), "ofi+tcp://%s:1", names[rank]);
+		memcpy(w->hosts[rank].uri, m->uri, sizeof(w->hosts[rank].uri));
 		(void)snprintf(m->addr, sizeof(m->addr), "%s", names[rank]);
 	}
 }

@@ -63,6 +63,45 @@ hosts_power_off(struct world *w, unsigned hosts, uint64_t boot_ms)
 		leader_step_down(w);
 }
 
+/* The new rank joins no pool, so it is left out. The host boots again later, with its storage. */
+static void
+join_blank(struct world *w, unsigned rank)
+{
+	struct sys_member            added   = w->db.members[rank];
+	struct sys_join_outcome      outcome = {.result = SYS_JOIN_ADDED, .rank = HOSTS};
+	struct sys_members           ms      = db_members(w);
+	const struct sys_member     *list[HOSTS + 1];
+	struct avail_superseded_list found = {0};
+
+	added.rank = HOSTS;
+	memcpy(list, ms.v, ms.n * sizeof(const struct sys_member *));
+	list[ms.n++] = &added;
+	ms.v         = list;
+	if (leader_command(w, AVAIL_CMD_SUPERSEDE, BIT(rank), false) != 0)
+		must(avail_find_superseded(&ms, &outcome, 1, &found) == 0);
+	vec_foreach (&found.list, old)
+		db_set_state(w, BIT(old->rank), SYS_MEMBER_EXCLUDED);
+	vec_fini(&found.list);
+	w->hosts[rank].is_blank = false;
+	hosts_power_off(w, BIT(rank), w->now_ms + SECONDS(20 + draw(w, 200)));
+}
+
+/* Returns whether the join is admitted. */
+static bool
+move(struct world *w, unsigned rank)
+{
+	struct sys_members      ms = db_members(w);
+	enum avail_move_verdict verdict =
+	    avail_judge_move(&ms, &w->db.members[rank], w->hosts[rank].uri);
+
+	if (verdict == AVAIL_MOVE_EXCLUDE) {
+		db_set_state(w, BIT(rank), SYS_MEMBER_STOPPED);
+		db_set_state(w, BIT(rank), SYS_MEMBER_EXCLUDED);
+	}
+	return verdict == AVAIL_MOVE_ADMIT ||
+	       (verdict == AVAIL_MOVE_SPREAD && (w->group & BIT(rank)) == 0);
+}
+
 /* An incarnation is the host's time. */
 static void
 join(struct world *w, unsigned rank)
@@ -73,6 +112,13 @@ join(struct world *w, unsigned rank)
 		engines_kill(w, BIT(rank));
 		return;
 	}
+	if (w->hosts[rank].is_blank) {
+		join_blank(w, rank);
+		return;
+	}
+	if (!move(w, rank))
+		return;
+	memcpy(m->uri, w->hosts[rank].uri, sizeof(w->hosts[rank].uri));
 	m->incarnation = MAX(m->incarnation + 1, host_wall_ms(w, rank));
 	w->joined |= BIT(rank);
 	db_set_state(w, BIT(rank), SYS_MEMBER_JOINED);

@@ -18,19 +18,13 @@ drop_changes(struct leader *l)
 	l->actions.store = false;
 }
 
-static void
-drop_machine(struct leader *l)
-{
-	l->term++;
-	l->machine = avail_free(l->machine);
-}
-
 void
 leader_step_down(struct world *w)
 {
 	note(w, "the leader is lost");
 	drop_changes(&w->leader);
-	drop_machine(&w->leader);
+	w->leader.term++;
+	w->leader.machine = avail_free(w->leader.machine);
 	avail_failures_fini(&w->leader.failures);
 	w->leader.host        = 0;
 	w->leader.election_ms = w->now_ms + 1000 + draw(w, 3000);
@@ -49,9 +43,8 @@ step_up(struct world *w)
 	note(w, "the leader is %#x", l->host);
 	must(avail_new(&l->machine) == 0);
 	leader_wake(w);
-	if (w->old_rule == OLD_RESUME_IS_NOT_STORED &&
-	    w->db.exclusion == SYS_POOL_EXCLUSION_RESUMING)
-		w->db.exclusion = SYS_POOL_EXCLUSION_OPEN;
+	l->skips_resumes = w->old_rule == OLD_RESUME_IS_NOT_STORED &&
+			   w->db.exclusion == SYS_POOL_EXCLUSION_RESUMING;
 	if ((l->host & w->joined) != 0 || w->old_rule == OLD_NO_WAIT_AFTER_POWER_FAILURE)
 		return;
 	must(avail_suspect_outage(l->machine, &ms, w->db.reservations[SLOT_POWER_ON] != NULL) == 0);
@@ -78,8 +71,11 @@ take_reports(struct world *w)
 	if (l->reports == 0 && (l->failures.list.n == 0 || w->now_ms < l->failures.poll_due_ms))
 		return;
 	in = failures_input(w);
-	for (EACH(rank, l->reports))
+	for (EACH(rank, l->reports)) {
 		must(avail_failures_report(&l->failures, &in, rank, 0, NULL) == 0);
+		avail_rank_reported(l->machine, rank);
+		leader_wake(w);
+	}
 	l->reports = 0;
 	if (w->now_ms >= l->failures.poll_due_ms && avail_failures_poll(&l->failures, &in))
 		request_send(w, &(struct avail_request){.kind = AVAIL_POLL}, false);
@@ -103,6 +99,15 @@ leader_polled(struct world *w, const struct request *r)
 		avail_failures_excluded(&w->leader.failures, v->rank);
 	}
 	vec_fini(&verdicts.list);
+}
+
+bool
+leader_allows_exclusion(struct world *w)
+{
+	if (w->db.exclusion == SYS_POOL_EXCLUSION_PAUSED || db_has_new_reservation(w))
+		return false;
+	leader_wake(w);
+	return avail_answer_pool(w->leader.machine);
 }
 
 static void
@@ -178,10 +183,6 @@ step(struct world *w)
 				       .power_on_wait_ms  = POWER_ON_MS};
 
 	l->step_ms = NEVER;
-	if (db_is_idle(w)) {
-		drop_machine(l);
-		return;
-	}
 	for (unsigned i = 0; i < POOLS; i++) {
 		pools[i] = (struct avail_stored_pool){w->pools[i].uuid, w->pools[i].uuid.s,
 						      service[i], 0, w->db.saved[i]};
@@ -190,7 +191,6 @@ step(struct world *w)
 	}
 	read_table(w, &l->table);
 	l->seen = w->db.version;
-	must(l->machine != NULL || avail_new(&l->machine) == 0);
 	must(avail_step(l->machine, &in, &l->actions) == 0);
 	vec_foreach (&l->actions.requests, request)
 		request_send(w, request, true);

@@ -10,22 +10,23 @@
 #define OLD_SEEDS    3000
 
 static const char *const violations[VIOLATIONS] = {
-    [NO_VIOLATION]             = "none",
-    [PROTECTED_RANK_LEFT]      = "a protected rank left a pool",
-    [RETURNED_RANK_LEFT]       = "a rank that had returned in time left a pool",
-    [LIVE_HOST_GIVEN_UP]       = "a timer gave up a rank whose host answers",
-    [BEYOND_REDUNDANCY]        = "a timer took a pool beyond its redundancy",
-    [DEGRADED_TOO_FAR]         = "the leader took a pool beyond its redundancy",
-    [WAIT_ENDED_EARLY]         = "a wait ended early",
-    [DEAD_RANK_STAYS]          = "a dead rank stays in a pool",
-    [OTHER_POOL_CHANGED]       = "a pool without reserved ranks got another self_heal",
-    [NOT_RESTORED]             = "a reservation, a saved policy or a delayed rebuild remains",
-    [RUNNING_HOST_CALLED_DOWN] = "a hold succeeded although the rank may still run",
-    [NEEDLESS_EVICTION_WAIT]   = "a degraded stop waits for an eviction that has happened",
-    [STALL_NOT_REPORTED]       = "a drain or a reintegration stalls without a note",
-    [DEAD_RANK_STAYS_MEMBER]   = "a dead rank stays in the system",
-    [RESERVED_RANK_GOT_DATA]   = "a command gave data to a reserved rank",
-    [LEADER_EXCLUDED_RANK]     = "the leader excluded a rank in the place of a pool",
+    [NO_VIOLATION]               = "none",
+    [PROTECTED_RANK_LEFT]        = "a protected rank left a pool",
+    [RETURNED_RANK_LEFT]         = "a rank that had returned in time left a pool",
+    [LIVE_HOST_GIVEN_UP]         = "a timer gave up a rank whose host answers",
+    [BEYOND_REDUNDANCY]          = "a timer took a pool beyond its redundancy",
+    [DEGRADED_TOO_FAR]           = "the leader took a pool beyond its redundancy",
+    [WAIT_ENDED_EARLY]           = "a wait ended early",
+    [DEAD_RANK_STAYS]            = "a dead rank stays in a pool",
+    [OTHER_POOL_CHANGED]         = "a pool that was in no danger got another self_heal",
+    [NOT_RESTORED]               = "a reservation, a saved policy or a delayed rebuild remains",
+    [RUNNING_HOST_CALLED_DOWN]   = "a hold succeeded although the rank may still run",
+    [NEEDLESS_EVICTION_WAIT]     = "a degraded stop waits for an eviction that has happened",
+    [STALL_NOT_REPORTED]         = "a drain or a reintegration stalls without a note",
+    [DEAD_RANK_STAYS_MEMBER]     = "a dead rank stays in the system",
+    [RESERVED_RANK_GOT_DATA]     = "a command gave data to a reserved rank",
+    [LEADER_EXCLUDED_RANK]       = "the leader excluded a rank in the place of a pool",
+    [FAILURES_BEYOND_REDUNDANCY] = "an automatic exclusion took a pool beyond its rd_fac",
 };
 
 struct outcome {
@@ -203,6 +204,8 @@ main(int argc, char **argv)
 		       WAIT_ENDED_EARLY);
 		search(OLD_TIMER_IGNORES_REDUNDANCY, "without a look at rd_fac, ",
 		       BEYOND_REDUNDANCY);
+		search(OLD_FAILURES_IGNORE_REDUNDANCY, "if only timers look at rd_fac, ",
+		       FAILURES_BEYOND_REDUNDANCY);
 	}
 	printf("1..%u\n", n_tests);
 	return n_failed > 0;

@@ -137,8 +137,7 @@ exclude_dead(struct world *w, struct pool *p, unsigned dead)
 {
 	unsigned ranks = dead & p->group;
 
-	if (w->db.exclusion == SYS_POOL_EXCLUSION_PAUSED || db_has_new_reservation(w) ||
-	    (p->self_heal & EXCLUDE) == 0)
+	if (!leader_allows_exclusion(w) || (p->self_heal & EXCLUDE) == 0)
 		return false;
 	if (ranks == 0)
 		return true;
@@ -215,15 +214,17 @@ pools_tick(struct world *w)
 void
 pool_query(const struct pool *p, struct avail_pool_map *ret)
 {
-	*ret = (struct avail_pool_map){.enabled   = set_of(p->enabled),
-				       .disabled  = set_of(p->ranks & ~p->enabled),
-				       .used      = set_of(p->enabled),
-				       .version   = p->version,
-				       .rebuilt   = p->work_ms,
-				       .rd_fac    = p->rd_fac,
-				       .self_heal = p->self_heal,
-				       .degraded  = p->unrebuilt != 0,
-				       .busy      = p->work_ms > 0 || p->delayed};
+	*ret =
+	    (struct avail_pool_map){.enabled       = set_of(p->enabled),
+				    .disabled      = set_of(p->ranks & ~p->enabled),
+				    .used          = set_of(p->enabled),
+				    .rebuilt_ranks = set_of(p->ranks & ~p->enabled & ~p->unrebuilt),
+				    .version       = p->version,
+				    .rebuilt       = p->work_ms,
+				    .rd_fac        = p->rd_fac,
+				    .self_heal     = p->self_heal,
+				    .degraded      = p->unrebuilt != 0,
+				    .busy          = p->work_ms > 0 || p->delayed};
 }
 
 const char *
@@ -232,6 +233,8 @@ pool_change(struct world *w, struct pool *p, enum avail_request_kind kind, unsig
 {
 	note(w, "pool %u gets request %d: ranks=%#x self_heal=%u", number(w, p), kind, ranks,
 	     self_heal);
+	if (kind == AVAIL_POOL_RESUME && w->leader.skips_resumes)
+		return NULL;
 	if (kind == AVAIL_POOL_SET_POLICY)
 		p->self_heal = self_heal;
 	if (kind == AVAIL_POOL_SET_POLICY || kind == AVAIL_POOL_RESUME) {

@@ -178,6 +178,9 @@ answer(struct world *w, struct request *r)
 		note(w, "request %d fails: %s", r->kind, r->error);
 	if (w->old_rule == OLD_TIMER_IGNORES_REDUNDANCY)
 		r->map.rd_fac = HOSTS;
+	/* With this value the rule applies only to overdue ranks, as in release 0.4.0. */
+	if (w->old_rule == OLD_FAILURES_IGNORE_REDUNDANCY && db_reserved(w) == 0)
+		r->map.rd_fac = 0;
 	if (is_poll(r) && r->kind != AVAIL_POLL_MAP)
 		leader_polled(w, r);
 	if (!r->for_machine)

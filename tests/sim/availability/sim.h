@@ -6,6 +6,7 @@
 
 #include "server/availability/commands.h"
 #include "server/availability/failures.h"
+#include "server/availability/join_rules.h"
 #include "server/availability/machine.h"
 
 #define HOSTS       6
@@ -48,10 +49,11 @@ enum violation {
 	DEAD_RANK_STAYS_MEMBER,
 	RESERVED_RANK_GOT_DATA,
 	LEADER_EXCLUDED_RANK,
+	FAILURES_BEYOND_REDUNDANCY,
 	VIOLATIONS
 };
 
-/* Rules of release 0.3.0 that the leader's shell can put back. */
+/* Rules of earlier releases that the leader's shell can put back. */
 enum old_rule {
 	TODAYS_RULES,
 	OLD_NO_WAIT_AFTER_POWER_FAILURE,
@@ -59,6 +61,7 @@ enum old_rule {
 	OLD_RESUME_IS_NOT_STORED,
 	OLD_WALL_CLOCK_ENDS_A_WAIT,
 	OLD_TIMER_IGNORES_REDUNDANCY,
+	OLD_FAILURES_IGNORE_REDUNDANCY,
 };
 
 /* What a client does next for a host. */
@@ -70,6 +73,8 @@ struct host {
 	uint64_t       reachable_ms;              /* since when its server answers */
 	uint64_t       swim_ms;                   /* when SWIM notices that change */
 	int64_t        skew_ms;
+	char           uri[32];  /* of its engine */
+	bool           is_blank; /* it boots once without its storage, and is formatted */
 	enum follow_up follow_up;
 	uint64_t       dead_ms;     /* for which it could have been excluded from the system */
 	uint64_t       evicted_ms;  /* for which its reservation has waited for nothing */
@@ -110,6 +115,7 @@ struct pool {
 	uint64_t      event_ms, answer_ms;
 
 	bool     had_reserved_rank;
+	uint64_t endangered_ms; /* when its absent ranks last exceeded its redundancy */
 	uint64_t stuck_ms;
 };
 
@@ -118,6 +124,7 @@ enum { SLOT_POWER_ON = HOSTS, SLOT_PLAN, SLOTS };
 
 struct database {
 	struct sys_member        members[HOSTS];
+	char                     uris[HOSTS][32];
 	const struct sys_member *list[HOSTS];
 	unsigned                 removed;
 	Admin__Reservation      *reservations[SLOTS];
@@ -152,6 +159,7 @@ struct leader {
 	uint64_t      term, election_ms, step_ms;
 	struct avail *machine;
 	bool          ranks_ran, inheriting;
+	bool          skips_resumes; /* by an old rule */
 
 	struct avail_failures failures;
 	uint64_t              polls;
@@ -261,6 +269,8 @@ void leader_tick(struct world *w);
 /* Runs a command through its step. Returns the ranks that it acts on; none if it is refused. */
 unsigned leader_command(struct world *w, enum avail_command command, unsigned ranks, bool lenient);
 void     leader_polled(struct world *w, const struct request *r);
+/* The answer to a pool service that is about to exclude ranks. */
+bool leader_allows_exclusion(struct world *w);
 
 /* ---- requests.c ---- */
 

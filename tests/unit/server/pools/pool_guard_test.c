@@ -187,7 +187,7 @@ an_overridden_self_heal_cannot_be_set(void **state)
 	assert_int_equal(srv_guard_self_heal(x.db, &(struct uuid){POOL}, NULL), 0);
 	set_attr(SYS_ATTR_POOL_POLICY POOL, "0803");
 	assert_int_equal(srv_guard_self_heal(x.db, &(struct uuid){POOL}, &f), -EINVAL);
-	assert_non_null(strstr(f.description, "dmg system maintenance list"));
+	assert_non_null(strstr(f.description, "dmg system health"));
 	set_attr(SYS_ATTR_POOL_POLICY POOL, "");
 	assert_int_equal(srv_guard_self_heal(x.db, &(struct uuid){POOL}, NULL), 0);
 }

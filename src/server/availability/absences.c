@@ -1,0 +1,164 @@
+/*
+ * Follows the ranks that a pool would exclude, whatever made them absent. A pool service asks the
+ * leader before each exclusion, 10 s after it last heard of a death. Within that time the leader
+ * learns of the death and pauses all exclusions, until it has examined each pool.
+ */
+#include "server/availability/machine_private.h"
+
+void
+avail_rank_reported(struct avail *a, uint32_t rank)
+{
+	if (rank_set_has(&a->absences.ranks, rank))
+		return;
+	a->absences.poll_epoch = ++a->epoch;
+	a->absences.is_current = a->pools_may_exclude = false;
+}
+
+bool
+avail_answer_pool(struct avail *a)
+{
+	a->has_refused |= !a->pools_may_exclude;
+	return a->pools_may_exclude;
+}
+
+/* A pool that stays silent for longer than a change may take no longer stops the others. */
+bool
+avail_pool_is_unexamined(const struct avail_step *s, const struct avail_pool *p)
+{
+	return p->needed_epoch != 0 && s->in->now_ms - p->needed_ms < s->in->times.change_ms;
+}
+
+static bool
+are_equal(const struct rank_set *a, const struct rank_set *b)
+{
+	return health_ranks_within(a, b) && health_ranks_within(b, a);
+}
+
+/* Ranks outside the group come back only by a join, which changes the database. */
+bool
+avail_absences_need_polls(const struct avail_step *s)
+{
+	const struct avail_absences *x = &s->a->absences;
+
+	if (s->in->n_pools == 0)
+		return false;
+	vec_foreach (&s->a->pools, p)
+		if (p->needed_epoch != 0 || p->endangered || p->stored->saved != NULL)
+			return true;
+	return !x->is_current || x->is_settling || !are_equal(&x->ranks, &s->outside);
+}
+
+/* The pools of reserved ranks are watched already, and no command adds such a rank to a pool. */
+static void
+note_departures(struct avail_step *s, const struct rank_set *ranks)
+{
+	uint64_t epoch = s->a->epoch + 1;
+
+	if (rank_set_empty(ranks))
+		return;
+	vec_foreach (&s->a->pools, p) {
+		bool is_watched = p->involved || avail_pool_is_current(s->a, p);
+
+		if (is_watched && health_ranks_within(ranks, &s->named))
+			continue;
+		if (p->needed_epoch == 0)
+			p->needed_ms = s->in->now_ms;
+		p->needed_epoch = epoch;
+	}
+	vec_foreach (&s->a->pools, p)
+		s->a->epoch = MAX(s->a->epoch, p->needed_epoch);
+	avail_check(s, rank_set_merge(&s->a->absences.ranks, ranks));
+}
+
+static void
+begin_settling(struct avail_step *s)
+{
+	struct avail_absences *x = &s->a->absences;
+
+	x->is_settling = true;
+	x->settling    = (struct avail_progress){.since_ms = s->in->now_ms, .epoch = ++s->a->epoch};
+}
+
+/* A pool keeps a death in its queue until its own engine has seen the rank again. */
+static void
+follow_returns(struct avail_step *s, const struct rank_set *absent)
+{
+	struct avail_absences *x = &s->a->absences;
+	AVAIL_RANKS(back);
+
+	avail_check(s, rank_set_copy(&back, &x->ranks));
+	avail_remove(s, &back, absent);
+	avail_remove(s, &back, &s->down);
+	if (!health_ranks_within(&back, &x->back))
+		begin_settling(s);
+	rank_set_fini(&x->back);
+	avail_check(s, rank_set_copy(&x->back, &back));
+	if (!x->is_settling)
+		return;
+	s->moving = true;
+	avail_count_quiet_poll(s, &x->settling, !rank_set_empty(&s->a->hosts.map_dead));
+	if (!avail_has_converged(s, &x->settling) && !rank_set_empty(&s->joined))
+		return;
+	avail_remove(s, &x->ranks, &back);
+	rank_set_fini(&x->back);
+	x->is_settling = false;
+}
+
+/* A host that the poll does not reach is down, unless its server is too old to be polled. */
+static void
+find_down(struct avail_step *s)
+{
+	const struct sys_members *ms = &s->in->members;
+	const struct avail_hosts *h  = &s->a->hosts;
+
+	for (size_t i = 0; i < ms->n; i++) {
+		uint32_t rank = ms->v[i]->rank;
+
+		if (!rank_set_has(&s->joined, rank) ||
+		    (!rank_set_has(&h->listed, rank) && !rank_set_has(&h->unpolled, rank)))
+			avail_check(s, rank_set_add(&s->down, rank));
+	}
+}
+
+void
+avail_follow_absences(struct avail_step *s)
+{
+	struct avail_absences *x = &s->a->absences;
+	AVAIL_RANKS(absent);
+	AVAIL_RANKS(departed);
+
+	find_down(s);
+	avail_check(s, rank_set_merge(&absent, &s->outside)
+			   ?: rank_set_merge(&absent, &s->a->hosts.dead)
+			   ?: rank_set_copy(&departed, &absent));
+	avail_remove(s, &departed, &x->ranks);
+	note_departures(s, &departed);
+	/* The ranks for which an earlier leader held a pool may have returned a moment ago. */
+	vec_foreach (&s->a->pools, p)
+		if (!x->has_begun && !x->is_settling && p->stored->saved != NULL)
+			begin_settling(s);
+	x->has_begun = true;
+	follow_returns(s, &absent);
+	x->is_current = s->error == 0 && s->a->hosts.epoch >= x->poll_epoch;
+}
+
+void
+avail_watch_pools(struct avail_step *s)
+{
+	struct avail *a = s->a;
+
+	/* A pool that was refused waits until it is resumed, which ends every pause. */
+	if (s->in->exclusion == SYS_POOL_EXCLUSION_PAUSED ||
+	    (a->absences.is_current && rank_set_empty(&a->absences.ranks)))
+		a->has_refused = false;
+	vec_foreach (&a->pools, p) {
+		if (p->known && p->epoch >= p->needed_epoch)
+			p->needed_epoch = 0;
+		p->endangered = p->known && p->map.rd_fac > 0 &&
+				avail_overlap(&a->absences.ranks, &p->map.used);
+		if (s->pausing || !p->has_quorum)
+			p->needed_ms = s->in->now_ms;
+		s->watching |= !s->pausing && (p->needed_epoch != 0 || p->endangered);
+	}
+	s->pausing |= a->has_refused && a->absences.is_current;
+}
