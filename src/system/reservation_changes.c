@@ -142,8 +142,8 @@ reserve_all(struct reservation_op *x, struct sys_txn *t, const Admin__Reservatio
 	Admin__Reservation     msg     = ADMIN__RESERVATION__INIT;
 	_cleanup_(freep) char *text    = NULL;
 	bool                   planned = !sys_members_any_available(&ms);
-	/* Overdue ranks have left the group, but a pool may still wait for them. */
-	int r = old != NULL && reservation_is_overdue(old)
+	/* A late rank may have left the group meanwhile, and its pools still wait for it. */
+	int r = old != NULL && !reservation_is_ending(old)
 		    ? rank_set_parse(&x->ranks, old->ranks, NULL)
 		    : 0;
 

@@ -327,7 +327,9 @@ check_tick(struct world *w)
 	for (EACH_POOL(p)) {
 		p->had_reserved_rank = (p->ranks & reserved) != 0 ||
 				       (p->had_reserved_rank && w->db.saved[p - w->pools] != NULL);
-		if (is_endangered(w, p))
+		/* The leader may judge by a map from before the end of a rebuild. */
+		if (is_endangered(w, p) || (p->rd_fac > 0 && (p->enabled & ~w->up) != 0 &&
+					    w->now_ms - p->changed_ms < 2 * NOTICE_MS))
 			p->endangered_ms = w->now_ms;
 		else if (w->db.saved[p - w->pools] == NULL &&
 			 w->now_ms - p->endangered_ms > RETURN_MS)

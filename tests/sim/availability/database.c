@@ -143,7 +143,7 @@ db_await_power_on(struct world *w)
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 	_cleanup_(freep) char                   *text  = NULL;
 
-	if (old != NULL && old->state == AVAIL_STATE(OVERDUE))
+	if (old != NULL && old->phase != PHASE(ENDING))
 		awaited |= w->db.ranks[SLOT_POWER_ON];
 	if (awaited == 0)
 		return;

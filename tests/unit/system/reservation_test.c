@@ -234,6 +234,20 @@ a_stopped_system_protects_each_rank_until_it_is_back(void **state)
 }
 
 static void
+a_repeated_wait_keeps_a_late_rank_that_a_join_has_excluded(void **state)
+{
+	struct sys_rank_result excluded = {.rank = 2, .state = SYS_MEMBER_EXCLUDED};
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+
+	assert_int_equal(await(sys_db_presume_outage(x.db, on_done, NULL)), 0);
+	assert_int_equal(await(sys_db_update_members(x.db, &excluded, 1, false, on_done, NULL)), 0);
+	assert_int_equal(await(sys_db_presume_outage(x.db, on_done, NULL)), 0);
+	assert_int_equal(sys_reservations_read(x.db, &table), 0);
+	assert_true(
+	    rank_set_has(&sys_reservations_find(&table, SYS_RESERVATION_POWER_ON)->ranks, 2));
+}
+
+static void
 removed_storage_cannot_join_again(void **state)
 {
 	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
@@ -261,6 +275,7 @@ main(void)
 	    TEST(reservations_are_decoded_once_for_all_ranks),
 	    TEST(of_two_changes_on_the_same_view_only_the_first_is_stored),
 	    TEST(a_stopped_system_protects_each_rank_until_it_is_back),
+	    TEST(a_repeated_wait_keeps_a_late_rank_that_a_join_has_excluded),
 	    TEST(removed_storage_cannot_join_again),
 	};
 
