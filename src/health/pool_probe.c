@@ -9,6 +9,7 @@
 #include "common/str.h"
 #include "common/vec.h"
 #include "embedded/pool_ext.h"
+#include "health/rank_sets.h"
 
 /* Bits of query_mask. */
 #define QUERY_SPACE    0x01U
@@ -22,12 +23,14 @@
 #define HEAL_REBUILD 0x6U /* at once or delayed */
 #define HEAL_DELAY   0x4U
 
-#define RANK_TARGETS_MAX 1024
+#define RANK_TARGETS_MAX   1024
+#define TARGET_STATE(name) MGMT__POOL_QUERY_TARGET_INFO__TARGET_STATE__##name
 
 enum step {
 	STEP_NONE, /* between two requests */
 	STEP_MAP,
 	STEP_TARGETS,
+	STEP_RETURNING,
 	STEP_PROPERTIES,
 	STEP_CONTAINERS,
 	STEP_SPACE,
@@ -36,15 +39,19 @@ enum step {
 enum { RD_FAC, SPACE_RB, SELF_HEAL, LABEL, REINTEGRATION, PROPERTIES };
 
 struct health_pool_probe {
-	enum step       step;
-	unsigned        wanted, asked; /* enum health_pool_facts */
-	bool            has_status, has_ended;
-	struct rank_set unexamined, unrebuilt; /* of the disabled ranks */
-	char           *error;
+	enum step                  step;
+	unsigned                   wanted, asked; /* enum health_pool_facts */
+	bool                       has_status, has_properties, has_ended;
+	struct rank_set            unexamined, unrebuilt; /* of the disabled ranks */
+	bool                       lacks_targets;         /* of one of them */
+	struct rank_set            returning;             /* not examined yet */
+	struct health_pool_details details;
+	char                      *error;
 	VEC(char *) texts; /* what the messages below point to */
 
 	Mgmt__PoolQueryReq       query;
-	Mgmt__PoolQueryTargetReq targets;
+	Mgmt__PoolQueryTargetReq targets, first_target;
+	uint32_t                 target_zero;
 	Mgmt__PoolGetPropReq     get_prop;
 	Mgmt__ListContReq        containers;
 	Mgmt__PoolProperty       properties[PROPERTIES], *property_list[PROPERTIES];
@@ -114,6 +121,9 @@ health_pool_probe_free(struct health_pool_probe *p)
 	vec_fini(&p->texts);
 	rank_set_fini(&p->unexamined);
 	rank_set_fini(&p->unrebuilt);
+	rank_set_fini(&p->returning);
+	rank_set_fini(&p->details.in_use);
+	rank_set_fini(&p->details.not_down);
 	free(p->targets.targets);
 	free(p);
 	return NULL;
@@ -123,6 +133,12 @@ void
 health_pool_probe_want(struct health_pool_probe *p, unsigned facts)
 {
 	p->wanted |= facts;
+}
+
+int
+health_pool_probe_returning(struct health_pool_probe *p, const struct rank_set *ranks)
+{
+	return rank_set_copy(&p->returning, ranks);
 }
 
 static enum step
@@ -144,6 +160,8 @@ choose_step(struct health_pool_probe *p)
 		return STEP_MAP;
 	if (!rank_set_empty(&p->unexamined))
 		return STEP_TARGETS;
+	if (!rank_set_empty(&p->returning) && !p->details.busy && !p->status.single_copy)
+		return STEP_RETURNING;
 	for (size_t i = 0; i < ARRAY_SIZE(order); i++)
 		if ((left & order[i].fact) != 0) {
 			p->asked |= order[i].fact;
@@ -160,7 +178,14 @@ health_pool_probe_next(struct health_pool_probe *p, struct health_pool_request *
 	p->query.query_mask = p->step == STEP_SPACE
 				  ? QUERY_SPACE
 				  : QUERY_REBUILD | QUERY_ENABLED | QUERY_DISABLED | QUERY_DEAD;
-	if (p->step == STEP_TARGETS) {
+	if (p->step == STEP_RETURNING) {
+		p->first_target           = p->targets;
+		p->first_target.rank      = p->returning.v[0].lo;
+		p->first_target.targets   = &p->target_zero;
+		p->first_target.n_targets = 1;
+		*ret = (struct health_pool_request){"PoolQueryTarget", &p->first_target.base,
+						    &mgmt__pool_query_target_resp__descriptor};
+	} else if (p->step == STEP_TARGETS) {
 		p->targets.rank = p->unexamined.v[0].lo;
 		*ret            = (struct health_pool_request){"PoolQueryTarget", &p->targets.base,
 							       &mgmt__pool_query_target_resp__descriptor};
@@ -184,7 +209,10 @@ health_pool_probe_fail(struct health_pool_probe *p, const char *cause)
 		p->error     = keep(p, cause);
 		p->has_ended = true;
 	}
-	rank_set_fini(&p->unexamined);
+	p->lacks_targets |= p->step == STEP_TARGETS;
+	if (p->step != STEP_TARGETS || (p->wanted & HEALTH_POOL_ALL_TARGETS) == 0 ||
+	    rank_set_del(&p->unexamined, p->targets.rank) < 0)
+		rank_set_fini(&p->unexamined);
 	p->step = STEP_NONE;
 }
 
@@ -202,23 +230,37 @@ rebuild_state(const Mgmt__PoolRebuildStatus *rebuild)
 }
 
 /* Only a degraded pool has targets in state down. All ranks have the same number of targets. */
-static void
+static int
 plan_targets(struct health_pool_probe *p, const Mgmt__PoolQueryResp *resp)
 {
-	uint32_t n = resp->total_engines > 0 ? resp->total_targets / resp->total_engines : 0;
+	_cleanup_(rank_set_fini) struct rank_set enabled = RANK_SET_INIT, disabled = RANK_SET_INIT;
+	uint32_t n        = resp->total_engines > 0 ? resp->total_targets / resp->total_engines : 0;
+	bool     has_down = resp->rebuild->degraded && resp->disabled_targets > 0, partly;
+	int      r        = rank_set_parse(&enabled, resp->enabled_ranks, NULL)
+				?: rank_set_parse(&disabled, resp->disabled_ranks, NULL);
 
-	if (!resp->rebuild->degraded || resp->disabled_targets == 0) {
-		p->status.has_unrebuilt_ranks = true;
-		return;
-	}
-	if (n == 0 || n > RANK_TARGETS_MAX)
-		return;
+	/* A rank that returns is enabled already. */
+	for (uint64_t rank = 0; r == 0 && rank_set_next(&p->returning, &rank); rank++)
+		if (!rank_set_has(&enabled, (uint32_t)rank))
+			r = rank_set_del(&p->returning, (uint32_t)rank);
+	partly = health_has_partly_disabled_ranks(resp->total_targets, resp->disabled_targets,
+						  &enabled, &disabled);
+	if (r == 0 && partly)
+		r = rank_set_copy(&p->details.in_use, &disabled);
+	p->status.has_unrebuilt_ranks = !has_down && !p->status.single_copy;
+	if (r < 0)
+		return r;
+	if (!has_down &&
+	    (!partly || p->status.single_copy || (p->wanted & HEALTH_POOL_ALL_TARGETS) == 0))
+		return rank_set_copy(&p->details.not_down, &disabled);
+	if (p->status.single_copy || n == 0 || n > RANK_TARGETS_MAX)
+		return 0;
 	p->targets.targets = calloc(n, sizeof(*p->targets.targets));
-	if (p->targets.targets == NULL ||
-	    rank_set_parse(&p->unexamined, resp->disabled_ranks, NULL) < 0)
-		return;
+	if (p->targets.targets == NULL)
+		return -ENOMEM;
 	for (uint32_t i = 0; i < n; i++)
 		p->targets.targets[p->targets.n_targets++] = i;
+	return rank_set_copy(&p->unexamined, &disabled);
 }
 
 static void
@@ -226,17 +268,21 @@ take_targets(struct health_pool_probe *p, const Mgmt__PoolQueryTargetResp *resp)
 {
 	_cleanup_(freep) char *text = NULL;
 	char                  *kept;
-	bool                   down = false;
+	size_t                 down = 0, out = 0;
+	uint32_t               rank = p->targets.rank;
 
-	for (size_t i = 0; i < resp->n_infos; i++)
-		down |= resp->infos[i]->state == MGMT__POOL_QUERY_TARGET_INFO__TARGET_STATE__DOWN;
+	for (size_t i = 0; i < resp->n_infos; i++) {
+		down += resp->infos[i]->state == TARGET_STATE(DOWN);
+		out += resp->infos[i]->state == TARGET_STATE(DOWN_OUT);
+	}
 	if (resp->n_infos != p->targets.n_targets ||
-	    (down && rank_set_add(&p->unrebuilt, p->targets.rank) < 0) ||
-	    rank_set_del(&p->unexamined, p->targets.rank) < 0) {
+	    rank_set_add(down > 0 ? &p->unrebuilt : &p->details.not_down, rank) < 0 ||
+	    (down + out == resp->n_infos && rank_set_del(&p->details.in_use, rank) < 0) ||
+	    rank_set_del(&p->unexamined, rank) < 0) {
 		health_pool_probe_fail(p, "the targets are not known");
 		return;
 	}
-	if (!rank_set_empty(&p->unexamined))
+	if (!rank_set_empty(&p->unexamined) || p->lacks_targets)
 		return;
 	text = rank_set_text(&p->unrebuilt);
 	kept = text != NULL ? keep(p, text) : NULL;
@@ -244,6 +290,15 @@ take_targets(struct health_pool_probe *p, const Mgmt__PoolQueryTargetResp *resp)
 		p->status.unrebuilt_ranks     = kept;
 		p->status.has_unrebuilt_ranks = true;
 	}
+}
+
+/* A reintegration is reported as a rebuild only some seconds after it was accepted. */
+static void
+take_returning(struct health_pool_probe *p, const Mgmt__PoolQueryTargetResp *resp)
+{
+	p->details.busy = resp->n_infos == 1 && resp->infos[0]->state == TARGET_STATE(UP);
+	if (rank_set_del(&p->returning, p->first_target.rank) < 0)
+		health_pool_probe_fail(p, strerror(ENOMEM));
 }
 
 static void
@@ -278,14 +333,19 @@ take_map(struct health_pool_probe *p, const Mgmt__PoolQueryResp *resp)
 	p->has_status = status->enabled_ranks != NULL && status->disabled_ranks != NULL &&
 			status->dead_ranks != NULL && status->unavailable_ranks != NULL &&
 			status->lost_ranks != NULL && status->used_ranks != NULL;
-	p->has_ended = !p->has_status;
-	if (p->has_status && !status->single_copy)
-		plan_targets(p, resp);
+	p->has_ended       = !p->has_status;
+	p->details.version = resp->version;
+	p->details.rebuilt = resp->rebuild->objects + resp->rebuild->records;
+	p->details.busy    = resp->rebuild->state == MGMT__POOL_REBUILD_STATUS__STATE__BUSY;
+	if (p->has_status && plan_targets(p, resp) < 0)
+		health_pool_probe_fail(p, "the pool's ranks cannot be read");
 }
 
 static void
 take_properties(struct health_pool_probe *p, const Mgmt__PoolGetPropResp *resp)
 {
+	unsigned found = 0;
+
 	for (size_t i = 0; i < resp->n_properties; i++) {
 		const Mgmt__PoolProperty *prop = resp->properties[i];
 
@@ -295,8 +355,14 @@ take_properties(struct health_pool_probe *p, const Mgmt__PoolGetPropResp *resp)
 			p->status.label = keep(p, prop->strval) ?: p->status.label;
 		if (prop->value_case != MGMT__POOL_PROPERTY__VALUE_NUMVAL)
 			continue;
-		if (prop->number == p->properties[SELF_HEAL].number)
-			p->status.excludes = (prop->numval & HEAL_EXCLUDE) != 0;
+		if (prop->number == p->properties[SELF_HEAL].number) {
+			p->status.excludes   = (prop->numval & HEAL_EXCLUDE) != 0;
+			p->details.self_heal = (uint32_t)prop->numval;
+			found |= 1U << SELF_HEAL;
+		} else if (prop->number == p->properties[RD_FAC].number) {
+			p->details.rd_fac = (uint32_t)prop->numval;
+			found |= 1U << RD_FAC;
+		}
 		if (p->status.single_copy) {
 			/* The embedded engine heeds only this flag. */
 			if (prop->number == p->properties[SELF_HEAL].number)
@@ -314,6 +380,7 @@ take_properties(struct health_pool_probe *p, const Mgmt__PoolGetPropResp *resp)
 			p->status.delays_rebuild = (prop->numval & HEAL_DELAY) != 0;
 		}
 	}
+	p->has_properties = found == (1U << SELF_HEAL | 1U << RD_FAC);
 }
 
 static void
@@ -356,6 +423,8 @@ health_pool_probe_answer(struct health_pool_probe *p, const ProtobufCMessage *re
 		take_map(p, (const Mgmt__PoolQueryResp *)response);
 	} else if (p->step == STEP_TARGETS) {
 		take_targets(p, (const Mgmt__PoolQueryTargetResp *)response);
+	} else if (p->step == STEP_RETURNING) {
+		take_returning(p, (const Mgmt__PoolQueryTargetResp *)response);
 	} else if (p->step == STEP_PROPERTIES) {
 		take_properties(p, (const Mgmt__PoolGetPropResp *)response);
 	} else if (p->step == STEP_CONTAINERS) {
@@ -373,4 +442,18 @@ health_pool_probe_result(struct health_pool_probe *p, Health__Pool *pool)
 	pool->status = p->has_status ? &p->status : NULL;
 	if (p->error != NULL)
 		pool->error = p->error;
+}
+
+const struct health_pool_details *
+health_pool_probe_details(const struct health_pool_probe *p)
+{
+	return p->has_properties && !p->has_ended ? &p->details : NULL;
+}
+
+const Health__PoolStatus *
+health_pool_probe_map(const struct health_pool_probe *p)
+{
+	return p->has_status && (p->status.single_copy || p->status.has_unrebuilt_ranks)
+		   ? &p->status
+		   : NULL;
 }

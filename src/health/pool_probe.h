@@ -4,6 +4,7 @@
  */
 #pragma once
 
+#include "common/ranks.h"
 #include "common/util.h"
 #include "health/facts.pb-c.h"
 #include "mgmt/pool.pb-c.h"
@@ -15,6 +16,8 @@ enum health_pool_facts {
 	HEALTH_POOL_PROPERTIES = 1U << 0,
 	HEALTH_POOL_CONTAINERS = 1U << 1, /* their number; the pool's service reads each of them */
 	HEALTH_POOL_SPACE      = 1U << 2,
+	/* Each disabled rank whose targets the map leaves open, also after one has not answered. */
+	HEALTH_POOL_ALL_TARGETS = 1U << 3,
 };
 
 struct health_pool_probe;
@@ -31,10 +34,26 @@ int health_pool_probe_new(const char *sys, const char *uuid, const uint32_t *ser
 struct health_pool_probe *health_pool_probe_free(struct health_pool_probe *p);
 /* Adds to what is asked, at any time. facts is a mask of enum health_pool_facts. */
 void health_pool_probe_want(struct health_pool_probe *p, unsigned facts);
+/* Before the first request: also asks whether these ranks are being reintegrated. -ENOMEM. */
+int health_pool_probe_returning(struct health_pool_probe *p, const struct rank_set *ranks);
 /* Returns false when no request is left. It repeats the request until that is answered or has failed. */
 bool health_pool_probe_next(struct health_pool_probe *p, struct health_pool_request *ret);
 void health_pool_probe_answer(struct health_pool_probe *p, const ProtobufCMessage *response);
-/* The current request failed. That ends the probe, unless it was for targets or containers. */
+/* The current request failed. That ends the probe, unless it was for disabled targets or containers. */
 void health_pool_probe_fail(struct health_pool_probe *p, const char *cause);
 /* Sets the status and the error of a pool to what is known so far. Both stay the probe's. */
 void health_pool_probe_result(struct health_pool_probe *p, Health__Pool *pool);
+
+/* What the leader's decisions need besides the status. */
+struct health_pool_details {
+	uint32_t        version, rd_fac, self_heal;
+	uint64_t        rebuilt; /* objects and records, by the present rebuild */
+	bool            busy;    /* a rebuild runs, is queued or is delayed, or a rank returns */
+	struct rank_set in_use;  /* disabled ranks that may still have a target in use */
+	struct rank_set
+	    not_down; /* disabled ranks that are known to have no target in state down */
+};
+/* The probe's. NULL unless it has the map and the properties, and has not failed. */
+const struct health_pool_details *health_pool_probe_details(const struct health_pool_probe *p);
+/* The status, once the map and its disabled targets are known. Else NULL. */
+const Health__PoolStatus *health_pool_probe_map(const struct health_pool_probe *p);

@@ -16,6 +16,7 @@ struct srv_host;
 struct srv_availability;
 struct srv_mgmt;
 struct srv_names;
+struct srv_poolquery;
 struct srv_pools;
 
 /* All borrowed. */
@@ -29,6 +30,7 @@ struct srv_availability_deps {
 	struct srv_mgmt       *mgmt;
 	struct har_harness    *harness;
 	struct srv_health     *health;
+	struct srv_poolquery  *poolquery;
 	struct srv_names      *names;
 	struct srv_events     *events;
 };

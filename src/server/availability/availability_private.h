@@ -75,6 +75,7 @@ struct srv_availability {
 	struct srv_map_check         map_check;
 	struct srv_map_delivery      delivery;
 	VEC(struct srv_stop_watcher) watchers;
+	VEC(struct srv_map_query *) map_queries;
 };
 
 /* ---- module.c ---- */
@@ -151,6 +152,8 @@ int srv_admit_pool_move(enum srv_pool_move move, struct rank_set *ranks, struct 
 /* ---- *_requests.c: the machine gets each outcome, also a failed start ---- */
 
 void srv_request_pool(struct srv_availability *s, const struct avail_request *request);
+/* The machine is gone, and needs no answers. */
+void srv_map_queries_cancel(struct srv_availability *s);
 void srv_request_ranks(struct srv_availability *s, const struct avail_request *request);
 void srv_request_host(struct srv_availability *s, const struct avail_request *request);
 

@@ -204,6 +204,7 @@ srv_availability_drop_machine(struct srv_availability *s)
 	s->term++;
 	s->machine = avail_free(s->machine);
 	srv_rank_polls_forget(s, on_polled);
+	srv_map_queries_cancel(s);
 }
 
 static void

@@ -192,17 +192,18 @@ static int
 new_availability(struct srv_modules *m, const struct srv_modules_opts *o)
 {
 	struct srv_availability_deps deps = {
-	    .host     = o->host,
-	    .client   = o->client,
-	    .database = m->database,
-	    .eventlog = m->eventlog,
-	    .group    = m->group,
-	    .pools    = m->pools,
-	    .mgmt     = m->mgmt,
-	    .harness  = srv_engines_harness(m->engines),
-	    .health   = m->health,
-	    .names    = m->names,
-	    .events   = m->events,
+	    .host      = o->host,
+	    .client    = o->client,
+	    .database  = m->database,
+	    .eventlog  = m->eventlog,
+	    .group     = m->group,
+	    .pools     = m->pools,
+	    .mgmt      = m->mgmt,
+	    .harness   = srv_engines_harness(m->engines),
+	    .health    = m->health,
+	    .poolquery = m->poolquery,
+	    .names     = m->names,
+	    .events    = m->events,
 	};
 
 	return srv_availability_new(&deps, &m->availability);
@@ -212,6 +213,7 @@ static int
 new_poolquery(struct srv_modules *m, const struct srv_modules_opts *o)
 {
 	struct srv_poolquery_deps deps = {
+	    .host     = o->host,
 	    .client   = o->client,
 	    .harness  = srv_engines_harness(m->engines),
 	    .database = m->database,
@@ -225,7 +227,6 @@ new_poolhistory(struct srv_modules *m, const struct srv_modules_opts *o)
 {
 	struct srv_poolhistory_deps deps = {
 	    .host      = o->host,
-	    .harness   = srv_engines_harness(m->engines),
 	    .database  = m->database,
 	    .pools     = m->pools,
 	    .poolquery = m->poolquery,

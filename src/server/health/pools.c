@@ -87,7 +87,7 @@ srv_pool_probe(struct srv_health_pool *pool)
 	srv_pool_query_start(&pool->query, pool->owner->deps.poolquery, &pool->uuid,
 			     HEALTH_POOL_PROPERTIES | HEALTH_POOL_SPACE |
 				 (pool->counts_containers ? HEALTH_POOL_CONTAINERS : 0),
-			     on_probed, pool);
+			     NULL, on_probed, pool);
 }
 
 void

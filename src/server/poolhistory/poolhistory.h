@@ -4,7 +4,6 @@
 #include "common/uuid.h"
 #include "health/pool_history.h"
 
-struct har_harness;
 struct rpc_server;
 struct srv_db;
 struct srv_host;
@@ -15,7 +14,6 @@ struct srv_pools;
 /* All borrowed. */
 struct srv_poolhistory_deps {
 	const struct srv_host *host;
-	struct har_harness    *harness;
 	struct srv_db         *database;
 	struct srv_pools      *pools;
 	struct srv_poolquery  *poolquery;

@@ -16,10 +16,10 @@ struct key {
 	char s[sizeof(PREFIX) + UUID_TEXT_LEN];
 };
 
-struct write {
+struct srv_history_write {
 	struct srv_poolhistory *owner;
 	struct uuid             pool;
-	uint64_t                number;
+	char                   *text;
 	struct rpc_call        *call; /* of AcknowledgePool, or NULL */
 	bool                    acknowledged;
 };
@@ -37,11 +37,11 @@ key_of(const struct uuid *pool)
 static const char *
 current_text(const struct srv_poolhistory *s, const struct uuid *uuid)
 {
-	const struct srv_watched_pool *pool = srv_poolhistory_find(s, uuid);
-	struct sys_db                 *db   = srv_poolhistory_db(s);
+	struct sys_db *db = srv_poolhistory_db(s);
 
-	if (pool != NULL && pool->unwritten != NULL)
-		return pool->unwritten;
+	for (size_t i = s->writes.n; i-- > 0;)
+		if (str_eq(s->writes.v[i]->pool.s, uuid->s))
+			return s->writes.v[i]->text;
 	return (db != NULL ? sys_db_attr(db, key_of(uuid).s) : NULL) ?: "";
 }
 
@@ -53,22 +53,24 @@ srv_poolhistory_read(const struct srv_poolhistory *s, const struct uuid *pool)
 }
 
 bool
-srv_poolhistory_differs(const struct srv_watched_pool *pool, const Health__PoolHistory *history)
+srv_poolhistory_differs(const struct srv_poolhistory *s, const struct uuid *pool,
+			const Health__PoolHistory *history)
 {
 	_cleanup_(freep) char *text = sys_attr_from_message(&history->base);
 
-	return text == NULL || !str_eq(text, current_text(pool->owner, &pool->uuid));
+	return text == NULL || !str_eq(text, current_text(s, pool));
 }
 
 static void
 on_written(int err, const struct fault *f, void *arg)
 {
-	_cleanup_(freep) struct write *w    = arg;
-	struct srv_watched_pool       *pool = srv_poolhistory_find(w->owner, &w->pool);
-	Health__AcknowledgePoolResp    resp = HEALTH__ACKNOWLEDGE_POOL_RESP__INIT;
+	_cleanup_(freep) struct srv_history_write *w    = arg;
+	Health__AcknowledgePoolResp                resp = HEALTH__ACKNOWLEDGE_POOL_RESP__INIT;
 
-	if (pool != NULL && pool->latest_write == w->number)
-		free(TAKE_PTR(pool->unwritten));
+	for (size_t i = w->owner->writes.n; i-- > 0;)
+		if (w->owner->writes.v[i] == w)
+			vec_remove(&w->owner->writes, i);
+	free(w->text);
 	resp.acknowledged = w->acknowledged;
 	if (w->call == NULL && err < 0)
 		log_debug("the history of pool %s was not stored: %s", w->pool.s, strerror(-err));
@@ -79,37 +81,36 @@ on_written(int err, const struct fault *f, void *arg)
 }
 
 static int
-submit(struct srv_watched_pool *pool, const Health__PoolHistory *history, struct write how)
+submit(const Health__PoolHistory *history, struct srv_history_write how)
 {
-	struct srv_poolhistory        *s    = pool->owner;
-	struct key                     key  = key_of(&pool->uuid);
-	_cleanup_(freep) char         *text = sys_attr_from_message(&history->base);
-	_cleanup_(freep) struct write *w    = malloc(sizeof(*w));
-	int                            r;
+	struct srv_poolhistory                    *s    = how.owner;
+	struct key                                 key  = key_of(&how.pool);
+	_cleanup_(freep) char                     *text = sys_attr_from_message(&history->base);
+	_cleanup_(freep) struct srv_history_write *w    = malloc(sizeof(*w));
+	int                                        r;
 
-	if (text == NULL || w == NULL)
+	if (text == NULL || w == NULL || vec_push(&s->writes, w) < 0)
 		return -ENOMEM;
-	if (srv_poolhistory_db(s) == NULL)
-		return -ECANCELED;
-	*w        = how;
-	w->owner  = s;
-	w->pool   = pool->uuid;
-	w->number = ++s->writes;
+	*w      = how;
+	w->text = text;
 	r = sys_db_set_attrs(srv_poolhistory_db(s), &(struct sys_attr){key.s, text}, 1, on_written,
 			     w);
-	if (r < 0)
+	if (r < 0) {
+		s->writes.n--;
 		return r;
-	pool->latest_write = TAKE_PTR(w)->number;
-	free(pool->unwritten);
-	pool->unwritten = TAKE_PTR(text);
+	}
+	text = NULL; /* the list has both */
+	w    = NULL;
 	return 0;
 }
 
 int
-srv_poolhistory_write(struct srv_watched_pool *pool, const Health__PoolHistory *history)
+srv_poolhistory_write(struct srv_poolhistory *s, const struct uuid *pool,
+		      const Health__PoolHistory *history)
 {
-	return srv_poolhistory_differs(pool, history) ? submit(pool, history, (struct write){0})
-						      : 0;
+	return srv_poolhistory_differs(s, pool, history)
+		   ? submit(history, (struct srv_history_write){.owner = s, .pool = *pool})
+		   : 0;
 }
 
 /* ---- pools that are gone ---- */
@@ -134,19 +135,21 @@ add_orphan(const char *key, const char *value, void *arg)
 static void
 on_pruned(int err, const struct fault *f, void *arg)
 {
+	((struct srv_poolhistory *)arg)->pruning = false;
 	if (err < 0)
 		log_debug("the histories of destroyed pools stay for now: %s", strerror(-err));
 }
 
 void
-srv_poolhistory_prune(struct sys_db *db)
+srv_poolhistory_prune(struct srv_poolhistory *s)
 {
-	struct orphans o = {.db = db};
+	struct sys_db *db = srv_poolhistory_db(s);
+	struct orphans o  = {.db = db};
 
-	sys_db_attrs(db, PREFIX, add_orphan, &o);
-	if (o.n > 0)
-		(void)sys_db_set_attrs(db, o.attrs, o.n, on_pruned,
-				       NULL); /* a later call repeats it */
+	if (!s->pruning)
+		sys_db_attrs(db, PREFIX, add_orphan, &o);
+	if (o.n > 0) /* a later call repeats what fails */
+		s->pruning = sys_db_set_attrs(db, o.attrs, o.n, on_pruned, s) == 0;
 }
 
 /* ---- AcknowledgePool ---- */
@@ -155,20 +158,19 @@ static int
 acknowledge(struct srv_poolhistory *s, struct rpc_call *call, const struct uuid *uuid)
 {
 	_cleanup_(health_history_freep) Health__PoolHistory *history = NULL;
-	struct srv_watched_pool                             *pool;
-	int r = s->detached ? -ECANCELED : srv_poolhistory_update(s);
 
-	if (r < 0)
-		return r;
-	pool = srv_poolhistory_find(s, uuid);
-	if (pool == NULL)
+	if (s->detached || srv_poolhistory_db(s) == NULL)
+		return -ECANCELED;
+	if (sys_db_pool(srv_poolhistory_db(s), uuid) == NULL)
 		return -ENOENT;
 	history = srv_poolhistory_read(s, uuid);
 	if (history == NULL)
 		return -ENOMEM;
-	return submit(
-	    pool, history,
-	    (struct write){.call = call, .acknowledged = health_history_acknowledge(history)});
+	return submit(history, (struct srv_history_write){.owner = s,
+							  .pool  = *uuid,
+							  .call  = call,
+							  .acknowledged =
+							      health_history_acknowledge(history)});
 }
 
 void

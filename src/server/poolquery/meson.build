@@ -1,5 +1,6 @@
 room_sources = files(
   'module.c',
+  'poller.c',
   'query.c',
   'relay.c',
 )

@@ -10,8 +10,9 @@ srv_poolquery_new(const struct srv_poolquery_deps *deps, struct srv_poolquery **
 	if (s == NULL)
 		return -ENOMEM;
 	s->deps = *deps;
-	*ret    = s;
-	return 0;
+	/* The database keeps its subscribers, so the caller owns s from here on. */
+	*ret = s;
+	return srv_poller_init(s);
 }
 
 int
@@ -34,6 +35,7 @@ srv_poolquery_detach(struct srv_poolquery *s)
 	if (s == NULL)
 		return;
 	s->detached = true;
+	srv_poller_fini(s);
 	srv_relays_clear(s);
 }
 

@@ -1,4 +1,4 @@
-/* Asks the service of a pool for its state, without any effect on leadership. */
+/* Every query that the server itself makes of a pool. None has an effect on leadership. */
 #pragma once
 
 #include "common/uuid.h"
@@ -10,15 +10,18 @@ struct ctl_client;
 struct har_harness;
 struct rpc_server;
 struct srv_db;
+struct srv_host;
 struct srv_poolquery;
 
 /* All borrowed. */
 struct srv_poolquery_deps {
-	struct ctl_client  *client;
-	struct har_harness *harness;
-	struct srv_db      *database;
+	const struct srv_host *host;
+	struct ctl_client     *client;
+	struct har_harness    *harness;
+	struct srv_db         *database;
 };
 
+/* *ret is set also when this fails later than its allocation. */
 int srv_poolquery_new(const struct srv_poolquery_deps *deps, struct srv_poolquery **ret);
 int srv_poolquery_register(struct srv_poolquery *s, struct rpc_server *rpc);
 /* Call it before the loop is freed, and srv_poolquery_free() after. Both accept NULL. */
@@ -35,6 +38,8 @@ struct srv_pool_query {
 	struct uuid           pool;
 	srv_pool_query_cb     done;
 	void                 *arg;
+	uint64_t              started_ms;
+	bool                  shared; /* the poller has seen its map */
 	struct har_call      *call;
 	/* While no engine runs here, the requests go through the hosts of the service ranks. */
 	struct ctl_call *relay;
@@ -44,13 +49,25 @@ struct srv_pool_query {
 };
 
 /*
- * facts is a mask of enum health_pool_facts. done runs when no request is left, possibly before this
- * returns. The probe is NULL without memory, or if the database lacks the pool.
+ * facts is a mask of enum health_pool_facts. returning may be NULL; see health_pool_probe_returning().
+ * done runs when no request is left, possibly before this returns. The probe is NULL without memory,
+ * or if the database lacks the pool.
  */
 void srv_pool_query_start(struct srv_pool_query *q, struct srv_poolquery *s,
-			  const struct uuid *pool, unsigned facts, srv_pool_query_cb done,
-			  void *arg);
+			  const struct uuid *pool, unsigned facts, const struct rank_set *returning,
+			  srv_pool_query_cb done, void *arg);
 /* Sends what was added to the probe; done runs again. */
 void srv_pool_query_continue(struct srv_pool_query *q);
 /* Frees the probe, without a callback. */
 void srv_pool_query_cancel(struct srv_pool_query *q);
+
+/*
+ * Gets the maps that any query on the leader reads from a pool of upstream's engine. The poller
+ * queries each pool that has had no answer for some seconds. If fn returns true, it is called again
+ * with the latest map, the properties and the containers: `detailed`. Only those calls are in order.
+ */
+typedef bool (*srv_map_observer_fn)(const struct uuid *pool, const Health__PoolStatus *status,
+				    bool detailed, void *arg);
+void srv_poolquery_subscribe(struct srv_poolquery *s, srv_map_observer_fn fn, void *arg);
+/* The pool's map is about to change, so the poller reads it now. */
+void srv_poolquery_poll(struct srv_poolquery *s, const struct uuid *pool);

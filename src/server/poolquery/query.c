@@ -125,8 +125,14 @@ on_reply(int err, const struct fault *f, const void *body, size_t len, void *arg
 void
 srv_pool_query_continue(struct srv_pool_query *q)
 {
+	const Health__PoolStatus  *map = q->probe != NULL ? health_pool_probe_map(q->probe) : NULL;
 	struct health_pool_request request;
 
+	/* The further requests can take long. */
+	if (map != NULL && !q->shared) {
+		q->shared = true;
+		srv_poller_share(q, map);
+	}
 	while (q->probe != NULL && health_pool_probe_next(q->probe, &request)) {
 		int r = har_harness_call(q->owner->deps.harness,
 					 srv_pool_query_method(request.message), request.message,
@@ -141,17 +147,20 @@ srv_pool_query_continue(struct srv_pool_query *q)
 
 void
 srv_pool_query_start(struct srv_pool_query *q, struct srv_poolquery *s, const struct uuid *pool,
-		     unsigned facts, srv_pool_query_cb done, void *arg)
+		     unsigned facts, const struct rank_set *returning, srv_pool_query_cb done,
+		     void *arg)
 {
 	const struct sys_pool *record;
 	uint32_t               joined[SYS_POOL_REPLICAS_MAX];
 	size_t                 n = 0;
 
-	q->owner = s;
-	q->pool  = *pool;
-	q->done  = done;
-	q->arg   = arg;
-	record   = find_record(q);
+	q->owner      = s;
+	q->pool       = *pool;
+	q->done       = done;
+	q->arg        = arg;
+	q->shared     = false;
+	q->started_ms = loop_now_ms(s->deps.host->loop);
+	record        = find_record(q);
 	for (size_t i = 0; record != NULL && i < MIN(record->n_replicas, ARRAY_SIZE(joined)); i++) {
 		const struct sys_member *m = find_member(q, record->replicas[i]);
 
@@ -163,6 +172,8 @@ srv_pool_query_start(struct srv_pool_query *q, struct srv_poolquery *s, const st
 		health_pool_probe_want(q->probe, facts);
 		if (n <= record->n_replicas / 2)
 			health_pool_probe_fail(q->probe, "its service has no quorum");
+		else if (returning != NULL && health_pool_probe_returning(q->probe, returning) < 0)
+			health_pool_probe_fail(q->probe, strerror(ENOMEM));
 	}
 	srv_pool_query_continue(q);
 }

@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "common/der.h"
+#include "common/pool_prop.h"
 
 static struct health_pool_probe *probe;
 static Mgmt__PoolRebuildStatus   rebuild;
@@ -43,17 +44,24 @@ result(void)
 }
 
 static void
-answer_map(void)
+answer_map_with(uint32_t disabled_targets)
 {
 	Mgmt__PoolQueryResp resp = MGMT__POOL_QUERY_RESP__INIT;
 
 	resp.rebuild          = &rebuild;
 	resp.total_engines    = 3;
 	resp.total_targets    = 6;
-	resp.disabled_targets = 4;
+	resp.disabled_targets = disabled_targets;
+	resp.enabled_ranks    = TEXT("0");
 	resp.disabled_ranks   = TEXT("[1-2]");
 	assert_string_equal(next(), "PoolQuery");
 	health_pool_probe_answer(probe, &resp.base);
+}
+
+static void
+answer_map(void)
+{
+	answer_map_with(4);
 }
 
 static void
@@ -125,6 +133,65 @@ a_rebuild_that_retries_has_not_failed(void **state)
 	}
 }
 
+static const struct health_pool_details *
+answer_properties(void)
+{
+	Mgmt__PoolGetPropResp resp = MGMT__POOL_GET_PROP_RESP__INIT;
+	Mgmt__PoolProperty    a = MGMT__POOL_PROPERTY__INIT, b = a, *list[] = {&a, &b};
+
+	a.number     = pool_prop_find("rd_fac")->number;
+	b.number     = pool_prop_find("self_heal")->number;
+	a.value_case = b.value_case = MGMT__POOL_PROPERTY__VALUE_NUMVAL;
+	a.numval                    = 2;
+	b.numval                    = 5;
+	resp.properties             = list;
+	resp.n_properties           = 2;
+	assert_null(health_pool_probe_details(probe));
+	assert_string_equal(next(), "PoolGetProp");
+	health_pool_probe_answer(probe, &resp.base);
+	assert_string_equal(next(), "");
+	assert_int_equal(health_pool_probe_details(probe)->rd_fac, 2);
+	assert_int_equal(health_pool_probe_details(probe)->self_heal, 5);
+	return health_pool_probe_details(probe);
+}
+
+static void
+a_rank_whose_targets_do_not_answer_stays_in_use(void **state)
+{
+	const struct health_pool_details *details;
+
+	health_pool_probe_want(probe, HEALTH_POOL_PROPERTIES | HEALTH_POOL_ALL_TARGETS);
+	answer_map_with(3);
+	assert_string_equal(next(), "PoolQueryTarget");
+	health_pool_probe_fail(probe, "no answer");
+	answer_targets(MGMT__POOL_QUERY_TARGET_INFO__TARGET_STATE__DOWN_OUT);
+	details = answer_properties();
+	assert_true(rank_set_has(&details->in_use, 1));
+	assert_false(rank_set_has(&details->in_use, 2));
+	assert_false(rank_set_has(&details->not_down, 1));
+	assert_true(rank_set_has(&details->not_down, 2));
+}
+
+static void
+a_rank_that_returns_makes_the_pool_busy(void **state)
+{
+	Mgmt__PoolQueryTargetResp resp = MGMT__POOL_QUERY_TARGET_RESP__INIT;
+	Mgmt__PoolQueryTargetInfo info = MGMT__POOL_QUERY_TARGET_INFO__INIT, *list = &info;
+	struct rank_range         range = {0, 5};
+
+	rebuild.state = MGMT__POOL_REBUILD_STATUS__STATE__DONE;
+	info.state    = MGMT__POOL_QUERY_TARGET_INFO__TARGET_STATE__UP;
+	resp.infos    = &list;
+	resp.n_infos  = 1;
+	health_pool_probe_want(probe, HEALTH_POOL_PROPERTIES | HEALTH_POOL_ALL_TARGETS);
+	assert_int_equal(health_pool_probe_returning(probe, &(struct rank_set){&range, 1, 1}), 0);
+	answer_map();
+	assert_string_equal(next(), "PoolQueryTarget");
+	health_pool_probe_answer(probe, &resp.base);
+	assert_true(answer_properties()->busy);
+	assert_int_equal(rank_set_count(&health_pool_probe_details(probe)->not_down), 2);
+}
+
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -134,6 +201,8 @@ main(void)
 	    CASE(a_degraded_pool_is_asked_for_its_disabled_targets),
 	    CASE(targets_and_containers_may_stay_unknown),
 	    CASE(a_rebuild_that_retries_has_not_failed),
+	    CASE(a_rank_whose_targets_do_not_answer_stays_in_use),
+	    CASE(a_rank_that_returns_makes_the_pool_busy),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
