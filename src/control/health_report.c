@@ -146,7 +146,7 @@ ctl_export_report(const struct health_report *report, const char *ignore,
 		    p->muted_until_ms, place_of(places, p->cause), place_of(places, p->similar_to),
 		    ctl_arena_text(memory, p->advice)};
 		rows->v[places[i]] =
-		    (struct daosctl_health_problem){.id       = p->id,
+		    (struct daosctl_health_problem){.id       = ctl_arena_text(memory, p->id),
 						    .severity = severity,
 						    .summary  = ctl_arena_text(memory, p->summary),
 						    .hosts    = ctl_arena_text(memory, p->hosts),

@@ -99,18 +99,17 @@ add_departed_ranks(const struct exit_work *x, const Admin__Reservation *reserved
 	return r;
 }
 
-static int
-start_ranks(struct exit_work *x)
+static void
+announce_start(struct exit_work *x)
 {
 	if (!rank_set_empty(&x->given_up))
 		ctl_work_say(&x->w,
 			     "Ranks %s are not started: an administrator has excluded them, until "
 			     "dmg system clear-exclude",
 			     ctl_work_ranks_text(&x->w, &x->given_up));
-	if (rank_set_empty(&x->reserved_ranks))
-		return 0;
-	ctl_work_say(&x->w, "Starting ranks %s", ctl_work_ranks_text(&x->w, &x->reserved_ranks));
-	return ctl_work_start(&x->w, &x->reserved_ranks);
+	if (!rank_set_empty(&x->reserved_ranks))
+		ctl_work_say(&x->w, "Starting ranks %s",
+			     ctl_work_ranks_text(&x->w, &x->reserved_ranks));
 }
 
 /* Whether a host whose pools have let its ranks go has an engine without storage. */
@@ -178,9 +177,30 @@ note_awaited_ranks(struct exit_work *x)
 }
 
 static int
+submit(struct exit_work *x, bool force)
+{
+	Admin__ReleaseReq req = ADMIN__RELEASE_REQ__INIT;
+	int               r;
+
+	req.force   = force;
+	req.names   = x->names.v;
+	req.n_names = x->names.n;
+	req.ranks   = ctl_readonly(ctl_work_ranks_text(&x->w, &x->reserved_ranks));
+	r           = ctl_work_errno(&x->w, ctl_arena_error(x->w.memory))
+			  ?: ctl_work_submit(&x->w, "ExitMaintenance", &req.base);
+	if (r == -EOPNOTSUPP)
+		r = ctl_older_exit(&x->w, &req);
+	if (r == 0)
+		r = ctl_work_outcome(&x->w);
+	if (r != 0 && x->w.decision != NULL)
+		advise_on_failed_start(&x->w);
+	return r;
+}
+
+static int
 release(struct exit_work *x, bool force)
 {
-	int r = x->names.n > 0 ? ctl_work_release(&x->w, x->names.v, x->names.n, force) : 0;
+	int r = x->names.n > 0 ? submit(x, force) : 0;
 
 	vec_foreach (&x->reserved, reserved)
 		if (r == 0 && !force && (reservation_is_drain(*reserved) || (*reserved)->degrade) &&
@@ -273,11 +293,7 @@ daosctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req
 		r = find_reservations(&x, req->force) ?: note_awaited_ranks(&x);
 	if (r != 0)
 		return r;
-	r = start_ranks(&x);
-	if (r != 0 && !req->force) {
-		advise_on_failed_start(&x.w);
-		return r;
-	}
+	announce_start(&x);
 	r = release(&x, req->force);
 	if (r == 0 && !req->force)
 		r = check_unreserved_run(&x);

@@ -40,6 +40,7 @@ room_sources = files(
   'ms.c',
   'mutes.c',
   'network.c',
+  'older_leader.c',
   'one_system.c',
   'own_identity.c',
   'plan.c',

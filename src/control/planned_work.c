@@ -4,15 +4,14 @@
 #include <daos_control/health.h>
 #include <limits.h>
 #include <pwd.h>
-#include <stdio.h>
 #include <unistd.h>
 
-#define POLL_MIN_MS    200
-#define POLL_MAX_MS    5000
-#define STALLED_MS     120000 /* longer than an engine's RPC timeout and an election after it */
-#define RELEASE_MS     200000
-#define WATCH_MS       200
-#define POOL_NAMES_MAX 50
+#define POLL_MIN_MS 200
+#define POLL_MAX_MS 5000
+#define STALLED_MS  120000 /* longer than an engine's RPC timeout and an election after it */
+#define RELEASE_MS  200000
+#define WATCH_MS    200
+#define ERRNO_MAX   4096
 
 int
 ctl_work_errno(struct ctl_work *w, int r)
@@ -31,29 +30,6 @@ ctl_work_say(struct ctl_work *w, const char *fmt, ...)
 	va_end(ap);
 	if (w->on_step != NULL)
 		w->on_step(strbuf_str(&text), w->arg);
-}
-
-size_t
-ctl_work_name_pools(struct ctl_work *w, struct strbuf *out)
-{
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
-	size_t                                   n     = 0;
-
-	for (size_t i = 0; i < w->facts->n_pools && !rank_set_empty(&w->ranks); i++) {
-		const Health__Pool *pool = w->facts->pools[i];
-
-		/* A pool that does not answer may use them. */
-		if (pool->status != NULL &&
-		    health_ranks_among(pool->status->enabled_ranks, &w->ranks, &ranks) == 0 &&
-		    rank_set_empty(&ranks))
-			continue;
-		if (n++ < POOL_NAMES_MAX)
-			strbuf_addf(out, "%s%s", n > 1 ? ", " : "",
-				    str_empty(pool->label) ? pool->uuid : pool->label);
-	}
-	if (n > POOL_NAMES_MAX)
-		strbuf_addf(out, " and %zu more", n - POOL_NAMES_MAX);
-	return n;
 }
 
 const char *
@@ -121,27 +97,12 @@ check_service(struct ctl_work *w)
 	return 0;
 }
 
-bool
-ctl_work_is_driven(const struct ctl_work *w)
-{
-	for (size_t i = 0; i < w->facts->n_hosts; i++) {
-		const Health__Host *host = w->facts->hosts[i];
-
-		if (host->role != HEALTH__HOST__ROLE__MEMBER && host->facts != NULL &&
-		    !host->facts->treats_pools)
-			return false;
-	}
-	return true;
-}
-
 int
 ctl_work_require_driver(struct ctl_work *w)
 {
-	if (ctl_work_is_driven(w))
+	if (health_replicas_drive(w->facts))
 		return 0;
-	return ctl_error_set(w->e, -EOPNOTSUPP,
-			     "a replica runs release 0.3.0: upgrade all replicas first, or use the "
-			     "dmg of that release");
+	return ctl_error_set(w->e, -EOPNOTSUPP, HEALTH_REPLICA_TOO_OLD);
 }
 
 static int
@@ -189,55 +150,6 @@ ctl_work_fini(struct ctl_work *w)
 	ctl_arena_free(w->memory);
 }
 
-/* ---- judging ---- */
-
-static void
-describe_reason(struct strbuf *out, const struct health_problem *p)
-{
-	strbuf_addf(out, "%s%s%s: %s", p->id, str_empty(p->pool) ? "" : " of pool ", p->pool,
-		    p->summary);
-}
-
-int
-ctl_work_judge(struct ctl_work *w, const Admin__Reservation *like,
-	       struct daosctl_health_report *reasons)
-{
-	_cleanup_(health_report_fini) struct health_report report  = {0};
-	_cleanup_(strbuf_fini) struct strbuf               text    = STRBUF_INIT;
-	enum health_purpose                                purpose = health_purpose_of(like);
-	const struct health_problem                       *first   = NULL;
-	bool                                               routine = true;
-	int r = health_may_stop(w->facts, w->chosen, purpose, &report);
-
-	vec_foreach (&report.problems, p) {
-		routine &= health_reason_override(purpose, p) == HEALTH_OVERRIDE_UNAVAILABLE;
-		if (first == NULL && !health_reason_passes(like, p))
-			first = p;
-	}
-	if (r == 0 && first != NULL && reasons != NULL)
-		r = ctl_export_report(&report, NULL, reasons);
-	if (r != 0)
-		return ctl_work_errno(w, r);
-	if (first != NULL && reasons != NULL)
-		return ctl_error_set(w->e, -EBUSY, "the system cannot spare %s%s", w->hosts,
-				     routine ? "; --allow-unavailable accepts that these pools are "
-					       "unavailable until the hosts are back"
-					     : "");
-	if (first != NULL) {
-		describe_reason(&text, first);
-		return ctl_error_set(w->e, -EBUSY, "%s; %s", strbuf_str(&text), first->fix);
-	}
-	vec_foreach (&report.problems, p) {
-		strbuf_reset(&text);
-		describe_reason(&text, p);
-		if (!reservation_is_plan(like))
-			ctl_work_say(w, "Overridden by %s: %s",
-				     like->force ? "--force" : "--allow-unavailable",
-				     strbuf_str(&text));
-	}
-	return 0;
-}
-
 /* ---- requests ---- */
 
 int
@@ -260,8 +172,8 @@ ctl_maintenance_call(struct daosctl *c, const char *method, const ProtobufCMessa
 	return r;
 }
 
-static void
-describe_login(char *buf, size_t size)
+const char *
+ctl_work_login(struct ctl_work *w)
 {
 	char          host[HOST_NAME_MAX + 1] = "", space[4096];
 	struct passwd entry, *found = NULL;
@@ -271,10 +183,9 @@ describe_login(char *buf, size_t size)
 	if (str_empty(user) && getpwuid_r(geteuid(), &entry, space, sizeof(space), &found) == 0 &&
 	    found != NULL)
 		user = found->pw_name;
-	if (str_empty(user))
-		(void)snprintf(buf, size, "%u@%s", (unsigned)geteuid(), host);
-	else
-		(void)snprintf(buf, size, "%.32s@%s", user, host);
+	return ctl_arena_take(w->memory, str_empty(user)
+					     ? str_format("%u@%s", (unsigned)geteuid(), host)
+					     : str_format("%.32s@%s", user, host));
 }
 
 static int
@@ -287,12 +198,10 @@ take_outdated(const ProtobufCMessage *resp, void *arg)
 int
 ctl_work_reserve(struct ctl_work *w, Admin__ReserveReq req)
 {
-	char login[128];
 	bool outdated = false;
 	int  r;
 
-	describe_login(login, sizeof(login));
-	req.login     = login;
+	req.login     = ctl_readonly(ctl_work_login(w));
 	req.seen.data = (uint8_t *)w->facts->reservations_digest;
 	req.seen.len  = strlen(w->facts->reservations_digest);
 	r = ctl_maintenance_call(w->c, "Reserve", &req.base, take_outdated, &outdated, w->e);
@@ -301,25 +210,41 @@ ctl_work_reserve(struct ctl_work *w, Admin__ReserveReq req)
 	return r;
 }
 
-int
-ctl_work_stop(struct ctl_work *w, char **names, size_t n)
+static int
+copy_decision(const ProtobufCMessage *msg, void *arg)
 {
-	Admin__StopReservedReq req = ADMIN__STOP_RESERVED_REQ__INIT;
+	struct ctl_work      *w    = arg;
+	struct ctl_collection into = {.memory = w->memory};
 
-	req.names   = names;
-	req.n_names = n;
-	return ctl_maintenance_call(w->c, "StopReserved", &req.base, NULL, NULL, w->e);
+	w->decision = ctl_collection_copy(&into, msg);
+	return w->decision != NULL ? 0 : -ENOMEM;
 }
 
 int
-ctl_work_release(struct ctl_work *w, char **names, size_t n, bool force)
+ctl_work_submit(struct ctl_work *w, const char *method, const ProtobufCMessage *req)
 {
-	Admin__ReleaseReq req = ADMIN__RELEASE_REQ__INIT;
+	return ctl_maintenance_call(w->c, method, req, copy_decision, w, w->e);
+}
 
-	req.force   = force;
-	req.names   = names;
-	req.n_names = n;
-	return ctl_maintenance_call(w->c, "Release", &req.base, NULL, NULL, w->e);
+int
+ctl_work_decide(struct ctl_work *w, const Admin__Decision *decision)
+{
+	return ctl_work_errno(w, copy_decision(&decision->base, w));
+}
+
+int
+ctl_work_outcome(struct ctl_work *w)
+{
+	const Admin__Decision *d = w->decision;
+
+	for (size_t i = 0; i < d->n_notes; i++)
+		ctl_work_say(w, "%s", d->notes[i]);
+	if (str_empty(d->error))
+		return 0;
+	return ctl_error_set(
+	    w->e,
+	    d->error_number > 0 && d->error_number < ERRNO_MAX ? -(int)d->error_number : -EREMOTEIO,
+	    "%s", d->error);
 }
 
 /* ---- watching ---- */
@@ -446,30 +371,7 @@ ctl_work_await_release(struct ctl_work *w, char **names, size_t n)
 	return r;
 }
 
-/* ---- ranks and pools ---- */
-
-int
-ctl_work_start(struct ctl_work *w, const struct rank_set *ranks)
-{
-	struct daosctl_system_start_req req = {.filter.ranks = ctl_work_ranks_text(w, ranks),
-					       .ignore_admin_excluded = true};
-	struct daosctl_rank_results     results;
-	int                             r;
-
-	if (str_empty(req.filter.ranks))
-		return ctl_work_errno(w, ctl_arena_error(w->memory));
-	r = daosctl_system_start(w->c, &req, &results, w->e);
-	if (r != 0)
-		return r;
-	for (size_t i = 0; r == 0 && i < results.n; i++)
-		if (results.v[i].errored)
-			r = ctl_error_set(w->e, -EREMOTEIO, "rank %u did not start: %s",
-					  results.v[i].rank, results.v[i].msg);
-	if (r == 0)
-		r = daosctl_system_start_wait(w->c, &req, &results, w->e);
-	daosctl_rank_results_fini(&results);
-	return r;
-}
+/* ---- pools ---- */
 
 int
 ctl_work_await(struct ctl_work *w, const struct rank_set *ranks, enum health_goal goal)

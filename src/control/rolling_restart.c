@@ -145,7 +145,22 @@ list_steps(struct restart *x)
 	return ctl_work_errno(&x->w, r ?: ctl_arena_error(x->w.memory));
 }
 
-/* ---- checks ---- */
+/* ---- the dry run, which also precedes a new plan. The leader judges each step. ---- */
+
+static int
+check_hosts(struct ctl_work *w, const Admin__Reservation *like)
+{
+	_cleanup_(health_report_fini) struct health_report report = {0};
+	_cleanup_(strbuf_fini) struct strbuf               text   = STRBUF_INIT;
+	int r = health_may_stop(w->facts, w->chosen, health_purpose_of(like), &report);
+
+	vec_foreach (&report.problems, p)
+		if (!health_reason_passes(like, p)) {
+			health_describe_reason(&text, p);
+			return ctl_error_set(w->e, -EBUSY, "%s; %s", strbuf_str(&text), p->fix);
+		}
+	return ctl_work_errno(w, r);
+}
 
 /* The leader waits for a rebuild. Anything else that is wrong ends the command at once. */
 static int
@@ -159,7 +174,7 @@ check_ready(struct restart *x)
 		x->w.chosen[x->w.facts->ranks[i]->host] |=
 		    rank_set_has(&x->w.ranks, x->w.facts->ranks[i]->rank);
 	hold.degrade = false;
-	r            = ctl_work_judge(&x->w, &hold, NULL);
+	r            = check_hosts(&x->w, &hold);
 	if (r == 0)
 		r = ctl_work_errno(
 		    &x->w, health_progress(x->w.facts, &x->w.ranks, HEALTH_GOAL_WHOLE, &why));
@@ -185,7 +200,7 @@ check_all_steps(struct restart *x)
 			x->w.chosen[facts->ranks[k]->host] |=
 			    rank_set_has(&ranks, facts->ranks[k]->rank);
 		if (r == 0)
-			r = ctl_work_judge(&x->w, &x->like, NULL);
+			r = check_hosts(&x->w, &x->like);
 	}
 	return r;
 }
@@ -195,7 +210,7 @@ announce(struct restart *x)
 {
 	_cleanup_(strbuf_fini) struct strbuf pools = STRBUF_INIT;
 
-	if (x->like.degrade && ctl_work_name_pools(&x->w, &pools) > 0)
+	if (x->like.degrade && health_name_pools(x->w.facts, &x->w.ranks, &pools) > 0)
 		ctl_work_say(&x->w,
 			     "--degrade is your word that no container of %s has less redundancy "
 			     "than its pool; such a container loses its data",
@@ -347,7 +362,8 @@ check_finished(struct restart *x)
 static int
 abort_plan(struct restart *x, const Admin__Reservation *plan)
 {
-	char *name = ctl_readonly("rolling_restart");
+	char             *name = ctl_readonly("rolling_restart");
+	Admin__ReleaseReq req  = ADMIN__RELEASE_REQ__INIT;
 
 	if (plan == NULL)
 		return ctl_error_set(x->w.e, -ENOENT, "no rolling restart is unfinished");
@@ -355,7 +371,9 @@ abort_plan(struct restart *x, const Admin__Reservation *plan)
 		ctl_work_say(&x->w,
 			     "The hosts of the last step stay reserved until their ranks are "
 			     "back; see dmg system maintenance exit");
-	return ctl_work_release(&x->w, &name, 1, false);
+	req.names   = &name;
+	req.n_names = 1;
+	return ctl_maintenance_call(x->w.c, "Release", &req.base, NULL, NULL, x->w.e);
 }
 
 static int

@@ -1,4 +1,5 @@
 room_sources = files(
+  'admission.c',
   'advice.c',
   'causes.c',
   'certificates.c',

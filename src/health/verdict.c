@@ -37,8 +37,8 @@ health_problem_key(const struct health_problem *p)
 	return key;
 }
 
-static void
-describe(struct strbuf *why, const struct health_problem *p)
+void
+health_describe_reason(struct strbuf *why, const struct health_problem *p)
 {
 	strbuf_addf(why, "%s%s%s: %s", p->id, str_empty(p->pool) ? "" : " of pool ", p->pool,
 		    p->summary);
@@ -57,7 +57,7 @@ check_reasons(const Health__SystemFacts *facts, const Admin__Reservation *r, con
 			found = p;
 	if (found == NULL)
 		return err < 0 ? err : HEALTH_REACHED;
-	describe(why, found);
+	health_describe_reason(why, found);
 	strbuf_addf(why, "; %s", found->fix);
 	/* A replica lags, and a pool is silent, for a moment after a change of leader. */
 	return str_eq(found->id, "STOP_UNKNOWN") || str_eq(found->id, "STOP_MS_QUORUM")
@@ -81,7 +81,7 @@ check_no_new_error(const Health__SystemFacts *facts, const Admin__Reservation *p
 		if (known)
 			continue;
 		strbuf_add(why, "health has a new error: ");
-		describe(why, p);
+		health_describe_reason(why, p);
 		return HEALTH_BLOCKED;
 	}
 	return err < 0 ? err : HEALTH_REACHED;

@@ -7,6 +7,8 @@
 enum health_purpose health_purpose_of(const Admin__Reservation *r);
 /* Whether the options that a reservation records pass a reason of health_may_stop(). */
 bool health_reason_passes(const Admin__Reservation *r, const struct health_problem *reason);
+/* Adds its id, pool and summary. */
+void health_describe_reason(struct strbuf *why, const struct health_problem *p);
 /* Identifies a problem across reports, for Reservation.known_errors. */
 uint32_t health_problem_key(const struct health_problem *p);
 

@@ -155,9 +155,27 @@ void srv_request_pool(struct srv_availability *s, const struct avail_request *re
 /* The machine is gone, and needs no answers. */
 void srv_map_queries_cancel(struct srv_availability *s);
 void srv_request_ranks(struct srv_availability *s, const struct avail_request *request);
+/* Not for the machine. error is NULL if all have started. If it returns 0, cb runs once. */
+typedef void (*srv_started_cb)(const char *error, void *arg);
+int  srv_start_reserved(struct srv_availability *s, const struct rank_set *ranks, srv_started_cb cb,
+			void *arg);
 void srv_request_host(struct srv_availability *s, const struct avail_request *request);
 
+/* ---- enter_exit.c ---- */
+
+void srv_enter_maintenance(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+void srv_exit_maintenance(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+
 /* ---- reserve.c ---- */
+
+int srv_check_reservation(const Admin__ReserveReq *req, struct fault *f);
+/* The changes of Reserve and Release. cb runs once, possibly inside the call. -ESTALE: another came between. */
+void srv_store_reservation(struct srv_availability *s, struct rpc_call *call,
+			   const Admin__ReserveReq *req, sys_done_cb cb, void *arg);
+void srv_store_release(struct srv_availability *s, const Admin__ReleaseReq *req, sys_done_cb cb,
+		       void *arg);
+/* Whether each of the ranks has joined, or is excluded by an administrator. */
+bool srv_ranks_run(const struct sys_db *db, const struct rank_set *ranks);
 
 void srv_list_reservations(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 void srv_reserve(struct rpc_call *call, const ProtobufCMessage *req, void *arg);

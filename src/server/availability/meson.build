@@ -2,6 +2,7 @@ room_sources = files(
   'absences.c',
   'commands.c',
   'driver.c',
+  'enter_exit.c',
   'events.c',
   'exclusion.c',
   'failures.c',

@@ -9,6 +9,8 @@
 #define WAKE_MS 20
 
 static const struct rpc_method_handler handlers[] = {
+    {"EnterMaintenance", srv_enter_maintenance},
+    {"ExitMaintenance", srv_exit_maintenance},
     {"ListReservations", srv_list_reservations},
     {"Release", srv_release},
     {"RemoveHost", srv_remove_host},

@@ -28,6 +28,8 @@ struct job {
 	struct rank_set          silent;
 	struct rank_set          ran;        /* as recorded when the request was sent */
 	char                     error[400]; /* of the first rank that failed */
+	srv_started_cb           cb;         /* NULL: the machine gets the outcome */
+	void                    *arg;
 };
 
 static void
@@ -39,7 +41,9 @@ finish(int err, const struct fault *f, void *arg)
 	if (err < 0)
 		(void)snprintf(j->error, sizeof(j->error), "%s",
 			       f != NULL && f->set ? f->description : strerror(-err));
-	if (a != NULL) {
+	if (j->cb != NULL) {
+		j->cb(j->error[0] != '\0' ? j->error : NULL, j->arg);
+	} else if (a != NULL) {
 		avail_ranks_changed(a, j->id, j->error[0] != '\0' ? j->error : NULL, &j->silent);
 		/* A map that still has a stopped rank would delay the next by an RPC timeout. */
 		if (j->leaves_group)
@@ -54,7 +58,7 @@ finish(int err, const struct fault *f, void *arg)
 static int
 add_result(struct job *j, struct ctl_rank_result row)
 {
-	if (row.errored && str_eq(row.state, "unresponsive")) {
+	if (row.errored && str_eq(row.state, "unresponsive") && j->cb == NULL) {
 		if (rank_set_add(&j->silent, row.rank) < 0)
 			return -ENOMEM;
 		if (j->kind == AVAIL_RANKS_RETIRE)
@@ -165,4 +169,20 @@ srv_request_ranks(struct srv_availability *s, const struct avail_request *reques
 						: ask_hosts(j, db, &request->ranks);
 	if (r < 0)
 		finish(r, NULL, j);
+}
+
+int
+srv_start_reserved(struct srv_availability *s, const struct rank_set *ranks, srv_started_cb cb,
+		   void *arg)
+{
+	struct job *j = malloc(sizeof(*j));
+	int         r;
+
+	if (j == NULL)
+		return -ENOMEM;
+	*j = (struct job){.s = s, .term = s->term, .kind = AVAIL_RANKS_START, .cb = cb, .arg = arg};
+	r  = ask_hosts(j, srv_availability_db(s), ranks);
+	if (r < 0)
+		finish(r, NULL, j);
+	return 0;
 }

@@ -34,6 +34,8 @@ struct change {
 	struct fault fault;
 
 	Admin__StopReservedReq *stop; /* a copy */
+	sys_done_cb             cb;   /* NULL: the call gets the outcome */
+	void                   *arg;
 };
 
 void
@@ -84,19 +86,24 @@ change_free(struct change *c)
 	free(c);
 }
 
-/* Ends the call if it fails. */
+/* If it fails, cb has run, or else the call has ended. */
 static struct change *
-change_new(struct srv_availability *s, struct rpc_call *call)
+change_new(struct srv_availability *s, struct rpc_call *call, sys_done_cb cb, void *arg)
 {
 	struct change *c = calloc(1, sizeof(*c));
 
 	if (c == NULL || sys_reservations_read(srv_db_get(s->deps.database), &c->table) < 0) {
 		free(c);
-		srv_availability_finish(s, call, -ENOMEM, NULL);
+		if (cb != NULL)
+			cb(-ENOMEM, NULL, arg);
+		else
+			srv_availability_finish(s, call, -ENOMEM, NULL);
 		return NULL;
 	}
 	c->s    = s;
 	c->call = call;
+	c->cb   = cb;
+	c->arg  = arg;
 	return c;
 }
 
@@ -144,8 +151,8 @@ change_submit(struct change *c, int r, sys_done_cb cb)
 
 /* ---- Reserve ---- */
 
-static int
-check_request(const Admin__ReserveReq *req, struct fault *f)
+int
+srv_check_reservation(const Admin__ReserveReq *req, struct fault *f)
 {
 	bool is_plan = req->kind == ADMIN__RESERVATION__KIND__ROLLING_RESTART;
 
@@ -433,7 +440,9 @@ on_reserved(int err, const struct fault *f, void *arg)
 	Admin__ReserveResp resp = ADMIN__RESERVE_RESP__INIT;
 
 	resp.outdated = err == -ESTALE;
-	if (err == 0 || resp.outdated)
+	if (c->cb != NULL)
+		c->cb(err, f, c->arg);
+	else if (err == 0 || resp.outdated)
 		rpc_call_reply(c->call, &resp.base);
 	else
 		srv_availability_finish(c->s, c->call, err, f);
@@ -441,23 +450,29 @@ on_reserved(int err, const struct fault *f, void *arg)
 }
 
 void
-srv_reserve(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+srv_store_reservation(struct srv_availability *s, struct rpc_call *call,
+		      const Admin__ReserveReq *req, sys_done_cb cb, void *arg)
 {
-	const Admin__ReserveReq *req = (const Admin__ReserveReq *)msg;
-	struct change           *c   = change_new(arg, call);
-	char                     digest[SYS_DIGEST_SIZE];
-	int                      r;
+	struct change *c = change_new(s, call, cb, arg);
+	char           digest[SYS_DIGEST_SIZE];
+	int            r;
 
 	if (c == NULL)
 		return;
 	(void)sys_reservations_digest_text(&c->table, digest);
-	r = check_request(req, &c->fault);
+	r = srv_check_reservation(req, &c->fault);
 	if (r == 0 &&
 	    (req->seen.len != strlen(digest) || memcmp(req->seen.data, digest, req->seen.len) != 0))
 		r = -ESTALE;
 	if (r == 0)
 		r = reserve_all(c, req);
 	change_submit(c, r, on_reserved);
+}
+
+void
+srv_reserve(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+{
+	srv_store_reservation(arg, call, (const Admin__ReserveReq *)msg, NULL, NULL);
 }
 
 /* ---- Release and StopReserved ---- */
@@ -490,37 +505,56 @@ on_released(int err, const struct fault *f, void *arg)
 {
 	struct change *c = arg;
 
-	srv_availability_finish(c->s, c->call, err, f);
+	if (c->cb != NULL)
+		c->cb(err, f, c->arg);
+	else
+		srv_availability_finish(c->s, c->call, err, f);
 	change_free(c);
+}
+
+bool
+srv_ranks_run(const struct sys_db *db, const struct rank_set *ranks)
+{
+	for (uint64_t rank = 0; rank_set_next(ranks, &rank); rank++) {
+		const struct sys_member *m = sys_db_member(db, (uint32_t)rank);
+
+		if (m != NULL &&
+		    (m->state & (SYS_MEMBERS_AVAILABLE | SYS_MEMBER_ADMIN_EXCLUDED)) == 0)
+			return false;
+	}
+	return true;
 }
 
 static int
 release_one(struct change *c, const struct sys_reservation *old, const void *req)
 {
-	const struct sys_db *db      = srv_db_get(c->s->deps.database);
-	Admin__Reservation   msg     = *old->msg;
-	bool                 running = true;
+	Admin__Reservation msg     = *old->msg;
+	bool               running = srv_ranks_run(srv_db_get(c->s->deps.database), &old->ranks);
 
-	for (uint64_t rank = 0; rank_set_next(&old->ranks, &rank); rank++) {
-		const struct sys_member *m = sys_db_member(db, (uint32_t)rank);
-
-		running &= m == NULL ||
-			   (m->state & (SYS_MEMBERS_AVAILABLE | SYS_MEMBER_ADMIN_EXCLUDED)) != 0;
-	}
 	if (avail_command_release(&msg, running, ((const Admin__ReleaseReq *)req)->force))
 		return change_put(c, &msg);
 	return vec_push(&c->drop, old->msg->name);
 }
 
-void
-srv_release(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+static void
+release(struct change *c, const Admin__ReleaseReq *req)
 {
-	const Admin__ReleaseReq *req = (const Admin__ReleaseReq *)msg;
-	struct change           *c   = change_new(arg, call);
-
 	if (c != NULL)
 		change_submit(c, apply_command(c, req->names, req->n_names, release_one, req),
 			      on_released);
+}
+
+void
+srv_store_release(struct srv_availability *s, const Admin__ReleaseReq *req, sys_done_cb cb,
+		  void *arg)
+{
+	release(change_new(s, NULL, cb, arg), req);
+}
+
+void
+srv_release(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+{
+	release(change_new(arg, call, NULL, NULL), (const Admin__ReleaseReq *)msg);
 }
 
 static void
@@ -552,7 +586,7 @@ void
 srv_stop_reserved(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
 	const Admin__StopReservedReq *req = (const Admin__StopReservedReq *)msg;
-	struct change                *c   = change_new(arg, call);
+	struct change                *c   = change_new(arg, call, NULL, NULL);
 	int                           r;
 
 	if (c == NULL)

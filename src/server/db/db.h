@@ -118,6 +118,12 @@ bool srv_db_is_blank(const struct srv_db *s);
 bool srv_is_voter(const struct rep_info *info, const char *address);
 
 /*
+ * Hands the leadership to that voter. If it returns 0, cb runs once, possibly inside this call:
+ * with -EAGAIN when this server no longer leads.
+ */
+int srv_db_transfer(struct srv_db *s, const char *address, sys_done_cb cb, void *arg);
+
+/*
  * ReplicaRemove for the leader's own modules. If it returns 0, cb runs once, possibly inside this
  * call. A leader that is to go hands over, and cb gets -ECANCELED: the next one must repeat it.
  */

@@ -1,4 +1,6 @@
 /* ReplicaSvc.ReplicaTransfer. The old leader redirects the request, and the new one answers it. */
+#include <stdio.h>
+
 #include "server/db/db_private.h"
 #include "server/request/call.h"
 #include "system/reservation.h"
@@ -8,19 +10,12 @@
 
 struct transfer {
 	struct srv_db     *s;
-	struct rpc_call   *call;
+	sys_done_cb        cb;
+	void              *arg;
 	struct loop_timer *timer;
 	uint64_t           end_ms;
 	char               address[SYS_ADDR_SIZE];
 };
-
-static void
-fail(struct transfer *t, int err, const struct fault *f)
-{
-	srv_call_fail_db(t->s, t->call, err, f);
-	loop_timer_free(t->timer);
-	free(t);
-}
 
 static void
 step(struct loop_timer *timer, void *arg)
@@ -39,10 +34,31 @@ step(struct loop_timer *timer, void *arg)
 		r = fault_plain(&f, -ETIMEDOUT, "replica %s did not take over", t->address);
 	if (f.set)
 		fault_resolve(&f, "see dmg system replica list");
-	if (r == 0 || r == -EBUSY)
+	if (r == 0 || r == -EBUSY) {
 		loop_timer_start(timer, STEP_MS, 0);
+		return;
+	}
+	t->cb(r, &f, t->arg);
+	loop_timer_free(t->timer);
+	free(t);
+}
+
+int
+srv_db_transfer(struct srv_db *s, const char *address, sys_done_cb cb, void *arg)
+{
+	struct transfer *t = malloc(sizeof(*t));
+	int              r;
+
+	if (t == NULL)
+		return -ENOMEM;
+	*t = (struct transfer){s, cb, arg, .end_ms = loop_now_ms(s->loop) + LIMIT_MS};
+	(void)snprintf(t->address, sizeof(t->address), "%s", address);
+	r = loop_timer_new(s->loop, step, t, &t->timer);
+	if (r < 0)
+		free(t);
 	else
-		fail(t, r, &f);
+		step(t->timer, t);
+	return r;
 }
 
 static void
@@ -57,45 +73,56 @@ reply(const struct srv_db *s, struct rpc_call *call)
 }
 
 static int
-check_reservation(const struct transfer *t, struct fault *f)
+check_reservation(const struct srv_db *s, const char *address, struct fault *f)
 {
 	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
-	int r = sys_reservations_read(t->s->db, &table);
+	int r = sys_reservations_read(s->db, &table);
 
-	if (r < 0 || !srv_replica_is_reserved(&table, t->address))
+	if (r < 0 || !srv_replica_is_reserved(&table, address))
 		return r;
-	r = fault_plain(f, -EINVAL, "%s is reserved for maintenance or removal", t->address);
+	r = fault_plain(f, -EINVAL, "%s is reserved for maintenance or removal", address);
 	fault_resolve(f, "name another replica, or run dmg system maintenance exit %s first",
-		      t->address);
+		      address);
 	return r;
+}
+
+struct request {
+	struct srv_db   *s;
+	struct rpc_call *call;
+};
+
+static void
+on_transferred(int err, const struct fault *f, void *arg)
+{
+	_cleanup_(freep) struct request *q = arg;
+
+	srv_call_fail_db(q->s, q->call, err, f);
 }
 
 void
 srv_replica_transfer(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
-	struct srv_db   *s = arg;
-	struct transfer *t = calloc(1, sizeof(*t));
-	struct fault     f = FAULT_INIT;
-	int              r;
+	struct srv_db  *s = arg;
+	struct request *q = NULL;
+	struct fault    f = FAULT_INIT;
+	char            address[SYS_ADDR_SIZE];
+	int             r =
+	    srv_replica_address(s, ((const Replicas__ReplicaChangeReq *)msg)->hosts, address, &f);
 
-	if (t == NULL) {
-		srv_call_fail(call, -ENOMEM, &f);
-		return;
-	}
-	*t = (struct transfer){.s = s, .call = call, .end_ms = loop_now_ms(s->loop) + LIMIT_MS};
-	r  = srv_replica_address(s, ((const Replicas__ReplicaChangeReq *)msg)->hosts, t->address,
-				 &f);
-	if (r == 0 && strcmp(t->address, s->host->net.replica_addr) == 0) {
+	if (r == 0 && strcmp(address, s->host->net.replica_addr) == 0) {
 		reply(s, call);
-		free(t);
 		return;
 	}
 	if (r == 0)
-		r = check_reservation(t, &f);
-	if (r == 0)
-		r = loop_timer_new(s->loop, step, t, &t->timer);
-	if (r < 0)
-		fail(t, r, &f);
-	else
-		step(t->timer, t);
+		r = check_reservation(s, address, &f);
+	if (r == 0 && (q = malloc(sizeof(*q))) == NULL)
+		r = -ENOMEM;
+	if (r == 0) {
+		*q = (struct request){s, call};
+		r  = srv_db_transfer(s, address, on_transferred, q);
+	}
+	if (r < 0) {
+		free(q);
+		srv_call_fail_db(s, call, r, &f);
+	}
 }

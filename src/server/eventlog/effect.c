@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "admin/backup.pb-c.h"
+#include "admin/maintenance.pb-c.h"
 #include "common/crc.h"
 #include "common/der.h"
 #include "common/str.h"
@@ -133,6 +134,10 @@ srv_effect_judge(struct srv_effects *effects, const struct srv_outcome *o)
 		return true;
 	}
 	if (o->status != NULL && !is_outcome_unknown(o->status))
+		return false;
+	/* A refusal. A failed exit may have started ranks. */
+	if (type == &admin__decision__descriptor && str_eq(o->event->id, "reservation_set") &&
+	    ((const Admin__Decision *)o->resp)->granted == NULL)
 		return false;
 	if (type == &mgmt__pool_evict_resp__descriptor)
 		return ((const Mgmt__PoolEvictResp *)o->resp)->count > 0;

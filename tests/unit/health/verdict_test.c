@@ -1,5 +1,5 @@
-/* The leader's verdict on a stored reservation. health_test.c has the reasons themselves. */
-#include "health/verdict.h"
+/* The leader's verdicts on requests and reservations. health_test.c has the reasons themselves. */
+#include "health/admission.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -14,19 +14,20 @@ static const char *const domains[HOSTS]   = {"/a", "/b", "/c", "/d", "/e", "/f"}
 
 /* Host i has rank i. Host 0 is the replica. The pool has rd_fac 1, and its service is on 1 to 3. */
 static struct system {
-	Health__SystemFacts  facts;
-	Health__Host         hosts[HOSTS], *host_list[HOSTS];
-	Health__HostFacts    host_facts[HOSTS];
-	Health__Database     databases[HOSTS];
-	Health__DatabaseCopy copy;
-	Health__Engine       engines[HOSTS], *engine_list[HOSTS];
-	Health__Rank         ranks[HOSTS], *rank_list[HOSTS];
-	Health__Pool         pool, *pool_list[1];
-	Health__PoolStatus   status;
-	Health__PoolTier     tier, *tier_list[1];
-	uint32_t             service_ranks[3];
-	Admin__Reservation   reservations[2], *reservation_list[2];
-	struct strbuf        why;
+	Health__SystemFacts     facts;
+	Health__Host            hosts[HOSTS], *host_list[HOSTS];
+	Health__HostFacts       host_facts[HOSTS];
+	Health__Database        databases[HOSTS];
+	Health__DatabaseCopy    copy;
+	Health__Engine          engines[HOSTS], *engine_list[HOSTS];
+	Health__Rank            ranks[HOSTS], *rank_list[HOSTS];
+	Health__Pool            pool, *pool_list[1];
+	Health__PoolStatus      status;
+	Health__PoolTier        tier, *tier_list[1];
+	uint32_t                service_ranks[3];
+	Admin__Reservation      reservations[2], *reservation_list[2];
+	struct strbuf           why;
+	struct health_admission admission;
 } s;
 
 static void
@@ -48,7 +49,8 @@ add_host(unsigned i)
 	s.host_facts[i].copy      = &s.copy;
 	s.host_facts[i].engines   = &s.engine_list[i];
 	s.host_facts[i].n_engines = 1;
-	s.databases[i].is_leader  = i == 0;
+	s.host_facts[i].treats_pools = true;
+	s.databases[i].is_leader     = i == 0;
 	s.databases[i].state =
 	    i == 0 ? HEALTH__DATABASE__STATE__RUNNING : HEALTH__DATABASE__STATE__NO_REPLICA;
 	s.engines[i].rank = s.ranks[i].rank = s.ranks[i].host = i;
@@ -99,6 +101,7 @@ static int
 teardown(void **state)
 {
 	strbuf_fini(&s.why);
+	health_admission_fini(&s.admission);
 	return 0;
 }
 
@@ -141,6 +144,80 @@ assert_reason(const char *part)
 {
 	if (strstr(strbuf_str(&s.why), part) == NULL)
 		fail_msg("\"%s\" lacks \"%s\"", strbuf_str(&s.why), part);
+}
+
+/* Returns the error number. `hosts` is a mask. */
+static uint32_t
+admit(Admin__ReserveReq req, unsigned hosts)
+{
+	char *list[HOSTS];
+
+	req.addresses = list;
+	for (unsigned i = 0; i < HOSTS; i++)
+		if ((hosts & 1U << i) != 0)
+			list[req.n_addresses++] = TEXT(addresses[i]);
+	health_admission_fini(&s.admission);
+	assert_int_equal(health_admit(&s.facts, &req, &s.admission), 0);
+	assert_int_equal(s.admission.decision.granted == NULL,
+			 s.admission.decision.error_number != 0);
+	return s.admission.decision.error_number;
+}
+
+static void
+a_request_is_refused_with_its_reasons_or_granted_with_notes(void **state)
+{
+	Admin__ReserveReq      req = ADMIN__RESERVE_REQ__INIT;
+	const Admin__Decision *d   = &s.admission.decision;
+
+	assert_int_equal(admit(req, 3U << 4), EBUSY);
+	assert_int_equal(d->n_reasons, 1);
+	assert_string_equal(d->reasons[0]->id, "STOP_POOL_REDUNDANCY");
+	req.allow_unavailable = true;
+	assert_int_equal(admit(req, 3U << 4), 0);
+	assert_int_equal(d->n_notes, 3);
+	assert_non_null(strstr(d->notes[1], "Overridden by --allow-unavailable"));
+	assert_int_equal(d->granted->n_addresses, 2);
+	assert_true(d->granted->drive);
+	assert_null(s.admission.next_leader);
+	assert_int_equal(admit(req, 0), ENOENT);
+}
+
+static void
+a_host_keeps_its_treatment(void **state)
+{
+	Admin__ReserveReq   req = ADMIN__RESERVE_REQ__INIT;
+	Admin__Reservation *r   = reserve(5);
+
+	s.ranks[5].state        = TEXT("stopped");
+	s.status.enabled_ranks  = TEXT("[1-4]");
+	s.status.disabled_ranks = TEXT("5");
+	r->degrade              = true;
+	assert_int_equal(admit(req, 1U << 5), 0);
+	assert_true(s.admission.granted.degrade);
+	assert_int_equal(s.admission.granted.n_disabled, 1);
+	r->degrade = false;
+	r->phase   = ADMIN__RESERVATION__PHASE__DRAINED;
+	assert_int_equal(admit(req, 3U << 4), EINVAL);
+	s.engines[5].state = HEALTH__ENGINE__STATE__STOPPED;
+	assert_int_equal(admit(req, 1U << 5), 0);
+	assert_int_equal(s.admission.granted.phase, ADMIN__RESERVATION__PHASE__DRAINING);
+	s.host_facts[0].treats_pools = false;
+	assert_int_equal(admit(req, 1U << 5), EOPNOTSUPP);
+}
+
+static void
+the_leadership_goes_to_a_voter_that_is_not_reserved(void **state)
+{
+	Admin__ReserveReq req = ADMIN__RESERVE_REQ__INIT;
+
+	for (unsigned i = 1; i < 3; i++) {
+		s.hosts[i].role      = HEALTH__HOST__ROLE__VOTER;
+		s.databases[i].state = HEALTH__DATABASE__STATE__RUNNING;
+	}
+	reserve(2);
+	req.force = true;
+	assert_int_equal(admit(req, 1), 0);
+	assert_string_equal(s.admission.next_leader, "b:1");
 }
 
 static void
@@ -302,6 +379,9 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+	    CASE(a_request_is_refused_with_its_reasons_or_granted_with_notes),
+	    CASE(a_host_keeps_its_treatment),
+	    CASE(the_leadership_goes_to_a_voter_that_is_not_reserved),
 	    CASE(a_reservation_that_has_ended_gets_no_verdict),
 	    CASE(the_hosts_of_one_command_count_together),
 	    CASE(the_stored_options_pass_a_hold_but_no_degrade),

@@ -1,0 +1,383 @@
+/* Chooses the treatment of the hosts, judges it with health_may_stop(), and words the outcome. */
+#include "health/admission.h"
+
+#define POOL_NAMES_MAX 50
+
+struct request {
+	const Health__SystemFacts *facts;
+	const Admin__ReserveReq   *asked;
+	bool                      *chosen; /* these two by index in facts->hosts */
+	const Admin__Reservation **reserved;
+	size_t                     n_chosen;
+	struct rank_set            ranks;
+	Admin__Reservation         like; /* the treatment and the options */
+	struct health_admission   *out;
+	int                        error; /* the first failure; the steps do not test for it */
+};
+
+static void
+check(struct request *x, int r)
+{
+	if (r < 0 && x->error == 0)
+		x->error = r;
+}
+
+/* The admission frees it. */
+static void *
+own_take(struct request *x, void *p)
+{
+	if (p != NULL && vec_push(&x->out->memory, p) == 0)
+		return p;
+	free(p);
+	check(x, -ENOMEM);
+	return NULL;
+}
+
+static const char *
+ranks_text(struct request *x, const struct rank_set *ranks)
+{
+	return own_take(x, rank_set_wire_text(ranks)) ?: "";
+}
+
+static void
+say_take(struct request *x, char *text)
+{
+	if (own_take(x, text) != NULL)
+		check(x, vec_push(&x->out->notes, text));
+}
+
+/* Returns false, as do the steps that refuse. */
+static bool
+refuse_take(struct request *x, int error_number, char *text)
+{
+	if (own_take(x, text) != NULL)
+		x->out->decision.error = text;
+	x->out->decision.error_number = (uint32_t)error_number;
+	return false;
+}
+
+/* ---- the hosts ---- */
+
+static int
+compare_texts(const void *a, const void *b)
+{
+	return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+/* Those with a rank get a reservation, and for maintenance also those with only a vote. */
+static bool
+choose_hosts(struct request *x)
+{
+	const Health__SystemFacts *facts     = x->facts;
+	size_t                     n         = x->asked->n_addresses;
+	_cleanup_(freep) char    **addresses = calloc(n + 1, sizeof(*addresses));
+	_cleanup_(freep) bool     *has_rank  = calloc(facts->n_hosts + 1, sizeof(*has_rank));
+	bool                       removal   = reservation_is_removal(&x->like);
+
+	if (addresses == NULL || has_rank == NULL) {
+		check(x, -ENOMEM);
+		return false;
+	}
+	for (size_t i = 0; i < n; i++)
+		addresses[i] = x->asked->addresses[i];
+	qsort(addresses, n, sizeof(*addresses), compare_texts);
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		x->chosen[i] = bsearch(&facts->hosts[i]->address, addresses, n, sizeof(*addresses),
+				       compare_texts) != NULL;
+		x->n_chosen += x->chosen[i];
+	}
+	for (size_t i = 0; i < facts->n_ranks; i++) {
+		has_rank[facts->ranks[i]->host] = true;
+		if (x->chosen[facts->ranks[i]->host])
+			check(x, rank_set_add(&x->ranks, facts->ranks[i]->rank));
+	}
+	for (size_t i = 0; i < facts->n_hosts; i++)
+		if (x->chosen[i] && (has_rank[i] || (!removal && facts->hosts[i]->role ==
+								     HEALTH__HOST__ROLE__VOTER)))
+			check(x, vec_push(&x->out->names, facts->hosts[i]->address));
+	if (x->out->names.n > 0 || (removal && x->n_chosen > 0))
+		return true;
+	return refuse_take(x, ENOENT,
+			   str_format("%s has neither a rank nor a vote", x->asked->hosts));
+}
+
+/* A leader needs an engine of its own. */
+static const char *
+choose_leader(const struct request *x)
+{
+	const Health__Host *best       = NULL;
+	bool                must_leave = false;
+
+	for (size_t i = 0; i < x->facts->n_hosts; i++) {
+		const Health__Host     *host = x->facts->hosts[i];
+		const Health__Database *db   = host->facts != NULL ? host->facts->database : NULL;
+
+		must_leave |= x->chosen[i] && db != NULL && db->is_leader;
+		if (x->chosen[i] || host->role != HEALTH__HOST__ROLE__VOTER || db == NULL ||
+		    db->state != HEALTH__DATABASE__STATE__RUNNING || x->reserved[i] != NULL)
+			continue;
+		for (size_t k = 0; k < host->facts->n_engines; k++)
+			if (host->facts->engines[k]->state == HEALTH__ENGINE__STATE__READY)
+				best = host;
+		best = best != NULL ? best : host;
+	}
+	return must_leave && best != NULL ? best->address : NULL;
+}
+
+/* ---- the treatment ---- */
+
+bool
+health_replicas_drive(const Health__SystemFacts *facts)
+{
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		const Health__Host *host = facts->hosts[i];
+
+		if (host->role != HEALTH__HOST__ROLE__MEMBER && host->facts != NULL &&
+		    !host->facts->treats_pools)
+			return false;
+	}
+	return true;
+}
+
+/* A host stays drained, or degraded, until it leaves maintenance. */
+static bool
+choose_treatment(struct request *x)
+{
+	size_t n_drained = 0, n_degraded = 0;
+	bool   drains = reservation_is_drain(&x->like) || reservation_is_removal(&x->like);
+
+	for (size_t i = 0; i < x->facts->n_hosts; i++) {
+		const Admin__Reservation *r = x->reserved[i];
+
+		if (!x->chosen[i] || r == NULL)
+			continue;
+		if (reservation_is_reintegrating(r))
+			return refuse_take(x, EBUSY,
+					   str_format("%s is being reintegrated; wait for that "
+						      "with dmg system maintenance exit",
+						      r->name));
+		n_drained += reservation_is_drain(r);
+		n_degraded += reservation_is_degraded(r);
+	}
+	if (!drains && n_drained > 0 && n_drained < x->n_chosen)
+		return refuse_take(x, EINVAL,
+				   str_format("only some of %s are drained; name the others in a "
+					      "command of their own, or add --drain",
+					      x->asked->hosts));
+	drains |= n_drained > 0;
+	if (drains && x->asked->degrade)
+		return refuse_take(x, EINVAL, strdup("--degrade does not apply to a drain"));
+	x->like.phase =
+	    drains ? ADMIN__RESERVATION__PHASE__DRAINING : ADMIN__RESERVATION__PHASE__DOWN;
+	x->like.degrade = !drains && (x->asked->degrade || n_degraded == x->n_chosen);
+	x->like.drive   = health_replicas_drive(x->facts);
+	if (!x->like.drive && !reservation_is_hold(&x->like))
+		return refuse_take(x, EOPNOTSUPP, strdup(HEALTH_REPLICA_TOO_OLD));
+	return true;
+}
+
+size_t
+health_name_pools(const Health__SystemFacts *facts, const struct rank_set *ranks,
+		  struct strbuf *out)
+{
+	_cleanup_(rank_set_fini) struct rank_set used = RANK_SET_INIT;
+	size_t                                   n    = 0;
+
+	for (size_t i = 0; i < facts->n_pools && !rank_set_empty(ranks); i++) {
+		const Health__Pool *pool = facts->pools[i];
+
+		if (pool->status != NULL &&
+		    health_ranks_among(pool->status->enabled_ranks, ranks, &used) == 0 &&
+		    rank_set_empty(&used))
+			continue;
+		if (n++ < POOL_NAMES_MAX)
+			strbuf_addf(out, "%s%s", n > 1 ? ", " : "",
+				    str_empty(pool->label) ? pool->uuid : pool->label);
+	}
+	if (n > POOL_NAMES_MAX)
+		strbuf_addf(out, " and %zu more", n - POOL_NAMES_MAX);
+	return n;
+}
+
+static void
+announce(struct request *x)
+{
+	_cleanup_(strbuf_fini) struct strbuf pools = STRBUF_INIT;
+	size_t                               n     = health_name_pools(x->facts, &x->ranks, &pools);
+	const char                          *noun  = n == 1 ? "pool" : "pools";
+
+	if (n == 0)
+		return;
+	if (reservation_is_drain(&x->like))
+		say_take(x, str_format("Drain: ranks %s leave %s %s", ranks_text(x, &x->ranks),
+				       noun, strbuf_str(&pools)));
+	else if (x->like.degrade)
+		say_take(x, str_format("Degrade: %s %s will do without the ranks. --degrade is "
+				       "your word that no container there has less redundancy than "
+				       "its pool; such a container loses its data",
+				       noun, strbuf_str(&pools)));
+	else
+		say_take(
+		    x,
+		    str_format(
+			"Hold: %s %s will take no new client until dmg system maintenance exit, "
+			"and I/O that needs the ranks waits; --degrade or --drain keeps pools open",
+			noun, strbuf_str(&pools)));
+}
+
+/* ---- the verdict ---- */
+
+static void
+attach_report(struct request *x)
+{
+	Admin__Decision    *d    = &x->out->decision;
+	size_t              n    = x->out->report.problems.n;
+	Admin__StopReason  *rows = own_take(x, calloc(n + 1, sizeof(*rows)));
+	Admin__StopReason **list = own_take(x, calloc(n + 1, sizeof(Admin__StopReason *)));
+
+	d->reasons = list;
+	for (; rows != NULL && list != NULL && d->n_reasons < n; d->n_reasons++) {
+		const struct health_problem *p   = &x->out->report.problems.v[d->n_reasons];
+		Admin__StopReason           *row = list[d->n_reasons] = &rows[d->n_reasons];
+
+		admin__stop_reason__init(row);
+		row->id         = TEXT(p->id);
+		row->severity   = p->severity;
+		row->summary    = p->summary;
+		row->hosts      = p->hosts;
+		row->ranks      = p->ranks;
+		row->pool       = p->pool;
+		row->fix        = p->fix;
+		row->advice     = p->advice;
+		row->cause      = p->cause;
+		row->similar_to = p->similar_to;
+	}
+}
+
+static bool
+judge(struct request *x)
+{
+	struct health_report *report  = &x->out->report;
+	enum health_purpose   purpose = health_purpose_of(&x->like);
+	bool                  passes = true, routine = true;
+
+	check(x, health_may_stop(x->facts, x->chosen, purpose, report));
+	vec_foreach (&report->problems, p) {
+		routine &= health_reason_override(purpose, p) == HEALTH_OVERRIDE_UNAVAILABLE;
+		passes &= health_reason_passes(&x->like, p);
+	}
+	if (!passes) {
+		attach_report(x);
+		return refuse_take(x, EBUSY,
+				   str_format("the system cannot spare %s%s", x->asked->hosts,
+					      routine
+						  ? "; --allow-unavailable accepts that these "
+						    "pools are unavailable until the hosts are back"
+						  : ""));
+	}
+	vec_foreach (&report->problems, p) {
+		_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+
+		health_describe_reason(&text, p);
+		say_take(x, str_format("Overridden by %s: %s",
+				       x->like.force ? "--force" : "--allow-unavailable",
+				       strbuf_str(&text)));
+	}
+	health_report_fini(report);
+	*report = (struct health_report){0};
+	if (purpose == HEALTH_FOR_HOLD)
+		check(x, health_may_reboot(x->facts, x->chosen, report));
+	attach_report(x);
+	return true;
+}
+
+static void
+list_disabled(struct request *x)
+{
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
+
+	for (size_t i = 0; i < x->facts->n_pools; i++) {
+		const Health__Pool *pool = x->facts->pools[i];
+		Admin__PoolRanks   *row;
+
+		check(x,
+		      health_ranks_among(pool->status != NULL ? pool->status->disabled_ranks : "",
+					 &x->ranks, &ranks));
+		row = rank_set_empty(&ranks) ? NULL : own_take(x, malloc(sizeof(*row)));
+		if (row == NULL)
+			continue;
+		admin__pool_ranks__init(row);
+		row->uuid  = pool->uuid;
+		row->ranks = TEXT(ranks_text(x, &ranks));
+		check(x, vec_push(&x->out->disabled, row));
+	}
+}
+
+static void
+grant(struct request *x)
+{
+	struct health_admission *a   = x->out;
+	Admin__ReserveReq       *req = a->decision.granted = &a->granted;
+
+	list_disabled(x);
+	*req             = *x->asked;
+	req->phase       = x->like.phase;
+	req->degrade     = x->like.degrade;
+	req->drive       = x->like.drive;
+	req->addresses   = a->names.v;
+	req->n_addresses = a->names.n;
+	req->disabled    = a->disabled.v;
+	req->n_disabled  = a->disabled.n;
+	req->seen        = (ProtobufCBinaryData){strlen(x->facts->reservations_digest),
+						 (uint8_t *)x->facts->reservations_digest};
+	a->next_leader   = choose_leader(x);
+	if (a->next_leader != NULL)
+		say_take(x, str_format("Moving the leadership to %s", a->next_leader));
+	if (!rank_set_empty(&x->ranks) && !reservation_is_drain(&x->like))
+		say_take(x, str_format("Stopping ranks %s", ranks_text(x, &x->ranks)));
+}
+
+int
+health_admit(const Health__SystemFacts *facts, const Admin__ReserveReq *req,
+	     struct health_admission *ret)
+{
+	_cleanup_(freep) bool *chosen = calloc(facts->n_hosts + 1, sizeof(*chosen));
+	_cleanup_(freep) const Admin__Reservation **reserved = health_reservations_by_host(facts);
+	struct request x = {facts,     req, chosen, reserved, .like = ADMIN__RESERVATION__INIT,
+			    .out = ret};
+
+	*ret = (struct health_admission){.decision = ADMIN__DECISION__INIT};
+	if (chosen == NULL || reserved == NULL)
+		return -ENOMEM;
+	for (size_t i = 0; i < facts->n_ranks; i++)
+		if (facts->ranks[i]->host >= facts->n_hosts)
+			return -EBADMSG;
+	x.like.kind              = req->kind;
+	x.like.phase             = req->phase;
+	x.like.force             = req->force;
+	x.like.allow_unavailable = req->allow_unavailable;
+	if (!reservation_takes_host(&x.like)) {
+		(void)refuse_take(
+		    &x, EINVAL, strdup("the request is neither for maintenance nor for a removal"));
+	} else if (choose_hosts(&x) && choose_treatment(&x)) {
+		announce(&x);
+		if (judge(&x))
+			grant(&x);
+	}
+	ret->decision.notes   = ret->notes.v;
+	ret->decision.n_notes = ret->notes.n;
+	rank_set_fini(&x.ranks);
+	return x.error;
+}
+
+void
+health_admission_fini(struct health_admission *a)
+{
+	vec_foreach (&a->memory, p)
+		free(*p);
+	vec_fini(&a->memory);
+	vec_fini(&a->notes);
+	vec_fini(&a->names);
+	vec_fini(&a->disabled);
+	health_report_fini(&a->report);
+}

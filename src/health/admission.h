@@ -1,0 +1,34 @@
+/* The leader's decision on a request to take hosts out of service. No I/O. */
+#pragma once
+
+#include "health/verdict.h"
+
+/* It points into the facts and the request. */
+struct health_admission {
+	Admin__Decision decision;
+	const char     *next_leader; /* NULL: the leader stays, or no replica can take over */
+
+	Admin__ReserveReq    granted;
+	struct health_report report;
+	VEC(char *) notes;
+	VEC(char *) names;
+	VEC(Admin__PoolRanks *) disabled;
+	VEC(void *) memory;
+};
+
+/*
+ * A refusal is in the decision. The granted request names no address if none of the hosts needs a
+ * reservation. Release *ret in any case, and do not move it. Errors as for health_evaluate().
+ */
+int  health_admit(const Health__SystemFacts *facts, const Admin__ReserveReq *req,
+		  struct health_admission *ret);
+void health_admission_fini(struct health_admission *a);
+
+/* Whether all replicas can drive the work. Those of release 0.3.0 only hold, for the whole system. */
+bool health_replicas_drive(const Health__SystemFacts *facts);
+#define HEALTH_REPLICA_TOO_OLD                                                                     \
+	"a replica runs release 0.3.0: upgrade all replicas first, or use the dmg of that release"
+
+/* Adds the names of the pools that may use the ranks, and returns their number. */
+size_t health_name_pools(const Health__SystemFacts *facts, const struct rank_set *ranks,
+			 struct strbuf *out);

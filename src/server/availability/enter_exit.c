@@ -1,0 +1,189 @@
+/*
+ * EnterMaintenance and ExitMaintenance: what the leader does around a change of the reservations.
+ * Nothing of that is stored. The client repeats the request on the next leader.
+ */
+#include <stdio.h>
+
+#include "health/admission.h"
+#include "server/availability/availability_private.h"
+#include "server/eventlog/eventlog.h"
+#include "server/health/health.h"
+#include "server/request/message.h"
+
+struct op {
+	struct srv_availability *s;
+	struct rpc_call         *call;
+	ProtobufCMessage        *req;      /* a copy */
+	Admin__Decision         *decision; /* a copy; NULL: there is none yet */
+	char                     next_leader[SYS_ADDR_SIZE];
+	struct rank_set          ranks; /* that an exit starts */
+};
+
+static void
+op_free(struct op *op)
+{
+	protobuf_c_message_free_unpacked(op->req, NULL);
+	if (op->decision != NULL)
+		admin__decision__free_unpacked(op->decision, NULL);
+	rank_set_fini(&op->ranks);
+	free(op);
+}
+
+/* Ends the call if it fails. */
+static struct op *
+op_new(struct srv_availability *s, struct rpc_call *call, const ProtobufCMessage *req)
+{
+	struct op *op = malloc(sizeof(*op));
+
+	if (op != NULL)
+		*op = (struct op){s, call, srv_dup_message(req)};
+	if (op != NULL && op->req != NULL)
+		return op;
+	free(op);
+	srv_availability_finish(s, call, -ENOMEM, NULL);
+	return NULL;
+}
+
+/* error is NULL for a success. */
+static void
+op_reply(struct op *op, const char *error)
+{
+	Admin__Decision resp = ADMIN__DECISION__INIT;
+
+	if (op->decision != NULL)
+		resp = *op->decision;
+	if (error != NULL) {
+		resp.error        = TEXT(error);
+		resp.error_number = EREMOTEIO;
+	}
+	rpc_call_reply(op->call, &resp.base);
+	op_free(op);
+}
+
+static void
+op_finish(int err, const struct fault *f, void *arg)
+{
+	struct op *op = arg;
+
+	if (err == 0) {
+		op_reply(op, NULL);
+		return;
+	}
+	srv_availability_finish(op->s, op->call, err, f);
+	op_free(op);
+}
+
+/* ---- enter ---- */
+
+/* The hosts are reserved, so the client must not repeat the request on the next leader. */
+static void
+on_transferred(int err, const struct fault *f, void *arg)
+{
+	op_reply(arg, err == -EAGAIN        ? NULL
+		      : f != NULL && f->set ? f->description
+					    : strerror(-err));
+}
+
+static void
+on_reserved(int err, const struct fault *f, void *arg)
+{
+	struct op *op = arg;
+
+	if (err < 0 || op->next_leader[0] == '\0' || srv_availability_db(op->s) == NULL) {
+		op_finish(err, f, op);
+		return;
+	}
+	srv_eventlog_note(
+	    op->s->deps.eventlog, "replica_transfer", SRV_SEV_NOTICE,
+	    "the leadership moves to %s, because the leader's host goes out of service",
+	    op->next_leader);
+	err = srv_db_transfer(op->s->deps.database, op->next_leader, on_transferred, op);
+	if (err < 0)
+		on_transferred(err, NULL, op);
+}
+
+static void
+on_facts(const Health__SystemFacts *facts, void *arg)
+{
+	_cleanup_(health_admission_fini) struct health_admission a  = {0};
+	struct op                                               *op = arg;
+	int                                                      r =
+            facts == NULL || srv_availability_db(op->s) == NULL || srv_call_is_abandoned(op->call)
+								     ? -ECANCELED
+								     : health_admit(facts, (const Admin__ReserveReq *)op->req, &a);
+
+	if (r == 0) {
+		op->decision = (Admin__Decision *)srv_dup_message(&a.decision.base);
+		r            = op->decision != NULL ? 0 : -ENOMEM;
+	}
+	if (r < 0 || a.decision.granted == NULL) {
+		op_finish(r, NULL, op);
+		return;
+	}
+	(void)snprintf(op->next_leader, sizeof(op->next_leader), "%s", a.next_leader ?: "");
+	if (a.granted.n_addresses > 0)
+		srv_store_reservation(op->s, op->call, &a.granted, on_reserved, op);
+	else
+		on_reserved(0, NULL, op);
+}
+
+void
+srv_enter_maintenance(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
+{
+	struct op   *op = op_new(arg, call, req);
+	struct fault f  = FAULT_INIT;
+	int          r;
+
+	if (op == NULL)
+		return;
+	r = srv_check_reservation((const Admin__ReserveReq *)req, &f)
+		?: srv_health_collect(op->s->deps.health, on_facts, op);
+	if (r < 0)
+		op_finish(r, &f, op);
+}
+
+/* ---- exit ---- */
+
+/* A rank that has not joined would not be reintegrated, so the client asks again. */
+static void
+on_started(const char *error, void *arg)
+{
+	struct op               *op  = arg;
+	const Admin__ReleaseReq *req = (const Admin__ReleaseReq *)op->req;
+	const struct sys_db     *db  = srv_availability_db(op->s);
+
+	if (db == NULL)
+		op_finish(-ECANCELED, NULL, op);
+	else if (error != NULL && !req->force)
+		op_reply(op, error);
+	else if (error == NULL && !req->force && !srv_ranks_run(db, &op->ranks))
+		op_finish(-ESTALE, NULL, op);
+	else
+		srv_store_release(op->s, req, op_finish, op);
+}
+
+void
+srv_exit_maintenance(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+{
+	_cleanup_(rank_set_fini) struct rank_set named = RANK_SET_INIT;
+	struct op                               *op    = op_new(arg, call, msg);
+	const struct sys_db                     *db    = srv_availability_db(arg);
+	struct sys_members ms = db != NULL ? sys_db_members(db) : (struct sys_members){0};
+	struct fault       f  = FAULT_INIT;
+	int                r;
+
+	if (op == NULL)
+		return;
+	r = db != NULL ? rank_set_parse(&named, ((const Admin__ReleaseReq *)msg)->ranks, &f)
+		       : -ECANCELED;
+	for (size_t i = 0; r == 0 && i < ms.n; i++)
+		if (rank_set_has(&named, ms.v[i]->rank) &&
+		    ms.v[i]->state != SYS_MEMBER_ADMIN_EXCLUDED)
+			r = rank_set_add(&op->ranks, ms.v[i]->rank);
+	if (r == 0 && rank_set_empty(&op->ranks))
+		on_started(NULL, op);
+	else if (r == 0)
+		r = srv_start_reserved(op->s, &op->ranks, on_started, op);
+	if (r < 0)
+		op_finish(r, &f, op);
+}
