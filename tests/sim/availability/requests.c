@@ -84,25 +84,6 @@ poll_hosts(struct world *w, struct request *r)
 		r->due_ms += 1000;
 }
 
-/* It stands for the health rules, and says yes more often than they do. */
-static enum avail_verdict
-judge(struct world *w, const struct request *r)
-{
-	const Admin__Reservation *msg = w->db.reservations[r->slot];
-
-	if (msg == NULL || r->fate != FATE_DELIVERED)
-		return AVAIL_UNSURE;
-	for (EACH_POOL(p)) {
-		if (p->leader == 0)
-			return AVAIL_UNSURE;
-		if (r->slot == SLOT_PLAN && p->work_ms > 0 && (p->enabled & ~w->up) == 0)
-			return AVAIL_WAIT;
-		if (msg->degrade && (p->enabled & r->ranks) != 0 && p->rd_fac == 0)
-			return AVAIL_REFUSE;
-	}
-	return draw(w, 20) == 0 ? AVAIL_REFUSE : AVAIL_GO;
-}
-
 static const char *
 remove_host(struct world *w, unsigned slot)
 {
@@ -151,7 +132,8 @@ deliver(struct world *w, struct request *r)
 	if (is_poll(r))
 		poll_hosts(w, r);
 	else if (r->kind == AVAIL_JUDGE)
-		r->verdict = judge(w, r);
+		r->verdict =
+		    r->fate == FATE_DELIVERED ? facts_judge(w, r->slot, r->ranks) : AVAIL_UNSURE;
 	else if (r->fate == FATE_FAILS || (is_for_pool(r) && p->leader == 0))
 		r->error = "the request has failed";
 	else if (r->kind == AVAIL_POOL_QUERY)

@@ -272,6 +272,11 @@ void     leader_polled(struct world *w, const struct request *r);
 /* The answer to a pool service that is about to exclude ranks. */
 bool leader_allows_exclusion(struct world *w);
 
+/* ---- facts.c ---- */
+
+/* The answer to AVAIL_JUDGE. */
+enum avail_verdict facts_judge(struct world *w, unsigned slot, unsigned ranks);
+
 /* ---- requests.c ---- */
 
 void request_send(struct world *w, const struct avail_request *request, bool for_machine);
