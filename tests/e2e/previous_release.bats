@@ -146,6 +146,9 @@ survives_a_crash() {
 		previous_dmg pool create --scm-size=32MB "old$host"
 		previous_dmg pool query "new$host"
 		dmg pool query "old$host"
+		dmg system maintenance enter "$NET.3" --force
+		[ "$(joined_count)" = 2 ]
+		dmg system maintenance exit "$NET.3"
 	done
 	wait_until 30 converged 3
 	on 2 move_to "$BIN"
@@ -180,6 +183,7 @@ survives_a_crash() {
 reserved() { dmg_json system maintenance list | jq -r '[.response.reservations[] | "\(.kind)/\(.state)"] | sort | join(" ")'; }
 is_reserved() { [ "$(reserved)" = "$1" ]; }
 rank_at() { dmg_json system query | jq ".response.members[] | select(.addr == \"$NET.$1:$PORT\") | .rank"; }
+self_heal() { dmg_json pool get-prop "$1" self_heal | jq -r '.response[0].value'; }
 incarnations() { dmg_json system query | jq -c '[.response.members | sort_by(.addr)[].incarnation]'; }
 
 @test "0.3.0: a hold, a drain and half a rolling restart move by reexec, and all three finish" {
@@ -208,7 +212,38 @@ incarnations() { dmg_json system query | jq -c '[.response.members | sort_by(.ad
 	[ "$(incarnations | jq --argjson b "$before" '[range(4) as $i | .[$i] != $b[$i]] | all')" = true ]
 	[ "$(kv get tank box old)" = kept ]
 	[ "$(dmg_json pool query tank | jq -c .response.disabled_ranks)" = '[]' ]
-	[ "$(dmg_json pool get-prop tank self_heal | jq -r '.response[0].value')" = 'exclude;rebuild' ]
+	[ "$(self_heal tank)" = 'exclude;rebuild' ]
+}
+
+# The embedded engine degrades no pool, so that host has none. tests/upstream/treatments.bats has one that does.
+@test "0.4.0: a hold and a degraded host move by reexec and end, and each dmg serves the other leader" {
+	local leader
+	use_release 0.4.0
+	new_previous_system 4 3
+	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
+	previous_dmg pool create --scm-size 32M -P svc_rf:1 --ranks "$(rank_at 1),$(rank_at 2),$(rank_at 3)" tank
+	kv cont create tank box
+	kv put -v kept tank box old
+	leader=$(leader_host)
+	run -1 dmg system maintenance enter "$NET.$leader"
+	[[ $output == *STOP_POOL_REDUNDANCY* ]]
+	run -0 dmg system maintenance enter "$NET.$leader" --allow-unavailable
+	[[ $output == *'Moving the leadership'* ]]
+	dmg system maintenance exit "$NET.$leader"
+
+	previous_dmg system maintenance enter "$NET.4" --degrade
+	previous_dmg system maintenance enter "$NET.3" --allow-unavailable
+	each_host move_to "$BIN"
+	wait_until 30 is_reserved 'maintenance/degraded maintenance/reserved'
+	[ "$(joined_count)" = 2 ]
+	dmg system maintenance exit "$NET.[3-4]"
+	is_reserved ''
+	all_joined 4
+	[ "$(kv get tank box old)" = kept ]
+	[ "$(self_heal tank)" = 'exclude;rebuild' ]
+
+	previous_dmg system maintenance enter "$NET.4"
+	previous_dmg system maintenance exit "$NET.4"
 }
 
 @test "0.3.0: its bundles install, and its revocations hold after a reexec and a restart" {

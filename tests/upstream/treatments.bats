@@ -134,6 +134,40 @@ start_six() {
 	is_intact tank later
 }
 
+@test "a hold and a degraded host of release 0.4.0 move by reexec, and both end" {
+	local previous=$TOP/build-releases/0.4.0/bin i
+	[ -x "$previous/daos_server" ] || skip 'release 0.4.0 is not built; scripts/build-release 0.4.0 builds it'
+	BIN=$previous start_six
+	pool_of held rd_fac:0,svc_rf:1 1 2 3 6
+	pool_of tank rd_fac:1,svc_rf:1 1 2 3 4 5
+	store held box --file-oclass SX
+	store tank mirrored --file-oclass RP_2G2 --dir-oclass RP_2G1
+	DMG=$previous/dmg dmg system maintenance enter "$(member 5 addr)" --degrade
+	DMG=$previous/dmg dmg system maintenance enter "$(member 6 addr)" --force
+
+	cp "$BIN/daos_server" "$PROGRAMS/new"
+	mv "$PROGRAMS/new" "$PROGRAMS/daos_server"
+	for i in 1 2 3 4 5 6; do
+		ip address add "127.0.1.$i/32" dev lo # see start_host
+		"$PROGRAMS/daos_server" reexec -o "$H/$i/conf/server.yml"
+		ip address del "127.0.1.$i/32" dev lo
+	done
+	store tank later --file-oclass RP_2G2 --dir-oclass RP_2G1
+	lacks_rank tank "$(member 5 rank)"
+	[ "$(pool tank .rebuild.objects)" = 0 ]
+
+	dmg system maintenance exit "$(member 6 addr)"
+	dmg system maintenance exit "$(member 5 addr)"
+	unreserved
+	is_intact held box
+	never_rebuilt held
+	is_intact tank mirrored
+	is_intact tank later
+	lacks_rank tank ''
+	has_policy held 'exclude;rebuild'
+	has_policy tank 'exclude;rebuild'
+}
+
 @test "a rolling restart with --degrade fails no I/O" {
 	new_site_of 3
 	each_host config_line 'crt_timeout: 10'
