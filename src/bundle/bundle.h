@@ -45,6 +45,8 @@ typedef void (*bundle_notice_cb)(const char *text);
 
 const struct bundle_layout *bundle_layout(enum bundle_role role);
 mode_t                      bundle_part_mode(enum bundle_part part);
+/* notice may be NULL. */
+void bundle_notify(bundle_notice_cb notice, const char *format, ...) _printf_(2, 3);
 /* Overwrites the texts before it frees them. */
 void bundle_fini(struct bundle *b);
 /* The same for one text; for _cleanup_. */

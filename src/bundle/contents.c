@@ -53,6 +53,19 @@ bundle_fini(struct bundle *b)
 	free(TAKE_PTR(b->servers));
 }
 
+void
+bundle_notify(bundle_notice_cb notice, const char *format, ...)
+{
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	va_list                              ap;
+
+	va_start(ap, format);
+	strbuf_vaddf(&text, format, ap);
+	va_end(ap);
+	if (notice != NULL)
+		notice(strbuf_str(&text));
+}
+
 char *
 bundle_replace(const char *text, const char *from, const char *to)
 {

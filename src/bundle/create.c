@@ -7,6 +7,7 @@
 #include "bundle/hosts.h"
 #include "bundle/previous.h"
 #include "bundle/server_config.h"
+#include "bundle/settings.h"
 #include "common/fs.h"
 #include "common/private_file.h"
 #include "common/str.h"
@@ -181,7 +182,7 @@ static int
 check_template(const char *name, struct cfg_server *cfg, struct fault *f)
 {
 	_cleanup_(freep) char *text = NULL;
-	int                    r    = bundle_server_set_iface(cfg, "lo", f);
+	int                    r    = bundle_server_set_iface(cfg, "lo", NULL, f);
 
 	if (r == 0 && cfg->n_engines == 0 && str_empty(cfg->fabric.provider)) {
 		free(cfg->fabric.provider);
@@ -297,6 +298,23 @@ read_certificates(const struct creation *c, struct bundle *b, struct fault *f)
 	return 0;
 }
 
+/* Without --force, other comments or the layout of another release are no reason to refuse. */
+static int
+compare_with_previous(struct creation *c, enum bundle_role role)
+{
+	char **before = &c->previous.bundles[role].texts[BUNDLE_CONFIG];
+	char **after  = &c->bundles[role].texts[BUNDLE_CONFIG];
+
+	if (*before == NULL)
+		return 0;
+	if (c->opts->force || !bundle_same_settings(role, *before, *after))
+		return bundle_report_changes(role, c->paths[role], *before, *after, c->opts->notice,
+					     NULL);
+	free(*after);
+	*after = TAKE_PTR(*before);
+	return 0;
+}
+
 static int
 prepare_bundle(struct creation *c, enum bundle_role role, struct fault *f)
 {
@@ -308,6 +326,7 @@ prepare_bundle(struct creation *c, enum bundle_role role, struct fault *f)
 	if (c->paths[role] == NULL || c->cert_dir == NULL)
 		return -ENOMEM;
 	r = read_certificates(c, b, f);
+	r = r ?: compare_with_previous(c, role);
 	r = r ?: bundle_check(b, f);
 	r = r ?: bundle_encode(b, &c->encoded[role], f);
 	if (r != 0)

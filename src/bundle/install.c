@@ -9,6 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "bundle/settings.h"
 #include "bundle/usable.h"
 #include "common/file_replace.h"
 #include "common/fs.h"
@@ -36,6 +37,7 @@ struct target {
 	mode_t       old_mode;
 	bool         old_is_readable; /* by the service's user */
 	struct owner owner;
+	bool         is_placeholder; /* a configuration without settings */
 	enum action  action;
 };
 
@@ -43,6 +45,7 @@ struct plan {
 	const struct bundle              *bundle;
 	const struct bundle_install_opts *opts;
 	struct owner                      service;
+	enum bundle_ca_change             ca;
 	struct target                     targets[_BUNDLE_PART_MAX];
 };
 
@@ -139,7 +142,8 @@ choose_action(const struct plan *p, enum bundle_part part, struct target *t, str
 		return path_fault(f, r, "read", t->path);
 	t->old_mode        = st.st_mode & 07777;
 	t->old_is_readable = bundle_user_can_read(p->service.uid, &st);
-	if (part == BUNDLE_CONFIG && p->opts->keep_config)
+	t->is_placeholder  = part == BUNDLE_CONFIG && !bundle_has_settings(t->old);
+	if (part == BUNDLE_CONFIG && p->opts->keep_config && !t->is_placeholder)
 		t->action = KEEP;
 	else if (t->old_len != strlen(text) || !str_eq(t->old, text))
 		t->action = REPLACE;
@@ -152,13 +156,13 @@ choose_action(const struct plan *p, enum bundle_part part, struct target *t, str
 
 /* Every renewal needs --force, so that cannot be what allows another CA. */
 static int
-check_ca(const struct plan *p, struct fault *f)
+check_ca(struct plan *p, struct fault *f)
 {
 	const struct target *t = &p->targets[BUNDLE_CA];
-	int r = t->action == REPLACE ? bundle_changes_ca(p->bundle, t->old, t->old_len) : 0;
+	int                  r = bundle_compare_cas(p->bundle, t->old, t->old_len, &p->ca);
 
-	if (r <= 0 || p->opts->replace_ca)
-		return MIN(r, 0);
+	if (r < 0 || p->ca == BUNDLE_CA_FIRST || p->ca == BUNDLE_CA_SAME || p->opts->replace_ca)
+		return r;
 	(void)fault_plain(f, -EEXIST,
 			  "nothing was installed: the bundle has another CA than %s, so it may "
 			  "belong to another system",
@@ -194,8 +198,33 @@ check_kept(const struct plan *p, struct fault *f)
 		return 0;
 	if (!config->old_is_readable)
 		return refuse_unreadable(config->path, config->old_mode, "a+r", f);
-	return bundle_check_kept_config(p->bundle, p->opts->dir, config->path, config->old,
-					p->opts->notice, f);
+	return bundle_check_kept_config(p->bundle,
+					&(struct bundle_kept){.dir    = p->opts->dir,
+							      .path   = config->path,
+							      .text   = config->old,
+							      .system = p->opts->system,
+							      .ca     = p->ca,
+							      .notice = p->opts->notice},
+					f);
+}
+
+static bool
+overwrites(const struct target *t)
+{
+	return t->action == REPLACE && !t->is_placeholder;
+}
+
+/* Also before a refusal or in a dry run, so that the user knows what --force would do. */
+static int
+report_changes(const struct plan *p)
+{
+	const struct target *t = &p->targets[BUNDLE_CONFIG];
+
+	if (!overwrites(t))
+		return 0;
+	return bundle_report_changes(p->bundle->role, t->path, t->old,
+				     p->bundle->texts[BUNDLE_CONFIG], p->opts->notice,
+				     p->opts->dropped);
 }
 
 static int
@@ -204,7 +233,7 @@ check_conflicts(const struct plan *p, struct fault *f)
 	_cleanup_(strbuf_fini) struct strbuf list = STRBUF_INIT;
 
 	for (size_t i = 0; !p->opts->force && i < _BUNDLE_PART_MAX; i++)
-		if (p->targets[i].action == REPLACE)
+		if (overwrites(&p->targets[i]))
 			strbuf_addf(&list, "%s%s", list.len > 0 ? ", " : "", p->targets[i].path);
 	if (list.len == 0)
 		return strbuf_error(&list);
@@ -212,7 +241,7 @@ check_conflicts(const struct plan *p, struct fault *f)
 			  "nothing was installed, because these files differ from the bundle's: %s",
 			  strbuf_str(&list));
 	fault_resolve(f, "--force replaces them%s",
-		      p->targets[BUNDLE_CONFIG].action == REPLACE
+		      overwrites(&p->targets[BUNDLE_CONFIG])
 			  ? ", and --keep-config leaves the configuration as it is"
 			  : "");
 	return -EEXIST;
@@ -242,7 +271,7 @@ make_plan(struct plan *p, struct fault *f)
 				? path_fault(f, -ENOTDIR, "use", opts->data_dirs[i])
 				: check_writable(opts->data_dirs[i], f);
 	if (r == 0)
-		r = check_ca(p, f) ?: check_conflicts(p, f) ?: check_kept(p, f);
+		r = check_ca(p, f) ?: report_changes(p) ?: check_conflicts(p, f) ?: check_kept(p, f);
 	if (r == 0 && opts->check_host != NULL && p->targets[BUNDLE_CONFIG].action != KEEP)
 		r = opts->check_host(opts->arg, f);
 	return r;
@@ -357,6 +386,28 @@ install_part(struct plan *p, enum bundle_part part, struct fault *f)
 	return r < 0 ? path_fault(f, r, "write", t->path) : 0;
 }
 
+static void
+advise_service(const struct plan *p)
+{
+	const struct bundle_layout *layout   = bundle_layout(p->bundle->role);
+	bool                        replaced = false;
+
+	for (size_t i = 0; i < _BUNDLE_PART_MAX; i++)
+		replaced |= overwrites(&p->targets[i]);
+	if (p->bundle->role == BUNDLE_SERVER && p->ca == BUNDLE_CA_DISJOINT)
+		bundle_notify(
+		    p->opts->notice,
+		    "a running daos_server needs a restart: it refuses a reload or a reexec "
+		    "that replaces its CA in one step. A restart stops its engines "
+		    "(docs/certificates.md)");
+	else if (replaced && layout->user != NULL)
+		bundle_notify(
+		    p->opts->notice,
+		    "a running %s needs a reload for new certificates, and a restart for a new "
+		    "configuration; a server's restart stops its engines (docs/maintenance.md)",
+		    layout->program);
+}
+
 int
 bundle_install(const struct bundle *b, const struct bundle_install_opts *opts, struct fault *f)
 {
@@ -387,5 +438,7 @@ bundle_install(const struct bundle *b, const struct bundle_install_opts *opts, s
 		if (r == 0 && t->path != NULL)
 			opts->cb(t->path, action_names[t->action], opts->arg);
 	}
+	if (r == 0 && !opts->dry_run)
+		advise_service(&p);
 	return r;
 }

@@ -11,6 +11,8 @@ struct bundle_install_opts {
 	bool        keep_config; /* leave an existing configuration as it is */
 	bool        skip_config; /* do not look at the configuration at all */
 	bool        dry_run;
+	/* For a server: the bundle's own configuration, before the host has completed it. */
+	const struct cfg_server *system;
 	/* Directories to create for the owner if they are missing. */
 	char *const *data_dirs;
 	size_t       n_data_dirs;
@@ -18,7 +20,8 @@ struct bundle_install_opts {
 	int (*check_host)(void *arg, struct fault *f);
 	bundle_report_cb cb;
 	void            *arg;
-	bundle_notice_cb notice; /* may be NULL */
+	bundle_notice_cb notice;  /* may be NULL */
+	struct strbuf   *dropped; /* gets the keys that the new configuration lacks; may be NULL */
 };
 
 /*

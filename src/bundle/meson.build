@@ -7,5 +7,6 @@ room_sources = files(
   'install.c',
   'previous.c',
   'server_config.c',
+  'settings.c',
   'usable.c',
 )

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/str.h"
+#include "config/edit.h"
 
 void
 bundle_server_freep(struct cfg_server **cfg)
@@ -118,15 +119,19 @@ bundle_server_default_to_sync_commits(struct cfg_server *cfg)
 int
 bundle_server_print(const struct cfg_server *cfg, char **ret)
 {
-	_cleanup_(freep) char *yaml    = NULL;
-	const char            *comment = "";
-	char                  *text;
-	int                    r = cfg_server_print(cfg, &yaml);
+	/* bundle_relocate() needs the paths, and the others should not depend on a release's defaults. */
+	static const char *const system_keys[] = {"name", "port", "mgmt_svc_replicas",
+						  "transport_config", NULL};
+	_cleanup_(freep) char   *yaml          = NULL;
+	const char              *comment       = "";
+	char                    *text;
+	int                      r = cfg_server_edit(cfg, system_keys, &yaml);
 
 	if (r < 0)
 		return r;
 	for (size_t i = 0; i < cfg->n_engines; i++)
-		if (cfg_list_has(&cfg->engines[i].env_vars, SYNC_COMMITS))
+		if (cfg_list_has(&cfg->engines[i].env_vars, SYNC_COMMITS) &&
+		    strstr(yaml, sync_commits_comment) == NULL)
 			comment = sync_commits_comment;
 	text = str_format("%s%s", comment, yaml);
 	if (text == NULL)
@@ -225,7 +230,8 @@ find_iface(const char *replica, char ret[IF_NAMESIZE], struct fault *f)
 }
 
 int
-bundle_server_set_iface(struct cfg_server *cfg, const char *iface, struct fault *f)
+bundle_server_set_iface(struct cfg_server *cfg, const char *iface, bundle_notice_cb notice,
+			struct fault *f)
 {
 	char found[IF_NAMESIZE] = "";
 	int  r                  = 0;
@@ -240,5 +246,82 @@ bundle_server_set_iface(struct cfg_server *cfg, const char *iface, struct fault 
 		if (r == 0)
 			r = set_text(field, iface != NULL ? iface : found);
 	}
+	if (r == 0 && found[0] != '\0')
+		bundle_notify(notice,
+			      "chose fabric_iface: %s, which leads to the replica %s. If the data "
+			      "should use another network, set fabric_iface in the template",
+			      found, cfg->mgmt_svc_replicas.v[0]);
 	return r;
+}
+
+/* ---- whether two configurations are of one system ---- */
+
+static bool
+resolve_replica(const char *replica, uint32_t *ret)
+{
+	_cleanup_(freep) char *host = strndup(replica, strcspn(replica, ":"));
+
+	return host != NULL && resolve(host, ret) == 0;
+}
+
+static int64_t
+replica_port(const struct cfg_server *cfg, const char *replica)
+{
+	const char *colon = strchr(replica, ':');
+	uint64_t    port  = 0;
+
+	return colon != NULL && str_to_u64(colon + 1, 10, &port) == 0 ? (int64_t)port : cfg->port;
+}
+
+/* Whether cfg names this replica of `other`, in any spelling. */
+static bool
+has_replica(const struct cfg_server *cfg, const struct cfg_server *other, const char *replica)
+{
+	size_t   len = strcspn(replica, ":");
+	uint32_t a = 0, b = 0;
+
+	for (size_t i = 0; i < cfg->mgmt_svc_replicas.n; i++) {
+		const char *own = cfg->mgmt_svc_replicas.v[i];
+
+		if (replica_port(cfg, own) != replica_port(other, replica))
+			continue;
+		if (strcspn(own, ":") == len && strncasecmp(own, replica, len) == 0)
+			return true;
+		if (resolve_replica(own, &a) && resolve_replica(replica, &b) && a == b)
+			return true;
+	}
+	return false;
+}
+
+/* The route to an address of this host starts at that address. */
+static bool
+is_elsewhere(const char *replica)
+{
+	_cleanup_(freep) char *host    = strndup(replica, strcspn(replica, ":"));
+	struct sockaddr_in     source  = {0};
+	struct fault           f       = FAULT_INIT;
+	uint32_t               address = 0;
+
+	return host != NULL && resolve(host, &address) == 0 && !is_loopback(address) &&
+	       find_source_address(host, &source, &f) == 0 &&
+	       ntohl(source.sin_addr.s_addr) != address;
+}
+
+enum bundle_kinship
+bundle_server_kinship(const struct cfg_server *a, const struct cfg_server *b)
+{
+	bool                     swap  = a->mgmt_svc_replicas.n > b->mgmt_svc_replicas.n;
+	const struct cfg_server *fewer = swap ? b : a, *more = swap ? a : b;
+	bool                     shares_remote = false;
+
+	if (!str_eq(a->name, b->name) || a->port != b->port)
+		return BUNDLE_OTHER_SYSTEM;
+	for (size_t i = 0; i < fewer->mgmt_svc_replicas.n; i++) {
+		if (!has_replica(more, fewer, fewer->mgmt_svc_replicas.v[i]))
+			return BUNDLE_OTHER_SYSTEM;
+		shares_remote |= is_elsewhere(fewer->mgmt_svc_replicas.v[i]);
+	}
+	if (fewer->mgmt_svc_replicas.n == more->mgmt_svc_replicas.n)
+		return BUNDLE_SAME_SYSTEM;
+	return shares_remote ? BUNDLE_FEWER_OR_MORE_REPLICAS : BUNDLE_OTHER_SYSTEM;
 }

@@ -2,9 +2,11 @@
 #include "bundle/usable.h"
 
 #include <grp.h>
+#include <inttypes.h>
 #include <pwd.h>
 #include <string.h>
 
+#include "bundle/server_config.h"
 #include "common/fs.h"
 #include "common/str.h"
 #include "config/transport.h"
@@ -21,16 +23,29 @@ is_subset(const struct sec_identities *part, const struct sec_identities *whole)
 	return true;
 }
 
+static bool
+overlaps(const struct sec_identities *a, const struct sec_identities *b)
+{
+	vec_foreach (&a->list, id)
+		if (sec_identities_have_key(b, id->key_id))
+			return true;
+	return false;
+}
+
 int
-bundle_changes_ca(const struct bundle *b, const char *old, size_t old_len)
+bundle_compare_cas(const struct bundle *b, const char *old, size_t old_len,
+		   enum bundle_ca_change *ret)
 {
 	struct sec_identities before = {0}, after = {0};
-	int                   r = sec_identities_of_text(old, old_len, &before);
+	int                   r = old != NULL ? sec_identities_of_text(old, old_len, &before) : 0;
 
 	r = r ?: sec_identities_of_text(b->texts[BUNDLE_CA], strlen(b->texts[BUNDLE_CA]), &after);
-	/* A file without a certificate trusts nobody, so it is only damaged. */
-	if (r == 0 && before.list.n > 0)
-		r = !is_subset(&before, &after) || !is_subset(&after, &before);
+	if (r == 0 && before.list.n == 0)
+		*ret = BUNDLE_CA_FIRST;
+	else if (r == 0 && is_subset(&before, &after) && is_subset(&after, &before))
+		*ret = BUNDLE_CA_SAME;
+	else if (r == 0)
+		*ret = overlaps(&before, &after) ? BUNDLE_CA_OVERLAPPING : BUNDLE_CA_DISJOINT;
 	vec_fini(&before.list);
 	vec_fini(&after.list);
 	return r;
@@ -53,7 +68,7 @@ check_transport(const struct bundle *b, const char *dir, const char *path,
 		return -EINVAL;
 	}
 	for (enum bundle_part i = 0; i < ARRAY_SIZE(used); i++) {
-		_cleanup_(freep) char *ours = NULL, *theirs = NULL, *text = NULL;
+		_cleanup_(freep) char *ours = NULL, *theirs = NULL;
 
 		if (used[i] == NULL)
 			continue;
@@ -63,23 +78,59 @@ check_transport(const struct bundle *b, const char *dir, const char *path,
 			return -ENOMEM;
 		if (str_eq(ours, theirs))
 			continue;
-		text = str_format(
-		    "%s names %s in transport_config, so %s does not use the installed %s", path,
-		    used[i], bundle_layout(b->role)->program, ours);
-		if (text != NULL && notice != NULL)
-			notice(text);
+		bundle_notify(
+		    notice, "%s names %s in transport_config, so %s does not use the installed %s",
+		    path, used[i], bundle_layout(b->role)->program, ours);
 	}
 	return 0;
 }
 
+static void
+add_system(struct strbuf *out, const struct cfg_server *cfg)
+{
+	strbuf_addf(out, "name %s, port %" PRId64 " and replicas ", cfg->name, cfg->port);
+	for (size_t i = 0; i < cfg->mgmt_svc_replicas.n; i++)
+		strbuf_addf(out, "%s%s", i > 0 ? "," : "", cfg->mgmt_svc_replicas.v[i]);
+}
+
+/*
+ * A second system with this CA would know none of the first one's revocations. A host that has the
+ * CA already gains nothing, and must be able to renew with bundles that have outdated replicas.
+ */
+static int
+check_system(const struct bundle_kept *k, const struct cfg_server *kept, struct fault *f)
+{
+	_cleanup_(strbuf_fini) struct strbuf text    = STRBUF_INIT;
+	enum bundle_kinship                  kinship = bundle_server_kinship(kept, k->system);
+
+	if (kinship == BUNDLE_SAME_SYSTEM)
+		return 0;
+	strbuf_addf(&text, "%s has ", k->path);
+	add_system(&text, kept);
+	strbuf_add(&text, ", but the bundle has ");
+	add_system(&text, k->system);
+	if (kinship == BUNDLE_FEWER_OR_MORE_REPLICAS || k->ca == BUNDLE_CA_SAME ||
+	    k->ca == BUNDLE_CA_OVERLAPPING) {
+		bundle_notify(k->notice, "%s; correct the one that is outdated", strbuf_str(&text));
+		return 0;
+	}
+	(void)fault_plain(f, -EEXIST,
+			  "nothing was installed: this host could form a second system. %s",
+			  strbuf_str(&text));
+	fault_resolve(f,
+		      "give --force without --keep-config, or correct the file. If the bundle is "
+		      "outdated, create it again with the system's --replicas");
+	return -EEXIST;
+}
+
 int
-bundle_check_kept_config(const struct bundle *b, const char *dir, const char *path,
-			 const char *text, bundle_notice_cb notice, struct fault *f)
+bundle_check_kept_config(const struct bundle *b, const struct bundle_kept *k, struct fault *f)
 {
 	_cleanup_(bundle_config_fini) struct bundle_config config = {0};
+	int r = bundle_config_load(b->role, k->path, k->text, &config, f);
 
-	return bundle_config_load(b->role, path, text, &config, f)
-		   ?: check_transport(b, dir, path, config.transport, notice, f);
+	r = r ?: check_transport(b, k->dir, k->path, config.transport, k->notice, f);
+	return r == 0 && k->system != NULL ? check_system(k, config.server, f) : r;
 }
 
 static bool

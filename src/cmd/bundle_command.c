@@ -64,6 +64,8 @@ write_listing(struct cli_json *j, const void *data)
 		cli_json_object_end(j);
 	}
 	cli_json_array_end(j);
+	if (l->dropped.len > 0)
+		cli_json_set_string(j, "dropped", strbuf_str(&l->dropped));
 	if (l->summary != NULL) {
 		cli_json_set_string(j, "name", l->summary->name);
 		cli_json_set_u64(j, "port", l->summary->port);
@@ -85,6 +87,9 @@ bundle_listing_finish(struct bundle_listing *l, struct cli_call *call, int err,
 	vec_foreach (&l->files, file)
 		escape_addf(&out, "%s%s %s\n", l->dry_run ? "would be " : "", file->action,
 			    file->path);
+	if (l->dropped.len > 0)
+		escape_addf(&out, "%sdropped %s\n", l->dry_run ? "would be " : "",
+			    strbuf_str(&l->dropped));
 	if (l->summary != NULL)
 		escape_addf(&out, "System %s, port %u\nServers: %s\nReplicas: %s\n",
 			    l->summary->name, l->summary->port, l->summary->servers,
@@ -96,18 +101,8 @@ bundle_listing_finish(struct bundle_listing *l, struct cli_call *call, int err,
 	vec_foreach (&l->files, file)
 		free(file->path);
 	vec_fini(&l->files);
+	strbuf_fini(&l->dropped);
 	return r;
-}
-
-static void _printf_(1, 2) notice(const char *format, ...)
-{
-	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
-	va_list                              ap;
-
-	va_start(ap, format);
-	strbuf_vaddf(&text, format, ap);
-	va_end(ap);
-	cli_print_notice(strbuf_str(&text));
 }
 
 /* ---- installing ---- */
@@ -148,8 +143,10 @@ bundle_command_load(struct bundle_args *a, enum bundle_role role, struct bundle 
 	if (r != 0)
 		return bundle_command_fail(e, r, &f);
 	if (stat(a->file, &st) == 0 && S_ISREG(st.st_mode) && (st.st_mode & S_IROTH) != 0)
-		notice("%s holds a private key and has mode %04o; delete it after the installation",
-		       a->file, (unsigned)(st.st_mode & 07777));
+		bundle_notify(
+		    cli_print_notice,
+		    "%s holds a private key and has mode %04o; delete it after the installation",
+		    a->file, (unsigned)(st.st_mode & 07777));
 	return 0;
 }
 
@@ -173,22 +170,16 @@ find_config(enum bundle_role role)
 }
 
 static void
-advise(const struct bundle_listing *l, const char *dir, enum bundle_role role)
+advise(const char *dir, enum bundle_role role)
 {
-	const struct bundle_layout *layout   = bundle_layout(role);
-	_cleanup_(freep) char      *ours     = fs_join(dir, layout->paths[BUNDLE_CONFIG]);
-	_cleanup_(freep) char      *found    = find_config(role);
-	bool                        replaced = false;
+	const struct bundle_layout *layout = bundle_layout(role);
+	_cleanup_(freep) char      *ours   = fs_join(dir, layout->paths[BUNDLE_CONFIG]);
+	_cleanup_(freep) char      *found  = find_config(role);
 
 	if (ours != NULL && !str_eq(found, ours))
-		notice("%s reads %s only with -o%s%s", layout->program, ours,
-		       found != NULL ? "; otherwise it reads " : "", found != NULL ? found : "");
-	vec_foreach (&l->files, file)
-		replaced |= str_eq(file->action, "replaced");
-	if (replaced && layout->user != NULL)
-		notice("a running %s needs a reload for new certificates, and a restart for a new "
-		       "configuration; a server's restart stops its engines (docs/maintenance.md)",
-		       layout->program);
+		bundle_notify(cli_print_notice, "%s reads %s only with -o%s%s", layout->program,
+			      ours, found != NULL ? "; otherwise it reads " : "",
+			      found != NULL ? found : "");
 }
 
 /* Another configuration may have other certificates, or none. */
@@ -242,12 +233,13 @@ bundle_command_install(struct cli_call *call, struct bundle_args *a, const struc
 	struct fault               f    = FAULT_INIT;
 	int                        r;
 
-	opts.cb     = bundle_listing_add;
-	opts.arg    = &l;
-	opts.notice = cli_print_notice;
-	r           = bundle_install(b, &opts, &f);
+	opts.cb      = bundle_listing_add;
+	opts.arg     = &l;
+	opts.notice  = cli_print_notice;
+	opts.dropped = &l.dropped;
+	r            = bundle_install(b, &opts, &f);
 	if (r == 0 && !opts.dry_run)
-		advise(&l, opts.dir, b->role);
+		advise(opts.dir, b->role);
 	if (r == 0 && !opts.dry_run && a->start)
 		r = check_service_config(opts.dir, b->role, &f)
 			?: start_service(bundle_layout(b->role)->user, &f);

@@ -6,6 +6,7 @@
 #include "bundle/create.h"
 #include "bundle/install.h"
 #include "cli/cli.h"
+#include "common/str.h"
 #include "common/vec.h"
 
 /* The first member of the command's struct. */
@@ -44,6 +45,7 @@ struct bundle_listing {
 	VEC(struct bundle_file) files;
 	bool                         dry_run;
 	int                          error;
+	struct strbuf                dropped; /* keys of the replaced configuration */
 	void                        *context; /* the command's own */
 	const struct bundle_summary *summary; /* may be NULL */
 };

@@ -1,4 +1,4 @@
-/* Differences between two configurations of a server. */
+/* Differences between two configurations. */
 #pragma once
 
 #include "common/str.h"
@@ -12,3 +12,20 @@ const char *cfg_server_text(const struct cfg_server *cfg, size_t *ret_len);
  */
 int cfg_server_restart_keys(const struct cfg_server *a, const struct cfg_server *b,
 			    struct strbuf *out);
+
+/* What happens when one file replaces another. The lists are of keys, as above. */
+struct cfg_changes {
+	bool          any;
+	struct strbuf dropped; /* only the old file has them, and that makes a difference */
+	struct strbuf changed; /* the new file gives them another value */
+};
+
+struct cfg_agent;
+
+/* From a to b, both as loaded. They fill a zeroed *c, and return 0 or -ENOMEM. */
+int  cfg_server_changes(const struct cfg_server *a, const struct cfg_server *b,
+			struct cfg_changes *c);
+int  cfg_control_changes(const struct cfg_control *a, const struct cfg_control *b,
+			 struct cfg_changes *c);
+int  cfg_agent_changes(const struct cfg_agent *a, const struct cfg_agent *b, struct cfg_changes *c);
+void cfg_changes_fini(struct cfg_changes *c);

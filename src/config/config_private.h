@@ -104,6 +104,9 @@ enum cfg_class cfg_class_parse(const char *text);
 /* print.c: appends one key and its value as YAML. */
 void cfg_field_print(const struct cfg_field *f, const void *obj, struct strbuf *out);
 
+/* compare.c: 1 if the key's values differ, else 0; -ENOMEM. */
+int cfg_field_differs(const struct cfg_field *f, const void *a, const void *b);
+
 /* sample.c: a key's allowed values and its default, in words. A plain map has no default: NULL. */
 void        cfg_field_add_values(const struct cfg_field *f, struct strbuf *out);
 const char *cfg_field_default(const struct cfg_field *f);
@@ -116,6 +119,7 @@ int                cfg_source_new(struct cfg_source **ret);
 struct cfg_source *cfg_source_free(struct cfg_source *s);
 /* Remembers where a key stands; lines and columns from 1. 0 or -ENOMEM. */
 int cfg_source_add(struct cfg_source *s, const char *key, unsigned line, unsigned column);
+bool cfg_source_has(const struct cfg_source *s, const char *key);
 /* The place of a key, or of the nearest key around it that is in the file; 0, 0 when there is none.
  */
 void cfg_source_find(const struct cfg_source *s, const char *key, unsigned *ret_line,

@@ -12,6 +12,7 @@ room_sources = files(
   'diagnose.c',
   'document.c',
   'duration.c',
+  'edit.c',
   'engine_env.c',
   'fault_path.c',
   'generate.c',

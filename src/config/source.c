@@ -79,6 +79,12 @@ find(const struct cfg_source *s, const char *key, size_t len)
 	return NULL;
 }
 
+bool
+cfg_source_has(const struct cfg_source *s, const char *key)
+{
+	return s != NULL && find(s, key, strlen(key)) != NULL;
+}
+
 void
 cfg_source_find(const struct cfg_source *s, const char *key, unsigned *ret_line,
 		unsigned *ret_column)

@@ -8,6 +8,31 @@
 			   "or " HEALTH_FIX_RESTART)
 #define WRONG_NAME       "request system does not match" /* fault 603, which gives both names */
 #define CRASHES_REPORTED 3
+#define CA_REFUSED       "alert unknown ca"
+
+/* A server that ends the handshake runs. Without an answer, the caller has asked it itself. */
+static struct health_fix
+handshake_fix(const struct health_run *run, const char *error)
+{
+	bool unknown_issuer = strstr(error, "issuer certificate") != NULL ||
+			      strstr(error, "self-signed certificate") != NULL;
+
+	if (run->facts->no_answer && strstr(error, CA_REFUSED) != NULL)
+		return FIX(RENEW_CERTIFICATES,
+			   "your certificate is of a CA that the servers do not trust; install a "
+			   "certificate and key of their CA here (docs/certificates.md)");
+	if (run->facts->no_answer && unknown_issuer)
+		return FIX(
+		    INSPECT,
+		    "the servers' certificate is of a CA that this host does not trust; check "
+		    "hostlist. If the system's CA was replaced, install its new admin.bundle "
+		    "here (docs/certificates.md)");
+	if (run->facts->no_answer)
+		return FIX(INSPECT, "on the servers: daos_server cert show; compare their clocks "
+				    "and allow_insecure with this host's");
+	return FIX(INSPECT,
+		   "on these hosts: daos_server cert show; check their clocks and allow_insecure");
+}
 
 bool
 health_refusal_fix(const struct health_run *run, const Health__Host *host, struct health_fix *ret)
@@ -18,7 +43,14 @@ health_refusal_fix(const struct health_run *run, const Health__Host *host, struc
 					"daos_server.yml, or correct hostlist");
 		return true;
 	}
-	return health_revocation_fix(run, host, ret);
+	if (health_revocation_fix(run, host, ret))
+		return true;
+	if (host->contact != HEALTH__HOST__CONTACT__UNREACHABLE ||
+	    (host->failure != HEALTH__HOST__FAILURE__TLS &&
+	     strstr(host->error, CA_REFUSED) == NULL))
+		return false;
+	*ret = handshake_fix(run, host->error);
+	return true;
 }
 
 static void
@@ -36,11 +68,6 @@ report_unreachable(struct health_run *run, const Health__Host *host)
 		finding.fix     = FIXES(
                     STEP(INSPECT, "check the hosts and their network; their engines may still run"),
                     STEP(RESTART_SERVER, "If only the server hangs, " HEALTH_FIX_RESTART));
-		break;
-	case HEALTH__HOST__FAILURE__TLS:
-		finding.fix = FIX(
-		    INSPECT,
-		    "on these hosts: daos_server cert show; check their clocks and allow_insecure");
 		break;
 	default:
 		finding.fix = FIX(INSPECT, "on these hosts: systemctl status daos_server");

@@ -161,8 +161,9 @@ meaning_of_alert(unsigned long err)
 	case SSL_AD_UNSUPPORTED_CERTIFICATE:
 	case SSL_AD_CERTIFICATE_EXPIRED:
 	case SSL_AD_CERTIFICATE_UNKNOWN:
-	case SSL_AD_UNKNOWN_CA:
 		return "; the peer refuses this program's certificate";
+	case SSL_AD_UNKNOWN_CA:
+		return "; the peer refuses this program's certificate, whose CA it does not trust";
 	case SSL_AD_CERTIFICATE_REVOKED:
 		return "; this program's certificate has been revoked";
 	case SSL_AD_CERTIFICATE_REQUIRED:

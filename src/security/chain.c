@@ -161,7 +161,10 @@ explain(X509_STORE_CTX *ctx, const char *ca_path, uint32_t usages, struct fault 
 	case X509_V_ERR_CERT_SIGNATURE_FAILURE:
 		(void)fault_plain(f, -EINVAL, "no CA in %s has signed %s, whose issuer is %s (%s)",
 				  ca_path, who, name_text(X509_get_issuer_name(cert), buf), reason);
-		fault_resolve(f, "put the certificate of the issuing CA in %s", ca_path);
+		fault_resolve(f,
+			      "install a certificate and key of a CA in %s. Only if the system "
+			      "still uses the issuing CA, add its certificate to that file",
+			      ca_path);
 		break;
 	default:
 		(void)fault_plain(f, -EINVAL, "%s fails verification against %s: %s", who, ca_path,

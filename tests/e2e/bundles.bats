@@ -112,7 +112,7 @@ refuses() {
 commits() {
 	create ca --servers 127.0.0.1 --template template.yml --force >/dev/null
 	put daos_server --force --skip-host-check ca/server.bundle >/dev/null
-	sed -n 's/^ *- \(DAOS_DTX_BATCHED_ULT_MAX\)/\1/p' etc/daos_server.yml | xargs
+	grep -v '^ *#' etc/daos_server.yml | grep -o 'DAOS_DTX_BATCHED_ULT_MAX[=0-9]*' | xargs
 }
 
 @test "a template's engines commit synchronously, unless it decides that or uses a directory" {
@@ -125,7 +125,7 @@ commits() {
 
 	sed -i 's/OTHER=1/DAOS_DTX_BATCHED_ULT_MAX=32/' template.yml
 	[ "$(commits)" = DAOS_DTX_BATCHED_ULT_MAX=32 ]
-	[ "$(grep -c '^#' etc/daos_server.yml)" = 0 ]
+	[ "$(grep -c '^#.*Cost:' etc/daos_server.yml)" = 0 ]
 	sed -i 's/env_vars:.*/env_pass_through: [DAOS_DTX_BATCHED_ULT_MAX]/' template.yml
 	[ "$(commits)" = DAOS_DTX_BATCHED_ULT_MAX ]
 }
@@ -135,7 +135,7 @@ commits() {
 	mkdir etc
 	sed 's/class: dir/class: ram/' template.yml >etc/daos_server.yml
 	put daos_server --force --skip-host-check ca/server.bundle
-	[ "$(grep -c DAOS_DTX_BATCHED_ULT_MAX etc/daos_server.yml)" = 0 ]
+	[ "$(grep -c '^[^#]*DAOS_DTX_BATCHED_ULT_MAX' etc/daos_server.yml)" = 0 ]
 }
 
 @test "a wrong or damaged bundle, or a host that does not fit, installs nothing" {
@@ -223,7 +223,7 @@ commits() {
 	refuses 'another CA' put daos_server --force both/server.bundle
 	refuses 'another CA' put daos_agent --force other/client.bundle
 	[ "$(state etc)" = "$before" ]
-	put daos_server --force --replace-ca other/server.bundle
+	put daos_server --force --replace-ca other/server.bundle 2>&1 | grep 'needs a restart: it refuses a reload'
 	cmp other/server.key etc/certs/server.key
 	cmp ca/server.key etc/certs/server.key.old-1
 	cmp ca/daosCA.crt etc/certs/daosCA.crt.old-2
@@ -315,4 +315,76 @@ on_host1() {
 	chown nobody root-etc/daos
 	chmod 0700 root-etc/daos
 	refuses 'ermission denied' with_etc setpriv --bounding-set -all "$BIN/daos_server" config check
+}
+
+@test "files of only comments, as upstream's packages install, are replaced and saved" {
+	for option in --keep-config ''; do
+		rm -rf etc
+		mkdir etc
+		printf '## DAOS configuration\n\n  #name: daos_server\n' | tee etc/daos_{server,agent}.yml >etc/daos_control.yml
+		put daos_server $option ca/server.bundle
+		put dmg $option ca/admin.bundle
+		put daos_agent $option ca/client.bundle
+		[ "$(grep -l '^port: 10001' etc/*.yml | wc -l)" = 3 ]
+		[ "$(grep -l '^## DAOS' etc/*.yml.old-1 | wc -l)" = 3 ]
+	done
+}
+
+@test "the installed file is the template's text, and install prints the interface that it chose" {
+	put daos_server ca/server.bundle 2>&1 | grep 'chose fabric_iface: lo, which leads to the replica 127.0.0.1'
+	[ "$(diff template.yml etc/daos_server.yml | grep -c '^<')" = 0 ]
+	[ "$(grep -c -e null -e hyperthreads etc/daos_server.yml)" = 0 ]
+
+	# As release 0.4.0 wrote it: no comments, and keys with their defaults.
+	sed -i '/^ *#/d; $a disable_vmd: null' etc/daos_server.yml
+	put daos_server ca/server.bundle | grep -x "kept $ETC/daos_server.yml"
+	echo '# a note' >>template.yml
+	create ca --servers 127.0.0.1 --template template.yml | grep -x 'kept ca/server.bundle'
+	create ca --servers 127.0.0.1 --template template.yml --force
+	put daos_server --force ca/server.bundle
+	grep -x '# a note' etc/daos_server.yml
+}
+
+@test "whatever replaces a configuration or a bundle names the settings that it drops or changes" {
+	put daos_server ca/server.bundle
+	put daos_agent ca/client.bundle
+	put dmg ca/admin.bundle
+	printf 'ms_backup_dir: /backups\ntelemetry_port: 9191\n' >>etc/daos_server.yml
+	sed -i 's/targets: 2/targets: 3/' etc/daos_server.yml
+	refuses 'drops telemetry_port, ms_backup_dir;' put daos_server ca/server.bundle
+	put daos_server --force --dry-run -j ca/server.bundle | jq -e '.response.dropped == "telemetry_port, ms_backup_dir"'
+	run put daos_server --force ca/server.bundle
+	[[ $status = 0 && $output == *'dropped telemetry_port, ms_backup_dir'* && $output == *'changes engines[0].targets'* ]]
+	echo 'fabric_ifaces: [{numa_node: 0, devices: [{iface: lo, domain: lo}]}]' >>etc/daos_agent.yml
+	put daos_agent --force ca/client.bundle 2>&1 | grep 'drops fabric_ifaces$'
+	echo '- host4' >>etc/daos_control.yml
+	put dmg --force ca/admin.bundle 2>&1 | grep 'changes hostlist$'
+	echo 'no_such_key: 1' >>etc/daos_control.yml
+	put dmg --force ca/admin.bundle 2>&1 | grep 'drops all its settings'
+	create ca --force --servers 127.0.0.1 2>&1 | grep 'ca/server.bundle drops .*engines\[0\]'
+}
+
+@test "a configuration that stays must be of the bundle's system" {
+	on_host1 '' true || skip "needs namespaces"
+	create new --servers 'host[1-3]' --template template.yml
+	# keep LINES: installs on host1, whose file has these lines.
+	keep() {
+		mkdir -p etc
+		{ cat template.yml && printf 'fabric_iface: eth0\n%b\n' "$1"; } >etc/daos_server.yml
+		on_host1 '192.0.2.1 host1\n192.0.2.2 host2\n192.0.2.3 host3\n192.0.2.4 host4\n' \
+			"$BIN/daos_server" bundle install --dir "$ETC" --owner root --keep-config new/server.bundle
+	}
+	for lines in '' 'mgmt_svc_replicas: [host1]' 'mgmt_svc_replicas: [host1, host2, host4]' \
+		'mgmt_svc_replicas: [host1, host2, host3]\nname: trial' 'mgmt_svc_replicas: [host1, host2, host3]\nport: 10002'; do
+		refuses 'could form a second system' keep "$lines"
+		[ ! -e etc/certs ]
+	done
+	run keep 'mgmt_svc_replicas: [host3, "192.0.2.2:10001", HOST1]'
+	[[ $status = 0 && $output != *outdated* ]]
+	# A host that has the CA renews with bundles from before a change of the replicas.
+	run keep 'mgmt_svc_replicas: [host4]'
+	[[ $status = 0 && $output == *'replicas host4, but the bundle has'* ]]
+	rm -r etc/certs
+	run keep 'mgmt_svc_replicas: [host2]'
+	[[ $status = 0 && $output == *outdated* ]]
 }

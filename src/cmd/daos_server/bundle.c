@@ -5,6 +5,7 @@
 
 #include "bundle/hosts.h"
 #include "bundle/server_config.h"
+#include "bundle/settings.h"
 #include "common/fs.h"
 #include "security/authority.h"
 #include "security/trust.h"
@@ -79,10 +80,11 @@ struct installation {
 	struct ds_bundle_install_args *args;
 	struct bundle                  bundle;
 	char                          *path;      /* of the host's configuration */
-	char                          *host_text; /* NULL: it has none */
+	char                          *host_text; /* NULL: it has none, or one without settings */
 	struct cfg_server             *system;    /* from the bundle */
 	struct cfg_server             *engines;   /* the host's own or generated ones, if needed */
-	struct cfg_server             *result;    /* validated */
+	bool                           generated;
+	struct cfg_server             *result; /* validated */
 	struct cfg_list                data_dirs;
 };
 
@@ -132,6 +134,8 @@ generate_engines(struct installation *x, struct cli_error *e)
 {
 	_cleanup_(bundle_server_freep) struct cfg_server *found = NULL;
 	struct ds_generate_args                          *scan  = &x->args->scan;
+	_cleanup_(freep) char                            *text  = NULL;
+	struct fault                                      f     = FAULT_INIT;
 	int                                               r;
 
 	if (x->args->bundle.opts.dry_run && !scan->nvme.skip_prep)
@@ -143,12 +147,14 @@ generate_engines(struct installation *x, struct cli_error *e)
 		cli_error_wrap(e, "the bundle has no template, and config generate failed");
 		return r;
 	}
-	r = bundle_server_default_to_sync_commits(found);
+	/* The host gets the text that config generate prints. */
+	r = bundle_server_default_to_sync_commits(found) ?: cfg_server_print(found, &text);
 	if (r < 0)
 		return cli_error_set(e, r, "out of memory");
 	bundle_server_freep(&x->engines);
-	x->engines = TAKE_PTR(found);
-	return 0;
+	x->generated = true;
+	r            = bundle_server_parse(x->path, text, &x->engines, &f);
+	return r < 0 ? bundle_command_fail(e, r, &f) : 0;
 }
 
 /* A scan resets drives, so a host that has engines is never scanned again. */
@@ -181,7 +187,7 @@ print_config(struct installation *x, char **ret, struct fault *f)
 	struct cfg_server *cfg = x->engines != NULL ? x->engines : x->system;
 	int                r   = cfg != x->system ? bundle_server_set_system(cfg, x->system) : 0;
 
-	r = r ?: bundle_server_set_iface(cfg, NULL, f);
+	r = r ?: bundle_server_set_iface(cfg, NULL, cli_print_notice, f);
 	return r ?: bundle_server_print(cfg, ret);
 }
 
@@ -204,14 +210,18 @@ complete_config(struct installation *x, struct cli_error *e)
 		r = find_engines(x, e);
 		if (r < 0)
 			return r;
-		keep =
-		    x->engines->source != NULL && bundle_server_same_system(x->engines, x->system);
+		keep = !x->generated && bundle_server_same_system(x->engines, x->system);
 	}
 	free(TAKE_PTR(*text));
-	if (keep)
-		*text = TAKE_PTR(x->host_text);
-	else
+	if (!keep)
 		r = print_config(x, text, &f);
+	/* Without --force, other comments or the layout of another release are no reason to refuse. */
+	if (r == 0 && !keep && x->host_text != NULL && !x->args->bundle.opts.force)
+		keep = bundle_same_settings(BUNDLE_SERVER, x->host_text, *text);
+	if (keep) {
+		free(*text);
+		*text = TAKE_PTR(x->host_text);
+	}
 	r = r ?: bundle_server_validate(x->path, *text, &x->result, &f);
 	return r != 0 ? bundle_command_fail(e, r, &f) : 0;
 }
@@ -333,10 +343,13 @@ ds_bundle_install(struct cli_call *call, void *args, struct cli_error *e)
 				: -ENOMEM;
 	if (r < 0 && r != -ENOENT)
 		return cli_error_set(e, r, "cannot read %s: %s", x.path, strerror(-r));
+	if (x.host_text != NULL && !bundle_has_settings(x.host_text))
+		free(TAKE_PTR(x.host_text));
 	r = complete_config(&x, e) ?: check_not_revoked(&x, e) ?: list_data_dirs(&x);
 	if (r != 0)
 		return r;
 	x.result->path      = TAKE_PTR(x.path); /* fault_cb must be in its directory */
+	a->opts.system      = x.system;
 	a->opts.data_dirs   = x.data_dirs.v;
 	a->opts.n_data_dirs = x.data_dirs.n;
 	a->opts.check_host  = x.args->skip_host_check ? NULL : check_host;

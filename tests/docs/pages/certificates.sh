@@ -75,19 +75,28 @@ all_serve() {
 new_value
 mkdir thief
 cp /var/lib/daos-ca/{server,agent}.crt thief
-block replace-a-stolen-key
-block replace-a-stolen-key
+block the-key-of-the-servers-or-the-agents
+block the-key-of-the-servers-or-the-agents
 value_is_intact
 all_serve /var/lib/daos-ca/server.crt
 daos_agent bundle install --force --keep-config /var/lib/daos-ca/client.bundle
-block replace-a-stolen-key 2
+block the-key-of-the-servers-or-the-agents 2
 value_is_intact
-block replace-a-stolen-key 2
+block the-key-of-the-servers-or-the-agents 2
 holds '.revoked | map(.name) | sort == ["agent", "agent", "server", "server"]' system revoke --list
 for file in thief/*; do
 	dmg system revoke --list | grep "$(openssl x509 -noout -serial -in "$file" | cut -d= -f2)"
 done
 
+cp /var/lib/daos-ca/admin.crt /var/lib/daos-ca/stolen.crt
+cp /var/lib/daos-ca/admin.key /var/lib/daos-ca/stolen.key
+as stolen system query
+block the-shared-key-of-the-administrators
+fails as stolen storage scan -l host1
+dmg system query
+
+ssh host4 daos_agent bundle install --force --keep-config - </var/lib/daos-ca/client.bundle
+ssh host4 systemctl start daos_agent
 block replace-the-ca
 block replace-the-ca
 block replace-the-ca 2
@@ -104,6 +113,8 @@ fails block replace-the-ca 4
 issuer=/var/lib/daos-ca.~1~
 is_refused() { [[ $(as alice storage scan 2>&1) == *"refuses this program's certificate"* ]]; }
 eventually is_refused
+ssh host4 daos_agent server-version
+[[ $(as alice system health 2>&1) == *'a CA that the servers do not trust'* ]]
 
 # The other procedures, and the next replacement, start from the new CA.
 block renew

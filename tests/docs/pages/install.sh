@@ -40,6 +40,10 @@ joined 4
 eventually holds '.events | length == 1' system events --id storage_format --hosts 192.0.2.4
 holds '[.HostStorage[].hosts] | join(",") | contains("4")' storage scan
 
+block change-a-setting
+fails printed ' drops '
+grep -x 'ms_backup_dir: /var/backups/daos' "$HOSTS/host4/run/daos_server/.daos_server.active.yml"
+dmg telemetry metrics query -l host1 -m daos_server_info
 eventually dmg system health
 
 systemctl stop daos_agent

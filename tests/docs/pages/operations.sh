@@ -8,9 +8,10 @@ joined 3
 new_value
 
 eventually replicas_agree 3
-block after-the-installation
-grep -x 'ms_backup_dir: /var/backups/daos' /run/daos_server/.daos_server.active.yml
-dmg telemetry metrics query -l host1 -m daos_server_info
+# As install.md does with bundles. These hosts share a network, so their files differ from the template.
+install -d -m 0700 -o daos_server -g daos_server /var/backups/daos
+echo 'ms_backup_dir: /var/backups/daos' >>/etc/daos/daos_server.yml
+daos_server reexec
 eventually dmg system health
 block check-regularly
 printed '^OK$'

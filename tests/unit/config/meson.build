@@ -6,6 +6,7 @@ unit_tests = [
   'derive',
   'diagnose',
   'document',
+  'edit',
   'engine_env',
   'fault_path',
   'generate',

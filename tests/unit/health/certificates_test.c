@@ -90,6 +90,22 @@ the_fix_names_whose_certificate_is_revoked(void **state)
 	assert_int_equal(count(HEALTH_SYSTEM_UNREACHABLE, "your certificate is revoked"), 1);
 }
 
+static void
+servers_that_refuse_a_handshake_need_no_start(void **state)
+{
+	hosts[2].contact = HEALTH__HOST__CONTACT__UNREACHABLE;
+	hosts[2].failure = HEALTH__HOST__FAILURE__TLS;
+	hosts[2].facts   = NULL;
+	facts.no_answer  = true;
+	hosts[2].error =
+	    TEXT("tlsv1 alert unknown ca; the peer refuses this program's certificate");
+	assert_int_equal(count(HEALTH_SYSTEM_UNREACHABLE, "that the servers do not trust"), 1);
+	hosts[2].error = TEXT("handshake failed: unable to get local issuer certificate");
+	assert_int_equal(count(HEALTH_SYSTEM_UNREACHABLE, "that this host does not trust"), 1);
+	hosts[2].error = TEXT("handshake failed: certificate has expired");
+	assert_int_equal(count(HEALTH_SYSTEM_UNREACHABLE, "clocks"), 1);
+}
+
 int
 main(void)
 {
@@ -98,6 +114,8 @@ main(void)
 	    cmocka_unit_test_setup_teardown(revoked_certificates_in_use_are_errors, setup,
 					    teardown),
 	    cmocka_unit_test_setup_teardown(the_fix_names_whose_certificate_is_revoked, setup,
+					    teardown),
+	    cmocka_unit_test_setup_teardown(servers_that_refuse_a_handshake_need_no_start, setup,
 					    teardown),
 	};
 
