@@ -2,7 +2,7 @@
 # beside it, because its include path holds nothing else. docs/ARCHITECTURE.md summarizes the graph.
 project('daos-control-plane', 'c',
   version: '0.4.0',
-  meson_version: '>=1.0.0',
+  meson_version: '>=0.63.0',
   default_options: ['c_std=gnu11', 'warning_level=2', 'buildtype=debugoptimized', 'werror=true', 'b_ndebug=false'])
 
 daos_version = '2.8.0' # DAOS_VERSION of src/common/version.h
@@ -18,31 +18,31 @@ if get_option('fuzz')
 endif
 add_project_link_arguments(cc.get_supported_link_arguments('-Wl,--as-needed', '-Wl,-z,relro', '-Wl,-z,now'), language: 'c')
 
-# External libraries, by the name rooms use.
+# External libraries, by the name rooms use. No minimum may exceed what EL9 or SLES 15 SP6 has: tests/lint/minimums.
 ext = {
   'crypto': dependency('libcrypto', version: '>=3.0'),
-  'fabric': dependency('libfabric'),
-  'hwloc': dependency('hwloc'),
-  'jansson': dependency('jansson'),
-  'liburing': dependency('liburing'),
-  'lmdb': dependency('lmdb'),
+  'fabric': dependency('libfabric', version: '>=1.11'),
+  'hwloc': dependency('hwloc', version: '>=2.4'),
+  'jansson': dependency('jansson', version: '>=2.14'),
+  'liburing': dependency('liburing', version: '>=0.7'),
+  'lmdb': dependency('lmdb', version: '>=0.9.17'),
   'm': cc.find_library('m'),
-  'microhttpd': dependency('libmicrohttpd').partial_dependency(compile_args: true, includes: true), # loaded at run time
-  'msgpack': dependency('msgpack-c', 'msgpack', method: 'pkg-config'), # renamed in release 6
-  'mount': dependency('mount'),
-  'blkid': dependency('blkid'),
-  'ndctl': dependency('libndctl'),
-  'nghttp2': dependency('libnghttp2'),
-  'nvme': dependency('libnvme'),
+  'microhttpd': dependency('libmicrohttpd', version: '>=0.9.72').partial_dependency(compile_args: true, includes: true), # loaded at run time
+  'msgpack': dependency('msgpack-c', 'msgpack', version: '>=3.1', method: 'pkg-config'), # renamed in release 6
+  'mount': dependency('mount', version: '>=2.36'),
+  'blkid': dependency('blkid', version: '>=2.36'),
+  'ndctl': dependency('libndctl', version: '>=71'),
+  'nghttp2': dependency('libnghttp2', version: '>=1.40'),
+  'nvme': dependency('libnvme', version: '>=1.2'),
   'pcre2': dependency('libpcre2-8', version: '>=10.34'),
-  'protobuf-c': dependency('libprotobuf-c'),
+  'protobuf-c': dependency('libprotobuf-c', version: '>=1.3.2'),
   'raft': dependency('raft', version: '==0.22.1'), # src/replica uses its inner fields
   'ssl': dependency('openssl', version: '>=3.0'),
   'threads': dependency('threads'),
-  'uuid': dependency('uuid'),
-  'uv': dependency('libuv'),
-  'yaml': dependency('yaml-0.1'),
-  'zlib': dependency('zlib'),
+  'uuid': dependency('uuid', version: '>=2.36'),
+  'uv': dependency('libuv', version: '>=1.40'),
+  'yaml': dependency('yaml-0.1', version: '>=0.1.7'),
+  'zlib': dependency('zlib', version: '>=1.2.11'),
 }
 
 # room, rooms it may include, external libraries. Order: a room comes after everything it uses.

@@ -31,7 +31,9 @@ static int
 add_node(yaml_document_t *doc, const char *tag, const void *text, size_t len,
 	 yaml_scalar_style_t style)
 {
-	int id = yaml_document_add_scalar(doc, (const yaml_char_t *)tag, text, (int)len, style);
+	/* libyaml 0.2.2 and older copy both too, but do not declare them const. */
+	int id =
+	    yaml_document_add_scalar(doc, (yaml_char_t *)tag, (yaml_char_t *)text, (int)len, style);
 
 	return id > 0 ? id : -ENOMEM;
 }

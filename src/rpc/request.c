@@ -10,6 +10,12 @@
 
 #define MAX_IDLE_FRAMES  1000
 #define MAX_PING_STRIKES 2
+/* nghttp2 1.40 has none of these limits. */
+#define MAX_CONTINUATIONS 4 /* of one header block */
+#define MAX_SETTINGS      32
+#define SETTING_BYTES     6
+#define RESET_BURST       200
+#define RESET_EVERY_MS    20
 #define HEADER_OVERHEAD  32 /* of RFC 9113's way to count a header list */
 
 static struct rpc_call *
@@ -459,6 +465,22 @@ ping_received(struct rpc_session *s)
 		rpc_session_end(s, NGHTTP2_ENHANCE_YOUR_CALM, "too_many_pings");
 }
 
+/* A peer that resets streams faster than the limit gets no new ones. Its other calls finish. */
+static void
+reset_received(struct rpc_session *s)
+{
+	uint64_t now = rpc_now_ms();
+
+	s->resets_paid_ms = MAX(s->resets_paid_ms, now) + RESET_EVERY_MS;
+	if (s->resets_paid_ms - now <= (uint64_t)RESET_BURST * RESET_EVERY_MS || s->reset_too_often)
+		return;
+	s->reset_too_often = true;
+	if (nghttp2_submit_goaway(s->h2, NGHTTP2_FLAG_NONE,
+				  nghttp2_session_get_last_proc_stream_id(s->h2),
+				  NGHTTP2_ENHANCE_YOUR_CALM, NULL, 0) < 0)
+		rpc_session_end(s, NGHTTP2_ENHANCE_YOUR_CALM, "too_many_resets");
+}
+
 static int
 on_begin_frame(nghttp2_session *h2, const nghttp2_frame_hd *hd, void *arg)
 {
@@ -473,6 +495,12 @@ on_begin_frame(nghttp2_session *h2, const nghttp2_frame_hd *hd, void *arg)
 		rpc_session_watch(s);
 	if (++s->idle_frames > MAX_IDLE_FRAMES)
 		rpc_session_end(s, NGHTTP2_ENHANCE_YOUR_CALM, "too_many_frames");
+	if (hd->type == NGHTTP2_RST_STREAM)
+		reset_received(s);
+	s->continuations = hd->type == NGHTTP2_CONTINUATION ? s->continuations + 1 : 0;
+	if (s->continuations > MAX_CONTINUATIONS ||
+	    (hd->type == NGHTTP2_SETTINGS && hd->length / SETTING_BYTES > MAX_SETTINGS))
+		return NGHTTP2_ERR_CALLBACK_FAILURE; /* closes the connection at once */
 	return 0;
 }
 

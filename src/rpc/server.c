@@ -325,9 +325,6 @@ make_options(struct rpc_server *s)
 		return -ENOMEM;
 	nghttp2_option_set_no_closed_streams(s->options, 1);
 	nghttp2_option_set_max_outbound_ack(s->options, 100);
-	nghttp2_option_set_max_settings(s->options, 32);
-	nghttp2_option_set_stream_reset_rate_limit(s->options, 200, 50);
-	nghttp2_option_set_max_continuations(s->options, 4);
 	return 0;
 }
 

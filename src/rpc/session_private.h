@@ -21,6 +21,9 @@ struct rpc_session {
 	uint64_t         frame_open_ms; /* a header block has begun and not ended; 0: none */
 	uint64_t         last_ping_ms;  /* from the peer */
 	unsigned         ping_strikes;
+	unsigned         continuations;  /* of the open header block */
+	uint64_t         resets_paid_ms; /* by then the peer may send a full burst of resets again */
+	bool             reset_too_often;
 	unsigned         idle_frames;   /* since the last one that brought anything forward */
 	size_t           idle_bytes;    /* likewise; unknown frames show only here */
 	uint64_t         ping_due_ms;   /* our ping must be answered by then; 0: none sent */

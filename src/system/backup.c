@@ -15,6 +15,7 @@
 #include "common/user_file.h"
 #include "system/backup_private.h"
 #include "system/db_private.h"
+#include "system/generation_pb.h"
 #include "system/seed_private.h"
 
 #define MAGIC    "DAOSBKUP"

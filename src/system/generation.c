@@ -14,6 +14,7 @@
 #include "common/str.h"
 #include "replica/replica.h"
 #include "system/admin_changes.h"
+#include "system/generation_pb.h"
 #include "system/state_private.h"
 
 #define MAX_BYTES 1024

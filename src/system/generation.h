@@ -51,7 +51,6 @@ sys_generation_ref(const struct sys_generation *g)
 	return (struct db_ref){g->id != 0 ? g->id : g->system_id, g->number};
 }
 
-struct Sysdb__Generation;
 struct sys_admin_gaps;
 
 #define SYS_GENERATION_TEXT_SIZE 40
@@ -89,10 +88,6 @@ bool sys_generation_replaces(const struct sys_generation *g, uint64_t id);
 bool sys_generation_covers(const struct sys_generation *g, uint64_t id, uint64_t admin_ns);
 /* Adds an id to `replaces`, or raises what was seen of it. A full list takes no more. */
 void sys_generation_add_replaced(struct sys_generation *g, uint64_t id, uint64_t seen_ns);
-
-/* ret borrows from g. */
-void sys_generation_to_pb(const struct sys_generation *g, struct Sysdb__Generation *ret);
-void sys_generation_from_pb(const struct Sysdb__Generation *pb, struct sys_generation *ret);
 
 /* -EPROTO: the file is damaged; f names it. */
 int sys_generation_read(const char *dir, struct sys_generation *ret, struct fault *f);

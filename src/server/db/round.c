@@ -6,6 +6,7 @@
 #include "common/str.h"
 #include "replica/replica.h"
 #include "sysdb/sysdb.pb-c.h"
+#include "system/generation_pb.h"
 #include "system/replica_list.h"
 
 void

@@ -384,6 +384,54 @@ test_continuation_flood(void **state)
 	finish(&f, &r);
 }
 
+/* At each limit the call is answered, and one above it the connection ends. */
+static void
+test_limits_of_continuations_and_settings(void **state)
+{
+	for (unsigned i = 0; i < 4; i++) {
+		bool           excess = i % 2, settings = i / 2;
+		struct strbuf  block = STRBUF_INIT;
+		struct fixture f;
+		struct raw     r;
+
+		start(&f, NULL);
+		raw_open(&r, &f, 0);
+		raw_preface(&r);
+		for (unsigned k = 0; settings && k < 32u + excess; k++)
+			strbuf_add_len(&block, "\0\2\0\0\0\0", 6);
+		if (settings)
+			raw_frame(&r, NGHTTP2_SETTINGS, 0, 0, block.s, block.len);
+		strbuf_reset(&block);
+		raw_request_block(&block, &(struct raw_request){0});
+		raw_frame(&r, NGHTTP2_HEADERS, 0, 1, block.s, block.len);
+		for (unsigned k = 0; !settings && k < 3u + excess; k++)
+			raw_frame(&r, NGHTTP2_CONTINUATION, 0, 1, "", 0);
+		raw_frame(&r, NGHTTP2_CONTINUATION, NGHTTP2_FLAG_END_HEADERS, 1, "", 0);
+		raw_frame(&r, NGHTTP2_DATA, NGHTTP2_FLAG_END_STREAM, 1, EMPTY_MESSAGE, 5);
+		raw_wait(&r, excess ? &r.closed : &r.ends, 1);
+		assert_int_equal(r.ends, !excess);
+		strbuf_fini(&block);
+		finish(&f, &r);
+	}
+}
+
+static void
+test_limit_of_resets(void **state)
+{
+	struct fixture f;
+	struct raw     r;
+
+	start(&f, NULL);
+	raw_open(&r, &f, 0);
+	raw_preface(&r);
+	for (uint32_t i = 0; i < 990; i++) { /* recent releases of nghttp2 allow 1,000 */
+		raw_request(&r, 2 * i + 1, &(struct raw_request){0}, 0);
+		raw_frame(&r, NGHTTP2_RST_STREAM, 0, 2 * i + 1, "\0\0\0\x08", 4);
+	}
+	raw_wait(&r, &r.closed, 1);
+	finish(&f, &r);
+}
+
 static void
 test_header_bombs(void **state)
 {
@@ -607,6 +655,8 @@ main(void)
 	    cmocka_unit_test(test_frames_that_bring_nothing_forward),
 	    cmocka_unit_test(test_rapid_resets),
 	    cmocka_unit_test(test_continuation_flood),
+	    cmocka_unit_test(test_limits_of_continuations_and_settings),
+	    cmocka_unit_test(test_limit_of_resets),
 	    cmocka_unit_test(test_header_bombs),
 	    cmocka_unit_test(test_other_protocols),
 	    cmocka_unit_test(test_resets_do_not_buy_more_work),

@@ -5,7 +5,7 @@
 
 /* A segment with a root, one directory "d" and one counter "c" in it. */
 struct segment {
-	struct tm_header         h; /* 104 bytes */
+	struct tm_header         h;
 	struct tm_node           root, dir, counter;
 	struct tm_metric_data    metric;
 	struct tm_stats_data     stats;
@@ -122,7 +122,8 @@ test_histogram(void **state)
 	s.histogram        = (struct tm_histogram_data){.buckets = AT(buckets), .count = 3};
 	for (unsigned i = 0; i < 3; i++) {
 		s.buckets[i]              = (struct tm_bucket_data){.max     = (i + 1) * 10,
-								    .counter = AT(bucket_nodes[0]) + i * 88};
+								    .counter = AT(bucket_nodes[0]) +
+									       i * sizeof(struct tm_node)};
 		s.bucket_nodes[i].metric  = AT(bucket_metrics[0]) + i * 64;
 		s.bucket_metrics[i].value = i + 2;
 	}
@@ -164,8 +165,8 @@ static const struct damage damages[] = {
     FIELD(h.root, 1),
     FIELD(h.root, AT(root) + 4),
     FIELD(h.root, BASE + sizeof(struct segment)),
-    FIELD(h.root, BASE + sizeof(struct segment) - 80),
-    FIELD(root.child, BASE - 88),
+    FIELD(h.root, BASE + sizeof(struct segment) - sizeof(struct tm_node) + 8),
+    FIELD(root.child, BASE - sizeof(struct tm_node)),
     FIELD(root.child, UINT64_MAX - 7),
     FIELD(root.child, AT(root)),     /* circle downwards */
     FIELD(dir.sibling, AT(dir)),     /* circle sideways */

@@ -90,7 +90,7 @@ test_layout(void **state)
 	char              name[64];
 	int               shmid;
 
-	assert_int_equal(tm_segment_bytes(1), (1024 + 128) * 624);
+	assert_int_equal(tm_segment_bytes(1), (1024 + 128) * TM_METRIC_ESTIMATE);
 	assert_int_equal(tm_writer_new(id, tm_segment_bytes(1), &w, NULL), 0);
 	assert_int_equal(tm_add(w, TM_GAUGE, "d", "u", &m, "rank"), 0);
 	tm_set(m, 0x1122334455667788);
@@ -104,7 +104,7 @@ test_layout(void **state)
 	assert_int_equal(h.key, 0x10242048 + id);
 	assert_int_equal(h.total_bytes, ds.shm_segsz);
 	assert_int_equal(h.free - h.base + h.free_bytes, h.total_bytes);
-	assert_int_equal(h.regions_next, h.base + 88);
+	assert_int_equal(h.regions_next, h.base + offsetof(struct tm_header, regions_next));
 	assert_int_equal(tm_fetch(&region, h.root, &root, sizeof(root)), 0);
 	assert_int_equal(tm_fetch_text(&region, root.name, name, sizeof(name)), 0);
 	assert_int_equal(root.type, 1);
