@@ -87,11 +87,11 @@ build_rpm() {
 	bundled=$(find "$stage/all" -name '*.so.*' -printf '%f\n' | paste -s -d '|')
 	split_components "$rpm_prefix"
 	activate_logrotate "$rpm_prefix"
-	mkdir -p "$server"/usr/{lib,sbin} "$stage/buildroot"
+	mkdir -p "$server/usr/lib" "$stage/libs/usr/sbin" "$stage/buildroot"
 	mv "$server$rpm_prefix"/lib/{sysusers,tmpfiles}.d "$server/usr/lib/"
 	mkdir -p "$stage/agent/usr/lib"
 	mv "$stage/agent$rpm_prefix"/lib/{sysusers,tmpfiles}.d "$stage/agent/usr/lib/"
-	ln -sr "$server$rpm_prefix/bin/daos_switch" "$server/usr/sbin/"
+	ln -sr "$stage/libs$rpm_prefix/bin/daos_switch" "$stage/libs/usr/sbin/"
 	install -D -m 0644 "$top/packaging/rpm/profile.sh" "$stage/libs/etc/profile.d/$name.sh"
 	cp "$top/packaging/rpm/main.spec" "$stage/$name.spec"
 	while IFS='|' read -r component required summary _; do

@@ -1,6 +1,7 @@
 # Dependencies and scriptlets of the server subpackage. An upgrade does not restart the service:
 # a running server replaces itself. If it refuses, it keeps running the old program.
 Requires: e2fsprogs
+Requires(post,preun): %{name}-libs = %{epoch}:%{version}-%{release}
 Requires(pre,post,preun): systemd >= 252
 Recommends: logrotate
 Provides: user(daos_server) group(daos_server)
@@ -18,21 +19,23 @@ if [ "$(stat -c %%G /var/log/daos)" = daos_daemons ]; then
 	chmod g+s /var/log/daos || :
 	setpriv --reuid daos_server --regid daos_daemons --clear-groups chgrp -fh daos_daemons /var/log/daos/daos_*.log || :
 fi
-if [ "$(/usr/sbin/daos_switch status)" = control-plane ]; then
-	/usr/sbin/daos_switch control-plane || :
+if [ "$(/usr/sbin/daos_switch status server)" = control-plane ]; then
+	/usr/sbin/daos_switch control-plane server || :
+	/usr/sbin/daos_switch control-plane admin 2>/dev/null || : # dmg may be new, or not installed
 fi
 
 %posttrans server
 # Not in %%post: the libraries of the new release are complete only at the end of the transaction.
-if [ "$(/usr/sbin/daos_switch status)" = control-plane ] && [ -S /run/daos_server/daos_server.sock ]; then
+if [ "$(/usr/sbin/daos_switch status server)" = control-plane ] && [ -S /run/daos_server/daos_server.sock ]; then
 	/opt/%{name}/bin/daos_server reexec --if-running --socket_dir /run/daos_server ||
 		echo "WARNING: fix the cause and run 'daos_server reexec', or restart the server safely (docs/maintenance.md)" >&2
 fi
 
 %preun server
-if [ "$1" = 0 ] && [ "$(/usr/sbin/daos_switch status)" = control-plane ]; then
+if [ "$1" = 0 ] && [ "$(/usr/sbin/daos_switch status server)" = control-plane ]; then
 	systemctl disable daos_server.service || :
 	[ ! -d /run/systemd/system ] || systemctl stop daos_server.service
-	/usr/sbin/daos_switch upstream
+	/usr/sbin/daos_switch upstream server
+	/usr/sbin/daos_switch upstream admin
 fi
 

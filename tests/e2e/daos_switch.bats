@@ -1,0 +1,72 @@
+#!/usr/bin/env bats
+# daos_switch beside upstream's units. The system's directories are scratch ones in a mount namespace, and systemctl is a mock.
+bats_require_minimum_version 1.5.0
+
+setup() {
+	{ [ "$(id -u)" = 0 ] && [ -d /etc/systemd ] && [ -d /usr/lib/systemd ] && unshare --mount true; } || skip "needs root and namespaces"
+	cd "$BATS_TEST_TMPDIR" || return
+	mkdir -p opt/daos-control-plane/{bin,lib/systemd/system} local etc/system lib/system run/systemd/system path
+	touch opt/daos-control-plane/bin/{daos_server,daos_agent,dmg} lib/system/daos_{server,agent}.service
+	for name in daos_server daos_agent; do
+		echo "ExecStart=/opt/daos-control-plane/bin/$name" >opt/daos-control-plane/lib/systemd/system/$name.service
+	done
+	cp "$SOURCE_DIR/packaging/rpm/daos_switch" path
+	install /dev/stdin path/systemctl <<-'END'
+		#!/bin/sh
+		case $1 in
+		is-active) if [ -e "$2.active" ]; then echo active; else echo inactive; fi ;;
+		is-enabled) echo enabled ;;
+		*) echo "$*" >>calls ;;
+		esac
+	END
+}
+
+switch() {
+	# shellcheck disable=SC2016
+	unshare --mount sh -ec 'for pair in opt:/opt local:/usr/local etc:/etc/systemd lib:/usr/lib/systemd run:/run; do
+			mount --no-mtab --bind "${pair%:*}" "${pair#*:}"
+		done
+		PATH=$PWD/path:/usr/bin:/bin exec daos_switch "$@"' - "$@"
+}
+
+selected() { find etc local ! -type d -printf '%f\n' | LC_ALL=C sort | xargs; }
+
+@test "the server, the agent and their commands are selected together or singly" {
+	switch control-plane
+	[ "$(selected)" = 'daos_agent daos_agent.service daos_server daos_server.service dmg' ]
+	grep -x 'ExecStart=/opt/daos-control-plane/bin/daos_agent' etc/system/daos_agent.service
+	grep -x -e '--quiet reenable daos_agent.service' calls
+	switch upstream agent
+	[[ $(switch status) = control-plane && $(switch status agent) = upstream ]]
+	switch control-plane server # as an upgrade does
+	[ "$(selected)" = 'daos_server daos_server.service dmg' ]
+	switch upstream
+	[ -z "$(selected)" ]
+}
+
+@test "a running server stops the switch, and a running agent does not" {
+	touch daos_{server,agent}.service.active
+	run -1 switch control-plane
+	[[ $output == *'systemctl stop daos_server'* && -z $(selected) ]]
+	rm daos_server.service.active
+	switch control-plane | grep 'daos_agent.service still runs the former program'
+}
+
+@test "a site's own unit of the agent stays, and a copy of ours is taken over" {
+	echo 'ExecStart=/site/daos_agent' >etc/system/daos_agent.service
+	run -1 switch control-plane agent
+	switch control-plane 2>&1 | grep 'agent was not switched'
+	switch upstream
+	grep /site/ etc/system/daos_agent.service
+	cp opt/daos-control-plane/lib/systemd/system/daos_agent.service etc/system
+	switch control-plane
+	grep 'Written by daos_switch' etc/system/daos_agent.service
+}
+
+@test "a client host needs no server" {
+	rm opt/daos-control-plane/bin/{daos_server,dmg}
+	touch daos_server.service.active
+	switch control-plane
+	[[ $(selected) = 'daos_agent daos_agent.service' && $(switch status) = control-plane ]]
+	run -1 switch control-plane server
+}
