@@ -3,9 +3,9 @@
 
 #include "server/availability/availability.h"
 #include "mgmt/svc.pb-c.h"
-#include "server/availability/commands.h"
-#include "server/availability/failures.h"
-#include "server/availability/machine.h"
+#include "server/absence/commands.h"
+#include "server/absence/failures.h"
+#include "server/absence/machine.h"
 #include "server/db/db.h"
 #include "server/events/event.h"
 #include "server/host/host.h"

@@ -6,7 +6,7 @@
 #include "harness/embedded.h"
 #include "harness/harness.h"
 #include "server/availability/availability_private.h"
-#include "server/availability/join_rules.h"
+#include "server/absence/join_rules.h"
 #include "server/group/group.h"
 #include "server/request/join_refusal.h"
 

@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "server/availability/commands.h"
-#include "server/availability/failures.h"
-#include "server/availability/join_rules.h"
-#include "server/availability/machine.h"
+#include "server/absence/commands.h"
+#include "server/absence/failures.h"
+#include "server/absence/join_rules.h"
+#include "server/absence/machine.h"
 
 #define HOSTS       6
 #define REPLICAS    3 /* the first hosts */

@@ -3,7 +3,7 @@
  * transactions that it had not committed. Both can damage partial erasure-coded updates that it had
  * not aggregated. See docs/engine-faults.md.
  */
-#include "server/availability/machine_private.h"
+#include "server/absence/machine_private.h"
 
 #define CEASE_MS       30000 /* for the writers to pause, and the engines to commit */
 #define AGGREGATION_MS 60000 /* an idle engine takes about 50 s */

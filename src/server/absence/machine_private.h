@@ -4,7 +4,7 @@
 #include "common/str.h"
 #include "health/health.h"
 #include "health/rank_sets.h"
-#include "server/availability/machine.h"
+#include "server/absence/machine.h"
 
 #define AVAIL_TEXT_SIZE 700
 #define AVAIL_START_MS  180000

@@ -1,5 +1,5 @@
 /* What maintenance waits for before it stops a rank. The machine runs on virtual time, in steps of a second. */
-#include "server/availability/machine.h"
+#include "server/absence/machine.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* Commands that make no reservation. Rank 1 is the reserved one, and rank 3 is given up. */
-#include "server/availability/commands.h"
+#include "server/absence/commands.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

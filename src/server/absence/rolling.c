@@ -2,7 +2,7 @@
  * A rolling restart. The plan has the ranks and those that are restarted. Each step is a reservation
  * of the hosts of one fault domain, and the next begins when the pools are whole again.
  */
-#include "server/availability/machine_private.h"
+#include "server/absence/machine_private.h"
 #include "server/request/message.h"
 
 #define STEP_MS (4 * 3600 * 1000ULL) /* for which the hosts of a failed step stay reserved */

@@ -1,5 +1,5 @@
 /* The states in which ranks leave service: by a hold, degraded, or by a drain. */
-#include "server/availability/machine_private.h"
+#include "server/absence/machine_private.h"
 
 #define SECURE_MS   30000 /* for the pools to be held */
 #define SPREAD_MS   5000  /* active clients fetch the new map while the ranks still answer */

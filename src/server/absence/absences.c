@@ -3,7 +3,7 @@
  * leader before each exclusion, 10 s after it last heard of a death. Within that time the leader
  * learns of the death and pauses all exclusions, until it has examined each pool.
  */
-#include "server/availability/machine_private.h"
+#include "server/absence/machine_private.h"
 
 void
 avail_rank_reported(struct avail *a, uint32_t rank)

@@ -1,7 +1,7 @@
 /* Records the outcomes of requests. Only the next step draws conclusions. */
 #include <assert.h>
 
-#include "server/availability/machine_private.h"
+#include "server/absence/machine_private.h"
 
 void
 avail_pool_map_fini(struct avail_pool_map *map)

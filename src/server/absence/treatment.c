@@ -4,7 +4,7 @@
  * reserved for a hold, and absent ranks that exceed its redundancy. A pool that does without a rank
  * for a while gets `delay_rebuild`. Every other pool is left alone.
  */
-#include "server/availability/machine_private.h"
+#include "server/absence/machine_private.h"
 
 static const char *
 domain_of(uint32_t rank, const void *members)

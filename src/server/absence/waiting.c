@@ -1,5 +1,5 @@
 /* Reservations that wait for their ranks, and what happens when their time is up. */
-#include "server/availability/machine_private.h"
+#include "server/absence/machine_private.h"
 
 #define CHECKPOINT_MS 60000 /* a change of leader prolongs a wait by at most this */
 

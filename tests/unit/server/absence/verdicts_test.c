@@ -1,5 +1,5 @@
 /* A verdict looks at all pools and hosts, so the hosts of one command must share it. */
-#include "server/availability/machine.h"
+#include "server/absence/machine.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,5 +1,5 @@
 /* The leader knows only its own configuration. The settings must be equal on all hosts anyway. */
-#include "server/availability/times.h"
+#include "server/absence/times.h"
 
 #include "common/str.h"
 #include "config/config.h"

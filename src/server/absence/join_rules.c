@@ -1,5 +1,5 @@
 /* A rank at a new fabric URI first leaves the group, and a rank whose URI is taken leaves for good. */
-#include "server/availability/join_rules.h"
+#include "server/absence/join_rules.h"
 
 #include <string.h>
 

@@ -1,12 +1,12 @@
 /* The table of what each command may do in each state of a rank, and the words of its refusals. */
-#include "server/availability/commands.h"
+#include "server/absence/commands.h"
 
 #include <assert.h>
 #include <stdio.h>
 
 #include "common/advice.h"
 #include "common/str.h"
-#include "server/availability/machine.h"
+#include "server/absence/machine.h"
 
 #define IN(state) (1U << SYS_RANK_##state)
 #define DRAIN     (IN(DRAINING) | IN(DRAINED))

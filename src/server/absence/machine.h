@@ -7,7 +7,7 @@
  */
 #pragma once
 
-#include "server/availability/times.h"
+#include "server/absence/times.h"
 #include "system/evidence.h"
 #include "system/reservation.h"
 

@@ -1,5 +1,5 @@
 /* The states in which ranks return to service. */
-#include "server/availability/machine_private.h"
+#include "server/absence/machine_private.h"
 
 #define QUIET_POLLS 2
 

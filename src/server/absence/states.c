@@ -2,7 +2,7 @@
 #include <assert.h>
 #include <stdio.h>
 
-#include "server/availability/machine_private.h"
+#include "server/absence/machine_private.h"
 #include "server/request/message.h"
 
 #define CHECK_MS        30000

@@ -1,5 +1,5 @@
 /* No limit of maintenance may end before the engines can have acted, whatever the site has set. */
-#include "server/availability/times.h"
+#include "server/absence/times.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

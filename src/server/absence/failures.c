@@ -1,5 +1,5 @@
 /* Each report asks for a new poll, also while an earlier one waits for a silent host. */
-#include "server/availability/failures.h"
+#include "server/absence/failures.h"
 
 #include "system/membership.h"
 

@@ -1,5 +1,5 @@
 /* The step: matches the leader's memory with the stored state, and applies the rules in order. */
-#include "server/availability/machine_private.h"
+#include "server/absence/machine_private.h"
 
 #define CHANGES_MAX 128 /* of each kind, so that they fit in one log entry */
 

@@ -1,5 +1,5 @@
 /* Brings each pool to its treatment, one request at a time, and keeps all pools safe meanwhile. */
-#include "server/availability/machine_private.h"
+#include "server/absence/machine_private.h"
 
 #define REQUESTS_MAX    32 /* at once */
 #define QUERY_MOVING_MS 500

@@ -1,5 +1,5 @@
 /* An engine without the group map cannot refute a suspicion, so the votes against it prove nothing. */
-#include "server/availability/failures.h"
+#include "server/absence/failures.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,0 +1,17 @@
+room_sources = files(
+  'absences.c',
+  'commands.c',
+  'events.c',
+  'failures.c',
+  'join_rules.c',
+  'leaving.c',
+  'machine.c',
+  'pool_steps.c',
+  'recent_writes.c',
+  'returning.c',
+  'rolling.c',
+  'states.c',
+  'times.c',
+  'treatment.c',
+  'waiting.c',
+)
