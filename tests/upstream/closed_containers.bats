@@ -9,6 +9,7 @@ export pool=tank
 start_pool() {
 	new_site "$1" upstream
 	each_host config_set "s/^mgmt_svc_replicas:.*/mgmt_svc_replicas: ['$(address 1)']/"
+	each_host config_set 's/targets: .*/targets: 2/' # libdaos creates no object in a pool with fewer targets than hosts
 	write_control "'$(address 1)'"
 	sed -i "s/^access_points:.*/access_points: ['$(address 1)']/" "$H/conf/agent.yml"
 	start_site ours
@@ -24,7 +25,7 @@ start_pool() {
 	fill tank open RP_3G1 --properties rd_fac:2 --dir-oclass RP_3G1
 	export ranks=3-4
 	dmg pool exclude tank --ranks "$ranks"
-	wait_until 240 is_rebuilt tank 2
+	wait_until 240 is_rebuilt tank 4
 	expect 'POOL_RD_FAC_EXCEEDED.*were closed.*Reopen closed containers' health
 	for container in mirrored coded bare; do is_damaged "tank/$container"; done
 
@@ -44,10 +45,9 @@ start_pool() {
 	fill tank bare SX
 	block repair pools-without-redundancy.1
 	expect '^OK$' health
-	rank=$(rank_of 3)
 	kill -KILL "$(on 3 engine_pids)"
-	wait_until 120 grep -qs "swim_rank_dead.*rank: \[$rank\]" "$H"/*/log/server.out
-	dmg system start --ranks "$rank" --wait
+	wait_until 120 grep -qs 'exclude ranks: DER_NO_PERM' "$H"/*/log/*engine*
+	dmg system start --wait
 	is_intact tank/bare
 	expect '^OK$' health
 }
