@@ -46,7 +46,9 @@ container/per_server_fault_domain:
   ior: {block_size: 16M}
 osa/offline_reintegration:
   pool: {scm_size: 600000000, nvme_size: 0}
-  ior: {iorflags: {ior_test_sequence: [[600000000, 0, 500000, 5000000]]}}
+  container: {oclass: RP_3G1}
+  ior: {iorflags: {dfs_oclass: RP_3G1, ior_test_sequence: [[600000000, 0, 500000, 5000000]]}}
+  mdtest: {dfs_oclass: RP_3G1, dfs_dir_oclass: RP_3G1, num_of_files_dirs: 10}
   loop_test: {iterations: 1}
 pool/eviction_metrics:
   pool: {default: {size: 256M}}
