@@ -62,7 +62,7 @@ int
 srv_guard_destruction(const struct sys_db *db, const struct sys_pool *p, struct fault *f)
 {
 	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
-	uint32_t                                                 rank;
+	uint32_t                                                 rank  = 0;
 	int r = sys_reservations_read(db, &table);
 
 	vec_foreach (&table.list, reserved) {
