@@ -206,17 +206,20 @@ struct attach {
 	Mgmt__GetAttachInfoResp__RankUri  *uris;
 	Mgmt__GetAttachInfoResp__RankUri **list;
 	uint32_t                          *ms_ranks;
+	bool                               has_rank, has_ms_rank; /* that is for clients */
 };
 
+/* libdaos refuses an answer without a rank, or without one of a replica. */
 static void
-fill_ranks(const struct srv_mgmt *s, bool all, bool whole_group, const struct sys_members *ms,
-	   struct attach *a, Mgmt__GetAttachInfoResp *resp)
+fill_ranks(const struct srv_mgmt *s, bool all, const struct sys_members *ms, struct attach *a,
+	   Mgmt__GetAttachInfoResp *resp)
 {
 	for (size_t i = 0; i < ms->n; i++) {
-		const struct sys_member *m     = ms->v[i];
-		bool                     is_ms = at_replica(s, m->addr);
+		const struct sys_member *m         = ms->v[i];
+		bool                     is_ms     = at_replica(s, m->addr);
+		bool                     is_needed = is_ms ? !a->has_ms_rank : !a->has_rank;
 
-		if (whole_group ? !in_group(m) : !is_for_clients(s, m))
+		if (is_needed ? !in_group(m) : !is_for_clients(s, m))
 			continue;
 		if (is_ms)
 			a->ms_ranks[resp->n_ms_ranks++] = m->rank;
@@ -247,12 +250,13 @@ build_attach_info(struct srv_mgmt *s, struct rpc_call *call, enum srv_reply_kind
         };
 	struct fault f       = FAULT_INIT;
 	bool         members = false;
-	bool         offered = false;
 	int          r       = 0;
 
 	for (size_t i = 0; i < ms.n; i++) {
-		members = members || in_group(ms.v[i]);
-		offered = offered || is_for_clients(s, ms.v[i]);
+		members    = members || in_group(ms.v[i]);
+		a.has_rank = a.has_rank || is_for_clients(s, ms.v[i]);
+		a.has_ms_rank =
+		    a.has_ms_rank || (at_replica(s, ms.v[i]->addr) && is_for_clients(s, ms.v[i]));
 	}
 	if (a.uris == NULL || a.list == NULL || a.ms_ranks == NULL)
 		r = -ENOMEM;
@@ -263,7 +267,7 @@ build_attach_info(struct srv_mgmt *s, struct rpc_call *call, enum srv_reply_kind
 	else if (!members)
 		r = fault_plain(&f, -EAGAIN, "%s", SRV_TEXT_EMPTY_GROUP);
 	if (r == 0) {
-		fill_ranks(s, kind == SRV_REPLY_ATTACH_ALL, !offered, &ms, &a, &resp);
+		fill_ranks(s, kind == SRV_REPLY_ATTACH_ALL, &ms, &a, &resp);
 		fill_hint(s, &hint);
 		build.major          = DAOS_VERSION_MAJOR;
 		build.minor          = DAOS_VERSION_MINOR;
