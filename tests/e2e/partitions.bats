@@ -178,6 +178,19 @@ has_no_engine() { [ -z "$(on "$1" engine_pids)" ]; }
 	rank_is "$rank" joined
 }
 
+@test "a start ends the state Unresponsive of a rank that has run all along" {
+	routed_system 3 1
+	rank=$(ranks_of 3)
+	ip rule add pref 2 to "$NET.3" ipproto tcp dport "$PORT" prohibit
+	run dmg system start --ranks "$rank"
+	rank_is "$rank" unresponsive
+	ip rule delete pref 2
+	engine=$(on 3 engine_pids)
+	wait_until 30 dmg system start --ranks "$rank"
+	rank_is "$rank" joined
+	[ "$(on 3 engine_pids)" = "$engine" ]
+}
+
 is_split() { [[ $(dmg system health 2>&1) == *'[ERROR] FABRIC_SPLIT'* ]]; }
 is_not_split() { ! is_split; }
 has_event() { [[ $(dmg system events --severity error) == *"$1"* ]]; }

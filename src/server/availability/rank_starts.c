@@ -88,6 +88,25 @@ kill_outdated(struct start *x, const struct ctl_rank_result *results, size_t n)
 }
 
 static void
+on_recorded(int err, const struct fault *f, void *arg)
+{
+	if (err < 0)
+		log_error("a running rank is still recorded as unresponsive: %s", strerror(-err));
+}
+
+/* It never left the group. An unresponsive rank becomes Joined only by way of Starting. */
+static int
+record_joined(const struct start *x, uint32_t rank)
+{
+	struct sys_db         *db  = srv_availability_db(x->s);
+	struct sys_rank_result row = {.rank = rank, .state = SYS_MEMBER_STARTING, .msg = ""};
+	int                    r   = sys_db_update_members(db, &row, 1, false, on_recorded, NULL);
+
+	row.state = SYS_MEMBER_JOINED;
+	return r ?: sys_db_update_members(db, &row, 1, false, on_recorded, NULL);
+}
+
+static void
 on_started(const struct ctl_rank_result *results, size_t n, void *arg)
 {
 	struct start           *x    = arg;
@@ -97,9 +116,9 @@ on_started(const struct ctl_rank_result *results, size_t n, void *arg)
 		return;
 	for (size_t i = 0; i < n; i++) {
 		rows[i] = results[i];
-		if (runs_as(x, &results[i],
-			    SYS_MEMBER_UNRESPONSIVE)) { /* it never left the group */
-			rows[i].state = sys_member_state_name(SYS_MEMBER_JOINED);
+		if (runs_as(x, &results[i], SYS_MEMBER_UNRESPONSIVE)) {
+			rows[i].state   = sys_member_state_name(SYS_MEMBER_JOINED);
+			rows[i].errored = record_joined(x, results[i].rank) < 0;
 		} else if (runs_as(x, &results[i], NEEDS_JOIN)) {
 			rows[i].errored = true;
 			rows[i].msg =
