@@ -75,7 +75,10 @@ health_check_eviction(struct health_run *run, const char *id, const Health__Pool
 		finding.summary =
 		    "the pool excludes no rank while the system waits for hosts to boot";
 		finding.fix = FIX(INSPECT, "first end the wait as dmg system health says");
-	} else if (!rank_set_empty(&held) || (pool->policy_overridden && !own)) {
+	} else if (rank_set_empty(&held) && pool->policy_overridden && !own) {
+		finding.summary = "the pool excludes no rank while others of its ranks are absent";
+		finding.fix     = FIX(INSPECT, "first bring them back as dmg system health says");
+	} else if (!rank_set_empty(&held)) {
 		finding.summary =
 		    "the pool excludes no rank while another of its hosts is reserved";
 		finding.fix = FIX(EXIT_MAINTENANCE,

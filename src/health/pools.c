@@ -11,6 +11,11 @@
 #define FIX_EXIT FIX(EXIT_MAINTENANCE, "afterwards: dmg system maintenance exit {rank_hosts}")
 #define FIX_KEEP health_fix_for_excluded(c->pool, true)
 
+/* By itself, the engine excludes at most DAOS_POOL_RF hosts. */
+#define FIX_GIVEN_UP                                                                               \
+	FIXES(STEP(INSPECT, "bring the ranks back as their own lines say"),                        \
+	      STEP(EXCLUDE_RANKS, "Only if their storage is gone for good, and losing that data: " \
+				  "dmg pool exclude {pool} --force --ranks {ranks}"))
 #define FIX_NEEDED FIX(INSPECT, "bring the ranks back as their own lines say; do not exclude them")
 
 struct pool_check {
@@ -79,6 +84,19 @@ fix_for_non_members(const struct pool_check *c, const struct rank_set *ranks)
 		    INSPECT,
 		    "If their storage is lost for good, move the remaining values to a new pool");
 	return fix;
+}
+
+static bool
+are_given_up(const struct pool_check *c, const struct rank_set *ranks)
+{
+	rank_set_foreach(ranks, number)
+	{
+		const Health__Rank *rank = health_find_rank(c->run, (uint32_t)number);
+
+		if (rank == NULL || !str_eq(rank->state, "adminexcluded"))
+			return false;
+	}
+	return !rank_set_empty(ranks);
 }
 
 /* A start does nothing for a rank that is recorded as joined, and fails for an excluded or wiped one. */
@@ -169,7 +187,9 @@ check_availability(const struct pool_check *c)
 			       c->loss.failed_domains,
 			       c->loss.failed_domains == 1 ? " has" : "s have",
 			       c->loss.tolerated_domains, status->rd_fac);
-		if (!rank_set_empty(&c->loss.down))
+		if (are_given_up(c, &c->loss.down))
+			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.down, FIX_GIVEN_UP);
+		else if (!rank_set_empty(&c->loss.down))
 			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.down,
 			       fix_for_down(c, &c->loss.down));
 		else

@@ -1528,6 +1528,20 @@ a_label_that_is_not_the_pools_own_is_an_error(void **state)
 }
 
 static void
+a_waiting_pool_names_each_step_that_gives_its_ranks_up(void **state)
+{
+	stop_host(6);
+	stop_host(7);
+	s.pool.policy_overridden = s.status.self_heal_off = true;
+	assert_non_null(strstr(fix_of("RANK_AWAITED"), "dmg system exclude --ranks 12-15"));
+	for (size_t rank = 12; rank <= 15; rank++)
+		s.ranks[rank].state = TEXT("adminexcluded");
+	s.pool.policy_overridden = s.status.self_heal_off = false;
+	assert_non_null(
+	    strstr(fix_of("POOL_UNAVAILABLE"), "dmg pool exclude tank --force --ranks 12-15"));
+}
+
+static void
 fixes_name_their_hosts(void **state)
 {
 	reserve(7, "14-15");
@@ -1838,6 +1852,7 @@ main(void)
 	    CASE(a_missing_pool_is_not_given_up_while_a_rank_is_away),
 	    CASE(running_engines_that_are_no_members_are_reported),
 	    CASE(a_label_that_is_not_the_pools_own_is_an_error),
+	    CASE(a_waiting_pool_names_each_step_that_gives_its_ranks_up),
 	    CASE(fixes_name_their_hosts),
 	    CASE(no_start_is_advised_without_a_quorum),
 	    CASE(the_way_to_a_blank_system_begins_with_the_silent_replicas),
