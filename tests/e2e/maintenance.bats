@@ -44,6 +44,7 @@
 	dmg pool create --scm-size 32M -P rd_fac:1,svc_rf:2 one
 	dmg pool create --scm-size 32M -P rd_fac:2,svc_rf:2 two
 	dmg pool create --scm-size 32M -P rd_fac:0,svc_rf:2 none
+	dmg pool create --scm-size 32M -P rd_fac:1,svc_rf:2,self_heal:rebuild manual
 	ranks=$(printf '%s\n' "$(member 4 rank)" "$(member 5 rank)" | sort -n | paste -sd,)
 	kill_host 4
 	kill_host 5
@@ -53,6 +54,8 @@
 	[[ $(problem RANK_AWAITED fix) == *'dmg system exclude --ranks '* ]]
 	dmg system replica transfer "$NET.$(($(leader_host) % 3 + 1))"
 	has_policy one rebuild
+	run dmg pool set-prop manual 'self_heal:exclude;rebuild'
+	[[ $status = 1 && $output == *'while ranks are absent'* ]]
 	pool_lacks one ''
 
 	# With one host back, the pool tolerates the other.
@@ -172,6 +175,13 @@
 
 ranks_for_clients() {
 	sed 's/^hostlist:/access_points:/' "$H/conf/kv.yml" | "$BIN/daos_agent" -o - -j dump-attachinfo | jq '.response.rank_uris | length'
+}
+
+@test "clients are offered the rank of the only replica also during its hold" {
+	new_hosts_system 2 1
+	dmg system maintenance enter "$NET.1" --force
+	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
+	[ "$(ranks_for_clients)" = 2 ]
 }
 
 @test "a drained host comes back, and a removed one does not" {

@@ -39,7 +39,10 @@ has_outdated_record(struct avail_step *s, const struct avail_pool *p)
 	       !str_eq(disabled, p->stored->saved->disabled);
 }
 
-/* The pool's own value is saved before the first change, and dropped after the last. */
+/*
+ * The pool's own value is saved before the first change, and dropped after the last. The record also
+ * keeps an administrator from giving `exclude` to a pool that waits.
+ */
 void
 avail_store_policy(struct avail_step *s, struct avail_pool *p)
 {
@@ -49,7 +52,7 @@ avail_store_policy(struct avail_step *s, struct avail_pool *p)
 
 	if (!avail_pool_is_current(s->a, p) || p->waiting)
 		return;
-	if (saved == NULL ? p->wanted != p->own || p->delayed
+	if (saved == NULL ? p->wanted != p->own || p->delayed || p->awaits
 			  : saved->self_heal != p->own ||
 				(p->delayed && (!saved->delayed || has_outdated_record(s, p)))) {
 		AVAIL_RANKS(rebuilt);
