@@ -220,6 +220,7 @@ names_both_ways() { [[ $output == *"code = 509"*"$1"*"--force -l"*"loses all poo
 	cp -a "$H/3/scm0" "$H/3/missed"
 	on 3 start_server
 	wait_until 20 converged 3
+	wait_until 30 all_joined 1
 	dmg system stop
 	dmg system erase
 	on 3 stop_server
