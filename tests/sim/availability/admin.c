@@ -320,7 +320,7 @@ fault(struct world *w, unsigned host, unsigned reserved)
 		power_off(w, choice < 2 ? reserved : host);
 	} else if (choice >= 14) {
 		power_off(w, host);
-		run_for(w, draw(w, 2) * draw(w, 40000));
+		run_for(w, draw(w, 2) == 0 ? 0 : draw(w, 40000));
 		power_off(w, next_rank(pick(w, ALL & ~BIT(host)), 0));
 	} else if (choice < 7 && (w->joined & BIT(host)) != 0) {
 		note(w, "engine %u crashes", host);
