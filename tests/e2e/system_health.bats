@@ -46,7 +46,8 @@ freeze() {
 	FROZEN+=" $1"
 	kill -STOP "$1"
 }
-# corrupt_memory PID OLD NEW: replaces a text wherever the process's heap has it.
+# corrupt_memory PID OLD NEW: replaces an attribute's value in the process's heap, where it follows its key and a zero.
+# The cached log entry stays intact: a new leader sends it again, and the followers would stop.
 corrupt_memory() {
 	python3 - "$@" <<-'PY'
 		import re, sys
@@ -56,7 +57,7 @@ corrupt_memory() {
 		        start, end = (int(word, 16) for word in fields[0].split("-"))
 		        if fields[1] == "rw-p" and fields[5:] in ([], ["[heap]"]) and end - start < 1 << 26:
 		            memory.seek(start)
-		            for match in re.finditer(old, memory.read(end - start)):
+		            for match in re.finditer(b"(?<=\0)" + old, memory.read(end - start)):
 		                memory.seek(start + match.start())
 		                memory.write(new)
 	PY
