@@ -147,9 +147,12 @@ avail_watch_pools(struct avail_step *s)
 {
 	struct avail *a = s->a;
 
-	/* A pool that was refused waits until it is resumed, which ends every pause. */
+	/*
+	 * A pool that was refused waits until it is resumed, which ends every pause. It has nothing
+	 * to exclude if no rank is absent, and none is reserved: a drained rank leaves the group too.
+	 */
 	if (s->in->exclusion == SYS_POOL_EXCLUSION_PAUSED ||
-	    (a->absences.is_current && rank_set_empty(&a->absences.ranks)))
+	    (a->absences.is_current && rank_set_empty(&a->absences.ranks) && s->items.n == 0))
 		a->has_refused = false;
 	vec_foreach (&a->pools, p) {
 		if (p->known && p->epoch >= p->needed_epoch)
