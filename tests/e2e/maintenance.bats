@@ -39,6 +39,18 @@
 	[[ $(dmg system maintenance exit "$NET.$host") == *'is not in maintenance'* ]]
 }
 
+# Upstream's engine asks 10 s after a death, and the embedded one at once. So the question is put off here.
+fail_two_hosts() {
+	dmg system set-prop self_heal:exclude
+	kill_host 4
+	kill_host 5
+	wait_until 60 host_is 4 excluded
+	wait_until 60 host_is 5 excluded
+	wait_until 60 has_policy one rebuild
+	dmg system set-prop 'self_heal:exclude;pool_exclude;pool_rebuild'
+	wait_until 60 dmg system self-heal eval
+}
+
 @test "a pool waits for two failed hosts that exceed its rd_fac, until they return or are given up" {
 	new_pool_system 5 2
 	dmg pool create --scm-size 32M -P rd_fac:1,svc_rf:2 one
@@ -46,14 +58,13 @@
 	dmg pool create --scm-size 32M -P rd_fac:0,svc_rf:2 none
 	dmg pool create --scm-size 32M -P rd_fac:1,svc_rf:2,self_heal:rebuild manual
 	ranks=$(printf '%s\n' "$(member 4 rank)" "$(member 5 rank)" | sort -n | paste -sd,)
-	kill_host 4
-	kill_host 5
+	fail_two_hosts
 	wait_until 90 pool_lacks two "$ranks"
 	wait_until 60 pool_lacks none "$ranks"
 	wait_until 30 reports RANK_AWAITED "$NET.[4-5]:$PORT"
 	[[ $(problem RANK_AWAITED fix) == *'dmg system exclude --ranks '* ]]
 	dmg system replica transfer "$NET.$(($(leader_host) % 3 + 1))"
-	has_policy one rebuild
+	wait_until 30 has_policy one rebuild
 	run dmg pool set-prop manual 'self_heal:exclude;rebuild'
 	[[ $status = 1 && $output == *'while ranks are absent'* ]]
 	pool_lacks one ''
@@ -66,8 +77,7 @@
 	wait_until 30 all_joined 5
 	dmg pool reintegrate one --ranks "$(member 5 rank)"
 
-	kill_host 4
-	kill_host 5
+	fail_two_hosts
 	wait_until 90 reports RANK_AWAITED "$NET.[4-5]:$PORT"
 	pool_lacks one ''
 	dmg system exclude --ranks "$ranks"
