@@ -270,11 +270,27 @@ srv_self_heal_for_pools(const struct srv_mgmt *s)
 }
 
 /* Servers ask for their engines. */
+static bool
+is_from_server(const struct rpc_call *call)
+{
+	return str_eq(rpc_call_header(call, "x-daos-component"),
+		      sec_component_name(SEC_COMPONENT_SERVER));
+}
+
+/* Only the leader knows whether pools may exclude. Without one, the next leader resumes them. */
+static bool
+is_for_leader(const struct srv_mgmt *s, const struct rpc_call *call,
+	      const Mgmt__SystemGetPropReq *req)
+{
+	return is_from_server(call) && is_named(req, sysprop_find(SYSPROP_SELF_HEAL)) &&
+	       srv_db_if_leading(s->database) == NULL &&
+	       !str_empty(sys_db_leader(srv_db_get(s->database)));
+}
+
 static const char *
 value_for_caller(const struct srv_mgmt *s, const struct rpc_call *call, const struct sysprop *p)
 {
-	if (str_eq(p->key, SYSPROP_SELF_HEAL) &&
-	    str_eq(rpc_call_header(call, "x-daos-component"), sec_component_name(SEC_COMPONENT_SERVER)))
+	if (str_eq(p->key, SYSPROP_SELF_HEAL) && is_from_server(call))
 		return srv_self_heal_for_pools(s);
 	return srv_system_property(s->database, p);
 }
@@ -294,6 +310,10 @@ srv_system_get_prop(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 
 	/* The table has fewer. */
 	assert(sysprop_at(PROPS_MAX) == NULL);
+	if (is_for_leader(s, call, req)) {
+		srv_call_fail_db(s->database, call, -EAGAIN, NULL);
+		return;
+	}
 	r = choose(s, req, props, &n, &f);
 	if (r < 0) {
 		srv_call_fail(call, r, &f);
