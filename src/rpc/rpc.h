@@ -1,5 +1,5 @@
 /*
- * gRPC over nghttp2, OpenSSL and libuv: server, channels, calls, fan-out (wire-grpc.md, c-stack.md
+ * gRPC over nghttp2, OpenSSL and libuv: server, channels, calls, fan-out (wire-grpc.md
  * §10).
  *
  * Threads: sockets, TLS and HTTP/2 live on the I/O loops of a `struct rpc_io`; every callback of
