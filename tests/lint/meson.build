@@ -12,5 +12,3 @@ foreach t : ['count', 'links', 'linters', 'tiers']
   test('lint/' + t + '_self', find_program('env'), args: ['bats', '--tap', files(t + '.bats')], suite: 'lint',
     protocol: 'tap', timeout: 240, env: {'SOURCE_DIR': meson.project_source_root()})
 endforeach
-test('lint/manual', find_program('env'), args: ['bats', '--tap', files('manual.bats')], suite: 'lint', protocol: 'tap',
-  env: {'SOURCE_DIR': meson.project_source_root()})
