@@ -24,7 +24,7 @@
 /* Connections are opened again after this time, with the certificates that are then on disk. */
 #define RECONNECT_S 600
 
-/* Pauses between reads; docs/console.md lists them. */
+/* Pauses between reads. */
 #define HEALTH_MS        3000
 #define HEALTH_RANK_MS   5
 #define RANKS_MS         2000

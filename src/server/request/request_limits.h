@@ -1,6 +1,6 @@
 /*
  * Upper bounds on every string and list of a gRPC request, checked before its handler runs. Handlers
- * still apply the tighter rules of their own fields. The values are listed in docs/limits.md.
+ * still apply the tighter rules of their own fields. server/README.md lists the values.
  */
 #pragma once
 
