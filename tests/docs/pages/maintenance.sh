@@ -1,5 +1,15 @@
 # shellcheck shell=bash
 new_system 3
+# The cluster of install.md: a pool of the embedded engine on all three hosts.
+new_value
+fails block reboot-a-host 2
+printed 'allow-unavailable'
+block reboot-a-host
+ssh host3 systemctl restart daos_server
+block reboot-a-host 3
+value_is_intact
+dmg pool destroy --recursive tank
+
 ssh host4 systemctl start daos_server
 dmg storage format -l host4 --wait
 # The embedded engine keeps one copy, so the pool must not be on a host that stops.
@@ -8,10 +18,10 @@ dmg system replica transfer host3
 kv cont create tank box
 kv put -v hello tank box greeting
 
-block reboot-a-host
-printed 'new kernel'
-ssh host3 systemctl restart daos_server
 block reboot-a-host 2
+dmg system maintenance list | grep 'new kernel'
+ssh host3 systemctl restart daos_server
+block reboot-a-host 3
 # No pool of the embedded engine can be degraded. tests/upstream/treatments.bats has pools that can.
 block keep-the-pools-open
 dmg system maintenance list | grep -i '127.0.0.4.*degrade'
