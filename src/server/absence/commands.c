@@ -130,7 +130,7 @@ refuse_data(const struct sys_member *m, const Admin__Reservation *msg, struct fa
 	return fault_plain(
 	    f, -EINVAL,
 	    "rank %u is %s, so it takes no data: run dmg system maintenance exit %s first", m->rank,
-	    avail_is_drain(msg) ? "drained for maintenance or removal" : "in maintenance",
+	    reservation_is_drain(msg) ? "drained for maintenance or removal" : "in maintenance",
 	    msg->name);
 }
 

@@ -14,7 +14,7 @@ refuse(struct avail_step *s, struct avail_item *x, const char *why, const char *
 		x->msg->was_held = x->msg->degrade = false;
 		x->msg->stopped                    = true;
 	}
-	if (x->msg->stopped || avail_is_drain(x->msg))
+	if (x->msg->stopped || reservation_is_drain(x->msg))
 		avail_move(x, AVAIL_STATE(RESERVED));
 	else
 		avail_take_back(x);
@@ -74,7 +74,7 @@ static bool
 needs_check(const Admin__Reservation *msg)
 {
 	return msg->kind != AVAIL_KIND(RESTART) &&
-	       (!msg->force || msg->degrade || avail_is_drain(msg));
+	       (!msg->force || msg->degrade || reservation_is_drain(msg));
 }
 
 void
@@ -84,7 +84,7 @@ avail_in_checking(struct avail_step *s, struct avail_item *x)
 
 	if (verdict == AVAIL_REFUSE)
 		refuse(s, x, x->progress->error, "");
-	else if (verdict == AVAIL_GO && !avail_is_drain(x->msg))
+	else if (verdict == AVAIL_GO && !reservation_is_drain(x->msg))
 		avail_move(x, AVAIL_STATE(FLUSHING));
 	else if (verdict == AVAIL_GO && x->msg->kind == AVAIL_KIND(REMOVAL) && x->msg->drive)
 		avail_move(x, AVAIL_STATE(RESIGNING));
@@ -198,7 +198,8 @@ avail_report_request(struct avail_step *s, struct avail_item *x, const char *ver
 void
 avail_come_to_rest(struct avail_item *x)
 {
-	bool evicts = avail_is_drain(x->msg) ? x->msg->drive : x->msg->degrade && !x->msg->stopped;
+	bool evicts =
+	    reservation_is_drain(x->msg) ? x->msg->drive : x->msg->degrade && !x->msg->stopped;
 
 	if (evicts && x->state != AVAIL_STATE(EVICTING)) {
 		avail_move(x, AVAIL_STATE(EVICTING));
@@ -264,7 +265,7 @@ keeps_ranks(struct avail_step *s, const struct avail_item *x, const struct avail
 {
 	AVAIL_RANKS(ranks);
 
-	if (avail_is_drain(x->msg))
+	if (reservation_is_drain(x->msg))
 		return keeps_replica(x, p);
 	if (p->had_queued_death)
 		return false;
@@ -278,7 +279,7 @@ void
 avail_in_evicting(struct avail_step *s, struct avail_item *x)
 {
 	const struct avail_pool *pending = NULL;
-	bool                     drained = avail_is_drain(x->msg);
+	bool                     drained = reservation_is_drain(x->msg);
 
 	vec_foreach (&s->a->pools, p)
 		if (keeps_ranks(s, x, p))
@@ -331,7 +332,7 @@ avail_request_ranks(struct avail_step *s, struct avail_item *x)
 		request.kind = x->msg->kind != AVAIL_KIND(RESTART) && !avail_holds_pools(x)
 				   ? AVAIL_RANKS_RETIRE
 				   : AVAIL_RANKS_STOP;
-	else if (x->state == AVAIL_STATE(EVICTING) && !avail_is_drain(x->msg))
+	else if (x->state == AVAIL_STATE(EVICTING) && !reservation_is_drain(x->msg))
 		request.kind = AVAIL_RANKS_EVICT;
 	else if (x->state == AVAIL_STATE(RESIGNING) && may_resign(s, x))
 		request.kind = AVAIL_REMOVE_REPLICA;

@@ -210,7 +210,7 @@ static bool
 needs_hosts(const struct avail_step *s)
 {
 	vec_foreach (&s->items, x)
-		if (!avail_is_drain(x->msg))
+		if (!reservation_is_drain(x->msg))
 			return true;
 	return s->moving || avail_absences_need_polls(s);
 }

@@ -77,16 +77,9 @@ set_state(Admin__Reservation *msg, Admin__Reservation__State to)
 	if (is_ending(to) || (to == AVAIL_STATE(RESERVED) && msg->state != AVAIL_STATE(NEW)))
 		msg->drive = false;
 	/* From here on the pools may lack the ranks, so the hold cannot come back. */
-	if (to == AVAIL_STATE(EXCLUDING) || to == AVAIL_STATE(OVERDUE) || avail_is_drain(msg))
+	if (to == AVAIL_STATE(EXCLUDING) || to == AVAIL_STATE(OVERDUE) || reservation_is_drain(msg))
 		msg->was_held = false;
 	msg->state = to;
-}
-
-bool
-avail_is_drain(const Admin__Reservation *msg)
-{
-	return msg->phase == ADMIN__RESERVATION__PHASE__DRAINING ||
-	       msg->phase == ADMIN__RESERVATION__PHASE__DRAINED;
 }
 
 bool
@@ -110,7 +103,7 @@ avail_command_degrade(Admin__Reservation *msg)
 	if (msg->degrade)
 		return;
 	msg->was_held =
-	    msg->stopped && msg->kind == AVAIL_KIND(MAINTENANCE) && !avail_is_drain(msg);
+	    msg->stopped && msg->kind == AVAIL_KIND(MAINTENANCE) && !reservation_is_drain(msg);
 	msg->stopped = false;
 	msg->degrade = true;
 }
@@ -142,7 +135,7 @@ avail_command_release(Admin__Reservation *msg, bool running, bool force)
 	if (is_ending(msg->state)) {
 		if (force && msg->state == AVAIL_STATE(REINTEGRATING))
 			set_state(msg, AVAIL_STATE(RESTORING));
-	} else if (!msg->degrade && !avail_is_drain(msg)) {
+	} else if (!msg->degrade && !reservation_is_drain(msg)) {
 		set_state(msg, AVAIL_STATE(CONVERGING));
 	} else {
 		set_state(msg, running ? AVAIL_STATE(REINTEGRATING) : AVAIL_STATE(RESTORING));
@@ -156,7 +149,7 @@ bool
 avail_holds_pools(const struct avail_item *x)
 {
 	if (x->state == AVAIL_STATE(OVERDUE) || x->state == AVAIL_STATE(REINTEGRATING) ||
-	    x->state == AVAIL_STATE(RESTORING) || avail_is_drain(x->msg))
+	    x->state == AVAIL_STATE(RESTORING) || reservation_is_drain(x->msg))
 		return false;
 	return !x->msg->degrade || (!x->msg->stopped && (!avail_is_stopping(x->msg) ||
 							 x->state == AVAIL_STATE(CHECKING) ||
@@ -191,9 +184,9 @@ avail_classify(struct avail_step *s, const struct avail_item *x)
 		avail_check(s, rank_set_merge(&s->reserved, &x->ranks));
 	/* After an outage the pools cannot be asked, so none may exclude. */
 	s->pausing |= avail_holds_pools(x) && (power_on || x->state == AVAIL_STATE(NEW));
-	s->watching |= power_on
-			   ? x->state == AVAIL_STATE(OVERDUE)
-			   : !avail_is_drain(x->msg) || x->state == AVAIL_STATE(DRAINING_POOLS);
+	s->watching |=
+	    power_on ? x->state == AVAIL_STATE(OVERDUE)
+		     : !reservation_is_drain(x->msg) || x->state == AVAIL_STATE(DRAINING_POOLS);
 	if (avail_holds_pools(x) && !power_on)
 		avail_check(s, rank_set_merge(&s->held, &x->ranks));
 	else if (x->state == AVAIL_STATE(OVERDUE))
@@ -271,7 +264,7 @@ avail_note_stall(struct avail_step *s, struct avail_item *x, const struct avail_
 	if (stalls && str_empty(x->msg->note)) {
 		avail_append(s, x, &x->msg->note,
 			     "the %s has made no progress in pool %s for over %d minutes",
-			     avail_is_drain(x->msg) ? "drain" : "reintegration",
+			     reservation_is_drain(x->msg) ? "drain" : "reintegration",
 			     slowest->stored->name, NO_PROGRESS_MIN);
 		x->has_stalled = true;
 	} else if (!stalls && !str_empty(x->msg->note) && since_ms > x->progress->since_ms) {

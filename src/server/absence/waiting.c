@@ -110,7 +110,7 @@ avail_in_reserved(struct avail_step *s, struct avail_item *x)
 				  : AVAIL_STATE(CHECKING));
 	else if (x->msg->kind == AVAIL_KIND(POWER_ON))
 		await_power_on(s, x);
-	if (x->changed || avail_is_drain(x->msg) || !time_is_up(s, x))
+	if (x->changed || reservation_is_drain(x->msg) || !time_is_up(s, x))
 		return;
 	if (x->msg->kind == AVAIL_KIND(ROLLING_RESTART))
 		x->dropped = true;

@@ -298,7 +298,7 @@ static void
 set_treatment(Admin__Reservation *msg, const Admin__ReserveReq *req, const Admin__Reservation *old)
 {
 	/* The pools' present exclusions include those that the old reservation made. */
-	if (old != NULL && (old->degrade || avail_is_drain(old))) {
+	if (old != NULL && (old->degrade || reservation_is_drain(old))) {
 		msg->disabled_before   = old->disabled_before;
 		msg->n_disabled_before = old->n_disabled_before;
 	} else {
@@ -345,7 +345,7 @@ reserve_one(struct change *c, const Admin__ReserveReq *req, const struct named_h
 		    name);
 	if (lasts && avail_is_stopping(old->msg) &&
 	    (!renews ||
-	     avail_is_drain(old->msg) != (req->phase != ADMIN__RESERVATION__PHASE__DOWN) ||
+	     reservation_is_drain(old->msg) != (req->phase != ADMIN__RESERVATION__PHASE__DOWN) ||
 	     (req->degrade && !old->msg->degrade)))
 		return fault_plain(&c->fault, -EEXIST,
 				   "%s is being taken out of service in another way; repeat the "
@@ -362,7 +362,7 @@ reserve_one(struct change *c, const Admin__ReserveReq *req, const struct named_h
 		msg.incarnation = restarts ? c->last_incarnation : UINT64_MAX;
 	}
 	if (!renews || req->duration_s != 0 || restarts || msg.state != old->msg->state ||
-	    avail_is_drain(&msg) != (req->phase != ADMIN__RESERVATION__PHASE__DOWN)) {
+	    reservation_is_drain(&msg) != (req->phase != ADMIN__RESERVATION__PHASE__DOWN)) {
 		msg.left_ms = duration_ms(req);
 		msg.end_ms  = now + msg.left_ms;
 	}

@@ -22,8 +22,8 @@ is_refused(const Admin__Reservation *old, struct order o)
 {
 	if (old->kind != o.kind && (o.kind == KIND(RESTART) || avail_is_stopping(old)))
 		return true;
-	return avail_is_stopping(old) &&
-	       (avail_is_drain(old) != (o.phase != PHASE(DOWN)) || (o.degrade && !old->degrade));
+	return avail_is_stopping(old) && (reservation_is_drain(old) != (o.phase != PHASE(DOWN)) ||
+					  (o.degrade && !old->degrade));
 }
 
 static void
@@ -79,15 +79,15 @@ reserve(struct world *w, unsigned slot, struct order o)
 		if ((w->pools[i].ranks & ~w->pools[i].enabled & BIT(slot)) != 0)
 			list[msg.n_disabled_before++] = &rows[i];
 	}
-	if (old != NULL &&
-	    (old->degrade || avail_is_drain(old) || old->state == AVAIL_STATE(REINTEGRATING))) {
+	if (old != NULL && (old->degrade || reservation_is_drain(old) ||
+			    old->state == AVAIL_STATE(REINTEGRATING))) {
 		msg.disabled_before   = old->disabled_before;
 		msg.n_disabled_before = old->n_disabled_before;
 	}
 	if (slot < HOSTS) {
 		w->hosts[slot].follow_up = FOLLOW_NOTHING;
-		if (msg.degrade || avail_is_drain(&msg) ||
-		    (old != NULL && avail_is_drain(old) && (w->up & BIT(slot)) == 0))
+		if (msg.degrade || reservation_is_drain(&msg) ||
+		    (old != NULL && reservation_is_drain(old) && (w->up & BIT(slot)) == 0))
 			promise_reservation(w, slot, 0, false);
 		else
 			promise_reservation(w, slot, msg.left_ms, o.kind == KIND(RESTART));
