@@ -21,11 +21,16 @@ avail_answer_pool(struct avail *a)
 	return a->pools_may_exclude;
 }
 
-/* A pool that stays silent for longer than a change may take no longer stops the others. */
+/*
+ * A new client's broadcast to a dead rank locks a pool for a crt_timeout. Such a pool no longer stops
+ * the others if its latest map tolerates the absent ranks, or once a change could have ended.
+ */
 bool
 avail_pool_is_unexamined(const struct avail_step *s, const struct avail_pool *p)
 {
-	return p->needed_epoch != 0 && s->in->now_ms - p->needed_ms < s->in->times.change_ms;
+	uint64_t limit_ms = p->tolerated ? s->in->times.event_delay_ms / 2 : s->in->times.change_ms;
+
+	return p->needed_epoch != 0 && s->in->now_ms - p->needed_ms < limit_ms;
 }
 
 static bool
@@ -61,7 +66,7 @@ note_departures(struct avail_step *s, const struct rank_set *ranks)
 
 		if (is_watched && health_ranks_within(ranks, &s->named))
 			continue;
-		if (p->needed_epoch == 0)
+		if (p->needed_epoch == 0 || p->tolerated)
 			p->needed_ms = s->in->now_ms;
 		p->needed_epoch = epoch;
 	}
@@ -102,6 +107,7 @@ follow_returns(struct avail_step *s, const struct rank_set *absent)
 	avail_remove(s, &x->ranks, &back);
 	rank_set_fini(&x->back);
 	x->is_settling = false;
+	x->settled_ms  = s->in->now_ms;
 }
 
 /* A host that the poll does not reach is down, unless its server is too old to be polled. */
@@ -137,6 +143,8 @@ avail_follow_absences(struct avail_step *s)
 	vec_foreach (&s->a->pools, p)
 		if (!x->has_begun && !x->is_settling && p->stored->saved != NULL)
 			begin_settling(s);
+	if (!x->has_begun)
+		x->settled_ms = s->in->now_ms;
 	x->has_begun = true;
 	follow_returns(s, &absent);
 	x->is_current = s->error == 0 && s->a->hosts.epoch >= x->poll_epoch;

@@ -32,6 +32,13 @@ struct avail_stored_pool {
 	const uint32_t               *service_ranks;
 	size_t                        n_service_ranks;
 	const Admin__SavedPoolPolicy *saved; /* NULL: self_heal is the pool's own */
+
+	/* Its latest map, if the pool then had its full redundancy. Otherwise enabled is NULL. */
+	struct {
+		const struct rank_set *enabled;
+		uint32_t               rd_fac;
+		uint64_t               asked_ms;
+	} whole;
 };
 
 struct avail_input {
@@ -179,5 +186,4 @@ void avail_command_renew(Admin__Reservation *msg);
 void avail_command_degrade(Admin__Reservation *msg);
 /* Whether a drain, stop, restart or removal is under way. */
 bool        avail_is_stopping(const Admin__Reservation *msg);
-bool        avail_is_drain(const Admin__Reservation *msg);
 const char *avail_state_name(Admin__Reservation__State state);

@@ -73,11 +73,12 @@ struct avail_pool {
 	bool                            has_quorum;
 	bool                            involved;   /* it has reserved ranks */
 	bool                            endangered; /* it has redundancy, and uses an absent rank */
-	bool                            awaits;     /* excluding its absent ranks would lose data */
-	bool                            held;       /* it must not exclude any rank */
-	bool                            degraded;   /* it does without reserved ranks */
-	bool                            delayed;    /* and must not rebuild */
-	uint32_t                        own, wanted; /* self_heal */
+	bool     tolerated;   /* its latest whole map survives the absent ranks */
+	bool     awaits;      /* excluding its absent ranks would lose data */
+	bool     held;        /* it must not exclude any rank */
+	bool     degraded;    /* it does without reserved ranks */
+	bool     delayed;     /* and must not rebuild */
+	uint32_t own, wanted; /* self_heal */
 };
 
 struct avail_hosts {
@@ -108,6 +109,7 @@ struct avail_absences {
 	struct rank_set       back;  /* those that run again, which the pools may not know yet */
 	struct avail_progress settling;
 	bool                  is_settling; /* until all engines know of the returns */
+	uint64_t              settled_ms;  /* when that last ended, or this leader began */
 	bool                  has_begun;
 	bool                  is_current; /* a poll has followed the latest report of a death */
 	uint64_t              poll_epoch; /* of that report */

@@ -120,6 +120,24 @@ must_wait(struct avail_step *s, const struct avail_pool *p)
 	return !survives(s, p, &failed);
 }
 
+/* Every rank that the pool can have excluded since its latest whole map still counts as absent. */
+static bool
+whole_map_tolerates(struct avail_step *s, const struct avail_pool *p)
+{
+	const struct rank_set *enabled = p->stored->whole.enabled;
+	AVAIL_RANKS(failed);
+
+	if (enabled == NULL || p->stored->whole.asked_ms <= s->a->absences.settled_ms)
+		return false;
+	if (avail_overlap(enabled, &s->named))
+		return false;
+	if (p->stored->whole.rd_fac == 0)
+		return true;
+	avail_common(s, enabled, &s->a->absences.ranks, &failed);
+	avail_common(s, enabled, &s->down, &failed);
+	return failed_domains(s, &failed) <= p->stored->whole.rd_fac;
+}
+
 bool
 avail_pool_can_spare(struct avail_step *s, const struct avail_pool *p)
 {
@@ -222,6 +240,7 @@ avail_treat(struct avail_step *s, struct avail_pool *p)
 	p->involved = p->held = p->awaits = p->degraded = p->delayed = false;
 	if (saved == NULL || !saved->delayed || !p->map.degraded)
 		p->rebuilding = false;
+	p->tolerated = p->needed_epoch != 0 && whole_map_tolerates(s, p);
 	if (!p->known)
 		return;
 	p->involved =

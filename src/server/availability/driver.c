@@ -7,6 +7,7 @@
 #include "config/config.h"
 #include "server/availability/availability_private.h"
 #include "server/eventlog/eventlog.h"
+#include "server/poolquery/poolquery.h"
 #include "system/attr_message.h"
 
 #define POWER_ON_WAIT_S 1800
@@ -270,6 +271,16 @@ run_step(struct srv_availability *s, struct snapshot *x)
 		.power_on_wait_ms = (uint64_t)(wait_s > 0 ? wait_s : POWER_ON_WAIT_S) * 1000};
 	int r;
 
+	vec_foreach (&x->pools, p) {
+		const struct srv_whole_map *map =
+		    srv_poolquery_whole_map(s->deps.poolquery, &p->uuid);
+
+		if (map == NULL)
+			continue;
+		p->whole.enabled  = &map->enabled;
+		p->whole.rd_fac   = map->rd_fac;
+		p->whole.asked_ms = map->asked_ms;
+	}
 	r = avail_step(s->machine, &in, &actions);
 	if (r == 0 && (actions.store || x->orphans.n > 0))
 		r = store(s, x, &actions);

@@ -18,6 +18,8 @@ struct srv_polled_pool {
 	uint64_t              read_ms; /* the latest poll, or answer to another query */
 	struct srv_pool_query query;
 	bool                  detailed;
+	struct srv_whole_map  map; /* rd_fac cannot change, so it is read once */
+	bool                  has_rd_fac, is_whole;
 };
 
 static struct sys_db *
@@ -41,6 +43,7 @@ static void
 pool_free(struct srv_polled_pool *pool)
 {
 	srv_pool_query_cancel(&pool->query);
+	rank_set_fini(&pool->map.enabled);
 	free(pool);
 }
 
@@ -120,6 +123,10 @@ on_polled(void *arg)
 	struct health_pool_probe *probe = pool->query.probe;
 	const Health__PoolStatus *map   = probe != NULL ? health_pool_probe_map(probe) : NULL;
 
+	if (map != NULL && map->has_rd_fac) {
+		pool->map.rd_fac = map->rd_fac;
+		pool->has_rd_fac = true;
+	}
 	if (map != NULL && !map->single_copy && polled_db(s) != NULL &&
 	    s->on_map(&pool->uuid, map, pool->detailed, s->on_map_arg) && !pool->detailed) {
 		pool->detailed = true;
@@ -133,11 +140,27 @@ on_polled(void *arg)
 static void
 poll_pool(struct srv_poolquery *s, struct srv_polled_pool *pool)
 {
-	if (pool == NULL || pool->query.probe != NULL)
+	if (pool->query.probe != NULL)
 		return;
 	pool->read_ms  = now_ms(s);
 	pool->detailed = false;
-	srv_pool_query_start(&pool->query, s, &pool->uuid, 0, NULL, on_polled, pool);
+	srv_pool_query_start(&pool->query, s, &pool->uuid,
+			     pool->has_rd_fac ? 0 : HEALTH_POOL_PROPERTIES, NULL, on_polled, pool);
+}
+
+/* Queries overtake each other, so an older one can withdraw the map but not replace it. */
+static void
+note_map(struct srv_polled_pool *pool, const Health__PoolStatus *status, uint64_t asked_ms)
+{
+	if (status->degraded || status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE) {
+		pool->is_whole     = false;
+		pool->map.asked_ms = MAX(pool->map.asked_ms, asked_ms);
+	} else if (asked_ms > pool->map.asked_ms) {
+		rank_set_fini(&pool->map.enabled);
+		pool->is_whole =
+		    rank_set_parse(&pool->map.enabled, status->enabled_ranks, NULL) == 0;
+		pool->map.asked_ms = asked_ms;
+	}
 }
 
 void
@@ -149,6 +172,7 @@ srv_poller_share(struct srv_pool_query *q, const Health__PoolStatus *status)
 	if (pool == NULL)
 		return;
 	pool->single_copy = status->single_copy;
+	note_map(pool, status, q->started_ms);
 	if (q == &pool->query || pool->single_copy)
 		return;
 	/* Queries overtake each other, so only the poller's own answer is recorded. */
@@ -159,10 +183,26 @@ srv_poller_share(struct srv_pool_query *q, const Health__PoolStatus *status)
 }
 
 void
-srv_poolquery_poll(struct srv_poolquery *s, const struct uuid *pool)
+srv_poolquery_poll(struct srv_poolquery *s, const struct uuid *uuid)
 {
-	if (polled_db(s) != NULL && update_table(s, sys_db_pools(polled_db(s))) == 0)
-		poll_pool(s, find_watched(s, pool));
+	struct srv_polled_pool *pool;
+
+	if (polled_db(s) == NULL || update_table(s, sys_db_pools(polled_db(s))) < 0)
+		return;
+	pool = find_watched(s, uuid);
+	if (pool == NULL)
+		return;
+	pool->is_whole     = false;
+	pool->map.asked_ms = now_ms(s);
+	poll_pool(s, pool);
+}
+
+const struct srv_whole_map *
+srv_poolquery_whole_map(struct srv_poolquery *s, const struct uuid *uuid)
+{
+	const struct srv_polled_pool *pool = find_watched(s, uuid);
+
+	return pool != NULL && pool->is_whole && pool->has_rd_fac ? &pool->map : NULL;
 }
 
 /* Returns the pool whose poll is most overdue, or NULL. */

@@ -70,4 +70,16 @@ typedef bool (*srv_map_observer_fn)(const struct uuid *pool, const Health__PoolS
 				    bool detailed, void *arg);
 void srv_poolquery_subscribe(struct srv_poolquery *s, srv_map_observer_fn fn, void *arg);
 /* The pool's map is about to change, so the poller reads it now. */
-void srv_poolquery_poll(struct srv_poolquery *s, const struct uuid *pool);
+void srv_poolquery_poll(struct srv_poolquery *s, const struct uuid *uuid);
+
+struct srv_whole_map {
+	struct rank_set enabled;
+	uint32_t        rd_fac;
+	uint64_t        asked_ms;
+};
+/*
+ * The pool's latest map, if the pool then had its full redundancy and moved no data. Otherwise NULL,
+ * as after a request to change the map. It is valid until the caller returns to the loop.
+ */
+const struct srv_whole_map *srv_poolquery_whole_map(struct srv_poolquery *s,
+						    const struct uuid    *uuid);

@@ -182,7 +182,8 @@ check_filling(struct world *w, unsigned ranks, bool are_new)
 	for (EACH(rank, ranks)) {
 		const Admin__Reservation *msg = w->db.reservations[rank];
 
-		if (msg != NULL && (are_new ? msg->phase != PHASE(ENDING) : avail_is_drain(msg)))
+		if (msg != NULL &&
+		    (are_new ? msg->phase != PHASE(ENDING) : reservation_is_drain(msg)))
 			violate(w, RESERVED_RANK_GOT_DATA);
 	}
 }
@@ -313,6 +314,22 @@ check_membership(struct world *w)
 	}
 }
 
+/* The first failure of a system that has had its leader since the start. */
+static void
+check_pause(struct world *w)
+{
+	bool needless = w->db.exclusion == SYS_POOL_EXCLUSION_PAUSED && COUNT(ALL & ~w->up) == 1 &&
+			w->leader.term == 0 && w->leader.host != 0 && w->db.version == 0;
+
+	for (EACH(rank, w->up))
+		needless &= w->hosts[rank].changed_ms == 0;
+	for (EACH_POOL(p))
+		needless &= !rank_set_empty(&p->whole_map);
+	w->needless_pause_ms = needless ? w->needless_pause_ms + TICK_MS : 0;
+	if (w->needless_pause_ms > NOTICE_MS)
+		violate(w, NEEDLESS_PAUSE);
+}
+
 void
 check_tick(struct world *w)
 {
@@ -324,6 +341,7 @@ check_tick(struct world *w)
 	for (EACH(rank, ALL))
 		check_waits(w, rank);
 	check_membership(w);
+	check_pause(w);
 	for (EACH_POOL(p)) {
 		p->had_reserved_rank = (p->ranks & reserved) != 0 ||
 				       (p->had_reserved_rank && w->db.saved[p - w->pools] != NULL);

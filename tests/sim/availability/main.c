@@ -27,6 +27,7 @@ static const char *const violations[VIOLATIONS] = {
     [RESERVED_RANK_GOT_DATA]     = "a command gave data to a reserved rank",
     [LEADER_EXCLUDED_RANK]       = "the leader excluded a rank in the place of a pool",
     [FAILURES_BEYOND_REDUNDANCY] = "an automatic exclusion took a pool beyond its rd_fac",
+    [NEEDLESS_PAUSE]             = "all pools wait for a locked pool that tolerates the failure",
 };
 
 struct outcome {
@@ -95,6 +96,8 @@ world_fini(struct world *w)
 		db_put(w, slot, NULL);
 	for (unsigned pool = 0; pool < POOLS; pool++)
 		db_save_policy(w, pool, NULL);
+	for (EACH_POOL(p))
+		rank_set_fini(&p->whole_map);
 }
 
 /* Races need the next input just before a pool looks at its queue, so some pauses end there. */
@@ -121,6 +124,7 @@ run_seed(uint64_t seed, enum old_rule old_rule, FILE *trace)
 	w.failure_percent                                 = draw(&w, 2) * 15;
 	w.election_percent                                = draw(&w, 2) * draw(&w, 50);
 	w.max_failed                                      = draw(&w, 2) == 0 ? 2 : 4;
+	w.has_new_clients                                 = seed % 4 == 3;
 	db_create(&w);
 	pools_create(&w);
 	run_for(&w, SECONDS(10));
@@ -206,6 +210,8 @@ main(int argc, char **argv)
 		       BEYOND_REDUNDANCY);
 		search(OLD_FAILURES_IGNORE_REDUNDANCY, "if only timers look at rd_fac, ",
 		       FAILURES_BEYOND_REDUNDANCY);
+		search(OLD_EVERY_POOL_MUST_ANSWER, "without the pools' latest maps, ",
+		       NEEDLESS_PAUSE);
 	}
 	printf("1..%u\n", n_tests);
 	return n_failed > 0;

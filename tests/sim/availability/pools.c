@@ -2,6 +2,7 @@
 #include "sim.h"
 
 #define EVENT_DELAY_MS 10000
+#define POLL_MS        4000
 
 #define EXCLUDE AVAIL_HEAL_EXCLUDE
 #define REBUILD AVAIL_HEAL_REBUILD
@@ -131,21 +132,37 @@ pools_are_about_to_exclude(struct world *w)
 	return false;
 }
 
-/* All or none. The policies are read first, also if no dead rank belongs to the pool. */
+static bool
+exceeds_engine_limit(const struct world *w, const struct pool *p, unsigned ranks)
+{
+	return COUNT(p->unrebuilt | (ranks & p->enabled)) > w->max_failed;
+}
+
+/* The policies are read first, also if no dead rank belongs to the pool. Nothing takes a yes back. */
+static void
+ask_leader(struct world *w, struct pool *p)
+{
+	unsigned ranks = p->taken.dead & p->group;
+
+	p->may_exclude = leader_allows_exclusion(w) && (p->self_heal & EXCLUDE) != 0;
+	if (p->may_exclude && ranks != 0 && !exceeds_engine_limit(w, p, ranks))
+		check_exclusion(w, p, ranks & p->enabled);
+}
+
+/* All or none. */
 static bool
 exclude_dead(struct world *w, struct pool *p, unsigned dead)
 {
 	unsigned ranks = dead & p->group;
 
-	if (!leader_allows_exclusion(w) || (p->self_heal & EXCLUDE) == 0)
+	if (!p->may_exclude)
 		return false;
 	if (ranks == 0)
 		return true;
-	if (COUNT(p->unrebuilt | (ranks & p->enabled)) > w->max_failed)
+	if (exceeds_engine_limit(w, p, ranks))
 		return false;
 	note(w, "pool %u evicts %#x: enabled=%#x unrebuilt=%#x", number(w, p), ranks, p->enabled,
 	     p->unrebuilt);
-	check_exclusion(w, p, ranks & p->enabled);
 	exclude(w, p, ranks);
 	p->group &= ~ranks;
 	return true;
@@ -158,10 +175,15 @@ handle_events(struct world *w, struct pool *p)
 	bool          more  = (later.dead | later.alive) != 0;
 
 	if (p->taken.dead == 0 && more && !p->paused && w->now_ms >= p->event_ms + EVENT_DELAY_MS) {
-		p->taken     = later;
-		p->queued    = (struct events){0};
-		p->answer_ms = w->now_ms + draw(w, 600);
+		p->taken       = later;
+		p->queued      = (struct events){0};
+		p->answer_ms   = w->now_ms + draw(w, 600);
+		p->may_exclude = false;
 	} else if (p->taken.dead != 0 && w->now_ms >= p->answer_ms && w->leader.host != 0) {
+		if (!p->may_exclude)
+			ask_leader(w, p);
+		if (p->may_exclude && w->now_ms < p->locked_ms)
+			return;
 		if (!exclude_dead(w, p, p->taken.dead)) {
 			p->paused = !more;
 			p->queued = p->taken;
@@ -179,7 +201,8 @@ elect(struct world *w, struct pool *p)
 
 	if (p->leader != 0 && (!has_quorum || (p->leader & w->up & p->service) == 0)) {
 		note(w, "pool %u has no service", number(w, p));
-		p->leader = 0;
+		p->leader    = 0;
+		p->locked_ms = 0;
 		p->queued = p->taken = (struct events){0};
 	}
 	if (p->leader != 0 || !has_quorum || w->leader.host == 0) {
@@ -191,6 +214,28 @@ elect(struct world *w, struct pool *p)
 	}
 }
 
+/* A new client's broadcast waits for a rank that is down, but still in the system's group. */
+static void
+connect_client(struct world *w, struct pool *p)
+{
+	if (!w->has_new_clients || w->now_ms < p->locked_ms + SECONDS(1) ||
+	    (p->enabled & w->group & ~w->up & ~db_reserved(w)) == 0 || draw(w, 100) != 0)
+		return;
+	p->locked_ms = w->now_ms + avail_times_of(NULL).rpc_ms;
+	note(w, "pool %u is locked", number(w, p));
+}
+
+static void
+poll_map(struct world *w, struct pool *p)
+{
+	if (w->leader.host == 0 || w->now_ms < p->locked_ms || w->now_ms < p->polled_ms + POLL_MS)
+		return;
+	p->polled_ms = w->now_ms;
+	rank_set_fini(&p->whole_map);
+	if (p->unrebuilt == 0 && p->work_ms == 0)
+		p->whole_map = set_of(p->enabled);
+}
+
 void
 pools_tick(struct world *w)
 {
@@ -199,6 +244,8 @@ pools_tick(struct world *w)
 		if (p->leader == 0)
 			continue;
 		handle_events(w, p);
+		connect_client(w, p);
+		poll_map(w, p);
 		rebuild(w, p);
 		choose_service(w, p);
 		p->partial_updates += (w->writers & BIT(number(w, p))) != 0;
@@ -233,6 +280,8 @@ pool_change(struct world *w, struct pool *p, enum avail_request_kind kind, unsig
 {
 	note(w, "pool %u gets request %d: ranks=%#x self_heal=%u", number(w, p), kind, ranks,
 	     self_heal);
+	if (ranks != 0)
+		rank_set_fini(&p->whole_map);
 	if (kind == AVAIL_POOL_RESUME && w->leader.skips_resumes)
 		return NULL;
 	if (kind == AVAIL_POOL_SET_POLICY)
@@ -242,7 +291,7 @@ pool_change(struct world *w, struct pool *p, enum avail_request_kind kind, unsig
 	} else if (kind == AVAIL_POOL_REBUILD && p->unrebuilt != 0) {
 		start_rebuild(w, p);
 	} else if (kind == AVAIL_POOL_EXCLUDE && (ranks & p->enabled) != 0) {
-		if (COUNT(p->unrebuilt | (ranks & p->enabled)) > w->max_failed)
+		if (exceeds_engine_limit(w, p, ranks))
 			return "too many ranks have failed";
 		exclude(w, p, ranks);
 	} else if (kind == AVAIL_POOL_DRAIN && (ranks & p->enabled & ~p->draining) != 0) {

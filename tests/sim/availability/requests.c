@@ -123,9 +123,10 @@ change_ranks(struct world *w, struct request *r)
 static void
 deliver(struct world *w, struct request *r)
 {
-	struct pool *p = &w->pools[r->pool];
+	struct pool *p          = &w->pools[r->pool];
+	bool         is_blocked = is_for_pool(r) && (p->leader == 0 || w->now_ms < p->locked_ms);
 
-	if (is_for_pool(r) && p->leader == 0 && w->now_ms < r->deadline_ms)
+	if (is_blocked && w->now_ms < r->deadline_ms)
 		return;
 	r->done   = true;
 	r->due_ms = w->now_ms + draw(w, 400);
@@ -134,7 +135,7 @@ deliver(struct world *w, struct request *r)
 	else if (r->kind == AVAIL_JUDGE)
 		r->verdict =
 		    r->fate == FATE_DELIVERED ? facts_judge(w, r->slot, r->ranks) : AVAIL_UNSURE;
-	else if (r->fate == FATE_FAILS || (is_for_pool(r) && p->leader == 0))
+	else if (r->fate == FATE_FAILS || is_blocked)
 		r->error = "the request has failed";
 	else if (r->kind == AVAIL_POOL_QUERY)
 		pool_query(p, &r->map);

@@ -50,6 +50,7 @@ enum violation {
 	RESERVED_RANK_GOT_DATA,
 	LEADER_EXCLUDED_RANK,
 	FAILURES_BEYOND_REDUNDANCY,
+	NEEDLESS_PAUSE,
 	VIOLATIONS
 };
 
@@ -62,6 +63,7 @@ enum old_rule {
 	OLD_WALL_CLOCK_ENDS_A_WAIT,
 	OLD_TIMER_IGNORES_REDUNDANCY,
 	OLD_FAILURES_IGNORE_REDUNDANCY,
+	OLD_EVERY_POOL_MUST_ANSWER,
 };
 
 /* What a client does next for a host. */
@@ -113,6 +115,12 @@ struct pool {
 	struct events queued, taken;
 	bool          paused;
 	uint64_t      event_ms, answer_ms;
+	uint64_t      locked_ms; /* until then a broadcast keeps all requests waiting */
+	bool may_exclude;        /* the leader has allowed the exclusion that waits for the lock */
+
+	/* What the leader's poller has read. */
+	struct rank_set whole_map;
+	uint64_t        polled_ms;
 
 	bool     had_reserved_rank;
 	uint64_t endangered_ms; /* when its absent ranks last exceeded its redundancy */
@@ -179,6 +187,7 @@ struct world {
 	unsigned      election_percent; /* of commits */
 	unsigned      max_failed;       /* DAOS_POOL_RF */
 	unsigned      writers;          /* a mask of pools */
+	bool          has_new_clients;
 
 	struct host hosts[HOSTS];
 	unsigned    powered, cut, started, joined; /* started: the engine's process exists */
@@ -193,6 +202,7 @@ struct world {
 
 	struct promise promises[HOSTS];
 	struct promise displaced[HOSTS]; /* of an outage, by a command that may still be refused */
+	uint64_t       needless_pause_ms;
 	enum violation violation;
 	unsigned       states; /* a mask of those that were reached */
 };
