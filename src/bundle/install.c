@@ -189,6 +189,7 @@ static int
 check_kept(const struct plan *p, struct fault *f)
 {
 	const struct target *config = &p->targets[BUNDLE_CONFIG];
+	const struct target *cert   = &p->targets[BUNDLE_CERT];
 	struct stat          st;
 
 	if (stat(p->opts->dir, &st) == 0 && !bundle_user_can_read(p->service.uid, &st) &&
@@ -199,12 +200,13 @@ check_kept(const struct plan *p, struct fault *f)
 	if (!config->old_is_readable)
 		return refuse_unreadable(config->path, config->old_mode, "a+r", f);
 	return bundle_check_kept_config(p->bundle,
-					&(struct bundle_kept){.dir    = p->opts->dir,
-							      .path   = config->path,
-							      .text   = config->old,
-							      .system = p->opts->system,
-							      .ca     = p->ca,
-							      .notice = p->opts->notice},
+					&(struct bundle_kept){.dir      = p->opts->dir,
+							      .path     = config->path,
+							      .text     = config->old,
+							      .system   = p->opts->system,
+							      .cert     = cert->old,
+							      .cert_len = cert->old_len,
+							      .notice   = p->opts->notice},
 					f);
 }
 

@@ -94,11 +94,13 @@ add_system(struct strbuf *out, const struct cfg_server *cfg)
 }
 
 /*
- * A second system with this CA would know none of the first one's revocations. A host that has the
- * CA already gains nothing, and must be able to renew with bundles that have outdated replicas.
+ * A second system with this CA would know none of the first one's revocations. A server of this
+ * CA gains nothing, and must be able to renew with bundles that have outdated replicas. The host's
+ * daosCA.crt proves nothing: the bundles of the other roles install it too.
  */
 static int
-check_system(const struct bundle_kept *k, const struct cfg_server *kept, struct fault *f)
+check_system(const struct bundle *b, const struct bundle_kept *k, const struct cfg_server *kept,
+	     struct fault *f)
 {
 	_cleanup_(strbuf_fini) struct strbuf text    = STRBUF_INIT;
 	enum bundle_kinship                  kinship = bundle_server_kinship(kept, k->system);
@@ -109,8 +111,8 @@ check_system(const struct bundle_kept *k, const struct cfg_server *kept, struct 
 	add_system(&text, kept);
 	strbuf_add(&text, ", but the bundle has ");
 	add_system(&text, k->system);
-	if (kinship == BUNDLE_FEWER_OR_MORE_REPLICAS || k->ca == BUNDLE_CA_SAME ||
-	    k->ca == BUNDLE_CA_OVERLAPPING) {
+	if (kinship == BUNDLE_FEWER_OR_MORE_REPLICAS ||
+	    (k->cert != NULL && sec_cas_have_issued(b->texts[BUNDLE_CA], k->cert, k->cert_len))) {
 		bundle_notify(k->notice, "%s; correct the one that is outdated", strbuf_str(&text));
 		return 0;
 	}
@@ -130,7 +132,7 @@ bundle_check_kept_config(const struct bundle *b, const struct bundle_kept *k, st
 	int r = bundle_config_load(b->role, k->path, k->text, &config, f);
 
 	r = r ?: check_transport(b, k->dir, k->path, config.transport, k->notice, f);
-	return r == 0 && k->system != NULL ? check_system(k, config.server, f) : r;
+	return r == 0 && k->system != NULL ? check_system(b, k, config.server, f) : r;
 }
 
 static bool

@@ -21,13 +21,14 @@ int bundle_compare_cas(const struct bundle *b, const char *old, size_t old_len,
 struct bundle_kept {
 	const char              *dir, *path, *text;
 	const struct cfg_server *system; /* the bundle's configuration; NULL: not a server's */
-	enum bundle_ca_change    ca;
+	const char              *cert;   /* the host's present certificate, or NULL */
+	size_t                   cert_len;
 	bundle_notice_cb         notice;
 };
 
 /*
- * Fails if it turns TLS off, or would give another system the bundle's CA. Gives a notice if it
- * names other certificate files than those below dir, or other replicas.
+ * Fails if it turns TLS off, or would give another system a server key of the bundle's CA. Gives a
+ * notice if it names other certificate files than those below dir, or other replicas.
  */
 int bundle_check_kept_config(const struct bundle *b, const struct bundle_kept *k, struct fault *f);
 /* By the mode alone: whether the user can read the file, or read and search the directory. */

@@ -153,6 +153,24 @@ sec_identities_have_key(const struct sec_identities *ids, const char *key_id)
 	return false;
 }
 
+bool
+sec_cas_have_issued(const char *ca_text, const char *cert_text, size_t cert_len)
+{
+	STACK_OF(X509) *cas   = parse_text(ca_text, strlen(ca_text));
+	STACK_OF(X509) *chain = parse_text(cert_text, cert_len);
+	X509_STORE *store     = sec_chain_store_new(cas);
+	bool        issued    = false;
+
+	for (int i = 0; store != NULL && i < sk_X509_num(chain); i++)
+		if (X509_check_ca(sk_X509_value(chain, i)) == 0)
+			issued |= find_anchor(store, sk_X509_value(chain, i), chain) != NULL;
+	X509_STORE_free(store);
+	sk_X509_pop_free(cas, X509_free);
+	sk_X509_pop_free(chain, X509_free);
+	ERR_clear_error();
+	return issued;
+}
+
 static bool
 has_issued_a_ca(X509 *issuer, STACK_OF(X509) * certs)
 {

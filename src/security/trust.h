@@ -20,6 +20,8 @@ int sec_agents_of_file(const char *path, struct sec_identities *agents, struct f
 /* Appends the certificates in the text of a file. Damaged ones are skipped. 0 or -ENOMEM. */
 int  sec_identities_of_text(const char *text, size_t len, struct sec_identities *cas);
 bool sec_identities_have_key(const struct sec_identities *ids, const char *key_id);
+/* Whether the certificate in cert_text leads to a CA of ca_text. Dates do not count. */
+bool sec_cas_have_issued(const char *ca_text, const char *cert_text, size_t cert_len);
 /*
  * Whether the ca_cert has a CA above the issuer of the certificate in cert_text, and so trusts that
  * issuer's siblings too. ret describes that CA.

@@ -367,21 +367,27 @@ on_host1() {
 @test "a configuration that stays must be of the bundle's system" {
 	on_host1 '' true || skip "needs namespaces"
 	create new --servers 'host[1-3]' --template template.yml
-	# keep LINES: installs on host1, whose file has these lines.
+	# keep LINES [OPTION]: installs on host1, whose file has these lines.
 	keep() {
 		mkdir -p etc
 		{ cat template.yml && printf 'fabric_iface: eth0\n%b\n' "$1"; } >etc/daos_server.yml
 		on_host1 '192.0.2.1 host1\n192.0.2.2 host2\n192.0.2.3 host3\n192.0.2.4 host4\n' \
-			"$BIN/daos_server" bundle install --dir "$ETC" --owner root --keep-config new/server.bundle
+			"$BIN/daos_server" bundle install --dir "$ETC" --owner root --keep-config "${@:2}" new/server.bundle
 	}
 	for lines in '' 'mgmt_svc_replicas: [host1]' 'mgmt_svc_replicas: [host1, host2, host4]' \
 		'mgmt_svc_replicas: [host1, host2, host3]\nname: trial' 'mgmt_svc_replicas: [host1, host2, host3]\nport: 10002'; do
 		refuses 'could form a second system' keep "$lines"
 		[ ! -e etc/certs ]
 	done
+	# The other roles install the same daosCA.crt, also over that of a trial.
+	put dmg new/admin.bundle
+	refuses 'could form a second system' keep 'mgmt_svc_replicas: [host1]'
+	cp ca/server.crt etc/certs
+	refuses 'could form a second system' keep 'mgmt_svc_replicas: [host1]' --force
+	rm -r etc/certs
 	run keep 'mgmt_svc_replicas: [host3, "192.0.2.2:10001", HOST1]'
 	[[ $status = 0 && $output != *outdated* ]]
-	# A host that has the CA renews with bundles from before a change of the replicas.
+	# A server of this CA renews with bundles from before a change of the replicas.
 	run keep 'mgmt_svc_replicas: [host4]'
 	[[ $status = 0 && $output == *'replicas host4, but the bundle has'* ]]
 	rm -r etc/certs
