@@ -84,7 +84,8 @@ mlx5_1" ]
 	add_interface || skip "no network of our own to add an interface to"
 	export HWLOC_XMLFILE=$TOP/tests/data/topology/two-sockets.xml
 	"$BIN/daos_server" bundle create "$H/ca" --key ec:P-256 --servers 192.0.2.9 --name lab
-	"$BIN/daos_server" bundle install "$H/ca/server.bundle" --dir "$H/etc" --owner "$(id -un)" --skip-prep -t -s -e 1 -c ethernet -p ofi+tcp
+	"$BIN/daos_server" bundle install "$H/ca/server.bundle" --dir "$H/etc" --owner "$(id -un)" --skip-prep -t -s -e 1 -c ethernet -p ofi+tcp 2>"$H/out"
+	grep 'chose fabric_iface: eth9 and provider: ofi+tcp for engine 0' "$H/out"
 	"$BIN/daos_server" config check -o "$H/etc/daos_server.yml"
 	[ "$(grep -c -e 'fabric_iface: eth9' -e '^name: lab' -e '^- 192.0.2.9' -e 'class: ram' "$H/etc/daos_server.yml")" = 4 ]
 	grep -e '- DAOS_DTX_BATCHED_ULT_MAX=0' "$H/etc/daos_server.yml"

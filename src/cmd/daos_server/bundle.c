@@ -147,6 +147,10 @@ generate_engines(struct installation *x, struct cli_error *e)
 		cli_error_wrap(e, "the bundle has no template, and config generate failed");
 		return r;
 	}
+	for (size_t i = 0; i < found->n_engines; i++)
+		bundle_notify(cli_print_notice,
+			      "chose fabric_iface: %s and provider: %s for engine %zu",
+			      found->engines[i].fabric.fabric_iface, found->fabric.provider, i);
 	/* The host gets the text that config generate prints. */
 	r = bundle_server_default_to_sync_commits(found) ?: cfg_server_print(found, &text);
 	if (r < 0)
