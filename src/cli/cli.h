@@ -49,7 +49,7 @@ struct cli_option {
 	size_t        offset; /* in the command's struct */
 	const char   *help;
 	const char   *kind;       /* what a value is, for error texts: "rank set" */
-	const char   *value_name; /* after `=` in help; NULL: nothing */
+	const char   *value_name; /* after `=` in help; NULL: from choices, kind or type */
 	bool          required;
 	bool          hidden;
 	bool          bare; /* the reason of a refused value is the whole error text */
@@ -78,6 +78,7 @@ struct cli_word {
 	 * `target` is NULL.
 	 */
 	int (*parse)(const char *value, void *target, struct strbuf *why);
+	const char *value_name; /* in help, such as POOL; NULL: `name` */
 };
 
 struct cli_words {
@@ -103,6 +104,17 @@ struct cli_command {
 	const char *hint;     /* of a group: shown for an unknown command below it; may be NULL */
 };
 
+/*
+ * A row of a program's help: the page of a command, or a heading for the pages that follow it in
+ * its table. Help and the manual page list commands in the order of these rows.
+ */
+struct cli_page {
+	const char *path;        /* of the command; "" for the program; NULL in a heading */
+	const char *description; /* follows the command's `help`; a newline separates paragraphs */
+	const char *examples;    /* shell commands and `# comments`, one on each line */
+	const char *heading;     /* a row without path and heading ends a table */
+};
+
 struct cli_app {
 	const char               *name;         /* in usage lines */
 	const char               *error_prefix; /* "dmg: ", or "" */
@@ -111,6 +123,8 @@ struct cli_app {
 	size_t                    globals_size;
 	const struct cli_command *commands; /* parents before children */
 	size_t                    n_commands;
+	/* The tables of help, NULL at the end; may be NULL. */
+	const struct cli_page *const *pages;
 	/* The global -j of a program that has one: offset of its bool in the globals; SIZE_MAX for
 	 * none. */
 	size_t json_offset;

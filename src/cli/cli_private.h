@@ -4,6 +4,7 @@
 #pragma once
 
 #include "cli/cli.h"
+#include "common/vec.h"
 
 #define CLI_MAX_LEVELS 4
 
@@ -37,6 +38,30 @@ const struct cli_command **cli_command_children(const struct cli_app     *app,
 bool cli_option_is_end(const struct cli_option *o);
 /* "-o, --config-path" */
 void cli_option_name(const struct cli_option *o, struct strbuf *out);
+/* What stands for the option's value in help: "FILE", "on|off". */
+void cli_option_value(const struct cli_option *o, struct strbuf *out);
+/* What stands for a word in help: "POOL". */
+const char *cli_word_value(const struct cli_word *w);
+/* " POOL [FILE]": the words of a command as a usage line has them. */
+void cli_words_usage(const struct cli_word *words, struct strbuf *out);
+
+/* The page of a command (NULL: of the program), or NULL. */
+const struct cli_page *cli_page_find(const struct cli_app *app, const struct cli_command *c);
+
+struct cli_entry {
+	const struct cli_command *command;
+	const char               *heading; /* begins with this command; may be NULL */
+};
+
+/* The children of a command: those with a page in its order, also hidden ones, then the others. */
+struct cli_listing {
+	VEC(struct cli_entry) entries;
+};
+/* 0 or -ENOMEM. The listing needs cli_listing_fini() in both cases. */
+int  cli_listing_init(struct cli_listing *list, const struct cli_app *app,
+		      const struct cli_command *parent);
+void cli_listing_fini(struct cli_listing *list);
+
 /* Text of -h at a level. */
 int cli_help(const struct cli_app *app, const struct cli_path *path, unsigned width,
 	     struct strbuf *out);

@@ -1,17 +1,13 @@
 /*
- * Help texts: usage line, options of each level, words, commands below.
+ * Help texts: usage line, description, the commands below, words and options, examples. The global
+ * options come last.
  */
 #include <string.h>
 
 #include "cli/cli_private.h"
 
-/* Columns between names and descriptions. */
-struct layout {
-	size_t   widest; /* longest "name=VALUE" */
-	bool     any_short;
-	bool     any_value;
-	unsigned width;
-};
+#define WIDTH_MAX 100 /* longer lines are hard to read */
+#define NAME_MAX_WIDTH 28 /* the text of a longer name begins on the next line */
 
 static bool
 is_shown(const struct cli_option *o)
@@ -28,84 +24,99 @@ has_shown(const struct cli_option *options)
 	return false;
 }
 
-static void
-measure(struct layout *l, const struct cli_option *options, size_t indent)
-{
-	for (const struct cli_option *o = options; o != NULL && !cli_option_is_end(o); o++) {
-		size_t n = (o->long_name ? strlen(o->long_name) : 0) + indent;
-
-		if (!is_shown(o))
-			continue;
-		if (o->value_name != NULL) {
-			n += strlen(o->value_name);
-			l->any_value = true;
-		}
-		l->widest = MAX(l->widest, n);
-		if (o->short_name != 0)
-			l->any_short = true;
-	}
-}
-
+/* Up to the next blank. A `quoted command` is one word, so that it can be copied. */
 static size_t
-description_column(const struct layout *l)
+word_length(const char *text)
 {
-	return 2 + l->widest + 2 + (l->any_short ? 2 : 0) + 4 + (l->any_value ? 3 : 0);
+	bool   quoted = false;
+	size_t n      = 0;
+
+	for (; text[n] != '\0' && text[n] != '\n' && (quoted || text[n] != ' '); n++)
+		quoted ^= text[n] == '`';
+	return n;
 }
 
-/* Breaks text at blanks so that it fits between `column` and the width. */
+/*
+ * Breaks text at blanks so that it fits between `column` and the width, and ends the line. A newline
+ * begins a paragraph.
+ */
 static void
 add_wrapped(struct strbuf *out, const char *text, size_t column, unsigned width)
 {
 	size_t room = width > column + 10 ? width - column : 10;
+	size_t used = 0;
 
-	while (strlen(text) > room) {
-		size_t cut = room;
+	while (*text != '\0') {
+		bool   paragraph = *text == '\n';
+		size_t n;
 
-		while (cut > 0 && text[cut] != ' ')
-			cut--;
-		if (cut == 0)
-			cut = strcspn(text, " ");
-		strbuf_add_len(out, text, cut);
-		text += cut;
-		while (*text == ' ')
-			text++;
-		if (*text == '\0')
-			return;
-		strbuf_add_char(out, '\n');
-		strbuf_pad(out, ' ', column);
+		text += strspn(text, " \n");
+		n = word_length(text);
+		if (used > 0 && (paragraph || used + 1 + n > room)) {
+			strbuf_add(out, paragraph ? "\n\n" : "\n");
+			strbuf_pad(out, ' ', column);
+			used = 0;
+		} else if (used > 0) {
+			strbuf_add_char(out, ' ');
+			used++;
+		}
+		strbuf_add_len(out, text, n);
+		text += n;
+		used += n;
 	}
-	strbuf_add(out, text);
+	strbuf_add_char(out, '\n');
+}
+
+/* A line of a list: a name, padded to `widest`, and its text. */
+static void
+add_item(struct strbuf *out, const char *name, size_t widest, const char *text, unsigned width)
+{
+	size_t column = 2 + widest + 2;
+
+	strbuf_addf(out, "  %s", name);
+	if (str_empty(text)) {
+		strbuf_add_char(out, '\n');
+		return;
+	}
+	if (strlen(name) > widest)
+		strbuf_add_char(out, '\n');
+	strbuf_pad(out, ' ', strlen(name) > widest ? column : column - 2 - strlen(name));
+	add_wrapped(out, text, column, width);
+}
+
+/* Sets `out` to "-o, --config-path=FILE". */
+static void
+name_option(const struct cli_option *o, struct strbuf *out)
+{
+	strbuf_reset(out);
+	if (o->short_name == 0)
+		strbuf_add(out, "    ");
+	cli_option_name(o, out);
+	if (o->type != CLI_BOOL) {
+		strbuf_add_char(out, '=');
+		cli_option_value(o, out);
+	}
 }
 
 static void
-add_options(struct strbuf *out, const struct layout *l, const struct cli_option *options,
-	    size_t indent)
+add_options(struct strbuf *out, const struct cli_option *options, unsigned width)
 {
-	size_t column = description_column(l);
+	_cleanup_(strbuf_fini) struct strbuf name   = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf text   = STRBUF_INIT;
+	size_t                               widest = 0;
 
 	for (const struct cli_option *o = options; !cli_option_is_end(o); o++) {
-		size_t start = out->len;
-
+		name_option(o, &name);
+		if (is_shown(o) && name.len <= NAME_MAX_WIDTH)
+			widest = MAX(widest, name.len);
+	}
+	for (const struct cli_option *o = options; !cli_option_is_end(o); o++) {
 		if (!is_shown(o))
 			continue;
-		strbuf_pad(out, ' ', 2 + indent);
-		if (o->short_name != 0)
-			strbuf_addf(out, "-%c", o->short_name);
-		else if (l->any_short)
-			strbuf_add(out, "  ");
-		if (o->long_name != NULL)
-			strbuf_addf(out, "%s--%s",
-				    o->short_name ? ", " : (l->any_short ? "  " : ""),
-				    o->long_name);
-		if (o->type != CLI_BOOL)
-			strbuf_addf(out, "=%s", o->value_name ? o->value_name : "");
-		if (o->help != NULL) {
-			size_t written = out->len - start;
-
-			strbuf_pad(out, ' ', column > written ? column - written : 1);
-			add_wrapped(out, o->help, column, l->width);
-		}
-		strbuf_add_char(out, '\n');
+		name_option(o, &name);
+		strbuf_reset(&text);
+		strbuf_addf(&text, "%s%s", o->help ? o->help : "", o->required ? " (required)" : "");
+		add_item(out, strbuf_str(&name), widest, strbuf_str(&text), width);
 	}
 }
 
@@ -120,9 +131,7 @@ add_usage(struct strbuf *out, const struct cli_app *app, const struct cli_path *
 		strbuf_addf(out, " %s", cli_command_word(c));
 		if (has_shown(c->options))
 			strbuf_addf(out, " [%s-OPTIONS]", cli_command_word(c));
-		for (const struct cli_word *w = c->words; w != NULL && w->name != NULL; w++)
-			strbuf_addf(out, w->required ? " %s%s" : " [%s%s]", w->name,
-				    w->rest ? "..." : "");
+		cli_words_usage(c->words, out);
 	}
 	if (n_children > 3) {
 		strbuf_add(out, " <command>");
@@ -136,49 +145,79 @@ add_usage(struct strbuf *out, const struct cli_app *app, const struct cli_path *
 }
 
 static void
-add_words(struct strbuf *out, const struct layout *l, const struct cli_command *c)
+add_description(struct strbuf *out, const char *summary, const struct cli_page *page, unsigned width)
 {
-	bool any = false;
-
-	for (const struct cli_word *w = c->words; w != NULL && w->name != NULL; w++) {
-		size_t column = description_column(l);
-		size_t taken  = 2 + strlen(w->name) + 1;
-
-		if (w->help == NULL)
-			continue;
-		if (!any)
-			strbuf_addf(out, "\n[%s command arguments]\n", cli_command_word(c));
-		any = true;
-		strbuf_addf(out, "  %s:", w->name);
-		strbuf_pad(out, ' ', column > taken ? column - taken : 1);
-		add_wrapped(out, w->help, column, l->width);
+	if (summary != NULL) {
 		strbuf_add_char(out, '\n');
+		add_wrapped(out, summary, 0, width);
+	}
+	if (page != NULL && page->description != NULL) {
+		strbuf_add_char(out, '\n');
+		add_wrapped(out, page->description, 0, width);
 	}
 }
 
 static void
-add_commands(struct strbuf *out, const struct cli_command **children, size_t n)
+add_words(struct strbuf *out, const struct cli_command *c, unsigned width)
 {
 	size_t widest = 0;
 
-	if (n == 0)
+	for (const struct cli_word *w = c->words; w != NULL && w->name != NULL; w++)
+		if (w->help != NULL)
+			widest = MAX(widest, strlen(cli_word_value(w)));
+	if (widest == 0)
 		return;
-	for (size_t i = 0; i < n; i++)
-		widest = MAX(widest, strlen(cli_command_word(children[i])));
-	strbuf_add(out, "\nAvailable commands:\n");
-	for (size_t i = 0; i < n; i++) {
-		const char *word = cli_command_word(children[i]);
+	strbuf_addf(out, "\n[%s command arguments]\n", cli_command_word(c));
+	for (const struct cli_word *w = c->words; w->name != NULL; w++)
+		if (w->help != NULL)
+			add_item(out, cli_word_value(w), widest, w->help, width);
+}
 
-		strbuf_addf(out, "  %s", word);
-		strbuf_pad(out, ' ', widest - strlen(word));
-		strbuf_addf(out, "  %s", children[i]->help ? children[i]->help : "");
-		if (children[i]->aliases != NULL) {
-			strbuf_add(out, " (aliases: ");
-			for (const char *s = children[i]->aliases; *s != '\0'; s++)
-				strbuf_addf(out, *s == ' ' ? ", " : "%c", *s);
-			strbuf_add_char(out, ')');
+static void
+add_commands(struct strbuf *out, const struct cli_listing *list, unsigned width)
+{
+	_cleanup_(strbuf_fini) struct strbuf text   = STRBUF_INIT;
+	size_t                               widest = 0;
+
+	vec_foreach (&list->entries, entry)
+		if (!entry->command->hidden)
+			widest = MAX(widest, strlen(cli_command_word(entry->command)));
+	if (widest == 0)
+		return;
+	strbuf_add(out, "\nAvailable commands:\n");
+	vec_foreach (&list->entries, entry) {
+		const struct cli_command *c = entry->command;
+
+		if (entry->heading != NULL)
+			strbuf_addf(out, "\n%s:\n", entry->heading);
+		if (c->hidden)
+			continue;
+		strbuf_reset(&text);
+		strbuf_add(&text, c->help ? c->help : "");
+		if (c->aliases != NULL) {
+			strbuf_add(&text, " (aliases: ");
+			for (const char *s = c->aliases; *s != '\0'; s++)
+				strbuf_addf(&text, *s == ' ' ? ", " : "%c", *s);
+			strbuf_add_char(&text, ')');
 		}
-		strbuf_add_char(out, '\n');
+		add_item(out, cli_command_word(c), widest, strbuf_str(&text), width);
+	}
+}
+
+/* Commands are never wrapped, so that they can be copied. */
+static void
+add_examples(struct strbuf *out, const struct cli_page *page)
+{
+	if (page == NULL || page->examples == NULL)
+		return;
+	strbuf_add(out, "\nExamples:\n");
+	for (const char *line = page->examples; *line != '\0';) {
+		size_t n = strcspn(line, "\n");
+
+		if (*line == '#' && line != page->examples)
+			strbuf_add_char(out, '\n');
+		strbuf_addf(out, "  %.*s\n", (int)n, line);
+		line += n + (line[n] == '\n');
 	}
 }
 
@@ -189,39 +228,33 @@ cli_help(const struct cli_app *app, const struct cli_path *path, unsigned width,
 	    {.short_name = 'h', .long_name = "help", .help = "Show this help message"},
 	    CLI_OPTIONS_END,
 	};
-	struct layout                               l          = {.width = width ? width : 80};
-	size_t                                      n_children = 0;
-	_cleanup_(freep) const struct cli_command **children =
-	    cli_command_children(app, cli_path_last(path), &n_children);
+	const struct cli_command                      *here       = cli_path_last(path);
+	const struct cli_page                         *page       = cli_page_find(app, here);
+	_cleanup_(cli_listing_fini) struct cli_listing list       = {0};
+	size_t                                         n_children = 0;
+	_cleanup_(freep) const struct cli_command    **children =
+	    cli_command_children(app, here, &n_children);
+	int r = cli_listing_init(&list, app, here);
 
-	measure(&l, app->globals, 0);
-	measure(&l, help, 0);
-	for (size_t i = 0; i < path->n; i++) {
-		measure(&l, path->v[i]->options, 4);
-		for (const struct cli_word *w = path->v[i]->words; w != NULL && w->name != NULL;
-		     w++)
-			l.widest = MAX(l.widest, strlen(w->name) + 4);
-	}
-
+	if (r < 0)
+		return r;
+	width = MIN(width ? width : 80, WIDTH_MAX);
 	add_usage(out, app, path, children, n_children);
-	if (path->n == 0 && app->summary != NULL) {
-		strbuf_add_char(out, '\n');
-		add_wrapped(out, app->summary, 0, l.width);
-		strbuf_add_char(out, '\n');
-	}
-	if (has_shown(app->globals)) {
-		strbuf_add(out, "\nApplication Options:\n");
-		add_options(out, &l, app->globals, 0);
-	}
-	strbuf_add(out, "\nHelp Options:\n");
-	add_options(out, &l, help, 0);
-	for (size_t i = 0; i < path->n; i++) {
+	add_description(out, here != NULL ? here->help : app->summary, page, width);
+	add_commands(out, &list, width);
+	for (size_t i = path->n; i-- > 0;) {
+		add_words(out, path->v[i], width);
 		if (has_shown(path->v[i]->options)) {
 			strbuf_addf(out, "\n[%s command options]\n", cli_command_word(path->v[i]));
-			add_options(out, &l, path->v[i]->options, 4);
+			add_options(out, path->v[i]->options, width);
 		}
-		add_words(out, &l, path->v[i]);
 	}
-	add_commands(out, children, n_children);
+	add_examples(out, page);
+	if (has_shown(app->globals)) {
+		strbuf_add(out, "\nApplication Options:\n");
+		add_options(out, app->globals, width);
+	}
+	strbuf_add(out, "\nHelp Options:\n");
+	add_options(out, help, width);
 	return strbuf_error(out);
 }

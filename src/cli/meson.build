@@ -5,6 +5,7 @@ room_sources = files(
   'json.c',
   'main.c',
   'manual.c',
+  'pages.c',
   'parse.c',
   'table.c',
   'tree.c',

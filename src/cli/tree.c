@@ -1,6 +1,7 @@
 /*
  * The command tree: rows are kept as a flat table, their paths say which lies below which.
  */
+#include <ctype.h>
 #include <string.h>
 
 #include "cli/cli_private.h"
@@ -109,4 +110,34 @@ cli_option_name(const struct cli_option *o, struct strbuf *out)
 		strbuf_add(out, ", ");
 	if (o->long_name != NULL)
 		strbuf_addf(out, "--%s", o->long_name);
+}
+
+void
+cli_option_value(const struct cli_option *o, struct strbuf *out)
+{
+	if (o->value_name != NULL) {
+		strbuf_add(out, o->value_name);
+	} else if (o->choices != NULL) {
+		for (size_t i = 0; o->choices[i] != NULL; i++)
+			strbuf_addf(out, "%s%s", i == 0 ? "" : "|", o->choices[i]);
+	} else if (o->kind != NULL) {
+		for (const char *s = o->kind; *s != '\0'; s++)
+			strbuf_add_char(out, *s == ' ' ? '_' : (char)toupper((unsigned char)*s));
+	} else {
+		strbuf_add(out, o->type == CLI_U32 ? "NUMBER" : "VALUE");
+	}
+}
+
+const char *
+cli_word_value(const struct cli_word *w)
+{
+	return w->value_name != NULL ? w->value_name : w->name;
+}
+
+void
+cli_words_usage(const struct cli_word *words, struct strbuf *out)
+{
+	for (const struct cli_word *w = words; w != NULL && w->name != NULL; w++)
+		strbuf_addf(out, w->required ? " %s%s" : " [%s%s]", cli_word_value(w),
+			    w->rest ? "..." : "");
 }

@@ -2,6 +2,7 @@
 # files. It appears in build/bin/ as a hard link, so that programs find each other there by /proc/self/exe.
 bin_dir = meson.project_build_root() / 'bin'
 bin_targets = []
+programs = {} # by name: the executable and its dependencies, for tests that link its objects
 foreach p : [
   ['dmg', ['common', 'config', 'bundle', 'loop', 'security', 'cli', 'show', 'console', 'control', 'support'], []],
   ['daos_engine', ['common', 'engine'], []],
@@ -28,6 +29,7 @@ foreach p : [
     program_kwargs += {'link_args': ['-no-pie']}
   endif
   subdir(p[0])
+  programs += {p[0]: [program, program_deps]}
   bin_targets += custom_target(p[0] + '_bin', output: p[0] + '.linked', build_by_default: true,
     command: ['sh', '-c', 'mkdir -p "$1" && ln -f "$2" "$1/" && touch "$3"', 'sh', bin_dir, program, '@OUTPUT@'])
 endforeach

@@ -35,3 +35,4 @@ foreach r : rooms
         'BIN_DIR': bin_dir, 'FAKE_ENGINE_PATH': fake_engine.full_path()})
   endforeach
 endforeach
+subdir('cmd')

@@ -8,6 +8,7 @@
 #include "common/open_files.h"
 #include "common/version.h"
 #include "daos_agent.h"
+#include "help.h"
 #include "security/openssl_init.h"
 #include "show/program.h"
 #include "show/show.h"
@@ -131,7 +132,7 @@ static const struct cli_command commands[] = {
      .words     = bundle_command_words,
      .args_size = sizeof(struct bundle_args),
      .run       = bundle_client_install},
-    {.path = "config", .help = "Work with the configuration file", .addition = true},
+    {.path = "config", .help = "Check the configuration, or list its keys", .addition = true},
     {.path = "config check",
      .help = "Report every problem of the configuration file",
      .run  = da_config_check},
@@ -161,7 +162,7 @@ static const struct cli_command commands[] = {
      .options   = scan_options,
      .args_size = sizeof(struct scan_args),
      .run       = net_scan},
-    {.path = "support", .help = "Help for support"},
+    {.path = "support", .help = "Collect logs for a support case"},
     {.path      = "support collect-log",
      .help      = "Collect logs and facts of this host",
      .options   = collect_options,
@@ -189,6 +190,7 @@ static const struct cli_app app = {
     .globals_size = sizeof(struct da_globals),
     .commands     = commands,
     .n_commands   = ARRAY_SIZE(commands),
+    .pages        = da_help,
     .json_offset  = offsetof(struct da_globals, json),
     .setup        = set_up,
 };

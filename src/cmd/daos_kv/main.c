@@ -13,6 +13,7 @@
 #include "common/log.h"
 #include "common/user_file.h"
 #include "common/version.h"
+#include "help.h"
 #include "show/program.h"
 #include "show/show.h"
 
@@ -26,7 +27,8 @@ static const struct cli_option globals[] = {
     {'o', "config-path", CLI_STRING, offsetof(struct globals, config), .value_name = "FILE",
      .help = "Ask the servers, with the agent's certificate that this file names"},
     {'a', "agent-dir", CLI_STRING, offsetof(struct globals, agent), .value_name = "DIR",
-     .help = "Ask the agent whose socket is there"},
+     .help = "Directory of the agent's socket (default: DAOS_AGENT_DRPC_DIR, or else "
+	     "/var/run/daos_agent)"},
     {'j', "json", CLI_BOOL, offsetof(struct globals, json), .help = "Print results as JSON"},
     CLI_OPTIONS_END,
 };
@@ -348,24 +350,28 @@ version(struct cli_call *call, void *args, struct cli_error *e)
 
 #define POOL                                                                                       \
 	{                                                                                          \
-		"pool label or UUID", offsetof(struct args, pool), .required = true                \
+		"pool label or UUID", offsetof(struct args, pool), .required = true,               \
+		    .help = "The pool's label or UUID", .value_name = "POOL"                       \
 	}
 #define CONT                                                                                       \
 	{                                                                                          \
-		"container label or UUID", offsetof(struct args, cont), .required = true           \
+		"container label or UUID", offsetof(struct args, cont), .required = true,          \
+		    .help = "The container's label or UUID", .value_name = "CONTAINER"             \
 	}
 #define KEY                                                                                        \
 	{                                                                                          \
-		"key", offsetof(struct args, key), .required = true                                \
+		"key", offsetof(struct args, key), .required = true,                               \
+		    .help = "The key of the value", .value_name = "KEY"                            \
 	}
 #define FILE_WORD                                                                                  \
 	{                                                                                          \
-		"file", offsetof(struct args, file)                                                \
+		"file", offsetof(struct args, file),                                               \
+		    .help = "The file (default: standard input or output)", .value_name = "FILE"   \
 	}
 #define WORDS(...) ((const struct cli_word[]){__VA_ARGS__, {0}})
 
 static const struct cli_option force_option[] = {
-    {'f', "force", CLI_BOOL, offsetof(struct args, force), .help = "Although it is open"},
+    {'f', "force", CLI_BOOL, offsetof(struct args, force), .help = "Also if a program has it open"},
     CLI_OPTIONS_END,
 };
 
@@ -376,15 +382,16 @@ static const struct cli_option value_option[] = {
 };
 
 static const struct cli_command commands[] = {
-    {"cont", .help = "Containers of a pool"},
-    {"cont create", .help = "Make a container", .run = cont_create,
+    {"cont", .help = "Create, list and destroy containers"},
+    {"cont create", .help = "Create a container", .run = cont_create,
      .args_size = sizeof(struct args),
-     .words     = WORDS(POOL, {"label", offsetof(struct args, cont)})},
+     .words     = WORDS(POOL, {"label", offsetof(struct args, cont),
+			       .help = "The name of the new container", .value_name = "LABEL"})},
     {"cont list", "ls", .help = "List containers", .run = cont_list,
      .args_size = sizeof(struct args), .words = WORDS(POOL)},
-    {"cont destroy", .help = "Remove a container with all its values", .run = cont_destroy,
+    {"cont destroy", .help = "Destroy a container with all its values", .run = cont_destroy,
      .args_size = sizeof(struct args), .options = force_option, .words = WORDS(POOL, CONT)},
-    {"put", .help = "Store a value: a file, or standard input", .run = put,
+    {"put", .help = "Store a value", .run = put,
      .args_size = sizeof(struct args), .options = value_option,
      .words = WORDS(POOL, CONT, KEY, FILE_WORD)},
     {"get", .help = "Write a value to a file, or to standard output", .run = get,
@@ -414,11 +421,13 @@ set_up(struct cli_call *call, void *args, struct cli_error *e)
 static const struct cli_app app = {
     .name         = "daos_kv",
     .error_prefix = "daos_kv: ",
-    .summary      = "Containers and values of a DAOS system with embedded engines",
+    .summary      = "daos_kv stores and reads values in a DAOS system that runs the embedded "
+		    "engine.",
     .globals      = globals,
     .globals_size = sizeof(struct globals),
     .commands     = commands,
     .n_commands   = ARRAY_SIZE(commands),
+    .pages        = kv_help,
     .json_offset  = offsetof(struct globals, json),
     .setup        = set_up,
 };

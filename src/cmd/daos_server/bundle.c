@@ -18,22 +18,23 @@
 const struct cli_option ds_bundle_create_options[] = {
     CREATE_OPTION(
 	"servers", CLI_STRING, opts.servers, .value_name = "HOSTS",
-	.help = "all servers, as in node[1-100] (default: keep all settings of DIR's bundles)"),
+	.help = "All servers, as in node[1-100] (default: keep all settings of DIR's bundles)"),
     CREATE_OPTION(
 	"replicas", CLI_STRING, opts.replicas, .value_name = "HOSTS",
-	.help = "replicas of the management service (default: as before, or the first three)"),
+	.help = "Replicas of the management service (default: as before, or the first three)"),
     CREATE_OPTION("template", CLI_STRING, opts.template, .value_name = "PATH",
-		  .help = "configuration for all servers (default: each generates its own)"),
+		  .help = "Configuration for all servers (default: each generates its own)"),
     CREATE_OPTION("name", CLI_STRING, opts.name, .value_name = "NAME",
-		  .help = "of the system (default: the template's, or daos_server)"),
+		  .help = "Name of the system (default: the template's, or daos_server)"),
     CREATE_OPTION("port", CLI_U32, opts.port, .value_name = "N",
-		  .help = "control port (default: the template's, or 10001)"),
+		  .help = "Control port (default: the template's, or 10001)"),
     CREATE_OPTION("force", CLI_BOOL, opts.force,
-		  .help = "replace bundles that differ; DIR must have its CA"),
+		  .help = "Replace bundles that differ; DIR must have its CA"),
     CREATE_OPTION("key", CLI_STRING, cert.key_type, .value_name = "TYPE",
-		  .help = "of new keys, as for cert create"),
+		  .help = "Type of new keys, as for cert create"),
     CREATE_OPTION("days", CLI_CUSTOM, cert.days, .value_name = "N", .kind = "number",
-		  .parse = ds_cert_parse_days, .help = "of new certificates, as for cert create"),
+		  .parse = ds_cert_parse_days,
+		  .help  = "Validity of new certificates, as for cert create"),
     CLI_OPTIONS_END,
 };
 

@@ -32,16 +32,17 @@ ds_cert_parse_days(const char *value, void *target, struct strbuf *why)
 	{.long_name  = "days",                                                                     \
 	 .type       = CLI_CUSTOM,                                                                 \
 	 .offset     = offsetof(struct ds_cert_args, days),                                        \
-	 .help       = "days of validity from now (default: 1095)",                                \
+	 .help       = "Days of validity from now (default: 1095)",                                \
 	 .kind       = "number",                                                                   \
 	 .value_name = "N",                                                                        \
 	 .parse      = ds_cert_parse_days}
 
 #define OPTION_KEY                                                                                 \
-	{.long_name  = "key",                                                                      \
-	 .type       = CLI_STRING,                                                                 \
-	 .offset     = offsetof(struct ds_cert_args, key_type),                                    \
-	 .help       = "rsa:BITS or ec:CURVE (default: " SEC_AUTHORITY_DEFAULT_KEY ")",            \
+	{.long_name = "key",                                                                       \
+	 .type      = CLI_STRING,                                                                  \
+	 .offset    = offsetof(struct ds_cert_args, key_type),                                     \
+	 .help =                                                                                   \
+	     "Type of new keys, rsa:BITS or ec:CURVE (default: " SEC_AUTHORITY_DEFAULT_KEY ")",    \
 	 .value_name = "TYPE"}
 
 const struct cli_option ds_cert_create_options[] = {OPTION_KEY, OPTION_DAYS, CLI_OPTIONS_END};
@@ -50,18 +51,18 @@ const struct cli_option ds_cert_issue_options[]  = {
       .type       = CLI_STRING,
       .offset     = offsetof(struct ds_cert_args, role),
       .required   = true,
-      .help       = "admin, viewer, agent or server",
+      .help       = "One of admin, viewer, agent and server",
       .value_name = "ROLE"},
     {.long_name  = "name",
       .type       = CLI_STRING,
       .offset     = offsetof(struct ds_cert_args, name),
       .required   = true,
-      .help       = "name of the holder, and of the files NAME.crt and NAME.key",
+      .help       = "Name of the holder, and of the files NAME.crt and NAME.key",
       .value_name = "NAME"},
     {.long_name  = "request",
       .type       = CLI_STRING,
       .offset     = offsetof(struct ds_cert_args, request),
-      .help       = "certify the key of this signing request instead of a new one",
+      .help       = "Certify the key of this signing request instead of a new one",
       .value_name = "FILE"},
     OPTION_KEY,
     OPTION_DAYS,
@@ -73,13 +74,13 @@ const struct cli_word ds_cert_dir_words[] = {
     {.name     = "DIR",
      .offset   = offsetof(struct ds_cert_args, path),
      .required = true,
-     .help     = "directory of the CA"},
+     .help     = "Directory of the CA"},
     {0},
 };
 const struct cli_word ds_cert_show_words[] = {
     {.name   = "PATH",
      .offset = offsetof(struct ds_cert_args, path),
-     .help   = "file or directory (default: the files in transport_config)"},
+     .help   = "File or directory (default: the files in transport_config)"},
     {0},
 };
 
@@ -87,7 +88,7 @@ const struct cli_word ds_cert_revoke_words[] = {
     {.name     = "CERT",
      .offset   = offsetof(struct ds_cert_args, path),
      .required = true,
-     .help     = "certificate file or serial number"},
+     .help     = "Certificate file or serial number"},
     {0},
 };
 

@@ -25,7 +25,7 @@ const struct cli_option ds_config_check_options[] = {
     {.long_name = "with-hardware",
      .type      = CLI_BOOL,
      .offset    = offsetof(struct ds_config_check_args, with_hardware),
-     .help      = "look at this host, too: interfaces, memory, settings of the kernel, devices"},
+     .help      = "Look at this host, too: interfaces, memory, settings of the kernel, devices"},
     CLI_OPTIONS_END,
 };
 

@@ -31,13 +31,13 @@ enum ds_flags {
 	{                                                                                          \
 		.short_name = 'o', .long_name = "config", .type = CLI_STRING,                      \
 		.offset = offsetof(struct ds_config_args, config),                                 \
-		.help = "server configuration file", .value_name = "PATH"                          \
+		.help = "Configuration file of the server", .value_name = "PATH"                          \
 	}
 #define DS_OPTION_IGNORE_CONFIG                                                                    \
 	{                                                                                          \
 		.long_name = "ignore-config", .type = CLI_BOOL,                                    \
 		.offset = offsetof(struct ds_config_args, ignore_config),                          \
-		.help   = "run without a configuration file"                                       \
+		.help   = "Read no configuration file; commands that need one refuse this"                                       \
 	}
 
 /*

@@ -27,7 +27,7 @@ const struct cli_option ds_forget_options[] = {
      .long_name  = "force",
      .type       = CLI_BOOL,
      .offset     = offsetof(struct ds_forget_args, force),
-     .help       = "do not ask"},
+     .help       = "Do not ask"},
     CLI_OPTIONS_END,
 };
 

@@ -17,7 +17,7 @@ const struct cli_option ds_generate_options[] = {
     {.long_name = "skip-prep",
      .type      = CLI_BOOL,
      .offset    = offsetof(struct ds_generate_args, nvme.skip_prep),
-     .help      = "do not prepare drives before the scan and reset them after it"},
+     .help      = "Do not prepare drives before the scan and reset them after it"},
     CLI_OPTIONS_END,
 };
 

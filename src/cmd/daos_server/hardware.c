@@ -15,7 +15,7 @@ const struct cli_option ds_network_options[] = {
      .long_name  = "provider",
      .type       = CLI_STRING,
      .offset     = offsetof(struct ds_network_args, provider),
-     .help = "show interfaces that this fabric provider can use, or `all` for every provider; "
+     .help = "Show interfaces that this fabric provider can use, or `all` for every provider; "
 	     "without this "
 	     "option the provider of the configuration"},
     CLI_OPTIONS_END,
@@ -26,7 +26,7 @@ const struct cli_option ds_topology_options[] = {
      .long_name  = "output",
      .type       = CLI_STRING,
      .offset     = offsetof(struct ds_topology_args, output),
-     .help       = "file to write instead of standard output",
+     .help       = "File to write instead of standard output",
      .value_name = "PATH"},
     CLI_OPTIONS_END,
 };

@@ -9,10 +9,11 @@
 #include "ms_storage.h"
 
 const struct cli_word ds_ms_verify_words[] = {
-    {.name     = "file",
-     .offset   = offsetof(struct ds_ms_verify_args, path),
-     .required = true,
-     .help     = "file of `dmg system backup`, or a snapshot; - is standard input"},
+    {.name       = "file",
+     .offset     = offsetof(struct ds_ms_verify_args, path),
+     .required   = true,
+     .help       = "File of `dmg system backup`, or a snapshot; - is standard input",
+     .value_name = "FILE"},
     {0},
 };
 

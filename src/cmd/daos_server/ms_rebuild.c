@@ -37,13 +37,13 @@ const struct cli_option ds_ms_rebuild_options[] = {
      .long_name  = "force",
      .type       = CLI_BOOL,
      .offset     = offsetof(struct ds_ms_rebuild_args, force),
-     .help       = "do not ask"},
+     .help       = "Do not ask"},
     {.short_name = 'l',
      .long_name  = "host-list",
      .type       = CLI_STRING,
      .offset     = offsetof(struct ds_ms_rebuild_args, hosts),
      .value_name = "HOSTS",
-     .help       = "running servers that name the system, if this host has lost its storage"},
+     .help       = "Running servers that name the system, if this host has lost its storage"},
     CLI_OPTIONS_END,
 };
 

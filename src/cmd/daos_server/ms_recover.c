@@ -28,7 +28,7 @@ const struct cli_option ds_ms_recover_options[] = {
      .long_name  = "force",
      .type       = CLI_BOOL,
      .offset     = offsetof(struct ds_ms_recover_args, force),
-     .help       = "do not ask"},
+     .help       = "Do not ask"},
     CLI_OPTIONS_END,
 };
 
@@ -39,18 +39,19 @@ const struct cli_option ds_ms_restore_options[] = {
      .long_name  = "force",
      .type       = CLI_BOOL,
      .offset     = offsetof(struct ds_ms_recover_args, force),
-     .help       = "do not ask"},
+     .help       = "Do not ask"},
     {.short_name = 'p',
      .long_name  = "path",
      .type       = CLI_STRING,
      .offset     = offsetof(struct ds_ms_recover_args, path),
      .required   = true,
      .value_name = "FILE",
-     .help       = "file of `dmg system backup`, or a snapshot; - is standard input"},
+     .help       = "File of `dmg system backup`, or a snapshot; - is standard input"},
     {.long_name = "other-system",
      .type      = CLI_BOOL,
      .offset    = offsetof(struct ds_ms_recover_args, other_system),
-     .help      = "restore any backup as a separate system, which the backup's hosts refuse"},
+     .help      = "Restore any backup as a separate system, which the backup's hosts refuse. "
+		  "If this host belongs to a third system, that system's database is replaced"},
     CLI_OPTIONS_END,
 };
 

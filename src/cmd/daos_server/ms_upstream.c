@@ -19,7 +19,7 @@ const struct cli_option ds_ms_export_options[] = {
      .type       = CLI_STRING,
      .offset     = offsetof(struct ds_ms_export_args, path),
      .value_name = "DIR",
-     .help       = "write to this new directory and leave the database in place"},
+     .help       = "Write to this new directory and leave the database in place"},
     CLI_OPTIONS_END,
 };
 

@@ -18,19 +18,19 @@
 	{                                                                                          \
 		.long_name = "pci-block-list", .type = CLI_STRING,                                 \
 		.offset = offsetof(struct ds_nvme_args, block_list), .value_name = "ADDRESS,...",  \
-		.help = "drives to leave as they are"                                              \
+		.help = "Drives to leave as they are"                                              \
 	}
 #define OPTION_TARGET_USER                                                                         \
 	{                                                                                          \
 		.short_name = 'u', .long_name = "target-user", .type = CLI_STRING,                 \
 		.offset = offsetof(struct ds_nvme_args, target_user), .value_name = "NAME",        \
-		.help = "who is to use the drives and hugepages (default: the current user)"       \
+		.help = "Who is to use the drives and hugepages (default: the current user)"       \
 	}
 #define OPTION_DISABLE_VFIO                                                                        \
 	{                                                                                          \
 		.long_name = "disable-vfio", .type = CLI_BOOL,                                     \
 		.offset = offsetof(struct ds_nvme_args, disable_vfio),                             \
-		.help   = "use the UIO driver"                                                     \
+		.help   = "Use the UIO driver instead of VFIO"                                                     \
 	}
 
 const struct cli_option ds_nvme_prepare_options[] = {
@@ -44,7 +44,7 @@ const struct cli_option ds_nvme_prepare_options[] = {
      .long_name  = "hugepages",
      .type       = CLI_U32,
      .offset     = offsetof(struct ds_nvme_args, hugepages),
-     .help       = "hugepages to have at least (default: 128)",
+     .help       = "Hugepages to have at least (default: 128)",
      .value_name = "N"},
     CLI_OPTIONS_END,
 };
@@ -59,17 +59,18 @@ const struct cli_option ds_nvme_scan_options[] = {
     {.long_name = "disable-vmd",
      .type      = CLI_BOOL,
      .offset    = offsetof(struct ds_nvme_args, disable_vmd),
-     .help      = "do not look behind volume management devices"},
+     .help      = "Do not look behind volume management devices"},
     {.long_name = "skip-prep",
      .type      = CLI_BOOL,
      .offset    = offsetof(struct ds_nvme_args, skip_prep),
-     .help      = "do not prepare drives before the scan and reset them after it"},
+     .help      = "Do not prepare drives before the scan and reset them after it"},
     CLI_OPTIONS_END,
 };
 const struct cli_word ds_nvme_words[] = {
     {.name   = "pci-allow-list",
      .offset = offsetof(struct ds_nvme_args, allow_list),
-     .help   = "only these drives, addresses separated by commas (default: all)"},
+     .help   = "PCI addresses of the drives, separated by commas",
+     .value_name = "ADDRESSES"},
     {0},
 };
 

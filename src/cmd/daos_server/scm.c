@@ -48,13 +48,13 @@ parse_count(const char *value, void *target, struct strbuf *why)
 	{                                                                                          \
 		.long_name = "socket", .type = CLI_CUSTOM, .parse = parse_socket,                  \
 		.offset = offsetof(struct ds_scm_args, socket), .value_name = "ID",                \
-		.help = "only namespaces of this socket; without it those of all sockets"          \
+		.help = "Only this socket (default: all, unless all configured engines use one)"          \
 	}
 #define OPTION_FORCE                                                                               \
 	{                                                                                          \
 		.short_name = 'f', .long_name = "force", .type = CLI_BOOL,                         \
 		.offset = offsetof(struct ds_scm_args, force),                                     \
-		.help   = "do not ask for confirmation"                                            \
+		.help   = "Do not ask for confirmation"                                            \
 	}
 
 const struct cli_option ds_scm_scan_options[] = {
@@ -75,7 +75,7 @@ const struct cli_option ds_scm_prepare_options[] = {
      .type       = CLI_CUSTOM,
      .parse      = parse_count,
      .offset     = offsetof(struct ds_scm_args, per_socket),
-     .help       = "how many namespaces each socket gets (default: 1)",
+     .help       = "How many namespaces each socket gets (default: 1)",
      .value_name = "N"},
     CLI_OPTIONS_END,
 };

@@ -37,7 +37,7 @@ struct ds_nvme_args {
 	{                                                                                          \
 		.short_name = 'l', .long_name = "helper-log-file", .type = CLI_STRING,             \
 		.offset     = offsetof(struct ds_storage_args, helper_log_file),                   \
-		.help       = "file in which the privileged helper writes what it does",           \
+		.help       = "File in which the privileged helper writes what it does",           \
 		.value_name = "PATH"                                                               \
 	}
 

@@ -8,13 +8,22 @@
 
 const struct cli_option dmg_address_options[] = {
     {'f', "force", CLI_BOOL, AT(force),
-     .help = "Move joined ranks although the old address does not answer"},
+     .help = "Move joined ranks although the old address does not answer; first make sure that "
+	     "no engine runs there"},
     CLI_OPTIONS_END,
 };
 
 const struct cli_word dmg_address_words[] = {
-    {.name = "old-address", .offset = AT(old_address), .required = true},
-    {.name = "new-address", .offset = AT(new_address), .required = true},
+    {.name       = "old-address",
+     .offset     = AT(old_address),
+     .required   = true,
+     .help       = "The numeric control address until now, with an optional port",
+     .value_name = "OLD"},
+    {.name       = "new-address",
+     .offset     = AT(new_address),
+     .required   = true,
+     .help       = "The new numeric address, with an optional port",
+     .value_name = "NEW"},
     {0},
 };
 
@@ -55,8 +64,16 @@ dmg_system_set_address(struct cli_call *call, void *args, struct cli_error *e)
 }
 
 const struct cli_word dmg_uuid_words[] = {
-    {.name = "rank", .offset = offsetof(struct dmg_uuid_args, rank), .required = true},
-    {.name = "uuid", .offset = offsetof(struct dmg_uuid_args, uuid), .required = true},
+    {.name       = "rank",
+     .offset     = offsetof(struct dmg_uuid_args, rank),
+     .required   = true,
+     .help       = "The rank whose join was refused",
+     .value_name = "RANK"},
+    {.name       = "uuid",
+     .offset     = offsetof(struct dmg_uuid_args, uuid),
+     .required   = true,
+     .help       = "The UUID that the refusal names",
+     .value_name = "UUID"},
     {0},
 };
 

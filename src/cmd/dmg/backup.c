@@ -14,7 +14,11 @@
 #include "common/user_file.h"
 
 const struct cli_word dmg_backup_words[] = {
-    {.name = "file", .offset = offsetof(struct dmg_backup_args, file), .required = true},
+    {.name       = "file",
+     .offset     = offsetof(struct dmg_backup_args, file),
+     .required   = true,
+     .help       = "The file to write, or - for standard output",
+     .value_name = "FILE"},
     {0},
 };
 

@@ -22,16 +22,19 @@ static const struct cli_word check_pools_word[] = {
     {.name   = "[pool name or UUID [pool name or UUID]] ",
      .offset = offsetof(struct dmg_check_args, pools),
      .rest   = true,
-     .parse  = dmg_parse_id},
+     .parse  = dmg_parse_id,
+     .help = "Labels or UUIDs of pools (default: all)",
+     .value_name = "POOL"},
     {0},
 };
 
 static const struct cli_option check_start_options[] = {
     CHECK_FLAG('n', "dry-run", dry_run, "Look, and repair nothing"),
-    CHECK_FLAG('r', "reset", reset, "Forget the findings of earlier checks"),
+    CHECK_FLAG('r', "reset", reset, "Start anew, and forget the findings of earlier checks"),
     CHECK_SWITCH('f', "failout", failout, "on: stop at the first failure"),
-    CHECK_SWITCH('a', "auto", by_itself, "on: repair without asking"),
-    CHECK_FLAG('O', "find-orphans", orphans, "Look for pools that the service does not know"),
+    CHECK_SWITCH('a', "auto", by_itself, "on: skip findings that would need your decision"),
+    CHECK_FLAG('O', "find-orphans", orphans,
+	"Also look for pools that the system database does not list"),
     {'p', "policies", CLI_CUSTOM, offsetof(struct dmg_check_args, policies), .bare = true,
      .parse = dmg_parse_policies, .help = "Repairs of this check, CLASS:ACTION[,...]"},
     CLI_OPTIONS_END,
@@ -46,7 +49,8 @@ static const struct cli_word check_policies_word[] = {
     {.name   = "Policies",
      .offset = offsetof(struct dmg_policy_args, list),
      .parse  = dmg_parse_policies,
-     .help   = "CLASS:ACTION[,...]"},
+     .help   = "CLASS:ACTION[,...]; `dmg check get-policy` lists the classes",
+     .value_name = "POLICIES"},
     {0},
 };
 
@@ -62,7 +66,8 @@ static const struct cli_word check_classes_word[] = {
     {.name   = "Classes",
      .offset = offsetof(struct dmg_policy_args, list),
      .parse  = dmg_parse_kinds,
-     .help   = "CLASS[,...]"},
+     .help   = "Only these classes, separated by commas",
+     .value_name = "CLASSES"},
     {0},
 };
 
@@ -76,10 +81,14 @@ static const struct cli_word check_repair_words[] = {
     {.name     = "[seq-num]",
      .offset   = offsetof(struct dmg_repair_args, seq),
      .required = true,
-     .parse    = dmg_parse_seq},
+     .parse    = dmg_parse_seq,
+     .help = "The ID of the finding",
+     .value_name = "ID"},
     {.name     = "[action]",
      .offset   = offsetof(struct dmg_repair_args, choice),
      .required = true,
-     .parse    = dmg_parse_choice},
+     .parse    = dmg_parse_choice,
+     .help = "The number of one of its repair options",
+     .value_name = "OPTION"},
     {0},
 };

@@ -39,16 +39,11 @@ static const struct dmg_traits with_one_host = {.hosts = true, .one_host = true}
 static const struct cli_option logmasks_options[] = {
     HOST_LIST(struct dmg_logmasks_args),
     {'m', "masks", CLI_STRING, offsetof(struct dmg_logmasks_args, masks),
-     .help = "Log levels, [FACILITY=]LEVEL[,...] with FATAL, CRIT, ERR, WARN, NOTE, INFO or DEBUG; "
-	     "without this "
-	     "option the engines go back to the log_mask of the server configuration"},
+     .help = "Log levels, [FACILITY=]LEVEL[,...] with FATAL, CRIT, ERR, WARN, NOTE, INFO or DEBUG"},
     {'d', "streams", CLI_STRING, offsetof(struct dmg_logmasks_args, streams),
-     .help = "Debug streams, separated by commas; empty: all; without this option back to the "
-	     "server configuration"},
+     .help = "Debug streams, separated by commas; empty for all"},
     {'s', "subsystems", CLI_STRING, offsetof(struct dmg_logmasks_args, subsystems),
-     .help = "Facilities that log, separated by commas; empty: all; without this option back to "
-	     "the server "
-	     "configuration"},
+     .help = "Facilities that log, separated by commas; empty for all"},
     CLI_OPTIONS_END,
 };
 
@@ -122,7 +117,8 @@ static const struct cli_option format_options[] = {
     {0, "wait", CLI_BOOL, offsetof(struct dmg_format_args, wait),
      .help = "Return when the engines have joined"},
     {0, "force", CLI_BOOL, offsetof(struct dmg_format_args, force),
-     .help = "Format over existing storage and stop running engines first (destroys data)"},
+     .help = "Also format engines that have data: kills them and destroys all pool data and "
+	     "the system database on the hosts"},
     {0, "discard-database", CLI_BOOL, offsetof(struct dmg_format_args, discard_database),
      .help = "With --force, wipe the only replica although its server is too old to save the "
 	     "system database"},
@@ -152,7 +148,7 @@ static const struct cli_option format_options[] = {
 	{                                                                                          \
 		0, "ignore-admin-excluded", CLI_BOOL,                                              \
 		    offsetof(struct dmg_system_args, ignore_admin_excluded),                       \
-		    .help = "Leave out asked-for ranks that an administrator excluded, instead "   \
+		    .help = "Skip selected ranks that an administrator has excluded, instead " \
 			    "of failing"                                                           \
 	}
 
@@ -160,12 +156,12 @@ static const struct cli_option query_options[] = {
     RANKS_WITH(dmg_parse_ranks),
     RANK_HOSTS_WITH(dmg_parse_hosts),
     {'v', "verbose", CLI_BOOL, offsetof(struct dmg_system_args, verbose),
-     .help = "Show each member"},
+     .help = "Show each rank with its host and the reason for its state"},
     {0, "not-ok", CLI_BOOL, offsetof(struct dmg_system_args, not_ok),
-     .help = "Show only members that are not joined"},
+     .help = "Show only ranks that are not joined"},
     {0, "with-states", CLI_CUSTOM, offsetof(struct dmg_system_args, states),
      .kind = "member states", .parse = dmg_parse_states,
-     .help = "Show only members in one of these states, separated by commas"},
+     .help = "Show only ranks in these states, as in stopped,excluded"},
     CLI_OPTIONS_END,
 };
 
@@ -173,7 +169,8 @@ static const struct cli_option stop_options[] = {
     RANKS_OPTION,
     RANK_HOSTS_OPTION,
     IGNORE_OPTION,
-    {0, "force", CLI_BOOL, offsetof(struct dmg_system_args, force), .help = "Kill the engines"},
+    {0, "force", CLI_BOOL, offsetof(struct dmg_system_args, force), .help =
+	"Accepted for compatibility; the engines are killed in any case"},
     {0, "full", CLI_BOOL, offsetof(struct dmg_system_args, full),
      .help = "Let all engines of the system shut down by themselves", .hidden = true},
     CLI_OPTIONS_END,
@@ -202,24 +199,29 @@ static const struct cli_option rebuild_start_options[] = {
 
 static const struct cli_option rebuild_stop_options[] = {
     FLAG_OPTION(struct dmg_rebuild_args, 'v', "verbose", verbose, "Show which pools"),
-    FLAG_OPTION(struct dmg_rebuild_args, 'f', "force", force, "Stop in any case"),
+    FLAG_OPTION(struct dmg_rebuild_args, 'f', "force", force,
+	"Also interrupt a cleanup that keeps failing after a failed rebuild"),
     CLI_OPTIONS_END,
 };
 
 static const struct cli_option cleanup_options[] = {
-    FLAG_OPTION(struct dmg_cleanup_args, 'v', "verbose", verbose, "Show what was released"),
+    FLAG_OPTION(struct dmg_cleanup_args, 'v', "verbose", verbose,
+	"Show how many handles were closed in each pool"),
     CLI_OPTIONS_END,
 };
 
 static const struct cli_word machine_word[] = {
     {.name     = "machine to cleanup",
      .offset   = offsetof(struct dmg_cleanup_args, machine),
-     .required = true},
+     .required = true,
+     .help     = "The name of one client host, not its address",
+     .value_name = "HOST"},
     {0},
 };
 
 static const struct cli_word replica_word[] = {
-    {.name = "host", .offset = offsetof(struct dmg_replica_args, host), .required = true},
+    {.name = "host", .offset = offsetof(struct dmg_replica_args, host), .required = true,
+     .help = "The name or address of a server, with an optional port", .value_name = "HOST"},
     {0},
 };
 
@@ -231,21 +233,28 @@ static const struct cli_option leader_options[] = {
 
 static const struct cli_option manpage_options[] = {
     {'o', "output", CLI_STRING, offsetof(struct dmg_manpage_args, output),
-     .help = "File to write, else it is printed"},
+     .help = "File to write instead of standard output"},
     CLI_OPTIONS_END,
 };
 
 /* Commands that take one list. */
-#define LIST_WORD(name_, text_, required_)                                                         \
+#define LIST_WORD(name_, text_, required_, value_name_, help_)                                     \
 	static const struct cli_word name_[] = {{.name     = text_,                                \
 						 .offset   = offsetof(struct dmg_list_args, list), \
-						 .required = required_},                           \
+						 .required = required_,                            \
+						 .help     = help_,                                \
+						 .value_name = value_name_},                       \
 						{0}}
-LIST_WORD(set_attr_word, "system attributes to set (key:val[,key:val...])", true);
-LIST_WORD(get_attr_word, "system attributes to get (key[,key...])", false);
-LIST_WORD(del_attr_word, "system attributes to delete (key[,key...])", true);
-LIST_WORD(set_prop_word, "system properties to set (key:val[,key:val...])", true);
-LIST_WORD(get_prop_word, "system properties to get (key[,key...])", false);
+LIST_WORD(set_attr_word, "system attributes to set (key:val[,key:val...])", true,
+	  "KEY:VALUE[,...]", "The attributes to set");
+LIST_WORD(get_attr_word, "system attributes to get (key[,key...])", false, "KEY[,...]",
+	  "The attributes to show (default: all)");
+LIST_WORD(del_attr_word, "system attributes to delete (key[,key...])", true, "KEY[,...]",
+	  "The attributes to delete");
+LIST_WORD(set_prop_word, "system properties to set (key:val[,key:val...])", true,
+	  "KEY:VALUE[,...]", "The properties to set");
+LIST_WORD(get_prop_word, "system properties to get (key[,key...])", false, "KEY[,...]",
+	  "The properties to show (default: all)");
 
 /* ---- the tree ---- */
 
@@ -270,16 +279,16 @@ LIST_WORD(get_prop_word, "system properties to get (key[,key...])", false);
 	}
 
 const struct cli_command dmg_commands[] = {
-    GROUP("server", "srv", "Servers"),
+    GROUP("server", "srv", "Change the logging of running engines"),
     COMMAND("server set-logmasks", "slm", "Set log masks of running engines", logmasks_options,
 	    struct dmg_logmasks_args, dmg_server_set_logmasks, &with_hosts),
 
-    GROUP("storage", "sto", "Storage of servers"),
+    GROUP("storage", "sto", "Inspect and format storage, and replace drives"),
     COMMAND("storage scan", NULL, "Show storage devices", scan_options, struct dmg_scan_args,
 	    dmg_storage_scan, &with_hosts),
-    COMMAND("storage format", NULL, "Format storage for use by engines", format_options,
+    COMMAND("storage format", NULL, "Format storage for engines (destroys data)", format_options,
 	    struct dmg_format_args, dmg_storage_format, &with_hosts),
-    GROUP("storage query", NULL, "Ask about storage in use"),
+    GROUP("storage query", NULL, "Show the space and the devices of engines"),
     COMMAND("storage query list-pools", NULL, "List pools with data on NVMe devices", list_pools_options,
 	    struct dmg_smd_args, dmg_storage_list_pools, &with_hosts),
     COMMAND("storage query list-devices", NULL, "List NVMe devices of engines", list_devices_options,
@@ -288,15 +297,15 @@ const struct cli_command dmg_commands[] = {
 	    dmg_storage_usage, &with_hosts),
     COMMAND("storage nvme-rebind", NULL, "Bind an NVMe device to the user-space driver", rebind_options,
 	    struct dmg_drive_args, dmg_storage_rebind, &with_hosts),
-    COMMAND("storage nvme-add-device", NULL, "Add an NVMe device to an engine",
+    COMMAND("storage nvme-add-device", NULL, "Add an NVMe drive to an engine's device list",
 	    add_device_options, struct dmg_drive_args, dmg_storage_add_device, &with_hosts),
-    GROUP("storage set", NULL, "Change the state of a device"),
+    GROUP("storage set", NULL, "Mark a device as faulty"),
     COMMAND("storage set nvme-faulty", NULL, "Mark an NVMe device as faulty", set_faulty_options,
 	    struct dmg_device_args, dmg_storage_set_faulty, &with_one_host),
-    GROUP("storage replace", NULL, "Replace a device"),
-    COMMAND("storage replace nvme", NULL, "Replace an evicted NVMe device", replace_options,
+    GROUP("storage replace", NULL, "Put a new device in place of a faulty one"),
+    COMMAND("storage replace nvme", NULL, "Replace a faulty NVMe device", replace_options,
 	    struct dmg_device_args, dmg_storage_replace, &with_one_host),
-    GROUP("storage led", NULL, "Status LED of devices"),
+    GROUP("storage led", NULL, "Find a drive by its LED"),
     {.path      = "storage led check",
      .help      = "Show the state of LEDs",
      .options   = led_check_options,
@@ -305,7 +314,7 @@ const struct cli_command dmg_commands[] = {
      .run       = dmg_storage_led_check,
      .data      = &with_hosts},
     {.path      = "storage led identify",
-     .help      = "Let LEDs blink",
+     .help      = "Make LEDs blink",
      .options   = led_identify_options,
      .words     = led_ids_word,
      .args_size = sizeof(struct dmg_device_args),
@@ -321,18 +330,18 @@ const struct cli_command dmg_commands[] = {
      .run       = bundle_admin_install,
      .data      = &local_only},
 
-    GROUP("config", "cfg", "Server configuration"),
+    GROUP("config", "cfg", "Generate a configuration for the servers"),
     COMMAND("config generate", "gen", "Make a server configuration from the hardware found",
 	    generate_options, struct dmg_generate_args, dmg_config_generate, &with_hosts),
 
-    GROUP("system", "sys", "The DAOS system as a whole"),
+    GROUP("system", "sys", "Check, maintain and repair the system"),
     COMMAND("system leader-query", NULL, "Show the leader of the management service",
 	    leader_options, struct dmg_leader_args, dmg_system_leader_query, NULL),
     {.path     = "system replica",
-     .help     = "Replicas of the management service, while the system runs",
+     .help     = "List and change the replicas of the management service",
      .addition = true},
     {.path = "system replica list",
-     .help = "Show the replicas, what they know and since when",
+     .help = "Show the replicas and their states",
      .run  = dmg_system_replica_list},
     {.path      = "system replica add",
      .help      = "Make a server a replica",
@@ -350,7 +359,7 @@ const struct cli_command dmg_commands[] = {
      .args_size = sizeof(struct dmg_replica_args),
      .run       = dmg_system_replica_transfer},
     {.path      = "system replica remove",
-     .help      = "Let a server be a replica no longer",
+     .help      = "Take a server out of the replicas",
      .words     = replica_word,
      .args_size = sizeof(struct dmg_replica_args),
      .run       = dmg_system_replica_remove},
@@ -361,7 +370,7 @@ const struct cli_command dmg_commands[] = {
      .args_size = sizeof(struct dmg_health_args),
      .run       = dmg_system_health},
     {.path      = "system mute",
-     .help      = "Keep a known problem out of the health status for a time",
+     .help      = "Mute a known health problem for a time",
      .addition  = true,
      .options   = dmg_mute_options,
      .words     = dmg_mute_words,
@@ -386,19 +395,19 @@ const struct cli_command dmg_commands[] = {
      .args_size = sizeof(struct dmg_ok_to_stop_args),
      .run       = dmg_system_ok_to_stop},
     {.path      = "system backup",
-     .help      = "Save the system database to a file, or with - to standard output",
+     .help      = "Save the system database to a file",
      .addition  = true,
      .words     = dmg_backup_words,
      .args_size = sizeof(struct dmg_backup_args),
      .run       = dmg_system_backup},
     {.path      = "system events",
-     .help      = "Show the history of events and administrative changes",
+     .help      = "Show the history of events and changes",
      .addition  = true,
      .options   = dmg_events_options,
      .args_size = sizeof(struct dmg_events_args),
      .run       = dmg_system_events},
     {.path     = "system maintenance",
-     .help     = "Take hosts down for a time, without an exclusion",
+     .help     = "Take hosts down for a reboot or a repair",
      .addition = true},
     {.path      = "system maintenance enter",
      .help      = "Reserve hosts and stop their ranks",
@@ -407,12 +416,13 @@ const struct cli_command dmg_commands[] = {
      .args_size = sizeof(struct dmg_enter_args),
      .run       = dmg_maintenance_enter},
     {.path      = "system maintenance exit",
-     .help      = "Start their ranks and wait for full redundancy",
+     .help      = "Bring hosts back from maintenance",
      .options   = dmg_maintenance_exit_options,
      .words     = dmg_maintenance_words,
      .args_size = sizeof(struct daosctl_maintenance_req),
      .run       = dmg_maintenance_exit},
-    {.path = "system maintenance list", .help = "Show the reservations", .run = dmg_maintenance_list},
+    {.path = "system maintenance list", .help = "Show the hosts that are in maintenance",
+     .run = dmg_maintenance_list},
     {.path      = "system rolling-restart",
      .help      = "Restart engines, one fault domain at a time",
      .addition  = true,
@@ -427,14 +437,14 @@ const struct cli_command dmg_commands[] = {
      .args_size = sizeof(struct daosctl_maintenance_req),
      .run       = dmg_system_remove},
     {.path      = "system certificates",
-     .help      = "Show the CAs, certificates and revocations that each server has loaded",
+     .help      = "Show the CAs and certificates that each server uses",
      .addition  = true,
      .options   = dmg_certificates_options,
      .args_size = sizeof(struct dmg_certificates_args),
      .run       = dmg_system_certificates,
      .data      = &with_hosts},
     {.path      = "system revoke",
-     .help      = "Revoke certificates on all servers, undo that, or list them",
+     .help      = "Revoke certificates, undo that, or list them",
      .addition  = true,
      .options   = dmg_revoke_options,
      .words     = dmg_revoke_words,
@@ -448,32 +458,32 @@ const struct cli_command dmg_commands[] = {
      .args_size = sizeof(struct daosctl_set_address_req),
      .run       = dmg_system_set_address},
     {.path      = "system set-uuid",
-     .help      = "Accept the storage of a rank: one replaced after a backup, or an older copy",
+     .help      = "Accept the replaced or older storage of a rank",
      .addition  = true,
      .words     = dmg_uuid_words,
      .args_size = sizeof(struct dmg_uuid_args),
      .run       = dmg_system_set_uuid},
-    COMMAND("system query", NULL, "Show members and their states", query_options,
+    COMMAND("system query", NULL, "Show the ranks and their states", query_options,
 	    struct dmg_system_args, dmg_system_query, NULL),
     COMMAND("system stop", NULL, "Stop engines", stop_options, struct dmg_system_args,
 	    dmg_system_stop, NULL),
     COMMAND("system start", NULL, "Start stopped engines", start_options, struct dmg_system_args,
 	    dmg_system_start, NULL),
-    COMMAND("system exclude", NULL, "Exclude ranks until the exclusion is taken back",
+    COMMAND("system exclude", NULL, "Exclude ranks from the system (can lose data)",
 	    ranks_options, struct dmg_system_args, dmg_system_exclude, NULL),
-    COMMAND("system clear-exclude", NULL, "Take back the exclusion of ranks", ranks_options,
+    COMMAND("system clear-exclude", NULL, "Let excluded ranks join again", ranks_options,
 	    struct dmg_system_args, dmg_system_clear_exclude, NULL),
-    COMMAND("system drain", NULL, "Drain ranks from all pools", ranks_options,
+    COMMAND("system drain", NULL, "Move the data of all pools off some ranks", ranks_options,
 	    struct dmg_system_args, dmg_system_drain, NULL),
     COMMAND("system reintegrate", "reint", "Take ranks back into all pools", ranks_options,
 	    struct dmg_system_args, dmg_system_reintegrate, NULL),
     {.path = "system erase",
-     .help = "Erase the system's metadata before a new format (destroys data)",
+     .help = "Erase the whole system (destroys all data)",
      .run  = dmg_system_erase},
     COMMAND("system list-pools", NULL, "List pools", pool_list_options, struct dmg_pool_list_args,
 	    dmg_pool_list, NULL),
     {.path      = "system cleanup",
-     .help      = "Release what a machine holds",
+     .help      = "Close the pool connections of a client host",
      .options   = cleanup_options,
      .words     = machine_word,
      .args_size = sizeof(struct dmg_cleanup_args),
@@ -483,39 +493,39 @@ const struct cli_command dmg_commands[] = {
     LIST_COMMAND("system del-attr", "Delete system attributes", del_attr_word, dmg_system_del_attr),
     LIST_COMMAND("system set-prop", "Set system properties", set_prop_word, dmg_system_set_prop),
     LIST_COMMAND("system get-prop", "Show system properties", get_prop_word, dmg_system_get_prop),
-    GROUP("system rebuild", NULL, "Rebuild of all pools"),
+    GROUP("system rebuild", NULL, "Stop or restart the rebuilds of all pools"),
     COMMAND("system rebuild start", NULL, "Start the rebuild of pools", rebuild_start_options,
 	    struct dmg_rebuild_args, dmg_system_rebuild_start, NULL),
     COMMAND("system rebuild stop", NULL, "Stop the rebuild of pools", rebuild_stop_options,
 	    struct dmg_rebuild_args, dmg_system_rebuild_stop, NULL),
-    GROUP("system self-heal", NULL, "Automatic recovery"),
+    GROUP("system self-heal", NULL, "Apply the policy for automatic recovery"),
     {.path = "system self-heal eval",
      .help = "Apply the self_heal policy now",
      .run  = dmg_system_self_heal},
 
-    GROUP("network", "net", "Network of servers"),
+    GROUP("network", "net", "Show the fabric interfaces of the servers"),
     COMMAND("network scan", NULL, "Show fabric interfaces", network_options,
 	    struct dmg_network_args, dmg_network_scan, &with_hosts),
 
-    GROUP("support", "supp", "Help for support"),
+    GROUP("support", "supp", "Collect logs for a support case"),
     COMMAND("support collect-log", NULL, "Collect logs of servers", collect_options,
 	    struct dmg_collect_args, dmg_support_collect_log, &with_hosts),
 
-    GROUP("pool", NULL, "Pools"),
+    GROUP("pool", NULL, "Create, inspect and repair pools"),
     WORDS_COMMAND("pool create", NULL, "Create a pool", pool_create_options, pool_create_word,
 		  struct dmg_pool_create_args, dmg_pool_create),
-    WORDS_COMMAND("pool destroy", NULL, "Destroy a pool", pool_destroy_options, pool_word,
-		  struct dmg_pool_args, dmg_pool_destroy),
+    WORDS_COMMAND("pool destroy", NULL, "Destroy a pool (destroys data)", pool_destroy_options,
+		  pool_word, struct dmg_pool_args, dmg_pool_destroy),
     WORDS_COMMAND("pool evict", NULL, "Close all connections to a pool", NULL, pool_word,
 		  struct dmg_pool_args, dmg_pool_evict),
     COMMAND("pool list", "ls", "List pools", pool_list_options, struct dmg_pool_list_args,
 	    dmg_pool_list, NULL),
     WORDS_COMMAND("pool extend", NULL, "Extend a pool to further ranks", pool_extend_options,
 		  pool_word, struct dmg_pool_args, dmg_pool_extend),
-    WORDS_COMMAND("pool exclude", NULL, "Exclude targets from a pool", pool_exclude_options,
-		  pool_word, struct dmg_pool_args, dmg_pool_exclude),
-    WORDS_COMMAND("pool drain", NULL, "Drain targets of a pool", pool_targets_options, pool_word,
-		  struct dmg_pool_args, dmg_pool_drain),
+    WORDS_COMMAND("pool exclude", NULL, "Exclude targets from a pool (can lose data)",
+		  pool_exclude_options, pool_word, struct dmg_pool_args, dmg_pool_exclude),
+    WORDS_COMMAND("pool drain", NULL, "Move a pool's data off some targets", pool_targets_options,
+		  pool_word, struct dmg_pool_args, dmg_pool_drain),
     WORDS_COMMAND("pool reintegrate", "reint", "Take targets back into a pool",
 		  pool_reintegrate_options, pool_word, struct dmg_pool_args, dmg_pool_reintegrate),
     WORDS_COMMAND("pool query", NULL, "Show the state of a pool", pool_query_options,
@@ -527,18 +537,18 @@ const struct cli_command dmg_commands[] = {
     WORDS_COMMAND("pool overwrite-acl", NULL, "Replace the access control list",
 		  overwrite_acl_options, acl_pool_word, struct dmg_acl_args,
 		  dmg_pool_overwrite_acl),
-    WORDS_COMMAND("pool update-acl", NULL, "Change entries of the access control list",
+    WORDS_COMMAND("pool update-acl", NULL, "Add or change entries of the access control list",
 		  update_acl_options, acl_pool_word, struct dmg_acl_args, dmg_pool_update_acl),
     WORDS_COMMAND("pool delete-acl", NULL, "Delete an entry of the access control list",
 		  delete_acl_options, acl_pool_word, struct dmg_acl_args, dmg_pool_delete_acl),
-    WORDS_COMMAND("pool set-prop", NULL, "Set properties", NULL, pool_set_prop_words,
+    WORDS_COMMAND("pool set-prop", NULL, "Change properties of a pool", NULL, pool_set_prop_words,
 		  struct dmg_prop_args, dmg_pool_set_prop),
-    WORDS_COMMAND("pool get-prop", NULL, "Show properties", NULL, pool_get_prop_words,
+    WORDS_COMMAND("pool get-prop", NULL, "Show properties of a pool", NULL, pool_get_prop_words,
 		  struct dmg_prop_args, dmg_pool_get_prop),
     WORDS_COMMAND("pool upgrade", NULL, "Upgrade a pool to the newest layout", NULL, pool_word,
 		  struct dmg_pool_args, dmg_pool_upgrade),
     {.path      = "pool import",
-     .help      = "List a pool again that the engines hold, with its own label",
+     .help      = "Restore the record of a pool that the engines still hold",
      .addition  = true,
      .options   = dmg_pool_import_options,
      .words     = dmg_pool_import_words,
@@ -550,7 +560,7 @@ const struct cli_command dmg_commands[] = {
      .words     = dmg_acknowledge_words,
      .args_size = sizeof(struct dmg_acknowledge_args),
      .run       = dmg_pool_acknowledge},
-    GROUP("pool rebuild", NULL, "Rebuild of a pool"),
+    GROUP("pool rebuild", NULL, "Stop or restart the rebuild of a pool"),
     WORDS_COMMAND("pool rebuild start", NULL, "Start the rebuild", NULL, pool_word,
 		  struct dmg_pool_args, dmg_pool_rebuild_start),
     WORDS_COMMAND("pool rebuild stop", NULL, "Stop the rebuild", pool_rebuild_stop_options,
@@ -558,14 +568,14 @@ const struct cli_command dmg_commands[] = {
 
     {.path    = "container",
      .aliases = "cont",
-     .help    = "Containers",
+     .help    = "Change the owner of a container",
      .hint    = "dmg has only `container set-owner'. Use `daos_kv cont list|create|destroy' with the "
 		"embedded engine, or `daos container' with a DAOS engine"},
     WORDS_COMMAND("container set-owner", NULL, "Change the owner of a container", set_owner_options,
 		  cont_words, struct dmg_owner_args, dmg_cont_set_owner),
 
     {.path      = "console",
-     .help      = "Serve a read-only web page about the system on this machine",
+     .help      = "Show the system on a read-only web page",
      .addition  = true,
      .options   = dmg_console_options,
      .args_size = sizeof(struct dmg_console_args),
@@ -576,22 +586,22 @@ const struct cli_command dmg_commands[] = {
     COMMAND("server-version", NULL, "Print the version of the servers", NULL, char,
 	    dmg_server_version, NULL),
 
-    GROUP("telemetry", "telem", "Metrics of engines"),
-    WORDS_COMMAND("telemetry config", NULL, "Set up a collector of metrics", collector_options,
-		  NULL, struct dmg_collector_args, dmg_telemetry_config),
-    GROUP("telemetry metrics", NULL, "Metrics"),
+    GROUP("telemetry", "telem", "Read the metrics of a host"),
+    WORDS_COMMAND("telemetry config", NULL, "Write a configuration for Prometheus",
+		  collector_options, NULL, struct dmg_collector_args, dmg_telemetry_config),
+    GROUP("telemetry metrics", NULL, "List and read metrics"),
     COMMAND("telemetry metrics list", NULL, "List metrics", metrics_list_options,
 	    struct dmg_metrics_args, dmg_metrics_list, NULL),
     COMMAND("telemetry metrics query", NULL, "Show values of metrics", metrics_query_options,
 	    struct dmg_metrics_args, dmg_metrics_query, NULL),
 
-    GROUP("check", NULL, "Consistency check of the system"),
+    GROUP("check", NULL, "Check the consistency of a stopped system"),
     WORDS_COMMAND("check enable", NULL, "Turn the checker on", NULL, NULL, struct dmg_check_args,
 		  dmg_check_enable),
     WORDS_COMMAND("check disable", NULL, "Turn the checker off", NULL, NULL, struct dmg_check_args,
 		  dmg_check_disable),
-    WORDS_COMMAND("check start", NULL, "Start a check", check_start_options, check_pools_word,
-		  struct dmg_check_args, dmg_check_start),
+    WORDS_COMMAND("check start", NULL, "Start a check and its repairs (can destroy data)",
+		  check_start_options, check_pools_word, struct dmg_check_args, dmg_check_start),
     WORDS_COMMAND("check stop", NULL, "Stop a check", NULL, check_pools_word, struct dmg_check_args,
 		  dmg_check_stop),
     WORDS_COMMAND("check query", NULL, "Show findings", check_query_options, check_pools_word,
@@ -610,7 +620,7 @@ const struct cli_command dmg_commands[] = {
      .run       = dmg_manpage,
      .data      = &local_only,
      .hidden    = true},
-    {.path = "firmware", .help = "Firmware of storage devices", .hidden = true},
+    {.path = "firmware", .help = "Show and update the firmware of storage devices", .hidden = true},
     COMMAND("firmware query", NULL, "Show firmware versions", firmware_query_options,
 	    struct dmg_firmware_args, dmg_firmware_query, &with_hosts),
     COMMAND("firmware update", NULL, "Update firmware", firmware_update_options,

@@ -32,18 +32,20 @@ const struct cli_option dmg_ok_to_stop_options[] = {
 };
 
 const struct cli_word dmg_acknowledge_words[] = {
-    {.name     = "pool",
-     .offset   = offsetof(struct dmg_acknowledge_args, pool),
-     .required = true,
-     .help     = "Label or UUID"},
+    {.name       = "pool",
+     .offset     = offsetof(struct dmg_acknowledge_args, pool),
+     .required   = true,
+     .help       = "The pool's label or UUID",
+     .value_name = "POOL"},
     {0},
 };
 
 const struct cli_word dmg_ok_to_stop_words[] = {
-    {.name     = "hosts",
-     .offset   = offsetof(struct dmg_ok_to_stop_args, hosts),
-     .required = true,
-     .help     = "A host list such as node[1-3],other"},
+    {.name       = "hosts",
+     .offset     = offsetof(struct dmg_ok_to_stop_args, hosts),
+     .required   = true,
+     .help       = "A host list such as node[1-3],other",
+     .value_name = "HOSTS"},
     {0},
 };
 

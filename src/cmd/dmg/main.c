@@ -13,26 +13,28 @@
 #include "common/open_files.h"
 #include "common/ranks.h"
 #include "dmg.h"
+#include "help.h"
 #include "pool_values.h"
 #include "security/openssl_init.h"
 #include "wait.h"
 
 static const struct cli_option globals[] = {
     {0, "allow-proxy", CLI_BOOL, offsetof(struct dmg_globals, allow_proxy),
-     .help = "Keep proxy settings of the environment"},
+     .help = "Accepted for compatibility; dmg never uses a proxy"},
     {'l', "host-list", CLI_CUSTOM, offsetof(struct dmg_globals, hosts), .kind = "host set",
      .parse = dmg_parse_hosts, .hidden = true},
     {'i', "insecure", CLI_BOOL, offsetof(struct dmg_globals, insecure),
      .help = "Connect without certificates"},
     {'d', "debug", CLI_BOOL, offsetof(struct dmg_globals, debug),
      .help = "Log what happens to stderr"},
-    {0, "log-file", CLI_STRING, offsetof(struct dmg_globals, log_file),
+    {0, "log-file", CLI_STRING, offsetof(struct dmg_globals, log_file), .value_name = "FILE",
      .help = "Log to this file as well"},
     {'j', "json", CLI_BOOL, offsetof(struct dmg_globals, json), .help = "Print results as JSON"},
     {'J', "json-logging", CLI_BOOL, offsetof(struct dmg_globals, json_logging),
      .help = "Log as JSON"},
-    {'o', "config-path", CLI_STRING, offsetof(struct dmg_globals, config_path),
-     .help = "Control configuration file"},
+    {'o', "config-path", CLI_STRING, offsetof(struct dmg_globals, config_path), .value_name = "FILE",
+     .help = "Configuration file (default: ~/.daos_control.yml, or else "
+	     "/etc/daos/daos_control.yml)"},
     CLI_OPTIONS_END,
 };
 
@@ -211,6 +213,7 @@ main(int argc, char **argv)
 	    .globals_size = sizeof(struct dmg_globals),
 	    .commands     = dmg_commands,
 	    .n_commands   = dmg_n_commands,
+	    .pages        = dmg_help,
 	    .json_offset  = offsetof(struct dmg_globals, json),
 	    .setup        = setup,
 	};

@@ -29,10 +29,11 @@ parse_duration(const char *value, void *target, struct strbuf *why)
 }
 
 const struct cli_word dmg_maintenance_words[] = {
-    {.name     = "hosts",
-     .offset   = AT(hosts),
-     .required = true,
-     .help     = "A host list such as node[1-3]"},
+    {.name       = "hosts",
+     .offset     = AT(hosts),
+     .required   = true,
+     .help       = "A host list such as node[1-3]",
+     .value_name = "HOSTS"},
     {0},
 };
 
@@ -45,13 +46,15 @@ const struct cli_option dmg_maintenance_enter_options[] = {
     {0, "allow-unavailable", CLI_BOOL, offsetof(struct dmg_enter_args, allow_unavailable),
      .help = "Also if a pool is unavailable until the hosts are back"},
     {'f', "force", CLI_BOOL, AT(force),
-     .help = "Override every reason against a hold, and another administrator's reservation"},
+     .help = "Override the reasons for a refusal, and another administrator's reservation; can "
+	     "lose the quorum or data"},
     CLI_OPTIONS_END,
 };
 
 const struct cli_option dmg_maintenance_exit_options[] = {
     {'f', "force", CLI_BOOL, AT(force),
-     .help = "Also if ranks do not start; they are then excluded as failed"},
+     .help = "Also if ranks do not start. They then count as failed, and their exclusion "
+	     "closes containers without redundancy"},
     CLI_OPTIONS_END,
 };
 
@@ -69,7 +72,7 @@ const struct cli_option dmg_rolling_restart_options[] = {
     {'f', "force", CLI_BOOL, offsetof(struct dmg_restart_args, force),
      .help = "Also if a restart damages recent writes"},
     {0, "dry-run", CLI_BOOL, RESTART(dry_run), .help = "Check the system and list the steps"},
-    {0, "abort", CLI_BOOL, RESTART(abort), .help = "Forget a restart that has not finished"},
+    {0, "abort", CLI_BOOL, RESTART(abort), .help = "Cancel the remaining steps of a restart"},
     CLI_OPTIONS_END,
 };
 

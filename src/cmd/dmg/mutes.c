@@ -41,10 +41,11 @@ const struct cli_option dmg_mute_options[] = {
 const struct cli_option dmg_unmute_options[] = {FILTER_OPTIONS, CLI_OPTIONS_END};
 
 const struct cli_word dmg_mute_words[] = {
-    {.name     = "id",
-     .offset   = AT(filter.id),
-     .required = true,
-     .help     = "The health check, such as RANK_NOT_JOINED"},
+    {.name       = "id",
+     .offset     = AT(filter.id),
+     .required   = true,
+     .help       = "The health check, such as RANK_NOT_JOINED",
+     .value_name = "ID"},
     {0},
 };
 

@@ -8,7 +8,7 @@
 #define POOL_WORD(type_)                                                                           \
 	{                                                                                          \
 		.name = "<pool label or UUID>", .offset = offsetof(type_, pool), .required = true, \
-		.parse = dmg_parse_id                                                              \
+		.parse = dmg_parse_id, .help = "The pool's label or UUID", .value_name = "POOL"    \
 	}
 #define POOL_FLAG(letter_, name_, member_, help_)                                                  \
 	{                                                                                          \
@@ -30,8 +30,8 @@
 static const struct cli_word pool_word[] = {POOL_WORD(struct dmg_pool_args), {0}};
 
 static const struct cli_option pool_destroy_options[] = {
-    POOL_FLAG('r', "recursive", recursive, "Destroy the containers in it, too"),
-    POOL_FLAG('f', "force", force, "Destroy it while it is in use"),
+    POOL_FLAG('r', "recursive", recursive, "Also destroy its containers, with all their data"),
+    POOL_FLAG('f', "force", force, "Also if clients are connected; their I/O fails"),
     CLI_OPTIONS_END,
 };
 
@@ -40,7 +40,8 @@ static const struct cli_option pool_extend_options[] = {POOL_RANKS, CLI_OPTIONS_
 static const struct cli_option pool_exclude_options[] = {
     POOL_RANKS,
     POOL_TARGETS,
-    POOL_FLAG('f', "force", force, "Exclude even if data are lost by it"),
+    POOL_FLAG('f', "force", force,
+	"Exclude even beyond the engine's limit of failures, which can lose data"),
     CLI_OPTIONS_END,
 };
 
@@ -54,7 +55,8 @@ static const struct cli_option pool_reintegrate_options[] = {
 };
 
 static const struct cli_option pool_rebuild_stop_options[] = {
-    POOL_FLAG('f', "force", force, "Stop in any case"),
+    POOL_FLAG('f', "force", force,
+	"Also interrupt a cleanup that keeps failing after a failed rebuild"),
     CLI_OPTIONS_END,
 };
 
@@ -64,7 +66,7 @@ static const struct cli_option pool_list_options[] = {
     {'v', "verbose", CLI_BOOL, offsetof(struct dmg_pool_list_args, verbose),
      .help = "Show UUIDs, service replicas and each tier"},
     {'n', "no-query", CLI_BOOL, offsetof(struct dmg_pool_list_args, no_query),
-     .help = "Without asking the pools"},
+     .help = "Show only the records, without asking the pools"},
     {'r', "rebuild-only", CLI_BOOL, offsetof(struct dmg_pool_list_args, rebuild_only),
      .help = "Only pools whose rebuild is not idle"},
     CLI_OPTIONS_END,
@@ -74,7 +76,7 @@ static const struct cli_word query_pool_word[] = {POOL_WORD(struct dmg_pool_quer
 
 static const struct cli_option pool_query_options[] = {
     {'t', "health-only", CLI_BOOL, offsetof(struct dmg_pool_query_args, health_only),
-     .help = "Without space"},
+     .help = "Leave out the space, and show the dead ranks"},
     {'e', "show-enabled", CLI_BOOL, offsetof(struct dmg_pool_query_args, enabled_ranks),
      .help = "Show enabled ranks"},
     {0, "no-self-heal-check", CLI_BOOL, offsetof(struct dmg_pool_query_args, no_self_heal),
@@ -103,15 +105,17 @@ static const struct cli_option query_targets_options[] = {
 static const struct cli_word pool_create_word[] = {
     {.name     = "<pool label>",
      .offset   = offsetof(struct dmg_pool_create_args, label),
-     .required = true},
+     .required = true,
+     .help = "The name of the new pool",
+     .value_name = "LABEL"},
     {0},
 };
 
 static const struct cli_option pool_create_options[] = {
     CREATE_TEXT('z', "size", size.size, "size or share", dmg_parse_pool_size,
-		"Size of the pool as a whole, or its share of all storage, as in 50%"),
+		"Total size, as in 10TB, or a share of the free space, as in 50%"),
     CREATE_TEXT('t', "tier-ratio", size.tier_ratio, "ratios", dmg_parse_ratios,
-		"Per cents of the storage tiers with --size; 6,94 when not given"),
+		"With --size: the percentages of SCM and NVMe (default: 6,94)"),
     {'k', "nranks", CLI_U32, offsetof(struct dmg_pool_create_args, size.n_ranks), .kind = "number",
      .help = "Number of ranks, with --size"},
     CREATE_TEXT('r', "ranks", ranks, "rank set", dmg_parse_nonempty_ranks,
@@ -123,13 +127,13 @@ static const struct cli_option pool_create_options[] = {
     CREATE_TEXT(0, "data-size", size.data_size, "size", dmg_parse_size,
 		"Data on the SSDs of each engine, with --meta-size"),
     CREATE_TEXT(0, "mem-ratio", size.mem_ratio, "ratios", dmg_parse_ratios,
-		"Memory as per cent of the metadata on SSDs; 100 when not given"),
+		"Percentage of the metadata on SSDs that fits into memory (default: 100)"),
     {'v', "nsvc", CLI_U32, offsetof(struct dmg_pool_create_args, n_svc), .kind = "number",
-     .help = "Replicas of the pool service"},
+     .help = "Number of replicas of the pool's service"},
     CREATE_TEXT('u', "user", user, "user", dmg_parse_principal, "Owning user, NAME[@DOMAIN]"),
     CREATE_TEXT('g', "group", group, "group", dmg_parse_principal, "Owning group, NAME[@DOMAIN]"),
     {'a', "acl-file", CLI_STRING, offsetof(struct dmg_pool_create_args, acl_file),
-     .help = "File with the access control list"},
+     .help = "File with the access control list", .value_name = "FILE"},
     {'P', "properties", CLI_CUSTOM, offsetof(struct dmg_pool_create_args, properties), .bare = true,
      .parse = dmg_parse_new_pool_settings, .help = "Properties, KEY:VALUE[,...]; may be repeated"},
     CLI_OPTIONS_END,
@@ -155,7 +159,7 @@ static const struct cli_option get_acl_options[] = {
 
 static const struct cli_option overwrite_acl_options[] = {
     {'a', "acl-file", CLI_STRING, offsetof(struct dmg_acl_args, file), .required = true,
-     .help = "File with the new list"},
+     .help = "File with the new list", .value_name = "FILE"},
     CLI_OPTIONS_END,
 };
 
@@ -178,7 +182,9 @@ static const struct cli_word pool_set_prop_words[] = {
     {.name     = "<key:val[,key:val1[;val2...]...]>",
      .offset   = offsetof(struct dmg_prop_args, list),
      .required = true,
-     .parse    = dmg_parse_pool_settings},
+     .parse    = dmg_parse_pool_settings,
+     .help = "The properties to set; quote a value that has semicolons",
+     .value_name = "KEY:VALUE[,...]"},
     {0},
 };
 
@@ -186,7 +192,9 @@ static const struct cli_word pool_get_prop_words[] = {
     POOL_WORD(struct dmg_prop_args),
     {.name   = "[key[,key...]]",
      .offset = offsetof(struct dmg_prop_args, list),
-     .parse  = dmg_parse_pool_prop_names},
+     .parse  = dmg_parse_pool_prop_names,
+     .help = "The properties to show (default: all)",
+     .value_name = "KEY[,...]"},
     {0},
 };
 
@@ -197,7 +205,9 @@ static const struct cli_word cont_words[] = {
     {.name     = "<container label or UUID>",
      .offset   = offsetof(struct dmg_owner_args, cont),
      .required = true,
-     .parse    = dmg_parse_id},
+     .parse    = dmg_parse_id,
+     .help = "The container's label or UUID",
+     .value_name = "CONTAINER"},
     {0},
 };
 

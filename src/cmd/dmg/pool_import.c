@@ -12,10 +12,11 @@ const struct cli_option dmg_pool_import_options[] = {
 };
 
 const struct cli_word dmg_pool_import_words[] = {
-    {.name     = "uuid",
-     .offset   = offsetof(struct dmg_pool_import_args, uuid),
-     .required = true,
-     .help     = "The pool's UUID, as dmg system health shows it"},
+    {.name       = "uuid",
+     .offset     = offsetof(struct dmg_pool_import_args, uuid),
+     .required   = true,
+     .help       = "The pool's UUID, as dmg system health shows it",
+     .value_name = "UUID"},
     {0},
 };
 

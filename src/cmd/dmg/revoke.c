@@ -28,10 +28,11 @@ const struct cli_option dmg_revoke_options[] = {
 };
 
 const struct cli_word dmg_revoke_words[] = {
-    {.name   = "certificate",
-     .offset = AT(certificates),
-     .rest   = true,
-     .help   = "A certificate file, or a serial number in hexadecimal digits"},
+    {.name       = "certificate",
+     .offset     = AT(certificates),
+     .rest       = true,
+     .help       = "A certificate file, or a serial number in hexadecimal digits",
+     .value_name = "CERT"},
     {0},
 };
 

@@ -31,8 +31,8 @@ static const struct cli_option metrics_query_options[] = {
 
 static const struct cli_option collector_options[] = {
     {'i', "install-dir", CLI_STRING, offsetof(struct dmg_collector_args, directory),
-     .required = true, .help = "Where the collector's program may be, besides PATH"},
+     .required = true, .value_name = "DIR", .help = "A writable directory in which to look for prometheus, besides PATH"},
     {'s', "system", CLI_STRING, offsetof(struct dmg_collector_args, system),
-     .help = "Which collector; prometheus when not given"},
+     .help = "The collector; only prometheus is supported"},
     CLI_OPTIONS_END,
 };

@@ -1,0 +1,7 @@
+# help_test.c takes the place of cli_main() in a copy of each program.
+foreach name : ['dmg', 'daos_server', 'daos_agent', 'daos_kv']
+  driver = executable('unit_help_' + name, 'help_test.c', objects: programs[name][0].extract_all_objects(recursive: false),
+    dependencies: [cmocka] + programs[name][1], override_options: ['optimization=0'], link_args: '-Wl,--wrap=cli_main',
+    include_directories: public_include)
+  test('help/' + name, tap, args: [driver], suite: 'unit', protocol: 'tap', timeout: 240)
+endforeach
