@@ -320,7 +320,7 @@ ctl_collect_facts(struct ctl_collection *x, Health__SystemFacts **ret)
 {
 	struct daosctl *c        = x->context;
 	struct search   s        = {.x = x, .req = HEALTH__SYSTEM_FACTS_REQ__INIT};
-	uint64_t        limit_ms = x->refresh ? REFRESH_LIMIT_MS : LIMIT_MS;
+	uint64_t        limit_ms = x->refresh || x->patient ? REFRESH_LIMIT_MS : LIMIT_MS;
 
 	(void)loop_run_once(c->loop, false); /* updates the loop's clock */
 	s.start_ms = s.widened_ms = now_ms(x);

@@ -8,6 +8,7 @@ struct ctl_collection {
 	struct daosctl   *context;
 	struct ctl_arena *memory;  /* holds the facts */
 	bool              refresh; /* see SystemFactsReq */
+	bool              patient; /* a slow server gets as much time as for a refresh */
 	uint64_t          end_ms;  /* on the loop's clock */
 };
 

@@ -50,7 +50,7 @@ pause_for(struct ctl_work *w, uint64_t ms)
 int
 ctl_work_poll(struct ctl_work *w, bool refresh)
 {
-	struct ctl_collection x = {.context = w->c, .refresh = refresh};
+	struct ctl_collection x = {.context = w->c, .refresh = refresh, .patient = true};
 	int                   r;
 
 	w->facts_memory = ctl_arena_free(w->facts_memory);
@@ -78,7 +78,10 @@ check_service(struct ctl_work *w)
 {
 	const Health__SystemFacts *facts = w->facts;
 
-	if (facts->no_answer || !facts->has_database)
+	if (facts->no_answer)
+		return ctl_error_set(w->e, -EHOSTUNREACH,
+				     "no server answers; see dmg system health");
+	if (!facts->has_database)
 		return ctl_error_set(w->e, -EHOSTUNREACH,
 				     "the system database cannot be read; see dmg system health");
 	for (size_t i = 0; i < facts->n_hosts; i++) {
