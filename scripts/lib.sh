@@ -12,20 +12,38 @@ die() {
 
 # Runs a command as root: directly, or through sudo. Only package installation needs it.
 as_root() {
-	if [ "$(id -u)" = 0 ]; then
-		"$@"
-	elif command -v sudo >/dev/null; then
-		sudo "$@"
-	else
-		die "root is needed for: $* (run it as root once, then start this script again)"
-	fi
+	as_root_check "$@"
+	if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi
 }
+
+as_root_check() {
+	[ "$(id -u)" = 0 ] || command -v sudo >/dev/null ||
+		die "root is needed for: $* (run it as root once, then start this script again)"
+}
+
+# Prints the distribution's package manager, if these scripts know its package names. Others may be installed beside it.
+find_package_manager() (
+	local ID='' ID_LIKE='' VERSION_ID='' manager
+	[ ! -r /etc/os-release ] || . /etc/os-release
+	case "$ID $ID_LIKE:$VERSION_ID" in
+	*debian* | *ubuntu*) manager=apt-get ;;
+	*suse*:15*) manager=zypper ;;
+	*rhel* | *fedora*) manager=dnf ;;
+	*) exit 0 ;;
+	esac
+	! command -v $manager >/dev/null || echo $manager
+)
+
+package_manager=$(find_package_manager)
+# SUSE 15 has gcc 7 and Python 3.6 under the plain names.
+compiler=gcc python=python3
+[ "$package_manager" != zypper ] || compiler=gcc-13 python=python3.11
 
 build_packages=(
 	gcc meson ninja-build pkg-config libc6-dev libnghttp2-dev libssl-dev libuv1-dev libprotobuf-c-dev
 	protobuf-c-compiler libyaml-dev libjansson-dev libmount-dev libblkid-dev uuid-dev libhwloc-dev
 	libfabric-dev libmicrohttpd-dev libcmocka-dev libraft-dev liblmdb-dev liburing-dev
-	libndctl-dev libnvme-dev libjson-c-dev libpcre2-dev zlib1g-dev openssl
+	libndctl-dev libnvme-dev libjson-c-dev libpcre2-dev zlib1g-dev openssl python3
 )
 # The package of msgpack-c was renamed after Debian 12.
 if grep -qs '^VERSION_CODENAME=bookworm' /etc/os-release; then
@@ -35,7 +53,7 @@ else
 fi
 # scripts/test adds the large tools that only some tests need.
 test_packages=(
-	bats clustershell git jq logrotate python3 python3-grpcio python3-protobuf python3-yaml protobuf-compiler iproute2
+	bats clustershell git jq logrotate python3-grpcio python3-protobuf python3-yaml protobuf-compiler iproute2
 	e2fsprogs util-linux procps libfaketime
 )
 # The only libraft that the code is written for. Debian 13 has it; Debian 12 in backports only.
@@ -78,8 +96,86 @@ enable_backports() {
 	as_root apt-get update -q >/dev/null || die "apt-get update failed after adding $codename-backports"
 }
 
-# install_packages NAME…: installs what is missing; does nothing, and needs no root, when all is there.
+# install_packages NAME…: installs what is missing; does nothing, and needs no root, when all is there. The names are Debian's.
 install_packages() {
+	if [ "$package_manager" = apt-get ]; then
+		install_with_apt "$@"
+	else
+		install_without_apt "$@"
+	fi
+}
+
+# is_present PROBE: see packages.txt.
+is_present() {
+	local name names
+	IFS=, read -r -a names <<<"${1#*:}"
+	for name in "${names[@]}"; do
+		case ${1%%:*}:$name in
+		sh:gcc) [ -n "${CC:-}" ] || command -v "$compiler" ;;
+		sh:*) PATH=$PATH:/usr/sbin:/sbin command -v "$name" ;;
+		pc:raft) pkg-config --exact-version "$raft_version" raft ;;
+		pc:openssl) pkg-config --atleast-version 3 openssl ;;
+		pc:*) pkg-config --exists "$name" ;;
+		py:*) PATH=/usr/bin:$PATH "$python" -c "import $name" ;;
+		file:*) compgen -G "$name" ;;
+		esac >/dev/null 2>&1 && return 0
+	done
+	return 1
+}
+
+describe_probe() {
+	case $1 in
+	sh:gcc) echo "the command $compiler" ;;
+	sh:*) echo "the command ${1#*:}" ;;
+	pc:raft) echo "the pkg-config module raft, version $raft_version" ;;
+	pc:openssl) echo "the pkg-config module openssl, version 3" ;;
+	pc:*) echo "the pkg-config module ${1##*[:,]}" ;;
+	py:*) echo "the Python module ${1#*:}" ;;
+	file:*) echo "the file ${1##*/}" ;;
+	esac
+}
+
+# list_missing NAME…: prints a line for each Debian package whose contents are missing: this system's package, and what it brings.
+list_missing() {
+	local p probe el suse
+	for p in "$@"; do
+		read -r _ probe el suse < <(grep "^$p " "$top/scripts/packages.txt" || echo "$p sh:$p $p $p")
+		is_present "$probe" || case $package_manager in
+		dnf) echo "$el ($(describe_probe "$probe"))" ;;
+		zypper) echo "$suse ($(describe_probe "$probe"))" ;;
+		*) describe_probe "$probe" ;;
+		esac
+	done | sort -u
+}
+
+install_without_apt() {
+	local missing command hint log
+	mapfile -t missing < <(list_missing "$@")
+	[ ${#missing[@]} != 0 ] || return 0
+	# Both skip a name that no repository has, so that one run installs all the others.
+	case $package_manager in
+	dnf)
+		command=(dnf install -y --setopt=install_weak_deps=False --setopt=strict=0)
+		hint="Enable the repositories CRB and EPEL"
+		;;
+	zypper)
+		command=(zypper --non-interactive --ignore-unknown install --no-recommends)
+		hint="On SLES, enable the modules Development Tools, Python 3 and Package Hub"
+		;;
+	*) die "this script installs packages only on Debian, EL and SUSE 15. Install by hand:$(printf '\n  %s' "${missing[@]}")" ;;
+	esac
+	command+=("${missing[@]%% *}")
+	say "installing: ${missing[*]%% *}"
+	as_root_check "${command[@]}"
+	log=$(as_root "${command[@]}" 2>&1) || true # what counts is what is still missing
+	mapfile -t missing < <(list_missing "$@")
+	[ ${#missing[@]} != 0 ] || return 0
+	tail -n 15 <<<"$log" >&2
+	die "still missing after $package_manager ran:$(printf '\n  %s' "${missing[@]}")
+$hint. Build from source what no repository has (docs/install.md)."
+}
+
+install_with_apt() {
 	local p missing=() raft=no
 	for p in "$@"; do
 		if [ "$p" = libraft-dev ]; then
@@ -92,7 +188,6 @@ install_packages() {
 		fi
 	done
 	[ ${#missing[@]} = 0 ] && [ $raft = no ] && return 0
-	command -v apt-get >/dev/null || die "this is not a Debian machine; install by hand: $*"
 	say "installing: ${missing[*]} $([ $raft = yes ] && echo libraft-dev)"
 	as_root apt-get update -q >/dev/null || die "apt-get update failed: is a Debian mirror configured and reachable?"
 	if [ $raft = yes ]; then
@@ -121,7 +216,7 @@ unpack_prometheus() (
 	local bin=$top/build-tools/bin scratch
 	PATH=$PATH:$bin
 	command -v prometheus >/dev/null && command -v promtool >/dev/null && exit 0
-	command -v apt-get >/dev/null || die "this is not a Debian machine; install by hand: prometheus promtool"
+	[ "$package_manager" = apt-get ] || die "this is not a Debian machine; install by hand: prometheus promtool"
 	scratch=$(mktemp -d)
 	trap 'rm -rf "$scratch"' EXIT
 	cd "$scratch" || exit
@@ -142,9 +237,9 @@ unpack_prometheus() (
 # use_system_python: makes python3 the interpreter that install_packages installed. The wrapper of a version manager on the
 # PATH can take eight times as long to start, and the tests start thousands.
 use_system_python() {
-	[ -x /usr/bin/python3 ] || return 0
+	[ -x "/usr/bin/$python" ] || return 0
 	mkdir -p "$top/build-tools/python"
-	ln -sf /usr/bin/python3 "$top/build-tools/python/python3"
+	ln -sf "/usr/bin/$python" "$top/build-tools/python/python3"
 	PATH=$top/build-tools/python:$PATH
 }
 
@@ -162,6 +257,9 @@ use_newer_jq() {
 # configure_tree DIR [MESON OPTION…]
 configure_tree() {
 	local log=$1-build.log
+	[ "$compiler" = gcc ] || local -x CC=${CC:-$compiler}
+	# Only Debian's compilers are known to build without a warning.
+	[ "$package_manager" = apt-get ] || set -- "$@" -Dwerror=false
 	(cd "$top" && meson setup "$@") >"$log" 2>&1 || {
 		tail -n 20 "$log" >&2
 		die "meson could not configure $1"
