@@ -14,7 +14,7 @@ subdir('stored')
 subdir('model')
 subdir('sim')
 
-test('upstream/ftest_runner', files('upstream/ftest/runner_test.py'), suite: 'unit', protocol: 'tap', timeout: 60)
+test('upstream/ftest_runner', files('upstream/ftest/runner_test.py'), suite: ['unit', 'tools'], protocol: 'tap', timeout: 60)
 
 # Case tables: build/tests/cases runs any directory of them, the test those kept here. Built from this level, because the
 # program is to lie beside this directory's name, not in it.

@@ -33,8 +33,7 @@ check_glibc() {
 		die "${1##*/} needs glibc $newest, but EL9 has $rpm_glibc: build the RPMs on Debian 12"
 }
 
-# Turns an installation into one that can stand beside upstream's packages.
-rpm_layout() {
+bundle_libraries() {
 	local root=$stage/all$rpm_prefix file binaries
 	mapfile -t binaries < <(elf_files "$root")
 	for file in "${binaries[@]}"; do
@@ -48,13 +47,6 @@ rpm_layout() {
 		# Absolute, because the loader ignores $ORIGIN in a set-user-ID program.
 		patchelf --set-rpath "$rpm_prefix/lib64" "$file"
 	done
-	sed -i "s|^Libs: |&-Wl,-rpath,$rpm_prefix/lib64 |" "$root"/lib64/pkgconfig/*.pc
-	# The server looks here last, so it prefers upstream's helper, which has SPDK.
-	mkdir "$root/libexec"
-	mv "$root/bin/daos_server_helper" "$root/libexec/"
-	rm "$root/bin/daos_firmware_helper"
-	install "$top/packaging/rpm/daos_switch" "$root/bin/"
-	gzip -9n <"$top/packaging/man/daos_switch.8" >"$root/share/man/man8/daos_switch.8.gz"
 }
 
 # rpm_triggers COMPONENT: prints the triggers on upstream's package with the same service, if there is one.
@@ -66,39 +58,62 @@ rpm_triggers() {
 
 # rpm_subpackage COMPONENT REQUIRED SUMMARY: prints its sections of the spec file.
 rpm_subpackage() {
-	local package=${1/%dev/devel} required
+	local package=${1/%dev/devel} required part=$top/packaging/rpm/$1.spec
 	printf '\n%%package %s\nSummary: DAOS control plane: %s\n' "$package" "$3"
 	for required in $2; do
-		echo "Requires: $name-$required = $epoch:$version-$release"
+		echo "Requires: $name-$required = %{epoch}:%{version}-%{release}"
 	done
-	[ ! -e "$top/packaging/rpm/$1.spec" ] || cat "$top/packaging/rpm/$1.spec"
+	[ ! -e "$part" ] || sed -e "/^@SYSUSERS@$/{r $top/packaging/systemd/sysusers.conf" -e 'd}' "$part"
 	rpm_triggers "$1"
-	printf '%%description %s\n%s\n%%files %s\n%%defattr(-,root,root)\n' "$package" "$description" "$package"
-	find "$stage/$1" -type d -path "$stage/$1$rpm_prefix*" -printf '%%dir /%P\n' -o \
-		-path '*/libexec/daos_server_helper' -printf '%%attr(4750,root,daos_server) /%P\n' -o \
-		-path '*/etc/*' -type f -printf '%%config(noreplace) /%P\n' -o \
-		! -type d -printf '/%P\n'
+	printf '%%description %s\n%s\n\n' "$package" "$description"
+	printf '%%files %s -f %%{lists}/%s.files\n%%defattr(-,root,root)\n' "$package" "$1"
+}
+
+rpm_subpackages() {
+	local component required summary
+	while IFS='|' read -r component required summary _; do
+		rpm_subpackage "$component" "$required" "$summary"
+	done < <(components)
+}
+
+# Prints the source package and upstream version of each copied library, as a list of RPM capabilities.
+bundled_capabilities() {
+	# shellcheck disable=SC2016
+	cut -f 1 "$stage/all$rpm_prefix/share/doc/bundled/versions" |
+		xargs dpkg-query -W -f 'bundled(${source:Package}) = ${source:Upstream-Version}\n' | sort -u | paste -s -d ,
 }
 
 build_rpm() {
-	local server=$stage/server component required summary bundled
+	local bundled capabilities
 	stage_install "$rpm_prefix" lib64
-	rpm_layout
+	bundle_libraries
 	bundled=$(find "$stage/all" -name '*.so.*' -printf '%f\n' | paste -s -d '|')
-	split_components "$rpm_prefix"
-	activate_logrotate "$rpm_prefix"
-	mkdir -p "$server/usr/lib" "$stage/libs/usr/sbin" "$stage/buildroot"
-	mv "$server$rpm_prefix"/lib/{sysusers,tmpfiles}.d "$server/usr/lib/"
-	mkdir -p "$stage/agent/usr/lib"
-	mv "$stage/agent$rpm_prefix"/lib/{sysusers,tmpfiles}.d "$stage/agent/usr/lib/"
-	ln -sr "$stage/libs$rpm_prefix/bin/daos_switch" "$stage/libs/usr/sbin/"
-	install -D -m 0644 "$top/packaging/rpm/profile.sh" "$stage/libs/etc/profile.d/$name.sh"
-	cp "$top/packaging/rpm/main.spec" "$stage/$name.spec"
-	while IFS='|' read -r component required summary _; do
-		rpm_subpackage "$component" "$required" "$summary" >>"$stage/$name.spec"
-		cp -a "$stage/$component/." "$stage/buildroot/"
-	done < <(components)
-	logged rpmbuild -bb "$stage/$name.spec" -D "_topdir $stage/rpmbuild" -D "_rpmdir $output" \
+	capabilities=$(bundled_capabilities)
+	"$top/packaging/rpm/arrange" "$stage" "$stage/buildroot"
+	{ cat "$top/packaging/rpm/main.spec" && rpm_subpackages; } >"$stage/$name.spec"
+	logged rpmbuild -bb "$stage/$name.spec" -D "_topdir $stage/rpmbuild" -D "_rpmdir $output" -D "lists $stage" \
 		-D "staged $stage/buildroot" -D "package_version $version" -D "package_release $release" \
-		-D "package_epoch $epoch" -D "packager $maintainer" -D "bundled $bundled"
+		-D "package_epoch $epoch" -D "packager $maintainer" -D "bundled $bundled" \
+		-D "libs_dependencies Provides: $capabilities"
+}
+
+# Leaves the spec file and its sources beside the source RPM, as OBS takes them.
+build_srpm() {
+	local spec=$output/$name.spec tarball=raft-$raft_version.tar.gz
+	[ -n "$committed" ] || die "a source RPM packs the last commit, so it needs a git clone"
+	git -C "$top" archive --prefix "$name-$version/" -o "$output/$name-$version.tar.gz" HEAD
+	if [ -n "$raft" ]; then
+		[[ $(tar -xzOf "$raft" --wildcards '*/configure.ac') == *"[raft], [$raft_version]"* ]] ||
+			die "$raft is not the source tarball of libraft $raft_version"
+		[ "$raft" -ef "$output/$tarball" ] || cp "$raft" "$output/$tarball"
+	fi
+	{
+		printf '%%global %s %s\n' package_epoch "$epoch" package_version "$version" package_release "$release" \
+			raft_version "$raft_version" ${raft:+raft_source "$tarball"}
+		cat "$top/packaging/rpm/source.spec"
+		rpm_subpackages
+		printf '\n%%changelog\n* %s %s - %s\n- See docs/upgrade.md.\n' \
+			"$(LC_ALL=C date -u -d "@$committed" '+%a %b %d %Y')" "$maintainer" "$epoch:$version-$release"
+	} >"$spec"
+	logged rpmbuild -bs "$spec" -D "_topdir $stage/rpmbuild" -D "_sourcedir $output" -D "_srcrpmdir $output"
 }

@@ -1,4 +1,4 @@
-# The start of the spec file. build.sh defines the macros and appends one subpackage per component.
+# The start of the spec file for a tree that was built on Debian. build.sh defines the macros and appends one subpackage per component.
 %global __os_install_post %{nil}
 %global debug_package %{nil}
 %global _build_id_links none

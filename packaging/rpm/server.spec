@@ -1,5 +1,6 @@
 # Dependencies and scriptlets of the server subpackage. An upgrade does not restart the service:
 # a running server replaces itself. If it refuses, it keeps running the old program.
+%{?raft_dependency}
 Requires: e2fsprogs
 Requires(post,preun): %{name}-libs = %{epoch}:%{version}-%{release}
 Requires(pre,post,preun): systemd >= 252
@@ -9,7 +10,7 @@ Provides: user(daos_server) group(daos_server)
 %pre server
 # The helper's group must exist before the files are unpacked.
 systemd-sysusers --replace=/usr/lib/sysusers.d/%{name}.conf - <<'END'
-%(cat "%{staged}/usr/lib/sysusers.d/%{name}.conf")
+@SYSUSERS@
 END
 
 %post server

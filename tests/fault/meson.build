@@ -9,4 +9,4 @@ executable('garbage', 'garbage.c', dependencies: clients_deps + [room_headers['r
   include_directories: public_include)
 executable('storm', 'storm.c', include_directories: [public_include, include_directories('../lib')],
   dependencies: [dependency('cmocka'), room_headers['replica'], room_link['replica'], room_headers['common'], room_headers['loop']])
-test('fault/check', find_program('check_test'), suite: 'unit', protocol: 'tap', timeout: 60)
+test('fault/check', find_program('check_test'), suite: ['unit', 'tools'], protocol: 'tap', timeout: 60)

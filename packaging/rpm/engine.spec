@@ -1,0 +1,3 @@
+# Dependencies of the engine subpackage.
+%{?raft_dependency}
+

@@ -1,0 +1,3 @@
+# Dependencies of the libs subpackage.
+%{?libs_dependencies}
+
