@@ -12,6 +12,11 @@
 #include "guard_private.h"
 #include "path.h"
 
+/* The kernel headers of EL9 lack it. */
+#ifndef FUSE_SUPER_MAGIC
+#define FUSE_SUPER_MAGIC 0x65735546
+#endif
+
 static bool
 is_conventional(const char *dir)
 {

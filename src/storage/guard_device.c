@@ -4,10 +4,10 @@
  */
 #include <blkid/blkid.h>
 #include <fcntl.h>
+#include <linux/mount.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/mount.h>
 #include <sys/syscall.h>
 
 #include "common/str.h"
