@@ -325,7 +325,7 @@ replicates() {
 }
 
 @test "the replacement of the CA and of all keys causes no election" {
-	faketime=$(compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1') || skip "libfaketime is not installed"
+	faketime=$(faketime_library) || skip "libfaketime is not installed"
 	new_hosts 3
 	each_host start_slowed "$faketime"
 	wait_until 120 converged 3

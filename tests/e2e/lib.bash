@@ -24,6 +24,15 @@ if trap_text=$(declare -f bats_debug_trap); then
 fi
 unset trap_text
 
+# Prints the path of libfaketime, which differs among distributions. Fails if it is not installed.
+faketime_library() {
+	local file
+	for file in /usr/lib/*/faketime/libfaketimeMT.so.1 /usr/lib64/*faketime/libfaketimeMT.so.1; do
+		[ -e "$file" ] && echo "$file" && return 0
+	done
+	return 1
+}
+
 # wait_until SECONDS COMMAND… Each turn counts a second at most: a machine that is busy with something else makes all of this slow, and
 # shall fail nothing. bats follows every command, which takes longer than most of these: not while we wait.
 wait_until() {

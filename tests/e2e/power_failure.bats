@@ -69,7 +69,7 @@ lose_power() { for ((host = 1; host <= N_HOSTS; host++)); do kill_host $host; do
 	dmg system maintenance enter "$NET.4" --allow-unavailable
 	ahead=$(($(leader_host) % 3 + 1))
 	on $ahead stop_server
-	LD_PRELOAD=$(echo /usr/lib/*/faketime/libfaketimeMT.so.1) FAKETIME=+5h DONT_FAKE_MONOTONIC=1 \
+	LD_PRELOAD=$(faketime_library) FAKETIME=+5h DONT_FAKE_MONOTONIC=1 \
 		ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 on $ahead start_server
 	wait_until 30 host_is $ahead joined
 	wait_until 30 dmg system replica transfer "$NET.$ahead"

@@ -157,7 +157,7 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 		each_host stop_server KILL
 		rm -r "$H/2/scm0/control_raft"
 		first=${second:-}
-		second=$(LD_PRELOAD=$(echo /usr/lib/*/faketime/libfaketimeMT.so.1) FAKETIME=$clock DONT_FAKE_MONOTONIC=1 \
+		second=$(LD_PRELOAD=$(faketime_library) FAKETIME=$clock DONT_FAKE_MONOTONIC=1 \
 			ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 on 2 ms restore -f -p "$H/backup" | sed -n 's/^New generation: //p')
 		each_host start_server
 		if [ -z "$first" ]; then # it has not seen v:later

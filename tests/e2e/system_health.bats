@@ -154,7 +154,7 @@ corrupt_memory() {
 }
 
 @test "a wrong clock, another build, and an engine that was never formatted" {
-	faketime=$(compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1') || skip "libfaketime is not installed"
+	faketime=$(faketime_library) || skip "libfaketime is not installed"
 	commit=$(daos_server -j version | jq -r '.response.revision // empty')
 	[ -n "$commit" ] || skip "not built from a repository"
 	new_hosts 3 1

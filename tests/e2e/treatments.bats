@@ -105,7 +105,7 @@ is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 @test "a rolling restart finishes although an engine once started with a clock that was ahead" {
 	new_hosts_system 2 1
 	cp "$H/2/conf/server.yml" "$H/right.yml"
-	faketime=$(echo /usr/lib/*/faketime/libfaketimeMT.so.1)
+	faketime=$(faketime_library)
 	on 2 config_set "s|^  log_mask: INFO|&\n  env_vars: [LD_PRELOAD=$faketime, FAKETIME=+2h, FAKETIME_DONT_FAKE_MONOTONIC=1, ASAN_OPTIONS=verify_asan_link_order=0]|"
 	for _ in wrong right; do
 		before=$(member 2 incarnation)

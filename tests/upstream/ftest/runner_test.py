@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/env python3
 """Checks the runner's plans and verdicts on files of its own. It starts no lab. Prints TAP."""
 
 import contextlib
