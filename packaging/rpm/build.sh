@@ -59,13 +59,13 @@ rpm_triggers() {
 # rpm_subpackage COMPONENT REQUIRED SUMMARY: prints its sections of the spec file.
 rpm_subpackage() {
 	local package=${1/%dev/devel} required part=$top/packaging/rpm/$1.spec
-	printf '\n%%package %s\nSummary: DAOS control plane: %s\n' "$package" "$3"
+	printf '\n%%package %s\nSummary: DAOS control plane: %s\nGroup: System/Management\n' "$package" "$3"
 	for required in $2; do
 		echo "Requires: $name-$required = %{epoch}:%{version}-%{release}"
 	done
 	[ ! -e "$part" ] || sed -e "/^@SYSUSERS@$/{r $top/packaging/systemd/sysusers.conf" -e 'd}' "$part"
 	rpm_triggers "$1"
-	printf '%%description %s\n%s\n\n' "$package" "$description"
+	printf '%%description %s\n%s\nContents: %s.\n\n' "$package" "$description" "$3"
 	printf '%%files %s -f %%{lists}/%s.files\n%%defattr(-,root,root)\n' "$package" "$1"
 }
 
@@ -102,6 +102,7 @@ build_srpm() {
 	local spec=$output/$name.spec tarball=raft-$raft_version.tar.gz
 	[ -n "$committed" ] || die "a source RPM packs the last commit, so it needs a git clone"
 	git -C "$top" archive --prefix "$name-$version/" -o "$output/$name-$version.tar.gz" HEAD
+	cp "$top/packaging/rpm/rpmlintrc" "$output/$name-rpmlintrc"
 	if [ -n "$raft" ]; then
 		[[ $(tar -xzOf "$raft" --wildcards '*/configure.ac') == *"[raft], [$raft_version]"* ]] ||
 			die "$raft is not the source tarball of libraft $raft_version"
@@ -109,7 +110,7 @@ build_srpm() {
 	fi
 	{
 		printf '%%global %s %s\n' package_epoch "$epoch" package_version "$version" package_release "$release" \
-			raft_version "$raft_version" ${raft:+raft_source "$tarball"}
+			package_maintainer "$maintainer" raft_version "$raft_version" ${raft:+raft_source "$tarball"}
 		cat "$top/packaging/rpm/source.spec"
 		rpm_subpackages
 		printf '\n%%changelog\n* %s %s - %s\n- See docs/upgrade.md.\n' \

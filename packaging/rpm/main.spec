@@ -19,6 +19,7 @@ Release: %{package_release}
 Summary: DAOS control plane
 # rpmbuild requires this tag. The project has no licence.
 License: NOASSERTION
+Group: System/Management
 
 %description
 DAOS control plane.

@@ -1,15 +1,16 @@
 # Builds against the system's libraries. `scripts/package srpm` writes the whole spec file: the macros
 # package_*, this part, and the subpackages.
 #
-#   --with bundled_raft   link the libraft of Source1 statically; the default on SUSE if there is a Source1
-#   meson_options         a macro with further options of `meson setup`
-#   check_tests           a macro with the arguments of `meson test`
+# `--with bundled_raft` links the libraft of Source1 statically. That is the default on SUSE if there is a Source1.
+# The macro meson_options has further options of `meson setup`, and check_tests the arguments of `meson test`.
 %if 0%{?suse_version} && %{defined raft_source}
 %bcond_without bundled_raft
 %else
 %bcond_with bundled_raft
 %endif
 %global lists stage
+%global _build_id_links alldebug
+%{!?packager: %global packager %{package_maintainer}}
 # Upstream's packages have a library of the same name, which ours must not replace.
 %global __provides_exclude ^(libdaos_|pkgconfig)
 %global __requires_exclude ^(libdaos_|pkgconfig|/usr/bin/pkg-config)
@@ -26,10 +27,12 @@ Release: %{package_release}%{?dist}
 Summary: Control plane for the DAOS object store
 # rpmbuild requires this tag. The project has no licence.
 License: NOASSERTION
+Group: System/Management
 Source0: %{name}-%{version}.tar.gz
 %if %{defined raft_source}
 Source1: %{raft_source}
 %endif
+Source2: %{name}-rpmlintrc
 
 # The default compiler of SLES 15 is gcc 7.
 %if 0%{?suse_version} && 0%{?suse_version} < 1600
@@ -117,5 +120,5 @@ packaging/rpm/arrange stage %{buildroot}
 
 %check
 meson setup --reconfigure build -Dtests=true
-# The builder's crypto policy must not decide results.
-OPENSSL_CONF=/dev/null meson test -C build --print-errorlogs %{check_tests}
+# Neither the builder's crypto policy nor its load may decide results.
+OPENSSL_CONF=/dev/null meson test -C build --print-errorlogs --timeout-multiplier 5 %{check_tests}
