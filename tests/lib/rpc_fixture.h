@@ -20,7 +20,9 @@
 #include "rpc/rpc.h"
 #include "rpc_handlers.h"
 
+#ifndef FIXTURE_WAIT_MS
 #define FIXTURE_WAIT_MS 20000
+#endif
 
 struct fixture {
 	struct loop         *loop;

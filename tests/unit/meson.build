@@ -30,7 +30,7 @@ foreach r : rooms
       override_options: ['optimization=0'], # half the time to compile; the modules are optimized
       link_args: wraps, include_directories: [public_include, include_directories('../lib')])
     test(room + '/' + t, tap, args: [driver],
-      suite: 'unit', protocol: 'tap', timeout: 240, depends: bin_targets + [played_spdk],
+      suite: 'unit', protocol: 'tap', timeout: 240, depends: bin_targets + [played_spdk, fake_engine],
       env: {'TEST_DATA_DIR': meson.project_source_root() / 'tests' / 'data',
         'BIN_DIR': bin_dir, 'FAKE_ENGINE_PATH': fake_engine.full_path()})
   endforeach

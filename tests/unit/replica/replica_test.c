@@ -379,24 +379,35 @@ bad_directories_are_named(void **state)
 	assert_true(fault_has_resolution(&f));
 }
 
+static bool
+write_proc(const char *path, const char *text)
+{
+	_cleanup_(closep) int fd = open(path, O_WRONLY | O_CLOEXEC);
+
+	return fd >= 0 && write(fd, text, strlen(text)) >= 0;
+}
+
+/* Both ids need a mapping, or no file can be created. */
+static bool
+enter_user_namespace(void)
+{
+	char uids[32], gids[32];
+
+	(void)snprintf(uids, sizeof(uids), "0 %u 1", (unsigned)geteuid());
+	(void)snprintf(gids, sizeof(gids), "0 %u 1", (unsigned)getegid());
+	return unshare(CLONE_NEWUSER | CLONE_NEWNS) == 0 &&
+	       write_proc("/proc/self/uid_map", uids) &&
+	       write_proc("/proc/self/setgroups", "deny") && write_proc("/proc/self/gid_map", gids);
+}
+
 /* A file system of its own for this process; false where that is not allowed. */
 static bool
 mount_small(const char *at, unsigned mib)
 {
-	char options[32], map[32];
-	int  fd;
+	char options[32];
 
-	if (unshare(CLONE_NEWNS) != 0) {
-		uid_t uid = geteuid();
-
-		if (unshare(CLONE_NEWUSER | CLONE_NEWNS) != 0)
-			return false;
-		(void)snprintf(map, sizeof(map), "0 %u 1", (unsigned)uid);
-		fd = open("/proc/self/uid_map", O_WRONLY | O_CLOEXEC);
-		if (fd < 0 || write(fd, map, strlen(map)) < 0)
-			return false;
-		(void)close(fd);
-	}
+	if (unshare(CLONE_NEWNS) != 0 && !enter_user_namespace())
+		return false;
 	(void)snprintf(options, sizeof(options), "size=%um", mib);
 	return mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) == 0 &&
 	       mount("tmpfs", at, "tmpfs", 0, options) == 0;

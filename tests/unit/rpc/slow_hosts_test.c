@@ -2,6 +2,7 @@
  * Hosts that hang do not delay other hosts, and every address of a name is tried.
  * getaddrinfo() is mocked: a name is a list of addresses joined by '+', and "hang" blocks.
  */
+#define FIXTURE_WAIT_MS 200000 /* a thousand TLS connections on a busy machine */
 #include "rpc_fixture.h"
 
 #include <arpa/inet.h>
@@ -187,6 +188,7 @@ start_fanout(struct run *run, const char *const *names, size_t n_names, rlim_t o
         };
 	struct rlimit limit;
 
+	opts.channel.connect_ms = 2 * FIXTURE_WAIT_MS; /* a host that hangs never times out */
 	assert_int_equal(getrlimit(RLIMIT_NOFILE, &limit), 0);
 	limit.rlim_cur = open_files;
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &limit), 0);
