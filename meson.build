@@ -21,7 +21,7 @@ add_project_link_arguments(cc.get_supported_link_arguments('-Wl,--as-needed', '-
 # External libraries, by the name rooms use. No minimum may exceed what EL9 or SLES 15 SP6 has: tests/lint/minimums.
 ext = {
   'crypto': dependency('libcrypto', version: '>=3.0'),
-  'fabric': dependency('libfabric', version: '>=1.11'),
+  'fabric': dependency('libfabric', version: '>=1.15'),
   'hwloc': dependency('hwloc', version: '>=2.4'),
   'jansson': dependency('jansson', version: '>=2.14'),
   'liburing': dependency('liburing', version: '>=0.7'),
