@@ -21,16 +21,27 @@ avail_answer_pool(struct avail *a)
 	return a->pools_may_exclude;
 }
 
+/* Its saved policy also keeps an administrator from giving it `exclude`. */
+static bool
+is_seen_held(const struct avail_pool *p)
+{
+	return p->known && !p->unsure && p->stored->saved != NULL &&
+	       (p->map.self_heal & AVAIL_HEAL_EXCLUDE) == 0;
+}
+
 /*
- * A new client's broadcast to a dead rank locks a pool for a crt_timeout. Such a pool no longer stops
- * the others if its latest map tolerates the absent ranks, or once a change could have ended.
+ * A new client's broadcast to a rank that is down locks a pool for a crt_timeout. The others do not
+ * wait for such a pool if it cannot exclude, or if its latest map tolerates the absent ranks.
+ * Otherwise they wait until a change could have ended.
  */
 bool
 avail_pool_is_unexamined(const struct avail_step *s, const struct avail_pool *p)
 {
 	uint64_t limit_ms = p->tolerated ? s->in->times.event_delay_ms / 2 : s->in->times.change_ms;
 
-	return p->needed_epoch != 0 && s->in->now_ms - p->needed_ms < limit_ms;
+	if (p->needed_epoch == 0 || is_seen_held(p))
+		return false;
+	return s->in->now_ms - p->needed_ms < limit_ms;
 }
 
 static bool
