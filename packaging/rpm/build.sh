@@ -58,8 +58,9 @@ rpm_triggers() {
 
 # rpm_subpackage COMPONENT REQUIRED SUMMARY: prints its sections of the spec file.
 rpm_subpackage() {
-	local package=${1/%dev/devel} required part=$top/packaging/rpm/$1.spec
-	printf '\n%%package %s\nSummary: DAOS control plane: %s\nGroup: System/Management\n' "$package" "$3"
+	local package=${1/%dev/devel} required part=$top/packaging/rpm/$1.spec group=System/Management
+	[ "$1" != dev ] || group=Development/Libraries
+	printf '\n%%package %s\nSummary: DAOS control plane: %s\nGroup: %s\n' "$package" "$3" "$group"
 	for required in $2; do
 		echo "Requires: $name-$required = %{epoch}:%{version}-%{release}"
 	done
