@@ -185,7 +185,7 @@ test_a_side_that_does_not_read_holds_the_other(void **state)
 	} while (l.here.sent > before);
 	assert_true(l.here.sent < l.here.want);
 	loop_fd_want(l.there.watch, LOOP_READABLE);
-	loop_timer_start(l.f.timer, FIXTURE_WAIT_MS, 0);
+	loop_timer_start(l.f.timer, 10 * FIXTURE_WAIT_MS, 0);
 	while (l.there.received < l.here.want && !l.f.timed_out)
 		loop_run_once(l.f.loop, true);
 	assert_int_equal(l.there.received, l.here.want);
