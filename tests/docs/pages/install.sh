@@ -40,6 +40,10 @@ joined 4
 eventually holds '.events | length == 1' system events --id storage_format --hosts 192.0.2.4
 holds '[.HostStorage[].hosts] | join(",") | contains("4")' storage scan
 
+# A system without a template must not get the engines of the sample.
+fails block change-a-setting
+[ ! -e /etc/daos/daos_server.yml.old-1 ]
+cp "$prefix"/share/doc/daos/examples/server-template.yml ~
 block change-a-setting
 fails printed ' drops '
 grep -x 'ms_backup_dir: /var/backups/daos' "$HOSTS/host4/run/daos_server/.daos_server.active.yml"
