@@ -10,6 +10,9 @@
 		     "--ranks {ranks}")
 #define FIX_EXIT FIX(EXIT_MAINTENANCE, "afterwards: dmg system maintenance exit {rank_hosts}")
 #define FIX_KEEP health_fix_for_excluded(c->pool, true)
+#define FIX_WAIT                                                                                   \
+	FIX(INSPECT, "first bring back the pool's ranks that are down. Until then a "              \
+		     "reintegration would erase what may be the only copy of some data")
 
 /* By itself, the engine excludes at most DAOS_POOL_RF hosts. */
 #define FIX_GIVEN_UP                                                                               \
@@ -223,13 +226,23 @@ find_missed_ranks(const struct pool_check *c, struct rank_set *ret)
 	}
 }
 
+/* Its containers are still open, and its rebuild needs the ranks that are down. */
+static bool
+waits_for_ranks(const struct pool_check *c)
+{
+	if (c->pool->history != NULL && c->pool->history->exceeded != NULL)
+		return false;
+	return !rank_set_empty(&c->loss.down) && !are_given_up(c, &c->loss.down);
+}
+
 static void
 report_missed(const struct pool_check *c, const char *summary, struct rank_set *missed)
 {
 	_cleanup_(rank_set_fini) struct rank_set reserved = RANK_SET_INIT;
 
 	if (health_may_hold_last_copies(c->run, c->pool, &c->loss, missed)) {
-		report(c, HEALTH_POOL_DEGRADED, summary, missed, FIX_KEEP);
+		report(c, HEALTH_POOL_DEGRADED, summary, missed,
+		       waits_for_ranks(c) ? FIX_WAIT : FIX_KEEP);
 		return;
 	}
 	health_note_error(c->run, rank_set_copy(&reserved, missed)

@@ -643,6 +643,16 @@ the_last_copies_are_not_reintegrated(void **state)
 	assert_true(advises("dmg pool reintegrate"));
 }
 
+static void
+a_second_failure_during_a_rebuild_closes_nothing(void **state)
+{
+	exclude_last_host();
+	s.status.degraded = true;
+	stop_host(6);
+	assert_true(advises("first bring back the pool's ranks that are down"));
+	assert_false(advises("Reopen closed containers") || advises("dmg pool reintegrate"));
+}
+
 static bool
 first_action_is(size_t line, const char *action)
 {
@@ -1797,6 +1807,7 @@ main(void)
 	    CASE(a_rank_without_its_shard_counts_as_down),
 	    CASE(a_service_replica_that_does_not_exist_counts_as_down),
 	    CASE(the_last_copies_are_not_reintegrated),
+	    CASE(a_second_failure_during_a_rebuild_closes_nothing),
 	    CASE(closed_containers_are_reopened_before_any_reintegration),
 	    CASE(only_a_reintegration_beyond_the_redundancy_is_questioned),
 	    CASE(a_pool_without_redundancy_may_wait_for_failed_ranks),
