@@ -207,7 +207,7 @@ test_a_deadline_without_a_client_that_keeps_it(void **state)
 	raw_open(&r, &f, 0);
 	raw_preface(&r);
 	raw_request(
-	    &r, 1, &(struct raw_request){.path = "/mgmt.MgmtSvc/SystemErase", .timeout = "30m"}, 0);
+	    &r, 1, &(struct raw_request){.path = "/mgmt.MgmtSvc/SystemErase", .timeout = "1S"}, 0);
 	raw_frame(&r, NGHTTP2_DATA, NGHTTP2_FLAG_END_STREAM, 1, EMPTY_MESSAGE, 5);
 	raw_wait(&r, &r.ends, 1);
 	assert_string_equal(r.grpc_status, "4");
