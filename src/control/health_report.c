@@ -56,7 +56,7 @@ struct rows {
 	struct relations *relations;
 	struct {
 		const char *text, *advice;
-	} ways[_HEALTH_WAY_MAX];
+	} next_steps[_HEALTH_DESTINATION_MAX];
 	struct daosctl_health_problem v[];
 };
 
@@ -99,12 +99,12 @@ daosctl_health_next_step(const struct daosctl_health_report *report, enum daosct
 	const struct rows *rows;
 
 	if (report->status != DAOSCTL_HEALTH_ERROR || report->n_problems == 0 ||
-	    (unsigned)goal >= _HEALTH_WAY_MAX)
+	    (unsigned)goal >= _HEALTH_DESTINATION_MAX)
 		return NULL;
 	rows = container_of(report->problems, struct rows, v);
-	if (rows->ways[goal].text != NULL)
-		*ret_advice = rows->ways[goal].advice;
-	return rows->ways[goal].text;
+	if (rows->next_steps[goal].text != NULL)
+		*ret_advice = rows->next_steps[goal].advice;
+	return rows->next_steps[goal].text;
 }
 
 static size_t
@@ -154,9 +154,9 @@ ctl_export_report(const struct health_report *report, const char *ignore,
 						    .pool     = ctl_arena_text(memory, p->pool),
 						    .fix      = ctl_arena_text(memory, p->fix)};
 	}
-	for (size_t i = 0; i < _HEALTH_WAY_MAX && report->ways[i].text != NULL; i++) {
-		rows->ways[i].text   = ctl_arena_text(memory, report->ways[i].text);
-		rows->ways[i].advice = ctl_arena_text(memory, report->ways[i].advice);
+	for (size_t i = 0; i < _HEALTH_DESTINATION_MAX && report->next_steps[i].text != NULL; i++) {
+		rows->next_steps[i].text   = ctl_arena_text(memory, report->next_steps[i].text);
+		rows->next_steps[i].advice = ctl_arena_text(memory, report->next_steps[i].advice);
 	}
 	if (ctl_arena_error(memory) != 0)
 		return -ENOMEM;

@@ -6,7 +6,7 @@ struct exit_work {
 	VEC(char *) names;
 	VEC(const Admin__Reservation *) reserved; /* copies in w.memory */
 	struct rank_set ranks;                    /* that are to run */
-	struct rank_set given_up;                 /* excluded by an administrator */
+	struct rank_set admin_excluded;           /* excluded by an administrator */
 	struct rank_set unreserved;               /* those of hosts that are not in maintenance */
 	struct rank_set reserved_ranks;           /* those of them that this command starts */
 };
@@ -18,7 +18,7 @@ exit_work_fini(struct exit_work *x)
 	vec_fini(&x->reserved);
 	rank_set_fini(&x->ranks);
 	rank_set_fini(&x->unreserved);
-	rank_set_fini(&x->given_up);
+	rank_set_fini(&x->admin_excluded);
 	rank_set_fini(&x->reserved_ranks);
 	ctl_work_fini(&x->w);
 }
@@ -66,7 +66,7 @@ find_reservations(struct exit_work *x, bool force)
 		if (!x->w.chosen[rank->host])
 			continue;
 		if (str_eq(rank->state, "adminexcluded")) {
-			r = rank_set_add(&x->given_up, rank->rank);
+			r = rank_set_add(&x->admin_excluded, rank->rank);
 			continue;
 		}
 		r = rank_set_add(&x->ranks, rank->rank);
@@ -102,17 +102,17 @@ add_departed_ranks(const struct exit_work *x, const Admin__Reservation *reserved
 static void
 announce_start(struct exit_work *x)
 {
-	if (!rank_set_empty(&x->given_up))
+	if (!rank_set_empty(&x->admin_excluded))
 		ctl_work_say(&x->w,
 			     "Ranks %s are not started: an administrator has excluded them, until "
 			     "dmg system clear-exclude",
-			     ctl_work_ranks_text(&x->w, &x->given_up));
+			     ctl_work_ranks_text(&x->w, &x->admin_excluded));
 	if (!rank_set_empty(&x->reserved_ranks))
 		ctl_work_say(&x->w, "Starting ranks %s",
 			     ctl_work_ranks_text(&x->w, &x->reserved_ranks));
 }
 
-/* Whether a host whose pools have let its ranks go has an engine without storage. */
+/* Whether a host whose pools have excluded its ranks has an engine without storage. */
 static bool
 needs_replacement(const struct ctl_work *w)
 {
@@ -253,19 +253,19 @@ check_still_in_pools(struct exit_work *x)
 		_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 		const Health__Pool                      *pool  = w->facts->pools[i];
 
-		/* Nothing has waited for the pools of the ranks that are given up. */
-		if (pool->status == NULL && !rank_set_empty(&x->given_up) &&
+		/* Nothing has waited for the pools of the ranks that an administrator has excluded. */
+		if (pool->status == NULL && !rank_set_empty(&x->admin_excluded) &&
 		    !str_eq(pool->state, "Destroying"))
 			return ctl_error_set(
 			    w->e, -EREMOTEIO,
 			    "pool %s does not answer, and may need ranks %s; see dmg "
 			    "system health",
 			    str_empty(pool->label) ? pool->uuid : pool->label,
-			    ctl_work_ranks_text(w, &x->given_up));
+			    ctl_work_ranks_text(w, &x->admin_excluded));
 		/* The pool is about to exclude those. */
 		if (pool->status != NULL)
 			r = ctl_work_errno(w, health_ranks_among(pool->status->enabled_ranks,
-								 &x->given_up, &ranks));
+								 &x->admin_excluded, &ranks));
 		if (r == 0 && pool->status != NULL)
 			r = ctl_work_errno(w, add_lost_ranks(x, pool, &ranks));
 		vec_foreach (&x->reserved, reserved)

@@ -351,7 +351,7 @@ watch_release(const Admin__ReservationsResp *list, void *arg)
 		progress     = ctl_work_poll(w, false)
 				   ?: health_progress(w->facts, &w->ranks, HEALTH_GOAL_WHOLE, &x->why);
 		x->looked_ms = loop_now_ms(w->c->loop);
-		if (progress == HEALTH_UNDER_WAY)
+		if (progress == HEALTH_IN_PROGRESS)
 			x->moved_ms = now;
 		else if (progress == HEALTH_BLOCKED)
 			x->moved_ms = now - RELEASE_MS;
@@ -392,7 +392,7 @@ ctl_work_await(struct ctl_work *w, const struct rank_set *ranks, enum health_goa
 			r = ctl_work_errno(w, health_progress(w->facts, ranks, goal, &why));
 		if (r <= HEALTH_REACHED)
 			break;
-		if (r == HEALTH_UNDER_WAY)
+		if (r == HEALTH_IN_PROGRESS)
 			moved_ms = loop_now_ms(w->c->loop);
 		if (r == HEALTH_BLOCKED || loop_now_ms(w->c->loop) - moved_ms >= limit_ms) {
 			r = ctl_error_set(w->e, -ETIMEDOUT, "%s; see dmg system health",

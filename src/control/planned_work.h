@@ -60,7 +60,7 @@ const Admin__Reservation *ctl_find_reservation(const Admin__ReservationsResp *li
 const char *ctl_reservation_activity(const Admin__Reservation *r);
 /* Waits until the leader has removed these reservations. */
 int ctl_work_await_release(struct ctl_work *w, char **names, size_t n);
-/* Takes new views until the goal is reached. It gives up when nothing moves for a while. */
+/* Takes new views until the goal is reached. It times out if there is no progress. */
 int ctl_work_await(struct ctl_work *w, const struct rank_set *ranks, enum health_goal goal);
 /* One request to MaintenanceSvc. take may be NULL. */
 int ctl_maintenance_call(struct daosctl *c, const char *method, const ProtobufCMessage *req,

@@ -180,7 +180,7 @@ check_ready(struct restart *x)
 		    &x->w, health_progress(x->w.facts, &x->w.ranks, HEALTH_GOAL_WHOLE, &why));
 	if (r >= HEALTH_STALLED)
 		return ctl_error_set(x->w.e, -EBUSY, "%s; see dmg system health", strbuf_str(&why));
-	if (r == HEALTH_UNDER_WAY)
+	if (r == HEALTH_IN_PROGRESS)
 		ctl_work_say(&x->w, "The restart has to wait: %s", strbuf_str(&why));
 	return r;
 }

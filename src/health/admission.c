@@ -1,4 +1,4 @@
-/* Chooses the treatment of the hosts, judges it with health_may_stop(), and words the outcome. */
+/* Chooses the treatment of the hosts, judges it with health_may_stop(), and builds the decision. */
 #include "health/admission.h"
 
 #define POOL_NAMES_MAX 50
@@ -40,7 +40,7 @@ ranks_text(struct request *x, const struct rank_set *ranks)
 }
 
 static void
-say_take(struct request *x, char *text)
+add_note_take(struct request *x, char *text)
 {
 	if (own_take(x, text) != NULL)
 		check(x, vec_push(&x->out->notes, text));
@@ -64,7 +64,7 @@ compare_texts(const void *a, const void *b)
 	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-/* Those with a rank get a reservation, and for maintenance also those with only a vote. */
+/* A host gets a reservation if it has a rank. For maintenance, a voter without ranks gets one too. */
 static bool
 choose_hosts(struct request *x)
 {
@@ -101,7 +101,7 @@ choose_hosts(struct request *x)
 			   str_format("%s has neither a rank nor a vote", x->asked->hosts));
 }
 
-/* A leader needs an engine of its own. */
+/* Prefers a voter with a running engine, which a leader needs. NULL: the leader stays. */
 static const char *
 choose_leader(const struct request *x)
 {
@@ -209,15 +209,16 @@ announce(struct request *x)
 	if (n == 0)
 		return;
 	if (reservation_is_drain(&x->like))
-		say_take(x, str_format("Drain: ranks %s leave %s %s", ranks_text(x, &x->ranks),
-				       noun, strbuf_str(&pools)));
+		add_note_take(x, str_format("Drain: ranks %s leave %s %s", ranks_text(x, &x->ranks),
+					    noun, strbuf_str(&pools)));
 	else if (x->like.degrade)
-		say_take(x, str_format("Degrade: %s %s will do without the ranks. --degrade is "
-				       "your word that no container there has less redundancy than "
-				       "its pool; such a container loses its data",
-				       noun, strbuf_str(&pools)));
+		add_note_take(
+		    x, str_format("Degrade: %s %s will do without the ranks. --degrade is "
+				  "your word that no container there has less redundancy than "
+				  "its pool; such a container loses its data",
+				  noun, strbuf_str(&pools)));
 	else
-		say_take(
+		add_note_take(
 		    x,
 		    str_format(
 			"Hold: %s %s will take no new client until dmg system maintenance exit, "
@@ -279,9 +280,9 @@ judge(struct request *x)
 		_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
 
 		health_describe_reason(&text, p);
-		say_take(x, str_format("Overridden by %s: %s",
-				       x->like.force ? "--force" : "--allow-unavailable",
-				       strbuf_str(&text)));
+		add_note_take(x, str_format("Overridden by %s: %s",
+					    x->like.force ? "--force" : "--allow-unavailable",
+					    strbuf_str(&text)));
 	}
 	health_report_fini(report);
 	*report = (struct health_report){0};
@@ -332,9 +333,9 @@ grant(struct request *x)
 						 (uint8_t *)x->facts->reservations_digest};
 	a->next_leader   = choose_leader(x);
 	if (a->next_leader != NULL)
-		say_take(x, str_format("Moving the leadership to %s", a->next_leader));
+		add_note_take(x, str_format("Moving the leadership to %s", a->next_leader));
 	if (!rank_set_empty(&x->ranks) && !reservation_is_drain(&x->like))
-		say_take(x, str_format("Stopping ranks %s", ranks_text(x, &x->ranks)));
+		add_note_take(x, str_format("Stopping ranks %s", ranks_text(x, &x->ranks)));
 }
 
 int

@@ -24,7 +24,7 @@ int  health_admit(const Health__SystemFacts *facts, const Admin__ReserveReq *req
 		  struct health_admission *ret);
 void health_admission_fini(struct health_admission *a);
 
-/* Whether all replicas can drive the work. Those of release 0.3.0 only hold, for the whole system. */
+/* Whether every replica could carry out the work as the leader. Release 0.3.0 only supports a hold. */
 bool health_replicas_drive(const Health__SystemFacts *facts);
 #define HEALTH_REPLICA_TOO_OLD                                                                     \
 	"a replica runs release 0.3.0: upgrade all replicas first, or use the dmg of that release"

@@ -1,4 +1,4 @@
-/* What a report knows of the facts that common/advice.h asks for. Every fix passes through that rule. */
+/* Finds out which preconditions of common/advice.h are met, and withholds the steps that need more. */
 #include "common/advice.h"
 
 #include "health/health_private.h"

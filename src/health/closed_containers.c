@@ -30,7 +30,7 @@ health_exceeds_redundancy(const Health__Pool *pool, const struct health_pool_los
 
 /* The end of the rebuild does not show that the data was found, so the history counts too. */
 bool
-health_may_hold_last_copies(struct health_run *run, const Health__Pool *pool,
+health_may_have_last_copies(struct health_run *run, const Health__Pool *pool,
 			    const struct health_pool_loss *loss, const struct rank_set *ranks)
 {
 	const Health__PoolHistory *history = pool->history;
@@ -42,9 +42,9 @@ health_may_hold_last_copies(struct health_run *run, const Health__Pool *pool,
 
 /* The servers cannot see whether a container has less redundancy than its pool. */
 struct health_fix
-health_fix_for_excluded(const Health__Pool *pool, bool hold_last_copies)
+health_fix_for_excluded(const Health__Pool *pool, bool have_last_copies)
 {
-	if (hold_last_copies)
+	if (have_last_copies)
 		return FIX(REOPEN_CONTAINERS,
 			   "an ordinary reintegration erases these ranks, which may hold the only "
 			   "copy of some data: " HEALTH_FOLLOW_REOPEN);
@@ -157,7 +157,7 @@ add_loss(struct health_run *run, const Health__Pool *pool, const struct rank_set
 		return;
 	health_pool_loss_init(&loss, run, pool, NULL);
 	health_note_error(run, health_ranks_among(excluded_ranks(pool), ranks, &excluded));
-	if (rank_set_empty(&excluded) || !health_may_hold_last_copies(run, pool, &loss, &excluded))
+	if (rank_set_empty(&excluded) || !health_may_have_last_copies(run, pool, &loss, &excluded))
 		return;
 	text = rank_set_text(&excluded);
 	if (text == NULL)

@@ -20,7 +20,7 @@ system_forbids(struct health_run *run)
 	return off != NULL && strstr(off, "pool_exclude") != NULL;
 }
 
-/* Before its limit, the leader answers every pool that it must not exclude. */
+/* Until that wait ends, the leader forbids every pool to exclude a rank. */
 static bool
 awaits_power_on(const struct health_run *run)
 {
@@ -36,8 +36,8 @@ awaits_power_on(const struct health_run *run)
 
 /* Adds the pool's ranks of other hosts that are held or degraded. Returns whether `stop` has such ranks. */
 static bool
-find_held(struct health_run *run, const Health__Pool *pool, const struct health_stop *stop,
-	  struct rank_set *others)
+find_reserved(struct health_run *run, const Health__Pool *pool, const struct health_stop *stop,
+	      struct rank_set *others)
 {
 	bool own = false;
 
@@ -66,19 +66,19 @@ bool
 health_check_eviction(struct health_run *run, const char *id, const Health__Pool *pool,
 		      const struct health_stop *stop)
 {
-	_cleanup_(rank_set_fini) struct rank_set held = RANK_SET_INIT;
-	bool                                     own  = find_held(run, pool, stop, &held);
+	_cleanup_(rank_set_fini) struct rank_set reserved = RANK_SET_INIT;
+	bool                                     own = find_reserved(run, pool, stop, &reserved);
 	char                                     fix[HEALTH_TEXT_SIZE];
-	struct health_finding                    finding = {.pool = pool, .ranks = &held};
+	struct health_finding                    finding = {.pool = pool, .ranks = &reserved};
 
 	if (awaits_power_on(run)) {
 		finding.summary =
 		    "the pool excludes no rank while the system waits for hosts to boot";
 		finding.fix = FIX(INSPECT, "first end the wait as dmg system health says");
-	} else if (rank_set_empty(&held) && pool->policy_overridden && !own) {
+	} else if (rank_set_empty(&reserved) && pool->policy_overridden && !own) {
 		finding.summary = "the pool excludes no rank while others of its ranks are absent";
 		finding.fix     = FIX(INSPECT, "first bring them back as dmg system health says");
-	} else if (!rank_set_empty(&held)) {
+	} else if (!rank_set_empty(&reserved)) {
 		finding.summary =
 		    "the pool excludes no rank while another of its hosts is reserved";
 		finding.fix = FIX(EXIT_MAINTENANCE,

@@ -25,7 +25,7 @@ health_host_follows_other(const struct health_run *run, const Health__Host *host
 
 /* Such a copy may have later changes than the database that the host follows. */
 static bool
-holds_superseded_copy(const struct health_run *run, const Health__Host *host)
+has_superseded_copy(const struct health_run *run, const Health__Host *host)
 {
 	const Health__Database *db = health_host_database(host);
 
@@ -46,8 +46,7 @@ health_database_is_contested(const struct health_run *run)
 		    (!db_ref_may_follow(followed(host), examined(run)) || run->leader == NULL))
 			return true;
 		if (db != NULL && db->deserted &&
-		    (host == run->leader || run->leader == NULL ||
-		     holds_superseded_copy(run, host)))
+		    (host == run->leader || run->leader == NULL || has_superseded_copy(run, host)))
 			return true;
 	}
 	return false;
@@ -90,7 +89,7 @@ health_check_superseded_copy(struct health_run *run, const Health__Host *host)
 {
 	char fix[HEALTH_TEXT_SIZE];
 
-	if (!holds_superseded_copy(run, host))
+	if (!has_superseded_copy(run, host))
 		return false;
 	(void)snprintf(fix, sizeof(fix),
 		       "compare both sides; only if the database at %s is the one to keep: dmg "
@@ -104,7 +103,7 @@ health_check_superseded_copy(struct health_run *run, const Health__Host *host)
 	return true;
 }
 
-/* It stops again whenever that leader is elected, so its state alone says little. */
+/* Such a replica stops whenever that leader is elected, so it is reported even while it runs. */
 void
 health_check_contradicted(struct health_run *run)
 {

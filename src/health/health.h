@@ -142,10 +142,10 @@ struct health_problem {
 	size_t similar_to; /* the first pool that has the same problem, with the same cause */
 };
 
-enum health_way_to { HEALTH_TO_RUNNING, HEALTH_TO_BLANK, _HEALTH_WAY_MAX };
+enum health_destination { HEALTH_TO_RUNNING, HEALTH_TO_BLANK, _HEALTH_DESTINATION_MAX };
 
-/* The next step towards a goal. Both are NULL while the management service works. */
-struct health_way {
+/* The next step towards a destination. Both are NULL while the management service works. */
+struct health_next_step {
 	char *text, *advice;
 };
 
@@ -153,7 +153,7 @@ struct health_report {
 	enum health_status status;           /* of the problems that are not muted */
 	VEC(struct health_problem) problems; /* errors first */
 	VEC(struct health_item) items;
-	struct health_way ways[_HEALTH_WAY_MAX];
+	struct health_next_step next_steps[_HEALTH_DESTINATION_MAX];
 	/* Problems by check; unused for ok-to-stop. */
 	unsigned counts[_HEALTH_CHECK_MAX], muted_counts[_HEALTH_CHECK_MAX];
 };

@@ -14,12 +14,12 @@ struct health_run {
 	VEC(struct health_item) items;
 	struct health_shared_loss *shared_loss; /* made for the first pool; see redundancy.c */
 	int                        error;       /* the first failure; checks do not test for it */
-	/* Of hosts in maintenance, and those of them that the pools do without. */
+	/* The ranks of hosts in maintenance, and those of them that are there with --degrade. */
 	struct rank_set maintained_ranks, degraded_ranks;
-	/* What counts as down although it may run; see health_assume_reserved_down(). */
+	/* These count as down even if they run; see health_assume_reserved_down(). */
 	struct rank_set reserved_ranks;
 	VEC(const Health__Host *) reserved_hosts;
-	/* A host whose system a restore or rebuild can put in the place of the examined one. */
+	/* A host of an earlier system, whose database a restore or rebuild can bring back. */
 	const Health__Host *orphan;
 };
 
@@ -51,9 +51,9 @@ struct health_finding {
 	const uint32_t        *rank;
 	const struct rank_set *ranks;
 	const Health__Pool    *pool;
-	/* For a summary with changing numbers: above 0, and higher when it is worse. A mute then holds
-	 * up to its level; otherwise it holds while the summary stays the same up to its
-	 * first ": " or ", but ". Put a cause that may change behind that. */
+	/* For a summary with changing numbers: above 0, and higher when it is worse. A mute then
+	 * applies up to its level. Otherwise it applies while the summary stays the same up to its
+	 * first ": " or ", but ", so put a cause that may change after that. */
 	uint32_t level;
 };
 
@@ -90,12 +90,12 @@ bool health_texts_similar(const char *a, const char *b);
 void health_apply_mutes(struct health_run *run);
 void health_find_causes(struct health_run *run);
 
-/* ---- advice.c and ways.c: called by health_run_finish() ---- */
+/* ---- advice.c and next_steps.c: called by health_run_finish() ---- */
 
 /* Bits of enum advice_need. */
 unsigned health_known_facts(const struct health_run *run);
 void     health_withhold_unsafe_advice(struct health_run *run, unsigned known);
-void     health_find_ways(struct health_run *run, unsigned known, struct health_report *report);
+void health_find_next_steps(struct health_run *run, unsigned known, struct health_report *report);
 
 /* ---- view.c ---- */
 
@@ -106,13 +106,13 @@ const Health__HostFacts *health_host_facts(const Health__Host *host);
 bool health_host_is_foreign(const struct health_run *run, const Health__Host *host);
 /* Whether a host of this system follows another database than the examined one. */
 bool health_host_follows_other(const struct health_run *run, const Health__Host *host);
-/* Whether replicas are in conflict, or some hosts follow a database that they will not leave for the examined one. */
+/* Whether there is a split brain: replicas are in conflict, or hosts stay with another database. */
 bool health_database_is_contested(const struct health_run *run);
 void health_check_followed_database(struct health_run *run, const Health__Host *host);
 /* Returns whether it reported the host. */
 bool health_check_superseded_copy(struct health_run *run, const Health__Host *host);
 void health_check_contradicted(struct health_run *run);
-/* Whether such a host also runs a database of its own. It may as well hold this system's. */
+/* Whether such a host also runs a database of its own. Otherwise it may be a replica of this system. */
 bool health_copy_is_foreign(const struct health_run *run, const Health__Host *host);
 /* NULL unless the host answered and described its database. */
 const Health__Database *health_host_database(const Health__Host *host);
@@ -128,9 +128,9 @@ const Health__Host *health_rank_host(const struct health_run *run, const Health_
 const Health__Engine *health_rank_engine(const struct health_run *run, const Health__Rank *rank);
 /* Whether its host has reported its engines, and none has the rank. */
 bool health_rank_lacks_engine(const struct health_run *run, const Health__Rank *rank);
-/* The same, and none can get it: all have other ranks. */
+/* Whether it lacks an engine, and all engines of its host have other ranks. */
 bool health_rank_is_superseded(const struct health_run *run, const Health__Rank *rank);
-/* Whether the rank is joined and nothing that its host says, or its silence, contradicts that. */
+/* Whether the rank is joined, its host is not unreachable, and its engine is not known to be down. */
 bool        health_rank_is_up(const struct health_run *run, const Health__Rank *rank);
 const char *health_pool_name(const Health__Pool *pool);
 /* Whether the pool's rebuild shows as busy only because the leader delays it for a reservation. */
@@ -149,7 +149,7 @@ struct health_pool_loss {
 	struct rank_set no_replica;   /* those of them whose rank runs */
 	bool            service_has_quorum;
 	/* The rest needs the pool's status. */
-	struct rank_set down;      /* ranks that hold data and do not serve it */
+	struct rank_set down;      /* ranks that store data and do not serve it */
 	struct rank_set no_shard;  /* those of them that run */
 	struct rank_set disabled;  /* ranks with excluded targets */
 	struct rank_set unrebuilt; /* those of them whose data has not been rebuilt */
@@ -174,10 +174,10 @@ size_t health_domains_of(struct health_run *run, const struct rank_set *ranks);
 /* Whether more fault domains are down or not yet rebuilt than the pool's rd_fac allows. */
 bool health_exceeds_redundancy(const Health__Pool *pool, const struct health_pool_loss *loss);
 /* Whether these excluded ranks left the pool beyond its rd_fac. */
-bool health_may_hold_last_copies(struct health_run *run, const Health__Pool *pool,
+bool health_may_have_last_copies(struct health_run *run, const Health__Pool *pool,
 				 const struct health_pool_loss *loss, const struct rank_set *ranks);
-/* The way back into the pool, which must have a status. */
-struct health_fix health_fix_for_excluded(const Health__Pool *pool, bool hold_last_copies);
+/* How to take excluded ranks back. The pool must have a status. */
+struct health_fix health_fix_for_excluded(const Health__Pool *pool, bool have_last_copies);
 /* Reports the failures in the pool's history. */
 void health_check_closed_containers(struct health_run *run, const Health__Pool *pool);
 
@@ -239,14 +239,14 @@ void health_check_reboot(struct health_run *run, const struct health_stop *stop)
 /* Adds a reason and returns false if the pool would not evict the ranks. It must have a status. */
 bool health_check_eviction(struct health_run *run, const char *id, const Health__Pool *pool,
 			   const struct health_stop *stop);
-/* The same if the pool's property reintegration would lose data of the ranks on their way out or back. */
+/* The same if the pool's property reintegration would lose data when the ranks leave or return. */
 bool health_check_data_movement(struct health_run *run, const char *id, const Health__Pool *pool,
 				const struct health_stop *stop);
 
 /* ---- the checks ---- */
 
 void health_check_replicas(struct health_run *run);
-/* What the sides hold, if a replica reports a conflict; otherwise NULL. */
+/* A description of the databases in conflict, if a replica reports one; otherwise NULL. */
 const char *health_find_conflict(const struct health_run *run);
 /* Whether a replica has a database that it cannot open, or may not open at its address. */
 bool health_has_closed_copy(const struct health_run *run);
@@ -270,7 +270,7 @@ bool health_check_orphan(struct health_run *run, const Health__Host *host);
 bool health_check_hostlist(struct health_run *run);
 void health_check_certificates(struct health_run *run);
 void health_check_fabric(struct health_run *run);
-/* The same for a host that could not be asked because of a revoked certificate. */
+/* Like health_refusal_fix(), for a host that could not be asked because of a revoked certificate. */
 bool health_revocation_fix(const struct health_run *run, const Health__Host *host,
 			   struct health_fix *ret);
 void health_check_ranks(struct health_run *run);

@@ -10,7 +10,7 @@
 #define CRASHES_REPORTED 3
 #define CA_REFUSED       "alert unknown ca"
 
-/* A server that ends the handshake runs. Without an answer, the caller has asked it itself. */
+/* A server that fails the handshake is running. With no_answer, the peer was dmg, not the leader. */
 static struct health_fix
 handshake_fix(const struct health_run *run, const char *error)
 {
@@ -258,7 +258,7 @@ struct host_ranks {
 	bool lacks_rank; /* none of its engines has one of its ranks */
 };
 
-/* A host whose ranks were all excluded by an administrator is expected to be away. */
+/* A host whose ranks were all excluded by an administrator is expected to be down. */
 static void
 check_hosts_in_use(struct health_run *run)
 {

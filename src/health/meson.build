@@ -13,6 +13,7 @@ room_sources = files(
   'may_stop.c',
   'membership.c',
   'mutes.c',
+  'next_steps.c',
   'ok_to_stop.c',
   'planned.c',
   'pool_history.c',
@@ -27,5 +28,4 @@ room_sources = files(
   'verdict.c',
   'view.c',
   'volatile.c',
-  'ways.c',
 )

@@ -224,7 +224,7 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 						  .ranks   = &loss->down});
 }
 
-/* A container may have any rd_fac. The engine tells the control plane only its UUID. */
+/* A container may have any rd_fac. The engine reports only its UUID. */
 static void
 report_containers(struct health_run *run, const Health__Pool *pool,
 		  const struct health_pool_loss *loss, const struct health_stop *stop)

@@ -81,7 +81,7 @@ check_remainder(struct health_run *run, const Health__Pool *pool, const struct r
 		       FIX(EXTEND_POOL, fix));
 }
 
-/* A rank that a pool has excluded may hold the only copy of some data. */
+/* A rank that a pool has excluded may have the only copy of some data. */
 static void
 check_excluded(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
 	       const struct health_pool_loss *loss)
@@ -129,7 +129,7 @@ needs_eviction(struct health_run *run, const Health__Pool *pool, const struct ra
 }
 
 static void
-refuse_silent(struct health_run *run, const Health__Pool *pool)
+refuse_unanswered(struct health_run *run, const Health__Pool *pool)
 {
 	health_add_reason(run, "STOP_UNKNOWN",
 			  (struct health_finding){.summary = "the pool does not answer",
@@ -147,7 +147,7 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 
 	if (status == NULL) {
 		if (!health_pool_avoids(run, pool, ranks))
-			refuse_silent(run, pool);
+			refuse_unanswered(run, pool);
 		return;
 	}
 	if (status->single_copy && (health_ranks_overlap(run, status->used_ranks, ranks) ||
@@ -176,23 +176,23 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 				  "Only if they are gone for good, wait for the rebuild after: dmg "
 				  "system exclude --ranks {ranks}")));
 	else if (!status->single_copy && (!status->has_rd_fac || status->n_tiers == 0))
-		refuse_silent(run, pool);
+		refuse_unanswered(run, pool);
 	else
 		check_remainder(run, pool, &leaving);
 }
 
-/* No command reaches a pool that the database does not list, so nothing can hold it or move its data. */
+/* No command reaches a pool that the database does not list, so it can be neither held nor drained. */
 void
 health_check_unlisted(struct health_run *run, const char *id, const struct rank_set *ranks)
 {
 	for (size_t i = 0; i < run->facts->n_unlisted_pools; i++) {
-		_cleanup_(rank_set_fini) struct rank_set holders  = RANK_SET_INIT;
-		const Health__UnlistedPool              *unlisted = run->facts->unlisted_pools[i];
-		Health__Pool                             pool     = HEALTH__POOL__INIT;
+		_cleanup_(rank_set_fini) struct rank_set pool_ranks = RANK_SET_INIT;
+		const Health__UnlistedPool              *unlisted   = run->facts->unlisted_pools[i];
+		Health__Pool                             pool       = HEALTH__POOL__INIT;
 
 		pool.uuid = unlisted->uuid;
-		health_note_error(run, health_ranks_among(unlisted->ranks, ranks, &holders));
-		if (!rank_set_empty(&holders))
+		health_note_error(run, health_ranks_among(unlisted->ranks, ranks, &pool_ranks));
+		if (!rank_set_empty(&pool_ranks))
 			health_add_reason(
 			    run, id,
 			    (struct health_finding){
@@ -202,7 +202,7 @@ health_check_unlisted(struct health_run *run, const char *id, const struct rank_
                                     INSPECT,
                                     "first list it again; see POOL_UNLISTED in dmg system health"),
 				.pool  = &pool,
-				.ranks = &holders});
+				.ranks = &pool_ranks});
 	}
 }
 
@@ -263,7 +263,7 @@ rebuild_obstacle(struct health_run *run, const Health__Pool *pool, const struct 
 		return (struct obstacle){.progress = HEALTH_BLOCKED,
 					 .text     = "has a rebuild that its self_heal delays"};
 	if (!health_rebuild_is_delayed(run, pool))
-		return (struct obstacle){.progress = HEALTH_UNDER_WAY, .text = "is rebuilding"};
+		return (struct obstacle){.progress = HEALTH_IN_PROGRESS, .text = "is rebuilding"};
 	health_note_error(
 	    run, health_ranks_among(pool->status->disabled_ranks, &run->degraded_ranks, &others)
 		     ?: health_ranks_remove(&others, ranks));
@@ -328,7 +328,7 @@ pool_obstacle(struct health_run *run, const Health__Pool *pool, const struct ran
 	return none;
 }
 
-/* A rank beside `ranks` that the pool needs and that was stopped by command; NULL: none. */
+/* A rank outside `ranks` that the pool needs and that was stopped by command; NULL: none. */
 static const Health__Rank *
 find_stopped(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks)
 {
@@ -391,14 +391,14 @@ judge_progress(struct health_run *run, const struct rank_set *ranks, enum health
 		if (!str_eq(pool->state, "Ready"))
 			continue;
 		obstacle = pool_obstacle(run, pool, ranks, goal);
-		if (obstacle.progress == HEALTH_UNDER_WAY)
+		if (obstacle.progress == HEALTH_IN_PROGRESS)
 			building = pool;
 		else if (obstacle.progress != HEALTH_REACHED)
 			return report_obstacle(run, pool, ranks, obstacle, why);
 	}
 	if (building != NULL)
 		strbuf_addf(why, "pool %s is rebuilding", health_pool_name(building));
-	return building != NULL ? HEALTH_UNDER_WAY : HEALTH_REACHED;
+	return building != NULL ? HEALTH_IN_PROGRESS : HEALTH_REACHED;
 }
 
 int

@@ -33,7 +33,7 @@ int health_may_stop(const Health__SystemFacts *facts, const bool *hosts,
 int health_may_reboot(const Health__SystemFacts *facts, const bool *hosts,
 		      struct health_report *ret);
 
-/* What passes a reason. --force also passes those of the first kind. */
+/* The option that overrides a reason. --force also overrides those of the first kind. */
 enum health_override {
 	HEALTH_OVERRIDE_UNAVAILABLE, /* --allow-unavailable */
 	HEALTH_OVERRIDE_FORCE,
@@ -52,7 +52,7 @@ enum health_goal {
 
 enum health_progress {
 	HEALTH_REACHED,
-	HEALTH_UNDER_WAY, /* a rebuild runs */
+	HEALTH_IN_PROGRESS, /* a rebuild runs */
 	HEALTH_STALLED,
 	HEALTH_BLOCKED, /* waiting does not help */
 };

@@ -62,7 +62,7 @@ may_have_containers(const Health__PoolStatus *status)
 }
 
 /*
- * Only a rank that has newly failed makes a failure, so an acknowledgement holds during the rebuild.
+ * Only a rank that has newly failed makes a failure, so an acknowledgement lasts through the rebuild.
  * A pool is degraded without such a rank if its reintegration began before it was seen.
  */
 static int

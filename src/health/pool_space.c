@@ -1,4 +1,4 @@
-/* How much of a tier's fullest target is closed to further writes. */
+/* How much of a tier's fullest target is unavailable for writes. */
 #include "health/health_private.h"
 
 /* What upstream's engine keeps back on each target, and leaves out of the free space that it reports. */

@@ -15,7 +15,7 @@
 		     "reintegration would erase what may be the only copy of some data")
 
 /* By itself, the engine excludes at most DAOS_POOL_RF hosts. */
-#define FIX_GIVEN_UP                                                                               \
+#define FIX_ADMIN_EXCLUDED                                                                         \
 	FIXES(STEP(INSPECT, "bring the ranks back as their own lines say"),                        \
 	      STEP(EXCLUDE_RANKS, "Only if their storage is gone for good, and losing that data: " \
 				  "dmg pool exclude {pool} --force --ranks {ranks}"))
@@ -58,7 +58,7 @@ exceeds_redundancy(const struct pool_check *c)
 
 /* A rebuilt database lacks the ranks that have not joined it, so they have no lines of their own. */
 static bool
-are_no_members(const struct pool_check *c, const struct rank_set *ranks)
+are_not_members(const struct pool_check *c, const struct rank_set *ranks)
 {
 	rank_set_foreach(ranks, number)
 	{
@@ -68,7 +68,7 @@ are_no_members(const struct pool_check *c, const struct rank_set *ranks)
 	return !rank_set_empty(ranks);
 }
 
-/* No rank is given up while a member is down, since that may hold the other copies. */
+/* No exclusion is advised while a member is down, since that member may have the other copies. */
 static struct health_fix
 fix_for_non_members(const struct pool_check *c, const struct rank_set *ranks)
 {
@@ -77,7 +77,7 @@ fix_for_non_members(const struct pool_check *c, const struct rank_set *ranks)
 		.hosts = "?");
 
 	if (c->loss.service_has_quorum && health_ranks_within(ranks, &c->loss.down) &&
-	    are_no_members(c, &c->loss.down))
+	    are_not_members(c, &c->loss.down))
 		fix.steps[1] = (struct health_step)STEP(
 		    EXCLUDE_RANKS,
 		    "Only if their storage is lost for good, and losing the data that "
@@ -90,7 +90,7 @@ fix_for_non_members(const struct pool_check *c, const struct rank_set *ranks)
 }
 
 static bool
-are_given_up(const struct pool_check *c, const struct rank_set *ranks)
+are_admin_excluded(const struct pool_check *c, const struct rank_set *ranks)
 {
 	rank_set_foreach(ranks, number)
 	{
@@ -108,7 +108,7 @@ fix_for_down(const struct pool_check *c, const struct rank_set *down)
 {
 	if (is_maintained(c, down))
 		return FIX_EXIT;
-	if (are_no_members(c, down))
+	if (are_not_members(c, down))
 		return fix_for_non_members(c, down);
 	rank_set_foreach(down, number)
 	{
@@ -133,7 +133,7 @@ report_values(const struct pool_check *c, const char *ranks_text, const char *su
 		health_note_error(c->run, -EBADMSG);
 	else if (is_maintained(c, &ranks))
 		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, FIX_EXIT);
-	else if (are_no_members(c, &ranks))
+	else if (are_not_members(c, &ranks))
 		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, fix_for_non_members(c, &ranks));
 	else if (!rank_set_empty(&ranks))
 		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, fix);
@@ -190,8 +190,9 @@ check_availability(const struct pool_check *c)
 			       c->loss.failed_domains,
 			       c->loss.failed_domains == 1 ? " has" : "s have",
 			       c->loss.tolerated_domains, status->rd_fac);
-		if (are_given_up(c, &c->loss.down))
-			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.down, FIX_GIVEN_UP);
+		if (are_admin_excluded(c, &c->loss.down))
+			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.down,
+			       FIX_ADMIN_EXCLUDED);
 		else if (!rank_set_empty(&c->loss.down))
 			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.down,
 			       fix_for_down(c, &c->loss.down));
@@ -232,7 +233,7 @@ waits_for_ranks(const struct pool_check *c)
 {
 	if (c->pool->history != NULL && c->pool->history->exceeded != NULL)
 		return false;
-	return !rank_set_empty(&c->loss.down) && !are_given_up(c, &c->loss.down);
+	return !rank_set_empty(&c->loss.down) && !are_admin_excluded(c, &c->loss.down);
 }
 
 static void
@@ -240,7 +241,7 @@ report_missed(const struct pool_check *c, const char *summary, struct rank_set *
 {
 	_cleanup_(rank_set_fini) struct rank_set reserved = RANK_SET_INIT;
 
-	if (health_may_hold_last_copies(c->run, c->pool, &c->loss, missed)) {
+	if (health_may_have_last_copies(c->run, c->pool, &c->loss, missed)) {
 		report(c, HEALTH_POOL_DEGRADED, summary, missed,
 		       waits_for_ranks(c) ? FIX_WAIT : FIX_KEEP);
 		return;
@@ -250,7 +251,7 @@ report_missed(const struct pool_check *c, const char *summary, struct rank_set *
 				      ?: health_ranks_remove(&reserved, missed));
 	if (!rank_set_empty(&reserved))
 		report(c, HEALTH_POOL_DEGRADED, summary, &reserved, FIX_EXIT);
-	if (are_no_members(c, missed))
+	if (are_not_members(c, missed))
 		report(c, HEALTH_POOL_DEGRADED, summary, missed, fix_for_non_members(c, missed));
 	else if (!rank_set_empty(missed))
 		report(c, HEALTH_POOL_DEGRADED, summary, missed,
@@ -358,7 +359,7 @@ report_unchecked(const struct pool_check *c, const char *what)
 }
 
 static void
-report_silent(const struct pool_check *c)
+report_unanswered(const struct pool_check *c)
 {
 	_cleanup_(rank_set_fini) struct rank_set needed = RANK_SET_INIT;
 
@@ -602,7 +603,7 @@ check_pool(struct pool_check *c)
 		return;
 	check_leader(c);
 	if (status == NULL) {
-		report_silent(c);
+		report_unanswered(c);
 		return;
 	}
 	check_label(c);

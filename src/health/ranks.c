@@ -8,7 +8,7 @@
 #define FIX_EXIT   FIX(EXIT_MAINTENANCE, "afterwards: dmg system maintenance exit {hosts}")
 
 static struct health_fix
-fix_for_given_up(const struct health_run *run, const Health__Rank *rank)
+fix_for_admin_excluded(const struct health_run *run, const Health__Rank *rank)
 {
 	if (health_rank_lacks_engine(run, rank))
 		return FIX(REPLACE_RANKS, "no engine of the host has these ranks; to give them "
@@ -37,7 +37,7 @@ report_down(struct health_run *run, const Health__Rank *rank)
 	if (str_eq(rank->state, "adminexcluded")) {
 		check       = HEALTH_RANK_ADMIN_EXCLUDED;
 		detail      = "";
-		finding.fix = fix_for_given_up(run, rank);
+		finding.fix = fix_for_admin_excluded(run, rank);
 	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {
 		check  = joined ? HEALTH_RANK_UNRESPONSIVE : check;
 		detail = "the server does not answer";
@@ -135,9 +135,9 @@ fix_for_stopped_system(const struct health_run *run)
 void
 health_check_ranks(struct health_run *run)
 {
-	const Health__SystemFacts *facts = run->facts;
-	size_t                     up    = 0;
-	size_t                     away  = 0;
+	const Health__SystemFacts *facts       = run->facts;
+	size_t                     up          = 0;
+	size_t                     unreachable = 0;
 
 	check_self_heal(run);
 	if (facts->checker_enabled) {
@@ -158,12 +158,14 @@ health_check_ranks(struct health_run *run)
 		if (str_eq(rank->state, "adminexcluded") && health_rank_is_superseded(run, rank))
 			continue;
 		report_down(run, rank);
-		away += health_rank_host(run, rank)->contact == HEALTH__HOST__CONTACT__UNREACHABLE;
+		unreachable +=
+		    health_rank_host(run, rank)->contact == HEALTH__HOST__CONTACT__UNREACHABLE;
 	}
 	if (facts->has_database && up == 0)
 		health_add(run, HEALTH_SYSTEM_STOPPED,
 			   (struct health_finding){
-			       .summary = away == 0 ? "no rank is running"
-						    : "no rank is running on the hosts that answer",
+			       .summary = unreachable == 0
+					      ? "no rank is running"
+					      : "no rank is running on the hosts that answer",
 			       .fix     = fix_for_stopped_system(run)});
 }

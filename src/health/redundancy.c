@@ -89,7 +89,7 @@ is_lost(const struct health_run *run, uint32_t number, const bool *stop, bool *a
  */
 struct health_shared_loss {
 	const bool     *stop;
-	struct rank_set kept;     /* not lost */
+	struct rank_set up;       /* up, and not stopping */
 	struct rank_set stopping; /* lost only by the stop */
 	struct rank_set failed;   /* of the previous pool */
 	size_t          failed_domains;
@@ -100,7 +100,7 @@ health_shared_loss_free(struct health_shared_loss *shared)
 {
 	if (shared == NULL)
 		return;
-	rank_set_fini(&shared->kept);
+	rank_set_fini(&shared->up);
 	rank_set_fini(&shared->stopping);
 	rank_set_fini(&shared->failed);
 	free(shared);
@@ -126,7 +126,7 @@ shared_loss(struct health_run *run, const bool *stop)
 		bool     affected = false;
 
 		if (!is_lost(run, rank, stop, &affected))
-			health_note_error(run, rank_set_add(&shared->kept, rank));
+			health_note_error(run, rank_set_add(&shared->up, rank));
 		else if (affected)
 			health_note_error(run, rank_set_add(&shared->stopping, rank));
 	}
@@ -250,7 +250,7 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run, const Hea
 	if (health_has_partly_disabled_ranks(status->total_targets, status->disabled_targets,
 					     &in_use, &loss->disabled))
 		health_note_error(run, rank_set_merge(&in_use, &loss->disabled));
-	select_ranks(run, &in_use, &shared->kept, false, &loss->down);
+	select_ranks(run, &in_use, &shared->up, false, &loss->down);
 	select_ranks(run, &in_use, &dead, true, &loss->down);
 	find_missing_shards(loss, run, pool, &in_use);
 	select_ranks(run, &in_use, &shared->stopping, true, &stopping);
@@ -267,7 +267,7 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run, const Hea
 		loss->failed_ranks++;
 		loss->failed_domains++;
 	}
-	/* A pool that has shrunk to n domains holds at most n copies. */
+	/* A pool that has shrunk to n domains stores at most n copies. */
 	n_domains = count_domains_up_to(run, &in_use, status->rd_fac);
 	if (!status->single_copy && n_domains > 0)
 		loss->tolerated_domains = MIN((size_t)status->rd_fac, n_domains - 1);

@@ -29,7 +29,7 @@ is_unformatted(const Health__Host *host)
 	return db != NULL && db->state == HEALTH__DATABASE__STATE__EMPTY;
 }
 
-/* Such a host has been part of a system, so a format would give up that system's pools. */
+/* Such a host has been part of a system, so a format would destroy that system's pools. */
 static bool
 has_rank_or_identity(const Health__Host *host)
 {
@@ -107,7 +107,7 @@ is_voter_without_reserve(const Health__Host *host)
 	       host->facts->copy->reserve_bytes < RESERVE_MIN_BYTES;
 }
 
-/* Of that many voters, a majority, enough must be able to store a change. */
+/* `voters` is the number that run. A majority of all voters must have space for a change. */
 static bool
 check_space(struct health_run *run, size_t voters)
 {
@@ -341,12 +341,12 @@ health_find_conflict(const struct health_run *run)
 }
 
 static void
-report_conflict(struct health_run *run, const char *sides)
+report_conflict(struct health_run *run, const char *databases)
 {
 	char summary[HEALTH_TEXT_SIZE];
 
 	(void)snprintf(summary, sizeof(summary), "the replicas hold different databases: %s",
-		       sides);
+		       databases);
 	health_add(
 	    run, HEALTH_REPLICA_DIVERGED,
 	    (struct health_finding){.summary = summary,

@@ -417,7 +417,7 @@ health_run_finish(struct health_run *run, struct health_report *ret)
 	}
 	vec_fini(&lines.list);
 	if (r == 0) {
-		health_find_ways(run, known, &report);
+		health_find_next_steps(run, known, &report);
 		r = run->error;
 	}
 	vec_fini(&run->replicas);
@@ -444,9 +444,9 @@ health_report_fini(struct health_report *report)
 	vec_foreach (&report->items, item)
 		item_fini(item);
 	vec_fini(&report->items);
-	for (size_t i = 0; i < _HEALTH_WAY_MAX; i++) {
-		free(report->ways[i].text);
-		free(report->ways[i].advice);
+	for (size_t i = 0; i < _HEALTH_DESTINATION_MAX; i++) {
+		free(report->next_steps[i].text);
+		free(report->next_steps[i].advice);
 	}
 	*report = (struct health_report){0};
 }

@@ -247,7 +247,7 @@ parse_ranks(struct health_run *run, const char *text, struct rank_set *ret)
 
 /*
  * Nothing is late until the first rank is back: the system is simply stopped. The pools cannot be
- * asked yet, so nobody knows which of the ranks hold last copies.
+ * asked yet, so nobody knows which of the ranks have last copies.
  */
 static void
 check_power_on(struct health_run *run, const Admin__Reservation *r, const char *end)
@@ -270,7 +270,7 @@ check_power_on(struct health_run *run, const Admin__Reservation *r, const char *
 static void
 report_awaited(struct health_run *run, const struct rank_set *ranks)
 {
-	const struct health_step give_up =
+	const struct health_step exclude =
 	    STEP(EXCLUDE_RANKS, "Only if their storage is gone for good, and losing that "
 				"data: dmg system exclude --ranks {ranks}");
 
@@ -278,8 +278,8 @@ report_awaited(struct health_run *run, const struct rank_set *ranks)
 		      "pools that would lose data without these ranks wait for them, and go on by "
 		      "themselves when they return",
 		      FIXES(STEP(START_SERVER, "boot the hosts"),
-			    STEP(START_RANKS, "or: dmg system start --ranks {ranks}"), give_up),
-		      &FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT), give_up));
+			    STEP(START_RANKS, "or: dmg system start --ranks {ranks}"), exclude),
+		      &FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT), exclude));
 }
 
 static void
@@ -312,7 +312,7 @@ void
 health_check_awaited(struct health_run *run, const Health__Pool *pool,
 		     const struct health_pool_loss *loss)
 {
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT, held = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT, maintained = RANK_SET_INIT;
 
 	if (!pool->policy_overridden || (pool->status != NULL && pool->status->excludes))
 		return;
@@ -320,8 +320,8 @@ health_check_awaited(struct health_run *run, const Health__Pool *pool,
 		health_note_error(run, rank_set_copy(&ranks, &loss->down));
 	else
 		find_missing(run, pool, &ranks);
-	health_note_error(run, rank_set_intersect(&ranks, &run->maintained_ranks, &held));
-	if (rank_set_empty(&held))
+	health_note_error(run, rank_set_intersect(&ranks, &run->maintained_ranks, &maintained));
+	if (rank_set_empty(&maintained))
 		report_awaited(run, &ranks);
 }
 

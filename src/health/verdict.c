@@ -22,7 +22,7 @@ health_reason_passes(const Admin__Reservation *r, const struct health_problem *r
 
 	if (override == HEALTH_OVERRIDE_UNAVAILABLE)
 		return r->force || r->allow_unavailable;
-	/* What --force passes for a degraded stop concerns the servers, and a restart leaves them running. */
+	/* For a degraded stop these reasons concern the servers, which a rolling restart leaves running. */
 	return override == HEALTH_OVERRIDE_FORCE && (r->force || reservation_is_plan(r));
 }
 
@@ -59,7 +59,7 @@ check_reasons(const Health__SystemFacts *facts, const Admin__Reservation *r, con
 		return err < 0 ? err : HEALTH_REACHED;
 	health_describe_reason(why, found);
 	strbuf_addf(why, "; %s", found->fix);
-	/* A replica lags, and a pool is silent, for a moment after a change of leader. */
+	/* A replica lags, and a pool does not answer, for a moment after a change of leader. */
 	return str_eq(found->id, "STOP_UNKNOWN") || str_eq(found->id, "STOP_MS_QUORUM")
 		   ? HEALTH_STALLED
 		   : HEALTH_BLOCKED;

@@ -119,23 +119,23 @@ pools_may_use(struct health_run *run, const struct rank_set *ranks)
 
 /* Only a host itself knows the class of its storage. */
 static void
-check_silent_hosts(struct health_run *run, const bool *hosts)
+check_unreachable_hosts(struct health_run *run, const bool *hosts)
 {
-	_cleanup_(rank_set_fini) struct rank_set silent = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set unknown = RANK_SET_INIT;
 
 	for (size_t i = 0; i < run->facts->n_ranks; i++) {
 		const Health__Rank *rank = run->facts->ranks[i];
 
 		if (hosts[rank->host] && health_host_facts(health_rank_host(run, rank)) == NULL)
-			health_note_error(run, rank_set_add(&silent, rank->rank));
+			health_note_error(run, rank_set_add(&unknown, rank->rank));
 	}
-	if (pools_may_use(run, &silent))
+	if (pools_may_use(run, &unknown))
 		health_add_condition(
 		    run, HEALTH_STOP_CONTAINERS,
 		    (struct health_finding){
 			.summary = "the servers of these ranks do not answer, so it is not known "
 				   "whether they store pools on a ramdisk, which a reboot erases",
-			.ranks   = &silent,
+			.ranks   = &unknown,
 			.fix =
 			    FIX(START_SERVER,
 				"if their SCM has class ram, start daos_server on {rank_hosts} and "
@@ -156,7 +156,7 @@ health_check_reboot(struct health_run *run, const struct health_stop *stop)
 				       "before a reboot: dmg system maintenance exit {rank_hosts} "
 					   "(outside maintenance: dmg system start); dmg system "
 					   "maintenance enter {rank_hosts} --drain")});
-	check_silent_hosts(run, stop->hosts);
+	check_unreachable_hosts(run, stop->hosts);
 }
 
 int

@@ -25,10 +25,10 @@ job_free(struct job *j)
 static void
 on_facts(const Health__SystemFacts *facts, void *arg)
 {
-	static const enum avail_verdict      verdicts[] = {[HEALTH_REACHED]   = AVAIL_GO,
-							   [HEALTH_UNDER_WAY] = AVAIL_WAIT,
-							   [HEALTH_STALLED]   = AVAIL_UNSURE,
-							   [HEALTH_BLOCKED]   = AVAIL_REFUSE};
+	static const enum avail_verdict      verdicts[] = {[HEALTH_REACHED]     = AVAIL_GO,
+							   [HEALTH_IN_PROGRESS] = AVAIL_WAIT,
+							   [HEALTH_STALLED]     = AVAIL_UNSURE,
+							   [HEALTH_BLOCKED]     = AVAIL_REFUSE};
 	_cleanup_(strbuf_fini) struct strbuf why        = STRBUF_INIT;
 	struct job                          *j          = arg;
 	struct avail                        *a          = srv_availability_wake(j->s, j->term);

@@ -46,7 +46,7 @@ struct srv_stray_shard {
 	uint32_t    rank;
 };
 
-/* What a host's engines held at a time when no pool was added, removed or changed its state. */
+/* The pools on a host's engines at a time when no pool was added, removed or changed its state. */
 struct srv_inventory {
 	uint64_t              epoch; /* pools_epoch then; 0: there is none */
 	uint64_t              asked_ms;
@@ -122,7 +122,7 @@ struct srv_health {
 	uint64_t               changed_ms; /* when the database last changed */
 
 	/* local.c, client_certs.c */
-	struct srv_local_round *round; /* NULL: none is running */
+	struct srv_local_probe *local_probe; /* NULL: none is running */
 	struct srv_client_certs client_certs;
 	bool                    scanning;
 
@@ -258,7 +258,7 @@ void srv_inventory_watch(struct srv_health *s);
 /* Moves the lists of pools out of the host's new result. */
 void srv_inventory_store(struct srv_health_host *host);
 void srv_inventory_fini(struct srv_inventory *inventory);
-/* True only if every rank that may hold the pool has listed its pools without it. */
+/* True only if every rank that may store the pool has listed its pools without it. */
 bool srv_inventory_lacks(const struct srv_health *s, struct sys_members members,
 			 const struct sys_pool *record, const struct srv_health_pool *pool);
 /* *ret must be zeroed before and finalized afterwards, also on failure. */

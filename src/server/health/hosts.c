@@ -195,7 +195,7 @@ is_this_host(const struct srv_health_host *host)
 	return str_eq(host->address, net->replica_addr) || str_eq(host->address, net->control_addr);
 }
 
-/* It looks the entries up because the table may have changed during the round. */
+/* Looks the entries up again, because the table may have changed during the probe. */
 static void
 on_local_facts(const Health__HostFacts *facts, void *arg)
 {

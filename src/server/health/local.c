@@ -1,6 +1,6 @@
 /*
  * Examines this host: its engines and their devices, its database and its certificates. Callers that
- * arrive during a round share it.
+ * arrive during a probe share it.
  */
 #include <stdio.h>
 
@@ -18,7 +18,7 @@
 #include "server/host/crashes.h"
 #include "system/stats.h"
 
-#define ROUND_MS       1000
+#define PROBE_MS       1000
 #define CERT_HORIZON_S (2LL * HEALTH_CERT_WARN_DAYS * 24 * 60 * 60)
 #define CRASH_WARN_MS  (24ULL * 60 * 60 * 1000)
 #define WAITERS_MAX    256
@@ -39,7 +39,7 @@ struct waiter {
 	void        *arg;
 };
 
-struct srv_local_round {
+struct srv_local_probe {
 	struct srv_health  *owner;
 	struct loop_timer  *timer;
 	struct engine_query engines[HAR_INSTANCES_MAX];
@@ -95,7 +95,7 @@ report_certificates(struct srv_health *s, srv_health_cert_fn fn, void *arg)
 	report_certificate(HEALTH__CERTIFICATE__KIND__CA, paths->ca_cert, expiry.ca, "", fn, arg);
 	report_certificate(HEALTH__CERTIFICATE__KIND__CLIENT, clients->path, clients->not_after, "",
 			   fn, arg);
-	if (s->scanning && s->round == NULL && clients->signature == 0)
+	if (s->scanning && s->local_probe == NULL && clients->signature == 0)
 		error = "client_cert_dir was not read in time";
 	report_certificate(HEALTH__CERTIFICATE__KIND__CLIENT, paths->client_cert_dir, 0, error, fn,
 			   arg);
@@ -289,8 +289,8 @@ static void
 answer_waiters(const Health__HostStatusResp *status, void *arg)
 {
 	static const char       tag[] = BUILD_TAG;
-	struct srv_local_round *round = arg;
-	struct srv_health      *s     = round->owner;
+	struct srv_local_probe *probe = arg;
+	struct srv_health      *s     = probe->owner;
 	struct sys_db          *db    = srv_health_db(s);
 	struct host_message     m     = {.facts = HEALTH__HOST_FACTS__INIT};
 
@@ -306,12 +306,12 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	m.facts.certificates   = m.cert_list;
 	m.facts.engine_errors  = m.error_list;
 	m.facts.faulty_devices = m.device_list;
-	if (round->pools != NULL) {
-		m.facts.engine_pools   = round->pools->list;
-		m.facts.n_engine_pools = round->pools->n;
-		add_storage_errors(round->pools, &m);
-		add_database_failure(round->pools, &m);
-		add_misplaced_database(round->pools, &m);
+	if (probe->pools != NULL) {
+		m.facts.engine_pools   = probe->pools->list;
+		m.facts.n_engine_pools = probe->pools->n;
+		add_storage_errors(probe->pools, &m);
+		add_database_failure(probe->pools, &m);
+		add_misplaced_database(probe->pools, &m);
 	}
 	m.facts.system_id             = srv_discovery_host_id(s->deps.discovery);
 	m.facts.follows               = srv_db_describe(s->deps.database).followed.id;
@@ -320,7 +320,7 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	m.facts.n_configured_replicas = s->deps.host->net.configured.n;
 	m.facts.backup_error          = TEXT(srv_backup_error(s->deps.backup));
 	add_failures(&m);
-	add_volatile_storage(s, round->pools, &m);
+	add_volatile_storage(s, probe->pools, &m);
 	m.facts.crash = TEXT(recent_crash(s));
 	if (db != NULL)
 		add_copy(s, db, &m);
@@ -328,32 +328,32 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	report_certificates(s, add_certificate, &m);
 	add_trust(s, &m.facts);
 	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)
-		add_engine(&round->engines[i], &m);
-	vec_foreach (&round->waiters, waiter)
+		add_engine(&probe->engines[i], &m);
+	vec_foreach (&probe->waiters, waiter)
 		waiter->cb(&m.facts, waiter->arg);
 }
 
 void
 srv_local_finish(struct srv_health *s)
 {
-	struct srv_local_round *round = TAKE_PTR(s->round);
+	struct srv_local_probe *probe = TAKE_PTR(s->local_probe);
 
-	if (round == NULL)
+	if (probe == NULL)
 		return;
-	srv_ctl_describe_host(s->deps.ctl, answer_waiters, round);
+	srv_ctl_describe_host(s->deps.ctl, answer_waiters, probe);
 	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++) {
-		if (round->engines[i].call != NULL)
-			har_call_cancel(round->engines[i].call);
-		ctl__smd_dev_resp__free_unpacked(round->engines[i].devices, NULL);
+		if (probe->engines[i].call != NULL)
+			har_call_cancel(probe->engines[i].call);
+		ctl__smd_dev_resp__free_unpacked(probe->engines[i].devices, NULL);
 	}
-	srv_pool_dirs_free(round->pools);
-	loop_timer_free(round->timer);
-	vec_fini(&round->waiters);
-	free(round);
+	srv_pool_dirs_free(probe->pools);
+	loop_timer_free(probe->timer);
+	vec_fini(&probe->waiters);
+	free(probe);
 }
 
 static void
-on_round_over(struct loop_timer *timer, void *arg)
+on_probe_timer(struct loop_timer *timer, void *arg)
 {
 	srv_local_finish(arg);
 }
@@ -361,24 +361,24 @@ on_round_over(struct loop_timer *timer, void *arg)
 void
 srv_local_progress(struct srv_health *s)
 {
-	if (s->round == NULL || s->scanning || s->round->awaits_pools)
+	if (s->local_probe == NULL || s->scanning || s->local_probe->awaits_pools)
 		return;
 	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)
-		if (s->round->engines[i].call != NULL)
+		if (s->local_probe->engines[i].call != NULL)
 			return;
-	loop_timer_start(s->round->timer, 0, 0);
+	loop_timer_start(s->local_probe->timer, 0, 0);
 }
 
-/* A listing that an earlier round has given up is out of date. */
+/* A listing that arrives after its probe has timed out is discarded. */
 void
 srv_local_take_pool_dirs(struct srv_health *s, struct srv_pool_dirs *dirs)
 {
-	if (s->round == NULL || !s->round->awaits_pools) {
+	if (s->local_probe == NULL || !s->local_probe->awaits_pools) {
 		srv_pool_dirs_free(dirs);
 		return;
 	}
-	s->round->pools        = dirs;
-	s->round->awaits_pools = false;
+	s->local_probe->pools        = dirs;
+	s->local_probe->awaits_pools = false;
 	srv_local_progress(s);
 }
 
@@ -405,7 +405,7 @@ static void
 query_engine(struct srv_health *s, size_t index)
 {
 	struct har_instance *instance = har_harness_get(s->deps.harness, index);
-	struct engine_query *q        = &s->round->engines[index];
+	struct engine_query *q        = &s->local_probe->engines[index];
 	Mgmt__PingRankReq    ping     = MGMT__PING_RANK_REQ__INIT;
 	int                  r;
 
@@ -415,27 +415,27 @@ query_engine(struct srv_health *s, size_t index)
 	q->rank = ping.rank = har_instance_rank(instance);
 	q->for_devices      = cfg_engine_has_bdevs(&s->deps.host->cfg->engines[index]);
 	r = har_instance_call(instance, q->for_devices ? DRPC_MGMT_SMD_DEVS : DRPC_MGMT_PING_RANK,
-			      q->for_devices ? NULL : &ping.base, 2ULL * ROUND_MS, on_engine_reply,
+			      q->for_devices ? NULL : &ping.base, 2ULL * PROBE_MS, on_engine_reply,
 			      q, &q->call);
 	if (r < 0)
 		(void)snprintf(q->error, sizeof(q->error), "%s", strerror(-r));
 }
 
 static int
-start_round(struct srv_health *s)
+start_probe(struct srv_health *s)
 {
-	struct srv_local_round *round = calloc(1, sizeof(*round));
+	struct srv_local_probe *probe = calloc(1, sizeof(*probe));
 
-	if (round == NULL || loop_timer_new(s->loop, on_round_over, s, &round->timer) < 0) {
-		free(round);
+	if (probe == NULL || loop_timer_new(s->loop, on_probe_timer, s, &probe->timer) < 0) {
+		free(probe);
 		return -ENOMEM;
 	}
-	round->owner = s;
-	s->round     = round;
-	loop_timer_start(round->timer, ROUND_MS, 0);
+	probe->owner   = s;
+	s->local_probe = probe;
+	loop_timer_start(probe->timer, PROBE_MS, 0);
 	for (size_t i = 0; i < har_harness_count(s->deps.harness); i++)
 		query_engine(s, i);
-	round->awaits_pools = srv_pool_dirs_list(s);
+	probe->awaits_pools = srv_pool_dirs_list(s);
 	srv_client_certs_scan(s);
 	srv_local_progress(s);
 	return 0;
@@ -444,11 +444,11 @@ start_round(struct srv_health *s)
 int
 srv_local_examine(struct srv_health *s, srv_local_cb cb, void *arg)
 {
-	int r = s->detached ? -ESHUTDOWN : s->round == NULL ? start_round(s) : 0;
+	int r = s->detached ? -ESHUTDOWN : s->local_probe == NULL ? start_probe(s) : 0;
 
 	if (r < 0)
 		return r;
-	if (s->round->waiters.n == WAITERS_MAX)
+	if (s->local_probe->waiters.n == WAITERS_MAX)
 		return -EBUSY;
-	return vec_push(&s->round->waiters, (struct waiter){cb, arg});
+	return vec_push(&s->local_probe->waiters, (struct waiter){cb, arg});
 }

@@ -1,5 +1,5 @@
 /*
- * Compares the pools that engines hold with the database. A host's list counts only if no pool came,
+ * Compares the pools on the engines with the database. A host's list counts only if no pool came,
  * went or changed its state while the host was asked, so a running command causes no false report.
  */
 #include <string.h>

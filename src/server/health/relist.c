@@ -2,7 +2,7 @@
  * The leader of a rebuilt database imports the pools that it finds on the hosts.
  *
  * A pass asks the hosts whose pools are not known, and imports what earlier answers have shown. Passes
- * follow each other with a growing pause while anything is left. A change of the members starts anew.
+ * follow each other with a growing pause while anything is left. A change of the members restarts them.
  */
 #include "common/log.h"
 #include "common/str.h"

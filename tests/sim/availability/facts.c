@@ -148,8 +148,8 @@ facts_judge(struct world *w, unsigned slot, unsigned ranks)
 	r = health_judge_stop(&facts, slot_name(slot), &next, &why);
 	must(r >= 0 || r == -ENOENT);
 	note(w, "%s gets verdict %d: %s", slot_name(slot), r, strbuf_str(&why));
-	return r == HEALTH_REACHED     ? AVAIL_GO
-	       : r == HEALTH_UNDER_WAY ? AVAIL_WAIT
-	       : r == HEALTH_BLOCKED   ? AVAIL_REFUSE
-				       : AVAIL_UNSURE;
+	return r == HEALTH_REACHED       ? AVAIL_GO
+	       : r == HEALTH_IN_PROGRESS ? AVAIL_WAIT
+	       : r == HEALTH_BLOCKED     ? AVAIL_REFUSE
+					 : AVAIL_UNSURE;
 }

@@ -821,7 +821,7 @@ health_does_not_advise_undoing_a_maintenance(void **state)
 	s.status.has_unrebuilt_ranks = true;
 	s.status.unrebuilt_ranks     = TEXT("14-15,20");
 	assert_int_equal(progress_of("12", HEALTH_GOAL_WHOLE, "pool tank is rebuilding"),
-			 HEALTH_UNDER_WAY);
+			 HEALTH_IN_PROGRESS);
 }
 
 static void
@@ -1631,10 +1631,11 @@ any_doubt_about_the_database_withholds_all_risky_advice(void **state)
 }
 
 static bool
-way_has(enum health_way_to goal, const char *step)
+next_step_has(enum health_destination goal, const char *step)
 {
 	(void)problems();
-	return report.ways[goal].advice != NULL && strstr(report.ways[goal].advice, step) != NULL;
+	return report.next_steps[goal].advice != NULL &&
+	       strstr(report.next_steps[goal].advice, step) != NULL;
 }
 
 static void
@@ -1644,7 +1645,7 @@ no_start_is_advised_without_a_quorum(void **state)
 	s.engines[40].state = HEALTH__ENGINE__STATE__STOPPED;
 	assert_true(advises("dmg system start"));
 	assert_string_equal(report.problems.v[0].advice, "start-ranks\tnode20:10001\t40\t\n");
-	assert_null(report.ways[HEALTH_TO_BLANK].text);
+	assert_null(report.next_steps[HEALTH_TO_BLANK].text);
 	kill_host(1);
 	kill_host(2);
 	assert_false(advises("dmg system start"));
@@ -1656,12 +1657,12 @@ the_way_to_a_blank_system_begins_with_the_silent_replicas(void **state)
 	configure_replicas(0, 0, 3);
 	kill_host(1);
 	kill_host(2);
-	assert_true(way_has(HEALTH_TO_RUNNING, "start-server"));
-	assert_true(way_has(HEALTH_TO_RUNNING, "recover-database"));
-	assert_true(way_has(HEALTH_TO_BLANK, "unlist-replica\tnode1:10001,node2:10001\t"));
-	assert_false(way_has(HEALTH_TO_BLANK, "force-format"));
+	assert_true(next_step_has(HEALTH_TO_RUNNING, "start-server"));
+	assert_true(next_step_has(HEALTH_TO_RUNNING, "recover-database"));
+	assert_true(next_step_has(HEALTH_TO_BLANK, "unlist-replica\tnode1:10001,node2:10001\t"));
+	assert_false(next_step_has(HEALTH_TO_BLANK, "force-format"));
 	configure_replicas(0, 0, 1);
-	assert_true(way_has(HEALTH_TO_BLANK, "force-format"));
+	assert_true(next_step_has(HEALTH_TO_BLANK, "force-format"));
 }
 
 static void
@@ -1671,8 +1672,8 @@ a_copy_that_is_not_open_can_be_recovered(void **state)
 	for (size_t i = 0; i < 3; i++)
 		s.databases[i] = (Health__Database){.state = HEALTH__DATABASE__STATE__FAILED,
 						    .cause = TEXT("moved")};
-	assert_true(way_has(HEALTH_TO_RUNNING, "recover-database"));
-	assert_true(way_has(HEALTH_TO_RUNNING, "rebuild-database"));
+	assert_true(next_step_has(HEALTH_TO_RUNNING, "recover-database"));
+	assert_true(next_step_has(HEALTH_TO_RUNNING, "rebuild-database"));
 	kill_host(2); /* it may have a later copy */
 	assert_false(advises("daos_server ms"));
 }
@@ -1693,10 +1694,10 @@ format_the_only_replica(void)
 static void
 assert_both_ways_for_host_39(void)
 {
-	assert_true(way_has(HEALTH_TO_RUNNING, "restore-database"));
-	assert_true(way_has(HEALTH_TO_RUNNING, "rebuild-database"));
-	assert_false(way_has(HEALTH_TO_RUNNING, "format"));
-	assert_true(way_has(HEALTH_TO_BLANK, "force-format\tnode39:10001\t"));
+	assert_true(next_step_has(HEALTH_TO_RUNNING, "restore-database"));
+	assert_true(next_step_has(HEALTH_TO_RUNNING, "rebuild-database"));
+	assert_false(next_step_has(HEALTH_TO_RUNNING, "format"));
+	assert_true(next_step_has(HEALTH_TO_BLANK, "force-format\tnode39:10001\t"));
 	assert_true(advises("ms rebuild -l node39:10001"));
 	assert_false(advises("correct hostlist"));
 }

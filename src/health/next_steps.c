@@ -1,6 +1,7 @@
 /*
  * While the management service does not work, or an empty system has taken its place, a report names
- * the next step back to the running system, and the next step to a blank one. Otherwise the commands' own refusals name them.
+ * the next step back to the running system, and the next step to a blank one. In other
+ * states, the refusals of the commands name these steps.
  */
 #include "health/health_private.h"
 
@@ -10,7 +11,7 @@ static const enum health_check outages[] = {
     HEALTH_MS_NO_QUORUM,       HEALTH_MS_NO_LEADER,
 };
 
-struct way {
+struct step_builder {
 	struct strbuf text, advice;
 };
 
@@ -36,26 +37,26 @@ find_orphans(const struct health_run *run, const struct health_report *report)
 }
 
 static void
-add_step(struct way *way, struct advice_step step, const char *text)
+add_step(struct step_builder *out, struct advice_step step, const char *text)
 {
-	advice_text_add(&way->text, text);
-	advice_list_add(&way->advice, step);
+	advice_text_add(&out->text, text);
+	advice_list_add(&out->advice, step);
 }
 
 /* Removing the cause loses nothing, so it comes before the fix of the outage itself. */
 static void
-way_to_running(const struct health_report *report, const struct health_problem *outage,
-	       struct way *way)
+advise_running(const struct health_report *report, const struct health_problem *outage,
+	       struct step_builder *out)
 {
-	strbuf_add(&way->text, "follow the fix of ");
+	strbuf_add(&out->text, "follow the fix of ");
 	if (outage->cause != HEALTH_NO_PROBLEM) {
 		const struct health_problem *cause = &report->problems.v[outage->cause];
 
-		strbuf_addf(&way->text, "%s or, if that is not possible, of ", cause->id);
-		strbuf_add(&way->advice, cause->advice);
+		strbuf_addf(&out->text, "%s or, if that is not possible, of ", cause->id);
+		strbuf_add(&out->advice, cause->advice);
 	}
-	strbuf_add(&way->text, outage->id);
-	strbuf_add(&way->advice, outage->advice);
+	strbuf_add(&out->text, outage->id);
+	strbuf_add(&out->advice, outage->advice);
 }
 
 static bool
@@ -76,7 +77,7 @@ is_listed_as_replica(const struct health_run *run, const Health__Host *host)
 
 /* A new system would wait for such a replica, or meet its old database later. */
 static void
-find_silent_replicas(const struct health_run *run, struct strbuf *ret)
+find_unreachable_replicas(const struct health_run *run, struct strbuf *ret)
 {
 	vec_foreach (&run->replicas, replica)
 		if ((*replica)->contact == HEALTH__HOST__CONTACT__UNREACHABLE &&
@@ -94,56 +95,56 @@ lists_other_system(const struct health_run *run)
 }
 
 static void
-way_to_blank(struct health_run *run, struct way *way)
+advise_blank(struct health_run *run, struct step_builder *out)
 {
-	_cleanup_(strbuf_fini) struct strbuf silent = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf unreachable = STRBUF_INIT;
 
-	find_silent_replicas(run, &silent);
-	health_note_error(run, strbuf_error(&silent));
+	find_unreachable_replicas(run, &unreachable);
+	health_note_error(run, strbuf_error(&unreachable));
 	if (run->facts->no_answer) {
-		add_step(way, ADVICE(START_SERVER), "first reach the servers in the same way");
+		add_step(out, ADVICE(START_SERVER), "first reach the servers in the same way");
 	} else if (lists_other_system(run)) {
-		add_step(way, ADVICE(EDIT_CONFIG), "first follow the fix of HOST_OTHER_SYSTEM");
-	} else if (silent.len > 0) {
-		add_step(way, ADVICE(START_SERVER, .hosts = strbuf_str(&silent)),
+		add_step(out, ADVICE(EDIT_CONFIG), "first follow the fix of HOST_OTHER_SYSTEM");
+	} else if (unreachable.len > 0) {
+		add_step(out, ADVICE(START_SERVER, .hosts = strbuf_str(&unreachable)),
 			 "first start daos_server on ");
-		strbuf_add(&way->text, strbuf_str(&silent));
-		add_step(way, ADVICE(UNLIST_REPLICA, .hosts = strbuf_str(&silent)),
+		strbuf_add(&out->text, strbuf_str(&unreachable));
+		add_step(out, ADVICE(UNLIST_REPLICA, .hosts = strbuf_str(&unreachable)),
 			 "Take a host that is lost for good out of hostlist and of every "
 			 "mgmt_svc_replicas, which needs an odd number of hosts, and restart the "
 			 "servers");
 	} else {
-		add_step(way, ADVICE(FORCE_FORMAT), "dmg storage format --force");
+		add_step(out, ADVICE(FORCE_FORMAT), "dmg storage format --force");
 	}
 }
 
 /* The replicas are blank already, and a format of both systems at once is refused. */
 static void
-way_to_blank_orphans(const struct health_problem *orphans, struct way *way)
+advise_blank_orphans(const struct health_problem *orphans, struct step_builder *out)
 {
-	add_step(way, ADVICE(FORCE_FORMAT, .hosts = orphans->hosts),
+	add_step(out, ADVICE(FORCE_FORMAT, .hosts = orphans->hosts),
 		 "dmg storage format --force -l ");
-	strbuf_addf(&way->text, "'%s'", orphans->hosts);
+	strbuf_addf(&out->text, "'%s'", orphans->hosts);
 }
 
 void
-health_find_ways(struct health_run *run, unsigned known, struct health_report *report)
+health_find_next_steps(struct health_run *run, unsigned known, struct health_report *report)
 {
-	const struct health_problem *orphans               = find_orphans(run, report);
-	const struct health_problem *outage                = find_outage(report);
-	struct way                   ways[_HEALTH_WAY_MAX] = {0};
+	const struct health_problem *orphans = find_orphans(run, report);
+	const struct health_problem *outage  = find_outage(report);
+	struct step_builder          next_steps[_HEALTH_DESTINATION_MAX] = {0};
 
 	if (orphans != NULL)
-		way_to_blank_orphans(orphans, &ways[HEALTH_TO_BLANK]);
+		advise_blank_orphans(orphans, &next_steps[HEALTH_TO_BLANK]);
 	else if (outage != NULL && (known & (ADVICE_QUORUM | ADVICE_NO_SYSTEM)) == 0)
-		way_to_blank(run, &ways[HEALTH_TO_BLANK]);
+		advise_blank(run, &next_steps[HEALTH_TO_BLANK]);
 	else
 		return;
-	way_to_running(report, orphans ?: outage, &ways[HEALTH_TO_RUNNING]);
-	for (size_t i = 0; i < _HEALTH_WAY_MAX; i++) {
-		report->ways[i] =
-		    (struct health_way){strbuf_take(&ways[i].text), strbuf_take(&ways[i].advice)};
-		if (report->ways[i].text == NULL || report->ways[i].advice == NULL)
+	advise_running(report, orphans ?: outage, &next_steps[HEALTH_TO_RUNNING]);
+	for (size_t i = 0; i < _HEALTH_DESTINATION_MAX; i++) {
+		report->next_steps[i] = (struct health_next_step){
+		    strbuf_take(&next_steps[i].text), strbuf_take(&next_steps[i].advice)};
+		if (report->next_steps[i].text == NULL || report->next_steps[i].advice == NULL)
 			health_note_error(run, -ENOMEM);
 	}
 }
