@@ -15,6 +15,7 @@ room_sources = files(
   'fs.c',
   'fs_tree.c',
   'histogram.c',
+  'host_names.c',
   'host_range.c',
   'hostset.c',
   'inherit.c',

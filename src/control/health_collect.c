@@ -5,6 +5,7 @@
  */
 #include "control/health_collect.h"
 
+#include "common/host_names.h"
 #include "control/call.h"
 #include "control/host_probe.h"
 #include "control/host_search.h"
@@ -315,6 +316,17 @@ describe_silence(struct search *s)
 	return ctl_collection_copy(s->x, &facts.base);
 }
 
+static void
+record_host_names(const Health__SystemFacts *facts)
+{
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		const Health__Host *host = facts->hosts[i];
+
+		host_names_reported(host->address,
+				    host->facts != NULL ? host->facts->hostname : NULL);
+	}
+}
+
 int
 ctl_collect_facts(struct ctl_collection *x, Health__SystemFacts **ret)
 {
@@ -343,6 +355,7 @@ ctl_collect_facts(struct ctl_collection *x, Health__SystemFacts **ret)
 						   s.unsupported->n_voters, ret);
 	if (s.facts == NULL || ctl_collect_unknown_hosts(x, s.facts) < 0)
 		return -ENOMEM;
+	record_host_names(s.facts);
 	*ret = s.facts;
 	return 0;
 }

@@ -26,6 +26,7 @@ room_sources = files(
   'health_report.c',
   'host_probe.c',
   'host_search.c',
+  'hostlist_names.c',
   'http.c',
   'hung_replicas.c',
   'join_wait.c',

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <uv.h>
 
+#include "common/host_names.h"
 #include "common/thread_guard.h"
 #include "common/util.h"
 
@@ -61,6 +62,8 @@ thread_main(void *arg)
 		l->error = getaddrinfo(l->host, l->port, &hints, &list);
 	if (l->error == 0)
 		l->list = list;
+	if (l->list != NULL)
+		host_names_resolved(l->host, l->list);
 	pthread_mutex_lock(&l->lock);
 	if (!l->cancelled)
 		(void)uv_async_send(&l->finished); /* cannot fail on an open handle */

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/host_names.h"
 #include "loop/lookup.h"
 #include "loop/loop.h"
 #include "loop/loop_private.h"
@@ -81,6 +82,7 @@ look_up(void *arg)
 		if (getaddrinfo(r->names[i], "0", &hints, &list) != 0)
 			continue;
 		keep_addresses(list, &r->ips[i]);
+		host_names_resolved(r->names[i], list);
 		freeaddrinfo(list);
 	}
 }

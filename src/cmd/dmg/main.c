@@ -12,6 +12,7 @@
 #include "common/log.h"
 #include "common/open_files.h"
 #include "common/ranks.h"
+#include "control/hostlist_names.h"
 #include "dmg.h"
 #include "help.h"
 #include "pool_values.h"
@@ -191,6 +192,8 @@ setup(struct cli_call *call, void *args, struct cli_error *e)
 	if (r != 0)
 		return dmg_error(e, r, &error);
 	call->context = c;
+	if (!g->json)
+		ctl_use_host_names(c);
 	(void)fputs(daosctl_config_notices(c), stderr);
 	dmg_show_pool_warnings(c);
 	dmg_show_progress(call);

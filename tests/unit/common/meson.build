@@ -11,6 +11,7 @@ unit_tests = [
   'file_replace',
   'fs',
   'fs_tree',
+  'host_names',
   'hostset',
   'inherit', 'keyval',
   'log',

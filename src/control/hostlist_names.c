@@ -1,0 +1,79 @@
+/* Looks the host list up on a loop of its own, since any thread may need the names first. */
+#include "control/hostlist_names.h"
+
+#include <string.h>
+
+#include "common/host_names.h"
+#include "common/vec.h"
+#include "config/config.h"
+#include "control/control_private.h"
+
+#define LOOKUP_MS 200
+
+struct lookups {
+	struct loop         *loop;
+	struct loop_resolve *job; /* NULL when it has ended */
+};
+
+static void
+on_resolved(const struct loop_ip *ips, size_t n, void *arg)
+{
+	struct lookups *x = arg;
+
+	x->job = NULL;
+	loop_stop(x->loop);
+}
+
+static void
+on_late(struct loop_timer *t, void *arg)
+{
+	loop_stop(arg);
+}
+
+/* The loop module records each name as soon as it is resolved. */
+static void
+look_up(const char *const *names, size_t n)
+{
+	struct lookups     x     = {0};
+	struct loop_timer *timer = NULL;
+
+	if (loop_new(&x.loop) == 0 && loop_timer_new(x.loop, on_late, x.loop, &timer) == 0 &&
+	    loop_resolve_start(x.loop, names, n, on_resolved, &x, &x.job) == 0) {
+		loop_timer_start(timer, LOOKUP_MS, 0);
+		loop_run(x.loop);
+	}
+	(void)loop_resolve_free(x.job);
+	(void)loop_timer_free(timer);
+	(void)loop_free(x.loop);
+}
+
+static void
+learn_hostlist(void *arg)
+{
+	const struct cfg_control *cfg = arg;
+	VEC(const char *) names       = {0};
+	char **hosts                  = NULL;
+	size_t n                      = 0;
+
+	if (hostlist_with_port((const char *const *)cfg->hostlist.v, cfg->hostlist.n,
+			       (unsigned)cfg->port, &hosts, &n, NULL) != 0)
+		return;
+	for (size_t i = 0; i < n; i++) {
+		host_names_listed(hosts[i]);
+		hosts[i][strcspn(hosts[i], ":")] = '\0';
+		if (hosts[i][strspn(hosts[i], "0123456789.")] != '\0' &&
+		    !str_eq(hosts[i], "localhost"))
+			(void)vec_push(&names, hosts[i]); /* else the host keeps its address */
+	}
+	if (names.n > 0)
+		look_up(names.v, names.n);
+	vec_fini(&names);
+	hostlist_free_hosts(hosts, n);
+}
+
+void
+ctl_use_host_names(struct daosctl *c)
+{
+	if (c->cfg->port > 0 && c->cfg->port <= UINT16_MAX)
+		host_names_enable((uint16_t)c->cfg->port, learn_hostlist, c->cfg);
+}
