@@ -3,6 +3,7 @@ unit_tests = [
   'acl_file',
   'advice',
   'crc',
+  'diagnostic',
   'escape',
   'fault',
   'fault_codes',

@@ -1,0 +1,44 @@
+/*
+ * The one layout of a refusal or problem for people:
+ *
+ *   host3 cannot enter maintenance                      the verdict
+ *     pool tank would lose too many fault domains       reasons, the deciding one first
+ *     Fix: start the stopped ranks first:               the fix,
+ *       dmg system start --ranks 4-5                    with each command on a line of its own
+ *
+ * Texts are passed as they are stored and sent: unescaped, on one line, with their commands in the
+ * sentence. The layout escapes them, removes what only programs need (diag_add_plain()), and finds the
+ * commands (common/command_text.h).
+ */
+#pragma once
+
+#include "common/str.h"
+
+struct diag_layout {
+	struct strbuf *out;
+	unsigned width;  /* lines are wrapped to it, but never within a command; 0: not at all */
+	unsigned indent; /* of the verdict */
+	unsigned margin; /* columns that the caller will print before the verdict: "ERROR: " */
+};
+
+/* The width of the terminal, or 0 if fd is none: scripts search the output for phrases. */
+unsigned diag_width(int fd);
+
+/* Each appends whole lines, and nothing for a text that is NULL or empty. */
+void diag_verdict(const struct diag_layout *l, const char *text);
+void diag_reason(const struct diag_layout *l, const char *text);
+void diag_fix(const struct diag_layout *l, const char *text);
+
+/*
+ * All of an error whose text may end in advice of its own ("...; see dmg system health"). That advice
+ * follows `fix`, which may be NULL.
+ */
+void diag_error(const struct diag_layout *l, const char *text, const char *fix);
+
+/*
+ * Appends the text without the wrappers of gRPC and of faults, the names of request types, and a context
+ * that is repeated, at any depth. For table cells and other single lines. It does not escape.
+ */
+void diag_add_plain(struct strbuf *out, const char *text);
+/* The same in place; the text never grows. Returns text. */
+char *diag_make_plain(char *text);
