@@ -64,7 +64,7 @@ room_sources = files(
   'retry.c',
   'revocation.c',
   'rolling_restart.c',
-  'round.c',
+  'rollout.c',
   'server.c',
   'smd.c',
   'storage.c',

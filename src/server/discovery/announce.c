@@ -1,5 +1,5 @@
 /*
- * The leader's side. A round tells every member's host. A new leader does not know what its
+ * The leader's side. A rollout tells every member's host. A new leader does not know what its
  * predecessor has done, so it begins with one.
  */
 #include "common/log.h"
@@ -80,7 +80,7 @@ srv_handle_check_in(struct rpc_call *call, const ProtobufCMessage *msg, void *ar
 	rpc_call_reply(call, &resp.base);
 }
 
-/* ---- rounds ---- */
+/* ---- rollouts ---- */
 
 /* Retired hosts are left alone. */
 static void
@@ -93,7 +93,7 @@ list_hosts(bool is_first_pass, void *arg)
 		members = sys_db_members(srv_db_get(s->deps.database));
 	for (size_t i = 0; i < members.n; i++)
 		if (members.v[i]->state != SYS_MEMBER_ADMIN_EXCLUDED)
-			ctl_round_add(s->announcer.round, members.v[i]->addr);
+			ctl_rollout_add(s->announcer.rollout, members.v[i]->addr);
 }
 
 static size_t
@@ -111,14 +111,14 @@ prepare_batch(unsigned step, struct ctl_fanout_opts *batch, void *arg)
 
 /* An older server checks in after its reexec, and a host of another system stays one. */
 static void
-on_result(struct ctl_round_host *host, const struct rpc_status *status,
+on_result(struct ctl_rollout_host *host, const struct rpc_status *status,
 	  const ProtobufCMessage *resp, void *arg)
 {
 	if (status->code == RPC_OK)
-		host->state = CTL_ROUND_DONE;
+		host->state = CTL_ROLLOUT_DONE;
 	else if (status->code == RPC_UNIMPLEMENTED ||
 		 status->fault.code == FAULT_SERVER_OTHER_SYSTEM)
-		host->state = CTL_ROUND_REFUSED;
+		host->state = CTL_ROLLOUT_REFUSED;
 }
 
 static bool
@@ -137,7 +137,7 @@ stop(void *discovery)
 	struct srv_announcer *a = &((struct srv_discovery *)discovery)->announcer;
 
 	a->announced.system_id = 0;
-	ctl_round_stop(a->round);
+	ctl_rollout_stop(a->rollout);
 }
 
 static void
@@ -158,7 +158,7 @@ review(struct loop_timer *timer, void *arg)
 		a->replicas[i] = a->announced.replicas[i];
 	a->req          = info;
 	a->req.replicas = a->replicas;
-	ctl_round_start(a->round, 0);
+	ctl_rollout_start(a->rollout, 0);
 }
 
 static void
@@ -181,19 +181,19 @@ on_leading(void *arg)
 int
 srv_announcer_init(struct srv_discovery *s)
 {
-	const struct ctl_round_opts round = {.loop          = s->loop,
-					     .client        = s->deps.client,
-					     .pause_ms      = BATCH_PAUSE_MS,
-					     .repeat_max_ms = REPEAT_MAX_MS,
-					     .list_hosts    = list_hosts,
-					     .prepare       = prepare_batch,
-					     .on_result     = on_result,
-					     .on_pass_end   = on_pass_end,
-					     .arg           = s};
-	int                         r = loop_timer_new(s->loop, review, s, &s->announcer.review);
+	const struct ctl_rollout_opts rollout = {.loop          = s->loop,
+						 .client        = s->deps.client,
+						 .pause_ms      = BATCH_PAUSE_MS,
+						 .repeat_max_ms = REPEAT_MAX_MS,
+						 .list_hosts    = list_hosts,
+						 .prepare       = prepare_batch,
+						 .on_result     = on_result,
+						 .on_pass_end   = on_pass_end,
+						 .arg           = s};
+	int                           r = loop_timer_new(s->loop, review, s, &s->announcer.review);
 
 	if (r == 0)
-		r = ctl_round_new(&round, &s->announcer.round);
+		r = ctl_rollout_new(&rollout, &s->announcer.rollout);
 	if (r == 0)
 		r = srv_db_subscribe(s->deps.database, SRV_DB_CHANGED, on_changed, s);
 	if (r == 0)
@@ -207,6 +207,6 @@ void
 srv_announcer_fini(struct srv_discovery *s)
 {
 	stop(s);
-	s->announcer.review = loop_timer_free(s->announcer.review);
-	s->announcer.round  = ctl_round_free(s->announcer.round);
+	s->announcer.review  = loop_timer_free(s->announcer.review);
+	s->announcer.rollout = ctl_rollout_free(s->announcer.rollout);
 }

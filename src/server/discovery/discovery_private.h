@@ -2,7 +2,7 @@
 #pragma once
 
 #include "control/ms.h"
-#include "control/round.h"
+#include "control/rollout.h"
 #include "harness/harness.h"
 #include "server/db/db.h"
 #include "server/discovery/discovery.h"
@@ -30,11 +30,11 @@ struct srv_checkin {
 };
 
 struct srv_announcer {
-	struct loop_timer *review;
-	struct srv_learned announced; /* system_id 0: nothing since the election */
-	char              *replicas[SRV_LEARNED_REPLICAS_MAX];
-	Admin__SystemInfo  req;
-	struct ctl_round  *round;
+	struct loop_timer  *review;
+	struct srv_learned  announced; /* system_id 0: nothing since the election */
+	char               *replicas[SRV_LEARNED_REPLICAS_MAX];
+	Admin__SystemInfo   req;
+	struct ctl_rollout *rollout;
 };
 
 struct srv_refused_host {

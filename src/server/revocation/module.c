@@ -5,7 +5,7 @@
 #include "rpc/recheck.h"
 #include "server/revocation/revocation_private.h"
 
-/* A follower lets the leader's round go first. */
+/* A follower lets the leader's rollout go first. */
 #define FOLLOWER_DELAY_MS 1000
 
 static void
@@ -81,7 +81,7 @@ srv_revocation_require_tls(const struct srv_revocation *s, struct fault *f)
 	return -ENOTSUP;
 }
 
-/* A host that has just joined was in none of the leader's rounds. */
+/* A host that has just joined was in none of the leader's rollouts. */
 static void
 watch_rank(struct srv_revocation *s)
 {

@@ -1,5 +1,5 @@
 /*
- * The handlers. A call that needs a write or a round waits in a list, and is looked at again
+ * The handlers. A call that needs a write or a rollout waits in a list, and is looked at again
  * whenever one of those ends.
  */
 #include <string.h>
@@ -269,14 +269,14 @@ static void
 reply_changed(const struct srv_revocation *s, const struct srv_waiting_call *w)
 {
 	VEC(const char *) unreached = {0}, unsupported = {0};
-	Admin__RevokeResp            resp = ADMIN__REVOKE_RESP__INIT;
-	const struct ctl_round_host *host;
-	int                          r = 0;
+	Admin__RevokeResp              resp = ADMIN__REVOKE_RESP__INIT;
+	const struct ctl_rollout_host *host;
+	int                            r = 0;
 
-	for (size_t i = 0; r == 0 && (host = ctl_round_host(s->spread.round, i)) != NULL; i++) {
-		if (host->state == CTL_ROUND_REFUSED)
+	for (size_t i = 0; r == 0 && (host = ctl_rollout_host(s->spread.rollout, i)) != NULL; i++) {
+		if (host->state == CTL_ROLLOUT_REFUSED)
 			r = vec_push(&unsupported, host->address);
-		else if (host->state != CTL_ROUND_DONE)
+		else if (host->state != CTL_ROLLOUT_DONE)
 			r = vec_push(&unreached, host->address);
 	}
 	resp.changed       = w->changed;

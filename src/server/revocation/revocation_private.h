@@ -3,7 +3,7 @@
 
 #include "admin/revocation.pb-c.h"
 #include "common/uuid.h"
-#include "control/round.h"
+#include "control/rollout.h"
 #include "drpc/drpc.h"
 #include "harness/harness.h"
 #include "security/revocation.h"
@@ -35,13 +35,13 @@ struct srv_peer_certificate {
 };
 
 struct srv_spread {
-	struct ctl_round *round;
+	struct ctl_rollout *rollout;
 	VEC(struct srv_peer_certificate)
-	certificates;                  /* of the hosts that answered in this round */
-	struct sec_revocations added;  /* for the next round */
-	struct strbuf          recent; /* the added of this round */
-	bool     pass_done;            /* each host was asked since the last request for a round */
-	uint64_t poll_ms; /* as a replica has asked for in this round; 0: none has answered */
+	certificates;                  /* of the hosts that answered in this rollout */
+	struct sec_revocations added;  /* for the next rollout */
+	struct strbuf          recent; /* the added of this rollout */
+	bool     pass_done; /* each host was asked since the last request for a rollout */
+	uint64_t poll_ms;   /* as a replica has asked for in this rollout; 0: none has answered */
 	char refused[SEC_SERIAL_SIZE]; /* own certificate that the replicas call revoked, or "" */
 
 	struct loop_timer *first_poll; /* runs from the start until the replicas were asked */
@@ -103,7 +103,7 @@ void srv_stored_list_advance(struct srv_revocation *s);
 /* ---- spread.c ---- */
 
 int srv_spread_init(struct srv_revocation *s);
-/* Starts a new round after that time, instead of the one that runs. */
+/* Starts a new rollout after that time, instead of the one that runs. */
 void srv_spread_request(struct srv_revocation *s, uint64_t delay_ms);
 /* The pause that this host asks of those that poll it. */
 uint32_t srv_spread_poll_ms(const struct srv_revocation *s);

@@ -1,5 +1,5 @@
 /*
- * A round brings the lists of this host and its peers into agreement. The leader has one with all
+ * A rollout brings the lists of this host and its peers into agreement. The leader runs one to all
  * hosts that it knows. Every other host polls the replicas, because the leader may not know it.
  */
 #include <stdio.h>
@@ -38,11 +38,11 @@ add_peer(struct srv_revocation *s, const char *address)
 	const struct srv_net *net = &s->deps.host->net;
 
 	if (!str_eq(address, net->control_addr) && !str_eq(address, net->replica_addr))
-		ctl_round_add(s->spread.round, address);
+		ctl_rollout_add(s->spread.rollout, address);
 }
 
 static void
-begin_round(struct srv_revocation *s)
+begin_rollout(struct srv_revocation *s)
 {
 	struct srv_spread *p = &s->spread;
 
@@ -63,7 +63,7 @@ list_peers(bool is_first_pass, void *arg)
 	struct sys_members     members = {0};
 
 	if (is_first_pass)
-		begin_round(s);
+		begin_rollout(s);
 	vec_foreach (&s->deps.host->net.replicas, replica)
 		add_peer(s, *replica);
 	if (srv_db_if_leading(s->deps.database) != NULL)
@@ -82,7 +82,7 @@ batch_size(const struct srv_revocation *s, size_t request_bytes)
 		return 0;
 	if (srv_db_is_replica(s->deps.database))
 		return (size_t)BATCH_BYTES / (request_bytes + 1);
-	return ctl_round_count(s->spread.round, CTL_ROUND_DONE) == 0;
+	return ctl_rollout_count(s->spread.rollout, CTL_ROLLOUT_DONE) == 0;
 }
 
 static size_t
@@ -112,9 +112,9 @@ prepare_batch(unsigned step, struct ctl_fanout_opts *batch, void *arg)
 }
 
 static void
-ask_next(struct ctl_round_host *peer, enum step step)
+ask_next(struct ctl_rollout_host *peer, enum step step)
 {
-	peer->state = CTL_ROUND_PENDING;
+	peer->state = CTL_ROLLOUT_PENDING;
 	peer->step  = step;
 }
 
@@ -130,7 +130,7 @@ note_certificate(struct srv_spread *p, const char *address, const Admin__Certifi
 }
 
 static void
-take_answer(struct srv_revocation *s, struct ctl_round_host *peer,
+take_answer(struct srv_revocation *s, struct ctl_rollout_host *peer,
 	    const Admin__SyncRevokedResp *resp)
 {
 	if (resp->certificate != NULL && !s->spread.pass_done)
@@ -138,7 +138,7 @@ take_answer(struct srv_revocation *s, struct ctl_round_host *peer,
 	srv_revocation_merge_text(s, resp->entries.data, resp->entries.len, peer->address);
 	s->spread.poll_ms = resp->poll_ms ?: POLL_UNPACED_MS;
 	if (resp->digest == s->digest)
-		peer->state = CTL_ROUND_DONE;
+		peer->state = CTL_ROLLOUT_DONE;
 	else if (peer->step == STEP_DELTA)
 		ask_next(peer, STEP_WHOLE);
 }
@@ -209,14 +209,14 @@ note_refusal(struct srv_revocation *s, const char *address, const struct rpc_sta
 }
 
 static void
-on_result(struct ctl_round_host *peer, const struct rpc_status *status,
+on_result(struct ctl_rollout_host *peer, const struct rpc_status *status,
 	  const ProtobufCMessage *resp, void *arg)
 {
 	struct srv_revocation *s = arg;
 
 	note_refusal(s, peer->address, status);
 	if (status->code == RPC_UNIMPLEMENTED) /* it asks after its upgrade */
-		peer->state = CTL_ROUND_REFUSED;
+		peer->state = CTL_ROLLOUT_REFUSED;
 	else if (status->code == RPC_OK && peer->step == STEP_FETCH)
 		take_foreign_list(s, peer->address, (const Admin__ListRevokedResp *)resp);
 	else if (status->code == RPC_OK)
@@ -228,7 +228,7 @@ on_result(struct ctl_round_host *peer, const struct rpc_status *status,
 		end_first_poll(NULL, &s->spread);
 }
 
-/* ---- the round ---- */
+/* ---- the rollout ---- */
 
 uint32_t
 srv_spread_poll_ms(const struct srv_revocation *s)
@@ -263,7 +263,7 @@ on_pass_end(unsigned passes, void *arg)
 	srv_revocation_wake(s);
 	if (srv_db_if_leading(s->deps.database) != NULL)
 		return s->list.entries.n > 0 || passes < EMPTY_PASSES;
-	ctl_round_start(p->round, next_poll_ms(s));
+	ctl_rollout_start(p->rollout, next_poll_ms(s));
 	return false;
 }
 
@@ -271,15 +271,15 @@ void
 srv_spread_request(struct srv_revocation *s, uint64_t delay_ms)
 {
 	s->spread.pass_done = false;
-	if (s->spread.round != NULL)
-		ctl_round_start(s->spread.round, delay_ms);
+	if (s->spread.rollout != NULL)
+		ctl_rollout_start(s->spread.rollout, delay_ms);
 }
 
 int
 srv_spread_init(struct srv_revocation *s)
 {
-	const struct srv_host      *host = s->deps.host;
-	const struct ctl_round_opts opts = {
+	const struct srv_host        *host = s->deps.host;
+	const struct ctl_rollout_opts opts = {
 	    .loop          = s->loop,
 	    .client        = s->deps.client,
 	    .repeat_max_ms = REPEAT_MAX_MS,
@@ -296,7 +296,7 @@ srv_spread_init(struct srv_revocation *s)
 	if (r < 0)
 		return r;
 	loop_timer_start(s->spread.first_poll, FIRST_POLL_MS, 0);
-	return ctl_round_new(&opts, &s->spread.round);
+	return ctl_rollout_new(&opts, &s->spread.rollout);
 }
 
 void
@@ -304,7 +304,7 @@ srv_spread_fini(struct srv_revocation *s)
 {
 	struct srv_spread *p = &s->spread;
 
-	p->round = ctl_round_free(p->round);
+	p->rollout = ctl_rollout_free(p->rollout);
 	end_first_poll(NULL, p);
 	vec_fini(&p->certificates);
 	sec_revocations_fini(&p->added);

@@ -1,5 +1,5 @@
-/* One timer starts a round, its later passes and its paced batches. At most one batch runs. */
-#include "control/round.h"
+/* One timer starts a rollout, its later passes and its paced batches. At most one batch runs. */
+#include "control/rollout.h"
 
 #include <stdio.h>
 
@@ -11,55 +11,55 @@
 #define REPEAT_DOUBLES 16U
 
 struct hosts {
-	VEC(struct ctl_round_host) list; /* sorted */
+	VEC(struct ctl_rollout_host) list; /* sorted */
 };
 
-enum next { NEXT_BATCH, NEXT_PASS, NEXT_ROUND };
+enum next { NEXT_BATCH, NEXT_PASS, NEXT_ROLLOUT };
 
-struct ctl_round {
-	struct ctl_round_opts opts;
-	struct hosts          hosts;
-	struct hosts          listed; /* during list_hosts */
-	unsigned              passes;
-	struct loop_timer    *timer;
-	enum next             next;
-	uint64_t              due_ms; /* of NEXT_ROUND */
-	struct ctl_fanout    *batch;
+struct ctl_rollout {
+	struct ctl_rollout_opts opts;
+	struct hosts            hosts;
+	struct hosts            listed; /* during list_hosts */
+	unsigned                passes;
+	struct loop_timer      *timer;
+	enum next               next;
+	uint64_t                due_ms; /* of NEXT_ROLLOUT */
+	struct ctl_fanout      *batch;
 	VEC(size_t) asked; /* the batch, as indexes of hosts */
 };
 
-static void send_batch(struct ctl_round *r);
+static void send_batch(struct ctl_rollout *r);
 
 /* ---- hosts ---- */
 
 void
-ctl_round_add(struct ctl_round *r, const char *address)
+ctl_rollout_add(struct ctl_rollout *r, const char *address)
 {
-	struct ctl_round_host host = {.state = CTL_ROUND_PENDING};
+	struct ctl_rollout_host host = {.state = CTL_ROLLOUT_PENDING};
 
 	(void)snprintf(host.address, sizeof(host.address), "%s", address);
 	if (vec_push(&r->listed.list, host) < 0)
-		log_error("%s is left out of a round: out of memory", address);
+		log_error("%s is left out of a rollout: out of memory", address);
 }
 
 static int
 compare_hosts(const void *left, const void *right)
 {
-	const struct ctl_round_host *a = left;
-	const struct ctl_round_host *b = right;
+	const struct ctl_rollout_host *a = left;
+	const struct ctl_rollout_host *b = right;
 
 	return strcmp(a->address, b->address);
 }
 
 static bool
-contains(const struct hosts *hosts, const struct ctl_round_host *host)
+contains(const struct hosts *hosts, const struct ctl_rollout_host *host)
 {
 	return hosts->list.n > 0 &&
 	       bsearch(host, hosts->list.v, hosts->list.n, sizeof(*host), compare_hosts) != NULL;
 }
 
 static void
-plan_pass(struct ctl_round *r)
+plan_pass(struct ctl_rollout *r)
 {
 	struct hosts *listed = &r->listed;
 	struct hosts *from   = r->passes == 0 ? listed : &r->hosts;
@@ -72,8 +72,8 @@ plan_pass(struct ctl_round *r)
 		if (r->passes == 0 ? n > 0 && compare_hosts(host, &from->list.v[n - 1]) == 0
 				   : !contains(listed, host))
 			continue;
-		if (host->state == CTL_ROUND_FAILED)
-			host->state = CTL_ROUND_PENDING;
+		if (host->state == CTL_ROLLOUT_FAILED)
+			host->state = CTL_ROLLOUT_PENDING;
 		host->step        = 0;
 		from->list.v[n++] = *host;
 	}
@@ -88,7 +88,7 @@ plan_pass(struct ctl_round *r)
 }
 
 size_t
-ctl_round_count(const struct ctl_round *r, enum ctl_round_state state)
+ctl_rollout_count(const struct ctl_rollout *r, enum ctl_rollout_state state)
 {
 	size_t n = 0;
 
@@ -97,8 +97,8 @@ ctl_round_count(const struct ctl_round *r, enum ctl_round_state state)
 	return n;
 }
 
-const struct ctl_round_host *
-ctl_round_host(const struct ctl_round *r, size_t idx)
+const struct ctl_rollout_host *
+ctl_rollout_host(const struct ctl_rollout *r, size_t idx)
 {
 	return idx < r->hosts.list.n ? &r->hosts.list.v[idx] : NULL;
 }
@@ -109,7 +109,7 @@ static void
 on_result(size_t index, const char *host, const struct rpc_status *status,
 	  const ProtobufCMessage *resp, void *arg)
 {
-	struct ctl_round *r = arg;
+	struct ctl_rollout *r = arg;
 
 	r->opts.on_result(&r->hosts.list.v[r->asked.v[index]], status, resp, r->opts.arg);
 }
@@ -117,12 +117,12 @@ on_result(size_t index, const char *host, const struct rpc_status *status,
 static void
 on_batch_done(void *arg)
 {
-	struct ctl_round *r = arg;
+	struct ctl_rollout *r = arg;
 
 	r->batch = NULL;
-	if (r->next == NEXT_ROUND)
+	if (r->next == NEXT_ROLLOUT)
 		return;
-	if (r->opts.pause_ms > 0 && ctl_round_count(r, CTL_ROUND_PENDING) > 0)
+	if (r->opts.pause_ms > 0 && ctl_rollout_count(r, CTL_ROLLOUT_PENDING) > 0)
 		loop_timer_start(r->timer, r->opts.pause_ms, 0);
 	else
 		send_batch(r);
@@ -130,19 +130,19 @@ on_batch_done(void *arg)
 
 /* The chosen hosts count as failed until they answer. */
 static int
-start_batch(struct ctl_round *r, unsigned step, size_t max, struct ctl_fanout_opts batch)
+start_batch(struct ctl_rollout *r, unsigned step, size_t max, struct ctl_fanout_opts batch)
 {
-	const char *addresses[CTL_ROUND_BATCH_MAX];
+	const char *addresses[CTL_ROLLOUT_BATCH_MAX];
 	size_t      n = r->hosts.list.n;
 
 	r->asked.n = 0;
 	for (size_t k = 0; k < n && r->asked.n < MIN(max, ARRAY_SIZE(addresses)); k++) {
-		size_t                 i    = (r->opts.offset + k) % n;
-		struct ctl_round_host *host = &r->hosts.list.v[i];
+		size_t                   i    = (r->opts.offset + k) % n;
+		struct ctl_rollout_host *host = &r->hosts.list.v[i];
 
-		if (host->state != CTL_ROUND_PENDING || host->step != step)
+		if (host->state != CTL_ROLLOUT_PENDING || host->step != step)
 			continue;
-		host->state = CTL_ROUND_FAILED;
+		host->state = CTL_ROLLOUT_FAILED;
 		if (vec_push(&r->asked, i) == 0)
 			addresses[r->asked.n - 1] = host->address;
 	}
@@ -157,13 +157,13 @@ start_batch(struct ctl_round *r, unsigned step, size_t max, struct ctl_fanout_op
 }
 
 static bool
-find_step(const struct ctl_round *r, unsigned *ret)
+find_step(const struct ctl_rollout *r, unsigned *ret)
 {
 	bool found = false;
 
 	*ret = 0;
 	vec_foreach (&r->hosts.list, host) {
-		if (host->state == CTL_ROUND_PENDING) {
+		if (host->state == CTL_ROLLOUT_PENDING) {
 			*ret  = MAX(*ret, host->step);
 			found = true;
 		}
@@ -172,19 +172,19 @@ find_step(const struct ctl_round *r, unsigned *ret)
 }
 
 static void
-end_pass(struct ctl_round *r)
+end_pass(struct ctl_rollout *r)
 {
 	uint64_t pause_ms = REPEAT_MIN_MS << MIN(r->passes, REPEAT_DOUBLES);
 	bool     repeats  = r->opts.on_pass_end(++r->passes, r->opts.arg);
 
-	if (!repeats || r->next == NEXT_ROUND || ctl_round_count(r, CTL_ROUND_FAILED) == 0)
+	if (!repeats || r->next == NEXT_ROLLOUT || ctl_rollout_count(r, CTL_ROLLOUT_FAILED) == 0)
 		return;
 	r->next = NEXT_PASS;
 	loop_timer_start(r->timer, MIN(pause_ms, r->opts.repeat_max_ms), 0);
 }
 
 static void
-send_batch(struct ctl_round *r)
+send_batch(struct ctl_rollout *r)
 {
 	for (unsigned step; find_step(r, &step);) {
 		struct ctl_fanout_opts batch = {0};
@@ -198,17 +198,17 @@ send_batch(struct ctl_round *r)
 	end_pass(r);
 }
 
-/* ---- rounds ---- */
+/* ---- rollouts ---- */
 
 static void
 on_timer(struct loop_timer *timer, void *arg)
 {
-	struct ctl_round *r    = arg;
-	enum next         next = r->next;
+	struct ctl_rollout *r    = arg;
+	enum next           next = r->next;
 
 	r->batch = ctl_fanout_cancel(r->batch);
 	r->next  = NEXT_BATCH;
-	if (next == NEXT_ROUND)
+	if (next == NEXT_ROLLOUT)
 		r->passes = 0;
 	if (next != NEXT_BATCH)
 		plan_pass(r);
@@ -216,19 +216,19 @@ on_timer(struct loop_timer *timer, void *arg)
 }
 
 void
-ctl_round_start(struct ctl_round *r, uint64_t delay_ms)
+ctl_rollout_start(struct ctl_rollout *r, uint64_t delay_ms)
 {
 	uint64_t due_ms = loop_now_ms(r->opts.loop) + delay_ms;
 
-	if (r->next == NEXT_ROUND && r->due_ms <= due_ms)
+	if (r->next == NEXT_ROLLOUT && r->due_ms <= due_ms)
 		return;
-	r->next   = NEXT_ROUND;
+	r->next   = NEXT_ROLLOUT;
 	r->due_ms = due_ms;
 	loop_timer_start(r->timer, delay_ms, 0);
 }
 
 void
-ctl_round_stop(struct ctl_round *r)
+ctl_rollout_stop(struct ctl_rollout *r)
 {
 	if (r == NULL)
 		return;
@@ -240,9 +240,9 @@ ctl_round_stop(struct ctl_round *r)
 }
 
 int
-ctl_round_new(const struct ctl_round_opts *opts, struct ctl_round **ret)
+ctl_rollout_new(const struct ctl_rollout_opts *opts, struct ctl_rollout **ret)
 {
-	struct ctl_round *r = calloc(1, sizeof(*r));
+	struct ctl_rollout *r = calloc(1, sizeof(*r));
 
 	if (r == NULL || loop_timer_new(opts->loop, on_timer, r, &r->timer) < 0) {
 		free(r);
@@ -253,12 +253,12 @@ ctl_round_new(const struct ctl_round_opts *opts, struct ctl_round **ret)
 	return 0;
 }
 
-struct ctl_round *
-ctl_round_free(struct ctl_round *r)
+struct ctl_rollout *
+ctl_rollout_free(struct ctl_rollout *r)
 {
 	if (r == NULL)
 		return NULL;
-	ctl_round_stop(r);
+	ctl_rollout_stop(r);
 	(void)loop_timer_free(r->timer); /* always NULL */
 	free(r);
 	return NULL;
