@@ -47,7 +47,9 @@ container/per_server_fault_domain:
 osa/offline_reintegration:
   pool: {scm_size: 600000000, nvme_size: 0}
   container: {oclass: RP_3G1}
-  ior: {iorflags: {dfs_oclass: RP_3G1, ior_test_sequence: [[600000000, 0, 500000, 5000000]]}}
+  ior:
+    iorflags: {dfs_oclass: RP_3G1}
+    ior_test_sequence: [[600000000, 0, 500000, 5000000]]  # a list in a child node would only be appended
   mdtest: {dfs_oclass: RP_3G1, dfs_dir_oclass: RP_3G1, num_of_files_dirs: 10}
   loop_test: {iterations: 1}
 pool/eviction_metrics:
