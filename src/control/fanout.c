@@ -160,6 +160,7 @@ ctl_fanout_start(struct ctl_client *c, const struct ctl_fanout_opts *opts, struc
 			.targets     = fo->targets,
 			.n_targets   = n,
 			.deadline_ms = fo->opts.deadline_ms,
+			.idempotent  = opts->idempotent,
 			.on_result   = on_result,
 			.on_done     = on_done,
 			.arg         = fo,

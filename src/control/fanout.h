@@ -24,6 +24,7 @@ struct ctl_fanout_opts {
 	uint64_t                       connect_ms;  /* for a new connection; 0: 20 s */
 	/* Connections stay open so long for the next request to the same host, as far as there are not too many; 0: they don't. */
 	uint64_t keep_ms;
+	bool     idempotent; /* the request is repeated if a kept connection fails */
 	/* Once per host, as answers come; index as in hosts. A missed deadline is fault
 	 * CLIENT_RPC_TIMEOUT. */
 	void (*on_result)(size_t index, const char *host, const struct rpc_status *status,

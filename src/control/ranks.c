@@ -10,10 +10,7 @@
 #include "control/control_private.h"
 #include "ctl/ctl.pb-c.h"
 
-/*
- * A stop has two steps, which share a connection. A start makes its own: it often follows a reboot,
- * and a connection from before that would fail the request.
- */
+/* A stop has two steps, and often a start comes after it. */
 #define KEEP_MS 30000
 
 #define STATE_UNRESPONSIVE "unresponsive"
@@ -247,7 +244,8 @@ ctl_ranks_start(struct ctl_client *c, const struct ctl_ranks_opts *opts,
 					 .hosts       = call->addresses,
 					 .n_hosts     = call->n_hosts,
 					 .deadline_ms = opts->deadline_ms,
-					 .keep_ms     = opts->op == CTL_RANKS_START ? 0 : KEEP_MS,
+					 .keep_ms     = KEEP_MS,
+					 .idempotent  = opts->op == CTL_RANKS_START,
 					 .on_result   = on_result,
 					 .on_done     = on_done,
 					 .arg         = call,

@@ -24,6 +24,7 @@ struct slot {
 	struct rpc_fanout  *fo;
 	size_t              index;
 	bool                active;
+	bool                repeated;
 	uint64_t            started_ms;
 	struct rpc_channel *own; /* NULL when the target came with a channel */
 	struct rpc_request *request;
@@ -99,6 +100,7 @@ slot_start(struct slot *s, size_t index)
 	if (r < 0)
 		return r;
 	s->active     = true;
+	s->repeated   = false;
 	s->started_ms = loop_now_ms(fo->io->state);
 	fo->n_active++;
 	if (fo->opts.method == NULL)
@@ -149,6 +151,26 @@ finish_if_done(struct rpc_fanout *fo)
 	on_done(arg);
 }
 
+/* A kept connection may have ended unnoticed, as by a reboot, so its loss says nothing about the host. */
+static bool
+repeat_after_loss(struct slot *s, const struct rpc_status *status)
+{
+	const struct rpc_fanout_opts   *opts     = &s->fo->opts;
+	const struct rpc_fanout_target *t        = &opts->targets[s->index];
+	uint64_t                        spent_ms = loop_now_ms(s->fo->io->state) - s->started_ms;
+
+	if (!opts->idempotent || s->repeated || !status->local || status->code != RPC_UNAVAILABLE)
+		return false;
+	if (!rpc_request_reused_connection(s->request))
+		return false;
+	if (opts->deadline_ms != 0 && spent_ms >= opts->deadline_ms)
+		return false;
+	s->repeated = true;
+	return rpc_channel_call(t->channel, opts->service, opts->method, t->req,
+				opts->deadline_ms != 0 ? opts->deadline_ms - spent_ms : 0, answered,
+				s, &s->request) == 0;
+}
+
 static void
 answered(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
 {
@@ -156,6 +178,8 @@ answered(const struct rpc_status *status, const ProtobufCMessage *resp, void *ar
 	struct rpc_fanout *fo = s->fo;
 	bool               go_on;
 
+	if (repeat_after_loss(s, status))
+		return;
 	s->request = NULL; /* gone by now */
 	go_on      = report(fo, s->index, status, resp);
 	slot_close(s);

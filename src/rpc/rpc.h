@@ -263,6 +263,8 @@ struct rpc_fanout_opts {
 	size_t                            n_targets;
 	unsigned                          window;      /* calls at once; 0: as open files allow */
 	uint64_t                          deadline_ms; /* from each host's start; 0: none */
+	/* The call is repeated on a new connection if one that was already open fails. */
+	bool                              idempotent;
 	/* Once per target, as answers come. */
 	void (*on_result)(size_t index, const struct rpc_status *status,
 			  const ProtobufCMessage *resp, void *arg);

@@ -556,40 +556,6 @@ test_ranks_of_a_host_that_fails_are_unresponsive(void **state)
 	fixture_stop(&f);
 }
 
-/* After a reboot, nothing has told the leader that the connection of the stop is dead. */
-static void
-test_a_start_does_not_use_the_connection_of_the_stop(void **state)
-{
-	static const enum ctl_rank_op ops[]         = {CTL_RANKS_PREP_SHUTDOWN, CTL_RANKS_STOP,
-						       CTL_RANKS_START};
-	static const unsigned         connections[] = {1, 1, 2};
-	struct fixture                f             = {0};
-	_cleanup_(freep) char        *address       = NULL;
-	struct ctl_client            *c;
-
-	fixture_start(&f, 0, false, NULL);
-	address = address_of(&f);
-	c       = client_of(&f, address);
-	for (size_t i = 0; i < ARRAY_SIZE(ops); i++) {
-		struct ctl_rank_target  target = {0, address};
-		struct ranks_outcome    o      = {0};
-		struct ctl_ranks_opts   opts   = {.op        = ops[i],
-						  .targets   = &target,
-						  .n_targets = 1,
-						  .on_done   = ranks_done,
-						  .arg       = &o};
-		struct rpc_server_stats stats;
-
-		assert_int_equal(ctl_ranks_start(c, &opts, NULL), 0);
-		fixture_wait(&f, &o.n, 1);
-		free(o.text);
-		rpc_server_get_stats(f.server, &stats);
-		assert_int_equal(stats.connections_total, connections[i]);
-	}
-	(void)ctl_client_free(c);
-	fixture_stop(&f);
-}
-
 static void
 keep_message(const struct ctl_rank_result *results, size_t n, void *arg)
 {
@@ -648,7 +614,6 @@ main(void)
 	    cmocka_unit_test(test_no_host_is_refused_at_the_start),
 	    cmocka_unit_test(test_a_stop_without_an_answer_may_still_happen),
 	    cmocka_unit_test(test_ranks_of_a_host_that_fails_are_unresponsive),
-	    cmocka_unit_test(test_a_start_does_not_use_the_connection_of_the_stop),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

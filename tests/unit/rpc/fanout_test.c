@@ -2,6 +2,9 @@
  * final. */
 #include "rpc_fixture.h"
 
+#include <netinet/in.h>
+#include <sys/socket.h>
+
 #define TARGETS 300
 
 struct collected {
@@ -146,6 +149,69 @@ test_cancelled_in_a_callback_and_outside(void **state)
 	}
 }
 
+/* Ends the server's side of its connections, once it has the call. */
+static void
+break_connection(struct fixture *f)
+{
+	unsigned cancelled = f->n_cancelled;
+
+	loop_timer_start(f->timer, FIXTURE_WAIT_MS, 0);
+	while (f->held == NULL && !f->timed_out)
+		loop_run_once(f->loop, true);
+	assert_false(f->timed_out);
+	for (int fd = 0; fd < 1024; fd++) {
+		struct sockaddr_in own = {0}, peer;
+		socklen_t          len = sizeof(own);
+
+		if (getsockname(fd, (struct sockaddr *)&own, &len) == 0 &&
+		    own.sin_family == AF_INET &&
+		    ntohs(own.sin_port) == rpc_server_port(f->server) &&
+		    getpeername(fd, (struct sockaddr *)&peer, &len) == 0)
+			assert_int_equal(shutdown(fd, SHUT_RDWR), 0);
+	}
+	fixture_wait(f, &f->n_cancelled, cancelled + 1);
+}
+
+static void
+test_an_idempotent_call_is_repeated_once_after_a_kept_connection_fails(void **state)
+{
+	static const struct {
+		bool     idempotent, kept;
+		unsigned calls;
+	} cases[]                = {{true, true, 2}, {true, false, 1}, {false, true, 1}};
+	Mgmt__SystemEraseReq req = MGMT__SYSTEM_ERASE_REQ__INIT;
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct fixture           f      = {0};
+		struct collected         c      = {.f = &f};
+		struct fixture_reply     r      = {0};
+		struct rpc_fanout_target target = {.host = "127.0.0.1", .req = &req.base};
+		struct rpc_fanout_opts   opts   = {.service    = &mgmt__mgmt_svc__descriptor,
+						   .method     = "SystemErase",
+						   .targets    = &target,
+						   .n_targets  = 1,
+						   .idempotent = cases[i].idempotent,
+						   .on_result  = on_result,
+						   .on_done    = on_done,
+						   .arg        = &c};
+
+		fixture_start(&f, 0, false, NULL);
+		fixture_connect(&f);
+		if (cases[i].kept)
+			fixture_echo_call(&f, f.ch, "connect", &r);
+		target.channel = f.ch;
+		assert_int_equal(rpc_fanout_start(f.io, &opts, &c.fo), 0);
+		for (unsigned call = 0; call < cases[i].calls; call++)
+			break_connection(&f);
+		fixture_wait(&f, &c.done, 1);
+		assert_int_equal(c.n, 1);
+		assert_int_equal(c.ok, 0);
+		assert_int_equal(f.n_cancelled, cases[i].calls);
+		fixture_reply_fini(&r);
+		fixture_stop(&f);
+	}
+}
+
 int
 main(void)
 {
@@ -154,6 +220,8 @@ main(void)
 	    cmocka_unit_test(test_no_targets),
 	    cmocka_unit_test(test_a_host_that_misses_the_deadline_is_reported),
 	    cmocka_unit_test(test_cancelled_in_a_callback_and_outside),
+	    cmocka_unit_test(
+		test_an_idempotent_call_is_repeated_once_after_a_kept_connection_fails),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
