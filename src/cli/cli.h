@@ -11,6 +11,7 @@
  */
 #pragma once
 
+#include "common/diagnostic.h"
 #include "common/fault.h"
 #include "common/str.h"
 #include "common/util.h"
@@ -24,6 +25,11 @@ struct cli_error {
 	char   *text;        /* owned */
 	char   *resolution;  /* owned; complete line, NULL for none */
 	char   *advice;      /* owned; a list of common/advice.h, NULL for none */
+
+	/* Only for people; see common/diagnostic.h. */
+	char         *verdict; /* owned; shown in the place of `text`; NULL for none */
+	struct strbuf details; /* lines between the verdict and the fix */
+	bool          is_told; /* the command's output has said it all: only the exit code remains */
 };
 void cli_error_fini(struct cli_error *e);
 /* Overwrites *e. Returns err. */
@@ -32,6 +38,12 @@ int cli_error_set(struct cli_error *e, int err, const char *fmt, ...) _printf_(3
 int cli_error_from_fault(struct cli_error *e, int err, const struct fault *f);
 /* Puts "context: " before the text. Does nothing when no error is set. */
 void cli_error_wrap(struct cli_error *e, const char *fmt, ...) _printf_(2, 3);
+/* For an error that is set: the verdict that people read. JSON keeps the text. */
+void cli_error_reword(struct cli_error *e, const char *fmt, ...) _printf_(2, 3);
+/* For an error that is set: a line below the verdict. */
+void cli_error_add_reason(struct cli_error *e, const char *fmt, ...) _printf_(2, 3);
+/* For an error that is set: a layout that adds whole problems, indented, below the verdict. */
+struct diag_layout cli_error_details(struct cli_error *e);
 
 /* ---- options, positional words, commands ---- */
 
@@ -191,6 +203,8 @@ void cli_print(const struct cli_call *call, const char *text);
 /* `ERROR: <text>` and `NOTICE: <text>` to stderr, in JSON mode too. */
 void cli_print_error(const char *text);
 void cli_print_notice(const char *text);
+/* A notice of one unescaped line that may end in advice, in the layout of an error. */
+void cli_print_problem(const char *text);
 
 /*
  * Asks a yes/no question on the terminal until the answer is `yes` or `no`. 0 for yes; -ECANCELED

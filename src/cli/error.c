@@ -13,6 +13,8 @@ cli_error_fini(struct cli_error *e)
 	free(e->text);
 	free(e->resolution);
 	free(e->advice);
+	free(e->verdict);
+	strbuf_fini(&e->details);
 	*e = (struct cli_error){0};
 }
 
@@ -44,22 +46,62 @@ cli_error_from_fault(struct cli_error *e, int err, const struct fault *f)
 	return err;
 }
 
+static void
+prepend(char **text, const char *context)
+{
+	char *wrapped = str_format("%s: %s", context, *text ? *text : "");
+
+	if (wrapped == NULL) /* the bare text must do */
+		return;
+	free(*text);
+	*text = wrapped;
+}
+
 void
 cli_error_wrap(struct cli_error *e, const char *fmt, ...)
 {
-	struct strbuf text = STRBUF_INIT;
-	va_list       ap;
-	char         *wrapped;
+	_cleanup_(strbuf_fini) struct strbuf context = STRBUF_INIT;
+	va_list                              ap;
 
 	if (!e->set)
 		return;
 	va_start(ap, fmt);
+	strbuf_vaddf(&context, fmt, ap);
+	va_end(ap);
+	prepend(&e->text, strbuf_str(&context));
+	if (e->verdict != NULL)
+		prepend(&e->verdict, strbuf_str(&context));
+}
+
+void
+cli_error_reword(struct cli_error *e, const char *fmt, ...)
+{
+	struct strbuf text = STRBUF_INIT;
+	va_list       ap;
+
+	va_start(ap, fmt);
 	strbuf_vaddf(&text, fmt, ap);
 	va_end(ap);
-	strbuf_addf(&text, ": %s", e->text ? e->text : "");
-	wrapped = strbuf_take(&text);
-	if (wrapped == NULL) /* the bare text must do */
-		return;
-	free(e->text);
-	e->text = wrapped;
+	free(e->verdict);
+	e->verdict = strbuf_take(&text);
+}
+
+struct diag_layout
+cli_error_details(struct cli_error *e)
+{
+	return (struct diag_layout){
+	    .out = &e->details, .width = diag_width(STDERR_FILENO), .indent = DIAG_INDENT};
+}
+
+void
+cli_error_add_reason(struct cli_error *e, const char *fmt, ...)
+{
+	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	va_list                              ap;
+
+	va_start(ap, fmt);
+	strbuf_vaddf(&text, fmt, ap);
+	va_end(ap);
+	diag_reason(&(struct diag_layout){.out = &e->details, .width = diag_width(STDERR_FILENO)},
+		    strbuf_str(&text));
 }

@@ -10,6 +10,7 @@
 #include "cli/json.h"
 #include "common/escape.h"
 #include "common/fd_io.h"
+#include "common/host_names.h"
 #include "common/log.h"
 
 #define DEFAULT_WIDTH 80
@@ -55,8 +56,10 @@ cli_print(const struct cli_call *call, const char *text)
 static void
 put_stderr(enum log_level level, const char *text)
 {
+	_cleanup_(freep) char *named = host_names_text(text);
+
 	(void)fflush(stdout);
-	log_lines(level, text);
+	log_lines(level, named != NULL ? diag_make_plain(named) : text);
 }
 
 void
@@ -69,6 +72,28 @@ void
 cli_print_notice(const char *text)
 {
 	put_stderr(LOG_LEVEL_NOTICE, text);
+}
+
+static struct diag_layout
+stderr_layout(struct strbuf *out, enum log_level level)
+{
+	return (struct diag_layout){.out    = out,
+				    .width  = diag_width(STDERR_FILENO),
+				    .margin = (unsigned)(strlen(log_level_name(level)) + strlen(": "))};
+}
+
+void
+cli_print_problem(const char *text)
+{
+	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+	const struct diag_layout             l   = stderr_layout(&out, LOG_LEVEL_NOTICE);
+
+	(void)fflush(stdout);
+	diag_error(&l, text, NULL, NULL);
+	if (log_is_json() || strbuf_error(&out) != 0)
+		log_notice("%s", text);
+	else
+		log_lines(LOG_LEVEL_NOTICE, strbuf_str(&out));
 }
 
 void
@@ -87,10 +112,39 @@ cli_print_envelope(struct cli_call *call, cli_json_fn write, const void *data,
 		(void)fwrite(out.s, 1, out.len, stdout);
 }
 
-static void
-report(const struct cli_app *app, const struct cli_error *e)
+/* Whether the text repeats an argument that has several clauses, which could pass for advice. */
+static bool
+quotes_clauses(const char *text, char *const *argv, int argc)
 {
+	for (int i = 1; i < argc; i++) {
+		for (const char *s = argv[i]; *s != '\0'; s++)
+			if (strchr(";.:", s[0]) != NULL && s[1] == ' ' &&
+			    memmem(text, strlen(text), s, strcspn(s + 2, " \t\n") + 2) != NULL)
+				return true;
+	}
+	return false;
+}
+
+static void
+report(const struct cli_app *app, const struct cli_error *e, char *const *argv, int argc)
+{
+	_cleanup_(strbuf_fini) struct strbuf out  = STRBUF_INIT;
+	struct diag_layout                   l    = stderr_layout(&out, LOG_LEVEL_ERROR);
+	const char                          *text = e->verdict ?: e->text ?: "out of memory";
+
 	(void)fflush(stdout);
+	strbuf_add(&out, app->error_prefix);
+	l.margin += (unsigned)out.len;
+	if (quotes_clauses(text, argv, argc)) {
+		diag_verdict(&l, text);
+		text = NULL;
+	}
+	diag_error(&l, text, strbuf_str(&e->details), e->resolution);
+	if (!log_is_json() && strbuf_error(&out) == 0) {
+		if (!e->is_told)
+			log_lines(LOG_LEVEL_ERROR, strbuf_str(&out));
+		return;
+	}
 	log_error("%s%s", app->error_prefix, e->text ? e->text : "out of memory");
 	if (e->resolution != NULL)
 		log_error("%s%s", app->error_prefix, e->resolution);
@@ -158,7 +212,7 @@ cli_main(const struct cli_app *app, int argc, char *const *argv)
 			(void)cli_error_set(&e, r, "%s", strerror(-r));
 		cli_print_envelope(&call, NULL, NULL, &e);
 		if (r != 0)
-			report(app, &e);
+			report(app, &e, argv, argc);
 	}
 	r = finish_output(app, r);
 	cli_error_fini(&e);

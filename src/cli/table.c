@@ -6,7 +6,9 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "common/diagnostic.h"
 #include "common/escape.h"
+#include "common/host_names.h"
 #include "common/vec.h"
 
 #define MISSING_CELL "None"
@@ -87,6 +89,17 @@ cli_table_cell(struct cli_table *t, size_t column, const char *fmt, ...)
 	*cell = strbuf_take(&text);
 	if (*cell == NULL)
 		t->error = -ENOMEM;
+}
+
+void
+cli_table_error(struct cli_table *t, size_t column, const char *text)
+{
+	_cleanup_(freep) char *named = host_names_text(text);
+
+	if (named == NULL)
+		t->error = -ENOMEM;
+	else
+		cli_table_cell(t, column, "%s", diag_make_plain(named));
 }
 
 size_t

@@ -15,6 +15,8 @@ struct cli_table *cli_table_free(struct cli_table *t);
 void cli_table_row(struct cli_table *t);
 /* Sets a cell of the last row; an unset one prints `None`. */
 void cli_table_cell(struct cli_table *t, size_t column, const char *fmt, ...) _printf_(3, 4);
+/* A cell that may hold the text of an error: it is shown as common/diagnostic.h shows one. */
+void cli_table_error(struct cli_table *t, size_t column, const char *text);
 /* Appends the table, each line behind `indent` blanks. -ENOMEM when a cell was lost. */
 int    cli_table_print(const struct cli_table *t, unsigned indent, struct strbuf *out);
 size_t cli_table_rows(const struct cli_table *t);

@@ -21,7 +21,7 @@ static const struct {
 };
 
 /* After a command, these go on with the instruction. */
-static const char connectives[] = " after again and as at before but first for from here if in "
+static const char connectives[] = " after again and as at before but by first for from here if in "
 				  "instead now on once only or so then there to unless until when "
 				  "where which while with without ";
 /* After a command, these make it the subject of a statement. */
@@ -33,10 +33,9 @@ static const char verbs[] =
 static const char introducers[] = " afterwards and first or repeat run see then use with ";
 /* A clause that begins with one of these gives advice. */
 static const char imperatives[] =
-    " add ask bring check choose compare correct fix follow generate "
-    "give if install keep leave let lower make name raise remove "
-    "rename repeat restart retry run see set start stop to upgrade use "
-    "wait write ";
+    " add ask bring check choose compare correct fix follow generate give if install keep leave "
+    "let lower make name raise remove rename renew repeat replace restart restore retry run see "
+    "set start stop to upgrade use wait write ";
 
 static bool
 is_listed(const char *list, const char *word, size_t len)
@@ -108,33 +107,27 @@ command_text_length(const char *text)
 	return (size_t)(end - text);
 }
 
-static bool
-is_introduced(const char *sentence, const char *command)
+enum command_use
+command_text_use(const char *sentence, const char *command, size_t len)
 {
-	const char *end = command, *word;
+	const char *next = command + len + (command[len] == '`'), *end = command, *word;
+	size_t      next_len = *next == ' ' ? word_length(next + 1) : 0;
 
 	while (end > sentence && (end[-1] == ' ' || end[-1] == '`'))
 		end--;
-	if (end == sentence || strchr(":;,.", end[-1]) != NULL)
-		return true;
 	for (word = end; word > sentence && word[-1] != ' ';)
 		word--;
-	return is_listed(introducers, word, (size_t)(end - word));
-}
-
-bool
-command_text_is_instruction(const char *sentence, const char *command, size_t len)
-{
-	const char *next = command + len + (command[len] == '`');
-
 	if (*next == ':' || *next == '"' || *next == ')')
-		return false;
-	if (*next == ' ' && is_listed(verbs, next + 1, word_length(next + 1)))
-		return false;
+		return COMMAND_MENTIONED;
+	if (is_listed(verbs, next + 1, next_len))
+		return end == sentence || end[-1] == ';' ? COMMAND_DESCRIBED : COMMAND_MENTIONED;
 	/* "with -l" or "or --abort" would be cut off the command that they change. */
-	if (*next == ' ' && str_starts(next + 1 + word_length(next + 1), " -"))
-		return false;
-	return is_introduced(sentence, command);
+	if (next_len > 0 && str_starts(next + 1 + next_len, " -"))
+		return COMMAND_MENTIONED;
+	if (end == sentence || strchr(":;,.", end[-1]) != NULL ||
+	    is_listed(introducers, word, (size_t)(end - word)))
+		return COMMAND_ASKED_FOR;
+	return COMMAND_MENTIONED;
 }
 
 bool

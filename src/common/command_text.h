@@ -12,11 +12,14 @@
 /* The length of the command at the start of text; 0 if none begins there. */
 size_t command_text_length(const char *text);
 
-/*
- * Whether the sentence asks for the command of `len` bytes at `command` to be typed. It is only mentioned
- * in "wait until dmg system query shows them". `sentence` is the start of the text that contains it.
- */
-bool command_text_is_instruction(const char *sentence, const char *command, size_t len);
+enum command_use {
+	COMMAND_MENTIONED, /* "wait until dmg system query shows them" */
+	COMMAND_ASKED_FOR, /* "start them with dmg system start" */
+	COMMAND_DESCRIBED, /* "dmg system query shows them", as a clause of its own */
+};
+
+/* Of the command of `len` bytes at `command`. `sentence` is the start of the text that contains it. */
+enum command_use command_text_use(const char *sentence, const char *command, size_t len);
 
 /* Whether the clause begins like advice: with a command, an imperative or a condition. */
 bool command_text_is_advice(const char *clause);

@@ -7,8 +7,8 @@
 
 #include "common/command_text.h"
 #include "common/escape.h"
+#include "common/host_names.h"
 
-#define STEP      2 /* of indentation */
 #define MIN_WIDTH 40
 
 unsigned
@@ -25,13 +25,15 @@ diag_width(int fd)
 static char *
 prepare(const struct diag_layout *l, const char *text)
 {
-	_cleanup_(strbuf_fini) struct strbuf plain = STRBUF_INIT, safe = STRBUF_INIT;
+	_cleanup_(strbuf_fini) struct strbuf plain = STRBUF_INIT, named = STRBUF_INIT,
+					     safe = STRBUF_INIT;
 
 	if (str_empty(text))
 		return NULL;
 	diag_add_plain(&plain, text);
-	escape_add_len(&safe, strbuf_str(&plain), plain.len - str_ends(strbuf_str(&plain), "\n"));
-	if (strbuf_error(&plain) != 0 || strbuf_error(&safe) != 0)
+	host_names_add_text(&named, strbuf_str(&plain));
+	escape_add_len(&safe, strbuf_str(&named), named.len - str_ends(strbuf_str(&named), "\n"));
+	if (strbuf_error(&plain) != 0 || strbuf_error(&named) != 0 || strbuf_error(&safe) != 0)
 		l->out->error = -ENOMEM;
 	return safe.len > 0 ? strbuf_take(&safe) : NULL;
 }
@@ -55,7 +57,7 @@ add_wrapped(const struct diag_layout *l, size_t column, const char *text, size_t
 	for (size_t at = 0, n; at < len; at += n) {
 		n = unbroken_length(text + at, len - at);
 		if (l->width > 0 && at > 0 && column + n > l->width && text[at] == ' ') {
-			column = l->indent + STEP;
+			column = l->indent + DIAG_INDENT;
 			strbuf_add_char(l->out, '\n');
 			strbuf_pad(l->out, ' ', column);
 			at++;
@@ -71,7 +73,7 @@ static void
 add_line(const struct diag_layout *l, unsigned depth, const char *label, const char *text,
 	 size_t len)
 {
-	size_t indent = l->indent + depth * STEP;
+	size_t indent = l->indent + depth * DIAG_INDENT;
 
 	strbuf_pad(l->out, ' ', indent);
 	strbuf_addf(l->out, "%s%s", label, *label != '\0' && len > 0 ? " " : "");
@@ -100,7 +102,7 @@ find_instruction(const char *text, size_t *ret_len)
 	for (const char *s = text; *s != '\0'; s = skip_enclosed(s)) {
 		size_t len = s == text || s[-1] == ' ' || s[-1] == '`' ? command_text_length(s) : 0;
 
-		if (len > 0 && command_text_is_instruction(text, s, len)) {
+		if (len > 0 && command_text_use(text, s, len) != COMMAND_MENTIONED) {
 			*ret_len = len;
 			return s;
 		}
@@ -130,22 +132,75 @@ add_prose(const struct diag_layout *l, const char *label, const char *text)
 	}
 }
 
-/* The words before a command, which end in a colon. A bare "run" says nothing. */
-static void
-add_introduction(const struct diag_layout *l, const char *label, const char *text, size_t len)
+/* The length of the clause at the start of text. */
+static size_t
+clause_length(const char *text)
 {
-	_cleanup_(strbuf_fini) struct strbuf words = STRBUF_INIT;
+	const char *s = text;
 
-	while (len > 0 && strchr(" `", text[len - 1]) != NULL)
-		len--;
-	if (len == strlen("run") && str_starts(text, "run"))
-		len = 0;
-	strbuf_add_len(&words, text, len);
-	if (len > 0 && strchr(":;,.", text[len - 1]) == NULL)
-		strbuf_add_char(&words, ':');
-	if (strbuf_error(&words) != 0)
+	while (*s != '\0' && !str_starts(s, "; ") && !str_starts(s, ". "))
+		s = skip_enclosed(s);
+	return (size_t)(s - text);
+}
+
+/* Where "first" belongs in the len bytes before a command: before their last verb. */
+static size_t
+last_verb_offset(const char *text, size_t len)
+{
+	static const char *const joints[] = {"; ", ", ", ": ", " or ", " and "};
+	size_t                   at       = 0;
+
+	for (size_t i = 0; i < len; i++)
+		for (size_t k = 0; k < ARRAY_SIZE(joints); k++)
+			if (str_starts(text + i, joints[k]))
+				at = MIN(i + strlen(joints[k]), len);
+	return at;
+}
+
+static bool
+is_last_word(const char *s, const char *word)
+{
+	return str_starts(s, word) && strchr(",;.", s[strlen(word)]) != NULL;
+}
+
+/*
+ * Collects the words that lead to a command, and returns the text after it. What belongs to the command
+ * but follows it, such as "first" or "lists the hosts", moves before it.
+ */
+static const char *
+introduce(const char *text, const char *command, size_t len, struct strbuf *words)
+{
+	const char *rest   = command + len + (command[len] == '`');
+	size_t      before = (size_t)(command - text) - (command > text && command[-1] == '`');
+	size_t      at     = is_last_word(rest, " first") ? last_verb_offset(text, before) : before;
+
+	strbuf_add_len(words, text, at);
+	if (command_text_use(text, command, len) == COMMAND_DESCRIBED) {
+		strbuf_add(words, "this");
+		strbuf_add_len(words, rest, clause_length(rest));
+		return rest + clause_length(rest);
+	}
+	if (is_last_word(rest, " first")) {
+		strbuf_add(words, "first ");
+		strbuf_add_len(words, text + at, before - at);
+		return rest + strlen(" first");
+	}
+	return rest + (is_last_word(rest, " again") ? strlen(" again") : 0);
+}
+
+/* An introduction ends in a colon. A bare "run" says nothing. */
+static void
+add_introduction(const struct diag_layout *l, const char *label, struct strbuf *words)
+{
+	while (words->len > 0 && words->s[words->len - 1] == ' ')
+		words->s[--words->len] = '\0';
+	if (str_eq(strbuf_str(words), "run"))
+		strbuf_reset(words);
+	if (words->len > 0 && strchr(":;,.", words->s[words->len - 1]) == NULL)
+		strbuf_add_char(words, ':');
+	if (strbuf_error(words) != 0)
 		l->out->error = -ENOMEM;
-	add_prose(l, label, strbuf_str(&words));
+	add_prose(l, label, strbuf_str(words));
 }
 
 static void
@@ -155,11 +210,14 @@ add_fix(const struct diag_layout *l, const char *label, const char *text)
 	size_t      len;
 
 	for (; (command = find_instruction(text, &len)) != NULL; label = "") {
-		add_introduction(l, label, text, (size_t)(command - text));
-		strbuf_pad(l->out, ' ', l->indent + 2 * STEP);
+		_cleanup_(strbuf_fini) struct strbuf words = STRBUF_INIT;
+
+		text = introduce(text, command, len, &words);
+		text += strspn(text, ",;. ");
+		add_introduction(l, label, &words);
+		strbuf_pad(l->out, ' ', l->indent + 2 * DIAG_INDENT);
 		strbuf_add_len(l->out, command, len);
 		strbuf_add_char(l->out, '\n');
-		text = command + len + strspn(command + len, "`,;. ");
 	}
 	add_prose(l, label, text);
 }
@@ -191,12 +249,9 @@ diag_fix(const struct diag_layout *l, const char *text)
 		add_fix(l, "Fix:", shown);
 }
 
-/*
- * The separator before the first clause of an error that gives advice, or NULL. After a colon, which also
- * ends contexts such as "start failed", advice must have a command.
- */
-static const char *
-find_advice(const char *text)
+/* After a colon, which also ends contexts such as "start failed", advice must have a command. */
+size_t
+diag_verdict_length(const char *text)
 {
 	size_t len;
 
@@ -206,22 +261,53 @@ find_advice(const char *text)
 		if (s[0] == ':' && find_instruction(s + 2, &len) == NULL)
 			continue;
 		/* Users' text stands in quotes, which it can close itself. */
-		return strchr(s, '"') == NULL ? s : NULL;
+		if (strchr(s, '"') == NULL)
+			return (size_t)(s - text);
 	}
-	return NULL;
+	return strlen(text);
+}
+
+/* Leaves out a first clause that only repeats the error. */
+static const char *
+skip_repetition(const char *fix, const char *text)
+{
+	const char *end = strstr(fix, "; ");
+
+	return end != NULL && memmem(text, strlen(text), fix, (size_t)(end - fix)) != NULL ? end + 2
+											   : fix;
+}
+
+/* A fix may begin with a statement: "the host was left unchanged; check ...". Returns the rest. */
+static const char *
+add_opening_reason(const struct diag_layout *l, const char *fix)
+{
+	size_t len = diag_verdict_length(fix);
+
+	if (fix[len] == '\0' || !(str_starts(fix, "the ") || str_starts(fix, "a ")))
+		return fix;
+	add_line(l, 1, "", fix, len);
+	return fix + len + 2;
 }
 
 void
-diag_error(const struct diag_layout *l, const char *text, const char *fix)
+diag_error(const struct diag_layout *l, const char *text, const char *details, const char *fix)
 {
 	_cleanup_(freep) char *shown = prepare(l, text), *shown_fix = prepare(l, fix);
-	const char            *advice = shown != NULL ? find_advice(shown) : NULL;
+	const char            *error = shown ?: "", *label = "Fix:";
+	size_t                 len = diag_verdict_length(error);
 
 	if (shown != NULL)
-		add_line(l, 0, "", shown,
-			 advice != NULL ? (size_t)(advice - shown) : strlen(shown));
-	if (shown_fix != NULL)
-		add_fix(l, "Fix:", shown_fix);
-	if (advice != NULL && (shown_fix == NULL || strstr(shown_fix, advice + 2) == NULL))
-		add_fix(l, shown_fix == NULL ? "Fix:" : "", advice + 2);
+		add_line(l, 0, "", error, len);
+	strbuf_add(l->out, details ?: "");
+	fix = shown_fix != NULL && strstr(error, shown_fix) == NULL
+		  ? skip_repetition(shown_fix, error)
+		  : NULL;
+	if (fix != NULL)
+		fix = add_opening_reason(l, fix);
+	if (error[len] != '\0') {
+		add_fix(l, label, error + len + 2);
+		label = "";
+	}
+	if (fix != NULL)
+		add_fix(l, label, fix);
 }

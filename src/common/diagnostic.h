@@ -7,12 +7,15 @@
  *       dmg system start --ranks 4-5                    with each command on a line of its own
  *
  * Texts are passed as they are stored and sent: unescaped, on one line, with their commands in the
- * sentence. The layout escapes them, removes what only programs need (diag_add_plain()), and finds the
+ * sentence. The layout escapes them, removes what only programs need (diag_add_plain()), names hosts
+ * (common/host_names.h), and finds the
  * commands (common/command_text.h).
  */
 #pragma once
 
 #include "common/str.h"
+
+#define DIAG_INDENT 2 /* of each level */
 
 struct diag_layout {
 	struct strbuf *out;
@@ -30,10 +33,13 @@ void diag_reason(const struct diag_layout *l, const char *text);
 void diag_fix(const struct diag_layout *l, const char *text);
 
 /*
- * All of an error whose text may end in advice of its own ("...; see dmg system health"). That advice
- * follows `fix`, which may be NULL.
+ * All of an error whose text may end in advice of its own ("...; see dmg system health"). `details` are
+ * lines that are laid out already; they follow the verdict. `fix` follows the advice. Both may be NULL.
  */
-void diag_error(const struct diag_layout *l, const char *text, const char *fix);
+void diag_error(const struct diag_layout *l, const char *text, const char *details,
+		const char *fix);
+/* The length of a plain text without that advice, which begins two bytes later if there is any. */
+size_t diag_verdict_length(const char *text);
 
 /*
  * Appends the text without the wrappers of gRPC and of faults, the names of request types, and a context

@@ -3,7 +3,6 @@
  * upstream's and older ones do too, so this works on the text and not on the status that it came from.
  */
 #include <ctype.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "common/diagnostic.h"
@@ -35,14 +34,25 @@ skip_fault_code(char *s)
 	return skip_some(skip_text(skip_some(s, LOWER "_"), ": code = "), DIGITS);
 }
 
-/* `*mgmt.PoolDestroyReq` */
+/* `mgmt.PoolDestroyReq` */
 static char *
 skip_type(char *s)
 {
-	char *name = skip_text(skip_some(skip_text(s, "*"), LOWER), ".");
+	char *name = skip_text(skip_some(s, LOWER), ".");
+	char *end  = skip_some(name, LOWER UPPER DIGITS);
 
-	return name != NULL && isupper((unsigned char)*name) ? skip_some(name, LOWER UPPER DIGITS)
-							     : NULL;
+	if (end == NULL || !isupper((unsigned char)*name) || end - name <= (ptrdiff_t)strlen("Req"))
+		return NULL;
+	return str_starts(end - strlen("Req"), "Req") ? end : NULL;
+}
+
+/* `/mgmt.MgmtSvc/PoolDestroy` */
+static char *
+skip_method(char *s)
+{
+	char *service = skip_text(skip_some(skip_text(s, "/"), LOWER), ".");
+
+	return skip_some(skip_text(skip_some(service, LOWER UPPER), "/"), LOWER UPPER DIGITS);
 }
 
 /* Puts `with`, which is not longer, in the place of the text from s to end. */
@@ -82,7 +92,8 @@ remove_status(char *s)
 		service =
 		    skip_text(skip_some(skip_text(text, "unknown method "), LOWER UPPER DIGITS),
 			      " for service ");
-	service = skip_some(service, LOWER UPPER DIGITS ".");
+	service = skip_some(service, LOWER UPPER DIGITS ".")
+		      ?: skip_method(skip_text(text, "unknown method "));
 	if (service != NULL) {
 		replace(s, service, "the server's release does not support this");
 	} else if (*text == '\0') { /* the code is all there is to say */
@@ -94,27 +105,71 @@ remove_status(char *s)
 	return true;
 }
 
-/* Removes one wrapper that begins at s, if there is one. */
+static bool
+remove_quoting(char *s)
+{
+	char *text = skip_text(skip_fault_code(s), " description = \"");
+
+	text = text ?: skip_text(skip_fault_code(s), " resolution = \"");
+	text = text ?: skip_text(s, "connection error: desc = \"transport: ");
+	text = text ?: skip_text(s, "connection error: desc = \"");
+	if (text != NULL)
+		unquote(s, text);
+	return text != NULL;
+}
+
+/* Returns false if nothing matched, or the match has no room for `with`. */
+static bool
+reword(char *s, const char *end, const char *with)
+{
+	if (end == NULL || (size_t)(end - s) < strlen(with))
+		return false;
+	replace(s, end, with);
+	return true;
+}
+
+/* Servers report a certificate of another role in the words of DAOS 2.8. */
+static bool
+reword_mismatch(char *s)
+{
+	char *role = skip_text(skip_some(skip_text(s, "component mismatch (req: \""), LOWER),
+			       "\" != cert: \"");
+	char *end  = skip_some(role, LOWER);
+
+	return reword(end, skip_text(end, "\")"), "") &&
+	       reword(s, role, "wrong certificate: it has the role ");
+}
+
+/* Contexts that name functions and requests. JSON keeps them, as DAOS 2.8 has them. */
+static bool
+reword_context(char *s)
+{
+	static const char *const contexts[][2] = {
+	    {"failed to generate PoolCreate request: ", "pool create failed: "},
+	    {"getMaxPoolSize: ", ""},
+	    {"SystemQuery: ", ""},
+	    {"System-Query command failed: ", "system query failed: "},
+	    {"GetAttachInfo failed: ", ""},
+	    {"unable to create database config: unable to retrieve replicas from config: ", ""},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(contexts); i++)
+		if (reword(s, skip_text(s, contexts[i][0]), contexts[i][1]))
+			return true;
+	return false;
+}
+
+/* Removes one wrapper or name that begins at s, if there is one. */
 static bool
 remove_wrapper(char *s)
 {
-	char *rest;
-
-	if ((rest = skip_text(skip_fault_code(s), " description = \"")) != NULL ||
-	    (rest = skip_text(skip_fault_code(s), " resolution = \"")) != NULL ||
-	    (rest = skip_text(s, "connection error: desc = \"")) != NULL)
-		unquote(s, rest);
-	else if ((rest = skip_text(skip_type(skip_text(s, "version check failed for ")), ": ")) !=
-		     NULL ||
-		 (rest = skip_text(s, "transport: ")) != NULL)
-		replace(s, rest, "");
-	else if ((rest = skip_type(skip_text(s, "access denied for "))) != NULL)
-		replace(s, rest, "access denied");
-	else if ((rest = skip_type(s)) != NULL && rest - s >= (ptrdiff_t)strlen("request"))
-		replace(s, rest, "request");
-	else
-		return remove_status(s);
-	return true;
+	return remove_status(s) || remove_quoting(s) || reword_mismatch(s) || reword_context(s) ||
+	       reword(s, skip_text(skip_type(skip_text(s, "version check failed for *")), ": "),
+		      "") ||
+	       reword(s, skip_type(skip_text(s, "access denied for *")), "access denied") ||
+	       reword(s, skip_method(skip_text(s, "to call ")), "for this request") ||
+	       reword(s, skip_text(skip_type(s), " request"), "request") ||
+	       reword(s, skip_type(skip_text(s, "*")), "request");
 }
 
 /* "set-prop failed: set-prop failed: ..." */

@@ -21,7 +21,7 @@ FAULT_CODE(PRIVILEGED_HELPER_NOT_PRIVILEGED, 3, "pbin", EPERM,
 FAULT_CODE(PRIVILEGED_HELPER_NOT_AVAILABLE, 4, "pbin", EPERM,
 	   "put daos_server_helper beside daos_server or in a directory of PATH and make it executable for this user")
 FAULT_CODE(PRIVILEGED_HELPER_REQUEST_FAILED, 5, "pbin", EPERM,
-	   "the description holds the helper's own error; helper_log_file in the server configuration gives its log")
+	   "read the helper's log, which helper_log_file in the server configuration names")
 FAULT_CODE(SOCKET_FILE_IN_USE, 6, "drpc", EADDRINUSE,
 	   "stop the other daos_server or daos_agent that listens there (a server safely: docs/maintenance.md), or set another socket_dir; delete the socket file if no process listens")
 FAULT_CODE(STORAGE_UNKNOWN, 100, "unknown", EINVAL,
@@ -33,7 +33,7 @@ FAULT_CODE(STORAGE_FILESYSTEM_ALREADY_MOUNTED, 102, "unknown", EEXIST,
 FAULT_CODE(STORAGE_DEVICE_ALREADY_MOUNTED, 103, "scm", EEXIST,
 	   "unmount the device with umount and repeat the command")
 FAULT_CODE(STORAGE_TARGET_ALREADY_MOUNTED, 104, "storage", EEXIST,
-	   "unmount the mount point named in the description with umount and repeat the command")
+	   "unmount that mount point with umount and repeat the command")
 FAULT_CODE(STORAGE_PATH_ACCESS_DENIED, 105, "storage", EACCES,
 	   "give the user of daos_server search permission on every directory of the path (chmod, chown)")
 FAULT_CODE(STORAGE_DEVICE_WITH_FS_NO_MOUNTPOINT, 106, "storage", EINVAL,
@@ -79,7 +79,7 @@ FAULT_CODE(BDEV_UNKNOWN, 300, "bdev", EINVAL,
 FAULT_CODE(BDEV_FORMAT_UNKNOWN_CLASS, 301, "bdev", EINVAL,
 	   "set class of the tier to nvme, file or kdev and start daos_server again")
 FAULT_CODE(BDEV_FORMAT_FAILURE, 302, "bdev", EIO,
-	   "if you can correct what the description says about the device, run dmg storage format again: devices already formatted are kept")
+	   "if you can correct the device's fault, run dmg storage format again; devices already formatted are kept")
 FAULT_CODE(BDEV_BAD_PCI_ADDRESS, 303, "bdev", EINVAL,
 	   "write the address in bdev_list as DDDD:BB:DD.F, as dmg storage scan lists it")
 FAULT_CODE(BDEV_NOT_FOUND, 304, "storage", ENOENT,
@@ -153,17 +153,17 @@ FAULT_CODE(SERVER_SCM_UNMANAGED, 601, "server", EINVAL,
 FAULT_CODE(SERVER_IOMMU_DISABLED, 602, "server", ENOTSUP,
 	   "enable the IOMMU in the firmware and on the kernel command line (intel_iommu=on or amd_iommu=on), or run daos_server as root")
 FAULT_CODE(SERVER_WRONG_SYSTEM, 603, "server", EINVAL,
-	   "set name in daos_control.yml or daos_agent.yml to the system's name, which the description gives")
+	   "set name in daos_control.yml or daos_agent.yml to the name of the running system")
 FAULT_CODE(SERVER_POOL_SCM_TOO_SMALL, 604, "server", ENOSPC,
-	   "ask for a pool of at least the total and SCM sizes in the description (dmg pool create --size or --scm-size)")
+	   "ask for a pool of at least that total size and SCM size (dmg pool create --size or --scm-size)")
 FAULT_CODE(SERVER_POOL_NVME_TOO_SMALL, 605, "server", ENOSPC,
-	   "ask for a pool of at least the total and NVMe sizes in the description (dmg pool create --size or --nvme-size)")
+	   "ask for a pool of at least that total size and NVMe size (dmg pool create --size or --nvme-size)")
 FAULT_CODE(SERVER_POOL_INVALID_RANKS, 606, "server", EINVAL,
 	   "name in --ranks only ranks that dmg system query shows as joined")
 FAULT_CODE(SERVER_POOL_INVALID_NUM_RANKS, 607, "server", EINVAL,
 	   "set --nranks to at most the number of joined ranks in dmg system query")
 FAULT_CODE(SERVER_POOL_INVALID_SERVICE_REPS, 608, "server", EINVAL,
-	   "set --nsvc to an odd number not above the limit in the description")
+	   "set --nsvc to an odd number not above that limit")
 FAULT_CODE(SERVER_POOL_DUPLICATE_LABEL, 609, "server", EINVAL,
 	   "choose a label that dmg pool list does not show")
 FAULT_CODE(SERVER_HARNESS_NOT_STARTED, 610, "server", EAGAIN,
@@ -179,7 +179,7 @@ FAULT_CODE(SERVER_VFIO_DISABLED, 614, "server", ENOTSUP,
 FAULT_CODE(SERVER_POOL_NO_LABEL, 615, "server", EINVAL,
 	   "give the pool a label: dmg pool create LABEL")
 FAULT_CODE(SERVER_INCOMPATIBLE_COMPONENTS, 616, "server", EINVAL,
-	   "install the same release of DAOS for both programs, which the description names")
+	   "install the same release of DAOS for both programs")
 FAULT_CODE(SERVER_NO_COMPATIBILITY_INSECURE, 617, "server", EPERM,
 	   "set allow_insecure: false with certificates on both sides, or install exactly the same version")
 FAULT_CODE(SERVER_POOL_HAS_CONTAINERS, 618, "server", EINVAL,
@@ -260,7 +260,7 @@ FAULT_CODE(SERVER_CONFIG_CONTROL_METADATA_NO_PATH, 729, "serverconfig", EINVAL,
 FAULT_CODE(SERVER_CONFIG_RAMDISK_UNDER_MIN_MEM, 730, "storage", EINVAL,
 	   "remove scm_size to have it computed, or set it to 4 or more")
 FAULT_CODE(SERVER_CONFIG_RAMDISK_OVER_MAX_MEM, 731, "serverconfig", EINVAL,
-	   "remove scm_size to have it computed, or set it to at most what the description allows")
+	   "remove scm_size to have it computed, or set it to at most that limit")
 FAULT_CODE(SERVER_CONFIG_SCM_DIFF_CLASS, 732, "serverconfig", EINVAL,
 	   "set class of the SCM tier to the same value in every engine")
 FAULT_CODE(SERVER_CONFIG_ENGINE_BDEV_ROLES_MISMATCH, 733, "serverconfig", EINVAL,
@@ -292,7 +292,7 @@ FAULT_CODE(SPDK_INVALID_CONFIGURATION, 804, "storage", EINVAL,
 FAULT_CODE(SECURITY_UNKNOWN, 900, "security", EINVAL,
 	   "check ca_cert, cert and key of transport_config with openssl verify")
 FAULT_CODE(SECURITY_MISSING_CERT_FILE, 901, "security", ENOENT,
-	   "put the file named in the description in place, or correct its path in transport_config")
+	   "put that file in place, or correct its path in transport_config")
 FAULT_CODE(SECURITY_UNREADABLE_CERT_FILE, 902, "security", EACCES,
 	   "make the file readable for the user of the program: chmod 0400 for the file of key (0440 for dmg), 0644 for ca_cert and cert")
 FAULT_CODE(SECURITY_INVALID_CERT, 903, "security", EINVAL,

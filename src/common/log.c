@@ -14,6 +14,7 @@
 #include <syslog.h>
 #include <time.h>
 
+#include "common/diagnostic.h"
 #include "common/escape.h"
 #include "common/str.h"
 #include "common/user_file.h"
@@ -324,6 +325,17 @@ log_lines(enum log_level level, const char *text)
 		emit(level, "", 0, text, text);
 }
 
+bool
+log_is_json(void)
+{
+	bool json;
+
+	pthread_mutex_lock(&sink.lock);
+	json = sink.opts.json;
+	pthread_mutex_unlock(&sink.lock);
+	return json;
+}
+
 void
 log_write(enum log_level level, const char *file, int line, const char *fmt, ...)
 {
@@ -334,5 +346,7 @@ log_write(enum log_level level, const char *file, int line, const char *fmt, ...
 	strbuf_vaddf(&text, fmt, ap);
 	va_end(ap);
 	escape_add_len(&shown, strbuf_str(&text), text.len - str_ends(strbuf_str(&text), "\n"));
+	if (!is_detailed(level) && shown.s != NULL)
+		(void)diag_make_plain(shown.s);
 	emit(level, file, line, strbuf_str(&text), strbuf_str(&shown));
 }

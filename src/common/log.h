@@ -61,7 +61,13 @@ bool	       log_result(const char *text);
 /* Several lines that the caller laid out from escaped fields, such as a table. */
 void	       log_lines(enum log_level level, const char *text);
 
-/* Always one line: control characters, newlines included, are escaped (escape.h). */
+/* Whether lines are JSON, and so for programs. */
+bool	       log_is_json(void);
+
+/*
+ * Always one line: control characters, newlines included, are escaped (escape.h). Except in JSON and debug lines,
+ * errors lose their transport prefixes (diagnostic.h).
+ */
 void	       log_write(enum log_level level, const char *file, int line, const char *fmt, ...)
     _printf_(4, 5);
 

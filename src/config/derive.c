@@ -168,11 +168,11 @@ check_disabled_hugepages(struct cfg_server *cfg, uint64_t needed, struct cfg_pro
 
 	if (key != NULL)
 		return add_problem(cfg, problems, CFG_ERROR, key, &f);
-	(void)fault_plain(&f, -EINVAL, "%s",
-			  needed > 0
-			      ? "Hugepages have been disabled but engines have block devices. This "
-				"is experimental."
-			      : "Hugepages have been disabled, NVMe operations may not succeed");
+	if (needed == 0)
+		return 0;
+	(void)fault_plain(&f, -EINVAL,
+			  "Hugepages have been disabled but engines have block devices. This is "
+			  "experimental.");
 	return add_problem(cfg, problems, CFG_NOTICE, "disable_hugepages", &f);
 }
 

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/diagnostic.h"
 #include "common/escape.h"
 #include "config/config_private.h"
 
@@ -169,13 +170,11 @@ print_problem(const char *file, const struct cfg_problem *q, struct strbuf *out)
 	if (q->key[0] != '\0')
 		escape_addf(out, "%s: ", q->key);
 	escape_add(out, q->fault.description);
-	if (q->fault.code != FAULT_UNKNOWN)
-		escape_addf(out, " (%s: code = %u)", q->fault.domain, q->fault.code);
 	strbuf_add_char(out, '\n');
 	if (q->suggestion != NULL)
 		escape_addf(out, "        %s\n", q->suggestion);
 	if (q->severity == CFG_ERROR && fault_has_resolution(&q->fault))
-		escape_addf(out, "        %s\n", q->fault.resolution);
+		diag_fix(&(struct diag_layout){.out = out, .indent = 8 - DIAG_INDENT}, q->fault.resolution);
 }
 
 char *

@@ -251,6 +251,7 @@ add_contact(struct daosctl_error *e, int err)
 
 	(void)ctl_error_set(e, err, "%s: %s", contact.text, TEXT_NO_CONTACT);
 	e->fault_code = contact.fault_code;
+	memcpy(e->resolution, contact.resolution, sizeof(e->resolution));
 }
 
 /* Puts "WHAT failed: " before what came back; a request that was given up came back with nothing. */

@@ -44,6 +44,10 @@ explain_wrong_role(struct daosctl_error *e, const char *message)
 	const char *mismatch = message != NULL ? strstr(message, "component mismatch (") : NULL;
 	char        needed[16], found[16];
 
+	if (message != NULL && strstr(message, "viewer does not have permission to call") != NULL)
+		(void)snprintf(e->resolution, ADVICE_OFFSET,
+			       "a viewer may only read: set cert and key in transport_config to an "
+			       "administrator's");
 	if (mismatch == NULL ||
 	    sscanf(mismatch, "component mismatch (req: \"%15[a-z]\" != cert: \"%15[a-z]\")", needed,
 		   found) != 2)

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/diagnostic.h"
 #include "common/escape.h"
 #include "common/hostlist.h"
 #include "common/size.h"
@@ -137,7 +138,7 @@ show_errors(const struct daosctl_firmware_resp *r, const struct kind *k, unsigne
 			cli_table_row(t);
 			cli_table_cell(t, 0, "%s", r->hosts[i].host);
 			cli_table_cell(t, 1, "%s", id);
-			cli_table_cell(t, 2, "%s", v[d].error);
+			cli_table_error(t, 2, v[d].error);
 		}
 	}
 	if (t != NULL && cli_table_rows(t) == 0)
@@ -266,7 +267,7 @@ show_devices(const struct daosctl_firmware_resp *r, const struct kind *k, struct
 			else
 				escape_addf(&outcome, "Error: %s", v[d].error);
 			strbuf_add_char(&outcome, '\n');
-			cli_indent(strbuf_str(&outcome), 2 * INDENT, &text);
+			cli_indent(outcome.s != NULL ? diag_make_plain(outcome.s) : "", 2 * INDENT, &text);
 		}
 		cli_indent(strbuf_str(&text), r->update ? 0 : INDENT, out);
 	}

@@ -445,7 +445,7 @@ add_mount_results(const struct daosctl_storage *s, struct strbuf *out)
 
 		cli_table_row(t);
 		cli_table_cell(t, 0, "%s", m->path);
-		cli_table_cell(t, 1, "%s", m->info);
+		cli_table_error(t, 1, m->info);
 	}
 	(void)cli_table_print(t, 0, out); /* as above */
 }
@@ -476,7 +476,7 @@ add_nvme_results(const struct daosctl_storage *s, struct strbuf *out)
 			   sizeof(roles));
 		cli_table_row(t);
 		cli_table_cell(t, 0, "%s", d->pci_addr);
-		cli_table_cell(t, 1, "%s", d->info);
+		cli_table_error(t, 1, d->info);
 		cli_table_cell(t, 2, "%s", roles);
 	}
 	(void)cli_table_print(t, 0, out); /* as above */

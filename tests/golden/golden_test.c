@@ -358,6 +358,20 @@ print_text(const char *title, const char *text)
 	}
 }
 
+/* What is for programs must not reach a person, whatever a case expects. */
+static bool
+is_for_people(const char *text)
+{
+	static const char *const marks[] = {"rpc error:", ": code = ", "desc = ", "*mgmt.", "*ctl.", "Req "};
+
+	for (size_t i = 0; i < ARRAY_SIZE(marks); i++)
+		if (strstr(text, marks[i]) != NULL) {
+			printf("# \"%s\" in a text for people\n", marks[i]);
+			return false;
+		}
+	return true;
+}
+
 static bool
 stream_is(struct golden *g, const char *name, const char *want)
 {
@@ -375,7 +389,7 @@ stream_is(struct golden *g, const char *name, const char *want)
 	with_all  = with_page(g, with_uuid);
 	expected  = replace_all(with_all, "@DIR@", g->dir);
 	if (str_eq(got, expected))
-		return true;
+		return got[0] == '{' || is_for_people(got); /* JSON keeps them */
 	printf("# %s differs\n", name);
 	print_text("expected", expected);
 	print_text("got", got);

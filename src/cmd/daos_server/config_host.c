@@ -59,9 +59,9 @@ ds_check_ports(const struct cfg_server *cfg, struct cfg_problems *problems)
 static void
 add_error(struct report *report, const struct fault *f)
 {
-	escape_addf(&report->text, "ERROR: %s\n", f->description);
-	if (fault_has_resolution(f))
-		escape_addf(&report->text, "  %s\n", f->resolution);
+	strbuf_add(&report->text, "ERROR: ");
+	diag_error(&(struct diag_layout){.out = &report->text}, f->description, NULL,
+		   fault_has_resolution(f) ? f->resolution : NULL);
 	report->n++;
 }
 

@@ -78,11 +78,40 @@ by_hosts(const void *a, const void *b)
 	return d != 0 ? d : strcmp(x->first->text, y->first->text);
 }
 
+/* Advice leaves the cell, for a fix below the table. It names `hosts` unless that is NULL. */
+static void
+add_error(struct cli_table *table, const struct row *row, const char *hosts, struct strbuf *fixes)
+{
+	_cleanup_(strbuf_fini) struct strbuf fix   = STRBUF_INIT;
+	const char                          *brief = row->first->brief;
+	_cleanup_(freep) char               *text  = NULL;
+	size_t                               len;
+
+	text = row->address == NULL ? strdup(brief)
+				    : str_format("%.*s%s%s", address_offset(row), brief,
+						 row->hosts_text, after_address(row));
+	if (text == NULL) {
+		fixes->error = -ENOMEM;
+		return;
+	}
+	len = diag_verdict_length(diag_make_plain(text));
+	if (text[len] != '\0') {
+		if (hosts != NULL)
+			strbuf_addf(&fix, "for %s: ", hosts);
+		strbuf_add(&fix, text + len + 2);
+		diag_fix(&(struct diag_layout){.out = fixes, .width = diag_width(STDERR_FILENO)},
+			 strbuf_str(&fix));
+		text[len] = '\0';
+	}
+	cli_table_error(table, 1, text);
+}
+
 int
 dmg_host_errors_text(const struct daosctl_host_errors *errors, struct strbuf *out)
 {
 	_cleanup_(cli_table_freep) struct cli_table *table = NULL;
 	_cleanup_(rows_fini) struct rows             rows  = {0};
+	_cleanup_(strbuf_fini) struct strbuf         fixes = STRBUF_INIT;
 
 	if (errors->n == 0)
 		return 0;
@@ -103,14 +132,12 @@ dmg_host_errors_text(const struct daosctl_host_errors *errors, struct strbuf *ou
 
 		cli_table_row(table);
 		cli_table_cell(table, 0, "%s", hosts ? hosts : row->hosts_text);
-		if (row->address == NULL)
-			cli_table_cell(table, 1, "%s", row->first->brief);
-		else
-			cli_table_cell(table, 1, "%.*s%s%s", address_offset(row), row->first->brief,
-				       row->hosts_text, after_address(row));
+		add_error(table, row, rows.list.n > 1 ? hosts : NULL, &fixes);
 	}
 	strbuf_add(out, "Errors:\n");
 	(void)cli_table_print(table, 2, out); /* the buffer remembers */
+	strbuf_add(out, strbuf_str(&fixes));
+	out->error = out->error ?: strbuf_error(&fixes);
 	strbuf_add_char(out, '\n');
 	return strbuf_error(out);
 }

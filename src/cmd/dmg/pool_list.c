@@ -202,22 +202,6 @@ print_long(struct cli_call *call, const struct shown *s, struct cli_error *e)
 
 /* ---- the command ---- */
 
-/* A text in quotes, quotes in it escaped. */
-static void
-add_quoted(struct strbuf *out, const char *text)
-{
-	strbuf_add_char(out, '"');
-	for (; *text != '\0'; text++) {
-		if (*text == '"' || *text == '\\')
-			strbuf_add_char(out, '\\');
-		if (*text == '\n') /* other control characters are escaped when this is printed */
-			escape_add_len(out, text, 1);
-		else
-			strbuf_add_char(out, *text);
-	}
-	strbuf_add_char(out, '"');
-}
-
 static int
 by_error(const void *a, const void *b)
 {
@@ -242,7 +226,7 @@ add_failure(const struct daosctl_pool *const *pools, size_t n, struct strbuf *ou
 	if (n > NAMES_SHOWN)
 		strbuf_addf(out, " and %zu more", n - NAMES_SHOWN);
 	strbuf_add(out, " unsuccessful, error: ");
-	add_quoted(out, pools[0]->error);
+	escape_add(out, pools[0]->error);
 	strbuf_add_char(out, '\n');
 }
 
@@ -274,6 +258,7 @@ print_list(struct cli_call *call, const struct daosctl_pool_list *list, const st
 {
 	_cleanup_(strbuf_fini) struct strbuf failures = STRBUF_INIT;
 	int                                  r        = add_failures(list, &failures);
+	char                                *lines;
 
 	if (r < 0)
 		return cli_error_set(e, r, "out of memory");
@@ -285,8 +270,12 @@ print_list(struct cli_call *call, const struct daosctl_pool_list *list, const st
 		cli_print(call, "No pools with rebuild activity\n");
 	for (size_t i = 0; i < s->list.n; i++)
 		dmg_warn_pool_values(s->list.v[i]);
-	if (r == 0 && failures.len > 0)
-		r = cli_error_set(e, -EREMOTEIO, "%s", strbuf_str(&failures));
+	if (r != 0 || failures.len == 0)
+		return r;
+	lines = failures.s;
+	r     = cli_error_set(e, -EREMOTEIO, "%s", strsep(&lines, "\n"));
+	while (!str_empty(lines))
+		cli_error_add_reason(e, "%s", strsep(&lines, "\n"));
 	return r;
 }
 

@@ -11,7 +11,7 @@
 #include "pool.h"
 
 /*
- * The end of a command that says on standard output, too, how it went: `WHAT command succeeded`, or with the error.
+ * The end of a command that says on standard output, too, how it went: `WHAT command succeeded`, or `failed`.
  */
 static int
 report(struct cli_call *call, const char *what, const char *good, const char *bad, int r,
@@ -19,10 +19,7 @@ report(struct cli_call *call, const char *what, const char *good, const char *ba
 {
 	_cleanup_(strbuf_fini) struct strbuf line = STRBUF_INIT;
 
-	if (r == 0)
-		escape_addf(&line, "%s command %s\n", what, good);
-	else
-		escape_addf(&line, "%s command %s: %s\n", what, bad, error->text);
+	escape_addf(&line, "%s command %s\n", what, r == 0 ? good : bad);
 	cli_print(call, strbuf_str(&line));
 	return r == 0 ? 0 : dmg_error(e, r, error);
 }

@@ -76,7 +76,7 @@ add_rows(struct cli_table *t, const struct daosctl_pool_results *r)
 		cli_table_cell(t, 0, "%s", sorted[i]->pool);
 		cli_table_cell(t, 1, "%s", text == NULL ? "?" : text);
 		cli_table_cell(t, 2, "%s", str_empty(why) ? "OK" : "FAIL");
-		cli_table_cell(t, 3, "%s", str_empty(why) ? "-" : why);
+		cli_table_error(t, 3, str_empty(why) ? "-" : why);
 	}
 	return 0;
 }

@@ -51,11 +51,6 @@ show_excluded(struct cli_call *call, const struct daosctl_rank_results *resp, st
 		else if (rank_set_add(&set, resp->v[i].rank) != 0)
 			return cli_error_set(e, -ENOMEM, "out of memory");
 	text = rank_set_empty(&set) ? strdup("none") : rank_set_text(&set);
-	if (r != 0) {
-		escape_addf(&line, "Errors: %s\n", e->text);
-		cli_print_error(strbuf_str(&line));
-		strbuf_reset(&line);
-	}
 	escape_addf(&line, "updated ranks: %s\n", text == NULL ? "?" : text);
 	cli_print(call, strbuf_str(&line));
 	return r;

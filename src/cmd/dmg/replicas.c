@@ -83,7 +83,7 @@ dmg_system_replica_list(struct cli_call *call, void *args, struct cli_error *e)
 		cli_table_row(t);
 		cli_table_cell(t, 0, "%s", one->address);
 		cli_table_cell(t, 1, "%s", daosctl_replica_role_name(one->role));
-		cli_table_cell(t, 2, "%s", one->state);
+		cli_table_error(t, 2, one->state);
 		cli_table_cell(t, 3, "-");
 		cli_table_cell(t, 4, "-");
 		cli_table_cell(t, 5, "%s", str_empty(generation) ? "-" : generation);

@@ -13,6 +13,7 @@
 #include "common/timestamp.h"
 #include "common/user_file.h"
 #include "security/revocation.h"
+#include "wait.h"
 
 #define NS_PER_MS 1000000ULL
 #define MS_PER_S  1000
@@ -272,6 +273,20 @@ record_arguments(const struct arguments *list, bool undo)
 	}
 }
 
+/* A stolen key cannot wait for the repair of the quorum, so the advice for that is left out. */
+static void
+explain_timeout(const struct daosctl_error *error, bool undo, struct cli_error *e)
+{
+	cli_error_reword(e, "system revoke failed: %.*s", (int)diag_verdict_length(error->brief),
+			 error->brief);
+	cli_error_add_reason(e, "some hosts may have the change");
+	free(e->resolution);
+	e->resolution =
+	    str_format("without a quorum, run as root on a replica: daos_server cert %s "
+		       "CERT; then see dmg system health",
+		       undo ? "unrevoke" : "revoke");
+}
+
 static int
 change(struct cli_call *call, const struct dmg_revoke_args *a, const struct arguments *list,
        struct cli_error *e)
@@ -280,11 +295,16 @@ change(struct cli_call *call, const struct dmg_revoke_args *a, const struct argu
 	struct daosctl_revoke_req            req = {list->v, list->n, a->undo, a->force};
 	struct daosctl_revoke_resp           resp;
 	struct daosctl_error                 error;
-	int r = daosctl_system_revoke(dmg_control(call), &req, &resp, &error);
+	int                                  r;
 
+	dmg_hide_delay_notices();
+	r = daosctl_system_revoke(dmg_control(call), &req, &resp, &error);
 	if (r != 0) {
 		name_original(a, list, &error);
-		return fail(e, r, &error);
+		(void)fail(e, r, &error);
+		if (error.fault_code == FAULT_CLIENT_RPC_TIMEOUT)
+			explain_timeout(&error, a->undo, e);
+		return r;
 	}
 	record_arguments(list, a->undo);
 	if (resp.changed == 0)

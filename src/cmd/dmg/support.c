@@ -99,7 +99,7 @@ add_failed(struct collection *c, const char *name, const struct daosctl_host_err
 		cli_table_row(t);
 		cli_table_cell(t, 0, "%s", hosts ? hosts : errors->v[i].hosts);
 		cli_table_cell(t, 1, "%s", name);
-		cli_table_cell(t, 2, "%s", errors->v[i].brief);
+		cli_table_error(t, 2, errors->v[i].brief);
 	}
 	if (t == NULL || cli_table_print(t, 0, &c->failed) != 0)
 		c->failed.error = -ENOMEM;

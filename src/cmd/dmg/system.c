@@ -146,7 +146,7 @@ groups_print(struct groups *g, const char *const *titles, size_t n_titles, struc
 		for (size_t c = 1; c < n_titles; c++) {
 			const char *cell = strsep(&save, "\t");
 
-			cli_table_cell(t, c, "%s", cell ? cell : "");
+			cli_table_error(t, c, cell ? cell : "");
 		}
 	}
 	r = cli_table_print(t, 0, out);
@@ -277,7 +277,7 @@ print_members_verbose(const struct daosctl_system_query_resp *resp, struct strbu
 		cli_table_cell(t, 2, "%s", m->addr);
 		cli_table_cell(t, 3, "%s", m->fault_domain);
 		cli_table_cell(t, 4, "%s", daosctl_member_state_name(m->state));
-		cli_table_cell(t, 5, "%s", m->info);
+		cli_table_error(t, 5, m->info);
 	}
 	r = cli_table_print(t, 0, out);
 	strbuf_add_char(out, '\n');

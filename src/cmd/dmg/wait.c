@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "common/escape.h"
-#include "common/log.h"
+#include "common/host_names.h"
 
 #define QUIET_MS  2000 /* shorter commands show nothing */
 #define NOTICE_MS 3000 /* before the first notice, and between two */
@@ -20,6 +20,7 @@ struct line {
 	const char *what;
 	bool        shown;
 	bool        on_terminal;  /* otherwise only notices are printed */
+	bool        is_quiet;     /* no notice of the cause of a delay */
 	char        notice[1600]; /* the latest */
 	uint64_t    notice_ms;
 };
@@ -38,9 +39,10 @@ show_line(struct line *l, uint64_t elapsed_ms, const char *trouble)
 	struct winsize size = {0};
 	size_t         width = 511;
 	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
+	_cleanup_(freep) char *named = trouble != NULL ? host_names_text(trouble) : NULL;
 
 	escape_addf(&text, "%s: %u s%s%s", l->what, (unsigned)(elapsed_ms / 1000),
-		    trouble != NULL ? ", " : "", trouble != NULL ? trouble : "");
+		    named != NULL ? ", " : "", named != NULL ? diag_make_plain(named) : "");
 	if (ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 1)
 		width = size.ws_col - 1U;
 	(void)fprintf(stderr, "\r\033[K%.*s", (int)width, strbuf_str(&text));
@@ -56,7 +58,7 @@ print_notice(struct line *l, const char *prefix, const char *text)
 		return false;
 	(void)snprintf(l->notice, sizeof(l->notice), "%s%s", prefix, text);
 	erase_line(l);
-	log_notice("%s", l->notice);
+	cli_print_problem(l->notice);
 	return true;
 }
 
@@ -65,7 +67,7 @@ on_progress(uint64_t elapsed_ms, const char *trouble, void *arg)
 {
 	struct line *l = arg;
 
-	if (trouble != NULL && elapsed_ms >= l->notice_ms + NOTICE_MS &&
+	if (trouble != NULL && !l->is_quiet && elapsed_ms >= l->notice_ms + NOTICE_MS &&
 	    print_notice(l, "still trying: ", trouble))
 		l->notice_ms = elapsed_ms;
 	if (elapsed_ms == 0)
@@ -80,10 +82,17 @@ on_stale_answer(const char *text, void *arg)
 	(void)print_notice(arg, "", text);
 }
 
+static struct line line; /* as long as the process */
+
+void
+dmg_hide_delay_notices(void)
+{
+	line.is_quiet = true;
+}
+
 void
 dmg_show_progress(const struct cli_call *call)
 {
-	static struct line        line; /* as long as the process */
 	const struct dmg_globals *g = call->globals;
 
 	line.what = call->command->path;

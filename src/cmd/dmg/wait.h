@@ -10,3 +10,5 @@
  * that says how long a request has taken.
  */
 void dmg_show_progress(const struct cli_call *call);
+/* For a command that gives up soon, and whose error then names the cause with other advice. */
+void dmg_hide_delay_notices(void);

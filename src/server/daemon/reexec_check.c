@@ -25,8 +25,13 @@ on_line(struct loop_child *c, bool is_stderr, const char *line, void *arg)
 		return;
 	if (str_starts(line, "ERROR: "))
 		line += strlen("ERROR: ");
-	strbuf_addf(&run->errors, "%s%.*s", run->errors.len == 0 ? "" : "; ", ERRORS_MAX_BYTES,
-		    line);
+	/* The lines of a fix (common/diagnostic.h) become one sentence again. */
+	if (run->errors.len > 0)
+		strbuf_add(&run->errors, str_ends(strbuf_str(&run->errors), ":") ? " " : "; ");
+	line += strspn(line, " ");
+	if (str_starts(line, "Fix: "))
+		line += strlen("Fix: ");
+	strbuf_addf(&run->errors, "%.*s", ERRORS_MAX_BYTES, line);
 }
 
 static void

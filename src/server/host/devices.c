@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/escape.h"
+#include "common/diagnostic.h"
 #include "common/log.h"
 #include "common/pci.h"
 #include "server/host/preflight.h"
@@ -130,9 +130,9 @@ srv_check_hardware(struct cfg_server *cfg, struct strbuf *out, size_t *ret_n)
 		for (size_t t = 0; t < cfg->engines[i].n_storage; t++)
 			find_missing(&cfg->engines[i].storage[t], i, l);
 	for (size_t i = 0; r == 0 && i < l->n; i++) {
-		escape_addf(out, "ERROR: %s\n", l->v[i].description);
-		if (fault_has_resolution(&l->v[i]))
-			escape_addf(out, "  %s\n", l->v[i].resolution);
+		strbuf_add(out, "ERROR: ");
+		diag_error(&(struct diag_layout){.out = out}, l->v[i].description, NULL,
+			   fault_has_resolution(&l->v[i]) ? l->v[i].resolution : NULL);
 	}
 	*ret_n = r == 0 ? l->n : 0;
 	free(l);

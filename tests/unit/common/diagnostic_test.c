@@ -29,6 +29,11 @@ wrappers_are_removed(void **state)
 	     "= PermissionDenied desc = read-only",
 	     "access denied: read-only"},
 	    {"version check failed for *mgmt.JoinReq: too old", "too old"},
+	    {"control.PoolQueryReq request timed out", "request timed out"},
+	    {"viewer does not have permission to call /mgmt.MgmtSvc/PoolDestroy",
+	     "viewer does not have permission for this request"},
+	    {"component mismatch (req: \"admin\" != cert: \"agent\")!",
+	     "wrong certificate: it has the role agent!"},
 	    {"unknown *ctl.RanksReq", "unknown request"},
 	    {"rpc error: code = Unimplemented desc = unknown method Join for service mgmt.MgmtSvc",
 	     "the server's release does not support this"},
@@ -62,7 +67,12 @@ commands_get_their_own_lines(void **state)
 	     "  Fix: wait.\n  Only if they are lost, run:\n    daos_server ms recover\n  on one "
 	     "host\n"},
 	    {"run dmg pool set-prop first 'a:b; c' first",
-	     "  Fix:\n    dmg pool set-prop first 'a:b; c'\n  first\n"},
+	     "  Fix: first run:\n    dmg pool set-prop first 'a:b; c'\n"},
+	    {"name another, or run dmg system start first; then run dmg system health again",
+	     "  Fix: name another, or first run:\n    dmg system start\n  then run:\n    dmg "
+	     "system health\n"},
+	    {"wait; dmg system query -v lists the hosts; or give up",
+	     "  Fix: wait; this lists the hosts:\n    dmg system query -v\n  or give up\n"},
 	    {"see dmg pool query first", "  Fix: see:\n    dmg pool query first\n"},
 	    {"dmg storage format -l here", "  Fix:\n    dmg storage format -l here\n"},
 	    /* only mentioned */
@@ -103,7 +113,26 @@ advice_in_an_error_becomes_its_fix(void **state)
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
 		_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 
-		diag_error(&(struct diag_layout){.out = &out}, rows[i].text, NULL);
+		diag_error(&(struct diag_layout){.out = &out}, rows[i].text, NULL, NULL);
+		assert_string_equal(strbuf_str(&out), rows[i].shown);
+	}
+}
+
+static void
+a_fix_repeats_nothing(void **state)
+{
+	static const struct row rows[] = {
+	    {"see dmg system health", "no leader\n  why\n  Fix: see:\n    dmg system health\n"},
+	    {"no leader; wait", "no leader\n  why\n  Fix: see:\n    dmg system health\n  wait\n"},
+	    {"the host is unchanged; wait", "no leader\n  why\n  the host is unchanged\n  Fix: "
+					    "see:\n    dmg system health\n  wait\n"},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
+
+		diag_error(&(struct diag_layout){.out = &out}, "no leader; see dmg system health",
+			   "  why\n", rows[i].text);
 		assert_string_equal(strbuf_str(&out), rows[i].shown);
 	}
 }
@@ -133,6 +162,7 @@ main(void)
 	    cmocka_unit_test(wrappers_are_removed),
 	    cmocka_unit_test(commands_get_their_own_lines),
 	    cmocka_unit_test(advice_in_an_error_becomes_its_fix),
+	    cmocka_unit_test(a_fix_repeats_nothing),
 	    cmocka_unit_test(wrapping_never_breaks_a_command),
 	};
 
