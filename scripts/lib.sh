@@ -270,7 +270,8 @@ configure_tree() {
 # compile_tree DIR [TARGET…]
 compile_tree() {
 	local log=$1-build.log
-	ninja -C "$@" >"$log" 2>&1 || {
+	# Otherwise ccache preprocesses each file that it lacks twice, which adds a third to a first build.
+	CCACHE_DEPEND=1 ninja -C "$@" >"$log" 2>&1 || {
 		grep -E -A 12 'FAILED|error' "$log" | head -n 60 >&2
 		die "compilation failed (whole output: $log)"
 	}
