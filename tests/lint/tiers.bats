@@ -59,6 +59,25 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	[ "$(ran)" = "$all" ]
 }
 
+@test "the linters run once, beside the tests of both builds, and their failure counts" {
+	install /dev/stdin tests/linters <<-'END'
+		#!/bin/sh
+		until grep -qs build-sanitize:quick ../ran; do sleep 0.1; done
+		exec ../tests/note linters
+	END
+	cat >>tests/meson.build <<-'END'
+		if get_option('b_sanitize') == 'none'
+		  test('lint/linters', find_program('linters'), protocol: 'tap', suite: 'unit', timeout: 200)
+		endif
+	END
+	echo 'extended lint/linters' >>tests/tiers.txt
+	mkdir -p tests/console/node_modules
+	touch fail-linters
+	run -1 scripts/test --extended unit
+	[ "${lines[-1]}" = "1 passed, 1 failed, 0 skipped" ]
+	[ "$(ran)" = "build-sanitize:quick build:linters" ]
+}
+
 @test "earlier releases are built for their test alone, and only a missing history is no failure" {
 	cp "$SOURCE_DIR/scripts/build-release" scripts/
 	cp "$SOURCE_DIR/tests/releases.txt" tests/
