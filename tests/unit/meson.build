@@ -5,6 +5,8 @@ tap = find_program('../lib/tap')
 played_spdk = shared_module('daos_helper_spdk-' + daos_version, 'device/played_spdk.c', name_prefix: '',
   dependencies: [room_headers['common'], room_headers['pbin'], room_headers['device']],
   include_directories: public_include)
+# gold takes half the time of the default linker, and these are hundreds of programs.
+quick_linker = cc.get_supported_link_arguments('-fuse-ld=gold')
 foreach r : rooms
   room = r[0]
   unit_tests = [] # names without _test.c
@@ -28,7 +30,7 @@ foreach r : rooms
     endforeach
     driver = executable('unit_' + room.underscorify() + '_' + t, room_dir[room] / t + '_test.c', dependencies: deps,
       override_options: ['optimization=0'], # half the time to compile; the modules are optimized
-      link_args: wraps, include_directories: [public_include, include_directories('../lib')])
+      link_args: wraps.length() > 0 ? wraps : quick_linker, include_directories: [public_include, include_directories('../lib')])
     test(room + '/' + t, tap, args: [driver],
       suite: 'unit', protocol: 'tap', timeout: 240, depends: bin_targets + [played_spdk, fake_engine],
       env: {'TEST_DATA_DIR': meson.project_source_root() / 'tests' / 'data',
