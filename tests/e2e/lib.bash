@@ -173,7 +173,11 @@ config_set() { sed -i "$1" "$H/conf/server.yml"; }
 # config_line 'key: value': adds a top-level line.
 config_line() { sed -i "1i $1" "$H/conf/server.yml"; }
 
-server_alive() { [ -n "$SERVER_PID" ] && grep -q '^State:.[^XZ]' "/proc/$SERVER_PID/status" 2>/dev/null; }
+# Starts no program, because every wait for a server polls it.
+server_alive() {
+	local stat
+	[ -n "$SERVER_PID" ] && read -r stat 2>/dev/null <"/proc/$SERVER_PID/stat" && [[ ${stat##*) } != [XZ]* ]]
+}
 server_dead() { ! server_alive; }
 server_listening() { ! server_alive || grep -q 'listening on' "$H/log/server.out" 2>/dev/null; }
 
