@@ -23,7 +23,7 @@ mig_is_newer(const struct mig_replica *a, const struct mig_replica *b)
 static bool
 supersedes(const struct mig_replica *r, const struct mig_replica *own, size_t n)
 {
-	if (r->holds != MIG_HOLDS_OWN)
+	if (r->state != MIG_REPLICA_NATIVE)
 		return false;
 	if (r->n_voters > n / 2)
 		return r->is_leader;
@@ -39,18 +39,18 @@ mig_decide(const struct mig_replica *replicas, size_t n)
 	const struct mig_replica *newest     = &replicas[0];
 	const struct mig_replica *converted  = NULL;
 	struct mig_decision       d          = {.step = MIG_CAMPAIGN};
-	size_t                    holders    = 0;
+	size_t                    n_copies   = 0;
 	size_t                    votes      = 0;
 	size_t                    own_format = 0;
 
 	for (const struct mig_replica *r = replicas; r < replicas + n; r++) {
 		if (supersedes(r, &replicas[0], n) && (converted == NULL || r->is_leader))
 			converted = r;
-		own_format += r->holds == MIG_HOLDS_OWN;
-		d.n_unknown += r->holds == MIG_HOLDS_UNKNOWN;
-		if (r->holds != MIG_HOLDS_UPSTREAM)
+		own_format += r->state == MIG_REPLICA_NATIVE;
+		d.n_unknown += r->state == MIG_REPLICA_UNKNOWN;
+		if (r->state != MIG_REPLICA_UPSTREAM)
 			continue;
-		holders++;
+		n_copies++;
 		votes += r->votes_for_us;
 		d.n_logs += r->position.index > 0;
 		if (mig_is_newer(r, newest))
@@ -64,7 +64,7 @@ mig_decide(const struct mig_replica *replicas, size_t n)
 	} else if (newest != &replicas[0]) {
 		d.step = MIG_WAIT_PEER;
 		d.peer = newest->address;
-	} else if (votes == holders) {
+	} else if (votes == n_copies) {
 		d.step = MIG_CONVERT;
 	}
 	return d;

@@ -15,17 +15,17 @@ struct mig_position {
 	uint64_t written_ns; /* time of its last command or snapshot */
 };
 
-enum mig_holding {
-	MIG_HOLDS_UNKNOWN, /* it is down or starting, or cannot read its database */
-	MIG_HOLDS_NOTHING,
-	MIG_HOLDS_UPSTREAM,
-	MIG_HOLDS_OWN, /* a database in this server's format */
+enum mig_replica_state {
+	MIG_REPLICA_UNKNOWN, /* it is down or starting, or cannot read its database */
+	MIG_REPLICA_BLANK,
+	MIG_REPLICA_UPSTREAM,
+	MIG_REPLICA_NATIVE, /* a database in this server's format */
 };
 
 struct mig_replica {
-	const char      *address;
-	enum mig_holding holds;
-	uint64_t         data_version; /* with MIG_HOLDS_OWN, and of the replica that decides */
+	const char            *address;
+	enum mig_replica_state state;
+	uint64_t data_version; /* with MIG_HOLDS_OWN, and of the replica that decides */
 	/* With MIG_HOLDS_UPSTREAM: */
 	struct mig_position position;
 	bool                votes_for_us;

@@ -203,7 +203,7 @@ clone_directory(struct world *w)
 	host_kill(w, to);
 	host_lose_directory(w, to);
 	to->disk.dir = from->disk.dir;
-	truth_of(w, to->disk.dir.generation.id)->holders |= BIT(to->index);
+	truth_of(w, to->disk.dir.generation.id)->hosts |= BIT(to->index);
 	host_start(w, to);
 }
 
@@ -372,7 +372,7 @@ move(struct world *w)
 	host_kill(w, to);
 	host_lose_directory(w, to);
 	to->disk = from->disk;
-	truth_of(w, to->disk.dir.generation.id)->holders |= BIT(to->index);
+	truth_of(w, to->disk.dir.generation.id)->hosts |= BIT(to->index);
 	admin_edit_list(w, to, (from->list & ~BIT(from->index)) | BIT(to->index));
 	run_for(w, 2000);
 }
@@ -389,7 +389,7 @@ boot_clone(struct world *w)
 	host_kill(w, to);
 	host_lose_directory(w, to);
 	to->disk = from->disk;
-	truth_of(w, to->disk.dir.generation.id)->holders |= BIT(to->index);
+	truth_of(w, to->disk.dir.generation.id)->hosts |= BIT(to->index);
 	admin_edit_list(w, to, BIT(to->index));
 }
 
@@ -550,7 +550,7 @@ replace_replicas(struct world *w)
 
 /* A recovery is made, but its host stays off. */
 static void
-abandon_recovery(struct world *w)
+forget_recovery(struct world *w)
 {
 	struct host *h = any_host(w);
 
@@ -583,7 +583,7 @@ void
 admin_choose(struct world *w, struct host *h)
 {
 	if (!h->up || !srv_life_is_open(&h->life) ||
-	    (!srv_life_has_conflict(&h->life) && !h->life.following.has_rival))
+	    (!srv_life_has_conflict(&h->life) && !h->life.split_brain.exists))
 		return;
 	note(w, "h%u is chosen", h->index);
 	h->chosen_id                                   = h->disk.dir.generation.id;
@@ -680,7 +680,7 @@ admin_act(struct world *w)
 	    back_up,
 	    replace_replicas,
 	    replace_replicas,
-	    abandon_recovery,
+	    forget_recovery,
 	    order_stop,
 	    order_stop,
 	    export_and_take_over,

@@ -3,10 +3,10 @@
 
 #include "sim.h"
 
-#define RIVALS_MS   9000 /* a routine pause, and two rounds that wait for a silent host */
-#define SETTLE_MS   20000
-#define REPAIRS     12
-#define REPORT_SETS 20
+#define SPLIT_BRAIN_MS 9000 /* a routine pause, and two rounds that wait for a silent host */
+#define SETTLE_MS      20000
+#define REPAIRS        12
+#define REPORT_SETS    20
 
 static unsigned
 count(unsigned hosts)
@@ -47,10 +47,10 @@ check_set_aside(struct world *w, const struct host *h)
 
 	note(w, "h%u sets generation %" PRIu64 " aside for %" PRIu64 ", reason %d", h->index,
 	     own->id, winner->id, h->life.reason);
-	w->coverage->yields[h->life.reason]++;
+	w->coverage->discards[h->life.reason]++;
 	if (d->kind == DIR_UPSTREAM) { /* its files are kept, and the election compared the logs */
 		if (winner->converted || h->life.target.origin != SYS_ORIGIN_FORMAT ||
-		    count(winner->holders) > count(h->replicas) / 2)
+		    count(winner->hosts) > count(h->replicas) / 2)
 			return;
 	} else if (winner->chosen) {
 		return;
@@ -81,9 +81,9 @@ void
 check_some_stay(struct world *w, const struct srv_copy *copies, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
-		if (srv_history_yield(copies, n, i).to == NULL)
+		if (srv_history_must_discard(copies, n, i).winner == NULL)
 			return;
-	fail(w, ALL_YIELD);
+	fail(w, ALL_DISCARD);
 }
 
 void
@@ -134,7 +134,7 @@ accepts_changes(struct world *w, const struct host *h)
 
 /* Leaders that cannot reach each other, or that no list connects, cannot know of each other. */
 static bool
-are_rivals(struct world *w, const struct host *a, const struct host *b)
+is_split_brain(struct world *w, const struct host *a, const struct host *b)
 {
 	return a->disk.dir.generation.system_id == b->disk.dir.generation.system_id &&
 	       reaches(w, a, b) && reaches(w, b, a) &&
@@ -167,12 +167,12 @@ is_superseded(struct world *w, const struct host *leader)
 static void
 check_superseded(struct world *w, struct host *h)
 {
-	w->coverage->superseded += h->up && h->life.following.is_superseded;
+	w->coverage->superseded += h->up && h->life.split_brain.is_superseded;
 	if (!host_leads(h) || !is_superseded(w, h))
 		h->superseded_ms = 0;
 	else if (h->superseded_ms == 0)
 		h->superseded_ms = w->now_ms;
-	else if (w->now_ms - h->superseded_ms > RIVALS_MS)
+	else if (w->now_ms - h->superseded_ms > SPLIT_BRAIN_MS)
 		fail(w, SERVES_SUPERSEDED);
 }
 
@@ -180,8 +180,8 @@ void
 check_step(struct world *w)
 {
 	const struct host *leaders[HOSTS];
-	size_t             n      = 0;
-	bool               rivals = false;
+	size_t             n           = 0;
+	bool               split_brain = false;
 
 	check_changes_survive(w);
 	EACH(i)
@@ -200,14 +200,14 @@ check_step(struct world *w)
 			if (a->generation.id == b->generation.id && a->term != b->term &&
 			    last_entry(a)->voters == last_entry(b)->voters)
 				fail(w, TWO_LEADERS);
-			rivals = rivals || are_rivals(w, leaders[i], leaders[k]);
+			split_brain = split_brain || is_split_brain(w, leaders[i], leaders[k]);
 		}
 	}
-	if (!rivals)
-		w->rivals_ms = 0;
-	else if (w->rivals_ms == 0)
-		w->rivals_ms = w->now_ms;
-	else if (w->now_ms - w->rivals_ms > RIVALS_MS)
+	if (!split_brain)
+		w->split_brain_ms = 0;
+	else if (w->split_brain_ms == 0)
+		w->split_brain_ms = w->now_ms;
+	else if (w->now_ms - w->split_brain_ms > SPLIT_BRAIN_MS)
 		fail(w, TWO_LEADERS);
 }
 
@@ -301,7 +301,7 @@ has_stray_host(const struct world *w, const struct directory *d)
 static bool
 repair(struct world *w)
 {
-	struct host *holder = NULL;
+	struct host *source = NULL;
 	bool         led    = false;
 	unsigned     first  = (unsigned)draw(w, HOSTS);
 
@@ -310,26 +310,26 @@ repair(struct world *w)
 		struct host *h = &w->hosts[(first + i) % HOSTS];
 
 		if (h->up && srv_life_is_open(&h->life) &&
-		    (srv_life_has_conflict(&h->life) || h->life.following.has_rival)) {
+		    (srv_life_has_conflict(&h->life) || h->life.split_brain.exists)) {
 			w->coverage->conflicts++;
 			admin_choose(w, h);
 			return true;
 		}
 		led = led || accepts_changes(w, h);
 		if (h->up && host_is_replica(h) && h->disk.dir.kind >= DIR_OWN && !is_led(w, h))
-			holder = h;
+			source = h;
 		if (accepts_changes(w, h) && has_stray_host(w, &h->disk.dir))
-			holder = h;
+			source = h;
 	}
-	if (led && holder == NULL)
+	if (led && source == NULL)
 		return false;
-	if (holder == NULL) {
+	if (source == NULL) {
 		admin_create_system(w, w->hosts[0].list);
 		return true;
 	}
 	EACH(i)
 	host_kill(w, &w->hosts[i]);
-	admin_recover(w, holder);
+	admin_recover(w, source);
 	EACH(i)
 	host_start(w, &w->hosts[i]);
 	return true;

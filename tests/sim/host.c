@@ -5,7 +5,7 @@
 
 #include "sim.h"
 
-#define ROUND_MS 2000
+#define POLL_MS 2000
 
 static void step(struct world *w, struct host *h, struct srv_life_event e);
 
@@ -206,28 +206,28 @@ start_poll(struct world *w, struct host *h)
 	p->unasked = p->hosts;
 	p->end_ms  = w->now_ms + 1 + (TICK_MS * draw(w, 3));
 	if ((p->hosts & w->cut[h->index]) != 0)
-		p->end_ms = w->now_ms + ROUND_MS;
+		p->end_ms = w->now_ms + POLL_MS;
 	p->answered = 0;
 }
 
 static void
 finish_poll(struct world *w, struct host *h)
 {
-	static struct srv_round_memory mem;
-	struct poll                   *p = &h->poll;
-	struct srv_peer                peers[HOSTS];
-	struct srv_follower            followers[HOSTS];
-	const char                    *replicas[HOSTS];
-	char                           removed[4 * HOSTS] = "";
-	struct srv_copy                own;
-	struct srv_round_self          self = {.address    = addresses[h->index],
-					       .replicas   = replicas,
-					       .is_routine = p->routine,
-					       .copy       = h->open ? &own : NULL,
-					       .removed    = removed,
-					       .age_ms     = age_ms(w, h)};
-	struct srv_round              *r;
-	size_t                         n = 0, len = 0;
+	static struct srv_poll_memory mem;
+	struct poll                  *p = &h->poll;
+	struct srv_peer               peers[HOSTS];
+	struct srv_member_report      members[HOSTS];
+	const char                   *replicas[HOSTS];
+	char                          removed[4 * HOSTS] = "";
+	struct srv_copy               own;
+	struct srv_poll_self          self = {.address    = addresses[h->index],
+					      .replicas   = replicas,
+					      .is_routine = p->routine,
+					      .copy       = h->open ? &own : NULL,
+					      .removed    = removed,
+					      .age_ms     = age_ms(w, h)};
+	struct srv_poll_result       *r;
+	size_t                        n = 0, len = 0;
 
 	host_copy(w, h, &own);
 	p->end_ms = p->hint = 0;
@@ -248,12 +248,12 @@ finish_poll(struct world *w, struct host *h)
 		if (m != NULL && m->age_ms < SRV_LEADER_MS && !m->fenced && m->leader[0] != '\0')
 			p->hint = BIT(m->leader[1] - '0');
 	}
-	r                  = srv_round_build(&self, peers, n, &mem);
+	r                  = srv_poll_result_build(&self, peers, n, &mem);
 	r->awaits_majority = h->disk.dir.takeover_pending;
 	r->random          = 1 + draw(w, UINT32_MAX);
-	r->followers       = followers;
-	r->n_followers     = r->has_own ? members_ask(w, h, followers) : 0;
-	step(w, h, (struct srv_life_event){.type = SRV_LIFE_ROUND, .round = r});
+	r->members         = members;
+	r->n_members       = r->has_own ? members_ask(w, h, members) : 0;
+	step(w, h, (struct srv_life_event){.type = SRV_LIFE_POLLED, .result = r});
 }
 
 /* Requests arrive in any tick of the round, so its answers are of different ages. */
@@ -300,8 +300,8 @@ examine(struct host *h, struct srv_life_directory *ret)
 	    others != 0 && (others & (h->replicas | (ret->is_in_group ? e->added : 0))) == 0
 		? SYS_DB_UNLISTED
 		: SYS_DB_GROUP;
-	if (h->disk.deserted == d->generation.id) {
-		ret->running_rival = h->disk.running_rival;
+	if (h->disk.superseded_id == d->generation.id) {
+		ret->other_running_id = h->disk.other_running_id;
 		memcpy(h->poll.members, h->disk.answers, sizeof(h->poll.members));
 	}
 	h->disk.last     = d->generation;
@@ -367,7 +367,7 @@ finish_io(struct world *w, struct host *h)
 		d->n               = 0;
 		d->is_corrupt      = false;
 		h->disk.has_traces = true;
-		if (h->life.reason != SRV_YIELD_REMOVED)
+		if (h->life.reason != SRV_DISCARD_REMOVED)
 			adopt(h);
 		break;
 	case SRV_LIFE_ADOPTING:
@@ -422,10 +422,11 @@ step(struct world *w, struct host *h, struct srv_life_event e)
 			note(w, "h%u %s -> %s", h->index, srv_life_state_name(from),
 			     srv_life_state_name(h->life.state));
 	}
-	if (a.sides_known)
-		h->disk.deserted = h->life.following.is_superseded ? h->life.generation.id : 0;
-	if (a.sides_known && h->disk.deserted != 0) {
-		h->disk.running_rival = h->life.following.running_rival;
+	if (a.conflicts_known)
+		h->disk.superseded_id =
+		    h->life.split_brain.is_superseded ? h->life.generation.id : 0;
+	if (a.conflicts_known && h->disk.superseded_id != 0) {
+		h->disk.other_running_id = h->life.split_brain.other_running_id;
 		memcpy(h->disk.answers, h->poll.members, sizeof(h->disk.answers));
 	}
 	if (a.cancel_poll)

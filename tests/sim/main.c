@@ -19,7 +19,7 @@ static const char *const violations[VIOLATIONS] = {
     [FOREIGN_ORDER]        = "a host obeyed a database that it had not joined",
     [SERVES_SUPERSEDED]    = "a leader serves although its members have left",
     [SECOND_DATABASE]      = "a host with a rank bootstrapped a second database",
-    [ALL_YIELD]            = "all replicas give up their copies",
+    [ALL_DISCARD]          = "all replicas give up their copies",
     [TWO_LEADERS]          = "two leaders of one system accept changes",
     [NO_CONVERGENCE]       = "the replicas neither converge nor report a conflict",
 };
@@ -247,7 +247,7 @@ run_scenarios(void)
 	     LOST_WITHOUT_COMMAND},
 	    {"the first replica is repaired with its old list",
 	     first_replica_is_repaired_with_its_old_list, RULES_0_2, SECOND_DATABASE},
-	    {"three generations meet", three_generations_meet, RULES_0_2, ALL_YIELD},
+	    {"three generations meet", three_generations_meet, RULES_0_2, ALL_DISCARD},
 	    {"a replaced replica gives orders", replaced_replica_gives_orders, RULES_0_3,
 	     FOREIGN_ORDER},
 	    {"a replaced replica returns", replaced_replica_returns, RULES_0_3, SERVES_SUPERSEDED},
@@ -307,8 +307,8 @@ check_coverage(void)
 		printf("# %s: %" PRIu64 "\n", srv_life_state_name(s), coverage.states[s]);
 		all = all && coverage.states[s] > 0;
 	}
-	for (int y = SRV_YIELD_SUCCESSOR; y < _SRV_YIELD_MAX; y++)
-		all = all && coverage.yields[y] > 0;
+	for (int y = SRV_DISCARD_SUCCESSOR; y < _SRV_DISCARD_MAX; y++)
+		all = all && coverage.discards[y] > 0;
 	verdict(all, "every state and every reason to yield was reached", "");
 }
 
@@ -338,7 +338,7 @@ int
 main(int argc, char **argv)
 {
 	static const enum violation of_0_2[] = {LOST_TO_OTHER_SYSTEM, LOST_WITHOUT_COMMAND,
-						SECOND_DATABASE, ALL_YIELD};
+						SECOND_DATABASE, ALL_DISCARD};
 	static const enum violation of_0_3[] = {FOREIGN_ORDER, SERVES_SUPERSEDED, CHANGE_LOST,
 						LOST_TO_OTHER_SYSTEM};
 	uint64_t                    n = 0, first = 0;

@@ -43,10 +43,10 @@ join(struct world *w, struct host *h, struct host *leader)
 void
 members_tick(struct world *w, struct host *h)
 {
-	bool is_held = host_is_replica(h) &&
-		       (h->life.resume_to == SRV_LIFE_UNMOUNTED || srv_life_is_busy(&h->life));
+	bool is_waiting = host_is_replica(h) &&
+			  (h->life.resume_to == SRV_LIFE_UNMOUNTED || srv_life_is_busy(&h->life));
 
-	if (!h->disk.formatted || is_held || w->now_ms < h->join_ms)
+	if (!h->disk.formatted || is_waiting || w->now_ms < h->join_ms)
 		return;
 	h->join_ms = w->now_ms + JOIN_MS;
 	EACH(i)
@@ -57,7 +57,7 @@ members_tick(struct world *w, struct host *h)
 }
 
 static bool
-is_led_elsewhere(const struct world *w, const struct host *asker, const struct host *member)
+follows_running(const struct world *w, const struct host *asker, const struct host *member)
 {
 	EACH(i)
 	if ((member->replicas & ~asker->poll.hosts & BIT(i)) != 0 && i != asker->index &&
@@ -68,7 +68,7 @@ is_led_elsewhere(const struct world *w, const struct host *asker, const struct h
 }
 
 size_t
-members_ask(struct world *w, struct host *h, struct srv_follower *ret)
+members_ask(struct world *w, struct host *h, struct srv_member_report *ret)
 {
 	unsigned replicas = h->poll.answered | BIT(h->index);
 	unsigned members  = last_entry(&h->disk.dir)->members & ~h->poll.hosts & ~BIT(h->index);
@@ -76,18 +76,18 @@ members_ask(struct world *w, struct host *h, struct srv_follower *ret)
 
 	EACH(i)
 	{
-		const struct host   *other = &w->hosts[i];
-		struct srv_follower *last  = &h->poll.members[i];
+		const struct host        *other = &w->hosts[i];
+		struct srv_member_report *last  = &h->poll.members[i];
 
 		if (((replicas | members) & BIT(i)) == 0)
 			continue;
-		last->is_led_elsewhere = false;
+		last->follows_running = false;
 		if (reaches(w, h, other)) {
 			struct answer a;
 
 			host_answer(w, other, h->index, &a);
-			*last = srv_follower_from_status(&a.resp, (members & BIT(i)) == 0);
-			last->is_led_elsewhere = !last->is_replica && is_led_elsewhere(w, h, other);
+			*last = srv_member_report_from_status(&a.resp, (members & BIT(i)) == 0);
+			last->follows_running = !last->is_replica && follows_running(w, h, other);
 		}
 		last->is_replica = (members & BIT(i)) == 0;
 		ret[n++]         = *last;

@@ -5,8 +5,8 @@ foreach room : ['proto', 'common', 'loop', 'replica', 'system', 'migrate', 'conf
 endforeach
 db_sim = executable('db_sim',
   files('admin.c', 'check.c', 'host.c', 'main.c', 'members.c', 'old_rules.c', 'raft.c', 'world.c'),
-  dependencies: db_sim_deps, link_args: ['-Wl,--wrap=rep_id,--wrap=srv_history_yield,--wrap=srv_begin_decide',
-    '-Wl,--wrap=srv_following_count,--wrap=srv_gate_is_foreign_order'])
+  dependencies: db_sim_deps, link_args: ['-Wl,--wrap=rep_id,--wrap=srv_history_must_discard,--wrap=srv_begin_decide',
+    '-Wl,--wrap=srv_split_brain_assess,--wrap=srv_gate_is_foreign_order'])
 # The sanitizers get other seeds, so that the two runs of CI add up.
 test('model/simulator', db_sim, suite: 'model', protocol: 'tap', timeout: 600,
   args: get_option('b_sanitize') == 'none' ? ['seeds', '10000'] : ['seeds', '2000', '10000'])

@@ -29,19 +29,19 @@ count(const struct srv_copy *copies, size_t n, const struct srv_copy *of)
 {
 	const struct truth *truth = truth_of(world, of->generation.id);
 	size_t       replicas     = (size_t)__builtin_popcount(world->hosts[of->host - 1].replicas);
-	size_t       voters = 0, holders = 0;
+	size_t       voters = 0, hosts = 0;
 	struct tally t = {.generation     = &of->generation,
 			  .last_action_ns = MAX(of->generation.started_ns, truth->admin_ns)};
 
 	for (size_t i = 0; i < n; i++) {
 		if (copies[i].generation.id != of->generation.id)
 			continue;
-		holders++;
+		hosts++;
 		t.has_quorum = t.has_quorum || copies[i].leader != 0;
 		voters       = MAX(voters, copies[i].n_voters);
 	}
 	replicas       = MAX(replicas, n);
-	t.has_quorum   = t.has_quorum || holders > voters / 2;
+	t.has_quorum   = t.has_quorum || hosts > voters / 2;
 	t.has_majority = t.has_quorum && voters > replicas / 2;
 	t.provisional  = truth->provisional && voters <= replicas / 2;
 	return t;
@@ -75,57 +75,59 @@ beats(const struct tally *a, const struct tally *b)
 
 /* ---- release 0.3 ---- */
 
-static struct srv_yield
-yield_of_0_3(const struct srv_copy *copies, size_t n, const struct srv_copy *own)
+static struct srv_discard
+discard_of_0_3(const struct srv_copy *copies, size_t n, const struct srv_copy *own)
 {
 	bool has_leader = false, in_use = false;
 
 	for (const struct srv_copy *c = copies; c < copies + n; c++) {
-		has_leader = has_leader || (srv_history_same_side(c, own) && c->leader != 0);
+		has_leader = has_leader || (srv_history_same_group(c, own) && c->leader != 0);
 		in_use =
-		    in_use || (srv_history_same_side(c, own) && world->hosts[c->host - 1].in_use);
+		    in_use || (srv_history_same_group(c, own) && world->hosts[c->host - 1].in_use);
 	}
 	for (const struct srv_copy *c = copies; c < copies + n; c++) {
-		size_t holders = 0;
+		size_t hosts = 0;
 
 		for (const struct srv_copy *k = copies; k < copies + n; k++)
-			holders += srv_history_same_side(k, c) && srv_copy_has_voter(own, k->host);
+			hosts += srv_history_same_group(k, c) && srv_copy_has_voter(own, k->host);
 		if (sys_generation_replaces(&c->generation, own->generation.id) &&
 		    c->generation.system_id == own->generation.system_id && !(in_use && has_leader))
-			return (struct srv_yield){SRV_YIELD_SUCCESSOR, c};
+			return (struct srv_discard){SRV_DISCARD_SUCCESSOR, c};
 		if (c->generation.id != own->generation.id && c->leader != 0 && !has_leader &&
-		    holders > own->n_voters / 2)
-			return (struct srv_yield){SRV_YIELD_SUCCESSOR, c};
+		    hosts > own->n_voters / 2)
+			return (struct srv_discard){SRV_DISCARD_SUCCESSOR, c};
 	}
-	return (struct srv_yield){SRV_YIELD_NONE, NULL};
+	return (struct srv_discard){SRV_DISCARD_NONE, NULL};
 }
 
 // NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names
-__typeof__(srv_following_count)       __real_srv_following_count, __wrap_srv_following_count;
+__typeof__(srv_split_brain_assess)    __real_srv_split_brain_assess, __wrap_srv_split_brain_assess;
 __typeof__(srv_gate_is_foreign_order) __real_srv_gate_is_foreign_order,
     __wrap_srv_gate_is_foreign_order;
-struct srv_yield __real_srv_history_yield(const struct srv_copy *copies, size_t n, size_t index);
-struct srv_yield __wrap_srv_history_yield(const struct srv_copy *copies, size_t n, size_t index);
+struct srv_discard     __real_srv_history_must_discard(const struct srv_copy *copies, size_t n,
+						       size_t index);
+struct srv_discard     __wrap_srv_history_must_discard(const struct srv_copy *copies, size_t n,
+						       size_t index);
 enum srv_begin_verdict __real_srv_begin_decide(const struct srv_begin_view *v);
 enum srv_begin_verdict __wrap_srv_begin_decide(const struct srv_begin_view *v);
 
-struct srv_yield
-__wrap_srv_history_yield(const struct srv_copy *copies, size_t n, size_t index)
+struct srv_discard
+__wrap_srv_history_must_discard(const struct srv_copy *copies, size_t n, size_t index)
 {
 	struct tally own;
 
 	if (rules == RULES_TODAY)
-		return __real_srv_history_yield(copies, n, index);
+		return __real_srv_history_must_discard(copies, n, index);
 	if (rules == RULES_0_3)
-		return yield_of_0_3(copies, n, &copies[index]);
+		return discard_of_0_3(copies, n, &copies[index]);
 	own = count(copies, n, &copies[index]);
 	for (size_t i = 0; i < n; i++) {
 		struct tally other = count(copies, n, &copies[i]);
 
 		if (other.generation->id != own.generation->id && beats(&other, &own))
-			return (struct srv_yield){SRV_YIELD_SUCCESSOR, &copies[i]};
+			return (struct srv_discard){SRV_DISCARD_SUCCESSOR, &copies[i]};
 	}
-	return (struct srv_yield){SRV_YIELD_NONE, NULL};
+	return (struct srv_discard){SRV_DISCARD_NONE, NULL};
 }
 
 /* A rank did not keep a host from bootstrapping, and a list could shrink the group. */
@@ -141,11 +143,12 @@ __wrap_srv_begin_decide(const struct srv_begin_view *v)
 	return __real_srv_begin_decide(&old);
 }
 
-struct srv_following
-__wrap_srv_following_count(const struct srv_follower *hosts, size_t n,
-			   const struct sys_generation *own, uint64_t running_rival)
+struct srv_split_brain
+__wrap_srv_split_brain_assess(const struct srv_member_report *hosts, size_t n,
+			      const struct sys_generation *own, uint64_t other_running_id)
 {
-	return __real_srv_following_count(hosts, rules == RULES_TODAY ? n : 0, own, running_rival);
+	return __real_srv_split_brain_assess(hosts, rules == RULES_TODAY ? n : 0, own,
+					     other_running_id);
 }
 
 bool

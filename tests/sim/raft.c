@@ -150,7 +150,7 @@ replicate(struct world *w, struct host *l, struct host *f)
 	update_replicas(f);
 	if (to->kind == DIR_EMPTY) {
 		to->kind = DIR_OWN;
-		truth_of(w, to->generation.id)->holders |= BIT(f->index);
+		truth_of(w, to->generation.id)->hosts |= BIT(f->index);
 		host_send(w, f, SRV_LIFE_FILLED);
 	}
 	return true;

@@ -45,8 +45,8 @@ struct storage {
 	struct sys_generation last;   /* the copy beside the directory */
 	struct directory      dir;
 	/* The record beside the directory: of that generation, or 0. */
-	uint64_t            deserted, running_rival;
-	struct srv_follower answers[HOSTS];
+	uint64_t                 superseded_id, other_running_id;
+	struct srv_member_report answers[HOSTS];
 };
 
 /* An answer to a status request, with the memory that it points to. */
@@ -62,12 +62,12 @@ struct answer {
 
 /* A status round in flight. */
 struct poll {
-	uint64_t            end_ms; /* 0: none runs */
-	unsigned            hosts, unasked, answered;
-	bool                routine;
-	struct answer       answers[HOSTS];
-	struct srv_follower members[HOSTS]; /* their last answers */
-	unsigned            hint;           /* the leader that the last round named */
+	uint64_t                 end_ms; /* 0: none runs */
+	unsigned                 hosts, unasked, answered;
+	bool                     routine;
+	struct answer            answers[HOSTS];
+	struct srv_member_report members[HOSTS]; /* their last answers */
+	unsigned                 hint;           /* the leader that the last round named */
 };
 
 struct host {
@@ -97,7 +97,7 @@ struct truth {
 	uint64_t id, system;
 	uint64_t made_for; /* the generations that an administrator made it to replace */
 	uint64_t seen;     /* the changes in what those commands read */
-	unsigned holders;  /* hosts that have held it */
+	unsigned hosts;    /* hosts that have held it */
 	bool     chosen, converted, provisional;
 	uint64_t admin_ns; /* for the old rules */
 };
@@ -110,7 +110,7 @@ enum violation {
 	FOREIGN_ORDER,
 	SERVES_SUPERSEDED,
 	SECOND_DATABASE,
-	ALL_YIELD,
+	ALL_DISCARD,
 	TWO_LEADERS,
 	NO_CONVERGENCE,
 	VIOLATIONS
@@ -118,7 +118,7 @@ enum violation {
 
 /* What a run has covered. */
 struct coverage {
-	uint64_t steps, states[_SRV_LIFE_STATE_MAX], yields[_SRV_YIELD_MAX], changes, conflicts;
+	uint64_t steps, states[_SRV_LIFE_STATE_MAX], discards[_SRV_DISCARD_MAX], changes, conflicts;
 	uint64_t superseded, refused_orders, saves;
 };
 
@@ -132,7 +132,8 @@ struct world {
 	unsigned     ever_removed;
 	/* Changes: acknowledged; in a copy that was set aside; in a saved copy; on storage that a fault took. */
 	uint64_t acknowledged, reported, saved, destroyed;
-	uint64_t rivals_ms; /* since when two leaders of one system see each other; 0: none do */
+	uint64_t
+	    split_brain_ms; /* since when two leaders of one system see each other; 0: none do */
 
 	struct directory backup;
 	bool             right_clocks;
@@ -176,7 +177,7 @@ bool host_leads(const struct host *h);
 /* ---- members.c: every host's engine, and whom it follows ---- */
 void members_tick(struct world *w, struct host *h);
 /* What h learns from its members in a round. Returns how many it has written. */
-size_t members_ask(struct world *w, struct host *h, struct srv_follower *ret);
+size_t members_ask(struct world *w, struct host *h, struct srv_member_report *ret);
 /* The hosts that would carry out an order of that leader. */
 unsigned members_obeying(struct world *w, const struct host *leader);
 

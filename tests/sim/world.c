@@ -119,7 +119,7 @@ seed(struct world *w, struct host *h, enum sys_origin origin, const struct entry
 	w->reported |= last_entry(d)->changes; /* the command keeps the directory, and says where */
 	*t = (struct truth){.id        = g.id,
 			    .system    = g.system_id,
-			    .holders   = BIT(h->index),
+			    .hosts     = BIT(h->index),
 			    .converted = origin == SYS_ORIGIN_TAKEOVER};
 	if (origin == SYS_ORIGIN_TAKEOVER ? descent.is_parent_exported
 					  : origin != SYS_ORIGIN_FORMAT && !descent.is_copy) {

@@ -80,7 +80,7 @@ srv_admit(struct srv_admission *s, struct rpc_call *call, const ProtobufCMessage
 			return false;
 		}
 		if (srv_gate_needs_current_data(q.path) && !rpc_call_was_deferred(call) &&
-		    srv_db_hold_read(s->database, call)) {
+		    srv_db_defer_read(s->database, call)) {
 			rpc_call_defer(call);
 			return false;
 		}

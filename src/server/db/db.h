@@ -137,7 +137,7 @@ bool srv_db_group_overrides_config(const struct srv_db *s, struct rep_info *ret)
  * On a follower, holds a read until the leader's completed writes are applied here. Returns true if
  * the caller must defer the call. It is later resumed, or redirected to the leader.
  */
-bool srv_db_hold_read(struct srv_db *s, struct rpc_call *call);
+bool srv_db_defer_read(struct srv_db *s, struct rpc_call *call);
 /* The same for other readers. If it returns true, fn runs later, also if the follower stays behind. */
 bool srv_db_catch_up(struct srv_db *s, loop_fn fn, void *arg);
 

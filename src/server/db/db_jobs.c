@@ -109,8 +109,8 @@ examine(struct srv_db_job *job)
 	(void)sys_generation_complete(job->dir, &d->generation, NULL); /* the attribute stays */
 	job->is_first_open = !sys_generation_recall(job->dir, &last) || last.id != d->generation.id;
 	remember(job, &d->generation);
-	sys_desertion_read(job->dir, &d->generation, &job->desertion);
-	d->running_rival = job->desertion.running_rival;
+	sys_superseded_read(job->dir, &d->generation, &job->superseded);
+	d->other_running_id = job->superseded.other_running_id;
 	if (!job->was_serving)
 		read_members(job);
 	return 0;
@@ -131,14 +131,14 @@ set_aside(struct srv_db_job *job)
 {
 	int r = 0;
 
-	if (job->reason == SRV_YIELD_TAKEOVER)
+	if (job->reason == SRV_DISCARD_TAKEOVER)
 		r = mig_make_blank(job->dir, &job->kept, &job->fault);
 	else if (sys_db_exists(job->dir))
 		r = rep_dir_set_aside(job->dir, job->kept.path, sizeof(job->kept.path),
 				      &job->fault);
 	if (r < 0)
 		job->kept.path[0] = '\0';
-	return r < 0 || job->reason == SRV_YIELD_REMOVED ? r : adopt(job);
+	return r < 0 || job->reason == SRV_DISCARD_REMOVED ? r : adopt(job);
 }
 
 static int

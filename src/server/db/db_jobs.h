@@ -20,10 +20,10 @@ struct srv_db_job {
 	struct db_ref followed;
 	bool          was_serving; /* before a reexec */
 	VEC(char *) replicas;
-	struct sys_generation target;
-	enum srv_yield_reason reason;
-	struct srv_vote       vote;
-	struct srv_takeover  *takeover; /* owned; EXAMINING sets it */
+	struct sys_generation   target;
+	enum srv_discard_reason reason;
+	struct srv_vote         vote;
+	struct srv_takeover    *takeover; /* owned; EXAMINING sets it */
 
 	/* The results. */
 	int                       err;
@@ -31,7 +31,7 @@ struct srv_db_job {
 	struct srv_life_directory directory;
 	struct rep_info           group;
 	struct srv_member_sample  members;
-	struct sys_desertion      desertion;
+	struct sys_superseded     superseded;
 	bool                      is_first_open; /* of this generation on this host */
 	struct sys_ms_backup      kept;          /* where a copy was set aside */
 	char                      summary[256];  /* of a converted database */

@@ -17,10 +17,10 @@
 struct srv_db_notices {
 	srv_db_event_cb on_event;
 	void           *arg;
-	char            logged[512];   /* the last message that is not to be repeated */
-	char            given_up[768]; /* which copy is being set aside, and why */
-	char            takeover[400]; /* what it waits for */
-	uint64_t        takeover_ms;   /* since when */
+	char            logged[512];    /* the last message that is not to be repeated */
+	char            discarded[768]; /* which copy is being set aside, and why */
+	char            takeover[400];  /* what it waits for */
+	uint64_t        takeover_ms;    /* since when */
 	struct strbuf   conflict;
 	struct strbuf   superseded;
 	VEC(struct sys_lost_entry) lost; /* that a leader contradicts */
@@ -91,24 +91,25 @@ add_copy(struct strbuf *b, const struct srv_copy *c, const char *content)
 
 /* The first report of a side adds all its holders. */
 static void
-add_side(struct srv_db *s, const struct srv_round *r, const struct srv_copy *side, struct strbuf *b)
+add_group(struct srv_db *s, const struct srv_poll_result *r, const struct srv_copy *group,
+	  struct strbuf *b)
 {
 	char                   own[SRV_CONTENT_TEXT_SIZE];
-	const struct srv_copy *newest  = side;
+	const struct srv_copy *newest  = group;
 	const char            *content = srv_content_text(s->db, own);
 	size_t                 n       = 0;
 
-	for (const struct srv_copy *c = r->copies; c < side; c++)
-		if (srv_history_same_side(c, side))
+	for (const struct srv_copy *c = r->copies; c < group; c++)
+		if (srv_history_same_group(c, group))
 			return;
 	strbuf_add(b, b->len > 0 ? "; " : "");
-	if (side == r->copies)
+	if (group == r->copies)
 		strbuf_addf(b, "%s%s", n++ == 0 ? "" : ", ", s->host->net.replica_addr);
 	for (const struct srv_report *p = r->reports; p < r->reports + r->n_reports; p++) {
-		if (p->copy == NULL || !srv_history_same_side(p->copy, side))
+		if (p->copy == NULL || !srv_history_same_group(p->copy, group))
 			continue;
 		strbuf_addf(b, "%s%s", n++ == 0 ? "" : ", ", p->address);
-		if (p->copy == side || p->copy->data_version > newest->data_version) {
+		if (p->copy == group || p->copy->data_version > newest->data_version) {
 			newest  = p->copy;
 			content = srv_poll_find(&s->poll, p->address)->status->content;
 		}
@@ -118,7 +119,7 @@ add_side(struct srv_db *s, const struct srv_round *r, const struct srv_copy *sid
 }
 
 static void
-describe_conflict(struct srv_db *s, const struct srv_round *r)
+describe_conflict(struct srv_db *s, const struct srv_poll_result *r)
 {
 	struct strbuf *b       = &s->notices->conflict;
 	bool           was_one = b->len > 0;
@@ -131,7 +132,7 @@ describe_conflict(struct srv_db *s, const struct srv_round *r)
 	}
 	for (size_t i = 0; i < r->n_copies; i++)
 		if (i == 0 || srv_life_find(&s->life, r->copies[i].host)->in_conflict)
-			add_side(s, r, &r->copies[i], b);
+			add_group(s, r, &r->copies[i], b);
 	if (!was_one)
 		report(s, "database_conflict", true,
 		       "the replicas hold different system databases, and all are kept: %s. Choose "
@@ -146,17 +147,17 @@ srv_db_conflict(const struct srv_db *s)
 }
 
 static void
-describe_superseded(struct srv_db *s, const struct srv_round *r)
+describe_superseded(struct srv_db *s, const struct srv_poll_result *r)
 {
-	const struct srv_following *following = &s->life.following;
-	struct strbuf              *b         = &s->notices->superseded;
-	bool                        was_one   = b->len > 0;
-	char                        own[DB_REF_TEXT_SIZE], theirs[DB_REF_TEXT_SIZE];
+	const struct srv_split_brain *split_brain = &s->life.split_brain;
+	struct strbuf                *b           = &s->notices->superseded;
+	bool                          was_one     = b->len > 0;
+	char                          own[DB_REF_TEXT_SIZE], theirs[DB_REF_TEXT_SIZE];
 
 	strbuf_reset(b);
-	for (const struct srv_follower *h = r->followers; h < r->followers + r->n_followers; h++) {
-		if (!following->is_superseded || (h->is_replica && !h->is_self) || b->len > 0 ||
-		    !srv_follows_rival(h, &s->life.generation, following->running_rival))
+	for (const struct srv_member_report *h = r->members; h < r->members + r->n_members; h++) {
+		if (!split_brain->is_superseded || (h->is_replica && !h->is_self) || b->len > 0 ||
+		    !srv_member_has_left(h, &s->life.generation, split_brain->other_running_id))
 			continue;
 		strbuf_addf(
 		    b,
@@ -187,13 +188,13 @@ srv_db_superseded_cause(const struct srv_db *s)
 static void
 describe_loss(struct srv_db *s)
 {
-	static const char *const reasons[_SRV_YIELD_MAX] = {
-	    [SRV_YIELD_SUCCESSOR] = "a recovery or restore has replaced it",
-	    [SRV_YIELD_CHOICE]    = "an administrator chose another database",
-	    [SRV_YIELD_CONTENT]   = "it differs from that of the majority at the same log index",
-	    [SRV_YIELD_LOG]       = "the leader lacks changes that were committed here",
-	    [SRV_YIELD_EXPELLED]  = "this replica is no longer in the raft group",
-	    [SRV_YIELD_REMOVED]   = "this replica was removed by command",
+	static const char *const reasons[_SRV_DISCARD_MAX] = {
+	    [SRV_DISCARD_SUCCESSOR] = "a recovery or restore has replaced it",
+	    [SRV_DISCARD_CHOICE]    = "an administrator chose another database",
+	    [SRV_DISCARD_CONTENT]   = "it differs from that of the majority at the same log index",
+	    [SRV_DISCARD_LOG]       = "the leader lacks changes that were committed here",
+	    [SRV_DISCARD_EXPELLED]  = "this replica is no longer in the raft group",
+	    [SRV_DISCARD_REMOVED]   = "this replica was removed by command",
 	};
 	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
 	struct srv_copy                      own;
@@ -202,11 +203,12 @@ describe_loss(struct srv_db *s)
 	srv_copy_of_server(s, &own);
 	strbuf_addf(&text, "%s. It held ", reasons[s->life.reason]);
 	add_copy(&text, &own, srv_content_text(s->db, content));
-	if (s->life.reason <= SRV_YIELD_CHOICE) {
+	if (s->life.reason <= SRV_DISCARD_CHOICE) {
 		strbuf_addf(&text, "; %s holds ", s->life.winner);
 		add_copy(&text, &(struct srv_copy){.generation = s->life.target}, "");
 	}
-	(void)snprintf(s->notices->given_up, sizeof(s->notices->given_up), "%s", strbuf_str(&text));
+	(void)snprintf(s->notices->discarded, sizeof(s->notices->discarded), "%s",
+		       strbuf_str(&text));
 }
 
 void
@@ -266,7 +268,7 @@ srv_notice_job(struct srv_db *s, const struct srv_db_job *job)
 	if (str_empty(job->kept.path))
 		return;
 	s->notices->is_contradicted = false;
-	if (job->state == SRV_LIFE_SETTING_ASIDE && job->reason == SRV_YIELD_LOG)
+	if (job->state == SRV_LIFE_SETTING_ASIDE && job->reason == SRV_DISCARD_LOG)
 		report_lost_entries(s);
 	if (job->state == SRV_LIFE_CONVERTING)
 		report(s, id, false,
@@ -277,16 +279,16 @@ srv_notice_job(struct srv_db *s, const struct srv_db_job *job)
 		report(s, id, false,
 		       "an unused database of upstream's daos_server was set aside as %s",
 		       job->kept.path);
-	else if (job->reason == SRV_YIELD_TAKEOVER)
+	else if (job->reason == SRV_DISCARD_TAKEOVER)
 		report(
 		    s, id, false,
 		    "the takeover is done and %s will send the database; the files of upstream's "
 		    "daos_server are kept in %s",
 		    s->life.winner, job->kept.path);
 	else
-		report(s, id, job->reason == SRV_YIELD_CONTENT || job->reason == SRV_YIELD_LOG,
+		report(s, id, job->reason == SRV_DISCARD_CONTENT || job->reason == SRV_DISCARD_LOG,
 		       "the system database of this replica was set aside as %s: %s",
-		       job->kept.path, s->notices->given_up);
+		       job->kept.path, s->notices->discarded);
 }
 
 /* ---- failures ---- */
@@ -394,14 +396,14 @@ srv_db_takeover_status(const struct srv_db *s)
 }
 
 static void
-report_round(struct srv_db *s, const struct srv_life_event *e, const struct srv_life_actions *a)
+report_poll(struct srv_db *s, const struct srv_life_event *e, const struct srv_life_actions *a)
 {
 	const char *answers =
 	    s->poll.n > 0 ? strbuf_str(&s->poll.summary) : "there is no other replica";
 
 	switch (a->notice) {
 	case SRV_NOTICE_ALL_WELL:
-		if (e->round->copies[0].leader != 0 && sys_db_data_version(s->db) > 0)
+		if (e->result->copies[0].leader != 0 && sys_db_data_version(s->db) > 0)
 			s->notices->is_contradicted = false;
 		s->notices->logged[0] = '\0';
 		break;
@@ -463,11 +465,11 @@ void
 srv_notice_step(struct srv_db *s, enum srv_life_state from, const struct srv_life_event *e,
 		const struct srv_life_actions *a)
 {
-	if (e->type == SRV_LIFE_ROUND && a->notice != SRV_NOTICE_NONE)
-		report_round(s, e, a);
-	if (a->sides_known) {
-		describe_conflict(s, e->round);
-		describe_superseded(s, e->round);
+	if (e->type == SRV_LIFE_POLLED && a->notice != SRV_NOTICE_NONE)
+		report_poll(s, e, a);
+	if (a->conflicts_known) {
+		describe_conflict(s, e->result);
+		describe_superseded(s, e->result);
 	}
 	if (s->life.state != from)
 		report_move(s, from);

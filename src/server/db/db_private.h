@@ -17,10 +17,10 @@
 /* What only the leader does. */
 struct srv_leader {
 	bool               raft_leads;
-	bool               elected;      /* raft_leads, and the database serves */
-	bool               ready;        /* step-up is complete */
-	bool               stepping_up;  /* its change is under way */
-	bool               step_up_told; /* why it fails, since the election */
+	bool               elected;        /* raft_leads, and the database serves */
+	bool               ready;          /* step-up is complete */
+	bool               stepping_up;    /* its change is under way */
+	bool               step_up_logged; /* why it fails, since the election */
 	struct loop_timer *retry;
 	bool               group_changing; /* a replica is being made a voter, or taken out */
 	size_t             group_next;     /* where the search for replicas to add goes on */
@@ -43,7 +43,7 @@ struct srv_db {
 
 	struct sys_db          *db; /* NULL while it is closed */
 	struct srv_life         life;
-	struct srv_db_shell    *shell;    /* of driver.c */
+	struct srv_db_driver   *driver;   /* of driver.c */
 	struct srv_poll         poll;     /* what the other replicas last reported */
 	struct srv_member_poll *members;  /* and some other hosts */
 	struct srv_takeover    *takeover; /* while the directory holds upstream's database */

@@ -24,7 +24,7 @@ struct close_waiter {
 	void   *arg;
 };
 
-struct srv_db_shell {
+struct srv_db_driver {
 	struct loop_timer    *timer;
 	struct srv_life_event queue[MAX_QUEUED];
 	size_t                n_queued;
@@ -33,7 +33,7 @@ struct srv_db_shell {
 	enum {
 		ENGINE_FREE,
 		ENGINE_ASKING,
-		ENGINE_HELD
+		ENGINE_WAITING
 	} engine; /* engine 0 waits for the opening */
 	struct srv_db_job   job;
 	struct rep_info     stored; /* the group in the directory */
@@ -46,7 +46,7 @@ struct srv_db_shell {
 static void send_event(struct srv_db *s, struct srv_life_event e);
 
 void
-srv_shell_send(struct srv_db *s, enum srv_life_event_type type)
+srv_driver_send(struct srv_db *s, enum srv_life_event_type type)
 {
 	send_event(s, (struct srv_life_event){.type = type});
 }
@@ -54,11 +54,11 @@ srv_shell_send(struct srv_db *s, enum srv_life_event_type type)
 static void
 fail(struct srv_db *s, int err, const struct fault *f)
 {
-	s->shell->err   = err;
-	s->shell->fault = *f;
+	s->driver->err   = err;
+	s->driver->fault = *f;
 	if (!f->set)
-		(void)fault_plain(&s->shell->fault, err, "%s", strerror(-err));
-	srv_notice_failure(s, &s->shell->fault);
+		(void)fault_plain(&s->driver->fault, err, "%s", strerror(-err));
+	srv_notice_failure(s, &s->driver->fault);
 }
 
 /* ---- the open database ---- */
@@ -69,7 +69,7 @@ on_change(uint32_t map_version, void *arg)
 	struct srv_db *s = arg;
 
 	if (s->life.state == SRV_LIFE_RECEIVING)
-		srv_shell_send(s, SRV_LIFE_FILLED);
+		srv_driver_send(s, SRV_LIFE_FILLED);
 	srv_replicas_update(s);
 	srv_voters_update(s);
 	srv_subscribers_notify(&s->subscribers[SRV_DB_CHANGED]);
@@ -85,14 +85,14 @@ static void
 on_fatal(const struct fault *f, void *arg)
 {
 	fail(arg, -EIO, f);
-	srv_shell_send(arg, SRV_LIFE_ERROR);
+	srv_driver_send(arg, SRV_LIFE_ERROR);
 }
 
 static void
 on_diverged(const struct sys_lost_entry *entries, size_t n, void *arg)
 {
 	srv_notice_lost_entries(arg, entries, n);
-	srv_shell_send(arg, SRV_LIFE_CONTRADICTED);
+	srv_driver_send(arg, SRV_LIFE_CONTRADICTED);
 }
 
 static void
@@ -117,13 +117,13 @@ open_database(struct srv_db *s)
 		fail(s, r, &f);
 	else
 		srv_notice_opened(s);
-	srv_shell_send(s, r < 0 ? SRV_LIFE_ERROR : SRV_LIFE_DONE);
+	srv_driver_send(s, r < 0 ? SRV_LIFE_ERROR : SRV_LIFE_DONE);
 }
 
 static void
 closed(void *arg)
 {
-	srv_shell_send(arg, SRV_LIFE_DONE);
+	srv_driver_send(arg, SRV_LIFE_DONE);
 }
 
 /* ---- work on the directory ---- */
@@ -136,8 +136,8 @@ job_done(void *arg)
 
 	srv_notice_job(s, job);
 	if (s->life.state == SRV_LIFE_EXAMINING && job->err == 0) {
-		s->shell->stored = job->group;
-		srv_member_poll_set_sample(s->members, &job->members, &job->desertion);
+		s->driver->stored = job->group;
+		srv_member_poll_set_sample(s->members, &job->members, &job->superseded);
 		s->takeover = TAKE_PTR(job->takeover);
 	}
 	srv_db_job_fini(job);
@@ -150,10 +150,10 @@ job_done(void *arg)
 static void
 start_job(struct srv_db *s)
 {
-	struct srv_db_job *job = &s->shell->job;
+	struct srv_db_job *job = &s->driver->job;
 
 	srv_db_job_init(job, s, TAKE_PTR(s->takeover));
-	if (job->err == 0 && s->shell->jobs == ON_THREAD) {
+	if (job->err == 0 && s->driver->jobs == ON_THREAD) {
 		int r = loop_job_submit(s->loop, srv_db_job_run, job_done, job);
 
 		if (r == 0)
@@ -171,18 +171,18 @@ start_job(struct srv_db *s)
 static bool
 is_ending(const struct srv_db *s)
 {
-	return (s->host->stopping || s->erasing) && s->shell->engine == ENGINE_FREE;
+	return (s->host->stopping || s->erasing) && s->driver->engine == ENGINE_FREE;
 }
 
 static void
-round_done(void *arg)
+poll_done(void *arg)
 {
 	struct srv_db *s = arg;
 
 	/* Only a replica that serves does without the newest answers of its members. */
 	if (!is_ending(s) && s->poll.running == NULL &&
 	    (s->life.state == SRV_LIFE_SERVING || !srv_member_poll_is_running(s->members)))
-		srv_shell_send(s, SRV_LIFE_ROUND);
+		srv_driver_send(s, SRV_LIFE_POLLED);
 }
 
 static void
@@ -191,29 +191,29 @@ members_answered(void *arg)
 	struct srv_db *s = arg;
 
 	if (s->life.poll != SRV_POLL_IDLE)
-		round_done(s);
+		poll_done(s);
 	else if (!is_ending(s) && srv_member_poll_has_changed(s->members))
-		srv_shell_send(s, SRV_LIFE_NUDGE);
+		srv_driver_send(s, SRV_LIFE_NUDGE);
 }
 
 static void
 start_poll(struct srv_db *s)
 {
 	if (s->db != NULL)
-		sys_db_info(s->db, &s->shell->stored);
+		sys_db_info(s->db, &s->driver->stored);
 	if (is_ending(s))
 		return;
-	(void)srv_poll_start(&s->poll, s, &s->shell->stored); /* round_done() looks at that */
-	if (srv_life_is_open(&s->life) && s->shell->stored.n_servers > 0)
+	(void)srv_poll_start(&s->poll, s, &s->driver->stored); /* round_done() looks at that */
+	if (srv_life_is_open(&s->life) && s->driver->stored.n_servers > 0)
 		srv_member_poll_start(s->members);
-	round_done(s);
+	poll_done(s);
 }
 
 static void
 on_timer(struct loop_timer *t, void *arg)
 {
 	if (!is_ending(arg))
-		srv_shell_send(arg, SRV_LIFE_TIMER);
+		srv_driver_send(arg, SRV_LIFE_TIMER);
 }
 
 /* ---- actions ---- */
@@ -238,7 +238,7 @@ static void
 update_replicas(struct srv_db *s, const struct srv_life_actions *a)
 {
 	if (a->reset_replicas) {
-		s->shell->stored  = (struct rep_info){0};
+		s->driver->stored = (struct rep_info){0};
 		s->poll.leader[0] = '\0';
 		(void)srv_replicas_set(s, (const char *const *)s->host->net.configured.v,
 				       s->host->net.configured.n);
@@ -256,7 +256,7 @@ carry_out(struct srv_db *s, const struct srv_life_actions *a)
 	if (a->notice == SRV_NOTICE_UNLISTED) {
 		struct fault f = FAULT_INIT;
 
-		fail(s, sys_db_unlisted_fault(stor_raft_dir(s->storage), &s->shell->stored, &f),
+		fail(s, sys_db_unlisted_fault(stor_raft_dir(s->storage), &s->driver->stored, &f),
 		     &f);
 	}
 	if (a->cancel_poll)
@@ -298,10 +298,10 @@ step(struct srv_db *s, struct srv_life_event *e)
 	enum srv_life_state        from  = s->life.state;
 	struct srv_life_actions    a;
 
-	if (e->type == SRV_LIFE_ROUND && s->life.poll == SRV_POLL_IDLE)
+	if (e->type == SRV_LIFE_POLLED && s->life.poll == SRV_POLL_IDLE)
 		return; /* cancelled while it was queued */
-	if (e->type == SRV_LIFE_ROUND)
-		e->round = srv_poll_result(&s->poll, s);
+	if (e->type == SRV_LIFE_POLLED)
+		e->result = srv_poll_get_result(&s->poll, s);
 	e->now_ms = loop_now_ms(s->loop);
 	e->host =
 	    (struct srv_life_host){.address       = s->host->net.replica_addr,
@@ -314,11 +314,11 @@ step(struct srv_db *s, struct srv_life_event *e)
 	if (s->life.state != from)
 		log_debug("system database: %s -> %s", srv_life_state_name(from),
 			  srv_life_state_name(s->life.state));
-	if (a.sides_known)
+	if (a.conflicts_known)
 		srv_member_poll_store(s->members);
 	srv_notice_step(s, from, e, &a);
 	carry_out(s, &a);
-	if (e->type == SRV_LIFE_ROUND)
+	if (e->type == SRV_LIFE_POLLED)
 		srv_voters_update(s);
 }
 
@@ -333,17 +333,17 @@ opening_result(const struct srv_db *s, struct fault *f)
 {
 	if (s->life.state != SRV_LIFE_FAILED)
 		return 0;
-	*f = s->shell->fault;
-	return s->shell->err;
+	*f = s->driver->fault;
+	return s->driver->err;
 }
 
 /* Tells those who wait for the state that has been reached. They may send further events. */
 static void
 release_waiters(struct srv_db *s)
 {
-	struct srv_db_shell *h = s->shell;
+	struct srv_db_driver *h = s->driver;
 
-	if (h->engine == ENGINE_HELD && !is_opening(s)) {
+	if (h->engine == ENGINE_WAITING && !is_opening(s)) {
 		struct fault f = FAULT_INIT;
 		int          r = opening_result(s, &f);
 
@@ -360,8 +360,8 @@ release_waiters(struct srv_db *s)
 static void
 send_event(struct srv_db *s, struct srv_life_event e)
 {
-	struct srv_db_shell *h   = s->shell;
-	uint64_t             now = loop_now_ms(s->loop);
+	struct srv_db_driver *h   = s->driver;
+	uint64_t              now = loop_now_ms(s->loop);
 
 	if (h == NULL || !s->host->net.is_replica)
 		return;
@@ -386,31 +386,31 @@ send_event(struct srv_db *s, struct srv_life_event e)
 /* ---- what other files ask for ---- */
 
 int
-srv_shell_mounted(struct srv_db *s, struct fault *f)
+srv_driver_mounted(struct srv_db *s, struct fault *f)
 {
 	if (s->erasing)
 		return fault_plain(f, -ESHUTDOWN, "the system is being erased");
 	if (!s->host->net.is_replica || s->life.state != SRV_LIFE_UNMOUNTED)
 		return 0;
-	s->shell->engine = ENGINE_ASKING;
-	srv_shell_send(s, SRV_LIFE_MOUNTED);
-	s->shell->engine = is_opening(s) ? ENGINE_HELD : ENGINE_FREE;
+	s->driver->engine = ENGINE_ASKING;
+	srv_driver_send(s, SRV_LIFE_MOUNTED);
+	s->driver->engine = is_opening(s) ? ENGINE_WAITING : ENGINE_FREE;
 	return is_opening(s) ? -EINPROGRESS : opening_result(s, f);
 }
 
 int
-srv_shell_restore(struct srv_db *s, struct srv_life_memory memory, struct fault *f)
+srv_driver_restore(struct srv_db *s, struct srv_life_memory memory, struct fault *f)
 {
-	s->shell->jobs = BLOCKING;
+	s->driver->jobs = BLOCKING;
 	send_event(s, (struct srv_life_event){.type = SRV_LIFE_HANDED_OVER, .memory = memory});
-	s->shell->jobs = ON_THREAD;
+	s->driver->jobs = ON_THREAD;
 	return opening_result(s, f);
 }
 
 void
 srv_db_close(struct srv_db *s, loop_fn done, void *arg)
 {
-	struct srv_db_shell *h = s->shell;
+	struct srv_db_driver *h = s->driver;
 
 	if (!s->host->net.is_replica) {
 		done(arg);
@@ -418,11 +418,11 @@ srv_db_close(struct srv_db *s, loop_fn done, void *arg)
 	}
 	assert(h->n_waiters < MAX_WAITERS);
 	h->waiters[h->n_waiters++] = (struct close_waiter){done, arg};
-	srv_shell_send(s, SRV_LIFE_SUSPEND);
+	srv_driver_send(s, SRV_LIFE_SUSPEND);
 }
 
 void
-srv_shell_resume(struct srv_db *s, enum srv_life_resume how, struct srv_life_memory memory)
+srv_driver_resume(struct srv_db *s, enum srv_life_resume how, struct srv_life_memory memory)
 {
 	if (!s->host->stopping && !s->erasing)
 		send_event(s, (struct srv_life_event){
@@ -439,22 +439,22 @@ srv_db_resume(struct srv_db *s, enum srv_db_format format)
 	};
 
 	if (s->host->net.is_replica)
-		srv_shell_resume(s,
-				 sys_db_exists(stor_raft_dir(s->storage))
-				     ? SRV_LIFE_RESUME_KEPT
-				     : without_directory[format],
-				 (struct srv_life_memory){0});
+		srv_driver_resume(s,
+				  sys_db_exists(stor_raft_dir(s->storage))
+				      ? SRV_LIFE_RESUME_KEPT
+				      : without_directory[format],
+				  (struct srv_life_memory){0});
 }
 
 void
-srv_shell_asked(struct srv_db *s, const Replicas__ReplicaStatusReq *req)
+srv_driver_asked(struct srv_db *s, const Replicas__ReplicaStatusReq *req)
 {
 	struct sys_generation generation;
 	struct srv_life_asker asker = {.address = req->address, .host = rep_id(req->address)};
 
 	/* The event borrows from this frame, so it cannot wait in the queue. */
-	if (!srv_poll_is_other_replica(s, req->address) || is_ending(s) || s->shell == NULL ||
-	    s->shell->activity == STEPPING)
+	if (!srv_poll_is_other_replica(s, req->address) || is_ending(s) || s->driver == NULL ||
+	    s->driver->activity == STEPPING)
 		return;
 	if (req->history != NULL) {
 		srv_generation_from_wire(req->history, &generation);
@@ -466,28 +466,28 @@ srv_shell_asked(struct srv_db *s, const Replicas__ReplicaStatusReq *req)
 }
 
 int
-srv_shell_init(struct srv_db *s)
+srv_driver_init(struct srv_db *s)
 {
 	int r;
 
 	srv_life_init(&s->life);
-	s->shell = calloc(1, sizeof(*s->shell));
-	if (s->shell == NULL)
+	s->driver = calloc(1, sizeof(*s->driver));
+	if (s->driver == NULL)
 		return -ENOMEM;
-	s->poll.done = round_done;
+	s->poll.done = poll_done;
 	s->poll.arg  = s;
 	r            = srv_member_poll_new(s, members_answered, s, &s->members);
 	if (r == 0)
-		r = loop_timer_new(s->loop, on_timer, s, &s->shell->timer);
+		r = loop_timer_new(s->loop, on_timer, s, &s->driver->timer);
 	if (r == 0 && s->host->net.is_replica)
-		loop_timer_start(s->shell->timer, 0, 0);
+		loop_timer_start(s->driver->timer, 0, 0);
 	return r;
 }
 
 void
-srv_shell_fini(struct srv_db *s)
+srv_driver_fini(struct srv_db *s)
 {
-	struct srv_db_shell *h = TAKE_PTR(s->shell);
+	struct srv_db_driver *h = TAKE_PTR(s->driver);
 
 	if (h == NULL)
 		return;

@@ -10,21 +10,21 @@
 
 struct srv_db;
 
-int  srv_shell_init(struct srv_db *s);
-void srv_shell_fini(struct srv_db *s);
+int  srv_driver_init(struct srv_db *s);
+void srv_driver_fini(struct srv_db *s);
 /* For events without data. */
-void srv_shell_send(struct srv_db *s, enum srv_life_event_type type);
+void srv_driver_send(struct srv_db *s, enum srv_life_event_type type);
 /*
  * The storage of engine 0 is mounted. Returns the error of opening the database, or -EINPROGRESS:
  * the engine then gets the result by har_instance_storage_checked().
  */
-int srv_shell_mounted(struct srv_db *s, struct fault *f);
+int srv_driver_mounted(struct srv_db *s, struct fault *f);
 /*
  * Opens the database after a reexec, before the loop runs; it blocks. After an error the replica
  * keeps trying.
  */
-int srv_shell_restore(struct srv_db *s, struct srv_life_memory memory, struct fault *f);
+int srv_driver_restore(struct srv_db *s, struct srv_life_memory memory, struct fault *f);
 /* Undoes srv_db_close(). */
-void srv_shell_resume(struct srv_db *s, enum srv_life_resume how, struct srv_life_memory memory);
+void srv_driver_resume(struct srv_db *s, enum srv_life_resume how, struct srv_life_memory memory);
 /* Somebody asked for the status of this replica. A replica's request tells what that one has. */
-void srv_shell_asked(struct srv_db *s, const Replicas__ReplicaStatusReq *req);
+void srv_driver_asked(struct srv_db *s, const Replicas__ReplicaStatusReq *req);

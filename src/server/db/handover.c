@@ -113,11 +113,11 @@ memory_of(const Handover__Database *saved)
 int
 srv_db_restore(struct srv_db *s, const Handover__Database *saved, struct fault *f)
 {
-	return srv_shell_restore(s, memory_of(saved), f);
+	return srv_driver_restore(s, memory_of(saved), f);
 }
 
 void
 srv_db_reopen(struct srv_db *s, const Handover__Database *saved)
 {
-	srv_shell_resume(s, SRV_LIFE_RESUME_KEPT, memory_of(saved));
+	srv_driver_resume(s, SRV_LIFE_RESUME_KEPT, memory_of(saved));
 }

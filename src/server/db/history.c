@@ -7,8 +7,8 @@
 #include "server/db/history.h"
 
 /* One side, summed up over the replicas that report it. */
-struct side {
-	size_t holders;
+struct group {
+	size_t n_copies;
 	size_t superseded; /* among those */
 	bool   chosen;
 };
@@ -53,22 +53,22 @@ bypasses(const struct srv_copy *a, const struct srv_copy *b)
 }
 
 bool
-srv_history_same_side(const struct srv_copy *a, const struct srv_copy *b)
+srv_history_same_group(const struct srv_copy *a, const struct srv_copy *b)
 {
 	return a->generation.id == b->generation.id &&
 	       srv_history_same_system(a->generation.system_id, b->generation.system_id) &&
 	       !bypasses(a, b) && !bypasses(b, a);
 }
 
-static struct side
-side_of(const struct srv_copy *copies, size_t n, const struct srv_copy *of)
+static struct group
+group_of(const struct srv_copy *copies, size_t n, const struct srv_copy *of)
 {
-	struct side s = {0};
+	struct group s = {0};
 
 	for (const struct srv_copy *c = copies; c < copies + n; c++) {
-		if (!srv_history_same_side(c, of))
+		if (!srv_history_same_group(c, of))
 			continue;
-		s.holders++;
+		s.n_copies++;
 		s.superseded += c->is_superseded;
 		s.chosen = s.chosen || c->chosen;
 	}
@@ -77,13 +77,13 @@ side_of(const struct srv_copy *copies, size_t n, const struct srv_copy *of)
 
 /* Each holder counts, because they may have different histories. */
 static bool
-covers_side(const struct sys_generation *g, const struct srv_copy *copies, size_t n,
-	    const struct srv_copy *of)
+covers_group(const struct sys_generation *g, const struct srv_copy *copies, size_t n,
+	     const struct srv_copy *of)
 {
 	if (!sys_generation_replaces(g, of->generation.id))
 		return false;
 	for (const struct srv_copy *c = copies; c < copies + n; c++)
-		if (srv_history_same_side(c, of) &&
+		if (srv_history_same_group(c, of) &&
 		    !sys_generation_covers(g, of->generation.id, c->admin_ns))
 			return false;
 	return true;
@@ -96,7 +96,7 @@ find_successor(const struct srv_copy *copies, size_t n, const struct srv_copy *o
 
 	for (const struct srv_copy *c = copies; c < copies + n; c++)
 		if (srv_history_same_system(c->generation.system_id, of->generation.system_id) &&
-		    covers_side(&c->generation, copies, n, of) &&
+		    covers_group(&c->generation, copies, n, of) &&
 		    (found == NULL || c->generation.number > found->generation.number))
 			found = c;
 	return found;
@@ -113,43 +113,43 @@ is_relevant(const struct srv_copy *c, const struct srv_copy *own, size_t own_ind
 	       srv_history_same_system(c->generation.system_id, own->generation.system_id);
 }
 
-struct srv_yield
-srv_history_yield(const struct srv_copy *copies, size_t n, size_t index)
+struct srv_discard
+srv_history_must_discard(const struct srv_copy *copies, size_t n, size_t index)
 {
-	const struct srv_copy *own  = &copies[index];
-	struct side            side = side_of(copies, n, own);
+	const struct srv_copy *own   = &copies[index];
+	struct group           group = group_of(copies, n, own);
 	const struct srv_copy *successor;
 
-	if (side.chosen || side.holders == n)
-		return (struct srv_yield){SRV_YIELD_NONE, NULL};
+	if (group.chosen || group.n_copies == n)
+		return (struct srv_discard){SRV_DISCARD_NONE, NULL};
 	for (const struct srv_copy *c = copies; c < copies + n; c++)
 		if (c->chosen && is_relevant(c, own, index))
-			return (struct srv_yield){SRV_YIELD_CHOICE, c};
+			return (struct srv_discard){SRV_DISCARD_CHOICE, c};
 	successor = find_successor(copies, n, own);
-	return (struct srv_yield){successor != NULL ? SRV_YIELD_SUCCESSOR : SRV_YIELD_NONE,
-				  successor};
+	return (struct srv_discard){successor != NULL ? SRV_DISCARD_SUCCESSOR : SRV_DISCARD_NONE,
+				    successor};
 }
 
 bool
 srv_history_conflict(const struct srv_copy *copies, size_t n, size_t index)
 {
-	const struct srv_copy *own   = &copies[0];
-	const struct srv_copy *other = &copies[index];
-	enum srv_yield_reason  reason;
+	const struct srv_copy  *own   = &copies[0];
+	const struct srv_copy  *other = &copies[index];
+	enum srv_discard_reason reason;
 
-	if (srv_history_same_side(own, other) || !is_relevant(other, own, 0))
+	if (srv_history_same_group(own, other) || !is_relevant(other, own, 0))
 		return false;
 	/* A choice ends the conflict when the other side has followed it. */
-	reason = srv_history_yield(copies, n, index).reason;
-	return reason == SRV_YIELD_NONE || reason == SRV_YIELD_CHOICE;
+	reason = srv_history_must_discard(copies, n, index).reason;
+	return reason == SRV_DISCARD_NONE || reason == SRV_DISCARD_CHOICE;
 }
 
 bool
 srv_history_may_serve(const struct srv_copy *copies, size_t n, size_t n_replicas)
 {
-	struct side own = side_of(copies, n, &copies[0]);
+	struct group own = group_of(copies, n, &copies[0]);
 
-	if (own.holders - own.superseded > n_replicas / 2)
+	if (own.n_copies - own.superseded > n_replicas / 2)
 		return true;
 	/* Neither a copy that its own host has left nor a minority of another system can stop this one. */
 	for (size_t i = 1; i < n; i++)
@@ -157,7 +157,7 @@ srv_history_may_serve(const struct srv_copy *copies, size_t n, size_t n_replicas
 		    (!copies[i].is_superseded || own.superseded > 0) &&
 		    (srv_history_same_system(copies[0].generation.system_id,
 					     copies[i].generation.system_id) ||
-		     side_of(copies, n, &copies[i]).holders > n_replicas / 2))
+		     group_of(copies, n, &copies[i]).n_copies > n_replicas / 2))
 			return false;
 	return true;
 }
@@ -165,7 +165,7 @@ srv_history_may_serve(const struct srv_copy *copies, size_t n, size_t n_replicas
 static bool
 is_comparable(const struct srv_copy *a, const struct srv_copy *b)
 {
-	return srv_history_same_side(a, b) && a->checksum_kind != 0 &&
+	return srv_history_same_group(a, b) && a->checksum_kind != 0 &&
 	       a->checksum_kind == b->checksum_kind && a->applied_index == b->applied_index;
 }
 

@@ -27,27 +27,27 @@ struct srv_copy {
 
 bool srv_copy_has_voter(const struct srv_copy *c, uint64_t host);
 
-enum srv_yield_reason {
-	SRV_YIELD_NONE,
-	SRV_YIELD_SUCCESSOR, /* a recovery or restore that saw all its changes replaces it */
-	SRV_YIELD_CHOICE,    /* an administrator chose another copy */
+enum srv_discard_reason {
+	SRV_DISCARD_NONE,
+	SRV_DISCARD_SUCCESSOR, /* a recovery or restore that saw all its changes replaces it */
+	SRV_DISCARD_CHOICE,    /* an administrator chose another copy */
 	/* Within one generation: */
-	SRV_YIELD_CONTENT,  /* a majority of its group has other content at the same index */
-	SRV_YIELD_LOG,      /* the leader's log contradicts entries that were committed here */
-	SRV_YIELD_EXPELLED, /* its group has gone on without it */
-	SRV_YIELD_REMOVED,  /* an administrator removed the replica */
+	SRV_DISCARD_CONTENT,  /* a majority of its group has other content at the same index */
+	SRV_DISCARD_LOG,      /* the leader's log contradicts entries that were committed here */
+	SRV_DISCARD_EXPELLED, /* its group has gone on without it */
+	SRV_DISCARD_REMOVED,  /* an administrator removed the replica */
 	/* Upstream's files: */
-	SRV_YIELD_TAKEOVER, /* another replica has converted the database */
-	_SRV_YIELD_MAX
+	SRV_DISCARD_TAKEOVER, /* another replica has converted the database */
+	_SRV_DISCARD_MAX
 };
 
-struct srv_yield {
-	enum srv_yield_reason  reason;
-	const struct srv_copy *to; /* NULL with SRV_YIELD_NONE */
+struct srv_discard {
+	enum srv_discard_reason reason;
+	const struct srv_copy  *winner; /* NULL with SRV_YIELD_NONE */
 };
 
 /* Whether copies[index] is to be given up, and to which. No set of reports makes all yield. */
-struct srv_yield srv_history_yield(const struct srv_copy *copies, size_t n, size_t index);
+struct srv_discard srv_history_must_discard(const struct srv_copy *copies, size_t n, size_t index);
 /* Whether neither system has an identity that contradicts the other's. */
 bool srv_history_same_system(uint64_t a, uint64_t b);
 /*
@@ -59,7 +59,7 @@ bool srv_history_leaves_out(const struct srv_copy *a, const struct srv_copy *b);
 bool srv_history_is_superseded(const struct sys_generation *g, uint64_t system_id,
 			       struct db_ref follows);
 /* Whether two copies are of one generation and one raft group. */
-bool srv_history_same_side(const struct srv_copy *a, const struct srv_copy *b);
+bool srv_history_same_group(const struct srv_copy *a, const struct srv_copy *b);
 /* Whether copies[0] and copies[index] disagree, and only an administrator can settle it. */
 bool srv_history_conflict(const struct srv_copy *copies, size_t n, size_t index);
 /*

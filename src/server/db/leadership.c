@@ -16,9 +16,9 @@ step_up_failed(struct srv_db *s, const char *why)
 {
 	int r = sys_db_resign(s->db, NULL);
 
-	if (!s->leader.step_up_told)
+	if (!s->leader.step_up_logged)
 		log_error("this replica cannot lead the management service, trying on: %s", why);
-	s->leader.step_up_told = true;
+	s->leader.step_up_logged = true;
 	if (r < 0)
 		log_debug("leadership is not given to another replica: %s", strerror(-r));
 	loop_timer_start(s->leader.retry, RETRY_MS, 0);
@@ -159,9 +159,9 @@ srv_leadership_update(struct srv_db *s)
 
 	if (s->leader.elected == is_leader)
 		return;
-	s->leader.elected      = is_leader;
-	s->leader.ready        = false;
-	s->leader.step_up_told = false;
+	s->leader.elected        = is_leader;
+	s->leader.ready          = false;
+	s->leader.step_up_logged = false;
 	if (!is_leader) {
 		srv_subscribers_notify(&s->subscribers[SRV_DB_STEPPED_DOWN]);
 		loop_timer_stop(s->leader.retry);

@@ -76,8 +76,8 @@ static void
 forget_copy(struct srv_life *l)
 {
 	l->has_served   = false;
-	l->following    = (struct srv_following){0};
-	l->rival_number = 0;
+	l->split_brain  = (struct srv_split_brain){0};
+	l->other_number = 0;
 }
 
 void
@@ -88,7 +88,7 @@ srv_life_enter(struct srv_life_turn *t, enum srv_life_state to)
 	bool             was_open = is(l, OPEN);
 
 	assert((states[l->state].moves & (1U << to)) != 0);
-	assert(to != SRV_LIFE_SETTING_ASIDE || l->reason != SRV_YIELD_NONE);
+	assert(to != SRV_LIFE_SETTING_ASIDE || l->reason != SRV_DISCARD_NONE);
 	l->state = to;
 	if (to == SRV_LIFE_COMPARING || to == SRV_LIFE_SERVING || to == SRV_LIFE_TAKEOVER) {
 		l->view.had_database = true;
@@ -147,7 +147,7 @@ on_examined(struct srv_life_turn *t, const struct srv_life_directory *d)
 	l->view.had_database = l->view.had_database || d->has_traces;
 	if (d->generation.id != l->generation.id || d->found == SYS_DB_NOTHING) {
 		forget_copy(l);
-		l->following.running_rival = d->running_rival;
+		l->split_brain.other_running_id = d->other_running_id;
 	}
 	l->generation = d->generation;
 	if (d->is_upstream) {
@@ -185,7 +185,7 @@ on_done(struct srv_life_turn *t)
 			srv_life_enter(t, l->next);
 		break;
 	default:
-		if (l->state == SRV_LIFE_SETTING_ASIDE && l->reason == SRV_YIELD_REMOVED)
+		if (l->state == SRV_LIFE_SETTING_ASIDE && l->reason == SRV_DISCARD_REMOVED)
 			srv_life_enter(t, SRV_LIFE_RETIRED);
 		else
 			examine(t, NULL);
@@ -277,9 +277,9 @@ srv_life_step(struct srv_life *l, const struct srv_life_event *e)
 	case SRV_LIFE_TIMER:
 		on_timer(&t);
 		break;
-	case SRV_LIFE_ROUND:
+	case SRV_LIFE_POLLED:
 		assert(is(l, POLLS) && l->poll != SRV_POLL_IDLE);
-		srv_life_on_round(&t);
+		srv_life_on_polled(&t);
 		break;
 	case SRV_LIFE_ASKED:
 		if (is(l, POLLS))
@@ -378,7 +378,7 @@ srv_life_may_add(const struct srv_life *l, uint64_t host)
 
 	return l->state == SRV_LIFE_SERVING && p != NULL && !p->in_conflict && !p->is_left_out &&
 	       p->generation == l->generation.id &&
-	       (p->holds == SRV_HOLDS_NOTHING || p->holds == SRV_HOLDS_DATABASE);
+	       (p->state == SRV_REPLICA_BLANK || p->state == SRV_REPLICA_RUNNING);
 }
 
 bool

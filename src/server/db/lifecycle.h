@@ -6,7 +6,7 @@
 #pragma once
 
 #include "server/db/begin.h"
-#include "server/db/round.h"
+#include "server/db/poll_result.h"
 #include "server/db/takeover_vote.h"
 
 enum srv_life_state {
@@ -40,7 +40,7 @@ enum srv_life_state {
 
 enum srv_life_event_type {
 	SRV_LIFE_TIMER,     /* wake_ms has come */
-	SRV_LIFE_ROUND,     /* the other replicas have answered */
+	SRV_LIFE_POLLED,    /* the other replicas have answered */
 	SRV_LIFE_ASKED,     /* another replica has asked for the status */
 	SRV_LIFE_NUDGE,     /* something suggests an early round */
 	SRV_LIFE_MOUNTED,   /* the storage is there */
@@ -61,8 +61,8 @@ struct srv_life_directory {
 	bool                  is_in_group; /* the stored group has this host's address */
 	struct sys_generation generation;  /* also of an empty one that was prepared for it */
 	bool                  has_traces;  /* of an earlier database */
-	uint64_t            running_rival; /* that its members followed before a restart; 0: none */
-	bool                is_upstream;
+	uint64_t other_running_id;         /* that its members followed before a restart; 0: none */
+	bool     is_upstream;
 	struct mig_position position; /* of upstream's log */
 	uint64_t            data_version;
 };
@@ -106,7 +106,7 @@ struct srv_life_event {
 	uint64_t                 now_ms; /* of a monotonic clock; only for waiting */
 	struct srv_life_host     host;
 	union {
-		const struct srv_round          *round;     /* ROUND */
+		const struct srv_poll_result    *result;    /* ROUND */
 		const struct srv_life_asker     *asker;     /* ASKED */
 		const struct srv_life_directory *directory; /* DONE while EXAMINING */
 		struct {                                    /* RESUME and HANDED_OVER */
@@ -134,7 +134,7 @@ struct srv_life_actions {
 	bool start_poll; /* of the replicas, the stored group and the callers */
 	bool cancel_poll;
 	bool restart_engines; /* they have joined a database that no longer counts */
-	bool sides_known;     /* the round has shown which peers are in conflict */
+	bool conflicts_known; /* the round has shown which peers are in conflict */
 	bool reset_replicas;  /* to the configured ones */
 	const struct srv_report *replicas_from; /* a leader whose list of replicas counts */
 	enum srv_life_notice     notice;
@@ -144,15 +144,15 @@ struct srv_life_actions {
 
 /* What is remembered of another replica. */
 struct srv_life_peer {
-	char             address[SYS_ADDR_SIZE];
-	uint64_t         host;
-	uint64_t         generation; /* the last that it reported */
-	enum srv_holding holds;      /* in the last round */
-	bool             had_data;   /* when it last could tell */
-	bool             is_caller;  /* it is polled because it asked, also if no list names it */
-	bool             in_conflict;
-	bool             is_other_group; /* it has this generation, but is another side */
-	bool             is_left_out;    /* this group has no say over its copy */
+	char                   address[SYS_ADDR_SIZE];
+	uint64_t               host;
+	uint64_t               generation; /* the last that it reported */
+	enum srv_replica_state state;      /* in the last round */
+	bool                   had_data;   /* when it last could tell */
+	bool is_caller; /* it is polled because it asked, also if no list names it */
+	bool in_conflict;
+	bool is_other_group; /* it has this generation, but is another side */
+	bool is_left_out;    /* this group has no say over its copy */
 };
 
 enum srv_life_poll { SRV_POLL_IDLE, SRV_POLL_RUNNING, SRV_POLL_STALE };
@@ -171,19 +171,19 @@ struct srv_life {
 	bool                 is_forced; /* since a forced format, only the configuration counts */
 	bool all_blank; /* every other replica has reported that it has no database */
 
-	struct srv_begin_view view;
-	struct srv_vote       vote;
-	struct sys_generation generation; /* of the directory */
-	struct sys_generation target;
-	enum srv_yield_reason reason;                /* for SETTING_ASIDE */
-	char                  winner[SYS_ADDR_SIZE]; /* who holds `target`; may be empty */
+	struct srv_begin_view   view;
+	struct srv_vote         vote;
+	struct sys_generation   generation; /* of the directory */
+	struct sys_generation   target;
+	enum srv_discard_reason reason;                /* for SETTING_ASIDE */
+	char                    winner[SYS_ADDR_SIZE]; /* who holds `target`; may be empty */
 
 	/* Of the database since it was opened. */
-	uint64_t             catch_up_index; /* reads are served from this log index on */
-	unsigned             mismatches;     /* rounds in a row in which checksums differed */
-	bool                 has_served;
-	struct srv_following following;
-	uint32_t             rival_number; /* the highest that a copy or a host was seen with */
+	uint64_t               catch_up_index; /* reads are served from this log index on */
+	unsigned               mismatches;     /* rounds in a row in which checksums differed */
+	bool                   has_served;
+	struct srv_split_brain split_brain;
+	uint32_t               other_number; /* the highest that a copy or a host was seen with */
 };
 
 void srv_life_init(struct srv_life *l);

@@ -22,5 +22,5 @@ void srv_life_close(struct srv_life_turn *t, enum srv_life_state next);
 void srv_life_wake_in(struct srv_life_turn *t, uint64_t ms);
 
 /* lifecycle_rounds.c */
-void srv_life_on_round(struct srv_life_turn *t);
+void srv_life_on_polled(struct srv_life_turn *t);
 void srv_life_on_asked(struct srv_life_turn *t);

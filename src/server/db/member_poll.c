@@ -11,9 +11,9 @@
 #include "control/fanout.h"
 #include "server/db/db_private.h"
 
-#define STEP_MS    1000
-#define KEEP_MS    12000 /* the connection lasts until the next routine round */
-#define RIVALS_MAX 7
+#define STEP_MS            1000
+#define KEEP_MS            12000 /* the connection lasts until the next routine round */
+#define OTHER_REPLICAS_MAX 7
 
 struct srv_member_poll {
 	struct srv_db             *s;
@@ -22,14 +22,14 @@ struct srv_member_poll {
 	struct ctl_fanout         *running;
 	Replicas__ReplicaStatusReq req;
 	struct srv_member_sample   sample;
-	struct sys_follower        members[SRV_SAMPLE_HOSTS]; /* the sample without the replicas */
+	struct sys_superseded_host members[SRV_SAMPLE_HOSTS]; /* the sample without the replicas */
 	size_t                     n_members;
-	char                       rivals[RIVALS_MAX][SYS_ADDR_SIZE]; /* their replicas */
-	size_t                     n_rivals;
-	uint64_t                   led, led_now; /* another database that has a leader; 0: none */
-	bool                       has_changed;
-	struct sys_desertion       stored;
-	struct srv_follower        result[1 + SRV_PEERS_MAX + SRV_SAMPLE_HOSTS];
+	char     other_replicas[OTHER_REPLICAS_MAX][SYS_ADDR_SIZE]; /* their replicas */
+	size_t   n_other_replicas;
+	uint64_t running_id, next_running_id; /* another database that has a leader; 0: none */
+	bool     has_changed;
+	struct sys_superseded    stored;
+	struct srv_member_report result[1 + SRV_PEERS_MAX + SRV_SAMPLE_HOSTS];
 };
 
 void
@@ -83,14 +83,14 @@ finish(void *arg)
 	struct srv_member_poll *p = arg;
 
 	p->running     = NULL;
-	p->has_changed = p->has_changed || p->led != p->led_now;
-	p->led         = p->led_now;
+	p->has_changed = p->has_changed || p->running_id != p->next_running_id;
+	p->running_id  = p->next_running_id;
 	p->done(p->arg);
 }
 
 static void
-rival_answered(size_t index, const char *host, const struct rpc_status *status,
-	       const ProtobufCMessage *resp, void *arg)
+other_replica_answered(size_t index, const char *host, const struct rpc_status *status,
+		       const ProtobufCMessage *resp, void *arg)
 {
 	const Replicas__ReplicaStatusResp *m = (const Replicas__ReplicaStatusResp *)resp;
 	struct srv_member_poll            *p = arg;
@@ -100,18 +100,19 @@ rival_answered(size_t index, const char *host, const struct rpc_status *status,
 		return;
 	srv_generation_from_wire(m->history, &g);
 	if (db_ref_differs(sys_generation_ref(&g), srv_db_ref(p->s)))
-		p->led_now = sys_generation_ref(&g).id;
+		p->next_running_id = sys_generation_ref(&g).id;
 }
 
 static void
-add_rival(struct srv_member_poll *p, const char *address)
+add_other_replica(struct srv_member_poll *p, const char *address)
 {
-	for (size_t i = 0; i < p->n_rivals; i++)
-		if (str_eq(p->rivals[i], address))
+	for (size_t i = 0; i < p->n_other_replicas; i++)
+		if (str_eq(p->other_replicas[i], address))
 			return;
-	if (p->n_rivals < RIVALS_MAX && srv_poll_is_other_replica(p->s, address) &&
+	if (p->n_other_replicas < OTHER_REPLICAS_MAX && srv_poll_is_other_replica(p->s, address) &&
 	    !is_replica(p->s, address))
-		(void)snprintf(p->rivals[p->n_rivals++], SYS_ADDR_SIZE, "%s", address);
+		(void)snprintf(p->other_replicas[p->n_other_replicas++], SYS_ADDR_SIZE, "%s",
+			       address);
 }
 
 static void
@@ -120,12 +121,12 @@ member_answered(size_t index, const char *host, const struct rpc_status *status,
 {
 	const Replicas__ReplicaStatusResp *m      = (const Replicas__ReplicaStatusResp *)resp;
 	struct srv_member_poll            *p      = arg;
-	struct sys_follower               *member = &p->members[index];
+	struct sys_superseded_host        *member = &p->members[index];
 	struct db_ref                      follows;
 
 	if (status->code != RPC_OK)
 		return;
-	follows           = srv_follower_from_status(m, false).follows;
+	follows           = srv_member_report_from_status(m, false).follows;
 	p->has_changed    = p->has_changed || member->follows.id != follows.id;
 	member->system_id = m->host_system;
 	member->follows   = follows;
@@ -133,22 +134,23 @@ member_answered(size_t index, const char *host, const struct rpc_status *status,
 	    !db_ref_differs(member->follows, srv_db_ref(p->s)))
 		return;
 	for (size_t i = 0; i < m->n_replicas; i++)
-		add_rival(p, m->replicas[i]);
+		add_other_replica(p, m->replicas[i]);
 }
 
 static void
 members_done(void *arg)
 {
 	struct srv_member_poll *p = arg;
-	const char             *hosts[RIVALS_MAX];
+	const char             *hosts[OTHER_REPLICAS_MAX];
 
 	p->running = NULL;
-	for (size_t i = 0; i < p->n_rivals; i++)
-		hosts[i] = p->rivals[i];
-	if (p->s->host->stopping || !ask(p, (struct ctl_fanout_opts){.hosts     = hosts,
-								     .n_hosts   = p->n_rivals,
-								     .on_result = rival_answered,
-								     .on_done   = finish}))
+	for (size_t i = 0; i < p->n_other_replicas; i++)
+		hosts[i] = p->other_replicas[i];
+	if (p->s->host->stopping ||
+	    !ask(p, (struct ctl_fanout_opts){.hosts     = hosts,
+					     .n_hosts   = p->n_other_replicas,
+					     .on_result = other_replica_answered,
+					     .on_done   = finish}))
 		finish(p);
 }
 
@@ -156,8 +158,8 @@ members_done(void *arg)
 static void
 update_members(struct srv_member_poll *p)
 {
-	struct sys_follower fresh[SRV_SAMPLE_HOSTS] = {0};
-	size_t              n                       = 0;
+	struct sys_superseded_host fresh[SRV_SAMPLE_HOSTS] = {0};
+	size_t                     n                       = 0;
 
 	for (size_t i = 0; i < p->sample.n; i++) {
 		if (is_replica(p->s, p->sample.hosts[i]))
@@ -186,8 +188,8 @@ srv_member_poll_start(struct srv_member_poll *p)
 	update_members(p);
 	for (size_t i = 0; i < p->n_members; i++)
 		hosts[i] = p->members[i].address;
-	p->n_rivals = 0;
-	p->led_now  = 0;
+	p->n_other_replicas = 0;
+	p->next_running_id  = 0;
 	(void)ask(p, (struct ctl_fanout_opts){.hosts     = hosts, /* else the old answers stay */
 					      .n_hosts   = p->n_members,
 					      .on_result = member_answered,
@@ -196,30 +198,30 @@ srv_member_poll_start(struct srv_member_poll *p)
 
 /* ---- results ---- */
 
-const struct srv_follower *
+const struct srv_member_report *
 srv_member_poll_result(struct srv_member_poll *p, size_t *ret_n)
 {
 	const struct srv_db *s = p->s;
 	size_t               n = 0;
 
-	p->result[n++] = (struct srv_follower){.address    = s->host->net.replica_addr,
-					       .system_id  = har_harness_system_id(s->harness),
-					       .follows    = har_harness_database(s->harness),
-					       .is_self    = true,
-					       .is_replica = true};
+	p->result[n++] = (struct srv_member_report){.address    = s->host->net.replica_addr,
+						    .system_id  = har_harness_system_id(s->harness),
+						    .follows    = har_harness_database(s->harness),
+						    .is_self    = true,
+						    .is_replica = true};
 	for (size_t i = 0; i < s->poll.n; i++) {
 		const Replicas__ReplicaStatusResp *m = s->poll.peers[i].status;
 
-		p->result[n]           = m != NULL ? srv_follower_from_status(m, true)
-						   : (struct srv_follower){.is_replica = true};
+		p->result[n]           = m != NULL ? srv_member_report_from_status(m, true)
+						   : (struct srv_member_report){.is_replica = true};
 		p->result[n++].address = s->poll.peers[i].address;
 	}
-	for (const struct sys_follower *m = p->members; m < p->members + p->n_members; m++)
-		p->result[n++] = (struct srv_follower){.address   = m->address,
-						       .system_id = m->system_id,
-						       .follows   = m->follows,
-						       .is_led_elsewhere =
-							   p->led != 0 && m->follows.id == p->led};
+	for (const struct sys_superseded_host *m = p->members; m < p->members + p->n_members; m++)
+		p->result[n++] = (struct srv_member_report){
+		    .address         = m->address,
+		    .system_id       = m->system_id,
+		    .follows         = m->follows,
+		    .follows_running = p->running_id != 0 && m->follows.id == p->running_id};
 	p->has_changed = false;
 	*ret_n         = n;
 	return p->result;
@@ -241,17 +243,17 @@ void
 srv_member_poll_store(struct srv_member_poll *p)
 {
 	const struct srv_life *l = &p->s->life;
-	struct sys_desertion   d = {0};
+	struct sys_superseded  d = {0};
 	int                    r;
 
-	if (l->following.is_superseded) {
-		d.running_rival = l->following.running_rival;
-		d.n             = p->n_members;
+	if (l->split_brain.is_superseded) {
+		d.other_running_id = l->split_brain.other_running_id;
+		d.n                = p->n_members;
 		memcpy(d.hosts, p->members, d.n * sizeof(*d.hosts));
 	}
-	if (sys_desertion_is_equal(&d, &p->stored))
+	if (sys_superseded_is_equal(&d, &p->stored))
 		return;
-	r = sys_desertion_write(stor_raft_dir(p->s->storage), &l->generation, &d);
+	r = sys_superseded_write(stor_raft_dir(p->s->storage), &l->generation, &d);
 	if (r < 0)
 		log_debug("the members' answers were not stored: %s", strerror(-r));
 	else
@@ -260,7 +262,7 @@ srv_member_poll_store(struct srv_member_poll *p)
 
 void
 srv_member_poll_set_sample(struct srv_member_poll *p, const struct srv_member_sample *sample,
-			   const struct sys_desertion *stored)
+			   const struct sys_superseded *stored)
 {
 	p->running = ctl_fanout_cancel(p->running);
 	p->sample  = *sample;

@@ -5,10 +5,10 @@
 #pragma once
 
 #include "loop/loop.h"
-#include "server/db/followers.h"
-#include "system/desertion.h"
+#include "server/db/split_brain.h"
+#include "system/superseded.h"
 
-#define SRV_SAMPLE_HOSTS SYS_DESERTION_HOSTS
+#define SRV_SAMPLE_HOSTS SYS_SUPERSEDED_HOSTS
 
 struct srv_db;
 struct srv_member_poll;
@@ -26,7 +26,7 @@ int srv_member_poll_new(struct srv_db *s, loop_fn done, void *arg, struct srv_me
 struct srv_member_poll *srv_member_poll_free(struct srv_member_poll *p);
 /* For a database that is about to be opened. The stored answers count until there are newer ones. */
 void srv_member_poll_set_sample(struct srv_member_poll *p, const struct srv_member_sample *sample,
-				const struct sys_desertion *stored);
+				const struct sys_superseded *stored);
 /* After a round: stores the answers while the open database is superseded. It blocks if they have changed. */
 void srv_member_poll_store(struct srv_member_poll *p);
 /* Does nothing while one runs, or with nobody to ask. The database must be open. */
@@ -35,4 +35,4 @@ bool srv_member_poll_is_running(const struct srv_member_poll *p);
 /* Whether an answer has changed since the last result. */
 bool srv_member_poll_has_changed(const struct srv_member_poll *p);
 /* This host, the other replicas and the sample. A silent member counts with its last answer. */
-const struct srv_follower *srv_member_poll_result(struct srv_member_poll *p, size_t *ret_n);
+const struct srv_member_report *srv_member_poll_result(struct srv_member_poll *p, size_t *ret_n);

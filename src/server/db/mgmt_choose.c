@@ -44,20 +44,20 @@ finish(struct choice *c, int err, struct fault *f)
 
 /* Silence does not count: the replica must have been seen without its copy. */
 static bool
-has_yielded(const struct choice *c, const char *address)
+has_discarded(const struct choice *c, const char *address)
 {
 	const struct srv_life_peer *p = srv_life_find(&c->s->life, rep_id(address));
 
 	return p != NULL && !p->in_conflict &&
-	       (p->holds == SRV_HOLDS_NOTHING || p->holds == SRV_HOLDS_NO_REPLICA ||
-		(p->holds == SRV_HOLDS_DATABASE && p->generation == c->generation));
+	       (p->state == SRV_REPLICA_BLANK || p->state == SRV_REPLICA_NONE ||
+		(p->state == SRV_REPLICA_RUNNING && p->generation == c->generation));
 }
 
 static bool
 is_settled(const struct srv_life *l)
 {
-	return l->state == SRV_LIFE_SERVING && !l->following.is_superseded &&
-	       (l->rival_number == 0 || l->generation.number > l->rival_number);
+	return l->state == SRV_LIFE_SERVING && !l->split_brain.is_superseded &&
+	       (l->other_number == 0 || l->generation.number > l->other_number);
 }
 
 static void
@@ -69,7 +69,7 @@ check(struct loop_timer *t, void *arg)
 	struct fault                         f    = FAULT_INIT;
 
 	for (size_t i = 0; i < c->n; i++)
-		if (!has_yielded(c, c->losers[i]))
+		if (!has_discarded(c, c->losers[i]))
 			strbuf_addf(&left, "%s%s", left.len == 0 ? "" : ", ", c->losers[i]);
 	if (s->host->stopping || s->life.generation.id != c->generation) {
 		finish(c, fault_plain(&f, -ECANCELED, "the chosen database was closed meanwhile"),
@@ -92,7 +92,7 @@ check(struct loop_timer *t, void *arg)
 			      s->host->net.replica_addr);
 		finish(c, -ETIMEDOUT, &f);
 	} else {
-		srv_shell_send(s, SRV_LIFE_NUDGE);
+		srv_driver_send(s, SRV_LIFE_NUDGE);
 		loop_timer_start(t, STEP_MS, 0);
 	}
 }
@@ -105,7 +105,7 @@ srv_replica_choose(struct rpc_call *call, const ProtobufCMessage *req, void *arg
 	struct choice *c;
 
 	if (!srv_life_has_conflict(&s->life) &&
-	    !(srv_life_is_open(&s->life) && s->life.following.has_rival)) {
+	    !(srv_life_is_open(&s->life) && s->life.split_brain.exists)) {
 		(void)fault_plain(&f, -ENOENT, "this host %s, so nothing was changed",
 				  srv_life_is_open(&s->life) && !srv_db_is_blank(s)
 				      ? "knows of no conflict between the replicas"

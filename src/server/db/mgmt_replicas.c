@@ -165,7 +165,7 @@ srv_replica_status(struct rpc_call *call, const ProtobufCMessage *msg, void *arg
 	resp.group      = list;
 	resp.n_replicas = s->host->net.replicas.n;
 	resp.replicas   = s->host->net.replicas.v;
-	srv_shell_asked(s, req);
+	srv_driver_asked(s, req);
 	rpc_call_reply(call, &resp.base);
 }
 
@@ -346,7 +346,7 @@ step(struct loop_timer *t, void *arg)
 	}
 	update_choice(c);
 	if (c->add)
-		srv_shell_send(s, SRV_LIFE_NUDGE); /* it is added after a round has shown it */
+		srv_driver_send(s, SRV_LIFE_NUDGE); /* it is added after a round has shown it */
 	else if (voter && !s->leader.group_changing)
 		s->leader.group_changing =
 		    sys_db_remove_replica(s->db, c->address, taken_out, s) == 0;

@@ -15,13 +15,13 @@ static const struct rpc_method_handler replica_handlers[] = {
 static int
 on_storage(struct fault *f, void *arg)
 {
-	return srv_shell_mounted(arg, f);
+	return srv_driver_mounted(arg, f);
 }
 
 void
 srv_db_note_auto_format(struct srv_db *s)
 {
-	srv_shell_send(s, SRV_LIFE_FORMATTED);
+	srv_driver_send(s, SRV_LIFE_FORMATTED);
 }
 
 int
@@ -49,7 +49,7 @@ srv_db_new(const struct srv_db_deps *deps, struct srv_db **ret)
 	if (r == 0)
 		r = srv_voters_init(s);
 	if (r == 0)
-		r = srv_shell_init(s);
+		r = srv_driver_init(s);
 	if (r == 0)
 		r = srv_read_barrier_init(s);
 	if (r == 0)
@@ -76,7 +76,7 @@ srv_db_detach(struct srv_db *s)
 	if (s == NULL)
 		return;
 	srv_read_barrier_fini(s);
-	srv_shell_fini(s);
+	srv_driver_fini(s);
 	srv_raft_links_fini(s);
 	srv_leader_fini(s);
 	srv_voters_fini(s);
@@ -104,7 +104,7 @@ void
 srv_db_accept_link(struct srv_db *s, int fd, uint64_t id, const char *address, const char *peer_ip)
 {
 	if (!srv_raft_accept(s, fd, id, address, peer_ip))
-		srv_shell_send(s, SRV_LIFE_NUDGE);
+		srv_driver_send(s, SRV_LIFE_NUDGE);
 }
 
 void

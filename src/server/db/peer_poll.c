@@ -11,7 +11,7 @@
 #include "control/fanout.h"
 #include "server/db/db_private.h"
 
-#define ROUND_MS 2000
+#define POLL_MS 2000
 
 /* ---- copies ---- */
 
@@ -44,15 +44,15 @@ srv_copy_of_server(const struct srv_db *s, struct srv_copy *ret)
 		ret->checksum_kind = sys_db_checksum_kind();
 }
 
-const struct srv_round *
-srv_poll_result(struct srv_poll *p, const struct srv_db *s)
+const struct srv_poll_result *
+srv_poll_get_result(struct srv_poll *p, const struct srv_db *s)
 {
-	struct srv_round_self self = {.address    = s->host->net.replica_addr,
-				      .replicas   = (const char *const *)s->host->net.replicas.v,
-				      .n_replicas = s->host->net.replicas.n,
-				      .is_routine = p->req.routine};
-	struct srv_copy       own;
-	struct srv_round     *r;
+	struct srv_poll_self    self = {.address    = s->host->net.replica_addr,
+					.replicas   = (const char *const *)s->host->net.replicas.v,
+					.n_replicas = s->host->net.replicas.n,
+					.is_routine = p->req.routine};
+	struct srv_copy         own;
+	struct srv_poll_result *r;
 
 	if (s->db != NULL) {
 		srv_copy_of_server(s, &own);
@@ -60,9 +60,9 @@ srv_poll_result(struct srv_poll *p, const struct srv_db *s)
 		self.removed = sys_db_attr(s->db, SYS_ATTR_REPLICAS_REMOVED);
 		self.age_ms  = sys_db_age_ms(s->db);
 	}
-	r                  = srv_round_build(&self, p->peers, p->n, &p->result);
+	r                  = srv_poll_result_build(&self, p->peers, p->n, &p->result);
 	r->awaits_majority = s->db != NULL && srv_takeover_is_pending(s->db);
-	r->followers       = srv_member_poll_result(s->members, &r->n_followers);
+	r->members         = srv_member_poll_result(s->members, &r->n_members);
 	r->random          = rep_id(s->host->net.replica_addr);
 	if (s->life.state == SRV_LIFE_TAKEOVER)
 		(void)sys_identity_new(&r->random); /* else the ballot is still this host's own */
@@ -115,7 +115,7 @@ answered(size_t index, const char *host, const struct rpc_status *status,
 }
 
 static void
-round_done(void *arg)
+poll_done(void *arg)
 {
 	struct srv_poll *p = arg;
 
@@ -218,9 +218,9 @@ srv_poll_start(struct srv_poll *p, struct srv_db *s, const struct rep_info *grou
 	    .method      = "ReplicaStatus",
 	    .req         = &p->req.base,
 	    .hosts       = hosts,
-	    .deadline_ms = ROUND_MS,
+	    .deadline_ms = POLL_MS,
 	    .on_result   = answered,
-	    .on_done     = round_done,
+	    .on_done     = poll_done,
 	    .arg         = p,
 	};
 

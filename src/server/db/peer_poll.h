@@ -5,7 +5,7 @@
 
 #include "common/str.h"
 #include "loop/loop.h"
-#include "server/db/round.h"
+#include "server/db/poll_result.h"
 
 struct rep_info;
 struct srv_db;
@@ -22,7 +22,7 @@ struct srv_poll {
 	loop_fn                    done;
 	void                      *arg;
 
-	struct srv_round_memory result;
+	struct srv_poll_memory result;
 };
 
 /*
@@ -31,7 +31,7 @@ struct srv_poll {
  */
 bool srv_poll_start(struct srv_poll *p, struct srv_db *s, const struct rep_info *group);
 /* The answers of the last round beside this replica's copy. Valid until the next round starts. */
-const struct srv_round *srv_poll_result(struct srv_poll *p, const struct srv_db *s);
+const struct srv_poll_result *srv_poll_get_result(struct srv_poll *p, const struct srv_db *s);
 /* Cancels the running round without its callback. */
 void srv_poll_cancel(struct srv_poll *p);
 /* Cancels the round and forgets all answers. p can be used again. */

@@ -19,7 +19,7 @@
 #define KEEP_MS     30000
 
 /* A gRPC call, or else a callback. */
-struct held_read {
+struct deferred_read {
 	struct rpc_call *call;
 	loop_fn          fn;
 	void            *arg;
@@ -27,7 +27,7 @@ struct held_read {
 
 struct srv_read_barrier {
 	struct srv_db *s;
-	VEC(struct held_read) calls;
+	VEC(struct deferred_read) calls;
 	/* The round covers the first calls. Later ones may follow a later write. */
 	size_t                     n_covered;
 	struct loop_timer         *timer;
@@ -103,7 +103,7 @@ ask(struct srv_read_barrier *b, const char *leader)
 }
 
 static void
-finish_round(struct srv_read_barrier *b, bool redirect)
+finish_batch(struct srv_read_barrier *b, bool redirect)
 {
 	struct rpc_status status = RPC_STATUS_INIT;
 	const char       *leader = b->leader;
@@ -111,14 +111,14 @@ finish_round(struct srv_read_barrier *b, bool redirect)
 	if (redirect)
 		rpc_status_not_leader(&status, leader, &leader, 1);
 	for (; b->n_covered > 0; b->n_covered--) {
-		struct held_read held = b->calls.v[0];
+		struct deferred_read read = b->calls.v[0];
 
-		if (held.call == NULL)
-			held.fn(held.arg);
+		if (read.call == NULL)
+			read.fn(read.arg);
 		else if (redirect)
-			rpc_call_fail(held.call, &status);
+			rpc_call_fail(read.call, &status);
 		else
-			rpc_call_resume(held.call);
+			rpc_call_resume(read.call);
 		vec_remove(&b->calls, 0);
 	}
 	rpc_status_fini(&status);
@@ -141,9 +141,9 @@ await_index(struct srv_read_barrier *b)
 
 	sys_db_info(b->s->db, &info);
 	if (info.last_applied >= b->index && sys_db_data_version(b->s->db) >= b->data_version)
-		finish_round(b, false);
+		finish_batch(b, false);
 	else if (loop_now_ms(b->s->loop) >= b->end_ms)
-		finish_round(b, true);
+		finish_batch(b, true);
 	else
 		loop_timer_start(b->timer, CHECK_MS, 0);
 }
@@ -155,7 +155,7 @@ search(struct srv_read_barrier *b)
 
 	b->retry_ms = loop_now_ms(b->s->loop) + RETRY_MS;
 	if (!ask(b, sys_db_age_ms(db) < LEADER_MS ? sys_db_leader(db) : ""))
-		finish_round(b, false);
+		finish_batch(b, false);
 }
 
 /*
@@ -163,7 +163,7 @@ search(struct srv_read_barrier *b)
  * other replicas too, which may have a leader that this one cannot reach.
  */
 static void
-start_round(struct srv_read_barrier *b)
+start_batch(struct srv_read_barrier *b)
 {
 	uint64_t age_ms = MIN(sys_db_age_ms(b->s->db), RPC_STALE_MS - SEARCH_MS);
 
@@ -178,7 +178,7 @@ await_leader(struct srv_read_barrier *b)
 	uint64_t now = loop_now_ms(b->s->loop);
 
 	if (now >= b->search_end_ms)
-		finish_round(b, false);
+		finish_batch(b, false);
 	else if (now < b->retry_ms)
 		loop_timer_start(b->timer, b->retry_ms - now, 0);
 	else
@@ -193,9 +193,9 @@ step(struct loop_timer *t, void *arg)
 	b->fanout = ctl_fanout_cancel(b->fanout);
 	if (!is_follower(b->s)) {
 		b->n_covered = b->calls.n;
-		finish_round(b, false);
+		finish_batch(b, false);
 	} else if (b->n_covered == 0) {
-		start_round(b);
+		start_batch(b);
 	} else if (!str_empty(b->leader)) {
 		await_index(b);
 	} else if (b->asked_all || !ask(b, "")) {
@@ -204,11 +204,11 @@ step(struct loop_timer *t, void *arg)
 }
 
 static bool
-hold(struct srv_db *s, struct held_read held)
+defer(struct srv_db *s, struct deferred_read read)
 {
 	struct srv_read_barrier *b = s->reads;
 
-	if (b == NULL || !is_follower(s) || vec_push(&b->calls, held) < 0)
+	if (b == NULL || !is_follower(s) || vec_push(&b->calls, read) < 0)
 		return false;
 	if (b->calls.n == 1)
 		loop_timer_start(b->timer, 0, 0);
@@ -216,15 +216,15 @@ hold(struct srv_db *s, struct held_read held)
 }
 
 bool
-srv_db_hold_read(struct srv_db *s, struct rpc_call *call)
+srv_db_defer_read(struct srv_db *s, struct rpc_call *call)
 {
-	return hold(s, (struct held_read){.call = call});
+	return defer(s, (struct deferred_read){.call = call});
 }
 
 bool
 srv_db_catch_up(struct srv_db *s, loop_fn fn, void *arg)
 {
-	return hold(s, (struct held_read){.fn = fn, .arg = arg});
+	return defer(s, (struct deferred_read){.fn = fn, .arg = arg});
 }
 
 int
@@ -246,7 +246,7 @@ srv_read_barrier_fini(struct srv_db *s)
 		return;
 	b->fanout    = ctl_fanout_cancel(b->fanout);
 	b->n_covered = b->calls.n;
-	finish_round(b, false);
+	finish_batch(b, false);
 	b->timer = loop_timer_free(b->timer);
 	vec_fini(&b->calls);
 	free(b);

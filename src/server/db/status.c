@@ -78,7 +78,7 @@ srv_db_is_uncontested(const struct srv_db *s)
 {
 	return s->life.state == SRV_LIFE_SERVING && s->db != NULL &&
 	       !str_empty(sys_db_leader(s->db)) && !srv_life_has_conflict(&s->life) &&
-	       !s->life.following.has_rival;
+	       !s->life.split_brain.exists;
 }
 
 const char *
@@ -111,7 +111,7 @@ srv_db_bootstrap_cause(const struct srv_db *s)
 }
 
 static bool
-has_serving_rival(const struct srv_db *s)
+has_serving_peer_in_conflict(const struct srv_db *s)
 {
 	for (size_t i = 0; i < s->life.n_peers; i++) {
 		const struct srv_peer *peer = srv_poll_find(&s->poll, s->life.peers[i].address);
@@ -150,7 +150,7 @@ restrict_gate(const struct srv_db *s, struct srv_gate_self *self)
 	    srv_life_is_busy(&s->life) || state == SRV_LIFE_UNLISTED || state == SRV_LIFE_COMPARING;
 	self->db_fenced = state == SRV_LIFE_FENCED;
 	self->all_fenced =
-	    self->db_fenced && srv_life_has_conflict(&s->life) && !has_serving_rival(s);
+	    self->db_fenced && srv_life_has_conflict(&s->life) && !has_serving_peer_in_conflict(s);
 	/* A copy that has not been compared yet may be one that replaces the leader's. */
 	if (state != SRV_LIFE_COMPARING && state != SRV_LIFE_EXAMINING && !is_clone(&s->life))
 		self->leader_hint = s->poll.leader;
@@ -158,7 +158,7 @@ restrict_gate(const struct srv_db *s, struct srv_gate_self *self)
 
 /* A host that lost its database is still in the list of the leader that sends it. */
 static bool
-is_outsider(const struct srv_net *net)
+has_no_configured_replica(const struct srv_net *net)
 {
 	vec_foreach (&net->configured, address)
 		if (srv_replicas_have(net, *address))
@@ -179,7 +179,7 @@ srv_db_describe(const struct srv_db *s)
 	    .db           = s->host->net.is_replica ? srv_db_state(s) : SRV_DB_NONE,
 	    .followed     = har_harness_database(s->harness),
 	    .database     = srv_db_ref(s),
-	    .is_outsider  = is_outsider(&s->host->net),
+	    .is_outsider  = has_no_configured_replica(&s->host->net),
 	    .is_leader    = s->leader.elected,
 	    .leader_ready = s->leader.ready,
 	};

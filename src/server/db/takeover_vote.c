@@ -8,7 +8,7 @@
 #define GRACE_MS 3000 /* a majority waits this long for the other replicas */
 
 static const struct srv_report *
-find(const struct srv_round *r, const char *address)
+find(const struct srv_poll_result *r, const char *address)
 {
 	for (size_t i = 0; i < r->n_reports; i++)
 		if (str_eq(r->reports[i].address, address))
@@ -21,18 +21,18 @@ view_of(const struct srv_vote *v, const struct srv_report *p)
 {
 	struct mig_replica m = {.address = p->address};
 
-	if (p->holds == SRV_HOLDS_UPSTREAM) {
-		m.holds        = MIG_HOLDS_UPSTREAM;
+	if (p->state == SRV_REPLICA_UPSTREAM) {
+		m.state        = MIG_REPLICA_UPSTREAM;
 		m.position     = p->upstream.position;
 		m.votes_for_us = v->own.is_candidate && p->upstream.ballot == v->own.ballot;
-	} else if (p->holds == SRV_HOLDS_DATABASE && p->copy->names_us) {
-		m.holds        = MIG_HOLDS_OWN;
+	} else if (p->state == SRV_REPLICA_RUNNING && p->copy->names_us) {
+		m.state        = MIG_REPLICA_NATIVE;
 		m.generation   = &p->copy->generation;
 		m.data_version = p->copy->data_version;
 		m.n_voters     = p->copy->n_voters;
 		m.is_leader    = p->is_leader;
-	} else if (p->holds == SRV_HOLDS_NOTHING) {
-		m.holds = MIG_HOLDS_NOTHING;
+	} else if (p->state == SRV_REPLICA_BLANK) {
+		m.state = MIG_REPLICA_BLANK;
 	}
 	return m;
 }
@@ -41,26 +41,27 @@ view_of(const struct srv_vote *v, const struct srv_report *p)
 static uint64_t
 ballot_of(const struct srv_report *p)
 {
-	return p != NULL && p->holds == SRV_HOLDS_UPSTREAM && p->upstream.is_candidate
+	return p != NULL && p->state == SRV_REPLICA_UPSTREAM && p->upstream.is_candidate
 		   ? p->upstream.ballot
 		   : 0;
 }
 
 static bool
-vote_stands(const struct srv_vote *v, const struct srv_round *r, enum mig_step step)
+vote_stands(const struct srv_vote *v, const struct srv_poll_result *r, enum mig_step step)
 {
 	const struct srv_report *candidate = find(r, v->candidate);
-	enum mig_holding         holds =
-            candidate != NULL ? view_of(v, candidate).holds : MIG_HOLDS_UNKNOWN;
+	enum mig_replica_state   state =
+            candidate != NULL ? view_of(v, candidate).state : MIG_REPLICA_UNKNOWN;
 
 	if (v->own.is_candidate)
 		return step == MIG_CAMPAIGN || step == MIG_CONVERT;
-	return holds == MIG_HOLDS_UNKNOWN || holds == MIG_HOLDS_OWN ||
+	return state == MIG_REPLICA_UNKNOWN || state == MIG_REPLICA_NATIVE ||
 	       ballot_of(candidate) == v->own.ballot;
 }
 
 static void
-cast(struct srv_vote *v, const struct srv_round *r, const struct mig_decision *d, uint64_t now_ms)
+cast(struct srv_vote *v, const struct srv_poll_result *r, const struct mig_decision *d,
+     uint64_t now_ms)
 {
 	if (d->step == MIG_WAIT_MAJORITY)
 		v->majority_ms = 0;
@@ -77,7 +78,8 @@ cast(struct srv_vote *v, const struct srv_round *r, const struct mig_decision *d
 }
 
 struct mig_decision
-srv_vote_step(struct srv_vote *v, const char *address, const struct srv_round *r, uint64_t now_ms)
+srv_vote_step(struct srv_vote *v, const char *address, const struct srv_poll_result *r,
+	      uint64_t now_ms)
 {
 	struct mig_replica  view[SRV_PEERS_MAX + 1];
 	struct mig_decision d;
@@ -87,11 +89,11 @@ srv_vote_step(struct srv_vote *v, const char *address, const struct srv_round *r
 		if (!r->reports[i].is_listed)
 			continue;
 		view[n++] = view_of(v, &r->reports[i]);
-		if (v->system_id == 0 && r->reports[i].holds == SRV_HOLDS_UPSTREAM)
+		if (v->system_id == 0 && r->reports[i].state == SRV_REPLICA_UPSTREAM)
 			v->system_id = r->reports[i].system_id;
 	}
 	view[0] = (struct mig_replica){.address      = address,
-				       .holds        = MIG_HOLDS_UPSTREAM,
+				       .state        = MIG_REPLICA_UPSTREAM,
 				       .position     = v->own.position,
 				       .data_version = v->data_version,
 				       .votes_for_us = n == 1 || v->own.is_candidate};

@@ -5,7 +5,7 @@
  */
 #pragma once
 
-#include "server/db/round.h"
+#include "server/db/poll_result.h"
 
 struct srv_vote {
 	struct srv_upstream own;
@@ -20,4 +20,4 @@ struct srv_vote {
 
 /* Decides the next step of the replica at `address`, and updates its vote. ret.peer borrows from r. */
 struct mig_decision srv_vote_step(struct srv_vote *v, const char *address,
-				  const struct srv_round *r, uint64_t now_ms);
+				  const struct srv_poll_result *r, uint64_t now_ms);

@@ -8,19 +8,19 @@
 
 #include "migrate/election.h"
 
-#define LOG(term, index) {.holds = MIG_HOLDS_UPSTREAM, .position = {term, index, 100}}
+#define LOG(term, index) {.state = MIG_REPLICA_UPSTREAM, .position = {term, index, 100}}
 #define VOTE(term, index)                                                                          \
-	{.holds = MIG_HOLDS_UPSTREAM, .position = {term, index, 100}, .votes_for_us = true}
-#define DOWN  {.holds = MIG_HOLDS_UNKNOWN}
-#define BLANK {.holds = MIG_HOLDS_NOTHING}
+	{.state = MIG_REPLICA_UPSTREAM, .position = {term, index, 100}, .votes_for_us = true}
+#define DOWN  {.state = MIG_REPLICA_UNKNOWN}
+#define BLANK {.state = MIG_REPLICA_BLANK}
 #define OWN(from, version, voters, leads)                                                          \
-	{.holds        = MIG_HOLDS_OWN,                                                            \
+	{.state        = MIG_REPLICA_NATIVE,                                                       \
 	 .generation   = &(struct sys_generation){.origin = SYS_ORIGIN_##from},                    \
 	 .data_version = (version),                                                                \
 	 .n_voters     = (voters),                                                                 \
 	 .is_leader    = (leads)}
 #define RESTORED(over)                                                                             \
-	{.holds      = MIG_HOLDS_OWN,                                                              \
+	{.state      = MIG_REPLICA_NATIVE,                                                         \
 	 .generation = &(struct sys_generation){.origin     = SYS_ORIGIN_RESTORE,                  \
 						.n_replaces = 1,                                   \
 						.replaces   = {over}},                               \

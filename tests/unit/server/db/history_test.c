@@ -53,7 +53,7 @@ outcome(const struct row *rows, size_t n, size_t self)
 
 	for (size_t i = 0; i < n; i++)
 		copies[i] = copy(((self + i) % n) + 1, rows[(self + i) % n]);
-	if (srv_history_yield(copies, n, 0).to != NULL)
+	if (srv_history_must_discard(copies, n, 0).winner != NULL)
 		return 'x';
 	if (!srv_history_may_serve(copies, n, N))
 		return 'f';

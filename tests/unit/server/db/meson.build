@@ -1,7 +1,7 @@
 unit_tests = [
   'begin',
-  'followers',
   'history',
   'properties',
   'raft_links',
+  'split_brain',
 ]

@@ -1,5 +1,5 @@
 /* Turns the replicas' answers into the plain values of a round. The server and the simulator both call it. */
-#include "server/db/round.h"
+#include "server/db/poll_result.h"
 
 #include <string.h>
 
@@ -79,28 +79,28 @@ copy_of_peer(const struct srv_peer *peer, const char *own_address, struct srv_co
 	    &ret->generation, m->host_system, (struct db_ref){m->follows, m->follows_number});
 }
 
-static enum srv_holding
-holding_of(const Replicas__ReplicaStatusResp *m)
+static enum srv_replica_state
+state_of(const Replicas__ReplicaStatusResp *m)
 {
 	switch (m->state) {
 	case REPLICAS__STATE__EMPTY:
-		return SRV_HOLDS_NOTHING;
+		return SRV_REPLICA_BLANK;
 	case REPLICAS__STATE__NO_REPLICA:
 	case REPLICAS__STATE__RETIRED:
-		return SRV_HOLDS_NO_REPLICA;
+		return SRV_REPLICA_NONE;
 	case REPLICAS__STATE__RUNNING:
-		return SRV_HOLDS_DATABASE;
+		return SRV_REPLICA_RUNNING;
 	case REPLICAS__STATE__FAILED:
-		return SRV_HOLDS_FAILED;
+		return SRV_REPLICA_FAILED;
 	case REPLICAS__STATE__TAKING_OVER:
-		return m->takeover != NULL ? SRV_HOLDS_UPSTREAM : SRV_HOLDS_STARTING;
+		return m->takeover != NULL ? SRV_REPLICA_UPSTREAM : SRV_REPLICA_STARTING;
 	default:
-		return SRV_HOLDS_STARTING;
+		return SRV_REPLICA_STARTING;
 	}
 }
 
 static struct srv_report
-report_of(const struct srv_round_self *self, const struct srv_peer *peer)
+report_of(const struct srv_poll_self *self, const struct srv_peer *peer)
 {
 	const Replicas__ReplicaStatusResp *m = peer->status;
 	struct srv_report r = {.address = peer->address, .host = rep_id(peer->address)};
@@ -109,12 +109,12 @@ report_of(const struct srv_round_self *self, const struct srv_peer *peer)
 		r.is_listed = r.is_listed || str_eq(self->replicas[i], peer->address);
 	if (m == NULL)
 		return r;
-	r.holds      = holding_of(m);
+	r.state      = state_of(m);
 	r.system_id  = m->host_system;
 	r.is_leader  = m->is_leader;
 	r.membership = (enum srv_membership)m->standing; /* the same numbers */
 	r.generation = m->history != NULL ? m->history->id : 0;
-	if (r.holds == SRV_HOLDS_UPSTREAM)
+	if (r.state == SRV_REPLICA_UPSTREAM)
 		r.upstream = (struct srv_upstream){
 		    {m->takeover->term, m->takeover->index, m->takeover->written_ns},
 		    m->takeover->ballot,
@@ -122,20 +122,20 @@ report_of(const struct srv_round_self *self, const struct srv_peer *peer)
 	/* A removed replica is about to learn that. Its copy contradicts nothing. */
 	if (self->copy != NULL && r.generation == self->copy->generation.id &&
 	    !str_eq(m->leader, peer->address) && sys_list_has(self->removed, peer->address))
-		r.holds = SRV_HOLDS_NO_REPLICA;
+		r.state = SRV_REPLICA_NONE;
 	return r;
 }
 
-struct srv_round *
-srv_round_build(const struct srv_round_self *self, const struct srv_peer *peers, size_t n,
-		struct srv_round_memory *mem)
+struct srv_poll_result *
+srv_poll_result_build(const struct srv_poll_self *self, const struct srv_peer *peers, size_t n,
+		      struct srv_poll_memory *mem)
 {
-	struct srv_round *r = &mem->round;
+	struct srv_poll_result *r = &mem->result;
 
-	*r = (struct srv_round){.reports      = mem->reports,
-				.n_reports    = n,
-				.copies       = mem->copies,
-				.is_confirmed = !self->is_routine};
+	*r = (struct srv_poll_result){.reports      = mem->reports,
+				      .n_reports    = n,
+				      .copies       = mem->copies,
+				      .is_confirmed = !self->is_routine};
 	if (self->copy != NULL) {
 		mem->copies[0] = *self->copy;
 		r->has_own     = self->copy->n_voters > 0;
@@ -147,7 +147,7 @@ srv_round_build(const struct srv_round_self *self, const struct srv_peer *peers,
 		struct srv_copy   *copy   = &mem->copies[r->n_copies];
 
 		*report = report_of(self, &peers[i]);
-		if (report->holds != SRV_HOLDS_DATABASE)
+		if (report->state != SRV_REPLICA_RUNNING)
 			continue;
 		report->copy = copy;
 		copy_of_peer(&peers[i], self->address, copy);

@@ -8,11 +8,11 @@
 #include "common/str.h"
 #include "server/db/lifecycle_private.h"
 
-#define QUICK_ROUNDS    150 /* of a replica that waits; later ones are slower */
-#define NOTICE_ROUND    10  /* it says what it waits for from this round on */
-#define LOST_ROUND      40  /* by then a replica that no list names would have called */
-#define ELECTION_MS     50  /* between the first rounds of a takeover */
-#define ELECTION_ROUNDS 100
+#define QUICK_POLLS    150 /* of a replica that waits; later ones are slower */
+#define NOTICE_POLLS   10  /* it says what it waits for from this round on */
+#define LOST_POLLS     40  /* by then a replica that no list names would have called */
+#define ELECTION_MS    50  /* between the first rounds of a takeover */
+#define ELECTION_POLLS 100
 
 static void
 set_address(char to[SYS_ADDR_SIZE], const char *from)
@@ -24,7 +24,7 @@ set_address(char to[SYS_ADDR_SIZE], const char *from)
 }
 
 static const struct srv_report *
-report_of(const struct srv_round *r, const struct srv_copy *copy)
+report_of(const struct srv_poll_result *r, const struct srv_copy *copy)
 {
 	for (size_t i = 0; i < r->n_reports; i++)
 		if (r->reports[i].copy == copy)
@@ -38,14 +38,14 @@ report_of(const struct srv_round *r, const struct srv_copy *copy)
 static void
 remember(struct srv_life_peer *p, const struct srv_report *report)
 {
-	p->holds          = report->holds;
+	p->state          = report->state;
 	p->in_conflict    = false;
 	p->is_left_out    = false;
 	p->is_other_group = false;
-	p->is_caller      = p->is_caller && report->holds == SRV_HOLDS_DATABASE;
-	if (report->holds == SRV_HOLDS_UNKNOWN || report->holds == SRV_HOLDS_STARTING)
+	p->is_caller      = p->is_caller && report->state == SRV_REPLICA_RUNNING;
+	if (report->state == SRV_REPLICA_UNKNOWN || report->state == SRV_REPLICA_STARTING)
 		return;
-	p->had_data   = report->holds != SRV_HOLDS_NOTHING && report->holds != SRV_HOLDS_NO_REPLICA;
+	p->had_data   = report->state != SRV_REPLICA_BLANK && report->state != SRV_REPLICA_NONE;
 	p->generation = report->generation;
 }
 
@@ -66,7 +66,7 @@ find_or_add(struct srv_life *l, uint64_t host, const char *address)
 }
 
 static bool
-was_polled(const struct srv_round *r, uint64_t host)
+was_polled(const struct srv_poll_result *r, uint64_t host)
 {
 	for (size_t i = 0; i < r->n_reports; i++)
 		if (r->reports[i].host == host)
@@ -75,7 +75,7 @@ was_polled(const struct srv_round *r, uint64_t host)
 }
 
 static bool
-has_successor(const struct srv_life *l, const struct srv_round *r)
+has_successor(const struct srv_life *l, const struct srv_poll_result *r)
 {
 	for (const struct srv_report *p = r->reports; p < r->reports + r->n_reports; p++)
 		if (p->is_listed && p->copy != NULL &&
@@ -86,10 +86,10 @@ has_successor(const struct srv_life *l, const struct srv_round *r)
 }
 
 static void
-take_stock(struct srv_life *l, const struct srv_life_event *e)
+record_reports(struct srv_life *l, const struct srv_life_event *e)
 {
-	const struct srv_round *r = e->round;
-	struct srv_begin_view  *v = &l->view;
+	const struct srv_poll_result *r = e->result;
+	struct srv_begin_view        *v = &l->view;
 
 	for (size_t i = l->n_peers; i-- > 0;)
 		if (!was_polled(r, l->peers[i].host))
@@ -102,9 +102,9 @@ take_stock(struct srv_life *l, const struct srv_life_event *e)
 		remember(p, &r->reports[i]);
 		if (p->had_data)
 			v->n_running++;
-		else if (p->holds == SRV_HOLDS_UNKNOWN)
+		else if (p->state == SRV_REPLICA_UNKNOWN)
 			v->n_away++;
-		else if (p->holds == SRV_HOLDS_STARTING)
+		else if (p->state == SRV_REPLICA_STARTING)
 			v->n_starting++;
 		else
 			v->n_blank++;
@@ -117,10 +117,10 @@ take_stock(struct srv_life *l, const struct srv_life_event *e)
 }
 
 static void
-keep_asking(struct srv_life_turn *t)
+poll_again(struct srv_life_turn *t)
 {
-	srv_life_wake_in(t, ++t->l->view.rounds <= QUICK_ROUNDS ? SRV_LIFE_QUICK_MS
-								: SRV_LIFE_WAITING_MS);
+	srv_life_wake_in(t, ++t->l->view.rounds <= QUICK_POLLS ? SRV_LIFE_QUICK_MS
+							       : SRV_LIFE_WAITING_MS);
 }
 
 /* Whether a confirmed leader has answered that. Its list of replicas counts then. */
@@ -128,17 +128,17 @@ static bool
 leader_says(struct srv_life_turn *t, const struct srv_report *leader,
 	    enum srv_membership membership)
 {
-	if (leader == NULL || !t->e->round->is_confirmed)
+	if (leader == NULL || !t->e->result->is_confirmed)
 		return false;
 	t->actions.replicas_from = leader;
 	return leader->membership == membership;
 }
 
 static void
-aim_at(struct srv_life *l, const struct srv_report *holder)
+set_target(struct srv_life *l, const struct srv_report *source)
 {
-	l->target = holder->copy->generation;
-	set_address(l->winner, holder->address);
+	l->target = source->copy->generation;
+	set_address(l->winner, source->address);
 }
 
 /* ---- without a database ---- */
@@ -147,11 +147,12 @@ aim_at(struct srv_life *l, const struct srv_report *holder)
 static unsigned
 preference(struct srv_life_turn *t, const struct srv_report *p)
 {
-	const struct srv_round *r = t->e->round;
-	bool                    adopted;
+	const struct srv_poll_result *r = t->e->result;
+	bool                          adopted;
 
-	if (p->holds != SRV_HOLDS_DATABASE || !p->is_leader ||
-	    srv_history_yield(r->copies, r->n_copies, (size_t)(p->copy - r->copies)).to != NULL)
+	if (p->state != SRV_REPLICA_RUNNING || !p->is_leader ||
+	    srv_history_must_discard(r->copies, r->n_copies, (size_t)(p->copy - r->copies))
+		    .winner != NULL)
 		return 0;
 	/* A copy that was set aside for this generation has settled which system the replica serves. */
 	adopted = t->l->generation.id == p->generation && p->generation != 0;
@@ -168,9 +169,9 @@ preference(struct srv_life_turn *t, const struct srv_report *p)
 static const struct srv_report *
 leader_to_join(struct srv_life_turn *t)
 {
-	const struct srv_round  *r    = t->e->round;
-	const struct srv_report *best = NULL;
-	unsigned                 most = 0;
+	const struct srv_poll_result *r    = t->e->result;
+	const struct srv_report      *best = NULL;
+	unsigned                      most = 0;
 
 	for (const struct srv_report *p = r->reports; p < r->reports + r->n_reports; p++) {
 		unsigned m = preference(t, p);
@@ -187,14 +188,14 @@ leader_to_join(struct srv_life_turn *t)
 }
 
 static void
-judge_blank(struct srv_life_turn *t)
+decide_without_copy(struct srv_life_turn *t)
 {
 	struct srv_life         *l       = t->l;
 	const struct srv_report *leader  = leader_to_join(t);
 	bool                     removed = leader_says(t, leader, SRV_MEMBERSHIP_REMOVED);
 	bool                     anew    = srv_begin_decide(&l->view) == SRV_BEGIN_ANEW;
 
-	keep_asking(t);
+	poll_again(t);
 	if (l->state == SRV_LIFE_RETIRED) {
 		l->wake_ms = t->e->now_ms + SRV_LIFE_ROUTINE_MS;
 		if (t->actions.replicas_from != NULL && !removed) {
@@ -211,11 +212,11 @@ judge_blank(struct srv_life_turn *t)
 	} else if (anew) {
 		srv_life_enter(t, SRV_LIFE_BOOTSTRAPPING);
 	} else if (leader != NULL) {
-		aim_at(l, leader);
+		set_target(l, leader);
 		l->catch_up_index = leader->copy->applied_index;
 		srv_life_enter(t, SRV_LIFE_ADOPTING);
-	} else if (t->actions.notice == SRV_NOTICE_NONE && l->view.rounds >= NOTICE_ROUND) {
-		bool lost = l->view.rounds >= LOST_ROUND && l->all_blank &&
+	} else if (t->actions.notice == SRV_NOTICE_NONE && l->view.rounds >= NOTICE_POLLS) {
+		bool lost = l->view.rounds >= LOST_POLLS && l->all_blank &&
 			    (l->view.is_replacement ||
 			     (!l->view.is_fresh && (l->view.had_database || l->view.has_rank)));
 
@@ -224,7 +225,7 @@ judge_blank(struct srv_life_turn *t)
 }
 
 static void
-judge_unlisted(struct srv_life_turn *t)
+decide_unlisted(struct srv_life_turn *t)
 {
 	switch (srv_begin_decide(&t->l->view)) {
 	case SRV_BEGIN_AS_IT_IS:
@@ -238,16 +239,16 @@ judge_unlisted(struct srv_life_turn *t)
 		srv_life_enter(t, SRV_LIFE_FAILED);
 		break;
 	default:
-		keep_asking(t);
+		poll_again(t);
 	}
 }
 
 static void
-judge_takeover(struct srv_life_turn *t)
+decide_takeover(struct srv_life_turn *t)
 {
-	struct srv_life        *l = t->l;
-	const struct srv_round *r = t->e->round;
-	struct mig_decision     d = srv_vote_step(&l->vote, t->e->host.address, r, t->e->now_ms);
+	struct srv_life              *l = t->l;
+	const struct srv_poll_result *r = t->e->result;
+	struct mig_decision d = srv_vote_step(&l->vote, t->e->host.address, r, t->e->now_ms);
 
 	t->actions.election = d;
 	if (d.step == MIG_CONVERT) {
@@ -255,20 +256,20 @@ judge_takeover(struct srv_life_turn *t)
 	} else if (d.step == MIG_FOLLOW) {
 		for (size_t i = 0; i < r->n_reports; i++)
 			if (r->reports[i].address == d.peer)
-				aim_at(l, &r->reports[i]);
-		l->reason = SRV_YIELD_TAKEOVER;
+				set_target(l, &r->reports[i]);
+		l->reason = SRV_DISCARD_TAKEOVER;
 		srv_life_enter(t, SRV_LIFE_SETTING_ASIDE);
 	} else {
 		t->actions.notice = SRV_NOTICE_TAKEOVER;
-		srv_life_wake_in(t, ++l->view.rounds <= ELECTION_ROUNDS ? ELECTION_MS
-									: SRV_LIFE_QUICK_MS);
+		srv_life_wake_in(t, ++l->view.rounds <= ELECTION_POLLS ? ELECTION_MS
+								       : SRV_LIFE_QUICK_MS);
 	}
 }
 
 /* ---- with a copy ---- */
 
 static void
-give_up(struct srv_life_turn *t, enum srv_yield_reason reason, const struct srv_report *winner)
+discard(struct srv_life_turn *t, enum srv_discard_reason reason, const struct srv_report *winner)
 {
 	struct srv_life *l = t->l;
 
@@ -276,8 +277,8 @@ give_up(struct srv_life_turn *t, enum srv_yield_reason reason, const struct srv_
 	l->target    = l->generation;
 	l->winner[0] = '\0';
 	if (winner != NULL)
-		aim_at(l, winner);
-	if (reason <= SRV_YIELD_CHOICE) {
+		set_target(l, winner);
+	if (reason <= SRV_DISCARD_CHOICE) {
 		/* An engine that has just started may have joined the winner already. */
 		t->actions.restart_engines = l->has_served;
 		t->actions.reset_replicas  = true;
@@ -288,11 +289,11 @@ give_up(struct srv_life_turn *t, enum srv_yield_reason reason, const struct srv_
 
 /* The leader of this replica's generation. A removal counts even if it left that one alone. */
 static const struct srv_report *
-own_leader(const struct srv_round *r)
+own_leader(const struct srv_poll_result *r)
 {
 	for (const struct srv_report *p = r->reports; p < r->reports + r->n_reports; p++)
-		if (p->holds == SRV_HOLDS_DATABASE && p->is_leader &&
-		    (srv_history_same_side(p->copy, &r->copies[0]) ||
+		if (p->state == SRV_REPLICA_RUNNING && p->is_leader &&
+		    (srv_history_same_group(p->copy, &r->copies[0]) ||
 		     (p->membership == SRV_MEMBERSHIP_REMOVED && p->generation != 0 &&
 		      p->generation == r->copies[0].generation.id)))
 			return p;
@@ -300,7 +301,7 @@ own_leader(const struct srv_round *r)
 }
 
 static void
-note_sides(struct srv_life *l, const struct srv_round *r)
+record_conflicts(struct srv_life *l, const struct srv_poll_result *r)
 {
 	for (size_t i = 1; i < r->n_copies; i++) {
 		const struct srv_copy *c = &r->copies[i];
@@ -308,17 +309,17 @@ note_sides(struct srv_life *l, const struct srv_round *r)
 
 		p->in_conflict    = srv_history_conflict(r->copies, r->n_copies, i);
 		p->is_other_group = c->generation.id == r->copies[0].generation.id &&
-				    !srv_history_same_side(c, &r->copies[0]);
+				    !srv_history_same_group(c, &r->copies[0]);
 		p->is_left_out = srv_history_leaves_out(&r->copies[0], c);
 	}
 }
 
 /* A database that a replica holds is compared by the rules for copies, whether it runs or not. */
 static void
-note_followers(struct srv_life *l, const struct srv_round *r)
+record_split_brain(struct srv_life *l, const struct srv_poll_result *r)
 {
 	const struct sys_generation *own     = &r->copies[0].generation;
-	uint64_t                     running = l->following.running_rival;
+	uint64_t                     running = l->split_brain.other_running_id;
 
 	for (size_t i = 1; i < r->n_copies; i++) {
 		struct db_ref other = sys_generation_ref(&r->copies[i].generation);
@@ -326,40 +327,40 @@ note_followers(struct srv_life *l, const struct srv_round *r)
 		running = other.id == running ? 0 : running;
 		if (r->copies[i].generation.system_id == own->system_id &&
 		    db_ref_differs(other, sys_generation_ref(own)))
-			l->rival_number = MAX(l->rival_number, other.number);
+			l->other_number = MAX(l->other_number, other.number);
 	}
-	l->following    = srv_following_count(r->followers, r->n_followers, own, running);
-	l->rival_number = MAX(l->rival_number, l->following.rival_number);
+	l->split_brain  = srv_split_brain_assess(r->members, r->n_members, own, running);
+	l->other_number = MAX(l->other_number, l->split_brain.other_number);
 }
 
 static bool
-is_chosen(const struct srv_round *r, bool own_side)
+is_chosen(const struct srv_poll_result *r, bool own_group)
 {
 	for (size_t i = 0; i < r->n_copies; i++)
 		if (r->copies[i].chosen &&
-		    srv_history_same_side(&r->copies[i], &r->copies[0]) == own_side)
+		    srv_history_same_group(&r->copies[i], &r->copies[0]) == own_group)
 			return true;
 	return false;
 }
 
 /* Two choices at once cancel each other. */
 static bool
-is_side_chosen(const struct srv_round *r)
+is_own_group_chosen(const struct srv_poll_result *r)
 {
 	return is_chosen(r, true) && !is_chosen(r, false);
 }
 
 /* A choice raises the number above every rival's, so that hosts change over. The others copy it. */
 static uint32_t
-due_number(const struct srv_life *l, const struct srv_round *r)
+due_number(const struct srv_life *l, const struct srv_poll_result *r)
 {
 	const struct srv_copy *own    = &r->copies[0];
 	uint32_t               number = own->generation.number;
 
-	if (own->chosen && is_side_chosen(r) && l->rival_number > 0)
-		number = MAX(number, l->rival_number + 1);
+	if (own->chosen && is_own_group_chosen(r) && l->other_number > 0)
+		number = MAX(number, l->other_number + 1);
 	for (size_t i = 1; i < r->n_copies; i++)
-		if (srv_history_same_side(&r->copies[i], own))
+		if (srv_history_same_group(&r->copies[i], own))
 			number = MAX(number, r->copies[i].generation.number);
 	return number;
 }
@@ -368,20 +369,20 @@ due_number(const struct srv_life *l, const struct srv_round *r)
 static bool
 resolve_conflict(struct srv_life_turn *t, const struct srv_report *leader, enum srv_content content)
 {
-	struct srv_life        *l     = t->l;
-	const struct srv_round *r     = t->e->round;
-	struct srv_yield        yield = srv_history_yield(r->copies, r->n_copies, 0);
+	struct srv_life              *l       = t->l;
+	const struct srv_poll_result *r       = t->e->result;
+	struct srv_discard            verdict = srv_history_must_discard(r->copies, r->n_copies, 0);
 	/* A replica that still gets the log may be needed to confirm its own removal. */
 	const struct srv_report *distant = r->copies[0].leader == 0 ? leader : NULL;
 
-	if (yield.to != NULL) {
-		give_up(t, yield.reason, report_of(r, yield.to));
+	if (verdict.winner != NULL) {
+		discard(t, verdict.reason, report_of(r, verdict.winner));
 	} else if (leader_says(t, distant, SRV_MEMBERSHIP_REMOVED)) {
-		give_up(t, SRV_YIELD_REMOVED, leader);
+		discard(t, SRV_DISCARD_REMOVED, leader);
 	} else if (r->is_silent && l->has_served && leader_says(t, distant, SRV_MEMBERSHIP_NONE)) {
-		give_up(t, SRV_YIELD_EXPELLED, leader);
+		discard(t, SRV_DISCARD_EXPELLED, leader);
 	} else if (content == SRV_CONTENT_OUTVOTED && l->mismatches > 1) {
-		give_up(t, SRV_YIELD_CONTENT, NULL);
+		discard(t, SRV_DISCARD_CONTENT, NULL);
 	} else if (due_number(l, r) > l->generation.number) {
 		l->target        = l->generation;
 		l->target.number = due_number(l, r);
@@ -391,14 +392,14 @@ resolve_conflict(struct srv_life_turn *t, const struct srv_report *leader, enum 
 }
 
 static void
-judge_copy(struct srv_life_turn *t)
+decide_with_copy(struct srv_life_turn *t)
 {
-	struct srv_life         *l           = t->l;
-	const struct srv_round  *r           = t->e->round;
-	const struct srv_report *leader      = own_leader(r);
-	enum srv_content         content     = srv_history_content(r->copies, r->n_copies);
-	bool                     was_serving = l->state == SRV_LIFE_SERVING;
-	enum srv_life_state      to          = SRV_LIFE_SERVING;
+	struct srv_life              *l           = t->l;
+	const struct srv_poll_result *r           = t->e->result;
+	const struct srv_report      *leader      = own_leader(r);
+	enum srv_content              content     = srv_history_content(r->copies, r->n_copies);
+	bool                          was_serving = l->state == SRV_LIFE_SERVING;
+	enum srv_life_state           to          = SRV_LIFE_SERVING;
 
 	assert(r->has_own && srv_life_is_open(l));
 	l->generation = r->copies[0].generation;
@@ -406,17 +407,17 @@ judge_copy(struct srv_life_turn *t)
 		srv_life_enter(t, SRV_LIFE_SERVING);
 	/* A checksum counts from the second round on: one may be taken while a snapshot is installed. */
 	l->mismatches = content == SRV_CONTENT_GOOD ? 0 : l->mismatches + 1;
-	if (is_side_chosen(r))
-		l->following.running_rival = 0;
-	note_followers(l, r);
+	if (is_own_group_chosen(r))
+		l->split_brain.other_running_id = 0;
+	record_split_brain(l, r);
 	if (resolve_conflict(t, leader, content))
 		return;
-	note_sides(l, r);
-	t->actions.sides_known = true;
+	record_conflicts(l, r);
+	t->actions.conflicts_known = true;
 	/* An unconfirmed takeover accepts no changes, and must be able to win a majority. */
 	if ((!r->awaits_majority &&
 	     !srv_history_may_serve(r->copies, r->n_copies, r->n_reports + 1)) ||
-	    (l->following.is_superseded && !is_side_chosen(r)))
+	    (l->split_brain.is_superseded && !is_own_group_chosen(r)))
 		to = SRV_LIFE_FENCED;
 	else if (content == SRV_CONTENT_OUTVOTED)
 		to = l->state == SRV_LIFE_FENCED ? SRV_LIFE_FENCED : SRV_LIFE_COMPARING;
@@ -433,34 +434,34 @@ judge_copy(struct srv_life_turn *t)
 		t->actions.notice = SRV_NOTICE_NO_LEADER;
 	if (l->mismatches == 1)
 		srv_life_wake_in(t, SRV_LIFE_QUICK_MS);
-	srv_life_wake_in(t, srv_life_has_conflict(l) || l->following.has_rival
+	srv_life_wake_in(t, srv_life_has_conflict(l) || l->split_brain.exists
 				? SRV_LIFE_WAITING_MS
 				: SRV_LIFE_ROUTINE_MS);
 }
 
 /* Committed entries are given up only to this replica's own group. Another group loses its link. */
 static void
-judge_diverged(struct srv_life_turn *t)
+decide_diverged(struct srv_life_turn *t)
 {
-	const struct srv_round  *r      = t->e->round;
-	const struct srv_report *leader = r->has_own ? own_leader(r) : NULL;
+	const struct srv_poll_result *r      = t->e->result;
+	const struct srv_report      *leader = r->has_own ? own_leader(r) : NULL;
 
-	if (leader != NULL && srv_history_same_side(leader->copy, &r->copies[0])) {
-		give_up(t, SRV_YIELD_LOG, leader);
+	if (leader != NULL && srv_history_same_group(leader->copy, &r->copies[0])) {
+		discard(t, SRV_DISCARD_LOG, leader);
 		return;
 	}
 	if (r->has_own)
-		note_sides(t->l, r);
-	if (srv_life_has_conflict(t->l) || t->l->view.rounds >= NOTICE_ROUND)
+		record_conflicts(t->l, r);
+	if (srv_life_has_conflict(t->l) || t->l->view.rounds >= NOTICE_POLLS)
 		srv_life_close(t, SRV_LIFE_EXAMINING);
 	else
-		keep_asking(t);
+		poll_again(t);
 }
 
 /* ---- events ---- */
 
 void
-srv_life_on_round(struct srv_life_turn *t)
+srv_life_on_polled(struct srv_life_turn *t)
 {
 	struct srv_life *l     = t->l;
 	bool             stale = l->poll == SRV_POLL_STALE;
@@ -470,23 +471,23 @@ srv_life_on_round(struct srv_life_turn *t)
 		srv_life_wake_in(t, 0);
 		return;
 	}
-	take_stock(l, t->e);
+	record_reports(l, t->e);
 	if (l->state == SRV_LIFE_UNMOUNTED && l->all_blank)
 		srv_life_wake_in(t, SRV_LIFE_ROUTINE_MS);
 	else if (l->state == SRV_LIFE_UNMOUNTED && l->view.n_starting == 0)
 		srv_life_wake_in(t, SRV_LIFE_WAITING_MS);
 	else if (l->state == SRV_LIFE_UNMOUNTED)
-		keep_asking(t);
+		poll_again(t);
 	else if (l->state == SRV_LIFE_UNLISTED)
-		judge_unlisted(t);
+		decide_unlisted(t);
 	else if (l->state == SRV_LIFE_TAKEOVER)
-		judge_takeover(t);
+		decide_takeover(t);
 	else if (l->state == SRV_LIFE_DIVERGED)
-		judge_diverged(t);
-	else if (t->e->round->has_own)
-		judge_copy(t);
+		decide_diverged(t);
+	else if (t->e->result->has_own)
+		decide_with_copy(t);
 	else
-		judge_blank(t);
+		decide_without_copy(t);
 }
 
 void
@@ -507,9 +508,9 @@ srv_life_on_asked(struct srv_life_turn *t)
 		p = find_or_add(l, a->host, a->address);
 	/* The leader asks a retired replica before it takes it back. */
 	if (l->state == SRV_LIFE_RETIRED ||
-	    (p != NULL && (p->holds == SRV_HOLDS_UNKNOWN || a->chosen ||
+	    (p != NULL && (p->state == SRV_REPLICA_UNKNOWN || a->chosen ||
 			   (a->generation != NULL &&
-			    (generation != p->generation || p->holds == SRV_HOLDS_STARTING)))))
+			    (generation != p->generation || p->state == SRV_REPLICA_STARTING)))))
 		l->wake_ms = MIN(l->wake_ms, l->polled_ms + SRV_LIFE_QUICK_MS);
 	if (p == NULL || !a->has_data)
 		return;
@@ -520,7 +521,7 @@ srv_life_on_asked(struct srv_life_turn *t)
 	/* It has a database that the last round did not show. */
 	p->had_data   = true;
 	p->generation = generation;
-	p->holds      = SRV_HOLDS_UNKNOWN;
+	p->state      = SRV_REPLICA_UNKNOWN;
 	l->all_blank  = false;
 	if (l->poll == SRV_POLL_RUNNING)
 		l->poll = SRV_POLL_STALE;

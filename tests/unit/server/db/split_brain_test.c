@@ -1,5 +1,5 @@
 /* When the hosts of a system stop a copy of its database from serving. */
-#include "server/db/followers.h"
+#include "server/db/split_brain.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,44 +11,45 @@ enum { SYSTEM = 1 };
 enum { OWN = 10, EARLIER, LATER, SIBLING };
 
 /* A capital letter is a replica. */
-static struct srv_follower
+static struct srv_member_report
 host(char kind)
 {
-	static const char                kinds[] = "oelsrxn?";
-	static const struct srv_follower hosts[] = {
+	static const char                     kinds[] = "oelsrxn?";
+	static const struct srv_member_report hosts[] = {
 	    {.system_id = SYSTEM, .follows = {OWN, 2}},
 	    {.system_id = SYSTEM, .follows = {EARLIER, 1}},
 	    {.system_id = SYSTEM, .follows = {LATER, 3}},
 	    {.system_id = SYSTEM, .follows = {SIBLING, 2}},
-	    {.system_id = SYSTEM, .follows = {EARLIER, 1}, .is_led_elsewhere = true},
+	    {.system_id = SYSTEM, .follows = {EARLIER, 1}, .follows_running = true},
 	    {.system_id = SYSTEM + 1, .follows = {LATER, 3}},
-	    {.system_id = SYSTEM, .follows = {LATER, 3}, .is_led_elsewhere = true},
+	    {.system_id = SYSTEM, .follows = {LATER, 3}, .follows_running = true},
 	    {0},
 	};
-	bool                is_replica = kind >= 'A' && kind <= 'Z';
-	struct srv_follower h = hosts[strchr(kinds, is_replica ? kind - 'A' + 'a' : kind) - kinds];
+	bool                     is_replica = kind >= 'A' && kind <= 'Z';
+	struct srv_member_report h =
+	    hosts[strchr(kinds, is_replica ? kind - 'A' + 'a' : kind) - kinds];
 
 	h.is_replica = is_replica;
 	return h;
 }
 
-static struct srv_following
-count(const char *kinds, uint64_t running_rival)
+static struct srv_split_brain
+count(const char *kinds, uint64_t other_running_id)
 {
 	const struct sys_generation own = {.id = OWN, .system_id = SYSTEM, .number = 2};
-	struct srv_follower         hosts[8];
+	struct srv_member_report    hosts[8];
 
 	for (size_t i = 0; kinds[i] != '\0'; i++)
 		hosts[i] = host(kinds[i]);
-	return srv_following_count(hosts, strlen(kinds), &own, running_rival);
+	return srv_split_brain_assess(hosts, strlen(kinds), &own, other_running_id);
 }
 
 static void
-members_that_follow_a_rival_stop_a_copy(void **state)
+members_that_have_left_supersede_a_copy(void **state)
 {
 	static const struct {
 		const char *name, *hosts;
-		bool        has_rival, is_superseded;
+		bool        exists, is_superseded;
 	} rows[] = {
 	    {"all follow it", "Ooo", false, false},
 	    {"they have yet to come over", "Eee", false, false},
@@ -63,43 +64,42 @@ members_that_follow_a_rival_stop_a_copy(void **state)
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
-		struct srv_following got = count(rows[i].hosts, 0);
+		struct srv_split_brain got = count(rows[i].hosts, 0);
 
-		if (got.has_rival != rows[i].has_rival ||
-		    got.is_superseded != rows[i].is_superseded)
-			fail_msg("%s: rival %d, superseded %d", rows[i].name, got.has_rival,
+		if (got.exists != rows[i].exists || got.is_superseded != rows[i].is_superseded)
+			fail_msg("%s: rival %d, superseded %d", rows[i].name, got.exists,
 				 got.is_superseded);
 	}
 }
 
 static void
-a_restart_of_the_rival_hands_nothing_over(void **state)
+a_restart_of_the_other_database_hands_nothing_over(void **state)
 {
-	uint64_t rival = count("Er", 0).running_rival;
+	uint64_t other_id = count("Er", 0).other_running_id;
 
-	assert_int_equal(rival, EARLIER);
-	assert_true(count("Ee", rival).is_superseded);
-	assert_int_equal(count("Oo", rival).running_rival, 0);
+	assert_int_equal(other_id, EARLIER);
+	assert_true(count("Ee", other_id).is_superseded);
+	assert_int_equal(count("Oo", other_id).other_running_id, 0);
 }
 
 static void
 a_copy_stops_when_its_own_host_has_left(void **state)
 {
 	const struct sys_generation own     = {.id = OWN, .system_id = SYSTEM, .number = 2};
-	struct srv_follower         hosts[] = {host('L'), host('L'), host('o')};
+	struct srv_member_report    hosts[] = {host('L'), host('L'), host('o')};
 
 	hosts[0].is_self = true;
-	assert_true(srv_following_count(hosts, ARRAY_SIZE(hosts), &own, 0).is_superseded);
+	assert_true(srv_split_brain_assess(hosts, ARRAY_SIZE(hosts), &own, 0).is_superseded);
 	hosts[0].follows = host('E').follows;
-	assert_false(srv_following_count(hosts, ARRAY_SIZE(hosts), &own, EARLIER).is_superseded);
+	assert_false(srv_split_brain_assess(hosts, ARRAY_SIZE(hosts), &own, EARLIER).is_superseded);
 }
 
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(members_that_follow_a_rival_stop_a_copy),
-	    cmocka_unit_test(a_restart_of_the_rival_hands_nothing_over),
+	    cmocka_unit_test(members_that_have_left_supersede_a_copy),
+	    cmocka_unit_test(a_restart_of_the_other_database_hands_nothing_over),
 	    cmocka_unit_test(a_copy_stops_when_its_own_host_has_left),
 	};
 

@@ -8,23 +8,24 @@
 #include "system/generation.h"
 #include "system/member.h"
 
-#define SYS_DESERTION_HOSTS 12
+#define SYS_SUPERSEDED_HOSTS 12
 
-struct sys_follower {
+struct sys_superseded_host {
 	char          address[SYS_ADDR_SIZE];
 	uint64_t      system_id; /* 0: it has not answered, or has none */
 	struct db_ref follows;
 };
 
-struct sys_desertion {
-	uint64_t            running_rival; /* see server/db/followers.h */
-	size_t              n;
-	struct sys_follower hosts[SYS_DESERTION_HOSTS];
+struct sys_superseded {
+	uint64_t                   other_running_id; /* see server/db/followers.h */
+	size_t                     n;
+	struct sys_superseded_host hosts[SYS_SUPERSEDED_HOSTS];
 };
 
 /* Removes the record if d has no host. */
-int sys_desertion_write(const char *dir, const struct sys_generation *g,
-			const struct sys_desertion *d);
+int sys_superseded_write(const char *dir, const struct sys_generation *g,
+			 const struct sys_superseded *d);
 /* Without a good record of that generation, *ret has no host. */
-void sys_desertion_read(const char *dir, const struct sys_generation *g, struct sys_desertion *ret);
-bool sys_desertion_is_equal(const struct sys_desertion *a, const struct sys_desertion *b);
+void sys_superseded_read(const char *dir, const struct sys_generation *g,
+			 struct sys_superseded *ret);
+bool sys_superseded_is_equal(const struct sys_superseded *a, const struct sys_superseded *b);
