@@ -419,8 +419,9 @@ step(struct world *w, struct host *h, struct srv_life_event e)
 	if (h->life.state != from) {
 		w->coverage->states[h->life.state]++;
 		if (w->trace != NULL)
-			note(w, "h%u %s -> %s", h->index, srv_life_state_name(from),
-			     srv_life_state_name(h->life.state));
+			note(w, "h%u %s -> %s%s%s", h->index, srv_life_state_name(from),
+			     srv_life_state_name(h->life.state), a.reason != NULL ? ": " : "",
+			     a.reason ?: "");
 	}
 	if (a.conflicts_known)
 		h->disk.superseded_id =

@@ -92,12 +92,12 @@ discard_of_0_3(const struct srv_copy *copies, size_t n, const struct srv_copy *o
 			hosts += srv_history_same_group(k, c) && srv_copy_has_voter(own, k->host);
 		if (sys_generation_replaces(&c->generation, own->generation.id) &&
 		    c->generation.system_id == own->generation.system_id && !(in_use && has_leader))
-			return (struct srv_discard){SRV_DISCARD_SUCCESSOR, c};
+			return (struct srv_discard){.reason = SRV_DISCARD_SUCCESSOR, .winner = c};
 		if (c->generation.id != own->generation.id && c->leader != 0 && !has_leader &&
 		    hosts > own->n_voters / 2)
-			return (struct srv_discard){SRV_DISCARD_SUCCESSOR, c};
+			return (struct srv_discard){.reason = SRV_DISCARD_SUCCESSOR, .winner = c};
 	}
-	return (struct srv_discard){SRV_DISCARD_NONE, NULL};
+	return (struct srv_discard){.reason = SRV_DISCARD_NONE};
 }
 
 // NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp): the linker's names
@@ -125,9 +125,10 @@ __wrap_srv_history_must_discard(const struct srv_copy *copies, size_t n, size_t 
 		struct tally other = count(copies, n, &copies[i]);
 
 		if (other.generation->id != own.generation->id && beats(&other, &own))
-			return (struct srv_discard){SRV_DISCARD_SUCCESSOR, &copies[i]};
+			return (struct srv_discard){.reason = SRV_DISCARD_SUCCESSOR,
+						    .winner = &copies[i]};
 	}
-	return (struct srv_discard){SRV_DISCARD_NONE, NULL};
+	return (struct srv_discard){.reason = SRV_DISCARD_NONE};
 }
 
 /* A rank did not keep a host from bootstrapping, and a list could shrink the group. */

@@ -131,14 +131,18 @@ set_aside(struct srv_db_job *job)
 {
 	int r = 0;
 
+	assert(job->reason != SRV_DISCARD_NONE);
 	if (job->reason == SRV_DISCARD_TAKEOVER)
 		r = mig_make_blank(job->dir, &job->kept, &job->fault);
 	else if (sys_db_exists(job->dir))
 		r = rep_dir_set_aside(job->dir, job->kept.path, sizeof(job->kept.path),
 				      &job->fault);
-	if (r < 0)
+	if (r < 0) {
 		job->kept.path[0] = '\0';
-	return r < 0 || job->reason == SRV_DISCARD_REMOVED ? r : adopt(job);
+		return r;
+	}
+	/* A removed replica receives no new copy. */
+	return job->reason == SRV_DISCARD_REMOVED ? r : adopt(job);
 }
 
 static int

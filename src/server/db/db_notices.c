@@ -17,10 +17,11 @@
 struct srv_db_notices {
 	srv_db_event_cb on_event;
 	void           *arg;
-	char            logged[512];    /* the last message that is not to be repeated */
-	char            discarded[768]; /* which copy is being set aside, and why */
-	char            takeover[400];  /* what it waits for */
-	uint64_t        takeover_ms;    /* since when */
+	char            logged[512];          /* the last message that is not to be repeated */
+	char            discarded[768];       /* which copy is being set aside, and why */
+	char            takeover[400];        /* what it waits for */
+	uint64_t        takeover_ms;          /* since when */
+	const char     *reason, *keep_reason; /* the last that were logged */
 	struct strbuf   conflict;
 	struct strbuf   superseded;
 	VEC(struct sys_lost_entry) lost; /* that a leader contradicts */
@@ -146,19 +147,31 @@ srv_db_conflict(const struct srv_db *s)
 	return srv_life_has_conflict(&s->life) ? strbuf_str(&s->notices->conflict) : "";
 }
 
+/* One of the hosts because of which the copy is superseded; NULL if it is not. */
+static const struct srv_member_report *
+find_host_that_left(const struct srv_life *l, const struct srv_poll_result *r)
+{
+	if (!l->split_brain.is_superseded)
+		return NULL;
+	for (const struct srv_member_report *h = r->members; h < r->members + r->n_members; h++) {
+		if (h->is_replica && !h->is_self)
+			continue;
+		if (srv_member_has_left(h, &l->generation, l->split_brain.other_running_id))
+			return h;
+	}
+	return NULL;
+}
+
 static void
 describe_superseded(struct srv_db *s, const struct srv_poll_result *r)
 {
-	const struct srv_split_brain *split_brain = &s->life.split_brain;
-	struct strbuf                *b           = &s->notices->superseded;
-	bool                          was_one     = b->len > 0;
-	char                          own[DB_REF_TEXT_SIZE], theirs[DB_REF_TEXT_SIZE];
+	const struct srv_member_report *h       = find_host_that_left(&s->life, r);
+	struct strbuf                  *b       = &s->notices->superseded;
+	bool                            was_one = b->len > 0;
+	char                            own[DB_REF_TEXT_SIZE], theirs[DB_REF_TEXT_SIZE];
 
 	strbuf_reset(b);
-	for (const struct srv_member_report *h = r->members; h < r->members + r->n_members; h++) {
-		if (!split_brain->is_superseded || (h->is_replica && !h->is_self) || b->len > 0 ||
-		    !srv_member_has_left(h, &s->life.generation, split_brain->other_running_id))
-			continue;
+	if (h != NULL) {
 		strbuf_addf(
 		    b,
 		    "this replica holds database %s, but members such as %s follow database "
@@ -188,22 +201,14 @@ srv_db_superseded_cause(const struct srv_db *s)
 static void
 describe_loss(struct srv_db *s)
 {
-	static const char *const reasons[_SRV_DISCARD_MAX] = {
-	    [SRV_DISCARD_SUCCESSOR] = "a recovery or restore has replaced it",
-	    [SRV_DISCARD_CHOICE]    = "an administrator chose another database",
-	    [SRV_DISCARD_CONTENT]   = "it differs from that of the majority at the same log index",
-	    [SRV_DISCARD_LOG]       = "the leader lacks changes that were committed here",
-	    [SRV_DISCARD_EXPELLED]  = "this replica is no longer in the raft group",
-	    [SRV_DISCARD_REMOVED]   = "this replica was removed by command",
-	};
 	_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
 	struct srv_copy                      own;
 	char                                 content[SRV_CONTENT_TEXT_SIZE];
 
 	srv_copy_of_server(s, &own);
-	strbuf_addf(&text, "%s. It held ", reasons[s->life.reason]);
+	strbuf_addf(&text, "%s. It held ", srv_discard_reason_text(s->life.reason));
 	add_copy(&text, &own, srv_content_text(s->db, content));
-	if (s->life.reason <= SRV_DISCARD_CHOICE) {
+	if (s->life.reason == SRV_DISCARD_SUCCESSOR || s->life.reason == SRV_DISCARD_CHOICE) {
 		strbuf_addf(&text, "; %s holds ", s->life.winner);
 		add_copy(&text, &(struct srv_copy){.generation = s->life.target}, "");
 	}
@@ -437,6 +442,59 @@ report_poll(struct srv_db *s, const struct srv_life_event *e, const struct srv_l
 	}
 }
 
+/* ---- decisions ---- */
+
+/* Traces every move, and each reason once until it changes. */
+static void
+trace_step(struct srv_db *s, enum srv_life_state from, const struct srv_life_actions *a)
+{
+	struct srv_db_notices *n     = s->notices;
+	const char            *state = srv_life_state_name(s->life.state);
+
+	if (a->keep_reason != NULL && a->keep_reason != n->keep_reason)
+		log_debug("system database: the copy is kept: %s", a->keep_reason);
+	if (a->keep_reason != NULL || a->conflicts_known)
+		n->keep_reason = a->keep_reason;
+
+	if (s->life.state != from)
+		log_debug("system database: %s -> %s%s%s", srv_life_state_name(from), state,
+			  a->reason != NULL ? ": " : "", a->reason ?: "");
+	else if (a->reason != NULL && a->reason != n->reason)
+		log_debug("system database: still %s: %s", state, a->reason);
+	if (s->life.state != from || a->reason != NULL)
+		n->reason = a->reason;
+}
+
+/* Logs a decision that changes the directory before it is carried out, because that can fail. */
+static void
+report_decision(const struct srv_life *l, const char *reason)
+{
+	switch (l->state == SRV_LIFE_CLOSING ? l->next : l->state) {
+	case SRV_LIFE_BOOTSTRAPPING:
+		log_info("this replica creates a new system database: %s", reason);
+		break;
+	case SRV_LIFE_MOVING:
+		log_info("the system database moves to this host's address: %s", reason);
+		break;
+	case SRV_LIFE_CONVERTING:
+		log_info("this replica converts upstream's database: %s", reason);
+		break;
+	case SRV_LIFE_SETTING_ASIDE:
+		log_info("this replica discards its copy of the system database: %s", reason);
+		break;
+	case SRV_LIFE_AMENDING:
+		log_info("this replica raises the number of its database to %u: %s",
+			 l->target.number, reason);
+		break;
+	case SRV_LIFE_FENCED:
+		log_error("this replica accepts no requests until the conflict is settled: %s",
+			  reason);
+		break;
+	default:
+		break;
+	}
+}
+
 static void
 report_move(struct srv_db *s, enum srv_life_state from)
 {
@@ -454,8 +512,6 @@ report_move(struct srv_db *s, enum srv_life_state from)
 		    s->host->net.replica_addr);
 	else if (from == SRV_LIFE_RETIRED && l->state == SRV_LIFE_EXAMINING)
 		log_notice("this host is a replica of the management service again");
-	else if (l->state == SRV_LIFE_FENCED)
-		log_error("this replica accepts no requests until the conflict is settled");
 	else if (l->state == SRV_LIFE_UNMOUNTED || l->state == SRV_LIFE_BLANK ||
 		 l->state == SRV_LIFE_TAKEOVER)
 		srv_cause_set_fault(&s->cause, NULL);
@@ -465,14 +521,18 @@ void
 srv_notice_step(struct srv_db *s, enum srv_life_state from, const struct srv_life_event *e,
 		const struct srv_life_actions *a)
 {
+	trace_step(s, from, a);
 	if (e->type == SRV_LIFE_POLLED && a->notice != SRV_NOTICE_NONE)
 		report_poll(s, e, a);
 	if (a->conflicts_known) {
 		describe_conflict(s, e->result);
 		describe_superseded(s, e->result);
 	}
-	if (s->life.state != from)
-		report_move(s, from);
+	if (s->life.state == from)
+		return;
+	if (a->reason != NULL)
+		report_decision(&s->life, a->reason);
+	report_move(s, from);
 }
 
 void

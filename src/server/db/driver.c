@@ -10,7 +10,6 @@
 #include <signal.h>
 #include <string.h>
 
-#include "common/log.h"
 #include "loop/job.h"
 #include "server/db/db_jobs.h"
 #include "server/db/db_notices.h"
@@ -152,6 +151,7 @@ start_job(struct srv_db *s)
 {
 	struct srv_db_job *job = &s->driver->job;
 
+	assert(s->db == NULL); /* The directory changes only while the database is closed. */
 	srv_db_job_init(job, s, TAKE_PTR(s->takeover));
 	if (job->err == 0 && s->driver->jobs == ON_THREAD) {
 		int r = loop_job_submit(s->loop, srv_db_job_run, job_done, job);
@@ -311,9 +311,6 @@ step(struct srv_db *s, struct srv_life_event *e)
 				   .replaces_rank = first != NULL && har_instance_replace(first),
 				   .is_bootstrap  = s->host->net.is_bootstrap};
 	a = srv_life_step(&s->life, e);
-	if (s->life.state != from)
-		log_debug("system database: %s -> %s", srv_life_state_name(from),
-			  srv_life_state_name(s->life.state));
 	if (a.conflicts_known)
 		srv_member_poll_store(s->members);
 	srv_notice_step(s, from, e, &a);

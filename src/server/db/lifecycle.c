@@ -80,6 +80,14 @@ forget_copy(struct srv_life *l)
 	l->other_number = 0;
 }
 
+/* Whether the state starts a new database or stops one from serving, which the log must explain. */
+static bool
+needs_reason(enum srv_life_state state)
+{
+	return state == SRV_LIFE_BOOTSTRAPPING || state == SRV_LIFE_MOVING ||
+	       state == SRV_LIFE_CONVERTING || state == SRV_LIFE_FENCED;
+}
+
 void
 srv_life_enter(struct srv_life_turn *t, enum srv_life_state to)
 {
@@ -89,6 +97,7 @@ srv_life_enter(struct srv_life_turn *t, enum srv_life_state to)
 
 	assert((states[l->state].moves & (1U << to)) != 0);
 	assert(to != SRV_LIFE_SETTING_ASIDE || l->reason != SRV_DISCARD_NONE);
+	assert(!needs_reason(to) || t->actions.reason != NULL);
 	l->state = to;
 	if (to == SRV_LIFE_COMPARING || to == SRV_LIFE_SERVING || to == SRV_LIFE_TAKEOVER) {
 		l->view.had_database = true;
@@ -117,6 +126,8 @@ void
 srv_life_close(struct srv_life_turn *t, enum srv_life_state next)
 {
 	assert((states[SRV_LIFE_CLOSING].moves & (1U << next)) != 0);
+	assert(next == SRV_LIFE_SUSPENDED || next == SRV_LIFE_EXAMINING ||
+	       t->actions.reason != NULL);
 	t->l->next = next;
 	if (t->l->state != SRV_LIFE_CLOSING)
 		srv_life_enter(t, SRV_LIFE_CLOSING);

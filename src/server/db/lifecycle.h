@@ -140,6 +140,9 @@ struct srv_life_actions {
 	enum srv_life_notice     notice;
 	const struct srv_report *peer;
 	struct mig_decision      election;
+	/* Static texts for the log. NULL means that this step has decided nothing of the kind. */
+	const char *reason;      /* why the replica enters its state, or stays in it */
+	const char *keep_reason; /* why it keeps its copy although another group exists */
 };
 
 /* What is remembered of another replica. */

@@ -2,10 +2,12 @@
  * ReplicaChoose: an administrator settles a conflict in favour of this replica's copy. While the call
  * runs, the replica reports its copy as chosen, and the other sides yield when they see that.
  */
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "common/advice.h"
+#include "common/log.h"
 #include "server/db/driver.h"
 #include "server/db/db_private.h"
 #include "server/request/call.h"
@@ -37,6 +39,7 @@ finish(struct choice *c, int err, struct fault *f)
 		srv_call_fail(c->call, err, f);
 	else
 		rpc_call_reply(c->call, &resp.base);
+	assert(c->s->n_choices > 0);
 	c->s->n_choices--;
 	(void)loop_timer_free(c->timer); /* always NULL */
 	free(c);
@@ -48,16 +51,22 @@ has_discarded(const struct choice *c, const char *address)
 {
 	const struct srv_life_peer *p = srv_life_find(&c->s->life, rep_id(address));
 
-	return p != NULL && !p->in_conflict &&
-	       (p->state == SRV_REPLICA_BLANK || p->state == SRV_REPLICA_NONE ||
-		(p->state == SRV_REPLICA_RUNNING && p->generation == c->generation));
+	if (p == NULL || p->in_conflict)
+		return false;
+	if (p->state == SRV_REPLICA_RUNNING)
+		return p->generation == c->generation;
+	return p->state == SRV_REPLICA_BLANK || p->state == SRV_REPLICA_NONE;
 }
 
+/* Whether the chosen copy serves, and all hosts can change to it. */
 static bool
 is_settled(const struct srv_life *l)
 {
-	return l->state == SRV_LIFE_SERVING && !l->split_brain.is_superseded &&
-	       (l->other_number == 0 || l->generation.number > l->other_number);
+	if (l->state != SRV_LIFE_SERVING)
+		return false;
+	if (l->split_brain.is_superseded)
+		return false;
+	return l->other_number == 0 || l->generation.number > l->other_number;
 }
 
 static void
@@ -97,6 +106,38 @@ check(struct loop_timer *t, void *arg)
 	}
 }
 
+static bool
+has_something_to_settle(const struct srv_life *l)
+{
+	if (srv_life_has_conflict(l))
+		return true;
+	return srv_life_is_open(l) && l->split_brain.exists;
+}
+
+static void
+refuse(const struct srv_db *s, struct rpc_call *call)
+{
+	struct fault f        = FAULT_INIT;
+	bool         has_copy = srv_life_is_open(&s->life) && !srv_db_is_blank(s);
+
+	(void)fault_plain(&f, -ENOENT, "this host %s, so nothing was changed",
+			  has_copy ? "knows of no conflict between the replicas"
+				   : "has no system database open");
+	/* The replicas that discarded their copies for this one have no log, so they cannot elect it. */
+	if (has_copy && str_empty(sys_db_leader(s->db)))
+		fault_advise(&f, ADVICE(RECOVER, .hosts = s->host->net.replica_addr),
+			     "its database has no leader. If it was chosen already, stop all "
+			     "servers and run daos_server ms recover on %s "
+			     "(docs/recovery.md); the other copies stay set aside",
+			     s->host->net.replica_addr);
+	else
+		fault_resolve(&f,
+			      "dmg system health names the hosts of each side; for hosts that the "
+			      "database does not list, see \"Settle a conflict\" in "
+			      "docs/recovery.md");
+	srv_call_fail(call, -ENOENT, &f);
+}
+
 void
 srv_replica_choose(struct rpc_call *call, const ProtobufCMessage *req, void *arg)
 {
@@ -104,28 +145,8 @@ srv_replica_choose(struct rpc_call *call, const ProtobufCMessage *req, void *arg
 	struct fault   f = FAULT_INIT;
 	struct choice *c;
 
-	if (!srv_life_has_conflict(&s->life) &&
-	    !(srv_life_is_open(&s->life) && s->life.split_brain.exists)) {
-		(void)fault_plain(&f, -ENOENT, "this host %s, so nothing was changed",
-				  srv_life_is_open(&s->life) && !srv_db_is_blank(s)
-				      ? "knows of no conflict between the replicas"
-				      : "has no system database open");
-		/* The replicas that yielded to this copy have no log, so they cannot elect it. */
-		if (srv_life_is_open(&s->life) && !srv_db_is_blank(s) &&
-		    str_empty(sys_db_leader(s->db)))
-			fault_advise(
-			    &f, ADVICE(RECOVER, .hosts = s->host->net.replica_addr),
-			    "its database has no leader. If it was chosen already, stop all "
-			    "servers and run daos_server ms recover on %s "
-			    "(docs/recovery.md); the other copies stay set aside",
-			    s->host->net.replica_addr);
-		else
-			fault_resolve(
-			    &f,
-			    "dmg system health names the hosts of each side; for hosts that the "
-			    "database does not list, see \"Settle a conflict\" in "
-			    "docs/recovery.md");
-		srv_call_fail(call, -ENOENT, &f);
+	if (!has_something_to_settle(&s->life)) {
+		refuse(s, call);
 		return;
 	}
 	c = calloc(1, sizeof(*c));
@@ -142,6 +163,9 @@ srv_replica_choose(struct rpc_call *call, const ProtobufCMessage *req, void *arg
 		if (s->life.peers[i].in_conflict)
 			(void)snprintf(c->losers[c->n++], SYS_ADDR_SIZE, "%s",
 				       s->life.peers[i].address);
+	log_notice(
+	    "an administrator chose this replica's database; replicas in conflict with it: %zu",
+	    c->n);
 	s->n_choices++;
 	s->chosen = c->generation;
 	loop_timer_start(c->timer, 0, 0);

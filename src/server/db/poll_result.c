@@ -1,6 +1,7 @@
 /* Turns the replicas' answers into the plain values of a round. The server and the simulator both call it. */
 #include "server/db/poll_result.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "common/str.h"
@@ -99,6 +100,19 @@ state_of(const Replicas__ReplicaStatusResp *m)
 	}
 }
 
+/* Whether a command has removed the peer, which has not learned that yet. */
+static bool
+is_being_removed(const struct srv_poll_self *self, const struct srv_peer *peer, uint64_t generation)
+{
+	if (self->copy == NULL)
+		return false;
+	if (generation != self->copy->generation.id)
+		return false;
+	if (str_eq(peer->status->leader, peer->address))
+		return false;
+	return sys_list_has(self->removed, peer->address);
+}
+
 static struct srv_report
 report_of(const struct srv_poll_self *self, const struct srv_peer *peer)
 {
@@ -119,9 +133,8 @@ report_of(const struct srv_poll_self *self, const struct srv_peer *peer)
 		    {m->takeover->term, m->takeover->index, m->takeover->written_ns},
 		    m->takeover->ballot,
 		    m->takeover->is_candidate};
-	/* A removed replica is about to learn that. Its copy contradicts nothing. */
-	if (self->copy != NULL && r.generation == self->copy->generation.id &&
-	    !str_eq(m->leader, peer->address) && sys_list_has(self->removed, peer->address))
+	/* The copy of a removed replica is no reason for a conflict. */
+	if (is_being_removed(self, peer, r.generation))
 		r.state = SRV_REPLICA_NONE;
 	return r;
 }
@@ -132,6 +145,7 @@ srv_poll_result_build(const struct srv_poll_self *self, const struct srv_peer *p
 {
 	struct srv_poll_result *r = &mem->result;
 
+	assert(n <= SRV_PEERS_MAX);
 	*r = (struct srv_poll_result){.reports      = mem->reports,
 				      .n_reports    = n,
 				      .copies       = mem->copies,

@@ -1,35 +1,45 @@
-/* Which database the hosts of a system follow, and what that means for one copy. Pure functions. */
+/*
+ * Detects a split brain: hosts of one system that follow different databases. These pure functions
+ * compare one copy with what the hosts report. history.h compares the replicas' copies with each other.
+ */
 #pragma once
 
 #include "replicas/replicas.pb-c.h"
 #include "server/db/history.h"
 
-/* What one host has answered. */
+/* Which database one host follows. */
 struct srv_member_report {
 	const char   *address;
-	uint64_t      system_id; /* in its superblocks; 0: none */
+	uint64_t      system_id; /* from its superblocks; 0: none */
 	struct db_ref follows;
 	bool          is_self;
-	bool          is_replica;      /* of the copy; the rules of history.h apply between those */
-	bool          follows_running; /* a leader of `follows` accepts changes */
+	bool          is_replica;      /* The host is a replica of the copy that is assessed. */
+	bool          follows_running; /* It follows another database, which has a leader. */
 };
 
 struct srv_member_report srv_member_report_from_status(const Replicas__ReplicaStatusResp *m,
 						       bool is_replica);
 
 struct srv_split_brain {
-	bool     exists;           /* some host follows a rival */
-	bool     is_superseded;    /* for its own host, or for half of those that are no replicas */
-	uint32_t other_number;     /* the highest one */
-	uint64_t other_running_id; /* one that is a rival only because it runs; 0: none */
+	bool        exists;        /* At least one host has left this copy. */
+	bool        is_superseded; /* The copy must not serve. */
+	const char *reason;        /* why it is superseded, for the log; else NULL */
+	uint32_t    other_number;  /* the highest number of a database that such a host follows */
+	/* A database with a lower number that keeps its hosts because it had a leader; 0: none. */
+	uint64_t other_running_id;
 };
 
 /*
- * A rival is another database of the system that hosts will not leave for this one: its number is not lower,
- * or it still runs. running_rival is the last result: a restart of that database must not hand its hosts over.
+ * Whether the host has left the copy `own`: it follows another database of the same system, and must
+ * not be taken from there. other_running_id comes from the previous assessment, so that a database
+ * does not lose its hosts while it restarts.
  */
 bool srv_member_has_left(const struct srv_member_report *host, const struct sys_generation *own,
 			 uint64_t other_running_id);
+/*
+ * The copy is superseded if its own host has left it, or at least half of the hosts that are not
+ * replicas.
+ */
 struct srv_split_brain srv_split_brain_assess(const struct srv_member_report *hosts, size_t n,
 					      const struct sys_generation *own,
 					      uint64_t                     other_running_id);

@@ -1,6 +1,7 @@
 /* Translates a status round for the rules of migrate/election.h, and casts the vote. */
 #include "server/db/takeover_vote.h"
 
+#include <assert.h>
 #include <stdio.h>
 
 #include "common/str.h"
@@ -46,34 +47,56 @@ ballot_of(const struct srv_report *p)
 		   : 0;
 }
 
+/* Whether the vote that this replica has cast still binds it. */
 static bool
 vote_stands(const struct srv_vote *v, const struct srv_poll_result *r, enum mig_step step)
 {
 	const struct srv_report *candidate = find(r, v->candidate);
-	enum mig_replica_state   state =
-            candidate != NULL ? view_of(v, candidate).state : MIG_REPLICA_UNKNOWN;
+	enum mig_replica_state   state;
 
+	if (v->own.ballot == 0)
+		return false;
 	if (v->own.is_candidate)
-		return step == MIG_CAMPAIGN || step == MIG_CONVERT;
-	return state == MIG_REPLICA_UNKNOWN || state == MIG_REPLICA_NATIVE ||
-	       ballot_of(candidate) == v->own.ballot;
+		return step == MIG_CAMPAIGN;
+	state = candidate != NULL ? view_of(v, candidate).state : MIG_REPLICA_UNKNOWN;
+	/* A candidate that does not answer may have converted the database. */
+	if (state == MIG_REPLICA_UNKNOWN)
+		return true;
+	if (state == MIG_REPLICA_NATIVE)
+		return true;
+	return ballot_of(candidate) == v->own.ballot;
+}
+
+static bool
+may_campaign(const struct srv_vote *v, const struct mig_decision *d, uint64_t now_ms)
+{
+	if (d->step != MIG_CAMPAIGN)
+		return false;
+	if (d->n_unknown == 0)
+		return true;
+	/* A replica that has not answered yet may have a newer log. */
+	return now_ms - v->majority_ms >= GRACE_MS;
 }
 
 static void
 cast(struct srv_vote *v, const struct srv_poll_result *r, const struct mig_decision *d,
      uint64_t now_ms)
 {
+	assert(d->step != MIG_CONVERT && d->step != MIG_FOLLOW);
+	assert(d->step != MIG_WAIT_PEER || d->peer != NULL);
 	if (d->step == MIG_WAIT_MAJORITY)
 		v->majority_ms = 0;
 	else if (v->majority_ms == 0)
 		v->majority_ms = now_ms;
-	if (v->own.ballot != 0 && vote_stands(v, r, d->step))
+	if (vote_stands(v, r, d->step))
 		return;
-	v->own.is_candidate =
-	    d->step == MIG_CAMPAIGN && (d->n_unknown == 0 || now_ms - v->majority_ms >= GRACE_MS);
-	v->own.ballot = v->own.is_candidate ? r->random : 0;
-	if (d->step == MIG_WAIT_PEER)
+	v->own.is_candidate = may_campaign(v, d, now_ms);
+	if (v->own.is_candidate)
+		v->own.ballot = r->random;
+	else if (d->step == MIG_WAIT_PEER)
 		v->own.ballot = ballot_of(find(r, d->peer));
+	else
+		v->own.ballot = 0;
 	(void)snprintf(v->candidate, sizeof(v->candidate), "%s", d->peer != NULL ? d->peer : "");
 }
 

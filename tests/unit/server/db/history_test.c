@@ -116,6 +116,30 @@ the_right_copies_are_set_aside(void **state)
 }
 
 static void
+a_copy_that_is_kept_says_why(void **state)
+{
+	const struct {
+		const char *reason; /* NULL: there is nothing to explain */
+		struct row  own, other;
+	} cases[] = {
+	    {NULL, {OLD, "12", 0}, {OLD, "12", 0}},
+	    {"did not see", {OLD, "12", CHANGED}, {NEW, "2", LEADS}},
+	    {"chose it", {OLD, "12", CHOSEN}, {NEW, "2", LEADS}},
+	    {"none was chosen", {NEW, "1", LEADS}, {SIBLING, "2", LEADS}},
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+		struct srv_copy    copies[] = {copy(1, cases[i].own), copy(2, cases[i].other)};
+		struct srv_discard d        = srv_history_must_discard(copies, 2, 0);
+
+		assert_null(d.winner);
+		assert_int_equal(d.keep_reason == NULL, cases[i].reason == NULL);
+		if (cases[i].reason != NULL)
+			assert_non_null(strstr(d.keep_reason, cases[i].reason));
+	}
+}
+
+static void
 a_majority_decides_between_checksums(void **state)
 {
 	struct srv_copy copies[N];
@@ -145,6 +169,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(the_right_copies_are_set_aside),
+	    cmocka_unit_test(a_copy_that_is_kept_says_why),
 	    cmocka_unit_test(a_majority_decides_between_checksums),
 	};
 

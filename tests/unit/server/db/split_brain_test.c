@@ -94,6 +94,18 @@ a_copy_stops_when_its_own_host_has_left(void **state)
 	assert_false(srv_split_brain_assess(hosts, ARRAY_SIZE(hosts), &own, EARLIER).is_superseded);
 }
 
+static void
+a_superseded_copy_says_why(void **state)
+{
+	const struct sys_generation own  = {.id = OWN, .system_id = SYSTEM, .number = 2};
+	struct srv_member_report    self = host('L');
+
+	self.is_self = true;
+	assert_non_null(strstr(srv_split_brain_assess(&self, 1, &own, 0).reason, "its own host"));
+	assert_non_null(strstr(count("Ool", 0).reason, "half of the members"));
+	assert_null(count("Oool", 0).reason);
+}
+
 int
 main(void)
 {
@@ -101,6 +113,7 @@ main(void)
 	    cmocka_unit_test(members_that_have_left_supersede_a_copy),
 	    cmocka_unit_test(a_restart_of_the_other_database_hands_nothing_over),
 	    cmocka_unit_test(a_copy_stops_when_its_own_host_has_left),
+	    cmocka_unit_test(a_superseded_copy_says_why),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
