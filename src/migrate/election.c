@@ -27,7 +27,7 @@ supersedes(const struct mig_replica *r, const struct mig_replica *own, size_t n)
 		return false;
 	if (r->n_voters > n / 2)
 		return r->is_leader;
-	/* Until a majority holds it, a conversion accepts no changes, so its version says what it has. */
+	/* Until a majority has it, a conversion accepts no changes, so its version says what it has. */
 	if (r->generation->origin == SYS_ORIGIN_TAKEOVER)
 		return r->data_version > own->data_version;
 	return sys_generation_replaces(r->generation, SYS_GENERATION_UPSTREAM);

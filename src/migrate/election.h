@@ -25,11 +25,11 @@ enum mig_replica_state {
 struct mig_replica {
 	const char            *address;
 	enum mig_replica_state state;
-	uint64_t data_version; /* with MIG_HOLDS_OWN, and of the replica that decides */
-	/* With MIG_HOLDS_UPSTREAM: */
+	uint64_t data_version; /* with MIG_REPLICA_NATIVE, and of the replica that decides */
+	/* With MIG_REPLICA_UPSTREAM: */
 	struct mig_position position;
 	bool                votes_for_us;
-	/* With MIG_HOLDS_OWN: */
+	/* With MIG_REPLICA_NATIVE: */
 	const struct sys_generation *generation;
 	size_t                       n_voters;
 	bool                         is_leader;
@@ -50,7 +50,7 @@ struct mig_decision {
 	size_t        n_unknown;
 };
 
-/* The next step of replicas[0], which holds upstream's database. n counts all configured replicas. */
+/* The next step of replicas[0], which has upstream's database. n counts all configured replicas. */
 struct mig_decision mig_decide(const struct mig_replica *replicas, size_t n);
 /* Whether a's log is newer. Of equal logs, that of the lower address counts as newer. */
 bool mig_is_newer(const struct mig_replica *a, const struct mig_replica *b);

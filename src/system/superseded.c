@@ -1,5 +1,5 @@
 /*
- * A text file. The first line is "1 DATABASE RUNNING_RIVAL", with the version of the format, and each
+ * A text file. The first line is "1 DATABASE OTHER_RUNNING_ID", with the version of the format, and each
  * further one is "ADDRESS SYSTEM DATABASE".
  */
 #include "system/superseded.h"

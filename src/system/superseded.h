@@ -1,7 +1,7 @@
 /*
- * What the members of a database had answered when it stopped serving because they follow another one. The
- * record lies beside the directory, so that a restart while they are off does not make it serve again.
- * All functions block.
+ * The record that a copy of the database is superseded: which database each polled member follows. It
+ * lies beside the directory, so that the copy stays fenced if its server restarts while the members are
+ * down. All functions block.
  */
 #pragma once
 
@@ -17,7 +17,7 @@ struct sys_superseded_host {
 };
 
 struct sys_superseded {
-	uint64_t                   other_running_id; /* see server/db/followers.h */
+	uint64_t                   other_running_id; /* see server/db/split_brain.h */
 	size_t                     n;
 	struct sys_superseded_host hosts[SYS_SUPERSEDED_HOSTS];
 };

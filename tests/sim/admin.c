@@ -404,7 +404,7 @@ force_format(struct world *w)
 		host_format(w, &w->hosts[i], SRV_LIFE_RESUME_FORCED);
 }
 
-/* Any host may hold a copy, also one that is no replica. */
+/* Any host may have a copy, also one that is no replica. */
 static void
 force_format_one(struct world *w)
 {

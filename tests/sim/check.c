@@ -3,7 +3,7 @@
 
 #include "sim.h"
 
-#define SPLIT_BRAIN_MS 9000 /* a routine pause, and two rounds that wait for a silent host */
+#define SPLIT_BRAIN_MS 9000 /* a routine pause, and two polls that wait for a silent host */
 #define SETTLE_MS      20000
 #define REPAIRS        12
 #define REPORT_SETS    20
@@ -231,7 +231,7 @@ is_excused(const struct host *h, const struct host *leader)
 	       !srv_history_same_system(h->disk.system, system);
 }
 
-/* The leader whose database all replicas hold, or NULL. */
+/* The leader whose database all replicas have, or NULL. */
 static struct host *
 converged(struct world *w)
 {

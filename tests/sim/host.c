@@ -83,7 +83,7 @@ host_copy(const struct world *w, const struct host *h, struct srv_copy *ret)
 		ret->voters[ret->n_voters++] = HOST_ID(i);
 }
 
-/* ---- status rounds ---- */
+/* ---- polls ---- */
 
 static Replicas__State
 state_of(const struct host *h)
@@ -256,7 +256,7 @@ finish_poll(struct world *w, struct host *h)
 	step(w, h, (struct srv_life_event){.type = SRV_LIFE_POLLED, .result = r});
 }
 
-/* Requests arrive in any tick of the round, so its answers are of different ages. */
+/* Requests arrive in any tick of the poll, so its answers are of different ages. */
 static void
 advance_poll(struct world *w, struct host *h)
 {

@@ -13,13 +13,13 @@
 
 static const char *const violations[VIOLATIONS] = {
     [NO_VIOLATION]         = "none",
-    [LOST_TO_OTHER_SYSTEM] = "a copy was given up to another system",
-    [LOST_WITHOUT_COMMAND] = "a copy was given up without a command",
+    [LOST_TO_OTHER_SYSTEM] = "a copy was discarded for another system",
+    [LOST_WITHOUT_COMMAND] = "a copy was discarded without a command",
     [CHANGE_LOST]          = "an acknowledged change was dropped unseen",
     [FOREIGN_ORDER]        = "a host obeyed a database that it had not joined",
     [SERVES_SUPERSEDED]    = "a leader serves although its members have left",
     [SECOND_DATABASE]      = "a host with a rank bootstrapped a second database",
-    [ALL_DISCARD]          = "all replicas give up their copies",
+    [ALL_DISCARD]          = "all replicas discard their copies",
     [TWO_LEADERS]          = "two leaders of one system accept changes",
     [NO_CONVERGENCE]       = "the replicas neither converge nor report a conflict",
 };
@@ -109,7 +109,7 @@ first_replica_is_repaired_with_its_old_list(struct world *w)
 	admin_edit_list(w, &w->hosts[0], BIT(0));
 }
 
-/* The majority holds A. One host holds B, a lone format that was changed last. One holds a restore of A. */
+/* The majority has A. One host has B, a lone format that was changed last. One has a restore of A. */
 static void
 three_generations_meet(struct world *w)
 {
@@ -219,7 +219,7 @@ superseded_replica_restarts_alone(struct world *w)
 		fail(w, SERVES_SUPERSEDED);
 }
 
-/* It needs no administrator: the export has read all that the replica holds. */
+/* It needs no administrator: the export has read all that the replica has. */
 static void
 one_replica_misses_the_export(struct world *w)
 {
@@ -271,7 +271,7 @@ run_scenarios(void)
 			check_convergence(w);
 		verdict(w->violation == (old ? scenarios[i / 2].under_old_rules : NO_VIOLATION),
 			scenarios[i / 2].name,
-			old ? ": the old rules fail" : ": today's rules hold");
+			old ? ": the old rules fail" : ": today's rules pass");
 	}
 	one_replica_misses_the_export(new_world(1, 3, RULES_TODAY));
 	run_for(&world, 20000);
@@ -309,7 +309,7 @@ check_coverage(void)
 	}
 	for (int y = SRV_DISCARD_SUCCESSOR; y < _SRV_DISCARD_MAX; y++)
 		all = all && coverage.discards[y] > 0;
-	verdict(all, "every state and every reason to yield was reached", "");
+	verdict(all, "every state and every reason to discard a copy was reached", "");
 }
 
 static void

@@ -60,14 +60,14 @@ struct answer {
 	unsigned                    list;
 };
 
-/* A status round in flight. */
+/* A poll in flight. */
 struct poll {
 	uint64_t                 end_ms; /* 0: none runs */
 	unsigned                 hosts, unasked, answered;
 	bool                     routine;
 	struct answer            answers[HOSTS];
 	struct srv_member_report members[HOSTS]; /* their last answers */
-	unsigned                 hint;           /* the leader that the last round named */
+	unsigned                 hint;           /* the leader that the last poll named */
 };
 
 struct host {
@@ -97,7 +97,7 @@ struct truth {
 	uint64_t id, system;
 	uint64_t made_for; /* the generations that an administrator made it to replace */
 	uint64_t seen;     /* the changes in what those commands read */
-	unsigned hosts;    /* hosts that have held it */
+	unsigned hosts;    /* hosts that have had it */
 	bool     chosen, converted, provisional;
 	uint64_t admin_ns; /* for the old rules */
 };
@@ -155,7 +155,7 @@ void seed(struct world *w, struct host *h, enum sys_origin origin, const struct 
 	  struct sys_descent descent);
 void run_for(struct world *w, uint64_t ms);
 
-/* ---- host.c: the shell around the state machine ---- */
+/* ---- host.c: the driver of the state machine ---- */
 void host_start(struct world *w, struct host *h);
 void host_kill(struct world *w, struct host *h);
 void host_send(struct world *w, struct host *h, enum srv_life_event_type type);
@@ -176,7 +176,7 @@ bool host_leads(const struct host *h);
 
 /* ---- members.c: every host's engine, and whom it follows ---- */
 void members_tick(struct world *w, struct host *h);
-/* What h learns from its members in a round. Returns how many it has written. */
+/* What h learns from its members in a poll. Returns how many it has written. */
 size_t members_ask(struct world *w, struct host *h, struct srv_member_report *ret);
 /* The hosts that would carry out an order of that leader. */
 unsigned members_obeying(struct world *w, const struct host *leader);

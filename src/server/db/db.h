@@ -49,7 +49,7 @@ enum srv_db_topic {
 };
 
 int srv_db_subscribe(struct srv_db *s, enum srv_db_topic topic, loop_fn fn, void *arg);
-/* Sets the one receiver of events for the history. is_loss: changes may have been given up. */
+/* Sets the one receiver of events for the history. is_loss: changes may have been discarded. */
 typedef void (*srv_db_event_cb)(const char *id, bool is_loss, const char *message, void *arg);
 void srv_db_on_event(struct srv_db *s, srv_db_event_cb cb, void *arg);
 /* Takes a raft link that another replica has opened, and its fd. */
@@ -79,7 +79,7 @@ void srv_db_note_auto_format(struct srv_db *s);
 
 /* ---- state ---- */
 
-/* What has become of the database of a host that is a replica. */
+/* Whether the database of this replica runs, exists but does not run, or is absent. */
 enum srv_db_state srv_db_state(const struct srv_db *s);
 /* NULL while the database is closed. Do not keep the pointer across a callback. */
 struct sys_db *srv_db_get(const struct srv_db *s);
@@ -99,7 +99,7 @@ bool srv_db_is_erasing(const struct srv_db *s);
 bool srv_db_has_failed(const struct srv_db *s);
 /* The latest failure; empty when there is none. */
 const char *srv_db_cause(const struct srv_db *s);
-/* What each side of a conflict holds, for people; empty when there is none. */
+/* What each group of a conflict has, for people; empty when there is none. */
 const char *srv_db_conflict(const struct srv_db *s);
 /* Whether it is served under a leader, and no replica or member is known to contradict it. */
 bool srv_db_is_uncontested(const struct srv_db *s);
@@ -113,7 +113,7 @@ const char *srv_db_bootstrap_cause(const struct srv_db *s);
 const char *srv_db_takeover_status(const struct srv_db *s);
 /* What the gate needs to know about this server. Its strings are borrowed. */
 struct srv_gate_self srv_db_describe(const struct srv_db *s);
-/* Whether the storage is mounted and holds no database. */
+/* Whether the storage is mounted and has no database. */
 bool srv_db_is_blank(const struct srv_db *s);
 bool srv_is_voter(const struct rep_info *info, const char *address);
 
@@ -125,7 +125,8 @@ int srv_db_transfer(struct srv_db *s, const char *address, sys_done_cb cb, void 
 
 /*
  * ReplicaRemove for the leader's own modules. If it returns 0, cb runs once, possibly inside this
- * call. A leader that is to go hands over, and cb gets -ECANCELED: the next one must repeat it.
+ * call. If the leader itself is removed, it transfers leadership and cb gets -ECANCELED.
+ * The next leader must then repeat the removal.
  */
 int srv_db_remove_replica(struct srv_db *s, const char *address, sys_done_cb cb, void *arg,
 			  struct fault *f);
@@ -134,7 +135,7 @@ size_t srv_db_silent_replicas(const struct srv_db *s, const char **ret, size_t m
 /* Whether the raft group, *ret, was changed by command or has a host that is not configured. */
 bool srv_db_group_overrides_config(const struct srv_db *s, struct rep_info *ret);
 /*
- * On a follower, holds a read until the leader's completed writes are applied here. Returns true if
+ * On a follower, defers a read until the leader's completed writes are applied here. Returns true if
  * the caller must defer the call. It is later resumed, or redirected to the leader.
  */
 bool srv_db_defer_read(struct srv_db *s, struct rpc_call *call);
@@ -146,8 +147,8 @@ bool srv_db_catch_up(struct srv_db *s, loop_fn fn, void *arg);
 /* The error of a database change that did not happen, as a client receives it. */
 void srv_db_status(const struct srv_db *s, int err, const struct fault *f, struct rpc_status *ret);
 /*
- * Ends a call whose change the system database did not make. One that lost its leader is sent to the next: the
- * caller asks it the same again, so that must do no harm.
+ * Ends a call whose change the system database did not make. If leadership was lost, the client repeats
+ * the call on the next leader, so changes must be idempotent.
  */
 void srv_call_fail_db(const struct srv_db *s, struct rpc_call *call, int err,
 		      const struct fault *f);

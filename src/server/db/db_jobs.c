@@ -12,7 +12,7 @@ void
 srv_db_job_init(struct srv_db_job *job, struct srv_db *s, struct srv_takeover *takeover)
 {
 	const struct srv_net *net = &s->host->net;
-	/* The configuration says who bootstraps. */
+	/* Only the configured list decides which replica bootstraps. */
 	bool         first    = s->life.state == SRV_LIFE_BOOTSTRAPPING;
 	char *const *replicas = first ? net->configured.v : net->replicas.v;
 	size_t       n        = first ? net->configured.n : net->replicas.n;
@@ -58,14 +58,17 @@ options(const struct srv_db_job *job)
 				    .n_replicas      = job->replicas.n};
 }
 
-/* A full disk must not keep the database closed. The copy only spares a later restore a conflict. */
+/*
+ * Keeps a second record of the generation beside the directory. It only spares a later restore a
+ * conflict, so errors are ignored: a full disk must not keep the database closed.
+ */
 static void
 remember(struct srv_db_job *job, const struct sys_generation *g)
 {
 	(void)sys_generation_remember(job->dir, g, NULL);
 }
 
-/* They are asked before the database serves, and so before its log is applied. */
+/* The members are polled before the log is applied, so they are read from the files. */
 static void
 read_members(struct srv_db_job *job)
 {
@@ -99,14 +102,15 @@ examine(struct srv_db_job *job)
 		return 0;
 	}
 	if (d->found == SYS_DB_NOTHING) {
-		(void)sys_generation_read(job->dir, &d->generation,
-					  NULL); /* adopting writes it anew */
+		/* A damaged file does no harm here, because ADOPTING writes it again. */
+		(void)sys_generation_read(job->dir, &d->generation, NULL);
 		return 0;
 	}
 	r = sys_generation_read(job->dir, &d->generation, &job->fault);
 	if (r < 0)
 		return r;
-	(void)sys_generation_complete(job->dir, &d->generation, NULL); /* the attribute stays */
+	/* If this fails, the identity is still in the attribute. */
+	(void)sys_generation_complete(job->dir, &d->generation, NULL);
 	job->is_first_open = !sys_generation_recall(job->dir, &last) || last.id != d->generation.id;
 	remember(job, &d->generation);
 	sys_superseded_read(job->dir, &d->generation, &job->superseded);

@@ -1,4 +1,4 @@
-/* The work on the database directory that the busy states of lifecycle.h stand for. */
+/* The I/O of the busy states in lifecycle.h, as jobs on the database directory. */
 #pragma once
 
 #include "common/vec.h"
@@ -11,12 +11,13 @@ struct srv_db;
 struct srv_takeover;
 
 struct srv_db_job {
-	/* A copy of all that the thread needs. */
+	/* The inputs are copies, because the job runs on another thread. */
 	void               *arg;
 	enum srv_life_state state;
 	const char         *dir;
 	const char         *address;
-	uint64_t system_id; /* of engines that a format has left alone; they must be able to join */
+	uint64_t
+	    system_id; /* A new database takes it, so that engines that were not formatted can join. */
 	struct db_ref followed;
 	bool          was_serving; /* before a reexec */
 	VEC(char *) replicas;
@@ -37,7 +38,7 @@ struct srv_db_job {
 	char                      summary[256];  /* of a converted database */
 };
 
-/* For the current state of s. Takes `takeover`. job->err is set when there is no memory. */
+/* Prepares the job of the current state of s. Takes `takeover`. job->err is set when there is no memory. */
 void srv_db_job_init(struct srv_db_job *job, struct srv_db *s, struct srv_takeover *takeover);
 /* Blocks. It touches nothing but the job and the directory, so any thread may run it. */
 void srv_db_job_run(void *job);

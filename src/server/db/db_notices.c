@@ -1,4 +1,4 @@
-/* The texts of the lifecycle. A message that each round would repeat is logged once. */
+/* The texts of the lifecycle. A message that each poll would repeat is logged once. */
 #include "server/db/db_notices.h"
 
 #include <inttypes.h>
@@ -90,7 +90,7 @@ add_copy(struct strbuf *b, const struct srv_copy *c, const char *content)
 			    str_empty(content) ? "" : ", ", content);
 }
 
-/* The first report of a side adds all its holders. */
+/* Describes a raft group and names its replicas, unless an earlier copy of that group has done so. */
 static void
 add_group(struct srv_db *s, const struct srv_poll_result *r, const struct srv_copy *group,
 	  struct strbuf *b)
@@ -196,7 +196,7 @@ srv_db_superseded_cause(const struct srv_db *s)
 	return s->life.state == SRV_LIFE_FENCED ? strbuf_str(&s->notices->superseded) : "";
 }
 
-/* ---- copies that are given up ---- */
+/* ---- copies that are discarded ---- */
 
 static void
 describe_loss(struct srv_db *s)
@@ -330,7 +330,7 @@ srv_notice_opened(struct srv_db *s)
 
 /* ---- waiting ---- */
 
-/* A replica without a database that will get none unless an administrator acts. */
+/* Reports that this replica will get no database unless an administrator acts. */
 static void
 report_dead_end(struct srv_db *s, const struct srv_life_event *e, const struct srv_life_actions *a)
 {

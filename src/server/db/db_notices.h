@@ -1,4 +1,4 @@
-/* What the lifecycle tells people: log lines, events, and the causes that health shows. */
+/* What the lifecycle reports: log lines, events, and the causes that health shows. */
 #pragma once
 
 #include "common/str.h"
@@ -12,14 +12,14 @@ struct sys_lost_entry;
 int  srv_notices_init(struct srv_db *s);
 void srv_notices_fini(struct srv_db *s);
 
-/* After a step from the state `from`, before its actions. */
+/* Call it after each step, before the actions are carried out. `from` is the previous state. */
 void srv_notice_step(struct srv_db *s, enum srv_life_state from, const struct srv_life_event *e,
 		     const struct srv_life_actions *a);
 void srv_notice_job(struct srv_db *s, const struct srv_db_job *job);
 void srv_notice_opened(struct srv_db *s);
 /* The database has stopped or cannot be opened. A repeated cause is logged once. */
 void srv_notice_failure(struct srv_db *s, struct fault *f);
-/* They are reported if the copy is set aside. */
+/* A leader contradicts these committed entries. They are reported if the copy is set aside. */
 void srv_notice_lost_entries(struct srv_db *s, const struct sys_lost_entry *entries, size_t n);
 
 #define SRV_CONTENT_TEXT_SIZE 160

@@ -17,14 +17,14 @@
 /* What only the leader does. */
 struct srv_leader {
 	bool               raft_leads;
-	bool               elected;        /* raft_leads, and the database serves */
-	bool               ready;          /* step-up is complete */
-	bool               stepping_up;    /* its change is under way */
-	bool               step_up_logged; /* why it fails, since the election */
+	bool               elected;        /* Raft has elected it, and the database serves. */
+	bool               ready;          /* The step-up is complete. */
+	bool               stepping_up;    /* The step-up's write is under way. */
+	bool               step_up_logged; /* A failed step-up was logged in this term. */
 	struct loop_timer *retry;
-	bool               group_changing; /* a replica is being made a voter, or taken out */
+	bool               group_changing; /* A voter is being added or removed. */
 	size_t             group_next;     /* where the search for replicas to add goes on */
-	VEC(char *) lost;                  /* replicas to take out because they lost their log */
+	VEC(char *) lost;                  /* replicas to remove because they lost their log */
 	struct loop_timer *group_retry;
 };
 
@@ -47,7 +47,7 @@ struct srv_db {
 	struct srv_poll         poll;     /* what the other replicas last reported */
 	struct srv_member_poll *members;  /* and some other hosts */
 	struct srv_takeover    *takeover; /* while the directory holds upstream's database */
-	bool                    erasing;  /* it is being removed: no request is accepted */
+	bool                    erasing;  /* The database is being erased; requests are refused. */
 	struct srv_cause        cause;
 	struct srv_db_notices  *notices;   /* of db_notices.c */
 	unsigned                n_choices; /* running calls of ReplicaChoose */
@@ -66,13 +66,13 @@ void srv_read_barrier_fini(struct srv_db *s);
 
 /* ---- replica_set.c ---- */
 bool srv_replicas_have(const struct srv_net *net, const char *address);
-/* Replaces the replicas this server goes by, also for its own requests. On failure the old ones stay. */
+/* Replaces this server's list of replicas, which its own requests use too. On failure the old one stays. */
 int srv_replicas_set(struct srv_db *s, const char *const *replicas, size_t n);
 /* The database changed: replicas may have been added or removed by command. */
 void srv_replicas_update(struct srv_db *s);
 /*
- * Records that a replica was added or removed by command, as one change; done runs later unless nothing had
- * to be recorded, which is 1.
+ * Records that a replica was added or removed by command, as one change. Returns 0 if done will run
+ * later, 1 if there was nothing to record, or a negative errno.
  */
 int srv_replicas_record(struct srv_db *s, const char *address, bool add, sys_done_cb done,
 			void *arg);
@@ -92,7 +92,7 @@ int  srv_voters_init(struct srv_db *s);
 void srv_voters_fini(struct srv_db *s);
 /* Members or leadership changed: replicas that have joined become voters. */
 void srv_voters_update(struct srv_db *s);
-/* A replica came back without the log it had: it is taken out and added again. */
+/* A replica came back without the log it had: it is removed and added again. */
 void srv_voters_lost(struct srv_db *s, const char *address);
 
 /* ---- raft_links.c ---- */
@@ -101,7 +101,7 @@ const struct rep_transport *srv_raft_transport(struct srv_db *s);
 /* Takes fd. Returns false when no database of the same generation is open. */
 bool srv_raft_accept(struct srv_db *s, int fd, uint64_t id, const char *address,
 		     const char *peer_ip);
-/* Gives up links that are coming up; before the I/O is freed. */
+/* Cancels the links that are being opened. Call it before the I/O is freed. */
 void srv_raft_links_fini(struct srv_db *s);
 /*
  * Whether a peer that names itself (id, address) and calls from peer_ip may be a replica of ours: a

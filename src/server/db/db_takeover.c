@@ -1,4 +1,4 @@
-/* Holds upstream's database between the job that reads it and the one that converts it. */
+/* Keeps upstream's database between the job that reads it and the one that converts it. */
 #include "server/db/db_takeover.h"
 
 #include <inttypes.h>

@@ -10,7 +10,7 @@
 struct srv_takeover;
 struct sys_db;
 
-/* Set in a converted database until a majority of the replicas holds it. */
+/* Set in a converted database until a majority of the replicas has it. */
 #define SRV_ATTR_TAKEOVER_PENDING "mgmt.takeover_pending"
 
 /*
@@ -21,7 +21,7 @@ int srv_takeover_new(const char *dir, struct srv_takeover **ret, struct sys_ms_b
 		     struct fault *f);
 struct srv_takeover *srv_takeover_free(struct srv_takeover *t);
 void srv_takeover_describe(const struct srv_takeover *t, struct srv_life_directory *ret);
-/* Whether db is a converted database that no majority holds yet. It does not block. */
+/* Whether db is a converted database that no majority has yet. It does not block. */
 bool srv_takeover_is_pending(const struct sys_db *db);
 /* summary has 256 bytes. */
 int srv_takeover_convert(struct srv_takeover *t, const char *address, const struct srv_vote *vote,

@@ -29,11 +29,8 @@ struct srv_db_driver {
 	size_t                n_queued;
 	enum { IDLE, STEPPING } activity;
 	enum { ON_THREAD, BLOCKING } jobs;
-	enum {
-		ENGINE_FREE,
-		ENGINE_ASKING,
-		ENGINE_WAITING
-	} engine; /* engine 0 waits for the opening */
+	/* Whether engine 0 waits for the database to be opened. */
+	enum { ENGINE_FREE, ENGINE_ASKING, ENGINE_WAITING } engine;
 	struct srv_db_job   job;
 	struct rep_info     stored; /* the group in the directory */
 	struct close_waiter waiters[MAX_WAITERS];
@@ -165,9 +162,9 @@ start_job(struct srv_db *s)
 	job_done(job);
 }
 
-/* ---- rounds ---- */
+/* ---- polls ---- */
 
-/* While the server ends, only what an engine waits for goes on. */
+/* A server that stops or is erased polls no more, unless an engine waits for the result. */
 static bool
 is_ending(const struct srv_db *s)
 {
@@ -179,7 +176,7 @@ poll_done(void *arg)
 {
 	struct srv_db *s = arg;
 
-	/* Only a replica that serves does without the newest answers of its members. */
+	/* A replica that does not serve yet also waits for the members' answers. */
 	if (!is_ending(s) && s->poll.running == NULL &&
 	    (s->life.state == SRV_LIFE_SERVING || !srv_member_poll_is_running(s->members)))
 		srv_driver_send(s, SRV_LIFE_POLLED);
@@ -203,7 +200,8 @@ start_poll(struct srv_db *s)
 		sys_db_info(s->db, &s->driver->stored);
 	if (is_ending(s))
 		return;
-	(void)srv_poll_start(&s->poll, s, &s->driver->stored); /* round_done() looks at that */
+	(void)srv_poll_start(&s->poll, s,
+			     &s->driver->stored); /* poll_done() checks whether it runs. */
 	if (srv_life_is_open(&s->life) && s->driver->stored.n_servers > 0)
 		srv_member_poll_start(s->members);
 	poll_done(s);
@@ -218,7 +216,7 @@ on_timer(struct loop_timer *t, void *arg)
 
 /* ---- actions ---- */
 
-/* Engines that joined a database that no longer counts must join the one that does. */
+/* Engines that have joined a discarded database must join its replacement. */
 static void
 restart_joined_engines(struct srv_db *s)
 {
@@ -233,7 +231,7 @@ restart_joined_engines(struct srv_db *s)
 	}
 }
 
-/* On failure the old list stays until the next round. */
+/* On failure the old list stays until the next poll. */
 static void
 update_replicas(struct srv_db *s, const struct srv_life_actions *a)
 {
@@ -334,7 +332,7 @@ opening_result(const struct srv_db *s, struct fault *f)
 	return s->driver->err;
 }
 
-/* Tells those who wait for the state that has been reached. They may send further events. */
+/* Calls back those who wait for the current state. They may send further events. */
 static void
 release_waiters(struct srv_db *s)
 {

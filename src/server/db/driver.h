@@ -1,7 +1,4 @@
-/*
- * The shell around the state machine of lifecycle.h: it turns what happens into events, and carries
- * out the actions.
- */
+/* The driver of the state machine in lifecycle.h. It turns what happens into events, and carries out the actions. */
 #pragma once
 
 #include "common/fault.h"
@@ -12,7 +9,7 @@ struct srv_db;
 
 int  srv_driver_init(struct srv_db *s);
 void srv_driver_fini(struct srv_db *s);
-/* For events without data. */
+/* Sends an event that has no data. */
 void srv_driver_send(struct srv_db *s, enum srv_life_event_type type);
 /*
  * The storage of engine 0 is mounted. Returns the error of opening the database, or -EINPROGRESS:
@@ -26,5 +23,5 @@ int srv_driver_mounted(struct srv_db *s, struct fault *f);
 int srv_driver_restore(struct srv_db *s, struct srv_life_memory memory, struct fault *f);
 /* Undoes srv_db_close(). */
 void srv_driver_resume(struct srv_db *s, enum srv_life_resume how, struct srv_life_memory memory);
-/* Somebody asked for the status of this replica. A replica's request tells what that one has. */
+/* Call it for each status request. That of another replica also says which database it has. */
 void srv_driver_asked(struct srv_db *s, const Replicas__ReplicaStatusReq *req);

@@ -10,7 +10,7 @@ bool srv_db_is_serving(const struct srv_db *s);
 const char *srv_db_activity(const struct srv_db *s, bool needs_leader);
 /* Fails if the database is open, but its file system is too full to open it again. */
 int srv_db_check_reopen(const struct srv_db *s, struct fault *f);
-/* Whether this replica follows a leader that it has not heard from in the last `ms`. */
+/* Whether this replica knows a leader, but has not heard from it in the last `ms`. */
 bool srv_db_leader_is_silent(const struct srv_db *s, uint64_t ms);
 /*
  * Starts to transfer leadership, if possible to a host with a joined engine. Returns false if this

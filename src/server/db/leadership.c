@@ -10,7 +10,7 @@
 #define RETRY_MS    500 /* after a failed step-up */
 #define MAJORITY_MS 50  /* between checks whether a takeover has reached a majority */
 
-/* Another replica may be able to lead. When none takes over this one stays elected, and tries again. */
+/* Offers leadership to the other replicas. If none takes it, this one stays elected and tries again. */
 static void
 step_up_failed(struct srv_db *s, const char *why)
 {
@@ -31,7 +31,7 @@ identity_stored(int err, const struct fault *f, void *arg)
 		log_debug("the system has no identity yet: %s", strerror(-err));
 }
 
-/* A database from before generations has none. If this fails, the next leader makes one. */
+/* A database of release 0.1.0 has no system identity. If storing one fails, the next leader tries again. */
 static void
 make_identity(struct srv_db *s)
 {

@@ -1,6 +1,6 @@
 /*
  * The states, the allowed moves, and the events that do not come from other replicas. What follows from
- * their answers is in lifecycle_rounds.c.
+ * their answers is in lifecycle_polls.c.
  *
  * The directory changes only in the busy states, one at a time, and is examined again afterwards.
  */
@@ -71,7 +71,7 @@ start_poll(struct srv_life_turn *t)
 	t->actions.start_poll = true;
 }
 
-/* What is known about a copy ends with it. */
+/* What was learned about one copy does not apply to the next. */
 static void
 forget_copy(struct srv_life *l)
 {
@@ -106,7 +106,7 @@ srv_life_enter(struct srv_life_turn *t, enum srv_life_state to)
 	}
 	l->has_served = l->has_served || to == SRV_LIFE_SERVING;
 	if (was_open && is(l, OPEN))
-		return; /* the rounds go on */
+		return; /* Polling continues while the database stays open. */
 
 	t->actions.cancel_poll = l->poll != SRV_POLL_IDLE;
 	t->actions.start_io    = is(l, BUSY) && !(was_busy && to == SRV_LIFE_CLOSING);
@@ -207,7 +207,7 @@ static void
 on_error(struct srv_life_turn *t)
 {
 	if (t->l->state == SRV_LIFE_CLOSING)
-		on_done(t); /* the I/O that it waited for has ended */
+		on_done(t); /* It only waited for that I/O to end. */
 	else if (is(t->l, BUSY) || is(t->l, OPEN))
 		srv_life_enter(t, SRV_LIFE_FAILED);
 }
@@ -227,7 +227,7 @@ on_timer(struct srv_life_turn *t)
 	} else if (is(l, POLLS) && l->poll == SRV_POLL_IDLE) {
 		start_poll(t);
 	} else if (is(l, POLLS)) {
-		l->wake_ms = t->e->now_ms + SRV_LIFE_QUICK_MS; /* after the running round */
+		l->wake_ms = t->e->now_ms + SRV_LIFE_QUICK_MS; /* A poll still runs. */
 	}
 }
 
@@ -247,7 +247,7 @@ on_resume(struct srv_life_turn *t)
 		l->view.is_fresh          = true;
 		t->actions.reset_replicas = true;
 	}
-	/* The others were probably formatted too, so what they held says nothing. */
+	/* The other replicas were probably formatted too, so their earlier reports are void. */
 	if (how == SRV_LIFE_RESUME_FORCED) {
 		l->n_peers   = 0;
 		l->is_forced = true;
@@ -331,7 +331,7 @@ srv_life_step(struct srv_life *l, const struct srv_life_event *e)
 		on_handed_over(&t, &e->memory);
 		break;
 	}
-	/* Something is always going to happen next. */
+	/* The machine cannot get stuck: unless it is suspended, I/O, a poll or a timer is pending. */
 	assert(is(l, BUSY) || l->state == SRV_LIFE_SUSPENDED || l->poll != SRV_POLL_IDLE ||
 	       l->wake_ms != UINT64_MAX);
 	assert(is(l, POLLS) || l->poll == SRV_POLL_IDLE);
@@ -397,7 +397,7 @@ srv_life_may_link(const struct srv_life *l, uint64_t host)
 {
 	const struct srv_life_peer *p = srv_life_find(l, host);
 
-	/* Many systems have generation 0. Only a round tells their identities apart. */
+	/* Many systems have generation 0. Only a poll tells their identities apart. */
 	if (l->state == SRV_LIFE_COMPARING && l->generation.id == 0 && l->generation.system_id != 0)
 		return false;
 	return is(l, OPEN) && (p == NULL || !p->is_other_group);

@@ -1,9 +1,10 @@
-/* What the two halves of the state machine share. */
+/* What lifecycle.c and lifecycle_polls.c share. */
 #pragma once
 
 #include "server/db/lifecycle.h"
 
-#define SRV_LIFE_QUICK_MS   200  /* between rounds while something is about to change */
+/* The time between two polls. */
+#define SRV_LIFE_QUICK_MS   200  /* while something is about to change */
 #define SRV_LIFE_WAITING_MS 1000 /* while something is missing or wrong */
 #define SRV_LIFE_ROUTINE_MS 5000
 
@@ -18,9 +19,9 @@ struct srv_life_turn {
 void srv_life_enter(struct srv_life_turn *t, enum srv_life_state to);
 /* Closes the database, then enters `next`. */
 void srv_life_close(struct srv_life_turn *t, enum srv_life_state next);
-/* Has the next round start in `ms` at the latest. */
+/* Makes the next poll start in `ms` at the latest. */
 void srv_life_wake_in(struct srv_life_turn *t, uint64_t ms);
 
-/* lifecycle_rounds.c */
+/* lifecycle_polls.c */
 void srv_life_on_polled(struct srv_life_turn *t);
 void srv_life_on_asked(struct srv_life_turn *t);

@@ -12,7 +12,7 @@
 #include "server/db/db_private.h"
 
 #define STEP_MS            1000
-#define KEEP_MS            12000 /* the connection lasts until the next routine round */
+#define KEEP_MS            12000 /* A connection lasts until the next routine poll. */
 #define OTHER_REPLICAS_MAX 7
 
 struct srv_member_poll {
@@ -24,9 +24,11 @@ struct srv_member_poll {
 	struct srv_member_sample   sample;
 	struct sys_superseded_host members[SRV_SAMPLE_HOSTS]; /* the sample without the replicas */
 	size_t                     n_members;
-	char     other_replicas[OTHER_REPLICAS_MAX][SYS_ADDR_SIZE]; /* their replicas */
+	/* The replicas of the other databases that those members follow. */
+	char     other_replicas[OTHER_REPLICAS_MAX][SYS_ADDR_SIZE];
 	size_t   n_other_replicas;
-	uint64_t running_id, next_running_id; /* another database that has a leader; 0: none */
+	uint64_t running_id;      /* another database that had a leader in the last poll; 0: none */
+	uint64_t next_running_id; /* the same for the poll that runs */
 	bool     has_changed;
 	struct sys_superseded    stored;
 	struct srv_member_report result[1 + SRV_PEERS_MAX + SRV_SAMPLE_HOSTS];
@@ -190,7 +192,8 @@ srv_member_poll_start(struct srv_member_poll *p)
 		hosts[i] = p->members[i].address;
 	p->n_other_replicas = 0;
 	p->next_running_id  = 0;
-	(void)ask(p, (struct ctl_fanout_opts){.hosts     = hosts, /* else the old answers stay */
+	/* If nobody can be asked, the old answers stay. */
+	(void)ask(p, (struct ctl_fanout_opts){.hosts     = hosts,
 					      .n_hosts   = p->n_members,
 					      .on_result = member_answered,
 					      .on_done   = members_done});

@@ -1,6 +1,6 @@
 /*
  * ReplicaChoose: an administrator settles a conflict in favour of this replica's copy. While the call
- * runs, the replica reports its copy as chosen, and the other sides yield when they see that.
+ * runs, the replica reports its copy as chosen, and the other groups discard theirs when they see that.
  */
 #include <assert.h>
 #include <stdio.h>

@@ -1,7 +1,4 @@
-/*
- * Rounds of ReplicaStatus calls to the other replicas. What follows from the answers is decided in
- * lifecycle_rounds.c.
- */
+/* Sends ReplicaStatus to the other replicas. lifecycle_polls.c decides what follows from the answers. */
 #include "server/db/peer_poll.h"
 
 #include <arpa/inet.h>
@@ -65,11 +62,11 @@ srv_poll_get_result(struct srv_poll *p, const struct srv_db *s)
 	r->members         = srv_member_poll_result(s->members, &r->n_members);
 	r->random          = rep_id(s->host->net.replica_addr);
 	if (s->life.state == SRV_LIFE_TAKEOVER)
-		(void)sys_identity_new(&r->random); /* else the ballot is still this host's own */
+		(void)sys_identity_new(&r->random); /* On failure the raft ID is the ballot. */
 	return r;
 }
 
-/* ---- rounds ---- */
+/* ---- polls ---- */
 
 static Replicas__ReplicaStatusResp *
 status_dup(const ProtobufCMessage *m)
@@ -200,7 +197,7 @@ srv_poll_is_other_replica(const struct srv_db *s, const char *address)
 	       port > 0 && port <= UINT16_MAX && !str_eq(address, s->host->net.replica_addr);
 }
 
-/* Whether the round needs no leader to confirm this replica's membership. */
+/* In a routine poll, a leader answers without confirming its leadership. */
 static bool
 is_routine(const struct srv_db *s, const struct rep_info *group)
 {
@@ -230,7 +227,7 @@ srv_poll_start(struct srv_poll *p, struct srv_db *s, const struct rep_info *grou
 	p->req.routine = is_routine(s, group);
 	for (size_t i = 0; i < s->host->net.replicas.n; i++)
 		want(p, &opts.n_hosts, s->host->net.replicas.v[i]);
-	/* Without a database, the list may be that of a leader which is gone. */
+	/* A blank replica may have its list from a leader that is gone, so it polls the configured ones too. */
 	for (size_t i = 0; group->n_servers == 0 && i < s->host->net.configured.n; i++)
 		want(p, &opts.n_hosts, s->host->net.configured.v[i]);
 	for (size_t i = 0; i < group->n_servers; i++)
@@ -238,7 +235,7 @@ srv_poll_start(struct srv_poll *p, struct srv_db *s, const struct rep_info *grou
 	for (size_t i = 0; i < s->life.n_peers; i++)
 		if (s->life.peers[i].is_caller)
 			want(p, &opts.n_hosts, s->life.peers[i].address);
-	if (!p->req.routine) /* it may have been added while this host was down */
+	if (!p->req.routine) /* The leader may have been added while this host was down. */
 		want(p, &opts.n_hosts, p->leader);
 	keep_first(p, opts.n_hosts);
 	if (p->n == 0)

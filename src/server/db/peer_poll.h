@@ -1,6 +1,4 @@
-/*
- * Asks the other replicas for their status, one round at a time, and collects the answers.
- */
+/* Polls the other replicas for their status, and keeps their answers. One poll runs at a time. */
 #pragma once
 
 #include "common/str.h"
@@ -26,15 +24,15 @@ struct srv_poll {
 };
 
 /*
- * Starts a round with the replicas that s knows of and those of group. p->done runs at its end.
- * Returns false without a callback when the round is over already, for example with nobody to ask.
+ * Starts a poll of the replicas that s knows of and those of group. p->done runs at its end.
+ * Returns false without a callback if the poll is over already, for example with nobody to ask.
  */
 bool srv_poll_start(struct srv_poll *p, struct srv_db *s, const struct rep_info *group);
-/* The answers of the last round beside this replica's copy. Valid until the next round starts. */
+/* The last answers, together with this replica's copy. The result is valid until the next poll starts. */
 const struct srv_poll_result *srv_poll_get_result(struct srv_poll *p, const struct srv_db *s);
-/* Cancels the running round without its callback. */
+/* Cancels the running poll without its callback. */
 void srv_poll_cancel(struct srv_poll *p);
-/* Cancels the round and forgets all answers. p can be used again. */
+/* Cancels the poll and forgets all answers. p can be used again. */
 void srv_poll_reset(struct srv_poll *p);
 /* NULL when that address is not polled. */
 const struct srv_peer *srv_poll_find(const struct srv_poll *p, const char *address);

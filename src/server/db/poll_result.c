@@ -1,4 +1,4 @@
-/* Turns the replicas' answers into the plain values of a round. The server and the simulator both call it. */
+/* Turns the replicas' answers into plain values. The server and the simulator both use it. */
 #include "server/db/poll_result.h"
 
 #include <assert.h>
@@ -68,7 +68,7 @@ copy_of_peer(const struct srv_peer *peer, const char *own_address, struct srv_co
 	ret->names_us = srv_copy_has_voter(ret, rep_id(own_address));
 	for (size_t i = 0; i < m->n_replicas; i++)
 		ret->names_us = ret->names_us || str_eq(m->replicas[i], own_address);
-	if (h == NULL) /* it is of a release that has only generation 0 */
+	if (h == NULL) /* It runs a release that has only generation 0. */
 		return;
 	srv_generation_from_wire(h, &ret->generation);
 	ret->applied_index = h->applied_index;

@@ -1,6 +1,6 @@
 /*
  * Lets a follower's reads show all completed writes. The follower asks the leader for its applied
- * index and holds the reads until it has applied that index too. No log entry is written.
+ * index and defers the reads until it has applied that index too. No log entry is written.
  * Without a leader it waits for the election, and answers from its own copy only if that takes long.
  */
 #include <stdio.h>
@@ -28,7 +28,7 @@ struct deferred_read {
 struct srv_read_barrier {
 	struct srv_db *s;
 	VEC(struct deferred_read) calls;
-	/* The round covers the first calls. Later ones may follow a later write. */
+	/* The current batch is the first n_covered calls. Later ones need a newer index from the leader. */
 	size_t                     n_covered;
 	struct loop_timer         *timer;
 	struct ctl_fanout         *fanout;

@@ -11,7 +11,7 @@ srv_db_state(const struct srv_db *s)
 
 	if (srv_life_is_open(&s->life))
 		return SRV_DB_RUNNING;
-	/* Only a host that waits for its format has none for certain; storage may not be mounted yet. */
+	/* The storage may not be mounted yet. Only a host that waits for a format certainly has no database. */
 	first = har_harness_get(s->harness, 0);
 	if (first != NULL && har_instance_state(first) != HAR_STATE_AWAIT_FORMAT)
 		return SRV_DB_NOT_RUNNING;
@@ -156,7 +156,10 @@ restrict_gate(const struct srv_db *s, struct srv_gate_self *self)
 		self->leader_hint = s->poll.leader;
 }
 
-/* A host that lost its database is still in the list of the leader that sends it. */
+/*
+ * Whether mgmt_svc_replicas names none of the current replicas. That is false for a replica that has
+ * only lost its database, because the leader still lists it.
+ */
 static bool
 has_no_configured_replica(const struct srv_net *net)
 {
@@ -190,7 +193,7 @@ srv_db_describe(const struct srv_db *s)
 
 		self.checker_enabled = str_eq(checker == NULL ? "" : checker, "true");
 		self.leader_hint     = sys_db_leader(s->db);
-		/* Elected, and what was committed before is being applied. */
+		/* An elected replica counts as the leader while it still applies earlier entries. */
 		self.is_leader = self.is_leader || str_eq(self.leader_hint, self.address);
 	}
 	return self;
@@ -202,7 +205,7 @@ srv_db_status(const struct srv_db *s, int err, const struct fault *f, struct rpc
 	struct fault copy = FAULT_INIT;
 
 	if (err == -EAGAIN || err == -ECANCELED || err == -ESHUTDOWN) {
-		/* Whoever leads now can be asked the same again. */
+		/* The client repeats the request on the next leader. */
 		const char *hint = s->life.state == SRV_LIFE_SERVING ? sys_db_leader(s->db) : "";
 
 		rpc_status_not_leader(ret, str_eq(hint, s->host->net.replica_addr) ? "" : hint,

@@ -1,4 +1,4 @@
-/* Translates a status round for the rules of migrate/election.h, and casts the vote. */
+/* Translates the result of a poll for the rules of migrate/election.h, and casts the vote. */
 #include "server/db/takeover_vote.h"
 
 #include <assert.h>
@@ -6,7 +6,7 @@
 
 #include "common/str.h"
 
-#define GRACE_MS 3000 /* a majority waits this long for the other replicas */
+#define GRACE_MS 3000 /* A majority waits this long for the other replicas. */
 
 static const struct srv_report *
 find(const struct srv_poll_result *r, const char *address)
@@ -124,7 +124,10 @@ srv_vote_step(struct srv_vote *v, const char *address, const struct srv_poll_res
 		v->written_ns = MAX(v->written_ns, view[i].position.written_ns);
 	v->n_replicas = n;
 	d             = mig_decide(view, n);
-	/* A minority of logs cannot elect again, and the blank rest may be waiting for a format. */
+	/*
+	 * If only a minority has logs, they cannot elect a second converter. The result then accepts
+	 * changes at once, because the blank replicas may be waiting for a format.
+	 */
 	v->needs_majority = n > 1 && d.n_logs > n / 2;
 	if (d.step != MIG_CONVERT && d.step != MIG_FOLLOW)
 		cast(v, r, &d, now_ms);

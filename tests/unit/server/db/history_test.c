@@ -44,7 +44,7 @@ copy(uint64_t host, struct row r)
 	return c;
 }
 
-/* For each replica: x, it yields; s, it serves; c, it serves in a conflict; f, it is fenced. */
+/* For each replica: x, it discards its copy; s, it serves; c, it serves in a conflict; f, it is fenced. */
 static char
 outcome(const struct row *rows, size_t n, size_t self)
 {

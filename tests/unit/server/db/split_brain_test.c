@@ -67,7 +67,7 @@ members_that_have_left_supersede_a_copy(void **state)
 		struct srv_split_brain got = count(rows[i].hosts, 0);
 
 		if (got.exists != rows[i].exists || got.is_superseded != rows[i].is_superseded)
-			fail_msg("%s: rival %d, superseded %d", rows[i].name, got.exists,
+			fail_msg("%s: split brain %d, superseded %d", rows[i].name, got.exists,
 				 got.is_superseded);
 	}
 }
