@@ -32,7 +32,7 @@ teardown() { end_hosts; }
 
 @test "a replaced replica stays fenced while its members are off; it can be chosen, and they return" {
 	replace_the_replica
-	on 1 wait_until 20 logged 'so it accepts no requests'
+	on 1 wait_until 20 logged 'is superseded, because'
 	on 2 stop_server
 	on 1 stop_server
 	on 1 start_server
@@ -227,7 +227,7 @@ teardown() { end_hosts; }
 	on 1 list_replicas 1
 	on 1 start_server
 	run -1 on 1 dmg system set-attr v:lost
-	[[ $output == *"so it accepts no requests"* ]]
+	[[ $output == *"accepts no requests"*"is superseded"* ]]
 	on 1 dmg system replica choose "$NET.1"
 	[ "$(on 1 attr v)" = old ]
 }
@@ -242,7 +242,7 @@ teardown() { end_hosts; }
 	on 1 start_server
 	on 1 wait_until 30 engines_ready 1
 	on 2 start_server
-	on 2 wait_until 30 logged 'so it accepts no requests'
+	on 2 wait_until 30 logged 'is superseded, because'
 	on 1 wait_until 30 reports REPLICA_DIVERGED "$NET.2:$PORT"
 	[[ $(on 1 problems REPLICA_DIVERGED fix) == *"dmg system replica choose $NET.2:$PORT"* ]]
 	[ -z "$(on 1 problems REPLICA_LIST_OUTDATED fix)" ]
@@ -256,7 +256,7 @@ teardown() { end_hosts; }
 	on 1 start_server
 	on 1 wait_until 30 engines_ready 1
 	on 2 start_server
-	on 2 wait_until 30 logged 'so it accepts no requests'
+	on 2 wait_until 30 logged 'is superseded, because'
 	on 1 stop_server
 	on 2 wait_until 30 reports REPLICA_DIVERGED "$NET.2:$PORT"
 	on 2 dmg system replica choose "$NET.2"

@@ -30,7 +30,7 @@ teardown() { end_hosts; }
 	each_host start_server
 	wait_until 20 conflict
 	nothing_set_aside
-	on 1 wait_until 20 logged 'hold different system databases'
+	on 1 wait_until 20 logged 'have different system databases'
 	dmg system replica choose "$NET.1"
 	wait_until 30 converged 3
 	[ "$(on 2 attr v)" = new ]
@@ -51,7 +51,7 @@ teardown() { end_hosts; }
 	# the same generation and log on top of another valid snapshot
 	cp "$H/snapshot" "$(on 3 ms status | sed -n 's/^    Path: //p')"
 	on 3 start_server
-	on 3 wait_until 30 logged 'differs from that of the majority'
+	on 3 wait_until 30 logged 'was set aside as .*: it differs from that of the majority'
 	wait_until 30 converged 3
 }
 
@@ -85,7 +85,7 @@ teardown() { end_hosts; }
 	[ "$(on 3 attr erased)" = null ]
 	wait_until 20 conflict
 	nothing_set_aside
-	on 1 wait_until 20 logged 'hold different system databases'
+	on 1 wait_until 20 logged 'have different system databases'
 	dmg system replica choose "$NET.1"
 	wait_until 30 converged 3
 }

@@ -43,7 +43,7 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 		on $i list_replicas 1 2 3
 		on $i start_server
 	done
-	shows_both_sides() { [[ $(on 1 conflict) == *"$NET.1:$PORT holds"*"$(on 1 system_id)"*"1 pool: tank"*"$NET.2:$PORT holds"*"$(on 2 system_id)"*"0 pools"* ]]; }
+	shows_both_sides() { [[ $(on 1 conflict) == *"$NET.1:$PORT has generation"*"$(on 1 system_id)"*"1 pool: tank"*"$NET.2:$PORT has generation"*"$(on 2 system_id)"*"0 pools"* ]]; }
 	wait_until 20 shows_both_sides
 	on 2 wait_until 20 conflict
 	nothing_set_aside
@@ -109,7 +109,7 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 	on 1 start_server
 	on 1 wait_until 20 logged 'accepts no requests'
 	[ "$(on 1 attr v)" = prod ]
-	on 3 wait_until 20 logged 'hold different system databases'
+	on 3 wait_until 20 logged 'have different system databases'
 	run -1 on 1 dmg system health
 	[[ $output == *REPLICA_DIVERGED* && $output != *"set mgmt_svc_replicas"* ]]
 	dmg system replica choose "$NET.3"
@@ -203,7 +203,7 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 	wait_until 20 dmg system get-attr # until both have started, no side has a majority
 	[ "$(attr v)" = new ]
 	nothing_set_aside
-	on 1 wait_until 20 logged 'hold different system databases'
+	on 1 wait_until 20 logged 'have different system databases'
 	dmg system replica choose "$NET.1"
 	wait_until 30 converged 3
 	wait_until 60 dmg system health

@@ -115,7 +115,7 @@ add_group(struct srv_db *s, const struct srv_poll_result *r, const struct srv_co
 			content = srv_poll_find(&s->poll, p->address)->status->content;
 		}
 	}
-	strbuf_add(b, n == 1 ? " holds " : " hold ");
+	strbuf_add(b, n == 1 ? " has " : " have ");
 	add_copy(b, newest, content);
 }
 
@@ -136,8 +136,8 @@ describe_conflict(struct srv_db *s, const struct srv_poll_result *r)
 			add_group(s, r, &r->copies[i], b);
 	if (!was_one)
 		report(s, "database_conflict", true,
-		       "the replicas hold different system databases, and all are kept: %s. Choose "
-		       "one with: dmg system replica choose HOST",
+		       "the replicas have different system databases, and all are kept: %s. Choose "
+		       "one: dmg system replica choose HOST",
 		       strbuf_str(b));
 }
 
@@ -171,13 +171,12 @@ describe_superseded(struct srv_db *s, const struct srv_poll_result *r)
 	char                            own[DB_REF_TEXT_SIZE], theirs[DB_REF_TEXT_SIZE];
 
 	strbuf_reset(b);
-	if (h != NULL) {
-		strbuf_addf(
-		    b,
-		    "this replica holds database %s, but members such as %s follow database "
-		    "%s, so it accepts no requests; see dmg system health",
-		    db_ref_text(srv_db_ref(s), own), h->address, db_ref_text(h->follows, theirs));
-	}
+	if (h != NULL)
+		strbuf_addf(b,
+			    "this replica accepts no requests: its database %s is superseded, "
+			    "because members such as %s follow database %s; see dmg system health",
+			    db_ref_text(srv_db_ref(s), own), h->address,
+			    db_ref_text(h->follows, theirs));
 	if (!was_one && b->len > 0)
 		report(s, "database_conflict", true, "%s", strbuf_str(b));
 	else if (was_one && b->len == 0)
@@ -206,10 +205,10 @@ describe_loss(struct srv_db *s)
 	char                                 content[SRV_CONTENT_TEXT_SIZE];
 
 	srv_copy_of_server(s, &own);
-	strbuf_addf(&text, "%s. It held ", srv_discard_reason_text(s->life.reason));
+	strbuf_addf(&text, "%s. It was ", srv_discard_reason_text(s->life.reason));
 	add_copy(&text, &own, srv_content_text(s->db, content));
 	if (s->life.reason == SRV_DISCARD_SUCCESSOR || s->life.reason == SRV_DISCARD_CHOICE) {
-		strbuf_addf(&text, "; %s holds ", s->life.winner);
+		strbuf_addf(&text, "; %s has ", s->life.winner);
 		add_copy(&text, &(struct srv_copy){.generation = s->life.target}, "");
 	}
 	(void)snprintf(s->notices->discarded, sizeof(s->notices->discarded), "%s",
@@ -220,9 +219,9 @@ void
 srv_notice_lost_entries(struct srv_db *s, const struct sys_lost_entry *entries, size_t n)
 {
 	if (is_new_message(s, "contradicted"))
-		log_error(
-		    "a leader contradicts entries that this replica has committed; it keeps them "
-		    "until its own group has a leader with a quorum");
+		log_error("this replica has stopped its system database: a leader contradicts "
+			  "entries that were committed here. They are kept until its own group has "
+			  "a leader with a quorum");
 	s->notices->is_contradicted = true;
 	s->notices->lost.n          = 0;
 	for (size_t i = 0; i < n; i++)
@@ -506,10 +505,9 @@ report_move(struct srv_db *s, enum srv_life_state from)
 		log_info("this replica has no system database; it waits for %s to send it",
 			 l->winner);
 	else if (l->state == SRV_LIFE_RETIRED && from != SRV_LIFE_UNMOUNTED)
-		log_notice(
-		    "this host is no longer a replica of the management service: it was removed "
-		    "by command (dmg system replica add %s takes it back)",
-		    s->host->net.replica_addr);
+		log_notice("this host is no longer a replica of the management service: it was "
+			   "removed by command. To add it again: dmg system replica add %s",
+			   s->host->net.replica_addr);
 	else if (from == SRV_LIFE_RETIRED && l->state == SRV_LIFE_EXAMINING)
 		log_notice("this host is a replica of the management service again");
 	else if (l->state == SRV_LIFE_UNMOUNTED || l->state == SRV_LIFE_BLANK ||

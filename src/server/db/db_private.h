@@ -46,7 +46,7 @@ struct srv_db {
 	struct srv_db_driver   *driver;   /* of driver.c */
 	struct srv_poll         poll;     /* what the other replicas last reported */
 	struct srv_member_poll *members;  /* and some other hosts */
-	struct srv_takeover    *takeover; /* while the directory holds upstream's database */
+	struct srv_takeover    *takeover; /* while the directory has upstream's database */
 	bool                    erasing;  /* The database is being erased; requests are refused. */
 	struct srv_cause        cause;
 	struct srv_db_notices  *notices;   /* of db_notices.c */

@@ -22,8 +22,8 @@ separate(const char *dir, struct sys_ms_backup *kept, struct fault *f)
 
 	if (r < 0)
 		return r;
-	log_notice("%s also held a database of upstream's daos_server (%s); it is not used and was "
-		   "moved to %s",
+	log_notice("a database of upstream's daos_server in %s (%s) is not used, because this "
+		   "server's own database is there too; it was moved to %s",
 		   dir,
 		   mig_db_read(kept->path, &db, NULL) == 0 ? mig_summary(&db->image, summary)
 							   : "unreadable",
@@ -57,7 +57,7 @@ srv_takeover_new(const char *dir, struct srv_takeover **ret, struct sys_ms_backu
 	r = mig_db_read(dir, &t->db, f);
 	if (r < 0)
 		return r;
-	log_info("%s holds a database of upstream's daos_server; its log ends at term %" PRIu64
+	log_info("found a database of upstream's daos_server in %s; its log ends at term %" PRIu64
 		 ", index %" PRIu64,
 		 dir, t->db->position.term, t->db->position.index);
 	if (t->db->warnings.len > 0)

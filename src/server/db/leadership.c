@@ -17,7 +17,8 @@ step_up_failed(struct srv_db *s, const char *why)
 	int r = sys_db_resign(s->db, NULL);
 
 	if (!s->leader.step_up_logged)
-		log_error("this replica cannot lead the management service, trying on: %s", why);
+		log_error("this replica cannot lead the management service, and keeps trying: %s",
+			  why);
 	s->leader.step_up_logged = true;
 	if (r < 0)
 		log_debug("leadership is not given to another replica: %s", strerror(-r));

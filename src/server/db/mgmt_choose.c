@@ -81,24 +81,31 @@ check(struct loop_timer *t, void *arg)
 		if (!has_discarded(c, c->losers[i]))
 			strbuf_addf(&left, "%s%s", left.len == 0 ? "" : ", ", c->losers[i]);
 	if (s->host->stopping || s->life.generation.id != c->generation) {
-		finish(c, fault_plain(&f, -ECANCELED, "the chosen database was closed meanwhile"),
+		finish(c,
+		       fault_plain(
+			   &f, -ECANCELED,
+			   "the choice is not complete: the chosen database was closed meanwhile"),
 		       &f);
 	} else if (left.len == 0 && is_settled(&s->life)) {
 		finish(c, 0, NULL);
 	} else if (left.len == 0 && loop_now_ms(s->loop) >= c->end_ms) {
 		(void)fault_plain(&f, -ETIMEDOUT,
-				  "members still follow another database, which has a leader");
+				  "the choice is not complete: members still follow another "
+				  "database, which has a leader");
 		fault_resolve(&f, "stop daos_server on the replicas of that database, then repeat "
 				  "the command; dmg system health names the hosts. That kills "
 				  "their engines: see docs/maintenance.md");
 		finish(c, -ETIMEDOUT, &f);
 	} else if (loop_now_ms(s->loop) >= c->end_ms) {
-		(void)fault_plain(&f, -ETIMEDOUT, "not seen to set its database aside: %s",
+		(void)fault_plain(&f, -ETIMEDOUT,
+				  "the choice is not complete: %s did not confirm that the other "
+				  "database was discarded",
 				  strbuf_str(&left));
-		fault_resolve(&f,
-			      "check that it runs this release, reaches %s and is named in "
-			      "mgmt_svc_replicas there, then repeat the command",
-			      s->host->net.replica_addr);
+		fault_resolve(
+		    &f,
+		    "check that each such host runs this release, reaches %s and is named in "
+		    "mgmt_svc_replicas there, then repeat the command",
+		    s->host->net.replica_addr);
 		finish(c, -ETIMEDOUT, &f);
 	} else {
 		srv_driver_send(s, SRV_LIFE_NUDGE);
@@ -120,7 +127,7 @@ refuse(const struct srv_db *s, struct rpc_call *call)
 	struct fault f        = FAULT_INIT;
 	bool         has_copy = srv_life_is_open(&s->life) && !srv_db_is_blank(s);
 
-	(void)fault_plain(&f, -ENOENT, "this host %s, so nothing was changed",
+	(void)fault_plain(&f, -ENOENT, "no database was chosen: this host %s",
 			  has_copy ? "knows of no conflict between the replicas"
 				   : "has no system database open");
 	/* The replicas that discarded their copies for this one have no log, so they cannot elect it. */
@@ -131,10 +138,10 @@ refuse(const struct srv_db *s, struct rpc_call *call)
 			     "(docs/recovery.md); the other copies stay set aside",
 			     s->host->net.replica_addr);
 	else
-		fault_resolve(&f,
-			      "dmg system health names the hosts of each side; for hosts that the "
-			      "database does not list, see \"Settle a conflict\" in "
-			      "docs/recovery.md");
+		fault_resolve(
+		    &f, "dmg system health names the hosts of each database; for hosts that the "
+			"database does not list, see \"Settle a conflict\" in "
+			"docs/recovery.md");
 	srv_call_fail(call, -ENOENT, &f);
 }
 

@@ -1,4 +1,4 @@
-/* Creates the db module and connects it to engine 0, whose storage holds the database. */
+/* Creates the db module and connects it to engine 0, on whose storage the database lies. */
 #include <stdlib.h>
 
 #include "server/db/driver.h"
