@@ -1,6 +1,8 @@
 /* Chooses the treatment of the hosts, judges it with health_may_stop(), and builds the decision. */
 #include "health/admission.h"
 
+#include <assert.h>
+
 #define POOL_NAMES_MAX 50
 
 struct request {
@@ -91,14 +93,34 @@ choose_hosts(struct request *x)
 		if (x->chosen[facts->ranks[i]->host])
 			check(x, rank_set_add(&x->ranks, facts->ranks[i]->rank));
 	}
-	for (size_t i = 0; i < facts->n_hosts; i++)
-		if (x->chosen[i] && (has_rank[i] || (!removal && facts->hosts[i]->role ==
-								     HEALTH__HOST__ROLE__VOTER)))
+	for (size_t i = 0; i < facts->n_hosts; i++) {
+		bool votes = facts->hosts[i]->role == HEALTH__HOST__ROLE__VOTER;
+
+		if (!x->chosen[i])
+			continue;
+		if (has_rank[i] || (votes && !removal))
 			check(x, vec_push(&x->out->names, facts->hosts[i]->address));
-	if (x->out->names.n > 0 || (removal && x->n_chosen > 0))
+	}
+	if (x->out->names.n > 0)
 		return true;
+	if (removal && x->n_chosen > 0)
+		return true; /* the client removes replicas without ranks */
 	return refuse_take(x, ENOENT,
 			   str_format("%s has neither a rank nor a vote", x->asked->hosts));
+}
+
+static bool
+can_lead(const struct request *x, size_t index)
+{
+	const Health__Host *host = x->facts->hosts[index];
+
+	if (x->chosen[index] || x->reserved[index] != NULL)
+		return false;
+	if (host->role != HEALTH__HOST__ROLE__VOTER)
+		return false;
+	if (host->facts == NULL || host->facts->database == NULL)
+		return false;
+	return host->facts->database->state == HEALTH__DATABASE__STATE__RUNNING;
 }
 
 /* Prefers a voter with a running engine, which a leader needs. NULL: the leader stays. */
@@ -113,8 +135,7 @@ choose_leader(const struct request *x)
 		const Health__Database *db   = host->facts != NULL ? host->facts->database : NULL;
 
 		must_leave |= x->chosen[i] && db != NULL && db->is_leader;
-		if (x->chosen[i] || host->role != HEALTH__HOST__ROLE__VOTER || db == NULL ||
-		    db->state != HEALTH__DATABASE__STATE__RUNNING || x->reserved[i] != NULL)
+		if (!can_lead(x, i))
 			continue;
 		for (size_t k = 0; k < host->facts->n_engines; k++)
 			if (host->facts->engines[k]->state == HEALTH__ENGINE__STATE__READY)
@@ -146,6 +167,7 @@ choose_treatment(struct request *x)
 	size_t n_drained = 0, n_degraded = 0;
 	bool   drains = reservation_is_drain(&x->like) || reservation_is_removal(&x->like);
 
+	assert(x->n_chosen > 0);
 	for (size_t i = 0; i < x->facts->n_hosts; i++) {
 		const Admin__Reservation *r = x->reserved[i];
 
@@ -320,6 +342,9 @@ grant(struct request *x)
 	struct health_admission *a   = x->out;
 	Admin__ReserveReq       *req = a->decision.granted = &a->granted;
 
+	assert(a->decision.error_number == 0);
+	assert(!x->like.degrade || reservation_keeps_data(&x->like));
+	assert(x->like.drive || reservation_is_hold(&x->like));
 	list_disabled(x);
 	*req             = *x->asked;
 	req->phase       = x->like.phase;

@@ -4,6 +4,7 @@
  */
 #include "health/closed_containers.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <time.h>
 
@@ -24,26 +25,34 @@ health_exceeds_redundancy(const Health__Pool *pool, const struct health_pool_los
 {
 	const Health__PoolStatus *status = pool->status;
 
-	return status != NULL && !status->single_copy && status->has_rd_fac &&
-	       loss->failed_domains > loss->tolerated_domains;
+	if (status == NULL)
+		return false; /* not known */
+	if (status->single_copy)
+		return false; /* the embedded engine closes no container */
+	if (!status->has_rd_fac)
+		return false; /* not known */
+	return loss->failed_domains > loss->tolerated_domains;
 }
 
-/* The end of the rebuild does not show that the data was found, so the history counts too. */
 bool
 health_may_have_last_copies(struct health_run *run, const Health__Pool *pool,
 			    const struct health_pool_loss *loss, const struct rank_set *ranks)
 {
 	const Health__PoolHistory *history = pool->history;
 
-	return (health_exceeds_redundancy(pool, loss) && !rank_set_empty(&loss->unrebuilt)) ||
-	       (history != NULL && history->exceeded != NULL &&
-		health_ranks_overlap(run, history->exceeded->ranks, ranks));
+	if (health_exceeds_redundancy(pool, loss) && !rank_set_empty(&loss->unrebuilt))
+		return true;
+	/* A rebuild also ends without the data that it could not find, so the history counts too. */
+	if (history == NULL || history->exceeded == NULL)
+		return false;
+	return health_ranks_overlap(run, history->exceeded->ranks, ranks);
 }
 
 /* The servers cannot see whether a container has less redundancy than its pool. */
 struct health_fix
 health_fix_for_excluded(const Health__Pool *pool, bool have_last_copies)
 {
+	assert(pool->status != NULL);
 	if (have_last_copies)
 		return FIX(REOPEN_CONTAINERS,
 			   "an ordinary reintegration erases these ranks, which may hold the only "
@@ -154,10 +163,12 @@ add_loss(struct health_run *run, const Health__Pool *pool, const struct rank_set
 
 	if (pool->status != NULL &&
 	    pool->status->reintegration == HEALTH__POOL_STATUS__REINTEGRATION__NO_DATA_SYNC)
-		return;
+		return; /* such a reintegration erases nothing */
 	health_pool_loss_init(&loss, run, pool, NULL);
 	health_note_error(run, health_ranks_among(excluded_ranks(pool), ranks, &excluded));
-	if (rank_set_empty(&excluded) || !health_may_have_last_copies(run, pool, &loss, &excluded))
+	if (rank_set_empty(&excluded))
+		return;
+	if (!health_may_have_last_copies(run, pool, &loss, &excluded))
 		return;
 	text = rank_set_text(&excluded);
 	if (text == NULL)

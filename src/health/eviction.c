@@ -3,6 +3,7 @@
  * its group and its service, and no new client connects. An exclusion by command marks only their
  * targets.
  */
+#include <assert.h>
 #include <stdio.h>
 
 #include "common/self_heal.h"
@@ -18,6 +19,15 @@ system_forbids(struct health_run *run)
 	off = self_heal_off(SELF_HEAL_SYSTEM, run->facts->self_heal, ";", NULL);
 	health_note_error(run, off == NULL ? -ENOMEM : 0);
 	return off != NULL && strstr(off, "pool_exclude") != NULL;
+}
+
+/* While the leader overrides self_heal, the pool's own value is not known. */
+static bool
+pool_forbids(const Health__Pool *pool)
+{
+	if (pool->policy_overridden)
+		return false;
+	return pool->status->self_heal_off && !pool->status->excludes;
 }
 
 /* Until that wait ends, the leader forbids every pool to exclude a rank. */
@@ -41,6 +51,7 @@ find_reserved(struct health_run *run, const Health__Pool *pool, const struct hea
 {
 	bool own = false;
 
+	assert(pool->status != NULL);
 	for (size_t i = 0; i < run->facts->n_reservations; i++) {
 		_cleanup_(rank_set_fini) struct rank_set all = RANK_SET_INIT, used = RANK_SET_INIT;
 		const Admin__Reservation                *r = run->facts->reservations[i];
@@ -75,23 +86,22 @@ health_check_eviction(struct health_run *run, const char *id, const Health__Pool
 		finding.summary =
 		    "the pool excludes no rank while the system waits for hosts to boot";
 		finding.fix = FIX(INSPECT, "first end the wait as dmg system health says");
-	} else if (rank_set_empty(&reserved) && pool->policy_overridden && !own) {
-		finding.summary = "the pool excludes no rank while others of its ranks are absent";
-		finding.fix     = FIX(INSPECT, "first bring them back as dmg system health says");
 	} else if (!rank_set_empty(&reserved)) {
 		finding.summary =
 		    "the pool excludes no rank while another of its hosts is reserved";
 		finding.fix = FIX(EXIT_MAINTENANCE,
 				  "first end that maintenance; see dmg system maintenance list",
 				  .hosts = "?");
+	} else if (pool->policy_overridden && !own) {
+		finding.summary = "the pool excludes no rank while others of its ranks are absent";
+		finding.fix     = FIX(INSPECT, "first bring them back as dmg system health says");
 	} else if (system_forbids(run)) {
 		finding.summary = "the system property self_heal lacks pool_exclude, so the pool "
 				  "would wait for the stopped ranks";
 		finding.fix =
 		    FIX(SET_SELF_HEAL,
 			"first: dmg system set-prop 'self_heal:exclude;pool_exclude;pool_rebuild'");
-	} else if (pool->status->self_heal_off && !pool->status->excludes &&
-		   !pool->policy_overridden) {
+	} else if (pool_forbids(pool)) {
 		(void)snprintf(fix, sizeof(fix),
 			       "first: dmg pool set-prop %s 'self_heal:exclude;rebuild'",
 			       health_pool_name(pool));
@@ -112,6 +122,8 @@ health_check_data_movement(struct health_run *run, const char *id, const Health_
 {
 	struct health_finding finding = {.pool = pool};
 
+	assert(pool->status != NULL);
+	assert(stop->purpose != HEALTH_FOR_HOLD); /* a hold moves no data */
 	if (pool->status->reintegration == HEALTH__POOL_STATUS__REINTEGRATION__NO_DATA_SYNC) {
 		finding.summary = "the pool property reintegration is no_data_sync, so the pool "
 				  "would move no data";

@@ -133,6 +133,8 @@ bool health_rank_is_superseded(const struct health_run *run, const Health__Rank 
 /* Whether the rank is joined, its host is not unreachable, and its engine is not known to be down. */
 bool        health_rank_is_up(const struct health_run *run, const Health__Rank *rank);
 const char *health_pool_name(const Health__Pool *pool);
+/* Whether the pool is degraded, or has a rebuild that runs, has failed or was stopped. */
+bool health_pool_lacks_redundancy(const Health__PoolStatus *status);
 /* Whether the pool's rebuild shows as busy only because the leader delays it for a reservation. */
 bool health_rebuild_is_delayed(struct health_run *run, const Health__Pool *pool);
 /* The same where the pool's own self_heal delays it, so that only a command starts it. */

@@ -2,6 +2,7 @@
  * The rule for whether hosts may stop. Each purpose selects checks from ok_to_stop.c and planned.c;
  * those that only a degraded stop or a rolling restart needs are here.
  */
+#include <assert.h>
 #include <stdio.h>
 
 #include "health/health_private.h"
@@ -40,23 +41,35 @@ refuse_degrade(struct health_run *run, const Health__Pool *pool, const struct ra
 	    (struct health_finding){.summary = summary, .fix = fix, .pool = pool, .ranks = ranks});
 }
 
+/* Whether an interrupted command has excluded some of the ranks, and nothing else is unrebuilt. */
+static bool
+resumes_degrade(const Health__Pool *pool, const struct health_pool_loss *loss,
+		const struct health_stop *stop)
+{
+	if (!pool->policy_overridden)
+		return false;
+	if (rank_set_empty(&loss->unrebuilt))
+		return false;
+	return health_ranks_within(&loss->unrebuilt, &stop->ranks);
+}
+
 static void
 check_pool_degrade(struct health_run *run, const Health__Pool *pool, const struct health_stop *stop)
 {
 	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss   = {0};
 	const Health__PoolStatus                                *status = pool->status;
-	bool                                                     resumes;
 
-	if (status == NULL || !health_ranks_overlap(run, status->enabled_ranks, &stop->ranks))
+	assert(stop->purpose == HEALTH_FOR_DEGRADE);
+	if (status == NULL)
+		return; /* health_check_stop() has judged a pool that does not answer */
+	if (!health_ranks_overlap(run, status->enabled_ranks, &stop->ranks))
+		return;
+	if (!health_check_eviction(run, "STOP_POOL_DEGRADE", pool, stop))
+		return;
+	if (!health_check_data_movement(run, "STOP_POOL_DEGRADE", pool, stop))
 		return;
 	health_pool_loss_init(&loss, run, pool, stop->hosts);
-	/* An interrupted command has excluded some of the ranks. */
-	resumes = pool->policy_overridden && !rank_set_empty(&loss.unrebuilt) &&
-		  health_ranks_within(&loss.unrebuilt, &stop->ranks);
-	if (!health_check_eviction(run, "STOP_POOL_DEGRADE", pool, stop) ||
-	    !health_check_data_movement(run, "STOP_POOL_DEGRADE", pool, stop))
-		return;
-	if (!resumes && (status->degraded || status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE))
+	if (health_pool_lacks_redundancy(status) && !resumes_degrade(pool, &loss, stop))
 		refuse_degrade(run, pool, &loss.unrebuilt, "the pool is degraded or rebuilding",
 			       FIX(WAIT, "wait until dmg system health shows it whole"));
 	else if (!health_ranks_within(&loss.down, &stop->ranks))
@@ -72,10 +85,16 @@ is_reserved_for(const Admin__Reservation *r, enum health_purpose purpose)
 {
 	if (r == NULL)
 		return false;
-	if (purpose == HEALTH_FOR_DRAIN)
+	switch (purpose) {
+	case HEALTH_FOR_HOLD:
+		return reservation_keeps_data(r);
+	case HEALTH_FOR_DEGRADE:
+		return reservation_is_degraded(r);
+	case HEALTH_FOR_DRAIN:
 		return reservation_is_drain(r);
-	return purpose != HEALTH_FOR_REMOVAL && reservation_keeps_data(r) &&
-	       (purpose == HEALTH_FOR_HOLD || r->degrade);
+	default:
+		return false;
+	}
 }
 
 /* A renewal for hosts that are already down takes nothing more from the system. */
@@ -84,9 +103,10 @@ is_renewal(const Health__SystemFacts *facts, const struct health_stop *stop)
 {
 	_cleanup_(freep) const Admin__Reservation **reserved = health_reservations_by_host(facts);
 
+	if (reserved == NULL)
+		return false; /* out of memory: the full check is the safe answer */
 	for (size_t i = 0; i < facts->n_hosts; i++)
-		if (reserved == NULL ||
-		    (stop->hosts[i] && !is_reserved_for(reserved[i], stop->purpose)))
+		if (stop->hosts[i] && !is_reserved_for(reserved[i], stop->purpose))
 			return false;
 	for (size_t i = 0; i < facts->n_ranks; i++)
 		if (stop->hosts[facts->ranks[i]->host] && str_eq(facts->ranks[i]->state, "joined"))
@@ -105,9 +125,13 @@ check_purpose(struct health_run *run, const struct health_stop *stop)
 	health_assume_reserved_down(run);
 	if (stop->purpose == HEALTH_FOR_DRAIN || stop->purpose == HEALTH_FOR_REMOVAL)
 		health_check_drain(run, stop);
-	if (run->items.n > 0 || is_renewal(run->facts, stop))
+	if (run->items.n > 0)
+		return; /* no option overrides a reason against a drain */
+	if (is_renewal(run->facts, stop))
 		return;
-	if (!health_check_stop(run, stop) || stop->purpose != HEALTH_FOR_DEGRADE)
+	if (!health_check_stop(run, stop))
+		return; /* it has added a reason */
+	if (stop->purpose != HEALTH_FOR_DEGRADE)
 		return;
 	for (size_t i = 0; i < run->facts->n_pools; i++)
 		if (!str_eq(run->facts->pools[i]->state, "Destroying"))
@@ -142,9 +166,13 @@ health_reason_override(enum health_purpose purpose, const struct health_problem 
 			   : HEALTH_OVERRIDE_FORCE;
 	if (purpose != HEALTH_FOR_DEGRADE && purpose != HEALTH_FOR_DRAIN)
 		return HEALTH_OVERRIDE_NEVER;
-	if (is_unchecked || str_eq(reason->id, "STOP_MS_QUORUM") ||
-	    str_eq(reason->id, "STOP_VOLATILE_STORAGE") ||
-	    (is_service && purpose == HEALTH_FOR_DRAIN))
+	if (is_unchecked)
+		return HEALTH_OVERRIDE_FORCE;
+	if (str_eq(reason->id, "STOP_MS_QUORUM"))
+		return HEALTH_OVERRIDE_FORCE;
+	if (str_eq(reason->id, "STOP_VOLATILE_STORAGE"))
+		return HEALTH_OVERRIDE_FORCE; /* for these purposes, only of the system database */
+	if (is_service && purpose == HEALTH_FOR_DRAIN)
 		return HEALTH_OVERRIDE_FORCE;
 	return HEALTH_OVERRIDE_NEVER;
 }

@@ -1,4 +1,5 @@
 /* Whether the management service and every pool survive the stop of some hosts. */
+#include <assert.h>
 #include <stdio.h>
 
 #include "health/health_private.h"
@@ -138,6 +139,7 @@ health_check_quorum(struct health_run *run, const struct health_stop *stop)
 		down += !can_vote(run, facts->hosts[i]);
 		left += remains_voter(run, stop->hosts, i);
 	}
+	assert(left + down <= voters);
 	if (left > voters / 2) {
 		check_election(run, stop->hosts, voters);
 		return;
@@ -192,8 +194,9 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 {
 	const Health__PoolStatus *status = pool->status;
 	char                      summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
-	bool rebuilding = status->degraded || status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE;
+	bool                      rebuilding = health_pool_lacks_redundancy(status);
 
+	assert(loss->failed_domains > loss->tolerated_domains);
 	if (status->single_copy) {
 		(void)snprintf(summary, sizeof(summary),
 			       "the embedded engine keeps one copy, so values on these ranks would "
@@ -234,6 +237,7 @@ report_containers(struct health_run *run, const Health__Pool *pool,
 	    !rank_set_empty(&stop->volatile_ranks) &&
 	    health_ranks_overlap(run, pool->status->enabled_ranks, &stop->volatile_ranks);
 
+	assert(loss->failed_domains <= loss->tolerated_domains);
 	if (pool->status->has_containers && pool->status->containers == 0)
 		return;
 	if (loss->failed_ranks > loss->failed_domains)
@@ -291,10 +295,17 @@ check_rebuild(struct health_run *run, const Health__Pool *pool, struct health_po
 {
 	char fix[HEALTH_TEXT_SIZE];
 
-	if (stop->purpose != HEALTH_FOR_HOLD || stop->is_question || !loss->stop_affects_data ||
-	    !loss->counts_unnamed_rank || pool->status->single_copy ||
-	    pool->status->rebuild != HEALTH__POOL_STATUS__REBUILD__BUSY)
+	assert(pool->status != NULL);
+	if (stop->purpose != HEALTH_FOR_HOLD || stop->is_question)
+		return; /* the task counts as a failed fault domain instead */
+	if (!loss->stop_affects_data)
 		return;
+	if (pool->status->single_copy)
+		return; /* the embedded engine moves no data */
+	if (pool->status->rebuild != HEALTH__POOL_STATUS__REBUILD__BUSY)
+		return;
+	if (!loss->counts_unnamed_rank)
+		return; /* it rebuilds known ranks, whose fault domains are counted */
 	if (health_rebuild_is_delayed(run, pool))
 		(void)snprintf(fix, sizeof(fix),
 			       "first end the other maintenance; see dmg system maintenance list");
@@ -311,7 +322,34 @@ check_rebuild(struct health_run *run, const Health__Pool *pool, struct health_po
 		.fix   = FIX(WAIT, fix),
 		.pool  = pool,
 		.ranks = &loss->down});
+	/* This reason replaces the fault domain that was assumed for the task. */
+	assert(loss->failed_domains > 0);
 	loss->failed_domains--;
+}
+
+static void
+report_unknown_redundancy(struct health_run *run, const Health__Pool *pool)
+{
+	char summary[HEALTH_TEXT_SIZE];
+
+	(void)snprintf(summary, sizeof(summary), "its redundancy is not known: %s",
+		       !str_eq(pool->state, "Ready") ? "it is being created"
+		       : str_empty(pool->error)      ? "no recent answer"
+						     : pool->error);
+	health_add_reason(run, "STOP_UNKNOWN",
+			  (struct health_finding){
+			      .summary = summary, .fix = FIX(INSPECT, FIX_HEALTH), .pool = pool});
+}
+
+/* With --degrade the pool excludes the ranks, also those that have stopped already. */
+static bool
+excludes_ranks(struct health_run *run, const Health__Pool *pool, const struct health_stop *stop)
+{
+	if (stop->purpose != HEALTH_FOR_DEGRADE)
+		return false;
+	if (pool->status == NULL)
+		return false;
+	return health_ranks_overlap(run, pool->status->enabled_ranks, &stop->ranks);
 }
 
 static void
@@ -319,36 +357,28 @@ check_pool(struct health_run *run, const Health__Pool *pool, const struct health
 {
 	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss   = {0};
 	const Health__PoolStatus                                *status = pool->status;
-	char                                                     summary[HEALTH_TEXT_SIZE];
-	struct health_finding                                    finding = {
-					       .summary = summary, .fix = FIX(INSPECT, FIX_HEALTH), .pool = pool};
-	bool data, service;
+	bool excludes = excludes_ranks(run, pool, stop);
 
 	health_pool_loss_init(&loss, run, pool, stop->hosts);
-	data    = loss.stop_affects_data;
-	service = loss.stop_affects_service;
-	/* The pool also excludes ranks that have stopped already. */
-	if (stop->purpose == HEALTH_FOR_DEGRADE && status != NULL &&
-	    health_ranks_overlap(run, status->enabled_ranks, &stop->ranks))
-		data = service = true;
-	if (service && !loss.service_has_quorum)
+	if ((loss.stop_affects_service || excludes) && !loss.service_has_quorum)
 		report_service(run, pool, &loss, stop);
 	if (stop->purpose == HEALTH_FOR_DRAIN || stop->purpose == HEALTH_FOR_REMOVAL)
 		return; /* health_check_drain() has judged its data */
-	if (status == NULL && health_pool_avoids(run, pool, &stop->ranks))
+	assert(stop->purpose == HEALTH_FOR_HOLD || stop->purpose == HEALTH_FOR_DEGRADE);
+	if (status == NULL) {
+		if (!health_pool_avoids(run, pool, &stop->ranks))
+			report_unknown_redundancy(run, pool);
+		return;
+	}
+	if (!loss.stop_affects_data && !excludes)
 		return;
 	check_rebuild(run, pool, &loss, stop);
-	if (status == NULL || (data && !status->has_rd_fac && !status->single_copy)) {
-		(void)snprintf(summary, sizeof(summary), "its redundancy is not known: %s",
-			       !str_eq(pool->state, "Ready") ? "it is being created"
-			       : str_empty(pool->error)      ? "no recent answer"
-							     : pool->error);
-		health_add_reason(run, "STOP_UNKNOWN", finding);
-	} else if (data && loss.failed_domains > loss.tolerated_domains) {
+	if (!status->has_rd_fac && !status->single_copy)
+		report_unknown_redundancy(run, pool);
+	else if (loss.failed_domains > loss.tolerated_domains)
 		report_redundancy(run, pool, &loss, stop);
-	} else if (data && stop->is_question) {
+	else if (stop->is_question)
 		report_containers(run, pool, &loss, stop);
-	}
 }
 
 /* After a power failure, a rank that is not back is still recorded as joined. */
@@ -369,19 +399,36 @@ is_late(struct health_run *run, const Health__Rank *rank)
 	return false;
 }
 
+/* Whether the stop takes a rank away from the pools. */
+static bool
+affects_ranks(struct health_run *run, const struct health_stop *stop)
+{
+	if (stop->purpose == HEALTH_FOR_DEGRADE)
+		return !rank_set_empty(&stop->ranks); /* stopped ranks are excluded too */
+	for (size_t i = 0; i < run->facts->n_ranks; i++) {
+		const Health__Rank *rank = run->facts->ranks[i];
+
+		if (!stop->hosts[rank->host])
+			continue;
+		if (!str_eq(rank->state, "joined"))
+			continue;
+		if (stop->purpose == HEALTH_FOR_HOLD && is_late(run, rank))
+			continue;
+		return true;
+	}
+	return false;
+}
+
 static void
 check_pools(struct health_run *run, const struct health_stop *stop)
 {
 	const Health__SystemFacts *facts = run->facts;
-	bool stops_ranks = stop->purpose == HEALTH_FOR_DEGRADE && !rank_set_empty(&stop->ranks);
 
-	for (size_t i = 0; i < facts->n_ranks; i++)
-		stops_ranks |= stop->hosts[facts->ranks[i]->host] &&
-			       str_eq(facts->ranks[i]->state, "joined") &&
-			       (stop->purpose != HEALTH_FOR_HOLD || !is_late(run, facts->ranks[i]));
-	if (stops_ranks)
-		health_check_unlisted(run, "STOP_UNKNOWN", &stop->ranks);
-	if (!stops_ranks || facts->n_pools == 0)
+	assert(run->leader != NULL); /* health_check_known(): the states of ranks are current */
+	if (!affects_ranks(run, stop))
+		return;
+	health_check_unlisted(run, "STOP_UNKNOWN", &stop->ranks);
+	if (facts->n_pools == 0)
 		return;
 	for (size_t i = 0; i < facts->n_ranks; i++) {
 		const Health__Rank *rank = facts->ranks[i];

@@ -1,6 +1,7 @@
 /* Whether hosts can be drained, and how far the pools have come. */
 #include "health/planned.h"
 
+#include <assert.h>
 #include <stdio.h>
 
 #include "health/health_private.h"
@@ -81,22 +82,25 @@ check_remainder(struct health_run *run, const Health__Pool *pool, const struct r
 		       FIX(EXTEND_POOL, fix));
 }
 
-/* A rank that a pool has excluded may have the only copy of some data. */
-static void
-check_excluded(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
-	       const struct health_pool_loss *loss)
+/* Whether ranks that the pool has excluded may have the only copy of some data. */
+static bool
+has_unrebuilt_data(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks,
+		   const struct health_pool_loss *loss)
 {
-	_cleanup_(freep) char     *unrebuilt = rank_set_wire_text(&loss->unrebuilt);
-	const Health__PoolFailure *exceeded =
-	    pool->history != NULL ? pool->history->exceeded : NULL;
+	_cleanup_(rank_set_fini) struct rank_set unrebuilt = RANK_SET_INIT;
+	const Health__PoolFailure               *exceeded =
+            pool->history != NULL ? pool->history->exceeded : NULL;
 
-	health_note_error(run, unrebuilt != NULL ? 0 : -ENOMEM);
-	if ((exceeded != NULL && health_ranks_overlap(run, exceeded->ranks, ranks)) ||
-	    (unrebuilt != NULL && health_ranks_overlap(run, unrebuilt, ranks) &&
-	     (pool->status->rebuild != HEALTH__POOL_STATUS__REBUILD__BUSY ||
-	      health_rebuild_awaits_command(pool))))
-		refuse(run, pool, ranks, "the data of these ranks has not been rebuilt elsewhere",
-		       FIX(INSPECT, "first repair the pool as dmg system health says"));
+	assert(pool->status != NULL);
+	if (exceeded != NULL && health_ranks_overlap(run, exceeded->ranks, ranks))
+		return true;
+	health_note_error(run, rank_set_intersect(&loss->unrebuilt, ranks, &unrebuilt));
+	if (rank_set_empty(&unrebuilt))
+		return false;
+	if (pool->status->rebuild != HEALTH__POOL_STATUS__REBUILD__BUSY)
+		return true;
+	/* A running rebuild is no obstacle: the drain waits for it. */
+	return health_rebuild_awaits_command(pool);
 }
 
 static bool
@@ -163,9 +167,14 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 	if (!rank_set_empty(&leaving) && !health_check_data_movement(run, REFUSED, pool, stop))
 		return;
 	health_pool_loss_init(&loss, run, pool, NULL);
-	if (rank_set_empty(&leaving))
-		check_excluded(run, pool, ranks, &loss);
-	else if (!rank_set_empty(&loss.no_shard))
+	if (rank_set_empty(&leaving)) {
+		if (has_unrebuilt_data(run, pool, ranks, &loss))
+			refuse(run, pool, ranks,
+			       "the data of these ranks has not been rebuilt elsewhere",
+			       FIX(INSPECT, "first repair the pool as dmg system health says"));
+		return;
+	}
+	if (!rank_set_empty(&loss.no_shard))
 		refuse(run, pool, &loss.no_shard, "these ranks run without the pool's storage",
 		       FIX(INSPECT, "first repair the pool as dmg system health says"));
 	else if (!rank_set_empty(&loss.down))
@@ -212,7 +221,10 @@ health_check_drain(struct health_run *run, const struct health_stop *stop)
 	const Health__SystemFacts *facts = run->facts;
 	size_t                     n     = rank_set_count(&stop->ranks), before;
 
-	if (!health_check_hostlist(run) || !health_check_known(run))
+	assert(stop->purpose == HEALTH_FOR_DRAIN || stop->purpose == HEALTH_FOR_REMOVAL);
+	if (!health_check_hostlist(run))
+		return;
+	if (!health_check_known(run))
 		return;
 	health_note_error(run, health_ranks_remove(&run->reserved_ranks, &stop->ranks));
 	for (size_t i = 0; n > 0 && i < facts->n_pools; i++)

@@ -2,6 +2,8 @@
  * Counts what a pool has lost. A fault domain is the whole path of a rank's host, which is the
  * level at which containers place their copies by default.
  */
+#include <assert.h>
+
 #include "health/health_private.h"
 
 struct domains {
@@ -232,14 +234,15 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run, const Hea
 {
 	const Health__PoolStatus                *status = pool->status;
 	_cleanup_(rank_set_fini) struct rank_set in_use = RANK_SET_INIT, dead = RANK_SET_INIT,
-						 failed = RANK_SET_INIT;
-	bool rebuilding = status->degraded || status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE;
-	_cleanup_(rank_set_fini) struct rank_set stopping = RANK_SET_INIT;
-	const struct health_shared_loss         *shared   = shared_loss(run, stop);
+						 failed     = RANK_SET_INIT;
+	bool                                     rebuilding = health_pool_lacks_redundancy(status);
+	_cleanup_(rank_set_fini) struct rank_set stopping   = RANK_SET_INIT;
+	const struct health_shared_loss         *shared     = shared_loss(run, stop);
 	size_t                                   n_domains;
 
 	if (shared == NULL)
 		return;
+	assert(shared->stop == stop);
 	parse_ranks(run, &in_use, status->enabled_ranks);
 	parse_ranks(run, &loss->disabled, status->disabled_ranks);
 	parse_ranks(run, &dead, status->dead_ranks);
@@ -271,26 +274,40 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run, const Hea
 	n_domains = count_domains_up_to(run, &in_use, status->rd_fac);
 	if (!status->single_copy && n_domains > 0)
 		loss->tolerated_domains = MIN((size_t)status->rd_fac, n_domains - 1);
+	assert(loss->tolerated_domains <= status->rd_fac);
 }
 
-/* The history may not have the exclusion yet that a degraded stop has just made. */
+static bool
+was_degraded(const struct health_run *run, const Health__Pool *pool)
+{
+	if (pool->history != NULL && pool->history->degraded)
+		return true;
+	/* The history may not have the exclusion yet that a degraded stop has just made. */
+	return pool->policy_overridden && !rank_set_empty(&run->degraded_ranks);
+}
+
 void
 health_find_needed_ranks(struct health_run *run, const Health__Pool *pool, struct rank_set *ret)
 {
 	_cleanup_(rank_set_fini) struct rank_set excluded = RANK_SET_INIT;
 
-	if ((pool->history == NULL || !pool->history->degraded) &&
-	    (!pool->policy_overridden || rank_set_empty(&run->degraded_ranks)))
+	assert(pool->status == NULL);
+	if (!was_degraded(run, pool))
 		return;
 	if (pool->history != NULL)
 		parse_ranks(run, &excluded, pool->history->excluded_ranks);
 	for (size_t i = 0; i < run->facts->n_ranks; i++) {
 		const Health__Rank *rank = run->facts->ranks[i];
 
-		if (!health_rank_is_up(run, rank) && !str_eq(rank->state, "adminexcluded") &&
-		    !rank_set_has(&excluded, rank->rank) &&
-		    !rank_set_has(&run->maintained_ranks, rank->rank))
-			health_note_error(run, rank_set_add(ret, rank->rank));
+		if (health_rank_is_up(run, rank))
+			continue;
+		if (str_eq(rank->state, "adminexcluded"))
+			continue;
+		if (rank_set_has(&excluded, rank->rank))
+			continue;
+		if (rank_set_has(&run->maintained_ranks, rank->rank))
+			continue;
+		health_note_error(run, rank_set_add(ret, rank->rank));
 	}
 }
 

@@ -1,6 +1,8 @@
 /* Applies health_may_stop() to a stored reservation, and judges the steps of a rolling restart. */
 #include "health/verdict.h"
 
+#include <assert.h>
+
 #include "common/crc.h"
 
 enum health_purpose
@@ -20,10 +22,15 @@ health_reason_passes(const Admin__Reservation *r, const struct health_problem *r
 {
 	enum health_override override = health_reason_override(health_purpose_of(r), reason);
 
+	if (override == HEALTH_OVERRIDE_NEVER)
+		return false;
+	if (r->force)
+		return true;
 	if (override == HEALTH_OVERRIDE_UNAVAILABLE)
-		return r->force || r->allow_unavailable;
+		return r->allow_unavailable;
+	assert(override == HEALTH_OVERRIDE_FORCE);
 	/* For a degraded stop these reasons concern the servers, which a rolling restart leaves running. */
-	return override == HEALTH_OVERRIDE_FORCE && (r->force || reservation_is_plan(r));
+	return reservation_is_plan(r);
 }
 
 uint32_t

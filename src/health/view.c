@@ -224,6 +224,12 @@ health_pool_name(const Health__Pool *pool)
 	return str_empty(pool->label) ? pool->uuid : pool->label;
 }
 
+bool
+health_pool_lacks_redundancy(const Health__PoolStatus *status)
+{
+	return status->degraded || status->rebuild != HEALTH__POOL_STATUS__REBUILD__IDLE;
+}
+
 /* The leader starts the rebuild once another rank has failed. */
 bool
 health_rebuild_is_delayed(struct health_run *run, const Health__Pool *pool)

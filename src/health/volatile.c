@@ -2,6 +2,8 @@
  * What a reboot of hosts with ramdisks would erase. It is a reason against a stop only where the
  * copies on other hosts do not suffice. Otherwise it is a condition: a container may have fewer.
  */
+#include <assert.h>
+
 #include "health/health_private.h"
 
 #define REASON "STOP_VOLATILE_STORAGE"
@@ -14,7 +16,10 @@ loses_data(struct health_run *run, const Health__Pool *pool, const struct rank_s
 	_cleanup_(rank_set_fini) struct rank_set                 gone   = RANK_SET_INIT;
 	const Health__PoolStatus                                *status = pool->status;
 
-	if (status == NULL || (!status->has_rd_fac && !status->single_copy))
+	/* If the redundancy is not known, the reason is STOP_UNKNOWN. */
+	if (status == NULL)
+		return false;
+	if (!status->has_rd_fac && !status->single_copy)
 		return false;
 	health_note_error(run, health_ranks_among(status->enabled_ranks, erased, &gone));
 	if (rank_set_empty(&gone))
@@ -74,6 +79,7 @@ check_database(struct health_run *run, const struct health_stop *stop)
 
 	for (size_t i = 0; i < facts->n_hosts; i++)
 		n += loses_copy(facts, stop, i);
+	assert(n <= run->n_voters);
 	if (run->n_voters - n > run->n_voters / 2)
 		return;
 	for (size_t i = 0; i < facts->n_hosts; i++)
