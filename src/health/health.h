@@ -69,6 +69,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(RANK_ADMIN_EXCLUDED, WARN)                                                               \
 	X(ENGINE_WITHOUT_RANK, WARN)                                                               \
 	X(DEVICE_FAULTY, WARN)                                                                     \
+	X(POOL_HELD, WARN)                                                                         \
 	X(POOL_DEGRADED, WARN)                                                                     \
 	X(POOL_REBUILDING, WARN)                                                                   \
 	X(POOL_NEARLY_FULL, WARN)                                                                  \

@@ -16,6 +16,7 @@ struct health_run {
 	int                        error;       /* the first failure; checks do not test for it */
 	/* The ranks of hosts in maintenance, and those of them that are there with --degrade. */
 	struct rank_set maintained_ranks, degraded_ranks;
+	struct rank_set held_ranks; /* those of them in a hold that has not failed */
 	/* These count as down even if they run; see health_assume_reserved_down(). */
 	struct rank_set reserved_ranks;
 	VEC(const Health__Host *) reserved_hosts;
@@ -131,7 +132,9 @@ bool health_rank_lacks_engine(const struct health_run *run, const Health__Rank *
 /* Whether it lacks an engine, and all engines of its host have other ranks. */
 bool health_rank_is_superseded(const struct health_run *run, const Health__Rank *rank);
 /* Whether the rank is joined, its host is not unreachable, and its engine is not known to be down. */
-bool        health_rank_is_up(const struct health_run *run, const Health__Rank *rank);
+bool health_rank_is_up(const struct health_run *run, const Health__Rank *rank);
+/* Whether a hold accounts for the rank, and its host is not known to have lost its storage. */
+bool        health_rank_is_held(const struct health_run *run, uint32_t rank);
 const char *health_pool_name(const Health__Pool *pool);
 /* Whether the pool is degraded, or has a rebuild that runs, has failed or was stopped. */
 bool health_pool_lacks_redundancy(const Health__PoolStatus *status);

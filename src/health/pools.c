@@ -51,6 +51,40 @@ is_maintained(const struct pool_check *c, const struct rank_set *ranks)
 }
 
 static bool
+are_held(const struct pool_check *c, const struct rank_set *ranks)
+{
+	rank_set_foreach(ranks, rank)
+	{
+		if (!health_rank_is_held(c->run, (uint32_t)rank))
+			return false;
+	}
+	return true;
+}
+
+/* Whether the pool is unavailable only because of a hold, and has all its data when that ends. */
+static bool
+is_outage_planned(const struct pool_check *c, const struct rank_set *down)
+{
+	const Health__PoolStatus *status = c->pool->status;
+
+	if (rank_set_empty(down) || !are_held(c, down))
+		return false;
+	if (!are_held(c, &c->loss.down) || !are_held(c, &c->loss.service_down))
+		return false; /* other ranks have failed */
+	if (!rank_set_empty(&c->loss.no_shard))
+		return false;
+	if (status != NULL)
+		return status->single_copy || !status->degraded;
+	return c->pool->history == NULL || !c->pool->history->degraded;
+}
+
+static enum health_check
+outage_check(const struct pool_check *c, const struct rank_set *down)
+{
+	return is_outage_planned(c, down) ? HEALTH_POOL_HELD : HEALTH_POOL_UNAVAILABLE;
+}
+
+static bool
 exceeds_redundancy(const struct pool_check *c)
 {
 	return health_exceeds_redundancy(c->pool, &c->loss);
@@ -132,7 +166,7 @@ report_values(const struct pool_check *c, const char *ranks_text, const char *su
 	if (rank_set_parse(&ranks, ranks_text, NULL) < 0)
 		health_note_error(c->run, -EBADMSG);
 	else if (is_maintained(c, &ranks))
-		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, FIX_EXIT);
+		report(c, outage_check(c, &ranks), summary, &ranks, FIX_EXIT);
 	else if (are_not_members(c, &ranks))
 		report(c, HEALTH_POOL_UNAVAILABLE, summary, &ranks, fix_for_non_members(c, &ranks));
 	else if (!rank_set_empty(&ranks))
@@ -194,7 +228,7 @@ check_availability(const struct pool_check *c)
 			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.down,
 			       FIX_ADMIN_EXCLUDED);
 		else if (!rank_set_empty(&c->loss.down))
-			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.down,
+			report(c, outage_check(c, &c->loss.down), summary, &c->loss.down,
 			       fix_for_down(c, &c->loss.down));
 		else
 			report(c, HEALTH_POOL_UNAVAILABLE, summary, &c->loss.unrebuilt, FIX_KEEP);
@@ -447,7 +481,9 @@ check_service(const struct pool_check *c)
 	(void)snprintf(summary, sizeof(summary), "%zu of %zu pool service replicas are down%s",
 		       rank_set_count(&c->loss.service_down), c->pool->n_service_ranks,
 		       c->loss.service_has_quorum ? "" : ", so the service has no quorum");
-	report(c, c->loss.service_has_quorum ? HEALTH_POOL_DEGRADED : HEALTH_POOL_UNAVAILABLE,
+	report(c,
+	       c->loss.service_has_quorum ? HEALTH_POOL_DEGRADED
+					  : outage_check(c, &c->loss.service_down),
 	       summary, &c->loss.service_down, fix_for_down(c, &c->loss.service_down));
 	return c->loss.service_has_quorum;
 }

@@ -136,6 +136,7 @@ void
 health_check_ranks(struct health_run *run)
 {
 	const Health__SystemFacts *facts       = run->facts;
+	size_t                     held        = 0;
 	size_t                     up          = 0;
 	size_t                     unreachable = 0;
 
@@ -158,9 +159,12 @@ health_check_ranks(struct health_run *run)
 		if (str_eq(rank->state, "adminexcluded") && health_rank_is_superseded(run, rank))
 			continue;
 		report_down(run, rank);
+		held += health_rank_is_held(run, rank->rank);
 		unreachable +=
 		    health_rank_host(run, rank)->contact == HEALTH__HOST__CONTACT__UNREACHABLE;
 	}
+	if (held > 0 && held == facts->n_ranks)
+		return; /* HOST_MAINTENANCE says it */
 	if (facts->has_database && up == 0)
 		health_add(run, HEALTH_SYSTEM_STOPPED,
 			   (struct health_finding){

@@ -426,6 +426,7 @@ health_run_finish(struct health_run *run, struct health_report *ret)
 	rank_set_fini(&run->reserved_ranks);
 	rank_set_fini(&run->maintained_ranks);
 	rank_set_fini(&run->degraded_ranks);
+	rank_set_fini(&run->held_ranks);
 	if (r == 0)
 		r = link_similar(&report);
 	if (r < 0)

@@ -33,6 +33,8 @@ note_reservation(struct health_run *run, const Admin__Reservation *r)
 	health_note_error(run, rank_set_merge(&run->maintained_ranks, &ranks));
 	if (reservation_is_degraded(r))
 		health_note_error(run, rank_set_merge(&run->degraded_ranks, &ranks));
+	if (reservation_is_hold(r) && str_empty(r->error))
+		health_note_error(run, rank_set_merge(&run->held_ranks, &ranks));
 }
 
 int
@@ -216,6 +218,22 @@ health_rank_is_up(const struct health_run *run, const Health__Rank *rank)
 		    facts->engine_errors[i]->timed_out)
 			return false;
 	return engine != NULL && engine->state == HEALTH__ENGINE__STATE__READY;
+}
+
+bool
+health_rank_is_held(const struct health_run *run, uint32_t number)
+{
+	const Health__Rank *rank = health_find_rank(run, number);
+
+	if (rank == NULL || !rank_set_has(&run->held_ranks, number))
+		return false;
+	if (str_eq(rank->state, "adminexcluded"))
+		return false;
+	if (health_host_is_foreign(run, health_rank_host(run, rank)))
+		return false;
+	if (!str_empty(rank->other_uuid))
+		return false;
+	return !health_rank_lacks_engine(run, rank);
 }
 
 const char *

@@ -283,6 +283,49 @@ a_reserved_host_counts_as_down_while_it_runs(void **state)
 }
 
 static void
+a_hold_is_no_error_unless_data_is_at_risk(void **state)
+{
+	Admin__Reservation *r = reserve(5, "10-11");
+
+	s.status.rd_fac = 0;
+	kill_host(5);
+	assert_non_null(strstr(problems(), "POOL_HELD"));
+	assert_int_equal(report.status, HEALTH_WARN);
+	s.pool.n_service_ranks = 1;
+	s.service_ranks[0]     = 10;
+	s.pool.status          = NULL;
+	assert_non_null(strstr(problems(), "POOL_HELD"));
+	assert_int_equal(report.status, HEALTH_WARN);
+	s.service_ranks[0] = 6;
+	s.pool.status      = &s.status;
+
+	r->error = TEXT("rank 10 did not start");
+	assert_true(str_starts(problems(), "POOL_UNAVAILABLE"));
+	r->error          = TEXT("");
+	s.status.degraded = true;
+	assert_true(str_starts(problems(), "POOL_UNAVAILABLE"));
+	s.status.degraded = false;
+	kill_host(7);
+	assert_true(str_starts(problems(), "POOL_UNAVAILABLE"));
+	add_host(7);
+	add_host(5); /* a reboot has erased its ramdisk */
+	s.engines[10].rank = s.engines[11].rank = DAOS_RANK_NIL;
+	assert_true(str_starts(problems(), "POOL_UNAVAILABLE"));
+}
+
+static void
+a_system_whose_ranks_are_all_held_is_not_called_stopped(void **state)
+{
+	reserve(0, "0-79");
+	for (unsigned rank = 0; rank < RANKS; rank++)
+		s.engines[rank].state = HEALTH__ENGINE__STATE__STOPPED;
+	(void)problems();
+	assert_int_equal(report.status, HEALTH_WARN);
+	reserve(0, "0-78");
+	assert_true(str_starts(problems(), "SYSTEM_STOPPED"));
+}
+
+static void
 a_drain_needs_domains_space_and_its_data(void **state)
 {
 	assert_string_equal(drain_reasons(HOST(5) | HOST(6) | HOST(7), false), "");
@@ -1792,6 +1835,8 @@ main(void)
 	    CASE(a_retired_host_may_be_away),
 	    CASE(a_follower_gets_time_to_catch_up),
 	    CASE(a_reserved_host_counts_as_down_while_it_runs),
+	    CASE(a_hold_is_no_error_unless_data_is_at_risk),
+	    CASE(a_system_whose_ranks_are_all_held_is_not_called_stopped),
 	    CASE(a_drain_needs_domains_space_and_its_data),
 	    CASE(each_purpose_has_its_own_reasons),
 	    CASE(a_degraded_stop_needs_a_whole_pool_that_excludes),
