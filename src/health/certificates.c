@@ -7,13 +7,14 @@
 #define DAY_S (24 * 60 * 60LL)
 
 #define FIX_REVOKED_SERVER                                                                         \
-	FIX(RENEW_CERTIFICATES,                                                                    \
-	    "see dmg system revoke --list; on these hosts, install a server certificate and key "  \
-	    "that are not revoked (daos_server cert issue), then: systemctl reload daos_server")
+	FIX(RENEW_CERTIFICATES, "on these hosts, install a server certificate and key that are "   \
+				"not revoked (daos_server cert issue); then: systemctl reload "    \
+				"daos_server. To see who revoked it: dmg system revoke --list")
 #define FIX_REVOKED_COLLECTOR                                                                      \
-	FIX(RENEW_CERTIFICATES, "see dmg system revoke --list; the server that made this report, " \
-				"usually the leader, needs a certificate and key that are not "    \
-				"revoked (daos_server cert issue) and a reload")
+	FIX(RENEW_CERTIFICATES,                                                                    \
+	    "the server that made this report, usually the leader, needs a certificate and key "   \
+	    "that are not revoked (daos_server cert issue) and a reload. To see who revoked it: "  \
+	    "dmg system revoke --list")
 #define FIX_REVOKED_CALLER                                                                         \
 	FIX(RENEW_CERTIFICATES,                                                                    \
 	    "your certificate is revoked: ask an administrator for a new one (daos_server cert "   \

@@ -11,14 +11,15 @@
 #include "common/escape.h"
 #include "health/health_private.h"
 
-#define ACKNOWLEDGE   "dmg pool acknowledge {pool}"
-#define SHOWS_UNCLEAN "daos container get-prop {pool} CONTAINER --properties status shows UNCLEAN"
+#define ACKNOWLEDGE "dmg pool acknowledge {pool}"
+#define GET_STATUS  "daos container get-prop {pool} CONTAINER --properties status"
 #define RESTORE_OR_DESTROY                                                                         \
-	"restore or destroy each container for which " SHOWS_UNCLEAN "; then " ACKNOWLEDGE
+	"restore or destroy each container that is UNCLEAN in: " GET_STATUS "; then: " ACKNOWLEDGE
 #define FLAG_ALONE "Setting status:healthy alone returns wrong bytes"
 #define STEP_REOPEN_IF_CLOSED                                                                      \
-	STEP(REOPEN_CONTAINERS, "if " SHOWS_UNCLEAN " for a container, these ranks may hold its "  \
-				"only copy: " HEALTH_FOLLOW_REOPEN)
+	STEP(REOPEN_CONTAINERS,                                                                    \
+	     "check each container: " GET_STATUS                                                   \
+	     ". If one is UNCLEAN, these ranks may have its only copy: " HEALTH_FOLLOW_REOPEN)
 
 bool
 health_exceeds_redundancy(const Health__Pool *pool, const struct health_pool_loss *loss)
@@ -55,7 +56,7 @@ health_fix_for_excluded(const Health__Pool *pool, bool have_last_copies)
 	assert(pool->status != NULL);
 	if (have_last_copies)
 		return FIX(REOPEN_CONTAINERS,
-			   "an ordinary reintegration erases these ranks, which may hold the only "
+			   "an ordinary reintegration erases these ranks, which may have the only "
 			   "copy of some data: " HEALTH_FOLLOW_REOPEN);
 	if (pool->status->single_copy)
 		return FIX(
@@ -84,12 +85,13 @@ fix_for_failure(enum health_check check, bool still_excluded)
 		return FIXES(
 		    STEP(INSPECT, "if the ranks came back by \"Reopen closed containers\" in "
 				  "docs/repair.md, finish that procedure"),
-		    STEP(ACKNOWLEDGE_POOL, "An ordinary reintegration has erased them: in that "
-					   "case " RESTORE_OR_DESTROY ". " FLAG_ALONE));
+		    STEP(ACKNOWLEDGE_POOL,
+			 "If an ordinary reintegration has erased them, " RESTORE_OR_DESTROY
+			 ". " FLAG_ALONE));
 	if (check == HEALTH_POOL_RD_FAC_EXCEEDED)
 		return FIXES(
 		    STEP(REOPEN_CONTAINERS,
-			 "these ranks may hold the only copy, and an ordinary reintegration "
+			 "these ranks may have the only copy, and an ordinary reintegration "
 			 "erases it: " HEALTH_FOLLOW_REOPEN ". " FLAG_ALONE),
 		    STEP(ACKNOWLEDGE_POOL,
 			 "Only if their storage is gone for good, " RESTORE_OR_DESTROY));
@@ -175,7 +177,7 @@ add_loss(struct health_run *run, const Health__Pool *pool, const struct rank_set
 		health_note_error(run, -ENOMEM);
 	else
 		escape_addf(why,
-			    "Pool %s has excluded more than its rd_fac allows: ranks %s may hold "
+			    "Pool %s has excluded more than its rd_fac allows: ranks %s may have "
 			    "the only copy of some data.\n",
 			    health_pool_name(pool), text);
 }

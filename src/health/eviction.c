@@ -85,7 +85,7 @@ health_check_eviction(struct health_run *run, const char *id, const Health__Pool
 	if (awaits_power_on(run)) {
 		finding.summary =
 		    "the pool excludes no rank while the system waits for hosts to boot";
-		finding.fix = FIX(INSPECT, "first end the wait as dmg system health says");
+		finding.fix = FIX(INSPECT, "first end the wait; see dmg system health");
 	} else if (!rank_set_empty(&reserved)) {
 		finding.summary =
 		    "the pool excludes no rank while another of its hosts is reserved";
@@ -94,7 +94,7 @@ health_check_eviction(struct health_run *run, const char *id, const Health__Pool
 				  .hosts = "?");
 	} else if (pool->policy_overridden && !own) {
 		finding.summary = "the pool excludes no rank while others of its ranks are absent";
-		finding.fix     = FIX(INSPECT, "first bring them back as dmg system health says");
+		finding.fix     = FIX(INSPECT, "first bring them back; see dmg system health");
 	} else if (system_forbids(run)) {
 		finding.summary = "the system property self_heal lacks pool_exclude, so the pool "
 				  "would wait for the stopped ranks";
@@ -134,11 +134,14 @@ health_check_data_movement(struct health_run *run, const char *id, const Health_
 		finding.summary = "the pool property reintegration is incremental, so deleted keys "
 				  "would return with the ranks";
 		/* An engine that has seen this value aborts in a reintegration with data_sync. */
-		finding.fix =
-		    FIXES(STEP(ENTER_MAINTENANCE, "hold the hosts instead", .hosts = "?"),
-			  STEP(SET_REINTEGRATION,
-			       "or first: dmg pool set-prop {pool} reintegration:data_sync; "
-			       "dmg system rolling-restart, without which the engines crash"));
+		finding.fix = FIXES(
+		    STEP(ENTER_MAINTENANCE,
+			 "hold the hosts instead: enter maintenance without --drain and --degrade",
+			 .hosts = "?"),
+		    STEP(SET_REINTEGRATION,
+			 "or first: dmg pool set-prop {pool} reintegration:data_sync; "
+			 "then restart the engines, which would crash otherwise: dmg system "
+			 "rolling-restart"));
 	} else {
 		return true;
 	}

@@ -65,17 +65,17 @@ health_check_followed_database(struct health_run *run, const Health__Host *host)
 	    is_contested ? "" : "the earlier ", db_ref_text(followed(host), theirs),
 	    db_ref_text(examined(run), own), run->facts->source);
 	if (is_contested)
+		(void)snprintf(fix, sizeof(fix),
+			       "compare both databases, each with a hostlist of its own, as "
+			       "\"Settle a conflict\" in docs/recovery.md says. Only if the "
+			       "database at %s is the one to keep: dmg system replica choose %s",
+			       run->facts->source, run->facts->source);
+	else
 		(void)snprintf(
 		    fix, sizeof(fix),
-		    "compare both sides, each with a hostlist of its own; only if the "
-		    "database at %s is the one to keep: dmg system replica choose %s; see "
-		    "\"Settle a conflict\" in docs/recovery.md",
-		    run->facts->source, run->facts->source);
-	else
-		(void)snprintf(fix, sizeof(fix),
-			       "they change over when their mgmt_svc_replicas leads to %s; see \"A "
-			       "replaced replica returns\" in docs/recovery.md",
-			       run->facts->source);
+		    "make their mgmt_svc_replicas lead to %s, and they follow it; see \"A "
+		    "replaced replica returns\" in docs/recovery.md",
+		    run->facts->source);
 	health_add(run, HEALTH_HOST_OTHER_DATABASE,
 		   (struct health_finding){
 		       .summary = summary,
@@ -91,10 +91,11 @@ health_check_superseded_copy(struct health_run *run, const Health__Host *host)
 
 	if (!has_superseded_copy(run, host))
 		return false;
-	(void)snprintf(fix, sizeof(fix),
-		       "compare both sides; only if the database at %s is the one to keep: dmg "
-		       "system replica choose %s; see \"Settle a conflict\" in docs/recovery.md",
-		       host->address, host->address);
+	(void)snprintf(
+	    fix, sizeof(fix),
+	    "compare both databases, as \"Settle a conflict\" in docs/recovery.md says. Only if "
+	    "the database at %s is the one to keep: dmg system replica choose %s",
+	    host->address, host->address);
 	health_add(run, HEALTH_REPLICA_DIVERGED,
 		   (struct health_finding){.summary = "the replica's database accepts no requests, "
 						      "because its members follow another one",

@@ -4,8 +4,8 @@
 #include "health/health_private.h"
 
 #define FIX_UPGRADE                                                                                \
-	FIX(REEXEC_SERVER, "install the same release on all hosts; then daos_server reexec, "      \
-			   "or " HEALTH_FIX_RESTART)
+	FIX(REEXEC_SERVER, "install the same release on all hosts; then on each: daos_server "     \
+			   "reexec. If that is refused, " HEALTH_FIX_RESTART)
 #define WRONG_NAME       "request system does not match" /* fault 603, which gives both names */
 #define CRASHES_REPORTED 3
 #define CA_REFUSED       "alert unknown ca"
@@ -91,10 +91,10 @@ check_engine_without_rank(struct health_run *run, const Health__Host *host,
 		       unformatted ? "is not formatted" : "has not joined",
 		       str_empty(engine->cause) ? "" : ": ", engine->cause);
 	if (engine->erased && lacks_rank)
-		fix = FIXES(STEP(INSPECT, HEALTH_FIX_UNDO_ERASE),
-			    STEP(FORMAT_HOSTS,
-				 "Only if their pool data is not needed: dmg storage format "
-				 "-l {hosts}, with --replace to keep the ranks"));
+		fix =
+		    FIXES(STEP(INSPECT, HEALTH_FIX_UNDO_ERASE),
+			  STEP(FORMAT_HOSTS, "Only if their pool data is not needed (add --replace "
+					     "to keep the ranks): dmg storage format -l {hosts}"));
 	else if (unformatted && lacks_rank)
 		fix = health_lost_storage_fix(
 		    run, host,
@@ -120,7 +120,7 @@ check_devices(struct health_run *run, const Health__Host *host, const Health__Ho
 		(void)snprintf(
 		    fix, sizeof(fix),
 		    "%sfollow \"Replace a drive\" in docs/repair.md. With upstream's engine, it "
-		    "leads to dmg storage replace nvme -l %s --old-uuid %s --new-uuid NEW_UUID",
+		    "leads to: dmg storage replace nvme -l %s --old-uuid %s --new-uuid NEW_UUID",
 		    device->unplugged ? "attach the device again; only if it is lost, " : "",
 		    host->address, device->uuid);
 		health_add(run, HEALTH_DEVICE_FAULTY,
@@ -164,8 +164,8 @@ check_storage(struct health_run *run, const Health__Host *host, const Health__Ho
 			.fix     = FIXES(STEP(RESTART_SERVER,
 					      "on these hosts: read dmesg; to repair the file system "
 						  "while the server is stopped, " HEALTH_FIX_RESTART),
-					 STEP(REPLACE_RANKS,
-					      "Only if it is beyond repair, replace the ranks"))});
+					 STEP(REPLACE_RANKS, "Only if it is beyond repair, follow "
+								 "\"Replace a rank\" in docs/repair.md"))});
 	}
 }
 
@@ -194,8 +194,8 @@ check_crash(struct health_run *run, const Health__Host *host, const Health__Host
 		       .summary = facts->crash,
 		       .host    = host,
 		       .fix     = FIX(REEXEC_SERVER,
-				      "on these hosts: keep the core file and the log for a bug "
-					  "report; daos_server reexec then clears this warning")});
+				      "keep the core file and the log for a bug report. To clear this "
+					  "warning, on these hosts: daos_server reexec")});
 }
 
 /* A rank that is started again each time shows no other problem. */

@@ -23,10 +23,12 @@ check_no_maintenance(struct health_run *run)
 			continue;
 		(void)snprintf(summary, sizeof(summary), "%s is in maintenance by %s", r->name,
 			       r->owner);
-		health_add_reason(run, "STOP_MAINTENANCE",
-				  (struct health_finding){
-				      .summary = summary,
-				      .fix     = FIX(INSPECT, "see dmg system maintenance list")});
+		health_add_reason(
+		    run, "STOP_MAINTENANCE",
+		    (struct health_finding){
+			.summary = summary,
+			.fix     = FIX(INSPECT,
+				       "first end that maintenance; see dmg system maintenance list")});
 	}
 }
 

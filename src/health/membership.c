@@ -8,9 +8,9 @@
 	FIXES(STEP(EDIT_CONFIG, "check mgmt_svc_replicas on these hosts"),                         \
 	      STEP(EXCLUDE_RANKS,                                                                  \
 		   "If they have left this system: dmg system exclude --rank-hosts "               \
-		   "{hosts}, and dmg system replica remove for a replica"),                        \
+		   "{hosts}; and for a replica: dmg system replica remove HOST"),                  \
 	      STEP(FORGET_SYSTEM,                                                                  \
-		   "Only if their data are this system's: daos_server forget-system on them"))
+		   "Only if their data is this system's, on them: daos_server forget-system"))
 
 static bool
 is_member(const struct health_run *run, const Health__Host *host, const Health__Engine *engine)
@@ -51,8 +51,8 @@ fix_for_refused(const struct health_run *run, const Health__Host *host,
 		const Health__Engine *engine)
 {
 	if (is_member(run, host, engine))
-		return FIX(INSPECT,
-			   "remove the cause; then start the ranks as RANK_NOT_JOINED says");
+		return FIX(INSPECT, "remove the cause; then start the ranks as this says: dmg "
+				    "system health --verbose");
 	if (count_taken_replicas(run, host) > 0)
 		return FIX(INSPECT, "see HOST_OTHER_SYSTEM");
 	if (health_find_rank(run, engine->rank) != NULL &&
@@ -124,17 +124,16 @@ health_check_orphan(struct health_run *run, const Health__Host *host)
 					       "--force -l {hosts}"));
 	} else {
 		run->orphan = run->orphan ?: host;
-		fix =
-		    FIXES(elsewhere,
-			  STEP(RESTORE,
-			       "If a format has replaced their database, on a stopped replica: "
-			       "daos_server ms "
-			       "restore, as \"Restore a backup\" in docs/recovery.md says",
-			       .hosts = "?"),
-			  STEP(REBUILD,
-			       "without a backup: daos_server ms rebuild -l {host}, as \"A replica "
-			       "without storage\" says",
-			       .hosts = "?"));
+		fix         = FIXES(
+                    elsewhere,
+                    STEP(RESTORE,
+				 "If a format has replaced their database, follow \"Restore a backup\" in "
+					 "docs/recovery.md, on a stopped replica: daos_server ms restore",
+				 .hosts = "?"),
+                    STEP(REBUILD,
+				 "Without a backup, follow \"A replica without storage\": daos_server ms "
+					 "rebuild -l {host}",
+				 .hosts = "?"));
 	}
 	(void)snprintf(summary, sizeof(summary),
 		       "these hosts belong to system %016" PRIx64 " and may hold its pools, but "
@@ -302,8 +301,8 @@ report_outdated_list(struct health_run *run, const Health__Host *host)
 		       .host    = host,
 		       .fix     = run->replicas.n % 2 == 0
 				      ? FIX(ADD_REPLICA,
-					    "the list needs an odd number of hosts, so first: dmg "
-						"system replica add or remove",
+					    "the list needs an odd number of hosts, so first remove a "
+						"replica or add one: dmg system replica add HOST",
 					    .hosts = "?")
 				      : FIX(UPDATE_REPLICA_LIST, fix)});
 }

@@ -102,7 +102,8 @@ advise_blank(struct health_run *run, struct step_builder *out)
 	find_unreachable_replicas(run, &unreachable);
 	health_note_error(run, strbuf_error(&unreachable));
 	if (run->facts->no_answer) {
-		add_step(out, ADVICE(START_SERVER), "first reach the servers in the same way");
+		add_step(out, ADVICE(START_SERVER),
+			 "first make the servers answer, as SYSTEM_UNREACHABLE says");
 	} else if (lists_other_system(run)) {
 		add_step(out, ADVICE(EDIT_CONFIG), "first follow the fix of HOST_OTHER_SYSTEM");
 	} else if (unreachable.len > 0) {

@@ -145,9 +145,9 @@ health_check_quorum(struct health_run *run, const struct health_stop *stop)
 		return;
 	}
 	(void)snprintf(summary, sizeof(summary),
-		       "the management service would have %zu of %zu replicas and needs %zu; "
-		       "already down, lagging or reserved: %zu",
-		       left, voters, voters / 2 + 1, down);
+		       "the management service would have %zu of %zu replicas and needs %zu%s%.0zu",
+		       left, voters, voters / 2 + 1,
+		       down > 0 ? "; already down, lagging or reserved: " : "", down);
 	finding.fix =
 	    down > 0 ? FIX(INSPECT, "bring the other replicas back first; see " FIX_HEALTH)
 		     : FIX(ADD_REPLICA,
@@ -169,11 +169,7 @@ health_check_quorum(struct health_run *run, const struct health_stop *stop)
 static const char *
 alternative(const struct health_stop *stop)
 {
-	if (stop->purpose == HEALTH_FOR_DEGRADE)
-		return "; or hold the pool: leave out --degrade";
-	return stop->purpose == HEALTH_FOR_HOLD && !stop->is_question
-		   ? "; or accept that the pool is unavailable meanwhile: --allow-unavailable"
-		   : "";
+	return stop->purpose == HEALTH_FOR_DEGRADE ? "; or hold the pool: leave out --degrade" : "";
 }
 
 static const char *
@@ -204,8 +200,8 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 		(void)snprintf(
 		    fix, sizeof(fix), "%s%s",
 		    stop->is_question
-			? "the answer stays no; if the pool may be unavailable, stop its "
-			  "clients and then the hosts"
+			? "if the pool may be unavailable meanwhile, stop its clients; then: dmg "
+			  "system maintenance enter {rank_hosts} --allow-unavailable"
 			: "move its containers to a pool on other ranks",
 		    alternative(stop));
 	} else {
@@ -245,13 +241,12 @@ report_containers(struct health_run *run, const Health__Pool *pool,
 			       loss->failed_ranks);
 	(void)snprintf(
 	    summary, sizeof(summary),
-	    "each container needs an rd_fac of at least %zu%s, which the engine does not "
-	    "let the control plane check; one with less is unavailable during the stop, "
-	    "and loses data if the pool excludes these ranks",
+	    "each container needs an rd_fac of at least %zu%s; one with less is unavailable during "
+	    "the stop, and loses data if the pool excludes these ranks",
 	    loss->failed_domains, by_rank);
 	(void)snprintf(
 	    fix, sizeof(fix),
-	    "stop the hosts without an exclusion: dmg system maintenance enter {rank_hosts}%s; or "
+	    "stop the hosts without an exclusion%s: dmg system maintenance enter {rank_hosts}; or "
 	    "check each container: daos container get-prop %s CONTAINER",
 	    is_volatile ? " (for a reboot add --drain, because it erases their ramdisks)" : "",
 	    health_pool_name(pool));
@@ -275,7 +270,7 @@ report_service(struct health_run *run, const Health__Pool *pool,
 		       pool->n_service_ranks / 2 + 1);
 	(void)snprintf(
 	    fix, sizeof(fix),
-	    "keep a majority of the service ranks running; dmg pool list -nv shows them%s",
+	    "keep a majority of the service ranks running; to list them: dmg pool list -nv%s",
 	    alternative(stop));
 	health_add_reason(run, "STOP_POOL_SERVICE",
 			  (struct health_finding){.summary = summary,
@@ -310,7 +305,7 @@ check_rebuild(struct health_run *run, const Health__Pool *pool, struct health_po
 		(void)snprintf(fix, sizeof(fix),
 			       "first end the other maintenance; see dmg system maintenance list");
 	else
-		(void)snprintf(fix, sizeof(fix), "wait; follow it with dmg pool query %s",
+		(void)snprintf(fix, sizeof(fix), "wait; to follow the task: dmg pool query %s",
 			       health_pool_name(pool));
 	health_add_reason(
 	    run, "STOP_POOL_REBUILDING",

@@ -158,7 +158,8 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 				    health_ranks_overlap(run, status->unavailable_ranks, ranks))) {
 		refuse(
 		    run, pool, ranks, "the embedded engine cannot move the values of these ranks",
-		    FIX(INSPECT, "copy the containers to a pool on other ranks, and destroy them"));
+		    FIX(INSPECT,
+			"copy the containers to a pool on other ranks, and destroy the originals"));
 		return;
 	}
 	if (needs_eviction(run, pool, ranks) && !health_check_eviction(run, REFUSED, pool, stop))
@@ -171,19 +172,18 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 		if (has_unrebuilt_data(run, pool, ranks, &loss))
 			refuse(run, pool, ranks,
 			       "the data of these ranks has not been rebuilt elsewhere",
-			       FIX(INSPECT, "first repair the pool as dmg system health says"));
+			       FIX(INSPECT, "first repair the pool; see dmg system health"));
 		return;
 	}
 	if (!rank_set_empty(&loss.no_shard))
 		refuse(run, pool, &loss.no_shard, "these ranks run without the pool's storage",
-		       FIX(INSPECT, "first repair the pool as dmg system health says"));
+		       FIX(INSPECT, "first repair the pool; see dmg system health"));
 	else if (!rank_set_empty(&loss.down))
-		refuse(run, pool, &loss.down,
-		       "a drain needs these ranks, which are down or reserved",
-		       FIXES(STEP(START_RANKS, "start them"),
-			     STEP(EXCLUDE_RANKS,
-				  "Only if they are gone for good, wait for the rebuild after: dmg "
-				  "system exclude --ranks {ranks}")));
+		refuse(
+		    run, pool, &loss.down, "a drain needs these ranks, which are down or reserved",
+		    FIXES(STEP(START_RANKS, "start them"),
+			  STEP(EXCLUDE_RANKS, "Only if they are gone for good: dmg system exclude "
+					      "--ranks {ranks}; then wait for the rebuild")));
 	else if (!status->single_copy && (!status->has_rd_fac || status->n_tiers == 0))
 		refuse_unanswered(run, pool);
 	else
@@ -205,11 +205,10 @@ health_check_unlisted(struct health_run *run, const char *id, const struct rank_
 			health_add_reason(
 			    run, id,
 			    (struct health_finding){
-				.summary = "these ranks hold a pool that the system database does "
+				.summary = "these ranks store a pool that the system database does "
 					   "not list",
-				.fix     = FIX(
-                                    INSPECT,
-                                    "first list it again; see POOL_UNLISTED in dmg system health"),
+				.fix   = FIX(INSPECT, "first list it again, as POOL_UNLISTED says "
+							"in: dmg system health"),
 				.pool  = &pool,
 				.ranks = &pool_ranks});
 	}

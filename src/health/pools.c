@@ -6,8 +6,8 @@
 
 #define FIX_START FIX(START_RANKS, "once their servers run: dmg system start --ranks {ranks}")
 #define FIX_RANKS                                                                                  \
-	FIX(INSPECT, "bring the ranks back as their own lines say; see dmg system query -v "       \
-		     "--ranks {ranks}")
+	FIX(INSPECT,                                                                               \
+	    "bring the ranks back; to see why they are down: dmg system query -v --ranks {ranks}")
 #define FIX_EXIT FIX(EXIT_MAINTENANCE, "afterwards: dmg system maintenance exit {rank_hosts}")
 #define FIX_KEEP health_fix_for_excluded(c->pool, true)
 #define FIX_WAIT                                                                                   \
@@ -16,10 +16,12 @@
 
 /* By itself, the engine excludes at most DAOS_POOL_RF hosts. */
 #define FIX_ADMIN_EXCLUDED                                                                         \
-	FIXES(STEP(INSPECT, "bring the ranks back as their own lines say"),                        \
-	      STEP(EXCLUDE_RANKS, "Only if their storage is gone for good, and losing that data: " \
-				  "dmg pool exclude {pool} --force --ranks {ranks}"))
-#define FIX_NEEDED FIX(INSPECT, "bring the ranks back as their own lines say; do not exclude them")
+	FIXES(STEP(INSPECT, "bring the ranks back, as RANK_ADMIN_EXCLUDED says in: dmg system "    \
+			    "health --verbose"),                                                   \
+	      STEP(EXCLUDE_RANKS,                                                                  \
+		   "Only if their storage is gone for good, which loses that data: "               \
+		   "dmg pool exclude {pool} --force --ranks {ranks}"))
+#define FIX_NEEDED FIX(INSPECT, "bring the ranks back; do not exclude them")
 
 struct pool_check {
 	struct health_run      *run;
@@ -107,14 +109,14 @@ static struct health_fix
 fix_for_non_members(const struct pool_check *c, const struct rank_set *ranks)
 {
 	struct health_fix fix =
-	    FIX(START_SERVER, "these ranks are no members: start the servers that had them",
+	    FIX(START_SERVER, "these ranks are not members: start the servers that had them",
 		.hosts = "?");
 
 	if (c->loss.service_has_quorum && health_ranks_within(ranks, &c->loss.down) &&
 	    are_not_members(c, &c->loss.down))
 		fix.steps[1] = (struct health_step)STEP(
 		    EXCLUDE_RANKS,
-		    "Only if their storage is lost for good, and losing the data that "
+		    "Only if their storage is lost for good, which loses the data that "
 		    "only they had: dmg pool exclude {pool} --ranks {ranks}");
 	else if (health_ranks_within(ranks, &c->loss.disabled) && c->pool->status->single_copy)
 		fix.steps[1] = (struct health_step)STEP(
@@ -343,12 +345,12 @@ check_rebuild(const struct pool_check *c)
 	if (state == HEALTH__POOL_STATUS__REBUILD__BUSY && error == 0 &&
 	    !rank_set_empty(&c->loss.unrebuilt) && !c->pool->policy_overridden)
 		report(c, HEALTH_POOL_REBUILDING, summary, NULL,
-		       FIXES(STEP(WAIT, "wait; follow it with dmg pool query {pool}"),
+		       FIXES(STEP(WAIT, "wait; to follow the rebuild: dmg pool query {pool}"),
 			     STEP(START_REBUILD, "If it stays at 0 objects, it was delayed "
 						 "earlier: dmg pool rebuild start {pool}")));
 	else if (state == HEALTH__POOL_STATUS__REBUILD__BUSY)
 		report(c, HEALTH_POOL_REBUILDING, summary, NULL,
-		       FIX(WAIT, "wait; follow it with dmg pool query {pool}"));
+		       FIX(WAIT, "wait; to follow the rebuild: dmg pool query {pool}"));
 	else if (state == HEALTH__POOL_STATUS__REBUILD__STOPPED)
 		report(c, HEALTH_POOL_REBUILDING, "the rebuild was stopped", NULL,
 		       FIX(START_REBUILD, "dmg pool rebuild start {pool}"));
@@ -435,11 +437,12 @@ check_storage(const struct pool_check *c)
 
 	(void)snprintf(
 	    fix, sizeof(fix),
-	    "if the other pools of these hosts tolerate it: dmg system stop --force --ranks "
+	    "the stop excludes the ranks from all their pools, so first: dmg system ok-to-stop "
+	    "{hosts}. If the other pools tolerate it: dmg system stop --force --ranks "
 	    "{ranks}; "
 	    "when dmg pool query shows the ranks as disabled, delete the directory %.36s below "
-	    "their "
-	    "scm_mount; dmg system start --ranks {ranks}; dmg system reintegrate --ranks {ranks}",
+	    "their scm_mount; then: dmg system start --ranks {ranks}; dmg system reintegrate "
+	    "--ranks {ranks}",
 	    c->pool->uuid);
 	report_ranks(
 	    c, HEALTH_POOL_SHARD_MISSING, &c->loss.no_shard,
@@ -455,9 +458,9 @@ check_storage(const struct pool_check *c)
 	    c, HEALTH_POOL_REPLICA_MISSING, &no_replica,
 	    "the pool's service counts on these ranks, but they have no replica of it",
 	    c->loss.service_has_quorum
-		? FIX(ENTER_MAINTENANCE,
-		      "let the pool evict the ranks and take them back: dmg system maintenance "
-		      "enter {hosts} --drain (or --degrade); dmg system maintenance exit {hosts}")
+		? FIX(ENTER_MAINTENANCE, "let the pool evict the ranks and take them back "
+					 "(--degrade works too): dmg system maintenance enter "
+					 "{hosts} --drain; dmg system maintenance exit {hosts}")
 		: FIX(INSPECT, "first bring back the other service ranks; see dmg pool list -nv"));
 }
 
@@ -617,7 +620,7 @@ check_pool(struct pool_check *c)
 
 	if (c->pool->missing) {
 		report(c, HEALTH_POOL_MISSING,
-		       "the system database lists the pool, but no engine holds it", NULL,
+		       "the system database lists the pool, but no engine has it", NULL,
 		       FIXES(STEP(MOUNT_STORAGE,
 				  "check that the ranks have their newest storage: not a snapshot, "
 				  "and not with the pool in daos_sys/outdated-*"),

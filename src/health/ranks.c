@@ -11,8 +11,8 @@ static struct health_fix
 fix_for_admin_excluded(const struct health_run *run, const Health__Rank *rank)
 {
 	if (health_rank_lacks_engine(run, rank))
-		return FIX(REPLACE_RANKS, "no engine of the host has these ranks; to give them "
-					  "back, go on with \"Replace a rank\" in docs/repair.md");
+		return FIX(REPLACE_RANKS, "no engine of the host has these ranks; to restore them, "
+					  "go on with \"Replace a rank\" in docs/repair.md");
 	return rank_set_has(&run->degraded_ranks, rank->rank)
 		   ? FIX_EXIT
 		   : FIX(CLEAR_EXCLUDE, "dmg system clear-exclude --ranks {ranks}");
@@ -67,9 +67,9 @@ report_down(struct health_run *run, const Health__Rank *rank)
 		    run, host,
 		    FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
 			  STEP(REPLACE_RANKS,
-			       "Only if that storage is lost for good: dmg storage format "
-			       "--replace -l {hosts}, one host at a time, as the last step of "
-			       "\"Replace a rank\" in docs/repair.md"),
+			       "Only if that storage is lost for good, follow \"Replace a rank\" "
+			       "in docs/repair.md, one host at a time; its last step is: dmg "
+			       "storage format --replace -l {hosts}"),
 			  STEP(EXCLUDE_RANKS,
 			       "or to retire the ranks: dmg system exclude --ranks {ranks}")));
 	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__READY) {

@@ -8,15 +8,16 @@
 #define SPACE_FIX         FIX(FREE_SPACE, "on these hosts: free space on the file system of control_raft")
 #define RESTORE_STEPS                                                                              \
 	STEP(RESTORE,                                                                              \
-	     "Only if the database is lost or beyond repair on all of them: daos_server ms "       \
-	     "restore, as \"Restore a backup\" in docs/recovery.md says",                          \
+	     "Only if the database is lost or beyond repair on all of them, follow \"Restore a "   \
+	     "backup\" in docs/recovery.md: daos_server ms restore",                               \
 	     .hosts = "?"),                                                                        \
 	    STEP(REBUILD, "without a backup: daos_server ms rebuild", .hosts = "?")
 #define CLOSED_COPY_FIX                                                                            \
-	FIXES(STEP(INSPECT, "remove the cause that REPLICA_DOWN names"),                           \
+	FIXES(STEP(INSPECT,                                                                        \
+		   "remove the cause, which REPLICA_DOWN names in: dmg system health --verbose"),  \
 	      STEP(RECOVER,                                                                        \
-		   "If the replicas have new addresses: daos_server ms recover on one of them, "   \
-		   "as \"Change the address of a host\" in docs/operations.md says",               \
+		   "If the replicas have new addresses, follow \"Change the address of a host\" "  \
+		   "in docs/operations.md, on one of them: daos_server ms recover",                \
 		   .hosts = "?"),                                                                  \
 	      RESTORE_STEPS)
 #define RESTORE_FIX FIXES(STEP(MOUNT_STORAGE, "on the replicas: " HEALTH_FIX_MOUNT), RESTORE_STEPS)
@@ -182,10 +183,10 @@ check_quorum(struct health_run *run)
 	char                       summary[HEALTH_TEXT_SIZE];
 	size_t                     running = 0, unchecked = 0;
 	struct health_fix          fix =
-	    FIXES(STEP(INSPECT, "bring these replicas back as REPLICA_DOWN says"),
+	    FIXES(STEP(INSPECT, "bring these replicas back"),
 		  STEP(RECOVER,
-		       "Only if they or their databases are lost for good: daos_server ms recover, "
-		       "by the steps in docs/recovery.md",
+		       "Only if they or their databases are lost for good, follow the steps in "
+		       "docs/recovery.md: daos_server ms recover",
 		       .hosts = "?"));
 
 	for (size_t i = 0; i < facts->n_hosts; i++) {
@@ -258,9 +259,9 @@ report_stopped_database(struct health_run *run, const Health__Host *host,
 				  ? RESTORE_FIX
 				  : FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
 					  STEP(FORMAT_HOSTS,
-					       "Only if their storage is new or lost for good: dmg "
-					       "storage format -l {hosts}, with --replace if they "
-					       "had ranks; the leader then sends the database"));
+					       "Only if their storage is new or lost for good (add "
+					       "--replace if they had ranks): dmg storage format "
+					       "-l {hosts}. The leader then sends the database"));
 	} else if (db->state == HEALTH__DATABASE__STATE__FAILED) {
 		state       = "cannot open its database";
 		finding.fix = FIX(RESTART_SERVER,
@@ -271,7 +272,7 @@ report_stopped_database(struct health_run *run, const Health__Host *host,
 		    FIXES(STEP(EDIT_CONFIG, "name each of these hosts in its own "
 					    "mgmt_svc_replicas, and " HEALTH_FIX_RESTART),
 			  STEP(REMOVE_REPLICA,
-			       "If it is to be no replica: dmg system replica remove {host}",
+			       "If it should not be a replica: dmg system replica remove {host}",
 			       .hosts = host->address));
 	} else if (first_engine_is_unformatted(host) && host->facts->engines[0]->erased) {
 		state       = "does not open its database while engine 0 is erased";
@@ -281,8 +282,8 @@ report_stopped_database(struct health_run *run, const Health__Host *host,
 		finding.fix = FIXES(
 		    STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
 		    STEP(FORMAT_REPLICA,
-			 "Only after a restore or rebuild on blank storage: dmg storage format -l "
-			 "{host}, as \"A replica without storage\" in docs/recovery.md says",
+			 "Only after a restore or rebuild on blank storage, as \"A replica without "
+			 "storage\" in docs/recovery.md says: dmg storage format -l {host}",
 			 .hosts = host->address),
 		    STEP(INSPECT, "Otherwise follow \"A lost superblock\" in docs/repair.md"));
 	}
@@ -347,13 +348,13 @@ report_conflict(struct health_run *run, const char *databases)
 
 	(void)snprintf(summary, sizeof(summary), "the replicas hold different databases: %s",
 		       databases);
-	health_add(
-	    run, HEALTH_REPLICA_DIVERGED,
-	    (struct health_finding){.summary = summary,
-				    .fix     = FIX(CHOOSE_REPLICA,
-						   "dmg system replica choose HOST, with a host of the "
-						       "side to keep; the other side sets its copies aside",
-						   .hosts = "?")});
+	health_add(run, HEALTH_REPLICA_DIVERGED,
+		   (struct health_finding){
+		       .summary = summary,
+		       .fix     = FIX(CHOOSE_REPLICA,
+				      "name a host that has the database to keep: dmg system replica "
+					  "choose HOST. The other replicas set their copies aside",
+				      .hosts = "?")});
 }
 
 static void
@@ -378,11 +379,12 @@ check_replica(struct health_run *run, const Health__Host *host)
 		return; /* reported elsewhere; it also explains a lag */
 	} else if (has_diverged(run, host)) {
 		finding.summary = "the replica's database differs from the others'";
-		finding.fix     = FIXES(STEP(WAIT, "wait: a majority repairs it within seconds"),
-					STEP(RECOVER,
-					     "If none agrees, on the one to keep: daos_server ms "
-						 "recover, by the steps in docs/recovery.md",
-					     .hosts = "?"));
+		finding.fix =
+		    FIXES(STEP(WAIT, "wait: a majority repairs it within seconds"),
+			  STEP(RECOVER,
+			       "If no majority agrees, follow the steps in docs/recovery.md, on "
+			       "the replica to keep: daos_server ms recover",
+			       .hosts = "?"));
 		health_add(run, HEALTH_REPLICA_DIVERGED, finding);
 	} else if (health_replica_lags(run, host) || host->role == HEALTH__HOST__ROLE__NON_VOTER) {
 		finding.summary = host->role == HEALTH__HOST__ROLE__NON_VOTER
@@ -390,8 +392,8 @@ check_replica(struct health_run *run, const Health__Host *host)
 				      : "the replica is behind the leader or does not hear from it";
 		finding.fix =
 		    FIXES(STEP(INSPECT, "if it lasts, check the disk and network of these hosts"),
-			  STEP(REEXEC_SERVER, "If both work, run daos_server reexec there, which "
-					      "keeps the engines running"));
+			  STEP(REEXEC_SERVER, "If both work, restart their servers and keep the "
+					      "engines: daos_server reexec"));
 		health_add(run, HEALTH_REPLICA_LAGGING, finding);
 	}
 }
@@ -404,7 +406,7 @@ health_check_replicas(struct health_run *run)
 	if (facts->no_answer) {
 		struct health_fix fix =
 		    FIXES(STEP(START_SERVER, "on the servers: systemctl start daos_server"),
-			  STEP(EDIT_CONFIG, "check hostlist in daos_control.yml"));
+			  STEP(EDIT_CONFIG, "If they run, check hostlist in daos_control.yml"));
 
 		for (size_t i = 0; i < facts->n_hosts; i++)
 			if (health_refusal_fix(run, facts->hosts[i], &fix))

@@ -101,8 +101,8 @@ health_lost_storage_fix(const struct health_run *run, const Health__Host *host,
 			    STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
 			    STEP(REPLACE_RANKS,
 				 "If that storage is lost for good, as after a reboot with class "
-				 "ram: dmg storage format --replace -l {hosts} --wait; dmg system "
-				 "maintenance exit {hosts} (one host at a time)"));
+				 "ram, for one host at a time: dmg storage format --replace -l "
+				 "{hosts} --wait; dmg system maintenance exit {hosts}"));
 		return FIXES(
 		    STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
 		    STEP(EXIT_MAINTENANCE,
@@ -263,7 +263,7 @@ check_power_on(struct health_run *run, const Admin__Reservation *r, const char *
 		    run, &ranks, HEALTH_POWER_ON_WAIT, summary,
 		    FIXES(STEP(START_SERVER, "boot the hosts"),
 			  STEP(START_RANKS, "or: dmg system start --ranks {ranks}. When the wait "
-					    "ends, the pools that tolerate it give the ranks up")),
+					    "ends, the pools that tolerate it exclude the ranks")),
 		    NULL);
 }
 
@@ -271,8 +271,8 @@ static void
 report_awaited(struct health_run *run, const struct rank_set *ranks)
 {
 	const struct health_step exclude =
-	    STEP(EXCLUDE_RANKS, "Only if their storage is gone for good, and losing that "
-				"data: dmg system exclude --ranks {ranks}");
+	    STEP(EXCLUDE_RANKS, "Only if their storage is gone for good, which loses that data: "
+				"dmg system exclude --ranks {ranks}");
 
 	report_absent(run, ranks, HEALTH_RANK_AWAITED,
 		      "pools that would lose data without these ranks wait for them, and go on by "
@@ -340,8 +340,8 @@ check_rolling_restart(struct health_run *run, const Admin__Reservation *r)
 		    r->drive
 			? FIX(WAIT,
 			      "wait; to end it after this step: dmg system rolling-restart --abort")
-			: FIX(ROLLING_RESTART, "continue it with dmg system rolling-restart, or "
-					       "forget it with --abort")});
+			: FIX(ROLLING_RESTART, "continue it: dmg system rolling-restart; or cancel "
+					       "it: dmg system rolling-restart --abort")});
 }
 
 void

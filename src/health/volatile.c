@@ -48,8 +48,8 @@ check_pool(struct health_run *run, const Health__Pool *pool, const struct rank_s
 	    .ranks = erased,
 	    .fix =
 		FIX(ENTER_MAINTENANCE,
-		    "do not reboot these hosts together or with the pool on them: drain them (dmg "
-		    "system maintenance enter {rank_hosts} --drain), or copy the data elsewhere")};
+		    "do not reboot these hosts together or with the pool on them. Copy the data "
+		    "elsewhere, or drain them: dmg system maintenance enter {rank_hosts} --drain")};
 
 	if (loses_data(run, pool, erased))
 		finding.summary =
@@ -142,10 +142,10 @@ check_unreachable_hosts(struct health_run *run, const bool *hosts)
 			.summary = "the servers of these ranks do not answer, so it is not known "
 				   "whether they store pools on a ramdisk, which a reboot erases",
 			.ranks   = &unknown,
-			.fix =
-			    FIX(START_SERVER,
-				"if their SCM has class ram, start daos_server on {rank_hosts} and "
-				"run dmg system maintenance enter {rank_hosts} before a reboot")});
+			.fix     = FIX(
+                            START_SERVER,
+                            "if their SCM has class ram, start daos_server on {rank_hosts}; then, "
+				"before a reboot: dmg system maintenance enter {rank_hosts}")});
 }
 
 void
@@ -158,10 +158,11 @@ health_check_reboot(struct health_run *run, const struct health_stop *stop)
 			.summary = "these ranks store pools on a ramdisk, so a reboot erases their "
 				   "data and destroys containers without redundancy",
 			.ranks   = &stop->volatile_ranks,
-			.fix     = FIX(EXIT_MAINTENANCE,
-				       "before a reboot: dmg system maintenance exit {rank_hosts} "
-					   "(outside maintenance: dmg system start); dmg system "
-					   "maintenance enter {rank_hosts} --drain")});
+			.fix =
+			    FIX(EXIT_MAINTENANCE,
+				"before a reboot, start the ranks (outside maintenance, with dmg "
+				"system start): dmg system maintenance exit {rank_hosts}; then "
+				"drain them: dmg system maintenance enter {rank_hosts} --drain")});
 	check_unreachable_hosts(run, stop->hosts);
 }
 

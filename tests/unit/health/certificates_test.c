@@ -82,7 +82,8 @@ the_fix_names_whose_certificate_is_revoked(void **state)
 	hosts[2].error   = TEXT("handshake failed: certificate has expired");
 	assert_int_equal(count(HEALTH_SERVER_UNREACHABLE, "clocks"), 1);
 	hosts[2].error = TEXT("handshake failed: certificate revoked");
-	assert_int_equal(count(HEALTH_SERVER_UNREACHABLE, "revoke --list; on these hosts"), 1);
+	assert_int_equal(
+	    count(HEALTH_SERVER_UNREACHABLE, "on these hosts, install a server certificate"), 1);
 	hosts[2].error =
 	    TEXT("alert certificate revoked; this program's certificate has been revoked");
 	assert_int_equal(count(HEALTH_SERVER_UNREACHABLE, "the leader"), 1);

@@ -382,7 +382,8 @@ each_purpose_has_its_own_reasons(void **state)
 		assert_string_equal(verdict(HOST(7), p), "");
 	assert_string_equal(verdict(HOST(3) | HOST(4), HEALTH_FOR_HOLD),
 			    "STOP_POOL_SERVICE(u) STOP_POOL_REDUNDANCY(u)");
-	assert_non_null(strstr(report.problems.v[1].fix, "--allow-unavailable"));
+	assert_null(
+	    strstr(report.problems.v[1].fix, "--allow-unavailable")); /* the refusal names it */
 	assert_null(strstr(report.problems.v[0].fix, "svc_rf"));
 	assert_string_equal(verdict(HOST(3) | HOST(4), HEALTH_FOR_DEGRADE),
 			    "STOP_POOL_SERVICE(-) STOP_POOL_REDUNDANCY(-)");
@@ -1394,7 +1395,8 @@ static void
 no_format_is_advised_while_a_silent_replica_may_have_the_database(void **state)
 {
 	lose_storage(1);
-	assert_true(advises("lost for good: dmg storage format -l node1:10001"));
+	assert_true(advises(
+	    "lost for good (add --replace if they had ranks): dmg storage format -l node1:10001"));
 	lose_storage(0);
 	kill_host(2);
 	read_no_database(3);
@@ -1432,7 +1434,8 @@ absent_storage_is_not_formatted_as_new(void **state)
 {
 	lose_storage(20);
 	assert_true(advises("is mounted"));
-	assert_true(advises("lost for good: dmg storage format --replace -l node20:10001"));
+	assert_true(advises("Only if that storage is lost for good, follow \"Replace a rank\""));
+	assert_true(advises("last step is: dmg storage format --replace -l node20:10001"));
 	assert_true(advises("one host at a time"));
 	assert_false(advises("dmg storage format -l"));
 }
@@ -1799,7 +1802,7 @@ no_boot_is_advised_for_a_rank_that_no_engine_has(void **state)
 	assert_true(advises("dmg system exclude --ranks 40"));
 
 	wait.state = ADMIN__RESERVATION__STATE__OVERDUE;
-	assert_true(advises("losing that data"));
+	assert_true(advises("which loses that data"));
 	assert_false(advises("boot the hosts") || advises("dmg system start"));
 }
 
