@@ -120,6 +120,17 @@ watch_hosts(const Admin__ReservationsResp *list, void *arg)
 			     failed->error);
 }
 
+static void
+advise_on_failed_stop(struct ctl_work *w)
+{
+	const char            *quote = strchr(w->hosts, '[') != NULL ? "'" : "";
+	_cleanup_(freep) char *advice =
+	    str_format("repeat the command, or undo it: dmg system maintenance exit %s%s%s", quote,
+		       w->hosts, quote);
+
+	ctl_work_explain(w, "the hosts stay reserved", advice);
+}
+
 static int
 take_out(struct ctl_work *w, const struct daosctl_maintenance_req *req,
 	 Admin__Reservation__Kind kind, unsigned flags, struct daosctl_health_report *ret_reasons)
@@ -134,8 +145,7 @@ take_out(struct ctl_work *w, const struct daosctl_maintenance_req *req,
 		r = w->decision->granted->drive ? ctl_work_watch(w, watch_hosts, w)
 						: ctl_older_stop(w, w->decision->granted);
 	if (r != 0 && r != -ECANCELED && r != -EBUSY && w->decision != NULL)
-		ctl_error_append(w->e, "the hosts stay reserved: repeat the command, or undo it "
-				       "with dmg system maintenance exit");
+		advise_on_failed_stop(w);
 	return r ?: export_reasons(w, ret_reasons);
 }
 

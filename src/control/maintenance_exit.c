@@ -54,9 +54,10 @@ find_reservations(struct exit_work *x, bool force)
 		if (!force && facts->hosts[i]->contact == HEALTH__HOST__CONTACT__UNREACHABLE)
 			return ctl_error_set(
 			    x->w.e, -EHOSTUNREACH,
-			    "%s does not answer and stays in maintenance: start its "
-			    "daos_server, or see dmg system health --verbose if that runs. --force "
-			    "gives the host up, with any data that has no other copy",
+			    "%s does not answer and stays in maintenance; start its daos_server. "
+			    "If that runs, see dmg system health --verbose. With "
+			    "--force its ranks count as failed, which loses any data that has no "
+			    "other copy",
 			    facts->hosts[i]->address);
 		r = add_reservation(x, reserved);
 	}
@@ -131,21 +132,20 @@ needs_replacement(const struct ctl_work *w)
 }
 
 static void
-advise_on_failed_start(const struct ctl_work *w)
+advise_on_failed_start(struct ctl_work *w)
 {
 	if (needs_replacement(w)) {
 		ctl_error_advise(w->e, ADVICE(MOUNT_STORAGE, .hosts = "?"));
 		ctl_error_advise(w->e, ADVICE(REPLACE_RANKS, .hosts = "?"));
-		ctl_error_append(
-		    w->e, "the hosts stay in maintenance: see dmg system health, and check that "
-			  "their storage is mounted. If it is lost for good, as after a reboot "
-			  "with class ram, run dmg storage format --replace -l HOST --wait and "
-			  "repeat the command");
+		ctl_work_explain(w, "the hosts stay in maintenance",
+				 "check that their storage is mounted. If it is lost for good, as "
+				 "after a reboot with class ram: dmg storage format --replace -l "
+				 "HOST --wait. Then repeat the command");
 	} else {
-		ctl_error_append(
-		    w->e, "the hosts stay in maintenance: repair the ranks as dmg system health "
-			  "--verbose says, and repeat the command. --force gives the ranks up, "
-			  "with any data that has no other copy");
+		ctl_work_explain(w, "the hosts stay in maintenance",
+				 "to repair the ranks, see: dmg system health --verbose. Then "
+				 "repeat the command. With --force the ranks count as "
+				 "failed, which loses any data that has no other copy");
 	}
 }
 
@@ -301,7 +301,8 @@ daosctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req
 		return r;
 	r = ctl_work_await(&x.w, &x.ranks, HEALTH_GOAL_WHOLE) ?: check_still_in_pools(&x);
 	if (r != 0)
-		ctl_error_append(e, "the maintenance has ended, but the redundancy is not whole");
+		ctl_work_explain(&x.w, "the maintenance has ended, but the redundancy is not whole",
+				 NULL);
 	return r;
 }
 

@@ -4,6 +4,7 @@
 #include <daos_control/health.h>
 #include <limits.h>
 #include <pwd.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #define POLL_MIN_MS 200
@@ -17,6 +18,16 @@ int
 ctl_work_errno(struct ctl_work *w, int r)
 {
 	return r < 0 ? ctl_error_set(w->e, r, "%s", strerror(-r)) : r;
+}
+
+void
+ctl_work_explain(struct ctl_work *w, const char *outcome, const char *advice)
+{
+	_cleanup_(freep) char *text =
+	    str_format("%s: %s%s%s", outcome, w->e->text, advice != NULL ? "; " : "", advice ?: "");
+
+	if (text != NULL)
+		(void)snprintf(w->e->text, sizeof(w->e->text), "%s", text);
 }
 
 void
@@ -277,7 +288,7 @@ ctl_reservation_activity(const Admin__Reservation *r)
 	    [ADMIN__RESERVATION__STATE__FLUSHING]       = "waiting until recent writes are safe",
 	    [ADMIN__RESERVATION__STATE__EXCLUDING]      = "the pools are excluding the ranks",
 	    [ADMIN__RESERVATION__STATE__STOPPING]       = "waiting until the ranks are down",
-	    [ADMIN__RESERVATION__STATE__EVICTING]       = "the pools are letting the ranks go",
+	    [ADMIN__RESERVATION__STATE__EVICTING]       = "the pools are evicting the ranks",
 	    [ADMIN__RESERVATION__STATE__RESTARTING]     = "the ranks are starting",
 	    [ADMIN__RESERVATION__STATE__CONVERGING]     = "waiting until all engines see the ranks",
 	    [ADMIN__RESERVATION__STATE__REINTEGRATING]  = "the pools are reintegrating the ranks"};

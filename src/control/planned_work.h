@@ -38,6 +38,8 @@ void ctl_work_say(struct ctl_work *w, const char *fmt, ...) _printf_(2, 3);
 int ctl_work_require_driver(struct ctl_work *w);
 /* Sets the error for an errno, unless r is 0. Returns r. */
 int ctl_work_errno(struct ctl_work *w, int r);
+/* Turns the error into "outcome: error; advice". advice may be NULL. */
+void ctl_work_explain(struct ctl_work *w, const char *outcome, const char *advice);
 /* A text that lasts as long as the work. */
 const char *ctl_work_ranks_text(struct ctl_work *w, const struct rank_set *ranks);
 

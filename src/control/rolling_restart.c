@@ -212,8 +212,8 @@ announce(struct restart *x)
 
 	if (x->like.degrade && health_name_pools(x->w.facts, &x->w.ranks, &pools) > 0)
 		ctl_work_say(&x->w,
-			     "--degrade is your word that no container of %s has less redundancy "
-			     "than its pool; such a container loses its data",
+			     "Degrade: a container of %s that has less redundancy than its pool "
+			     "loses its data",
 			     strbuf_str(&pools));
 }
 
@@ -325,7 +325,8 @@ watch_plan(const Admin__ReservationsResp *list, void *arg)
 		return ctl_error_set(x->w.e, -ECANCELED,
 				     "a dmg of release 0.3.0 has taken the restart over");
 	(void)ctl_error_set(x->w.e, -EREMOTEIO, "%s", plan->error);
-	ctl_error_append(x->w.e, "after the repair, dmg system rolling-restart continues");
+	ctl_work_explain(&x->w, "the restart has stopped",
+			 "to continue after the repair: dmg system rolling-restart");
 	return -EREMOTEIO;
 }
 

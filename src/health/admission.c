@@ -2,6 +2,7 @@
 #include "health/admission.h"
 
 #include <assert.h>
+#include <inttypes.h>
 
 #define POOL_NAMES_MAX 50
 
@@ -175,9 +176,9 @@ choose_treatment(struct request *x)
 			continue;
 		if (reservation_is_reintegrating(r))
 			return refuse_take(x, EBUSY,
-					   str_format("%s is being reintegrated; wait for that "
-						      "with dmg system maintenance exit",
-						      r->name));
+					   str_format("%s is being reintegrated; wait for that: "
+						      "dmg system maintenance exit %s",
+						      r->name, r->name));
 		n_drained += reservation_is_drain(r);
 		n_degraded += reservation_is_degraded(r);
 	}
@@ -234,11 +235,10 @@ announce(struct request *x)
 		add_note_take(x, str_format("Drain: ranks %s leave %s %s", ranks_text(x, &x->ranks),
 					    noun, strbuf_str(&pools)));
 	else if (x->like.degrade)
-		add_note_take(
-		    x, str_format("Degrade: %s %s will do without the ranks. --degrade is "
-				  "your word that no container there has less redundancy than "
-				  "its pool; such a container loses its data",
-				  noun, strbuf_str(&pools)));
+		add_note_take(x,
+			      str_format("Degrade: %s %s will exclude the ranks. A container there "
+					 "that has less redundancy than its pool loses its data",
+					 noun, strbuf_str(&pools)));
 	else
 		add_note_take(
 		    x,
@@ -250,19 +250,24 @@ announce(struct request *x)
 
 /* ---- the verdict ---- */
 
+/* Leaves out the reasons that the options of the request override. */
 static void
 attach_report(struct request *x)
 {
-	Admin__Decision    *d    = &x->out->decision;
-	size_t              n    = x->out->report.problems.n;
-	Admin__StopReason  *rows = own_take(x, calloc(n + 1, sizeof(*rows)));
-	Admin__StopReason **list = own_take(x, calloc(n + 1, sizeof(Admin__StopReason *)));
+	Admin__Decision    *d      = &x->out->decision;
+	size_t              n      = x->out->report.problems.n;
+	Admin__StopReason  *rows   = own_take(x, calloc(n + 1, sizeof(*rows)));
+	Admin__StopReason **list   = own_take(x, calloc(n + 1, sizeof(Admin__StopReason *)));
+	size_t             *places = own_take(x, calloc(n + 1, sizeof(*places)));
 
 	d->reasons = list;
-	for (; rows != NULL && list != NULL && d->n_reasons < n; d->n_reasons++) {
-		const struct health_problem *p   = &x->out->report.problems.v[d->n_reasons];
-		Admin__StopReason           *row = list[d->n_reasons] = &rows[d->n_reasons];
+	for (size_t i = 0; rows != NULL && list != NULL && places != NULL && i < n; i++) {
+		const struct health_problem *p   = &x->out->report.problems.v[i];
+		Admin__StopReason           *row = &rows[i];
 
+		places[i] = HEALTH_NO_PROBLEM;
+		if (p->severity == HEALTH_ERROR && health_reason_passes(&x->like, p))
+			continue;
 		admin__stop_reason__init(row);
 		row->id         = TEXT(p->id);
 		row->severity   = p->severity;
@@ -272,42 +277,78 @@ attach_report(struct request *x)
 		row->pool       = p->pool;
 		row->fix        = p->fix;
 		row->advice     = p->advice;
-		row->cause      = p->cause;
-		row->similar_to = p->similar_to;
+		row->cause      = HEALTH_NO_PROBLEM; /* only health checks have causes */
+		row->similar_to = p->similar_to < i ? places[p->similar_to] : HEALTH_NO_PROBLEM;
+		places[i]       = d->n_reasons;
+		list[d->n_reasons++] = row;
 	}
 }
 
+/* For reasons that --allow-unavailable overrides. A default duration could end too early. */
+static void
+advise_allow_unavailable(const struct request *x, struct strbuf *text)
+{
+	const char *quote = strchr(x->asked->hosts, '[') != NULL ? "'" : "";
+
+	strbuf_addf(text,
+		    "; to accept that these pools are unavailable until the hosts are back: dmg "
+		    "system maintenance enter %s%s%s --allow-unavailable",
+		    quote, x->asked->hosts, quote);
+	if (x->asked->duration_s != 0)
+		strbuf_addf(text, " --duration %" PRIu64 "s", x->asked->duration_s);
+}
+
+static bool
+refuse_with_reasons(struct request *x, enum health_purpose purpose)
+{
+	_cleanup_(strbuf_fini) struct strbuf text             = STRBUF_INIT;
+	bool                                 only_unavailable = true;
+
+	vec_foreach (&x->out->report.problems, p)
+		only_unavailable &=
+		    health_reason_override(purpose, p) == HEALTH_OVERRIDE_UNAVAILABLE;
+	attach_report(x);
+	strbuf_addf(&text, "%s cannot %s", x->asked->hosts,
+		    purpose == HEALTH_FOR_REMOVAL ? "be removed" : "enter maintenance");
+	if (only_unavailable)
+		advise_allow_unavailable(x, &text);
+	return refuse_take(x, EBUSY, strbuf_take(&text));
+}
+
+/* One note serves all pools that have the same reason. */
+static void
+note_overridden(struct request *x, size_t first)
+{
+	_cleanup_(strbuf_fini) struct strbuf text    = STRBUF_INIT;
+	const struct health_report          *report  = &x->out->report;
+	size_t                               similar = 0;
+
+	strbuf_addf(&text, "Overridden by %s: ", x->like.force ? "--force" : "--allow-unavailable");
+	health_describe_reason(&text, &report->problems.v[first]);
+	vec_foreach (&report->problems, p)
+		if (p->similar_to == first && similar++ < POOL_NAMES_MAX)
+			strbuf_addf(&text, "%s%s", similar == 1 ? "; likewise " : ", ", p->pool);
+	if (similar > POOL_NAMES_MAX)
+		strbuf_addf(&text, " and %zu more", similar - POOL_NAMES_MAX);
+	add_note_take(x, strbuf_take(&text));
+}
+
+/* A refusal has no notes, since they read like progress. */
 static bool
 judge(struct request *x)
 {
 	struct health_report *report  = &x->out->report;
 	enum health_purpose   purpose = health_purpose_of(&x->like);
-	bool                  passes = true, routine = true;
 
 	check(x, health_may_stop(x->facts, x->chosen, purpose, report));
-	vec_foreach (&report->problems, p) {
-		routine &= health_reason_override(purpose, p) == HEALTH_OVERRIDE_UNAVAILABLE;
-		passes &= health_reason_passes(&x->like, p);
-	}
-	if (!passes) {
-		attach_report(x);
-		return refuse_take(x, EBUSY,
-				   str_format("the system cannot spare %s%s", x->asked->hosts,
-					      routine
-						  ? "; --allow-unavailable accepts that these "
-						    "pools are unavailable until the hosts are back"
-						  : ""));
-	}
-	vec_foreach (&report->problems, p) {
-		_cleanup_(strbuf_fini) struct strbuf text = STRBUF_INIT;
-
-		health_describe_reason(&text, p);
-		add_note_take(x, str_format("Overridden by %s: %s",
-					    x->like.force ? "--force" : "--allow-unavailable",
-					    strbuf_str(&text)));
-	}
+	vec_foreach (&report->problems, p)
+		if (!health_reason_passes(&x->like, p))
+			return refuse_with_reasons(x, purpose);
+	announce(x);
+	for (size_t i = 0; i < report->problems.n; i++)
+		if (report->problems.v[i].similar_to == HEALTH_NO_PROBLEM)
+			note_overridden(x, i);
 	health_report_fini(report);
-	*report = (struct health_report){0};
 	if (purpose == HEALTH_FOR_HOLD)
 		check(x, health_may_reboot(x->facts, x->chosen, report));
 	attach_report(x);
@@ -386,7 +427,6 @@ health_admit(const Health__SystemFacts *facts, const Admin__ReserveReq *req,
 		(void)refuse_take(
 		    &x, EINVAL, strdup("the request is neither for maintenance nor for a removal"));
 	} else if (choose_hosts(&x) && choose_treatment(&x)) {
-		announce(&x);
 		if (judge(&x))
 			grant(&x);
 	}

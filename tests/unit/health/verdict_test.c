@@ -172,7 +172,13 @@ a_request_is_refused_with_its_reasons_or_granted_with_notes(void **state)
 	assert_int_equal(admit(req, 3U << 4), EBUSY);
 	assert_int_equal(d->n_reasons, 1);
 	assert_string_equal(d->reasons[0]->id, "STOP_POOL_REDUNDANCY");
+	assert_int_equal(d->n_notes, 0);
+	assert_true(str_ends(d->error, " --allow-unavailable"));
 	req.allow_unavailable = true;
+	assert_int_equal(admit(req, 1U | 3U << 4), EBUSY);
+	assert_int_equal(d->n_reasons, 1);
+	assert_string_equal(d->reasons[0]->id, "STOP_MS_QUORUM");
+	assert_null(strstr(d->error, "--allow-unavailable"));
 	assert_int_equal(admit(req, 3U << 4), 0);
 	assert_int_equal(d->n_notes, 3);
 	assert_non_null(strstr(d->notes[1], "Overridden by --allow-unavailable"));
