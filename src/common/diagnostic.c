@@ -249,6 +249,15 @@ diag_fix(const struct diag_layout *l, const char *text)
 		add_fix(l, "Fix:", shown);
 }
 
+void
+diag_advice(const struct diag_layout *l, const char *text)
+{
+	_cleanup_(freep) char *shown = prepare(l, text);
+
+	if (shown != NULL)
+		add_fix(l, "", shown);
+}
+
 /* After a colon, which also ends contexts such as "start failed", advice must have a command. */
 size_t
 diag_verdict_length(const char *text)

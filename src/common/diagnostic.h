@@ -31,6 +31,8 @@ unsigned diag_width(int fd);
 void diag_verdict(const struct diag_layout *l, const char *text);
 void diag_reason(const struct diag_layout *l, const char *text);
 void diag_fix(const struct diag_layout *l, const char *text);
+/* Like a fix, but without the label. */
+void diag_advice(const struct diag_layout *l, const char *text);
 
 /*
  * All of an error whose text may end in advice of its own ("...; see dmg system health"). `details` are

@@ -59,7 +59,7 @@ on_terminal() { script -qec "$(printf '%q ' "$DMG" -o "$H/conf/control.yml" "${@
 	answer PoolQuery '{"total_targets": 1, "total_engines": 1, "disabled_targets": 1, "disabled_ranks": "0", "rebuild": {"degraded": true}}'
 	create "$U1" tank
 	run -1 on_terminal no pool reintegrate tank --ranks 0
-	[[ $output == *"Pool tank has excluded"*"ranks 0 may hold the only copy"*"consent not given"* ]]
+	[[ $output == *"Pool tank has excluded"*"ranks 0 may have the only copy"*"consent not given"* ]]
 	run -1 on_terminal no system reintegrate --rank-hosts 127.0.0.1
 	[[ $output == *"consent not given"* && -z $(calls PoolReint) ]]
 	on_terminal yes pool reintegrate tank --ranks 0
@@ -120,7 +120,7 @@ on_terminal() { script -qec "$(printf '%q ' "$DMG" -o "$H/conf/control.yml" "${@
 
 	mv "$H/certs/server.key" "$H/server.key"
 	kill -HUP "$SERVER_PID"
-	wait_until 10 health_has "RELOAD_FAILED (hosts 127.0.0.1:$PORT): certificates were not reloaded"
+	wait_until 10 health_has "RELOAD_FAILED (hosts 127.0.0.1:$PORT)"$'\n'"  certificates were not reloaded"
 	mv "$H/server.key" "$H/certs/server.key"
 	kill -HUP "$SERVER_PID"
 	wait_until 10 dmg system health --ignore TELEMETRY_FAILED

@@ -42,7 +42,7 @@ refuses() {
 	dead=$(leader_host)
 	kill_host "$dead"
 	wait_until 30 prints 'WARN?\[WARN\] SERVER_UNREACHABLE *?  As a result: REPLICA_DOWN, RANK_*' health
-	[ "$(lines)" = 3 ]
+	[ "$(lines)" = 6 ]
 	prints '*RANK_NOT_JOINED (ranks 1, *new fan' list-mutes
 	dmg_json system health | jq -e '.response.problems | map(.caused_by) == [null, 0, 0]'
 	dmg system mute SERVER_UNREACHABLE --hosts "$NET.$dead" --for 1h
@@ -66,9 +66,10 @@ refuses() {
 		dmg pool create --scm-size 16MiB "p$i"
 	done
 	wait_until 20 prints '*STOP_POOL_SERVICE*?  Likewise 7 more pools: p*' ok-to-stop 127.0.0.1
-	[ "$(lines)" -le 7 ]
+	[ "$(lines)" -le 20 ]
+	prints 'No?STOP_MS_QUORUM*' ok-to-stop 127.0.0.1
 	prints 'No*' ok-to-stop --verbose 127.0.0.1
-	[ "$(lines)" -ge 17 ]
+	[ "$(lines)" -ge 65 ]
 
 	dmg system set-prop 'self_heal:exclude'
 	dmg system mute SELF_HEAL_DISABLED --for 1h

@@ -18,7 +18,8 @@ fails() {
 	echo "$output"
 	[[ $status != 0 && $output == *"$1"* ]]
 }
-health_says() { dmg system health 2>&1 | tee "$H/report" | grep -c "$1" >/dev/null; }
+# The report is searched with each problem on one line.
+health_says() { dmg system health 2>&1 | sed -z 's/\n  */ /g' | tee "$H/report" | grep -c "$1" >/dev/null; }
 listed() { [[ $(pools) == *"$1"* ]]; }
 was_judged() { grep -q "pool $U1 is kept" "$H/log/server.log" || [ -n "$(calls PoolDestroy)" ]; }
 nothing_was_destroyed() {
@@ -364,7 +365,7 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	each_host start_server
 	await_ranks 2
 	wait_until 20 dmg system health --ignore POOL_UNCHECKED
-	fails 'newest storage: dmg pool acknowledge tank' dmg system health
+	health_says 'newest storage: dmg pool acknowledge tank'
 	dmg pool acknowledge tank
 	wait_until 20 health_says '^OK'
 }

@@ -77,7 +77,8 @@ corrupt_memory() {
 	WATCHER=$!
 	wait_until 20 grep -q 'Z OK$' "$H/watch"
 	dmg system stop --ranks 1
-	wait_until 20 grep -q '^\[WARN\] RANK_NOT_JOINED (ranks 1, hosts .*Fix: dmg system start --ranks 1$' "$H/watch"
+	wait_until 20 grep -qx '    dmg system start --ranks 1' "$H/watch"
+	grep -q '^\[WARN\] RANK_NOT_JOINED (ranks 1, hosts [^ ]*)$' "$H/watch"
 	kill "$WATCHER"
 	WATCHER=
 
@@ -184,7 +185,7 @@ corrupt_memory() {
 	rm -r "$H/3/scm0/"*
 	on 3 start_server
 	wait_until 20 shows ENGINE_WITHOUT_RANK RANK_NOT_JOINED
-	[[ $(field RANK_NOT_JOINED fix) == *"is mounted"*"lost for good: dmg storage format --replace -l $NET.3:$PORT"* ]]
+	[[ $(field RANK_NOT_JOINED fix) == *"is mounted"*"lost for good"*": dmg storage format --replace -l $NET.3:$PORT"* ]]
 
 	# Only a host without the database is left.
 	kill_host 1
@@ -252,7 +253,7 @@ corrupt_memory() {
 	rm -rf "$H/certs"
 	mv "$H/short" "$H/certs"
 	kill -HUP "$SERVER_PID"
-	wait_until 20 grep -q 'SERVER_UNREACHABLE.*handshake failed' "$H/watch"
+	wait_until 20 grep -qz 'SERVER_UNREACHABLE[^[]*handshake failed' "$H/watch"
 	wait_until 20 shows CERT_EXPIRING
 	[[ $(field CERT_EXPIRING summary) == *"the CA certificate $H/certs/daosCA.crt"* ]]
 }
@@ -471,7 +472,7 @@ corrupt_memory() {
 	[ "$(field STOP_VOLATILE_STORAGE pool) $(field STOP_VOLATILE_STORAGE ranks)" = "tank $rank" ]
 	for _ in first repeated; do
 		output=$(dmg system maintenance enter "$NET.2" --force)
-		[[ $output == *"ranks $rank"*ramdisk*--drain*"do not reboot"* && $output != *"may be shut down"* ]]
+		[[ $output == *"Ramdisk warning (ranks $rank)"*--drain*"do not reboot"* && $output != *"may be shut down"* ]]
 	done
 	dmg_json system maintenance enter "$NET.2" | jq -e '.response | .reasons == [] and .conditions[0].id == "STOP_CONTAINER_REDUNDANCY"'
 }

@@ -22,7 +22,9 @@ is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 	pool_of other 1 2 3
 	dmg pool set-prop tank self_heal:exclude
 	fails --allow-unavailable maintenance enter "$NET.4"
-	[[ $output != *--force* ]]
+	[[ $output != *--force* && $output != *Hold:* ]]
+	[ "${lines[0]}" = "ERROR: dmg: $NET.4 cannot enter maintenance" ]
+	[ "${lines[-1]}" = "    dmg system maintenance enter $NET.4 --allow-unavailable" ]
 	fails STOP_POOL maintenance enter "$NET.4" --degrade --force
 	unreserved
 

@@ -71,7 +71,7 @@ bats_require_minimum_version 1.5.0
 	expect '^Yes' ok-to-stop 127.0.1.3
 
 	dmg pool exclude single --ranks "$failed"
-	expect "POOL_RD_FAC_EXCEEDED (pool single, ranks $failed): 1 fault domain was" health
+	expect "POOL_RD_FAC_EXCEEDED (pool single, ranks $failed) 1 fault domain was" health
 	is_damaged single/box
 }
 
@@ -104,7 +104,7 @@ bats_require_minimum_version 1.5.0
 	expect "^.WARN. CONTAINERS_UNCHECKED (pool mirrored, ranks $rank).*rd_fac below 1" health
 	is_intact mirrored/safe
 	is_damaged single/box
-	expect 'get-prop mirrored CONTAINER --properties status shows UNCLEAN' health
+	expect 'get-prop mirrored CONTAINER --properties status If one is UNCLEAN' health
 	[[ $(daos container get-prop mirrored bare --properties status) == *UNCLEAN* ]]
 	[[ $(daos container get-prop single box --properties status) == *UNCLEAN* ]]
 	[[ $(daos container get-prop mirrored safe --properties status) == *HEALTHY* ]]

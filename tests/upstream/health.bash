@@ -3,9 +3,9 @@
 # shellcheck source=hosts.bash
 . "$BATS_TEST_DIRNAME/hosts.bash"
 
-# says PATTERN ARGUMENT...: the output of `dmg system ARGUMENT...` matches.
+# says PATTERN ARGUMENT...: the output of `dmg system ARGUMENT...` matches, with each problem on one line.
 says() {
-	dmg system "${@:2}" >"$H/report" 2>&1 || true
+	{ dmg system "${@:2}" 2>&1 || true; } | sed -z 's/\n  */ /g' >"$H/report"
 	grep -q "$1" "$H/report"
 }
 expect() {

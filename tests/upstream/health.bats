@@ -81,7 +81,7 @@ bats_require_minimum_version 1.5.0
 	for command in ok-to-stop 'maintenance enter --allow-unavailable' 'maintenance enter --degrade --force' 'maintenance enter --drain --force' remove; do
 		# shellcheck disable=SC2086 # several words
 		run -1 dmg system $command "$holder"
-		[[ $output == *'hold a pool that the system database does not list'* ]]
+		[[ $output == *'store a pool that the system database does not list'* ]]
 	done
 	run -1 dmg system rolling-restart
 	[[ $output == *'does not list'* && $output != *Restarting* ]]

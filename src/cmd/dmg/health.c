@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "common/escape.h"
 
@@ -19,13 +20,13 @@ const struct cli_option dmg_health_options[] = {
     {0, "ignore", CLI_STRING, offsetof(struct dmg_health_args, ignore),
      .help = "Leave out these checks (ids, separated by commas)"},
     {'v', "verbose", CLI_BOOL, offsetof(struct dmg_health_args, verbose),
-     .help = "Print each problem on a line of its own"},
+     .help = "Print each problem in full"},
     CLI_OPTIONS_END,
 };
 
 const struct cli_option dmg_ok_to_stop_options[] = {
     {'v', "verbose", CLI_BOOL, offsetof(struct dmg_ok_to_stop_args, verbose),
-     .help = "Print each reason on a line of its own"},
+     .help = "Print each reason in full"},
     {0, "strict", CLI_BOOL, offsetof(struct dmg_ok_to_stop_args, strict),
      .help = "Answer no instead of a yes with conditions that cannot be checked"},
     CLI_OPTIONS_END,
@@ -133,20 +134,26 @@ write_verdict(struct cli_json *j, const void *data)
 }
 
 static void
+add_next_step(const struct diag_layout *layout, const char *heading, const char *text)
+{
+	diag_verdict(layout, heading);
+	diag_advice(layout, text);
+}
+
+static void
 add_report(struct strbuf *out, const struct daosctl_health_report *report, bool verbose)
 {
-	const char *advice;
+	const struct diag_layout layout = {.out = out, .width = diag_width(STDOUT_FILENO)};
+	const char              *advice;
 	const char *running = daosctl_health_next_step(report, DAOSCTL_GOAL_RUNNING, &advice);
 	const char *blank   = daosctl_health_next_step(report, DAOSCTL_GOAL_BLANK, &advice);
 
-	strbuf_addf(out, "%s\n", daosctl_health_status_name(report->status));
-	dmg_add_problems(out, report, false, verbose);
+	diag_verdict(&layout, daosctl_health_status_name(report->status));
+	dmg_add_problems(&layout, report, false, verbose);
 	if (running == NULL)
 		return;
-	escape_addf(out, "To get the system back: %s", running);
-	strbuf_add_char(out, '\n');
-	escape_addf(out, "Or to start again, which destroys all pools: %s", blank);
-	strbuf_add_char(out, '\n');
+	add_next_step(&layout, "To get the system back:", running);
+	add_next_step(&layout, "Or to start again, which destroys all pools:", blank);
 }
 
 static int
@@ -225,11 +232,38 @@ dmg_system_health(struct cli_call *call, void *args, struct cli_error *e)
 		return request_failed(call, r, &error, e);
 	add_report(&out, &report, a->verbose);
 	r = dmg_print_text(call, &out, e);
-	if (r == 0 && report.status != DAOSCTL_HEALTH_OK)
-		r = cli_error_set(e, -EREMOTEIO, "system health is %s",
-				  daosctl_health_status_name(report.status));
+	if (r == 0 && report.status != DAOSCTL_HEALTH_OK) {
+		r          = cli_error_set(e, -EREMOTEIO, "system health is %s",
+					   daosctl_health_status_name(report.status));
+		e->is_told = !call->json;
+	}
 	cli_print_envelope(call, dmg_json_health, &report, e);
 	return r;
+}
+
+static void
+add_answer(struct strbuf *out, const struct daosctl_health_report *report, const char *hosts)
+{
+	bool containers = false, ramdisk = false;
+
+	for (size_t i = 0; i < report->n_problems; i++)
+		if (dmg_is_ramdisk_warning(&report->problems[i]))
+			ramdisk = true;
+		else
+			containers = true;
+	if (report->status != DAOSCTL_HEALTH_OK)
+		strbuf_add(out, "No\n");
+	else if (containers)
+		strbuf_addf(out,
+			    "Yes, but only if the containers have enough redundancy, which was NOT "
+			    "checked%s\n",
+			    ramdisk ? ", and no host with a ramdisk is rebooted" : "");
+	else if (ramdisk)
+		strbuf_add(out, "Yes, but only if no host with a ramdisk is rebooted\n");
+	else
+		escape_addf(out,
+			    "Yes: the management service and all pools survive the stop of %s\n",
+			    hosts);
 }
 
 int
@@ -249,22 +283,14 @@ dmg_system_ok_to_stop(struct cli_call *call, void *args, struct cli_error *e)
 		return request_failed(call, r, &error, e);
 	if (a->strict && report.n_problems > 0)
 		report.status = DAOSCTL_HEALTH_ERROR;
-	if (report.status == DAOSCTL_HEALTH_OK && report.n_problems > 0)
-		escape_addf(
-		    &out,
-		    "Yes, but only if the containers have enough redundancy, which was NOT "
-		    "checked: the management service and the pools survive the stop of %s\n",
-		    a->hosts);
-	else if (report.status == DAOSCTL_HEALTH_OK)
-		escape_addf(&out,
-			    "Yes: the management service and all pools survive the stop of %s\n",
-			    a->hosts);
-	else
-		strbuf_add(&out, "No\n");
-	dmg_add_problems(&out, &report, true, a->verbose);
+	add_answer(&out, &report, a->hosts);
+	dmg_add_problems(&(struct diag_layout){.out = &out, .width = diag_width(STDOUT_FILENO)},
+			 &report, true, a->verbose);
 	r = dmg_print_text(call, &out, e);
-	if (r == 0 && report.status != DAOSCTL_HEALTH_OK)
-		r = cli_error_set(e, -EBUSY, "it is not safe to stop %s", a->hosts);
+	if (r == 0 && report.status != DAOSCTL_HEALTH_OK) {
+		r          = cli_error_set(e, -EBUSY, "it is not safe to stop %s", a->hosts);
+		e->is_told = !call->json;
+	}
 	cli_print_envelope(call, write_verdict, &report, e);
 	return r;
 }
@@ -293,7 +319,8 @@ dmg_pool_acknowledge(struct cli_call *call, void *args, struct cli_error *e)
 		return request_failed(call, r, &error, e);
 	if (any)
 		escape_addf(&out,
-			    "The reports on pool %s are acknowledged. That repairs nothing.\n",
+			    "Health no longer reports the past failures of pool %s. Its data and "
+			    "containers are unchanged.\n",
 			    a->pool);
 	else
 		escape_addf(&out, "Pool %s has no failure to acknowledge.\n", a->pool);

@@ -3,6 +3,7 @@
 
 #include <daos_control/system_health.h>
 
+#include "common/diagnostic.h"
 #include "common/timestamp.h"
 #include "dmg.h"
 
@@ -36,10 +37,12 @@ void dmg_json_problems(struct cli_json *j, const char *key,
 
 /* ---- health_text.c ---- */
 
-/* is_verdict: the reasons of ok-to-stop. verbose: one line for each problem, in the report's order. */
-void dmg_add_problems(struct strbuf *out, const struct daosctl_health_report *report,
+/* is_verdict: the reasons of ok-to-stop. verbose: every problem in full. */
+void dmg_add_problems(const struct diag_layout *layout, const struct daosctl_health_report *report,
 		      bool is_verdict, bool verbose);
-/* `ID (pool tank, ranks 1-2)`; empty subjects are left out. */
+/* Whether a condition of a stop is about ramdisks. It has the same id as one about containers. */
+bool dmg_is_ramdisk_warning(const struct daosctl_health_problem *p);
+/* `ID (pool tank, ranks 1-2)`; empty subjects are left out. It does not escape. */
 void dmg_add_subject(struct strbuf *out, const char *id, const char *pool, const char *ranks,
 		     const char *hosts);
 /* RFC 3339 in whole seconds; empty for 0. Returns buf. */

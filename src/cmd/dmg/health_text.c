@@ -1,17 +1,22 @@
 /*
- * The problems of a health report as text. Unless it is verbose, a cause is followed by what it has
- * caused, and the same problem of many pools takes two lines.
+ * The problems of a health report as text: a heading, the summary and the fix of each. Unless it is
+ * verbose, warnings are named under their cause, and the same problem of many pools is printed once.
  */
-#include "common/escape.h"
+#include <ctype.h>
+#include <string.h>
+
+#include "common/diagnostic.h"
 #include "health.h"
 
-#define SIMILAR_IN_FULL 2 /* so many further pools get lines of their own */
+#define SIMILAR_IN_FULL 2 /* so many further pools of a health report may be printed in full */
 #define POOLS_NAMED     5
 
 struct printer {
 	const struct daosctl_health_report *report;
-	struct strbuf                      *out;
+	const struct diag_layout           *layout;
 	bool                                is_verdict; /* reasons have no severity */
+	bool                                verbose;
+	bool                               *printed; /* indexed like the problems */
 };
 
 const char *
@@ -30,60 +35,131 @@ dmg_add_subject(struct strbuf *out, const char *id, const char *pool, const char
 	const char *const subjects[][2] = {{"pool", pool}, {"ranks", ranks}, {"hosts", hosts}};
 	bool              any           = false;
 
-	escape_addf(out, "%s", id);
+	strbuf_add(out, id);
 	for (size_t i = 0; i < ARRAY_SIZE(subjects); i++) {
 		if (str_empty(subjects[i][1]))
 			continue;
-		escape_addf(out, "%s%s %s", any ? ", " : " (", subjects[i][0], subjects[i][1]);
+		strbuf_addf(out, "%s%s %s", any ? ", " : " (", subjects[i][0], subjects[i][1]);
 		any = true;
 	}
 	strbuf_add(out, any ? ")" : "");
 }
 
-/* `[WARN] ID (pool tank, ranks 1-2): summary. Fix: command` */
+bool
+dmg_is_ramdisk_warning(const struct daosctl_health_problem *p)
+{
+	return str_eq(p->id, "STOP_CONTAINER_REDUNDANCY") && str_empty(p->pool);
+}
+
+/* Frees the text. */
 static void
-add_problem(const struct printer *x, size_t i)
+add_line(const struct printer *x, void (*add)(const struct diag_layout *, const char *),
+	 struct strbuf        *text)
+{
+	add(x->layout, strbuf_str(text));
+	if (strbuf_error(text) != 0)
+		x->layout->out->error = -ENOMEM;
+	strbuf_fini(text);
+}
+
+/* `[WARN] ID (pool tank, ranks 1-2)` */
+static void
+add_heading(const struct printer *x, size_t i)
 {
 	const struct daosctl_health_problem *p     = &x->report->problems[i];
 	uint64_t                             muted = daosctl_health_muted_until(x->report, i);
+	struct strbuf                        text  = STRBUF_INIT;
 	char                                 until[TIMESTAMP_SIZE];
 
 	if (muted != 0)
-		strbuf_addf(x->out, "[MUTED until %s] ", dmg_mute_end(muted, until));
+		strbuf_addf(&text, "[MUTED until %s] ", dmg_mute_end(muted, until));
 	else if (!x->is_verdict)
-		strbuf_addf(x->out, "[%s] ", daosctl_health_status_name(p->severity));
-	dmg_add_subject(x->out, p->id, p->pool, p->ranks, p->hosts);
-	escape_addf(x->out, ": %s. Fix: %s\n", p->summary, p->fix);
+		strbuf_addf(&text, "[%s] ", daosctl_health_status_name(p->severity));
+	dmg_add_subject(&text, dmg_is_ramdisk_warning(p) ? "Ramdisk warning" : p->id, p->pool,
+			p->ranks, p->hosts);
+	add_line(x, diag_verdict, &text);
+}
+
+/* ---- the same problem of several pools ---- */
+
+/* Whether a word of a pool's fix is the pool's name or a list of ranks. */
+static bool
+is_operand(const char *word, const char *pool)
+{
+	if (isdigit((unsigned char)*word))
+		return true;
+	return str_starts(word, pool) && strchr(" ;.", word[strlen(pool)]) != NULL;
+}
+
+/* Similar summaries can have different fixes, such as "reintegrate" and "do not reintegrate". */
+static bool
+have_same_fix(const struct daosctl_health_problem *a, const struct daosctl_health_problem *b)
+{
+	const char *left = a->fix, *right = b->fix;
+
+	while (*left != '\0' && *right != '\0') {
+		size_t left_len = strcspn(left, " "), right_len = strcspn(right, " ");
+		bool   same = left_len == right_len && memcmp(left, right, left_len) == 0;
+
+		if (!same && !(is_operand(left, a->pool) && is_operand(right, b->pool)))
+			return false;
+		left += left_len + (left[left_len] == ' ');
+		right += right_len + (right[right_len] == ' ');
+	}
+	return *left == *right;
 }
 
 static bool
-is_similar(const struct printer *x, size_t i, size_t first)
+is_alike(const struct printer *x, size_t i, size_t first)
 {
-	return daosctl_health_similar_to(x->report, i) == first;
+	size_t group = daosctl_health_similar_to(x->report, first);
+
+	if (x->printed[i])
+		return false;
+	if (daosctl_health_similar_to(x->report, i) !=
+	    (group != DAOSCTL_HEALTH_NONE ? group : first))
+		return false;
+	return have_same_fix(&x->report->problems[first], &x->report->problems[i]);
 }
 
+static bool
+has_same_texts(const struct daosctl_health_problem *a, const struct daosctl_health_problem *b)
+{
+	return str_eq(a->ranks, b->ranks) && str_eq(a->summary, b->summary) &&
+	       str_eq(a->fix, b->fix);
+}
+
+/* Names the pools that have the problem of `first` too, and marks them as printed. */
 static void
-add_with_similar(const struct printer *x, size_t first)
+add_likewise(const struct printer *x, size_t first)
 {
-	size_t n = 0, named = 0;
+	const struct daosctl_health_problem *problems = x->report->problems;
+	struct strbuf                        text     = STRBUF_INIT;
+	size_t                               n = 0, named = 0;
+	bool                                 equal = true;
 
-	add_problem(x, first);
-	for (size_t i = first + 1; i < x->report->n_problems; i++)
-		n += is_similar(x, i, first);
-	if (n > SIMILAR_IN_FULL)
-		strbuf_addf(x->out, "  Likewise %zu more pools: ", n);
-	for (size_t i = first + 1; i < x->report->n_problems && named < POOLS_NAMED; i++) {
-		if (!is_similar(x, i, first))
+	for (size_t i = first + 1; i < x->report->n_problems; i++) {
+		if (!is_alike(x, i, first))
 			continue;
-		if (n <= SIMILAR_IN_FULL)
-			add_problem(x, i);
-		else
-			escape_addf(x->out, "%s%s", named++ > 0 ? ", " : "",
-				    x->report->problems[i].pool);
+		n++;
+		equal = equal && has_same_texts(&problems[first], &problems[i]);
 	}
-	if (n > SIMILAR_IN_FULL)
-		strbuf_add(x->out, n > named ? ", ... (--verbose lists all)\n" : "\n");
+	if (n == 0 || (!x->is_verdict && !equal && n <= SIMILAR_IN_FULL))
+		return;
+	strbuf_addf(&text, "Likewise %zu more pool%s: ", n, n == 1 ? "" : "s");
+	for (size_t i = first + 1; i < x->report->n_problems; i++) {
+		if (!is_alike(x, i, first))
+			continue;
+		x->printed[i] = true;
+		if (named++ < POOLS_NAMED)
+			strbuf_addf(&text, "%s%s", named > 1 ? ", " : "", problems[i].pool);
+	}
+	if (n > POOLS_NAMED)
+		strbuf_add(&text, x->is_verdict ? ", ..." : ", ... (--verbose lists all)");
+	add_line(x, diag_reason, &text);
 }
+
+/* ---- causes and effects ---- */
 
 static bool
 is_effect(const struct printer *x, size_t i, size_t cause, enum daosctl_health_status severity)
@@ -94,7 +170,7 @@ is_effect(const struct printer *x, size_t i, size_t cause, enum daosctl_health_s
 
 /* Names the effects with the id of the first, which stand together. Returns the index after them. */
 static size_t
-add_effect_id(const struct printer *x, size_t cause, size_t first)
+add_effect_id(const struct printer *x, size_t cause, size_t first, struct strbuf *text)
 {
 	const struct daosctl_health_problem *problems = x->report->problems, *p = &problems[first];
 	const char                          *pool = "";
@@ -108,66 +184,94 @@ add_effect_id(const struct printer *x, size_t cause, size_t first)
 		pool = problems[i].pool;
 	}
 	if (n_pools > 1)
-		strbuf_addf(x->out, "%s (%zu pools)", p->id, n_pools);
+		strbuf_addf(text, "%s (%zu pools)", p->id, n_pools);
 	else
-		dmg_add_subject(x->out, p->id, p->pool, n == 1 && n_pools == 0 ? p->ranks : "", "");
+		dmg_add_subject(text, p->id, p->pool, n == 1 && n_pools == 0 ? p->ranks : "", "");
 	return i;
 }
 
-/* Errors keep their own lines. */
 static void
-add_with_effects(const struct printer *x, size_t cause)
+add_caused_warnings(const struct printer *x, size_t cause)
 {
-	bool any = false;
+	struct strbuf text = STRBUF_INIT;
 
-	add_with_similar(x, cause);
 	for (size_t i = 0; i < x->report->n_problems;) {
 		if (!is_effect(x, i, cause, DAOSCTL_HEALTH_WARN)) {
 			i++;
 			continue;
 		}
-		strbuf_add(x->out, any ? ", " : "  As a result: ");
-		i   = add_effect_id(x, cause, i);
-		any = true;
+		strbuf_add(&text, text.len > 0 ? ", " : "As a result: ");
+		i = add_effect_id(x, cause, i, &text);
 	}
-	strbuf_add(x->out, any ? "\n" : "");
-	for (size_t i = 0; i < x->report->n_problems; i++)
-		if (is_effect(x, i, cause, DAOSCTL_HEALTH_ERROR) &&
-		    is_similar(x, i, DAOSCTL_HEALTH_NONE))
-			add_with_similar(x, i);
+	add_line(x, diag_reason, &text);
+}
+
+/* ---- the order ---- */
+
+static void
+add_problem(const struct printer *x, size_t i)
+{
+	if (x->printed[i])
+		return;
+	x->printed[i] = true;
+	add_heading(x, i);
+	diag_reason(x->layout, x->report->problems[i].summary);
+	if (!x->verbose) {
+		add_likewise(x, i);
+		add_caused_warnings(x, i);
+	}
+	diag_fix(x->layout, x->report->problems[i].fix);
 }
 
 /* Problems are sorted by severity, so a cause takes the place of its worst effect. */
 static void
-add_folded(const struct printer *x, bool muted, bool *printed)
+add_folded(const struct printer *x, bool muted)
 {
 	for (size_t i = 0; i < x->report->n_problems; i++) {
 		size_t cause = daosctl_health_cause(x->report, i);
 
 		if (cause == DAOSCTL_HEALTH_NONE)
 			cause = i;
-		if (printed[cause] || !is_similar(x, cause, DAOSCTL_HEALTH_NONE) ||
+		if (x->printed[cause] ||
 		    (daosctl_health_muted_until(x->report, cause) != 0) != muted)
 			continue;
-		printed[cause] = true;
-		add_with_effects(x, cause);
+		add_problem(x, cause);
+		for (size_t k = 0; k < x->report->n_problems; k++)
+			if (is_effect(x, k, cause, DAOSCTL_HEALTH_ERROR))
+				add_problem(x, k);
+	}
+}
+
+/* An administrator can accept that a pool is unavailable, so any other reason decides. */
+static void
+add_deciding_reasons(const struct printer *x)
+{
+	for (size_t i = 0; i < x->report->n_problems; i++) {
+		const char *id = x->report->problems[i].id;
+
+		if (!str_eq(id, "STOP_POOL_SERVICE") && !str_eq(id, "STOP_POOL_REDUNDANCY"))
+			add_problem(x, i);
 	}
 }
 
 void
-dmg_add_problems(struct strbuf *out, const struct daosctl_health_report *report, bool is_verdict,
-		 bool verbose)
+dmg_add_problems(const struct diag_layout *layout, const struct daosctl_health_report *report,
+		 bool is_verdict, bool verbose)
 {
-	const struct printer   x       = {report, out, is_verdict};
 	_cleanup_(freep) bool *printed = calloc(report->n_problems + 1, sizeof(*printed));
+	const struct printer   x       = {report, layout, is_verdict, verbose, printed};
 
 	if (printed == NULL) {
-		out->error = -ENOMEM;
-	} else if (verbose) {
+		layout->out->error = -ENOMEM;
+		return;
+	}
+	if (is_verdict)
+		add_deciding_reasons(&x);
+	if (verbose) {
 		for (size_t i = 0; i < report->n_problems; i++)
 			add_problem(&x, i);
 	} else {
-		add_folded(&x, false, printed);
-		add_folded(&x, true, printed);
+		add_folded(&x, false);
+		add_folded(&x, true);
 	}
 }

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "common/escape.h"
+#include "common/host_names.h"
 #include "common/time_parse.h"
 #include "health.h"
 
@@ -85,7 +86,7 @@ print_line(const char *text, void *arg)
 
 	if (!call->json && isatty(STDERR_FILENO))
 		(void)fputs("\r\033[K", stderr); /* the progress line */
-	escape_addf(&out, "%s\n", text);
+	diag_verdict(&(struct diag_layout){.out = &out, .width = diag_width(STDOUT_FILENO)}, text);
 	(void)dmg_print_text(call, &out, &unused); /* the work goes on without its output */
 	(void)fflush(stdout);
 }
@@ -120,17 +121,37 @@ write_outcome(struct cli_json *j, const void *data)
 	cli_json_object_end(j);
 }
 
+/* A refusal with reasons is its own verdict, and needs no "... failed". */
+static int
+refused(const struct cli_call *call, const struct daosctl_error *error,
+	const struct daosctl_health_report *reasons, struct cli_error *e)
+{
+	struct diag_layout details;
+
+	(void)failed(call, -EBUSY, error, e);
+	cli_error_reword(e, "%s", error->text);
+	details = cli_error_details(e);
+	dmg_add_problems(&details, reasons, true, false);
+	return -EBUSY;
+}
+
 static int
 finish(struct cli_call *call, int r, const struct daosctl_error *error, struct outcome *o,
        const char *result, struct cli_error *e)
 {
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 
-	if (r == 0 || r == -EBUSY)
-		dmg_add_problems(&out, &o->reasons, true, false);
-	if (r == 0)
+	if (r == 0) {
+		dmg_add_problems(
+		    &(struct diag_layout){.out = &out, .width = diag_width(STDOUT_FILENO)},
+		    &o->reasons, true, false);
 		escape_addf(&out, "%s: %s\n", o->hosts, result);
-	r = dmg_print_text(call, &out, e) ?: r != 0 ? failed(call, r, error, e) : 0;
+		r = dmg_print_text(call, &out, e);
+	} else if (r == -EBUSY && o->reasons.n_problems > 0) {
+		r = refused(call, error, &o->reasons, e);
+	} else {
+		r = failed(call, r, error, e);
+	}
 	cli_print_envelope(call, write_outcome, o, e);
 	daosctl_health_report_fini(&o->reasons);
 	return r;
@@ -252,9 +273,14 @@ dmg_maintenance_list(struct cli_call *call, void *args, struct cli_error *e)
 		return failed(call, r, &error, e);
 	for (size_t i = 0; t != NULL && i < list.n; i++) {
 		const struct daosctl_reservation *row     = &list.v[i];
-		const char                       *cells[] = {
-                    row->host,  row->ranks, row->kind, row->state, dmg_mute_end(row->end_ms, end),
-                    row->owner, row->reason};
+		_cleanup_(freep) char            *host    = host_names_text(row->host);
+		const char                       *cells[] = {host ?: row->host,
+				       row->ranks,
+				       row->kind,
+				       row->state,
+				       dmg_mute_end(row->end_ms, end),
+				       row->owner,
+				       row->reason};
 
 		cli_table_row(t);
 		for (size_t k = 0; k < ARRAY_SIZE(cells); k++)
@@ -300,6 +326,21 @@ check_restart(const struct daosctl_rolling_restart_req *req, struct cli_error *e
 	return req->abort && req->dry_run ? dmg_incompatible(e, "abort", "dry-run") : 0;
 }
 
+/* The library's text is the reason, which may end in advice. */
+static int
+restart_failed(const struct cli_call *call, int r, const struct daosctl_error *error,
+	       struct cli_error *e)
+{
+	size_t len = diag_verdict_length(error->text);
+
+	(void)failed(call, r, error, e);
+	if (r == -EBUSY) {
+		cli_error_reword(e, "the rolling restart cannot start%s", error->text + len);
+		cli_error_add_reason(e, "%.*s", (int)len, error->text);
+	}
+	return r;
+}
+
 int
 dmg_rolling_restart(struct cli_call *call, void *args, struct cli_error *e)
 {
@@ -324,7 +365,7 @@ dmg_rolling_restart(struct cli_call *call, void *args, struct cli_error *e)
 	if (r == 0 && !req->dry_run)
 		strbuf_add(&out, req->abort ? "The rolling restart is aborted\n"
 					    : "The rolling restart has finished\n");
-	r = r != 0 ? failed(call, r, &error, e) : dmg_print_text(call, &out, e);
+	r = r != 0 ? restart_failed(call, r, &error, e) : dmg_print_text(call, &out, e);
 	cli_print_envelope(call, write_plan, &plan, e);
 	return r;
 }

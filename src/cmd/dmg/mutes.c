@@ -2,6 +2,7 @@
 #include "mutes.h"
 
 #include "common/escape.h"
+#include "common/host_names.h"
 #include "common/time_parse.h"
 #include "health.h"
 
@@ -85,14 +86,19 @@ print_mutes(struct cli_call *call, const struct daosctl_mutes *mutes, bool lifte
 	if (mutes->n == 0)
 		strbuf_add(&out, "No problem is muted\n");
 	for (size_t i = 0; i < mutes->n; i++) {
-		const struct daosctl_mute *m = &mutes->v[i];
+		_cleanup_(strbuf_fini) struct strbuf problem = STRBUF_INIT, named = STRBUF_INIT;
+		const struct daosctl_mute           *m = &mutes->v[i];
 
 		if (lifted)
 			strbuf_add(&out, "No longer muted: ");
 		else
 			strbuf_addf(&out, "Muted until %s: ", dmg_mute_end(m->until_ms, until));
-		dmg_add_subject(&out, m->id, m->pool, m->ranks, m->host);
-		escape_addf(&out, ": %s%s%s\n", m->summary,
+		dmg_add_subject(&problem, m->id, m->pool, m->ranks, m->host);
+		strbuf_addf(&problem, ": %s", m->summary);
+		host_names_add_text(&named, strbuf_str(&problem));
+		if (strbuf_error(&problem) != 0 || strbuf_error(&named) != 0)
+			out.error = -ENOMEM;
+		escape_addf(&out, "%s%s%s\n", strbuf_str(&named),
 			    str_empty(m->reason) ? "" : ". Reason: ", m->reason);
 	}
 	cli_print_envelope(call, write_mutes, mutes, NULL);

@@ -5,8 +5,11 @@ new_value
 fails block reboot-a-host 2
 printed 'allow-unavailable'
 block reboot-a-host
+fails dmg system health
+printed '^WARN$'
 ssh host3 systemctl restart daos_server
 block reboot-a-host 3
+dmg system health
 value_is_intact
 dmg pool destroy --recursive tank
 
@@ -22,17 +25,20 @@ block reboot-a-host 2
 dmg system maintenance list | grep 'new kernel'
 ssh host3 systemctl restart daos_server
 block reboot-a-host 3
+dmg system health
 # No pool of the embedded engine can be degraded. tests/upstream/treatments.bats has pools that can.
 block keep-the-pools-open
-dmg system maintenance list | grep -i '127.0.0.4.*degrade'
+dmg system maintenance list | grep -i 'host4.*degrade'
 dmg system maintenance exit host4
 block long-repairs
 block rolling-restart
 printed '^The rolling restart has finished'
 block power-the-system-off-and-on
 block power-the-system-off-and-on 2
+dmg system health
 block move-the-leadership
 printed '^Leader: 127.0.0.2'
 block retire-a-host
+dmg system health
 joined 3
 value_is_intact
