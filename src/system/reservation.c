@@ -119,7 +119,7 @@ static const struct {
 	bool        is_protected;
 } rank_states[_SYS_RANK_STATE_MAX] = {
     [SYS_RANK_IN_SERVICE] = {"in service"},   [SYS_RANK_DOWN] = {"down"},
-    [SYS_RANK_EXCLUDED] = {"excluded"},       [SYS_RANK_GIVEN_UP] = {"given up"},
+    [SYS_RANK_EXCLUDED] = {"excluded"},       [SYS_RANK_ADMIN_EXCLUDED] = {"admin-excluded"},
     [SYS_RANK_RETURNING] = {"returning"},     [SYS_RANK_OVERDUE] = {"overdue"},
     [SYS_RANK_DRAINING] = {"draining"},       [SYS_RANK_DRAINED] = {"drained"},
     [SYS_RANK_DEGRADED] = {"degraded"},       [SYS_RANK_AWAITED] = {"awaited", true},
@@ -172,7 +172,7 @@ enum sys_rank_state
 sys_rank_state_of(const struct sys_member *m, const struct sys_reservation *r)
 {
 	if (m == NULL || m->state == SYS_MEMBER_ADMIN_EXCLUDED)
-		return SYS_RANK_GIVEN_UP;
+		return SYS_RANK_ADMIN_EXCLUDED;
 	if (r != NULL && !reservation_is_plan(r->msg) && rank_set_has(&r->ranks, m->rank))
 		return reserved_state(m, r->msg);
 	if (m->state == SYS_MEMBER_EXCLUDED)

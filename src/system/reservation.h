@@ -41,7 +41,7 @@ const struct sys_reservation *sys_reservations_find(const struct sys_reservation
 /* Whether the engines are told that no pool may exclude a rank. */
 enum sys_pool_exclusion {
 	SYS_POOL_EXCLUSION_OPEN,
-	SYS_POOL_EXCLUSION_PAUSED,   /* until the pools that must keep a rank are held */
+	SYS_POOL_EXCLUSION_PAUSED,   /* until each pool that must keep a rank waits */
 	SYS_POOL_EXCLUSION_RESUMING, /* open, and each pool must still be told so */
 };
 enum sys_pool_exclusion sys_db_pool_exclusion(const struct sys_db *db);
@@ -61,7 +61,7 @@ enum sys_rank_state {
 	SYS_RANK_IN_SERVICE,
 	SYS_RANK_DOWN,
 	SYS_RANK_EXCLUDED,
-	SYS_RANK_GIVEN_UP, /* excluded by an administrator, or no member */
+	SYS_RANK_ADMIN_EXCLUDED, /* excluded by an administrator, or no member */
 	SYS_RANK_RETURNING,
 	SYS_RANK_OVERDUE,
 	SYS_RANK_DRAINING,

@@ -23,9 +23,9 @@ avail_answer_pool(struct avail *a)
 
 /* Its saved policy also keeps an administrator from giving it `exclude`. */
 static bool
-is_seen_held(const struct avail_pool *p)
+is_known_to_wait(const struct avail_pool *p)
 {
-	return p->known && !p->unsure && p->stored->saved != NULL &&
+	return p->known && !p->stale && p->stored->saved != NULL &&
 	       (p->map.self_heal & AVAIL_HEAL_EXCLUDE) == 0;
 }
 
@@ -39,7 +39,7 @@ avail_pool_is_unexamined(const struct avail_step *s, const struct avail_pool *p)
 {
 	uint64_t limit_ms = p->tolerated ? s->in->times.event_delay_ms / 2 : s->in->times.change_ms;
 
-	if (p->needed_epoch == 0 || is_seen_held(p))
+	if (p->needed_epoch == 0 || is_known_to_wait(p))
 		return false;
 	return s->in->now_ms - p->needed_ms < limit_ms;
 }
@@ -103,8 +103,8 @@ follow_returns(struct avail_step *s, const struct rank_set *absent)
 	AVAIL_RANKS(back);
 
 	avail_check(s, rank_set_copy(&back, &x->ranks));
-	avail_remove(s, &back, absent);
-	avail_remove(s, &back, &s->down);
+	avail_subtract(s, &back, absent);
+	avail_subtract(s, &back, &s->down);
 	if (!health_ranks_within(&back, &x->back))
 		begin_settling(s);
 	rank_set_fini(&x->back);
@@ -115,7 +115,7 @@ follow_returns(struct avail_step *s, const struct rank_set *absent)
 	avail_count_quiet_poll(s, &x->settling, !rank_set_empty(&s->a->hosts.map_dead));
 	if (!avail_has_converged(s, &x->settling) && !rank_set_empty(&s->joined))
 		return;
-	avail_remove(s, &x->ranks, &back);
+	avail_subtract(s, &x->ranks, &back);
 	rank_set_fini(&x->back);
 	x->is_settling = false;
 	x->settled_ms  = s->in->now_ms;
@@ -148,7 +148,7 @@ avail_follow_absences(struct avail_step *s)
 	avail_check(s, rank_set_merge(&absent, &s->outside)
 			   ?: rank_set_merge(&absent, &s->a->hosts.dead)
 			   ?: rank_set_copy(&departed, &absent));
-	avail_remove(s, &departed, &x->ranks);
+	avail_subtract(s, &departed, &x->ranks);
 	note_departures(s, &departed);
 	/* The ranks for which an earlier leader held a pool may have returned a moment ago. */
 	vec_foreach (&s->a->pools, p)

@@ -19,14 +19,14 @@ static const struct move {
 	unsigned              spared; /* skipped, unless the command would then do nothing */
 	enum sys_member_state stores;
 } moves[_AVAIL_CMD_MAX] = {
-    [AVAIL_CMD_STOP]             = {.refused = IN(GIVEN_UP)},
-    [AVAIL_CMD_START]            = {.refused = IN(GIVEN_UP)},
-    [AVAIL_CMD_START_SYSTEM]     = {.refused = IN(GIVEN_UP),
+    [AVAIL_CMD_STOP]             = {.refused = IN(ADMIN_EXCLUDED)},
+    [AVAIL_CMD_START]            = {.refused = IN(ADMIN_EXCLUDED)},
+    [AVAIL_CMD_START_SYSTEM]     = {.refused = IN(ADMIN_EXCLUDED),
 				    .spared  = IN(HELD) | IN(DEGRADED) | IN(DRAINED)},
     [AVAIL_CMD_EXCLUDE]          = {.stores = SYS_MEMBER_ADMIN_EXCLUDED},
-    [AVAIL_CMD_CLEAR_EXCLUDE]    = {.skipped = ~IN(GIVEN_UP), .stores = SYS_MEMBER_EXCLUDED},
-    [AVAIL_CMD_DRAIN]            = {.refused = IN(GIVEN_UP)},
-    [AVAIL_CMD_REINTEGRATE]      = {.refused = IN(GIVEN_UP) | DRAIN},
+    [AVAIL_CMD_CLEAR_EXCLUDE]    = {.skipped = ~IN(ADMIN_EXCLUDED), .stores = SYS_MEMBER_EXCLUDED},
+    [AVAIL_CMD_DRAIN]            = {.refused = IN(ADMIN_EXCLUDED)},
+    [AVAIL_CMD_REINTEGRATE]      = {.refused = IN(ADMIN_EXCLUDED) | DRAIN},
     [AVAIL_CMD_POOL_LEAVE]       = {0}, /* it is how an administrator overrides a protection */
     [AVAIL_CMD_POOL_REINTEGRATE] = {.refused = DRAIN},
     [AVAIL_CMD_POOL_PLACE]       = {.refused = AWAY | IN(OVERDUE) | DRAIN},
@@ -84,7 +84,7 @@ state_of(const struct sys_member *m, const struct sys_reservation *r)
 /* ---- refusals ---- */
 
 static int
-refuse_given_up(const struct rank_set *ranks, struct fault *f)
+refuse_admin_excluded(const struct rank_set *ranks, struct fault *f)
 {
 	_cleanup_(strbuf_fini) struct strbuf list = STRBUF_INIT;
 	bool                                 one  = rank_set_count(ranks) == 1;
@@ -138,14 +138,14 @@ refuse_data(const struct sys_member *m, const Admin__Reservation *msg, struct fa
 
 struct sorted {
 	struct rank_set named; /* by the reservations of hosts */
-	struct rank_set given_up, spared;
+	struct rank_set admin_excluded, spared;
 };
 
 static void
 sorted_fini(struct sorted *x)
 {
 	rank_set_fini(&x->named);
-	rank_set_fini(&x->given_up);
+	rank_set_fini(&x->admin_excluded);
 	rank_set_fini(&x->spared);
 }
 
@@ -163,8 +163,8 @@ sort_rank(struct sorted *x, const struct sys_reservations *table,
 		return 0;
 	if ((move->refused & bit) == 0)
 		return rank_set_add((move->spared & bit) != 0 ? &x->spared : acts, m->rank);
-	if (state == SYS_RANK_GIVEN_UP)
-		return rank_set_add(&x->given_up, m->rank);
+	if (state == SYS_RANK_ADMIN_EXCLUDED)
+		return rank_set_add(&x->admin_excluded, m->rank);
 	assert(r != NULL); /* only a reservation gives a rank another state that is refused */
 	return e->command == AVAIL_CMD_SUPERSEDE ? refuse_new_storage(m, state, f)
 						 : refuse_data(m, r->msg, f);
@@ -192,12 +192,12 @@ avail_command_step(const struct sys_members *ms, const struct sys_reservations *
 		if (m != NULL)
 			r = sort_rank(&x, table, e, m, &ret->ranks, f);
 	}
-	if (r == 0 && !rank_set_empty(&x.given_up))
-		r = refuse_given_up(&x.given_up, f);
+	if (r == 0 && !rank_set_empty(&x.admin_excluded))
+		r = refuse_admin_excluded(&x.admin_excluded, f);
 	if (r == 0 && rank_set_empty(&ret->ranks))
 		r = rank_set_merge(&ret->ranks, &x.spared);
 	if (r == 0 && rank_set_empty(&ret->ranks) && e->lenient &&
-	    (move->refused & IN(GIVEN_UP)) != 0)
+	    (move->refused & IN(ADMIN_EXCLUDED)) != 0)
 		r = fault_plain(f, -ENOENT, "all requested ranks are administratively excluded");
 	if (r < 0)
 		rank_set_fini(&ret->ranks);

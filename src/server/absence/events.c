@@ -89,9 +89,9 @@ avail_hosts_polled(struct avail *a, const struct sys_members *ms, const struct s
 	struct avail_hosts              *h = &a->hosts;
 	int                              r = 0;
 
-	assert(h->waiting);
-	h->waiting  = false;
-	h->ended_ms = now_ms;
+	assert(h->in_flight);
+	h->in_flight = false;
+	h->ended_ms  = now_ms;
 	if (h->request != AVAIL_POLL_MAP) {
 		rank_set_fini(&h->measured);
 		rank_set_fini(&h->uncommitted);
@@ -139,10 +139,10 @@ end_request(struct avail *a, const struct uuid *uuid, uint64_t now_ms)
 {
 	struct avail_pool *p = avail_find_pool(a, uuid);
 
-	if (p == NULL || !p->waiting)
+	if (p == NULL || !p->in_flight)
 		return NULL;
-	p->waiting  = false;
-	p->ended_ms = now_ms;
+	p->in_flight = false;
+	p->ended_ms  = now_ms;
 	return p;
 }
 
@@ -165,11 +165,11 @@ avail_pool_queried(struct avail *a, const struct uuid *pool, struct avail_pool_m
 	if (p->known && (p->map.version != map->version || p->map.rebuilt != map->rebuilt))
 		p->progress_ms = now_ms;
 	avail_pool_map_fini(&p->map);
-	p->map    = *map;
-	p->known  = true;
-	p->unsure = false;
-	p->epoch  = p->request_epoch;
-	*map      = (struct avail_pool_map){0};
+	p->map   = *map;
+	p->known = true;
+	p->stale = false;
+	p->epoch = p->request_epoch;
+	*map     = (struct avail_pool_map){0};
 }
 
 void

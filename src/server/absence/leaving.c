@@ -17,7 +17,7 @@ refuse(struct avail_step *s, struct avail_item *x, const char *why, const char *
 	if (x->msg->stopped || reservation_is_drain(x->msg))
 		avail_move(x, AVAIL_STATE(RESERVED));
 	else
-		avail_take_back(x);
+		avail_begin_return(x);
 }
 
 /* NULL: the pool has nothing left on the ranks. */
@@ -32,7 +32,7 @@ drain_obstacle(const struct avail_step *s, const struct avail_item *x, const str
 		return "still uses the ranks";
 	if (p->map.busy)
 		return "is rebuilding";
-	if (p->stored->saved != NULL && !p->held && !p->degraded)
+	if (p->stored->saved != NULL && !p->must_wait && !p->degraded)
 		return "does not have its own self_heal again";
 	return p->map.degraded && !p->map.single_copy ? "is degraded" : NULL;
 }
@@ -80,7 +80,8 @@ needs_check(const Admin__Reservation *msg)
 void
 avail_in_checking(struct avail_step *s, struct avail_item *x)
 {
-	enum avail_verdict verdict = needs_check(x->msg) ? avail_ask(s, x, &x->ranks) : AVAIL_GO;
+	enum avail_verdict verdict =
+	    needs_check(x->msg) ? avail_may_stop(s, x, &x->ranks) : AVAIL_GO;
 
 	if (verdict == AVAIL_REFUSE)
 		refuse(s, x, x->progress->error, "");
@@ -196,7 +197,7 @@ avail_report_request(struct avail_step *s, struct avail_item *x, const char *ver
 }
 
 void
-avail_come_to_rest(struct avail_item *x)
+avail_finish_stop(struct avail_item *x)
 {
 	bool evicts =
 	    reservation_is_drain(x->msg) ? x->msg->drive : x->msg->degrade && !x->msg->stopped;
@@ -215,8 +216,8 @@ may_still_run(struct avail_step *s, const struct avail_item *x)
 {
 	AVAIL_RANKS(ranks);
 
-	avail_common(s, &x->progress->silent, &s->joined, &ranks);
-	if (rank_set_empty(&ranks) || !avail_holds_pools(x) || x->msg->force ||
+	avail_intersect(s, &x->progress->silent, &s->joined, &ranks);
+	if (rank_set_empty(&ranks) || !avail_protects_ranks(x) || x->msg->force ||
 	    x->msg->kind == AVAIL_KIND(RESTART))
 		return false;
 	return !avail_hosts_are_current(s->a) || (!rank_set_empty(&s->a->hosts.running) &&
@@ -242,7 +243,7 @@ avail_in_stopping(struct avail_step *s, struct avail_item *x)
 		record_in_plan(s, x);
 		avail_move(x, AVAIL_STATE(RESTARTING));
 	} else {
-		avail_come_to_rest(x);
+		avail_finish_stop(x);
 	}
 }
 
@@ -295,7 +296,7 @@ avail_in_evicting(struct avail_step *s, struct avail_item *x)
 	if (x->msg->kind == AVAIL_KIND(REMOVAL) && x->msg->drive)
 		avail_move(x, AVAIL_STATE(REMOVING));
 	else
-		avail_come_to_rest(x);
+		avail_finish_stop(x);
 }
 
 /* A removal that succeeds deletes the reservation itself. */
@@ -329,11 +330,11 @@ avail_request_ranks(struct avail_step *s, struct avail_item *x)
 	struct avail_request request = {.id = s->a->requests + 1, .name = x->msg->name};
 
 	if (x->state == AVAIL_STATE(STOPPING))
-		request.kind = x->msg->kind != AVAIL_KIND(RESTART) && !avail_holds_pools(x)
+		request.kind = x->msg->kind != AVAIL_KIND(RESTART) && !avail_protects_ranks(x)
 				   ? AVAIL_RANKS_RETIRE
 				   : AVAIL_RANKS_STOP;
 	else if (x->state == AVAIL_STATE(EVICTING) && !reservation_is_drain(x->msg))
-		request.kind = AVAIL_RANKS_EVICT;
+		request.kind = AVAIL_RANKS_EXCLUDE;
 	else if (x->state == AVAIL_STATE(RESIGNING) && may_resign(s, x))
 		request.kind = AVAIL_REMOVE_REPLICA;
 	else if (x->state == AVAIL_STATE(REMOVING))

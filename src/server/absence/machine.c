@@ -21,14 +21,14 @@ avail_check(struct avail_step *s, int r)
 }
 
 void
-avail_common(struct avail_step *s, const struct rank_set *set, const struct rank_set *other,
-	     struct rank_set *out)
+avail_intersect(struct avail_step *s, const struct rank_set *set, const struct rank_set *other,
+		struct rank_set *out)
 {
 	avail_check(s, rank_set_intersect(set, other, out));
 }
 
 void
-avail_remove(struct avail_step *s, struct rank_set *set, const struct rank_set *other)
+avail_subtract(struct avail_step *s, struct rank_set *set, const struct rank_set *other)
 {
 	avail_check(s, health_ranks_remove(set, other));
 }
@@ -66,7 +66,7 @@ avail_hosts_are_current(const struct avail *a)
 bool
 avail_pool_is_current(const struct avail *a, const struct avail_pool *p)
 {
-	return p->known && !p->unsure && p->epoch == a->epoch;
+	return p->known && !p->stale && p->epoch == a->epoch;
 }
 
 /* ---- memory ---- */
@@ -184,12 +184,12 @@ list_items(struct avail_step *s)
 		else if (ms->v[i]->state == SYS_MEMBER_EXCLUDED)
 			avail_check(s, rank_set_add(&s->excluded, ms->v[i]->rank));
 		else if (ms->v[i]->state == SYS_MEMBER_ADMIN_EXCLUDED)
-			avail_check(s, rank_set_add(&s->given_up, ms->v[i]->rank));
+			avail_check(s, rank_set_add(&s->admin_excluded, ms->v[i]->rank));
 	for (size_t i = 0; i < ms->n; i++)
 		if (ms->v[i]->state != SYS_MEMBER_ADMIN_EXCLUDED)
 			avail_check(s, rank_set_add(&members, ms->v[i]->rank));
 	avail_check(s, rank_set_merge(&s->outside, &s->excluded)
-			   ?: rank_set_merge(&s->outside, &s->given_up));
+			   ?: rank_set_merge(&s->outside, &s->admin_excluded));
 	avail_check(s, vec_reserve(&s->items, s->in->table->list.n));
 	for (size_t i = 0; s->error == 0 && i < s->in->table->list.n; i++) {
 		const struct sys_reservation *stored = &s->in->table->list.v[i];
@@ -198,7 +198,7 @@ list_items(struct avail_step *s)
 		*x = (struct avail_item){.msg      = stored->msg,
 					 .state    = stored->msg->state,
 					 .progress = &s->a->progress.v[i]};
-		avail_common(s, &members, &stored->ranks, &x->ranks);
+		avail_intersect(s, &members, &stored->ranks, &x->ranks);
 		avail_check(s, rank_set_merge(&s->named, &x->ranks));
 		avail_classify(s, x);
 	}
@@ -246,12 +246,12 @@ request_poll(struct avail_step *s)
 	}
 	if (avail_hosts_are_current(s->a))
 		gap += s->moving ? POLL_MOVING_MS : POLL_STEADY_MS;
-	if (h->waiting || (h->known && s->in->now_ms - h->ended_ms < gap))
+	if (h->in_flight || (h->known && s->in->now_ms - h->ended_ms < gap))
 		return;
 	if (converging && h->request != AVAIL_POLL_MAP && s->in->now_ms - h->map_ms >= MAP_POLL_MS)
 		kind = AVAIL_POLL_MAP;
 	if (avail_request(s, (struct avail_request){.kind = kind}, NULL)) {
-		h->waiting       = true;
+		h->in_flight     = true;
 		h->request       = kind;
 		h->request_epoch = s->a->epoch;
 	}
@@ -308,7 +308,7 @@ static void
 forget_pools(struct avail *a)
 {
 	vec_foreach (&a->pools, p) {
-		if (p->waiting)
+		if (p->in_flight)
 			continue;
 		pool_fini(p);
 		*p = (struct avail_pool){.uuid = p->uuid, .stored = p->stored};
@@ -360,12 +360,12 @@ avail_step(struct avail *a, const struct avail_input *in, struct avail_actions *
 	vec_fini(&s.items);
 	rank_set_fini(&s.joined);
 	rank_set_fini(&s.excluded);
-	rank_set_fini(&s.given_up);
+	rank_set_fini(&s.admin_excluded);
 	rank_set_fini(&s.outside);
 	rank_set_fini(&s.down);
 	rank_set_fini(&s.named);
 	rank_set_fini(&s.reserved);
-	rank_set_fini(&s.held);
+	rank_set_fini(&s.protected_ranks);
 	rank_set_fini(&s.overdue);
 	rank_set_fini(&s.excluding);
 	rank_set_fini(&s.draining);

@@ -86,7 +86,7 @@ enum avail_request_kind {
 	AVAIL_RANKS_STOP,
 	AVAIL_RANKS_RETIRE, /* a stop that also counts the ranks of silent hosts as stopped */
 	AVAIL_RANKS_START,
-	AVAIL_RANKS_EVICT,    /* stopped ranks leave the group */
+	AVAIL_RANKS_EXCLUDE,  /* stopped ranks leave the group */
 	AVAIL_REMOVE_REPLICA, /* of the host `name`, if it has one */
 	AVAIL_REMOVE_HOST,    /* its members and its reservation */
 	/* avail_judged() follows. See health_judge_stop(). */

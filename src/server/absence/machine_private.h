@@ -45,10 +45,10 @@ struct avail_pool {
 	struct uuid           uuid;
 	struct avail_pool_map map; /* the latest answer */
 	bool                  known, asked;
-	bool                  unsure; /* a change was sent after that answer */
-	uint64_t              epoch;  /* in which that query began */
+	bool                  stale; /* a change was sent after that answer */
+	uint64_t              epoch; /* in which that query began */
 
-	bool                    waiting; /* for the outcome of `request` */
+	bool                    in_flight; /* for the outcome of `request` */
 	enum avail_request_kind request;
 	uint64_t                request_epoch, ended_ms;
 	uint64_t                changed_ms; /* when the latest change ended */
@@ -73,16 +73,16 @@ struct avail_pool {
 	bool                            has_quorum;
 	bool                            involved;   /* it has reserved ranks */
 	bool                            endangered; /* it has redundancy, and uses an absent rank */
-	bool     tolerated;   /* its latest whole map survives the absent ranks */
-	bool     awaits;      /* excluding its absent ranks would lose data */
-	bool     held;        /* it must not exclude any rank */
-	bool     degraded;    /* it does without reserved ranks */
-	bool     delayed;     /* and must not rebuild */
-	uint32_t own, wanted; /* self_heal */
+	bool     tolerated;    /* its latest whole map survives the absent ranks */
+	bool     data_at_risk; /* excluding its absent ranks would lose data */
+	bool     must_wait;    /* it must not exclude any rank */
+	bool     degraded;     /* it does without reserved ranks */
+	bool     delayed;      /* and must not rebuild */
+	uint32_t own, wanted;  /* self_heal */
 };
 
 struct avail_hosts {
-	bool                    known, waiting;
+	bool                    known, in_flight;
 	enum avail_request_kind request;
 	uint64_t                epoch, request_epoch, ended_ms;
 	struct rank_set         listed;   /* their hosts have an engine for them */
@@ -141,14 +141,14 @@ struct avail_step {
 	const struct avail_input *in;
 	struct avail_actions     *out;
 	VEC(struct avail_item) items;
-	struct rank_set joined;   /* as the database has it */
-	struct rank_set excluded; /* from the group */
-	struct rank_set given_up; /* excluded by an administrator */
-	struct rank_set outside;  /* both of these */
-	struct rank_set down;     /* not joined, or on a host that does not answer */
-	struct rank_set named;    /* by any reservation */
-	struct rank_set reserved; /* by hosts, so that no outage waits for them */
-	struct rank_set held, overdue, excluding, draining, returning;
+	struct rank_set joined;         /* as the database has it */
+	struct rank_set excluded;       /* from the group */
+	struct rank_set admin_excluded; /* excluded by an administrator */
+	struct rank_set outside;        /* both of these */
+	struct rank_set down;           /* not joined, or on a host that does not answer */
+	struct rank_set named;          /* by any reservation */
+	struct rank_set reserved;       /* by hosts, so that no outage waits for them */
+	struct rank_set protected_ranks, overdue, excluding, draining, returning;
 	bool            pausing;  /* a reservation keeps all pools from excluding */
 	bool            watching; /* a decision needs the pools' maps */
 	bool            moving;   /* a reservation is in a state that ends soon */
@@ -159,9 +159,9 @@ struct avail_step {
 
 void avail_check(struct avail_step *s, int r);
 /* The first adds to *out those of `set` that are in `other`; the second removes them from *set. */
-void avail_common(struct avail_step *s, const struct rank_set *set, const struct rank_set *other,
-		  struct rank_set *out);
-void avail_remove(struct avail_step *s, struct rank_set *set, const struct rank_set *other);
+void avail_intersect(struct avail_step *s, const struct rank_set *set, const struct rank_set *other,
+		     struct rank_set *out);
+void avail_subtract(struct avail_step *s, struct rank_set *set, const struct rank_set *other);
 bool avail_overlap(const struct rank_set *set, const struct rank_set *other);
 /* `ranks` is copied and may be NULL. Returns whether the request was added. */
 bool avail_request(struct avail_step *s, struct avail_request request,
@@ -177,12 +177,12 @@ struct avail_pool *avail_find_pool(const struct avail *a, const struct uuid *uui
 
 /* Adds the reservation's ranks to the sets of the step. */
 void avail_classify(struct avail_step *s, const struct avail_item *x);
-bool avail_holds_pools(const struct avail_item *x);
+bool avail_protects_ranks(const struct avail_item *x);
 /* Applies the rule of the reservation's state. */
 void avail_advance(struct avail_step *s, struct avail_item *x);
 void avail_move(struct avail_item *x, Admin__Reservation__State to);
 /* The first move of the way back. */
-void avail_take_back(struct avail_item *x);
+void avail_begin_return(struct avail_item *x);
 /* Both change a text of the reservation. */
 void avail_set_ranks(struct avail_step *s, struct avail_item *x, char **field,
 		     const struct rank_set *ranks);
@@ -198,10 +198,10 @@ bool     avail_all_run(const struct avail_step *s, const struct avail_item *x);
 /* True also if the pool has not answered yet. */
 bool avail_may_use(const struct avail_pool *p, const struct avail_item *x);
 /* Whether the ranks may stop. Never UNSURE. The reason for a refusal is the progress's error. */
-enum avail_verdict avail_ask(struct avail_step *s, struct avail_item *x,
-			     const struct rank_set *ranks);
+enum avail_verdict avail_may_stop(struct avail_step *s, struct avail_item *x,
+				  const struct rank_set *ranks);
 
-/* ---- waiting.c ---- */
+/* ---- expiry.c ---- */
 
 void avail_in_reserved(struct avail_step *s, struct avail_item *x);
 void avail_in_expired(struct avail_step *s, struct avail_item *x);
@@ -221,7 +221,7 @@ void avail_in_removal(struct avail_step *s, struct avail_item *x);
 void avail_request_ranks(struct avail_step *s, struct avail_item *x);
 bool avail_report_request(struct avail_step *s, struct avail_item *x, const char *verb);
 /* For ranks that are stopped. */
-void avail_come_to_rest(struct avail_item *x);
+void avail_finish_stop(struct avail_item *x);
 
 /* ---- returning.c ---- */
 
@@ -244,7 +244,7 @@ bool avail_pool_is_unexamined(const struct avail_step *s, const struct avail_poo
 
 /* ---- rolling.c ---- */
 
-void avail_drive_plan(struct avail_step *s, struct avail_item *plan);
+void avail_advance_plan(struct avail_step *s, struct avail_item *plan);
 
 /* ---- treatment.c ---- */
 

@@ -2,6 +2,7 @@ room_sources = files(
   'absences.c',
   'commands.c',
   'events.c',
+  'expiry.c',
   'failures.c',
   'join_rules.c',
   'leaving.c',
@@ -13,5 +14,4 @@ room_sources = files(
   'states.c',
   'times.c',
   'treatment.c',
-  'waiting.c',
 )

@@ -19,8 +19,8 @@ needs_rebuild(const struct avail_pool *p)
 static bool
 needs_resume(const struct avail_step *s, const struct avail_pool *p)
 {
-	if (p->resumed || !p->has_quorum || !s->in->pools_may_exclude || s->pausing || p->held ||
-	    s->in->exclusion == SYS_POOL_EXCLUSION_PAUSED)
+	if (p->resumed || !p->has_quorum || !s->in->pools_may_exclude || s->pausing ||
+	    p->must_wait || s->in->exclusion == SYS_POOL_EXCLUSION_PAUSED)
 		return false;
 	return s->in->exclusion == SYS_POOL_EXCLUSION_RESUMING ||
 	       (p->stored->saved != NULL && p->known);
@@ -50,9 +50,9 @@ avail_store_policy(struct avail_step *s, struct avail_pool *p)
 	struct avail_policy_change    change = {.pool  = p->uuid,
 						.saved = ADMIN__SAVED_POOL_POLICY__INIT};
 
-	if (!avail_pool_is_current(s->a, p) || p->waiting)
+	if (!avail_pool_is_current(s->a, p) || p->in_flight)
 		return;
-	if (saved == NULL ? p->wanted != p->own || p->delayed || p->awaits
+	if (saved == NULL ? p->wanted != p->own || p->delayed || p->data_at_risk
 			  : saved->self_heal != p->own ||
 				(p->delayed && (!saved->delayed || has_outdated_record(s, p)))) {
 		AVAIL_RANKS(rebuilt);
@@ -66,7 +66,7 @@ avail_store_policy(struct avail_step *s, struct avail_pool *p)
 			free(change.saved.disabled);
 			avail_check(s, -ENOMEM);
 		}
-	} else if (saved != NULL && !p->held && !p->degraded && p->map.self_heal == p->own &&
+	} else if (saved != NULL && !p->must_wait && !p->degraded && p->map.self_heal == p->own &&
 		   !needs_rebuild(p) && !needs_resume(s, p)) {
 		change.drop = true;
 		avail_check(s, vec_push(&s->out->policies, change));
@@ -82,8 +82,8 @@ is_exposed(const struct avail_step *s, const struct avail_pool *p)
 	if (avail_pool_is_unexamined(s, p))
 		return true;
 	if (p->known)
-		return p->held && (p->map.self_heal & AVAIL_HEAL_EXCLUDE) != 0;
-	if (rank_set_empty(&s->held) && rank_set_empty(&s->overdue))
+		return p->must_wait && (p->map.self_heal & AVAIL_HEAL_EXCLUDE) != 0;
+	if (rank_set_empty(&s->protected_ranks) && rank_set_empty(&s->overdue))
 		return false;
 	return p->stored->saved == NULL && (p->asked || p->lacked_quorum);
 }
@@ -123,10 +123,10 @@ send(struct avail_step *s, struct avail_pool *p, enum avail_request_kind kind,
 
 	if (!avail_request(s, request, ranks))
 		return;
-	p->waiting       = true;
+	p->in_flight     = true;
 	p->request       = kind;
 	p->request_epoch = s->a->epoch;
-	p->unsure |= kind != AVAIL_POOL_QUERY && kind != AVAIL_POOL_RESUME;
+	p->stale |= kind != AVAIL_POOL_QUERY && kind != AVAIL_POOL_RESUME;
 	p->resumed &= kind != AVAIL_POOL_SET_POLICY;
 }
 
@@ -147,7 +147,7 @@ find_returning(struct avail_step *s, const struct avail_pool *p, struct rank_set
 		    !avail_has_converged(s, x->progress) || (p->map.busy && !p->delayed))
 			continue;
 		avail_own_ranks(s, x, p, &ranks);
-		avail_common(s, &ranks, &p->map.disabled, out);
+		avail_intersect(s, &ranks, &p->map.disabled, out);
 	}
 }
 
@@ -159,7 +159,7 @@ request_change(struct avail_step *s, struct avail_pool *p, bool may_exclude)
 	AVAIL_RANKS(ranks);
 
 	if (may_exclude && p->delayed)
-		avail_common(s, &s->excluding, &p->map.enabled, &ranks);
+		avail_intersect(s, &s->excluding, &p->map.enabled, &ranks);
 	kind = AVAIL_POOL_EXCLUDE;
 	if (rank_set_empty(&ranks)) {
 		find_returning(s, p, &ranks);
@@ -167,7 +167,7 @@ request_change(struct avail_step *s, struct avail_pool *p, bool may_exclude)
 	}
 	/* A rank that is being drained stays enabled. */
 	if (rank_set_empty(&ranks) && p->drained_epoch != s->a->epoch) {
-		avail_common(s, &s->draining, &p->map.enabled, &ranks);
+		avail_intersect(s, &s->draining, &p->map.enabled, &ranks);
 		kind = AVAIL_POOL_DRAIN;
 	}
 	if (p->map.self_heal != p->wanted)
@@ -202,7 +202,7 @@ request_pool(struct avail_step *s, struct avail_pool *p, bool may_exclude)
 {
 	if (avail_pool_is_current(s->a, p) && request_change(s, p, may_exclude))
 		return;
-	if (needs_resume(s, p) && !p->unsure && has_waited(s, p->changed_ms, p->change_failures) &&
+	if (needs_resume(s, p) && !p->stale && has_waited(s, p->changed_ms, p->change_failures) &&
 	    (p->request != AVAIL_POOL_RESUME || !needs_query(s, p)))
 		send(s, p, AVAIL_POOL_RESUME, NULL);
 	else if (needs_query(s, p))
@@ -212,19 +212,19 @@ request_pool(struct avail_step *s, struct avail_pool *p, bool may_exclude)
 void
 avail_request_pools(struct avail_step *s)
 {
-	size_t waiting     = 0;
+	size_t in_flight   = 0;
 	bool   may_exclude = !rank_set_empty(&s->excluding) && avail_hosts_are_current(s->a);
 
 	/* A rank leaves no pool unless all can spare it. */
 	vec_foreach (&s->a->pools, p) {
-		waiting += p->waiting;
+		in_flight += p->in_flight;
 		may_exclude = may_exclude && p->known && p->epoch == s->a->epoch &&
 			      avail_pool_can_spare(s, p);
 	}
 	vec_foreach (&s->a->pools, p) {
-		if (p->waiting || !p->has_quorum || waiting >= REQUESTS_MAX)
+		if (p->in_flight || !p->has_quorum || in_flight >= REQUESTS_MAX)
 			continue;
 		request_pool(s, p, may_exclude);
-		waiting += p->waiting;
+		in_flight += p->in_flight;
 	}
 }

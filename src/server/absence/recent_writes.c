@@ -77,12 +77,12 @@ avail_judge_writes(struct avail_step *s, const struct avail_item *x, struct strb
 	vec_foreach (&s->a->pools, p) {
 		if (p->known && (p->map.single_copy || !avail_overlap(&x->ranks, &p->map.used)))
 			continue;
-		avail_common(s, p->known ? &p->map.used : &x->ranks, &s->joined, &unchecked);
+		avail_intersect(s, p->known ? &p->map.used : &x->ranks, &s->joined, &unchecked);
 		if (p->updates.n > 0 && now - p->updated_ms < AGGREGATION_MS &&
 		    (written == NULL || p->updated_ms > written->updated_ms))
 			written = p;
 	}
-	avail_remove(s, &unchecked, &h->measured);
+	avail_subtract(s, &unchecked, &h->measured);
 	if (!x->msg->degrade && avail_overlap(&x->ranks, &h->uncommitted))
 		x->progress->uncommitted_ms = now;
 	uncommitted =

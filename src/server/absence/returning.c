@@ -9,12 +9,12 @@ avail_in_restarting(struct avail_step *s, struct avail_item *x)
 	if (!x->progress->answered)
 		return;
 	if (avail_all_run(s, x)) {
-		avail_take_back(x);
+		avail_begin_return(x);
 	} else if (avail_report_request(s, x, "started")) {
-		avail_come_to_rest(x);
+		avail_finish_stop(x);
 	} else if (avail_elapsed_ms(s, x) >= AVAIL_START_MS) {
 		avail_append(s, x, &x->msg->error, "the ranks of %s have not joined", x->msg->name);
-		avail_come_to_rest(x);
+		avail_finish_stop(x);
 	}
 }
 
@@ -56,7 +56,7 @@ avail_in_converging(struct avail_step *s, struct avail_item *x)
 	count_quiet_poll(s, x);
 	if (!avail_has_converged(s, x->progress) && !rank_set_empty(&s->joined))
 		return;
-	avail_common(s, &x->ranks, &s->a->hosts.running, &running);
+	avail_intersect(s, &x->ranks, &s->a->hosts.running, &running);
 	avail_move(x, x->progress->quiet_polls < QUIET_POLLS &&
 			      avail_overlap(&running, &s->a->hosts.dead)
 			  ? AVAIL_STATE(OVERDUE)
@@ -105,8 +105,9 @@ avail_in_restoring(struct avail_step *s, struct avail_item *x)
 {
 	avail_examine_dead(s, x);
 	vec_foreach (&s->a->pools, p)
-		if (p->stored->saved != NULL && p->has_quorum && avail_may_use(p, x) && !p->held &&
-		    !p->degraded && avail_elapsed_ms(s, x) < s->in->times.restore_ms)
+		if (p->stored->saved != NULL && p->has_quorum && avail_may_use(p, x) &&
+		    !p->must_wait && !p->degraded &&
+		    avail_elapsed_ms(s, x) < s->in->times.restore_ms)
 			return;
 	x->dropped = true;
 }

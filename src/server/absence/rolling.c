@@ -67,7 +67,7 @@ add_step(struct avail_step *s, const struct avail_item *plan, const char *addres
 	vec_foreach (&s->a->pools, p) {
 		AVAIL_RANKS(disabled);
 
-		avail_common(s, ranks, &p->map.disabled, &disabled);
+		avail_intersect(s, ranks, &p->map.disabled, &disabled);
 		if (rows == NULL || list == NULL || !plan->msg->degrade ||
 		    rank_set_empty(&disabled))
 			continue;
@@ -109,7 +109,7 @@ begin_step(struct avail_step *s, struct avail_item *plan, struct rank_set *ranks
 			if (str_eq(sys_members_by_rank(&s->in->members, (uint32_t)rank)->addr,
 				   address))
 				avail_check(s, rank_set_add(&own, (uint32_t)rank));
-		avail_remove(s, ranks, &own);
+		avail_subtract(s, ranks, &own);
 		add_step(s, plan, address, &own);
 	}
 }
@@ -135,7 +135,7 @@ is_taken(struct avail_step *s, struct avail_item *plan, const struct rank_set *r
 }
 
 void
-avail_drive_plan(struct avail_step *s, struct avail_item *plan)
+avail_advance_plan(struct avail_step *s, struct avail_item *plan)
 {
 	enum avail_verdict verdict;
 	AVAIL_RANKS(next);
@@ -147,7 +147,7 @@ avail_drive_plan(struct avail_step *s, struct avail_item *plan)
 	find_next(s, plan, &next);
 	if (is_taken(s, plan, &next))
 		return;
-	verdict = avail_ask(s, plan, &next);
+	verdict = avail_may_stop(s, plan, &next);
 	vec_foreach (&s->a->pools, p)
 		if (verdict == AVAIL_GO && plan->msg->degrade && !avail_pool_is_current(s->a, p))
 			return;

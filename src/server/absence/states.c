@@ -146,7 +146,7 @@ avail_command_release(Admin__Reservation *msg, bool running, bool force)
 /* ---- what a state means for the pools ---- */
 
 bool
-avail_holds_pools(const struct avail_item *x)
+avail_protects_ranks(const struct avail_item *x)
 {
 	if (x->state == AVAIL_STATE(OVERDUE) || x->state == AVAIL_STATE(REINTEGRATING) ||
 	    x->state == AVAIL_STATE(RESTORING) || reservation_is_drain(x->msg))
@@ -183,12 +183,12 @@ avail_classify(struct avail_step *s, const struct avail_item *x)
 	if (!power_on && is_established(x))
 		avail_check(s, rank_set_merge(&s->reserved, &x->ranks));
 	/* After an outage the pools cannot be asked, so none may exclude. */
-	s->pausing |= avail_holds_pools(x) && (power_on || x->state == AVAIL_STATE(NEW));
+	s->pausing |= avail_protects_ranks(x) && (power_on || x->state == AVAIL_STATE(NEW));
 	s->watching |=
 	    power_on ? x->state == AVAIL_STATE(OVERDUE)
 		     : !reservation_is_drain(x->msg) || x->state == AVAIL_STATE(DRAINING_POOLS);
-	if (avail_holds_pools(x) && !power_on)
-		avail_check(s, rank_set_merge(&s->held, &x->ranks));
+	if (avail_protects_ranks(x) && !power_on)
+		avail_check(s, rank_set_merge(&s->protected_ranks, &x->ranks));
 	else if (x->state == AVAIL_STATE(OVERDUE))
 		avail_check(s, rank_set_merge(&s->overdue, &x->ranks));
 	else if (x->state == AVAIL_STATE(EXCLUDING))
@@ -287,7 +287,7 @@ avail_all_run(const struct avail_step *s, const struct avail_item *x)
 }
 
 void
-avail_take_back(struct avail_item *x)
+avail_begin_return(struct avail_item *x)
 {
 	avail_move(x, x->msg->degrade ? AVAIL_STATE(REINTEGRATING) : AVAIL_STATE(CONVERGING));
 }
@@ -339,7 +339,7 @@ forget_verdict(struct avail_step *s, uint64_t request)
 }
 
 enum avail_verdict
-avail_ask(struct avail_step *s, struct avail_item *x, const struct rank_set *ranks)
+avail_may_stop(struct avail_step *s, struct avail_item *x, const struct rank_set *ranks)
 {
 	struct avail_progress *p = x->progress;
 	uint64_t limit = x->state == AVAIL_STATE(CHECKING) ? CHECK_MS : s->in->times.change_ms;
@@ -366,7 +366,7 @@ avail_advance(struct avail_step *s, struct avail_item *x)
 {
 	/* A leader of release 0.3.0 sets only the phase. */
 	if (x->msg->phase == ADMIN__RESERVATION__PHASE__ENDING && !is_ending(x->state))
-		avail_take_back(x);
+		avail_begin_return(x);
 	else if (x->state == AVAIL_STATE(NEW) || !is_known(x->state))
 		avail_move(x, AVAIL_STATE(RESERVED));
 	else

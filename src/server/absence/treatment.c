@@ -30,7 +30,7 @@ remove_text(struct avail_step *s, struct rank_set *set, const char *text)
 
 	if (rank_set_parse(&other, text, NULL) == -ENOMEM)
 		avail_check(s, -ENOMEM);
-	avail_remove(s, set, &other);
+	avail_subtract(s, set, &other);
 }
 
 void
@@ -39,8 +39,8 @@ avail_own_ranks(struct avail_step *s, const struct avail_item *x, const struct a
 {
 	AVAIL_RANKS(ranks);
 
-	avail_common(s, &x->ranks, &p->map.enabled, &ranks);
-	avail_common(s, &x->ranks, &p->map.disabled, &ranks);
+	avail_intersect(s, &x->ranks, &p->map.enabled, &ranks);
+	avail_intersect(s, &x->ranks, &p->map.disabled, &ranks);
 	for (size_t i = 0; i < x->msg->n_disabled_before; i++)
 		if (str_eq(x->msg->disabled_before[i]->uuid, p->uuid.s))
 			remove_text(s, &ranks, x->msg->disabled_before[i]->ranks);
@@ -60,10 +60,10 @@ add_unrebuilt(struct avail_step *s, const struct avail_pool *p, struct rank_set 
 	if (!p->map.degraded)
 		return;
 	avail_check(s, rank_set_copy(&ranks, &p->map.disabled));
-	avail_remove(s, &ranks, &p->map.rebuilt_ranks);
+	avail_subtract(s, &ranks, &p->map.rebuilt_ranks);
 	if (saved != NULL && saved->delayed)
 		remove_text(s, &ranks, saved->disabled);
-	avail_common(s, &s->returning, &p->map.enabled, &ranks);
+	avail_intersect(s, &s->returning, &p->map.enabled, &ranks);
 	avail_check(s, rank_set_merge(out, &ranks));
 }
 
@@ -87,9 +87,9 @@ add_down(struct avail_step *s, const struct avail_pool *p, struct rank_set *out)
 	AVAIL_RANKS(down);
 
 	avail_check(s, rank_set_copy(&down, &p->map.used));
-	avail_remove(s, &down, &s->joined);
+	avail_subtract(s, &down, &s->joined);
 	avail_check(s, rank_set_merge(out, &down));
-	avail_common(s, &p->map.used, &s->a->hosts.dead, out);
+	avail_intersect(s, &p->map.used, &s->a->hosts.dead, out);
 }
 
 /*
@@ -97,7 +97,7 @@ add_down(struct avail_step *s, const struct avail_pool *p, struct rank_set *out)
  * own may have redundant containers, so it waits only for ranks that were reserved.
  */
 static bool
-must_wait(struct avail_step *s, const struct avail_pool *p)
+would_lose_data(struct avail_step *s, const struct avail_pool *p)
 {
 	bool was_reserved = avail_overlap(&s->overdue, &p->map.enabled) ||
 			    avail_overlap(&s->overdue, &p->map.disabled);
@@ -105,16 +105,16 @@ must_wait(struct avail_step *s, const struct avail_pool *p)
 
 	if (p->map.rd_fac == 0 && !was_reserved)
 		return false;
-	avail_common(s, &p->map.used, &s->overdue, &failed);
-	avail_remove(s, &failed, &s->a->hosts.running);
-	avail_common(s, &p->map.used, &s->a->absences.ranks, &failed);
-	if (health_ranks_within(&failed, &s->given_up))
+	avail_intersect(s, &p->map.used, &s->overdue, &failed);
+	avail_subtract(s, &failed, &s->a->hosts.running);
+	avail_intersect(s, &p->map.used, &s->a->absences.ranks, &failed);
+	if (health_ranks_within(&failed, &s->admin_excluded))
 		return false;
 	/* The engines notice a common failure of two hosts many seconds apart. */
-	avail_common(s, &p->map.used, &s->down, &failed);
+	avail_intersect(s, &p->map.used, &s->down, &failed);
 	add_down(s, p, &failed);
 	if (p->map.single_copy && was_reserved) {
-		avail_remove(s, &failed, &s->given_up);
+		avail_subtract(s, &failed, &s->admin_excluded);
 		return avail_overlap(&failed, &p->map.values);
 	}
 	return !survives(s, p, &failed);
@@ -133,8 +133,8 @@ whole_map_tolerates(struct avail_step *s, const struct avail_pool *p)
 		return false;
 	if (p->stored->whole.rd_fac == 0)
 		return true;
-	avail_common(s, enabled, &s->a->absences.ranks, &failed);
-	avail_common(s, enabled, &s->down, &failed);
+	avail_intersect(s, enabled, &s->a->absences.ranks, &failed);
+	avail_intersect(s, enabled, &s->down, &failed);
 	return failed_domains(s, &failed) <= p->stored->whole.rd_fac;
 }
 
@@ -146,8 +146,8 @@ avail_pool_can_spare(struct avail_step *s, const struct avail_pool *p)
 	if (!avail_overlap(&s->excluding, &p->map.enabled))
 		return true;
 	add_down(s, p, &failed);
-	avail_common(s, &s->excluding, &p->map.enabled, &failed);
-	return !p->map.single_copy && !p->held && (p->own & AVAIL_HEAL_EXCLUDE) != 0 &&
+	avail_intersect(s, &s->excluding, &p->map.enabled, &failed);
+	return !p->map.single_copy && !p->must_wait && (p->own & AVAIL_HEAL_EXCLUDE) != 0 &&
 	       survives(s, p, &failed);
 }
 
@@ -194,8 +194,8 @@ treat_degraded(struct avail_step *s, struct avail_pool *p)
 		p->excluded_version = p->map.version;
 		if (x->progress->excluded_ms != 0)
 			continue;
-		avail_remove(s, &ranks, &s->a->hosts.dead);
-		avail_remove(s, &ranks, &s->excluded);
+		avail_subtract(s, &ranks, &s->a->hosts.dead);
+		avail_subtract(s, &ranks, &s->excluded);
 		p->had_queued_death = rank_set_empty(&ranks);
 	}
 	p->degraded = !rank_set_empty(&absent);
@@ -233,11 +233,11 @@ avail_treat(struct avail_step *s, struct avail_pool *p)
 	const Admin__SavedPoolPolicy *saved = p->stored->saved;
 
 	if (!s->watching && saved == NULL)
-		p->known = p->asked = p->unsure = p->lacked_quorum = false;
+		p->known = p->asked = p->stale = p->lacked_quorum = false;
 	if (s->in->exclusion == SYS_POOL_EXCLUSION_PAUSED || s->pausing)
 		p->resumed = false;
 	p->lacked_quorum |= !p->has_quorum;
-	p->involved = p->held = p->awaits = p->degraded = p->delayed = false;
+	p->involved = p->must_wait = p->data_at_risk = p->degraded = p->delayed = false;
 	if (saved == NULL || !saved->delayed || !p->map.degraded)
 		p->rebuilding = false;
 	p->tolerated = p->needed_epoch != 0 && whole_map_tolerates(s, p);
@@ -245,14 +245,14 @@ avail_treat(struct avail_step *s, struct avail_pool *p)
 		return;
 	p->involved =
 	    avail_overlap(&p->map.enabled, &s->named) || avail_overlap(&p->map.disabled, &s->named);
-	p->own    = own_policy(p);
-	p->awaits = must_wait(s, p);
-	p->held   = p->awaits || avail_overlap(&s->held, &p->map.used);
+	p->own          = own_policy(p);
+	p->data_at_risk = would_lose_data(s, p);
+	p->must_wait    = p->data_at_risk || avail_overlap(&s->protected_ranks, &p->map.used);
 	/* Its queue may still have the deaths of ranks that have just returned. */
-	p->held |=
+	p->must_wait |=
 	    s->a->absences.is_settling && (p->own & ~p->map.self_heal & AVAIL_HEAL_EXCLUDE) != 0;
 	treat_degraded(s, p);
-	p->wanted = treated(p->own, p->delayed, p->held);
+	p->wanted = treated(p->own, p->delayed, p->must_wait);
 }
 
 bool
@@ -262,10 +262,10 @@ avail_pool_is_secured(const struct avail_step *s, const struct avail_pool *p)
 		return true;
 	if (avail_pool_is_unexamined(s, p))
 		return false;
-	if (!p->held && rank_set_empty(&s->held) && rank_set_empty(&s->overdue))
+	if (!p->must_wait && rank_set_empty(&s->protected_ranks) && rank_set_empty(&s->overdue))
 		return true;
-	if (p->known && p->held && p->stored->saved != NULL && !p->unsure)
+	if (p->known && p->must_wait && p->stored->saved != NULL && !p->stale)
 		return (p->map.self_heal & AVAIL_HEAL_EXCLUDE) == 0;
 	return avail_pool_is_current(s->a, p) &&
-	       (!p->held || (p->map.self_heal & AVAIL_HEAL_EXCLUDE) == 0);
+	       (!p->must_wait || (p->map.self_heal & AVAIL_HEAL_EXCLUDE) == 0);
 }

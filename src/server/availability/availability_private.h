@@ -42,8 +42,8 @@ struct srv_exclusion {
 struct srv_map_delivery {
 	struct srv_map_recipient *recipients; /* by rank */
 	size_t                    n;
-	struct srv_map_round     *round; /* NULL: none is under way */
-	struct loop_timer        *timer; /* of the next round */
+	struct srv_map_batch     *batch; /* NULL: none is under way */
+	struct loop_timer        *timer; /* of the next batch */
 	/* Ranks that lack the map, or were sent it so lately that their fabric may be down unnoticed. */
 	struct rank_set unproven;
 };

@@ -237,7 +237,7 @@ send_request(struct srv_availability *s, const struct avail_request *request)
 	case AVAIL_RANKS_STOP:
 	case AVAIL_RANKS_RETIRE:
 	case AVAIL_RANKS_START:
-	case AVAIL_RANKS_EVICT:
+	case AVAIL_RANKS_EXCLUDE:
 		srv_request_ranks(s, request);
 		break;
 	case AVAIL_REMOVE_REPLICA:

@@ -95,7 +95,7 @@ srv_exclusion_reset(struct srv_availability *s)
 
 /* An engine of this host may hang: calls to it should not wait for their deadline. */
 static void
-give_up_engine(const struct commit *c)
+fail_calls_to_engine(const struct commit *c)
 {
 	struct har_instance *i = har_harness_find_rank(c->s->deps.harness, c->rank);
 
@@ -121,7 +121,7 @@ on_committed(int err, const struct fault *f, enum sys_event_verdict verdict, voi
 	if (err < 0) {
 		report_failure(x, c->rank, err, f);
 	} else if (verdict == SYS_EVENT_APPLY && srv_availability_db(c->s) != NULL) {
-		give_up_engine(c);
+		fail_calls_to_engine(c);
 		srv_group_update(c->s->deps.group, false);
 	}
 	if (x->commits == 0)

@@ -18,14 +18,14 @@
 #include "server/group/group.h"
 #include "server/request/message.h"
 
-#define ROUND_MS     2000
+#define BATCH_MS     2000
 #define DEADLINE_MS  2500
 #define KEEP_MS      5000
 #define BROADCAST_MS 5000 /* the leader's engine repeats a failed one after 3 s */
 /* The fabric of a host that answers may still be down, and restarts are limited to one in minutes. */
 #define FABRIC_MS 120000
 /* An engine broadcasts a map that its server gives it, so a few of them reach all others. */
-#define ROUND_RANKS 8
+#define BATCH_RANKS 8
 
 struct srv_map_recipient {
 	uint32_t rank;
@@ -38,14 +38,14 @@ struct srv_map_recipient {
 	uint64_t sent_ms;  /* 0: never */
 };
 
-/* The ranks of the round are indices into the recipients, which change only between rounds. */
-struct srv_map_round {
+/* The ranks of the batch are indices into the recipients, which change only between batches. */
+struct srv_map_batch {
 	struct ctl_fanout     *fanout;
 	Admin__GetDeadRanksReq probe;
 	Admin__SetGroupMapReq  delivery; /* owns its map */
 	size_t                 n;
-	size_t                 index[ROUND_RANKS];
-	uint32_t               due[ROUND_RANKS];
+	size_t                 index[BATCH_RANKS];
+	uint32_t               due[BATCH_RANKS];
 };
 
 /* ---- recipients ---- */
@@ -98,7 +98,7 @@ update_unproven(struct srv_availability *s)
 	for (const struct srv_map_recipient *x = d->recipients; x < d->recipients + d->n; x++)
 		if (!x->excluded &&
 		    (x->lacks || (x->sent_ms != 0 && now_ms - x->sent_ms < death_ms)))
-			(void)rank_set_add(&d->unproven, x->rank); /* the next round tries again */
+			(void)rank_set_add(&d->unproven, x->rank); /* the next batch tries again */
 }
 
 /* In turn, and the latest start first. */
@@ -110,9 +110,9 @@ goes_before(const struct srv_map_recipient *a, const struct srv_map_recipient *b
 }
 
 static void
-choose(struct srv_map_delivery *d, struct srv_map_round *round, uint64_t now_ms)
+choose(struct srv_map_delivery *d, struct srv_map_batch *batch, uint64_t now_ms)
 {
-	for (round->n = 0; round->n < ROUND_RANKS; round->n++) {
+	for (batch->n = 0; batch->n < BATCH_RANKS; batch->n++) {
 		struct srv_map_recipient *next = NULL;
 
 		for (struct srv_map_recipient *x = d->recipients; x < d->recipients + d->n; x++)
@@ -122,52 +122,52 @@ choose(struct srv_map_delivery *d, struct srv_map_round *round, uint64_t now_ms)
 		if (next == NULL)
 			return;
 		next->asked_ms         = now_ms;
-		round->index[round->n] = (size_t)(next - d->recipients);
+		batch->index[batch->n] = (size_t)(next - d->recipients);
 	}
 }
 
-/* ---- a round: the hosts are asked, and then those that need it get the map ---- */
+/* ---- a batch: the hosts are asked, and then those that need it get the map ---- */
 
 static void
-drop_round(struct srv_map_delivery *d)
+drop_batch(struct srv_map_delivery *d)
 {
-	if (d->round == NULL)
+	if (d->batch == NULL)
 		return;
-	ctl_fanout_cancel(d->round->fanout);
-	if (d->round->delivery.map != NULL)
-		mgmt__group_update_req__free_unpacked(d->round->delivery.map, NULL);
-	free(TAKE_PTR(d->round));
+	ctl_fanout_cancel(d->batch->fanout);
+	if (d->batch->delivery.map != NULL)
+		mgmt__group_update_req__free_unpacked(d->batch->delivery.map, NULL);
+	free(TAKE_PTR(d->batch));
 }
 
 static void
-end_round(void *arg)
+end_batch(void *arg)
 {
 	struct srv_availability *s = arg;
 
-	s->delivery.round->fanout = NULL;
-	drop_round(&s->delivery);
+	s->delivery.batch->fanout = NULL;
+	drop_batch(&s->delivery);
 	update_unproven(s);
-	loop_timer_start(s->delivery.timer, ROUND_MS, 0);
+	loop_timer_start(s->delivery.timer, BATCH_MS, 0);
 }
 
-/* The engines' answers are about the map with which the round began. */
+/* The engines' answers are about the map with which the batch began. */
 static bool
-round_is_current(const struct srv_availability *s)
+batch_is_current(const struct srv_availability *s)
 {
 	const struct sys_db *db = srv_availability_db(s);
 
-	return db != NULL && sys_db_map_version(db) == s->delivery.round->probe.map_version;
+	return db != NULL && sys_db_map_version(db) == s->delivery.batch->probe.map_version;
 }
 
 static int
 call_hosts(struct srv_availability *s, struct ctl_fanout_opts opts)
 {
-	struct srv_map_round *round = s->delivery.round;
-	const char           *hosts[ROUND_RANKS];
+	struct srv_map_batch *batch = s->delivery.batch;
+	const char           *hosts[BATCH_RANKS];
 
-	for (size_t i = 0; i < round->n; i++) {
+	for (size_t i = 0; i < batch->n; i++) {
 		const struct sys_member *m = sys_db_member(
-		    srv_availability_db(s), s->delivery.recipients[round->index[i]].rank);
+		    srv_availability_db(s), s->delivery.recipients[batch->index[i]].rank);
 
 		if (m == NULL)
 			return -ENOENT;
@@ -175,11 +175,11 @@ call_hosts(struct srv_availability *s, struct ctl_fanout_opts opts)
 	}
 	opts.service     = &admin__liveness_svc__descriptor;
 	opts.hosts       = hosts;
-	opts.n_hosts     = round->n;
+	opts.n_hosts     = batch->n;
 	opts.deadline_ms = DEADLINE_MS;
 	opts.keep_ms     = KEEP_MS;
 	opts.arg         = s;
-	return ctl_fanout_start(s->deps.client, &opts, &round->fanout, NULL);
+	return ctl_fanout_start(s->deps.client, &opts, &batch->fanout, NULL);
 }
 
 static void
@@ -187,7 +187,7 @@ on_delivered(size_t index, const char *host, const struct rpc_status *status,
 	     const ProtobufCMessage *resp, void *arg)
 {
 	struct srv_availability  *s = arg;
-	struct srv_map_recipient *x = &s->delivery.recipients[s->delivery.round->index[index]];
+	struct srv_map_recipient *x = &s->delivery.recipients[s->delivery.batch->index[index]];
 
 	if (x->sent_ms == 0)
 		log_notice("rank %u %s, so it is sent the group map through its server", x->rank,
@@ -200,30 +200,30 @@ static void
 on_probed(void *arg)
 {
 	struct srv_availability                           *s     = arg;
-	struct srv_map_round                              *round = s->delivery.round;
+	struct srv_map_batch                              *batch = s->delivery.batch;
 	size_t                                             n     = 0;
 	_cleanup_(srv_group_map_fini) struct srv_group_map map   = {0};
 
 	/* A map that no broadcast has ever spread would hide that the fabric connects nobody. */
-	for (size_t i = 0; i < round->n; i++) {
-		const struct srv_map_recipient *x = &s->delivery.recipients[round->index[i]];
+	for (size_t i = 0; i < batch->n; i++) {
+		const struct srv_map_recipient *x = &s->delivery.recipients[batch->index[i]];
 
 		if (x->lacks && loop_now_ms(s->loop) >= x->due_ms &&
 		    (x->excluded || s->exclusion.map_has_left)) {
-			round->due[n]     = x->rank;
-			round->index[n++] = round->index[i];
+			batch->due[n]     = x->rank;
+			batch->index[n++] = batch->index[i];
 		}
 	}
-	round->n                = n;
-	round->delivery.n_ranks = n;
-	if (n > 0 && round_is_current(s) && srv_group_map_get(s->deps.group, &map) == 0)
-		round->delivery.map = (Mgmt__GroupUpdateReq *)srv_dup_message(&map.req.base);
-	if (round->delivery.map == NULL ||
+	batch->n                = n;
+	batch->delivery.n_ranks = n;
+	if (n > 0 && batch_is_current(s) && srv_group_map_get(s->deps.group, &map) == 0)
+		batch->delivery.map = (Mgmt__GroupUpdateReq *)srv_dup_message(&map.req.base);
+	if (batch->delivery.map == NULL ||
 	    call_hosts(s, (struct ctl_fanout_opts){.method    = "SetGroupMap",
-						   .req       = &round->delivery.base,
+						   .req       = &batch->delivery.base,
 						   .on_result = on_delivered,
-						   .on_done   = end_round}) < 0)
-		end_round(s);
+						   .on_done   = end_batch}) < 0)
+		end_batch(s);
 }
 
 static void
@@ -232,10 +232,10 @@ on_answer(size_t index, const char *host, const struct rpc_status *status,
 {
 	const Admin__GetDeadRanksResp *resp = (const Admin__GetDeadRanksResp *)msg;
 	struct srv_availability       *s    = arg;
-	struct srv_map_recipient      *x = &s->delivery.recipients[s->delivery.round->index[index]];
+	struct srv_map_recipient      *x = &s->delivery.recipients[s->delivery.batch->index[index]];
 	const Admin__EngineView       *view = NULL;
 
-	if (!round_is_current(s))
+	if (!batch_is_current(s))
 		return;
 	for (size_t i = 0; status->code == RPC_OK && i < resp->n_engines; i++)
 		if (resp->engines[i]->rank == x->rank)
@@ -256,37 +256,37 @@ on_answer(size_t index, const char *host, const struct rpc_status *status,
 }
 
 static void
-begin_round(struct loop_timer *t, void *arg)
+begin_batch(struct loop_timer *t, void *arg)
 {
 	struct srv_availability *s  = arg;
 	struct srv_map_delivery *d  = &s->delivery;
 	const struct sys_db     *db = srv_availability_db(s);
-	struct srv_map_round    *round;
+	struct srv_map_batch    *batch;
 	struct sys_members       ms;
 
 	if (db == NULL)
 		return;
 	ms    = sys_db_members(db);
-	round = calloc(1, sizeof(*round));
-	if (round == NULL || update_recipients(d, &ms, loop_now_ms(s->loop)) < 0) {
-		free(round);
-		loop_timer_start(t, ROUND_MS, 0);
+	batch = calloc(1, sizeof(*batch));
+	if (batch == NULL || update_recipients(d, &ms, loop_now_ms(s->loop)) < 0) {
+		free(batch);
+		loop_timer_start(t, BATCH_MS, 0);
 		return;
 	}
-	admin__get_dead_ranks_req__init(&round->probe);
-	admin__set_group_map_req__init(&round->delivery);
-	round->probe.sys = round->delivery.sys = TEXT(ctl_client_sys(s->deps.client));
-	round->probe.map_version               = sys_db_map_version(db);
-	round->delivery.ranks                  = round->due;
-	d->round                               = round;
-	choose(d, round, loop_now_ms(s->loop));
-	if (round->n == 0 && rank_set_empty(&d->unproven))
-		drop_round(d);
-	else if (round->n == 0 || call_hosts(s, (struct ctl_fanout_opts){.method = "GetDeadRanks",
-									 .req = &round->probe.base,
+	admin__get_dead_ranks_req__init(&batch->probe);
+	admin__set_group_map_req__init(&batch->delivery);
+	batch->probe.sys = batch->delivery.sys = TEXT(ctl_client_sys(s->deps.client));
+	batch->probe.map_version               = sys_db_map_version(db);
+	batch->delivery.ranks                  = batch->due;
+	d->batch                               = batch;
+	choose(d, batch, loop_now_ms(s->loop));
+	if (batch->n == 0 && rank_set_empty(&d->unproven))
+		drop_batch(d);
+	else if (batch->n == 0 || call_hosts(s, (struct ctl_fanout_opts){.method = "GetDeadRanks",
+									 .req = &batch->probe.base,
 									 .on_result = on_answer,
 									 .on_done = on_probed}) < 0)
-		end_round(s);
+		end_batch(s);
 }
 
 /* ---- lifetime ---- */
@@ -296,9 +296,9 @@ on_group_updated(void *arg)
 {
 	struct srv_availability *s = arg;
 
-	if (srv_availability_db(s) != NULL && s->delivery.round == NULL &&
+	if (srv_availability_db(s) != NULL && s->delivery.batch == NULL &&
 	    !loop_timer_active(s->delivery.timer))
-		loop_timer_start(s->delivery.timer, ROUND_MS, 0);
+		loop_timer_start(s->delivery.timer, BATCH_MS, 0);
 }
 
 void
@@ -306,7 +306,7 @@ srv_map_delivery_reset(struct srv_availability *s)
 {
 	struct srv_map_delivery *d = &s->delivery;
 
-	drop_round(d);
+	drop_batch(d);
 	free(TAKE_PTR(d->recipients));
 	d->n = 0;
 	rank_set_fini(&d->unproven);
@@ -315,6 +315,6 @@ srv_map_delivery_reset(struct srv_availability *s)
 int
 srv_map_delivery_init(struct srv_availability *s)
 {
-	return loop_background_timer_new(s->loop, begin_round, s, &s->delivery.timer)
+	return loop_background_timer_new(s->loop, begin_batch, s, &s->delivery.timer)
 		   ?: srv_group_subscribe(s->deps.group, on_group_updated, s);
 }

@@ -135,7 +135,7 @@ ask_hosts(struct job *j, struct sys_db *db, const struct rank_set *ranks)
 }
 
 static int
-evict(struct job *j, struct sys_db *db, const struct rank_set *ranks)
+exclude_stopped(struct job *j, struct sys_db *db, const struct rank_set *ranks)
 {
 	int r = 0;
 
@@ -165,8 +165,8 @@ srv_request_ranks(struct srv_availability *s, const struct avail_request *reques
 		return;
 	}
 	*j = (struct job){.s = s, .term = s->term, .id = request->id, .kind = request->kind};
-	r  = request->kind == AVAIL_RANKS_EVICT ? evict(j, db, &request->ranks)
-						: ask_hosts(j, db, &request->ranks);
+	r  = request->kind == AVAIL_RANKS_EXCLUDE ? exclude_stopped(j, db, &request->ranks)
+						  : ask_hosts(j, db, &request->ranks);
 	if (r < 0)
 		finish(r, NULL, j);
 }

@@ -200,7 +200,7 @@ check_timer(struct world *w, const struct pool *p, unsigned ranks, unsigned rank
 	if (!promise->start_was_due && (hosts_reachable(w) & ~w->started & BIT(rank)) != 0 &&
 	    w->hosts[rank].reachable_ms + NOTICE_MS < promise->until_ms &&
 	    w->hosts[rank].changed_ms + NOTICE_MS < promise->until_ms)
-		violate(w, LIVE_HOST_GIVEN_UP);
+		violate(w, LIVE_HOST_EXCLUDED);
 	for (EACH(other, ranks | known_unrebuilt(w, p))) {
 		uint64_t since = (p->unrebuilt & BIT(other)) != 0 ? p->excluded_ms[other]
 								  : w->hosts[other].changed_ms;

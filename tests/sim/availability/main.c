@@ -13,7 +13,7 @@ static const char *const violations[VIOLATIONS] = {
     [NO_VIOLATION]               = "none",
     [PROTECTED_RANK_LEFT]        = "a protected rank left a pool",
     [RETURNED_RANK_LEFT]         = "a rank that had returned in time left a pool",
-    [LIVE_HOST_GIVEN_UP]         = "a timer gave up a rank whose host answers",
+    [LIVE_HOST_EXCLUDED]         = "a timer gave up a rank whose host answers",
     [BEYOND_REDUNDANCY]          = "a timer took a pool beyond its redundancy",
     [DEGRADED_TOO_FAR]           = "the leader took a pool beyond its redundancy",
     [WAIT_ENDED_EARLY]           = "a wait ended early",
@@ -201,7 +201,7 @@ main(int argc, char **argv)
 		search(OLD_NO_WAIT_AFTER_POWER_FAILURE, "without a wait after a power failure, ",
 		       PROTECTED_RANK_LEFT);
 		search(OLD_NO_START_AT_THE_LIMIT, "without a start at the end of a wait, ",
-		       LIVE_HOST_GIVEN_UP);
+		       LIVE_HOST_EXCLUDED);
 		search(OLD_RESUME_IS_NOT_STORED, "if a new leader does not resume the pools, ",
 		       DEAD_RANK_STAYS);
 		search(OLD_WALL_CLOCK_ENDS_A_WAIT, "by the leader's wall clock, ",

@@ -107,7 +107,7 @@ change_ranks(struct world *w, struct request *r)
 	if (r->kind == AVAIL_RANKS_START) {
 		r->silent = r->ranks & ~hosts_reachable(w);
 		engines_start(w, r->ranks & ~r->silent);
-	} else if (r->kind == AVAIL_RANKS_EVICT) {
+	} else if (r->kind == AVAIL_RANKS_EXCLUDE) {
 		db_set_state(w, r->ranks & ~running, SYS_MEMBER_EXCLUDED);
 	} else if (r->kind == AVAIL_REMOVE_HOST) {
 		r->error = remove_host(w, r->slot);

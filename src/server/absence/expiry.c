@@ -76,7 +76,7 @@ await_power_on(struct avail_step *s, struct avail_item *x)
 		AVAIL_RANKS(missing);
 
 		avail_check(s, rank_set_copy(&missing, &x->ranks));
-		avail_remove(s, &missing, &back);
+		avail_subtract(s, &missing, &back);
 		avail_set_ranks(s, x, &x->msg->ranks, &missing);
 	}
 }
@@ -96,11 +96,11 @@ void
 avail_in_reserved(struct avail_step *s, struct avail_item *x)
 {
 	if (x->msg->drive && x->msg->kind == AVAIL_KIND(ROLLING_RESTART)) {
-		avail_drive_plan(s, x);
+		avail_advance_plan(s, x);
 		return;
 	}
 	if (x->msg->kind == AVAIL_KIND(RESTART) && has_restarted(s, x))
-		avail_take_back(x);
+		avail_begin_return(x);
 	else if (x->msg->drive && x->msg->kind == AVAIL_KIND(RESTART) &&
 		 !avail_hosts_are_current(s->a))
 		return;
@@ -127,14 +127,14 @@ avail_in_expired(struct avail_step *s, struct avail_item *x)
 	if (!x->progress->answered || !avail_hosts_are_current(s->a))
 		return;
 	/* A rank on a silent host may run, until an engine holds it dead. */
-	avail_common(s, &x->ranks, &s->joined, &starting);
-	avail_remove(s, &starting, &h->dead);
-	avail_common(s, &x->ranks, &h->listed, &starting);
-	avail_remove(s, &starting, &h->running);
+	avail_intersect(s, &x->ranks, &s->joined, &starting);
+	avail_subtract(s, &starting, &h->dead);
+	avail_intersect(s, &x->ranks, &h->listed, &starting);
+	avail_subtract(s, &starting, &h->running);
 	/* The pools would exclude a rank that has just started together with the missing ones. */
-	avail_common(s, &h->running, &h->dead, &starting);
+	avail_intersect(s, &h->running, &h->dead, &starting);
 	if (avail_all_run(s, x))
-		avail_take_back(x);
+		avail_begin_return(x);
 	else if (rank_set_empty(&starting) || avail_elapsed_ms(s, x) >= AVAIL_START_MS)
 		avail_move(x, AVAIL_STATE(OVERDUE));
 }
@@ -147,7 +147,7 @@ avail_examine_dead(struct avail_step *s, struct avail_item *x)
 
 	/* One that runs may just have returned for another reservation. */
 	avail_check(s, rank_set_copy(&dead, &s->a->hosts.dead));
-	avail_remove(s, &dead, &s->a->hosts.running);
+	avail_subtract(s, &dead, &s->a->hosts.running);
 	if (x->progress->request == 0 && !rank_set_empty(&dead) &&
 	    avail_request(s, (struct avail_request){.kind = AVAIL_RANKS_EXAMINE}, &dead))
 		x->progress->request = ++s->a->requests;
@@ -160,12 +160,12 @@ avail_in_overdue(struct avail_step *s, struct avail_item *x)
 		return;
 	avail_examine_dead(s, x);
 	if (avail_all_run(s, x) && !avail_overlap(&x->ranks, &s->a->hosts.dead)) {
-		avail_take_back(x);
+		avail_begin_return(x);
 		return;
 	}
 	vec_foreach (&s->a->pools, p)
 		if (avail_may_use(p, x) &&
-		    (p->awaits || !p->has_quorum || !avail_pool_is_current(s->a, p)))
+		    (p->data_at_risk || !p->has_quorum || !avail_pool_is_current(s->a, p)))
 			return;
 	/* Ranks that have just been started must not be excluded with the missing ones. */
 	if (!avail_overlap(&s->a->hosts.running, &s->a->hosts.dead) ||
