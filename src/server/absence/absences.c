@@ -1,7 +1,7 @@
 /*
  * Follows the ranks that a pool would exclude, whatever made them absent. A pool service asks the
  * leader before each exclusion, 10 s after it last heard of a death. Within that time the leader
- * learns of the death and pauses all exclusions, until it has examined each pool.
+ * learns of the death, and pauses all exclusions until it has examined each pool.
  */
 #include "server/absence/machine_private.h"
 
@@ -21,7 +21,7 @@ avail_answer_pool(struct avail *a)
 	return a->pools_may_exclude;
 }
 
-/* Its saved policy also keeps an administrator from giving it `exclude`. */
+/* While its policy is saved, an administrator cannot give it `exclude` either. */
 static bool
 is_known_to_wait(const struct avail_pool *p)
 {
@@ -30,9 +30,9 @@ is_known_to_wait(const struct avail_pool *p)
 }
 
 /*
- * A new client's broadcast to a rank that is down locks a pool for a crt_timeout. The others do not
- * wait for such a pool if it cannot exclude, or if its latest map tolerates the absent ranks.
- * Otherwise they wait until a change could have ended.
+ * A new client's broadcast to a rank that is down locks a pool for a crt_timeout, so it cannot be
+ * examined. The pause does not last for such a pool if it waits already, and only briefly if its
+ * latest map tolerates the absent ranks. Otherwise it lasts until the lock must have ended.
  */
 bool
 avail_pool_is_unexamined(const struct avail_step *s, const struct avail_pool *p)
@@ -64,7 +64,10 @@ avail_absences_need_polls(const struct avail_step *s)
 	return !x->is_current || x->is_settling || !are_equal(&x->ranks, &s->outside);
 }
 
-/* The pools of reserved ranks are watched already, and no command adds such a rank to a pool. */
+/*
+ * Demands a new answer from each pool, because these ranks have gone. Reserved ranks need none from
+ * a pool that is watched already: no command adds such a rank to a pool.
+ */
 static void
 note_departures(struct avail_step *s, const struct rank_set *ranks)
 {
@@ -95,7 +98,10 @@ begin_settling(struct avail_step *s)
 	x->settling    = (struct avail_progress){.since_ms = s->in->now_ms, .epoch = ++s->a->epoch};
 }
 
-/* A pool keeps a death in its queue until its own engine has seen the rank again. */
+/*
+ * A pool keeps a death in its queue until its own engine has seen the rank again. So a rank that
+ * has returned counts as absent until all engines agree.
+ */
 static void
 follow_returns(struct avail_step *s, const struct rank_set *absent)
 {
@@ -150,7 +156,7 @@ avail_follow_absences(struct avail_step *s)
 			   ?: rank_set_copy(&departed, &absent));
 	avail_subtract(s, &departed, &x->ranks);
 	note_departures(s, &departed);
-	/* The ranks for which an earlier leader held a pool may have returned a moment ago. */
+	/* A pool that waits since an earlier leader may have got its ranks back just now. */
 	vec_foreach (&s->a->pools, p)
 		if (!x->has_begun && !x->is_settling && p->stored->saved != NULL)
 			begin_settling(s);
@@ -167,8 +173,9 @@ avail_watch_pools(struct avail_step *s)
 	struct avail *a = s->a;
 
 	/*
-	 * A pool that was refused waits until it is resumed, which ends every pause. It has nothing
-	 * to exclude if no rank is absent, and none is reserved: a drained rank leaves the group too.
+	 * A pool that was told no stops handling its queue, and only the end of a pause resumes it.
+	 * So a no must be followed by a pause, unless the pool has nothing to exclude: no rank is
+	 * absent, and none is reserved (a drained rank leaves the group too).
 	 */
 	if (s->in->exclusion == SYS_POOL_EXCLUSION_PAUSED ||
 	    (a->absences.is_current && rank_set_empty(&a->absences.ranks) && s->items.n == 0))

@@ -97,7 +97,7 @@ refuse_admin_excluded(const struct rank_set *ranks, struct fault *f)
 			 one ? "" : "s", strbuf_str(&list), one ? "is" : "are");
 }
 
-/* The pools of a degraded rank have let it go, so it can be replaced before the maintenance ends. */
+/* The pools have excluded a degraded rank, so it can be replaced before the maintenance ends. */
 static int
 refuse_new_storage(const struct sys_member *m, enum sys_rank_state state, struct fault *f)
 {

@@ -1,4 +1,6 @@
 /* Reservations that wait for their ranks, and what happens when their time is up. */
+#include <assert.h>
+
 #include "server/absence/machine_private.h"
 
 #define CHECKPOINT_MS 60000 /* a change of leader prolongs a wait by at most this */
@@ -19,7 +21,7 @@ time_is_up(struct avail_step *s, struct avail_item *x)
 	}
 	if (rank_set_empty(&s->a->hosts.running) || s->in->checker_enabled)
 		return false;
-	/* The step before a long gap found no rank running. */
+	/* Steps pause only while no rank runs, so a long gap between two of them does not count. */
 	p->spent_ms += passed < CHECKPOINT_MS / 10 ? passed : 0;
 	if (msg->left_ms == 0)
 		msg->left_ms = msg->end_ms > msg->begin_ms && msg->kind != AVAIL_KIND(POWER_ON)
@@ -37,7 +39,10 @@ time_is_up(struct avail_step *s, struct avail_item *x)
 	return false;
 }
 
-/* Returns whether half of the ranks have kept running since before this leader. */
+/*
+ * Adds the ranks that are back after an outage. Returns true if there was no outage after all,
+ * because half of the ranks have kept running since before this leader.
+ */
 static bool
 find_returned(struct avail_step *s, struct rank_set *ret)
 {
@@ -55,7 +60,10 @@ find_returned(struct avail_step *s, struct rank_set *ret)
 	return !s->a->outage_is_certain && survivors > 0 && 2 * survivors >= s->a->before_outage.n;
 }
 
-/* Its ranks are those that are not back yet. A host's own reservation takes its ranks over. */
+/*
+ * The reservation of an outage names the ranks that are not back yet. A rank also leaves it when
+ * its host gets a reservation of its own.
+ */
 static void
 await_power_on(struct avail_step *s, struct avail_item *x)
 {
@@ -92,6 +100,17 @@ has_restarted(const struct avail_step *s, const struct avail_item *x)
 	return avail_all_run(s, x);
 }
 
+/* Begins the drain or the stop that `drive` asks for. */
+static void
+begin_work(const struct avail_step *s, struct avail_item *x)
+{
+	/* Only a current poll shows whether the ranks of a repeated step have restarted already. */
+	if (x->msg->kind == AVAIL_KIND(RESTART) && !avail_hosts_are_current(s->a))
+		return;
+	avail_move(x, reservation_is_draining(x->msg) ? AVAIL_STATE(DRAINING_POOLS)
+						      : AVAIL_STATE(CHECKING));
+}
+
 void
 avail_in_reserved(struct avail_step *s, struct avail_item *x)
 {
@@ -99,23 +118,22 @@ avail_in_reserved(struct avail_step *s, struct avail_item *x)
 		avail_advance_plan(s, x);
 		return;
 	}
-	if (x->msg->kind == AVAIL_KIND(RESTART) && has_restarted(s, x))
+	if (x->msg->kind == AVAIL_KIND(RESTART) && has_restarted(s, x)) {
 		avail_begin_return(x);
-	else if (x->msg->drive && x->msg->kind == AVAIL_KIND(RESTART) &&
-		 !avail_hosts_are_current(s->a))
 		return;
-	else if (x->msg->drive)
-		avail_move(x, x->msg->phase == ADMIN__RESERVATION__PHASE__DRAINING
-				  ? AVAIL_STATE(DRAINING_POOLS)
-				  : AVAIL_STATE(CHECKING));
-	else if (x->msg->kind == AVAIL_KIND(POWER_ON))
+	}
+	if (x->msg->drive) {
+		begin_work(s, x);
+		return;
+	}
+	if (x->msg->kind == AVAIL_KIND(POWER_ON))
 		await_power_on(s, x);
 	if (x->changed || reservation_is_drain(x->msg) || !time_is_up(s, x))
 		return;
 	if (x->msg->kind == AVAIL_KIND(ROLLING_RESTART))
 		x->dropped = true;
 	else
-		avail_move(x, AVAIL_STATE(EXPIRED));
+		avail_move_because(x, AVAIL_STATE(EXPIRED), "its time is up");
 }
 
 void
@@ -126,7 +144,7 @@ avail_in_expired(struct avail_step *s, struct avail_item *x)
 
 	if (!x->progress->answered || !avail_hosts_are_current(s->a))
 		return;
-	/* A rank on a silent host may run, until an engine holds it dead. */
+	/* A rank on a silent host may run, until an engine considers it dead. */
 	avail_intersect(s, &x->ranks, &s->joined, &starting);
 	avail_subtract(s, &starting, &h->dead);
 	avail_intersect(s, &x->ranks, &h->listed, &starting);
@@ -135,11 +153,14 @@ avail_in_expired(struct avail_step *s, struct avail_item *x)
 	avail_intersect(s, &h->running, &h->dead, &starting);
 	if (avail_all_run(s, x))
 		avail_begin_return(x);
-	else if (rank_set_empty(&starting) || avail_elapsed_ms(s, x) >= AVAIL_START_MS)
-		avail_move(x, AVAIL_STATE(OVERDUE));
+	else if (rank_set_empty(&starting))
+		avail_move_because(x, AVAIL_STATE(OVERDUE),
+				   "ranks are missing, and none is starting");
+	else if (avail_elapsed_ms(s, x) >= AVAIL_START_MS)
+		avail_move_because(x, AVAIL_STATE(OVERDUE), "ranks have not started in time");
 }
 
-/* Engines report a death only once, and it was not acted on while the rank was protected. */
+/* Engines report a death only once, and the leader ignored it while the rank was protected. */
 void
 avail_examine_dead(struct avail_step *s, struct avail_item *x)
 {
@@ -153,22 +174,40 @@ avail_examine_dead(struct avail_step *s, struct avail_item *x)
 		x->progress->request = ++s->a->requests;
 }
 
+/* Whether the pool is known to keep its data if it excludes the overdue ranks. */
+static bool
+tolerates_overdue(const struct avail_step *s, const struct avail_item *x,
+		  const struct avail_pool *p)
+{
+	if (!avail_may_use(p, x))
+		return true;
+	if (!p->has_quorum)
+		return false;
+	if (!avail_pool_is_current(s->a, p))
+		return false;
+	return !p->data_at_risk;
+}
+
 void
 avail_in_overdue(struct avail_step *s, struct avail_item *x)
 {
+	const struct avail_hosts *h = &s->a->hosts;
+
+	assert(!avail_protects_ranks(x));
 	if (!avail_hosts_are_current(s->a))
 		return;
 	avail_examine_dead(s, x);
-	if (avail_all_run(s, x) && !avail_overlap(&x->ranks, &s->a->hosts.dead)) {
+	if (avail_all_run(s, x) && !avail_overlap(&x->ranks, &h->dead)) {
 		avail_begin_return(x);
 		return;
 	}
 	vec_foreach (&s->a->pools, p)
-		if (avail_may_use(p, x) &&
-		    (p->data_at_risk || !p->has_quorum || !avail_pool_is_current(s->a, p)))
+		if (!tolerates_overdue(s, x, p))
 			return;
 	/* Ranks that have just been started must not be excluded with the missing ones. */
-	if (!avail_overlap(&s->a->hosts.running, &s->a->hosts.dead) ||
-	    avail_elapsed_ms(s, x) >= s->in->times.converge_ms)
-		avail_move(x, AVAIL_STATE(RESTORING));
+	if (avail_overlap(&h->running, &h->dead) &&
+	    avail_elapsed_ms(s, x) < s->in->times.converge_ms)
+		return;
+	avail_move_because(x, AVAIL_STATE(RESTORING),
+			   "all pools tolerate the loss of the missing ranks");
 }

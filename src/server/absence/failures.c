@@ -1,6 +1,8 @@
 /* Each report asks for a new poll, also while an earlier one waits for a silent host. */
 #include "server/absence/failures.h"
 
+#include <assert.h>
+
 #include "system/membership.h"
 
 #define GAP_MS           50 /* between the starts of two polls */
@@ -14,7 +16,7 @@
 
 enum stage {
 	STAGE_REPORTED,
-	STAGE_UNCONFIRMED, /* for some time, which was logged */
+	STAGE_UNCONFIRMED, /* too few hosts confirm it, and that was logged */
 	STAGE_EXCLUDING,
 };
 
@@ -27,14 +29,16 @@ struct avail_failure {
 	uint64_t        since_ms;
 	struct rank_set legacy_senders;
 	uint64_t        legacy_ms; /* of the latest of their reports */
-	bool            disputed;  /* all hosts answer, and some but too few keep voting "dead" */
+	bool            disputed;  /* for some time; see is_disputed() */
 };
 
 static bool
 is_excludable(const struct avail_failures_input *in, uint32_t rank, uint64_t incarnation)
 {
-	return sys_event_rank_dead(&in->members, rank, incarnation) == SYS_EVENT_APPLY &&
-	       !sys_rank_state_is_protected(in->state_of(rank, in->arg));
+	/* The rank is no member, is excluded already, or has started again since. */
+	if (sys_event_rank_dead(&in->members, rank, incarnation) != SYS_EVENT_APPLY)
+		return false;
+	return !sys_rank_state_is_protected(in->state_of(rank, in->arg));
 }
 
 static bool
@@ -116,6 +120,23 @@ avail_failures_poll(struct avail_failures *f, const struct avail_failures_input 
 	return true;
 }
 
+/* All hosts have answered, and some but too few vote "dead". */
+static bool
+is_disputed(const struct sys_tally *tally)
+{
+	return tally->finding == SYS_FINDING_UNCONFIRMED && tally->unknown == 0 &&
+	       tally->dead_votes > 0;
+}
+
+static void
+add_verdict(struct avail_failure_verdicts *out, const struct avail_failure *x,
+	    struct sys_tally tally)
+{
+	assert(out->list.n < out->list.cap);
+	assert((tally.finding == SYS_FINDING_DEAD) == (x->stage == STAGE_EXCLUDING));
+	out->list.v[out->list.n++] = (struct avail_failure_verdict){x->rank, x->incarnation, tally};
+}
+
 /* Returns whether the report is kept. `out` has room for a verdict. */
 static bool
 judge(struct avail_failure *x, const struct avail_failures_input *in, const struct avail_poll *poll,
@@ -125,8 +146,6 @@ judge(struct avail_failure *x, const struct avail_failures_input *in, const stru
 	struct sys_death_report report = {
 	    .rank = x->rank, .incarnation = x->incarnation, .overdue = age_ms >= OVERDUE_MS};
 	struct sys_tally tally;
-	enum stage       stage = x->stage;
-	bool             withdrawn;
 
 	if (x->stage == STAGE_EXCLUDING || poll->number < x->first_poll)
 		return true;
@@ -134,22 +153,36 @@ judge(struct avail_failure *x, const struct avail_failures_input *in, const stru
 		rank_set_fini(&x->legacy_senders);
 	report.legacy_reports = rank_set_count(&x->legacy_senders);
 	tally                 = sys_evidence_judge(evidence, &report);
-	if (tally.finding == SYS_FINDING_OBSOLETE || !is_excludable(in, x->rank, x->incarnation))
+	if (tally.finding == SYS_FINDING_OBSOLETE)
 		return false;
-	withdrawn = tally.finding == SYS_FINDING_WITHDRAWN && poll->number >= x->last_poll;
+	if (!is_excludable(in, x->rank, x->incarnation))
+		return false;
 	if (poll->complete)
-		x->disputed = tally.finding == SYS_FINDING_UNCONFIRMED && tally.unknown == 0 &&
-			      tally.dead_votes > 0 && age_ms >= DISPUTE_MS;
-	if (tally.finding == SYS_FINDING_DEAD && is_unproven(in, x->rank))
-		return true;
-	if (tally.finding == SYS_FINDING_DEAD)
+		x->disputed = is_disputed(&tally) && age_ms >= DISPUTE_MS;
+
+	switch (tally.finding) {
+	case SYS_FINDING_DEAD:
+		/* Without the group map, its engine had no chance to refute the suspicion. */
+		if (is_unproven(in, x->rank))
+			return true;
 		x->stage = STAGE_EXCLUDING;
-	else if (tally.finding == SYS_FINDING_UNCONFIRMED && poll->complete && age_ms >= NOTICE_MS)
-		x->stage = STAGE_UNCONFIRMED;
-	if (withdrawn || x->stage != stage)
-		out->list.v[out->list.n++] =
-		    (struct avail_failure_verdict){x->rank, x->incarnation, tally};
-	return !withdrawn;
+		add_verdict(out, x, tally);
+		return true;
+	case SYS_FINDING_WITHDRAWN:
+		/* A report that is newer than this poll still needs its own. */
+		if (poll->number < x->last_poll)
+			return true;
+		add_verdict(out, x, tally);
+		return false;
+	case SYS_FINDING_UNCONFIRMED:
+		if (x->stage == STAGE_REPORTED && poll->complete && age_ms >= NOTICE_MS) {
+			x->stage = STAGE_UNCONFIRMED;
+			add_verdict(out, x, tally);
+		}
+		return true;
+	default:
+		return true;
+	}
 }
 
 int

@@ -1,8 +1,10 @@
 /*
- * Ranks that were reported dead and are not excluded yet. Pure. A report may be of any age, so it
- * only asks for a poll of the hosts, and system/evidence.h counts the votes of that poll.
+ * Ranks that were reported dead and are not excluded yet. It has no clock, socket or database. A
+ * report may be of any age, so it only asks for a poll of the hosts, and system/evidence.h counts
+ * the votes of that poll.
  *
- * A report is kept until the rank is excluded or protected, starts again, or no engine holds it dead.
+ * A report is kept until the rank is excluded or protected, starts again, or no engine considers it
+ * dead.
  */
 #pragma once
 
@@ -46,7 +48,10 @@ int avail_failures_report(struct avail_failures *f, const struct avail_failures_
 /* Returns whether to poll now. If not, no report is left. */
 bool avail_failures_poll(struct avail_failures *f, const struct avail_failures_input *in);
 
-/* DEAD: exclude it, and then call avail_failures_excluded(). The others are for the log, once each. */
+/*
+ * After SYS_FINDING_DEAD, the caller excludes the rank and then calls avail_failures_excluded().
+ * Any other finding is only for the log, and is returned once.
+ */
 struct avail_failure_verdict {
 	uint32_t         rank;
 	uint64_t         incarnation;
@@ -58,7 +63,7 @@ struct avail_failure_verdicts {
 /* Judges the reports that are older than the poll. Adds to *out. -ENOMEM. */
 int avail_failures_judge(struct avail_failures *f, const struct avail_failures_input *in,
 			 const struct avail_poll *poll, struct avail_failure_verdicts *out);
-/* Also after an exclusion that failed: the next poll tries again. */
+/* Call it also after an exclusion that failed, so that the next poll tries again. */
 void avail_failures_excluded(struct avail_failures *f, uint32_t rank);
 /* Whether the hosts keep disagreeing about a rank, as they do if the fabric does not connect them all. */
 bool avail_failures_are_disputed(const struct avail_failures *f);

@@ -28,10 +28,15 @@ avail_judge_move(const struct sys_members *ms, const struct sys_member *m, const
 {
 	char provider[128];
 
-	/* A request with another provider is refused in its batch. */
-	if (str_empty(m->uri) || str_eq(m->uri, uri) ||
-	    sys_uri_provider(uri, provider, sizeof(provider)) < 0 ||
-	    strncmp(m->uri, uri, strlen(provider) + 1) != 0 || !others_run(ms, m))
+	if (str_empty(m->uri) || str_eq(m->uri, uri))
+		return AVAIL_MOVE_ADMIT;
+	/* The join itself refuses a URI that is malformed or has another provider. */
+	if (sys_uri_provider(uri, provider, sizeof(provider)) < 0)
+		return AVAIL_MOVE_ADMIT;
+	if (strncmp(m->uri, uri, strlen(provider) + 1) != 0)
+		return AVAIL_MOVE_ADMIT;
+	/* No engine knows the old URI. */
+	if (!others_run(ms, m))
 		return AVAIL_MOVE_ADMIT;
 	return m->state != SYS_MEMBER_EXCLUDED ? AVAIL_MOVE_EXCLUDE : AVAIL_MOVE_SPREAD;
 }

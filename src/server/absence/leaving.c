@@ -1,11 +1,13 @@
 /* The states in which ranks leave service: by a hold, degraded, or by a drain. */
+#include <assert.h>
+
 #include "server/absence/machine_private.h"
 
-#define SECURE_MS   30000 /* for the pools to be held */
+#define SECURE_MS   30000 /* for the pools to start waiting */
 #define SPREAD_MS   5000  /* active clients fetch the new map while the ranks still answer */
 #define DRAIN_TRIES 3
 
-/* A host that was never stopped is in service again, and one that was held stays held. */
+/* Refuses the stop. A host that was running returns to service, and a held one stays held. */
 static void
 refuse(struct avail_step *s, struct avail_item *x, const char *why, const char *advice)
 {
@@ -20,7 +22,7 @@ refuse(struct avail_step *s, struct avail_item *x, const char *why, const char *
 		avail_begin_return(x);
 }
 
-/* NULL: the pool has nothing left on the ranks. */
+/* Returns why the drain of this pool is not complete, or NULL if it needs nothing on the ranks. */
 static const char *
 drain_obstacle(const struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
 {
@@ -34,7 +36,22 @@ drain_obstacle(const struct avail_step *s, const struct avail_item *x, const str
 		return "is rebuilding";
 	if (p->stored->saved != NULL && !p->must_wait && !p->degraded)
 		return "does not have its own self_heal again";
-	return p->map.degraded && !p->map.single_copy ? "is degraded" : NULL;
+	if (p->map.degraded && !p->map.single_copy)
+		return "is degraded";
+	return NULL;
+}
+
+/* From here on the host may be shut down, and its storage erased. */
+static void
+complete_drain(const struct avail_step *s, struct avail_item *x)
+{
+	vec_foreach (&s->a->pools, p) {
+		assert(avail_pool_is_current(s->a, p));
+		assert(!avail_overlap(&x->ranks, &p->map.enabled));
+	}
+	x->msg->phase = ADMIN__RESERVATION__PHASE__DRAINED;
+	avail_move_because(x, AVAIL_STATE(CHECKING),
+			   "all pools have answered, and none has data on its ranks");
 }
 
 void
@@ -53,8 +70,7 @@ avail_in_draining(struct avail_step *s, struct avail_item *x)
 			progress->moved_ms = s->in->now_ms;
 	}
 	if (pending == NULL) {
-		x->msg->phase = ADMIN__RESERVATION__PHASE__DRAINED;
-		avail_move(x, AVAIL_STATE(CHECKING));
+		complete_drain(s, x);
 	} else if (pending->change_failures >= DRAIN_TRIES &&
 		   pending->ended_ms >= progress->since_ms) {
 		avail_append(s, x, &x->msg->error, "pool %s refuses the drain: %s",
@@ -69,28 +85,39 @@ avail_in_draining(struct avail_step *s, struct avail_item *x)
 	}
 }
 
-/* The plan has checked its steps, and --force passes every reason against a hold. */
 static bool
 needs_check(const Admin__Reservation *msg)
 {
-	return msg->kind != AVAIL_KIND(RESTART) &&
-	       (!msg->force || msg->degrade || reservation_is_drain(msg));
+	/* The plan of a rolling restart has checked its step. */
+	if (msg->kind == AVAIL_KIND(RESTART))
+		return false;
+	if (msg->degrade || reservation_is_drain(msg))
+		return true;
+	/* --force overrides every reason against a hold. */
+	return !msg->force;
 }
 
 void
 avail_in_checking(struct avail_step *s, struct avail_item *x)
 {
-	enum avail_verdict verdict =
-	    needs_check(x->msg) ? avail_may_stop(s, x, &x->ranks) : AVAIL_GO;
+	bool               checks  = needs_check(x->msg);
+	enum avail_verdict verdict = checks ? avail_may_stop(s, x, &x->ranks) : AVAIL_GO;
+	const char        *reason =
+            checks ? "its ranks may stop" : "the stop is forced, or part of a rolling restart";
 
-	if (verdict == AVAIL_REFUSE)
+	if (verdict == AVAIL_WAIT)
+		return;
+	if (verdict == AVAIL_REFUSE) {
 		refuse(s, x, x->progress->error, "");
-	else if (verdict == AVAIL_GO && !reservation_is_drain(x->msg))
-		avail_move(x, AVAIL_STATE(FLUSHING));
-	else if (verdict == AVAIL_GO && x->msg->kind == AVAIL_KIND(REMOVAL) && x->msg->drive)
-		avail_move(x, AVAIL_STATE(RESIGNING));
-	else if (verdict == AVAIL_GO)
-		avail_move(x, AVAIL_STATE(STOPPING));
+		return;
+	}
+	assert(verdict == AVAIL_GO);
+	if (!reservation_is_drain(x->msg))
+		avail_move_because(x, AVAIL_STATE(FLUSHING), reason);
+	else if (x->msg->kind == AVAIL_KIND(REMOVAL) && x->msg->drive)
+		avail_move_because(x, AVAIL_STATE(RESIGNING), reason);
+	else
+		avail_move_because(x, AVAIL_STATE(STOPPING), reason);
 }
 
 void
@@ -125,41 +152,70 @@ avail_in_flushing(struct avail_step *s, struct avail_item *x)
 	avail_move(x, x->msg->degrade ? AVAIL_STATE(EXCLUDING) : AVAIL_STATE(STOPPING));
 }
 
+static bool
+is_current(const struct avail_step *s, const struct avail_pool *p)
+{
+	return avail_pool_is_current(s->a, p) && avail_hosts_are_current(s->a);
+}
+
+/* Whether the degraded stop must be refused because of this pool. */
+static bool
+needs_ranks(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
+{
+	if (!is_current(s, p) || !avail_may_use(p, x))
+		return false;
+	/* A repeated command finds the ranks stopped already. */
+	if (x->msg->stopped)
+		return false;
+	if (!avail_pool_can_spare(s, p))
+		return true;
+	/* A rank is listed as excluded, but the pool still uses some of the ranks' targets. */
+	return avail_overlap(&x->ranks, &p->map.used) && avail_overlap(&x->ranks, &p->map.disabled);
+}
+
+/* All pools have excluded the ranks. They stop when the clients have had time to learn that. */
+static void
+stop_when_spread(struct avail_step *s, struct avail_item *x)
+{
+	bool     used    = false;
+	uint64_t wait_ms = SPREAD_MS;
+
+	vec_foreach (&s->a->pools, p) {
+		assert(is_current(s, p));
+		assert(!avail_overlap(&x->ranks, &p->map.enabled));
+		used |= p->degraded;
+		if (p->degraded && p->had_queued_death)
+			wait_ms = s->in->times.queue_ms;
+	}
+	if (used && x->progress->excluded_ms == 0)
+		x->progress->excluded_ms = s->in->now_ms;
+	else if (!used || s->in->now_ms - x->progress->excluded_ms >= wait_ms)
+		avail_move_because(x, AVAIL_STATE(STOPPING), "no pool uses its ranks any more");
+}
+
 void
 avail_in_excluding(struct avail_step *s, struct avail_item *x)
 {
 	const struct avail_pool *pending = NULL;
-	bool                     used    = false;
-	uint64_t                 wait_ms = SPREAD_MS;
 
 	vec_foreach (&s->a->pools, p) {
-		bool current = avail_pool_is_current(s->a, p) && avail_hosts_are_current(s->a);
-
-		if (current && avail_may_use(p, x) && !x->msg->stopped &&
-		    (!avail_pool_can_spare(s, p) || (avail_overlap(&x->ranks, &p->map.used) &&
-						     avail_overlap(&x->ranks, &p->map.disabled)))) {
+		if (needs_ranks(s, x, p)) {
 			avail_append(s, x, &x->msg->error,
 				     "nothing was stopped: pool %s cannot do without the ranks",
 				     p->stored->name);
 			avail_move(x, AVAIL_STATE(RESERVED));
 			return;
 		}
-		if (!current || avail_overlap(&x->ranks, &p->map.enabled))
+		if (!is_current(s, p) || avail_overlap(&x->ranks, &p->map.enabled))
 			pending = p;
-		used |= p->degraded;
-		if (p->degraded && p->had_queued_death)
-			wait_ms = s->in->times.queue_ms;
 	}
-	if (pending != NULL && avail_elapsed_ms(s, x) >= s->in->times.change_ms) {
+	if (pending == NULL) {
+		stop_when_spread(s, x);
+	} else if (avail_elapsed_ms(s, x) >= s->in->times.change_ms) {
 		avail_append(s, x, &x->msg->error,
 			     "nothing was stopped: pool %s has not excluded the ranks: %s",
 			     pending->stored->name, pending->error ?: "it does not answer");
 		avail_move(x, AVAIL_STATE(RESERVED));
-	} else if (pending == NULL && x->progress->excluded_ms == 0 && used) {
-		x->progress->excluded_ms = s->in->now_ms;
-	} else if (pending == NULL &&
-		   (!used || s->in->now_ms - x->progress->excluded_ms >= wait_ms)) {
-		avail_move(x, AVAIL_STATE(STOPPING));
 	}
 }
 
@@ -210,18 +266,29 @@ avail_finish_stop(struct avail_item *x)
 	avail_move(x, AVAIL_STATE(RESERVED));
 }
 
-/* A host that is silent to the leader may still serve clients. It is off if the engines miss it too. */
+/* A host that does not answer the leader may still serve clients, until the engines miss it too. */
 static bool
 may_still_run(struct avail_step *s, const struct avail_item *x)
 {
 	AVAIL_RANKS(ranks);
 
 	avail_intersect(s, &x->progress->silent, &s->joined, &ranks);
-	if (rank_set_empty(&ranks) || !avail_protects_ranks(x) || x->msg->force ||
-	    x->msg->kind == AVAIL_KIND(RESTART))
+	if (rank_set_empty(&ranks))
 		return false;
-	return !avail_hosts_are_current(s->a) || (!rank_set_empty(&s->a->hosts.running) &&
-						  !health_ranks_within(&ranks, &s->a->hosts.dead));
+	/* The pools no longer need the ranks. */
+	if (!avail_protects_ranks(x))
+		return false;
+	if (x->msg->force)
+		return false;
+	/* A silent host fails the step anyway; see avail_report_request(). */
+	if (x->msg->kind == AVAIL_KIND(RESTART))
+		return false;
+	if (!avail_hosts_are_current(s->a))
+		return true;
+	/* No engine is left that could declare them dead. */
+	if (rank_set_empty(&s->a->hosts.running))
+		return false;
+	return !health_ranks_within(&ranks, &s->a->hosts.dead);
 }
 
 void
@@ -258,8 +325,8 @@ keeps_replica(const struct avail_item *x, const struct avail_pool *p)
 }
 
 /*
- * The version of a pool's map rises when the ranks leave the pool's group. A pool that had queued
- * their death during a hold has evicted them before the stop.
+ * Whether the pool has not evicted the ranks yet. The version of its map rises when it does. A pool
+ * that had queued their deaths during a hold has evicted them before the stop.
  */
 static bool
 keeps_ranks(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
@@ -270,10 +337,15 @@ keeps_ranks(struct avail_step *s, const struct avail_item *x, const struct avail
 		return keeps_replica(x, p);
 	if (p->had_queued_death)
 		return false;
-	if (p->known)
-		avail_own_ranks(s, x, p, &ranks);
-	return !p->known || (!rank_set_empty(&ranks) &&
-			     (p->excluded_version == 0 || p->map.version <= p->excluded_version));
+	if (!p->known)
+		return true;
+	avail_own_ranks(s, x, p, &ranks);
+	if (rank_set_empty(&ranks))
+		return false;
+	/* A new leader does not know the version from before. */
+	if (p->excluded_version == 0)
+		return true;
+	return p->map.version <= p->excluded_version;
 }
 
 void
@@ -294,7 +366,7 @@ avail_in_evicting(struct avail_step *s, struct avail_item *x)
 				     : "it is not known whether pool %s takes new clients",
 			     pending->stored->name);
 	if (x->msg->kind == AVAIL_KIND(REMOVAL) && x->msg->drive)
-		avail_move(x, AVAIL_STATE(REMOVING));
+		avail_move_because(x, AVAIL_STATE(REMOVING), "its ranks are drained and stopped");
 	else
 		avail_finish_stop(x);
 }
@@ -307,20 +379,26 @@ avail_in_removal(struct avail_step *s, struct avail_item *x)
 		return;
 	if (x->progress->error != NULL)
 		avail_append(s, x, &x->msg->error, "%s", x->progress->error);
-	avail_move(x, x->progress->error == NULL && x->state == AVAIL_STATE(RESIGNING)
-			  ? AVAIL_STATE(STOPPING)
-			  : AVAIL_STATE(RESERVED));
+	if (x->progress->error == NULL && x->state == AVAIL_STATE(RESIGNING))
+		avail_move_because(x, AVAIL_STATE(STOPPING),
+				   "the host has no replica of the database");
+	else
+		avail_move(x, AVAIL_STATE(RESERVED));
 }
 
-/* One at a time, and the replicas of dead hosts first, so that the quorum never needs them. */
+/* Replicas are removed one at a time, and those of dead hosts first, so that a quorum remains. */
 static bool
 may_resign(const struct avail_step *s, const struct avail_item *x)
 {
-	vec_foreach (&s->items, other)
-		if (other != x && other->state == AVAIL_STATE(RESIGNING) &&
-		    (other->progress->request != 0 || (avail_overlap(&x->ranks, &s->joined) &&
-						       !avail_overlap(&other->ranks, &s->joined))))
+	vec_foreach (&s->items, other) {
+		if (other == x || other->state != AVAIL_STATE(RESIGNING))
+			continue;
+		if (other->progress->request != 0)
 			return false;
+		if (avail_overlap(&x->ranks, &s->joined) &&
+		    !avail_overlap(&other->ranks, &s->joined))
+			return false;
+	}
 	return true;
 }
 
@@ -329,6 +407,7 @@ avail_request_ranks(struct avail_step *s, struct avail_item *x)
 {
 	struct avail_request request = {.id = s->a->requests + 1, .name = x->msg->name};
 
+	assert(!s->out->store);
 	if (x->state == AVAIL_STATE(STOPPING))
 		request.kind = x->msg->kind != AVAIL_KIND(RESTART) && !avail_protects_ranks(x)
 				   ? AVAIL_RANKS_RETIRE

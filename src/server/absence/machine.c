@@ -1,4 +1,6 @@
 /* The step: matches the leader's memory with the stored state, and applies the rules in order. */
+#include <assert.h>
+
 #include "server/absence/machine_private.h"
 
 #define CHANGES_MAX 128 /* of each kind, so that they fit in one log entry */
@@ -178,6 +180,7 @@ list_items(struct avail_step *s)
 	const struct sys_members *ms = &s->in->members;
 	AVAIL_RANKS(members);
 
+	assert(s->a->progress.n == s->in->table->list.n);
 	for (size_t i = 0; i < ms->n; i++)
 		if ((ms->v[i]->state & SYS_MEMBERS_AVAILABLE) != 0)
 			avail_check(s, rank_set_add(&s->joined, ms->v[i]->rank));
@@ -281,7 +284,7 @@ decide(struct avail_step *s, bool polls)
 	avail_watch_pools(s);
 	vec_foreach (&s->a->pools, p)
 		avail_treat(s, p);
-	out->exclusion          = avail_next_exclusion(s);
+	avail_decide_pause(s);
 	s->a->pools_may_exclude = s->error == 0 && out->exclusion != SYS_POOL_EXCLUSION_PAUSED &&
 				  (s->a->absences.is_current || s->in->n_pools == 0);
 	vec_foreach (&s->a->pools, p)
@@ -293,17 +296,18 @@ decide(struct avail_step *s, bool polls)
 	}
 	vec_foreach (&s->items, x)
 		if (x->changed || x->dropped)
-			avail_check(
-			    s, vec_push(&out->reservations, (struct avail_reservation_change){
-								.msg         = x->msg,
-								.from        = x->state,
-								.drop        = x->dropped,
-								.has_stalled = x->has_stalled}));
+			avail_check(s,
+				    vec_push(&out->reservations, (struct avail_reservation_change){
+								     .msg         = x->msg,
+								     .from        = x->state,
+								     .drop        = x->dropped,
+								     .has_stalled = x->has_stalled,
+								     .reason      = x->reason}));
 	out->store = s->error == 0 && (out->reservations.n > 0 || out->policies.n > 0 ||
 				       out->exclusion != s->in->exclusion);
 }
 
-/* What was seen of a pool would be outdated when it is needed again. */
+/* Nobody watches the pools now, so their answers would be outdated when they are next needed. */
 static void
 forget_pools(struct avail *a)
 {
@@ -327,8 +331,13 @@ run(struct avail_step *s)
 		forget_pools(s->a);
 	if (!polls || s->a->hosts.known)
 		decide(s, polls);
-	if (s->out->store)
+	if (s->out->store) {
+		/* Nothing is stopped or changed before the state that demands it is committed. */
+		vec_foreach (&s->out->requests, request)
+			assert(request->kind == AVAIL_JUDGE ||
+			       request->kind == AVAIL_RANKS_EXAMINE);
 		return;
+	}
 	if (polls && !rank_set_empty(&s->joined))
 		request_poll(s);
 	if (!polls || s->a->hosts.known) {

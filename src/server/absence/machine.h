@@ -1,9 +1,11 @@
 /*
- * Decides what happens to absent ranks, pool by pool. Pure: it has no clock, socket or database.
+ * Decides what happens to absent ranks, pool by pool. It has no clock, socket or database.
+ * README.md defines the terms.
  *
- * avail_step() reads the stored state and what the leader has seen, and returns either changes to
- * store or requests to send. So a request always follows from committed state, and a new leader
- * repeats it. The outcomes come back as events, after which the caller runs the next step.
+ * avail_step() reads the stored state and what the leader has observed, and returns changes to
+ * store or requests to send. A request that changes something always follows from committed state,
+ * so a new leader repeats it. The outcomes come back as events, after which the caller runs the
+ * next step.
  */
 #pragma once
 
@@ -18,7 +20,7 @@
 #define AVAIL_HEAL_REBUILD 0x2U
 #define AVAIL_HEAL_DELAY   0x4U
 
-/* What one leader has seen and asked for. It is made anew for each term. */
+/* What one leader has observed and requested. Each term of leadership gets a new one. */
 struct avail;
 
 int           avail_new(struct avail **ret);
@@ -33,7 +35,10 @@ struct avail_stored_pool {
 	size_t                        n_service_ranks;
 	const Admin__SavedPoolPolicy *saved; /* NULL: self_heal is the pool's own */
 
-	/* Its latest map, if the pool then had its full redundancy. Otherwise enabled is NULL. */
+	/*
+	 * The latest map in which the pool was whole (fully redundant). enabled is NULL if there is
+	 * none.
+	 */
 	struct {
 		const struct rank_set *enabled;
 		uint32_t               rd_fac;
@@ -43,7 +48,7 @@ struct avail_stored_pool {
 
 struct avail_input {
 	uint64_t                        now_ms;  /* monotonic */
-	uint64_t                        wall_ms; /* only for the end that is shown */
+	uint64_t                        wall_ms; /* only for the end time that is displayed */
 	struct sys_members              members;
 	struct sys_reservations        *table; /* a copy: the step edits its messages */
 	const struct avail_stored_pool *pools; /* those that are ready, by UUID */
@@ -59,7 +64,8 @@ struct avail_reservation_change {
 	Admin__Reservation       *msg; /* in the input's table, unless it is new */
 	Admin__Reservation__State from;
 	bool                      drop, is_new;
-	bool                      has_stalled; /* just now; the note says how */
+	bool                      has_stalled; /* in this step; the note says where */
+	const char               *reason;      /* of the move, for the log; static, or NULL */
 };
 
 struct avail_policy_change {
@@ -81,17 +87,17 @@ enum avail_request_kind {
 	AVAIL_POOL_DRAIN,
 	AVAIL_POOL_REINTEGRATE,
 	AVAIL_POOL_REBUILD,
-	AVAIL_POOL_RESUME, /* it looks at its queue of deaths again */
+	AVAIL_POOL_RESUME, /* the pool handles its queue of deaths again */
 	/* avail_ranks_changed() follows. */
 	AVAIL_RANKS_STOP,
 	AVAIL_RANKS_RETIRE, /* a stop that also counts the ranks of silent hosts as stopped */
 	AVAIL_RANKS_START,
-	AVAIL_RANKS_EXCLUDE,  /* stopped ranks leave the group */
+	AVAIL_RANKS_EXCLUDE,  /* excludes stopped ranks from the system, so that pools evict them */
 	AVAIL_REMOVE_REPLICA, /* of the host `name`, if it has one */
 	AVAIL_REMOVE_HOST,    /* its members and its reservation */
 	/* avail_judged() follows. See health_judge_stop(). */
 	AVAIL_JUDGE,
-	/* Nothing follows. The system excludes those whose death the hosts confirm. */
+	/* No event follows. The system excludes the ranks whose death the hosts confirm. */
 	AVAIL_RANKS_EXAMINE,
 };
 
@@ -101,6 +107,7 @@ struct avail_request {
 	const char             *name; /* of that reservation; in the input's table */
 	struct uuid             pool;
 	uint32_t                self_heal;
+	const char             *reason; /* for self_heal, for the log; static */
 	struct rank_set         ranks;
 };
 
@@ -110,6 +117,7 @@ struct avail_actions {
 	VEC(struct avail_reservation_change) reservations;
 	VEC(struct avail_policy_change) policies;
 	enum sys_pool_exclusion exclusion;
+	const char             *pause_reason; /* if `exclusion` is PAUSED, for the log; static */
 
 	VEC(struct avail_request) requests;
 	uint64_t again_ms; /* the next step is due after this time; 0: only after a change */
@@ -124,7 +132,7 @@ void avail_actions_fini(struct avail_actions *x);
 struct avail_pool_map {
 	struct rank_set enabled, disabled;
 	struct rank_set used;          /* ranks that have a target in use */
-	struct rank_set values;        /* single_copy: ranks that hold values */
+	struct rank_set values;        /* single_copy: ranks that store values */
 	struct rank_set rebuilt_ranks; /* disabled, and known to be rebuilt */
 	uint32_t        version, rd_fac, self_heal;
 	uint64_t        rebuilt;     /* objects and records, by the present rebuild */
@@ -162,13 +170,17 @@ enum avail_verdict {
 void avail_judged(struct avail *a, uint64_t id, enum avail_verdict verdict, const char *why,
 		  uint64_t now_ms);
 /*
- * A new leader without a running engine calls sys_db_presume_outage() before the first join. If half
- * of the ranks turn out to have kept running, there was no outage, and nothing is waited for. That
- * does not end a wait that had begun earlier: `awaited`. -ENOMEM.
+ * A new leader without a running engine calls this and sys_db_presume_outage() before the first
+ * join. If half of the ranks turn out to have kept running, there was no outage, and the wait ends.
+ * `awaited` says that the wait had begun under an earlier leader, and must not end that way.
+ * Returns 0 or -ENOMEM.
  */
 int avail_suspect_outage(struct avail *a, const struct sys_members *ms, bool awaited);
 
-/* What a stop of these ranks puts at risk, in fresh memory. NULL: nothing, or out of memory. */
+/*
+ * Describes the writes that a stop of these ranks puts at risk. The caller frees the text. Returns
+ * NULL if there are none, or without memory.
+ */
 char *avail_stop_warning(const struct sys_host_view *hosts, size_t n, const struct rank_set *ranks);
 
 /* ---- commands: each edits a shallow copy of a reservation ---- */
@@ -180,7 +192,7 @@ char *avail_stop_warning(const struct sys_host_view *hosts, size_t n, const stru
 
 /* 1: changed; 0: a stop is under way already; -ENOENT: it is ending, or cannot be stopped. */
 int avail_command_stop(Admin__Reservation *msg);
-/* `running`: all its ranks run. Returns false if the reservation is to be deleted instead. */
+/* `running` says that all its ranks run. Returns false if the caller must delete it instead. */
 bool avail_command_release(Admin__Reservation *msg, bool running, bool force);
 void avail_command_renew(Admin__Reservation *msg);
 void avail_command_degrade(Admin__Reservation *msg);

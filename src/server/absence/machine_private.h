@@ -19,20 +19,23 @@ struct avail_progress {
 	Admin__Reservation__State state;
 	unsigned                  phase;
 	bool                      drive;
-	uint64_t                  since_ms, epoch;
-	uint64_t                  request; /* for its ranks; 0: none was sent */
-	uint64_t                  request_epoch, answered_ms;
-	bool                      answered;
-	enum avail_verdict        verdict;
-	uint64_t                  moved_ms; /* when a rebuild was last seen */
-	char                     *error;
-	struct rank_set           silent;
-	uint64_t                  excluded_ms;    /* since when all its pools lack the ranks */
-	uint64_t                  uncommitted_ms; /* when its ranks last had uncommitted writes */
-	uint64_t                  map_poll;       /* the latest that was counted */
-	unsigned                  quiet_polls;
+	uint64_t                  since_ms, epoch; /* when this leader first saw the state */
 
-	/* The time that has passed since the reservation had this end. */
+	/* The one request of this state, and its outcome. */
+	uint64_t           request; /* 0: none was sent */
+	uint64_t           request_epoch, answered_ms;
+	bool               answered;
+	enum avail_verdict verdict;
+	char              *error;
+	struct rank_set    silent; /* ranks whose hosts did not answer it */
+
+	uint64_t moved_ms;       /* when a rebuild was last seen */
+	uint64_t excluded_ms;    /* since when all its pools lack the ranks */
+	uint64_t uncommitted_ms; /* when its ranks last had uncommitted writes */
+	uint64_t map_poll;       /* the latest AVAIL_POLL_MAP that was counted */
+	unsigned quiet_polls;    /* see avail_count_quiet_poll() */
+
+	/* spent_ms is the time that has passed since the reservation got this end_ms and left_ms. */
 	uint64_t end_ms, left_ms, spent_ms, counted_ms;
 };
 
@@ -43,60 +46,67 @@ struct avail_updates {
 
 struct avail_pool {
 	struct uuid           uuid;
-	struct avail_pool_map map; /* the latest answer */
-	bool                  known, asked;
+	struct avail_pool_map map;   /* the latest answer */
+	bool                  known; /* `map` is set */
+	bool                  asked; /* a query has ended, with or without an answer */
 	bool                  stale; /* a change was sent after that answer */
 	uint64_t              epoch; /* in which that query began */
 
-	bool                    in_flight; /* for the outcome of `request` */
+	/* The latest request. A pool gets one at a time. */
+	bool                    in_flight;
 	enum avail_request_kind request;
 	uint64_t                request_epoch, ended_ms;
 	uint64_t                changed_ms; /* when the latest change ended */
 	unsigned                query_failures, change_failures;
 	char                   *error;
 
-	bool     lacked_quorum;
-	bool     resumed, rebuilding;
-	uint64_t drained_epoch;    /* in which it accepted a drain */
-	uint32_t excluded_version; /* of its map while the excluded ranks were in the group */
-	bool     had_queued_death; /* they were dead when it excluded them */
+	bool     lacked_quorum; /* at some step since the leader began to watch it */
+	bool     resumed;       /* it has accepted AVAIL_POOL_RESUME */
+	bool     rebuilding;    /* it has accepted AVAIL_POOL_REBUILD */
+	uint64_t drained_epoch; /* in which it accepted a drain */
+	uint32_t
+	    excluded_version; /* of its map after a degraded stop's exclusion, before the eviction */
+	bool     had_queued_death; /* those ranks were already dead when it excluded them */
 	uint64_t progress_ms;      /* when its map or its rebuild last changed */
 
 	VEC(struct avail_updates) updates; /* partial erasure-coded ones, by rank */
 	uint64_t updated_ms;               /* when more were last seen */
 
-	/* A rank has gone since the latest answer: a query of this epoch is needed. 0: none is. */
+	/* If a rank has gone since the latest answer, a query of this epoch is needed. Otherwise 0. */
 	uint64_t needed_epoch, needed_ms;
 
-	/* Of the present step; see treatment.c. */
+	/* Each step computes these anew; see treatment.c. */
 	const struct avail_stored_pool *stored;
 	bool                            has_quorum;
 	bool                            involved;   /* it has reserved ranks */
 	bool                            endangered; /* it has redundancy, and uses an absent rank */
-	bool     tolerated;    /* its latest whole map survives the absent ranks */
-	bool     data_at_risk; /* excluding its absent ranks would lose data */
-	bool     must_wait;    /* it must not exclude any rank */
-	bool     degraded;     /* it does without reserved ranks */
-	bool     delayed;      /* and must not rebuild */
-	uint32_t own, wanted;  /* self_heal */
+	bool        tolerated;    /* by its latest whole map, it can lose the absent ranks */
+	bool        data_at_risk; /* excluding its absent ranks would lose data */
+	bool        must_wait;    /* it must not exclude any rank */
+	bool        degraded;     /* a degraded stop has taken ranks out of it */
+	bool        delayed;      /* it must not rebuild those ranks */
+	uint32_t    own;          /* the self_heal that the administrator has set */
+	uint32_t    wanted;       /* the self_heal that it must have now */
+	const char *reason;       /* for `wanted` */
 };
 
+/* The latest poll of the hosts. */
 struct avail_hosts {
 	bool                    known, in_flight;
 	enum avail_request_kind request;
 	uint64_t                epoch, request_epoch, ended_ms;
 	struct rank_set         listed;   /* their hosts have an engine for them */
-	struct rank_set         running;  /* it answers, and has joined */
-	struct rank_set         dead;     /* according to any engine */
-	struct rank_set         unpolled; /* their servers do not know the request */
+	struct rank_set         running;  /* their engines answer, and have joined */
+	struct rank_set         dead;     /* at least one engine considers them dead */
+	struct rank_set         unpolled; /* their servers are too old to be polled */
 
-	bool            has_writes;
+	bool            has_writes; /* it was an AVAIL_POLL_WRITES, which sets the next two */
 	struct rank_set measured, uncommitted;
 
 	/* The latest AVAIL_POLL_MAP. */
 	uint64_t        map_polls, map_epoch, map_ms;
-	bool            map_has_spread;
-	struct rank_set map_dead; /* running, and held dead */
+	bool            map_has_spread; /* all running engines have the present group map */
+	struct rank_set map_dead;       /* they run, but an engine still considers them dead */
 };
 
 struct avail_incarnation {
@@ -105,25 +115,25 @@ struct avail_incarnation {
 };
 
 struct avail_absences {
-	struct rank_set       ranks; /* that a pool would exclude, if it used them */
+	struct rank_set       ranks; /* a pool that uses them would exclude them */
 	struct rank_set       back;  /* those that run again, which the pools may not know yet */
 	struct avail_progress settling;
-	bool                  is_settling; /* until all engines know of the returns */
+	bool                  is_settling; /* not all engines know of the returns yet */
 	uint64_t              settled_ms;  /* when that last ended, or this leader began */
-	bool                  has_begun;
-	bool                  is_current; /* a poll has followed the latest report of a death */
-	uint64_t              poll_epoch; /* of that report */
+	bool                  has_begun;   /* this leader has followed the absences before */
+	bool                  is_current;  /* a poll has followed the latest report of a death */
+	uint64_t              poll_epoch;  /* of that report */
 };
 
 struct avail {
-	uint64_t epoch; /* rises when earlier observations no longer suffice for a decision */
-	uint64_t requests;
+	uint64_t epoch;    /* rises when earlier observations no longer suffice for a decision */
+	uint64_t requests; /* the id of the latest request for a reservation */
 	VEC(struct avail_progress) progress; /* by name */
 	VEC(struct avail_pool) pools;        /* by UUID */
 	struct avail_hosts    hosts;
 	struct avail_absences absences;
 	bool                  pools_may_exclude, has_refused; /* see avail_answer_pool() */
-	VEC(struct avail_incarnation) before_outage;
+	VEC(struct avail_incarnation) before_outage;          /* see avail_suspect_outage() */
 	bool outage_is_certain;
 };
 
@@ -134,6 +144,7 @@ struct avail_item {
 	struct avail_progress    *progress;
 	struct rank_set           ranks; /* members that no administrator has excluded */
 	bool                      changed, dropped, has_stalled;
+	const char               *reason; /* see avail_move_because() */
 };
 
 struct avail_step {
@@ -141,22 +152,29 @@ struct avail_step {
 	const struct avail_input *in;
 	struct avail_actions     *out;
 	VEC(struct avail_item) items;
-	struct rank_set joined;         /* as the database has it */
-	struct rank_set excluded;       /* from the group */
-	struct rank_set admin_excluded; /* excluded by an administrator */
-	struct rank_set outside;        /* both of these */
+
+	/* Ranks by their state in the database. */
+	struct rank_set joined;
+	struct rank_set excluded;       /* by the leader */
+	struct rank_set admin_excluded; /* by an administrator */
+	struct rank_set outside;        /* either way, so they are not in the group map */
 	struct rank_set down;           /* not joined, or on a host that does not answer */
-	struct rank_set named;          /* by any reservation */
-	struct rank_set reserved;       /* by hosts, so that no outage waits for them */
-	struct rank_set protected_ranks, overdue, excluding, draining, returning;
-	bool            pausing;  /* a reservation keeps all pools from excluding */
-	bool            watching; /* a decision needs the pools' maps */
-	bool            moving;   /* a reservation is in a state that ends soon */
-	int             error;    /* the first failure; the rules do not test for it */
+
+	/* Ranks by their reservation; see avail_classify(). */
+	struct rank_set named;    /* by any reservation */
+	struct rank_set reserved; /* for their host, so the wait after an outage leaves them out */
+	struct rank_set protected_ranks; /* no pool may exclude them */
+	struct rank_set overdue, excluding, draining, returning;
+
+	bool pausing;  /* no pool may exclude, whatever its map is */
+	bool watching; /* a decision needs the pools' maps */
+	bool moving;   /* a state will end soon, so steps and polls are frequent */
+	int  error;    /* the first failure; nothing is stored or requested after it */
 };
 
 /* ---- machine.c ---- */
 
+/* Records a failure, so that the rules need not test each allocation. */
 void avail_check(struct avail_step *s, int r);
 /* The first adds to *out those of `set` that are in `other`; the second removes them from *set. */
 void avail_intersect(struct avail_step *s, const struct rank_set *set, const struct rank_set *other,
@@ -166,6 +184,7 @@ bool avail_overlap(const struct rank_set *set, const struct rank_set *other);
 /* `ranks` is copied and may be NULL. Returns whether the request was added. */
 bool avail_request(struct avail_step *s, struct avail_request request,
 		   const struct rank_set *ranks);
+/* Whether the latest answer is recent enough for a decision; see `epoch`. */
 bool avail_hosts_are_current(const struct avail *a);
 bool avail_pool_is_current(const struct avail *a, const struct avail_pool *p);
 
@@ -177,27 +196,33 @@ struct avail_pool *avail_find_pool(const struct avail *a, const struct uuid *uui
 
 /* Adds the reservation's ranks to the sets of the step. */
 void avail_classify(struct avail_step *s, const struct avail_item *x);
+/* Whether the pools must keep the reservation's ranks in its present state. */
 bool avail_protects_ranks(const struct avail_item *x);
 /* Applies the rule of the reservation's state. */
 void avail_advance(struct avail_step *s, struct avail_item *x);
 void avail_move(struct avail_item *x, Admin__Reservation__State to);
-/* The first move of the way back. */
+/* The same for a move that can cost data. The leader logs `reason`, which is static. */
+void avail_move_because(struct avail_item *x, Admin__Reservation__State to, const char *reason);
+/* Moves to the first state of the return to service. */
 void avail_begin_return(struct avail_item *x);
 /* Both change a text of the reservation. */
 void avail_set_ranks(struct avail_step *s, struct avail_item *x, char **field,
 		     const struct rank_set *ranks);
 void avail_append(struct avail_step *s, struct avail_item *x, char **field, const char *fmt, ...)
     _printf_(4, 5);
-/* Keeps a note for as long as the pool that a drain or a reintegration waits for does not advance. */
+/* Adds a note when a drain or a reintegration stalls, and clears it when the pool advances. */
 void avail_note_stall(struct avail_step *s, struct avail_item *x, const struct avail_pool *slowest);
-/* Of two pools, the one that has not advanced for longer. The first may be NULL. */
+/* Returns the pool that has made no progress for longer. `a` may be NULL. */
 const struct avail_pool *avail_slower(const struct avail_pool *a, const struct avail_pool *b);
-/* In the present state. */
+/* The time that this leader has seen the reservation in its present state. */
 uint64_t avail_elapsed_ms(const struct avail_step *s, const struct avail_item *x);
 bool     avail_all_run(const struct avail_step *s, const struct avail_item *x);
-/* True also if the pool has not answered yet. */
+/* Whether the pool has ranks of the reservation. True also if it has not answered yet. */
 bool avail_may_use(const struct avail_pool *p, const struct avail_item *x);
-/* Whether the ranks may stop. Never UNSURE. The reason for a refusal is the progress's error. */
+/*
+ * Asks health whether the ranks may stop. Returns AVAIL_WAIT until it knows, and never
+ * AVAIL_UNSURE. After AVAIL_REFUSE, x->progress->error has the reason.
+ */
 enum avail_verdict avail_may_stop(struct avail_step *s, struct avail_item *x,
 				  const struct rank_set *ranks);
 
@@ -220,7 +245,7 @@ void avail_in_removal(struct avail_step *s, struct avail_item *x);
 /* Sends what the reservation's state needs, once. */
 void avail_request_ranks(struct avail_step *s, struct avail_item *x);
 bool avail_report_request(struct avail_step *s, struct avail_item *x, const char *verb);
-/* For ranks that are stopped. */
+/* Call it when the ranks are stopped. Moves to EVICTING if that is due, or else to RESERVED. */
 void avail_finish_stop(struct avail_item *x);
 
 /* ---- returning.c ---- */
@@ -229,14 +254,17 @@ void avail_in_restarting(struct avail_step *s, struct avail_item *x);
 void avail_in_converging(struct avail_step *s, struct avail_item *x);
 void avail_in_reintegrating(struct avail_step *s, struct avail_item *x);
 void avail_in_restoring(struct avail_step *s, struct avail_item *x);
-/* Counts the latest poll of the group map. `dead`: it has found a rank that matters held dead. */
+/*
+ * Counts the latest AVAIL_POLL_MAP. A poll is quiet if all engines have the group map, and `dead`
+ * is false: no engine considers a returned rank dead.
+ */
 void avail_count_quiet_poll(const struct avail_step *s, struct avail_progress *p, bool dead);
 bool avail_has_converged(const struct avail_step *s, const struct avail_progress *p);
 
 /* ---- absences.c ---- */
 
 bool avail_absences_need_polls(const struct avail_step *s);
-/* Only while the hosts are polled. */
+/* Updates the set of absent ranks. Call it only while the hosts are polled. */
 void avail_follow_absences(struct avail_step *s);
 void avail_watch_pools(struct avail_step *s);
 /* Whether the pool has not answered since a rank went, and the other pools still wait for that. */
@@ -248,8 +276,9 @@ void avail_advance_plan(struct avail_step *s, struct avail_item *plan);
 
 /* ---- treatment.c ---- */
 
+/* Decides which self_heal the pool must have. */
 void avail_treat(struct avail_step *s, struct avail_pool *p);
-/* Whether the pool cannot exclude a protected rank, also if the system lets it. */
+/* Whether the pause may end for this pool: it either waits already, or need not wait. */
 bool avail_pool_is_secured(const struct avail_step *s, const struct avail_pool *p);
 /* Whether the pool keeps its data without the ranks that are to be excluded. */
 bool avail_pool_can_spare(struct avail_step *s, const struct avail_pool *p);
@@ -259,15 +288,16 @@ void avail_own_ranks(struct avail_step *s, const struct avail_item *x, const str
 
 /* ---- pool_steps.c ---- */
 
-void                    avail_store_policy(struct avail_step *s, struct avail_pool *p);
-enum sys_pool_exclusion avail_next_exclusion(const struct avail_step *s);
-void                    avail_request_pools(struct avail_step *s);
+void avail_store_policy(struct avail_step *s, struct avail_pool *p);
+/* Sets s->out->exclusion. */
+void avail_decide_pause(struct avail_step *s);
+void avail_request_pools(struct avail_step *s);
 
 /* ---- recent_writes.c ---- */
 
 enum avail_writes { AVAIL_WRITES_WAIT, AVAIL_WRITES_SAFE, AVAIL_WRITES_AT_RISK };
 
 int avail_record_writes(struct avail *a, const struct sys_engine_view *engine, uint64_t now_ms);
-/* `why` gets the risk; for SAFE, what could not be checked. */
+/* Writes the risk to `why`. For AVAIL_WRITES_SAFE, it writes what could not be checked. */
 enum avail_writes avail_judge_writes(struct avail_step *s, const struct avail_item *x,
 				     struct strbuf *why);

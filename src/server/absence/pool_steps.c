@@ -1,4 +1,9 @@
-/* Brings each pool to its treatment, one request at a time, and keeps all pools safe meanwhile. */
+/*
+ * Gives each pool the self_heal that treatment.c has chosen, one request at a time. Meanwhile it
+ * pauses the exclusions of all pools.
+ */
+#include <assert.h>
+
 #include "server/absence/machine_private.h"
 
 #define REQUESTS_MAX    32 /* at once */
@@ -7,28 +12,39 @@
 #define RETRY_MS        500 /* doubles with each failure */
 #define RETRY_DOUBLINGS 5
 
+/* Whether the leader has delayed a rebuild that is due now. The engine does not start it by itself. */
 static bool
 needs_rebuild(const struct avail_pool *p)
 {
 	const Admin__SavedPoolPolicy *saved = p->stored->saved;
 
-	return saved != NULL && saved->delayed && (p->wanted & AVAIL_HEAL_REBUILD) != 0 &&
-	       p->map.degraded && !p->rebuilding;
+	if (saved == NULL || !saved->delayed)
+		return false;
+	if ((p->wanted & AVAIL_HEAL_REBUILD) == 0)
+		return false;
+	return p->map.degraded && !p->rebuilding;
 }
 
+/* Whether the pool may have stopped handling its queue of deaths, and may exclude again. */
 static bool
 needs_resume(const struct avail_step *s, const struct avail_pool *p)
 {
-	if (p->resumed || !p->has_quorum || !s->in->pools_may_exclude || s->pausing ||
-	    p->must_wait || s->in->exclusion == SYS_POOL_EXCLUSION_PAUSED)
+	if (p->resumed || !p->has_quorum)
 		return false;
-	return s->in->exclusion == SYS_POOL_EXCLUSION_RESUMING ||
-	       (p->stored->saved != NULL && p->known);
+	if (!s->in->pools_may_exclude)
+		return false;
+	if (s->pausing || s->in->exclusion == SYS_POOL_EXCLUSION_PAUSED)
+		return false;
+	if (p->must_wait)
+		return false;
+	if (s->in->exclusion == SYS_POOL_EXCLUSION_RESUMING)
+		return true;
+	return p->stored->saved != NULL && p->known;
 }
 
 /* ---- what is stored ---- */
 
-/* A whole pool has rebuilt exactly the ranks that it lacks now. */
+/* The record lists the ranks that need no rebuild. In a whole pool, those are all excluded ones. */
 static bool
 has_outdated_record(struct avail_step *s, const struct avail_pool *p)
 {
@@ -39,76 +55,140 @@ has_outdated_record(struct avail_step *s, const struct avail_pool *p)
 	       !str_eq(disabled, p->stored->saved->disabled);
 }
 
-/*
- * The pool's own value is saved before the first change, and dropped after the last. The record also
- * keeps an administrator from giving `exclude` to a pool that waits.
- */
+/* The record also keeps an administrator from giving `exclude` to a pool that must wait. */
+static bool
+must_save_policy(struct avail_step *s, const struct avail_pool *p)
+{
+	const Admin__SavedPoolPolicy *saved = p->stored->saved;
+
+	if (saved == NULL)
+		return p->wanted != p->own || p->delayed || p->data_at_risk;
+	if (saved->self_heal != p->own)
+		return true;
+	if (!p->delayed)
+		return false;
+	return !saved->delayed || has_outdated_record(s, p);
+}
+
+static void
+save_policy(struct avail_step *s, const struct avail_pool *p)
+{
+	struct avail_policy_change change = {.pool  = p->uuid,
+					     .saved = ADMIN__SAVED_POOL_POLICY__INIT};
+	AVAIL_RANKS(rebuilt);
+
+	if (!p->map.degraded)
+		avail_check(s, rank_set_copy(&rebuilt, &p->map.disabled));
+	change.saved.self_heal = p->own;
+	change.saved.delayed   = p->delayed;
+	change.saved.disabled  = rank_set_wire_text(&rebuilt);
+	if (change.saved.disabled == NULL || vec_push(&s->out->policies, change) < 0) {
+		free(change.saved.disabled);
+		avail_check(s, -ENOMEM);
+	}
+}
+
+/* Without the record, no later leader knows the pool's own value, or what it still owes the pool. */
+static bool
+may_drop_policy(const struct avail_step *s, const struct avail_pool *p)
+{
+	if (p->stored->saved == NULL)
+		return false;
+	if (p->must_wait || p->degraded)
+		return false;
+	assert(p->wanted == p->own);
+	if (p->map.self_heal != p->own)
+		return false;
+	if (needs_rebuild(p))
+		return false;
+	return !needs_resume(s, p);
+}
+
+/* The pool's own value is saved before the first change, and dropped after the last. */
 void
 avail_store_policy(struct avail_step *s, struct avail_pool *p)
 {
-	const Admin__SavedPoolPolicy *saved  = p->stored->saved;
-	struct avail_policy_change    change = {.pool  = p->uuid,
-						.saved = ADMIN__SAVED_POOL_POLICY__INIT};
+	struct avail_policy_change drop = {.pool = p->uuid, .drop = true};
 
 	if (!avail_pool_is_current(s->a, p) || p->in_flight)
 		return;
-	if (saved == NULL ? p->wanted != p->own || p->delayed || p->data_at_risk
-			  : saved->self_heal != p->own ||
-				(p->delayed && (!saved->delayed || has_outdated_record(s, p)))) {
-		AVAIL_RANKS(rebuilt);
-
-		if (!p->map.degraded)
-			avail_check(s, rank_set_copy(&rebuilt, &p->map.disabled));
-		change.saved.self_heal = p->own;
-		change.saved.delayed   = p->delayed;
-		change.saved.disabled  = rank_set_wire_text(&rebuilt);
-		if (change.saved.disabled == NULL || vec_push(&s->out->policies, change) < 0) {
-			free(change.saved.disabled);
-			avail_check(s, -ENOMEM);
-		}
-	} else if (saved != NULL && !p->must_wait && !p->degraded && p->map.self_heal == p->own &&
-		   !needs_rebuild(p) && !needs_resume(s, p)) {
-		change.drop = true;
-		avail_check(s, vec_push(&s->out->policies, change));
-	}
+	if (must_save_policy(s, p))
+		save_policy(s, p);
+	else if (may_drop_policy(s, p))
+		avail_check(s, vec_push(&s->out->policies, drop));
 }
 
-/* Whether the pool is known to be, or may have become, able to exclude a rank that it must keep. */
-static bool
-is_exposed(const struct avail_step *s, const struct avail_pool *p)
+/* Returns why the pool could exclude a rank that it must keep, or NULL if it cannot. */
+static const char *
+reason_to_pause(const struct avail_step *s, const struct avail_pool *p)
 {
 	if (!p->has_quorum)
-		return false;
+		return NULL;
 	if (avail_pool_is_unexamined(s, p))
-		return true;
+		return "a rank has gone, and a pool has not been examined since";
+	if (p->must_wait && (p->map.self_heal & AVAIL_HEAL_EXCLUDE) != 0)
+		return "a pool that must wait still has exclude in its self_heal";
 	if (p->known)
-		return p->must_wait && (p->map.self_heal & AVAIL_HEAL_EXCLUDE) != 0;
+		return NULL;
 	if (rank_set_empty(&s->protected_ranks) && rank_set_empty(&s->overdue))
-		return false;
-	return p->stored->saved == NULL && (p->asked || p->lacked_quorum);
+		return NULL;
+	/* An earlier leader has treated it. */
+	if (p->stored->saved != NULL)
+		return NULL;
+	if (p->asked || p->lacked_quorum)
+		return "a pool that may have a reserved rank has not answered";
+	return NULL;
 }
 
-/* No pool may exclude until each pool that must keep a rank is held. */
-enum sys_pool_exclusion
-avail_next_exclusion(const struct avail_step *s)
+/* Returns why no pool may exclude, or NULL. A pause lasts until each pool that must wait does. */
+static const char *
+find_pause_reason(const struct avail_step *s)
 {
-	bool paused = s->in->exclusion == SYS_POOL_EXCLUSION_PAUSED, resuming = paused;
-
 	if (s->pausing)
-		return SYS_POOL_EXCLUSION_PAUSED;
+		return "it is not known yet which pools must wait";
 	vec_foreach (&s->a->pools, p) {
-		if (paused ? !avail_pool_is_secured(s, p) : is_exposed(s, p))
-			return SYS_POOL_EXCLUSION_PAUSED;
-		resuming |= s->in->exclusion == SYS_POOL_EXCLUSION_RESUMING && needs_resume(s, p);
+		const char *reason = NULL;
+
+		if (s->in->exclusion != SYS_POOL_EXCLUSION_PAUSED)
+			reason = reason_to_pause(s, p);
+		else if (!avail_pool_is_secured(s, p))
+			reason = "a pool may still exclude a rank that it must keep";
+		if (reason != NULL)
+			return reason;
 	}
-	return resuming && s->in->n_pools > 0 ? SYS_POOL_EXCLUSION_RESUMING
-					      : SYS_POOL_EXCLUSION_OPEN;
+	return NULL;
+}
+
+/* After a pause each pool must be resumed, also by a later leader. */
+static bool
+is_resuming(const struct avail_step *s)
+{
+	if (s->in->exclusion == SYS_POOL_EXCLUSION_PAUSED)
+		return s->in->n_pools > 0;
+	if (s->in->exclusion != SYS_POOL_EXCLUSION_RESUMING)
+		return false;
+	vec_foreach (&s->a->pools, p)
+		if (needs_resume(s, p))
+			return true;
+	return false;
+}
+
+void
+avail_decide_pause(struct avail_step *s)
+{
+	s->out->pause_reason = find_pause_reason(s);
+	if (s->out->pause_reason != NULL)
+		s->out->exclusion = SYS_POOL_EXCLUSION_PAUSED;
+	else if (is_resuming(s))
+		s->out->exclusion = SYS_POOL_EXCLUSION_RESUMING;
+	else
+		s->out->exclusion = SYS_POOL_EXCLUSION_OPEN;
 }
 
 /* ---- requests ---- */
 
 static bool
-has_waited(const struct avail_step *s, uint64_t since_ms, unsigned failures)
+may_retry(const struct avail_step *s, uint64_t since_ms, unsigned failures)
 {
 	return failures == 0 ||
 	       s->in->now_ms - since_ms >= (uint64_t)RETRY_MS
@@ -119,8 +199,12 @@ static void
 send(struct avail_step *s, struct avail_pool *p, enum avail_request_kind kind,
      const struct rank_set *ranks)
 {
-	struct avail_request request = {.kind = kind, .pool = p->uuid, .self_heal = p->wanted};
+	struct avail_request request = {
+	    .kind = kind, .pool = p->uuid, .self_heal = p->wanted, .reason = p->reason};
 
+	assert(!p->in_flight);
+	assert(kind != AVAIL_POOL_SET_POLICY || p->stored->saved != NULL);
+	assert(kind != AVAIL_POOL_EXCLUDE || (p->delayed && !p->must_wait));
 	if (!avail_request(s, request, ranks))
 		return;
 	p->in_flight     = true;
@@ -130,7 +214,10 @@ send(struct avail_step *s, struct avail_pool *p, enum avail_request_kind kind,
 	p->resumed &= kind != AVAIL_POOL_SET_POLICY;
 }
 
-/* A drain that still runs must end first. A delayed rebuild counts as busy too, but gives way. */
+/*
+ * Adds the ranks that the pool can reintegrate now. A drain that still runs must end first. A
+ * delayed rebuild also makes the pool busy, but does not block a reintegration.
+ */
 static void
 find_returning(struct avail_step *s, const struct avail_pool *p, struct rank_set *out)
 {
@@ -151,36 +238,48 @@ find_returning(struct avail_step *s, const struct avail_pool *p, struct rank_set
 	}
 }
 
+/* Returns AVAIL_POOL_QUERY if the pool needs no change. Adds the ranks of the change to *ranks. */
+static enum avail_request_kind
+choose_change(struct avail_step *s, const struct avail_pool *p, bool may_exclude,
+	      struct rank_set *ranks)
+{
+	if (p->map.self_heal != p->wanted)
+		return AVAIL_POOL_SET_POLICY;
+	if (needs_rebuild(p))
+		return AVAIL_POOL_REBUILD;
+	if (may_exclude && p->delayed)
+		avail_intersect(s, &s->excluding, &p->map.enabled, ranks);
+	if (!rank_set_empty(ranks))
+		return AVAIL_POOL_EXCLUDE;
+	find_returning(s, p, ranks);
+	if (!rank_set_empty(ranks))
+		return AVAIL_POOL_REINTEGRATE;
+	/* A rank stays enabled while it is drained, so the map does not show that a drain runs. */
+	if (p->drained_epoch != s->a->epoch)
+		avail_intersect(s, &s->draining, &p->map.enabled, ranks);
+	return rank_set_empty(ranks) ? AVAIL_POOL_QUERY : AVAIL_POOL_DRAIN;
+}
+
+/* Whether the database has what a later leader needs to undo the change. */
+static bool
+is_recorded(const struct avail_pool *p, enum avail_request_kind kind)
+{
+	if (p->stored->saved == NULL)
+		return kind == AVAIL_POOL_REINTEGRATE || kind == AVAIL_POOL_DRAIN;
+	return !p->delayed || p->stored->saved->delayed;
+}
+
 /* Returns whether the pool needs a change. */
 static bool
 request_change(struct avail_step *s, struct avail_pool *p, bool may_exclude)
 {
-	enum avail_request_kind kind;
 	AVAIL_RANKS(ranks);
+	enum avail_request_kind kind = choose_change(s, p, may_exclude, &ranks);
 
-	if (may_exclude && p->delayed)
-		avail_intersect(s, &s->excluding, &p->map.enabled, &ranks);
-	kind = AVAIL_POOL_EXCLUDE;
-	if (rank_set_empty(&ranks)) {
-		find_returning(s, p, &ranks);
-		kind = AVAIL_POOL_REINTEGRATE;
-	}
-	/* A rank that is being drained stays enabled. */
-	if (rank_set_empty(&ranks) && p->drained_epoch != s->a->epoch) {
-		avail_intersect(s, &s->draining, &p->map.enabled, &ranks);
-		kind = AVAIL_POOL_DRAIN;
-	}
-	if (p->map.self_heal != p->wanted)
-		kind = AVAIL_POOL_SET_POLICY;
-	else if (needs_rebuild(p))
-		kind = AVAIL_POOL_REBUILD;
-	else if (rank_set_empty(&ranks))
+	assert(avail_pool_is_current(s->a, p));
+	if (kind == AVAIL_POOL_QUERY || !is_recorded(p, kind))
 		return false;
-	/* Without the saved value, the change could not be undone. */
-	if (p->stored->saved == NULL ? kind != AVAIL_POOL_REINTEGRATE && kind != AVAIL_POOL_DRAIN
-				     : p->delayed && !p->stored->saved->delayed)
-		return false;
-	if (has_waited(s, p->changed_ms, p->change_failures))
+	if (may_retry(s, p->changed_ms, p->change_failures))
 		send(s, p, kind, &ranks);
 	return true;
 }
@@ -189,7 +288,7 @@ static bool
 needs_query(const struct avail_step *s, const struct avail_pool *p)
 {
 	if ((!s->watching && p->stored->saved == NULL) ||
-	    !has_waited(s, p->ended_ms, p->query_failures))
+	    !may_retry(s, p->ended_ms, p->query_failures))
 		return false;
 	if (!avail_pool_is_current(s->a, p))
 		return true;
@@ -202,25 +301,37 @@ request_pool(struct avail_step *s, struct avail_pool *p, bool may_exclude)
 {
 	if (avail_pool_is_current(s->a, p) && request_change(s, p, may_exclude))
 		return;
-	if (needs_resume(s, p) && !p->stale && has_waited(s, p->changed_ms, p->change_failures) &&
+	if (needs_resume(s, p) && !p->stale && may_retry(s, p->changed_ms, p->change_failures) &&
 	    (p->request != AVAIL_POOL_RESUME || !needs_query(s, p)))
 		send(s, p, AVAIL_POOL_RESUME, NULL);
 	else if (needs_query(s, p))
 		send(s, p, AVAIL_POOL_QUERY, &s->returning);
 }
 
+/* A degraded stop takes its ranks out of no pool unless all pools can spare them. */
+static bool
+all_can_spare(struct avail_step *s)
+{
+	if (rank_set_empty(&s->excluding) || !avail_hosts_are_current(s->a))
+		return false;
+	vec_foreach (&s->a->pools, p) {
+		if (!p->known || p->epoch != s->a->epoch)
+			return false;
+		if (!avail_pool_can_spare(s, p))
+			return false;
+	}
+	return true;
+}
+
 void
 avail_request_pools(struct avail_step *s)
 {
 	size_t in_flight   = 0;
-	bool   may_exclude = !rank_set_empty(&s->excluding) && avail_hosts_are_current(s->a);
+	bool   may_exclude = all_can_spare(s);
 
-	/* A rank leaves no pool unless all can spare it. */
-	vec_foreach (&s->a->pools, p) {
+	assert(!s->out->store);
+	vec_foreach (&s->a->pools, p)
 		in_flight += p->in_flight;
-		may_exclude = may_exclude && p->known && p->epoch == s->a->epoch &&
-			      avail_pool_can_spare(s, p);
-	}
 	vec_foreach (&s->a->pools, p) {
 		if (p->in_flight || !p->has_quorum || in_flight >= REQUESTS_MAX)
 			continue;

@@ -48,6 +48,7 @@ avail_has_converged(const struct avail_step *s, const struct avail_progress *p)
 	       s->in->now_ms - p->since_ms >= s->in->times.converge_ms;
 }
 
+/* The ranks stay protected until no pool can have their deaths in its queue. */
 void
 avail_in_converging(struct avail_step *s, struct avail_item *x)
 {
@@ -57,10 +58,16 @@ avail_in_converging(struct avail_step *s, struct avail_item *x)
 	if (!avail_has_converged(s, x->progress) && !rank_set_empty(&s->joined))
 		return;
 	avail_intersect(s, &x->ranks, &s->a->hosts.running, &running);
-	avail_move(x, x->progress->quiet_polls < QUIET_POLLS &&
-			      avail_overlap(&running, &s->a->hosts.dead)
-			  ? AVAIL_STATE(OVERDUE)
-			  : AVAIL_STATE(RESTORING));
+	if (x->progress->quiet_polls >= QUIET_POLLS)
+		avail_move_because(x, AVAIL_STATE(RESTORING),
+				   "no engine considers its running ranks dead");
+	else if (avail_overlap(&running, &s->a->hosts.dead))
+		avail_move_because(x, AVAIL_STATE(OVERDUE),
+				   "engines still consider its running ranks dead");
+	else
+		avail_move_because(
+		    x, AVAIL_STATE(RESTORING),
+		    "not all engines have answered, and none considers its running ranks dead");
 }
 
 /* Whether the pool may still lack ranks of the reservation, or their data. */
@@ -72,9 +79,15 @@ is_behind(struct avail_step *s, const struct avail_item *x, const struct avail_p
 	if (!p->known)
 		return true;
 	avail_own_ranks(s, x, p, &ranks);
-	return !rank_set_empty(&ranks) &&
-	       (!avail_pool_is_current(s->a, p) || avail_overlap(&ranks, &p->map.disabled) ||
-		p->map.busy || (x->msg->degrade && p->map.degraded));
+	if (rank_set_empty(&ranks))
+		return false;
+	if (!avail_pool_is_current(s->a, p))
+		return true;
+	if (avail_overlap(&ranks, &p->map.disabled))
+		return true;
+	if (p->map.busy)
+		return true;
+	return x->msg->degrade && p->map.degraded;
 }
 
 void
@@ -86,7 +99,9 @@ avail_in_reintegrating(struct avail_step *s, struct avail_item *x)
 	if (avail_has_converged(s, x->progress))
 		avail_examine_dead(s, x);
 	if (!health_ranks_within(&x->ranks, &s->joined)) {
-		avail_move(x, x->msg->degrade ? AVAIL_STATE(OVERDUE) : AVAIL_STATE(RESTORING));
+		avail_move_because(x,
+				   x->msg->degrade ? AVAIL_STATE(OVERDUE) : AVAIL_STATE(RESTORING),
+				   "a rank went down during its reintegration");
 		return;
 	}
 	vec_foreach (&s->a->pools, p)
@@ -96,18 +111,31 @@ avail_in_reintegrating(struct avail_step *s, struct avail_item *x)
 	if (slowest != NULL)
 		avail_note_stall(s, x, slowest);
 	else
-		avail_move(x, AVAIL_STATE(RESTORING));
+		avail_move_because(x, AVAIL_STATE(RESTORING),
+				   "all pools have its ranks and their data again");
 }
 
-/* The saved policies outlive it. It only lets the administrator wait for them. */
+/* Whether the pool is about to get its own self_heal back. */
+static bool
+is_being_restored(const struct avail_pool *p)
+{
+	if (p->stored->saved == NULL || !p->has_quorum)
+		return false;
+	return !p->must_wait && !p->degraded;
+}
+
+/*
+ * The leader restores the pools with or without the reservation. This state only lets the
+ * administrator's command wait for that.
+ */
 void
 avail_in_restoring(struct avail_step *s, struct avail_item *x)
 {
+	bool has_time = avail_elapsed_ms(s, x) < s->in->times.restore_ms;
+
 	avail_examine_dead(s, x);
 	vec_foreach (&s->a->pools, p)
-		if (p->stored->saved != NULL && p->has_quorum && avail_may_use(p, x) &&
-		    !p->must_wait && !p->degraded &&
-		    avail_elapsed_ms(s, x) < s->in->times.restore_ms)
+		if (has_time && avail_may_use(p, x) && is_being_restored(p))
 			return;
 	x->dropped = true;
 }

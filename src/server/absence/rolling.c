@@ -14,7 +14,7 @@ pause_plan(struct avail_step *s, struct avail_item *plan, const char *why)
 	plan->msg->drive = false;
 }
 
-/* Returns whether a step exists. */
+/* Pauses the plan if its step has failed. Returns whether a step exists. */
 static bool
 follow_step(struct avail_step *s, struct avail_item *plan)
 {
@@ -51,7 +51,10 @@ find_next(struct avail_step *s, const struct avail_item *plan, struct rank_set *
 	}
 }
 
-/* The step names the pools that have excluded its ranks already, so that their return omits these. */
+/*
+ * The step records which pools have excluded its ranks already, so that it does not reintegrate
+ * them there.
+ */
 static void
 add_step(struct avail_step *s, const struct avail_item *plan, const char *address,
 	 const struct rank_set *ranks)

@@ -73,10 +73,13 @@ set_state(Admin__Reservation *msg, Admin__Reservation__State to)
 		msg->phase = ADMIN__RESERVATION__PHASE__ENDING;
 	else if (to == AVAIL_STATE(OVERDUE))
 		msg->phase = ADMIN__RESERVATION__PHASE__DOWN;
-	/* What the leader drives ends with a return to rest, for a failure too. */
+	/*
+	 * `drive` asks the leader to do the remaining steps by itself. That request is over when
+	 * the reservation is back in RESERVED, after a success or a failure, or when it ends.
+	 */
 	if (is_ending(to) || (to == AVAIL_STATE(RESERVED) && msg->state != AVAIL_STATE(NEW)))
 		msg->drive = false;
-	/* From here on the pools may lack the ranks, so the hold cannot come back. */
+	/* From here on the pools may lack the ranks, so a refusal cannot restore the hold. */
 	if (to == AVAIL_STATE(EXCLUDING) || to == AVAIL_STATE(OVERDUE) || reservation_is_drain(msg))
 		msg->was_held = false;
 	msg->state = to;
@@ -148,15 +151,26 @@ avail_command_release(Admin__Reservation *msg, bool running, bool force)
 bool
 avail_protects_ranks(const struct avail_item *x)
 {
-	if (x->state == AVAIL_STATE(OVERDUE) || x->state == AVAIL_STATE(REINTEGRATING) ||
-	    x->state == AVAIL_STATE(RESTORING) || reservation_is_drain(x->msg))
+	if (reservation_is_drain(x->msg))
 		return false;
-	return !x->msg->degrade || (!x->msg->stopped && (!avail_is_stopping(x->msg) ||
-							 x->state == AVAIL_STATE(CHECKING) ||
-							 x->state == AVAIL_STATE(FLUSHING)));
+	if (x->state == AVAIL_STATE(OVERDUE))
+		return false;
+	if (x->state == AVAIL_STATE(REINTEGRATING) || x->state == AVAIL_STATE(RESTORING))
+		return false;
+	if (!x->msg->degrade)
+		return true;
+	/* A degraded stop protects its ranks only until it begins to exclude them. */
+	if (x->msg->stopped)
+		return false;
+	if (!avail_is_stopping(x->msg))
+		return true;
+	return x->state == AVAIL_STATE(CHECKING) || x->state == AVAIL_STATE(FLUSHING);
 }
 
-/* Whether the ranks may stay away. Until then the command can be refused, or pools need their data. */
+/*
+ * Whether the ranks may stay down. They may not while the command can still be refused, or while a
+ * drain needs their data.
+ */
 static bool
 is_established(const struct avail_item *x)
 {
@@ -215,6 +229,13 @@ avail_move(struct avail_item *x, Admin__Reservation__State to)
 		x->msg->note[0] = '\0';
 	set_state(x->msg, to);
 	x->changed = true;
+}
+
+void
+avail_move_because(struct avail_item *x, Admin__Reservation__State to, const char *reason)
+{
+	avail_move(x, to);
+	x->reason = reason;
 }
 
 static void
@@ -327,7 +348,9 @@ request_verdict(struct avail_step *s, struct avail_item *x, const struct rank_se
 	x->progress->request_epoch = s->a->epoch;
 }
 
-/* For all that shared the request, so that they share the next one too. */
+/*
+ * Clears the verdict of all reservations that shared the request, so that they share the next too.
+ */
 static void
 forget_verdict(struct avail_step *s, uint64_t request)
 {

@@ -44,7 +44,7 @@ avail_times_of(const struct cfg_server *cfg)
 {
 	struct avail_times t = {
 	    .rpc_ms = 1000 * largest_timeout_s(cfg),
-	    /* A rank is probed directly and then indirectly, and the suspicion takes rounds to spread. */
+	    /* A rank is probed directly and then indirectly, and the suspicion needs time to spread. */
 	    .death_ms = 10 * largest_setting(cfg, "SWIM_PROTOCOL_PERIOD_LEN", SWIM_PERIOD_MS) +
 			3 * largest_setting(cfg, "SWIM_PING_TIMEOUT", SWIM_PING_MS) +
 			largest_setting(cfg, "SWIM_SUSPECT_TIMEOUT", SWIM_SUSPECT_MS),

@@ -13,7 +13,7 @@ struct avail_times {
 	/* Limits. Faster settings do not shorten them, except for queue_ms. */
 	uint64_t detect_ms;   /* for the engines to notice a host that is off */
 	uint64_t queue_ms;    /* for a pool service to handle its queue */
-	uint64_t change_ms;   /* for a change of a pool, which a waiting client locks for rpc_ms */
+	uint64_t change_ms;   /* for a change of a pool, which a new client can lock for rpc_ms */
 	uint64_t resume_ms;   /* for one try to resume a pool; it locks administrators out */
 	uint64_t restore_ms;  /* for the pools to get their own self_heal back */
 	uint64_t evict_ms;    /* for the pools to evict ranks that have left the group */

@@ -1,9 +1,11 @@
 /*
- * Which self_heal each pool must have. A pool service excludes all ranks in its queue of deaths or
- * none, so a pool that must keep a rank is held: it loses `exclude`. It must keep a rank that is
- * reserved for a hold, and absent ranks that exceed its redundancy. A pool that does without a rank
- * for a while gets `delay_rebuild`. Every other pool is left alone.
+ * Decides which self_heal each pool must have. A pool service excludes all ranks in its queue of
+ * deaths or none, so a pool that must keep one rank has to wait: it loses `exclude`. It must keep a
+ * protected rank, and absent ranks that exceed its redundancy. A pool that goes on without a rank
+ * during a degraded stop gets `delay_rebuild`. Every other pool keeps its own value.
  */
+#include <assert.h>
+
 #include "server/absence/machine_private.h"
 
 static const char *
@@ -48,8 +50,9 @@ avail_own_ranks(struct avail_step *s, const struct avail_item *x, const struct a
 }
 
 /*
- * An excluded rank is rebuilt if the pool says so, or if it was out before a delay. A rank is
- * enabled from the start of its reintegration, but has its data only at the end.
+ * Adds the ranks whose data the pool lacks. An excluded rank is rebuilt if the pool says so, or if
+ * it was excluded before the leader delayed the rebuild. A rank is enabled from the start of its
+ * reintegration, but has its data only at the end.
  */
 static void
 add_unrebuilt(struct avail_step *s, const struct avail_pool *p, struct rank_set *out)
@@ -67,7 +70,10 @@ add_unrebuilt(struct avail_step *s, const struct avail_pool *p, struct rank_set 
 	avail_check(s, rank_set_merge(out, &ranks));
 }
 
-/* Adds the unrebuilt ranks to *failed. A degraded pool lacks at least one, named or not. */
+/*
+ * Whether the pool keeps its data without the ranks in *failed, to which this adds the unrebuilt
+ * ones. A degraded pool lacks at least one rank, even if its map names none.
+ */
 static bool
 survives(struct avail_step *s, const struct avail_pool *p, struct rank_set *failed)
 {
@@ -80,7 +86,7 @@ survives(struct avail_step *s, const struct avail_pool *p, struct rank_set *fail
 	return failed_domains(s, failed) + has_unnamed <= p->map.rd_fac;
 }
 
-/* Adds the pool's ranks that are not joined, or that an engine holds dead. */
+/* Adds the pool's ranks that are not joined, or that an engine considers dead. */
 static void
 add_down(struct avail_step *s, const struct avail_pool *p, struct rank_set *out)
 {
@@ -92,35 +98,41 @@ add_down(struct avail_step *s, const struct avail_pool *p, struct rank_set *out)
 	avail_intersect(s, &p->map.used, &s->a->hosts.dead, out);
 }
 
-/*
- * Whether the pool would lose data by excluding its absent ranks. A pool without redundancy of its
- * own may have redundant containers, so it waits only for ranks that were reserved.
- */
+/* Whether the pool would lose data by excluding its absent ranks. */
 static bool
 would_lose_data(struct avail_step *s, const struct avail_pool *p)
 {
-	bool was_reserved = avail_overlap(&s->overdue, &p->map.enabled) ||
-			    avail_overlap(&s->overdue, &p->map.disabled);
+	bool has_overdue = avail_overlap(&s->overdue, &p->map.enabled) ||
+			   avail_overlap(&s->overdue, &p->map.disabled);
 	AVAIL_RANKS(failed);
 
-	if (p->map.rd_fac == 0 && !was_reserved)
+	assert(p->known);
+	/* Such a pool may have redundant containers, so it excludes a rank that has simply failed. */
+	if (p->map.rd_fac == 0 && !has_overdue)
 		return false;
+
 	avail_intersect(s, &p->map.used, &s->overdue, &failed);
 	avail_subtract(s, &failed, &s->a->hosts.running);
 	avail_intersect(s, &p->map.used, &s->a->absences.ranks, &failed);
+	/* No rank is absent, or an administrator has accepted the loss of each. */
 	if (health_ranks_within(&failed, &s->admin_excluded))
 		return false;
-	/* The engines notice a common failure of two hosts many seconds apart. */
+
+	/* Two hosts that fail together are declared dead seconds apart, so count all that are down. */
 	avail_intersect(s, &p->map.used, &s->down, &failed);
 	add_down(s, p, &failed);
-	if (p->map.single_copy && was_reserved) {
+	/* The embedded engine has one copy of each value, whatever the rd_fac is. */
+	if (p->map.single_copy && has_overdue) {
 		avail_subtract(s, &failed, &s->admin_excluded);
 		return avail_overlap(&failed, &p->map.values);
 	}
 	return !survives(s, p, &failed);
 }
 
-/* Every rank that the pool can have excluded since its latest whole map still counts as absent. */
+/*
+ * Whether the pool can lose the absent ranks, judged by its latest whole map. That map must be
+ * newer than the latest return: then each rank that the pool has excluded since is still absent.
+ */
 static bool
 whole_map_tolerates(struct avail_step *s, const struct avail_pool *p)
 {
@@ -143,12 +155,19 @@ avail_pool_can_spare(struct avail_step *s, const struct avail_pool *p)
 {
 	AVAIL_RANKS(failed);
 
+	assert(p->known);
 	if (!avail_overlap(&s->excluding, &p->map.enabled))
 		return true;
+	if (p->map.single_copy)
+		return false;
+	/* Without `exclude`, the pool could not evict the ranks after their stop. */
+	if (p->must_wait)
+		return false;
+	if ((p->own & AVAIL_HEAL_EXCLUDE) == 0)
+		return false;
 	add_down(s, p, &failed);
 	avail_intersect(s, &s->excluding, &p->map.enabled, &failed);
-	return !p->map.single_copy && !p->must_wait && (p->own & AVAIL_HEAL_EXCLUDE) != 0 &&
-	       survives(s, p, &failed);
+	return survives(s, p, &failed);
 }
 
 static bool
@@ -159,20 +178,61 @@ is_degrading(const struct avail_item *x)
 	       x->state != AVAIL_STATE(RESTORING);
 }
 
-/* The ranks are still in the pool's group. Only a pool with `exclude` takes them out. */
+/* The ranks are still in the pool's group. Only a pool with `exclude` evicts them. */
 static bool
 awaits_eviction(const struct avail_item *x)
 {
 	return avail_is_stopping(x->msg) && !x->msg->stopped;
 }
 
+/* Whether the pool lacks these ranks of a degraded stop, or is just losing or regaining them. */
+static bool
+does_without(const struct avail_pool *p, const struct avail_item *x, const struct rank_set *ranks)
+{
+	if (rank_set_empty(ranks))
+		return false;
+	if (x->state == AVAIL_STATE(EXCLUDING) || x->state == AVAIL_STATE(REINTEGRATING))
+		return true;
+	return avail_overlap(ranks, &p->map.disabled);
+}
+
+/* Records what the state EVICTING needs to recognise the eviction. Changes *ranks. */
+static void
+note_exclusion(struct avail_step *s, const struct avail_item *x, struct avail_pool *p,
+	       struct rank_set *ranks)
+{
+	p->excluded_version = p->map.version;
+	if (x->progress->excluded_ms != 0)
+		return;
+	avail_subtract(s, ranks, &s->a->hosts.dead);
+	avail_subtract(s, ranks, &s->excluded);
+	p->had_queued_death = rank_set_empty(ranks);
+}
+
+/* Whether the pool must put off the rebuild of `absent`, the ranks of its degraded stops. */
+static bool
+must_delay(struct avail_step *s, const struct avail_pool *p, const struct rank_set *absent,
+	   bool evicting)
+{
+	const Admin__SavedPoolPolicy *saved = p->stored->saved;
+	AVAIL_RANKS(failed);
+
+	/* Another rank that has failed needs the rebuild, which then also covers the absent ones. */
+	add_unrebuilt(s, p, &failed);
+	if (!health_ranks_within(&failed, absent))
+		return false;
+	if (p->rebuilding)
+		return false;
+	if (evicting || p->map.degraded)
+		return true;
+	return saved != NULL && saved->delayed;
+}
+
 static void
 treat_degraded(struct avail_step *s, struct avail_pool *p)
 {
-	const Admin__SavedPoolPolicy *saved    = p->stored->saved;
-	bool                          evicting = false;
+	bool evicting = false;
 	AVAIL_RANKS(absent);
-	AVAIL_RANKS(failed);
 
 	if (!avail_overlap(&p->map.disabled, &s->named) && rank_set_empty(&s->excluding) &&
 	    rank_set_empty(&s->returning))
@@ -183,39 +243,29 @@ treat_degraded(struct avail_step *s, struct avail_pool *p)
 		if (!is_degrading(x))
 			continue;
 		avail_own_ranks(s, x, p, &ranks);
-		if (rank_set_empty(&ranks) ||
-		    (!avail_overlap(&ranks, &p->map.disabled) &&
-		     x->state != AVAIL_STATE(EXCLUDING) && x->state != AVAIL_STATE(REINTEGRATING)))
+		if (!does_without(p, x, &ranks))
 			continue;
 		avail_check(s, rank_set_merge(&absent, &ranks));
 		evicting |= awaits_eviction(x);
-		if (x->state != AVAIL_STATE(EXCLUDING))
-			continue;
-		p->excluded_version = p->map.version;
-		if (x->progress->excluded_ms != 0)
-			continue;
-		avail_subtract(s, &ranks, &s->a->hosts.dead);
-		avail_subtract(s, &ranks, &s->excluded);
-		p->had_queued_death = rank_set_empty(&ranks);
+		if (x->state == AVAIL_STATE(EXCLUDING))
+			note_exclusion(s, x, p, &ranks);
 	}
 	p->degraded = !rank_set_empty(&absent);
-	if (!p->degraded)
-		return;
-	add_unrebuilt(s, p, &failed);
-	/* Another rank that has failed needs the rebuild, which then also covers the absent ones. */
-	p->delayed = health_ranks_within(&failed, &absent) && !p->rebuilding &&
-		     (evicting || p->map.degraded || (saved != NULL && saved->delayed));
+	p->delayed  = p->degraded && must_delay(s, p, &absent, evicting);
 }
 
 static uint32_t
-treated(uint32_t own, bool delayed, bool held)
+treated(uint32_t own, bool delayed, bool waits)
 {
 	uint32_t value = delayed ? (own & ~AVAIL_HEAL_REBUILD) | AVAIL_HEAL_DELAY : own;
 
-	return held ? value & ~AVAIL_HEAL_EXCLUDE : value;
+	return waits ? value & ~AVAIL_HEAL_EXCLUDE : value;
 }
 
-/* A value that no treatment gives was set after the saved one, which a restore has brought back. */
+/*
+ * Returns the self_heal that the administrator has set. A restored database can have an outdated
+ * saved value, so that counts only if a treatment of it gives what the pool has now.
+ */
 static uint32_t
 own_policy(const struct avail_pool *p)
 {
@@ -225,6 +275,41 @@ own_policy(const struct avail_pool *p)
 		if (p->map.self_heal == treated(saved->self_heal, (i & 1) != 0, (i & 2) != 0))
 			return saved->self_heal;
 	return p->map.self_heal;
+}
+
+/* Returns why the pool must not exclude any rank, or NULL if it may. */
+static const char *
+reason_to_wait(const struct avail_step *s, const struct avail_pool *p)
+{
+	bool is_waiting = (p->own & ~p->map.self_heal & AVAIL_HEAL_EXCLUDE) != 0;
+
+	if (p->data_at_risk)
+		return "excluding its absent ranks would lose data";
+	if (avail_overlap(&s->protected_ranks, &p->map.used))
+		return "it must keep a reserved rank";
+	/* Its queue may still have the deaths of those ranks. */
+	if (is_waiting && s->a->absences.is_settling)
+		return "not all engines know yet that ranks have returned";
+	return NULL;
+}
+
+static void
+choose_policy(struct avail_step *s, struct avail_pool *p)
+{
+	assert(p->known);
+	p->own          = own_policy(p);
+	p->data_at_risk = would_lose_data(s, p);
+	p->reason       = reason_to_wait(s, p);
+	p->must_wait    = p->reason != NULL;
+	treat_degraded(s, p);
+	p->wanted = treated(p->own, p->delayed, p->must_wait);
+	if (p->reason == NULL)
+		p->reason = p->delayed ? "it goes on without the ranks of a degraded stop"
+				       : "it need not wait for any rank or delay a rebuild";
+
+	assert(!p->data_at_risk || (p->wanted & AVAIL_HEAL_EXCLUDE) == 0);
+	/* No treatment lets a pool exclude against the administrator's choice. */
+	assert((p->wanted & ~p->own & AVAIL_HEAL_EXCLUDE) == 0);
 }
 
 void
@@ -245,27 +330,29 @@ avail_treat(struct avail_step *s, struct avail_pool *p)
 		return;
 	p->involved =
 	    avail_overlap(&p->map.enabled, &s->named) || avail_overlap(&p->map.disabled, &s->named);
-	p->own          = own_policy(p);
-	p->data_at_risk = would_lose_data(s, p);
-	p->must_wait    = p->data_at_risk || avail_overlap(&s->protected_ranks, &p->map.used);
-	/* Its queue may still have the deaths of ranks that have just returned. */
-	p->must_wait |=
-	    s->a->absences.is_settling && (p->own & ~p->map.self_heal & AVAIL_HEAL_EXCLUDE) != 0;
-	treat_degraded(s, p);
-	p->wanted = treated(p->own, p->delayed, p->must_wait);
+	choose_policy(s, p);
 }
 
 bool
 avail_pool_is_secured(const struct avail_step *s, const struct avail_pool *p)
 {
+	/* Without a quorum, its service excludes nothing. */
 	if (!p->has_quorum)
 		return true;
 	if (avail_pool_is_unexamined(s, p))
 		return false;
-	if (!p->must_wait && rank_set_empty(&s->protected_ranks) && rank_set_empty(&s->overdue))
-		return true;
-	if (p->known && p->must_wait && p->stored->saved != NULL && !p->stale)
-		return (p->map.self_heal & AVAIL_HEAL_EXCLUDE) == 0;
-	return avail_pool_is_current(s->a, p) &&
-	       (!p->must_wait || (p->map.self_heal & AVAIL_HEAL_EXCLUDE) == 0);
+	if (!p->must_wait) {
+		if (rank_set_empty(&s->protected_ranks) && rank_set_empty(&s->overdue))
+			return true;
+		/* Only a current map shows that it has none of those ranks. */
+		return avail_pool_is_current(s->a, p);
+	}
+
+	assert(p->known);
+	if ((p->map.self_heal & AVAIL_HEAL_EXCLUDE) != 0)
+		return false;
+	if (p->stale)
+		return false;
+	/* While its policy is saved, only the leader can change it, so an older answer is enough. */
+	return p->stored->saved != NULL || avail_pool_is_current(s->a, p);
 }

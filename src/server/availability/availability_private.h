@@ -34,7 +34,7 @@ struct srv_exclusion {
 	uint64_t           completed_poll; /* the highest */
 	size_t             commits;
 	struct loop_timer *map_timer;
-	bool map_has_left; /* in this term; a later cut makes the other engines report a death */
+	bool     map_has_left;   /* an engine of another host has got the group map in this term */
 	unsigned isolated_polls; /* in a row, that found the group map only on this host */
 	bool     inheriting;     /* the new leader has not asked its own engine yet */
 };
@@ -44,7 +44,10 @@ struct srv_map_delivery {
 	size_t                    n;
 	struct srv_map_batch     *batch; /* NULL: none is under way */
 	struct loop_timer        *timer; /* of the next batch */
-	/* Ranks that lack the map, or were sent it so lately that their fabric may be down unnoticed. */
+	/*
+	 * Ranks that lack the map, or got it so recently that a fault of their fabric would not
+	 * show yet.
+	 */
 	struct rank_set unproven;
 };
 
@@ -132,10 +135,10 @@ void srv_system_stop(struct rpc_call *call, const ProtobufCMessage *req, void *a
 
 /* ---- driver.c ---- */
 
-/* What it has seen is lost, and the outcomes of its requests are dropped. */
+/* Frees the machine. Its observations are lost, and the outcomes of its requests are dropped. */
 void srv_availability_drop_machine(struct srv_availability *s);
 void srv_availability_step(struct loop_timer *t, void *arg);
-/* Of the struct srv_rank_policy. */
+/* Answers a pool that asks whether it may exclude ranks. Part of the struct srv_rank_policy. */
 bool srv_pools_may_exclude(void *arg);
 /* The callback of a change that was counted in `storing`. */
 void srv_availability_stored(int err, const struct fault *f, void *arg);
@@ -152,10 +155,10 @@ int srv_admit_pool_move(enum srv_pool_move move, struct rank_set *ranks, struct 
 /* ---- *_requests.c: the machine gets each outcome, also a failed start ---- */
 
 void srv_request_pool(struct srv_availability *s, const struct avail_request *request);
-/* The machine is gone, and needs no answers. */
+/* Call it when the machine is gone. */
 void srv_map_queries_cancel(struct srv_availability *s);
 void srv_request_ranks(struct srv_availability *s, const struct avail_request *request);
-/* Not for the machine. error is NULL if all have started. If it returns 0, cb runs once. */
+/* Starts ranks for an exit. error is NULL if all have started. If it returns 0, cb runs once. */
 typedef void (*srv_started_cb)(const char *error, void *arg);
 int  srv_start_reserved(struct srv_availability *s, const struct rank_set *ranks, srv_started_cb cb,
 			void *arg);

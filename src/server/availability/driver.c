@@ -134,6 +134,7 @@ static void
 report_move(struct srv_availability *s, const struct avail_reservation_change *change)
 {
 	const Admin__Reservation *msg = change->msg;
+	const char               *why = change->reason ?: msg->error;
 
 	if (change->has_stalled)
 		srv_eventlog_note(s->deps.eventlog, "reservation_stalled", SRV_SEV_WARNING,
@@ -143,15 +144,26 @@ report_move(struct srv_availability *s, const struct avail_reservation_change *c
 	if (change->drop || change->from == msg->state)
 		return;
 	log_info("the reservation %s is %s%s%s", msg->name, avail_state_name(msg->state),
-		 str_empty(msg->error) ? "" : ": ", msg->error);
+		 str_empty(why) ? "" : ": ", why);
 	if (msg->state == AVAIL_STATE(STOPPING) && msg->drive)
 		srv_eventlog_note(s->deps.eventlog, "reservation_stop_ranks", SRV_SEV_NOTICE,
 				  "%s: ranks %.200s are stopped", msg->name, msg->ranks);
 	if (msg->state == AVAIL_STATE(EXPIRED))
 		srv_eventlog_note(s->deps.eventlog, "reservation_expired", SRV_SEV_WARNING,
-				  "%s: ranks %.200s are started; pools that tolerate it give up "
+				  "%s: ranks %.200s are started; pools that tolerate it exclude "
 				  "those that do not run",
 				  msg->name, msg->ranks);
+}
+
+static void
+report_pause(enum sys_pool_exclusion before, const struct avail_actions *actions)
+{
+	if (actions->exclusion == before)
+		return;
+	if (actions->exclusion == SYS_POOL_EXCLUSION_PAUSED)
+		log_info("no pool may exclude ranks for now: %s", actions->pause_reason);
+	else if (before == SYS_POOL_EXCLUSION_PAUSED)
+		log_info("pools may exclude ranks again, except those that wait");
 }
 
 static int
@@ -161,6 +173,7 @@ store(struct srv_availability *s, const struct snapshot *x, const struct avail_a
 	int                                r = add_attr_take(&e, strdup(SYS_ATTR_POOL_EXCLUSION),
 							     strdup(sys_pool_exclusion_text(actions->exclusion)));
 
+	report_pause(sys_db_pool_exclusion(x->db), actions);
 	vec_foreach (&actions->reservations, change) {
 		if (r == 0)
 			r = change->drop ? vec_push(&e.drop, change->msg->name)

@@ -1,4 +1,6 @@
 /* Runs failures.h: passes it reports and polls, and stores the exclusions that it decides. */
+#include <assert.h>
+
 #include "common/crc.h"
 #include "common/log.h"
 #include "common/str.h"
@@ -10,12 +12,15 @@
 #include "server/host/failures.h"
 
 #define OWN_ENGINE_MS 10000
-/* Half a timeout apart. A broadcast that waits for a dead rank delays the next by one timeout. */
+/*
+ * These polls are half a timeout apart. A broadcast that waits for a dead rank delays the next by
+ * one timeout.
+ */
 #define ISOLATION_POLLS 5
 
 #define SPLIT_TEXT                                                                                 \
-	"the fabric does not connect all engines: some hold others dead, but too few to exclude "  \
-	"them, so pools with ranks on both sides are unavailable"
+	"the fabric does not connect all engines: some consider others dead, but too few to "      \
+	"exclude them, so pools with ranks on both sides are unavailable"
 
 #define ISOLATION_TEXT                                                                             \
 	"the fabric does not connect the leader's engine with the others: no engine of another "   \
@@ -93,7 +98,7 @@ srv_exclusion_reset(struct srv_availability *s)
 
 /* ---- verdicts ---- */
 
-/* An engine of this host may hang: calls to it should not wait for their deadline. */
+/* If the excluded engine is on this host, it may hang. Calls to it then fail at once. */
 static void
 fail_calls_to_engine(const struct commit *c)
 {
@@ -135,6 +140,7 @@ exclude(struct srv_availability *s, const struct avail_failure_verdict *v)
 	struct commit *c  = malloc(sizeof(*c));
 	int            r  = -ENOMEM;
 
+	assert(v->tally.finding == SYS_FINDING_DEAD);
 	if (c != NULL) {
 		*c = (struct commit){s, v->rank, v->incarnation};
 		r  = sys_db_rank_dead(db, c->rank, c->incarnation, on_committed, c);
@@ -158,7 +164,7 @@ apply(struct srv_availability *s, const struct avail_failure_verdict *v)
 	if (v->tally.finding == SYS_FINDING_DEAD)
 		exclude(s, v);
 	else if (v->tally.finding == SYS_FINDING_WITHDRAWN)
-		log_info("rank %u was reported dead, but no engine holds it dead now", v->rank);
+		log_info("rank %u was reported dead, but no engine considers it dead now", v->rank);
 	else
 		log_notice("rank %u was reported dead but is not excluded, because too few hosts "
 			   "confirm it: dead_votes=%zu alive_votes=%zu unknown=%zu; check the "
@@ -292,7 +298,7 @@ srv_examine_ranks(const uint32_t *ranks, size_t n, sys_done_cb cb, void *cb_arg,
 	return r;
 }
 
-/* ---- an engine that nobody has ever reached reports no death, and others do not know of it ---- */
+/* ---- isolation: if no engine has ever reached the leader's, none reports a death ---- */
 
 static void
 schedule_map_poll(struct srv_availability *s)

@@ -133,7 +133,7 @@ srv_admit_join(const Mgmt__JoinReq *req, const char *addr, struct fault *f, void
 
 	if (db != NULL && req->rank == DAOS_RANK_NIL && !req->replace)
 		return admit_new_storage(s, db, req, addr, f);
-	/* Such requests are judged in their batch. */
+	/* The join itself accepts or refuses these requests. */
 	if (m == NULL || !str_eq(m->uuid.s, req->uuid) || !str_eq(m->addr, addr) ||
 	    m->state == SYS_MEMBER_ADMIN_EXCLUDED)
 		return 0;

@@ -101,7 +101,7 @@ update_unproven(struct srv_availability *s)
 			(void)rank_set_add(&d->unproven, x->rank); /* the next batch tries again */
 }
 
-/* In turn, and the latest start first. */
+/* The rank that was asked longest ago goes first, and among equals the one that started last. */
 static bool
 goes_before(const struct srv_map_recipient *a, const struct srv_map_recipient *b)
 {

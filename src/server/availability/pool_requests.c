@@ -59,7 +59,7 @@ on_queried(void *arg)
 			vec_remove(&s->map_queries, i);
 }
 
-/* It asks for nothing that needs every rank of the pool. */
+/* The query leaves out the space, for which every rank of the pool would have to answer. */
 static void
 query_pool(struct srv_availability *s, const struct avail_request *request)
 {
@@ -93,6 +93,8 @@ struct job {
 	uint64_t                 term;
 	enum avail_request_kind  kind;
 	struct uuid              pool;
+	uint32_t                 self_heal;
+	const char              *reason;
 };
 
 static int
@@ -105,6 +107,13 @@ on_answer(const struct srv_walk_step *step, const struct rpc_status *failed,
 	if (failed != NULL)
 		log_notice("%s failed for pool %s and is repeated: %s", step->method, step->pool,
 			   rpc_status_format(failed, text, sizeof(text)));
+	else if (j->kind == AVAIL_POOL_SET_POLICY)
+		log_info("pool %s %s and %s, because %s", step->pool,
+			 (j->self_heal & AVAIL_HEAL_EXCLUDE) != 0 ? "may exclude ranks"
+								  : "excludes no rank",
+			 (j->self_heal & AVAIL_HEAL_REBUILD) != 0 ? "may rebuild"
+								  : "starts no rebuild",
+			 j->reason);
 	else if (j->kind != AVAIL_POOL_RESUME)
 		log_info("%s succeeded for pool %s", step->method, step->pool);
 	return failed != NULL ? -EIO : 0;
@@ -198,8 +207,9 @@ change_pool(struct srv_availability *s, const struct avail_request *request)
 	int              r = w != NULL ? 0 : -ENOMEM;
 
 	if (r == 0) {
-		*j = (struct job){s, s->term, request->kind, request->pool};
-		r  = add_steps(w, s->deps.host->cfg->name, j->pool.s, request);
+		*j = (struct job){
+		    s, s->term, request->kind, request->pool, request->self_heal, request->reason};
+		r = add_steps(w, s->deps.host->cfg->name, j->pool.s, request);
 	}
 	if (r == 0)
 		r = srv_walk_start_take(w);

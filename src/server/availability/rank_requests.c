@@ -1,5 +1,5 @@
 /*
- * Stops, starts and evicts ranks for the machine. Engines are killed, as by dmg system stop.
+ * Stops, starts and excludes ranks for the machine. Engines are killed, as by dmg system stop.
  * Upstream's engine closes its containers on SIGINT while it still takes requests, and those then
  * fail with DER_NO_HDL. Clients repeat requests to an engine that is gone.
  */

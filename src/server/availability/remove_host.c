@@ -1,4 +1,5 @@
 /* MaintenanceSvc.RemoveHost. The leader asks the pools itself, whatever the client has checked. */
+#include <assert.h>
 #include <stdio.h>
 
 #include "common/log.h"
@@ -20,7 +21,7 @@ finish(int err, const struct fault *f, void *arg)
 	struct removal *x = arg;
 
 	if (err == 0 && x->reserved != NULL && srv_availability_db(x->s) != NULL) {
-		log_notice("host %s and its ranks %s were removed by command",
+		log_notice("host %s and its ranks %s were removed by command; no pool used them",
 			   x->reserved->msg->name, x->reserved->msg->ranks);
 		srv_group_update(x->s->deps.group, false);
 	}
@@ -34,6 +35,8 @@ remove_if_unused(struct removal *x, const struct srv_found_ranks *found)
 {
 	struct sys_db *db = srv_availability_db(x->s);
 
+	assert(reservation_is_removal(x->reserved->msg));
+	assert(reservation_is_drained(x->reserved->msg));
 	if (db == NULL)
 		return -ECANCELED;
 	if (found->list.n > 0)
@@ -73,6 +76,16 @@ has_members(const struct sys_db *db, const char *address)
 	return false;
 }
 
+static bool
+is_drained_for_removal(const struct sys_reservation *r)
+{
+	if (r == NULL)
+		return false;
+	if (!reservation_is_removal(r->msg))
+		return false;
+	return reservation_is_drained(r->msg);
+}
+
 /* Returns 1 if the host is already gone. */
 static int
 begin(struct removal *x, const char *address)
@@ -91,8 +104,7 @@ begin(struct removal *x, const char *address)
 	x->reserved = sys_reservations_find(&x->table, address);
 	if (x->reserved == NULL && !has_members(db, address))
 		return 1;
-	if (x->reserved == NULL || x->reserved->msg->kind != ADMIN__RESERVATION__KIND__REMOVAL ||
-	    x->reserved->msg->phase != ADMIN__RESERVATION__PHASE__DRAINED)
+	if (!is_drained_for_removal(x->reserved))
 		return fault_plain(&x->fault, -EPERM, "%s has not been drained for its removal",
 				   address);
 	r = rank_set_array(&x->reserved->ranks, &ranks, &n);

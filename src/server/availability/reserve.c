@@ -119,7 +119,10 @@ change_put(struct change *c, const Admin__Reservation *msg)
 	return -ENOMEM;
 }
 
-/* A reservation that no leader has looked at pauses the pools only while it stays in that state. */
+/*
+ * A new reservation pauses the pools by itself, but only until its state changes. A command may
+ * change that state, so it stores the pause.
+ */
 static bool
 must_pause(const struct change *c)
 {
@@ -305,7 +308,9 @@ set_treatment(Admin__Reservation *msg, const Admin__ReserveReq *req, const Admin
 		msg->disabled_before   = req->disabled;
 		msg->n_disabled_before = req->n_disabled;
 	}
-	/* A host stays degraded until it returns. A plan's next steps do as they are told. */
+	/*
+	 * A host stays degraded until it returns. A plan takes the treatment of the latest request.
+	 */
 	if (req->degrade)
 		avail_command_degrade(msg);
 	else if (req->phase != ADMIN__RESERVATION__PHASE__DOWN ||
@@ -315,7 +320,7 @@ set_treatment(Admin__Reservation *msg, const Admin__ReserveReq *req, const Admin
 	msg->allow_unavailable = req->allow_unavailable;
 	msg->known_errors      = req->known_errors;
 	msg->n_known_errors    = MIN(req->n_known_errors, (size_t)NAMES_MAX);
-	/* Work that is under way keeps its driver. */
+	/* The leader finishes a stop that it has begun by itself, whatever this request asks. */
 	msg->drive = req->drive || (msg->drive && avail_is_stopping(msg));
 	if (req->drive && !avail_is_stopping(msg))
 		msg->error = msg->note = TEXT("");

@@ -296,7 +296,7 @@ check_waits(struct world *w, unsigned rank)
 		violate(w, STALL_NOT_REPORTED);
 }
 
-/* While all other hosts answer, a rank that their engines hold dead leaves the system at once. */
+/* While all other hosts answer, a rank that their engines consider dead leaves the system at once. */
 static void
 check_membership(struct world *w)
 {

@@ -1,4 +1,6 @@
-/* Commands that make no reservation. Rank 1 is the reserved one, and rank 3 is given up. */
+/*
+ * Commands that make no reservation. Rank 1 is reserved, and an administrator has excluded rank 3.
+ */
 #include "server/absence/commands.h"
 
 #include <setjmp.h>

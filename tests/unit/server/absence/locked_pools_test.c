@@ -141,7 +141,7 @@ a_pool_that_tolerates_the_failure_delays_no_other(void **state)
 }
 
 static void
-a_held_pool_delays_no_other(void **state)
+a_waiting_pool_delays_no_other(void **state)
 {
 	assert_int_equal(paused_seconds((struct scenario){.deaths = 1, .is_held = true}), 0);
 }
@@ -161,7 +161,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(a_pool_that_tolerates_the_failure_delays_no_other),
-	    cmocka_unit_test(a_held_pool_delays_no_other),
+	    cmocka_unit_test(a_waiting_pool_delays_no_other),
 	    cmocka_unit_test(all_wait_for_a_pool_that_may_lose_data),
 	};
 

@@ -54,7 +54,7 @@ answer_poll(struct fixture *f)
 		sys_host_view_fini(&hosts[i]);
 }
 
-/* The pools never exclude by themselves, so they need not be held. */
+/* The pools never exclude by themselves, so the leader need not make them wait. */
 static void
 answer_query(struct fixture *f, const struct uuid *pool)
 {
