@@ -122,14 +122,13 @@ static int
 refuse_data(const struct sys_member *m, const Admin__Reservation *msg, struct fault *f)
 {
 	if (msg->kind == ADMIN__RESERVATION__KIND__RESTART)
-		return fault_plain(
-		    f, -EINVAL,
-		    "rank %u is being restarted, so it takes no data: let dmg system "
-		    "rolling-restart finish first",
-		    m->rank);
+		return fault_plain(f, -EINVAL,
+				   "rank %u takes no data: it is being restarted; wait until the "
+				   "rolling restart has finished",
+				   m->rank);
 	return fault_plain(
 	    f, -EINVAL,
-	    "rank %u is %s, so it takes no data: run dmg system maintenance exit %s first", m->rank,
+	    "rank %u takes no data: it is %s; first run: dmg system maintenance exit %s", m->rank,
 	    reservation_is_drain(msg) ? "drained for maintenance or removal" : "in maintenance",
 	    msg->name);
 }

@@ -73,11 +73,12 @@ avail_in_draining(struct avail_step *s, struct avail_item *x)
 		complete_drain(s, x);
 	} else if (pending->change_failures >= DRAIN_TRIES &&
 		   pending->ended_ms >= progress->since_ms) {
-		avail_append(s, x, &x->msg->error, "pool %s refuses the drain: %s",
+		avail_append(s, x, &x->msg->error, "the drain has failed: pool %s refuses it: %s",
 			     pending->stored->name, pending->error ?: "no reason is known");
 		avail_move(x, AVAIL_STATE(RESERVED));
 	} else if (s->in->now_ms - progress->moved_ms >= s->in->times.change_ms) {
-		avail_append(s, x, &x->msg->error, "pool %s %s; see dmg system health",
+		avail_append(s, x, &x->msg->error,
+			     "the drain has not finished: pool %s %s; see dmg system health",
 			     pending->stored->name, drain_obstacle(s, x, pending));
 		avail_move(x, AVAIL_STATE(RESERVED));
 	} else {
@@ -145,10 +146,10 @@ avail_in_flushing(struct avail_step *s, struct avail_item *x)
 			     writes == AVAIL_WRITES_AT_RISK ? "overridden by --force: " : "",
 			     strbuf_str(&why));
 	if (silent != NULL && avail_elapsed_ms(s, x) >= SECURE_MS)
-		avail_append(
-		    s, x, &x->msg->note,
-		    "pool %s could not be held; until it is, no pool excludes a failed rank",
-		    silent->stored->name);
+		avail_append(s, x, &x->msg->note,
+			     "no pool excludes a failed rank for now: pool %s has not confirmed "
+			     "that it waits for the ranks",
+			     silent->stored->name);
 	avail_move(x, x->msg->degrade ? AVAIL_STATE(EXCLUDING) : AVAIL_STATE(STOPPING));
 }
 
@@ -247,8 +248,8 @@ avail_report_request(struct avail_step *s, struct avail_item *x, const char *ver
 		avail_append(s, x, &x->msg->error, "%s", p->error);
 	else if (!rank_set_empty(&p->silent))
 		avail_append(s, x, restart ? &x->msg->error : &x->msg->note,
-			     "%s does not answer, so ranks %s were not %s", x->msg->name,
-			     silent ?: "?", verb);
+			     "ranks %s were not %s: %s does not answer", silent ?: "?", verb,
+			     x->msg->name);
 	return p->error != NULL || (restart && !rank_set_empty(&p->silent));
 }
 
@@ -300,8 +301,8 @@ avail_in_stopping(struct avail_step *s, struct avail_item *x)
 		if (avail_elapsed_ms(s, x) < s->in->times.detect_ms)
 			return;
 		avail_append(s, x, &x->msg->error,
-			     "the leader cannot reach %s, and its ranks may still run, so do not "
-			     "shut it down; check the network between them",
+			     "%s must not be shut down: the leader cannot reach it, and its ranks "
+			     "may still run; check the network between them",
 			     x->msg->name);
 		avail_move(x, AVAIL_STATE(RESERVED));
 	} else if (avail_report_request(s, x, "stopped")) {

@@ -13,7 +13,7 @@
 #include "server/request/call.h"
 #include "server/request/resolve.h"
 
-#define SRV_NOT_RESERVED "%.64s is not reserved, so its ranks keep running"
+#define SRV_NOT_RESERVED "nothing was stopped: %.64s is not reserved"
 
 struct srv_stop_watcher {
 	struct rpc_call        *call;

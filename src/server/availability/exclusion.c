@@ -166,12 +166,11 @@ apply(struct srv_availability *s, const struct avail_failure_verdict *v)
 	else if (v->tally.finding == SYS_FINDING_WITHDRAWN)
 		log_info("rank %u was reported dead, but no engine considers it dead now", v->rank);
 	else
-		log_notice("rank %u was reported dead but is not excluded, because too few hosts "
-			   "confirm it: dead_votes=%zu alive_votes=%zu unknown=%zu; check the "
-			   "network, or run dmg system exclude --ranks %u if the rank is gone"
-			   "; see dmg system health first",
-			   v->rank, v->tally.dead_votes, v->tally.alive_votes, v->tally.unknown,
-			   v->rank);
+		log_notice(
+		    "rank %u was reported dead but is not excluded, because too few hosts confirm "
+		    "it: dead_votes=%zu alive_votes=%zu unknown=%zu; check the network, and see "
+		    "dmg system health. Only if the rank is gone: dmg system exclude --ranks %u",
+		    v->rank, v->tally.dead_votes, v->tally.alive_votes, v->tally.unknown, v->rank);
 }
 
 void

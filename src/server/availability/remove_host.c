@@ -40,11 +40,13 @@ remove_if_unused(struct removal *x, const struct srv_found_ranks *found)
 	if (db == NULL)
 		return -ECANCELED;
 	if (found->list.n > 0)
-		return fault_plain(&x->fault, -EPERM, "pool %s still uses rank %u",
+		return fault_plain(&x->fault, -EPERM,
+				   "the host was not removed: pool %s still uses rank %u",
 				   found->list.v[0].pool, found->list.v[0].ranks[0]);
 	if (found->unknown.n > 0)
 		return fault_plain(&x->fault, -EIO,
-				   "pool %s does not answer, so it may still use the ranks",
+				   "the host was not removed: pool %s does not answer, so it may "
+				   "still use the ranks",
 				   found->unknown.v[0].pool);
 	return sys_db_remove_reserved(db, x->reserved, finish, x);
 }
@@ -57,7 +59,8 @@ on_pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *fo
 	int             r;
 
 	if (failed != NULL)
-		r = fault_plain(&x->fault, -EIO, "the pools cannot be asked: %s",
+		r = fault_plain(&x->fault, -EIO,
+				"the host was not removed: the pools cannot be asked: %s",
 				rpc_status_format(failed, text, sizeof(text)));
 	else
 		r = remove_if_unused(x, found);
@@ -100,12 +103,14 @@ begin(struct removal *x, const char *address)
 		return r;
 	sys_db_info(db, &group);
 	if (srv_is_voter(&group, address))
-		return fault_plain(&x->fault, -EPERM, "%s is still a replica", address);
+		return fault_plain(&x->fault, -EPERM, "%s was not removed: it is still a replica",
+				   address);
 	x->reserved = sys_reservations_find(&x->table, address);
 	if (x->reserved == NULL && !has_members(db, address))
 		return 1;
 	if (!is_drained_for_removal(x->reserved))
-		return fault_plain(&x->fault, -EPERM, "%s has not been drained for its removal",
+		return fault_plain(&x->fault, -EPERM,
+				   "%s was not removed: it has not been drained for its removal",
 				   address);
 	r = rank_set_array(&x->reserved->ranks, &ranks, &n);
 	return r < 0 ? r

@@ -344,17 +344,17 @@ reserve_one(struct change *c, const Admin__ReserveReq *req, const struct named_h
 		return -EEXIST;
 	/* Upstream's engine does not finish a reintegration whose rank was restarted. */
 	if (old != NULL && old->msg->state == ADMIN__RESERVATION__STATE__REINTEGRATING)
-		return fault_plain(
-		    &c->fault, -EEXIST,
-		    "%s is being reintegrated; wait for that with dmg system maintenance exit",
-		    name);
+		return fault_plain(&c->fault, -EEXIST,
+				   "%s cannot be reserved: it is being reintegrated; wait for "
+				   "that: dmg system maintenance exit %s",
+				   name, name);
 	if (lasts && avail_is_stopping(old->msg) &&
 	    (!renews ||
 	     reservation_is_drain(old->msg) != (req->phase != ADMIN__RESERVATION__PHASE__DOWN) ||
 	     (req->degrade && !old->msg->degrade)))
 		return fault_plain(&c->fault, -EEXIST,
-				   "%s is being taken out of service in another way; repeat the "
-				   "command afterwards",
+				   "%s cannot be reserved: it is being taken out of service in "
+				   "another way; repeat the command afterwards",
 				   name);
 	if (old != NULL && !str_eq(old->msg->name, name) && vec_push(&c->drop, old->msg->name) < 0)
 		return -ENOMEM;
