@@ -32,11 +32,10 @@ static const char verbs[] =
 /* Before a command, these ask for it. */
 static const char introducers[] = " afterwards and first or repeat run see then use with ";
 /* A clause that begins with one of these gives advice. */
-static const char imperatives[] = " add ask bring check choose compare copy correct first fix "
-				  "follow generate give if install keep leave "
-				  "let lower make move name raise remove rename renew repeat "
-				  "replace restart restore retry run see "
-				  "set start stop to upgrade use wait write ";
+static const char imperatives[] =
+    " add ask bring check choose compare copy correct first fix follow generate give if install "
+    "keep leave let lower make move name raise remove rename renew repeat replace restart restore "
+    "retry run see set start stop to upgrade use wait write ";
 
 static bool
 is_listed(const char *list, const char *word, size_t len)

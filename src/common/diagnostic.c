@@ -258,6 +258,21 @@ diag_advice(const struct diag_layout *l, const char *text)
 		add_fix(l, "", shown);
 }
 
+/*
+ * Whether s lies after all of a user's text. That stands in quotes, which it can close itself, so no
+ * quotation may follow, except the title of a section of the manual.
+ */
+static bool
+is_ours(const char *s)
+{
+	while ((s = strchr(s, '"')) != NULL) {
+		s = skip_enclosed(s);
+		if (!str_starts(s, " in docs/"))
+			return false;
+	}
+	return true;
+}
+
 /* After a colon, which also ends contexts such as "start failed", advice must have a command. */
 size_t
 diag_verdict_length(const char *text)
@@ -269,11 +284,25 @@ diag_verdict_length(const char *text)
 			continue;
 		if (s[0] == ':' && find_instruction(s + 2, &len) == NULL)
 			continue;
-		/* Users' text stands in quotes, which it can close itself. */
-		if (strchr(s, '"') == NULL)
+		if (is_ours(s))
 			return (size_t)(s - text);
 	}
 	return strlen(text);
+}
+
+/* The first clause of len bytes is the verdict, and each other one a reason. */
+static void
+add_clauses(const struct diag_layout *l, const char *text, size_t len)
+{
+	const char *start = text;
+
+	for (const char *s = text; s < text + len; s = skip_enclosed(s)) {
+		if (!str_starts(s, "; ") || !is_ours(s))
+			continue;
+		add_line(l, start != text, "", start, (size_t)(s - start));
+		start = s + 2;
+	}
+	add_line(l, start != text, "", start, (size_t)(text + len - MIN(start, text + len)));
 }
 
 /* Leaves out a first clause that only repeats the error. */
@@ -306,7 +335,7 @@ diag_error(const struct diag_layout *l, const char *text, const char *details, c
 	size_t                 len = diag_verdict_length(error);
 
 	if (shown != NULL)
-		add_line(l, 0, "", error, len);
+		add_clauses(l, error, len);
 	strbuf_add(l->out, details ?: "");
 	fix = shown_fix != NULL && strstr(error, shown_fix) == NULL
 		  ? skip_repetition(shown_fix, error)

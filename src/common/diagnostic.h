@@ -35,7 +35,8 @@ void diag_fix(const struct diag_layout *l, const char *text);
 void diag_advice(const struct diag_layout *l, const char *text);
 
 /*
- * All of an error whose text may end in advice of its own ("...; see dmg system health"). `details` are
+ * All of an error whose text may end in advice of its own ("...; see dmg system health"). Its other
+ * clauses after "; " are reasons. `details` are
  * lines that are laid out already; they follow the verdict. `fix` follows the advice. Both may be NULL.
  */
 void diag_error(const struct diag_layout *l, const char *text, const char *details,

@@ -35,7 +35,7 @@ fails() {
 	dmg system set-attr v:new
 	with_small_files() (trap '' XFSZ && ulimit -f 1 && "$@")
 	fails 'File too large' with_small_files dmg system backup "$H/good"
-	fails PermissionDenied "$DMG" -o "$H/conf/kv.yml" system backup "$H/good"
+	fails 'wrong certificate: it has the role agent' "$DMG" -o "$H/conf/kv.yml" system backup "$H/good"
 	fails 'not a regular file' dmg system backup "$H/log"
 	[ "$(echo "$H"/good*)" = "$H/good" ]
 

@@ -6,7 +6,7 @@ setup() { new_host; }
 teardown() { end_host; }
 
 refused() { # TEXT…
-	run_server
+	run_server -J # only JSON lines have the codes of faults
 	[ "$status" = 1 ]
 	for text in "$@"; do
 		[[ $output == *"$text"* ]] || { echo "missing \"$text\" in: $output"; return 1; }
@@ -48,7 +48,9 @@ other_ca() { "$TOP/scripts/make-certificates" --key ec:P-256 "$H/other"; }
 	sed -i "s/admin\./agent./" "$H/conf/control.yml"
 	run dmg system query
 	[ "$status" = 1 ]
-	[[ $output == *'rpc error: code = PermissionDenied desc = version check failed for *mgmt.SystemQueryReq: rpc error: code = PermissionDenied desc = component mismatch (req: "admin" != cert: "agent")'* ]]
+	[ "$output" = 'ERROR: dmg: system query failed: wrong certificate: it has the role agent
+  Fix: set cert and key in transport_config to admin.crt and admin.key' ]
+	[[ $(dmg_json system query 2>/dev/null | jq -r .error) == *'rpc error: code = PermissionDenied desc = version check failed for *mgmt.SystemQueryReq: rpc error: code = PermissionDenied desc = component mismatch (req: "admin" != cert: "agent")'* ]]
 }
 
 @test "client: certificate of another authority" {
@@ -77,7 +79,7 @@ other_ca() { "$TOP/scripts/make-certificates" --key ec:P-256 "$H/other"; }
 @test "client: wrong system name" {
 	start_server
 	sed -i 's/^name: .*/name: other/' "$H/conf/control.yml"
-	run dmg system query
+	run dmg_json system query
 	[ "$status" = 1 ]
 	[[ $output == *"server: code = 603"* ]]
 }

@@ -28,8 +28,8 @@ findings() { dmg_json check query "$@" | jq -c '[.response.reports[]? | [.seq, .
 @test "the checker is for a stopped system, and nothing else is done meanwhile" {
 	run dmg check enable
 	[ "$status" = 1 ]
-	[[ $output == *"code = 1101 description = \"members not in expected states (AdminExcluded|Stopped): 0\""* ]]
-	run dmg check start
+	[[ $output == *"members not in expected states (AdminExcluded|Stopped): 0"* ]]
+	run dmg_json check start
 	[[ $output == *"code = 1102 "* ]]
 	enable
 	run dmg check enable
@@ -44,7 +44,7 @@ findings() { dmg_json check query "$@" | jq -c '[.response.reports[]? | [.seq, .
 	wait_until 20 all_joined 1
 	create $U1 tank
 	enable
-	run dmg system drain --ranks=0 # allowed, but pools are not
+	run dmg_json system drain --ranks=0 # allowed, but pools are not
 	[[ $output == *"code = 1103 "* ]]
 }
 

@@ -5,8 +5,8 @@ load lib
 setup() { new_host; }
 teardown() { end_host; }
 
-refused() { # TEXT…
-	run_server
+refused() { # [-J] TEXT…; only JSON lines have the codes of faults
+	if [ "$1" = -J ]; then shift && run_server -J; else run_server; fi
 	[ "$status" = 1 ]
 	for text in "$@"; do
 		[[ $output == *"$text"* ]] || { echo "missing \"$text\" in: $output"; return 1; }
@@ -76,7 +76,7 @@ check_refused() {
 
 @test "out of range" {
 	config_set 's/targets: 1/targets: -1/'
-	refused "targets" "code = 701"
+	refused -J "targets" "code = 701"
 	check_refused "server.yml:" "targets"
 }
 
@@ -88,15 +88,15 @@ check_refused() {
 
 @test "faults keep their code" {
 	config_set "s/^mgmt_svc_replicas: .*/mgmt_svc_replicas: ['h1','h2']/"
-	refused "serverconfig: code = 706"
+	refused -J "serverconfig: code = 706"
 }
 
 @test "notices end where the first error is" {
 	config_set 's/^system_ram_reserved: .*/system_ram_reserved: 0/'
-	refused "serverconfig: code = 734"
+	refused -J "serverconfig: code = 734"
 	[[ $output != *"only one MS replica"* ]]
 	config_set 's/^system_ram_reserved: .*/system_ram_reserved: 1/; s/targets: 1/targets: 0/'
-	refused "only one MS replica" "serverconfig: code = 701"
+	refused -J "only one MS replica" "serverconfig: code = 701"
 }
 
 @test "-J changes what is logged, not what is asked for" {

@@ -128,7 +128,7 @@ device_system() {
 	answer SmdDevs '{"devices": [{"uuid": "'$U2'", "ctrlr": {"dev_state": "NORMAL"}}]}' # a file
 	run dmg storage led check $U2
 	[ "$status" = 1 ]
-	[[ $output == *"desc = device UUID $U2 not resolved to a PCI address"* ]]
+	[[ $output == *" device UUID $U2 not resolved to a PCI address"* ]]
 }
 
 @test "before a format and without engines the answer says so" {

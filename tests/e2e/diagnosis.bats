@@ -8,13 +8,18 @@ teardown() {
 	if [ -n "${N_HOSTS:-}" ]; then end_hosts; else end_host; fi
 }
 
-# fails_with PATTERN ARGS...: dmg ends by itself with status 1, and an error line matches.
+# Appends reasons and fixes to the line of their verdict. A table's rows stay as they are.
+joined_lines() {
+	awk '!/^ / { joins = /^(ERROR: dmg|NOTICE):/ } { more = joins && sub(/^ +/, " "); printf "%s%s", more || NR == 1 ? "" : "\n", $0 } END { print "" }'
+}
+
+# fails_with PATTERN ARGS...: dmg ends by itself with status 1, and an error matches, joined to one line.
 fails_with() {
 	local pattern=$1 text rc=0
 	shift
 	text=$(timeout "${DMG_LIMIT:-60}" "$DMG" -o "$H/conf/control.yml" "$@" 2>&1) || rc=$?
 	echo "dmg $*: $rc: $text"
-	[ $rc = 1 ] && grep -v ^NOTICE <<<"$text" | grep -qE "$pattern"
+	[ $rc = 1 ] && joined_lines <<<"$text" | grep -v ^NOTICE | grep -qE "$pattern"
 }
 
 # all_fail_with PATTERN COMMAND...: the same for several commands at once.
@@ -54,7 +59,7 @@ damage_superblock() { echo '{[' >"$H/scm0/superblock"; }
 	wait_until 20 grep -q 'ERROR.*control_raft' "$H/log/server.out"
 	all_fail_with 'database cannot be opened.*control_raft' 'system query' 'system set-attr a:b' 'pool list' 'system stop' \
 		'system leader-query' 'system erase'
-	all_fail_with 'loses all pools, run dmg storage format --force' 'system erase'
+	all_fail_with 'loses all pools, run: dmg storage format --force' 'system erase'
 }
 
 @test "--wait waits for the named hosts and reports a refused join" {
@@ -78,7 +83,8 @@ damage_superblock() { echo '{[' >"$H/scm0/superblock"; }
 	dmg system leader-query 2>&1 >/dev/null | grep 'stale.*1 of 3 replicas answers'
 	on 3 damage_superblock
 	start_dmg -j system set-attr a:b
-	wait_until 20 grep -q '1 of 3 replicas answers.*ms recover' "$H/stderr"
+	wait_until 20 grep -qx '    daos_server ms recover' "$H/stderr"
+	grep -q '^NOTICE: still trying: .*1 of 3 replicas answers' "$H/stderr"
 	on 3 start_server
 	on 2 start_server
 	wait "$DMG_PID"
@@ -103,14 +109,14 @@ damage_superblock() { echo '{[' >"$H/scm0/superblock"; }
 
 @test "an empty host list is refused in every form" {
 	new_host
-	fails_with 'code = 503' storage format -l ''
-	fails_with 'code = 503' -l '' storage format
+	fails_with 'empty hostlist' storage format -l ''
+	fails_with 'empty hostlist' -l '' storage format
 	for list in ',' ' ' ":$PORT"; do
-		fails_with 'code = 503|invalid hostname' storage format -l "$list"
+		fails_with 'empty hostlist|invalid hostname' storage format -l "$list"
 	done
 	for list in '' '~' 'null' "['']" '[~]' '[]'; do
 		printf 'hostlist: %s\ntransport_config: {allow_insecure: true}\n' "$list" >"$H/conf/control.yml"
-		fails_with 'code = 503' storage format --dry-run
+		fails_with 'empty hostlist' storage format --dry-run
 	done
 	sed -i '1c hostlist:' "$H/conf/control.yml"
 	run timeout 60 "$BIN/daos_kv" -o "$H/conf/control.yml" cont list tank

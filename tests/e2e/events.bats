@@ -38,7 +38,7 @@ check_changes() {
 	dmg system get-attr
 	fails 'unable to find' dmg pool destroy absent
 	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/agent.yml"
-	fails PermissionDenied "$DMG" -o "$H/conf/agent.yml" pool destroy tank
+	fails 'wrong certificate: it has the role agent' "$DMG" -o "$H/conf/agent.yml" pool destroy tank
 	wait_until 30 holds '[.[] | [.id, .pool_label, .role, .result, .caller]] == [
 		["pool_create", "tank", "admin", "ok", "127.0.0.1"], ["system_set_attr", "", "admin", "ok", "127.0.0.1"],
 		["pool_destroy", "absent", "admin", "failed", "127.0.0.1"], ["pool_destroy", "tank", "agent", "failed", "127.0.0.1"]]' \

@@ -159,16 +159,16 @@ without_iommu() {
 @test "commands that cannot be are refused by their number" {
 	local no_config="--ignore-config"
 	compgen -G "/sys/bus/nd/devices/nmem*" && skip "this machine has persistent memory"
-	run "$BIN/daos_server" scm prepare -f $no_config
+	run "$BIN/daos_server" scm prepare -J -f $no_config
 	[[ $output == *"code = 211"* ]]
-	run "$BIN/daos_server" nvme prepare --disable-vfio -u nobody $no_config
+	run "$BIN/daos_server" nvme prepare -J --disable-vfio -u nobody $no_config
 	[[ $output == *"code = 310"* ]]
-	run without_iommu "$BIN/daos_server" nvme prepare -u nobody $no_config
+	run without_iommu "$BIN/daos_server" nvme prepare -J -u nobody $no_config
 	[[ $output == *"code = 311"* ]]
-	run "$BIN/daos_server" nvme prepare -o "$H/conf/server.yml"
+	run "$BIN/daos_server" nvme prepare -J -o "$H/conf/server.yml"
 	[[ $output == *"code = 107"* ]]
 	printf 'provider: ofi+tcp\ndisable_vfio: true\n' >"$H/conf/uio.yml"
-	run as_nobody "$H/bin/daos_server" nvme scan -o "$H/conf/uio.yml"
+	run as_nobody "$H/bin/daos_server" nvme scan -J -o "$H/conf/uio.yml"
 	[[ $output == *"nvme scan backend: nvme prep before scan failed, "*"code = 310"* ]]
 	run "$BIN/daos_server" scm reset $no_config <<<no
 	[ "$status" = 1 ]

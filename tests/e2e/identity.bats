@@ -120,7 +120,7 @@ has_forgotten() { ! remembers "$1"; }
 	own=$(on 3 system_id) foreign=$(on 1 system_id)
 	[[ $(on 1 problems ENGINE_REFUSED summary) == *"$own"*"$foreign"*mgmt_svc_replicas*forget-system* ]]
 	[ "$(on 1 problems ENGINE_REFUSED severity)" = ERROR ]
-	on 3 logged 'code = 690'
+	on 3 logged 'system identity mismatch'
 
 	run -1 "$BIN/daos_server" forget-system --force -o "$H/3/conf/server.yml"
 	[[ $output == *"already running"* ]]
@@ -233,7 +233,7 @@ has_forgotten() { ! remembers "$1"; }
 	on 3 await_ranks 1
 
 	on 2 start_server
-	on 2 wait_until 30 grep -q 'cannot join yet.*code = 690' "$H/2/log/server.out"
+	on 2 wait_until 30 grep -q 'cannot join yet.*system identity mismatch' "$H/2/log/server.out"
 	on 1 start_server
 	on 2 wait_until 60 engines_ready 1
 	on 3 all_joined 1

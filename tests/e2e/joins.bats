@@ -39,7 +39,7 @@ start_refused() {
 	format_host 1
 	await_ranks 1
 	format_host 2
-	on 2 wait_until 10 logged 'code = 620'
+	on 2 wait_until 10 logged "don't match system labels"
 	on 2 wait_until 10 logged '^ERROR: &&& RAS id: .engine_died' || [ -e /dev/log ]
 	dmg system stop
 	dmg system start

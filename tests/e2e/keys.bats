@@ -96,6 +96,7 @@ use() {
 		'system revoke 01' 'server set-logmasks'; do
 		# shellcheck disable=SC2086
 		fails 'viewer does not have permission' as eve $command
+		[[ $output != *'rpc error'* && $output != *mgmt.* && $output != *permission*permission* ]]
 	done
 
 	wait_until 20 holds "map([.role, .name, .serial]) == [[\"admin\", \"alice\", \"$(serial alice)\"]]" --id pool_create
@@ -197,7 +198,7 @@ use() {
 		on "$host" use "$H/certs/second"
 	done
 	fails "the server $NET.4:$PORT uses" revoke server
-	[[ $output == *'stop and exclude its ranks, and then run dmg system revoke --force'* ]]
+	[[ $output == *'stop and exclude its ranks, and then run:'*' dmg system revoke --force'* ]]
 	dmg_json system revoke "$H/certs/server.crt" --force | jq -e --arg cut "$NET.4:$PORT" '.response.unreached == [$cut]'
 	fails revoked dmg system stop --rank-hosts "$NET.4:$PORT"
 	on 4 use "$H/certs/second"
@@ -435,7 +436,9 @@ replicates() {
 	wait_until 20 refuses 4 bob
 	fails 'may be stale' dmg system certificates -l "$NET.2,$NET.4"
 	grep -x '  Revoked certificates: 1' <<<"$output"
-	wait_until 60 grep 'without a quorum, run daos_server cert unrevoke' "$H/gave-up"
+	wait_until 60 grep -x '    daos_server cert unrevoke CERT' "$H/gave-up"
+	[ "$(grep -c 'has no quorum' "$H/gave-up")" = 1 ]
+	[[ $(cat "$H/gave-up") != *'ms recover'* ]]
 	on 1 start_server
 	wait_until 30 refuses 1 bob
 	wait_until 30 holds 'length == 1' --id revocation_made_locally

@@ -154,10 +154,10 @@ teardown() { end_host; }
 
 @test "a format of a running system is refused with fault 509" {
 	new_system
-	run dmg storage format
+	run dmg_json storage format
 	[ "$status" = 1 ]
 	[[ $output == *"client: code = 509"* ]]
-	run dmg storage format --force
+	run dmg_json storage format --force
 	[ "$status" = 1 ]
 	[[ $output == *"client: code = 509"* ]]
 }

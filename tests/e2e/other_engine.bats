@@ -52,7 +52,7 @@ setup() { rm -f "$H"/scm0/answer.*; }
 @test "the server explains a refused rd_fac" {
 	answer PoolCreate '{"status": -1003}'
 	run -1 dmg pool create --size 100M -P rd_fac:2 vat
-	[[ $output == *'rd_fac:2 needs 3 fault domains'*'are in 1;'* ]]
+	[[ $output == *'rd_fac:2 needs 3 fault domains'*'are in 1'*'lower rd_fac'* ]]
 }
 
 @test "system drain fails for a pool that cannot be queried" {

@@ -72,8 +72,8 @@ says() { wait_until 15 grep -q "$2" "$H/$1" || { cat "$H/$1"; return 1; }; }
 	kill_host $(((was + 1) % 3 + 1))
 	wait_until 20 grep -q 'no longer leads' "$H/$was/log/server.log"
 	run -1 bounded pool list
-	[ "${#lines[@]}" = 1 ]
-	[[ $output == *'"tank", "vat"'*'"the management service has no quorum: 1 of 3'* ]]
+	[ "$(grep -c 'no quorum' <<<"$output")" = 1 ]
+	[[ ${lines[0]} == *'"tank", "vat"'*'the management service has no quorum: 1 of 3'* ]]
 }
 
 @test "one running host in a list of dead ones is found" {

@@ -16,7 +16,7 @@ no_shards() { [ "$(shards 1)$(shards 2)$(shards 3)" = 000 ]; }
 @test "a pool over three hosts: made, changed, extended, destroyed" {
 	new_hosts_system 3
 	dmg pool create --scm-size=64M --ranks=0,1 tank
-	run dmg pool create --scm-size=64M tank
+	run dmg_json pool create --scm-size=64M tank
 	[ "$status" = 1 ]
 	[[ $output == *'code = 609'* ]]
 	q_is tank .total_targets 2
@@ -36,7 +36,7 @@ A:G:GROUP@:rw'* ]]
 	[[ $(dmg pool extend --ranks=1-2 tank 2>&1) == *'in the pool already, so not added: ranks 1'$'\n'* ]]
 	q_is tank .total_targets 3
 	dmg pool exclude --ranks=2 tank
-	[[ $(dmg pool extend --ranks=2 tank 2>&1) == *'still excluded from the pool: ranks 2; use dmg pool reintegrate'* ]]
+	[[ $(dmg pool extend --ranks=2 tank 2>&1) == *'still excluded from the pool: ranks 2'*'use'*' dmg pool reintegrate'* ]]
 	q_is tank .disabled_targets 1
 	[ "$(q tank -c .disabled_ranks)" = "" ] || q_is tank '.disabled_ranks | tostring' '[2]'
 	dmg pool reintegrate --ranks=2 tank

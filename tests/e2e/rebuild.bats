@@ -134,7 +134,7 @@ format_host() {
 	on 1 wait_until 60 converged 2
 	on 3 start_server
 	wait_until 60 dmg system replica choose "$NET.3"
-	names_recovery() { dmg system replica choose "$NET.3" 2>&1 | grep "ms recover on $NET.3"; }
+	names_recovery() { dmg system replica choose "$NET.3" 2>&1 | grep -A 1 'ms recover$' | grep "on $NET.3"; }
 	wait_until 60 names_recovery
 }
 

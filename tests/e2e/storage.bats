@@ -67,7 +67,7 @@ format_fails() { # TEXT
 	await_ranks 1
 	uuid=$(grep ^uuid "$H/scm0/superblock")
 	dmg system stop
-	run dmg storage format
+	run dmg_json storage format
 	[ "$status" = 1 ]
 	[[ $output == *"code = 509"* ]]
 	[ "$(grep ^uuid "$H/scm0/superblock")" = "$uuid" ]

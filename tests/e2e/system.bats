@@ -84,7 +84,7 @@ teardown() { end_host; }
 	[ "$status" = 0 ]
 	[ "$output" = "updated ranks: 1" ]
 	[ "$(rank_state 1)" = adminexcluded ]
-	run dmg system stop --ranks 1
+	run dmg_json system stop --ranks 1
 	[ "$status" = 1 ]
 	[[ $output == *"code = 622"* ]]
 	dmg system stop

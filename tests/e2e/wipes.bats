@@ -18,7 +18,7 @@ wipe() {
 	"$BIN/daos_server" ms verify "$(saved_by "$1")" | grep -E 'Ranks: [1-9]'
 	grep -F "$(saved_by "$1")" "$H/$1/log/server.log"
 }
-names_both_ways() { [[ $output == *"code = 509"*"$1"*"--force -l"*"loses all pools"*"dmg system stop"*"dmg system erase"* ]]; }
+names_both_ways() { [[ $output == *"invoked on a running system"*"$1"*"--force -l"*"loses all pools"*"dmg system stop"*"dmg system erase"* ]]; }
 
 @test "a running system is refused with the reason and both ways on; one replica is wiped" {
 	new_hosts_system 3

@@ -284,7 +284,7 @@ put_large() { kv put tank kept new "$H/large"; }
 		pool >"$H/two" 2>&1 || second=$?
 		wait $pid || first=$?
 		[ $((first + second)) = 1 ]
-		grep -q 'code = 609' "$H/one" "$H/two"
+		grep -q 'already exists in the system' "$H/one" "$H/two"
 		judge
 	done
 }

@@ -40,7 +40,7 @@ bats_require_minimum_version 1.5.0
 	dmg pool drain tank --ranks "$second"
 	wait_until 120 is_rebuilt tank 1
 	run dmg pool extend tank --ranks "$second"
-	[[ $status = 1 && $output == *"still excluded from the pool: ranks $second;"* ]]
+	[[ $status = 1 && $output == *"still excluded from the pool: ranks $second"$'\n'* ]]
 	run dmg pool extend tank --ranks "$first"
 	[[ $status = 1 && $output == *"not added: ranks $first"$'\n'* && $output == *DER_ALREADY* ]]
 	run dmg pool extend tank --ranks "$third"

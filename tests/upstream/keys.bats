@@ -22,8 +22,8 @@ refused() {
 	start_site upstream
 	for program in "$UPSTREAM_BIN/dmg" "$BIN/dmg"; do
 		as "$program" alice system set-attr by:alice
-		refused PermissionDenied "$program" eve system set-attr by:eve
-		refused PermissionDenied "$program" eve system query
+		refused PermissionDenied "$program" eve -j system set-attr by:eve
+		refused PermissionDenied "$program" eve -j system query
 	done
 	refused 'does not support revocation' "$BIN/dmg" alice system revoke 01
 	stop_site

@@ -13,7 +13,7 @@ void
 srv_cause_set_fault(struct srv_cause *cause, const struct fault *f)
 {
 	if (f != NULL && fault_has_resolution(f))
-		(void)snprintf(cause->text, sizeof(cause->text), "%s (%s)", f->description,
+		(void)snprintf(cause->text, sizeof(cause->text), "%s; %s", f->description,
 			       f->resolution);
 	else
 		srv_cause_set(cause, f != NULL ? f->description : "");

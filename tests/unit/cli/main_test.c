@@ -86,10 +86,16 @@ static const struct cli_option globals[] = {
     {'f', "fail", CLI_BOOL, offsetof(struct globals, fail_setup)},
     CLI_OPTIONS_END,
 };
+static int
+run_echo(struct cli_call *call, void *args, struct cli_error *e)
+{
+	return cli_error_set(e, -ENOENT, "no file %s; see dmg system health", call->extra.v[0]);
+}
+
 static const struct cli_command commands[] = {
     {.path = "good", .run = run_good},     {.path = "bad", .run = run_bad},
     {.path = "silent", .run = run_silent}, {.path = "json", .run = run_json},
-    {.path = "ask", .run = run_ask},
+    {.path = "ask", .run = run_ask},       {.path = "echo", .run = run_echo, .hidden = true},
 };
 static const struct cli_app app = {
     .name         = "tool",
@@ -119,7 +125,7 @@ redirect(int to, const char *dir, const char *name, int flags)
 		_exit(99);
 }
 
-/* Runs a command line in a child; `input` is its standard input. */
+/* Runs a command line in a child; `input` is its standard input. A tilde is a blank in a word. */
 static struct result
 run(const char *line, const char *input)
 {
@@ -135,6 +141,9 @@ run(const char *line, const char *input)
 	(void)snprintf(copy, sizeof(copy), "tool %s", line);
 	for (char *save = NULL, *s = strtok_r(copy, " ", &save); s; s = strtok_r(NULL, " ", &save))
 		argv[argc++] = s;
+	for (int i = 0; i < argc; i++)
+		for (char *s = argv[i]; (s = strchr(s, '~')) != NULL;)
+			*s = ' ';
 	pid = fork();
 	assert_true(pid >= 0);
 	if (pid == 0) {
@@ -166,10 +175,10 @@ test_streams_and_exit_codes(void **state)
 	    {"-j good", "", "{\n  \"response\": null,\n  \"error\": null,\n  \"status\": 0\n}\n",
 	     "", 0},
 	    {"bad", "", "partial\n",
-	     "NOTICE: look\nERROR: tool: bad failed: client: code = 503 description = \"no "
-	     "hosts\"\n"
-	     "ERROR: tool: client: code = 503 resolution = \"name some\"\n",
-	     1},
+	     "NOTICE: look\nERROR: tool: bad failed: no hosts\n  Fix: name some\n", 1},
+	    {"echo a", "", "", "ERROR: tool: no file a\n  Fix: see:\n    dmg system health\n", 1},
+	    {"echo a;~dmg~system~erase", "", "",
+	     "ERROR: tool: no file a; dmg system erase; see dmg system health\n", 1},
 	    {"silent", "", "", "ERROR: tool: No such file or directory\n", 1},
 	    {"-j json", "", ENVELOPE("42", "\"1 host had errors\""),
 	     "ERROR: tool: json failed: 1 host had errors\n", 1},

@@ -103,7 +103,9 @@ advice_in_an_error_becomes_its_fix(void **state)
 	     "no quorum\n  Fix: start h2 (a replica); if it is lost:\n    daos_server ms "
 	     "recover\n"},
 	    {"rank 1: start failed; it has no storage",
-	     "rank 1: start failed; it has no storage\n"},
+	     "rank 1: start failed\n  it has no storage\n"},
+	    {"damaged; restore it, or follow \"Repair\" in docs/repair.md",
+	     "damaged\n  Fix: restore it, or follow \"Repair\" in docs/repair.md\n"},
 	    /* users' text */
 	    {"reserved for \"x\"; run dmg system erase; \"y\"",
 	     "reserved for \"x\"; run dmg system erase; \"y\"\n"},

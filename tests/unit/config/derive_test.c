@@ -135,6 +135,20 @@ test_too_little_memory_names_the_keys(void **state)
 	cfg_problems_fini(&problems);
 }
 
+static void
+test_disabled_hugepages_need_no_notice_without_drives(void **state)
+{
+	const struct cfg_host host     = {.hugepage_kib = 2048};
+	struct cfg_problems   problems = CFG_PROBLEMS_INIT;
+	struct cfg_server    *cfg      = engines_with("targets: 1", NULL);
+
+	cfg->disable_hugepages = true;
+	assert_int_equal(cfg_server_derive_hugepages(cfg, &host, &problems), 0);
+	assert_int_equal(problems.n, 0);
+	cfg = cfg_server_free(cfg);
+	cfg_problems_fini(&problems);
+}
+
 int
 main(void)
 {
@@ -142,6 +156,7 @@ main(void)
 	    cmocka_unit_test(test_affinity),
 	    cmocka_unit_test(test_hugepage_nodes),
 	    cmocka_unit_test(test_engine_memory),
+	    cmocka_unit_test(test_disabled_hugepages_need_no_notice_without_drives),
 	    cmocka_unit_test(test_too_little_memory_names_the_keys),
 	};
 

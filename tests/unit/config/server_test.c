@@ -153,7 +153,8 @@ test_check_tells_causes_only(void **state)
 	_cleanup_(freep) char *printed = cfg_problems_print(&problems);
 	assert_non_null(strstr(printed, "daos_server.yml:4:3: error: engines[0].targts: "));
 	assert_non_null(strstr(printed, "did you mean targets?"));
-	assert_non_null(strstr(printed, "(serverconfig: code = 725)"));
+	assert_null(strstr(printed, "code = "));
+	assert_non_null(strstr(printed, "\n        Fix: "));
 	cfg_problems_fini(&problems);
 }
 
