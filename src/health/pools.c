@@ -22,6 +22,10 @@
 		   "Only if their storage is gone for good, which loses that data: "               \
 		   "dmg pool exclude {pool} --force --ranks {ranks}"))
 #define FIX_NEEDED FIX(INSPECT, "bring the ranks back; do not exclude them")
+#define FIX_EXCLUDE_BRIEFLY                                                                        \
+	"allow exclusions for a moment: dmg pool set-prop {pool} 'self_heal:exclude;rebuild'; "    \
+	"dmg pool query {pool}. When the query has answered, set the former value again, "         \
+	"usually: dmg pool set-prop {pool} self_heal:rebuild"
 
 struct pool_check {
 	struct health_run      *run;
@@ -473,6 +477,52 @@ cannot_report_space(const struct pool_check *c)
 	       health_rebuild_is_delayed(c->run, c->pool);
 }
 
+/*
+ * Upstream's pool service sends its map to a restarted rank only after it has handled all queued
+ * deaths, also those of ranks outside the pool. Without `exclude` it never does. Each connect and
+ * each space query then fails with DER_GRPVER and is repeated. The way out is safe only while all
+ * ranks of the pool run.
+ */
+static bool
+may_withhold_map(const struct pool_check *c)
+{
+	const Health__PoolStatus *status = c->pool->status;
+
+	if (status->single_copy || c->pool->policy_overridden)
+		return false;
+	if (!status->self_heal_off || status->excludes)
+		return false;
+	return rank_set_empty(&c->loss.down) && !str_empty(c->pool->error);
+}
+
+static bool
+has_unjoined_rank(const struct health_run *run)
+{
+	for (size_t i = 0; i < run->facts->n_ranks; i++)
+		if (!str_eq(run->facts->ranks[i]->state, "joined"))
+			return true;
+	return false;
+}
+
+static void
+report_missing_space(const struct pool_check *c)
+{
+	if (!may_withhold_map(c))
+		report_unchecked(c, "the space was");
+	else if (has_unjoined_rank(c->run))
+		report(c, HEALTH_POOL_UNAVAILABLE,
+		       "new clients cannot connect: its self_heal lacks exclude, so it does not "
+		       "serve a restarted rank while another rank is dead",
+		       NULL,
+		       FIXES(STEP(SET_SELF_HEAL, "while all its ranks run, " FIX_EXCLUDE_BRIEFLY)));
+	else /* The dead rank may have been removed from the system, or the pool may be slow. */
+		report(c, HEALTH_POOL_UNCHECKED,
+		       "the space was not checked, and the pool's self_heal lacks exclude", NULL,
+		       FIXES(STEP(INSPECT, "dmg pool query {pool}"),
+			     STEP(SET_SELF_HEAL,
+				  "If that hangs while all its ranks run, " FIX_EXCLUDE_BRIEFLY)));
+}
+
 /* Returns whether the pool can be expected to answer. */
 static bool
 check_service(const struct pool_check *c)
@@ -653,7 +703,7 @@ check_pool(struct pool_check *c)
 	for (size_t i = 0; i < status->n_tiers; i++)
 		check_tier(c, status->tiers[i]);
 	if (status->n_tiers == 0 && !cannot_report_space(c))
-		report_unchecked(c, "the space was");
+		report_missing_space(c);
 	else if (!status->has_rd_fac && !status->single_copy)
 		report_unchecked(c, "the redundancy was");
 }

@@ -51,3 +51,24 @@ start_pool() {
 	is_intact tank/bare
 	expect '^OK$' health
 }
+
+@test "health names a pool without exclude that does not serve a restarted rank, and the way on" {
+	start_pool 4 rd_fac:0
+	dmg pool create --scm-size 256M --ranks 0-2 -P rd_fac:0,svc_rf:1 narrow
+	dmg pool destroy tank
+	fill narrow bare S1
+	pool=narrow block repair pools-without-redundancy.1
+	dmg system stop --force --ranks 3
+	wait_until 120 grep -qs 'exclude ranks: DER_NO_PERM' "$H"/*/log/*engine*
+	# A restart of the rank that leads the pool would clear the pool's queue.
+	rank=$(dmg_json pool query narrow | jq 'if .response.svc_ldr == 2 then 1 else 2 end')
+	dmg system stop --force --ranks "$rank"
+	dmg system start --ranks "$rank" --wait
+	expect "POOL_UNAVAILABLE (pool narrow) .*set-prop narrow 'self_heal:exclude;rebuild'" health
+
+	dmg pool set-prop narrow 'self_heal:exclude;rebuild'
+	dmg pool query narrow
+	dmg pool set-prop narrow self_heal:rebuild
+	is_intact narrow/bare
+	settles RANK_NOT_JOINED
+}

@@ -780,6 +780,36 @@ a_pool_without_redundancy_may_wait_for_failed_ranks(void **state)
 }
 
 static void
+a_pool_without_exclude_takes_no_client_while_another_rank_is_dead(void **state)
+{
+	s.status.self_heal_off = true;
+	s.status.rd_fac        = 0;
+	s.status.n_tiers       = 0;
+	s.pool.error           = TEXT("no answer in time");
+	assert_string_equal(problems(), "POOL_UNCHECKED");
+	assert_true(advises("If that hangs"));
+
+	s.ranks[40].state = TEXT("adminexcluded");
+	assert_string_equal(problems(), "POOL_UNAVAILABLE RANK_ADMIN_EXCLUDED");
+	assert_true(advises("set-prop tank 'self_heal:exclude;rebuild'"));
+	assert_true(advises("set-prop tank self_heal:rebuild"));
+
+	/* With exclude, the pool would exclude its own rank. */
+	s.status.dead_ranks = TEXT("14");
+	assert_false(advises("self_heal"));
+	s.status.dead_ranks = TEXT("");
+	s.ranks[14].state   = TEXT("stopped");
+	assert_false(advises("self_heal"));
+	s.ranks[14].state = TEXT("joined");
+
+	s.pool.policy_overridden = true;
+	assert_false(advises("self_heal"));
+	s.pool.policy_overridden = false;
+	s.status.n_tiers         = 1;
+	assert_string_equal(problems(), "RANK_ADMIN_EXCLUDED");
+}
+
+static void
 a_pool_that_moves_no_data_can_only_be_held(void **state)
 {
 	s.status.reintegration = HEALTH__POOL_STATUS__REINTEGRATION__NO_DATA_SYNC;
@@ -1860,6 +1890,7 @@ main(void)
 	    CASE(closed_containers_are_reopened_before_any_reintegration),
 	    CASE(only_a_reintegration_beyond_the_redundancy_is_questioned),
 	    CASE(a_pool_without_redundancy_may_wait_for_failed_ranks),
+	    CASE(a_pool_without_exclude_takes_no_client_while_another_rank_is_dead),
 	    CASE(a_pool_that_moves_no_data_can_only_be_held),
 	    CASE(ranks_do_not_return_to_an_incremental_pool),
 	    CASE(a_hung_server_beside_a_pools_leader_is_an_error),
