@@ -13,7 +13,7 @@
 #include "control/control_private.h"
 #include "control/leader_watch.h"
 #include "control/message.h"
-#include "control/host_search.h"
+#include "control/survey.h"
 #include "rpc/policy.h"
 #include "rpc/reuse.h"
 
@@ -54,7 +54,7 @@ struct ctl_attempt {
 	size_t                   n_targets;
 	struct loop_timer       *timer;
 	struct ctl_leader_watch *watch; /* while a change is at a host */
-	struct ctl_host_search  *host_search;
+	struct ctl_survey       *host_search;
 	bool                     has_searched, all_down;
 	bool                     found_server; /* a host is up, whatever it has answered */
 	uint64_t                 begin_ms, hedge_ms, repeat_ms;
@@ -535,17 +535,21 @@ start_due(struct ctl_attempt *a, uint64_t now)
 	return a->repeat_ms;
 }
 
+/* The search ends with the first server, or when all hosts have failed. */
 static void
-on_host_found(const char *host, void *arg)
+on_host_searched(struct ctl_survey *s, const struct ctl_host_state *h, void *arg)
 {
-	struct ctl_attempt *a = arg;
+	struct ctl_attempt *a     = arg;
+	bool                found = h->contact == CTL_CONTACT_ALIVE;
 
-	a->host_search = NULL;
-	a->all_down    = host == NULL;
-	if (host != NULL && !a->found_server) {
-		ctl_client_prefer(a->client, host);
-		(void)follow(a, host); /* or it has just been asked */
+	if (!found && !s->done)
+		return;
+	a->all_down = !found;
+	if (found && !a->found_server) {
+		ctl_client_prefer(a->client, h->host);
+		(void)follow(a, h->host); /* or it has just been asked */
 	}
+	a->host_search = ctl_survey_free(s);
 	advance(a);
 }
 
@@ -553,15 +557,18 @@ on_host_found(const char *host, void *arg)
 static uint64_t
 steer_host_search(struct ctl_attempt *a, uint64_t now)
 {
+	struct ctl_survey_opts opts = {
+	    .question = CTL_ASK_CONNECTION, .on_host = on_host_searched, .arg = a};
+
 	if (a->found_server || a->winner != NULL || a->final != NULL ||
 	    now >= a->begin_ms + a->opts.limit_ms) {
-		a->host_search = ctl_host_search_cancel(a->host_search);
+		a->host_search = ctl_survey_free(a->host_search);
 	} else if (a->opts.searches && !a->has_searched) {
 		if (now < a->begin_ms + SEARCH_MS && end_of_waiting(a) != 0)
 			return a->begin_ms + SEARCH_MS;
 		a->has_searched = true;
-		(void)ctl_host_search_start(a->client, on_host_found, a,
-					    &a->host_search); /* else it ends without */
+		(void)ctl_survey_start(a->client, &opts, NULL, 0, &a->host_search,
+				       NULL); /* optional */
 	}
 	return UINT64_MAX;
 }
@@ -596,7 +603,7 @@ ctl_attempt_cancel(struct ctl_attempt *a)
 	if (a == NULL)
 		return NULL;
 	ctl_leader_watch_free(a->watch);
-	ctl_host_search_cancel(a->host_search);
+	ctl_survey_free(a->host_search);
 	for (size_t i = 0; i < a->n_targets; i++) {
 		struct target *t = a->targets[i];
 

@@ -8,7 +8,6 @@
 #include "config/config.h"
 #include "control/control_private.h"
 #include "control/fanout_progress.h"
-#include "control/hung_replicas.h"
 #include "control/monitor.h"
 #include "control/one_system.h"
 #include "control/pool_notes.h"
@@ -454,6 +453,24 @@ ctl_hosts_sync(struct daosctl *c, const char *method, const ProtobufCServiceDesc
 	return ctl_hosts_sync_within(c, 0, method, service, req, hosts, n_hosts, take, arg, e);
 }
 
+/* Surveys the replicas for a while. Returns whether all that the request still waits for are hung. */
+static bool
+waits_in_vain(struct daosctl *c, const struct hosts_wait *w, const char *const *hosts, size_t n)
+{
+	struct ctl_survey_opts opts = {.question = CTL_ASK_IDENTITY,
+				       .keep_ms  = ctl_client_keep_ms(c->client)};
+	struct ctl_survey     *s;
+	bool                   in_vain = true;
+
+	if (ctl_survey_start(c->client, &opts, hosts, n, &s, NULL) < 0)
+		return false;
+	(void)ctl_run_for(c, REPLICA_PROBE_MS + 4 * w->slowest_ms, &w->done);
+	for (size_t i = 0; i < n && in_vain; i++)
+		in_vain = w->answered[i] || ctl_replica_is_hung(s, s->hosts.v[i]);
+	ctl_survey_free(s);
+	return in_vain;
+}
+
 /* Returns false if it gave up on hung replicas. A slow machine or network makes it more patient. */
 static bool
 wait_for_replicas(struct daosctl *c, struct hosts_wait *w, const char *const *hosts, size_t n)
@@ -462,9 +479,7 @@ wait_for_replicas(struct daosctl *c, struct hosts_wait *w, const char *const *ho
 	while (!ctl_run_for(c, REPLICA_PAUSE_MS, &w->done)) {
 		uint64_t slowest_ms = w->slowest_ms;
 
-		if (ctl_replicas_are_hung(c, hosts, w->answered, n, REPLICA_PROBE_MS + 4 * slowest_ms,
-					  &w->done) &&
-		    w->slowest_ms == slowest_ms)
+		if (waits_in_vain(c, w, hosts, n) && w->slowest_ms == slowest_ms)
 			break;
 	}
 	ctl_progress_end(c);

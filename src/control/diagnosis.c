@@ -8,49 +8,45 @@
 
 #include "common/str.h"
 
-#define LEADER_CONTACT_MS 1000 /* the election timeout */
-
 struct tally {
-	size_t                        count[CTL_DB_FAILED + 1]; /* replicas by state */
-	const struct ctl_host_health *led; /* the leader, or else a replica that follows one */
-	const struct ctl_host_health
+	size_t                       count[CTL_DB_FAILED + 1]; /* replicas by state */
+	const struct ctl_host_state *led; /* the leader, or else a replica that follows one */
+	const struct ctl_host_state
 		     *broken; /* the first with a cause; failed ones take precedence */
 	struct strbuf unreachable;
 };
 
-bool
-ctl_host_has_leader(const struct ctl_host_health *h)
+/* The leader's list counts more than another database's, and that more than a configuration. */
+static unsigned
+authority(const struct ctl_host_state *h)
 {
-	return (h->db == CTL_DB_RUNNING || h->db == CTL_DB_UNKNOWN) &&
-	       h->leader_age_ms < LEADER_CONTACT_MS;
+	if (h->n_replicas == 0)
+		return 0;
+	return h->db != CTL_DB_RUNNING ? 1 : h->is_leader ? 3 : 2;
 }
 
-const struct ctl_host_health *
-ctl_survey_find(const struct ctl_survey *s, const char *address)
+const struct ctl_host_state *
+ctl_best_informed_host(const struct ctl_survey *s)
 {
-	const struct ctl_host_health *found = NULL;
+	static const struct ctl_host_state nobody;
+	const struct ctl_host_state       *best = &nobody;
 
-	for (size_t i = 0; i < s->n_hosts; i++) {
-		const struct ctl_host_health *h = &s->hosts[i];
-		bool                          matches =
-		    str_eq(h->host, address) || (h->address != NULL && str_eq(h->address, address));
-
-		if (matches && (found == NULL || found->db == CTL_DB_UNREACHABLE))
-			found = h;
-	}
-	return found;
+	for (size_t i = 0; i < s->hosts.n; i++)
+		if (authority(s->hosts.v[i]) > authority(best))
+			best = s->hosts.v[i];
+	return best;
 }
 
 static void
-count_replicas(const struct ctl_survey *s, struct tally *t)
+count_replicas(const struct ctl_survey *s, const struct ctl_host_state *source, struct tally *t)
 {
-	for (size_t i = 0; i < s->n_replicas; i++) {
-		const struct ctl_host_health *h = ctl_survey_find(s, s->replicas[i]);
+	for (size_t i = 0; i < source->n_replicas; i++) {
+		const struct ctl_host_state *h = ctl_survey_find(s, source->replicas[i]);
 
 		if (h == NULL || h->db == CTL_DB_UNREACHABLE) {
 			t->count[CTL_DB_UNREACHABLE]++;
 			strbuf_addf(&t->unreachable, "%s%s", t->unreachable.len > 0 ? ", " : "",
-				    s->replicas[i]);
+				    source->replicas[i]);
 			continue;
 		}
 		t->count[h->db]++;
@@ -66,10 +62,10 @@ count_replicas(const struct ctl_survey *s, struct tally *t)
 static enum ctl_outlook
 explain_engines(const struct ctl_survey *s, enum ctl_need need, struct strbuf *text)
 {
-	const struct ctl_host_health *first = NULL;
+	const struct ctl_host_state *first = NULL;
 
-	for (size_t i = 0; i < s->n_hosts; i++) {
-		const struct ctl_host_health *h = &s->hosts[i];
+	for (size_t i = 0; i < s->hosts.n; i++) {
+		const struct ctl_host_state *h = s->hosts.v[i];
 
 		if (h->db == CTL_DB_UNREACHABLE ||
 		    (need == CTL_NEED_ENGINE && h->db == CTL_DB_NO_REPLICA))
@@ -147,28 +143,29 @@ explain_no_leader(const struct tally *t, size_t n, struct strbuf *text)
 static enum ctl_outlook
 explain_silence(const struct ctl_survey *s, struct strbuf *text)
 {
-	for (size_t i = 0; i < s->n_hosts; i++)
-		if (s->hosts[i].db != CTL_DB_UNREACHABLE)
+	for (size_t i = 0; i < s->hosts.n; i++)
+		if (s->hosts.v[i]->db != CTL_DB_UNREACHABLE)
 			return CTL_OUTLOOK_HEALTHY;
-	for (size_t i = 0; i < s->n_hosts; i++)
-		strbuf_addf(text, "%s%s", i == 0 ? "no answer from " : ", ", s->hosts[i].host);
-	return s->n_hosts > 0 ? CTL_OUTLOOK_TRANSIENT : CTL_OUTLOOK_HEALTHY;
+	for (size_t i = 0; i < s->hosts.n; i++)
+		strbuf_addf(text, "%s%s", i == 0 ? "no answer from " : ", ", s->hosts.v[i]->host);
+	return s->hosts.n > 0 ? CTL_OUTLOOK_TRANSIENT : CTL_OUTLOOK_HEALTHY;
 }
 
 void
 ctl_diagnose(const struct ctl_survey *s, enum ctl_need need, struct ctl_diagnosis *ret)
 {
-	struct strbuf text = STRBUF_INIT;
-	struct tally  t    = {0};
+	const struct ctl_host_state *source = ctl_best_informed_host(s);
+	struct strbuf                text   = STRBUF_INIT;
+	struct tally                 t      = {0};
 
-	count_replicas(s, &t);
-	if (s->n_replicas == 0) {
+	count_replicas(s, source, &t);
+	if (source->n_replicas == 0) {
 		ret->outlook = explain_silence(s, &text);
 	} else if (t.led != NULL && t.led->is_superseded) {
 		ret->outlook = CTL_OUTLOOK_PERMANENT;
 		strbuf_addf(&text, "%s: %s", t.led->host, t.led->db_cause);
 	} else if (t.led == NULL) {
-		ret->outlook = explain_no_leader(&t, s->n_replicas, &text);
+		ret->outlook = explain_no_leader(&t, source->n_replicas, &text);
 		if (t.broken != NULL)
 			strbuf_addf(&text, "; %s: %s", t.broken->host, t.broken->db_cause);
 	} else if (t.led->is_leader &&
@@ -185,16 +182,29 @@ ctl_diagnose(const struct ctl_survey *s, enum ctl_need need, struct ctl_diagnosi
 void
 ctl_diagnose_route(const struct ctl_survey *s, const char *leader, struct ctl_diagnosis *ret)
 {
-	const struct ctl_host_health *h = ctl_survey_find(s, leader);
+	const struct ctl_host_state *h = ctl_survey_find(s, leader);
 
 	if (h == NULL || h->db != CTL_DB_UNREACHABLE)
 		return;
-	for (size_t i = 0; i < s->n_hosts; i++)
-		if (s->hosts[i].is_leader)
+	for (size_t i = 0; i < s->hosts.n; i++)
+		if (s->hosts.v[i]->is_leader)
 			return; /* it has been replaced */
 	ret->outlook = CTL_OUTLOOK_TRANSIENT;
 	(void)snprintf(ret->text, sizeof(ret->text),
 		       "the leader %s does not answer this host, although other replicas reach it; "
 		       "check the route and the firewall, or run the command on another host",
 		       leader);
+}
+
+/* A short wait alone would report a busy replica as down, so the leader is a second source. */
+bool
+ctl_replica_is_hung(const struct ctl_survey *s, const struct ctl_host_state *replica)
+{
+	if (replica->contact == CTL_CONTACT_ALIVE)
+		return false;
+	for (size_t i = 0; i < s->hosts.n; i++)
+		for (size_t k = 0; k < s->hosts.v[i]->n_silent_replicas; k++)
+			if (str_eq(s->hosts.v[i]->silent_replicas[k], replica->host))
+				return true;
+	return false;
 }

@@ -1,39 +1,7 @@
-/* Explains from the state of the servers why the management service does not answer. No I/O. */
+/* Explains from a survey why the management service or a replica does not answer. No I/O. */
 #pragma once
 
-#include "common/util.h"
-
-#define CTL_SURVEY_HOSTS_MAX 32
-
-enum ctl_db_state {
-	CTL_DB_UNREACHABLE, /* the server does not answer */
-	CTL_DB_UNKNOWN,     /* the server answers but has no HealthSvc */
-	CTL_DB_NO_REPLICA,
-	CTL_DB_EMPTY,
-	CTL_DB_STARTING,
-	CTL_DB_RUNNING,
-	CTL_DB_FAILED,
-};
-
-struct ctl_host_health {
-	const char       *host;    /* as it was dialed */
-	const char       *address; /* its name in the replica list, or NULL */
-	enum ctl_db_state db;
-	const char       *db_cause;      /* may be NULL */
-	bool              is_superseded; /* its members follow another database; see db_cause */
-	bool              is_leader;
-	uint64_t          leader_age_ms; /* UINT64_MAX: no contact with a leader */
-	uint64_t          members;
-	const char *engine_cause; /* why no engine runs or starts; NULL when one does or may */
-};
-
-struct ctl_survey {
-	struct ctl_host_health hosts[CTL_SURVEY_HOSTS_MAX];
-	size_t                 n_hosts;
-	const char *const     *replicas;
-	size_t                 n_replicas;
-	struct ctl_arena      *memory;
-};
+#include "control/survey.h"
 
 /* What a request is waiting for. */
 enum ctl_need {
@@ -54,9 +22,10 @@ struct ctl_diagnosis {
 	char             text[1024]; /* cause and action; empty when healthy */
 };
 
-bool ctl_host_has_leader(const struct ctl_host_health *h);
-/* By dialed name or replica address, preferring an entry that answered. NULL if not asked. */
-const struct ctl_host_health *ctl_survey_find(const struct ctl_survey *s, const char *address);
+/* The host whose list of replicas counts. If no host has one, the list of the result is empty. */
+const struct ctl_host_state *ctl_best_informed_host(const struct ctl_survey *s);
 void ctl_diagnose(const struct ctl_survey *s, enum ctl_need need, struct ctl_diagnosis *ret);
 /* For a healthy service: changes *ret if the leader that a replica pointed to cannot be reached. */
 void ctl_diagnose_route(const struct ctl_survey *s, const char *leader, struct ctl_diagnosis *ret);
+/* Whether a replica has ignored the survey, and the leader's heartbeats too. */
+bool ctl_replica_is_hung(const struct ctl_survey *s, const struct ctl_host_state *replica);

@@ -7,44 +7,38 @@
 
 #include "common/host_names.h"
 #include "control/call.h"
-#include "control/host_probe.h"
-#include "control/host_search.h"
+#include "control/message.h"
+#include "control/survey.h"
 
 #define LIMIT_MS         2700
 #define REFRESH_LIMIT_MS 30000
 #define WIDEN_MS         100 /* more hosts are tried at this interval until one answers */
 #define FIRST_HOSTS      4   /* from the start of the list; later ones are spread over it */
 #define LISTED_HOSTS_MAX 32
-#define CONTACTS_MAX     64
 #define LEADER_WAIT_MS   600 /* then any replica will do */
 #define TICK_MS          50
 
-struct contact {
+/* The request for the system's facts to a host of the survey. */
+struct request {
 	struct search         *search;
-	const char            *address;
-	struct ctl_host_probe *probe;
-	struct ctl_call       *request; /* for the system's facts */
-	bool                   asked;
-	Health__Host          *host; /* NULL until the probe ends */
-	const char *const     *voters;
-	size_t                 n_voters;
-	const char            *leader;
+	struct ctl_host_state *host; /* NULL: it has not been asked */
+	struct ctl_call       *call;
 };
 
 struct search {
-	struct ctl_collection  *x;
-	uint64_t                start_ms;
-	struct contact          contacts[CONTACTS_MAX];
-	size_t                  n_contacts;
-	size_t                  n_listed; /* hosts taken from the host list */
-	uint64_t                widened_ms;
-	struct ctl_host_search *host_search; /* when none of those answers */
-	bool                    has_searched;
-	Health__SystemFactsReq  req;
-	Health__SystemFacts    *facts;
-	bool                    from_leader;
-	struct contact         *unsupported; /* it has no FactsSvc */
-	bool                    changed;
+	struct ctl_collection       *x;
+	uint64_t                     start_ms;
+	struct ctl_survey           *survey;
+	struct request               requests[CTL_SURVEY_HOSTS_MAX]; /* like the survey's hosts */
+	size_t                       n_listed; /* hosts taken from the host list */
+	uint64_t                     widened_ms;
+	struct ctl_survey           *host_search; /* when none of those answers */
+	bool                         has_searched;
+	Health__SystemFactsReq       req;
+	Health__SystemFacts         *facts;
+	bool                         from_leader;
+	const struct ctl_host_state *unsupported; /* it has no FactsSvc */
+	bool                         changed;
 };
 
 static uint64_t
@@ -59,92 +53,44 @@ ctl_collection_left_ms(const struct ctl_collection *x)
 	return x->end_ms > now_ms(x) ? x->end_ms - now_ms(x) : 1;
 }
 
-static void *
-arena_alloc(void *arena, size_t size)
-{
-	return ctl_arena_alloc(arena, 1, MAX(size, (size_t)1));
-}
-
-static void
-arena_free(void *arena, void *block)
-{
-}
-
 void *
 ctl_collection_copy(struct ctl_collection *x, const ProtobufCMessage *message)
 {
-	ProtobufCAllocator allocator = {arena_alloc, arena_free, x->memory};
-	size_t             size      = protobuf_c_message_get_packed_size(message);
-	uint8_t           *packed    = arena_alloc(x->memory, size);
-
-	if (packed == NULL)
-		return NULL;
-	protobuf_c_message_pack(message, packed);
-	return protobuf_c_message_unpack(message->descriptor, &allocator, size, packed);
+	return ctl_message_copy_to(x->memory, message);
 }
 
 /* ---- finding servers ---- */
 
-static const Health__Database *
-database_of(const struct contact *c)
-{
-	return c->host != NULL && c->host->facts != NULL ? c->host->facts->database : NULL;
-}
-
 static bool
-is_leader(const struct contact *c)
+knows_role(const struct ctl_host_state *h)
 {
-	return database_of(c) != NULL && database_of(c)->is_leader;
+	return !h->is_pending && h->health.facts != NULL;
 }
 
 static void
-on_probed(const struct ctl_host_reply *reply, void *arg)
+on_host(struct ctl_survey *survey, const struct ctl_host_state *h, void *arg)
 {
-	struct contact        *c = arg;
-	struct ctl_collection *x = c->search->x;
+	((struct search *)arg)->changed = true;
+}
 
-	c->probe           = NULL;
-	c->host            = ctl_collection_copy(x, &reply->host->base);
-	c->leader          = ctl_arena_text(x->memory, reply->leader);
-	c->voters          = ctl_arena_texts(x->memory, reply->voters, reply->n_voters);
-	c->n_voters        = c->voters != NULL ? reply->n_voters : 0;
-	c->search->changed = true;
+/* A host that cannot be asked is reported as unchecked. */
+static void
+add_host(struct search *s, const char *address)
+{
+	ctl_survey_ask(ctl_survey_add(s->survey, address));
 }
 
 static void
-add_contact(struct search *s, const char *address)
-{
-	struct ctl_client *client = s->x->context->client;
-	struct contact    *c;
-
-	if (str_empty(address) || s->n_contacts == CONTACTS_MAX)
-		return;
-	for (size_t i = 0; i < s->n_contacts; i++)
-		if (str_eq(s->contacts[i].address, address))
-			return;
-	c  = &s->contacts[s->n_contacts++];
-	*c = (struct contact){.search = s, .address = ctl_arena_text(s->x->memory, address)};
-	/* A host whose probe does not start is reported as unchecked. */
-	(void)ctl_host_probe_start(
-	    client,
-	    &(struct ctl_host_probe_opts){.address  = address,
-					  .question = CTL_ASK_DATABASE,
-					  .limit_ms =
-					      MIN(ctl_collection_left_ms(s->x), 2ULL * LIMIT_MS),
-					  .keep_ms = ctl_client_keep_ms(client),
-					  .cb      = on_probed,
-					  .arg     = c},
-	    &c->probe);
-}
-
-static void
-on_host_found(const char *host, void *arg)
+on_host_searched(struct ctl_survey *survey, const struct ctl_host_state *h, void *arg)
 {
 	struct search *s = arg;
 
-	s->host_search = NULL;
+	if (h->contact == CTL_CONTACT_ALIVE)
+		add_host(s, h->host);
+	else if (!survey->done)
+		return;
+	s->host_search = ctl_survey_free(survey);
 	s->changed     = true;
-	add_contact(s, host);
 }
 
 /* Neighbours in a list often fail together, so the later picks are spread over all of it. */
@@ -155,22 +101,25 @@ widen(struct search *s)
 	size_t             n      = ctl_client_host_count(client);
 	size_t             most   = MIN(n, (size_t)LISTED_HOSTS_MAX);
 	size_t             goal   = MIN(most, MAX(s->n_listed * 4, (size_t)1));
-	size_t             known  = s->n_contacts;
+	size_t             known  = s->survey->hosts.n;
 
 	if (s->n_listed == most && most < n && !s->has_searched) {
+		struct ctl_survey_opts opts = {
+		    .question = CTL_ASK_CONNECTION, .on_host = on_host_searched, .arg = s};
+
 		s->has_searched = true;
-		(void)ctl_host_search_start(client, on_host_found, s,
-					    &s->host_search); /* else it ends without */
+		(void)ctl_survey_start(client, &opts, NULL, 0, &s->host_search,
+				       NULL); /* optional */
 	}
 	/* A pick may have been tried already, as the host that answered last time. */
-	for (; s->n_listed < goal || (s->n_listed < most && s->n_contacts == known);
+	for (; s->n_listed < goal || (s->n_listed < most && s->survey->hosts.n == known);
 	     s->n_listed++) {
 		size_t i = s->n_listed;
 
 		if (i >= FIRST_HOSTS)
 			i = FIRST_HOSTS +
 			    (i - FIRST_HOSTS) * (n - FIRST_HOSTS) / (most - FIRST_HOSTS);
-		add_contact(s, ctl_client_host(client, i));
+		add_host(s, ctl_client_host(client, i));
 	}
 	s->widened_ms = now_ms(s->x);
 }
@@ -178,32 +127,30 @@ widen(struct search *s)
 static bool
 is_probing(const struct search *s)
 {
-	for (size_t i = 0; i < s->n_contacts; i++)
-		if (s->contacts[i].probe != NULL)
-			return true;
-	return s->host_search != NULL;
+	return !s->survey->done || s->host_search != NULL;
 }
 
 /* Follows the answers to the leader, and to all replicas if that does not help. */
 static void
 follow_answers(struct search *s)
 {
-	bool   late = now_ms(s->x) - s->widened_ms >= WIDEN_MS;
-	size_t known;
+	const struct ctl_survey *survey = s->survey;
+	bool                     late   = now_ms(s->x) - s->widened_ms >= WIDEN_MS;
+	size_t                   known;
 
-	for (size_t i = 0; i < s->n_contacts; i++)
-		if (is_leader(&s->contacts[i]) && !s->contacts[i].asked)
+	for (size_t i = 0; i < survey->hosts.n; i++)
+		if (survey->hosts.v[i]->is_leader && s->requests[i].host == NULL)
 			return;
-	for (size_t i = 0; i < s->n_contacts; i++)
-		add_contact(s, s->contacts[i].leader);
+	for (size_t i = 0; i < survey->hosts.n; i++)
+		add_host(s, survey->hosts.v[i]->leader);
 	if (is_probing(s) && !late)
 		return;
-	known = s->n_contacts;
-	for (size_t i = 0; i < s->n_contacts; i++)
-		for (size_t k = 0; k < s->contacts[i].n_voters; k++)
-			add_contact(s, s->contacts[i].voters[k]);
+	known = survey->hosts.n;
+	for (size_t i = 0; i < known; i++)
+		for (size_t k = 0; k < survey->hosts.v[i]->n_replicas; k++)
+			add_host(s, survey->hosts.v[i]->replicas[k]);
 	/* The replicas that were named may be former ones, or a side that does not serve. */
-	if (s->n_contacts == known)
+	if (s->survey->hosts.n == known)
 		widen(s);
 }
 
@@ -212,54 +159,53 @@ follow_answers(struct search *s)
 static void
 on_facts(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
 {
-	struct contact *c = arg;
-	struct search  *s = c->search;
-	char            text[512];
+	struct request *r = arg;
+	struct search  *s = r->search;
 
-	c->request = NULL;
+	r->call    = NULL;
 	s->changed = true;
 	if (resp != NULL && !s->from_leader) {
 		s->facts       = ctl_collection_copy(s->x, resp);
-		s->from_leader = is_leader(c);
+		s->from_leader = r->host->is_leader;
 		if (s->from_leader)
-			ctl_client_answered(s->x->context->client, c->address, true);
+			ctl_client_answered(s->x->context->client, r->host->host, true);
 	} else if (status->code == RPC_UNIMPLEMENTED) {
-		s->unsupported = c;
+		s->unsupported = r->host;
 	} else if (resp == NULL) {
-		ctl_host_set_failure(c->host, status, text, sizeof(text));
-		c->host->error = ctl_readonly(ctl_arena_text(s->x->memory, c->host->error));
+		ctl_host_set_failure(r->host, status);
 	}
 }
 
 /* Higher is better; 0: it cannot be asked. */
 static unsigned
-preference(const struct contact *c)
+preference(const struct search *s, size_t i)
 {
-	const Health__Database *db = database_of(c);
+	const struct ctl_host_state *h = s->survey->hosts.v[i];
 
-	if (db == NULL || c->asked)
+	if (!knows_role(h) || s->requests[i].host != NULL)
 		return 0;
-	if (db->state != HEALTH__DATABASE__STATE__RUNNING)
-		return db->state == HEALTH__DATABASE__STATE__NO_REPLICA ? 1 : 2;
-	return db->is_leader ? 5 : !str_empty(c->leader) ? 4 : 3;
+	if (h->db != CTL_DB_RUNNING)
+		return h->db == CTL_DB_NO_REPLICA ? 1 : 2;
+	return h->is_leader ? 5 : !str_empty(h->leader) ? 4 : 3;
 }
 
 static void
-ask(struct search *s, struct contact *c)
+ask(struct search *s, size_t i)
 {
 	struct ctl_client *client = s->x->context->client;
+	struct request    *r      = &s->requests[i];
 
-	c->asked = true;
+	*r = (struct request){.search = s, .host = s->survey->hosts.v[i]};
 	if (ctl_call_start(client,
-			   &(struct ctl_call_opts){.address  = c->address,
+			   &(struct ctl_call_opts){.address  = r->host->host,
 						   .service  = &health__facts_svc__descriptor,
 						   .method   = "GetSystemFacts",
 						   .req      = &s->req.base,
 						   .limit_ms = ctl_collection_left_ms(s->x),
 						   .keep_ms  = ctl_client_keep_ms(client),
 						   .cb       = on_facts,
-						   .arg      = c},
-			   &c->request) < 0)
+						   .arg      = r},
+			   &r->call) < 0)
 		s->changed = true; /* the next one is tried */
 }
 
@@ -267,24 +213,24 @@ ask(struct search *s, struct contact *c)
 static bool
 advance(struct search *s)
 {
-	struct contact *best   = NULL;
-	bool            asking = false, asking_leader = false;
+	size_t best   = 0;
+	bool   asking = false, asking_leader = false;
 
-	for (size_t i = 0; i < s->n_contacts; i++) {
-		asking |= s->contacts[i].request != NULL;
-		asking_leader |= s->contacts[i].request != NULL && is_leader(&s->contacts[i]);
+	for (size_t i = 0; i < s->survey->hosts.n; i++) {
+		asking |= s->requests[i].call != NULL;
+		asking_leader |= s->requests[i].call != NULL && s->requests[i].host->is_leader;
 	}
 	if (s->from_leader || s->unsupported != NULL || (s->facts != NULL && !asking_leader))
 		return false;
 	if (asking_leader)
 		return true;
 	follow_answers(s);
-	for (size_t i = 0; i < s->n_contacts; i++)
-		if (preference(&s->contacts[i]) > (best != NULL ? preference(best) : 0))
-			best = &s->contacts[i];
-	if (best == NULL)
+	for (size_t i = 1; i < s->survey->hosts.n; i++)
+		if (preference(s, i) > preference(s, best))
+			best = i;
+	if (s->survey->hosts.n == 0 || preference(s, best) == 0)
 		return asking || is_probing(s);
-	if (is_leader(best) ||
+	if (s->survey->hosts.v[best]->is_leader ||
 	    (!asking && (!is_probing(s) || now_ms(s->x) - s->start_ms >= LEADER_WAIT_MS)))
 		ask(s, best);
 	return true;
@@ -294,25 +240,25 @@ static Health__SystemFacts *
 describe_silence(struct search *s)
 {
 	Health__SystemFacts facts = HEALTH__SYSTEM_FACTS__INIT;
-	Health__Host        hosts[CONTACTS_MAX], *list[CONTACTS_MAX];
+	Health__Host        hosts[CTL_SURVEY_HOSTS_MAX], *list[CTL_SURVEY_HOSTS_MAX];
 
-	for (size_t i = 0; i < s->n_contacts; i++) {
-		const struct contact *c = &s->contacts[i];
+	for (size_t i = 0; i < s->survey->hosts.n; i++) {
+		const struct ctl_host_state *h = s->survey->hosts.v[i];
 
 		health__host__init(&hosts[i]);
-		hosts[i].address = ctl_readonly(c->address);
-		if (c->probe != NULL || c->request != NULL) {
+		hosts[i].address = h->health.address;
+		if (h->is_pending || s->requests[i].call != NULL) {
 			hosts[i].contact = HEALTH__HOST__CONTACT__UNREACHABLE;
 			hosts[i].failure = HEALTH__HOST__FAILURE__TIMED_OUT;
-		} else if (c->host != NULL && database_of(c) == NULL) {
-			hosts[i] = *c->host;
+		} else if (!knows_role(h)) {
+			hosts[i] = h->health;
 		}
 		list[i] = &hosts[i];
 	}
 	facts.no_answer = true;
 	facts.time_ms   = loop_wall_ms(s->x->context->loop);
 	facts.hosts     = list;
-	facts.n_hosts   = s->n_contacts;
+	facts.n_hosts   = s->survey->hosts.n;
 	return ctl_collection_copy(s->x, &facts.base);
 }
 
@@ -327,32 +273,53 @@ record_host_names(const Health__SystemFacts *facts)
 	}
 }
 
+/* Leaves s->facts NULL if a server without FactsSvc was found, or without memory. */
+static void
+search_facts(struct search *s)
+{
+	struct ctl_collection *x = s->x;
+
+	add_host(s, ctl_client_preferred(x->context->client));
+	while (now_ms(x) < x->end_ms && advance(s)) {
+		(void)ctl_run_for(x->context, MIN(ctl_collection_left_ms(x), (uint64_t)TICK_MS),
+				  &s->changed);
+		s->changed = false;
+	}
+	if (s->facts == NULL && s->unsupported == NULL)
+		s->facts = describe_silence(s);
+	ctl_survey_free(s->host_search);
+	for (size_t i = 0; i < s->survey->hosts.n; i++)
+		ctl_call_cancel(s->requests[i].call);
+}
+
 int
 ctl_collect_facts(struct ctl_collection *x, Health__SystemFacts **ret)
 {
-	struct daosctl *c        = x->context;
-	struct search   s        = {.x = x, .req = HEALTH__SYSTEM_FACTS_REQ__INIT};
-	uint64_t        limit_ms = x->refresh || x->patient ? REFRESH_LIMIT_MS : LIMIT_MS;
+	struct daosctl        *c        = x->context;
+	struct search          s        = {.x = x, .req = HEALTH__SYSTEM_FACTS_REQ__INIT};
+	uint64_t               limit_ms = x->refresh || x->patient ? REFRESH_LIMIT_MS : LIMIT_MS;
+	struct ctl_survey_opts opts     = {.question = CTL_ASK_ROLE,
+					   .limit_ms = 2ULL * LIMIT_MS,
+					   .keep_ms  = ctl_client_keep_ms(c->client),
+					   .on_host  = on_host,
+					   .arg      = &s};
 
 	(void)loop_run_once(c->loop, false); /* updates the loop's clock */
 	s.start_ms = s.widened_ms = now_ms(x);
 	s.req.refresh_all         = x->refresh;
 	x->end_ms = s.start_ms + (c->timeout_ms != 0 ? MIN(c->timeout_ms, limit_ms) : limit_ms);
-	add_contact(&s, ctl_client_preferred(c->client));
-	while (now_ms(x) < x->end_ms && advance(&s)) {
-		(void)ctl_run_for(c, MIN(ctl_collection_left_ms(x), (uint64_t)TICK_MS), &s.changed);
-		s.changed = false;
+	if (ctl_survey_new(c->client, &opts, &s.survey) < 0)
+		return -ENOMEM;
+	search_facts(&s);
+	if (s.facts == NULL && s.unsupported != NULL) {
+		const char        *source = ctl_arena_text(x->memory, s.unsupported->host);
+		size_t             n      = s.unsupported->n_replicas;
+		const char *const *voters = ctl_arena_texts(x->memory, s.unsupported->replicas, n);
+
+		ctl_survey_free(s.survey);
+		return ctl_collect_without_service(x, source, voters, voters != NULL ? n : 0, ret);
 	}
-	ctl_host_search_cancel(s.host_search);
-	if (s.facts == NULL && s.unsupported == NULL)
-		s.facts = describe_silence(&s);
-	for (size_t i = 0; i < s.n_contacts; i++) {
-		ctl_host_probe_cancel(s.contacts[i].probe);
-		ctl_call_cancel(s.contacts[i].request);
-	}
-	if (s.facts == NULL && s.unsupported != NULL)
-		return ctl_collect_without_service(x, s.unsupported->address, s.unsupported->voters,
-						   s.unsupported->n_voters, ret);
+	ctl_survey_free(s.survey);
 	if (s.facts == NULL || ctl_collect_unknown_hosts(x, s.facts) < 0)
 		return -ENOMEM;
 	record_host_names(s.facts);

@@ -7,7 +7,7 @@
 
 #include "control/call.h"
 #include "control/health_collect.h"
-#include "control/host_probe.h"
+#include "control/survey.h"
 #include "health/pool_probe.h"
 #include "mgmt/mgmt.pb-c.h"
 
@@ -18,8 +18,8 @@
 
 struct task {
 	struct fallback          *owner;
-	size_t                    index; /* of the host or the pool */
-	struct ctl_host_probe    *host_probe;
+	size_t                    index;  /* of the host or the pool */
+	struct ctl_survey        *survey; /* of one host */
 	struct health_pool_probe *pool_probe;
 	struct ctl_call          *call;
 };
@@ -173,13 +173,13 @@ add_pools(struct fallback *f)
 /* ---- hosts and pools ---- */
 
 static void
-on_host(const struct ctl_host_reply *reply, void *arg)
+on_host(struct ctl_survey *survey, const struct ctl_host_state *h, void *arg)
 {
 	struct task     *task = arg;
 	struct fallback *f    = task->owner;
-	Health__Host    *host = ctl_collection_copy(f->x, &reply->host->base);
+	Health__Host    *host = ctl_collection_copy(f->x, &h->health.base);
 
-	task->host_probe = NULL;
+	task->survey = ctl_survey_free(survey);
 	f->n_hosts_running--;
 	f->changed = true;
 	if (host == NULL)
@@ -191,20 +191,17 @@ on_host(const struct ctl_host_reply *reply, void *arg)
 static void
 start_host(struct fallback *f, struct task *task, size_t index)
 {
-	const Health__Host *host    = f->facts->hosts[index];
-	bool                replica = host->role != HEALTH__HOST__ROLE__MEMBER;
+	const Health__Host    *host    = f->facts->hosts[index];
+	bool                   replica = host->role != HEALTH__HOST__ROLE__MEMBER;
+	const char            *address = host->address;
+	struct ctl_survey_opts opts = {.question = replica ? CTL_ASK_FACTS_OR_ROLE : CTL_ASK_FACTS,
+				       .limit_ms = f->x->refresh ? 2 * PROBE_MS : PROBE_MS,
+				       .keep_ms  = replica ? ctl_client_keep_ms(f->client) : 0,
+				       .on_host  = on_host,
+				       .arg      = task};
 
 	*task = (struct task){.owner = f, .index = index};
-	if (ctl_host_probe_start(
-		f->client,
-		&(struct ctl_host_probe_opts){
-		    .address  = host->address,
-		    .question = replica ? CTL_ASK_FACTS_OR_DATABASE : CTL_ASK_FACTS,
-		    .limit_ms = f->x->refresh ? 2 * PROBE_MS : PROBE_MS,
-		    .keep_ms  = replica ? ctl_client_keep_ms(f->client) : 0,
-		    .cb       = on_host,
-		    .arg      = task},
-		&task->host_probe) == 0)
+	if (ctl_survey_start(f->client, &opts, &address, 1, &task->survey, NULL) == 0)
 		f->n_hosts_running++;
 }
 
@@ -293,7 +290,7 @@ probe_all(struct fallback *f)
 		(void)ctl_run_for(f->x->context, ctl_collection_left_ms(f->x), &f->changed);
 	}
 	for (size_t i = 0; i < next_host; i++)
-		ctl_host_probe_cancel(tasks[i].host_probe);
+		ctl_survey_free(tasks[i].survey);
 	for (size_t i = 0; i < next_pool; i++)
 		finish_pool(f, &tasks[n_hosts + i]);
 	return ctl_arena_error(f->x->memory);

@@ -9,29 +9,22 @@
 #include <strings.h>
 
 #include "control/health_collect.h"
-#include "control/host_probe.h"
+#include "control/survey.h"
 
 #define LOOKUPS_MAX  64
-#define PROBES_MAX   16
+#define ASKED_MAX    16
 #define LOOKUP_MS    300
 #define LIMIT_MS     1000
 #define ADDRESS_SIZE 320
 
-struct probe {
-	struct survey         *survey;
-	struct ctl_host_probe *request;
-};
-
-struct survey {
+struct listed {
 	struct ctl_collection *x;
 	Health__SystemFacts   *facts;
 	const char           **known; /* "host:port", sorted */
 	size_t                 n_known;
 	const char           **unknown; /* entries of the host list */
 	size_t                 n_unknown;
-	struct probe           probes[PROBES_MAX];
-	size_t                 n_running;
-	bool                   done;
+	bool                   done; /* the lookup */
 };
 
 static int
@@ -50,14 +43,14 @@ port_of(const char *address)
 }
 
 static bool
-is_known(const struct survey *s, const char *address)
+is_known(const struct listed *s, const char *address)
 {
 	return bsearch(&address, s->known, s->n_known, sizeof(*s->known), compare_addresses) !=
 	       NULL;
 }
 
 static int
-list_known(struct survey *s)
+list_known(struct listed *s)
 {
 	char name[ADDRESS_SIZE];
 
@@ -83,7 +76,7 @@ list_known(struct survey *s)
 
 /* Keeps hosts from all over the list, with the first and the last. */
 static void
-limit_unknown(struct survey *s, size_t most)
+limit_unknown(struct listed *s, size_t most)
 {
 	if (s->n_unknown <= most)
 		return;
@@ -93,7 +86,7 @@ limit_unknown(struct survey *s, size_t most)
 }
 
 static bool
-resolves_to_known(const struct survey *s, const struct loop_ip *ips, const char *port)
+resolves_to_known(const struct listed *s, const struct loop_ip *ips, const char *port)
 {
 	char ip[INET_ADDRSTRLEN], address[ADDRESS_SIZE];
 
@@ -110,7 +103,7 @@ resolves_to_known(const struct survey *s, const struct loop_ip *ips, const char 
 static void
 on_resolved(const struct loop_ip *ips, size_t n, void *arg)
 {
-	struct survey *s = arg;
+	struct listed *s = arg;
 
 	s->n_unknown = 0;
 	for (size_t i = 0; i < n; i++)
@@ -121,7 +114,7 @@ on_resolved(const struct loop_ip *ips, size_t n, void *arg)
 
 /* If the lookup fails or is late, the hosts stay unknown. */
 static void
-drop_known_names(struct survey *s)
+drop_known_names(struct listed *s)
 {
 	struct daosctl      *c   = s->x->context;
 	struct loop_resolve *job = NULL;
@@ -141,44 +134,31 @@ drop_known_names(struct survey *s)
 }
 
 static void
-on_probed(const struct ctl_host_reply *reply, void *arg)
+ask_unknown(struct listed *s)
 {
-	struct probe  *probe = arg;
-	struct survey *s     = probe->survey;
-	Health__Host  *host  = NULL;
+	struct daosctl        *c    = s->x->context;
+	struct ctl_survey_opts opts = {.question = CTL_ASK_FACTS,
+				       .unlisted = s->facts->has_database,
+				       .limit_ms =
+					   MIN(ctl_collection_left_ms(s->x), (uint64_t)LIMIT_MS),
+				       .keep_ms = ctl_client_keep_ms(c->client)};
+	struct ctl_survey     *survey;
 
-	probe->request = NULL;
-	s->done        = --s->n_running == 0;
-	if (reply->host->contact == HEALTH__HOST__CONTACT__ANSWERED || !s->facts->has_database)
-		host = ctl_collection_copy(s->x, &reply->host->base);
-	if (host != NULL)
-		s->facts->unknown_hosts[s->facts->n_unknown_hosts++] = host;
-}
+	limit_unknown(s, ASKED_MAX);
+	if (s->n_unknown == 0 ||
+	    ctl_survey_start(c->client, &opts, s->unknown, s->n_unknown, &survey, NULL) < 0)
+		return;
+	(void)ctl_run_for(c, opts.limit_ms, &survey->done); /* silent hosts are ignored */
+	vec_foreach (&survey->hosts, h) {
+		bool          has_facts = (*h)->health.contact == HEALTH__HOST__CONTACT__ANSWERED;
+		Health__Host *host      = NULL;
 
-static void
-probe_unknown(struct survey *s)
-{
-	struct ctl_client *client   = s->x->context->client;
-	uint64_t           limit_ms = MIN(ctl_collection_left_ms(s->x), (uint64_t)LIMIT_MS);
-
-	limit_unknown(s, PROBES_MAX);
-	s->done = false;
-	for (size_t i = 0; i < s->n_unknown; i++) {
-		struct ctl_host_probe_opts opts = {.address  = s->unknown[i],
-						   .question = CTL_ASK_FACTS,
-						   .unlisted = s->facts->has_database,
-						   .limit_ms = limit_ms,
-						   .keep_ms  = ctl_client_keep_ms(client),
-						   .cb       = on_probed,
-						   .arg      = &s->probes[i]};
-
-		s->probes[i].survey = s;
-		s->n_running += ctl_host_probe_start(client, &opts, &s->probes[i].request) == 0;
+		if (!(*h)->is_pending && (has_facts || !s->facts->has_database))
+			host = ctl_collection_copy(s->x, &(*h)->health.base);
+		if (host != NULL)
+			s->facts->unknown_hosts[s->facts->n_unknown_hosts++] = host;
 	}
-	if (s->n_running > 0)
-		(void)ctl_run_for(s->x->context, limit_ms, &s->done); /* silent hosts are ignored */
-	for (size_t i = 0; i < s->n_unknown; i++)
-		ctl_host_probe_cancel(s->probes[i].request);
+	ctl_survey_free(survey);
 }
 
 static bool
@@ -227,14 +207,14 @@ ctl_collect_unknown_hosts(struct ctl_collection *x, Health__SystemFacts *facts)
 {
 	struct ctl_client *client = x->context->client;
 	size_t             n      = ctl_client_host_count(client);
-	struct survey      s      = {.x = x, .facts = facts};
+	struct listed      s      = {.x = x, .facts = facts};
 
 	facts->n_unknown_hosts = 0;
 	if (facts->has_database && drop_formerly_refused(x, facts) < 0)
 		return -ENOMEM;
 	if (facts->no_answer || (facts->has_database && facts->system_id == 0))
 		return ctl_arena_error(x->memory);
-	facts->unknown_hosts = ctl_arena_alloc(x->memory, PROBES_MAX, sizeof(Health__Host *));
+	facts->unknown_hosts = ctl_arena_alloc(x->memory, ASKED_MAX, sizeof(Health__Host *));
 	s.unknown            = ctl_arena_alloc(x->memory, n + 1, sizeof(*s.unknown));
 	if (facts->unknown_hosts == NULL || s.unknown == NULL || list_known(&s) < 0)
 		return -ENOMEM;
@@ -243,7 +223,7 @@ ctl_collect_unknown_hosts(struct ctl_collection *x, Health__SystemFacts *facts)
 			s.unknown[s.n_unknown++] = ctl_client_host(client, i);
 	if (s.n_unknown > 0) {
 		drop_known_names(&s);
-		probe_unknown(&s);
+		ask_unknown(&s);
 	}
 	return ctl_arena_error(x->memory);
 }

@@ -13,8 +13,8 @@
 #include "common/vec.h"
 #include "common/version.h"
 #include "control/control_private.h"
+#include "control/monitor.h"
 #include "control/one_system.h"
-#include "control/survey.h"
 #include "ctl/ctl.pb-c.h"
 
 #define LIMIT_MS          (10ULL * 60 * 1000)
@@ -226,14 +226,9 @@ static void
 diagnose_service(struct join_wait *w)
 {
 	struct ctl_diagnosis diagnosis = {0};
-	struct ctl_survey    survey;
 
-	if (w->blocked != NULL && elapsed_ms(w) >= SURVEY_AFTER_MS) {
-		ctl_survey_run(w->c->client, &(struct ctl_survey_opts){.first = w->blocked},
-			       &survey);
-		ctl_diagnose(&survey, CTL_NEED_LEADER, &diagnosis);
-		ctl_survey_fini(&survey);
-	}
+	if (w->blocked != NULL && elapsed_ms(w) >= SURVEY_AFTER_MS)
+		ctl_diagnose_service(w->c, w->blocked, CTL_NEED_LEADER, &diagnosis);
 	if (diagnosis.outlook != CTL_OUTLOOK_HEALTHY)
 		(void)snprintf(w->waiting.cause, sizeof(w->waiting.cause), "%s: %s", w->blocked,
 			       diagnosis.text);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/str.h"
+#include "control/arena.h"
 
 ProtobufCMessage *
 ctl_message_copy(const ProtobufCMessage *m)
@@ -15,6 +16,30 @@ ctl_message_copy(const ProtobufCMessage *m)
 		return NULL;
 	(void)protobuf_c_message_pack(m, buf);
 	return protobuf_c_message_unpack(m->descriptor, NULL, n, buf);
+}
+
+static void *
+arena_alloc(void *arena, size_t size)
+{
+	return ctl_arena_alloc(arena, 1, MAX(size, (size_t)1));
+}
+
+static void
+arena_free(void *arena, void *block)
+{
+}
+
+void *
+ctl_message_copy_to(struct ctl_arena *memory, const ProtobufCMessage *m)
+{
+	ProtobufCAllocator allocator = {arena_alloc, arena_free, memory};
+	size_t             size      = protobuf_c_message_get_packed_size(m);
+	uint8_t           *packed    = arena_alloc(memory, size);
+
+	if (packed == NULL)
+		return NULL;
+	protobuf_c_message_pack(m, packed);
+	return protobuf_c_message_unpack(m->descriptor, &allocator, size, packed);
 }
 
 void

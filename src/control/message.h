@@ -3,8 +3,12 @@
 
 #include <protobuf-c/protobuf-c.h>
 
+struct ctl_arena;
+
 /* NULL when out of memory. */
 ProtobufCMessage *ctl_message_copy(const ProtobufCMessage *m);
+/* The same in an arena, which frees it. */
+void *ctl_message_copy_to(struct ctl_arena *memory, const ProtobufCMessage *m);
 /* Frees a copy. NULL is allowed. */
 void ctl_message_free(ProtobufCMessage *m);
 /* Fills an empty `sys` field of a copy. 0 or -ENOMEM. */

@@ -8,13 +8,56 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "control/survey.h"
 #include "rpc/policy.h"
 
 #define SURVEY_INTERVAL_MS 1000
 /* A survey is not atomic, and a restart passes through states that look permanent. */
 #define CONFIRMATIONS  2
 #define HOST_ANSWER_MS 3000
+#define SURVEY_MS      1800 /* a diagnosis that starts after 1 s is ready after 3 s */
+
+static void
+ask_replicas(struct ctl_survey *s, const struct ctl_host_state *h, void *arg)
+{
+	const struct ctl_host_state *source = ctl_best_informed_host(s);
+
+	for (size_t i = 0; i < source->n_replicas; i++)
+		ctl_survey_ask(ctl_survey_add(s, source->replicas[i]));
+}
+
+static void
+ask_replicas_if_leaderless(struct ctl_survey *s, const struct ctl_host_state *h, void *arg)
+{
+	if (!ctl_host_has_leader(s->hosts.v[0]))
+		ask_replicas(s, h, arg);
+}
+
+/*
+ * Asks `first`, the start of the host list, and the replicas that they name. With
+ * only_if_leaderless it starts with `first` alone, and ends if that has a leader. It gives up when
+ * *stop turns true. `first` and `stop` may be NULL. Returns NULL without memory.
+ */
+static struct ctl_survey *
+survey_service(struct daosctl *c, const char *first, bool only_if_leaderless, const bool *stop)
+{
+	struct ctl_survey_opts opts = {.question = CTL_ASK_STATUS,
+				       .limit_ms = SURVEY_MS,
+				       .keep_ms  = ctl_client_keep_ms(c->client),
+				       .on_host  = only_if_leaderless ? ask_replicas_if_leaderless
+								      : ask_replicas};
+	struct ctl_survey     *s;
+
+	if (ctl_survey_new(c->client, &opts, &s) < 0)
+		return NULL;
+	ctl_survey_ask(ctl_survey_add(s, first));
+	if (!only_if_leaderless)
+		ctl_survey_ask(ctl_survey_add(s, ctl_client_preferred(c->client)));
+	for (size_t i = 0; !only_if_leaderless && i < CTL_MS_CANDIDATES; i++)
+		ctl_survey_ask(ctl_survey_add(s, ctl_client_host(c->client, i)));
+	while (!s->done && (stop == NULL || !*stop))
+		(void)loop_run_once(c->loop, true);
+	return s;
+}
 
 static void
 report(void *arg)
@@ -68,12 +111,13 @@ ctl_monitor_retry(struct ctl_monitor *m, const struct rpc_status *status, const 
 static void
 redirect(struct ctl_ms_call *call, const struct ctl_survey *survey)
 {
-	const char *hosts[CTL_SURVEY_HOSTS_MAX];
-	size_t      n = 0;
+	const struct ctl_host_state *source = ctl_best_informed_host(survey);
+	const char                  *hosts[CTL_SURVEY_HOSTS_MAX];
+	size_t                       n = 0;
 
 	/* By replica, because a host that was surveyed under two names must get one request. */
-	for (size_t i = 0; i < survey->n_replicas; i++) {
-		const struct ctl_host_health *h = ctl_survey_find(survey, survey->replicas[i]);
+	for (size_t i = 0; i < source->n_replicas; i++) {
+		const struct ctl_host_state *h = ctl_survey_find(survey, source->replicas[i]);
 
 		if (h != NULL && ctl_host_has_leader(h))
 			hosts[n++] = h->host;
@@ -119,14 +163,13 @@ ctl_monitor_wait(struct ctl_monitor *m, const bool *done, struct rpc_status *ret
 	    .scope = ctl_absence_scope_of(m->method), .on_change = report, .arg = m};
 	ctl_progress_begin(c);
 	while (permanent < CONFIRMATIONS && !ctl_run_for(c, SURVEY_INTERVAL_MS, done)) {
-		struct ctl_survey survey;
+		struct ctl_survey *survey;
 
 		ctl_absence_refresh(&m->absence, c->client);
-		ctl_survey_run(c->client, &(struct ctl_survey_opts){.first = m->host, .stop = done},
-			       &survey);
-		if (!*done)
-			apply_survey(m, &survey);
-		ctl_survey_fini(&survey);
+		survey = survey_service(c, m->host, false, done);
+		if (survey != NULL && !*done)
+			apply_survey(m, survey);
+		ctl_survey_free(survey);
 		permanent = is_hopeless(m) ? permanent + 1 : 0;
 	}
 	ctl_absence_stop(&m->absence);
@@ -173,18 +216,15 @@ may_be_stale(const struct ctl_sync_opts *request)
 static bool
 diagnose_last_replica(struct daosctl *c, struct ctl_diagnosis *ret, uint64_t *ret_leader_age_ms)
 {
-	struct ctl_survey_opts opts = {.first              = ctl_client_preferred(c->client),
-				       .only_if_leaderless = true};
-	struct ctl_survey      survey;
-	bool                   leaderless;
+	struct ctl_survey *s = survey_service(c, ctl_client_preferred(c->client), true, NULL);
+	bool               leaderless = s != NULL && ctl_best_informed_host(s)->n_replicas > 0 &&
+			  !ctl_host_has_leader(s->hosts.v[0]);
 
-	ctl_survey_run(c->client, &opts, &survey);
-	leaderless = survey.n_replicas > 0 && !ctl_host_has_leader(&survey.hosts[0]);
 	if (leaderless) {
-		ctl_diagnose(&survey, CTL_NEED_LEADER, ret);
-		*ret_leader_age_ms = survey.hosts[0].leader_age_ms;
+		ctl_diagnose(s, CTL_NEED_LEADER, ret);
+		*ret_leader_age_ms = s->hosts.v[0]->leader_age_ms;
 	}
-	ctl_survey_fini(&survey);
+	ctl_survey_free(s);
 	return leaderless;
 }
 
@@ -229,14 +269,14 @@ ctl_check_database(struct daosctl *c, struct daosctl_error *e)
 	return 0;
 }
 
-static void
-diagnose(struct daosctl *c, enum ctl_need need, struct ctl_diagnosis *ret)
+void
+ctl_diagnose_service(struct daosctl *c, const char *first, enum ctl_need need,
+		     struct ctl_diagnosis *ret)
 {
-	struct ctl_survey survey;
+	struct ctl_survey *s = survey_service(c, first, false, NULL);
 
-	ctl_survey_run(c->client, &(struct ctl_survey_opts){0}, &survey);
-	ctl_diagnose(&survey, need, ret);
-	ctl_survey_fini(&survey);
+	ctl_diagnose(s ?: &(struct ctl_survey){0}, need, ret);
+	ctl_survey_free(s);
 }
 
 void
@@ -244,7 +284,7 @@ ctl_explain_unavailable(struct daosctl *c, struct daosctl_error *e)
 {
 	struct ctl_diagnosis diagnosis;
 
-	diagnose(c, CTL_NEED_LEADER, &diagnosis);
+	ctl_diagnose_service(c, NULL, CTL_NEED_LEADER, &diagnosis);
 	if (diagnosis.outlook != CTL_OUTLOOK_HEALTHY)
 		ctl_error_append(e, diagnosis.text);
 }
@@ -260,7 +300,7 @@ ctl_explain_refusal(struct daosctl *c, struct daosctl_error *e)
 
 	if (!needs_engine && !needs_member)
 		return;
-	diagnose(c, needs_engine ? CTL_NEED_ENGINE : CTL_NEED_MEMBER, &diagnosis);
+	ctl_diagnose_service(c, NULL, needs_engine ? CTL_NEED_ENGINE : CTL_NEED_MEMBER, &diagnosis);
 	if (diagnosis.outlook != CTL_OUTLOOK_PERMANENT)
 		return;
 	if (needs_member) /* the server reports an empty system as "all ranks are excluded" */

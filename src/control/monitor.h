@@ -33,6 +33,9 @@ void ctl_monitor_retry(struct ctl_monitor *m, const struct rpc_status *status, c
 bool ctl_monitor_wait(struct ctl_monitor *m, const bool *done, struct rpc_status *ret_cause);
 /* Puts the cause that was found into the error of a request that timed out. */
 void ctl_monitor_explain_timeout(const struct ctl_monitor *m, struct daosctl_error *e);
+/* Surveys the service, starting with the host `first`, which may be NULL. Runs the loop. */
+void ctl_diagnose_service(struct daosctl *c, const char *first, enum ctl_need need,
+			  struct ctl_diagnosis *ret);
 /* After a successful request: calls the stale-answer callback if that applies. */
 void ctl_check_stale(struct daosctl *c, const struct ctl_sync_opts *request);
 /* For requests that servers answer without a database: fails if it cannot be opened, warns without a quorum. */

@@ -5,10 +5,9 @@
 #include "control/one_system.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "control/control_private.h"
-#include "replicas/replicas.pb-c.h"
+#include "control/survey.h"
 #include "rpc/policy.h"
 
 #define LIMIT_MS    5000
@@ -21,116 +20,76 @@
 /* A copy that was just opened waits up to 6 s for hosts that have moved; the next may open then. */
 #define UNDECIDED_ATTEMPTS 30
 
-struct claim {
-	uint64_t value;
-	char     host[320];
-};
-
-/* The first value that a host has named, and one that differs. */
+/* The first identity that a host has named, and one that differs. 0: there is none. */
 struct claims {
-	struct claim first, other;
+	uint64_t    first, other;
+	const char *first_host, *other_host;
 };
 
 struct census {
-	struct daosctl *c;
-	struct claims   systems, databases;
-	uint64_t        begin_ms, answered_ms; /* 0: nobody has answered */
-	bool            done, has_timeout;
-	bool            is_undecided; /* a copy has neither had a leader nor met a conflict */
+	struct claims systems, databases;
+	bool          is_undecided;
 };
 
 static void
-add_claim(struct claims *claims, uint64_t value, const char *host)
+add_claim(struct claims *c, uint64_t id, const char *host)
 {
-	struct claim *c = claims->first.value == 0 ? &claims->first : &claims->other;
-
-	if (value == 0 || value == claims->first.value || c->value != 0)
-		return;
-	c->value = value;
-	(void)snprintf(c->host, sizeof(c->host), "%s", host);
-}
-
-/* Such a copy accepts no request, so the host counts for the database that it follows. */
-static bool
-has_superseded_copy(const Replicas__ReplicaStatusResp *m)
-{
-	return m->fenced && m->host_system == m->history->lineage && m->follows != 0 &&
-	       m->follows_number > m->history->number;
-}
-
-static void
-on_result(size_t index, const char *host, const struct rpc_status *status,
-	  const ProtobufCMessage *resp, void *arg)
-{
-	const Replicas__ReplicaStatusResp *m = (const Replicas__ReplicaStatusResp *)resp;
-	struct census                     *x = arg;
-
-	if (!status->local)
-		x->answered_ms = loop_now_ms(x->c->loop);
-	x->has_timeout = x->has_timeout || status->fault.code == FAULT_CLIENT_RPC_TIMEOUT;
-	if (status->code != RPC_OK)
-		return;
-	if (m->state == REPLICAS__STATE__RUNNING && m->history != NULL && !has_superseded_copy(m)) {
-		x->is_undecided = x->is_undecided || (!m->fenced && m->age_ms == UINT64_MAX);
-		add_claim(&x->systems, m->history->lineage, host);
-		add_claim(&x->databases, m->history->id ?: m->history->lineage, host);
-	} else if (m->has_ready_engine) {
-		add_claim(&x->systems, m->host_system, host);
-		add_claim(&x->databases, m->follows, host);
-	} else {
-		add_claim(&x->systems, m->host_system, host);
+	if (c->first == 0) {
+		c->first      = id;
+		c->first_host = host;
+	} else if (c->other == 0 && id != c->first) {
+		c->other      = id;
+		c->other_host = host;
 	}
 }
 
-static void
-on_done(void *arg)
+static struct census
+take_census(const struct ctl_survey *s)
 {
-	((struct census *)arg)->done = true;
+	struct census x = {0};
+
+	vec_foreach (&s->hosts, h) {
+		add_claim(&x.systems, (*h)->system_id, (*h)->host);
+		add_claim(&x.databases, (*h)->database_id, (*h)->host);
+		x.is_undecided = x.is_undecided || (*h)->is_undecided;
+	}
+	return x;
 }
 
 static bool
-is_patient(const struct census *x)
+is_patient(const struct daosctl *c, const struct ctl_survey *s, uint64_t begin_ms)
 {
-	uint64_t patience_ms = x->c->has_silent_hosts ? REPEAT_MS : PATIENCE_MS;
+	uint64_t patience_ms = c->has_silent_hosts ? REPEAT_MS : PATIENCE_MS;
 
-	return x->answered_ms == 0 || loop_now_ms(x->c->loop) - x->answered_ms <
-					  patience_ms + (4 * (x->answered_ms - x->begin_ms));
+	return s->answered_ms == 0 || loop_now_ms(c->loop) - s->answered_ms <
+					  patience_ms + (4 * (s->answered_ms - begin_ms));
 }
 
 static int
-take_census(struct census *x, struct daosctl_error *e)
+survey_hosts(struct daosctl *c, struct ctl_survey **ret, struct daosctl_error *e)
 {
-	Replicas__ReplicaStatusReq req = REPLICAS__REPLICA_STATUS_REQ__INIT;
-	struct ctl_fanout         *fanout;
-	struct fault               f = FAULT_INIT;
-	int                        r;
+	struct ctl_survey_opts opts = {.question = CTL_ASK_IDENTITY,
+				       .limit_ms =
+					   MIN(c->timeout_ms ?: LIMIT_MS, (uint64_t)LIMIT_MS),
+				       .keep_ms = ctl_client_keep_ms(c->client)};
+	struct fault           f    = FAULT_INIT;
+	struct ctl_survey     *s;
+	uint64_t               begin_ms;
+	int                    r;
 
-	req.sys     = ctl_readonly(ctl_client_sys(x->c->client));
-	req.routine = true;
-	(void)loop_run_once(x->c->loop, false); /* the clock may have stood still */
-	x->begin_ms = loop_now_ms(x->c->loop);
-	r           = ctl_fanout_start(
-            x->c->client,
-            &(struct ctl_fanout_opts){
-			  .service     = &replicas__replica_svc__descriptor,
-			  .method      = "ReplicaStatus",
-			  .req         = &req.base,
-			  .deadline_ms = MIN(x->c->timeout_ms ?: LIMIT_MS, (uint64_t)LIMIT_MS),
-			  .keep_ms     = ctl_client_keep_ms(x->c->client),
-			  .on_result   = on_result,
-			  .on_done     = on_done,
-			  .arg         = x,
-            },
-            &fanout, &f);
+	(void)loop_run_once(c->loop, false); /* the clock may have stood still */
+	begin_ms = loop_now_ms(c->loop);
+	r        = ctl_survey_start(c->client, &opts, NULL, 0, &s, &f);
 	if (r != 0) {
 		ctl_error_from_fault(e, &f);
 		return r;
 	}
-	while (!ctl_run_for(x->c, TICK_MS, &x->done) && is_patient(x))
+	while (!ctl_run_for(c, TICK_MS, &s->done) && is_patient(c, s, begin_ms))
 		continue;
-	x->c->has_silent_hosts = !x->done || x->has_timeout;
-	if (!x->done)
-		(void)ctl_fanout_cancel(fanout); /* always NULL */
+	c->has_silent_hosts = !s->done;
+	vec_foreach (&s->hosts, h)
+		c->has_silent_hosts |= (*h)->contact == CTL_CONTACT_SILENT;
+	*ret = s;
 	return 0;
 }
 
@@ -142,8 +101,7 @@ refuse(const struct claims *claims, const char *what, const char *advice, struct
 	(void)fault_set(&f, FAULT_SERVER_OTHER_SYSTEM,
 			"nothing was changed: the host list names two %ss, %016" PRIx64
 			" at %s and %016" PRIx64 " at %s",
-			what, claims->first.value, claims->first.host, claims->other.value,
-			claims->other.host);
+			what, claims->first, claims->first_host, claims->other, claims->other_host);
 	fault_resolve(&f,
 		      "name only hosts of the %s that you mean, in hostlist of daos_control.yml%s",
 		      what, advice);
@@ -152,47 +110,44 @@ refuse(const struct claims *claims, const char *what, const char *advice, struct
 }
 
 static int
-check_hosts(struct daosctl *c, struct census *ret, struct daosctl_error *e)
+judge(const struct census *x, struct rpc_system_id *ret, struct daosctl_error *e)
 {
-	static const bool never;
-	struct census     x = {0};
-	int               r = daosctl_load_hosts(c, e);
-
-	for (unsigned i = 0; r == 0 && daosctl_host_count(c) > 1 &&
-			     i < (x.is_undecided ? UNDECIDED_ATTEMPTS : ATTEMPTS);
-	     i++) {
-		if (i > 0)
-			(void)ctl_run_for(c, PAUSE_MS, &never);
-		x = (struct census){.c = c};
-		r = take_census(&x, e);
-		if (x.systems.other.value != 0 || x.databases.other.value == 0)
-			break;
-	}
-	if (r != 0)
-		return r;
-	if (x.systems.other.value != 0)
-		return refuse(&x.systems, "system",
+	if (x->systems.other != 0)
+		return refuse(&x->systems, "system",
 			      ", or with -l if the command has it. First run dmg system health "
 			      "with both: it tells whether one has lost its database",
 			      e);
-	if (x.databases.other.value != 0)
-		return refuse(&x.databases, "database",
+	if (x->databases.other != 0)
+		return refuse(&x->databases, "database",
 			      "; dmg system health shows which one each host follows", e);
-	*ret = x;
+	/* No number is higher, so no other database admits the request. */
+	*ret = (struct rpc_system_id){x->systems.first, {x->databases.first, UINT32_MAX}};
 	return 0;
 }
 
 int
 ctl_check_one_system(struct daosctl *c, struct rpc_system_id *ret, struct daosctl_error *e)
 {
-	struct census x = {0};
-	int           r = check_hosts(c, &x, e);
+	static const bool  never;
+	struct ctl_survey *s = NULL;
+	struct census      x = {0};
+	int                r = daosctl_load_hosts(c, e);
 
-	if (r != 0)
-		return r;
-	/* No number is higher, so no other database admits the request. */
-	*ret = (struct rpc_system_id){x.systems.first.value, {x.databases.first.value, UINT32_MAX}};
-	return 0;
+	for (unsigned attempt = 1; r == 0 && daosctl_host_count(c) > 1; attempt++) {
+		r = survey_hosts(c, &s, e);
+		if (r != 0)
+			break;
+		x = take_census(s);
+		if (x.systems.other != 0 || x.databases.other == 0 ||
+		    attempt >= (x.is_undecided ? UNDECIDED_ATTEMPTS : ATTEMPTS))
+			break;
+		s = ctl_survey_free(s);
+		(void)ctl_run_for(c, PAUSE_MS, &never);
+	}
+	if (r == 0)
+		r = judge(&x, ret, e);
+	ctl_survey_free(s);
+	return r;
 }
 
 static struct rpc_system_id

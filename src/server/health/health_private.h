@@ -4,7 +4,7 @@
 #include <sys/queue.h>
 
 #include "common/ranks.h"
-#include "control/host_probe.h"
+#include "control/survey.h"
 #include "harness/harness.h"
 #include "health/pool_history.h"
 #include "health/pool_probe.h"
@@ -62,7 +62,7 @@ struct srv_health_host {
 	Health__Host__Role role;
 	bool in_use; /* it has a replica, a refused engine or a rank that is not AdminExcluded */
 	struct srv_refresh_state check;
-	struct ctl_host_probe   *probe;
+	struct ctl_survey       *probe;
 	Health__Host            *result;      /* NULL: none */
 	uint64_t                 probe_epoch; /* pools_epoch when the latest probe started */
 	struct srv_inventory     inventory;

@@ -54,7 +54,7 @@ static void
 host_free(struct srv_health_host *host)
 {
 	srv_refresh_dequeue(&host->check);
-	ctl_host_probe_cancel(host->probe);
+	ctl_survey_free(host->probe);
 	health__host__free_unpacked(host->result, NULL);
 	srv_inventory_fini(&host->inventory);
 	free(host);
@@ -176,15 +176,15 @@ store_result(struct srv_health_host *host, const Health__Host *result)
 {
 	health__host__free_unpacked(host->result, NULL);
 	host->result = result != NULL ? (Health__Host *)srv_dup_message(&result->base) : NULL;
-	host->probe  = NULL;
+	host->probe  = ctl_survey_free(host->probe);
 	srv_inventory_store(host);
 	srv_refresh_end(host->owner, &host->check);
 }
 
 static void
-on_reply(const struct ctl_host_reply *reply, void *arg)
+on_reply(struct ctl_survey *survey, const struct ctl_host_state *h, void *arg)
 {
-	store_result(arg, reply->host);
+	store_result(arg, &h->health);
 }
 
 static bool
@@ -212,9 +212,15 @@ on_local_facts(const Health__HostFacts *facts, void *arg)
 void
 srv_host_probe(struct srv_health_host *host)
 {
-	struct srv_health *s       = host->owner;
-	bool               replica = host->role != HEALTH__HOST__ROLE__MEMBER;
-	int                r;
+	struct srv_health     *s       = host->owner;
+	bool                   replica = host->role != HEALTH__HOST__ROLE__MEMBER;
+	const char            *address = host->address;
+	struct ctl_survey_opts opts = {.question = replica ? CTL_ASK_FACTS_OR_ROLE : CTL_ASK_FACTS,
+				       .limit_ms = PROBE_MS,
+				       .keep_ms  = replica ? REPLICA_KEEP_MS : 0,
+				       .on_host  = on_reply,
+				       .arg      = host};
+	int                    r;
 
 	srv_refresh_begin(s, &host->check);
 	srv_inventory_watch(s);
@@ -222,16 +228,7 @@ srv_host_probe(struct srv_health_host *host)
 	if (is_this_host(host))
 		r = srv_local_examine(s, on_local_facts, s);
 	else
-		r = ctl_host_probe_start(
-		    s->deps.client,
-		    &(struct ctl_host_probe_opts){.address  = host->address,
-						  .question = replica ? CTL_ASK_FACTS_OR_DATABASE
-								      : CTL_ASK_FACTS,
-						  .limit_ms = PROBE_MS,
-						  .keep_ms  = replica ? REPLICA_KEEP_MS : 0,
-						  .cb       = on_reply,
-						  .arg      = host},
-		    &host->probe);
+		r = ctl_survey_start(s->deps.client, &opts, &address, 1, &host->probe, NULL);
 	if (r < 0)
 		store_result(host, NULL);
 }
