@@ -240,7 +240,8 @@ leads_to() { [ "$(kv get "$1" box name)" = "$2" ]; }
 	on 3 stop_server
 	on 1 stop_server
 	rm -r "$H/1/scm0/control_raft"
-	first=$(on 1 ms restore -p "$H/backup" | sed -n 's/^New ranks are numbered from \(.*\)\./\1/p')
+	first=$(on 1 ms restore -p "$H/backup" | tee "$H/restored" | sed -n 's/^New ranks are numbered from \(.*\)\./\1/p')
+	grep "The numbers 2 to $((first - 1)) are skipped, because" "$H/restored"
 	on 1 start_server
 	on 4 start_server --auto-format
 	wait_until 30 all_joined 3

@@ -105,6 +105,21 @@ ds_ms_plan_restore(const struct ds_ms *ms, const struct ds_ms_recover_args *args
 	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
 }
 
+static void
+add_rank_numbers(const struct sys_image *image, struct strbuf *out)
+{
+	uint32_t first = sys_image_first_new_rank(image);
+
+	strbuf_addf(out, "New ranks are numbered from %u.\n", first);
+	if (first > image->next_rank)
+		strbuf_addf(
+		    out,
+		    "  The numbers %u to %u are skipped, because ranks that this database does "
+		    "not know may have them.\n"
+		    "  Existing ranks keep their numbers, and the gap needs no action.\n",
+		    image->next_rank, first - 1);
+}
+
 int
 ds_ms_add_precautions(const struct ds_ms *ms, struct strbuf *out, struct fault *f)
 {
@@ -121,7 +136,7 @@ ds_ms_add_precautions(const struct ds_ms *ms, struct strbuf *out, struct fault *
 			    "Pool %s (%s) was in state %s. Its data is kept, and it becomes "
 			    "Ready if its ranks serve it.\n",
 			    (*p)->label, (*p)->uuid.s, sys_pool_state_name((*p)->state));
-	strbuf_addf(out, "New ranks are numbered from %u.\n", sys_image_first_new_rank(&image));
+	add_rank_numbers(&image, out);
 	ds_ms_read_storage(ms, &storage);
 	if (storage.is_erased)
 		strbuf_addf(out, "%s\n", DS_MS_UNDO_ERASE);
