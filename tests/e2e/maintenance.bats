@@ -25,6 +25,8 @@
 	wait_until 60 host_is 5 excluded
 	wait_until 60 pool_lacks other "$failed"
 	pool_lacks tank '' # a held pool cannot exclude one rank and keep another
+	only_missed() { dmg_json system events --id swim_rank_dead | jq -e --arg rank "$1" '[.response.events[].ranks] | unique == [$rank]'; }
+	wait_until 30 only_missed "$failed"
 	host_is "$host" stopped
 
 	on "$host" start_server

@@ -147,12 +147,13 @@ report_move(struct srv_availability *s, const struct avail_reservation_change *c
 		 str_empty(why) ? "" : ": ", why);
 	if (msg->state == AVAIL_STATE(STOPPING) && msg->drive)
 		srv_eventlog_note(s->deps.eventlog, "reservation_stop_ranks", SRV_SEV_NOTICE,
-				  "%s: ranks %.200s are stopped", msg->name, msg->ranks);
+				  "%s: stopped ranks: %.200s", msg->name, msg->ranks);
 	if (msg->state == AVAIL_STATE(EXPIRED))
-		srv_eventlog_note(s->deps.eventlog, "reservation_expired", SRV_SEV_WARNING,
-				  "%s: ranks %.200s are started; pools that tolerate it exclude "
-				  "those that do not run",
-				  msg->name, msg->ranks);
+		srv_eventlog_note(
+		    s->deps.eventlog, "reservation_expired", SRV_SEV_WARNING,
+		    "%s: the time is up, so its ranks (%.200s) are started; pools that "
+		    "tolerate it exclude those that do not run",
+		    msg->name, msg->ranks);
 }
 
 static void

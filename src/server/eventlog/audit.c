@@ -270,7 +270,6 @@ add_result(const Admin__Event *request, enum rpc_audit_scope scope, const struct
 	return srv_record_new(&e);
 }
 
-/* In the form of dmg system events. */
 static void
 log_change(const struct srv_eventlog *s, const Admin__Event *e)
 {

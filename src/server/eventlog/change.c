@@ -209,9 +209,17 @@ take_field(struct srv_change *c, const ProtobufCMessage *m, const ProtobufCField
 	    str_eq(f->name, "svc_ranks") || str_eq(f->name, "fault_domains") ||
 	    str_eq(f->name, "handles"))
 		return true;
-	/* The state of the pools before the request, not the ranks that it concerns. */
-	if (m->descriptor == &admin__reserve_req__descriptor && str_eq(f->name, "disabled"))
+	/* dmg sets these by itself. `disabled` has ranks that the request does not concern. */
+	if (m->descriptor == &admin__reserve_req__descriptor &&
+	    (str_eq(f->name, "disabled") || str_eq(f->name, "drive") ||
+	     str_eq(f->name, "known_errors")))
 		return true;
+	/* dmg sets it for every stop except one with --full. */
+	if (m->descriptor == &mgmt__system_stop_req__descriptor && str_eq(f->name, "force")) {
+		if (is_default(f, value))
+			begin_argument(c, "full");
+		return true;
+	}
 	if (str_eq(f->name, "id") || str_eq(f->name, "pool_id") ||
 	    (str_eq(f->name, "uuid") && m->descriptor == &mgmt__pool_create_req__descriptor)) {
 		c->pool = as_text(value);

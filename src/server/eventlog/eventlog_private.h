@@ -215,7 +215,8 @@ void srv_audit_release(struct srv_eventlog *s, uint64_t now_ms);
 struct srv_seen_rank {
 	uint32_t rank;
 	uint16_t state;
-	uint16_t incarnation; /* a hash of it */
+	uint16_t incarnation;        /* a hash of it */
+	bool     stopped_on_purpose; /* and it has neither joined nor failed since */
 };
 
 struct srv_rank_watch {
@@ -229,6 +230,8 @@ int  srv_rank_watch_init(struct srv_eventlog *s);
 void srv_rank_watch_fini(struct srv_eventlog *s);
 /* Records the changes that it has not looked at yet. */
 void srv_rank_watch_flush(struct srv_eventlog *s);
+/* Whether the event only says that engines miss ranks which an administrator has stopped. */
+bool srv_rank_watch_expects(const struct srv_eventlog *s, const Admin__Event *e);
 
 struct srv_eventlog {
 	/* Borrowed. */

@@ -244,8 +244,11 @@ srv_event_leader_submit(struct srv_eventlog *s, Admin__Event *const *events, siz
 	a->cb  = cb;
 	a->arg = arg;
 	for (size_t i = 0; i < n; i++) {
-		Admin__Event *e = copy_with_label(s, events[i]);
+		Admin__Event *e;
 
+		if (srv_rank_watch_expects(s, events[i]))
+			continue;
+		e = copy_with_label(s, events[i]);
 		if (e == NULL || srv_limiter_admit(&l->limiter, e, loop_now_ms(s->loop)))
 			append_add_take(a, e);
 		else

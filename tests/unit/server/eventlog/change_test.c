@@ -186,6 +186,21 @@ test_a_reservation_does_not_name_the_disabled_ranks_of_a_pool(void **state)
 		      "reservation_set|||kind=MAINTENANCE phase=DOWN addresses=10.0.0.3:10001");
 }
 
+static void
+test_what_dmg_sets_by_itself_is_left_out(void **state)
+{
+	Mgmt__SystemStopReq stop    = MGMT__SYSTEM_STOP_REQ__INIT;
+	Admin__ReserveReq   reserve = ADMIN__RESERVE_REQ__INIT;
+
+	assert_change("SystemStop", &stop.base, "system_stop|||full");
+	stop.force = true;
+	assert_change("SystemStop", &stop.base, "system_stop|||");
+	reserve.reason = RECORD_TEXT("fan");
+	reserve.drive  = true;
+	assert_change("Reserve", &reserve.base,
+		      "reservation_set|||kind=MAINTENANCE phase=DOWN reason=fan");
+}
+
 int
 main(void)
 {
@@ -193,6 +208,7 @@ main(void)
 	    cmocka_unit_test(test_arguments),
 	    cmocka_unit_test(test_a_revoked_certificate_does_not_pass_for_the_callers),
 	    cmocka_unit_test(test_a_reservation_does_not_name_the_disabled_ranks_of_a_pool),
+	    cmocka_unit_test(test_what_dmg_sets_by_itself_is_left_out),
 	    cmocka_unit_test(test_copies_of_data_are_recorded),
 	    cmocka_unit_test(test_values_of_attributes_are_left_out),
 	    cmocka_unit_test(test_reading_an_led_is_no_change),
