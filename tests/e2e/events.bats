@@ -52,7 +52,7 @@ check_ras_events() {
 	on 4 raise "\"id\": 7, \"type\": 2, \"severity\": 2, \"pool_uuid\": \"$uuid\", \"msg\": \"a\\u001b[2J\\nb$(printf %05000d 0)\""
 	wait_until 30 holds 'length == 1 and (.[0].message | startswith("a\u001b[2J\nb0") and length == 512)' \
 		--pool tank --severity warning --kind ras
-	[[ $(dmg system events --id pool_rebuild_started) == *'address=127.0.0.4:'*': a\x1b[2J\nb0'*'0...' ]]
+	[[ $(dmg system events --id pool_rebuild_started) == *' at 127.0.0.4:'*'): a\x1b[2J\nb0'*'0...' ]]
 
 	rank=$(dmg_json system query | jq '.response.members[] | select(.addr | startswith("127.0.0.4")) | .rank')
 	kill -KILL "$(on 4 engine_pids)"
@@ -62,11 +62,22 @@ check_ras_events() {
 	holds 'length == 0' --until 1h
 }
 
+check_planned_stop() {
+	local rank
+	rank=$(dmg_json system query | jq '[.response.members[] | select(.rank > 0)][0].rank')
+	dmg system stop --ranks "$rank"
+	wait_until 60 holds '[.[].severity] == ["warning"]' --id rank_excluded
+	holds '[.[].message] == [""]' --id system_stop
+	dmg system start --ranks "$rank" --wait
+	holds 'length == 0' --id swim_rank_dead --ranks "$rank"
+}
+
 @test "the history of all hosts survives leader changes, a loss of quorum, damage and restarts" {
 	new_hosts_system 4
 	"$DMG" -o "$H/conf/control.yml" -j system events --follow --count all >"$H/followed" 2>"$H/follow.err" 3>&- &
 	FOLLOWER=$!
 	check_changes
+	check_planned_stop
 	check_ras_events
 
 	first=$(leader_host)
@@ -78,7 +89,7 @@ check_ras_events() {
 
 	kill_host "$(leader_host)"
 	run dmg system events --kind admin --count 1
-	[[ $status == 0 && $output == *'no leader answered'*set=second ]]
+	[[ $status == 0 && $output == *'no leader answered'*': set second ['* ]]
 
 	# The first leader lacks the newest events, and now loses two old ones and its header.
 	each_host stop_server

@@ -101,7 +101,7 @@ use() {
 
 	wait_until 20 holds "map([.role, .name, .serial]) == [[\"admin\", \"alice\", \"$(serial alice)\"]]" --id pool_create
 	wait_until 20 holds 'map([.role, .name, .result]) == [["viewer", "eve", "failed"]]' --id pool_destroy
-	dmg system events --count all | grep "pool_create .* role=admin name=alice serial=$(serial alice): "
+	dmg system events --count all | grep "pool_create .*by alice (admin) from 127.0.0.1, certificate $(serial alice)]"
 	grep "audit: system_set_attr result=ok caller=127.0.0.1 role=admin name=alice serial=$(serial alice): set=secret" \
 		"$H/log/server.log"
 }

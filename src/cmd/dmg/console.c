@@ -13,6 +13,7 @@
 #include "console/access.h"
 #include "console/console.h"
 #include "console_sources.h"
+#include "control/hostlist_names.h"
 
 const struct cli_option dmg_console_options[] = {
     {'p', "port", CLI_U32, offsetof(struct dmg_console_args, port),
@@ -155,6 +156,7 @@ dmg_console(struct cli_call *call, void *args, struct cli_error *e)
 		r = daosctl_own_identity(dmg_control(call), &c.user, &error);
 	if (r != 0)
 		return dmg_error(e, r, &error);
+	ctl_use_host_names(dmg_control(call)); /* --json concerns only the links */
 	dmg_console_sources_init(&sources, &(struct daosctl_options){.config_path = g->config_path,
 								     .insecure    = g->insecure});
 	c.call   = call;

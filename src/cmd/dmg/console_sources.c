@@ -12,8 +12,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/command_text.h"
+#include "common/diagnostic.h"
+#include "common/host_names.h"
 #include "common/hostlist.h"
-#include "events.h"
+#include "common/timestamp.h"
+#include "event_text.h"
 #include "health.h"
 #include "members.h"
 #include "pool.h"
@@ -41,6 +45,7 @@
 
 #define DEVICES_AUTO_HOSTS 32 /* with more hosts, devices are read only on request */
 #define EVENTS_SHOWN       200
+#define NS_PER_MS          1000000
 
 static int
 out_of_memory(struct daosctl_error *e)
@@ -55,7 +60,42 @@ note_stale_answer(const char *text, void *arg)
 	struct console_read *read = arg;
 
 	strbuf_reset(&read->notice);
-	strbuf_add(&read->notice, text);
+	diag_add_plain(&read->notice, text);
+}
+
+/* The lines of a fix as dmg lays them out, so that the page can offer each command for copying. */
+static void
+write_fix(struct cli_json *j, const char *fix)
+{
+	_cleanup_(strbuf_fini) struct strbuf lines = STRBUF_INIT;
+
+	diag_fix(&(struct diag_layout){.out = &lines}, fix);
+	j->out->error = j->out->error ?: lines.error;
+	cli_json_array(j);
+	for (char *rest = lines.s, *line; (line = strsep(&rest, "\n")) != NULL;) {
+		line = str_trim(line);
+		if (*line == '\0')
+			continue;
+		cli_json_object(j);
+		cli_json_set_string(j, "text", line);
+		cli_json_set_bool(j, "is_command", command_text_length(line) == strlen(line));
+		cli_json_object_end(j);
+	}
+	cli_json_array_end(j);
+}
+
+static void
+write_health(struct cli_json *j, const struct daosctl_health_report *report)
+{
+	cli_json_object(j);
+	cli_json_set_string(j, "status", daosctl_health_status_name(report->status));
+	dmg_json_problems(j, "problems", report);
+	cli_json_key(j, "fixes");
+	cli_json_array(j);
+	for (size_t i = 0; i < report->n_problems; i++)
+		write_fix(j, report->problems[i].fix);
+	cli_json_array_end(j);
+	cli_json_object_end(j);
 }
 
 static int
@@ -66,7 +106,7 @@ read_health(struct dmg_console_reader *reader, struct console_read *read, struct
 
 	if (r != 0)
 		return r;
-	dmg_json_health(&read->json, &report);
+	write_health(&read->json, &report);
 	daosctl_health_report_fini(&report);
 	read->interval_ms = HEALTH_MS + HEALTH_RANK_MS * reader->all->n_ranks;
 	return 0;
@@ -376,6 +416,41 @@ query_events(struct daosctl *c, const struct daosctl_events_req *req, struct con
 	return r;
 }
 
+static void
+write_event(struct cli_json *j, const struct daosctl_events *events, size_t index)
+{
+	_cleanup_(dmg_event_text_fini) struct dmg_event_text text = {0};
+	const struct daosctl_event                          *e    = &events->v[index];
+	char                                                 time[TIMESTAMP_SIZE];
+
+	if (dmg_describe_event(events, index, &text) != 0)
+		j->out->error = -ENOMEM;
+	timestamp_utc(e->time_ms * NS_PER_MS, time);
+	cli_json_object(j);
+	cli_json_set_string(j, "time", time);
+	cli_json_set_string(j, "kind", e->kind);
+	cli_json_set_string(j, "id", e->id);
+	cli_json_set_string(j, "severity", e->severity);
+	cli_json_set_string(j, "result", e->result);
+	cli_json_set_string(j, "subject", strbuf_str(&text.subject));
+	cli_json_set_string(j, "message", strbuf_str(&text.message));
+	cli_json_set_string(j, "caller", strbuf_str(&text.caller));
+	cli_json_object_end(j);
+}
+
+static void
+write_events(struct cli_json *j, const struct daosctl_events *events)
+{
+	dmg_learn_event_hosts(events);
+	cli_json_object(j);
+	cli_json_key(j, "events");
+	cli_json_array(j);
+	for (size_t i = 0; i < events->n; i++)
+		write_event(j, events, i);
+	cli_json_array_end(j);
+	cli_json_object_end(j);
+}
+
 /* Asks whether anything follows the cursor, and only then for the newest events. */
 static int
 read_events(struct dmg_console_reader *reader, struct console_read *read, struct daosctl_error *e)
@@ -397,7 +472,7 @@ read_events(struct dmg_console_reader *reader, struct console_read *read, struct
 	r = query_events(reader->control, &newest, read, &events, e);
 	if (r != 0)
 		return r;
-	dmg_json_events(&read->json, &events);
+	write_events(&read->json, &events);
 	free(reader->cursor);
 	reader->cursor    = strbuf_error(read->json.out) == 0 ? strdup(events.cursor) : NULL;
 	read->interval_ms = EVENTS_MS;
@@ -432,6 +507,19 @@ try_read(struct dmg_console_reader *reader, struct console_read *read, struct da
 	return r;
 }
 
+/* The page is for people, so its JSON has names too. No name needs escaping. */
+static void
+name_hosts(struct strbuf *text)
+{
+	struct strbuf named = {.error = text->error};
+
+	if (text->len == 0)
+		return;
+	host_names_add_text(&named, text->s);
+	strbuf_fini(text);
+	*text = named;
+}
+
 static void
 read_source(void *state, struct console_read *read)
 {
@@ -448,9 +536,12 @@ read_source(void *state, struct console_read *read)
 	if (r != 0 && was_connected && read->json.out->len == 0)
 		r = try_read(reader, read, &e);
 	if (r != 0) {
-		strbuf_add(&read->error, e.text[0] != '\0' ? e.text : strerror(-r));
+		diag_add_plain(&read->error, e.text[0] != '\0' ? e.text : strerror(-r));
 		read->interval_ms = MIN(read->interval_ms, RETRY_MS);
 	}
+	name_hosts(read->json.out);
+	name_hosts(&read->error);
+	name_hosts(&read->notice);
 }
 
 static void

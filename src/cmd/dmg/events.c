@@ -7,12 +7,14 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/diagnostic.h"
 #include "common/escape.h"
-#include "common/field.h"
+#include "common/host_names.h"
 #include "common/log.h"
 #include "common/time_parse.h"
 #include "common/timestamp.h"
 #include "control/unmatched.h"
+#include "event_text.h"
 
 #define DEFAULT_COUNT  100
 #define FOLLOW_COUNT   10
@@ -112,8 +114,8 @@ write_event(struct cli_json *j, const struct daosctl_event *e, struct daosctl_ev
 	cli_json_object_end(j);
 }
 
-void
-dmg_json_events(struct cli_json *j, const void *data)
+static void
+write_events(struct cli_json *j, const void *data)
 {
 	const struct daosctl_events *events = data;
 
@@ -138,7 +140,7 @@ add_json_line(const struct daosctl_events *events, struct strbuf *out)
 {
 	_cleanup_(strbuf_fini) struct strbuf indented = STRBUF_INIT;
 
-	cli_json_envelope(dmg_json_events, events, NULL, &indented);
+	cli_json_envelope(write_events, events, NULL, &indented);
 	for (const char *p = strbuf_str(&indented); *p != '\0'; p += strspn(p, "\n ")) {
 		size_t len = strcspn(p, "\n");
 
@@ -151,48 +153,48 @@ add_json_line(const struct daosctl_events *events, struct strbuf *out)
 
 /* ---- text ---- */
 
+/* `TIME warning admin  pool_destroy (pool tank) failed: MESSAGE [by alice (admin) from 10.0.0.9]` */
 static void
-add_line(const struct daosctl_event *e, struct daosctl_event_author author, struct strbuf *out)
+add_line(const struct daosctl_events *events, size_t index, struct strbuf *out)
 {
-	time_t    seconds  = (time_t)(e->time_ms / 1000);
-	char      time[40] = "?";
-	struct tm tm;
+	_cleanup_(dmg_event_text_fini) struct dmg_event_text text     = {0};
+	const struct daosctl_event                          *e        = &events->v[index];
+	time_t                                               seconds  = (time_t)(e->time_ms / 1000);
+	char                                                 time[40] = "?";
+	struct tm                                            tm;
 
+	if (dmg_describe_event(events, index, &text) != 0)
+		out->error = -ENOMEM;
 	if (localtime_r(&seconds, &tm) != NULL)
 		(void)strftime(time, sizeof(time), "%Y-%m-%dT%H:%M:%S%z", &tm);
 	escape_addf(out, "%s %-7s %-6s %s", time, e->severity, e->kind, e->id);
-	field_add(out, "result", e->result);
-	if (e->count > 1)
-		strbuf_addf(out, " count=%" PRIu64, e->count);
-	field_add(out, "ranks", e->ranks);
-	field_add(out, "pool", str_empty(e->pool_label) ? e->pool_uuid : e->pool_label);
-	field_add(out, "host", e->host);
-	field_add(out, "address", e->address);
-	field_add(out, "caller", e->caller);
-	field_add(out, "role", e->role);
-	field_add(out, "name", author.name);
-	field_add(out, "serial", author.serial);
-	if (!str_empty(e->message))
-		escape_addf(out, ": %s", e->message);
-	if (!str_empty(e->error))
-		escape_addf(out, ": error: %s", e->error);
+	if (text.subject.len > 0)
+		escape_addf(out, " (%s)", strbuf_str(&text.subject));
+	if (str_eq(e->result, "failed"))
+		strbuf_add(out, " failed");
+	if (text.message.len > 0)
+		escape_addf(out, ": %s", strbuf_str(&text.message));
+	if (text.caller.len > 0)
+		escape_addf(out, " [%s]", strbuf_str(&text.caller));
 	strbuf_add_char(out, '\n');
 }
 
 static void
 print_notices(const struct daosctl_events *events, bool was_stale, bool was_stalled)
 {
+	_cleanup_(freep) char *replica = host_names_text(events->replica);
+
 	if (events->stale && !was_stale)
 		log_notice(
 		    "no leader answered with the event history; these events are from replica "
 		    "%s and may lack the newest",
-		    events->replica);
+		    replica ?: events->replica);
 	if (!events->stale && was_stale)
 		log_notice("the leader answers again");
 	if (events->stalled && !was_stalled)
 		log_notice("the leader %s cannot store events, so the newest are missing; check "
 			   "its free space and its log",
-			   events->replica);
+			   replica ?: events->replica);
 	if (events->reset)
 		log_notice(
 		    "the event history was replaced by an erase or a recovery; events may be "
@@ -210,11 +212,12 @@ print_events(struct cli_call *call, const struct daosctl_events *events, bool fo
 	_cleanup_(strbuf_fini) struct strbuf out = STRBUF_INIT;
 
 	if (call->json && !follow) {
-		cli_print_envelope(call, dmg_json_events, events, NULL);
+		cli_print_envelope(call, write_events, events, NULL);
 		return 0;
 	}
+	dmg_learn_event_hosts(events);
 	for (size_t i = 0; !call->json && i < events->n; i++)
-		add_line(&events->v[i], daosctl_events_author(events, i), &out);
+		add_line(events, i, &out);
 	if (call->json)
 		add_json_line(events, &out);
 	if (!follow) {
@@ -264,6 +267,14 @@ read_first(struct cli_call *call, const struct daosctl_events_req *req, struct d
 	return 0;
 }
 
+static void
+print_retry(const char *cause)
+{
+	_cleanup_(freep) char *text = host_names_text(cause);
+
+	log_notice("still trying: %s", text != NULL ? diag_make_plain(text) : cause);
+}
+
 /* Takes the first response. Returns only on an error that a retry cannot fix. */
 static int
 follow(struct cli_call *call, struct daosctl_events_req req, struct daosctl_events *events,
@@ -290,7 +301,7 @@ follow(struct cli_call *call, struct daosctl_events_req req, struct daosctl_even
 		if (r == -EREMOTEIO) {
 			/* The first failure is often just the closed connection, and a later one its cause. */
 			if (!lost || strcmp(error.text, reported.text) != 0)
-				log_notice("still trying: %s", error.text);
+				print_retry(error.text);
 			reported = error;
 			lost     = true;
 			r        = 0;

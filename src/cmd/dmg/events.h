@@ -14,5 +14,3 @@ struct dmg_events_args {
 extern const struct cli_option dmg_events_options[];
 
 int dmg_system_events(struct cli_call *call, void *args, struct cli_error *e);
-/* Writes a struct daosctl_events. */
-void dmg_json_events(struct cli_json *j, const void *data);

@@ -1,7 +1,7 @@
 // The health section: the report of `dmg system health`, with the same folding.
 
 import { badge, button, el, fill, visible } from './dom.js';
-import { count, namedRanks, time } from './format.js';
+import { count, namedRanks, plainError, time } from './format.js';
 import { List } from './list.js';
 
 const TONES = { OK: 'ok', WARN: 'warn', ERROR: 'bad' };
@@ -19,12 +19,16 @@ async function copy(event, text) {
   setTimeout(() => delete target.dataset.result, COPIED_MS);
 }
 
-/** Only a single command can be copied; other advice is a sentence. Lines break between words. */
-function renderFix(fix, index) {
-  if (!/^(dmg|daos_server) [^;]*$/.test(fix)) return el('p.advice', fix);
-  return el('p.fix',
-    el('code', fix.split(' ').map((word, i) => [i > 0 && ' ', el('span', word)])),
-    button(`copy-${index}`, 'Copy', (event) => copy(event, fix)));
+/** Lines break between words. */
+function renderCommand(command, key) {
+  return el('p.command',
+    el('code', command.split(' ').map((word, i) => [i > 0 && ' ', el('span', word)])),
+    button(`copy-${key}`, 'Copy', (event) => copy(event, command)));
+}
+
+function renderFix(lines, index) {
+  return el('div.fix', lines.map(({ text, is_command: isCommand }, i) => (
+    isCommand ? renderCommand(text, `${index}-${i}`) : el('p.advice', text))));
 }
 
 const POOLS_NAMED = 20;
@@ -34,8 +38,8 @@ function subjectOf({ ranks, pool, hosts }) {
 }
 
 /** Causes with their `effects`, the worst first and the muted last. Each has its `similar` ones. */
-function fold(problems) {
-  const nodes = problems.map((problem, index) => ({ ...problem, index, effects: [], similar: [] }));
+function fold(problems, fixes) {
+  const nodes = problems.map((problem, index) => ({ ...problem, index, fix: fixes[index], effects: [], similar: [] }));
   const causes = new Set();
   for (const node of nodes) {
     const cause = nodes[node.caused_by];
@@ -59,7 +63,7 @@ function renderProblem(problem, isEffect) {
     until ? badge('none', 'Muted') : badge(TONES[severity] ?? 'bad', severity),
     el('div',
       el('p.subject', el('code', problem.id), ' ', el('span.muted', subjectOf(problem))),
-      el('p', problem.summary),
+      el('p', plainError(problem.summary)),
       renderSimilar(problem.similar),
       until && el('p.muted', `${severity}, muted until ${time(until)}`)),
     fix && renderFix(fix, problem.index));
@@ -97,11 +101,11 @@ export function createHealth(root) {
   }
 
   const list = new List(root, { rows: 6, render: (shown) => el('ul.problems', shown.map(renderCause)) });
-  return ({ status, problems }) => {
+  return ({ status, problems, fixes }) => {
     fill(root.querySelector('#verdict'), el(`div.verdict.${TONES[status] ?? 'bad'}`,
       el('span.emblem', el('span.mark')),
       el('p', el('strong', status), ' ', el('span.muted', summary(problems)))));
-    causes = fold(problems);
+    causes = fold(problems, fixes);
     list.show(causes, '');
   };
 }

@@ -4,7 +4,6 @@ import { getStatus, hasSession, signIn, Unauthorized } from './api.js';
 import { createDevices } from './devices.js';
 import { badge, el, fill } from './dom.js';
 import { createEvents } from './events.js';
-import { plainError } from './format.js';
 import { createHealth } from './health.js';
 import { createCapacity, createOverview } from './overview.js';
 import { createPools } from './pools.js';
@@ -66,7 +65,7 @@ function pageState() {
     };
   }
   if (ranks.status.error) {
-    const text = plainError(ranks.status.error);
+    const text = ranks.status.error;
     return text.includes('system is uninitialized') || report.problems.some(({ id }) => id === 'SYSTEM_UNFORMATTED')
       ? { tone: 'warn', name: 'Not formatted', title: 'The system is not formatted', text }
       : { tone: 'bad', name: 'Unreachable', title: 'The system is unreachable', text };

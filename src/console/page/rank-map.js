@@ -8,13 +8,13 @@ const LABELLED_RANKS = 96;
 
 const STATES = {
   joined: ['Joined', 'ok'],
-  awaitformat: ['AwaitFormat', 'busy'],
+  awaitformat: ['Awaiting format', 'busy'],
   starting: ['Starting', 'busy'],
   ready: ['Ready', 'busy'],
-  checkerstarted: ['CheckerStarted', 'busy'],
+  checkerstarted: ['Started for the checker', 'busy'],
   stopping: ['Stopping', 'warn'],
   stopped: ['Stopped', 'warn'],
-  adminexcluded: ['AdminExcluded', 'warn'],
+  adminexcluded: ['Excluded by an administrator', 'warn'],
   excluded: ['Excluded', 'bad'],
   errored: ['Errored', 'bad'],
   unresponsive: ['Unresponsive', 'bad'],

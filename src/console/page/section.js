@@ -2,7 +2,7 @@
 
 import { getData } from './api.js';
 import { el, fill } from './dom.js';
-import { duration, plainError } from './format.js';
+import { duration } from './format.js';
 
 // Data counts as old when its next read is overdue by this much.
 const OVERDUE_MS = 8000;
@@ -59,7 +59,7 @@ export class Section {
   drawState({ disconnected, outageTime }) {
     const { error, notice, reading, reading_ms: readingMs, interval_ms: intervalMs } = this.status;
     const hasData = this.#version > 0;
-    const failure = plainError(error || this.#fetchError);
+    const failure = error || this.#fetchError;
     const overdue = intervalMs > 0 && this.ageMs > intervalMs + OVERDUE_MS;
     const old = disconnected || Boolean(failure) || overdue || this.#dataTime < outageTime;
     const waiting = !disconnected && reading && readingMs >= 2000 && `Waiting for an answer for ${duration(readingMs)}.`;
@@ -71,7 +71,7 @@ export class Section {
       this.root.dataset.state = old || notice ? 'old' : 'current';
       const prefix = reading && intervalMs === 0 ? 'Reading… last read' : 'Updated';
       fill(this.age, !old && `${prefix} ${duration(this.ageMs)} ago`);
-      fill(this.note, old ? explain(`Old data, from ${duration(this.ageMs)} ago`) : plainError(notice));
+      fill(this.note, old ? explain(`Old data, from ${duration(this.ageMs)} ago`) : notice);
     } else {
       this.root.dataset.state = failure || disconnected ? 'failed' : 'loading';
       fill(this.age);
