@@ -142,7 +142,7 @@ add_subject(struct strbuf *out, const struct daosctl_event *e)
 static void
 add_caller(struct strbuf *out, const struct daosctl_event *e, struct daosctl_event_author author)
 {
-	if (!str_empty(author.name)) {
+	if (!str_empty(author.name) && !str_eq(author.name, e->role)) {
 		strbuf_add(out, "by ");
 		field_add_value(out, author.name);
 		strbuf_addf(out, " (%s)", e->role);
@@ -151,8 +151,6 @@ add_caller(struct strbuf *out, const struct daosctl_event *e, struct daosctl_eve
 	}
 	if (!str_empty(e->caller))
 		strbuf_addf(out, "%sfrom %s", out->len > 0 ? " " : "", e->caller);
-	if (!str_empty(author.serial))
-		strbuf_addf(out, ", certificate %s", author.serial);
 }
 
 void

@@ -8,7 +8,7 @@
 struct dmg_event_text {
 	struct strbuf subject; /* "pool tank, rank 3, on host3" */
 	struct strbuf message; /* the error of a change comes first */
-	struct strbuf caller;  /* "by alice (admin) from 10.0.0.9, certificate 4F1C" */
+	struct strbuf caller;  /* "by alice (admin) from 10.0.0.9" */
 };
 
 /* Records the host names in the events (common/host_names.h). Call it before they are described. */

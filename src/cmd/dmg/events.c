@@ -157,11 +157,12 @@ add_json_line(const struct daosctl_events *events, struct strbuf *out)
 static void
 add_line(const struct daosctl_events *events, size_t index, struct strbuf *out)
 {
-	_cleanup_(dmg_event_text_fini) struct dmg_event_text text     = {0};
-	const struct daosctl_event                          *e        = &events->v[index];
-	time_t                                               seconds  = (time_t)(e->time_ms / 1000);
-	char                                                 time[40] = "?";
-	struct tm                                            tm;
+	_cleanup_(dmg_event_text_fini) struct dmg_event_text text = {0};
+	const struct daosctl_event                          *e    = &events->v[index];
+	const char *serial   = daosctl_events_author(events, index).serial;
+	time_t      seconds  = (time_t)(e->time_ms / 1000);
+	char        time[40] = "?";
+	struct tm   tm;
 
 	if (dmg_describe_event(events, index, &text) != 0)
 		out->error = -ENOMEM;
@@ -175,7 +176,8 @@ add_line(const struct daosctl_events *events, size_t index, struct strbuf *out)
 	if (text.message.len > 0)
 		escape_addf(out, ": %s", strbuf_str(&text.message));
 	if (text.caller.len > 0)
-		escape_addf(out, " [%s]", strbuf_str(&text.caller));
+		escape_addf(out, " [%s%s%s]", strbuf_str(&text.caller),
+			    serial[0] != '\0' ? ", certificate " : "", serial);
 	strbuf_add_char(out, '\n');
 }
 
