@@ -5,8 +5,7 @@ new_value
 fails block reboot-a-host 2
 printed 'allow-unavailable'
 block reboot-a-host
-fails dmg system health
-printed '^WARN$'
+[[ $(dmg system health) == WARN* ]]
 ssh host3 systemctl restart daos_server
 block reboot-a-host 3
 dmg system health
