@@ -132,7 +132,8 @@ go_astray_and_back() {
 	enter_gap
 	config_line 'prot: 1'
 	leave_gap
-	finish_reexec 1 'the previous one runs again: .*prot'
+	finish_reexec 1 'the previous one runs again: failed to load config'
+	reexec_printed 'field prot not found'
 	is_unharmed
 	[ "$(cat "/proc/$SERVER_PID/comm")" = daos_server ]
 	cp "$H/copy.yml" "$H/conf/server.yml"
