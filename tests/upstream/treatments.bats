@@ -7,7 +7,7 @@
 pool_of() { dmg pool create --scm-size 256M -P "$2" --ranks "$(for host in "${@:3}"; do member "$host" rank; done | paste -sd,)" "$1"; }
 has_policy() { [ "$(dmg_json pool get-prop "$1" self_heal | jq -r '.response[0].value')" = "$2" ]; }
 is_rebuilt() { lacks_rank "$1" "$2" && [ "$(pool "$1" '[.rebuild.state, .rebuild.degraded]')" = '["done",false]' ]; }
-reports() { [[ $(dmg system health) == *"$1"* ]]; }
+reports() { [[ $(dmg system health) == *"$1"*"${2:-}"* ]]; }
 has_refused() { grep -qs 'exclude ranks: DER_NO_PERM' "$H"/*/log/*engine*; }
 # timed WHAT COMMAND...
 timed() {
@@ -200,7 +200,7 @@ three_hosts_with_data() {
 	on 3 stop_server KILL
 	wait_until 60 umount "$H/3/scm0" # the threads of a killed process close its files last
 	NO_FORMAT=1 start_host ours 3
-	wait_until 60 reports "dmg storage format --replace -l $(address 3) --wait; dmg system maintenance exit"
+	wait_until 60 reports "dmg storage format --replace -l $(address 3) --wait" "dmg system maintenance exit"
 	run dmg system maintenance exit "$(address 3)"
 	[[ $status = 1 && $output == *'format --replace'* ]]
 	dmg storage format --replace -l "$(address 3)" --wait
@@ -222,7 +222,7 @@ three_hosts_with_data() {
 	stop_site
 	ms_on 1 restore -f -p "$H/backup"
 	start_site ours
-	wait_until 120 reports "dmg pool set-prop tank 'self_heal:exclude;rebuild'; dmg pool rebuild start tank"
+	wait_until 120 reports "dmg pool set-prop tank 'self_heal:exclude;rebuild'" "dmg pool rebuild start tank"
 	run dmg system maintenance exit "$(address 3)"
 	[[ $status = 1 && $output == *'a rebuild that its self_heal delays'* ]]
 	dmg pool set-prop tank 'self_heal:exclude;rebuild'
