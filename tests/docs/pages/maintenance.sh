@@ -27,7 +27,7 @@ block reboot-a-host 3
 dmg system health
 # No pool of the embedded engine can be degraded. tests/upstream/treatments.bats has pools that can.
 block keep-the-pools-open
-dmg system maintenance list | grep -i 'host4.*degrade'
+dmg system maintenance list | grep -E '^(host4|127.0.0.4).*degraded'
 dmg system maintenance exit host4
 block long-repairs
 block rolling-restart
