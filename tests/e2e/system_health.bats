@@ -112,6 +112,10 @@ corrupt_memory() {
 	wait_until 20 shows MS_NO_QUORUM
 	[ "$(field MS_NO_QUORUM hosts)" = "$NET.[1-2]:$PORT" ]
 	[ "$(jq -r .response.status "$BATS_TEST_TMPDIR/report")" = ERROR ]
+	# The short report prints the fix that another one refers to.
+	run dmg system health
+	[[ $output == *"as SERVER_UNREACHABLE says"* ]]
+	grep -q '^\[WARN\] SERVER_UNREACHABLE' <<<"$output"
 	freeze "${HOSTS[3]}"
 	shows SYSTEM_UNREACHABLE
 	kill_host 3
