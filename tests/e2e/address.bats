@@ -86,7 +86,7 @@ refused() {
 
 	kill_host 3
 	run "$BIN/daos_server" ms export -o "$H/3/conf/server.yml"
-	[[ $status == 1 && $output == *"lacks $NET.9:$PORT; $NET.1:$PORT is no longer a replica"* ]]
+	[[ $status == 1 && $output == *"lacks $NET.9:$PORT"*"$NET.1:$PORT is no longer a replica"* ]]
 	on 3 config_set "/^mgmt_svc_replicas/s/$NET.1/$NET.9/"
 	"$BIN/daos_server" ms export -o "$H/3/conf/server.yml"
 }
