@@ -191,6 +191,8 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 	const Health__PoolStatus *status = pool->status;
 	char                      summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
 	bool                      rebuilding = health_pool_lacks_redundancy(status);
+	/* A drain needs every rank of the pool. */
+	bool may_drain = !status->single_copy && health_ranks_within(&loss->down, &stop->ranks);
 
 	assert(loss->failed_domains > loss->tolerated_domains);
 	if (status->single_copy) {
@@ -211,16 +213,24 @@ report_redundancy(struct health_run *run, const Health__Pool *pool,
 			       loss->failed_domains, loss->failed_domains == 1 ? "" : "s",
 			       rebuilding ? " or not yet rebuilt" : "", loss->tolerated_domains,
 			       status->rd_fac);
-		(void)snprintf(fix, sizeof(fix), "%s, or first: dmg pool drain %s --ranks RANKS%s",
-			       first_remedy(run, pool, rebuilding), health_pool_name(pool),
-			       alternative(stop));
+		if (may_drain)
+			(void)snprintf(fix, sizeof(fix),
+				       "%s, or first: dmg pool drain %s --ranks RANKS%s",
+				       first_remedy(run, pool, rebuilding), health_pool_name(pool),
+				       alternative(stop));
+		else
+			(void)snprintf(
+			    fix, sizeof(fix),
+			    "first bring back the pool's other ranks that are down; see " FIX_HEALTH
+			    "%s",
+			    alternative(stop));
 	}
-	health_add_reason(run, "STOP_POOL_REDUNDANCY",
-			  (struct health_finding){.summary = summary,
-						  .fix     = status->single_copy ? FIX(INSPECT, fix)
-										 : FIX(DRAIN_POOL, fix),
-						  .pool    = pool,
-						  .ranks   = &loss->down});
+	health_add_reason(
+	    run, "STOP_POOL_REDUNDANCY",
+	    (struct health_finding){.summary = summary,
+				    .fix     = may_drain ? FIX(DRAIN_POOL, fix) : FIX(INSPECT, fix),
+				    .pool    = pool,
+				    .ranks   = &loss->down});
 }
 
 /* A container may have any rd_fac. The engine reports only its UUID. */

@@ -1125,6 +1125,17 @@ what_is_already_down_counts(void **state)
 }
 
 static void
+no_drain_is_advised_while_other_ranks_are_down(void **state)
+{
+	assert_string_equal(reasons(HOST(6) | HOST(7)), "STOP_POOL_REDUNDANCY");
+	assert_non_null(strstr(report.problems.v[0].fix, "dmg pool drain tank"));
+	kill_host(7);
+	assert_string_equal(reasons(HOST(6)), "STOP_POOL_REDUNDANCY");
+	assert_null(strstr(report.problems.v[0].fix, "drain"));
+	assert_non_null(strstr(report.problems.v[0].fix, "first bring back"));
+}
+
+static void
 excluded_ranks_count_until_they_are_rebuilt(void **state)
 {
 	exclude_last_host();
@@ -1912,6 +1923,7 @@ main(void)
 	    CASE(a_pool_names_only_fixes_that_work),
 	    CASE(stops_are_counted_in_fault_domains),
 	    CASE(what_is_already_down_counts),
+	    CASE(no_drain_is_advised_while_other_ranks_are_down),
 	    CASE(excluded_ranks_count_until_they_are_rebuilt),
 	    CASE(a_rebuild_without_excluded_ranks_counts),
 	    CASE(a_partly_excluded_rank_still_holds_data),
