@@ -16,7 +16,7 @@ converged() {
 # conflict: the health report's line about one, without the fix; fails if there is none.
 conflict() {
 	dmg_json system health 2>/dev/null | jq -er '.response.problems[] |
-		select(.id == "REPLICA_DIVERGED" and .severity == "ERROR" and (.fix | startswith("dmg system replica choose"))) | .summary'
+		select(.id == "REPLICA_DIVERGED" and .severity == "ERROR" and (.fix | contains("dmg system replica choose HOST"))) | .summary'
 }
 # has_event ID TEXT
 has_event() { dmg_json system events --count all | jq -e --arg id "$1" --arg text "$2" 'any(.response.events[]; .id == $id and (.message | contains($text)))' >/dev/null; }

@@ -153,7 +153,7 @@ class CarelessAdministrator(Administrator):
     def has_conflict(self):
         result = self.cluster.dmg("system", "health")
         report = json.loads(result.out or "{}").get("response") or {}
-        return any(problem["id"] == "REPLICA_DIVERGED" and problem["fix"].startswith("dmg system replica choose")
+        return any(problem["id"] == "REPLICA_DIVERGED" and "dmg system replica choose HOST" in problem["fix"]
                    for problem in report.get("problems") or [])
 
     def settle_conflict(self, favourite):
