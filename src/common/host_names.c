@@ -335,6 +335,15 @@ ends_with(const char *start, const char *end, const char *words)
 	return (size_t)(end - start) >= len && memcmp(end - len, words, len) == 0;
 }
 
+/* Whether p is in the value of `key: [a, b]`, which is to be copied into a configuration. */
+static bool
+is_in_setting(const char *text, const char *p)
+{
+	while (p > text && strchr(DIGITS ".:, ", p[-1]) != NULL)
+		p--;
+	return ends_with(text, p, ": [");
+}
+
 static enum place
 place_of(const char *text, const char *p)
 {
@@ -346,7 +355,8 @@ place_of(const char *text, const char *p)
 
 	if (ends_with(start, p, "'"))
 		p--;
-	if (ends_with(start, p, "address ") || ends_with(start, p, "resolves to "))
+	if (ends_with(start, p, "address ") || ends_with(start, p, "resolves to ") ||
+	    is_in_setting(text, p))
 		return PLACE_LITERAL;
 	if (ends_with(start, p, " -l ") || ends_with(start, p, " --host-list "))
 		return PLACE_ARGUMENT;

@@ -422,8 +422,9 @@ host_answered(size_t index, const char *host, const struct rpc_status *status,
 		fault_plain(&c->fault, -EINVAL, "%s is not configured as a replica", c->address);
 		fault_resolve(
 		    &c->fault,
-		    "name %s in mgmt_svc_replicas of its own configuration, restart daos_server "
-		    "there in maintenance (docs/maintenance.md), then repeat the command",
+		    "add its address %s to mgmt_svc_replicas of its own configuration, restart "
+		    "daos_server there in maintenance (docs/maintenance.md), then repeat the "
+		    "command",
 		    c->address);
 	} else if (m->awaits_format) {
 		fault_plain(&c->fault, -EINVAL,

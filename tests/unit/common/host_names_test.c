@@ -73,6 +73,7 @@ other_uses_of_an_address_stay(void **state)
 	    "ofi+tcp://10.0.0.3:10001",
 	    "its control address 10.0.0.3:10001 differs",
 	    "host3 (10.0.0.3:10001)",
+	    "set mgmt_svc_replicas: [10.0.0.3:10001, 10.0.0.4:10001, 10.0.0.5:10001]; then",
 	};
 
 	for (size_t i = 0; i < ARRAY_SIZE(texts); i++)
