@@ -163,9 +163,27 @@ is_last_word(const char *s, const char *word)
 	return str_starts(s, word) && strchr(",;.", s[strlen(word)]) != NULL;
 }
 
+/* The length of the " on host2" or " if it is lost" that follows a command, or 0. */
+static size_t
+qualifier_length(const char *rest)
+{
+	static const char *const openers[] = {" as ", " by ",   " for ",  " here", " if ",
+					      " on ", " only ", " there", " with "};
+	const char              *end       = rest, *next;
+	size_t                   len;
+
+	while (*end != '\0' && (strchr(",;.", *end) == NULL || strchr(" ", end[1]) == NULL))
+		end = skip_enclosed(end);
+	next = find_instruction(rest, &len);
+	for (size_t i = 0; i < ARRAY_SIZE(openers); i++)
+		if (str_starts(rest, openers[i]) && (next == NULL || next > end))
+			return (size_t)(end - rest);
+	return 0;
+}
+
 /*
  * Collects the words that lead to a command, and returns the text after it. What belongs to the command
- * but follows it, such as "first" or "lists the hosts", moves before it.
+ * but follows it, such as "first", "on host2" or "lists the hosts", moves before it.
  */
 static const char *
 introduce(const char *text, const char *command, size_t len, struct strbuf *words)
@@ -184,6 +202,11 @@ introduce(const char *text, const char *command, size_t len, struct strbuf *word
 		strbuf_add(words, "first ");
 		strbuf_add_len(words, text + at, before - at);
 		return rest + strlen(" first");
+	}
+	if (str_ends(strbuf_str(words), "run ") && qualifier_length(rest) > 0) {
+		strbuf_add(words, "this");
+		strbuf_add_len(words, rest, qualifier_length(rest));
+		return rest + qualifier_length(rest);
 	}
 	return rest + (is_last_word(rest, " again") ? strlen(" again") : 0);
 }

@@ -64,8 +64,13 @@ commands_get_their_own_lines(void **state)
 	    {"start them with `dmg system start --ranks 1,3-4`, then repeat",
 	     "  Fix: start them with:\n    dmg system start --ranks 1,3-4\n  then repeat\n"},
 	    {"wait. Only if they are lost, run daos_server ms recover on one host",
-	     "  Fix: wait.\n  Only if they are lost, run:\n    daos_server ms recover\n  on one "
-	     "host\n"},
+	     "  Fix: wait.\n  Only if they are lost, run this on one host:\n    daos_server ms "
+	     "recover\n"},
+	    {"start them, or run daos_server ms recover if they are lost (a, b), then wait",
+	     "  Fix: start them, or run this if they are lost (a, b):\n    daos_server ms recover\n"
+	     "  then wait\n"},
+	    {"run daos_server reexec there and dmg system health",
+	     "  Fix:\n    daos_server reexec\n  there and:\n    dmg system health\n"},
 	    {"run dmg pool set-prop first 'a:b; c' first",
 	     "  Fix: first run:\n    dmg pool set-prop first 'a:b; c'\n"},
 	    {"name another, or run dmg system start first; then run dmg system health again",
