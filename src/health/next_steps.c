@@ -94,6 +94,25 @@ lists_other_system(const struct health_run *run)
 	return false;
 }
 
+/* A replica that has lost its leader answers queries until it restarts, so it counts as a running system. */
+static void
+advise_forced_format(struct health_run *run, struct step_builder *out)
+{
+	_cleanup_(strbuf_fini) struct strbuf answering = STRBUF_INIT;
+
+	vec_foreach (&run->replicas, replica)
+		if (health_replica_runs(*replica))
+			strbuf_addf(&answering, "%s%s", answering.len > 0 ? "," : "",
+				    (*replica)->address);
+	health_note_error(run, strbuf_error(&answering));
+	add_step(out, ADVICE(FORCE_FORMAT), "dmg storage format --force");
+	if (answering.len == 0)
+		return;
+	add_step(out, ADVICE(RESTART_SERVER, .hosts = strbuf_str(&answering)),
+		 "If that is refused, repeat it after a restart of daos_server on ");
+	strbuf_add(&out->text, strbuf_str(&answering));
+}
+
 static void
 advise_blank(struct health_run *run, struct step_builder *out)
 {
@@ -115,7 +134,7 @@ advise_blank(struct health_run *run, struct step_builder *out)
 			 "mgmt_svc_replicas, which needs an odd number of hosts, and restart the "
 			 "servers");
 	} else {
-		add_step(out, ADVICE(FORCE_FORMAT), "dmg storage format --force");
+		advise_forced_format(run, out);
 	}
 }
 

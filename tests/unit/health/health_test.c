@@ -1750,6 +1750,8 @@ the_way_to_a_blank_system_begins_with_the_silent_replicas(void **state)
 	assert_false(next_step_has(HEALTH_TO_BLANK, "force-format"));
 	configure_replicas(0, 0, 1);
 	assert_true(next_step_has(HEALTH_TO_BLANK, "force-format"));
+	/* The survivor still answers queries, so the format takes it for a running system. */
+	assert_true(next_step_has(HEALTH_TO_BLANK, "restart-server\tnode0:10001\t"));
 }
 
 static void
