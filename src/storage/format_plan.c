@@ -58,7 +58,7 @@ explain(const struct planner *x, const struct stor_engine *e, enum stor_content 
 		fault_advise(f, ADVICE(MOUNT_STORAGE, .hosts = ADVICE_THIS_HOST),
 			     "if this host had ranks, check that its storage is mounted");
 	}
-	if (x->req->release == STOR_RELEASE_SILENT)
+	if (x->req->release == STOR_RELEASE_SILENT && !str_empty(reason)) /* it was asked */
 		fault_advise(f, ADVICE(INSPECT),
 			     "Start the replicas (see dmg system health), and repeat the format");
 	else

@@ -95,7 +95,8 @@ a_lost_superblock_needs_consent(void **state)
 		for (int replace = 0; replace <= 1; replace++) {
 			format(&x, replace ? &replace_req : &plain_req, &resp);
 			assert_row(&resp.scm.v[0], "scm0", STOR_STATUS_ERR_SCM,
-				   "superblock is missing", "restore that file");
+				   "superblock is missing",
+				   "restore that file to keep the data. If the data is lost");
 			assert_false(resp.ready[0]);
 			assert_string_equal(strbuf_str(&x.log), "");
 			stor_format_resp_fini(&resp);
