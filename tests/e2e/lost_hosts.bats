@@ -36,7 +36,7 @@ replace() { dmg storage format --replace -l "$NET.$1" --wait; }
 	wait_until 20 replicas_added 3
 	kill_host 3
 	run dmg system erase
-	[[ $status = 1 && $output == *"nothing was erased"*"dmg system exclude --ranks $rank"* ]]
+	[[ $status = 1 && $output == *"nothing was erased"*$'\n'"    dmg system exclude --ranks $rank"* ]]
 	dmg system exclude --ranks "$rank"
 	run dmg system erase
 	[[ $status = 1 && $output == *"nothing was erased"*"replica remove $NET.3"* ]]

@@ -77,7 +77,8 @@ format_host() {
 	on 3 stop_server
 	on 3 damage
 
-	on 2 ms rebuild -f
+	run -0 on 2 ms rebuild -f
+	[[ $output == *"was not asked"* && $output != *"code = "* ]]
 	for i in 2 1; do on $i start_server; done
 	wait_until 30 all_joined 2
 	run -0 on 3 ms recover -f
@@ -134,7 +135,7 @@ format_host() {
 	on 1 wait_until 60 converged 2
 	on 3 start_server
 	wait_until 60 dmg system replica choose "$NET.3"
-	names_recovery() { dmg system replica choose "$NET.3" 2>&1 | grep -A 1 'ms recover$' | grep "on $NET.3"; }
+	names_recovery() { dmg system replica choose "$NET.3" 2>&1 | grep -B 1 'ms recover$' | grep "on $NET.3"; }
 	wait_until 60 names_recovery
 }
 

@@ -99,8 +99,9 @@ ds_ms_plan_restore(const struct ds_ms *ms, const struct ds_ms_recover_args *args
 	if (r == -EXDEV)
 		return cli_error_set(
 		    e, r,
-		    "%s: %s. Nothing was changed. daos_server ms verify shows what "
-		    "it holds; --other-system restores it as a separate system",
+		    "%s: %s. Nothing was changed. daos_server ms verify FILE shows what it holds. "
+		    "With --other-system it becomes a separate system, or replaces the database of "
+		    "this host's system",
 		    args->path, f.description);
 	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
 }

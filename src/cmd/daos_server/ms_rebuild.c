@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/advice.h"
+#include "common/diagnostic.h"
 #include "common/escape.h"
 #include "common/fs.h"
 #include "migrate/migrate.h"
@@ -127,10 +128,13 @@ static int
 take_answer(const char *host, const struct srv_host_answer *a, struct plan *p, struct fault *f)
 {
 	if (!str_empty(a->error)) {
+		_cleanup_(strbuf_fini) struct strbuf error = STRBUF_INIT;
+
+		diag_add_plain(&error, a->error);
 		escape_addf(&p->warnings,
 			    "%s was not asked: %s. If it has a copy of the database, recover there "
 			    "instead.\n",
-			    host, a->error);
+			    host, strbuf_str(&error));
 		return 0;
 	}
 	if (a->runs_database || a->is_taking_over) {

@@ -28,7 +28,7 @@ print_message(const struct daosctl_rank_result *result)
 	_cleanup_(freep) char *text = str_format("rank %u: %s", result->rank, result->msg);
 
 	if (text != NULL)
-		cli_print_notice(text);
+		cli_print_problem(text);
 }
 
 /* ---- exclude ---- */

@@ -357,7 +357,7 @@ report_dead_end(struct srv_db *s, const struct srv_life_event *e, const struct s
 				  sys_identity_text(a->peer->copy->generation.system_id, theirs));
 		fault_resolve(&f,
 			      "correct mgmt_svc_replicas on this host; if it is to change systems "
-			      "and its data is not needed, run dmg storage format --force on it"
+			      "and its data is not needed, run dmg storage format --force -l HOST"
 			      "; see dmg system health first");
 	}
 	srv_cause_set_fault(&s->cause, &f);
