@@ -88,13 +88,19 @@ refuse_admin_excluded(const struct rank_set *ranks, struct fault *f)
 {
 	_cleanup_(strbuf_fini) struct strbuf list = STRBUF_INIT;
 	bool                                 one  = rank_set_count(ranks) == 1;
+	int                                  r;
 
 	rank_set_foreach(ranks, rank)
 	    strbuf_addf(&list, "%s%u", list.len > 0 ? "," : "", (uint32_t)rank);
-	return fault_set(f, FAULT_SERVER_RANK_ADMIN_EXCLUDED,
-			 "rank%s [%s] %s administratively excluded and cannot be operated on by "
-			 "this command",
-			 one ? "" : "s", strbuf_str(&list), one ? "is" : "are");
+	r = fault_set(f, FAULT_SERVER_RANK_ADMIN_EXCLUDED,
+		      "rank%s [%s] %s administratively excluded and cannot be operated on by "
+		      "this command",
+		      one ? "" : "s", strbuf_str(&list), one ? "is" : "are");
+	fault_advise(f, ADVICE(CLEAR_EXCLUDE, .ranks = strbuf_str(&list)),
+		     "leave the excluded ranks out, or bring them back: dmg system clear-exclude "
+		     "--ranks %s",
+		     strbuf_str(&list));
+	return r;
 }
 
 /* The pools have excluded a degraded rank, so it can be replaced before the maintenance ends. */

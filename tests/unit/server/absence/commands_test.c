@@ -105,6 +105,7 @@ excluded_ranks_are_dropped_or_refused_by_name(void **state)
 		assert_says("all requested ranks are administratively excluded");
 		assert_int_equal(run(commands[i], "1,3", false), -EINVAL);
 		assert_says("code = 622 description = \"rank [3] is administratively excluded");
+		assert_says("dmg system clear-exclude --ranks 3");
 		assert_string_equal(acts_on(commands[i], "1,2", false), "1-2");
 		assert_string_equal(acts_on(commands[i], "9", false), "");
 	}
