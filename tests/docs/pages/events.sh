@@ -2,5 +2,5 @@
 new_system 1
 new_value
 block read-the-history
-printed 'pool_create result=ok pool=tank'
+printed 'pool_create \(pool tank\): owner'
 printed '"id": "rank_joined"'
