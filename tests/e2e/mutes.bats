@@ -52,7 +52,7 @@ refuses() {
 	prints 'No longer muted: SERVER_UNREACHABLE*' unmute SERVER_UNREACHABLE
 	refuses "no such mute" unmute SERVER_UNREACHABLE
 	prints 'WARN*' health
-	wait_until 20 prints '*system_mute*check=SERVER_UNREACHABLE*system_unmute*' events
+	wait_until 20 prints '*system_mute: --for=1h, SERVER_UNREACHABLE*system_unmute: SERVER_UNREACHABLE*' events
 }
 
 @test "many pools take few lines, and a mute shows in the metrics until it ends" {
