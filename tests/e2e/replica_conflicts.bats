@@ -255,7 +255,7 @@ converged_on() { converged 3 && [ "$(generation)" = "$1" ]; }
 	nothing_set_aside
 }
 
-withholds_format() { [[ $(dmg system replica add "$1" 2>&1) == *"is not formatted; check that its storage is mounted; further steps must wait"* ]]; }
+withholds_format() { [[ $(dmg system replica add "$1" 2>&1) == *"is not formatted"*"check that its storage is mounted; further steps must wait"* ]]; }
 
 @test "a recovery from a rolled-back replica does not replace the other history" {
 	new_hosts 4
