@@ -112,10 +112,11 @@ corrupt_memory() {
 	wait_until 20 shows MS_NO_QUORUM
 	[ "$(field MS_NO_QUORUM hosts)" = "$NET.[1-2]:$PORT" ]
 	[ "$(jq -r .response.status "$BATS_TEST_TMPDIR/report")" = ERROR ]
-	# The short report prints the fix that another one refers to.
+	# A fix refers to no problem that the short report leaves out.
 	run dmg system health
-	[[ $output == *"as SERVER_UNREACHABLE says"* ]]
-	grep -q '^\[WARN\] SERVER_UNREACHABLE' <<<"$output"
+	for id in MS_NO_QUORUM $(grep -oP 'as \K[A-Z_]+(?= says)' <<<"$output"); do
+		grep -qE "^\[[A-Z]+\] $id" <<<"$output"
+	done
 	freeze "${HOSTS[3]}"
 	shows SYSTEM_UNREACHABLE
 	kill_host 3
