@@ -88,7 +88,7 @@ await step('no secret is in the log file', () => {
 });
 
 await step('bad ports are refused', async () => {
-  await assert.rejects(dmg('console', '--port', link.port), /in use\n  Fix: choose another --port/);
+  await assert.rejects(dmg('console', '--port', link.port), /in use\n +Fix: choose another --port/);
   await assert.rejects(dmg('console', '--port', '65536'), /the highest is 65535/);
 });
 
