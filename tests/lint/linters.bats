@@ -28,6 +28,20 @@ setup() {
 	EOF
 }
 
+@test "among files that are checked in one run, only the bad ones fail" {
+	for name in a y z; do
+		printf 'int %s;\n' $name >src/$name.c
+	done
+	cp src/bad.c src/y.c
+	run -1 "$SOURCE_DIR/scripts/lint" --tree . src/*.c
+	diff <(sed -n 's/ [0-9]* - clang-tidy-19//p' <<<"$output") - <<-EOF
+		ok src/a.c
+		not ok src/bad.c
+		not ok src/y.c
+		ok src/z.c
+	EOF
+}
+
 @test "listed files are exempt, also under a new path" {
 	printf '%s\n' 'old/bad.c src/bad.c' src/markup.js src/untyped.py tests/bad tests/unused.py >tests/lint/exempt.txt
 	run -0 "$SOURCE_DIR/scripts/lint" --tree .
