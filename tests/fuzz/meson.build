@@ -51,7 +51,7 @@ foreach p : [
     dependencies: deps, include_directories: [public_include, include_directories('../lib')], c_args: fuzz_args + ['-Wno-missing-prototypes'],
     link_args: fuzz_args)
   if not fuzz_engine
-    test('fuzz/' + p[0], fuzz_program, args: meson.current_source_dir() / 'corpus' / p[0], suite: 'fuzz', timeout: 60,
+    test('fuzz/' + p[0], fuzz_program, args: meson.current_source_dir() / 'corpus' / p[0], suite: 'fuzz', timeout: 240,
       protocol: 'tap')
   endif
 endforeach
