@@ -22,19 +22,20 @@ setup() {
 		test('quick', note, protocol: 'tap', args: 'quick', suite: 'unit', depends: executable('quick', 'quick_test.c'))
 		test('long', note, protocol: 'tap', args: 'long', suite: 'e2e', depends: executable('long', 'long_test.c'))
 		test('twice', note, protocol: 'tap', args: 'twice', suite: 'e2e')
+		test('once', note, protocol: 'tap', args: 'once', suite: 'scenario')
 		if get_option('b_sanitize') == 'none'
 		  test('compat/abi', note, protocol: 'tap', args: 'abi', suite: 'compat')
 		endif
 	END
-	printf '%s\n' 'extended long' 'extended compat/*' 'extended-twice twice' >tests/tiers.txt
+	printf '%s\n' 'extended long' 'extended compat/*' 'extended-twice twice' 'everyday-once once' >tests/tiers.txt
 }
 
 ran() { LC_ALL=C sort ran | xargs && rm ran; }
 
 @test "the everyday tier has the unlisted tests, and builds and installs only what they need" {
 	run -0 scripts/test
-	[ "${lines[-1]}" = "1 passed, 0 failed, 0 skipped" ]
-	[ "$(ran)" = build:quick ]
+	[ "${lines[-1]}" = "2 passed, 0 failed, 0 skipped" ]
+	[ "$(ran)" = "build:once build:quick" ]
 	[ -e build/tests/quick ]
 	[ ! -e build/tests/long ]
 	[ ! -e build-sanitize ]
@@ -50,12 +51,12 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 @test "CI runs what --all runs, goes on after a failure and counts both tiers" {
 	touch fail-quick
 	run -1 .ci/run
-	[ "${lines[-1]}" = "4 passed, 2 failed, 0 skipped" ]
-	all="build-sanitize:long build-sanitize:quick build-sanitize:twice build:abi build:quick build:twice"
+	[ "${lines[-1]}" = "5 passed, 2 failed, 0 skipped" ]
+	all="build-sanitize:long build-sanitize:once build-sanitize:quick build-sanitize:twice build:abi build:quick build:twice"
 	[ "$(ran)" = "$all" ]
 	rm fail-quick
 	run -0 scripts/test --all
-	[ "${lines[-1]}" = "6 passed, 0 failed, 0 skipped" ]
+	[ "${lines[-1]}" = "7 passed, 0 failed, 0 skipped" ]
 	[ "$(ran)" = "$all" ]
 }
 
@@ -94,10 +95,10 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	[[ $output == *"an earlier release could not be built"* ]]
 }
 
-@test "a tier that ends without its count fails CI" {
+@test "a run that ends without its count fails CI" {
 	echo broken >>meson.build
 	run -1 .ci/run
-	[ "${lines[-1]}" = "0 passed, 2 failed, 0 skipped" ]
+	[ "${lines[-1]}" = "0 passed, 1 failed, 0 skipped" ]
 }
 
 @test "the check names a test file that meson lacks, and a line that decides nothing" {
