@@ -108,14 +108,16 @@ static void
 deliver(struct world *w)
 {
 	for (size_t i = 0; i < w->post.n;) {
-		struct letter      l   = w->post.v[i];
-		struct node       *x   = &w->nodes[l.m.to];
-		struct swim_output out = {0};
+		struct node       *x = &w->nodes[w->post.v[i].m.to];
+		struct swim_output out;
+		struct letter      l;
 
-		if (l.at > w->now || x->stopped_until > w->now) {
+		if (w->post.v[i].at > w->now || x->stopped_until > w->now) {
 			i++;
 			continue;
 		}
+		out = (struct swim_output){0};
+		l   = w->post.v[i];
 		vec_remove(&w->post, i);
 		swim_receive(x->swim, w->now, &l.m, &out);
 		take_output(w, x, &out);
