@@ -125,30 +125,34 @@ fixture_write_cert(const struct fixture *f, const char *name, const struct test_
 	free(key);
 }
 
-/* ca.crt, server, admin, agent, and a CA of somebody else with other-ca.crt and other-admin. */
+/*
+ * ca.crt, server, admin, agent, and a CA of somebody else with other-ca.crt and other-admin.
+ * RSA keys are slow to make, so the cases of a program share one set.
+ */
 static inline void
 fixture_make_certs(struct fixture *f, bool rsa)
 {
-	const char *const roles[] = {"server", "admin", "agent"};
-	struct test_cert ca = test_cert_new(&(struct test_cert_opts){.cn = "ca", .rsa = rsa}, NULL);
-	struct test_cert other =
-	    test_cert_new(&(struct test_cert_opts){.cn = "other", .rsa = rsa}, NULL);
-	struct test_cert c;
+	static const struct {
+		const char *file, *cn;
+		int         issuer; /* an earlier row; -1: a CA */
+	} rows[] = {{"ca", "ca", -1},      {"other-ca", "other", -1}, {"server", "server", 0},
+		    {"admin", "admin", 0}, {"agent", "agent", 0},     {"other-admin", "admin", 1}};
+	static struct test_cert shared[ARRAY_SIZE(rows)];
+	struct test_cert        own[ARRAY_SIZE(rows)] = {0};
+	struct test_cert       *certs                 = rsa ? shared : own;
 
 	strcpy(f->dir, "/tmp/rpc_test_XXXXXX");
 	assert_non_null(mkdtemp(f->dir));
-	fixture_write_cert(f, "ca", &ca);
-	fixture_write_cert(f, "other-ca", &other);
-	for (size_t i = 0; i < ARRAY_SIZE(roles); i++) {
-		c = test_cert_new(&(struct test_cert_opts){.cn = roles[i], .rsa = rsa}, &ca);
-		fixture_write_cert(f, roles[i], &c);
-		test_cert_free(&c);
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		struct test_cert_opts opts = {.cn = rows[i].cn, .rsa = rsa};
+
+		if (certs[i].cert == NULL)
+			certs[i] = test_cert_new(
+			    &opts, rows[i].issuer < 0 ? NULL : &certs[rows[i].issuer]);
+		fixture_write_cert(f, rows[i].file, &certs[i]);
 	}
-	c = test_cert_new(&(struct test_cert_opts){.cn = "admin", .rsa = rsa}, &other);
-	fixture_write_cert(f, "other-admin", &c);
-	test_cert_free(&c);
-	test_cert_free(&ca);
-	test_cert_free(&other);
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++)
+		test_cert_free(&own[i]);
 }
 
 static inline void
