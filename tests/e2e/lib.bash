@@ -13,6 +13,9 @@ LIB=$BUILD_DIR/tests/lib
 PATH=$BIN:$PATH # this engine, whatever else is installed
 # Another dmg may take ours' place: DMG=/usr/bin/dmg runs the same cases with it.
 DMG=${DMG:-$BIN/dmg}
+# Set-ups and polls repeat a few commands thousands of times, and other tests check those under the sanitizers. In a run with
+# sanitizers, scripts/test names the normal build for them. Servers and engines are always those of $BUILD_DIR.
+NORMAL_BUILD_DIR=${NORMAL_BUILD_DIR:-$BUILD_DIR}
 # For programs that link libdaos_embedded.so.
 export CLIENT_LSAN_OPTIONS=${LSAN_OPTIONS:-}:suppressions=$TOP/tests/e2e/leaks.supp
 [ -z "${BATS_FILE_TMPDIR:-}" ] || export DMG_SESSION_CACHE=$BATS_FILE_TMPDIR/sessions
@@ -40,16 +43,16 @@ wait_until() {
 	set +o functrace
 	poll_until "$@"
 }
-# The pauses grow from 20 ms to half a second: commands that ask in vain are most of what a test computes.
+# The pauses grow from 40 ms to half a second: commands that ask in vain are most of what a test computes.
 poll_until() {
-	local left=$1 now=$SECONDS pause=20000 text
+	local left=$1 now=$SECONDS pause=40000 text polling=yes
 	shift
 	until "$@"; do
 		[ $now = $SECONDS ] || { now=$SECONDS left=$((left - 1)); }
 		[ $left -gt 0 ] || { echo "not within the deadline: $*" >&2; return 1; }
 		printf -v text '0.%06d' $pause
 		(read -r -t $text <> <(:)) || true # in this shell, it would change $!
-		pause=$((pause < 400000 ? pause * 5 / 4 : 500000))
+		pause=$((pause < 333333 ? pause * 3 / 2 : 500000))
 	done
 }
 
@@ -86,7 +89,7 @@ make_certs() {
 	elif [ -n "${CERTS:-}" ]; then
 		cp -rp "$CERTS" "$to"
 	else
-		"$TOP/scripts/make-certificates" --key ec:P-256 "$to"
+		BUILD_DIR=$NORMAL_BUILD_DIR "$TOP/scripts/make-certificates" --key ec:P-256 "$to"
 		[ -z "${AGENT_KEY:-}" ] || change_agent_key "$AGENT_KEY" "$to"
 	fi
 }
@@ -100,7 +103,7 @@ validity() {
 }
 change_agent_key() {
 	rm "$2"/agent.*
-	"$TOP/scripts/make-certificates" --key "$1" "$2" # of what is missing
+	BUILD_DIR=$NORMAL_BUILD_DIR "$TOP/scripts/make-certificates" --key "$1" "$2" # of what is missing
 }
 
 # new_host [ENGINES]: a directory with a TLS configuration, SCM class dir, nothing started.
@@ -179,7 +182,8 @@ server_alive() {
 	[ -n "$SERVER_PID" ] && read -r stat 2>/dev/null <"/proc/$SERVER_PID/stat" && [[ ${stat##*) } != [XZ]* ]]
 }
 server_dead() { ! server_alive; }
-server_listening() { ! server_alive || grep -q 'listening on' "$H/log/server.out" 2>/dev/null; }
+server_said() { [ -e "$H/log/server.out" ] && [[ $(<"$H/log/server.out") == *"$1"* ]]; }
+server_listening() { ! server_alive || server_said 'listening on'; }
 
 start_server() {
 	: >"$H/log/server.out"
@@ -211,11 +215,18 @@ stop_server() {
 run_server() { run timeout 30 "$BIN/daos_server" start -o "$H/conf/server.yml" "$@"; }
 
 dmg() { "$DMG" -o "$H/conf/control.yml" "$@"; }
-dmg_json() { dmg -j "$@"; }
+dmg_json() { if [ -n "${polling:-}" ]; then normal_build dmg -j "$@"; else dmg -j "$@"; fi; }
+# normal_build COMMAND…: with the dmg and daos_kv of the normal build, unless the test has chosen others.
+normal_build() {
+	local BIN=$BIN DMG=$DMG
+	[ "$BIN" != "$BUILD_DIR/bin" ] || BIN=$NORMAL_BUILD_DIR/bin
+	[ "$DMG" != "$BUILD_DIR/bin/dmg" ] || DMG=$NORMAL_BUILD_DIR/bin/dmg
+	"$@"
+}
 # The state of a rank as dmg tells it, empty when it cannot.
-rank_state() { dmg_json system query 2>/dev/null | jq -r ".response.members[]? | select(.rank == $1) | .state"; }
+rank_state() { normal_build dmg_json system query 2>/dev/null | jq -r ".response.members[]? | select(.rank == $1) | .state"; }
 rank_is() { [ "$(rank_state "$1")" = "$2" ]; }
-joined_count() { dmg_json system query 2>/dev/null | jq '[.response.members[]? | select(.state == "joined")] | length'; }
+joined_count() { normal_build dmg_json system query 2>/dev/null | jq '[.response.members[]? | select(.state == "joined")] | length'; }
 all_joined() { [ "$(joined_count)" = "$1" ]; }
 
 # engines_ready N: N engines have been set up since the servers started; that is a moment after they have joined.
@@ -227,7 +238,7 @@ await_ranks() {
 	wait_until 20 engines_ready "$1"
 }
 
-await_format() { grep -qE 'format required' "$H/log/server.out"; }
+await_format() { server_said 'format required'; }
 
 # new_system [ENGINES]: a started, formatted host whose ranks have joined.
 new_system() {
@@ -320,7 +331,7 @@ kill_host() {
 	on "$1" stop_server KILL
 }
 
-leader() { dmg_json system leader-query 2>/dev/null | jq -r '.response.current_leader // empty'; }
+leader() { normal_build dmg_json system leader-query 2>/dev/null | jq -r '.response.current_leader // empty'; }
 # The host number of the leader.
 leader_host() {
 	local addr

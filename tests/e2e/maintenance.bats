@@ -201,7 +201,7 @@ ranks_for_clients() {
 	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
 	dmg pool create --scm-size 32M --ranks "$(member 1 rank)" -P svc_rf:0 tank
 	kv cont create tank box
-	for key in {1..12}; do kv put -v "value$key" tank box "key$key"; done
+	for key in {1..12}; do normal_build kv put -v "value$key" tank box "key$key"; done
 	dmg pool extend tank --ranks "$(member 3 rank),$(member 4 rank)"
 	fails 'cannot move the values' remove "$NET.1"
 	fails 'no replica would remain' remove "$NET.[1-3]"

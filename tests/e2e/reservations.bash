@@ -16,7 +16,7 @@ new_fast_system() {
 }
 
 kv() { "$BIN/daos_kv" -o "$H/conf/kv.yml" "$@"; }
-member() { dmg_json system query | jq -r ".response.members[] | select(.addr == \"$NET.$1:$PORT\") | .$2"; }
+member() { normal_build dmg_json system query | jq -r ".response.members[] | select(.addr == \"$NET.$1:$PORT\") | .$2"; }
 host_is() { [ "$(member "$1" state)" = "$2" ]; }
 incarnations() { dmg_json system query | jq -c '[.response.members | sort_by(.addr)[].incarnation]'; }
 reservations() { dmg_json system maintenance list | jq -r "[.response.reservations[].${1:-kind}] | join(\" \")"; }
@@ -41,10 +41,10 @@ new_pool_system() {
 	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
 	dmg pool create --scm-size 32M -P "svc_rf:${2:-1}" tank
 	kv cont create tank box
-	for key in {1..12}; do kv put -v "value$key" tank box "key$key"; done
+	for key in {1..12}; do normal_build kv put -v "value$key" tank box "key$key"; done
 }
 values_are_intact() {
-	for key in {1..12}; do [ "$(kv get tank box "key$key")" = "value$key" ] || return 1; done
+	for key in {1..12}; do [ "$(normal_build kv get tank box "key$key")" = "value$key" ] || return 1; done
 }
 self_heal() { dmg_json pool get-prop "$1" self_heal | jq -r '.response[0].value'; }
 has_policy() { [ "$(self_heal "$1")" = "$2" ]; }

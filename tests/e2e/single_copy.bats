@@ -13,7 +13,7 @@ setup_file() {
 	dmg pool create --scm-size 32M tank
 	kv cont create tank box
 	for key in "${KEYS[@]}"; do
-		kv put -v "$key" tank box "$key"
+		normal_build kv put -v "$key" tank box "$key"
 	done
 	RANK=$(dmg_json system query | jq ".response.members[] | select(.addr == \"$NET.3:$PORT\").rank")
 	export H PORT N_HOSTS RANK

@@ -30,7 +30,7 @@ kv() { "$BIN/daos_kv" -o "$H/conf/kv.yml" "$@"; }
 put_values() {
 	local size
 	for size in 1 100 4096 70000 200000 350000 500000 1100000; do
-		{ yes "$1 $2 $size" || true; } | head -c $size | kv put "$1" "$2" "key$size"
+		{ yes "$1 $2 $size" || true; } | head -c $size | normal_build kv put "$1" "$2" "key$size"
 	done
 }
 
@@ -45,7 +45,7 @@ describe_system() {
 	dmg pool get-acl tank
 	kv cont list tank | sort
 	kv list tank box | sort | while read -r key _; do
-		echo "$key $(kv get tank box "$key" | sha256sum)"
+		echo "$key $(normal_build kv get tank box "$key" | sha256sum)"
 	done
 }
 
