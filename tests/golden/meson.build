@@ -8,4 +8,4 @@ golden_test = executable('golden_test', 'golden_test.c', 'json_message.c', 'page
   dependencies: golden_deps, include_directories: [public_include, include_directories('../lib')])
 golden_cases = run_command('sh', '-c', 'ls "$1"/cases/*.case', 'sh', meson.current_source_dir(), check: true).stdout().strip().split('\n')
 test('golden', golden_test, args: [bin_dir / 'dmg'] + golden_cases, depends: bin_targets, suite: 'golden',
-  protocol: 'tap', timeout: 300)
+  protocol: 'tap', timeout: 300, priority: 1)

@@ -8,6 +8,6 @@ db_sim = executable('db_sim',
   dependencies: db_sim_deps, link_args: ['-Wl,--wrap=rep_id,--wrap=srv_history_must_discard,--wrap=srv_begin_decide',
     '-Wl,--wrap=srv_split_brain_assess,--wrap=srv_gate_is_foreign_order'])
 # The sanitizers get other seeds, so that the two runs of CI add up.
-test('model/simulator', db_sim, suite: 'model', protocol: 'tap', timeout: 600,
+test('model/simulator', db_sim, suite: 'model', protocol: 'tap', timeout: 600, priority: 1,
   args: get_option('b_sanitize') == 'none' ? ['seeds', '10000'] : ['seeds', '2000', '10000'])
 subdir('availability')
