@@ -27,7 +27,7 @@ setup() {
 		  test('compat/abi', note, protocol: 'tap', args: 'abi', suite: 'compat')
 		endif
 	END
-	printf '%s\n' 'extended long' 'extended compat/*' 'extended-twice twice' 'everyday-once once' >tests/tiers.txt
+	printf '%s\n' 'extended long' 'extended compat/*' 'extended-twice twice' 'everyday-twice quick' >tests/tiers.txt
 }
 
 ran() { LC_ALL=C sort ran | xargs && rm ran; }
@@ -54,6 +54,7 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	[ "${lines[-1]}" = "5 passed, 2 failed, 0 skipped" ]
 	all="build-sanitize:long build-sanitize:once build-sanitize:quick build-sanitize:twice build:abi build:quick build:twice"
 	[ "$(ran)" = "$all" ]
+	[ -e build/tests/long ] # compiled for its warnings
 	rm fail-quick
 	run -0 scripts/test --all
 	[ "${lines[-1]}" = "7 passed, 0 failed, 0 skipped" ]
@@ -109,4 +110,12 @@ ran() { LC_ALL=C sort ran | xargs && rm ran; }
 	echo 'everyday long' >>tests/tiers.txt
 	run -0 "$SOURCE_DIR/tests/lint/tiers" . build
 	[[ $output == *"not ok 1"*tests/lost.bats*tests/lost_test.c*"not ok 3"*"everyday long"* ]]
+}
+
+@test "the check names a test whose failing allocations CI would skip" {
+	: >tests/alloc_fault.h
+	sed -i '1i #include "alloc_fault.h"' tests/{quick,long}_test.c
+	meson setup build
+	run -0 "$SOURCE_DIR/tests/lint/tiers" . build
+	[[ $output == *$'not ok 4'*$'sanitizers\n# long: make it'* && $output != *quick:* ]]
 }
