@@ -4,6 +4,7 @@ bats_require_minimum_version 1.5.0
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
+	export XDG_CACHE_HOME=$PWD/build/cache
 	mkdir -p build src tests/lint
 	cp "$SOURCE_DIR"/.clang-{format,tidy} .
 	printf 'int f(void) { int *p = 0; return *p; }\n' >src/bad.c
@@ -46,6 +47,39 @@ setup() {
 	printf '%s\n' 'old/bad.c src/bad.c' src/markup.js src/untyped.py tests/bad tests/unused.py >tests/lint/exempt.txt
 	run -0 "$SOURCE_DIR/scripts/lint" --tree .
 	[ "$output" = $'1..1\nok 1 - flake8 tests/untyped.py' ]
+}
+
+lint() { "$SOURCE_DIR/scripts/lint" --tree . "$@"; }
+
+@test "a check that has passed runs again only if its file, a header, a flag or a rule changes" {
+	mkdir src/a
+	echo '#include "a/high.h"' >src/bad.c
+	echo '#include "low.h"' >src/a/high.h
+	printf '%s\n' '#ifdef BAD' 'static inline int f(void) { return missing; }' '#endif' >src/a/low.h
+	run -0 lint src/bad.c
+	[[ $output != *'did not run again'* ]]
+	mkdir ../copy
+	cp -a . ../copy
+	(cd ../copy && sed -i "s|$OLDPWD|$PWD|" build/compile_commands.json && lint src/bad.c | grep '# 1 checks had passed')
+
+	echo '# another rule' >>.clang-tidy
+	run -0 lint src/bad.c
+	[[ $output != *'did not run again'* ]]
+	sed -i 's/cc -c/cc -DBAD -c/' build/compile_commands.json
+	run -1 lint src/bad.c
+	run -1 lint src/bad.c
+	sed -i 's/ -DBAD//' build/compile_commands.json
+	run -0 lint src/bad.c
+	sed -i 's/ifdef/ifndef/' src/a/low.h
+	run -1 lint src/bad.c
+
+	printf '#!/bin/sh\n. tests/lib.sh\necho "$%s"\n' word >tests/good
+	echo 'word=x' >tests/lib.sh
+	run -0 lint tests/good
+	: >tests/lib.sh
+	run -1 lint tests/good
+	echo 'word=x' >tests/lib.sh
+	XDG_CACHE_HOME=/dev/null run -0 lint tests/good
 }
 
 commit() { git add -A && git -c user.name=test -c user.email=test@localhost commit -q -m change; }
