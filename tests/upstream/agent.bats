@@ -39,7 +39,7 @@ clients_work_with() {
 	start_site "$1"
 	start_our_agent
 	printf '%s\n' 'A::OWNER@:rw' 'A::ana@:rw' >"$H/acl"
-	dmg pool create --scm-size 512M --acl-file "$H/acl" tank
+	META_SIZE=512M create_pool --acl-file "$H/acl" tank
 
 	head -c 3000000 /dev/urandom >"$H/public/value"
 	daos_as 7001 container create --type POSIX tank box

@@ -7,14 +7,11 @@ bats_require_minimum_version 1.5.0
 export pool=tank
 
 start_pool() {
-	new_site "$1" upstream
-	each_host config_set "s/^mgmt_svc_replicas:.*/mgmt_svc_replicas: ['$(address 1)']/"
-	each_host config_set 's/targets: .*/targets: 2/' # libdaos creates no object in a pool with fewer targets than hosts
+	new_site "$1" upstream 1
 	write_control "'$(address 1)'"
-	sed -i "s/^access_points:.*/access_points: ['$(address 1)']/" "$H/conf/agent.yml"
 	start_site ours
 	start_agent
-	dmg pool create --scm-size 256M -P "$2" tank
+	create_pool -P "$2" tank
 }
 
 @test "containers that two exclusions have closed get all their data back" {
@@ -54,7 +51,7 @@ start_pool() {
 
 @test "health names a pool without exclude that does not serve a restarted rank, and the way on" {
 	start_pool 4 rd_fac:0
-	dmg pool create --scm-size 256M --ranks 0-2 -P rd_fac:0,svc_rf:1 narrow
+	create_pool --ranks 0-2 -P rd_fac:0,svc_rf:1 narrow
 	dmg pool destroy tank
 	fill narrow bare S1
 	pool=narrow block repair pools-without-redundancy.1

@@ -21,7 +21,7 @@ measure() {
 }
 
 @test "the cost of synchronous commits with two replicas" {
-	new_site 3 upstream
+	LAYOUT=ramdisk new_site 3 upstream # with loop devices, this would measure the disk below them
 	each_host config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=32, /'
 	start_site ours
 	dmg pool create --scm-size 1G -P rd_fac:1,self_heal:rebuild tank

@@ -11,10 +11,8 @@ engines() { pgrep -P "$SERVER_PID" -x daos_engine; }
 
 # crash I SIGNAL
 crash() {
-	ip address add "127.0.1.$1/32" dev lo # see start_host
 	kill -"$2" "${HOSTS[$1]}"
 	on "$1" wait_until 60 logged "SIG$2.*took over 1 of 1 engines"
-	ip address del "127.0.1.$1/32" dev lo
 }
 
 @test "every server crashes over upstream's engine, the leader first, and no client notices" {
@@ -22,15 +20,14 @@ crash() {
 	ulimit -c 0
 	new_site "$hosts" upstream
 	start_site ours
-	dmg pool create --scm-size 512M tank
+	META_SIZE=512M create_pool tank
 	start_agent
 	daos container create tank box
 	pids=$(each_host engines)
 	before=$(members)
 	start_load tank box
 
-	first=$(leader)
-	first=${first: -1}
+	first=$(leader_host)
 	for ((i = 0; i < hosts; i++)); do
 		crash $(((first + i - 1) % hosts + 1)) SEGV
 		daos container query tank box # the engines ask their servers for the pool and the credentials
@@ -42,6 +39,6 @@ crash() {
 	[ "$(members)" = "$before" ]
 	dmg_json pool query tank | jq -e '.response.disabled_targets == 0'
 	dmg system health --refresh | grep SERVER_CRASHED
-	dmg pool create --scm-size 512M second
+	META_SIZE=512M create_pool second
 	stop_site
 }

@@ -4,10 +4,6 @@
 # shellcheck source=health.bash
 . "$BATS_TEST_DIRNAME/health.bash"
 
-# With two receive buffers, an engine can hang in a reintegration.
-SMALL_BUFFERS=${SMALL_BUFFERS/D_POST_INIT=32/D_POST_INIT=64}
-SMALL_BUFFERS=${SMALL_BUFFERS/D_MRECV_BUF=2/D_MRECV_BUF=8 D_MRECV_BUF_COPY=7}
-
 export pool=tank container=box new=copy class=EC_2P1G1 rank=1
 
 # The pool excludes no rank by itself, however long a restart takes.
@@ -17,7 +13,7 @@ new_pool() {
 	each_host config_set 's/log_mask: INFO/log_mask: "INFO,container=DEBUG"/'
 	each_host config_line 'crt_timeout: 10'
 	start_site ours
-	dmg pool create --scm-size 512M -P rd_fac:1,self_heal:rebuild tank
+	META_SIZE=512M create_pool -P rd_fac:1,self_heal:rebuild tank
 	start_agent
 }
 
@@ -31,14 +27,14 @@ restart() {
 # The present as an epoch: sixteenths of a nanosecond since 2021.
 epoch() { printf %x $((($(date +%s%N) - 1609459200000000000) * 16)); }
 
-# has_aggregated EPOCH: the ranks have agreed that parity is complete beyond EPOCH, and this host has then dropped
-# the older data. No metric shows that, so this reads the debug log.
+# has_aggregated EPOCH: the ranks have agreed that parity is complete beyond EPOCH, and each target of this host has then
+# dropped the older data. No metric shows that, so this reads the debug log.
 has_aggregated() {
-	awk -v after="x$1" '
+	awk -v after="x$1" -v targets="$N_TARGETS" '
 		/: refresh ec_agg_eph / { agreed = "x" substr($12, 1, 16) }
-		/: Aggregating \{/ && agreed > after && "x" substr($13, 1, 16) == agreed { started = 1 }
-		/: Aggregating finished\. 0/ && started { done = 1 }
-		END { exit !done }' "$H"/log/engine0.log*
+		/: Aggregating \{/ && agreed > after && "x" substr($13, 1, 16) == agreed { started[$9] = 1 }
+		/: Aggregating finished\. 0/ && started[$9] && !finished[$9]++ { done++ }
+		END { exit done < targets }' "$H"/log/engine0.log*
 }
 await_aggregation() { each_host wait_until 240 has_aggregated "$(epoch)"; }
 
@@ -79,7 +75,7 @@ is_whole() { dmg_json pool query --health-only tank | jq -e '.response.rebuild |
 	[ "$(inconsistent_objects)" = 1 ]
 
 	block engine-faults repair-by-rebuilding-the-rank.1
-	wait_until 120 is_rebuilt tank 1
+	wait_until 120 is_rebuilt tank 2
 	block engine-faults repair-by-rebuilding-the-rank.2
 	wait_until 240 is_whole
 	[ "$(inconsistent_objects)" = 0 ]

@@ -5,7 +5,7 @@
 
 rank_of() { dmg_json system query | jq ".response.members[] | select(.addr == \"$(address "$1")\") | .rank"; }
 # An engine accuses only ranks that it has heard from. Creating a pool takes some rounds of probes.
-warm_up() { dmg pool create --scm-size 256M -P svc_rf:1 tank; }
+warm_up() { create_pool -P svc_rf:1 tank; }
 
 # fail_follower SIGNAL engine|server
 fail_follower() {

@@ -21,7 +21,7 @@ scan() {
 }
 
 @test "fabric: upstream's engine is known as 2.8, and refused with the version string of 2.6" {
-	local check=("$PROGRAMS/daos_server" config check -o "$H/1/conf/server.yml")
+	local check=(server_command 1 config check)
 	on 1 config_line "engine_path: $PROGRAMS/daos_engine"
 	run -0 "${check[@]}"
 	[[ $output != *"engine program"* ]]
@@ -33,16 +33,12 @@ scan() {
 }
 
 @test "fabric: upstream's engine joins from behind a wrapper script, on an alias" {
-	ip link add name eth9 up type veth peer name eth9p # libfabric ignores aliases of lo
-	ip link set eth9p up
-	ip address add 192.0.2.1/24 dev eth9
-	ip address add 192.0.2.9/24 dev eth9 label eth9:1
+	in_host 1 ip address add 192.0.2.9/24 dev eth0 label eth0:1
 	printf '#!/bin/sh\nexec %s "$@"\n' "$UPSTREAM_BIN/daos_engine" >"$H/wrapper"
 	chmod +x "$H/wrapper"
 	on 1 config_line "engine_path: $H/wrapper"
-	on 1 config_set 's/fabric_iface: lo/fabric_iface: eth9:1/'
+	on 1 config_set 's/fabric_iface: eth0/fabric_iface: eth0:1/'
 	start_site ours
 	[[ $(dmg_json system query | jq -r '.response.members[0].fabric_uri') == *192.0.2.9:* ]]
 	run ! on 1 logged 'cannot be determined'
-	ip link del eth9
 }

@@ -7,52 +7,48 @@ bats_require_minimum_version 1.5.0
 @test "health and ok-to-stop with upstream's engine" {
 	new_site 3 upstream
 	start_site ours
-	dmg pool create --scm-size 256M -P rd_fac:1,svc_rf:1 mirrored
+	create_pool -P rd_fac:1,svc_rf:1 mirrored
 	expect '^OK$' health
-	expect '^Yes' ok-to-stop 127.0.1.3
-	expect 'STOP_POOL_REDUNDANCY.*2 fault domains would be down and the pool tolerates 1' ok-to-stop '127.0.1.[2-3]'
+	expect '^Yes' ok-to-stop "$NET.3"
+	expect 'STOP_POOL_REDUNDANCY.*2 fault domains would be down and the pool tolerates 1' ok-to-stop "$NET.[2-3]"
 
 	rank=$(rank_of 3)
 	dmg pool exclude mirrored --ranks "$rank"
-	expect "POOL_DEGRADED.*1 of 3 targets are excluded.*dmg pool reintegrate mirrored --ranks $rank" health
+	expect "POOL_DEGRADED.*2 of 6 targets are excluded.*dmg pool reintegrate mirrored --ranks $rank" health
 	dmg pool reintegrate mirrored --ranks "$rank"
 	expect POOL_REBUILDING health
 	expect '^OK$' health
 
 	dmg system stop --force --ranks "$rank"
 	expect "RANK_NOT_JOINED (ranks $rank," health
-	expect '^STOP_POOL' ok-to-stop 127.0.1.2
+	expect '^STOP_POOL' ok-to-stop "$NET.2"
 }
 
 @test "health of upstream's server before the format" {
 	new_site 1 embedded
-	ip address add 127.0.1.1/32 dev lo
-	PATH=$PROGRAMS:$UPSTREAM_BIN:$PATH unshare --ipc --pid --fork --mount-proc --propagation unchanged \
-		"$UPSTREAM_BIN/daos_server" start -o "$H/1/conf/server.yml" >"$H/1/log/server.out" 2>&1 3>&- &
-	HOSTS[1]=$(wait_until 10 pgrep -P $!)
+	NO_FORMAT=1 on 1 launch "$UPSTREAM_BIN"
 	expect SYSTEM_UNFORMATTED health
 }
 
 @test "health and ok-to-stop with upstream's server" {
 	new_site 3 embedded
 	start_site upstream
-	dmg pool create --scm-size 64M --ranks "$(rank_of 1)" tank
+	META_SIZE=64M create_pool --ranks "$(rank_of 1)" tank
 	expect '^\[WARN\] SERVER_UNSUPPORTED' health
 	dmg system health --ignore SERVER_UNSUPPORTED
-	expect '^Yes' ok-to-stop 127.0.1.3
-	expect '^STOP_POOL_REDUNDANCY' ok-to-stop 127.0.1.1
-	on 2 stop_server KILL
-	on 3 stop_server KILL
+	expect '^Yes' ok-to-stop "$NET.3"
+	expect '^STOP_POOL_REDUNDANCY' ok-to-stop "$NET.1"
+	cut_power 2 3
 	expect MS_NO_QUORUM health
 }
 
 @test "after a restore, health names the missing and the unlisted pool of upstream's engine" {
 	new_site 1 upstream
 	start_site ours
-	dmg pool create --scm-size 256M old
+	create_pool old
 	dmg system backup "$H/backup"
 	dmg pool destroy old
-	new=$(dmg_json pool create --scm-size 256M new | jq -r .response.uuid)
+	new=$(create_pool --json new | jq -r .response.uuid)
 	expect '^OK$' health
 	stop_site
 	ms_on 1 restore -f -p "$H/backup"
@@ -66,10 +62,10 @@ bats_require_minimum_version 1.5.0
 @test "after a restore, pool import lists a pool of upstream's engine again" {
 	new_site 3 upstream
 	start_site ours
-	dmg pool create --scm-size 256M --ranks 0 -P rd_fac:0 tank
+	create_pool --ranks 0 -P rd_fac:0 tank
 	dmg system backup "$H/backup"
 	dmg pool set-prop tank label:retired
-	new=$(dmg_json pool create --scm-size 256M --ranks 1 -P rd_fac:0 tank | jq -r .response.uuid)
+	new=$(create_pool --json --ranks 1 -P rd_fac:0 tank | jq -r .response.uuid)
 	start_agent
 	fill tank box SX
 	stop_site
@@ -112,7 +108,7 @@ bats_require_minimum_version 1.5.0
 	ms_on 1 restore -f -p "$H/backup"
 	start_site ours
 	[ "$(rank_of 3)" -gt 256 ]
-	dmg pool create --scm-size 256M -P rd_fac:0 tank
+	create_pool -P rd_fac:0 tank
 	expect '^OK$' health
 	start_agent
 	head -c 8M /dev/urandom >"$H/value"
@@ -126,7 +122,7 @@ bats_require_minimum_version 1.5.0
 three_hosts_with_pool() {
 	new_site 3 upstream
 	start_site ours
-	uuid=$(dmg_json pool create --scm-size 256M -P rd_fac:1,svc_rf:1 tank | jq -r .response.uuid)
+	uuid=$(create_pool --json -P rd_fac:1,svc_rf:1 tank | jq -r .response.uuid)
 	rank=$(rank_of 3)
 	expect '^OK$' health
 }
@@ -134,13 +130,13 @@ has_left_service() { dmg_json pool list --no-query | jq -e ".response.pools[0].s
 is_disabled() { dmg_json pool query --health-only tank | jq -e ".response.disabled_ranks == [$1]" >/dev/null; }
 
 @test "a rank that runs without a pool's storage is an error until it is repaired" {
-	three_hosts_with_pool
-	dmg system maintenance enter 127.0.1.3
+	LAYOUT=ramdisk three_hosts_with_pool # with MD-on-SSD, these files are only a cache
+	dmg system maintenance enter "$NET.3"
 	dd if=/dev/zero of="$H/3/scm0/$uuid/vos-0" bs=1M count=1 conv=notrunc
-	run -1 dmg system maintenance exit 127.0.1.3
+	run -1 dmg system maintenance exit "$NET.3"
 	[[ $output == *"no usable storage on rank $rank"* ]]
 	expect "^.ERROR. POOL_SHARD_MISSING (pool tank, ranks $rank," health
-	expect '^STOP_POOL_REDUNDANCY' ok-to-stop 127.0.1.2
+	expect '^STOP_POOL_REDUNDANCY' ok-to-stop "$NET.2"
 
 	dmg system stop --force --ranks "$rank"
 	wait_until 180 is_disabled "$rank"
@@ -151,21 +147,21 @@ is_disabled() { dmg_json pool query --health-only tank | jq -e ".response.disabl
 	expect '^OK$' health
 
 	rm -r "$H/3/scm0/$uuid"
-	dmg system maintenance enter 127.0.1.3
-	run -1 dmg system maintenance exit 127.0.1.3
+	dmg system maintenance enter "$NET.3"
+	run -1 dmg system maintenance exit "$NET.3"
 	expect "^.ERROR. POOL_SHARD_MISSING (pool tank, ranks $rank," health
 }
 
 @test "a pool service replica that does not exist is an error until the pool has evicted its rank" {
-	three_hosts_with_pool
-	dmg system maintenance enter 127.0.1.3
+	LAYOUT=ramdisk three_hosts_with_pool # with MD-on-SSD, rdb-pool is only a cache
+	dmg system maintenance enter "$NET.3"
 	rm "$H/3/scm0/$uuid/rdb-pool"
 	dmg system start --ranks "$rank"
 	expect "^.ERROR. POOL_REPLICA_MISSING (pool tank, ranks $rank," health
-	expect '^STOP_POOL_SERVICE' ok-to-stop 127.0.1.2
+	expect '^STOP_POOL_SERVICE' ok-to-stop "$NET.2"
 
-	dmg system maintenance enter 127.0.1.3 --drain
-	dmg system maintenance exit 127.0.1.3
+	dmg system maintenance enter "$NET.3" --drain
+	dmg system maintenance exit "$NET.3"
 	expect '^OK$' health
 	[ -e "$H/3/scm0/$uuid/rdb-pool" ]
 }
@@ -173,8 +169,8 @@ is_disabled() { dmg_json pool query --health-only tank | jq -e ".response.disabl
 @test "a wiped rank is replaced only after the pool has taken it out of its service" {
 	three_hosts_with_pool
 	dmg pool set-prop tank self_heal:rebuild # as during a hold
-	on 3 stop_server
-	umount "$H/3/scm0"
+	shut_down 3
+	lose_storage 3
 	dmg pool exclude tank --force --ranks "$rank"
 	NO_FORMAT=1 start_host ours 3
 	on 3 wait_until 60 logged 'format required'

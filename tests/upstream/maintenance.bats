@@ -11,7 +11,7 @@ new_site_with_data() {
 	new_site "$1" upstream
 	[ -z "${2:-}" ] || each_host config_set 's/env_vars: \[/&DAOS_DTX_BATCHED_ULT_MAX=0, /'
 	start_site ours
-	dmg pool create --scm-size 512M -P rd_fac:1,svc_rf:1 tank
+	META_SIZE=512M create_pool -P rd_fac:1,svc_rf:1 tank
 	start_agent
 	head -c 8M /dev/urandom >"$H/value"
 	store tank single --properties rd_fac:0 --file-oclass SX --dir-oclass S1
@@ -20,20 +20,20 @@ new_site_with_data() {
 
 @test "a host is down in maintenance: no rebuild, no failed I/O, all data equal" {
 	new_site_with_data 3 synchronous
-	dmg pool create --scm-size 256M -P rd_fac:0 bare
+	create_pool -P rd_fac:0 bare
 	store bare box --file-oclass SX
 	daos container create tank load
 	start_load tank load
 	host=$(leader_host) && rank=$(member "$host" rank)
-	dmg system maintenance enter "127.0.1.$host" --force
-	on "$host" stop_server KILL
+	dmg system maintenance enter "$NET.$host" --force
+	shut_down "$host"
 	end=$((SECONDS + ${DOWN_S:-120}))
 	wait_until 120 reported_dead "$rank"
 	dmg system health || true
 	wait_until 600 has_passed $end
 	host_is "$host" stopped
 	start_host ours "$host"
-	dmg system maintenance exit "127.0.1.$host"
+	dmg system maintenance exit "$NET.$host"
 	stop_load
 	never_rebuilt tank
 	never_rebuilt bare
@@ -66,13 +66,12 @@ new_site_with_data() {
 	is_intact tank mirrored
 
 	kill -STOP "$LOAD_PID"
-	dmg system maintenance enter 127.0.1.3 --force >"$H/out"
+	dmg system maintenance enter "$NET.3" --force >"$H/out"
 	run -1 grep 'uncommitted writes' "$H/out"
 	kill -CONT "$LOAD_PID"
-	on 3 stop_server
-	start_host ours 3
+	reboot_host 3
 	wait_until 120 host_is 3 joined
-	dmg system maintenance exit 127.0.1.3
+	dmg system maintenance exit "$NET.3"
 	is_intact tank single
 	stop_load
 	never_rebuilt tank
@@ -82,6 +81,7 @@ new_site_with_data() {
 	new_site_with_data 3
 	rank=$(member 3 rank)
 	stop_site
+	shut_down 1 2 3
 	start_host ours 1
 	start_host ours 2
 	wait_until 180 reported_dead "$rank"
@@ -99,17 +99,17 @@ new_site_with_data() {
 	new_site_of 4
 	start_site ours
 	# Three service replicas do not survive two absent hosts, so the failed host must not have one.
-	dmg pool create --scm-size 512M --ranks "$(member 1 rank),$(member 2 rank),$(member 3 rank)" -P rd_fac:1,svc_rf:1 tank
+	META_SIZE=512M create_pool --ranks "$(member 1 rank),$(member 2 rank),$(member 3 rank)" -P rd_fac:1,svc_rf:1 tank
 	failed=$(member 4 rank)
 	dmg pool extend tank --ranks "$failed"
 	wait_until 180 dmg system health
 	start_agent
 	store tank mirrored --file-oclass RP_2GX
-	dmg system maintenance enter 127.0.1.3 --force
-	on 4 stop_server KILL
+	dmg system maintenance enter "$NET.3" --force
+	cut_power 4
 	wait_until 180 host_is 4 excluded
 	host_is 3 stopped
-	dmg system maintenance exit 127.0.1.3
+	dmg system maintenance exit "$NET.3"
 	lacks_rank tank "$failed"
 	is_intact tank mirrored
 	dmg system remove "$(member 4 addr)"
@@ -120,18 +120,43 @@ new_site_with_data() {
 	new_site_with_data 3
 	daos container create tank load
 	start_load tank load
-	dmg system maintenance enter 127.0.1.3 --drain
-	on 3 stop_server
+	dmg system maintenance enter "$NET.3" --drain
+	shut_down 3
 	is_intact tank single
 	start_host ours 3
-	dmg system maintenance exit 127.0.1.3
+	dmg system maintenance exit "$NET.3"
 	lacks_rank tank ''
-	dmg system remove 127.0.1.3
-	on 3 stop_server
+	dmg system remove "$NET.3"
+	shut_down 3
 	stop_load
 	is_intact tank single
 	is_intact tank mirrored
 	wait_until 60 dmg system health
-	run dmg system remove 127.0.1.2
+	run dmg system remove "$NET.2"
 	[[ $output == *'1 fault domain would remain, and its data needs 2'* ]]
+}
+
+@test "hosts with two engines: one reboots in maintenance, and another loses its power and is reintegrated" {
+	ENGINES=2 METADATA_DEVICE=1 new_site_of 3
+	each_host config_line 'crt_timeout: 10'
+	start_site ours
+	create_pool -P rd_fac:1,svc_rf:1 tank
+	start_agent
+	store tank mirrored --file-oclass RP_2GX --dir-oclass RP_2G1
+	dmg system maintenance enter "$NET.3"
+	reboot_host 3
+	dmg system maintenance exit "$NET.3"
+	never_rebuilt tank
+	is_intact tank mirrored
+
+	ranks=$(member 2 rank | sort -n | paste -sd,)
+	cut_power 2
+	wait_until 300 is_rebuilt tank "$ranks"
+	is_intact tank mirrored
+	start_host ours 2
+	wait_until 180 all_joined 6
+	wait_until 120 dmg system reintegrate --ranks "$ranks"
+	wait_until 300 is_rebuilt tank ''
+	is_intact tank mirrored
+	wait_until 60 dmg system health --ignore CONTAINERS_UNCHECKED
 }

@@ -4,27 +4,28 @@
 . "$BATS_TEST_DIRNAME/health.bash"
 
 is_whole() { dmg_json pool query tank 2>/dev/null | jq -e '.response | .disabled_targets == 0 and .rebuild.state == "done"' >/dev/null; }
+lose_database() { rm -r "$(metadata_of "$1")/control_raft"; }
 
 @test "recovery: two replicas lose their database, one of them all its storage, and no data is lost" {
 	new_site 3 upstream
 	start_site ours
 	start_agent
 	rank=$(rank_of 3)
-	dmg pool create --scm-size 256M -P rd_fac:1,svc_rf:1 tank
+	create_pool -P rd_fac:1,svc_rf:1 tank
 	fill tank box RP_2GX
 	expect '^OK$' health
 
 	stop_agent
-	each_host stop_server
-	rm -r "$H/2/scm0/control_raft"
-	umount "$H/3/scm0"
+	cut_power 1 2 3
+	lose_database 2
+	lose_storage 3
 	ms_on 1 recover --force
 	start_host ours 1
 	start_host ours 2
 	expect POWER_ON_WAIT health
 
 	dmg system exclude --ranks "$rank"
-	wait_until 300 is_rebuilt tank 1
+	wait_until 300 is_rebuilt tank 2
 	dmg system clear-exclude --ranks "$rank"
 	NO_FORMAT=1 start_host ours 3
 	dmg storage format --replace -l "$(address 3)" --wait
@@ -44,19 +45,20 @@ restart_is_ready() {
 @test "recovery: storage from an older copy is refused, and that of a crash is not" {
 	new_site 3 upstream
 	start_site ours
-	on 3 stop_server KILL
-	cp -a --sparse=always "$H/3/scm0" "$H/older"
+	cut_power 3
+	cp -a --sparse=always "$H/3/meta" "$H/older"
 	restart_is_ready
-	on 3 stop_server KILL
+	cut_power 3
 
-	mount -t tmpfs -o size=4g tmpfs "$H/3/scm0"
-	cp -a --sparse=always "$H/older/." "$H/3/scm0"
+	mv "$H/3/meta" "$H/newest"
+	mv "$H/older" "$H/3/meta"
 	start_host ours 3
 	on 3 wait_until 240 logged 'older than the last start'
 	expect 'ENGINE_REFUSED.*older copy' health
 
-	on 3 stop_server KILL
-	wait_until 60 umount "$H/3/scm0"
+	cut_power 3
+	rm -r "$H/3/meta"
+	mv "$H/newest" "$H/3/meta"
 	restart_is_ready
 }
 
@@ -74,15 +76,16 @@ filled_site() {
 	new_site 3 upstream
 	start_site ours
 	start_agent
-	dmg pool create --scm-size 256M -P rd_fac:1,svc_rf:1 tank
+	create_pool -P rd_fac:1,svc_rf:1 tank
 	fill tank box RP_2GX
 	stop_agent
 }
-# Host 1 loses its ramdisk, and the others their databases.
+# Host 1 loses all its storage, and the others their databases.
 lose_every_copy() {
-	each_host stop_server
-	wait_until 60 umount "$H/1/scm0"
-	rm -r "$H"/{2,3}/scm0/control_raft
+	shut_down 1 2 3
+	lose_storage 1
+	lose_database 2
+	lose_database 3
 }
 format_first_host() {
 	NO_FORMAT=1 start_host ours 1
@@ -95,8 +98,8 @@ ranks() { dmg_json system query | jq -c '[.response.members[] | [.rank, .uuid]]'
 @test "recovery: a rebuilt database lists the pool and waits for a late host; then all replicas move" {
 	filled_site
 	before=$(ranks)
-	each_host stop_server
-	rm -r "$H"/[123]/scm0/control_raft
+	shut_down 1 2 3
+	for i in 1 2 3; do lose_database $i; done
 	ms_on 1 rebuild --force
 	for i in 1 2; do start_host ours $i; done
 	wait_until 240 is_listed tank
@@ -110,10 +113,10 @@ ranks() { dmg_json system query | jq -c '[.response.members[] | [.rank, .uuid]]'
 
 	dmg system stop
 	each_host stop_server
-	sed -i 's/\(port: \|:\)1000\([123]\)/\11100\2/g' "$H"/conf/*.yml "$H"/[123]/conf/server.yml
+	sed -i 's/\(port: \|:\)10001/\111001/g' "$H"/conf/*.yml "$H"/[123]/conf/server.yml
 	ms_on 1 recover --force
 	for i in 1 2 3; do start_host ours $i; done
-	for i in 1 2 3; do dmg system set-address "$(address $i)" "127.0.1.$i:1100$i"; done
+	for i in 1 2 3; do dmg system set-address "$(address $i)" "$NET.$i:11001"; done
 	reads_back tank
 	[ "$(ranks)" = "$before" ]
 }
@@ -127,7 +130,7 @@ ranks() { dmg_json system query | jq -c '[.response.members[] | [.rank, .uuid]]'
 	for i in 2 3; do start_host ours $i; done
 	format_first_host
 	dmg system exclude --ranks "$rank"
-	wait_until 300 is_rebuilt tank 1
+	wait_until 300 is_rebuilt tank 2
 	start_agent
 	is_intact tank/box
 }
@@ -144,7 +147,7 @@ ranks() { dmg_json system query | jq -c '[.response.members[] | [.rank, .uuid]]'
 	dmg system set-prop 'self_heal:exclude;pool_exclude;pool_rebuild'
 	exclusion=$(dmg pool exclude tank --ranks "$rank" 2>&1)
 	[ "$(grep -c 'is locked' <<<"$exclusion")" -le 1 ] # the relisting does not wait for that rank
-	wait_until 300 is_rebuilt tank 1
+	wait_until 300 is_rebuilt tank 2
 	start_agent
 	is_intact tank/box
 }

@@ -40,7 +40,7 @@ children() { cat "/proc/$SERVER_PID/task/$SERVER_PID/children"; }
 	local hosts=${REEXEC_HOSTS:-3} engines before copies requests i
 	new_site "$hosts" upstream
 	start_site ours
-	dmg pool create --scm-size 512M tank
+	META_SIZE=512M create_pool tank
 	start_agent
 	daos container create --type POSIX tank box
 	engines=$(each_host children)
@@ -56,9 +56,7 @@ children() { cat "/proc/$SERVER_PID/task/$SERVER_PID/children"; }
 	for i in $(seq "$hosts"); do
 		await_next_round copy_round
 		await_next_round control_round
-		ip address add "127.0.1.$i/32" dev lo # see start_host
-		"$PROGRAMS/daos_server" reexec -o "$H/$i/conf/server.yml"
-		ip address del "127.0.1.$i/32" dev lo
+		server_command "$i" reexec
 	done
 	await_next_round copy_round
 	touch "$H/stop"
@@ -69,6 +67,6 @@ children() { cat "/proc/$SERVER_PID/task/$SERVER_PID/children"; }
 	[ "$(each_host children)" = "$engines" ]
 	[ "$(members)" = "$before" ]
 	dmg_json pool query tank | jq -e '.response.disabled_targets == 0'
-	dmg pool create --scm-size 512M second
+	META_SIZE=512M create_pool second
 	stop_site
 }

@@ -3,12 +3,13 @@
 # shellcheck source=hosts.bash
 . "$BATS_TEST_DIRNAME/hosts.bash"
 
-member() { dmg_json system query | jq -r ".response.members[] | select(.addr | endswith(\":1000$1\")) | .$2"; }
+member() { dmg_json system query | jq -r ".response.members[] | select(.addr | startswith(\"$NET.$1:\")) | .$2"; }
 host_is() { [ "$(member "$1" state)" = "$2" ]; }
 pool() { dmg_json pool query --health-only "$1" | jq -c ".response | $2"; }
 # The version of the pool map rises with every exclusion, so no rebuild has run while it is 1.
 never_rebuilt() { [ "$(pool "$1" .version)" = 1 ] && [ "$(pool "$1" .rebuild.state)" = '"idle"' ]; }
 lacks_rank() { [ "$(pool "$1" .disabled_ranks)" = "[$2]" ]; }
+is_rebuilt() { lacks_rank "$1" "$2" && [ "$(pool "$1" '[.rebuild.state, .rebuild.degraded]')" = '["done",false]' ]; }
 unreserved() { [ "$(dmg_json system maintenance list | jq '.response.reservations | length')" = 0 ]; }
 reported_dead() { grep -qs "swim_rank_dead.*rank: \[$1\]" "$H"/*/log/server.*; }
 has_passed() { [ "$SECONDS" -ge "$1" ]; }
@@ -27,6 +28,5 @@ is_intact() {
 # new_site_of HOSTS: three of them are replicas.
 new_site_of() {
 	new_site "$1" upstream
-	each_host config_set "s/^mgmt_svc_replicas:.*/mgmt_svc_replicas: [$(address 1),$(address 2),$(address 3)]/"
 	head -c 8M /dev/urandom >"$H/value"
 }

@@ -13,7 +13,7 @@ quietly() { "$@" >"$H/output" 2>&1 && run ! grep -iE 'warning|embedded|one copy'
 
 # add_pool LABEL [OPTION...]: a pool with a container and a random value.
 add_pool() {
-	dmg pool create --scm-size 512M "$@"
+	META_SIZE=512M create_pool "$@"
 	dmg system set-attr "made_$1:yes"
 	mkdir -p "$H/values"
 	head -c 300000 /dev/urandom >"$H/values/$1"
@@ -129,9 +129,9 @@ stale_host3_is_overwritten() {
 	diff <(dmg_json pool get-prop tank rd_fac,svc_rf) <(dmg_json pool get-prop second rd_fac,svc_rf)
 	# Under upstream's server, a second stored property would make every pool service fail.
 	our_dmg system set-prop pool_scrub_thresh:7
-	quietly our_dmg pool create --scm-size 256M plain
+	DMG=$BIN/dmg quietly create_pool plain
 	diff <(dmg_json pool get-prop tank rd_fac) <(dmg_json pool get-prop plain rd_fac)
-	quietly our_dmg pool create --scm-size 256M -P rd_fac:1,scrub:lazy redundant
+	DMG=$BIN/dmg quietly create_pool -P rd_fac:1,scrub:lazy redundant
 	quietly our_dmg pool query redundant
 	quietly our_dmg pool drain redundant --ranks 2
 }

@@ -4,9 +4,8 @@
 # shellcheck source=reservations.bash
 . "$BATS_TEST_DIRNAME/reservations.bash"
 
-pool_of() { dmg pool create --scm-size 256M -P "$2" --ranks "$(for host in "${@:3}"; do member "$host" rank; done | paste -sd,)" "$1"; }
+pool_of() { create_pool -P "$2" --ranks "$(for host in "${@:3}"; do member "$host" rank; done | paste -sd,)" "$1"; }
 has_policy() { [ "$(dmg_json pool get-prop "$1" self_heal | jq -r '.response[0].value')" = "$2" ]; }
-is_rebuilt() { lacks_rank "$1" "$2" && [ "$(pool "$1" '[.rebuild.state, .rebuild.degraded]')" = '["done",false]' ]; }
 reports() { [[ $(dmg system health) == *"$1"*"${2:-}"* ]]; }
 has_refused() { grep -qs 'exclude ranks: DER_NO_PERM' "$H"/*/log/*engine*; }
 # timed WHAT COMMAND...
@@ -33,7 +32,7 @@ start_six() {
 	store safe mirrored --file-oclass RP_2G2 --dir-oclass RP_2G1
 	store bare box --file-oclass SX
 	last=$(member 6 rank)
-	each_host stop_server KILL
+	cut_power 1 2 3 4 5 6
 	for host in 1 2 3 4; do start_host ours $host; done
 	wait_until 120 reports POWER_ON_WAIT
 	wait_until 120 has_refused # the pools would have excluded both by now
@@ -59,8 +58,7 @@ start_six() {
 	store one coded --file-oclass EC_2P1G2 --dir-oclass RP_2G1
 	store two mirrored --file-oclass RP_3G2 --dir-oclass RP_3G1
 	ranks=$(printf '%s\n' "$(member 5 rank)" "$(member 6 rank)" | sort -n | paste -sd,)
-	on 5 stop_server KILL
-	on 6 stop_server KILL
+	cut_power 5 6
 	timed 'the rebuild' wait_until 240 is_rebuilt two "$ranks"
 	is_intact two mirrored
 	wait_until 60 reports RANK_AWAITED
@@ -78,7 +76,7 @@ start_six() {
 	store held box --file-oclass SX
 	store other mirrored --file-oclass RP_2G2 --dir-oclass RP_2G1
 	timed enter dmg system maintenance enter "$(member 6 addr)" --force
-	on 6 stop_server KILL
+	shut_down 6
 	wait_until 120 has_refused
 	timed 'a new client of the other pool' is_intact other mirrored
 	# A rank that returns gets the pool's map, although the death of host 6 is still queued.
@@ -86,7 +84,7 @@ start_six() {
 	dmg system maintenance exit "$(member 4 addr)"
 	is_intact other mirrored
 	failed=$(member 5 rank)
-	on 5 stop_server KILL
+	cut_power 5
 	timed 'the rebuild of the other pool' wait_until 240 is_rebuilt other "$failed"
 	is_intact other mirrored
 	start_host ours 6
@@ -111,7 +109,7 @@ start_six() {
 	wait_until 60 unreserved
 
 	timed enter dmg system maintenance enter "$(member 6 addr)" --degrade
-	on 6 stop_server KILL
+	shut_down 6
 	timed 'a new client' is_intact tank coded
 	store tank later --file-oclass RP_2G2 --dir-oclass RP_2G1
 	[ "$(pool tank .rebuild.objects)" = 0 ]
@@ -128,7 +126,7 @@ start_six() {
 	has_policy tank 'exclude;rebuild'
 
 	failed=$(member 5 rank)
-	on 5 stop_server KILL
+	cut_power 5
 	wait_until 240 is_rebuilt tank "$failed"
 	is_intact tank coded
 	is_intact tank later
@@ -148,9 +146,7 @@ start_six() {
 	cp "$BIN/daos_server" "$PROGRAMS/new"
 	mv "$PROGRAMS/new" "$PROGRAMS/daos_server"
 	for i in 1 2 3 4 5 6; do
-		ip address add "127.0.1.$i/32" dev lo # see start_host
-		"$PROGRAMS/daos_server" reexec -o "$H/$i/conf/server.yml"
-		ip address del "127.0.1.$i/32" dev lo
+		server_command "$i" reexec
 	done
 	store tank later --file-oclass RP_2G2 --dir-oclass RP_2G1
 	lacks_rank tank "$(member 5 rank)"
@@ -194,12 +190,10 @@ three_hosts_with_data() {
 }
 
 @test "a host with a ramdisk is degraded, rebooted and replaced, and its data moves once" {
-	three_hosts_with_data
+	LAYOUT=ramdisk three_hosts_with_data
 	rank=$(member 3 rank)
 	dmg system maintenance enter "$(address 3)" --degrade
-	on 3 stop_server KILL
-	wait_until 60 umount "$H/3/scm0" # the threads of a killed process close its files last
-	NO_FORMAT=1 start_host ours 3
+	NO_FORMAT=1 reboot_host 3
 	wait_until 60 reports "dmg storage format --replace -l $(address 3) --wait" "dmg system maintenance exit"
 	run dmg system maintenance exit "$(address 3)"
 	[[ $status = 1 && $output == *'format --replace'* ]]

@@ -1,34 +1,23 @@
 #!/usr/bin/env bats
-# Health reports a fabric address of upstream's engine that other hosts cannot reach. Each host has a network of its own.
+# Health reports a fabric address of upstream's engine that other hosts cannot reach.
 # shellcheck disable=SC2119
 # shellcheck source=health.bash
 . "$BATS_TEST_DIRNAME/health.bash"
 # shellcheck source=../fault/network.bash
 . "$BATS_TEST_DIRNAME/../fault/network.bash"
 
-address() { echo "$NET.$1:1000$1"; }
-
 # routed_site N: the first three hosts are the replicas.
 routed_site() {
-	open_networks "$1"
 	new_site "$1" upstream
-	each_host config_set "s/fabric_iface: lo/fabric_iface: eth0/; s/,'$(address 4)'//"
 	# Cuts affect only the fabric.
-	ip rule add pref 2 ipproto tcp dport 10001-10004 lookup main
-	ip rule add pref 2 ipproto tcp sport 10001-10004 lookup main
+	ip rule add pref 2 ipproto tcp dport 10001 lookup main
+	ip rule add pref 2 ipproto tcp sport 10001 lookup main
 }
 
 teardown() {
-	local host
-	each_host stop_server KILL
-	umount --lazy "$H"
-	end_hosts
 	connect_all
 	while ip rule delete pref 2 2>/dev/null; do :; done
-	for host in "${!NAMESPACES[@]}"; do
-		ip link delete "host$host"
-	done
-	close_networks
+	end_site
 }
 
 start_hosts() {
@@ -40,7 +29,7 @@ start_hosts() {
 	routed_site 3
 	start_hosts
 	each_host wait_until 240 engine_is_up
-	dmg pool create --scm-size 256M -P svc_rf:1 tank # takes some rounds of probes
+	create_pool -P svc_rf:1 tank # takes some rounds of probes
 	settles
 }
 
