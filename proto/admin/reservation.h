@@ -6,6 +6,7 @@
 #pragma once
 
 #include <stdbool.h>
+#include <string.h>
 
 #include "admin/maintenance.pb-c.h"
 
@@ -141,4 +142,24 @@ reservation_moves_data(const Admin__Reservation *r)
 {
 	return r->state == ADMIN__RESERVATION__STATE__DRAINING_POOLS ||
 	       reservation_is_reintegrating(r);
+}
+
+/* The ranks of which the pool had targets out before the reservation. NULL: none. */
+static inline const Admin__PoolRanks *
+reservation_disabled_before(const Admin__Reservation *r, const char *pool_uuid)
+{
+	for (size_t i = 0; i < r->n_disabled_before; i++)
+		if (strcmp(r->disabled_before[i]->uuid, pool_uuid) == 0)
+			return r->disabled_before[i];
+	return NULL;
+}
+
+/* The targets then in use of a rank that was partly out; empty: not known. NULL for other ranks. */
+static inline const char *
+reservation_targets_before(const Admin__PoolRanks *before, uint32_t rank)
+{
+	for (size_t i = 0; before != NULL && i < before->n_in_use; i++)
+		if (before->in_use[i]->rank == rank)
+			return before->in_use[i]->targets;
+	return NULL;
 }

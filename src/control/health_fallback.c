@@ -246,7 +246,8 @@ start_pool(struct fallback *f, struct task *task, size_t index)
 	    health_pool_probe_new(ctl_client_sys(f->client), pool->uuid, NULL, 0,
 				  &task->pool_probe) == 0) {
 		health_pool_probe_want(task->pool_probe,
-				       HEALTH_POOL_PROPERTIES | HEALTH_POOL_SPACE |
+				       HEALTH_POOL_PROPERTIES | HEALTH_POOL_TARGET_INDEXES |
+					   HEALTH_POOL_SPACE |
 					   (f->x->refresh ? HEALTH_POOL_CONTAINERS : 0));
 		continue_pool(task);
 	}

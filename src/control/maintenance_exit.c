@@ -1,5 +1,6 @@
 /* Brings hosts back from maintenance, and lists the reservations. */
 #include "control/planned_work.h"
+#include "health/pool_usage.h"
 
 struct exit_work {
 	struct ctl_work w;
@@ -80,23 +81,40 @@ find_reservations(struct exit_work *x, bool force)
 	return ctl_work_errno(&x->w, r);
 }
 
-/* The ranks that have left the pool since the reservation was made. */
+/* Whether a rank with targets out has one out that was in use when the reservation was made. */
+static int
+has_lost_targets(const Admin__PoolRanks *before, const Health__PoolStatus *status, uint32_t rank)
+{
+	_cleanup_(rank_set_fini) struct rank_set out = RANK_SET_INIT, lost = RANK_SET_INIT;
+	struct rank_range                        range  = {rank, rank};
+	struct rank_set                          one    = {&range, 1, 1};
+	const char                              *in_use = reservation_targets_before(before, rank);
+	int                                      r;
+
+	if (in_use == NULL) /* it was wholly in, or wholly out */
+		return health_ranks_among(before != NULL ? before->ranks : "", &one, &out)
+			   ?: rank_set_empty(&out);
+	if (str_empty(in_use) || health_out_targets(status, rank, &out) < 0)
+		return health_out_among(status, &one, &lost) ?: !rank_set_empty(&lost);
+	r = health_ranks_among(in_use, &out, &lost);
+	return r ?: !rank_set_empty(&lost);
+}
+
+/* The ranks that have left the pool since the reservation was made, wholly or in part. */
 static int
 add_departed_ranks(const struct exit_work *x, const Admin__Reservation *reserved,
 		   const Health__Pool *pool, struct rank_set *ret)
 {
-	_cleanup_(rank_set_fini) struct rank_set own = RANK_SET_INIT, ranks = RANK_SET_INIT,
-						 before = RANK_SET_INIT;
-	int r = health_ranks_among(reserved->ranks, &x->w.ranks, &own);
+	_cleanup_(rank_set_fini) struct rank_set own = RANK_SET_INIT, ranks = RANK_SET_INIT;
+	const Admin__PoolRanks *before = reservation_disabled_before(reserved, pool->uuid);
+	int                     r      = health_ranks_among(reserved->ranks, &x->w.ranks, &own)
+					     ?: health_ranks_among(pool->status->disabled_ranks, &own, &ranks);
 
-	if (r == 0)
-		r = health_ranks_among(pool->status->disabled_ranks, &own, &ranks);
-	for (size_t i = 0; r == 0 && i < reserved->n_disabled_before; i++)
-		if (str_eq(reserved->disabled_before[i]->uuid, pool->uuid))
-			r = health_ranks_among(reserved->disabled_before[i]->ranks, &own, &before);
-	for (uint64_t rank = 0; r == 0 && rank_set_next(&ranks, &rank); rank++)
-		if (!rank_set_has(&before, (uint32_t)rank))
+	for (uint64_t rank = 0; r == 0 && rank_set_next(&ranks, &rank); rank++) {
+		r = has_lost_targets(before, pool->status, (uint32_t)rank);
+		if (r > 0)
 			r = rank_set_add(ret, (uint32_t)rank);
+	}
 	return r;
 }
 
@@ -264,8 +282,8 @@ check_still_in_pools(struct exit_work *x)
 			    ctl_work_ranks_text(w, &x->admin_excluded));
 		/* The pool is about to exclude those. */
 		if (pool->status != NULL)
-			r = ctl_work_errno(w, health_ranks_among(pool->status->enabled_ranks,
-								 &x->admin_excluded, &ranks));
+			r = ctl_work_errno(
+			    w, health_used_among(pool->status, &x->admin_excluded, &ranks));
 		if (r == 0 && pool->status != NULL)
 			r = ctl_work_errno(w, add_lost_ranks(x, pool, &ranks));
 		vec_foreach (&x->reserved, reserved)

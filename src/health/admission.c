@@ -4,6 +4,8 @@
 #include <assert.h>
 #include <inttypes.h>
 
+#include "health/pool_usage.h"
+
 #define POOL_NAMES_MAX 50
 
 struct request {
@@ -209,8 +211,7 @@ health_name_pools(const Health__SystemFacts *facts, const struct rank_set *ranks
 	for (size_t i = 0; i < facts->n_pools && !rank_set_empty(ranks); i++) {
 		const Health__Pool *pool = facts->pools[i];
 
-		if (pool->status != NULL &&
-		    health_ranks_among(pool->status->enabled_ranks, ranks, &used) == 0 &&
+		if (pool->status != NULL && health_used_among(pool->status, ranks, &used) == 0 &&
 		    rank_set_empty(&used))
 			continue;
 		if (n++ < POOL_NAMES_MAX)
@@ -355,6 +356,28 @@ judge(struct request *x)
 	return true;
 }
 
+/* The targets that the maintenance takes out of ranks that are partly out already. */
+static void
+list_in_use(struct request *x, const Health__PoolStatus *status, const struct rank_set *disabled,
+	    Admin__PoolRanks *row)
+{
+	_cleanup_(rank_set_fini) struct rank_set partial = RANK_SET_INIT;
+	Admin__RankTargets                      *rows;
+
+	check(x, health_used_among(status, disabled, &partial));
+	rows = own_take(x, calloc(rank_set_count(&partial) + 1, sizeof(*rows)));
+	row->in_use =
+	    own_take(x, calloc(rank_set_count(&partial) + 1, sizeof(Admin__RankTargets *)));
+	for (uint64_t rank = 0; x->error == 0 && rank_set_next(&partial, &rank); rank++) {
+		Admin__RankTargets *in_use = &rows[row->n_in_use];
+
+		admin__rank_targets__init(in_use);
+		in_use->rank    = (uint32_t)rank;
+		in_use->targets = TEXT(health_partial_targets(status, in_use->rank) ?: "");
+		row->in_use[row->n_in_use++] = in_use;
+	}
+}
+
 static void
 list_disabled(struct request *x)
 {
@@ -373,6 +396,7 @@ list_disabled(struct request *x)
 		admin__pool_ranks__init(row);
 		row->uuid  = pool->uuid;
 		row->ranks = TEXT(ranks_text(x, &ranks));
+		list_in_use(x, pool->status, &ranks, row);
 		check(x, vec_push(&x->out->disabled, row));
 	}
 }

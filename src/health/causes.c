@@ -46,9 +46,23 @@ struct candidates {
 	struct rank_set            ranks;         /* covered by any of them */
 };
 
+/* Findings with HEALTH_EFFECT_OF_DRIVE, of any check. */
+#define DRIVE_EFFECT (_HEALTH_CHECK_MAX + 1)
+#define NO_EFFECT    (_HEALTH_CHECK_MAX + 2)
+
+static unsigned
+effect_of(const struct health_item *item)
+{
+	return item->effect == HEALTH_EFFECT_USUAL      ? item->check
+	       : item->effect == HEALTH_EFFECT_OF_DRIVE ? DRIVE_EFFECT
+							: NO_EFFECT;
+}
+
 static bool
 can_cause(unsigned cause, unsigned effect)
 {
+	if (effect == DRIVE_EFFECT)
+		return cause == HEALTH_DEVICE_FAULTY;
 	for (size_t i = 0; i < ARRAY_SIZE(relations); i++)
 		for (const enum health_check *e = relations[i].effects;
 		     relations[i].cause == cause && *e != _HEALTH_CHECK_MAX; e++)
@@ -198,7 +212,7 @@ explain_check(struct health_run *run, unsigned check)
 	vec_foreach (&run->items, effect) {
 		const struct health_item *cause;
 
-		if (r != 0 || effect->check != check)
+		if (r != 0 || effect_of(effect) != check)
 			continue;
 		cause = find_cause(run, &muted, effect);
 		if (cause != NULL && effect->severity == HEALTH_WARN)
@@ -224,6 +238,8 @@ health_find_causes(struct health_run *run)
 
 	vec_foreach (&run->items, item)
 		pending[item->check] = true;
+	if (pending[HEALTH_DEVICE_FAULTY])
+		explain_check(run, DRIVE_EFFECT);
 	for (bool progress = true; progress;) {
 		progress = false;
 		for (unsigned check = 0; check < _HEALTH_CHECK_MAX; check++) {

@@ -77,6 +77,23 @@ excluded_ranks(const Health__Pool *pool)
 	return pool->history != NULL ? pool->history->excluded_ranks : "";
 }
 
+/* Whether each of the ranks that has targets out has them out only because of a drive. */
+static bool
+is_due_to_drives(struct health_run *run, const Health__Pool *pool, const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set excluded = RANK_SET_INIT;
+
+	health_note_error(run, health_ranks_among(excluded_ranks(pool), ranks, &excluded));
+	rank_set_foreach(&excluded, rank)
+	{
+		if (pool->status == NULL ||
+		    health_exclusion_cause(run, pool->status, (uint32_t)rank) ==
+			HEALTH_EXCLUDED_OTHERWISE)
+			return false;
+	}
+	return !rank_set_empty(&excluded);
+}
+
 /* Whether ranks that are back have kept their data is not known. */
 static struct health_fix
 fix_for_failure(enum health_check check, bool still_excluded)
@@ -106,19 +123,23 @@ report_failure(struct health_run *run, const Health__Pool *pool, enum health_che
 	time_t                                   time  = (time_t)(failure->time_ms / 1000);
 	char                                     summary[2 * HEALTH_TEXT_SIZE], when[32] = "";
 	struct tm                                utc;
-	bool                                     still_excluded;
+	struct health_fix                        fix;
 
 	if (rank_set_parse(&ranks, failure->ranks, NULL) < 0)
 		health_note_error(run, -EBADMSG);
 	if (gmtime_r(&time, &utc) != NULL)
 		(void)strftime(when, sizeof(when), "%FT%TZ", &utc);
 	(void)snprintf(summary, sizeof(summary), "%s (noticed at %s)", what, when);
-	still_excluded = health_ranks_overlap(run, excluded_ranks(pool), &ranks);
-	health_add(run, check,
-		   (struct health_finding){.summary = summary,
-					   .fix     = fix_for_failure(check, still_excluded),
-					   .ranks   = &ranks,
-					   .pool    = pool});
+	fix = fix_for_failure(check, health_ranks_overlap(run, excluded_ranks(pool), &ranks));
+	if (is_due_to_drives(run, pool, &ranks))
+		fix =
+		    FIXES(STEP(INSPECT, "check each container: " GET_STATUS),
+			  STEP(ACKNOWLEDGE_POOL,
+			       "If one is UNCLEAN and the drive is lost for good, restore or "
+			       "destroy that container. Afterwards, or if none is: " ACKNOWLEDGE));
+	health_add(
+	    run, check,
+	    (struct health_finding){.summary = summary, .fix = fix, .ranks = &ranks, .pool = pool});
 }
 
 void

@@ -61,8 +61,7 @@ find_reserved(struct health_run *run, const Health__Pool *pool, const struct hea
 		own |= health_ranks_overlap(run, r->ranks, &stop->ranks);
 		health_note_error(run, rank_set_parse(&all, r->ranks, NULL) < 0 ? -EBADMSG : 0);
 		health_note_error(run, health_ranks_remove(&all, &stop->ranks));
-		health_note_error(run,
-				  health_ranks_among(pool->status->enabled_ranks, &all, &used));
+		health_note_error(run, health_used_among(pool->status, &all, &used));
 		health_note_error(run, rank_set_merge(others, &used));
 		if (!r->degrade)
 			continue;

@@ -109,6 +109,13 @@ struct health_item_step {
 	const char        *hosts;  /* NULL: those of the line */
 };
 
+/* A finding can have other causes than its check usually has. */
+enum health_effect {
+	HEALTH_EFFECT_USUAL,
+	HEALTH_EFFECT_OF_DRIVE,     /* only a faulty drive causes it */
+	HEALTH_EFFECT_WITHOUT_CAUSE /* no other finding does */
+};
+
 /* One finding of a check. It points into the facts. Those with equal texts make one problem. */
 struct health_item {
 	const char               *id;    /* static */
@@ -120,6 +127,7 @@ struct health_item {
 	const char               *pool, *pool_uuid; /* may be empty */
 	struct rank_set           ranks;
 	uint32_t                  level;
+	enum health_effect        effect;
 	uint64_t                  muted_until_ms; /* 0: not muted */
 	const struct health_item *cause;          /* NULL: none is known */
 	size_t                    problem;        /* its index in the report */

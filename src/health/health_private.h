@@ -5,6 +5,7 @@
 #include "health/health.h"
 #include "health/planned.h"
 #include "health/pool_history.h"
+#include "health/pool_usage.h"
 
 struct health_run {
 	const Health__SystemFacts *facts;
@@ -55,7 +56,8 @@ struct health_finding {
 	/* For a summary with changing numbers: above 0, and higher when it is worse. A mute then
 	 * applies up to its level. Otherwise it applies while the summary stays the same up to its
 	 * first ": " or ", but ", so put a cause that may change after that. */
-	uint32_t level;
+	uint32_t           level;
+	enum health_effect effect;
 };
 
 /* Room for a summary or a fix. Longer texts are cut. */
@@ -68,8 +70,8 @@ struct health_finding {
 	"superblock.erased to superblock, on all hosts; then " HEALTH_FIX_RESTART
 /* A file system that is not mounted looks like blank storage. */
 #define HEALTH_FIX_MOUNT                                                                           \
-	"check that the storage of scm_mount and control_metadata is mounted; after mounting "     \
-	"it, " HEALTH_FIX_RESTART
+	"check that the storage of control_metadata, or without that key of scm_mount, is "        \
+	"mounted; after mounting it, " HEALTH_FIX_RESTART
 
 void health_shared_loss_free(struct health_shared_loss *shared);
 
@@ -186,6 +188,22 @@ struct health_fix health_fix_for_excluded(const Health__Pool *pool, bool have_la
 /* Reports the failures in the pool's history. */
 void health_check_closed_containers(struct health_run *run, const Health__Pool *pool);
 
+/* ---- drives.c ---- */
+
+/* The host must have facts. */
+void health_check_drives(struct health_run *run, const Health__Host *host);
+/* Whether the rank's engine cannot work until one of its drives is dealt with. */
+bool health_drive_stops_rank(struct health_run *run, uint32_t rank);
+
+/* Why all the targets that a pool has out on a rank stay out. */
+enum health_exclusion_cause {
+	HEALTH_EXCLUDED_OTHERWISE, /* some can be reintegrated, as far as is known */
+	HEALTH_EXCLUDED_BY_DRIVE,
+	HEALTH_EXCLUDED_UNTIL_RESTART, /* their drive works again, but the engine has not opened them */
+};
+enum health_exclusion_cause health_exclusion_cause(struct health_run        *run,
+						   const Health__PoolStatus *status, uint32_t rank);
+
 /* ---- pool_space.c ---- */
 
 /* Of the fullest target; 100 where the engine refuses writes. The tier's size must not be 0. */
@@ -229,6 +247,11 @@ void health_check_unlisted(struct health_run *run, const char *id, const struct 
 /* ---- planned.c ---- */
 
 bool health_ranks_overlap(struct health_run *run, const char *text, const struct rank_set *ranks);
+/* Whether the pool uses any of the ranks, and whether it has all targets of any of them out. */
+bool health_pool_uses(struct health_run *run, const Health__PoolStatus *status,
+		      const struct rank_set *ranks);
+bool health_pool_lacks(struct health_run *run, const Health__PoolStatus *status,
+		       const struct rank_set *ranks);
 /* Call health_assume_reserved_down() first. It takes the stop's own ranks out of the reserved. */
 void health_check_drain(struct health_run *run, const struct health_stop *stop);
 

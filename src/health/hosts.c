@@ -110,25 +110,9 @@ check_engine_without_rank(struct health_run *run, const Health__Host *host,
 static void
 check_devices(struct health_run *run, const Health__Host *host, const Health__HostFacts *facts)
 {
-	char summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
+	char summary[HEALTH_TEXT_SIZE];
 
-	for (size_t i = 0; i < facts->n_faulty_devices; i++) {
-		const Health__FaultyDevice *device = facts->faulty_devices[i];
-
-		(void)snprintf(summary, sizeof(summary), "device %s is %s", device->uuid,
-			       device->unplugged ? "unplugged" : "faulty");
-		(void)snprintf(
-		    fix, sizeof(fix),
-		    "%sfollow \"Replace a drive\" in docs/repair.md. With upstream's engine, it "
-		    "leads to: dmg storage replace nvme -l %s --old-uuid %s --new-uuid NEW_UUID",
-		    device->unplugged ? "attach the device again; only if it is lost, " : "",
-		    host->address, device->uuid);
-		health_add(run, HEALTH_DEVICE_FAULTY,
-			   (struct health_finding){.summary = summary,
-						   .fix     = FIX(REPLACE_DEVICE, fix),
-						   .host    = host,
-						   .rank    = &device->rank});
-	}
+	health_check_drives(run, host);
 	for (size_t i = 0; i < facts->n_engine_errors; i++) {
 		const Health__EngineError *error = facts->engine_errors[i];
 

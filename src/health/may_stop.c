@@ -64,7 +64,7 @@ check_pool_degrade(struct health_run *run, const Health__Pool *pool, const struc
 	assert(stop->purpose == HEALTH_FOR_DEGRADE);
 	if (status == NULL)
 		return; /* health_check_stop() has judged a pool that does not answer */
-	if (!health_ranks_overlap(run, status->enabled_ranks, &stop->ranks))
+	if (!health_pool_uses(run, status, &stop->ranks))
 		return;
 	if (!health_check_eviction(run, "STOP_POOL_DEGRADE", pool, stop))
 		return;

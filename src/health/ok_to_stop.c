@@ -239,9 +239,8 @@ report_containers(struct health_run *run, const Health__Pool *pool,
 		  const struct health_pool_loss *loss, const struct health_stop *stop)
 {
 	char summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE], by_rank[64] = "";
-	bool is_volatile =
-	    !rank_set_empty(&stop->volatile_ranks) &&
-	    health_ranks_overlap(run, pool->status->enabled_ranks, &stop->volatile_ranks);
+	bool is_volatile = !rank_set_empty(&stop->volatile_ranks) &&
+			   health_pool_uses(run, pool->status, &stop->volatile_ranks);
 
 	assert(loss->failed_domains <= loss->tolerated_domains);
 	if (pool->status->has_containers && pool->status->containers == 0)
@@ -354,7 +353,7 @@ excludes_ranks(struct health_run *run, const Health__Pool *pool, const struct he
 		return false;
 	if (pool->status == NULL)
 		return false;
-	return health_ranks_overlap(run, pool->status->enabled_ranks, &stop->ranks);
+	return health_pool_uses(run, pool->status, &stop->ranks);
 }
 
 static void

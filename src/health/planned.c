@@ -32,6 +32,26 @@ health_ranks_overlap(struct health_run *run, const char *text, const struct rank
 	return !rank_set_empty(&found);
 }
 
+bool
+health_pool_uses(struct health_run *run, const Health__PoolStatus *status,
+		 const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set found = RANK_SET_INIT;
+
+	health_note_error(run, health_used_among(status, ranks, &found));
+	return !rank_set_empty(&found);
+}
+
+bool
+health_pool_lacks(struct health_run *run, const Health__PoolStatus *status,
+		  const struct rank_set *ranks)
+{
+	_cleanup_(rank_set_fini) struct rank_set found = RANK_SET_INIT;
+
+	health_note_error(run, health_out_among(status, ranks, &found));
+	return !rank_set_empty(&found);
+}
+
 /* ---- draining ---- */
 
 static void
@@ -41,6 +61,23 @@ refuse(struct health_run *run, const Health__Pool *pool, const struct rank_set *
 	health_add_reason(
 	    run, REFUSED,
 	    (struct health_finding){.summary = summary, .fix = fix, .pool = pool, .ranks = ranks});
+}
+
+/* The targets in use on these ranks, all of which the pool uses. */
+static size_t
+count_targets(const Health__PoolStatus *status, const struct rank_set *ranks)
+{
+	size_t per_rank = MAX(health_targets_per_rank(status), 1U);
+	size_t count    = per_rank * rank_set_count(ranks);
+
+	for (size_t i = 0; i < status->n_partial_targets; i++) {
+		_cleanup_(rank_set_fini) struct rank_set out  = RANK_SET_INIT;
+		uint32_t                                 rank = status->partial_targets[i]->rank;
+
+		if (rank_set_has(ranks, rank) && health_out_targets(status, rank, &out) == 0)
+			count -= rank_set_count(&out);
+	}
+	return count;
 }
 
 static bool
@@ -64,9 +101,8 @@ check_remainder(struct health_run *run, const Health__Pool *pool, const struct r
 	size_t before, domains, needed = status->single_copy ? 1 : (size_t)status->rd_fac + 1;
 	char   summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
 
-	health_note_error(run,
-			  rank_set_parse(&rest, status->enabled_ranks, NULL) < 0 ? -EBADMSG : 0);
-	before = rank_set_count(&rest);
+	health_note_error(run, health_used_ranks(status, &rest));
+	before = count_targets(status, &rest);
 	health_note_error(run, health_ranks_remove(&rest, leaving));
 	health_note_error(run, health_ranks_remove(&rest, &run->reserved_ranks));
 	domains = health_domains_of(run, &rest);
@@ -77,7 +113,7 @@ check_remainder(struct health_run *run, const Health__Pool *pool, const struct r
 		       domains == 1 ? "" : "s", needed);
 	if (domains < needed)
 		refuse(run, pool, leaving, summary, FIX(EXTEND_POOL, fix));
-	else if (!status->single_copy && !fits(status, before, rank_set_count(&rest)))
+	else if (!status->single_copy && !fits(status, before, count_targets(status, &rest)))
 		refuse(run, pool, leaving, "the remaining ranks have too little space for its data",
 		       FIX(EXTEND_POOL, fix));
 }
@@ -118,8 +154,7 @@ needs_eviction(struct health_run *run, const Health__Pool *pool, const struct ra
 {
 	_cleanup_(rank_set_fini) struct rank_set disabled = RANK_SET_INIT;
 
-	if (serves_pool(pool, ranks) ||
-	    health_ranks_overlap(run, pool->status->enabled_ranks, ranks))
+	if (serves_pool(pool, ranks) || health_pool_uses(run, pool->status, ranks))
 		return true;
 	health_note_error(run, health_ranks_among(pool->status->disabled_ranks, ranks, &disabled));
 	rank_set_foreach(&disabled, number)
@@ -144,10 +179,11 @@ refuse_unanswered(struct health_run *run, const Health__Pool *pool)
 static void
 check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct health_stop *stop)
 {
-	const struct rank_set                                   *ranks   = &stop->ranks;
-	_cleanup_(rank_set_fini) struct rank_set                 leaving = RANK_SET_INIT;
-	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss    = {0};
-	const Health__PoolStatus                                *status  = pool->status;
+	const struct rank_set                                   *ranks    = &stop->ranks;
+	_cleanup_(rank_set_fini) struct rank_set                 leaving  = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set                 excluded = RANK_SET_INIT;
+	_cleanup_(health_pool_loss_fini) struct health_pool_loss loss     = {0};
+	const Health__PoolStatus                                *status   = pool->status;
 
 	if (status == NULL) {
 		if (!health_pool_avoids(run, pool, ranks))
@@ -164,17 +200,18 @@ check_pool_drain(struct health_run *run, const Health__Pool *pool, const struct 
 	}
 	if (needs_eviction(run, pool, ranks) && !health_check_eviction(run, REFUSED, pool, stop))
 		return;
-	health_note_error(run, health_ranks_among(status->enabled_ranks, ranks, &leaving));
+	health_note_error(run, health_used_among(status, ranks, &leaving));
 	if (!rank_set_empty(&leaving) && !health_check_data_movement(run, REFUSED, pool, stop))
 		return;
 	health_pool_loss_init(&loss, run, pool, NULL);
-	if (rank_set_empty(&leaving)) {
-		if (has_unrebuilt_data(run, pool, ranks, &loss))
-			refuse(run, pool, ranks,
-			       "the data of these ranks has not been rebuilt elsewhere",
-			       FIX(INSPECT, "first repair the pool; see dmg system health"));
+	health_note_error(run, rank_set_intersect(&loss.disabled, ranks, &excluded));
+	if (has_unrebuilt_data(run, pool, rank_set_empty(&leaving) ? ranks : &excluded, &loss)) {
+		refuse(run, pool, ranks, "the data of these ranks has not been rebuilt elsewhere",
+		       FIX(INSPECT, "first repair the pool; see dmg system health"));
 		return;
 	}
+	if (rank_set_empty(&leaving))
+		return;
 	if (!rank_set_empty(&loss.no_shard))
 		refuse(run, pool, &loss.no_shard, "these ranks run without the pool's storage",
 		       FIX(INSPECT, "first repair the pool; see dmg system health"));
@@ -275,9 +312,8 @@ rebuild_obstacle(struct health_run *run, const Health__Pool *pool, const struct 
 					 .text     = "has a rebuild that its self_heal delays"};
 	if (!health_rebuild_is_delayed(run, pool))
 		return (struct obstacle){.progress = HEALTH_IN_PROGRESS, .text = "is rebuilding"};
-	health_note_error(
-	    run, health_ranks_among(pool->status->disabled_ranks, &run->degraded_ranks, &others)
-		     ?: health_ranks_remove(&others, ranks));
+	health_note_error(run, health_out_among(pool->status, &run->degraded_ranks, &others)
+				   ?: health_ranks_remove(&others, ranks));
 	return rank_set_empty(&others)
 		   ? stalled("has not begun to take the ranks back")
 		   : blocked_at("is degraded for the maintenance of rank", &others);
@@ -308,7 +344,7 @@ pool_obstacle(struct health_run *run, const Health__Pool *pool, const struct ran
 		return none;
 	if (status == NULL)
 		return health_pool_avoids(run, pool, ranks) ? none : stalled("does not answer");
-	uses = health_ranks_overlap(run, status->enabled_ranks, ranks);
+	uses = health_pool_uses(run, status, ranks);
 	if (!uses && !health_ranks_overlap(run, status->disabled_ranks, ranks))
 		return none;
 	health_pool_loss_init(&loss, run, pool, NULL);

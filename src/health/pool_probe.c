@@ -9,7 +9,8 @@
 #include "common/str.h"
 #include "common/vec.h"
 #include "embedded/pool_ext.h"
-#include "health/rank_sets.h"
+#include "health/pool_usage.h"
+#include "health/target_survey.h"
 
 /* Bits of query_mask. */
 #define QUERY_SPACE    0x01U
@@ -23,7 +24,6 @@
 #define HEAL_REBUILD 0x6U /* at once or delayed */
 #define HEAL_DELAY   0x4U
 
-#define RANK_TARGETS_MAX   1024
 #define TARGET_STATE(name) MGMT__POOL_QUERY_TARGET_INFO__TARGET_STATE__##name
 
 enum step {
@@ -39,12 +39,15 @@ enum step {
 enum { RD_FAC, SPACE_RB, SELF_HEAL, LABEL, REINTEGRATION, PROPERTIES };
 
 struct health_pool_probe {
-	enum step                  step;
-	unsigned                   wanted, asked; /* enum health_pool_facts */
-	bool                       has_status, has_properties, has_ended;
-	struct rank_set            unexamined, unrebuilt; /* of the disabled ranks */
-	bool                       lacks_targets;         /* of one of them */
-	struct rank_set            returning;             /* not examined yet */
+	enum step            step;
+	unsigned             wanted, asked; /* enum health_pool_facts */
+	bool                 has_status, has_properties, has_ended;
+	bool                 has_down; /* targets in that state */
+	struct health_survey survey;
+	health_rank_runs_fn  runs;
+	const void          *runs_arg;
+	struct rank_set      returning; /* not examined yet */
+	VEC(Admin__RankTargets *) partial_targets;
 	struct health_pool_details details;
 	char                      *error;
 	VEC(char *) texts; /* what the messages below point to */
@@ -119,10 +122,11 @@ health_pool_probe_free(struct health_pool_probe *p)
 	vec_foreach (&p->texts, text)
 		free(*text);
 	vec_fini(&p->texts);
-	rank_set_fini(&p->unexamined);
-	rank_set_fini(&p->unrebuilt);
+	vec_foreach (&p->partial_targets, row)
+		free(*row);
+	vec_fini(&p->partial_targets);
+	health_survey_fini(&p->survey);
 	rank_set_fini(&p->returning);
-	rank_set_fini(&p->details.in_use);
 	rank_set_fini(&p->details.not_down);
 	free(p->targets.targets);
 	free(p);
@@ -135,12 +139,55 @@ health_pool_probe_want(struct health_pool_probe *p, unsigned facts)
 	p->wanted |= facts;
 }
 
+void
+health_pool_probe_ranks_run(struct health_pool_probe *p, health_rank_runs_fn fn, const void *arg)
+{
+	p->runs     = fn;
+	p->runs_arg = arg;
+}
+
 int
 health_pool_probe_returning(struct health_pool_probe *p, const struct rank_set *ranks)
 {
 	return rank_set_copy(&p->returning, ranks);
 }
 
+/* Sets the rank of the next request for targets, if one is needed for these facts. */
+static bool
+choose_disabled_rank(struct health_pool_probe *p, unsigned facts)
+{
+	unsigned goals = p->has_down && !p->status.single_copy ? HEALTH_SURVEY_DOWN : 0;
+
+	if ((facts & HEALTH_POOL_ALL_TARGETS) != 0)
+		goals |= HEALTH_SURVEY_PARTIAL;
+	if ((facts & HEALTH_POOL_TARGET_INDEXES) != 0)
+		goals |= HEALTH_SURVEY_INDEXES;
+	return health_survey_next(&p->survey, goals, &p->returning, &p->targets.rank);
+}
+
+/* Those that are wholly in use need only a look at one target. */
+static bool
+choose_returning_rank(struct health_pool_probe *p)
+{
+	_cleanup_(rank_set_fini) struct rank_set whole = RANK_SET_INIT;
+
+	if (rank_set_empty(&p->returning) || p->details.busy || p->status.single_copy ||
+	    health_whole_ranks(&p->status, &whole) < 0)
+		return false;
+	rank_set_foreach(&p->returning, rank)
+	{
+		if (!rank_set_has(&whole, (uint32_t)rank))
+			continue;
+		p->first_target           = p->targets;
+		p->first_target.rank      = (uint32_t)rank;
+		p->first_target.targets   = &p->target_zero;
+		p->first_target.n_targets = 1;
+		return true;
+	}
+	return false;
+}
+
+/* Requests that wait for a rank that has just failed come last. */
 static enum step
 choose_step(struct health_pool_probe *p)
 {
@@ -149,6 +196,7 @@ choose_step(struct health_pool_probe *p)
 		enum step step;
 	} order[]     = {{HEALTH_POOL_PROPERTIES, STEP_PROPERTIES},
 			 {HEALTH_POOL_CONTAINERS, STEP_CONTAINERS},
+			 {HEALTH_POOL_TARGET_INDEXES, STEP_TARGETS},
 			 {HEALTH_POOL_SPACE, STEP_SPACE}};
 	unsigned left = p->wanted & ~p->asked;
 
@@ -158,15 +206,20 @@ choose_step(struct health_pool_probe *p)
 		return STEP_NONE;
 	if (!p->has_status)
 		return STEP_MAP;
-	if (!rank_set_empty(&p->unexamined))
+	if (choose_disabled_rank(p, p->wanted & HEALTH_POOL_ALL_TARGETS))
 		return STEP_TARGETS;
-	if (!rank_set_empty(&p->returning) && !p->details.busy && !p->status.single_copy)
+	if (choose_returning_rank(p))
 		return STEP_RETURNING;
-	for (size_t i = 0; i < ARRAY_SIZE(order); i++)
-		if ((left & order[i].fact) != 0) {
+	for (size_t i = 0; i < ARRAY_SIZE(order); i++) {
+		if ((left & order[i].fact) == 0)
+			continue;
+		if (order[i].step != STEP_TARGETS) {
 			p->asked |= order[i].fact;
 			return order[i].step;
 		}
+		if (choose_disabled_rank(p, order[i].fact))
+			return STEP_TARGETS;
+	}
 	return STEP_NONE;
 }
 
@@ -179,16 +232,11 @@ health_pool_probe_next(struct health_pool_probe *p, struct health_pool_request *
 				  ? QUERY_SPACE
 				  : QUERY_REBUILD | QUERY_ENABLED | QUERY_DISABLED | QUERY_DEAD;
 	if (p->step == STEP_RETURNING) {
-		p->first_target           = p->targets;
-		p->first_target.rank      = p->returning.v[0].lo;
-		p->first_target.targets   = &p->target_zero;
-		p->first_target.n_targets = 1;
 		*ret = (struct health_pool_request){"PoolQueryTarget", &p->first_target.base,
 						    &mgmt__pool_query_target_resp__descriptor};
 	} else if (p->step == STEP_TARGETS) {
-		p->targets.rank = p->unexamined.v[0].lo;
-		*ret            = (struct health_pool_request){"PoolQueryTarget", &p->targets.base,
-							       &mgmt__pool_query_target_resp__descriptor};
+		*ret = (struct health_pool_request){"PoolQueryTarget", &p->targets.base,
+						    &mgmt__pool_query_target_resp__descriptor};
 	} else if (p->step == STEP_PROPERTIES) {
 		*ret = (struct health_pool_request){"PoolGetProp", &p->get_prop.base,
 						    &mgmt__pool_get_prop_resp__descriptor};
@@ -209,10 +257,9 @@ health_pool_probe_fail(struct health_pool_probe *p, const char *cause)
 		p->error     = keep(p, cause);
 		p->has_ended = true;
 	}
-	p->lacks_targets |= p->step == STEP_TARGETS;
-	if (p->step != STEP_TARGETS || (p->wanted & HEALTH_POOL_ALL_TARGETS) == 0 ||
-	    rank_set_del(&p->unexamined, p->targets.rank) < 0)
-		rank_set_fini(&p->unexamined);
+	if (p->step == STEP_TARGETS && ((p->wanted & HEALTH_POOL_ALL_TARGETS) == 0 ||
+					rank_set_del(&p->survey.unasked, p->targets.rank) < 0))
+		rank_set_fini(&p->survey.unasked);
 	p->step = STEP_NONE;
 }
 
@@ -229,74 +276,101 @@ rebuild_state(const Mgmt__PoolRebuildStatus *rebuild)
 				    : HEALTH__POOL_STATUS__REBUILD__IDLE;
 }
 
-/* Only a degraded pool has targets in state down. All ranks have the same number of targets. */
 static int
-plan_targets(struct health_pool_probe *p, const Mgmt__PoolQueryResp *resp)
+keep_ranks(struct health_pool_probe *p, const struct rank_set *ranks, char **field)
 {
-	_cleanup_(rank_set_fini) struct rank_set enabled = RANK_SET_INIT, disabled = RANK_SET_INIT;
-	uint32_t n        = resp->total_engines > 0 ? resp->total_targets / resp->total_engines : 0;
-	bool     has_down = resp->rebuild->degraded && resp->disabled_targets > 0, partly;
-	int      r        = rank_set_parse(&enabled, resp->enabled_ranks, NULL)
-				?: rank_set_parse(&disabled, resp->disabled_ranks, NULL);
+	_cleanup_(freep) char *text = rank_set_wire_text(ranks);
+	char                  *kept = text != NULL ? keep(p, text) : NULL;
 
-	/* A rank that returns is enabled already. */
-	for (uint64_t rank = 0; r == 0 && rank_set_next(&p->returning, &rank); rank++)
-		if (!rank_set_has(&enabled, (uint32_t)rank))
-			r = rank_set_del(&p->returning, (uint32_t)rank);
-	partly = health_has_partly_disabled_ranks(resp->total_targets, resp->disabled_targets,
-						  &enabled, &disabled);
-	if (r == 0 && partly)
-		r = rank_set_copy(&p->details.in_use, &disabled);
-	p->status.has_unrebuilt_ranks = !has_down && !p->status.single_copy;
-	if (r < 0)
-		return r;
-	if (!has_down &&
-	    (!partly || p->status.single_copy || (p->wanted & HEALTH_POOL_ALL_TARGETS) == 0))
-		return rank_set_copy(&p->details.not_down, &disabled);
-	if (p->status.single_copy || n == 0 || n > RANK_TARGETS_MAX)
-		return 0;
-	p->targets.targets = calloc(n, sizeof(*p->targets.targets));
-	if (p->targets.targets == NULL)
+	if (kept == NULL)
 		return -ENOMEM;
-	for (uint32_t i = 0; i < n; i++)
-		p->targets.targets[p->targets.n_targets++] = i;
-	return rank_set_copy(&p->unexamined, &disabled);
+	*field = kept;
+	return 0;
+}
+
+/* Copies what the survey has found so far to the status and the details. */
+static int
+publish_survey(struct health_pool_probe *p)
+{
+	const struct health_survey *s = &p->survey;
+	bool knows_down = !p->status.single_copy && (!p->has_down || rank_set_empty(&s->open));
+	int  r          = keep_ranks(p, &s->partial, &p->status.partial_ranks)
+			      ?: rank_set_merge(&p->details.not_down, &s->not_down);
+
+	if (r == 0 && knows_down && p->has_down)
+		r = keep_ranks(p, &s->down, &p->status.unrebuilt_ranks);
+	p->status.has_partial_ranks   = r == 0;
+	p->status.has_unrebuilt_ranks = r == 0 && knows_down;
+	p->status.partial_targets     = p->partial_targets.v;
+	p->status.n_partial_targets   = p->partial_targets.n;
+	return r;
+}
+
+/* Only a degraded pool has targets in state down. */
+static int
+begin_survey(struct health_pool_probe *p)
+{
+	uint32_t rank;
+	int      r = health_survey_init(&p->survey, &p->status, p->runs, p->runs_arg);
+
+	p->has_down = p->status.degraded && p->status.disabled_targets > 0;
+	if (r == 0 && !rank_set_empty(&p->survey.unasked)) {
+		p->targets.targets = calloc(p->survey.targets, sizeof(*p->targets.targets));
+		if (p->targets.targets == NULL)
+			return -ENOMEM;
+		for (uint32_t i = 0; i < p->survey.targets; i++)
+			p->targets.targets[p->targets.n_targets++] = i;
+	}
+	if (r == 0 && !p->has_down &&
+	    !health_survey_next(&p->survey, HEALTH_SURVEY_PARTIAL, &p->returning, &rank))
+		r = rank_set_copy(&p->details.not_down, &p->survey.open);
+	return r ?: publish_survey(p);
+}
+
+static int
+add_partial_targets(struct health_pool_probe *p, const struct rank_set *in_use)
+{
+	Admin__RankTargets *row = malloc(sizeof(*row));
+
+	if (row != NULL) {
+		admin__rank_targets__init(row);
+		row->rank = p->targets.rank;
+		if (keep_ranks(p, in_use, &row->targets) == 0 &&
+		    vec_push(&p->partial_targets, row) == 0)
+			return 0;
+	}
+	free(row);
+	return -ENOMEM;
+}
+
+static bool
+has_returning_target(const Mgmt__PoolQueryTargetResp *resp)
+{
+	for (size_t i = 0; i < resp->n_infos; i++)
+		if (resp->infos[i]->state == TARGET_STATE(UP))
+			return true;
+	return false;
 }
 
 static void
 take_targets(struct health_pool_probe *p, const Mgmt__PoolQueryTargetResp *resp)
 {
-	_cleanup_(freep) char *text = NULL;
-	char                  *kept;
-	size_t                 down = 0, out = 0;
-	uint32_t               rank = p->targets.rank;
+	_cleanup_(rank_set_fini) struct rank_set in_use = RANK_SET_INIT;
+	int r = health_survey_answer(&p->survey, p->targets.rank, resp, &in_use);
 
-	for (size_t i = 0; i < resp->n_infos; i++) {
-		down += resp->infos[i]->state == TARGET_STATE(DOWN);
-		out += resp->infos[i]->state == TARGET_STATE(DOWN_OUT);
-	}
-	if (resp->n_infos != p->targets.n_targets ||
-	    rank_set_add(down > 0 ? &p->unrebuilt : &p->details.not_down, rank) < 0 ||
-	    (down + out == resp->n_infos && rank_set_del(&p->details.in_use, rank) < 0) ||
-	    rank_set_del(&p->unexamined, rank) < 0) {
+	if (r == 0 && !rank_set_empty(&in_use))
+		r = add_partial_targets(p, &in_use);
+	if (rank_set_has(&p->returning, p->targets.rank) && !p->status.single_copy)
+		p->details.busy |= has_returning_target(resp);
+	if (publish_survey(p) < 0 || r < 0)
 		health_pool_probe_fail(p, "the targets are not known");
-		return;
-	}
-	if (!rank_set_empty(&p->unexamined) || p->lacks_targets)
-		return;
-	text = rank_set_text(&p->unrebuilt);
-	kept = text != NULL ? keep(p, text) : NULL;
-	if (kept != NULL) {
-		p->status.unrebuilt_ranks     = kept;
-		p->status.has_unrebuilt_ranks = true;
-	}
 }
 
 /* A reintegration is reported as a rebuild only some seconds after it was accepted. */
 static void
 take_returning(struct health_pool_probe *p, const Mgmt__PoolQueryTargetResp *resp)
 {
-	p->details.busy = resp->n_infos == 1 && resp->infos[0]->state == TARGET_STATE(UP);
+	p->details.busy = has_returning_target(resp);
 	if (rank_set_del(&p->returning, p->first_target.rank) < 0)
 		health_pool_probe_fail(p, strerror(ENOMEM));
 }
@@ -337,7 +411,7 @@ take_map(struct health_pool_probe *p, const Mgmt__PoolQueryResp *resp)
 	p->details.version = resp->version;
 	p->details.rebuilt = resp->rebuild->objects + resp->rebuild->records;
 	p->details.busy    = resp->rebuild->state == MGMT__POOL_REBUILD_STATUS__STATE__BUSY;
-	if (p->has_status && plan_targets(p, resp) < 0)
+	if (p->has_status && begin_survey(p) < 0)
 		health_pool_probe_fail(p, "the pool's ranks cannot be read");
 }
 

@@ -16,8 +16,10 @@ enum health_pool_facts {
 	HEALTH_POOL_PROPERTIES = 1U << 0,
 	HEALTH_POOL_CONTAINERS = 1U << 1, /* their number; the pool's service reads each of them */
 	HEALTH_POOL_SPACE      = 1U << 2,
-	/* Each disabled rank whose targets the map leaves open, also after one has not answered. */
+	/* Which disabled ranks are partly in use, also after one has not answered. */
 	HEALTH_POOL_ALL_TARGETS = 1U << 3,
+	/* The same, and then which targets are in use on those of them that run. */
+	HEALTH_POOL_TARGET_INDEXES = 1U << 4,
 };
 
 struct health_pool_probe;
@@ -34,6 +36,10 @@ int health_pool_probe_new(const char *sys, const char *uuid, const uint32_t *ser
 struct health_pool_probe *health_pool_probe_free(struct health_pool_probe *p);
 /* Adds to what is asked, at any time. facts is a mask of enum health_pool_facts. */
 void health_pool_probe_want(struct health_pool_probe *p, unsigned facts);
+/* Tells which ranks can be asked about their targets. It is called when the map arrives. */
+typedef bool (*health_rank_runs_fn)(uint32_t rank, const void *arg);
+void health_pool_probe_ranks_run(struct health_pool_probe *p, health_rank_runs_fn fn,
+				 const void *arg);
 /* Before the first request: also asks whether these ranks are being reintegrated. -ENOMEM. */
 int health_pool_probe_returning(struct health_pool_probe *p, const struct rank_set *ranks);
 /* Returns false when no request is left. It repeats the request until that is answered or has failed. */
@@ -46,10 +52,9 @@ void health_pool_probe_result(struct health_pool_probe *p, Health__Pool *pool);
 
 /* What the leader's decisions need besides the status. */
 struct health_pool_details {
-	uint32_t        version, rd_fac, self_heal;
-	uint64_t        rebuilt; /* objects and records, by the present rebuild */
-	bool            busy;    /* a rebuild runs, is queued or is delayed, or a rank returns */
-	struct rank_set in_use;  /* disabled ranks that may still have a target in use */
+	uint32_t version, rd_fac, self_heal;
+	uint64_t rebuilt; /* objects and records, by the present rebuild */
+	bool     busy;    /* a rebuild runs, is queued or is delayed, or a rank returns */
 	struct rank_set
 	    not_down; /* disabled ranks that are known to have no target in state down */
 };

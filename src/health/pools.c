@@ -27,6 +27,9 @@
 	"dmg pool query {pool}. When the query has answered, set the former value again, "         \
 	"usually: dmg pool set-prop {pool} self_heal:rebuild"
 
+#define SHARD_MISSING                                                                              \
+	"the ranks run, but the pool's storage on them is missing or could not be opened"
+
 struct pool_check {
 	struct health_run      *run;
 	const Health__Pool     *pool;
@@ -276,11 +279,49 @@ waits_for_ranks(const struct pool_check *c)
 	return !rank_set_empty(&c->loss.down) && !are_admin_excluded(c, &c->loss.down);
 }
 
+/* Takes the ranks that it reports out of *missed. */
+static void
+report_blocked(const struct pool_check *c, const char *summary, struct rank_set *missed)
+{
+	_cleanup_(rank_set_fini) struct rank_set by_drive = RANK_SET_INIT, unopened = RANK_SET_INIT;
+
+	rank_set_foreach(missed, rank)
+	{
+		enum health_exclusion_cause cause =
+		    health_exclusion_cause(c->run, c->pool->status, (uint32_t)rank);
+
+		if (cause != HEALTH_EXCLUDED_OTHERWISE)
+			health_note_error(
+			    c->run,
+			    rank_set_add(cause == HEALTH_EXCLUDED_BY_DRIVE ? &by_drive : &unopened,
+					 (uint32_t)rank));
+	}
+	if (!rank_set_empty(&by_drive))
+		health_add(c->run, HEALTH_POOL_DEGRADED,
+			   (struct health_finding){.summary = summary,
+						   .fix     = FIX(INSPECT, "see DEVICE_FAULTY"),
+						   .ranks   = &by_drive,
+						   .pool    = c->pool,
+						   .effect  = HEALTH_EFFECT_OF_DRIVE});
+	if (!rank_set_empty(&unopened))
+		report(
+		    c, HEALTH_POOL_DEGRADED, summary, &unopened,
+		    FIX(ROLLING_RESTART,
+			"the engine started while their drive was faulty, and opens them only at "
+			"its next start: dmg system rolling-restart --ranks {ranks}; dmg system "
+			"health then names the next step"));
+	health_note_error(c->run, health_ranks_remove(missed, &by_drive)
+				      ?: health_ranks_remove(missed, &unopened));
+}
+
 static void
 report_missed(const struct pool_check *c, const char *summary, struct rank_set *missed)
 {
 	_cleanup_(rank_set_fini) struct rank_set reserved = RANK_SET_INIT;
 
+	report_blocked(c, summary, missed);
+	if (rank_set_empty(missed))
+		return;
 	if (health_may_have_last_copies(c->run, c->pool, &c->loss, missed)) {
 		report(c, HEALTH_POOL_DEGRADED, summary, missed,
 		       waits_for_ranks(c) ? FIX_WAIT : FIX_KEEP);
@@ -432,12 +473,45 @@ report_ranks(const struct pool_check *c, enum health_check check, const struct r
 	}
 }
 
+static void
+find_md_on_ssd(const struct pool_check *c, const struct rank_set *ranks, struct rank_set *ret)
+{
+	rank_set_foreach(ranks, number)
+	{
+		const Health__Rank      *rank = health_find_rank(c->run, (uint32_t)number);
+		const Health__HostFacts *host =
+		    rank != NULL ? health_host_facts(health_rank_host(c->run, rank)) : NULL;
+
+		if (host != NULL &&
+		    rank_is_among(rank->rank, host->md_on_ssd_ranks, host->n_md_on_ssd_ranks))
+			health_note_error(c->run, rank_set_add(ret, rank->rank));
+	}
+}
+
+/* With MD-on-SSD, the engine makes the pool's directory anew from its drives at each start. */
+static void
+report_shards_on_drives(const struct pool_check *c, const struct rank_set *ranks)
+{
+	report_ranks(
+	    c, HEALTH_POOL_SHARD_MISSING, ranks, SHARD_MISSING,
+	    exceeds_redundancy(c)
+		? FIX(INSPECT, "the pool cannot rebuild their data: bring back any rank "
+			       "that is down, and keep the drives of these")
+		: FIXES(STEP(INSPECT, "the pool's storage is on the drives, and no single "
+				      "pool can be removed from them. First: dmg system "
+				      "ok-to-stop {hosts}"),
+			STEP(DISCARD_ENGINE,
+			     "If all pools tolerate that, follow \"Discard the data of one "
+			     "engine\" in docs/repair.md")));
+}
+
 /* Only an eviction takes a rank out of the pool's group and service. */
 static void
 check_storage(const struct pool_check *c)
 {
-	_cleanup_(rank_set_fini) struct rank_set no_replica = RANK_SET_INIT;
-	char                                     fix[HEALTH_TEXT_SIZE];
+	_cleanup_(rank_set_fini) struct rank_set no_replica = RANK_SET_INIT,
+						 on_drives = RANK_SET_INIT, on_scm = RANK_SET_INIT;
+	char fix[HEALTH_TEXT_SIZE];
 
 	(void)snprintf(
 	    fix, sizeof(fix),
@@ -448,14 +522,17 @@ check_storage(const struct pool_check *c)
 	    "their scm_mount; then: dmg system start --ranks {ranks}; dmg system reintegrate "
 	    "--ranks {ranks}",
 	    c->pool->uuid);
-	report_ranks(
-	    c, HEALTH_POOL_SHARD_MISSING, &c->loss.no_shard,
-	    "the ranks run, but the pool's storage on them is missing or could not be opened",
-	    exceeds_redundancy(c)
-		? FIX(INSPECT, "the pool cannot rebuild their data: bring back any rank that is "
+	find_md_on_ssd(c, &c->loss.no_shard, &on_drives);
+	report_shards_on_drives(c, &on_drives);
+	health_note_error(c->run, rank_set_copy(&on_scm, &c->loss.no_shard)
+				      ?: health_ranks_remove(&on_scm, &on_drives));
+	report_ranks(c, HEALTH_POOL_SHARD_MISSING, &on_scm, SHARD_MISSING,
+		     exceeds_redundancy(c)
+			 ? FIX(INSPECT,
+			       "the pool cannot rebuild their data: bring back any rank that is "
 			       "down; or restore the pool's directory below scm_mount, and restart "
 			       "the ranks in maintenance (docs/maintenance.md)")
-		: FIX(DELETE_POOL_FILES, fix));
+			 : FIX(DELETE_POOL_FILES, fix));
 	health_note_error(c->run, rank_set_copy(&no_replica, &c->loss.no_replica)
 				      ?: health_ranks_remove(&no_replica, &c->loss.no_shard));
 	report_ranks(

@@ -53,6 +53,9 @@ report_down(struct health_run *run, const Health__Rank *rank)
 			       rank->other_uuid);
 		detail      = "its storage has another UUID than the system database records";
 		finding.fix = FIX(SET_UUID, fix);
+	} else if (health_drive_stops_rank(run, rank->rank)) {
+		finding.effect = HEALTH_EFFECT_OF_DRIVE;
+		finding.fix    = FIX(INSPECT, "see DEVICE_FAULTY");
 	} else if (engine != NULL && engine->refused) {
 		finding.fix = FIX(START_RANKS, "remove the cause; then: " START_TEXT);
 	} else if (health_rank_is_superseded(run, rank)) {
@@ -80,6 +83,12 @@ report_down(struct health_run *run, const Health__Rank *rank)
 			  STEP(KILL_RANKS, "If it lasts, check that the other hosts can reach the "
 					   "engine's fabric_iface; then: dmg system stop --force "
 					   "--ranks {ranks}; " START_TEXT));
+	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__FAILED &&
+		   rank_set_has(&run->maintained_ranks, rank->rank)) {
+		finding.effect =
+		    HEALTH_EFFECT_WITHOUT_CAUSE; /* a maintenance stops it by command */
+		finding.fix = FIX(EXIT_MAINTENANCE,
+				  "remove the cause; then: dmg system maintenance exit {hosts}");
 	} else if (joined && str_empty(detail)) {
 		detail = "the engine is not ready";
 	}

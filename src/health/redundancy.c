@@ -204,14 +204,6 @@ parse_ranks(struct health_run *run, struct rank_set *set, const char *text)
 	health_note_error(run, r == 0 || r == -ENOMEM ? r : -EBADMSG);
 }
 
-bool
-health_has_partly_disabled_ranks(uint64_t total_targets, uint64_t disabled_targets,
-				 const struct rank_set *enabled, const struct rank_set *disabled)
-{
-	return disabled_targets * (rank_set_count(enabled) + rank_set_count(disabled)) <
-	       total_targets * rank_set_count(disabled);
-}
-
 /* The embedded engine notices an empty rank itself, and reports its values as lost. */
 static void
 find_missing_shards(struct health_pool_loss *loss, struct health_run *run, const Health__Pool *pool,
@@ -243,16 +235,13 @@ count_data_loss(struct health_pool_loss *loss, struct health_run *run, const Hea
 	if (shared == NULL)
 		return;
 	assert(shared->stop == stop);
-	parse_ranks(run, &in_use, status->enabled_ranks);
+	health_note_error(run, health_used_ranks(status, &in_use));
 	parse_ranks(run, &loss->disabled, status->disabled_ranks);
 	parse_ranks(run, &dead, status->dead_ranks);
 	if (status->degraded)
 		parse_ranks(run, &loss->unrebuilt,
 			    status->has_unrebuilt_ranks ? status->unrebuilt_ranks
 							: status->disabled_ranks);
-	if (health_has_partly_disabled_ranks(status->total_targets, status->disabled_targets,
-					     &in_use, &loss->disabled))
-		health_note_error(run, rank_set_merge(&in_use, &loss->disabled));
 	select_ranks(run, &in_use, &shared->up, false, &loss->down);
 	select_ranks(run, &in_use, &dead, true, &loss->down);
 	find_missing_shards(loss, run, pool, &in_use);

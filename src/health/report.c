@@ -100,6 +100,7 @@ add(struct health_run *run, struct health_item item, const struct health_finding
 	item.pool      = finding->pool != NULL ? health_pool_name(finding->pool) : "";
 	item.pool_uuid = finding->pool != NULL ? finding->pool->uuid : "";
 	item.level     = finding->level;
+	item.effect    = finding->effect;
 	if (finding->rank != NULL)
 		health_note_error(run, rank_set_add(&item.ranks, *finding->rank));
 	if (finding->ranks != NULL)

@@ -97,12 +97,12 @@ health_lost_storage_fix(const struct health_run *run, const Health__Host *host,
 		if (!reservation_is_in_force(r) || host_of(run->facts, r) != host)
 			continue;
 		if (reservation_has_left_pools(r))
-			return FIXES(
-			    STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
-			    STEP(REPLACE_RANKS,
-				 "If that storage is lost for good, as after a reboot with class "
-				 "ram, for one host at a time: dmg storage format --replace -l "
-				 "{hosts} --wait; dmg system maintenance exit {hosts}"));
+			return FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
+				     STEP(REPLACE_RANKS,
+					  "If that storage is lost for good, as after the reboot "
+					  "of a host whose pools were only on a ramdisk, for one "
+					  "host at a time: dmg storage format --replace -l "
+					  "{hosts} --wait; dmg system maintenance exit {hosts}"));
 		return FIXES(
 		    STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
 		    STEP(EXIT_MAINTENANCE,
@@ -164,8 +164,10 @@ check_host(struct health_run *run, const Admin__Reservation *r, const char *end)
 				  "if the command has ended: dmg system maintenance exit {hosts}");
 	else if (reservation_is_draining(r) && !r->degrade &&
 		 finding.host->contact == HEALTH__HOST__CONTACT__UNREACHABLE)
-		finding.fix = FIX(START_SERVER, "the drain needs these hosts: start daos_server on "
-						"{hosts}, and do not reboot a host with a ramdisk");
+		finding.fix =
+		    FIX(START_SERVER,
+			"the drain needs these hosts: start daos_server on "
+			"{hosts}, and do not reboot a host whose pools are only on a ramdisk");
 	else if (runs_again(run, r))
 		finding.fix = FIXES(
 		    STEP(ENTER_MAINTENANCE, "its ranks run again, so before another reboot: dmg "

@@ -260,7 +260,7 @@ health_rebuild_is_delayed(struct health_run *run, const Health__Pool *pool)
 		return false;
 	health_note_error(
 	    run, rank_set_parse(&unrebuilt, status->unrebuilt_ranks, NULL) < 0 ? -EBADMSG : 0);
-	return health_ranks_overlap(run, status->disabled_ranks, &run->degraded_ranks) &&
+	return health_pool_lacks(run, status, &run->degraded_ranks) &&
 	       health_ranks_within(&unrebuilt, &run->degraded_ranks);
 }
 

@@ -21,7 +21,7 @@ loses_data(struct health_run *run, const Health__Pool *pool, const struct rank_s
 		return false;
 	if (!status->has_rd_fac && !status->single_copy)
 		return false;
-	health_note_error(run, health_ranks_among(status->enabled_ranks, erased, &gone));
+	health_note_error(run, health_used_among(status, erased, &gone));
 	if (rank_set_empty(&gone))
 		return false;
 	health_pool_loss_init(&loss, run, pool, NULL);
@@ -115,9 +115,8 @@ pools_may_use(struct health_run *run, const struct rank_set *ranks)
 	for (size_t i = 0; !rank_set_empty(ranks) && i < run->facts->n_pools; i++) {
 		const Health__Pool *pool = run->facts->pools[i];
 
-		if (pool->status != NULL
-			? health_ranks_overlap(run, pool->status->enabled_ranks, ranks)
-			: !health_pool_avoids(run, pool, ranks))
+		if (pool->status != NULL ? health_pool_uses(run, pool->status, ranks)
+					 : !health_pool_avoids(run, pool, ranks))
 			return true;
 	}
 	return false;
@@ -139,13 +138,14 @@ check_unreachable_hosts(struct health_run *run, const bool *hosts)
 		health_add_condition(
 		    run, HEALTH_STOP_CONTAINERS,
 		    (struct health_finding){
-			.summary = "the servers of these ranks do not answer, so it is not known "
-				   "whether they store pools on a ramdisk, which a reboot erases",
-			.ranks   = &unknown,
-			.fix     = FIX(
-                            START_SERVER,
-                            "if their SCM has class ram, start daos_server on {rank_hosts}; then, "
-				"before a reboot: dmg system maintenance enter {rank_hosts}")});
+			.summary =
+			    "the servers of these ranks do not answer, so it is not known "
+			    "whether their pools are only on a ramdisk, which a reboot erases",
+			.ranks = &unknown,
+			.fix   = FIX(START_SERVER,
+				     "if they have class ram without MD-on-SSD, start daos_server on "
+				       "{rank_hosts}; then, "
+				       "before a reboot: dmg system maintenance enter {rank_hosts}")});
 }
 
 void

@@ -6,7 +6,9 @@
 void
 avail_pool_map_fini(struct avail_pool_map *map)
 {
-	rank_set_fini(&map->enabled);
+	vec_foreach (&map->partial, row)
+		free(row->indexes);
+	vec_fini(&map->partial);
 	rank_set_fini(&map->disabled);
 	rank_set_fini(&map->used);
 	rank_set_fini(&map->values);
@@ -187,6 +189,19 @@ avail_pool_changed(struct avail *a, const struct uuid *pool, const char *error, 
 	p->rebuilding |= error == NULL && p->request == AVAIL_POOL_REBUILD;
 	if (error == NULL && p->request == AVAIL_POOL_DRAIN)
 		p->drained_epoch = p->request_epoch;
+	/* Without memory the request is repeated, which is harmless. */
+	if (error == NULL && p->request == AVAIL_POOL_REINTEGRATE)
+		(void)rank_set_add(&p->accepted, p->offered_rank);
+}
+
+void
+avail_pool_declined(struct avail *a, const struct uuid *pool, uint64_t now_ms)
+{
+	struct avail_pool *p = avail_find_pool(a, pool);
+
+	avail_pool_changed(a, pool, NULL, now_ms);
+	if (p != NULL)
+		(void)rank_set_add(&p->declined, p->offered_rank);
 }
 
 /* ---- ranks ---- */

@@ -30,7 +30,7 @@ drain_obstacle(const struct avail_step *s, const struct avail_item *x, const str
 		return "does not answer";
 	if (!avail_may_use(p, x))
 		return NULL;
-	if (avail_overlap(&x->ranks, &p->map.enabled))
+	if (avail_overlap(&x->ranks, &p->map.used))
 		return "still uses the ranks";
 	if (p->map.busy)
 		return "is rebuilding";
@@ -47,7 +47,7 @@ complete_drain(const struct avail_step *s, struct avail_item *x)
 {
 	vec_foreach (&s->a->pools, p) {
 		assert(avail_pool_is_current(s->a, p));
-		assert(!avail_overlap(&x->ranks, &p->map.enabled));
+		assert(!avail_overlap(&x->ranks, &p->map.used));
 	}
 	x->msg->phase = ADMIN__RESERVATION__PHASE__DRAINED;
 	avail_move_because(x, AVAIL_STATE(CHECKING),
@@ -168,10 +168,7 @@ needs_ranks(struct avail_step *s, const struct avail_item *x, const struct avail
 	/* A repeated command finds the ranks stopped already. */
 	if (x->msg->stopped)
 		return false;
-	if (!avail_pool_can_spare(s, p))
-		return true;
-	/* A rank is listed as excluded, but the pool still uses some of the ranks' targets. */
-	return avail_overlap(&x->ranks, &p->map.used) && avail_overlap(&x->ranks, &p->map.disabled);
+	return !avail_pool_can_spare(s, p);
 }
 
 /* All pools have excluded the ranks. They stop when the clients have had time to learn that. */
@@ -183,7 +180,7 @@ stop_when_spread(struct avail_step *s, struct avail_item *x)
 
 	vec_foreach (&s->a->pools, p) {
 		assert(is_current(s, p));
-		assert(!avail_overlap(&x->ranks, &p->map.enabled));
+		assert(!avail_overlap(&x->ranks, &p->map.used));
 		used |= p->degraded;
 		if (p->degraded && p->had_queued_death)
 			wait_ms = s->in->times.queue_ms;
@@ -207,7 +204,7 @@ avail_in_excluding(struct avail_step *s, struct avail_item *x)
 			avail_move(x, AVAIL_STATE(RESERVED));
 			return;
 		}
-		if (!is_current(s, p) || avail_overlap(&x->ranks, &p->map.enabled))
+		if (!is_current(s, p) || avail_overlap(&x->ranks, &p->map.used))
 			pending = p;
 	}
 	if (pending == NULL) {

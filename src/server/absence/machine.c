@@ -85,6 +85,8 @@ static void
 pool_fini(struct avail_pool *p)
 {
 	avail_pool_map_fini(&p->map);
+	rank_set_fini(&p->accepted);
+	rank_set_fini(&p->declined);
 	vec_fini(&p->updates);
 	free(p->error);
 }

@@ -36,11 +36,11 @@ struct avail_stored_pool {
 	const Admin__SavedPoolPolicy *saved; /* NULL: self_heal is the pool's own */
 
 	/*
-	 * The latest map in which the pool was whole (fully redundant). enabled is NULL if there is
+	 * The latest map in which the pool was whole (fully redundant). used is NULL if there is
 	 * none.
 	 */
 	struct {
-		const struct rank_set *enabled;
+		const struct rank_set *used;
 		uint32_t               rd_fac;
 		uint64_t               asked_ms;
 	} whole;
@@ -109,6 +109,9 @@ struct avail_request {
 	uint32_t                self_heal;
 	const char             *reason; /* for self_heal, for the log; static */
 	struct rank_set         ranks;
+	bool lists_targets; /* a query also asks which targets are in use; see `partial` */
+	/* A reintegration has one rank, and takes only these targets. Empty: all. In the input's table. */
+	const char *targets;
 };
 
 struct avail_actions {
@@ -129,9 +132,14 @@ void avail_actions_fini(struct avail_actions *x);
 
 /* ---- events ---- */
 
+struct avail_targets {
+	uint32_t rank;
+	char    *indexes; /* "0-3,7" */
+};
+
 struct avail_pool_map {
-	struct rank_set enabled, disabled;
 	struct rank_set used;          /* ranks that have a target in use */
+	struct rank_set disabled;      /* ranks that have a target out; a rank can be in both */
 	struct rank_set values;        /* single_copy: ranks that store values */
 	struct rank_set rebuilt_ranks; /* disabled, and known to be rebuilt */
 	uint32_t        version, rd_fac, self_heal;
@@ -139,6 +147,9 @@ struct avail_pool_map {
 	bool            single_copy; /* the embedded engine */
 	bool            degraded;
 	bool            busy; /* a rebuild runs, is delayed or is about to start */
+
+	/* The targets in use of ranks that are partly out, if the query asked for them. */
+	VEC(struct avail_targets) partial;
 };
 void avail_pool_map_fini(struct avail_pool_map *map);
 
@@ -158,6 +169,8 @@ void avail_pool_queried(struct avail *a, const struct uuid *pool, struct avail_p
 /* error is NULL for a success. */
 void avail_pool_changed(struct avail *a, const struct uuid *pool, const char *error,
 			uint64_t now_ms);
+/* Instead of that, for a reintegration: no target of the rank can return, because of its drives. */
+void avail_pool_declined(struct avail *a, const struct uuid *pool, uint64_t now_ms);
 /* `silent` are the ranks whose hosts did not answer. They are no error. */
 void avail_ranks_changed(struct avail *a, uint64_t id, const char *error,
 			 const struct rank_set *silent);

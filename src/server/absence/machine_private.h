@@ -66,8 +66,11 @@ struct avail_pool {
 	uint64_t drained_epoch; /* in which it accepted a drain */
 	uint32_t
 	    excluded_version; /* of its map after a degraded stop's exclusion, before the eviction */
-	bool     had_queued_death; /* those ranks were already dead when it excluded them */
-	uint64_t progress_ms;      /* when its map or its rebuild last changed */
+	bool had_queued_death; /* those ranks were already dead when it excluded them */
+	/* Returning ranks: that of the latest request, and those whose request has had its answer. */
+	uint32_t        offered_rank;
+	struct rank_set accepted, declined;
+	uint64_t        progress_ms; /* when its map or its rebuild last changed */
 
 	VEC(struct avail_updates) updates; /* partial erasure-coded ones, by rank */
 	uint64_t updated_ms;               /* when more were last seen */
@@ -166,10 +169,11 @@ struct avail_step {
 	struct rank_set protected_ranks; /* no pool may exclude them */
 	struct rank_set overdue, excluding, draining, returning;
 
-	bool pausing;  /* no pool may exclude, whatever its map is */
-	bool watching; /* a decision needs the pools' maps */
-	bool moving;   /* a state will end soon, so steps and polls are frequent */
-	int  error;    /* the first failure; nothing is stored or requested after it */
+	bool pausing;       /* no pool may exclude, whatever its map is */
+	bool watching;      /* a decision needs the pools' maps */
+	bool lists_targets; /* a decision needs the targets of ranks that are partly out */
+	bool moving;        /* a state will end soon, so steps and polls are frequent */
+	int  error;         /* the first failure; nothing is stored or requested after it */
 };
 
 /* ---- machine.c ---- */
@@ -282,9 +286,17 @@ void avail_treat(struct avail_step *s, struct avail_pool *p);
 bool avail_pool_is_secured(const struct avail_step *s, const struct avail_pool *p);
 /* Whether the pool keeps its data without the ranks that are to be excluded. */
 bool avail_pool_can_spare(struct avail_step *s, const struct avail_pool *p);
-/* Adds the ranks of the reservation, without those that the pool had excluded before it. */
+/* Adds the ranks of the reservation, without those that the pool had wholly excluded before it. */
 void avail_own_ranks(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p,
 		     struct rank_set *out);
+/* The targets that the reservation takes out of one of those ranks. Empty: all. */
+const char *avail_own_targets(const struct avail_item *x, const struct avail_pool *p,
+			      uint32_t rank);
+/* Adds the ranks of which the pool has all targets out. */
+void avail_out_ranks(struct avail_step *s, const struct avail_pool *p, struct rank_set *out);
+/* Adds those of the reservation's own ranks that the pool has yet to take back. */
+void avail_lacking_ranks(struct avail_step *s, const struct avail_item *x,
+			 const struct avail_pool *p, struct rank_set *out);
 
 /* ---- pool_steps.c ---- */
 

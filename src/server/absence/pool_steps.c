@@ -44,12 +44,15 @@ needs_resume(const struct avail_step *s, const struct avail_pool *p)
 
 /* ---- what is stored ---- */
 
-/* The record lists the ranks that need no rebuild. In a whole pool, those are all excluded ones. */
+/* The record lists the ranks that need no rebuild. In a whole pool, those are all that are out. */
 static bool
 has_outdated_record(struct avail_step *s, const struct avail_pool *p)
 {
-	_cleanup_(freep) char *disabled = rank_set_wire_text(&p->map.disabled);
+	_cleanup_(freep) char *disabled = NULL;
+	AVAIL_RANKS(out);
 
+	avail_out_ranks(s, p, &out);
+	disabled = rank_set_wire_text(&out);
 	avail_check(s, disabled != NULL ? 0 : -ENOMEM);
 	return disabled != NULL && !p->map.degraded &&
 	       !str_eq(disabled, p->stored->saved->disabled);
@@ -78,7 +81,7 @@ save_policy(struct avail_step *s, const struct avail_pool *p)
 	AVAIL_RANKS(rebuilt);
 
 	if (!p->map.degraded)
-		avail_check(s, rank_set_copy(&rebuilt, &p->map.disabled));
+		avail_out_ranks(s, p, &rebuilt);
 	change.saved.self_heal = p->own;
 	change.saved.delayed   = p->delayed;
 	change.saved.disabled  = rank_set_wire_text(&rebuilt);
@@ -195,16 +198,33 @@ may_retry(const struct avail_step *s, uint64_t since_ms, unsigned failures)
 					       << MIN(failures - 1, (unsigned)RETRY_DOUBLINGS);
 }
 
+static const char *
+targets_to_return(const struct avail_step *s, const struct avail_pool *p, uint32_t rank)
+{
+	vec_foreach (&s->items, x)
+		if (x->state == AVAIL_STATE(REINTEGRATING) && rank_set_has(&x->ranks, rank))
+			return avail_own_targets(x, p, rank);
+	return "";
+}
+
 static void
 send(struct avail_step *s, struct avail_pool *p, enum avail_request_kind kind,
      const struct rank_set *ranks)
 {
-	struct avail_request request = {
-	    .kind = kind, .pool = p->uuid, .self_heal = p->wanted, .reason = p->reason};
+	struct avail_request request = {.kind          = kind,
+					.pool          = p->uuid,
+					.self_heal     = p->wanted,
+					.reason        = p->reason,
+					.lists_targets = s->lists_targets};
 
 	assert(!p->in_flight);
 	assert(kind != AVAIL_POOL_SET_POLICY || p->stored->saved != NULL);
 	assert(kind != AVAIL_POOL_EXCLUDE || (p->delayed && !p->must_wait));
+	if (kind == AVAIL_POOL_REINTEGRATE) {
+		assert(rank_set_count(ranks) == 1);
+		p->offered_rank = ranks->v[0].lo;
+		request.targets = targets_to_return(s, p, p->offered_rank);
+	}
 	if (!avail_request(s, request, ranks))
 		return;
 	p->in_flight     = true;
@@ -215,8 +235,8 @@ send(struct avail_step *s, struct avail_pool *p, enum avail_request_kind kind,
 }
 
 /*
- * Adds the ranks that the pool can reintegrate now. A drain that still runs must end first. A
- * delayed rebuild also makes the pool busy, but does not block a reintegration.
+ * Adds a rank that the pool can reintegrate now. A drain that still runs must end first. A delayed
+ * rebuild or the return of another rank also makes the pool busy, but does not block it.
  */
 static void
 find_returning(struct avail_step *s, const struct avail_pool *p, struct rank_set *out)
@@ -224,17 +244,21 @@ find_returning(struct avail_step *s, const struct avail_pool *p, struct rank_set
 	if (!avail_overlap(&p->map.disabled, &s->named))
 		return;
 	/* A reintegration reads from every rank, and would hide that the pool lacks two. */
-	if (!p->map.single_copy && (!health_ranks_within(&p->map.enabled, &s->joined) ||
-				    avail_overlap(&p->map.enabled, &s->a->hosts.dead)))
+	if (!p->map.single_copy && (!health_ranks_within(&p->map.used, &s->joined) ||
+				    avail_overlap(&p->map.used, &s->a->hosts.dead)))
 		return;
 	vec_foreach (&s->items, x) {
 		AVAIL_RANKS(ranks);
 
-		if (x->state != AVAIL_STATE(REINTEGRATING) ||
-		    !avail_has_converged(s, x->progress) || (p->map.busy && !p->delayed))
+		if (x->state != AVAIL_STATE(REINTEGRATING) || !avail_has_converged(s, x->progress))
 			continue;
-		avail_own_ranks(s, x, p, &ranks);
-		avail_intersect(s, &ranks, &p->map.disabled, out);
+		if (p->map.busy && !p->delayed && rank_set_empty(&p->accepted))
+			continue;
+		avail_lacking_ranks(s, x, p, &ranks);
+		if (!rank_set_empty(&ranks)) {
+			avail_check(s, rank_set_add(out, ranks.v[0].lo));
+			return;
+		}
 	}
 }
 
@@ -248,15 +272,15 @@ choose_change(struct avail_step *s, const struct avail_pool *p, bool may_exclude
 	if (needs_rebuild(p))
 		return AVAIL_POOL_REBUILD;
 	if (may_exclude && p->delayed)
-		avail_intersect(s, &s->excluding, &p->map.enabled, ranks);
+		avail_intersect(s, &s->excluding, &p->map.used, ranks);
 	if (!rank_set_empty(ranks))
 		return AVAIL_POOL_EXCLUDE;
 	find_returning(s, p, ranks);
 	if (!rank_set_empty(ranks))
 		return AVAIL_POOL_REINTEGRATE;
-	/* A rank stays enabled while it is drained, so the map does not show that a drain runs. */
+	/* A rank stays in use while it is drained, so the map does not show that a drain runs. */
 	if (p->drained_epoch != s->a->epoch)
-		avail_intersect(s, &s->draining, &p->map.enabled, ranks);
+		avail_intersect(s, &s->draining, &p->map.used, ranks);
 	return rank_set_empty(ranks) ? AVAIL_POOL_QUERY : AVAIL_POOL_DRAIN;
 }
 

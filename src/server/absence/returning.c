@@ -75,6 +75,7 @@ static bool
 is_behind(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
 {
 	AVAIL_RANKS(ranks);
+	AVAIL_RANKS(lacking);
 
 	if (!p->known)
 		return true;
@@ -83,7 +84,8 @@ is_behind(struct avail_step *s, const struct avail_item *x, const struct avail_p
 		return false;
 	if (!avail_pool_is_current(s->a, p))
 		return true;
-	if (avail_overlap(&ranks, &p->map.disabled))
+	avail_lacking_ranks(s, x, p, &lacking);
+	if (!rank_set_empty(&lacking))
 		return true;
 	if (p->map.busy)
 		return true;

@@ -51,9 +51,40 @@ find_next(struct avail_step *s, const struct avail_item *plan, struct rank_set *
 	}
 }
 
+/* Returns a message that is freed like an unpacked one, or NULL. */
+static Admin__PoolRanks *
+describe_disabled(const struct avail_pool *p, const struct rank_set *disabled)
+{
+	size_t                                n    = rank_set_count(disabled);
+	_cleanup_(freep) char                *text = rank_set_wire_text(disabled);
+	_cleanup_(freep) Admin__RankTargets  *rows = calloc(n, sizeof(*rows));
+	_cleanup_(freep) Admin__RankTargets **list = calloc(n, sizeof(Admin__RankTargets *));
+	Admin__PoolRanks                      msg  = ADMIN__POOL_RANKS__INIT;
+
+	if (text == NULL || rows == NULL || list == NULL)
+		return NULL;
+	rank_set_foreach(disabled, rank)
+	{
+		Admin__RankTargets *row = &rows[msg.n_in_use];
+
+		if (!rank_set_has(&p->map.used, (uint32_t)rank))
+			continue;
+		admin__rank_targets__init(row);
+		row->rank = (uint32_t)rank;
+		vec_foreach (&p->map.partial, partial)
+			if (partial->rank == rank)
+				row->targets = partial->indexes;
+		list[msg.n_in_use++] = row;
+	}
+	msg.uuid   = TEXT(p->uuid.s);
+	msg.ranks  = text;
+	msg.in_use = list;
+	return (Admin__PoolRanks *)srv_dup_message(&msg.base);
+}
+
 /*
- * The step records which pools have excluded its ranks already, so that it does not reintegrate
- * them there.
+ * The step records which targets of its ranks the pools have excluded already, so that it does not
+ * reintegrate them.
  */
 static void
 add_step(struct avail_step *s, const struct avail_item *plan, const char *address,
@@ -62,23 +93,18 @@ add_step(struct avail_step *s, const struct avail_item *plan, const char *addres
 	_cleanup_(freep) char              *text   = rank_set_wire_text(ranks);
 	Admin__Reservation                  msg    = ADMIN__RESERVATION__INIT;
 	struct avail_reservation_change     change = {.is_new = true};
-	_cleanup_(freep) Admin__PoolRanks  *rows   = calloc(s->a->pools.n + 1, sizeof(*rows));
 	_cleanup_(freep) Admin__PoolRanks **list =
 	    calloc(s->a->pools.n + 1, sizeof(Admin__PoolRanks *));
 
-	avail_check(s, text != NULL && rows != NULL && list != NULL ? 0 : -ENOMEM);
+	avail_check(s, text != NULL && list != NULL ? 0 : -ENOMEM);
 	vec_foreach (&s->a->pools, p) {
 		AVAIL_RANKS(disabled);
 
 		avail_intersect(s, ranks, &p->map.disabled, &disabled);
-		if (rows == NULL || list == NULL || !plan->msg->degrade ||
-		    rank_set_empty(&disabled))
+		if (list == NULL || !plan->msg->degrade || rank_set_empty(&disabled))
 			continue;
-		list[msg.n_disabled_before] = &rows[msg.n_disabled_before];
-		admin__pool_ranks__init(&rows[msg.n_disabled_before]);
-		rows[msg.n_disabled_before].uuid  = p->uuid.s;
-		rows[msg.n_disabled_before].ranks = rank_set_wire_text(&disabled);
-		avail_check(s, rows[msg.n_disabled_before++].ranks != NULL ? 0 : -ENOMEM);
+		list[msg.n_disabled_before] = describe_disabled(p, &disabled);
+		avail_check(s, list[msg.n_disabled_before++] != NULL ? 0 : -ENOMEM);
 	}
 	msg.disabled_before = list;
 	msg.name            = (char *)(uintptr_t)address;
@@ -97,8 +123,8 @@ add_step(struct avail_step *s, const struct avail_item *plan, const char *addres
 	avail_check(s, change.msg != NULL ? vec_push(&s->out->reservations, change) : -ENOMEM);
 	if (s->error != 0 && change.msg != NULL)
 		admin__reservation__free_unpacked(change.msg, NULL);
-	for (size_t i = 0; rows != NULL && i < msg.n_disabled_before; i++)
-		free(rows[i].ranks);
+	for (size_t i = 0; i < msg.n_disabled_before; i++)
+		admin__pool_ranks__free_unpacked(list[i], NULL);
 }
 
 static void

@@ -191,7 +191,8 @@ avail_classify(struct avail_step *s, const struct avail_item *x)
 	s->moving |= x->msg->drive ||
 		     (x->state != AVAIL_STATE(RESERVED) && x->state != AVAIL_STATE(OVERDUE));
 	if (x->msg->kind == AVAIL_KIND(ROLLING_RESTART)) {
-		s->watching |= x->msg->drive && x->msg->degrade;
+		s->lists_targets = x->msg->drive && x->msg->degrade;
+		s->watching |= s->lists_targets;
 		return;
 	}
 	if (!power_on && is_established(x))
@@ -316,7 +317,7 @@ avail_begin_return(struct avail_item *x)
 bool
 avail_may_use(const struct avail_pool *p, const struct avail_item *x)
 {
-	return !p->known || avail_overlap(&x->ranks, &p->map.enabled) ||
+	return !p->known || avail_overlap(&x->ranks, &p->map.used) ||
 	       avail_overlap(&x->ranks, &p->map.disabled);
 }
 

@@ -39,19 +39,63 @@ void
 avail_own_ranks(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p,
 		struct rank_set *out)
 {
+	const Admin__PoolRanks *before = reservation_disabled_before(x->msg, p->uuid.s);
 	AVAIL_RANKS(ranks);
 
-	avail_intersect(s, &x->ranks, &p->map.enabled, &ranks);
+	avail_intersect(s, &x->ranks, &p->map.used, &ranks);
 	avail_intersect(s, &x->ranks, &p->map.disabled, &ranks);
-	for (size_t i = 0; i < x->msg->n_disabled_before; i++)
-		if (str_eq(x->msg->disabled_before[i]->uuid, p->uuid.s))
-			remove_text(s, &ranks, x->msg->disabled_before[i]->ranks);
+	if (before != NULL)
+		remove_text(s, &ranks, before->ranks);
+	for (size_t i = 0; before != NULL && i < before->n_in_use; i++)
+		if (rank_set_has(&x->ranks, before->in_use[i]->rank))
+			avail_check(s, rank_set_add(&ranks, before->in_use[i]->rank));
+	avail_check(s, rank_set_merge(out, &ranks));
+}
+
+const char *
+avail_own_targets(const struct avail_item *x, const struct avail_pool *p, uint32_t rank)
+{
+	return reservation_targets_before(reservation_disabled_before(x->msg, p->uuid.s), rank)
+		   ?: "";
+}
+
+void
+avail_out_ranks(struct avail_step *s, const struct avail_pool *p, struct rank_set *out)
+{
+	AVAIL_RANKS(ranks);
+
+	avail_check(s, rank_set_copy(&ranks, &p->map.disabled));
+	avail_subtract(s, &ranks, &p->map.used);
 	avail_check(s, rank_set_merge(out, &ranks));
 }
 
 /*
+ * Adds the returning ranks that have every target back that can return. The map cannot show that,
+ * since a target on a faulty drive stays out. A reintegration that fails takes its rank out again.
+ */
+static void
+add_taken_back(struct avail_step *s, const struct avail_pool *p, struct rank_set *out)
+{
+	avail_intersect(s, &p->accepted, &p->map.used, out);
+	avail_check(s, rank_set_merge(out, &p->declined));
+}
+
+void
+avail_lacking_ranks(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p,
+		    struct rank_set *out)
+{
+	AVAIL_RANKS(ranks);
+	AVAIL_RANKS(back);
+
+	avail_own_ranks(s, x, p, &ranks);
+	add_taken_back(s, p, &back);
+	avail_subtract(s, &ranks, &back);
+	avail_intersect(s, &ranks, &p->map.disabled, out);
+}
+
+/*
  * Adds the ranks whose data the pool lacks. An excluded rank is rebuilt if the pool says so, or if
- * it was excluded before the leader delayed the rebuild. A rank is enabled from the start of its
+ * it was excluded before the leader delayed the rebuild. A rank is used from the start of its
  * reintegration, but has its data only at the end.
  */
 static void
@@ -66,7 +110,7 @@ add_unrebuilt(struct avail_step *s, const struct avail_pool *p, struct rank_set 
 	avail_subtract(s, &ranks, &p->map.rebuilt_ranks);
 	if (saved != NULL && saved->delayed)
 		remove_text(s, &ranks, saved->disabled);
-	avail_intersect(s, &s->returning, &p->map.enabled, &ranks);
+	avail_intersect(s, &s->returning, &p->map.used, &ranks);
 	avail_check(s, rank_set_merge(out, &ranks));
 }
 
@@ -102,7 +146,7 @@ add_down(struct avail_step *s, const struct avail_pool *p, struct rank_set *out)
 static bool
 would_lose_data(struct avail_step *s, const struct avail_pool *p)
 {
-	bool has_overdue = avail_overlap(&s->overdue, &p->map.enabled) ||
+	bool has_overdue = avail_overlap(&s->overdue, &p->map.used) ||
 			   avail_overlap(&s->overdue, &p->map.disabled);
 	AVAIL_RANKS(failed);
 
@@ -136,17 +180,17 @@ would_lose_data(struct avail_step *s, const struct avail_pool *p)
 static bool
 whole_map_tolerates(struct avail_step *s, const struct avail_pool *p)
 {
-	const struct rank_set *enabled = p->stored->whole.enabled;
+	const struct rank_set *used = p->stored->whole.used;
 	AVAIL_RANKS(failed);
 
-	if (enabled == NULL || p->stored->whole.asked_ms <= s->a->absences.settled_ms)
+	if (used == NULL || p->stored->whole.asked_ms <= s->a->absences.settled_ms)
 		return false;
-	if (avail_overlap(enabled, &s->named))
+	if (avail_overlap(used, &s->named))
 		return false;
 	if (p->stored->whole.rd_fac == 0)
 		return true;
-	avail_intersect(s, enabled, &s->a->absences.ranks, &failed);
-	avail_intersect(s, enabled, &s->down, &failed);
+	avail_intersect(s, used, &s->a->absences.ranks, &failed);
+	avail_intersect(s, used, &s->down, &failed);
 	return failed_domains(s, &failed) <= p->stored->whole.rd_fac;
 }
 
@@ -156,7 +200,7 @@ avail_pool_can_spare(struct avail_step *s, const struct avail_pool *p)
 	AVAIL_RANKS(failed);
 
 	assert(p->known);
-	if (!avail_overlap(&s->excluding, &p->map.enabled))
+	if (!avail_overlap(&s->excluding, &p->map.used))
 		return true;
 	if (p->map.single_copy)
 		return false;
@@ -166,7 +210,7 @@ avail_pool_can_spare(struct avail_step *s, const struct avail_pool *p)
 	if ((p->own & AVAIL_HEAL_EXCLUDE) == 0)
 		return false;
 	add_down(s, p, &failed);
-	avail_intersect(s, &s->excluding, &p->map.enabled, &failed);
+	avail_intersect(s, &s->excluding, &p->map.used, &failed);
 	return survives(s, p, &failed);
 }
 
@@ -187,13 +231,17 @@ awaits_eviction(const struct avail_item *x)
 
 /* Whether the pool lacks these ranks of a degraded stop, or is just losing or regaining them. */
 static bool
-does_without(const struct avail_pool *p, const struct avail_item *x, const struct rank_set *ranks)
+does_without(struct avail_step *s, const struct avail_pool *p, const struct avail_item *x,
+	     const struct rank_set *ranks)
 {
+	AVAIL_RANKS(out);
+
 	if (rank_set_empty(ranks))
 		return false;
 	if (x->state == AVAIL_STATE(EXCLUDING) || x->state == AVAIL_STATE(REINTEGRATING))
 		return true;
-	return avail_overlap(ranks, &p->map.disabled);
+	avail_out_ranks(s, p, &out);
+	return avail_overlap(ranks, &out);
 }
 
 /* Records what the state EVICTING needs to recognise the eviction. Changes *ranks. */
@@ -209,6 +257,17 @@ note_exclusion(struct avail_step *s, const struct avail_item *x, struct avail_po
 	p->had_queued_death = rank_set_empty(ranks);
 }
 
+/* Whether a drive has failed during a degraded stop, so that only a rebuild restores its data. */
+static bool
+has_stranded_targets(struct avail_step *s, const struct avail_pool *p)
+{
+	AVAIL_RANKS(ranks);
+
+	add_taken_back(s, p, &ranks);
+	avail_subtract(s, &ranks, &p->map.rebuilt_ranks);
+	return p->map.degraded && avail_overlap(&ranks, &p->map.disabled);
+}
+
 /* Whether the pool must put off the rebuild of `absent`, the ranks of its degraded stops. */
 static bool
 must_delay(struct avail_step *s, const struct avail_pool *p, const struct rank_set *absent,
@@ -221,7 +280,7 @@ must_delay(struct avail_step *s, const struct avail_pool *p, const struct rank_s
 	add_unrebuilt(s, p, &failed);
 	if (!health_ranks_within(&failed, absent))
 		return false;
-	if (p->rebuilding)
+	if (p->rebuilding || has_stranded_targets(s, p))
 		return false;
 	if (evicting || p->map.degraded)
 		return true;
@@ -243,7 +302,7 @@ treat_degraded(struct avail_step *s, struct avail_pool *p)
 		if (!is_degrading(x))
 			continue;
 		avail_own_ranks(s, x, p, &ranks);
-		if (!does_without(p, x, &ranks))
+		if (!does_without(s, p, x, &ranks))
 			continue;
 		avail_check(s, rank_set_merge(&absent, &ranks));
 		evicting |= awaits_eviction(x);
@@ -312,6 +371,16 @@ choose_policy(struct avail_step *s, struct avail_pool *p)
 	assert((p->wanted & ~p->own & AVAIL_HEAL_EXCLUDE) == 0);
 }
 
+static void
+forget_returned(struct avail_step *s, struct rank_set *ranks)
+{
+	AVAIL_RANKS(returned);
+
+	avail_check(s, rank_set_copy(&returned, ranks));
+	avail_subtract(s, &returned, &s->returning);
+	avail_subtract(s, ranks, &returned);
+}
+
 void
 avail_treat(struct avail_step *s, struct avail_pool *p)
 {
@@ -321,6 +390,8 @@ avail_treat(struct avail_step *s, struct avail_pool *p)
 		p->known = p->asked = p->stale = p->lacked_quorum = false;
 	if (s->in->exclusion == SYS_POOL_EXCLUSION_PAUSED || s->pausing)
 		p->resumed = false;
+	forget_returned(s, &p->accepted);
+	forget_returned(s, &p->declined);
 	p->lacked_quorum |= !p->has_quorum;
 	p->involved = p->must_wait = p->data_at_risk = p->degraded = p->delayed = false;
 	if (saved == NULL || !saved->delayed || !p->map.degraded)
@@ -329,7 +400,7 @@ avail_treat(struct avail_step *s, struct avail_pool *p)
 	if (!p->known)
 		return;
 	p->involved =
-	    avail_overlap(&p->map.enabled, &s->named) || avail_overlap(&p->map.disabled, &s->named);
+	    avail_overlap(&p->map.used, &s->named) || avail_overlap(&p->map.disabled, &s->named);
 	choose_policy(s, p);
 }
 

@@ -291,7 +291,7 @@ run_step(struct srv_availability *s, struct snapshot *x)
 
 		if (map == NULL)
 			continue;
-		p->whole.enabled  = &map->enabled;
+		p->whole.used     = &map->used;
 		p->whole.rd_fac   = map->rd_fac;
 		p->whole.asked_ms = map->asked_ms;
 	}

@@ -1,7 +1,9 @@
 /* Sends the machine's requests to a pool, and reads the answers. */
+#include "common/der.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "config/config.h"
+#include "health/pool_usage.h"
 #include "server/availability/availability_private.h"
 #include "server/poolquery/poolquery.h"
 #include "server/pools/pools.h"
@@ -12,6 +14,21 @@ struct srv_map_query {
 	struct srv_availability *s;
 	struct srv_pool_query    query;
 };
+
+static int
+take_partial_targets(struct avail_pool_map *map, const Health__PoolStatus *status)
+{
+	for (size_t i = 0; i < status->n_partial_targets; i++) {
+		struct avail_targets row = {status->partial_targets[i]->rank,
+					    strdup(status->partial_targets[i]->targets)};
+
+		if (row.indexes == NULL || vec_push(&map->partial, row) < 0) {
+			free(row.indexes);
+			return -ENOMEM;
+		}
+	}
+	return 0;
+}
 
 static int
 take_map(struct avail_pool_map *map, struct health_pool_probe *probe)
@@ -31,10 +48,9 @@ take_map(struct avail_pool_map *map, struct health_pool_probe *probe)
 	map->busy        = details->busy;
 	map->degraded    = pool.status->degraded;
 	map->single_copy = pool.status->single_copy;
-	return rank_set_parse(&map->enabled, pool.status->enabled_ranks, NULL)
+	return health_used_ranks(pool.status, &map->used)
 		   ?: rank_set_parse(&map->disabled, pool.status->disabled_ranks, NULL)
-		   ?: rank_set_copy(&map->used, &map->enabled)
-		   ?: rank_set_merge(&map->used, &details->in_use)
+		   ?: take_partial_targets(map, pool.status)
 		   ?: rank_set_copy(&map->rebuilt_ranks, &details->not_down)
 		   ?: rank_set_parse(&map->values, pool.status->used_ranks, NULL)
 		   ?: rank_set_parse(&missing, pool.status->unavailable_ranks, NULL)
@@ -72,8 +88,9 @@ query_pool(struct srv_availability *s, const struct avail_request *request)
 	}
 	q->s = s;
 	srv_pool_query_start(&q->query, s->deps.poolquery, &request->pool,
-			     HEALTH_POOL_PROPERTIES | HEALTH_POOL_ALL_TARGETS, &request->ranks,
-			     on_queried, q);
+			     HEALTH_POOL_PROPERTIES | HEALTH_POOL_ALL_TARGETS |
+				 (request->lists_targets ? HEALTH_POOL_TARGET_INDEXES : 0),
+			     &request->ranks, on_queried, q);
 }
 
 void
@@ -97,6 +114,14 @@ struct job {
 	const char              *reason;
 };
 
+/* No repetition helps: the rank's drives keep its targets out. */
+static bool
+is_declined(const struct job *j, const struct rpc_status *failed)
+{
+	return j->kind == AVAIL_POOL_REINTEGRATE && failed != NULL &&
+	       failed->detail == RPC_DETAIL_DAOS_STATUS && failed->daos_status == -DER_NVME_IO;
+}
+
 static int
 on_answer(const struct srv_walk_step *step, const struct rpc_status *failed,
 	  const ProtobufCMessage *resp, void *arg)
@@ -104,7 +129,10 @@ on_answer(const struct srv_walk_step *step, const struct rpc_status *failed,
 	const struct job *j = arg;
 	char              text[300];
 
-	if (failed != NULL)
+	if (is_declined(j, failed))
+		log_notice("pool %s takes no target back: %s", step->pool,
+			   rpc_status_format(failed, text, sizeof(text)));
+	else if (failed != NULL)
 		log_notice("%s failed for pool %s and is repeated: %s", step->method, step->pool,
 			   rpc_status_format(failed, text, sizeof(text)));
 	else if (j->kind == AVAIL_POOL_SET_POLICY)
@@ -126,7 +154,9 @@ on_done(const struct rpc_status *failed, void *arg)
 	struct avail                *a = srv_availability_wake(j->s, j->term);
 	char                         text[300];
 
-	if (a != NULL)
+	if (a != NULL && is_declined(j, failed))
+		avail_pool_declined(a, &j->pool, loop_now_ms(j->s->loop));
+	else if (a != NULL)
 		avail_pool_changed(a, &j->pool,
 				   failed != NULL ? rpc_status_format(failed, text, sizeof(text))
 						  : NULL,
@@ -154,21 +184,34 @@ add_rank_changes(struct srv_walk *w, char *sys, char *id, const struct avail_req
 {
 	Mgmt__PoolExcludeReq exclude = MGMT__POOL_EXCLUDE_REQ__INIT;
 	Mgmt__PoolDrainReq   drain   = MGMT__POOL_DRAIN_REQ__INIT;
-	Mgmt__PoolReintReq   reint   = MGMT__POOL_REINT_REQ__INIT;
 	int                  r       = 0;
 
-	exclude.sys = drain.sys = reint.sys = sys;
-	exclude.id = drain.id = reint.id = id;
+	exclude.sys = drain.sys = sys;
+	exclude.id = drain.id = id;
 	for (uint64_t rank = 0; r == 0 && rank_set_next(&request->ranks, &rank); rank++) {
-		exclude.rank = drain.rank = reint.rank = (uint32_t)rank;
+		exclude.rank = drain.rank = (uint32_t)rank;
 		if (request->kind == AVAIL_POOL_EXCLUDE)
 			r = srv_walk_add(w, "PoolExclude", id, exclude.rank, &exclude.base);
-		else if (request->kind == AVAIL_POOL_DRAIN)
-			r = srv_walk_add(w, "PoolDrain", id, drain.rank, &drain.base);
 		else
-			r = srv_walk_add(w, "PoolReintegrate", id, reint.rank, &reint.base);
+			r = srv_walk_add(w, "PoolDrain", id, drain.rank, &drain.base);
 	}
 	return r;
+}
+
+static int
+add_reintegration(struct srv_walk *w, char *sys, char *id, const struct avail_request *request)
+{
+	_cleanup_(rank_set_fini) struct rank_set targets = RANK_SET_INIT;
+	_cleanup_(freep) uint32_t               *indexes = NULL;
+	Mgmt__PoolReintReq                       reint   = MGMT__POOL_REINT_REQ__INIT;
+	int r = rank_set_parse(&targets, request->targets, NULL)
+		    ?: rank_set_array(&targets, &indexes, &reint.n_target_idx);
+
+	reint.sys        = sys;
+	reint.id         = id;
+	reint.rank       = request->ranks.v[0].lo;
+	reint.target_idx = indexes;
+	return r ?: srv_walk_add(w, "PoolReintegrate", id, reint.rank, &reint.base);
 }
 
 static int
@@ -188,6 +231,8 @@ add_steps(struct srv_walk *w, char *sys, char *id, const struct avail_request *r
 		return srv_walk_add(w, "PoolRebuildStart", id, DAOS_RANK_NIL, &rebuild.base);
 	case AVAIL_POOL_RESUME:
 		return srv_walk_add(w, "PoolSelfHealEval", id, DAOS_RANK_NIL, &resume.base);
+	case AVAIL_POOL_REINTEGRATE:
+		return add_reintegration(w, sys, id, request);
 	default:
 		return add_rank_changes(w, sys, id, request);
 	}

@@ -85,7 +85,8 @@ srv_pool_probe(struct srv_health_pool *pool)
 {
 	srv_refresh_begin(pool->owner, &pool->check);
 	srv_pool_query_start(&pool->query, pool->owner->deps.poolquery, &pool->uuid,
-			     HEALTH_POOL_PROPERTIES | HEALTH_POOL_SPACE |
+			     HEALTH_POOL_PROPERTIES | HEALTH_POOL_TARGET_INDEXES |
+				 HEALTH_POOL_SPACE |
 				 (pool->counts_containers ? HEALTH_POOL_CONTAINERS : 0),
 			     NULL, on_probed, pool);
 }

@@ -5,6 +5,7 @@
  */
 #include "common/str.h"
 #include "harness/embedded.h"
+#include "health/pool_usage.h"
 #include "server/poolquery/poolquery_private.h"
 
 #define TICK_MS        1000
@@ -43,7 +44,7 @@ static void
 pool_free(struct srv_polled_pool *pool)
 {
 	srv_pool_query_cancel(&pool->query);
-	rank_set_fini(&pool->map.enabled);
+	rank_set_fini(&pool->map.used);
 	free(pool);
 }
 
@@ -156,9 +157,7 @@ note_map(struct srv_polled_pool *pool, const Health__PoolStatus *status, uint64_
 		pool->is_whole     = false;
 		pool->map.asked_ms = MAX(pool->map.asked_ms, asked_ms);
 	} else if (asked_ms > pool->map.asked_ms) {
-		rank_set_fini(&pool->map.enabled);
-		pool->is_whole =
-		    rank_set_parse(&pool->map.enabled, status->enabled_ranks, NULL) == 0;
+		pool->is_whole     = health_used_ranks(status, &pool->map.used) == 0;
 		pool->map.asked_ms = asked_ms;
 	}
 }

@@ -73,7 +73,7 @@ void srv_poolquery_subscribe(struct srv_poolquery *s, srv_map_observer_fn fn, vo
 void srv_poolquery_poll(struct srv_poolquery *s, const struct uuid *uuid);
 
 struct srv_whole_map {
-	struct rank_set enabled;
+	struct rank_set used;
 	uint32_t        rd_fac;
 	uint64_t        asked_ms;
 };

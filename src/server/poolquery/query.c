@@ -145,6 +145,17 @@ srv_pool_query_continue(struct srv_pool_query *q)
 	q->done(q->arg);
 }
 
+static bool
+rank_runs(uint32_t rank, const void *arg)
+{
+	const struct srv_poolquery *s = arg;
+	const struct sys_member    *m = srv_db_state(s->deps.database) == SRV_DB_RUNNING
+					    ? sys_db_member(srv_db_get(s->deps.database), rank)
+					    : NULL;
+
+	return m != NULL && (m->state & SYS_MEMBERS_AVAILABLE) != 0;
+}
+
 void
 srv_pool_query_start(struct srv_pool_query *q, struct srv_poolquery *s, const struct uuid *pool,
 		     unsigned facts, const struct rank_set *returning, srv_pool_query_cb done,
@@ -170,6 +181,7 @@ srv_pool_query_start(struct srv_pool_query *q, struct srv_poolquery *s, const st
 	if (record != NULL && health_pool_probe_new(ctl_client_sys(s->deps.client), pool->s, joined,
 						    n, &q->probe) == 0) {
 		health_pool_probe_want(q->probe, facts);
+		health_pool_probe_ranks_run(q->probe, rank_runs, s);
 		if (n <= record->n_replicas / 2)
 			health_pool_probe_fail(q->probe, "its service has no quorum");
 		else if (returning != NULL && health_pool_probe_returning(q->probe, returning) < 0)

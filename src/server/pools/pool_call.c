@@ -427,7 +427,7 @@ srv_pool_method_needs_running_rank(const char *name)
 }
 
 int
-srv_pool_call(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret)
+srv_pool_send(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret)
 {
 	struct pool_call *c = calloc(1, sizeof(*c));
 	int               r = -ENOMEM;
@@ -461,6 +461,19 @@ srv_pool_call(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_sta
 		if (c != NULL)
 			call_free(c);
 	}
+	return r;
+}
+
+int
+srv_pool_call(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret)
+{
+	int r;
+
+	if (o->req->descriptor != &mgmt__pool_reint_req__descriptor)
+		return srv_pool_send(s, o, ret);
+	r = srv_pool_reintegrate(s, o);
+	if (r < 0)
+		srv_error_status(r, &(struct fault)FAULT_INIT, ret);
 	return r;
 }
 

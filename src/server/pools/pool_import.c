@@ -13,9 +13,10 @@
 #include "common/log.h"
 #include "common/names.h"
 #include "common/ranks.h"
+#include "health/pool_usage.h"
 #include "server/pools/pool_private.h"
 
-#define QUERY_RANKS           0x0cU /* bits of query_mask: enabled and disabled ranks */
+#define QUERY_RANKS           0x1cU /* bits of query_mask: enabled, disabled and dead ranks */
 #define QUERY_SPACE_AND_RANKS 0x0dU
 #define STEP_MS               10000 /* of an import that no client waits for */
 
@@ -232,7 +233,8 @@ claim_label(struct import *x, const struct sys_db *db)
 static int
 take_layout(struct sys_pool *p, const Mgmt__PoolQueryResp *resp, struct fault *f)
 {
-	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT, disabled = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set ranks  = RANK_SET_INIT;
+	Health__PoolStatus                       status = health_status_of_query(resp);
 	int                                      r;
 
 	if (resp->active_targets == 0 || resp->total_engines == 0 ||
@@ -247,9 +249,7 @@ take_layout(struct sys_pool *p, const Mgmt__PoolQueryResp *resp, struct fault *f
 	if (resp->md_on_ssd_active && resp->tier_stats[0]->total > 0)
 		p->mem_ratio = (float)MIN(
 		    (double)resp->mem_file_bytes / (double)resp->tier_stats[0]->total, 1.0);
-	r = rank_set_parse(&ranks, resp->enabled_ranks, f)
-		?: rank_set_parse(&disabled, resp->disabled_ranks, f)
-		?: rank_set_merge(&ranks, &disabled);
+	r = health_pool_ranks(&status, &ranks);
 	if (r < 0)
 		return r;
 	p->ranks = rank_set_wire_text(&ranks);
@@ -301,14 +301,20 @@ query(struct import *x, uint64_t mask, srv_engine_cb cb)
 			       &mgmt__pool_query_resp__descriptor, time_ms(x), cb, x, NULL);
 }
 
+/* A disabled rank that the engines do not consider dead has been evicted, unless it has joined. */
 static bool
-have_joined(const struct sys_db *db, const char *ranks)
+have_joined(const struct sys_db *db, const Mgmt__PoolQueryResp *resp)
 {
-	_cleanup_(rank_set_fini) struct rank_set set = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set needed = RANK_SET_INIT, dead = RANK_SET_INIT,
+						 used_dead = RANK_SET_INIT;
+	Health__PoolStatus status                          = health_status_of_query(resp);
 
-	if (rank_set_parse(&set, ranks, NULL) < 0)
+	if (health_whole_ranks(&status, &needed) < 0 ||
+	    rank_set_parse(&dead, resp->dead_ranks, NULL) < 0 ||
+	    health_used_among(&status, &dead, &used_dead) < 0 ||
+	    rank_set_merge(&needed, &used_dead) < 0)
 		return false;
-	rank_set_foreach(&set, rank)
+	rank_set_foreach(&needed, rank)
 	{
 		const struct sys_member *m = sys_db_member(db, (uint32_t)rank);
 
@@ -318,7 +324,7 @@ have_joined(const struct sys_db *db, const char *ranks)
 	return true;
 }
 
-/* A query of the space waits for every enabled rank, and so would the exclusion of a missing one. */
+/* A query of the space waits for every rank in use, and so would the exclusion of a missing one. */
 static void
 on_ranks(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 {
@@ -326,7 +332,7 @@ on_ranks(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 	struct sys_db *db = database_after(x, 0, NULL);
 
 	if (db != NULL && (err < 0 || srv_pool_status(resp) != 0 ||
-			   !have_joined(db, ((const Mgmt__PoolQueryResp *)resp)->enabled_ranks) ||
+			   !have_joined(db, (const Mgmt__PoolQueryResp *)resp) ||
 			   query(x, QUERY_SPACE_AND_RANKS, on_layout) < 0))
 		claim_label(x, db);
 }

@@ -7,6 +7,7 @@
 #pragma once
 
 #include "harness/harness.h"
+#include "health/facts.pb-c.h"
 #include "server/db/db.h"
 #include "server/group/group.h"
 #include "server/host/host.h"
@@ -101,6 +102,8 @@ struct srv_pool_opts {
  * *ret says why and cb never runs.
  */
 int srv_pool_call(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret);
+/* The same without the check of a reintegration's drives. */
+int srv_pool_send(struct srv_pools *s, const struct srv_pool_opts *o, struct rpc_status *ret);
 /* Whether the method can only time out unless the rank that it names runs. */
 bool srv_pool_method_needs_running_rank(const char *name);
 /* Fails if most service ranks are down, which an engine notices only after a long wait. */
@@ -108,6 +111,21 @@ int srv_pool_check_quorum(const struct srv_pools *s, const struct sys_pool *p,
 			  struct rpc_status *ret);
 /* The handler of every gRPC method that is nothing but that. */
 void srv_pool_forward(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
+
+/* ---- pool_reintegrate.c ---- */
+
+/*
+ * PoolReintegrate without the targets that the rank's drives rule out. It ends with DER_NVME_IO if
+ * that leaves none. If this fails cb never runs.
+ */
+int srv_pool_reintegrate(struct srv_pools *s, const struct srv_pool_opts *o);
+
+/* ---- pool_map.c ---- */
+
+/* status is borrowed, and NULL if the pool gave no answer. If the start fails cb never runs. */
+typedef void (*srv_pool_map_cb)(const Health__PoolStatus *status, void *arg);
+int srv_pool_read_map(struct srv_pools *s, const char *pool, uint64_t time_ms, srv_pool_map_cb cb,
+		      void *arg);
 
 /* ---- pool_destroy.c ---- */
 

@@ -131,7 +131,7 @@ int srv_walk_start_take(struct srv_walk *w);
 int srv_pool_names(const struct srv_pools *s, const char ***ret, size_t *ret_n);
 
 /*
- * Which of `ranks` pools have enabled, or disabled: a query to each pool. found has one entry a pool that has
+ * Which of `ranks` pools use (`enabled`), or have targets out on: a query to each pool. found has one entry a pool that has
  * any, sorted by name.
  */
 struct srv_pool_ranks {

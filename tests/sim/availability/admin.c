@@ -49,6 +49,7 @@ reserve(struct world *w, unsigned slot, struct order o)
 	const Admin__Reservation *old     = w->db.reservations[slot];
 	Admin__Reservation        msg     = ADMIN__RESERVATION__INIT;
 	Admin__PoolRanks          rows[POOLS], *list[POOLS];
+	Admin__RankTargets        first = ADMIN__RANK_TARGETS__INIT, *in_use = &first;
 	struct sys_members        ms    = db_members(w);
 	uint64_t                  now   = host_wall_ms(w, next_rank(w->leader.host, 0));
 	bool                      lasts = old != NULL && old->phase != PHASE(ENDING);
@@ -72,11 +73,16 @@ reserve(struct world *w, unsigned slot, struct order o)
 	set_treatment(&msg, o);
 	msg.disabled_before   = list;
 	msg.n_disabled_before = 0;
+	first.rank            = slot;
+	first.targets         = TEXT("0");
 	for (unsigned i = 0; slot < HOSTS && i < POOLS; i++) {
-		rows[i]       = (Admin__PoolRanks)ADMIN__POOL_RANKS__INIT;
-		rows[i].uuid  = w->pools[i].uuid.s;
-		rows[i].ranks = msg.ranks;
-		if ((w->pools[i].ranks & ~w->pools[i].enabled & BIT(slot)) != 0)
+		rows[i]          = (Admin__PoolRanks)ADMIN__POOL_RANKS__INIT;
+		rows[i].uuid     = w->pools[i].uuid.s;
+		rows[i].ranks    = msg.ranks;
+		rows[i].in_use   = &in_use;
+		rows[i].n_in_use = (pool_partial_ranks(&w->pools[i]) & BIT(slot)) != 0;
+		if (rows[i].n_in_use > 0 ||
+		    (w->pools[i].ranks & ~w->pools[i].enabled & BIT(slot)) != 0)
 			list[msg.n_disabled_before++] = &rows[i];
 	}
 	if (old != NULL && (old->degrade || reservation_is_drain(old) ||
@@ -108,6 +114,8 @@ release(struct world *w, unsigned slot, bool force)
 	note(w, "dmg: release %s%s", msg.name, force ? " --force" : "");
 	if (slot < HOSTS)
 		w->promises[slot].until_ms = 0;
+	if (slot < HOSTS && force)
+		w->hosts[slot].forced_ms = w->now_ms;
 	store(w, slot,
 	      avail_command_release(&msg, (w->db.ranks[slot] & ~running) == 0, force) ? &msg
 										      : NULL);
@@ -219,8 +227,9 @@ fill(struct world *w, struct pool *p, enum avail_command command, unsigned rank)
 	unsigned ranks = leader_command(w, command, BIT(rank), false);
 
 	check_filling(w, ranks, command == AVAIL_CMD_POOL_PLACE);
+	p->second_out |= ranks & ~p->ranks;
 	p->ranks |= ranks;
-	(void)pool_change(w, p, AVAIL_POOL_REINTEGRATE, ranks, 0);
+	(void)pool_reintegrate(w, p, ranks, false);
 }
 
 static void
@@ -229,7 +238,7 @@ repair(struct world *w)
 	note(w, "dmg: system start, and reintegrate");
 	engines_start(w, hosts_reachable(w) & leader_command(w, AVAIL_CMD_START_SYSTEM, ALL, true));
 	for (EACH_POOL(p))
-		for (EACH(rank, p->ranks & ~p->enabled & usable_ranks(w, p)))
+		for (EACH(rank, p->ranks & (~p->enabled | p->second_out) & usable_ranks(w, p)))
 			fill(w, p,
 			     draw(w, 2) == 0 ? AVAIL_CMD_REINTEGRATE : AVAIL_CMD_POOL_REINTEGRATE,
 			     rank);
@@ -352,7 +361,10 @@ admin_act(struct world *w)
 	unsigned host     = next_rank(pick(w, ALL & ~w->db.removed), 0);
 	unsigned reserved = next_rank(pick(w, db_reserved(w)) ?: BIT(host), 0);
 
-	if (w->leader.host != 0 && draw(w, 5) < 3)
+	if (w->has_drive_faults && draw(w, 4) == 0)
+		(draw(w, 3) == 0 ? drive_replace : drive_fail)(w,
+							       draw(w, 2) == 0 ? reserved : host);
+	else if (w->leader.host != 0 && draw(w, 5) < 3)
 		command(w,
 			draw(w, 5) == 0 && (w->db.removed & BIT(reserved)) == 0 ? reserved : host,
 			reserved);
@@ -385,6 +397,25 @@ admin_degrade_after_hold(struct world *w)
 		      (struct order){KIND(MAINTENANCE), .degrade = i == 1, .drive = true});
 		run_for(w, SECONDS(10 + draw(w, 80)));
 	}
+}
+
+/* A drive fails before or during the maintenance of its host, and may be replaced. */
+void
+admin_maintain_faulty_host(struct world *w)
+{
+	unsigned host = draw(w, HOSTS), when = draw(w, 3);
+	bool     drains = draw(w, 2) == 0;
+
+	if (when != 0)
+		drive_fail(w, host);
+	run_for(w, SECONDS(draw(w, 80)));
+	if (w->leader.host != 0)
+		enter(w, host,
+		      (struct order){KIND(MAINTENANCE), drains ? PHASE(DRAINING) : PHASE(DOWN),
+				     .degrade = !drains, .drive = true});
+	run_for(w, SECONDS(draw(w, 200)));
+	if (when < 2)
+		(when == 0 ? drive_fail : drive_replace)(w, host);
 }
 
 static bool

@@ -111,12 +111,43 @@ follow_displaced(struct world *w, unsigned rank, const Admin__Reservation *msg)
 	w->displaced[rank] = (struct promise){0};
 }
 
+/* A rank that goes down ends its reintegration, and so does an administrator. */
+static bool
+is_steady(const struct world *w, unsigned rank)
+{
+	return (w->up & db_ranks_in(w, SYS_MEMBERS_AVAILABLE) & BIT(rank)) != 0 &&
+	       w->hosts[rank].forced_ms != w->now_ms &&
+	       w->hosts[rank].changed_ms + NOTICE_MS < w->now_ms;
+}
+
+/* The end of a drain, and the end of a return that no command has cut short. */
+static void
+check_targets(struct world *w, unsigned rank, const Admin__Reservation *msg)
+{
+	const Admin__Reservation *old = w->db.reservations[rank];
+
+	/* An administrator's exclusion takes the rank out of its reservation. */
+	if (old == NULL || old->state == msg->state ||
+	    w->db.members[rank].state == SYS_MEMBER_ADMIN_EXCLUDED)
+		return;
+	for (EACH_POOL(p)) {
+		if (old->state == AVAIL_STATE(DRAINING_POOLS) &&
+		    msg->state == AVAIL_STATE(CHECKING) && (p->enabled & BIT(rank)) != 0)
+			violate(w, DRAIN_LEFT_DATA);
+		if (old->state == AVAIL_STATE(REINTEGRATING) &&
+		    msg->state == AVAIL_STATE(RESTORING) && is_steady(w, rank) &&
+		    (p->taken_out & ~p->enabled & BIT(rank)) != 0)
+			violate(w, EXIT_LEFT_TARGET_OUT);
+	}
+}
+
 void
 check_move(struct world *w, unsigned slot, const Admin__Reservation *msg)
 {
 	w->states |= BIT(msg->state);
 	if (slot < HOSTS) {
 		check_hold(w, slot, msg);
+		check_targets(w, slot, msg);
 		follow_displaced(w, slot, msg);
 		/* The time without progress counts for each state anew. */
 		if (w->db.reservations[slot] != NULL &&
@@ -142,7 +173,7 @@ check_move(struct world *w, unsigned slot, const Admin__Reservation *msg)
 static unsigned
 known_unrebuilt(const struct world *w, const struct pool *p)
 {
-	unsigned named = p->unrebuilt & ~p->returning;
+	unsigned named = p->unrebuilt & (~p->returning | p->second_down);
 
 	for (EACH(rank, p->unrebuilt))
 		if (w->db.reservations[rank] != NULL &&
@@ -154,7 +185,7 @@ known_unrebuilt(const struct world *w, const struct pool *p)
 void
 check_request(struct world *w, const struct request *r)
 {
-	const struct pool        *p   = &w->pools[r->pool];
+	struct pool              *p   = &w->pools[r->pool];
 	const Admin__Reservation *msg = w->db.reservations[r->slot];
 	unsigned                  out = r->ranks;
 
@@ -164,6 +195,13 @@ check_request(struct world *w, const struct request *r)
 	for (EACH(rank, r->kind == AVAIL_POOL_EXCLUDE ? r->ranks : 0))
 		if (w->db.reservations[rank] == NULL || !w->db.reservations[rank]->degrade)
 			violate(w, LEADER_EXCLUDED_RANK);
+	if (r->kind == AVAIL_POOL_EXCLUDE || r->kind == AVAIL_POOL_DRAIN)
+		p->taken_out |= r->ranks;
+	for (EACH(rank, r->kind == AVAIL_POOL_REINTEGRATE && !r->first_target_only
+			    ? r->ranks & p->second_out
+			    : 0))
+		if (p->second_out_ms[rank] + NOTICE_MS < w->hosts[rank].unreserved_ms)
+			violate(w, EXIT_RETURNED_TOO_MUCH);
 	for (EACH(rank, r->kind == AVAIL_RANKS_START ? r->ranks : 0))
 		w->promises[rank].start_was_due = true;
 	/* The step of a rolling restart is a hold that the leader has made. */
@@ -340,9 +378,12 @@ check_tick(struct world *w)
 			follow_promise(w, rank);
 	for (EACH(rank, ALL))
 		check_waits(w, rank);
+	for (EACH(rank, ALL & ~reserved))
+		w->hosts[rank].unreserved_ms = w->now_ms;
 	check_membership(w);
 	check_pause(w);
 	for (EACH_POOL(p)) {
+		p->taken_out &= reserved;
 		p->had_reserved_rank = (p->ranks & reserved) != 0 ||
 				       (p->had_reserved_rank && w->db.saved[p - w->pools] != NULL);
 		/* The leader may judge by a map from before the end of a rebuild. */

@@ -20,7 +20,7 @@ struct pool_facts {
 	Health__PoolHistory history;
 	Health__PoolTier    tier, *tiers[1];
 	uint32_t            service_ranks[HOSTS];
-	char                ranks[4][2 * HOSTS];
+	char                ranks[5][2 * HOSTS];
 };
 
 static char *
@@ -74,6 +74,7 @@ static void
 describe_pool(const struct world *w, const struct pool *p, struct pool_facts *f)
 {
 	Health__PoolStatus *status   = &f->status;
+	unsigned            partial  = pool_partial_ranks(p);
 	bool                excludes = (p->self_heal & AVAIL_HEAL_EXCLUDE) != 0;
 
 	*f                        = (struct pool_facts){HEALTH__POOL__INIT,
@@ -90,13 +91,16 @@ describe_pool(const struct world *w, const struct pool *p, struct pool_facts *f)
 		f->service_ranks[f->pool.n_service_ranks++] = rank;
 	if (p->leader == 0)
 		return;
-	f->pool.status              = status;
-	status->total_targets       = COUNT(p->ranks);
-	status->disabled_targets    = COUNT(p->ranks & ~p->enabled);
-	status->enabled_ranks       = ranks_text(p->enabled, f->ranks[0]);
-	status->disabled_ranks      = ranks_text(p->ranks & ~p->enabled, f->ranks[1]);
-	status->dead_ranks          = ranks_text(p->enabled & w->dead, f->ranks[2]);
-	status->unrebuilt_ranks     = ranks_text(p->unrebuilt & ~p->enabled, f->ranks[3]);
+	f->pool.status            = status;
+	status->total_targets     = 2 * COUNT(p->ranks);
+	status->disabled_targets  = 2 * COUNT(p->ranks & ~p->enabled) + COUNT(partial);
+	status->enabled_ranks     = ranks_text(p->enabled & ~partial, f->ranks[0]);
+	status->disabled_ranks    = ranks_text((p->ranks & ~p->enabled) | partial, f->ranks[1]);
+	status->partial_ranks     = ranks_text(partial, f->ranks[4]);
+	status->has_partial_ranks = true;
+	status->dead_ranks        = ranks_text(p->enabled & w->dead, f->ranks[2]);
+	status->unrebuilt_ranks =
+	    ranks_text((p->unrebuilt & ~p->enabled) | (partial & p->second_down), f->ranks[3]);
 	status->has_unrebuilt_ranks = status->has_rd_fac = true;
 	status->rd_fac                                   = p->rd_fac;
 	status->degraded                                 = p->unrebuilt != 0;

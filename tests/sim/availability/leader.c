@@ -188,7 +188,7 @@ step(struct world *w)
 						      service[i], 0, w->db.saved[i]};
 		if (!rank_set_empty(&w->pools[i].whole_map) &&
 		    w->old_rule != OLD_EVERY_POOL_MUST_ANSWER)
-			pools[i].whole.enabled = &w->pools[i].whole_map;
+			pools[i].whole.used = &w->pools[i].whole_map;
 		pools[i].whole.rd_fac   = w->pools[i].rd_fac;
 		pools[i].whole.asked_ms = w->pools[i].polled_ms;
 		for (EACH(rank, w->db.service[i]))

@@ -28,6 +28,10 @@ static const char *const violations[VIOLATIONS] = {
     [LEADER_EXCLUDED_RANK]       = "the leader excluded a rank in the place of a pool",
     [FAILURES_BEYOND_REDUNDANCY] = "an automatic exclusion took a pool beyond its rd_fac",
     [NEEDLESS_PAUSE]             = "all pools wait for a locked pool that tolerates the failure",
+    [DRAIN_LEFT_DATA]            = "a drain ended although a pool uses the rank",
+    [EXIT_LEFT_TARGET_OUT]       = "a maintenance ended without a rank that it had taken out",
+    [EXIT_RETURNED_TOO_MUCH] =
+	"the leader reintegrated a target that was out before the maintenance",
 };
 
 struct outcome {
@@ -125,10 +129,13 @@ run_seed(uint64_t seed, enum old_rule old_rule, FILE *trace)
 	w.election_percent                                = draw(&w, 2) * draw(&w, 50);
 	w.max_failed                                      = draw(&w, 2) == 0 ? 2 : 4;
 	w.has_new_clients                                 = seed % 4 == 3;
+	w.has_drive_faults                                = seed % 3 == 2;
 	db_create(&w);
 	pools_create(&w);
 	run_for(&w, SECONDS(10));
-	if (draw(&w, 8) == 0)
+	if (w.has_drive_faults && draw(&w, 2) == 0)
+		admin_maintain_faulty_host(&w);
+	else if (draw(&w, 8) == 0)
 		admin_race_with_pause(&w);
 	else if (draw(&w, 8) == 0)
 		admin_degrade_after_hold(&w);
@@ -212,6 +219,8 @@ main(int argc, char **argv)
 		       FAILURES_BEYOND_REDUNDANCY);
 		search(OLD_EVERY_POOL_MUST_ANSWER, "without the pools' latest maps, ",
 		       NEEDLESS_PAUSE);
+		search(OLD_DISABLED_RANK_IS_EMPTY, "if a rank with a target out counts as empty, ",
+		       DRAIN_LEFT_DATA);
 	}
 	printf("1..%u\n", n_tests);
 	return n_failed > 0;

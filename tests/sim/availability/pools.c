@@ -62,6 +62,36 @@ change_map(struct world *w, struct pool *p)
 }
 
 static void
+heal(struct world *w, struct pool *p)
+{
+	if ((p->self_heal & DELAY) != 0)
+		p->delayed = true;
+	else if ((p->self_heal & REBUILD) != 0)
+		start_rebuild(w, p);
+}
+
+static void
+take_second_out(struct world *w, struct pool *p, unsigned ranks)
+{
+	for (EACH(rank, ranks & ~p->second_out))
+		p->second_out_ms[rank] = w->now_ms;
+	p->second_out |= ranks;
+}
+
+void
+pool_exclude_target(struct world *w, struct pool *p, unsigned rank)
+{
+	if ((p->enabled & ~p->second_out & BIT(rank)) == 0)
+		return;
+	take_second_out(w, p, BIT(rank));
+	p->second_down |= BIT(rank);
+	p->unrebuilt |= BIT(rank);
+	p->excluded_ms[rank] = w->now_ms;
+	change_map(w, p);
+	heal(w, p);
+}
+
+static void
 exclude(struct world *w, struct pool *p, unsigned ranks)
 {
 	for (EACH(rank, ranks & p->enabled))
@@ -70,13 +100,12 @@ exclude(struct world *w, struct pool *p, unsigned ranks)
 	if ((ranks & p->enabled) == 0)
 		return;
 	p->unrebuilt |= ranks & p->enabled & ~p->returning;
+	p->second_down |= ranks & p->enabled & p->unrebuilt & ~p->second_out;
+	take_second_out(w, p, ranks & p->enabled);
 	p->enabled &= ~ranks;
 	p->draining &= ~ranks;
 	p->returning &= ~ranks;
-	if ((p->self_heal & DELAY) != 0)
-		p->delayed = true;
-	else if ((p->self_heal & REBUILD) != 0)
-		start_rebuild(w, p);
+	heal(w, p);
 }
 
 /* A rebuild needs every enabled rank. A delayed one covers nothing. */
@@ -88,7 +117,9 @@ rebuild(struct world *w, struct pool *p)
 	p->work_ms -= MIN(p->work_ms, (uint64_t)TICK_MS);
 	if (p->work_ms > 0)
 		return;
-	p->unrebuilt &= p->delayed ? ~p->returning : 0;
+	p->second_down &= p->delayed ? ALL : 0;
+	p->unrebuilt &= p->delayed ? ~p->returning | p->second_down : 0;
+	take_second_out(w, p, p->draining);
 	p->enabled &= ~p->draining;
 	p->draining = p->returning = 0;
 	p->delayed &= p->unrebuilt != 0;
@@ -258,20 +289,52 @@ pools_tick(struct world *w)
 
 /* ---- requests ---- */
 
+const char POOL_DECLINES[] = "no target can return";
+
+/* A rank that is partly in use and down does not answer for its targets. */
 void
-pool_query(const struct pool *p, struct avail_pool_map *ret)
+pool_query(const struct world *w, const struct pool *p, bool lists_targets,
+	   struct avail_pool_map *ret)
 {
-	*ret =
-	    (struct avail_pool_map){.enabled       = set_of(p->enabled),
-				    .disabled      = set_of(p->ranks & ~p->enabled),
-				    .used          = set_of(p->enabled),
-				    .rebuilt_ranks = set_of(p->ranks & ~p->enabled & ~p->unrebuilt),
-				    .version       = p->version,
-				    .rebuilt       = p->work_ms,
-				    .rd_fac        = p->rd_fac,
-				    .self_heal     = p->self_heal,
-				    .degraded      = p->unrebuilt != 0,
-				    .busy          = p->work_ms > 0 || p->delayed};
+	unsigned partial = pool_partial_ranks(p), out = p->ranks & ~p->enabled;
+
+	*ret = (struct avail_pool_map){
+	    .used =
+		set_of(p->enabled & (w->old_rule == OLD_DISABLED_RANK_IS_EMPTY ? ~partial : ALL)),
+	    .disabled      = set_of(out | partial),
+	    .rebuilt_ranks = set_of((out & ~p->unrebuilt) | (partial & w->up & ~p->second_down)),
+	    .version       = p->version,
+	    .rebuilt       = p->work_ms,
+	    .rd_fac        = p->rd_fac,
+	    .self_heal     = p->self_heal,
+	    .degraded      = p->unrebuilt != 0,
+	    .busy          = p->work_ms > 0 || p->delayed};
+	for (EACH(rank, lists_targets ? partial & w->up : 0))
+		must(vec_push(&ret->partial, (struct avail_targets){rank, strdup("0")}) == 0);
+}
+
+const char *
+pool_reintegrate(struct world *w, struct pool *p, unsigned ranks, bool first_target_only)
+{
+	unsigned first  = ranks & ~p->enabled;
+	unsigned second = first_target_only ? 0 : ranks & p->second_out & ~w->faulty;
+
+	note(w, "pool %u reintegrates: first=%#x second=%#x", number(w, p), first, second);
+	rank_set_fini(&p->whole_map);
+	if ((ranks & ~w->up) != 0)
+		return "a rank does not answer";
+	if ((first | second) == 0)
+		return (ranks & w->faulty) != 0 && !first_target_only ? POOL_DECLINES : NULL;
+	if ((ranks & p->draining) != 0)
+		return "the rank is being drained";
+	p->returning |= first | second;
+	p->enabled |= ranks;
+	p->group |= ranks;
+	p->second_out &= ~second;
+	p->second_down &= ~second;
+	p->work_ms = 6000 + draw(w, 25000);
+	change_map(w, p);
+	return NULL;
 }
 
 const char *
@@ -298,14 +361,6 @@ pool_change(struct world *w, struct pool *p, enum avail_request_kind kind, unsig
 		if (COUNT(p->enabled & ~p->draining & ~ranks) < 2)
 			return "too few ranks would remain";
 		p->draining |= ranks & p->enabled;
-		p->work_ms = 6000 + draw(w, 25000);
-		change_map(w, p);
-	} else if (kind == AVAIL_POOL_REINTEGRATE && (ranks & ~p->enabled) != 0) {
-		if ((ranks & ~w->up) != 0)
-			return "a rank does not answer";
-		p->returning |= ranks & ~p->enabled;
-		p->enabled |= ranks;
-		p->group |= ranks;
 		p->work_ms = 6000 + draw(w, 25000);
 		change_map(w, p);
 	}

@@ -1,4 +1,5 @@
 /* The machine's requests. Each takes time on its way out and back, and may fail on either. */
+#include "common/str.h"
 #include "sim.h"
 
 #define QUERY_MS 8000
@@ -18,14 +19,17 @@ is_for_pool(const struct request *r)
 void
 request_send(struct world *w, const struct avail_request *request, bool for_machine)
 {
-	struct request r = {.for_machine = for_machine,
-			    .kind        = request->kind,
-			    .term        = w->leader.term,
-			    .id          = request->id,
-			    .sent_ms     = w->now_ms,
-			    .due_ms      = w->now_ms + draw(w, 600),
-			    .ranks       = mask_of(&request->ranks),
-			    .self_heal   = request->self_heal};
+	struct request r = {.for_machine   = for_machine,
+			    .kind          = request->kind,
+			    .term          = w->leader.term,
+			    .id            = request->id,
+			    .sent_ms       = w->now_ms,
+			    .due_ms        = w->now_ms + draw(w, 600),
+			    .ranks         = mask_of(&request->ranks),
+			    .self_heal     = request->self_heal,
+			    .lists_targets = request->lists_targets,
+			    .first_target_only =
+				request->targets != NULL && str_eq(request->targets, "0")};
 
 	if (r.kind == AVAIL_RANKS_EXAMINE) {
 		w->leader.reports |= r.ranks;
@@ -138,7 +142,9 @@ deliver(struct world *w, struct request *r)
 	else if (r->fate == FATE_FAILS || is_blocked)
 		r->error = "the request has failed";
 	else if (r->kind == AVAIL_POOL_QUERY)
-		pool_query(p, &r->map);
+		pool_query(w, p, r->lists_targets, &r->map);
+	else if (r->kind == AVAIL_POOL_REINTEGRATE)
+		r->error = pool_reintegrate(w, p, r->ranks, r->first_target_only);
 	else if (is_for_pool(r))
 		r->error = pool_change(w, p, r->kind, r->ranks, r->self_heal);
 	else
@@ -172,6 +178,8 @@ answer(struct world *w, struct request *r)
 		avail_hosts_polled(a, &ms, r->hosts, HOSTS, w->now_ms);
 	else if (r->kind == AVAIL_POOL_QUERY)
 		avail_pool_queried(a, pool, r->error == NULL ? &r->map : NULL, w->now_ms);
+	else if (r->error == POOL_DECLINES)
+		avail_pool_declined(a, pool, w->now_ms);
 	else if (is_for_pool(r))
 		avail_pool_changed(a, pool, r->error, w->now_ms);
 	else if (r->kind == AVAIL_JUDGE)

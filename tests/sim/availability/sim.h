@@ -51,6 +51,9 @@ enum violation {
 	LEADER_EXCLUDED_RANK,
 	FAILURES_BEYOND_REDUNDANCY,
 	NEEDLESS_PAUSE,
+	DRAIN_LEFT_DATA,
+	EXIT_LEFT_TARGET_OUT,
+	EXIT_RETURNED_TOO_MUCH,
 	VIOLATIONS
 };
 
@@ -64,6 +67,7 @@ enum old_rule {
 	OLD_TIMER_IGNORES_REDUNDANCY,
 	OLD_FAILURES_IGNORE_REDUNDANCY,
 	OLD_EVERY_POOL_MUST_ANSWER,
+	OLD_DISABLED_RANK_IS_EMPTY,
 };
 
 /* What a client does next for a host. */
@@ -78,10 +82,12 @@ struct host {
 	char           uri[32];  /* of its engine */
 	bool           is_blank; /* it boots once without its storage, and is formatted */
 	enum follow_up follow_up;
-	uint64_t       dead_ms;     /* for which it could have been excluded from the system */
-	uint64_t       evicted_ms;  /* for which its reservation has waited for nothing */
-	uint64_t       stalled_ms;  /* for which its drain or reintegration has stood still */
-	uint64_t       excluded_by; /* the term that began a degraded stop of its dead rank */
+	uint64_t       dead_ms;       /* for which it could have been excluded from the system */
+	uint64_t       evicted_ms;    /* for which its reservation has waited for nothing */
+	uint64_t       stalled_ms;    /* for which its drain or reintegration has stood still */
+	uint64_t       forced_ms;     /* of the latest exit --force */
+	uint64_t       unreserved_ms; /* when it last had no reservation */
+	uint64_t       excluded_by;   /* the term that began a degraded stop of its dead rank */
 };
 
 /* What the administrator was told about a rank. */
@@ -109,6 +115,11 @@ struct pool {
 	uint64_t    changed_ms; /* its map */
 	uint64_t    partial_updates;
 	uint64_t    excluded_ms[HOSTS];
+
+	/* Masks of ranks, by their second target: it is out; its data is not rebuilt. See drives.c. */
+	unsigned second_out, second_down;
+	uint64_t second_out_ms[HOSTS];
+	unsigned taken_out; /* by the leader, for a reservation that has not ended */
 
 	unsigned      leader; /* a mask; 0: the service is down */
 	uint64_t      election_ms;
@@ -152,6 +163,7 @@ struct request {
 	uint64_t                term, id, sent_ms, due_ms, deadline_ms;
 	unsigned                pool, slot, ranks;
 	uint32_t                self_heal;
+	bool                    lists_targets, first_target_only;
 	enum fate               fate;
 
 	bool                  done; /* its answer is on the way back */
@@ -194,6 +206,8 @@ struct world {
 	unsigned    up;                            /* joined, and not cut off */
 	unsigned    group, dead;                   /* as the engines see them */
 	uint64_t    group_ms;
+	bool        has_drive_faults;
+	unsigned    faulty; /* ranks whose data drive has failed */
 
 	struct pool     pools[POOLS];
 	struct database db;
@@ -244,10 +258,23 @@ void pools_create(struct world *w);
 void pools_notify(struct world *w, struct events events);
 void pools_tick(struct world *w);
 bool pools_are_about_to_exclude(struct world *w);
-void pool_query(const struct pool *p, struct avail_pool_map *ret);
+void pool_query(const struct world *w, const struct pool *p, bool lists_targets,
+		struct avail_pool_map *ret);
+/* The engine takes the second target of the rank out. */
+void pool_exclude_target(struct world *w, struct pool *p, unsigned rank);
+/* The server leaves out a target on a faulty drive. Returns an error, POOL_DECLINES, or NULL. */
+const char       *pool_reintegrate(struct world *w, struct pool *p, unsigned ranks,
+				   bool first_target_only);
+extern const char POOL_DECLINES[];
 /* Returns an error, or NULL. */
 const char *pool_change(struct world *w, struct pool *p, enum avail_request_kind kind,
 			unsigned ranks, uint32_t self_heal);
+
+/* ---- drives.c ---- */
+
+void     drive_fail(struct world *w, unsigned rank);
+void     drive_replace(struct world *w, unsigned rank);
+unsigned pool_partial_ranks(const struct pool *p);
 
 /* ---- database.c ---- */
 
@@ -298,6 +325,7 @@ void requests_fini(struct world *w);
 void admin_act(struct world *w);
 void admin_race_with_pause(struct world *w);
 void admin_degrade_after_hold(struct world *w);
+void admin_maintain_faulty_host(struct world *w);
 void admin_tick(struct world *w);
 /* Ends the faults, and then the reservations that do not end by themselves. */
 void admin_finish(struct world *w);

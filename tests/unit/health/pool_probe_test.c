@@ -166,8 +166,7 @@ a_rank_whose_targets_do_not_answer_stays_in_use(void **state)
 	health_pool_probe_fail(probe, "no answer");
 	answer_targets(MGMT__POOL_QUERY_TARGET_INFO__TARGET_STATE__DOWN_OUT);
 	details = answer_properties();
-	assert_true(rank_set_has(&details->in_use, 1));
-	assert_false(rank_set_has(&details->in_use, 2));
+	assert_string_equal(result()->partial_ranks, "1");
 	assert_false(rank_set_has(&details->not_down, 1));
 	assert_true(rank_set_has(&details->not_down, 2));
 }

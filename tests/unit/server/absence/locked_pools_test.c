@@ -52,7 +52,6 @@ answer_query(struct fixture *f, const struct uuid *pool)
 	struct avail_pool_map map = {.rd_fac    = 1,
 				     .self_heal = f->is.is_held ? AVAIL_HEAL_REBUILD : OWN};
 
-	assert_int_equal(rank_set_copy(&map.enabled, &f->all), 0);
 	assert_int_equal(rank_set_copy(&map.used, &f->all), 0);
 	avail_pool_queried(f->machine, pool, &map, f->now_s * 1000ULL);
 }
@@ -74,7 +73,7 @@ step(struct fixture *f)
 
 	saved.self_heal     = OWN;
 	pool.saved          = f->is.is_held ? &saved : NULL;
-	pool.whole.enabled  = f->is.was_whole ? &f->all : NULL;
+	pool.whole.used     = f->is.was_whole ? &f->all : NULL;
 	pool.whole.rd_fac   = 1;
 	pool.whole.asked_ms = MIN(f->now_s, (unsigned)FAILURE_S) * 1000ULL;
 	assert_int_equal(avail_step(f->machine, &in, &actions), 0);

@@ -61,7 +61,6 @@ answer_query(struct fixture *f, const struct uuid *pool)
 	struct avail_pool_map map   = {.self_heal = AVAIL_HEAL_REBUILD};
 	const char           *ranks = strcmp(pool->s, "shared") == 0 ? "0-1" : "2";
 
-	assert_int_equal(rank_set_parse(&map.enabled, ranks, NULL), 0);
 	assert_int_equal(rank_set_parse(&map.used, ranks, NULL), 0);
 	avail_pool_queried(f->machine, pool, &map, f->now_s * 1000ULL);
 }

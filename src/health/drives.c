@@ -1,0 +1,308 @@
+/*
+ * Reports the drives that are faulty or gone, each with the next step to a whole pool. Upstream's
+ * engine takes a new NVMe drive while it runs. In all other cases the rank leaves its pools, and is
+ * formatted with the new drive.
+ */
+#include <stdio.h>
+
+#include "health/drive_targets.h"
+#include "health/health_private.h"
+
+#define KIND(name)   HEALTH__FAULTY_DEVICE__KIND__##name
+#define PROCEDURE    "\"Replace a drive\" in docs/repair.md"
+#define BY_FORMAT    "\"Replace a drive by a format\" in docs/repair.md"
+#define HEALTH_AGAIN "dmg system health then names the next step"
+
+struct drive_check {
+	struct health_run          *run;
+	const Health__Host         *host;
+	const Health__FaultyDevice *device;
+	const Health__Rank         *rank; /* NULL: it is no member */
+	bool                        runs;
+	const char                 *slot;
+	char                        text[HEALTH_TEXT_SIZE]; /* of the fix's longest step */
+
+	/* What any of the pools does with the rank. */
+	bool is_used, is_rebuilding, has_last_copies;
+};
+
+static void
+examine_pools(struct drive_check *c)
+{
+	struct rank_range     range = {c->device->rank, c->device->rank};
+	const struct rank_set rank  = {&range, 1, 1};
+
+	for (size_t i = 0; i < c->run->facts->n_pools; i++) {
+		_cleanup_(health_pool_loss_fini) struct health_pool_loss loss = {0};
+		const Health__Pool *pool = c->run->facts->pools[i];
+
+		if (str_eq(pool->state, "Destroying"))
+			continue;
+		if (pool->status == NULL) {
+			c->is_used |= !health_pool_avoids(c->run, pool, &rank);
+			continue;
+		}
+		c->is_used |= health_pool_uses(c->run, pool->status, &rank);
+		if (!health_ranks_overlap(c->run, pool->status->disabled_ranks, &rank))
+			continue;
+		health_pool_loss_init(&loss, c->run, pool, NULL);
+		c->is_rebuilding |= pool->status->rebuild == HEALTH__POOL_STATUS__REBUILD__BUSY;
+		c->has_last_copies |= health_may_have_last_copies(c->run, pool, &loss, &rank);
+	}
+}
+
+/* ---- while the engine runs ---- */
+
+static struct health_step
+step_for_hotplug(struct drive_check *c)
+{
+	const Health__FaultyDevice *d = c->device;
+
+	if (c->is_rebuilding)
+		return (struct health_step)STEP(WAIT, "wait for the rebuild; " HEALTH_AGAIN);
+	if (str_empty(d->spare_uuid))
+		(void)snprintf(
+		    c->text, sizeof(c->text),
+		    "put a new drive in %s; then, unless it is behind a VMD: dmg storage "
+		    "nvme-rebind -l {host} -a %s; " HEALTH_AGAIN,
+		    c->slot, str_empty(d->slot) ? "ADDRESS" : d->slot);
+	else
+		(void)snprintf(c->text, sizeof(c->text),
+			       "use the new drive in %.32s: dmg storage replace nvme -l {host} "
+			       "--old-uuid %.36s --new-uuid %.36s%s",
+			       d->spare_slot, d->uuid, d->spare_uuid,
+			       str_eq(d->spare_slot, d->slot)
+				   ? ""
+				   : "; then correct the engine's addresses, as in " PROCEDURE);
+	return (struct health_step)STEP(REPLACE_DEVICE, c->text);
+}
+
+/* ---- by a format ---- */
+
+/* Stopping the server would kill them. */
+static bool
+has_other_ranks_in_service(const struct drive_check *c)
+{
+	for (size_t i = 0; i < c->host->facts->n_engines; i++) {
+		const Health__Engine *engine = c->host->facts->engines[i];
+
+		if (engine->rank != c->device->rank &&
+		    engine->state == HEALTH__ENGINE__STATE__READY &&
+		    !rank_set_has(&c->run->maintained_ranks, engine->rank))
+			return true;
+	}
+	return false;
+}
+
+/* Whether the engine cannot work, or start, as long as the drive is in this state. */
+static bool
+is_fatal(const Health__FaultyDevice *d)
+{
+	return d->is_system || d->unplugged;
+}
+
+static struct health_step
+step_to_leave_pools(struct drive_check *c, const Admin__Reservation *reserved)
+{
+	bool serves = c->runs && !c->device->is_system;
+
+	if (serves && (reserved == NULL || !reservation_is_drain(reserved)))
+		return (struct health_step)STEP(
+		    ENTER_MAINTENANCE,
+		    "the engine takes a new drive only with a format, so first move its data: dmg "
+		    "system maintenance enter {host} --drain; if that is refused, see " BY_FORMAT);
+	if (!c->runs && !is_fatal(c->device))
+		return (struct health_step)STEP(
+		    INSPECT, "leave the drive in place, because the engine does not start without "
+			     "it, and first bring the rank back; " HEALTH_AGAIN);
+	if (!serves && reserved != NULL && reservation_keeps_data(reserved))
+		return (struct health_step)STEP(
+		    EXCLUDE_RANKS,
+		    "let the pools rebuild the rank, which loses the data that only it has: dmg "
+		    "system maintenance exit {host} --force; " HEALTH_AGAIN);
+	if (!serves && c->runs)
+		return (struct health_step)STEP(
+		    KILL_RANKS, "let the pools rebuild the rank: dmg system stop --force --ranks "
+				"{ranks}; " HEALTH_AGAIN);
+	return (struct health_step)STEP(
+	    WAIT, "wait until the pools no longer use the rank; " HEALTH_AGAIN);
+}
+
+static struct health_step
+step_for_format(struct drive_check *c)
+{
+	const Admin__Reservation *reserved =
+	    c->rank != NULL ? health_host_reservation(c->run->facts, c->rank->host) : NULL;
+
+	if (c->has_last_copies)
+		return (struct health_step)STEP(
+		    INSPECT, "keep the rank's other drives, which may have the only copy of some "
+			     "data; first repair the pools, as in: dmg system health --verbose");
+	if (c->is_used)
+		return step_to_leave_pools(c, reserved);
+	if (c->is_rebuilding)
+		return (struct health_step)STEP(WAIT, "wait for the rebuild; " HEALTH_AGAIN);
+	if (c->rank != NULL && str_eq(c->rank->state, "adminexcluded"))
+		return (struct health_step)STEP(
+		    CLEAR_EXCLUDE, "dmg system clear-exclude --ranks {ranks}; " HEALTH_AGAIN);
+	if (has_other_ranks_in_service(c))
+		return (struct health_step)STEP(
+		    ENTER_MAINTENANCE, "the server must stop, so first move the data of its other "
+				       "engines: dmg system maintenance enter {host} --drain; if "
+				       "that is refused, see " BY_FORMAT);
+	(void)snprintf(c->text, sizeof(c->text),
+		       "no pool uses the rank: stop daos_server on {host}, put a new drive in %s, "
+		       "delete the file %.200s, and start daos_server; then: dmg storage format "
+		       "--replace -l {host} --wait",
+		       c->slot, c->device->superblock);
+	return (struct health_step)STEP(DISCARD_ENGINE, c->text);
+}
+
+/* ---- the finding ---- */
+
+static bool
+is_replaced(const Health__FaultyDevice *d)
+{
+	return d->has_targets && str_empty(d->targets) && !d->is_system;
+}
+
+static struct health_step
+next_step(struct drive_check *c)
+{
+	const Health__FaultyDevice *d = c->device;
+
+	if (is_replaced(d))
+		return (struct health_step)STEP(
+		    EDIT_CONFIG, "the engine no longer uses the drive: remove it, and correct "
+				 "the engine's addresses, as in " PROCEDURE);
+	examine_pools(c);
+	if (d->is_system || d->needs_format || d->prevents_start || !c->runs)
+		return step_for_format(c);
+	return step_for_hotplug(c);
+}
+
+static struct health_fix
+fix_for_drive(struct drive_check *c, char first[HEALTH_TEXT_SIZE])
+{
+	const Health__FaultyDevice *d = c->device;
+	struct health_step          step;
+	char                        rest[HEALTH_TEXT_SIZE];
+
+	if (d->kind == KIND(EMBEDDED))
+		return FIX(REPLACE_DEVICE,
+			   d->unplugged ? "attach the device again; only if it is lost, follow "
+					  "\"Replace a device\" in docs/embedded-engine.md"
+					: "follow \"Replace a device\" in docs/embedded-engine.md");
+	if (d->kind != KIND(NVME) && d->kind != KIND(AIO))
+		return FIX(REPLACE_DEVICE, "follow " PROCEDURE);
+	step = next_step(c);
+	if (!d->unplugged || is_replaced(d) || !str_empty(d->spare_uuid))
+		return FIXES(step);
+	if (c->runs)
+		(void)snprintf(first, HEALTH_TEXT_SIZE,
+			       "if the drive was pulled by mistake, see " PROCEDURE);
+	else
+		(void)snprintf(first, HEALTH_TEXT_SIZE,
+			       "the engine starts only with this drive, even if it is faulty: put "
+			       "it back in %s; then: dmg system start --ranks {ranks}",
+			       c->slot);
+	(void)snprintf(rest, sizeof(rest), "Only if it is lost for good, %s", step.text);
+	memcpy(c->text, rest, sizeof(c->text));
+	step.text = c->text;
+	return FIXES(c->runs ? (struct health_step)STEP(INSPECT, first)
+			     : (struct health_step)STEP(START_RANKS, first),
+		     step);
+}
+
+static void
+add_detail(struct strbuf *out, const char *name, const char *value)
+{
+	if (!str_empty(value))
+		strbuf_addf(out, "%s%s%s", out->len > 0 ? ", " : "", name, value);
+}
+
+/* The words before the colon are what a mute stores. */
+static void
+summarize(const Health__FaultyDevice *d, char summary[HEALTH_TEXT_SIZE])
+{
+	static const char *const             roles[] = {"",    "data",     "meta",     "data,meta",
+							"wal", "data,wal", "meta,wal", "data,meta,wal"};
+	_cleanup_(strbuf_fini) struct strbuf details = STRBUF_INIT;
+
+	if (d->kind != KIND(EMBEDDED)) {
+		add_detail(&details, "slot ", d->slot);
+		add_detail(&details, "serial ", d->serial);
+		add_detail(&details, "roles ", roles[d->roles % ARRAY_SIZE(roles)]);
+		add_detail(&details, "targets ", d->targets);
+		add_detail(&details, "",
+			   d->is_system
+			       ? "and the engine's own metadata (SysXS), so the whole rank "
+				 "has failed"
+			       : "");
+	}
+	(void)snprintf(summary, HEALTH_TEXT_SIZE, "device %s is %s%s%s", d->uuid,
+		       d->unplugged ? "unplugged" : "faulty", details.len > 0 ? ": " : "",
+		       strbuf_str(&details));
+}
+
+void
+health_check_drives(struct health_run *run, const Health__Host *host)
+{
+	for (size_t i = 0; i < host->facts->n_faulty_devices; i++) {
+		const Health__FaultyDevice *device = host->facts->faulty_devices[i];
+		struct drive_check          c      = {.run = run, .host = host, .device = device};
+		char                        summary[HEALTH_TEXT_SIZE], first[HEALTH_TEXT_SIZE];
+
+		c.rank = health_find_rank(run, device->rank);
+		c.runs = c.rank != NULL && health_rank_is_up(run, c.rank);
+		c.slot = str_empty(device->slot) ? "its slot" : device->slot;
+		summarize(device, summary);
+		health_add(run, HEALTH_DEVICE_FAULTY,
+			   (struct health_finding){.summary = summary,
+						   .fix     = fix_for_drive(&c, first),
+						   .host    = host,
+						   .rank    = &device->rank});
+	}
+}
+
+/* ---- for the checks of ranks and pools ---- */
+
+static void
+find_blocked(struct health_run *run, uint32_t number, struct health_blocked_targets *ret)
+{
+	const Health__Rank *rank = health_find_rank(run, number);
+
+	if (rank != NULL)
+		health_note_error(
+		    run, health_find_blocked_targets(health_host_facts(health_rank_host(run, rank)),
+						     number, ret));
+}
+
+bool
+health_drive_stops_rank(struct health_run *run, uint32_t rank)
+{
+	_cleanup_(health_blocked_targets_fini) struct health_blocked_targets blocked = {0};
+
+	find_blocked(run, rank, &blocked);
+	return blocked.all && (blocked.device->is_system || blocked.device->prevents_start);
+}
+
+enum health_exclusion_cause
+health_exclusion_cause(struct health_run *run, const Health__PoolStatus *status, uint32_t rank)
+{
+	_cleanup_(health_blocked_targets_fini) struct health_blocked_targets blocked = {0};
+	_cleanup_(rank_set_fini) struct rank_set out = RANK_SET_INIT, unopened = RANK_SET_INIT;
+
+	find_blocked(run, rank, &blocked);
+	if (status->single_copy || !health_blocks_any(&blocked))
+		return HEALTH_EXCLUDED_OTHERWISE;
+	if (health_out_targets(status, rank, &out) == 0) {
+		health_note_error(run, rank_set_intersect(&out, &blocked.unopened, &unopened)
+					   ?: health_remove_blocked(&out, &blocked));
+		if (!rank_set_empty(&out))
+			return HEALTH_EXCLUDED_OTHERWISE;
+	}
+	return !blocked.all && (blocked.device == NULL || !rank_set_empty(&unopened))
+		   ? HEALTH_EXCLUDED_UNTIL_RESTART
+		   : HEALTH_EXCLUDED_BY_DRIVE;
+}

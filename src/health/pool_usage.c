@@ -1,0 +1,124 @@
+/* Interprets a pool's lists of ranks. */
+#include "health/pool_usage.h"
+
+#include "common/str.h"
+#include "health/rank_sets.h"
+
+#define RANKS(name) _cleanup_(rank_set_fini) struct rank_set name = RANK_SET_INIT
+
+static int
+parse(struct rank_set *set, const char *text)
+{
+	int r = rank_set_parse(set, text, NULL);
+
+	return r == 0 || r == -ENOMEM ? r : -EBADMSG;
+}
+
+int
+health_whole_ranks(const Health__PoolStatus *status, struct rank_set *ret)
+{
+	return parse(ret, status->enabled_ranks);
+}
+
+int
+health_pool_ranks(const Health__PoolStatus *status, struct rank_set *ret)
+{
+	RANKS(disabled);
+
+	return health_whole_ranks(status, ret)
+		   ?: parse(&disabled, status->disabled_ranks) ?: rank_set_merge(ret, &disabled);
+}
+
+int
+health_used_ranks(const Health__PoolStatus *status, struct rank_set *ret)
+{
+	RANKS(partial);
+	uint64_t n_partial;
+	int      r = health_whole_ranks(status, ret)
+			 ?: parse(&partial, status->has_partial_ranks ? status->partial_ranks
+								      : status->disabled_ranks);
+
+	if (r < 0)
+		return r;
+	/* Without that list, the counts still show whether every disabled rank is wholly out. */
+	n_partial = rank_set_count(&partial);
+	if (!status->has_partial_ranks &&
+	    status->disabled_targets * (rank_set_count(ret) + n_partial) >=
+		status->total_targets * n_partial)
+		return 0;
+	return rank_set_merge(ret, &partial);
+}
+
+int
+health_used_among(const Health__PoolStatus *status, const struct rank_set *ranks,
+		  struct rank_set *ret)
+{
+	RANKS(used);
+
+	rank_set_fini(ret);
+	return health_used_ranks(status, &used) ?: rank_set_intersect(&used, ranks, ret);
+}
+
+int
+health_out_among(const Health__PoolStatus *status, const struct rank_set *ranks,
+		 struct rank_set *ret)
+{
+	RANKS(disabled);
+	RANKS(used);
+
+	rank_set_fini(ret);
+	return parse(&disabled, status->disabled_ranks)
+		   ?: rank_set_intersect(&disabled, ranks, ret)
+		   ?: health_used_ranks(status, &used) ?: health_ranks_remove(ret, &used);
+}
+
+uint32_t
+health_targets_per_rank(const Health__PoolStatus *status)
+{
+	RANKS(ranks);
+
+	if (health_pool_ranks(status, &ranks) < 0 || rank_set_empty(&ranks))
+		return 0;
+	return (uint32_t)(status->total_targets / rank_set_count(&ranks));
+}
+
+const char *
+health_partial_targets(const Health__PoolStatus *status, uint32_t rank)
+{
+	for (size_t i = 0; i < status->n_partial_targets; i++)
+		if (status->partial_targets[i]->rank == rank)
+			return status->partial_targets[i]->targets;
+	return NULL;
+}
+
+int
+health_out_targets(const Health__PoolStatus *status, uint32_t rank, struct rank_set *ret)
+{
+	RANKS(whole);
+	RANKS(used);
+	RANKS(in_use);
+	const char *partial = health_partial_targets(status, rank);
+	uint32_t    n       = health_targets_per_rank(status);
+	int         r = health_whole_ranks(status, &whole) ?: health_used_ranks(status, &used);
+
+	rank_set_fini(ret);
+	if (r < 0 || rank_set_has(&whole, rank))
+		return r;
+	if (n == 0 || (partial == NULL && rank_set_has(&used, rank)))
+		return -ENODATA;
+	return parse(&in_use, partial ?: "")
+		   ?: rank_set_add_range(ret, 0, n - 1) ?: health_ranks_remove(ret, &in_use);
+}
+
+Health__PoolStatus
+health_status_of_query(const Mgmt__PoolQueryResp *resp)
+{
+	Health__PoolStatus status = HEALTH__POOL_STATUS__INIT;
+
+	status.total_targets    = resp->total_targets;
+	status.disabled_targets = resp->disabled_targets;
+	status.enabled_ranks    = resp->enabled_ranks;
+	status.disabled_ranks   = resp->disabled_ranks;
+	status.dead_ranks       = resp->dead_ranks;
+	return status;
+}

@@ -1,0 +1,276 @@
+/*
+ * PoolReintegrate, limited to targets with working storage. The leader asks the rank's host about its
+ * drives first. If they rule out any target, it reads the pool's map and names the others.
+ */
+#include <stdio.h>
+
+#include "common/der.h"
+#include "common/str.h"
+#include "control/call.h"
+#include "embedded/pool_ext.h"
+#include "health/drive_targets.h"
+#include "health/pool_usage.h"
+#include "health/rank_sets.h"
+#include "server/pools/pool_private.h"
+
+#define FACTS_MS    5000
+#define RETRY_MS    500
+#define PATIENCE_MS 30000 /* an engine that moves data can be too busy to list its drives */
+
+struct reintegration {
+	struct srv_pools    *s;
+	struct srv_pool_opts o;
+	Mgmt__PoolReintReq  *req;
+	uint64_t             start_ms;
+	Health__HostFactsReq facts_req;
+	struct loop_timer   *retry;
+
+	struct health_blocked_targets blocked;
+	char                          drive[UUID_TEXT_LEN + 1];
+	struct strbuf                 left_out; /* why targets stay out; empty: none do */
+};
+
+static void ask_host(struct loop_timer *timer, void *arg);
+
+static void
+reintegration_free(struct reintegration *x)
+{
+	mgmt__pool_reint_req__free_unpacked(x->req, NULL);
+	loop_timer_free(x->retry);
+	health_blocked_targets_fini(&x->blocked);
+	strbuf_fini(&x->left_out);
+	free(x);
+}
+
+static void
+finish(const struct rpc_status *failed, ProtobufCMessage *resp, void *arg)
+{
+	struct reintegration   *x       = arg;
+	char                   *warning = TEXT(strbuf_str(&x->left_out));
+	Embedded__PoolExtension ext     = EMBEDDED__POOL_EXTENSION__INIT;
+
+	ext.warnings   = &warning;
+	ext.n_warnings = 1;
+	if (failed == NULL && x->left_out.len > 0)
+		(void)pool_ext_add(resp, &ext); /* the answer matters more */
+	x->o.cb(failed, resp, x->o.arg);
+	reintegration_free(x);
+}
+
+static void
+refuse(struct reintegration *x, int32_t status, const char *reason)
+{
+	_cleanup_(rpc_status_fini) struct rpc_status failed = RPC_STATUS_INIT;
+
+	rpc_status_from_daos_reason(&failed, status, reason);
+	finish(&failed, NULL, x);
+}
+
+static bool
+is_leading(const struct reintegration *x)
+{
+	return !x->s->host->stopping && srv_db_if_leading(x->s->database) != NULL;
+}
+
+static uint64_t
+time_left_ms(const struct reintegration *x)
+{
+	uint64_t spent_ms = loop_now_ms(x->s->loop) - x->start_ms;
+
+	return spent_ms < x->o.time_ms ? x->o.time_ms - spent_ms : 1;
+}
+
+static void
+send_to_pool(struct reintegration *x)
+{
+	_cleanup_(rpc_status_fini) struct rpc_status failed = RPC_STATUS_INIT;
+	struct srv_pool_opts                         o      = x->o;
+
+	o.req     = &x->req->base;
+	o.time_ms = time_left_ms(x);
+	o.cb      = finish;
+	o.arg     = x;
+	if (!is_leading(x))
+		refuse(x, -DER_AGAIN, "the leader has changed");
+	else if (srv_pool_send(x->s, &o, &failed) < 0)
+		finish(&failed, NULL, x);
+}
+
+/* ---- choosing the targets ---- */
+
+static void
+explain(struct reintegration *x, const struct rank_set *targets)
+{
+	_cleanup_(rank_set_fini) struct rank_set faulty = RANK_SET_INIT;
+	_cleanup_(freep) char                   *text   = rank_set_text(targets);
+
+	strbuf_addf(&x->left_out, "targets %s of rank %u stay out, because ", text ?: "?",
+		    x->req->rank);
+	if (x->blocked.all || rank_set_intersect(targets, &x->blocked.faulty, &faulty) < 0 ||
+	    !rank_set_empty(&faulty))
+		strbuf_addf(&x->left_out, "drive %s is faulty or gone", x->drive);
+	else
+		strbuf_add(&x->left_out, "the engine started while their drive was faulty");
+	strbuf_add(&x->left_out, "; the next step is in: dmg system health");
+}
+
+/* Sets *ret to the requested targets that can return, or to none if the request must be refused. */
+static int
+choose_targets(struct reintegration *x, const Health__PoolStatus *status, struct rank_set *ret)
+{
+	_cleanup_(rank_set_fini) struct rank_set out = RANK_SET_INIT, left_out = RANK_SET_INIT,
+						 returning = RANK_SET_INIT;
+	uint32_t n                                         = health_targets_per_rank(status);
+	int      r                                         = x->req->n_target_idx > 0 || n == 0
+								 ? rank_set_add_array(&left_out, x->req->target_idx, x->req->n_target_idx)
+								 : rank_set_add_range(&left_out, 0, n - 1);
+
+	if (r == 0)
+		r = health_out_targets(status, x->req->rank, &out)
+			?: rank_set_copy(ret, &left_out) ?: health_remove_blocked(ret, &x->blocked)
+			?: health_ranks_remove(&left_out, ret)
+			?: rank_set_intersect(ret, &out, &returning);
+	if (r < 0 || rank_set_empty(&left_out))
+		return r;
+	explain(x, &left_out);
+	/* An administrator who names targets gets all of them or none. */
+	if (rank_set_empty(&returning) || (x->o.caller != NULL && x->req->n_target_idx > 0))
+		rank_set_fini(ret);
+	return strbuf_error(&x->left_out);
+}
+
+static int
+set_targets(Mgmt__PoolReintReq *req, const struct rank_set *targets)
+{
+	free(TAKE_PTR(req->target_idx));
+	req->n_target_idx = 0;
+	return rank_set_array(targets, &req->target_idx, &req->n_target_idx);
+}
+
+static void
+on_map(const Health__PoolStatus *status, void *arg)
+{
+	_cleanup_(rank_set_fini) struct rank_set targets = RANK_SET_INIT;
+	struct reintegration                    *x       = arg;
+
+	if (status == NULL || choose_targets(x, status, &targets) < 0 ||
+	    (x->left_out.len > 0 && set_targets(x->req, &targets) < 0))
+		refuse(x, -DER_UNREACH,
+		       "the rank has a faulty drive, and the pool does not say which targets are "
+		       "out; see dmg system health");
+	else if (x->left_out.len > 0 && rank_set_empty(&targets))
+		refuse(x, -DER_NVME_IO, strbuf_str(&x->left_out));
+	else
+		send_to_pool(x);
+}
+
+/* ---- asking the host ---- */
+
+static bool
+has_listed_drives(const Health__HostFacts *facts, uint32_t rank)
+{
+	bool is_ready = false;
+
+	for (size_t i = 0; i < facts->n_engines; i++)
+		is_ready |= facts->engines[i]->rank == rank &&
+			    facts->engines[i]->state == HEALTH__ENGINE__STATE__READY;
+	for (size_t i = 0; i < facts->n_engine_errors; i++)
+		if (facts->engine_errors[i]->rank == rank)
+			return false;
+	return is_ready;
+}
+
+static bool
+is_starting(const Health__HostFacts *facts, uint32_t rank)
+{
+	for (size_t i = 0; i < facts->n_engines; i++)
+		if (facts->engines[i]->rank == rank)
+			return facts->engines[i]->state != HEALTH__ENGINE__STATE__STOPPED &&
+			       facts->engines[i]->state != HEALTH__ENGINE__STATE__FAILED;
+	return false;
+}
+
+static void
+wait_or_refuse(struct reintegration *x, const Health__HostFacts *facts)
+{
+	bool may_pass = facts != NULL && is_starting(facts, x->req->rank);
+	char reason[200];
+
+	if (may_pass && loop_now_ms(x->s->loop) - x->start_ms < PATIENCE_MS &&
+	    time_left_ms(x) > FACTS_MS) {
+		loop_timer_start(x->retry, RETRY_MS, 0);
+		return;
+	}
+	(void)snprintf(reason, sizeof(reason), "rank %u %s; see dmg system health", x->req->rank,
+		       facts == NULL ? "may have a faulty drive, and its server does not answer"
+		       : may_pass    ? "has not listed its drives"
+				     : "does not run");
+	refuse(x, -DER_UNREACH, reason);
+}
+
+static void
+on_facts(const struct rpc_status *status, const ProtobufCMessage *resp, void *arg)
+{
+	const Health__HostFacts *facts = (const Health__HostFacts *)resp;
+	struct reintegration    *x     = arg;
+	int                      r;
+
+	if (status->code == RPC_UNIMPLEMENTED) { /* upstream's server tells only administrators */
+		send_to_pool(x);
+		return;
+	}
+	if (facts == NULL || !has_listed_drives(facts, x->req->rank)) {
+		wait_or_refuse(x, facts);
+		return;
+	}
+	r = health_find_blocked_targets(facts, x->req->rank, &x->blocked);
+	if (r == 0 && !health_blocks_any(&x->blocked)) {
+		send_to_pool(x);
+		return;
+	}
+	if (x->blocked.device != NULL)
+		(void)snprintf(x->drive, sizeof(x->drive), "%s", TAKE_PTR(x->blocked.device)->uuid);
+	if (r < 0 || srv_pool_read_map(x->s, x->req->id, time_left_ms(x), on_map, x) < 0)
+		on_map(NULL, x);
+}
+
+static void
+ask_host(struct loop_timer *timer, void *arg)
+{
+	struct reintegration    *x = arg;
+	const struct sys_member *m =
+	    is_leading(x) ? sys_db_member(srv_db_get(x->s->database), x->req->rank) : NULL;
+	struct ctl_call_opts opts = {.address  = m != NULL ? m->addr : NULL,
+				     .service  = &health__facts_svc__descriptor,
+				     .method   = "GetHostFacts",
+				     .req      = &x->facts_req.base,
+				     .limit_ms = FACTS_MS,
+				     .cb       = on_facts,
+				     .arg      = x};
+	struct ctl_call     *call;
+
+	if (m == NULL)
+		send_to_pool(x); /* which refuses it */
+	else if (ctl_call_start(x->s->client, &opts, &call) < 0)
+		wait_or_refuse(x, NULL);
+}
+
+int
+srv_pool_reintegrate(struct srv_pools *s, const struct srv_pool_opts *o)
+{
+	struct reintegration *x = calloc(1, sizeof(*x));
+
+	if (x == NULL)
+		return -ENOMEM;
+	x->s        = s;
+	x->o        = *o;
+	x->start_ms = loop_now_ms(s->loop);
+	x->req      = (Mgmt__PoolReintReq *)srv_dup_message(o->req);
+	health__host_facts_req__init(&x->facts_req);
+	if (x->req == NULL || loop_timer_new(s->loop, ask_host, x, &x->retry) < 0) {
+		reintegration_free(x);
+		return -ENOMEM;
+	}
+	loop_timer_start(x->retry, 0, 0);
+	return 0;
+}
