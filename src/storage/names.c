@@ -17,7 +17,8 @@ static const struct {
     {"control_raft.@(old|upstream|exported|backup-+([0-9-]))?(.+([0-9]))", STOR_NAME_DATABASE},
     {"control_raft.@(events?(.old)|generation|revoked|replicas|deserted)?(.staging)",
      STOR_NAME_DATABASE},
-    {"@(superblock?(.erased|.replace|.starts)|daos_nvme.conf)?(.staging)", STOR_NAME_CONTROL},
+    {"@(superblock?(.erased|.replace|.starts|.drives)|daos_nvme.conf)?(.staging)",
+     STOR_NAME_CONTROL},
     {"@(daos_sys|pool_services|NEWBORNS|ZOMBIES)", STOR_NAME_ENGINE},
 };
 

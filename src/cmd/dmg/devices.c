@@ -230,12 +230,39 @@ manage(struct cli_call *call, const struct daosctl_smd_manage_req *req, struct c
 	return r;
 }
 
+/* The command itself reports a host that does not answer. */
+static void
+warn_of_system_drive(struct cli_call *call, const char *uuid)
+{
+	struct daosctl_smd_query_req req = {
+	    .devices = true, .uuid = uuid, .rank = DAOSCTL_ANY_RANK};
+	struct daosctl_storage_resp resp;
+	struct daosctl_error        error;
+
+	if (daosctl_smd_query(dmg_control(call), &req, &resp, &error) != 0)
+		return;
+	for (size_t h = 0; h < resp.n_hosts; h++) {
+		const struct daosctl_smd_info *info = resp.hosts[h].storage.smd;
+
+		for (size_t i = 0; info != NULL && i < info->n_devices; i++)
+			if (info->devices[i].has_sys_xs)
+				log_notice("this drive has the engine's own metadata (SysXS): the "
+					   "whole of rank %u fails with it, and returns only after "
+					   "a format. To move its data first, follow \"Replace a "
+					   "drive by a format\" in docs/repair.md",
+					   info->devices[i].rank);
+	}
+	daosctl_storage_resp_fini(&resp);
+}
+
 int
 dmg_storage_set_faulty(struct cli_call *call, void *args, struct cli_error *e)
 {
 	const struct dmg_device_args *a = args;
 
 	cli_print_notice("This command will permanently mark the device as unusable!");
+	if (!call->json)
+		warn_of_system_drive(call, a->uuid);
 	if (!a->force && !call->json) {
 		int r = cli_confirm("Are you sure you want to continue?", e);
 

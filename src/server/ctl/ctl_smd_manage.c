@@ -14,6 +14,7 @@
 #include "ctl/smd.pb-c.h"
 #include "server/ctl/ctl_private.h"
 #include "server/ctl/smd.h"
+#include "server/engines/drives.h"
 
 /* An engine that is still busy with a device is asked this often in all. */
 #define REPLACE_TRIES 20
@@ -28,6 +29,7 @@ struct target {
 	unsigned            engine;
 	char               *pci_addr; /* of an LED request */
 	const char         *uuid;
+	const Ctl__SmdDevice *device;
 	unsigned            tries;
 	struct loop_timer  *pause;
 	int32_t             status;
@@ -180,6 +182,13 @@ answered(int err, const struct fault *f, const void *body, size_t len, void *arg
 		err     = t->resp == NULL ? -EPROTO : 0;
 		if (err < 0 && !op->f.set)
 			fault_plain(&op->f, err, "the engine's answer cannot be read");
+	} else if (!op->f.set && op->req->op_case == CTL__SMD_MANAGE_REQ__OP_FAULTY &&
+		   srv_drive_is_system(t->device)) {
+		(void)fault_plain(
+		    &op->f, err,
+		    "rank %u did not answer (%s): the drive has the engine's own metadata (SysXS), "
+		    "so the engine ends when it becomes faulty; see dmg system health",
+		    har_instance_rank(har_harness_get(op->s->harness, t->engine)), f->description);
 	} else if (!op->f.set) {
 		op->f = *f;
 		fault_wrap(&op->f, "rank %u",
@@ -213,6 +222,8 @@ ask(struct target *t)
 	case CTL__SMD_MANAGE_REQ__OP_FAULTY:
 		method = DRPC_MGMT_SET_FAULTY;
 		body   = &op->req->faulty->base;
+		if (srv_drive_is_system(t->device))
+			srv_drives_note_failure(op->s->engines, t->engine, t->uuid);
 		break;
 	default:
 		led     = *op->req->led;
@@ -249,7 +260,7 @@ add_target(struct manage_op *op, unsigned engine, const Ctl__SmdDevice *d)
 	t = calloc(1, sizeof(*t));
 	if (t == NULL)
 		return -ENOMEM;
-	*t = (struct target){.op = op, .engine = engine, .uuid = d->uuid};
+	*t = (struct target){.op = op, .engine = engine, .uuid = d->uuid, .device = d};
 	if (addr != NULL)
 		t->pci_addr = strdup(addr);
 	r = addr != NULL && t->pci_addr == NULL ? -ENOMEM : vec_push(&op->targets, t);
@@ -318,6 +329,8 @@ find_targets(struct manage_op *op)
 	for (unsigned k = 0; k < HAR_INSTANCES_MAX; k++) {
 		const struct srv_smd_engine *e = srv_smd_engine(op->smd, k);
 
+		if (!e->f.set && e->asked)
+			srv_drives_note(op->s->engines, k, e->devices);
 		if (!e->f.set)
 			continue;
 		op->f      = e->f;
@@ -347,12 +360,37 @@ find_targets(struct manage_op *op)
 	return 0;
 }
 
+/* The engine refuses by itself to replace a drive that works. */
+static int
+check_replacement(struct manage_op *op, const struct target *t)
+{
+	const Ctl__SmdPoolResp *pools = srv_smd_engine(op->smd, t->engine)->pools;
+	const char             *why;
+
+	if (op->req->op_case != CTL__SMD_MANAGE_REQ__OP_REPLACE ||
+	    str_eq_nocase(t->uuid, op->req->replace->new_dev_uuid) ||
+	    t->device->ctrlr->dev_state == CTL__NVME_DEV_STATE__NORMAL)
+		return 0;
+	if (srv_drive_aborts_replacement(op->s->engines, t->engine, t->device))
+		why = "has no record of the old drive's model, and would abort";
+	else if (srv_drive_was_faulty_at_start(op->s->engines, t->engine, t->device) &&
+		 pools != NULL && pools->n_pools > 0)
+		why = "started while the old drive was faulty, so its pools could not use the new "
+		      "one";
+	else
+		return 0;
+	return fault_plain(&op->f, -EOPNOTSUPP,
+			   "nothing was replaced: the engine %s; follow \"Replace a drive by a "
+			   "format\" in docs/repair.md",
+			   why);
+}
+
 static void
 mapped(void *arg)
 {
 	struct manage_op *op = arg;
 
-	op->err = find_targets(op);
+	op->err = find_targets(op) ?: check_replacement(op, op->targets.v[0]);
 	op->pending++; /* no end while calls are being made */
 	for (size_t i = 0; op->err == 0 && i < op->targets.n; i++)
 		op->err = ask(op->targets.v[i]);
@@ -391,7 +429,8 @@ srv_smd_manage(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	if (r == 0) {
 		switch (op->req->op_case) {
 		case CTL__SMD_MANAGE_REQ__OP_REPLACE:
-			op->ids = op->req->replace->old_dev_uuid;
+			op->ids    = op->req->replace->old_dev_uuid;
+			want.pools = true;
 			break;
 		case CTL__SMD_MANAGE_REQ__OP_FAULTY:
 			op->ids = op->req->faulty->uuid;

@@ -243,6 +243,7 @@ new_health(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .client      = o->client,
 	    .tls         = o->tls,
 	    .storage     = o->storage,
+	    .engines     = m->engines,
 	    .harness     = srv_engines_harness(m->engines),
 	    .events      = m->events,
 	    .database    = m->database,

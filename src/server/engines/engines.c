@@ -249,6 +249,7 @@ on_ready(struct har_instance *i, void *arg)
 	log_info("DAOS I/O Engine instance %u is ready: rank=%u pid=%d", har_instance_index(i),
 		 har_instance_rank(i), (int)har_instance_pid(i));
 	srv_restart_engine_ready(s, har_instance_index(i));
+	srv_drives_list(s, har_instance_index(i));
 	srv_subscribers_notify(&s->on_ready);
 }
 
@@ -272,10 +273,61 @@ publish_died(struct srv_engines *s, const struct har_instance *i, struct srv_eve
 	srv_publish(s->events, e);
 }
 
-static void
-on_start_failed(struct har_instance *i, const struct fault *f, void *arg)
+/* An engine has no rank before it joins. Behind a wrapper it can also have another pid. */
+static struct har_instance *
+find_sender(const struct srv_engines *s, const struct srv_event *e)
 {
-	struct srv_engines *s = arg;
+	for (unsigned k = 0; k < har_harness_count(s->harness); k++) {
+		struct har_instance *i = har_harness_get(s->harness, k);
+
+		if (har_harness_count(s->harness) == 1 ||
+		    e->proc_id == (uint64_t)har_instance_pid(i))
+			return i;
+	}
+	return e->rank != DAOS_RANK_NIL ? har_harness_find_rank(s->harness, e->rank) : NULL;
+}
+
+void
+srv_engines_note_event(struct srv_engines *s, const struct srv_event *e)
+{
+	struct har_instance *i     = find_sender(s, e);
+	struct srv_cause    *error = i != NULL ? &s->start_errors[har_instance_index(i)] : NULL;
+
+	if (i == NULL)
+		return;
+	if (e->severity == SRV_SEV_ERROR && str_empty(error->text))
+		srv_cause_set(error, e->msg ?: "");
+	srv_drives_on_event(s, har_instance_index(i), e);
+}
+
+/* What an engine prints last is about its exit. An error that it reported before is the cause. */
+static const struct fault *
+explain_exit(struct srv_engines *s, const struct har_instance *i, const struct fault *f,
+	     struct fault *buffer)
+{
+	const char *error = s->start_errors[har_instance_index(i)].text;
+
+	if (str_empty(error) || har_instance_state(i) != HAR_STATE_STOPPING ||
+	    har_instance_pid(i) > 0)
+		return f;
+	(void)fault_plain(buffer, -ECHILD, "engine %u ended before it was ready: %s",
+			  har_instance_index(i), error);
+	s->failed_by_event[har_instance_index(i)] = true;
+	return buffer;
+}
+
+const char *
+srv_engines_start_error(const struct srv_engines *s, unsigned idx)
+{
+	return s->failed_by_event[idx] ? s->causes[idx].text : NULL;
+}
+
+static void
+on_start_failed(struct har_instance *i, const struct fault *reported, void *arg)
+{
+	struct srv_engines *s         = arg;
+	struct fault        explained = FAULT_INIT;
+	const struct fault *f         = explain_exit(s, i, reported, &explained);
 	char                text[1400];
 	struct srv_event    e = {.rank        = har_instance_rank(i),
 				 .incarnation = har_instance_incarnation(i)};
@@ -352,6 +404,12 @@ on_state(struct har_instance *i, enum har_state from, enum har_state to, void *a
 	/* A refusal ends with the next start, or when an engine that still tries is stopped. */
 	if (to == HAR_STATE_CHECKING || s->joins_sent[har_instance_index(i)] != NULL)
 		s->refused[har_instance_index(i)] = false;
+	if (to == HAR_STATE_CHECKING) {
+		srv_cause_set(&s->start_errors[har_instance_index(i)], "");
+		s->failed_by_event[har_instance_index(i)] = false;
+		srv_drives_reset(s, har_instance_index(i));
+		s->drives[har_instance_index(i)].saw_start = true;
+	}
 	if (to == HAR_STATE_CHECKING)
 		log_info("Checking DAOS I/O Engine instance %u storage ...", har_instance_index(i));
 	else if (to == HAR_STATE_STARTING)

@@ -48,6 +48,8 @@ void srv_engines_on_join(struct srv_engines *s, srv_join_cb cb, void *arg);
 bool srv_engines_is_refused(const struct srv_engines *s, unsigned idx);
 /* The latest failure of an engine; empty when there is none. */
 const char *srv_engines_cause(const struct srv_engines *s, unsigned idx);
+/* The error event of an engine whose process then ended before it was ready. Otherwise NULL. */
+const char *srv_engines_start_error(const struct srv_engines *s, unsigned idx);
 /* How often a ready engine has exited unexpectedly. An hour without such an exit resets the count. */
 uint32_t srv_engines_crashes(const struct srv_engines *s, unsigned idx);
 /* Whether an automatic restart waits for its delay. */

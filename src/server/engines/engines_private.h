@@ -3,8 +3,10 @@
 
 #include <sys/queue.h>
 
+#include "ctl/smd.pb-c.h"
 #include "drpc/drpc.h"
 #include "harness/harness.h"
+#include "server/engines/drive_record.h"
 #include "server/engines/engines.h"
 #include "server/events/events.h"
 #include "server/host/cause.h"
@@ -27,6 +29,20 @@ struct srv_crash_series {
 	uint64_t last_ms;
 };
 
+/* The drives of one engine since its latest start; see drives.h. */
+struct srv_drives {
+	struct srv_engines *s;
+	unsigned            idx;
+	Ctl__SmdDevResp    *list;   /* NULL: none yet */
+	struct uuid         failed; /* by an event or a command after that list; empty: none */
+	bool                is_unplugged;
+
+	bool                    saw_start; /* false for an engine that was taken over */
+	bool                    is_loaded, is_embedded, is_writing;
+	struct srv_drive_record record;
+	char                   *stored; /* the text of its file; NULL: none */
+};
+
 struct srv_engines {
 	/* Borrowed. */
 	struct loop             *loop;
@@ -35,11 +51,15 @@ struct srv_engines {
 	struct ctl_client       *client;
 	struct sec_tls          *tls;
 	struct srv_events       *events;
+	struct stor_host        *storage;
 
-	struct har_harness     *harness;
-	struct srv_join_sent   *joins_sent[HAR_INSTANCES_MAX];
-	struct srv_restart      restarts[HAR_INSTANCES_MAX];
-	struct srv_cause        causes[HAR_INSTANCES_MAX];
+	struct har_harness   *harness;
+	struct srv_join_sent *joins_sent[HAR_INSTANCES_MAX];
+	struct srv_restart    restarts[HAR_INSTANCES_MAX];
+	struct srv_cause      causes[HAR_INSTANCES_MAX];
+	struct srv_cause  start_errors[HAR_INSTANCES_MAX]; /* the first event of that severity */
+	bool              failed_by_event[HAR_INSTANCES_MAX];
+	struct srv_drives drives[HAR_INSTANCES_MAX];
 	struct srv_crash_series crashes[HAR_INSTANCES_MAX];
 	struct srv_subscribers  on_ready;
 	srv_storage_cb          on_storage;
@@ -58,6 +78,17 @@ void srv_engines_callbacks(struct srv_engines *s, struct har_callbacks *cb);
 void srv_engines_join(struct srv_engines *s, struct har_instance *i);
 /* Logs what the engines go through. */
 int srv_engines_watch(struct srv_engines *s);
+
+/* An event of one of this host's engines. */
+void srv_engines_note_event(struct srv_engines *s, const struct srv_event *e);
+
+/* ---- drives.c ---- */
+/* Before each start of the engine. */
+void srv_drives_reset(struct srv_engines *s, unsigned idx);
+void srv_drives_fini(struct srv_drives *d);
+/* Asks a ready engine for its list. */
+void srv_drives_list(struct srv_engines *s, unsigned idx);
+void srv_drives_on_event(struct srv_engines *s, unsigned idx, const struct srv_event *e);
 
 /* ---- upcall_security.c ---- */
 void srv_validate_credentials(struct drpc_call *call, void *arg);

@@ -76,6 +76,7 @@ srv_engines_announce(struct srv_engines *s)
 			continue;
 		log_info("DAOS I/O Engine instance %zu was taken over: rank=%u pid=%d", i,
 			 har_instance_rank(engine), (int)har_instance_pid(engine));
+		srv_drives_list(s, (unsigned)i);
 		srv_subscribers_notify(&s->on_ready);
 	}
 	har_harness_repeat_starts(s->harness);

@@ -1,4 +1,6 @@
 room_sources = files(
+  'drive_record.c',
+  'drives.c',
   'engines.c',
   'handover.c',
   'module.c',

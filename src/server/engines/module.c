@@ -28,13 +28,16 @@ srv_engines_new(const struct srv_engines_deps *deps, struct srv_engines **ret, s
 
 	if (s == NULL)
 		return -ENOMEM;
-	s->loop   = deps->host->loop;
-	s->cfg    = deps->host->cfg;
-	s->host   = deps->host;
-	s->client = deps->client;
-	s->tls    = deps->tls;
-	s->events = deps->events;
+	s->loop    = deps->host->loop;
+	s->cfg     = deps->host->cfg;
+	s->host    = deps->host;
+	s->client  = deps->client;
+	s->tls     = deps->tls;
+	s->events  = deps->events;
+	s->storage = deps->storage;
 	STAILQ_INIT(&s->validations);
+	for (unsigned i = 0; i < HAR_INSTANCES_MAX; i++)
+		srv_drives_reset(s, i);
 
 	r = srv_restart_init(s);
 	if (r == 0)
@@ -62,6 +65,8 @@ srv_engines_free(struct srv_engines *s)
 {
 	if (s == NULL)
 		return NULL;
+	for (unsigned i = 0; i < HAR_INSTANCES_MAX; i++)
+		srv_drives_fini(&s->drives[i]);
 	srv_subscribers_fini(&s->on_ready);
 	free(s);
 	return NULL;

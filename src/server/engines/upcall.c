@@ -77,6 +77,7 @@ cluster_event(struct drpc_call *call, void *arg)
 		drpc_call_fail(call, DRPC__STATUS__FAILED_UNMARSHAL_PAYLOAD);
 	} else {
 		srv_event_from_pb(req->event, &e);
+		srv_engines_note_event(s, &e);
 		srv_publish(s->events, &e);
 		if (e.id == SRV_EVENT_ENGINE_SELF_TERMINATED)
 			srv_restart_self_terminated(s, e.rank);

@@ -12,6 +12,7 @@ struct srv_crashes;
 struct srv_ctl;
 struct srv_db;
 struct srv_discovery;
+struct srv_engines;
 struct srv_events;
 struct srv_health;
 struct srv_host;
@@ -26,6 +27,7 @@ struct srv_health_deps {
 	struct ctl_client        *client;
 	struct sec_tls           *tls; /* NULL: plaintext */
 	const struct stor_host   *storage;
+	struct srv_engines       *engines;
 	struct har_harness       *harness;
 	struct srv_events        *events;
 	struct srv_db            *database;

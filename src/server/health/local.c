@@ -13,9 +13,11 @@
 #include "security/revocation.h"
 #include "server/backup/backup.h"
 #include "server/ctl/ctl.h"
+#include "server/engines/drives.h"
 #include "server/health/health_private.h"
 #include "server/host/failures.h"
 #include "server/host/crashes.h"
+#include "server/request/message.h"
 #include "system/stats.h"
 
 #define PROBE_MS       1000
@@ -28,9 +30,9 @@
 struct engine_query {
 	struct srv_health *owner;
 	struct har_call   *call;
+	unsigned           index;
 	uint32_t           rank;
 	bool               for_devices;
-	Ctl__SmdDevResp   *devices;
 	char               error[160];
 };
 
@@ -59,9 +61,10 @@ struct host_message {
 	Health__Certificate certs[SRV_HEALTH_CERT_KINDS + 1], *cert_list[SRV_HEALTH_CERT_KINDS + 1];
 	Health__EngineError errors[HAR_INSTANCES_MAX], *error_list[HAR_INSTANCES_MAX];
 	Health__EngineError storage[HAR_INSTANCES_MAX], *storage_list[HAR_INSTANCES_MAX];
-	Health__FaultyDevice  devices[64], *device_list[64];
+	Health__FaultyDevice *device_list[64];
+	Admin__RankTargets    unopened[HAR_INSTANCES_MAX], *unopened_list[HAR_INSTANCES_MAX];
 	Health__ServerFailure failures[_SRV_FAILURE_MAX], *failure_list[_SRV_FAILURE_MAX];
-	uint32_t              volatile_ranks[HAR_INSTANCES_MAX];
+	uint32_t              volatile_ranks[HAR_INSTANCES_MAX], md_on_ssd_ranks[HAR_INSTANCES_MAX];
 };
 
 static void
@@ -167,21 +170,44 @@ add_engine(struct engine_query *q, struct host_message *m)
 		error->cause                              = q->error;
 		m->error_list[m->facts.n_engine_errors++] = error;
 	}
-	for (size_t i = 0; q->devices != NULL && i < q->devices->n_devices; i++) {
-		const Ctl__SmdDevice *device = q->devices->devices[i];
-		size_t                n      = m->facts.n_faulty_devices;
-		Ctl__NvmeDevState     state =
-                    device->ctrlr != NULL ? device->ctrlr->dev_state : CTL__NVME_DEV_STATE__UNKNOWN;
+}
 
-		if (n == ARRAY_SIZE(m->devices) || (state != CTL__NVME_DEV_STATE__EVICTED &&
-						    state != CTL__NVME_DEV_STATE__UNPLUGGED))
-			continue;
-		health__faulty_device__init(&m->devices[n]);
-		m->devices[n].rank      = q->rank;
-		m->devices[n].uuid      = device->uuid;
-		m->devices[n].unplugged = state == CTL__NVME_DEV_STATE__UNPLUGGED;
-		m->device_list[m->facts.n_faulty_devices++] = &m->devices[n];
+static void
+add_faulty_drive(const Health__FaultyDevice *device, void *arg)
+{
+	struct host_message *m    = arg;
+	ProtobufCMessage    *copy = m->facts.n_faulty_devices < ARRAY_SIZE(m->device_list)
+					? srv_dup_message(&device->base)
+					: NULL;
+
+	if (copy != NULL)
+		m->device_list[m->facts.n_faulty_devices++] = (Health__FaultyDevice *)copy;
+}
+
+static void
+add_drives(const struct srv_health *s, struct host_message *m)
+{
+	m->facts.faulty_devices   = m->device_list;
+	m->facts.unopened_targets = m->unopened_list;
+	for (unsigned i = 0; i < har_harness_count(s->deps.harness); i++) {
+		Admin__RankTargets *row = &m->unopened[i];
+
+		srv_drives_each_faulty(s->deps.engines, i, add_faulty_drive, m);
+		admin__rank_targets__init(row);
+		row->rank    = har_instance_rank(har_harness_get(s->deps.harness, i));
+		row->targets = srv_drives_unopened_targets(s->deps.engines, i);
+		if (!str_empty(row->targets))
+			m->unopened_list[m->facts.n_unopened_targets++] = row;
 	}
+}
+
+static void
+free_drives(struct host_message *m)
+{
+	for (size_t i = 0; i < m->facts.n_faulty_devices; i++)
+		health__faulty_device__free_unpacked(m->device_list[i], NULL);
+	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)
+		free(m->unopened[i].targets);
 }
 
 static void
@@ -239,13 +265,17 @@ add_volatile_storage(const struct srv_health *s, const struct srv_pool_dirs *dir
 
 	m->facts.volatile_database = str_empty(cfg->control_metadata.path) && cfg->n_engines > 0 &&
 				     has_ramdisk(&cfg->engines[0]);
-	m->facts.volatile_ranks = m->volatile_ranks;
+	m->facts.volatile_ranks  = m->volatile_ranks;
+	m->facts.md_on_ssd_ranks = m->md_on_ssd_ranks;
 	for (unsigned i = 0; i < har_harness_count(s->deps.harness); i++) {
 		uint32_t rank = har_instance_rank(har_harness_get(s->deps.harness, i));
 
-		if (rank != DAOS_RANK_NIL && has_ramdisk(&cfg->engines[i]) &&
-		    (!cfg_engine_md_on_ssd(&cfg->engines[i]) ||
-		     (dirs != NULL && dirs->is_embedded[i])))
+		if (rank == DAOS_RANK_NIL)
+			continue;
+		if (cfg_engine_md_on_ssd(&cfg->engines[i]) &&
+		    (dirs == NULL || !dirs->is_embedded[i]))
+			m->md_on_ssd_ranks[m->facts.n_md_on_ssd_ranks++] = rank;
+		else if (has_ramdisk(&cfg->engines[i]))
 			m->volatile_ranks[m->facts.n_volatile_ranks++] = rank;
 	}
 }
@@ -299,13 +329,12 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	m.facts.knows_reservations = true;
 	m.facts.treats_pools       = true;
 	m.facts.version            = TEXT(DAOS_VERSION);
-	m.facts.build          = TEXT(str_starts(tag, BUILD_PREFIX) ? strchr(tag, ':') + 1 : "");
-	m.facts.database       = status->database;
-	m.facts.engines        = status->engines;
-	m.facts.n_engines      = status->n_engines;
-	m.facts.certificates   = m.cert_list;
-	m.facts.engine_errors  = m.error_list;
-	m.facts.faulty_devices = m.device_list;
+	m.facts.build         = TEXT(str_starts(tag, BUILD_PREFIX) ? strchr(tag, ':') + 1 : "");
+	m.facts.database      = status->database;
+	m.facts.engines       = status->engines;
+	m.facts.n_engines     = status->n_engines;
+	m.facts.certificates  = m.cert_list;
+	m.facts.engine_errors = m.error_list;
 	if (probe->pools != NULL) {
 		m.facts.engine_pools   = probe->pools->list;
 		m.facts.n_engine_pools = probe->pools->n;
@@ -329,8 +358,10 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	add_trust(s, &m.facts);
 	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)
 		add_engine(&probe->engines[i], &m);
+	add_drives(s, &m);
 	vec_foreach (&probe->waiters, waiter)
 		waiter->cb(&m.facts, waiter->arg);
+	free_drives(&m);
 }
 
 void
@@ -341,11 +372,9 @@ srv_local_finish(struct srv_health *s)
 	if (probe == NULL)
 		return;
 	srv_ctl_describe_host(s->deps.ctl, answer_waiters, probe);
-	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++) {
+	for (size_t i = 0; i < HAR_INSTANCES_MAX; i++)
 		if (probe->engines[i].call != NULL)
 			har_call_cancel(probe->engines[i].call);
-		ctl__smd_dev_resp__free_unpacked(probe->engines[i].devices, NULL);
-	}
 	srv_pool_dirs_free(probe->pools);
 	loop_timer_free(probe->timer);
 	vec_fini(&probe->waiters);
@@ -391,11 +420,15 @@ on_engine_reply(int err, const struct fault *f, const void *body, size_t len, vo
 	if (err < 0) {
 		(void)snprintf(q->error, sizeof(q->error), "%s", f->description);
 	} else if (q->for_devices) {
-		q->devices = ctl__smd_dev_resp__unpack(NULL, len, body);
-		if (q->devices == NULL || q->devices->status != 0)
+		Ctl__SmdDevResp *devices = ctl__smd_dev_resp__unpack(NULL, len, body);
+
+		if (devices == NULL || devices->status != 0)
 			(void)snprintf(q->error, sizeof(q->error), "%s",
-				       q->devices != NULL ? der_name(q->devices->status)
-							  : "its answer cannot be read");
+				       devices != NULL ? der_name(devices->status)
+						       : "its answer cannot be read");
+		else
+			srv_drives_note(q->owner->deps.engines, q->index, devices);
+		ctl__smd_dev_resp__free_unpacked(devices, NULL);
 	}
 	srv_local_progress(q->owner);
 }
@@ -412,6 +445,7 @@ query_engine(struct srv_health *s, size_t index)
 	if (har_instance_state(instance) != HAR_STATE_READY)
 		return;
 	q->owner = s;
+	q->index = (unsigned)index;
 	q->rank = ping.rank = har_instance_rank(instance);
 	q->for_devices      = cfg_engine_has_bdevs(&s->deps.host->cfg->engines[index]);
 	r = har_instance_call(instance, q->for_devices ? DRPC_MGMT_SMD_DEVS : DRPC_MGMT_PING_RANK,

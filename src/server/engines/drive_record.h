@@ -1,0 +1,35 @@
+/*
+ * The file `superblock.drives`: what upstream's engine does not report about its drives once they have
+ * failed. It is only advice for people, so a missing or damaged file counts as empty.
+ */
+#pragma once
+
+#include "common/ranks.h"
+#include "common/uuid.h"
+#include "common/vec.h"
+
+struct srv_drive_slot {
+	struct uuid uuid;
+	bool        is_system; /* it holds the engine's own metadata */
+	char       *slot;      /* a PCI address or a path; empty: not known */
+};
+
+/* All zeroes is an empty record. */
+struct srv_drive_record {
+	uint64_t        incarnation; /* of the start that `unopened` is about */
+	struct rank_set unopened;    /* targets whose drive was faulty at that start */
+	bool            is_adopted; /* that start was not observed, so they may have failed later */
+	VEC(struct srv_drive_slot) drives;
+};
+
+void srv_drive_record_fini(struct srv_drive_record *r);
+/* NULL: there is none. */
+const struct srv_drive_slot *srv_drive_record_find(const struct srv_drive_record *r,
+						   const char                    *uuid);
+/* Copies the slot. -EINVAL for a bad UUID, -ENOMEM. */
+int srv_drive_record_add(struct srv_drive_record *r, const char *uuid, bool is_system,
+			 const char *slot);
+/* *ret must be empty, and stays so after -EBADMSG or -ENOMEM. */
+int srv_drive_record_parse(const char *text, struct srv_drive_record *ret);
+/* The caller frees it. NULL without memory. */
+char *srv_drive_record_format(const struct srv_drive_record *r);

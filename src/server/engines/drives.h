@@ -1,0 +1,39 @@
+/*
+ * The drives of this host's engines. An engine lists its drives only while it runs, and names the
+ * address of an NVMe drive only while that is plugged in. So this module keeps the latest list.
+ */
+#pragma once
+
+#include <stdbool.h>
+
+#include "ctl/smd.pb-c.h"
+#include "health/facts.pb-c.h"
+
+struct srv_engines;
+
+/* Records a list that a ready engine has just given. */
+void srv_drives_note(struct srv_engines *s, unsigned idx, const Ctl__SmdDevResp *devices);
+/* The drive is about to be set faulty. If that kills the engine, no event may say why. */
+void srv_drives_note_failure(struct srv_engines *s, unsigned idx, const char *uuid);
+/* Whether the drive holds the metadata of the engine itself, which dies with it. */
+bool srv_drive_is_system(const Ctl__SmdDevice *device);
+/* Whether upstream's engine aborts when another drive takes the place of this one. */
+bool srv_drive_aborts_replacement(const struct srv_engines *s, unsigned idx,
+				  const Ctl__SmdDevice *device);
+
+/*
+ * Whether the drive was faulty at the engine's start. The engine then creates no pool's storage on
+ * another drive that takes its place, not even at a later start.
+ */
+bool srv_drive_was_faulty_at_start(const struct srv_engines *s, unsigned idx,
+				   const Ctl__SmdDevice *device);
+
+/* The drives that are faulty or gone. Each message is valid during its call. */
+typedef void (*srv_faulty_drive_fn)(const Health__FaultyDevice *device, void *arg);
+void srv_drives_each_faulty(const struct srv_engines *s, unsigned idx, srv_faulty_drive_fn fn,
+			    void *arg);
+/*
+ * The targets of a ready engine whose drive was faulty at its start: "0-3". It has opened no pool on
+ * them, and does not do that after a replacement either. The caller frees it. NULL without memory.
+ */
+char *srv_drives_unopened_targets(const struct srv_engines *s, unsigned idx);
