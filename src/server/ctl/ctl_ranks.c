@@ -18,6 +18,9 @@
 #include "server/ctl/ctl_private.h"
 #include "server/db/db.h"
 #include "server/engines/engines.h"
+#include "server/request/message.h"
+
+#define EARLY_START_MS 100
 
 enum kind { PREP_SHUTDOWN, STOP, START, RESET_FORMAT };
 
@@ -124,6 +127,14 @@ row_set(struct rank_row *row, bool errored, enum sys_member_state state, const c
 
 /* ---- waiting for states ---- */
 
+/* The engines module also knows what the engine reported before it ended. */
+static const char *
+start_error(const struct srv_ctl *s, const struct har_instance *i)
+{
+	return srv_engines_start_error(s->engines, har_instance_index(i))
+		   ?: har_instance_last_error(i);
+}
+
 /* Whether the instance is where the operation wants it, or can't get there any more. */
 static void
 judge(struct rank_row *row)
@@ -148,7 +159,7 @@ judge(struct rank_row *row)
 	    !har_instance_starts_again(row->i) && har_instance_last_error(row->i)[0] != '\0') {
 		(void)snprintf(msg, sizeof(msg), "%s%s%.400s", kinds[op->kind].failed,
 			       kinds[op->kind].failed[0] == '\0' ? "" : ": ",
-			       har_instance_last_error(row->i));
+			       start_error(op->s, row->i));
 		row_set(row, true, SYS_MEMBER_ERRORED, msg);
 	}
 	if (!row->done && state == HAR_STATE_STOPPED && op->s->host->stopping)
@@ -376,11 +387,10 @@ srv_stop_ranks(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 
 /* ---- StartRanks ---- */
 
-void
-srv_start_ranks(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+static void
+start_ranks(struct srv_ctl *s, struct rpc_call *call, const Ctl__RanksReq *req)
 {
-	const Ctl__RanksReq *req = (const Ctl__RanksReq *)msg;
-	struct ranks_op     *op  = op_new(arg, call, req, START);
+	struct ranks_op *op = op_new(s, call, req, START);
 
 	if (op == NULL)
 		return;
@@ -389,6 +399,64 @@ srv_start_ranks(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 		har_instance_request_start(op->rows[k].i, req->check_mode);
 	}
 	op_begun(op);
+}
+
+/* After a boot the server listens before it has prepared the drives and read the superblocks. */
+static bool
+knows_ranks(const struct srv_ctl *s)
+{
+	for (size_t k = 0; k < har_harness_count(s->harness); k++) {
+		const struct har_instance *i = har_harness_get(s->harness, k);
+
+		if (har_instance_rank(i) == DAOS_RANK_NIL &&
+		    (!har_harness_is_started(s->harness) ||
+		     har_instance_state(i) == HAR_STATE_CHECKING))
+			return false;
+	}
+	return true;
+}
+
+struct early_start {
+	struct srv_ctl  *s;
+	struct rpc_call *call;
+	Ctl__RanksReq   *req;
+	uint64_t         end_ms;
+};
+
+static void
+retry_start(struct loop_timer *timer, void *arg)
+{
+	struct early_start *x = arg;
+
+	if (x->s->host->stopping)
+		srv_call_fail(x->call, -ESHUTDOWN, &(struct fault)FAULT_INIT);
+	else if (knows_ranks(x->s) || loop_now_ms(x->s->loop) >= x->end_ms)
+		start_ranks(x->s, x->call, x->req);
+	else
+		return;
+	(void)loop_timer_free(timer);
+	ctl__ranks_req__free_unpacked(x->req, NULL);
+	free(x);
+}
+
+void
+srv_start_ranks(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+{
+	struct srv_ctl     *s = arg;
+	struct early_start *x = knows_ranks(s) || s->format != NULL ? NULL : malloc(sizeof(*x));
+	struct loop_timer  *timer;
+
+	if (x != NULL) {
+		*x = (struct early_start){s, call, (Ctl__RanksReq *)srv_dup_message(msg),
+					  loop_now_ms(s->loop) + srv_call_time_ms(call) / 2};
+		if (x->req != NULL && loop_timer_new(s->loop, retry_start, x, &timer) == 0) {
+			loop_timer_start(timer, EARLY_START_MS, EARLY_START_MS);
+			return;
+		}
+		ctl__ranks_req__free_unpacked(x->req, NULL);
+		free(x);
+	}
+	start_ranks(s, call, (const Ctl__RanksReq *)msg);
 }
 
 /* ---- ResetFormatRanks ---- */
