@@ -181,6 +181,29 @@ next_step(struct drive_check *c)
 	return step_for_hotplug(c);
 }
 
+static struct health_step
+step_to_put_back(const struct drive_check *c, char text[HEALTH_TEXT_SIZE])
+{
+	bool is_reserved = rank_set_has(&c->run->maintained_ranks, c->device->rank);
+	char rebind[128] = "";
+
+	if (c->runs)
+		return (struct health_step)STEP(
+		    INSPECT, "if the drive was pulled by mistake, see " PROCEDURE);
+	if (c->device->kind == KIND(NVME) && !str_empty(c->device->slot))
+		(void)snprintf(
+		    rebind, sizeof(rebind),
+		    ", unless it is behind a VMD: dmg storage nvme-rebind -l {host} -a %.20s; then",
+		    c->slot);
+	(void)snprintf(text, HEALTH_TEXT_SIZE,
+		       "the engine starts only with this drive, even if it is faulty: put it back "
+		       "in %s; then%s: dmg system %s",
+		       c->slot, rebind,
+		       is_reserved ? "maintenance exit {host}" : "start --ranks {ranks}");
+	return is_reserved ? (struct health_step)STEP(EXIT_MAINTENANCE, text)
+			   : (struct health_step)STEP(START_RANKS, text);
+}
+
 static struct health_fix
 fix_for_drive(struct drive_check *c, char first[HEALTH_TEXT_SIZE])
 {
@@ -198,20 +221,10 @@ fix_for_drive(struct drive_check *c, char first[HEALTH_TEXT_SIZE])
 	step = next_step(c);
 	if (!d->unplugged || is_replaced(d) || !str_empty(d->spare_uuid))
 		return FIXES(step);
-	if (c->runs)
-		(void)snprintf(first, HEALTH_TEXT_SIZE,
-			       "if the drive was pulled by mistake, see " PROCEDURE);
-	else
-		(void)snprintf(first, HEALTH_TEXT_SIZE,
-			       "the engine starts only with this drive, even if it is faulty: put "
-			       "it back in %s; then: dmg system start --ranks {ranks}",
-			       c->slot);
 	(void)snprintf(rest, sizeof(rest), "Only if it is lost for good, %s", step.text);
 	memcpy(c->text, rest, sizeof(c->text));
 	step.text = c->text;
-	return FIXES(c->runs ? (struct health_step)STEP(INSPECT, first)
-			     : (struct health_step)STEP(START_RANKS, first),
-		     step);
+	return FIXES(step_to_put_back(c, first), step);
 }
 
 static void
@@ -240,7 +253,8 @@ summarize(const Health__FaultyDevice *d, char summary[HEALTH_TEXT_SIZE])
 				 "has failed"
 			       : "");
 	}
-	(void)snprintf(summary, HEALTH_TEXT_SIZE, "device %s is %s%s%s", d->uuid,
+	(void)snprintf(summary, HEALTH_TEXT_SIZE, "device %s is %s%s%s",
+		       str_empty(d->uuid) ? d->slot : d->uuid,
 		       d->unplugged ? "unplugged" : "faulty", details.len > 0 ? ": " : "",
 		       strbuf_str(&details));
 }

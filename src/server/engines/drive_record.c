@@ -3,7 +3,7 @@
  *
  *     drives 1
  *     start|adopted INCARNATION UNOPENED_TARGETS
- *     UUID system|pool SLOT
+ *     UUID system|pool|unused SLOT
  */
 #include "server/engines/drive_record.h"
 
@@ -13,6 +13,9 @@
 #include "common/str.h"
 
 #define HEADER "drives 1"
+
+static const char *const uses[] = {
+    [SRV_DRIVE_UNUSED] = "unused", [SRV_DRIVE_POOLS] = "pool", [SRV_DRIVE_SYSTEM] = "system"};
 
 void
 srv_drive_record_fini(struct srv_drive_record *r)
@@ -34,9 +37,10 @@ srv_drive_record_find(const struct srv_drive_record *r, const char *uuid)
 }
 
 int
-srv_drive_record_add(struct srv_drive_record *r, const char *uuid, bool is_system, const char *slot)
+srv_drive_record_add(struct srv_drive_record *r, const char *uuid, enum srv_drive_use use,
+		     const char *slot)
 {
-	struct srv_drive_slot drive = {.is_system = is_system};
+	struct srv_drive_slot drive = {.use = use};
 
 	if (uuid_from_text(uuid, &drive.uuid) < 0)
 		return -EINVAL;
@@ -54,8 +58,11 @@ parse_line(char *line, struct srv_drive_record *r)
 
 	if (line == NULL)
 		return -EINVAL;
+	for (size_t use = 0; use < ARRAY_SIZE(uses); use++)
+		if (str_eq(second, uses[use]))
+			return srv_drive_record_add(r, first, (enum srv_drive_use)use, line);
 	if (!str_eq(first, "start") && !str_eq(first, "adopted"))
-		return srv_drive_record_add(r, first, str_eq(second, "system"), line);
+		return -EINVAL;
 	r->is_adopted = str_eq(first, "adopted");
 	return str_to_u64(second, 10, &r->incarnation) ?: rank_set_parse(&r->unopened, line, NULL);
 }
@@ -89,7 +96,6 @@ srv_drive_record_format(const struct srv_drive_record *r)
 	strbuf_addf(&text, HEADER "\n%s %" PRIu64 " %s\n", r->is_adopted ? "adopted" : "start",
 		    r->incarnation, unopened);
 	vec_foreach (&r->drives, drive)
-		strbuf_addf(&text, "%s %s %s\n", drive->uuid.s,
-			    drive->is_system ? "system" : "pool", drive->slot);
+		strbuf_addf(&text, "%s %s %s\n", drive->uuid.s, uses[drive->use], drive->slot);
 	return strbuf_take(&text);
 }

@@ -1,6 +1,6 @@
 /*
  * The file `superblock.drives`: what upstream's engine does not report about its drives once they have
- * failed. It is only advice for people, so a missing or damaged file counts as empty.
+ * failed. A missing or damaged file counts as empty.
  */
 #pragma once
 
@@ -8,10 +8,16 @@
 #include "common/uuid.h"
 #include "common/vec.h"
 
+enum srv_drive_use {
+	SRV_DRIVE_UNUSED, /* it is new, or has been replaced */
+	SRV_DRIVE_POOLS,
+	SRV_DRIVE_SYSTEM, /* it also holds the engine's own metadata */
+};
+
 struct srv_drive_slot {
-	struct uuid uuid;
-	bool        is_system; /* it holds the engine's own metadata */
-	char       *slot;      /* a PCI address or a path; empty: not known */
+	struct uuid        uuid;
+	enum srv_drive_use use;
+	char              *slot; /* a PCI address or a path; empty: not known */
 };
 
 /* All zeroes is an empty record. */
@@ -27,7 +33,7 @@ void srv_drive_record_fini(struct srv_drive_record *r);
 const struct srv_drive_slot *srv_drive_record_find(const struct srv_drive_record *r,
 						   const char                    *uuid);
 /* Copies the slot. -EINVAL for a bad UUID, -ENOMEM. */
-int srv_drive_record_add(struct srv_drive_record *r, const char *uuid, bool is_system,
+int srv_drive_record_add(struct srv_drive_record *r, const char *uuid, enum srv_drive_use use,
 			 const char *slot);
 /* *ret must be empty, and stays so after -EBADMSG or -ENOMEM. */
 int srv_drive_record_parse(const char *text, struct srv_drive_record *ret);

@@ -12,6 +12,7 @@
 #include "common/str.h"
 #include "harness/embedded.h"
 #include "server/engines/engines_private.h"
+#include "server/host/preflight.h"
 #include "server/request/message.h"
 #include "storage/storage.h"
 
@@ -42,6 +43,14 @@ srv_drive_is_system(const Ctl__SmdDevice *device)
 		if (device->tgt_ids[i] == SYSTEM_TARGET)
 			return true;
 	return false;
+}
+
+static enum srv_drive_use
+use_of(const Ctl__SmdDevice *device)
+{
+	if (srv_drive_is_system(device))
+		return SRV_DRIVE_SYSTEM;
+	return device->n_tgt_ids > 0 ? SRV_DRIVE_POOLS : SRV_DRIVE_UNUSED;
 }
 
 static int
@@ -174,8 +183,7 @@ update_record(struct srv_drives *d)
 	for (size_t i = 0; r == 0 && i < d->list->n_devices; i++) {
 		const Ctl__SmdDevice *device = d->list->devices[i];
 
-		r = srv_drive_record_add(&next, device->uuid, srv_drive_is_system(device),
-					 find_slot(d, i));
+		r = srv_drive_record_add(&next, device->uuid, use_of(device), find_slot(d, i));
 		if (r == 0 && is_first && has_failed(device))
 			r = add_targets(device, &next.unopened);
 	}
@@ -258,6 +266,15 @@ srv_drives_on_event(struct srv_engines *s, unsigned idx, const struct srv_event 
 }
 
 void
+srv_drives_on_failed_start(struct srv_engines *s, unsigned idx)
+{
+	if (har_instance_rank(har_harness_get(s->harness, idx)) == DAOS_RANK_NIL)
+		return;
+	load_record(&s->drives[idx]);
+	s->drives[idx].start_failed = true;
+}
+
+void
 srv_drives_reset(struct srv_engines *s, unsigned idx)
 {
 	struct srv_drives *d = &s->drives[idx];
@@ -265,7 +282,7 @@ srv_drives_reset(struct srv_engines *s, unsigned idx)
 	forget_list(d);
 	d->s         = s;
 	d->idx       = idx;
-	d->is_loaded = false;
+	d->is_loaded = d->start_failed = false;
 }
 
 void
@@ -317,7 +334,7 @@ describe(const struct srv_drives *d, const char *uuid, bool unplugged)
 			  : cfg_engine_has_real_nvme(&d->s->cfg->engines[d->idx]) ? KIND(NVME)
 										  : KIND(AIO);
 	fact.slot       = TEXT(known != NULL ? known->slot : "");
-	fact.is_system  = known != NULL && known->is_system;
+	fact.is_system  = known != NULL && known->use == SRV_DRIVE_SYSTEM;
 	fact.superblock = TEXT(stor_superblock_path(d->s->storage, d->idx));
 	return fact;
 }
@@ -359,6 +376,37 @@ report_listed(const struct srv_drives *d, const Ctl__SmdDevice *device, bool unp
 	fn(&fact, arg);
 }
 
+/* A slot that no drive in use has had is a mistake in the configuration, and no lost drive. */
+static void
+report_empty_slot(const struct srv_drives *d, const char *slot, srv_faulty_drive_fn fn, void *arg)
+{
+	const char          *uuid = d->record.drives.n == 0 ? "" : NULL;
+	Health__FaultyDevice fact;
+
+	vec_foreach (&d->record.drives, drive)
+		if (drive->use != SRV_DRIVE_UNUSED && str_eq_nocase(drive->slot, slot))
+			uuid = drive->uuid.s;
+	if (uuid == NULL || (!str_empty(uuid) && str_eq_nocase(uuid, d->failed.s)))
+		return;
+	fact                = describe(d, uuid, true);
+	fact.slot           = TEXT(slot);
+	fact.prevents_start = true;
+	fn(&fact, arg);
+}
+
+/* The engine ends at an empty slot before it knows its drives, so no event names this one. */
+static void
+report_empty_slots(const struct srv_drives *d, srv_faulty_drive_fn fn, void *arg)
+{
+	const struct cfg_engine *engine = &d->s->cfg->engines[d->idx];
+
+	for (size_t t = 0; t < engine->n_storage; t++)
+		for (size_t i = 0; i < engine->storage[t].bdev_list.n; i++)
+			if (srv_slot_is_empty(&engine->storage[t],
+					      engine->storage[t].bdev_list.v[i]))
+				report_empty_slot(d, engine->storage[t].bdev_list.v[i], fn, arg);
+}
+
 void
 srv_drives_each_faulty(const struct srv_engines *s, unsigned idx, srv_faulty_drive_fn fn, void *arg)
 {
@@ -377,6 +425,8 @@ srv_drives_each_faulty(const struct srv_engines *s, unsigned idx, srv_faulty_dri
 		else if (str_eq_nocase(device->uuid, failed))
 			report_listed(d, device, d->is_unplugged, fn, arg);
 	}
+	if (d->start_failed)
+		report_empty_slots(d, fn, arg);
 	if (d->list == NULL && !str_empty(failed)) {
 		Health__FaultyDevice fact = describe(d, failed, d->is_unplugged);
 

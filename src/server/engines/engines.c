@@ -333,6 +333,7 @@ on_start_failed(struct har_instance *i, const struct fault *reported, void *arg)
 				 .incarnation = har_instance_incarnation(i)};
 
 	srv_cause_set_fault(&s->causes[har_instance_index(i)], f);
+	srv_drives_on_failed_start(s, har_instance_index(i));
 	log_error("%s", fault_format(f, text, sizeof(text)));
 	if (fault_has_resolution(f))
 		log_error("%s", f->code == FAULT_UNKNOWN

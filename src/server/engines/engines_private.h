@@ -35,7 +35,7 @@ struct srv_drives {
 	unsigned            idx;
 	Ctl__SmdDevResp    *list;   /* NULL: none yet */
 	struct uuid         failed; /* by an event or a command after that list; empty: none */
-	bool                is_unplugged;
+	bool                is_unplugged, start_failed;
 
 	bool                    saw_start; /* false for an engine that was taken over */
 	bool                    is_loaded, is_embedded, is_writing;
@@ -85,6 +85,7 @@ void srv_engines_note_event(struct srv_engines *s, const struct srv_event *e);
 /* ---- drives.c ---- */
 /* Before each start of the engine. */
 void srv_drives_reset(struct srv_engines *s, unsigned idx);
+void srv_drives_on_failed_start(struct srv_engines *s, unsigned idx);
 void srv_drives_fini(struct srv_drives *d);
 /* Asks a ready engine for its list. */
 void srv_drives_list(struct srv_engines *s, unsigned idx);

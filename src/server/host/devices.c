@@ -75,6 +75,14 @@ has_device(const char *name, bool drive)
 		     : stat(name, &st) == 0 && S_ISBLK(st.st_mode);
 }
 
+bool
+srv_slot_is_empty(const struct cfg_tier *t, const char *slot)
+{
+	if (t->class == CFG_CLASS_FILE)
+		return access(slot, F_OK) < 0 && errno == ENOENT;
+	return !has_device(slot, t->class == CFG_CLASS_NVME);
+}
+
 /* Devices of a tier that are not there, or are something else. */
 static void
 find_missing(const struct cfg_tier *t, size_t engine, struct lacks *l)

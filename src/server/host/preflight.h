@@ -47,6 +47,8 @@ int srv_check_backup_dir(const struct cfg_server *cfg, struct fault *f);
 /* ---- devices.c ---- */
 /* Faults 602, 614, 623 when NVMe drives are configured and the host does not allow their use. */
 int srv_check_devices(const struct cfg_server *cfg, struct fault *f);
+/* Whether this host has nothing at an entry of the tier's bdev_list. */
+bool srv_slot_is_empty(const struct cfg_tier *t, const char *slot);
 /*
  * What this host lacks for a configuration: interfaces, memory, settings of the kernel, devices. A line or two each in out, and how
  * many. The configuration is completed as for a start; it was

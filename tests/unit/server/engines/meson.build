@@ -1,4 +1,4 @@
 unit_tests = [
+  'drive_record',
   'restart',
 ]
-unit_rooms = ['storage']
