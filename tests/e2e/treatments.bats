@@ -211,3 +211,19 @@ is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 	dmg system maintenance exit "$NET.4"
 	has_policy held 'exclude;rebuild'
 }
+
+@test "a drain takes out a rank that is partly excluded, and exit returns only the targets that it took" {
+	new_hosts 4
+	each_host config_set 's/^- targets: 1/- targets: 2/'
+	each_host start_server --auto-format
+	await_ranks 4
+	rank=$(member 4 rank)
+	dmg pool create --scm-size 64M tank
+	dmg pool exclude tank --ranks "$rank" --target-idx 1
+	targets() { dmg pool query-targets tank --rank "$rank" --target-idx 0,1 | grep -o 'state [a-z_]*' | xargs; }
+
+	dmg system maintenance enter "$NET.4" --drain
+	[[ $(targets) == 'state down'*'state down'* ]]
+	dmg system maintenance exit "$NET.4"
+	[[ $(targets) == 'state up_in state down'* ]]
+}

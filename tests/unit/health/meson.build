@@ -1,2 +1,3 @@
-unit_tests = ['certificates', 'fabric', 'growth', 'health', 'mutes', 'pool_history', 'pool_probe', 'verdict']
+unit_tests = ['certificates', 'drives', 'fabric', 'growth', 'health', 'mutes', 'pool_history', 'pool_probe', 'pool_usage',
+  'verdict']
 unit_wraps = {'growth': ['strcmp', 'health_rank_host']}

@@ -18,6 +18,9 @@
 	"0a0e31302e302e302e323a31303030312201312a06726f6f7440613202697438e807"                     \
 	"40d00f48ffffffffffffffffff01"
 
+/* Release 0.6.0 adds that pool "p" used only targets 0-1 of that rank. */
+#define STORED_WITH_TARGETS STORED "520f0a01701201311a0708011203302d31"
+
 static struct {
 	struct loop            *loop;
 	struct sys_db          *db;
@@ -183,6 +186,20 @@ a_stored_reservation_protects_its_ranks_across_their_restarts(void **state)
 }
 
 static void
+a_stored_reservation_has_the_targets_that_were_in_use(void **state)
+{
+	_cleanup_(sys_reservations_fini) struct sys_reservations table = {0};
+	const Admin__PoolRanks                                  *before;
+
+	set_attr(SYS_ATTR_RESERVATION "10.0.0.2:10001", STORED_WITH_TARGETS);
+	assert_int_equal(sys_reservations_read(x.db, &table), 0);
+	assert_int_equal(table.list.n, 1);
+	before = reservation_disabled_before(table.list.v[0].msg, "p");
+	assert_string_equal(reservation_targets_before(before, 1), "0-1");
+	assert_null(reservation_targets_before(before, 2));
+}
+
+static void
 reservations_are_decoded_once_for_all_ranks(void **state)
 {
 	set_attr(SYS_ATTR_RESERVATION "10.0.0.2:10001", STORED);
@@ -272,6 +289,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    TEST(a_stored_reservation_protects_its_ranks_across_their_restarts),
+	    TEST(a_stored_reservation_has_the_targets_that_were_in_use),
 	    TEST(reservations_are_decoded_once_for_all_ranks),
 	    TEST(of_two_changes_on_the_same_view_only_the_first_is_stored),
 	    TEST(a_stopped_system_protects_each_rank_until_it_is_back),

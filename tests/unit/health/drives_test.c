@@ -1,0 +1,383 @@
+/* The steps from a failed drive to a whole pool, and the verdicts on a rank that is partly out. */
+#include "health/health.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+#include "common/str.h"
+#include "health/planned.h"
+
+#define HOSTS      4
+#define LAST       (HOSTS - 1)
+#define KIND(name) HEALTH__FAULTY_DEVICE__KIND__##name
+
+/* Host i has rank i with four targets. The drive of targets 2 and 3 of the last rank has failed. */
+static struct system {
+	Health__SystemFacts  facts;
+	Health__Host         hosts[HOSTS], *host_list[HOSTS];
+	Health__HostFacts    host_facts[HOSTS];
+	Health__Database     databases[HOSTS];
+	Health__DatabaseCopy copy;
+	Health__Engine       engines[HOSTS], *engine_list[HOSTS];
+	Health__Rank         ranks[HOSTS], *rank_list[HOSTS];
+	char                 addresses[HOSTS][32], domains[HOSTS][16];
+	Health__Pool         pool, *pool_list;
+	Health__PoolStatus   status;
+	Health__PoolTier     tier, *tier_list;
+	uint32_t             service_ranks[3], last_rank;
+	Admin__RankTargets   in_use, *in_use_list, unopened, *unopened_list;
+	Health__FaultyDevice drive, *drive_list;
+	Admin__Reservation   reservation, *reservation_list;
+} s;
+
+static struct health_report report;
+
+static void
+add_host(unsigned i)
+{
+	(void)snprintf(s.addresses[i], sizeof(s.addresses[i]), "node%u:10001", i);
+	(void)snprintf(s.domains[i], sizeof(s.domains[i]), "/node%u", i);
+	health__host__init(&s.hosts[i]);
+	health__host_facts__init(&s.host_facts[i]);
+	health__database__init(&s.databases[i]);
+	health__engine__init(&s.engines[i]);
+	health__rank__init(&s.ranks[i]);
+	s.host_list[i]            = &s.hosts[i];
+	s.hosts[i].address        = s.addresses[i];
+	s.hosts[i].role           = i < 3 ? HEALTH__HOST__ROLE__VOTER : HEALTH__HOST__ROLE__MEMBER;
+	s.hosts[i].contact        = HEALTH__HOST__CONTACT__ANSWERED;
+	s.hosts[i].facts          = &s.host_facts[i];
+	s.host_facts[i].database  = &s.databases[i];
+	s.host_facts[i].copy      = &s.copy;
+	s.host_facts[i].engines   = &s.engine_list[i];
+	s.host_facts[i].n_engines = 1;
+	s.databases[i].state =
+	    i < 3 ? HEALTH__DATABASE__STATE__RUNNING : HEALTH__DATABASE__STATE__NO_REPLICA;
+	s.databases[i].is_leader = i == 0;
+	s.engines[i].rank = s.ranks[i].rank = s.ranks[i].host = i;
+	s.engines[i].state                                    = HEALTH__ENGINE__STATE__READY;
+	s.ranks[i].state                                      = TEXT("joined");
+	s.ranks[i].fault_domain                               = s.domains[i];
+	s.engine_list[i]                                      = &s.engines[i];
+	s.rank_list[i]                                        = &s.ranks[i];
+}
+
+static void
+add_pool(void)
+{
+	s.facts.pools              = &s.pool_list;
+	s.facts.n_pools            = 1;
+	s.pool.uuid                = TEXT("11111111-0000-4000-8000-000000000001");
+	s.pool.label               = TEXT("tank");
+	s.pool.state               = TEXT("Ready");
+	s.pool.service_ranks       = s.service_ranks;
+	s.pool.n_service_ranks     = ARRAY_SIZE(s.service_ranks);
+	s.pool.status              = &s.status;
+	s.status.total_targets     = 4 * HOSTS;
+	s.status.disabled_targets  = 2;
+	s.status.enabled_ranks     = TEXT("0-2");
+	s.status.disabled_ranks    = TEXT("3");
+	s.status.has_partial_ranks = true;
+	s.status.partial_ranks     = TEXT("3");
+	s.status.partial_targets   = &s.in_use_list;
+	s.status.n_partial_targets = 1;
+	s.in_use.rank              = LAST;
+	s.in_use.targets           = TEXT("0-1");
+	s.status.has_rd_fac        = true;
+	s.status.rd_fac            = 1;
+	s.status.has_containers    = true;
+	s.status.tiers             = &s.tier_list;
+	s.status.n_tiers           = 1;
+	s.tier.nvme                = true;
+	s.tier.total_bytes = s.tier.free_bytes = 1000;
+}
+
+static void
+add_drive(void)
+{
+	s.host_facts[LAST].faulty_devices   = &s.drive_list;
+	s.host_facts[LAST].n_faulty_devices = 1;
+	s.drive.rank                        = LAST;
+	s.drive.uuid                        = TEXT("old");
+	s.drive.kind                        = KIND(NVME);
+	s.drive.slot                        = TEXT("0000:81:00.0");
+	s.drive.has_targets                 = true;
+	s.drive.targets                     = TEXT("2-3");
+	s.drive.roles                       = 1;
+	s.drive.superblock                  = TEXT("/meta/superblock");
+}
+
+static int
+setup(void **state)
+{
+	s = (struct system){.facts            = HEALTH__SYSTEM_FACTS__INIT,
+			    .copy             = HEALTH__DATABASE_COPY__INIT,
+			    .pool             = HEALTH__POOL__INIT,
+			    .status           = HEALTH__POOL_STATUS__INIT,
+			    .tier             = HEALTH__POOL_TIER__INIT,
+			    .in_use           = ADMIN__RANK_TARGETS__INIT,
+			    .unopened         = ADMIN__RANK_TARGETS__INIT,
+			    .drive            = HEALTH__FAULTY_DEVICE__INIT,
+			    .reservation      = ADMIN__RESERVATION__INIT,
+			    .pool_list        = &s.pool,
+			    .tier_list        = &s.tier,
+			    .in_use_list      = &s.in_use,
+			    .unopened_list    = &s.unopened,
+			    .drive_list       = &s.drive,
+			    .reservation_list = &s.reservation,
+			    .service_ranks    = {0, 1, 2},
+			    .last_rank        = LAST};
+	for (unsigned i = 0; i < HOSTS; i++)
+		add_host(i);
+	s.facts.time_ms      = 1800000000000ULL;
+	s.facts.has_database = true;
+	s.facts.hosts        = s.host_list;
+	s.facts.ranks        = s.rank_list;
+	s.facts.n_hosts = s.facts.n_ranks = HOSTS;
+	add_pool();
+	add_drive();
+	return 0;
+}
+
+static int
+teardown(void **state)
+{
+	health_report_fini(&report);
+	return 0;
+}
+
+static const struct health_problem *
+problem(const char *id)
+{
+	health_report_fini(&report);
+	assert_int_equal(health_evaluate(&s.facts, &report), 0);
+	vec_foreach (&report.problems, p)
+		if (str_eq(p->id, id))
+			return p;
+	fail_msg("%s is not reported", id);
+	abort();
+}
+
+static void
+assert_fix(const char *id, const char *text)
+{
+	const char *fix = problem(id)->fix;
+
+	if (strstr(fix, text) == NULL)
+		fail_msg("the fix of %s lacks \"%s\": %s", id, text, fix);
+}
+
+static const char *
+cause_of(const char *id)
+{
+	size_t cause = problem(id)->cause;
+
+	return cause != HEALTH_NO_PROBLEM ? report.problems.v[cause].id : "";
+}
+
+static void
+assert_no_reintegration(void)
+{
+	(void)problem("POOL_DEGRADED");
+	vec_foreach (&report.problems, p)
+		assert_null(strstr(p->fix, "reintegrate"));
+}
+
+static void
+take_rank_out(void)
+{
+	s.status.disabled_targets  = 4;
+	s.status.partial_ranks     = TEXT("");
+	s.status.n_partial_targets = 0;
+}
+
+static void
+fail_engine(void)
+{
+	s.engines[LAST].state = HEALTH__ENGINE__STATE__FAILED;
+	s.ranks[LAST].state   = TEXT("errored");
+}
+
+static void
+reserve(void)
+{
+	s.reservation.name     = s.addresses[LAST];
+	s.reservation.ranks    = TEXT("3");
+	s.reservation.end_ms   = s.facts.time_ms + 1;
+	s.facts.reservations   = &s.reservation_list;
+	s.facts.n_reservations = 1;
+}
+
+static void
+the_exclusion_is_a_result_of_the_drive(void **state)
+{
+	assert_string_equal(problem("DEVICE_FAULTY")->summary,
+			    "device old is faulty: slot 0000:81:00.0, roles data, targets 2-3");
+	assert_string_equal(cause_of("POOL_DEGRADED"), "DEVICE_FAULTY");
+	assert_no_reintegration();
+}
+
+static void
+a_target_on_a_working_drive_is_reintegrated(void **state)
+{
+	s.status.disabled_targets = 3;
+	s.in_use.targets          = TEXT("0");
+	assert_string_equal(cause_of("POOL_DEGRADED"), "");
+	assert_fix("POOL_DEGRADED", "dmg pool reintegrate tank --ranks 3");
+}
+
+static void
+a_drive_of_release_0_5_blocks_its_whole_rank(void **state)
+{
+	s.drive      = (Health__FaultyDevice)HEALTH__FAULTY_DEVICE__INIT;
+	s.drive.rank = LAST;
+	take_rank_out();
+	assert_no_reintegration();
+}
+
+static void
+an_nvme_drive_is_replaced_while_the_engine_runs(void **state)
+{
+	s.status.rebuild = HEALTH__POOL_STATUS__REBUILD__BUSY;
+	assert_fix("DEVICE_FAULTY", "wait for the rebuild");
+	s.status.rebuild = HEALTH__POOL_STATUS__REBUILD__IDLE;
+	assert_fix("DEVICE_FAULTY", "dmg storage nvme-rebind -l node3:10001 -a 0000:81:00.0");
+	s.drive.spare_uuid = TEXT("new");
+	s.drive.spare_slot = s.drive.slot;
+	assert_fix("DEVICE_FAULTY",
+		   "dmg storage replace nvme -l node3:10001 --old-uuid old --new-uuid new");
+}
+
+static void
+other_drives_are_replaced_by_a_drain_and_a_format(void **state)
+{
+	s.drive.needs_format = true;
+	assert_fix("DEVICE_FAULTY", "dmg system maintenance enter node3:10001 --drain");
+	take_rank_out();
+	assert_fix("DEVICE_FAULTY",
+		   "a new drive in 0000:81:00.0, delete the file /meta/superblock");
+}
+
+static void
+the_last_copies_are_not_formatted(void **state)
+{
+	s.drive.needs_format = true;
+	take_rank_out();
+	s.status.rd_fac   = 0;
+	s.status.degraded = true;
+	assert_fix("DEVICE_FAULTY", "keep the rank's other drives");
+}
+
+static void
+the_engines_own_drive_stops_the_rank(void **state)
+{
+	s.drive.is_system = true;
+	fail_engine();
+	assert_non_null(strstr(problem("DEVICE_FAULTY")->summary, "SysXS"));
+	assert_string_equal(cause_of("RANK_NOT_JOINED"), "DEVICE_FAULTY");
+	assert_fix("DEVICE_FAULTY", "wait until the pools no longer use the rank");
+	take_rank_out();
+	assert_fix("DEVICE_FAULTY", "dmg storage format --replace -l node3:10001");
+	assert_no_reintegration();
+}
+
+static void
+a_drive_that_is_missing_at_the_boot_is_no_result_of_the_maintenance(void **state)
+{
+	s.drive.unplugged = s.drive.prevents_start = true;
+	s.drive.has_targets                        = false;
+	reserve();
+	fail_engine();
+	assert_string_equal(cause_of("RANK_NOT_JOINED"), "DEVICE_FAULTY");
+	assert_fix("DEVICE_FAULTY", "put it back in 0000:81:00.0");
+	assert_fix("DEVICE_FAULTY", "dmg system maintenance exit node3:10001 --force");
+	s.host_facts[LAST].n_faulty_devices = 0;
+	assert_string_equal(cause_of("RANK_NOT_JOINED"), "");
+}
+
+static void
+unopened_targets_need_a_restart_first(void **state)
+{
+	s.host_facts[LAST].n_faulty_devices   = 0;
+	s.host_facts[LAST].unopened_targets   = &s.unopened_list;
+	s.host_facts[LAST].n_unopened_targets = 1;
+	s.unopened.rank                       = LAST;
+	s.unopened.targets                    = TEXT("2-3");
+	assert_fix("POOL_DEGRADED", "dmg system rolling-restart --ranks 3");
+	assert_no_reintegration();
+}
+
+static void
+a_shard_on_drives_is_not_deleted_from_the_ramdisk(void **state)
+{
+	s.host_facts[LAST].n_faulty_devices  = 0;
+	s.host_facts[LAST].md_on_ssd_ranks   = &s.last_rank;
+	s.host_facts[LAST].n_md_on_ssd_ranks = 1;
+	s.pool.ranks_not_started             = TEXT("3");
+	assert_fix("POOL_SHARD_MISSING", "Discard the data of one engine");
+	assert_null(strstr(problem("POOL_SHARD_MISSING")->fix, "scm_mount"));
+}
+
+static int
+progress_of_drain(void)
+{
+	_cleanup_(strbuf_fini) struct strbuf why   = STRBUF_INIT;
+	struct rank_range                    range = {LAST, LAST};
+
+	return health_progress(&s.facts, &(struct rank_set){&range, 1, 1}, HEALTH_GOAL_DRAINED,
+			       &why);
+}
+
+static void
+a_partly_excluded_rank_is_not_drained(void **state)
+{
+	assert_int_not_equal(progress_of_drain(), HEALTH_REACHED);
+	take_rank_out();
+	assert_int_equal(progress_of_drain(), HEALTH_REACHED);
+}
+
+static enum health_status
+verdict_on_drain(void)
+{
+	bool hosts[HOSTS] = {[LAST] = true};
+
+	health_report_fini(&report);
+	assert_int_equal(health_may_stop(&s.facts, hosts, HEALTH_FOR_DRAIN, &report), 0);
+	return report.status;
+}
+
+/* Twelve of the fourteen targets remain. */
+static void
+its_drain_needs_space_for_the_targets_in_use(void **state)
+{
+	s.tier.free_bytes = 250;
+	assert_int_equal(verdict_on_drain(), HEALTH_OK);
+	s.tier.free_bytes = 150;
+	assert_int_equal(verdict_on_drain(), HEALTH_ERROR);
+}
+
+#define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    CASE(the_exclusion_is_a_result_of_the_drive),
+	    CASE(a_target_on_a_working_drive_is_reintegrated),
+	    CASE(a_drive_of_release_0_5_blocks_its_whole_rank),
+	    CASE(an_nvme_drive_is_replaced_while_the_engine_runs),
+	    CASE(other_drives_are_replaced_by_a_drain_and_a_format),
+	    CASE(the_last_copies_are_not_formatted),
+	    CASE(the_engines_own_drive_stops_the_rank),
+	    CASE(a_drive_that_is_missing_at_the_boot_is_no_result_of_the_maintenance),
+	    CASE(unopened_targets_need_a_restart_first),
+	    CASE(a_shard_on_drives_is_not_deleted_from_the_ramdisk),
+	    CASE(a_partly_excluded_rank_is_not_drained),
+	    CASE(its_drain_needs_space_for_the_targets_in_use),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
