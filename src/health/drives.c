@@ -46,7 +46,8 @@ examine_pools(struct drive_check *c)
 		if (!health_ranks_overlap(c->run, pool->status->disabled_ranks, &rank))
 			continue;
 		health_pool_loss_init(&loss, c->run, pool, NULL);
-		c->is_rebuilding |= pool->status->rebuild == HEALTH__POOL_STATUS__REBUILD__BUSY;
+		c->is_rebuilding |= pool->status->rebuild == HEALTH__POOL_STATUS__REBUILD__BUSY &&
+				    !health_rebuild_is_delayed(c->run, pool);
 		c->has_last_copies |= health_may_have_last_copies(c->run, pool, &loss, &rank);
 	}
 }
