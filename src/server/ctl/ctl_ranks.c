@@ -410,7 +410,8 @@ knows_ranks(const struct srv_ctl *s)
 
 		if (har_instance_rank(i) == DAOS_RANK_NIL &&
 		    (!har_harness_is_started(s->harness) ||
-		     har_instance_state(i) == HAR_STATE_CHECKING))
+		     har_instance_state(i) == HAR_STATE_CHECKING ||
+		     har_instance_state(i) == HAR_STATE_PREPARING))
 			return false;
 	}
 	return true;
