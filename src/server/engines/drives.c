@@ -201,7 +201,7 @@ static void
 forget_list(struct srv_drives *d)
 {
 	ctl__smd_dev_resp__free_unpacked(TAKE_PTR(d->list), NULL);
-	d->failed = (struct uuid){0};
+	d->failed[0] = '\0';
 }
 
 void
@@ -243,14 +243,24 @@ void
 srv_drives_note_failure(struct srv_engines *s, unsigned idx, const char *uuid)
 {
 	s->drives[idx].is_unplugged = false;
-	(void)uuid_from_text(uuid, &s->drives[idx].failed); /* the engine refuses a bad one */
+	(void)snprintf(s->drives[idx].failed, sizeof(s->drives[idx].failed), "%s", uuid);
+}
+
+/* An event has only the first eight digits. Those stand for a drive that is not recorded. */
+static const char *
+complete_uuid(const struct srv_drives *d, const char *start)
+{
+	vec_foreach (&d->record.drives, drive)
+		if (str_starts(drive->uuid.s, start))
+			return drive->uuid.s;
+	return start;
 }
 
 void
 srv_drives_on_event(struct srv_engines *s, unsigned idx, const struct srv_event *e)
 {
 	struct srv_drives *d = &s->drives[idx];
-	char               uuid[UUID_TEXT_LEN + 1];
+	char               start[UUID_TEXT_LEN + 1];
 
 	if (e->id == SRV_EVENT_DEVICE_REPLACE)
 		srv_drives_list(s, idx);
@@ -259,9 +269,10 @@ srv_drives_on_event(struct srv_engines *s, unsigned idx, const struct srv_event 
 		return;
 	if (e->msg == NULL || !str_starts(e->msg, EVENT_PREFIX))
 		return;
-	(void)snprintf(uuid, sizeof(uuid), "%s", e->msg + strlen(EVENT_PREFIX));
+	if (sscanf(e->msg + strlen(EVENT_PREFIX), "%36[-0-9a-f]", start) != 1)
+		return;
 	load_record(d);
-	srv_drives_note_failure(s, idx, uuid);
+	srv_drives_note_failure(s, idx, complete_uuid(d, start));
 	d->is_unplugged = e->id == SRV_EVENT_DEVICE_UNPLUGGED;
 }
 
@@ -386,7 +397,7 @@ report_empty_slot(const struct srv_drives *d, const char *slot, srv_faulty_drive
 	vec_foreach (&d->record.drives, drive)
 		if (drive->use != SRV_DRIVE_UNUSED && str_eq_nocase(drive->slot, slot))
 			uuid = drive->uuid.s;
-	if (uuid == NULL || (!str_empty(uuid) && str_eq_nocase(uuid, d->failed.s)))
+	if (uuid == NULL || (!str_empty(uuid) && str_eq_nocase(uuid, d->failed)))
 		return;
 	fact                = describe(d, uuid, true);
 	fact.slot           = TEXT(slot);
@@ -413,7 +424,7 @@ srv_drives_each_faulty(const struct srv_engines *s, unsigned idx, srv_faulty_dri
 	const struct srv_drives *d = &s->drives[idx];
 	bool runs = har_instance_state(har_harness_get(s->harness, idx)) == HAR_STATE_READY;
 	/* A running engine's list decides. The event tells why another one has died or did not start. */
-	const char *failed = runs ? "" : d->failed.s;
+	const char *failed = runs ? "" : d->failed;
 
 	if (d->is_embedded && !runs)
 		return;

@@ -33,9 +33,10 @@ struct srv_crash_series {
 struct srv_drives {
 	struct srv_engines *s;
 	unsigned            idx;
-	Ctl__SmdDevResp    *list;   /* NULL: none yet */
-	struct uuid         failed; /* by an event or a command after that list; empty: none */
-	bool                is_unplugged, start_failed;
+	Ctl__SmdDevResp    *list; /* NULL: none yet */
+	/* The drive that an event or a command has named after that list. Empty: none. */
+	char failed[UUID_TEXT_LEN + 1];
+	bool is_unplugged, start_failed;
 
 	bool                    saw_start; /* false for an engine that was taken over */
 	bool                    is_loaded, is_embedded, is_writing;
