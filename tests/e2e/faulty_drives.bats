@@ -98,6 +98,11 @@ restart_engine() {
 	dmg storage replace nvme -l 127.0.0.1 --old-uuid $DATA --new-uuid $SPARE
 }
 
+@test "a pool that cannot be put on a rank names the way on" {
+	answer PoolCreate '{"status": -1002}'
+	fails 'takes no new pool, so leave it out with --ranks' pool create --scm-size 64M --nvme-size 2G pond
+}
+
 @test "the question and health tell the engine's own drive from the others" {
 	run ! dmg storage set nvme-faulty -l 127.0.0.1 -u $DATA </dev/null
 	[[ $output != *SysXS* ]]
@@ -124,9 +129,9 @@ restart_engine() {
 	start_server
 	wait_until 20 grep -q 'engine:0 starting' "$H/log/server.log"
 	"$LIB/srv_upcall" "$H/run/daos_server.sock" 304 \
-		"{\"event\": {\"id\": 22, \"type\": 2, \"severity\": 1, \"msg\": \"Device: $DATA unplugged\"}}"
+		"{\"event\": {\"id\": 22, \"type\": 2, \"severity\": 1, \"msg\": \"Device: ${DATA:0:8} is unplugged\"}}"
 	touch "$H/go"
 	wait_until 20 reports "device $DATA is unplugged: slot $H/aio1"
 	[[ $(problem DEVICE_FAULTY fix) == *"put it back in $H/aio1"* ]]
-	grep -q "ended before it was ready: Device: $DATA unplugged" "$H/log/server.log"
+	grep -q "ended before it was ready: Device: ${DATA:0:8} is unplugged" "$H/log/server.log"
 }

@@ -370,7 +370,10 @@ answered(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 	struct rpc_status failed = RPC_STATUS_INIT;
 	struct fault      copy   = FAULT_INIT;
 
-	if (err == 0 && srv_pool_status(resp) != 0) {
+	if (err == 0 && srv_pool_status(resp) == -DER_NO_HDL &&
+	    c->m->drpc == DRPC_MGMT_POOL_EXTEND) {
+		rpc_status_from_daos_reason(&failed, -DER_NO_HDL, SRV_POOL_FAULTY_DRIVE_HINT);
+	} else if (err == 0 && srv_pool_status(resp) != 0) {
 		srv_pool_failure(resp, &failed);
 	} else {
 		if (err == 0 && c->m->add != NULL)

@@ -577,6 +577,8 @@ explain_refusal(const Mgmt__PoolCreateReq *req, const Mgmt__PoolCreateResp *resp
 
 	if (pool_ext_read(&resp->base, &ext) == 0 && ext != NULL)
 		(void)fault_plain(f, -EREMOTEIO, "%s", ext->reason);
+	else if (resp->status == -DER_NO_HDL)
+		(void)fault_plain(f, -EREMOTEIO, SRV_POOL_FAULTY_DRIVE_HINT);
 	else if (resp->status == -DER_INVAL && rd_fac != NULL &&
 		 rd_fac->value_case == MGMT__POOL_PROPERTY__VALUE_NUMVAL)
 		(void)pool_prop_check_rd_fac(rd_fac->numval, n_domains, f); /* f tells */

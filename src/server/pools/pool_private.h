@@ -112,6 +112,11 @@ int srv_pool_check_quorum(const struct srv_pools *s, const struct sys_pool *p,
 /* The handler of every gRPC method that is nothing but that. */
 void srv_pool_forward(struct rpc_call *call, const ProtobufCMessage *req, void *arg);
 
+/* What DER_NO_HDL means when upstream's engine is to put a pool on further ranks. */
+#define SRV_POOL_FAULTY_DRIVE_HINT                                                                 \
+	"a rank with a faulty drive takes no new pool, so leave it out with --ranks; see dmg "     \
+	"system health"
+
 /* ---- pool_reintegrate.c ---- */
 
 /*
