@@ -7,11 +7,19 @@
 
 #include "health/drive_targets.h"
 #include "health/health_private.h"
+#include "health/rank_sets.h"
 
 #define KIND(name)   HEALTH__FAULTY_DEVICE__KIND__##name
 #define PROCEDURE    "\"Replace a drive\" in docs/repair.md"
 #define BY_FORMAT    "\"Replace a drive by a format\" in docs/repair.md"
 #define HEALTH_AGAIN "dmg system health then names the next step"
+#define KEEP_DRIVE                                                                                 \
+	"leave the drive in place, because the engine does not start without it, and first bring " \
+	"the rank back: "
+#define REBUILD_RANK   "let the pools rebuild the rank, which loses the data that only it has: "
+#define WAIT_FOR_POOLS "wait until the pools no longer use the rank; " HEALTH_AGAIN
+
+#define TARGET_LIST_MAX 200
 
 struct drive_check {
 	struct health_run          *run;
@@ -24,6 +32,7 @@ struct drive_check {
 
 	/* What any of the pools does with the rank. */
 	bool is_used, is_rebuilding, has_last_copies;
+	bool lacks_other_ranks; /* it could not rebuild this one while they are down */
 };
 
 static void
@@ -42,10 +51,14 @@ examine_pools(struct drive_check *c)
 			c->is_used |= !health_pool_avoids(c->run, pool, &rank);
 			continue;
 		}
-		c->is_used |= health_pool_uses(c->run, pool->status, &rank);
+		health_pool_loss_init(&loss, c->run, pool, NULL);
+		if (health_pool_uses(c->run, pool->status, &rank)) {
+			c->is_used = true;
+			c->lacks_other_ranks |= health_exceeds_redundancy(pool, &loss) &&
+						!health_ranks_within(&loss.down, &rank);
+		}
 		if (!health_ranks_overlap(c->run, pool->status->disabled_ranks, &rank))
 			continue;
-		health_pool_loss_init(&loss, c->run, pool, NULL);
 		c->is_rebuilding |= pool->status->rebuild == HEALTH__POOL_STATUS__REBUILD__BUSY &&
 				    !health_rebuild_is_delayed(c->run, pool);
 		c->has_last_copies |= health_may_have_last_copies(c->run, pool, &loss, &rank);
@@ -53,6 +66,40 @@ examine_pools(struct drive_check *c)
 }
 
 /* ---- while the engine runs ---- */
+
+/*
+ * The engine excludes a drive's targets once, when it fails. A crash can prevent that, and an earlier
+ * release or upstream's server can have reintegrated them. Writes the fix for the first such pool.
+ */
+static bool
+find_pool_on_drive(struct drive_check *c)
+{
+	for (size_t i = 0; i < c->run->facts->n_pools; i++) {
+		_cleanup_(rank_set_fini) struct rank_set used = RANK_SET_INIT, out = RANK_SET_INIT;
+		_cleanup_(strbuf_fini) struct strbuf     list  = STRBUF_INIT;
+		struct rank_range                        range = {c->device->rank, c->device->rank};
+		const Health__Pool                      *pool  = c->run->facts->pools[i];
+
+		if (pool->status == NULL ||
+		    !health_pool_uses(c->run, pool->status, &(struct rank_set){&range, 1, 1}) ||
+		    health_out_targets(pool->status, c->device->rank, &out) < 0 ||
+		    rank_set_parse(&used, c->device->targets, NULL) < 0)
+			continue;
+		health_note_error(c->run, health_ranks_remove(&used, &out));
+		for (uint64_t target = 0;
+		     list.len < TARGET_LIST_MAX && rank_set_next(&used, &target); target++)
+			strbuf_addf(&list, "%s%u", list.len > 0 ? "," : "", (unsigned)target);
+		if (list.len == 0)
+			continue;
+		(void)snprintf(c->text, sizeof(c->text),
+			       "a pool still uses the drive's targets, and opens no container "
+			       "until it excludes them: dmg pool exclude %.127s --ranks {ranks} "
+			       "--target-idx %s; " HEALTH_AGAIN,
+			       health_pool_name(pool), strbuf_str(&list));
+		return true;
+	}
+	return false;
+}
 
 static struct health_step
 step_for_hotplug(struct drive_check *c)
@@ -97,36 +144,66 @@ has_other_ranks_in_service(const struct drive_check *c)
 
 /* Whether the engine cannot work, or start, as long as the drive is in this state. */
 static bool
-is_fatal(const Health__FaultyDevice *d)
+is_fatal(const struct drive_check *c)
 {
-	return d->is_system || d->unplugged;
+	return c->device->is_system || (c->device->unplugged && !c->runs);
 }
 
-static struct health_step
-step_to_leave_pools(struct drive_check *c, const Admin__Reservation *reserved)
+/* Whether a reservation, such as the wait after a power failure, keeps the rank in its pools. */
+static bool
+is_awaited(const struct drive_check *c)
 {
-	bool serves = c->runs && !c->device->is_system;
+	struct rank_range range = {c->device->rank, c->device->rank};
 
-	if (serves && (reserved == NULL || !reservation_is_drain(reserved)))
+	if (c->rank != NULL && str_eq(c->rank->state, "adminexcluded"))
+		return false;
+	for (size_t i = 0; i < c->run->facts->n_reservations; i++)
+		if (health_ranks_overlap(c->run, c->run->facts->reservations[i]->ranks,
+					 &(struct rank_set){&range, 1, 1}))
+			return true;
+	return false;
+}
+
+/* The rank's other drives still have data to move. */
+static struct health_step
+step_to_drain(const struct drive_check *c, const Admin__Reservation *reserved)
+{
+	if (!c->runs && reserved != NULL && !reservation_is_draining(reserved))
 		return (struct health_step)STEP(
-		    ENTER_MAINTENANCE,
-		    "the engine takes a new drive only with a format, so first move its data: dmg "
-		    "system maintenance enter {host} --drain; if that is refused, see " BY_FORMAT);
-	if (!c->runs && !is_fatal(c->device))
+		    EXIT_MAINTENANCE,
+		    KEEP_DRIVE "dmg system maintenance exit {host}; " HEALTH_AGAIN);
+	if (!c->runs)
+		return (struct health_step)STEP(START_RANKS, KEEP_DRIVE
+						"dmg system start --ranks {ranks}; " HEALTH_AGAIN);
+	if (reserved != NULL && reservation_is_drain(reserved))
+		return (struct health_step)STEP(WAIT, WAIT_FOR_POOLS);
+	return (struct health_step)STEP(
+	    ENTER_MAINTENANCE,
+	    "the engine takes a new drive only with a format, so first move its data: dmg "
+	    "system maintenance enter {host} --drain; if that is refused, see " BY_FORMAT);
+}
+
+/* The engine cannot work, so only a rebuild gets the data off the rank. */
+static struct health_step
+step_to_rebuild(const struct drive_check *c, const Admin__Reservation *reserved)
+{
+	if (c->lacks_other_ranks)
 		return (struct health_step)STEP(
-		    INSPECT, "leave the drive in place, because the engine does not start without "
-			     "it, and first bring the rank back; " HEALTH_AGAIN);
-	if (!serves && reserved != NULL && reservation_keeps_data(reserved))
+		    INSPECT, "first bring back the other ranks that are down, because the pools "
+			     "need them to rebuild this one; " HEALTH_AGAIN);
+	if (reserved != NULL && reservation_keeps_data(reserved))
 		return (struct health_step)STEP(
 		    EXCLUDE_RANKS,
-		    "let the pools rebuild the rank, which loses the data that only it has: dmg "
-		    "system maintenance exit {host} --force; " HEALTH_AGAIN);
-	if (!serves && c->runs)
+		    REBUILD_RANK "dmg system maintenance exit {host} --force; " HEALTH_AGAIN);
+	if (c->runs)
 		return (struct health_step)STEP(
-		    KILL_RANKS, "let the pools rebuild the rank: dmg system stop --force --ranks "
-				"{ranks}; " HEALTH_AGAIN);
-	return (struct health_step)STEP(
-	    WAIT, "wait until the pools no longer use the rank; " HEALTH_AGAIN);
+		    KILL_RANKS,
+		    REBUILD_RANK "dmg system stop --force --ranks {ranks}; " HEALTH_AGAIN);
+	if (is_awaited(c))
+		return (struct health_step)STEP(
+		    EXCLUDE_RANKS,
+		    REBUILD_RANK "dmg system exclude --ranks {ranks}; " HEALTH_AGAIN);
+	return (struct health_step)STEP(WAIT, WAIT_FOR_POOLS);
 }
 
 static struct health_step
@@ -140,7 +217,7 @@ step_for_format(struct drive_check *c)
 		    INSPECT, "keep the rank's other drives, which may have the only copy of some "
 			     "data; first repair the pools, as in: dmg system health --verbose");
 	if (c->is_used)
-		return step_to_leave_pools(c, reserved);
+		return is_fatal(c) ? step_to_rebuild(c, reserved) : step_to_drain(c, reserved);
 	if (c->is_rebuilding)
 		return (struct health_step)STEP(WAIT, "wait for the rebuild; " HEALTH_AGAIN);
 	if (c->rank != NULL && str_eq(c->rank->state, "adminexcluded"))
@@ -176,6 +253,8 @@ next_step(struct drive_check *c)
 		return (struct health_step)STEP(
 		    EDIT_CONFIG, "the engine no longer uses the drive: remove it, and correct "
 				 "the engine's addresses, as in " PROCEDURE);
+	if (c->runs && !d->is_system && find_pool_on_drive(c))
+		return (struct health_step)STEP(REPLACE_DEVICE, c->text);
 	examine_pools(c);
 	if (d->is_system || d->needs_format || d->prevents_start || !c->runs)
 		return step_for_format(c);

@@ -299,6 +299,40 @@ a_drive_that_is_missing_at_the_boot_is_no_result_of_the_maintenance(void **state
 }
 
 static void
+a_held_rank_returns_before_its_drain(void **state)
+{
+	reserve();
+	s.engines[LAST].state = HEALTH__ENGINE__STATE__STOPPED;
+	s.ranks[LAST].state   = TEXT("stopped");
+	assert_fix("DEVICE_FAULTY",
+		   "first bring the rank back: dmg system maintenance exit node3:10001;");
+}
+
+static void
+a_rank_that_cannot_start_is_given_up_only_if_the_others_can_rebuild_it(void **state)
+{
+	s.drive.unplugged = s.drive.prevents_start = true;
+	reserve();
+	s.reservation.name = TEXT("power-on");
+	s.reservation.kind = ADMIN__RESERVATION__KIND__POWER_ON;
+	fail_engine();
+	assert_fix("DEVICE_FAULTY", "dmg system exclude --ranks 3");
+	s.engines[2].state = HEALTH__ENGINE__STATE__STOPPED;
+	s.ranks[2].state   = TEXT("stopped");
+	assert_fix("DEVICE_FAULTY", "first bring back the other ranks");
+}
+
+static void
+targets_in_use_on_a_faulty_drive_are_excluded_first(void **state)
+{
+	s.status.disabled_targets = 0;
+	s.status.enabled_ranks    = TEXT("0-3");
+	s.status.disabled_ranks = s.status.partial_ranks = TEXT("");
+	s.status.n_partial_targets                       = 0;
+	assert_fix("DEVICE_FAULTY", "dmg pool exclude tank --ranks 3 --target-idx 2,3;");
+}
+
+static void
 unopened_targets_need_a_restart_first(void **state)
 {
 	s.host_facts[LAST].n_faulty_devices   = 0;
@@ -373,6 +407,9 @@ main(void)
 	    CASE(the_last_copies_are_not_formatted),
 	    CASE(the_engines_own_drive_stops_the_rank),
 	    CASE(a_drive_that_is_missing_at_the_boot_is_no_result_of_the_maintenance),
+	    CASE(a_held_rank_returns_before_its_drain),
+	    CASE(a_rank_that_cannot_start_is_given_up_only_if_the_others_can_rebuild_it),
+	    CASE(targets_in_use_on_a_faulty_drive_are_excluded_first),
 	    CASE(unopened_targets_need_a_restart_first),
 	    CASE(a_shard_on_drives_is_not_deleted_from_the_ramdisk),
 	    CASE(a_partly_excluded_rank_is_not_drained),
