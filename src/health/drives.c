@@ -212,10 +212,6 @@ step_for_format(struct drive_check *c)
 	const Admin__Reservation *reserved =
 	    c->rank != NULL ? health_host_reservation(c->run->facts, c->rank->host) : NULL;
 
-	if (c->has_last_copies)
-		return (struct health_step)STEP(
-		    INSPECT, "keep the rank's other drives, which may have the only copy of some "
-			     "data; first repair the pools, as in: dmg system health --verbose");
 	if (c->is_used)
 		return is_fatal(c) ? step_to_rebuild(c, reserved) : step_to_drain(c, reserved);
 	if (c->is_rebuilding)
@@ -256,6 +252,11 @@ next_step(struct drive_check *c)
 	if (c->runs && !d->is_system && find_pool_on_drive(c))
 		return (struct health_step)STEP(REPLACE_DEVICE, c->text);
 	examine_pools(c);
+	if (c->has_last_copies)
+		return (struct health_step)STEP(
+		    INSPECT, "keep this drive and the rank's others as they are: they may have the "
+			     "only copy of some data, and any replacement erases it. First follow "
+			     "the fix of the pool's error in: dmg system health --verbose");
 	if (d->is_system || d->needs_format || d->prevents_start || !c->runs)
 		return step_for_format(c);
 	return step_for_hotplug(c);

@@ -3,6 +3,7 @@
  */
 #include "devices.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "common/escape.h"
@@ -11,6 +12,7 @@
 #include "common/ranks.h"
 #include "control/pool_size.h"
 #include "control/unmatched.h"
+#include "pool.h"
 
 /* ---- option values ---- */
 
@@ -230,29 +232,66 @@ manage(struct cli_call *call, const struct daosctl_smd_manage_req *req, struct c
 	return r;
 }
 
-/* The command itself reports a host that does not answer. */
-static void
-warn_of_system_drive(struct cli_call *call, const char *uuid)
+struct drive_owner {
+	uint32_t rank;
+	bool     is_system;
+};
+
+/* The command itself reports a drive that is not found, or a host that does not answer. */
+static bool
+find_owner(struct cli_call *call, const char *uuid, struct drive_owner *ret)
 {
 	struct daosctl_smd_query_req req = {
 	    .devices = true, .uuid = uuid, .rank = DAOSCTL_ANY_RANK};
 	struct daosctl_storage_resp resp;
 	struct daosctl_error        error;
+	bool                        found = false;
 
 	if (daosctl_smd_query(dmg_control(call), &req, &resp, &error) != 0)
-		return;
-	for (size_t h = 0; h < resp.n_hosts; h++) {
+		return false;
+	for (size_t h = 0; !found && h < resp.n_hosts; h++) {
 		const struct daosctl_smd_info *info = resp.hosts[h].storage.smd;
 
-		for (size_t i = 0; info != NULL && i < info->n_devices; i++)
-			if (info->devices[i].has_sys_xs)
-				log_notice("this drive has the engine's own metadata (SysXS): the "
-					   "whole of rank %u fails with it, and returns only after "
-					   "a format. To move its data first, follow \"Replace a "
-					   "drive by a format\" in docs/repair.md",
-					   info->devices[i].rank);
+		found = info != NULL && info->n_devices > 0;
+		if (found)
+			*ret = (struct drive_owner){info->devices[0].rank,
+						    info->devices[0].has_sys_xs};
 	}
 	daosctl_storage_resp_fini(&resp);
+	return found;
+}
+
+static void
+warn_of_failure(struct cli_call *call, const char *uuid)
+{
+	struct drive_owner owner;
+
+	if (call->json || !find_owner(call, uuid, &owner))
+		return;
+	if (owner.is_system)
+		log_notice("this drive has the engine's own metadata (SysXS): the whole of rank %u "
+			   "fails with it, and returns only after a format. To move its data "
+			   "first, follow \"Replace a drive by a format\" in docs/repair.md",
+			   owner.rank);
+	else
+		log_notice(
+		    "the pools exclude its targets, which closes containers without redundancy");
+}
+
+/* The engine erases the targets of a drive that returns, and reintegrates them. */
+static int
+confirm_return(struct cli_call *call, const char *uuid, struct cli_error *e)
+{
+	struct drive_owner owner;
+	char               rank[16];
+
+	if (call->json || !find_owner(call, uuid, &owner))
+		return 0;
+	log_notice(
+	    "the engine erases the drive's data, and the pools rebuild it from other copies");
+	(void)snprintf(rank, sizeof(rank), "%u", owner.rank);
+	return dmg_confirm_reintegration(call, NULL, (struct daosctl_rank_filter){.ranks = rank},
+					 e);
 }
 
 int
@@ -261,8 +300,7 @@ dmg_storage_set_faulty(struct cli_call *call, void *args, struct cli_error *e)
 	const struct dmg_device_args *a = args;
 
 	cli_print_notice("This command will permanently mark the device as unusable!");
-	if (!call->json)
-		warn_of_system_drive(call, a->uuid);
+	warn_of_failure(call, a->uuid);
 	if (!a->force && !call->json) {
 		int r = cli_confirm("Are you sure you want to continue?", e);
 
@@ -279,8 +317,14 @@ dmg_storage_replace(struct cli_call *call, void *args, struct cli_error *e)
 {
 	const struct dmg_device_args *a = args;
 
-	if (str_eq(a->uuid, a->new_uuid))
+	if (str_eq(a->uuid, a->new_uuid)) {
+		int r;
+
 		cli_print_notice("Attempting to reuse a previously set FAULTY device!");
+		r = confirm_return(call, a->uuid, e);
+		if (r != 0)
+			return r;
+	}
 	return manage(call,
 		      &(struct daosctl_smd_manage_req){
 			  .op = DAOSCTL_SMD_REPLACE, .ids = a->uuid, .new_uuid = a->new_uuid},

@@ -262,13 +262,14 @@ other_drives_are_replaced_by_a_drain_and_a_format(void **state)
 }
 
 static void
-the_last_copies_are_not_formatted(void **state)
+the_last_copies_are_not_replaced(void **state)
 {
-	s.drive.needs_format = true;
-	take_rank_out();
 	s.status.rd_fac   = 0;
 	s.status.degraded = true;
-	assert_fix("DEVICE_FAULTY", "keep the rank's other drives");
+	assert_fix("DEVICE_FAULTY", "keep this drive and the rank's others");
+	s.drive.needs_format = true;
+	take_rank_out();
+	assert_fix("DEVICE_FAULTY", "keep this drive and the rank's others");
 }
 
 static void
@@ -404,7 +405,7 @@ main(void)
 	    CASE(a_drive_of_release_0_5_blocks_its_whole_rank),
 	    CASE(an_nvme_drive_is_replaced_while_the_engine_runs),
 	    CASE(other_drives_are_replaced_by_a_drain_and_a_format),
-	    CASE(the_last_copies_are_not_formatted),
+	    CASE(the_last_copies_are_not_replaced),
 	    CASE(the_engines_own_drive_stops_the_rank),
 	    CASE(a_drive_that_is_missing_at_the_boot_is_no_result_of_the_maintenance),
 	    CASE(a_held_rank_returns_before_its_drain),
