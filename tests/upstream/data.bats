@@ -84,7 +84,8 @@ bats_require_minimum_version 1.5.0
 	dmg_json system ok-to-stop "$NET.3" |
 		jq -e '.response | .ok_to_stop and .reasons == [] and .conditions[0].pool == "mirrored"'
 	expect '^No$' ok-to-stop --strict "$NET.3"
-	expect 'for a reboot add --drain' ok-to-stop "$NET.3"
+	expect 'Fix: stop the hosts without an exclusion' ok-to-stop "$NET.3"
+	run -1 grep -e --drain "$H/report" # a reboot erases nothing here
 	create_pool -P rd_fac:0,svc_rf:1 single
 	fill single box SX
 	expect '^STOP_POOL_REDUNDANCY (pool single' ok-to-stop "$NET.3"

@@ -29,7 +29,7 @@ new_site() {
 	TIERS=${LAYOUT:-$([ "$2" = embedded ] && echo ramdisk || echo wal,meta,data:ssd0,ssd1)}
 	N_TARGETS=${TARGETS:-$(has_drives && echo 2 || echo 1)}
 	N_ENGINES=${ENGINES:-1}
-	"$TOP/scripts/make-certificates" --key rsa:2048 "$BATS_FILE_TMPDIR/certs"
+	[ -n "${CERTS:-}" ] || "$TOP/scripts/make-certificates" --key rsa:2048 "$BATS_FILE_TMPDIR/certs"
 	new_hosts "$1" "$1"
 	mount --bind --make-shared "$H" "$H" # the test sees the ramdisks, and they outlive their server
 
@@ -269,7 +269,7 @@ launch() {
 	mkdir -p "$H/log/earlier"
 	find "$H/log" -maxdepth 1 -type f -exec mv --backup=numbered -t "$H/log/earlier" {} +
 	# See tests/e2e/isolated for kallsyms.
-	PATH=$PROGRAMS:$UPSTREAM_BIN:$PATH nsenter --target "$HOST_NS" --net --mount --root --wd \
+	PATH=$PROGRAMS:$UPSTREAM_BIN:$PATH setsid nsenter --target "$HOST_NS" --net --mount --root --wd \
 		unshare --ipc --pid --fork --mount-proc --propagation unchanged \
 		sh -c 'mount --bind /dev/null /proc/kallsyms && exec "$@"' sh env ${preload:+"LD_PRELOAD=$preload"} \
 		"$1/daos_server" start "${options[@]}" -o "$H/conf/server.yml" >"$H/log/server.out" 2>&1 3>&- &

@@ -191,6 +191,7 @@ three_hosts_with_data() {
 
 @test "a host with a ramdisk is degraded, rebooted and replaced, and its data moves once" {
 	LAYOUT=ramdisk three_hosts_with_data
+	[[ $(dmg system ok-to-stop "$(address 3)" | xargs -d '\n' | tr -s ' ') == *'for a reboot add --drain'* ]]
 	rank=$(member 3 rank)
 	dmg system maintenance enter "$(address 3)" --degrade
 	NO_FORMAT=1 reboot_host 3
