@@ -26,8 +26,7 @@ struct options {
 	char        other5[8];
 };
 
-int
-spdk_env_init(const struct options *given);
+int spdk_env_init(const struct options *given);
 
 int
 spdk_env_init(const struct options *given)
