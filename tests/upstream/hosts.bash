@@ -302,7 +302,10 @@ export_site() {
 	done
 }
 
-engine_is_up() { logged 'I/O Engine.*\(is ready\|started on rank\)'; }
+engine_is_up() {
+	logged 'I/O Engine.*\(is ready\|started on rank\)' &&
+		{ [ "$N_ENGINES" = 1 ] || [ "$(grep -c 'started on rank' "$H/log/server.out")" -ge "$N_ENGINES" ]; }
+}
 
 start_site() {
 	local i

@@ -136,27 +136,25 @@ new_site_with_data() {
 	[[ $output == *'1 fault domain would remain, and its data needs 2'* ]]
 }
 
-@test "hosts with two engines: one reboots in maintenance, and another loses its power and is reintegrated" {
-	ENGINES=2 METADATA_DEVICE=1 new_site_of 3
-	each_host config_line 'crt_timeout: 10'
+@test "hosts with two engines keep their data through a reboot in maintenance and a power failure" {
+	ENGINES=2 METADATA_DEVICE=1 new_site_of 2
 	start_site ours
 	create_pool -P rd_fac:1,svc_rf:1 tank
 	start_agent
 	store tank mirrored --file-oclass RP_2GX --dir-oclass RP_2G1
-	dmg system maintenance enter "$NET.3"
-	reboot_host 3
-	dmg system maintenance exit "$NET.3"
+	dmg system maintenance enter "$NET.2" --allow-unavailable # it can have most of the pool's service replicas
+	host_is 2 $'stopped\nstopped'
+	reboot_host 2
+	dmg system maintenance exit "$NET.2"
 	never_rebuilt tank
 	is_intact tank mirrored
 
-	ranks=$(member 2 rank | sort -n | paste -sd,)
-	cut_power 2
-	wait_until 300 is_rebuilt tank "$ranks"
+	stop_agent
+	cut_power 1 2
+	start_site ours
+	wait_until 180 unreserved
+	start_agent
 	is_intact tank mirrored
-	start_host ours 2
-	wait_until 180 all_joined 6
-	wait_until 120 dmg system reintegrate --ranks "$ranks"
-	wait_until 300 is_rebuilt tank ''
-	is_intact tank mirrored
-	wait_until 60 dmg system health --ignore CONTAINERS_UNCHECKED
+	never_rebuilt tank
+	wait_until 60 dmg system health
 }

@@ -25,7 +25,7 @@ is_intact() {
 	cmp "$H/value" "$H/read"
 }
 
-# new_site_of HOSTS: three of them are replicas.
+# new_site_of HOSTS: with a value for `store`.
 new_site_of() {
 	new_site "$1" upstream
 	head -c 8M /dev/urandom >"$H/value"
