@@ -308,10 +308,13 @@ publish_survey(struct health_pool_probe *p)
 
 /* Only a degraded pool has targets in state down. */
 static int
-begin_survey(struct health_pool_probe *p)
+begin_survey(struct health_pool_probe *p, uint32_t n_ranks)
 {
 	uint32_t rank;
-	int      r = health_survey_init(&p->survey, &p->status, p->runs, p->runs_arg);
+	int      r = health_survey_init(&p->survey, &p->status,
+                                   n_ranks > 0 ? p->status.total_targets / n_ranks
+						    : health_targets_per_rank(&p->status),
+					p->runs, p->runs_arg);
 
 	p->has_down = p->status.degraded && p->status.disabled_targets > 0;
 	if (r == 0 && !rank_set_empty(&p->survey.unasked)) {
@@ -411,7 +414,7 @@ take_map(struct health_pool_probe *p, const Mgmt__PoolQueryResp *resp)
 	p->details.version = resp->version;
 	p->details.rebuilt = resp->rebuild->objects + resp->rebuild->records;
 	p->details.busy    = resp->rebuild->state == MGMT__POOL_REBUILD_STATUS__STATE__BUSY;
-	if (p->has_status && begin_survey(p) < 0)
+	if (p->has_status && begin_survey(p, resp->total_engines) < 0)
 		health_pool_probe_fail(p, "the pool's ranks cannot be read");
 }
 

@@ -1,7 +1,6 @@
 /* Chooses the ranks whose targets a probe asks for, and counts the answers. */
 #include "health/target_survey.h"
 
-#include "health/pool_usage.h"
 #include "health/rank_sets.h"
 
 #define RANK_TARGETS_MAX   1024
@@ -21,12 +20,12 @@ all_are_partial(const struct health_survey *s)
 }
 
 int
-health_survey_init(struct health_survey *s, const Health__PoolStatus *status,
+health_survey_init(struct health_survey *s, const Health__PoolStatus *status, uint32_t targets,
 		   health_rank_runs_fn runs, const void *arg)
 {
 	int r = 0;
 
-	s->targets   = health_targets_per_rank(status);
+	s->targets   = targets;
 	s->uncounted = status->disabled_targets;
 	if (rank_set_parse(&s->open, status->disabled_ranks, NULL) < 0 ||
 	    rank_set_parse(&s->dead, status->dead_ranks, NULL) < 0)

@@ -27,8 +27,8 @@ struct health_survey {
 	struct rank_set down, not_down;
 };
 
-/* `runs` may be NULL. Returns 0, -ENOMEM or -EBADMSG, as do the others. */
-int  health_survey_init(struct health_survey *s, const Health__PoolStatus *status,
+/* Each rank has `targets`. `runs` may be NULL. Returns 0, -ENOMEM or -EBADMSG, as do the others. */
+int  health_survey_init(struct health_survey *s, const Health__PoolStatus *status, uint32_t targets,
 			health_rank_runs_fn runs, const void *arg);
 void health_survey_fini(struct health_survey *s);
 /* The next rank to ask for these goals. A partial rank among `returning` is always asked. */

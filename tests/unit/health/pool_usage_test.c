@@ -107,7 +107,7 @@ a_survey_asks_running_ranks_first(void **state)
 	struct rank_set                                    none   = RANK_SET_INIT;
 	uint32_t                                           rank;
 
-	assert_int_equal(health_survey_init(&survey, &status, is_rank_3, NULL), 0);
+	assert_int_equal(health_survey_init(&survey, &status, TARGETS, is_rank_3, NULL), 0);
 	assert_true(health_survey_next(&survey, HEALTH_SURVEY_PARTIAL, &none, &rank));
 	assert_int_equal(rank, 3);
 	answer(&survey, 3, 1);
@@ -125,7 +125,7 @@ a_stopped_rank_with_a_target_in_use_is_not_asked(void **state)
 	struct rank_set                                    none   = RANK_SET_INIT;
 	uint32_t                                           rank;
 
-	assert_int_equal(health_survey_init(&survey, &status, is_rank_3, NULL), 0);
+	assert_int_equal(health_survey_init(&survey, &status, TARGETS, is_rank_3, NULL), 0);
 	answer(&survey, 3, TARGETS);
 	assert_false(health_survey_next(&survey, HEALTH_SURVEY_INDEXES, &none, &rank));
 	assert_ranks(&survey.partial, "2");
