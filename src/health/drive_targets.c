@@ -25,7 +25,7 @@ health_find_blocked_targets(const Health__HostFacts *host, uint32_t rank,
 
 		if (device->rank != rank || device->kind == HEALTH__FAULTY_DEVICE__KIND__EMBEDDED)
 			continue;
-		if (all || !str_empty(device->targets))
+		if (all || (!ret->all && !str_empty(device->targets)))
 			ret->device = device;
 		ret->all |= all;
 		r = add_text(&ret->faulty, device->targets);

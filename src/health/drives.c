@@ -35,6 +35,12 @@ struct drive_check {
 	bool lacks_other_ranks; /* it could not rebuild this one while they are down */
 };
 
+static bool
+is_replaced(const Health__FaultyDevice *d)
+{
+	return d->has_targets && str_empty(d->targets) && !d->is_system;
+}
+
 static void
 examine_pools(struct drive_check *c)
 {
@@ -142,11 +148,26 @@ has_other_ranks_in_service(const struct drive_check *c)
 	return false;
 }
 
-/* Whether the engine cannot work, or start, as long as the drive is in this state. */
+/* Whether the engine cannot work, or start, with any of its drives in their present state. */
 static bool
 is_fatal(const struct drive_check *c)
 {
-	return c->device->is_system || (c->device->unplugged && !c->runs);
+	for (size_t i = 0; i < c->host->facts->n_faulty_devices; i++) {
+		const Health__FaultyDevice *d = c->host->facts->faulty_devices[i];
+
+		if (d->rank == c->device->rank && !is_replaced(d) &&
+		    (d->is_system || (d->unplugged && !c->runs)))
+			return true;
+	}
+	return false;
+}
+
+/* Its storage opens the system database, so no leader can allow its format. */
+static bool
+is_first_engine_of_only_replica(const struct drive_check *c)
+{
+	return c->host->role == HEALTH__HOST__ROLE__VOTER && c->run->n_voters == 1 &&
+	       c->host->facts->n_engines > 0 && c->host->facts->engines[0]->rank == c->device->rank;
 }
 
 /* Whether a reservation, such as the wait after a power failure, keeps the rank in its pools. */
@@ -158,7 +179,8 @@ is_awaited(const struct drive_check *c)
 	if (c->rank != NULL && str_eq(c->rank->state, "adminexcluded"))
 		return false;
 	for (size_t i = 0; i < c->run->facts->n_reservations; i++)
-		if (health_ranks_overlap(c->run, c->run->facts->reservations[i]->ranks,
+		if (!reservation_is_drain(c->run->facts->reservations[i]) &&
+		    health_ranks_overlap(c->run, c->run->facts->reservations[i]->ranks,
 					 &(struct rank_set){&range, 1, 1}))
 			return true;
 	return false;
@@ -202,7 +224,8 @@ step_to_rebuild(const struct drive_check *c, const Admin__Reservation *reserved)
 	if (is_awaited(c))
 		return (struct health_step)STEP(
 		    EXCLUDE_RANKS,
-		    REBUILD_RANK "dmg system exclude --ranks {ranks}; " HEALTH_AGAIN);
+		    REBUILD_RANK "dmg system exclude --ranks {ranks}; when the pools have rebuilt "
+				 "it: dmg system clear-exclude --ranks {ranks}; " HEALTH_AGAIN);
 	return (struct health_step)STEP(WAIT, WAIT_FOR_POOLS);
 }
 
@@ -212,6 +235,13 @@ step_for_format(struct drive_check *c)
 	const Admin__Reservation *reserved =
 	    c->rank != NULL ? health_host_reservation(c->run->facts, c->rank->host) : NULL;
 
+	if (is_first_engine_of_only_replica(c))
+		return (struct health_step)STEP(
+		    ADD_REPLICA,
+		    "the engine takes a new drive only with a format, which needs another replica: "
+		    "first follow \"Add replicas\" in docs/replicas.md; without other hosts, "
+		    "see " BY_FORMAT,
+		    .hosts = "?");
 	if (c->is_used)
 		return is_fatal(c) ? step_to_rebuild(c, reserved) : step_to_drain(c, reserved);
 	if (c->is_rebuilding)
@@ -234,12 +264,6 @@ step_for_format(struct drive_check *c)
 
 /* ---- the finding ---- */
 
-static bool
-is_replaced(const Health__FaultyDevice *d)
-{
-	return d->has_targets && str_empty(d->targets) && !d->is_system;
-}
-
 static struct health_step
 next_step(struct drive_check *c)
 {
@@ -249,7 +273,7 @@ next_step(struct drive_check *c)
 		return (struct health_step)STEP(
 		    EDIT_CONFIG, "the engine no longer uses the drive: remove it, and correct "
 				 "the engine's addresses, as in " PROCEDURE);
-	if (c->runs && !d->is_system && find_pool_on_drive(c))
+	if (c->runs && !is_fatal(c) && find_pool_on_drive(c))
 		return (struct health_step)STEP(REPLACE_DEVICE, c->text);
 	examine_pools(c);
 	if (c->has_last_copies)
@@ -257,7 +281,7 @@ next_step(struct drive_check *c)
 		    INSPECT, "keep this drive and the rank's others as they are: they may have the "
 			     "only copy of some data, and any replacement erases it. First follow "
 			     "the fix of the pool's error in: dmg system health --verbose");
-	if (d->is_system || d->needs_format || d->prevents_start || !c->runs)
+	if (is_fatal(c) || d->needs_format || d->prevents_start || !c->runs)
 		return step_for_format(c);
 	return step_for_hotplug(c);
 }
@@ -268,9 +292,6 @@ step_to_put_back(const struct drive_check *c, char text[HEALTH_TEXT_SIZE])
 	bool is_reserved = rank_set_has(&c->run->maintained_ranks, c->device->rank);
 	char rebind[128] = "";
 
-	if (c->runs)
-		return (struct health_step)STEP(
-		    INSPECT, "if the drive was pulled by mistake, see " PROCEDURE);
 	if (c->device->kind == KIND(NVME) && !str_empty(c->device->slot))
 		(void)snprintf(
 		    rebind, sizeof(rebind),
@@ -300,8 +321,11 @@ fix_for_drive(struct drive_check *c, char first[HEALTH_TEXT_SIZE])
 	if (d->kind != KIND(NVME) && d->kind != KIND(AIO))
 		return FIX(REPLACE_DEVICE, "follow " PROCEDURE);
 	step = next_step(c);
-	if (!d->unplugged || is_replaced(d) || !str_empty(d->spare_uuid))
+	if (!d->unplugged || is_replaced(d) || !str_empty(d->spare_uuid) || c->has_last_copies)
 		return FIXES(step);
+	if (c->runs)
+		return FIXES(step, STEP(INSPECT, "If a working drive was pulled by mistake, see "
+						 "\"Return a drive\" in docs/repair.md"));
 	(void)snprintf(rest, sizeof(rest), "Only if it is lost for good, %s", step.text);
 	memcpy(c->text, rest, sizeof(c->text));
 	step.text = c->text;

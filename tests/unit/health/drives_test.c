@@ -317,7 +317,8 @@ a_rank_that_cannot_start_is_given_up_only_if_the_others_can_rebuild_it(void **st
 	s.reservation.name = TEXT("power-on");
 	s.reservation.kind = ADMIN__RESERVATION__KIND__POWER_ON;
 	fail_engine();
-	assert_fix("DEVICE_FAULTY", "dmg system exclude --ranks 3");
+	assert_fix("DEVICE_FAULTY", "dmg system exclude --ranks 3; when the pools have rebuilt it: "
+				    "dmg system clear-exclude");
 	s.engines[2].state = HEALTH__ENGINE__STATE__STOPPED;
 	s.ranks[2].state   = TEXT("stopped");
 	assert_fix("DEVICE_FAULTY", "first bring back the other ranks");
@@ -331,6 +332,50 @@ targets_in_use_on_a_faulty_drive_are_excluded_first(void **state)
 	s.status.disabled_ranks = s.status.partial_ranks = TEXT("");
 	s.status.n_partial_targets                       = 0;
 	assert_fix("DEVICE_FAULTY", "dmg pool exclude tank --ranks 3 --target-idx 2,3;");
+}
+
+static void
+two_drives_of_a_rank_have_the_same_next_step(void **state)
+{
+	Health__FaultyDevice own = s.drive, *list[] = {&own, &s.drive};
+
+	own.uuid                            = TEXT("own");
+	own.is_system                       = true;
+	s.host_facts[LAST].faulty_devices   = list;
+	s.host_facts[LAST].n_faulty_devices = 2;
+	fail_engine();
+	assert_string_equal(cause_of("RANK_NOT_JOINED"), "DEVICE_FAULTY");
+	vec_foreach (&report.problems, p)
+		assert_true(!str_eq(p->id, "DEVICE_FAULTY") ||
+			    str_starts(p->fix, "wait until the pools"));
+}
+
+static void
+the_steps_go_on_after_an_exclusion_by_command(void **state)
+{
+	s.drive.is_system = true;
+	fail_engine();
+	take_rank_out();
+	s.ranks[LAST].state     = TEXT("adminexcluded");
+	s.hosts[LAST].role      = HEALTH__HOST__ROLE__VOTER; /* other hosts are not checked then */
+	s.databases[LAST].state = HEALTH__DATABASE__STATE__RUNNING;
+	assert_fix("DEVICE_FAULTY", "dmg system clear-exclude --ranks 3");
+}
+
+static void
+the_only_replica_needs_others_before_its_format(void **state)
+{
+	for (unsigned i = 0; i < LAST; i++) {
+		s.hosts[i].role          = HEALTH__HOST__ROLE__MEMBER;
+		s.databases[i].state     = HEALTH__DATABASE__STATE__NO_REPLICA;
+		s.databases[i].is_leader = false;
+	}
+	s.hosts[LAST].role          = HEALTH__HOST__ROLE__VOTER;
+	s.databases[LAST].state     = HEALTH__DATABASE__STATE__RUNNING;
+	s.databases[LAST].is_leader = true;
+	s.drive.needs_format        = true;
+	take_rank_out();
+	assert_fix("DEVICE_FAULTY", "first follow \"Add replicas\"");
 }
 
 static void
@@ -411,6 +456,9 @@ main(void)
 	    CASE(a_held_rank_returns_before_its_drain),
 	    CASE(a_rank_that_cannot_start_is_given_up_only_if_the_others_can_rebuild_it),
 	    CASE(targets_in_use_on_a_faulty_drive_are_excluded_first),
+	    CASE(two_drives_of_a_rank_have_the_same_next_step),
+	    CASE(the_steps_go_on_after_an_exclusion_by_command),
+	    CASE(the_only_replica_needs_others_before_its_format),
 	    CASE(unopened_targets_need_a_restart_first),
 	    CASE(a_shard_on_drives_is_not_deleted_from_the_ramdisk),
 	    CASE(a_partly_excluded_rank_is_not_drained),
