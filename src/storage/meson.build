@@ -28,6 +28,7 @@ room_sources = files(
   'nvme_conf.c',
   'nvme_conf_compare.c',
   'nvme_conf_read.c',
+  'offline.c',
   'ops_system.c',
   'path.c',
   'plan.c',

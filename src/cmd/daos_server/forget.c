@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "harness/superblock.h"
+#include "ms_storage.h"
 #include "server/host/preflight.h"
 #include "storage/storage.h"
 #include "system/generation.h"
@@ -58,7 +59,7 @@ read_superblocks(const struct stor_host *storage, struct har_superblock *ret, st
 	if (found > 0)
 		return recorded;
 	(void)fault_plain(f, -ENOENT, "this host's storage is not formatted or not mounted");
-	fault_resolve(f, "start daos_server once, which mounts it; stop it and repeat the command");
+	fault_resolve(f, "if this host had ranks, mount its storage and repeat the command");
 	return -ENOENT;
 }
 
@@ -118,10 +119,9 @@ forget(const struct cfg_server *cfg, const struct stor_host *storage, bool force
 static int
 open_storage(struct cfg_server *cfg, struct stor_host **ret, struct cli_error *e)
 {
-	struct stor_host_opts opts     = {.cfg = cfg, .uid = geteuid(), .gid = getegid()};
-	struct cfg_problems   problems = {.file = strdup(cfg->path)};
-	struct fault          f        = FAULT_INIT;
-	int                   r        = cfg_server_validate(cfg, &problems);
+	struct cfg_problems problems = {.file = strdup(cfg->path)};
+	struct fault        f        = FAULT_INIT;
+	int                 r        = cfg_server_validate(cfg, &problems);
 
 	ds_tell_problems(&problems, r, e);
 	cfg_problems_fini(&problems);
@@ -129,7 +129,7 @@ open_storage(struct cfg_server *cfg, struct stor_host **ret, struct cli_error *e
 		return r;
 	r = srv_check_idle(cfg->socket_dir, &f);
 	if (r == 0)
-		r = stor_host_new(&opts, ret, &f);
+		r = ds_open_storage(cfg, ret, &f);
 	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
 }
 

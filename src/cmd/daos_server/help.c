@@ -182,7 +182,7 @@ static const struct cli_page pages[] = {
      .description =
 	 "The replicas of the management service keep the system database: members and pool "
 	 "records, but no pool data. Except for verify, these commands run on a replica whose "
-	 "server is stopped.\n"
+	 "server is stopped. They mount the device that holds the database, if necessary.\n"
 	 "Run `dmg system health` first, and follow docs/recovery.md. Prefer recover to "
 	 "restore, and restore to rebuild.",
      .examples = "daos_server ms status"},

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "cli/table.h"
 #include "common/escape.h"
@@ -15,6 +14,7 @@
 #include "daos_server.h"
 #include "server/host/preflight.h"
 #include "ms.h"
+#include "ms_storage.h"
 #include "ms_upstream.h"
 #include "storage/storage.h"
 
@@ -50,9 +50,7 @@ find_database(struct ds_ms *ms, struct cli_error *e)
 		return cli_error_set(e, r,
 				     "the configuration names no engine, so there is no database");
 	if (r == 0)
-		r = stor_host_new(
-		    &(struct stor_host_opts){.cfg = ms->cfg, .uid = geteuid(), .gid = getegid()},
-		    &ms->storage, &f);
+		r = ds_open_storage(ms->cfg, &ms->storage, &f);
 	return r < 0 ? ds_error_from_fault(e, r, &f) : 0;
 }
 

@@ -8,11 +8,32 @@
 
 #include "common/advice.h"
 #include "common/fs.h"
+#include "common/log.h"
 #include "common/owner.h"
 #include "harness/superblock.h"
+#include "storage/offline.h"
 
 #define SERVICE_USER "daos_server"
 #define DIR_MODE     0775
+
+int
+ds_open_storage(const struct cfg_server *cfg, struct stor_host **ret, struct fault *f)
+{
+	struct stor_host_opts opts = {.cfg = cfg, .uid = geteuid(), .gid = getegid()};
+	int                   r    = stor_host_new(&opts, ret, f);
+
+	if (r < 0 || stor_host_n_engines(*ret) == 0)
+		return r;
+	r = stor_mount_superblock(*ret, 0, f);
+	/* The failed device of another engine must not prevent a recovery of the database. */
+	for (unsigned i = 1; r == 0 && i < stor_host_n_engines(*ret); i++) {
+		struct fault why = FAULT_INIT;
+
+		if (stor_mount_superblock(*ret, i, &why) < 0)
+			log_notice("engine %u is left out: %s", i, why.description);
+	}
+	return r;
+}
 
 static const char *
 superblock_path(const struct ds_ms *ms, unsigned idx)

@@ -20,8 +20,13 @@ struct ds_ms_storage {
 	uint32_t    highest_rank;
 };
 
+/*
+ * For every command that reads or changes a stopped server's superblocks or database: mounts the devices
+ * that hold them. The caller frees *ret, also after a failure.
+ */
+int  ds_open_storage(const struct cfg_server *cfg, struct stor_host **ret, struct fault *f);
 void ds_ms_read_storage(const struct ds_ms *ms, struct ds_ms_storage *ret);
-/* Mounts what is formatted. Refuses blank storage on which only a format can make a file system. */
+/* Refuses blank storage on which only a format can make a file system. */
 int ds_ms_check_storage(const struct ds_ms *ms, struct fault *f);
 /* On blank storage, creates or mounts the directory above the database. The format keeps it. */
 int ds_ms_prepare_storage(const struct ds_ms *ms, struct fault *f);

@@ -8,6 +8,7 @@
 #include "common/log.h"
 #include "common/pool_prop.h"
 #include "server/host/preflight.h"
+#include "storage/offline.h"
 #include "system/attr_message.h"
 #include "system/reservation.h"
 
@@ -138,6 +139,24 @@ ds_ms_recover_upstream(const struct ds_ms *ms, struct sys_ms_backup *ret, struct
 	return r < 0 ? r : mig_take_over(db, ms->dir, ms->local, ret, f);
 }
 
+/* `config check` changes nothing, so it does not mount the database as the `ms` commands do. */
+static void
+note_unmounted_database(const struct cfg_server *cfg, const char *dir)
+{
+	struct stor_host_opts opts    = {.cfg = cfg, .uid = geteuid(), .gid = getegid()};
+	struct stor_host     *storage = NULL;
+	struct fault          f       = FAULT_INIT;
+	const char           *device  = NULL;
+
+	if (stor_host_new(&opts, &storage, &f) == 0 && stor_host_n_engines(storage) > 0)
+		device = stor_unmounted_device(storage, 0);
+	if (device != NULL)
+		log_notice("%s was not checked for a takeover: %s is not mounted; if it is "
+			   "formatted, daos_server ms status mounts it",
+			   dir, device);
+	(void)stor_host_free(storage); /* always NULL */
+}
+
 int
 ds_preview_takeover(const struct cfg_server *cfg, struct cli_error *e)
 {
@@ -155,8 +174,10 @@ ds_preview_takeover(const struct cfg_server *cfg, struct cli_error *e)
 		return 0;
 	if (eaccess(dir, R_OK | X_OK) != 0 && errno == EACCES)
 		log_notice("%s was not checked for a takeover: permission denied", dir);
-	if (mig_dir_kind(dir) == MIG_DIR_OWN ||
-	    srv_replica_addresses(cfg, &local, &peers, NULL) < 0 || str_empty(local))
+	if (srv_replica_addresses(cfg, &local, &peers, NULL) < 0 || str_empty(local))
+		return 0;
+	note_unmounted_database(cfg, dir);
+	if (mig_dir_kind(dir) == MIG_DIR_OWN)
 		return 0;
 	n_replicas = str_empty(peers) ? 1 : 2;
 	for (const char *c = peers; !str_empty(c); c++)

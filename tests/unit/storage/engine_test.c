@@ -1,5 +1,6 @@
 /* An engine's start and exit: what it needs, device file, memory, mounts, erase. */
 #include "format_fixture.h"
+#include "storage/offline.h"
 
 static void
 metadata_rules_are_checked(void **state)
@@ -122,6 +123,28 @@ mounting_and_unmounting_may_be_repeated(void **state)
 }
 
 static void
+an_offline_command_mounts_formatted_persistent_memory(void **state)
+{
+	for (int not_root = 0; not_root <= 1; not_root++) {
+		struct stor_mount m;
+		struct fix        x;
+
+		make_layout(&x, LAYOUT_PMEM);
+		x.not_root = not_root;
+		assert_int_equal(stor_mount_superblock(&x.host, 0, NULL), 0);
+		assert_int_equal(x.log.len, 0);
+
+		assert_formatted(&x, &plain_req);
+		assert_int_equal(stor_engine_unmount(&x.host, 0, NULL), 0);
+		assert_string_equal(stor_unmounted_device(&x.host, 0), x.host.engines[0].scm_device);
+		assert_int_equal(stor_mount_superblock(&x.host, 0, NULL), 0);
+		assert_int_equal(stor_find_mount(&x.host, x.host.engines[0].scm_mount, &m), 0);
+		assert_null(stor_unmounted_device(&x.host, 0));
+		fix_fini(&x);
+	}
+}
+
+static void
 erase_removes_superblock_and_database_only(void **state)
 {
 	struct stor_need       need;
@@ -156,6 +179,7 @@ main(void)
 	    cmocka_unit_test(conf_is_regenerated_only_when_unparsable),
 	    cmocka_unit_test(memory_is_checked_before_a_start),
 	    cmocka_unit_test(mounting_and_unmounting_may_be_repeated),
+	    cmocka_unit_test(an_offline_command_mounts_formatted_persistent_memory),
 	    cmocka_unit_test(erase_removes_superblock_and_database_only),
 	};
 
