@@ -13,6 +13,7 @@
 #include "inventory.h"
 #include "leftovers.h"
 #include "names.h"
+#include "ramdisk.h"
 
 struct planner {
 	const struct stor_host       *h;
@@ -176,6 +177,15 @@ plan_bdevs(struct planner *x, struct stor_engine_plan *p, struct fault *f)
 	return r;
 }
 
+/* With MD-on-SSD, a formatted engine has no ramdisk while it is stopped. Its start mounts one. */
+static bool
+lacks_only_cache(const struct stor_host *h, const struct stor_engine_plan *p)
+{
+	return h->meta_path != NULL && !p->is_unformatted && p->state.exists && !p->state.mounted &&
+	       p->e->nvme_conf != NULL && fs_exists(p->e->nvme_conf) &&
+	       !stor_ramdisk_is_only_copy(p->e);
+}
+
 static int
 plan_engine(struct planner *x, struct stor_engine_plan *p, struct fault *f)
 {
@@ -194,7 +204,12 @@ plan_engine(struct planner *x, struct stor_engine_plan *p, struct fault *f)
 	if (x->req->running[e->idx] && !(x->req->reformat && x->mode != STOR_PLAN_FORMAT))
 		return fault_plain(f, -EBUSY,
 				   "instance %u: can't format storage of running instance", e->idx);
-	r = plan_scm(x, p, f);
+	r = plan_scm(x, p, f); /* also for a cache, because its start would fail alike */
+	p->lacks_cache = r == 0 && lacks_only_cache(x->h, p);
+	if (p->lacks_cache) {
+		stor_plan_fini(&p->scm);
+		return 0;
+	}
 	return r < 0 || x->req->no_hugepages ? r : plan_bdevs(x, p, f);
 }
 

@@ -11,6 +11,7 @@ struct stor_engine_plan {
 	struct stor_scm_state     state;
 	bool                      is_unformatted; /* it gets new devices and a new superblock */
 	bool                      destroys;       /* the SCM steps remove data */
+	bool                      lacks_cache;    /* stopped with MD-on-SSD; it has no steps */
 	int                       err;            /* with `refusal`; it then has no steps */
 	struct fault              refusal;
 	struct stor_plan          scm;

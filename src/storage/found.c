@@ -62,18 +62,27 @@ stor_lacks_rank(const struct stor_host *h, const struct stor_engine *e)
 	return valid != NULL && str_eq(valid, "false");
 }
 
-char *
-stor_found_on_block(const struct stor_host *h, const char *device)
+int
+stor_describe_block(const struct stor_host *h, const char *device, char **ret)
 {
 	struct stor_mount m;
 	struct stat       st;
-	char             *text = NULL;
-	int               r    = h->ops->stat(h->ops, device, &st);
+	int               r = h->ops->stat(h->ops, device, &st);
 
-	if (r == 0 && stor_find_mount_of_dev(h, st.st_rdev, NULL, &m) == 0)
-		return str_format("%s, mounted at %s", m.fstype, m.target);
-	if (r == 0)
-		r = blk_describe(device, &text);
+	if (r < 0)
+		return r;
+	if (stor_find_mount_of_dev(h, st.st_rdev, NULL, &m) < 0)
+		return blk_describe(device, ret);
+	*ret = str_format("%s, mounted at %s", m.fstype, m.target);
+	return *ret != NULL ? 0 : -ENOMEM;
+}
+
+static char *
+found_on_block(const struct stor_host *h, const char *device)
+{
+	char *text = NULL;
+	int   r    = stor_describe_block(h, device, &text);
+
 	if (r < 0)
 		return str_format("unknown: %s", strerror(-r));
 	return text != NULL ? text : strdup("no file system");
@@ -86,7 +95,7 @@ add_block(const char *path, unsigned namespace_id, void *arg)
 		const struct stor_host *h;
 		struct strbuf           text;
 	} *all                       = arg;
-	_cleanup_(freep) char *found = stor_found_on_block(all->h, path);
+	_cleanup_(freep) char *found = found_on_block(all->h, path);
 
 	strbuf_addf(&all->text, "%s%s: %s", all->text.len > 0 ? "; " : "", path,
 		    found ? found : "out of memory");
@@ -106,7 +115,7 @@ stor_found_on(const struct stor_host *h, const struct stor_tier *t, const char *
 	int         r;
 
 	if (t->class == STOR_CLASS_KDEV)
-		return stor_found_on_block(h, device);
+		return found_on_block(h, device);
 	if (t->class == STOR_CLASS_NVME) {
 		r = hw_nvme_each_block(h->hw, device, add_block, &all);
 		if (r == 0 && all.text.len > 0)

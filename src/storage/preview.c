@@ -106,11 +106,19 @@ add_names(struct strbuf *b, const char *dir, unsigned kinds)
 		strbuf_addf(b, "%s%s", b->len > 0 ? ", " : "", *name);
 }
 
+/* Without root, the server has the helper format devices that it cannot read itself. */
 static void
-add_contents(struct strbuf *b, char *found_take)
+add_contents(const struct stor_host *h, const struct stor_step *s, const char *device,
+	     struct strbuf *b)
 {
-	strbuf_addf(b, "%s%s", b->len > 0 ? ", " : "", found_take ?: "its contents");
-	free(found_take);
+	_cleanup_(freep) char *found = NULL;
+
+	if (s->proof == STOR_PROOF_BLANK)
+		return;
+	if (stor_describe_block(h, device, &found) < 0)
+		strbuf_addf(b, "any data on %s", device);
+	else
+		strbuf_add(b, found ?: "its contents");
 }
 
 /* What a step destroys. The devices of a tier have lines of their own. */
@@ -122,7 +130,7 @@ add_losses(const struct stor_host *h, const struct stor_step *s, struct strbuf *
 
 	if (e == NULL) {
 		if (s->kind == STOR_STEP_META_MKFS || s->kind == STOR_STEP_META_HELPER) {
-			add_contents(b, stor_found_on_block(h, h->meta_device));
+			add_contents(h, s, h->meta_device, b);
 			add_names(b, h->meta_path, STOR_NAME_ANY);
 		}
 		add_names(b, h->meta_dir, STOR_NAME_ANY);
@@ -136,8 +144,8 @@ add_losses(const struct stor_host *h, const struct stor_step *s, struct strbuf *
 		if (s->proof != STOR_PROOF_BLANK)
 			strbuf_add(b, "its contents");
 	} else {
-		if (e->scm_device != NULL && s->proof != STOR_PROOF_BLANK)
-			add_contents(b, stor_found_on_block(h, e->scm_device));
+		if (e->scm_device != NULL)
+			add_contents(h, s, e->scm_device, b);
 		if (s->kind != STOR_STEP_SCM_UNMOUNT || e->scm_device == NULL)
 			add_names(b, e->scm_mount, STOR_NAME_ANY);
 		else
@@ -173,7 +181,9 @@ say_found(const struct stor_host *h, const struct stor_engine_plan *p, struct st
 {
 	const struct stor_engine *e    = p->e;
 	_cleanup_(freep) char    *rank = stor_found_rank(h, e);
-	const char *what = str_empty(p->state.what) ? p->refusal.description : p->state.what;
+	const char *what = p->lacks_cache ? "no ramdisk (a cache that the engine's start refills)"
+			   : str_empty(p->state.what) ? p->refusal.description
+						      : p->state.what;
 	int r = rank ? say(t, str_format("engine %u: found at %s: %s%s", e->idx, e->scm_mount, what,
 					 rank))
 		     : -ENOMEM;

@@ -217,8 +217,8 @@ char *stor_step_text(const struct stor_host *h, const struct stor_step *s);
  * holds. NULL: no memory. */
 char *stor_found_rank(const struct stor_host *h, const struct stor_engine *e);
 char *stor_found_on(const struct stor_host *h, const struct stor_tier *t, const char *device);
-/* The same for any block device, such as persistent memory or control_metadata.device. */
-char *stor_found_on_block(const struct stor_host *h, const char *device);
+/* The contents of any block device, in fresh memory; NULL if none are recognized. Fails if it cannot be read. */
+int stor_describe_block(const struct stor_host *h, const char *device, char **ret);
 
 /* Whether the superblock is missing, or says that the engine has not been given a rank. */
 bool stor_lacks_rank(const struct stor_host *h, const struct stor_engine *e);

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # A server without root, and the privileged helper that works for it.
 load lib
+load md_on_ssd
 
 setup() {
 	[ "$(id -u)" = 0 ] || skip "needs root to install the helper"
@@ -12,6 +13,7 @@ setup() {
 }
 teardown() {
 	[ -n "${H:-}" ] || return 0
+	end_metadata_device
 	end_host
 	umount "$H/scm0" 2>/dev/null || true
 }
@@ -55,6 +57,19 @@ without_iommu() {
 	stop_server
 	start_as_nobody
 	await_ranks 1
+}
+
+@test "a metadata device that only the helper can read is formatted, and found after a boot" {
+	use_metadata_device
+	start_as_nobody
+	wait_until 20 await_format
+	run dmg storage format --dry-run
+	[[ $status == 0 && $output == *"this destroys any data on $LOOP"* && $output != *denied* ]]
+	dmg storage format
+	await_ranks 1
+	stop_server
+	unmount_storage
+	as_nobody "$H/bin/daos_server" ms status -o "$H/conf/server.yml"
 }
 
 @test "a format is refused while the helper of a crashed server still runs" {

@@ -253,6 +253,36 @@ the_dry_run_lists_exactly_the_devices_that_are_formatted(void **state)
 }
 
 static void
+a_format_leaves_the_cache_of_a_stopped_engine_to_its_start(void **state)
+{
+	for (int not_root = 0; not_root <= 1; not_root++) {
+		_cleanup_(freep) char  *plan = NULL;
+		struct stor_format_resp resp = {0};
+		struct stor_need        need;
+		struct stor_mount       m;
+		struct fix              x;
+
+		make_used_ramdisk(&x);
+		x.helper = x.not_root = not_root;
+		assert_int_equal(stor_engine_after_exit(&x.host, 0, NULL), 0);
+		strbuf_reset(&x.log);
+		plan = dry_run(&x, &plain_req);
+		assert_has(plan, "a cache that the engine's start refills), rank 1");
+		assert_has(plan, "engine 0: nothing to do");
+		format(&x, &plain_req, &resp);
+		assert_row(&resp.scm.v[0], "/scm0", STOR_STATUS_SUCCESS, "", "already formatted");
+		assert_true(resp.ready[0]);
+		assert_int_equal(x.log.len, 0);
+
+		assert_int_equal(stor_engine_check(&x.host, 0, &need, NULL), 0);
+		assert_false(need.scm || need.superblock);
+		assert_int_equal(stor_find_mount(&x.host, x.host.engines[0].scm_mount, &m), 0);
+		stor_format_resp_fini(&resp);
+		fix_fini(&x);
+	}
+}
+
+static void
 a_device_in_the_file_of_another_engine_is_refused(void **state)
 {
 	struct fix x;
@@ -525,6 +555,7 @@ main(void)
 	    cmocka_unit_test(files_left_at_the_former_path_keep_their_devices),
 	    cmocka_unit_test(a_start_recreates_only_a_cache),
 	    cmocka_unit_test(the_dry_run_lists_exactly_the_devices_that_are_formatted),
+	    cmocka_unit_test(a_format_leaves_the_cache_of_a_stopped_engine_to_its_start),
 	    cmocka_unit_test(a_device_in_the_file_of_another_engine_is_refused),
 	    cmocka_unit_test(drives_may_change_but_not_between_engines),
 	    cmocka_unit_test(only_the_label_of_another_engine_is_refused),
