@@ -157,8 +157,9 @@ advise_on_failed_start(struct ctl_work *w)
 		ctl_error_advise(w->e, ADVICE(REPLACE_RANKS, .hosts = "?"));
 		ctl_work_explain(w, "the hosts stay in maintenance",
 				 "check that their storage is mounted. If it is lost for good, as "
-				 "after a reboot with class ram: dmg storage format --replace -l "
-				 "HOST --wait. Then repeat the command");
+				 "after the reboot of a host whose pools were only on a ramdisk: "
+				 "dmg storage format --replace -l HOST --wait. Then repeat the "
+				 "command");
 	} else {
 		ctl_work_explain(w, "the hosts stay in maintenance",
 				 "to repair the ranks, see: dmg system health --verbose. Then "

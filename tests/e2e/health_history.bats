@@ -98,6 +98,13 @@ on_terminal() { script -qec "$(printf '%q ' "$DMG" -o "$H/conf/control.yml" "${@
 	dmg_json system ok-to-stop "$NET.2" | jq -e '.response | .ok_to_stop and .reasons == [] and .conditions[0].pool == "tank"'
 	run -1 --separate-stderr dmg_json system ok-to-stop --strict "$NET.2"
 	jq -e '.response | (.ok_to_stop | not) and .reasons[0].id == "STOP_CONTAINER_REDUNDANCY"' <<<"$output"
+
+	# A host that does not answer may have MD-on-SSD, which survives a reboot.
+	on 2 stop_server
+	dmg system maintenance enter "$NET.2" --force
+	warns() { [[ $(dmg system ok-to-stop "$NET.2") == "Yes, but "*"no host is rebooted whose pools are only on a ramdisk"* ]]; }
+	wait_until 20 warns
+	dmg system maintenance enter --help | grep 'MD-on-SSD loses nothing'
 }
 
 @test "a drained rank is no degradation, but an excluded one is" {

@@ -137,7 +137,7 @@ ms() { "$BIN/daos_server" ms "$1" -o "$H/conf/server.yml" "${@:2}"; }
 	on 2 start_server
 	on 2 wait_until 20 await_format
 	refused "format --replace -l $NET.2:$PORT --wait*dmg system maintenance exit" system health --refresh
-	refused 'format --replace' system maintenance exit "$NET.2"
+	refused 'only on a ramdisk:*format --replace' system maintenance exit "$NET.2"
 	dmg storage format --replace -l "$NET.2" --wait
 	dmg system maintenance exit "$NET.2"
 	[ "$(ranks_of tank)" = 0,1 ]

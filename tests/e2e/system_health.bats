@@ -477,7 +477,7 @@ corrupt_memory() {
 	[ "$(field STOP_VOLATILE_STORAGE pool) $(field STOP_VOLATILE_STORAGE ranks)" = "tank $rank" ]
 	for _ in first repeated; do
 		output=$(dmg system maintenance enter "$NET.2" --force)
-		[[ $output == *"Ramdisk warning (ranks $rank)"*--drain*"do not reboot"* && $output != *"may be shut down"* ]]
+		[[ $output == *"Ramdisk warning (ranks $rank)"*--drain*"do not reboot a host whose pools are only on a ramdisk"* && $output != *"may be shut down"* ]]
 	done
 	dmg_json system maintenance enter "$NET.2" | jq -e '.response | .reasons == [] and .conditions[0].id == "STOP_CONTAINER_REDUNDANCY"'
 }

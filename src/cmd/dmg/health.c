@@ -241,6 +241,8 @@ dmg_system_health(struct cli_call *call, void *args, struct cli_error *e)
 	return r;
 }
 
+#define NO_VOLATILE_REBOOT "no host is rebooted whose pools are only on a ramdisk"
+
 static void
 add_answer(struct strbuf *out, const struct daosctl_health_report *report, const char *hosts)
 {
@@ -257,9 +259,9 @@ add_answer(struct strbuf *out, const struct daosctl_health_report *report, const
 		strbuf_addf(out,
 			    "Yes, but only if the containers have enough redundancy, which was NOT "
 			    "checked%s\n",
-			    ramdisk ? ", and no host with a ramdisk is rebooted" : "");
+			    ramdisk ? ", and " NO_VOLATILE_REBOOT : "");
 	else if (ramdisk)
-		strbuf_add(out, "Yes, but only if no host with a ramdisk is rebooted\n");
+		strbuf_add(out, "Yes, but only if " NO_VOLATILE_REBOOT "\n");
 	else
 		escape_addf(out,
 			    "Yes: the management service and all pools survive the stop of %s\n",

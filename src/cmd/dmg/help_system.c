@@ -64,8 +64,8 @@ const struct cli_page dmg_system_help[] = {
 	 "By default their pools wait and move no data: I/O that needs the hosts blocks, and "
 	 "new clients cannot connect. A pool without redundancy (rd_fac:0, or the embedded "
 	 "engine) needs --allow-unavailable.\n"
-	 "A reboot erases SCM of class ram, unless upstream's engine keeps its metadata on "
-	 "SSDs. Such a host needs --drain, and the further steps in docs/maintenance.md.\n"
+	 "A host with MD-on-SSD loses nothing in a reboot. Any other host with SCM of class "
+	 "ram loses its pools, and needs --drain and the steps in docs/maintenance.md.\n"
 	 "When the reservation ends, pools that can tolerate it exclude the ranks that are "
 	 "still down. Repeat the command with --duration to extend it.",
      .examples = "dmg system maintenance enter node3 --reason 'new kernel'\n"

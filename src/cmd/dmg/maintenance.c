@@ -186,7 +186,7 @@ dmg_maintenance_enter(struct cli_call *call, void *args, struct cli_error *e)
 	if (o.reasons.status == DAOSCTL_HEALTH_WARN)
 		return finish(call, r, &error, &o,
 			      "in maintenance; the servers may be restarted, but do not reboot a "
-			      "host with a ramdisk",
+			      "host whose pools are only on a ramdisk",
 			      e);
 	return finish(call, r, &error, &o,
 		      req->drain ? "drained and in maintenance; the hosts may be shut down"
