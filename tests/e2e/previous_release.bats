@@ -124,6 +124,11 @@ survives_a_crash() {
 	moves_under_load
 }
 
+@test "0.5.0: three hosts move by reexec under load, keep their identity, and restore an earlier backup" {
+	use_release 0.5.0
+	moves_under_load
+}
+
 @test "0.2.0: a host that moved by reexec survives a crash" {
 	use_release 0.2.0
 	survives_a_crash
@@ -244,6 +249,35 @@ incarnations() { dmg_json system query | jq -c '[.response.members | sort_by(.ad
 
 	previous_dmg system maintenance enter "$NET.4"
 	previous_dmg system maintenance exit "$NET.4"
+}
+
+@test "0.5.0: a drain and a hold move by reexec and end, and a host goes back" {
+	local engine
+	use_release 0.5.0
+	new_previous_system 3 1
+	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
+	previous_dmg pool create --scm-size 32M -P svc_rf:0 --ranks "$(rank_at 1)" tank
+	previous_dmg pool extend tank --ranks "$(rank_at 2)"
+	kv cont create tank box
+	kv put -v kept tank box old
+	previous_dmg pool extend tank --ranks "$(rank_at 3)"
+	previous_dmg system maintenance enter "$NET.3" --drain
+	previous_dmg system maintenance enter "$NET.2" --allow-unavailable
+
+	each_host move_to "$BIN"
+	wait_until 30 is_reserved 'maintenance/drained maintenance/reserved'
+	previous_dmg system maintenance exit "$NET.2"
+	dmg system maintenance exit "$NET.3"
+	is_reserved ''
+	all_joined 3
+	[ "$(kv get tank box old)" = kept ]
+	[ "$(dmg_json pool query tank | jq -c .response.disabled_ranks)" = '[]' ]
+	[ "$(self_heal tank)" = 'exclude;rebuild' ]
+
+	engine=$(on 1 engine_pids)
+	on 1 move_to "$PREVIOUS_BIN"
+	[ "$(on 1 engine_pids)" = "$engine" ]
+	wait_until 30 dmg system health
 }
 
 @test "0.3.0: its bundles install, and its revocations hold after a reexec and a restart" {
@@ -404,7 +438,7 @@ move_all_replicas() {
 	on 1 formats_new_system 1 --force -l "$NET.1"
 }
 
-@test "these programs: the ways of each release to start again" {
+ways_to_start_again() {
 	two_hosts_with_devices
 	erase_and_format
 	wipe_by_hand_and_format
@@ -412,6 +446,15 @@ move_all_replicas() {
 	force_after_replica_lost_storage -l "$NET.[1-2]"
 	force_one_host
 	on 1 formats_new_system 1 --force --discard-database -l "$NET.1"
+}
+
+@test "0.5.0: the ways to start again" {
+	run_programs_of 0.5.0
+	ways_to_start_again
+}
+
+@test "these programs: the ways of each release to start again" {
+	ways_to_start_again
 }
 
 @test "0.3.0: all replicas get new addresses" {
