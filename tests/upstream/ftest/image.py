@@ -78,6 +78,13 @@ def install_stand_ins(job: Job, root: Path) -> None:
                     HERE / "host/idle.c", HERE / "host/caches.c"], check=True)
 
 
+def install_spdk_stand_ins(job: Job, root: Path) -> None:
+    subprocess.run(["cc", "-shared", "-fPIC", "-o", root / OURS / "no_hugepages.so",
+                    HERE.parent / "no_hugepages.c"], check=True)
+    # Upstream's script would bind drivers and allocate hugepages.
+    write(root / job.daos[1:] / "share/daos/control/setup_spdk.sh", "#!/bin/sh\n", 0o755)
+
+
 def install_libraries(job: Job, root: Path) -> None:
     """Replaces the machine's copies, since sudo and the units drop LD_LIBRARY_PATH."""
     folder = root / "usr/lib" / sysconfig.get_config_var("MULTIARCH")
@@ -115,10 +122,12 @@ def make_etc(job: Job, etc: Path) -> None:
                     f"root,{USER} ALL=(ALL:ALL) NOPASSWD: ALL"],
         "lab/path": [search_path(job)],
         "lab/machine.json": [json.dumps(job.machine)],
-        "lab/meminfo": memory.host_meminfo(job.engines_per_host).splitlines(),
+        "lab/meminfo": memory.host_meminfo(job.engines_per_host, job.ramdisk_gib).splitlines(),
     }
-    if job.programs:
-        files["lab/daos_server.keys"] = ["telemetry_upstream_only: true"]
+    files["lab/daos_server.keys"] = ["telemetry_upstream_only: true"] if job.programs else []
+    if job.drives:
+        files["lab/daos_server.keys"].append("allow_thp: true")
+        files["ld.so.preload"] = [f"/{OURS}/no_hugepages.so"]  # also for upstream's setuid helper
     for name, lines in files.items():
         write(etc / name, "".join(line + "\n" for line in lines))
     link(etc / "mtab", "/proc/self/mounts")
@@ -131,6 +140,8 @@ def build(job: Job, lab: Path) -> None:
         overlay(lab, folder, number)
     install_programs(job, root / job.daos[1:])
     install_stand_ins(job, root)
+    if job.drives:
+        install_spdk_stand_ins(job, root)
     install_libraries(job, root)
     make_etc(job, root / "etc")
     for folder in ("run/lab", f"home/{USER}"):

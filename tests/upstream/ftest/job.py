@@ -7,6 +7,7 @@ from typing import Any
 HERE = Path(__file__).resolve().parent
 FTEST = "lib/daos/TESTING/ftest"
 USER = "tester"
+RAMDISK_GIB = 4  # the least that a server accepts
 
 
 @dataclass
@@ -17,6 +18,8 @@ class Job:
     clients: int
     engines_per_host: int
     engines: int  # that the test starts
+    drives: list[str]  # of each host that starts engines
+    ramdisk_gib: int
     parameters: dict[str, Any]  # merged over the test's own
     daos: str
     avocado: str

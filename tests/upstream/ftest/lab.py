@@ -12,9 +12,10 @@ import sys
 import time
 from pathlib import Path
 
+import drives
 import image
 import memory
-import yaml
+import plan
 from job import FTEST, HERE, USER, Job
 
 HOME = f"/home/{USER}"
@@ -59,13 +60,13 @@ def python_path(job: Job) -> str:
 
 def prepare_home(job: Job, home: Path) -> None:
     image.write(home / ".config/avocado/avocado.conf", AVOCADO_CONF)
-    image.write(home / "lab.yaml", yaml.safe_dump(job.parameters))
+    image.write(home / "lab.yaml", plan.extra_yaml(job.parameters))
     launch = ["env", f"PYTHONPATH={python_path(job)}", "DAOS_TEST_FABRIC_IFACE=eth0",
               "DAOS_TEST_CONTROL_IFACE=eth0", f"D_PROVIDER={job.provider}", "python3", "launch.py",
               "--test_servers", ",".join(job.server_hosts()),
               "--test_clients", ",".join(job.client_hosts()),
               "--timeout_multiplier", str(job.timeout_factor), "--extra_yaml", f"{HOME}/lab.yaml",
-              "--scm_size", "4", "--user_create", "--sparse", "--disable_stop_daos",
+              "--scm_size", str(job.ramdisk_gib), "--user_create", "--sparse", "--disable_stop_daos",
               f"./{job.name}.py", *job.methods]
     image.write(home / "launch", f"cd {shlex.quote(job.daos)}/{FTEST} && {shlex.join(launch)}\n")
     if Path(job.cache, "daosCA.tar").exists():
@@ -115,6 +116,7 @@ def main() -> None:
     hosts: dict[str, subprocess.Popen[bytes]] = {}
     try:
         image.build(job, lab)
+        drives.make(job, lab)
         prepare_home(job, lab / "root" / HOME[1:])
         boot_hosts(job, lab, hosts)
         launch(job, lab)

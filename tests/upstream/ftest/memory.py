@@ -29,8 +29,8 @@ def wait_for(size_bytes: int) -> None:
             time.sleep(2)
 
 
-def host_meminfo(engines: int) -> str:
-    """A server sizes its ramdisks from this: each engine gets a little over the 4 GiB minimum."""
-    size_kib = (4 + 5 * engines) * GIB // 1024
+def host_meminfo(engines: int, ramdisk_gib: int) -> str:
+    """A server sizes its ramdisks from this: each engine gets a little over ramdisk_gib."""
+    size_kib = (4 + (1 + ramdisk_gib) * engines) * GIB // 1024
     return re.sub(r"^(Mem(?:Total|Free|Available):).*", rf"\1 {size_kib:14} kB",
                   Path("/proc/meminfo").read_text(), flags=re.M)

@@ -1,4 +1,4 @@
-# Parameters that the lab merges over a test's own, with the launcher's --extra_yaml.
+# Parameters that the lab merges over a test's own, with the launcher's --extra_yaml. A null removes the test's value.
 all:
   server_config:
     disable_hugepages: true
@@ -28,13 +28,11 @@ server/replay: &small_files
   ior_write: {"<<": {block_size: 8M}}  # avocado makes a node of a merge key
   ior_read: {"<<": {block_size: 8M}}
 telemetry/wal_metrics: *small_files
-control/dmg_pool_query_test: &small_tier
+pool/create_query: &small_tier
   pool: {scm_size: 1000000000, nvme_size: 0}
-control/dmg_storage_query: *small_tier
 control/dmg_telemetry_io_latency:
   <<: *small_tier
   ior: {transfer_sizes: [64K, 128K, 256K, 512K, 1M, 2M, 4M, 8M]}  # smaller ones exceed a fixed timeout
-pool/create_query: *small_tier
 server/cpu_usage:
   <<: *small_tier
   ior: {block_size: 256M}
@@ -57,7 +55,10 @@ pool/eviction_metrics:
   mdtest: {ppn: 1}
 
 # Tests that fill all storage, or repeat for an hour, on fewer hosts or fewer times.
-pool/create: {hosts: {test_servers: 1}}
+pool/create:
+  hosts: {test_servers: 1}
+  # The harness cannot add up an engine's storage without this list.
+  server_config: {engines: {0: &no_drives {storage: {0: {bdev_list: []}}}, 1: *no_drives}}
 pool/create_all_vm:
   hosts: {test_servers: 1}
   test_recycle_pools_vm: {pool_count: 3}
@@ -65,6 +66,69 @@ pool/create_all_vm:
   server_config: {engines: {0: {env_vars: [DAOS_MD_CAP=128]}}}
 server/daos_server_dump: {hosts: {test_servers: 1}}
 pool/management_race: {boundary_test: {num_pools: 4, test_loop: 10}}
+
+# Tests on hosts with drives. The key lab is for the runner: the tiers of each engine, and its ramdisk.
+# A pool's metadata is all in memory. Its data tier costs only what is written.
+control/dmg_storage_query:
+  lab: &md_on_ssd
+    drives: [{roles: [wal, meta], count: 1}, {roles: [data], count: 2}]
+  pool: {scm_size: 256M}
+control/dmg_pool_query_test:
+  lab: *md_on_ssd
+  pool: {scm_size: 1GB}
+  exp_vals: {scm: {total_mdonssd: 1006632960}}  # each of 4 targets is rounded up to 16 MiB
+  ior: {block_size: 128M}
+telemetry/pool_space_metrics:
+  lab: *md_on_ssd
+  hosts: {test_servers: 1}
+  pool_scm: {scm_size: 512M}
+  pool_scm_nvme: {size: null, scm_size: 512M, nvme_size: 16G}
+pool/list_verbose:
+  lab: {<<: *md_on_ssd, ramdisk_gib: 8}
+  pool_basic_1: {scm_size: 500000000}
+  pool_basic_2: {scm_size: 500000000}
+  # The file must fill a tenth of a target, and a target's data tier has at least 1 GiB.
+  pool_both: {scm_size: 500000000, nvme_size: 8600000000}
+  pool_scm_only: {scm_size: 7600000000}
+  ior: {block_size: 108M}
+pool/target_query:
+  lab: {drives: [{roles: [wal, meta, data], count: 1}]}
+  pool: {scm_size: 128M}
+  ior: {block_size: 64M}
+pool/verify_space:
+  lab: {<<: *md_on_ssd, ramdisk_gib: 5}
+  # The test reads df in whole GiB, so each step takes one from the ramdisk.
+  pool_rank_0: &one_gib {size: null, scm_size: 1GiB, nvme_size: 20G}
+  pool_rank_1_a: &third {size: null, scm_size: 256MiB, nvme_size: 20G}
+  pool_rank_1_b: *third
+  pool_rank_1_c: *third
+  pool_rank_1_2: *one_gib
+  pool_rank_0_1_2: *one_gib
+  ior: {flags: -w -i 1 -k -E -D 1}  # writes for 1 s; the sizes are fixed, and add up to 250 GB
+nvme/fault:
+  lab: *md_on_ssd
+  pool: {size: null, scm_size: 256M, nvme_size: 4G}
+  ior: {client_processes: {np: 2}}
+  faulttests: {pool_capacity: 5}
+
+# These tests are written for PMem with drives. The ramdisk takes the place of PMem, and the drives have no roles.
+deployment/disk_failure:  # with roles, it would set the engine's own drive faulty
+  lab: &data_drives {drives: [{count: 2}]}
+  server_config: {engines_per_host: 1, engines: {0: {targets: 2}, 1: {targets: 2}}}
+  pool: {size: null, scm_size: 512M, nvme_size: 8G}
+  ior:
+    repetitions: 2
+    ior_test_sequence: [[0, 0, 40000, 40000000, PASS]]
+pool/create_all_hw:
+  lab: {drives: [{count: 1}]}
+  hosts: {test_servers: 1}
+  server_config:
+    engines_per_host: 1
+    engines:
+      0:
+        env_vars: [DAOS_MD_CAP=128]
+        storage: {0: {class: ram, scm_list: null, scm_size: 4}}
+  test_recycle_pools_hw: {pool_count: 2}
 
 # These tests clear an exclusion after 2 s, and expect that the restarted engine has not asked to join by then.
 control/engine_auto_restart: &slow_engines

@@ -8,10 +8,11 @@ from pathlib import Path
 from typing import Any, Iterator
 
 import yaml
-from job import FTEST, HERE
+from job import FTEST, HERE, RAMDISK_GIB
 from memory import GIB
 
 SMALL_POOL_BYTES = 300_000_000  # some tests round sizes
+CONTROL_METADATA = "/var/tmp/daos_testing/control_metadata"  # where the tests expect it
 
 
 @dataclass
@@ -29,6 +30,8 @@ class Needs:
     clients: int
     engines_per_host: int
     engines: int  # that the test starts; parameters.yaml can leave server hosts idle
+    drives: list[str]
+    ramdisk_gib: int
     memory_bytes: int
     parameters: dict[str, Any]
 
@@ -117,6 +120,31 @@ def small_engines(config: dict[str, Any], small: bool) -> dict[Any, Any]:
     return engines
 
 
+def add_drives(parameters: dict[str, Any], engines: int, tiers: list[dict[str, Any]]) -> list[str]:
+    """Gives each engine these tiers after its ramdisk. Returns the drives of a host."""
+    config = parameters["server_config"]
+    drives: list[str] = []
+    for index in range(engines):
+        for number, tier in enumerate(tiers, 1):
+            names = [f"/dev/ssd{len(drives) + n}" for n in range(tier["count"])]
+            keys = {"class": "kdev", "bdev_list": names}
+            if "roles" in tier:
+                keys["bdev_roles"] = list(tier["roles"])
+                config["control_metadata"] = {"path": CONTROL_METADATA}
+            merge(config, {"engines": {index: {"storage": {number: keys}}}})
+            drives += names
+    if drives:
+        # A server ignores drives if hugepages are disabled. It takes their size from the ramdisks.
+        config.update(disable_hugepages=False, nr_hugepages=512)
+        parameters["check_server_storage"] = False  # the launcher would look for them with lspci
+    return drives
+
+
+def extra_yaml(parameters: dict[str, Any]) -> str:
+    """Avocado would read a null as an empty node, and keep the test's value."""
+    return re.sub(r"(\w+): null$", r"!remove_value : \1", yaml.safe_dump(parameters), flags=re.M)
+
+
 def needs(daos: Path, name: str, small: bool) -> Needs:
     own = yaml.load((daos / FTEST / f"{name}.yaml").read_text(), Loader) or {}
     table = yaml.safe_load((HERE / "parameters.yaml").read_text())
@@ -128,10 +156,13 @@ def needs(daos: Path, name: str, small: bool) -> Needs:
     merge(parameters, table.get(name, {}))
     # The launcher wants every host that the test's own file names, also if fewer are used.
     servers = max(1, host_count(own, "test_servers"))
-    per_host = max(values(own, "engines_per_host"), default=1)
+    per_host = parameters["server_config"].get("engines_per_host") or max(values(own, "engines_per_host"), default=1)
+    lab = parameters.pop("lab", {})
+    drives = add_drives(parameters, per_host, lab.get("drives", []))
     started = (host_count(parameters, "test_servers") or servers) * per_host
     varied = [count for index in engines for count in variants(own["server_config"], index, "targets")]
     targets = max([*values(parameters, "targets"), *varied], default=1)
     return Needs(servers=servers, clients=max(1, host_count(own, "test_clients")),
-                 engines_per_host=per_host, engines=started, parameters=parameters,
+                 engines_per_host=per_host, engines=started, drives=drives,
+                 ramdisk_gib=lab.get("ramdisk_gib", RAMDISK_GIB), parameters=parameters,
                  memory_bytes=2 * GIB + started * (2 + targets) * GIB // 5)

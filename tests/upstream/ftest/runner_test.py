@@ -4,7 +4,9 @@
 import contextlib
 import io
 import json
+import os
 import socket
+import stat
 import subprocess
 import sys
 import tempfile
@@ -16,6 +18,7 @@ sys.dont_write_bytecode = True
 
 import plan  # noqa: E402
 import report  # noqa: E402
+from host import isolation  # noqa: E402
 from job import FTEST, HERE  # noqa: E402
 
 TEST = plan.TestFile("pool/label", {"test_one": ""})
@@ -74,6 +77,42 @@ def test_memory_is_for_the_hosts_that_run_engines(top: Path) -> None:
     cut = needs(top, text % 7, "pool/create")  # parameters.yaml gives it one host
     assert cut.memory_bytes == needs(top, text % 1).memory_bytes < needs(top, text % 7).memory_bytes
     assert (cut.servers, cut.engines) == (7, 2)
+
+
+def test_each_engine_gets_its_own_drives(top: Path) -> None:
+    found = needs(top, "server_config: {engines_per_host: 2}", "control/dmg_storage_query")
+    config = found.parameters["server_config"]
+    tiers = [tier for engine in config["engines"].values() for tier in engine["storage"].values()]
+    assert [tier["bdev_roles"] for tier in tiers] == [["wal", "meta"], ["data"]] * 2
+    assert [name for tier in tiers for name in tier["bdev_list"]] == found.drives == [f"/dev/ssd{n}" for n in range(6)]
+    assert config["control_metadata"] and not config["disable_hugepages"] and "lab" not in found.parameters
+
+
+def test_drives_without_roles_leave_the_metadata_in_the_ramdisk(top: Path) -> None:
+    found = needs(top, "{hosts: {test_servers: 3}, server_config: {engines_per_host: 2}}", "deployment/disk_failure")
+    config = found.parameters["server_config"]
+    assert config["engines"][0]["storage"] == {1: {"class": "kdev", "bdev_list": found.drives}}
+    assert "control_metadata" not in config
+    assert (found.engines_per_host, found.engines) == (1, 3)  # parameters.yaml leaves one engine on each host
+
+
+def test_other_tests_get_no_drives(top: Path) -> None:
+    found = needs(top, "server_config: {engines_per_host: 1}")
+    assert not found.drives and found.parameters["server_config"]["disable_hugepages"]
+
+
+def test_a_null_removes_the_value_of_the_test(top: Path) -> None:
+    text = plan.extra_yaml({"pool": {"scm_size": "1G", "size": None}})
+    assert text == "pool:\n  scm_size: 1G\n  !remove_value : size\n", text
+
+
+def test_a_host_accepts_only_the_drives_of_its_lab(top: Path) -> None:
+    def node(kind: int, number: int) -> os.stat_result:
+        return os.stat_result([kind] + [0] * 9, {"st_rdev": number})
+
+    nodes = {"ssd0": node(stat.S_IFBLK, 1792), "vda": node(stat.S_IFBLK, 179), "null": node(stat.S_IFCHR, 259)}
+    assert isolation.foreign_disks(nodes, "1792\n1793\n") == ["vda is a disk of the machine"]
+    assert len(isolation.foreign_disks(nodes, "")) == 2
 
 
 def test_a_test_that_the_launcher_did_not_start_has_not_run(top: Path) -> None:

@@ -10,6 +10,11 @@ FORBIDDEN_CAPABILITIES = {16: "sys_module", 17: "sys_rawio", 22: "sys_boot", 25:
                           27: "mknod"}
 
 
+def foreign_disks(nodes: dict[str, os.stat_result], own_numbers: str) -> list[str]:
+    return [f"{name} is a disk of the machine" for name, node in nodes.items()
+            if stat.S_ISBLK(node.st_mode) and str(node.st_rdev) not in own_numbers.split()]
+
+
 def problems() -> list[str]:
     machine = json.loads(Path("/etc/lab/machine.json").read_text())
     found = [f"shares the namespace {name}" for kind in ("mnt", "net", "pid", "ipc", "uts")
@@ -22,8 +27,8 @@ def problems() -> list[str]:
         if "ro" in options.split(","):
             read_only.add(point)
     found += [f"{point} is writable" for point in {"/sys", "/proc/sys"} - read_only]
-    found += [f"{node} is a disk" for node in Path("/dev").iterdir()
-              if stat.S_ISBLK(node.lstat().st_mode)]
+    found += foreign_disks({str(node): node.lstat() for node in Path("/dev").iterdir()},
+                           Path("/etc/lab/drives").read_text())
     found += [f"has the interface {name}" for name in os.listdir("/sys/class/net")
               if Path("/sys/class/net", name, "device").exists()]
     bounding = re.findall(r"CapBnd:\s*(\w+)", Path("/proc/self/status").read_text())[0]
