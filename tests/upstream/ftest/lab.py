@@ -41,7 +41,8 @@ def boot_hosts(job: Job, lab: Path, hosts: dict[str, subprocess.Popen[bytes]]) -
             hosts[host] = subprocess.Popen(
                 ["unshare", "--mount", "--net", "--ipc", "--uts", "--pid", "--kill-child",
                  HERE / "boot", lab, host, address, *image.shown(job), HOME, "/run/lab"],
-                stdin=subprocess.PIPE, stdout=log, stderr=log)
+                stdin=subprocess.PIPE, stdout=log, stderr=log,
+                start_new_session=True)  # the scheduler shares the cores among sessions
     deadline = time.monotonic() + BOOT_TIMEOUT_S
     for host, process in hosts.items():
         while not (lab / "root/run/lab" / host).exists():

@@ -55,10 +55,7 @@ pool/eviction_metrics:
   mdtest: {ppn: 1}
 
 # Tests that fill all storage, or repeat for an hour, on fewer hosts or fewer times.
-pool/create:
-  hosts: {test_servers: 1}
-  # The harness cannot add up an engine's storage without this list.
-  server_config: {engines: {0: &no_drives {storage: {0: {bdev_list: []}}}, 1: *no_drives}}
+pool/create: {hosts: {test_servers: 1}}
 pool/create_all_vm:
   hosts: {test_servers: 1}
   test_recycle_pools_vm: {pool_count: 3}
@@ -68,7 +65,7 @@ server/daos_server_dump: {hosts: {test_servers: 1}}
 pool/management_race: {boundary_test: {num_pools: 4, test_loop: 10}}
 
 # Tests on hosts with drives. The key lab is for the runner: the tiers of each engine, and its ramdisk.
-# A pool's metadata is all in memory. Its data tier costs only what is written.
+# A pool's metadata is all in memory, at least 128 MiB a target. Its data tier costs only what is written.
 control/dmg_storage_query:
   lab: &md_on_ssd
     drives: [{roles: [wal, meta], count: 1}, {roles: [data], count: 2}]
@@ -85,15 +82,15 @@ telemetry/pool_space_metrics:
   pool_scm_nvme: {size: null, scm_size: 512M, nvme_size: 16G}
 pool/list_verbose:
   lab: {<<: *md_on_ssd, ramdisk_gib: 8}
-  pool_basic_1: {scm_size: 500000000}
-  pool_basic_2: {scm_size: 500000000}
+  pool_basic_1: {scm_size: 1073741824}
+  pool_basic_2: {scm_size: 1073741824}
   # The file must fill a tenth of a target, and a target's data tier has at least 1 GiB.
-  pool_both: {scm_size: 500000000, nvme_size: 8600000000}
+  pool_both: {scm_size: 1073741824, nvme_size: 8600000000}
   pool_scm_only: {scm_size: 7600000000}
   ior: {block_size: 108M}
 pool/target_query:
-  lab: {drives: [{roles: [wal, meta, data], count: 1}]}
-  pool: {scm_size: 128M}
+  lab: &one_drive {drives: [{roles: [wal, meta, data], count: 1}]}
+  pool: {scm_size: 256M}
   ior: {block_size: 64M}
 pool/verify_space:
   lab: {<<: *md_on_ssd, ramdisk_gib: 5}
@@ -106,7 +103,8 @@ pool/verify_space:
   pool_rank_0_1_2: *one_gib
   ior: {flags: -w -i 1 -k -E -D 1}  # writes for 1 s; the sizes are fixed, and add up to 250 GB
 nvme/fault:
-  lab: *md_on_ssd
+  lab: *one_drive  # after the fault of any drive but the engine's own, it resets an LED by PCI address
+  hosts: {test_servers: 3}
   pool: {size: null, scm_size: 256M, nvme_size: 4G}
   ior: {client_processes: {np: 2}}
   faulttests: {pool_capacity: 5}
@@ -115,7 +113,7 @@ nvme/fault:
 deployment/disk_failure:  # with roles, it would set the engine's own drive faulty
   lab: &data_drives {drives: [{count: 2}]}
   server_config: {engines_per_host: 1, engines: {0: {targets: 2}, 1: {targets: 2}}}
-  pool: {size: null, scm_size: 512M, nvme_size: 8G}
+  pool: {size: null, scm_size: 128M, nvme_size: 8G}
   ior:
     repetitions: 2
     ior_test_sequence: [[0, 0, 40000, 40000000, PASS]]
