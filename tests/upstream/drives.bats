@@ -1,0 +1,224 @@
+#!/usr/bin/env bats
+# A drive fails, and the administrator does what health says until the pool is whole.
+# shellcheck disable=SC2119
+bats_require_minimum_version 1.5.0
+# shellcheck source=health.bash
+. "$BATS_TEST_DIRNAME/health.bash"
+
+# Three hosts with the pool tank, which tolerates one failure.
+site() {
+	new_site 3 upstream
+	start_site ours
+	export NO_FORMAT=1
+	create_pool -P rd_fac:1 tank
+	start_agent
+	fill tank box RP_2GX
+	rank=$(rank_of 3)
+}
+
+# The server listens before it has prepared the host, and may not answer in that time.
+boot_and_wait() {
+	start_host ours 3
+	on 3 wait_until 60 logged 'Checking DAOS I/O Engine'
+}
+reboot_and_wait() {
+	shut_down 3
+	boot_and_wait
+}
+
+has_out() { dmg_json pool query --health-only tank | jq -e ".response.disabled_targets == $1"; }
+set_faulty() { dmg storage set nvme-faulty -l "$(address "$1")" --uuid "$(drive_uuid "$1" "$2")" --force; }
+fail_drive() {
+	set_faulty 3 ssd1
+	wait_until 240 is_rebuilt tank 1
+}
+
+fix_of() { dmg_json system health | jq -r --arg id "$1" '[.response.problems[] | select(.id == $id) | .fix] | join(" ")' || true; }
+has_fix() { [[ $(fix_of "$1") == *"$2"* ]]; }
+# advises ID TEXT: waits until the fix of that problem has the text.
+advises() {
+	wait_until 240 has_fix "$1" "$2" && return
+	dmg system health --verbose
+	return 1
+}
+# follow ID COMMAND: the fix has the command, which succeeds.
+follow() {
+	advises "$1" "$2"
+	eval "$2"
+}
+
+# format_with_new_drive SLOT: the last step for a drive of host 3.
+format_with_new_drive() {
+	local superblock
+	superblock=$(metadata_of 3)/engine0/superblock
+	advises DEVICE_FAULTY "put a new drive in $H/3/slots/$1, delete the file $superblock"
+	shut_down 3
+	new_drive 3 "$1"
+	rm "$superblock"
+	start_host ours 3
+	on 3 wait_until 60 logged 'format required'
+	dmg storage format --replace -l "$(address 3)" --wait
+}
+
+# The loss of another host shows that the redundancy was whole.
+ends_whole() {
+	wait_until 240 is_rebuilt tank 0
+	dmg pool acknowledge tank
+	settles
+	is_intact tank/box
+	cut_power 2
+	wait_until 300 is_rebuilt tank 2
+	is_intact tank/box
+}
+
+@test "drives: no command reintegrates the target of a faulty drive, and a drain and a format replace it" {
+	site
+	daos container create tank load
+	start_load tank load
+	fail_drive
+	expect "DEVICE_FAULTY.*slot $H/3/slots/ssd1, roles data,meta,wal, targets 1" health --verbose
+	run ! grep reintegrate "$H/report"
+	for command in "pool reintegrate tank" "pool reintegrate tank --target-idx 1" "system reintegrate"; do
+		# shellcheck disable=SC2086 # a list of words
+		run ! dmg $command --ranks "$rank"
+		[[ $(xargs <<<"${output//\'/}") == *"targets 1 of rank $rank stay out"* ]]
+	done
+	is_intact tank/box
+
+	follow DEVICE_FAULTY "dmg system maintenance enter $(address 3) --drain"
+	has_out 2
+	format_with_new_drive ssd1
+	dmg system maintenance exit "$(address 3)"
+	follow POOL_DEGRADED "dmg pool reintegrate tank --ranks $rank"
+	wait_until 240 is_rebuilt tank 0
+	stop_load
+	ends_whole
+}
+
+@test "drives: a drain moves the data of a rank with a faulty drive, and exit returns the other target" {
+	new_site 3 upstream
+	start_site ours
+	create_pool -P rd_fac:0 tank
+	fail_drive
+	dmg pool acknowledge tank
+	start_agent
+	fill tank box SX
+
+	dmg system maintenance enter "$(address 3)" --drain
+	has_out 2
+	is_intact tank/box
+	reboot_and_wait
+	dmg system maintenance exit "$(address 3)"
+	has_out 1
+	is_intact tank/box
+	dmg system remove "$(address 3)"
+	is_intact tank/box
+}
+
+@test "drives: a degraded stop of a rank with a faulty drive ends with its other target in the pool" {
+	site
+	fail_drive
+	dmg system maintenance enter "$(address 3)" --degrade
+	is_intact tank/box
+	reboot_and_wait
+	dmg system maintenance exit "$(address 3)"
+	wait_until 240 is_rebuilt tank 1
+	is_intact tank/box
+}
+
+@test "drives: one that returns after a reboot needs a restart before the reintegration" {
+	site
+	fail_drive
+	dmg system maintenance enter "$(address 3)"
+	reboot_and_wait
+	dmg system maintenance exit "$(address 3)"
+	uuid=$(drive_uuid 3 ssd1)
+	dmg storage replace nvme -l "$(address 3)" --old-uuid "$uuid" --new-uuid "$uuid"
+	run ! dmg pool reintegrate tank --ranks "$rank"
+	is_intact tank/box
+	follow POOL_DEGRADED "dmg system rolling-restart --ranks $rank"
+	follow POOL_DEGRADED "dmg pool reintegrate tank --ranks $rank"
+	ends_whole
+}
+
+@test "drives: one that is exchanged while its host is off is named, and health leads to a whole pool" {
+	LAYOUT='wal,meta:ssd0 data:ssd1,ssd2' site
+	uuid=$(drive_uuid 3 ssd2)
+	dmg system maintenance enter "$(address 3)"
+	shut_down 3
+	new_drive 3 ssd2
+	boot_and_wait
+	run ! dmg system maintenance exit "$(address 3)"
+	echo "$output"
+	[[ $output == *"${uuid:0:8}"* ]]
+	expect "DEVICE_FAULTY.*$uuid is unplugged: slot $H/3/slots/ssd2" health
+	follow DEVICE_FAULTY "dmg system maintenance exit $(address 3) --force"
+	format_with_new_drive ssd2
+	follow POOL_DEGRADED "dmg pool reintegrate tank --ranks $rank"
+	ends_whole
+}
+
+@test "drives: an empty slot at the boot is named, and the rank returns with its drive" {
+	site
+	dmg system maintenance enter "$(address 3)"
+	shut_down 3
+	remove_drive 3 ssd1
+	start_host ours 3
+	advises DEVICE_FAULTY "put it back in $H/3/slots/ssd1; then: dmg system maintenance exit $(address 3)"
+	return_drive 3 ssd1
+	dmg system maintenance exit "$(address 3)"
+	settles
+	is_intact tank/box
+}
+
+@test "drives: the question and health tell the engine's own drive from the others, also after a reboot" {
+	site
+	run ! dmg storage set nvme-faulty -l "$(address 3)" --uuid "$(drive_uuid 3 ssd1)" </dev/null
+	[[ $output != *SysXS* ]]
+	run ! dmg storage set nvme-faulty -l "$(address 3)" --uuid "$(drive_uuid 3 ssd0)" </dev/null
+	[[ $output == *SysXS* ]]
+	run set_faulty 3 ssd0
+	expect "DEVICE_FAULTY.*slot $H/3/slots/ssd0.*SysXS" health
+	wait_until 240 is_rebuilt tank 2
+	reboot_and_wait
+	expect "DEVICE_FAULTY.*slot $H/3/slots/ssd0.*SysXS" health
+	run ! dmg pool reintegrate tank --ranks "$rank"
+	format_with_new_drive ssd0
+	follow POOL_DEGRADED "dmg pool reintegrate tank --ranks $rank"
+	ends_whole
+}
+
+@test "drives: a replacement that would abort the engine is refused" {
+	LAYOUT='wal,meta:ssd0 data:ssd1,ssd2,ssd3' new_site 1 upstream
+	start_site ours
+	set_faulty 1 ssd2
+	run ! dmg storage replace nvme -l "$(address 1)" --old-uuid "$(drive_uuid 1 ssd2)" --new-uuid "$(drive_uuid 1 ssd3)"
+	[[ $output == *"would abort"* ]]
+	[ "$(device_uuids 1 '.ctrlr.dev_state == "NEW"')" = "$(drive_uuid 1 ssd3)" ]
+}
+
+@test "drives: release 0.5.0 with a faulty drive and a drained host moves on by reexec, and both end" {
+	[ -x "$TOP/build-releases/0.5.0/bin/daos_server" ] || skip "needs scripts/build-release 0.5.0"
+	new_site 4 upstream
+	cp "$TOP"/build-releases/0.5.0/bin/daos_server "$PROGRAMS"
+	start_site ours
+	export NO_FORMAT=1
+	create_pool -P rd_fac:1 tank
+	start_agent
+	fill tank box RP_2GX
+	rank=$(rank_of 3)
+	fail_drive
+	wait_until 60 "$TOP"/build-releases/0.5.0/bin/dmg -o "$H/conf/control.yml" system maintenance enter "$(address 4)" --drain
+
+	cp --remove-destination "$BIN/daos_server" "$PROGRAMS"
+	for host in 1 2 3 4; do
+		server_command $host reexec
+	done
+	dmg system maintenance exit "$(address 4)"
+	has_out 1
+	follow DEVICE_FAULTY "dmg system maintenance enter $(address 3) --drain"
+	format_with_new_drive ssd1
+	dmg system maintenance exit "$(address 3)"
+	follow POOL_DEGRADED "dmg pool reintegrate tank --ranks $rank"
+	ends_whole
+}
