@@ -101,7 +101,7 @@ bats_require_minimum_version 1.5.0
 	expect "^.WARN. CONTAINERS_UNCHECKED (pool mirrored, ranks $rank).*rd_fac below 1" health
 	is_intact mirrored/safe
 	is_damaged single/box
-	expect 'get-prop mirrored CONTAINER --properties status\. If one is UNCLEAN' health
+	expect 'CONTAINERS_UNCHECKED.*UNCLEAN in: daos container get-prop mirrored CONTAINER --properties status' health
 	[[ $(daos container get-prop mirrored bare --properties status) == *UNCLEAN* ]]
 	[[ $(daos container get-prop single box --properties status) == *UNCLEAN* ]]
 	[[ $(daos container get-prop mirrored safe --properties status) == *HEALTHY* ]]

@@ -29,7 +29,7 @@ settles() {
 }
 reports_only() {
 	dmg system health >"$H/report" 2>&1 || true
-	grep '^\[ERROR' "$H/report" >>"$H/errors"
+	sed -z 's/\n  */ /g' "$H/report" | grep '^\[ERROR' >>"$H/errors"
 	[ "$(sed -n 's/^\[[A-Z]*\] \([A-Z_]*\).*/\1/p' "$H/report" | sort -u | xargs)" = "$*" ]
 }
 
