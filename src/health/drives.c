@@ -99,7 +99,8 @@ find_pool_on_drive(struct drive_check *c)
 			continue;
 		(void)snprintf(c->text, sizeof(c->text),
 			       "a pool still uses the drive's targets, and opens no container "
-			       "until it excludes them: dmg pool exclude %.127s --ranks {ranks} "
+			       "meanwhile. If the engine has not excluded them within two minutes: "
+			       "dmg pool exclude %.127s --ranks {ranks} "
 			       "--target-idx %s; " HEALTH_AGAIN,
 			       health_pool_name(pool), strbuf_str(&list));
 		return true;
@@ -118,7 +119,8 @@ step_for_hotplug(struct drive_check *c)
 		(void)snprintf(
 		    c->text, sizeof(c->text),
 		    "put a new drive in %s; then, unless it is behind a VMD: dmg storage "
-		    "nvme-rebind -l {host} -a %s; " HEALTH_AGAIN,
+		    "nvme-rebind -l {host} -a %s; a minute later, dmg system health --refresh "
+		    "names the next step",
 		    c->slot, str_empty(d->slot) ? "ADDRESS" : d->slot);
 	else
 		(void)snprintf(c->text, sizeof(c->text),
@@ -279,7 +281,9 @@ next_step(struct drive_check *c)
 	if (c->has_last_copies)
 		return (struct health_step)STEP(
 		    INSPECT, "keep this drive and the rank's others as they are: they may have the "
-			     "only copy of some data, and any replacement erases it. First follow "
+			     "only copy of some data, and any replacement erases it. If the drive "
+			     "works, follow \"Keep the data of a faulty drive\" in docs/repair.md. "
+			     "Otherwise first follow "
 			     "the fix of the pool's error in: dmg system health --verbose");
 	if (is_fatal(c) || d->needs_format || d->prevents_start || !c->runs)
 		return step_for_format(c);

@@ -21,6 +21,7 @@ room_sources = files(
   'pool_history.c',
   'pool_probe.c',
   'pool_space.c',
+  'pool_storage.c',
   'pool_usage.c',
   'pools.c',
   'ranks.c',

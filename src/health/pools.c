@@ -27,9 +27,6 @@
 	"dmg pool query {pool}. When the query has answered, set the former value again, "         \
 	"usually: dmg pool set-prop {pool} self_heal:rebuild"
 
-#define SHARD_MISSING                                                                              \
-	"the ranks run, but the pool's storage on them is missing or could not be opened"
-
 struct pool_check {
 	struct health_run      *run;
 	const Health__Pool     *pool;
@@ -455,96 +452,6 @@ report_unanswered(const struct pool_check *c)
 		    &needed, FIX_NEEDED);
 }
 
-static void
-report_ranks(const struct pool_check *c, enum health_check check, const struct rank_set *ranks,
-	     const char *summary, struct health_fix fix)
-{
-	rank_set_foreach(ranks, number)
-	{
-		const Health__Rank *rank = health_find_rank(c->run, (uint32_t)number);
-
-		if (rank != NULL)
-			health_add(c->run, check,
-				   (struct health_finding){.summary = summary,
-							   .fix     = fix,
-							   .host = health_rank_host(c->run, rank),
-							   .rank = &rank->rank,
-							   .pool = c->pool});
-	}
-}
-
-static void
-find_md_on_ssd(const struct pool_check *c, const struct rank_set *ranks, struct rank_set *ret)
-{
-	rank_set_foreach(ranks, number)
-	{
-		const Health__Rank      *rank = health_find_rank(c->run, (uint32_t)number);
-		const Health__HostFacts *host =
-		    rank != NULL ? health_host_facts(health_rank_host(c->run, rank)) : NULL;
-
-		if (host != NULL &&
-		    rank_is_among(rank->rank, host->md_on_ssd_ranks, host->n_md_on_ssd_ranks))
-			health_note_error(c->run, rank_set_add(ret, rank->rank));
-	}
-}
-
-/* With MD-on-SSD, the engine makes the pool's directory anew from its drives at each start. */
-static void
-report_shards_on_drives(const struct pool_check *c, const struct rank_set *ranks)
-{
-	report_ranks(
-	    c, HEALTH_POOL_SHARD_MISSING, ranks, SHARD_MISSING,
-	    exceeds_redundancy(c)
-		? FIX(INSPECT, "the pool cannot rebuild their data: bring back any rank "
-			       "that is down, and keep the drives of these")
-		: FIXES(STEP(INSPECT, "the pool's storage is on the drives, and no single "
-				      "pool can be removed from them. First: dmg system "
-				      "ok-to-stop {hosts}"),
-			STEP(DISCARD_ENGINE,
-			     "If all pools tolerate that, follow \"Discard the data of one "
-			     "engine\" in docs/repair.md")));
-}
-
-/* Only an eviction takes a rank out of the pool's group and service. */
-static void
-check_storage(const struct pool_check *c)
-{
-	_cleanup_(rank_set_fini) struct rank_set no_replica = RANK_SET_INIT,
-						 on_drives = RANK_SET_INIT, on_scm = RANK_SET_INIT;
-	char fix[HEALTH_TEXT_SIZE];
-
-	(void)snprintf(
-	    fix, sizeof(fix),
-	    "the stop excludes the ranks from all their pools, so first: dmg system ok-to-stop "
-	    "{hosts}. If the other pools tolerate it: dmg system stop --force --ranks "
-	    "{ranks}; "
-	    "when dmg pool query shows the ranks as disabled, delete the directory %.36s below "
-	    "their scm_mount; then: dmg system start --ranks {ranks}; dmg system reintegrate "
-	    "--ranks {ranks}",
-	    c->pool->uuid);
-	find_md_on_ssd(c, &c->loss.no_shard, &on_drives);
-	report_shards_on_drives(c, &on_drives);
-	health_note_error(c->run, rank_set_copy(&on_scm, &c->loss.no_shard)
-				      ?: health_ranks_remove(&on_scm, &on_drives));
-	report_ranks(c, HEALTH_POOL_SHARD_MISSING, &on_scm, SHARD_MISSING,
-		     exceeds_redundancy(c)
-			 ? FIX(INSPECT,
-			       "the pool cannot rebuild their data: bring back any rank that is "
-			       "down; or restore the pool's directory below scm_mount, and restart "
-			       "the ranks in maintenance (docs/maintenance.md)")
-			 : FIX(DELETE_POOL_FILES, fix));
-	health_note_error(c->run, rank_set_copy(&no_replica, &c->loss.no_replica)
-				      ?: health_ranks_remove(&no_replica, &c->loss.no_shard));
-	report_ranks(
-	    c, HEALTH_POOL_REPLICA_MISSING, &no_replica,
-	    "the pool's service counts on these ranks, but they have no replica of it",
-	    c->loss.service_has_quorum
-		? FIX(ENTER_MAINTENANCE, "let the pool evict the ranks and take them back "
-					 "(--degrade works too): dmg system maintenance enter "
-					 "{hosts} --drain; dmg system maintenance exit {hosts}")
-		: FIX(INSPECT, "first bring back the other service ranks; see dmg pool list -nv"));
-}
-
 /* A space query waits for every rank of the pool's group. */
 static bool
 cannot_report_space(const struct pool_check *c)
@@ -763,7 +670,7 @@ check_pool(struct pool_check *c)
 	}
 	check_restored(c);
 	health_check_closed_containers(c->run, c->pool);
-	check_storage(c);
+	health_check_pool_storage(c->run, c->pool, &c->loss);
 	health_check_awaited(c->run, c->pool, &c->loss);
 	if (!check_service(c))
 		return;
