@@ -1,6 +1,7 @@
 /* The states in which ranks leave service: by a hold, degraded, or by a drain. */
 #include <assert.h>
 
+#include "health/planned.h"
 #include "server/absence/machine_private.h"
 
 #define SECURE_MS   30000 /* for the pools to start waiting */
@@ -22,12 +23,24 @@ refuse(struct avail_step *s, struct avail_item *x, const char *why, const char *
 		avail_begin_return(x);
 }
 
+/* An exclusion from the system does not take a rank out of a pool that is draining it. */
+static bool
+uses_excluded_ranks(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
+{
+	AVAIL_RANKS(excluded);
+
+	avail_check(s, health_ranks_among(x->msg->ranks, &s->admin_excluded, &excluded));
+	return avail_overlap(&excluded, &p->map.used);
+}
+
 /* Returns why the drain of this pool is not complete, or NULL if it needs nothing on the ranks. */
 static const char *
-drain_obstacle(const struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
+drain_obstacle(struct avail_step *s, const struct avail_item *x, const struct avail_pool *p)
 {
 	if (!avail_pool_is_current(s->a, p))
 		return "does not answer";
+	if (uses_excluded_ranks(s, x, p))
+		return "still uses ranks that are excluded from the system";
 	if (!avail_may_use(p, x))
 		return NULL;
 	if (avail_overlap(&x->ranks, &p->map.used))

@@ -126,15 +126,15 @@ check_targets(struct world *w, unsigned rank, const Admin__Reservation *msg)
 {
 	const Admin__Reservation *old = w->db.reservations[rank];
 
-	/* An administrator's exclusion takes the rank out of its reservation. */
-	if (old == NULL || old->state == msg->state ||
-	    w->db.members[rank].state == SYS_MEMBER_ADMIN_EXCLUDED)
+	if (old == NULL || old->state == msg->state)
 		return;
 	for (EACH_POOL(p)) {
 		if (old->state == AVAIL_STATE(DRAINING_POOLS) &&
 		    msg->state == AVAIL_STATE(CHECKING) && (p->enabled & BIT(rank)) != 0)
 			violate(w, DRAIN_LEFT_DATA);
-		if (old->state == AVAIL_STATE(REINTEGRATING) &&
+		/* An administrator's exclusion keeps the rank from returning. */
+		if (w->db.members[rank].state != SYS_MEMBER_ADMIN_EXCLUDED &&
+		    old->state == AVAIL_STATE(REINTEGRATING) &&
 		    msg->state == AVAIL_STATE(RESTORING) && is_steady(w, rank) &&
 		    (p->taken_out & ~p->enabled & BIT(rank)) != 0)
 			violate(w, EXIT_LEFT_TARGET_OUT);
