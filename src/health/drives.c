@@ -257,7 +257,8 @@ step_for_format(struct drive_check *c)
 				       "engines: dmg system maintenance enter {host} --drain; if "
 				       "that is refused, see " BY_FORMAT);
 	(void)snprintf(c->text, sizeof(c->text),
-		       "no pool uses the rank: stop daos_server on {host}, put a new drive in %s, "
+		       "no pool uses the rank; for one host at a time, stop daos_server on {host}, "
+		       "put a new drive in %s, "
 		       "delete the file %.200s, and start daos_server; then: dmg storage format "
 		       "--replace -l {host} --wait",
 		       c->slot, c->device->superblock);

@@ -288,7 +288,8 @@ confirm_return(struct cli_call *call, const char *uuid, struct cli_error *e)
 	if (call->json || !find_owner(call, uuid, &owner))
 		return 0;
 	log_notice(
-	    "the engine erases the drive's data, and the pools rebuild it from other copies");
+	    "the engine erases the drive's data, and the pools rebuild it from other copies; to "
+	    "avoid that, see \"Keep the data of a faulty drive\" in docs/repair.md");
 	(void)snprintf(rank, sizeof(rank), "%u", owner.rank);
 	return dmg_confirm_reintegration(call, NULL, (struct daosctl_rank_filter){.ranks = rank},
 					 e);
