@@ -304,14 +304,33 @@ find_tier(struct stor_engine *e, int tier_idx)
 	return NULL;
 }
 
+/* The entry of the only slot without a drive, or NULL. Upstream's engine does not start with one. */
+static char **
+find_only_empty_slot(const struct stor_host *h, const struct stor_tier *t)
+{
+	char **found = NULL;
+
+	for (size_t i = 0; i < t->n_devices; i++) {
+		struct pci_addr addr;
+
+		if (pci_addr_parse(t->devices[i], &addr, NULL) < 0 || hw_has_drive_at(h->hw, &addr))
+			continue;
+		if (found != NULL)
+			return NULL;
+		found = &t->devices[i];
+	}
+	return found;
+}
+
 /*
  * Readers on other threads see the list with or without the new device: it is written first and
  * counted afterwards.
  */
 static int
-append_device(struct stor_tier *t, const char *addr, struct fault *f)
+add_to_tier(const struct stor_host *h, struct stor_tier *t, const char *addr, struct fault *f)
 {
-	size_t n = t->n_devices;
+	size_t n        = t->n_devices;
+	char **replaced = h->prep.spdk ? find_only_empty_slot(h, t) : NULL;
 	char  *copy;
 
 	for (size_t i = 0; i < n; i++) {
@@ -327,6 +346,12 @@ append_device(struct stor_tier *t, const char *addr, struct fault *f)
 	copy = strdup(addr);
 	if (copy == NULL)
 		return -ENOMEM;
+	if (replaced != NULL) {
+		t->devices[--t->cap_devices] =
+		    __atomic_exchange_n(replaced, copy, __ATOMIC_RELEASE);
+		t->n_replaced++;
+		return 0;
+	}
 	t->devices[n] = copy;
 	t->n_devices  = n + 1;
 	return 0;
@@ -355,7 +380,7 @@ stor_nvme_add_device(struct stor_host *h, unsigned engine_idx, int tier_idx, con
 	else
 		r = check_address(h, pci_addr, addr, f);
 	if (r == 0)
-		r = append_device(t, addr, f);
+		r = add_to_tier(h, t, addr, f);
 	*ret_added = r == 0;
 	if (r == 0) {
 		r = stor_engine_conf_write(h, &h->engines[engine_idx], f);

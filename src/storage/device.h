@@ -45,7 +45,8 @@ int stor_nvme_rebind(const struct stor_host *h, const char *pci_addr, struct fau
  * bdev tier), and daos_nvme.conf is written anew. *ret_added tells whether the request itself was
  * fine: an error without it is one of the request (no such engine, tier or address), an error with it
  * one of writing. The configuration file stays as it is: the drive is to be added there too. One
- * call at a time for a host.
+ * call at a time for a host. With upstream's engine, the drive takes the place of the tier's only
+ * empty slot.
  */
 int stor_nvme_add_device(struct stor_host *h, unsigned engine_idx, int tier_idx,
 			 const char *pci_addr, bool *ret_added, struct fault *f);

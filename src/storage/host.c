@@ -24,6 +24,8 @@ engine_fini(struct stor_engine *e)
 	for (size_t i = 0; i < e->n_bdevs; i++) {
 		for (size_t d = 0; d < e->bdevs[i].n_devices; d++)
 			free(e->bdevs[i].devices[d]);
+		for (unsigned d = 0; d < e->bdevs[i].n_replaced; d++)
+			free(e->bdevs[i].devices[e->bdevs[i].cap_devices + d]);
 		free(e->bdevs[i].devices);
 	}
 	free(e->bdevs);

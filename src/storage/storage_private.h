@@ -34,6 +34,8 @@ struct stor_tier {
 	bool           has_bus_range;
 	uint8_t        bus_begin;
 	uint8_t        bus_end;
+	/* Replaced addresses follow devices[cap_devices - 1], because a reader may still hold one. */
+	unsigned n_replaced;
 };
 
 /* What goes into daos_nvme.conf beside the devices. */

@@ -94,6 +94,60 @@ a_drive_that_is_not_there_is_refused(void **state)
 }
 
 static void
+plug_drive(struct fix *x, const char *addr)
+{
+	_cleanup_(freep) char *name = str_format("hw/sys/bus/pci/devices/%s/class", addr);
+	_cleanup_(freep) char *dir  = str_format("%s/hw/sys/bus/pci/devices/%s", x->dir, addr);
+
+	assert_int_equal(fs_mkdir_all(dir, 0755), 0);
+	fix_write(x, name, "0x010802\n");
+}
+
+/* Upstream's engine does not start if its device file names an empty slot. */
+static void
+an_added_drive_takes_the_place_of_the_only_empty_slot(void **state)
+{
+	static const char *const addrs[] = {DRIVE, "0000:82:00.0", "0000:83:00.0"};
+	static const struct {
+		bool is_plugged[3], want_named[3];
+	} rows[] = {
+	    {{true, false, true}, {true, false, true}},
+	    {{false, true, true}, {false, true, true}},
+	    {{true, true, true}, {true, true, true}},
+	    {{false, false, true}, {true, true, true}}, /* it may replace either */
+	};
+
+	for (size_t i = 0; i < ARRAY_SIZE(rows); i++) {
+		struct fix             x;
+		struct stor_engine    *e;
+		struct stor_tier      *t;
+		bool                   added;
+		_cleanup_(freep) char *dir  = NULL;
+		_cleanup_(freep) char *text = NULL;
+
+		fix_init(&x);
+		stor_host_set_spdk(&x.host);
+		e              = fix_engine(&x, STOR_CLASS_DIR);
+		t              = fix_tier(&x, e, STOR_CLASS_NVME, addrs[0], 0);
+		t->cap_devices = ARRAY_SIZE(addrs);
+		t->devices     = reallocarray(t->devices, t->cap_devices, sizeof(*t->devices));
+		assert_non_null(t->devices);
+		t->devices[t->n_devices++] = strdup(addrs[1]);
+		dir                        = fix_path(&x, "scm0");
+		assert_int_equal(fs_mkdir_all(dir, 0755), 0);
+		for (size_t k = 0; k < ARRAY_SIZE(addrs); k++)
+			if (rows[i].is_plugged[k])
+				plug_drive(&x, addrs[k]);
+		assert_int_equal(stor_nvme_add_device(&x.host, 0, -1, addrs[2], &added, NULL), 0);
+		assert_int_equal(stor_nvme_add_device(&x.host, 0, -1, addrs[2], &added, NULL), 0);
+		assert_int_equal(fs_read_file(e->nvme_conf, MIB, &text, NULL), 0);
+		for (size_t k = 0; k < ARRAY_SIZE(addrs); k++)
+			assert_int_equal(strstr(text, addrs[k]) != NULL, rows[i].want_named[k]);
+		fix_fini(&x);
+	}
+}
+
+static void
 what_a_killed_engine_left_is_removed(void **state)
 {
 	struct fix x;
@@ -180,6 +234,7 @@ main(void)
 	    cmocka_unit_test(what_a_killed_engine_left_is_removed),
 	    cmocka_unit_test(engines_get_what_they_need),
 	    cmocka_unit_test(a_drive_that_is_not_there_is_refused),
+	    cmocka_unit_test(an_added_drive_takes_the_place_of_the_only_empty_slot),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
