@@ -251,8 +251,8 @@ incarnations() { dmg_json system query | jq -c '[.response.members | sort_by(.ad
 	previous_dmg system maintenance exit "$NET.4"
 }
 
-@test "0.5.0: a drain and a hold move by reexec and end, and a host goes back" {
-	local engine
+@test "0.5.0: a drain and a hold move by reexec and end, and the hosts go back" {
+	local engines
 	use_release 0.5.0
 	new_previous_system 3 1
 	sed 's/admin\./agent./' "$H/conf/control.yml" >"$H/conf/kv.yml"
@@ -274,10 +274,10 @@ incarnations() { dmg_json system query | jq -c '[.response.members | sort_by(.ad
 	[ "$(dmg_json pool query tank | jq -c .response.disabled_ranks)" = '[]' ]
 	[ "$(self_heal tank)" = 'exclude;rebuild' ]
 
-	engine=$(on 1 engine_pids)
-	on 1 move_to "$PREVIOUS_BIN"
-	[ "$(on 1 engine_pids)" = "$engine" ]
-	wait_until 30 dmg system health
+	engines=$(each_host engine_pids)
+	each_host move_to "$PREVIOUS_BIN"
+	[ "$(each_host engine_pids)" = "$engines" ]
+	wait_until 30 previous_dmg system health
 }
 
 @test "0.3.0: its bundles install, and its revocations hold after a reexec and a restart" {
