@@ -81,7 +81,7 @@ restart_engine() {
 	restart_engine
 	wait_until 20 grep -q '^start [0-9]* 1$' "$H/scm0/superblock.drives"
 	fails 'started while the old drive was faulty' storage replace nvme -l 127.0.0.1 --old-uuid $DATA --new-uuid $SPARE
-	run -0 dmg storage replace nvme -l 127.0.0.1 --old-uuid $DATA --new-uuid $DATA
+	run -0 script -qec "$DMG -o $H/conf/control.yml storage replace nvme -l 127.0.0.1 --old-uuid $DATA --new-uuid $DATA" /dev/null <<<yes
 	[[ $output == *"erases the drive's data"* ]]
 	data_drive_is NORMAL
 	fails 'the engine started while their drive was faulty' pool reintegrate tank --ranks 0

@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/escape.h"
 #include "common/hostlist.h"
@@ -266,7 +267,7 @@ warn_of_failure(struct cli_call *call, const char *uuid)
 {
 	struct drive_owner owner;
 
-	if (call->json || !find_owner(call, uuid, &owner))
+	if (!find_owner(call, uuid, &owner))
 		return;
 	if (owner.is_system)
 		log_notice("this drive has the engine's own metadata (SysXS): the whole of rank %u "
@@ -285,7 +286,7 @@ confirm_return(struct cli_call *call, const char *uuid, struct cli_error *e)
 	struct drive_owner owner;
 	char               rank[16];
 
-	if (call->json || !find_owner(call, uuid, &owner))
+	if (call->json || !isatty(STDIN_FILENO) || !find_owner(call, uuid, &owner))
 		return 0;
 	log_notice(
 	    "the engine erases the drive's data, and the pools rebuild it from other copies; to "
@@ -301,10 +302,11 @@ dmg_storage_set_faulty(struct cli_call *call, void *args, struct cli_error *e)
 	const struct dmg_device_args *a = args;
 
 	cli_print_notice("This command will permanently mark the device as unusable!");
-	warn_of_failure(call, a->uuid);
 	if (!a->force && !call->json) {
-		int r = cli_confirm("Are you sure you want to continue?", e);
+		int r;
 
+		warn_of_failure(call, a->uuid);
+		r = cli_confirm("Are you sure you want to continue?", e);
 		if (r != 0)
 			return r;
 	}
