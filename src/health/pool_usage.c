@@ -33,7 +33,7 @@ int
 health_used_ranks(const Health__PoolStatus *status, struct rank_set *ret)
 {
 	RANKS(partial);
-	uint64_t n_partial;
+	uint64_t n_partial, n_out;
 	int      r = health_whole_ranks(status, ret)
 			 ?: parse(&partial, status->has_partial_ranks ? status->partial_ranks
 								      : status->disabled_ranks);
@@ -42,9 +42,9 @@ health_used_ranks(const Health__PoolStatus *status, struct rank_set *ret)
 		return r;
 	/* Without that list, the counts still show whether every disabled rank is wholly out. */
 	n_partial = rank_set_count(&partial);
+	n_out     = MAX((uint64_t)status->disabled_targets, n_partial); /* at least one on each */
 	if (!status->has_partial_ranks &&
-	    status->disabled_targets * (rank_set_count(ret) + n_partial) >=
-		status->total_targets * n_partial)
+	    n_out * (rank_set_count(ret) + n_partial) >= status->total_targets * n_partial)
 		return 0;
 	return rank_set_merge(ret, &partial);
 }
