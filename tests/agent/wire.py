@@ -45,7 +45,11 @@ def unpack(data):
                 return n - 2**64 if n >= 2**63 else n
 
     while at < len(data):
-        tag, value = number(), number()
+        tag = number()
+        if tag & 7 == 1:
+            value, at = int.from_bytes(data[at:at + 8], "little"), at + 8
+        else:
+            value = number()
         if tag & 7 == 2:
             value, at = data[at:at + value], at + value
         fields[tag >> 3].append(value)

@@ -115,6 +115,10 @@ check_planned_stop() {
 	wait_until 30 holds 'any(.message == "set=fourth")'
 	wait_until 30 followed_all
 
+	# A recovery keeps only what host 2 has. Without host 1, no event is committed before it has that.
+	on 1 stop_server
+	dmg system set-attr quorum:bare
+	wait_until 30 holds 'any(.message == "set=quorum")'
 	each_host stop_server
 	"$BIN/daos_server" ms recover -o "$H/2/conf/server.yml" --force
 	each_host start_server
@@ -123,6 +127,18 @@ check_planned_stop() {
 	wait_until 30 holds 'any(.message == "set=fourth") and any(.message == "set=fifth")'
 	wait_until 60 followed_all
 	jq -es 'all(.response | .missed == 0 and (.reset | not))' "$H/followed"
+}
+
+@test "reads that wait while the leader finds its file deleted do not take the history for replaced" {
+	new_hosts_system 3
+	wait_until 30 holds 'length == 3' --id storage_format
+	cursor=$(dmg_json system events | jq -r .response.cursor)
+	leader=$(leader_host)
+	run python3 -B "$BATS_TEST_DIRNAME/event_reads.py" "$NET.$leader:$PORT" "$H/$leader/certs" "${HOSTS[leader]}" \
+		"$(history_file "$leader")" "$cursor"
+	echo "$output"
+	[ "${lines[-1]}" = 0 ]
+	[ "$(dmg_json system events --after "$cursor" | jq .response.reset)" = false ]
 }
 
 @test "a follower reports each new cause of its failure" {

@@ -16,6 +16,7 @@ struct srv_read {
 	struct srv_position position;
 	bool                forward;
 	bool                from_leader;
+	uint64_t            run; /* of the leader, when the read was queued */
 	uint32_t            limit;
 	uint64_t            awaited; /* events of the outbox */
 	/* Results. */
@@ -88,6 +89,9 @@ page_read(struct srv_eventlog *s, struct srv_disk_op *op)
 	struct srv_read      *r    = (struct srv_read *)op;
 	Admin__EventsReadResp resp = ADMIN__EVENTS_READ_RESP__INIT;
 
+	/* A leader that has started over meanwhile may have read a file that lacks events. */
+	if (op->error == 0 && r->from_leader && r->run != s->leader.run)
+		op->error = -EAGAIN;
 	if (op->error < 0) {
 		fail_read(s, r->call, op->error);
 		return;
@@ -111,7 +115,8 @@ start_read(struct srv_eventlog *s, struct srv_read *r)
 	struct rpc_call *call = r->call;
 	int              err  = -ENOMEM;
 
-	r->op = (struct srv_disk_op){read_page, page_read, srv_batch_new()};
+	r->op  = (struct srv_disk_op){read_page, page_read, srv_batch_new()};
+	r->run = s->leader.run;
 	if (r->from_leader && !srv_event_leader_is_current(s))
 		err = -EAGAIN;
 	else if (r->op.batch != NULL)
