@@ -6,6 +6,7 @@
 #include "common/str.h"
 #include "control/fanout.h"
 #include "server/availability/availability_private.h"
+#include "server/mgmt/rank_results.h"
 
 #define NEEDS_JOIN (SYS_MEMBER_EXCLUDED | SYS_MEMBER_STOPPING | SYS_MEMBER_ERRORED)
 
@@ -14,8 +15,13 @@ struct start {
 	struct ctl_ranks_opts    opts; /* the caller's */
 	uint64_t                 deadline_ms;
 	bool                     repeated;
-	struct ctl_rank_result  *rows;      /* one for each target */
-	struct ctl_rank_target   targets[]; /* own their addresses */
+	struct ctl_rank_result  *rows; /* one for each target */
+	size_t                   n_rows;
+	struct srv_rank_results  texts;        /* of the rows */
+	struct rank_set          unresponsive; /* by their records, although they run */
+	size_t                   n_commits;    /* under way, to correct those */
+	int                      error;        /* of the first that failed */
+	struct ctl_rank_target   targets[];    /* own their addresses */
 };
 
 static void on_started(const struct ctl_rank_result *results, size_t n, void *arg);
@@ -26,6 +32,8 @@ start_free(struct start *x)
 	for (size_t i = 0; i < x->opts.n_targets; i++)
 		free(TEXT(x->targets[i].addr));
 	free(x->rows);
+	srv_rank_results_fini(&x->texts);
+	rank_set_fini(&x->unresponsive);
 	free(x);
 }
 
@@ -88,45 +96,94 @@ kill_outdated(struct start *x, const struct ctl_rank_result *results, size_t n)
 }
 
 static void
-on_recorded(int err, const struct fault *f, void *arg)
+finish(struct start *x)
 {
-	if (err < 0)
-		log_error("a running rank is still recorded as unresponsive: %s", strerror(-err));
+	x->opts.on_done(x->rows, x->n_rows, x->opts.arg);
+	start_free(x);
 }
 
-/* It never left the group. An unresponsive rank becomes Joined only by way of Starting. */
-static int
-record_joined(const struct start *x, uint32_t rank)
+static void
+on_recorded(int err, const struct fault *f, void *arg)
 {
-	struct sys_db         *db  = srv_availability_db(x->s);
-	struct sys_rank_result row = {.rank = rank, .state = SYS_MEMBER_STARTING, .msg = ""};
-	int                    r   = sys_db_update_members(db, &row, 1, false, on_recorded, NULL);
+	struct start *x = arg;
 
-	row.state = SYS_MEMBER_JOINED;
-	return r ?: sys_db_update_members(db, &row, 1, false, on_recorded, NULL);
+	x->error = x->error ?: err;
+	if (--x->n_commits > 0)
+		return;
+	if (x->error < 0)
+		log_error("a running rank is still recorded as unresponsive: %s",
+			  strerror(-x->error));
+	for (size_t i = 0; x->error < 0 && i < x->n_rows; i++) {
+		if (!rank_set_has(&x->unresponsive, x->rows[i].rank))
+			continue;
+		x->rows[i].errored = true;
+		x->rows[i].state   = sys_member_state_name(SYS_MEMBER_UNRESPONSIVE);
+		x->rows[i].msg =
+		    "its engine runs, but that could not be recorded; repeat the command";
+	}
+	finish(x);
+}
+
+static void
+record(struct start *x, uint32_t rank, enum sys_member_state state)
+{
+	struct sys_rank_result row = {.rank = rank, .state = state, .msg = ""};
+	int                    r;
+
+	x->n_commits++;
+	r = sys_db_update_members(srv_availability_db(x->s), &row, 1, false, on_recorded, x);
+	if (r < 0)
+		on_recorded(r, NULL, x);
+}
+
+/* The results are only borrowed, and the caller gets them after the commits. */
+static int
+keep_results(struct start *x, const struct ctl_rank_result *results, size_t n)
+{
+	int r = 0;
+
+	for (size_t i = 0; r == 0 && i < n; i++) {
+		r = srv_rank_results_add(&x->texts, &results[i]);
+		if (r == 0 && runs_as(x, &results[i], SYS_MEMBER_UNRESPONSIVE))
+			r = rank_set_add(&x->unresponsive, results[i].rank);
+	}
+	for (size_t i = 0; i < n; i++) {
+		const struct srv_rank_result *own = r == 0 ? &x->texts.list.v[i] : NULL;
+
+		x->rows[i]       = results[i];
+		x->rows[i].msg   = own != NULL ? own->msg : "the leader is out of memory";
+		x->rows[i].state = own != NULL ? own->state : "unknown";
+		x->rows[i].addr  = own != NULL ? own->addr : "";
+		x->rows[i].errored |= own == NULL;
+	}
+	x->n_rows = n;
+	return r;
 }
 
 static void
 on_started(const struct ctl_rank_result *results, size_t n, void *arg)
 {
-	struct start           *x    = arg;
-	struct ctl_rank_result *rows = x->rows;
+	struct start *x = arg;
 
 	if (!x->repeated && kill_outdated(x, results, n))
 		return;
-	for (size_t i = 0; i < n; i++) {
-		rows[i] = results[i];
-		if (runs_as(x, &results[i], SYS_MEMBER_UNRESPONSIVE)) {
-			rows[i].state   = sys_member_state_name(SYS_MEMBER_JOINED);
-			rows[i].errored = record_joined(x, results[i].rank) < 0;
-		} else if (runs_as(x, &results[i], NEEDS_JOIN)) {
-			rows[i].errored = true;
-			rows[i].msg =
+	if (keep_results(x, results, n) < 0) {
+		finish(x);
+		return;
+	}
+	x->n_commits = 1; /* until all are submitted */
+	for (struct ctl_rank_result *row = x->rows; row < x->rows + n; row++)
+		if (rank_set_has(&x->unresponsive, row->rank)) {
+			/* It never left the group, but becomes Joined only by way of Starting. */
+			row->state = sys_member_state_name(SYS_MEMBER_JOINED);
+			record(x, row->rank, SYS_MEMBER_STARTING);
+			record(x, row->rank, SYS_MEMBER_JOINED);
+		} else if (runs_as(x, row, NEEDS_JOIN)) {
+			row->errored = true;
+			row->msg =
 			    "its engine was restarted, but is not joined; see dmg system health";
 		}
-	}
-	x->opts.on_done(rows, n, x->opts.arg);
-	start_free(x);
+	on_recorded(0, NULL, x);
 }
 
 int
