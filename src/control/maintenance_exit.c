@@ -1,4 +1,6 @@
 /* Brings hosts back from maintenance, and lists the reservations. */
+#include "control/maintenance_exit.h"
+
 #include "control/planned_work.h"
 #include "health/pool_usage.h"
 
@@ -301,8 +303,8 @@ check_still_in_pools(struct exit_work *x)
 }
 
 int
-daosctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *req,
-			 struct daosctl_error *e)
+ctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *req,
+		     bool *ret_excluded, struct daosctl_error *e)
 {
 	_cleanup_(exit_work_fini) struct exit_work x = {
 	    .w = {.c = c, .e = e, .on_step = req->on_step, .arg = req->arg}};
@@ -312,6 +314,7 @@ daosctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req
 		r = find_reservations(&x, req->force) ?: note_awaited_ranks(&x);
 	if (r != 0)
 		return r;
+	*ret_excluded = !rank_set_empty(&x.admin_excluded);
 	announce_start(&x);
 	r = release(&x, req->force);
 	if (r == 0 && !req->force)
@@ -323,6 +326,15 @@ daosctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req
 		ctl_work_explain(&x.w, "the maintenance has ended, but the redundancy is not whole",
 				 NULL);
 	return r;
+}
+
+int
+daosctl_maintenance_exit(struct daosctl *c, const struct daosctl_maintenance_req *req,
+			 struct daosctl_error *e)
+{
+	bool excluded;
+
+	return ctl_maintenance_exit(c, req, &excluded, e);
 }
 
 /* ---- list ---- */

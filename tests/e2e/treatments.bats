@@ -139,6 +139,41 @@ is_reserved() { [[ " $(reservations) " == *" $1 "* ]]; }
 	fails 'pool tank does not answer' maintenance exit "$NET.2"
 }
 
+@test "exit does not say that a rank is back in service that an administrator has excluded" {
+	new_hosts_system 2 1
+	dmg system maintenance enter "$NET.2"
+	dmg system exclude --ranks "$(member 2 rank)"
+	output=$(dmg system maintenance exit "$NET.2")
+	[[ $output == *'stay down'* && $output != *'back in service'* ]]
+}
+
+# release_directly HOST: the request that ends an exit, which dmg sends only for a host that answers.
+release_directly() {
+	PYTHONPATH=$TOP/tests/agent python3 -B - "$NET.1:$PORT" "$H/1/certs" "$NET.$1:$PORT" <<-'PY'
+		import pathlib, sys, grpc, wire
+		files = (pathlib.Path(sys.argv[2], name).read_bytes() for name in ("daosCA.crt", "admin.key", "admin.crt"))
+		channel = grpc.secure_channel(sys.argv[1], grpc.ssl_channel_credentials(*files), [("grpc.ssl_target_name_override", "server")])
+		channel.unary_unary("/admin.MaintenanceSvc/Release")(wire.pack((1, "daos_server"), (2, sys.argv[3])), timeout=wire.PATIENCE,
+		                                                      metadata=(("x-daos-component", "admin"), ("x-daos-version", "2.8.0")))
+	PY
+}
+
+@test "an exit does not overtake a stop that is on its way to the host" {
+	new_hosts_system 2 1
+	dmg system start # the leader keeps its connection to the host
+	kill -STOP "${HOSTS[2]}"
+	"$DMG" -o "$H/conf/control.yml" system maintenance enter "$NET.2" --force 3>&- &
+	wait_until 60 grep -q "reservation $NET.2:$PORT is stopping" "$H/1/log/server.log"
+	kill $!
+	run release_directly 2
+	echo "$output"
+	kill -CONT "${HOSTS[2]}"
+	[[ $status = 1 && $output == *'(try again)'* ]]
+	dmg system maintenance exit "$NET.2"
+	host_is 2 joined
+	unreserved
+}
+
 @test "a hold also stops an engine whose rank is recorded as excluded" {
 	new_fast_system 4
 	engine=$(pgrep -f "daos_engine .* -d $H/4/run")

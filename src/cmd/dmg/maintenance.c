@@ -7,6 +7,7 @@
 #include "common/escape.h"
 #include "common/host_names.h"
 #include "common/time_parse.h"
+#include "control/maintenance_exit.h"
 #include "health.h"
 
 #define AT(member)      offsetof(struct daosctl_maintenance_req, member)
@@ -200,14 +201,18 @@ dmg_maintenance_exit(struct cli_call *call, void *args, struct cli_error *e)
 	struct daosctl_maintenance_req *req = with_output(call, args);
 	struct outcome                  o   = {.hosts = req->hosts};
 	struct daosctl_error            error;
-	int                             r = cli_refuse_extra(call, e);
+	bool                            excluded = false;
+	int                             r        = cli_refuse_extra(call, e);
 
 	if (r != 0)
 		return r;
-	r = daosctl_maintenance_exit(dmg_control(call), req, &error);
+	r = ctl_maintenance_exit(dmg_control(call), req, &excluded, &error);
 	return finish(call, r, &error, &o,
 		      req->force ? "out of maintenance; the pools were not checked"
-				 : "back in service, and the pools' redundancy is whole",
+		      : excluded
+			  ? "out of maintenance, and the pools' redundancy is whole; the ranks "
+			    "that an administrator has excluded stay down"
+			  : "back in service, and the pools' redundancy is whole",
 		      e);
 }
 

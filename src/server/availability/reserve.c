@@ -535,8 +535,12 @@ release_one(struct change *c, const struct sys_reservation *old, const void *req
 {
 	Admin__Reservation msg     = *old->msg;
 	bool               running = srv_ranks_run(srv_db_get(c->s->deps.database), &old->ranks);
+	bool               force   = ((const Admin__ReleaseReq *)req)->force;
 
-	if (avail_command_release(&msg, running, ((const Admin__ReleaseReq *)req)->force))
+	/* The stop may still be on its way to the host, and would then hit unprotected ranks. */
+	if (msg.state == AVAIL_STATE(STOPPING) && !force)
+		return -ESTALE;
+	if (avail_command_release(&msg, running, force))
 		return change_put(c, &msg);
 	return vec_push(&c->drop, old->msg->name);
 }
