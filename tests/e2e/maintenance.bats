@@ -54,7 +54,7 @@ fail_two_hosts() {
 }
 
 @test "a pool waits for two failed hosts that exceed its rd_fac, until they return or are given up" {
-	new_pool_system 5 2
+	SERVER_LINE='power_on_wait: 15' new_pool_system 5 2
 	dmg pool create --scm-size 32M -P rd_fac:1,svc_rf:2 one
 	dmg pool create --scm-size 32M -P rd_fac:2,svc_rf:2 two
 	dmg pool create --scm-size 32M -P rd_fac:0,svc_rf:2 none
@@ -71,8 +71,10 @@ fail_two_hosts() {
 	[[ $status = 1 && $output == *'while ranks are absent'* ]]
 	pool_lacks one ''
 
-	# With one host back, the pool tolerates the other.
+	# With one host back, the pool tolerates the other, once that has had its time to follow.
 	on 4 start_server
+	wait_until 60 reports POWER_ON_WAIT "$NET.5:$PORT"
+	pool_lacks one ''
 	wait_until 90 pool_lacks one "$(member 5 rank)"
 	wait_until 30 has_policy one 'exclude;rebuild'
 	on 5 start_server

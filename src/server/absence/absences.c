@@ -95,6 +95,7 @@ begin_settling(struct avail_step *s)
 	struct avail_absences *x = &s->a->absences;
 
 	x->is_settling = true;
+	x->has_awaited = false;
 	x->settling    = (struct avail_progress){.since_ms = s->in->now_ms, .epoch = ++s->a->epoch};
 }
 
@@ -127,20 +128,35 @@ follow_returns(struct avail_step *s, const struct rank_set *absent)
 	x->settled_ms  = s->in->now_ms;
 }
 
-/* A host that the poll does not reach is down, unless its server is too old to be polled. */
+/*
+ * A rank whose server does not answer may have failed together with one that is dead already, so it
+ * is down until the engines have had the time to notice. After that, their word counts.
+ */
 static void
-find_down(struct avail_step *s)
+find_down(struct avail_step *s, bool has_departures)
 {
 	const struct sys_members *ms = &s->in->members;
 	const struct avail_hosts *h  = &s->a->hosts;
+	struct avail_absences    *x  = &s->a->absences;
+	AVAIL_RANKS(silent);
 
 	for (size_t i = 0; i < ms->n; i++) {
 		uint32_t rank = ms->v[i]->rank;
 
-		if (!rank_set_has(&s->joined, rank) ||
-		    (!rank_set_has(&h->listed, rank) && !rank_set_has(&h->unpolled, rank)))
+		if (!rank_set_has(&s->joined, rank))
 			avail_check(s, rank_set_add(&s->down, rank));
+		else if (!rank_set_has(&h->listed, rank) && !rank_set_has(&h->unpolled, rank))
+			avail_check(s, rank_set_add(&silent, rank));
 	}
+	if (has_departures || rank_set_empty(&h->running) ||
+	    !health_ranks_within(&silent, &x->silent))
+		x->doubt_ms = s->in->now_ms;
+	rank_set_fini(&x->silent);
+	avail_check(s, rank_set_copy(&x->silent, &silent));
+	if (s->in->now_ms - x->doubt_ms < s->in->times.death_ms)
+		avail_check(s, rank_set_merge(&s->down, &silent));
+	else
+		avail_intersect(s, &silent, &h->dead, &s->down);
 }
 
 void
@@ -150,11 +166,11 @@ avail_follow_absences(struct avail_step *s)
 	AVAIL_RANKS(absent);
 	AVAIL_RANKS(departed);
 
-	find_down(s);
 	avail_check(s, rank_set_merge(&absent, &s->outside)
 			   ?: rank_set_merge(&absent, &s->a->hosts.dead)
 			   ?: rank_set_copy(&departed, &absent));
 	avail_subtract(s, &departed, &x->ranks);
+	find_down(s, !rank_set_empty(&departed));
 	note_departures(s, &departed);
 	/* A pool that waits since an earlier leader may have got its ranks back just now. */
 	vec_foreach (&s->a->pools, p)

@@ -60,6 +60,17 @@ find_returned(struct avail_step *s, struct rank_set *ret)
 	return !s->a->outage_is_certain && survivors > 0 && 2 * survivors >= s->a->before_outage.n;
 }
 
+static void
+leave_time_to_follow(const struct avail_step *s, struct avail_item *x)
+{
+	uint64_t time_ms = avail_time_to_follow_ms(s);
+
+	if (x->msg->left_ms == 0 || x->msg->left_ms >= x->progress->spent_ms + time_ms)
+		return;
+	x->msg->left_ms = time_ms;
+	x->msg->end_ms  = s->in->wall_ms + time_ms;
+}
+
 /*
  * The reservation of an outage names the ranks that are not back yet. A rank also leaves it when
  * its host gets a reservation of its own.
@@ -86,6 +97,7 @@ await_power_on(struct avail_step *s, struct avail_item *x)
 		avail_check(s, rank_set_copy(&missing, &x->ranks));
 		avail_subtract(s, &missing, &back);
 		avail_set_ranks(s, x, &x->msg->ranks, &missing);
+		leave_time_to_follow(s, x);
 	}
 }
 

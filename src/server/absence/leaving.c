@@ -417,6 +417,7 @@ void
 avail_request_ranks(struct avail_step *s, struct avail_item *x)
 {
 	struct avail_request request = {.id = s->a->requests + 1, .name = x->msg->name};
+	AVAIL_RANKS(ranks);
 
 	assert(!s->out->store);
 	if (x->state == AVAIL_STATE(STOPPING))
@@ -433,6 +434,10 @@ avail_request_ranks(struct avail_step *s, struct avail_item *x)
 		request.kind = AVAIL_RANKS_START;
 	else
 		return;
-	if (x->progress->request == 0 && avail_request(s, request, &x->ranks))
+	avail_check(s, rank_set_copy(&ranks, &x->ranks));
+	/* Such a rank had gone before the wait began, perhaps by a crash or by command. */
+	if (x->msg->kind == AVAIL_KIND(POWER_ON))
+		avail_subtract(s, &ranks, &s->excluded);
+	if (x->progress->request == 0 && avail_request(s, request, &ranks))
 		x->progress->request = ++s->a->requests;
 }

@@ -296,6 +296,8 @@ decide(struct avail_step *s, bool polls)
 		avail_advance(s, &s->items.v[i]);
 		n += s->items.v[i].changed || s->items.v[i].dropped;
 	}
+	if (polls)
+		avail_await_late_hosts(s);
 	vec_foreach (&s->items, x)
 		if (x->changed || x->dropped)
 			avail_check(s,
@@ -329,6 +331,8 @@ run(struct avail_step *s)
 	/* A stopped system is not polled. Its first join changes the database. */
 	if (!polls || rank_set_empty(&s->joined))
 		forget_hosts(s->a, polls);
+	if (!polls)
+		rank_set_fini(&s->a->absences.silent);
 	if (!polls && !pools && s->items.n == 0)
 		forget_pools(s->a);
 	if (!polls || s->a->hosts.known)
@@ -422,6 +426,7 @@ avail_free(struct avail *a)
 	rank_set_fini(&a->hosts.map_dead);
 	rank_set_fini(&a->absences.ranks);
 	rank_set_fini(&a->absences.back);
+	rank_set_fini(&a->absences.silent);
 	vec_fini(&a->progress);
 	vec_fini(&a->pools);
 	vec_fini(&a->before_outage);

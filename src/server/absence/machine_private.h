@@ -126,6 +126,9 @@ struct avail_absences {
 	bool                  has_begun;   /* this leader has followed the absences before */
 	bool                  is_current;  /* a poll has followed the latest report of a death */
 	uint64_t              poll_epoch;  /* of that report */
+	bool has_awaited;         /* the late hosts have had their wait since the latest return */
+	struct rank_set silent;   /* joined, on hosts that do not answer */
+	uint64_t        doubt_ms; /* from then on, the engines would notice their deaths */
 };
 
 struct avail {
@@ -236,6 +239,13 @@ void avail_in_reserved(struct avail_step *s, struct avail_item *x);
 void avail_in_expired(struct avail_step *s, struct avail_item *x);
 void avail_in_overdue(struct avail_step *s, struct avail_item *x);
 void avail_examine_dead(struct avail_step *s, struct avail_item *x);
+
+/* ---- late_hosts.c ---- */
+
+/* The time that the return of one host leaves the others, at least. */
+uint64_t avail_time_to_follow_ms(const struct avail_step *s);
+/* Call it after the rules of the reservations, whose changes it may replace. */
+void avail_await_late_hosts(struct avail_step *s);
 
 /* ---- leaving.c ---- */
 

@@ -5,6 +5,7 @@ room_sources = files(
   'expiry.c',
   'failures.c',
   'join_rules.c',
+  'late_hosts.c',
   'leaving.c',
   'machine.c',
   'pool_steps.c',
