@@ -34,6 +34,12 @@ static const struct {
 	{HEALTH_FABRIC_SPLIT, true,
 	 STEP(INSPECT, "check the fabric, and that each fabric_iface is on it; see also the log of "
 		       "this host")},
+    [HEALTH__SERVER_FAILURE__KIND__KEEPALIVE] =
+	{HEALTH_KEEPALIVE_FAILED, false,
+	 STEP(REEXEC_SERVER,
+	      "these hosts need Linux 5.6 or later, and kernel.yama.ptrace_scope 0 or 1. For other "
+	      "ways, see \"Stale connections\" in docs/engine-faults.md. To try again: daos_server "
+	      "reexec")},
 };
 
 void

@@ -62,6 +62,7 @@ enum health_status { HEALTH_OK, HEALTH_WARN, HEALTH_ERROR, _HEALTH_STATUS_MAX };
 	X(TELEMETRY_FAILED, WARN)                                                                  \
 	X(REPLICA_LIST_UNSAVED, WARN)                                                              \
 	X(GROUP_UPDATE_FAILED, WARN)                                                               \
+	X(KEEPALIVE_FAILED, WARN)                                                                  \
 	X(CHECKER_ENABLED, WARN)                                                                   \
 	X(SELF_HEAL_DISABLED, WARN)                                                                \
 	X(RANK_NOT_JOINED, WARN)                                                                   \

@@ -170,6 +170,12 @@ struct health_pool_loss {
 /* stop is indexed like the hosts and may be NULL. */
 void health_pool_loss_init(struct health_pool_loss *loss, struct health_run *run,
 			   const Health__Pool *pool, const bool *stop);
+/*
+ * Adds those of the ranks that may well serve: one ping was slow, or their server is silent while
+ * the pool does not consider them dead. Whoever decides about a stop must count them as down.
+ */
+void health_doubtful_ranks(struct health_run *run, const Health__Pool *pool,
+			   const struct rank_set *ranks, struct rank_set *ret);
 void health_pool_loss_fini(struct health_pool_loss *loss);
 /* For a pool that does not answer: if it was last seen degraded, the other ranks that are down. */
 void   health_find_needed_ranks(struct health_run *run, const Health__Pool *pool,

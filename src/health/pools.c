@@ -90,10 +90,23 @@ outage_check(const struct pool_check *c, const struct rank_set *down)
 	return is_outage_planned(c, down) ? HEALTH_POOL_HELD : HEALTH_POOL_UNAVAILABLE;
 }
 
+/* An error needs more than the silence of a rank, which RANK_UNRESPONSIVE reports. */
 static bool
 exceeds_redundancy(const struct pool_check *c)
 {
-	return health_exceeds_redundancy(c->pool, &c->loss);
+	_cleanup_(rank_set_fini) struct rank_set doubtful = RANK_SET_INIT, failed = RANK_SET_INIT;
+	struct health_pool_loss                  certain = c->loss;
+
+	if (!health_exceeds_redundancy(c->pool, &c->loss))
+		return false;
+	health_doubtful_ranks(c->run, c->pool, &c->loss.down, &doubtful);
+	if (rank_set_empty(&doubtful))
+		return true;
+	health_note_error(c->run, rank_set_copy(&failed, &c->loss.down)
+				      ?: health_ranks_remove(&failed, &doubtful)
+				      ?: rank_set_merge(&failed, &c->loss.unrebuilt));
+	certain.failed_domains = health_domains_of(c->run, &failed);
+	return health_exceeds_redundancy(c->pool, &certain);
 }
 
 /* A rebuilt database lacks the ranks that have not joined it, so they have no lines of their own. */
@@ -511,9 +524,15 @@ report_missing_space(const struct pool_check *c)
 static bool
 check_service(const struct pool_check *c)
 {
-	char summary[HEALTH_TEXT_SIZE];
+	_cleanup_(rank_set_fini) struct rank_set doubtful = RANK_SET_INIT;
+	char                                     summary[HEALTH_TEXT_SIZE];
 
 	if (rank_set_empty(&c->loss.service_down))
+		return true;
+	health_doubtful_ranks(c->run, c->pool, &c->loss.service_down, &doubtful);
+	if (!c->loss.service_has_quorum &&
+	    rank_set_count(&c->loss.service_down) - rank_set_count(&doubtful) <
+		(c->pool->n_service_ranks + 1) / 2)
 		return true;
 	(void)snprintf(summary, sizeof(summary), "%zu of %zu pool service replicas are down%s",
 		       rank_set_count(&c->loss.service_down), c->pool->n_service_ranks,

@@ -300,6 +300,43 @@ health_find_needed_ranks(struct health_run *run, const Health__Pool *pool, struc
 	}
 }
 
+/* Whether only a silence speaks against the rank. */
+static bool
+is_only_silent(const struct health_run *run, const Health__Rank *rank)
+{
+	const Health__Host      *host  = health_rank_host(run, rank);
+	const Health__HostFacts *facts = health_host_facts(host);
+
+	if (!str_eq(rank->state, "joined") || rank_set_has(&run->maintained_ranks, rank->rank))
+		return false;
+	/* An engine does not outlive its server, so a refused connection is no silence. */
+	if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE)
+		return host->failure != HEALTH__HOST__FAILURE__REFUSED;
+	for (size_t i = 0; facts != NULL && i < facts->n_engine_errors; i++)
+		if (facts->engine_errors[i]->rank == rank->rank)
+			return facts->engine_errors[i]->is_recent;
+	return false;
+}
+
+void
+health_doubtful_ranks(struct health_run *run, const Health__Pool *pool,
+		      const struct rank_set *ranks, struct rank_set *ret)
+{
+	_cleanup_(rank_set_fini) struct rank_set dead = RANK_SET_INIT;
+
+	if (pool->status != NULL)
+		parse_ranks(run, &dead, pool->status->dead_ranks);
+	for (uint64_t number = 0; rank_set_next(ranks, &number); number++) {
+		const Health__Rank *rank = health_find_rank(run, (uint32_t)number);
+
+		if (rank == NULL || rank_set_has(&dead, rank->rank) || !is_only_silent(run, rank))
+			continue;
+		/* Only the pool can speak for an engine whose server is silent. */
+		if (pool->status != NULL || health_host_facts(health_rank_host(run, rank)) != NULL)
+			health_note_error(run, rank_set_add(ret, rank->rank));
+	}
+}
+
 void
 health_pool_loss_init(struct health_pool_loss *loss, struct health_run *run,
 		      const Health__Pool *pool, const bool *stop)

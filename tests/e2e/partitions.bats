@@ -29,7 +29,7 @@ routed_hosts() {
 	fi
 	each_host config_set 's/fabric_iface: lo/fabric_iface: eth0/'
 	each_host config_set 's/^  log_mask: INFO/&\n  env_vars: [SWIM_PROTOCOL_PERIOD_LEN=300, SWIM_PING_TIMEOUT=300, SWIM_SUSPECT_TIMEOUT='"${SUSPECT_MS:-3000}"']/'
-	each_host config_line 'disable_engine_auto_restart: true'
+	[ -n "${AUTO_RESTART:-}" ] || each_host config_line 'disable_engine_auto_restart: true'
 	each_host start_server
 	each_host wait_until 20 await_format
 }
@@ -177,6 +177,27 @@ has_no_engine() { [ -z "$(on "$1" engine_pids)" ]; }
 	dmg system start
 	rank_is "$rank" joined
 }
+
+@test "an excluded engine is restarted when its fabric returns, also twice in a row" {
+	AUTO_RESTART=1 routed_system 3 1
+	spare_control_network
+	rank=$(ranks_of 3)
+	for outage in 1 2; do
+		engine=$(on 3 engine_pids)
+		cut_off 3
+		wait_until 60 has_logged $outage "the fabric does not connect the leader and excluded rank $rank"
+		wait_until 60 holds_all_dead 3 $outage
+		[ "$(on 3 engine_pids)" = "$engine" ]
+		# The survivors probe the connections that they have opened, too.
+		[ -z "$(nsenter --target "${NAMESPACES[2]}" --net ss -Htno state established "dst $NET.3 and not dport $PORT" | grep -v timer:)" ]
+		connect_all
+		wait_until 60 rank_is "$rank" joined
+		on 3 wait_until 30 has_joined $((outage + 1))
+	done
+}
+has_logged() { [ "$(grep -c "$2" "$H/1/log/server.log")" -ge "$1" ]; }
+holds_all_dead() { [ "$(cat "$H/$1"/log/engine0.log* | grep -c 'rank [0-9]* is dead')" -ge $((2 * $2)) ]; }
+has_joined() { [ "$(grep -c 'instance 0 is ready' "$H/log/server.log")" -ge "$1" ]; }
 
 @test "a start ends the state Unresponsive of a rank that has run all along" {
 	routed_system 3 1

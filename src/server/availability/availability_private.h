@@ -49,6 +49,7 @@ struct srv_map_delivery {
 	 * show yet.
 	 */
 	struct rank_set unproven;
+	VEC(struct srv_fabric_watch) watches; /* of the latest batch */
 };
 
 struct srv_poller {

@@ -7,7 +7,8 @@
  * and cannot refute a suspicion. With the map it opens new connections.
  *
  * An excluded engine terminates when it gets the map, and its server restarts it. It learns of its
- * exclusion only by probing others, and does not probe ranks that it considers dead.
+ * exclusion only by probing others, and does not probe ranks that it considers dead. A restart helps
+ * only once the fabric works, so the leader watches the engine's fabric address meanwhile.
  */
 #include "admin/liveness.pb-c.h"
 #include "common/log.h"
@@ -15,6 +16,7 @@
 #include "control/fanout.h"
 #include "harness/harness.h"
 #include "server/availability/availability_private.h"
+#include "server/availability/fabric_probe.h"
 #include "server/group/group.h"
 #include "server/request/message.h"
 
@@ -22,8 +24,10 @@
 #define DEADLINE_MS  2500
 #define KEEP_MS      5000
 #define BROADCAST_MS 5000 /* the leader's engine repeats a failed one after 3 s */
-/* The fabric of a host that answers may still be down, and restarts are limited to one in minutes. */
+/* The fabric of a host that answers may still be down. */
 #define FABRIC_MS 120000
+/* Its fabric address may be silent only to the leader, or only to TCP. */
+#define SILENT_FABRIC_MS 300000
 /* An engine broadcasts a map that its server gives it, so a few of them reach all others. */
 #define BATCH_RANKS 8
 
@@ -33,9 +37,15 @@ struct srv_map_recipient {
 	bool     excluded;
 	bool     settled;  /* it has the map; if it is excluded, it does not run */
 	bool     lacks;    /* in its latest answer */
+	bool     is_cut;   /* it is excluded, and its fabric address was silent */
 	uint64_t due_ms;   /* from when it is sent the map */
 	uint64_t asked_ms; /* 0: never */
 	uint64_t sent_ms;  /* 0: never */
+};
+
+struct srv_fabric_watch {
+	uint32_t rank;
+	int      probe;
 };
 
 /* The ranks of the batch are indices into the recipients, which change only between batches. */
@@ -123,6 +133,63 @@ choose(struct srv_map_delivery *d, struct srv_map_batch *batch, uint64_t now_ms)
 			return;
 		next->asked_ms         = now_ms;
 		batch->index[batch->n] = (size_t)(next - d->recipients);
+	}
+}
+
+/* ---- the fabric of excluded engines that run ---- */
+
+/* The leader always reaches its own engines, so for those it tries a rank of another host. */
+static const char *
+uri_to_probe(const struct srv_availability *s, const struct sys_db *db, uint32_t rank)
+{
+	struct sys_members ms = sys_db_members(db);
+
+	if (har_harness_find_rank(s->deps.harness, rank) == NULL)
+		return sys_db_member(db, rank)->uri;
+	for (size_t i = 0; i < ms.n; i++)
+		if (ms.v[i]->state == SYS_MEMBER_JOINED &&
+		    har_harness_find_rank(s->deps.harness, ms.v[i]->rank) == NULL)
+			return ms.v[i]->uri;
+	return "";
+}
+
+static void
+note_reach(struct srv_map_recipient *x, enum srv_fabric_reach reach)
+{
+	if (reach == SRV_FABRIC_SILENT && !x->is_cut) {
+		log_info("the fabric does not connect the leader and excluded rank %u", x->rank);
+		x->is_cut = true;
+		x->due_ms += x->due_ms != 0 ? SILENT_FABRIC_MS - FABRIC_MS : 0;
+	} else if (reach == SRV_FABRIC_ANSWERS && x->is_cut) {
+		x->due_ms = 0;
+	}
+}
+
+static void
+finish_probes(struct srv_map_delivery *d)
+{
+	vec_foreach (&d->watches, w) {
+		enum srv_fabric_reach reach = srv_fabric_probe_finish(w->probe);
+
+		for (struct srv_map_recipient *x = d->recipients; x < d->recipients + d->n; x++)
+			if (x->rank == w->rank && x->excluded)
+				note_reach(x, reach);
+	}
+	vec_fini(&d->watches);
+}
+
+/* A probe has the time until the next batch. */
+static void
+start_probes(struct srv_availability *s, const struct sys_db *db)
+{
+	struct srv_map_delivery *d = &s->delivery;
+
+	for (size_t i = 0; i < d->batch->n; i++) {
+		const struct srv_map_recipient *x = &d->recipients[d->batch->index[i]];
+
+		if (x->excluded && x->lacks && vec_reserve(&d->watches, d->watches.n + 1) == 0)
+			d->watches.v[d->watches.n++] = (struct srv_fabric_watch){
+			    x->rank, srv_fabric_probe_start(uri_to_probe(s, db, x->rank) ?: "")};
 	}
 }
 
@@ -279,7 +346,9 @@ begin_batch(struct loop_timer *t, void *arg)
 	batch->probe.map_version               = sys_db_map_version(db);
 	batch->delivery.ranks                  = batch->due;
 	d->batch                               = batch;
+	finish_probes(d);
 	choose(d, batch, loop_now_ms(s->loop));
+	start_probes(s, db);
 	if (batch->n == 0 && rank_set_empty(&d->unproven))
 		drop_batch(d);
 	else if (batch->n == 0 || call_hosts(s, (struct ctl_fanout_opts){.method = "GetDeadRanks",
@@ -309,6 +378,7 @@ srv_map_delivery_reset(struct srv_availability *s)
 	drop_batch(d);
 	free(TAKE_PTR(d->recipients));
 	d->n = 0;
+	finish_probes(d);
 	rank_set_fini(&d->unproven);
 }
 

@@ -2,6 +2,7 @@ room_sources = files(
   'driver.c',
   'enter_exit.c',
   'exclusion.c',
+  'fabric_probe.c',
   'host_requests.c',
   'joins.c',
   'map_delivery.c',

@@ -161,6 +161,7 @@ new_mgmt(struct srv_modules *m, const struct srv_modules_opts *o)
 	    .names     = m->names,
 	    .events    = m->events,
 	    .eventlog  = m->eventlog,
+	    .engines   = m->engines,
 	    .harness   = srv_engines_harness(m->engines),
 	    .database  = m->database,
 	    .group     = m->group,

@@ -209,6 +209,7 @@ srv_engines_join(struct srv_engines *s, struct har_instance *i)
 static void
 on_join(struct har_instance *i, const struct har_notify *n, void *arg)
 {
+	srv_keepalive_set(arg, har_instance_index(i));
 	srv_engines_join(arg, i);
 }
 
@@ -295,6 +296,8 @@ srv_engines_note_event(struct srv_engines *s, const struct srv_event *e)
 
 	if (i == NULL)
 		return;
+	if (e->id == SRV_EVENT_SWIM_RANK_DEAD)
+		srv_keepalive_set(s, har_instance_index(i));
 	if (e->severity == SRV_SEV_ERROR && str_empty(error->text))
 		srv_cause_set(error, e->msg ?: "");
 	srv_drives_on_event(s, har_instance_index(i), e);
@@ -381,6 +384,7 @@ on_engine_exit(struct har_instance *i, const struct har_exit *x, void *arg)
 				 .engine_error = error};
 
 	join_cancel(s, har_instance_index(i));
+	srv_keepalive_forget(s, har_instance_index(i));
 	if (x->rank != DAOS_RANK_NIL)
 		(void)snprintf(rank, sizeof(rank), "%u", x->rank);
 	log_info("instance %u, pid %d, rank %s exited with status: %s", har_instance_index(i),

@@ -58,5 +58,7 @@ bool srv_engines_restart_pending(const struct srv_engines *s, unsigned idx);
 bool srv_engines_all_were_ready(const struct srv_engines *s);
 /* Somebody stopped or started the engine by hand: earlier restarts do not count any more. */
 void srv_restart_forget(struct srv_engines *s, unsigned idx);
+/* The leader makes the engine end itself. That restart does not delay the next one. */
+void srv_restart_ordered(struct srv_engines *s, unsigned idx);
 /* Gives up the joins on their way. */
 void srv_joins_cancel(struct srv_engines *s);

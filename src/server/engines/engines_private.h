@@ -20,6 +20,7 @@ struct srv_restart {
 	bool                was_ready; /* since the start of the server */
 	bool                early;     /* it ended itself before all engines had been ready */
 	bool                restarted;
+	bool                ordered; /* the leader has made it end itself */
 	uint64_t            last_ms;
 	struct loop_timer  *timer; /* of a restart that waits */
 };
@@ -27,6 +28,11 @@ struct srv_restart {
 struct srv_crash_series {
 	uint32_t count;
 	uint64_t last_ms;
+};
+
+struct srv_keepalive {
+	bool is_running, is_due; /* a pass over the engine's sockets, and another after it */
+	int  error;              /* of the latest */
 };
 
 /* The drives of one engine since its latest start; see drives.h. */
@@ -58,9 +64,10 @@ struct srv_engines {
 	struct srv_join_sent *joins_sent[HAR_INSTANCES_MAX];
 	struct srv_restart    restarts[HAR_INSTANCES_MAX];
 	struct srv_cause      causes[HAR_INSTANCES_MAX];
-	struct srv_cause  start_errors[HAR_INSTANCES_MAX]; /* the first event of that severity */
-	bool              failed_by_event[HAR_INSTANCES_MAX];
-	struct srv_drives drives[HAR_INSTANCES_MAX];
+	struct srv_cause     start_errors[HAR_INSTANCES_MAX]; /* the first event of that severity */
+	bool                 failed_by_event[HAR_INSTANCES_MAX];
+	struct srv_drives    drives[HAR_INSTANCES_MAX];
+	struct srv_keepalive keepalive[HAR_INSTANCES_MAX];
 	struct srv_crash_series crashes[HAR_INSTANCES_MAX];
 	struct srv_subscribers  on_ready;
 	srv_storage_cb          on_storage;
@@ -91,6 +98,12 @@ void srv_drives_fini(struct srv_drives *d);
 /* Asks a ready engine for its list. */
 void srv_drives_list(struct srv_engines *s, unsigned idx);
 void srv_drives_on_event(struct srv_engines *s, unsigned idx, const struct srv_event *e);
+
+/* ---- keepalive.c ---- */
+/* Protects the sockets that the engine has now, and those that it accepts later. Does not wait. */
+void srv_keepalive_set(struct srv_engines *s, unsigned idx);
+/* After the engine's exit. */
+void srv_keepalive_forget(struct srv_engines *s, unsigned idx);
 
 /* ---- upcall_security.c ---- */
 void srv_validate_credentials(struct drpc_call *call, void *arg);

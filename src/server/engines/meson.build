@@ -3,6 +3,7 @@ room_sources = files(
   'drives.c',
   'engines.c',
   'handover.c',
+  'keepalive.c',
   'module.c',
   'restart.c',
   'upcall.c',

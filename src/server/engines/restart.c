@@ -17,8 +17,11 @@ delay_ms(const struct srv_engines *s)
 static void
 restart(struct srv_restart *r)
 {
-	r->restarted = true;
-	r->last_ms   = loop_now_ms(r->s->loop);
+	/* The leader cannot be sure that the fabric is back, and limits such restarts itself. */
+	if (!r->ordered) {
+		r->restarted = true;
+		r->last_ms   = loop_now_ms(r->s->loop);
+	}
 	log_notice("engine %u ended itself and is started again", r->idx);
 	har_instance_request_restart(har_harness_get(r->s->harness, r->idx));
 }
@@ -55,7 +58,7 @@ static void
 restart_or_wait(struct srv_restart *r)
 {
 	struct srv_engines *s       = r->s;
-	uint64_t           wait_ms = 0;
+	uint64_t            wait_ms = 0;
 
 	switch (srv_restart_decide(r->restarted, loop_now_ms(s->loop) - r->last_ms, delay_ms(s),
 				   loop_timer_active(r->timer), &wait_ms)) {
@@ -105,6 +108,12 @@ srv_restart_self_terminated(struct srv_engines *s, uint32_t rank)
 }
 
 void
+srv_restart_ordered(struct srv_engines *s, unsigned idx)
+{
+	s->restarts[idx].ordered = true;
+}
+
+void
 srv_restart_forget(struct srv_engines *s, unsigned idx)
 {
 	s->restarts[idx].restarted = false;
@@ -116,6 +125,7 @@ void
 srv_restart_engine_ready(struct srv_engines *s, unsigned idx)
 {
 	s->restarts[idx].was_ready = true;
+	s->restarts[idx].ordered   = false;
 	s->restarts[idx].early     = false;
 	for (size_t i = 0; srv_engines_all_were_ready(s) && i < har_harness_count(s->harness); i++)
 		if (s->restarts[i].early) {

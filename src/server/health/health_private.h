@@ -115,6 +115,11 @@ struct srv_relist {
 	uint32_t map_version; /* that the pause has grown since */
 };
 
+struct srv_engine_silence {
+	uint64_t since_ms; /* 0: the engine answers */
+	bool     has_ping;
+};
+
 struct srv_health {
 	struct srv_health_deps deps;
 	struct loop           *loop;
@@ -122,9 +127,10 @@ struct srv_health {
 	uint64_t               changed_ms; /* when the database last changed */
 
 	/* local.c, client_certs.c */
-	struct srv_local_probe *local_probe; /* NULL: none is running */
-	struct srv_client_certs client_certs;
-	bool                    scanning;
+	struct srv_local_probe   *local_probe; /* NULL: none is running */
+	struct srv_engine_silence silences[HAR_INSTANCES_MAX];
+	struct srv_client_certs   client_certs;
+	bool                      scanning;
 
 	/* hosts.c, pools.c */
 	VEC(struct srv_health_host *) hosts;        /* by address */

@@ -21,6 +21,8 @@
 #include "system/stats.h"
 
 #define PROBE_MS       1000
+#define BUSY_MS        10000 /* an engine that is silent for longer counts as hung */
+#define LATE_PING_MS   600000
 #define CERT_HORIZON_S (2LL * HEALTH_CERT_WARN_DAYS * 24 * 60 * 60)
 #define CRASH_WARN_MS  (24ULL * 60 * 60 * 1000)
 #define WAITERS_MAX    256
@@ -159,6 +161,34 @@ add_copy(const struct srv_health *s, struct sys_db *db, struct host_message *m)
 }
 
 static void
+on_late_ping(int err, const struct fault *f, const void *body, size_t len, void *arg)
+{
+	struct srv_engine_silence *silence = arg;
+
+	silence->has_ping = false;
+	if (err != -ETIMEDOUT)
+		silence->since_ms = 0;
+}
+
+/* A ping that outlasts the probe ends the silence, so two slow answers are not one long silence. */
+static uint64_t
+measure_silence_ms(const struct engine_query *q)
+{
+	struct srv_health         *s       = q->owner;
+	struct srv_engine_silence *silence = &s->silences[q->index];
+	Mgmt__PingRankReq          ping    = MGMT__PING_RANK_REQ__INIT;
+
+	ping.rank = q->rank;
+	if (silence->since_ms == 0)
+		silence->since_ms = loop_now_ms(s->loop);
+	if (!silence->has_ping && !s->detached)
+		silence->has_ping = har_instance_call(har_harness_get(s->deps.harness, q->index),
+						      DRPC_MGMT_PING_RANK, &ping.base, LATE_PING_MS,
+						      on_late_ping, silence, NULL) == 0;
+	return loop_now_ms(s->loop) - silence->since_ms;
+}
+
+static void
 add_engine(struct engine_query *q, struct host_message *m)
 {
 	if (q->call != NULL || !str_empty(q->error)) {
@@ -169,6 +199,7 @@ add_engine(struct engine_query *q, struct host_message *m)
 		error->timed_out                          = q->call != NULL || !q->for_devices;
 		error->cause                              = q->error;
 		m->error_list[m->facts.n_engine_errors++] = error;
+		error->is_recent = q->call != NULL && measure_silence_ms(q) < BUSY_MS;
 	}
 }
 
@@ -302,6 +333,7 @@ add_failures(struct host_message *m)
 	    [SRV_FAILURE_REPLICA_LIST]  = HEALTH__SERVER_FAILURE__KIND__REPLICA_LIST,
 	    [SRV_FAILURE_GROUP_UPDATE]  = HEALTH__SERVER_FAILURE__KIND__GROUP_UPDATE,
 	    [SRV_FAILURE_FABRIC_SPLIT]  = HEALTH__SERVER_FAILURE__KIND__FABRIC_SPLIT,
+	    [SRV_FAILURE_KEEPALIVE]     = HEALTH__SERVER_FAILURE__KIND__KEEPALIVE,
 	};
 
 	m->facts.failures = m->failure_list;
@@ -417,6 +449,8 @@ on_engine_reply(int err, const struct fault *f, const void *body, size_t len, vo
 	struct engine_query *q = arg;
 
 	q->call = NULL;
+	if (err == 0)
+		q->owner->silences[q->index].since_ms = 0;
 	if (err < 0) {
 		(void)snprintf(q->error, sizeof(q->error), "%s", f->description);
 	} else if (q->for_devices) {

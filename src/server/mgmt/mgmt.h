@@ -14,6 +14,7 @@ struct rpc_server;
 struct srv_ctl;
 struct srv_db;
 struct srv_discovery;
+struct srv_engines;
 struct srv_event;
 struct srv_eventlog;
 struct srv_events;
@@ -32,6 +33,7 @@ struct srv_mgmt_deps {
 	struct srv_names      *names;
 	struct srv_events     *events;
 	struct srv_eventlog   *eventlog;
+	struct srv_engines    *engines;
 	struct har_harness    *harness;
 	struct srv_discovery  *discovery;
 	struct srv_db         *database;

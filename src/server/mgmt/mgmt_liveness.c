@@ -7,6 +7,7 @@
 #include "common/log.h"
 #include "harness/embedded.h"
 #include "mgmt/svc.pb-c.h"
+#include "server/engines/engines.h"
 #include "server/mgmt/mgmt_private.h"
 #include "server/mgmt/recent_writes.h"
 #include "telemetry/telemetry.h"
@@ -159,6 +160,15 @@ map_passed(int err, const struct fault *f, const void *body, size_t len, void *a
 		log_debug("group update of an engine: %s", f->description);
 }
 
+static bool
+map_has_rank(const Mgmt__GroupUpdateReq *map, uint32_t rank)
+{
+	for (size_t i = 0; i < map->n_engines; i++)
+		if (map->engines[i]->rank == rank)
+			return true;
+	return false;
+}
+
 void
 srv_set_group_map(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 {
@@ -176,9 +186,12 @@ srv_set_group_map(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 
 		for (size_t k = 0; k < req->n_ranks; k++)
 			named |= req->ranks[k] == har_instance_rank(i);
-		if (named && har_instance_state(i) == HAR_STATE_READY)
-			r = har_instance_call(i, DRPC_MGMT_GROUP_UPDATE, &req->map->base,
-					      GROUP_UPDATE_MS, map_passed, NULL, NULL);
+		if (!named || har_instance_state(i) != HAR_STATE_READY)
+			continue;
+		if (!map_has_rank(req->map, har_instance_rank(i)))
+			srv_restart_ordered(s->engines, (unsigned)idx);
+		r = har_instance_call(i, DRPC_MGMT_GROUP_UPDATE, &req->map->base, GROUP_UPDATE_MS,
+				      map_passed, NULL, NULL);
 	}
 	if (r < 0)
 		srv_call_fail(call, r, &f);

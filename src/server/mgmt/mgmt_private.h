@@ -30,6 +30,7 @@ struct srv_mgmt {
 	struct srv_names        *names;
 	struct srv_events       *events;
 	struct srv_eventlog     *eventlog;
+	struct srv_engines      *engines;
 	struct har_harness      *harness;
 	struct srv_discovery    *discovery;
 	struct srv_db           *database;

@@ -54,6 +54,7 @@ srv_mgmt_new(const struct srv_mgmt_deps *deps, struct srv_mgmt **ret)
 	s->names     = deps->names;
 	s->events    = deps->events;
 	s->eventlog  = deps->eventlog;
+	s->engines   = deps->engines;
 	s->harness   = deps->harness;
 	s->database  = deps->database;
 	s->group     = deps->group;

@@ -1276,6 +1276,45 @@ lasting_failures_of_a_server_are_reported(void **state)
 	assert_string_equal(problems(), "GROUP_UPDATE_FAILED");
 	failure.kind = HEALTH__SERVER_FAILURE__KIND__FABRIC_SPLIT;
 	assert_string_equal(problems(), "FABRIC_SPLIT");
+	failure.kind = HEALTH__SERVER_FAILURE__KIND__KEEPALIVE;
+	assert_string_equal(problems(), "KEEPALIVE_FAILED");
+}
+
+static bool
+is_unavailable(void)
+{
+	return strstr(problems(), "POOL_UNAVAILABLE") != NULL;
+}
+
+static void
+one_slow_ping_is_no_error_but_forbids_a_stop(void **state)
+{
+	Health__EngineError error = HEALTH__ENGINE_ERROR__INIT, *list = &error;
+
+	error.rank                      = 6;
+	error.timed_out                 = true;
+	error.is_recent                 = true;
+	s.host_facts[3].engine_errors   = &list;
+	s.host_facts[3].n_engine_errors = 1;
+	assert_non_null(strstr(reasons(HOST(7)), "STOP_POOL_REDUNDANCY"));
+	s.status.rd_fac        = 0;
+	s.pool.n_service_ranks = 1;
+	assert_non_null(strstr(problems(), "RANK_UNRESPONSIVE"));
+	assert_int_equal(report.status, HEALTH_WARN);
+	error.is_recent = false;
+	assert_true(is_unavailable());
+}
+
+static void
+a_silent_server_is_no_failed_domain_while_the_pool_says_that_its_ranks_live(void **state)
+{
+	kill_host(6);
+	kill_host(7);
+	assert_true(is_unavailable());
+	s.hosts[6].failure = HEALTH__HOST__FAILURE__TIMED_OUT;
+	assert_false(is_unavailable());
+	s.status.dead_ranks = TEXT("12");
+	assert_true(is_unavailable());
 }
 
 static void
@@ -1935,6 +1974,8 @@ main(void)
 	    CASE(containers_make_a_yes_conditional),
 	    CASE(a_pool_is_full_where_the_engine_refuses_writes),
 	    CASE(lasting_failures_of_a_server_are_reported),
+	    CASE(one_slow_ping_is_no_error_but_forbids_a_stop),
+	    CASE(a_silent_server_is_no_failed_domain_while_the_pool_says_that_its_ranks_live),
 	    CASE(the_last_domain_and_the_only_copy_must_stay),
 	    CASE(a_host_of_another_system_does_not_have_our_ranks),
 	    CASE(a_listed_replica_of_another_system_has_not_diverged),

@@ -1,0 +1,68 @@
+#include "server/availability/fabric_probe.h"
+
+#include <arpa/inet.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/str.h"
+
+/* "ofi+tcp://10.0.0.1:31416" */
+static int
+parse_uri(const char *uri, struct sockaddr_in *ret)
+{
+	const char *host = strstr(uri, "://");
+	const char *port = strrchr(uri, ':');
+	char        ip[INET_ADDRSTRLEN];
+	uint32_t    number;
+
+	if (host == NULL || port <= host || port - host - 3 >= (int)sizeof(ip))
+		return -EAFNOSUPPORT;
+	(void)snprintf(ip, sizeof(ip), "%.*s", (int)(port - host - 3), host + 3);
+	if (inet_pton(AF_INET, ip, &ret->sin_addr) != 1 || str_to_u32(port + 1, 10, &number) < 0 ||
+	    number > UINT16_MAX)
+		return -EAFNOSUPPORT;
+	ret->sin_family = AF_INET;
+	ret->sin_port   = htons((uint16_t)number);
+	return 0;
+}
+
+int
+srv_fabric_probe_start(const char *uri)
+{
+	struct sockaddr_in    address = {0};
+	_cleanup_(closep) int fd      = -EBADF;
+	int                   r       = parse_uri(uri, &address);
+
+	if (r < 0)
+		return r;
+	fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	if (fd < 0 || (connect(fd, (const struct sockaddr *)&address, sizeof(address)) != 0 &&
+		       errno != EINPROGRESS))
+		return -errno;
+	return TAKE_FD(fd);
+}
+
+static int
+outcome(int fd)
+{
+	struct pollfd request = {.fd = fd, .events = POLLOUT};
+	int           error   = 0;
+	socklen_t     len     = sizeof(error);
+
+	if (poll(&request, 1, 0) <= 0)
+		return -ETIMEDOUT;
+	return getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len) == 0 ? -error : -errno;
+}
+
+enum srv_fabric_reach
+srv_fabric_probe_finish(int probe)
+{
+	int r = probe < 0 ? probe : outcome(probe);
+
+	closep(&probe);
+	if (r == 0 || r == -ECONNREFUSED || r == -ECONNRESET)
+		return SRV_FABRIC_ANSWERS;
+	return r == -ETIMEDOUT || r == -EHOSTUNREACH || r == -ENETUNREACH ? SRV_FABRIC_SILENT
+									  : SRV_FABRIC_UNKNOWN;
+}

@@ -1,0 +1,218 @@
+/*
+ * Turns TCP keep-alive on for the sockets of an engine with libfabric's tcp provider.
+ *
+ * A host that loses power closes no connection, and the provider never probes one. It then refuses
+ * that host's next engine, because it still has the old connection. With keep-alive, the rebooted
+ * kernel resets that connection. docs/engine-faults.md describes the defect.
+ *
+ * Accepted sockets inherit the option from their listener. Outgoing ones cannot, so each report of
+ * a dead rank repeats the pass.
+ */
+#include <dirent.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdio.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "common/log.h"
+#include "common/str.h"
+#include "harness/embedded.h"
+#include "server/engines/engines_private.h"
+#include "server/host/failures.h"
+
+/*
+ * A reset ends a stale connection, so silence need not. It takes 15 minutes of it, as long as TCP
+ * retransmits data, and a shorter outage closes nothing. The peer's kernel answers the probes.
+ */
+#define IDLE_S     30
+#define INTERVAL_S 10
+#define PROBES     90
+
+#ifndef SYS_pidfd_getfd
+#define SYS_pidfd_getfd 438 /* on all architectures that DAOS runs on */
+#endif
+
+/* One pass over the sockets of an engine. */
+struct pass {
+	struct srv_engines *s;
+	unsigned            idx;
+	pid_t               pid;
+	struct sockaddr_un  listener; /* the engine's, for dRPC */
+	int                 error;
+};
+
+/* ---- on a worker ---- */
+
+static int
+get_option(int fd, int name)
+{
+	int       value = 0;
+	socklen_t len   = sizeof(value);
+
+	return getsockopt(fd, SOL_SOCKET, name, &value, &len) == 0 ? value : 0;
+}
+
+static int
+set_option(int fd, int level, int name, int value)
+{
+	return setsockopt(fd, level, name, &value, sizeof(value)) == 0 ? 0 : -errno;
+}
+
+/* Returns 1 for a TCP listener. The idle time comes last: only then does the past silence count. */
+static int
+protect_socket(int pidfd, int number)
+{
+	_cleanup_(closep) int fd = (int)syscall(SYS_pidfd_getfd, pidfd, number, 0);
+	int                   r  = 0;
+
+	if (fd < 0)
+		return errno == EBADF ? 0 : -errno; /* the engine has closed it meanwhile */
+	if (get_option(fd, SO_PROTOCOL) != IPPROTO_TCP)
+		return 0;
+	if (get_option(fd, SO_KEEPALIVE) == 0)
+		r = set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, INTERVAL_S)
+			?: set_option(fd, IPPROTO_TCP, TCP_KEEPCNT, PROBES)
+			?: set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1)
+			?: set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, IDLE_S);
+	return r ?: get_option(fd, SO_ACCEPTCONN) != 0;
+}
+
+/* Returns the number of the process's TCP listeners. */
+static int
+protect_process(pid_t pid)
+{
+	_cleanup_(closep) int pidfd = (int)syscall(SYS_pidfd_open, pid, 0);
+	char                  path[32];
+	DIR                  *dir;
+	int                   listeners = 0;
+
+	(void)snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
+	dir = pidfd >= 0 ? opendir(path) : NULL;
+	if (dir == NULL)
+		return -errno;
+	for (const struct dirent *e; listeners >= 0 && (e = readdir(dir)) != NULL;) {
+		char     target[sizeof("socket:")] = "";
+		uint32_t number;
+		int      r;
+
+		if (str_to_u32(e->d_name, 10, &number) < 0)
+			continue;
+		if (readlinkat(dirfd(dir), e->d_name, target, sizeof(target) - 1) < 0)
+			r = errno == ENOENT ? 0 : -errno;
+		else
+			r = str_eq(target, "socket:") ? protect_socket(pidfd, (int)number) : 0;
+		listeners = r < 0 ? r : listeners + r;
+	}
+	(void)closedir(dir);
+	return listeners;
+}
+
+/* Returns the pid of the process that listens there. */
+static pid_t
+find_owner(const struct sockaddr_un *listener)
+{
+	_cleanup_(closep) int fd =
+	    socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	struct ucred peer;
+	socklen_t    len = sizeof(peer);
+
+	if (fd < 0 || connect(fd, (const struct sockaddr *)listener, sizeof(*listener)) != 0 ||
+	    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) != 0)
+		return -errno;
+	return peer.pid > 0 ? peer.pid : -ESRCH;
+}
+
+static void
+run_pass(void *arg)
+{
+	struct pass *p = arg;
+	int          r = protect_process(p->pid);
+
+	/* A process without a listener may be a wrapper around the engine. */
+	if (r == 0) {
+		pid_t pid = find_owner(&p->listener);
+
+		r = pid < 0 ? pid : protect_process(pid);
+	}
+	p->error =
+	    r == -ESRCH || r == -ENOENT || r == -ECONNREFUSED ? 0 : MIN(r, 0); /* it has ended */
+}
+
+/* ---- on the loop ---- */
+
+/* The embedded engine connects to no other, and its clients are on its own machine. */
+static void
+report(struct srv_engines *s)
+{
+	char text[256];
+
+	for (unsigned i = 0; i < har_harness_count(s->harness); i++) {
+		int error = s->keepalive[i].error;
+
+		if (error == 0 || har_embedded_owns_storage(har_harness_get(s->harness, i)))
+			continue;
+		(void)snprintf(text, sizeof(text),
+			       "the server cannot turn on TCP keep-alive for engine %u (%s), so "
+			       "writes can hang after another host has lost power",
+			       i, strerror(-error));
+		if (!str_eq(text, srv_failure_text(SRV_FAILURE_KEEPALIVE)))
+			srv_failure_log(SRV_FAILURE_KEEPALIVE, "%s", text);
+		return;
+	}
+	srv_failure_clear(SRV_FAILURE_KEEPALIVE);
+}
+
+static void
+finish_pass(void *arg)
+{
+	_cleanup_(freep) struct pass *p = arg;
+	struct srv_engines           *s = p->s;
+	struct srv_keepalive         *k = &s->keepalive[p->idx];
+
+	k->is_running = false;
+	if (s->harness == NULL)
+		return;
+	if (har_instance_pid(har_harness_get(s->harness, p->idx)) == p->pid) {
+		k->error = p->error;
+		report(s);
+	}
+	if (k->is_due)
+		srv_keepalive_set(s, p->idx);
+}
+
+void
+srv_keepalive_set(struct srv_engines *s, unsigned idx)
+{
+	const struct har_instance *engine = har_harness_get(s->harness, idx);
+	const struct har_notify   *notify = har_instance_notify(engine);
+	struct srv_keepalive      *k      = &s->keepalive[idx];
+	struct pass               *p;
+
+	k->is_due = k->is_running;
+	if (k->is_running || notify == NULL || har_instance_pid(engine) <= 0 ||
+	    strstr(s->cfg->fabric.provider ?: "", "ofi+tcp") == NULL)
+		return;
+	p = malloc(sizeof(*p));
+	if (p != NULL) {
+		*p = (struct pass){s, idx, har_instance_pid(engine), {.sun_family = AF_UNIX}};
+		(void)snprintf(p->listener.sun_path, sizeof(p->listener.sun_path), "%s",
+			       notify->drpc_path);
+		k->is_running = loop_work_submit(s->loop, run_pass, finish_pass, p) == 0;
+	}
+	if (k->is_running)
+		return;
+	free(p);
+	k->error = -ENOMEM;
+	report(s);
+}
+
+void
+srv_keepalive_forget(struct srv_engines *s, unsigned idx)
+{
+	s->keepalive[idx].error = 0;
+	report(s);
+}

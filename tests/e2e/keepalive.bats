@@ -1,0 +1,89 @@
+#!/usr/bin/env bats
+# The server turns TCP keep-alive on for its engines. It runs without CAP_SYS_PTRACE, as under its unit.
+load lib
+load pools
+
+setup() {
+	[ "$(id -u)" = 0 ] || skip "needs root"
+	new_host
+	FABRIC_PORT=$(awk '/fabric_iface_port/ { print $2 }' "$H/conf/server.yml")
+}
+teardown() {
+	[ -z "${PEER:-}" ] || kill "$PEER" || true
+	[ -z "${H:-}" ] || end_host
+}
+
+# wrap NAME COMMAND: a program in $H/bin that gives its arguments to the command.
+wrap() {
+	mkdir -p "$H/bin"
+	printf '#!/bin/sh\n%s "$@"\n' "$2" >"$H/bin/$1"
+	chmod +x "$H/bin/$1"
+}
+start_unprivileged() {
+	wrap daos_server "exec setpriv --bounding-set -sys_ptrace $BIN/daos_server"
+	BIN=$H/bin start_server --auto-format
+	wait_until 20 all_joined 1
+}
+accepted() { ss -Htno state established "sport = :$FABRIC_PORT"; }
+has_no_connection() { [ -z "$(accepted)" ]; }
+is_probed() { [[ $(accepted) == *keepalive* ]]; }
+warns() { [[ $(dmg system health) == *"KEEPALIVE_FAILED"*"$1"* ]]; }
+does_not_warn() { ! warns ''; }
+
+# A peer of the engine. When it ends, its socket vanishes without a FIN, as at a power cut.
+connect_peer() {
+	python3 -c 'import signal, socket, sys
+TCP_REPAIR = 19
+peer = socket.create_connection(("127.0.0.1", int(sys.argv[1])))
+peer.setsockopt(socket.IPPROTO_TCP, TCP_REPAIR, 1)
+print("connected", flush=True)
+signal.pause()' "$FABRIC_PORT" >"$H/peer" 3>&- &
+	PEER=$!
+	wait_until 20 grep -qs connected "$H/peer"
+}
+
+@test "an engine drops the connection of a peer that has lost power and booted" {
+	start_unprivileged
+	connect_peer
+	kill -KILL "$PEER"
+	wait "$PEER" || PEER=
+	[ -n "$(accepted)" ]
+	wait_until 90 has_no_connection
+	does_not_warn
+}
+
+@test "an engine behind a wrapper is protected" {
+	wrap daos_engine "$BIN/daos_engine"
+	echo 'exit $?' >>"$H/bin/daos_engine"
+	sed -i "2s/^/setpriv --pdeathsig KILL /" "$H/bin/daos_engine"
+	config_line "engine_path: $H/bin/daos_engine"
+	start_unprivileged
+	connect_peer
+	wait_until 20 is_probed
+}
+
+@test "a reexec protects an engine that was started without keep-alive, and its connections" {
+	start_unprivileged
+	connect_peer
+	wait_until 20 is_probed
+	python3 -c 'import ctypes, os, socket, sys
+PIDFD_GETFD = 438
+pidfd = os.pidfd_open(int(sys.argv[1]))
+for number in os.listdir(f"/proc/{sys.argv[1]}/fd"):
+    if os.readlink(f"/proc/{sys.argv[1]}/fd/{number}").startswith("socket:"):
+        with socket.socket(fileno=ctypes.CDLL(None).syscall(PIDFD_GETFD, pidfd, int(number), 0)) as copy:
+            copy.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 0)' "$(engine_pids)"
+	[[ $(accepted) != *keepalive* ]]
+	"$BIN/daos_server" reexec -o "$H/conf/server.yml"
+	wait_until 20 is_probed
+}
+
+@test "health names an engine that the server cannot protect, while it runs" {
+	script_engine
+	wrap daos_engine "exec setpriv --regid 4242 --clear-groups --pdeathsig KILL $LIB/fake_engine"
+	config_set "s|^engine_path:.*|engine_path: $H/bin/daos_engine|"
+	start_unprivileged
+	wait_until 20 warns ptrace_scope
+	dmg system stop --force
+	wait_until 20 does_not_warn
+}
