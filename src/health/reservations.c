@@ -265,10 +265,7 @@ check_power_on(struct health_run *run, const Admin__Reservation *r, const char *
 		    run, &ranks, HEALTH_POWER_ON_WAIT, summary,
 		    FIXES(STEP(START_SERVER, "boot the hosts"),
 			  STEP(START_RANKS, "or: dmg system start --ranks {ranks}. When the wait "
-					    "ends, the pools that tolerate it exclude the ranks"),
-			  STEP(EXCLUDE_RANKS,
-			       "Only if they will not return soon, end the wait, which loses any "
-			       "data that only they have: dmg system exclude --ranks {ranks}")),
+					    "ends, the pools that tolerate it exclude the ranks")),
 		    NULL);
 }
 

@@ -189,7 +189,7 @@ has_no_engine() { [ -z "$(on "$1" engine_pids)" ]; }
 		wait_until 60 holds_all_dead 3 $outage
 		[ "$(on 3 engine_pids)" = "$engine" ]
 		# The survivors probe the connections that they have opened, too.
-		[ -z "$(nsenter --target "${NAMESPACES[2]}" --net ss -Htno state established "dst $NET.3 and not dport $PORT" | grep -v timer:)" ]
+		[ "$(nsenter --target "${NAMESPACES[2]}" --net ss -Htno state established "dst $NET.3 and not dport $PORT" | grep -cv timer:)" = 0 ]
 		connect_all
 		wait_until 60 rank_is "$rank" joined
 		on 3 wait_until 30 has_joined $((outage + 1))

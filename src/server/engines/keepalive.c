@@ -96,12 +96,14 @@ protect_process(pid_t pid)
 		return -errno;
 	for (const struct dirent *e; listeners >= 0 && (e = readdir(dir)) != NULL;) {
 		char     target[sizeof("socket:")] = "";
+		char     link[sizeof(path) + sizeof("/4294967295")];
 		uint32_t number;
 		int      r;
 
 		if (str_to_u32(e->d_name, 10, &number) < 0)
 			continue;
-		if (readlinkat(dirfd(dir), e->d_name, target, sizeof(target) - 1) < 0)
+		(void)snprintf(link, sizeof(link), "%s/%u", path, number);
+		if (readlink(link, target, sizeof(target) - 1) < 0)
 			r = errno == ENOENT ? 0 : -errno;
 		else
 			r = str_eq(target, "socket:") ? protect_socket(pidfd, (int)number) : 0;
