@@ -120,7 +120,7 @@ advice_list_next(char **cursor, struct advice_step *ret)
 static const char *
 separator(size_t len_before, const char *step)
 {
-	return len_before == 0 ? "" : isupper((unsigned char)step[0]) ? ". " : "; ";
+	return len_before == 0 ? "" : isupper((unsigned char)step[0]) ? ". " MARK_OR : "; " MARK_OR;
 }
 
 void
@@ -132,8 +132,8 @@ advice_text_add(struct strbuf *text, const char *step)
 static void
 resolve_at(struct fault *f, size_t at, const char *text)
 {
-	(void)snprintf(f->resolution + at, sizeof(f->resolution) - at, "%s%s", separator(at, text),
-		       text);
+	(void)marks_snprintf(f->resolution + at, sizeof(f->resolution) - at, "%s%s",
+			     separator(at, text), text);
 }
 
 void
@@ -150,7 +150,7 @@ fault_advise(struct fault *f, struct advice_step step, const char *fmt, ...)
 	if (!advice_list_add_bounded(f->advice, step))
 		return;
 	va_start(ap, fmt);
-	(void)vsnprintf(text, sizeof(text), fmt, ap);
+	(void)marks_vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
 	f->advice_at[n] = (uint16_t)at;
 	resolve_at(f, at, text);

@@ -62,7 +62,8 @@ bool advice_list_next(char **cursor, struct advice_step *ret);
 
 /*
  * Adds a step to a raised fault. The text of the first step replaces the resolution. Later texts are
- * appended: as a sentence if they begin with a capital, otherwise after a semicolon.
+ * appended: as a sentence if they begin with a capital, otherwise after a semicolon; MARK_OR
+ * precedes each.
  */
 void fault_advise(struct fault *f, struct advice_step step, const char *fmt, ...) _printf_(3, 4);
 /* Replaces the first step that needs more than is known, and the rest. Returns whether it did. */

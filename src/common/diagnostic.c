@@ -372,3 +372,11 @@ diag_error(const struct diag_layout *l, const char *text, const char *details, c
 	if (fix != NULL)
 		add_fix(l, label, fix);
 }
+
+const char *
+diag_advice_of(const char *text)
+{
+	const char *mark = strstr(text, MARK_FIX);
+
+	return mark != NULL ? mark + MARK_LEN : NULL;
+}

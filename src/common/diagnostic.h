@@ -13,15 +13,24 @@
  */
 #pragma once
 
+#include "common/marks.h"
 #include "common/str.h"
 
 #define DIAG_INDENT 2 /* of each level */
+
+/* When a command that destroys or stops, and those after it in its alternative, get lines of their own. */
+enum diag_harm {
+	DIAG_HARM_IF_FIRST, /* if no other command or alternative precedes it */
+	DIAG_HARM_NEVER,    /* the caller knows of a harmless step elsewhere */
+	DIAG_HARM_ALWAYS,   /* the reader has asked for this way */
+};
 
 struct diag_layout {
 	struct strbuf *out;
 	unsigned width;  /* lines are wrapped to it, but never within a command; 0: not at all */
 	unsigned indent; /* of the verdict */
 	unsigned margin; /* columns that the caller will print before the verdict: "ERROR: " */
+	enum diag_harm harm;
 };
 
 /* The width of the terminal, or 0 if fd is none: scripts search the output for phrases. */
@@ -43,6 +52,8 @@ void diag_error(const struct diag_layout *l, const char *text, const char *detai
 		const char *fix);
 /* The length of a plain text without that advice, which begins two bytes later if there is any. */
 size_t diag_verdict_length(const char *text);
+/* That advice, or NULL. */
+const char *diag_advice_of(const char *text);
 
 /*
  * Appends the text without the wrappers of gRPC and of faults, the names of request types, and a context

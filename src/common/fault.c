@@ -35,7 +35,7 @@ find_row(uint32_t code)
 static void
 copy_text(char *dst, size_t size, const char *src)
 {
-	(void)snprintf(dst, size, "%s", src ? src : "");
+	(void)marks_snprintf(dst, size, "%s", src ? src : "");
 }
 
 int
@@ -53,7 +53,7 @@ fault_set(struct fault *f, enum fault_code code, const char *fmt, ...)
 		copy_text(f->domain, sizeof(f->domain), row->domain);
 		copy_text(f->resolution, sizeof(f->resolution), row->resolution);
 		va_start(ap, fmt);
-		(void)vsnprintf(f->description, sizeof(f->description), fmt, ap);
+		(void)marks_vsnprintf(f->description, sizeof(f->description), fmt, ap);
 		va_end(ap);
 		copy_text(f->reason, sizeof(f->reason), f->description);
 	}
@@ -69,7 +69,7 @@ fault_resolve(struct fault *f, const char *fmt, ...)
 		return;
 	f->advice[0] = '\0';
 	va_start(ap, fmt);
-	(void)vsnprintf(f->resolution, sizeof(f->resolution), fmt, ap);
+	(void)marks_vsnprintf(f->resolution, sizeof(f->resolution), fmt, ap);
 	va_end(ap);
 }
 
@@ -82,7 +82,7 @@ fault_plain(struct fault *f, int err, const char *fmt, ...)
 		return err;
 	*f     = (struct fault){.set = true};
 	va_start(ap, fmt);
-	(void)vsnprintf(f->description, sizeof(f->description), fmt, ap);
+	(void)marks_vsnprintf(f->description, sizeof(f->description), fmt, ap);
 	va_end(ap);
 	return err;
 }
@@ -174,7 +174,7 @@ fault_format(const struct fault *f, char *buf, size_t size)
 	char domain[sizeof(f->domain)];
 
 	if (!fault_is_coded(f)) {
-		(void)snprintf(buf, size, "%s", text);
+		(void)marks_snprintf(buf, size, "%s", text);
 		return buf;
 	}
 	(void)snprintf(buf, size,

@@ -13,6 +13,7 @@
 
 #include <stdarg.h>
 
+#include "common/marks.h"
 #include "common/util.h"
 
 enum fault_code {

@@ -25,6 +25,7 @@ room_sources = files(
   'keyval.c',
   'log.c',
   'logmask.c',
+  'marks.c',
   'names.c',
   'open_files.c',
   'owner.c',

@@ -10,6 +10,7 @@
 #include <strings.h>
 
 #include "common/escape.h"
+#include "common/marks.h"
 
 static bool
 strbuf_grow(struct strbuf *b, size_t extra)
@@ -48,7 +49,10 @@ strbuf_add_len(struct strbuf *b, const void *p, size_t len)
 void
 strbuf_add(struct strbuf *b, const char *s)
 {
+	size_t from = b->len;
+
 	strbuf_add_len(b, s, strlen(s));
+	marks_settle(b, from);
 }
 
 void
@@ -93,6 +97,7 @@ strbuf_vaddf(struct strbuf *b, const char *fmt, va_list ap)
 		(void)vsnprintf(b->s + b->len, (size_t)n + 1, fmt, ap);
 	}
 	b->len += (size_t)n;
+	marks_settle(b, b->len - (size_t)n);
 }
 
 void
