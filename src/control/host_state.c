@@ -57,8 +57,7 @@ ctl_host_set_failure(struct ctl_host_state *h, const struct rpc_status *status)
 		if (code == FAULT_CLIENT_CONNECTION_NO_ROUTE)
 			text = "there is no route to the host";
 		h->health.error = ctl_readonly(ctl_arena_text(h->memory, text));
-		if (code == FAULT_SECURITY_INVALID_CERT || strstr(text, "TLS") != NULL ||
-		    strstr(text, "handshake") != NULL)
+		if (code == FAULT_SECURITY_INVALID_CERT || status->tls != RPC_TLS_NONE)
 			h->health.failure = HEALTH__HOST__FAILURE__TLS;
 	}
 }

@@ -21,6 +21,8 @@ struct rpc_race {
 	int              priority;
 	enum rpc_failure failure;
 	char             reason[RPC_REASON_MAX];
+
+	enum rpc_tls_failure tls_failure;
 };
 
 static void
@@ -109,11 +111,14 @@ rpc_race_attempt_failed(struct rpc_connection *attempt, enum rpc_failure failure
 		race->priority = priority;
 		race->failure  = failure;
 		(void)snprintf(race->reason, sizeof(race->reason), "%s", reason);
+		race->tls_failure = attempt->wire.tls_failure;
 	}
-	if (++race->n_failed == race->addresses.n)
-		rpc_connection_fail(owner, race->failure, race->reason);
-	else
+	if (++race->n_failed < race->addresses.n) {
 		schedule(owner, 0);
+		return;
+	}
+	owner->wire.tls_failure = race->tls_failure;
+	rpc_connection_fail(owner, race->failure, race->reason);
 }
 
 void

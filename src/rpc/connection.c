@@ -117,9 +117,11 @@ rpc_connection_fail(struct rpc_connection *c, enum rpc_failure failure, const ch
 	while (c->requests != NULL) {
 		struct rpc_request *r = c->requests;
 
-		if (r->status.code == RPC_OK)
+		if (r->status.code == RPC_OK) {
 			rpc_status_from_failure(&r->status, failure, c->ch->host, c->ch->port,
 						text);
+			r->status.tls = c->wire.tls_failure;
+		}
 		rpc_request_finish(r);
 	}
 	if (c->race_owner != NULL)
@@ -165,6 +167,10 @@ on_lost(struct rpc_wire *w, int err, const char *text)
 		failure = c->greeted       ? RPC_FAILURE_INTERRUPTED
 			  : w->ssl != NULL ? RPC_FAILURE_CLOSED
 					   : RPC_FAILURE_CLOSED_PLAINTEXT;
+	if (failure == RPC_FAILURE_CLOSED_PLAINTEXT)
+		w->tls_failure = RPC_TLS_MISMATCH;
+	else if (w->tls_failure == RPC_TLS_OTHER && (c->greeted || err != -EPROTO))
+		w->tls_failure = RPC_TLS_NONE; /* the connection broke; nothing was refused */
 	if (w->state == RPC_WIRE_HANDSHAKE || (w->ssl != NULL && !c->greeted && err == -EPROTO))
 		(void)snprintf(reason, sizeof(reason),
 			       "transport: authentication handshake failed: %s", text);
@@ -187,6 +193,7 @@ on_open(struct rpc_wire *w)
 	struct rpc_connection *c = container_of(w, struct rpc_connection, wire);
 
 	if (w->ssl != NULL && sec_tls_peer_component(w->ssl) != SEC_COMPONENT_SERVER) {
+		w->tls_failure = RPC_TLS_OTHER;
 		rpc_connection_fail(c, RPC_FAILURE_OTHER,
 			 "transport: authentication handshake failed: the peer's certificate is "
 			 "not a server's");
@@ -238,6 +245,7 @@ on_data(struct rpc_wire *w, const uint8_t *data, size_t len)
 		return;
 	c->probe_ms = c->answer_due_ms = 0;
 	if (!c->greeted && len >= 2 && data[0] == SSL3_RT_ALERT && data[1] == SSL3_VERSION_MAJOR) {
+		w->tls_failure = RPC_TLS_MISMATCH;
 		rpc_connection_fail(c, RPC_FAILURE_OTHER, "the server requires TLS: " HINT_USE_TLS);
 		return;
 	}

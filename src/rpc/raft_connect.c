@@ -80,6 +80,7 @@ give_up(struct rpc_raft_dial *d, enum rpc_failure failure, const char *reason)
 {
 	if (!d->told) {
 		rpc_status_from_failure(&d->status, failure, d->host, d->port, reason);
+		d->status.tls = d->wire.tls_failure;
 		tell(d);
 	}
 	d->link = rpc_link_close(d->link);
@@ -93,6 +94,7 @@ on_open(struct rpc_wire *w)
 	uint8_t               hello[RPC_HELLO_MAX];
 
 	if (w->ssl != NULL && sec_tls_peer_component(w->ssl) != SEC_COMPONENT_SERVER) {
+		w->tls_failure = RPC_TLS_OTHER;
 		give_up(d, RPC_FAILURE_OTHER,
 			"transport: authentication handshake failed: the peer's certificate is not "
 			"a server's");

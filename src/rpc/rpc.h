@@ -48,6 +48,18 @@ enum rpc_detail {
 	RPC_DETAIL_POOL_NOT_FOUND,
 };
 
+/* Why TLS kept a connection from being made or used. It is never sent: only local statuses have one. */
+enum rpc_tls_failure {
+	RPC_TLS_NONE,
+	RPC_TLS_MISMATCH,       /* only one side uses TLS, as far as this side can tell */
+	RPC_TLS_PEER_UNTRUSTED, /* no CA of this side has signed the peer's certificate */
+	RPC_TLS_PEER_EXPIRED,
+	RPC_TLS_PEER_REVOKED,
+	RPC_TLS_OWN_UNTRUSTED, /* the peer does not trust the CA of this side's certificate */
+	RPC_TLS_OWN_REVOKED,
+	RPC_TLS_OTHER, /* any other failure of the handshake */
+};
+
 /*
  * The outcome of a call. Failures of the connection itself have code UNAVAILABLE and, where
  * upstream's client has a fault for them (504 to 508), detail FAULT with `local` set.
@@ -66,6 +78,8 @@ struct rpc_status {
 	char           *pool_label;
 	bool            has_pool_rank;
 	uint32_t        pool_rank;
+
+	enum rpc_tls_failure tls;
 };
 #define RPC_STATUS_INIT                                                                            \
 	{                                                                                          \

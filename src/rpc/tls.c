@@ -152,11 +152,50 @@ rpc_tls_shutdown(struct rpc_wire *w)
 	ERR_clear_error();
 }
 
+/* Negative if the error is not an alert of the peer. */
+static int
+received_alert(unsigned long err)
+{
+	return ERR_GET_LIB(err) == ERR_LIB_SSL ? ERR_GET_REASON(err) - SSL_AD_REASON_OFFSET : -1;
+}
+
+static enum rpc_tls_failure
+failure_of_alert(unsigned long err)
+{
+	switch (received_alert(err)) {
+	case SSL_AD_UNKNOWN_CA:
+		return RPC_TLS_OWN_UNTRUSTED;
+	case SSL_AD_CERTIFICATE_REVOKED:
+		return RPC_TLS_OWN_REVOKED;
+	default:
+		return RPC_TLS_OTHER;
+	}
+}
+
+static enum rpc_tls_failure
+failure_of_verification(long result)
+{
+	switch (result) {
+	case X509_V_ERR_CERT_HAS_EXPIRED:
+		return RPC_TLS_PEER_EXPIRED;
+	case X509_V_ERR_CERT_REVOKED:
+		return RPC_TLS_PEER_REVOKED;
+	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
+	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+	case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+	case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+	case X509_V_ERR_CERT_SIGNATURE_FAILURE:
+		return RPC_TLS_PEER_UNTRUSTED;
+	default:
+		return RPC_TLS_OTHER;
+	}
+}
+
 /* OpenSSL's text of a received alert does not say whose certificate or settings it is about. */
 static const char *
 meaning_of_alert(unsigned long err)
 {
-	switch (ERR_GET_LIB(err) == ERR_LIB_SSL ? ERR_GET_REASON(err) - SSL_AD_REASON_OFFSET : -1) {
+	switch (received_alert(err)) {
 	case SSL_AD_BAD_CERTIFICATE:
 	case SSL_AD_UNSUPPORTED_CERTIFICATE:
 	case SSL_AD_CERTIFICATE_EXPIRED:
@@ -177,23 +216,25 @@ meaning_of_alert(unsigned long err)
 }
 
 const char *
-rpc_tls_error(const struct rpc_wire *w, char buf[RPC_TLS_ERROR_MAX], bool *ret_expired)
+rpc_tls_error(struct rpc_wire *w, char buf[RPC_TLS_ERROR_MAX])
 {
 	unsigned long err    = ERR_peek_last_error();
 	long          verify = SSL_get_verify_result(w->ssl);
 	const char   *text;
 
-	*ret_expired = false;
 	if (ERR_GET_REASON(err) == SSL_R_CERTIFICATE_VERIFY_FAILED && verify != X509_V_OK) {
-		*ret_expired = verify == X509_V_ERR_CERT_HAS_EXPIRED;
+		w->tls_failure = failure_of_verification(verify);
 		return X509_verify_cert_error_string(verify);
 	}
-	if (ERR_GET_REASON(err) == SSL_R_WRONG_VERSION_NUMBER)
+	if (ERR_GET_REASON(err) == SSL_R_WRONG_VERSION_NUMBER) {
+		w->tls_failure = RPC_TLS_MISMATCH;
 		return SSL_is_server(w->ssl)
 			   ? "the client does not use TLS"
 			   : "the server does not use TLS: use -i, or give allow_insecure the "
 			     "same value on both sides";
-	text = sec_openssl_reason(err);
+	}
+	w->tls_failure = failure_of_alert(err);
+	text           = sec_openssl_reason(err);
 	(void)snprintf(buf, RPC_TLS_ERROR_MAX, "%s%s", text != NULL ? text : "protocol error",
 		       meaning_of_alert(err));
 	return buf;

@@ -104,8 +104,10 @@ lost(struct rpc_wire *w, int err, const char *text)
 void
 rpc_wire_end_if_revoked(struct rpc_wire *w)
 {
-	if (w->state == RPC_WIRE_OPEN && sec_tls_peer_is_revoked(w->ssl))
+	if (w->state == RPC_WIRE_OPEN && sec_tls_peer_is_revoked(w->ssl)) {
+		w->tls_failure = RPC_TLS_PEER_REVOKED;
 		lost(w, -EKEYREVOKED, "the peer's certificate is revoked");
+	}
 }
 
 /* Hands decrypted bytes up until the input is used up. */
@@ -113,7 +115,6 @@ static void
 read_tls(struct rpc_wire *w)
 {
 	char    buf[RPC_TLS_ERROR_MAX];
-	bool    expired;
 	ssize_t n;
 
 	while (w->state == RPC_WIRE_OPEN) {
@@ -125,7 +126,7 @@ read_tls(struct rpc_wire *w)
 		if (n == -ECONNRESET)
 			lost(w, 0, "EOF");
 		else if (n < 0)
-			lost(w, (int)n, rpc_tls_error(w, buf, &expired));
+			lost(w, (int)n, rpc_tls_error(w, buf));
 		break;
 	}
 	rpc_wire_flush(w); /* answers of TLS itself, alerts among them */
@@ -134,15 +135,14 @@ read_tls(struct rpc_wire *w)
 static void
 go_on_with_handshake(struct rpc_wire *w)
 {
-	bool expired = false;
-	int  r       = rpc_handshake_step(w);
+	int r = rpc_handshake_step(w);
 
 	if (r < 0) {
 		char        buf[RPC_TLS_ERROR_MAX];
-		const char *text = rpc_tls_error(w, buf, &expired);
+		const char *text = rpc_tls_error(w, buf);
 
 		rpc_wire_flush(w); /* or the peer would never see the alert */
-		lost(w, expired ? -EKEYEXPIRED : r, text);
+		lost(w, w->tls_failure == RPC_TLS_PEER_EXPIRED ? -EKEYEXPIRED : r, text);
 		return;
 	}
 	rpc_wire_flush(w);

@@ -49,6 +49,7 @@ struct rpc_wire {
 	uint64_t                   timer_due_ms; /* UINT64_MAX: not armed */
 	unsigned                   open_handles;
 	SSL                       *ssl; /* NULL: clear text; owned */
+	enum rpc_tls_failure       tls_failure; /* set before on_lost() */
 	const uint8_t             *in;  /* bytes received and not yet taken by TLS */
 	size_t                     in_len;
 	size_t                     unsent;      /* handed to libuv, not yet taken by the kernel */
@@ -128,6 +129,5 @@ ssize_t rpc_tls_read(struct rpc_wire *w, uint8_t *buf, size_t size);
 int  rpc_tls_write(struct rpc_wire *w, const uint8_t *data, size_t len);
 void rpc_tls_shutdown(struct rpc_wire *w);
 #define RPC_TLS_ERROR_MAX 160
-/* Why the last TLS operation of this thread failed, and whether an expired certificate was the
- * cause. The text may be in `buf`. */
-const char *rpc_tls_error(const struct rpc_wire *w, char buf[RPC_TLS_ERROR_MAX], bool *ret_expired);
+/* Why the last TLS operation of this thread failed. Sets w->tls_failure. The text may be in `buf`. */
+const char *rpc_tls_error(struct rpc_wire *w, char buf[RPC_TLS_ERROR_MAX]);

@@ -51,13 +51,9 @@ srv_call_fail(struct rpc_call *call, int err, struct fault *f)
 static bool
 is_transport_mismatch(const struct rpc_status *s)
 {
-	/* A failed handshake has no fault code, and its text is that of other gRPC libraries. */
 	return s->code == RPC_PERMISSION_DENIED || s->code == RPC_UNAUTHENTICATED ||
 	       s->fault.code == FAULT_SECURITY_INVALID_CERT ||
-	       s->fault.code == FAULT_CLIENT_CONNECTION_CLOSED ||
-	       (s->local && s->detail == RPC_DETAIL_NONE && s->message != NULL &&
-		(strstr(s->message, "handshake failed") != NULL ||
-		 strstr(s->message, "TLS") != NULL));
+	       s->fault.code == FAULT_CLIENT_CONNECTION_CLOSED || s->tls != RPC_TLS_NONE;
 }
 
 void

@@ -6,13 +6,14 @@
 
 #include "rpc_fixture.h"
 
-static void
+static enum rpc_tls_failure
 expect_code(struct fixture *f, const struct rpc_channel_opts *opts, enum rpc_code code,
 	    uint32_t fault, const char *text)
 {
 	struct rpc_channel  *ch;
 	struct fixture_reply r = {0};
 	char                 shown[1024];
+	enum rpc_tls_failure tls;
 
 	assert_int_equal(rpc_channel_new(f->io, opts, &ch), 0);
 	fixture_echo_call(f, ch, "x", &r);
@@ -23,8 +24,10 @@ expect_code(struct fixture *f, const struct rpc_channel_opts *opts, enum rpc_cod
 		assert_true(r.status.local);
 	if (text != NULL && strstr(shown, text) == NULL)
 		fail_msg("\"%s\" is not in \"%s\"", text, shown);
+	tls = r.status.tls;
 	fixture_reply_fini(&r);
 	rpc_channel_free(ch);
+	return tls;
 }
 
 /* A port that is bound and not listened on. */
@@ -166,7 +169,9 @@ test_the_other_side_has_another_ca(void **state)
 	tls      = other_client(&f, "other-ca", "other-admin");
 	opts     = fixture_channel_opts(&f);
 	opts.tls = tls;
-	expect_code(&f, &opts, RPC_UNAVAILABLE, 0, "authentication handshake failed: ");
+	assert_int_equal(
+	    expect_code(&f, &opts, RPC_UNAVAILABLE, 0, "authentication handshake failed: "),
+	    RPC_TLS_PEER_UNTRUSTED);
 	rpc_server_get_stats(f.server, &stats);
 	assert_int_equal(stats.calls_total, 0);
 	opts.tls = f.client_tls;
@@ -240,7 +245,9 @@ test_a_reload_shows_from_the_next_connection_on(void **state)
 	fixture_echo_call(&f, f.ch, "the old connection stays", &r);
 	assert_int_equal(r.status.code, RPC_OK);
 	opts = fixture_channel_opts(&f);
-	expect_code(&f, &opts, RPC_UNAVAILABLE, 0, "authentication handshake failed: ");
+	assert_int_equal(
+	    expect_code(&f, &opts, RPC_UNAVAILABLE, 0, "authentication handshake failed: "),
+	    RPC_TLS_PEER_UNTRUSTED);
 	test_cert_free(&c);
 	test_cert_free(&other);
 	fixture_reply_fini(&r);

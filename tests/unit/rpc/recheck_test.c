@@ -158,7 +158,7 @@ expect_served(struct pair *p)
 }
 
 static void
-expect_refused(struct pair *p)
+expect_refused(struct pair *p, enum rpc_tls_failure why)
 {
 	struct fixture_reply r     = {0};
 	unsigned             calls = p->calls;
@@ -168,6 +168,7 @@ expect_refused(struct pair *p)
 	assert_int_not_equal(r.status.code, RPC_OK);
 	if (strstr(rpc_status_format(&r.status, text, sizeof(text)), "revoked") == NULL)
 		fail_msg("%s", text);
+	assert_int_equal(r.status.tls, why);
 	assert_int_equal(p->calls, calls);
 	fixture_reply_fini(&r);
 }
@@ -181,9 +182,9 @@ test_a_new_connection_is_refused(void **state)
 		pair_start(&p, role);
 		deny(p.client.serial, "");
 		reconnect(&p);
-		expect_refused(&p);
+		expect_refused(&p, RPC_TLS_OWN_REVOKED);
 		deny("FFFF", p.client.key_id); /* the certificate before a renewal */
-		expect_refused(&p);
+		expect_refused(&p, RPC_TLS_OWN_REVOKED);
 		deny("FFFF", "");
 		expect_served(&p);
 		pair_stop(&p);
@@ -204,7 +205,7 @@ test_a_session_is_not_resumed(void **state)
 		assert_int_equal(rpc_server_resumed_count(p.f.server), 1);
 		deny(p.client.serial, p.client.key_id);
 		reconnect(&p);
-		expect_refused(&p);
+		expect_refused(&p, RPC_TLS_OWN_REVOKED);
 		assert_int_equal(rpc_server_resumed_count(p.f.server), 1);
 		pair_stop(&p);
 	}
@@ -220,7 +221,7 @@ expect_closed(struct pair *p, const struct sec_identity *revoked)
 	fixture_start_call(&p->f, p->f.ch, "SystemErase", &req.base, 0, &held, NULL);
 	fixture_wait(&p->f, &p->calls, p->calls + 1);
 	deny(revoked->serial, revoked->key_id);
-	expect_refused(p);
+	expect_refused(p, RPC_TLS_OWN_REVOKED);
 	rpc_io_close_revoked(p->f.io);
 	fixture_wait(&p->f, &held.n, 1);
 	fixture_wait(&p->f, &p->f.n_cancelled, 1);
@@ -255,7 +256,7 @@ test_a_server_does_not_call_a_revoked_server(void **state)
 	deny(p.server.serial, p.server.key_id);
 	rpc_io_close_revoked(p.f.io);
 	reconnect(&p);
-	expect_refused(&p);
+	expect_refused(&p, RPC_TLS_PEER_REVOKED);
 	pair_stop(&p);
 }
 
