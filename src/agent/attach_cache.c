@@ -8,6 +8,7 @@
 
 #include "agent/client_log_private.h"
 #include "common/der.h"
+#include "common/foreign_phrases.h"
 #include "control/retry.h"
 
 #define TRUST_MIN_MS      1000
@@ -178,7 +179,7 @@ system_is_gone(const struct rpc_status *status)
 	return ctl_status_is_uninitialized(status) ||
 	       has_fault(status, FAULT_SERVER_WRONG_SYSTEM) ||
 	       (status->detail == RPC_DETAIL_NONE && status->message != NULL &&
-		strstr(status->message, "empty group map") != NULL);
+		strstr(status->message, FOREIGN_EMPTY_GROUP) != NULL);
 }
 
 static int32_t

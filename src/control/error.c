@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/foreign_phrases.h"
 #include "control/control_private.h"
 
 /* The released struct has no field for the advice, so it takes the end of the resolution's buffer. */
@@ -41,16 +42,16 @@ ctl_error_from_fault(struct daosctl_error *e, const struct fault *f)
 static void
 explain_wrong_role(struct daosctl_error *e, const char *message)
 {
-	const char *mismatch = message != NULL ? strstr(message, "component mismatch (") : NULL;
+	const char *mismatch = message != NULL ? strstr(message, FOREIGN_ROLE_MISMATCH) : NULL;
 	char        needed[16], found[16];
 
-	if (message != NULL && strstr(message, "viewer does not have permission to call") != NULL)
+	if (message != NULL && strstr(message, "viewer " FOREIGN_NO_PERMISSION) != NULL)
 		(void)snprintf(e->resolution, ADVICE_OFFSET,
 			       "a viewer may only read: set cert and key in transport_config to an "
 			       "administrator's");
 	if (mismatch == NULL ||
-	    sscanf(mismatch, "component mismatch (req: \"%15[a-z]\" != cert: \"%15[a-z]\")", needed,
-		   found) != 2)
+	    sscanf(mismatch, FOREIGN_ROLE_MISMATCH "req: \"%15[a-z]\" != cert: \"%15[a-z]\")",
+		   needed, found) != 2)
 		return;
 	(void)snprintf(e->brief, sizeof(e->brief),
 		       "wrong certificate: it has the role %s, but %s is needed", found, needed);

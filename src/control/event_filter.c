@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "common/event_ids.h"
+#include "common/foreign_phrases.h"
 #include "common/rank_text.h"
 #include "control/control_private.h"
 #include "control/unmatched.h"
@@ -54,8 +55,9 @@ static bool
 id_matches(const char *patterns, const Admin__Event *e)
 {
 	bool deletes = str_eq(e->id, "system_del_attr") ||
-		       (str_eq(e->id, "system_set_attr") && str_starts(e->message, "delete=") &&
-			strstr(e->message, " set=") == NULL);
+		       (str_eq(e->id, "system_set_attr") &&
+			str_starts(e->message, FOREIGN_ATTR_DELETE) &&
+			strstr(e->message, FOREIGN_ATTR_SET) == NULL);
 
 	if (!deletes)
 		return list_matches(patterns, e->id);

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/foreign_phrases.h"
 #include "rpc/policy.h"
 
 #define SURVEY_INTERVAL_MS 1000
@@ -293,9 +294,9 @@ void
 ctl_explain_refusal(struct daosctl *c, struct daosctl_error *e)
 {
 	/* These refusals have no fault code. */
-	bool needs_engine = strstr(e->text, "zero target ranks") != NULL ||
-			    strstr(e->text, "any available service ranks") != NULL;
-	bool                 needs_member = strstr(e->text, "all requested ranks are") != NULL;
+	bool needs_engine = strstr(e->text, FOREIGN_NO_TARGET_RANKS) != NULL ||
+			    strstr(e->text, FOREIGN_NO_SERVICE_RANKS) != NULL;
+	bool                 needs_member = strstr(e->text, FOREIGN_ALL_EXCLUDED) != NULL;
 	struct ctl_diagnosis diagnosis;
 
 	if (!needs_engine && !needs_member)

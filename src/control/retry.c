@@ -6,16 +6,12 @@
 #include <string.h>
 
 #include "common/der.h"
+#include "common/foreign_phrases.h"
 #include "common/str.h"
 
 #define BASE_MS    250
 #define FACTOR_MAX 7
 
-/* Texts that travel as plain errors and are part of the protocol (wire-grpc.md §5). */
-#define TEXT_UNAVAILABLE   "raft service unavailable (not started yet?)"
-#define TEXT_STEP_UP       "leader step-up in progress (try again)"
-#define TEXT_UNINITIALIZED "system is uninitialized (storage format required?)"
-#define TEXT_EMPTY_GROUP   "empty group map (all ranks excluded?)"
 /* Of this side: a host took the connection and then said nothing. */
 #define TEXT_SILENT "context deadline exceeded"
 
@@ -35,14 +31,14 @@ is_fault(const struct rpc_status *s, uint32_t code)
 bool
 ctl_status_is_unavailable(const struct rpc_status *s)
 {
-	return message_has(s, TEXT_UNAVAILABLE) || message_has(s, TEXT_STEP_UP) ||
+	return message_has(s, FOREIGN_RAFT_UNAVAILABLE) || message_has(s, FOREIGN_STEP_UP) ||
 	       is_fault(s, FAULT_SERVER_DATA_PLANE_NOT_STARTED);
 }
 
 bool
 ctl_status_is_uninitialized(const struct rpc_status *s)
 {
-	return message_has(s, TEXT_UNINITIALIZED);
+	return message_has(s, FOREIGN_UNINITIALIZED);
 }
 
 bool
@@ -287,7 +283,7 @@ is_declared(const struct ctl_plan *p, const struct rpc_status *s)
 		return true;
 	if ((p->retry & CTL_RETRY_UNINITIALIZED) && ctl_status_is_uninitialized(s))
 		return true;
-	if ((p->retry & CTL_RETRY_EMPTY_GROUP) && message_has(s, TEXT_EMPTY_GROUP))
+	if ((p->retry & CTL_RETRY_EMPTY_GROUP) && message_has(s, FOREIGN_EMPTY_GROUP))
 		return true;
 	return (p->retry & CTL_RETRY_POOL) && pool_may_recover(s);
 }

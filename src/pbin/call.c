@@ -15,6 +15,7 @@
 #include <sys/wait.h>
 #include <time.h>
 
+#include "common/foreign_phrases.h"
 #include "common/fs.h"
 #include "common/str.h"
 #include "common/version.h"
@@ -272,7 +273,7 @@ refuses_replaced_caller(const struct run *run)
 	ssize_t n              = readlink("/proc/self/exe", self, sizeof(self) - 1);
 
 	return n > 0 && str_ends(self, " (deleted)") &&
-	       strstr(strbuf_str(&run->words), "may only be invoked by") != NULL;
+	       strstr(strbuf_str(&run->words), FOREIGN_HELPER_CALLER) != NULL;
 }
 
 static int

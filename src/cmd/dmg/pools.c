@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/foreign_phrases.h"
 #include "pool.h"
 #include "common/log.h"
 #include "control/reintegration.h"
@@ -134,7 +135,8 @@ static bool
 is_idle(const struct daosctl_pool_result *p)
 {
 	return p->errored && p->op == DAOSCTL_REBUILD_STOP &&
-	       (strstr(p->msg, "DER_NONEXIST") != NULL || strstr(p->msg, "DER_BUSY") != NULL);
+	       (strstr(p->msg, FOREIGN_DER_NONEXIST) != NULL ||
+		strstr(p->msg, FOREIGN_DER_BUSY) != NULL);
 }
 
 /* A stop that has stopped nothing fails, because scripts repeat it until the rebuild has begun. */

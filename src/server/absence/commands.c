@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "common/advice.h"
+#include "common/foreign_phrases.h"
 #include "common/str.h"
 #include "server/absence/machine.h"
 
@@ -203,7 +204,7 @@ avail_command_step(const struct sys_members *ms, const struct sys_reservations *
 		r = rank_set_merge(&ret->ranks, &x.spared);
 	if (r == 0 && rank_set_empty(&ret->ranks) && e->lenient &&
 	    (move->refused & IN(ADMIN_EXCLUDED)) != 0)
-		r = fault_plain(f, -ENOENT, "all requested ranks are administratively excluded");
+		r = fault_plain(f, -ENOENT, FOREIGN_ALL_EXCLUDED);
 	if (r < 0)
 		rank_set_fini(&ret->ranks);
 	return r;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "admin/address.pb-c.h"
+#include "common/foreign_phrases.h"
 #include "common/log.h"
 #include "common/str.h"
 #include "control/fanout.h"
@@ -88,7 +89,7 @@ static bool
 is_too_old(const struct srv_inquiry *q, const struct rpc_status *status, const char *text)
 {
 	return status->code == RPC_UNIMPLEMENTED ||
-	       (q->question.n_engines == 0 && strstr(text, "has 0 lost ranks") != NULL);
+	       (q->question.n_engines == 0 && strstr(text, FOREIGN_NO_LOST_RANKS) != NULL);
 }
 
 static void

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/foreign_phrases.h"
 #include "common/fs.h"
 #include "common/log.h"
 #include "common/str.h"
@@ -20,7 +21,6 @@
 #define LIST_MS       30000
 #define RECORD_MAX    (256 * KIB)
 #define RECORD_MODE   0600
-#define EVENT_PREFIX  "Device: " /* upstream's events about a drive begin with this and its UUID */
 #define STATE(name)   CTL__NVME_DEV_STATE__##name
 #define KIND(name)    HEALTH__FAULTY_DEVICE__KIND__##name
 
@@ -267,9 +267,9 @@ srv_drives_on_event(struct srv_engines *s, unsigned idx, const struct srv_event 
 	if (e->id != SRV_EVENT_DEVICE_UNPLUGGED &&
 	    (e->id != SRV_EVENT_DEVICE_SET_FAULTY || e->severity == SRV_SEV_ERROR))
 		return;
-	if (e->msg == NULL || !str_starts(e->msg, EVENT_PREFIX))
+	if (e->msg == NULL || !str_starts(e->msg, FOREIGN_DRIVE_EVENT))
 		return;
-	if (sscanf(e->msg + strlen(EVENT_PREFIX), "%36[-0-9a-f]", start) != 1)
+	if (sscanf(e->msg + strlen(FOREIGN_DRIVE_EVENT), "%36[-0-9a-f]", start) != 1)
 		return;
 	load_record(d);
 	srv_drives_note_failure(s, idx, complete_uuid(d, start));

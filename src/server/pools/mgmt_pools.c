@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/der.h"
+#include "common/foreign_phrases.h"
 #include "embedded/pool_ext.h"
 #include "mgmt/pool.pb-c.h"
 #include "mgmt/system.pb-c.h"
@@ -246,7 +247,7 @@ drain_found(const struct rpc_status *failed, const struct srv_found_ranks *found
 	if (found->list.n == 0 && found->unknown.n == 0) {
 		op_fail(op,
 			fault_plain(&f, -ENOENT,
-				    "no pool-ranks found to operate on with request params"),
+				    FOREIGN_NO_POOL_RANKS),
 			&f);
 		return;
 	}

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/der.h"
+#include "common/foreign_phrases.h"
 #include "common/log.h"
 #include "common/ranks.h"
 #include "common/sysprop.h"
@@ -276,7 +277,7 @@ refuse_without_service(const struct sys_pool *p, struct fault *f)
 	if (text == NULL)
 		return -ENOMEM;
 	return fault_plain(f, -ENOENT,
-			   "unable to find any available service ranks for pool %s: %s %s %s not run",
+			   FOREIGN_NO_SERVICE_RANKS " for pool %s: %s %s %s not run",
 			   p->uuid.s, one ? "rank" : "ranks", text, one ? "does" : "do");
 }
 

@@ -7,6 +7,7 @@
 #include <sys/random.h>
 
 #include "common/der.h"
+#include "common/foreign_phrases.h"
 #include "common/log.h"
 #include "common/pool_prop.h"
 #include "common/ranks.h"
@@ -369,7 +370,7 @@ choose_ranks(const struct srv_pools *s, Mgmt__PoolCreateReq *req, struct fault *
 		r = req->n_ranks > 0 ? take_named(req, &up, f) : take_any(req, &up, f);
 	rank_set_fini(&up);
 	if (r == 0 && req->n_ranks == 0)
-		return fault_plain(f, -ENOENT, "pool request contains zero target ranks");
+		return fault_plain(f, -ENOENT, FOREIGN_NO_TARGET_RANKS);
 	if (r == 0 && req->num_svc_reps > MIN(req->n_ranks, (size_t)SVC_REPLICAS_MAX))
 		return fault_set(
 		    f, FAULT_SERVER_POOL_INVALID_SERVICE_REPS,

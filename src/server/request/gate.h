@@ -6,13 +6,14 @@
 #pragma once
 
 #include "common/db_ref.h"
+#include "common/foreign_phrases.h"
 #include "rpc/rpc.h"
 
 /* Texts other programs recognise (wire-grpc.md §5). */
-#define SRV_TEXT_RAFT_UNAVAILABLE "raft service unavailable (not started yet?)"
-#define SRV_TEXT_STEP_UP          "leader step-up in progress (try again)"
-#define SRV_TEXT_UNINITIALIZED    "system is uninitialized (storage format required?)"
-#define SRV_TEXT_EMPTY_GROUP      "empty group map (all ranks excluded?)"
+#define SRV_TEXT_RAFT_UNAVAILABLE FOREIGN_RAFT_UNAVAILABLE
+#define SRV_TEXT_STEP_UP          FOREIGN_STEP_UP
+#define SRV_TEXT_UNINITIALIZED    FOREIGN_UNINITIALIZED
+#define SRV_TEXT_EMPTY_GROUP      FOREIGN_EMPTY_GROUP
 
 /* What the request says. */
 struct srv_gate_request {

@@ -127,8 +127,8 @@ test_plaintext_and_tls_do_not_mix(void **state)
 	fixture_start(&f, 1, true, NULL);
 	opts     = fixture_channel_opts(&f);
 	opts.tls = NULL;
-	expect_code(&f, &opts, RPC_UNAVAILABLE, 0,
-		    "the server requires TLS");
+	assert_int_equal(expect_code(&f, &opts, RPC_UNAVAILABLE, 0, "the server requires TLS"),
+			 RPC_TLS_MISMATCH);
 	opts.tls = f.client_tls;
 	expect_code(&f, &opts, RPC_OK, 0, NULL);
 	fixture_stop(&f);

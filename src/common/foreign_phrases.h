@@ -1,0 +1,53 @@
+/*
+ * The phrases of other programs that a decision here depends on, because those programs give
+ * nothing else to tell the cases apart. Each stands under its origin. Where our server answers in
+ * the place of such a program, it sends the same phrase, so none of them may be reworded.
+ *
+ * No decision depends on any other wording: use a fault code, a field or an errno instead.
+ */
+#pragma once
+
+/* DAOS 2.8, src/control/system/errors.go: plain gRPC errors that its clients also match. */
+#define FOREIGN_RAFT_UNAVAILABLE "raft service unavailable (not started yet?)"
+#define FOREIGN_STEP_UP          "leader step-up in progress (try again)"
+#define FOREIGN_UNINITIALIZED    "system is uninitialized (storage format required?)"
+#define FOREIGN_EMPTY_GROUP      "empty group map (all ranks excluded?)"
+
+/* DAOS 2.8, src/control/server/mgmt_pool.go: refusals without a fault code. */
+#define FOREIGN_NO_TARGET_RANKS  "pool request contains zero target ranks"
+#define FOREIGN_NO_SERVICE_RANKS "unable to find any available service ranks"
+
+/* DAOS 2.8, src/control/server/mgmt_system.go: refusals without a fault code. */
+#define FOREIGN_ALL_EXCLUDED     "all requested ranks are administratively excluded"
+#define FOREIGN_NO_POOL_RANKS    "no pool-ranks found to operate on with request params"
+
+/* DAOS 2.8, src/control/server/interceptors.go: a certificate of the wrong role. */
+#define FOREIGN_NO_PERMISSION    "does not have permission to call"
+#define FOREIGN_ROLE_MISMATCH    "component mismatch ("
+
+/* DAOS 2.8, src/control/server/faults.go: fault 603, where only its text is passed on. */
+#define FOREIGN_WRONG_SYSTEM     "request system does not match"
+
+/* DAOS 2.8, src/control/pbin/app.go: its helper refuses the calling program. */
+#define FOREIGN_HELPER_CALLER    "may only be invoked by"
+
+/* DAOS 2.8, src/include/daos_errno.h: a pool's result of a system command has only a text. */
+#define FOREIGN_DER_NONEXIST     "DER_NONEXIST"
+#define FOREIGN_DER_BUSY         "DER_BUSY"
+
+/* DAOS 2.8, src/bio: the engine's events about a drive begin with this and the drive's UUID. */
+#define FOREIGN_DRIVE_EVENT      "Device: "
+
+/* Release 0.4.0: its leader refuses an inquiry that names no rank to replace. */
+#define FOREIGN_NO_LOST_RANKS    "has 0 lost ranks"
+
+/* Earlier releases: the message of a stored system_set_attr event that only deletes. */
+#define FOREIGN_ATTR_DELETE      "delete="
+#define FOREIGN_ATTR_SET         " set="
+
+/* OpenSSL 3, for failed handshakes that another host reports as text. */
+#define FOREIGN_TLS_NO_ISSUER    "issuer certificate"
+#define FOREIGN_TLS_SELF_SIGNED  "self-signed certificate"
+#define FOREIGN_TLS_UNKNOWN_CA   "alert unknown ca"
+#define FOREIGN_TLS_OWN_REVOKED  "alert certificate revoked"
+#define FOREIGN_TLS_REVOKED      "revoked"
