@@ -3,7 +3,6 @@
  * waited for, its other absent ranks get the reservation of an outage for a few minutes.
  */
 #include "server/absence/machine_private.h"
-#include "server/request/message.h"
 
 #define FOLLOW_MS 300000
 
@@ -52,7 +51,6 @@ reserve(struct avail_step *s, const struct rank_set *ranks)
 {
 	_cleanup_(freep) char          *text   = rank_set_wire_text(ranks);
 	Admin__Reservation              msg    = ADMIN__RESERVATION__INIT;
-	struct avail_reservation_change change = {.is_new = true};
 
 	avail_check(s, text != NULL ? 0 : -ENOMEM);
 	msg.name        = TEXT(SYS_RESERVATION_POWER_ON);
@@ -63,10 +61,7 @@ reserve(struct avail_step *s, const struct rank_set *ranks)
 	msg.left_ms     = avail_time_to_follow_ms(s);
 	msg.end_ms      = msg.begin_ms + msg.left_ms;
 	msg.incarnation = sys_members_last_incarnation(&s->in->members);
-	change.msg      = s->error == 0 ? (Admin__Reservation *)srv_dup_message(&msg.base) : NULL;
-	avail_check(s, change.msg != NULL ? vec_push(&s->out->reservations, change) : -ENOMEM);
-	if (s->error != 0 && change.msg != NULL)
-		admin__reservation__free_unpacked(change.msg, NULL);
+	avail_add_reservation(s, &msg);
 }
 
 /* The pools wait until all engines know of a return, so there is time to store the reservation. */

@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "server/absence/machine_private.h"
+#include "server/request/message.h"
 
 #define CHANGES_MAX 128 /* of each kind, so that they fit in one log entry */
 
@@ -57,6 +58,19 @@ avail_request(struct avail_step *s, struct avail_request request, const struct r
 	if (s->error != 0)
 		rank_set_fini(&request.ranks);
 	return s->error == 0;
+}
+
+void
+avail_add_reservation(struct avail_step *s, const Admin__Reservation *msg)
+{
+	struct avail_reservation_change change = {.is_new = true};
+
+	if (s->error != 0)
+		return;
+	change.msg = (Admin__Reservation *)srv_dup_message(&msg->base);
+	avail_check(s, change.msg != NULL ? vec_push(&s->out->reservations, change) : -ENOMEM);
+	if (s->error != 0 && change.msg != NULL)
+		admin__reservation__free_unpacked(change.msg, NULL);
 }
 
 bool

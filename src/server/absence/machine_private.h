@@ -191,6 +191,8 @@ bool avail_overlap(const struct rank_set *set, const struct rank_set *other);
 /* `ranks` is copied and may be NULL. Returns whether the request was added. */
 bool avail_request(struct avail_step *s, struct avail_request request,
 		   const struct rank_set *ranks);
+/* Has the leader store a copy as a new reservation. */
+void avail_add_reservation(struct avail_step *s, const Admin__Reservation *msg);
 /* Whether the latest answer is recent enough for a decision; see `epoch`. */
 bool avail_hosts_are_current(const struct avail *a);
 bool avail_pool_is_current(const struct avail *a, const struct avail_pool *p);

@@ -92,7 +92,6 @@ add_step(struct avail_step *s, const struct avail_item *plan, const char *addres
 {
 	_cleanup_(freep) char              *text   = rank_set_wire_text(ranks);
 	Admin__Reservation                  msg    = ADMIN__RESERVATION__INIT;
-	struct avail_reservation_change     change = {.is_new = true};
 	_cleanup_(freep) Admin__PoolRanks **list =
 	    calloc(s->a->pools.n + 1, sizeof(Admin__PoolRanks *));
 
@@ -119,10 +118,7 @@ add_step(struct avail_step *s, const struct avail_item *plan, const char *addres
 	msg.degrade         = plan->msg->degrade;
 	msg.force           = plan->msg->force;
 	msg.drive           = true;
-	change.msg = s->error == 0 ? (Admin__Reservation *)srv_dup_message(&msg.base) : NULL;
-	avail_check(s, change.msg != NULL ? vec_push(&s->out->reservations, change) : -ENOMEM);
-	if (s->error != 0 && change.msg != NULL)
-		admin__reservation__free_unpacked(change.msg, NULL);
+	avail_add_reservation(s, &msg);
 	for (size_t i = 0; i < msg.n_disabled_before; i++)
 		admin__pool_ranks__free_unpacked(list[i], NULL);
 }
