@@ -18,88 +18,114 @@ fix_for_admin_excluded(const struct health_run *run, const Health__Rank *rank)
 		   : FIX(CLEAR_EXCLUDE, "dmg system clear-exclude --ranks {ranks}");
 }
 
+/* Why a rank is down, and what to do about it. */
+struct down_rank {
+	enum health_check  check;
+	const char        *detail;
+	struct health_fix  fix;
+	enum health_effect effect;
+	char               text[HEALTH_TEXT_SIZE]; /* of a fix that is made for this rank */
+};
+
 static void
-report_down(struct health_run *run, const Health__Rank *rank)
+explain_missing_engine(const struct health_run *run, const Health__Rank *rank, struct down_rank *d)
 {
-	const Health__Host   *host   = health_rank_host(run, rank);
+	if (health_rank_is_superseded(run, rank)) {
+		d->detail = "the engines of the host have other ranks";
+		d->fix    = FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
+				  STEP(EXCLUDE_RANKS,
+				       "Only if that storage was formatted or is lost for good, "
+					  "retire the ranks: dmg system exclude --ranks {ranks}"));
+		return;
+	}
+	d->detail = "no engine of the host has this rank";
+	d->fix    = health_lost_storage_fix(
+            run, health_rank_host(run, rank),
+            FIXES(
+                STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
+                STEP(REPLACE_RANKS,
+			"Only if that storage is lost for good, follow \"Replace a rank\" "
+			   "in docs/repair.md, one host at a time; its last step is: dmg "
+			   "storage format --replace -l {hosts}"),
+                STEP(EXCLUDE_RANKS, "or to retire the ranks: dmg system exclude --ranks {ranks}")));
+}
+
+/* For a host of this system that is not known to be unreachable. */
+static void
+explain_engine(struct health_run *run, const Health__Rank *rank, struct down_rank *d)
+{
 	const Health__Engine *engine = health_rank_engine(run, rank);
 	bool                  joined = str_eq(rank->state, "joined");
-	enum health_check     check  = HEALTH_RANK_NOT_JOINED;
-	const char           *detail = engine != NULL ? engine->cause : "";
-	char                  summary[HEALTH_TEXT_SIZE], fix[HEALTH_TEXT_SIZE];
-	struct health_finding finding = {.summary = summary,
-					 .fix     = FIX(START_RANKS, START_TEXT),
-					 .host    = host,
-					 .rank    = &rank->rank};
 
-	if (rank_set_has(&run->maintained_ranks, rank->rank))
-		finding.fix = FIX_EXIT;
-	if (str_eq(rank->state, "adminexcluded")) {
-		check       = HEALTH_RANK_ADMIN_EXCLUDED;
-		detail      = "";
-		finding.fix = fix_for_admin_excluded(run, rank);
-	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {
-		check  = joined ? HEALTH_RANK_UNRESPONSIVE : check;
-		detail = "the server does not answer";
-		finding.fix =
-		    FIX(START_SERVER, "bring these hosts back as SERVER_UNREACHABLE says");
-	} else if (health_host_is_foreign(run, host)) {
-		detail      = "the host belongs to another system";
-		finding.fix = FIX(INSPECT, "see HOST_OTHER_SYSTEM");
-	} else if (!str_empty(rank->other_uuid)) {
-		(void)snprintf(fix, sizeof(fix),
+	d->detail = engine != NULL ? engine->cause : "";
+	if (!str_empty(rank->other_uuid)) {
+		(void)snprintf(d->text, sizeof(d->text),
 			       "if the rank was replaced after the restored backup: dmg system "
 			       "set-uuid {ranks} %.36s",
 			       rank->other_uuid);
-		detail      = "its storage has another UUID than the system database records";
-		finding.fix = FIX(SET_UUID, fix);
+		d->detail = "its storage has another UUID than the system database records";
+		d->fix    = FIX(SET_UUID, d->text);
 	} else if (health_drive_stops_rank(run, rank->rank)) {
-		finding.effect = HEALTH_EFFECT_OF_DRIVE;
-		finding.fix    = FIX(INSPECT, "see DEVICE_FAULTY");
+		d->effect = HEALTH_EFFECT_OF_DRIVE;
+		d->fix    = FIX(INSPECT, "see DEVICE_FAULTY");
 	} else if (engine != NULL && engine->refused) {
-		finding.fix = FIX(START_RANKS, "remove the cause; then: " START_TEXT);
-	} else if (health_rank_is_superseded(run, rank)) {
-		detail      = "the engines of the host have other ranks";
-		finding.fix = FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
-				    STEP(EXCLUDE_RANKS,
-					 "Only if that storage was formatted or is lost for good, "
-					 "retire the ranks: dmg system exclude --ranks {ranks}"));
+		d->fix = FIX(START_RANKS, "remove the cause; then: " START_TEXT);
 	} else if (health_rank_lacks_engine(run, rank)) {
-		detail      = "no engine of the host has this rank";
-		finding.fix = health_lost_storage_fix(
-		    run, host,
-		    FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT),
-			  STEP(REPLACE_RANKS,
-			       "Only if that storage is lost for good, follow \"Replace a rank\" "
-			       "in docs/repair.md, one host at a time; its last step is: dmg "
-			       "storage format --replace -l {hosts}"),
-			  STEP(EXCLUDE_RANKS,
-			       "or to retire the ranks: dmg system exclude --ranks {ranks}")));
+		explain_missing_engine(run, rank, d);
 	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__READY) {
-		check  = joined ? HEALTH_RANK_UNRESPONSIVE : check;
-		detail = joined ? "the engine does not answer its server" : "the engine still runs";
-		finding.fix =
+		d->check = joined ? HEALTH_RANK_UNRESPONSIVE : d->check;
+		d->detail =
+		    joined ? "the engine does not answer its server" : "the engine still runs";
+		d->fix =
 		    FIXES(STEP(WAIT, "wait a minute"),
 			  STEP(KILL_RANKS, "If it lasts, check that the other hosts can reach the "
 					   "engine's fabric_iface; then: dmg system stop --force "
 					   "--ranks {ranks}; " START_TEXT));
 	} else if (engine != NULL && engine->state == HEALTH__ENGINE__STATE__FAILED &&
 		   rank_set_has(&run->maintained_ranks, rank->rank)) {
-		finding.effect =
-		    HEALTH_EFFECT_WITHOUT_CAUSE; /* a maintenance stops it by command */
-		finding.fix = FIX(EXIT_MAINTENANCE,
-				  "remove the cause; then: dmg system maintenance exit {hosts}");
-	} else if (joined && str_empty(detail)) {
-		detail = "the engine is not ready";
+		d->effect = HEALTH_EFFECT_WITHOUT_CAUSE; /* a maintenance stops it by command */
+		d->fix    = FIX(EXIT_MAINTENANCE,
+				"remove the cause; then: dmg system maintenance exit {hosts}");
+	} else if (joined && str_empty(d->detail)) {
+		d->detail = "the engine is not ready";
+	}
+}
+
+static void
+report_down(struct health_run *run, const Health__Rank *rank)
+{
+	const Health__Host *host   = health_rank_host(run, rank);
+	bool                joined = str_eq(rank->state, "joined");
+	char                summary[HEALTH_TEXT_SIZE];
+	struct down_rank    d = {HEALTH_RANK_NOT_JOINED, "", FIX(START_RANKS, START_TEXT)};
+
+	if (rank_set_has(&run->maintained_ranks, rank->rank))
+		d.fix = FIX_EXIT;
+	if (str_eq(rank->state, "adminexcluded")) {
+		d.check = HEALTH_RANK_ADMIN_EXCLUDED;
+		d.fix   = fix_for_admin_excluded(run, rank);
+	} else if (host->contact == HEALTH__HOST__CONTACT__UNREACHABLE) {
+		d.check  = joined ? HEALTH_RANK_UNRESPONSIVE : d.check;
+		d.detail = "the server does not answer";
+		d.fix    = FIX(START_SERVER, "bring these hosts back as SERVER_UNREACHABLE says");
+	} else if (health_host_is_foreign(run, host)) {
+		d.detail = "the host belongs to another system";
+		d.fix    = FIX(INSPECT, "see HOST_OTHER_SYSTEM");
+	} else {
+		explain_engine(run, rank, &d);
 	}
 	(void)snprintf(summary, sizeof(summary), "%s %s%s%s", joined ? "recorded as" : "in state",
 		       rank->state,
-		       str_empty(detail) ? ""
-		       : joined          ? ", but "
-					 : ": ",
-		       detail);
-	finding.summary = summary;
-	health_add(run, check, finding);
+		       str_empty(d.detail) ? ""
+		       : joined            ? ", but "
+					   : ": ",
+		       d.detail);
+	health_add(run, d.check,
+		   (struct health_finding){.summary = summary,
+					   .fix     = d.fix,
+					   .host    = host,
+					   .rank    = &rank->rank,
+					   .effect  = d.effect});
 }
 
 static void
