@@ -68,6 +68,9 @@ struct health_finding {
 #define HEALTH_FIX_UNDO_ERASE                                                                      \
 	"a format destroys the pools of an erased host. To keep them, rename each "                \
 	"superblock.erased to superblock, on all hosts; then " HEALTH_FIX_RESTART
+#define HEALTH_FIX_FABRIC                                                                          \
+	"their engines run, but the other engines cannot reach them: check the fabric and "        \
+	"fabric_iface of these ranks. They join again by themselves"
 /* A file system that is not mounted looks like blank storage. */
 #define HEALTH_FIX_MOUNT                                                                           \
 	"check that the storage of control_metadata, or without that key of scm_mount, is "        \
@@ -135,6 +138,8 @@ bool health_rank_lacks_engine(const struct health_run *run, const Health__Rank *
 bool health_rank_is_superseded(const struct health_run *run, const Health__Rank *rank);
 /* Whether the rank is joined, its host is not unreachable, and its engine is not known to be down. */
 bool health_rank_is_up(const struct health_run *run, const Health__Rank *rank);
+/* Whether the others have declared it dead, although its server reports that its engine is ready. */
+bool health_rank_is_cut_off(const struct health_run *run, const Health__Rank *rank);
 /* Whether a hold accounts for the rank, and its host is not known to have lost its storage. */
 bool        health_rank_is_held(const struct health_run *run, uint32_t rank);
 const char *health_pool_name(const Health__Pool *pool);

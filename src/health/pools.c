@@ -4,7 +4,7 @@
 #include "common/der.h"
 #include "health/health_private.h"
 
-#define FIX_START FIX(START_RANKS, "once their servers run: dmg system start --ranks {ranks}")
+#define START_TEXT "dmg system start --ranks {ranks}"
 #define FIX_RANKS                                                                                  \
 	FIX(INSPECT,                                                                               \
 	    "bring the ranks back; to see why they are down: dmg system query -v --ranks {ranks}")
@@ -90,21 +90,28 @@ outage_check(const struct pool_check *c, const struct rank_set *down)
 	return is_outage_planned(c, down) ? HEALTH_POOL_HELD : HEALTH_POOL_UNAVAILABLE;
 }
 
-/* An error needs more than the silence of a rank, which RANK_UNRESPONSIVE reports. */
+/* Leaves out the ranks that are only silent, which RANK_UNRESPONSIVE reports. */
+static void
+find_failed(const struct pool_check *c, const struct rank_set *down, struct rank_set *ret)
+{
+	_cleanup_(rank_set_fini) struct rank_set doubtful = RANK_SET_INIT;
+
+	health_doubtful_ranks(c->run, c->pool, down, &doubtful);
+	health_note_error(c->run, rank_set_copy(ret, down) ?: health_ranks_remove(ret, &doubtful));
+}
+
 static bool
 exceeds_redundancy(const struct pool_check *c)
 {
-	_cleanup_(rank_set_fini) struct rank_set doubtful = RANK_SET_INIT, failed = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set failed  = RANK_SET_INIT;
 	struct health_pool_loss                  certain = c->loss;
 
 	if (!health_exceeds_redundancy(c->pool, &c->loss))
 		return false;
-	health_doubtful_ranks(c->run, c->pool, &c->loss.down, &doubtful);
-	if (rank_set_empty(&doubtful))
+	find_failed(c, &c->loss.down, &failed);
+	if (health_ranks_within(&c->loss.down, &failed))
 		return true;
-	health_note_error(c->run, rank_set_copy(&failed, &c->loss.down)
-				      ?: health_ranks_remove(&failed, &doubtful)
-				      ?: rank_set_merge(&failed, &c->loss.unrebuilt));
+	health_note_error(c->run, rank_set_merge(&failed, &c->loss.unrebuilt));
 	certain.failed_domains = health_domains_of(c->run, &failed);
 	return health_exceeds_redundancy(c->pool, &certain);
 }
@@ -159,6 +166,8 @@ are_admin_excluded(const struct pool_check *c, const struct rank_set *ranks)
 static struct health_fix
 fix_for_down(const struct pool_check *c, const struct rank_set *down)
 {
+	size_t unreachable = 0, cut_off = 0;
+
 	if (is_maintained(c, down))
 		return FIX_EXIT;
 	if (are_not_members(c, down))
@@ -172,8 +181,15 @@ fix_for_down(const struct pool_check *c, const struct rank_set *down)
 		    health_rank_lacks_engine(c->run, rank) ||
 		    rank_set_has(&c->run->maintained_ranks, rank->rank))
 			return FIX_RANKS;
+		unreachable +=
+		    health_rank_host(c->run, rank)->contact == HEALTH__HOST__CONTACT__UNREACHABLE;
+		cut_off += health_rank_is_cut_off(c->run, rank);
 	}
-	return FIX_START;
+	if (cut_off > 0)
+		return cut_off == rank_set_count(down) ? FIX(INSPECT, HEALTH_FIX_FABRIC)
+						       : FIX_RANKS;
+	return FIX(START_RANKS,
+		   unreachable > 0 ? "once their servers run: " START_TEXT : START_TEXT);
 }
 
 static void
@@ -353,13 +369,14 @@ static void
 check_targets(const struct pool_check *c)
 {
 	const Health__PoolStatus                *status = c->pool->status;
-	_cleanup_(rank_set_fini) struct rank_set missed = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set missed = RANK_SET_INIT, failed = RANK_SET_INIT;
 	char                                     summary[HEALTH_TEXT_SIZE];
 
 	find_missed_ranks(c, &missed);
-	if (!health_ranks_within(&c->loss.down, &c->loss.no_shard))
-		report(c, HEALTH_POOL_DEGRADED, "ranks of the pool are not running", &c->loss.down,
-		       fix_for_down(c, &c->loss.down));
+	find_failed(c, &c->loss.down, &failed);
+	if (!health_ranks_within(&failed, &c->loss.no_shard))
+		report(c, HEALTH_POOL_DEGRADED, "ranks of the pool are not running", &failed,
+		       fix_for_down(c, &failed));
 	(void)snprintf(summary, sizeof(summary), "%u of %u targets are excluded",
 		       status->disabled_targets, status->total_targets);
 	if (!rank_set_empty(&missed))
@@ -524,24 +541,20 @@ report_missing_space(const struct pool_check *c)
 static bool
 check_service(const struct pool_check *c)
 {
-	_cleanup_(rank_set_fini) struct rank_set doubtful = RANK_SET_INIT;
+	_cleanup_(rank_set_fini) struct rank_set failed = RANK_SET_INIT;
 	char                                     summary[HEALTH_TEXT_SIZE];
+	bool                                     has_quorum;
 
-	if (rank_set_empty(&c->loss.service_down))
+	find_failed(c, &c->loss.service_down, &failed);
+	if (rank_set_empty(&failed))
 		return true;
-	health_doubtful_ranks(c->run, c->pool, &c->loss.service_down, &doubtful);
-	if (!c->loss.service_has_quorum &&
-	    rank_set_count(&c->loss.service_down) - rank_set_count(&doubtful) <
-		(c->pool->n_service_ranks + 1) / 2)
-		return true;
+	has_quorum = rank_set_count(&failed) < (c->pool->n_service_ranks + 1) / 2;
 	(void)snprintf(summary, sizeof(summary), "%zu of %zu pool service replicas are down%s",
-		       rank_set_count(&c->loss.service_down), c->pool->n_service_ranks,
-		       c->loss.service_has_quorum ? "" : ", so the service has no quorum");
-	report(c,
-	       c->loss.service_has_quorum ? HEALTH_POOL_DEGRADED
-					  : outage_check(c, &c->loss.service_down),
-	       summary, &c->loss.service_down, fix_for_down(c, &c->loss.service_down));
-	return c->loss.service_has_quorum;
+		       rank_set_count(&failed), c->pool->n_service_ranks,
+		       has_quorum ? "" : ", so the service has no quorum");
+	report(c, has_quorum ? HEALTH_POOL_DEGRADED : outage_check(c, &failed), summary, &failed,
+	       fix_for_down(c, &failed));
+	return has_quorum;
 }
 
 static void

@@ -216,28 +216,42 @@ check_stall(struct health_run *run, const Admin__Reservation *r)
 		health_add(run, HEALTH_MAINTENANCE_OVERDUE, finding);
 }
 
+/* No boot or start brings back a rank that its host has no engine for. */
+static struct health_step
+step_to_bring_back(const struct health_run *run, const Health__Rank *rank)
+{
+	if (health_rank_host(run, rank)->contact == HEALTH__HOST__CONTACT__UNREACHABLE)
+		return (struct health_step)STEP(START_SERVER,
+						"boot the hosts, and start daos_server on them");
+	if (health_rank_lacks_engine(run, rank))
+		return (struct health_step)STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT);
+	if (health_rank_is_cut_off(run, rank))
+		return (struct health_step)STEP(INSPECT, HEALTH_FIX_FABRIC);
+	return (struct health_step)STEP(START_RANKS, "dmg system start --ranks {ranks}");
+}
+
 /*
- * Reports those of the ranks that do not run. No boot or start brings back a rank that its host
- * has no engine for. Without a fix of its own, such a rank is left to RANK_NOT_JOINED.
+ * Reports those of the ranks that do not run, with the step that brings each back and then `other`.
+ * Only an error is reported for a rank without an engine; otherwise it is left to RANK_NOT_JOINED.
  */
 static void
 report_absent(struct health_run *run, const struct rank_set *ranks, enum health_check check,
-	      const char *summary, struct health_fix fix, const struct health_fix *without_engine)
+	      const char *summary, struct health_step other)
 {
 	for (size_t i = 0; i < run->facts->n_ranks; i++) {
-		const Health__Rank      *rank = run->facts->ranks[i];
-		const struct health_fix *own;
+		const Health__Rank *rank = run->facts->ranks[i];
 
 		if (!rank_set_has(ranks, rank->rank) || str_eq(rank->state, "adminexcluded") ||
 		    health_rank_is_up(run, rank))
 			continue;
-		own = health_rank_lacks_engine(run, rank) ? without_engine : &fix;
-		if (own != NULL)
+		if (health_check_severity(check) == HEALTH_ERROR ||
+		    !health_rank_lacks_engine(run, rank))
 			health_add(run, check,
-				   (struct health_finding){.summary = summary,
-							   .fix     = *own,
-							   .host    = health_rank_host(run, rank),
-							   .rank    = &rank->rank});
+				   (struct health_finding){
+				       .summary = summary,
+				       .fix     = FIXES(step_to_bring_back(run, rank), other),
+				       .host    = health_rank_host(run, rank),
+				       .rank    = &rank->rank});
 	}
 }
 
@@ -247,13 +261,44 @@ parse_ranks(struct health_run *run, const char *text, struct rank_set *ret)
 	health_note_error(run, rank_set_parse(ret, text, NULL) < 0 ? -EBADMSG : 0);
 }
 
+/* Whether a pool is known to lack redundancy, so that ranks that are down may have last copies. */
+static bool
+is_any_pool_at_risk(struct health_run *run)
+{
+	for (size_t i = 0; i < run->facts->n_pools; i++) {
+		_cleanup_(health_pool_loss_fini) struct health_pool_loss loss   = {0};
+		_cleanup_(rank_set_fini) struct rank_set                 needed = RANK_SET_INIT;
+		const Health__Pool *pool = run->facts->pools[i];
+
+		if (pool->status == NULL) {
+			health_find_needed_ranks(run, pool, &needed);
+			if (!rank_set_empty(&needed))
+				return true;
+			continue;
+		}
+		health_pool_loss_init(&loss, run, pool, NULL);
+		if (!pool->status->single_copy && !rank_set_empty(&loss.down) &&
+		    (pool->status->degraded || health_exceeds_redundancy(pool, &loss)))
+			return true;
+	}
+	return false;
+}
+
 /*
- * Nothing is late until the first rank is back: the system is simply stopped. The pools cannot be
- * asked yet, so nobody knows which of the ranks have last copies.
+ * Nothing is late until the first rank is back: the system is simply stopped. Only an exclusion ends
+ * the wait early. The pools often cannot be asked yet, so its text leaves their rd_fac to the reader.
  */
 static void
 check_power_on(struct health_run *run, const Admin__Reservation *r, const char *end)
 {
+	static const struct health_step wait =
+	    STEP(WAIT, "Otherwise let the wait run out, because a pool may have its last copies on "
+		       "these ranks. The pools that tolerate their loss then exclude them");
+	static const struct health_step exclude = STEP(
+	    EXCLUDE_RANKS,
+	    "When the wait ends, the pools that tolerate the loss of these ranks exclude them. "
+	    "Only if the rd_fac of every pool tolerates it, end the wait now, which loses any "
+	    "data that only they have: dmg system exclude --ranks {ranks}");
 	_cleanup_(rank_set_fini) struct rank_set ranks = RANK_SET_INIT;
 	char                                     summary[HEALTH_TEXT_SIZE];
 
@@ -261,27 +306,21 @@ check_power_on(struct health_run *run, const Admin__Reservation *r, const char *
 	(void)snprintf(summary, sizeof(summary),
 		       "not back after an outage; no pool excludes a rank until %s", end);
 	if (r->end_ms != 0)
-		report_absent(
-		    run, &ranks, HEALTH_POWER_ON_WAIT, summary,
-		    FIXES(STEP(START_SERVER, "boot the hosts"),
-			  STEP(START_RANKS, "or: dmg system start --ranks {ranks}. When the wait "
-					    "ends, the pools that tolerate it exclude the ranks")),
-		    NULL);
+		report_absent(run, &ranks, HEALTH_POWER_ON_WAIT, summary,
+			      is_any_pool_at_risk(run) ? wait : exclude);
 }
 
 static void
 report_awaited(struct health_run *run, const struct rank_set *ranks)
 {
-	const struct health_step exclude =
+	static const struct health_step exclude =
 	    STEP(EXCLUDE_RANKS, "Only if their storage is gone for good, which loses that data: "
 				"dmg system exclude --ranks {ranks}");
 
 	report_absent(run, ranks, HEALTH_RANK_AWAITED,
 		      "pools that would lose data without these ranks wait for them, and go on by "
 		      "themselves when they return",
-		      FIXES(STEP(START_SERVER, "boot the hosts"),
-			    STEP(START_RANKS, "or: dmg system start --ranks {ranks}"), exclude),
-		      &FIXES(STEP(MOUNT_STORAGE, "on these hosts: " HEALTH_FIX_MOUNT), exclude));
+		      exclude);
 }
 
 static void

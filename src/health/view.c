@@ -221,6 +221,15 @@ health_rank_is_up(const struct health_run *run, const Health__Rank *rank)
 }
 
 bool
+health_rank_is_cut_off(const struct health_run *run, const Health__Rank *rank)
+{
+	const Health__Engine *engine = health_rank_engine(run, rank);
+
+	return str_eq(rank->state, "excluded") && engine != NULL &&
+	       engine->state == HEALTH__ENGINE__STATE__READY;
+}
+
+bool
 health_rank_is_held(const struct health_run *run, uint32_t number)
 {
 	const Health__Rank *rank = health_find_rank(run, number);

@@ -1909,6 +1909,56 @@ a_pool_can_give_up_a_rank_that_is_no_member(void **state)
 
 #define CASE(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
+static void
+a_live_rank_behind_a_silent_server_degrades_no_pool(void **state)
+{
+	kill_host(4);
+	s.hosts[4].failure = HEALTH__HOST__FAILURE__TIMED_OUT;
+	assert_string_equal(problems(), "SERVER_UNREACHABLE RANK_UNRESPONSIVE");
+	s.status.dead_ranks = TEXT("9");
+	assert_string_equal(problems(), "SERVER_UNREACHABLE RANK_UNRESPONSIVE POOL_DEGRADED");
+	assert_string_equal(report.problems.v[2].ranks, "9");
+}
+
+static void
+awaited_ranks_get_the_step_that_fits_their_hosts(void **state)
+{
+	s.pool.policy_overridden = s.status.self_heal_off = true;
+	for (size_t rank = 12; rank <= 15; rank++)
+		s.ranks[rank].state = TEXT("excluded");
+	assert_non_null(strstr(fix_of("RANK_AWAITED"), "check the fabric"));
+	assert_non_null(strstr(fix_of("POOL_UNAVAILABLE"), "check the fabric"));
+	assert_false(advises("boot the hosts") || advises("once their servers run"));
+
+	for (size_t rank = 12; rank <= 15; rank++)
+		s.engines[rank].state = HEALTH__ENGINE__STATE__STOPPED;
+	assert_non_null(strstr(fix_of("RANK_AWAITED"), "dmg system start --ranks 12-15"));
+	assert_false(advises("boot the hosts") || advises("once their servers run"));
+
+	kill_host(6);
+	kill_host(7);
+	assert_true(str_starts(fix_of("RANK_AWAITED"), "boot the hosts"));
+}
+
+static void
+the_wait_for_late_hosts_names_its_end_and_how_to_end_it(void **state)
+{
+	Admin__Reservation *wait = reserve(7, "14-15");
+
+	wait->kind  = ADMIN__RESERVATION__KIND__POWER_ON;
+	wait->state = ADMIN__RESERVATION__STATE__RESERVED;
+	stop_host(7);
+	assert_non_null(strstr(summary_of("POWER_ON_WAIT"), "until 2027-01-15T08:00:00Z"));
+	assert_non_null(strstr(fix_of("POWER_ON_WAIT"), "dmg system exclude --ranks 14-15"));
+	s.pool.status = NULL;
+	assert_non_null(strstr(fix_of("POWER_ON_WAIT"), "dmg system exclude --ranks 14-15"));
+
+	s.pool.status   = &s.status;
+	s.status.rd_fac = 0;
+	assert_non_null(strstr(fix_of("POWER_ON_WAIT"), "let the wait run out"));
+	assert_false(advises("system exclude"));
+}
+
 int
 main(void)
 {
@@ -2006,6 +2056,9 @@ main(void)
 	    CASE(any_doubt_about_the_database_withholds_all_risky_advice),
 	    CASE(malformed_facts_are_refused),
 	    CASE(lack_of_memory_is_an_error_and_leaks_nothing),
+	    CASE(a_live_rank_behind_a_silent_server_degrades_no_pool),
+	    CASE(awaited_ranks_get_the_step_that_fits_their_hosts),
+	    CASE(the_wait_for_late_hosts_names_its_end_and_how_to_end_it),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
