@@ -358,8 +358,10 @@ describe_version(const Health__Host *host, char text[HEALTH_TEXT_SIZE])
 	const Health__HostFacts *facts = health_host_facts(host);
 
 	if (facts != NULL)
-		(void)snprintf(text, HEALTH_TEXT_SIZE, "these hosts run DAOS %s, build %.12s",
-			       facts->version, str_empty(facts->build) ? "unknown" : facts->build);
+		(void)snprintf(text, HEALTH_TEXT_SIZE,
+			       "these hosts run DAOS %s, release %s, build %.12s", facts->version,
+			       str_empty(facts->release) ? "0.5.0 or earlier" : facts->release,
+			       str_empty(facts->build) ? "unknown" : facts->build);
 	else
 		(void)snprintf(text, HEALTH_TEXT_SIZE,
 			       "these hosts run upstream's server or an older release");

@@ -397,6 +397,7 @@ take_map(struct health_pool_probe *p, const Mgmt__PoolQueryResp *resp)
 	status->dead_ranks       = keep(p, resp->dead_ranks);
 	status->rebuild          = rebuild_state(resp->rebuild);
 	status->rebuild_error    = resp->rebuild->status;
+	status->rebuilt_objects  = resp->rebuild->objects;
 	status->degraded         = resp->rebuild->degraded;
 	status->single_copy      = values != NULL;
 	status->has_leader       = true;

@@ -12,7 +12,6 @@ room_sources = files(
   'text.c',
   'version.c',
 )
-# --git-dir: an unpacked archive must not take the commit of a repository around it.
-room_sources += vcs_tag(command: ['git', '--git-dir', meson.project_source_root() / '.git', 'log', '-1', '--format=%H %ct'],
+room_sources += vcs_tag(command: [meson.project_source_root() / 'scripts/source-commit', '%H %ct'],
   input: 'source.h.in', output: 'source.h', fallback: '')
 room_args += ['-I' + meson.current_build_dir(), '-DPROJECT_VERSION="@0@"'.format(meson.project_version())]

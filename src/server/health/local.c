@@ -361,6 +361,7 @@ answer_waiters(const Health__HostStatusResp *status, void *arg)
 	m.facts.knows_reservations = true;
 	m.facts.treats_pools       = true;
 	m.facts.version            = TEXT(DAOS_VERSION);
+	m.facts.release            = TEXT(PROJECT_VERSION);
 	m.facts.build         = TEXT(str_starts(tag, BUILD_PREFIX) ? strchr(tag, ':') + 1 : "");
 	m.facts.database      = status->database;
 	m.facts.engines       = status->engines;

@@ -12,7 +12,6 @@ room_sources = files(
   'schedule.c',
   'system_facts.c',
 )
-# As in src/show: an unpacked archive must not take the commit of a repository around it.
-room_sources += vcs_tag(command: ['git', '--git-dir', meson.project_source_root() / '.git', 'log', '-1', '--format=build:%H'],
+room_sources += vcs_tag(command: [meson.project_source_root() / 'scripts/source-commit', 'build:%H'],
   input: 'build_id.h.in', output: 'build_id.h', fallback: '')
-room_args += '-I' + meson.current_build_dir()
+room_args += ['-I' + meson.current_build_dir(), '-DPROJECT_VERSION="@0@"'.format(meson.project_version())]

@@ -1044,6 +1044,16 @@ a_collector_with_a_wrong_clock_is_blamed(void **state)
 }
 
 static void
+releases_differ_also_without_commits(void **state)
+{
+	for (unsigned i = 0; i < HOSTS; i++)
+		s.host_facts[i].release = TEXT("0.6.0");
+	assert_string_equal(problems(), "");
+	s.host_facts[9].release = TEXT("0.7.0");
+	assert_non_null(strstr(problems(), "VERSION_MIXED"));
+}
+
+static void
 certificates_warn_for_thirty_days(void **state)
 {
 	Health__Certificate cert = HEALTH__CERTIFICATE__INIT, *list[] = {&cert};
@@ -2008,6 +2018,7 @@ main(void)
 	    CASE(a_lost_database_is_restored_and_not_formatted),
 	    CASE(a_leader_without_followers_has_no_quorum),
 	    CASE(a_collector_with_a_wrong_clock_is_blamed),
+	    CASE(releases_differ_also_without_commits),
 	    CASE(certificates_warn_for_thirty_days),
 	    CASE(the_fullest_target_decides),
 	    CASE(a_pool_is_unavailable_beyond_its_redundancy),
