@@ -1,5 +1,8 @@
 #include "server/exporter/health_metrics.h"
 
+#include <stdlib.h>
+#include <string.h>
+
 static void
 print_counts(const char *name, const char *help, const unsigned *counts, struct tm_page *p)
 {
@@ -20,6 +23,59 @@ print_checks(const struct health_report *report, struct tm_page *p)
 		     report->counts, p);
 	print_counts("daos_health_muted_problems", "Problems of a health check that are muted.",
 		     report->muted_counts, p);
+}
+
+/* Problems that differ only in their texts have the same labels, and must be one series. */
+struct subject {
+	const char *check, *hosts, *ranks, *pool, *cause;
+};
+
+static int
+compare_subjects(const void *left, const void *right)
+{
+	const struct subject *a = left, *b = right;
+	int                   order = strcmp(a->check, b->check) ?: strcmp(a->cause, b->cause);
+
+	order = order ?: strcmp(a->hosts, b->hosts) ?: strcmp(a->ranks, b->ranks);
+	return order ?: strcmp(a->pool, b->pool);
+}
+
+/* Without memory the family is left out, and the alerts still have the counts. */
+static void
+print_subjects(const struct health_report *report, struct tm_page *p)
+{
+	const struct health_problem     *problems = report->problems.v;
+	_cleanup_(freep) struct subject *v        = calloc(report->problems.n + 1, sizeof(*v));
+	size_t                           n        = 0;
+
+	if (v == NULL)
+		return;
+	vec_foreach (&report->problems, problem)
+		if (problem->muted_until_ms == 0)
+			v[n++] = (struct subject){
+			    problem->id, problem->hosts, problem->ranks, problem->pool,
+			    problem->cause != HEALTH_NO_PROBLEM ? problems[problem->cause].id : ""};
+	qsort(v, n, sizeof(*v), compare_subjects);
+	tm_page_family(p, "daos_health_problem_subjects", "gauge",
+		       "Problems by their hosts, ranks, pool and cause.");
+	for (size_t i = 0, end = 0; i < n; i = end) {
+		while (end < n && compare_subjects(&v[i], &v[end]) == 0)
+			end++;
+		tm_page_sample(p,
+			       TM_LABELS("check", v[i].check, "hosts", v[i].hosts, "ranks",
+					 v[i].ranks, "label", v[i].pool, "cause", v[i].cause),
+			       (double)(end - i));
+	}
+}
+
+static void
+print_maintenance(const struct health_report *report, struct tm_page *p)
+{
+	tm_page_family(p, "daos_system_host_in_maintenance", "gauge",
+		       "1 for each host that is in maintenance.");
+	vec_foreach (&report->items, item)
+		if (item->check == HEALTH_HOST_MAINTENANCE && item->host != NULL)
+			tm_page_sample(p, TM_LABELS("address", item->host->address), 1);
 }
 
 /* ---- pools ---- */
@@ -74,6 +130,12 @@ print_rebuild(const Health__Pool *pool, struct tm_page *p)
 }
 
 static void
+print_rebuilt(const Health__Pool *pool, struct tm_page *p)
+{
+	tm_page_sample(p, TM_LABELS(POOL_LABELS(pool)), (double)pool->status->rebuilt_objects);
+}
+
+static void
 print_space(const Health__Pool *pool, bool free_only, struct tm_page *p)
 {
 	for (int nvme = 0; nvme <= 1; nvme++) {
@@ -118,6 +180,8 @@ static const struct pool_family {
     {"daos_pool_degraded", "1 if data of failed targets has not been rebuilt.", print_degraded,
      true},
     {"daos_pool_rebuild_state", "1 for the state of the pool's rebuild.", print_rebuild, true},
+    {"daos_pool_rebuilt_objects", "Objects that the latest rebuild has moved.", print_rebuilt,
+     true},
     {"daos_pool_size_bytes", "Size of a storage tier of the pool.", print_size, true},
     {"daos_pool_free_bytes", "Free space in a storage tier of the pool.", print_free, true},
 };
@@ -129,6 +193,8 @@ srv_health_metrics_print(const Health__SystemFacts *facts, const struct health_r
 	struct tm_page *p = arg;
 
 	print_checks(report, p);
+	print_subjects(report, p);
+	print_maintenance(report, p);
 	for (size_t f = 0; f < ARRAY_SIZE(pool_families); f++) {
 		const struct pool_family *family = &pool_families[f];
 

@@ -1,4 +1,5 @@
 unit_tests = [
   'exporter',
+  'health_metrics',
   'probes',
 ]
