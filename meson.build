@@ -18,10 +18,18 @@ if get_option('fuzz')
 endif
 add_project_link_arguments(cc.get_supported_link_arguments('-Wl,--as-needed', '-Wl,-z,relro', '-Wl,-z,now'), language: 'c')
 
+# Upstream's libfabric-devel puts its pkg-config file where pkg-config does not look.
+fabric = dependency('libfabric', version: '>=1.15', method: 'pkg-config', required: false)
+if not fabric.found()
+  fabric = cc.find_library('fabric', has_headers: 'rdma/fabric.h')
+  assert(cc.compute_int('FI_MAJOR_VERSION * 100 + FI_MINOR_VERSION', prefix: '#include <rdma/fabric.h>') >= 115,
+    'libfabric 1.15 or later is needed')
+endif
+
 # External libraries, by the name rooms use. No minimum may exceed what EL9 or SLES 15 SP6 has: tests/lint/minimums.
 ext = {
   'crypto': dependency('libcrypto', version: '>=3.0'),
-  'fabric': dependency('libfabric', version: '>=1.15'),
+  'fabric': fabric,
   'hwloc': dependency('hwloc', version: '>=2.4'),
   'jansson': dependency('jansson', version: '>=2.14'),
   'liburing': dependency('liburing', version: '>=0.7'),
@@ -36,7 +44,7 @@ ext = {
   'nvme': dependency('libnvme', version: '>=1.2'),
   'pcre2': dependency('libpcre2-8', version: '>=10.34'),
   'protobuf-c': dependency('libprotobuf-c', version: '>=1.3.2'),
-  'raft': dependency('raft', version: '==0.22.1'), # src/replica uses its inner fields
+  'raft': dependency('raft', version: '==0.22.1'), # cowsql's; src/replica uses its inner fields
   'ssl': dependency('openssl', version: '>=3.0'),
   'threads': dependency('threads'),
   'uuid': dependency('uuid', version: '>=2.36'),

@@ -48,12 +48,13 @@ BuildRequires: protobuf-c
 %else
 BuildRequires: protobuf-c-compiler
 %endif
+# By name: upstream's package of it provides no pkg-config module.
+BuildRequires: libfabric-devel >= 1.15
 BuildRequires: pkgconfig(blkid) >= 2.36
 BuildRequires: pkgconfig(cmocka)
 BuildRequires: pkgconfig(hwloc) >= 2.4
 BuildRequires: pkgconfig(jansson) >= 2.14
 BuildRequires: pkgconfig(libcrypto) >= 3.0
-BuildRequires: pkgconfig(libfabric) >= 1.15
 BuildRequires: pkgconfig(libmicrohttpd) >= 0.9.72
 BuildRequires: pkgconfig(libndctl) >= 71
 BuildRequires: pkgconfig(libnghttp2) >= 1.40

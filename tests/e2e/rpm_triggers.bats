@@ -28,6 +28,8 @@ mock_programs() {
 		service=\${*: -1}
 		case " \$* " in
 		*" disable --now "*) rm -f \$service.enabled \$service.active ;;
+		*" preset "*) rm -f \$service.enabled ;;
+		*" daemon-reload "*) ;;
 		*" enable "*) : >\$service.enabled ;;
 		*" start "*) : >\$service.active ;;
 		*" is-enabled "*) [ -e \$service.enabled ] && echo enabled ;;
@@ -59,12 +61,13 @@ build_ours() {
 		-D "local_unit_dir $PWD/units" -D "service_state_dir $PWD/state"
 }
 
-# build_upstream PACKAGE SERVICE: versions 1 and 2.
+# build_upstream PACKAGE SERVICE: versions 1 and 2, with each call of systemctl that upstream's scriptlets have.
 build_upstream() {
 	local version
 	for version in 1 2; do
 		printf '%s\n' "Name: $1" "Version: $version" 'Release: 1' 'Summary: -' 'License: -' %description %files \
-			%preun "systemctl --no-reload disable --now $2.service" >"$1.spec"
+			%post "systemctl --no-reload preset $2.service" %preun "systemctl --no-reload disable --now $2.service" \
+			%postun 'systemctl daemon-reload' >"$1.spec"
 		build "$1.spec"
 	done
 }
@@ -80,6 +83,17 @@ services() { find services -type f -printf '%f\n' | sort | xargs; }
 	touch services/daos_{server,agent}.service.{enabled,active}
 	before=$(services)
 	upgrade
+	[ "$(services)" = "$before" ]
+}
+
+@test "our service stays enabled when upstream's package is installed later, or again" {
+	scratch_rpm --erase daos-server
+	select_ours daos_server
+	touch services/daos_server.service.{enabled,active}
+	before=$(services)
+	scratch_rpm --install daos-server-1-*.rpm
+	[ "$(services)" = "$before" ]
+	scratch_rpm --reinstall daos-server-1-*.rpm
 	[ "$(services)" = "$before" ]
 }
 
