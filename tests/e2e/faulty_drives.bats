@@ -65,6 +65,19 @@ restart_engine() {
 	[[ $(calls PoolReintegrate) == *'target_idx=[0]'* ]]
 }
 
+@test "a reintegration waits for a slow server, and never does without its answer" {
+	storm=("$BUILD_DIR/tests/bench/storm" --server "127.0.0.1:$PORT" --state "$H/storm" --host-port "$(free_port)"
+		--ca "$H/certs/daosCA.crt" --cert "$H/certs/server.crt" --key "$H/certs/server.key" --engines 1)
+	"${storm[@]}" --hosts 1 join
+	"${storm[@]}" --facts-delay-ms 5500 hosts >"$H/hosts" 3>&- &
+	EXTRA_PIDS=$!
+	wait_until 20 grep -q hosts_listening "$H/hosts"
+	run ! mgmt PoolReintegrate '{"id": "tank", "rank": 1}' 1
+	[ -z "$(calls PoolReintegrate)" ]
+	mgmt PoolReintegrate '{"id": "tank", "rank": 1}' 30
+	[ "$(calls PoolReintegrate | wc -l)" = 1 ]
+}
+
 @test "a drain includes a rank that is partly out, and skips one that is wholly out" {
 	targets_are DOWN_OUT DOWN_OUT
 	run dmg system drain --ranks 0

@@ -54,6 +54,16 @@ says() { wait_until 15 grep -q "$2" "$H/$1" || { cat "$H/$1"; return 1; }; }
 	says masks "still trying: no answer from $NET.3:$PORT\$"
 }
 
+@test "the embedded engine reintegrates a rank whose server hangs" {
+	new_hosts_system 2 1
+	rank=$(rank_of 2)
+	dmg pool create -s 32M --nsvc 1 tank
+	dmg pool exclude tank --ranks "$rank" --force
+	HUNG=${HOSTS[2]}
+	kill -STOP "$HUNG"
+	bounded pool reintegrate tank --ranks "$rank"
+}
+
 @test "no route to the leader, and then no quorum" {
 	new_hosts_system 3
 	dmg pool create -s 32M tank

@@ -1,6 +1,9 @@
 /*
  * PoolReintegrate, limited to targets with working storage. The leader asks the rank's host about its
  * drives first. If they rule out any target, it reads the pool's map and names the others.
+ *
+ * Upstream's engine accepts a target without storage, and no query of the pool shows a drive. So only
+ * the host can tell, and it gets as much time as the request has.
  */
 #include <stdio.h>
 
@@ -8,20 +11,22 @@
 #include "common/str.h"
 #include "control/call.h"
 #include "embedded/pool_ext.h"
+#include "harness/embedded.h"
 #include "health/drive_targets.h"
 #include "health/pool_usage.h"
 #include "health/rank_sets.h"
 #include "server/pools/pool_private.h"
 
-#define FACTS_MS    5000
 #define RETRY_MS    500
-#define PATIENCE_MS 30000 /* an engine that moves data can be too busy to list its drives */
+#define REPLY_MS    5000 /* of the request's time, kept to say why it has failed */
+#define OPTIONAL_MS 1000 /* for a host whose answer only improves a refusal */
 
 struct reintegration {
 	struct srv_pools    *s;
 	struct srv_pool_opts o;
 	Mgmt__PoolReintReq  *req;
 	uint64_t             start_ms;
+	bool                 is_embedded; /* no drive rules out a target of that engine */
 	Health__HostFactsReq facts_req;
 	struct loop_timer   *retry;
 
@@ -80,6 +85,20 @@ time_left_ms(const struct reintegration *x)
 	return spent_ms < x->o.time_ms ? x->o.time_ms - spent_ms : 1;
 }
 
+static uint64_t
+time_for_host_ms(const struct reintegration *x)
+{
+	uint64_t left_ms = time_left_ms(x), kept_ms = MIN(x->o.time_ms / 10, (uint64_t)REPLY_MS);
+
+	return left_ms > kept_ms ? left_ms - kept_ms : 1;
+}
+
+static bool
+is_abandoned(const struct reintegration *x)
+{
+	return x->o.caller != NULL && srv_call_is_abandoned(x->o.caller);
+}
+
 static void
 send_to_pool(struct reintegration *x)
 {
@@ -92,6 +111,8 @@ send_to_pool(struct reintegration *x)
 	o.arg     = x;
 	if (!is_leading(x))
 		refuse(x, -DER_AGAIN, "the leader has changed");
+	else if (is_abandoned(x))
+		refuse(x, -DER_CANCELED, "the caller has given up");
 	else if (srv_pool_send(x->s, &o, &failed) < 0)
 		finish(&failed, NULL, x);
 }
@@ -196,8 +217,8 @@ wait_or_refuse(struct reintegration *x, const Health__HostFacts *facts)
 	bool may_pass = facts != NULL && is_starting(facts, x->req->rank);
 	char reason[200];
 
-	if (may_pass && loop_now_ms(x->s->loop) - x->start_ms < PATIENCE_MS &&
-	    time_left_ms(x) > FACTS_MS) {
+	/* An engine that moves data can be too busy to list its drives. */
+	if (may_pass && time_for_host_ms(x) > RETRY_MS && !is_abandoned(x)) {
 		loop_timer_start(x->retry, RETRY_MS, 0);
 		return;
 	}
@@ -215,7 +236,8 @@ on_facts(const struct rpc_status *status, const ProtobufCMessage *resp, void *ar
 	struct reintegration    *x     = arg;
 	int                      r;
 
-	if (status->code == RPC_UNIMPLEMENTED) { /* upstream's server tells only administrators */
+	/* Upstream's server tells only administrators. */
+	if (status->code == RPC_UNIMPLEMENTED || (facts == NULL && x->is_embedded)) {
 		send_to_pool(x);
 		return;
 	}
@@ -244,7 +266,7 @@ ask_host(struct loop_timer *timer, void *arg)
 				     .service  = &health__facts_svc__descriptor,
 				     .method   = "GetHostFacts",
 				     .req      = &x->facts_req.base,
-				     .limit_ms = FACTS_MS,
+				     .limit_ms = x->is_embedded ? OPTIONAL_MS : time_for_host_ms(x),
 				     .cb       = on_facts,
 				     .arg      = x};
 	struct ctl_call     *call;
@@ -258,7 +280,8 @@ ask_host(struct loop_timer *timer, void *arg)
 int
 srv_pool_reintegrate(struct srv_pools *s, const struct srv_pool_opts *o)
 {
-	struct reintegration *x = calloc(1, sizeof(*x));
+	const struct har_instance *engine = srv_ready_engine(s);
+	struct reintegration      *x      = calloc(1, sizeof(*x));
 
 	if (x == NULL)
 		return -ENOMEM;
@@ -266,6 +289,7 @@ srv_pool_reintegrate(struct srv_pools *s, const struct srv_pool_opts *o)
 	x->o        = *o;
 	x->start_ms = loop_now_ms(s->loop);
 	x->req      = (Mgmt__PoolReintReq *)srv_dup_message(o->req);
+	x->is_embedded = engine != NULL && har_embedded_owns_storage(engine);
 	health__host_facts_req__init(&x->facts_req);
 	if (x->req == NULL || loop_timer_new(s->loop, ask_host, x, &x->retry) < 0) {
 		reintegration_free(x);

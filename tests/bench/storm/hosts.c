@@ -171,9 +171,8 @@ fetch_model(struct stage *st)
 }
 
 static void
-host_facts(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+reply_with_facts(struct rpc_call *call, const struct stand_in *h)
 {
-	struct stand_in    *h     = arg;
 	const struct storm *s     = h->stage->s;
 	Health__HostFacts   model = *h->stage->model, facts = HEALTH__HOST_FACTS__INIT;
 	Health__Database    db    = HEALTH__DATABASE__INIT;
@@ -196,6 +195,33 @@ host_facts(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
 	facts.n_certificates = model.n_certificates;
 	facts.time_ms        = loop_wall_ms(s->loop);
 	rpc_call_reply(call, &facts.base);
+}
+
+static void
+facts_delay_over(struct loop_timer *t, void *arg)
+{
+	struct operation *op = arg;
+
+	reply_with_facts(op->call, op->host);
+	loop_timer_free(t);
+	free(op);
+}
+
+static void
+host_facts(struct rpc_call *call, const ProtobufCMessage *msg, void *arg)
+{
+	struct stand_in    *h  = arg;
+	const struct storm *s  = h->stage->s;
+	struct operation   *op = s->opts.facts_delay_ms > 0 ? malloc(sizeof(*op)) : NULL;
+
+	if (op != NULL)
+		*op = (struct operation){.host = h, .call = call};
+	if (op != NULL && loop_timer_new(s->loop, facts_delay_over, op, &op->timer) == 0) {
+		loop_timer_start(op->timer, s->opts.facts_delay_ms, 0);
+		return;
+	}
+	free(op);
+	reply_with_facts(call, h);
 }
 
 /* ---- servers ---- */

@@ -36,7 +36,8 @@ static const char usage[] =
     "\n"
     "  --server HOST[:PORT]    a replica; repeat for more (127.0.0.1:10001)\n"
     "  --system NAME           system name (daos_server)\n"
-    "  --ca, --cert, --key F   certificates: those of a server, for query of an administrator, for attach of an agent; "
+    "  --ca, --cert, --key F   certificates: those of a server, for query of an administrator, for "
+    "attach of an agent; "
     "without: plaintext\n"
     "  --hosts N               (16)        --engines M   of each host (2)\n"
     "  --state FILE            UUIDs, ranks and incarnations between runs\n"
@@ -47,14 +48,17 @@ static const char usage[] =
     "  --host-prefix TEXT      of the hosts' fault domains (storm)\n"
     "  --domains N             split the hosts evenly over PATH0, PATH1 and so on (no number)\n"
     "  --window N              hosts that join at once (all)\n"
-    "  --connections KIND      of join and rejoin: new (a full handshake a host; the default), resumed (a TLS\n"
-    "                          session a host), kept (open to every --server, as running servers have them)\n"
+    "  --connections KIND      of join and rejoin: new (a full handshake a host; the default), "
+    "resumed (a TLS\n"
+    "                          session a host), kept (open to every --server, as running servers "
+    "have them)\n"
     "  --try-ms T              deadline of one try (10000)\n"
     "  --pause-ms T            longest pause before the next (4000)\n"
     "  --deadline-ms T         of the whole (300000)\n"
     "  --clients K             of query (1)    --calls N, --seconds S   when it ends (5 s)\n"
     "  --any-state             query: members need not be joined\n"
     "  --delay-ms T            hosts: time one operation takes (0)\n"
+    "  --facts-delay-ms T      hosts: time that their health facts take (0)\n"
     "  --io-threads N          of this process, besides the main one (0)\n"
     "  --server-pid PID        a server on this machine whose CPU time and memory are reported\n";
 
@@ -178,16 +182,16 @@ parse_options(int argc, char **argv, struct storm_opts *o, struct cfg_transport 
 				  &o->provider,
 				  &o->fault_domain,
 				  &o->host_prefix};
-	uint32_t    *numbers[] = {&o->hosts,     &o->engines,  &o->host_port,   &o->window,
-				  &o->try_ms,    &o->pause_ms, &o->deadline_ms, &o->clients,
-				  &o->calls,     &o->seconds,  &o->delay_ms,    &o->io_threads,
-				  &o->server_pid, &o->domains};
+	uint32_t    *numbers[] = {&o->hosts,      &o->engines,  &o->host_port,     &o->window,
+				  &o->try_ms,     &o->pause_ms, &o->deadline_ms,   &o->clients,
+				  &o->calls,      &o->seconds,  &o->delay_ms,      &o->io_threads,
+				  &o->server_pid, &o->domains,  &o->facts_delay_ms};
 	static const char *const text_names[]   = {"ca",    "cert",     "key",         "system",
 						   "state", "provider", "fault-domain", "host-prefix"};
 	static const char *const number_names[] = {
-	    "hosts",   "engines", "host-port", "window",   "try-ms",     "pause-ms",  "deadline-ms",
-	    "clients", "calls",   "seconds",   "delay-ms", "io-threads", "server-pid",
-	    "domains"};
+	    "hosts",    "engines",     "host-port",  "window",  "try-ms",
+	    "pause-ms", "deadline-ms", "clients",    "calls",   "seconds",
+	    "delay-ms", "io-threads",  "server-pid", "domains", "facts-delay-ms"};
 	struct option longs[ARRAY_SIZE(texts) + ARRAY_SIZE(numbers) + 6] = {
 	    {"server", required_argument, NULL, OPT_SERVER},
 	    {"base", required_argument, NULL, OPT_BASE},
