@@ -41,6 +41,13 @@
 /* Release 0.4.0: its leader refuses an inquiry that names no rank to replace. */
 #define FOREIGN_NO_LOST_RANKS    "has 0 lost ranks"
 
+/* Releases up to 0.5.0: a join is refused, because its rank is another host's. */
+#define FOREIGN_RANK_TAKEN "belongs to another host"
+
+/* Releases up to 0.5.0: the lines of a format's plan that only describe the storage. */
+#define FOREIGN_PLAN_FINDING ": found "
+#define FOREIGN_PLAN_IDLE    ": nothing to do"
+
 /* Earlier releases: the message of a stored system_set_attr event that only deletes. */
 #define FOREIGN_ATTR_DELETE      "delete="
 #define FOREIGN_ATTR_SET         " set="

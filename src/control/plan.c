@@ -5,16 +5,36 @@
 
 #include <string.h>
 
+#include "common/foreign_phrases.h"
 #include "control/control_private.h"
 #include "control/format.h"
 #include "plan/plan.pb-c.h"
+
+struct plans {
+	struct ctl_fold *fold;
+	bool             has_steps;
+};
+
+/* Whether a plan does more than describe the storage. */
+static bool
+has_steps(const Plan__FormatPlanResp *m)
+{
+	if (m->content != PLAN__FORMAT_PLAN_RESP__CONTENT__UNKNOWN)
+		return m->content != PLAN__FORMAT_PLAN_RESP__CONTENT__FINDINGS;
+	for (size_t i = 0; i < m->n_lines; i++)
+		if (strstr(m->lines[i], FOREIGN_PLAN_FINDING) == NULL &&
+		    strstr(m->lines[i], FOREIGN_PLAN_IDLE) == NULL)
+			return true;
+	return false;
+}
 
 static void
 take_plan(const char *host, const struct rpc_status *status, const ProtobufCMessage *message,
 	  void *arg)
 {
 	const Plan__FormatPlanResp *m    = (const Plan__FormatPlanResp *)message;
-	struct ctl_fold            *fold = arg;
+	struct plans               *plans = arg;
+	struct ctl_fold            *fold  = plans->fold;
 	struct ctl_arena           *a    = ctl_fold_memory(fold);
 	struct daosctl_host_plan    h    = {0};
 	struct strbuf               key  = STRBUF_INIT;
@@ -24,6 +44,7 @@ take_plan(const char *host, const struct rpc_status *status, const ProtobufCMess
 		ctl_fold_status(fold, host, status);
 		return;
 	}
+	plans->has_steps |= has_steps(m);
 	lines = ctl_arena_alloc(a, m->n_lines, sizeof(*lines));
 	for (size_t i = 0; lines != NULL && i < m->n_lines; i++) {
 		lines[i] = ctl_arena_text(a, m->lines[i]);
@@ -60,40 +81,28 @@ finish(struct ctl_fold *fold, struct daosctl_plan_resp *ret)
 	return 0;
 }
 
-/* Whether a plan does more than describe the storage. */
-static bool
-has_steps(const struct daosctl_plan_resp *plan)
-{
-	for (size_t i = 0; i < plan->n_hosts; i++)
-		for (size_t k = 0; k < plan->hosts[i].n_lines; k++)
-			if (strstr(plan->hosts[i].lines[k], ": found ") == NULL &&
-			    strstr(plan->hosts[i].lines[k], ": nothing to do") == NULL)
-				return true;
-	return false;
-}
-
 int
 daosctl_storage_format_plan(struct daosctl *c, const struct daosctl_storage_format_req *req,
 			    struct daosctl_plan_resp *ret, struct daosctl_error *e)
 {
 	Plan__FormatPlanReq m    = PLAN__FORMAT_PLAN_REQ__INIT;
-	struct ctl_fold    *fold = NULL;
-	int                 r    = ctl_fold_new(&fold);
+	struct plans        plans = {0};
+	int                 r     = ctl_fold_new(&plans.fold);
 
 	if (r != 0)
 		return ctl_error_set(e, r, "out of memory");
 	m.reformat = req->reformat;
 	m.replace  = req->replace;
 	r = ctl_hosts_sync(c, "StorageFormatPlan", &plan__plan_svc__descriptor, &m.base, NULL, 0,
-			   take_plan, fold, e);
+			   take_plan, &plans, e);
 	if (r == 0) {
-		r = finish(fold, ret);
+		r = finish(plans.fold, ret);
 		if (r != 0)
 			(void)ctl_error_set(e, r,
 					    "unable to read the answers to StorageFormatPlan");
 	}
-	(void)ctl_fold_free(fold);
-	if (r == 0 && has_steps(ret)) {
+	(void)ctl_fold_free(plans.fold);
+	if (r == 0 && plans.has_steps) {
 		r = ctl_format_check_running(c, req, e);
 		if (r != 0)
 			daosctl_plan_resp_fini(ret);

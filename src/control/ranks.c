@@ -104,10 +104,7 @@ set_failed(struct ctl_ranks_call *call, size_t i, const char *state, const char 
 static bool
 may_be_pending(const struct rpc_status *status)
 {
-	return status->code == RPC_DEADLINE_EXCEEDED ||
-	       (status->local && status->message != NULL &&
-		(strstr(status->message, "deadline exceeded") != NULL ||
-		 strstr(status->message, "does not answer") != NULL));
+	return status->code == RPC_DEADLINE_EXCEEDED || status->cause == RPC_CAUSE_SILENT_SERVER;
 }
 
 static void

@@ -12,9 +12,6 @@
 #define BASE_MS    250
 #define FACTOR_MAX 7
 
-/* Of this side: a host took the connection and then said nothing. */
-#define TEXT_SILENT "context deadline exceeded"
-
 static bool
 message_has(const struct rpc_status *s, const char *text)
 {
@@ -69,13 +66,20 @@ ctl_status_is_mismatch(const struct rpc_status *s)
 static bool
 is_silent(const struct rpc_status *s)
 {
-	return s->local && s->code == RPC_UNAVAILABLE && message_has(s, TEXT_SILENT);
+	return s->cause == RPC_CAUSE_SILENT_SERVER;
 }
 
 bool
 ctl_status_is_other_system(const struct rpc_status *s)
 {
 	return is_fault(s, FAULT_SERVER_OTHER_SYSTEM);
+}
+
+bool
+ctl_status_is_foreign_rank(const struct rpc_status *s)
+{
+	return s->cause == RPC_CAUSE_FOREIGN_RANK ||
+	       strstr(s->message ?: "", FOREIGN_RANK_TAKEN) != NULL;
 }
 
 bool

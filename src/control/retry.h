@@ -33,6 +33,8 @@ bool ctl_status_is_mismatch(const struct rpc_status *s);
 bool ctl_status_may_pass(const struct rpc_status *s);
 /* The server belongs to a system with another identity. */
 bool ctl_status_is_other_system(const struct rpc_status *s);
+/* A join has named the rank of another host. */
+bool ctl_status_is_foreign_rank(const struct rpc_status *s);
 
 /* Which hosts the next try goes to. */
 struct ctl_plan {

@@ -163,6 +163,8 @@ on_lost(struct rpc_wire *w, int err, const char *text)
 
 	if (err == -EKEYEXPIRED)
 		failure = RPC_FAILURE_EXPIRED;
+	if (err == -ETIMEDOUT)
+		failure = RPC_FAILURE_SILENT;
 	if (err == 0 || err == -ECONNRESET || err == -EPIPE)
 		failure = c->greeted       ? RPC_FAILURE_INTERRUPTED
 			  : w->ssl != NULL ? RPC_FAILURE_CLOSED

@@ -20,8 +20,14 @@
 #define REASON_NOT_LEADER  "proto.system.ErrNotLeader"
 #define REASON_NO_POOL     "proto.system.ErrPoolNotFound"
 #define REASON_ADVICE      "daos_control.Advice" /* a plain error; other peers ignore it */
-#define MAX_ENTRIES        6
+#define MAX_ENTRIES        7
 #define MAX_REPLICAS       1024
+
+static const char *const cause_names[_RPC_CAUSE_MAX] = {
+    [RPC_CAUSE_SILENT_POOL]  = "SilentPool",
+    [RPC_CAUSE_LEADER_LOST]  = "LeaderLost",
+    [RPC_CAUSE_FOREIGN_RANK] = "ForeignRank",
+};
 
 /* ErrorInfo under construction. Values point to texts that live until it is packed. */
 struct info {
@@ -80,6 +86,8 @@ info_fill(struct info *i, const struct rpc_status *s)
 	i->msg.domain   = (char *)"DAOS";
 	if (!str_empty(s->fault.advice))
 		info_add(i, "Advice", s->fault.advice);
+	if (cause_names[s->cause] != NULL)
+		info_add(i, "Cause", cause_names[s->cause]);
 	switch (s->detail) {
 	case RPC_DETAIL_NONE:
 		i->msg.reason = (char *)REASON_ADVICE;
@@ -273,6 +281,16 @@ decode_pool(const Google__Rpc__ErrorInfo *info, struct rpc_status *s)
 	return r;
 }
 
+static enum rpc_cause
+decode_cause(const Google__Rpc__ErrorInfo *info)
+{
+	for (enum rpc_cause cause = RPC_CAUSE_NONE; cause < _RPC_CAUSE_MAX; cause++)
+		if (cause_names[cause] != NULL &&
+		    str_eq(cause_names[cause], find_value(info, "Cause")))
+			return cause;
+	return RPC_CAUSE_NONE;
+}
+
 static int
 decode_info(const Google__Rpc__ErrorInfo *info, struct rpc_status *s)
 {
@@ -307,6 +325,8 @@ rpc_details_decode(const uint8_t *data, size_t len, struct rpc_status *s)
 		if (info == NULL)
 			continue;
 		r = decode_info(info, s);
+		if (r == 0)
+			s->cause = decode_cause(info);
 		if (r == 0)
 			(void)snprintf(s->fault.advice, sizeof(s->fault.advice), "%s",
 				       find_value(info, "Advice"));

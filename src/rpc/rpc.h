@@ -48,6 +48,19 @@ enum rpc_detail {
 	RPC_DETAIL_POOL_NOT_FOUND,
 };
 
+/*
+ * What a caller may decide by, where the code and the detail are too coarse and must stay as DAOS 2.8
+ * has them. It is sent by name. Other implementations ignore it, and releases up to 0.5 send none.
+ */
+enum rpc_cause {
+	RPC_CAUSE_NONE,
+	RPC_CAUSE_SILENT_SERVER, /* local: it has taken the connection, and says nothing */
+	RPC_CAUSE_SILENT_POOL,   /* no rank of the pool's service runs, or none answers in time */
+	RPC_CAUSE_LEADER_LOST,   /* NOT_LEADER from a server that had begun the change */
+	RPC_CAUSE_FOREIGN_RANK,  /* a join names the rank of another host */
+	_RPC_CAUSE_MAX
+};
+
 /* Why TLS kept a connection from being made or used. It is never sent: only local statuses have one. */
 enum rpc_tls_failure {
 	RPC_TLS_NONE,
@@ -80,6 +93,7 @@ struct rpc_status {
 	uint32_t        pool_rank;
 
 	enum rpc_tls_failure tls;
+	enum rpc_cause       cause; /* set it after the setter, which clears it */
 };
 #define RPC_STATUS_INIT                                                                            \
 	{                                                                                          \

@@ -442,6 +442,7 @@ raise_failure(struct fault *f, enum rpc_failure failure, const char *host, unsig
 		fault_resolve(f, "check the name service with getent hosts %s", host);
 		return;
 	case RPC_FAILURE_NO_FILES:
+	case RPC_FAILURE_SILENT:
 	case RPC_FAILURE_OTHER:
 		return;
 	}
@@ -453,6 +454,7 @@ rpc_status_from_failure(struct rpc_status *s, enum rpc_failure failure, const ch
 {
 	rpc_status_set(s, RPC_UNAVAILABLE, "connection error: desc = \"%s\"", text);
 	s->local = true;
+	s->cause = failure == RPC_FAILURE_SILENT ? RPC_CAUSE_SILENT_SERVER : RPC_CAUSE_NONE;
 	raise_failure(&s->fault, failure, host, port, text);
 	if (s->fault.set)
 		s->detail = RPC_DETAIL_FAULT;

@@ -29,13 +29,14 @@ enum rpc_failure {
 	RPC_FAILURE_BAD_HOST, /* name not known */
 	RPC_FAILURE_NO_ROUTE,
 	RPC_FAILURE_REFUSED,
-	RPC_FAILURE_CLOSED,    /* the server is going away and has not looked at the call */
-	RPC_FAILURE_TIMED_OUT, /* no connection in time */
-	RPC_FAILURE_EXPIRED,   /* the server's certificate has expired */
+	RPC_FAILURE_CLOSED,           /* the server is going away and has not looked at the call */
+	RPC_FAILURE_TIMED_OUT,        /* no connection in time */
+	RPC_FAILURE_EXPIRED,          /* the server's certificate has expired */
 	RPC_FAILURE_CLOSED_PLAINTEXT, /* closed without a byte, as a TLS server of DAOS 2.8 does */
 	RPC_FAILURE_INTERRUPTED,      /* closed while the server had the call */
 	RPC_FAILURE_LOOKUP_TIMED_OUT,
 	RPC_FAILURE_NO_FILES, /* no descriptor for the socket */
+	RPC_FAILURE_SILENT,   /* the server has taken the connection, and says nothing */
 	RPC_FAILURE_OTHER,
 };
 /* text says what happened, as it stands behind `connection error: desc = `. Overwrites *s. */

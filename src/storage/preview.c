@@ -212,6 +212,7 @@ say_engine(const struct stor_host *h, const struct stor_engine_plan *p, struct s
 
 	if (r < 0)
 		return r;
+	t->has_steps |= p->err < 0 || p->scm.steps.n > 0;
 	if (p->err < 0)
 		return say(t, str_format("engine %u: refused: %s", p->e->idx,
 					 stor_refusal_text(&p->refusal, text, sizeof(text))));
@@ -231,6 +232,7 @@ stor_format_dry_run(const struct stor_host *h, const struct stor_format_req *req
 
 	if (r == 0)
 		r = say_plan(h, &plan.metadata, &t);
+	t.has_steps = t.lines.n > 0;
 	for (unsigned i = 0; r == 0 && i < h->n_engines; i++)
 		r = say_engine(h, &plan.engines[i], &t);
 	if (r < 0) {

@@ -247,6 +247,7 @@ int stor_format_precheck(const struct stor_host *h, const struct stor_format_req
  */
 struct stor_plan_text {
 	VEC(char *) lines;
+	bool has_steps; /* the format would do or refuse something */
 };
 int  stor_format_dry_run(const struct stor_host *h, const struct stor_format_req *req,
 			 struct stor_plan_text *ret, struct fault *f);

@@ -35,6 +35,8 @@ plan_done(void *arg)
 
 	resp.n_lines = op->text.lines.n;
 	resp.lines   = op->text.lines.v;
+	resp.content = op->text.has_steps ? PLAN__FORMAT_PLAN_RESP__CONTENT__STEPS
+					  : PLAN__FORMAT_PLAN_RESP__CONTENT__FINDINGS;
 	if (op->err < 0)
 		srv_call_fail(op->call, op->err, &op->f);
 	else

@@ -211,6 +211,7 @@ srv_db_status(const struct srv_db *s, int err, const struct fault *f, struct rpc
 		rpc_status_not_leader(ret, str_eq(hint, s->host->net.replica_addr) ? "" : hint,
 				      (const char *const *)s->host->net.replicas.v,
 				      s->host->net.replicas.n);
+		ret->cause = RPC_CAUSE_LEADER_LOST;
 		return;
 	}
 	if (f != NULL)

@@ -14,7 +14,6 @@
 #include "drpc/last_start.h"
 #include "harness/embedded.h"
 #include "server/engines/engines_private.h"
-#include "server/request/join_refusal.h"
 #include "server/request/leader_info.h"
 
 #define CRASH_SERIES_MS (60ULL * 60 * 1000)
@@ -41,6 +40,15 @@ note_answer(struct srv_engines *s, const struct har_instance *i, bool refused,
 		s->on_join(info, s->join_arg);
 }
 
+/* Records whether the system that has answered gives the engine's rank to another engine. */
+static void
+note_owner(struct srv_engines *s, const struct har_instance *i, const struct rpc_status *status)
+{
+	if (!status->local && status->fault.code != FAULT_CLIENT_RPC_TIMEOUT)
+		s->has_foreign_rank[har_instance_index(i)] =
+		    ctl_status_is_other_system(status) || ctl_status_is_foreign_rank(status);
+}
+
 static void
 join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void *arg)
 {
@@ -54,6 +62,7 @@ join_answered(const struct rpc_status *status, const ProtobufCMessage *msg, void
 
 	j->s->joins_sent[har_instance_index(i)] = NULL;
 	free(j);
+	note_owner(s, i, status);
 	if (status->code != RPC_OK) {
 		struct fault f = FAULT_INIT;
 		char         text[1200];
@@ -126,6 +135,7 @@ join_repeats(const struct rpc_status *status, const char *host, uint64_t delay_m
 			  : text);
 	if (ctl_status_is_other_system(status))
 		srv_cause_set_fault(&j->s->causes[har_instance_index(j->i)], &status->fault);
+	note_owner(j->s, j->i, status);
 	note_answer(j->s, j->i, ctl_status_is_other_system(status), NULL);
 	har_instance_join_retried(j->i);
 	log_debug("engine %u: join at %s: %s; again in %llu ms", har_instance_index(j->i), host,
@@ -262,8 +272,7 @@ publish_died(struct srv_engines *s, const struct har_instance *i, struct srv_eve
 
 	(void)snprintf(msg, sizeof(msg), "DAOS engine %u exited unexpectedly: %s",
 		       har_instance_index(i), e->engine_error);
-	if (strstr(har_instance_last_error(i), SRV_TEXT_FOREIGN_RANK) != NULL ||
-	    strstr(har_instance_last_error(i), SRV_TEXT_OTHER_SYSTEM) != NULL)
+	if (s->has_foreign_rank[har_instance_index(i)])
 		e->rank = DAOS_RANK_NIL; /* the real owner of the rank is not affected */
 	e->id         = SRV_EVENT_ENGINE_DIED;
 	e->type       = SRV_EVENT_STATE_CHANGE;
@@ -412,6 +421,7 @@ on_state(struct har_instance *i, enum har_state from, enum har_state to, void *a
 	if (to == HAR_STATE_CHECKING) {
 		srv_cause_set(&s->start_errors[har_instance_index(i)], "");
 		s->failed_by_event[har_instance_index(i)] = false;
+		s->has_foreign_rank[har_instance_index(i)] = false;
 		srv_drives_reset(s, har_instance_index(i));
 		s->drives[har_instance_index(i)].saw_start = true;
 	}

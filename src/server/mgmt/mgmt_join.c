@@ -66,15 +66,21 @@ join_free(struct srv_join *j)
 
 /* err is why the database did not take it, or anything else when f says all. */
 static void
-join_fail(struct srv_join *j, int err, const struct fault *f)
+join_fail_with(struct srv_join *j, int err, const struct fault *f, enum rpc_cause cause)
 {
 	struct fault why = *f;
 	char         text[1200];
 
 	log_error("join of engine %u at %s (rank %u, uuid %s) failed: %s", j->req->idx, j->addr,
 		  j->req->rank, j->req->uuid, fault_format(f, text, sizeof(text)));
-	srv_call_fail(j->call, err, &why);
+	srv_call_fail_with(j->call, err, &why, cause);
 	join_free(j);
+}
+
+static void
+join_fail(struct srv_join *j, int err, const struct fault *f)
+{
+	join_fail_with(j, err, f, RPC_CAUSE_NONE);
 }
 
 static void
@@ -203,7 +209,7 @@ refused(struct srv_join *j, const struct sys_join_outcome *o)
 		    o->fault.description, j->s->host->net.replica_addr);
 	if (owner != NULL)
 		fault_wrap(&f, "rank %u " SRV_TEXT_FOREIGN_RANK " (%s)", owner->rank, owner->addr);
-	join_fail(j, -EPERM, &f);
+	join_fail_with(j, -EPERM, &f, owner != NULL ? RPC_CAUSE_FOREIGN_RANK : RPC_CAUSE_NONE);
 }
 
 /* ---- batches ---- */
@@ -433,14 +439,6 @@ refuse_replacement(struct srv_join *j, const struct srv_found_ranks *found)
 	join_fail(j, -EPERM, &f);
 }
 
-/* A query of a pool without a quorum is refused, or waits until its deadline. */
-static bool
-is_service_silent(const char *failure)
-{
-	return strstr(failure, "any available service ranks") != NULL ||
-	       strstr(failure, "gave no answer") != NULL;
-}
-
 /*
  * Upstream's pool service would keep counting on a replica that the new storage does not have. Only
  * the pool's eviction of the dead rank takes it out of the service; an exclusion by command does not.
@@ -542,7 +540,7 @@ pools_asked(const struct rpc_status *failed, const struct srv_found_ranks *found
 			    "--replace, which gives the engine a new rank",
 			    j->rank);
 		join_fail(j, -EPERM, &f);
-	} else if (failed != NULL && is_service_silent(text)) {
+	} else if (failed != NULL && failed->cause == RPC_CAUSE_SILENT_POOL) {
 		refuse_for_silence(j, text);
 	} else if (failed != NULL) {
 		fault_plain(&f, -EIO, "query on pool failed: %s", text);

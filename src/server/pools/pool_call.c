@@ -337,13 +337,16 @@ prepare(struct pool_call *c, bool locked, struct rpc_status *ret)
 		r = c->m->fill(c->s, p, c->req, &f);
 	if (r == 0)
 		r = srv_set_text(id_of(c->req), c->pool.s);
-	if (r == 0)
-		r = fill_svc_ranks(c->s, p, c->req, &f);
+	if (r < 0) {
+		srv_error_status(r, &f, ret);
+		return r;
+	}
+	r = fill_svc_ranks(c->s, p, c->req, &f);
 	if (r < 0)
 		srv_error_status(r, &f, ret);
-	else if (c->m->hurries)
-		r = srv_pool_check_quorum(c->s, p, ret);
-	return r;
+	if (r == -ENOENT)
+		ret->cause = RPC_CAUSE_SILENT_POOL;
+	return r == 0 && c->m->hurries ? srv_pool_check_quorum(c->s, p, ret) : r;
 }
 
 void
@@ -383,6 +386,8 @@ answered(int err, const struct fault *f, ProtobufCMessage *resp, void *arg)
 			copy = *f;
 		if (err < 0)
 			srv_error_status(err, &copy, &failed);
+		if (err == -ETIMEDOUT)
+			failed.cause = RPC_CAUSE_SILENT_POOL;
 	}
 	if (failed.code == RPC_OK)
 		notify_map_request(c);

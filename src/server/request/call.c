@@ -36,6 +36,12 @@ srv_error_status(int err, struct fault *f, struct rpc_status *ret)
 void
 srv_call_fail(struct rpc_call *call, int err, struct fault *f)
 {
+	srv_call_fail_with(call, err, f, RPC_CAUSE_NONE);
+}
+
+void
+srv_call_fail_with(struct rpc_call *call, int err, struct fault *f, enum rpc_cause cause)
+{
 	struct fault      again  = FAULT_INIT;
 	struct rpc_status status = RPC_STATUS_INIT;
 
@@ -44,6 +50,7 @@ srv_call_fail(struct rpc_call *call, int err, struct fault *f)
 		f = &again;
 	}
 	srv_error_status(err, f, &status);
+	status.cause = cause;
 	rpc_call_fail(call, &status);
 	rpc_status_fini(&status);
 }

@@ -15,6 +15,7 @@ bool srv_call_is_abandoned(const struct rpc_call *call);
  * already, becomes a text on which clients try again after a pause; so does what srv_gate_is_repeated() names.
  */
 void srv_call_fail(struct rpc_call *call, int err, struct fault *f);
+void srv_call_fail_with(struct rpc_call *call, int err, struct fault *f, enum rpc_cause cause);
 /*
  * Sets the resolution of f to the remedy for `status`, the failure of a call that this server made
  * to the server at `address`.

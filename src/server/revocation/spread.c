@@ -190,6 +190,14 @@ srv_revocation_is_cut_off(const struct srv_revocation *s)
 	       sec_tls_identity(s->deps.tls, &own) == 0 && str_eq(own.serial, s->spread.refused);
 }
 
+/* A peer says so in the handshake, or else to a call on a connection that is older than the news. */
+static bool
+is_own_certificate_revoked(const struct rpc_status *status)
+{
+	return status->tls == RPC_TLS_OWN_REVOKED ||
+	       (status->code == RPC_UNAUTHENTICATED && !status->local);
+}
+
 /* One replica that answers outweighs those that refuse: their lists may be old. */
 static void
 note_refusal(struct srv_revocation *s, const char *address, const struct rpc_status *status)
@@ -199,8 +207,7 @@ note_refusal(struct srv_revocation *s, const char *address, const struct rpc_sta
 
 	if (status->code == RPC_OK)
 		p->refused[0] = '\0';
-	if (status->message == NULL ||
-	    strstr(status->message, "certificate has been revoked") == NULL || p->poll_ms != 0 ||
+	if (!is_own_certificate_revoked(status) || p->poll_ms != 0 ||
 	    srv_db_if_leading(s->deps.database) != NULL ||
 	    sec_tls_identity(s->deps.tls, &own) < 0 || str_eq(own.serial, p->refused))
 		return;

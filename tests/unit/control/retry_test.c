@@ -91,9 +91,8 @@ make(enum outcome o, struct rpc_status *s)
 		rpc_status_set(s, RPC_DEADLINE_EXCEEDED, "late");
 		break;
 	case OUT_SILENT:
-		rpc_status_set(s, RPC_UNAVAILABLE,
-			       "connection error: desc = \"error reading server preface: "
-			       "context deadline exceeded\"");
+		rpc_status_set(s, RPC_UNAVAILABLE, "any words");
+		s->cause = RPC_CAUSE_SILENT_SERVER;
 		s->local = true;
 		break;
 	case OUT_POOL_BUSY:

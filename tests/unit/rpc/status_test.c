@@ -203,6 +203,32 @@ test_failures_of_a_connection(void **state)
 }
 
 static void
+test_a_cause_travels_with_every_kind_of_error(void **state)
+{
+	struct rpc_status s[3] = {0}, back = RPC_STATUS_INIT;
+	struct fault      f = FAULT_INIT;
+
+	rpc_status_set(&s[0], RPC_UNKNOWN, "plain");
+	rpc_status_not_leader(&s[1], "hint", two, 2);
+	(void)fault_set(&f, FAULT_SYSTEM_POOL_LOCKED, "coded");
+	strcpy(f.advice, "wait\n");
+	rpc_status_from_fault(&s[2], &f);
+	for (size_t i = 0; i < ARRAY_SIZE(s); i++) {
+		free(across(&s[i], &back));
+		assert_int_equal(back.cause, RPC_CAUSE_NONE);
+		for (s[i].cause = RPC_CAUSE_SILENT_POOL; s[i].cause < _RPC_CAUSE_MAX;
+		     s[i].cause++) {
+			free(across(&s[i], &back));
+			assert_int_equal(back.cause, s[i].cause);
+			assert_int_equal(back.detail, s[i].detail);
+			assert_string_equal(back.message, s[i].message);
+		}
+		rpc_status_fini(&s[i]);
+	}
+	rpc_status_fini(&back);
+}
+
+static void
 test_copies_are_deep(void **state)
 {
 	struct rpc_status s = RPC_STATUS_INIT, copy = RPC_STATUS_INIT;
@@ -271,6 +297,7 @@ main(void)
 	    cmocka_unit_test(test_details_that_make_no_sense_are_left_out),
 	    cmocka_unit_test(test_failures_of_a_connection),
 	    cmocka_unit_test(test_large_details_fit_into_the_headers),
+	    cmocka_unit_test(test_a_cause_travels_with_every_kind_of_error),
 	    cmocka_unit_test(test_copies_are_deep),
 	    cmocka_unit_test(test_a_message_is_cut_before_it_fills_the_headers),
 	};

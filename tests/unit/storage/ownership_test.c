@@ -56,11 +56,16 @@ dry_run(struct fix *x, const struct stor_format_req *req)
 	struct stor_plan_text t    = {0};
 	struct fault          f    = FAULT_INIT;
 	struct strbuf         text = STRBUF_INIT;
+	bool                  has_steps = false;
 
 	if (stor_format_dry_run(&x->host, req, &t, &f) < 0)
 		strbuf_add(&text, f.description);
 	vec_foreach (&t.lines, line)
 		strbuf_addf(&text, "%s\n", *line);
+	vec_foreach (&t.lines, line)
+		has_steps |=
+		    strstr(*line, ": found ") == NULL && !str_ends(*line, ": nothing to do");
+	assert_int_equal(t.has_steps, has_steps);
 	stor_plan_text_fini(&t);
 	return strbuf_take(&text);
 }
