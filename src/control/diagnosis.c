@@ -6,6 +6,7 @@
 
 #include <stdio.h>
 
+#include "common/marks.h"
 #include "common/str.h"
 
 struct tally {
@@ -90,23 +91,41 @@ explain_engines(const struct ctl_survey *s, enum ctl_need need, struct strbuf *t
 	return CTL_OUTLOOK_PERMANENT;
 }
 
+static size_t
+count_without_database(const struct tally *t)
+{
+	return t->count[CTL_DB_EMPTY] + t->count[CTL_DB_NO_REPLICA] + t->count[CTL_DB_FAILED];
+}
+
 static void
 explain_no_quorum(const struct tally *t, size_t n, struct strbuf *text)
 {
 	size_t answers = n - t->count[CTL_DB_UNREACHABLE];
-	size_t lacking =
-	    t->count[CTL_DB_EMPTY] + t->count[CTL_DB_NO_REPLICA] + t->count[CTL_DB_FAILED];
+	size_t lacking = count_without_database(t);
 
 	strbuf_addf(text, "the management service has no quorum: %zu of %zu replicas %s", answers,
 		    n, answers == 1 ? "answers" : "answer");
 	if (lacking > 0)
 		strbuf_addf(text, ", %zu of them without a usable database", lacking);
 	strbuf_addf(text, ", and a majority of %zu is needed", n / 2 + 1);
-	if (answers < n)
-		strbuf_addf(text, "; start daos_server on %s", strbuf_str(&t->unreachable));
-	if (answers > lacking)
-		strbuf_add(text, "; if the majority is lost for good, run daos_server ms recover "
-				 "by the steps in docs/recovery.md");
+}
+
+static void
+advise_on_quorum(const struct tally *t, size_t n, struct strbuf *text)
+{
+	if (t->count[CTL_DB_UNREACHABLE] > 0)
+		strbuf_addf(text,
+			    "; " MARK_FIX
+			    "start daos_server on %s: " CMD("systemctl start daos_server"),
+			    strbuf_str(&t->unreachable));
+	else
+		strbuf_add(text, "; " MARK_FIX
+				 "find out what the replicas lack: " CMD("dmg system health"));
+	if (n > t->count[CTL_DB_UNREACHABLE] + count_without_database(t))
+		strbuf_add(text, ". " MARK_OR
+				 "Only if the majority is lost for good, follow the steps in "
+				 "docs/recovery.md, which can lose the latest changes: " CMD_HARM(
+				     RECOVER, "daos_server ms recover"));
 }
 
 static enum ctl_outlook
@@ -167,14 +186,17 @@ ctl_diagnose(const struct ctl_survey *s, enum ctl_need need, struct ctl_diagnosi
 	} else if (t.led == NULL) {
 		ret->outlook = explain_no_leader(&t, source->n_replicas, &text);
 		if (t.broken != NULL)
-			strbuf_addf(&text, "; %s: %s", t.broken->host, t.broken->db_cause);
+			strbuf_addf(&text, "; " MARK_REASON "%s: %s", t.broken->host,
+				    t.broken->db_cause);
+		if (ret->outlook == CTL_OUTLOOK_NO_QUORUM)
+			advise_on_quorum(&t, source->n_replicas, &text);
 	} else if (t.led->is_leader &&
 		   (need == CTL_NEED_ENGINE || (need == CTL_NEED_MEMBER && t.led->members == 0))) {
 		ret->outlook = explain_engines(s, need, &text);
 	} else {
 		ret->outlook = CTL_OUTLOOK_HEALTHY;
 	}
-	(void)snprintf(ret->text, sizeof(ret->text), "%s", strbuf_str(&text));
+	(void)marks_snprintf(ret->text, sizeof(ret->text), "%s", strbuf_str(&text));
 	strbuf_fini(&text);
 	strbuf_fini(&t.unreachable);
 }
@@ -190,10 +212,11 @@ ctl_diagnose_route(const struct ctl_survey *s, const char *leader, struct ctl_di
 		if (s->hosts.v[i]->is_leader)
 			return; /* it has been replaced */
 	ret->outlook = CTL_OUTLOOK_TRANSIENT;
-	(void)snprintf(ret->text, sizeof(ret->text),
-		       "the leader %s does not answer this host, although other replicas reach it; "
-		       "check the route and the firewall, or run the command on another host",
-		       leader);
+	(void)marks_snprintf(
+	    ret->text, sizeof(ret->text),
+	    "the leader %s does not answer this host, although other replicas reach it; " MARK_FIX
+	    "check the route and the firewall, or run the command on another host",
+	    leader);
 }
 
 /* A short wait alone would report a busy replica as down, so the leader is a second source. */

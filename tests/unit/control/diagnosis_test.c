@@ -33,6 +33,8 @@ static const struct {
     {"Xr-", "x++", CTL_NEED_LEADER, CTL_OUTLOOK_NO_QUORUM, "start daos_server on c:1"},
     {"r--", "+++", CTL_NEED_LEADER, CTL_OUTLOOK_NO_QUORUM, "1 of 3 replicas answers"},
     {"?--", "+++", CTL_NEED_LEADER, CTL_OUTLOOK_NO_QUORUM, "ms recover"},
+    {"r--", "+++", CTL_NEED_LEADER, CTL_OUTLOOK_NO_QUORUM, "systemctl start daos_server. Only if"},
+    {"ree", "+++", CTL_NEED_LEADER, CTL_OUTLOOK_NO_QUORUM, "dmg system health. Only if"},
     {"re-", "+++", CTL_NEED_LEADER, CTL_OUTLOOK_NO_QUORUM, "1 of them without"},
     {"L", "x", CTL_NEED_LEADER, CTL_OUTLOOK_HEALTHY, ""},
     {"L", "x", CTL_NEED_MEMBER, CTL_OUTLOOK_PERMANENT, "a:1: crashed"},
